@@ -75,6 +75,7 @@ func exportCommand() *cobra.Command {
 			"For tags, the output scores replaces probabilities, and the metadata has each tag's threshold. For a number, the\n" +
 			"outputs are value and range. Neither works with --for photoprism or --novelty class.\n\n" +
 			"For masks and boxes, the model takes whole images at one shape: that of the student's usual images, or --shape.\n" +
+			"Images of other proportions get squashed, and so get other answers than from predict. A web page takes any.\n" +
 			"Masks are each pixel's probabilities. Boxes are decoded, with scores and classes; OpenCV cannot do that.\n\n" +
 			"Export prints the file's size, its accuracy on the run's held-out images or on --images, and sample code.\n\n" +
 			"STUDENT is the folder or URL of a student (config.json and model.safetensors).",
@@ -136,7 +137,8 @@ type exported struct {
 
 	Width     int     `json:"width,omitempty"` // of the input, for masks and boxes
 	Height    int     `json:"height,omitempty"`
-	Threshold float64 `json:"threshold,omitempty"` // of the boxes' scores
+	Side      int     `json:"shorter_side,omitempty"` // that a page resizes images to, in their own proportions; the input is then only the usual one
+	Threshold float64 `json:"threshold,omitempty"`    // of the boxes' scores
 
 	augment.Tones
 
@@ -220,6 +222,9 @@ func (e *exporting) run(cmd *cobra.Command, from string) error {
 		Fold:      e.fold && (kind != ".safetensors" || cmd.Flags().Changed("fold")),
 	}
 	s := exported{File: e.out, Features: m.Network.Features(), Folded: c.Fold, Precision: c.Precision, Novelty: e.novelty}
+	if target != nil {
+		c = target.Adapt(c)
+	}
 	if err := e.shapeInput(cmd, m, &c); err != nil {
 		return err
 	}
@@ -241,7 +246,7 @@ func (e *exporting) run(cmd *cobra.Command, from string) error {
 	s.Student, s.Classes, s.Whole, s.Usage = c.Student, c.Classes(), c.Whole(), export.Usage(key, c)
 	s.describeTask(e.task, c)
 	if target != nil {
-		c, s.Usage = target.Adapt(c), target.Usage(key, c)
+		s.Usage = target.Usage(key, c)
 	}
 	if s.quality, err = e.measure(cmd, m, &c, trained); err != nil {
 		return err

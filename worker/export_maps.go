@@ -114,6 +114,9 @@ func (e *exporting) scoreMaps(s *quality, c *export.Config, p pixels, exact, wri
 	if s.Score, s.Predict = brief(scorers[0]), brief(scorers[2]); s.Score != nil {
 		s.Measured, s.HeldOut = s.Score.Images, p.heldOut
 	}
+	if c.Shorter() > 0 && s.Shorter == nil { // such a page computes what worker predict does
+		s.Score = s.Predict
+	}
 	if short := s.Shorter; short != nil {
 		short.Float32, short.Same = brief(scorers[1]), 1-float64(all-same)/float64(max(all, 1))
 		what := map[string]string{target.Masks: "pixels", target.Boxes: "boxes"}[e.task.Name()]
@@ -148,14 +151,18 @@ func agreement(a, b task.Prediction) (same, all int) {
 
 // describeMap adds the input and the threshold of a file for masks or boxes.
 func (s *exported) describeMap(c export.Config) {
-	s.Features, s.Classes = 0, c.Classes()
+	s.Features, s.Classes, s.Side = 0, c.Classes(), c.Shorter()
 	if s.Width, s.Height = c.Input(); s.Task == target.Boxes {
 		s.Threshold = boxes.ThresholdOf(c.Calibration)
 	}
 }
 
 func (s *exported) printMap(w io.Writer) {
-	fmt.Fprintf(w, "it takes whole images, resized to %d x %d pixels; --shape chooses another size\n", s.Width, s.Height)
+	if s.Side > 0 {
+		fmt.Fprintf(w, "it takes whole images in their own proportions, resized to %d pixels on the shorter side\n", s.Side)
+	} else {
+		fmt.Fprintf(w, "it takes whole images, resized to %d x %d pixels; for images of other proportions, choose a --shape like theirs\n", s.Width, s.Height)
+	}
 	if s.Task == target.Boxes {
 		fmt.Fprintf(w, "it gives the boxes whose score reaches %g; --threshold changes that\n", s.Threshold)
 	}

@@ -25,6 +25,12 @@ func TestExportMaps(t *testing.T) {
 		if names := string(read(t, filepath.Join(folder, "labelmap.txt"))); names != "leaf\nstem\nthistle\n" {
 			t.Errorf("%s: names %q", name, names)
 		}
+		for shape, side := range map[string]int{"": testmaps.Height, "32x160": 0} {
+			page := exportOf(t, s.Folder, "--for", "browser", "--shape", shape, "--out", folder)
+			if follows := strings.Contains(string(read(t, filepath.Join(folder, "model.js"))), `"shorter":64`); page.Side != side || follows != (side > 0) {
+				t.Errorf("%s: with the shape %q, the page resizes the shorter side to %d: %v", name, shape, page.Side, follows)
+			}
+		}
 		file = filepath.Join(folder, "s.onnx")
 		for want, args := range map[string][]string{"32 x 160": {"--shape", "32x160"}, "192 x 128": {"--size", "128"}} {
 			if text, _, err := perform(exportCommand(), nil, append(args, s.Folder, "--out", file)...); err != nil || !strings.Contains(text, want) {

@@ -106,7 +106,7 @@ func TestRuntimesByUsage(t *testing.T) {
 			t.Run(name+" for "+target, func(t *testing.T) {
 				folder := t.TempDir()
 				args := []string{model, "--for", target, "--out", filepath.Join(folder, file)}
-				agrees(t, folder, exportOf(t, args...).Usage, photograph(t, 400, 200), map[bool]float64{true: 0.04, false: 0.005}[target == "opencv"], model) // whose filter is another
+				agrees(t, folder, exportOf(t, args...).Usage, photograph(t, 400, 200), 0.005, model)
 				if out := python(t, folder, exportOf(t, append(args, "--head", "none")...).Usage); !strings.HasPrefix(out, "[") {
 					t.Errorf("features: %s", out)
 				}

@@ -193,7 +193,7 @@ func (s *quality) print(w io.Writer) {
 	if s.Score != nil {
 		fmt.Fprintf(w, "%s on %s\n", s.Score.Figure, imageCount(s.Measured, s.HeldOut))
 	}
-	if s.Predict != nil {
+	if s.Predict != nil && s.Predict != s.Score {
 		fmt.Fprintf(w, "with worker predict, at each image's own proportions: %s\n", s.Predict.Figure)
 	}
 	if s.Shorter != nil {

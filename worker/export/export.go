@@ -54,6 +54,7 @@ type form struct {
 	pixels     bool // 0 to 255 go in, and one output comes out
 	bytes      bool // they are uint8 [N, size, size, channels]
 	photoPrism bool // the metadata say it in PhotoPrism's words, too
+	page       bool // it is a web page, which takes images of any shape
 }
 
 // Head is a fully connected classifier of the pooled features.

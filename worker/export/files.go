@@ -94,6 +94,7 @@ func web(n *nn.Network, s *nn.State, c Config) ([]File, error) {
 	model, err := browser.Model(g, browser.About{
 		Student: c.Student, Classes: c.Classes(), Threshold: c.Threshold, Detector: c.Detector, Precision: string(c.Precision),
 		Background: background, Levels: c.Model.Levels, Task: c.task(), Readout: readout, Map: c.decoding(), Thresholds: c.thresholds(),
+		Shorter: c.Shorter(), Rounded: c.Model.Rounded,
 	})
 	return []File{{"index.html", browser.Page}, {"student.js", browser.Engine}, {"model.js", model}}, err
 }

@@ -24,7 +24,19 @@ func (c *Config) Input() (width, height int) {
 	}
 	shorter, aspect := float64(cmp.Or(c.Model.Resize, c.Model.Size)), cmp.Or(c.Model.Aspect, 1)
 	side := func(ratio float64) int { return arch.Multiple * int(math.Round(shorter*max(ratio, 1)/arch.Multiple)) }
+	if c.Shorter() > 0 { // the page computes its own shapes
+		return min(side(aspect), nn.MaxSize), min(side(1/aspect), nn.MaxSize)
+	}
 	return cmp.Or(c.Width, side(aspect)), cmp.Or(c.Height, side(1/aspect))
+}
+
+// Shorter is the side to which a page for masks or boxes resizes each image, in its own proportions, as worker predict does. It is 0 for the other
+// targets, and with a Width or a Height: all images are then resized to the Input.
+func (c *Config) Shorter() int {
+	if !c.form.page || !c.dense() || c.Width != 0 || c.Height != 0 {
+		return 0
+	}
+	return cmp.Or(c.Model.Resize, c.Model.Size)
 }
 
 // shaped returns the network for the file's input.

@@ -39,7 +39,7 @@ func Targets() (all []Target) {
 		"photoprism":  {Labels: "labels.txt", form: form{pixels: true, photoPrism: true}, Shorter: both, encode: ONNX, usage: (*Config).photoPrismUsage},
 		"onnxruntime": {Labels: "*.txt", form: form{pixels: true, bytes: true}, Shorter: both, encode: ONNX, usage: (*Config).onnxRuntimeUsage},
 		"tflite":      {Labels: "labelmap.txt", Loaded: "model.tflite", Shorter: both, encode: TFLite, usage: (*Config).liteRTUsage},
-		"browser":     {Shorter: []Precision{Float16}, files: web, usage: (*Config).browserUsage},
+		"browser":     {form: form{page: true}, Shorter: []Precision{Float16}, files: web, usage: (*Config).browserUsage},
 	}
 	for _, t := range target.All {
 		w := writers[t.Name]

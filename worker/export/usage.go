@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"fmt"
 	"path"
+	"slices"
 	"strings"
 
+	"pupil/augment"
 	"pupil/internal/data/target"
 	"pupil/internal/net/encode"
 )
@@ -66,43 +68,14 @@ func (c *Config) liteRTUsage(file, names string) string {
 }
 
 func (c *Config) openCVUsage(file, names string) string {
-	read := `image = cv2.imread("image.jpg")`
-	if c.Model.Channels == 1 {
-		read = `image = cv2.imread("image.jpg", cv2.IMREAD_GRAYSCALE)`
-	}
-	if c.deep() || c.Model.Background != "" {
-		read = lines("import numpy as np", c.openImage(), "image = np.array(image)")
-		if c.Model.Channels == 3 {
-			read += "[:, :, ::-1]"
-		}
-	}
-	if !c.Whole() && !c.dense() {
-		read = lines(read, c.cutForOpenCV())
-	}
-	width, height := c.Input()
 	return lines(
-		"import cv2",
-		read,
+		"import cv2, numpy as np",
+		"# Pillow resizes as in training. cv2.resize changes the answers a little, and cv2.imread needs swapRB=True.",
+		c.readImage(),
 		fmt.Sprintf("net = cv2.dnn.readNetFromONNX(%q)", file),
-		fmt.Sprintf("net.setInput(cv2.dnn.blobFromImage(cv2.resize(image, (%d, %d), interpolation=cv2.INTER_AREA), swapRB=True))", width, height),
+		"net.setInput(cv2.dnn.blobFromImage(pixels[0]))",
 		c.forward(),
 		c.printAnswer(names),
-	)
-}
-
-// cutForOpenCV is Python that cuts image down to the part that the network sees.
-func (c *Config) cutForOpenCV() string {
-	height, width, share := "min(h, w)", "min(h, w)", ""
-	if c.Model.Crop == "squash" {
-		height, width = "h", "w"
-	}
-	if c.Model.Resize > c.Model.Size {
-		share = fmt.Sprintf(" * %d // %d", c.Model.Size, c.Model.Resize)
-	}
-	return lines(
-		"h, w = image.shape[:2]",
-		fmt.Sprintf("top, left = (h - %s%s) // 2, (w - %s%[2]s) // 2", height, share, width),
-		"image = image[top : h - top, left : w - left]",
 	)
 }
 
@@ -133,7 +106,7 @@ func (c *Config) browserUsage(_, _ string) string {
 <script>
   const opened = Student.open(model);
   document.querySelector("input").onchange = async ({ target }) => {
-    const ` + call + `(await createImageBitmap(target.files[0]));
+    const ` + call + `(await createImageBitmap(target.files[0], { colorSpaceConversion: "none" }));
     document.querySelector("output").textContent = ` + show + `;
   };
 </script>`
@@ -150,19 +123,33 @@ func (c *Config) safetensorsUsage(file string) string {
 
 // readImage is Python that prepares image.jpg as pixels, uint8 [1, height, width, channels].
 func (c *Config) readImage() string {
-	size, resize, filter := c.Model.Size, cmp.Or(c.Model.Resize, c.Model.Size), strings.ToUpper(cmp.Or(c.Model.Interpolation, "bilinear"))
-	if c.dense() {
-		width, height := c.Input()
-		return lines(c.openImage(), fmt.Sprintf("pixels = np.array(image.resize((%d, %d), Image.%s)).reshape(1, %[2]d, %[1]d, %[4]d)", width, height, filter, c.Model.Channels))
+	width, height := c.Input()
+	steps, input := c.fitImage(width, height)
+	return lines(slices.Concat([]string{c.openImage()}, steps, []string{fmt.Sprintf("pixels = np.array(%s).reshape(1, %d, %d, %d)", input, height, width, c.Model.Channels)})...)
+}
+
+// fitImage returns a Python expression for image at the input's size, and the lines that it needs. They round as worker predict does, which
+// ImageOps.fit does not.
+func (c *Config) fitImage(width, height int) (steps []string, input string) {
+	resize := func(size string) string {
+		return fmt.Sprintf(".resize(%s, Image.%s)", size, strings.ToUpper(cmp.Or(c.Model.Interpolation, "bilinear")))
 	}
-	square := fmt.Sprintf("ImageOps.fit(image, (%d, %[1]d), Image.%s)", resize, filter)
-	if c.Model.Crop == "squash" {
-		square = fmt.Sprintf("image.resize((%d, %[1]d), Image.%s)", resize, filter)
+	whole := resize(fmt.Sprintf("(%d, %d)", width, height))
+	switch {
+	case c.dense(), c.Whole():
+		return nil, "image" + whole
+	case c.Model.Resize == 0:
+		return []string{"side = min(image.size)", "left, top = ((n - side) // 2 for n in image.size)"}, "image.crop((left, top, left + side, top + side))" + whole
 	}
-	if margin := (resize - size) / 2; resize > size {
-		square += fmt.Sprintf(".crop((%d, %[1]d, %d, %[2]d))", margin, margin+size)
+	size, margin := fmt.Sprintf("[%d * n // min(image.size) for n in image.size]", c.Model.Resize), fmt.Sprintf("round((n - %d) / 2)", width)
+	switch augment.Cut(c.Model.Crop) {
+	case augment.CutSquash:
+		size = fmt.Sprintf("(%d, %[1]d)", c.Model.Resize)
+	case augment.CutFloor:
+		margin = fmt.Sprintf("(n - %d) // 2", width)
 	}
-	return lines(c.openImage(), fmt.Sprintf("pixels = np.array(%s).reshape(1, %d, %[2]d, %d)", square, size, c.Model.Channels))
+	return []string{"image = image" + resize(size), "left, top = (" + margin + " for n in image.size)"},
+		fmt.Sprintf("image.crop((left, top, left + %d, top + %[1]d))", width)
 }
 
 // openImage is Python that reads image.jpg as image, upright and opaque, with 8 bits and the network's channels.
@@ -175,12 +162,8 @@ func (c *Config) openImage() string {
 		code = lines(code, `if image.mode[0] in "IF":  # deep grey; Pillow cannot read deep colour, which needs the same scaling`,
 			fmt.Sprintf(`    image = Image.fromarray(np.interp(np.array(image), %s, [0, 255]).round().astype("uint8"))`, asJSON(c.Model.Levels)))
 	}
-	if c.Model.Background != "" {
-		code = lines(code, fmt.Sprintf(`image = Image.alpha_composite(Image.new("RGBA", image.size, %q), image.convert("RGBA"))`, c.Model.Background))
-	} else if c.deep() {
-		code = lines(code, "image = image")
-	}
-	return code + fmt.Sprintf(".convert(%q)", mode)
+	under, _ := c.background() // the model has been opened with these tones
+	return lines(code, fmt.Sprintf(`image = Image.alpha_composite(Image.new("RGBA", image.size, (%d, %d, %d)), image.convert("RGBA")).convert(%q)`, under[0], under[1], under[2], mode))
 }
 
 // outputs are the names of the outputs that users want.
@@ -252,7 +235,7 @@ func (c *Config) printAnswer(names string) string {
 		return lines("names = "+names, "thresholds = "+asJSON(c.thresholds()),
 			"print({name: float(score) for name, score, threshold in zip(names, scores, thresholds) if score >= threshold})")
 	}
-	return "print(value[0], low, high)"
+	return "print(value[0], min(low, value[0]), max(high, value[0]))"
 }
 
 func lines(parts ...string) string { return strings.Join(parts, "\n") }

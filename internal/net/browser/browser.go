@@ -53,8 +53,10 @@ type About struct {
 	Task       string       // "": classes
 	Readout    *graph.Graph // of a Task; see encode.Readout
 	Map        encode.Map   // in its place, of masks and boxes
+	Shorter    int          // the side that those resize an image to, in its own proportions; 0: images get the shape of the graph's input
 	Thresholds []float64    // of tags, which Classes then names
 
+	Rounded    bool       // resized pixels are whole numbers
 	Background [3]uint8   // under transparent pixels
 	Levels     [2]float64 // the values of a 16-bit image that are black and white; zeros: 0 and 65535
 }
@@ -86,7 +88,7 @@ func Model(g *graph.Graph, about About) ([]byte, error) {
 		"input": []int{image.H, image.W, image.C}, "resize": g.Input.Resize, "crop": g.Input.Crop, "bicubic": g.Input.Interpolation == "bicubic",
 		"layers": layers, "kernels": kernels, "filters": numbers(filters), "shifts": encode.Float32(shifts),
 	}
-	model["background"] = about.Background
+	model["background"], model["rounded"] = about.Background, about.Rounded || g.Input.Interpolation == "bicubic"
 	if about.Levels != [2]float64{} {
 		model["levels"] = about.Levels
 	}
@@ -96,9 +98,7 @@ func Model(g *graph.Graph, about About) ([]byte, error) {
 		}
 	}
 	if about.Map != (encode.Map{}) {
-		if err := describeMap(model, g, about); err != nil {
-			return nil, err
-		}
+		describeMap(model, about)
 	} else if about.Task != "" {
 		if err := describeTask(model, about); err != nil {
 			return nil, err

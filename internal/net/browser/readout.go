@@ -1,11 +1,6 @@
 package browser
 
-import (
-	"fmt"
-
-	"pupil/internal/net/encode"
-	"pupil/internal/net/graph"
-)
+import "pupil/internal/net/encode"
 
 // step is an operation of a readout as Student.read in student.js takes it. Value 0 is the logits, and step i makes value i + 1.
 type step struct {
@@ -50,19 +45,12 @@ func describeTask(model map[string]any, about About) error {
 	return err
 }
 
-// describeMap adds to a model what masks and boxes need. The page keeps all values in one memory, whose addresses have 31 bits.
-func describeMap(model map[string]any, g *graph.Graph, about About) error {
-	const most = 1.5e9
-	bytes := 0.0
-	for _, v := range g.Values {
-		bytes += 4 * float64(v.H*v.W*((v.C+7)&^7))
+// describeMap adds to a model what masks and boxes need.
+func describeMap(model map[string]any, about About) {
+	if model["task"] = about.Task; about.Shorter > 0 {
+		model["shorter"] = about.Shorter
 	}
-	if bytes > most {
-		return fmt.Errorf("a web page would need %.1f GB for images of %d x %d pixels; choose a smaller --shape", bytes/1e9, g.Values[0].W, g.Values[0].H)
-	}
-	model["task"], model["crop"] = about.Task, "stretch"
 	if delete(model, "threshold"); about.Map.Detector != nil {
 		model["detector"] = about.Map.Detector
 	}
-	return nil
 }

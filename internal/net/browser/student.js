@@ -1,6 +1,7 @@
 // Classifies images with the network in model.js, on this device. `const student = await Student.open(model)`, then `student.classify(image)` of an <img>,
 // <video> or <canvas> gives [{name, probability}], the most probable class first. After that `student.novelty()` is above 1 if the image shows none of them.
 // For other tasks than classes, `student.predict(image)` gives {tags, scores}, {value, range}, {mask, width, height, areas} or {boxes, counts}.
+// Training ignores colour profiles, so the best image of a file is `await createImageBitmap(file, { colorSpaceConversion: "none" })`.
 "use strict";
 
 class Student {
@@ -15,35 +16,47 @@ class Student {
       end += 4 * ((values + 15) & ~15);
       return at;
     };
-    // Images are [height, width, channels], with channels of 0 up to a multiple of 8.
-    const value = ([height, width, channels]) => {
-      const wide = (channels + 7) & ~7;
-      return { height, width, channels, wide, at: take(height * width * wide), size: height * width * wide };
-    };
     student.model = model;
     student.directions = model.novelty && numbers(model.novelty.directions);
     const exact = (text) => new Float32Array(bytes(text ?? "").buffer);
     student.readout = model.readout?.map((s) => ({ ...s, weights: exact(s.weights), bias: exact(s.bias) }));
-    student.values = [value(model.input)];
-    let rows = 0; // the most values of a row of windows
-    student.layers = model.layers.map((l) => {
-      const from = student.values[l.in[0]], to = value(l.shape);
-      student.values.push(to);
-      const taps = l.window * l.window;
-      if (l.kind === "depthwise") return { ...l, filters: take(taps * to.wide), shifts: take(to.wide) };
-      if (l.kind !== "convolution") return l;
-      if (l.window > 1 || l.stride > 1) rows = Math.max(rows, to.width * taps * from.wide);
-      return { ...l, filters: take(taps * from.wide * to.wide), shifts: take(to.wide) };
+    student.shapes = [model.input, ...model.layers.map((l) => l.shape)].map(([height, width, channels]) => ({ height, width, channels, wide: (channels + 7) & ~7 }));
+    student.layers = model.layers.map((l, i) => {
+      const from = student.shapes[l.in[0]], to = student.shapes[i + 1], taps = l.window * l.window;
+      return l.weights ? { ...l, filters: take(taps * (l.kind === "depthwise" ? 1 : from.wide) * to.wide), shifts: take(to.wide) } : l;
     });
-    student.rows = take(rows);
-    const memory = new WebAssembly.Memory({ initial: Math.ceil(end / 65536) });
-    student.memory = new Float32Array(memory.buffer);
+    student.free = end;
+    const memory = (student.heap = new WebAssembly.Memory({ initial: Math.ceil(end / 65536) }));
+    student.layOut(model.input[0], model.input[1]);
     student.layers.forEach((l, i) => {
       if (l.weights) student.arrange(l, student.values[l.in[0]], student.values[i + 1], filters.subarray(l.weights[0]), shifts.subarray(l.weights[1]));
     });
     const { instance } = await WebAssembly.instantiate(bytes(model.kernels), { env: { memory } });
     student.run = instance.exports;
     return student;
+  }
+
+  // layOut gives each value its shape and place for an input of some size. Values are [height, width, channels], with channels of 0 up to a multiple of 8.
+  // Maps grow with the input, and share memory with those that no later layer reads.
+  layOut(height, width) {
+    if (this.values?.[0].height === height && this.values[0].width === width) return;
+    const [input] = this.shapes, lastReader = [], values = [];
+    this.layers.forEach((l, i) => l.in.forEach((v) => (lastReader[v] = i + 1)));
+    if (this.model.novelty) lastReader[this.model.novelty.features] = Infinity;
+    let end = this.free, rows = 0; // the most values of a row of windows
+    this.shapes.forEach((shape, i) => {
+      const l = this.layers[i - 1], v = { ...shape, at: this.free, pooled: l && (l.kind === "mean" || values[l.in[0]].pooled) };
+      if (!v.pooled) [v.height, v.width] = [(v.height * height) / input.height, (v.width * width) / input.width];
+      v.size = v.height * v.width * v.wide;
+      for (const other of values.filter((_, k) => lastReader[k] >= i).sort((a, b) => a.at - b.at)) {
+        if (v.at + 4 * v.size > other.at) v.at = other.at + 4 * other.size;
+      }
+      if (l?.kind === "convolution") rows = Math.max(rows, v.width * l.window * l.window * values[l.in[0]].wide);
+      end = Math.max(end, v.at + 4 * v.size);
+      values.push(v);
+    });
+    this.heap.grow(Math.max(0, Math.ceil((end + 4 * rows - this.heap.buffer.byteLength) / 65536)));
+    Object.assign(this, { values, rows: end, memory: new Float32Array(this.heap.buffer) });
   }
 
   // arrange copies a layer's filters and shifts to where the loops read them.
@@ -70,30 +83,62 @@ class Student {
 
   predict(image) {
     if (!this.model.task) throw new Error("this model has classes; use classify");
-    const logits = this.compute(pixelsOf(image, this.model));
-    if (this.model.task === "masks") return this.segment();
-    return this.model.task === "boxes" ? this.detect(...sizeOf(image)) : this.read(logits);
+    if (this.model.task === "masks") return this.segment(this.map(image), ...sizeOf(image));
+    if (this.model.task === "boxes") return this.detect(this.map(image), ...sizeOf(image));
+    return this.read(this.compute(pixelsOf(image, this.model)));
   }
 
-  // segment gives the class of each pixel of the network's input, row by row, and each class's share of them.
-  segment() {
-    const { classes, input: [height, width] } = this.model, map = this.values.at(-1);
-    const mask = new Uint8Array(height * width), counts = classes.map(() => 0);
-    this.enlarge(map, height, width, (pixel, logits) => {
-      for (let c = 1; c < map.channels; c++) if (logits[c] > logits[mask[pixel]]) mask[pixel] = c;
-      counts[mask[pixel]]++;
+  // map gives the logits of a whole image. As in worker predict, the image keeps its proportions and is seen in tiles, unless the model has one shape.
+  map(image) {
+    const { shorter, input: [tall, wide], bicubic } = this.model, size = sizeOf(image), scale = shorter / Math.min(...size);
+    if (shorter && Math.max(...size) > 64 * Math.min(...size) && scale > 2) throw new Error("the image is too narrow; cut it into pieces");
+    const [across, down] = size.map((length, i) => (shorter ? axis(scale * length) : axis([wide, tall][i], true)));
+    this.layOut(down.tile, across.tile);
+    const tile = this.values.at(-1), stride = across.tile / tile.width, map = { ...tile, height: down.length / stride, width: across.length / stride };
+    map.logits = new Float32Array(map.height * map.width * map.wide);
+    for (const y of down.spans) {
+      for (const x of across.spans) {
+        this.compute(resample(image, this.model, (width, height) =>
+          [taps(width, across.length, x.start, across.tile, 0, bicubic), taps(height, down.length, y.start, down.tile, 0, bicubic)]));
+        for (let row = y.from; row < y.to; row += stride) {
+          const from = tile.at / 4 + (((row - y.start) * tile.width + x.from - x.start) / stride) * map.wide;
+          map.logits.set(this.memory.subarray(from, from + ((x.to - x.from) / stride) * map.wide), ((row * map.width + x.from) / stride) * map.wide);
+        }
+      }
+    }
+    return map;
+  }
+
+  // segment gives the class of each pixel of an image of some size, row by row, and each class's share of them.
+  segment({ logits, channels, wide, ...map }, width, height) {
+    const { classes } = this.model, mask = new Uint8Array(height * width), counts = classes.map(() => 0);
+    const line = new Float32Array(map.width * wide), columns = between(width, map.width, wide);
+    const best = (left, right, across) => {
+      let winner = 0, most = -Infinity;
+      for (let c = 0; c < channels; c++) {
+        const logit = line[left + c] + across * (line[right + c] - line[left + c]);
+        if (logit > most) {
+          winner = c;
+          most = logit;
+        }
+      }
+      return winner;
+    };
+    between(height, map.height, line.length).forEach(([top, bottom, down], y) => {
+      for (let i = 0; i < line.length; i++) line[i] = logits[top + i] + down * (logits[bottom + i] - logits[top + i]);
+      for (let x = 0; x < width; x++) counts[(mask[y * width + x] = best(columns[x][0], columns[x][1], columns[x][2]))]++;
     });
     return { mask, width, height, areas: Object.fromEntries(classes.map((name, c) => [name, counts[c] / mask.length])) };
   }
 
   // detect gives the boxes in an image of some size as worker predict --json does, the highest score first.
-  detect(width, height) {
-    const { classes, detector: { unit, prior, limit, overlap, threshold } } = this.model, map = this.values.at(-1), all = [], boxes = [];
+  detect(map, width, height) {
+    const { classes, detector: { unit, prior, limit, overlap, threshold } } = this.model, all = [], boxes = [];
     const clip = (v, low, high) => Math.min(Math.max(v, low), high);
     const edges = (cell, offset, size, cells, pixels) =>
       [-0.5, 0.5].map((side) => pixels * clip((cell + 0.5 + unit * (offset + side * Math.exp(clip(size, -limit, limit)))) / cells, 0, 1));
     for (let cell = 0; cell < map.height * map.width; cell++) {
-      const logits = this.memory.subarray(map.at / 4 + cell * map.wide), [dy, dx, tall, wide] = logits.subarray(classes.length, classes.length + 4);
+      const logits = map.logits.subarray(cell * map.wide), [dy, dx, tall, wide] = logits.subarray(classes.length, classes.length + 4);
       classes.forEach((name, c) => {
         const score = 1 / (1 + Math.exp(-logits[c] - prior));
         if (score < threshold) return;
@@ -110,20 +155,14 @@ class Student {
     return { boxes, counts: Object.fromEntries(counts) };
   }
 
-  // enlarge calls f with the channels of each pixel of x at another size: bilinear, between the centres of pixels.
-  enlarge(x, height, width, f) {
-    const m = this.memory.subarray(x.at / 4), mixed = new Float32Array(x.wide);
-    const between = (to, from, step) => Array.from({ length: to }, (_, i) => {
-      const at = Math.max(((i + 0.5) * from) / to - 0.5, 0), low = Math.floor(at);
-      return [low * step, Math.min(low + 1, from - 1) * step, at - low];
-    });
-    const columns = between(width, x.width, x.wide);
-    between(height, x.height, x.width * x.wide).forEach(([top, bottom, down], i) => columns.forEach(([left, right, across], j) => {
+  // upsample writes x at the size of y.
+  upsample(x, y) {
+    const m = this.memory.subarray(x.at / 4), out = this.memory.subarray(y.at / 4), columns = between(y.width, x.width, x.wide);
+    between(y.height, x.height, x.width * x.wide).forEach(([top, bottom, down], i) => columns.forEach(([left, right, across], j) => {
       for (let c = 0; c < x.wide; c++) {
         const upper = m[top + left + c] * (1 - across) + m[top + right + c] * across, lower = m[bottom + left + c] * (1 - across) + m[bottom + right + c] * across;
-        mixed[c] = upper * (1 - down) + lower * down;
+        out[(i * y.width + j) * y.wide + c] = upper * (1 - down) + lower * down;
       }
-      f(i * width + j, mixed);
     }));
   }
 
@@ -163,6 +202,7 @@ class Student {
   // compute gives the logits of pixels [height, width, channels] from 0 to 255.
   compute(pixels) {
     const first = this.values[0], m = this.memory;
+    m.fill(0, first.at / 4, first.at / 4 + first.size);
     for (let i = 0; i < first.height * first.width; i++) {
       for (let c = 0; c < first.channels; c++) m[first.at / 4 + i * first.wide + c] = pixels[i * first.channels + c];
     }
@@ -211,7 +251,7 @@ class Student {
         for (let i = 0; i < y.size; i++) m[to + i] = m[from + i] / 6;
         return;
       case "upsample":
-        return this.enlarge(x, y.height, y.width, (pixel, channels) => m.set(channels, to + pixel * y.wide));
+        return this.upsample(x, y);
       default:
         throw new Error("a layer of the kind " + l.kind + " is not known");
     }
@@ -250,6 +290,24 @@ class Student {
   }
 }
 
+// between gives for each of `to` pixels the two of `from` between whose centres it lies, times a step, and the share of the second.
+function between(to, from, step) {
+  return Array.from({ length: to }, (_, i) => {
+    const at = Math.max(((i + 0.5) * from) / to - 0.5, 0), low = Math.floor(at);
+    return [low * step, Math.min(low + 1, from - 1) * step, at - low];
+  });
+}
+
+// axis rounds a side of an image to a multiple of 32 pixels, and covers it as worker predict does: with the fewest and shortest tiles of at most 1,024 that
+// overlap by 192. Each has its start, and the part that the map takes from it.
+function axis(pixels, whole) {
+  const unit = 32, largest = 32, overlap = 6, length = Math.max(1, Math.round(pixels / unit));
+  const n = whole ? 1 : Math.max(1, Math.ceil((length - overlap) / (largest - overlap))), tile = Math.ceil((length + (n - 1) * overlap) / n);
+  const start = (i) => unit * Math.floor((i * (length - tile)) / Math.max(1, n - 1));
+  const border = (i) => (i === 0 ? 0 : i === n ? unit * length : (start(i - 1) + unit * tile + start(i)) / 2);
+  return { length: unit * length, tile: unit * tile, spans: Array.from({ length: n }, (_, i) => ({ start: start(i), from: border(i), to: border(i + 1) })) };
+}
+
 function softmax(logits) {
   const top = Math.max(...logits), weights = logits.map((v) => Math.exp(v - top)), sum = weights.reduce((a, b) => a + b);
   return weights.map((w) => w / sum);
@@ -283,33 +341,44 @@ function floats(halves) {
 }
 
 // pixelsOf is an image as the network was trained with: the largest centred square, or with `resize` the centred square of the image whose shorter side was
-// changed to that. With the crop "squash" both sides are. With "stretch" the whole image gets the input's shape.
-function pixelsOf(image, { input: [tall, wide, channels], resize, crop, bicubic, background }) {
-  const [width, height] = sizeOf(image);
-  const canvas = document.createElement("canvas");
-  const part = Math.min(1, 4096 / Math.max(width, height)); // what a phone's canvas can hold
-  canvas.width = Math.max(1, Math.round(width * part));
-  canvas.height = Math.max(1, Math.round(height * part));
-  const context = canvas.getContext("2d", { willReadFrequently: true });
-  context.fillStyle = `rgb(${background})`; // behind what is transparent
-  context.fillRect(0, 0, canvas.width, canvas.height);
-  context.drawImage(image, 0, 0, canvas.width, canvas.height);
-  const { data } = context.getImageData(0, 0, canvas.width, canvas.height);
-  for (let i = 0; channels === 1 && i < data.length; i += 4) {
-    data[i] = data[i + 1] = data[i + 2] = (19595 * data[i] + 38470 * data[i + 1] + 7471 * data[i + 2] + 32768) >> 16; // as in JPEG
-  }
-  const shorter = Math.min(canvas.width, canvas.height);
-  const [columns, rows] = [[canvas.width, wide], [canvas.height, tall]].map(([length, size]) => {
-    if (crop === "stretch") return taps(length, size, 0, size, 0, bicubic);
+// changed to that. With the crop "squash" both sides are.
+function pixelsOf(image, model) {
+  const { input: [size], resize, crop, bicubic } = model;
+  return resample(image, model, (...sides) => sides.map((length) => {
+    const shorter = Math.min(...sides);
     if (!resize) return taps(shorter, size, 0, size, Math.floor((length - shorter) / 2), bicubic);
     const changed = crop === "squash" ? resize : Math.floor((resize * length) / shorter), cut = (changed - size) / 2;
     return taps(length, changed, crop === "floor" || cut % 2 === 0.5 ? Math.floor(cut) : Math.round(cut), size, 0, bicubic); // else halves go to the even number
-  });
-  const whole = 2 ** 22; // columns are summed in integers and rounded to 8 bits, as PIL does it
-  for (const column of columns) column.weights = column.weights.map((w) => Math.floor(w * whole + 0.5));
-  const start = rows[0].first, last = rows[tall - 1], narrow = new Uint8ClampedArray((last.first + last.weights.length - start) * wide * 3);
-  for (let y = 0, at = 0; at < narrow.length; y++) {
-    const line = (start + y) * canvas.width * 4;
+  }));
+}
+
+// eachRow calls f with the RGBA bytes of an image drawn at some size, and with the place in them of each row from top to bottom. It draws strips, since a
+// phone's canvas cannot hold a photo.
+function eachRow(image, width, height, top, bottom, { input: [, , channels], background }, f) {
+  const canvas = Object.assign(document.createElement("canvas"), { width, height: Math.min(bottom - top, Math.floor(2 ** 23 / width), 4096) });
+  const context = canvas.getContext("2d", { willReadFrequently: true });
+  context.fillStyle = `rgb(${background})`; // behind what is transparent
+  for (let y = top; y < bottom; y += canvas.height) {
+    context.fillRect(0, 0, width, canvas.height);
+    context.drawImage(image, 0, -y, width, height);
+    const { data } = context.getImageData(0, 0, width, Math.min(canvas.height, bottom - y));
+    for (let i = 0; channels === 1 && i < data.length; i += 4) {
+      data[i] = data[i + 1] = data[i + 2] = (19595 * data[i] + 38470 * data[i + 1] + 7471 * data[i + 2] + 32768) >> 16; // as in JPEG
+    }
+    for (let line = 0; line < data.length; line += 4 * width) f(data, line);
+  }
+}
+
+// resample gives pixels [height, width, channels] of an image. `plan` gives the taps of their columns and rows for the image's width and height.
+function resample(image, model, plan) {
+  const { input: [, , channels], rounded } = model, part = Math.min(1, 16384 / sizeOf(image)[0]); // the widest canvas
+  const [width, height] = sizeOf(image).map((length) => Math.max(1, Math.round(length * part)));
+  const [columns, rows] = plan(width, height), wide = columns.length, tall = rows.length;
+  const whole = 2 ** 22; // columns, and for some models rows, are summed in integers and rounded to 8 bits, as PIL does it
+  for (const tap of rounded ? [...columns, ...rows] : columns) tap.weights = tap.weights.map((w) => Math.floor(w * whole + 0.5));
+  const start = rows[0].first, end = rows[tall - 1].first + rows[tall - 1].weights.length, narrow = new Uint8ClampedArray((end - start) * wide * 3);
+  let at = 0;
+  eachRow(image, width, height, start, end, model, (data, line) => {
     for (const { first, weights } of columns) {
       let r = whole / 2, g = r, b = r, from = line + first * 4;
       for (const w of weights) {
@@ -322,13 +391,13 @@ function pixelsOf(image, { input: [tall, wide, channels], resize, crop, bicubic,
       narrow[at++] = Math.floor(g / whole);
       narrow[at++] = Math.floor(b / whole);
     }
-  }
-  const pixels = new Float32Array(tall * wide * 3);
+  });
+  const pixels = new Float64Array(tall * wide * 3);
   rows.forEach(({ first, weights }, y) => weights.forEach((w, i) => {
     const line = (first - start + i) * wide * 3;
     for (let x = 0; x < wide * 3; x++) pixels[y * wide * 3 + x] += w * narrow[line + x];
   }));
-  if (bicubic) pixels.set(Uint8ClampedArray.from(pixels)); // it overshoots at edges
+  if (rounded) pixels.set(Uint8ClampedArray.from(pixels, (sum) => Math.floor(sum / whole + 0.5))); // the bicubic filter overshoots at edges
   return channels === 3 ? pixels : pixels.filter((_, i) => i % 3 === 0);
 }
 

@@ -11,11 +11,24 @@ import (
 func (w *writer) resize(in, out string, factor int) string {
 	by := float32(factor)
 	scales := w.vector(fmt.Sprint("scales/", factor), []float32{1, 1, by, by})
-	inputs := []string{in, "", scales}
-	if w.OpenCV { // its opset has no region between the two, but it reads the attributes of later ones
-		inputs = []string{in, scales}
+	if !w.OpenCV {
+		return w.node("Resize", []string{in, "", scales}, out, word("mode", "linear"), word("coordinate_transformation_mode", "half_pixel"))
 	}
-	return w.node("Resize", inputs, out, word("mode", "linear"), word("coordinate_transformation_mode", "half_pixel"))
+	// In opset 10, a linear Resize aligns the pixels' corners. For an even factor, repeating each pixel and then taking the mean over the width of one gives
+	// the same as between centres. That mean takes two steps, since its window ends in the middle of pixels. Padding does not count in it.
+	half := factor / 2
+	repeated := w.node("Resize", []string{in, scales}, out+"/repeated", word("mode", "nearest"))
+	between := w.node("AveragePool", []string{repeated}, out+"/between", integers("kernel_shape", factor, factor), integers("pads", half, half, half, half))
+	return w.node("AveragePool", []string{between}, out, integers("kernel_shape", 2, 2))
+}
+
+// pixelSoftmax writes the probabilities of each pixel of [N, classes, height, width]. Before opset 13, Softmax joins its axis with all later ones.
+func (w *writer) pixelSoftmax(in, out string) string {
+	if !w.OpenCV {
+		return w.node("Softmax", []string{in}, out, integer("axis", 1))
+	}
+	pixels := w.node("Transpose", []string{in}, out+"/logits", integers("perm", 0, 2, 3, 1))
+	return w.node("Transpose", []string{w.node("Softmax", []string{pixels}, out+"/pixels", integer("axis", 3))}, out, integers("perm", 0, 3, 1, 2))
 }
 
 // mapOutputs ends the file of a network with a decoder.
@@ -35,7 +48,7 @@ func (w *writer) mapOutputs(withLogits bool) {
 func (w *writer) masks(logits string, s graph.Shape) {
 	image := w.net.Values[0]
 	enlarged := []string{w.resize(logits, "enlarged", image.H/s.H)}
-	w.output(w.node("Softmax", enlarged, encode.Probabilities, integer("axis", 1)), batch, s.C, image.H, image.W)
+	w.output(w.pixelSoftmax(enlarged[0], encode.Probabilities), batch, s.C, image.H, image.W)
 	if !w.OpenCV {
 		largest := w.node("ArgMax", enlarged, "largest", integer("axis", 1), integer("keepdims", 0))
 		w.outputOf(w.node("Cast", []string{largest}, encode.Mask, integer("to", elementUint8)), elementUint8, batch, image.H, image.W)
