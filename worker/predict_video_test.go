@@ -4,7 +4,11 @@ import (
 	"bytes"
 	"context"
 	"encoding/csv"
+	"encoding/pem"
 	"io"
+	"log"
+	"net/http"
+	"net/http/httptest"
 	"path/filepath"
 	"reflect"
 	"slices"
@@ -79,6 +83,28 @@ func TestCameraTrapCard(t *testing.T) {
 	t.Setenv("PATH", "")
 	predictSays(t, `(?s)1.png\tempty.*install ffmpeg`, model, card)
 	failsWith(t, fails(predictCommand(), model, clip), "install ffmpeg")
+}
+
+func TestStreamFlags(t *testing.T) {
+	clip := read(t, visit(t, filepath.Join(t.TempDir(), "a.avi")))
+	camera := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write(clip) }))
+	camera.Config.ErrorLog = log.New(io.Discard, "", 0)
+	camera.StartTLS()
+	defer camera.Close()
+	certificate := filepath.Join(t.TempDir(), "camera.pem")
+	testfile.Write(t, certificate, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: camera.Certificate().Raw}))
+	failsWith(t, fails(predictCommand(), teacher, camera.URL, "--broken", "skip"), "--stream-ca")
+	failsWith(t, fails(predictCommand(), teacher, camera.URL, "--stream-ca", certificate, "--stream-verify=false"), "either")
+	for _, flag := range []string{"--stream-ca=" + certificate, "--stream-verify=false"} {
+		predictSays(t, `\t1 frame: `, teacher, camera.URL, flag, "--fps", "0.1")
+	}
+}
+
+func TestImagesInAPipeAreVideo(t *testing.T) {
+	lines, _, err := perform(predictCommand(), bytes.Repeat(square(t, 1), 20), teacher, "-", "--fps", "0.1")
+	if err != nil || !strings.Contains(lines, "\t1 frame: ") {
+		t.Errorf("%s%v", lines, err)
+	}
 }
 
 // interrupter presses Ctrl-C when it gets a line.
