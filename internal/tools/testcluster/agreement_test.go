@@ -101,7 +101,7 @@ func printedBy(t *testing.T, task, text string) (p prediction) {
 }
 
 // snapshots writes three images, none square or of a network's size. The first is a JPEG of 3 : 2 that a camera has stored on its side. The second is an
-// upright PNG with a transparent corner, and a gamma that browsers would apply. The third is a strip that students for masks and boxes see in tiles.
+// upright PNG with transparent stripes, and a gamma that browsers would apply. The third is a strip that students for masks and boxes see in tiles.
 func snapshots(t *testing.T) (turned, upright, strip string) {
 	photo, err := augment.Decode(testfile.Read(t, filepath.Join(testcluster.Root(), "augment/testdata/photo.jpg")), 3)
 	if err != nil {
@@ -117,7 +117,7 @@ func snapshots(t *testing.T) (turned, upright, strip string) {
 	const width, height = 97, 187 // the width shrinks more, so Pillow too resizes that first, and rounds alike
 	clipped := image.NewNRGBA(image.Rect(0, 0, width, height))
 	for i, opaque := 0, photo.Drawn(width, height); i < width*height; i++ {
-		if x, y := i%width, i/width; x >= 60 || y >= 110 {
+		if x, y := i%width, i/width; x/20%2 == 1 {
 			clipped.Set(x, y, opaque.At(x, y))
 		}
 	}
