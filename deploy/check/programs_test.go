@@ -39,7 +39,7 @@ func program(t *testing.T, name string) string {
 		if built.folder, built.err = os.MkdirTemp("", "pupil-check-"); built.err != nil {
 			return
 		}
-		build := exec.Command("go", "build", "-o", built.folder+"/", "./coordinator", "./worker")
+		build := exec.Command("go", "build", "-o", built.folder+"/", "-ldflags", "-s -w", "./coordinator", "./worker")
 		build.Dir, build.Env = root, append(os.Environ(), "CGO_ENABLED=0")
 		if out, err := build.CombinedOutput(); err != nil {
 			built.err = fmt.Errorf("%w\n%s", err, out)

@@ -26,7 +26,7 @@ import (
 func build(t *testing.T) map[string][]byte {
 	t.Helper()
 	folder := t.TempDir()
-	cmd := exec.Command("go", "build", "-o", folder+"/", "./coordinator", "./worker")
+	cmd := exec.Command("go", "build", "-o", folder+"/", "-ldflags", "-s -w", "./coordinator", "./worker")
 	cmd.Dir, cmd.Env = "../..", append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)

@@ -19,6 +19,7 @@ import (
 // meanwhile, as their own records show; then the coordinators come back with their folders and are told of what was done. Nobody
 // was given up, no step made again: the weights are those of the quiet run, in its first generation.
 func TestCoordinatorsGone(t *testing.T) {
+	t.Parallel()
 	const steps, alone = 120, 15
 	settings := []string{
 		"--set", "steps=120", "--set", "batch=16", "--set", "student.width=0.25", "--set", "dataset.test=", "--set", "checkpoint.every=20",

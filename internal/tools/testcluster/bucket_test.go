@@ -28,12 +28,19 @@ func awaitWorkers(c *testcluster.Cluster, n int) {
 	})
 }
 
+// withKeys returns this tree's programs with the keys of the test stores, and a cache of their own.
+func withKeys(t *testing.T) testcluster.Binaries {
+	t.Helper()
+	return testcluster.Build(t).With(append(teststore.Environment(), "PUPIL_CACHE_DIR="+t.TempDir())...)
+}
+
 // TestTrainFromABucket: the cluster has the keys and the client has none. A client that lost its folder picks the run up by its name.
 func TestTrainFromABucket(t *testing.T) {
+	t.Parallel()
 	store, images := teststore.MinIO(t), clothes(t, 30)
 	few, many := store.Upload(t, filepath.Join(images, "few/train"), "few"), store.Upload(t, filepath.Join(images, "many"), "many")
-	teststore.SetEnvironment(t)
-	c := testcluster.StartCoordinators(t, 1, "--storage", store.URL(t, "runs"))
+	b := withKeys(t)
+	c := testcluster.StartCoordinatorsOf(t, b, 1, "--storage", store.URL(t, "runs"))
 	c.StartWorker("w0")
 	c.StartWorker("w1")
 	awaitWorkers(c, 2)
@@ -42,8 +49,7 @@ func TestTrainFromABucket(t *testing.T) {
 	c.JSON(&made, "init", filepath.Join(images, "few"), jobFolder, "--for-cluster", "--minutes", "0.1", "--teacher", "none", "--start-from", "none")
 	c.JSON(&api.Run{}, "submit", made.Job, "--run", "from-a-url", "--wait", "--set", "steps=2", "--evaluate=false")
 
-	t.Setenv("PUPIL_S3_ACCESS_KEY", "")
-	t.Setenv("PUPIL_S3_SECRET_KEY", "")
+	c.Use(b.With("PUPIL_S3_ACCESS_KEY=", "PUPIL_S3_SECRET_KEY="))
 	teacher := filepath.Join(testcluster.Root(), "deploy/examples/fashion-teacher")
 	train := func(folder string) []string {
 		return []string{"train", few, folder, "--unlabelled", many, "--teacher", teacher, "--start-from", "none", "--for-cluster", "--run", "clothes", "--minutes", "0.1"}
@@ -111,6 +117,7 @@ func TestUploads(t *testing.T) {
 
 // TestChaosAroundTraining: faults while the workers pack or evaluate change no bit.
 func TestChaosAroundTraining(t *testing.T) {
+	t.Parallel()
 	folder := t.TempDir()
 	pack, faults := filepath.Join(folder, "pack.yaml"), filepath.Join(folder, "faults.yaml")
 	testfile.Write(t, pack, fmt.Appendf(nil, "{name: pack, dataset: {train: train}, pack: {images: %q}}", filepath.Join(clothes(t, 90), "few")))

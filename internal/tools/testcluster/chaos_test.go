@@ -7,8 +7,10 @@ import (
 	"fmt"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"pupil/coordinator/chaos"
@@ -17,10 +19,30 @@ import (
 	"pupil/internal/tools/teststore"
 )
 
-// TestDemoChaos strikes workers, the leader and the broker of a cluster of three coordinators while it trains, with the
-// product's own command. The weights must be those of the quiet run.
+// TestDemoChaos strikes two clusters at once. Their jobs are fitted to outlast their schedules, which needs a steady pace, so each has
+// a core of its own and no other test runs meanwhile.
 func TestDemoChaos(t *testing.T) {
-	r := strike(t, `
+	teststore.SetEnvironment(t)
+	cores := someCores(t)
+	var both sync.WaitGroup
+	both.Go(func() { t.Run("processes", func(t *testing.T) { strikeProcesses(t, cores[0]) }) })
+	if len(cores) == 1 {
+		both.Wait()
+	}
+	t.Run("store", func(t *testing.T) { strikeStore(t, cores[len(cores)-1]) })
+	both.Wait()
+}
+
+// someCores are the numbers of cores that this process may use: at least two, unless it has only one.
+func someCores(t *testing.T) []string {
+	_, allowed, _ := strings.Cut(string(testfile.Read(t, "/proc/self/status")), "Cpus_allowed_list:")
+	allowed, _, _ = strings.Cut(allowed, "\n")
+	return regexp.MustCompile(`\d+`).FindAllString(allowed, -1)
+}
+
+// strikeProcesses strikes workers, the leader and the broker of a cluster of three coordinators while it trains.
+func strikeProcesses(t *testing.T, core string) {
+	r := strike(t, core, `
 faults:
   - {at: 1s, do: kill, whom: worker, for: 1s}
   - {at: 3s, do: kill, whom: leader, for: 1s}
@@ -50,7 +72,7 @@ faults:
 
 // TestPartitions strikes the links between hosts of their own, network namespaces. It needs root, and ip, tc and nft.
 func TestPartitions(t *testing.T) {
-	r := strike(t, `
+	r := strike(t, someCores(t)[0], `
 seed: 3
 faults:
   - {at: 1s, do: cut, whom: leader, for: 4s}
@@ -58,7 +80,7 @@ faults:
   - {at: 12s, do: part, whom: hosts, for: 2s}
   - {at: 16s, do: lose, whom: broker, for: 2s}
   - {at: 19s, do: slow, whom: broker, for: 2s}
-`+bucketFaults("17s"), "--netns", "--workers", "2", "--set", "steps=200")
+`+bucketFaults("17s"), "--netns", "--workers", "2", "--set", "steps=100")
 	if r.Faults < 3 {
 		t.Errorf("%+v", r)
 	}
@@ -68,13 +90,12 @@ faults:
 	}
 }
 
-// TestDemoChaosStore strikes a run whose checkpoints are on an S3-compatible store, and the way to it. Then it strikes one in a folder,
+// strikeStore strikes a run whose checkpoints are on an S3-compatible store, and the way to it. Then it strikes one in a folder,
 // which is compared with the same quiet run.
-func TestDemoChaosStore(t *testing.T) {
-	teststore.SetEnvironment(t)
+func strikeStore(t *testing.T, core string) {
 	server := teststore.Versity(t)
 	report := filepath.Join(t.TempDir(), "report.json")
-	r := strike(t, `
+	r := strike(t, core, `
 faults:
   - {at: 0s, do: fail, whom: bucket, for: 2s}
   - {at: 3s, do: full, whom: bucket, for: 3s}
@@ -88,7 +109,7 @@ faults:
 	if r.Faults < 6 {
 		t.Errorf("%+v", r)
 	}
-	again := strike(t, "faults: [{at: 1s, do: kill, whom: worker, for: 1s}]", "--workers", "2", "--fit-steps", "--quiet", report)
+	again := strike(t, core, "faults: [{at: 1s, do: kill, whom: worker, for: 1s}]", "--workers", "2", "--fit-steps", "--quiet", report)
 	if again.QuietFrom != report || again.SHA256 != r.SHA256 {
 		t.Errorf("%+v", again)
 	}
@@ -131,12 +152,15 @@ type injected struct {
 	Skipped string `json:"skipped"`
 }
 
-// strike runs a short job under a schedule, with the product's own command. The result must be that of the quiet run.
-func strike(t *testing.T, schedule string, flags ...string) (r chaosReport) {
+// strike runs a short job under a schedule, with the product's own command, and requires the result of the quiet run. The job takes all
+// the processor time that it can get for as long as the schedule lasts, so it gets one core.
+func strike(t *testing.T, core, schedule string, flags ...string) (r chaosReport) {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "faults.yaml")
 	testfile.Write(t, file, []byte(schedule))
-	cmd := exec.CommandContext(t.Context(), testcluster.Build(t).Coordinator, append([]string{
+	b := testcluster.Build(t).With("GOMAXPROCS=2") // so that goroutines still interleave freely
+	cmd := b.Command(t.Context(), "taskset", append([]string{
+		"--cpu-list", core, b.Coordinator,
 		"chaos", demo, "--schedule", file, "--json", "--folder", filepath.Join(t.TempDir(), "chaos"), "--set", "batch=64", "--set", "student.width=0.25", "--set", "dataset.test=", "--set", "checkpoint.every=20",
 	}, flags...)...)
 	cmd.Dir = testcluster.Root()

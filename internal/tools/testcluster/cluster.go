@@ -53,8 +53,7 @@ func StartCluster(t testing.TB, n int, serve ...string) *Cluster {
 // StartClusterOf is StartCluster with other binaries.
 func StartClusterOf(t testing.TB, b Binaries, n int, serve ...string) *Cluster {
 	t.Helper()
-	c := newCluster(t, n, serve)
-	c.b = b
+	c := newCluster(t, b, n, serve)
 	c.BrokerURL = "nats://" + freeport.Loopback(t)
 	c.StartBroker()
 	c.startNodes()
@@ -64,7 +63,13 @@ func StartClusterOf(t testing.TB, b Binaries, n int, serve ...string) *Cluster {
 // StartCoordinators starts n coordinators with brokers within them, with more arguments.
 func StartCoordinators(t testing.TB, n int, serve ...string) *Cluster {
 	t.Helper()
-	c := newCluster(t, n, serve)
+	return StartCoordinatorsOf(t, Build(t), n, serve...)
+}
+
+// StartCoordinatorsOf is StartCoordinators with other binaries.
+func StartCoordinatorsOf(t testing.TB, b Binaries, n int, serve ...string) *Cluster {
+	t.Helper()
+	c := newCluster(t, b, n, serve)
 	for range n {
 		c.Brokers, c.routes = append(c.Brokers, freeport.Loopback(t)), append(c.routes, freeport.Loopback(t))
 	}
@@ -72,9 +77,9 @@ func StartCoordinators(t testing.TB, n int, serve ...string) *Cluster {
 	return c
 }
 
-func newCluster(t testing.TB, n int, serve []string) *Cluster {
+func newCluster(t testing.TB, b Binaries, n int, serve []string) *Cluster {
 	t.Helper()
-	c := &Cluster{t: t, b: Build(t), Folder: t.TempDir(), serve: serve, Nodes: make([]*Process, n)}
+	c := &Cluster{t: t, b: b, Folder: t.TempDir(), serve: serve, Nodes: make([]*Process, n)}
 	var peers []string
 	for i := range n {
 		c.raft, c.APIs = append(c.raft, freeport.Loopback(t)), append(c.APIs, "http://"+freeport.Loopback(t))

@@ -51,9 +51,8 @@ func unpack(t *testing.T, file string) map[string]string {
 // TestDiagnose packs a cluster, one of whose coordinators has died: the archive has what is known of all others, names
 // what it has not, and holds no secret.
 func TestDiagnose(t *testing.T) {
-	t.Setenv("PUPIL_S3_ACCESS_KEY", "hunter5")
-	t.Setenv("AWS_SECRET_ACCESS_KEY", "hunter6")
-	c := testcluster.StartCluster(t, 3)
+	t.Parallel()
+	c := testcluster.StartClusterOf(t, testcluster.Build(t).With("PUPIL_S3_ACCESS_KEY=hunter5", "AWS_SECRET_ACCESS_KEY=hunter6"), 3)
 	c.StartWorker("w0")
 	s := until(t, c, func(s status) bool { return len(s.Workers) == 1 })
 	dead := slices.IndexFunc(c.Nodes, func(n *testcluster.Process) bool { return n.Name != s.Leader })

@@ -94,6 +94,7 @@ func TestPhoneImages(t *testing.T) {
 
 // TestTransparentPhoneImages: the background shows through them as through a PNG. One of too many pixels is not converted.
 func TestTransparentPhoneImages(t *testing.T) {
+	t.Parallel()
 	encoder, root := script(t, "heif"), t.TempDir()
 	m := image.NewNRGBA(image.Rect(0, 0, 128, 64))
 	for i := range 64 * 64 {

@@ -20,7 +20,7 @@ func TestInstalled(t *testing.T) {
 		t.Helper()
 		cmd := exec.CommandContext(t.Context(), name, args...)
 		cmd.Dir = testcluster.Root()
-		cmd.Env = append(cmd.Environ(), "DPKG_DEB_COMPRESSOR_LEVEL=0") // the usual one takes a minute
+		cmd.Env = append(cmd.Environ(), "DPKG_DEB_COMPRESSOR_LEVEL=0", "GZIP_LEVEL=1") // the usual ones take over a minute
 		if out, err := cmd.CombinedOutput(); err != nil {
 			t.Fatalf("%s %v: %v\n%s", name, args, err, out)
 		}

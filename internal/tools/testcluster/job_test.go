@@ -52,6 +52,7 @@ func TestSameWeightsForAnyCluster(t *testing.T) {
 // own. How many steps these take depends on the machine, so the run goes on until it is stopped. Its learning rate is constant, which
 // makes it comparable with a run that ends at that step.
 func TestDataPlanes(t *testing.T) {
+	t.Parallel()
 	const endless = 1_000_000
 	args := func(t *testing.T, steps int, flags ...string) []string {
 		return short(t, steps, append(flags, "--workers", "3", "--set", "schedule={name: constant, warmup: 0}", "--set", "collapse.used_classes=0")...)
@@ -123,6 +124,7 @@ func TestResumeGivesTheSameWeights(t *testing.T) {
 // place, and the weights are those of the quiet run. When none is left and none shall follow, the job ends with a clear
 // message, and can be resumed.
 func TestKilledWorker(t *testing.T) {
+	t.Parallel()
 	const steps = 30
 	want := quiet(t, shortened(steps)...)
 

@@ -75,6 +75,7 @@ func writeLayouts(t *testing.T, root string) {
 
 // TestEveryCommandReadsEveryLayout: all commands find the same labels, however they are given.
 func TestEveryCommandReadsEveryLayout(t *testing.T) {
+	t.Parallel()
 	b, root, model := testcluster.Build(t), t.TempDir(), filepath.Join(testcluster.Root(), "deploy/examples/fashion-teacher")
 	writeLayouts(t, root)
 	for given, c := range map[string]struct{ unlabelled, test int }{

@@ -85,6 +85,7 @@ func TestSharedLook(t *testing.T) {
 
 // TestLookChaos: faults during the look change no bit.
 func TestLookChaos(t *testing.T) {
+	t.Parallel()
 	job, _ := headJob(t)
 	faults := filepath.Join(t.TempDir(), "faults.yaml")
 	testfile.Write(t, faults, []byte("faults: [{at: 0s, do: kill, whom: worker-0, for: 100ms}, {at: 0s, do: join}]"))

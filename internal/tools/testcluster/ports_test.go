@@ -17,6 +17,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -32,20 +33,20 @@ import (
 // is: in HTTP, as a NATS client and as a coordinator. None answers more than that it does not know him. So it is with a broker
 // by itself, and with one in each coordinator.
 func TestPorts(t *testing.T) {
+	t.Parallel()
 	for _, x := range []struct {
 		name  string
-		start func(testing.TB, int, ...string) *testcluster.Cluster
+		start func(testing.TB, testcluster.Binaries, int, ...string) *testcluster.Cluster
 		nodes int
 		serve []string
 		ports map[string]int
 	}{
-		{"broker", testcluster.StartCluster, 1, []string{"--data-plane", "mesh"}, map[string]int{"broker": 1, "c0": 2, "w0": 1, "w1": 1}},
-		{"coordinators", testcluster.StartCoordinators, 3, nil, map[string]int{"c0": 4, "c1": 4, "c2": 4, "w0": 1, "w1": 1}},
+		{"broker", testcluster.StartClusterOf, 1, []string{"--data-plane", "mesh"}, map[string]int{"broker": 1, "c0": 2, "w0": 1, "w1": 1}},
+		{"coordinators", testcluster.StartCoordinatorsOf, 3, nil, map[string]int{"c0": 4, "c1": 4, "c2": 4, "w0": 1, "w1": 1}},
 	} {
 		t.Run(x.name, func(t *testing.T) {
-			teststore.SetEnvironment(t)
 			store := teststore.Versity(t)
-			c := x.start(t, x.nodes, append(x.serve, "--log-level", "debug")...)
+			c := x.start(t, withKeys(t), x.nodes, append(x.serve, "--log-level", "debug")...)
 			all := append([]*testcluster.Process{
 				c.StartWorker("w0", "--log-level", "debug"), // they listen for each other by themselves
 				c.StartWorker("w1", "--log-level", "debug"),
@@ -60,15 +61,19 @@ func TestPorts(t *testing.T) {
 			if len(all) != len(x.ports) {
 				t.Errorf("%d processes", len(all))
 			}
+			var asking sync.WaitGroup // most of the time goes on waiting for ports that stay silent
 			for _, p := range all {
 				ports := listening(t, p.Cmd.Process.Pid)
 				if want := x.ports[p.Name]; len(ports) != want {
 					t.Errorf("%s listens on the ports %v; want %d", p.Name, ports, want)
 				}
 				for _, port := range ports {
-					t.Run(p.Name+"/"+strconv.Itoa(port), func(t *testing.T) { strange(t, "127.0.0.1:"+strconv.Itoa(port)) })
+					asking.Go(func() {
+						t.Run(p.Name+"/"+strconv.Itoa(port), func(t *testing.T) { strange(t, "127.0.0.1:"+strconv.Itoa(port)) })
+					})
 				}
 			}
+			asking.Wait()
 			until(t, c, func(s status) bool { return len(s.Runs[0].Checkpoints) > 0 }) // the store's keys were used
 			noSecrets(t, c)
 		})

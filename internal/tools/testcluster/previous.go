@@ -20,10 +20,14 @@ var Released = []string{
 	"5ac5353c79d5b9c8f56e1574cd12975221d671fd",
 }
 
-// EachPrevious runs a subtest with the binaries of each release, or of the commit that PUPIL_PREVIOUS names.
+// EachPrevious runs a subtest with the binaries of the oldest and of the newest release, with PUPIL_SOAK set of each release, or of the
+// commit that PUPIL_PREVIOUS names.
 func EachPrevious(t *testing.T, test func(t *testing.T, previous Binaries)) {
 	t.Helper()
-	commits := Released
+	commits := []string{Released[0], Released[len(Released)-1]}
+	if os.Getenv("PUPIL_SOAK") != "" {
+		commits = Released
+	}
 	if other := os.Getenv("PUPIL_PREVIOUS"); other != "" {
 		commits = []string{other}
 	}
@@ -48,13 +52,12 @@ func Previous(t testing.TB, name string) Binaries {
 		if out, err := exec.Command("tar", "-xf", filepath.Join(tree, "tree.tar"), "-C", tree).CombinedOutput(); err != nil {
 			return fmt.Errorf("the tree of %s: %w\n%s", commit, err, out)
 		}
-		_, err := buildFrom(tree, into, commit[:7])
-		return err
+		return buildFrom(tree, into, commit[:7])
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	return Binaries{Coordinator: filepath.Join(folder, "coordinator"), Worker: filepath.Join(folder, "worker")}
+	return binariesIn(folder)
 }
 
 func git(args ...string) (string, error) {

@@ -37,7 +37,7 @@ func TestSupervised(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			args := func(workers string) []string {
 				return append([]string{
-					"--set", "dataset={train: fashion-mnist/train, test: ''}", "--set", "epochs=0", "--set", "steps=" + strconv.Itoa(steps), "--set", "batch=64", "--set", "evaluate.bank=1",
+					"--set", "dataset={train: fashion-mnist/train, test: ''}", "--set", "epochs=0", "--set", "steps=" + strconv.Itoa(steps), "--set", "batch=32", "--set", "evaluate.bank=1",
 					"--storage", filepath.Join(t.TempDir(), "run"), "--workers", workers,
 				}, settings...)
 			}

@@ -1,7 +1,8 @@
 // Package testcluster runs the real binaries for tests: it builds them once for a test process and starts jobs with
 // them, as a user would.
 //
-// Its tests that strike processes or measure them run one at a time. The others call t.Parallel.
+// Its tests that measure processes, keep to a schedule or set the environment of their own process run one at a time. The others call
+// t.Parallel.
 package testcluster
 
 import (
@@ -19,6 +20,7 @@ import (
 	"testing"
 	"time"
 
+	"pupil/internal/base/system"
 	"pupil/internal/featurecache"
 	"pupil/internal/tools/testlimit"
 )
@@ -36,25 +38,53 @@ func (b Binaries) With(variables ...string) Binaries {
 	return b
 }
 
-// Command prepares a run of b.Coordinator or b.Worker, in their environment.
+// Command prepares a run of a program, such as b.Worker, in the environment of these binaries.
 func (b Binaries) Command(ctx context.Context, program string, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, program, args...)
 	cmd.Env = append(os.Environ(), b.environment...)
 	return cmd
 }
 
-var build = sync.OnceValues(func() (Binaries, error) {
-	dir, err := os.MkdirTemp("", "pupil-bin-")
-	if err != nil {
+// scratch is the folder of this process's binaries and feature cache; "" until they are built.
+var scratch string
+
+var build = sync.OnceValues(func() (_ Binaries, err error) {
+	if scratch, err = os.MkdirTemp("", "pupil-bin-"); err != nil {
 		return Binaries{}, err
 	}
-	if err := os.Setenv(featurecache.FolderVariable, filepath.Join(dir, "features")); err != nil { // not the user's
+	if err := os.Setenv(featurecache.FolderVariable, filepath.Join(scratch, "features")); err != nil { // not the user's
 		return Binaries{}, err
 	}
-	return buildFrom(Root(), dir, "")
+	return binariesIn(scratch), copyCurrent(scratch)
 })
 
-func buildFrom(tree, dir, version string) (Binaries, error) {
+func binariesIn(folder string) Binaries {
+	return Binaries{Coordinator: filepath.Join(folder, "coordinator"), Worker: filepath.Join(folder, "worker")}
+}
+
+// copyCurrent puts this tree's binaries into a folder. All test processes build them in bin/tests, where Go links them only after a change.
+func copyCurrent(into string) error {
+	shared := filepath.Join(Root(), "bin", "tests")
+	if err := os.MkdirAll(shared, 0o755); err != nil {
+		return err
+	}
+	lock, err := os.Create(shared + ".lock")
+	if err != nil {
+		return err
+	}
+	defer lock.Close()
+	if err := system.Lock(lock, true); err != nil {
+		return err
+	}
+	if err := buildFrom(Root(), shared, ""); err != nil {
+		return err
+	}
+	syscall.ForkLock.RLock() // a child that inherited a binary while it is written would keep it from being run
+	defer syscall.ForkLock.RUnlock()
+	return os.CopyFS(into, os.DirFS(shared))
+}
+
+func buildFrom(tree, dir, version string) error {
 	flags := "-s -w" // as `make build` links them
 	if version != "" {
 		flags += " -X pupil/internal/base/version.version=" + version
@@ -62,11 +92,11 @@ func buildFrom(tree, dir, version string) (Binaries, error) {
 	}
 	cmd := exec.Command("go", "build", "-o", dir+string(filepath.Separator), "-ldflags", flags, "./coordinator", "./worker")
 	cmd.Dir = tree
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
+	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOGC=400") // the compiler is faster with more memory
 	if out, err := cmd.CombinedOutput(); err != nil {
-		return Binaries{}, fmt.Errorf("build the binaries: %w\n%s", err, out)
+		return fmt.Errorf("build the binaries: %w\n%s", err, out)
 	}
-	return Binaries{Coordinator: filepath.Join(dir, "coordinator"), Worker: filepath.Join(dir, "worker")}, nil
+	return nil
 }
 
 // Build returns the binaries of this tree, built at the first call.
@@ -81,8 +111,8 @@ func Build(t testing.TB) Binaries {
 
 // Clean removes what Build made. Call it at the end of TestMain.
 func Clean() {
-	if b, err := build(); err == nil {
-		os.RemoveAll(filepath.Dir(b.Worker))
+	if scratch != "" {
+		os.RemoveAll(scratch)
 	}
 }
 

@@ -116,16 +116,19 @@ func attributes(list []*common.KeyValue) map[string]string {
 // TestTracing trains with a collector: every fourth step is one trace of all processes. One that fails holds nothing up, and
 // changes no bit.
 func TestTracing(t *testing.T) {
+	t.Parallel()
 	const steps = "12"
 	r := &receiver{came: make(chan struct{}, 1)}
 	server := httptest.NewServer(r)
 	defer server.Close()
-	t.Setenv("OTEL_BSP_SCHEDULE_DELAY", "100")          // ms that spans are gathered
-	t.Setenv("OTEL_EXPORTER_OTLP_ENDPOINT", server.URL) // for the coordinator and one worker
-	c := testcluster.StartCoordinators(t, 1, "--trace-every", "4")
-	t.Setenv("OTEL_EXPORTER_OTLP_ENDPOINT", "")
+	b := testcluster.Build(t).With(
+		"OTEL_BSP_SCHEDULE_DELAY=100",             // ms that spans are gathered
+		"OTEL_EXPORTER_OTLP_ENDPOINT="+server.URL, // for the coordinator and one worker
+	)
+	c := testcluster.StartCoordinatorsOf(t, b, 1, "--trace-every", "4")
+	c.Use(b.With("OTEL_EXPORTER_OTLP_ENDPOINT="))
 	processes := []*testcluster.Process{c.StartWorker("w0", "--trace-otlp", server.URL, "--trace-every", "4")}
-	t.Setenv("OTEL_EXPORTER_OTLP_ENDPOINT", server.URL)
+	c.Use(b)
 	processes = append(processes, c.StartWorker("w1", "--trace-every", "4"), c.Nodes[0])
 	submit := func(run string) {
 		c.JSON(&struct{}{}, "submit", demo, "--run", run, "--workers", "2", "--min-workers", "2", "--set", "steps="+steps, "--set", "batch=64",

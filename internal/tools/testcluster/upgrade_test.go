@@ -27,7 +27,7 @@ func quiet(t *testing.T, settings ...string) string {
 	defer quietRuns.Unlock()
 	key := strings.Join(settings, " ")
 	if quietRuns.weights[key] == "" {
-		s := testcluster.Run(t, demo, append(settings, "--set", "evaluate.bank=1", "--workers", "1", "--storage", t.TempDir()+"/run")...)
+		s := testcluster.Run(t, demo, append(settings, "--set", "evaluate.bank=1", "--set", "evaluate.baselines=false", "--workers", "1", "--storage", t.TempDir()+"/run")...)
 		quietRuns.weights[key] = s.WeightsSHA256
 	}
 	return quietRuns.weights[key]
@@ -47,7 +47,7 @@ type upgrade struct {
 
 // endless is a job that no test sees the end of.
 var endless = []string{
-	"--set", "steps=100000", "--set", "batch=64", "--set", "student.width=0.25", "--set", "dataset.test=",
+	"--set", "steps=100000", "--set", "batch=32", "--set", "student.width=0.25", "--set", "dataset.test=",
 	"--set", "checkpoint.every=5", "--set", "checkpoint.keep_every=5",
 }
 
@@ -105,11 +105,15 @@ func (u *upgrade) goesOn(when string) {
 	}
 }
 
-// TestRollingUpgrade replaces each release's programs by this tree's while a run continues, so that workers of both meet coordinators of both; with
+// TestRollingUpgrade replaces a release's programs by this tree's while a run continues, so that workers of both meet coordinators of both; with
 // PUPIL_SOAK set also in the other orders, and back. The run's checkpoints are those of a run that nothing disturbs.
-func TestRollingUpgrade(t *testing.T) { testcluster.EachPrevious(t, rollingUpgrade) }
+func TestRollingUpgrade(t *testing.T) {
+	t.Parallel()
+	testcluster.EachPrevious(t, rollingUpgrade)
+}
 
 func rollingUpgrade(t *testing.T, before testcluster.Binaries) {
+	t.Parallel()
 	next := testcluster.Build(t)
 	oldVersion, oldNumerics := before.Version(t)
 	newVersion, newNumerics := next.Version(t)
@@ -148,16 +152,16 @@ func rollingUpgrade(t *testing.T, before testcluster.Binaries) {
 			u.JSON(&s, "status")
 			steps := s.Runs[0].Checkpoints
 			u.Do("cancel", "one") // it has shown what it can
-			asUndisturbed(t, filepath.Join(u.Folder, "runs", "one"), steps[len(steps)-1])
+			asUndisturbed(t, next, filepath.Join(u.Folder, "runs", "one"), steps[len(steps)-1])
 		})
 	}
 }
 
 // asUndisturbed wants a checkpoint of endless to have the same parts as that of one worker alone.
-func asUndisturbed(t *testing.T, run string, step int) {
+func asUndisturbed(t *testing.T, b testcluster.Binaries, run string, step int) {
 	t.Helper()
 	alone := filepath.Join(t.TempDir(), "run")
-	testcluster.Start(t, demo, append(endless, "--workers", "1", "--storage", alone)...)
+	b.Start(t, testcluster.Root(), demo, append(endless, "--workers", "1", "--storage", alone)...)
 	folder := ""
 	for at := 5; at <= step; at += 5 {
 		folder = filepath.Join("checkpoints", fmt.Sprintf("%08d", at))
@@ -196,6 +200,7 @@ func asUndisturbed(t *testing.T, run string, step int) {
 
 // TestUpgradeWithNewJobKey: a job with a key that the first release does not know waits until all coordinators do, and goes to workers that do.
 func TestUpgradeWithNewJobKey(t *testing.T) {
+	t.Parallel()
 	before, next := testcluster.Previous(t, testcluster.Released[0]), testcluster.Build(t)
 	c := testcluster.StartClusterOf(t, before, 3)
 	c.StartWorker("old")
@@ -223,6 +228,7 @@ func TestUpgradeWithNewJobKey(t *testing.T) {
 // TestUpgradeWithNewJobValue: a job with values that b87f006 knows and does not announce is taken while a coordinator of it is there, and goes to
 // its worker, not to one of the release before.
 func TestUpgradeWithNewJobValue(t *testing.T) {
+	t.Parallel()
 	first, second, next := testcluster.Previous(t, testcluster.Released[0]), testcluster.Previous(t, testcluster.Released[1]), testcluster.Build(t)
 	c := testcluster.StartClusterOf(t, next, 3)
 	var s status

@@ -31,11 +31,11 @@ func TestMain(m *testing.M) {
 const demo = "deploy/examples/fashion.yaml"
 
 // shortened is that job with few steps, of 64 images in 8 lanes. Its epoch has 93 steps; the tests that stop do so in
-// the middle of one. It leaves no classifier, since fitting one takes longer.
+// the middle of one. It leaves no classifier and measures no baselines, since either takes longer than the steps.
 func shortened(steps int) []string {
 	return []string{
 		"--set", "steps=" + strconv.Itoa(steps), "--set", "batch=64", "--set", "student.width=0.25",
-		"--set", "dataset.test=", "--set", "checkpoint.every=5", "--set", "evaluate.bank=1",
+		"--set", "dataset.test=", "--set", "checkpoint.every=5", "--set", "evaluate.bank=1", "--set", "evaluate.baselines=false",
 	}
 }
 
@@ -59,7 +59,7 @@ func TestJob(t *testing.T) {
 	}
 	weights := map[string]string{}
 	testfile.JSON(t, data, &weights)
-	s := testcluster.Run(t, demo, short(t, 12, "--workers", "2")...)
+	s := testcluster.Run(t, demo, short(t, 12, "--workers", "2", "--set", "evaluate.baselines=true")...)
 	if *update {
 		weights[kernel.Class()] = s.WeightsSHA256
 		if data, err = json.MarshalIndent(weights, "", "\t"); err == nil {
