@@ -26,6 +26,10 @@ export ORT_DISABLE_TELEMETRY := 1
 export GOFLAGS := $(GOFLAGS) -trimpath -gcflags=all=-dwarf=false -vet=off
 # Compilers and linters are faster with more memory.
 ROOMY := GOGC=400
+# The tests themselves, and the programs that they start, run with the usual memory.
+TEST  := $(ROOMY) $(GO) test -exec 'env -u GOGC'
+# Other people's packages compile a third faster without inlining. Builds that share none of them with the programs use this.
+QUICK := -gcflags='all=-l -dwarf=false' -gcflags=std=-dwarf=false -gcflags=pupil/...=-dwarf=false
 
 .PHONY: help
 help: ## list the targets
@@ -33,7 +37,7 @@ help: ## list the targets
 
 .PHONY: build
 build: ## build both programs into bin/
-	$(GO) build -trimpath -ldflags '$(LDFLAGS)' -o $(BIN)/ ./coordinator ./worker
+	$(ROOMY) $(GO) build -trimpath -ldflags '$(LDFLAGS)' -o $(BIN)/ ./coordinator ./worker
 
 .PHONY: demo
 demo: build ## train a student on the example images with two workers
@@ -45,7 +49,7 @@ demo-cluster: build ## train on three coordinators, three workers and MinIO, kil
 
 .PHONY: test
 test: ## test all packages, including a short job with two workers
-	@.ci/test $(GO) test -timeout 10m ./...
+	@.ci/test env $(TEST) -timeout 10m ./...
 
 # How long each fuzzer runs.
 FUZZTIME ?= 30s
@@ -61,15 +65,15 @@ lint: $(GOFUMPT) $(STATICCHECK) ## check formatting, static analysis, generated 
 	.ci/scripts
 	$(ROOMY) $(GO) vet -tags e2e,profile,emulated ./...
 	$(ROOMY) $(STATICCHECK) -tags e2e,profile,emulated ./...
-	GOARCH=arm64 $(GO) vet ./internal/kernel/...
+	GOARCH=arm64 $(ROOMY) $(GO) vet ./internal/kernel/...
 	$(GO) mod tidy -diff
-	.ci/generated
+	$(ROOMY) .ci/generated
 	$(GO) run ./internal/tools/licences --check
 	$(ROOMY) $(GO) test -count=1 -timeout 1h -tags e2e -run TestPlatforms ./internal/tools/lint
 
 .PHONY: api
 api: $(APIDIFF) ## check that the Go API is compatible with the last release (ARGS=record after a release)
-	.ci/api $(APIDIFF) $(ARGS)
+	$(ROOMY) .ci/api $(APIDIFF) $(ARGS)
 
 NOASM := -tags noasm ./internal/kernel/... ./internal/net/... ./worker/nn/...
 
@@ -79,11 +83,11 @@ TWINS := LikeGo|Fixed|Extremes|Activation|^Test(Depthwise|DepthwiseTiles|BatchNo
 # make race runs TestShare with the plain Go kernels.
 .PHONY: check
 check: lint api ## lint, check the Go API, test the plain Go kernels, alert rules and Helm chart, and look for races
-	$(GO) test -skip '^TestShare$$' $(NOASM)
+	$(TEST) -skip '^TestShare$$' $(NOASM)
 	.ci/twins '$(TWINS)'
 	rm -rf $(BIN)/scrapes && mkdir -p $(BIN)/scrapes
-	PUPIL_SCRAPES=$(CURDIR)/$(BIN)/scrapes $(GO) test -count=1 -tags e2e -run 'Metrics$$' ./internal/tools/testcluster
-	cd deploy/prometheus/_check && $(GO) run . ../pupil-alerts.yaml ../../grafana/pupil.json ../../../$(BIN)/scrapes
+	PUPIL_SCRAPES=$(CURDIR)/$(BIN)/scrapes $(TEST) -count=1 -tags e2e -run 'Metrics$$' ./internal/tools/testcluster
+	cd deploy/prometheus/_check && $(GO) run $(QUICK) . ../pupil-alerts.yaml ../../grafana/pupil.json ../../../$(BIN)/scrapes
 	$(MAKE) chart
 	$(MAKE) race
 
@@ -98,19 +102,16 @@ test-arm64: ## compare arm64 with amd64 under QEMU, from kernels to clusters, an
 format: $(GOFUMPT) ## format the Go files
 	git ls-files '*.go' | xargs $(GOFUMPT) -w
 
-# The Kubernetes client is large and barely used, and compiles faster without inlining.
-CHART := -gcflags='k8s.io/...=-l -dwarf=false' ./...
-
 .PHONY: chart
 chart: ## test the Helm chart, container images, compose file and systemd units
 	@command -v systemd-analyze >/dev/null || .ci/apt systemd
-	cd deploy/check && $(GO) mod tidy -diff && $(ROOMY) $(GO) vet $(CHART) && $(GO) test -count=1 -timeout 15m $(CHART)
-	cd deploy/images && $(GO) mod tidy -diff && $(GO) vet ./... && $(GO) test -count=1 ./...
+	cd deploy/check && $(GO) mod tidy -diff && $(ROOMY) $(GO) vet $(QUICK) ./... && $(TEST) -count=1 -timeout 15m $(QUICK) ./...
+	cd deploy/images && $(GO) mod tidy -diff && $(ROOMY) $(GO) vet ./... && $(TEST) -count=1 ./...
 
 # The race detector skips single-goroutine packages, and tests that differ from others only numerically.
 SEQUENTIAL := machine|scaling|audit|authority|cluster|job|recipe|view|archive|labels|location|pickle|safetensors|tfjs|torchfile|weights|plain|table|verdict
 NUMERIC    := ^Test(Learning|OverClustering|LargeIsStored|LargeIsDamaged|Wire16|AverageAndClip|Plateau|PlanDoesNotMatterInAnyKernel)$$
-RACE        = -race -tags e2e $$($(GO) list ./allreduce/... ./storage/... ./worker/feed ./worker/train ./worker/student/... ./worker/agent \
+RACE        = -race $(QUICK) -tags e2e $$($(GO) list ./allreduce/... ./storage/... ./worker/feed ./worker/train ./worker/student/... ./worker/agent \
 	./coordinator/... ./loss/... ./internal/data/source ./internal/album | grep -Ev '/($(SEQUENTIAL))$$')
 GCC        := command -v gcc >/dev/null || .ci/apt gcc libc6-dev
 
@@ -118,16 +119,19 @@ GCC        := command -v gcc >/dev/null || .ci/apt gcc libc6-dev
 .PHONY: race
 race: ## test concurrent packages under the race detector (installs gcc)
 	@$(GCC)
-	CGO_ENABLED=1 $(GO) test -timeout 15m -skip 'MinIO|$(NUMERIC)' $(RACE)
-	CGO_ENABLED=1 $(GO) test -race -tags noasm -run 'Share|Divide' ./internal/kernel
+	CGO_ENABLED=1 $(TEST) -timeout 15m -skip 'MinIO|$(NUMERIC)' $(RACE)
+	CGO_ENABLED=1 $(TEST) -race $(QUICK) -tags noasm -run 'Share|Divide' ./internal/kernel
+
+# The tests in testcluster that need no build tag, as alternatives of a pattern.
+UNTAGGED = $(shell grep -L '^//go:build' internal/tools/testcluster/*_test.go | xargs sed -n 's/^func \(Test[A-Za-z0-9_]*\).*/\1/p' | paste -sd '|' -)
 
 # The skipped tests run in make test, check, upgrades or partitions.
 .PHONY: e2e
 e2e: build ## run the end-to-end tests: clusters, faults, S3, guides, exports and web pages (as root, also partitions)
-	$(GO) test -count=1 -timeout 55m -tags e2e -skip 'Partitions|ClusterGuide|Upgrade|Metrics$$|^Test(Job|Specimens|Surface|TooLarge|Large)$$' -v ./internal/tools/testcluster
+	$(TEST) -count=1 -timeout 55m -tags e2e -skip 'Partitions|ClusterGuide|Upgrade|Metrics$$|^($(UNTAGGED))$$' -v ./internal/tools/testcluster
 	@$(MAKE) upgrades
 	@if test "$$(id -u)" = 0; then $(MAKE) partitions; else echo "not root: partitions are left out"; fi
-	$(GO) test -count=1 -timeout 20m -tags e2e -run 'MinIO|Versity|Hub' ./storage/s3 ./worker ./worker/model ./internal/models/tokenizer
+	$(TEST) -count=1 -timeout 20m -tags e2e -run 'MinIO|Versity|Hub' ./storage/s3 ./worker ./worker/model ./internal/models/tokenizer
 
 .PHONY: stores
 stores: ## install MinIO and versitygw for the tests
@@ -141,15 +145,16 @@ ahead: ## install and compile what e2e and check need, without running tests
 	$(MAKE) stores
 	$(COMPILE) $(NOASM)
 	GOARCH=arm64 $(COMPILE) ./internal/kernel/...
-	cd deploy/prometheus/_check && $(COMPILE) .
-	cd deploy/check && $(ROOMY) $(GO) vet $(CHART)
+	cd deploy/prometheus/_check && $(COMPILE) $(QUICK) .
+	cd deploy/check && $(ROOMY) $(GO) vet $(QUICK) ./...
 	@$(GCC)
 	CGO_ENABLED=1 $(COMPILE) $(RACE)
+	CGO_ENABLED=1 $(COMPILE) -race $(QUICK) -tags noasm ./internal/kernel
 
 .PHONY: upgrades
-upgrades: ## test clusters that mix each release with this tree (needs a full clone; PUPIL_SOAK=1 tries all orders)
+upgrades: ## test clusters that mix the oldest or newest release with this tree (needs a full clone; PUPIL_SOAK=1 tries all releases and orders)
 	@if git cat-file -e "$$(grep -om1 '[0-9a-f]\{40\}' internal/tools/testcluster/previous.go)^{commit}"; then \
-		$(GO) test -count=1 -timeout 20m -tags e2e -run Upgrade -v ./internal/tools/testcluster; \
+		$(TEST) -count=1 -timeout 1h -tags e2e -run Upgrade -v ./internal/tools/testcluster; \
 		else echo "this clone lacks the releases' commits (git fetch --unshallow): upgrades are left out"; fi
 
 .PHONY: e2e-k8s
@@ -170,7 +175,7 @@ screenshots: ## retake the screenshots in docs/monitoring.md (installs Chromium)
 .PHONY: partitions
 partitions: build ## test network partitions, and the cluster guide on separate hosts (needs root; installs iproute2 and nftables)
 	@.ci/apt iproute2 nftables
-	@if ip netns add pupil-probe; then ip netns del pupil-probe; $(GO) test -count=1 -timeout 20m -tags e2e -run 'Partitions|ClusterGuide' -v ./internal/tools/testcluster; \
+	@if ip netns add pupil-probe; then ip netns del pupil-probe; $(TEST) -count=1 -timeout 20m -tags e2e -run 'Partitions|ClusterGuide' -v ./internal/tools/testcluster; \
 		else echo "no network namespaces can be made here (in a container?): partitions are left out"; fi
 
 PREFIX ?= /usr/local
@@ -203,7 +208,7 @@ licences: ## regenerate docs/licences.md
 
 # Some faults may find no process to hit, so slightly more than 200 are scheduled.
 .PHONY: soak
-soak: build ## train through 250 random faults (ARGS='--random SEED'), then test all ring schedules and upgrade orders
+soak: build ## train through 250 random faults (ARGS='--random SEED'), then test all ring schedules, and upgrades from all releases in all orders
 	$(BIN)/coordinator chaos deploy/examples/fashion.yaml --workers 3 --coordinators 3 --count 203 --every 10s --fit-steps --report $(SOAK) \
 		--set student.width=0.25 --set dataset.test= --set checkpoint.every=100 --set collapse.used_classes=0 $(ARGS)
 	$(BIN)/coordinator chaos deploy/examples/fashion.yaml --workers 3 --coordinators 3 --count 50 --every 10s --fit-steps --set gradient_rank=4 \
@@ -303,16 +308,16 @@ $(KUBERNETES)/whole:
 	touch $@
 
 $(GOFUMPT):
-	mkdir -p $(TOOLS) && GOBIN=$(TOOLS) $(GO) install mvdan.cc/gofumpt@v0.12.0 && mv $(TOOLS)/gofumpt $@
+	mkdir -p $(TOOLS) && GOBIN=$(TOOLS) $(ROOMY) $(GO) install mvdan.cc/gofumpt@v0.12.0 && mv $(TOOLS)/gofumpt $@
 
 $(STATICCHECK):
-	mkdir -p $(TOOLS) && GOBIN=$(TOOLS) $(GO) install honnef.co/go/tools/cmd/staticcheck@v0.8.2 && mv $(TOOLS)/staticcheck $@
+	mkdir -p $(TOOLS) && GOBIN=$(TOOLS) $(ROOMY) $(GO) install honnef.co/go/tools/cmd/staticcheck@v0.8.2 && mv $(TOOLS)/staticcheck $@
 
 $(CYCLONEDX):
-	mkdir -p $(TOOLS) && GOBIN=$(TOOLS) $(GO) install github.com/CycloneDX/cyclonedx-gomod/cmd/cyclonedx-gomod@v1.10.0 && mv $(TOOLS)/cyclonedx-gomod $@
+	mkdir -p $(TOOLS) && GOBIN=$(TOOLS) $(ROOMY) $(GO) install github.com/CycloneDX/cyclonedx-gomod/cmd/cyclonedx-gomod@v1.10.0 && mv $(TOOLS)/cyclonedx-gomod $@
 
 $(BENCHSTAT):
-	mkdir -p $(TOOLS) && GOBIN=$(TOOLS) $(GO) install golang.org/x/perf/cmd/benchstat@v0.0.0-20260929162123-406019bb8b68 && mv $(TOOLS)/benchstat $@
+	mkdir -p $(TOOLS) && GOBIN=$(TOOLS) $(ROOMY) $(GO) install golang.org/x/perf/cmd/benchstat@v0.0.0-20260929162123-406019bb8b68 && mv $(TOOLS)/benchstat $@
 
 $(APIDIFF):
-	mkdir -p $(TOOLS) && GOBIN=$(TOOLS) $(GO) install golang.org/x/exp/cmd/apidiff@v0.0.0-20261211212107-2c960c75c82f && mv $(TOOLS)/apidiff $@
+	mkdir -p $(TOOLS) && GOBIN=$(TOOLS) $(ROOMY) $(GO) install golang.org/x/exp/cmd/apidiff@v0.0.0-20261211212107-2c960c75c82f && mv $(TOOLS)/apidiff $@

@@ -59,9 +59,10 @@ func (p program) fetch() (string, error) {
 
 func (p program) build() (string, error) {
 	folder, err := Cached(p.name+"-"+p.version, []string{p.name}, func(into string) error {
-		cmd := exec.Command("nice", "-n", "19", "go", "install", "-ldflags", "-s -w", p.module+"@"+p.version)
-		// With the Makefile's flags, packages that Pupil also uses are compiled already.
-		cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOGC=400", "GOBIN="+into, "GOFLAGS=-trimpath -gcflags=all=-dwarf=false")
+		cmd := exec.Command("nice", "-n", "19", "go", "install", "-gcflags=all=-l -dwarf=false", "-gcflags=std=-dwarf=false",
+			"-ldflags", "-s -w", p.module+"@"+p.version)
+		// With the Makefile's flags, the standard library is compiled already. The rest compiles a third faster without inlining.
+		cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOGC=400", "GOBIN="+into, "GOFLAGS=-trimpath")
 		if out, err := cmd.CombinedOutput(); err != nil {
 			return fmt.Errorf("build %s %s: %w\n%s", p.name, p.version, err, out)
 		}
