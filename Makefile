@@ -26,8 +26,6 @@ export ORT_DISABLE_TELEMETRY := 1
 export GOFLAGS := $(GOFLAGS) -trimpath -gcflags=all=-dwarf=false -vet=off
 # Compilers and linters are faster with more memory.
 ROOMY := GOGC=400
-# The tests themselves, and the programs that they start, run with the usual memory.
-TEST  := $(ROOMY) $(GO) test -exec 'env -u GOGC'
 # Other people's packages compile a third faster without inlining. Builds that share none of them with the programs use this.
 QUICK := -gcflags='all=-l -dwarf=false' -gcflags=std=-dwarf=false -gcflags=pupil/...=-dwarf=false
 
@@ -49,7 +47,8 @@ demo-cluster: build ## train on three coordinators, three workers and MinIO, kil
 
 .PHONY: test
 test: ## test all packages, including a short job with two workers
-	@.ci/test env $(TEST) -timeout 10m ./...
+	@$(ROOMY) $(GO) list -e -export ./... >/dev/null # compiles with more memory than the tests should have
+	@.ci/test $(GO) test -timeout 10m ./...
 
 # How long each fuzzer runs.
 FUZZTIME ?= 30s
@@ -83,10 +82,10 @@ TWINS := LikeGo|Fixed|Extremes|Activation|^Test(Depthwise|DepthwiseTiles|BatchNo
 # make race runs TestShare with the plain Go kernels.
 .PHONY: check
 check: lint api ## lint, check the Go API, test the plain Go kernels, alert rules and Helm chart, and look for races
-	$(TEST) -skip '^TestShare$$' $(NOASM)
+	$(GO) test -skip '^TestShare$$' $(NOASM)
 	.ci/twins '$(TWINS)'
 	rm -rf $(BIN)/scrapes && mkdir -p $(BIN)/scrapes
-	PUPIL_SCRAPES=$(CURDIR)/$(BIN)/scrapes $(TEST) -count=1 -tags e2e -run 'Metrics$$' ./internal/tools/testcluster
+	PUPIL_SCRAPES=$(CURDIR)/$(BIN)/scrapes $(GO) test -count=1 -tags e2e -run 'Metrics$$' ./internal/tools/testcluster
 	cd deploy/prometheus/_check && $(GO) run $(QUICK) . ../pupil-alerts.yaml ../../grafana/pupil.json ../../../$(BIN)/scrapes
 	$(MAKE) chart
 	$(MAKE) race
@@ -105,8 +104,8 @@ format: $(GOFUMPT) ## format the Go files
 .PHONY: chart
 chart: ## test the Helm chart, container images, compose file and systemd units
 	@command -v systemd-analyze >/dev/null || .ci/apt systemd
-	cd deploy/check && $(GO) mod tidy -diff && $(ROOMY) $(GO) vet $(QUICK) ./... && $(TEST) -count=1 -timeout 15m $(QUICK) ./...
-	cd deploy/images && $(GO) mod tidy -diff && $(ROOMY) $(GO) vet ./... && $(TEST) -count=1 ./...
+	cd deploy/check && $(GO) mod tidy -diff && $(ROOMY) $(GO) vet $(QUICK) ./... && $(GO) test -count=1 -timeout 15m $(QUICK) ./...
+	cd deploy/images && $(GO) mod tidy -diff && $(ROOMY) $(GO) vet ./... && $(GO) test -count=1 ./...
 
 # The race detector skips single-goroutine packages, and tests that differ from others only numerically.
 SEQUENTIAL := machine|scaling|audit|authority|cluster|job|recipe|view|archive|labels|location|pickle|safetensors|tfjs|torchfile|weights|plain|table|verdict
@@ -119,8 +118,8 @@ GCC        := command -v gcc >/dev/null || .ci/apt gcc libc6-dev
 .PHONY: race
 race: ## test concurrent packages under the race detector (installs gcc)
 	@$(GCC)
-	CGO_ENABLED=1 $(TEST) -timeout 15m -skip 'MinIO|$(NUMERIC)' $(RACE)
-	CGO_ENABLED=1 $(TEST) -race $(QUICK) -tags noasm -run 'Share|Divide' ./internal/kernel
+	CGO_ENABLED=1 $(GO) test -timeout 15m -skip 'MinIO|$(NUMERIC)' $(RACE)
+	CGO_ENABLED=1 $(GO) test -race $(QUICK) -tags noasm -run 'Share|Divide' ./internal/kernel
 
 # The tests in testcluster that need no build tag, as alternatives of a pattern.
 UNTAGGED = $(shell grep -L '^//go:build' internal/tools/testcluster/*_test.go | xargs sed -n 's/^func \(Test[A-Za-z0-9_]*\).*/\1/p' | paste -sd '|' -)
@@ -128,10 +127,10 @@ UNTAGGED = $(shell grep -L '^//go:build' internal/tools/testcluster/*_test.go | 
 # The skipped tests run in make test, check, upgrades or partitions.
 .PHONY: e2e
 e2e: build ## run the end-to-end tests: clusters, faults, S3, guides, exports and web pages (as root, also partitions)
-	$(TEST) -count=1 -timeout 55m -tags e2e -skip 'Partitions|ClusterGuide|Upgrade|Metrics$$|^($(UNTAGGED))$$' -v ./internal/tools/testcluster
+	$(GO) test -count=1 -timeout 55m -tags e2e -skip 'Partitions|ClusterGuide|Upgrade|Metrics$$|^($(UNTAGGED))$$' -v ./internal/tools/testcluster
 	@$(MAKE) upgrades
 	@if test "$$(id -u)" = 0; then $(MAKE) partitions; else echo "not root: partitions are left out"; fi
-	$(TEST) -count=1 -timeout 20m -tags e2e -run 'MinIO|Versity|Hub' ./storage/s3 ./worker ./worker/model ./internal/models/tokenizer
+	$(GO) test -count=1 -timeout 20m -tags e2e -run 'MinIO|Versity|Hub' ./storage/s3 ./worker ./worker/model ./internal/models/tokenizer
 
 .PHONY: stores
 stores: ## install MinIO and versitygw for the tests
@@ -154,7 +153,7 @@ ahead: ## install and compile what e2e and check need, without running tests
 .PHONY: upgrades
 upgrades: ## test clusters that mix the oldest or newest release with this tree (needs a full clone; PUPIL_SOAK=1 tries all releases and orders)
 	@if git cat-file -e "$$(grep -om1 '[0-9a-f]\{40\}' internal/tools/testcluster/previous.go)^{commit}"; then \
-		$(TEST) -count=1 -timeout 1h -tags e2e -run Upgrade -v ./internal/tools/testcluster; \
+		$(GO) test -count=1 -timeout 1h -tags e2e -run Upgrade -v ./internal/tools/testcluster; \
 		else echo "this clone lacks the releases' commits (git fetch --unshallow): upgrades are left out"; fi
 
 .PHONY: e2e-k8s
@@ -175,7 +174,7 @@ screenshots: ## retake the screenshots in docs/monitoring.md (installs Chromium)
 .PHONY: partitions
 partitions: build ## test network partitions, and the cluster guide on separate hosts (needs root; installs iproute2 and nftables)
 	@.ci/apt iproute2 nftables
-	@if ip netns add pupil-probe; then ip netns del pupil-probe; $(TEST) -count=1 -timeout 20m -tags e2e -run 'Partitions|ClusterGuide' -v ./internal/tools/testcluster; \
+	@if ip netns add pupil-probe; then ip netns del pupil-probe; $(GO) test -count=1 -timeout 20m -tags e2e -run 'Partitions|ClusterGuide' -v ./internal/tools/testcluster; \
 		else echo "no network namespaces can be made here (in a container?): partitions are left out"; fi
 
 PREFIX ?= /usr/local

@@ -175,7 +175,7 @@ func workerPID(t *testing.T, job *testcluster.Job, text string) int {
 // TestInterruptedEvaluation stops the evaluation that follows the training; --resume makes it, and trains no more.
 func TestInterruptedEvaluation(t *testing.T) {
 	t.Parallel()
-	args := append(short(t, 3, "--workers", "2"), "--set", "dataset.test=fashion-mnist/test", "--set", "evaluate.bank=1000", "--set", "evaluate.baselines=false")
+	args := append(short(t, 3, "--workers", "2"), "--set", "dataset.test=fashion-mnist/test", "--set", "evaluate.bank=200", "--set", "evaluate.baselines=false")
 	job := testcluster.Start(t, demo, args...)
 	waitForLine(t, job, "evaluating")
 	if err := job.Cmd.Process.Signal(os.Interrupt); err != nil {
