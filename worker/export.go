@@ -75,7 +75,8 @@ func exportCommand() *cobra.Command {
 			"For tags, the output scores replaces probabilities, and the metadata has each tag's threshold. For a number, the\n" +
 			"outputs are value and range. Neither works with --for photoprism or --novelty class.\n\n" +
 			"For masks and boxes, the model takes whole images at one shape: that of the student's usual images, or --shape.\n" +
-			"Images of other proportions get squashed, and so get other answers than from predict. A web page takes any.\n" +
+			"Images of other proportions get squashed, and so get other answers than from predict. That does not happen\n" +
+			"in a web page, or with --shape any, which OpenCV and TensorFlow Lite lack.\n" +
 			"Masks are each pixel's probabilities. Boxes are decoded, with scores and classes; OpenCV cannot do that.\n\n" +
 			"Export prints the file's size, its accuracy on the run's held-out images or on --images, and sample code.\n\n" +
 			"STUDENT is the folder or URL of a student (config.json and model.safetensors).",
@@ -103,7 +104,8 @@ func exportCommand() *cobra.Command {
 	config.Alias(f, "pictures", "images")
 	f.StringArrayVar(&e.rename, "rename", nil, `rename a class in the exported file: OLD=NEW, or JSON {"OLD": "NEW", ...} (repeatable)`)
 	f.StringVar(&e.novelty, "novelty", "", "detect images of none of the classes, with an extra output or an extra class: output or class (default: off)")
-	f.StringVar(&e.shape, "shape", "", "input of a model for masks or boxes, as WIDTHxHEIGHT in multiples of 32 (default: that of the student's usual images)")
+	f.StringVar(&e.shape, "shape", "", "input of a model for masks or boxes, as WIDTHxHEIGHT in multiples of 32, or for ONNX also any\n"+
+		"(default: that of the student's usual images; for browser, any)")
 	f.Float64Var(&e.threshold, "threshold", 0, "lowest score of the boxes that the model gives (default: the student's)")
 	f.BoolVar(&e.json, "json", false, "print JSON")
 	e.labels.Add(f)
@@ -137,7 +139,7 @@ type exported struct {
 
 	Width     int     `json:"width,omitempty"` // of the input, for masks and boxes
 	Height    int     `json:"height,omitempty"`
-	Side      int     `json:"shorter_side,omitempty"` // that a page resizes images to, in their own proportions; the input is then only the usual one
+	Side      int     `json:"shorter_side,omitempty"` // of images in their own proportions, if the file takes any shape; Width and Height are then the usual ones
 	Threshold float64 `json:"threshold,omitempty"`    // of the boxes' scores
 
 	augment.Tones

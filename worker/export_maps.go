@@ -23,6 +23,9 @@ import (
 	"pupil/worker/student/images"
 )
 
+// anyShape is the --shape of a file that takes each image in its own proportions.
+const anyShape = "any"
+
 // shapeInput applies --shape, and refuses the flags that do not go with the student.
 func (e *exporting) shapeInput(cmd *cobra.Command, m *student.Model, c *export.Config) error {
 	switch {
@@ -32,6 +35,10 @@ func (e *exporting) shapeInput(cmd *cobra.Command, m *student.Model, c *export.C
 		return nil
 	case e.head != "" && e.head != "own" || e.novelty != "":
 		return config.Usagef("--head and --novelty do not apply: %w", m.CheckFeatures())
+	case e.shape == anyShape && (c.OpenCV || kindOf(e.out) == ".tflite"):
+		return config.Usagef("--for %s takes one shape; give it as WIDTHxHEIGHT, or export for onnxruntime or browser", e.target)
+	case e.shape == anyShape:
+		c.AnyShape = true
 	case e.shape != "" && cmd.Flags().Changed("size"):
 		return config.Usagef("give either --shape or --size")
 	case e.shape != "":
@@ -39,10 +46,10 @@ func (e *exporting) shapeInput(cmd *cobra.Command, m *student.Model, c *export.C
 		c.Width, _ = strconv.Atoi(width) // 0 is refused
 		c.Height, _ = strconv.Atoi(height)
 		if slices.ContainsFunc([]int{c.Width, c.Height}, func(side int) bool { return side < 1 || side > nn.MaxSize || side%arch.Multiple != 0 }) {
-			return config.Usagef("--shape is %q; give WIDTHxHEIGHT in multiples of %d up to %d, such as 640x480", e.shape, arch.Multiple, nn.MaxSize)
+			return config.Usagef("--shape is %q; give WIDTHxHEIGHT in multiples of %d up to %d, such as 640x480, or any", e.shape, arch.Multiple, nn.MaxSize)
 		}
 	}
-	if width, height := c.Input(); kindOf(e.out) == ".safetensors" { // which takes any shape, and is only measured at one
+	if width, height := c.Input(); kindOf(e.out) == ".safetensors" && !c.AnyShape { // which takes any shape, and is only measured at one
 		c.Width, c.Height = min(width, nn.MaxSize), min(height, nn.MaxSize)
 	}
 	if e.input = image.Pt(c.Input()); max(e.input.X, e.input.Y) > nn.MaxSize {
@@ -114,7 +121,7 @@ func (e *exporting) scoreMaps(s *quality, c *export.Config, p pixels, exact, wri
 	if s.Score, s.Predict = brief(scorers[0]), brief(scorers[2]); s.Score != nil {
 		s.Measured, s.HeldOut = s.Score.Images, p.heldOut
 	}
-	if c.Shorter() > 0 && s.Shorter == nil { // such a page computes what worker predict does
+	if c.Shorter() > 0 && s.Shorter == nil { // such a file computes what worker predict does
 		s.Score = s.Predict
 	}
 	if short := s.Shorter; short != nil {
@@ -161,7 +168,7 @@ func (s *exported) printMap(w io.Writer) {
 	if s.Side > 0 {
 		fmt.Fprintf(w, "it takes whole images in their own proportions, resized to %d pixels on the shorter side\n", s.Side)
 	} else {
-		fmt.Fprintf(w, "it takes whole images, resized to %d x %d pixels; for images of other proportions, choose a --shape like theirs\n", s.Width, s.Height)
+		fmt.Fprintf(w, "it takes whole images, resized to %d x %d pixels; for images of other proportions, choose another --shape, or any\n", s.Width, s.Height)
 	}
 	if s.Task == target.Boxes {
 		fmt.Fprintf(w, "it gives the boxes whose score reaches %g; --threshold changes that\n", s.Threshold)

@@ -45,7 +45,7 @@ func TestExportMapsRefuses(t *testing.T) {
 	for args, want := range map[string]string{
 		"--for opencv": "suppresses", "--for photoprism": "need classes", "--head none": "do not apply", "--novelty output": "do not apply",
 		"--shape 100x64": "multiples of 32", "--shape 64": "WIDTHxHEIGHT", "--shape 64x4096": "up to", "--shape 64x64 --size 64": "either", "--size 2000": "--shape",
-		"--threshold 1": "below 1",
+		"--threshold 1": "below 1", "--for opencv --shape any": "one shape",
 	} {
 		if _, _, err := perform(exportCommand(), nil, append(strings.Fields(args), s.Folder, "--out", file)...); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", args, err)

@@ -34,7 +34,8 @@ type Config struct {
 
 	Confidence *confidence.Record // its temperature goes into the own classifier's weights, and its answers into a safetensors file; may be nil
 
-	Width, Height int // of the input of a file for masks or boxes, in multiples of 32 pixels; 0: see Input
+	Width, Height int  // of the input of a file for masks or boxes, in multiples of 32 pixels; 0: see Input
+	AnyShape      bool // in their place: an ONNX file takes any such width and height
 
 	// Detector adds the output Novelty, float32 [N, 1], after all others; nil: none. With NoneClass the outputs stay, and the probabilities get the class None
 	// as their last. A page uses it instead of the Threshold, and a safetensors file has its basis and limit.
@@ -203,6 +204,8 @@ func (c *Config) background() ([3]uint8, error) {
 // fit says how an image becomes the input.
 func (c *Config) fit(filter string) string {
 	switch {
+	case c.Shorter() > 0:
+		return "the whole image in its own proportions, the shorter side resized to resize and each rounded to a multiple of 32" + filter
 	case c.dense():
 		return "the whole image, resized to width and height" + filter
 	case c.Whole():

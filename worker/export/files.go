@@ -47,7 +47,7 @@ func ONNX(n *nn.Network, s *nn.State, c Config) ([]byte, error) {
 	}
 	return onnx.Write(g, onnx.Options{
 		Pixels: c.form.pixels, Bytes: c.form.bytes, OpenCV: c.OpenCV, Half: c.Precision == Float16,
-		Readout: readout, Map: c.decoding(), Refusal: c.refusal(), Version: c.Version, Metadata: c.metadata(),
+		Readout: readout, Map: c.decoding(), AnyShape: c.AnyShape, Refusal: c.refusal(), Version: c.Version, Metadata: c.metadata(),
 	})
 }
 
@@ -56,6 +56,9 @@ func ONNX(n *nn.Network, s *nn.State, c Config) ([]byte, error) {
 // value and range. For masks it takes the shape of Config.Input and gives probabilities [1, height, width, classes], and for boxes what
 // TensorFlow's detectors give: boxes, classes, scores and count.
 func TFLite(n *nn.Network, s *nn.State, c Config) ([]byte, error) {
+	if c.AnyShape {
+		return nil, errOneShape
+	}
 	g, err := c.lowered(n, s)
 	if err != nil {
 		return nil, err

@@ -24,16 +24,16 @@ func (c *Config) Input() (width, height int) {
 	}
 	shorter, aspect := float64(cmp.Or(c.Model.Resize, c.Model.Size)), cmp.Or(c.Model.Aspect, 1)
 	side := func(ratio float64) int { return arch.Multiple * int(math.Round(shorter*max(ratio, 1)/arch.Multiple)) }
-	if c.Shorter() > 0 { // the page computes its own shapes
+	if c.Shorter() > 0 { // it is only measured at this shape
 		return min(side(aspect), nn.MaxSize), min(side(1/aspect), nn.MaxSize)
 	}
 	return cmp.Or(c.Width, side(aspect)), cmp.Or(c.Height, side(1/aspect))
 }
 
-// Shorter is the side to which a page for masks or boxes resizes each image, in its own proportions, as worker predict does. It is 0 for the other
-// targets, and with a Width or a Height: all images are then resized to the Input.
+// Shorter is the side to which images are resized, in their own proportions as in worker predict, for a file of AnyShape, or for a page for masks or boxes
+// without a Width and a Height. For other files it is 0, and all images are resized to the Input.
 func (c *Config) Shorter() int {
-	if !c.form.page || !c.dense() || c.Width != 0 || c.Height != 0 {
+	if !c.form.page && !c.AnyShape || !c.dense() || c.Width != 0 || c.Height != 0 {
 		return 0
 	}
 	return cmp.Or(c.Model.Resize, c.Model.Size)
@@ -48,14 +48,18 @@ func (c *Config) shaped(n *nn.Network) (*nn.Network, error) {
 	return n.At(height, width)
 }
 
+var errOneShape = errors.New("export: this file takes one shape; for any, export for onnxruntime or browser")
+
 // checkMap refuses what does not go with a decoder, or needs one.
 func (c *Config) checkMap() error {
 	switch t := c.task(); {
-	case !c.dense() && (c.Width != 0 || c.Height != 0):
+	case !c.dense() && (c.Width != 0 || c.Height != 0 || c.AnyShape):
 		return errors.New("export: only students for masks and boxes take another shape than a square")
 	case !c.dense():
 	case !c.Own || c.Detector != nil || t != target.Masks && t != target.Boxes:
 		return errors.New("export: a network with a decoder gives its own masks or boxes, and no features or novelty")
+	case c.AnyShape && (c.OpenCV || c.Width != 0 || c.Height != 0):
+		return errOneShape
 	case c.OpenCV && t == target.Boxes:
 		return errors.New("export: OpenCV has no operator that suppresses overlapping boxes; export them for onnxruntime or tflite")
 	}
@@ -78,8 +82,12 @@ func (c *Config) decoding() encode.Map {
 func (c *Config) describeMap(m map[string]string) {
 	width, height := c.Input()
 	delete(m, "image.size")
-	delete(m, "image.resize")
-	m["image.width"], m["image.height"] = strconv.Itoa(width), strconv.Itoa(height)
+	if c.Shorter() > 0 {
+		m["image.resize"] = strconv.Itoa(c.Shorter())
+	} else {
+		delete(m, "image.resize")
+		m["image.width"], m["image.height"] = strconv.Itoa(width), strconv.Itoa(height)
+	}
 	if c.task() == target.Masks {
 		m["output.probabilities"] = "of each class at each pixel of the input"
 		return

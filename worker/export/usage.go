@@ -123,18 +123,24 @@ func (c *Config) safetensorsUsage(file string) string {
 
 // readImage is Python that prepares image.jpg as pixels, uint8 [1, height, width, channels].
 func (c *Config) readImage() string {
+	if c.Shorter() > 0 {
+		return lines(c.openImage(), fmt.Sprintf("width, height = (32 * max(1, int(%d / min(image.size) * n / 32 + 0.5)) for n in image.size)", c.Shorter()),
+			fmt.Sprintf("pixels = np.array(image%s).reshape(1, height, width, %d)", c.resize("(width, height)"), c.Model.Channels))
+	}
 	width, height := c.Input()
 	steps, input := c.fitImage(width, height)
 	return lines(slices.Concat([]string{c.openImage()}, steps, []string{fmt.Sprintf("pixels = np.array(%s).reshape(1, %d, %d, %d)", input, height, width, c.Model.Channels)})...)
 }
 
+// resize is the call that resizes an image of Pillow with the student's filter.
+func (c *Config) resize(size string) string {
+	return fmt.Sprintf(".resize(%s, Image.%s)", size, strings.ToUpper(cmp.Or(c.Model.Interpolation, "bilinear")))
+}
+
 // fitImage returns a Python expression for image at the input's size, and the lines that it needs. They round as worker predict does, which
 // ImageOps.fit does not.
 func (c *Config) fitImage(width, height int) (steps []string, input string) {
-	resize := func(size string) string {
-		return fmt.Sprintf(".resize(%s, Image.%s)", size, strings.ToUpper(cmp.Or(c.Model.Interpolation, "bilinear")))
-	}
-	whole := resize(fmt.Sprintf("(%d, %d)", width, height))
+	whole := c.resize(fmt.Sprintf("(%d, %d)", width, height))
 	switch {
 	case c.dense(), c.Whole():
 		return nil, "image" + whole
@@ -148,7 +154,7 @@ func (c *Config) fitImage(width, height int) (steps []string, input string) {
 	case augment.CutFloor:
 		margin = fmt.Sprintf("(n - %d) // 2", width)
 	}
-	return []string{"image = image" + resize(size), "left, top = (" + margin + " for n in image.size)"},
+	return []string{"image = image" + c.resize(size), "left, top = (" + margin + " for n in image.size)"},
 		fmt.Sprintf("image.crop((left, top, left + %d, top + %[1]d))", width)
 }
 

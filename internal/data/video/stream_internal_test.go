@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 	"testing/iotest"
+	"time"
 
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testvideo"
@@ -30,7 +31,9 @@ func timesOf(t *testing.T, input Input) (times []float64, err error) {
 }
 
 func serve(data []byte) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write(data) })
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		http.ServeContent(w, r, "", time.Time{}, bytes.NewReader(data))
+	})
 }
 
 func TestRecordingsAtURLs(t *testing.T) {
@@ -45,7 +48,7 @@ func TestRecordingsAtURLs(t *testing.T) {
 
 func TestPipesOfAnyFormat(t *testing.T) {
 	for _, options := range []string{
-		"-f h264 -preset ultrafast", "-f m4v", "-f mpeg2video", "-f ivf -deadline realtime", "-f ogg -c:v libtheora", "-f mjpeg", "-f mpjpeg", "-f image2pipe -c:v png", "-f image2pipe -c:v ppm",
+		"-f h264 -preset ultrafast", "-f m4v", "-f mpeg2video", "-f ivf -deadline realtime", "-f ogg -c:v libvpx -deadline realtime", "-f mjpeg", "-f mpjpeg", "-f image2pipe -c:v png", "-f image2pipe -c:v ppm",
 	} {
 		t.Run(options, func(t *testing.T) {
 			t.Parallel()

@@ -50,9 +50,12 @@ func issue(t *testing.T, name string, issuer *tls.Certificate) *tls.Certificate 
 
 func first[T any](value T, _ error) T { return value }
 
-func trusting(t *testing.T, c *tls.Certificate) Trust {
-	file := in(t, "camera's.pem")
-	testfile.Write(t, file, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: c.Certificate[0]}))
+func trusting(t *testing.T, certificates ...*tls.Certificate) Trust {
+	file, text := in(t, "camera's.pem"), []byte{}
+	for _, c := range certificates {
+		text = append(text, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: c.Certificate[0]})...)
+	}
+	testfile.Write(t, file, text)
 	trust, err := ReadTrust(file)
 	if err != nil {
 		t.Fatal(err)
@@ -97,7 +100,7 @@ func TestCertificates(t *testing.T) {
 		accepted bool
 	}{
 		"unknown": {camera, Trust{}, false}, "unchecked": {camera, Trust{Everyone: true}, true},
-		"its own": {camera, trusting(t, camera), true}, "its own, from a CA": {misnamed, trusting(t, misnamed), true},
+		"its own": {camera, trusting(t, camera), true}, "its own, from a CA": {misnamed, trusting(t, misnamed, authority), true},
 		"another camera's": {issue(t, "camera", nil), trusting(t, camera), false},
 		"from the CA":      {signed, trusting(t, authority), true}, "for another host": {misnamed, trusting(t, authority), false},
 	} {

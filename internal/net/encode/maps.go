@@ -53,17 +53,28 @@ type Candidates[T any] struct {
 	Scores    T // [cells, classes]; 0 for a box outside the image
 }
 
-// Decode writes the operations that turn logits of some shape, as a table, into candidates.
-func Decode[T any](t Table[T], d *Detector, logits T, s graph.Shape) (c Candidates[T]) {
-	with := func(f Function, x T, row ...float32) T { return t.Apply(f, x, t.Constant(len(row), row...)) }
-	clip := func(x T, low, high float32) T { return with(Min, with(Max, x, low), high) }
+// Grid has the places of a map's cells, as y and x in fractions of the image.
+type Grid[T any] struct {
+	Centres T // [cells, 2]
+	Unit    T // [2]: the Detector's
+}
+
+// FixedGrid is the Grid of a map of some shape.
+func FixedGrid[T any](t Table[T], d *Detector, s graph.Shape) Grid[T] {
 	var centres []float32
 	for cell := range s.H * s.W {
 		centres = append(centres, (float32(cell/s.W)+0.5)/float32(s.H), (float32(cell%s.W)+0.5)/float32(s.W))
 	}
-	classes, height, width := s.C-4, d.Unit/float32(s.H), d.Unit/float32(s.W)
-	centre := t.Apply(Add, with(Mul, t.Columns(logits, classes, classes+2), height, width), t.Constant(2, centres...))
-	half := with(Mul, t.Apply(Exp, clip(t.Columns(logits, classes+2, s.C), -d.Limit, d.Limit)), height/2, width/2)
+	return Grid[T]{t.Constant(2, centres...), t.Constant(2, d.Unit/float32(s.H), d.Unit/float32(s.W))}
+}
+
+// Decode writes the operations that turn logits of some channels, as a table, into candidates.
+func Decode[T any](t Table[T], d *Detector, logits T, channels int, g Grid[T]) (c Candidates[T]) {
+	with := func(f Function, x T, row ...float32) T { return t.Apply(f, x, t.Constant(len(row), row...)) }
+	clip := func(x T, low, high float32) T { return with(Min, with(Max, x, low), high) }
+	classes := channels - 4
+	centre := t.Apply(Add, t.Apply(Mul, t.Columns(logits, classes, classes+2), g.Unit), g.Centres)
+	half := with(Mul, t.Apply(Mul, t.Apply(Exp, clip(t.Columns(logits, classes+2, channels), -d.Limit, d.Limit)), g.Unit), 0.5)
 	c.Low, c.High = clip(t.Apply(Sub, centre, half), 0, 1), clip(t.Apply(Add, centre, half), 0, 1)
 
 	const steep = 1e12 // makes 1 of any side but 0

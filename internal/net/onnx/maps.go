@@ -2,6 +2,7 @@ package onnx
 
 import (
 	"fmt"
+	"math"
 
 	"pupil/internal/net/encode"
 	"pupil/internal/net/graph"
@@ -31,6 +32,24 @@ func (w *writer) pixelSoftmax(in, out string) string {
 	return w.node("Transpose", []string{w.node("Softmax", []string{pixels}, out+"/pixels", integer("axis", 3))}, out, integers("perm", 0, 3, 1, 2))
 }
 
+// either returns a number for a file of one shape, or another for a file of any.
+func (w *writer) either(fixed, free int) int {
+	if w.AnyShape {
+		return free
+	}
+	return fixed
+}
+
+// sides are the dimensions that a file declares for the height and the width of a map.
+func (w *writer) sides(s graph.Shape, height, width int) []int {
+	return []int{w.either(s.H, height), w.either(s.W, width)}
+}
+
+// planes are the dimensions [N, channels, height, width].
+func (w *writer) planes(channels int, s graph.Shape, height, width int) []int {
+	return append([]int{batch, channels}, w.sides(s, height, width)...)
+}
+
 // mapOutputs ends the file of a network with a decoder.
 func (w *writer) mapOutputs(withLogits bool) {
 	logits, s := w.names[w.net.Value(graph.Logits)], w.net.Shape(graph.Logits)
@@ -40,7 +59,7 @@ func (w *writer) mapOutputs(withLogits bool) {
 		w.boxes(logits, s)
 	}
 	if withLogits {
-		w.output(w.node("Identity", []string{logits}, encode.Logits), batch, s.C, s.H, s.W)
+		w.output(w.node("Identity", []string{logits}, encode.Logits), w.planes(s.C, s, mapRows, mapColumns)...)
 	}
 }
 
@@ -48,23 +67,23 @@ func (w *writer) mapOutputs(withLogits bool) {
 func (w *writer) masks(logits string, s graph.Shape) {
 	image := w.net.Values[0]
 	enlarged := []string{w.resize(logits, "enlarged", image.H/s.H)}
-	w.output(w.pixelSoftmax(enlarged[0], encode.Probabilities), batch, s.C, image.H, image.W)
+	w.output(w.pixelSoftmax(enlarged[0], encode.Probabilities), w.planes(s.C, image, rows, columns)...)
 	if !w.OpenCV {
 		largest := w.node("ArgMax", enlarged, "largest", integer("axis", 1), integer("keepdims", 0))
-		w.outputOf(w.node("Cast", []string{largest}, encode.Mask, integer("to", elementUint8)), elementUint8, batch, image.H, image.W)
+		w.outputOf(w.node("Cast", []string{largest}, encode.Mask, integer("to", elementUint8)), elementUint8, append([]int{batch}, w.sides(image, rows, columns)...)...)
 	}
 }
 
 // boxes gives those of all images, the highest score first: boxes [K, 4] as x0, y0, x1, y1 in fractions of the image, and scores, classes and batch [K].
 func (w *writer) boxes(logits string, s graph.Shape) {
 	t, d := &table{writer: w}, w.Map.Detector
-	cells := t.add("Transpose", []string{t.add("Reshape", []string{logits, t.indices(0, s.C, s.H*s.W)})}, integers("perm", 0, 2, 1))
-	c := encode.Decode(t, d, cells, s)
+	cells := t.add("Transpose", []string{t.add("Reshape", []string{logits, t.indices(0, s.C, w.either(s.H*s.W, -1))})}, integers("perm", 0, 2, 1))
+	c := encode.Decode(t, d, cells, s.C, t.grid(logits, s))
 	corners := t.add("Concat", []string{c.Low, c.High}, integer("axis", 2))
 	scores := t.add("Transpose", []string{c.Scores}, integers("perm", 0, 2, 1))
 
 	// A row of kept is an image, a class and a cell.
-	kept := t.add("NonMaxSuppression", []string{corners, scores, t.indices(s.H * s.W), t.Constant(1, d.Overlap), t.Constant(1, d.Threshold)})
+	kept := t.add("NonMaxSuppression", []string{corners, scores, t.indices(w.either(s.H*s.W, math.MaxInt32)), t.Constant(1, d.Overlap), t.Constant(1, d.Threshold)})
 	unsorted := t.add("GatherND", []string{scores, kept})
 	w.nodeOf("TopK", []string{unsorted, t.add("Shape", []string{unsorted})}, []string{encode.Scores, "order"})
 	kept = t.add("Gather", []string{kept, "order"})
@@ -85,6 +104,27 @@ func (w *writer) boxes(logits string, s graph.Shape) {
 type table struct {
 	*writer
 	made int
+}
+
+// grid is that of a map of logits. In a file for any shape, it counts the cells' rows and columns by summing ones.
+func (t *table) grid(logits string, s graph.Shape) encode.Grid[string] {
+	if !t.AnyShape {
+		return encode.FixedGrid(t, t.Map.Detector, s)
+	}
+	sides := t.add("Shape", []string{logits}, integer("start", 2))
+	ones := t.add("Expand", []string{t.Constant(1, 1), t.add("Concat", []string{sides, t.indices(1)}, integer("axis", 0))})
+	var counts []string
+	for axis := range 2 {
+		name := t.name()
+		t.raw(name, elementInt64, nil, encode.Int64(axis))
+		counts = append(counts, t.add("CumSum", []string{ones, name}))
+	}
+	places := t.add("Reshape", []string{t.add("Concat", counts, integer("axis", 2)), t.indices(-1, 2)})
+	cells := t.add("Cast", []string{sides}, integer("to", elementFloat))
+	return encode.Grid[string]{
+		Centres: t.add("Div", []string{t.Apply(encode.Sub, places, t.Constant(1, 0.5)), cells}),
+		Unit:    t.add("Div", []string{t.Constant(1, t.Map.Detector.Unit), cells}),
+	}
 }
 
 func (t *table) name() string {

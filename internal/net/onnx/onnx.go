@@ -28,6 +28,7 @@ type Options struct {
 	Refusal  encode.Refusal // of a graph with logits
 	Readout  *graph.Graph   // required for a graph with logits; see encode.Readout
 	Map      encode.Map     // in its place, for a graph with a decoder
+	AnyShape bool           // of such a graph: the file takes any height and width that are multiples of 32
 	Version  string
 	Metadata map[string]string
 }
@@ -116,9 +117,9 @@ func Write(g *graph.Graph, options Options) ([]byte, error) {
 func (w *writer) images() string {
 	s, in := w.net.Values[0], encode.Images
 	if !w.Bytes {
-		w.input(in, elementFloat, batch, s.C, s.H, s.W)
+		w.input(in, elementFloat, w.planes(s.C, s, rows, columns)...)
 	} else {
-		w.input(in, elementUint8, batch, s.H, s.W, s.C)
+		w.input(in, elementUint8, batch, w.either(s.H, rows), w.either(s.W, columns), s.C)
 		if w.net.Rounded(0) {
 			w.node("Transpose", []string{in}, "planes/quantized", integers("perm", 0, 3, 1, 2))
 			return w.dequantize("planes", w.net.Roundings[0])

@@ -149,9 +149,15 @@ func (g *file) outputOf(name string, element int, shape ...int) {
 
 // The dimensions that have any size.
 const (
-	batch = -1
-	found = -2 // boxes
+	batch      = -1
+	found      = -2 // boxes
+	rows       = -3 // of an image
+	columns    = -4
+	mapRows    = -5 // of its logits
+	mapColumns = -6
 )
+
+var dimensions = map[int]string{batch: "N", found: "K", rows: "H", columns: "W", mapRows: "rows", mapColumns: "columns"}
 
 // valueInfo is a ValueInfoProto.
 func valueInfo(name string, element int, shape []int) message {
@@ -159,7 +165,7 @@ func valueInfo(name string, element int, shape []int) message {
 	for _, d := range shape {
 		var dim message
 		if d < 0 {
-			dim.text(2, map[int]string{batch: "N", found: "K"}[d])
+			dim.text(2, dimensions[d])
 		} else {
 			dim.number(1, d)
 		}

@@ -33,7 +33,7 @@ func (w *writer) masks(logits int, s graph.Shape) (out []int, names []string) {
 func (w *writer) boxes(logits int, s graph.Shape) (out []int, names []string) {
 	const thinnest = 1e-6 // it fails on a box without area, whatever its score
 	t, d := &table{writer: w, cells: s.H * s.W}, w.Map.Detector
-	c := encode.Decode(t, d, row{t.reshape(logits, t.cells, s.C), s.C}, s)
+	c := encode.Decode(t, d, row{t.reshape(logits, t.cells, s.C), s.C}, s.C, encode.FixedGrid(t, d, s))
 	centres := t.Apply(encode.Mul, t.Apply(encode.Add, c.Low, c.High), t.Constant(1, 0.5))
 	sizes := t.Apply(encode.Max, t.Apply(encode.Sub, c.High, c.Low), t.Constant(1, thinnest))
 	anchors := t.add(4, opConcatenation, options{10, []any{int32(1)}}, centres.tensor, sizes.tensor)

@@ -4,6 +4,7 @@ package testcluster_test
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"encoding/json"
 	"fmt"
@@ -221,7 +222,8 @@ func (a *agreement) export(student, runtime, file string, flags ...string) (fold
 	return folder, summary.Usage
 }
 
-// add exports a student for every runtime. A file for masks or boxes has one shape, so it gets the first image by default, and the second with --shape.
+// add exports a student for every runtime. A file for masks or boxes has one shape, so it gets the first image by default, and the second with --shape:
+// its own, or any where the runtime allows that.
 func (a *agreement) add(task, student string, images []string) {
 	want, dense := a.predict(student, images...), target.Dense(task)
 	if d := want[0].distance(want[1]); d < 0.05 || task == target.Boxes && len(want[0].Boxes) < 10 {
@@ -234,7 +236,7 @@ func (a *agreement) add(task, student string, images []string) {
 		folder, code := a.export(student, runtime, file)
 		for i := range 2 {
 			if dense && i == 1 {
-				folder, code = a.export(student, runtime, file, "--shape", "64x128")
+				folder, code = a.export(student, runtime, file, "--shape", cmp.Or(map[string]string{"opencv": "64x128", "tflite": "64x128"}[runtime], "any"))
 			}
 			a.samples = append(a.samples, trial{folder, images[i], code, "the sample code for " + runtime, task, want[i]})
 		}

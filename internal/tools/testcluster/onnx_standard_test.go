@@ -48,6 +48,9 @@ func TestONNXFilesFollowTheStandard(t *testing.T) {
 		if export(task, folder, "", "--fold=false", "--for onnxruntime", half, int8); task != target.Boxes {
 			export(task, folder, opencv)
 		}
+		if target.Dense(task) {
+			export(task, folder, "--shape any", int8+" --shape any")
+		}
 	}
 	for _, architecture := range []string{"mobilenet_v3_small", "efficientnet_lite0_tf", "resnet20"} {
 		folder, _ := untrained(t, architecture, 32)
