@@ -165,6 +165,9 @@ func (s *exported) describeMap(c export.Config) {
 }
 
 func (s *exported) printMap(w io.Writer) {
+	if s.Side > 0 && s.Shorter != nil {
+		fmt.Fprintf(w, "the precisions were compared on images resized to %d x %d pixels\n", s.Width, s.Height)
+	}
 	if s.Side > 0 {
 		fmt.Fprintf(w, "it takes whole images in their own proportions, resized to %d pixels on the shorter side\n", s.Side)
 	} else {
