@@ -141,6 +141,7 @@ COMPILE := $(ROOMY) $(GO) list -export -deps -test >/dev/null
 .PHONY: ahead
 ahead: ## install and compile what e2e and check need, without running tests
 	for script in node browser opencv heif exiftool ffmpeg arm64; do .ci/$$script || exit 1; done
+	.ci/pinned samples
 	$(MAKE) stores
 	$(COMPILE) $(NOASM)
 	GOARCH=arm64 $(COMPILE) ./internal/kernel/...
