@@ -101,6 +101,7 @@ func TestRuntimesByUsage(t *testing.T) {
 	for name, model := range map[string]string{
 		"centre": teacher, "colour": inColour(t), "whole": prepared(t, `"resize": 28, "crop": "squash"`),
 		"resized": prepared(t, `"resize": 40, "interpolation": "bicubic"`), "squashed and cut": prepared(t, `"resize": 40, "crop": "squash"`),
+		"rounded down": prepared(t, `"resize": 31, "crop": "floor"`),
 	} {
 		for target, file := range map[string]string{"": "it's.onnx", "opencv": "s.onnx", "onnxruntime": "s.onnx", "tflite": "model.tflite"} {
 			t.Run(name+" for "+target, func(t *testing.T) {
