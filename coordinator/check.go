@@ -75,7 +75,7 @@ func checkCommand() *cobra.Command {
 }
 
 func (c *checking) validate() (err error) {
-	c.Labels, c.Task = c.labels.From, c.labels.Task
+	c.Labels, c.Task, c.Assume = c.labels.From, c.labels.Task, c.labels.Assume
 	if c.Columns, err = c.labels.Columns(); err != nil {
 		return err
 	}

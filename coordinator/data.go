@@ -93,7 +93,7 @@ func importData(cmd *cobra.Command, source, dest string, f importFlags) error {
 	}
 	meter := config.Meter(cmd.ErrOrStderr(), "decoding", "clips")
 	parts, err := tasks.Read(cmd.Context(), source, dataset.SourceOptions{
-		Labels: f.labels.From, Columns: columns, Classes: f.classes, Task: f.labels.Task, Progress: meter.Set,
+		Labels: f.labels.From, Columns: columns, Classes: f.classes, Task: f.labels.Task, Assume: f.labels.Assume, Progress: meter.Set,
 	})
 	meter.Close()
 	if err != nil {

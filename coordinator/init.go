@@ -127,7 +127,7 @@ func (f *jobFlags) addImages(flags *pflag.FlagSet) {
 // config checks the flags, and returns the job that they ask for.
 func (f *jobFlags) config(cmd *cobra.Command, images, folder string) (c newjob.Config, err error) {
 	c = f.given
-	c.Pictures, c.Folder, c.Labels, c.Task = images, folder, f.labels.From, f.labels.Task
+	c.Pictures, c.Folder, c.Labels, c.Task, c.Assume = images, folder, f.labels.From, f.labels.Task, f.labels.Assume
 	if c.Columns, err = f.labels.Columns(); err != nil {
 		return c, err
 	}
@@ -272,6 +272,9 @@ func printFindings(w io.Writer, r *newjob.Result, c newjob.Config) {
 	}
 	if c.Columns.Encoding != "" {
 		command += " --label-encoding " + local.Quote(c.Columns.Encoding)
+	}
+	if c.Assume != "" {
+		command += " --assume " + local.Quote(c.Assume)
 	}
 	if c.Unlabelled != "" {
 		command += " --unlabelled " + local.Quote(location.Redact(c.Unlabelled))

@@ -95,7 +95,7 @@ func packingJob(c newjob.Config, root string) (*job.Spec, error) {
 	test, _ := location.Join(root, folder+"/test")
 	text, err := json.Marshal(map[string]any{"name": "pack", "dataset": map[string]string{"train": train, "test": test}, "pack": job.Pack{
 		Images: c.Pictures, Unlabelled: c.Unlabelled, Classes: strings.Join(c.Classes, "/"), HoldOut: c.HoldOut,
-		Task: c.Task, Labels: c.Labels, ImageColumn: c.Columns.Image, LabelColumn: c.Columns.Label, Encoding: c.Columns.Encoding,
+		Task: c.Task, Labels: c.Labels, ImageColumn: c.Columns.Image, LabelColumn: c.Columns.Label, Encoding: c.Columns.Encoding, Assume: c.Assume,
 	}})
 	if err != nil {
 		return nil, err

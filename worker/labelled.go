@@ -38,7 +38,7 @@ func openLabelled(cmd *cobra.Command, args []string, l *config.Labels, o images.
 	if o.Columns, err = l.Columns(); err != nil {
 		return nil, false, err
 	}
-	o.Labels, o.GuessNames = l.From, o.GuessNames && len(args) == 1
+	o.Labels, o.Assume, o.GuessNames = l.From, l.Assume, o.GuessNames && len(args) == 1
 	if l.Task != target.Classes {
 		o.Task = cmp.Or(o.Task, l.Task)
 	}

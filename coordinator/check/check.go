@@ -33,6 +33,7 @@ type Config struct {
 
 	Labels  string         // as in dataset.SourceOptions
 	Columns labels.Columns // of that file
+	Assume  string         // as in dataset.SourceOptions
 	Task    string         // what the labels are: a task's name; "": it is detected
 
 	WorkerBinary string // not used

@@ -78,6 +78,10 @@ func datasetFields() []Field {
 			Meaning: "Checksum of the images that init held out. Any other test set is never trained on.",
 		},
 		{
+			Path: "dataset.partial", Type: TypeBoolean, Default: "false",
+			Meaning: "Required if some masks or boxes [leave classes unknown](update.md#what-stays). It keeps away workers that would learn those as absent.",
+		},
+		{
 			Path: "dataset.broken", Type: TypeChoice, Values: []string{BrokenFail, BrokenSkip}, Default: BrokenFail,
 			Meaning: "Whether an undecodable image fails the job or is replaced by the next one.",
 		},

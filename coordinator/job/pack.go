@@ -3,6 +3,7 @@ package job
 import (
 	"slices"
 
+	"pupil/internal/data/assume"
 	"pupil/internal/data/source"
 )
 
@@ -18,6 +19,7 @@ type Pack struct {
 	ImageColumn string `yaml:"image_column" json:"image_column,omitempty"`
 	LabelColumn string `yaml:"label_column" json:"label_column,omitempty"`
 	Encoding    string `yaml:"encoding" json:"encoding,omitempty"`
+	Assume      string `yaml:"assume" json:"assume,omitempty"`
 }
 
 // IsLabelKeyword reports whether a value of Pack.Labels says where the classes come from, instead of naming a file.
@@ -54,6 +56,7 @@ func packFields() []Field {
 		text("image_column", "That file's column of images."),
 		text("label_column", "Its column of labels, or several with commas."),
 		text("encoding", "Its text encoding."),
+		text("assume", "As `--assume`."),
 	}
 }
 
@@ -64,6 +67,9 @@ func (d *decoder) checkPack(s *Spec) {
 	}
 	if s.Teacher != nil {
 		d.fault("pack", "is set, but so is teacher; a job either packs images or uses them")
+	}
+	if _, err := assume.Parse(p.Assume); err != nil {
+		d.fault("pack.assume", "is wrong: %v", err)
 	}
 	if p.Labels != "" && !IsLabelKeyword(p.Labels) && (p.LabelFile() == "" || hasCredentials(p.Labels)) {
 		d.fault("pack.labels", "must be folders, subfolders, names, none, or a URL without keys that the workers can read")

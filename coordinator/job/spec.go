@@ -44,6 +44,8 @@ type Dataset struct {
 
 	Refit       bool   `yaml:"refit" json:"refit,omitempty"`               // the last steps also train on Test
 	RefitSHA256 string `yaml:"refit_sha256" json:"refit_sha256,omitempty"` // but only if its images have this checksum; "": any
+
+	Partial bool `yaml:"partial" json:"partial,omitempty"` // some masks or boxes leave classes unknown, which earlier workers would learn as absent
 }
 
 // Teacher is a trained network: a folder with model.safetensors and config.json.

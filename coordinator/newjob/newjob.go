@@ -60,6 +60,7 @@ type Config struct {
 	Task    string         // as in dataset.SourceOptions; "": the labels decide
 	Labels  string         // as in dataset.SourceOptions
 	Columns labels.Columns // of that file
+	Assume  string         `json:",omitempty"` // as in dataset.SourceOptions
 
 	// With one of the first two, or a folder named unlabelled among the classes, the teacher sorts the images that have no label.
 	Unlabelled string   // path or URL of more images

@@ -34,7 +34,8 @@ type maker struct {
 	inputs inputs
 	parent *lineage.Parent // of an update
 
-	sampled int // images on this machine, of those that are Packed
+	partial bool // some packed annotations leave classes unknown
+	sampled int  // images on this machine, of those that are Packed
 
 	detail int          // the shorter side that small objects need, in pixels
 	frame  recipe.Frame // of images with masks or boxes
@@ -110,6 +111,7 @@ func (m *maker) plan(ctx context.Context, w recipe.Wish, before float64) error {
 	if m.Inclusive {
 		w.Left = func() float64 { return m.remaining() - before }
 	}
+	w.Partial = m.partial
 	r, err := recipe.Choose(w)
 	if err != nil {
 		return usage.Mark(err)
@@ -136,6 +138,7 @@ func (m *maker) plan(ctx context.Context, w recipe.Wish, before float64) error {
 
 // draft is the job of a wish, before it has a length.
 func (m *maker) draft(w recipe.Wish) (*job.Spec, error) {
+	w.Partial = m.partial
 	r, err := recipe.Choose(w)
 	if err != nil {
 		return nil, usage.Mark(err)
@@ -265,7 +268,7 @@ func (m *maker) packAll(ctx context.Context, parts dataset.Parts, unlabelled []d
 
 // openLabelled finds the user's images and says what it understood. Of the other splits it keeps those that can measure the first.
 func (m *maker) openLabelled(ctx context.Context) (dataset.Parts, error) {
-	o := dataset.SourceOptions{Task: m.Task, Labels: m.Labels, Columns: m.Columns}
+	o := dataset.SourceOptions{Task: m.Task, Labels: m.Labels, Columns: m.Columns, Assume: m.Assume}
 	parts, err := m.openImages(ctx, m.Pictures, o)
 	if m.Classes != nil && errors.Is(err, dataset.ErrNotClasses) { // folders that --classes does not name give no labels anyway
 		o.Labels = dataset.LabelsFolders
@@ -376,6 +379,7 @@ func (m *maker) importInto(ctx context.Context, s *dataset.Source, folder string
 	if err != nil {
 		return dataset.Manifest{}, err
 	}
+	m.partial = m.partial || slices.ContainsFunc(s.Images, func(image dataset.Image) bool { return target.Partial(image.Target) })
 	bar := m.Progress("packing "+folder, "images")
 	o := dataset.ImportOptions{KeepGoing: true, Progress: bar.Set}
 	if p := m.parent; p != nil {

@@ -103,6 +103,9 @@ func (r *Recipe) write() {
 	if w.Test != "" {
 		f.set("dataset.test", w.Test, fmt.Sprintf("%d more, held out from training to measure accuracy", w.Pictures.Held))
 	}
+	if w.Partial {
+		f.set("dataset.partial", true, "some annotations leave classes unknown")
+	}
 	if w.Refit != "" {
 		f.set("dataset.refit", true, "once they have measured the student, its last steps learn them too")
 		f.set("dataset.refit_sha256", w.Refit, "their checksum: no other test set is trained on")

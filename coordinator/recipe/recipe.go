@@ -52,6 +52,7 @@ type Wish struct {
 	Name        string // of the job
 	Task        string // "": classes
 	Train, Test string // where the packed images are, as the job file names them; Test "": nowhere
+	Partial     bool   // some annotations leave classes unknown
 	Refit       string // checksum of Test, if the last steps are to train on it too
 	Sealed      bool   // Test is the user's own test split, which must decide nothing
 	Pictures    Pictures

@@ -46,6 +46,15 @@ func UTF8(text []byte) []byte {
 	return out
 }
 
+// Lines is UTF8 for a text that is read by lines. Where old Macs have ended them with a lone CR, it puts an LF.
+func Lines(text []byte) []byte {
+	if text = UTF8(text); bytes.Count(text, []byte("\r")) > bytes.Count(text, []byte("\r\n")) {
+		text = bytes.ReplaceAll(bytes.ReplaceAll(text, []byte("\r\r\n"), []byte("\n")), []byte("\r\n"), []byte("\n"))
+		text = bytes.ReplaceAll(text, []byte("\r"), []byte("\n"))
+	}
+	return text
+}
+
 // count returns the numbers of multi-byte characters and of invalid bytes in UTF-8 text.
 func count(text []byte) (letters, strays int) {
 	for len(text) > 0 {

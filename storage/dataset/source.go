@@ -76,6 +76,8 @@ type SourceOptions struct {
 
 	Task string // what the labels are read as: "tags", "number", "masks" or "boxes"; "": classes
 
+	Assume string // what the labels leave open, as in --assume
+
 	Progress func(done, total int) // is told how many video clips have been decoded; may be nil
 }
 
@@ -100,7 +102,7 @@ func OpenSourceWith(ctx context.Context, place string, o SourceOptions) (*Source
 
 func (o SourceOptions) inner(packed packedSources) source.Options {
 	return source.Options{
-		Labels: o.Labels, Columns: o.Columns, Classes: o.Classes, Loose: o.Loose, Shown: o.Shown, All: o.All, Task: o.Task,
+		Labels: o.Labels, Columns: o.Columns, Classes: o.Classes, Loose: o.Loose, Shown: o.Shown, All: o.All, Task: o.Task, Assume: o.Assume,
 		Packed: packed.open, Progress: o.Progress,
 	}
 }

@@ -9,12 +9,15 @@ import (
 
 	"pupil/internal/base/plural"
 	"pupil/internal/charset"
+	"pupil/internal/data/assume"
 )
 
 // Labels are the flags that say where the classes of images are.
 type Labels struct {
 	From string // a file, or folders, subfolders, names or none; "": the classes are found
 	Task string // classes, tags, number, masks or boxes; "": it is detected
+
+	Assume string // words of package assume
 
 	columns  []string
 	encoding string
@@ -27,6 +30,23 @@ func (l *Labels) Add(flags *pflag.FlagSet) {
 	flags.StringSliceVar(&l.columns, "label-columns", nil, "image and label columns of --labels, by header or position, e.g. id,breed, or file,sea,trees for a\n"+
 		"column per tag (default: auto-detect)")
 	flags.StringVar(&l.encoding, "label-encoding", "", "text encoding of --labels, e.g. windows-1250, shift_jis or gbk (default: auto-detect)")
+	flags.Var((*assumptions)(&l.Assume), "assume", "what the labels leave open, as a list: images without annotations are empty or unlabelled, unpainted pixels\n"+
+		"are background or lie between strokes, there are no-crowds, odd labels are intended (default: as the notes say)")
+}
+
+// assumptions is the value of --assume, which may be repeated.
+type assumptions string
+
+func (a *assumptions) String() string { return string(*a) }
+func (*assumptions) Type() string     { return "strings" }
+
+func (a *assumptions) Set(words string) error {
+	words = strings.Trim(string(*a)+","+words, ",")
+	_, err := assume.Parse(words)
+	if err == nil {
+		*a = assumptions(words)
+	}
+	return err
 }
 
 // AddTask declares --task, for a command that takes labels of any task.

@@ -15,6 +15,7 @@ import (
 
 	"pupil/internal/base/parallel"
 	"pupil/internal/base/plural"
+	"pupil/internal/data/assume"
 	"pupil/internal/data/labelfile"
 	"pupil/internal/data/target"
 	"pupil/storage"
@@ -42,55 +43,65 @@ func (f File) read(ctx context.Context) ([]byte, error) { return f.Folder.Read(c
 
 // Files are what Find looks at.
 type Files struct {
+	Root   string // the images' folder
 	Images []File
 	Masks  []File
 	Others []File // among which it finds labels and lists of classes
 	Lists  []File // further lists of classes, for labels that have none among Others
+
+	Chosen  bool              // the user has named Others
+	Columns labelfile.Columns // of a table of boxes
+	Assume  assume.Set
 }
 
 // Set is the labels that were found for some images.
 type Set struct {
-	images   []File
-	pairing  *pairing
-	lists    []*classList
+	images  []File
+	index   *labelfile.Index
+	lists   []*classList
+	chosen  bool
+	columns labelfile.Columns
+	assume  assume.Set
+
 	masks    map[int]File     // by image
+	layers   map[int][]layer  // in place of masks, where each class has its own
 	drawings map[int]*drawing // by image
 	declared []string         // the classes that the drawings' files list, in their order
 	formats  []string         // of the drawings
-	listed   []*classList     // whose names are among them
-	index    *labelfile.Index // of the images; nil until it is needed
 	splits   []string         // of the images, by their label files
 	used     []File
 	remarks  *remarks
 }
 
-// Find matches masks and label files with images. It decodes no pixels.
+// Find matches masks and label files with images. It decodes only a few masks.
 func Find(ctx context.Context, files Files) (*Set, error) {
-	s := &Set{images: files.Images, pairing: newPairing(files.Images), masks: map[int]File{}, drawings: map[int]*drawing{}, remarks: &remarks{}}
+	s := &Set{
+		images: files.Images, index: labelfile.NewIndexBelow(files.Root, paths(files.Images)), chosen: files.Chosen, columns: files.Columns, assume: files.Assume,
+		masks: map[int]File{}, layers: map[int][]layer{}, drawings: map[int]*drawing{}, remarks: &remarks{},
+	}
 	s.splits, s.lists = make([]string, len(s.images)), readLists(ctx, files.Others)
 	if len(s.lists) == 0 {
 		s.lists = readLists(ctx, files.Lists)
 	}
-	s.findMasks(files.Masks)
+	s.findMasks(ctx, files.Masks)
 	if err := s.findDrawings(ctx, files.Others); err != nil {
 		return nil, err
-	}
-	if s.Labelled() {
-		s.findSplits(ctx, files.Others)
 	}
 	return s, ctx.Err()
 }
 
+func (s *Set) masked() int { return len(s.masks) + len(s.layers) }
+
 // Labelled reports whether any image has a label, even one that says that nothing is there.
-func (s *Set) Labelled() bool { return len(s.masks)+len(s.drawings) > 0 }
+func (s *Set) Labelled() bool { return s.masked()+len(s.drawings) > 0 }
 
 // Task is the task that the labels are most likely meant for, or "" if they show nothing. Outlines suggest masks.
 func (s *Set) Task() string {
 	outlines, others := s.countShapes()
 	switch {
-	case len(s.masks) == 0 && !slices.ContainsFunc(slices.Collect(maps.Values(s.drawings)), func(d *drawing) bool { return !d.empty() }):
+	case s.masked() == 0 && !slices.ContainsFunc(slices.Collect(maps.Values(s.drawings)), func(d *drawing) bool { return !d.empty() }):
 		return ""
-	case len(s.masks) >= len(s.drawings), outlines > others:
+	case s.masked() >= len(s.drawings), outlines > others:
 		return target.Masks
 	}
 	return target.Boxes
@@ -106,6 +117,21 @@ type Labels struct {
 	Images  []Label  // in the order of Files.Images
 	Used    []File   // those of Files.Others that were read
 	Notes   []string
+	Findings
+}
+
+// Findings are what the targets do not show, for judging whether the files were understood.
+type Findings struct {
+	Objects       int
+	Tiny, Outside Tally    // of these: about a pixel in size, and left out for lying outside their image
+	Unnamed       []string // classes that have only a number or a colour
+	Overlap       float64  // of masks for single classes: the share of painted pixels that several have
+}
+
+// Tally is a number of cases, and where one of them is.
+type Tally struct {
+	Count   int
+	Example string
 }
 
 // Label is what is known of one image.
@@ -124,8 +150,14 @@ func (s *Set) Read(ctx context.Context, task string, given []string) (*Labels, e
 	var err error
 	switch {
 	case !s.Labelled():
-	case task == target.Masks && len(s.masks) > 0:
-		err = s.readMasks(ctx, out, given)
+	case task == target.Masks && s.masked() > 0:
+		read := s.readMasks
+		if len(s.layers) > 0 {
+			read = s.readLayers
+		}
+		if err = read(ctx, out, given); err == nil {
+			s.fillUnmasked(ctx, out)
+		}
 	case len(s.drawings) == 0:
 		err = fmt.Errorf("it has masks, but no boxes; %w masks", ErrOtherTask)
 	default:
@@ -137,6 +169,7 @@ func (s *Set) Read(ctx context.Context, task string, given []string) (*Labels, e
 	for i, split := range s.splits {
 		out.Images[i].Split = split
 	}
+	out.Tiny, out.Outside = s.remarks.tally(tiny), s.remarks.tally(outside)
 	out.Used, out.Notes = s.used, s.remarks.notes()
 	return out, cmp.Or(out.mostlyFaulty(), checkClasses(task, out.Classes))
 }

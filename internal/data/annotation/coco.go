@@ -5,18 +5,23 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
+	"strconv"
 	"strings"
 
 	"pupil/internal/data/target"
 )
+
+// PredictedCOCO is how the files of worker predict begin. An image without objects in such a file has been looked at.
+const PredictedCOCO = `{"info":{"description":"predicted by a Pupil student"},"licenses":[],`
 
 // cocoFile is described at https://cocodataset.org/#format-data.
 type cocoFile struct {
 	Images []struct {
 		ID            scalar
 		Name          string `json:"file_name"`
-		Width, Height float64
+		Width, Height numeric
 	}
 	Categories []struct {
 		ID            scalar
@@ -28,12 +33,13 @@ type cocoFile struct {
 
 type cocoAnnotation struct {
 	ID           scalar
-	Image        scalar    `json:"image_id"`
-	Category     scalar    `json:"category_id"`
-	Box          []float64 `json:"bbox"` // left, top, width, height
-	Crowd        scalar    `json:"iscrowd"`
-	Keypoints    []float64 // x, y and visibility of each
+	Image        scalar   `json:"image_id"`
+	Category     scalar   `json:"category_id"`
+	Box          numerics `json:"bbox"` // left, top, width, height
+	Crowd        scalar   `json:"iscrowd"`
+	Keypoints    numerics // x, y and visibility of each
 	Segmentation json.RawMessage
+	Attributes   json.RawMessage // CVAT's
 }
 
 // scalar is a JSON value that tools write as a number or as a string.
@@ -44,6 +50,50 @@ func (s *scalar) UnmarshalJSON(data []byte) error {
 		*s = scalar(strings.TrimSuffix(string(data), ".0"))
 	}
 	return nil
+}
+
+// numeric is a number that may be in quotes.
+type numeric float64
+
+func (n *numeric) UnmarshalJSON(data []byte) error {
+	if text := string(bytes.Trim(data, `" `)); text != "null" && text != "" {
+		x, err := strconv.ParseFloat(text, 64)
+		if *n = numeric(x); err != nil || !plausible(x) {
+			return fmt.Errorf("%.40s is not a usable number; correct it", data)
+		}
+	}
+	return nil
+}
+
+// numerics is a list of such numbers.
+type numerics []float64
+
+func (n *numerics) UnmarshalJSON(data []byte) error {
+	if json.Unmarshal(data, (*[]float64)(n)) == nil {
+		return nil
+	}
+	var all []numeric
+	if err := json.Unmarshal(data, &all); err != nil {
+		return fmt.Errorf("%.40s is not a list of numbers; correct it", data)
+	}
+	*n = make(numerics, len(all))
+	for i, x := range all {
+		(*n)[i] = float64(x)
+	}
+	return nil
+}
+
+// crowd reports whether an annotation is of many objects. CVAT also sets iscrowd for one that was painted as a mask, since it stores that as runs.
+func (a cocoAnnotation) crowd() bool {
+	painted := opens(a.Segmentation, "{") && bytes.Contains(a.Attributes, []byte(`"occluded"`))
+	return (a.Crowd == "1" || a.Crowd == "true") && !painted
+}
+
+// rotation is the angle by which CVAT has turned a box clockwise around its centre.
+func (a cocoAnnotation) rotation() float64 {
+	var attributes struct{ Rotation numeric }
+	_ = json.Unmarshal(a.Attributes, &attributes) // other tools have other attributes
+	return float64(attributes.Rotation)
 }
 
 func (a cocoAnnotation) hasOutline() bool { return bytes.ContainsAny(a.Segmentation, "0123456789") }
@@ -67,7 +117,8 @@ func parseCOCO(data []byte, where string) (*document, error) {
 			return nil, fmt.Errorf("two images have the id %.40s; export it again", m.ID)
 		}
 		d := &drawing{image: m.Name, where: fmt.Sprintf("%s, image %.200q", where, m.Name)}
-		d.setSize(m.Width, m.Height)
+		d.setSize(float64(m.Width), float64(m.Height))
+		d.listed = !opens(data, PredictedCOCO)
 		byID[m.ID], doc.drawings = d, append(doc.drawings, d)
 	}
 	names, parents, drawn := map[scalar]string{}, map[scalar]bool{}, map[scalar]bool{}
@@ -90,7 +141,7 @@ func parseCOCO(data []byte, where string) (*document, error) {
 			continue
 		}
 		for _, s := range shapes {
-			s.class, s.crowd = names[a.Category], a.Crowd == "1" || a.Crowd == "true"
+			s.class, s.crowd = names[a.Category], a.crowd()
 			d.add(s, at, nil)
 		}
 	}
@@ -115,6 +166,9 @@ func (a cocoAnnotation) shapes(d *drawing) (shapes []shape, err error) {
 		return nil, fmt.Errorf("its bbox has %d numbers, not 4", len(b))
 	case len(b) == 4 && (b[2] != 0 || b[3] != 0):
 		s.stated = &target.Rect{b[0], b[1], b[0] + b[2], b[1] + b[3]}
+		if angle := a.rotation(); angle != 0 && !s.outlined() {
+			*s.stated = corners(*s.stated).rotated(angle, point{b[0] + b[2]/2, b[1] + b[3]/2}).bounds()
+		}
 		if !s.outlined() {
 			s.box = *s.stated
 		}
@@ -137,9 +191,9 @@ func (a cocoAnnotation) shapes(d *drawing) (shapes []shape, err error) {
 // cocoOutline reads a list of polygons, or a run-length encoding of the whole image.
 func cocoOutline(data []byte, d *drawing) (shape, error) {
 	if opens(data, "[") {
-		var lists [][]float64
+		var lists []numerics
 		if json.Unmarshal(data, &lists) != nil {
-			if lists = make([][]float64, 1); json.Unmarshal(data, &lists[0]) != nil {
+			if lists = make([]numerics, 1); json.Unmarshal(data, &lists[0]) != nil {
 				return shape{}, errors.New("its segmentation is not a list of polygons")
 			}
 		}
@@ -154,22 +208,23 @@ func cocoOutline(data []byte, d *drawing) (shape, error) {
 		return outline(polygons...), nil
 	}
 	var rle struct {
-		Size   [2]int // height, width
+		Size   [2]numeric // height, width
 		Counts json.RawMessage
 	}
-	var counts []int
+	var runs numerics
 	var text string
-	if json.Unmarshal(data, &rle) != nil || json.Unmarshal(rle.Counts, &counts) != nil && json.Unmarshal(rle.Counts, &text) != nil {
+	if json.Unmarshal(data, &rle) != nil || json.Unmarshal(rle.Counts, &runs) != nil && json.Unmarshal(rle.Counts, &text) != nil {
 		return shape{}, errors.New("its segmentation is neither polygons nor a run-length encoding")
 	}
-	if text != "" {
-		counts = cocoCounts(text)
+	counts := cocoCounts(text)
+	for _, n := range runs {
+		counts = append(counts, int(max(-1, min(n, math.MaxInt32))))
 	}
 	if d.width == 0 {
 		d.setSize(float64(rle.Size[1]), float64(rle.Size[0]))
 	}
-	if rle.Size != [2]int{d.height, d.width} {
-		return shape{}, fmt.Errorf("its runs are for %d x %d pixels, but the image has %d x %d", rle.Size[1], rle.Size[0], d.width, d.height)
+	if rle.Size != [2]numeric{numeric(d.height), numeric(d.width)} {
+		return shape{}, fmt.Errorf("its runs are for %v x %v pixels, but the image has %d x %d", rle.Size[1], rle.Size[0], d.width, d.height)
 	}
 	return (&bitmap{width: d.width, height: d.height, byColumn: true}).withRuns(counts)
 }

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"pupil/internal/data/labelfile"
+	"pupil/internal/data/splitname"
 	"pupil/internal/data/target"
 )
 
@@ -65,8 +65,8 @@ func parseCVAT(data []byte, where string) (*document, error) {
 		}
 	}
 	for _, m := range file.Images {
-		d := &drawing{image: m.value.Name, where: atLine(where, m.line)}
-		d.split, _ = labelfile.SplitOf(m.value.Subset)
+		d := &drawing{image: m.value.Name, subset: m.value.Subset, listed: true, where: atLine(where, m.line)}
+		d.split, _ = splitname.Of(m.value.Subset)
 		d.setSize(m.value.Width, m.value.Height)
 		for _, e := range m.value.Shapes {
 			add(d, e, e.value.Label)

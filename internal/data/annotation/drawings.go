@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"pupil/internal/base/plural"
 	"pupil/internal/data/target"
 )
 
@@ -26,18 +27,60 @@ func (s *Set) countShapes() (outlines, others int) {
 	return outlines, others
 }
 
-// drawnClasses lists the declared classes, and then the others that are drawn. It gives the given names to those that have only a number.
-func (s *Set) drawnClasses(given []string) (classes []string, drawn map[string]bool) {
-	drawn = map[string]bool{}
+// nameClasses names the classes that have only a number: by their file's list, or else by the given names.
+func (s *Set) nameClasses(given []string) (declared, unnamed []string) {
+	used := map[*classList][]int{}
 	for _, d := range s.drawings {
+		for _, shape := range d.shapes {
+			if n, err := strconv.Atoi(shape.class); shape.numbered && err == nil {
+				used[d.list] = append(used[d.list], n)
+			}
+		}
+	}
+	lists, ordered := map[*classList]*classList{}, map[*classList][]string{}
+	for _, l := range s.lists {
+		if l.fault == nil && (l.listed || used[l] != nil) {
+			lists[l] = l.forValues(slices.Compact(slices.Sorted(slices.Values(used[l]))))
+			ordered[l] = lists[l].ordered()
+			declared = append(declared, ordered[l]...)
+			s.use(l.file)
+		}
+	}
+	for _, d := range s.drawings {
+		list := lists[d.list]
+		if d.format == formatYOLO {
+			d.declared = ordered[d.list]
+		}
 		for i := range d.shapes {
 			shape := &d.shapes[i]
-			if n, err := strconv.Atoi(shape.class); shape.numbered && err == nil && n < len(given) && !slices.Contains(given, shape.class) {
+			switch n, _ := strconv.Atoi(shape.class); {
+			case !shape.numbered:
+			case list != nil && list.names[n] == "":
+				d.fault = cmp.Or(d.fault, fmt.Errorf("%s: the class is %d, but %s has no name for that number, with %s counted from %d; add it there",
+					shape.where, n, list, plural.Count(len(list.names), "name"), slices.Min(slices.Collect(maps.Keys(list.names)))))
+			case list != nil:
+				shape.class = list.names[n]
+			case len(given) == 0:
+				unnamed = append(unnamed, shape.class)
+			case n < len(given) && !slices.Contains(given, shape.class):
 				shape.class = given[n]
-			} else if shape.numbered && len(given) == 0 {
-				s.remarks.say("the classes have no names; to name them, add a classes.txt with one on each line, starting with that of 0")
 			}
-			drawn[shape.class] = true
+		}
+	}
+	if unnamed != nil {
+		s.remarks.say("the classes have no names; to name them, add a classes.txt with one on each line, starting with that of 0")
+	}
+	return declared, distinct(slices.Sorted(slices.Values(unnamed)))
+}
+
+// drawnClasses lists the declared classes, and then the others that are drawn.
+func (s *Set) drawnClasses(listed []string) (classes []string, drawn map[string]bool) {
+	drawn = map[string]bool{}
+	for _, d := range s.drawings {
+		for _, shape := range d.shapes {
+			if d.fault == nil {
+				drawn[shape.class] = true
+			}
 		}
 	}
 	names := slices.SortedFunc(maps.Keys(drawn), func(a, b string) int {
@@ -45,12 +88,14 @@ func (s *Set) drawnClasses(given []string) (classes []string, drawn map[string]b
 		n, _ := strconv.Atoi(b)
 		return cmp.Or(cmp.Compare(m, n), strings.Compare(a, b))
 	})
-	return distinct(slices.Concat(s.declared, names)), drawn
+	return distinct(slices.Concat(listed, s.declared, names)), drawn
 }
 
 func (s *Set) readDrawings(ctx context.Context, out *Labels, task string, given []string) error {
-	classes, drawn := s.drawnClasses(given)
+	listed, unnamed := s.nameClasses(given)
+	classes, drawn := s.drawnClasses(listed)
 	outlines, others := s.countShapes()
+	out.Objects, out.Unnamed = outlines+others, unnamed
 	out.Format = "boxes in the format of " + strings.Join(s.formats, " and ")
 	if outlines > others || task == target.Masks {
 		out.Format = fmt.Sprintf("outlines in the format of %s, read as %s", strings.Join(s.formats, " and "), task)
@@ -60,27 +105,22 @@ func (s *Set) readDrawings(ctx context.Context, out *Labels, task string, given 
 			return fmt.Errorf("it has boxes or points, but no outlines to make masks of; %w boxes", ErrOtherTask)
 		}
 		s.remarks.say("outlines are read as masks; to find and count the objects instead, use --task boxes")
-		classes = slices.DeleteFunc(classes, unknownName.MatchString)
-		if at := slices.IndexFunc(classes, backgroundName.MatchString); at < 0 {
-			classes = slices.Insert(classes, 0, background)
-		} else {
-			name := classes[at]
-			classes = slices.Insert(slices.Delete(classes, at, at+1), 0, name)
-		}
+		classes = withBackground(slices.DeleteFunc(classes, unknownName.MatchString))
 	} else {
 		classes = slices.DeleteFunc(classes, func(name string) bool {
-			return backgroundName.MatchString(name) || unknownName.MatchString(name) && !drawn[name]
+			return target.IsBackground(name) || unknownName.MatchString(name) && !drawn[name]
 		})
 	}
 	if out.Classes = classes; len(given) > 0 {
-		s.noteUnchosen(slices.DeleteFunc(slices.Clone(classes), func(class string) bool { return !drawn[class] }), given)
-		if out.Classes = given; task == target.Masks && !slices.ContainsFunc(given, backgroundName.MatchString) {
+		if out.Classes = given; task == target.Masks && !slices.ContainsFunc(given, target.IsBackground) {
 			out.Classes = append([]string{background}, given...)
 		}
 	}
 	if err := checkClasses(task, out.Classes); err != nil {
 		return err
 	}
+	s.noteUnused(where(out.Classes, func(class string) bool { return drawn[class] && !target.IsBackground(class) }))
+	s.settleUnannotated()
 	canvases := make([]canvas, len(s.images))
 	err := each(ctx, s.drawings, func(i int) {
 		d := s.drawings[i]
@@ -91,7 +131,7 @@ func (s *Set) readDrawings(ctx context.Context, out *Labels, task string, given 
 	if err != nil {
 		return err
 	}
-	p := painter{classes: out.Classes, number: numbers(out.Classes), remarks: s.remarks, pointSides: pointSides(s.drawings, canvases)}
+	p := painter{classes: out.Classes, number: numbers(out.Classes), assume: s.assume, remarks: s.remarks, pointSides: pointSides(s.drawings, canvases)}
 	if task == target.Masks {
 		p.setGround(drawn)
 	}

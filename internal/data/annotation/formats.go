@@ -21,9 +21,13 @@ import (
 type drawing struct {
 	image         string // as its file names it
 	where         string // for people
-	split         string
-	width, height int  // of the image, if the file says so
-	relative      bool // coordinates are fractions of the image; else they are pixels
+	split, subset string // the latter may be a folder of the images
+	listed        bool   // the file would name the image even if nobody had looked at it
+	format        string
+	list          *classList // names the classes that are numbers; may be nil
+	declared      []string   // the classes that were looked for; nil: the file does not say
+	width, height int        // of the image, if the file says so
+	relative      bool       // coordinates are fractions of the image; else they are pixels
 	shapes        []shape
 	fault         error
 }
@@ -37,10 +41,15 @@ type document struct {
 }
 
 // parse reads a file of any format. It returns nil, nil for one that has no boxes or outlines.
-func parse(data []byte, f File, list *classList) (*document, error) {
-	data = charset.UTF8(data)
-	if filetype.Ending(f.Path) == ".txt" {
-		return parseYOLO(data, f.String(), list), nil
+func (s *Set) parse(data []byte, f File, list *classList) (*document, error) {
+	switch ending := filetype.Ending(f.Path); {
+	case ending == ".txt":
+		return parseYOLO(charset.Lines(data), f.String(), list), nil
+	case slices.Contains(tableEndings, ending):
+		return s.parseTable(data, f.String())
+	}
+	if data = charset.Lines(data); s.chosen && opens(data, `{"name":`) && bytes.Contains(data, []byte(`"counts":`)) {
+		return parsePredicted(data, f.String())
 	}
 	for _, format := range formats {
 		if filetype.Ending(f.Path) == format.ending && !slices.ContainsFunc(format.marks, func(mark string) bool { return !bytes.Contains(data, []byte(mark)) }) {
@@ -137,7 +146,7 @@ func atLine(file string, line int) string { return fmt.Sprintf("%s, line %d", fi
 func parseNumbers(fields ...string) ([]float64, error) {
 	numbers := make([]float64, len(fields))
 	for i, field := range fields {
-		x, err := strconv.ParseFloat(strings.TrimSpace(field), 64)
+		x, err := strconv.ParseFloat(strings.Replace(strings.TrimSpace(field), ",", ".", 1), 64)
 		if err != nil || !plausible(x) {
 			return nil, fmt.Errorf("%.40q is not a usable number", field)
 		}

@@ -119,6 +119,7 @@ func TestShapes(t *testing.T) {
 func TestDamagedFiles(t *testing.T) {
 	r, p, all := random.New(random.PurposeTest), photo(t, 5, 4), corners(t)
 	all["VOC"] = labelFile{"1.xml", voc(5, 4, "a", 2, 2, 4, 3, 0)}
+	all["table"] = labelFile{"a.csv", "file,class,xmin,ymin,xmax,ymax\n1.png,a,1,1,4,3\n"}
 	all["mask"] = labelFile{"1_mask.png", paletted(t, "00110/01100/00000/00000", black, red)}
 	pieces := []string{"", "0", "-1", "1e308", "99999999999", "1e-300", "null", "NaN", `"`, "[]", "{}", ",", "\n", "<", "7.5"}
 	for _, name := range slices.Sorted(maps.Keys(all)) {
@@ -149,8 +150,11 @@ func FuzzLabels(f *testing.F) {
 	f.Add(uint8(2), coco(`"segmentation":{"size":[4,5],"counts":"523O002"}`))
 	f.Add(uint8(2), labelMe(`{"label":"a","points":[[1,1],[2,1],[2,2]]}`))
 	f.Add(uint8(2), labelStudio("brush", `"rle":[0,0,0,80,57,27,254,23,0,143,254,248,5,191,252,46,0]`))
+	f.Add(uint8(3), "file,class,x,y,w,h\n1.png,a,1,1,3,2")
+	f.Add(uint8(3), "1.png,1,1,4,3,a")
+	f.Add(uint8(4), "train: [a, .]\nval: 1.txt\nnames: [a]")
 	f.Fuzz(func(t *testing.T, kind uint8, content string) {
-		root := files{"1.png": photo(t, 5, 4), []string{"1.txt", "1.xml", "1.json"}[kind%3]: content}.write(t)
+		root := files{"1.png": photo(t, 5, 4), []string{"1.txt", "1.xml", "1.json", "a.csv", "data.yaml"}[kind%5]: content}.write(t)
 		read(t, root, asMasks)
 		read(t, root, asBoxes)
 	})

@@ -9,15 +9,15 @@ import (
 // labelMeFile is what LabelMe and its relatives save for one image.
 type labelMeFile struct {
 	Image  string  `json:"imagePath"`
-	Width  float64 `json:"imageWidth"`
-	Height float64 `json:"imageHeight"`
+	Width  numeric `json:"imageWidth"`
+	Height numeric `json:"imageHeight"`
 	Shapes []labelMeShape
 }
 
 type labelMeShape struct {
 	Label     scalar
 	Kind      string `json:"shape_type"`
-	Points    [][2]float64
+	Points    [][2]numeric
 	Group     scalar `json:"group_id"`
 	Difficult bool
 	Mask      []byte // a PNG, whose corner is the first point
@@ -32,7 +32,7 @@ func parseLabelMe(data []byte, where string) (*document, error) {
 		return nil, err
 	}
 	d := &drawing{image: file.Image, where: where}
-	d.setSize(file.Width, file.Height)
+	d.setSize(float64(file.Width), float64(file.Height))
 	groups := map[[2]scalar]int{} // polygons of one class and group are one object
 	for i, drawn := range file.Shapes {
 		s, err := drawn.shape()
@@ -55,7 +55,7 @@ func parseLabelMe(data []byte, where string) (*document, error) {
 func (s labelMeShape) shape() (shape, error) {
 	var p polygon
 	for _, q := range s.Points {
-		p = append(p, point{q[0], q[1]})
+		p = append(p, point{float64(q[0]), float64(q[1])})
 	}
 	switch {
 	case len(p) == 0:

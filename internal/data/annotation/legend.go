@@ -1,6 +1,7 @@
 package annotation
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -8,6 +9,7 @@ import (
 	"strings"
 
 	"pupil/internal/base/plural"
+	"pupil/internal/data/assume"
 	"pupil/internal/data/target"
 )
 
@@ -23,7 +25,10 @@ type legend struct {
 // vocVoid is the colour of the index 255 in Pascal VOC's palette.
 var vocVoid = colour{224, 224, 192}
 
-const object = "object"
+const (
+	object    = "object"
+	twoValues = "of two values"
+)
 
 // inventory is the opaque values of some masks.
 type inventory struct {
@@ -32,6 +37,7 @@ type inventory struct {
 	indexed   bool // each value has an index, and each index one colour
 	coloured  bool // some value is not grey
 	clear     bool // some pixels are transparent
+	together  bool // some mask has both 1 and 255
 	firstJPEG *survey
 }
 
@@ -46,6 +52,10 @@ func takeInventory(masks []*survey) *inventory {
 			if m.lossy && n.firstJPEG == nil {
 				n.firstJPEG = m
 			}
+			has := func(index int32) bool {
+				return slices.ContainsFunc(m.values, func(v value) bool { return v.index == index })
+			}
+			n.together = n.together || has(1) && has(255)
 			for k, v := range m.values {
 				if v.clear {
 					n.clear = true
@@ -101,8 +111,12 @@ func sortColours(colours []colour) []colour {
 }
 
 // newLegend decides what the values of some masks mean. list may be nil.
-func newLegend(masks []*survey, list *classList, r *remarks) (l *legend, err error) {
+func newLegend(masks []*survey, list *classList, assumed assume.Set, r *remarks) (l *legend, err error) {
 	n := takeInventory(masks)
+	if list != nil && n.indexed {
+		list = list.forValues(slices.DeleteFunc(slices.Sorted(maps.Keys(n.indices)), func(index int) bool { return index == 0 || index == target.Unknown }))
+		list, assumed.Strokes = n.countedFromOne(list, assumed, r)
+	}
 	switch {
 	case list != nil && len(list.colours) > 0 && (!n.indexed || n.listedIn(list)):
 		l, err = listedColours(n, list)
@@ -116,16 +130,72 @@ func newLegend(masks []*survey, list *classList, r *remarks) (l *legend, err err
 	if err != nil {
 		return nil, err
 	}
+	if l.kind == twoValues && n.indices[1] != nil && n.indices[255] != nil {
+		r.say("some masks mark the object with 1 and others with 255, and both are read as %s", l.classes[1])
+	}
 	l.classes = slices.DeleteFunc(distinct(l.classes), unknownName.MatchString)
+	if assumed.Strokes {
+		l.unpaint()
+	} else if !assumed.Background && (list == nil || list.names[0] == "") && len(l.classes) > 2 {
+		hintAtStrokes(masks, r)
+	}
 	if n.clear && len(n.colours) == 1 && n.colours[0] != (colour{}) && len(l.classes) == 2 || n.clear && len(l.classes) == 1 { // a cut-out
-		if !slices.ContainsFunc(l.classes, backgroundName.MatchString) {
+		if !slices.ContainsFunc(l.classes, target.IsBackground) {
 			l.classes = slices.Insert(l.classes, 0, background)
 		}
-		l.clear = l.classes[slices.IndexFunc(l.classes, backgroundName.MatchString)]
+		l.clear = l.classes[slices.IndexFunc(l.classes, target.IsBackground)]
 	} else if n.clear {
 		r.say("transparent pixels of the masks are unknown")
 	}
 	return l, nil
+}
+
+// countedFromOne shifts a list that has no name for 0, where that is clear or the user says what 0 is. It also returns whether 0 is unpainted.
+func (n *inventory) countedFromOne(list *classList, assumed assume.Set, r *remarks) (_ *classList, strokes bool) {
+	names := list.ordered()
+	if len(list.colours) > 0 || list.names[0] == "" || list.names[len(names)-1] == "" {
+		return list, assumed.Strokes
+	}
+	beyond := n.indices[len(names)] != nil && !n.binary()
+	switch {
+	case assumed.Strokes && (beyond || !target.IsBackground(names[0]) && !unknownName.MatchString(names[0])), assumed.Background && beyond:
+	case beyond && slices.ContainsFunc(names, target.IsBackground):
+		assumed.Strokes = true
+		r.say("the classes of %s count from 1 and include the background, so 0 is unpainted, and unknown; to learn it as background, pass --assume background", list)
+	default:
+		return list, assumed.Strokes
+	}
+	shifted := &classList{file: list.file, names: map[int]string{}}
+	for i, name := range names {
+		shifted.names[i+1] = name
+	}
+	return shifted, assumed.Strokes
+}
+
+// unpaint makes 0 and black unknown.
+func (l *legend) unpaint() {
+	zero := cmp.Or(l.byIndex[0], l.byColour[colour{}])
+	l.byIndex, l.byColour = maps.Clone(l.byIndex), maps.Clone(l.byColour)
+	if l.byIndex != nil {
+		l.byIndex[0] = ""
+	} else {
+		l.byColour[colour{}] = ""
+	}
+	if !slices.Contains(slices.Concat(slices.Collect(maps.Values(l.byIndex)), slices.Collect(maps.Values(l.byColour))), zero) {
+		l.classes = slices.DeleteFunc(l.classes, func(class string) bool { return class == zero })
+	}
+}
+
+// hintAtStrokes notes masks that are nearly all 0. Lanes and cracks look like strokes, so only the user can tell.
+func hintAtStrokes(masks []*survey, r *remarks) {
+	share := 0.0
+	for _, m := range masks {
+		share += m.black / float64(len(masks))
+	}
+	if share >= 0.8 {
+		r.say("%.0f%% of the masks' pixels are 0, which is learned as a class; if these are strokes and 0 is unpainted, pass --assume strokes to leave it unknown",
+			100*share)
+	}
 }
 
 // listedIn reports whether values that have an index too are better read by a list's colours. A palette may be there only to be seen.
@@ -177,13 +247,9 @@ func binaryNames(list *classList) []string {
 	return append([]string{background}, list.ordered()...)
 }
 
-// binary reports whether the indices are 0 and one other at most, which is 1 or 255.
+// binary reports whether each mask has 0 and one other index at most, which is 1 or 255.
 func (n *inventory) binary() bool {
-	others := len(n.indices)
-	if n.indices[0] != nil {
-		others--
-	}
-	return others == 0 || others == 1 && (n.indices[1] != nil || n.indices[255] != nil)
+	return !n.together && !slices.ContainsFunc(slices.Collect(maps.Keys(n.indices)), func(index int) bool { return index > 1 && index != 255 })
 }
 
 // levels reports whether the values are spread out to be seen, as 0, 128 and 255 are. Then 255 is a class like the others.
@@ -198,7 +264,7 @@ func (n *inventory) levels() bool {
 }
 
 func binaryLegend(names []string) *legend {
-	return &legend{kind: "of two values", classes: names, byIndex: map[int]string{0: names[0], 1: names[1], 255: names[1]}}
+	return &legend{kind: twoValues, classes: names, byIndex: map[int]string{0: names[0], 1: names[1], 255: names[1]}}
 }
 
 // ownIndices names classes after their indices.
@@ -221,7 +287,7 @@ func listedIndices(n *inventory, list *classList, r *remarks) (*legend, error) {
 	indices := slices.Sorted(maps.Keys(n.indices))
 	stray := slices.IndexFunc(indices, func(index int) bool { return list.names[index] == "" && index != target.Unknown })
 	switch {
-	case n.binary() && len(list.names) <= 2 && list.names[target.Unknown] == "":
+	case n.binary() && len(list.names) <= 2 && list.names[target.Unknown] == "" && list.names[2] == "":
 		return binaryLegend(binaryNames(list)), nil
 	case stray >= 0 && n.levels() && len(indices) == len(list.names):
 		l.kind, l.byIndex = "as grey levels", map[int]string{}
@@ -234,11 +300,12 @@ func listedIndices(n *inventory, list *classList, r *remarks) (*legend, error) {
 	case n.firstJPEG != nil:
 		return nil, errLossyIndices(n.firstJPEG.file)
 	case stray == 0 && indices[0] == 0 && !slices.ContainsFunc(indices[1:], func(index int) bool { return list.names[index] == "" && index != target.Unknown }):
-		l.classes, l.byIndex = append([]string{background}, l.classes...), maps.Clone(list.names) // the list starts at 1
-		l.byIndex[0] = background
+		l.classes, l.byIndex = withBackground(l.classes), maps.Clone(list.names) // the list starts at 1
+		l.byIndex[0] = l.classes[0]
 	case stray >= 0:
-		return nil, fmt.Errorf("%s has the value %d, which is not among the %s of %s, counted from 0; add a name for it, or \"unknown\" to ignore it, "+
-			"or \"background\" as the first if the others count from 1", n.indices[indices[stray]].file, indices[stray], plural.Count(len(list.names), "class"), list)
+		return nil, fmt.Errorf("%s has the value %d, which is not among the %s of %s, counted from 0; add a name for it, or \"unknown\" to ignore it; "+
+			"if the names count from 1, say what 0 is with --assume background, or --assume strokes if it is unpainted",
+			n.indices[indices[stray]].file, indices[stray], plural.Count(len(list.names), "class"), list)
 	}
 	return l, nil
 }

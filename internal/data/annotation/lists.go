@@ -20,27 +20,26 @@ import (
 )
 
 // ListNames are the usual names of the files that list classes.
-var ListNames = []string{"classes.txt", "labelmap.txt", "data.yaml", "dataset.yaml", "obj.names"}
+var ListNames = []string{"classes.txt", "labelmap.txt", "data.yaml", "dataset.yaml", "obj.names", "dataset.json", "label_colors.txt"}
 
-var listName = regexp.MustCompile(`(?i)^(_?classes|class_?(names|list|dict)|labels|label_?(names|map|colou?rs)|names|id2label)\.(txt|csv|json)$|\.(names|ya?ml)$|^_darknet\.labels$`)
+var listName = regexp.MustCompile(`(?i)^(_?classes|class_?(names|list|dict)|labels|label_?(names|map|colou?rs)|names|id2label)\.(txt|csv|json)$|\.(names|ya?ml)$|^_darknet\.labels$|^dataset\.json$`)
 
-// Names with a meaning of their own.
-var (
-	unknownName    = regexp.MustCompile(`(?i)^_*(void|ignored?|unlabell?ed|unknown)_*$`)
-	backgroundName = regexp.MustCompile(`(?i)^_*(background|bg)_*$`)
-)
+// IsList reports whether a file is called like a list of classes.
+func IsList(name string) bool { return listName.MatchString(name) }
+
+// unknownName is a class that stands for pixels that nobody has labelled.
+var unknownName = regexp.MustCompile(`(?i)^_*(void|ignored?|unlabell?ed|unknown)_*$`)
 
 const background = "background"
-
-// IsBackground reports whether a class of masks stands for the absence of objects.
-func IsBackground(class string) bool { return backgroundName.MatchString(class) }
 
 // classList is a file that names classes.
 type classList struct {
 	file      File
 	names     map[int]string    // by number
+	lines     []string          // whole, if each begins with a number, which may be an index or a part of the name
 	colours   map[colour]string // empty unless it has them
 	keypoints bool              // YOLO's boxes are followed by a pose
+	listed    bool              // it comes with files for single images, so all its names are classes
 	fault     error             // matters only if the list is needed
 }
 
@@ -83,7 +82,7 @@ func readLists(ctx context.Context, files []File) (lists []*classList) {
 		l := &classList{file: f, names: map[int]string{}, colours: map[colour]string{}}
 		data, err := f.read(ctx)
 		if err == nil {
-			err = l.parse(charset.UTF8(data))
+			err = l.parse(charset.Lines(data))
 		}
 		if err != nil {
 			l.fault = fmt.Errorf("%s: %w", f, err)
@@ -120,6 +119,9 @@ func (l *classList) parse(data []byte) error {
 	case ".json":
 		var names any
 		if json.Unmarshal(data, &names) == nil {
+			if file, ok := names.(map[string]any); strings.EqualFold(path.Base(l.file.Path), "dataset.json") && ok { // nnU-Net's
+				names = file["labels"]
+			}
 			l.take(names)
 		}
 		return nil
@@ -187,6 +189,27 @@ var lineForms = []*regexp.Regexp{
 	regexp.MustCompile(`^(?P<name>[^:]+):::$`),
 }
 
+// spaced is a line that may be just a name, as "2 euro" is.
+var spaced = regexp.MustCompile(`^\d+ \S`)
+
+// forValues decides whether the numbers before a list's names are their indices, given the sorted values that the labels use.
+func (l *classList) forValues(used []int) *classList {
+	if l.lines == nil {
+		return l
+	}
+	indices, names := slices.Sorted(maps.Keys(l.names)), slices.DeleteFunc(l.ordered(), unknownName.MatchString)
+	asIndices := !slices.ContainsFunc(used, func(value int) bool { return l.names[value] == "" })
+	asNames := len(used) == 0 || used[len(used)-1] < len(l.lines)
+	consecutive := indices[0] <= 1 && indices[len(indices)-1] == indices[0]+len(indices)-1
+	units := len(distinct(names)) < len(names) && (asNames || len(distinct(names)) == 1)
+	if !units && (asIndices && (consecutive || indices[0] == 0) || !asNames) {
+		return l
+	}
+	plain := *l
+	plain.names, plain.lines = listOf(l.lines).names, nil
+	return &plain
+}
+
 // parseLines reads a class from each line. All lines must have the same form, or else each is just a name.
 func (l *classList) parseLines(text string) error {
 	var lines []string
@@ -201,7 +224,14 @@ func (l *classList) parseLines(text string) error {
 	}
 	for _, form := range lineForms {
 		if !slices.ContainsFunc(filled, func(line string) bool { return !form.MatchString(line) }) {
-			return l.parseForm(form, filled)
+			err := l.parseForm(form, filled)
+			if form.SubexpIndex("number") < 0 || slices.ContainsFunc(filled, func(line string) bool { return !spaced.MatchString(line) }) {
+				return err
+			}
+			if l.lines = filled; err != nil { // a number recurs
+				l.names, l.lines = listOf(filled).names, nil
+			}
+			return nil
 		}
 	}
 	switch {

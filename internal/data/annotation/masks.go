@@ -10,18 +10,6 @@ import (
 	"pupil/internal/data/target"
 )
 
-func (s *Set) findMasks(masks []File) {
-	for _, f := range masks {
-		if objectFolder.MatchString(f.Path) {
-			continue
-		}
-		i := s.pairing.find(f, s.images)
-		if _, taken := s.masks[i]; s.claim(i, taken, f.String()) {
-			s.masks[i] = f
-		}
-	}
-}
-
 // survey is what a first look at a mask shows.
 type survey struct {
 	file        File
@@ -29,6 +17,7 @@ type survey struct {
 	meant       []value // the same as all masks have them, which differs if this one is soft
 	soft, lossy bool
 	legend      *legend
+	black       float64 // its share of pixels that are 0
 }
 
 // readMasks decodes each mask twice, so that none has to stay in memory while the others show what the values mean.
@@ -44,7 +33,7 @@ func (s *Set) readMasks(ctx context.Context, out *Labels, given []string) error 
 	if err != nil {
 		return err
 	}
-	if out.Classes, out.Format, err = s.findLegends(surveys, lists); err != nil {
+	if err := s.findLegends(out, surveys, lists); err != nil {
 		return err
 	}
 	if len(given) > 0 {
@@ -77,15 +66,23 @@ func surveyMask(ctx context.Context, f File, list *classList) (*survey, error) {
 	case r.lossy && len(values) == 1 && values[0].colour.distance(colour{}) <= tolerance && slices.ContainsFunc(r.values, func(v value) bool { return v != values[0] }):
 		return nil, errLossyIndices(f)
 	}
-	return &survey{file: f, values: values, meant: slices.Clone(values), soft: soft, lossy: r.lossy}, nil
+	m := &survey{file: f, values: values, meant: slices.Clone(values), soft: soft, lossy: r.lossy}
+	for _, v := range r.values {
+		if v.index == 0 {
+			m.black++
+		}
+	}
+	m.black /= float64(len(r.values))
+	return m, nil
 }
 
 func errLossyIndices(f File) error {
 	return fmt.Errorf("%s is a JPEG, which does not keep the numbers of classes; export the masks again as PNG", f)
 }
 
-// findLegends gives a legend to the masks of each list of classes, and returns all their classes.
-func (s *Set) findLegends(surveys []*survey, lists []*classList) (classes []string, format string, err error) {
+// findLegends gives a legend to the masks of each list of classes, and sets the classes and the format.
+func (s *Set) findLegends(out *Labels, surveys []*survey, lists []*classList) error {
+	var classes []string
 	groups, first := map[string][]*survey{}, map[string]*classList{} // by a list's content
 	var keys []string
 	keyOf := map[*classList]string{nil: ""}
@@ -97,9 +94,9 @@ func (s *Set) findLegends(surveys []*survey, lists []*classList) (classes []stri
 		key, known := keyOf[l]
 		if !known {
 			if l.fault != nil {
-				return nil, "", l.fault
+				return l.fault
 			}
-			key = fmt.Sprint(l.names, l.colours)
+			key = fmt.Sprint(l.names, l.lines, l.colours)
 			keyOf[l] = key
 			s.use(l.file)
 		}
@@ -109,18 +106,21 @@ func (s *Set) findLegends(surveys []*survey, lists []*classList) (classes []stri
 		groups[key] = append(groups[key], m)
 	}
 	for _, key := range keys {
-		l, err := newLegend(groups[key], first[key], s.remarks)
+		l, err := newLegend(groups[key], first[key], s.assume, s.remarks)
 		if err != nil {
-			return nil, "", err
+			return err
 		}
 		for _, m := range groups[key] {
 			m.legend = l
 		}
-		if classes, format = append(classes, l.classes...), "masks "+l.kind; first[key] != nil && first[key].file.Folder != nil {
-			format += ", named by " + path.Base(first[key].file.Path)
+		if classes, out.Format = append(classes, l.classes...), "masks "+l.kind; first[key] == nil {
+			out.Unnamed = append(out.Unnamed, l.classes...)
+		} else if first[key].file.Folder != nil {
+			out.Format += ", named by " + path.Base(first[key].file.Path)
 		}
 	}
-	return distinct(classes), format, nil
+	out.Classes = distinct(classes)
+	return nil
 }
 
 func (s *Set) use(f File) {
@@ -133,7 +133,7 @@ func (s *Set) noteUnchosen(found, given []string) {
 	chosen := numbers(given)
 	for _, class := range found {
 		if _, ok := chosen[class]; !ok {
-			s.remarks.add(unchosen, class)
+			s.remarks.add(unchosenClass, class)
 		}
 	}
 }
@@ -164,19 +164,33 @@ func (s *Set) readMask(ctx context.Context, image File, m *survey, classes []str
 	if m.soft {
 		s.remarks.add(softEdges, m.file.String())
 	}
-	mask := r.orientation.mask(r.classify(table, classes))
-	if f, ok := frameOf(ctx, image); ok {
-		width, height := r.upright()
-		turn, err := f.fit(width, height, m.file.String(), s.remarks)
-		if err != nil {
-			return "", err
-		}
-		mask = turn.mask(mask)
+	mask, err := s.fitted(ctx, image, r.orientation.mask(r.classify(table, classes)), r, m.file)
+	if err != nil {
+		return "", err
 	}
-	if !slices.ContainsFunc(mask.Pixels, func(class uint8) bool { return class != target.Unknown }) {
-		return "", nil
+	return encodeMask(mask), nil
+}
+
+// fitted checks that the mask in a file has its image's proportions, and turns it with the image where it was drawn on the stored pixels.
+func (s *Set) fitted(ctx context.Context, image File, mask target.Mask, r *raster, file File) (target.Mask, error) {
+	f, ok := frameOf(ctx, image)
+	if !ok {
+		return mask, nil
 	}
-	return mask.Encode(), nil
+	width, height := r.upright()
+	turn, err := f.fit(width, height, file.String(), s.remarks)
+	if err != nil {
+		return target.Mask{}, err
+	}
+	return turn.mask(mask), nil
+}
+
+// encodeMask returns "" if no pixel is known.
+func encodeMask(m target.Mask) string {
+	if !slices.ContainsFunc(m.Pixels, func(class uint8) bool { return class != target.Unknown }) {
+		return ""
+	}
+	return m.Encode()
 }
 
 // classify gives each pixel the class of its value. A blend of two classes takes the nearer one. Among more, it may look like a third, and must be close.

@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"pupil/internal/data/assume"
 	"pupil/internal/data/target"
 )
 
@@ -15,15 +16,18 @@ type painter struct {
 	number     map[string]int
 	ground     uint8              // the class of pixels without a shape
 	pointSides map[string]float64 // by class, as fractions of an image's shorter side
+	assume     assume.Set
 	remarks    *remarks
 }
 
 // setGround decides what is between the shapes. Whoever draws the background too makes strokes, and leaves the rest open.
 func (p *painter) setGround(drawn map[string]bool) {
-	at := slices.IndexFunc(p.classes, backgroundName.MatchString)
-	if p.ground = uint8(at); drawn[p.classes[at]] {
+	at := slices.IndexFunc(p.classes, target.IsBackground)
+	if p.ground = uint8(at); p.assume.Strokes {
 		p.ground = target.Unknown
-		p.remarks.say("since %s is drawn too, pixels outside all shapes are unknown", p.classes[at])
+	} else if drawn[p.classes[at]] && !p.assume.Background {
+		p.ground = target.Unknown
+		p.remarks.say("since %s is drawn too, pixels outside all shapes are unknown; to learn them as that class, pass --assume background", p.classes[at])
 	}
 }
 
@@ -40,7 +44,11 @@ var wholeImage = target.Rect{0, 0, 1, 1}
 func (p *painter) objects(d *drawing, c canvas) (o target.Objects) {
 	width, height := float64(c.width), float64(c.height)
 	for _, s := range d.shapes {
-		if _, chosen := p.number[s.class]; !chosen {
+		if _, chosen := p.number[s.class]; !chosen && target.IsBackground(s.class) {
+			p.remarks.add(backgroundBox, s.where)
+			continue
+		} else if !chosen {
+			p.remarks.add(unchosen, s.where)
 			continue
 		}
 		if s.ignored {
@@ -59,6 +67,12 @@ func (p *painter) objects(d *drawing, c canvas) (o target.Objects) {
 		}
 		if !s.point && max(-box[0]*width, -box[1]*height, (box[2]-1)*width, (box[3]-1)*height) > 1.5 { // tools differ by a pixel
 			p.remarks.add(clipped, s.where)
+		}
+		if !s.point && max(box.Width()*width, box.Height()*height) < 2 { // Pascal VOC adds a pixel
+			p.remarks.add(tiny, s.where)
+		}
+		if s.crowd = s.crowd && !p.assume.NoCrowds; s.crowd {
+			p.remarks.add(crowded, s.where)
 		}
 		o.Boxes = append(o.Boxes, target.Box{Class: s.class, Box: inside, Crowd: s.crowd, Point: s.point})
 	}
@@ -128,6 +142,8 @@ func (p *painter) mask(d *drawing, c canvas) string {
 		class := uint8(target.Unknown)
 		if k, chosen := p.number[s.class]; chosen {
 			class = uint8(k)
+		} else if !unknownName.MatchString(s.class) {
+			p.remarks.add(unchosen, s.where)
 		}
 		switch box := s.box.Scaled(ux, uy); {
 		case s.ignored:
@@ -139,6 +155,8 @@ func (p *painter) mask(d *drawing, c canvas) string {
 			corners(box).fill(m, float64(m.Width), float64(m.Height), target.Unknown)
 		case box.Within(wholeImage).Area() == 0:
 			p.remarks.add(outside, s.where)
+		case s.bitmap == nil && max(box.Width()*float64(c.width), box.Height()*float64(c.height)) < 1:
+			p.remarks.add(tiny, s.where)
 		case s.bitmap != nil:
 			s.bitmap.fill(m, s.box, sx, sy, class)
 		default:
@@ -147,10 +165,7 @@ func (p *painter) mask(d *drawing, c canvas) string {
 			}
 		}
 	}
-	if !slices.ContainsFunc(m.Pixels, func(class uint8) bool { return class != target.Unknown }) {
-		return ""
-	}
-	return c.turn.mask(m).Encode()
+	return encodeMask(c.turn.mask(m))
 }
 
 // firstPixel is the first of n pixels whose centre is at or after a coordinate, or n.

@@ -2,200 +2,133 @@ package annotation
 
 import (
 	"context"
+	"maps"
 	"path"
 	"regexp"
 	"slices"
 	"strings"
 
 	"pupil/augment/filetype"
-	"pupil/internal/charset"
-	"pupil/internal/data/labelfile"
+	"pupil/internal/base/subset"
+	"pupil/internal/data/pairing"
 )
-
-const (
-	imageWords = `(all|raw|jpe?g|png)?[ _-]?(images?|imgs?|pictures|photos|frames|originals?)|img_dir`
-	labelWords = `masks?|labels?|annotations?|annot|anns?|ann_dir|ground[ _-]?truths?|gt|segs?|segmentation\w*|trimaps`
-	splitWords = `((?:train|training|val|valid|validation|test|testing)[ _-]?)?`
-)
-
-// The names of folders and files say what is an image and what is its label, as train_masks/1.png and 1_mask.png do.
-var (
-	imageFolder  = regexp.MustCompile(`^` + splitWords + `(` + imageWords + `)$`)
-	labelFolder  = regexp.MustCompile(`^` + splitWords + `(` + labelWords + `)$`)
-	maskSuffix   = regexp.MustCompile(`[ ._-](mask|seg|segmentation|label|labels|gt|l)$`)
-	objectFolder = regexp.MustCompile(`(?i)(^|/)SegmentationObject/`) // VOC's masks with a number for each object
-)
-
-// Results of looking for an image, besides its number.
-const (
-	missing = -1
-	several = -2
-)
-
-// pairing finds the image that a label file is named after.
-type pairing struct {
-	byPlace, byName map[string]int
-	folders         map[string]folder
-}
-
-// folder is what the path of a folder says.
-type folder struct {
-	place  string // without the words for images and labels, so that images/train and train_masks have the same
-	labels bool   // it has a word for labels
-}
-
-func newPairing(images []File) *pairing {
-	p := &pairing{byPlace: map[string]int{}, byName: map[string]int{}, folders: map[string]folder{}}
-	for i, f := range images {
-		place, name := p.folder(f).place, baseName(f)
-		for _, key := range []string{name, stem(name)} {
-			enter(p.byPlace, place+"/"+key, i)
-			enter(p.byName, key, i)
-		}
-	}
-	return p
-}
-
-func enter(images map[string]int, key string, i int) {
-	if other, taken := images[key]; taken && other != i {
-		i = several
-	}
-	images[key] = i
-}
-
-func baseName(f File) string { return strings.ToLower(charset.Compose(path.Base(f.Path))) }
 
 func stem(name string) string { return strings.TrimSuffix(name, filetype.Ending(name)) }
 
-func (p *pairing) folder(f File) folder {
-	dir := path.Dir(f.Path)
-	found, known := p.folders[dir]
-	if known {
-		return found
+func paths(files []File) []string {
+	all := make([]string, len(files))
+	for i, f := range files {
+		all[i] = f.Path
 	}
-	for name := range strings.SplitSeq(strings.ToLower(charset.Compose(dir)), "/") {
-		if m := labelFolder.FindStringSubmatch(name); m != nil {
-			name, found.labels = m[1], true
-		} else if m := imageFolder.FindStringSubmatch(name); m != nil {
-			name = m[1]
-		}
-		if labelfile.IsSplit(name) {
-			name, _ = labelfile.SplitOf(name)
-		}
-		found.place = path.Join(found.place, name)
-	}
-	found.place = path.Clean(found.place)
-	p.folders[dir] = found
-	return found
-}
-
-// names lists what a label file's image may be called: 1.txt, 1.jpg.json and 1_mask.png all belong to 1.jpg.
-func names(label File) []string {
-	name := stem(baseName(label))
-	return slices.Compact([]string{name, maskSuffix.ReplaceAllString(name, "")})
-}
-
-// beside finds a label's image in the corresponding folder.
-func (p *pairing) beside(label File) int {
-	for _, name := range names(label) {
-		if i, ok := p.byPlace[p.folder(label).place+"/"+name]; ok {
-			return i
-		}
-	}
-	return missing
-}
-
-// exactly finds an image by its own path.
-func (p *pairing) exactly(image File) int {
-	if i, ok := p.byPlace[p.folder(image).place+"/"+baseName(image)]; ok {
-		return i
-	}
-	return missing
-}
-
-// find is like beside, but also takes the only image of that name, unless it is in another split.
-func (p *pairing) find(label File, images []File) int {
-	if i := p.beside(label); i != missing {
-		return i
-	}
-	for _, name := range names(label) {
-		if i, ok := p.byName[name]; ok && (i == several || !differ(SplitOf(label.Path), SplitOf(images[i].Path))) {
-			return i
-		}
-	}
-	return missing
-}
-
-func differ(a, b string) bool { return a != "" && b != "" && a != b }
-
-// SplitOf is the split that one of a file's folders is named after, or "".
-func SplitOf(file string) string {
-	for name := range strings.SplitSeq(strings.ToLower(path.Dir(file)), "/") {
-		if m := labelFolder.FindStringSubmatch(name); m != nil {
-			name = m[1]
-		}
-		if split, rest := labelfile.SplitOf(strings.TrimPrefix(name, "obj_")); split != "" && rest == "" { // Darknet has obj_train_data
-			return split
-		}
-	}
-	return ""
+	return all
 }
 
 // Masks finds the masks among image files. A mask is in a folder such as masks, or has a name such as 1_mask.png. Since a class may be called mask too,
 // some must be named after an image, and, unless masks are expected, look like masks.
 func Masks(ctx context.Context, files []File, expected bool) []File {
-	p := &pairing{folders: map[string]folder{}}
-	var inFolders, suffixed, plain []File
-	for _, f := range files {
-		switch name := stem(strings.ToLower(path.Base(f.Path))); {
-		case p.folder(f).labels:
-			inFolders = append(inFolders, f)
-		case maskSuffix.MatchString(name[max(0, len(name)-len("_segmentation")):]):
-			suffixed = append(suffixed, f)
-		default:
-			plain = append(plain, f)
-		}
-	}
+	byAffix, byKind, plain := suspects(files)
 	if len(plain) == len(files) {
 		return nil
 	}
 	isMask := map[string]bool{}
-	take := func(candidates []File, find func(File) int, sure bool) {
-		paired := slices.DeleteFunc(slices.Clone(candidates), func(f File) bool { return find(f) == missing })
-		if len(paired) > 0 && (sure || slices.ContainsFunc(paired[:min(3, len(paired))], func(f File) bool { return LooksLikeMask(ctx, f) })) {
+	take := func(candidates, images []File, sure bool) {
+		if areMasks(ctx, candidates, images, sure) {
 			for _, f := range candidates {
 				isMask[f.Path] = true
 			}
 		}
 	}
-	p = newPairing(plain)
-	for _, group := range bySuffix(suffixed) {
-		take(group, p.beside, false)
+	for _, affix := range slices.Sorted(maps.Keys(byAffix)) {
+		take(byAffix[affix], plain, false)
 	}
-	images := slices.DeleteFunc(slices.Concat(plain, suffixed), func(f File) bool { return isMask[f.Path] })
-	if p = newPairing(images); expected {
-		take(inFolders, func(f File) int { return p.find(f, images) }, true)
-	} else {
-		take(inFolders, p.beside, false)
+	images := slices.Concat(append(slices.Collect(maps.Values(byAffix)), plain)...)
+	images = slices.DeleteFunc(images, func(f File) bool { return isMask[f.Path] })
+	slices.SortFunc(images, func(a, b File) int { return strings.Compare(a.Path, b.Path) })
+	for _, kind := range slices.Sorted(maps.Keys(byKind)) {
+		take(byKind[kind], images, expected && kind == "")
 	}
 	return slices.DeleteFunc(slices.Clone(files), func(f File) bool { return !isMask[f.Path] })
 }
 
-func bySuffix(files []File) map[string][]File {
-	groups := map[string][]File{}
-	for _, f := range files {
-		suffix := maskSuffix.FindString(stem(baseName(f)))
-		groups[suffix] = append(groups[suffix], f)
+// suspects groups the files whose folders, or else whose names, say that they are labels. Folders that hold all files say nothing.
+func suspects(files []File) (byAffix, byKind map[string][]File, plain []File) {
+	const most = 256 // kinds of folders
+	type role struct {
+		kind   string
+		labels bool
 	}
-	return groups
+	byAffix, byKind = map[string][]File{}, map[string][]File{}
+	roles, common := map[string]role{}, pairing.CommonFolder(paths(files))
+	for _, f := range files {
+		dir := path.Dir(f.Path[len(common):])
+		r, known := roles[dir]
+		if !known {
+			r.kind, r.labels = pairing.ForLabels(dir)
+			roles[dir] = r
+		}
+		if r.labels && (len(byKind) < most || byKind[r.kind] != nil) {
+			byKind[r.kind] = append(byKind[r.kind], f)
+		} else if affix := pairing.Affix(f.Path); affix != "" {
+			byAffix[affix] = append(byAffix[affix], f)
+		} else {
+			plain = append(plain, f)
+		}
+	}
+	return byAffix, byKind, plain
 }
 
-// claim reports whether a label file is the first for image i, and otherwise notes why it is not used.
+// areMasks reports whether some files are named after images, and look like their masks. In a folder that does not mirror the image's, a file must also
+// look unlike the image.
+func areMasks(ctx context.Context, files, images []File, sure bool) bool {
+	const sample = 3
+	if len(images) == 0 {
+		return false
+	}
+	index := pairing.New("", paths(images))
+	var paired []layer
+	for _, reading := range readings(files) {
+		if paired = reading.pair(index); len(paired) > 0 {
+			break
+		}
+	}
+	return len(paired) > 0 && sure || slices.ContainsFunc(subset.Spread(paired, sample), func(l layer) bool {
+		image := images[l.image]
+		mirrored := slices.Equal(pairing.Place(path.Dir(l.Path)), pairing.Place(path.Dir(image.Path)))
+		return LooksLikeMask(ctx, l.File) && (mirrored || !LooksLikeMask(ctx, image))
+	})
+}
+
+// Datasets that have several files for one mask, from the best for learning classes to those that are of no use.
+var (
+	maskVariants = []*regexp.Regexp{
+		regexp.MustCompile(`(?i)_gt(fine|coarse)_labelTrainIds\.`), regexp.MustCompile(`(?i)_gt(fine|coarse)_labelIds\.`),
+		regexp.MustCompile(`(?i)_gt(fine|coarse)_color\.`),
+	}
+	objectMask = regexp.MustCompile(`(?i)(^|/)SegmentationObject/|_gt(fine|coarse)_instance(Train)?Ids\.`) // with a number for each object
+)
+
+// withoutVariants keeps one kind of the masks of Cityscapes and Pascal VOC.
+func withoutVariants(masks []File) []File {
+	unused := []*regexp.Regexp{objectMask}
+	for i, variant := range maskVariants {
+		if slices.ContainsFunc(masks, func(f File) bool { return variant.MatchString(f.Path) }) {
+			unused = append(unused, maskVariants[i+1:]...)
+			break
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(masks), func(f File) bool {
+		return slices.ContainsFunc(unused, func(kind *regexp.Regexp) bool { return kind.MatchString(f.Path) })
+	})
+}
+
+// claim reports whether a label is the first for image i, and otherwise notes why it is not used.
 func (s *Set) claim(i int, taken bool, where string) bool {
 	switch {
-	case i == missing:
+	case i == pairing.Missing:
 		s.remarks.add(strayLabel, where)
-	case i == several:
+	case i == pairing.Elsewhere:
+		s.remarks.add(foreignLabel, where)
+	case i == pairing.Several:
 		s.remarks.add(unclearLabel, where)
 	case taken:
 		s.remarks.add(secondLabel, where)

@@ -227,10 +227,29 @@ func (r *raster) principal(listed int) (values []value, soft bool) {
 
 // LooksLikeMask reports whether an image consists of a few flat values.
 func LooksLikeMask(ctx context.Context, f File) bool {
-	r, err := readRaster(ctx, f)
+	data, err := f.read(ctx)
+	return err == nil && flatValues(data) > 0
+}
+
+// flatValues counts the values of an encoded mask. It returns 0 for a photograph.
+func flatValues(data []byte) int {
+	r, err := decodeRaster(data)
 	if err != nil {
-		return false
+		return 0
 	}
 	values, _ := r.principal(0)
-	return values != nil
+	return len(values)
+}
+
+// CouldMask reports whether one encoded image looks like a mask, and another like a photograph of the same size.
+func CouldMask(mask, photo []byte) bool {
+	const most = 40 // values of a mask; a small grey photograph has more
+	a, ok := describe(mask)
+	if b, also := describe(photo); !ok || !also || a.width != b.width || a.height != b.height {
+		return false
+	}
+	if n := flatValues(mask); n == 0 || n > most {
+		return false
+	}
+	return flatValues(photo) == 0
 }

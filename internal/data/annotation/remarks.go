@@ -11,20 +11,34 @@ import (
 type oddity struct{ noun, one, more, rest string }
 
 var (
-	strayLabel   = oddity{"label", "has", "have", "no image"}
-	unclearLabel = oddity{"label", "fits", "fit", "several images, and cannot be used"}
-	secondLabel  = oddity{"label", "is", "are", "ignored, since another file labels the same image"}
-	stretched    = oddity{"label", "was", "were", "made for another size of the image, and stretched to fit"}
-	turned       = oddity{"label", "was", "were", "made without the image's EXIF rotation, and turned with it"}
-	takenUpright = oddity{"image", "has", "have", "an EXIF rotation, and the labels are taken to be for the upright image"}
-	clipped      = oddity{"box", "reaches", "reach", "beyond the image, where they are clipped"}
-	outside      = oddity{"object", "is", "are", "left out for being outside the image, or having no area"}
-	unsupported  = oddity{"shape", "is", "are", "left out for being neither a box, an area nor a point"}
-	unoutlined   = oddity{"object", "has", "have", "only a box or a point, where the mask is left unknown"}
-	guessedSize  = oddity{"point", "is", "are", "read as squares, whose size is guessed from the distances between points"}
-	unchosen     = oddity{"label", "is", "are", "ignored for having a class that is not among the given ones"}
-	softEdges    = oddity{"mask", "has", "have", "blurred edges, from JPEG or anti-aliasing, where pixels take the nearest class or are left unknown"}
-	unlisted     = oddity{"mask", "has", "have", "a colour that is not in the list of classes, and is left unknown"}
+	strayLabel     = oddity{"label", "has", "have", "no image"}
+	foreignLabel   = oddity{"label", "has", "have", "no image in the corresponding folder; if a namesake elsewhere is meant, arrange the labels as the images are"}
+	unclearLabel   = oddity{"label", "fits", "fit", "several images, and cannot be used; arrange the labels as the images are"}
+	secondLabel    = oddity{"label", "is", "are", "ignored, since another file labels the same image; choose a file or folder with --labels"}
+	stretched      = oddity{"label", "was", "were", "made for another size of the image, and stretched to fit"}
+	turned         = oddity{"label", "was", "were", "made without the image's EXIF rotation, and turned with it"}
+	takenUpright   = oddity{"image", "has", "have", "an EXIF rotation, and the labels are taken to be for the upright image"}
+	clipped        = oddity{"box", "reaches", "reach", "beyond the image, where they are clipped"}
+	outside        = oddity{"object", "is", "are", "left out for being outside the image, or having no area"}
+	tiny           = oddity{"object", "is", "are", "about a pixel in size, or smaller"}
+	crowded        = oddity{"box", "is", "are", "marked as a crowd or as difficult, and neither learned nor scored; to learn them, pass --assume no-crowds"}
+	unsupported    = oddity{"shape", "is", "are", "left out for being neither a box, an area nor a point"}
+	unoutlined     = oddity{"object", "has", "have", "only a box or a point, where the mask is left unknown; to learn boxes, use --task boxes"}
+	guessedSize    = oddity{"point", "is", "are", "read as squares, whose size is guessed from the distances between points"}
+	unchosen       = oddity{"object", "is", "are", "left out for having a class that is not in --classes"}
+	unchosenClass  = oddity{"class", "is", "are", "left unknown for not being in --classes"}
+	backgroundBox  = oddity{"box", "is", "are", "left out for having the class background; to find such objects, name that class in --classes"}
+	softEdges      = oddity{"mask", "has", "have", "blurred edges, from JPEG or anti-aliasing, where pixels take the nearest class or are left unknown"}
+	unlisted       = oddity{"mask", "has", "have", "a colour that is not in the list of classes, and is left unknown"}
+	layerAbsent    = oddity{"image", "has", "have", "no mask for some class, which is learned as absent there; if it is not annotated yet, pass --assume unlabelled"}
+	layerUnknown   = oddity{"image", "has", "have", "no mask for some class, so the unpainted pixels are unknown; if that class is absent, pass --assume empty"}
+	shortList      = oddity{"image", "comes", "come", "with a list that lacks some classes, which are learned as absent there; choose the common ones with --classes"}
+	missingUnknown = oddity{"image", "is", "are", "unlabelled for having no label; to learn such images as empty, pass --assume empty, or give each an empty label"}
+	missingEmpty   = oddity{"image", "is", "are", "learned as empty for having no label, as in Ultralytics; if not annotated yet, pass --assume unlabelled"}
+	blankUnknown   = oddity{"image", "is", "are", "unlabelled for being listed without any object; to learn such images as empty, pass --assume empty"}
+	blankEmpty     = oddity{"image", "is", "are", "learned as empty for having a label without any object; if not annotated yet, pass --assume unlabelled"}
+	unusedMask     = oddity{"image", "has", "have", "a mask, which is not used; to learn masks, use --task masks"}
+	unusedShapes   = oddity{"image", "has", "have", "boxes or outlines but no mask, and those are not used; choose their file or folder with --labels"}
 )
 
 // remarks collects notes from many goroutines. The result does not depend on their order.
@@ -46,6 +60,8 @@ func (r *remarks) add(o oddity, where string) {
 		r.examples[o] = where
 	}
 }
+
+func (r *remarks) tally(o oddity) Tally { return Tally{r.counts[o], r.examples[o]} }
 
 // say adds a note about all labels.
 func (r *remarks) say(format string, args ...any) {

@@ -6,59 +6,98 @@ import (
 	"fmt"
 	"maps"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 
 	"pupil/augment/filetype"
 	"pupil/internal/base/parallel"
-	"pupil/internal/charset"
-	"pupil/internal/data/labelfile"
+	"pupil/internal/base/subset"
+	"pupil/internal/data/pairing"
+	"pupil/internal/data/splitname"
 )
 
 // candidate is a file that may have labels.
 type candidate struct {
 	File
-	image int // that it is named after
+	named bool // after some image
+	image int  // that it is paired with by its name
 	list  *classList
 	*document
 	err error
 }
+
+var tableEndings = []string{".csv", ".tsv", ".xlsx"}
+
+// predictions are files that are read only if the user names them.
+var predictions = regexp.MustCompile(`(?i)submission|predict`)
 
 // findDrawings reads the label files. Files of one kind in one folder are skipped if the first few have no labels, as captions have none.
 func (s *Set) findDrawings(ctx context.Context, files []File) error {
 	const sample = 16
 	groups := map[string][]*candidate{}
 	for _, f := range files {
-		ending := filetype.Ending(f.Path)
-		if ending == ".json" || ending == ".xml" || ending == ".txt" && !listName.MatchString(path.Base(f.Path)) {
-			c := &candidate{File: f, image: s.pairing.find(f, s.images), list: s.listFor(f)}
+		base, ending := path.Base(f.Path), filetype.Ending(f.Path)
+		table := slices.Contains(tableEndings, ending) && !strings.HasPrefix(base, "~$") && (s.chosen || !predictions.MatchString(base))
+		if table || ending == ".json" || ending == ".jsonl" && s.chosen || ending == ".xml" || ending == ".txt" && !listName.MatchString(base) {
+			named := !table && s.index.Paths().Namesakes(pairing.Label{Path: f.Path, File: true}) > 0
 			key := path.Dir(f.Path) + "/" + ending
-			groups[key] = append(groups[key], c)
+			groups[key] = append(groups[key], &candidate{File: f, named: named, image: pairing.Missing, list: s.listFor(f)})
 		}
 	}
 	var found [][]*candidate
 	for _, key := range slices.Sorted(maps.Keys(groups)) {
 		group := groups[key]
-		filled := slices.DeleteFunc(slices.Clone(group), func(c *candidate) bool { return c.Size == 0 })
-		slices.SortStableFunc(filled, func(a, b *candidate) int { return cmp.Compare(min(a.image, 0), min(b.image, 0)) }) // exports first
+		filled := slices.Concat(where(group, func(c *candidate) bool { return c.Size > 0 && !c.named }), // exports first
+			where(group, func(c *candidate) bool { return c.Size > 0 && c.named }))
 		first := slices.Concat(filled[:min(sample, len(filled))], filled[max(min(sample, len(filled)), len(filled)-sample):])
-		parseAll(ctx, first)
+		s.parseAll(ctx, first)
 		if slices.ContainsFunc(first, (*candidate).hasLabels) || s.onlyEmpty(group, first) {
-			parseAll(ctx, group)
+			s.parseAll(ctx, group)
 			found = append(found, group)
 		}
 	}
+	s.pairByFileName(slices.Concat(found...))
+	var entries []entry
 	for _, group := range found {
-		if err := s.takeGroup(group); err != nil {
+		more, err := s.takeGroup(group)
+		if err != nil {
 			return err
 		}
+		entries = append(entries, more...)
 	}
+	s.placeEntries(entries)
 	return nil
+}
+
+// where returns the elements that pass a test.
+func where[T any](all []T, test func(T) bool) []T {
+	return slices.DeleteFunc(slices.Clone(all), func(v T) bool { return !test(v) })
+}
+
+// pairByFileName finds the images of the files that are about one image each. The files of each format are paired among themselves.
+func (s *Set) pairByFileName(all []*candidate) {
+	byEnding := map[string][]*candidate{}
+	for _, c := range all {
+		if c.document != nil && c.single || c.document == nil && c.named {
+			byEnding[filetype.Ending(c.Path)] = append(byEnding[filetype.Ending(c.Path)], c)
+		}
+	}
+	for _, kind := range byEnding {
+		files := make([]string, len(kind))
+		for k, c := range kind {
+			files[k] = c.Path
+		}
+		for k, i := range s.index.Paths().PairFiles(files) {
+			kind[k].image = i
+		}
+	}
 }
 
 // onlyEmpty reports whether a folder of YOLO's labels has no object at all, as that of a small split may.
 func (s *Set) onlyEmpty(group, sample []*candidate) bool {
-	return s.pairing.folder(group[0].File).labels && !slices.ContainsFunc(sample, func(c *candidate) bool { return c.document == nil }) &&
+	_, labels := pairing.ForLabels(path.Dir(group[0].Path))
+	return (labels || s.chosen || group[0].list != nil) && !slices.ContainsFunc(sample, func(c *candidate) bool { return c.document == nil }) &&
 		filetype.Ending(group[0].Path) == ".txt"
 }
 
@@ -68,7 +107,7 @@ func (c *candidate) hasLabels() bool {
 	})
 }
 
-func parseAll(ctx context.Context, candidates []*candidate) {
+func (s *Set) parseAll(ctx context.Context, candidates []*candidate) {
 	parallel.For(len(candidates), threads(), func(i int) {
 		c := candidates[i]
 		if c.document != nil || c.err != nil || ctx.Err() != nil {
@@ -76,17 +115,31 @@ func parseAll(ctx context.Context, candidates []*candidate) {
 		}
 		var data []byte
 		if data, c.err = c.read(ctx); c.err == nil {
-			c.document, c.err = parse(data, c.File, c.list)
+			c.document, c.err = s.parse(data, c.File, c.list)
 		}
 		if c.err != nil {
 			c.err = fmt.Errorf("%s: %w", c.File, c.err)
+		} else if c.document != nil {
+			for _, d := range c.drawings {
+				d.format, d.list, d.declared = c.format, c.list, c.classes
+			}
 		}
 	})
 }
 
-// takeGroup gives the drawings in a folder's files to their images.
-func (s *Set) takeGroup(group []*candidate) error {
+// entry is a drawing that names its image.
+type entry struct {
+	*drawing
+	label pairing.Label
+}
+
+// takeGroup gives the drawings in a folder's files to the images that these are named after, and returns the other drawings.
+func (s *Set) takeGroup(group []*candidate) (entries []entry, _ error) {
 	single := slices.IndexFunc(group, func(c *candidate) bool { return c.document != nil && c.single })
+	renamed := slices.ContainsFunc(group, func(c *candidate) bool { // since then, so that the names inside the files are stale
+		return c.document != nil && c.image >= 0 && c.drawings[0].image != "" &&
+			!strings.EqualFold(stem(path.Base(s.index.Spell(c.drawings[0].image))), stem(path.Base(s.images[c.image].Path)))
+	})
 	for _, c := range group {
 		switch {
 		case c.document == nil && c.image >= 0 && (single >= 0 || c.err != nil):
@@ -97,97 +150,84 @@ func (s *Set) takeGroup(group []*candidate) error {
 			s.use(c.File)
 			continue
 		case c.err != nil:
-			return c.err
+			return nil, c.err
 		case c.document == nil:
 			continue
 		case c.format == formatYOLO && c.list != nil && c.list.fault != nil:
-			return c.list.fault
-		case c.single && c.image != missing:
+			return nil, c.list.fault
+		case c.single && (c.image != pairing.Missing || renamed || c.drawings[0].image == ""):
 			s.place(c.image, c.drawings[0])
 		default:
-			s.placeByName(c)
+			entries = append(entries, s.entriesOf(c)...)
 		}
-		if s.use(c.File); c.list != nil && c.list.fault == nil && c.single && !slices.Contains(s.listed, c.list) {
-			s.listed, s.declared = append(s.listed, c.list), append(s.declared, c.list.ordered()...)
-			s.use(c.list.file)
+		if s.use(c.File); c.list != nil && c.list.fault == nil && c.single {
+			c.list.listed = true
 		}
 		if s.declared = append(s.declared, c.classes...); !slices.Contains(s.formats, c.format) {
 			s.formats = append(s.formats, c.format)
 		}
 	}
-	return nil
+	return entries, nil
 }
 
-// place gives an image its drawing. Of several, the first that is not empty counts.
-func (s *Set) place(image int, d *drawing) {
-	other := s.drawings[image]
-	if other != nil && d.empty() {
-		return
+// entriesOf says where the images of a file's drawings are likely to be: in its folder, and in that of the subset or split that it is named after.
+func (s *Set) entriesOf(c *candidate) (entries []entry) {
+	name, images := stem(path.Base(c.Path)), s.index.Paths()
+	split, shared := splitOfPath(c.Path, nil), ""
+	if !c.single {
+		named, _ := splitname.Of(name)
+		split = cmp.Or(named, split)
+		for shared = name; shared != "" && !images.HasFolder(shared); { // as in instances_set1.json
+			shared = shared[min(1+strings.IndexAny(shared+"_", "_-."), len(shared)):]
+		}
 	}
-	if s.claim(image, other != nil && !other.empty(), d.where) {
+	for _, d := range c.drawings {
+		d.split = cmp.Or(d.split, split)
+		l := pairing.Label{Path: s.index.Spell(d.image), Near: path.Dir(c.Path), Split: d.split}
+		if folder := cmp.Or(d.subset, shared); images.HasFolder(folder) && !strings.Contains(l.Path, "/") && !slices.Contains(pairing.Place(l.Near), strings.ToLower(folder)) {
+			l.Near = path.Join(l.Near, folder)
+		}
+		entries = append(entries, entry{d, l})
+	}
+	return entries
+}
+
+// placeEntries gives the drawings that name their images to these. The entries of each format are paired among themselves.
+func (s *Set) placeEntries(all []entry) {
+	for _, format := range s.formats {
+		entries := where(all, func(e entry) bool { return e.format == format })
+		images := s.index.Paths().Pair(func(yield func(pairing.Label) bool) {
+			for _, e := range entries {
+				if !yield(e.label) {
+					return
+				}
+			}
+		})
+		for k, i := range images {
+			if s.place(i, entries[k].drawing); i >= 0 && !HeldOut(s.splits[i]) { // trainval has those of val too
+				s.splits[i] = cmp.Or(entries[k].split, s.splits[i])
+			}
+		}
+	}
+}
+
+// place gives an image its drawing. Files about different classes add up. Otherwise the first that is not empty counts.
+func (s *Set) place(image int, d *drawing) {
+	switch other := s.drawings[image]; {
+	case other != nil && other.complements(d):
+		other.shapes, other.declared = append(other.shapes, d.shapes...), slices.Concat(other.declared, d.declared)
+	case other != nil && d.empty():
+	case s.claim(image, other != nil && !other.empty(), d.where):
 		s.drawings[image] = d
 	}
 }
 
+// complements reports whether two drawings are of the same kind and size, and have no class in common.
+func (d *drawing) complements(e *drawing) bool {
+	if d.format != e.format || d.width != e.width || d.height != e.height || d.relative != e.relative || d.fault != nil || e.fault != nil {
+		return false
+	}
+	return len(d.declared) > 0 && len(e.declared) > 0 && len(subset.Without(e.declared, d.declared)) == len(distinct(e.declared))
+}
+
 func (d *drawing) empty() bool { return len(d.shapes) == 0 && d.fault == nil }
-
-// lookUp finds an image by the name that a label file has for it, first in the file's own folder and in that of its split.
-func (s *Set) lookUp(name, folder, split string) int {
-	if name = strings.ReplaceAll(name, `\`, "/"); name == "" {
-		return missing
-	}
-	for _, near := range []string{folder, split} {
-		if i := s.pairing.exactly(File{Path: path.Join(near, name)}); i >= 0 && !differ(split, SplitOf(s.images[i].Path)) {
-			return i
-		}
-	}
-	if s.index == nil {
-		paths := make([]string, len(s.images))
-		for i, f := range s.images {
-			paths[i] = f.Path
-		}
-		s.index = labelfile.NewIndex(paths)
-	}
-	return s.index.Find(name, split)
-}
-
-// findSplits reads the lists of images that come with Pascal VOC and Darknet, such as ImageSets/Main/val.txt.
-func (s *Set) findSplits(ctx context.Context, files []File) {
-	for _, f := range files {
-		name := stem(baseName(f))
-		split, _ := labelfile.SplitOf(name)
-		if filetype.Ending(f.Path) != ".txt" || !labelfile.IsSplit(name) || s.pairing.beside(f) != missing {
-			continue
-		}
-		data, _ := f.read(ctx) // without it, images are held out as usual
-		listed := false
-		for line := range strings.Lines(string(charset.UTF8(data))) {
-			if i := s.lookUp(strings.TrimSpace(line), path.Dir(f.Path), ""); i >= 0 {
-				if listed = true; s.splits[i] == "" || s.splits[i] == labelfile.Train { // trainval has those of val too
-					s.splits[i] = split
-				}
-			}
-		}
-		if listed {
-			s.use(f)
-		}
-	}
-}
-
-// placeByName finds the images that a file names. Splits may have images of the same name, so it must not be in another.
-func (s *Set) placeByName(c *candidate) {
-	split := SplitOf(c.Path)
-	if named, _ := labelfile.SplitOf(stem(path.Base(c.Path))); named != "" && !c.single {
-		split = named
-	}
-	for _, d := range c.drawings {
-		d.split = cmp.Or(d.split, split)
-		i := s.lookUp(d.image, path.Dir(c.Path), d.split)
-		if i >= 0 && differ(d.split, SplitOf(s.images[i].Path)) {
-			i = missing
-		}
-		if s.place(i, d); i >= 0 && s.drawings[i] == d {
-			s.splits[i] = d.split
-		}
-	}
-}

@@ -58,10 +58,6 @@ func yoloShape(numbers []float64, list *classList) (s shape, err error) {
 	default:
 		s = outline(polygonOf(n))
 	}
-	if list == nil || list.fault != nil {
-		s.class, s.numbered = strconv.Itoa(class), true
-	} else if s.class = list.names[class]; s.class == "" {
-		return s, fmt.Errorf("the class is %d, but %s has %s, counted from 0; add it there", class, list, plural.Count(len(list.names), "name"))
-	}
+	s.class, s.numbered = strconv.Itoa(class), true
 	return s, nil
 }

@@ -1,5 +1,7 @@
 package classname
 
+import "strings"
+
 // The folders and keywords under which worker predict sets images apart.
 const (
 	Unsure  = "_unsure"
@@ -9,3 +11,9 @@ const (
 
 // Apart reports whether a name is one of these, and so is no class.
 func Apart(name string) bool { return name == Unsure || name == None || name == Nothing }
+
+// Unlabelled reports whether a folder's name says that its images have no label.
+func Unlabelled(folder string) bool {
+	name := strings.Trim(folder, "_-")
+	return Apart(folder) || strings.EqualFold(name, "unlabelled") || strings.EqualFold(name, "unlabeled")
+}

@@ -23,7 +23,7 @@ const fewValues = 100
 func (s *sheet) survey() {
 	s.columns = make([]column, len(s.header))
 	for row := range s.rows {
-		if s.index.find(cell(row, s.image)) == -1 {
+		if !s.index.has(cell(row, s.image)) {
 			continue // totals, or a remark
 		}
 		s.images++
@@ -82,7 +82,7 @@ func (c column) repeats() bool { return len(c.values) > 1 && c.again }
 // bit reads a cell of a table that has a column for each class.
 func bit(cell string) (set, ok bool) {
 	if len(cell) > 1 {
-		cell = className(cell)
+		cell = ClassName(cell)
 	}
 	switch strings.ToLower(cell) {
 	case "1", "true", "x":

@@ -7,6 +7,9 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"strings"
+
+	"pupil/internal/data/splitname"
 )
 
 // export is the JSON or XML that a tool writes. Its fields are paths, as at takes them.
@@ -25,6 +28,7 @@ type export struct {
 
 	answers func(record any) []answer // replaces class where a record has several fields, or classes apart from its boxes
 	batches bool                      // fields that never share a record are batches of the same work
+	guessed bool                      // a model has written it
 	typed   bool                      // the answers may be free text
 	skipped func(record any) bool     // whether nobody has labelled it, as opposed to finding no tag; may be nil
 	join    func(document any)        // completes the records; may be nil
@@ -77,6 +81,7 @@ var exports = []export{
 		tool: "VGG Image Annotator", mark: "*.file_attributes _via_img_metadata", records: "_via_img_metadata.* *",
 		image: "filename", answers: viaAnswers, typed: true, boxes: "regions.shape_attributes regions.*.shape_attributes",
 	},
+	{tool: "worker predict", mark: "classes.probability", image: "name", answers: predictedAnswers, guessed: true},
 	{tool: "MMPreTrain", mark: "data_list.img_path", records: "data_list", names: "metainfo.classes", image: "img_path", class: "gt_label"},
 	{
 		tool: "FiftyOne", mark: "samples.filepath", records: "samples",
@@ -175,7 +180,7 @@ func (x export) read(all values, images *Index, field string) (*reading, error) 
 	if err != nil {
 		return nil, err
 	}
-	r := &reading{index: images, format: x.tool, explicit: true, wholeImage: x.answers != nil, declared: x.answers != nil && !x.typed}
+	r := &reading{index: images, format: x.tool, explicit: !x.guessed, guess: x.guessed, wholeImage: x.answers != nil, declared: x.answers != nil && !x.typed}
 	names := found.names()
 	switch i := slices.IndexFunc(names, func(name string) bool { return key(name) == key(field) }); {
 	case field == "":
@@ -251,16 +256,16 @@ func (x export) entry(name, field string, record any, names []string, images *In
 		}
 	}
 	for _, candidate := range slices.Backward(texts(record, x.image)) { // the first that is found, else the first
-		if e.name == "" || images.find(candidate) != -1 || images.find(e.name) == -1 {
+		if e.name == "" || images.has(candidate) || !images.has(e.name) {
 			e.name = candidate
 		}
 	}
 	for _, word := range texts(record, x.split) {
-		if IsSplit(word) {
-			e.split, _ = SplitOf(word)
+		if splitname.Is(word) {
+			e.split, _ = splitname.Of(word)
 		}
-		if inside := word + "/" + e.name; images.find(e.name) == several && images.find(inside) >= 0 { // CVAT has a folder for each subset
-			e.name = inside
+		if images.paths.HasFolder(word) && !strings.ContainsAny(e.name, `/\`) { // CVAT has a folder for each subset
+			e.subset = word
 		}
 	}
 	for i, class := range e.classes {

@@ -40,7 +40,7 @@ func (f fields) choose() (field string, notes []string, err error) {
 		return "", nil, nil
 	}
 	candidates := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return f[name] })
-	truth := slices.IndexFunc(names, func(name string) bool { return fold(name) == "groundtruth" })
+	truth := slices.IndexFunc(names, func(name string) bool { return Fold(name) == "groundtruth" })
 	named := (&sheet{header: candidates, image: -1, split: -1}).named(classNames)
 	switch {
 	case truth >= 0:
@@ -181,4 +181,10 @@ func viaDocuments(all rows) values {
 			}
 		}
 	}
+}
+
+// predictedAnswers has the likeliest class in a line of worker predict --json.
+func predictedAnswers(record any) []answer {
+	classes := texts(record, "classes.class")
+	return []answer{{field: "classes", classes: classes[:min(1, len(classes))]}}
 }

@@ -1,7 +1,9 @@
 package labelfile
 
 import (
+	"cmp"
 	"fmt"
+	"iter"
 	"net/url"
 	"path"
 	"regexp"
@@ -9,46 +11,29 @@ import (
 	"strings"
 	"unicode"
 
+	"pupil/internal/data/pairing"
+
 	"golang.org/x/text/unicode/norm"
 )
 
 // Index finds images by their names in a label file: a URL, a path or a path's suffix, with or without the extension.
 type Index struct {
 	images  []string
-	exact   map[string]int
-	rough   map[string]int // by roughKey; filled when it is first needed
-	roughly bool           // any name may be looked up there
+	paths   *pairing.Index
+	rough   map[string]string // the images' names by roughKey, "" where they differ; filled when it is first needed
+	roughly bool              // any name may be looked up there
 }
-
-// several stands for a name that more than one image has.
-const several = -2
 
 // NewIndex indexes images by their paths, which have slashes.
-func NewIndex(images []string) *Index {
-	const deepest = 8 // folders of a path that are compared
-	x := &Index{images: images, exact: make(map[string]int, 2*len(images)), rough: map[string]int{}}
-	for i, name := range images {
-		name = key(name)
-		for n, at := 0, len(name); at >= 0 && n <= deepest; n++ {
-			at = strings.LastIndexByte(name[:at], '/')
-			enter(x.exact, name[at+1:], i)
-			enter(x.exact, stem(name[at+1:]), i)
-		}
-	}
-	for i, name := range images { // a whole path is never ambiguous
-		if strings.Contains(name, "/") {
-			x.exact[key(name)] = i
-		}
-	}
-	return x
+func NewIndex(images []string) *Index { return NewIndexBelow("", images) }
+
+// NewIndexBelow is NewIndex for the images of a folder, whose own name the entries may have too.
+func NewIndexBelow(root string, images []string) *Index {
+	return &Index{images: images, paths: pairing.New(root, images), rough: map[string]string{}}
 }
 
-func enter(names map[string]int, name string, i int) {
-	if other, taken := names[name]; taken && other != i {
-		i = several
-	}
-	names[name] = i
-}
+// Paths returns the index that pairs labels with the images.
+func (x *Index) Paths() *pairing.Index { return x.paths }
 
 // key normalises a name, so that spellings which Unicode or a file system treats as the same are equal.
 func key(name string) string { return strings.ToLower(norm.NFC.String(name)) }
@@ -85,88 +70,107 @@ func isImage(cell string) bool {
 	return ending != "" && slices.Contains(imageEnding, strings.ToLower(ending[1:]))
 }
 
-func (x *Index) findRoughly(base string) int {
+// roughName returns the name of the image that has a name's roughKey, "" if several have, and whether any has.
+func (x *Index) roughName(base string) (name string, found bool) {
 	if len(x.rough) == 0 {
-		for i, name := range x.images {
-			name = key(path.Base(name))
-			enter(x.rough, roughKey(name), i)
-			enter(x.rough, roughKey(uploaded.ReplaceAllString(name, "")), i)
-		}
-	}
-	if i, ok := x.rough[roughKey(base)]; ok && base != "" {
-		return i
-	}
-	return -1
-}
-
-// find returns the number of an image, several, or -1.
-func (x *Index) find(name string) int {
-	i, _ := x.match(name, "")
-	return i
-}
-
-// match is find for an entry of a split. It also returns how many elements of the image's path the name has.
-func (x *Index) match(name, split string) (i, length int) {
-	const longest = 4096 // of a path on any system
-	if name == "" || len(name) > longest {
-		return -1, 0
-	}
-	name = key(strings.ReplaceAll(name, `\`, "/"))
-	if i, length = x.matchPath(name, split); i != -1 {
-		return i, length
-	}
-	if plain := fromURL(name); plain != name {
-		if i, length = x.matchPath(plain, split); i != -1 {
-			return i, length
-		}
-		name = plain
-	}
-	base := name[strings.LastIndexByte(name, '/')+1:]
-	if len(base) > 9 && base[8] == '-' && uploaded.MatchString(base) && isImage(base) {
-		if i, length = x.matchPath(base[9:], split); i != -1 {
-			return i, length
-		}
-		return x.findRoughly(base[9:]), 1
-	}
-	if x.roughly {
-		return x.findRoughly(whole(base)), 1
-	}
-	return -1, 0
-}
-
-// matchPath drops folders from the front of a name until it is known: the file may have been written on another machine.
-func (x *Index) matchPath(name, split string) (i, length int) {
-	name = strings.TrimPrefix(name, "./")
-	if _, ok := x.exact[name]; !ok {
-		name = whole(name)
-	}
-	for rest, dropped := name, ""; rest != ""; dropped, rest, _ = strings.Cut(rest, "/") {
-		i, ok := x.exact[rest]
-		switch {
-		case !ok:
-			continue
-		case i == several:
-			for _, folder := range spellings[split] {
-				if i, ok := x.exact[folder+"/"+rest]; ok {
-					return i, 2
+		for _, name := range x.images {
+			name = path.Base(name)
+			for _, rough := range []string{roughKey(key(name)), roughKey(uploaded.ReplaceAllString(key(name), ""))} {
+				if other, taken := x.rough[rough]; taken && other != name {
+					x.rough[rough] = ""
+				} else {
+					x.rough[rough] = name
 				}
 			}
-			if rest != name {
-				return -1, 0 // of a folder that is not there
-			}
-		case dropped != "" && otherSplit(dropped, x.images[i]):
-			return -1, 0
 		}
-		return i, 1 + strings.Count(rest, "/")
 	}
-	return -1, 0
+	name, found = x.rough[roughKey(key(base))]
+	return name, found && base != ""
 }
 
-// otherSplit reports whether a folder is that of one split, and an image is in that of another: test/1.jpg is not train/1.jpg.
-func otherSplit(folder, image string) bool {
-	top, _, _ := strings.Cut(image, "/")
-	a, b := splitWords[folder], splitWords[strings.ToLower(top)]
-	return a != "" && b != "" && a != b
+// Spell returns a name in a label file as a path that ends with an image's name, if it can. It undoes what Windows, URLs, uploads and spreadsheets do.
+func (x *Index) Spell(name string) string {
+	name, _ = x.spell(name)
+	return name
+}
+
+// spell also reports a name that could be that of several images, such as 7 for 07 and 007.
+func (x *Index) spell(name string) (_ string, ambiguous bool) {
+	const longest = 4096 // of a path on any system
+	if name == "" || len(name) > longest {
+		return "", false
+	}
+	known := func(name string) bool { return name != "" && x.paths.Namesakes(pairing.Label{Path: name}) > 0 }
+	name = strings.ReplaceAll(name, `\`, "/")
+	if strings.Contains(name, "?d=") || strings.Contains(name, "://") {
+		if plain := fromURL(name); known(plain) {
+			return plain, false
+		}
+	}
+	if known(name) {
+		return name, false
+	}
+	if name = whole(fromURL(name)); known(name) {
+		return name, false
+	}
+	dir, base := path.Split(name)
+	if len(base) > 9 && base[8] == '-' && uploaded.MatchString(base) && isImage(base) { // its folder is the server's
+		if known(base[9:]) {
+			return base[9:], false
+		}
+		dir, base = "", base[9:]
+	} else if !x.roughly {
+		return name, false
+	}
+	rough, found := x.roughName(whole(base))
+	if !found || rough == "" {
+		return name, found
+	}
+	return dir + rough, false
+}
+
+// namesakes counts the images that a cell may name: 0, 1, or 2 for more.
+func (x *Index) namesakes(cell string) int {
+	cell, ambiguous := x.spell(cell)
+	if ambiguous {
+		return 2
+	}
+	return x.paths.Namesakes(pairing.Label{Path: cell})
+}
+
+func (x *Index) has(cell string) bool { return x.namesakes(cell) > 0 }
+
+// paired yields the entries that are about an image, with that image's number, and counts the others in the table.
+func (r *reading) paired(t *Table) iter.Seq2[entry, error] {
+	return func(yield func(entry, error) bool) {
+		images := r.index.paths.Pair(func(yield func(pairing.Label) bool) {
+			for e, err := range r.entries {
+				if err != nil || !yield(pairing.Label{Path: r.index.Spell(e.name), Near: e.subset, Split: e.split}) {
+					return
+				}
+			}
+		})
+		first, n := "", 0
+		for e, err := range r.entries {
+			if err != nil {
+				yield(e, err)
+				return
+			}
+			first, e.image = cmp.Or(first, e.name), images[n]
+			switch n++; {
+			case e.image == pairing.Several, e.image == pairing.Missing && r.index.has(e.name):
+				yield(e, fmt.Errorf("it names %q, but %w", e.name, ErrAmbiguous))
+				return
+			case e.image < 0:
+				t.Missing++
+			case !yield(e, nil):
+				return
+			}
+		}
+		if t.Missing == n {
+			yield(entry{}, r.index.unrelated(first))
+		}
+	}
 }
 
 // fromURL is the path in a URL, without escapes and a signature. Label Studio names local files as /data/local-files/?d=PATH.
@@ -176,7 +180,7 @@ func fromURL(name string) string {
 		name = local
 	}
 	if plain, err := url.PathUnescape(name); err == nil && plain != name {
-		return key(strings.ReplaceAll(plain, `\`, "/"))
+		return strings.ReplaceAll(plain, `\`, "/")
 	}
 	return name
 }
@@ -187,10 +191,4 @@ func (x *Index) unrelated(name string) error {
 		return ErrUnrelated
 	}
 	return fmt.Errorf("%w: it has names such as %.200q, but the files have names such as %q", ErrUnrelated, name, x.images[0])
-}
-
-// Find returns the number of the image that a label file of some split names, -1 if there is none, or -2 if there are several.
-func (x *Index) Find(name, split string) int {
-	i, _ := x.match(name, split)
-	return i
 }

@@ -55,7 +55,7 @@ func (s *sheet) verdict(row []string, i int, c conventions) (verdict, error) {
 func (s *sheet) marks(columns []int, r *reading) (filler, error) {
 	seen := map[string]bool{}
 	for _, i := range columns {
-		name := className(cell(s.header, i))
+		name := ClassName(cell(s.header, i))
 		if name == "" || seen[name] {
 			return nil, invalid(0, "column %d has the header %q; give each tag's column a name of its own", i+1, name)
 		}

@@ -20,18 +20,24 @@ func (t *Table) Rename(data []byte) bool {
 	if !slices.Contains(classes, "0") && slices.Contains(classes, strconv.Itoa(len(listed))) {
 		from = 1
 	}
-	if len(names) == 0 || len(names) < len(listed)-1 { // one line may be a header
+	usable := func() bool {
+		seen := map[string]bool{"": true}
+		for _, class := range classes {
+			if names[class] = ClassName(names[class]); seen[names[class]] {
+				return false
+			}
+			seen[names[class]] = true
+		}
+		return true
+	}
+	if len(names) == 0 || len(names) < len(listed)-1 || !usable() { // one line may be a header, and "2 euro" may be a name
 		clear(names)
 		for i, name := range listed {
 			names[strconv.Itoa(from+i)] = name
 		}
 	}
-	seen := map[string]bool{"": true}
-	for _, class := range classes {
-		if names[class] = className(names[class]); seen[names[class]] {
-			return false
-		}
-		seen[names[class]] = true
+	if !usable() {
+		return false
 	}
 	names[""] = ""
 	for i, class := range t.Classes {
@@ -44,7 +50,7 @@ func (t *Table) Rename(data []byte) bool {
 func listedNames(data []byte, numbered map[string]string) (listed []string) {
 	all := documents(data)
 	if all == nil {
-		for line := range strings.Lines(string(charset.UTF8(data))) {
+		for line := range strings.Lines(string(charset.Lines(data))) {
 			if line = strings.TrimSpace(line); line != "" {
 				listed = append(listed, line)
 			}

@@ -77,7 +77,7 @@ func (b *Builder) reading(images *Index, c Columns) (r *reading, err error) {
 	if c.Label == "" && c.Task != target.Number {
 		declared := fields{}
 		for _, column := range b.Declared {
-			if !slices.Contains(splitNames, fold(column)) {
+			if !slices.Contains(splitNames, Fold(column)) {
 				declared.add(answer{field: column})
 			}
 		}
@@ -149,7 +149,7 @@ func tabulate(all values, single bool, images *Index) (rows, error) {
 func (b *Builder) members(object map[string]any, images *Index) error {
 	for _, name := range slices.Sorted(maps.Keys(object)) {
 		list, isList := object[name].([]any)
-		if !isList || images.find(name) != -1 {
+		if !isList || images.has(name) {
 			list, isList = []any{object[name]}, false
 		}
 		for _, v := range list {

@@ -38,7 +38,7 @@ func readSheet(all rows, line *int, images *Index, c Columns) (*reading, error) 
 		}
 	}
 	s.survey()
-	r := &reading{index: s.index, errBoxes: ErrBoxes}
+	r := &reading{index: s.index, errBoxes: ErrBoxes, complete: s.predicted()}
 	if s.header != nil && c.Label == "" {
 		r.errBoxes = fmt.Errorf("%w; if a column has the class of the whole image, pass --label-columns %s,COLUMN", ErrBoxes, cell(s.header, s.image))
 	}
@@ -63,7 +63,7 @@ func readSheet(all rows, line *int, images *Index, c Columns) (*reading, error) 
 		for row := range s.rows {
 			e := entry{name: cell(row, s.image), split: s.splitOf(row), line: *s.line}
 			err := fill(row, &e)
-			if err != nil && s.index.find(e.name) == -1 {
+			if err != nil && !s.index.has(e.name) {
 				err = nil // totals, or a remark
 			}
 			if !yield(e, err) {
@@ -78,7 +78,7 @@ func readSheet(all rows, line *int, images *Index, c Columns) (*reading, error) 
 func (s *sheet) findImages(wanted string) error {
 	if wanted != "" {
 		for row := range s.rows {
-			if s.image = position(row, wanted); s.image >= 0 {
+			if s.image = Position(row, wanted); s.image >= 0 {
 				return s.begin()
 			}
 		}
@@ -91,7 +91,7 @@ func (s *sheet) findImages(wanted string) error {
 			if file && example == "" {
 				example = strings.Clone(cell)
 			}
-			if at := s.index.find(cell); at >= 0 || at == several && file {
+			if n := s.index.namesakes(cell); n == 1 || n > 1 && (file || strings.ContainsAny(cell, `/\`)) {
 				hits[i]++
 				if strings.Contains(cell, ".") { // a number may match an image by chance, but a file name hardly can
 					hits[i]++
@@ -124,7 +124,7 @@ func (s *sheet) begin() error {
 		if above < 0 && isImage(name) {
 			above = n
 		}
-		if s.index.find(name) != -1 {
+		if s.index.has(name) {
 			if above < 0 {
 				above = n
 			}
@@ -144,7 +144,7 @@ func headerScore(row []string) (score int) {
 		if _, numeric := number(c); c != "" && !numeric {
 			score++
 		}
-		if slices.Contains(classNames, fold(c)) {
+		if slices.Contains(classNames, Fold(c)) {
 			score += 2
 		}
 	}
@@ -191,8 +191,8 @@ func cell(row []string, i int) string {
 	return row[i]
 }
 
-// position returns the index of the column that the user has named, or -1.
-func position(row []string, wanted string) int {
+// Position returns the index of the column that the user has named, or -1.
+func Position(row []string, wanted string) int {
 	if i := slices.IndexFunc(row, func(c string) bool { return key(c) == key(wanted) }); i >= 0 {
 		return i
 	}
@@ -202,8 +202,8 @@ func position(row []string, wanted string) int {
 	return -1
 }
 
-// fold leaves the letters and digits of a header, in lower case: Class Name, class_name and className are the same.
-func fold(header string) string {
+// Fold leaves the letters and digits of a header, in lower case: Class Name, class_name and className are the same.
+func Fold(header string) string {
 	return strings.Map(func(r rune) rune {
 		if unicode.IsLetter(r) || unicode.IsDigit(r) {
 			return r
@@ -234,9 +234,9 @@ func (s *sheet) hasBoxes() bool {
 		return len(numeric) >= 4 && (s.image != 0 || !slices.Equal(numeric, []int{2, 3, 4, 5}))
 	}
 	has := func(names ...string) bool {
-		return slices.ContainsFunc(s.header, func(h string) bool { return slices.Contains(names, fold(h[strings.LastIndex(h, ".")+1:])) })
+		return slices.ContainsFunc(s.header, func(h string) bool { return slices.Contains(names, Fold(h[strings.LastIndex(h, ".")+1:])) })
 	}
-	plain := func(name string) bool { return position(s.header, name) >= 0 }
+	plain := func(name string) bool { return Position(s.header, name) >= 0 }
 	return has("xmin", "bbox", "bboxes", "boxes", "bboxx", "xcenter", "encodedpixels") || plain("x1") && plain("y2") ||
 		plain("x") && plain("y") && has("w", "width")
 }
@@ -248,7 +248,7 @@ func (s *sheet) findClasses(wanted string, r *reading) (filler, error) {
 		names = s.first()
 	}
 	take := func(i int, explicit bool) (filler, error) {
-		r.format, r.column, r.explicit = fmt.Sprintf("column %d", i+1), fold(cell(s.header, i)), explicit
+		r.format, r.column, r.explicit = fmt.Sprintf("column %d", i+1), Fold(cell(s.header, i)), explicit
 		if r.column != "" {
 			r.format = fmt.Sprintf("column %.40q", s.header[i])
 		}
@@ -259,7 +259,7 @@ func (s *sheet) findClasses(wanted string, r *reading) (filler, error) {
 		return func(row []string, e *entry) error { e.add(cell(row, i)); return nil }, nil
 	}
 	if wanted != "" {
-		if i := position(names, wanted); i >= 0 {
+		if i := Position(names, wanted); i >= 0 {
 			return take(i, true)
 		}
 		columns, err := s.chosen(wanted)
@@ -271,6 +271,9 @@ func (s *sheet) findClasses(wanted string, r *reading) (filler, error) {
 	if i := s.named(classNames); i >= 0 {
 		return take(i, true)
 	}
+	if i := s.named([]string{"prediction"}); i >= 0 && s.predicted() {
+		return take(i, false)
+	}
 	others := s.where(func(column) bool { return true })
 	if bits := s.where(func(c column) bool { return c.bits == c.filled }); s.header != nil && len(bits) > 1 &&
 		(len(bits) == len(others) || s.exclusive(bits)) {
@@ -278,7 +281,7 @@ func (s *sheet) findClasses(wanted string, r *reading) (filler, error) {
 		return func(row []string, e *entry) error { e.classes = s.marked(row, bits); return nil }, nil
 	}
 	repeating := slices.DeleteFunc(slices.Clone(others), func(i int) bool {
-		name := fold(cell(s.header, i))
+		name := Fold(cell(s.header, i))
 		return slices.Contains(bookkeeping, name) || guessName.MatchString(cell(s.header, i)) ||
 			!s.columns[i].repeats() && !quantities.MatchString(name)
 	})
@@ -294,7 +297,7 @@ func (s *sheet) findClasses(wanted string, r *reading) (filler, error) {
 		return func(row []string, e *entry) error { e.classes, e.boxes = s.following(row); return nil }, nil
 	case len(repeating) > 1 && slices.Contains(s.header, "annotation_id"): // Label Studio has a column for each question
 		return nil, fmt.Errorf("its columns are %q; %w %s,COLUMN", shown(names), ErrField, cell(s.header, s.image))
-	case len(repeating) == 1 && (s.columns[repeating[0]].numbers == 0 || quantities.MatchString(fold(cell(s.header, repeating[0])))):
+	case len(repeating) == 1 && (s.columns[repeating[0]].numbers == 0 || quantities.MatchString(Fold(cell(s.header, repeating[0])))):
 		return take(repeating[0], false)
 	}
 	if err := s.mixed(); err != nil {
@@ -307,15 +310,25 @@ func (s *sheet) findClasses(wanted string, r *reading) (filler, error) {
 		shown(names), cmp.Or(cell(s.header, s.image), strconv.Itoa(s.image+1)))
 }
 
+// predicted reports whether worker predict has written the table.
+func (s *sheet) predicted() bool {
+	return cell(s.header, 0) == "name" && slices.ContainsFunc(s.header, func(h string) bool { return h == "probability" || strings.HasPrefix(h, "score_") })
+}
+
 // named returns the column with the earliest of the given names, or -1.
 func (s *sheet) named(names []string) int {
 	found := -1
 	for i, h := range s.header {
-		if rank := slices.Index(names, fold(h)); rank >= 0 && i != s.image && i != s.split {
+		if rank := slices.Index(names, Fold(h)); rank >= 0 && i != s.image && i != s.split {
 			found, names = i, names[:rank]
 		}
 	}
 	return found
+}
+
+// ClassColumn returns the column whose header suggests classes, or -1.
+func ClassColumn(header []string) int {
+	return (&sheet{header: header, image: -1, split: -1}).named(slices.Concat(classNames, vagueNames[:2]))
 }
 
 // marked are the headers of those columns in which a row has a 1.

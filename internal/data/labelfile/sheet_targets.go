@@ -22,11 +22,11 @@ func (s *sheet) chosen(wanted string) (found []int, err error) {
 		names = s.first()
 	}
 	list := []string{wanted}
-	if position(names, wanted) < 0 {
+	if Position(names, wanted) < 0 {
 		list = strings.Split(wanted, ",")
 	}
 	for _, name := range list {
-		i := position(names, strings.TrimSpace(name))
+		i := Position(names, strings.TrimSpace(name))
 		if i < 0 {
 			return nil, fmt.Errorf("it has no column %q; its first row is %q", name, shown(names))
 		}
@@ -73,7 +73,7 @@ func (s *sheet) flag(columns ...int) string {
 
 // use describes the columns that have the labels, and notes the others unless the user chose.
 func (s *sheet) use(r *reading, wanted string, columns ...int) {
-	r.format, r.column = s.title(columns...), fold(cell(s.header, columns[0]))
+	r.format, r.column = s.title(columns...), Fold(cell(s.header, columns[0]))
 	r.guess = wanted == "" && guessName.MatchString(cell(s.header, columns[0]))
 	r.explicit = !r.guess
 	used := make([]bool, len(s.columns))
@@ -88,7 +88,7 @@ func (s *sheet) use(r *reading, wanted string, columns ...int) {
 
 // aside reports whether a column is unlikely to have labels.
 func (s *sheet) aside(i int) bool {
-	name := fold(cell(s.header, i))
+	name := Fold(cell(s.header, i))
 	return slices.Contains(bookkeeping, name) || guessName.MatchString(cell(s.header, i)) || idName.MatchString(cell(s.header, i)) ||
 		s.header != nil && name == ""
 }
@@ -123,7 +123,7 @@ func (s *sheet) findNumber(wanted string, r *reading) (filler, error) {
 			func(i int) bool { return s.header == nil || i < len(s.header) },
 			func(i int) bool { return !s.aside(i) },
 			func(i int) bool { return i == s.named(vagueNames) },
-			func(i int) bool { return quantities.MatchString(fold(cell(s.header, i))) },
+			func(i int) bool { return quantities.MatchString(Fold(cell(s.header, i))) },
 		} {
 			if kept := slices.DeleteFunc(slices.Clone(found), func(i int) bool { return !keep(i) }); len(kept) > 0 {
 				found = kept
@@ -215,7 +215,7 @@ func (s *sheet) tagColumns(wanted string) ([]int, error) {
 	}
 	others = only(func(i int) bool { return i < len(s.header) })
 	binary := only(func(i int) bool { return s.columns[i].binary() && !s.aside(i) })
-	numbered := only(func(i int) bool { return numberedTags.MatchString(fold(s.header[i])) })
+	numbered := only(func(i int) bool { return numberedTags.MatchString(Fold(s.header[i])) })
 	words := only(func(i int) bool { return !s.columns[i].binary() && !s.columns[i].numeric() && !s.aside(i) })
 	switch i := s.named(tagNames); {
 	case i >= 0 && !s.columns[i].binary():

@@ -13,7 +13,6 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
-	"pupil/internal/charset"
 	"pupil/internal/data/parquet"
 )
 
@@ -31,8 +30,9 @@ type Table struct {
 	Task     string           // as in Columns
 	Classes  []string         // "" for an image that has none, or several; with a Task, the encoded targets
 	Columns  []string         // the tags, if each has a column
-	Splits   []string         // Train, Validation, Test, the name of another split, or ""
+	Splits   []string         // one of package splitname, the name of another split, or ""
 	Tags     map[int][]string // of the few images that have several classes
+	Blank    map[int]bool     // the images whose rows have no text where their tags would be
 	Named    int              // images that have one class
 	Missing  int              // entries that name no image
 	Encoding string           // describes the detected encoding, unless it is UTF-8
@@ -60,16 +60,17 @@ type entry struct {
 	name    string
 	classes []string
 	split   string
+	subset  string // the folder that its name is in
 	boxes   bool
+	image   int // set by reading.paired
 
 	// For tags and numbers:
-	line           int      // 0 in formats that have none
-	image, matched int      // as Index.match returns them
-	listed         bool     // classes are single tags, not cells to be cut
-	verdict        verdict  // whether they apply
-	unknown        []string // tags
-	skipped        bool     // nobody has looked at the image
-	surplus        string   // a cell that has no header
+	line    int      // 0 in formats that have none
+	listed  bool     // classes are single tags, not cells to be cut
+	verdict verdict  // whether they apply
+	unknown []string // tags
+	skipped bool     // nobody has looked at the image
+	surplus string   // a cell that has no header
 }
 
 // reading is a file whose format is known.
@@ -77,10 +78,11 @@ type reading struct {
 	entries  iter.Seq2[entry, error]
 	index    *Index
 	format   string
-	column   string // the header of the classes, as fold has it
+	column   string // the header of the classes, as Fold has it
 	explicit bool
 	declared bool
 	guess    bool
+	complete bool // every image that it names has been looked at
 	notes    []string
 
 	wholeImage bool  // the classes are those of images, even where there are boxes
@@ -115,10 +117,7 @@ func recognise(data []byte, images *Index, c Columns) (r *reading, encoding stri
 		r, err = readDocuments(values, images, c)
 		return r, "", err
 	}
-	if err := measure(data); err != nil {
-		return nil, "", err
-	}
-	text, err := charset.Read(data, c.Encoding)
+	text, err := decodeText(data, c.Encoding)
 	if err != nil {
 		return nil, "", err
 	}
@@ -149,37 +148,22 @@ func (r *reading) table(task string) (*Table, error) {
 	n := len(r.index.images)
 	t := &Table{Classes: make([]string, n), Splits: make([]string, n), Tags: map[int][]string{}, Format: r.format, Explicit: r.explicit, Encoding: r.encoding}
 	t.Declared, t.Guess, t.Notes = r.declared, r.guess, r.notes
-	matched := make([]int, n) // how much of its path the best entry so far has named
-	first, found, boxed := "", "", map[int]bool{}
-	for e, err := range r.entries {
+	found, boxed := "", map[int]bool{}
+	for e, err := range r.paired(t) {
 		if err != nil {
 			return nil, err
 		}
-		if first == "" {
-			first = e.name
-		}
-		i, length := r.index.match(e.name, e.split)
-		switch {
-		case i == several:
-			return nil, fmt.Errorf("it names %q, but %w", e.name, ErrAmbiguous)
-		case i < 0 || length < matched[i]:
-			t.Missing++
-			continue
-		case length > matched[i]:
-			matched[i], t.Classes[i], t.Splits[i], found = length, "", e.split, e.name
-			delete(t.Tags, i)
-		}
+		i := e.image
+		t.Splits[i], found = cmp.Or(t.Splits[i], e.split), e.name
 		if e.boxes {
 			boxed[i] = true
 		}
 		for _, class := range e.classes {
-			t.add(i, className(class))
+			t.add(i, ClassName(class))
 		}
 	}
 	t.count()
 	switch {
-	case found == "":
-		return nil, r.index.unrelated(first)
 	case len(boxed) > 0 && !r.wholeImage, len(boxed) > 2*(t.Named+len(t.Tags)):
 		return nil, cmp.Or(r.errBoxes, ErrBoxes)
 	case t.Named == 0 && len(t.Tags) == 0:
@@ -226,8 +210,8 @@ func (t *Table) Distinct() []string {
 // blanks are what programs write for a missing value, in lower case.
 var blanks = []string{"nan", "n/a", "#n/a", "null", "<na>", "#div/0!", "#ref!", "#value!", "#name?", "#num!", "#null!"}
 
-// className is a cell as the name of a class, which is also that of a folder in a dataset; "" for a missing value.
-func className(cell string) string {
+// ClassName is a cell as the name of a class, which is also that of a folder in a dataset; "" for a missing value.
+func ClassName(cell string) string {
 	if strings.Contains(cell, "\x1b") {
 		cell = colours.ReplaceAllString(cell, "")
 	}

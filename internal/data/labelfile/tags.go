@@ -22,7 +22,7 @@ const maxUnknown = 20_000_000
 
 // TagName is a text as the name of a tag; "" for a missing value, and for the words that stand for no tag.
 func TagName(text string) string {
-	if name := className(text); name != "-" && !strings.EqualFold(name, "none") {
+	if name := ClassName(text); name != "-" && !strings.EqualFold(name, "none") {
 		return name
 	}
 	return ""
@@ -31,8 +31,8 @@ func TagName(text string) string {
 // tagging is what the entries of one image say.
 type tagging struct {
 	yes, no, unknown []string
-	line             int // of the last entry
-	seen             bool
+	line             int  // of the last entry
+	seen, written    bool // it has an entry, and one with some text
 }
 
 // tags sets the targets. Entries of one image add up.
@@ -72,6 +72,7 @@ func (r *reading) tags(t *Table, entries []entry) error {
 			g.unknown = slices.DeleteFunc(g.unknown, func(tag string) bool { return !open[tag] })
 		}
 		g.seen, g.line = true, e.line
+		g.written = g.written || r.complete || r.columns != nil || r.declared || e.listed || slices.ContainsFunc(e.classes, func(text string) bool { return text != "" })
 	}
 	if len(all) == 0 && r.columns == nil {
 		return nil
@@ -83,12 +84,43 @@ func (r *reading) tags(t *Table, entries []entry) error {
 		}
 		t.note("some rows say that a tag does not apply, so a tag without a row for an image is unknown")
 	}
+	parents := parentsAmong(entries, all)
+	t.Blank = map[int]bool{}
 	for i, g := range images {
+		if g.seen && !g.written {
+			t.Blank[i] = true
+		}
+		for _, tag := range g.yes {
+			g.yes = append(g.yes, parents[tag]...)
+		}
 		if t.Classes[i], err = g.encode(r.index.images[i], open, len(r.columns)); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// parentsAmong finds the tags that are written below another tag, as animal/cat is below animal. Whatever has such a tag has its parents too.
+func parentsAmong(entries []entry, tags map[string]bool) map[string][]string {
+	parents, seen := map[string][]string{}, map[string]bool{}
+	for _, e := range entries {
+		for _, text := range e.classes {
+			if seen[text] || !strings.ContainsAny(text, "/>") {
+				continue
+			}
+			seen[text] = true
+			for part := range strings.FieldsFuncSeq(text, func(r rune) bool { return strings.ContainsRune(";|,\n", r) }) {
+				const deepest = 8
+				for at, n := 0, 0; n < deepest && strings.ContainsAny(part[at:], "/>"); n++ {
+					at += strings.IndexAny(part[at:], "/>") + 1
+					if tag, parent := TagName(part), TagName(part[:at-1]); tags[parent] && !slices.Contains(parents[tag], parent) {
+						parents[tag] = append(parents[tag], parent)
+					}
+				}
+			}
+		}
+	}
+	return parents
 }
 
 // encode returns an image's target. The tags in open are unknown unless a row decides them.
@@ -156,7 +188,7 @@ func (r *reading) cutter(t *Table, entries []entry) (func(text string, listed bo
 			return cells[text]
 		}
 		if _, known := names[text]; !known {
-			names[text] = slices.DeleteFunc([]string{className(text)}, func(name string) bool { return name == "" })
+			names[text] = slices.DeleteFunc([]string{ClassName(text)}, func(name string) bool { return name == "" })
 		}
 		return names[text]
 	}, checkKinds(entries, cells)

@@ -49,45 +49,23 @@ func (r *reading) targets(task string) (*Table, error) {
 	return t, nil
 }
 
-// gather returns the entries that name an image best, in the file's order.
-func (r *reading) gather(t *Table) ([]entry, error) {
-	var all []entry
-	matched, first := make([]int, len(t.Classes)), ""
-	for e, err := range r.entries {
+// gather returns the entries that are about an image, in the file's order.
+func (r *reading) gather(t *Table) (all []entry, _ error) {
+	boxed, labelled := 0, 0
+	for e, err := range r.paired(t) {
 		if err != nil {
 			return nil, err
 		}
-		first = cmp.Or(first, e.name)
-		switch e.image, e.matched = r.index.match(e.name, e.split); {
-		case e.image == several:
-			return nil, fmt.Errorf("it names %q, but %w", e.name, ErrAmbiguous)
-		case e.image < 0:
-			t.Missing++
-			continue
-		case e.matched > matched[e.image]:
-			matched[e.image], t.Splits[e.image] = e.matched, e.split
-		}
+		t.Splits[e.image] = cmp.Or(t.Splits[e.image], e.split)
 		e.name = r.index.images[e.image] // the cells would keep their row in memory
 		for i, text := range e.classes {
 			e.classes[i] = strings.Clone(text)
 		}
-		all = append(all, e)
-	}
-	if all == nil {
-		return nil, r.index.unrelated(first)
-	}
-	best, boxed, labelled := all[:0], 0, 0
-	for _, e := range all {
-		if e.matched < matched[e.image] {
-			t.Missing++
-			continue
-		}
 		if e.boxes {
 			boxed++
 		}
-		labelled += min(1, len(e.classes))
-		if !e.skipped {
-			best = append(best, e)
+		if labelled += min(1, len(e.classes)); !e.skipped {
+			all = append(all, e)
 		}
 	}
 	switch {
@@ -96,7 +74,7 @@ func (r *reading) gather(t *Table) ([]entry, error) {
 	case boxed > 0:
 		t.Notes = append(t.Notes, boxesIgnored)
 	}
-	return best, nil
+	return all, nil
 }
 
 func (t *Table) note(format string, args ...any) {

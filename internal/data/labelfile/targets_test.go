@@ -196,3 +196,40 @@ func FuzzTargets(f *testing.F) {
 		}
 	})
 }
+
+func TestCellsMeanWhatTheyShow(t *testing.T) {
+	book := func(format string, values ...any) *excelize.File {
+		b := excelize.NewFile()
+		style, err := b.NewStyle(&excelize.Style{CustomNumFmt: &format})
+		err = errors.Join(err, b.SetSheetRow("Sheet1", "A1", &[]any{"file", "label"}), b.SetCellStyle("Sheet1", "B2", "B4", style))
+		for i, v := range values {
+			err = errors.Join(err, b.SetSheetRow("Sheet1", fmt.Sprint("A", i+2), &[]any{three[i], v}))
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		return b
+	}
+	merged, formula := book("@", "a", nil, "b"), book("@", "a", nil, "b")
+	if err := errors.Join(merged.MergeCell("Sheet1", "B2", "B3"), formula.SetCellFormula("Sheet1", "B3", "B2")); err != nil {
+		t.Fatal(err)
+	}
+	for _, tt := range []struct {
+		book       *excelize.File
+		task, want string
+	}{
+		{book("000", 7, 12), "", "007 012 _"},
+		{book("yyyy-mm", 45352, 45383), "", "2024-03 2024-04 _"},
+		{book("General", true, false), "", "TRUE FALSE _"},
+		{book("0%", 0.125, 0.07), target.Number, "12.5 7 _"},
+		{book("#,##0.00;(#,##0.00)", 1234.5, -5), target.Number, "1234.5 -5 _"},
+		{book(`0.0" kg"`, 2.5, 3), target.Number, "2.5 3 _"},
+		{merged, "", "a a b"},
+		{formula, "", "error"},
+	} {
+		data, err := tt.book.WriteToBuffer()
+		if got, said := targets(t, tt.task, "", data.String()); err != nil || got != tt.want {
+			t.Errorf("%s, and says %s, %v; want %s", got, said, err, tt.want)
+		}
+	}
+}

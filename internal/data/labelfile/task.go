@@ -10,6 +10,8 @@ import (
 	"strings"
 
 	"pupil/internal/base/plural"
+	"pupil/internal/charset"
+	"pupil/internal/data/splitname"
 	"pupil/internal/data/target"
 )
 
@@ -20,7 +22,7 @@ var ErrTask = errors.New("not one class per image")
 var ErrBoxes = fmt.Errorf("it has boxes or outlines of objects, %w; %s", wholeImages{}, BoxFormats)
 
 // BoxFormats says what to do with boxes or outlines that cannot be read.
-const BoxFormats = "--task boxes and --task masks read YOLO, COCO, Pascal VOC, LabelMe, CVAT's XML, Label Studio's JSON and masks as images"
+const BoxFormats = "--task boxes and --task masks read YOLO, COCO, Pascal VOC, LabelMe, CVAT's XML, Label Studio's JSON, tables of boxes and masks as images"
 
 // wholeImages is ErrTask in other words.
 type wholeImages struct{}
@@ -63,7 +65,7 @@ func (t *Table) checkTask(column string, images []string) error {
 	if t.measures(classes, column) {
 		return otherTask(target.Number, fmt.Sprintf("it has numbers to predict, such as %s and %s", classes[0], classes[len(classes)-1]))
 	}
-	if len(classes) > 0 && !slices.ContainsFunc(classes, func(c string) bool { return splitWords[strings.ToLower(c)] == "" }) {
+	if len(classes) > 0 && !slices.ContainsFunc(classes, func(c string) bool { return splitname.Word(c) == "" }) {
 		return fmt.Errorf("it has splits (%s), but no classes", strings.Join(classes, ", "))
 	}
 	example, tags := "", combinations(classes, column)
@@ -206,6 +208,6 @@ func HasBoxes(data []byte) bool {
 			return err == nil && has(v, "object.bndbox object.polygon shapes.points objects.points annotations.bounding_box")
 		}
 	}
-	line, _, _ := strings.Cut(strings.TrimSpace(string(data)), "\n")
+	line, _, _ := strings.Cut(strings.TrimSpace(string(charset.Lines(data))), "\n")
 	return len(strings.Fields(line)) >= 5 && yoloLine.MatchString(line)
 }

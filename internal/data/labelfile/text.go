@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"pupil/internal/base/bounded"
+	"pupil/internal/charset"
 )
 
 // MaxBytes limits a table's size. A million rows take about half of it.
@@ -42,6 +43,30 @@ func measure(data []byte) error {
 	return nil
 }
 
+func decodeText(data []byte, encoding string) (charset.Text, error) {
+	if err := measure(data); err != nil {
+		return charset.Text{}, err
+	}
+	return charset.Read(data, encoding)
+}
+
+// Rows returns the filled rows of a table in text, or of a workbook's first sheet that has any, with their lines. A row is valid until the next.
+func Rows(data []byte, encoding string) (iter.Seq2[int, []string], error) {
+	var all rows
+	line := new(int)
+	if isWorkbook(data) {
+		err := eachSheet(data, func(s worksheet) bool { all = numberedRows(s.text, line); return len(s.text) == 0 })
+		if err != nil {
+			return nil, err
+		}
+	} else if text, err := decodeText(data, encoding); err != nil {
+		return nil, err
+	} else if all, err = parse(text.Content, line); err != nil {
+		return nil, err
+	}
+	return func(yield func(int, []string) bool) { all(func(row []string) bool { return yield(*line, row) }) }, nil
+}
+
 func longRow(line int) error {
 	return fmt.Errorf("%w: the row in line %d has more than %d MB; write a row for each image, and close all quotes", bounded.ErrTooLarge, line, maxRow>>20)
 }
@@ -57,9 +82,7 @@ func parse(data []byte, line *int) (rows, error) {
 	if bytes.IndexByte(data, 0) >= 0 {
 		return nil, fmt.Errorf(`%w, and not text; in a spreadsheet, save it as "CSV UTF-8"`, ErrNoTable)
 	}
-	if bytes.Count(data, []byte("\r")) > bytes.Count(data, []byte("\r\n")) { // lines of old Macs
-		data = bytes.ReplaceAll(data, []byte("\r"), []byte("\n"))
-	}
+	data = charset.Lines(data)
 	comma := delimiter(data)
 	if comma == 0 {
 		return list(data, line), nil

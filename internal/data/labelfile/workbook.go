@@ -20,61 +20,80 @@ const maxUnzipped = 1 << 28
 func isWorkbook(data []byte) bool { return bytes.HasPrefix(data, []byte("PK\x03\x04")) }
 
 // readWorkbook reads the first visible sheet of an .xlsx file that has labels for the images.
-func readWorkbook(data []byte, images *Index, c Columns) (r *reading, err error) {
+func readWorkbook(data []byte, images *Index, c Columns) (r *reading, _ error) {
+	var unrelated, failed error
+	err := eachSheet(data, func(s worksheet) bool {
+		line := new(int)
+		found, err := readSheet(numberedRows(s.text, line), line, images, c)
+		switch {
+		case err == nil:
+			r, found.format = found, fmt.Sprintf("sheet %.40q, %s", s.name, found.format)
+			if len(s.later) > 0 {
+				r.notes = append(r.notes, fmt.Sprintf("only the sheet %.40q is read, not %s; to read another, move it to the front", s.name, Quoted(shown(s.later))))
+			}
+		case errors.Is(err, ErrUnrelated), errors.Is(err, ErrNoTable):
+			unrelated = cmp.Or(unrelated, fmt.Errorf("sheet %.40q: %w", s.name, err))
+		default:
+			failed = cmp.Or(failed, fmt.Errorf("sheet %.40q: %w", s.name, err))
+		}
+		return r == nil
+	})
+	if err != nil || r != nil {
+		return r, err
+	}
+	return nil, cmp.Or(failed, unrelated)
+}
+
+// worksheet is a sheet as sheetText returns it.
+type worksheet struct {
+	name  string
+	text  []byte
+	later []string // the names of the sheets after it
+}
+
+// eachSheet visits the visible sheets of a workbook, of which there is at least one, until visit returns false.
+func eachSheet(data []byte, visit func(worksheet) bool) (err error) {
 	defer func() {
 		if reason := recover(); reason != nil { // excelize trusts some indexes in a file
-			r, err = nil, damagedWorkbook(fmt.Errorf("%v", reason))
+			err = damagedWorkbook(fmt.Errorf("%v", reason))
 		}
 	}()
 	book, err := excelize.OpenReader(bytes.NewReader(data), excelize.Options{UnzipSizeLimit: maxUnzipped, UnzipXMLSizeLimit: maxUnzipped})
 	if err != nil {
-		return nil, damagedWorkbook(err)
+		return damagedWorkbook(err)
 	}
 	defer book.Close() // it has no temporary files, since all of it may be in memory
-	var unrelated, failed error
 	names, left := book.GetSheetList(), MaxBytes
+	err = damagedWorkbook(errors.New("it has no visible sheet"))
 	for i, name := range names {
 		if visible, _ := book.GetSheetVisible(name); !visible {
 			continue
 		}
-		text, err := sheetText(book, name, left)
-		if err != nil {
-			return nil, err
+		var text []byte
+		if text, err = sheetText(book, name, left); err != nil || !visit(worksheet{name, text, names[i+1:]}) {
+			break
 		}
 		left -= len(text)
-		line := new(int)
-		switch r, err = readSheet(numberedRows(text, line), line, images, c); {
-		case err == nil:
-			r.format = fmt.Sprintf("sheet %.40q, %s", name, r.format)
-			if others := names[i+1:]; len(others) > 0 {
-				r.notes = append(r.notes, fmt.Sprintf("only the sheet %.40q is read, not %s; to read another, move it to the front", name, Quoted(shown(others))))
-			}
-			return r, nil
-		case errors.Is(err, ErrUnrelated), errors.Is(err, ErrNoTable):
-			unrelated = cmp.Or(unrelated, fmt.Errorf("sheet %.40q: %w", name, err))
-		default:
-			failed = cmp.Or(failed, fmt.Errorf("sheet %.40q: %w", name, err))
-		}
 	}
-	return nil, cmp.Or(failed, unrelated, damagedWorkbook(errors.New("it has no visible sheet")))
+	return err
 }
 
 func damagedWorkbook(err error) error {
 	return fmt.Errorf(`%w, or a damaged or oversized workbook (%.200v); save it as .xlsx or "CSV UTF-8"`, ErrNoTable, err)
 }
 
-// sheetText returns a sheet as CSV of a limited size, with each row's number in front. Values are raw, since a cell's format may round them.
+// sheetText returns what a sheet's cells show as CSV of a limited size, with each row's number in front.
 func sheetText(book *excelize.File, name string, limit int) ([]byte, error) {
-	all, err := book.Rows(name)
+	all, err := openCells(book, name)
 	if err != nil {
 		return nil, damagedWorkbook(err)
 	}
 	var text bytes.Buffer
 	w, cells := csv.NewWriter(&text), 0
-	for line := 1; all.Next(); line++ {
-		row, err := all.Columns(excelize.Options{RawCellValue: true})
+	for line := 1; all.next(); line++ {
+		row, err := all.row(line)
 		if err != nil {
-			return nil, damagedWorkbook(err)
+			return nil, err
 		}
 		size, full := len(row), false
 		for _, c := range row {
@@ -91,7 +110,7 @@ func sheetText(book *excelize.File, name string, limit int) ([]byte, error) {
 		}
 	}
 	w.Flush()
-	if err := all.Close(); err != nil {
+	if err := all.close(); err != nil {
 		return nil, damagedWorkbook(err)
 	}
 	return text.Bytes(), nil

@@ -8,36 +8,43 @@ import (
 )
 
 // Keywords returns the tags in an XMP sidecar: its dc:subject, and the leaves of the hierarchies that Lightroom and digiKam write.
-func Keywords(data []byte) (tags []string, err error) {
+func Keywords(data []byte) ([]string, error) {
+	tags, _, err := Hierarchy(data)
+	return tags, err
+}
+
+// Hierarchy is Keywords, and also returns the keywords above each leaf.
+func Hierarchy(data []byte) (tags []string, above map[string][]string, err error) {
 	root, err := decodeXML(charset.UTF8(data))
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	var leaves []string
-	parents := map[string]bool{}
+	inner, above := map[string]bool{}, map[string][]string{}
 	keywords := func(property string) []string {
 		return texts(at(at(root, "RDF.Description Description"), property), ". *.li *.li."+xmlText)
 	}
 	for _, h := range []struct{ property, separator string }{{"hierarchicalSubject", "|"}, {"TagsList", "/"}} {
 		for _, keyword := range keywords(h.property) {
 			levels := strings.Split(keyword, h.separator)
-			inner := len(levels) - 1
+			for i := range levels {
+				levels[i] = ClassName(levels[i])
+			}
+			parents, leaf := levels[:len(levels)-1], levels[len(levels)-1]
 			if levels[0] == "darktable" { // its own records, such as darktable|format|jpg
-				inner++
+				parents = levels
+			} else {
+				tags, above[leaf] = append(tags, leaf), append(above[leaf], parents...)
 			}
-			for _, level := range levels[:inner] {
-				parents[level] = true
+			for _, parent := range parents {
+				inner[parent] = true
 			}
-			leaves = append(leaves, levels[inner:]...)
 		}
 	}
-	// Programs copy all levels of a hierarchy into dc:subject.
-	flat := slices.DeleteFunc(keywords("subject"), func(keyword string) bool { return parents[keyword] })
-	for _, keyword := range append(flat, leaves...) {
-		if tag := className(keyword); tag != "" {
+	for _, keyword := range keywords("subject") { // programs copy all levels of a hierarchy there
+		if tag := ClassName(keyword); !inner[tag] {
 			tags = append(tags, tag)
 		}
 	}
 	slices.Sort(tags)
-	return slices.Compact(tags), nil
+	return slices.DeleteFunc(slices.Compact(tags), func(tag string) bool { return tag == "" }), above, nil
 }

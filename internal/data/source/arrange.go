@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"pupil/internal/base/plural"
-	"pupil/internal/data/labelfile"
+	"pupil/internal/data/splitname"
 )
 
 // Folder names with a special meaning. They count as classes only after further checks.
@@ -36,12 +36,12 @@ type top struct {
 // nested reports whether a folder has no images of its own, but several folders that may be classes.
 func (t top) nested() bool { return t.direct == 0 && len(t.folders) > 1 && !all(t.folders, isBatch) }
 
-// split is as labelfile.SplitOf. CVAT and Datumaro put the images without a subset into default, and these are trained on.
+// split is as splitname.Of. CVAT and Datumaro put the images without a subset into default, and these are trained on.
 func (t top) split() (split, rest string) {
-	if labelfile.Unassigned(t.name) {
+	if splitname.Unassigned(t.name) {
 		return SplitTrain, ""
 	}
-	return labelfile.SplitOf(t.name)
+	return splitname.Of(t.name)
 }
 
 func all[T any](list []T, test func(T) bool) bool {
@@ -138,7 +138,7 @@ func (c *contents) unwrapped(known []string) *contents {
 			return c
 		}
 		t := rest[0]
-		container := containerName.MatchString(t.name) || labelfile.IsSplit(t.name) || t.name == path.Base(c.folder)
+		container := containerName.MatchString(t.name) || splitname.Is(t.name) || t.name == path.Base(c.folder)
 		wraps := t.direct == 0 && !all(t.folders, seriesName.MatchString)
 		if !container && (len(masks) > 0 || !wraps) {
 			return c
@@ -194,7 +194,7 @@ func (c *contents) splitFolders() (views []*contents) {
 	if train == nil || len(folders) < 2 && (kind != "" || !train.nested() || !all(namesOf(others), unlabelledName.MatchString)) {
 		return nil // train may be a class, like bus and car
 	}
-	if len(others) > 0 && all(folders[SplitTrain], labelfile.Unassigned) {
+	if len(others) > 0 && all(folders[SplitTrain], splitname.Unassigned) {
 		return nil // classes, such as valid, invalid and unassigned
 	}
 	var known []string
@@ -230,7 +230,7 @@ func (c *contents) splitFolders() (views []*contents) {
 func trainFolder(tops []top) (kind string, train *top) {
 	held := map[string]bool{}
 	for _, t := range tops {
-		if split, rest := labelfile.SplitOf(t.name); split != "" && split != SplitTrain {
+		if split, rest := splitname.Of(t.name); split != "" && split != SplitTrain {
 			held[rest] = true
 		}
 	}
@@ -262,14 +262,14 @@ func merged(views []*contents) *contents {
 // splitsInClasses finds cat/train and cat/test next to dog/train and dog/test.
 func (c *contents) splitsInClasses() (views []*contents) {
 	tops, loose := c.tops()
-	if loose > 0 || !all(tops, func(t top) bool { return t.direct == 0 && all(t.folders, labelfile.IsSplit) }) ||
+	if loose > 0 || !all(tops, func(t top) bool { return t.direct == 0 && all(t.folders, splitname.Is) }) ||
 		slices.ContainsFunc(c.paths, func(p string) bool { return strings.Count(p, "/") > 2 }) {
 		return nil
 	}
 	for _, split := range splitNames {
 		v := c.view(func(class, rest string) string {
 			folder, name, _ := strings.Cut(rest, "/")
-			if found, _ := labelfile.SplitOf(folder); found == split {
+			if found, _ := splitname.Of(folder); found == split {
 				return class + "/" + name
 			}
 			return ""
@@ -306,7 +306,7 @@ var ErrNotClasses = errors.New("use --labels folders to treat them as classes an
 func (c *contents) checkClassFolders() error {
 	tops, _ := c.tops()
 	named := slices.DeleteFunc(slices.Clone(tops), func(t top) bool {
-		return !labelfile.IsSplit(t.name) && !partName.MatchString(t.name) || strings.EqualFold(t.name, "train") && t.direct > 0
+		return !splitname.Is(t.name) && !partName.MatchString(t.name) || strings.EqualFold(t.name, "train") && t.direct > 0
 	})
 	nested := slices.DeleteFunc(slices.Clone(tops), func(t top) bool { return !t.nested() || unlabelledName.MatchString(t.name) })
 	switch {

@@ -111,9 +111,18 @@ func tagCensus(tags, targets []string) string {
 
 // denseCensus gives each class's objects, or its share of an average mask.
 func denseCensus(task string, classes, targets []string) string {
-	sums, empty, total := map[string]float64{}, 0, 0
+	sums, empty, total, crowds := map[string]float64{}, 0, 0, 0
 	for _, label := range targets {
 		amounts, all := target.Amounts(label), 0
+		if task == target.Boxes && strings.Contains(label, `"crowd"`) {
+			o, _ := target.DecodeObjects(label) // training reports a damaged one
+			for _, b := range o.Boxes {
+				if b.Crowd {
+					amounts[b.Class]--
+					crowds++
+				}
+			}
+		}
 		for _, n := range amounts {
 			all += n
 		}
@@ -124,7 +133,7 @@ func denseCensus(task string, classes, targets []string) string {
 				sums[class] += float64(n)
 			}
 		}
-		if total += all; all == 0 {
+		if total += all; len(amounts) == 0 {
 			empty++
 		}
 	}
@@ -139,6 +148,9 @@ func denseCensus(task string, classes, targets []string) string {
 	text := fmt.Sprintf("%s of %s", plural.Count(total, "box"), plural.Count(len(classes), "class"))
 	if len(classes) > 0 {
 		text += ": " + listed(classes, func(i int) string { return fmt.Sprintf("%.0f", sums[classes[i]]) })
+	}
+	if crowds > 0 {
+		text += ", " + plural.Count(crowds, "crowd")
 	}
 	if empty > 0 {
 		text += fmt.Sprintf(", %d with no object", empty)

@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"path"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -19,6 +20,7 @@ import (
 	"pupil/internal/data/heif"
 	"pupil/internal/data/imagefile"
 	"pupil/internal/data/labelfile"
+	"pupil/internal/data/splitname"
 	"pupil/internal/data/target"
 	"pupil/storage/location"
 )
@@ -34,8 +36,11 @@ func fromAnnotated(ctx context.Context, c *contents, o Options) ([]*Source, erro
 		return []*Source{c.source}, c.readAnnotations(ctx, masks, o)
 	}
 	parts, err := fromImages(ctx, c, o)
-	if o.anyTask && o.divide && !o.All && o.from == "" && o.Columns.Label == "" && lacksClasses(parts, err, masks, o) {
-		set, failed := c.findAnnotations(ctx, masks, o)
+	if err == nil && len(parts) == 1 && o.divide && !o.All && o.from != None && !slices.ContainsFunc(c.source.Images, Image.heldOut) {
+		c.splitByLists(ctx, c.otherFiles())
+	}
+	if o.anyTask && o.divide && !o.All && o.from == "" && o.Columns.Label == "" && c.lacksClasses(parts, err, masks, o) {
+		set, _, failed := c.findAnnotations(ctx, masks, o)
 		switch {
 		case failed != nil && errors.Is(err, labelfile.ErrBoxes):
 			return nil, withoutLabels(failed)
@@ -55,16 +60,20 @@ func fromAnnotated(ctx context.Context, c *contents, o Options) ([]*Source, erro
 }
 
 // lacksClasses reports whether masks or boxes would be better labels than what fromImages has found. File names are weak evidence, except next to
-// trimaps, which come with sets for classification.
-func lacksClasses(parts []*Source, err error, masks []annotation.File, o Options) bool {
+// trimaps, which come with sets for classification. So are folders that are named like batches, or come with YOLO's data.yaml.
+func (c *contents) lacksClasses(parts []*Source, err error, masks []annotation.File, o Options) bool {
 	if err != nil {
 		_, other := errors.AsType[*target.OtherError](err)
 		return !other && (errors.Is(err, labelfile.ErrBoxes) || errors.Is(err, ErrNotClasses) || len(masks) > 0 || o.Labels != "" && !errors.Is(err, labelfile.ErrField))
 	}
-	if s := parts[0]; s.Task != "" || len(s.Classes) > 1 {
-		return strings.HasPrefix(s.Layout, LayoutNames) && len(masks) > 0 && !strings.Contains(masks[0].Path, "trimaps/")
+	s := parts[0]
+	switch classes := slices.DeleteFunc(slices.Clone(s.Classes), IsUnlabelled); {
+	case s.Task == "" && len(classes) < 2:
+		return true
+	case strings.HasPrefix(s.Layout, layoutFolders):
+		return all(classes, isBatch) || slices.ContainsFunc(c.leaves, func(l leaf) bool { return path.Base(l.path) == "data.yaml" })
 	}
-	return true
+	return strings.HasPrefix(s.Layout, LayoutNames) && len(masks) > 0 && !strings.Contains(masks[0].Path, "trimaps/")
 }
 
 // annotated is a tree as an annotation.Folder.
@@ -125,35 +134,43 @@ func (c *contents) without(files []annotation.File) {
 	c.paths, c.at = c.full, subset.All(len(at))
 }
 
-// findAnnotations matches the images with the labels among them, or with those in the file or folder that the options name.
-func (c *contents) findAnnotations(ctx context.Context, masks []annotation.File, o Options) (*annotation.Set, error) {
-	files := annotation.Files{Images: c.imageFiles(), Masks: masks, Lists: listsAbove(ctx, c.place)}
+func (c *contents) otherFiles() (files []annotation.File) {
 	for _, l := range c.leaves {
 		if !l.image {
-			files.Others = append(files.Others, annotation.File{Folder: annotated{c.tree}, Path: l.path, Size: l.size})
+			files = append(files, annotation.File{Folder: annotated{c.tree}, Path: l.path, Size: l.size})
 		}
 	}
-	if o.Labels == "" {
-		return annotation.Find(ctx, files)
+	return files
+}
+
+// findAnnotations matches the images with the labels among them, or with those in the file or folder that the options name. It also returns the files
+// that it has looked at.
+func (c *contents) findAnnotations(ctx context.Context, masks []annotation.File, o Options) (*annotation.Set, []annotation.File, error) {
+	files := annotation.Files{
+		Root: c.tree.origin(""), Masks: masks, Others: c.otherFiles(), Lists: listsAbove(ctx, c.place), Assume: o.assume,
+		Columns: labelfile.Columns{Image: o.Columns.Image, Label: o.Columns.Label, Encoding: o.Columns.Encoding},
 	}
-	t, leaves, err := listLabels(ctx, o.Labels)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("--labels takes a file or a folder of masks or boxes, or none: %w", err)
-	} else if err != nil {
-		return nil, err
-	}
-	files.Masks, files.Others, files.Lists = nil, nil, slices.Concat(listsAbove(ctx, o.Labels), files.Others, files.Lists)
-	var pictures []annotation.File
-	for _, l := range leaves {
-		if f := (annotation.File{Folder: annotated{t}, Path: l.path, Size: l.size}); l.image {
-			pictures = append(pictures, f)
-		} else {
-			files.Others = append(files.Others, f)
+	if o.Labels != "" {
+		t, leaves, err := listLabels(ctx, o.Labels)
+		if errors.Is(err, fs.ErrNotExist) {
+			return nil, nil, fmt.Errorf("--labels takes a file or a folder of masks or boxes, or none: %w", err)
+		} else if err != nil {
+			return nil, nil, err
 		}
+		files.Chosen, files.Others, files.Lists = true, nil, slices.Concat(listsAbove(ctx, o.Labels), files.Others, files.Lists)
+		var pictures []annotation.File
+		for _, l := range leaves {
+			if f := (annotation.File{Folder: annotated{t}, Path: l.path, Size: l.size}); l.image {
+				pictures = append(pictures, f)
+			} else {
+				files.Others = append(files.Others, f)
+			}
+		}
+		files.Masks = c.masksAmong(ctx, pictures, files.Others)
 	}
-	files.Masks = c.masksAmong(ctx, pictures, files.Others)
 	files.Images = c.imageFiles()
-	return annotation.Find(ctx, files)
+	set, err := annotation.Find(ctx, files)
+	return set, files.Others, err
 }
 
 // masksAmong chooses the masks among the images in a folder of labels. That may be a whole export with copies of the images, or be inside their folder.
@@ -198,7 +215,7 @@ func listLabels(ctx context.Context, place string) (tree, []leaf, error) {
 func listsAbove(ctx context.Context, place string) (lists []annotation.File) {
 	for range 2 {
 		parent, base, ok := above(place)
-		if !ok || !labelfile.IsSplit(base) && !maskName.MatchString(base) && !containerName.MatchString(base) {
+		if !ok || !splitname.Is(base) && !maskName.MatchString(base) && !containerName.MatchString(base) {
 			return nil
 		}
 		t, err := openTree(ctx, parent)
@@ -227,24 +244,20 @@ func above(place string) (parent, base string, ok bool) {
 
 // readAnnotations fills the source of a whole tree with its images and their masks or boxes.
 func (c *contents) readAnnotations(ctx context.Context, masks []annotation.File, o Options) error {
-	labels, err := c.annotations(ctx, masks, o)
+	labels, files, err := c.annotations(ctx, masks, o)
 	if errors.Is(err, annotation.ErrOtherTask) && o.All {
 		c.note("read without labels: %v", err)
 	} else if err != nil {
 		return withoutLabels(err)
 	}
 	if labels == nil {
-		labels = &annotation.Labels{Classes: o.Classes, Images: make([]annotation.Label, len(c.raw))}
+		labels, files = &annotation.Labels{Classes: o.Classes, Images: make([]annotation.Label, len(c.raw))}, nil
 	}
 	s := c.source
-	s.Task, s.Layout, s.Classes = o.Task, cmp.Or(labels.Format, "images without labels"), labels.Classes
+	s.Task, s.Layout, s.Classes, s.findings = o.Task, cmp.Or(labels.Format, "images without labels"), labels.Classes, labels.Findings
 	s.Notes = slices.Concat(s.Notes, labels.Notes, Lookalikes(s.Classes))
-	for _, f := range labels.Used {
-		if f.Folder == (annotated{c.tree}) {
-			c.used(filetype.Ending(f.Path), 1)
-		}
-	}
-	free := spellings{}
+	c.usedFiles(labels.Used)
+	free, splits := spellings{}, annotation.FolderSplits(c.paths)
 	for i, l := range labels.Images {
 		if l.Fault != nil {
 			s.Refused = append(s.Refused, Refusal{c.origin(i), l.Fault.Error()})
@@ -252,27 +265,92 @@ func (c *contents) readAnnotations(ctx context.Context, masks []annotation.File,
 		}
 		c.add(i, free.take(-1, path.Clean(c.paths[i]), c.raw[i]), -1)
 		m := &s.Images[len(s.Images)-1]
-		m.Target, m.split = l.Target, cmp.Or(annotation.SplitOf(c.paths[i]), l.Split)
+		m.Target, m.split = l.Target, splits[i]
+		m.addSplit(l.Split)
+	}
+	if files != nil {
+		lists := files
+		if o.Labels != "" {
+			lists = slices.Concat(files, c.otherFiles())
+		}
+		c.notePassedOver(files, slices.Concat(labels.Used, c.splitByLists(ctx, lists)))
 	}
 	return nil
 }
 
-// annotations returns nil, nil if no labels are wanted.
-func (c *contents) annotations(ctx context.Context, masks []annotation.File, o Options) (*annotation.Labels, error) {
-	if o.from == None {
-		return nil, nil
-	} else if o.from != "" {
-		return nil, fmt.Errorf("%s cannot come from --labels %s; leave it out, or give their file or folder", o.Task, o.from)
+// usedFiles takes the files that were read off the count of unread ones.
+func (c *contents) usedFiles(files []annotation.File) {
+	for _, f := range files {
+		if f.Folder == (annotated{c.tree}) {
+			c.used(filetype.Ending(f.Path), 1)
+		}
 	}
-	set, err := c.findAnnotations(ctx, masks, o)
+}
+
+var (
+	// annotationEndings are those of files in which tools save masks or boxes.
+	annotationEndings = slices.Concat(tableEndings, spreadsheets, strings.Fields(".geojson .mat .npy .npz .h5 .hdf5 .nii .nrrd .tfrecord .record .roi .svg"))
+	documentation     = regexp.MustCompile(`(?i)readme|licen[cs]e|copying|requirements|citation|^~\$`)
+)
+
+// notePassedOver names the files that may have annotations, but were not read. Those of one kind in one folder are named together.
+func (c *contents) notePassedOver(files, used []annotation.File) {
+	const most = 12
+	read := map[annotation.File]bool{}
+	for _, f := range used {
+		read[f] = true
+	}
+	var kinds []string
+	byKind := map[string][]annotation.File{}
+	for _, f := range files {
+		ending, base := filetype.Ending(f.Path), path.Base(f.Path)
+		if read[f] || f.Size == 0 || !slices.Contains(annotationEndings, ending) || documentation.MatchString(base) || annotation.IsList(base) {
+			continue
+		}
+		kind := path.Dir(f.Path) + "/" + ending
+		if byKind[kind] == nil {
+			kinds = append(kinds, kind)
+		}
+		byKind[kind] = append(byKind[kind], f)
+	}
+	var names []string
+	for _, kind := range kinds[:min(most, len(kinds))] {
+		if all := byKind[kind]; len(all) > 3 {
+			names = append(names, fmt.Sprintf("%d files such as %s", len(all), all[0]))
+		} else {
+			for _, f := range all {
+				names = append(names, f.String())
+			}
+		}
+	}
+	if len(kinds) > most {
+		names = append(names, fmt.Sprintf("files in %d more places", len(kinds)-most))
+	}
+	for group := range slices.Chunk(names, 3) {
+		c.note("not read as annotations: %s", strings.Join(group, ", "))
+	}
+	if names != nil {
+		c.note("%s; convert others, or name a file with --labels", labelfile.BoxFormats)
+	}
+}
+
+// annotations returns no labels if none are wanted.
+func (c *contents) annotations(ctx context.Context, masks []annotation.File, o Options) (*annotation.Labels, []annotation.File, error) {
+	if o.from == None {
+		return nil, nil, nil
+	} else if o.from != "" {
+		return nil, nil, fmt.Errorf("%s cannot come from --labels %s; leave it out, or give their file or folder", o.Task, o.from)
+	}
+	set, files, err := c.findAnnotations(ctx, masks, o)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	if !set.Labelled() && o.Labels != "" {
 		why := append(set.Notes(), labelfile.BoxFormats)[0]
-		return nil, fmt.Errorf("%s has no masks or boxes for these images; %s", location.Redact(o.Labels), why)
+		return nil, nil, fmt.Errorf("%s has no masks or boxes for these images; %s", location.Redact(o.Labels), why)
 	}
-	return set.Read(ctx, o.Task, o.Classes)
+	labels, err := set.Read(ctx, o.Task, o.Classes)
+	return labels, files, err
 }
 
 // shareTask gives all parts the task and classes of the first. Images of a layout that has no masks or boxes become unlabelled.

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	"golang.org/x/sync/errgroup"
 
@@ -20,39 +19,44 @@ import (
 
 var xmpLimit = bounded.Limit{Bytes: 4 << 20, Kind: "an XMP sidecar", Advice: "remove its history of edits"}
 
+const layoutKeywords = "tags in the keywords of XMP sidecars"
+
 // xmpFiles returns the sidecar of each image of a view, a.jpg.xmp or else a.xmp; "" for none.
 func (c *contents) xmpFiles() []string {
-	byStem := map[string]string{}
+	var files []string
 	for _, l := range c.leaves {
 		if filetype.Ending(l.path) == ".xmp" && l.size > 0 {
-			byStem[strings.ToLower(withoutEnding(l.path))] = l.path
+			files = append(files, l.path)
 		}
 	}
-	if len(byStem) == 0 {
+	if len(files) == 0 {
 		return nil
 	}
-	files := make([]string, len(c.at))
-	for i, at := range c.at {
-		image := strings.ToLower(c.raw[at])
-		files[i] = cmp.Or(byStem[image], byStem[withoutEnding(image)])
-	}
-	return files
+	return c.beside(files)
 }
 
-// keywords reads some sidecars, and reports whether any has predicted keywords.
-func (c *contents) keywords(ctx context.Context, files []string) (_ [][]string, predicted bool, _ error) {
+// sidecar is what an XMP file says.
+type sidecar struct {
+	tags      []string
+	above     map[string][]string // the keywords above some of them
+	predicted bool                // worker predict has written to it
+}
+
+func (s sidecar) tagged() bool { return len(s.tags) > 0 }
+
+func (c *contents) readSidecars(ctx context.Context, files []string) ([]sidecar, error) {
 	const requests = 16 // at a time
 	var group errgroup.Group
 	group.SetLimit(requests)
-	tags, marked, errs := make([][]string, len(files)), make([]bool, len(files)), make([]error, len(files))
+	all, errs := make([]sidecar, len(files)), make([]error, len(files))
 	for i, name := range files {
 		if name == "" || ctx.Err() != nil {
 			continue
 		}
 		group.Go(func() error {
 			data, err := c.tree.read(ctx, name, xmpLimit)
-			if marked[i] = xmp.Predicted(data); err == nil {
-				tags[i], err = labelfile.Keywords(data)
+			if all[i].predicted = xmp.Predicted(data); err == nil {
+				all[i].tags, all[i].above, err = labelfile.Hierarchy(data)
 			}
 			if err != nil {
 				errs[i] = fmt.Errorf("%s: %w; repair or remove it", c.tree.origin(name), Reason(err))
@@ -61,7 +65,7 @@ func (c *contents) keywords(ctx context.Context, files []string) (_ [][]string, 
 		})
 	}
 	_ = group.Wait() // the first error is chosen by the files' order
-	return tags, slices.Contains(marked, true), cmp.Or(ctx.Err(), cmp.Or(errs...))
+	return all, cmp.Or(ctx.Err(), cmp.Or(errs...))
 }
 
 // fromKeywords takes the tags from XMP sidecars, as photo managers write them. For classes it only notes that there are some.
@@ -71,32 +75,47 @@ func fromKeywords(ctx context.Context, c *contents, o Options) (*Source, error) 
 	}
 	files := c.xmpFiles()
 	present := slices.DeleteFunc(distinct(files), func(name string) bool { return name == "" })
-	tagged := func(tags []string) bool { return len(tags) > 0 }
 	if o.Task == "" {
 		const sample = 16
-		if tags, _, _ := c.keywords(ctx, subset.Spread(present, min(sample, len(present)))); slices.ContainsFunc(tags, tagged) {
+		if sidecars, _ := c.readSidecars(ctx, subset.Spread(present, sample)); slices.ContainsFunc(sidecars, sidecar.tagged) {
 			c.note("XMP sidecars have keywords, which are not used; to learn them, use --task tags")
 		}
 		return nil, nil
 	}
-	tags, predicted, err := c.keywords(ctx, files)
-	if err != nil || !slices.ContainsFunc(tags, tagged) {
+	sidecars, err := c.readSidecars(ctx, files)
+	if err != nil || !slices.ContainsFunc(sidecars, sidecar.tagged) {
 		return nil, err
 	}
 	if tops, _ := c.tops(); len(tops) > 1 {
 		c.note("the tags come from XMP sidecars, not from the folders %s; to use the folders, pass --labels folders", some(namesOf(tops)))
 	}
-	if predicted {
+	if slices.ContainsFunc(sidecars, func(s sidecar) bool { return s.predicted }) {
 		c.note("keywords from worker predict --xmp count as labels; unless you have checked them, they inflate any score")
 	}
 	c.used(".xmp", len(present))
-	c.tabled, c.whole.typed = true, true
-	c.source.Layout = "tags in the keywords of XMP sidecars"
+	c.tabled, c.whole.typed, c.source.Layout = true, true, layoutKeywords
 	c.addTargets(target.Tags, func(i int) string {
-		if files[i] == "" || slices.Contains(tags[i], classname.Unsure) || slices.Contains(tags[i], classname.None) {
+		tags := sidecars[i].tags
+		if files[i] == "" || slices.Contains(tags, classname.Unsure) || slices.Contains(tags, classname.None) {
 			return ""
 		}
-		return target.Tagging{Yes: slices.DeleteFunc(slices.Clone(tags[i]), classname.Apart)}.Encode()
+		return target.Tagging{Yes: slices.DeleteFunc(slices.Clone(tags), classname.Apart)}.Encode()
 	})
+	above := map[string][]string{} // by all sidecars, for the keywords that another program has written without their hierarchy
+	for _, s := range sidecars {
+		for tag, parents := range s.above {
+			if known, met := above[tag]; met {
+				parents = subset.Without(known, subset.Without(known, parents))
+			}
+			above[tag] = parents
+		}
+	}
+	for i, s := range sidecars {
+		m := &c.source.Images[i]
+		m.blank = files[i] != "" && !s.tagged() && !s.predicted
+		for _, tag := range s.tags {
+			m.above = slices.Concat(m.above, s.above[tag], above[tag])
+		}
+	}
 	return c.source, nil
 }

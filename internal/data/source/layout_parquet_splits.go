@@ -14,7 +14,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"pupil/internal/base/plural"
-	"pupil/internal/data/labelfile"
+	"pupil/internal/data/splitname"
 )
 
 // shardName is how Hugging Face's datasets names the files of a split.
@@ -28,7 +28,7 @@ func splitName(file string) string {
 		elements[last] = m[1]
 	}
 	for _, element := range slices.Backward(elements) {
-		if split, _ := labelfile.SplitOf(element); split != "" {
+		if split, _ := splitname.Of(element); split != "" {
 			return element
 		}
 	}
@@ -50,14 +50,14 @@ func (c *contents) parquetSplits(ctx context.Context, files []string) (splits ma
 	}
 	exact := map[string]bool{} // by split: whether a file has just its name
 	for _, name := range names {
-		split, rest := labelfile.SplitOf(name)
+		split, rest := splitname.Of(name)
 		exact[split] = exact[split] || rest == ""
 	}
 	_, trains := exact[SplitTrain]
 	splits = map[string]string{}
 	var others, unnamed []string
 	for file, name := range names {
-		split, rest := labelfile.SplitOf(name)
+		split, rest := splitname.Of(name)
 		if split == "" && trains || rest != "" && exact[split] {
 			others = append(others, name)
 			continue

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"pupil/internal/base/plural"
+	"pupil/internal/data/assume"
 	"pupil/internal/data/target"
 	"pupil/storage/location"
 )
@@ -21,7 +22,10 @@ func OpenParts(ctx context.Context, place string, o Options) ([]*Source, error) 
 	return openPlace(ctx, place, o)
 }
 
-func openPlace(ctx context.Context, place string, o Options) ([]*Source, error) {
+func openPlace(ctx context.Context, place string, o Options) (_ []*Source, err error) {
+	if o.assume, err = assume.Parse(o.Assume); err != nil {
+		return nil, fmt.Errorf("--assume: %w", err)
+	}
 	if slices.Contains([]string{Folders, Subfolders, Names, None}, o.Labels) {
 		o.from, o.Labels = o.Labels, ""
 	}
@@ -55,6 +59,9 @@ func openPlace(ctx context.Context, place string, o Options) ([]*Source, error) 
 		}
 	} else if s := parts[0]; strings.HasPrefix(s.Layout, layoutFolders) && !o.All {
 		s.hintAtCopies(ctx)
+	}
+	if err := checkPlausible(ctx, parts, o); err != nil {
+		return nil, closeAll(parts, fmt.Errorf("import %s: %w", location.Redact(place), err))
 	}
 	if o.All {
 		s := joined(parts)

@@ -7,6 +7,8 @@ import (
 	"io"
 
 	"pupil/internal/base/bounded"
+	"pupil/internal/data/annotation"
+	"pupil/internal/data/assume"
 	"pupil/storage"
 	"pupil/storage/labels"
 )
@@ -24,8 +26,9 @@ type Source struct {
 	Notes   []string       // warnings, such as class names that look the same
 	Ordered bool           // the images keep their original order
 
-	columns  []string  // the tags, if each has a column
-	typed    bool      // the tags are free text, whose spelling may vary
+	columns  []string // the tags, if each has a column
+	typed    bool     // the tags are free text, whose spelling may vary
+	findings annotation.Findings
 	unpacked unpacked  // temporary files
 	frames   io.Closer // the temporary file with the frames of clips; may be nil
 	folder   tree      // of a tar file that is still to be read as a folder
@@ -53,10 +56,12 @@ type Image struct {
 	// Read returns the encoded image. An ErrImage affects only this image.
 	Read func(ctx context.Context) ([]byte, error)
 
-	split string // by its labels; "" for none
-	path  string // below the place, if it is a file there
-	size  int64  // of that file; 0: unknown
-	clip  *Clip  // if that file is a video, whose frames are still to be extracted
+	split string   // by its labels; "" for none
+	blank bool     // a row or sidecar lists it without a tag, as it would if nobody had looked
+	above []string // the keywords above its tags
+	path  string   // below the place, if it is a file there
+	size  int64    // of that file; 0: unknown
+	clip  *Clip    // if that file is a video, whose frames are still to be extracted
 }
 
 // Refusal says why an image is not packed.
@@ -109,6 +114,7 @@ type Options struct {
 	Shown   bool           // use the size limit for inference instead of that for packing
 	All     bool           // OpenParts returns one part with every image, even those that the layout has no use for
 	Task    string         // a task of package target, whose labels are targets; "": classes
+	Assume  string         // words of package assume
 
 	// Progress is told how many clips have been decoded; it may be nil.
 	Progress func(done, total int)
@@ -116,6 +122,7 @@ type Options struct {
 	// Packed reads the classes and images of a packed dataset; nil: its shards are read like any tar files.
 	Packed func(context.Context, storage.Bucket) (*Source, error)
 
+	assume  assume.Set
 	from    string // Labels, where it is a constant
 	anyTask bool   // no task was named, not even classes
 	divide  bool   // for OpenParts

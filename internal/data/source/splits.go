@@ -1,12 +1,14 @@
 package source
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
 	"strings"
 
-	"pupil/internal/data/labelfile"
+	"pupil/internal/data/annotation"
+	"pupil/internal/data/splitname"
 	"pupil/storage/location"
 )
 
@@ -18,9 +20,9 @@ type Split struct {
 
 // Names of splits, whatever their folders are called.
 const (
-	SplitTrain      = labelfile.Train
-	SplitValidation = labelfile.Validation
-	SplitTest       = labelfile.Test
+	SplitTrain      = splitname.Train
+	SplitValidation = splitname.Validation
+	SplitTest       = splitname.Test
 )
 
 var splitNames = []string{SplitTrain, SplitValidation, SplitTest}
@@ -87,4 +89,31 @@ func splitsAt(place string, folders map[string]string) ([]Split, error) {
 		}
 	}
 	return out, nil
+}
+
+func (m Image) heldOut() bool { return annotation.HeldOut(m.split) }
+
+// addSplit takes another word on an image's split. An image stays held out once anything says so.
+func (m *Image) addSplit(split string) {
+	if !m.heldOut() {
+		m.split = cmp.Or(split, m.split)
+	}
+}
+
+// splitByLists gives the source's images the splits that some files list them in, and returns the files that do.
+func (c *contents) splitByLists(ctx context.Context, files []annotation.File) []annotation.File {
+	images := c.source.Images
+	paths := make([]string, len(images))
+	for i, m := range images {
+		paths[i] = m.path
+	}
+	listing := annotation.ListedSplits(ctx, c.tree.origin(""), paths, files)
+	for i, split := range listing.Splits {
+		images[i].addSplit(split)
+	}
+	for _, note := range listing.Notes {
+		c.note("%s", note)
+	}
+	c.usedFiles(listing.Used)
+	return listing.Used
 }

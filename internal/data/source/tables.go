@@ -259,7 +259,7 @@ func (s *search) readFor(data []byte, f file, folder, split, subset string) (fin
 				in.images, paths = append(in.images, i), append(paths, strings.TrimPrefix(p, folder))
 			}
 		}
-		in.index = labelfile.NewIndex(paths)
+		in.index = labelfile.NewIndexBelow(s.tree.origin(folder), paths)
 		s.scopes[[3]string{folder, split, subset}] = in
 	}
 	c := s.o.Columns
@@ -281,7 +281,7 @@ func (s *search) merge(f finding) {
 	if s.merged == nil {
 		n := len(s.full)
 		s.merged = &classTable{Table: &labelfile.Table{
-			Classes: make([]string, n), Splits: make([]string, n), Tags: map[int][]string{}, Format: f.Format, Declared: f.Declared,
+			Classes: make([]string, n), Splits: make([]string, n), Tags: map[int][]string{}, Blank: map[int]bool{}, Format: f.Format, Declared: f.Declared,
 			Task: f.Task, Columns: f.Columns,
 			Explicit: f.Explicit || labelName.MatchString(path.Base(f.name)),
 		}}
@@ -295,6 +295,9 @@ func (s *search) merge(f finding) {
 		t.Classes[at], t.Splits[at] = class, cmp.Or(t.Splits[at], f.Splits[i])
 		if class != "" {
 			t.Splits[at] = cmp.Or(f.Splits[i], split)
+		}
+		if f.Blank[i] {
+			t.Blank[at] = true
 		}
 		if tags := f.Tags[i]; tags != nil {
 			t.Tags[at] = tags

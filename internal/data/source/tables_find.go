@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"pupil/augment/filetype"
-	"pupil/internal/data/labelfile"
+	"pupil/internal/data/splitname"
 )
 
 // file is a file that may have labels.
@@ -42,7 +42,7 @@ func (f file) likely() bool {
 // splitInPath is the split that a file or the nearest of its folders is named after, or "" if there is none.
 func splitInPath(name string) string {
 	for _, element := range slices.Backward(strings.Split(withoutEnding(name), "/")) {
-		if split, _ := labelfile.SplitOf(element); split != "" {
+		if split, _ := splitname.Of(element); split != "" {
 			return split
 		}
 	}
@@ -81,7 +81,7 @@ func (c *contents) siblingLabelFiles(ctx context.Context) []file {
 	}
 	stem := withoutEnding(base)
 	stems := []string{stem, stem + "_labels", stem + "_annotations", stem + "Labels", "labels", "metadata"}
-	if split, _ := labelfile.SplitOf(stem); split != "" && split != stem {
+	if split, _ := splitname.Of(stem); split != "" && split != stem {
 		stems = append(stems, split)
 	}
 	return existing(ctx, t, "", stems, ".csv", ".tsv", ".txt", ".json", ".jsonl", workbook)

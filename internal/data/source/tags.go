@@ -3,10 +3,12 @@ package source
 import (
 	"fmt"
 	"maps"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
 
+	"pupil/internal/base/plural"
 	"pupil/internal/data/labelfile"
 	"pupil/internal/data/target"
 	"pupil/storage"
@@ -130,4 +132,56 @@ func rename(t target.Tagging, names map[string]string, open []string) (out targe
 	}
 	out.Unknown = append(out.Unknown, open...)
 	return out
+}
+
+// settleUntagged decides whether the images without a tag have none, or have not been looked at, and says so.
+func settleUntagged(parts []*Source, o Options) {
+	none, blank, others := target.Tagging{}.Encode(), 0, 0
+	for _, s := range parts {
+		for _, m := range s.Images {
+			if m.blank {
+				blank++
+			} else if m.Target != "" {
+				others++
+			}
+		}
+	}
+	sidecars := parts[0].Layout == layoutKeywords // which photo managers write for every photo
+	empty := o.assume.Empty || !sidecars && o.assume.BlankIsEmpty(blank, others)
+	for _, s := range parts {
+		tagged := s.Layout != layoutPacked && slices.ContainsFunc(s.Images, func(m Image) bool { return m.Target != "" })
+		for i, m := range s.Images {
+			aside := slices.ContainsFunc(strings.Split(path.Dir(m.path), "/"), IsUnlabelled)
+			if m.blank && !empty {
+				s.Images[i].Target = ""
+			} else if m.Target == "" && o.assume.Empty && tagged && !aside {
+				s.Images[i].Target = none
+			}
+		}
+	}
+	what := plural.Count(blank, "image") + plural.Word(blank, " has", " have") + " a row without tags"
+	if sidecars {
+		what = plural.Count(blank, "image") + plural.Word(blank, " has", " have") + " a sidecar without keywords"
+	}
+	switch s := parts[0]; {
+	case blank == 0 || o.assume.Empty:
+	case empty:
+		s.Notes = append(s.Notes, what+", which is learned as having none; if not tagged yet, pass --assume unlabelled")
+	default:
+		s.Notes = append(s.Notes, what+", which counts as unlabelled; to learn such images as having no tag, pass --assume empty")
+	}
+}
+
+// addParents gives an image the keywords above its own, where other images have these as tags. A photo of animal|cat shows an animal.
+func addParents(parts []*Source) {
+	_, uses, _ := decodeTags(parts) // nameTags reports a damaged target
+	tags := numbers(distinct(uses))
+	for _, s := range parts {
+		for i, m := range s.Images {
+			if t, err := target.DecodeTags(m.Target); err == nil && m.above != nil {
+				t.Yes = append(t.Yes, slices.DeleteFunc(m.above, func(parent string) bool { _, ok := tags[parent]; return !ok })...)
+				s.Images[i].Target = t.Encode()
+			}
+		}
+	}
 }

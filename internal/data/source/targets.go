@@ -24,6 +24,9 @@ func (c *contents) addTargets(task string, of func(i int) string) {
 func (c *contents) tableTargets() {
 	c.whole.columns, c.whole.typed = c.table.Columns, !c.table.Declared && c.table.Columns == nil
 	c.addTargets(c.table.Task, func(i int) string { return c.table.Classes[c.at[i]] })
+	for i, at := range c.at {
+		c.source.Images[i].blank = c.table.Blank[at]
+	}
 }
 
 // noun is what a task's labels are called in messages.
@@ -68,6 +71,8 @@ func retarget(ctx context.Context, parts []*Source, o Options, tags []string) er
 		s.Task, s.Classes = o.Task, nil
 	}
 	if o.Task == target.Tags {
+		settleUntagged(parts, o)
+		addParents(parts)
 		return nameTags(parts, tags)
 	}
 	return nil

@@ -58,6 +58,10 @@ func xmp(keywords string) string {
 func TestTargets(t *testing.T) {
 	tags, number := source.Options{Task: target.Tags}, source.Options{Task: target.Number}
 	sidecars := files{"1.png.xmp": xmp("<rdf:li>sea</rdf:li><rdf:li>sun</rdf:li>"), "2.XMP": xmp("")}
+	hierarchy := files{
+		"1.xmp": strings.ReplaceAll(xmp("<rdf:li>life|animal|cat</rdf:li>"), "dc:subject", "lr:hierarchicalSubject"),
+		"2.xmp": xmp("<rdf:li>animal</rdf:li>"), "3.xmp": xmp("<rdf:li>cat</rdf:li>"),
+	}
 	columns := files{"labels.csv": "file,b,a,age\n1.png,1,0,20\n2.png,0,0,31\n3.png,1,1,31"}
 	for name, tt := range map[string]struct {
 		images     string
@@ -84,7 +88,15 @@ func TestTargets(t *testing.T) {
 		"copies":      {"sea/{1,2} sun/1 none/3 unlabelled/4", nil, tags, "[sea sun] none/3=[] sea/1=[sea,sun] sea/2=[sea] unlabelled/4=_", "1 file with copies"},
 		"all copies":  {"sea/1 sun/1", nil, source.Options{Task: target.Tags, All: true}, "[sea sun] sea/1=[sea,sun] sun/1=[sea,sun]", ""},
 		"copies hint": {"sea/1 sun/1", nil, source.Options{}, "[sea sun] 1=_ 1=_", "use --task tags"},
-		"XMP":         {"{1,2,3}", sidecars, tags, "[sea sun] 1=[sea,sun] 2=[] 3=_", "sidecars [] map[]"},
+		"XMP":         {"{1,2,3}", sidecars, tags, "[sea sun] 1=[sea,sun] 2=_ 3=_", "1 image has a sidecar without keywords"},
+		"XMP, empty":  {"{1,2,3}", sidecars, source.Options{Task: target.Tags, Assume: "empty"}, "[sea sun] 1=[sea,sun] 2=[] 3=[]", ""},
+		"XMP parents": {"{1,2,3}", hierarchy, tags, "[animal cat] 1=[animal,cat] 2=[animal] 3=[animal,cat]", ""},
+		"parents":     {"{1,2}", files{"a.csv": "file,tags\n1.png,animal/cat\n2.png,animal"}, tags, "[animal animal-cat] 1=[animal,animal-cat] 2=[animal]", ""},
+		"a blank row": {"{1,2}", files{"a.csv": "file,tags\n1.png,a;b\n2.png,"}, tags, "[a b] 1=[a,b] 2=[]", "pass --assume unlabelled"},
+		"blank rows":  {"{1,2,3,4}", files{"a.csv": "file,tags\n1.png,a;b\n2.png,\n3.png,\n4.png,"}, tags, "[a b] 1=[a,b] 2=_ 3=_ 4=_", "pass --assume empty"},
+		"predicted": {
+			"{1,2,3,4}", files{"a.csv": "name,tags,score_a\n1.png,a,1\n2.png,,0\n3.png,,0\n4.png,,0"}, tags, "[a] 1=[a] 2=[] 3=[] 4=[]", "",
+		},
 		"XMP hint":    {"{1,2}", sidecars, source.Options{}, "[] 1=_ 2=_", "use --task tags"},
 		"broken XMP":  {"1", files{"1.xmp": "<x:xmpmeta>"}, tags, "error", "1.xmp: its XML is broken"},
 		"grades hint": {"{1,2,3}", files{"a.csv": "file,label\n1.png,5%\n2.png,10%\n3.png,20%"}, source.Options{}, "[10% 20% 5%] 1=_ 2=_ 3=_", "--task number"},

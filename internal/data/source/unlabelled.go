@@ -12,13 +12,7 @@ import (
 
 // IsUnlabelled reports whether a folder's name says that its images have no class. FiftyOne writes _unlabeled, init packs --unlabelled, and
 // predict --sort sets images apart.
-func IsUnlabelled(folder string) bool {
-	if classname.Apart(folder) {
-		return true
-	}
-	folder = strings.Trim(folder, "_-")
-	return strings.EqualFold(folder, "unlabelled") || strings.EqualFold(folder, "unlabeled")
-}
+func IsUnlabelled(folder string) bool { return classname.Unlabelled(folder) }
 
 // setAside reports whether image i of a view is in a folder for unlabelled images.
 func (c *contents) setAside(i int) bool {

@@ -6,9 +6,10 @@ import (
 	"slices"
 )
 
-// Objects is the label of an image with boxes. Whatever is outside all of them is background.
+// Objects is the label of an image with boxes. Whatever is outside all of them is background, or of a class that was not sought.
 type Objects struct {
-	Boxes []Box `json:"boxes"`
+	Boxes    []Box    `json:"boxes"`
+	Unsought []string `json:"unknown,omitempty"` // classes that nobody has looked for in this image
 }
 
 // Box is one object.
@@ -52,7 +53,7 @@ func (r Rect) Scaled(x, y float64) Rect {
 
 // Encode returns the target. The boxes must have an area, and lie within the image.
 func (o Objects) Encode() string {
-	data, _ := json.Marshal(Objects{append([]Box{}, o.Boxes...)}) // such numbers are finite
+	data, _ := json.Marshal(Objects{append([]Box{}, o.Boxes...), o.Unsought}) // such numbers are finite
 	return string(data)
 }
 

@@ -2,6 +2,7 @@ package target_test
 
 import (
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
@@ -43,5 +44,20 @@ func TestSizes(t *testing.T) {
 	mask.Pixels[5] = 1
 	if small, large := target.Sizes(target.Masks, []string{mask.Encode()}); small != 0.25 || large != 0 {
 		t.Errorf("masks: %v and %v", small, large)
+	}
+}
+
+func TestComplete(t *testing.T) {
+	box := func(class string) target.Box { return target.Box{Class: class, Box: target.Rect{0, 0, 1, 1}} }
+	old, fresh := target.Objects{Boxes: []target.Box{box("bee"), box("hornet")}}, target.Objects{Boxes: []target.Box{box("hornet")}}
+	if got := target.Complete(target.Unsought(fresh.Encode(), []string{"bee"}), old.Encode()); got != old.Encode() || target.Partial(got) {
+		t.Errorf("boxes: %s", got)
+	}
+	leaf := target.Mask{Width: 4, Height: 1, Classes: []string{"background", "leaf"}, Pixels: []uint8{0, 1, 1, target.Unknown}}
+	rust := target.Mask{Width: 4, Height: 1, Classes: []string{"background", "rust"}, Pixels: []uint8{0, 0, 1, 0}}
+	partial := target.Unsought(rust.Encode(), []string{"leaf"})
+	got, err := target.DecodeMask(target.Complete(partial, leaf.Encode()))
+	if err != nil || !target.Partial(partial) || got.Unsought != nil || !slices.Equal(got.As([]string{"background", "leaf", "rust"}).Pixels, []uint8{0, 1, 2, target.Unknown}) {
+		t.Errorf("masks: %+v, %v", got, err)
 	}
 }

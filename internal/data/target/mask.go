@@ -21,6 +21,7 @@ type Mask struct {
 	Width, Height int
 	Classes       []string // by name, since datasets number them differently
 	Pixels        []uint8  // row by row: indices of Classes, or Unknown
+	Unsought      []string // classes that nobody has looked for, so that its background may be one of them
 }
 
 type storedMask struct {
@@ -28,6 +29,8 @@ type storedMask struct {
 	Height  int      `json:"height"`
 	Classes []string `json:"classes"`
 	Pixels  []byte   `json:"pixels"` // compressed with DEFLATE
+
+	Unknown []string `json:"unknown,omitempty"`
 }
 
 // Encode returns the target. A mask beyond MaxMaskSide is made smaller.
@@ -39,7 +42,7 @@ func (m Mask) Encode() string {
 	w, _ := flate.NewWriter(&packed, flate.DefaultCompression) // neither the level nor a buffer can fail
 	w.Write(m.Pixels)
 	w.Close()
-	data, _ := json.Marshal(storedMask{m.Width, m.Height, m.Classes, packed.Bytes()})
+	data, _ := json.Marshal(storedMask{m.Width, m.Height, m.Classes, packed.Bytes(), m.Unsought})
 	return string(data)
 }
 
@@ -49,7 +52,7 @@ func DecodeMask(target string) (Mask, error) {
 	if json.Unmarshal([]byte(target), &s) != nil || min(s.Width, s.Height) < 1 || max(s.Width, s.Height) > MaxMaskSide || len(s.Classes) > Unknown {
 		return Mask{}, fmt.Errorf("%.80q is not a mask", target)
 	}
-	m := Mask{s.Width, s.Height, s.Classes, make([]uint8, s.Width*s.Height)}
+	m := Mask{s.Width, s.Height, s.Classes, make([]uint8, s.Width*s.Height), s.Unknown}
 	if _, err := io.ReadFull(flate.NewReader(bytes.NewReader(s.Pixels)), m.Pixels); err != nil {
 		return Mask{}, fmt.Errorf("the mask's pixels are damaged: %w", err)
 	}
@@ -61,7 +64,7 @@ func DecodeMask(target string) (Mask, error) {
 
 // Resized returns the mask at another size, with the nearest pixels.
 func (m Mask) Resized(width, height int) Mask {
-	out := Mask{width, height, m.Classes, make([]uint8, 0, width*height)}
+	out := Mask{width, height, m.Classes, make([]uint8, 0, width*height), m.Unsought}
 	for y := range height {
 		row := m.Pixels[(2*y+1)*m.Height/(2*height)*m.Width:]
 		for x := range width {
@@ -79,7 +82,7 @@ func (m Mask) As(classes []string) Mask {
 			table[i] = uint8(k)
 		}
 	}
-	out := Mask{m.Width, m.Height, classes, make([]uint8, len(m.Pixels))}
+	out := Mask{m.Width, m.Height, classes, make([]uint8, len(m.Pixels)), m.Unsought}
 	for i, p := range m.Pixels {
 		out.Pixels[i] = table[p]
 	}

@@ -1,7 +1,6 @@
 package masks
 
 import (
-	"pupil/internal/data/annotation"
 	"pupil/internal/data/target"
 	"pupil/internal/task"
 )
@@ -10,7 +9,7 @@ import (
 func (p Prediction) Labels() (f task.Findings) {
 	const speck = 0.001
 	for _, name := range p.Mask.Classes {
-		if p.Areas[name] >= speck && !annotation.IsBackground(name) {
+		if p.Areas[name] >= speck && !target.IsBackground(name) {
 			f.Labels = append(f.Labels, task.Label{Name: name, Confidence: p.Areas[name]})
 		}
 	}
@@ -29,5 +28,5 @@ func (Prediction) Expected(t task.Truth) (right, unknown []string, err error) {
 			right = append(right, name)
 		}
 	}
-	return right, nil, err
+	return right, label.Unsought, err
 }

@@ -75,7 +75,7 @@ func TestTour(t *testing.T) {
 	const root = "../../.."
 	page := testfile.Read(t, filepath.Join(root, "docs", "architecture.md"))
 	stops := regexp.MustCompile("(?m)^\\| [^|]+ \\| `([\\w/]+\\.go)` \\| `(\\w+)` \\|$").FindAllSubmatch(page, -1)
-	if len(stops) != 12 {
+	if len(stops) != 13 {
 		t.Errorf("the tour has %d stops", len(stops))
 	}
 	for _, stop := range stops {

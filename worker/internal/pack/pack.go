@@ -84,7 +84,9 @@ func (p *Packer) list(ctx context.Context, c *job.Pack) (train, test *dataset.So
 	if c.Classes != "" {
 		named = strings.Split(c.Classes, "/")
 	}
-	o := dataset.SourceOptions{Task: c.Task, Labels: c.Labels, Columns: labels.Columns{Image: c.ImageColumn, Label: c.LabelColumn, Encoding: c.Encoding}}
+	o := dataset.SourceOptions{
+		Task: c.Task, Labels: c.Labels, Columns: labels.Columns{Image: c.ImageColumn, Label: c.LabelColumn, Encoding: c.Encoding}, Assume: c.Assume,
+	}
 	parts, err := p.read(ctx, c.Images, o)
 	if named != nil && errors.Is(err, dataset.ErrNotClasses) {
 		o.Labels = dataset.LabelsFolders

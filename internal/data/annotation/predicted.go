@@ -1,0 +1,34 @@
+package annotation
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+
+	"pupil/internal/data/target"
+)
+
+// parsePredicted reads the lines of worker predict --json for boxes.
+func parsePredicted(data []byte, where string) (*document, error) {
+	doc, line := &document{format: "worker predict"}, 0
+	for text := range bytes.Lines(data) {
+		var image struct {
+			Name  string
+			Boxes []struct {
+				Class string
+				Box   target.Rect // in pixels of the upright image
+			}
+		}
+		if line++; len(bytes.TrimSpace(text)) == 0 {
+			continue
+		} else if err := json.Unmarshal(text, &image); err != nil {
+			return nil, fmt.Errorf("line %d: %w; correct it", line, err)
+		}
+		d := &drawing{image: image.Name, where: atLine(where, line)}
+		for _, b := range image.Boxes {
+			d.add(shape{class: className(b.Class), box: b.Box}, d.where, nil)
+		}
+		doc.drawings = append(doc.drawings, d)
+	}
+	return doc, nil
+}
