@@ -173,6 +173,7 @@ func (p *prediction) answer(cmd *cobra.Command, m *student.Model, classifier *st
 	if err != nil {
 		return err
 	}
+	out.labels.plan(cmd.Context(), set)
 	if out.sorter = sorter; sorter != nil {
 		if set, err = sorter.open(cmd, set, &p.videos, args); err != nil {
 			return err

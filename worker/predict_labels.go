@@ -7,9 +7,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -17,6 +19,8 @@ import (
 	"pupil/internal/base/disk"
 	"pupil/internal/base/plain"
 	"pupil/internal/cli/config"
+	"pupil/internal/data/annotation"
+	"pupil/internal/data/pairing"
 	"pupil/internal/data/target"
 	"pupil/internal/task"
 	"pupil/internal/task/boxes"
@@ -24,6 +28,7 @@ import (
 	"pupil/internal/task/masks"
 	"pupil/storage"
 	"pupil/storage/location"
+	"pupil/worker/student/images"
 )
 
 // classesFile names the classes of the masks or YOLO files next to it, one per line.
@@ -99,6 +104,7 @@ type labelFolder struct {
 	*imageFolder
 	flag        string
 	amongInputs bool
+	planned     map[string]string // the files' names, by the images'
 }
 
 // openFolder returns nil without --masks and --yolo.
@@ -136,12 +142,42 @@ func (f *labelFolder) save(ctx context.Context, image string, prediction task.Pr
 	return p, err
 }
 
-// pairedName keeps an image's name whole if it can, since labels are paired with their images by it. A second image of that name gets NAME.2.
+// plan names the files for a set's images, so that they read back as these images' labels.
+func (f *labelFolder) plan(ctx context.Context, set *images.Set) {
+	if f == nil {
+		return
+	}
+	byPath := map[string][]string{} // an image may be given twice
+	for _, image := range set.Listed(ctx) {
+		whole, err := filepath.Abs(image)
+		if err != nil || strings.Contains(image, "://") {
+			whole = image
+		}
+		byPath[filepath.ToSlash(whole)] = append(byPath[filepath.ToSlash(whole)], image)
+	}
+	paths := slices.Sorted(maps.Keys(byPath))
+	f.planned = map[string]string{}
+	for i, name := range pairing.Names(paths, func(name string) bool { return annotation.IsList(name + f.suffix) }) {
+		if name += f.suffix; len(path.Base(name)) <= longestName && storage.ValidateKey(name) == nil {
+			f.taken[strings.ToLower(name)] = 1
+			for _, image := range byPath[paths[i]] {
+				f.planned[image] = name
+			}
+		}
+	}
+}
+
+// longestName leaves room for the name of a temporary file. It is in bytes.
+const longestName = 200
+
+// pairedName returns the planned name. An image of a stream keeps its own if it can, and a second one of that name gets NAME.2.
 func (f *labelFolder) pairedName(image string) string {
-	const longest = 200 // bytes, which leaves room for the name of a temporary file
+	if name := f.planned[image]; name != "" {
+		return name
+	}
 	base := path.Base(filepath.ToSlash(image))
 	stem := strings.TrimSuffix(base, path.Ext(base))
-	if stem == "" || stem == "-" || len(stem) > longest || storage.ValidateKey(stem+f.suffix) != nil {
+	if stem == "" || stem == "-" || len(stem) > longestName || storage.ValidateKey(stem+f.suffix) != nil {
 		stem = safeStem(image)
 	}
 	name, key := stem+f.suffix, strings.ToLower(stem+f.suffix)

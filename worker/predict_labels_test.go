@@ -29,7 +29,7 @@ func TestPredictMasks(t *testing.T) {
 		succeeds(t, err)
 		mask := decoded.(*image.Paletted)
 		share := float64(bytes.Count(mask.Pix, []byte{1})) / float64(len(mask.Pix))
-		if filepath.Base(got.Mask) != []string{"a.v1.png", "a.v1.2.png"}[i] || mask.Rect.Max != []image.Point{{90, 70}, {40, 100}}[i] || got.Areas["lesion"] != share {
+		if got.Mask != filepath.Join(out, []string{"a.v1.png", "b/a.v1.png"}[i]) || mask.Rect.Max != []image.Point{{90, 70}, {40, 100}}[i] || got.Areas["lesion"] != share {
 			t.Errorf("%s: %v, with a share of %v", line, mask.Rect, share)
 		}
 		_, err = jpeg.Decode(bytes.NewReader(read(t, got.Drawing)))
@@ -66,6 +66,37 @@ func TestPredictBoxes(t *testing.T) {
 	succeeds(t, fails(predictCommand(), model, photos, "--coco", file, "--threshold", "0.9"))
 	failsWith(t, fails(predictCommand(), model, photos, "--yolo", labels, "--size", "128"), "already has another a.txt")
 	failsWith(t, fails(predictCommand(), model, photos, "--coco", filepath.Join(photos, "a.png")), "exists and may hold labels")
+}
+
+// TestLabelsReadBack gives predict its own files as the labels of images whose names recur.
+func TestLabelsReadBack(t *testing.T) {
+	photos := album(t, map[string][]byte{
+		"north/1.png": testdense.Picture(t, 90, 70), "south/1.png": testdense.Picture(t, 40, 100), "south/1.jpg": testdense.Picture(t, 80, 80),
+		"classes.png": testdense.Picture(t, 64, 48),
+	})
+	for _, tt := range []struct{ task, flag, name string }{
+		{"boxes", "--yolo", "out"}, {"boxes", "--coco", "out.json"}, {"masks", "--masks", "out"}, {"masks", "--coco", "out.json"},
+	} {
+		model, out := testdense.Folder(t, tt.task), filepath.Join(t.TempDir(), tt.name)
+		succeeds(t, fails(predictCommand(), model, photos, tt.flag, out))
+		_, notes, err := perform(predictCommand(), nil, model, photos, "--labels", out)
+		if err != nil || !strings.Contains(notes, ": 100.0%") || !strings.Contains(notes, "on 4 images") {
+			t.Errorf("%s %s: %s%v", tt.task, tt.flag, notes, err)
+		}
+	}
+}
+
+func TestAnswersReadBack(t *testing.T) {
+	photos := album(t, map[string][]byte{"a/1.png": testdense.Picture(t, 90, 70), "b/1.png": testdense.Picture(t, 40, 100)})
+	for _, args := range [][]string{{teacher, "--csv=-"}, {teacher, "--json"}, {testdense.Folder(t, "boxes"), "--json"}} {
+		answers, _, err := perform(predictCommand(), nil, append(args, photos, "--labels", "none")...)
+		succeeds(t, err)
+		file := filepath.Join(t.TempDir(), map[string]string{"--csv=-": "a.csv", "--json": "a.jsonl"}[args[1]])
+		testfile.Write(t, file, []byte(answers))
+		if _, notes, err := perform(predictCommand(), nil, args[0], photos, "--labels", file); err != nil || !strings.Contains(notes, "100.0") {
+			t.Errorf("%s: %s%v", answers, notes, err)
+		}
+	}
 }
 
 func TestDenseStudentsRefuse(t *testing.T) {

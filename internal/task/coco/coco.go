@@ -7,17 +7,17 @@ import (
 	"fmt"
 	"io"
 	"math"
-	"path"
 	"path/filepath"
-	"strings"
 
+	labels "pupil/internal/data/annotation"
+	"pupil/internal/data/pairing"
 	"pupil/internal/task"
 	"pupil/internal/task/boxes"
 	"pupil/internal/task/masks"
 )
 
 // Opening is how every file of a Writer begins.
-const Opening = `{"info":{"description":"predicted by a Pupil student"},"licenses":[],`
+const Opening = labels.PredictedCOCO
 
 // Writer writes annotations as they come, and the list of images at the end. Everything is numbered from 1.
 type Writer struct {
@@ -102,15 +102,11 @@ func hundredths(v float64) float64 { return math.Round(100*v) / 100 }
 
 // Close ends the file. It names the images from the deepest folder that has them all.
 func (c *Writer) Close() error {
-	images, common := []picture{}, ""
+	images, files := []picture{}, make([]string, len(c.images))
 	for i, p := range c.images {
-		if i == 0 {
-			common, _ = path.Split(p.File)
-		}
-		for !strings.HasPrefix(p.File, common) {
-			common, _ = path.Split(common[:len(common)-1])
-		}
+		files[i] = p.File
 	}
+	common := pairing.CommonFolder(files)
 	for _, p := range c.images {
 		p.File = p.File[len(common):]
 		images = append(images, p)

@@ -231,6 +231,21 @@ func (s *Set) All(ctx context.Context) iter.Seq2[Item, error] {
 	}
 }
 
+// Listed returns the names of the images that are known without reading any: all but those of streams and packed datasets.
+func (s *Set) Listed(ctx context.Context) (names []string) {
+	for _, p := range s.parts {
+		if p.count < 0 || p.labels != nil || p.name == stdinName {
+			continue
+		}
+		for item, err := range p.all(ctx) {
+			if err == nil {
+				names = append(names, item.Name)
+			}
+		}
+	}
+	return names
+}
+
 // FromItems is a set of images that are in memory.
 func FromItems(classes []string, items ...Item) *Set {
 	s := &Set{}

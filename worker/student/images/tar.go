@@ -15,20 +15,21 @@ import (
 	"pupil/storage/archive"
 )
 
+const stdinName = "standard input"
+
 // openStdin takes one encoded image or a tar file of images, plain or compressed, as its first bytes show.
 func openStdin(stdin io.Reader) (part, error) {
-	const name = "standard input"
 	r := bufio.NewReader(stdin)
 	head, err := r.Peek(tarBlock)
 	switch {
 	case len(head) == 0 && err == io.EOF:
 		return part{}, errors.New("standard input is empty; pipe an image or a tar file of images into it")
 	case err != nil && err != io.EOF:
-		return part{}, fmt.Errorf("%s: %w", name, err)
+		return part{}, fmt.Errorf("%s: %w", stdinName, err)
 	case archive.Compressed(head) || looksLikeTar(head):
-		return tarPart(name, func(context.Context) (io.ReadCloser, error) { return io.NopCloser(r), nil }), nil
+		return tarPart(stdinName, func(context.Context) (io.ReadCloser, error) { return io.NopCloser(r), nil }), nil
 	}
-	return part{name: name, count: 1, all: func(context.Context) iter.Seq2[Item, error] {
+	return part{name: stdinName, count: 1, all: func(context.Context) iter.Seq2[Item, error] {
 		return func(yield func(Item, error) bool) {
 			data, err := imagefile.Shown.Read(r, -1)
 			yield(Of("-", -1, data), err)
