@@ -14,6 +14,7 @@ import (
 	"pupil/internal/base/plural"
 	"pupil/internal/base/subset"
 	"pupil/internal/base/usage"
+	"pupil/internal/data/assume"
 	"pupil/internal/data/partition"
 	"pupil/internal/data/source"
 	"pupil/internal/data/target"
@@ -73,6 +74,9 @@ func (m *maker) merge(ctx context.Context, parts dataset.Parts, more *dataset.So
 			m.warn("the old images count as not having the tag %s, since hardly a new one lacks it; if some have it, give them again with it", plain.Text(some(assumed)))
 		}
 	}
+	if err := m.alignAnnotations(had, old, parts); err != nil {
+		return nil, usage.Mark(err)
+	}
 	for i, s := range append(slices.Clone(parts), more) {
 		measures := i > 0 && s != more
 		partition.Relabel(s, classes)
@@ -104,6 +108,45 @@ func (m *maker) merge(ctx context.Context, parts dataset.Parts, more *dataset.So
 	return old, nil
 }
 
+// alignAnnotations says what old and new labels mean for each other's classes. Whoever adds a class of masks or boxes without naming the old ones has
+// not looked for them.
+func (m *maker) alignAnnotations(had []string, old *lineage.Merge, parts dataset.Parts) error {
+	assumed, _ := assume.Parse(m.Assume) // reading the images has checked it
+	given, added := parts[0].Classes, m.result.Update.Added
+	if m.Update.Replace || m.Task == target.Number || len(given) == 0 {
+		return nil
+	}
+	if err := source.CheckAddedClasses(had, given); err != nil && !assumed.Intended {
+		return err
+	}
+	if !target.Dense(m.Task) || assumed.Empty {
+		return nil
+	}
+	mark := func(classes []string, sources ...*dataset.Source) {
+		for _, s := range sources {
+			for i, image := range s.Images {
+				s.Images[i].Target = target.Unsought(image.Target, classes)
+			}
+		}
+	}
+	if assumed.Unlabelled && len(added) > 0 {
+		mark(added, old.Train, old.Test)
+	}
+	unnamed, annotated := slices.DeleteFunc(subset.Without(had, given), target.IsBackground), 0
+	for _, s := range parts {
+		annotated += len(subset.Where(len(s.Images), func(i int) bool { return s.Images[i].Target != "" }))
+	}
+	switch what := fmt.Sprintf("the labels of %s never name %s", plural.Count(annotated, "given image"), plain.Text(some(unnamed))); {
+	case len(unnamed) == 0:
+	case len(added) > 0 || assumed.Unlabelled:
+		mark(unnamed, parts...)
+		m.Notice(fmt.Sprintf("note: %s, which %s unknown there; to learn that they show none, pass --assume empty", what, plural.Word(len(unnamed), "is", "are")))
+	default:
+		m.warn("%s, so they count as showing none; if that was not annotated, pass --assume unlabelled", what)
+	}
+	return nil
+}
+
 // checkUpdate refuses an update that changes nothing or would forget a class, and warns of what it cannot know.
 func (m *maker) checkUpdate(w *recipe.Wish, old *lineage.Merge, fresh *dataset.Source) error {
 	p, c := m.parent, m.result.Update
@@ -131,8 +174,8 @@ func (m *maker) checkUpdate(w *recipe.Wish, old *lineage.Merge, fresh *dataset.S
 	if n := len(old.Unmatched); n > 0 {
 		m.warn("%s, such as %s, count as new, though the old student has seen them; this may inflate the accuracies", plural.Count(n, "image"), plain.Text(old.Unmatched[0]))
 	}
-	if target.Dense(w.Task) && len(c.Added) > 0 && c.Old > c.Known+c.Relabelled {
-		m.warn("the old annotations count as showing no %s; if some of their images do, annotate these again and add them", plain.Text(some(c.Added)))
+	if assumed, _ := assume.Parse(m.Assume); target.Dense(w.Task) && len(c.Added) > 0 && c.Old > c.Known+c.Relabelled && !assumed.Unlabelled && !assumed.Empty {
+		m.warn("the old annotations count as showing no %s; if some of their images do, pass --assume unlabelled", plain.Text(some(c.Added)))
 	}
 	if w.Task != target.Number {
 		for _, note := range subset.Without(source.Lookalikes(fresh.Classes), source.Lookalikes(p.Classes())) {

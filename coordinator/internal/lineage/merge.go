@@ -138,7 +138,7 @@ func sameLabel(a, b dataset.Image) bool {
 func sameMask(a, b string) bool {
 	x, errX := target.DecodeMask(a)
 	y, errY := target.DecodeMask(b)
-	return errX == nil && errY == nil && x.Width == y.Width && slices.Equal(x.As(y.Classes).Pixels, y.Pixels) && slices.Equal(y.As(x.Classes).Pixels, x.Pixels)
+	return errX == nil && errY == nil && x.Width == y.Width && slices.Equal(x.Unsought, y.Unsought) && slices.Equal(x.As(y.Classes).Pixels, y.Pixels) && slices.Equal(y.As(x.Classes).Pixels, x.Pixels)
 }
 
 // adopt gives the parent's copies of an image its label. Without one they keep theirs, unless the images are being replaced.
@@ -147,6 +147,7 @@ func (m *Merge) adopt(image dataset.Image, copies []*dataset.Image) {
 	if m.Train.Task == target.Tags && !m.replace {
 		image.Target = completeTags(image.Target, copies[0].Target)
 	}
+	image.Target = target.Complete(image.Target, copies[0].Target)
 	for _, old := range copies {
 		m.given[old], keeps = true, keeps || sameLabel(*old, image)
 	}

@@ -22,9 +22,10 @@ type object struct {
 
 // label is the objects of an image.
 type label struct {
-	classes int
-	objects []object
-	byClass [][]target.Rect // of the classes that have a sure one
+	classes  int
+	objects  []object
+	byClass  [][]target.Rect // of the classes that have a sure one
+	unsought []bool          // by class; nil: all were looked for
 }
 
 // Label decodes boxes. Those of other classes than these are doubtful.
@@ -39,6 +40,12 @@ func (Task) Label(text string, classes []string) (scene.Label, error) {
 		o := object{class, b.Box, b.Crowd || class < 0}
 		if l.objects = append(l.objects, o); !o.doubtful {
 			byClass[class] = append(byClass[class], b.Box)
+		}
+	}
+	for k, class := range classes {
+		if len(found.Unsought) > 0 && slices.Contains(found.Unsought, class) {
+			l.unsought = append(l.unsought, make([]bool, len(classes)-len(l.unsought))...)
+			l.unsought[k] = true
 		}
 	}
 	l.byClass = slices.DeleteFunc(byClass, func(boxes []target.Rect) bool { return boxes == nil })
@@ -64,6 +71,9 @@ func (l *label) Shares(grid int) []float32 {
 	kindAt := slices.Repeat([]int{l.classes}, side*side)
 	fill := func(box target.Rect, kind int) {
 		eachCell(box.Scaled(float64(side), float64(side)), side, func(cell int, _ scene.Point) { kindAt[cell] = kind })
+	}
+	if l.unsought != nil {
+		fill(scene.Whole, unknown)
 	}
 	for _, o := range l.objects {
 		fill(o.box, unknown)

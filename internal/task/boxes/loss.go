@@ -179,9 +179,16 @@ func (c *criterion) bump(cells []cell, wanted []float64, p *scene.Piece, o objec
 	return math.Sqrt(usualMass * mass)
 }
 
-// scoreLoss returns (p - y)^2 times the binary cross-entropy, summed over a cell's classes, and writes a multiple of its gradient.
+// scoreLoss returns (p - y)^2 times the binary cross-entropy, summed over the classes that were sought in a cell, and writes a multiple of its gradient.
 func (c *criterion) scoreLoss(cell int, logits, gradient []float32, factor float64) (sum float64) {
+	var unsought []bool
+	if l, ok := c.cells[cell].piece.Label.(*label); ok {
+		unsought = l.unsought
+	}
 	for k, logit := range logits {
+		if unsought != nil && unsought[k] {
+			continue
+		}
 		i, z := cell*c.classes+k, float64(logit)+Prior
 		p, y := 1/(1+c.exps[i]), c.wanted[i]
 		if z < 0 {

@@ -76,7 +76,10 @@ func (s *scorer) Add(prediction task.Prediction, truth task.Truth) error {
 		found[f.Class] = append(found[f.Class], f)
 	}
 	for k, name := range p.Classes {
-		s.records[k].name = name
+		if s.records[k].name = name; slices.Contains(label.Unsought, name) {
+			s.records[k].objects = append(s.records[k].objects, 0)
+			continue
+		}
 		s.add(&s.records[k], found[k], p.Counts[name], labels[name])
 		delete(labels, name)
 	}

@@ -117,3 +117,15 @@ func TestPredictKeepsFaintBoxesForTheScorer(t *testing.T) {
 		t.Errorf("calibrated %v, with a threshold %v", calibrated.Boxes, given.Boxes)
 	}
 }
+
+func TestUnsoughtClassIsNotScored(t *testing.T) {
+	s, box := Task{}.NewScorer(), target.Rect{0.1, 0.1, 0.5, 0.5}
+	see(t, s, []Found{{Class: 0, Score: 0.5, Box: box}}, target.Box{Class: "a", Box: box})
+	truth := task.Truth{Target: target.Objects{Unsought: []string{"a"}}.Encode()}
+	if err := s.Add(newPrediction([]Found{{Class: 0, Score: 0.9, Box: box}}, kinds, 128, 128, Threshold), truth); err != nil {
+		t.Fatal(err)
+	}
+	if d, _ := s.(*scorer).details(); d.Classes[0].AP50 != 1 || d.Precision != 1 {
+		t.Errorf("%+v", d)
+	}
+}

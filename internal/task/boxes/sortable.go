@@ -22,5 +22,5 @@ func (Prediction) Expected(t task.Truth) (right, unknown []string, err error) {
 	for _, b := range label.Boxes {
 		right = append(right, b.Class)
 	}
-	return right, nil, err
+	return right, label.Unsought, err
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"pupil/internal/base/random"
+	"pupil/internal/base/subset"
 	"pupil/internal/data/target"
 	"pupil/internal/task/scene"
 )
@@ -15,6 +16,9 @@ func (Task) Kinds(classes int) int { return classes }
 type label struct {
 	target.Mask
 	spots [][]int32 // for each class that it has, some of its pixels
+
+	ground   int   // the class of the background, if some were not sought
+	unsought []int // those classes
 }
 
 // Label decodes a mask. Pixels of other classes than these are unknown.
@@ -25,6 +29,7 @@ func (Task) Label(text string, classes []string) (scene.Label, error) {
 		return nil, err
 	}
 	l := &label{Mask: m.As(classes)}
+	l.ground, l.unsought = unsought(l.Mask)
 	var areas, seen [target.Unknown + 1]int
 	for _, class := range l.Pixels {
 		areas[class]++
@@ -38,6 +43,14 @@ func (Task) Label(text string, classes []string) (scene.Label, error) {
 	}
 	l.spots = slices.DeleteFunc(byClass, func(pixels []int32) bool { return pixels == nil })
 	return l, nil
+}
+
+// unsought returns the classes that a mask's background may hide, and that of the background.
+func unsought(m target.Mask) (ground int, classes []int) {
+	if ground = slices.IndexFunc(m.Classes, target.IsBackground); ground < 0 {
+		return ground, nil
+	}
+	return ground, subset.Where(len(m.Classes), func(k int) bool { return slices.Contains(m.Unsought, m.Classes[k]) })
 }
 
 // Spot implements scene.Label.
@@ -56,7 +69,7 @@ func (l *label) Shares(grid int) []float32 {
 	classes, side := len(l.Classes), grid*points
 	shares := make([]float32, grid*grid*classes)
 	for i, class := range l.Resized(side, side).Pixels {
-		if class != target.Unknown {
+		if class != target.Unknown && (len(l.unsought) == 0 || int(class) != l.ground) {
 			shares[(i/side/points*grid+i%side/points)*classes+int(class)] += 1.0 / (points * points)
 		}
 	}

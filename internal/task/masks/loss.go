@@ -25,12 +25,12 @@ type criterion struct {
 	// Of all cells of a batch:
 	wanted    []float64 // [cells, classes], times the classes' weights; zeros where nothing is known
 	predicted []float64 // likewise: the student's probabilities, and then their logarithms
-	guessed   []bool
+	labels    []*label  // nil where it is guessed
 }
 
 func (c *criterion) prepare(classes, values int) {
 	c.classes, c.scratch, c.margin = classes, make([]float64, 2*classes), elementary.Log(max(c.Confidence, 0.5)/max(1-c.Confidence, 1e-9))
-	c.wanted, c.predicted, c.guessed = make([]float64, values), make([]float64, values), make([]bool, values/classes)
+	c.wanted, c.predicted, c.labels = make([]float64, values), make([]float64, values), make([]*label, values/classes)
 	if c.ClassWeights == nil {
 		c.ClassWeights = slices.Repeat([]float64{1}, classes)
 	}
@@ -58,8 +58,9 @@ func (c *criterion) Evaluate(scenes []scene.Scene, logits []task.Map, gradient [
 		for cell := range m.Rows * m.Columns {
 			at := scene.Centre(cell/m.Columns, cell%m.Columns, m.Rows, m.Columns)
 			piece, wanted := s.At(at), c.wanted[first+cell*c.classes:][:c.classes]
-			if c.guessed[first/c.classes+cell] = piece.Label == nil; piece.Label != nil {
-				piece.Label.(*label).addShares(wanted, piece.ToImage, at, 1/float64(m.Columns))
+			l, _ := piece.Label.(*label)
+			if c.labels[first/c.classes+cell] = l; l != nil {
+				l.addShares(wanted, piece.ToImage, at, 1/float64(m.Columns))
 				total.Labelled += c.weigh(wanted)
 			} else if piece.ToImage.Apply(at).In(scene.Whole) {
 				total.Guessed += c.guess(wanted, piece, at, 1/float64(m.Columns))
@@ -68,28 +69,44 @@ func (c *criterion) Evaluate(scenes []scene.Scene, logits []task.Map, gradient [
 	}
 	softmax(c.predicted, c.classes)
 	total = scene.Parts{Labelled: max(total.Labelled, 1), Guessed: max(total.Guessed, 1)}
-	for cell, guessed := range c.guessed {
-		factor, sum := weights.Labelled/total.Labelled, 0.0
-		if guessed {
+	for cell, l := range c.labels {
+		factor, sum, wanted := weights.Labelled/total.Labelled, 0.0, c.wanted[cell*c.classes:][:c.classes]
+		if l == nil {
 			factor = weights.Guessed / total.Guessed
 		}
-		wanted := c.wanted[cell*c.classes:][:c.classes]
 		for _, t := range wanted {
 			sum += t
 		}
 		for k, t := range wanted {
 			gradient[cell*c.classes+k] = float32(factor * (float64(sum*c.predicted[cell*c.classes+k]) - t))
 		}
+		if l != nil && len(l.unsought) > 0 {
+			l.poolGround(wanted[l.ground], c.predicted[cell*c.classes:], gradient[cell*c.classes:], factor)
+		}
 	}
 	kernel.Logs(c.predicted, c.predicted, 0x1p-1000, -693)
 	for i, t := range c.wanted {
-		if t > 0 && c.guessed[i/c.classes] {
+		if t > 0 && c.labels[i/c.classes] == nil {
 			loss.Guessed -= float64(t*c.predicted[i]) / total.Guessed
 		} else if t > 0 {
 			loss.Labelled -= float64(t*c.predicted[i]) / total.Labelled
 		}
 	}
 	return loss
+}
+
+// poolGround asks of a cell's background only that it is the background or a class that was not sought (Cermelli et al., 2020). The background's
+// probability becomes the sum of theirs, and its part of the gradient is divided among them.
+func (l *label) poolGround(wanted float64, predicted []float64, gradient []float32, factor float64) {
+	sum := predicted[l.ground]
+	for _, k := range l.unsought {
+		sum += predicted[k]
+	}
+	for _, k := range l.unsought {
+		part := float32(factor * wanted * predicted[k] / sum) // softmax leaves no probability at 0
+		gradient[k], gradient[l.ground] = gradient[k]-part, gradient[l.ground]+part
+	}
+	predicted[l.ground] = sum
 }
 
 // weigh applies the classes' weights, and returns the sum.

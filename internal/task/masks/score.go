@@ -52,8 +52,10 @@ func (s *scorer) Add(prediction task.Prediction, truth task.Truth) error {
 		}
 	}
 	tallies := make([]tally, len(p.Classes))
-	for i, k := range label.As(p.Classes).Pixels {
-		if k == target.Unknown {
+	label = label.As(p.Classes)
+	ground, hidden := unsought(label)
+	for i, k := range label.Pixels {
+		if k == target.Unknown || int(k) == ground && slices.Contains(hidden, int(p.Pixels[i])) {
 			continue
 		}
 		tallies[k].labelled++

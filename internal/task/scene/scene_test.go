@@ -22,17 +22,17 @@ const (
 	width, height = 60, 40
 )
 
-var classes = []string{"a", "b"}
+var classes = []string{"background", "b"}
 
-// targets are of two labelled images and an unlabelled one.
+// targets are of a labelled image, of one in which nobody has looked for b, and of an unlabelled one.
 func targets(t scene.Task) []string {
 	label := target.Objects{Boxes: []target.Box{
-		{Class: "a", Box: target.Rect{0.1, 0.1, 0.5, 0.6}}, {Class: "b", Box: target.Rect{0.6, 0.4, 0.8, 0.9}}, {Class: "a", Box: target.Rect{0.8, 0, 1, 0.3}, Crowd: true},
+		{Class: classes[0], Box: target.Rect{0.1, 0.1, 0.5, 0.6}}, {Class: "b", Box: target.Rect{0.6, 0.4, 0.8, 0.9}}, {Class: classes[0], Box: target.Rect{0.8, 0, 1, 0.3}, Crowd: true},
 	}}.Encode()
 	if t.Name() == target.Masks {
 		label = target.Mask{Width: 3, Height: 2, Classes: classes, Pixels: []uint8{0, 1, 1, target.Unknown, 0, 1}}.Encode()
 	}
-	return []string{label, label, ""}
+	return []string{label, target.Unsought(label, []string{"b"}), ""}
 }
 
 // compose draws scenes of images whose red says where a pixel is across, green where it is down, and blue which image it is.
@@ -158,6 +158,28 @@ func TestGradients(t *testing.T) {
 		}
 		if kinks > 1 { // an edge may cross the true one within a step
 			t.Errorf("%s: %d of %d derivatives are wrong", kind.Name(), kinks, tried)
+		}
+	}
+}
+
+// TestUnsoughtClassIsNotBackground: an image without objects teaches that a class is absent only if somebody has looked for that class.
+func TestUnsoughtClassIsNotBackground(t *testing.T) {
+	for kind, empty := range map[scene.Task]string{
+		boxes.Task{}: target.Objects{}.Encode(), masks.Task{}: target.Mask{Width: 1, Height: 1, Classes: classes, Pixels: []uint8{0}}.Encode(),
+	} {
+		for text, lowered := range map[string]bool{empty: true, target.Unsought(empty, []string{"b"}): false} {
+			label, err := kind.Label(text, classes)
+			if err != nil {
+				t.Fatal(err)
+			}
+			scenes, _, _ := compose(t, kind, 1)
+			piece, channels := scenes[0][0], kind.Channels(len(classes))
+			piece.Label = label
+			logits, gradient := task.Map{Rows: 4, Columns: 4, Channels: channels, Values: make([]float32, 16*channels)}, make([]float32, 16*channels)
+			kind.Criterion(scene.Settings{}).Evaluate([]scene.Scene{{piece}}, []task.Map{logits}, gradient, scene.Parts{Labelled: 1})
+			if b := gradient[5*channels+1]; b > 0 != lowered {
+				t.Errorf("%s: the gradient of b is %v", text, b)
+			}
 		}
 	}
 }

@@ -162,5 +162,14 @@ func TestUpdateOfOtherTasks(t *testing.T) {
 		if third := u.do("update shapes many --teacher none" + idle); third.Init.Unlabelled != 4 {
 			t.Errorf("%s: %d unlabelled images", task, third.Init.Unlabelled)
 		}
+		if task == "masks" {
+			continue
+		}
+		writeShapes(t, u.path("later"), task, 22, 0) // two had no label, so the old classes stay unknown in them
+		testfile.Write(t, u.path("later/few/classes.txt"), []byte("dot\nblock\n"))
+		fourth := u.do("update shapes later/few --teacher none" + idle)
+		if job := testfile.Read(t, u.path("shapes-4/job/job.yaml")); fourth.Init.Update.Relabelled != 22 || !strings.Contains(string(job), "partial: true") {
+			t.Errorf("%s: %+v\n%s", task, fourth.Init.Update, job)
+		}
 	}
 }
