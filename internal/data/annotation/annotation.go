@@ -124,6 +124,7 @@ type Labels struct {
 type Findings struct {
 	Objects       int
 	Tiny, Outside Tally    // of these: about a pixel in size, and left out for lying outside their image
+	Clipped       Tally    // and those that reach beyond it
 	Unnamed       []string // classes that have only a number or a colour
 	Overlap       float64  // of masks for single classes: the share of painted pixels that several have
 }
@@ -169,7 +170,7 @@ func (s *Set) Read(ctx context.Context, task string, given []string) (*Labels, e
 	for i, split := range s.splits {
 		out.Images[i].Split = split
 	}
-	out.Tiny, out.Outside = s.remarks.tally(tiny), s.remarks.tally(outside)
+	out.Tiny, out.Outside, out.Clipped = s.remarks.tally(tiny), s.remarks.tally(outside), s.remarks.tally(clipped)
 	out.Used, out.Notes = s.used, s.remarks.notes()
 	return out, cmp.Or(out.mostlyFaulty(), checkClasses(task, out.Classes))
 }

@@ -33,26 +33,25 @@ func (s *Set) nameClasses(given []string) (declared, unnamed []string) {
 	for _, d := range s.drawings {
 		for _, shape := range d.shapes {
 			if n, err := strconv.Atoi(shape.class); shape.numbered && err == nil {
-				used[d.list] = append(used[d.list], n)
+				used[shape.list] = append(used[shape.list], n)
 			}
 		}
 	}
-	lists, ordered := map[*classList]*classList{}, map[*classList][]string{}
+	lists := map[*classList]*classList{}
 	for _, l := range s.lists {
 		if l.fault == nil && (l.listed || used[l] != nil) {
 			lists[l] = l.forValues(slices.Compact(slices.Sorted(slices.Values(used[l]))))
-			ordered[l] = lists[l].ordered()
-			declared = append(declared, ordered[l]...)
+			declared = append(declared, lists[l].ordered()...)
 			s.use(l.file)
 		}
 	}
 	for _, d := range s.drawings {
-		list := lists[d.list]
-		if d.format == formatYOLO {
-			d.declared = ordered[d.list]
+		if len(d.shapes) > 0 && d.format == formatYOLO && lists[d.shapes[0].list] != d.shapes[0].list {
+			d.declared = nil // its names have changed
 		}
 		for i := range d.shapes {
 			shape := &d.shapes[i]
+			list := lists[shape.list]
 			switch n, _ := strconv.Atoi(shape.class); {
 			case !shape.numbered:
 			case list != nil && list.names[n] == "":

@@ -24,10 +24,9 @@ type drawing struct {
 	split, subset string // the latter may be a folder of the images
 	listed        bool   // the file would name the image even if nobody had looked at it
 	format        string
-	list          *classList // names the classes that are numbers; may be nil
-	declared      []string   // the classes that were looked for; nil: the file does not say
-	width, height int        // of the image, if the file says so
-	relative      bool       // coordinates are fractions of the image; else they are pixels
+	declared      []string // the classes that were looked for; nil: the file does not say
+	width, height int      // of the image, if the file says so
+	relative      bool     // coordinates are fractions of the image; else they are pixels
 	shapes        []shape
 	fault         error
 }

@@ -56,6 +56,10 @@ func TestPairing(t *testing.T) {
 			files: files{"1.png": p, "a.json": export("a", "[0,0,2,2]", 1, "1.png"), "b.json": export("b", "[2,0,2,2]", 1, "1.png")},
 			want:  "boxes a,b; 1.png " + leftBox + " " + rightBox,
 		},
+		"a folder for each class": {
+			files: files{"images/1.png": p, "labels/a/1.txt": left, "labels/a/classes.txt": "a", "labels/b/1.txt": "0" + right[1:], "labels/b/classes.txt": "b"},
+			want:  "boxes a,b; 1.png " + leftBox + " " + rightBox,
+		},
 		"batches with other classes": {
 			files: files{"1.png": p, "2.png": p, "a.json": export("a", "[0,0,2,2]", 1, "1.png"), "b.json": export("b", "[2,0,2,2]", 1, "2.png")},
 			want:  "boxes a,b; 1.png " + leftBox + "; 2.png " + rightBox, says: "2 images come with a list that lacks some classes",
@@ -79,6 +83,10 @@ func TestMaskLayouts(t *testing.T) {
 			"gtFine/train/x/x_gtFine_color.png": coloured(t, "0011/0011", black, red), "label_colors.txt": "0 0 0 background\n255 0 0 road",
 		}, want: "masks background,road; x_leftImg8bit.png" + one},
 		"DeepGlobe":             {files: files{"1_sat.png": p, "1_mask.png": m}, want: "masks background,object; 1_sat.png" + one},
+		"a folder for an image": {files: files{"a/image.png": p, "a/mask.png": m, "b/image.png": p}, want: "masks background,object; image.png" + one + "; image.png ?"},
+		"a file for an object": {
+			files: files{"1.png": p, "1_mask.png": skin, "1_mask_1.png": grey(t, "1000/0000", 0, 255), "classes.txt": "cyst"}, want: "masks background,cyst; 1.png 1011/0011",
+		},
 		"in a wrapper":          {files: files{"skin_segmentation/images/1.png": p, "skin_segmentation/masks/1.png": m}, want: "masks background,object; 1.png" + one},
 		"a folder for a class":  {files: faces, want: layered},
 		"named folders":         {files: files{"images/1.png": p, "masks_hair/1.png": faces["masks/hair/1.png"], "masks_skin/1.png": skin}, want: layered},
@@ -229,7 +237,7 @@ func TestImplausible(t *testing.T) {
 	for says, f := range map[string]files{
 		"look like masks of the others": {"scans/a1.png": p, "scans/a2.png": p, "drawn/b1.png": m, "drawn/b2.png": m},
 		"no larger than a pixel":        {"1.png": photo(t, 5, 4), "a.json": coco(`"bbox":[0.1,0.1,0.5,0.5]`)},
-		"lie outside their images":      {"1.png": p, "1.txt": strings.Repeat("0 1.5 0.5 0.2 0.2\n", 3)},
+		"reach beyond their images":     {"1.png": p, "1.txt": strings.Repeat("0 1.5 0.5 0.2 0.2\n", 3)},
 		"others only numbers":           {"1.png": p, "1.txt": left, "2.png": p, "2.xml": voc(40, 20, "a", 1, 1, 9, 9, 0)},
 		"classes 0, 1, 2, 3 seem":       counted,
 		"classes 1, 2, 3, 4 seem":       instances,

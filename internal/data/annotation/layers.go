@@ -126,6 +126,10 @@ func (s *Set) findMasks(ctx context.Context, masks []File) {
 	}
 	classes := slices.Sorted(maps.Keys(best))
 	layered := len(classes) > 1 && !slices.ContainsFunc(classes, func(class string) bool { return !areBinary(ctx, best[class]) })
+	if len(classes) == 1 && slices.ContainsFunc(masks, func(f File) bool { return furtherObject.MatchString(f.Path) }) && areBinary(ctx, best[classes[0]]) {
+		s.takeObjects(best[classes[0]])
+		return
+	}
 	for _, class := range classes {
 		for _, l := range best[class] {
 			_, taken := s.masks[l.image]
@@ -139,6 +143,23 @@ func (s *Set) findMasks(ctx context.Context, masks []File) {
 	if folders := all[min(1, len(all)-1)]; len(classes) == 1 && len(folders) > 1 && folders.namesClasses(index) && areBinary(ctx, best[classes[0]]) {
 		s.remarks.say("the masks of %s are all read as one class; if these are classes, give each image a mask for each, black where the class is absent",
 			some(slices.Sorted(maps.Keys(folders))))
+	}
+}
+
+// furtherObject is the mask of another object of the same class, as 7_mask_1.png is next to 7_mask.png.
+var furtherObject = regexp.MustCompile(`(?i)mask_\d{1,2}\.\w+$`)
+
+// takeObjects makes layers of one class of masks that have an object each.
+func (s *Set) takeObjects(masks []layer) {
+	class := object
+	if list := s.listFor(masks[0].File); list != nil && list.fault == nil && len(list.names) <= 2 {
+		class = binaryNames(list)[1]
+		s.use(list.file)
+	}
+	for _, l := range masks {
+		if l.class = class; s.claim(l.image, false, l.String()) {
+			s.layers[l.image] = append(s.layers[l.image], l)
+		}
 	}
 }
 
@@ -179,7 +200,7 @@ func (s *Set) readLayers(ctx context.Context, out *Labels, given []string) error
 		}
 	}
 	names = distinct(slices.Sorted(slices.Values(names)))
-	complete := slices.ContainsFunc(slices.Collect(maps.Values(s.layers)), func(layers []layer) bool { return len(layers) == len(names) })
+	complete := slices.ContainsFunc(slices.Collect(maps.Values(s.layers)), func(layers []layer) bool { return len(layers) >= len(names) })
 	p := layerPainter{Set: s, names: names, absent: s.assume.Empty || !complete && !s.assume.Unlabelled}
 	out.Format, out.Classes = "a mask for each class", withBackground(slices.DeleteFunc(slices.Clone(names), unknownName.MatchString))
 	if len(given) > 0 {
@@ -191,7 +212,9 @@ func (s *Set) readLayers(ctx context.Context, out *Labels, given []string) error
 	}
 	p.classes = out.Classes
 	err := each(ctx, s.layers, func(i int) { out.Images[i].Target, out.Images[i].Fault = p.paint(ctx, i) })
-	out.Overlap = float64(p.shared) / float64(max(1, p.union))
+	if len(names) > 1 {
+		out.Overlap = float64(p.shared) / float64(max(1, p.union))
+	}
 	return err
 }
 
@@ -258,7 +281,7 @@ func (p *layerPainter) paint(ctx context.Context, image int) (string, error) {
 
 // ground is the class of an image's pixels that no layer has.
 func (p *layerPainter) ground(image int) uint8 {
-	complete := len(p.layers[image]) == len(p.names)
+	complete := len(p.layers[image]) >= len(p.names)
 	switch {
 	case p.assume.Strokes, slices.ContainsFunc(p.names, target.IsBackground) && !p.assume.Background:
 		return target.Unknown

@@ -36,6 +36,7 @@ const background = "background"
 type classList struct {
 	file      File
 	names     map[int]string    // by number
+	inOrder   []string          // the names as they were first read
 	lines     []string          // whole, if each begins with a number, which may be an index or a part of the name
 	colours   map[colour]string // empty unless it has them
 	keypoints bool              // YOLO's boxes are followed by a pose
@@ -87,7 +88,7 @@ func readLists(ctx context.Context, files []File) (lists []*classList) {
 		if err != nil {
 			l.fault = fmt.Errorf("%s: %w", f, err)
 		}
-		if err != nil || len(l.names) > 0 {
+		if l.inOrder = l.ordered(); err != nil || len(l.names) > 0 {
 			lists = append(lists, l)
 		}
 	}

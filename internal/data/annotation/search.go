@@ -75,15 +75,19 @@ func where[T any](all []T, test func(T) bool) []T {
 	return slices.DeleteFunc(slices.Clone(all), func(v T) bool { return !test(v) })
 }
 
-// pairByFileName finds the images of the files that are about one image each. The files of each format are paired among themselves.
+// pairByFileName finds the images of the files that are about one image each. The files of each format and list of classes are paired among
+// themselves.
 func (s *Set) pairByFileName(all []*candidate) {
-	byEnding := map[string][]*candidate{}
+	kinds, contents := map[[2]string][]*candidate{}, map[*classList]string{}
+	for _, l := range s.lists {
+		contents[l] = fmt.Sprint(slices.Sorted(maps.Values(l.names)))
+	}
 	for _, c := range all {
-		if c.document != nil && c.single || c.document == nil && c.named {
-			byEnding[filetype.Ending(c.Path)] = append(byEnding[filetype.Ending(c.Path)], c)
+		if kind := [2]string{filetype.Ending(c.Path), contents[c.list]}; c.document != nil && c.single || c.document == nil && c.named {
+			kinds[kind] = append(kinds[kind], c)
 		}
 	}
-	for _, kind := range byEnding {
+	for _, kind := range kinds {
 		files := make([]string, len(kind))
 		for k, c := range kind {
 			files[k] = c.Path
@@ -121,10 +125,20 @@ func (s *Set) parseAll(ctx context.Context, candidates []*candidate) {
 			c.err = fmt.Errorf("%s: %w", c.File, c.err)
 		} else if c.document != nil {
 			for _, d := range c.drawings {
-				d.format, d.list, d.declared = c.format, c.list, c.classes
+				d.complete(c)
 			}
 		}
 	})
+}
+
+// complete tells a drawing and its shapes what their file says for all of them.
+func (d *drawing) complete(c *candidate) {
+	if d.format, d.declared = c.format, c.classes; c.format == formatYOLO && c.list != nil {
+		d.declared = c.list.inOrder
+	}
+	for i := range d.shapes {
+		d.shapes[i].list = c.list
+	}
 }
 
 // entry is a drawing that names its image.

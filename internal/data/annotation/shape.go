@@ -15,7 +15,8 @@ type shape struct {
 	stated   *target.Rect // the box that comes with an outline, and may be wider if the object is partly hidden
 	polygons []polygon
 	bitmap   *bitmap
-	layer    int // higher ones cover lower ones
+	list     *classList // names its class if that is numbered; may be nil
+	layer    int        // higher ones cover lower ones
 
 	numbered bool // the class has only a number
 	crowd    bool

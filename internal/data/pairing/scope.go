@@ -147,7 +147,7 @@ func (s *scope) find(l Label) int {
 	case i >= 0 || !l.File:
 		return i
 	}
-	if short := labelCore(folded, l.Path); short != "" {
+	if short, differs := labelCore(folded, l.Path); differs {
 		return s.lookUp(short, whole, stem, core)
 	}
 	return Missing

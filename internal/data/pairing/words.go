@@ -29,9 +29,9 @@ var (
 	otherFolder              = regexp.MustCompile(`^(?:obj_(.*)_data|` + otherWords + `)$`) // Darknet has obj_train_data
 
 	labelAffix = regexp.MustCompile(`^(?:mask|seg|label|gt)[ ._-]?(\d)|^(?:mask|seg|label|gt)[ ._-]|` +
-		`(?:(\d)|[ ._-])(?:mask|seg|segmentation|labels?|gt|gt(?:fine|coarse)_[a-z]+)$`)
+		`(?:(\d)|[ ._-])(?:mask(?:_\d{1,2})?|seg|segmentation|labels?|gt|gt(?:fine|coarse)_[a-z]+)$|^(?:mask|seg|segmentation|label|gt)$`)
 	imageAffix = regexp.MustCompile(`^(?:image|img|photo|frame)[ ._-]?(\d)|^(?:image|img|photo|frame)[ ._-]|` +
-		`(?:(\d)|[ ._-])(?:image|img|sat|rgb|raw|orig|original|input|leftimg8bit)$`)
+		`(?:(\d)|[ ._-])(?:image|img|sat|rgb|raw|orig|original|input|leftimg8bit)$|^(?:image|img|photo|rgb|original|input)$`)
 )
 
 // folder is what the path of a folder says.
@@ -103,17 +103,17 @@ func Affix(file string) string {
 	return withoutDigits(labelAffix.FindString(name))
 }
 
-// labelCore is the name of a label's image if that is not the label's own, or else "".
-func labelCore(name, file string) string {
+// labelCore is the name of a label's image, if that may differ from the label's own. It is "" for mask.png, which belongs to image.png.
+func labelCore(name, file string) (core string, differs bool) {
 	switch affix := Affix(file); {
 	case affix == "_l":
-		return strings.TrimSuffix(name, affix)
+		return strings.TrimSuffix(name, affix), true
 	case affix != "":
-		return labelAffix.ReplaceAllString(name, "$1$2")
+		return labelAffix.ReplaceAllString(name, "$1$2"), true
 	case strings.Contains(strings.ToLower(file), "labelst"): // nnU-Net's images have a suffix, and their labels none
-		return name
+		return name, true
 	}
-	return ""
+	return "", false
 }
 
 func imageCore(name string, in *folder) string {

@@ -44,6 +44,8 @@ func fromAnnotated(ctx context.Context, c *contents, o Options) ([]*Source, erro
 		switch {
 		case failed != nil && errors.Is(err, labelfile.ErrBoxes):
 			return nil, withoutLabels(failed)
+		case failed == nil && !set.Labelled() && len(set.Notes()) > 0 && errors.Is(err, labelfile.ErrBoxes):
+			return nil, withoutLabels(fmt.Errorf("it has boxes or outlines, but none for these images: %s", set.Notes()[0]))
 		case failed == nil && set.Task() != "":
 			err := fmt.Errorf("it is labelled with %s, not with one class per image; `coordinator init` and `coordinator train` learn them with --task %[1]s", set.Task())
 			return nil, &target.OtherError{Task: set.Task(), Err: withoutLabels(err)}
@@ -60,7 +62,8 @@ func fromAnnotated(ctx context.Context, c *contents, o Options) ([]*Source, erro
 }
 
 // lacksClasses reports whether masks or boxes would be better labels than what fromImages has found. File names are weak evidence, except next to
-// trimaps, which come with sets for classification. So are folders that are named like batches, or come with YOLO's data.yaml.
+// trimaps, which come with sets for classification. So are folders that are named like batches, have one image and its mask each, or come with
+// YOLO's data.yaml.
 func (c *contents) lacksClasses(parts []*Source, err error, masks []annotation.File, o Options) bool {
 	if err != nil {
 		_, other := errors.AsType[*target.OtherError](err)
@@ -71,7 +74,8 @@ func (c *contents) lacksClasses(parts []*Source, err error, masks []annotation.F
 	case s.Task == "" && len(classes) < 2:
 		return true
 	case strings.HasPrefix(s.Layout, layoutFolders):
-		return all(classes, isBatch) || slices.ContainsFunc(c.leaves, func(l leaf) bool { return path.Base(l.path) == "data.yaml" })
+		return all(classes, isBatch) || len(masks) > 0 && len(classes) == len(s.Images) ||
+			slices.ContainsFunc(c.leaves, func(l leaf) bool { return path.Base(l.path) == "data.yaml" })
 	}
 	return strings.HasPrefix(s.Layout, LayoutNames) && len(masks) > 0 && !strings.Contains(masks[0].Path, "trimaps/")
 }

@@ -51,9 +51,9 @@ func (s *Source) checkSizes() error {
 	case 2*f.Tiny.Count > f.Objects:
 		return fmt.Errorf("%d of %d objects are no larger than a pixel (such as %s); if their coordinates are fractions of the image, multiply them by its size, "+
 			"and for YOLO divide pixels by that only once", f.Tiny.Count, f.Objects, f.Tiny.Example)
-	case 2*f.Outside.Count > f.Objects && f.Objects >= few:
-		return fmt.Errorf("%d of %d objects lie outside their images, or have no area (such as %s); check the order of their numbers, and that the images "+
-			"have the size that they were labelled at", f.Outside.Count, f.Objects, f.Outside.Example)
+	case 2*(f.Outside.Count+f.Clipped.Count) > f.Objects && f.Objects >= few:
+		return fmt.Errorf("%d of %d objects reach beyond their images, or have no area (such as %s); check the order of their numbers, and that the images "+
+			"have the size that they were labelled at", f.Outside.Count+f.Clipped.Count, f.Objects, cmp.Or(f.Outside.Example, f.Clipped.Example))
 	}
 	return nil
 }
@@ -103,25 +103,31 @@ var counted = regexp.MustCompile(`^(\D*)(\d{1,9})$`)
 
 // checkRunningNumbers finds classes that count the images, or the objects in each image.
 func (s *Source) checkRunningNumbers(o Options) error {
-	const least = 4 // classes
-	classes := slices.DeleteFunc(slices.Clone(s.Classes), func(class string) bool { return target.IsBackground(class) || s.Task == target.Masks && class == "0" })
-	if len(classes) < least || len(o.Classes) > 0 || !all(classes, counted.MatchString) {
+	const least, most = 4, 8 // classes that count, and kinds of them that are looked at
+	if len(o.Classes) > 0 {
 		return nil
 	}
-	number, stem := map[string]int{}, counted.FindStringSubmatch(classes[0])[1]
-	for _, class := range classes {
-		m := counted.FindStringSubmatch(class)
-		if number[class], _ = strconv.Atoi(m[2]); m[1] != stem {
-			return nil
+	byStem := map[string]map[string]int{}
+	for _, class := range s.Classes {
+		if m := counted.FindStringSubmatch(class); m != nil && (s.Task != target.Masks || class != "0") {
+			if byStem[m[1]] == nil {
+				byStem[m[1]] = map[string]int{}
+			}
+			byStem[m[1]][class], _ = strconv.Atoi(m[2])
 		}
 	}
-	switch first := slices.Min(slices.Collect(maps.Values(number))); {
-	case target.Dense(s.Task) && s.countsObjects(number, first):
-		return fmt.Errorf("the classes %s seem to count the objects of each image, and not to say what they are; give all objects of a kind one class, "+
-			"such as by repeating its name in classes.txt", some(classes))
-	case s.Task == "" && !o.Shown && len(classes) >= 10 && len(classes) >= len(s.Images):
-		return fmt.Errorf("each image has a class of its own (%s), which seems to be a running number; choose other labels with --labels or --label-columns, "+
-			"or use --labels none", some(classes))
+	for _, stem := range subset.Spread(slices.Sorted(maps.Keys(byStem)), most) {
+		number := byStem[stem]
+		classes := slices.SortedFunc(maps.Keys(number), func(a, b string) int { return cmp.Or(number[a]-number[b], cmp.Compare(a, b)) })
+		switch {
+		case len(classes) < least:
+		case target.Dense(s.Task) && s.countsObjects(number, number[classes[0]]):
+			return fmt.Errorf("the classes %s seem to count the objects of each image, and not to say what they are; give all objects of a kind one class, "+
+				"which for plain numbers is a matter of repeating its name in classes.txt", some(classes))
+		case s.Task == "" && !o.Shown && len(classes) >= max(10, len(s.Images)):
+			return fmt.Errorf("each image has a class of its own (%s), which seems to be a running number; choose other labels with --labels or --label-columns, "+
+				"or use --labels none", some(classes))
+		}
 	}
 	return nil
 }
