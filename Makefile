@@ -151,10 +151,11 @@ ahead: ## install and compile what e2e and check need, without running tests
 	CGO_ENABLED=1 $(COMPILE) $(RACE)
 	CGO_ENABLED=1 $(COMPILE) -race $(QUICK) -tags noasm ./internal/kernel
 
+# TestUpgradeWithNewJobValue needs a release in between.
 .PHONY: upgrades
 upgrades: ## test clusters that mix the oldest or newest release with this tree (needs a full clone; PUPIL_SOAK=1 tries all releases and orders)
 	@if git cat-file -e "$$(grep -om1 '[0-9a-f]\{40\}' internal/tools/testcluster/previous.go)^{commit}"; then \
-		$(GO) test -count=1 -timeout 1h -tags e2e -run Upgrade -v ./internal/tools/testcluster; \
+		$(GO) test -count=1 -timeout 1h -tags e2e -run Upgrade $(if $(PUPIL_SOAK),,-skip NewJobValue) -v ./internal/tools/testcluster; \
 		else echo "this clone lacks the releases' commits (git fetch --unshallow): upgrades are left out"; fi
 
 .PHONY: e2e-k8s
