@@ -14,9 +14,9 @@ import (
 )
 
 const (
-	sameScene   = 0.85   // cosine above which two images of a class show one scene
 	mostCrops   = 40_000 // only this many of the most similar pairs are searched for crops
 	mostEdits   = 6      // different files of one image; a longer chain of near copies is a clip
+	mostTurned  = 32     // likewise, if some of them are turned or mirrored
 	seriesShare = 0.25   // share of the images in series above which a random split overestimates accuracy
 )
 
@@ -53,29 +53,13 @@ func except(drop func(link) bool, sources ...iter.Seq[link]) iter.Seq[link] {
 func (r reviewer) findGroups(ctx context.Context) (copies, groups subset.Partition, err error) {
 	s, all := r.space, subset.All(len(r.space.images))
 	filmed := s.clips()
-	videos := joined(all, slices.Values(filmed))
-	identical, sequences := s.identical(), slices.Concat(filmed, s.sequences())
-	files := joined(all, slices.Values(identical))
-	edits, err := s.edits(ctx, files)
+	videos, sequences := joined(all, slices.Values(filmed)), slices.Concat(filmed, s.sequences())
+	identical, frames, err := s.copies(ctx, videos, joined(all, slices.Values(sequences)))
 	if err != nil {
 		return nil, nil, err
 	}
-	clips, chains, lengths := joined(all, slices.Values(sequences)), joined(files, slices.Values(edits)), make([]int, len(all))
-	for i := range all {
-		if files.Root(i) == i {
-			lengths[chains.Root(i)]++
-		}
-	}
-	var frames []link
-	for _, l := range edits { // frames of a clip are near copies too
-		if lengths[chains.Root(l.a)] > mostEdits || videos.Root(l.a) == videos.Root(l.b) || clips.Root(l.a) == clips.Root(l.b) && l.strength < 0.995 {
-			frames = append(frames, link{l.a, l.b, l.strength, "nearly the same pixels"})
-		} else {
-			identical = append(identical, l)
-		}
-	}
 	copies = joined(all, slices.Values(identical))
-	ties := except(func(l link) bool { return copies.Root(l.a) == copies.Root(l.b) }, slices.Values(sequences), s.scenes, slices.Values(frames))
+	ties := except(func(l link) bool { return copies.Root(l.a) == copies.Root(l.b) }, slices.Values(sequences), s.scenes(), slices.Values(frames))
 	series := joined(copies, ties)
 	r.Findings = slices.Concat(r.Findings, describe(Duplicate, copies, slices.Values(identical)), describe(Series, series, ties))
 	r.count(copies, series)
@@ -83,6 +67,41 @@ func (r reviewer) findGroups(ctx context.Context) (copies, groups subset.Partiti
 	groups = joined(groups, s.separable(videos, slices.Values(filmed))) // also where all clips of a fixed camera are one series
 	r.Groups = groups.Groups()
 	return copies, groups, nil
+}
+
+// copies links the copies of each image. Frames of a clip are near copies too, and are returned apart.
+func (s *space) copies(ctx context.Context, videos, clips subset.Partition) (copies, frames []link, err error) {
+	copies = slices.Concat(s.identical(), s.named())
+	files := joined(subset.All(len(s.images)), slices.Values(copies))
+	edits, err := s.edits(ctx, files)
+	if err != nil {
+		return nil, nil, err
+	}
+	turned, err := s.turned(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	turned = slices.DeleteFunc(turned, func(l link) bool { return files.Root(l.a) == files.Root(l.b) })
+	edits = append(edits, turned...)
+	chains, lengths, turns := joined(files, slices.Values(edits)), make([]int, len(s.images)), map[int]int{}
+	for i := range lengths {
+		if files.Root(i) == i {
+			lengths[chains.Root(i)]++
+		}
+	}
+	for _, l := range turned {
+		turns[chains.Root(l.a)]++
+	}
+	for _, l := range edits {
+		chain := chains.Root(l.a)
+		long := lengths[chain] > mostTurned || lengths[chain] > mostEdits+turns[chain]
+		if long || videos.Root(l.a) == videos.Root(l.b) || clips.Root(l.a) == clips.Root(l.b) && l.strength < 0.995 {
+			frames = append(frames, link{l.a, l.b, l.strength, "nearly the same pixels"})
+		} else {
+			copies = append(copies, l)
+		}
+	}
+	return copies, frames, nil
 }
 
 // identical links images with the same bytes.
@@ -119,28 +138,19 @@ func (s *space) edits(ctx context.Context, files subset.Partition) ([]link, erro
 		crops /= 10
 	}
 	err := parallel.ForContext(ctx, len(pairs), s.threads, func(i int) {
+		crowded := s.inCrowd(pairs[i]) // whose pixels are alike too
 		pairs[i].strength = 0
 		if a, b := s.images[pairs[i].a].Pixels, s.images[pairs[i].b].Pixels; a != nil && b != nil && !a.blank() && !b.blank() {
 			pairs[i].strength = min(duplicate.Likeness(new(a.thumbnail()), new(b.thumbnail()), i < crops), 0.999)
+		}
+		if crowded && pairs[i].strength < duplicate.Exact {
+			pairs[i].strength = 0
 		}
 	})
 	return slices.DeleteFunc(pairs, func(l link) bool {
 		a, b := s.images[l.a], s.images[l.b]
 		return l.strength < duplicate.Likely || l.strength < duplicate.Certain && (!s.semantic || a.Label != b.Label || a.Target != b.Target)
 	}), err
-}
-
-// scenes links neighbours whose features are so similar that they show the same thing, unless their labels say otherwise.
-func (s *space) scenes(yield func(link) bool) {
-	for i, near := range s.neighbours {
-		for _, n := range near {
-			a, b := s.images[i].Label, s.images[n.Index].Label
-			same := s.semantic && n.Cosine >= sameScene && (a == b || a < 0 || b < 0)
-			if same && !yield(link{i, int(n.Index), n.Cosine, "the same scene or object"}) {
-				return
-			}
-		}
-	}
 }
 
 // separable drops the links of any series that makes up nearly all of a class. Keeping it together would leave the class either untrained or untested.

@@ -253,3 +253,27 @@ func TestRefusals(t *testing.T) {
 		t.Errorf("cancelled: %v", err)
 	}
 }
+
+// TestCrowdsAreNoSeries: features in which a class is dense, as those of a classifier of it are, make no series. Neither do its numbered names. A burst
+// within the crowd still does, and so does a long film, though some of its frames are blurred.
+func TestCrowdsAreNoSeries(t *testing.T) {
+	s := review.Set{Classes: 4}
+	for i := range uint64(600) {
+		spread := 0.15 + 0.7*math.Pow(random.New(random.PurposeTest, 7, i).Uniform(0, 1), 3)
+		add(&s, review.Picture{Label: int(i % 3), Name: fmt.Sprint(i, ".png")}, point(1, 0, i%3), point(spread, 1, i))
+	}
+	for i := range uint64(3) {
+		add(&s, review.Picture{Label: 0}, point(1, 0, 0), point(0.3, 2), point(0.03, 3, i))
+	}
+	for i := range 62 {
+		angle, blur := float64(i%60)/30, 0.02+0.8*float64(i/60)
+		add(&s, review.Picture{Label: 3}, point(math.Cos(angle), 4), point(math.Sin(angle), 5), point(blur, 6, uint64(i)))
+	}
+	r, sizes := run(t, s, review.Options{}), map[int]int{}
+	for _, f := range r.Of(review.Series) {
+		sizes[f.Images[0]] = len(f.Images)
+	}
+	if r.InSeries || fmt.Sprint(sizes) != "map[600:3 603:60]" {
+		t.Errorf("in series: %v; their lengths by first image: %v", r.InSeries, sizes)
+	}
+}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"pupil/internal/base/subset"
+	"pupil/internal/data/duplicate"
 	"pupil/internal/data/video"
 	"pupil/internal/kernel/vector"
 )
@@ -31,8 +32,14 @@ func (s *space) sequences() (links []link) {
 		mean := s.vectors.Pick(members).Mean()
 		usual := (1 - vector.Dot32(mean, mean)) * float32(len(members)) / float32(max(1, len(members)-1))
 		within := func(l link, share float32) bool { return 1-l.strength <= share*usual }
-		for _, run := range s.runs(members) {
-			links = append(links, s.linkRun(run, len(members), within)...)
+		runs := s.runs(members)
+		distant := s.distant(runs)
+		chance := func(share float32) float64 {
+			return float64(len(subset.Where(len(distant), func(i int) bool { return within(distant[i], share) }))) / float64(max(1, len(distant)))
+		}
+		by := luck{clip: chance(clipApart), numbered: chance(numberedApart)}
+		for _, run := range runs {
+			links = append(links, s.linkRun(run, len(members), within, by)...)
 		}
 		timed := slices.DeleteFunc(slices.Clone(members), func(i int) bool { return s.images[i].Taken.IsZero() })
 		slices.SortStableFunc(timed, func(a, b int) int { return s.images[a].Taken.Compare(s.images[b].Taken) })
@@ -73,17 +80,41 @@ func (s *space) chain(images []int, reason string) (links []link) {
 	return links
 }
 
+// luck holds the shares of a class's unrelated pairs of images that are within clipApart and numberedApart. Consecutive names must do better.
+type luck struct{ clip, numbered float64 }
+
+// distant pairs some images of a class's runs with those that are furthest from them by name.
+func (s *space) distant(runs [][]int) (pairs []link) {
+	const enough = 200
+	var order []int
+	listed := map[int]bool{} // an image can be in two runs
+	for _, i := range slices.Concat(runs...) {
+		if !listed[i] {
+			listed[i], order = true, append(order, i)
+		}
+	}
+	if len(order) < neighbours { // no two are far apart
+		return nil
+	}
+	for _, at := range subset.Spread(subset.All(len(order)/2), enough) {
+		pairs = append(pairs, s.chain([]int{order[at], order[at+len(order)/2]}, "")...)
+	}
+	return pairs
+}
+
 // linkRun links a whole run if it is one of several clips in its class. Otherwise it links only the consecutive images that are similar.
-func (s *space) linkRun(run []int, class int, within func(link, float32) bool) []link {
+func (s *space) linkRun(run []int, class int, within func(link, float32) bool, by luck) []link {
 	all := s.chain(run, "alike, and named alike")
 	alike := slices.DeleteFunc(slices.Clone(all), func(l link) bool { return !within(l, clipApart) })
-	switch clip := len(alike) >= 2 && 2*len(alike) > len(all); {
+	switch clip := len(alike) >= 2 && 2*float64(len(alike)) > (1+by.clip)*float64(len(all)); {
 	case clip && 5*len(run) <= 4*class:
 		return all
 	case clip:
 		return alike
 	case s.semantic:
-		return slices.DeleteFunc(alike, func(l link) bool { return !within(l, numberedApart) })
+		if alike = slices.DeleteFunc(alike, func(l link) bool { return !within(l, numberedApart) }); float64(len(alike)) > 2*by.numbered*float64(len(all)) {
+			return alike
+		}
 	}
 	return nil
 }
@@ -98,7 +129,7 @@ func (s *space) runs(members []int) (runs [][]int) {
 		runs[place[key]] = append(runs[place[key]], i)
 	}
 	for _, i := range members {
-		folder, file := path.Split(s.images[i].Name)
+		folder, file := path.Split(duplicate.Original(s.images[i].Name))
 		stem, number := splitNumber(file)
 		numbers[i] = number
 		if number != "" {
@@ -116,10 +147,9 @@ func (s *space) runs(members []int) (runs [][]int) {
 	return runs
 }
 
-// splitNumber takes the last number out of a file's name: "clip3_frame07.jp2" gives "clip3_frame#" and "07".
+// splitNumber takes the last number out of a name without an extension: "clip3_frame07" gives "clip3_frame#" and "07".
 func splitNumber(file string) (stem, number string) {
 	const digits = "0123456789"
-	file = strings.TrimSuffix(file, path.Ext(file))
 	end := strings.LastIndexAny(file, digits) + 1
 	before := strings.TrimRight(file[:end], digits)
 	return before + "#" + file[end:], file[len(before):end]

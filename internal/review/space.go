@@ -26,6 +26,7 @@ type space struct {
 	vectors    vector.Rows
 	lengths    []float32 // distances from the mean
 	neighbours []neighbour.List
+	crowded    []bool    // see crowds
 	judged     []float32 // each image's uncertainty, from a Judge; nil: none
 }
 
@@ -36,8 +37,11 @@ func newSpace(ctx context.Context, set Set, threads int) (s *space, err error) {
 	if slices.ContainsFunc(s.lengths, func(length float32) bool { return !(length < 1e15) }) {
 		return nil, errors.New("the features contain huge values or NaN")
 	}
-	s.neighbours, err = neighbour.Graph(ctx, s.vectors, neighbours, threads)
-	return s, err
+	if s.neighbours, err = neighbour.Graph(ctx, s.vectors, neighbours, threads); err != nil {
+		return nil, err
+	}
+	s.crowded = s.crowds()
+	return s, nil
 }
 
 // vectors returns the features, or coarse pixels if there are none.

@@ -15,23 +15,34 @@ func (v *Survey) Join(groups [][]string) {
 			joined[sum] = g
 		}
 	}
-	for class, old := range v.groups {
-		parts, first := subset.Partition(subset.All(len(old))), map[int]int{} // first is the first old group in each new one
-		for i, group := range old {
-			for _, image := range group {
-				if g, ok := joined[v.Sum(image)]; ok {
-					if _, met := first[g]; !met {
-						first[g] = i
-					}
-					parts.Join(i, first[g])
+	type scope struct{ group, class int }
+	var old [][]int
+	var homes []int // the class of each old group
+	sizes := make([]int, len(v.groups))
+	for class, groups := range v.groups {
+		for _, group := range groups {
+			old, homes, sizes[class] = append(old, group), append(homes, class), sizes[class]+len(group)
+		}
+		v.groups[class] = nil
+	}
+	parts, first := subset.Partition(subset.All(len(old))), map[scope]int{} // first is the first old group in each new one
+	for i, group := range old {
+		for _, image := range group {
+			if g, ok := joined[v.Sum(image)]; ok {
+				in := scope{g, homes[i]}
+				if v.stratified {
+					in.class = 0
 				}
+				if _, met := first[in]; !met {
+					first[in] = i
+				}
+				parts.Join(i, first[in])
 			}
 		}
-		merged := make([][]int, len(old))
-		for i, group := range old {
-			merged[parts.Root(i)] = append(merged[parts.Root(i)], group...)
-		}
-		v.groups[class] = slices.DeleteFunc(merged, func(group []int) bool { return group == nil })
+	}
+	for _, part := range parts.Parts(subset.All(len(old))) {
+		rarest := slices.MinFunc(subset.Pick(homes, part), func(a, b int) int { return sizes[a] - sizes[b] })
+		v.groups[rarest] = append(v.groups[rarest], slices.Concat(subset.Pick(old, part)...))
 	}
 }
 

@@ -35,6 +35,7 @@ type Survey struct {
 	signatures []duplicate.Signature // in the same order
 	brightness []uint8               // likewise
 	groups     [][][]int             // by label + 1: different images, those together that must not be torn apart
+	stratified bool                  // groups are by strata of targets, which a copy need not share with its original
 }
 
 // Twins are images with the same bytes.
@@ -102,6 +103,7 @@ func (s *Source) SurveyWith(ctx context.Context, progress func(done, total int),
 	}
 	slices.Sort(sides)
 	v.Side = sides[len(sides)/2]
+	v.stratified = s.Task != ""
 	v.findTwins(s.Images)
 	v.findCopies(s)
 	v.Join(mapped(video.Clips(len(s.Images), s.nameAndLabel), func(frames []int) []string { return mapped(frames, v.Sum) }))
@@ -142,7 +144,7 @@ func (v *Survey) findCopies(s *Source) {
 	for i, images := range v.different(s) {
 		groups := duplicate.Group(v.signatures, images)
 		copies := len(images) - len(groups)
-		if 2*copies > len(images) && i > 0 {
+		if isScene(groups, len(images)) && i > 0 {
 			if s.Task == "" { // otherwise the group has no name, and init's review reports the series
 				v.Scenes = append(v.Scenes, s.Classes[i-1])
 			}
@@ -152,6 +154,18 @@ func (v *Survey) findCopies(s *Source) {
 		}
 		v.groups = append(v.groups, groups)
 	}
+}
+
+// isScene reports whether most of a class's images look the same as many others. A few versions of each photo are only copies.
+func isScene(groups [][]int, images int) bool {
+	const versions = 8
+	frames := 0
+	for _, group := range groups {
+		if len(group) > versions || 2*len(group) > images {
+			frames += len(group) - 1
+		}
+	}
+	return 2*frames > images
 }
 
 // Sum is that of an image of the source, as [Sum] gives it; "" if it could not be read.

@@ -20,6 +20,7 @@ type Thumbnail struct {
 const (
 	Likely  = 0.95 // enough if features and labels agree
 	Certain = 0.97 // enough on its own; round objects on white all come close
+	Exact   = 0.99 // enough even among hundreds of such objects
 )
 
 // The search for a crop tries windows on a coarse grid, and refines the best one on a fine grid.

@@ -5,9 +5,11 @@ import (
 	"errors"
 	"path"
 	"slices"
+	"strings"
 
 	"pupil/internal/base/subset"
 	"pupil/internal/base/usage"
+	"pupil/internal/data/duplicate"
 	"pupil/internal/data/source"
 	"pupil/internal/data/target"
 	"pupil/internal/data/video"
@@ -90,13 +92,29 @@ func UsualQueries(images int) int {
 	return int(min(share*float64(images), most))
 }
 
-// Anchors returns for each image the one that it must follow in a split, so that no clip is divided.
+// UsualSpare is how many unlabelled images are held out beside few labels, to compare the student with its teacher. Fewer than 25 would say too little.
+func UsualSpare(unlabelled int) int {
+	const part, least, most = 8, 25, 150
+	if unlabelled < part*least {
+		return 0
+	}
+	return min(unlabelled/part, most)
+}
+
+// Anchors returns for each image the one that it must follow in a split, so that neither a clip nor the named copies of a photo are divided.
 func Anchors(images []dataset.Image) []int {
-	return video.Anchors(len(images), func(i int) (string, int) { return images[i].Name, images[i].Label })
+	name := func(i int) (string, int) { return images[i].Name, images[i].Label }
+	anchors := video.Anchors(len(images), name)
+	for _, copies := range duplicate.Named(len(images), name) {
+		for _, i := range copies {
+			anchors[i] = anchors[copies[0]]
+		}
+	}
+	return anchors
 }
 
 // ByName holds out a share of each class without reading an image. It takes up to four runs of consecutive names, since a series usually has those.
-// A clip counts as one image.
+// A clip counts as one image, and so do the named copies of a photo.
 func ByName(s *dataset.Source, share float64) (train, held []dataset.Image) {
 	counts, seen := map[int]int{}, map[int]int{}
 	labels, targets := make([]int, len(s.Images)), make([]string, len(s.Images))
@@ -123,6 +141,50 @@ func ByName(s *dataset.Source, share float64) (train, held []dataset.Image) {
 	}
 	for i, image := range s.Images {
 		if out[anchors[i]] {
+			held = append(held, image)
+		} else {
+			train = append(train, image)
+		}
+	}
+	return train, held
+}
+
+// ByChecksum holds out up to count images, those with the lowest checksums first. It keeps clips, named copies and the given groups of checksums whole,
+// and never holds out a group that has other images too. An image with the checksum "" stays.
+func ByChecksum(images []dataset.Image, sums []string, groups [][]string, count int) (train, held []dataset.Image) {
+	units, first, tied := subset.Partition(subset.All(len(images))), map[string]int{}, make([]bool, len(images))
+	for i, anchor := range Anchors(images) {
+		units.Join(i, anchor)
+		if j, known := first[sums[i]]; known && sums[i] != "" {
+			units.Join(i, j)
+		} else {
+			first[sums[i]], tied[i] = i, sums[i] == ""
+		}
+	}
+	for _, group := range groups {
+		var members []int
+		for _, sum := range group {
+			if i, known := first[sum]; known {
+				members = append(members, i)
+			}
+		}
+		for _, i := range members {
+			units.Join(i, members[0])
+			tied[i] = tied[i] || len(members) < len(group)
+		}
+	}
+	parts, out := units.Parts(subset.All(len(images))), make([]bool, len(images))
+	slices.SortStableFunc(parts, func(a, b []int) int { return strings.Compare(sums[a[0]], sums[b[0]]) })
+	for _, part := range parts {
+		if len(part) <= count && !slices.Contains(subset.Pick(tied, part), true) {
+			count -= len(part)
+			for _, i := range part {
+				out[i] = true
+			}
+		}
+	}
+	for i, image := range images {
+		if out[i] {
 			held = append(held, image)
 		} else {
 			train = append(train, image)
