@@ -128,8 +128,13 @@ func (c *checking) summary(r *check.Result) string {
 	for _, line := range gist {
 		lines = append(lines, "  "+line)
 	}
-	if len(gist) == 0 {
+	switch unchecked := r.Unchecked(); {
+	case len(gist) == 0 && unchecked == "":
 		lines = append(lines, "  no problems found")
+	case len(gist) == 0:
+		lines = append(lines, "  no duplicates, series or images of poor quality; "+unchecked)
+	case unchecked != "":
+		lines = append(lines, "  "+unchecked)
 	}
 	if outlook := r.AccuracyText(); outlook != "" {
 		lines = append(lines, outlook)
@@ -149,7 +154,7 @@ func (c *checking) summary(r *check.Result) string {
 	}
 	if c.page != "" {
 		lines = append(lines, "Open "+plain.Text(c.page)+" to see the images.")
-	} else if len(gist) > 0 {
+	} else if len(gist) > len(r.Problems) {
 		lines = append(lines, "Use --html report.html to see the images, or --json to list all findings.")
 	}
 	return strings.Join(lines, "\n") + "\n"

@@ -50,6 +50,9 @@ type Result struct {
 	SameClasses []SameClasses `json:"same_classes"`
 	Accuracy    *Accuracy     `json:"accuracy,omitempty"`
 
+	Problems      []string `json:"problems,omitempty"` // of the labels as a whole, such as that all are empty
+	LabelsChecked bool     `json:"labels_checked"`     // wrong labels or missed objects were looked for
+
 	// Where the labels are not classes. Classes are then the tags, or the values of the bins.
 	Task  string      `json:"task,omitempty"`
 	Score *task.Score `json:"score,omitempty"` // of a linear head, cross-validated; it replaces Accuracy
@@ -157,8 +160,11 @@ func (c Config) run(ctx context.Context, opened parts) (*Result, error) {
 	for _, text := range r.remarks {
 		note(text)
 	}
-	r.Notes = notes
-	r.Model = name
+	r.Notes, r.Model = notes, name
+	r.Problems, r.LabelsChecked = all.uninformative(), r.searched(review.Label)
+	if c.Labels != dataset.LabelsNone {
+		r.Problems = append(r.Problems, all.unread(opened)...)
+	}
 	return r, nil
 }
 

@@ -25,7 +25,7 @@ func (c Config) addMissed(ctx context.Context, model *weights.Model, r *Result) 
 	const usualSize = 448
 	all := r.from
 	labelled := subset.Where(len(all.Pictures), func(i int) bool { return all.Pictures[i].Target != "" })
-	if len(labelled) == 0 || len(all.Classes) == 0 {
+	if len(labelled) == 0 || len(all.Classes) == 0 || all.sameness(subset.Pick(all.Pictures, labelled)) != "" {
 		return nil
 	}
 	spec := extract.Choose(model, c.Model, all.side, true)

@@ -15,6 +15,8 @@ import (
 func (r *Result) Subject() string {
 	text := plural.Count(r.Pictures, "image")
 	switch {
+	case len(r.Classes) == 0 && r.Task != "" && r.Unlabelled < r.Pictures:
+		text += " with empty labels"
 	case len(r.Classes) == 0:
 		text += " without labels"
 	case r.Task == target.Tags:
@@ -39,6 +41,9 @@ func (r *Result) Subject() string {
 func (r *Result) Highlights() (lines []string) {
 	add := func(format string, args ...any) {
 		lines = append(lines, plain.Short(plain.Text(fmt.Sprintf(format, args...))))
+	}
+	for _, problem := range r.Problems {
+		add("%s", problem)
 	}
 	const most = 3 // pairs of classes that are named
 	for _, same := range r.SameClasses[:min(most, len(r.SameClasses))] {

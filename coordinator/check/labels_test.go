@@ -1,0 +1,60 @@
+package check_test
+
+import (
+	"fmt"
+	"image"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"pupil/coordinator/check"
+	"pupil/internal/task"
+	"pupil/internal/tools/testfile"
+	"pupil/internal/tools/testscene"
+)
+
+type noProgress struct{}
+
+func (noProgress) Set(int, int) {}
+func (noProgress) Close()       {}
+
+// TestUselessLabels: labels that say nothing are a problem for every task, and labels that were not checked are never called fine.
+func TestUselessLabels(t *testing.T) {
+	black := string(testfile.PNG(t, image.NewGray(image.Rect(0, 0, 32, 32))))
+	for name, c := range map[string]struct{ task, folder, file, label, cell, want string }{
+		"empty boxes": {"boxes", "images", "labels/%s.txt", "", "", "all 6 labels are empty"},
+		"no task":     {"", "images", "labels/%s.txt", "", "", "empty"},
+		"boxes":       {"boxes", "images", "labels/%s.txt", "0 0.5 0.5 0.3 0.3\n", "", ""},
+		"empty masks": {"masks", "images", "masks/%s.png", black, "", "all 6 labels show only"},
+		"one tag":     {"tags", ".", "", "", "sea;sky", "all 6 labels are the same"},
+		"one class":   {"", "good", "", "", "", `all 6 labels are "good"`},
+	} {
+		root, table := t.TempDir(), "file,label\n"
+		for i := range 6 {
+			stem := fmt.Sprintf("%c", 'a'+i)
+			testfile.Write(t, filepath.Join(root, c.folder, stem+".png"), testscene.View{Scene: i, Side: 32}.PNG(t))
+			if table += stem + ".png," + c.cell + "\n"; c.file != "" {
+				testfile.Write(t, filepath.Join(root, fmt.Sprintf(c.file, stem)), []byte(c.label))
+			}
+		}
+		if c.cell != "" {
+			testfile.Write(t, filepath.Join(root, "labels.csv"), []byte(table))
+		} else if c.task == "boxes" {
+			testfile.Write(t, filepath.Join(root, "classes.txt"), []byte("dent\n"))
+		}
+		r, err := check.Run(t.Context(), check.Config{
+			Pictures: root, Task: c.task, Model: check.None, Notice: func(string) {}, Progress: func(string, string) task.Progress { return noProgress{} },
+		})
+		if err != nil {
+			t.Errorf("%s: %v", name, err)
+			continue
+		}
+		gist := strings.Join(r.Highlights(), "\n")
+		if !strings.Contains(gist, c.want) || (gist == "") != (c.want == "") || r.LabelsChecked || r.Unchecked() == "" {
+			t.Errorf("%s: %q, %q", name, gist, r.Unchecked())
+		}
+		if err := r.Close(); err != nil {
+			t.Error(err)
+		}
+	}
+}
