@@ -9,6 +9,7 @@ import (
 
 	"pupil/internal/task/classes"
 	"pupil/internal/tools/testfile"
+	"pupil/internal/tools/testscene"
 	"pupil/worker/student"
 )
 
@@ -116,5 +117,26 @@ func TestClassifyRefuses(t *testing.T) {
 		if err := run(); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
+	}
+}
+
+// A head for one class flags what is unlike it, also in an exported file.
+func TestSingleClassHead(t *testing.T) {
+	files := map[string][]byte{}
+	for i := range 24 {
+		files[fmt.Sprintf("good/%d.png", i)] = testscene.View{X: 0.002 * float64(i), Side: 28}.PNG(t)
+	}
+	model := copied(t)
+	if text, _, err := perform(fitHeadCommand(), nil, model, album(t, files)); err != nil || !strings.Contains(text, "small defects") {
+		t.Fatalf("%s, %v", text, err)
+	}
+	for data, none := range map[string]bool{string(testscene.View{X: 0.021, Side: 28}.PNG(t)): false, string(square(t, 3)): true} {
+		text, _, err := perform(classifyCommand(), []byte(data), model, "-", "--json")
+		if err != nil || strings.Contains(text, `"none":true`) != none || !strings.Contains(text, `"good"`) {
+			t.Errorf("%s, %v", text, err)
+		}
+	}
+	if _, _, err := perform(exportCommand(), nil, model, "--novelty", "class", "--out", filepath.Join(t.TempDir(), "good.onnx")); err != nil {
+		t.Error(err)
 	}
 }

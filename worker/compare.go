@@ -37,6 +37,9 @@ func (j *evalRequest) compareRun(cmd *cobra.Command, opened *setup.Job, trained 
 	if test == nil {
 		return config.Usagef("the run's job has no dataset.test; give the run's student folder instead, with --train and --test")
 	}
+	if len(test.Manifest().Classes) == 0 && opened.Spec.FitsHead() {
+		return config.Usagef("the run's held-out images have no labels; give the run's student folder instead, with --train and --test")
+	}
 	m, err := student.Load(cmd.Context(), trained)
 	if err != nil {
 		return err

@@ -10,7 +10,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"pupil/internal/base/plural"
 	"pupil/internal/base/subset"
 	"pupil/internal/cli/config"
 	"pupil/internal/data/target"
@@ -40,6 +39,7 @@ func fitHeadCommand() *cobra.Command {
 			"Some images are held out to measure accuracy, and the head is then refitted on all of them. Images that the\n" +
 			"student was trained on are not used for measuring; if there are no others, the run's held-out images are used.\n" +
 			"An existing classifier is kept if it does better on the same images.\n\n" +
+			"With only one class, such as good parts, the head marks images that are unlike these as \"none of these\".\n\n" +
 			"For tags or a number (see --task), it fits a ridge regression instead. Leave-one-out cross-validation gives its\n" +
 			"score, and sets the tags' thresholds or the width of the ranges.\n\n" +
 			"--out FOLDER/ writes a copy of the model with the head, which all commands can open, even offline. Any other\n" +
@@ -97,9 +97,8 @@ func (f *fitting) run(cmd *cobra.Command, from string, args []string) error {
 			return err
 		}
 	}
-	if len(set.Classes) < 2 {
-		return config.Usagef("the images have %s, but a head needs two or more; put each class in its own folder, or use --labels",
-			plural.Count(len(set.Classes), "class"))
+	if len(set.Classes) == 0 {
+		return config.Usagef("the images have no classes; put each class in its own folder, even if there is only one, or use --labels")
 	}
 	if set, err = onlyLabelled(cmd, set); err != nil {
 		return err
@@ -120,7 +119,9 @@ func (f *fitting) run(cmd *cobra.Command, from string, args []string) error {
 		Probe: f.config, Holdout: f.holdout, Threads: f.threads,
 		Stream: student.StreamConfig{Batch: f.batch, Threads: f.threads, SkipBroken: true},
 	})
-	if err != nil {
+	if errors.Is(err, student.ErrSingle) {
+		return config.Usagef("the images have 1 class, %q: %v; add more, or a second class", set.Classes[0], err)
+	} else if err != nil {
 		return err
 	}
 	summary := summarise(fit, features, set.Classes)

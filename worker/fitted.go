@@ -7,6 +7,7 @@ import (
 	"text/tabwriter"
 
 	"pupil/internal/base/plural"
+	"pupil/internal/novelty"
 	"pupil/worker/student"
 	"pupil/worker/student/verdict"
 )
@@ -34,6 +35,8 @@ type fitted struct {
 
 	Lost []string `json:"lost,omitempty"` // classes that only the previous classifier has
 
+	Novelty bool `json:"novelty"` // the head marks images of something else
+
 	published bool // no run has trained the model, so the user's images are new to it
 }
 
@@ -48,7 +51,7 @@ type fittedClass struct {
 func summarise(f *student.Fit, features student.Features, classes []string) *fitted {
 	s := &fitted{
 		Images: len(features.Labels), Cached: features.Cached, Loss: f.Loss, Converged: f.Converged, C: f.C, From: f.From, Seen: f.Seen,
-		HeldOut: len(f.Held.Labels), Classes: make([]fittedClass, len(classes)),
+		HeldOut: len(f.Held.Labels), Classes: make([]fittedClass, len(classes)), Novelty: f.Head.Detector != nil,
 	}
 	for i, name := range classes {
 		s.Classes[i].Name = name
@@ -121,8 +124,14 @@ func (s *fitted) sentences() (out []string) {
 	case s.Seen != nil && *s.Seen > 0:
 		add("the student was trained on %d of the images, so those cannot measure its accuracy on new ones", *s.Seen)
 	}
-	if s.Accuracy == nil {
+	if len(s.Classes) == 1 {
+		add("with one class, the head only marks images that are unlike these as \"none of these\", and about 5%% of ordinary ones too. " +
+			"It misses many small defects: try it on some, and train with a class for them once you have a few")
+	} else if s.Accuracy == nil {
 		add("the accuracy on new images is unknown, since none were held out")
+	}
+	if !s.Novelty {
+		add("the head cannot tell images of something else (\"none of these\"): that takes %d different images", novelty.LeastImages)
 	}
 	if !s.Converged {
 		add("the fit did not converge; raise --iterations")

@@ -67,7 +67,7 @@ func datasetFields() []Field {
 		},
 		{
 			Path: "dataset.test", Type: TypeLocation, Default: `""`,
-			Meaning: "Labelled held-out images.",
+			Meaning: "Held-out images. With teacher.head, unlabelled ones measure how often the student agrees with the teacher.",
 		},
 		{
 			Path: "dataset.refit", Type: TypeBoolean, Default: "false",

@@ -73,6 +73,10 @@ type CrossValidation struct {
 	Untrained float64 `json:"untrained"` // the student before its first step
 
 	Learned float64 `json:"learned"` // share of the labels that the trained student gets right, which is not accuracy
+
+	// Agreement is the share of Compared unlabelled held-out images for which the student gives the answer of the teacher's head.
+	Agreement float64 `json:"agreement,omitempty"`
+	Compared  int     `json:"compared,omitempty"` // 0: none were held out
 }
 
 // Text is the accuracy for a reader; "" without one.

@@ -7,12 +7,14 @@ import (
 	"pupil/internal/base/random"
 	"pupil/internal/base/subset"
 	"pupil/internal/kernel"
+	"pupil/internal/kernel/vector"
 )
 
 // How many images Fit needs, and how many it uses.
 const (
 	LeastImages = 20
 	MostImages  = 2000
+	FewestNew   = 5 // that count as Evidence
 )
 
 const (
@@ -24,33 +26,83 @@ const (
 	iterations  = 4
 )
 
-// Fit finds the subspace of the known features [images, width], and sets the limit from held-out images of the same kind. With few held-out images,
-// cross-validation on the known ones gives a lower bound for the limit. Fit returns nil if the images are too few or all the same.
+// Evidence is what says how new images score. All of it is features [images, width], and any may be missing.
+//
+// Cross-validation on the known images cannot say that for a network that was trained on them. One that has learned a few by heart gives each features of
+// its own, so that they score up to 70% higher than new images, and higher than most strange ones.
+type Evidence struct {
+	HeldOut  []float32 // of new images of the known kind
+	Unsorted []float32 // of new images, most of which are of that kind
+	Initial  []float32 // of the known images, from the pretrained network that the training started from
+}
+
+// Fit is [FitWith] for held-out images alone.
 func Fit(known, heldOut []float32, width int) *Detector {
+	return FitWith(known, width, Evidence{HeldOut: heldOut})
+}
+
+// FitWith finds the subspace of the known features [images, width], and sets the limit from held-out images of the same kind. With few of these,
+// cross-validation on the known ones gives a lower bound for the limit, which the evidence corrects. It returns nil if the images are too few or all
+// the same.
+func FitWith(known []float32, width int, e Evidence) *Detector {
 	n := len(known) / width
 	if n < LeastImages {
 		return nil
 	}
-	var rows [][]float32
-	for _, i := range random.New(random.PurposeNovelty).Perm(n)[:min(n, MostImages)] { // shuffled, so that no fold coincides with a class
-		rows = append(rows, known[i*width:][:width])
-	}
+	rows := shuffled(known, width)
 	d := subspace(rows, width)
 	if d == nil {
 		return nil
 	}
-	scores, limit := d.Scores(heldOut), rounding*math.Sqrt(math.Sqrt(squares(known)/float64(n)))
+	scores, own := d.Scores(e.HeldOut), outOfFold(rows, width)
+	limit := rounding * math.Sqrt(math.Sqrt(squares(known)/float64(n)))
 	if len(scores) >= LeastImages {
 		limit = max(limit, quantile(scores))
 	}
-	if len(scores) < manyHeldOut {
-		limit = max(limit, quantile(outOfFold(rows, width)))
+	if d.typical = vector.Median(own); len(scores) < manyHeldOut {
+		estimate := quantile(own) * d.correction(e)
+		if unsorted := d.Scores(e.Unsorted); len(unsorted) >= LeastImages { // strange ones among them can only raise their quantile
+			estimate = min(estimate, quantile(unsorted))
+		}
+		limit = max(limit, estimate)
 	}
 	d.Limit = limit
 	if d.check() != nil {
 		return nil
 	}
 	return d
+}
+
+// correction is the factor between the limit of cross-validation and that of new images. The medians of the scores differ by more than their upper
+// tails do, hence the powers; docs/unknown.md has the trials. The detector's limit must still be 1.
+func (d *Detector) correction(e Evidence) float64 {
+	const lowest = 0.7
+	fresh := d.Scores(slices.Concat(e.HeldOut, e.Unsorted))
+	switch {
+	case d.typical == 0:
+	case len(fresh) >= FewestNew:
+		return min(1, max(lowest, math.Pow(vector.Median(fresh)/d.typical, 0.75)))
+	case len(e.Initial) >= LeastImages*d.Width:
+		return min(1, max(lowest, math.Sqrt(vector.Median(outOfFold(shuffled(e.Initial, d.Width), d.Width))/d.typical)))
+	}
+	return 1
+}
+
+// Inherit takes over the limit of a detector that was just fitted to the same network, a few steps of training earlier and with held-out images. The
+// limit rises as much as the known images' scores have.
+func (d *Detector) Inherit(earlier *Detector) {
+	if d.Limit = earlier.Limit; earlier.typical > 0 {
+		d.Limit *= max(1, d.typical/earlier.typical)
+	}
+}
+
+// shuffled returns up to MostImages rows, in an order in which no fold coincides with a class.
+func shuffled(features []float32, width int) (rows [][]float32) {
+	n := len(features) / width
+	for _, i := range random.New(random.PurposeNovelty).Perm(n)[:min(n, MostImages)] {
+		rows = append(rows, features[i*width:][:width])
+	}
+	return rows
 }
 
 // quantile returns the score that new images stay within with the probability passing. It returns 0 without scores.

@@ -17,11 +17,13 @@ import (
 	"pupil/internal/kernel/vector"
 )
 
-// Detector scores features. It is immutable.
+// Detector scores features. It is immutable once it is in use.
 type Detector struct {
 	Width int
 	Basis []float32 // [Width, Rank]
 	Limit float64
+
+	typical float64 // median residual of the known images, by cross-validation; 0: the detector was not fitted here
 }
 
 // Exported models compute the score too: they multiply the residual by (|x|² + Epsilon)^Power.

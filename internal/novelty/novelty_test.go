@@ -171,3 +171,32 @@ func TestDamagedFile(t *testing.T) {
 		}
 	}
 }
+
+// A network that has learned its images by heart scatters them more than new ones. Any evidence of how new ones score keeps the limit from following that.
+func TestLearnedByHeart(t *testing.T) {
+	const learned, usual, strange = 0.27, 0.2, 0.3
+	for name, c := range map[string]struct {
+		evidence novelty.Evidence
+		catches  bool
+	}{
+		"none":                 {novelty.Evidence{}, false},
+		"a few held-out ones":  {novelty.Evidence{HeldOut: cloud(1, 2, 10, usual)}, true},
+		"unsorted, with junk":  {novelty.Evidence{Unsorted: slices.Concat(cloud(1, 2, 50, usual), cloud(2, 3, 8, usual))}, true},
+		"the initial features": {novelty.Evidence{Initial: cloud(1, 1, 50, usual)}, true},
+	} {
+		d := novelty.FitWith(cloud(1, 1, 50, learned), width, c.evidence)
+		if own, other := passing(d, cloud(1, 4, 500, usual)), passing(d, cloud(1, 5, 500, strange)); own < 0.85 || (other < 0.7) != c.catches {
+			t.Errorf("%s: %v of the known kind pass, and %v of the others", name, own, other)
+		}
+	}
+}
+
+// A refitted network keeps the limit that held-out images have set, unless all its scores have risen.
+func TestInherit(t *testing.T) {
+	measured := novelty.Fit(cloud(1, 1, 200, 0.3), cloud(1, 2, 200, 0.2), width)
+	same, wider := novelty.Fit(cloud(1, 1, 200, 0.3), nil, width), novelty.Fit(cloud(1, 1, 200, 0.45), nil, width)
+	same.Inherit(measured)
+	if wider.Inherit(measured); same.Limit != measured.Limit || wider.Limit < 1.5*measured.Limit {
+		t.Errorf("the limit %v became %v and %v", measured.Limit, same.Limit, wider.Limit)
+	}
+}

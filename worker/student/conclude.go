@@ -60,6 +60,7 @@ func (e *evaluation) conclude(ctx context.Context, m *Model, present *Classifier
 	}
 	f.Classifier.Range = verdict.Range(f)
 	r.Classifier, r.Verdict = new(f.Classifier), verdict.Of(f)
+	e.noteNovelty(r.Verdict)
 	return nil
 }
 

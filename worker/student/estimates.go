@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"pupil/coordinator/wire"
+	"pupil/internal/base/subset"
 	"pupil/internal/learn/fewshot"
 	"pupil/worker/student/verdict"
 )
@@ -35,7 +36,57 @@ func (e *evaluation) addEstimates(ctx context.Context, m *Model, c *Classifier, 
 		return err
 	}
 	v.Learned, f.Classifier.CrossValidated = float64(Right(c.Guesses(own), own, e.classes))/float64(len(own.Labels)), v
+	if err := e.addAgreement(ctx, m, c, v); err != nil {
+		return fmt.Errorf("compare the student with its teacher: %w", err)
+	}
 	return e.estimateConfidence(ctx, m, c, v)
+}
+
+// addAgreement counts how often the student gives its teacher's answer for the unlabelled images that were held out.
+func (e *evaluation) addAgreement(ctx context.Context, m *Model, c *Classifier, v *wire.CrossValidation) error {
+	own, err := e.spared(ctx, m)
+	if err != nil || len(own.Labels) == 0 {
+		return err
+	}
+	a, err := AnswersOf(ctx, e.job, LookConfig{Threads: e.Threads, Cache: e.Cache})
+	if err != nil {
+		return err
+	}
+	theirs, err := e.headFeatures(ctx, e.spare)
+	if err != nil {
+		return err
+	}
+	answers, same := map[string]string{}, 0
+	for i, guess := range (&Classifier{Classes: e.classes, head: a.Head}).Guesses(theirs) {
+		answers[theirs.Sums[i]] = guess.Class
+	}
+	for i, guess := range c.Guesses(own) {
+		if answers[own.Sums[i]] == guess.Class {
+			same++
+		}
+	}
+	v.Compared, v.Agreement = len(own.Labels), float64(same)/float64(len(own.Labels))
+	return nil
+}
+
+// spared returns the trained student's features of the unlabelled held-out images that are no training images too.
+func (e *evaluation) spared(ctx context.Context, m *Model) (Features, error) {
+	if e.spare == nil {
+		return Features{}, nil
+	}
+	if e.spareFeatures == nil {
+		sums, err := e.job.Data.Known(ctx)
+		if err != nil {
+			return Features{}, err
+		}
+		f, err := e.features(ctx, m, e.spare, e.plan.Teacher.Test)
+		if err != nil {
+			return f, err
+		}
+		trained := NewKnown(sums)
+		e.spareFeatures = new(f.Pick(subset.Where(len(f.Sums), func(i int) bool { return !trained.Has(f.Sums[i]) })))
+	}
+	return *e.spareFeatures, nil
 }
 
 // crossValidate measures heads on the features of two networks that have not learned the labels: the teacher, and the student before its first step.

@@ -10,6 +10,7 @@ import (
 	"pupil/coordinator/wire"
 	"pupil/internal/data/exemplar"
 	"pupil/internal/featurecache"
+	"pupil/internal/novelty"
 	"pupil/internal/task"
 	"pupil/internal/task/comparison"
 	"pupil/internal/task/tasks"
@@ -247,6 +248,7 @@ type evaluation struct {
 	network string           // that is being measured, for Progress
 	classes []string         // of the training images
 	test    *dataset.Dataset // nil: there is none
+	spare   *dataset.Dataset // in place of test, if the held-out images have no labels but the teacher's answers
 	labels  []int            // of the held-out images, by their numbers; -1: the training images have no such class
 	missing []string         // classes of the held-out images that the training images lack
 	known   int              // held-out images that are training images, too
@@ -257,6 +259,10 @@ type evaluation struct {
 
 	measuredStep int // see wire.Classifier
 
+	spareFeatures *Features         // the student's, once they are computed
+	detector      *novelty.Detector // that this evaluation has fitted to the measured student; nil: none
+	noveltyNote   string            // why that is missing or rough; "": it is neither
+
 	model              *Model   // of the teacher, once it is open
 	teacher, untrained *float64 // accuracies that the student's is compared with
 	taught             bool     // the teacher's is that of its logits
@@ -265,7 +271,9 @@ type evaluation struct {
 func newEvaluation(ctx context.Context, j *setup.Job, c EvaluateConfig) (e *evaluation, err error) {
 	e = &evaluation{EvaluateConfig: c, job: j, classes: j.Data.Manifest().Classes}
 	e.plan = j.Spec.Evaluate.Plan(len(e.classes))
-	e.test, err = j.OpenTest(ctx)
+	if e.test, err = j.OpenTest(ctx); e.test != nil && len(e.test.Manifest().Classes) == 0 && j.Spec.FitsHead() && j.Task == tasks.Default {
+		e.test, e.spare = nil, e.test
+	}
 	return e, err
 }
 
@@ -371,11 +379,11 @@ func (e *evaluation) features(ctx context.Context, m *Model, d *dataset.Dataset,
 	c := e.stream(ctx, m)
 	m.Cache = e.Cache
 	set := images.FromDataset(d, limit).As(e.classes)
-	if e.job.Spec.FitsHead() { // whose images may nearly all be without a label
+	if e.job.Spec.FitsHead() && d != e.spare { // whose images may nearly all be without a label
 		set = set.Labelled()
 	}
 	kind := "training"
-	if d == e.test {
+	if d == e.test || d == e.spare {
 		kind = "held-out"
 	}
 	c.Progress = func(done int) { e.report("%d %s images", done, kind) }
@@ -383,7 +391,9 @@ func (e *evaluation) features(ctx context.Context, m *Model, d *dataset.Dataset,
 		c.Progress = func(done int) { e.report("%d of %d %s images", done, set.Count, kind) }
 	}
 	f, err := m.Collect(ctx, set, c)
-	e.cached += f.Cached
+	if e.cached += f.Cached; d == e.spare {
+		return f, err
+	}
 	return f.Labelled(), err
 }
 
@@ -436,7 +446,7 @@ func (e *evaluation) teacherWithHead(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	test, err := e.headFeatures(ctx)
+	test, err := e.headFeatures(ctx, e.test)
 	if test = test.Pick(e.unknown(test)); err != nil || len(test.Labels) == 0 {
 		return err
 	}

@@ -59,7 +59,9 @@ func (m *Model) Fit(ctx context.Context, f Features, classes []string, c FitConf
 	if err != nil && !errors.Is(err, ErrNoTraining) {
 		return nil, err
 	}
-	out.Why = err
+	if out.Why = err; len(classes) == 1 {
+		return out, out.fitSingle(m, f, classes[0], training)
+	}
 	fit, err := out.hold(ctx, m, f, classes, c, training)
 	if err != nil {
 		return nil, err
@@ -99,6 +101,24 @@ func (m *Model) Fit(ctx context.Context, f Features, classes []string, c FitConf
 	}
 	out.Head, out.Loss, out.Converged = h, p.Loss, p.Converged
 	return out, nil
+}
+
+// ErrSingle says that the images of a single class do not suffice for a head. Test for it with errors.Is.
+var ErrSingle = fmt.Errorf("a head for one class only flags what is unlike it, and needs %d different images for that", novelty.LeastImages)
+
+// fitSingle makes the head of a single class. It always names that class, so its detector is all that it knows.
+func (o *Fit) fitSingle(m *Model, f Features, class string, t *Training) error {
+	d := novelty.Fit(f.Values, nil, f.Width)
+	if d == nil {
+		return ErrSingle
+	}
+	if t != nil {
+		o.Seen = new(t.Images.Count(f.Sums))
+	}
+	o.Converged, o.Head = true, &Head{
+		Classes: []string{class}, Width: f.Width, Weights: make([]float32, f.Width), Bias: []float32{0}, Student: m.Digest, Fitted: NewKnown(f.Sums), Detector: d,
+	}
+	return nil
 }
 
 // hold sets images aside that can judge a classifier, and returns those that it may learn from: a share of the given ones that the

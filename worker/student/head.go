@@ -89,7 +89,7 @@ func (p *LinearProbe) unscaled(i int) (weights []float64, intercept float64) {
 // check lists what no head may have.
 func (h *Head) check() error {
 	k := len(h.Classes)
-	if k < 1 || k < 2 && h.task == nil || len(h.Bias) != k || h.Width < 1 || len(h.Weights) != k*h.Width {
+	if k < 1 || k < 2 && h.task == nil && h.Detector == nil || len(h.Bias) != k || h.Width < 1 || len(h.Weights) != k*h.Width {
 		return fmt.Errorf("%w: it has %d classes, %d weights of %d features and %d biases", ErrHead, k, len(h.Weights), h.Width,
 			len(h.Bias))
 	}

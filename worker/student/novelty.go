@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"pupil/coordinator/wire"
 	"pupil/internal/novelty"
 	"pupil/internal/task/tasks"
 	"pupil/storage"
@@ -68,7 +69,13 @@ func (e *evaluation) keepDetector(ctx context.Context, m *Model, c *Classifier, 
 			return err
 		}
 	}
-	switch d := novelty.Fit(training.Values, test.Values, training.Width); {
+	evidence, err := e.evidence(ctx, m, training, test)
+	if err != nil {
+		return err
+	}
+	d := novelty.FitWith(training.Values, training.Width, evidence)
+	e.detector, e.noveltyNote = d, noveltyWarning(d, len(training.Labels))
+	switch {
 	case d == nil:
 		return nil
 	case c.Own():
@@ -76,6 +83,46 @@ func (e *evaluation) keepDetector(ctx context.Context, m *Model, c *Classifier, 
 	default:
 		c.head.Detector = d
 		return c.head.Save(ctx, m.Folder, HeadFile)
+	}
+}
+
+// fewFamiliar is the number of training images up to which a network learns them by heart, and a detector's limit is uncertain.
+const fewFamiliar = 200
+
+// evidence gathers what says how new images score. It runs the initial network only where nothing else does.
+func (e *evaluation) evidence(ctx context.Context, m *Model, training, test Features) (novelty.Evidence, error) {
+	spare, err := e.spared(ctx, m)
+	found, s := novelty.Evidence{HeldOut: test.Values, Unsorted: spare.Values}, e.job.Spec.Student
+	if err != nil || len(test.Labels)+len(spare.Labels) >= novelty.FewestNew || len(training.Labels) > fewFamiliar || s.Init == "" || s.Continues {
+		return found, err
+	}
+	initial, err := e.openUntrained(ctx)
+	if err != nil {
+		return found, err
+	}
+	f, err := e.familiarFeatures(ctx, initial)
+	found.Initial = f.Values
+	return found, err
+}
+
+// noveltyWarning warns of a detector that is missing, or was fitted to few images. It returns "" for any other.
+func noveltyWarning(d *novelty.Detector, images int) string {
+	switch {
+	case d == nil && images < novelty.LeastImages:
+		return fmt.Sprintf("It cannot tell images of something else (\"none of these\"): that takes %d training images, and it has %d.", novelty.LeastImages, images)
+	case d == nil:
+		return "It cannot tell images of something else (\"none of these\"), because its training images all have the same features."
+	case images <= fewFamiliar:
+		return fmt.Sprintf("With %d training images, \"none of these\" may miss many images of something else: try worker predict on some, "+
+			"and lower --max-novelty or add training images if it does.", images)
+	}
+	return ""
+}
+
+// noteNovelty adds that warning to a verdict.
+func (e *evaluation) noteNovelty(v *wire.Verdict) {
+	if e.noveltyNote != "" {
+		v.Findings, v.Brief = append(slices.Clip(v.Findings), e.noveltyNote), append(slices.Clip(v.Brief), e.noveltyNote)
 	}
 }
 

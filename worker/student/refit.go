@@ -80,10 +80,6 @@ func (e *evaluation) calibrateFinal(ctx context.Context, final, measured *Model)
 	if err != nil {
 		return err
 	}
-	calibrated, err := measured.OwnDetector(ctx)
-	if err != nil {
-		return err
-	}
 	e.report("its novelty detector")
 	training, err := e.familiarFeatures(ctx, final)
 	if err != nil {
@@ -99,8 +95,8 @@ func (e *evaluation) calibrateFinal(ctx context.Context, final, measured *Model)
 	if d == nil {
 		return nil
 	}
-	if calibrated != nil {
-		d.Limit = max(d.Limit, calibrated.Limit)
+	if e.detector != nil {
+		d.Inherit(e.detector)
 	}
 	return final.saveDetector(ctx, d)
 }

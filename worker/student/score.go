@@ -63,7 +63,11 @@ func (e *evaluation) scoreTargets(ctx context.Context, folder storage.Bucket, r 
 		r.Score = &score
 		return err
 	}
-	f := verdict.Scores{Known: e.known}
+	review, err := e.job.Data.Review(ctx, e.test)
+	if err != nil {
+		return err
+	}
+	f := verdict.Scores{Known: e.known, Leaked: review.Leaked}
 	if m != final {
 		f.MeasuredStep = m.Config.Provenance.Step
 	}
@@ -82,7 +86,9 @@ func (e *evaluation) scoreTargets(ctx context.Context, folder storage.Bucket, r 
 	if r.Costs, err = e.costs(m); err != nil {
 		return err
 	}
-	return e.equip(ctx, final, m, c, calibration, test)
+	err = e.equip(ctx, final, m, c, calibration, test)
+	e.noteNovelty(r.Verdict)
+	return err
 }
 
 // examples returns the classifier's logits for some images that have targets.
@@ -150,7 +156,7 @@ func (e *evaluation) teacherExamples(ctx context.Context, heldOut bool) ([]task.
 	if err != nil {
 		return nil, err
 	}
-	test, err := e.headFeatures(ctx)
+	test, err := e.headFeatures(ctx, e.test)
 	if err != nil {
 		return nil, err
 	}

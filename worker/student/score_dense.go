@@ -29,7 +29,11 @@ func (e *evaluation) scoreMaps(ctx context.Context, final, m *Model, c *Classifi
 	if err != nil {
 		return err
 	}
-	f := verdict.Maps{Task: r.Task, Known: e.known}
+	review, err := e.job.Data.Review(ctx, e.test)
+	if err != nil {
+		return err
+	}
+	f := verdict.Maps{Task: r.Task, Known: e.known, Leaked: review.Leaked}
 	if m != final {
 		f.MeasuredStep = m.Config.Provenance.Step
 	}

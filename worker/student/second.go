@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"pupil/coordinator/wire"
+	"pupil/storage/dataset"
 	"pupil/worker/setup"
 )
 
@@ -58,18 +59,18 @@ func (x *Looker) computeBoth(ctx context.Context, numbers []int, done func(image
 }
 
 // headFeatures computes the head's input for the held-out images.
-func (e *evaluation) headFeatures(ctx context.Context) (f Features, err error) {
+func (e *evaluation) headFeatures(ctx context.Context, held *dataset.Dataset) (f Features, err error) {
 	teacher, err := e.openTeacher()
 	if err != nil {
 		return f, err
 	}
-	if f, err = e.features(ctx, teacher, e.test, e.plan.Teacher.Test); err != nil || e.job.Second == nil {
+	if f, err = e.features(ctx, teacher, held, e.plan.Teacher.Test); err != nil || e.job.Second == nil {
 		return f, err
 	}
 	if teacher, err = extractingTeacher(e.job.Second, e.Cache); err != nil {
 		return f, err
 	}
-	second, err := e.features(ctx, teacher, e.test, e.plan.Teacher.Test)
+	second, err := e.features(ctx, teacher, held, e.plan.Teacher.Test)
 	if err != nil {
 		return f, err
 	}

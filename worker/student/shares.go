@@ -99,6 +99,9 @@ func (e *evaluation) passes(ctx context.Context, finalState, measuredState *nn.S
 		}
 		measure(trained, e.plan.Student)
 	}
+	for _, m := range []*Model{teacher, second, trained} {
+		add(m, e.spare, e.plan.Teacher.Test, false)
+	}
 	if len(e.classes) > 0 && (e.test == nil || j.Spec.FitsHead()) {
 		add(trained, j.Data, novelty.MostImages, false)
 	}

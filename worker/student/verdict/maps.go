@@ -17,6 +17,7 @@ type Maps struct {
 	Calibration  task.Calibration // nil: the default
 	Held         int              // annotated images that the student has not learned from
 	Known        int              // held-out images that are training images, too
+	Leaked       int              // see dataset.Review
 	MeasuredStep int              // see wire.Classifier
 	Sheet        string           // where it lies; "": there is none
 }
@@ -28,6 +29,7 @@ func OfMaps(f Maps) *wire.Verdict {
 	switch {
 	case f.Student != nil:
 		v.Findings = append(sentences(append([]string{"the student's " + f.Student.Text}, f.Student.Notes...)), f.judge(v)...)
+		v.Findings = append(v.Findings, leaks(f.Leaked, f.Student.Images, "score")...)
 	case f.Held > 0:
 		v.Findings, v.Next = []string{"The student was not measured: the held-out images show nothing of its classes."}, []string{measure}
 	default:

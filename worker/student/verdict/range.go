@@ -19,13 +19,33 @@ func interval(share float64, n int) (low, high float64) {
 // fineTuning is how much a student was seen to gain on the better of the two heads.
 const fineTuning = 0.03
 
+// byAgreement moves the ends of a range that spans the cross-validated heads. The student is as accurate as its teacher wherever they agree. Most of their
+// disagreements are about images that the teacher gets wrong too, so only a share of them counts. That no longer holds when they outnumber the teacher's
+// mistakes, so the agreement also bounds both ends.
+func byAgreement(v *wire.CrossValidation, low, high float64) (float64, float64) {
+	const lost = 0.2 // of the disagreements; see docs/accuracy.md
+	teacher, _ := interval(v.Teacher, v.Labels)
+	least, most := interval(v.Agreement, v.Compared)
+	return min(max(low, teacher-lost*(1-v.Agreement)), least), min(high, most+1-teacher)
+}
+
 // leaky says whether so many held-out images have their like among the training images that it shows in the accuracy.
-func (f Figures) leaky() bool { return 20*f.Review.Leaked > f.Classifier.Images }
+func leaky(leaked, images int) bool { return 20*leaked > images }
+
+// leaks says so, and names the figure that is inflated.
+func leaks(leaked, images int, figure string) []string {
+	if !leaky(leaked, images) {
+		return nil
+	}
+	return []string{fmt.Sprintf("At least %d of the held-out images %s a near-duplicate or the same scene among the training images, which inflates the %s.",
+		leaked, plural.Word(leaked, "has", "have"), figure)}
+}
 
 // Range is the accuracy to expect on new images; nil: nothing says.
 //
-// It is the interval of the held-out accuracy, or else spans those of the cross-validated heads. For images in series it is widened by what the teacher's
-// features show: the student is taken to lose as large a share of its right answers on new scenes, and of its mistakes on images like these.
+// It is the interval of the held-out accuracy, or else spans those of the cross-validated heads, narrowed by the student's agreement with its teacher.
+// For images in series it is widened by what the teacher's features show: the student is taken to lose as large a share of its right answers on new
+// scenes, and of its mistakes on images like these.
 func Range(f Figures) *wire.Range {
 	c, r := f.Classifier, &wire.Range{}
 	teacher := f.Review.Alike // its accuracy on the images that the interval is from
@@ -40,6 +60,9 @@ func Range(f Figures) *wire.Range {
 		_, r.High = interval(max(v.Untrained, v.Teacher), v.Labels)
 		r.High = min(1, r.High+fineTuning)
 		r.Low *= v.Learned // a student that has not learned its labels is short of both
+		if v.Compared > 0 {
+			r.Low, r.High = byAgreement(v, r.Low, r.High)
+		}
 	default:
 		return nil
 	}
@@ -53,7 +76,7 @@ func Range(f Figures) *wire.Range {
 		if alike > teacher {
 			r.High = 1 - (1-r.High)*(1-alike)/(1-teacher)
 		}
-	case c.Accuracy != nil && !f.leaky(): // the held-out series are the new scenes
+	case c.Accuracy != nil && !leaky(f.Review.Leaked, c.Images): // the held-out series are the new scenes
 		r.InSeries, r.High = true, max(r.High, deref(c.Training))
 	}
 	return r
@@ -66,9 +89,8 @@ func caveats(f Figures) (out []string) {
 		out = append(out, "The images come in series, so the accuracy depends on where new ones are taken: "+r.Text()+". That is an estimate; "+
 			"to measure it, take images at another place or time.")
 	}
-	if c.Accuracy != nil && f.leaky() {
-		out = append(out, fmt.Sprintf("At least %d of the held-out images %s a near-duplicate or the same scene among the training images, which inflates the accuracy.",
-			f.Review.Leaked, plural.Word(f.Review.Leaked, "has", "have")))
+	if c.Accuracy != nil {
+		out = append(out, leaks(f.Review.Leaked, c.Images, "accuracy")...)
 	}
 	if f.Review.ChoseTeacher && c.Range != nil {
 		out = append(out, "The images that measure the teacher were also used to choose it, which may inflate its accuracy slightly.")
@@ -86,6 +108,11 @@ func unmeasured(f Figures) (finding, next string) {
 	case v != nil && f.Spec.Student.Continues:
 		return fmt.Sprintf("No labels were held out, so the student itself was not measured. Cross-validated on the %s, a head on the teacher's features reaches %s.",
 			plural.Count(v.Labels, "label"), percent(v.Teacher)), "To measure it, label 50 new random images: " + measure
+	case v != nil && v.Compared > 0:
+		return fmt.Sprintf("No labels were held out, so the student's accuracy is an estimate. Cross-validated on the %s, a head on the teacher's features reaches %s. "+
+				"The student gives the teacher's answer for %s of %d unlabelled images that it was not trained on.",
+				plural.Count(v.Labels, "label"), percent(v.Teacher), percent(v.Agreement), v.Compared),
+			"For a better estimate, label 50 more random images: " + measure
 	case v != nil:
 		return fmt.Sprintf("No labels were held out, so the student itself was not measured. Cross-validated on the %s, "+
 				"a head on the teacher's features reaches %s, and one on the student's initial weights %s. "+

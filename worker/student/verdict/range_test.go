@@ -13,6 +13,9 @@ func TestRange(t *testing.T) {
 	measured := wire.Classifier{Images: 200, Accuracy: share(0.8), Teacher: share(0.9), Training: share(0.99)}           // Wilson's interval for 133 images is 0.724 to 0.859
 	few := wire.Classifier{CrossValidated: &wire.CrossValidation{Labels: 100, Teacher: 0.9, Untrained: 0.7, Learned: 1}} // from 0.592, and up to 0.948
 	half := wire.Classifier{CrossValidated: &wire.CrossValidation{Labels: 100, Teacher: 0.9, Untrained: 0.7, Learned: 0.5}}
+	agreeing := func(share float64) wire.Classifier { // the teacher's own interval starts at 0.815
+		return wire.Classifier{CrossValidated: &wire.CrossValidation{Labels: 100, Teacher: 0.9, Untrained: 0.7, Learned: 1, Agreement: share, Compared: 150}}
+	}
 	series := dataset.Review{InSeries: true, Alike: 0.98, Scenes: 0.6}
 	for name, c := range map[string]struct {
 		figures      verdict.Figures
@@ -24,6 +27,8 @@ func TestRange(t *testing.T) {
 		"a leak":            {verdict.Figures{Classifier: measured, Review: dataset.Review{InSeries: true, Leaked: 150}}, "72% to 86%", "150 of the held-out images have"},
 		"few labels":        {verdict.Figures{Classifier: few}, "59% to 98%", "Cross-validated on the 100 labels"},
 		"few, half learned": {verdict.Figures{Classifier: half}, "30% to 98%", "gets 50% of them"},
+		"few, agreeing":     {verdict.Figures{Classifier: agreeing(0.94)}, "80% to 98%", "answer for 94% of 150 unlabelled"},
+		"few, disagreeing":  {verdict.Figures{Classifier: agreeing(0.4)}, "31% to 68%", "answer for 40% of 150"},
 		"few, in series":    {verdict.Figures{Classifier: few, Review: series}, "36% on new scenes to 98%", "come in series"},
 		"chose the teacher": {verdict.Figures{Classifier: few, Review: dataset.Review{ChoseTeacher: true}}, "59% to 98%", "used to choose it"},
 		"no labels":         {verdict.Figures{Unlabelled: true, Review: series}, "", "agreement is not accuracy.\n\nWhat to try next:\n  - Label 50 random images"},

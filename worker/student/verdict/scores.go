@@ -15,6 +15,7 @@ type Scores struct {
 	Student, Teacher *task.Score // nil: not measured
 	CrossValidated   bool        // no labelled image is held out, so the teacher's score is of the training images
 	Known            int         // held-out images that are training images, too
+	Leaked           int         // see dataset.Review
 	MeasuredStep     int         // see wire.Classifier
 	Plot             string      // where it lies; "": there is none
 }
@@ -26,7 +27,7 @@ func OfScores(f Scores) *wire.Verdict {
 	switch s := f.Student; {
 	case s != nil:
 		v.Findings = sentences(append([]string{"the student's " + s.Text}, s.Notes...))
-		v.Findings = append(v.Findings, f.compare(v)...)
+		v.Findings = slices.Concat(v.Findings, f.compare(v), leaks(f.Leaked, s.Images, "score"))
 	case f.Teacher != nil && f.CrossValidated:
 		v.Findings = sentences(append([]string{"no labels were held out. By cross-validation, the teacher's " + f.Teacher.Text}, f.Teacher.Notes...))
 		v.Findings = append(v.Findings, "The student was calibrated on these results, and may do better or worse.")
