@@ -46,7 +46,8 @@ func initCommand() *cobra.Command {
 			"labels give an image several tags, a number, a mask or boxes, the student learns these; --task makes the choice.\n\n" +
 			"Some images of each class are held out to measure accuracy, and the run's last steps then learn them too. Your\n" +
 			"own val and test splits are never trained on. A series of the same scene is never split, and only held out if\n" +
-			"one like it stays. With few labels, accuracy is cross-validated.\n\n" +
+			"one like it stays. Augmented copies of a photo stay together too. With few labels, accuracy is\n" +
+			"cross-validated, and some unlabelled images are held out to compare the student with its teacher.\n\n" +
 			"The teacher and a pretrained student are downloaded from the Hugging Face hub. The teacher gets at most\n" +
 			"--minutes to extract features; if there is time, init tries two teachers on your labels and picks the better\n" +
 			"one. Use --teacher and --start-from to choose other networks, or none. Without the hub, the student starts from\n" +
@@ -293,12 +294,18 @@ func printMeasure(w io.Writer, r *newjob.Result) {
 		fmt.Fprint(w, "\naccuracy cannot be measured without labels, and agreement with the teacher is not accuracy; to measure it, label 50 random images")
 	case r.Look != nil:
 		fmt.Fprint(w, "; no labels are held out, so accuracy is estimated by cross-validation")
+		if r.HeldOutUnlabelled > 0 {
+			fmt.Fprintf(w, ", and by agreement with the teacher on %d more unlabelled images", r.HeldOutUnlabelled)
+		}
 	case len(r.Classes) > 1 || target.Dense(r.Task):
 		fmt.Fprint(w, "; none are held out, so accuracy will not be measured")
 	}
 	switch {
 	case r.InSeries && r.Leaked > 0:
 		fmt.Fprintf(w, "\nthe images come in series, and the series of at least %s also appear in training: expect lower accuracy on new scenes", count(r.Leaked, "held-out image"))
+	case r.Leaked > 0:
+		fmt.Fprintf(w, "\nat least %s a copy or the same scene among the training images, which inflates the score; coordinator check lists them",
+			count(r.Leaked, "held-out image")+plural.Word(r.Leaked, " has", " have"))
 	case r.InSeries && r.HeldOut > 0:
 		fmt.Fprint(w, "\nthe images come in series, so whole series are held out: expect lower accuracy on new scenes than on images like these")
 	case r.InSeries && r.Look == nil:

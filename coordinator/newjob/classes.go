@@ -5,8 +5,12 @@ import (
 
 	"pupil/coordinator/job"
 	"pupil/coordinator/recipe"
+	"pupil/internal/base/system"
 	"pupil/internal/base/usage"
 	"pupil/internal/data/classname"
+	"pupil/internal/models/stock"
+	"pupil/internal/novelty"
+	"pupil/storage/location"
 )
 
 // checkClasses refuses more classes than a job can take, before any image is read. sorts says that a teacher has to sort unlabelled images.
@@ -18,6 +22,22 @@ func checkClasses(images, classes int, sorts bool) error {
 	if err := job.CheckHeadSize(images, classes); err != nil && sorts {
 		return usage.Mark(fmt.Errorf("%w; omit the unlabelled images, or some classes", err))
 	}
+	return nil
+}
+
+// checkSingleClass tells the owner of a single class, such as good parts, what can be done with it. It is an error unless a teacher gives the student
+// something else to learn.
+func (m *maker) checkSingleClass(w *recipe.Wish) error {
+	if w.Task != "" || len(m.result.Classes) != 1 || m.Update != nil {
+		return nil
+	}
+	advice := fmt.Sprintf("To flag images that are unlike these, no training is needed: run `worker fit-head %s %s --out MODEL/` on %d images or more, "+
+		"then `worker predict MODEL NEW_IMAGES` (docs/unknown.md). For a classifier, put each class in a folder named after it, or name the classes with --classes",
+		stock.DINOv2.Address(), system.Quote(location.Redact(m.Pictures)), novelty.LeastImages)
+	if w.Teacher == nil {
+		return usage.Mark(fmt.Errorf("the images have one class, %.80q, so there is nothing to learn from the labels. %s", m.result.Classes[0], advice))
+	}
+	m.warn("the images have one class, %.80q, so the student cannot classify them, and learns only the teacher's outputs. %s", m.result.Classes[0], advice)
 	return nil
 }
 

@@ -3,6 +3,7 @@ package newjob
 import (
 	"errors"
 	"slices"
+	"strings"
 	"testing"
 
 	"pupil/coordinator/recipe"
@@ -43,5 +44,17 @@ func TestOnlyABareNameMeansOther(t *testing.T) {
 	m.readNames(&w)
 	if w.Other != "Other" || w.Descriptions != "unknown=blur|darkness" || len(m.result.Warnings) != 1 {
 		t.Errorf("other is %q, with the descriptions %q and the warnings %q", w.Other, w.Descriptions, m.result.Warnings)
+	}
+}
+
+// TestSingleClass: it is refused, or with a teacher explained, and the advice needs no second class.
+func TestSingleClass(t *testing.T) {
+	m, w := pack(t, album(t, map[string][2]int{"good": {0, 6}}))
+	if err := m.checkSingleClass(&w); !errors.Is(err, ErrUsage) || !strings.Contains(err.Error(), "worker fit-head") {
+		t.Errorf("without a teacher: %v", err)
+	}
+	w.Teacher = &recipe.Model{}
+	if err := m.checkSingleClass(&w); err != nil || !strings.Contains(strings.Join(m.result.Warnings, "\n"), "cannot classify") {
+		t.Errorf("with a teacher: %q, %v", m.result.Warnings, err)
 	}
 }

@@ -1,7 +1,7 @@
 package newjob
 
 import (
-	"pupil/internal/data/partition"
+	"pupil/internal/data/video"
 	"pupil/internal/task"
 	"pupil/storage/dataset"
 )
@@ -10,7 +10,7 @@ import (
 func (m *maker) warnFewClips(s *dataset.Source) {
 	const fewest, listed = 3, 5 // clips, so that one can be held out; classes
 	files := map[int]int{}
-	for i, anchor := range partition.Anchors(s.Images) {
+	for i, anchor := range video.Anchors(len(s.Images), func(i int) (string, int) { return s.Images[i].Name, s.Images[i].Label }) {
 		if i == anchor {
 			files[s.Images[i].Label]++
 		}

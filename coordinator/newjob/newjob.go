@@ -99,6 +99,8 @@ type Result struct {
 	Sheet      string     `json:"sheet,omitempty"`      // path of the SheetFile, or of the sheet of masks or boxes
 	Trials     []Trial    `json:"trials,omitempty"`     // of the teachers that were candidates
 
+	HeldOutUnlabelled int `json:"held_out_unlabelled,omitempty"` // images on which the student is compared with its teacher, in place of HeldOut
+
 	Checked  int      `json:"checked"`             // images that were reviewed: all, or those that the teacher had the time to see
 	Findings []string `json:"findings,omitempty"`  // the gist of that
 	InSeries bool     `json:"in_series,omitempty"` // so many are in series that a random split would flatter

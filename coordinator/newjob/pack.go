@@ -70,6 +70,9 @@ func (m *maker) make(ctx context.Context, name string) error {
 	if err := m.pack(ctx, &w); err != nil {
 		return err
 	}
+	if err := m.checkSingleClass(&w); err != nil {
+		return err
+	}
 	if err := m.prepare(ctx, &w.Pictures); err != nil {
 		return err
 	}

@@ -63,6 +63,11 @@ func (m *maker) check(ctx context.Context) (*check.Result, error) {
 			return nil, err
 		}
 		if len(seen.Pictures) > 0 {
+			if p.ownSplit && len(seen.Pictures) < len(p.all.Pictures) { // leaks are sought among all images
+				if err := p.comparePixels(ctx); err != nil {
+					return nil, err
+				}
+			}
 			return seen.Review(ctx, matrix, 0)
 		}
 	}

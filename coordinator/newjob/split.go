@@ -23,10 +23,12 @@ type inputs struct {
 	labelled   *dataset.Source
 	survey     *dataset.Survey // of labelled; nil: it has no images
 	unlabelled []dataset.Image
+	checksums  []string       // of unlabelled
 	old        *lineage.Merge // the images that an update takes over; nil: the job is none
 	ownSplit   bool           // the user has held out images
 	autoSplit  bool           // the user has held out no images, so some are chosen here
-	pixels     *check.Result  // the review of labelled by its pixels, if ours
+	pixels     *check.Result  // the review of the images by their pixels; nil: none was needed
+	groups     [][]string     // images that belong in one split, by their checksums
 
 	held    []dataset.Image // as they are packed, if ours
 	splits  int             // how often that was done
@@ -41,6 +43,9 @@ func (p *inputs) close() {
 
 // join keeps the images of each group in one split. In an update, a group with an old training image is trained on.
 func (p *inputs) join(groups [][]string) {
+	if p.groups = append(p.groups, groups...); p.survey == nil {
+		return
+	}
 	p.survey.Join(groups)
 	for _, sums := range groups {
 		if p.old != nil && slices.ContainsFunc(sums, func(sum string) bool { return p.survey.Seen[sum] }) {
@@ -52,7 +57,7 @@ func (p *inputs) join(groups [][]string) {
 }
 
 // split packs the images to train on, and those to hold out unless the user has chosen them. Called again, it packs them again if other ones are to be held out.
-func (m *maker) split(ctx context.Context, w *recipe.Wish) error {
+func (m *maker) split(ctx context.Context, w *recipe.Wish) (err error) {
 	p := &m.inputs
 	train, held := new(*p.labelled), &dataset.Source{}
 	taught := w.Head && (w.Task == "" || len(p.unlabelled) > 0) // only a student that imitates a head can take over its calibration
@@ -67,17 +72,32 @@ func (m *maker) split(ctx context.Context, w *recipe.Wish) error {
 		}
 		train, held = train.HoldOut(p.survey, share)
 	} else if len(train.Classes) == 0 && len(train.Images) > 0 && w.Extractor() && !p.ownSplit && m.HoldOut >= 0 {
-		train, held = holdOutQueries(train, p.survey, m.HoldOut)
+		if train, held, err = p.holdOutQueries(ctx, m.HoldOut); err != nil {
+			return err
+		}
 	}
+	learned, spare, err := m.holdOutUnlabelled(ctx, w, len(held.Images))
+	if err != nil {
+		return err
+	}
+	chosen := slices.Concat(held.Images, spare)
 	if p.splits == 0 {
 		p.leftOut = len(m.result.LeftOut)
-	} else if slices.EqualFunc(held.Images, p.held, func(a, b dataset.Image) bool { return a.Label == b.Label && a.Name == b.Name }) {
+	} else if slices.EqualFunc(chosen, p.held, func(a, b dataset.Image) bool { return a.Label == b.Label && a.Name == b.Name }) {
 		return nil
 	} else if err := m.unpack(w); err != nil {
 		return err
 	}
-	p.held, p.splits = held.Images, p.splits+1
-	unlabelled := len(p.unlabelled)
+	p.held, p.splits = chosen, p.splits+1
+	if err := m.packSpare(ctx, spare, w); err != nil {
+		return err
+	}
+	return m.packSplit(ctx, w, train, held, learned)
+}
+
+// packSplit packs the two parts of the labelled images, with the unlabelled ones to train on and the old ones of an update.
+func (m *maker) packSplit(ctx context.Context, w *recipe.Wish, train, held *dataset.Source, more []dataset.Image) error {
+	p, unlabelled := &m.inputs, len(more)
 	if p.old != nil {
 		held, train.Images = new(*p.old.Test), slices.Concat(p.old.Train.Images, train.Images)
 		held.Images = slices.Concat(held.Images, p.held)
@@ -97,7 +117,7 @@ func (m *maker) split(ctx context.Context, w *recipe.Wish) error {
 			return err
 		}
 	}
-	train.Images = append(slices.Clip(train.Images), p.unlabelled...)
+	train.Images = append(slices.Clip(train.Images), more...)
 	manifest, err := m.importInto(ctx, train, dataset.SplitTrain)
 	m.result.Train, m.result.Classes, m.result.Unlabelled = manifest.Count, manifest.Classes, min(unlabelled, manifest.Count)
 	w.Pictures.Train, w.Pictures.Classes, w.Pictures.Channels = manifest.Count, byClass(train), manifest.Channels
@@ -109,33 +129,41 @@ func (m *maker) split(ctx context.Context, w *recipe.Wish) error {
 }
 
 // holdOutQueries holds out a share of unlabelled images, to test a feature extractor's search on. A share of 0 takes the usual number.
-// The images' checksums choose them, which keeps copies and clips together.
-func holdOutQueries(all *dataset.Source, survey *dataset.Survey, share float64) (train, held *dataset.Source) {
-	n := len(all.Images)
+func (p *inputs) holdOutQueries(ctx context.Context, share float64) (train, held *dataset.Source, err error) {
+	all, n := p.labelled, len(p.labelled.Images)
 	sums := make([]string, n)
-	for i, anchor := range partition.Anchors(all.Images) {
-		sums[i] = survey.Sum(anchor)
+	for i := range sums {
+		sums[i] = p.survey.Sum(i)
 	}
-	limit := slices.Sorted(slices.Values(sums))[int(cmp.Or(share*float64(n), float64(partition.UsualQueries(n))))]
+	if err := p.comparePixels(ctx); err != nil {
+		return nil, nil, err
+	}
 	train, held = new(*all), &dataset.Source{Place: all.Place}
-	train.Images = nil
-	for i, image := range all.Images {
-		if sums[i] != "" && sums[i] < limit {
-			held.Images = append(held.Images, image)
-		} else {
-			train.Images = append(train.Images, image)
-		}
+	train.Images, held.Images = partition.ByChecksum(all.Images, sums, p.groups, int(cmp.Or(share*float64(n), float64(partition.UsualQueries(n)))))
+	return train, held, nil
+}
+
+// comparePixels reviews all images that have been read so far by their pixels, unless that is done, and keeps their groups together.
+func (p *inputs) comparePixels(ctx context.Context) (err error) {
+	if len(p.all.Pictures) == 0 || p.pixels != nil && p.pixels.Pictures == len(p.all.Pictures) { // without any, packing says why
+		return nil
 	}
-	return train, held
+	if p.pixels, err = p.all.Review(ctx, nil, 0); err == nil {
+		p.join(p.pixels.Groups())
+	}
+	return err
 }
 
 // unpack undoes a split.
 func (m *maker) unpack(w *recipe.Wish) error {
 	m.result.HeldOut, m.result.LeftOut, w.Pictures.Held, w.Test, w.Refit = 0, m.result.LeftOut[:m.inputs.leftOut], 0, "", ""
-	if err := os.RemoveAll(filepath.Join(m.work, dataset.SplitTest)); err != nil {
-		return err
+	m.result.HeldOutUnlabelled, w.Pictures.Spare, w.Spare = 0, 0, ""
+	for _, folder := range []string{dataset.SplitTest, spareFolder, dataset.SplitTrain} {
+		if err := os.RemoveAll(filepath.Join(m.work, folder)); err != nil {
+			return err
+		}
 	}
-	return os.RemoveAll(filepath.Join(m.work, dataset.SplitTrain))
+	return nil
 }
 
 // prepareHoldOut tells the survey what must not be held out, or only together: what the weights to start from know, and the series that pixels show.
@@ -147,11 +175,5 @@ func (m *maker) prepareHoldOut(ctx context.Context, start *recipe.Model) (err er
 		}
 	}
 	p.autoSplit = true
-	if len(p.all.Pictures) == 0 { // packing says why
-		return nil
-	}
-	if p.pixels, err = p.all.Review(ctx, nil, 0); err == nil {
-		p.join(p.pixels.Groups())
-	}
-	return err
+	return p.comparePixels(ctx)
 }

@@ -241,11 +241,11 @@ func (m *maker) sort(ctx context.Context, w *recipe.Wish, each float64) (minutes
 		}
 	}
 	if m.delegates() {
-		w.Reserved = each * float64(min(w.Pictures.Held, compared)) / m.speedup()
+		w.Reserved = each * float64(min(w.Pictures.Held+w.Pictures.Spare, compared)) / m.speedup()
 		return each * float64(look.Images-look.Seen) / m.speedup(), nil
 	}
 	if time.Now().After(m.until) { // else it has seen the held-out images too
-		w.Reserved = each * float64(min(w.Pictures.Held, compared))
+		w.Reserved = each * float64(min(w.Pictures.Held+w.Pictures.Spare, compared))
 	}
 	if minutes = each * float64(look.Images-look.Seen); minutes >= 1 {
 		m.warn("in %.3g minutes the teacher processed %d of the %s; the run will need about %.0f more minutes for the rest before it trains",

@@ -3,6 +3,7 @@ package newjob
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"pupil/coordinator/recipe"
@@ -54,11 +55,49 @@ func (m *maker) addUnlabelled(ctx context.Context, unlabelled []dataset.Image, f
 			continue
 		}
 		known[sum], m.inputs.unlabelled = true, append(m.inputs.unlabelled, image)
+		m.inputs.checksums = append(m.inputs.checksums, sum)
 	}
 	if copies > 0 {
 		m.Notice(fmt.Sprintf("left out of the unlabelled images: %s of other images", plural.Count(copies, "duplicate")))
 	}
 	return nil
+}
+
+// spareFolder is in the job's folder, and has the unlabelled images that are held out.
+const spareFolder = "held-out"
+
+// holdOutUnlabelled sets some unlabelled images aside where the labels are too few to hold any out. The teacher is then measured by cross-validation,
+// and the student by how often it agrees with the teacher on these.
+func (m *maker) holdOutUnlabelled(ctx context.Context, w *recipe.Wish, heldLabels int) (learned, spare []dataset.Image, err error) {
+	p := &m.inputs
+	count := partition.UsualSpare(len(p.unlabelled))
+	validates := w.Task == "" && len(p.labelled.Images) > len(p.labelled.Classes)
+	if count == 0 || !validates || heldLabels > 0 || !p.autoSplit || m.HoldOut != 0 || p.old != nil || m.Packed != nil {
+		return p.unlabelled, nil, nil
+	}
+	if err := p.comparePixels(ctx); err != nil {
+		return nil, nil, err
+	}
+	sums := slices.Clone(p.checksums)
+	for i, sum := range sums {
+		if p.survey.Seen[sum] {
+			sums[i] = ""
+		}
+	}
+	if learned, spare = partition.ByChecksum(p.unlabelled, sums, p.groups, count); 2*len(spare) < count { // nearly all are in long series
+		return p.unlabelled, nil, nil
+	}
+	return learned, spare, nil
+}
+
+// packSpare packs those images, if there are any.
+func (m *maker) packSpare(ctx context.Context, spare []dataset.Image, w *recipe.Wish) error {
+	if len(spare) == 0 {
+		return nil
+	}
+	manifest, err := m.importInto(ctx, &dataset.Source{Place: m.inputs.labelled.Place, Images: spare}, spareFolder)
+	m.result.HeldOutUnlabelled, w.Pictures.Spare, w.Spare = manifest.Count, manifest.Count, spareFolder
+	return err
 }
 
 // openUnlabelled finds the images of --unlabelled, whatever folders they are in.

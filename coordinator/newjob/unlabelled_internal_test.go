@@ -12,6 +12,7 @@ import (
 
 	"pupil/coordinator/recipe"
 	"pupil/internal/tools/testfile"
+	"pupil/storage/dataset"
 )
 
 // album writes images into a new folder. Each folder in it gets those of a range of numbers, and a number always gives the same image.
@@ -84,5 +85,30 @@ func TestLongImagesAreSeenWhole(t *testing.T) {
 		if _, w := pack(t, root); w.Pictures.Long != want {
 			t.Errorf("%d x 20 pixels: long is %v", width, w.Pictures.Long)
 		}
+	}
+}
+
+// TestUnlabelledAreHeldOut: beside few labels, and never with a copy among those to train on.
+func TestUnlabelledAreHeldOut(t *testing.T) {
+	root, photos := t.TempDir(), map[string]int{}
+	for i := range 216 {
+		folder, data := "unlabelled", augmented(t, i/2, 3*(i%2))
+		if i%36 == 0 {
+			folder = fmt.Sprint("class", i/36%2)
+		}
+		testfile.Write(t, filepath.Join(root, folder, dataset.Sum(data)+".png"), data)
+		photos[dataset.Sum(data)] = i / 2
+	}
+	m, w := pack(t, root)
+	held := map[int]int{}
+	for _, sum := range sums(t, filepath.Join(m.work, spareFolder)) {
+		held[photos[sum]]++
+	}
+	if r := m.result; len(held) != 13 || r.HeldOutUnlabelled != 26 || r.Train != 190 || r.Unlabelled != 184 || r.HeldOut != 0 || w.Test != "" || w.Spare == "" {
+		t.Errorf("held out by photo: %v, %+v", held, r)
+	}
+	m = quiet(t, Config{Pictures: root, HoldOut: -1}, new([]string))
+	if err := m.pack(t.Context(), &recipe.Wish{}); err != nil || m.result.Train != 216 {
+		t.Errorf("--hold-out 0: %+v, %v", m.result, err)
 	}
 }

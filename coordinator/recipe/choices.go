@@ -102,6 +102,8 @@ func (r *Recipe) write() {
 	f.set("dataset.train", w.Train, fmt.Sprintf("%d images%s", w.Pictures.Train, labels))
 	if w.Test != "" {
 		f.set("dataset.test", w.Test, fmt.Sprintf("%d more, held out from training to measure accuracy", w.Pictures.Held))
+	} else if w.Spare != "" {
+		f.set("dataset.test", w.Spare, fmt.Sprintf("%d more without labels, held out to compare the student with its teacher", w.Pictures.Spare))
 	}
 	if w.Partial {
 		f.set("dataset.partial", true, "some annotations leave classes unknown")

@@ -29,7 +29,7 @@ func (r *Recipe) evaluated() int {
 	w, p := r.request, r.request.Pictures
 	plan := job.Evaluate{Quick: true, Bank: w.bank()}.Plan(len(p.Classes))
 	bank, sample := min(p.Train, plan.Student.Training), min(p.Held, plan.Untrained.Test)
-	images := bank + p.Held
+	images := bank + p.Held + p.Spare
 	if w.baselines() && p.Held > 0 {
 		images += bank + sample
 	}

@@ -13,6 +13,7 @@ import (
 type Pictures struct {
 	Train    int   // images to train on
 	Held     int   // images to measure accuracies with; 0: none
+	Spare    int   // unlabelled images that are held out in their place
 	Classes  []int // images to train on of each class; empty: they have no labels
 	Targets  int   // images to train on that have tags or a number; Classes then has a zero for each tag or bin
 	Sided    bool  // mirrored, an image can be one of another class
@@ -53,6 +54,7 @@ type Wish struct {
 	Task        string // "": classes
 	Train, Test string // where the packed images are, as the job file names them; Test "": nowhere
 	Partial     bool   // some annotations leave classes unknown
+	Spare       string // where Pictures.Spare are
 	Refit       string // checksum of Test, if the last steps are to train on it too
 	Sealed      bool   // Test is the user's own test split, which must decide nothing
 	Pictures    Pictures

@@ -48,8 +48,14 @@ func NewMerge(ctx context.Context, p *Parent, classes []string, replace bool) (m
 	if m.Train, err = m.list(ctx, p.Train, p.Config.Task, classes); err != nil {
 		return nil, err
 	}
-	m.Test, err = m.list(ctx, p.Test, p.Config.Task, classes)
-	return m, err
+	if m.Test, err = m.list(ctx, p.Test, p.Config.Task, classes); err != nil {
+		return nil, err
+	}
+	if len(p.Classes()) > 0 && p.Test != nil && len(p.Test.Manifest().Classes) == 0 { // unlabelled images cannot measure an update
+		m.Release()
+	}
+	m.index()
+	return m, nil
 }
 
 func (m *Merge) list(ctx context.Context, d *dataset.Dataset, task string, classes []string) (*dataset.Source, error) {
@@ -61,15 +67,21 @@ func (m *Merge) list(ctx context.Context, d *dataset.Dataset, task string, class
 		return nil, err
 	}
 	partition.Relabel(s, classes)
-	for i := range s.Images {
-		image := &s.Images[i]
-		name := path.Base(image.Name)
-		m.bySum[image.Stamp], m.byName[name] = append(m.bySum[image.Stamp], image), append(m.byName[name], image)
-		m.names[entry{image.Label, image.Name}] = true
-	}
 	originals, err := d.Originals(ctx)
 	maps.Copy(m.originals, originals)
 	return s, err
+}
+
+// index lets the parent's images be found by their checksums and names.
+func (m *Merge) index() {
+	for _, s := range []*dataset.Source{m.Train, m.Test} {
+		for i := range s.Images {
+			image := &s.Images[i]
+			name := path.Base(image.Name)
+			m.bySum[image.Stamp], m.byName[name] = append(m.bySum[image.Stamp], image), append(m.byName[name], image)
+			m.names[entry{image.Label, image.Name}] = true
+		}
+	}
 }
 
 // Absorb takes the parent's images out of a source with the same classes, and adopts their labels. The others get names that are free.

@@ -112,3 +112,15 @@ func TestBinsGrow(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+// Unlabelled images that a run held out to compare its student with the teacher are old training images to an update, and can be labelled.
+func TestUnlabelledHeldOutImagesAreKept(t *testing.T) {
+	p := &lineage.Parent{
+		Train: pack(t, open(t, map[string]int{"a/1.png": 1, "b/2.png": 2}, ""), imagefile.Side),
+		Test:  pack(t, open(t, map[string]int{"x.png": 3, "y.png": 4}, ""), imagefile.Side),
+	}
+	p.Config.Classes = []string{"a", "b"}
+	if got := merge(t, p, open(t, map[string]int{"a/x.png": 3, "b/5.png": 5}, ""), false); got != "[/y.png a/1.png a/x.png b/2.png] [] [b/5.png]" {
+		t.Error(got)
+	}
+}
