@@ -70,6 +70,7 @@ type Set struct {
 	formats  []string         // of the drawings
 	splits   []string         // of the images, by their label files
 	used     []File
+	doubts   []error // why tables with boxes cannot be read
 	remarks  *remarks
 }
 

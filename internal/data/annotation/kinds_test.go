@@ -195,7 +195,11 @@ func TestTables(t *testing.T) {
 		"unclear numbers":  table("file,class,x,y,w,h\n1.png,a,0.3,0.4,0.2,0.2", "error", "unclear what the numbers"),
 		"a bad cell":       table("file,class,xmin,ymin,xmax,ymax\n1.png,a,10,ten,50,40", "error", `boxes.csv, line 2: "ten"`),
 		"splits":           table("file,class,xmin,ymin,xmax,ymax,split\n1.png,a,10,10,50,40,train\n2.png,,,,,,val", "boxes a; train 1.png a[10 20 50 80]; val 2.png", ""),
-		"run lengths":      table("ImageId,EncodedPixels\n1.png,1 3 10 5", "boxes ; 1.png ?; 2.png ?", "not read as annotations: "),
+		"predictions":      table("file,class,xmin,ymin,xmax,ymax,score\n1.png,a,10,10,50,40,0.9", "error", "its scores suggest predictions"),
+		"another table": {
+			files: images.with(files{"1.txt": left, "crops.csv": "x,y,w,h\n1,2,3,4"}), want: "boxes 0; 1.png 0[0 0 50 100]; 2.png ?", says: "not used: ",
+		},
+		"run lengths": table("ImageId,EncodedPixels\n1.png,1 3 10 5", "boxes ; 1.png ?; 2.png ?", "not read as annotations: "),
 	})
 }
 

@@ -1,7 +1,7 @@
 package annotation
 
 import (
-	"cmp"
+	"bytes"
 	"context"
 	"fmt"
 	"maps"
@@ -237,41 +237,37 @@ type layerPainter struct {
 }
 
 func (p *layerPainter) paint(ctx context.Context, image int) (string, error) {
-	type area struct {
-		target.Mask
-		class uint8
-		size  int
-	}
-	var areas []area
+	var m target.Mask
+	var smallest []int32 // of the layers that have each pixel; 0: none has
+	var several []bool
 	for _, l := range p.layers[image] {
-		m, r, err := readBinary(ctx, l.File)
+		area, r, err := readBinary(ctx, l.File)
 		if err == nil {
-			m, err = p.fitted(ctx, p.images[image], m, r, l.File)
+			area, err = p.fitted(ctx, p.images[image], area, r, l.File)
 		}
 		if err != nil {
 			return "", err
 		}
-		if len(areas) > 0 {
-			m = m.Resized(areas[0].Width, areas[0].Height)
+		if n := len(area.Pixels); smallest == nil {
+			m = target.Mask{Width: area.Width, Height: area.Height, Classes: p.classes, Pixels: slices.Repeat([]uint8{p.ground(image)}, n)}
+			smallest, several = make([]int32, n), make([]bool, n)
 		}
-		a := area{Mask: m, class: uint8(slices.Index(p.classes, l.class))} // -1 becomes target.Unknown
-		for _, pixel := range m.Pixels {
-			a.size += int(pixel & 1)
-		}
-		areas = append(areas, a)
-	}
-	slices.SortStableFunc(areas, func(a, b area) int { return cmp.Compare(b.size, a.size) })
-	m := target.Mask{Width: areas[0].Width, Height: areas[0].Height, Classes: p.classes}
-	m.Pixels = slices.Repeat([]uint8{p.ground(image)}, len(areas[0].Pixels))
-	shared, union := 0, 0
-	for i := range m.Pixels {
-		n := 0
-		for _, a := range areas {
-			if a.Pixels[i] == 1 {
-				m.Pixels[i], n = a.class, n+1
+		pixels := area.Resized(m.Width, m.Height).Pixels
+		class, size := uint8(slices.Index(p.classes, l.class)), int32(bytes.Count(pixels, []byte{1})) // -1 becomes target.Unknown
+		for i, painted := range pixels {
+			if painted != 1 {
+				continue
+			}
+			if several[i] = smallest[i] > 0; !several[i] || size <= smallest[i] {
+				m.Pixels[i], smallest[i] = class, size
 			}
 		}
-		shared, union = shared+min(1, n/2), union+min(1, n)
+	}
+	shared, union := 0, 0
+	for i, size := range smallest {
+		if union += int(min(size, 1)); several[i] {
+			shared++
+		}
 	}
 	p.mutex.Lock()
 	p.shared, p.union = p.shared+shared, p.union+union

@@ -27,12 +27,12 @@ var (
 	guessedSize    = oddity{"point", "is", "are", "read as squares, whose size is guessed from the distances between points"}
 	unchosen       = oddity{"object", "is", "are", "left out for having a class that is not in --classes"}
 	unchosenClass  = oddity{"class", "is", "are", "left unknown for not being in --classes"}
-	backgroundBox  = oddity{"box", "is", "are", "left out for having the class background; to find such objects, name that class in --classes"}
+	backgroundBox  = oddity{"box", "is", "are", "left out for having the class background; to find such objects, rename it"}
 	softEdges      = oddity{"mask", "has", "have", "blurred edges, from JPEG or anti-aliasing, where pixels take the nearest class or are left unknown"}
 	unlisted       = oddity{"mask", "has", "have", "a colour that is not in the list of classes, and is left unknown"}
 	layerAbsent    = oddity{"image", "has", "have", "no mask for some class, which is learned as absent there; if it is not annotated yet, pass --assume unlabelled"}
 	layerUnknown   = oddity{"image", "has", "have", "no mask for some class, so the unpainted pixels are unknown; if that class is absent, pass --assume empty"}
-	shortList      = oddity{"image", "comes", "come", "with a list that lacks some classes, which are learned as absent there; choose the common ones with --classes"}
+	shortList      = oddity{"image", "comes", "come", "with a list that lacks some classes, which are learned as absent there; to leave them unknown, add such images with update"}
 	missingUnknown = oddity{"image", "is", "are", "unlabelled for having no label; to learn such images as empty, pass --assume empty, or give each an empty label"}
 	missingEmpty   = oddity{"image", "is", "are", "learned as empty for having no label, as in Ultralytics; if not annotated yet, pass --assume unlabelled"}
 	blankUnknown   = oddity{"image", "is", "are", "unlabelled for being listed without any object; to learn such images as empty, pass --assume empty"}

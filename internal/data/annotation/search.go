@@ -67,6 +67,12 @@ func (s *Set) findDrawings(ctx context.Context, files []File) error {
 		entries = append(entries, more...)
 	}
 	s.placeEntries(entries)
+	for _, err := range s.doubts {
+		if !s.Labelled() {
+			return err
+		}
+		s.remarks.say("not used: %v", err)
+	}
 	return nil
 }
 
@@ -162,6 +168,9 @@ func (s *Set) takeGroup(group []*candidate) (entries []entry, _ error) {
 			}
 			s.place(c.image, &drawing{where: c.File.String(), fault: c.err})
 			s.use(c.File)
+			continue
+		case c.err != nil && !s.chosen && slices.Contains(tableEndings, filetype.Ending(c.Path)): // it may be about something else
+			s.doubts = append(s.doubts, c.err)
 			continue
 		case c.err != nil:
 			return nil, c.err

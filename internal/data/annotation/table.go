@@ -59,8 +59,8 @@ var boxHeaders = []struct {
 type boxTable struct {
 	box []int // four columns, or one with a list
 	notation
-	image, class, split, crowd, width, height int
-	header                                    bool
+	image, class, split, crowd, score, width, height int
+	header                                           bool
 }
 
 // tableRow is a row that names an image.
@@ -96,6 +96,9 @@ func (s *Set) parseTable(data []byte, where string) (*document, error) {
 		name, split := t.names(row)
 		if name == "" {
 			continue
+		}
+		if score, _ := strconv.ParseFloat(cell(row, t.score), 64); score > 0 && score < 1 && !s.chosen {
+			return nil, errors.New("its scores suggest predictions; to learn them, pass it to --labels")
 		}
 		d := byName[[2]string{name, split}]
 		if d == nil {
@@ -150,7 +153,7 @@ func findBoxColumns(row []string, chosen labelfile.Columns) (*boxTable, error) {
 	}
 	t.image = find("filename file imagepath imagename image imagefile filepath path img imageurl imageid frame patientid name id")
 	t.class, t.split, t.crowd = labelfile.ClassColumn(row), find("split subset set partition mluse"), find("iscrowd isgroupof difficult")
-	t.width, t.height = find("imagewidth imgwidth width"), find("imageheight imgheight height")
+	t.width, t.height, t.score = find("imagewidth imgwidth width"), find("imageheight imgheight height"), find("score confidence conf")
 	if t.class == t.image {
 		t.class = -1
 	}
@@ -167,7 +170,7 @@ func findBoxColumns(row []string, chosen labelfile.Columns) (*boxTable, error) {
 
 // headerless recognises the rows of Keras RetinaNet, "a.jpg,10,20,50,60,cat", and of Vertex AI, "TRAIN,gs://b/a.jpg,cat,0.1,0.2,,,0.5,0.6,,".
 func headerless(row []string) *boxTable {
-	t := &boxTable{image: slices.IndexFunc(row, filetype.Picture), split: -1, crowd: -1, width: -1, height: -1}
+	t := &boxTable{image: slices.IndexFunc(row, filetype.Picture), split: -1, crowd: -1, score: -1, width: -1, height: -1}
 	switch at := t.image; {
 	case at == 0 && len(row) == 6:
 		t.box, t.class, t.notation = []int{1, 2, 3, 4}, 5, edgesUnlessOdd

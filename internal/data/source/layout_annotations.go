@@ -9,7 +9,6 @@ import (
 	"io/fs"
 	"path"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -272,70 +271,15 @@ func (c *contents) readAnnotations(ctx context.Context, masks []annotation.File,
 		m.Target, m.split = l.Target, splits[i]
 		m.addSplit(l.Split)
 	}
-	if files != nil {
-		lists := files
-		if o.Labels != "" {
-			lists = slices.Concat(files, c.otherFiles())
-		}
-		c.notePassedOver(files, slices.Concat(labels.Used, c.splitByLists(ctx, lists)))
+	if o.All && labels.Format == "" { // nobody expects labels
+		return nil
 	}
+	lists := except(files, slices.DeleteFunc(slices.Clone(labels.Used), func(f annotation.File) bool { return annotation.IsList(path.Base(f.Path)) }))
+	if o.Labels != "" {
+		lists = slices.Concat(lists, c.otherFiles())
+	}
+	c.notePassedOver(except(files, slices.Concat(labels.Used, c.splitByLists(ctx, lists))))
 	return nil
-}
-
-// usedFiles takes the files that were read off the count of unread ones.
-func (c *contents) usedFiles(files []annotation.File) {
-	for _, f := range files {
-		if f.Folder == (annotated{c.tree}) {
-			c.used(filetype.Ending(f.Path), 1)
-		}
-	}
-}
-
-var (
-	// annotationEndings are those of files in which tools save masks or boxes.
-	annotationEndings = slices.Concat(tableEndings, spreadsheets, strings.Fields(".geojson .mat .npy .npz .h5 .hdf5 .nii .nrrd .tfrecord .record .roi .svg"))
-	documentation     = regexp.MustCompile(`(?i)readme|licen[cs]e|copying|requirements|citation|^~\$`)
-)
-
-// notePassedOver names the files that may have annotations, but were not read. Those of one kind in one folder are named together.
-func (c *contents) notePassedOver(files, used []annotation.File) {
-	const most = 12
-	read := map[annotation.File]bool{}
-	for _, f := range used {
-		read[f] = true
-	}
-	var kinds []string
-	byKind := map[string][]annotation.File{}
-	for _, f := range files {
-		ending, base := filetype.Ending(f.Path), path.Base(f.Path)
-		if read[f] || f.Size == 0 || !slices.Contains(annotationEndings, ending) || documentation.MatchString(base) || annotation.IsList(base) {
-			continue
-		}
-		kind := path.Dir(f.Path) + "/" + ending
-		if byKind[kind] == nil {
-			kinds = append(kinds, kind)
-		}
-		byKind[kind] = append(byKind[kind], f)
-	}
-	var names []string
-	for _, kind := range kinds[:min(most, len(kinds))] {
-		if all := byKind[kind]; len(all) > 3 {
-			names = append(names, fmt.Sprintf("%d files such as %s", len(all), all[0]))
-		} else {
-			for _, f := range all {
-				names = append(names, f.String())
-			}
-		}
-	}
-	if len(kinds) > most {
-		names = append(names, fmt.Sprintf("files in %d more places", len(kinds)-most))
-	}
-	for group := range slices.Chunk(names, 3) {
-		c.note("not read as annotations: %s", strings.Join(group, ", "))
-	}
-	if names != nil {
-		c.note("%s; convert others, or name a file with --labels", labelfile.BoxFormats)
-	}
 }
 
 // annotations returns no labels if none are wanted.
