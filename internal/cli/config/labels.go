@@ -30,8 +30,8 @@ func (l *Labels) Add(flags *pflag.FlagSet) {
 	flags.StringSliceVar(&l.columns, "label-columns", nil, "image and label columns of --labels, by header or position, e.g. id,breed, or file,sea,trees for a\n"+
 		"column per tag (default: auto-detect)")
 	flags.StringVar(&l.encoding, "label-encoding", "", "text encoding of --labels, e.g. windows-1250, shift_jis or gbk (default: auto-detect)")
-	flags.Var((*assumptions)(&l.Assume), "assume", "what the labels leave open, as a list: images without annotations are empty or unlabelled, unpainted pixels\n"+
-		"are background or lie between strokes, there are no-crowds, odd labels are intended (default: as the notes say)")
+	flags.Var((*assumptions)(&l.Assume), "assume", "what missing annotations mean: empty or unlabelled for images, background or strokes for unpainted pixels;\n"+
+		"no-crowds learns crowds as objects, and intended accepts implausible labels (default: see docs/annotations.md)")
 }
 
 // assumptions is the value of --assume, which may be repeated.

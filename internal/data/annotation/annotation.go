@@ -1,6 +1,7 @@
 // Package annotation reads masks and boxes as labelling tools write them, and turns them into targets. docs/annotations.md has the rules.
 //
-// Masks tells a folder's masks from its images, Find matches the label files with the images, and Set.Read returns the targets.
+// Masks tells a folder's masks from its images, Find matches the label files with the images, and Set.Read returns the targets. ListedSplits reads
+// the splits that come with a dataset of any task.
 package annotation
 
 import (

@@ -52,35 +52,37 @@ func (s *scalar) UnmarshalJSON(data []byte) error {
 	return nil
 }
 
-// numeric is a number that may be in quotes.
+// numeric is a number that may be in quotes. Any other text becomes NaN, which is refused where it is used.
 type numeric float64
 
 func (n *numeric) UnmarshalJSON(data []byte) error {
 	if text := string(bytes.Trim(data, `" `)); text != "null" && text != "" {
-		x, err := strconv.ParseFloat(text, 64)
-		if *n = numeric(x); err != nil || !plausible(x) {
-			return fmt.Errorf("%.40s is not a usable number; correct it", data)
-		}
+		*n = numeric(numberOrNaN(data))
 	}
 	return nil
 }
 
-// numerics is a list of such numbers.
+func numberOrNaN(data []byte) float64 {
+	x, err := strconv.ParseFloat(string(bytes.Trim(data, `" `)), 64)
+	if err != nil {
+		return math.NaN()
+	}
+	return x
+}
+
+// numerics is a list of such numbers, none of which may be null.
 type numerics []float64
 
 func (n *numerics) UnmarshalJSON(data []byte) error {
-	if json.Unmarshal(data, (*[]float64)(n)) == nil {
-		return nil
+	if !bytes.ContainsAny(data, `"n`) {
+		return json.Unmarshal(data, (*[]float64)(n))
 	}
-	var all []numeric
-	if err := json.Unmarshal(data, &all); err != nil {
-		return fmt.Errorf("%.40s is not a list of numbers; correct it", data)
+	var all []json.RawMessage
+	err := json.Unmarshal(data, &all)
+	for _, text := range all {
+		*n = append(*n, numberOrNaN(text))
 	}
-	*n = make(numerics, len(all))
-	for i, x := range all {
-		(*n)[i] = float64(x)
-	}
-	return nil
+	return err
 }
 
 // crowd reports whether an annotation is of many objects. CVAT also sets iscrowd for one that was painted as a mask, since it stores that as runs.
@@ -218,7 +220,10 @@ func cocoOutline(data []byte, d *drawing) (shape, error) {
 	}
 	counts := cocoCounts(text)
 	for _, n := range runs {
-		counts = append(counts, int(max(-1, min(n, math.MaxInt32))))
+		if !plausible(n) {
+			n = -1
+		}
+		counts = append(counts, int(n))
 	}
 	if d.width == 0 {
 		d.setSize(float64(rle.Size[1]), float64(rle.Size[0]))

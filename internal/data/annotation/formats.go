@@ -83,7 +83,7 @@ func (d *drawing) add(s shape, where string, err error) {
 	case err == nil && s.class == "":
 		err = errors.New("it has no class")
 	case err == nil && (!plausible(s.box[:]...) || s.stated != nil && !plausible(s.stated[:]...)):
-		err = errors.New("its coordinates are out of range")
+		err = errors.New("its coordinates are out of range, or not numbers")
 	}
 	if err == nil {
 		d.shapes = append(d.shapes, s)

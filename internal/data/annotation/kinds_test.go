@@ -173,6 +173,7 @@ func TestOddSpellings(t *testing.T) {
 		"decimal commas":     list("a", "boxes a; 1.png aL", strings.ReplaceAll(left, ".", ",")),
 		"quoted numbers":     one(`"bbox":["1","1","3.0","2"],"segmentation":[["1","1","4","1","4","3"]]`, "boxes a; 1.png a[20 25 80 75]"),
 		"quoted words":       one(`"bbox":["1","1","wide","2"]`, "error"),
+		"null":               one(`"bbox":[null,1,3,2]`, "error"),
 		"CVAT's rotated box": one(`"bbox":[1.5,0.5,2,3],"segmentation":[],"attributes":{"rotation":90.0}`, "boxes a; 1.png a[20 25 80 75]"),
 	})
 }
@@ -191,7 +192,7 @@ func TestTables(t *testing.T) {
 		"centres":          table("file,class,x_center,y_center,width,height\n1.png,a,0.3,0.5,0.4,0.6", want+" ?", ""),
 		"RetinaNet":        table("1.png,10,10,50,40,a\n2.png,,,,,", want, ""),
 		"Vertex AI":        table("UNASSIGNED,gs://b/1.png,a,0.1,0.2,,,0.5,0.8,,\nUNASSIGNED,gs://b/2.png,,,,,,,,,", want, ""),
-		"a list, no class": table(`image_id,bbox`+"\n"+`1,"[50, 10, 40, 30]"`, "boxes object; 1.png object[50 20 90 80]; 2.png ?", ""),
+		"a list, no class": table(`image_id,bbox`+"\n"+`1,"[50, 10, 40, 30]"`, "boxes object; 1.png object[50 20 90 80]; 2.png ?", "of one class"),
 		"unclear numbers":  table("file,class,x,y,w,h\n1.png,a,0.3,0.4,0.2,0.2", "error", "unclear what the numbers"),
 		"a bad cell":       table("file,class,xmin,ymin,xmax,ymax\n1.png,a,10,ten,50,40", "error", `boxes.csv, line 2: "ten"`),
 		"splits":           table("file,class,xmin,ymin,xmax,ymax,split\n1.png,a,10,10,50,40,train\n2.png,,,,,,val", "boxes a; train 1.png a[10 20 50 80]; val 2.png", ""),

@@ -113,6 +113,9 @@ func (s *Set) parseTable(data []byte, where string) (*document, error) {
 	if !slices.ContainsFunc(rows, func(r tableRow) bool { return r.numbers != nil || r.err != nil }) {
 		return nil, nil
 	}
+	if t.class < 0 {
+		s.remarks.say("%s has no column called class or label, so all its boxes are of one class; choose a column with --label-columns", where)
+	}
 	return doc, t.draw(rows)
 }
 
