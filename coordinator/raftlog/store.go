@@ -35,7 +35,6 @@ type store struct {
 
 	mu     sync.RWMutex // held for writing while the log is opened again
 	log    *wal.WAL
-	meta   *metadb.BoltMetaDB
 	failed atomic.Pointer[error] // why entries could not be written; nil: they could
 }
 
@@ -121,7 +120,7 @@ func (s *store) openFolder(folder string) (sealed bool, err error) {
 	if err != nil {
 		return false, errors.Join(err, meta.Close())
 	}
-	s.log, s.meta = log, meta
+	s.log = log
 	return filer.sealed, nil
 }
 
@@ -139,8 +138,8 @@ func (f *tailFiler) RecoverTail(info types.SegmentInfo) (types.SegmentWriter, er
 	return w, err
 }
 
-// Open reads a file without an index as the last file is read, by scanning it. raft-wal leaves such a file when it drops the newest entries,
-// as a follower does for a new leader, and would then refuse it.
+// Open reads a file without an index as the last file is read, by scanning it. raft-wal 0.4.0, which earlier releases have, left such a file when
+// it dropped the newest entries, as a follower does for a new leader. No version of raft-wal opens that file by itself.
 func (f *tailFiler) Open(info types.SegmentInfo) (types.SegmentReader, error) {
 	if info.IndexStart == 0 {
 		return f.SegmentFiler.RecoverTail(info)
@@ -192,12 +191,12 @@ func (s *store) copyTo(folder string) (err error) {
 	return nil
 }
 
-// Close closes the log and its metadata, which the log leaves open.
+// Close closes the log and its metadata.
 func (s *store) Close() error {
 	if s.log == nil {
 		return nil
 	}
-	return errors.Join(s.log.Close(), s.meta.Close())
+	return s.log.Close()
 }
 
 // StoreLogs appends entries, or replaces those from the first one's index on that a failed write has left.
@@ -249,6 +248,25 @@ func (s *store) reopen(next uint64) error {
 	return s.log.DeleteRange(next, last)
 }
 
+// DeleteRange drops the oldest or the newest entries. For the newest, raft-wal closes their file with an index. It remembers that index even if it
+// could not be written, and a second attempt would record it, so the log is opened again first.
+func (s *store) DeleteRange(first, last uint64) error {
+	oldest, err := s.FirstIndex()
+	if err != nil {
+		return err
+	}
+	newest := oldest > 0 && first > oldest // raft drops a range at one end
+	if newest && s.failed.Load() != nil {
+		return s.reopen(first)
+	}
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	if err = s.log.DeleteRange(first, last); err != nil && newest {
+		s.failed.Store(&err)
+	}
+	return err
+}
+
 // The rest is the log's.
 
 func (s *store) StoreLog(entry *raft.Log) error { return s.StoreLogs([]*raft.Log{entry}) }
@@ -271,12 +289,6 @@ func (s *store) GetLog(index uint64, entry *raft.Log) error {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	return s.log.GetLog(index, entry)
-}
-
-func (s *store) DeleteRange(first, last uint64) error {
-	s.mu.RLock()
-	defer s.mu.RUnlock()
-	return s.log.DeleteRange(first, last)
 }
 
 func (s *store) Set(key, value []byte) error {

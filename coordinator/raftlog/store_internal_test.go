@@ -1,8 +1,10 @@
 package raftlog
 
 import (
+	"archive/zip"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -151,5 +153,50 @@ func TestReopenAfterTruncation(t *testing.T) {
 		if err := errors.Join(err, s.Close()); err != nil {
 			t.Fatal(err)
 		}
+	}
+}
+
+// The log in testdata was written with raft-wal 0.4.0: entries 1 to 8, of which 6 to 8 were dropped, and then 6 to 10. Its first file has no index.
+func TestLogOfEarlierReleases(t *testing.T) {
+	archive, err := zip.OpenReader("testdata/truncated-0.4.0.zip")
+	must(t, err)
+	defer archive.Close()
+	folder := t.TempDir()
+	must(t, os.CopyFS(folder, archive))
+	for _, keep := range []uint64{10, 3, 4} { // also drops entries of the file without an index
+		s, err := openStore(folder, systemFiles(), 4<<10, nil)
+		must(t, err)
+		last, err := s.LastIndex()
+		must(t, err)
+		holds(t, s, max(last, keep))
+		must(t, s.DeleteRange(keep+1, last))
+		must(t, s.StoreLog(entry(keep+1)))
+		holds(t, s, keep+1)
+		must(t, s.Close())
+	}
+}
+
+// Dropping the newest entries writes to the disk, and raft tries it again when that fails.
+func TestTruncationOnFullDisk(t *testing.T) {
+	for _, room := range []int{0, 20} {
+		d, folder := &fullDisk{systemFiles(), -1}, t.TempDir()
+		s, err := openStore(folder, d, 4<<10, nil)
+		must(t, err)
+		must(t, s.SetUint64([]byte("CurrentTerm"), 7))
+		for i := range uint64(8) {
+			must(t, s.StoreLog(entry(i+1)))
+		}
+		d.left = room
+		if err := s.DeleteRange(6, 8); !errors.Is(err, syscall.ENOSPC) {
+			t.Fatalf("with room for %d bytes: %v", room, err)
+		}
+		d.left = -1
+		must(t, s.DeleteRange(6, 8))
+		must(t, s.StoreLog(entry(6)))
+		must(t, s.Close())
+		s, err = openStore(folder, d, 4<<10, nil)
+		must(t, err)
+		holds(t, s, 6)
+		must(t, s.Close())
 	}
 }
