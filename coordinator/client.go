@@ -2,6 +2,7 @@ package main
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"time"
@@ -11,8 +12,12 @@ import (
 
 	"pupil/coordinator/api"
 	"pupil/coordinator/control"
+	"pupil/coordinator/internal/remote"
+	"pupil/coordinator/local"
+	"pupil/internal/base/plain"
 	"pupil/internal/base/plural"
 	"pupil/internal/cli/config"
+	"pupil/internal/task"
 )
 
 // clientFlags say how a command reaches a cluster.
@@ -74,6 +79,17 @@ func (f *clientFlags) use(do func(*api.Client) error) error {
 	}
 	defer c.Close()
 	return classify(do(c))
+}
+
+// remoteOf returns a cluster's client that shows its progress on a command's standard error.
+func remoteOf(cmd *cobra.Command, c *api.Client) remote.Client {
+	w := cmd.ErrOrStderr()
+	return remote.Client{
+		API:     c,
+		Notice:  func(text string) { fmt.Fprintln(w, plain.Line(text)) },
+		Meter:   func(what, unit string) task.Progress { return config.Meter(w, what, unit) },
+		Display: func() local.Display { return newDisplay(w) },
+	}
 }
 
 // classify makes what the coordinator calls wrong a wrong use.

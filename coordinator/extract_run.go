@@ -16,6 +16,7 @@ import (
 	"pupil/coordinator/api"
 	"pupil/coordinator/check"
 	"pupil/coordinator/cluster"
+	"pupil/coordinator/internal/remote"
 	"pupil/coordinator/job"
 	"pupil/coordinator/newjob"
 	"pupil/coordinator/wire"
@@ -46,7 +47,7 @@ func (l *extractRequest) extractFrom(ctx context.Context, images string) (*api.R
 		}
 		return l.execute(ctx, url, nil)
 	}
-	if info, _ := l.client.Files().Storage(ctx); inBucket(images) && info != nil && !info.Older {
+	if info, _ := l.client.Files().Storage(ctx); remote.InBucket(images) && info != nil && !info.Older {
 		return l.packFirst(ctx, images)
 	}
 	s, err := dataset.OpenSourceWith(ctx, images, dataset.SourceOptions{Labels: dataset.LabelsNone})
@@ -65,7 +66,7 @@ func (l *extractRequest) extractFrom(ctx context.Context, images string) (*api.R
 // packFirst has the workers pack the images of a bucket, and then extract from them.
 func (l *extractRequest) packFirst(ctx context.Context, images string) (*api.Run, storage.Bucket, error) {
 	c := newjob.Config{Pictures: images, Labels: dataset.LabelsNone, Classes: l.classes, HoldOut: -1}
-	p, err := packOnCluster(ctx, l.client, runName("pack"), c, l.cmd.ErrOrStderr())
+	p, err := remoteOf(l.cmd, l.client).Pack(ctx, remote.RunName("pack"), c)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -158,7 +159,7 @@ func (l *extractRequest) job(ctx context.Context, train string) (*job.Spec, erro
 
 // execute submits the job for a packed dataset, or else for a source, and waits for its end.
 func (l *extractRequest) execute(ctx context.Context, packed string, s *dataset.Source) (r *api.Run, run storage.Bucket, err error) {
-	in := api.Submission{Run: runName("look"), MaxWorkers: l.maxWorkers, DryRun: true}
+	in := api.Submission{Run: remote.RunName("look"), MaxWorkers: l.maxWorkers, DryRun: true}
 	if in.Spec, err = l.job(ctx, packed); err != nil {
 		return nil, nil, err
 	}
@@ -185,12 +186,10 @@ func (l *extractRequest) execute(ctx context.Context, packed string, s *dataset.
 			return nil, nil, err
 		}
 	}
-	if _, err := deliver(ctx, l.client, in, true, l.cmd.ErrOrStderr()); err != nil {
+	if _, err := remoteOf(l.cmd, l.client).Submit(ctx, in); err != nil {
 		return nil, nil, err
 	}
-	display := newDisplay(l.cmd.ErrOrStderr())
-	defer display.Close()
-	if r, err = followRun(ctx, l.client, in.Run, display); err != nil {
+	if r, err = remoteOf(l.cmd, l.client).Follow(ctx, in.Run); err != nil {
 		running = true
 		l.notice(fmt.Sprintf("no longer watching; the run continues in %s: coordinator watch %s, or coordinator cancel %[2]s", location.Redact(planned.Storage), in.Run))
 		return nil, nil, err

@@ -18,6 +18,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"pupil/coordinator/api"
+	"pupil/coordinator/internal/remote"
 	"pupil/coordinator/local"
 	"pupil/coordinator/newjob"
 	"pupil/coordinator/wire"
@@ -164,9 +165,9 @@ func checkLimit(cmd *cobra.Command, flag string, limit float64) error {
 }
 
 func initJob(cmd *cobra.Command, c newjob.Config, machines *machineFlags, asJSON bool) error {
-	if c.ForCluster && workersPack(c) {
+	if c.ForCluster && remote.WorkersPack(c) {
 		err := machines.client.use(func(client *api.Client) (err error) {
-			c.Packed, err = packOnCluster(cmd.Context(), client, runName("pack"), c, cmd.ErrOrStderr())
+			c.Packed, err = remoteOf(cmd, client).Pack(cmd.Context(), remote.RunName("pack"), c)
 			return err
 		})
 		if err != nil {
@@ -174,7 +175,7 @@ func initJob(cmd *cobra.Command, c newjob.Config, machines *machineFlags, asJSON
 		}
 	}
 	create := makeJob
-	if inBucket(c.Folder) {
+	if remote.InBucket(c.Folder) {
 		create = makeJobInBucket
 	}
 	made, err := create(cmd, c)

@@ -68,7 +68,7 @@ func (f *machineFlags) fill(cmd *cobra.Command, c *newjob.Config) (err error) {
 	c.ForCluster, f.named = true, cmd.Flags().Changed("coordinator")
 	c.TimeWorkers = func(ctx context.Context, spec *job.Spec, workers int, progress func(done, total int)) (all []recipe.Timing, err error) {
 		err = f.client.use(func(client *api.Client) (err error) {
-			all, err = timeWorkers(ctx, client, spec, workers, progress, cmd.ErrOrStderr())
+			all, err = remoteOf(cmd, client).TimeWorkers(ctx, spec, workers, progress)
 			return err
 		})
 		return all, err

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"pupil/coordinator/internal/remote"
 	"pupil/coordinator/local"
 	"pupil/coordinator/newjob"
 	"pupil/coordinator/studio"
@@ -101,7 +102,7 @@ func (f *studioFlags) cluster(cmd *cobra.Command) (*studio.Cluster, error) {
 	if _, err := client.Status(cmd.Context()); err != nil {
 		return nil, classify(err)
 	}
-	return &studio.Cluster{Client: client, Name: f.client.addresses[0], Storage: url, NewRun: func() string { return runName("studio") }}, nil
+	return &studio.Cluster{Client: client, Name: f.client.addresses[0], Storage: url, NewRun: func() string { return remote.RunName("studio") }}, nil
 }
 
 func runStudio(cmd *cobra.Command, folder string, f studioFlags) error {

@@ -1,8 +1,6 @@
 package main
 
 import (
-	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"os"
@@ -10,14 +8,13 @@ import (
 	"slices"
 	"strings"
 	"syscall"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"pupil/coordinator/api"
 	"pupil/coordinator/cluster"
+	"pupil/coordinator/internal/remote"
 	"pupil/coordinator/job"
-	"pupil/coordinator/local"
 	"pupil/coordinator/preflight"
 	"pupil/internal/cli/config"
 	"pupil/storage/location"
@@ -83,7 +80,7 @@ func submit(cmd *cobra.Command, file string, f submitFlags) error {
 		return config.Usagef("--resume needs the name of the run: --run NAME; coordinator list shows the names")
 	}
 	if f.run == "" {
-		f.run = runName(spec.Slug())
+		f.run = remote.RunName(spec.Slug())
 	}
 	if f.storage != "" {
 		if f.storage, err = location.FromPath(f.storage); err != nil {
@@ -108,10 +105,12 @@ func submit(cmd *cobra.Command, file string, f submitFlags) error {
 		config.Await(cmd.Context(), f.tokenFile, logger)
 	}
 	return f.use(func(c *api.Client) error {
-		r, err := deliver(cmd.Context(), c, api.Submission{
+		there := remoteOf(cmd, c)
+		there.NoUploads = !f.upload
+		r, err := there.Submit(cmd.Context(), api.Submission{
 			Run: f.run, Spec: spec, Storage: f.storage, MinWorkers: f.minWorkers, Workers: f.workers,
 			MaxWorkers: f.maxWorkers, Resume: f.resume, Evaluate: f.evaluate,
-		}, f.upload, cmd.ErrOrStderr())
+		})
 		if err != nil {
 			return err
 		}
@@ -126,11 +125,6 @@ func submit(cmd *cobra.Command, file string, f submitFlags) error {
 	})
 }
 
-// runName is a name that no other run has, even if it is submitted in the same second.
-func runName(job string) string {
-	return job + "-" + time.Now().Format("20060102-150405") + "-" + strings.ToLower(rand.Text()[:4])
-}
-
 // errOver ends a watch.
 var errOver = errors.New("the run is over")
 
@@ -139,10 +133,7 @@ func follow(cmd *cobra.Command, c *api.Client, name string, asJSON bool) error {
 	ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	messages := cmd.ErrOrStderr()
-	display := newDisplay(messages)
-	defer display.Close()
-	last, err := followRun(ctx, c, name, display)
-	display.Close()
+	last, err := remoteOf(cmd, c).Follow(ctx, name)
 	switch {
 	case ctx.Err() != nil:
 		return fmt.Errorf("no longer watching; the run continues: coordinator watch %s, or coordinator cancel %s", name, name)
@@ -163,32 +154,4 @@ func follow(cmd *cobra.Command, c *api.Client, name string, asJSON bool) error {
 		fmt.Fprintf(messages, "fetch the student with: coordinator download %s FOLDER\n", name)
 	}
 	return nil
-}
-
-// followRun shows a run until it is over, and returns how it stands then.
-func followRun(ctx context.Context, c *api.Client, name string, display local.Display) (*api.Run, error) {
-	said, step, look := "", 0, local.LookProgress{}
-	last, err := c.Follow(ctx, name, func(r *api.Run) {
-		text := fmt.Sprintf("%s is %s", name, r.Phase)
-		if r.Reason != "" {
-			text += ": " + r.Reason
-		}
-		if text != said {
-			said = text
-			display.Notice(text)
-		}
-		if r.Stalled {
-			showStalled(display, r)
-			return
-		}
-		look.Report(r.Look, display)
-		if r.StepSeconds > 0 && r.Step > step && !r.Phase.Over() {
-			step = r.Step
-			display.Progress(r.Report())
-		}
-	})
-	if err == nil && last == nil {
-		return nil, config.Usagef("there is no run %s; coordinator list shows all runs", name)
-	}
-	return last, err
 }

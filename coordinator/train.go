@@ -85,7 +85,7 @@ func (f *trainFlags) add(cmd *cobra.Command) {
 // start trains here or on a cluster.
 func (f *trainFlags) start(cmd *cobra.Command, c newjob.Config) error {
 	if f.machine.cluster {
-		return trainOnCluster(cmd, c, &f.machine, f.run, f.name)
+		return f.trainOnCluster(cmd, c)
 	}
 	if cmd.Flags().Changed("run") {
 		return config.Usagef("--run names a cluster's run, so it needs --for-cluster")

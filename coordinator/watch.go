@@ -11,7 +11,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"pupil/coordinator/api"
-	"pupil/coordinator/local"
 	"pupil/internal/base/plain"
 	"pupil/internal/cli/config"
 )
@@ -102,13 +101,6 @@ func watchAll(cmd *cobra.Command, c *api.Client) error {
 		return nil
 	})
 	return watched(ctx.Err() != nil, err, nil)
-}
-
-// showStalled takes the rate and the ETA off a run's live line.
-func showStalled(display local.Display, r *api.Run) {
-	if meter, ok := display.(interface{ Show(int, int, string, bool) }); ok {
-		meter.Show(r.Step, r.Total, "stalled at "+steps(r), false)
-	}
 }
 
 // watched is how a watch ends: an interruption by the user is not an error.

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"pupil/coordinator/wire"
-	"pupil/internal/base/progress"
 	"pupil/internal/data/served"
+	"pupil/internal/task"
 	"pupil/storage"
 	"pupil/storage/location"
 )
@@ -24,7 +24,7 @@ type folder struct {
 	uploader    *Uploader
 	key         string // in the job
 	present     map[string]int64
-	meter       *progress.Meter
+	meter       task.Progress
 	sent, total int64 // bytes
 }
 

@@ -12,9 +12,9 @@ import (
 	"pupil/coordinator/wire"
 	"pupil/internal/app/extract"
 	"pupil/internal/base/plural"
-	"pupil/internal/base/progress"
 	"pupil/internal/data/served"
 	"pupil/internal/models/hubref"
+	"pupil/internal/task"
 	"pupil/storage"
 	"pupil/storage/dataset"
 	"pupil/storage/location"
@@ -27,7 +27,7 @@ type Uploader struct {
 	Client  *served.Client
 	Storage served.Storage
 	Notice  func(text string)
-	Meter   func(what, unit string) *progress.Meter
+	Meter   func(what, unit string) task.Progress
 }
 
 // Inputs uploads the datasets and models of a pinned job that are on this machine. It returns the job that finds them in the cluster's storage, and where

@@ -6,8 +6,13 @@ import "errors"
 // Err is the mark.
 var Err = errors.New("usage error")
 
-// Mark makes err a usage error with the same message.
-func Mark(err error) error { return marked{err} }
+// Mark makes err a usage error with the same message. nil stays nil.
+func Mark(err error) error {
+	if err == nil {
+		return nil
+	}
+	return marked{err}
+}
 
 type marked struct{ error }
 

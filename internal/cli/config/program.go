@@ -29,12 +29,7 @@ const (
 )
 
 // Usage marks an error as wrong use, for the exit code. nil stays nil.
-func Usage(err error) error {
-	if err == nil {
-		return nil
-	}
-	return usage.Mark(err)
-}
+func Usage(err error) error { return usage.Mark(err) }
 
 // Usagef formats a new usage error.
 func Usagef(format string, args ...any) error { return usage.Mark(fmt.Errorf(format, args...)) }

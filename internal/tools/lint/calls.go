@@ -40,7 +40,7 @@ var randomFiles = []exception{
 	{"coordinator/control/credentials.go", "secrets that nobody can guess"},
 	{"coordinator/control/inspect.go", "names of requests that nobody can guess"},
 	{"coordinator/peer/handshake.go", "what makes each handshake another one"},
-	{"coordinator/submit.go", "names of runs, which others choose in the same second"},
+	{"coordinator/internal/remote/remote.go", "names of runs, which others choose in the same second"},
 	{"internal/certificate/authority.go", "private keys and serial numbers"},
 	{"internal/certificate/request.go", "private keys"},
 	{"internal/ops/invitation/exchange.go", "names of requests that nobody can guess"},

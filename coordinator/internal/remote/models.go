@@ -1,4 +1,4 @@
-package main
+package remote
 
 import (
 	"context"
@@ -8,21 +8,21 @@ import (
 	"pupil/coordinator/api"
 	"pupil/coordinator/stage"
 	"pupil/coordinator/wire"
-	"pupil/internal/cli/config"
+	"pupil/internal/base/usage"
 	"pupil/internal/models/hub"
 	"pupil/storage"
 	"pupil/storage/location"
 	"pupil/storage/weights"
 )
 
-// submitJob submits a job. It first pins the models that it names on the Hugging Face hub and copies them into the run's storage, with this
+// submitStaged submits a job. It first pins the models that it names on the Hugging Face hub and copies them into the run's storage, with this
 // machine's network, token and cache, so that the cluster needs none of these. Where it cannot copy them, the workers download them.
-func submitJob(ctx context.Context, c *api.Client, in api.Submission, notice func(string)) (*api.Run, error) {
+func (c Client) submitStaged(ctx context.Context, in api.Submission) (*api.Run, error) {
 	if !stage.Needed(in.Spec) {
-		return c.Submit(ctx, in)
+		return c.API.Submit(ctx, in)
 	}
 	in.DryRun = true
-	planned, err := c.Submit(ctx, in)
+	planned, err := c.API.Submit(ctx, in)
 	if err != nil {
 		return nil, err
 	}
@@ -32,21 +32,21 @@ func submitJob(ctx context.Context, c *api.Client, in api.Submission, notice fun
 	if unreached == nil {
 		earlier, unreached = recordIn(ctx, run)
 	}
-	pinned, err := stage.Pin(ctx, in.Spec, earlier.Spec, notice)
+	pinned, err := stage.Pin(ctx, in.Spec, earlier.Spec, c.Notice)
 	switch {
 	case err == nil:
 		in.Spec = pinned
 	case !withoutHub(err) || stage.Check(in.Spec) != nil:
-		return nil, config.Usage(err)
+		return nil, usage.Mark(err)
 	default:
 		unreached = err
 	}
 	if unreached == nil && (earlier.Spec == nil || earlier.Digest == in.Spec.Digest()) { // else the cluster refuses the job
-		if unreached = stage.Copy(ctx, in.Spec, run, notice); errors.Is(unreached, weights.ErrOther) {
-			return nil, config.Usage(unreached)
+		if unreached = stage.Copy(ctx, in.Spec, run, c.Notice); errors.Is(unreached, weights.ErrOther) {
+			return nil, usage.Mark(unreached)
 		}
 	}
-	r, err := c.Submit(ctx, in)
+	r, err := c.API.Submit(ctx, in)
 	if err != nil {
 		return nil, err
 	}
@@ -56,7 +56,7 @@ func submitJob(ctx context.Context, c *api.Client, in api.Submission, notice fun
 		}
 	}
 	if unreached != nil {
-		notice(fmt.Sprintf("warning: each worker must download the job's models itself, because they could not be copied to %s: %v",
+		c.Notice(fmt.Sprintf("warning: each worker must download the job's models itself, because they could not be copied to %s: %v",
 			location.Redact(planned.Storage), unreached))
 	}
 	return r, nil

@@ -1,11 +1,10 @@
-package main
+package remote
 
 import (
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"strings"
 
 	"pupil/coordinator/api"
@@ -13,61 +12,60 @@ import (
 	"pupil/coordinator/job"
 	"pupil/coordinator/newjob"
 	"pupil/coordinator/wire"
-	"pupil/internal/base/plain"
-	"pupil/internal/cli/config"
+	"pupil/internal/base/usage"
 	"pupil/internal/data/served"
 	"pupil/storage"
 	"pupil/storage/dataset"
 	"pupil/storage/location"
 )
 
-// inBucket reports whether a place is in a store.
-func inBucket(place string) bool { return strings.HasPrefix(place, "s3://") }
+// InBucket reports whether a place is in a store.
+func InBucket(place string) bool { return strings.HasPrefix(place, "s3://") }
 
-// workersPack reports whether a cluster's workers can read all that a job is made from.
-func workersPack(c newjob.Config) bool {
-	labels := c.Labels == "" || inBucket(c.Labels) || job.IsLabelKeyword(c.Labels)
-	return inBucket(c.Pictures) && (c.Unlabelled == "" || inBucket(c.Unlabelled)) && labels && c.Update == nil
+// WorkersPack reports whether a cluster's workers can read all that a job is made from.
+func WorkersPack(c newjob.Config) bool {
+	labels := c.Labels == "" || InBucket(c.Labels) || job.IsLabelKeyword(c.Labels)
+	return InBucket(c.Pictures) && (c.Unlabelled == "" || InBucket(c.Unlabelled)) && labels && c.Update == nil
 }
 
-// packOnCluster has the workers pack a job's images in a run of a name, or continues that run.
-func packOnCluster(ctx context.Context, client *api.Client, name string, c newjob.Config, messages io.Writer) (*newjob.Packed, error) {
-	info, err := client.Files().Storage(ctx)
+// Pack has the workers pack a job's images in a run of a name, or continues that run.
+func (c Client) Pack(ctx context.Context, name string, images newjob.Config) (*newjob.Packed, error) {
+	info, err := c.API.Files().Storage(ctx)
 	if err == nil && info == nil {
 		err = errors.New("the coordinators are too old to have the workers pack a bucket; upgrade them, or use coordinator data import")
 	}
 	if err != nil {
 		return nil, err
 	}
-	spec, err := packingJob(c, info.URL)
+	spec, err := packingJob(images, info.URL)
 	if err != nil {
-		return nil, config.Usage(err)
+		return nil, usage.Mark(err)
 	}
-	files := client.Files().Bucket(served.FilesPath)
+	files := c.API.Files().Bucket(served.FilesPath)
 	open := func(url string) storage.Bucket {
 		key, _ := location.Relative(url, info.URL)
 		return storage.Prefix(files, key)
 	}
-	known, err := findRun(ctx, client, name)
+	known, err := c.Find(ctx, name)
 	if err == nil && known != nil && useless(ctx, known, spec, open(known.Spec.Dataset.Train)) {
 		known = nil
-		_, err = client.Delete(ctx, name, false)
+		_, err = c.API.Delete(ctx, name, false)
 	}
 	if err != nil {
 		return nil, err
 	}
 	if known != nil && known.Digest != spec.Digest() {
-		return nil, config.Usagef("run %s has packed other images, or with other flags; choose another --run or folder", name)
+		return nil, usagef("run %s has packed other images, or with other flags; choose another --run or folder", name)
 	}
 	if known != nil {
 		spec = known.Spec
 	}
 	if known == nil || known.Phase == cluster.Failed || known.Phase == cluster.Stopped {
-		if _, err := client.Submit(ctx, api.Submission{Run: name, Spec: spec, Resume: known != nil}); err != nil {
+		if _, err := c.API.Submit(ctx, api.Submission{Run: name, Spec: spec, Resume: known != nil}); err != nil {
 			return nil, err
 		}
 	}
-	if _, err := awaitRun(ctx, client, name, messages); err != nil {
+	if _, err := c.Await(ctx, name); err != nil {
 		return nil, err
 	}
 	return packedBy(ctx, storage.Prefix(files, name), spec, open)
@@ -87,7 +85,7 @@ func useless(ctx context.Context, run *api.Detail, spec *job.Spec, packed storag
 
 // packingJob packs into a new folder of the cluster's storage.
 func packingJob(c newjob.Config, root string) (*job.Spec, error) {
-	folder := wire.InputsFolder + "/" + runName("packed")
+	folder := wire.InputsFolder + "/" + RunName("packed")
 	train, err := location.Join(root, folder+"/train")
 	if err != nil {
 		return nil, err
@@ -114,20 +112,4 @@ func packedBy(ctx context.Context, run storage.Bucket, spec *job.Spec, open func
 		return nil, fmt.Errorf("read what the workers have packed: %w", err)
 	}
 	return p, nil
-}
-
-// awaitRun shows a run until it is over, and returns an error unless it has finished.
-func awaitRun(ctx context.Context, client *api.Client, name string, messages io.Writer) (*api.Run, error) {
-	display := newDisplay(messages)
-	defer display.Close()
-	last, err := followRun(ctx, client, name, display)
-	switch {
-	case ctx.Err() != nil:
-		return nil, fmt.Errorf("no longer watching, but run %s continues on the cluster; repeat this command to pick it up, or stop it with coordinator cancel %[1]s", name)
-	case err != nil:
-		return nil, fmt.Errorf("%w; run %s may continue on the cluster, so repeat this command to pick it up", err, name)
-	case last.Phase != cluster.Finished:
-		return nil, fmt.Errorf("run %s %s: %s; repeat this command to resume it", name, last.Phase, plain.Line(last.Reason))
-	}
-	return last, nil
 }

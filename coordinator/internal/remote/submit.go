@@ -1,67 +1,57 @@
-package main
+package remote
 
 import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 
 	"pupil/coordinator/api"
 	"pupil/coordinator/internal/upload"
 	"pupil/coordinator/stage"
 	"pupil/coordinator/wire"
-	"pupil/internal/base/plain"
-	"pupil/internal/base/progress"
-	"pupil/internal/cli/config"
+	"pupil/internal/base/usage"
 	"pupil/internal/data/served"
 	"pupil/storage"
 	"pupil/storage/location"
 	"pupil/storage/weights"
 )
 
-// notifier returns a function that prints a line.
-func notifier(w io.Writer) func(string) {
-	return func(line string) { fmt.Fprintln(w, plain.Line(line)) }
-}
-
-// deliver submits a job together with what it needs from this machine, unless uploads is false or the workers could not reach an upload.
-func deliver(ctx context.Context, c *api.Client, in api.Submission, uploads bool, messages io.Writer) (*api.Run, error) {
-	notice := notifier(messages)
-	if _, err := c.Members(ctx); err != nil { // with the API's own errors
+// Submit submits a job together with what it needs from this machine, unless NoUploads is set or the workers could not reach an upload.
+func (c Client) Submit(ctx context.Context, in api.Submission) (*api.Run, error) {
+	if _, err := c.API.Members(ctx); err != nil { // with the API's own errors
 		return nil, err
 	}
-	info, err := c.Files().Storage(ctx)
+	info, err := c.API.Files().Storage(ctx)
 	switch {
 	case errors.Is(err, served.ErrDenied):
-		return nil, config.Usage(err)
+		return nil, usage.Mark(err)
 	case err != nil:
 		return nil, err
 	case info == nil:
-		notice("warning: the coordinators are too old to take uploads or to evaluate a student, so the workers must see the job's files")
+		c.Notice("warning: the coordinators are too old to take uploads or to evaluate a student, so the workers must see the job's files")
 		in.Evaluate = false
-		return submitJob(ctx, c, in, notice)
-	case !uploads || in.Storage != "" && location.Local(info.URL) && (!info.Served || info.Older):
-		return submitJob(ctx, c, in, notice)
+		return c.submitStaged(ctx, in)
+	case c.NoUploads || in.Storage != "" && location.Local(info.URL) && (!info.Served || info.Older):
+		return c.submitStaged(ctx, in)
 	}
-	earlier, err := wire.ReadRecord(ctx, resultsOf(c, in.Run))
+	earlier, err := wire.ReadRecord(ctx, c.Results(in.Run))
 	if err != nil {
 		earlier = &wire.Record{}
 	}
-	pinned, unreached := stage.Pin(ctx, in.Spec, earlier.Spec, notice)
+	pinned, unreached := stage.Pin(ctx, in.Spec, earlier.Spec, c.Notice)
 	if unreached == nil {
 		in.Spec = pinned
 	} else if !withoutHub(unreached) || stage.Check(in.Spec) != nil {
-		return nil, config.Usage(unreached)
+		return nil, usage.Mark(unreached)
 	}
-	u := &upload.Uploader{Client: c.Files(), Storage: *info, Notice: notice}
-	u.Meter = func(what, unit string) *progress.Meter { return config.Meter(messages, what, unit) }
+	u := &upload.Uploader{Client: c.API.Files(), Storage: *info, Notice: c.Notice, Meter: c.Meter}
 	if in, err = withUploads(ctx, u, in, unreached == nil && !info.Older); err != nil {
 		return nil, err
 	}
 	if info.Older || unreached != nil { // then each run has its own copy of a model, or each worker downloads it
-		return submitJob(ctx, c, in, notice)
+		return c.submitStaged(ctx, in)
 	}
-	return c.Submit(ctx, in)
+	return c.API.Submit(ctx, in)
 }
 
 // withUploads uploads a submission's inputs, and returns the submission that uses them.
@@ -69,7 +59,7 @@ func withUploads(ctx context.Context, u *upload.Uploader, in api.Submission, hub
 	here := in.Spec
 	in.Spec, in.Models, err = u.Inputs(ctx, here, hubModels)
 	if errors.Is(err, weights.ErrOther) || errors.Is(err, weights.ErrFormat) || errors.Is(err, served.ErrTooLarge) {
-		return in, config.Usage(err)
+		return in, usage.Mark(err)
 	}
 	if errors.Is(err, storage.ErrUnavailable) {
 		return in, fmt.Errorf("%w; the same command continues the upload", err)

@@ -1,0 +1,62 @@
+package remote
+
+import (
+	"context"
+	"fmt"
+
+	"pupil/coordinator/api"
+	"pupil/coordinator/cluster"
+	"pupil/coordinator/local"
+	"pupil/internal/base/plain"
+)
+
+// Follow shows a run until it is over, and returns how it stands then.
+func (c Client) Follow(ctx context.Context, name string) (*api.Run, error) {
+	display := c.Display()
+	defer display.Close()
+	said, step, look := "", 0, local.LookProgress{}
+	last, err := c.API.Follow(ctx, name, func(r *api.Run) {
+		text := fmt.Sprintf("%s is %s", name, r.Phase)
+		if r.Reason != "" {
+			text += ": " + r.Reason
+		}
+		if text != said {
+			said = text
+			display.Notice(text)
+		}
+		if r.Stalled {
+			showStalled(display, r)
+			return
+		}
+		look.Report(r.Look, display)
+		if r.StepSeconds > 0 && r.Step > step && !r.Phase.Over() {
+			step = r.Step
+			display.Progress(r.Report())
+		}
+	})
+	if err == nil && last == nil {
+		return nil, usagef("there is no run %s; coordinator list shows all runs", name)
+	}
+	return last, err
+}
+
+// showStalled takes the rate and the ETA off a run's live line.
+func showStalled(display local.Display, r *api.Run) {
+	if meter, ok := display.(interface{ Show(int, int, string, bool) }); ok {
+		meter.Show(r.Step, r.Total, fmt.Sprintf("stalled at %d of %d", r.Step, r.Total), false)
+	}
+}
+
+// Await shows a run until it is over, and returns an error unless it has finished.
+func (c Client) Await(ctx context.Context, name string) (*api.Run, error) {
+	last, err := c.Follow(ctx, name)
+	switch {
+	case ctx.Err() != nil:
+		return nil, fmt.Errorf("no longer watching, but run %s continues on the cluster; repeat this command to pick it up, or stop it with coordinator cancel %[1]s", name)
+	case err != nil:
+		return nil, fmt.Errorf("%w; run %s may continue on the cluster, so repeat this command to pick it up", err, name)
+	case last.Phase != cluster.Finished:
+		return nil, fmt.Errorf("run %s %s: %s; repeat this command to resume it", name, last.Phase, plain.Line(last.Reason))
+	}
+	return last, nil
+}

@@ -1,0 +1,59 @@
+// Package remote is the client of a cluster: it uploads a job's inputs, submits the job, follows the run and downloads the student. All files pass
+// through the coordinators, so this machine needs a submitter's token, but no shared folder and no storage keys.
+package remote
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io"
+	"net/url"
+	"strings"
+	"time"
+
+	"pupil/coordinator/api"
+	"pupil/coordinator/local"
+	"pupil/internal/base/progress"
+	"pupil/internal/base/usage"
+	"pupil/internal/task"
+	"pupil/storage"
+)
+
+// Client reaches one cluster, and says how to show what happens there.
+type Client struct {
+	API       *api.Client
+	NoUploads bool // the workers see a job's files at the paths that this machine does
+
+	Notice  func(text string)
+	Meter   func(what, unit string) task.Progress
+	Display func() local.Display // for each run that is followed, and closed at its end
+}
+
+// quiet returns a client that shows neither notices nor transfers.
+func (c Client) quiet() Client {
+	c.Notice = func(string) {}
+	c.Meter = func(what, unit string) task.Progress { return progress.New(io.Discard, false, what, unit) }
+	return c
+}
+
+// Results returns the part of a run's storage that the coordinators serve to its user.
+func (c Client) Results(run string) storage.Bucket {
+	return c.API.Files().Bucket("/v1/runs/" + url.PathEscape(run) + "/results")
+}
+
+// Find returns nil if the cluster lists no such run.
+func (c Client) Find(ctx context.Context, name string) (*api.Detail, error) {
+	d, err := c.API.Run(ctx, name)
+	if said := (*api.Error)(nil); errors.As(err, &said) && said.Code == api.NotFound {
+		return nil, nil
+	}
+	return d, err
+}
+
+// RunName is a name that no other run has, even if it is submitted in the same second.
+func RunName(job string) string {
+	return job + "-" + time.Now().Format("20060102-150405") + "-" + strings.ToLower(rand.Text()[:4])
+}
+
+func usagef(format string, args ...any) error { return usage.Mark(fmt.Errorf(format, args...)) }

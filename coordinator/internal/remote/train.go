@@ -1,0 +1,196 @@
+package remote
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"os"
+	"path"
+	"path/filepath"
+
+	"pupil/coordinator/api"
+	"pupil/coordinator/cluster"
+	"pupil/coordinator/internal/project"
+	"pupil/coordinator/job"
+	"pupil/coordinator/local"
+	"pupil/coordinator/newjob"
+	"pupil/coordinator/wire"
+	"pupil/internal/base/usage"
+	"pupil/storage"
+	"pupil/storage/location"
+)
+
+// TrainingOptions say what to train on a cluster.
+type TrainingOptions struct {
+	Job       newjob.Config // its Folder gets the results, and may be in a bucket
+	Flags     []string      // that shape the job, and that a later start must repeat
+	Overrides []string      // of the job's keys
+	Run       string        // "": a new name
+
+	Make func(newjob.Config) (*newjob.Result, error) // makes the job on this machine
+}
+
+// Training takes images to a student in a folder. Each step first looks whether an earlier start has done it.
+type Training struct {
+	options TrainingOptions
+	client  Client
+	name    string // of the run
+	project *project.Project
+}
+
+// OpenTraining claims the folder of a training, until Close.
+func OpenTraining(o TrainingOptions) (_ *Training, err error) {
+	const longest = 120 // with room for the packing run's suffix
+	if err := wire.CheckName("run", cmp.Or(o.Run, "any")); err != nil || len(o.Run) > longest {
+		return nil, usagef("--run is %.40q; give up to %d letters, digits, '-', '_' and '.'", o.Run, longest)
+	}
+	c := o.Job
+	if InBucket(c.Folder) {
+		if c.Folder, err = standIn(c.Folder); err != nil {
+			return nil, err
+		}
+	}
+	p, err := project.Open(c, o.Flags)
+	if err != nil {
+		return nil, usage.Mark(err)
+	}
+	return &Training{options: o, name: o.Run, project: p}, nil
+}
+
+// Close releases the folder.
+func (t *Training) Close() { t.project.Close() }
+
+// Made describes the job; nil: another machine has made it.
+func (t *Training) Made() *newjob.Result { return t.project.Made }
+
+// LocalJob returns the path of the job file, or "" if its images or its student are not on this machine.
+func (t *Training) LocalJob() string {
+	if t.project.Made == nil || WorkersPack(t.options.Job) || InBucket(t.options.Job.Folder) {
+		return ""
+	}
+	return t.project.JobFile()
+}
+
+// standIn returns the local folder that keeps the job of a training whose results go to a store.
+func standIn(url string) (string, error) {
+	cache, err := os.UserCacheDir()
+	if err != nil {
+		cache = os.TempDir()
+	}
+	parent, name, err := location.Split(url)
+	return filepath.Join(cache, "pupil", "trainings", fmt.Sprintf("%.8x", sha256.Sum256([]byte(parent))), cmp.Or(name, path.Base(parent))), usage.Mark(err)
+}
+
+// Complete does whatever the training still lacks: the job, the run or the download.
+func (t *Training) Complete(ctx context.Context, client Client) (*local.Summary, error) {
+	t.client = client
+	p, folder := t.project, t.options.Job.Folder
+	results, err := openPlace(ctx, folder)
+	if err != nil {
+		return nil, err
+	}
+	if p.Made != nil {
+		if err := p.Check(ctx); err != nil {
+			return nil, usage.Mark(err)
+		}
+		if s, err := summaryOf(ctx, results, folder); err == nil {
+			return s, nil
+		}
+	}
+	if _, err := t.client.API.Members(ctx); err != nil { // before anything is written
+		return nil, err
+	}
+	if t.name, err = p.Run(t.name, RunName); err != nil {
+		return nil, usage.Mark(err)
+	}
+	known, err := t.client.Find(ctx, t.name)
+	if err != nil {
+		return nil, err
+	}
+	if p.Made == nil && known == nil {
+		if err := checkVacant(ctx, results, &wire.Record{}); err != nil {
+			return nil, usagef("%s %w; choose another folder", location.Redact(folder), err)
+		}
+	}
+	spec, err := t.job(ctx, known)
+	if err != nil {
+		return nil, err
+	}
+	if err := t.submit(ctx, spec, known); err != nil {
+		return nil, err
+	}
+	if _, err := t.client.Await(ctx, t.name); err != nil {
+		return nil, err
+	}
+	s, err := t.client.Download(ctx, t.name, folder)
+	if err != nil {
+		return nil, err
+	}
+	if InBucket(folder) {
+		return s, nil
+	}
+	return s, adoptRecord(ctx, results, spec)
+}
+
+// job makes the job, unless the folder has it. If only the cluster has, as when a pod starts again, it returns the cluster's.
+func (t *Training) job(ctx context.Context, known *api.Detail) (spec *job.Spec, err error) {
+	p, c := t.project, t.project.Config()
+	if p.Made == nil {
+		taken := usagef("run %s already exists, with other images; choose another --run, or fetch it with coordinator download", t.name)
+		if known != nil && !WorkersPack(c) {
+			return nil, taken
+		}
+		if WorkersPack(c) {
+			if c.Packed, err = t.client.Pack(ctx, t.name+"-pack", c); err != nil {
+				return nil, err
+			}
+		}
+		if known != nil && known.Spec.Dataset.Train != c.Packed.Train {
+			return nil, taken
+		} else if known != nil {
+			return known.Spec, nil
+		}
+		made, err := t.options.Make(c)
+		if err == nil {
+			err = p.Commit(made)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	spec, err = job.LoadWith(p.JobFile(), t.options.Overrides)
+	return spec, usage.Mark(err)
+}
+
+// submit starts or resumes the run, unless it is under way or has finished.
+func (t *Training) submit(ctx context.Context, spec *job.Spec, known *api.Detail) error {
+	if known != nil && known.Digest != spec.Digest() {
+		return usagef("run %s is on the cluster with a different job; repeat the first --set flags to continue it, or choose another folder", t.name)
+	}
+	if known != nil && known.Phase != cluster.Failed && known.Phase != cluster.Stopped {
+		return nil
+	}
+	in := api.Submission{Run: t.name, Spec: spec, Evaluate: true}
+	if made := t.project.Made; made != nil {
+		in.MaxWorkers = made.MaxWorkers
+	}
+	if record, err := wire.ReadRecord(ctx, t.client.Results(t.name)); err == nil {
+		in.Resume = record.Digest == spec.Digest() // also if the cluster no longer lists it
+	}
+	if _, err := t.client.Submit(ctx, in); err != nil {
+		return err
+	}
+	t.client.Notice(fmt.Sprintf("submitted as %s; it continues without this machine, and the same command fetches the student", t.name))
+	return nil
+}
+
+// adoptRecord lets a downloaded run name this machine's copies of its images and models, where `worker eval` and --start-from look for them.
+func adoptRecord(ctx context.Context, folder storage.Bucket, here *job.Spec) error {
+	record, err := wire.ReadRecord(ctx, folder)
+	if err != nil || record.Digest != here.Digest() {
+		return err
+	}
+	record.Spec, record.Models = here, wire.Models{}
+	return writeJSON(ctx, folder, wire.RecordName, record)
+}
