@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -60,7 +61,7 @@ func auditCommand() *cobra.Command {
 				if err != nil {
 					return config.Usagef("--job: %w", err)
 				}
-				spec.Dataset.Train = now.Dataset.Train
+				spec.Dataset.Train, spec.Dataset.Test = now.Dataset.Train, cmp.Or(now.Dataset.Test, spec.Dataset.Test)
 			}
 			err = auditRun(cmd, spec, ledger, record, f.json)
 			if errors.Is(err, storage.ErrNotFound) && jobFile == "" {
@@ -188,6 +189,9 @@ func printAudit(w io.Writer, r *audit.Report) {
 	row("committed steps", fmt.Sprintf("%d of %d, %d an epoch", r.Committed, r.Total, r.StepsPerEpoch))
 	row("without a gap", yes[r.Gapless])
 	row("whole epochs", r.Epochs)
+	if r.HeldOut > 0 {
+		row("short epochs of the refit", fmt.Sprintf("%d, each with all %s", r.RefitEpochs, count(r.HeldOut, "held-out sample")))
+	}
 	row("uses of samples", r.Uses)
 	row("each exactly once an epoch", yes[r.ExactlyOnce])
 	row("missing", len(r.Missing))

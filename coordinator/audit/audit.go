@@ -60,7 +60,9 @@ type Report struct {
 	StepsPerEpoch int       `json:"steps_per_epoch"`
 	Committed     int       `json:"committed_steps"`
 	Total         int       `json:"total_steps"`
-	Epochs        int       `json:"epochs"`       // whole ones that were audited
+	Epochs        int       `json:"epochs"`       // whole ones of the dataset that were audited
+	RefitEpochs   int       `json:"refit_epochs"` // whole ones of the refit, which are shorter
+	HeldOut       int       `json:"held_out"`     // samples that each of those uses, besides some of the dataset's
 	Uses          int       `json:"uses"`         // of samples, in all committed steps
 	ExactlyOnce   bool      `json:"exactly_once"` // all is well
 	Gapless       bool      `json:"gapless"`      // each committed step follows on the one before
@@ -109,7 +111,7 @@ func Run(ctx context.Context, spec *job.Spec, l Ledger) (*Report, error) {
 	}
 	r := &Report{
 		Run: l.Run, Job: spec.Name, Dataset: spec.Dataset.Train, Samples: o.Count, Batch: o.Batch, Lanes: o.Lanes,
-		StepsPerEpoch: o.StepsPerEpoch(), Committed: l.Committed, Total: cmp.Or(l.Shortened, total), Spans: l.Spans,
+		StepsPerEpoch: o.StepsPerEpoch(), Committed: l.Committed, Total: cmp.Or(l.Shortened, total), Spans: l.Spans, HeldOut: o.Refit.Count,
 		Gaps: []string{}, Missing: []Use{}, Repeated: []Use{}, LeftOut: []LeftOut{},
 	}
 	if plan.Count > 0 {
@@ -223,6 +225,10 @@ func (r *Report) epoch(o dataset.Order, epoch int, used []int, whole, refits boo
 		}
 	}
 	if !whole {
+		return
+	}
+	if refits {
+		r.RefitEpochs++
 		return
 	}
 	r.Epochs++

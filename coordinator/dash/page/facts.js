@@ -11,7 +11,8 @@ export function audit(r) {
     verdict("each sample exactly once an epoch", r.exactly_once),
     verdict("steps without a gap", r.gapless),
     fact("committed steps", `${whole(r.committed_steps)} of ${whole(r.total_steps)}, ${whole(r.steps_per_epoch)} an epoch`),
-    fact("uses of samples", `${whole(r.uses)} of ${count(r.samples, "sample")} in ${count(r.epochs, "whole epoch")}`),
+    fact("uses of samples", `${whole(r.uses)} of ${count(r.samples, "sample")} in ${count(r.epochs, "whole epoch")}` +
+      (r.held_out ? `, and ${count(r.refit_epochs, "short one")} with ${count(r.held_out, "held-out sample")}` : "")),
     fact("missing, repeated", `${whole(r.missing?.length ?? 0)}, ${whole(r.repeated?.length ?? 0)}${r.truncated ? " and more" : ""}`),
     fact("left out by short last batches", whole(left)),
     ...(r.gaps ?? []).map((g) => fact("gap", g, "bad")),

@@ -37,7 +37,7 @@ func TestRefit(t *testing.T) {
 	)
 	expect(t, do(programs.Coordinator, initJob+"job --start-from none"), "239 images for training", "61 held out for validation, and learned in the last steps")
 	expect(t, do(programs.Coordinator, run+"one --workers 1"), "the student after step 32", "on 61 images")
-	expect(t, do(programs.Coordinator, "audit --folder one --json"), `"exactly_once": true`)
+	expect(t, do(programs.Coordinator, "audit --folder one --json"), `"exactly_once": true`, `"epochs": 4,`, `"refit_epochs": 2,`, `"held_out": 61,`)
 	expect(t, do(programs.Worker, "classify one/student job/test"), "trained on 61")
 	expect(t, do(programs.Worker, "export one/student --out one.onnx"), "of 61 held-out images", "after step 32")
 	testfile.Read(t, at("one/student/novelty.safetensors"))
