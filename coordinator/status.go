@@ -92,9 +92,9 @@ func atMostOne(what string) cobra.PositionalArgs {
 }
 
 func printRuns(w io.Writer, runs []api.Run) error {
-	t := newTable(w, "run", "phase", "step", "workers", "images/s", "ETA", "reason")
+	t := newTable(w, "run", "phase", "step", "workers", "images/s", "ETA", "submitter", "reason")
 	for _, r := range runs {
-		t.AppendRow(table.Row{r.Run, r.Phase, steps(&r), activeWorkers(&r), rate(&r), eta(&r), plain.Line(cmp.Or(r.Reason, r.Unsaved))})
+		t.AppendRow(table.Row{r.Run, r.Phase, steps(&r), activeWorkers(&r), rate(&r), eta(&r), r.Submitter, plain.Line(cmp.Or(r.Reason, r.Unsaved))})
 	}
 	t.Render()
 	return nil
@@ -146,6 +146,9 @@ func printRun(w io.Writer, r *api.Run) error {
 	t := newTable(w)
 	row := func(name string, value any) { t.AppendRow(table.Row{name, value}) }
 	row("run", r.Run)
+	if r.Submitter != "" {
+		row("submitter", r.Submitter)
+	}
 	row("phase", r.Phase)
 	if r.Reason != "" {
 		row("reason", plain.Line(r.Reason))

@@ -31,8 +31,9 @@ type Run struct {
 	MinWorkers int           `json:"min_workers"`
 	MaxWorkers int           `json:"max_workers"` // 0: as many as it has lanes
 	Submitted  time.Time     `json:"submitted"`
-	Since      time.Time     `json:"since"`      // of the phase
-	Generation uint64        `json:"generation"` // of the newest plan; 0: none
+	Submitter  string        `json:"submitter,omitempty"` // name of the token; "": an earlier release took the job
+	Since      time.Time     `json:"since"`               // of the phase
+	Generation uint64        `json:"generation"`          // of the newest plan; 0: none
 
 	Committed   int    `json:"committed"`      // the most steps that were ever committed
 	Step        int    `json:"step"`           // committed steps of the newest generation

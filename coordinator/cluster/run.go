@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -76,6 +77,7 @@ func (c Resume) apply(s *State, at time.Time) error {
 	}
 	next := *r
 	next.Submission = c.Submission
+	next.Submitter = cmp.Or(r.Submitter, c.Submitter)
 	next.Losses, next.StopAsked, next.Weights, next.EndedStep = nil, false, "", 0
 	next.Begun, next.Kernel, next.Yielding, next.Handover, next.Fruitless = false, "", "", false, 0
 	next.Paces, next.Look = nil, Look{}

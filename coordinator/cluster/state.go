@@ -58,6 +58,8 @@ type Submission struct {
 	Passed []string `json:"passed,omitempty"`
 
 	RestoreKernel string `json:"restore_kernel,omitempty"` // kernel class of the checkpoint to begin from; "": unknown
+
+	Submitter string `json:"submitter,omitempty"` // name of the token; "": an earlier release took the job
 }
 
 // Run is a submitted job.

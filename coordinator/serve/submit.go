@@ -35,6 +35,7 @@ func (s *server) submit(r *http.Request, leader *control.Service) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	sub.Submitter, _, _ = s.owner(r.Header.Get("Authorization"))
 	st := leader.Status()
 	if st.State == nil {
 		return nil, errNoLeader
@@ -163,6 +164,7 @@ func (s *server) place(ctx context.Context, sub *cluster.Submission, in api.Subm
 func (s *server) record(ctx context.Context, b storage.Bucket, sub cluster.Submission, in api.Submission) error {
 	return put(ctx, b, wire.Record{
 		Job: sub.Spec.Name, Digest: sub.Digest, Version: s.config.Version, Created: time.Now().UTC(), Spec: sub.Spec, Models: in.Models, Evaluate: in.Evaluate,
+		Submitter: sub.Submitter,
 	})
 }
 

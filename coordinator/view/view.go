@@ -48,7 +48,7 @@ func run(st control.Status, r *cluster.Run, workers []api.Worker) api.Run {
 	v := api.Run{
 		Run: r.Run, Job: r.Spec.Name, Phase: r.Phase, Reason: r.Reason, Digest: r.Digest, Storage: r.Storage,
 		MinWorkers: r.MinWorkers, MaxWorkers: r.MaxWorkers, Submitted: r.Submitted, Since: r.Since, Committed: r.Committed, Step: r.Position,
-		Total: r.Spec.Steps, Checkpoints: append([]int{}, r.Checkpoints...), Weights: r.Weights, Workers: []api.Worker{},
+		Total: r.Spec.Steps, Submitter: r.Submitter, Checkpoints: append([]int{}, r.Checkpoints...), Weights: r.Weights, Workers: []api.Worker{},
 	}
 	if r.Plan != nil {
 		v.Generation = r.Plan.Generation

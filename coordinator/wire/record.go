@@ -45,6 +45,8 @@ type Record struct {
 
 	Models   Models `json:"models,omitzero"`
 	Evaluate bool   `json:"evaluate,omitempty"` // the workers evaluate the student; else whoever started the run does
+
+	Submitter string `json:"submitter,omitempty"` // name of the token with which the run came to a cluster
 }
 
 // Models has the URLs of shared copies of a job's hub models. A model without one may have a copy in the run's own storage.

@@ -35,7 +35,7 @@ export function head(r, series) {
   say(get("run-name"), r.run);
   say(get("phase"), r.phase);
   get("phase").dataset.phase = r.phase;
-  say(get("job"), `job ${r.job} · submitted ${moment(r.submitted, true)}`);
+  say(get("job"), `job ${r.job} · submitted ${moment(r.submitted, true)}${r.submitter ? ` by ${r.submitter}` : ""}`);
   get("reason").hidden = !r.reason;
   say(get("reason"), r.reason);
   const bar = get("progress"), l = look(r), [done, total] = l ? [l.seen, l.images] : [r.step, r.total];
