@@ -13,18 +13,27 @@ import (
 
 func deleteCommand() *cobra.Command {
 	var f clientFlags
-	var dryRun bool
+	var dryRun, unused bool
 	cmd := &cobra.Command{
 		Use:   "delete RUN",
 		Short: "Delete a run that has ended, with its files",
-		Long: "Delete removes a run from the cluster, with its student, checkpoints and logs. Uploaded datasets and models, and\n" +
-			"stored features, go with the last run that uses them. Files that Pupil did not write stay. This cannot be undone,\n" +
-			"so download the student first. If it is interrupted, repeat it.",
-		Example: "  coordinator delete faces-1 --dry-run\n  coordinator delete faces-1",
-		Args:    config.Args(1, "the name of a run"),
+		Long: "Delete removes a run from the cluster, with its student, checkpoints, logs and the images that it kept. Uploaded\n" +
+			"datasets and models, and stored features, go with the last run that uses them. Files that Pupil did not write\n" +
+			"stay. This cannot be undone, so download the student first. If it is interrupted, repeat it.\n\n" +
+			"Workers may have cached images and features on their own disks; coordinator cache --free removes them there.",
+		Example: "  coordinator delete faces-1 --dry-run\n  coordinator delete faces-1\n  coordinator delete --unused",
+		Args:    atMostOne("the name of a run"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return f.use(func(c *api.Client) error {
-				d, err := c.Delete(cmd.Context(), args[0], dryRun)
+			if unused == (len(args) > 0) {
+				return config.Usagef("give either the name of a run, or --unused")
+			}
+			return f.use(func(c *api.Client) (err error) {
+				var d *api.Deletion
+				if unused {
+					d, err = c.DeleteUnused(cmd.Context(), dryRun)
+				} else {
+					d, err = c.Delete(cmd.Context(), args[0], dryRun)
+				}
 				switch {
 				case err != nil:
 					return err
@@ -36,6 +45,7 @@ func deleteCommand() *cobra.Command {
 		},
 	}
 	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "only show what would be deleted")
+	cmd.Flags().BoolVar(&unused, "unused", false, "instead of a run, delete the uploads and features that no run uses, including uploads in progress")
 	f.add(cmd)
 	return cmd
 }
@@ -51,6 +61,10 @@ func printDeletion(w io.Writer, d *api.Deletion) error {
 	for _, text := range d.Kept {
 		fmt.Fprintln(w, kept, plain.Line(text))
 	}
-	_, err := fmt.Fprintf(w, "%s run %s, which %s %s\n", deleted, d.Run, freed, size(d.Bytes))
+	what := "run " + d.Run
+	if d.Run == "" {
+		what = count(len(d.Removed), "unused folder")
+	}
+	_, err := fmt.Fprintf(w, "%s %s, which %s %s\n", deleted, what, freed, size(d.Bytes))
 	return err
 }

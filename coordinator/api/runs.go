@@ -42,6 +42,11 @@ func (c *Client) Delete(ctx context.Context, run string, dryRun bool) (*Deletion
 	return call[Deletion](ctx, c, http.MethodDelete, "/v1/runs/"+neturl.PathEscape(run)+"?dry_run="+strconv.FormatBool(dryRun), nil)
 }
 
+// DeleteUnused deletes the files of the cluster's storage that belong to no run, or with dryRun only says which they are.
+func (c *Client) DeleteUnused(ctx context.Context, dryRun bool) (*Deletion, error) {
+	return call[Deletion](ctx, c, http.MethodDelete, "/v1/unused?dry_run="+strconv.FormatBool(dryRun), nil)
+}
+
 // Logs calls show with what a run's workers have logged, or one of them, and with follow also with what is to come.
 func (c *Client) Logs(ctx context.Context, run, worker string, follow bool, show func(*LogRecord) error) error {
 	q := neturl.Values{"worker": {worker}, "follow": {strconv.FormatBool(follow)}}

@@ -25,9 +25,9 @@ func locked(lock sync.Locker, f answer) answer {
 // delete removes a run's files, and then the run. After an interruption, the same request removes the rest.
 func (s *server) delete(r *http.Request, leader *control.Service) (any, error) {
 	ctx, name, state := r.Context(), r.PathValue("run"), leader.Status().State
-	dry := r.URL.Query().Get("dry_run")
-	if dry != "" && dry != "true" && dry != "false" {
-		return nil, refuse(api.Invalid, fmt.Sprintf("dry_run is %.20q; give true or false", dry))
+	dry, err := dryRun(r)
+	if err != nil {
+		return nil, err
 	}
 	url, err := s.storageOf(ctx, state, name)
 	if err != nil {
@@ -38,7 +38,7 @@ func (s *server) delete(r *http.Request, leader *control.Service) (any, error) {
 		return nil, err
 	}
 	d := plan.Deletion()
-	if d.DryRun = dry == "true"; d.DryRun {
+	if d.DryRun = dry; d.DryRun {
 		return d, nil
 	}
 	s.site.History.Drop(name)
@@ -54,4 +54,33 @@ func (s *server) delete(r *http.Request, leader *control.Service) (any, error) {
 		err = nil
 	}
 	return d, err
+}
+
+// deleteUnused removes the files that belong to no run.
+func (s *server) deleteUnused(r *http.Request, leader *control.Service) (any, error) {
+	dry, err := dryRun(r)
+	if err != nil {
+		return nil, err
+	}
+	state := leader.Status().State
+	if state == nil {
+		return nil, errNoLeader
+	}
+	plan, err := purge.Unused(r.Context(), s.config.Storage, state)
+	if err != nil {
+		return nil, err
+	}
+	d := plan.Deletion()
+	if d.DryRun = dry; !dry {
+		err = plan.Delete(r.Context())
+	}
+	return d, err
+}
+
+func dryRun(r *http.Request) (bool, error) {
+	dry := r.URL.Query().Get("dry_run")
+	if dry != "" && dry != "true" && dry != "false" {
+		return false, refuse(api.Invalid, fmt.Sprintf("dry_run is %.20q; give true or false", dry))
+	}
+	return dry == "true", nil
 }

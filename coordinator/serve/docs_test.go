@@ -34,6 +34,7 @@ var routeDocs = map[string]string{
 	"POST /v1/runs":                       "Submission → Run",
 	"GET /v1/runs/{run}":                  "Detail",
 	"DELETE /v1/runs/{run}":               "Deletion; takes `dry_run=true`",
+	"DELETE /v1/unused":                   "Deletion of the files that belong to no run; takes `dry_run=true`",
 	"GET /v1/runs/{run}/logs":             "a stream of LogRecord; takes `worker=ID` and `follow=true`",
 	"POST /v1/runs/{run}/cancel":          "Reason → Run",
 	"GET /v1/runs/{run}/series":           "training curves",

@@ -45,6 +45,7 @@ func (s *server) routes(streams context.Context) []route {
 		{"GET /v1/runs/{run}/logs", cluster.Viewer, lines(s.logs)},
 		{"POST /v1/runs", cluster.Submitter, one(locked(s.deleting.RLocker(), s.submit))},
 		{"DELETE /v1/runs/{run}", cluster.Submitter, one(locked(&s.deleting, s.delete))},
+		{"DELETE /v1/unused", cluster.Submitter, one(locked(&s.deleting, s.deleteUnused))},
 		{"POST /v1/runs/{run}/cancel", cluster.Submitter, one(s.cancel)},
 		{"POST /v1/members", cluster.Admin, one(s.addMember)},
 		{"DELETE /v1/members/{id}", cluster.Admin, one(s.removeMember)},

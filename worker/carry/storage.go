@@ -7,6 +7,7 @@ import (
 
 	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
+	"pupil/internal/data/runfile"
 	"pupil/storage"
 	"pupil/storage/dataset"
 	"pupil/storage/location"
@@ -26,7 +27,7 @@ func (t *Trainer) openStorage(ctx context.Context, url string, spec *job.Spec) (
 	if err != nil {
 		return nil, nil, fmt.Errorf("storage of the run: %w", err)
 	}
-	if t.Attach == nil {
+	if bucket = runfile.Guard(bucket); t.Attach == nil {
 		return bucket, &wire.Record{}, nil
 	}
 	record, err := wire.ReadRecord(ctx, bucket)

@@ -1,11 +1,15 @@
 // Package purge deletes a cluster's run from the storage, with the shared inputs and features that no other run uses. It deletes only files that have
-// Pupil's names, or that are in the folder for uploads.
+// Pupil's names (see package runfile), or that are in the folder for uploads.
 package purge
 
 import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
+	"net/url"
+	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -13,26 +17,15 @@ import (
 	"pupil/coordinator/api"
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/wire"
+	"pupil/internal/base/disk"
 	"pupil/internal/base/plural"
+	"pupil/internal/base/system"
+	"pupil/internal/data/runfile"
 	"pupil/storage"
 	"pupil/storage/location"
 )
 
-const featureFiles = `[0-9a-f]{32}/[0-9a-f]{64}\.f(16|32)`
-
-var (
-	featureFile = regexp.MustCompile(`^` + featureFiles + `$`)
-
-	// runFile matches what Pupil writes into a run's storage, besides the workers' logs.
-	runFile = regexp.MustCompile(`^(` + strings.Join([]string{
-		`(run|summary|history|packed)\.json`, `answers\.safetensors`, `mistakes\.png`, `features\.(npy|names\.txt)`, `classes\.csv`,
-		`checkpoints/\d{8,}/[^/]+\.(json|safetensors)`,
-		`(student|measured)/((config|threshold)\.json|(model|prior|head|novelty)\.safetensors)`,
-		`models/(teacher|second|init)/.+`,
-		`sample/(manifest\.json|shard-\d+\.(json|tar))`,
-		`features/` + featureFiles,
-	}, "|") + `)$`)
-)
+var featureFile = regexp.MustCompile(`^[0-9a-f]{32}/[0-9a-f]{64}\.f(16|32)$`)
 
 // Plan is what is to be deleted.
 type Plan struct {
@@ -56,15 +49,15 @@ func NewPlan(ctx context.Context, root string, state *cluster.State, name, url s
 	if r := state.Run(name); r != nil && !r.Phase.Over() {
 		return nil, refusal{fmt.Errorf("run %s has not ended; stop it first with coordinator cancel %s", name, name)}
 	}
-	shared, err := location.Open(ctx, root)
+	everything, err := list(ctx, root)
 	if err != nil {
 		return nil, err
 	}
-	everything, err := shared.List(ctx, "")
+	self, err := read(ctx, root, name, url, state.Run(name))
 	if err != nil {
 		return nil, err
 	}
-	self, others, err := users(ctx, root, everything, state, name, url)
+	others, err := users(ctx, root, everything, state, self)
 	if err != nil {
 		return nil, err
 	}
@@ -78,7 +71,7 @@ func NewPlan(ctx context.Context, root string, state *cluster.State, name, url s
 	}
 	p := &Plan{run: name}
 	for _, key := range sharedFolders(everything) {
-		if err := p.addShared(ctx, root, key, self, others); err != nil {
+		if err := p.addShared(ctx, root, key, &self, others); err != nil {
 			return nil, err
 		}
 	}
@@ -91,9 +84,17 @@ func NewPlan(ctx context.Context, root string, state *cluster.State, name, url s
 	case !self.recorded:
 		p.keep(url, "it has no "+wire.RecordName+" of this run")
 	default:
-		err = p.add(ctx, url, func(key string) bool { return runFile.MatchString(key) || wire.LogWorker(key) != "" })
+		err = p.add(ctx, url, func(key string) bool { return runfile.Is(key) && (within(url, root) || !self.reads(key)) })
 	}
 	return p, err
+}
+
+func list(ctx context.Context, url string) ([]storage.Object, error) {
+	b, err := location.Open(ctx, url)
+	if err != nil {
+		return nil, err
+	}
+	return b.List(ctx, "")
 }
 
 // sharedFolders are those of the coordinators' storage that several runs may use.
@@ -109,15 +110,29 @@ func sharedFolders(everything []storage.Object) []string {
 	return slices.Compact(keys)
 }
 
-// addShared plans to delete a shared folder if the run is its last user.
-func (p *Plan) addShared(ctx context.Context, root, key string, self user, others []user) error {
+// addShared plans to delete a shared folder if the run is its last user. Without a run, it must have no user at all.
+func (p *Plan) addShared(ctx context.Context, root, key string, self *user, others []user) error {
 	url, err := location.Join(root, key)
-	if err != nil || !self.uses(url) {
+	if err != nil {
 		return err
 	}
-	if i := slices.IndexFunc(others, func(o user) bool { return o.uses(url) && (o.active || !o.packs) }); i >= 0 {
-		p.keep(url, "run "+others[i].name+" uses it")
+	theirs := slices.DeleteFunc(slices.Clone(others), func(o user) bool { return !o.uses(url) })
+	if self != nil && !self.uses(url) {
+		if len(theirs) == 0 && key != wire.FeaturesFolder {
+			p.keep(url, "no run uses this upload; coordinator delete --unused removes it")
+		}
 		return nil
+	}
+	if i := slices.IndexFunc(theirs, func(o user) bool { return self == nil || o.active || !o.packs }); i >= 0 {
+		what := "this upload"
+		if key == wire.FeaturesFolder {
+			what = "these features, which include those of all deleted runs' images"
+		}
+		p.keep(url, fmt.Sprintf("run %s uses %s; the folder goes with the last run that does", theirs[i].name, what))
+		return nil
+	}
+	for _, o := range theirs {
+		p.keep(o.storage, fmt.Sprintf("run %s packed the images, and has a sample of them; coordinator delete %[1]s removes it", o.name))
 	}
 	return p.add(ctx, url, func(file string) bool { return key != wire.FeaturesFolder || featureFile.MatchString(file) })
 }
@@ -133,9 +148,10 @@ func (p *Plan) add(ctx context.Context, url string, ours func(key string) bool) 
 		return err
 	}
 	all := len(files)
-	files = slices.DeleteFunc(files, func(o storage.Object) bool { return !ours(o.Key) })
-	if all > len(files) {
-		p.keep(url, plural.Count(all-len(files), "file")+" that the run did not write")
+	if other := slices.IndexFunc(files, func(o storage.Object) bool { return !ours(o.Key) }); other >= 0 {
+		example := files[other].Key
+		files = slices.DeleteFunc(files, func(o storage.Object) bool { return !ours(o.Key) })
+		p.keep(url, plural.Count(all-len(files), "file")+" that the run did not write, such as "+example)
 	}
 	// A dataset or a model without its manifest counts as missing, and a run can be deleted again as long as it has its record.
 	order := func(o storage.Object) int {
@@ -170,11 +186,51 @@ func (p *Plan) Deletion() api.Deletion {
 // Delete carries the plan out.
 func (p *Plan) Delete(ctx context.Context) error {
 	for _, f := range p.folders {
-		for _, o := range f.files {
-			if err := f.bucket.Delete(ctx, o.Key); err != nil {
-				return err
-			}
+		if err := f.removeUnfinished(); err != nil {
+			return err
+		}
+		if err := f.remove(ctx, f.files); err != nil {
+			return err
+		}
+		late, err := f.bucket.List(ctx, "") // a worker stores its log as long as it finds the record
+		if err == nil {
+			err = f.remove(ctx, slices.DeleteFunc(late, func(o storage.Object) bool { return wire.LogWorker(o.Key) == "" }))
+		}
+		if err != nil {
+			return err
 		}
 	}
 	return nil
+}
+
+func (f folder) remove(ctx context.Context, files []storage.Object) error {
+	for _, o := range files {
+		if err := f.bucket.Delete(ctx, o.Key); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// removeUnfinished removes the files that a killed process was writing in a local folder, which no listing shows.
+func (f folder) removeUnfinished() error {
+	u, err := url.Parse(f.bucket.URL())
+	if err != nil || !location.Local(f.bucket.URL()) {
+		return err
+	}
+	root := system.FilePath(u.Path)
+	return filepath.WalkDir(root, func(path string, e fs.DirEntry, err error) error {
+		if _, absent := os.Stat(filepath.Join(path, wire.RecordName)); absent == nil && path != root {
+			return fs.SkipDir // another run's
+		}
+		if err == nil && e.Type().IsRegular() && strings.HasPrefix(e.Name(), disk.TemporaryPrefix) {
+			err = disk.Remove(path)
+			for dir := filepath.Dir(path); dir != root && disk.Remove(dir) == nil; dir = filepath.Dir(dir) { // as long as they are empty
+			}
+		}
+		if errors.Is(err, fs.ErrNotExist) {
+			return nil
+		}
+		return err
+	})
 }

@@ -3,6 +3,9 @@ package purge_test
 import (
 	"encoding/json"
 	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -12,7 +15,9 @@ import (
 	"pupil/coordinator/internal/purge"
 	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
+	"pupil/internal/base/disk"
 	"pupil/internal/base/system"
+	"pupil/internal/tools/testfile"
 	"pupil/storage"
 	"pupil/storage/location"
 )
@@ -22,13 +27,15 @@ var feature = "features/" + strings.Repeat("a", 32) + "/" + strings.Repeat("b", 
 // site is a folder with the coordinators' storage in runs/.
 type site struct {
 	*testing.T
+	folder string
 	url    string
 	bucket storage.Bucket
 	state  *cluster.State
 }
 
 func newSite(t *testing.T) *site {
-	s := &site{T: t, url: system.FileURL(t.TempDir()), state: cluster.New()}
+	folder := t.TempDir()
+	s := &site{T: t, folder: folder, url: system.FileURL(folder), state: cluster.New()}
 	var err error
 	s.bucket, err = location.Open(t.Context(), s.url)
 	s.must(err)
@@ -75,14 +82,34 @@ func (s *site) delete(name, folder string, want ...string) {
 	s.must(err)
 	s.must(p.Delete(s.Context()))
 	s.state.Runs = slices.DeleteFunc(s.state.Runs, func(r cluster.Run) bool { return r.Run == name })
-	objects, err := s.bucket.List(s.Context(), "")
-	s.must(err)
+	s.has(want...)
+}
+
+// has expects exactly these files, also among those that no listing shows.
+func (s *site) has(want ...string) {
+	s.Helper()
 	var left []string
-	for _, o := range objects {
-		left = append(left, o.Key)
-	}
+	s.must(fs.WalkDir(os.DirFS(s.folder), ".", func(path string, e fs.DirEntry, err error) error {
+		if err == nil && !e.IsDir() {
+			left = append(left, path)
+		}
+		return err
+	}))
+	slices.Sort(left)
 	if slices.Sort(want); !slices.Equal(left, want) {
-		s.Errorf("after %s, there are\n%q, want\n%q", name, left, want)
+		s.Errorf("there are\n%q, want\n%q", left, want)
+	}
+}
+
+// says expects some texts among what the deletion of a run would keep.
+func (s *site) says(name string, texts ...string) {
+	s.Helper()
+	p, err := s.plan(name, "runs/"+name)
+	s.must(err)
+	for _, text := range texts {
+		if kept := strings.Join(p.Deletion().Kept, "\n"); !strings.Contains(kept, text) {
+			s.Errorf("%q is not in\n%s", text, kept)
+		}
 	}
 }
 
@@ -97,6 +124,7 @@ func TestSharedFilesGoWithTheirLastUser(t *testing.T) {
 	s.run("forgotten", "runs/forgotten", "", a)
 	s.run("outside", "mine", cluster.Failed, s.reading("runs/@inputs/d/train"))
 
+	s.says("a", "run forgotten uses this upload", "all deleted runs' images", "d2: no run uses this upload; coordinator delete --unused")
 	s.delete("a", "runs/a", data, model, unused, notes, "runs/"+feature, "runs/forgotten/run.json", "mine/run.json")
 	s.delete("forgotten", "runs/forgotten", data, unused, notes, "mine/run.json")
 	s.delete("outside", "mine", unused, notes)
@@ -112,17 +140,21 @@ func TestPackedImagesGoWithTheLastTraining(t *testing.T) {
 	s.run("a", "runs/a", cluster.Finished, s.reading("runs/@inputs/p/train"))
 	s.delete("pack", "runs/pack", data, "runs/a/run.json")
 	s.run("pack", "runs/pack", cluster.Finished, pack)
+	s.says("a", "coordinator delete pack removes it")
 	s.delete("a", "runs/a", "runs/pack/run.json")
 }
 
 func TestOtherFilesStay(t *testing.T) {
 	s := newSite(t)
-	theirs := []string{"mine/photo.jpg", "mine/logs/app.log", "mine/models/own.pt", "mine/student/notes.txt", "mine/checkpoints/last.ckpt", "data/manifest.json"}
+	theirs := []string{
+		"mine/photo.jpg", "mine/logs/app.log", "mine/models/own.pt", "mine/student/notes.txt", "mine/checkpoints/last.ckpt", "data/manifest.json",
+		"mine/exemplars/train/holiday.jpg", "mine/pictures/a.jpg", "mine/sample/manifest.json",
+	}
 	s.write(append(theirs, "mine/summary.json", "mine/"+feature)...)
 	s.run("a", "mine", cluster.Finished, s.reading("data"))
 	s.run("b", "mine", "", s.reading("data")) // a has lost its folder to another job
 	s.delete("a", "mine", append(theirs, "mine/summary.json", "mine/"+feature, "mine/run.json")...)
-	s.run("b", "mine", cluster.Stopped, s.reading("data"))
+	s.run("b", "mine", cluster.Stopped, s.reading("mine/sample"))
 	s.delete("b", "mine", theirs...)
 }
 
@@ -142,4 +174,28 @@ func TestRefusals(t *testing.T) {
 	if _, err := s.plan("a", "runs/a"); err == nil || !strings.Contains(err.Error(), "run damaged") {
 		t.Errorf("with a record that cannot be read: %v", err)
 	}
+}
+
+func TestFilesOfAKilledWorker(t *testing.T) {
+	s := newSite(t)
+	s.write("runs/a/exemplars/train/importing/00000.json", "runs/a/evaluation-shares/busy-3/1", "runs/a/checkpoints/00000010/manifest.json.claim-ABC234",
+		"runs/a/pictures/shard-00000.tar")
+	testfile.Write(t, filepath.Join(s.folder, "runs/a/exemplars/test", disk.TemporaryPrefix+"1"), []byte("half a shard"))
+	s.run("a", "runs/a", cluster.Failed, s.reading("runs/a/pictures"))
+	s.delete("a", "runs/a")
+	if left, _ := os.ReadDir(filepath.Join(s.folder, "runs/a")); len(left) > 0 {
+		t.Errorf("%v is left", left)
+	}
+}
+
+func TestUnused(t *testing.T) {
+	s := newSite(t)
+	const shard = "/exemplars/train/shard-00000.tar"
+	stay := []string{"runs/@inputs/used/manifest.json", "runs/a" + shard, "runs/copy" + shard, "runs/copy/student/model.safetensors", "runs/gone/notes.txt"}
+	s.write(append(stay, "runs/@inputs/interrupted/shard-00000.tar", "runs/"+feature, "runs/gone"+shard, "runs/gone/student/confidence.json")...)
+	s.run("a", "runs/a", "", s.reading("runs/@inputs/used"))
+	p, err := purge.Unused(t.Context(), s.url+"/runs", s.state)
+	s.must(err)
+	s.must(p.Delete(t.Context()))
+	s.has(append(stay, "runs/a/run.json")...)
 }

@@ -19,14 +19,21 @@ import (
 type user struct {
 	name, storage string
 	places        []string
-	active        bool  // it is not over
-	packs         bool  // it only packs images
-	recorded      bool  // its storage has its record
-	unread        error // why that is not known
+	datasets      []string // among the places
+	active        bool     // it is not over
+	packs         bool     // it only packs images
+	recorded      bool     // its storage has its record
+	unread        error    // why that is not known
 }
 
 func (u user) uses(folder string) bool {
 	return slices.ContainsFunc(u.places, func(place string) bool { return within(place, folder) })
+}
+
+// reads reports whether a key of the run's storage is in one of the job's datasets, which the user may have put there under any name.
+func (u user) reads(key string) bool {
+	url, err := location.Join(u.storage, key)
+	return err == nil && slices.ContainsFunc(u.datasets, func(dataset string) bool { return within(url, dataset) && !within(u.storage, dataset) })
 }
 
 func within(url, folder string) bool {
@@ -36,16 +43,13 @@ func within(url, folder string) bool {
 
 func same(a, b string) bool { return within(a, b) && within(b, a) }
 
-// users returns the run at url, and all others: those of the state, and those that have a record among the objects of the coordinators' storage.
-func users(ctx context.Context, root string, objects []storage.Object, state *cluster.State, name, url string) (self user, others []user, err error) {
-	if self, err = read(ctx, root, name, url, state.Run(name)); err != nil {
-		return self, nil, err
-	}
+// users returns all runs but self: those of the state, and those that have a record among the objects of the coordinators' storage.
+func users(ctx context.Context, root string, objects []storage.Object, state *cluster.State, self user) (others []user, err error) {
 	for i := range state.Runs {
-		if r := &state.Runs[i]; r.Run != name {
+		if r := &state.Runs[i]; r.Run != self.name {
 			u, err := read(ctx, root, r.Run, r.Storage, r)
 			if err != nil {
-				return self, nil, err
+				return nil, err
 			}
 			others = append(others, u)
 		}
@@ -57,18 +61,18 @@ func users(ctx context.Context, root string, objects []storage.Object, state *cl
 		}
 		at, err := location.Join(root, folder)
 		if err != nil {
-			return self, nil, err
+			return nil, err
 		}
-		if same(at, url) || slices.ContainsFunc(state.Runs, func(r cluster.Run) bool { return same(r.Storage, at) }) {
+		if same(at, self.storage) || slices.ContainsFunc(state.Runs, func(r cluster.Run) bool { return same(r.Storage, at) }) {
 			continue
 		}
 		u, err := read(ctx, root, folder, at, nil)
 		if err != nil {
-			return self, nil, err
+			return nil, err
 		}
 		others = append(others, u)
 	}
-	return self, others, nil
+	return others, nil
 }
 
 // read describes a run by its record, and by the state if that has it.
@@ -108,6 +112,7 @@ func (u *user) add(s *job.Spec) {
 	if u.packs = s.Pack != nil; u.packs {
 		u.places = append(u.places, s.Pack.Images, s.Pack.Unlabelled, s.Pack.LabelFile())
 	}
+	u.datasets = append(u.datasets, s.Dataset.Train, s.Dataset.Test)
 	u.places = append(u.places, s.Dataset.Train, s.Dataset.Test, s.Student.Init)
 	if t := s.Teacher; t != nil {
 		u.places = append(u.places, t.Model, t.Second.Model, t.Store)
