@@ -23,7 +23,6 @@ import (
 	"pupil/internal/app/extract"
 	"pupil/internal/base/plain"
 	"pupil/internal/cli/config"
-	"pupil/internal/data/served"
 	"pupil/internal/learn/feature"
 	"pupil/internal/workercmd"
 	"pupil/storage"
@@ -203,7 +202,7 @@ func (l *extractRequest) execute(ctx context.Context, packed string, s *dataset.
 // openRun opens a run's storage through the coordinators, unless they are too old or images are to be written there.
 func (l *extractRequest) openRun(ctx context.Context, r *api.Run, writes bool) (storage.Bucket, error) {
 	if info, _ := l.client.Files().Storage(ctx); info != nil && !writes {
-		return storage.Prefix(l.client.Files().Bucket(served.FilesPath), r.Run), nil
+		return remoteOf(l.cmd, l.client).Storage(r.Run), nil
 	}
 	return location.Open(ctx, r.Storage)
 }

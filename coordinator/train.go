@@ -32,7 +32,7 @@ func trainCommand() *cobra.Command {
 			"labels and the time is too short for a teacher, the student learns from the labels alone. A run that has stopped\n" +
 			"gaining on its validation images ends early.\n\n" +
 			"With --for-cluster, a cluster's workers extract, train and evaluate, and this machine may leave once the job is\n" +
-			"submitted. They also pack IMAGES that are in a bucket, and FOLDER may then be in one too.\n\n" +
+			"submitted. The same run first packs IMAGES that are in a bucket, and FOLDER may then be in one too.\n\n" +
 			"After Ctrl-C or a crash, the same command continues. Once the student is finished, it prints the result again.\n\n" +
 			"Exit codes: 0 the student is finished, 1 training failed or was stopped, 2 usage error.",
 		Example: "  coordinator train photos/ flowers --minutes 5\n" +
@@ -61,11 +61,13 @@ type trainFlags struct {
 	machine machineFlags
 	run     runFlags
 	name    string // of a cluster's run
+	planned func() // is called when a cluster's job has been made
 }
 
 func newTrainFlags() *trainFlags {
 	return &trainFlags{
 		machine: machineFlags{workers: 1},
+		planned: func() {},
 		run:     runFlags{least: 1, respawn: usualRespawns, dataPlane: string(wire.LocalPlane), traces: tracing.Config{Every: tracing.DefaultEvery}},
 	}
 }

@@ -22,6 +22,7 @@ func (f *trainFlags) trainOnCluster(cmd *cobra.Command, c newjob.Config) error {
 	ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	t, err := remote.OpenTraining(remote.TrainingOptions{Job: c, Flags: choices(cmd), Overrides: f.run.set, Run: f.name, Make: func(c newjob.Config) (*newjob.Result, error) {
+		defer f.planned()
 		f.machine.workers = f.run.workers
 		if err := f.machine.fill(cmd, &c); err != nil {
 			return nil, err

@@ -1,9 +1,13 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"io"
+	"os"
+	"os/signal"
 	"strings"
+	"syscall"
 
 	"github.com/spf13/cobra"
 
@@ -32,7 +36,8 @@ func updateCommand() *cobra.Command {
 			"  worker predict flowers-2/student new/\n\n" +
 			"  coordinator update flowers few/ spring --unlabelled many/ --minutes 10\n" +
 			"  coordinator update flowers photos/ --replace\n" +
-			"  coordinator update flowers more-photos/ --for-cluster",
+			"  coordinator update flowers more-photos/ --for-cluster\n" +
+			"  coordinator update flowers s3://bucket/more-photos --for-cluster",
 		Args: func(cmd *cobra.Command, args []string) error {
 			return config.Args(min(max(len(args), 2), 3), "a job's folder, a folder of images, and optionally a folder for the new student")(cmd, args)
 		},
@@ -42,10 +47,7 @@ func updateCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if c, err = project.Continue(cmd.Context(), c, choices(cmd)); err != nil {
-				return config.Usage(err)
-			}
-			return f.start(cmd, c)
+			return f.update(cmd, c)
 		},
 	}
 	flags, c := cmd.Flags(), &f.job.given
@@ -57,6 +59,29 @@ func updateCommand() *cobra.Command {
 	flags.BoolVar(&update.Replace, "replace", false, "IMAGES are the whole collection: drop the old images and classes that it lacks")
 	f.add(cmd)
 	return cmd
+}
+
+// update finds the student to continue, and trains its successor here or on a cluster.
+func (f *trainFlags) update(cmd *cobra.Command, c newjob.Config) error {
+	ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	if f.machine.cluster {
+		client, err := f.machine.client.open()
+		if err != nil {
+			return err
+		}
+		defer client.Close()
+		f.planned = remoteOf(cmd, client).PrepareUpdate(ctx, &c)
+		defer f.planned()
+	}
+	c, err := project.Continue(ctx, c, choices(cmd))
+	if ctx.Err() != nil {
+		return errors.New("interrupted; nothing was written")
+	} else if err != nil {
+		return config.Usage(err)
+	}
+	stop()
+	return f.start(cmd, c)
 }
 
 // printChanges says what an update changes; nil: the job is none.

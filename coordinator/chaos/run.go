@@ -77,7 +77,9 @@ func (c Config) Validate() error {
 	if s := c.Spec; s != nil && s.Teacher != nil && (s.Teacher.Only || s.Teacher.Store != "") {
 		errs = append(errs, errors.New("the job has teacher.only or teacher.store; remove them: each run must compute the features itself, and train a student to compare"))
 	}
-	if c.Spec != nil && c.Spec.Pack != nil && (c.Refit != nil || c.Evaluate) {
+	if c.Spec != nil && c.Spec.Pack != nil && c.Spec.Trains() {
+		errs = append(errs, errors.New("the job both packs images and trains; remove pack.for to try the packing, or the pack section to try the training"))
+	} else if c.Spec != nil && c.Spec.Pack != nil && (c.Refit != nil || c.Evaluate) {
 		errs = append(errs, errors.New("the job only packs images, so it has no steps to fit and no student to evaluate"))
 	}
 	if c.Quiet != nil && c.Evaluate && c.Quiet.Evaluation == "" {

@@ -148,7 +148,7 @@ func decideWaiting(s *State, r *Run, p *pool, now time.Time, c Config) (Decision
 		return r.conclude(Failed, fmt.Sprintf("worker %s (build %s) computes with numerics %d and %s (build %s) with %d, "+
 			"which do not give the same bits; upgrade one of them", a.ID, a.Build, a.Numerics, b.ID, b.Build, b.Numerics))
 	}
-	if (r.Spec.Looks() || r.Spec.Pack != nil) && !r.pinned() {
+	if r.hasShards() && !r.Begun && !r.Look.Done {
 		return decideLook(s, r, p, kernel)
 	}
 	return s.replan(r, ids, s.spread(r), plural.Count(len(ids), "worker")+" to run it")

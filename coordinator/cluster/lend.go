@@ -10,7 +10,7 @@ import (
 // images, and for the gathering, it is 1.
 func (r *Run) Shards() int {
 	l := &r.Look
-	if r.Phase != Waiting || l.Done || r.Begun || r.Spec.Trains() && !r.Spec.Looks() {
+	if r.Phase != Waiting || l.Done || r.Begun || !r.hasShards() {
 		return 0
 	}
 	size := wire.ShardSize(l.Images)

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
 	"pupil/internal/base/plural"
 )
@@ -32,16 +33,25 @@ type Task struct {
 // Looking says whether the run's look is under way. Its phase is Waiting meanwhile: it has no plan.
 func (r *Run) Looking() bool { return r.Phase == Waiting && !r.Look.Began.IsZero() && !r.Look.Done }
 
+// Packs says whether the run's shards are images to pack, rather than its teacher's.
+func (r *Run) Packs() bool { return r.Spec.Pack != nil && !r.Packed }
+
+// hasShards says whether the run has a look, whether that is due, under way or done.
+func (r *Run) hasShards() bool { return r.Packs() || r.Spec.Looks() }
+
 // Looks says what the workers do with the run's shards.
 func (r *Run) Looks() string {
-	if r.Spec.Pack != nil {
+	if r.Packs() && r.Spec.Pack.For == job.PackForPlan {
+		return "the workers take a sample of the images"
+	}
+	if r.Packs() {
 		return "the workers pack the images"
 	}
 	return "the teacher looks at the images"
 }
 
 // pinned says whether workers have computed for the run, so that all others need their kernels and numerics.
-func (r *Run) pinned() bool { return r.Begun || !r.Look.Began.IsZero() }
+func (r *Run) pinned() bool { return r.Begun || r.Packed || !r.Look.Began.IsZero() }
 
 // size is the number of images in a shard; 0 beyond the last.
 func (l *Look) size(shard int) int {
@@ -155,8 +165,12 @@ func (c Looked) apply(s *State, at time.Time) error {
 	for _, note := range c.Notes {
 		s.event(at, r.Run, "", "%s", note)
 	}
-	if r.Spec.Pack != nil {
+	if r.Packs() {
 		s.event(at, r.Run, "", "the workers have read %s", plural.Count(l.Images, "image"))
+		if r.Spec.Trains() { // for which a worker need not be able to read the unpacked images
+			r.Look, r.Packed = Look{}, true
+			s.clearExclusions(r.Run)
+		}
 		return nil
 	}
 	s.event(at, r.Run, "", "the teacher has seen %s, of which this run has computed %d", plural.Count(l.Images, "image"), l.Computed)

@@ -80,7 +80,7 @@ func (c Resume) apply(s *State, at time.Time) error {
 	next.Submitter = cmp.Or(r.Submitter, c.Submitter)
 	next.Losses, next.StopAsked, next.Weights, next.EndedStep = nil, false, "", 0
 	next.Begun, next.Kernel, next.Yielding, next.Handover, next.Fruitless = false, "", "", false, 0
-	next.Paces, next.Look = nil, Look{}
+	next.Paces, next.Look, next.Packed = nil, Look{}, false
 	kept := slices.IndexFunc(r.Checkpoints, func(step int) bool { return step > c.Restore })
 	if kept >= 0 { // newer ones are not whole, or the user will not have them
 		next.Checkpoints = slices.Clone(r.Checkpoints[:kept])

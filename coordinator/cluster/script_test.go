@@ -195,6 +195,9 @@ func (s *script) command(l line) cluster.Command {
 	if teacher := l.named["teacher"]; teacher != "" {
 		submission.Spec.Teacher = &job.Teacher{Head: job.Head{Fit: teacher == "head"}, Only: teacher == "only"}
 	}
+	if purpose := l.named["pack"]; purpose != "" {
+		submission.Spec.Pack = &job.Pack{For: purpose}
+	}
 	switch l.word {
 	case "looked":
 		m := wire.Looked{Worker: first, Session: session, Error: l.rest(), Done: l.named["done"] != ""}

@@ -88,6 +88,8 @@ type Run struct {
 	EndedStep   int       `json:"ended_step"`         // committed steps at the end, when Finished or Stopped
 
 	Look Look `json:"look,omitzero"` // of a job whose teacher looks at the images first
+
+	Packed bool `json:"packed,omitempty"` // a job that packs its images and then trains has done the first; Look is then its teacher's
 }
 
 const (

@@ -12,7 +12,7 @@ func (s Status) Look(r *cluster.Run, now time.Time) *wire.LookStatus {
 	if r == nil || r.Look.Began.IsZero() {
 		return nil
 	}
-	l := &wire.LookStatus{Images: r.Look.Images, Seen: r.Look.Seen, Computed: r.Look.Computed, Done: r.Look.Done, Packs: r.Spec.Pack != nil, Workers: []string{}}
+	l := &wire.LookStatus{Images: r.Look.Images, Seen: r.Look.Seen, Computed: r.Look.Computed, Done: r.Look.Done, Packs: r.Packs(), Workers: []string{}}
 	for _, w := range s.Workers {
 		if w.Task.Run != r.Run {
 			continue

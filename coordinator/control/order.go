@@ -27,6 +27,7 @@ func (s *Service) give(worker string, l *lease, o cluster.Order) {
 		r := s.state.Run(o.Run)
 		s.push(l.subject, wire.LookAt{
 			Run: r.Run, Spec: r.Spec, Storage: r.Storage, Shard: o.Task.Shard, Turn: o.Task.Turn, Submitted: r.Submitted.UnixNano(), Kernel: r.Kernel,
+			Packed: r.Packed,
 		})
 	} else if before.Instruction == cluster.See || l.beat.Looking.Turn != 0 {
 		s.push(l.subject, wire.LookAway{})

@@ -7,7 +7,7 @@ import (
 	"pupil/internal/data/source"
 )
 
-// Pack has a cluster's workers pack images into Dataset.Train and Dataset.Test. Such a job trains nothing.
+// Pack has a cluster's workers pack images into Dataset.Train and Dataset.Test. Such a job trains nothing, unless For says so.
 type Pack struct {
 	Images     string  `yaml:"images" json:"images"`
 	Unlabelled string  `yaml:"unlabelled" json:"unlabelled,omitempty"`
@@ -20,7 +20,16 @@ type Pack struct {
 	LabelColumn string `yaml:"label_column" json:"label_column,omitempty"`
 	Encoding    string `yaml:"encoding" json:"encoding,omitempty"`
 	Assume      string `yaml:"assume" json:"assume,omitempty"`
+
+	For string `yaml:"for" json:"for,omitempty"` // "": for other runs
 }
+
+// The values of Pack.For.
+const (
+	PackForTrain  = "train"  // the same run then trains on the datasets; one that exists is not packed again
+	PackForPlan   = "plan"   // all images are counted, but only a sample and those that the workers hold out are packed
+	PackForUpdate = "update" // the images keep their bytes, classes and splits
+)
 
 // IsLabelKeyword reports whether a value of Pack.Labels says where the classes come from, instead of naming a file.
 func IsLabelKeyword(labels string) bool {
@@ -42,7 +51,7 @@ func packFields() []Field {
 	return []Field{
 		{
 			Path: "pack", Type: TypeSection,
-			Meaning: "Instead of training, a cluster's workers [pack images](cluster.md#images-in-a-bucket) into dataset.train and dataset.test.",
+			Meaning: "A cluster's workers [pack images](cluster.md#images-in-a-bucket) into dataset.train and dataset.test.",
 		},
 		{Path: "pack.images", Type: TypeLocation, Required: true, Meaning: "Images in [any layout](storage.md#datasets)."},
 		{Path: "pack.unlabelled", Type: TypeLocation, Default: `""`, Meaning: "More images, without labels."},
@@ -57,6 +66,11 @@ func packFields() []Field {
 		text("label_column", "Its column of labels, or several with commas."),
 		text("encoding", "Its text encoding."),
 		text("assume", "As `--assume`."),
+		{
+			Path: "pack.for", Type: TypeChoice, Values: []string{PackForTrain, PackForPlan, PackForUpdate}, Default: `""`,
+			Meaning: "With train, the run packs the datasets that do not exist yet, and then trains. Otherwise it only packs: for plan, a sample and the " +
+				"held-out images; for update, the images unchanged.",
+		},
 	}
 }
 
@@ -65,8 +79,8 @@ func (d *decoder) checkPack(s *Spec) {
 	if p == nil {
 		return
 	}
-	if s.Teacher != nil {
-		d.fault("pack", "is set, but so is teacher; a job either packs images or uses them")
+	if s.Teacher != nil && !s.Trains() {
+		d.fault("pack", "is set, but so is teacher; a job either packs images or uses them, unless it trains a student with pack.for: train")
 	}
 	if _, err := assume.Parse(p.Assume); err != nil {
 		d.fault("pack.assume", "is wrong: %v", err)

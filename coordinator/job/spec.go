@@ -97,7 +97,9 @@ func (s *Spec) LearnsStored() bool {
 }
 
 // Trains reports whether the job has a student to train.
-func (s *Spec) Trains() bool { return s.Pack == nil && (s.Teacher == nil || !s.Teacher.Only) }
+func (s *Spec) Trains() bool {
+	return (s.Pack == nil || s.Pack.For == PackForTrain) && (s.Teacher == nil || !s.Teacher.Only)
+}
 
 // Looks reports whether the job starts with feature extraction, in which the teacher sees each image once.
 func (s *Spec) Looks() bool {

@@ -75,7 +75,7 @@ func (f *Failure) Error() string {
 // it at once. The Summary's outcome is "finished" or "stopped"; a run that failed gives a *Failure. When training is done
 // and only its evaluation failed or was interrupted, there are a Summary and an error.
 func Run(ctx context.Context, c Config, stop <-chan struct{}) (*Summary, error) {
-	if c.Spec.Pack != nil {
+	if c.Spec.Pack != nil && !c.Spec.Trains() {
 		return nil, refuse("pack requires a cluster (coordinator submit); on one machine, use coordinator data import")
 	}
 	if !c.Spec.Trains() {

@@ -1,12 +1,17 @@
 package newjob
 
 import (
+	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"path/filepath"
 	"slices"
+	"strings"
 
+	"pupil/coordinator/job"
 	"pupil/coordinator/recipe"
 	"pupil/coordinator/wire"
 	"pupil/internal/base/plural"
@@ -15,6 +20,7 @@ import (
 	"pupil/storage"
 	"pupil/storage/dataset"
 	"pupil/storage/dir"
+	"pupil/storage/location"
 )
 
 // Packed is images that a cluster's workers have packed. Their job is planned on a sample, and on their indexes.
@@ -23,6 +29,7 @@ type Packed struct {
 	Report      wire.Packed
 	Sample      storage.Bucket
 	Open        func(url string) storage.Bucket
+	Rest        *job.Pack // how the job's own run packs the images, if only the sample and Test are packed yet; nil: all are
 }
 
 // sampleFolder holds the sample while the job is made.
@@ -56,39 +63,105 @@ func (m *maker) countPacked(ctx context.Context, w *recipe.Wish) error {
 	if !slices.Equal(manifest.Classes, r.Classes) {
 		return errors.New("the teacher has the images' classes in another order than the workers packed; give them in its order with --classes")
 	}
-	labels, err := train.Labels(ctx)
-	targets, other := train.Targets(ctx)
-	if err := errors.Join(err, other); err != nil {
+	all, checksum, err := p.census(ctx, train)
+	if err != nil {
 		return err
 	}
-	m.Notice(fmt.Sprintf("planning on a sample of %d of the %s", r.Train, plural.Count(manifest.Count, "image")))
-	m.sampled, r.Train, r.Unlabelled = r.Train, manifest.Count, 0
-	w.Train, w.Pictures.Train, w.Pictures.Channels, w.Pictures.Classes = p.Train, manifest.Count, manifest.Channels, make([]int, len(manifest.Classes))
-	w.Pictures.Targets = 0
-	for i, label := range labels {
-		if label >= 0 {
-			w.Pictures.Classes[label]++
-		} else if targets[i] != "" {
-			w.Pictures.Targets++
-		} else if w.Head {
-			r.Unlabelled++
+	m.Notice(fmt.Sprintf("planning on a sample of %d of the %s", r.Train, plural.Count(all.Train, "image")))
+	m.sampled, m.partial, r.Train, r.Unlabelled = r.Train, all.Partial, all.Train, 0
+	w.Train, w.Pictures.Train, w.Pictures.Channels, w.Pictures.Classes, w.Pictures.Targets = p.Train, all.Train, manifest.Channels, all.Classes, all.Targets
+	if w.Head {
+		r.Unlabelled = all.Train - all.Targets
+		for _, n := range all.Classes {
+			r.Unlabelled -= n
 		}
 	}
 	for _, l := range p.Report.LeftOut {
 		r.LeftOut = append(r.LeftOut, LeftOut{l.Origin, l.Reason})
 	}
+	if all.HeldOut > 0 {
+		w.Test, w.Sealed, w.Refit, w.Pictures.Held, r.HeldOut = p.Test, p.Report.Split == dataset.SplitTest, checksum, all.HeldOut, all.HeldOut
+	}
+	return nil
+}
+
+// census counts all images. It also returns the checksum of the held-out ones, if the run's last steps are to learn them.
+func (p *Packed) census(ctx context.Context, train *dataset.Dataset) (all *wire.Census, checksum string, err error) {
+	classes := len(train.Manifest().Classes)
+	if all = p.Report.Census; all == nil {
+		labels, err := train.Labels(ctx)
+		targets, other := train.Targets(ctx)
+		if err := errors.Join(err, other); err != nil {
+			return nil, "", err
+		}
+		all = wire.NewCensus(classes, labels, targets)
+	}
 	if !p.Report.HeldOut {
-		return nil
+		return all, "", nil
 	}
 	test, err := dataset.Open(ctx, p.Open(p.Test))
 	if err != nil {
-		return err
+		return nil, "", err
 	}
-	w.Test, w.Sealed, w.Pictures.Held, r.HeldOut = p.Test, p.Report.Split == dataset.SplitTest, test.Count(), test.Count()
-	if p.Report.Split == "" && len(manifest.Classes) > 0 {
-		w.Refit, err = refit.Checksum(ctx, test)
+	if all.HeldOut = test.Count(); p.Report.Split == "" && classes > 0 {
+		checksum, err = refit.Checksum(ctx, test)
 	}
-	return err
+	return all, checksum, err
+}
+
+// packSection returns the part of a job file that has its run pack the images.
+func packSection(p *job.Pack) ([]byte, error) {
+	var keys map[string]json.RawMessage // JSON is YAML
+	data, err := json.Marshal(p)
+	if err == nil {
+		err = json.Unmarshal(data, &keys)
+	}
+	text := []byte("\npack: # the workers pack these images into the datasets, and then train\n")
+	for _, key := range slices.Sorted(maps.Keys(keys)) {
+		text = fmt.Appendf(text, "  %s: %s\n", key, keys[key])
+	}
+	return text, err
+}
+
+// openCopy returns the images of an update as the workers have copied them, in the order of their names.
+func (m *maker) openCopy(ctx context.Context) (parts dataset.Parts, err error) {
+	p, err := m.CopyImages(ctx, m.Config)
+	if err != nil {
+		return nil, err
+	}
+	for _, note := range p.Report.Notes {
+		m.Notice(note)
+	}
+	for _, l := range p.Report.LeftOut {
+		m.result.LeftOut = append(m.result.LeftOut, LeftOut{l.Origin, l.Reason})
+	}
+	places := []string{p.Train}
+	if p.Report.HeldOut {
+		places = append(places, p.Test)
+	}
+	for _, place := range places {
+		d, err := dataset.Open(ctx, p.Open(place))
+		if err != nil {
+			return nil, err
+		}
+		s, err := d.Source(ctx)
+		if err != nil {
+			return nil, err
+		}
+		slices.SortFunc(s.Images, func(a, b dataset.Image) int {
+			return cmp.Or(cmp.Compare(a.Label, b.Label), strings.Compare(a.Name, b.Name))
+		})
+		for i, image := range s.Images {
+			s.Images[i].Origin = strings.TrimPrefix(image.Origin, strings.TrimSuffix(s.Place, "/")+"/")
+		}
+		s.Place = location.Redact(m.Pictures)
+		parts = append(parts, s)
+	}
+	if p.Report.HeldOut {
+		parts[0].Split, parts[1].Split = dataset.SplitTrain, p.Report.Split
+	}
+	m.admit(parts)
+	return parts, nil
 }
 
 // delegates reports whether a cluster extracts most of the features.

@@ -14,9 +14,11 @@ func Listing(ctx context.Context, c Config) (string, error) {
 	m := &maker{Config: c, result: &Result{}}
 	defer m.inputs.close()
 	if c.Update != nil {
-		if err := m.findParent(ctx); err != nil {
-			return "", err
+		err := m.findParent(ctx)
+		if err == nil {
+			_, _, err = m.openUpdate(ctx)
 		}
+		return m.result.Listing, err
 	}
 	_, err := m.openLabelled(ctx)
 	if err == nil && c.Unlabelled != "" {

@@ -57,6 +57,9 @@ type Config struct {
 	ForCluster bool    // with Inclusive, the run follows on the Workers instead
 	Packed     *Packed // the images, if these have packed them; nil: they are read here
 
+	// CopyImages has the Workers copy the images of an Update to where this machine can read them. If it is nil or fails, they are read directly.
+	CopyImages func(context.Context, Config) (*Packed, error)
+
 	Task    string         // as in dataset.SourceOptions; "": the labels decide
 	Labels  string         // as in dataset.SourceOptions
 	Columns labels.Columns // of that file

@@ -180,6 +180,13 @@ func (m *maker) write(r *recipe.Recipe) error {
 	if err != nil {
 		return err
 	}
+	if p := m.Packed; p != nil && p.Rest != nil {
+		section, err := packSection(p.Rest)
+		if err != nil {
+			return err
+		}
+		data = append(data, section...)
+	}
 	return disk.Write(filepath.Join(m.work, File), 0o644, disk.Bytes(data))
 }
 
@@ -319,6 +326,12 @@ func (m *maker) openImages(ctx context.Context, place string, o dataset.SourceOp
 	if err != nil {
 		return nil, usage.Mark(err)
 	}
+	m.admit(parts)
+	return parts, nil
+}
+
+// admit makes some sources part of the job's input.
+func (m *maker) admit(parts dataset.Parts) {
 	if target.Dense(parts[0].Task) {
 		m.measureObjects(parts[0])
 	}
@@ -329,7 +342,6 @@ func (m *maker) openImages(ctx context.Context, place string, o dataset.SourceOp
 		}
 	}
 	m.inputs.sources = append(m.inputs.sources, parts...)
-	return parts, nil
 }
 
 // packTest packs images to measure accuracies with.

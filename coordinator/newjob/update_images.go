@@ -21,21 +21,35 @@ import (
 	"pupil/storage/dataset"
 )
 
-// packUpdate is pack for new images that join a parent's.
-func (m *maker) packUpdate(ctx context.Context, w *recipe.Wish) error {
-	parts, err := m.openLabelled(ctx)
+// openUpdate finds the images that an update is given: up to two splits, and more without labels.
+func (m *maker) openUpdate(ctx context.Context) (parts dataset.Parts, more *dataset.Source, err error) {
+	var uncopied error
+	if more = new(dataset.Source); m.CopyImages != nil {
+		if parts, uncopied = m.openCopy(ctx); uncopied == nil || ctx.Err() != nil {
+			return parts, more, uncopied
+		}
+	}
+	if parts, err = m.openLabelled(ctx); err == nil && m.Unlabelled != "" {
+		more, err = m.openUnlabelled(ctx)
+	}
 	if err != nil {
-		return err
+		return nil, nil, cmp.Or(uncopied, err)
+	}
+	if uncopied != nil {
+		m.Notice(fmt.Sprintf("this machine reads the images itself, because the workers cannot: %v", uncopied))
 	}
 	if len(parts) > 2 {
 		m.Notice(fmt.Sprintf("%s measures the student, and %s is not used", parts[2].Split, parts[1].Split))
 		parts = dataset.Parts{parts[0], parts[2]}
 	}
-	more := &dataset.Source{}
-	if m.Unlabelled != "" {
-		if more, err = m.openUnlabelled(ctx); err != nil {
-			return err
-		}
+	return parts, more, nil
+}
+
+// packUpdate is pack for new images that join a parent's.
+func (m *maker) packUpdate(ctx context.Context, w *recipe.Wish) error {
+	parts, more, err := m.openUpdate(ctx)
+	if err != nil {
+		return err
 	}
 	old, err := m.merge(ctx, parts, more)
 	if err != nil {

@@ -29,8 +29,10 @@ func (s *server) storageInfo(_ *http.Request, leader *control.Service) (any, err
 	if state == nil {
 		return nil, errNoLeader
 	}
-	older := slices.ContainsFunc(state.Workers, func(w cluster.Worker) bool { return !slices.Contains(strings.Fields(w.JobKeys), currentKey) })
-	return served.Storage{URL: s.config.Storage, MaxUpload: s.config.maxUpload(), Served: s.servesWorkers(), Older: older}, nil
+	someLack := func(key string) bool {
+		return slices.ContainsFunc(state.Workers, func(w cluster.Worker) bool { return !slices.Contains(strings.Fields(w.JobKeys), key) })
+	}
+	return served.Storage{URL: s.config.Storage, MaxUpload: s.config.maxUpload(), Served: s.servesWorkers(), Older: someLack(currentKey), PackFor: !someLack("pack.for")}, nil
 }
 
 // servesWorkers reports whether the storage is the folder of a single coordinator. With several, the files would be gone with the leader.

@@ -1,5 +1,11 @@
 package wire
 
+import (
+	"slices"
+
+	"pupil/internal/data/target"
+)
+
 // The names in the storage of a run that packs images. Its shards are handed out like those of a feature extraction.
 const (
 	PackedName   = "packed.json" // a Packed
@@ -12,6 +18,30 @@ type Packed struct {
 	Split   string    `json:"split,omitempty"` // the user's split that it holds; "": the workers chose its images
 	Notes   []string  `json:"notes"`
 	LeftOut []LeftOut `json:"left_out"`
+
+	Census *Census `json:"census,omitempty"` // with pack.for: plan, of all the images that were listed
+}
+
+// Census counts the images that a job is planned for.
+type Census struct {
+	Train   int   `json:"train"`
+	HeldOut int   `json:"held_out"`
+	Classes []int `json:"classes"`           // training images of each class
+	Targets int   `json:"targets"`           // training images with a label of another task
+	Partial bool  `json:"partial,omitempty"` // some annotations leave classes unknown
+}
+
+// NewCensus counts training images by their labels, which index so many classes, and by their targets.
+func NewCensus(classes int, labels []int, targets []string) *Census {
+	c := &Census{Train: len(labels), Classes: make([]int, classes), Partial: slices.ContainsFunc(targets, target.Partial)}
+	for i, label := range labels {
+		if label >= 0 {
+			c.Classes[label]++
+		} else if targets[i] != "" {
+			c.Targets++
+		}
+	}
+	return c
 }
 
 // LeftOut is an image that could not be packed.

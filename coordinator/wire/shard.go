@@ -39,6 +39,7 @@ type LookAt struct {
 
 	Submitted int64  `json:"submitted,omitempty"` // as in Plan
 	Kernel    string `json:"kernel,omitempty"`    // as in Plan
+	Packed    bool   `json:"packed,omitempty"`    // the job's images are packed by now, so the shard is its teacher's
 }
 
 func (LookAt) kind() string { return "look_at" }

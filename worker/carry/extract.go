@@ -46,7 +46,7 @@ func (t *Trainer) Look(ctx context.Context, m wire.LookAt, progress func(wire.Lo
 
 // tryExtract does what is left of an order, and adds that to out.
 func (t *Trainer) tryExtract(ctx context.Context, m wire.LookAt, out *wire.Looked, progress func(wire.Looking)) error {
-	if m.Spec.Pack != nil {
+	if m.Spec.Pack != nil && !m.Packed {
 		return t.tryPack(ctx, m, out, progress)
 	}
 	l, err := t.openExtraction(ctx, m)

@@ -85,7 +85,7 @@ func OpenRun(ctx context.Context, spec *job.Spec, run storage.Bucket) (*Job, err
 
 // OpenLook is OpenRun, but also takes a job with teacher.only, of which it opens the data and the teacher alone.
 func OpenLook(ctx context.Context, spec *job.Spec, run storage.Bucket) (*Job, error) {
-	if spec.Pack != nil {
+	if spec.Pack != nil && !spec.Trains() {
 		return nil, errors.New("pack: the job has no networks")
 	}
 	t, err := tasks.Find(spec.Task)

@@ -14,6 +14,7 @@ import (
 	"pupil/coordinator/newjob"
 	"pupil/coordinator/wire"
 	"pupil/internal/base/system"
+	"pupil/storage/location"
 )
 
 // Continue settles which student an update continues, and where it goes. Without a Folder it follows the updates in FROM-2, FROM-3 and so on: to one
@@ -34,7 +35,7 @@ func Continue(ctx context.Context, c newjob.Config, flags []string) (newjob.Conf
 		case len(entries) == 0 || made == nil && slices.Contains(entries, lockFile) && !slices.Contains(entries, recordFile):
 			c.Folder = name
 		case made == nil || made.Made.Update.Parent != parent.Config.Provenance.Weights: // something else has that name
-		case made.repeats(ctx, c, flags):
+		case made.repeats(ctx, c, flags, name):
 			c.Folder = name
 		case !slices.Contains(entries, wire.SummaryName):
 			return c, fmt.Errorf("%s has an unfinished update with other images or flags; finish it with the command that started it, remove it, or name a folder", name)
@@ -51,12 +52,20 @@ func Continue(ctx context.Context, c newjob.Config, flags []string) (newjob.Conf
 	return c, nil
 }
 
-func (r *record) repeats(ctx context.Context, c newjob.Config, flags []string) bool {
+func (r *record) repeats(ctx context.Context, c newjob.Config, flags []string, folder string) bool {
 	if !slices.Equal(r.Flags, flags) {
 		return false
 	}
+	if r.attaches(c, folder) {
+		return true
+	}
 	listing, err := newjob.Listing(ctx, c)
 	return err == nil && listing == r.Made.Listing
+}
+
+// attaches reports whether a folder has an unfinished update from the same bucket. The workers that could list the bucket again are then busy with that update.
+func (r *record) attaches(c newjob.Config, folder string) bool {
+	return c.CopyImages != nil && r.Images == location.Redact(c.Pictures) && !slices.Contains(contents(folder), wire.SummaryName)
 }
 
 // peek returns the record of an update's folder, or nil.

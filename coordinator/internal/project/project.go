@@ -132,7 +132,7 @@ func (p *Project) Check(ctx context.Context) error {
 		return fmt.Errorf("%s was started with %s, not with %s; repeat the first flags to continue, or choose another folder to start afresh",
 			folder, list(p.Flags), list(p.flags))
 	}
-	if p.Made.Listing == "" && p.Images == location.Redact(p.config.Pictures) { // only a cluster's workers have read them
+	if p.Made.Listing == "" && p.Images == location.Redact(p.config.Pictures) || p.attaches(p.config, folder) { // only a cluster's workers have read them
 		return nil
 	}
 	if p.Made.Listing == "" {

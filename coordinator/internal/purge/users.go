@@ -109,7 +109,7 @@ func read(ctx context.Context, root, name, url string, r *cluster.Run) (user, er
 }
 
 func (u *user) add(s *job.Spec) {
-	if u.packs = s.Pack != nil; u.packs {
+	if u.packs = s.Pack != nil && !s.Trains(); s.Pack != nil {
 		u.places = append(u.places, s.Pack.Images, s.Pack.Unlabelled, s.Pack.LabelFile())
 	}
 	u.datasets = append(u.datasets, s.Dataset.Train, s.Dataset.Test)

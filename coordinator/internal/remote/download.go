@@ -10,18 +10,27 @@ import (
 
 	"pupil/coordinator/api"
 	"pupil/coordinator/cluster"
+	"pupil/coordinator/job"
 	"pupil/coordinator/local"
 	"pupil/coordinator/wire"
+	"pupil/internal/base/plural"
 	"pupil/internal/base/usage"
 	"pupil/internal/data/exemplar"
+	"pupil/internal/data/refit"
 	"pupil/internal/data/served"
 	"pupil/storage"
+	"pupil/storage/checkpoint"
 	"pupil/storage/location"
 	"pupil/storage/weights"
 )
 
 // Download copies a run's results into a folder. The summary goes last, so a folder that has one is complete.
 func (c Client) Download(ctx context.Context, name, folder string) (*local.Summary, error) {
+	return c.DownloadAs(ctx, name, folder, nil)
+}
+
+// DownloadAs is Download for a run of a job on this machine, which the folder then names in place of the uploaded one.
+func (c Client) DownloadAs(ctx context.Context, name, folder string, here *job.Spec) (*local.Summary, error) {
 	from := c.Results(name)
 	listed, record, err := c.finishedRun(ctx, name)
 	if err != nil {
@@ -35,25 +44,63 @@ func (c Client) Download(ctx context.Context, name, folder string) (*local.Summa
 		return nil, usagef("%s %w; choose another folder", location.Redact(folder), err)
 	}
 	for _, prefix := range wire.Results() {
-		if prefix == wire.SummaryName || prefix == exemplar.Folder+"/" && record.Spec.Evaluate.Exemplars == 0 { // which older coordinators do not serve
+		unwritten := prefix == exemplar.Folder+"/" && record.Spec.Evaluate.Exemplars == 0 || prefix == wire.PackedName && record.Spec.Pack == nil
+		if prefix == wire.SummaryName || unwritten { // older coordinators refuse to serve such files
 			continue
 		}
-		bar := c.Meter("downloading "+strings.TrimSuffix(prefix, "/"), "kB")
-		err := storage.Copy(ctx, from, to, prefix, func(done, total int64) { bar.Set(int(done/1000), int(total/1000)) })
-		bar.Close()
-		if err != nil {
+		if err := c.copy(ctx, from, to, prefix); err != nil {
 			return nil, fmt.Errorf("%w; the same command continues the download", err)
 		}
+	}
+	if report, _ := packReport(ctx, to); len(report.LeftOut) > 0 { // most runs have no report
+		first := report.LeftOut[0]
+		c.Notice(fmt.Sprintf("warning: %s left out, such as %s: %s; %s lists them all", plural.Count(len(report.LeftOut), "image"), first.Origin, first.Reason, wire.PackedName))
 	}
 	s, err := summaryOf(ctx, from, folder)
 	if errors.Is(err, storage.ErrNotFound) {
 		c.Notice(fmt.Sprintf("warning: run %s was not evaluated, so its summary has no accuracy; use worker predict on labelled images", name))
 		s, err = bareSummary(listed, record, folder)
 	}
+	if err == nil && here != nil {
+		err = adoptRecord(ctx, to, record, here)
+	}
 	if err != nil {
 		return nil, err
 	}
 	return s, writeJSON(ctx, to, wire.SummaryName, s)
+}
+
+// DownloadCheckpoints makes a folder hold a stopped run as if this machine had run its job.
+func (c Client) DownloadCheckpoints(ctx context.Context, name, folder string, here *job.Spec) error {
+	record, err := wire.ReadRecord(ctx, c.Results(name))
+	if err != nil {
+		return err
+	}
+	to, err := openPlace(ctx, folder)
+	if err != nil {
+		return err
+	}
+	for _, prefix := range []string{checkpoint.Folder + "/", refit.Folder + "/", wire.AnswersName} {
+		if err := c.copy(ctx, c.Storage(name), to, prefix); err != nil {
+			return err
+		}
+	}
+	return adoptRecord(ctx, to, record, here)
+}
+
+func (c Client) copy(ctx context.Context, from, to storage.Bucket, prefix string) error {
+	bar := c.Meter("downloading "+strings.TrimSuffix(prefix, "/"), "kB")
+	defer bar.Close()
+	return storage.Copy(ctx, from, to, prefix, func(done, total int64) { bar.Set(int(done/1000), int(total/1000)) })
+}
+
+// adoptRecord lets a downloaded run name this machine's copies of its images and models, where `worker eval` and --start-from look for them.
+func adoptRecord(ctx context.Context, folder storage.Bucket, record *wire.Record, here *job.Spec) error {
+	adopted := *record
+	if record.Digest == here.Digest() {
+		adopted.Spec, adopted.Models = here, wire.Models{}
+	}
+	return writeJSON(ctx, folder, wire.RecordName, adopted)
 }
 
 func writeJSON(ctx context.Context, to storage.Bucket, name string, v any) error {

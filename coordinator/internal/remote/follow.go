@@ -23,6 +23,9 @@ func (c Client) Follow(ctx context.Context, name string) (*api.Run, error) {
 		if text != said {
 			said = text
 			display.Notice(text)
+			if page, ok := display.(interface{ Reason(string) }); ok && r.Reason != "" && !r.Phase.Over() {
+				page.Reason(r.Reason)
+			}
 		}
 		if r.Stalled {
 			showStalled(display, r)

@@ -1,6 +1,7 @@
 package remote
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -25,21 +26,44 @@ func InBucket(place string) bool { return strings.HasPrefix(place, "s3://") }
 // WorkersPack reports whether a cluster's workers can read all that a job is made from.
 func WorkersPack(c newjob.Config) bool {
 	labels := c.Labels == "" || InBucket(c.Labels) || job.IsLabelKeyword(c.Labels)
-	return InBucket(c.Pictures) && (c.Unlabelled == "" || InBucket(c.Unlabelled)) && labels && c.Update == nil
+	return InBucket(c.Pictures) && (c.Unlabelled == "" || InBucket(c.Unlabelled)) && labels
+}
+
+// errOlder says that a cluster cannot run a job with pack.for.
+var errOlder = errors.New("some of the cluster's coordinators or workers are too old")
+
+// packSection says how to read a job's images, for a purpose that is a value of job.Pack.For.
+func packSection(c newjob.Config, purpose string) *job.Pack {
+	return &job.Pack{
+		Images: c.Pictures, Unlabelled: c.Unlabelled, Classes: strings.Join(c.Classes, "/"), HoldOut: c.HoldOut, Task: c.Task, Labels: c.Labels,
+		ImageColumn: c.Columns.Image, LabelColumn: c.Columns.Label, Encoding: c.Columns.Encoding, Assume: c.Assume, For: purpose,
+	}
 }
 
 // Pack has the workers pack a job's images in a run of a name, or continues that run.
 func (c Client) Pack(ctx context.Context, name string, images newjob.Config) (*newjob.Packed, error) {
+	return c.pack(ctx, name, packSection(images, ""))
+}
+
+func (c Client) pack(ctx context.Context, name string, section *job.Pack) (*newjob.Packed, error) {
 	info, err := c.API.Files().Storage(ctx)
-	if err == nil && info == nil {
-		err = errors.New("the coordinators are too old to have the workers pack a bucket; upgrade them, or use coordinator data import")
-	}
-	if err != nil {
+	switch {
+	case err != nil:
 		return nil, err
+	case section.For != "" && (info == nil || !info.PackFor):
+		return nil, errOlder
+	case info == nil:
+		return nil, errors.New("the coordinators are too old to have the workers pack a bucket; upgrade them, or use coordinator data import")
 	}
-	spec, err := packingJob(images, info.URL)
+	spec, err := packingJob(section, info.URL)
 	if err != nil {
 		return nil, usage.Mark(err)
+	}
+	if section.For != "" { // the leader refuses even a dry run if another coordinator could not read the job
+		_, err := c.API.Submit(ctx, api.Submission{Run: name, Spec: spec, DryRun: true})
+		if said := (*api.Error)(nil); errors.As(err, &said) && said.Code == api.Refused {
+			return nil, errOlder
+		}
 	}
 	files := c.API.Files().Bucket(served.FilesPath)
 	open := func(url string) storage.Bucket {
@@ -68,13 +92,17 @@ func (c Client) Pack(ctx context.Context, name string, images newjob.Config) (*n
 	if _, err := c.Await(ctx, name); err != nil {
 		return nil, err
 	}
-	return packedBy(ctx, storage.Prefix(files, name), spec, open)
+	return packedBy(ctx, c.Storage(name), spec, open)
 }
 
 // useless reports whether a packing run should make way for a job: it has failed with other flags, or its images were deleted with their training run.
+// A sample is always taken afresh.
 func useless(ctx context.Context, run *api.Detail, spec *job.Spec, packed storage.Bucket) bool {
 	if run.Spec.Pack == nil || !run.Phase.Over() {
 		return false
+	}
+	if run.Spec.Pack.For == job.PackForPlan {
+		return true
 	}
 	if run.Phase != cluster.Finished {
 		return run.Digest != spec.Digest()
@@ -83,33 +111,63 @@ func useless(ctx context.Context, run *api.Detail, spec *job.Spec, packed storag
 	return errors.Is(err, storage.ErrNotFound)
 }
 
-// packingJob packs into a new folder of the cluster's storage.
-func packingJob(c newjob.Config, root string) (*job.Spec, error) {
+// newDatasets returns the places of two datasets in a new folder of the cluster's storage.
+func newDatasets(root string) (train, test string, err error) {
 	folder := wire.InputsFolder + "/" + RunName("packed")
-	train, err := location.Join(root, folder+"/train")
+	train, err = location.Join(root, folder+"/train")
+	test, _ = location.Join(root, folder+"/test")
+	return train, test, err
+}
+
+// packingJob packs into a new folder of the cluster's storage.
+func packingJob(section *job.Pack, root string) (*job.Spec, error) {
+	train, test, err := newDatasets(root)
 	if err != nil {
 		return nil, err
 	}
-	test, _ := location.Join(root, folder+"/test")
-	text, err := json.Marshal(map[string]any{"name": "pack", "dataset": map[string]string{"train": train, "test": test}, "pack": job.Pack{
-		Images: c.Pictures, Unlabelled: c.Unlabelled, Classes: strings.Join(c.Classes, "/"), HoldOut: c.HoldOut,
-		Task: c.Task, Labels: c.Labels, ImageColumn: c.Columns.Image, LabelColumn: c.Columns.Label, Encoding: c.Columns.Encoding, Assume: c.Assume,
-	}})
+	text, err := json.Marshal(map[string]any{"name": "pack", "dataset": map[string]string{"train": train, "test": test}, "pack": section})
 	if err != nil {
 		return nil, err
 	}
 	return job.Decode(text, "the packing job", nil)
 }
 
+// sample has the workers count a job's images and pack a sample, in a run of a name. The job that is made of the result packs all images itself.
+func (c Client) sample(ctx context.Context, name string, images newjob.Config) (*newjob.Packed, error) {
+	p, err := c.pack(ctx, name, packSection(images, job.PackForPlan))
+	if err != nil {
+		return nil, err
+	}
+	info, err := c.API.Files().Storage(ctx)
+	if err != nil || info == nil {
+		return nil, cmp.Or(err, errOlder)
+	}
+	rest := *p
+	if rest.Train, rest.Test, err = newDatasets(info.URL); err != nil {
+		return nil, err
+	}
+	rest.Rest = packSection(images, job.PackForTrain)
+	rest.Open = func(url string) storage.Bucket { // the samples stand in for the datasets that are yet to be packed
+		return p.Open(map[string]string{rest.Train: p.Train, rest.Test: p.Test}[url])
+	}
+	return &rest, nil
+}
+
 func packedBy(ctx context.Context, run storage.Bucket, spec *job.Spec, open func(url string) storage.Bucket) (*newjob.Packed, error) {
-	const largest = 1 << 30
 	p := &newjob.Packed{Train: spec.Dataset.Train, Test: spec.Dataset.Test, Sample: storage.Prefix(run, wire.SampleFolder), Open: open}
+	var err error
+	p.Report, err = packReport(ctx, run)
+	return p, err
+}
+
+func packReport(ctx context.Context, run storage.Bucket) (report wire.Packed, err error) {
+	const largest = 1 << 30
 	data, err := storage.ReadAll(ctx, run, wire.PackedName, largest)
 	if err == nil {
-		err = json.Unmarshal(data, &p.Report)
+		err = json.Unmarshal(data, &report)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read what the workers have packed: %w", err)
+		return report, fmt.Errorf("read what the workers have packed: %w", err)
 	}
-	return p, nil
+	return report, nil
 }

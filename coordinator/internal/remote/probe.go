@@ -24,11 +24,7 @@ func (c Client) TimeWorkers(ctx context.Context, spec *job.Spec, workers int, pr
 		return nil, err
 	}
 	name := RunName("probe")
-	defer func() { // also if the submission's answer was lost
-		if err := c.Discard(context.WithoutCancel(ctx), name, "it has measured the cluster"); err != nil {
-			c.Notice(fmt.Sprintf("warning: run %s may be left on the cluster: %v; remove it with coordinator cancel and coordinator delete", name, err))
-		}
-	}()
+	defer c.Discard(ctx, name, "it has measured the cluster") // also if the submission's answer was lost
 	if _, err := c.quiet().Submit(ctx, api.Submission{Run: name, Spec: spec, MinWorkers: workers, MaxWorkers: workers}); err != nil {
 		return nil, err
 	}
@@ -72,8 +68,15 @@ func (c Client) checkMeasurable(ctx context.Context) error {
 	return err
 }
 
-// Discard stops a run for a reason and deletes it, if it exists.
-func (c Client) Discard(ctx context.Context, name, reason string) error {
+// Discard stops and deletes a run that has served its purpose, also after an interruption, and warns if it cannot.
+func (c Client) Discard(ctx context.Context, name, reason string) {
+	if err := c.discard(context.WithoutCancel(ctx), name, reason); err != nil {
+		c.Notice(fmt.Sprintf("warning: run %s may be left on the cluster: %v; remove it with coordinator cancel and coordinator delete", name, err))
+	}
+}
+
+// discard stops a run for a reason and deletes it, if it exists.
+func (c Client) discard(ctx context.Context, name, reason string) error {
 	ctx, cancel := context.WithTimeout(ctx, probePatience)
 	defer cancel()
 	if known, err := c.Find(ctx, name); known == nil {

@@ -16,6 +16,7 @@ import (
 	"pupil/coordinator/local"
 	"pupil/internal/base/progress"
 	"pupil/internal/base/usage"
+	"pupil/internal/data/served"
 	"pupil/internal/task"
 	"pupil/storage"
 )
@@ -40,6 +41,11 @@ func (c Client) quiet() Client {
 // Results returns the part of a run's storage that the coordinators serve to its user.
 func (c Client) Results(run string) storage.Bucket {
 	return c.API.Files().Bucket("/v1/runs/" + url.PathEscape(run) + "/results")
+}
+
+// Storage returns all files of a run that is in the coordinators' storage.
+func (c Client) Storage(run string) storage.Bucket {
+	return storage.Prefix(c.API.Files().Bucket(served.FilesPath), run)
 }
 
 // Find returns nil if the cluster lists no such run.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"os"
 	"path"
@@ -19,6 +20,12 @@ import (
 	"pupil/internal/base/usage"
 	"pupil/storage"
 	"pupil/storage/location"
+)
+
+// The suffixes of the runs that come before a training's own.
+const (
+	sampleSuffix = "-sample"
+	packSuffix   = "-pack" // on a cluster that cannot pack and train in one run
 )
 
 // TrainingOptions say what to train on a cluster.
@@ -66,7 +73,7 @@ func (t *Training) Made() *newjob.Result { return t.project.Made }
 
 // LocalJob returns the path of the job file, or "" if its images or its student are not on this machine.
 func (t *Training) LocalJob() string {
-	if t.project.Made == nil || WorkersPack(t.options.Job) || InBucket(t.options.Job.Folder) {
+	if t.project.Made == nil || t.packs() || InBucket(t.options.Job.Folder) {
 		return ""
 	}
 	return t.project.JobFile()
@@ -123,44 +130,95 @@ func (t *Training) Complete(ctx context.Context, client Client) (*local.Summary,
 	if _, err := t.client.Await(ctx, t.name); err != nil {
 		return nil, err
 	}
-	s, err := t.client.Download(ctx, t.name, folder)
+	if InBucket(folder) { // whose readers do not have this machine's files
+		spec = nil
+	}
+	s, err := t.client.DownloadAs(ctx, t.name, folder, spec)
 	if err != nil {
 		return nil, err
 	}
-	if InBucket(folder) {
-		return s, nil
+	return s, t.recordLeftOut(ctx, results)
+}
+
+// recordLeftOut notes the images that the run could not pack. The plan knew only of those in its sample.
+func (t *Training) recordLeftOut(ctx context.Context, results storage.Bucket) error {
+	made := t.project.Made
+	report, err := packReport(ctx, results)
+	if made == nil || errors.Is(err, storage.ErrNotFound) {
+		return nil
+	} else if err != nil {
+		return err
 	}
-	return s, adoptRecord(ctx, results, spec)
+	made.LeftOut = made.LeftOut[:0]
+	for _, l := range report.LeftOut {
+		made.LeftOut = append(made.LeftOut, newjob.LeftOut{Picture: l.Origin, Reason: l.Reason})
+	}
+	return t.project.Commit(made)
 }
 
 // job makes the job, unless the folder has it. If only the cluster has, as when a pod starts again, it returns the cluster's.
-func (t *Training) job(ctx context.Context, known *api.Detail) (spec *job.Spec, err error) {
-	p, c := t.project, t.project.Config()
+func (t *Training) job(ctx context.Context, known *api.Detail) (*job.Spec, error) {
+	p := t.project
+	if p.Made == nil && known != nil {
+		return known.Spec, t.checkImages(ctx, known.Spec)
+	}
 	if p.Made == nil {
-		taken := usagef("run %s already exists, with other images; choose another --run, or fetch it with coordinator download", t.name)
-		if known != nil && !WorkersPack(c) {
-			return nil, taken
-		}
-		if WorkersPack(c) {
-			if c.Packed, err = t.client.Pack(ctx, t.name+"-pack", c); err != nil {
-				return nil, err
-			}
-		}
-		if known != nil && known.Spec.Dataset.Train != c.Packed.Train {
-			return nil, taken
-		} else if known != nil {
-			return known.Spec, nil
-		}
-		made, err := t.options.Make(c)
-		if err == nil {
-			err = p.Commit(made)
-		}
-		if err != nil {
+		if err := t.make(ctx); err != nil {
 			return nil, err
 		}
 	}
-	spec, err = job.LoadWith(p.JobFile(), t.options.Overrides)
+	spec, err := job.LoadWith(p.JobFile(), t.options.Overrides)
+	if c := t.options.Job; err == nil && spec.Pack != nil && (spec.Pack.Labels != c.Labels || spec.Pack.Unlabelled != c.Unlabelled) { // no listing shows that
+		err = fmt.Errorf("%s was started with other --labels or --unlabelled; repeat the first flags to continue, or choose another folder", location.Redact(c.Folder))
+	}
 	return spec, usage.Mark(err)
+}
+
+// packs reports whether the workers pack the job's datasets. An update's are made on this machine.
+func (t *Training) packs() bool { return WorkersPack(t.options.Job) && t.options.Job.Update == nil }
+
+// checkImages refuses a job on the cluster unless it was made of this training's images.
+func (t *Training) checkImages(ctx context.Context, spec *job.Spec) error {
+	taken := usagef("run %s already exists, with other images; choose another --run, or fetch it with coordinator download", t.name)
+	if !t.packs() {
+		return taken
+	}
+	if spec.Pack != nil {
+		if *spec.Pack != *packSection(t.options.Job, job.PackForTrain) {
+			return usagef("run %s has packed other images, or with other flags; choose another --run or folder", t.name)
+		}
+		return nil
+	}
+	if packing, err := t.client.Find(ctx, t.name+packSuffix); packing == nil {
+		return cmp.Or(err, taken)
+	}
+	packed, err := t.client.Pack(ctx, t.name+packSuffix, t.options.Job)
+	if err == nil && spec.Dataset.Train != packed.Train {
+		return taken
+	}
+	return err
+}
+
+// make makes the job and records it in the folder.
+func (t *Training) make(ctx context.Context) (err error) {
+	c := t.project.Config()
+	if t.packs() {
+		if c.Packed, err = t.client.sample(ctx, t.name+sampleSuffix, c); errors.Is(err, errOlder) {
+			t.client.Notice(fmt.Sprintf("warning: %v to pack and train in one run, so this machine must stay until the images are packed", err))
+			c.Packed, err = t.client.Pack(ctx, t.name+packSuffix, c)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	made, err := t.options.Make(c)
+	if c.Packed != nil && c.Packed.Rest != nil {
+		t.client.Discard(ctx, t.name+sampleSuffix, "its job is planned")
+	}
+	if err != nil {
+		return err
+	}
+	return t.project.Commit(made)
 }
 
 // submit starts or resumes the run, unless it is under way or has finished.
@@ -183,14 +241,4 @@ func (t *Training) submit(ctx context.Context, spec *job.Spec, known *api.Detail
 	}
 	t.client.Notice(fmt.Sprintf("submitted as %s; it continues without this machine, and the same command fetches the student", t.name))
 	return nil
-}
-
-// adoptRecord lets a downloaded run name this machine's copies of its images and models, where `worker eval` and --start-from look for them.
-func adoptRecord(ctx context.Context, folder storage.Bucket, here *job.Spec) error {
-	record, err := wire.ReadRecord(ctx, folder)
-	if err != nil || record.Digest != here.Digest() {
-		return err
-	}
-	record.Spec, record.Models = here, wire.Models{}
-	return writeJSON(ctx, folder, wire.RecordName, record)
 }

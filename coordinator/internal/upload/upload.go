@@ -41,7 +41,7 @@ func (u *Uploader) Inputs(ctx context.Context, s *job.Spec, hubModels bool) (_ *
 		copy   *string // nil: it is a dataset
 	}
 	inputs := []input{{key: "dataset.train", at: &moved.Dataset.Train}, {key: "dataset.test", at: &moved.Dataset.Test}}
-	if s.Pack != nil { // its datasets are yet to be made
+	if s.Pack != nil && !s.Trains() { // its datasets are yet to be made
 		return s, copies, nil
 	}
 	inputs = append(inputs, input{"student.init", &moved.Student.Init, s.Student.InitSHA256, &copies.Init})

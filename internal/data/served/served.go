@@ -28,6 +28,8 @@ type Storage struct {
 	MaxUpload int64  `json:"max_upload"` // bytes of one file
 	Served    bool   `json:"served"`     // workers that do not see it may use it through the coordinator
 	Older     bool   `json:"older"`      // some workers can neither do that nor find shared copies of models
+
+	PackFor bool `json:"pack_for,omitempty"` // the leader and all workers know the job key pack.for
 }
 
 // Object is an entry of a listing.

@@ -4,6 +4,7 @@ package testcluster_test
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -34,22 +35,27 @@ func withKeys(t *testing.T) testcluster.Binaries {
 	return testcluster.Build(t).With(append(teststore.Environment(), "PUPIL_CACHE_DIR="+t.TempDir())...)
 }
 
-// TestTrainFromABucket: the cluster has the keys and the client has none. A client that lost its folder picks the run up by its name.
+// TestTrainFromABucket: the cluster has the keys and the client has none. The run outlives the client, a worker and the coordinator, and a
+// client that lost its folder picks it up by its name. An update then takes a new class from a bucket.
 func TestTrainFromABucket(t *testing.T) {
 	t.Parallel()
 	store, images := teststore.MinIO(t), clothes(t, 30)
+	if err := errors.Join(os.Mkdir(filepath.Join(images, "more"), 0o755), os.Rename(filepath.Join(images, "few/train/9"), filepath.Join(images, "more/9"))); err != nil {
+		t.Fatal(err)
+	}
 	few, many := store.Upload(t, filepath.Join(images, "few/train"), "few"), store.Upload(t, filepath.Join(images, "many"), "many")
 	b := withKeys(t)
 	c := testcluster.StartCoordinatorsOf(t, b, 1, "--storage", store.URL(t, "runs"))
 	c.StartWorker("w0")
-	c.StartWorker("w1")
+	doomed := c.StartWorker("w1")
 	awaitWorkers(c, 2)
 	jobFolder := store.URL(t, "job")
 	var made struct{ Job string }
 	c.JSON(&made, "init", filepath.Join(images, "few"), jobFolder, "--for-cluster", "--minutes", "0.1", "--teacher", "none", "--start-from", "none")
 	c.JSON(&api.Run{}, "submit", made.Job, "--run", "from-a-url", "--wait", "--set", "steps=2", "--evaluate=false")
 
-	c.Use(b.With("PUPIL_S3_ACCESS_KEY=", "PUPIL_S3_SECRET_KEY="))
+	laptop := b.With("PUPIL_S3_ACCESS_KEY=", "PUPIL_S3_SECRET_KEY=")
+	c.Use(laptop)
 	teacher := filepath.Join(testcluster.Root(), "deploy/examples/fashion-teacher")
 	train := func(folder string) []string {
 		return []string{"train", few, folder, "--unlabelled", many, "--teacher", teacher, "--start-from", "none", "--for-cluster", "--run", "clothes", "--minutes", "0.1"}
@@ -59,8 +65,18 @@ func TestTrainFromABucket(t *testing.T) {
 		Init *struct{ Train, Unlabelled int }
 	}
 	out := filepath.Join(t.TempDir(), "out")
-	c.JSON(&first, append(train(out), "--set", "steps=40", "--set", "student.width=0.25")...)
-	if first.Init.Train != 840 || first.Init.Unlabelled != 600 || first.Classifier == nil || first.Classifier.Images != 60 || first.Student != filepath.Join(out, "student") {
+	short := append(train(out), "--set", "steps=40", "--set", "student.width=0.25")
+	c.Begin("submitted as", short...).Kill()
+	doomed.Kill()
+	c.Nodes[0].Kill()
+	c.Use(b)
+	c.StartNode(0)
+	c.Use(laptop)
+	if _, said, code := c.Do("watch", "clothes"); code != 0 {
+		t.Fatalf("without the client: exit code %d: %s", code, said)
+	}
+	c.JSON(&first, short...)
+	if first.Init.Train != 816 || first.Init.Unlabelled != 600 || first.Classifier == nil || first.Classifier.Images != 54 || first.Student != filepath.Join(out, "student") {
 		t.Errorf("%+v, %+v, %s", first.Init, first.Classifier, first.Student)
 	}
 	worker(t, "predict", first.Student, filepath.Join(images, "few/test"))
@@ -70,14 +86,30 @@ func TestTrainFromABucket(t *testing.T) {
 	if _, said, code := c.Do(append(train(filepath.Join(t.TempDir(), "other")), "--hold-out", "0.5")...); code != 2 || !strings.Contains(said, "other flags") {
 		t.Errorf("exit code %d: %s", code, said)
 	}
+	var quiet api.Run
+	c.JSON(&quiet, "submit", filepath.Join(out, "job/job.yaml"), "--wait", "--set", "steps=40", "--set", "student.width=0.25",
+		"--set", "dataset.train="+store.URL(t, "train"), "--set", "dataset.test="+store.URL(t, "test"))
+	if quiet.Weights != first.WeightsSHA256 {
+		t.Errorf("the weights are %s, but %s without any kill", first.WeightsSHA256, quiet.Weights)
+	}
+	var second updated
+	c.JSON(&second, "update", out, store.Upload(t, filepath.Join(images, "more"), "more"), "--for-cluster", "--teacher", teacher, "--set", "steps=2")
+	if u := second.Init.Update; u.New != 30 || u.Old != 870 || !slices.Equal(u.Added, []string{"9"}) {
+		t.Errorf("the update: %+v", u)
+	}
+	var runs []api.Run
+	if c.JSON(&runs, "list"); len(runs) != 4 {
+		t.Errorf("a sample or a copy is left: %+v", runs)
+	}
 	if _, said, code := c.Do("extract", many, "--model", teacher, "--out", out); code != 0 || len(testfile.Read(t, filepath.Join(out, wire.FeaturesName))) < 600*4 {
 		t.Errorf("extract: exit code %d: %s", code, said)
 	}
+	c.JSON(&runs, "list")
 	var bare local.Summary
 	if c.JSON(&bare, "download", "from-a-url", filepath.Join(t.TempDir(), "bare")); bare.Steps != 2 || bare.WeightsSHA256 == "" || bare.Classifier != nil {
 		t.Errorf("%+v", bare)
 	}
-	for want, args := range map[string][]string{"not this run's": {"from-a-url", out}, "no finished run": {"unknown", t.TempDir()}, "trains no student": {"clothes-pack", t.TempDir()}} {
+	for want, args := range map[string][]string{"not this run's": {"from-a-url", out}, "no finished run": {"unknown", t.TempDir()}, "trains no student": {runs[len(runs)-1].Run, t.TempDir()}} {
 		if _, said, code := c.Do(append([]string{"download"}, args...)...); code != 2 || !strings.Contains(said, want) {
 			t.Errorf("download %q: exit code %d: %s", args, code, said)
 		}

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"strings"
 
 	"pupil/coordinator/job"
@@ -22,6 +23,7 @@ import (
 // Packer is a listing of a job's images. Shards count through the training images, and then through the held-out ones.
 type Packer struct {
 	run     storage.Bucket
+	purpose string // job.Pack.For
 	sources dataset.Parts
 	splits  []split
 	images  int
@@ -31,13 +33,40 @@ type Packer struct {
 type split struct {
 	*dataset.Packing
 	to         storage.Bucket
-	first, end int // of its images among all
+	first, end int  // of its images among all
+	exists     bool // it was packed before, and stays as it is
+}
+
+// Done reports whether a job that goes on to train has its datasets already. Its images need then not exist any more.
+func Done(ctx context.Context, spec *job.Spec) (bool, error) {
+	if !spec.Trains() {
+		return false, nil
+	}
+	done, err := exists(ctx, spec.Dataset.Train)
+	if done && spec.Dataset.Test != "" {
+		return exists(ctx, spec.Dataset.Test)
+	}
+	return done, err
+}
+
+func exists(ctx context.Context, url string) (bool, error) {
+	b, err := location.Open(ctx, url)
+	if err == nil {
+		_, err = dataset.Open(ctx, b)
+	}
+	if errors.Is(err, storage.ErrNotFound) {
+		return false, nil
+	}
+	return err == nil, err
 }
 
 // Open lists a job's images, and decides which are held out.
 func Open(ctx context.Context, spec *job.Spec, run storage.Bucket) (*Packer, error) {
-	p := &Packer{run: run}
+	p := &Packer{run: run, purpose: spec.Pack.For}
 	train, test, err := p.list(ctx, spec.Pack)
+	if err == nil && p.purpose == job.PackForPlan {
+		p.reduceToSample(train, test)
+	}
 	if err == nil {
 		err = p.add(ctx, spec.Dataset.Train, train)
 	}
@@ -62,8 +91,17 @@ func (p *Packer) add(ctx context.Context, url string, s *dataset.Source) error {
 	if err != nil {
 		return err
 	}
-	packing, err := dataset.NewPacking(to, s, imagefile.Side)
-	p.splits = append(p.splits, split{packing, to, p.images, p.images + len(s.Images)})
+	side, there := imagefile.Side, false
+	switch p.purpose {
+	case job.PackForUpdate: // which recognises old images by their content
+		side = math.MaxInt32
+	case job.PackForTrain:
+		if there, err = exists(ctx, url); err != nil {
+			return err
+		}
+	}
+	packing, err := dataset.NewPacking(to, s, side)
+	p.splits = append(p.splits, split{packing, to, p.images, p.images + len(s.Images), there})
 	p.images += len(s.Images)
 	return err
 }
@@ -97,14 +135,9 @@ func (p *Packer) list(ctx context.Context, c *job.Pack) (train, test *dataset.So
 	}
 	p.report.Notes = append(parts.Describe(), p.report.Notes...)
 	train = parts[0]
-	unlabelled, dropped, err := partition.Separate(train, named, c.Unlabelled != "")
+	unlabelled, err := p.separate(train, named, c.Unlabelled != "")
 	if err != nil {
 		return nil, nil, err
-	}
-	if len(dropped) > 0 && train.Task != "" {
-		p.note("tags that are not in --classes are ignored: %.200s", strings.Join(dropped, ", "))
-	} else if len(dropped) > 0 {
-		p.note("images in folders that are not in --classes count as unlabelled: %.200s", strings.Join(dropped, ", "))
 	}
 	if c.Unlabelled != "" {
 		more, err := p.read(ctx, c.Unlabelled, dataset.SourceOptions{Labels: dataset.LabelsNone})
@@ -117,6 +150,20 @@ func (p *Packer) list(ctx context.Context, c *job.Pack) (train, test *dataset.So
 	test = p.holdOut(parts, c.HoldOut, unlabelled != nil)
 	train.Images = append(train.Images, unlabelled...)
 	return train, test, nil
+}
+
+// separate takes the images without a label out of a source; see partition.Separate.
+func (p *Packer) separate(s *dataset.Source, named []string, more bool) ([]dataset.Image, error) {
+	if p.purpose == job.PackForUpdate { // whose classes are also the old student's
+		return nil, nil
+	}
+	unlabelled, dropped, err := partition.Separate(s, named, more)
+	if len(dropped) > 0 && s.Task != "" {
+		p.note("tags that are not in --classes are ignored: %.200s", strings.Join(dropped, ", "))
+	} else if len(dropped) > 0 {
+		p.note("images in folders that are not in --classes count as unlabelled: %.200s", strings.Join(dropped, ", "))
+	}
+	return unlabelled, err
 }
 
 // holdOut returns the user's last split that can measure the first, or else takes images out of the first.
@@ -161,7 +208,7 @@ func (p *Packer) leaveOut(refused []dataset.Refusal) {
 func (p *Packer) Shard(ctx context.Context, shard int, packed func()) error {
 	size := wire.ShardSize(p.images)
 	for _, s := range p.splits {
-		if first, end := max(s.first, shard*size), min(s.end, (shard+1)*size); first < end {
+		if first, end := max(s.first, shard*size), min(s.end, (shard+1)*size); first < end && !s.exists {
 			if err := s.Shard(ctx, shard-s.first/size, first-s.first, end-s.first, packed); err != nil {
 				return err
 			}

@@ -8,11 +8,15 @@ import (
 	"image"
 	"image/png"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"testing"
 
 	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
+	"pupil/internal/base/subset"
+	"pupil/internal/data/imagefile"
+	"pupil/internal/data/refit"
 	"pupil/internal/tools/testfile"
 	"pupil/storage"
 	"pupil/storage/dataset"
@@ -170,5 +174,53 @@ func TestPacksTheJobsTask(t *testing.T) {
 		if err != nil || d.Manifest().Task != "tags" || !slices.Equal(s.Labels, want) {
 			t.Errorf("%s: task %q, %+v, %v; want the counts %v", split, d.Manifest().Task, s, err, want)
 		}
+	}
+}
+
+// TestPlanThenTrain: a plan sees the counts and the held-out images that the training run then packs, but reads only a sample of the others.
+func TestPlanThenTrain(t *testing.T) {
+	images := t.TempDir()
+	writeImages(t, images, map[string]int{"cat": 400, "dog": 200, "unlabelled": 150})
+	plan, whole := newPacking(t, images), newPacking(t, images)
+	plan.spec.Pack.For, whole.spec.Pack.For = job.PackForPlan, job.PackForTrain
+	shards := append(subset.All(24), wire.Gather)
+	read, err := plan.work(t, shards...)
+	if want := (wire.Census{Train: 630, HeldOut: 120, Classes: []int{320, 160}}); err != nil || read != 620 || !reflect.DeepEqual(*plan.report(t).Census, want) {
+		t.Fatalf("%d images were read, and the census is %+v: %v", read, plan.report(t).Census, err)
+	}
+	if done, err := pack.Done(t.Context(), whole.spec); done || err != nil {
+		t.Fatalf("before the packing: %t, %v", done, err)
+	}
+	if _, err := whole.work(t, shards...); err != nil || whole.open(t, "train").Count() != 630 {
+		t.Fatal(err)
+	}
+	planned, _ := refit.Checksum(t.Context(), plan.open(t, "test"))
+	packed, _ := refit.Checksum(t.Context(), whole.open(t, "test"))
+	if done, err := pack.Done(t.Context(), whole.spec); !done || err != nil || planned != packed {
+		t.Errorf("after the packing: %t, %v; the held-out images have the checksums %s and %s", done, err, planned, packed)
+	}
+
+	other, own := newPacking(t, images), plan.open(t, "train").Digest()
+	other.spec.Pack.For, other.spec.Dataset.Test = job.PackForTrain, plan.spec.Dataset.Train
+	if read, err := other.work(t, shards...); err != nil || read != 630 || plan.open(t, "train").Digest() != own {
+		t.Errorf("a dataset that exists must stay: %d images were read, %v", read, err)
+	}
+}
+
+func TestUpdateKeepsLargeImagesAndASingleClass(t *testing.T) {
+	images := t.TempDir()
+	writeImages(t, images, map[string]int{"cat": 2, "unlabelled": 2})
+	var large bytes.Buffer
+	if err := png.Encode(&large, image.NewGray(image.Rect(0, 0, 3*imagefile.Side, 3*imagefile.Side))); err != nil {
+		t.Fatal(err)
+	}
+	testfile.Write(t, filepath.Join(images, "cat/large.png"), large.Bytes())
+	p := newPacking(t, images)
+	p.spec.Pack.For, p.spec.Pack.HoldOut = job.PackForUpdate, -1
+	if _, err := p.work(t, 0, wire.Gather); err != nil {
+		t.Fatal(err)
+	}
+	if sums, err := p.open(t, "train").Sums(t.Context()); len(sums) != 5 || !slices.Contains(sums, dataset.Sum(large.Bytes())) {
+		t.Errorf("%q, %v", sums, err)
 	}
 }

@@ -1,0 +1,46 @@
+package remote
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+
+	"pupil/coordinator/job"
+	"pupil/coordinator/newjob"
+	"pupil/coordinator/wire"
+	"pupil/internal/data/served"
+	"pupil/storage"
+	"pupil/storage/location"
+)
+
+// PrepareUpdate lets this machine make an update without storage keys. It reads the cluster's datasets, which may hold the old student's images, through
+// the coordinators, and has the workers copy new images out of a bucket. release deletes that copy, and may be called more than once.
+func (c Client) PrepareUpdate(ctx context.Context, images *newjob.Config) (release func()) {
+	if info, err := c.API.Files().Storage(ctx); err == nil && info != nil { // a finished update needs no cluster, and any other reports the error later
+		inputs, _ := location.Join(info.URL, wire.InputsFolder) // the coordinators have opened the URL
+		location.Mount(inputs, storage.Prefix(c.API.Files().Bucket(served.FilesPath), wire.InputsFolder))
+	}
+	if !WorkersPack(*images) {
+		return func() {}
+	}
+	var (
+		name   string // of the run that copies; "": there is none yet
+		copied *newjob.Packed
+		failed error
+	)
+	images.CopyImages = func(ctx context.Context, images newjob.Config) (*newjob.Packed, error) {
+		if name == "" {
+			name, images.Classes, images.HoldOut = RunName("copy"), nil, -1
+			if copied, failed = c.pack(ctx, name, packSection(images, job.PackForUpdate)); errors.Is(failed, errOlder) {
+				failed = fmt.Errorf("%w to copy an update's images out of a bucket", failed)
+			}
+		}
+		return copied, failed
+	}
+	return sync.OnceFunc(func() {
+		if name != "" {
+			c.Discard(ctx, name, "its update is planned")
+		}
+	})
+}

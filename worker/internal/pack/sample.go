@@ -1,0 +1,93 @@
+package pack
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"pupil/coordinator/wire"
+	"pupil/internal/base/subset"
+	"pupil/internal/data/target"
+	"pupil/internal/task"
+	"pupil/storage"
+	"pupil/storage/dataset"
+)
+
+// reduceToSample counts all images, and keeps those that a plan reads: a sample to train on, and the held-out images if the job names their checksum.
+func (p *Packer) reduceToSample(train, test *dataset.Source) {
+	labels, targets := make([]int, len(train.Images)), make([]string, len(train.Images))
+	for i, image := range train.Images {
+		labels[i], targets[i] = image.Label, image.Target
+	}
+	census := wire.NewCensus(len(train.Classes), labels, targets)
+	census.HeldOut, p.report.Census = len(test.Images), census
+	census.Partial = census.Partial || slices.ContainsFunc(test.Images, func(image dataset.Image) bool { return target.Partial(image.Target) })
+	train.Images = subset.Pick(train.Images, chooseSample(train.Task, len(train.Classes), labels, targets))
+	if p.report.Split != "" || len(train.Classes) == 0 {
+		test.Images = nil
+	}
+}
+
+// chooseSample chooses as many images as it takes to try a teacher and to time some steps.
+func chooseSample(taskName string, classes int, labels []int, targets []string) []int {
+	const enough, perClass = 400, 3
+	if taskName != "" {
+		labels = task.Labelled(targets)
+	}
+	chosen := spread(labels, true, max(enough, perClass*classes))
+	chosen = append(chosen, spread(labels, false, max(enough-len(chosen), enough/4))...)
+	slices.Sort(chosen)
+	return chosen
+}
+
+// writeSample copies a sample of a dataset, unless that is done.
+func writeSample(ctx context.Context, from, to storage.Bucket) error {
+	if _, err := dataset.Open(ctx, to); !errors.Is(err, storage.ErrNotFound) {
+		return err
+	}
+	d, err := dataset.Open(ctx, from)
+	if err != nil {
+		return err
+	}
+	labels, err := d.Labels(ctx)
+	targets, other := d.Targets(ctx)
+	if err := errors.Join(err, other); err != nil {
+		return err
+	}
+	classes := d.Manifest().Classes
+	w, err := dataset.NewWriter(to, dataset.WriterOptions{Task: d.Manifest().Task, Classes: classes})
+	if err != nil {
+		return err
+	}
+	for _, image := range chooseSample(d.Manifest().Task, len(classes), labels, targets) {
+		sample, data, err := d.Sample(ctx, image)
+		if err != nil {
+			return err
+		}
+		if sample.Label >= 0 {
+			sample.Name = strings.TrimPrefix(sample.Name, classes[sample.Label]+"/")
+		}
+		if err := w.AddSample(ctx, sample, data); err != nil {
+			return err
+		}
+	}
+	return w.Close(ctx)
+}
+
+// spread chooses up to n of the labelled or of the unlabelled images.
+func spread(labels []int, labelled bool, n int) (chosen []int) {
+	var images, theirs []int
+	for image, label := range labels {
+		if label >= 0 == labelled {
+			images, theirs = append(images, image), append(theirs, label)
+		}
+	}
+	if len(images) <= n {
+		return images
+	}
+	for _, i := range dataset.SpreadLabels(theirs, n) {
+		chosen = append(chosen, images[i])
+	}
+	return chosen
+}
