@@ -2,13 +2,14 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/spf13/cobra"
 
-	"pupil/coordinator/internal/remote"
 	"pupil/coordinator/local"
 	"pupil/coordinator/newjob"
 	"pupil/coordinator/studio"
@@ -31,16 +32,14 @@ func studioCommand() *cobra.Command {
 			"Hugging Face. The page asks before it downloads the image-text model (813 MB).\n\n" +
 			"Press Ctrl-C to quit. Training in progress is saved, and resumes the next time.\n\n" +
 			"With --cluster, training runs on a cluster instead. This requires a token that may submit jobs. The images are\n" +
-			"uploaded to STORAGE, and removed when training ends.",
+			"uploaded through the coordinator, and deleted when training ends.",
 		Example: "  coordinator studio\n  coordinator studio flowers\n" +
-			"  coordinator studio flowers --cluster s3://bucket/studio --coordinator https://10.0.0.1:7070",
-		Args: func(_ *cobra.Command, args []string) error {
-			if len(args) > 1 {
+			"  coordinator studio flowers --cluster",
+		Args: cobra.ArbitraryArgs,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if args = f.folders(args, os.Args); len(args) > 1 {
 				return config.Usagef("studio takes one folder, but got %d; quote a name that contains spaces", len(args))
 			}
-			return nil
-		},
-		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 1 {
 				return runStudio(cmd, args[0], f)
 			}
@@ -52,8 +51,8 @@ func studioCommand() *cobra.Command {
 		},
 	}
 	cmd.Flags().BoolVar(&f.stay, "no-open", false, "print the page's address without opening a browser")
-	cmd.Flags().StringVar(&f.storage, "cluster", "",
-		"train on the cluster at --coordinator, and upload the images to `STORAGE`: a URL, or a folder that all hosts share")
+	cmd.Flags().StringVar(&f.storage, "cluster", "", "train on the cluster at --coordinator; a `STORAGE` after it is no longer needed, and is ignored")
+	cmd.Flags().Lookup("cluster").NoOptDefVal = noStorage
 	cmd.Flags().StringVar(&f.teacher, "teacher", "",
 		"network that labels the images and teaches the student: a file, a folder, hf://OWNER/NAME, or none (default "+stock.DINOv2.Address()+")")
 	cmd.Flags().StringVar(&f.reader, "reader", "", "image-text model for labelling and searching by text, or none (default "+stock.SigLIP.Address()+")")
@@ -83,17 +82,28 @@ func (f *studioFlags) checkModels(ctx context.Context) error {
 	return nil
 }
 
+// noStorage is the value of a bare --cluster.
+const noStorage = "true"
+
+// folders returns the arguments without the storage that --cluster once needed, which is the word that follows it on a command line.
+func (f *studioFlags) folders(args, line []string) []string {
+	i := slices.Index(line, "--cluster") + 1
+	if f.storage != noStorage || i == 0 || i == len(line) || !slices.Contains(args, line[i]) {
+		return args
+	}
+	f.storage = line[i]
+	at := slices.Index(args, f.storage)
+	return slices.Delete(slices.Clone(args), at, at+1)
+}
+
 // cluster is where the trainings run; nil: on this machine.
 func (f *studioFlags) cluster(cmd *cobra.Command) (*studio.Cluster, error) {
-	if f.storage == "" {
+	if f.storage == "" || f.storage == "false" {
 		return nil, nil
 	}
-	url, err := location.FromPath(f.storage)
-	if err != nil {
-		return nil, config.Usagef("--cluster: %w", err)
-	}
-	if _, err := location.Open(cmd.Context(), url); err != nil {
-		return nil, config.Usagef("--cluster: %w", err)
+	if f.storage != noStorage {
+		fmt.Fprintf(cmd.ErrOrStderr(), "note: %s is not used, because the images are uploaded through the coordinators; the studio's folder goes before --cluster\n",
+			location.Redact(f.storage))
 	}
 	client, err := f.client.open()
 	if err != nil {
@@ -102,7 +112,12 @@ func (f *studioFlags) cluster(cmd *cobra.Command) (*studio.Cluster, error) {
 	if _, err := client.Status(cmd.Context()); err != nil {
 		return nil, classify(err)
 	}
-	return &studio.Cluster{Client: client, Name: f.client.addresses[0], Storage: url, NewRun: func() string { return remote.RunName("studio") }}, nil
+	if info, err := client.Files().Storage(cmd.Context()); err != nil {
+		return nil, config.Usage(err)
+	} else if info == nil {
+		return nil, errors.New("the coordinators are too old to take the studio's images; upgrade them")
+	}
+	return &studio.Cluster{Client: client, Name: f.client.addresses[0]}, nil
 }
 
 func runStudio(cmd *cobra.Command, folder string, f studioFlags) error {

@@ -44,3 +44,24 @@ func TestStudioAcceptsModels(t *testing.T) {
 	t.Setenv("HF_HUB_OFFLINE", "1")
 	accept("hf://acme/uncached")
 }
+
+func TestStudioTakesClusterWithOrWithoutStorage(t *testing.T) {
+	for line, want := range map[string]string{
+		"flowers --cluster":                "flowers",
+		"--cluster --no-open flowers":      "flowers",
+		"flowers --cluster s3://bucket":    "flowers",
+		"--cluster /shared flowers":        "flowers",
+		"--cluster=/shared flowers":        "flowers",
+		"--cluster /shared":                "",
+		"--cluster --coordinator a.lan:70": "",
+	} {
+		flags := studioCommand().Flags()
+		if err := flags.Parse(strings.Fields(line)); err != nil {
+			t.Fatal(err)
+		}
+		f := studioFlags{storage: flags.Lookup("cluster").Value.String()}
+		if got := strings.Join(f.folders(flags.Args(), strings.Fields(line)), " "); got != want || f.storage == "" {
+			t.Errorf("%s: the folder is %q, and the storage %q", line, got, f.storage)
+		}
+	}
+}

@@ -29,11 +29,8 @@ func (s *Studio) prepare(ctx context.Context, number int, w *request) error {
 	c := newjob.Config{
 		Pictures: linked, Labels: dataset.LabelsFolders, Folder: folder, Minutes: w.Minutes,
 		Version: s.config.Version, Logger: s.config.Logger, WorkerBinary: s.config.Worker,
-		Notice: func(text string) { s.notice(strings.ReplaceAll(text, linked+string(filepath.Separator), "")) },
-		Progress: func(what, unit string) newjob.Progress {
-			s.change(func(t *Training) { t.Doing, t.Done, t.Total = what+" ("+unit+")", 0, 0 })
-			return progress{s}
-		},
+		Notice:   func(text string) { s.notice(strings.ReplaceAll(text, linked+string(filepath.Separator), "")) },
+		Progress: s.meter,
 	}
 	s.change(func(t *Training) { t.Doing = "waiting for the teacher" })
 	s.album.AwaitModels(ctx)
@@ -49,7 +46,7 @@ func (s *Studio) prepare(ctx context.Context, number int, w *request) error {
 		if c.Workers, c.Cores, err = there.workers(ctx); err != nil {
 			return err
 		}
-		w.Run = there.NewRun()
+		w.Run = there.newRun()
 	}
 	if w.Made, err = s.makeJob(ctx, c, w); err != nil {
 		return errors.New(strings.ReplaceAll(err.Error(), linked, p.path(imagesFolder)))
@@ -164,6 +161,12 @@ func linkOrCopy(from, to string) error {
 		_, err := io.Copy(w, source)
 		return err
 	})
+}
+
+// meter shows on the page what the training does now.
+func (s *Studio) meter(what, unit string) newjob.Progress {
+	s.change(func(t *Training) { t.Doing, t.Done, t.Total = what+" ("+unit+")", 0, 0 })
+	return progress{s}
 }
 
 // progress shows how far the preparation is.

@@ -16,8 +16,8 @@ import (
 	"pupil/storage/location"
 )
 
-// preview shows with each new checkpoint of a run, whose storage is at a place, what its student says to some images that were held out.
-func (s *Studio) preview(ctx context.Context, number int, place string) {
+// preview shows with each new checkpoint of a run what its student says to some images that were held out.
+func (s *Studio) preview(ctx context.Context, number int, run storage.Bucket) {
 	const (
 		often  = 2 * time.Second
 		images = 12
@@ -33,8 +33,7 @@ func (s *Studio) preview(ctx context.Context, number int, place string) {
 		if len(files) == 0 {
 			shown, files = p.examples(ctx, number, images)
 		}
-		run, err := openFolder(ctx, place)
-		if err != nil || len(files) == 0 {
+		if len(files) == 0 {
 			continue
 		}
 		infos, err := checkpoint.List(ctx, run)

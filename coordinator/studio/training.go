@@ -19,7 +19,6 @@ import (
 	"pupil/coordinator/wire"
 	"pupil/internal/base/disk"
 	"pupil/internal/base/system"
-	"pupil/storage/location"
 )
 
 // The names in a training's folder.
@@ -225,23 +224,24 @@ func (s *Studio) execute(ctx context.Context, number int, stop <-chan struct{}) 
 	if _, err := os.Stat(p.training(number, runFolder, wire.RecordName)); err == nil {
 		c.Resume = true
 	}
-	place := c.Storage
-	if there := s.config.Cluster; there != nil && w.Run != "" {
+	run, err := openFolder(ctx, c.Storage)
+	if err != nil {
+		return err
+	}
+	if s.config.Cluster != nil && w.Run != "" {
 		s.album.Pause(false)
-		if place, err = location.Join(there.Storage, w.Run); err != nil {
-			return err
-		}
+		run = s.remote(c.Display).Storage(w.Run)
 	}
 	looking, look := context.WithCancel(ctx)
 	looked := make(chan struct{})
 	go func() {
 		defer close(looked)
-		s.preview(looking, number, place)
+		s.preview(looking, number, run)
 	}()
 	if w.Run == "" {
 		err = s.trainLocally(ctx, c, stop)
 	} else {
-		err = s.trainOnCluster(ctx, w.Run, place, c, stop)
+		err = s.trainOnCluster(ctx, w.Run, c, stop)
 	}
 	look()
 	<-looked
@@ -318,6 +318,9 @@ func (d *display) Look(l *wire.LookStatus) {
 func (d *display) Close() {
 	d.studio.change(func(t *Training) { t.Stage, t.Left = stageEvaluating, 0 })
 }
+
+// Reason shows why a cluster's run waits or stalls.
+func (d *display) Reason(text string) { d.studio.notice(text) }
 
 func (d *display) Progress(r wire.Report) {
 	_, left := d.speed.Add(r)

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"net/http"
 	"path/filepath"
-	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -18,7 +17,6 @@ import (
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testmodel"
-	"pupil/storage"
 )
 
 // TestStudioOnCluster trains on a cluster from the page, with a teacher and a token that may submit. The studio is killed meanwhile, and the student is that of a run
@@ -26,7 +24,7 @@ import (
 func TestStudioOnCluster(t *testing.T) {
 	t.Parallel()
 	const each = 20
-	project, shared := filepath.Join(t.TempDir(), "mine"), t.TempDir()
+	project := filepath.Join(t.TempDir(), "mine")
 	for down, class := range []string{"across", "down"} {
 		for n := range each {
 			stripes(t, filepath.Join(project, "pictures", class, fmt.Sprint(n, ".png")), down == 1, uint64(n))
@@ -45,7 +43,7 @@ func TestStudioOnCluster(t *testing.T) {
 	if out, messages, code := c.Do("tokens", "add", "anna", "--role", "submitter", "--out", token); code != 0 {
 		t.Fatalf("exit code %d\n%s%s", code, out, messages)
 	}
-	there := []string{"--cluster", shared, "--coordinator", c.APIs[0], "--token-file", token, "--teacher", testmodel.Folder(t, "dinov2")}
+	there := []string{"--cluster", "--coordinator", c.APIs[0], "--token-file", token, "--teacher", testmodel.Folder(t, "dinov2")}
 
 	studio, url := startStudio(t, project, there...)
 	page := newStudioPage(url)
@@ -74,11 +72,7 @@ func TestStudioOnCluster(t *testing.T) {
 		t.Errorf("the studio: %v", err)
 	}
 
-	run := testbucket.Open(t, "file://"+shared)
-	left, err := run.List(t.Context(), "")
-	if err != nil || slices.ContainsFunc(left, func(o storage.Object) bool {
-		return strings.Contains(o.Key, "/pictures/") || strings.Contains(o.Key, "/features/")
-	}) {
+	if left, err := testbucket.Open(t, "file://"+filepath.Join(c.Folder, "runs")).List(t.Context(), ""); err != nil || len(left) > 0 {
 		t.Errorf("at the cluster there are %v, %v", left, err)
 	}
 	var summary struct {
