@@ -10,6 +10,7 @@ import (
 	"pupil/coordinator/preflight"
 	"pupil/coordinator/stage"
 	"pupil/coordinator/wire"
+	"pupil/internal/models/hubref"
 	"pupil/storage"
 	"pupil/storage/location"
 	"pupil/storage/pretrained"
@@ -47,7 +48,15 @@ func checkInputs(ctx context.Context, c Config, run storage.Bucket) error {
 		if run != nil {
 			o.Copy = storage.Prefix(run, folder)
 		}
-		if err := checkWeights(ctx, notice, address, o); err != nil {
+		err := checkWeights(ctx, notice, address, o)
+		if err != nil && o.Copy != nil && hubref.Explicit(address) { // a damaged copy is replaced later
+			o.Copy = nil
+			if checkWeights(ctx, notice, address, o) == nil {
+				notice(fmt.Sprintf("warning: the run's copy of %s is damaged, and is replaced", key))
+				err = nil
+			}
+		}
+		if err != nil {
 			errs = append(errs, fmt.Errorf("%s: %w", key, err))
 		}
 	}

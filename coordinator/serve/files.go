@@ -43,8 +43,12 @@ func (s *server) servesWorkers() bool {
 
 // files serves the coordinators' storage.
 func (s *server) files(w http.ResponseWriter, r *http.Request) {
-	s.leading(w, r, func(*control.Service) {
-		if err := s.mayUse(r); err != nil {
+	s.leading(w, r, func(leader *control.Service) {
+		err := s.mayUse(r)
+		if err != nil && leader.Status().State == nil { // what a worker may write is not known yet
+			err = errNoLeader
+		}
+		if err != nil {
 			fail(w, err)
 			return
 		}
@@ -60,6 +64,8 @@ func (s *server) mayUse(r *http.Request) error {
 	switch {
 	case role == cluster.Joiner && !s.servesWorkers():
 		return refuse(api.Forbidden, "only a single coordinator serves its folder to workers; they must reach "+location.Redact(s.config.Storage)+" themselves")
+	case role == cluster.Joiner && r.Method != http.MethodGet && !s.workerMayWrite(r, r.PathValue("key")):
+		return refuse(api.Forbidden, "a worker may only write the results, features and packed images of runs that have not ended")
 	case role == cluster.Submitter && r.Method != http.MethodGet && !uploads:
 		return refuse(api.Forbidden, fmt.Sprintf("a submitter may only upload, to %s/ and %s/", wire.InputsFolder, wire.FeaturesFolder))
 	}
@@ -98,7 +104,8 @@ func (s *server) serveFiles(w http.ResponseWriter, r *http.Request, place string
 	if u, err := url.Parse(place); err == nil && location.Local(place) {
 		inside = s.confine(system.FilePath(u.Path))
 	}
-	served.Server{Bucket: bucket, MaxUpload: s.config.maxUpload(), Allow: func(key string) error {
+	accept := func(key, sum string) error { return s.acceptContent(r.Context(), bucket, key, sum) } // results are only read
+	served.Server{Bucket: bucket, MaxUpload: s.config.maxUpload(), Accept: accept, Allow: func(key string) error {
 		if !wanted(key) || !inside(key) {
 			return fmt.Errorf("%w: the coordinator does not serve %s", served.ErrDenied, key)
 		}

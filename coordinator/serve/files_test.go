@@ -11,6 +11,7 @@ import (
 
 	"pupil/coordinator/api"
 	"pupil/coordinator/cluster"
+	"pupil/coordinator/job"
 	"pupil/internal/base/system"
 	"pupil/internal/data/served"
 	"pupil/internal/tools/testfile"
@@ -34,7 +35,7 @@ func (c *cluster3) as(role cluster.Role) *served.Client {
 
 func TestServedStorageIsABucket(t *testing.T) {
 	t.Parallel()
-	b := newCluster(t, 1).as(cluster.Joiner).Bucket(served.FilesPath)
+	b := newCluster(t, 1).as(cluster.Admin).Bucket(served.FilesPath)
 	opened := 0
 	storagetest.Run(t, func(*testing.T) storage.Bucket {
 		opened++
@@ -57,16 +58,27 @@ func TestFileRules(t *testing.T) {
 		t.Fatal(err)
 	}
 	own := filepath.Base(node.config.Folder) + "/raft/anything"
+	live := api.Submission{Run: "live"}
+	text := `{name: live, dataset: {train: "` + node.config.Storage + `/@inputs/packed"}, pack: {images: "file:///photos"}}`
+	var err error
+	if live.Spec, err = job.Decode([]byte(text), "job.yaml", nil); err == nil {
+		_, err = c.client.Submit(t.Context(), live)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
 	clients := map[cluster.Role]*served.Client{}
 	for _, role := range cluster.Roles() {
 		clients[role] = c.as(role)
 	}
+	did := map[string]map[cluster.Role]bool{"GET": {}, "PUT": {}, "DELETE": {}, "RESULT": {}}
 	for _, x := range []struct {
 		role    cluster.Role
 		request string
 		want    error
 	}{
 		{cluster.Viewer, "PUT @inputs/a", served.ErrDenied},
+		{cluster.Viewer, "DELETE one/answers", served.ErrDenied},
 		{cluster.Viewer, "GET one/run.json", served.ErrDenied},
 		{cluster.Viewer, "RESULT run.json", served.ErrDenied},
 		{cluster.Submitter, "PUT @inputs/a", nil},
@@ -76,8 +88,23 @@ func TestFileRules(t *testing.T) {
 		{cluster.Submitter, "DELETE @inputs/a", served.ErrDenied},
 		{cluster.Submitter, "RESULT run.json", nil},
 		{cluster.Submitter, "RESULT answers", served.ErrDenied},
-		{cluster.Joiner, "PUT one/a", nil},
-		{cluster.Joiner, "DELETE one/a", nil},
+		{cluster.Joiner, "GET one/run.json", nil},
+		{cluster.Joiner, "PUT live/a", nil},
+		{cluster.Joiner, "DELETE live/a", nil},
+		{cluster.Joiner, "PUT @inputs/packed/a", nil},
+		{cluster.Joiner, "DELETE @inputs/packed/a", nil},
+		{cluster.Joiner, "DELETE @inputs/probe-w-1", nil},
+		{cluster.Joiner, "PUT @inputs/probe-w", served.ErrDenied}, // it is not empty
+		{cluster.Joiner, "PUT live/run.json", served.ErrDenied},
+		{cluster.Joiner, "PUT live/models/init/a", served.ErrDenied},
+		{cluster.Joiner, "PUT lively/a", served.ErrDenied},
+		{cluster.Joiner, "PUT one/a", served.ErrDenied},
+		{cluster.Joiner, "DELETE one/answers", served.ErrDenied},
+		{cluster.Joiner, "PUT @inputs/b", served.ErrDenied},
+		{cluster.Joiner, "DELETE @inputs/a", served.ErrDenied},
+		{cluster.Joiner, "PUT features/b", served.ErrDenied},
+		{cluster.Admin, "PUT one/a", nil},
+		{cluster.Admin, "DELETE one/a", nil},
 		{cluster.Admin, "GET token", served.ErrDenied},
 		{cluster.Admin, "GET " + own, served.ErrDenied},
 		{cluster.Admin, "PUT " + own, served.ErrDenied},
@@ -98,11 +125,20 @@ func TestFileRules(t *testing.T) {
 		}
 		if !errors.Is(err, x.want) {
 			t.Errorf("%s as %s: %v, want %v", x.request, x.role, err, x.want)
+		} else if err == nil {
+			did[strings.Fields(x.request)[0]][x.role] = true
+		}
+	}
+	for _, method := range []string{"PUT", "DELETE"} { // TestRoles has the other routes
+		for role, may := range documented(t, method+" "+served.FilesPath) {
+			if did[method][role] != may {
+				t.Errorf("the table of roles in docs/security.md is wrong about %s as %s", method, role)
+			}
 		}
 	}
 	listed, err := clients[cluster.Admin].Bucket(served.FilesPath).List(t.Context(), "")
-	if err != nil || len(listed) != 4 {
-		t.Errorf("it lists %v, %v; want the run's two files and two uploads", listed, err)
+	if err != nil || len(listed) != 5 {
+		t.Errorf("it lists %v, %v; want the runs' three files and two uploads", listed, err)
 	}
 	for _, path := range []string{"/v1/files/..%2Fsecret", "/v1/files/%2e%2e/secret", "/v1/files?prefix=../", "/v1/runs/..%2F/results/run.json"} {
 		if status, said := request(t, http.MethodGet, "http://"+node.config.Listen+path, token); status != http.StatusBadRequest {

@@ -1,6 +1,7 @@
 package serve
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -112,7 +113,7 @@ func (s *server) submission(in api.Submission) (cluster.Submission, error) {
 		Run: in.Run, Spec: in.Spec, Digest: in.Spec.Digest(), Storage: in.Storage, MinWorkers: max(1, in.MinWorkers),
 		Workers: in.Workers, MaxWorkers: in.MaxWorkers, Restore: -1,
 	}
-	return sub, s.allowed(sub)
+	return sub, cmp.Or(s.allowed(sub), s.sparesUploads(sub))
 }
 
 // place prepares the run's storage, and finds the checkpoint to begin from.

@@ -78,6 +78,9 @@ func TestRoles(t *testing.T) {
 			if refused == slices.Contains(may[role], name) {
 				t.Errorf("%s with the token %s: status %d, %+v", pattern, name, status, apiErr)
 			}
+			if r := cluster.Role(name); ok && role != "" && slices.Contains(cluster.Roles(), r) && documented(t, pattern)[r] == refused {
+				t.Errorf("%s as %s: status %d, unlike the table of roles in docs/security.md", pattern, r, status)
+			}
 			want := api.Forbidden
 			if slices.Contains([]string{"none", "unknown", "expired", "removed"}, name) {
 				want = api.Unauthorized

@@ -9,6 +9,7 @@ import (
 
 	"pupil/augment"
 	"pupil/internal/base/schema"
+	"pupil/internal/data/checksum"
 	"pupil/storage"
 	"pupil/storage/diskcache"
 )
@@ -81,6 +82,14 @@ func Open(ctx context.Context, b storage.Bucket, options ...Option) (*Dataset, e
 	if errors.Is(err, storage.ErrNotFound) {
 		return nil, fmt.Errorf("open dataset: no packed dataset in %s; pack images into it first, and let it finish: "+
 			"the manifest is written last: %w", b.URL(), err)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("open dataset: %w", err)
+	}
+	// The manifest has the hashes of all else, so this ties an uploaded dataset to its name.
+	err = checksum.Check(ctx, b, []string{ManifestKey}, func(string) (string, error) { return digest(data), nil })
+	if errors.Is(err, checksum.ErrDamaged) {
+		err = fmt.Errorf("%w: %w", ErrDamaged, err)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("open dataset: %w", err)

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"net/url"
 	"path/filepath"
@@ -13,6 +12,7 @@ import (
 
 	"pupil/internal/base/disk"
 	"pupil/internal/base/system"
+	"pupil/internal/data/checksum"
 	"pupil/internal/models/hub"
 	"pupil/internal/models/hubref"
 	"pupil/storage"
@@ -24,7 +24,7 @@ import (
 var ErrOther = errors.New("the weights differ from those in the job")
 
 // sourceFile describes the copy of a model of the hub. It is written last: without it there is no copy.
-const sourceFile = "source.json"
+const sourceFile = checksum.Source
 
 // source is the content of a sourceFile.
 type source struct {
@@ -46,17 +46,23 @@ func (m *Model) sum(ctx context.Context, key string) (string, error) {
 			return sum, err
 		}
 	}
-	r, err := m.Folder.Get(ctx, key, 0, -1)
-	if err != nil {
-		return "", err
+	if remote, ok := m.Folder.(summer); ok {
+		if sum, err := remote.Sum(ctx, key); sum != "" || err != nil {
+			return sum, err
+		}
 	}
-	defer r.Close()
-	sum, err := sumOf(ctx, io.Discard, r, -1)
-	if err != nil {
-		return "", fmt.Errorf("read %s/%s: %w", m.Folder.URL(), key, err)
-	}
-	return sum, nil
+	return checksum.Of(ctx, m.Folder, key)
 }
+
+// summer is a folder that can hash an object without sending it. The sum is "" if it cannot after all.
+type summer interface {
+	Sum(ctx context.Context, key string) (string, error)
+}
+
+// errDamaged says that a copy of a model of the hub is not as it was made.
+var errDamaged = errors.New("is damaged")
+
+const copyAgain = "submit or resume the run again, which replaces the copy"
 
 // require checks the SHA-256 of the weights, unless want is "".
 func (m *Model) require(ctx context.Context, want string) error {
@@ -82,7 +88,7 @@ func readSource(ctx context.Context, folder storage.Bucket, address string) (*so
 	}
 	var s source
 	if err := json.Unmarshal(data, &s); err != nil || s.SHA256[s.File] == "" {
-		return nil, fmt.Errorf("%s/%s is damaged; remove it and resume the run, which copies the model again", folder.URL(), sourceFile)
+		return nil, fmt.Errorf("%s/%s %w; %s", folder.URL(), sourceFile, errDamaged, copyAgain)
 	}
 	if s.Model != address {
 		return nil, nil
@@ -112,8 +118,7 @@ func locateCopy(ctx context.Context, address string, o Options) (*Model, error) 
 			return nil, err
 		}
 		if got != s.SHA256[name] {
-			return nil, fmt.Errorf("%s/%s is damaged: its SHA-256 is %s, not %s; remove %s in the same folder and resume the run, which copies the model again",
-				o.Copy.URL(), name, got, s.SHA256[name], sourceFile)
+			return nil, fmt.Errorf("%s/%s %w: its SHA-256 is %s, not %s; %s", o.Copy.URL(), name, errDamaged, got, s.SHA256[name], copyAgain)
 		}
 	}
 	if s.SHA256[s.File] == o.SHA256 {
@@ -122,14 +127,19 @@ func locateCopy(ctx context.Context, address string, o Options) (*Model, error) 
 	return m, m.require(ctx, o.SHA256)
 }
 
-// Copy puts the files that Open reads of a model of the hub into o.Copy, unless they are there, so that Open needs no hub.
+// Copy puts the files that Open reads of a model of the hub into o.Copy, unless they are there and intact, so that Open needs no hub.
 func Copy(ctx context.Context, address string, o Options) error {
 	to := o.Copy
-	if s, err := readSource(ctx, to, address); err != nil || s != nil && (o.SHA256 == "" || s.SHA256[s.File] == o.SHA256) {
-		return err
+	found, damage := locateCopy(ctx, address, Options{SHA256: o.SHA256, Copy: to})
+	replace := errors.Is(damage, errDamaged) || errors.Is(damage, ErrOther) || errors.Is(damage, storage.ErrNotFound)
+	if !replace && (found != nil || damage != nil) {
+		return damage
 	}
 	o.Copy, o.Bare = nil, true
 	m, err := Open(ctx, address, o)
+	if err != nil && errors.Is(damage, errDamaged) {
+		return fmt.Errorf("replace the damaged copy in %s: %w", to.URL(), err)
+	}
 	if err != nil {
 		return err
 	}

@@ -145,4 +145,12 @@ func TestCopyOfHubModel(t *testing.T) {
 			t.Errorf("with another %s: %v", name, err)
 		}
 	}
+	if err := weights.Copy(t.Context(), pinned, o); !errors.Is(err, hub.ErrOffline) || !strings.Contains(err.Error(), "replace the damaged copy") {
+		t.Errorf("a damaged copy without the hub: %v", err)
+	}
+	t.Setenv("HF_HUB_OFFLINE", "")
+	if err := weights.Copy(t.Context(), pinned, o); err != nil {
+		t.Fatal(err)
+	}
+	open(t, pinned, o)
 }

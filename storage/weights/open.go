@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"pupil/internal/data/checksum"
 	"pupil/internal/net/arch"
 	"pupil/storage"
 	"pupil/storage/diskcache"
@@ -79,6 +80,9 @@ func Open(ctx context.Context, address string, o Options) (*Model, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := m.checkUpload(ctx, c.sum); err != nil {
+		return nil, err
+	}
 	where := m.Folder.URL() + "/" + m.File
 	if e := m.exported(ctx, c.data); e != nil {
 		if err := m.openExport(e, o); err != nil {
@@ -106,6 +110,19 @@ func Open(ctx context.Context, address string, o Options) (*Model, error) {
 		return nil, fmt.Errorf("%s: %w", where, err)
 	}
 	return m, nil
+}
+
+// checkUpload compares what was read of an uploaded model with the name of its folder. Locate has checked a copy of a model of the hub.
+func (m *Model) checkUpload(ctx context.Context, weightsSum string) error {
+	if m.pinned != "" {
+		return nil
+	}
+	return checksum.Check(ctx, m.Folder, m.Files, func(file string) (string, error) {
+		if file == m.File {
+			return weightsSum, nil
+		}
+		return m.sum(ctx, file)
+	})
 }
 
 // read returns what is next to the weights, and the weights.

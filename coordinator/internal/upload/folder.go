@@ -3,11 +3,13 @@ package upload
 import (
 	"context"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"io"
 	"strings"
 
 	"pupil/coordinator/wire"
+	"pupil/internal/data/checksum"
 	"pupil/internal/data/served"
 	"pupil/internal/task"
 	"pupil/storage"
@@ -16,23 +18,28 @@ import (
 
 const megabyte = 1e6
 
-// folder is an input's folder in the cluster's storage. Its name stands for its content, so no file in it is ever sent twice or removed.
+// folder is an input's folder in the cluster's storage. Its name stands for its content, so a file is sent only if it is missing or damaged,
+// and none is ever removed.
 type folder struct {
 	storage.Bucket
 	url string
 
 	uploader    *Uploader
+	remote      *served.Bucket
+	name        string // of the folder in remote
 	key         string // in the job
 	present     map[string]int64
+	sums        map[string]string // of those present, once the coordinator has read them
+	refused     error             // of a file that differs from one that is present
 	meter       task.Progress
 	sent, total int64 // bytes
 }
 
-// open returns the folder of some content.
-func (u *Uploader) open(ctx context.Context, key, content string) (*folder, error) {
-	name := fmt.Sprintf("%s/%.16x", wire.InputsFolder, sha256.Sum256([]byte(content)))
+// open returns the folder of a name.
+func (u *Uploader) open(ctx context.Context, key, name string) (*folder, error) {
+	name = wire.InputsFolder + "/" + name
 	remote := u.Client.Bucket(served.FilesPath)
-	f := &folder{Bucket: storage.Prefix(remote, name), uploader: u, key: key, present: map[string]int64{}}
+	f := &folder{Bucket: storage.Prefix(remote, name), uploader: u, remote: remote, name: name, key: key, present: map[string]int64{}, sums: map[string]string{}}
 	objects, err := f.List(ctx, "")
 	if err != nil {
 		return nil, err
@@ -57,63 +64,129 @@ func (f *folder) close() {
 	}
 }
 
-func (f *folder) has(name string, size int64) bool {
-	have, ok := f.present[name]
-	return ok && have == size
+// Sum returns the SHA-256 of a file as the coordinator reads it, or "" if the coordinator is too old for that.
+func (f *folder) Sum(ctx context.Context, name string) (_ string, err error) {
+	if _, known := f.sums[name]; !known {
+		sum, err := f.remote.Sum(ctx, f.name+"/"+name)
+		if err != nil {
+			return "", err
+		}
+		f.sums[name] = sum
+	}
+	return f.sums[name], nil
 }
 
-func (f *folder) Put(ctx context.Context, name string, body io.Reader, size int64) error {
-	if f.has(name, size) {
-		return nil
+// has reports whether a file is there and intact, and tells the user of one that is damaged.
+func (f *folder) has(ctx context.Context, want file) (intact bool, err error) {
+	size, ok := f.present[want.name]
+	if !ok {
+		return false, nil
 	}
-	if limit := f.uploader.Storage.MaxUpload; size > limit {
-		return fmt.Errorf("%w: %s has %d bytes, and the limit is %d (serve --max-upload)", served.ErrTooLarge, name, size, limit)
+	if size == want.size {
+		sum, err := f.Sum(ctx, want.name)
+		if err != nil && !errors.Is(err, storage.ErrNotFound) {
+			return false, err
+		}
+		intact = err == nil && (sum == "" || sum == want.sum)
 	}
-	if err := f.Bucket.Put(ctx, name, body, size); err != nil {
+	if !intact {
+		delete(f.present, want.name)
+		f.uploader.Notice(fmt.Sprintf("warning: the cluster's copy of %s in %s is damaged, and is replaced", want.name, f.key))
+	}
+	return intact, nil
+}
+
+// Put is for weights.Copy, whose bodies can be read twice. The coordinator replaces a damaged file only once it has the file's sum, which that
+// function stores last, so a refusal is noted for a second pass.
+func (f *folder) Put(ctx context.Context, name string, body io.Reader, _ int64) error {
+	again, ok := body.(io.Seeker)
+	if !ok {
+		return fmt.Errorf("upload %s: %w", name, errors.ErrUnsupported)
+	}
+	want, err := describe(ctx, name, body)
+	if err != nil {
 		return err
 	}
-	f.sent += size
+	if intact, err := f.has(ctx, want); intact || err != nil {
+		return err
+	}
+	if _, err := again.Seek(0, io.SeekStart); err != nil {
+		return err
+	}
+	if err = f.send(ctx, want, body); errors.Is(err, storage.ErrExists) {
+		f.refused, err = err, nil
+	}
+	return err
+}
+
+func (f *folder) send(ctx context.Context, x file, body io.Reader) error {
+	if limit := f.uploader.Storage.MaxUpload; x.size > limit {
+		return fmt.Errorf("%w: %s has %d bytes, and the limit is %d (serve --max-upload)", served.ErrTooLarge, x.name, x.size, limit)
+	}
+	if err := f.Bucket.Put(ctx, x.name, body, x.size); err != nil {
+		return err
+	}
+	f.present[x.name], f.sums[x.name] = x.size, x.sum
+	if x.name != checksum.List {
+		f.sent += x.size
+	}
 	return nil
 }
 
 func (*folder) Delete(context.Context, string) error { return nil }
 
-// files uploads some files in their order, and returns the URL of their folder.
+// file is one to upload.
+type file struct {
+	name, sum string
+	size      int64
+}
+
+func describe(ctx context.Context, name string, body io.Reader) (file, error) {
+	sum := sha256.New()
+	size, err := storage.CopyBody(ctx, sum, body, -1)
+	return file{name, fmt.Sprintf("%x", sum.Sum(nil)), size}, err
+}
+
+// files uploads some files in their order, after the list of their sums, and returns the URL of their folder.
 func (u *Uploader) files(ctx context.Context, key string, from storage.Bucket, names []string) (string, error) {
-	content, sizes, err := u.hash(ctx, key, from, names)
+	list, files, err := u.hash(ctx, key, from, names)
 	if err != nil {
 		return "", err
 	}
-	to, err := u.open(ctx, key, content)
+	to, err := u.open(ctx, key, checksum.Name(list))
 	if err != nil {
 		return "", err
 	}
 	defer to.close()
-	for i, name := range names {
-		if !to.has(name, sizes[i]) {
-			to.total += sizes[i]
+	if err := to.Put(ctx, checksum.List, strings.NewReader(list), -1); err != nil {
+		return "", err
+	}
+	var missing []file
+	for _, x := range files {
+		if intact, err := to.has(ctx, x); err != nil {
+			return "", err
+		} else if !intact {
+			missing, to.total = append(missing, x), to.total+x.size
 		}
 	}
-	for i, name := range names {
-		err := read(ctx, from, name, func(r io.Reader) error { return to.Put(ctx, name, r, sizes[i]) })
-		if err != nil {
+	for _, x := range missing {
+		if err := read(ctx, from, x.name, func(r io.Reader) error { return to.send(ctx, x, r) }); err != nil {
 			return "", err
 		}
 	}
 	return to.url, nil
 }
 
-// hash lists the files' names and hashes, and returns their sizes.
-func (u *Uploader) hash(ctx context.Context, key string, from storage.Bucket, names []string) (content string, sizes []int64, err error) {
+// hash returns the checksum.List of some files, and describes them.
+func (u *Uploader) hash(ctx context.Context, key string, from storage.Bucket, names []string) (_ string, files []file, err error) {
 	bar := u.Meter("hashing "+key, "files")
 	defer bar.Close()
 	var list strings.Builder
 	for i, name := range names {
 		err := read(ctx, from, name, func(r io.Reader) error {
-			sum := sha256.New()
-			size, err := storage.CopyBody(ctx, sum, r, -1)
-			sizes = append(sizes, size)
-			fmt.Fprintf(&list, "%x %q\n", sum.Sum(nil), name)
+			x, err := describe(ctx, name, r)
+			files = append(files, x)
+			list.WriteString(checksum.Line(x.sum, name))
 			return err
 		})
 		if err != nil {
@@ -121,7 +194,7 @@ func (u *Uploader) hash(ctx context.Context, key string, from storage.Bucket, na
 		}
 		bar.Set(i+1, len(names))
 	}
-	return list.String(), sizes, nil
+	return list.String(), files, nil
 }
 
 func read(ctx context.Context, from storage.Bucket, name string, use func(io.Reader) error) error {

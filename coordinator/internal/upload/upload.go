@@ -1,5 +1,5 @@
 // Package upload sends a job's datasets, models and features to a cluster's storage. Each dataset and model gets a folder that is named after its
-// content, so runs share it, and an interrupted upload continues with the files that are missing.
+// content, so runs share it, and an interrupted upload continues with the files that are missing or damaged.
 package upload
 
 import (
@@ -12,6 +12,7 @@ import (
 	"pupil/coordinator/wire"
 	"pupil/internal/app/extract"
 	"pupil/internal/base/plural"
+	"pupil/internal/data/checksum"
 	"pupil/internal/data/served"
 	"pupil/internal/models/hubref"
 	"pupil/internal/task"
@@ -114,12 +115,18 @@ func (u *Uploader) missing(key, url string) {
 
 // hubModel uploads the files of a pinned model, which its address identifies.
 func (u *Uploader) hubModel(ctx context.Context, key, address, sha256 string) (string, error) {
-	to, err := u.open(ctx, key, address+" "+sha256)
+	to, err := u.open(ctx, key, checksum.HubName(address, sha256))
 	if err != nil {
 		return "", err
 	}
 	defer to.close()
-	return to.url, weights.Copy(ctx, address, weights.Options{SHA256: sha256, Copy: to, Progress: pretrained.Lines(u.Notice)})
+	for range 2 { // see folder.Put
+		to.refused = nil
+		if err := weights.Copy(ctx, address, weights.Options{SHA256: sha256, Copy: to, Progress: pretrained.Lines(u.Notice)}); err != nil || to.refused == nil {
+			return to.url, err
+		}
+	}
+	return "", to.refused
 }
 
 // Features uploads what this machine's cache has of the teacher's features of a job's images, to the store that the cluster's runs share.

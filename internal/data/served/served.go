@@ -3,6 +3,7 @@
 //
 //	GET    PATH?prefix=P               a list of Object
 //	GET    PATH/KEY?offset=N&length=N  an object, or a part of it
+//	GET    PATH/KEY?sha256=true        its SHA-256 in hex, after any number of spaces
 //	PUT    PATH/KEY                    needs Content-Length and Content-Digest (RFC 9530); with If-None-Match: *, it replaces nothing
 //	DELETE PATH/KEY
 package served

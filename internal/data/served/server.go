@@ -25,6 +25,9 @@ type Server struct {
 
 	// Allow returns ErrDenied for a key that must not be touched, and such keys are not listed. nil allows all.
 	Allow func(key string) error
+
+	// Accept returns storage.ErrExists if a key must not get the bytes with a SHA-256, in hex. It is asked when they have all arrived. nil accepts all.
+	Accept func(key, sum string) error
 }
 
 func (s Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -59,6 +62,9 @@ func (s Server) answer(w http.ResponseWriter, r *http.Request, key string) error
 		return s.put(r, key)
 	case http.MethodDelete:
 		return s.Bucket.Delete(r.Context(), key)
+	}
+	if r.URL.Query().Get("sha256") == "true" {
+		return s.sum(w, r, key)
 	}
 	return s.get(w, r, key)
 }
@@ -101,10 +107,13 @@ func (s Server) get(w http.ResponseWriter, r *http.Request, key string) error {
 	w.Header().Set("Content-Type", "application/octet-stream") // a browser must never render what a user has uploaded
 	w.Header().Set("X-Content-Type-Options", "nosniff")
 	if _, err := io.Copy(w, body); err != nil {
-		panic(http.ErrAbortHandler) // the only way to tell the client that the body is incomplete
+		abort()
 	}
 	return nil
 }
+
+// abort is the only way to tell the client that a body is incomplete.
+func abort() { panic(http.ErrAbortHandler) }
 
 func (s Server) put(r *http.Request, key string) error {
 	create, limit := r.Header.Get("If-None-Match") == "*", s.MaxUpload
@@ -112,6 +121,12 @@ func (s Server) put(r *http.Request, key string) error {
 		limit = min(limit, maxCreated)
 	}
 	body := &verified{body: r.Body, left: r.ContentLength, sum: sha256.New(), want: r.Header.Get(digestHeader)}
+	body.accept = func(sum string) error {
+		if s.Accept == nil {
+			return nil
+		}
+		return s.Accept(key, sum)
+	}
 	switch {
 	case r.ContentLength > limit:
 		return fmt.Errorf("%w: %s has %d bytes, and the limit is %d (serve --max-upload)", ErrTooLarge, key, r.ContentLength, limit)
@@ -120,7 +135,8 @@ func (s Server) put(r *http.Request, key string) error {
 	case r.ContentLength == 0 && body.check() != nil:
 		return body.check()
 	case !create:
-		return s.Bucket.Put(r.Context(), key, body, r.ContentLength)
+		err := s.Bucket.Put(r.Context(), key, body, r.ContentLength)
+		return cmp.Or(body.refusal, err) // a store's client may hide the reader's error
 	}
 	data, err := io.ReadAll(body)
 	if err != nil {
@@ -129,12 +145,16 @@ func (s Server) put(r *http.Request, key string) error {
 	return storage.Create(r.Context(), s.Bucket, key, data)
 }
 
-// verified withholds the last bytes of a body that has the wrong hash, so that no bucket stores it.
+// verified withholds the last bytes of a body that has the wrong hash, or is not accepted, so that no bucket stores it.
 type verified struct {
 	body io.Reader
 	left int64
 	sum  hash.Hash
 	want string
+
+	accept  func(sum string) error
+	checked bool
+	refusal error
 }
 
 func (v *verified) Read(p []byte) (int, error) {
@@ -147,8 +167,14 @@ func (v *verified) Read(p []byte) (int, error) {
 }
 
 func (v *verified) check() error {
-	if got := digestField(v.sum.Sum(nil)); !strings.Contains(v.want, got) {
-		return fmt.Errorf("%w: the upload has the digest %s, not %.80s; send it again", errInvalid, got, v.want)
+	if v.checked {
+		return v.refusal
 	}
-	return nil
+	v.checked = true
+	if got := digestField(v.sum.Sum(nil)); !strings.Contains(v.want, got) {
+		v.refusal = fmt.Errorf("%w: the upload has the digest %s, not %.80s; send it again", errInvalid, got, v.want)
+	} else {
+		v.refusal = v.accept(fmt.Sprintf("%x", v.sum.Sum(nil)))
+	}
+	return v.refusal
 }

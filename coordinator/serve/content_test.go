@@ -1,0 +1,134 @@
+package serve_test
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"pupil/coordinator/cluster"
+	"pupil/coordinator/internal/upload"
+	"pupil/coordinator/job"
+	"pupil/internal/data/checksum"
+	"pupil/internal/data/served"
+	"pupil/internal/task"
+	"pupil/internal/tools/testfile"
+	"pupil/internal/tools/testhub"
+	"pupil/storage"
+	"pupil/storage/dataset"
+	"pupil/storage/location"
+	"pupil/storage/weights"
+)
+
+type unseen struct{}
+
+func (unseen) Set(int, int) {}
+func (unseen) Close()       {}
+
+func sumOf(data []byte) string { return fmt.Sprintf("%x", sha256.Sum256(data)) }
+
+// TestUploadsKeepTheirContent uploads a dataset, a model and a model of the hub. No role can change any of their files through the API. If a file is
+// damaged in the storage itself, its readers say so, and the next upload replaces it.
+func TestUploadsKeepTheirContent(t *testing.T) {
+	const examples = "../../deploy/examples/"
+	c, ctx, hub := newCluster(t, 1), t.Context(), testhub.Use(t)
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	model := map[string][]byte{}
+	for _, name := range []string{"config.json", "model.safetensors"} {
+		model[name] = testfile.Read(t, filepath.Join(examples, "fashion-teacher", name))
+	}
+	spec := c.submission("a").Spec
+	var err error
+	spec.Dataset.Train, err = location.FromPath(examples + "fashion-mnist/test")
+	must(err)
+	spec.Student.Init, err = location.FromPath(examples + "fashion-teacher")
+	must(err)
+	spec.Teacher = &job.Teacher{Model: "hf://acme/net@" + hub.Publish("acme/net", testhub.Model{Files: model}), SHA256: sumOf(model["model.safetensors"])}
+
+	var said strings.Builder
+	submitter, admin := c.as(cluster.Submitter), c.as(cluster.Admin)
+	u := upload.Uploader{Client: submitter, Notice: func(text string) { said.WriteString(text + "\n") }, Meter: func(string, string) task.Progress { return unseen{} }}
+	info, err := submitter.Storage(ctx)
+	must(err)
+	u.Storage = *info
+	moved, copies, err := u.Inputs(ctx, spec, true)
+	must(err)
+	read := func() error {
+		b, err := location.Open(ctx, moved.Dataset.Train)
+		must(err)
+		d, err := dataset.Open(ctx, b)
+		for i := 0; err == nil && i < d.Count(); i++ {
+			_, _, err = d.Sample(ctx, i)
+		}
+		_, local := weights.Open(ctx, moved.Student.Init, weights.Options{})
+		b, _ = location.Open(ctx, copies.Teacher)
+		_, fromHub := weights.Open(ctx, spec.Teacher.Model, weights.Options{Copy: b})
+		return errors.Join(err, local, fromHub)
+	}
+	must(read())
+	root, err := location.Open(ctx, info.URL)
+	must(err)
+	files, err := root.List(ctx, "")
+	must(err)
+	for _, o := range files {
+		original, err := storage.ReadAll(ctx, root, o.Key, o.Size)
+		must(err)
+		other := bytes.Clone(original)
+		for i := len(other) / 2; i < len(other); i++ {
+			other[i] ^= 1
+		}
+		for _, client := range []*served.Client{submitter, admin} {
+			if err := storage.WriteAll(ctx, client.Bucket(served.FilesPath), o.Key, other); !errors.Is(err, storage.ErrExists) {
+				t.Errorf("overwriting %s: %v", o.Key, err)
+			}
+		}
+		must(storage.WriteAll(ctx, submitter.Bucket(served.FilesPath), o.Key, original))
+		must(storage.WriteAll(ctx, root, o.Key, other))
+		if err := read(); err == nil || !strings.Contains(err.Error(), o.Key) {
+			t.Errorf("reading a damaged %s: %v", o.Key, err)
+		}
+		said.Reset()
+		_, _, err = u.Inputs(ctx, spec, true)
+		if now, _ := storage.ReadAll(ctx, root, o.Key, o.Size); err != nil || !bytes.Equal(now, original) || strings.Count(said.String(), "is damaged") != 1 {
+			t.Fatalf("%s is not replaced: %v\n%s", o.Key, err, &said)
+		}
+	}
+
+	// An upload of a hub model that has stopped before its last file, and is damaged.
+	folder, _ := location.Relative(copies.Teacher, info.URL)
+	must(errors.Join(root.Delete(ctx, folder+"/"+checksum.Source), storage.WriteAll(ctx, root, folder+"/config.json", nil)))
+	_, _, err = u.Inputs(ctx, spec, true)
+	must(errors.Join(err, read()))
+
+	// Earlier releases upload no list.
+	folder, _ = location.Relative(moved.Student.Init, info.URL)
+	must(root.Delete(ctx, folder+"/"+checksum.List))
+	must(read())
+	large := make([]byte, 9<<20)
+	pack := "features/" + strings.Repeat("a", 32) + "/" + sumOf(large) + ".f16"
+	must(storage.WriteAll(ctx, root, pack, nil))
+	remote := submitter.Bucket(served.FilesPath)
+	for _, key := range []string{folder + "/config.json", pack, strings.Replace(pack, "aaaa", "bbbb", 1)} {
+		if err := storage.WriteAll(ctx, remote, key, []byte("other")); !errors.Is(err, storage.ErrExists) {
+			t.Errorf("overwriting %s: %v", key, err)
+		}
+	}
+	must(storage.WriteAll(ctx, remote, pack, large))
+	if sum, err := remote.Sum(ctx, pack); sum != sumOf(large) {
+		t.Errorf("the features have the sum %q: %v", sum, err)
+	}
+
+	in := c.submission("b")
+	in.Storage = moved.Dataset.Train
+	if _, err := c.client.Submit(ctx, in); err == nil || !strings.Contains(err.Error(), "an upload that the run would write to") {
+		t.Errorf("a run in an upload: %v", err)
+	}
+}
