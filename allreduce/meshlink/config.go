@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"time"
 
+	"pupil/allreduce"
 	"pupil/allreduce/natslink"
 	"pupil/internal/ops/hostport"
 )
@@ -37,6 +38,10 @@ type Config struct {
 	// nobody greets a new one, which is refused or closed: its process has ended. One that stands still or is cut off refuses and
 	// closes nothing. nil: nobody hears.
 	Gone func(rank int)
+
+	// Relay carries the messages to and from the ranks in Relayed, which this rank does not connect to. It stays the caller's, and must outlive the link.
+	Relay   allreduce.Link
+	Relayed []int
 }
 
 // ErrCredentials says that what was issued does not fit together or not to this server. Test with errors.Is.
@@ -66,6 +71,11 @@ func (c Config) check(plain bool) error {
 			errs = append(errs, fmt.Errorf("rank %d: the name %q is empty or another rank's", rank, p.Name))
 		}
 		seen[p.Name] = true
+	}
+	for _, rank := range c.Relayed {
+		if c.Relay == nil || rank < 0 || rank >= len(c.Peers) || rank == c.Rank {
+			errs = append(errs, fmt.Errorf("rank %d is to be relayed, but there is no relay, or it is not another rank", rank))
+		}
 	}
 	if c.Password == "" {
 		errs = append(errs, errors.New("password is missing"))

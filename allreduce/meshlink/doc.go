@@ -21,4 +21,6 @@
 // others, and retries after 200 ms. An error names the ranks that it could not reach, with the reason. A connection that breaks later is opened again in
 // the background, which reports whether the rank's process has ended (Config.Gone), and Send to that rank fails in the meantime. A frozen rank blocks a
 // Send to it for Config.Timeout / 4 at most, and Interrupt ends that at once.
+//
+// [Probe] tests the way to a server before any generation needs it. The messages of ranks that cannot be reached can go over another link (Config.Relay).
 package meshlink

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -20,7 +21,9 @@ type Link struct {
 	in      *inbox // of this worker's own server
 	rank    int
 	name    string
-	peers   []*peer // by rank; nil at this one's
+	peers   []*peer        // by rank; nil at this one's, and at those that are relayed
+	relay   allreduce.Link // nil: none is
+	relays  sync.WaitGroup
 	sending atomic.Pointer[peer]
 	end     context.CancelFunc // of all connections
 	once    sync.Once
@@ -57,7 +60,7 @@ func New(ctx context.Context, s *Server, c Config) (*Link, error) {
 	l := &Link{server: s, in: in, rank: c.Rank, name: c.Peers[c.Rank].Name, end: end, closed: make(chan struct{})}
 	for rank := range c.Peers {
 		var p *peer
-		if rank != c.Rank {
+		if rank != c.Rank && !slices.Contains(c.Relayed, rank) {
 			p = newPeer(life, c, rank, a.tls)
 		}
 		l.peers = append(l.peers, p)
@@ -66,6 +69,10 @@ func New(ctx context.Context, s *Server, c Config) (*Link, error) {
 		end()
 		in.close()
 		return nil, fmt.Errorf("mesh link: %w", err)
+	}
+	if len(c.Relayed) > 0 {
+		l.relay = c.Relay
+		l.relays.Go(func() { l.forward(life) })
 	}
 	if err := l.connect(ctx, c.Timeout); err != nil {
 		return nil, errors.Join(fmt.Errorf("mesh link: %w", err), l.Close())
@@ -91,6 +98,9 @@ func (l *Link) connect(ctx context.Context, timeout time.Duration) error {
 	var group sync.WaitGroup
 	for i := range len(l.peers) - 1 {
 		p := l.peers[(l.rank+1+i)%len(l.peers)]
+		if p == nil {
+			continue
+		}
 		slots <- struct{}{}
 		group.Go(func() {
 			errs[p.rank] = p.start(ctx)
@@ -118,9 +128,25 @@ func (l *Link) Send(to int, message []byte) error {
 		return l.deliver(to, message)
 	}
 	p := l.peers[to]
+	if p == nil {
+		return l.relay.Send(to, message)
+	}
 	l.sending.Store(p)
 	defer l.sending.Store(nil)
 	return p.send(message)
+}
+
+// forward passes what the relay brings on to this rank's own server, where Receive finds it. The ring asks again for what is lost on the way.
+func (l *Link) forward(ctx context.Context) {
+	for {
+		message, err := l.relay.Receive(ctx)
+		if ctx.Err() != nil || errors.Is(err, allreduce.ErrLinkClosed) {
+			return
+		}
+		if err == nil {
+			_ = l.in.send(message)
+		}
+	}
 }
 
 // deliver is Send to what is not another rank.
@@ -144,8 +170,15 @@ func (l *Link) Receive(ctx context.Context) ([]byte, error) { return l.in.receiv
 // Recycle takes a received message back.
 func (l *Link) Recycle(message []byte) { l.in.pool.Put(message) }
 
-// Limits are those of this worker's own server; all workers have the same.
-func (l *Link) Limits() allreduce.Limits { return l.server.limits }
+// Limits are those of this worker's own server; all workers have the same. A relay's may be lower.
+func (l *Link) Limits() allreduce.Limits {
+	own := l.server.limits
+	if l.relay == nil {
+		return own
+	}
+	relay := l.relay.Limits()
+	return allreduce.Limits{Message: min(own.Message, relay.Message), Pending: min(own.Pending, relay.Pending)}
+}
 
 // Close lets no other rank in any more, gives the others a moment to take what was sent, and ends all connections, Send and
 // Receive with allreduce.ErrLinkClosed.
@@ -162,6 +195,7 @@ func (l *Link) Close() error {
 		}
 		group.Wait()
 		l.in.close()
+		l.relays.Wait()
 	})
 	return nil
 }

@@ -38,7 +38,8 @@ type Server struct {
 	plain   bool
 	limits  allreduce.Limits
 	key     ed25519.PrivateKey
-	secret  string // the owner's password
+	secret  string      // the owner's password
+	probed  *tls.Config // see Probe
 
 	mu     sync.Mutex
 	rings  map[string]*admission // by the name of this server in them
@@ -98,6 +99,9 @@ func Listen(c ServerConfig) (*Server, error) {
 		opened: make(chan struct{}), door: doorTime, spare: make(chan spare), ended: make(chan struct{}), closed: make(chan struct{}),
 		limits: allreduce.Limits{Message: int(c.MaxPayload), Pending: int(c.MaxPending / 2)},
 	}
+	if s.probed, err = probeAnswer(key); err != nil {
+		return nil, err
+	}
 	if s.server, err = natsserver.Start(s.options(c, host, port), c.Logger, notOpen); err != nil {
 		return nil, fmt.Errorf("listen for the ring at %s: %w", c.Listen, err)
 	}
@@ -129,6 +133,9 @@ const notOpen = "is not open here"
 
 // hello finds the ring that a client wants to speak to.
 func (s *Server) hello(h *tls.ClientHelloInfo) (*tls.Config, error) {
+	if h.ServerName == probeName {
+		return s.probed, nil
+	}
 	if a := s.ring(h.ServerName); a != nil {
 		return a.tls, nil
 	}
