@@ -81,6 +81,7 @@ func serveCommand() *cobra.Command {
 	flags.StringVar(&c.Storage, "storage", "", "URL or folder under which runs are stored by default (default: runs in --data)")
 	flags.StringVar(&f.maxUpload, "max-upload", "16GB", "size limit of one file that a client or a worker uploads to --storage")
 	flags.DurationVar(&c.Timeout, "worker-timeout", c.Timeout, "consider a worker lost after it has been silent for this long")
+	flags.DurationVar(&c.Backoff, "worker-backoff", c.Backoff, "how long a run first sets aside a worker that slows it down or keeps leaving; it doubles each time\n(0: use every worker at once)")
 	flags.IntVar(&c.KeepRuns, "keep-runs", c.KeepRuns, "number of ended runs to keep in list, events and audit (0: all)")
 	flags.DurationVar(&c.KeepFor, "keep-runs-for", 0, "how long to keep ended runs there, e.g. 720h (0: forever); a run's stored files are never deleted")
 	flags.DurationVar(&c.Election, "election-timeout", 0, "elect a new leader after the current one has been silent for this long (default 500ms)")

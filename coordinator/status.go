@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"pupil/coordinator/api"
+	"pupil/coordinator/wire"
 	"pupil/internal/base/plain"
 	"pupil/internal/cli/config"
 )
@@ -172,6 +173,9 @@ func printRun(w io.Writer, r *api.Run) error {
 			row("mutual information", fmt.Sprintf("%.3f nat", r.MutualInformation))
 		}
 	}
+	if r.LaneMemory > 0 {
+		row("memory", "at least "+wire.Need{Shared: r.SharedMemory, Lane: r.LaneMemory}.String())
+	}
 	row("generation", r.Generation)
 	if n := len(r.Checkpoints); n > 0 {
 		row("newest checkpoint", fmt.Sprintf("step %d", r.Checkpoints[n-1]))
@@ -202,7 +206,7 @@ func networkLimit(n *api.SlowNetwork) string {
 func printWorkers(w io.Writer, workers []api.Worker, now time.Time) {
 	header := []any{"worker", "host", "rank", "lanes", "activity", "step", "compute", "wait", "send", "left", "add", "hidden"}
 	if !now.IsZero() {
-		header = append(header, "run", "heard")
+		header = append(header, "run", "heard", "memory")
 	}
 	t := newTable(w, header...)
 	for _, x := range workers {
@@ -215,11 +219,19 @@ func printWorkers(w io.Writer, workers []api.Worker, now time.Time) {
 			row[len(row)-1] = fmt.Sprintf("%.0f%%", 100*x.Hidden)
 		}
 		if !now.IsZero() {
-			row = append(row, x.Run, now.Sub(x.Heard).Round(time.Second/10).String()+" ago")
+			row = append(row, x.Run, now.Sub(x.Heard).Round(time.Second/10).String()+" ago", "")
+			if x.Memory > 0 {
+				row[len(row)-1] = wire.Bytes(x.Memory)
+			}
 		}
 		t.AppendRow(row)
 	}
 	t.Render()
+	for _, x := range workers {
+		if x.Relayed != "" {
+			fmt.Fprintln(w, plain.Line("through the broker: "+x.ID+": "+x.Relayed))
+		}
+	}
 }
 
 func seconds(v float64) string {

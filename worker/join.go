@@ -23,6 +23,7 @@ import (
 	"pupil/internal/kernel"
 	"pupil/internal/metrics"
 	"pupil/internal/tracing"
+	"pupil/storage/diskcache"
 	"pupil/worker/agent"
 	"pupil/worker/carry"
 	"pupil/worker/internal/observe"
@@ -32,6 +33,7 @@ import (
 type joining struct {
 	agent    agent.Config
 	record   string
+	memory   string
 	teacher  teacherCacheFlags
 	cluster  clusterFlags
 	invite   inviteFlags
@@ -82,6 +84,8 @@ func joinCommand() *cobra.Command {
 	f.DurationVar(&c.Patience, "patience", 24*time.Hour, "how long to wait for a coordinator before exiting (0: forever); the worker never gives up while\n"+
 		"training makes progress")
 	f.IntVar(&c.Threads, "threads", system.Cores(), "compute threads; if there are more threads than lanes, several share a lane")
+	f.StringVar(&j.memory, "memory", "", "memory that this worker may use, e.g. 8GB; it gets only the lanes that fit (default: the machine's, or the limit of\n"+
+		"its container or ulimit; 0: no limit)")
 	return cmd
 }
 
@@ -92,6 +96,11 @@ func (j *joining) run(cmd *cobra.Command) error {
 		return config.Usage(err)
 	}
 	c.Kernel, c.Logger = kernel.Class(), logger
+	if c.Memory = system.UsableMemory(); j.memory != "" {
+		if c.Memory, err = diskcache.ParseSize(j.memory); err != nil {
+			return config.Usagef("--memory is %q; give a size such as 500MB or 8GB, or 0 for no limit", j.memory)
+		}
+	}
 	leave, err := j.acceptInvitation(cmd, logger)
 	if err != nil {
 		return err
@@ -123,6 +132,9 @@ func (j *joining) run(cmd *cobra.Command) error {
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(garbage)
 	}
+	if os.Getenv("GOMEMLIMIT") == "" && c.Memory > 0 {
+		debug.SetMemoryLimit(c.Memory / 10 * 9) // near its limit, a worker cannot afford garbage
+	}
 	if os.Getenv("GOMAXPROCS") == "" {
 		// While lanes occupy all of Go's processors, a message of the ring waits 10 ms or more at each worker. With a spare one, the kernel wakes it at once.
 		runtime.GOMAXPROCS(max(runtime.GOMAXPROCS(0), min(c.Threads, runtime.NumCPU())+1))
@@ -145,7 +157,7 @@ func (j *joining) run(cmd *cobra.Command) error {
 	defer tracer.Close()
 	t := &carry.Trainer{
 		Threads: c.Threads, Version: c.Version, Worker: c.ID, Record: j.record, Logger: logger, Metrics: m, Tracing: tracer,
-		TeacherCache: cache, RepeatCache: repeated, Attach: &mounter{},
+		TeacherCache: cache, RepeatCache: repeated, Attach: &mounter{}, Memory: c.Memory,
 	}
 	if c.Access != nil { // else an address in the environment may be another cluster's
 		t.Attach = j.cluster.mounter(c.TLS, logger)

@@ -56,6 +56,10 @@ type Run struct {
 	Unsaved string `json:"unsaved,omitempty"` // why the newest checkpoint could not be saved; "": it could
 	Stalled bool   `json:"stalled,omitempty"` // its storage does not answer, or its progress is overdue; Reason says which, and there is no rate or ETA
 
+	// The least memory that a worker needs for the job, and for each of its lanes; 0 until a worker has opened the job.
+	SharedMemory int64 `json:"shared_memory_bytes,omitempty"`
+	LaneMemory   int64 `json:"lane_memory_bytes,omitempty"`
+
 	Look *wire.LookStatus `json:"look,omitempty"` // of the teacher at the images, before the first step; nil: there is none
 }
 
@@ -101,6 +105,9 @@ type Worker struct {
 	Hidden  float64 `json:"hidden"`           // share of it that was hidden; 0 if nothing was under way
 
 	Idle string `json:"idle,omitempty"` // why it is idle
+
+	Memory  int64  `json:"memory_bytes,omitempty"` // that it may use; 0: unknown
+	Relayed string `json:"relayed,omitempty"`      // why its all-reduce traffic goes through the broker
 
 	Joined time.Time `json:"joined"`
 	Heard  time.Time `json:"heard"` // its newest heartbeat

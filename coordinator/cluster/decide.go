@@ -16,7 +16,10 @@ type Config struct {
 	JoinTimeout time.Duration // a run begins with fewer workers than it asks for after so long; default 60s
 	StopTimeout time.Duration // a run that was asked to stop may take so long; default 5m
 	Settle      time.Duration // a worker that joins is taken into a run after so long, with others that come by then; default 300ms
-	Prepare     time.Duration // a worker may prepare for a run under way for so long before it is taken in; 0: it is at once; default 5m
+	Prepare     time.Duration // a worker may prepare for a run under way for so long before it is set aside; 0: it is taken in unprepared; default 5m
+
+	Backoff   time.Duration // the first wait of a worker that a run has set aside, see Backoff; 0: none waits; default 1m
+	MaxDeaths int           // a run fails when its workers have died so often without progress, see Deaths; 0: never; default 4
 
 	KeepRuns int           // so many runs that are over are kept in the state, the newest; 0: all; default 100
 	KeepFor  time.Duration // and for so long; 0: for ever, the default
@@ -24,7 +27,10 @@ type Config struct {
 
 // DefaultConfig returns the defaults.
 func DefaultConfig() Config {
-	return Config{JoinTimeout: time.Minute, StopTimeout: 5 * time.Minute, Settle: 300 * time.Millisecond, Prepare: 5 * time.Minute, KeepRuns: 100}
+	return Config{
+		JoinTimeout: time.Minute, StopTimeout: 5 * time.Minute, Settle: 300 * time.Millisecond, Prepare: 5 * time.Minute,
+		Backoff: time.Minute, MaxDeaths: 4, KeepRuns: 100,
+	}
 }
 
 // Validate lists all that is wrong.
@@ -40,6 +46,12 @@ func (c Config) Validate() error {
 	}
 	if c.Prepare < 0 {
 		errs = append(errs, fmt.Errorf("prepare is %s; it must not be negative", c.Prepare))
+	}
+	if c.Backoff < 0 || c.Backoff > 24*time.Hour {
+		errs = append(errs, fmt.Errorf("backoff is %s; it must be 0 to 24h", c.Backoff))
+	}
+	if c.MaxDeaths < 0 {
+		errs = append(errs, fmt.Errorf("max deaths is %d; it must not be negative (0: no limit)", c.MaxDeaths))
 	}
 	if c.KeepRuns < 0 {
 		errs = append(errs, fmt.Errorf("keep runs is %d; it must not be negative (0: all)", c.KeepRuns))
@@ -66,6 +78,8 @@ const (
 	DoPrepare Kind = "prepare" // a worker is to prepare, before it is taken in
 	DoLook    Kind = "look"    // a worker is to look at a shard of images
 	DoForget  Kind = "forget"  // a run that is over leaves the state
+
+	DoSetAside Kind = "set_aside" // a worker is to stay out of a run for a while
 )
 
 // Decision is what to do.
@@ -80,11 +94,14 @@ type Decision struct {
 // first for which there is something to do. With nothing to do at all it says when to decide again.
 func Decide(s *State, now time.Time, c Config) (Decision, string) {
 	next, why := Decision{Kind: DoNothing}, "there is no run to carry"
-	pool := s.pool()
+	pool := s.pool(now, c)
 	for i := range s.Runs {
 		r := &s.Runs[i]
 		if r.Phase.Over() {
 			continue
+		}
+		if why := pool.deadly(r); why != "" && !r.StopAsked {
+			return r.conclude(Failed, why)
 		}
 		decide := decideRunning
 		if r.Phase == Waiting {
@@ -94,7 +111,7 @@ func Decide(s *State, now time.Time, c Config) (Decision, string) {
 		if d.Command != nil {
 			return d, reason
 		}
-		pool.claim(s, r, now, c)
+		pool.claim(r)
 		if next.Run == "" || !d.Until.IsZero() && (next.Until.IsZero() || d.Until.Before(next.Until)) {
 			next, why = d, reason
 		}
@@ -120,7 +137,10 @@ func decideWaiting(s *State, r *Run, p *pool, now time.Time, c Config) (Decision
 	if r.Look.Done && !r.Spec.Trains() {
 		return r.conclude(Finished, "")
 	}
-	ids := p.eligible(s, r, now, c)
+	if why := s.tooLarge(r); why != "" {
+		return decideTooLarge(s, r, why, now, c)
+	}
+	ids := p.eligible(r)
 	want, least := r.MinWorkers, r.MinWorkers
 	if !r.pinned() {
 		want = max(r.Workers, r.MinWorkers) - len(r.Losses)
@@ -138,6 +158,9 @@ func decideWaiting(s *State, r *Run, p *pool, now time.Time, c Config) (Decision
 		case len(ids) < least:
 			return Decision{Kind: DoNothing, Run: r.Run}, fmt.Sprintf("%s; it needs %d", why, least)
 		}
+	}
+	if !s.enough(r, ids) {
+		return Decision{Kind: DoNothing, Run: r.Run}, fmt.Sprintf("the free workers have memory for %d of the job's %d lanes", s.room(r, ids), r.Spec.Lanes)
 	}
 	kernel := s.kernelFor(r, ids)
 	if a, b := s.Worker(ids[0]), s.lacking(ids, kernel); b != nil {
@@ -160,33 +183,40 @@ func decideRunning(s *State, r *Run, p *pool, now time.Time, c Config) (Decision
 	for i, e := range r.Endings {
 		switch e.Outcome {
 		case Failed:
-			return decideFailed(s, r, e, p.eligible(s, r, now, c))
+			return decideFailed(s, r, e, p.eligible(r))
 		case Interrupted:
 			interrupted = cmp.Or(interrupted, &r.Endings[i])
 		}
 	}
 	all := len(r.Endings) == len(r.Plan.Members)
+	disruption, overdue := s.disruption(r, now)
 	switch {
 	case all && r.done():
 		return decideEnded(r)
 	case len(r.Losses) > 0:
-		return s.replan(r, p.eligible(s, r, now, c), takeOver, describe(r.Losses[0]))
+		return s.replan(r, p.eligible(r), s.takeOver(r), describe(r.Losses[0]))
 	case interrupted != nil && r.Fruitless >= maxFailedGenerations:
 		return r.conclude(Failed, fmt.Sprintf("%d generations in a row broke before they had committed a step; worker %s: %s",
 			r.Fruitless+1, interrupted.Worker, interrupted.Error))
+	case interrupted != nil && s.overloaded(r, interrupted.Worker):
+		return s.replan(r, p.eligible(r), s.spread(r), fmt.Sprintf("worker %s lacks the memory for its lanes", interrupted.Worker))
 	case interrupted != nil:
-		return s.replan(r, p.eligible(s, r, now, c), takeOver, fmt.Sprintf("worker %s was interrupted: %s", interrupted.Worker, interrupted.Error))
+		return s.replan(r, p.eligible(r), s.takeOver(r), fmt.Sprintf("worker %s was interrupted: %s", interrupted.Worker, interrupted.Error))
 	case all:
-		return s.replan(r, p.eligible(s, r, now, c), s.spread(r), cmp.Or(r.Yielding, "the workers have ended after a step"))
+		return s.replan(r, p.eligible(r), s.spread(r), cmp.Or(r.Yielding, "the workers have ended after a step"))
+	case disruption != "" && r.Fruitless >= maxFailedGenerations && r.noProgress():
+		return r.conclude(Failed, fmt.Sprintf("%d generations in a row committed no step; %s", r.Fruitless+1, disruption))
+	case disruption != "":
+		return s.replan(r, p.eligible(r), s.takeOver(r), disruption)
 	case r.Phase == Stopping:
 		until := r.Since.Add(c.StopTimeout)
 		if now.Before(until) {
-			return Decision{Kind: DoWait, Run: r.Run, Until: until},
+			return Decision{Kind: DoWait, Run: r.Run, Until: earlier(until, overdue)},
 				ofWorkers(len(r.Endings), len(r.Plan.Members), "has stopped", "have stopped")
 		}
 		return r.conclude(Failed, fmt.Sprintf("it did not stop within %s", c.StopTimeout))
 	case r.Yielding != "":
-		return Decision{Kind: DoNothing, Run: r.Run}, "the generation is to end after a step: " + r.Yielding
+		return r.await(overdue), "the generation is to end after a step: " + r.Yielding
 	}
 	return decideMembers(s, r, p, now, c)
 }
@@ -204,7 +234,7 @@ func (r *Run) done() bool {
 // decideMembers decides whether other workers should work on a run that goes well: some of its own want to leave, or
 // others have come.
 func decideMembers(s *State, r *Run, p *pool, now time.Time, c Config) (Decision, string) {
-	ids := p.eligible(s, r, now, c)
+	ids := p.eligible(r)
 	yield := func(handover bool, format string, args ...any) (Decision, string) {
 		why := fmt.Sprintf(format, args...)
 		y := YieldRequested{Run: r.Run, Generation: r.generation(), Reason: why, Handover: handover}
@@ -212,7 +242,9 @@ func decideMembers(s *State, r *Run, p *pool, now time.Time, c Config) (Decision
 	}
 	for _, m := range r.Plan.Members {
 		if w := s.Worker(m.Worker); w != nil && w.Leaving != "" {
-			return yield(len(ids) < r.MinWorkers, "worker %s leaves: %s", w.ID, w.Leaving)
+			return yield(!s.enough(r, ids), "worker %s leaves: %s", w.ID, w.Leaving)
+		} else if w != nil && w.Evicted != "" {
+			return yield(false, "to continue without worker %s", w.ID)
 		}
 	}
 	var fresh []string
@@ -229,10 +261,11 @@ func decideMembers(s *State, r *Run, p *pool, now time.Time, c Config) (Decision
 	}
 	var slow time.Time // when a worker will have prepared for too long
 	if c.Prepare > 0 && len(r.Plan.Members) < r.Spec.Lanes {
-		var ask string
-		if ask, slow = p.unprepared(s, r, now, c); ask != "" {
-			return Decision{Kind: DoPrepare, Run: r.Run, Command: Preparing{Worker: ask, Run: r.Run}}, "before worker " + ask + " is taken in"
+		d, why := p.decidePreparation(r)
+		if d.Command != nil {
+			return d, why
 		}
+		slow = d.Until
 	}
 	switch {
 	case len(fresh) > 0 && len(r.Plan.Members) < r.Spec.Lanes && now.Before(until):
@@ -244,22 +277,34 @@ func decideMembers(s *State, r *Run, p *pool, now time.Time, c Config) (Decision
 		return yield(false, "%s", why)
 	}
 	if !slow.IsZero() {
-		return Decision{Kind: DoWait, Run: r.Run, Until: slow}, "the workers are training, and others are preparing to join"
+		return r.await(earlier(slow, p.nextRetry(r))), "the workers are training, and others are preparing to join"
 	}
-	return Decision{Kind: DoNothing, Run: r.Run}, "the workers are training"
+	return r.await(p.nextRetry(r)), "the workers are training"
+}
+
+// await is the decision to do nothing until a time; zero: until something happens.
+func (r *Run) await(until time.Time) Decision {
+	if until.IsZero() {
+		return Decision{Kind: DoNothing, Run: r.Run}
+	}
+	return Decision{Kind: DoWait, Run: r.Run, Until: until}
 }
 
 // replan gives the run's lanes to workers again, or lets it wait when there are too few.
 func (s *State) replan(r *Run, ids []string, lanes func(int, []string, []Member) []Member, why string) (Decision, string) {
-	if len(ids) < r.MinWorkers {
-		why = why + "; " + ofWorkers(len(ids), r.MinWorkers, "is left", "are left")
+	if !s.enough(r, ids) {
+		if len(ids) < r.MinWorkers {
+			why += "; " + ofWorkers(len(ids), r.MinWorkers, "is left", "are left")
+		} else {
+			why += fmt.Sprintf("; the workers left have memory for %d of %d lanes", s.room(r, ids), r.Spec.Lanes)
+		}
 		return Decision{Kind: DoSuspend, Run: r.Run, Command: Suspended{Run: r.Run, Generation: r.generation(), Reason: why}}, why
 	}
 	var previous []Member
 	if r.Plan != nil {
 		previous = r.Plan.Members
 	}
-	plan := Plan{Generation: s.Generation + 1, Restore: r.newest(), Members: lanes(r.Spec.Lanes, ids, previous)}
+	plan := Plan{Generation: s.Generation + 1, Restore: r.newest(), Members: lanes(r.Spec.Lanes, ids, previous), Relayed: s.relayed(ids)}
 	return Decision{Kind: DoPlan, Run: r.Run, Command: Planned{Run: r.Run, Plan: plan, Kernel: s.kernelFor(r, ids), Reason: why}}, why
 }
 

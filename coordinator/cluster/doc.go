@@ -40,7 +40,11 @@
 //     spread by the workers' threads, or by their measured paces, and as few as can be move.
 //
 // A run with too few workers waits, and then continues from the state of the remaining workers or from the newest checkpoint. A run fails only on an
-// error in the job itself, or when several generations in a row break without committing a step.
+// error in the job itself, when several generations in a row break without committing a step, when its workers keep dying ([Deaths]), or when it has
+// never fitted into their memory.
+//
+// No worker gets more lanes than fit into its memory. One that slows a run down or keeps leaving is set aside for a while ([Backoff]). The caller
+// measures, and says so with a [Remedy].
 //
 // A member whose part has ended keeps it until the generation is over, since others may still ask it about the last step.
 package cluster

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"pupil/coordinator/job"
+	"pupil/coordinator/wire"
 	"pupil/internal/base/plural"
 )
 
@@ -21,7 +22,7 @@ const NoRun = "there is no run to carry"
 // worker that is idle, why the runs do not take it.
 func (s *State) Idle(now time.Time, c Config) (runs, workers map[string]string) {
 	runs, workers = map[string]string{}, map[string]string{}
-	p := s.pool()
+	p := s.pool(now, c)
 	idle, seen := slices.Clone(p.free), 0
 	for i := range s.Runs {
 		r := &s.Runs[i]
@@ -30,16 +31,16 @@ func (s *State) Idle(now time.Time, c Config) (runs, workers map[string]string) 
 		}
 		if r.Phase == Waiting && (!r.Looking() || len(s.held(r)) == 0) {
 			_, runs[r.Run] = decideWaiting(s, r, p, now, c)
-			if i := slices.IndexFunc(idle, func(w *Worker) bool { return r.unsuited(w) != "" }); i >= 0 {
+			if i := slices.IndexFunc(idle, func(w *Worker) bool { return r.unsuited(w) != "" }); i >= 0 && s.tooLarge(r) == "" {
 				runs[r.Run] += fmt.Sprintf("; worker %s cannot be used: %s", idle[i].ID, r.unsuited(idle[i]))
 			}
 		}
 		if seen++; seen <= maxReasons {
 			for _, w := range idle {
-				workers[w.ID] = strings.TrimPrefix(workers[w.ID]+"; "+cmp.Or(r.unsuited(w), r.spares()), "; ")
+				workers[w.ID] = strings.TrimPrefix(workers[w.ID]+"; "+cmp.Or(r.unsuited(w), p.aside(r, w), r.spares()), "; ")
 			}
 		}
-		p.claim(s, r, now, c)
+		p.claim(r)
 	}
 	for _, w := range idle {
 		switch {
@@ -82,6 +83,8 @@ func (r *Run) unsuited(w *Worker) string {
 		return fmt.Sprintf("%s computes with %s kernels, and it with %s", r.Run, r.Kernel, w.Kernel)
 	case r.pinned() && w.Numerics != r.Numerics:
 		return fmt.Sprintf("%s computes with numerics %d, and it with %d (build %s)", r.Run, r.Numerics, w.Numerics, w.Build)
+	case r.capacity(w) == 0:
+		return fmt.Sprintf("%s needs %s of memory for one lane, and it has %s", r.Run, wire.Bytes(r.Need.Shared+r.Need.Lane), wire.Bytes(w.Memory))
 	}
 	return ""
 }

@@ -60,7 +60,7 @@ func (s *State) pin(r *Run, w *Worker, class string, at time.Time) {
 	if r.pinned() {
 		return
 	}
-	free := s.pool().free
+	free := s.pool(at, Config{}).free
 	limited := slices.IndexFunc(free, func(w *Worker) bool { return w.Kernel == r.Kernel })
 	switch {
 	case !slices.ContainsFunc(free, func(w *Worker) bool { return w.Kernel != r.Kernel && w.supports(r.Kernel) }):

@@ -11,14 +11,15 @@ import (
 // lanes/len(workers) of them, or one more; with more workers than lanes, one or none. As few lanes as can be change
 // their owner from those of the previous plan: a worker keeps what it had up to its share, and those that had the
 // most get the larger shares. Lanes without an owner go to the workers in order, so that a first plan has ranges.
-func planLanes(lanes int, workers []string, previous []Member, weights []float64) []Member {
+// No worker gets more than most, which leaves room for all lanes.
+func planLanes(lanes int, workers []string, previous []Member, weights []float64, most []int) []Member {
 	had := make([][]int, len(workers))
 	for _, m := range previous {
 		if i := slices.Index(workers, m.Worker); i >= 0 {
 			had[i] = slices.DeleteFunc(slices.Clone(m.Lanes), func(l int) bool { return l >= lanes })
 		}
 	}
-	share := shares(lanes, had, weights)
+	share := shares(lanes, had, weights, most, true)
 	members := make([]Member, len(workers))
 	assigned := make([]bool, lanes)
 	for i, w := range workers {
@@ -44,8 +45,8 @@ func planLanes(lanes int, workers []string, previous []Member, weights []float64
 }
 
 // takeOver gives the lanes that nobody of the previous plan's members has any more to those that have the fewest.
-// The others stay where they are, so that what was computed for them in the current step counts.
-func takeOver(lanes int, workers []string, previous []Member) []Member {
+// The others stay where they are, so that what was computed for them in the current step counts. No worker keeps or gets more than most.
+func takeOver(lanes int, workers []string, previous []Member, most []int) []Member {
 	members := make([]Member, len(workers))
 	assigned := make([]bool, lanes)
 	for i, w := range workers {
@@ -55,6 +56,7 @@ func takeOver(lanes int, workers []string, previous []Member) []Member {
 				members[i].Lanes = slices.DeleteFunc(slices.Clone(m.Lanes), func(l int) bool { return l >= lanes })
 			}
 		}
+		members[i].Lanes = members[i].Lanes[:min(len(members[i].Lanes), most[i])]
 		for _, l := range members[i].Lanes {
 			assigned[l] = true
 		}
@@ -63,9 +65,9 @@ func takeOver(lanes int, workers []string, previous []Member) []Member {
 		if assigned[l] {
 			continue
 		}
-		least := 0
+		least := -1
 		for i, m := range members {
-			if len(m.Lanes) < len(members[least].Lanes) {
+			if len(m.Lanes) < most[i] && (least < 0 || len(m.Lanes) < len(members[least].Lanes)) {
 				least = i
 			}
 		}
@@ -75,6 +77,13 @@ func takeOver(lanes int, workers []string, previous []Member) []Member {
 		slices.Sort(m.Lanes)
 	}
 	return members
+}
+
+// takeOver returns takeOver within the memory of a run's workers.
+func (s *State) takeOver(r *Run) func(int, []string, []Member) []Member {
+	return func(lanes int, workers []string, previous []Member) []Member {
+		return takeOver(lanes, workers, previous, s.capacities(r, workers))
+	}
 }
 
 // uneven says whether a member has more lanes than its even share, as after a takeOver.
@@ -105,19 +114,24 @@ func moved(before, now []Member) (n int) {
 }
 
 // shares says how many lanes each worker has: one lane after the other goes to the worker that would have it done
-// first, of several to the one that had the most before. With lanes for all, each has one at least, so that its pace is
-// known.
-func shares(lanes int, had [][]int, weights []float64) []int {
+// first, of several to the one that had the most before. With everyone, and lanes for all, each has one at least: a member
+// without lanes would still hold the ring up, at a pace that nobody knows.
+func shares(lanes int, had [][]int, weights []float64, most []int, everyone bool) []int {
 	share := make([]int, len(had))
-	if lanes >= len(had) {
+	if everyone && lanes >= len(had) {
 		for i := range share {
 			share[i] = 1
 		}
 		lanes -= len(had)
 	}
 	for range lanes {
-		best := 0
+		best := -1
 		for i := range had {
+			if share[i] >= most[i] {
+				continue
+			} else if best < 0 {
+				best = i
+			}
 			a, b := float64(share[i]+1)*weights[i], float64(share[best]+1)*weights[best]
 			if a < b || a == b && len(had[i]) > len(had[best]) {
 				best = i

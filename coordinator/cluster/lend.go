@@ -37,7 +37,7 @@ func (r *Run) demand() (least, most int) {
 // lent returns the workers that an extracting run leaves to later runs as soon as they are free: up to half of those that it could have, and only
 // while it keeps its MinWorkers. Later runs get them in their order, each only if it can then go on.
 func (p *pool) lent(r *Run) map[string]bool {
-	later := p.runs[slices.IndexFunc(p.runs, func(q Run) bool { return q.Run == r.Run })+1:]
+	later := p.state.Runs[slices.IndexFunc(p.state.Runs, func(q Run) bool { return q.Run == r.Run })+1:]
 	spare := append(slices.Clone(p.free), p.looking[r.Run]...) // the free ones first
 	spare = slices.DeleteFunc(spare, func(w *Worker) bool { return !r.suits(w) })
 	away := 0

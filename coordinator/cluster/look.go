@@ -1,7 +1,9 @@
 package cluster
 
 import (
+	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
@@ -86,8 +88,13 @@ func decideLook(s *State, r *Run, p *pool, kernel string) (Decision, string) {
 	held := s.held(r)
 	_, free := p.candidates(r)
 	free = slices.DeleteFunc(free, func(id string) bool { return !s.Worker(id).supports(kernel) })
+	slices.SortStableFunc(free, s.byShardTime)
 	if shard, ok := r.Look.due(held); ok && len(free) > 0 && (r.MaxWorkers == 0 || len(held) < r.MaxWorkers) {
 		return Decision{Kind: DoLook, Run: r.Run, Command: ShardAssigned{Worker: free[0], Run: r.Run, Shard: shard, Kernel: kernel}}, "worker " + free[0] + " is free"
+	}
+	shard, helper, until := s.overdueShard(r, free, p.now)
+	if helper != "" && (r.MaxWorkers == 0 || len(p.looking[r.Run]) < r.MaxWorkers) {
+		return Decision{Kind: DoLook, Run: r.Run, Command: ShardAssigned{Worker: helper, Run: r.Run, Shard: shard, Kernel: kernel}}, fmt.Sprintf("shard %d is overdue", shard)
 	}
 	if r.Look.Failure != "" && !slices.ContainsFunc(s.Workers, func(w Worker) bool { return r.suits(&w) }) {
 		return r.conclude(Failed, r.Look.Failure)
@@ -95,7 +102,41 @@ func decideLook(s *State, r *Run, p *pool, kernel string) (Decision, string) {
 	if len(held) == 0 {
 		return Decision{Kind: DoNothing, Run: r.Run}, "no worker is free to extract features"
 	}
-	return Decision{Kind: DoNothing, Run: r.Run}, r.Looks()
+	return r.await(until), r.Looks()
+}
+
+// leastOverdue is the shortest time after which a shard is overdue.
+const leastOverdue = 10 * time.Second
+
+// overdueShard finds a shard that its only worker has held for twice as long as the fastest free worker took for its last one. That worker then does
+// it too, so that a slow machine does not hold the end of a look up. Without a helper, until is when to look again.
+func (s *State) overdueShard(r *Run, free []string, now time.Time) (shard int, helper string, until time.Time) {
+	if len(free) == 0 || s.Worker(free[0]).ShardTime == 0 {
+		return 0, "", until
+	}
+	patience := max(leastOverdue, 2*s.Worker(free[0]).ShardTime)
+	holders := map[int]int{}
+	for _, w := range s.Workers {
+		if w.Task.Run == r.Run {
+			holders[w.Task.Shard]++
+		}
+	}
+	for _, w := range s.Workers {
+		if w.Task.Run != r.Run || w.Task.Shard == wire.Gather || holders[w.Task.Shard] > 1 || !slices.Contains(r.Look.Open, w.Task.Shard) {
+			continue
+		}
+		due := w.ShardBegan.Add(patience)
+		if !now.Before(due) {
+			return w.Task.Shard, free[0], time.Time{}
+		}
+		until = earlier(until, due)
+	}
+	return 0, "", until
+}
+
+// byShardTime orders workers by how long their last shards took; those that have done none come last.
+func (s *State) byShardTime(a, b string) int {
+	return cmp.Compare(cmp.Or(s.Worker(a).ShardTime, math.MaxInt64), cmp.Or(s.Worker(b).ShardTime, math.MaxInt64))
 }
 
 // ShardAssigned has a worker look at a shard. Decide makes it.
@@ -129,7 +170,7 @@ func (c ShardAssigned) apply(s *State, at time.Time) error {
 	if !slices.Contains(l.Open, c.Shard) {
 		l.Open, l.Next = append(l.Open, c.Shard), max(l.Next, c.Shard+1)
 	}
-	w.Task = Task{Run: c.Run, Shard: c.Shard, Turn: s.Sequence}
+	w.Task, w.ShardBegan = Task{Run: c.Run, Shard: c.Shard, Turn: s.Sequence}, at
 	return nil
 }
 
@@ -157,7 +198,12 @@ func (c Looked) apply(s *State, at time.Time) error {
 	}
 	l.Images, l.Computed = c.Images, l.Computed+c.Computed
 	if !c.Done {
-		l.Open, l.Seen = slices.DeleteFunc(l.Open, func(open int) bool { return open == shard }), l.Seen+l.size(shard)
+		if l.size(shard) > 0 && !w.ShardBegan.IsZero() {
+			w.ShardTime = at.Sub(w.ShardBegan)
+		}
+		if i := slices.Index(l.Open, shard); i >= 0 { // else another worker was faster
+			l.Open, l.Seen = slices.Delete(l.Open, i, i+1), l.Seen+l.size(shard)
+		}
 		return nil
 	}
 	l.Open, l.Seen, l.Done = nil, l.Images, true

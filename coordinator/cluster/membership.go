@@ -23,6 +23,9 @@ type Join struct {
 
 	JobKeys        string `json:"job_keys,omitempty"`
 	FallbackKernel string `json:"fallback_kernel,omitempty"`
+
+	Memory int64 `json:"memory,omitempty"`
+	Probes bool  `json:"probes,omitempty"`
 }
 
 func (Join) kind() string { return "join" }
@@ -42,7 +45,7 @@ func (c Join) apply(s *State, at time.Time) error {
 	s.Workers = slices.Insert(s.Workers, i, Worker{
 		ID: c.Worker, Session: c.Session, Host: c.Host, PID: c.PID, Threads: c.Threads, Kernel: c.Kernel, Joined: at,
 		Build: c.Build, Numerics: c.Numerics, RingAddress: c.RingAddress, RingKey: c.RingKey,
-		JobKeys: c.JobKeys, FallbackKernel: c.FallbackKernel,
+		JobKeys: c.JobKeys, FallbackKernel: c.FallbackKernel, Memory: c.Memory, Probes: c.Probes,
 	})
 	s.event(at, "", c.Worker, "joined from %s, process %d, %d threads, %s kernels", c.Host, c.PID, c.Threads, c.Kernel)
 	return nil
@@ -72,7 +75,10 @@ func (c Lost) apply(s *State, at time.Time) error {
 		return refuse(ErrStale, "session %s of worker %s is over", c.Session, c.Worker)
 	}
 	w := *found
-	s.remove(w, "was lost: "+c.Reason)
+	if r := s.Run(cmp.Or(w.Run, w.Task.Run)); r != nil {
+		r.countDeath(&w, c.Reason, at)
+	}
+	s.remove(w, "was lost: "+c.Reason, at)
 	s.event(at, cmp.Or(w.Run, w.Task.Run), c.Worker, "lost: %s", c.Reason)
 	return nil
 }
@@ -128,7 +134,7 @@ func (c Leave) apply(s *State, at time.Time) error {
 		return err
 	}
 	run := w.Run
-	s.remove(*w, "left")
+	s.remove(*w, "left", at)
 	s.event(at, run, c.Worker, "left")
 	return nil
 }
@@ -154,9 +160,10 @@ func (Restarted) apply(s *State, at time.Time) error {
 }
 
 // remove takes a worker out, which is a loss to a run whose plan it works on.
-func (s *State) remove(w Worker, reason string) {
+func (s *State) remove(w Worker, reason string, at time.Time) {
 	if r := s.Run(w.Run); r != nil && !r.Phase.Over() {
 		r.lose(w.ID, reason)
+		r.strikeGone(&w, reason, at)
 	}
 	if i, ok := s.findWorker(w.ID); ok {
 		s.Workers = slices.Delete(s.Workers, i, i+1)
@@ -172,7 +179,7 @@ func (s *State) free(run string, but []Member) {
 	for i := range s.Workers {
 		w := &s.Workers[i]
 		if w.Run == run && !slices.ContainsFunc(but, func(m Member) bool { return m.Worker == w.ID }) {
-			w.Run, w.Generation, w.Done = "", 0, false
+			w.Run, w.Generation, w.Done, w.Evicted = "", 0, false, ""
 		}
 	}
 }

@@ -12,13 +12,17 @@ type Noticed struct {
 	Run        string `json:"run"`
 	Generation uint64 `json:"generation"`
 	Text       string `json:"text"`
+
+	// Remedy is what the coordinator does about Worker in Run, for the reason in Text. It is no command of its own, because builds that do not know
+	// a command cannot follow the log; these only record the event.
+	Remedy Remedy `json:"remedy,omitempty"`
 }
 
 func (Noticed) kind() string { return "noticed" }
 
 func (c Noticed) apply(s *State, at time.Time) error {
 	if c.Generation == 0 && c.Text != "" { // builds from before refuse it, and have no such event
-		s.event(at, c.Run, c.Worker, "%s", c.Text)
+		s.event(at, c.Run, c.Worker, "%s", s.remedy(c, at))
 		return nil
 	}
 	r, err := s.current(c.Run, c.Generation)

@@ -17,7 +17,7 @@ type Pace struct {
 // worth is how much sooner a step must end to be worth that lanes change hands.
 const worth = 0.2
 
-// Measured says how fast the members of a generation were over some steps. It is reported when lanes should move (Uneven):
+// Measured says how fast the members of a generation were over some steps. It is reported when lanes should move (State.Unbalanced):
 // Decide has them move at the end of a step, and plans for the run go by it from then on. The result never depends on it.
 type Measured struct {
 	Run        string `json:"run"`
@@ -43,15 +43,52 @@ func (c Measured) apply(s *State, _ time.Time) error {
 
 // Uneven says whether a step of a plan would end sooner by a fifth at least if its lanes were spread by these paces.
 func Uneven(members []Member, paces []Pace) bool {
-	var workers []string
-	lanes := 0
+	workers, lanes := names(members), 0
 	for _, m := range members {
-		workers = append(workers, m.Worker)
 		lanes += len(m.Lanes)
 	}
 	weights := weigh(workers, paces)
-	better := planLanes(lanes, workers, members, weights)
+	better := planLanes(lanes, workers, members, weights, unlimited(lanes, len(workers)))
 	return longest(better, weights) < (1-worth)*longest(members, weights)
+}
+
+// unlimited is the capacities of workers that could each hold all lanes.
+func unlimited(lanes, workers int) []int { return slices.Repeat([]int{lanes}, workers) }
+
+func names(members []Member) []string {
+	workers := make([]string, len(members))
+	for i, m := range members {
+		workers[i] = m.Worker
+	}
+	return workers
+}
+
+// Unbalanced says whether a run's lanes should move at these paces: its steps would end sooner by a fifth, or they now take longer than they would
+// without its slowest member.
+func (s *State) Unbalanced(r *Run, paces []Pace) bool {
+	all := names(r.Plan.Members)
+	now, best := longest(r.Plan.Members, weigh(all, paces)), s.computing(r, all, paces)
+	return best < (1-worth)*now || best < now && s.computing(r, slowestFirst(all, paces)[1:], paces) < (1-Tolerance)*now
+}
+
+// computing is how long the slowest of some workers would compute in a step, with the run's lanes spread by their paces; infinite if they are not enough.
+func (s *State) computing(r *Run, workers []string, paces []Pace) float64 {
+	if !s.enough(r, workers) {
+		return math.Inf(1)
+	}
+	weights := weigh(workers, paces)
+	return longest(planLanes(r.Spec.Lanes, workers, nil, weights, s.capacities(r, workers)), weights)
+}
+
+func slowestFirst(workers []string, paces []Pace) []string {
+	seconds := map[string]float64{}
+	for i, weight := range weigh(workers, paces) {
+		seconds[workers[i]] = weight
+	}
+	sorted := slices.Clone(workers)
+	slices.Reverse(sorted) // of equals, the one that came last
+	slices.SortStableFunc(sorted, func(a, b string) int { return cmp.Compare(seconds[b], seconds[a]) })
+	return sorted
 }
 
 // weigh gives each worker its pace; one that was not measured has the mean of the others.
@@ -117,22 +154,19 @@ func (s *State) paces(r *Run, workers []string) []Pace {
 // spread returns planLanes by the run's paces.
 func (s *State) spread(r *Run) func(int, []string, []Member) []Member {
 	return func(lanes int, workers []string, previous []Member) []Member {
-		return planLanes(lanes, workers, previous, weigh(workers, s.paces(r, workers)))
+		return planLanes(lanes, workers, previous, weigh(workers, s.paces(r, workers)), s.capacities(r, workers))
 	}
 }
 
 // imbalance says why the lanes of a run should move; "": they should stay.
 func (s *State) imbalance(r *Run) string {
-	workers := make([]string, len(r.Plan.Members))
-	for i, m := range r.Plan.Members {
-		workers[i] = m.Worker
-	}
+	workers := names(r.Plan.Members)
 	paces := s.paces(r, workers)
 	alike := len(r.Paces) == 0 && !slices.ContainsFunc(paces, func(p Pace) bool { return p.Seconds != paces[0].Seconds })
 	switch {
-	case alike && uneven(r.Plan.Members):
+	case alike && uneven(r.Plan.Members) && moved(r.Plan.Members, s.spread(r)(r.Spec.Lanes, workers, r.Plan.Members)) > 0:
 		return "to spread the lanes evenly"
-	case alike || !Uneven(r.Plan.Members, paces):
+	case alike || !s.Unbalanced(r, paces):
 		return ""
 	case len(r.Paces) == 0:
 		return "to spread the lanes by the workers' threads"

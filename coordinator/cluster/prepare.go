@@ -1,6 +1,9 @@
 package cluster
 
-import "time"
+import (
+	"fmt"
+	"time"
+)
 
 // Preparing asks a worker to prepare for a run that others work on: to open its data and its teacher, and to build the networks,
 // before a generation takes it in, so that nobody waits for it. Decide makes it.
@@ -23,7 +26,7 @@ func (c Preparing) apply(s *State, at time.Time) error {
 	case w.Run != "":
 		return refuse(ErrRefused, "worker %s is working on run %s", c.Worker, w.Run)
 	}
-	w.Preparing, w.Prepared, w.Asked = c.Run, false, at
+	w.Preparing, w.Prepared, w.Asked, w.Relayed = c.Run, false, at, "" // its links are tested again
 	s.event(at, c.Run, c.Worker, "is to prepare, before it is taken in")
 	return nil
 }
@@ -57,10 +60,9 @@ func (c Prepared) apply(s *State, at time.Time) error {
 	return nil
 }
 
-// ready says whether a worker can join a run that is under way without the others waiting for it, as far as is known: one that
-// takes too long to prepare is taken in as it is.
-func (w *Worker) ready(r *Run, now time.Time, c Config) bool {
-	return c.Prepare == 0 || w.Preparing == r.Run && (w.Prepared || !now.Before(w.Asked.Add(c.Prepare)))
+// ready says whether a worker can join a run that is under way without the others waiting for it.
+func (w *Worker) ready(r *Run, c Config) bool {
+	return c.Prepare == 0 || w.Preparing == r.Run && w.Prepared
 }
 
 // Share is how many lanes a worker would run that the run took in besides those of the newest plan; at most, when all are
@@ -73,19 +75,22 @@ func (r *Run) Share() int {
 	return (r.Spec.Lanes + members - 1) / members
 }
 
-// unprepared are the workers that a run under way would take if they were prepared: the first that was not asked to, and
-// otherwise when the first of them has taken too long.
-func (p *pool) unprepared(s *State, r *Run, now time.Time, c Config) (ask string, until time.Time) {
+// decidePreparation decides about the workers that a run under way would take if they were prepared. One that takes too long makes way for others.
+func (p *pool) decidePreparation(r *Run) (Decision, string) {
 	own, free := p.candidates(r)
-	for i, id := range free {
-		if w := s.Worker(id); i < r.limit()-len(own) && !w.ready(r, now, c) {
-			if w.Preparing != r.Run {
-				return id, time.Time{}
-			}
-			if t := w.Asked.Add(c.Prepare); until.IsZero() || t.Before(until) {
-				until = t
-			}
+	var until time.Time
+	for _, id := range free[:max(0, min(len(free), r.limit()-len(own)))] {
+		w := p.state.Worker(id)
+		switch due := w.Asked.Add(p.config.Prepare); {
+		case w.ready(r, p.config):
+		case w.Preparing != r.Run:
+			return Decision{Kind: DoPrepare, Run: r.Run, Command: Preparing{Worker: id, Run: r.Run}}, "before worker " + id + " is taken in"
+		case p.now.Before(due):
+			until = earlier(until, due)
+		default:
+			why := fmt.Sprintf("it is not prepared after %s", p.config.Prepare)
+			return Decision{Kind: DoSetAside, Run: r.Run, Command: Noticed{Worker: id, Run: r.Run, Text: why, Remedy: SetAside}}, "worker " + id + ": " + why
 		}
 	}
-	return "", until
+	return Decision{Until: until}, ""
 }

@@ -12,6 +12,7 @@ import (
 
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/job"
+	"pupil/coordinator/wire"
 	"pupil/internal/base/random"
 )
 
@@ -77,7 +78,11 @@ func (w *world) event() cluster.Command {
 	submission := cluster.Submission{
 		Run: run, Spec: &job.Spec{Lanes: 1 + w.r.IntN(9)}, MinWorkers: 1 + w.r.IntN(3), Workers: w.r.IntN(4), MaxWorkers: w.r.IntN(5), Restore: w.r.IntN(5) - 1,
 	}
-	switch w.r.IntN(23) {
+	need := wire.Need{Shared: int64(w.r.IntN(2)), Lane: int64(w.r.IntN(2))}
+	switch w.r.IntN(26) {
+	case 23, 24, 25:
+		remedies := []cluster.Remedy{cluster.Relay, cluster.SetAside, cluster.Evict}
+		return cluster.Noticed{Worker: worker, Run: run, Text: "it is a burden", Remedy: remedies[w.r.IntN(len(remedies))]}
 	case 0:
 		return cluster.Submit{Submission: submission}
 	case 1, 2:
@@ -86,7 +91,7 @@ func (w *world) event() cluster.Command {
 		}
 		return cluster.Resume{Submission: submission}
 	case 3, 4, 5, 6, 7:
-		return cluster.Join{Worker: worker, Session: session, Kernel: "avx2"}
+		return cluster.Join{Worker: worker, Session: session, Kernel: "avx2", Memory: int64(w.r.IntN(8))}
 	case 8:
 		return cluster.Lost{Worker: worker, Session: []string{session, ""}[w.r.IntN(2)], Reason: "killed"}
 	case 9:
@@ -98,14 +103,14 @@ func (w *world) event() cluster.Command {
 	case 12, 13:
 		outcomes := []cluster.Phase{cluster.Finished, cluster.Stopped, cluster.Failed, cluster.Yielded, cluster.Interrupted}
 		return cluster.Ended{
-			Worker: worker, Run: run, Generation: generation, Outcome: outcomes[w.r.IntN(len(outcomes))], Error: "broken", Step: step,
+			Worker: worker, Run: run, Generation: generation, Outcome: outcomes[w.r.IntN(len(outcomes))], Error: "broken", Step: step, Need: need,
 		}
 	case 14:
 		return cluster.StopRequested{Run: run, Reason: "asked to"}
 	case 15:
 		return cluster.Draining{Worker: worker, Session: session, Reason: "SIGTERM"}
 	case 16, 17:
-		return cluster.Began{Worker: worker, Run: run, Generation: generation, Step: step, From: "its own"}
+		return cluster.Began{Worker: worker, Run: run, Generation: generation, Step: step, From: "its own", Need: need}
 	case 19:
 		return cluster.Measured{Run: run, Generation: generation, Paces: []cluster.Pace{{Worker: worker, Seconds: float64(w.r.IntN(8))}}}
 	case 20, 21: // as a worker that was asked answers
@@ -188,6 +193,14 @@ func (w *world) settle() {
 		}
 		if d.Command == nil {
 			return
+		}
+		if c, planned := d.Command.(cluster.Planned); planned {
+			r := w.state.Run(c.Run)
+			for _, m := range c.Plan.Members {
+				if n := len(m.Lanes); r.Need.Lanes(w.state.Worker(m.Worker).Memory, n) < n {
+					w.fatalf("the lanes of %s in %+v do not fit into its memory", m.Worker, c.Plan)
+				}
+			}
 		}
 		sequence := w.state.Sequence
 		w.apply(d.Command)

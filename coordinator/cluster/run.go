@@ -81,6 +81,7 @@ func (c Resume) apply(s *State, at time.Time) error {
 	next.Losses, next.StopAsked, next.Weights, next.EndedStep = nil, false, "", 0
 	next.Begun, next.Kernel, next.Yielding, next.Handover, next.Fruitless = false, "", "", false, 0
 	next.Paces, next.Look, next.Packed = nil, Look{}, false
+	next.Need, next.Backoffs, next.Deaths = wire.Need{}, nil, Deaths{}
 	kept := slices.IndexFunc(r.Checkpoints, func(step int) bool { return step > c.Restore })
 	if kept >= 0 { // newer ones are not whole, or the user will not have them
 		next.Checkpoints = slices.Clone(r.Checkpoints[:kept])
@@ -150,7 +151,7 @@ func (c Planned) apply(s *State, at time.Time) error {
 	s.free(r.Run, c.Plan.Members)
 	for _, m := range c.Plan.Members {
 		w := s.Worker(m.Worker)
-		w.Run, w.Generation, w.Done = r.Run, c.Plan.Generation, false
+		w.Run, w.Generation, w.Done, w.Evicted = r.Run, c.Plan.Generation, false, ""
 	}
 	s.event(at, r.Run, "", "%s: %s", text, c.Reason)
 	return nil
@@ -182,6 +183,8 @@ type Began struct {
 	Generation uint64 `json:"generation"`
 	Step       int    `json:"step"` // committed
 	From       string `json:"from"` // where the worker has the state from; "": it had it
+
+	Need wire.Need `json:"need,omitzero"`
 }
 
 func (Began) kind() string { return "began" }
@@ -198,6 +201,7 @@ func (c Began) apply(s *State, at time.Time) error {
 	case r.Plan.Rank(c.Worker) < 0:
 		return refuse(ErrStale, "worker %s is no member of generation %d", c.Worker, c.Generation)
 	}
+	r.Need = cmp.Or(c.Need, r.Need)
 	if r.Plan.Rank(c.Worker) == 0 && r.begin(c.Generation, c.Step) {
 		s.event(at, r.Run, "", "generation %d goes on after step %d", c.Generation, c.Step)
 	}
@@ -299,6 +303,8 @@ type Ended struct {
 	Step       int    `json:"step"`    // committed steps
 	Error      string `json:"error"`   // of a failure or an interruption
 	Weights    string `json:"weights"` // SHA-256 of the weights after Step
+
+	Need wire.Need `json:"need,omitzero"`
 }
 
 func (Ended) kind() string { return "ended" }
@@ -316,7 +322,7 @@ func (c Ended) apply(s *State, at time.Time) error {
 	case r.ending(c.Worker) != nil:
 		return nil
 	}
-	r.Endings = append(r.Endings, c)
+	r.Endings, r.Need = append(r.Endings, c), cmp.Or(c.Need, r.Need)
 	if w := s.Worker(c.Worker); w != nil && w.Generation == c.Generation {
 		w.Done = true
 	}

@@ -2,6 +2,7 @@ package cluster_test
 
 import (
 	"bytes"
+	"cmp"
 	"flag"
 	"fmt"
 	"maps"
@@ -141,6 +142,16 @@ func (s *script) do(words []string) string {
 		return s.ledger()
 	case "slow":
 		return l.slow()
+	case "idle":
+		return s.idle()
+	case "stragglers":
+		return s.remedies(s.state.Stragglers(s.state.Run("a"), l.paces())...)
+	case "bottleneck":
+		c, found := s.state.Bottleneck(s.state.Run("a"), l.paces(), float64(l.number("network", 0)), l.named["link"])
+		if !found {
+			return s.remedies()
+		}
+		return s.remedies(c)
 	case "prepare":
 		s.config.Prepare, _ = time.ParseDuration(l.first())
 		return ""
@@ -154,6 +165,33 @@ func (s *script) do(words []string) string {
 		return "unknown word " + l.word + "\n"
 	}
 	return s.apply(c)
+}
+
+// paces are arguments such as w0:0.3.
+func (l line) paces() (paces []cluster.Pace) {
+	for _, p := range l.plain {
+		worker, text, _ := strings.Cut(p, ":")
+		seconds, _ := strconv.ParseFloat(text, 64)
+		paces = append(paces, cluster.Pace{Worker: worker, Seconds: seconds})
+	}
+	return paces
+}
+
+// remedies shows commands without applying them.
+func (s *script) remedies(commands ...cluster.Noticed) (seen string) {
+	for _, c := range commands {
+		seen += fmt.Sprintf("%s %s: %s\n", c.Remedy, c.Worker, c.Text)
+	}
+	return cmp.Or(seen, "all stay\n")
+}
+
+// idle shows why workers are idle.
+func (s *script) idle() (seen string) {
+	_, workers := s.state.Idle(s.now, s.config)
+	for _, id := range slices.Sorted(maps.Keys(workers)) {
+		seen += id + ": " + workers[id] + "\n"
+	}
+	return seen
 }
 
 // slow says which worker is slow by loads such as w0:compute=0.3.
@@ -187,6 +225,7 @@ func (l line) slow() string {
 func (s *script) command(l line) cluster.Command {
 	first, run, session := l.first(), l.text("run", "a"), l.text("session", l.first()+"-1")
 	generation, step := uint64(l.number("gen", int(s.state.Generation))), l.number("step", 0)
+	need := wire.Need{Shared: int64(l.number("shared", 0)) * 1e6, Lane: int64(l.number("lane", 0)) * 1e6}
 	submission := cluster.Submission{
 		Run: first, Spec: &job.Spec{Name: first, Lanes: l.number("lanes", 4)}, Digest: "digest" + l.named["digest"],
 		Storage: "mem://", MinWorkers: l.number("min", 1), Workers: l.number("workers", 0),
@@ -212,23 +251,19 @@ func (s *script) command(l line) cluster.Command {
 		return cluster.Resume{Submission: submission}
 	case "join":
 		return cluster.Join{
-			Worker: first, Session: session, Host: "h", PID: 7, Threads: l.number("threads", 1), Kernel: l.text("kernel", "avx2"),
-			FallbackKernel: l.named["fallback"],
+			Worker: first, Session: session, Host: "h", PID: l.number("pid", 7), Threads: l.number("threads", 1), Kernel: l.text("kernel", "avx2"),
+			FallbackKernel: l.named["fallback"], Memory: int64(l.number("mb", 0)) * 1e6,
 		}
 	case "lost":
 		return cluster.Lost{Worker: first, Session: l.named["session"], Reason: l.rest()}
 	case "draining":
 		return cluster.Draining{Worker: first, Session: session, Reason: l.rest()}
 	case "began":
-		return cluster.Began{Worker: first, Run: run, Generation: generation, Step: step, From: l.named["from"]}
+		return cluster.Began{Worker: first, Run: run, Generation: generation, Step: step, From: l.named["from"], Need: need}
 	case "measured":
-		m := cluster.Measured{Run: run, Generation: generation}
-		for _, p := range l.plain {
-			worker, text, _ := strings.Cut(p, ":")
-			seconds, _ := strconv.ParseFloat(text, 64)
-			m.Paces = append(m.Paces, cluster.Pace{Worker: worker, Seconds: seconds})
-		}
-		return m
+		return cluster.Measured{Run: run, Generation: generation, Paces: l.paces()}
+	case "relay", "set_aside", "evict":
+		return cluster.Noticed{Worker: first, Run: run, Remedy: cluster.Remedy(l.word), Text: l.rest()}
 	case "leave":
 		return cluster.Leave{Worker: first, Session: session}
 	case "committed":
@@ -239,7 +274,7 @@ func (s *script) command(l line) cluster.Command {
 		outcome, text, _ := strings.Cut(l.rest(), " ")
 		return cluster.Ended{
 			Worker: first, Run: run, Generation: generation, Outcome: cluster.Phase(outcome), Error: text,
-			Step: step, Weights: l.named["weights"],
+			Step: step, Weights: l.named["weights"], Need: need,
 		}
 	case "stop":
 		return cluster.StopRequested{Run: first, Reason: l.rest()}
@@ -299,6 +334,9 @@ func (s *script) show() string {
 			fmt.Fprintf(&out, "  generation %d from %d:", r.Plan.Generation, r.Plan.Restore)
 			for _, m := range r.Plan.Members {
 				fmt.Fprintf(&out, " %s%v", m.Worker, m.Lanes)
+			}
+			if len(r.Plan.Relayed) > 0 {
+				fmt.Fprint(&out, " relayed ", r.Plan.Relayed)
 			}
 			fmt.Fprintln(&out)
 		}

@@ -28,14 +28,16 @@ func (s *State) waitsSince(r *Run) time.Time {
 
 // pool are the workers as the runs get them, one run after the other in the order of their submission.
 type pool struct {
-	runs    []Run
+	state   *State
+	now     time.Time
+	config  Config
 	own     map[string][]*Worker // by the run that they work on
 	looking map[string][]*Worker // by the run whose shard they hold
 	free    []*Worker            // those that are idle, and that no run before has claimed
 }
 
-func (s *State) pool() *pool {
-	p := &pool{runs: s.Runs, own: map[string][]*Worker{}, looking: map[string][]*Worker{}}
+func (s *State) pool(now time.Time, c Config) *pool {
+	p := &pool{state: s, now: now, config: c, own: map[string][]*Worker{}, looking: map[string][]*Worker{}}
 	for i := range s.Workers {
 		switch w := &s.Workers[i]; {
 		case w.Run != "":
@@ -49,8 +51,25 @@ func (s *State) pool() *pool {
 	return p
 }
 
-// candidates are the workers that run a run, and those without one that could.
+// candidates are the workers that run a run, and those without one that could. Those that it has set aside count only if it cannot train otherwise.
 func (p *pool) candidates(r *Run) (own, free []string) {
+	own, free = p.suited(r)
+	if len(r.Backoffs) == 0 {
+		return own, free
+	}
+	unwanted := func(id string) bool {
+		w := p.state.Worker(id)
+		return w.Evicted != "" || p.aside(r, w) != ""
+	}
+	wantedOwn, wantedFree := slices.DeleteFunc(slices.Clone(own), unwanted), slices.DeleteFunc(slices.Clone(free), unwanted)
+	if p.state.enough(r, slices.Concat(wantedOwn, wantedFree)) {
+		return wantedOwn, wantedFree
+	}
+	return own, free
+}
+
+// suited are the workers that suit a run: its own, and those that are free.
+func (p *pool) suited(r *Run) (own, free []string) {
 	for _, w := range p.own[r.Run] {
 		if r.suits(w) {
 			own = append(own, w.ID)
@@ -69,7 +88,10 @@ func (p *pool) candidates(r *Run) (own, free []string) {
 }
 
 // suits says whether a worker can work on a run, or continue with it.
-func (r *Run) suits(w *Worker) bool {
+func (r *Run) suits(w *Worker) bool { return r.compatible(w) && r.capacity(w) > 0 }
+
+// compatible says whether a worker would suit a run if it had the memory.
+func (r *Run) compatible(w *Worker) bool {
 	switch {
 	case w.Leaving != "", r.pinned() && (!w.supports(r.Kernel) || w.Numerics != r.Numerics), r.hasFailed(w.ID):
 		return false
@@ -78,13 +100,14 @@ func (r *Run) suits(w *Worker) bool {
 }
 
 // claim takes the workers for a run that later ones do not get. A run that does not find as many as it needs holds those that there are for the join
-// timeout; then later ones may have them.
-func (p *pool) claim(s *State, r *Run, now time.Time, c Config) {
+// timeout; then later ones may have them. One that has never fitted into their memory holds none.
+func (p *pool) claim(r *Run) {
 	if len(p.free) == 0 || r.Phase.Over() || r.StopAsked {
 		return
 	}
 	own, free := p.candidates(r)
-	if len(own)+len(free) < r.MinWorkers && !now.Before(s.waitsSince(r).Add(c.JoinTimeout)) {
+	patient, tooLarge := p.now.Before(p.state.waitsSince(r).Add(p.config.JoinTimeout)), p.state.tooLarge(r) != ""
+	if (len(own)+len(free) < r.MinWorkers || tooLarge) && !patient || tooLarge && !r.hasStepped() {
 		return
 	}
 	free = free[:max(0, min(len(free), r.limit()-len(own)))]
@@ -100,10 +123,10 @@ func (p *pool) claim(s *State, r *Run, now time.Time, c Config) {
 // eligible returns the workers that can work on a run, as many as it takes: its members and those that are idle and
 // that no earlier run takes, without those that want to leave, those with other kernels and, when others work on the run, those that are not prepared; by the rank that they had in
 // the run's previous plan, the others behind them by id.
-func (p *pool) eligible(s *State, r *Run, now time.Time, c Config) []string {
+func (p *pool) eligible(r *Run) []string {
 	own, free := p.candidates(r)
-	if r.Phase != Waiting && len(own) >= r.MinWorkers {
-		free = slices.DeleteFunc(free, func(id string) bool { return !s.Worker(id).ready(r, now, c) })
+	if r.Phase != Waiting && p.state.enough(r, own) {
+		free = slices.DeleteFunc(free, func(id string) bool { return !p.state.Worker(id).ready(r, p.config) })
 	}
 	ids := append(own, free...)
 	ranks := map[string]int{}

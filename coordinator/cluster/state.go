@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"pupil/coordinator/job"
+	"pupil/coordinator/wire"
 )
 
 // State is what the coordinators agree on. The zero value is not ready, see New. A State is not for concurrent use.
@@ -90,6 +91,10 @@ type Run struct {
 	Look Look `json:"look,omitzero"` // of a job whose teacher looks at the images first
 
 	Packed bool `json:"packed,omitempty"` // a job that packs its images and then trains has done the first; Look is then its teacher's
+
+	Need     wire.Need `json:"need,omitzero"`      // of memory, as a worker has found
+	Backoffs []Backoff `json:"backoffs,omitempty"` // the oldest first
+	Deaths   Deaths    `json:"deaths,omitzero"`
 }
 
 const (
@@ -111,6 +116,8 @@ type Plan struct {
 	Generation uint64   `json:"generation"`
 	Restore    int      `json:"restore"` // step of the newest checkpoint, for workers without a newer state; -1: there is none
 	Members    []Member `json:"members"` // by rank
+
+	Relayed []string `json:"relayed,omitempty"` // members whose all-reduce traffic goes through the broker
 }
 
 // Member is a worker's part of a plan.
@@ -159,6 +166,14 @@ type Worker struct {
 	FallbackKernel string `json:"fallback_kernel,omitempty"` // class that it can switch to for a run; "": none
 
 	Task Task `json:"task,omitzero"` // its part in a run's Look; it works on no plan meanwhile
+
+	Memory  int64  `json:"memory,omitempty"`  // bytes that it may use; 0: unknown
+	Probes  bool   `json:"probes,omitempty"`  // its build tests links, and can relay some of a mesh's
+	Relayed string `json:"relayed,omitempty"` // why its all-reduce traffic goes through the broker; "": it need not
+	Evicted Remedy `json:"evicted,omitempty"` // how it is to leave its run's plan; "": it stays
+
+	ShardBegan time.Time     `json:"shard_began,omitzero"`    // when it got its Task
+	ShardTime  time.Duration `json:"shard_time_ns,omitempty"` // that its last shard took; 0: it has done none
 }
 
 // Event is something worth telling an operator.
@@ -226,6 +241,7 @@ func (s *State) Clone() *State {
 		r.Spans = slices.Clone(r.Spans)
 		r.Losses = slices.Clone(r.Losses)
 		r.Endings = slices.Clone(r.Endings)
+		r.Backoffs = slices.Clone(r.Backoffs)
 		r.Look.Open = slices.Clone(r.Look.Open)
 		// A plan is never changed, only replaced.
 	}

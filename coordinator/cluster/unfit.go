@@ -65,7 +65,7 @@ func decideFailed(s *State, r *Run, e Ended, ids []string) (Decision, string) {
 	if !r.noProgress() || r.StopAsked || !others {
 		return r.conclude(Failed, why)
 	}
-	return s.replan(r, ids, takeOver, "left out: "+why)
+	return s.replan(r, ids, s.takeOver(r), "left out: "+why)
 }
 
 // hasFailed says whether a member of the generation under way has failed.

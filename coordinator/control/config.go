@@ -77,5 +77,8 @@ func (c Config) comesBack() time.Duration {
 	return min(c.interval(), reconnectTime)
 }
 
+// steadiness is the longest gap between the heartbeats of a worker that does not stand still.
+func (c Config) steadiness() time.Duration { return max(3*c.interval(), time.Second) }
+
 // interval is the time between a worker's heartbeats.
 func (c Config) interval() time.Duration { return min(c.Timeout/6, time.Second/2) }

@@ -187,7 +187,7 @@ func TestJoinAndLeave(t *testing.T) {
 // TestSlowWorker: lanes move away from a worker that computes slowly, which is named, and back when it is fast again.
 func TestSlowWorker(t *testing.T) {
 	t.Parallel()
-	s := start(t, t.TempDir(), nil)
+	s := start(t, t.TempDir(), func(c *control.Config) { c.Decide.Backoff = time.Second / 10 })
 	s.submit("a", 2)
 	var slow atomic.Bool
 	slow.Store(true)

@@ -33,6 +33,12 @@
 // A worker's order follows from the state (cluster.State.Order). It is pushed when it changes, and again when a
 // heartbeat shows that the worker has not heard it. So neither a lost message nor a repeated one does harm.
 //
+// # Workers that hold a run up
+//
+// Workers test their links to each other before a newcomer gets lanes, and again when steps fail to come (reach.go). The members' paces decide who keeps
+// how many lanes, or none (pace.go), and a newcomer is on trial until the steps have proved no slower with it (trial.go). These measurements stay in the
+// leader's memory; only what follows from them goes into the log.
+//
 // # Progress
 //
 // Rank 0 reports every step. Reports go to watchers at once, and into the log only every Config.CommitInterval, so that

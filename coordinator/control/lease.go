@@ -27,7 +27,11 @@ type lease struct {
 	told     cluster.Order // the newest order that was pushed
 	sentAt   time.Time
 	letGo    string // why it has nothing to do any more
-	mark     mark   // of measure
+
+	steady time.Time // since when its heartbeats have come without a gap
+	mark   mark      // of measure
+	slow   slowSpell
+	reach  reach
 }
 
 func (l *lease) renew(now time.Time, timeout time.Duration) {
@@ -56,7 +60,7 @@ func (s *Service) register(msg *nats.Msg, m wire.Register) {
 	err := s.apply(cluster.Join{
 		Worker: m.Worker, Session: m.Session, Host: m.Host, PID: m.PID, Threads: m.Threads, Kernel: m.Kernel,
 		Build: m.Build, Numerics: m.Numerics, RingAddress: m.RingAddress, RingKey: m.RingKey,
-		JobKeys: m.JobKeys, FallbackKernel: m.FallbackKernel,
+		JobKeys: m.JobKeys, FallbackKernel: m.FallbackKernel, Memory: m.Memory, Probes: m.Probes,
 	})
 	if err != nil { // the process that has the id may be dead, and its lease about to run out
 		s.refuse(msg, err.Error(), errors.Is(err, cluster.ErrRefused))
@@ -73,7 +77,7 @@ func (s *Service) register(msg *nats.Msg, m wire.Register) {
 // lease begins a worker's lease.
 func (s *Service) lease(worker, session string) {
 	now := time.Now()
-	l := &lease{session: session, subject: wire.PushSubject(worker, session), beatAt: now}
+	l := &lease{session: session, subject: wire.PushSubject(worker, session), beatAt: now, reach: reach{proven: map[string]time.Time{}}}
 	l.beat = wire.Heartbeat{Worker: worker, Session: session, Activity: wire.Idle}
 	l.renew(now, s.config.Timeout)
 	s.leases[worker] = l
@@ -94,12 +98,15 @@ func (s *Service) heartbeat(msg *nats.Msg, m wire.Heartbeat) {
 	if !l.late(m) {
 		l.renew(now, s.config.Timeout)
 	}
+	if now.Sub(l.beatAt) > s.config.steadiness() {
+		l.steady = now
+	}
 	l.beat, l.beatAt = m, now
-	s.reply(msg, wire.Ack{Idle: s.why(m.Worker)})
+	s.reply(msg, wire.Ack{Idle: s.why(m.Worker), Probe: s.probe(l, m, now)})
 	for _, id := range m.Gone {
 		s.missed(id, m)
 	}
-	s.measure(m.Worker)
+	s.measure(m.Worker, now)
 	if now.Sub(l.sentAt) >= s.config.interval() && (!followed(l.told, m) || s.prepares(m.Worker)) {
 		s.give(m.Worker, l, l.told)
 	}

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"slices"
 	"time"
 
 	"pupil/coordinator/authority"
@@ -24,11 +25,14 @@ func (s *Service) plan(r *cluster.Run, worker string) (wire.Plan, error) {
 	rank := r.Plan.Rank(worker)
 	p := plan(r, rank, s.config.RingDeadline)
 	plane := s.plane(r)
-	if plane == wire.BrokerPlane || len(p.Members) == 1 {
+	direct := plane != wire.BrokerPlane && len(p.Members) > 1 && !slices.Contains(r.Plan.Relayed, worker)
+	if !direct || len(r.Plan.Relayed) > 0 {
 		if users := s.config.Broker.Users(); !users.Shared {
 			a := users.RingAccess(r.Run, p.Generation, rank, time.Time{}) // of no use after the generation
 			p.Ring = &a
 		}
+	}
+	if !direct {
 		return p, nil
 	}
 	if s.meshes[r.Run].generation != p.Generation {
@@ -59,6 +63,10 @@ func (s *Service) issue(r *cluster.Run, plane wire.DataPlane) ([]*wire.Mesh, err
 	}
 	peers := make([]wire.MeshPeer, len(p.Members))
 	ranks := make([]*wire.Mesh, len(p.Members))
+	var relayed []int
+	for _, id := range p.Relayed {
+		relayed = append(relayed, p.Rank(id))
+	}
 	for rank, m := range p.Members {
 		w := s.state.Worker(m.Worker)
 		if w == nil {
@@ -69,7 +77,7 @@ func (s *Service) issue(r *cluster.Run, plane wire.DataPlane) ([]*wire.Mesh, err
 			return nil, fmt.Errorf("worker %s: %w", w.ID, err)
 		}
 		peers[rank] = wire.MeshPeer{Address: w.RingAddress, Name: a.Name(rank)}
-		ranks[rank] = &wire.Mesh{Peers: peers, Password: a.Password()}
+		ranks[rank] = &wire.Mesh{Peers: peers, Password: a.Password(), Relayed: relayed}
 		if plane == wire.LocalPlane {
 			continue
 		}

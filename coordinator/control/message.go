@@ -36,6 +36,10 @@ func (s *Service) receive(msg *nats.Msg) {
 	case wire.Draining:
 		s.answer(msg, s.apply(cluster.Draining{Worker: m.Worker, Session: m.Session, Reason: m.Reason}))
 	case wire.Prepared:
+		if m.Error == "" && !s.connected(m.Worker) { // it says so again, since its order is repeated
+			s.answer(msg, nil)
+			return
+		}
 		s.answer(msg, s.apply(cluster.Prepared{Worker: m.Worker, Session: m.Session, Run: m.Run, Error: m.Error}))
 	case wire.Looked:
 		s.answer(msg, s.apply(cluster.Looked{Looked: m}))
@@ -43,7 +47,7 @@ func (s *Service) receive(msg *nats.Msg) {
 		s.leave(msg, m)
 	case wire.Began:
 		s.answer(msg, s.apply(cluster.Began{
-			Worker: m.Worker, Run: m.Run, Generation: m.Generation, Step: m.Step, From: m.From,
+			Worker: m.Worker, Run: m.Run, Generation: m.Generation, Step: m.Step, From: m.From, Need: m.Need,
 		}))
 	case wire.Noticed:
 		s.answer(msg, s.apply(cluster.Noticed{Worker: m.Worker, Run: m.Run, Generation: m.Generation, Text: m.Text}))
@@ -58,7 +62,7 @@ func (s *Service) receive(msg *nats.Msg) {
 		s.flushProgress()
 		s.answer(msg, s.apply(cluster.Ended{
 			Worker: m.Worker, Run: m.Run, Generation: m.Generation, Outcome: cluster.Phase(m.Outcome), Step: m.Step,
-			Error: m.Error, Weights: m.WeightsSHA256,
+			Error: m.Error, Weights: m.WeightsSHA256, Need: m.Need,
 		}))
 	}
 }

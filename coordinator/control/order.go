@@ -132,6 +132,7 @@ func (s *Service) report(m wire.Report) {
 		return
 	}
 	p.report = &m
+	s.course(r, came).step(m, came)
 	if s.config.OnReport != nil {
 		s.config.OnReport(m)
 	}

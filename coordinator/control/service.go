@@ -44,6 +44,7 @@ type loop struct {
 	silent   bool                 // the broker did not answer when it was asked last, on a connection that is open
 	progress map[string]*progress // by run
 	meshes   map[string]meshes    // by run
+	courses  map[string]*course   // by run
 	fatal    error
 
 	begun         time.Time         // the service
@@ -94,7 +95,7 @@ func (s *Service) Run(ctx context.Context) error {
 	}
 	defer close(s.ended)
 	defer s.watch.close()
-	s.leases, s.progress = make(map[string]*lease), make(map[string]*progress)
+	s.leases, s.progress, s.courses = make(map[string]*lease), make(map[string]*progress), make(map[string]*course)
 	s.meshes, s.conditions, s.begun = make(map[string]meshes), make(map[subject]*condition), time.Now()
 	s.messages, s.closings = make(chan *nats.Msg, room), make(chan *nats.Msg, room)
 	closeAll, err := s.connect()
@@ -218,6 +219,7 @@ func (s *Service) settle() {
 		if err := s.apply(d.Command); err != nil {
 			s.fatal = errors.Join(s.fatal, fmt.Errorf("apply the decision %s: %w", d.Kind, err))
 		} else if d.Kind == cluster.DoPlan {
+			s.course(s.state.Run(d.Run), time.Now())
 			s.reportPlane(s.state.Run(d.Run))
 		}
 	}
@@ -244,6 +246,9 @@ func (s *Service) tick(now time.Time) {
 			s.logger.Warn("the coordinator was stalled; restarting the workers' leases")
 		}
 		s.renewAll(now)
+		for _, c := range s.courses { // steps were made, but not heard of
+			c.moved = now
+		}
 	}
 	if len(s.messages) == 0 && len(s.closings) == 0 {
 		s.expire(now)
@@ -258,6 +263,7 @@ func (s *Service) tick(now time.Time) {
 	}
 	s.reportConditions(now)
 	s.checkPulses(now)
+	s.watchCourses(now)
 }
 
 // announceShutdown tells the workers that nobody looks after them any more, unless another coordinator will.

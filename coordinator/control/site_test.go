@@ -208,7 +208,11 @@ func (s *site) works(n int, t agent.Trainer) []*worker {
 type trainer struct {
 	steps int
 	after func(a agent.Assignment, step int) error // called after a step's commit; may be nil
-	slow  func(worker string) bool                 // whether a lane takes a worker four times as long; may be nil
+	slow  func(worker string) bool                 // whether a lane takes a worker longer; may be nil
+
+	slowness    float64         // how many times as long; 0: four
+	every       time.Duration   // between two steps; 0: a millisecond
+	stepSeconds map[int]float64 // that a step is reported to take, by the number of workers
 
 	mu sync.Mutex
 	at map[string]int // by worker: steps committed
@@ -217,7 +221,7 @@ type trainer struct {
 // seconds are those of a lane.
 func (t *trainer) seconds(worker string) float64 {
 	if t.slow != nil && t.slow(worker) {
-		return 1
+		return 0.25 * cmp.Or(t.slowness, 4)
 	}
 	return 0.25
 }
@@ -251,7 +255,7 @@ func (t *trainer) Train(ctx context.Context, a agent.Assignment, s agent.Session
 	if a.Rank == 0 {
 		s.Began(step, "")
 	}
-	pace := time.NewTicker(time.Millisecond) // so that steps without work do not flood the coordinator
+	pace := time.NewTicker(cmp.Or(t.every, time.Millisecond)) // so that steps without work do not flood the coordinator
 	defer pace.Stop()
 	for ; step < t.steps; step++ {
 		<-pace.C
@@ -274,7 +278,7 @@ func (t *trainer) Train(ctx context.Context, a agent.Assignment, s agent.Session
 		done := t.stand(id, step+1)
 		s.SetTimes(done, wire.Times{Compute: t.seconds(id) * float64(len(a.Lanes)), Wait: 0.25})
 		if a.Rank == 0 {
-			s.Report(wire.Report{Step: done, Total: t.steps, Loss: float64(v[0])})
+			s.Report(wire.Report{Step: done, Total: t.steps, Loss: float64(v[0]), Seconds: t.stepSeconds[a.Size]})
 			if v[agent.Stop] > 0 || done%4 == 0 {
 				s.Checkpointed(done)
 			}

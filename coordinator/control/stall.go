@@ -18,6 +18,7 @@ type sign struct {
 	position   int           // steps, or images while it extracts
 	usual      time.Duration // between two positions; 0: none is due
 	missing    string        // what it means that the position stays
+	forming    bool          // the generation has reported no step yet, so that of the one before is usual
 
 	worker, outage string // the first worker whose storage does not answer, and what it says
 }
@@ -35,6 +36,9 @@ func (p *pulse) take(now time.Time, s sign) (event cluster.Noticed) {
 		p.moved = now
 	} else if s.usual > 0 && p.usual > 0 {
 		s.usual = p.usual // a mean rate sinks while nothing happens
+	}
+	if s.forming {
+		s.usual = p.usual
 	}
 	switch {
 	case s.outage != "" && p.outage == "":
@@ -91,6 +95,8 @@ func (s Status) sign(r *cluster.Run, now time.Time) (x sign, working bool) {
 		seconds = batch * float64(len(l.Workers)) / l.ImagesPerSecond
 	} else if p := s.Reports[r.Run]; p != nil && p.Step < p.Total && !r.Looking() {
 		x.generation, x.position, x.missing, seconds = p.Generation, p.Step, "no step has been reported", p.Seconds
+	} else if p == nil && training(r) {
+		x.generation, x.position, x.missing, x.forming = r.Plan.Generation, -1, "the workers have been forming a ring, or sharing their state,", true
 	}
 	x.usual = time.Duration(seconds * float64(time.Second))
 	return x, working

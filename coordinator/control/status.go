@@ -63,7 +63,7 @@ func (s *Service) status() Status {
 	for name, p := range s.progress {
 		if r := s.state.Run(name); r != nil && r.Plan != nil && r.Plan.Generation == p.report.Generation {
 			st.Reports[name] = p.report
-			if r.Phase == cluster.Running && s.plane(r) == wire.BrokerPlane {
+			if r.Phase == cluster.Running && (s.plane(r) == wire.BrokerPlane || len(r.Plan.Relayed) > 0) {
 				st.Brokered = append(st.Brokered, name)
 			}
 		}

@@ -186,6 +186,7 @@ func (e *execution) run(ctx context.Context, stop <-chan struct{}) (*Summary, er
 	defer log.Close()
 	c := control.DefaultConfig()
 	c.Timeout = silence
+	c.Decide.Backoff, c.Decide.MaxDeaths = 0, 0 // the workers share one machine, and the supervisor deals with their deaths
 	c.Broker, c.Log, c.Version, c.Logger = broker, log, e.config.Version, e.config.Logger
 	c.DataPlane = e.dataPlane()
 	c.OnReport = func(r wire.Report) {

@@ -71,6 +71,7 @@ func (c *supervisor) start(ctx context.Context, id string) (*process, error) {
 	args := append(slices.Clone(c.args), "--id", id)
 	as := c.users.WorkerAccess(id, "*", time.Time{}, "")
 	env := []string{"PUPIL_NATS_USER=" + as.User, "PUPIL_NATS_PASSWORD=" + as.Password}
+	env = append(env, "PUPIL_MEMORY=0") // no other machine could take lanes over, so the job may as well try
 	p, err := startProcess(ctx, c.binary, id, filepath.Join(e.place.folder, logFolder), env, args)
 	if err == nil {
 		e.config.Display.Notice(fmt.Sprintf("%s started (pid %d)", id, p.cmd.Process.Pid))

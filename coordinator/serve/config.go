@@ -40,6 +40,7 @@ type Config struct {
 	Timeout     time.Duration       // a worker that is silent for so long is lost
 	KeepRuns    int                 // so many runs that are over are kept, the newest; 0: all
 	KeepFor     time.Duration       // and for so long; 0: for ever
+	Backoff     time.Duration       // see cluster.Config.Backoff
 	Election    time.Duration       // see raftlog.Group.Timeout; 0: its default
 	DataPlane   wire.DataPlane      // which way the workers' sums go
 	Worker      string              // the worker's executable, which draws views for the page; "": there is none
@@ -63,6 +64,7 @@ func DefaultConfig() Config {
 	c := control.DefaultConfig()
 	return Config{
 		Listen: "127.0.0.1:7070", Raft: "127.0.0.1:7071", Timeout: c.Timeout, DataPlane: wire.AutoPlane, KeepRuns: c.Decide.KeepRuns,
+		Backoff: c.Decide.Backoff,
 	}
 }
 

@@ -170,7 +170,7 @@ func (s *server) lead(ctx context.Context) error {
 func (s *server) term(ctx context.Context, lost <-chan struct{}) error {
 	c := control.DefaultConfig()
 	c.Broker, c.Log, c.Version, c.Leader, c.Logger = s.config.Broker, s.log, s.config.Version, s.config.ID, s.config.Logger
-	c.Decide.KeepRuns, c.Decide.KeepFor = s.config.KeepRuns, s.config.KeepFor
+	c.Decide.KeepRuns, c.Decide.KeepFor, c.Decide.Backoff = s.config.KeepRuns, s.config.KeepFor, s.config.Backoff
 	c.Timeout, c.DataPlane, c.OnCommand = s.config.Timeout, s.config.DataPlane, s.metrics.Applied
 	if t := s.config.Tracing; t != nil {
 		c.OnCommitted = func(r *cluster.Run, m wire.Report, came time.Time) {

@@ -29,7 +29,7 @@ func worker(w control.WorkerStatus) api.Worker {
 		Activity: string(w.Activity), Step: w.Step, Compute: w.Times.Compute, Wait: w.Times.Wait, Send: w.Times.Send,
 		Left: w.Times.Left, Behind: w.Times.Behind, Add: w.Times.Add, Under: w.Times.Exchange, Exposed: w.Times.Exposed,
 		Hidden: w.Times.Hidden(),
-		Idle:   w.Idle, Joined: w.Joined, Heard: w.Heard.UTC(),
+		Idle:   w.Idle, Memory: w.Memory, Relayed: w.Relayed, Joined: w.Joined, Heard: w.Heard.UTC(),
 	}
 	if v.Lanes == nil {
 		v.Lanes = []int{}
@@ -50,6 +50,7 @@ func run(st control.Status, r *cluster.Run, workers []api.Worker) api.Run {
 		MinWorkers: r.MinWorkers, MaxWorkers: r.MaxWorkers, Submitted: r.Submitted, Since: r.Since, Committed: r.Committed, Step: r.Position,
 		Total: r.Spec.Steps, Submitter: r.Submitter, Checkpoints: append([]int{}, r.Checkpoints...), Weights: r.Weights, Workers: []api.Worker{},
 	}
+	v.SharedMemory, v.LaneMemory = r.Need.Shared, r.Need.Lane
 	if r.Plan != nil {
 		v.Generation = r.Plan.Generation
 	}
@@ -83,7 +84,9 @@ func run(st control.Status, r *cluster.Run, workers []api.Worker) api.Run {
 				}
 			}
 		}
-		v.Slow = slow(v.Workers)
+		if st.Reports[r.Run] != nil { // else the workers' times are those of another generation
+			v.Slow = slow(v.Workers)
+		}
 	}
 	if v.Look = st.Look(r, time.Now()); r.Looking() && len(v.Look.Workers) > 0 {
 		v.Phase, v.Reason = cluster.Running, r.Looks()

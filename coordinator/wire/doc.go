@@ -9,6 +9,7 @@
 //	Register        ->                 asks to take part
 //	                <-  Registered     and how often to send heartbeats; or Refused
 //	Heartbeat       ->                 every interval, as a request: Ack or Refused comes back
+//	                <-  Probe          in an Ack: can you reach these workers? A later Heartbeat has the answer, Probed
 //	                <-  Plan           pushed: the worker's part of a generation; it ends that of an earlier one
 //	Began           ->                 acknowledged; who has its state from elsewhere, and rank 0
 //	Report          ->                 rank 0, after each committed step; not acknowledged

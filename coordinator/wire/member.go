@@ -32,6 +32,9 @@ type Register struct {
 	JobKeys string `json:"job_keys,omitempty"` // those of job.Added that the worker's build knows, with spaces between them
 
 	FallbackKernel string `json:"fallback_kernel,omitempty"` // class that it can switch to for a run; "": none
+
+	Memory int64 `json:"memory,omitempty"` // bytes that it may use; 0: unknown
+	Probes bool  `json:"probes,omitempty"` // its build answers a Probe, and knows Mesh.Relayed
 }
 
 func (Register) kind() string { return "register" }
@@ -47,6 +50,7 @@ func (m Register) validate() error {
 		checkRange("numerics", m.Numerics, 0, 1<<20),
 		checkRange("threads", m.Threads, 1, 1<<16),
 		checkRange("pid", m.PID, 0, math.MaxInt32),
+		Need{Shared: m.Memory}.validate(),
 		m.checkRing(),
 	)
 }
@@ -101,10 +105,15 @@ func (m *Refused) Error() string { return "the coordinator refused: " + m.Reason
 type Ack struct {
 	// Idle answers a heartbeat with the reason why the worker is idle; "": it is not, or that is not news, or the coordinator does not say.
 	Idle string `json:"idle,omitempty"`
+	// Probe answers a heartbeat with the peers that the worker shall try to reach; nil: none.
+	Probe *Probe `json:"probe,omitempty"`
 }
 
-func (Ack) kind() string      { return "ack" }
-func (m Ack) validate() error { return checkText("idle", m.Idle, maxReason) }
+func (Ack) kind() string { return "ack" }
+
+func (m Ack) validate() error {
+	return errors.Join(checkText("idle", m.Idle, maxReason), m.Probe.validate())
+}
 
 // Activity is what a worker does.
 type Activity string
@@ -137,6 +146,8 @@ type Heartbeat struct {
 	Looking Looking `json:"looking,omitzero"`
 	// Outage says which storage of the worker's run does not answer it; "": all do, or the worker does not say.
 	Outage string `json:"outage,omitempty"`
+	// Probed answers the newest Probe, for as long as that is repeated.
+	Probed *Probed `json:"probed,omitempty"`
 }
 
 // ConnectionName names a connection to a broker, by the broker's id and the number that this has given it.
@@ -160,7 +171,7 @@ func (m Heartbeat) validate() error {
 		err = errors.Join(err, CheckName("gone", id))
 	}
 	return errors.Join(err, checkWorker(m.Worker, m.Session), checkStep("step", m.Step), m.Times.validate(), m.Total.validate(), checkStep("timed", m.Timed),
-		checkText("connection", m.Connection, 128), m.Looking.validate(), checkText("outage", m.Outage, maxReason))
+		checkText("connection", m.Connection, 128), m.Looking.validate(), checkText("outage", m.Outage, maxReason), m.Probed.validate())
 }
 
 // Times says where a worker's time in steps went, in seconds. The parts overlap: sums continue while lanes compute.
@@ -189,6 +200,15 @@ func (t Times) Plus(u Times) Times {
 	a := t.parts()
 	for i, v := range u.parts() {
 		*a[i] += *v
+	}
+	return t
+}
+
+// Minus is what is left without u.
+func (t Times) Minus(u Times) Times {
+	a := t.parts()
+	for i, v := range u.parts() {
+		*a[i] -= *v
 	}
 	return t
 }

@@ -51,6 +51,9 @@ type Mesh struct {
 	Authority   []byte     `json:"authority"`   // certificate of who has issued the others, DER; in a local one nil
 	Certificate []byte     `json:"certificate"` // of the worker, for its name and the key that it has registered; DER; in a local one nil
 	Password    string     `json:"password"`    // which a worker asks of the others
+
+	// Relayed are the ranks whose traffic goes through the broker, by Plan.Ring. Their own plans have no Mesh.
+	Relayed []int `json:"relayed,omitempty"`
 }
 
 // MeshPeer is the server of a rank.
@@ -82,6 +85,9 @@ func (m *Mesh) validate(members int) error {
 		return fmt.Errorf("mesh: %d addresses of %d members", n, members)
 	}
 	var errs []error
+	for _, rank := range m.Relayed {
+		errs = append(errs, checkRange("a relayed rank", rank, 0, members-1))
+	}
 	for rank, p := range m.Peers {
 		if err := hostport.Check(p.Address); err != nil {
 			errs = append(errs, fmt.Errorf("rank %d: %w", rank, err))

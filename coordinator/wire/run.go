@@ -148,13 +148,15 @@ type Began struct {
 	Generation uint64 `json:"generation"`
 	Step       int    `json:"step"` // committed
 	From       string `json:"from"` // where the state is from; "": the worker had it
+
+	Need Need `json:"need,omitzero"` // of the job
 }
 
 func (Began) kind() string { return "began" }
 
 func (m Began) validate() error {
 	return errors.Join(CheckName("worker", m.Worker), CheckName("run", m.Run), checkStep("step", m.Step),
-		checkText("from", m.From, 128))
+		checkText("from", m.From, 128), m.Need.validate())
 }
 
 // Noticed tells operators of something that a worker has met and recovers from, such as a storage that fails.
@@ -304,6 +306,8 @@ type Ended struct {
 	Step          int     `json:"step"`           // committed steps
 	Error         string  `json:"error"`          // of a failure
 	WeightsSHA256 string  `json:"weights_sha256"` // hex, of the weights after Step; "" after a failure
+
+	Need Need `json:"need,omitzero"` // of the job. A worker whose lanes do not fit into its memory ends as Interrupted
 }
 
 func (Ended) kind() string { return "ended" }
@@ -324,7 +328,7 @@ func (m Ended) validate() error {
 	}
 	return errors.Join(
 		err, CheckName("worker", m.Worker), CheckName("run", m.Run), checkStep("step", m.Step),
-		checkText("error", m.Error, maxReason), checkText("weights_sha256", m.WeightsSHA256, 128),
+		checkText("error", m.Error, maxReason), checkText("weights_sha256", m.WeightsSHA256, 128), m.Need.validate(),
 	)
 }
 

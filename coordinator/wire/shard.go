@@ -62,6 +62,8 @@ type Looking struct {
 	Turn     uint64 `json:"turn"`
 	Images   int    `json:"images"`   // of all shards; 0: not known yet
 	Computed int    `json:"computed"` // images of this shard that were neither stored nor cached
+
+	Outage string `json:"-"` // why the worker cannot store them now; it travels as Heartbeat.Outage
 }
 
 func (m Looking) validate() error {

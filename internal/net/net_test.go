@@ -50,7 +50,7 @@ var consumers = map[string]func(g *graph.Graph) error{
 		return nil
 	},
 	"be trained": func(g *graph.Graph) error {
-		_, err := train.Bytes(g, 2, []graph.Output{graph.Logits})
+		_, err := train.Bytes(g, train.Config{Batch: 2, Outputs: []graph.Output{graph.Logits}})
 		return err
 	},
 	"be exported to ONNX": func(g *graph.Graph) error {

@@ -150,7 +150,7 @@ func (a *agent) register(ctx context.Context) error {
 	m := wire.Register{
 		Worker: a.config.ID, Session: a.session, Host: host, PID: os.Getpid(),
 		Threads: a.config.Threads, Build: a.config.Version, Kernel: a.config.Kernel, FallbackKernel: a.config.FallbackKernel,
-		Numerics: version.Numerics(), JobKeys: strings.Join(job.Added(), " "),
+		Numerics: version.Numerics(), JobKeys: strings.Join(job.Added(), " "), Memory: a.config.Memory, Probes: true,
 	}
 	m.RingAddress, m.RingKey = a.ringServer()
 	r, err := request[wire.Registered](ctx, a.nc, wire.WorkerSubject(a.config.ID, a.session), m, time.Second/2)

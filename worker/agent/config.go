@@ -37,6 +37,8 @@ type Config struct {
 
 	FallbackKernel string // class that the trainer switches to when an order names it; "": none
 
+	Memory int64 // bytes that the trainer may use; 0: unknown
+
 	own *ownServer // while Run runs
 }
 
@@ -54,6 +56,9 @@ func (c Config) Validate() error {
 	errs = append(errs, c.checkRing())
 	if c.Threads < 1 {
 		errs = append(errs, fmt.Errorf("threads is %d; it must be at least 1", c.Threads))
+	}
+	if c.Memory < 0 {
+		errs = append(errs, fmt.Errorf("memory is %d bytes; it must not be negative", c.Memory))
 	}
 	for _, x := range []struct {
 		name  string

@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -64,6 +65,8 @@ func (a *agent) heartbeats(ctx context.Context, answers <-chan *nats.Msg) {
 	defer ticker.Stop()
 	alone, last := absence{timeout: a.timeout, patience: a.config.Patience}, time.Now()
 	idle := ""
+	var probes prober
+	defer probes.stop()
 	for {
 		select {
 		case <-ctx.Done():
@@ -77,6 +80,7 @@ func (a *agent) heartbeats(ctx context.Context, answers <-chan *nats.Msg) {
 			}
 			if err == nil {
 				a.answered()
+				probes.follow(ctx, a, ack.Probe)
 				if alone.end() {
 					a.logger.Info("the coordinator answers again")
 				}
@@ -101,10 +105,12 @@ func (a *agent) sendHeartbeat() error {
 	a.mu.Lock()
 	m := a.beat
 	a.mu.Unlock()
+	outage := m.Looking.Outage
 	if o := a.config.Observer; o != nil {
-		if text := o.Outage(); text != "" {
-			m.Outage = wire.Clip(text)
-		}
+		outage = cmp.Or(o.Outage(), outage)
+	}
+	if outage != "" {
+		m.Outage = wire.Clip(outage)
 	}
 	if client, err := a.nc.GetClientID(); err == nil { // else there is no connection
 		m.Connection = wire.ConnectionName(a.nc.ConnectedServerId(), client)

@@ -26,13 +26,15 @@ type part struct {
 
 	ring      *allreduce.Ring
 	closeRing func()
+	need      func() wire.Need
+	trained   bool           // the trainer was called
 	notices   sync.WaitGroup // of checkpoints and beginnings
 }
 
 var _ Session = (*part)(nil)
 
 func newPart(ctx context.Context, a *agent, m wire.Plan) *part {
-	p := &part{agent: a, plan: m, closeRing: func() {}}
+	p := &part{agent: a, plan: m, closeRing: func() {}, need: func() wire.Need { return wire.Need{} }}
 	p.over, p.endOver = context.WithCancel(ctx)
 	p.ctx, p.cancel = context.WithCancelCause(p.over)
 	return p
@@ -48,7 +50,13 @@ func (p *part) abandon(reason string) {
 // report: not when the coordinator, or the process, has ended the part.
 func (p *part) execute(t Trainer) (end wire.Ended, ok bool) {
 	end = wire.Ended{Worker: p.agent.config.ID, Run: p.plan.Run, Generation: p.plan.Generation}
+	if s, ok := t.(Sizer); ok {
+		p.need = s.Need
+	}
 	out, err := p.train(t)
+	if p.trained {
+		end.Need = p.need()
+	}
 	if err == nil {
 		p.awaitNotices()
 		switch out.Kind {
@@ -131,6 +139,7 @@ func (p *part) train(t Trainer) (Outcome, error) {
 	lanes := m.Members[m.Rank].Lanes
 	p.agent.logger.Info("training", "job", m.Run, "generation", m.Generation, "rank", m.Rank, "lanes", lanes,
 		"data_plane", dataPlane(m))
+	p.trained = true
 	return t.Train(p.ctx, Assignment{Plan: m, Lanes: lanes, Size: len(m.Members)}, p)
 }
 
@@ -190,7 +199,7 @@ func (p *part) Requested() Request { return Request(p.requested.Load()) }
 // Began implements Session.
 func (p *part) Began(step int, from string) {
 	p.report("where a generation begins", wire.Began{
-		Worker: p.agent.config.ID, Run: p.plan.Run, Generation: p.plan.Generation, Step: step, From: from,
+		Worker: p.agent.config.ID, Run: p.plan.Run, Generation: p.plan.Generation, Step: step, From: from, Need: p.need(),
 	})
 }
 

@@ -135,11 +135,17 @@ func (a *agent) link(ctx context.Context, m wire.Plan) (l allreduce.Link, closeL
 	for _, p := range m.Mesh.Peers {
 		c.Peers = append(c.Peers, meshlink.Peer{Address: p.Address, Name: p.Name})
 	}
+	closeRelay := func() error { return nil }
+	if c.Relayed = m.Mesh.Relayed; len(c.Relayed) > 0 {
+		if c.Relay, closeRelay, err = a.brokerLink(ctx, m); err != nil {
+			return nil, nil, err
+		}
+	}
 	mesh, err := meshlink.New(ctx, a.config.own.Server, c)
 	if err != nil {
-		return nil, nil, err
+		return nil, nil, errors.Join(err, closeRelay())
 	}
-	return mesh, mesh.Close, nil
+	return mesh, func() error { return errors.Join(mesh.Close(), closeRelay()) }, nil
 }
 
 // brokerLink is the way through the broker: by a connection of the ring's own, if the plan has a user for it.

@@ -24,6 +24,12 @@ type Preparer interface {
 	Prepare(m wire.Prepare, done func(error))
 }
 
+// Sizer is a Trainer that knows how much memory a job needs. If a part's lanes do not fit into Config.Memory, its Train returns ErrInterrupted.
+type Sizer interface {
+	// Need is that of the job which Train has opened last; zero: it has opened none. It is called by Train's goroutine.
+	Need() wire.Need
+}
+
 // Request is what the coordinator has asked for.
 type Request int32
 

@@ -47,6 +47,9 @@ type Trainer struct {
 
 	BestKernel string // the class that it returns to after a run that needs another; "": it never switches
 
+	Memory int64 // bytes that it may use; 0: no lanes are refused
+
+	need       wire.Need    // of the run that Train has opened last
 	computing  sync.RWMutex // shared by the methods; exclusive while the kernels are switched
 	opening    *opening     // of the run that was worked on last; nil: none
 	extraction *extraction  // of the agent's goroutine for extraction; nil: none
@@ -62,6 +65,7 @@ var (
 	_ agent.Looker   = (*Trainer)(nil)
 	_ agent.Trainer  = (*Trainer)(nil)
 	_ agent.Preparer = (*Trainer)(nil)
+	_ agent.Sizer    = (*Trainer)(nil)
 )
 
 // Train does a worker's part of a generation, from where the workers of it stand.
@@ -75,6 +79,7 @@ func (t *Trainer) Train(ctx context.Context, a agent.Assignment, s agent.Session
 }
 
 func (t *Trainer) train(ctx context.Context, a agent.Assignment, s agent.Session) (agent.Outcome, error) {
+	t.need = wire.Need{}
 	release, err := t.useKernel(ctx, a.Kernel)
 	if err != nil {
 		return agent.Outcome{}, err
@@ -82,6 +87,10 @@ func (t *Trainer) train(ctx context.Context, a agent.Assignment, s agent.Session
 	defer release()
 	r, err := t.open(ctx, a)
 	if err != nil {
+		return agent.Outcome{}, err
+	}
+	t.need = r.need
+	if err := t.checkMemory(len(a.Lanes)); err != nil {
 		return agent.Outcome{}, err
 	}
 	outcome, err := r.trainer.Run(ctx, r.part(a, s))
@@ -200,18 +209,22 @@ func finish(ctx context.Context, notice func(string), run storage.Bucket, j *set
 	return out, nil
 }
 
-// retry does something again for a while, as long as its error is one that may pass.
+// retry does something again for a while, as long as its error is one that may pass. A full disk is waited for as in persist.
 func retry(ctx context.Context, within time.Duration, passes func(error) bool, logger *slog.Logger, failure string, do func() error) error {
-	until := time.Now().Add(within)
-	for pause := firstPause; ; pause = min(2*pause, mostPause) {
+	began := time.Now()
+	for pause := firstPause; ; {
 		err := do()
-		if err == nil || !passes(err) || time.Now().Add(pause).After(until) {
+		if system.DiskFull(err) {
+			within = min(within, fullWait)
+		}
+		if err == nil || !passes(err) || time.Since(began)+pause > within {
 			return err
 		}
 		logger.Warn(failure+"; trying again", "in", pause, "err", err)
 		if ended := sleep.For(ctx, pause); ended != nil {
 			return errors.Join(err, ended)
 		}
+		pause = nextPause(pause, err)
 	}
 }
 

@@ -34,14 +34,34 @@ func (t *Trainer) Look(ctx context.Context, m wire.LookAt, progress func(wire.Lo
 	passes := func(err error) bool {
 		return errors.Is(err, storage.ErrUnavailable) || errors.Is(err, student.ErrUnstored)
 	}
+	outage := ""
+	report := func(p wire.Looking) {
+		p.Outage = outage
+		progress(p)
+	}
+	again := func() error {
+		outage = refusal(err)
+		report(out.Looking)
+		err = t.tryExtract(ctx, m, &out, report)
+		return err
+	}
 	for before := -1; passes(err) && ctx.Err() == nil && out.Computed > before; { // a shard may take longer than a store is waited for
 		before = out.Computed
-		err = retry(ctx, storeTime, passes, t.Logger.With("job", m.Run), "a store failed", func() error { return t.tryExtract(ctx, m, &out, progress) })
+		err = retry(ctx, storeTime, passes, t.Logger.With("job", m.Run), "a store failed", again)
 	}
+	progress(out.Looking)
 	if err == nil {
 		t.Logger.Info("looked", "job", m.Run, "shard", m.Shard, "computed", out.Computed)
 	}
 	return out, err
+}
+
+// refusal tells operators why a shard is held up.
+func refusal(err error) string {
+	if system.DiskFull(err) {
+		return fmt.Sprintf("the storage's disk is full; free some space within %s, or the run fails: %v", fullWait, err)
+	}
+	return "the storage fails: " + err.Error()
 }
 
 // tryExtract does what is left of an order, and adds that to out.

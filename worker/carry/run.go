@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"pupil/coordinator/job"
+	"pupil/coordinator/wire"
 	"pupil/internal/base/version"
 	"pupil/internal/kernel"
 	"pupil/internal/tracing"
@@ -100,6 +101,7 @@ type run struct {
 	logger   *slog.Logger
 	noted    bool // the job's notes were reported
 
+	need      wire.Need
 	evaluates bool // the workers end the run with its evaluation and summary
 }
 
@@ -161,6 +163,9 @@ func (t *Trainer) openRun(ctx context.Context, a agent.Assignment) (*run, error)
 	}
 	scenes, err := j.Composer(ctx, answers)
 	if err != nil {
+		return nil, err
+	}
+	if r.need, err = need(j, teacher != nil, len(answers)+len(features)); err != nil {
 		return nil, err
 	}
 	if scenes != nil { // they bring the answers along
@@ -249,7 +254,7 @@ func (t *Trainer) prepareRun(ctx context.Context, a agent.Assignment, lanes int)
 	if err != nil {
 		return nil, err
 	}
-	if err := r.trainer.Prepare(ctx, lanes); err != nil {
+	if err := r.trainer.Prepare(ctx, r.need.Lanes(t.Memory, lanes)); err != nil {
 		r.close(t.Logger)
 		return nil, err
 	}

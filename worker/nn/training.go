@@ -53,7 +53,7 @@ func (n *Network) NewTraining(s *State, c TrainingConfig) (*Training, error) {
 
 // TrainingBytes is Bytes of a Training for a batch whose criterion sees some outputs. It plans the memory without taking it.
 func (n *Network) TrainingBytes(batch int, outputs []Output) (int64, error) {
-	return train.Bytes(n.graph, batch, inner(outputs))
+	return train.Bytes(n.graph, train.Config{Batch: batch, Outputs: inner(outputs)})
 }
 
 // Run computes loss, gradients and batch statistics of images [batch, height, width, channels]. After an error, which is the criterion's own where

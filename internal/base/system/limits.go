@@ -25,6 +25,18 @@ func cores(root fs.FS, most int) int {
 	return most
 }
 
+// UsableMemory is Memory, or on Linux the process's own limit on its data (ulimit -d) if that is less.
+func UsableMemory() int64 { return usable(os.DirFS("/"), Memory()) }
+
+func usable(root fs.FS, bytes int64) int64 {
+	_, line, _ := strings.Cut(read(root, "proc/self", "limits"), "Max data size")
+	var limit int64
+	if _, err := fmt.Sscan(line, &limit); err == nil && limit > 0 && (bytes == 0 || limit < bytes) { // else it is "unlimited"
+		return limit
+	}
+	return bytes
+}
+
 func memory(root fs.FS) (bytes int64) {
 	if _, err := fmt.Sscanf(read(root, "proc", "meminfo"), "MemTotal: %d kB", &bytes); err != nil {
 		return 0

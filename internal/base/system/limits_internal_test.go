@@ -37,3 +37,12 @@ func TestLimits(t *testing.T) {
 		t.Errorf("without Linux's files: %d cores and %d bytes", n, bytes)
 	}
 }
+
+func TestUsableMemory(t *testing.T) {
+	for soft, want := range map[string]int64{"unlimited": 1e9, "307200000": 307200000, "9000000000": 1e9} {
+		limits := "Max file size             1000                 1000                 bytes\nMax data size             " + soft + "            unlimited            bytes\n"
+		if got := usable(fstest.MapFS{"proc/self/limits": {Data: []byte(limits)}}, 1e9); got != want {
+			t.Errorf("with a limit of %s: %d bytes, want %d", soft, got, want)
+		}
+	}
+}

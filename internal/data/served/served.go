@@ -12,6 +12,7 @@ import (
 	"encoding/base64"
 	"errors"
 	"net/http"
+	"syscall"
 	"time"
 
 	"pupil/storage"
@@ -61,6 +62,8 @@ var statuses = []struct {
 	{ErrTooLarge, http.StatusRequestEntityTooLarge, "invalid"},
 	{ErrDenied, http.StatusForbidden, "forbidden"},
 	{ErrDenied, http.StatusUnauthorized, "unauthorized"},
+	{syscall.ENOSPC, http.StatusInsufficientStorage, "internal"},
+	{syscall.EDQUOT, http.StatusInsufficientStorage, "internal"},
 	{storage.ErrUnavailable, http.StatusBadGateway, "internal"},
 	{storage.ErrUnavailable, http.StatusServiceUnavailable, "no_leader"},
 	{storage.ErrUnavailable, http.StatusGatewayTimeout, "internal"},

@@ -9,9 +9,11 @@ import (
 	"net/http/httptest"
 	"strings"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 
+	"pupil/internal/base/system"
 	"pupil/internal/data/served"
 	"pupil/storage"
 	"pupil/storage/mem"
@@ -90,6 +92,21 @@ func TestCutOffObjectIsNoShortOne(t *testing.T) {
 		panic(http.ErrAbortHandler)
 	})
 	if _, err := storage.ReadAll(t.Context(), client.Bucket("/files"), "k", 1<<30); !errors.Is(err, storage.ErrUnavailable) {
+		t.Errorf("error %v", err)
+	}
+}
+
+// fullDisk is a bucket without room.
+type fullDisk struct{ storage.Bucket }
+
+func (fullDisk) Put(context.Context, string, io.Reader, int64) error { return syscall.ENOSPC }
+
+// Workers wait for a full disk in another way than for an outage, so they must recognise the coordinator's.
+func TestFullDiskIsRecognised(t *testing.T) {
+	mux := http.NewServeMux()
+	mux.Handle("/files/{key...}", served.Server{Bucket: fullDisk{mem.New()}, MaxUpload: 1 << 30})
+	client, _ := serve(t, func(w http.ResponseWriter, r *http.Request, _ http.Handler) { mux.ServeHTTP(w, r) })
+	if err := storage.WriteAll(t.Context(), client.Bucket("/files"), "k", []byte("data")); !system.DiskFull(err) {
 		t.Errorf("error %v", err)
 	}
 }

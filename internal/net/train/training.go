@@ -63,12 +63,12 @@ func New(n *graph.Graph, s *graph.State, c Config) (*Training, error) {
 	return build(n, s, c)
 }
 
-// Bytes is that of a Training for a batch whose criterion sees some outputs. It plans the memory without taking it.
-func Bytes(n *graph.Graph, batch int, outputs []graph.Output) (int64, error) {
-	if err := checkOutputs(n, outputs); err != nil {
+// Bytes is that of a Training with a configuration's batch, outputs and freezing. It plans the memory without taking it.
+func Bytes(n *graph.Graph, c Config) (int64, error) {
+	if err := checkOutputs(n, c.Outputs); err != nil {
 		return 0, err
 	}
-	t, err := build(n, nil, Config{Batch: batch, Outputs: outputs})
+	t, err := build(n, nil, c)
 	if err != nil {
 		return 0, err
 	}

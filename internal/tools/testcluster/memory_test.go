@@ -3,6 +3,7 @@
 package testcluster_test
 
 import (
+	"bytes"
 	"fmt"
 	"image"
 	"path/filepath"
@@ -10,12 +11,14 @@ import (
 	"syscall"
 	"testing"
 
+	"pupil/coordinator/api"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
 	"pupil/worker/inspect"
 )
 
-// TestMemoryIsAsInspected: what worker inspect says that a worker needs, it needs up to a fifth: for steps, checkpoints and the student.
+// TestMemoryIsAsInspected: what worker inspect says that a worker needs, it needs up to a fifth: for steps, checkpoints and the student. A run's own
+// figure is a lower bound, by which a worker refuses it.
 func TestMemoryIsAsInspected(t *testing.T) {
 	c := testcluster.StartCluster(t, 1)
 	for i := range 24 {
@@ -47,7 +50,7 @@ func TestMemoryIsAsInspected(t *testing.T) {
 		var said []inspect.Report
 		testfile.JSON(t, in(t, b, c.Folder, "worker", "inspect", job, "--json"), &said)
 		w := c.StartWorker(network.name, "--threads", "2")
-		if out, messages, code := c.Do("submit", job, "--storage", filepath.Join(c.Folder, "run-"+network.name), "--wait"); code != 0 {
+		if out, messages, code := c.Do("submit", job, "--run", fmt.Sprint("memory", i), "--storage", filepath.Join(c.Folder, "run-"+network.name), "--wait"); code != 0 {
 			t.Fatalf("%s: %s%s%s", network.name, out, messages, w.Text())
 		}
 		took := mostMemory(t, w.Cmd.Process.Pid)
@@ -60,7 +63,15 @@ func TestMemoryIsAsInspected(t *testing.T) {
 		if ratio < 0.8 || ratio > 1.2 {
 			t.Errorf("%s takes %d MB, and worker inspect says %d MB", network.name, took>>20, said[0].Peak.Lanes>>20)
 		}
+		var run api.Run
+		c.JSON(&run, "status", fmt.Sprint("memory", i))
+		if need := run.SharedMemory + int64(network.lanes)*run.LaneMemory; need > took || need < took/2 {
+			t.Errorf("%s takes %d MB, and its run says that it needs at least %d MB", network.name, took>>20, need>>20)
+		}
 	}
+	c.StartWorker("small", "--memory", "100MB")
+	c.JSON(new(api.Run), "submit", filepath.Join(c.Folder, "resnet18.yaml"), "--run", "large")
+	c.Watch(func(line []byte) bool { return bytes.Contains(line, []byte("the largest worker, small, has 100 MB")) })
 }
 
 // mostMemory is what a process has held at most, in bytes. Its resource usage would not do: that begins with the memory of the process that started it.
