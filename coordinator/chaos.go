@@ -63,6 +63,11 @@ func chaosCommand() *cobra.Command {
 			"           connection, a truncated upload, or no response\n" +
 			"  corrupt  change one byte of the newest checkpoint, if an older one is intact\n" +
 			"  part     partition the network into two halves (requires --netns)\n\n" +
+			"Grey faults leave a worker joined, but of little use. Random ones last five times as long as the others:\n\n" +
+			"  block     let no other worker connect to a worker, as behind NAT\n" +
+			"  throttle  give a worker a twentieth of its processor time\n" +
+			"  flap      let a worker sleep until it is lost, wake for two seconds, and so on\n" +
+			"  starve    restart a worker with 200 MB of memory, and again whenever it dies\n\n" +
 			"With --netns, each process runs in its own network namespace. This requires root, ip, tc and nft. The faults cut,\n" +
 			"slow and lose then drop and delay real packets, and also affect coordinators and the broker.\n\n" +
 			"A schedule file looks like this:\n\n" +

@@ -29,6 +29,7 @@ type Injected struct {
 
 	fault Fault
 	at    time.Time
+	last  bool // it left no worker with the newest state untouched
 }
 
 // injector makes the faults of a schedule.
@@ -79,7 +80,7 @@ func (in *injector) try(ctx context.Context, f Fault, until time.Time) Injected 
 	for {
 		i := Injected{Fault: string(f.Do), Lasts: float64(f.For.Milliseconds()), fault: f, at: time.Now()}
 		whom, err := in.inject(ctx, f)
-		i.Whom = whom
+		i.Whom, i.last = whom, err == nil && strings.HasPrefix(f.Whom, "worker") && in.noHolderLeft()
 		if err == nil {
 			return i
 		}
@@ -195,14 +196,14 @@ func (in *injector) injectProcess(ctx context.Context, p *process, f Fault) erro
 // hit does a fault's beginning to a process.
 func hit(p *process, k Kind) error {
 	switch k {
-	case Kill:
+	case Kill, Starve:
 		p.kill()
-	case Stop:
+	case Stop, Throttle, Flap:
 		p.signal(syscall.SIGSTOP)
 	case Leave:
 		p.signal(syscall.SIGTERM)
 	default:
-		return p.link.set(condition{cut: k == Cut, slow: k == Slow, lose: k == Lose})
+		return p.link.set(condition{cut: k == Cut, slow: k == Slow, lose: k == Lose, block: k == Block})
 	}
 	return nil
 }
@@ -295,19 +296,20 @@ const grace = time.Minute
 
 // restore ends a worker's fault.
 func (in *injector) restore(ctx context.Context, w *slot, f Fault) {
-	_ = sleep.For(ctx, f.For)
+	in.endure(ctx, w, f)
 	switch f.Do {
-	case Kill:
+	case Kill, Starve:
+		w.kill()
 		in.restart(w.process)
 	case Leave:
 		if !w.leave(grace) {
 			in.report(fmt.Sprintf("%s did not leave within %s", w.name, grace))
 		}
 		in.restart(w.process)
-	case Stop:
+	case Stop, Throttle, Flap:
 		w.signal(syscall.SIGCONT)
 		in.again(ctx, w)
-	case Cut, Slow, Lose:
+	case Cut, Slow, Lose, Block:
 		in.reportRestore(w.link.set(condition{}))
 		in.again(ctx, w)
 	}
@@ -328,8 +330,7 @@ func (in *injector) again(ctx context.Context, w *slot) {
 	}
 }
 
-// choose takes workers that live and are not struck already. One stays untouched by random faults, so that the state is
-// somewhere.
+// choose takes workers that live and are not struck already. One that has the newest state stays untouched by random faults.
 func (in *injector) choose(whom string) []*slot {
 	in.mu.Lock()
 	defer in.mu.Unlock()
@@ -343,6 +344,9 @@ func (in *injector) choose(whom string) []*slot {
 		if len(able) < 2 {
 			return nil
 		}
+		if holders := slices.DeleteFunc(slices.Clone(able), func(w *slot) bool { return !in.site.holds(w.name) }); len(holders) == 1 {
+			able = slices.DeleteFunc(able, func(w *slot) bool { return w == holders[0] })
+		}
 		k := in.random.IntN(len(able))
 		able = able[k : k+1]
 	}
@@ -350,6 +354,13 @@ func (in *injector) choose(whom string) []*slot {
 		w.busy = true
 	}
 	return able
+}
+
+// noHolderLeft says whether all workers with the newest state are struck. Others may live, and be set aside.
+func (in *injector) noHolderLeft() bool {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	return in.site.holders.Load() != nil && !slices.ContainsFunc(in.site.workers, func(w *slot) bool { return !w.busy && in.site.holds(w.name) })
 }
 
 // join adds a worker, for a while or for good.

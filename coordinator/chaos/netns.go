@@ -145,6 +145,9 @@ func (h *host) rules() string {
 		if h.now.cut {
 			b.WriteString("  drop\n")
 		}
+		if h.now.block && x.hook == "input" {
+			fmt.Fprintf(&b, "  tcp dport %d drop\n", firstPort)
+		}
 		if len(h.partitioned) > 0 {
 			fmt.Fprintf(&b, "  ip %s { %s } drop\n", x.address, strings.Join(h.partitioned, ", "))
 		}

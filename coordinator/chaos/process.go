@@ -21,9 +21,10 @@ type process struct {
 	link         link   // what faults of links strike; nil: nothing
 	parent       *parent
 
-	mu   sync.Mutex
-	cmd  *exec.Cmd
-	done chan struct{} // closed when cmd has ended
+	mu     sync.Mutex
+	memory int // kilobytes of data that it may have when it is next started; 0: any
+	cmd    *exec.Cmd
+	done   chan struct{} // closed when cmd has ended
 }
 
 // start starts the process, which must not run.
@@ -35,6 +36,9 @@ func (p *process) start() error {
 		return fmt.Errorf("log of %s: %w", p.name, err)
 	}
 	argv := append([]string{p.binary}, p.args...)
+	if p.memory > 0 {
+		argv = append([]string{"sh", "-c", fmt.Sprintf(`ulimit -d %d && exec "$@"`, p.memory), "sh"}, argv...)
+	}
 	if p.host != nil {
 		argv = p.host.Command(argv)
 	}
@@ -52,6 +56,13 @@ func (p *process) start() error {
 		close(done)
 	}()
 	return nil
+}
+
+// limit sets the memory of the process's next starts, in kilobytes; 0: any.
+func (p *process) limit(memory int) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.memory = memory
 }
 
 // running says whether the process lives.

@@ -26,6 +26,8 @@ type condition struct {
 	cut  bool // nothing passes
 	slow bool // slowRate at most
 	lose bool // lossShare is lost
+
+	block bool // nothing passes to a worker's own server
 }
 
 // link is a process's way to the others.
@@ -185,7 +187,7 @@ func (g *gate) Write(b []byte) (int, error) {
 func (p *proxy) pass(ctx context.Context) error {
 	for {
 		c, changed := p.condition()
-		if !c.cut {
+		if !c.cut && (!c.block || !p.raw) {
 			return nil
 		}
 		select {

@@ -158,7 +158,7 @@ func (r *Report) recover(commits []commit) {
 			continue
 		}
 		r.Faults++
-		r.AllWorkersGone = r.AllWorkersGone || f.fault.mayTakeAllWorkers()
+		r.AllWorkersGone = r.AllWorkersGone || f.fault.mayTakeAllWorkers() || f.last
 		if f.Failover > 0 {
 			failovers = append(failovers, f.Failover)
 		}

@@ -347,6 +347,9 @@ func (s *site) awaitEnd(ctx context.Context, p *progress) error {
 				continue
 			}
 			p.total.Store(int64(r.Total))
+			if r.StepSeconds > 0 && len(r.Workers) > 0 {
+				s.holders.Store(&r.Workers)
+			}
 			if r.Phase.Over() {
 				return errOver
 			}

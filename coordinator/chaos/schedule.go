@@ -34,11 +34,17 @@ const (
 	Full    Kind = "full"    // the runs' bucket has no room left for For
 	Fail    Kind = "fail"    // writes to the runs' bucket fail for For
 	Corrupt Kind = "corrupt" // a byte of the newest checkpoint is changed
+
+	// The grey faults, each of a worker and for For.
+	Block    Kind = "block"    // others cannot connect to it, while it can connect to them, as behind NAT
+	Throttle Kind = "throttle" // it gets a twentieth of its processor time
+	Flap     Kind = "flap"     // it sleeps until it is lost, wakes briefly, and so on
+	Starve   Kind = "starve"   // it is started again with little memory, and whenever it dies
 )
 
 // Kinds are all kinds.
 func Kinds() []Kind {
-	return []Kind{Kill, Stop, Leave, Join, Cut, Part, Slow, Lose, Full, Fail, Corrupt}
+	return []Kind{Kill, Stop, Leave, Join, Cut, Part, Slow, Lose, Full, Fail, Corrupt, Block, Throttle, Flap, Starve}
 }
 
 // The groups of processes that a fault may target besides single ones (worker-0, coordinator-1).
@@ -86,6 +92,11 @@ var targets = map[Kind][]string{
 	Full:    {runsBucket},
 	Fail:    {runsBucket},
 	Corrupt: {checkpoints},
+
+	Block:    {anyWorker, "worker-N"},
+	Throttle: {anyWorker, "worker-N"},
+	Flap:     {anyWorker, "worker-N"},
+	Starve:   {anyWorker, "worker-N"},
 }
 
 // onLink says whether a kind is one of links.
@@ -123,7 +134,7 @@ func (f Fault) validate() error {
 		return fmt.Errorf("%s cannot target %q; it can target %s", f.Do, f.Whom, quoted(allowed))
 	case f.At < 0 || f.For < 0:
 		return fmt.Errorf("at is %s and for is %s; neither may be negative", f.At, f.For)
-	case f.For == 0 && (f.Do == Stop || f.Do == Part || f.Do.onLink() || f.Do.onBucket()):
+	case f.For == 0 && (f.Do == Stop || f.Do == Part || f.Do.onLink() || f.Do.onBucket() || f.Do.grey()):
 		return fmt.Errorf("%s requires a duration in for", f.Do)
 	}
 	return nil
@@ -218,6 +229,10 @@ var candidates = []struct {
 	{Fault{Do: Slow, Whom: broker}, 1},
 	{Fault{Do: Lose, Whom: leader}, 1},
 	{Fault{Do: Lose, Whom: broker}, 1},
+	{Fault{Do: Block, Whom: anyWorker}, 1},
+	{Fault{Do: Throttle, Whom: anyWorker}, 1},
+	{Fault{Do: Flap, Whom: anyWorker}, 1},
+	{Fault{Do: Starve, Whom: anyWorker}, 1},
 }
 
 // purposeChaos keeps these random numbers apart from all others.
@@ -225,7 +240,7 @@ const purposeChaos = 0x63_68_61_6f_73
 
 // Random draws n faults, one every interval on average, of the kinds given; nil: of all. With netns also those that only
 // network namespaces can have; without, Part alone among the kinds gives no schedule. Each fault is over half an interval
-// later at the latest.
+// later at the latest, and a grey one two and a half intervals.
 func Random(seed uint64, n int, every time.Duration, kinds []Kind, netns bool) Schedule {
 	s := Schedule{Seed: seed}
 	r := random.New(purposeChaos, seed)
@@ -245,6 +260,9 @@ func Random(seed uint64, n int, every time.Duration, kinds []Kind, netns bool) S
 		f.At = (time.Duration(i)*every + time.Duration(r.Uniform(0, 0.5)*float64(every))).Round(time.Millisecond)
 		if f.Do != Corrupt {
 			f.For = time.Duration(r.Uniform(0.1, 0.5) * float64(every)).Round(time.Millisecond)
+		}
+		if f.Do.grey() {
+			f.For *= 5
 		}
 		s.Faults = append(s.Faults, f)
 	}

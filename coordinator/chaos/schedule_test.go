@@ -91,7 +91,11 @@ func TestRandom(t *testing.T) {
 		}
 		for i, f := range s.Faults {
 			seen[f.Do] = true
-			if low := time.Duration(i) * every; f.At < low || f.At+f.For > low+every {
+			within := every
+			if slices.Contains([]chaos.Kind{chaos.Block, chaos.Throttle, chaos.Flap, chaos.Starve}, f.Do) {
+				within = 3 * every
+			}
+			if low := time.Duration(i) * every; f.At < low || f.At+f.For > low+within {
 				t.Errorf("seed %d: fault %d, %s, is at %s", seed, i, f, f.At)
 			}
 		}

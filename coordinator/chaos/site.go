@@ -7,8 +7,10 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"pupil/coordinator/api"
@@ -38,7 +40,18 @@ type site struct {
 	token        string
 	client       *api.Client
 	parent       *parent // of all processes
+
+	holders atomic.Pointer[[]api.Worker] // that have made the newest step; nil: none was seen yet
 }
+
+// holds says whether a worker has made the newest step.
+func (s *site) holds(worker string) bool {
+	holders := s.holders.Load()
+	return holders != nil && slices.ContainsFunc(*holders, func(w api.Worker) bool { return w.ID == worker })
+}
+
+// backoff is that of the site's coordinators. It is short, or a schedule's many faults would soon have most workers set aside.
+const backoff = 250 * time.Millisecond
 
 // slot is a worker's place: its process, and on loopback the proxies that it reaches the brokers through, and others reach it.
 type slot struct {
@@ -198,6 +211,7 @@ func (s *site) startCoordinators(n int) error {
 			"serve", "--id", p.name, "--peers", strings.Join(peers, ","), "--raft", raft[i],
 			"--listen", strings.TrimPrefix(s.addresses[i], "http://"), "--data-plane", string(s.dataPlane),
 			"--token-file", s.file("token"), "--data", s.file(p.name), "--storage", s.file("runs"), "--worker-timeout", s.timeout.String(),
+			"--worker-backoff", backoff.String(),
 		}
 		switch {
 		case s.broker != nil:

@@ -90,8 +90,8 @@ faults:
 	}
 }
 
-// strikeStore strikes a run whose checkpoints are on an S3-compatible store, and the way to it. Then it strikes one in a folder,
-// which is compared with the same quiet run.
+// strikeStore strikes a run whose checkpoints are on an S3-compatible store, and the way to it. Then it gives one in a folder
+// grey faults, which is compared with the same quiet run.
 func strikeStore(t *testing.T, core string) {
 	server := teststore.Versity(t)
 	report := filepath.Join(t.TempDir(), "report.json")
@@ -109,8 +109,14 @@ faults:
 	if r.Faults < 6 {
 		t.Errorf("%+v", r)
 	}
-	again := strike(t, core, "faults: [{at: 1s, do: kill, whom: worker, for: 1s}]", "--workers", "2", "--fit-steps", "--quiet", report)
-	if again.QuietFrom != report || again.SHA256 != r.SHA256 {
+	again := strike(t, core, `
+faults:
+  - {at: 0s, do: block, whom: worker-0, for: 30s}
+  - {at: 0s, do: throttle, whom: worker-1, for: 1s}
+  - {at: 9s, do: starve, whom: worker-2, for: 2s}
+  - {at: 10s, do: flap, whom: worker-1, for: 5s}
+`, "--workers", "3", "--fit-steps", "--quiet", report)
+	if again.QuietFrom != report || again.SHA256 != r.SHA256 || again.Faults < 2 {
 		t.Errorf("%+v", again)
 	}
 }
