@@ -18,6 +18,7 @@ import (
 	"pupil/internal/base/usage"
 	"pupil/internal/data/classname"
 	"pupil/internal/data/target"
+	"pupil/storage/location"
 )
 
 // Update asks for a job that continues a student. Config.Pictures then has the images to add, among which may be old ones with corrected labels.
@@ -220,9 +221,9 @@ func (m *maker) inheritTeacher(ctx context.Context, w *recipe.Wish, t *job.Teach
 	return nil
 }
 
-// localPath turns a file's URL into its path, so that a new job gets its own copy.
+// localPath turns the URL of a file on this machine into its path, so that a new job gets its own copy.
 func localPath(address string) string {
-	if u, err := url.Parse(address); err == nil && u.Scheme == "file" {
+	if u, err := url.Parse(address); err == nil && location.Local(address) {
 		return system.FilePath(u.Path)
 	}
 	return address

@@ -32,11 +32,13 @@ func (m *maker) openUpdate(ctx context.Context) (parts dataset.Parts, more *data
 	if parts, err = m.openLabelled(ctx); err == nil && m.Unlabelled != "" {
 		more, err = m.openUnlabelled(ctx)
 	}
-	if err != nil {
-		return nil, nil, cmp.Or(uncopied, err)
-	}
-	if uncopied != nil {
-		m.Notice(fmt.Sprintf("this machine reads the images itself, because the workers cannot: %v", uncopied))
+	switch {
+	case err != nil && uncopied != nil:
+		return nil, nil, fmt.Errorf("the workers cannot copy the images: %w\nnor can this machine read them: %w", uncopied, err)
+	case err != nil:
+		return nil, nil, err
+	case uncopied != nil:
+		m.Notice(fmt.Sprintf("this machine reads the images itself, because the workers cannot copy them: %v", uncopied))
 	}
 	if len(parts) > 2 {
 		m.Notice(fmt.Sprintf("%s measures the student, and %s is not used", parts[2].Split, parts[1].Split))

@@ -319,8 +319,14 @@ func (d *display) Close() {
 	d.studio.change(func(t *Training) { t.Stage, t.Left = stageEvaluating, 0 })
 }
 
-// Reason shows why a cluster's run waits or stalls.
-func (d *display) Reason(text string) { d.studio.notice(text) }
+// Reason shows why a cluster's run makes no steps.
+func (d *display) Reason(text string) {
+	if text == wire.Evaluating {
+		d.Close()
+	} else {
+		d.studio.notice(text)
+	}
+}
 
 func (d *display) Progress(r wire.Report) {
 	_, left := d.speed.Add(r)

@@ -30,7 +30,7 @@ func WorkersPack(c newjob.Config) bool {
 }
 
 // errOlder says that a cluster cannot run a job with pack.for.
-var errOlder = errors.New("some of the cluster's coordinators or workers are too old")
+var errOlder = errors.New("some of the cluster's coordinators or workers need an upgrade")
 
 // packSection says how to read a job's images, for a purpose that is a value of job.Pack.For.
 func packSection(c newjob.Config, purpose string) *job.Pack {

@@ -98,7 +98,7 @@ func (t *Training) Complete(ctx context.Context, client Client) (*local.Summary,
 		return nil, err
 	}
 	if p.Made != nil {
-		if err := p.Check(ctx); err != nil {
+		if err := t.check(ctx); err != nil {
 			return nil, usage.Mark(err)
 		}
 		if s, err := summaryOf(ctx, results, folder); err == nil {
@@ -156,6 +156,15 @@ func (t *Training) recordLeftOut(ctx context.Context, results storage.Bucket) er
 	return t.project.Commit(made)
 }
 
+// check returns an error unless the flags and images are those that the folder's job was made from.
+func (t *Training) check(ctx context.Context) error {
+	c := t.options.Job
+	if spec, err := job.LoadWith(t.project.JobFile(), nil); err == nil && spec.Pack != nil && (spec.Pack.Labels != c.Labels || spec.Pack.Unlabelled != c.Unlabelled) {
+		return fmt.Errorf("%s was started with other --labels or --unlabelled; repeat the first flags to continue, or choose another folder", location.Redact(c.Folder))
+	}
+	return t.project.Check(ctx)
+}
+
 // job makes the job, unless the folder has it. If only the cluster has, as when a pod starts again, it returns the cluster's.
 func (t *Training) job(ctx context.Context, known *api.Detail) (*job.Spec, error) {
 	p := t.project
@@ -168,9 +177,6 @@ func (t *Training) job(ctx context.Context, known *api.Detail) (*job.Spec, error
 		}
 	}
 	spec, err := job.LoadWith(p.JobFile(), t.options.Overrides)
-	if c := t.options.Job; err == nil && spec.Pack != nil && (spec.Pack.Labels != c.Labels || spec.Pack.Unlabelled != c.Unlabelled) { // no listing shows that
-		err = fmt.Errorf("%s was started with other --labels or --unlabelled; repeat the first flags to continue, or choose another folder", location.Redact(c.Folder))
-	}
 	return spec, usage.Mark(err)
 }
 
@@ -204,7 +210,7 @@ func (t *Training) make(ctx context.Context) (err error) {
 	c := t.project.Config()
 	if t.packs() {
 		if c.Packed, err = t.client.sample(ctx, t.name+sampleSuffix, c); errors.Is(err, errOlder) {
-			t.client.Notice(fmt.Sprintf("warning: %v to pack and train in one run, so this machine must stay until the images are packed", err))
+			t.client.Notice(fmt.Sprintf("warning: this machine must stay until the images are packed, because %v to pack and train in one run", err))
 			c.Packed, err = t.client.Pack(ctx, t.name+packSuffix, c)
 		}
 		if err != nil {

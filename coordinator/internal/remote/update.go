@@ -2,8 +2,6 @@ package remote
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"sync"
 
 	"pupil/coordinator/job"
@@ -32,9 +30,7 @@ func (c Client) PrepareUpdate(ctx context.Context, images *newjob.Config) (relea
 	images.CopyImages = func(ctx context.Context, images newjob.Config) (*newjob.Packed, error) {
 		if name == "" {
 			name, images.Classes, images.HoldOut = RunName("copy"), nil, -1
-			if copied, failed = c.pack(ctx, name, packSection(images, job.PackForUpdate)); errors.Is(failed, errOlder) {
-				failed = fmt.Errorf("%w to copy an update's images out of a bucket", failed)
-			}
+			copied, failed = c.pack(ctx, name, packSection(images, job.PackForUpdate))
 		}
 		return copied, failed
 	}
