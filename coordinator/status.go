@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"pupil/coordinator/api"
+	"pupil/coordinator/internal/remote"
 	"pupil/coordinator/wire"
 	"pupil/internal/base/plain"
 	"pupil/internal/cli/config"
@@ -95,7 +96,7 @@ func atMostOne(what string) cobra.PositionalArgs {
 func printRuns(w io.Writer, runs []api.Run) error {
 	t := newTable(w, "run", "phase", "step", "workers", "images/s", "ETA", "submitter", "reason")
 	for _, r := range runs {
-		t.AppendRow(table.Row{r.Run, r.Phase, steps(&r), activeWorkers(&r), rate(&r), eta(&r), r.Submitter, plain.Line(cmp.Or(r.Reason, r.Unsaved))})
+		t.AppendRow(table.Row{r.Run, r.Phase, remote.Position(&r), activeWorkers(&r), rate(&r), eta(&r), r.Submitter, plain.Line(cmp.Or(r.Reason, r.Unsaved))})
 	}
 	t.Render()
 	return nil
@@ -160,8 +161,8 @@ func printRun(w io.Writer, r *api.Run) error {
 	if r.Look != nil {
 		row("look", r.Look)
 	}
-	if !extracting(r) {
-		row("step", steps(r))
+	if !remote.Extracting(r) {
+		row("step", remote.Position(r))
 	}
 	if r.ImagesPerSecond > 0 {
 		row("images/s", rate(r))
@@ -241,28 +242,15 @@ func seconds(v float64) string {
 	return fmt.Sprintf("%.0f ms", v*1000)
 }
 
-// extracting says whether a run's progress is that of feature extraction.
-func extracting(r *api.Run) bool { return r.Look != nil && (!r.Look.Done || r.Generation == 0) }
-
 func activeWorkers(r *api.Run) int {
-	if extracting(r) {
+	if remote.Extracting(r) {
 		return len(r.Look.Workers)
 	}
 	return len(r.Workers)
 }
 
-func steps(r *api.Run) string {
-	if extracting(r) {
-		return fmt.Sprintf("%d of %s", r.Look.Seen, count(r.Look.Images, "image"))
-	}
-	if r.Total == 0 {
-		return fmt.Sprint(r.Step)
-	}
-	return fmt.Sprintf("%d of %d", r.Step, r.Total)
-}
-
 func rate(r *api.Run) string {
-	if extracting(r) && r.Look.ImagesPerSecond > 0 {
+	if remote.Extracting(r) && r.Look.ImagesPerSecond > 0 {
 		return fmt.Sprintf("%.1f", r.Look.ImagesPerSecond)
 	}
 	if r.ImagesPerSecond == 0 {
@@ -274,7 +262,7 @@ func rate(r *api.Run) string {
 func eta(r *api.Run) string {
 	left := r.ETASeconds
 	switch {
-	case extracting(r) && r.Look.ImagesPerSecond > 0:
+	case remote.Extracting(r) && r.Look.ImagesPerSecond > 0:
 		left = r.Look.ETASeconds
 	case r.ImagesPerSecond == 0:
 		return ""

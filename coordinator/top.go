@@ -17,6 +17,7 @@ import (
 
 	"pupil/coordinator/api"
 	"pupil/coordinator/cluster"
+	"pupil/coordinator/internal/remote"
 	"pupil/internal/cli/config"
 )
 
@@ -218,10 +219,10 @@ func (t *top) drawRun(b *bytes.Buffer, r *api.Run, width int) {
 		fmt.Fprintf(b, ": %s", why)
 	}
 	fmt.Fprintln(b)
-	if extracting(r) {
+	if remote.Extracting(r) {
 		fmt.Fprintf(b, "  %s\n", r.Look)
 	} else if r.Total > 0 {
-		fmt.Fprintf(b, "  [%s] step %s", bar(max(10, min(40, width-50)), part{'#', float64(r.Step) / float64(r.Total)}), steps(r))
+		fmt.Fprintf(b, "  [%s] step %s", bar(max(10, min(40, width-50)), part{'#', float64(r.Step) / float64(r.Total)}), remote.Position(r))
 		if r.ImagesPerSecond > 0 {
 			fmt.Fprintf(b, ", %s images/s, ETA %s", rate(r), eta(r))
 		}

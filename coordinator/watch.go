@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"pupil/coordinator/api"
+	"pupil/coordinator/internal/remote"
 	"pupil/internal/base/plain"
 	"pupil/internal/cli/config"
 )
@@ -88,13 +89,13 @@ func watchAll(cmd *cobra.Command, c *api.Client) error {
 				text += ": " + plain.Line(r.Reason)
 			}
 			show("run "+r.Run, text)
-			if extracting(r) && r.Look.ImagesPerSecond > 0 && time.Since(shown[r.Run]) > often {
+			if remote.Extracting(r) && r.Look.ImagesPerSecond > 0 && time.Since(shown[r.Run]) > often {
 				shown[r.Run] = time.Now()
 				fmt.Fprintf(out, "%s  %s\n", r.Run, r.Look)
 			}
 			if r.ImagesPerSecond > 0 && time.Since(shown[r.Run]) > often {
 				shown[r.Run] = time.Now()
-				fmt.Fprintf(out, "%s  step %s  %s images/s  loss %.4f  %d workers  ETA %s\n", r.Run, steps(r), rate(r), r.Loss,
+				fmt.Fprintf(out, "%s  step %s  %s images/s  loss %.4f  %d workers  ETA %s\n", r.Run, remote.Position(r), rate(r), r.Loss,
 					len(r.Workers), eta(r))
 			}
 		}

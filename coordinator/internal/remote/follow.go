@@ -8,6 +8,7 @@ import (
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/local"
 	"pupil/internal/base/plain"
+	"pupil/internal/base/plural"
 )
 
 // Follow shows a run until it is over, and returns how it stands then.
@@ -46,8 +47,22 @@ func (c Client) Follow(ctx context.Context, name string) (*api.Run, error) {
 // showStalled takes the rate and the ETA off a run's live line.
 func showStalled(display local.Display, r *api.Run) {
 	if meter, ok := display.(interface{ Show(int, int, string, bool) }); ok {
-		meter.Show(r.Step, r.Total, fmt.Sprintf("stalled at %d of %d", r.Step, r.Total), false)
+		meter.Show(r.Step, r.Total, "stalled at "+Position(r), false)
 	}
+}
+
+// Extracting reports whether a run has only packed images or extracted features so far.
+func Extracting(r *api.Run) bool { return r.Look != nil && (!r.Look.Done || r.Generation == 0) }
+
+// Position says how far a run is, in steps or else in images.
+func Position(r *api.Run) string {
+	if Extracting(r) {
+		return fmt.Sprintf("%d of %s", r.Look.Seen, plural.Count(r.Look.Images, "image"))
+	}
+	if r.Total == 0 {
+		return fmt.Sprint(r.Step)
+	}
+	return fmt.Sprintf("%d of %d", r.Step, r.Total)
 }
 
 // Await shows a run until it is over, and returns an error unless it has finished.
