@@ -145,7 +145,7 @@ func (s *script) do(words []string) string {
 	case "idle":
 		return s.idle()
 	case "stragglers":
-		return s.remedies(s.state.Stragglers(s.state.Run("a"), l.paces())...)
+		return s.remedies(s.state.Stragglers(s.state.Run("a"), l.paces(), float64(l.number("step", 0)))...)
 	case "bottleneck":
 		c, found := s.state.Bottleneck(s.state.Run("a"), l.paces(), float64(l.number("network", 0)), l.named["link"])
 		if !found {

@@ -8,27 +8,37 @@ import (
 // Tolerance is the share by which a worker may slow a run down before it is set aside.
 const Tolerance = 0.05
 
-// Stragglers returns the commands that set aside the members without which a run's steps would end sooner, however its lanes were spread.
-func (s *State) Stragglers(r *Run, paces []Pace) (commands []Noticed) {
+// Stragglers returns the commands that set aside the members without which a run's steps would end sooner, however its lanes were spread. step is the
+// seconds that one takes now, apart from waiting for images.
+func (s *State) Stragglers(r *Run, paces []Pace, step float64) (commands []Noticed) {
 	all := slowestFirst(names(r.Plan.Members), paces)
 	if !s.enough(r, all) {
 		return nil
 	}
 	weights := weigh(all, paces)
+	// beyond returns the members that take longer than some seconds for a lane, as far as the run can spare them, and the computing of the rest.
+	beyond := func(seconds float64) (slow []string, rest float64) {
+		n := 0
+		for weights[n] > seconds && s.enough(r, all[n+1:]) {
+			n++
+		}
+		return all[:n], s.computing(r, all[n:], paces)
+	}
 	ideal := 0.0 // if members could go without lanes
 	for i, lanes := range shares(r.Spec.Lanes, make([][]int, len(all)), weights, s.capacities(r, all), false) {
 		ideal = max(ideal, float64(float64(lanes)*weights[i]))
 	}
-	slow := 0
-	for weights[slow] > ideal && s.enough(r, all[slow+1:]) {
-		slow++
+	slow, rest := beyond(ideal)
+	note := ""
+	if rest >= (1-Tolerance)*max(weights[0], s.computing(r, all, paces)) {
+		// A throttled machine is also late with each message of the ring, which its pace does not show.
+		if slow, rest = beyond(max(2*weights[len(all)-1], weights[0]/2)); rest >= step/2 {
+			return nil
+		}
+		note = fmt.Sprintf(", but a step takes %.3gs", step)
 	}
-	without := s.computing(r, all[slow:], paces)
-	if slow == 0 || without >= (1-Tolerance)*max(weights[0], s.computing(r, all, paces)) {
-		return nil
-	}
-	for i, id := range all[:slow] {
-		why := fmt.Sprintf("it computes one lane in %.3gs, and the other workers all %d in %.3gs", weights[i], r.Spec.Lanes, without)
+	for i, id := range slow {
+		why := fmt.Sprintf("it computes one lane in %.3gs, and the other workers all %d in %.3gs%s", weights[i], r.Spec.Lanes, rest, note)
 		commands = append(commands, Noticed{Worker: id, Run: r.Run, Text: why, Remedy: SetAside})
 	}
 	return commands

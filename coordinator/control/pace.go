@@ -29,6 +29,7 @@ func markOf(b wire.Heartbeat) mark { return mark{b.Generation, b.Timed, b.Total}
 // window is what a run's members have measured over some steps.
 type window struct {
 	paces   []cluster.Pace // of those with lanes
+	step    float64        // seconds of a step, without those that all of them waited for images
 	network float64        // seconds of a step that all of them waited for gradients
 	link    string         // the member whose link the others wait for; "": none stands out
 }
@@ -49,12 +50,12 @@ func (s *Service) measure(worker string, now time.Time) {
 	if r.Phase != cluster.Running || r.Yielding != "" || len(r.Plan.Members) < 2 {
 		return
 	}
-	measured, over := s.window(r)
+	measured, over := s.window(r, now)
 	if !over {
 		return
 	}
 	paces, hold := s.remembered(measured.paces, now), s.config.Decide.Backoff > 0
-	if hold && (s.remedy(s.state.Stragglers(r, measured.paces)...) || s.remedy(s.overdueTrial(r)...)) {
+	if hold && (s.remedy(s.state.Stragglers(r, measured.paces, measured.step)...) || s.remedy(s.overdueTrial(r)...)) {
 		return
 	}
 	if s.state.Unbalanced(r, paces) {
@@ -70,8 +71,8 @@ func (s *Service) measure(worker string, now time.Time) {
 }
 
 // window returns what a run's members have measured, once the window is over on all of them; then the next one begins.
-func (s *Service) window(r *cluster.Run) (w window, over bool) {
-	steps, seconds := math.MaxInt, 0.0
+func (s *Service) window(r *cluster.Run, now time.Time) (w window, over bool) {
+	steps, seconds, input := math.MaxInt, 0.0, math.Inf(1)
 	loads := make([]cluster.Load, len(r.Plan.Members))
 	w.network = math.Inf(1)
 	for rank, m := range r.Plan.Members {
@@ -89,8 +90,11 @@ func (s *Service) window(r *cluster.Run) (w window, over bool) {
 			w.paces = append(w.paces, cluster.Pace{Worker: m.Worker, Seconds: compute / float64(len(m.Lanes))})
 		}
 		loads[rank] = cluster.Load{Compute: compute, Send: t.Send, Receive: t.Add, Left: t.Left, Wait: t.Wait}
-		steps, seconds, w.network = min(steps, n), max(seconds, float64(n)*(compute+t.Wait)), min(w.network, t.Exposed)
+		steps, seconds = min(steps, n), max(seconds, float64(n)*(compute+t.Wait))
+		w.network, input = min(w.network, t.Exposed), min(input, t.Input)
 	}
+	step := s.course(r, now).mean(steps)
+	w.step, seconds = step-input, max(seconds, float64(steps)*step)
 	if steps < 1 || len(w.paces) < 2 || seconds < leastWindow || steps < windowSteps && seconds < mostWindow {
 		return w, false
 	}

@@ -98,6 +98,15 @@ func (c *course) step(m wire.Report, now time.Time) {
 	}
 }
 
+// mean is the seconds of the newest few steps; 0: none was reported.
+func (c *course) mean(steps int) (seconds float64) {
+	newest := c.steps[max(0, len(c.steps)-steps):]
+	for _, step := range newest {
+		seconds += step / float64(len(newest))
+	}
+	return seconds
+}
+
 // slower is how many times as long a step takes with the newcomers; 0: there are none, or that is not known yet.
 func (c *course) slower() float64 {
 	if len(c.trial.newcomers) == 0 || len(c.steps) < 2 {

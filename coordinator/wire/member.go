@@ -185,6 +185,8 @@ type Times struct {
 	Left     float64 `json:"left"`     // it waited for the worker before it in the ring
 	Behind   float64 `json:"behind"`   // the worker before it waited for it
 	Add      float64 `json:"add"`      // it checked and added messages
+
+	Input float64 `json:"input,omitempty"` // the part of Wait that was for images
 }
 
 // Hidden is the share of the gradients' way that was covered while lanes computed; 0 if nothing was on its way.
@@ -222,7 +224,7 @@ func (t Times) Mean(n int) Times {
 }
 
 func (t *Times) parts() []*float64 {
-	return []*float64{&t.Compute, &t.Wait, &t.Send, &t.Exchange, &t.Exposed, &t.Left, &t.Behind, &t.Add}
+	return []*float64{&t.Compute, &t.Wait, &t.Send, &t.Exchange, &t.Exposed, &t.Left, &t.Behind, &t.Add, &t.Input}
 }
 
 func (t Times) validate() error {

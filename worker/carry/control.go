@@ -62,7 +62,7 @@ func (c *control) Committed(p train.Progress) {
 	now.session.SetTimes(p.Step, wire.Times{
 		Compute: p.Times.Compute, Wait: p.Times.Input + p.Times.Reduce, Send: ring.Send.Seconds(),
 		Exchange: p.Times.Exchange, Exposed: p.Times.Exposed,
-		Left: ring.Wait.Seconds(), Behind: ring.Behind.Seconds(), Add: ring.Add.Seconds(),
+		Left: ring.Wait.Seconds(), Behind: ring.Behind.Seconds(), Add: ring.Add.Seconds(), Input: p.Times.Input,
 	})
 	if now.rank != 0 {
 		return
