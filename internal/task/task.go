@@ -18,6 +18,8 @@ type Task interface {
 	// Name is the value of the key "task" in jobs, manifests and a student's config.json.
 	Name() string
 
+	Traits() Traits
+
 	Labels
 	Teacher
 	Student

@@ -37,6 +37,9 @@ func Add(t testing.TB) {
 // Name implements task.Task.
 func (Position) Name() string { return "position" }
 
+// Traits implements task.Task.
+func (Position) Traits() task.Traits { return task.Traits{} }
+
 // Read takes the positions from file names such as 0.25.png, unless the images are packed.
 func (p Position) Read(ctx context.Context, place string, o dataset.SourceOptions) (dataset.Parts, error) {
 	parts, err := dataset.OpenParts(ctx, place, o)

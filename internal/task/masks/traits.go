@@ -1,0 +1,10 @@
+package masks
+
+import "pupil/internal/task"
+
+// Traits implements task.Task.
+func (Task) Traits() task.Traits {
+	return task.Traits{
+		Dense: true,
+	}
+}

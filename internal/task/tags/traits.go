@@ -1,0 +1,8 @@
+package tags
+
+import "pupil/internal/task"
+
+// Traits implements task.Task.
+func (Task) Traits() task.Traits {
+	return task.Traits{}
+}

@@ -1,0 +1,10 @@
+package task
+
+// Traits are what a task declares about itself, as data. Code outside this package's folder reads them, and never asks for a task by its name.
+type Traits struct {
+	// Dense says that the logits are a map of the whole image, for which the student has a decoder. Otherwise they follow from its pooled features.
+	Dense bool
+
+	// ByClass says that an image's label is one of its dataset's classes. Otherwise the label is the image's target, which only the task can read.
+	ByClass bool
+}

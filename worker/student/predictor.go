@@ -1,0 +1,116 @@
+package student
+
+import (
+	"context"
+	"fmt"
+
+	"pupil/internal/task"
+	"pupil/worker/student/images"
+)
+
+// Predictor takes an image to its task's prediction. Whether the network is pooled or dense is its own matter.
+type Predictor struct {
+	Model      *Model
+	Classifier *Classifier // with its head, calibration and novelty detector
+	Options    task.Options
+}
+
+// Task says what the predictions mean.
+func (p *Predictor) Task() task.Task { return p.Classifier.Task() }
+
+// Predict returns the prediction for a network's outputs.
+func (p *Predictor) Predict(r Result) task.Prediction {
+	o := p.Options
+	o.Top = max(1, o.Top)
+	if r.Dense != nil {
+		return p.Classifier.PredictMap(r.Dense, o)
+	}
+	return p.Classifier.Predict(r.Pooled, r.Logits, o)
+}
+
+// Results are a network's outputs for some images, whether they are computed now, were stored, or come from an exported file.
+type Results struct {
+	Classes []string                            // that a Result's Label is an index of
+	Each    func(take func(Result) error) error // hands them to take in their order, and ends with its error
+}
+
+// Results computes what Predict needs of a set of images, when Each is called.
+func (p *Predictor) Results(ctx context.Context, set *images.Set, c StreamConfig) Results {
+	c.Dense = p.Model.Dense()
+	return Results{Classes: set.Classes, Each: func(take func(Result) error) error { return p.Model.Stream(ctx, set, c, take) }}
+}
+
+// Results are those of stored features, whose labels are indices of classes.
+func (f Features) Results(classes []string) Results {
+	return Results{Classes: classes, Each: func(take func(Result) error) error {
+		for i := range f.Labels {
+			if err := take(f.result(i)); err != nil {
+				return err
+			}
+		}
+		return nil
+	}}
+}
+
+// result is the inverse of Add.
+func (f Features) result(i int) Result {
+	at := func(texts []string) string {
+		if texts == nil {
+			return ""
+		}
+		return texts[i]
+	}
+	return Result{Name: at(f.Names), Label: f.Labels[i], Target: at(f.Targets), Sum: at(f.Sums), Pooled: f.Row(i), Logits: f.Logits[i*f.Outputs:][:f.Outputs]}
+}
+
+// Answer is the prediction for one image, beside the image's label.
+type Answer struct {
+	Result
+	Prediction task.Prediction
+	Truth      task.Truth // zero: the image has no label that the predictor could give
+}
+
+// Scoring is what Predictor.Score found.
+type Scoring struct {
+	task.Scorer
+	Sums    []string       // of the images that have a Truth
+	Unknown map[string]int // the other images, by a class that the predictor lacks; "": they have no label
+	Broken  int            // images that could not be decoded
+}
+
+// Score predicts each image, and scores the labelled ones. It is the only such loop: evaluation, validation in training, exports, heads and predict all use
+// it. each is called for every image that is not broken, before that is scored, and may be nil.
+func (p *Predictor) Score(results Results, each func(Answer) error) (*Scoring, error) {
+	s := &Scoring{Scorer: p.Task().NewScorer(), Unknown: map[string]int{}}
+	byClass, places := p.Task().Traits().ByClass, images.Match(results.Classes, p.Classifier.Classes)
+	return s, results.Each(func(r Result) error {
+		if r.Broken != nil {
+			s.Broken++
+			return nil
+		}
+		a := Answer{Result: r, Prediction: p.Predict(r)}
+		switch {
+		case !byClass && r.Target != "":
+			a.Truth.Target = r.Target
+		case !byClass || r.Label < 0:
+			s.Unknown[""]++
+		case places[r.Label] < 0:
+			s.Unknown[results.Classes[r.Label]]++
+		default:
+			a.Truth.Class = p.Classifier.Classes[places[r.Label]]
+		}
+		if each != nil {
+			if err := each(a); err != nil {
+				return err
+			}
+		}
+		if a.Truth == (task.Truth{}) {
+			return nil
+		}
+		s.Sums = append(s.Sums, r.Sum)
+		if err := s.Add(a.Prediction, a.Truth); err != nil {
+			return fmt.Errorf("the label of %s: %w", r.Name, err)
+		}
+		return nil
+	})
+}
