@@ -67,17 +67,9 @@ func LoadAuthority(p Pair) (*Authority, error) {
 	if err != nil {
 		return nil, err
 	}
-	block, _ := pem.Decode(p.Key)
-	if block == nil {
-		return nil, errors.New("the authority's key is not in PEM")
-	}
-	parsed, err := x509.ParsePKCS8PrivateKey(block.Bytes)
+	key, err := parseKey(p.Key)
 	if err != nil {
 		return nil, fmt.Errorf("the authority's key: %w", err)
-	}
-	key, ok := parsed.(crypto.Signer)
-	if !ok {
-		return nil, fmt.Errorf("the authority's key is a %T, which cannot sign", parsed)
 	}
 	for _, c := range all { // of a bundle, that of the key
 		if public, ok := key.Public().(interface{ Equal(crypto.PublicKey) bool }); ok && public.Equal(c.PublicKey) {

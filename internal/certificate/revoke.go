@@ -118,7 +118,11 @@ func (a *Authority) Revoke(bundle []byte, serials []*big.Int, now time.Time) ([]
 			next.RevokedCertificateEntries = append(next.RevokedCertificateEntries, x509.RevocationListEntry{SerialNumber: serial, RevocationTime: now})
 		}
 	}
-	der, err := x509.CreateRevocationList(rand.Reader, next, a.certificate, a.key)
+	issuer := *a.certificate
+	if issuer.KeyUsage == 0 { // as openssl req makes it; without the extension, a key may do everything
+		issuer.KeyUsage = x509.KeyUsageCRLSign
+	}
+	der, err := x509.CreateRevocationList(rand.Reader, next, &issuer, a.key)
 	if err != nil {
 		return nil, fmt.Errorf("sign the list of revoked certificates: %w", err)
 	}

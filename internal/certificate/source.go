@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"net"
 	"os"
+	"slices"
 	"sync"
 	"time"
 
@@ -114,7 +115,7 @@ func (s *Source) read() (h held, err error) {
 	if s.files.Certificate == "" {
 		return h, nil
 	}
-	pair, err := tls.LoadX509KeyPair(s.files.Certificate, s.files.Key)
+	pair, err := loadPair(s.files.Certificate, s.files.Key)
 	if err != nil {
 		return h, fmt.Errorf("certificate %s with key %s: %w", s.files.Certificate, s.files.Key, err)
 	}
@@ -193,6 +194,11 @@ func (s *Source) Client() *tls.Config {
 // Routes returns one lasting configuration for both dialling and listening. Each side presents its certificate. The listener's must match one of the
 // hosts, or the dialled name.
 func (s *Source) Routes(hosts ...string) *tls.Config {
+	return s.RoutesAmong(func(*x509.Certificate) bool { return false }, hosts...)
+}
+
+// RoutesAmong is Routes for a cluster that can grow. A listener's certificate from the CA is also accepted if member says so.
+func (s *Source) RoutesAmong(member func(*x509.Certificate) bool, hosts ...string) *tls.Config {
 	if s == nil {
 		return nil
 	}
@@ -219,21 +225,18 @@ func (s *Source) Routes(hosts ...string) *tls.Config {
 		if _, err := leaf.Verify(o); err != nil { // by default for servers
 			return err
 		}
-		var err error
-		for _, host := range append([]string{state.ServerName}, hosts...) {
-			if host == "" { // an address was dialled
-				continue
-			}
-			if err = leaf.VerifyHostname(host); err == nil {
-				return nil
-			}
+		// ServerName is empty if an IP address was dialled.
+		if Covers(leaf, state.ServerName) || Covers(leaf, hosts...) || member(leaf) {
+			return nil
 		}
-		if err == nil {
-			err = errors.New("the certificate does not match any known host")
-		}
-		return err
+		return fmt.Errorf("the certificate of %s is valid for no coordinator of this cluster", leaf.Subject.CommonName)
 	}
 	return c
+}
+
+// Covers reports whether a certificate is valid for one of the hosts.
+func Covers(c *x509.Certificate, hosts ...string) bool {
+	return slices.ContainsFunc(hosts, func(h string) bool { return h != "" && c.VerifyHostname(h) == nil })
 }
 
 // verify rejects a peer whose certificate is currently revoked.
