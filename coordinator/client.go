@@ -27,7 +27,8 @@ type clientFlags struct {
 	tls              tlsFlags
 	patience         time.Duration
 	json             bool
-	given            func(flag string) bool // nil once the profile is applied
+	given            func(flag string) bool                  // nil once the profile is applied
+	learn            func(answered string, members []string) // keeps the profile up to date; nil: none is in use
 }
 
 func (f *clientFlags) add(cmd *cobra.Command) {
@@ -62,7 +63,7 @@ func (f *clientFlags) open() (*api.Client, error) {
 			return nil, config.Usagef("cluster token: %w", err)
 		}
 	}
-	c := api.Config{Addresses: f.addresses, Token: token, Patience: f.patience}
+	c := api.Config{Addresses: f.addresses, Token: token, Patience: f.patience, Learn: f.learn}
 	var err error
 	if c.TLS, err = f.tls.load(nil, false); err != nil {
 		return nil, err

@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"fmt"
 	"net"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"pupil/coordinator/control"
+	"pupil/coordinator/internal/roster"
 	"pupil/coordinator/serve"
 	"pupil/internal/cli/config"
 	"pupil/internal/ops/hostport"
@@ -138,4 +140,17 @@ func hostOf(address string) string {
 		return ""
 	}
 	return host
+}
+
+// addRoutes lets a broker connect to those of the coordinators that its own remembers, and of those that will join.
+func addRoutes(r *control.Routes, others []roster.Member) {
+	if r == nil {
+		return
+	}
+	r.Growing = true
+	for _, m := range others {
+		if m.Routes != "" && m.Routes != r.Advertise && !slices.Contains(r.Peers, m.Routes) {
+			r.Peers = append(r.Peers, m.Routes)
+		}
+	}
 }

@@ -26,7 +26,7 @@ func main() {
 	config.AddGroup(root, "Jobs and data", initCommand(), runCommand(), validateCommand(), views.Command("coordinator"), dataCommand(), checkpointsCommand(), cacheCommand())
 	config.AddGroup(root, "Use a cluster", loginCommand(), submitCommand(), downloadCommand(), extractCommand(), listCommand(), statusCommand(), watchCommand(),
 		topCommand(), cancelCommand(), deleteCommand())
-	config.AddGroup(root, "Operate a cluster", serveCommand(), inviteCommand(), brokerCommand(), membersCommand(), certsCommand(), tokensCommand())
+	config.AddGroup(root, "Operate a cluster", serveCommand(), inviteCommand(), brokerCommand(), membersCommand(), storageCommand(), certsCommand(), tokensCommand())
 	config.AddGroup(root, "Investigate", eventsCommand(), logsCommand(), diagnoseCommand(), auditCommand(), chaosCommand())
 	root.AddCommand(config.Formerly("look", extractCommand()))
 	config.KeepAwake(root, "train", "update", "check", "init", "run", "import")

@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"io"
+	"path/filepath"
 	"strings"
 
 	"github.com/jedib0t/go-pretty/v6/table"
@@ -19,8 +20,8 @@ func membersCommand() *cobra.Command {
 		Short: "List, add and remove a cluster's coordinators",
 		Long: "Members manages the coordinators that store the cluster's state. Any change requires a majority: three\n" +
 			"coordinators tolerate one failure, and five tolerate two.\n\n" +
-			"To replace a coordinator, add the new one before you remove the old one. If a coordinator has lost its data\n" +
-			"folder, remove it before you start it again.",
+			"The simplest way to add one is coordinator invite --member. To replace a coordinator, add the new one before you\n" +
+			"remove the old one. If a coordinator has lost its data folder, remove it before you start it again.",
 		Example: "  coordinator members list\n" +
 			"  coordinator serve --id d --join ... &   # on the new host; without --peers, it waits for:\n" +
 			"  coordinator members add d=10.0.0.4:7071\n" +
@@ -56,7 +57,7 @@ func recoverCommand() *cobra.Command {
 		Use:   "recover ID=HOST:PORT",
 		Short: "Recover from one coordinator after the majority is permanently lost",
 		Long: "Recover makes a surviving coordinator the only member of its cluster. It edits the coordinator's data folder, so\n" +
-			"stop the coordinator first. Then start it again, start new coordinators with --join and new ids, and add them.\n\n" +
+			"stop the coordinator first. Then start it again, and add new coordinators with empty folders.\n\n" +
 			"Anything that the lost coordinators committed without the survivor is gone: recently submitted jobs, tokens, and\n" +
 			"records of checkpoints (a resumed run still finds the checkpoints themselves). Never start the lost coordinators\n" +
 			"again with their old folders, or there will be two clusters.",
@@ -78,7 +79,7 @@ func recoverCommand() *cobra.Command {
 			if folder == "" {
 				folder = "coordinator-" + id
 			}
-			if err := raftlog.Recover(folder, raftlog.Peer{ID: id, Address: address}, logger); err != nil {
+			if err := raftlog.Recover(logFolder(folder), raftlog.Peer{ID: id, Address: address}, logger); err != nil {
 				return err
 			}
 			_, err = fmt.Fprintf(cmd.OutOrStdout(), "%s is now the only coordinator of its cluster; start it with --id %s --data %s, and without --peers\n", id, id, folder)
@@ -88,6 +89,14 @@ func recoverCommand() *cobra.Command {
 	cmd.Flags().StringVar(&folder, "data", "", "folder for this coordinator's persistent state (default: coordinator-ID)")
 	cmd.Flags().BoolVar(&confirmed, "yes", false, "confirm that the other coordinators are permanently lost")
 	return cmd
+}
+
+// logFolder is where a data folder has its log. The log's own folder may be given too.
+func logFolder(data string) string {
+	if inner := filepath.Join(data, "raft"); exists(inner) {
+		return inner
+	}
+	return data
 }
 
 func memberCommand(use, short string, n int, what string, do listing[api.Member]) *cobra.Command {
@@ -110,4 +119,7 @@ func memberTable(w io.Writer, members []api.Member) {
 		t.AppendRow(table.Row{m.ID, m.Address, role})
 	}
 	t.Render()
+	if advice := api.Tolerance(members); advice != "" {
+		fmt.Fprintln(w, "warning: "+advice)
+	}
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"io"
@@ -14,7 +15,9 @@ import (
 	"time"
 
 	"pupil/internal/base/disk"
+	"pupil/internal/certificate"
 	"pupil/internal/cli/config"
+	"pupil/internal/ops/invitation"
 )
 
 // profile names the cluster that this user's commands reach without flags. serve --public-host and login write it.
@@ -22,6 +25,7 @@ type profile struct {
 	Addresses []string `json:"coordinator"`
 	Authority string   `json:"tls_ca"`
 	TokenFile string   `json:"token_file,omitempty"`
+	Members   []string `json:"members,omitempty"` // those of Addresses that the cluster has named, and may withdraw
 }
 
 func profileFile() string { return defaultSecret("cluster.json") }
@@ -45,20 +49,52 @@ func (p profile) save() (err error) {
 	return disk.Write(profileFile(), 0o600, func(w io.Writer) error { return printJSON(w, p) })
 }
 
-// applyProfile fills in the flags that were not given, once. The profile's token goes only to the profile's addresses.
+func loadProfile() (p profile, err error) {
+	data, err := os.ReadFile(profileFile())
+	if err == nil {
+		err = json.Unmarshal(data, &p)
+	}
+	return p, err
+}
+
+// learn saves where the profile's coordinators are now, with the one that has answered first. If it cannot, the next command learns them again.
+func (p profile) learn(answered string, members []string) {
+	now, err := loadProfile()
+	if err != nil || now.Authority != p.Authority { // the user has logged out, or in elsewhere
+		return
+	}
+	own := slices.DeleteFunc(slices.Clone(now.Addresses), func(a string) bool { return slices.Contains(now.Members, a) })
+	members = slices.Sorted(slices.Values(members))
+	if all := invitation.Merge([]string{answered}, members, own); !slices.Equal(all, now.Addresses) || !slices.Equal(members, now.Members) {
+		now.Addresses, now.Members = all, members
+		_ = now.save()
+	}
+}
+
+// vouchesFor reports whether the host at an address has a certificate from the profile's CA, as a coordinator has that joined since the last command.
+func (p profile) vouchesFor(address string) bool {
+	host, secure := strings.CutPrefix(strings.TrimSuffix(address, "/"), "https://")
+	trusted, err := certificate.Open(certificate.Files{Authority: p.Authority}, nil)
+	if !secure || err != nil || trusted == nil {
+		return false
+	}
+	c, err := tls.DialWithDialer(&net.Dialer{Timeout: 3 * time.Second}, "tcp", host, trusted.Client())
+	if err == nil {
+		_ = c.Close()
+	}
+	return err == nil
+}
+
+// applyProfile fills in the flags that were not given, once. The profile's token goes only to the profile's addresses, and to hosts that its CA has certified.
 func (f *clientFlags) applyProfile() error {
 	given := f.given
 	if f.given = nil; given == nil || !hasProfile() {
 		return nil
 	}
-	var p profile
-	data, err := os.ReadFile(profileFile())
-	if err == nil {
-		err = json.Unmarshal(data, &p)
-	}
+	p, err := loadProfile()
 	switch {
 	case given("coordinator"):
-		if err != nil || slices.ContainsFunc(f.addresses, func(a string) bool { return !slices.Contains(p.Addresses, a) }) {
+		if err != nil || slices.ContainsFunc(f.addresses, func(a string) bool { return !slices.Contains(p.Addresses, a) && (given("tls-ca") || !p.vouchesFor(a)) }) {
 			return nil
 		}
 	case f.prefersPlain(p):
@@ -75,7 +111,7 @@ func (f *clientFlags) applyProfile() error {
 		if _, err := os.Stat(p.Authority); errors.Is(err, fs.ErrNotExist) {
 			return config.Usagef("%s names a cluster whose CA, %s, is gone; start that cluster or log in again, or delete the file", profileFile(), p.Authority)
 		}
-		f.tls.files.Authority = p.Authority
+		f.tls.files.Authority, f.learn = p.Authority, p.learn
 	}
 	return nil
 }

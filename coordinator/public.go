@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -16,6 +17,7 @@ import (
 	"pupil/internal/certificate"
 	"pupil/internal/cli/config"
 	"pupil/internal/ops/hostport"
+	"pupil/internal/ops/invitation"
 )
 
 // publicFlags let a coordinator invite workers and users.
@@ -25,23 +27,32 @@ type publicFlags struct {
 }
 
 func (p *publicFlags) add(cmd *cobra.Command) {
-	cmd.Flags().StringSliceVar(&p.hosts, "public-host", nil, "names or IP addresses by which other machines reach this single coordinator; it then creates its own\n"+
-		"certificates in --data, listens on all interfaces, and can invite. Workers must be able to reach the first")
+	cmd.Flags().StringSliceVar(&p.hosts, "public-host", nil, "names or IP addresses by which other machines reach this coordinator; it then creates its own\n"+
+		"certificates in --data, listens on all interfaces, and can invite. Workers and other coordinators must be able to reach the first")
 	cmd.Flags().StringVar(&p.key, "tls-ca-key", "", "PEM private key of --tls-ca, which lets coordinators with their own certificates invite; give it to all of them")
 }
 
-// goPublic fills in what --public-host and --tls-ca-key imply: the CA, the certificate and the addresses.
-func (f *serveFlags) goPublic(cmd *cobra.Command, c *serve.Config) (err error) {
+// goPublic fills in the CA and the certificate that --public-host and --tls-ca-key imply.
+func (f *serveFlags) goPublic(c *serve.Config) (err error) {
+	switch own := ownCerts(c.Folder); {
+	case len(f.public.hosts) > 0:
+		f.tls.files = own.files()
+		c.Authority, err = own.ensure(f.public.hosts, time.Now())
+	case f.public.key != "":
+		c.Authority, err = issuerOf(f.tls.files, f.public.key)
+	}
+	return err
+}
+
+// publicAddresses fills in the addresses that --public-host implies. A coordinator that is alone listens for others too, so that it can invite them.
+func (f *serveFlags) publicAddresses(cmd *cobra.Command, c *serve.Config) error {
 	hosts := f.public.hosts
 	switch {
-	case len(hosts) == 0 && f.public.key == "":
-		return nil
 	case len(hosts) == 0:
-		c.Authority, err = issuerOf(f.tls.files, f.public.key)
-		return err
+		return nil
 	case c.Join || strings.Contains(f.peers, ",") || strings.HasPrefix(f.peers, "srv://"):
-		return config.Usagef("--public-host is for a single coordinator; for several, create certificates with coordinator certs init, " +
-			"and give each --tls-cert, --tls-key, --tls-ca and --tls-ca-key")
+		return config.Usagef("--public-host does not go with --join or --peers; use --invite, with an invitation from coordinator invite --member, " +
+			"or create certificates with coordinator certs init")
 	case f.tls.files != certificate.Files{} || f.public.key != "":
 		return config.Usagef("--public-host creates its own certificates; to invite with yours, replace it with --listen and --tls-ca-key")
 	}
@@ -60,10 +71,29 @@ func (f *serveFlags) goPublic(cmd *cobra.Command, c *serve.Config) (err error) {
 	}
 	f.embedded.listen = cmp.Or(f.embedded.listen, net.JoinHostPort(cmp.Or(hostOf(c.Listen), "0.0.0.0"), natsPort))
 	f.embedded.advertise = cmp.Or(f.embedded.advertise, net.JoinHostPort(hosts[0], portOf(f.embedded.listen)))
-	own := ownCerts(c.Folder)
-	f.tls.files = own.files()
-	c.Authority, err = own.ensure(hosts, time.Now())
-	return err
+	given := cmd.Flags().Changed("raft")
+	if !given {
+		c.Raft = net.JoinHostPort(cmp.Or(hostOf(c.Listen), "0.0.0.0"), portOf(c.Raft))
+	}
+	if address := net.JoinHostPort(hosts[0], portOf(c.Raft)); c.Advertise == "" && hostport.Check(address) == nil &&
+		(!given || !hostport.Loopback(c.Raft) || hostport.Loopback(address) && hostOf(c.Raft) != "127.0.0.1") {
+		c.Advertise = address
+	}
+	if f.embedded.routes == "" {
+		f.embedded.routes = freeAddress(cmp.Or(hostOf(c.Raft), "0.0.0.0"), portOf(f.record.Routes), routePort, "0")
+	}
+	return nil
+}
+
+// freeAddress returns the address of the first of some ports that is free on a host, or "". The other coordinators learn which one it is.
+func freeAddress(host string, ports ...string) string {
+	for _, port := range slices.DeleteFunc(ports, func(p string) bool { return p == "" }) {
+		if l, err := net.Listen("tcp", net.JoinHostPort(host, port)); err == nil {
+			_ = l.Close() // nothing was accepted
+			return net.JoinHostPort(host, portOf(l.Addr().String()))
+		}
+	}
+	return ""
 }
 
 func portOf(address string) string {
@@ -102,7 +132,8 @@ func (f *serveFlags) announce(ctx context.Context, cmd *cobra.Command, c serve.C
 	}
 	fmt.Fprintf(cmd.OutOrStdout(), "The cluster is at %s. On this host, run\n"+
 		"  coordinator invite           to add workers\n"+
-		"  coordinator invite --user    to let someone submit jobs from their own machine\n", c.PublicAddresses[0])
+		"  coordinator invite --user    to let someone submit jobs from their own machine\n"+
+		"  coordinator invite --member  to add a coordinator\n", c.PublicAddresses[0])
 	ctx, cancel := context.WithCancel(ctx)
 	var wg sync.WaitGroup
 	wg.Go(func() {
@@ -126,6 +157,8 @@ func (f *serveFlags) profile(c serve.Config) profile {
 	if host := hostOf(c.Listen); hostport.Any(host) || host == "127.0.0.1" { // the public name may not resolve here
 		p.Addresses = []string{"https://127.0.0.1:" + portOf(c.Listen)}
 	}
+	p.Members = f.others()
+	p.Addresses = invitation.Merge(p.Addresses, p.Members)
 	if f.token == "" {
 		p.TokenFile = f.tokenFile
 	}

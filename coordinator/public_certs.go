@@ -1,11 +1,13 @@
 package main
 
 import (
+	"crypto/sha256"
 	"errors"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"pupil/internal/certificate"
@@ -23,6 +25,17 @@ func (o ownCerts) folder() string { return filepath.Join(string(o), "certs") }
 func (o ownCerts) files() certificate.Files {
 	pair := filepath.Join(o.folder(), "coordinator")
 	return certificate.Files{Certificate: pair + ".pem", Key: pair + ".key", Authority: filepath.Join(o.folder(), authorityFile)}
+}
+
+// secret is the file in which an invited coordinator keeps one.
+func (o ownCerts) secret(name string) string {
+	return filepath.Join(o.folder(), strings.TrimSuffix(name, "-file"))
+}
+
+// hasAuthority reports whether the folder's CA has a fingerprint.
+func (o ownCerts) hasAuthority(fingerprint [sha256.Size]byte) bool {
+	a, _, err := loadAuthority(o.folder())
+	return err == nil && a.Fingerprint() == fingerprint
 }
 
 // ensure returns the CA, which it creates the first time, and brings the certificate up to date.

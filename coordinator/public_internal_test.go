@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -66,23 +67,23 @@ func TestPublicHost(t *testing.T) {
 	c.Folder = t.TempDir()
 	public := publicFlags{hosts: []string{"a.lan", "fd00::1"}}
 	for want, f := range map[string]serveFlags{
-		"is for a single coordinator":  {public: public, peers: "a=a:1,b=b:1,c=c:1"},
+		"coordinator invite --member":  {public: public, peers: "a=a:1,b=b:1,c=c:1"},
 		"creates its own certificates": {public: public, tls: tlsFlags{certificate.Files{Authority: "ca.pem"}}},
 		"without a port":               {public: publicFlags{hosts: []string{"a.lan:7070"}}},
 		"by which others reach":        {public: publicFlags{hosts: []string{"0.0.0.0"}}},
 		"also needs --tls-cert":        {public: publicFlags{key: "ca.key"}},
 	} {
 		c := c
-		if err := f.goPublic(serveCommand(), &c); err == nil || !strings.Contains(err.Error(), want) {
+		if err := cmp.Or(f.publicAddresses(serveCommand(), &c), f.goPublic(&c)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v; want %q", err, want)
 		}
 	}
 	f := serveFlags{public: public}
-	if err := f.goPublic(serveCommand(), &c); err != nil {
+	if err := f.publicAddresses(serveCommand(), &c); err != nil {
 		t.Fatal(err)
 	}
-	got := slices.Concat([]string{c.Listen, c.Raft, f.embedded.listen, f.embedded.advertise}, c.PublicAddresses, f.profile(c).Addresses)
-	want := "0.0.0.0:7070 127.0.0.1:7071 0.0.0.0:4222 a.lan:4222 https://a.lan:7070 https://[fd00::1]:7070 https://127.0.0.1:7070"
+	got := slices.Concat([]string{c.Listen, c.Raft, c.Advertise, f.embedded.listen, f.embedded.advertise}, c.PublicAddresses, f.profile(c).Addresses)
+	want := "0.0.0.0:7070 0.0.0.0:7071 a.lan:7071 0.0.0.0:4222 a.lan:4222 https://a.lan:7070 https://[fd00::1]:7070 https://127.0.0.1:7070"
 	if strings.Join(got, " ") != want {
 		t.Errorf("got %q", got)
 	}
@@ -97,7 +98,7 @@ func TestProfile(t *testing.T) {
 	defer plain.Close()
 	public := httptest.NewServer(http.NotFoundHandler())
 	defer public.Close()
-	p := profile{[]string{"https://" + public.Listener.Addr().String()}, filepath.Join(home, "ca.pem"), filepath.Join(home, "theirs")}
+	p := profile{Addresses: []string{"https://" + public.Listener.Addr().String()}, Authority: filepath.Join(home, "ca.pem"), TokenFile: filepath.Join(home, "theirs")}
 	if err := p.save(); err != nil {
 		t.Fatal(err)
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"pupil/coordinator/control"
+	"pupil/coordinator/internal/roster"
 	"pupil/coordinator/local"
 	"pupil/coordinator/raftlog"
 	"pupil/coordinator/serve"
@@ -36,6 +37,8 @@ type serveFlags struct {
 	tls                     tlsFlags
 	public                  publicFlags
 	traces                  tracing.Config
+	invite                  config.Invite
+	record                  roster.Record // of the data folder
 }
 
 func serveCommand() *cobra.Command {
@@ -46,23 +49,30 @@ func serveCommand() *cobra.Command {
 		Short: "Run a cluster coordinator, which accepts jobs and assigns them to workers",
 		Long: "Serve runs one coordinator of a cluster, with an embedded broker, until it is interrupted. Use --nats for a\n" +
 			"standalone broker instead.\n\n" +
-			"For high availability, run three or five coordinators, which tolerate one or two failures. Give each its own\n" +
-			"--id, and all of them the same --peers and token. Their brokers form a cluster, and workers fail over between\n" +
-			"them. On SIGTERM, the leader hands over to another coordinator. Jobs, progress and membership are stored in\n" +
-			"--data and survive a crash.\n\n" +
+			"For high availability, run three or five coordinators, which tolerate one or two failures. Start the first with\n" +
+			"--public-host, and each other one also with an --invite from coordinator invite --member. With your own\n" +
+			"certificates, give each its own --id, and all of them the same --peers and token. Their brokers form a cluster, and\n" +
+			"workers fail over between them. On SIGTERM, the leader hands over to another coordinator. Jobs, progress and\n" +
+			"membership are stored in --data and survive a crash.\n\n" +
 			"The cluster token grants full access. It is generated on the first start and stored in --token-file, where the\n" +
 			"same user's commands find it. Other hosts need a copy, or an invitation: see --public-host.",
 		Example: "  coordinator serve\n" +
 			"  coordinator serve --data cluster --public-host a.lan\n" +
+			"  coordinator serve --data cluster --public-host b.lan --invite pupil_invite_...\n" +
 			"  coordinator serve --id a --peers a=10.0.0.1:7071,b=10.0.0.2:7071,c=10.0.0.3:7071 --raft 10.0.0.1:7071 \\\n" +
 			"    --listen 10.0.0.1:7070 --storage s3://bucket/runs \\\n" +
 			"    --tls-cert a.pem --tls-key a.key --tls-ca ca.pem\n" +
 			"  coordinator serve --id d --join --peers a=10.0.0.1:7071,b=10.0.0.2:7071 --raft 10.0.0.4:7071 ...",
 		Args: config.Args(0, "no arguments"),
-		RunE: func(cmd *cobra.Command, _ []string) error { return runServe(cmd, c, f) },
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if err := f.recall(cmd, &c); err != nil {
+				return err
+			}
+			return runServe(cmd, c, f)
+		},
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&c.ID, "id", hostName(), "permanent name of this coordinator, unique in the cluster")
+	flags.StringVar(&c.ID, "id", hostName(), "permanent name of this coordinator, unique in the cluster; unless given, the one in --data is kept, and\nwith --invite it is the first label of --public-host")
 	flags.StringVar(&c.Folder, "data", "", "folder for this coordinator's persistent state (default: coordinator-ID)")
 	flags.StringVar(&c.Listen, "listen", c.Listen, "address to listen on for clients and workers, host:port")
 	flags.StringVar(&c.Raft, "raft", c.Raft, "address to listen on for other coordinators, host:port")
@@ -102,6 +112,7 @@ func serveCommand() *cobra.Command {
 	flags.BoolVar(&c.Public, "anonymous-viewer", false, "allow read-only access to --listen without a token")
 	f.tls.add(cmd)
 	f.public.add(cmd)
+	f.invite.Add(flags)
 	addTracing(cmd, &f.traces)
 	return cmd
 }
@@ -115,10 +126,7 @@ func runServe(cmd *cobra.Command, c serve.Config, f serveFlags) error {
 		return config.Usagef("--allow-storage is an empty list, which would let jobs read and write anywhere; give a location, or remove the flag")
 	}
 	c.Logger, c.Version = logger, version.String()
-	if c.Folder == "" {
-		c.Folder = "coordinator-" + c.ID
-	}
-	if err := f.goPublic(cmd, &c); err != nil {
+	if err := f.goPublic(&c); err != nil {
 		return err
 	}
 	if c.TLS, err = f.tls.load(logger, true); err != nil {
@@ -156,11 +164,15 @@ func runServe(cmd *cobra.Command, c serve.Config, f serveFlags) error {
 	if err := c.Check(); err != nil {
 		return config.Usage(err)
 	}
+	if err := f.checkStorage(ctx, c); err != nil {
+		return err
+	}
 	var embedded control.BrokerOptions
 	if f.nats == "" {
 		if embedded, err = f.embedded.options(c); err != nil {
 			return config.Usage(err)
 		}
+		addRoutes(embedded.Routes, f.record.Others)
 	}
 	if c.Token = f.token; c.Token == "" {
 		if c.Token, err = control.LoadToken(f.tokenFile, true); err != nil {

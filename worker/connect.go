@@ -12,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -27,6 +28,8 @@ type clusterFlags struct {
 	addresses        []string
 	token, tokenFile string
 	files            certificate.Files
+
+	learnt atomic.Pointer[[]string] // see current
 }
 
 func (f *clusterFlags) add(cmd *cobra.Command) {
@@ -84,18 +87,13 @@ func (f *clusterFlags) broker(ctx context.Context, files *certificate.Source, lo
 	if err != nil {
 		return nil, err
 	}
-	transport := http.DefaultTransport.(*http.Transport).Clone()
-	defer transport.CloseIdleConnections()
-	transport.Proxy = nil
-	if files != nil {
-		transport.DialTLSContext = files.DialTLS
-	}
-	client := &http.Client{Transport: transport, Timeout: 5 * time.Second}
+	client := httpClient(files, 5*time.Second)
+	defer client.CloseIdleConnections()
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	for printed := false; ; printed = true {
-		b, err := askAll(ctx, client, f.addresses, token, url.Values{"worker": {worker}, "session": {session}})
-		if err == nil || errors.Is(err, errRefused) {
+		b, err := askAll(ctx, client, f.current(), token, url.Values{"worker": {worker}, "session": {session}})
+		if err == nil || errors.Is(err, errRefused) || errors.Is(err, certificate.ErrOtherAuthority) {
 			return b, err
 		}
 		if !printed {
@@ -107,6 +105,16 @@ func (f *clusterFlags) broker(ctx context.Context, files *certificate.Source, lo
 			return nil, err
 		}
 	}
+}
+
+// httpClient returns a client for the coordinators.
+func httpClient(files *certificate.Source, timeout time.Duration) *http.Client {
+	transport := http.DefaultTransport.(*http.Transport).Clone()
+	transport.Proxy = nil
+	if files != nil {
+		transport.DialTLSContext = files.DialTLS
+	}
+	return &http.Client{Transport: transport, Timeout: timeout}
 }
 
 // askAll asks all coordinators at once, for one of them may take the question and never answer. The first answer counts.
@@ -128,6 +136,7 @@ func askAll(ctx context.Context, client *http.Client, addresses []string, token 
 		}()
 	}
 	var last error
+	foreign := 0
 	for range addresses {
 		a := <-heard
 		if a.err == nil {
@@ -136,6 +145,12 @@ func askAll(ctx context.Context, client *http.Client, addresses []string, token 
 		if last == nil || errors.Is(a.err, errRefused) { // one that refuses says more than those that do not answer
 			last = a.err
 		}
+		if certificate.OtherAuthority(a.err) {
+			foreign++
+		}
+	}
+	if foreign == len(addresses) {
+		return nil, config.Usage(reinstalled(addresses[0]))
 	}
 	return nil, last
 }
@@ -144,30 +159,43 @@ func askAll(ctx context.Context, client *http.Client, addresses []string, token 
 var errRefused = errors.New("the coordinator refused")
 
 func ask(ctx context.Context, client *http.Client, address, token string, who url.Values) (*wire.Broker, error) {
-	r, err := http.NewRequestWithContext(ctx, http.MethodGet, strings.TrimSuffix(address, "/")+"/v1/broker?"+who.Encode(), nil)
+	var b wire.Broker
+	if err := get(ctx, client, address, "/v1/broker?"+who.Encode(), token, &b); err != nil {
+		return nil, err
+	}
+	if b.URL == "" {
+		return nil, fmt.Errorf("%w: its response names no broker", errRefused)
+	}
+	return &b, nil
+}
+
+// get reads a coordinator's response into out, unless that is nil.
+func get(ctx context.Context, client *http.Client, address, path, token string, out any) error {
+	r, err := http.NewRequestWithContext(ctx, http.MethodGet, strings.TrimSuffix(address, "/")+path, nil)
 	if err != nil {
-		return nil, config.Usagef("--coordinator: %w", err)
+		return config.Usagef("--coordinator: %w", err)
 	}
 	r.Header.Set("Authorization", "Bearer "+token)
 	answer, err := client.Do(r)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	defer answer.Body.Close()
 	data, err := io.ReadAll(io.LimitReader(answer.Body, 1<<16))
 	if err != nil {
-		return nil, err
+		return err
 	}
+	if answer.StatusCode == http.StatusOK {
+		if out != nil && json.Unmarshal(data, out) != nil {
+			return fmt.Errorf("%w: it responded with %.200q", errRefused, data)
+		}
+		return nil
+	}
+	said := struct{ Error string }{strings.TrimSpace(string(data))}
+	_ = json.Unmarshal(data, &said) // else it is a proxy's text
 	switch answer.StatusCode {
-	case http.StatusOK:
 	case http.StatusServiceUnavailable, http.StatusBadGateway, http.StatusGatewayTimeout:
-		return nil, fmt.Errorf("%s: %s", answer.Status, data)
-	default:
-		return nil, fmt.Errorf("%w: %s: %s", errRefused, answer.Status, strings.TrimSpace(string(data)))
+		return fmt.Errorf("%s: %s", answer.Status, said.Error)
 	}
-	var b wire.Broker
-	if err := json.Unmarshal(data, &b); err != nil || b.URL == "" {
-		return nil, fmt.Errorf("%w: it responded with %.200q", errRefused, data)
-	}
-	return &b, nil
+	return fmt.Errorf("%w: %s: %s", errRefused, answer.Status, said.Error)
 }

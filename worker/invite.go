@@ -55,7 +55,8 @@ func (j *joining) acceptInvitation(cmd *cobra.Command, logger *slog.Logger) (end
 		j.agent.ID = m.Name
 	}
 	j.cluster.addresses, j.cluster.token, j.cluster.files = i.Addresses, m.Token, m.Files()
-	j.agent.RingByName = true
+	j.member, j.agent.RingByName = m, true
+	j.cluster.learnt.Store(new(m.Coordinators))
 	ctx, cancel := context.WithCancel(context.WithoutCancel(cmd.Context()))
 	var wg sync.WaitGroup
 	wg.Go(func() { m.Run(ctx, time.Tick(invitation.RenewEvery)) })

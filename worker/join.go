@@ -22,6 +22,7 @@ import (
 	"pupil/internal/featurecache"
 	"pupil/internal/kernel"
 	"pupil/internal/metrics"
+	"pupil/internal/ops/invitation"
 	"pupil/internal/tracing"
 	"pupil/storage/diskcache"
 	"pupil/worker/agent"
@@ -37,6 +38,7 @@ type joining struct {
 	teacher  teacherCacheFlags
 	cluster  clusterFlags
 	invite   inviteFlags
+	member   *invitation.Member // nil: it was not invited
 	endpoint metricsFlags
 	traces   tracing.Config
 	life     func(context.Context, *cobra.Command) context.Context
@@ -170,7 +172,8 @@ func (j *joining) run(cmd *cobra.Command) error {
 	}
 	defer t.Close()
 	go c.TLS.Watch(ctx) // of its certificates, until the process ends
-	return agent.Run(j.life(ctx, cmd), *c, t)
+	defer j.followCoordinators(ctx, logger)()
+	return j.explain(ctx, agent.Run(j.life(ctx, cmd), *c, t))
 }
 
 // garbage is how much of the memory in use a worker may have besides it that is not, in percent. Weights and activations hold no pointers,

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
+	"strings"
 	"sync"
 	"time"
 
@@ -15,13 +16,14 @@ import (
 	"pupil/storage/location"
 )
 
-// mounter mounts the storage of a single coordinator, if that is a folder which this machine does not share.
+// mounter mounts the storage that the coordinators serve, if this machine cannot use it directly.
 type mounter struct {
 	client *served.Client // nil: the worker knows only the broker
 	logger *slog.Logger
 
 	mu      sync.Mutex
-	decided bool
+	asked   bool   // a coordinator has described the storage
+	decided string // the storage for which it has; another follows coordinator storage move
 }
 
 func (f *clusterFlags) mounter(files *certificate.Source, logger *slog.Logger) *mounter {
@@ -31,7 +33,7 @@ func (f *clusterFlags) mounter(files *certificate.Source, logger *slog.Logger) *
 		transport.DialTLSContext = files.DialTLS
 	}
 	return &mounter{logger: logger, client: &served.Client{
-		Addresses: f.addresses, HTTP: &http.Client{Transport: transport}, Patience: patience, Silence: 20 * time.Second,
+		Addresses: f.addresses, Current: f.current, HTTP: &http.Client{Transport: transport}, Patience: patience, Silence: 20 * time.Second,
 		Token: func(ctx context.Context) (string, error) { return f.credential(ctx, logger) },
 	}}
 }
@@ -40,25 +42,34 @@ func (f *clusterFlags) mounter(files *certificate.Source, logger *slog.Logger) *
 func (m *mounter) Attach(ctx context.Context) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.client == nil || m.decided {
+	if m.client == nil || m.decided != "" && !strings.HasPrefix(m.decided, "file:") {
 		return nil
 	}
-	info, err := m.client.Storage(ctx)
-	if err != nil {
-		return err
+	client := m.client
+	if m.asked { // a run must not wait for coordinators that it may not need
+		client = &served.Client{Current: client.Current, HTTP: client.HTTP, Token: client.Token, Patience: 3 * time.Second, Silence: 3 * time.Second}
 	}
-	if info != nil && info.Served {
+	info, err := client.Storage(ctx)
+	switch {
+	case err != nil && !m.asked:
+		return err
+	case err != nil, info == nil, info.URL == m.decided: // nil: older coordinators, which may be upgraded
+		return nil
+	}
+	if m.asked = true; info.Served {
 		remote := m.client.Bucket(served.FilesPath)
 		shared, err := shares(ctx, remote, info.URL)
 		if err != nil {
 			return err
 		}
 		if !shared {
-			m.logger.Info("using the coordinator's storage over HTTP, since this machine does not share it", "storage", info.URL)
+			m.logger.Info("using the coordinator's storage over HTTP, since this machine does not share it", "storage", location.Redact(info.URL))
 			location.Mount(info.URL, remote)
 		}
 	}
-	m.decided = info != nil // older coordinators may be upgraded
+	if info.Served || !location.Local(info.URL) { // else the coordinators may yet find that they share it
+		m.decided = info.URL
+	}
 	return nil
 }
 
@@ -68,8 +79,10 @@ func shares(ctx context.Context, remote storage.Bucket, url string) (bool, error
 	if err := storage.WriteAll(ctx, remote, key, nil); err != nil {
 		return false, fmt.Errorf("the coordinator cannot write to its storage: %w", err)
 	}
-	if local, err := location.Open(ctx, url); err == nil {
-		if _, err := storage.ReadAll(ctx, local, key, 0); err == nil && local.Delete(ctx, key) == nil {
+	quick, cancel := context.WithTimeout(ctx, 5*time.Second) // a store that is closed to this machine would be retried for long
+	defer cancel()
+	if local, err := location.Open(quick, url); err == nil {
+		if _, err := storage.ReadAll(quick, local, key, 0); err == nil && local.Delete(quick, key) == nil {
 			return true, nil
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -31,6 +32,8 @@ type Config struct {
 	Patience  time.Duration       // so long a request is tried while no coordinator or no leader answers; default 15s
 
 	Dial func(ctx context.Context, network, address string) (net.Conn, error) // nil: over TCP
+
+	Learn func(answered string, members []string) // hears which address has answered and where the coordinators are, when that changes; may be nil
 }
 
 // Client asks coordinators. It may be used from several goroutines.
@@ -38,6 +41,10 @@ type Client struct {
 	config Config
 	http   *http.Client
 	first  atomic.Int32 // index of the address that has answered last
+
+	known    atomic.Pointer[[]string] // see addresses
+	learning sync.Mutex
+	learnt   string // what Config.Learn was told last
 }
 
 // NewClient returns a client.
@@ -65,7 +72,9 @@ func NewClient(c Config) (*Client, error) {
 		transport.DialContext = c.Dial
 	}
 	transport.Proxy = nil
-	return &Client{config: c, http: &http.Client{Transport: transport}}, nil
+	client := &Client{config: c, http: &http.Client{Transport: transport}}
+	client.known.Store(&c.Addresses)
+	return client, nil
 }
 
 // Close ends idle connections.
@@ -74,7 +83,7 @@ func (c *Client) Close() { c.http.CloseIdleConnections() }
 // Files returns a client for the files that the coordinators serve.
 func (c *Client) Files() *served.Client {
 	token := func(context.Context) (string, error) { return c.config.Token, nil }
-	return &served.Client{Addresses: c.config.Addresses, HTTP: c.http, Token: token, Patience: c.config.Patience}
+	return &served.Client{Addresses: c.config.Addresses, Current: c.answeringFirst, HTTP: c.http, Token: token, Patience: c.config.Patience}
 }
 
 // Status returns where the cluster stands.
@@ -274,10 +283,16 @@ func (c *Client) ask(ctx context.Context, method, path string, body any) (*http.
 	sent := false // once, at least, without a final answer
 	for {
 		var last error
-		for i, first := 0, int(c.first.Load()); i < len(c.config.Addresses); i++ {
-			index := (first + i) % len(c.config.Addresses)
-			r, err := c.try(ctx, method, c.config.Addresses[index], path, id, data)
+		addresses, foreign := c.addresses(), 0
+		for i, first := 0, int(c.first.Load()); i < len(addresses); i++ {
+			index := (first + i) % len(addresses)
+			r, err := c.try(ctx, method, addresses[index], path, id, data)
+			if certificate.OtherAuthority(err) {
+				err = c.foreign(addresses[index])
+				foreign++
+			}
 			if err == nil {
+				c.learn(addresses[index], r)
 				c.first.Store(int32(index))
 				return r, nil
 			}
@@ -289,18 +304,30 @@ func (c *Client) ask(ctx context.Context, method, path string, body any) (*http.
 			if ctx.Err() != nil {
 				return nil, context.Cause(ctx)
 			}
-			sent = sent || !errors.Is(err, errSilent)
+			sent = sent || !errors.Is(err, errSilent) && !errors.Is(err, certificate.ErrOtherAuthority)
 			if last == nil || said != nil { // one that answers says more than those that do not
 				last = err
 			}
 		}
+		if foreign == len(addresses) {
+			return nil, last
+		}
 		if time.Now().After(until) {
-			return nil, fmt.Errorf("no coordinator at %v responds: %w", c.config.Addresses, last)
+			return nil, fmt.Errorf("no coordinator at %v responds: %w", addresses, last)
 		}
 		if err := sleep.For(ctx, time.Second/5); err != nil {
 			return nil, err
 		}
 	}
+}
+
+// foreign explains a coordinator's certificate from a CA that the client does not know.
+func (c *Client) foreign(address string) error {
+	if c.config.TLS == nil {
+		return fmt.Errorf("the coordinator at %s: %w; log in with an invitation from coordinator invite --user, or give --tls-ca", address, certificate.ErrOtherAuthority)
+	}
+	return fmt.Errorf("the coordinator at %s: %w, so %s; log in with a new invitation from coordinator invite --user, or give its --tls-ca",
+		address, certificate.ErrOtherAuthority, certificate.Reinstalled)
 }
 
 // answerTime is how long a coordinator may take to say that it lives: a process that is stopped, or a host that is cut off, takes connections and says

@@ -12,7 +12,7 @@ import (
 
 // Command is something that has happened or was decided: Submit, Resume, Join, Lost, Draining, Leave, Preparing, Prepared, Planned,
 // Began, Measured, Noticed, Committed, Checkpointed, YieldRequested, Ended, StopRequested, Suspended, Concluded, Restarted,
-// TookOver, TokenAdded, TokenRemoved, Forgotten, ShardAssigned or Looked.
+// TookOver, TokenAdded, TokenRemoved, Forgotten, Moved, ShardAssigned or Looked.
 type Command interface {
 	kind() string
 	// apply checks everything before it changes anything.
@@ -153,6 +153,8 @@ func decodeBody(e envelope) (Command, error) {
 		return body[Prepared](e)
 	case Forgotten{}.kind():
 		return body[Forgotten](e)
+	case Moved{}.kind():
+		return body[Moved](e)
 	case TokenAdded{}.kind():
 		return body[TokenAdded](e)
 	case TokenRemoved{}.kind():

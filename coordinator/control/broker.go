@@ -2,6 +2,7 @@ package control
 
 import (
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -9,6 +10,8 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/nats-io/nats-server/v2/server"
@@ -40,6 +43,7 @@ type Routes struct {
 	Port      int      // 0: one that is free
 	Advertise string   // host:port that the others reach it by; "": where it listens
 	Peers     []string // host:port of the others; those that are not there are tried again for ever
+	Growing   bool     // others may join; see Broker.TrustHosts
 }
 
 // Broker is a NATS server within this process. Each worker's credentials let it use its own subjects only.
@@ -49,6 +53,11 @@ type Broker struct {
 	guard  *guard
 	scheme string
 	own    string // host:port that clients reach it by; "": where it listens
+
+	routes  string                          // see RouteAddress
+	members atomic.Pointer[func() []string] // see TrustHosts
+	closed  chan struct{}
+	closing sync.Once
 }
 
 // The broker's accounts. What is said in one is not heard in another.
@@ -67,7 +76,7 @@ const (
 
 // StartBroker starts a server and waits until it takes connections.
 func StartBroker(o BrokerOptions) (*Broker, error) {
-	b := &Broker{users: NewCredentials(), scheme: "nats", own: o.Advertise}
+	b := &Broker{users: NewCredentials(), scheme: "nats", own: o.Advertise, closed: make(chan struct{})}
 	if o.Credentials != nil {
 		if err := o.Credentials.Validate(); err != nil {
 			return nil, fmt.Errorf("start broker: %w", err)
@@ -126,6 +135,7 @@ func (b *Broker) route(to *server.Options, o BrokerOptions) {
 	if r.Port == 0 {
 		r.Port = server.RANDOM_PORT
 	}
+	b.routes = r.Advertise
 	password := b.users.routes()
 	to.Cluster = server.ClusterOpts{
 		Name: "pupil", Host: r.Host, Port: r.Port, Advertise: r.Advertise, Username: userRoute, Password: password,
@@ -140,14 +150,15 @@ func (b *Broker) route(to *server.Options, o BrokerOptions) {
 		}
 	}
 	if o.TLS != nil {
-		to.Cluster.TLSConfig, to.Cluster.TLSTimeout = o.TLS.Routes(hosts...), routeTLSTime.Seconds()
+		member := func(c *x509.Certificate) bool { return r.Growing && b.isMember(c) }
+		to.Cluster.TLSConfig, to.Cluster.TLSTimeout = o.TLS.RoutesAmong(member, hosts...), routeTLSTime.Seconds()
 	}
 	const hour = 3600 // tries
 	to.ConnectErrorReports, to.ReconnectErrorReports = hour, hour
 }
 
 // routeTLSTime bounds the handshake of a route.
-const routeTLSTime = 5 * time.Second
+const routeTLSTime = 15 * time.Second
 
 // tls is what the server asks of those who connect: a certificate of the same authority, and then a password.
 func (o BrokerOptions) tls() *tls.Config {
@@ -192,7 +203,10 @@ func (b *Broker) Port() int { return b.server.Addr().(*net.TCPAddr).Port }
 func (b *Broker) Users() Credentials { return b.users }
 
 // Close ends the server and all connections, and waits for that.
-func (b *Broker) Close() { natsserver.Stop(b.server) }
+func (b *Broker) Close() {
+	b.closing.Do(func() { close(b.closed) })
+	natsserver.Stop(b.server)
+}
 
 // connect opens a connection within the process, which needs no TLS. It lives as long as the server.
 func (b *Broker) connect(user string, failed nats.ErrHandler) (*nats.Conn, error) {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"strings"
 	"sync"
 	"time"
 
@@ -139,6 +140,10 @@ func (p *Port) admit(raw net.Conn) {
 	delete(p.open, raw)
 	p.mu.Unlock()
 	if err != nil {
+		if strings.Contains(err.Error(), "remote error: tls: bad certificate") { // crypto/tls has no type for it
+			err = fmt.Errorf("%w; the other coordinator does not trust this one: if this is a reinstalled member of its cluster, run coordinator members "+
+				"remove there, and start this one with an empty folder and an invitation from coordinator invite --member", err)
+		}
 		p.config.Logger.Warn("refused a connection to this coordinator", "from", raw.RemoteAddr(), "err", err)
 		_ = raw.Close()
 		return

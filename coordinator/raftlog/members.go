@@ -57,9 +57,8 @@ func (l *Log) AddMember(ctx context.Context, p Peer) error {
 	if server.ID == l.id { // it need not ask itself
 		return l.vote(ctx, server)
 	}
-	if _, err := l.await(ctx, server, 0); err != nil {
-		return fmt.Errorf("add coordinator %s: it does not answer at %s, and nothing was changed (%w); start it first: coordinator serve --id %[1]s --join",
-			p.ID, p.Address, err)
+	if err := l.Reach(ctx, p); err != nil {
+		return fmt.Errorf("add coordinator %s: %w", p.ID, err)
 	}
 	if !known {
 		f := l.raft.AddNonvoter(server.ID, server.Address, 0, wait(ctx))
@@ -72,6 +71,15 @@ func (l *Log) AddMember(ctx context.Context, p Peer) error {
 		}
 	}
 	return l.vote(ctx, server)
+}
+
+// Reach waits for a while until a coordinator answers the leader.
+func (l *Log) Reach(ctx context.Context, p Peer) error {
+	if _, err := l.await(ctx, raft.Server{ID: raft.ServerID(p.ID), Address: raft.ServerAddress(p.Address)}, 0); err != nil {
+		return fmt.Errorf("it does not answer at %s, and nothing was changed (%w); start it first: coordinator serve --id %s --join; if it runs, open that "+
+			"port to the other coordinators", p.Address, err, p.ID)
+	}
+	return nil
 }
 
 func (l *Log) vote(ctx context.Context, s raft.Server) error {

@@ -8,6 +8,7 @@ import (
 	"encoding/hex"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -15,6 +16,7 @@ import (
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/control"
 	"pupil/coordinator/wire"
+	"pupil/internal/ops/invitation"
 )
 
 // tokenPrefix begins each token that was drawn here.
@@ -52,9 +54,9 @@ func (s *server) admit(r *http.Request, role cluster.Role) (name string, err err
 	name, has, known := s.awaitOwner(r.Context(), header)
 	switch {
 	case !known && name == "" && strings.HasPrefix(header, "Bearer "+tokenPrefix) && !s.caughtUp():
-		return "", errNoLeader // as after a start of all coordinators: the log's newest tokens are not known yet
+		return "", s.noLeader() // as after a start of all coordinators: the log's newest tokens are not known yet
 	case !known:
-		return "", refuse(api.Unauthorized, "a valid, unexpired token is required: use the coordinators' token file, or a token from coordinator tokens add")
+		return "", refuse(api.Unauthorized, "a valid, unexpired token is required: "+s.whyUnknown(header, name))
 	case role == fileUser && (has.May(cluster.Submitter) || has.May(cluster.Joiner)):
 	case role == fileUser:
 		return "", refuse(api.Forbidden, fmt.Sprintf("the token %s has the role %s; only submitters and workers may use the storage", name, has))
@@ -62,6 +64,27 @@ func (s *server) admit(r *http.Request, role cluster.Role) (name string, err err
 		return "", refuse(api.Forbidden, fmt.Sprintf("the token %s has the role %s; %s %s needs %s", name, has, r.Method, r.URL.Path, role))
 	}
 	return name, nil
+}
+
+// whyUnknown explains why the token of a header opens nothing, and what to do. Only an expired one has a name.
+func (s *server) whyUnknown(header, name string) string {
+	const again = "ask an administrator for a new invitation (coordinator invite) or token (coordinator tokens add)"
+	token := strings.TrimPrefix(header, "Bearer ")
+	hash := hashOf(token)
+	switch {
+	case name != "":
+		return "the token " + name + " has expired; " + again
+	case token == "":
+		return "use the coordinators' token file, or a token from coordinator tokens add"
+	case strings.HasPrefix(token, invitation.Prefix):
+		return "this is an invitation; give it as --invite"
+	case !strings.HasPrefix(token, tokenPrefix):
+		return "this is not the cluster's token, which changes if a coordinator is reinstalled; use the coordinators' token file, or a token from coordinator tokens add"
+	// A coordinator with a public host has its CA in its data folder, so a client that trusts it has not seen a reinstallation.
+	case len(s.config.PublicAddresses) > 0 || slices.ContainsFunc(s.log.Removed(), func(r cluster.RemovedToken) bool { return r.Hash == hash }):
+		return "this one was revoked; " + again
+	}
+	return "this one was revoked, or the coordinator was reinstalled with a new data folder; " + again
 }
 
 // led says whether a coordinator leads, as far as this one knows.

@@ -11,6 +11,7 @@ import (
 	"pupil/coordinator/api"
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/control"
+	"pupil/coordinator/internal/roster"
 	"pupil/coordinator/wire"
 	"pupil/internal/base/system"
 	"pupil/internal/data/served"
@@ -35,10 +36,13 @@ func (s *server) storageInfo(_ *http.Request, leader *control.Service) (any, err
 	return served.Storage{URL: s.config.Storage, MaxUpload: s.config.maxUpload(), Served: s.servesWorkers(), Older: someLack(currentKey), PackFor: !someLack("pack.for")}, nil
 }
 
-// servesWorkers reports whether the storage is the folder of a single coordinator. With several, the files would be gone with the leader.
+// servesWorkers reports whether workers may use the storage through the API. A folder must be one that every coordinator sees, or the files would be gone
+// with the leader. S3 is served only in place of such a folder, so that workers need no keys after the move.
 func (s *server) servesWorkers() bool {
-	members, err := s.log.Members()
-	return err == nil && len(members) == 1 && location.Local(s.config.Storage)
+	if !location.Local(s.config.Storage) {
+		return s.moved().From != ""
+	}
+	return !slices.ContainsFunc(s.others(), func(m roster.Member) bool { return !m.Shares })
 }
 
 // files serves the coordinators' storage.
@@ -63,7 +67,7 @@ func (s *server) mayUse(r *http.Request) error {
 	uploads := r.Method == http.MethodPut && inFolder && (folder == wire.InputsFolder || folder == wire.FeaturesFolder)
 	switch {
 	case role == cluster.Joiner && !s.servesWorkers():
-		return refuse(api.Forbidden, "only a single coordinator serves its folder to workers; they must reach "+location.Redact(s.config.Storage)+" themselves")
+		return refuse(api.Forbidden, "the coordinators serve workers only a folder that all of them have; workers must reach "+location.Redact(s.config.Storage)+" themselves")
 	case role == cluster.Joiner && r.Method != http.MethodGet && !s.workerMayWrite(r, r.PathValue("key")):
 		return refuse(api.Forbidden, "a worker may only write the results, features and packed images of runs that have not ended")
 	case role == cluster.Submitter && r.Method != http.MethodGet && !uploads:
@@ -117,7 +121,7 @@ func (s *server) serveFiles(w http.ResponseWriter, r *http.Request, place string
 func (s *server) confine(folder string) func(key string) bool {
 	root := system.Resolve(folder)
 	var private []string
-	for _, path := range append([]string{s.config.Folder, filepath.Join(s.config.Folder, "raft")}, s.config.Private...) {
+	for _, path := range append([]string{s.config.Folder, filepath.Join(s.config.Folder, "raft"), roster.File(s.config.Folder)}, s.config.Private...) {
 		if real := system.Resolve(path); path != "" && system.Within(real, root) && !system.Within(root, real) {
 			private = append(private, real)
 		}

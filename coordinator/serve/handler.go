@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/http/httputil"
 	"strconv"
+	"strings"
 	"time"
 
 	"pupil/coordinator/api"
@@ -22,6 +23,9 @@ const passed = "Pupil-Passed-On-By"
 // leading calls f on the leader, and elsewhere passes the request on to it.
 func (s *server) leading(w http.ResponseWriter, r *http.Request, f func(*control.Service)) {
 	if service := s.service.Load(); service != nil {
+		if all := s.publicAddresses(); len(all) > 0 {
+			w.Header().Set(api.CoordinatorsHeader, strings.Join(all, " "))
+		}
 		f(service)
 		return
 	}
@@ -35,7 +39,7 @@ func (s *server) leading(w http.ResponseWriter, r *http.Request, f func(*control
 		return
 	}
 	if !known || leader.ID == s.config.ID || r.Header.Get(passed) != "" {
-		fail(w, errNoLeader)
+		fail(w, s.noLeader())
 		return
 	}
 	proxy := &httputil.ReverseProxy{

@@ -44,16 +44,23 @@ func (s *server) invite(r *http.Request, leader *control.Service) (any, error) {
 		return nil, err
 	}
 	if len(s.config.PublicAddresses) > 0 {
-		in.Addresses = s.config.PublicAddresses
+		in.Addresses = s.publicAddresses()
 	}
 	if err := invitation.CheckAddresses(in.Addresses); err != nil {
 		return nil, refuse(api.Invalid, err.Error())
 	}
-	if !slices.Contains([]cluster.Role{cluster.Joiner, cluster.Submitter, cluster.Viewer}, in.Role) || in.Expires.IsZero() {
-		return nil, refuse(api.Invalid, "an invitation needs a time of expiry, and the role worker, submitter or viewer")
+	if !slices.Contains([]cluster.Role{cluster.Joiner, cluster.Submitter, cluster.Viewer, api.MemberRole}, in.Role) || in.Expires.IsZero() {
+		return nil, refuse(api.Invalid, "an invitation needs a time of expiry, and the role worker, submitter or viewer, or member for a coordinator")
+	}
+	role := in.Role
+	if role == api.MemberRole { // the state has it by a role that all builds know
+		if err := s.mayGrow(); err != nil {
+			return nil, err
+		}
+		role = cluster.Admin
 	}
 	for _, t := range s.log.Tokens() {
-		if isInvitation(t) && time.Now().After(t.Expires) {
+		if isInvitation(t) && expired(t) {
 			if err := leader.RemoveToken(r.Context(), t.Name); err != nil && !errors.Is(err, cluster.ErrUnknown) {
 				return nil, err
 			}
@@ -63,7 +70,7 @@ func (s *server) invite(r *http.Request, leader *control.Service) (any, error) {
 	hash := invitationHash(secret[:])
 	in.Name = invitation.NamePrefix + hash[:8]
 	in.Text = invitation.Invitation{Addresses: in.Addresses, Fingerprint: s.config.Authority.Fingerprint(), Secret: secret}.Encode()
-	return in, leader.AddToken(r.Context(), cluster.TokenAdded{Name: in.Name, Role: in.Role, Hash: hash, Expires: in.Expires})
+	return in, leader.AddToken(r.Context(), cluster.TokenAdded{Name: in.Name, Role: role, Hash: hash, Expires: in.Expires})
 }
 
 // accept exchanges an invitation for a token of its role, and for a worker also a certificate.
@@ -72,7 +79,11 @@ func (s *server) accept(r *http.Request, leader *control.Service) (any, error) {
 	if err := s.decodeAsIssuer(r, &in); err != nil {
 		return nil, err
 	}
-	invited, err := s.invitationOf(in)
+	kind := forUsers
+	if len(in.CSR) > 0 {
+		kind = forWorkers
+	}
+	invited, err := s.invitationOf(in.Secret, kind)
 	if err != nil {
 		return nil, err
 	}
@@ -95,22 +106,45 @@ func (s *server) accept(r *http.Request, leader *control.Service) (any, error) {
 	return g, nil
 }
 
-// invitationOf finds the invitation of an application, if it is valid for that kind of applicant.
-func (s *server) invitationOf(in invitation.Application) (t cluster.Token, err error) {
-	all, hash := s.log.Tokens(), []byte(invitationHash(in.Secret))
+// audience is whom an invitation is for, with the commands that make and take it.
+type audience struct{ name, make, take string }
+
+var (
+	forWorkers = audience{"workers", "coordinator invite", "worker join"}
+	forUsers   = audience{"a user", "coordinator invite --user", "coordinator login"}
+	forMembers = audience{"a coordinator", "coordinator invite --member", "coordinator serve"}
+)
+
+func audienceOf(t cluster.Token) audience {
+	switch t.Role {
+	case cluster.Joiner:
+		return forWorkers
+	case cluster.Admin:
+		return forMembers
+	}
+	return forUsers
+}
+
+func expired(t cluster.Token) bool { return !time.Now().Before(t.Expires) }
+
+// invitationOf finds the invitation with a secret, if it is valid for the applicant.
+func (s *server) invitationOf(secret []byte, applicant audience) (t cluster.Token, err error) {
+	all, hash := s.log.Tokens(), invitationHash(secret)
+	if slices.ContainsFunc(all, func(t cluster.Token) bool { return t.Name == invitation.NamePrefix+hash[:8]+invitation.UsedSuffix }) {
+		return t, errUsed
+	}
 	i := slices.IndexFunc(all, func(t cluster.Token) bool {
-		return isInvitation(t) && subtle.ConstantTimeCompare(hash, []byte(t.Hash)) == 1
+		return isInvitation(t) && !isUsed(t) && subtle.ConstantTimeCompare([]byte(hash), []byte(t.Hash)) == 1
 	})
 	if i < 0 {
-		return t, refuse(api.Unauthorized, "the invitation was revoked or has expired; get a new one with coordinator invite")
+		return t, refuse(api.Unauthorized, "the invitation was revoked or has expired; get a new one with "+applicant.make)
 	}
-	switch t = all[i]; {
-	case !time.Now().Before(t.Expires):
-		return t, refuse(api.Unauthorized, "the invitation expired at "+t.Expires.UTC().Format(time.RFC3339)+"; get a new one with coordinator invite")
-	case t.Role != cluster.Joiner && len(in.CSR) > 0:
-		return t, refuse(api.Forbidden, "this invitation is for a user; give it to coordinator login, or get one for workers with coordinator invite")
-	case t.Role == cluster.Joiner && len(in.CSR) == 0:
-		return t, refuse(api.Forbidden, "this invitation is for workers; give it to worker join, or get one for a user with coordinator invite --user")
+	t = all[i]
+	switch meant := audienceOf(t); {
+	case expired(t):
+		return t, refuse(api.Unauthorized, "the invitation expired at "+t.Expires.UTC().Format(time.RFC3339)+"; get a new one with "+applicant.make)
+	case meant != applicant:
+		return t, refuse(api.Forbidden, fmt.Sprintf("this invitation is for %s; give it to %s, or get one for %s with %s", meant.name, meant.take, applicant.name, applicant.make))
 	}
 	return t, nil
 }

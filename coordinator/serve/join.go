@@ -1,7 +1,10 @@
 package serve
 
 import (
+	"cmp"
 	"context"
+	"errors"
+	"fmt"
 	"net"
 	"slices"
 	"strings"
@@ -9,13 +12,17 @@ import (
 	"time"
 
 	"pupil/coordinator/api"
+	"pupil/coordinator/control"
+	"pupil/coordinator/internal/roster"
 	"pupil/coordinator/peer"
 	"pupil/coordinator/raftlog"
 	"pupil/internal/base/sleep"
+	"pupil/internal/base/usage"
+	"pupil/internal/ops/hostport"
 )
 
 const (
-	joinPause     = time.Second // which doubles
+	joinPause     = time.Second / 2 // which doubles after a failure
 	joinPauseMost = 5 * time.Second
 	leaveTime     = 5 * time.Second
 	remain        = 3 // members that a cluster keeps when coordinators end
@@ -26,67 +33,177 @@ func (c Config) others() []raftlog.Peer {
 	return slices.DeleteFunc(slices.Clone(c.Peers), func(p raftlog.Peer) bool { return p.ID == c.ID })
 }
 
-// ask makes the client by which this coordinator asks its peers, each of them once and again while patience lasts.
+// ask makes the client by which this coordinator asks all others that it knows of, each of them once and again while patience lasts.
 func (s *server) ask(patience time.Duration) (*api.Client, error) {
 	c := api.Config{Token: s.config.Token, Patience: patience, Dial: func(ctx context.Context, _, address string) (net.Conn, error) {
 		return s.port.Service(peer.Web).Dial(ctx, address)
 	}}
-	for _, p := range s.config.others() {
-		c.Addresses = append(c.Addresses, "http://"+p.Address)
+	peers := slices.Concat(s.config.others(), s.otherMembers())
+	for _, m := range s.roster.record().Others {
+		peers = append(peers, raftlog.Peer{Address: m.Address})
+	}
+	for _, p := range peers {
+		if a := "http://" + p.Address; !slices.Contains(c.Addresses, a) {
+			c.Addresses = append(c.Addresses, a)
+		}
 	}
 	return api.NewClient(c)
 }
 
-// join takes care, while the coordinator runs, that it becomes a member of its peers' cluster.
-func (s *server) join(ctx context.Context) (end func(), err error) {
-	if len(s.config.others()) == 0 {
-		return func() {}, nil
+// begin notes in the record who this coordinator is, and lets its broker connect to the members'.
+func (s *server) begin() {
+	if b := s.embedded(); b != nil {
+		b.TrustHosts(s.memberHosts)
 	}
-	peers, err := s.ask(time.Nanosecond)
-	if err != nil {
-		return nil, err
+	members, _ := s.log.Members()
+	if r := s.roster.record(); r.ID == "" && len(members) > 0 && len(s.otherMembers()) == len(members) {
+		s.logger.Warn("this coordinator's id is not among the members in its data folder; it was removed, or needs the --id that the folder was made with",
+			"id", s.config.ID, "members", members)
+		return
 	}
-	ctx, cancel := context.WithCancel(ctx)
-	var wg sync.WaitGroup
-	wg.Go(func() {
-		defer peers.Close()
-		sent := false
-		for pause := joinPause; ; pause = min(2*pause, joinPauseMost) {
-			if sleep.For(ctx, pause) != nil {
-				return
-			}
-			done, err := s.joined(ctx, peers)
-			if done || ctx.Err() != nil {
-				return
-			}
-			if err != nil && !sent {
-				sent = true
-				s.logger.Warn("the cluster has not accepted this coordinator; retrying", "err", err)
-			}
+	s.note(func(r *roster.Record) {
+		r.ID, r.Identity, r.Routes, r.Hosts = s.config.ID, cmp.Or(r.Identity, control.NewSecret()), s.self().Routes, nil
+		for _, a := range s.config.PublicAddresses {
+			r.Hosts = append(r.Hosts, hostOf(strings.TrimPrefix(a, "https://")))
 		}
 	})
-	return func() { cancel(); wg.Wait() }, nil
 }
 
-// joined says whether there is nothing more to do, and otherwise asks the peers to take this coordinator in. One without Config.Join asks only if its folder was
-// new: it may have been taken out for good.
-func (s *server) joined(ctx context.Context, peers *api.Client) (bool, error) {
-	may := s.config.Join || s.log.IsNew()
-	if !may && s.led() { // a leader speaks to members only, and for a moment to one that was just taken out
-		return true, nil
+// keepMembership takes care, while the coordinator runs, that it is a member of its cluster, at the right address, and knows the others.
+func (s *server) keepMembership(ctx context.Context) (end func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	var wg sync.WaitGroup
+	wg.Go(func() { s.learn(ctx) })
+	wg.Go(func() {
+		if err := s.join(ctx); ctx.Err() == nil {
+			s.stop(usage.Mark(err))
+		}
+	})
+	return func() { cancel(); wg.Wait() }
+}
+
+// hopeless is a reason for which the cluster will never take this coordinator in.
+type hopeless struct{ error }
+
+// join runs until ctx ends, or it is clear that this coordinator must not run.
+func (s *server) join(ctx context.Context) error {
+	if err := s.checkOriginal(ctx, s.listedAddress()); err != nil {
+		return err
 	}
+	record := s.roster.record()
+	// One without Config.Join asks only if its folder was new: it may have been taken out for good.
+	wants := len(s.config.others()) > 0 && (s.config.Join || s.log.IsNew()) || record.Invited && !record.Joined
+	reported, pause := "", joinPause
+	for failures := 0; sleep.For(ctx, pause) == nil; {
+		var err error
+		if wants || !s.led() { // a leader speaks to members only, and for a moment to one that was just taken out
+			err = s.standing(ctx, wants)
+			wants = wants && err != nil
+		}
+		if err == nil {
+			err = s.correctAddress(ctx)
+		}
+		if _, ok := errors.AsType[hopeless](err); ok {
+			return err
+		}
+		if err == nil {
+			failures, pause, reported = 0, joinPause, ""
+			continue
+		}
+		failures, pause = failures+1, min(2*pause, joinPauseMost)
+		// The others may be starting. Those that a cluster begins with, and members without a leader, just wait.
+		quiet := errors.Is(err, errUnanswered) && (failures < 3 || !wants || !s.config.Join && !record.Invited)
+		if !quiet && err.Error() != reported && ctx.Err() == nil {
+			reported = err.Error()
+			s.logger.Warn("the cluster has not accepted this coordinator; retrying", "err", err)
+		}
+	}
+	return context.Cause(ctx)
+}
+
+var errUnanswered = errors.New("the other coordinators do not answer")
+
+// standing asks the others whether this coordinator is a member that they can reach. If not, it asks to become one if it wants to, or corrects its address.
+func (s *server) standing(ctx context.Context, wants bool) error {
+	peers, err := s.ask(time.Nanosecond)
+	if err != nil { // it knows nobody
+		return nil
+	}
+	defer peers.Close()
 	members, err := peers.Members(ctx)
-	switch {
-	case err != nil: // there is no leader yet
-		return false, nil
-	case slices.ContainsFunc(members, func(m api.Member) bool { return s.isThis(m) && !m.Joining }):
-		return true, nil
-	case !may:
-		s.logger.Warn("this coordinator was removed from the cluster; to add it again: coordinator members add " + s.config.ID + "=" + s.address())
-		return true, nil
+	if err != nil {
+		return fmt.Errorf("%w: %w; check that most are running, and that the port of --raft is open between all coordinators", errUnanswered, err)
 	}
-	_, err = peers.AddMember(ctx, api.Member{ID: s.config.ID, Address: s.address()})
-	return err == nil, err
+	i, record := slices.IndexFunc(members, s.isThis), s.roster.record()
+	invited, moved := record.Invited && !record.Joined, i >= 0 && members[i].Address != s.address()
+	if moved {
+		if err := s.checkOriginal(ctx, members[i].Address); err != nil {
+			return err
+		}
+	}
+	switch {
+	case invited && moved:
+		return hopeless{fmt.Errorf("the id %s belongs to the coordinator at %s; start this one again with another --id", s.config.ID, members[i].Address)}
+	case i < 0 && !wants:
+		return errors.New("this coordinator was removed from the cluster; to add it again: coordinator members add " + s.config.ID + "=" + s.address())
+	case invited && i < 0 && s.embedded() != nil && s.embedded().Routed() == 0:
+		return fmt.Errorf("%w: this one's broker reaches none of theirs; open the port of --nats-routes, %s here, between all coordinators",
+			errUnanswered, s.self().Routes)
+	case i < 0, wants && members[i].Joining, moved && members[i].Silent && s.mayAdvertise():
+		if members, err = peers.AddMember(ctx, api.Member{ID: s.config.ID, Address: s.address()}); err != nil {
+			return err
+		}
+	}
+	if invited {
+		s.note(func(r *roster.Record) { r.Joined = true })
+		s.logger.Info("this coordinator has joined the cluster", "coordinators", len(members))
+		if advice := api.Tolerance(members); advice != "" {
+			s.logger.Warn(advice)
+		}
+	}
+	return nil
+}
+
+// listedAddress is where the log says that this coordinator is; "" if it is no member.
+func (s *server) listedAddress() string {
+	members, _ := s.log.Members()
+	if i := slices.IndexFunc(members, func(p raftlog.Peer) bool { return p.ID == s.config.ID }); i >= 0 {
+		return members[i].Address
+	}
+	return ""
+}
+
+// mayAdvertise reports whether the other members could reach this coordinator's present address.
+func (s *server) mayAdvertise() bool {
+	host := hostOf(s.address())
+	return !hostport.Any(host) && (!loopback(host) || !slices.ContainsFunc(s.otherMembers(), func(p raftlog.Peer) bool { return !loopback(hostOf(p.Address)) }))
+}
+
+// correctAddress gives the log the present address of a leader that is alone, or that is listed on loopback from when it was. Another address may be the
+// operator's choice, and stays until the others cannot reach it.
+func (s *server) correctAddress(ctx context.Context) error {
+	listed := s.listedAddress()
+	outgrown := len(s.otherMembers()) == 0 || loopback(hostOf(listed)) && !loopback(hostOf(s.address()))
+	if !s.log.Leads() || listed == "" || listed == s.address() || !outgrown || !s.mayAdvertise() {
+		return nil
+	}
+	s.logger.Info("this coordinator has a new address", "address", s.address(), "before", listed)
+	return s.log.AddMember(ctx, raftlog.Peer{ID: s.config.ID, Address: s.address()})
+}
+
+// checkOriginal refuses to run from a copy of the data folder of a coordinator that still runs at an address.
+func (s *server) checkOriginal(ctx context.Context, address string) error {
+	if address == "" {
+		return nil
+	}
+	d, err := s.askAt(ctx, address, "")
+	same := err == nil && d.Identity != "" && d.Identity == s.roster.record().Identity && d.Process != s.roster.process
+	// The first coordinator's token is not in its folder. Its CA is, and the token is compared only after the certificates.
+	if !same && (len(s.config.PublicAddresses) == 0 || !errors.Is(err, peer.ErrToken)) {
+		return nil
+	}
+	return hopeless{fmt.Errorf("%s is a copy of the data folder of coordinator %s, which is running at %s; to add a coordinator, start it with an empty "+
+		"folder and an invitation from coordinator invite --member, or to move one, stop it first", s.config.Folder, s.config.ID, address)}
 }
 
 // address is where other coordinators reach this one.
@@ -106,7 +223,7 @@ func (s *server) leave() {
 		return
 	}
 	peers, err := s.ask(leaveTime)
-	if err != nil { // join had the same
+	if err != nil { // Config.Check has seen the addresses
 		return
 	}
 	defer peers.Close()

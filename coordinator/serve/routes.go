@@ -10,6 +10,8 @@ import (
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/control"
 	"pupil/coordinator/dash"
+	"pupil/coordinator/internal/roster"
+	"pupil/coordinator/wire"
 	"pupil/internal/data/served"
 	"pupil/internal/metrics"
 )
@@ -49,6 +51,10 @@ func (s *server) routes(streams context.Context) []route {
 		{"POST /v1/runs/{run}/cancel", cluster.Submitter, one(s.cancel)},
 		{"POST /v1/members", cluster.Admin, one(s.addMember)},
 		{"DELETE /v1/members/{id}", cluster.Admin, one(s.removeMember)},
+		{"POST " + roster.JoinPath, anonymous, one(s.admitMember)}, // the invitation is in the body
+		{"GET /v1/self", cluster.Admin, s.describeSelf},
+		{"GET " + wire.CoordinatorsPath, cluster.Joiner, lines(s.coordinators)},
+		{"POST /v1/storage/move", cluster.Admin, lines(s.moveStorage)},
 		{"GET /v1/tokens", cluster.Admin, one(s.tokens)},
 		{"POST /v1/tokens", cluster.Admin, one(s.addToken)},
 		{"DELETE /v1/tokens/{name}", cluster.Admin, one(s.removeToken)},
@@ -79,6 +85,9 @@ func (s *server) routes(streams context.Context) []route {
 func (s *server) handler(streams context.Context) http.Handler {
 	mux := http.NewServeMux()
 	for _, r := range s.routes(streams) {
+		if writesFiles(r.pattern) {
+			r.serve = s.unlessMoving(r.serve)
+		}
 		mux.Handle(r.pattern, s.authorized(r.role, r.serve))
 	}
 	return mux

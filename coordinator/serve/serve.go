@@ -17,10 +17,12 @@ import (
 	"pupil/coordinator/control"
 	"pupil/coordinator/dash"
 	"pupil/coordinator/history"
+	"pupil/coordinator/internal/roster"
 	"pupil/coordinator/peer"
 	"pupil/coordinator/raftlog"
 	"pupil/coordinator/wire"
 	"pupil/internal/base/sleep"
+	"pupil/internal/base/usage"
 	"pupil/internal/metrics"
 	"pupil/internal/tracing"
 )
@@ -44,6 +46,10 @@ type server struct {
 	metrics *metrics.Coordinator
 	site    *dash.Site // what the page reads
 
+	stop     context.CancelCauseFunc // ends the server, with an error for Run
+	roster   *keeper
+	holders  holders
+	moving   sync.RWMutex // nothing is written to the storage while it is moved
 	deleting sync.RWMutex // no run is submitted or resumed while one is deleted
 }
 
@@ -54,11 +60,34 @@ const (
 )
 
 // Run serves until ctx ends, which is not an error, or the log fails.
-func Run(ctx context.Context, c Config) (err error) {
+func Run(ctx context.Context, c Config) error {
 	if err := c.Validate(); err != nil {
 		return err
 	}
-	s := &server{config: c, logger: c.Logger, ending: ctx}
+	for {
+		record, err := roster.Load(c.Folder)
+		if err != nil {
+			return err
+		}
+		if c.Storage == record.MovedFrom {
+			c.Storage = record.Storage
+		}
+		if err := run(ctx, c, record); !errors.Is(err, errMoved) {
+			return err
+		}
+	}
+}
+
+// run is Run with one storage.
+func run(process context.Context, c Config, record roster.Record) (err error) {
+	if record.ID != "" && record.ID != c.ID && (!record.Invited || record.Joined) {
+		return usage.Mark(fmt.Errorf("%s is the data folder of coordinator %s, not of %s; start it with --id %[2]s, or give a new coordinator an empty folder",
+			c.Folder, record.ID, c.ID))
+	}
+	ctx, stop := context.WithCancelCause(process)
+	defer stop(nil)
+	s := &server{config: c, logger: c.Logger, ending: ctx, stop: stop}
+	s.roster = &keeper{folder: c.Folder, process: control.NewSecret(), current: record, saved: record}
 	if s.logger == nil {
 		s.logger = slog.New(slog.DiscardHandler)
 	}
@@ -94,13 +123,10 @@ func Run(ctx context.Context, c Config) (err error) {
 	curves := history.New(history.Config{State: s.log.State, Writes: s.log.Leads, Logger: s.logger})
 	s.site = dash.NewSite(c.ID, curves, c.Worker)
 	defer s.site.Keep(c.Broker, s.logger)()
+	s.begin()
 	closeHTTP := s.serveHTTP(listener)
 	defer closeHTTP()
-	endJoin, err := s.join(ctx)
-	if err != nil {
-		return err
-	}
-	defer endJoin()
+	defer s.keepMembership(ctx)()
 	a := s.addresses(listener)
 	s.logger.Info("coordinator started", "id", c.ID, "api", a.API, "raft", a.Raft, "broker", c.Broker.URL())
 	if c.started != nil {
@@ -108,6 +134,9 @@ func Run(ctx context.Context, c Config) (err error) {
 	}
 	err = s.lead(ctx)
 	s.handOver()
+	if process.Err() == nil && ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
 	s.leave()
 	return err
 }
@@ -115,7 +144,7 @@ func Run(ctx context.Context, c Config) (err error) {
 // peers are those that the group begins with.
 func (s *server) peers() []raftlog.Peer {
 	switch {
-	case s.config.Join:
+	case s.config.Join, s.roster.record().Invited:
 		return nil
 	case len(s.config.Peers) > 0:
 		return s.config.Peers

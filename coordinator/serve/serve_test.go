@@ -321,7 +321,7 @@ func TestMembers(t *testing.T) {
 		t.Fatal(err)
 	}
 	second := &coordinator{config: c.config("c1")}
-	second.config.Join = true
+	second.config.Join, second.config.Storage = true, c.nodes[0].config.Storage
 	c.up(second)
 	m, err := c.client.AddMember(t.Context(), api.Member{ID: "c1", Address: second.config.Raft})
 	if err != nil || len(m) != 2 {

@@ -8,14 +8,12 @@ import (
 	"fmt"
 	"net/http"
 	"reflect"
-	"slices"
 	"strings"
 	"time"
 
 	"pupil/coordinator/api"
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/control"
-	"pupil/coordinator/raftlog"
 	"pupil/coordinator/stage"
 	"pupil/coordinator/wire"
 	"pupil/storage"
@@ -29,6 +27,7 @@ func (s *server) submit(r *http.Request, leader *control.Service) (any, error) {
 	if err := decode(r, &in); err != nil {
 		return nil, err
 	}
+	in = s.followMove(in)
 	sub, err := s.submission(in)
 	if err == nil {
 		err = s.readable(r.Context(), in.Spec)
@@ -208,46 +207,4 @@ func (s *server) cancel(r *http.Request, leader *control.Service) (any, error) {
 		return nil, err
 	}
 	return s.answerRun(name, leader)
-}
-
-func (s *server) members(*http.Request, *control.Service) (any, error) {
-	all, err := s.log.Members()
-	if err != nil {
-		return nil, err
-	}
-	out, silent := []api.Member{}, s.log.Silent()
-	for _, m := range all {
-		out = append(out, api.Member{ID: m.ID, Address: m.Address, Leader: m.ID == s.config.ID, Joining: m.Joining, Silent: slices.Contains(silent, m.ID)})
-	}
-	return out, nil
-}
-
-func (s *server) addMember(r *http.Request, leader *control.Service) (any, error) {
-	var in api.Member
-	if err := decode(r, &in); err != nil {
-		return nil, err
-	}
-	p := raftlog.Peer{ID: in.ID, Address: in.Address}
-	if err := raftlog.CheckPeers([]raftlog.Peer{p}); err != nil {
-		return nil, refuse(api.Invalid, err.Error())
-	}
-	if err := s.change(s.log.AddMember(r.Context(), p)); err != nil {
-		return nil, err
-	}
-	return s.members(r, leader)
-}
-
-func (s *server) removeMember(r *http.Request, leader *control.Service) (any, error) {
-	if err := s.change(s.log.RemoveMember(r.Context(), r.PathValue("id"))); err != nil {
-		return nil, err
-	}
-	return s.members(r, leader)
-}
-
-// change makes what the group refuses an error of the one who asked.
-func (s *server) change(err error) error {
-	if err == nil || errors.Is(err, raftlog.ErrNotLeader) || errors.Is(err, raftlog.ErrClosed) {
-		return err
-	}
-	return refuse(api.Refused, err.Error())
 }

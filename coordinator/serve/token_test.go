@@ -90,8 +90,8 @@ func TestRoles(t *testing.T) {
 			}
 		}
 	}
-	if open != 5 {
-		t.Errorf("%d endpoints are open to anybody; /healthz, /readyz, /v1/join and the files of the page should be", open)
+	if open != 6 {
+		t.Errorf("%d endpoints are open to anybody; /healthz, /readyz, /v1/join, /v1/members/join and the files of the page should be", open)
 	}
 	c.secretsInNoFile(secrets)
 	for want, in := range map[string]api.Token{

@@ -28,3 +28,13 @@ func (a *Access) validate() error {
 	}
 	return errors.Join(checkText("user", a.User, 512), checkText("password", a.Password, 128))
 }
+
+// CoordinatorsPath is where a worker follows the coordinators' addresses. The response waits for a while if the parameter known lists them already. An
+// invited worker also sends its process, and warned once it has been told of a twin.
+const CoordinatorsPath = "/v1/coordinators"
+
+// Coordinators is the response at CoordinatorsPath.
+type Coordinators struct {
+	Addresses []string `json:"addresses"`      // https://host:port, of those that have a public host
+	Twin      string   `json:"twin,omitempty"` // another process that uses the same token
+}

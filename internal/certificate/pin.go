@@ -12,12 +12,26 @@ import (
 // Fingerprint is the SHA-256 of the authority's certificate.
 func (a *Authority) Fingerprint() [sha256.Size]byte { return sha256.Sum256(a.certificate.Raw) }
 
+var errFingerprint = errors.New("the server's CA does not have the expected fingerprint")
+
+// ErrOtherAuthority is the plain form of the errors that OtherAuthority recognises.
+var ErrOtherAuthority = errors.New("its certificate is signed by an unknown authority")
+
+// Reinstalled is the likely cause of ErrOtherAuthority at a coordinator that was trusted before.
+const Reinstalled = "it was reinstalled with a new data folder and CA, or the address now belongs to another cluster"
+
+// OtherAuthority reports whether a connection failed because the server's certificate is from a CA that the client does not trust.
+func OtherAuthority(err error) bool {
+	_, unknown := errors.AsType[x509.UnknownAuthorityError](err)
+	return unknown || errors.Is(err, errFingerprint)
+}
+
 // Pinned returns the configuration of a client that knows only the CA's fingerprint. The server must present that CA, and a certificate from it for host.
 func Pinned(fingerprint [sha256.Size]byte, host string) *tls.Config {
 	verify := func(chain []*x509.Certificate) error {
 		i := slices.IndexFunc(chain, func(c *x509.Certificate) bool { return sha256.Sum256(c.Raw) == fingerprint })
 		if i < 1 {
-			return errors.New("the server's CA does not have the expected fingerprint")
+			return errFingerprint
 		}
 		roots := x509.NewCertPool()
 		roots.AddCert(chain[i])

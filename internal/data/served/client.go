@@ -18,7 +18,8 @@ import (
 
 // Client reaches a cluster's coordinators. It is safe for concurrent use.
 type Client struct {
-	Addresses []string // http(s)://host:port, tried in turn
+	Addresses []string        // http(s)://host:port, tried in turn
+	Current   func() []string // is tried in place of Addresses, where they can change; may be nil
 	HTTP      *http.Client
 	Token     func(context.Context) (string, error)
 	Patience  time.Duration // for which a request is repeated while no coordinator answers
@@ -60,8 +61,11 @@ func discard(body io.ReadCloser) error { return body.Close() }
 func (c *Client) do(ctx context.Context, r request, take func(io.ReadCloser) error) error {
 	var until time.Time
 	for tries := 1; ; tries++ {
-		at := int(c.first.Load())
-		body, err := c.try(ctx, c.Addresses[at], r)
+		at, addresses := int(c.first.Load()), c.Addresses
+		if c.Current != nil {
+			addresses = c.Current()
+		}
+		body, err := c.try(ctx, addresses[at%len(addresses)], r)
 		if err == nil {
 			err = take(body)
 		}
@@ -71,10 +75,10 @@ func (c *Client) do(ctx context.Context, r request, take func(io.ReadCloser) err
 		if tries == 1 { // a long transfer must not use up the patience
 			until = time.Now().Add(c.Patience)
 		}
-		if !errors.Is(err, storage.ErrUnavailable) || tries >= len(c.Addresses) && time.Now().After(until) {
+		if !errors.Is(err, storage.ErrUnavailable) || tries >= len(addresses) && time.Now().After(until) {
 			return err
 		}
-		c.first.CompareAndSwap(int32(at), int32((at+1)%len(c.Addresses)))
+		c.first.CompareAndSwap(int32(at), int32((at+1)%len(addresses)))
 		if err := sleep.For(ctx, time.Second/5); err != nil {
 			return err
 		}

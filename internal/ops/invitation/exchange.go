@@ -37,8 +37,17 @@ type Grant struct {
 
 // Accept exchanges the invitation for a token whose name starts with name. It sends nothing to a server whose CA has another fingerprint.
 func (i Invitation) Accept(ctx context.Context, name string, csr []byte) (*Grant, error) {
+	var g Grant
+	if err := i.Post(ctx, "/v1/join", Application{Secret: i.Secret[:], Name: name, Nonce: rand.Text(), CSR: csr}, &g); err != nil {
+		return nil, err
+	}
+	return &g, nil
+}
+
+// Post sends a request as JSON to whichever of the invitation's coordinators responds, and reads the response. Like Accept, it checks their CA first.
+func (i Invitation) Post(ctx context.Context, path string, request, response any) error {
 	x := exchange{addresses: i.Addresses, trust: func(host string) *tls.Config { return certificate.Pinned(i.Fingerprint, host) }}
-	return x.post(ctx, "/v1/join", Application{Secret: i.Secret[:], Name: name, Nonce: rand.Text(), CSR: csr})
+	return x.post(ctx, path, request, response)
 }
 
 // exchange is a request to whichever coordinator responds.
@@ -62,48 +71,56 @@ const (
 )
 
 // post tries the coordinators in turn, until one responds or all have proved untrustworthy.
-func (x exchange) post(ctx context.Context, path string, a Application) (*Grant, error) {
+func (x exchange) post(ctx context.Context, path string, in, out any) error {
 	if err := CheckAddresses(x.addresses); err != nil {
-		return nil, usage.Mark(err)
+		return usage.Mark(err)
 	}
 	for until := time.Now().Add(patience); ; {
 		var failures []error
 		untrusted := 0
 		for _, address := range x.addresses {
-			g, err := x.try(ctx, strings.TrimSuffix(address, "/")+path, a)
+			err := x.try(ctx, strings.TrimSuffix(address, "/")+path, in, out)
 			if err == nil {
-				return g, nil
+				return nil
 			}
 			if _, refused := errors.AsType[*refusal](err); refused {
-				return nil, usage.Mark(fmt.Errorf("the coordinator at %s refused: %w", address, err))
+				return usage.Mark(fmt.Errorf("the coordinator at %s refused: %w", address, err))
 			}
 			if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
 				untrusted++
 			}
 			failures = append(failures, err)
 		}
+		if untrusted == len(x.addresses) && certificate.OtherAuthority(failures[0]) {
+			cause := certificate.ErrOtherAuthority.Error()
+			if x.token == "" {
+				cause += ", without the invitation's fingerprint"
+			}
+			return usage.Mark(fmt.Errorf("the coordinator at %s: %s, so %s; nothing was sent: ask for a new invitation", x.addresses[0], cause, certificate.Reinstalled))
+		}
 		if untrusted == len(x.addresses) {
-			return nil, usage.Mark(fmt.Errorf("%w; nothing was sent: check the address, or ask for a new invitation", errors.Join(failures...)))
+			return usage.Mark(fmt.Errorf("%w; nothing was sent: check the address, or ask for a new invitation", errors.Join(failures...)))
 		}
 		if time.Now().After(until) {
-			return nil, fmt.Errorf("no coordinator responds: %w; check that one is running, and that this host can reach it", errors.Join(failures...))
+			return fmt.Errorf("no coordinator responds: %w; check that one is running and that its port is open to this host, or if the cluster has other "+
+				"coordinators by now, get a new invitation from one of them", errors.Join(failures...))
 		}
 		if err := sleep.For(ctx, time.Second/5); err != nil {
-			return nil, err
+			return err
 		}
 	}
 }
 
-func (x exchange) try(ctx context.Context, url string, a Application) (*Grant, error) {
-	body, err := json.Marshal(a)
+func (x exchange) try(ctx context.Context, url string, in, out any) error {
+	body, err := json.Marshal(in)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, requestTime)
 	defer cancel()
 	r, err := http.NewRequestWithContext(ctx, http.MethodPost, url, bytes.NewReader(body))
 	if err != nil {
-		return nil, err
+		return err
 	}
 	r.Header.Set("Content-Type", "application/json")
 	if x.token != "" {
@@ -112,7 +129,7 @@ func (x exchange) try(ctx context.Context, url string, a Application) (*Grant, e
 	transport := &http.Transport{TLSClientConfig: x.trust(r.URL.Hostname()), DisableKeepAlives: true} // no proxies, no redirects
 	response, err := transport.RoundTrip(r)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", r.URL.Host, err)
+		return fmt.Errorf("%s: %w", r.URL.Host, err)
 	}
 	defer response.Body.Close()
 	decoder := json.NewDecoder(io.LimitReader(response.Body, 1<<20))
@@ -120,13 +137,12 @@ func (x exchange) try(ctx context.Context, url string, a Application) (*Grant, e
 		said := &refusal{Text: response.Status, status: response.StatusCode}
 		_ = decoder.Decode(said) // else the status says it
 		if response.StatusCode > http.StatusInternalServerError {
-			return nil, fmt.Errorf("%s: %s", r.URL.Host, said.Text)
+			return fmt.Errorf("%s: %s", r.URL.Host, said.Text)
 		}
-		return nil, said
+		return said
 	}
-	var g Grant
-	if err := decoder.Decode(&g); err != nil {
-		return nil, fmt.Errorf("read the response of %s: %w", r.URL.Host, err)
+	if err := decoder.Decode(out); err != nil {
+		return fmt.Errorf("read the response of %s: %w", r.URL.Host, err)
 	}
-	return &g, nil
+	return nil
 }

@@ -21,6 +21,8 @@ const (
 	Prefix = "pupil_invite_"
 	// NamePrefix starts the name under which the coordinators list an invitation among their tokens. No other token's name can contain a colon.
 	NamePrefix = "invitation:"
+	// UsedSuffix ends the name that takes the place of a coordinator's invitation once that is used.
+	UsedSuffix = ":used"
 	// SecretSize is the length of a secret, in bytes.
 	SecretSize = 32
 

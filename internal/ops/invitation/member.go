@@ -13,7 +13,9 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
+	"sync"
 	"time"
 
 	"pupil/internal/base/disk"
@@ -31,6 +33,9 @@ type Member struct {
 	Token      string `json:"token"`
 	Invitation string `json:"invitation"` // a digest of the one that it joined with
 
+	Coordinators []string `json:"coordinators,omitempty"` // as it has learnt them since; see Learn
+
+	mu        sync.Mutex // of Coordinators
 	addresses []string
 	folder    string
 	lock      *os.File
@@ -60,7 +65,7 @@ func (i Invitation) Join(ctx context.Context, root, name string, logger *slog.Lo
 		}
 		if m.Token != "" && errors.Is(err, errRemoved) {
 			if m.Invitation == digest { // a later slot may belong to a worker that is still welcome
-				removed = usage.Mark(fmt.Errorf("%w (token %s); to join again, use a new invitation or delete %s", errRemoved, m.Name, m.folder))
+				removed = usage.Mark(fmt.Errorf("%w (token %s was revoked); to join again, use a new invitation or delete %s", errRemoved, m.Name, m.folder))
 				m.Close()
 				continue
 			}
@@ -92,6 +97,38 @@ func (m *Member) Run(ctx context.Context, ticks <-chan time.Time) {
 			}
 		}
 	}
+}
+
+// Learn keeps the coordinators' addresses, so that the worker finds them after a restart even if those of its invitation are gone.
+func (m *Member) Learn(addresses []string) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.Coordinators = addresses
+	return m.store()
+}
+
+// Addresses are the coordinators that the worker has learnt of, and then the rest of its invitation's.
+func (m *Member) Addresses() []string {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return Merge(m.Coordinators, m.addresses)
+}
+
+// Merge joins lists of addresses in their order, without repetitions.
+func Merge(lists ...[]string) (all []string) {
+	for _, a := range slices.Concat(lists...) {
+		if !slices.Contains(all, a) {
+			all = append(all, a)
+		}
+	}
+	return all
+}
+
+// Folder is where the membership is kept.
+func (m *Member) Folder() string { return m.folder }
+
+func (m *Member) store() error {
+	return disk.Write(m.record(), 0o600, func(w io.Writer) error { return json.NewEncoder(w).Encode(m) })
 }
 
 // Close frees the folder for another process.
@@ -135,7 +172,7 @@ func (m *Member) accept(ctx context.Context, i Invitation, name, digest string) 
 	}
 	m.Name, m.Token, m.Invitation = g.Name, g.Token, digest
 	m.logger.Info("the invitation was accepted", "name", m.Name, "folder", m.folder)
-	return disk.Write(m.record(), 0o600, func(w io.Writer) error { return json.NewEncoder(w).Encode(m) })
+	return m.store()
 }
 
 // resume renews the certificate, which may have expired meanwhile. A coordinator that cannot issue one may still accept the old one.
@@ -162,12 +199,12 @@ func (m *Member) renew(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	x := exchange{addresses: m.addresses, token: m.Token, trust: func(string) *tls.Config { return trusted.Client() }}
-	g, err := x.post(ctx, "/v1/certificates", Application{CSR: csr})
-	if err != nil {
+	x := exchange{addresses: m.Addresses(), token: m.Token, trust: func(string) *tls.Config { return trusted.Client() }}
+	var g Grant
+	if err := x.post(ctx, "/v1/certificates", Application{CSR: csr}, &g); err != nil {
 		return err
 	}
-	return m.save(g, key)
+	return m.save(&g, key)
 }
 
 func (m *Member) save(g *Grant, key []byte) error {

@@ -42,6 +42,7 @@ var randomFiles = []exception{
 	{"coordinator/peer/handshake.go", "what makes each handshake another one"},
 	{"coordinator/internal/remote/remote.go", "names of runs, which others choose in the same second"},
 	{"internal/certificate/authority.go", "private keys and serial numbers"},
+	{"internal/certificate/key_test.go", "private keys"},
 	{"internal/certificate/request.go", "private keys"},
 	{"internal/ops/invitation/exchange.go", "names of requests that nobody can guess"},
 	{"internal/certificate/revoke.go", "signatures"},

@@ -9,16 +9,19 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
 
 	"pupil/coordinator/peer/peertest"
+	"pupil/internal/base/sleep"
 	"pupil/internal/certificate"
 	"pupil/internal/ops/freeport"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testlimit"
+	"pupil/internal/tools/teststore"
 )
 
 // account is a user on some machine, with settings of their own.
@@ -30,7 +33,8 @@ type account struct {
 func (a account) command(ctx context.Context, words ...string) *exec.Cmd {
 	b := testcluster.Build(a.t)
 	cmd := exec.CommandContext(ctx, map[string]string{"coordinator": b.Coordinator, "worker": b.Worker}[words[0]], words[1:]...)
-	cmd.Dir, cmd.Env = a.home, append(os.Environ(), "HOME="+a.home, "XDG_CONFIG_HOME="+a.home)
+	cmd.Dir, cmd.Env = a.home, append(os.Environ(), "HOME="+a.home, "XDG_CONFIG_HOME="+a.home, "PUPIL_S3_CREDENTIALS=env")
+	cmd.Env = append(cmd.Env, teststore.Environment()...)
 	return cmd
 }
 
@@ -72,6 +76,38 @@ func (a account) start(text string, words ...string) (stop func() string) {
 		}
 	}
 	return stop
+}
+
+// await repeats a command until it prints a text.
+func (a account) await(text string, words ...string) {
+	a.t.Helper()
+	for limit := testlimit.For(a.t, text); ; {
+		out, _ := a.command(limit, words...).CombinedOutput()
+		if bytes.Contains(out, []byte(text)) {
+			return
+		}
+		if err := sleep.For(limit, time.Second/5); err != nil {
+			a.t.Fatalf("%v:\n%s", err, out)
+		}
+	}
+}
+
+// logged waits until a command that start has started logs a match.
+func (a account) logged(pattern string) {
+	a.t.Helper()
+	for limit, match := testlimit.For(a.t, pattern), regexp.MustCompile(pattern); ; {
+		var all []byte
+		logs, _ := filepath.Glob(filepath.Join(a.home, "log*"))
+		for _, log := range logs {
+			all = append(all, testfile.Read(a.t, log)...)
+		}
+		if match.Match(all) {
+			return
+		}
+		if err := sleep.For(limit, time.Second/20); err != nil {
+			a.t.Fatalf("%v:\n%s", err, all)
+		}
+	}
 }
 
 // get returns the status of a request with the cluster's token.

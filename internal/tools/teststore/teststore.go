@@ -38,18 +38,23 @@ type Server struct {
 // Versity starts versitygw over an empty folder. It ends with the test.
 func Versity(t testing.TB) *Server {
 	t.Helper()
-	binary, err := versity.install()
-	if err != nil {
-		t.Fatal(err)
-	}
 	address := freeport.Loopback(t)
-	s, stop, err := start(t.Context(), address, "/", nil, binary, "--quiet", "--port", address, "--access", AccessKey, "--secret", SecretKey,
-		"posix", t.TempDir())
+	s, stop, err := start(t.Context(), address, "/", nil, VersityCommand(t, address, t.TempDir())...)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(stop)
 	return s
+}
+
+// VersityCommand is the command line of a versitygw whose buckets are the subfolders of a folder, for tests that start it on another host.
+func VersityCommand(t testing.TB, address, folder string) []string {
+	t.Helper()
+	binary, err := versity.install()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return []string{binary, "--quiet", "--port", address, "--access", AccessKey, "--secret", SecretKey, "posix", folder}
 }
 
 // MinIO starts a MinIO server over an empty folder. It ends with the test.

@@ -1,0 +1,32 @@
+package cluster
+
+import (
+	"slices"
+	"time"
+)
+
+// Moved says where runs and their inputs are after the coordinators' storage was copied to another place.
+type Moved struct {
+	To   string       `json:"to"`   // the new storage, for the event
+	Runs []Submission `json:"runs"` // of these, only the storage and the job count
+}
+
+func (Moved) kind() string { return "moved" }
+
+func (c Moved) apply(s *State, at time.Time) error {
+	if r := s.Active(); r != nil {
+		return refuse(ErrRefused, "run %s is %s", r.Run, r.Phase)
+	}
+	for _, m := range c.Runs {
+		if err := m.check(); err != nil {
+			return err
+		}
+	}
+	for _, m := range c.Runs {
+		if i := slices.IndexFunc(s.Runs, func(r Run) bool { return r.Run == m.Run && r.Digest == m.Digest }); i >= 0 { // else it was forgotten meanwhile
+			s.Runs[i].Storage, s.Runs[i].Spec = m.Storage, m.Spec
+		}
+	}
+	s.event(at, "", "", "the storage was moved to %s", c.To)
+	return nil
+}
