@@ -122,3 +122,20 @@ func TestRunsAreForgotten(t *testing.T) {
 	none.Committed(metrics.Step{})
 	none.Left(true, false, false)
 }
+
+// TestAutoscalerHasSeries: the leader reports no lanes and no shards before the first run, and only the runs' own after it.
+func TestAutoscalerHasSeries(t *testing.T) {
+	for _, runs := range [][]metrics.Run{nil, {{Run: "one"}}} {
+		words := metrics.Vocabulary{Over: func(string) bool { return false }}
+		families, err := metrics.NewCoordinator(words, func() metrics.Cluster { return metrics.Cluster{Leads: true, Runs: runs} }).Registry.Gather()
+		series := 0
+		for _, f := range families {
+			if f.GetName() == "pupil_run_lanes" || f.GetName() == "pupil_run_shards" {
+				series += len(f.GetMetric())
+			}
+		}
+		if err != nil || series != 2 {
+			t.Errorf("with %d runs, there are %d series: %v", len(runs), series, err)
+		}
+	}
+}

@@ -40,6 +40,10 @@ func (c *cluster) Collect(to chan<- prometheus.Metric) {
 		emit("cluster_runs", float64(phases[p]), p)
 	}
 	emit("cluster_events", float64(now.Events))
+	if len(now.Runs) == 0 { // Kubernetes does not scale down while a metric has no series
+		emit("run_lanes", 0, "")
+		emit("run_shards", 0, "")
+	}
 	for _, r := range now.Runs {
 		if c.words.Over(r.Phase) {
 			if over--; over >= maxOver { // an old one
