@@ -57,11 +57,12 @@ func trainCommand() *cobra.Command {
 
 // trainFlags are those of the commands that make a job and run it: train and update.
 type trainFlags struct {
-	job     jobFlags
-	machine machineFlags
-	run     runFlags
-	name    string // of a cluster's run
-	planned func() // is called when a cluster's job has been made
+	job           jobFlags
+	machine       machineFlags
+	run           runFlags
+	name          string // of a cluster's run
+	keepCancelled bool
+	planned       func() // is called when a cluster's job has been made
 }
 
 func newTrainFlags() *trainFlags {
@@ -81,6 +82,7 @@ func (f *trainFlags) add(cmd *cobra.Command) {
 	flags.BoolVar(&f.machine.cluster, "for-cluster", false, "train on the cluster at --coordinator, and download the student")
 	flags.StringVar(&f.machine.network, "network", "", "with --for-cluster, the speed of each worker's link, e.g. 100Mbit or 10Gbit (default: measured, or else 1Gbit)")
 	flags.StringVar(&f.name, "run", "", "with --for-cluster, the name of the run (default: FOLDER-DATE-TIME)")
+	flags.BoolVar(&f.keepCancelled, "keep-cancelled", false, "with --for-cluster, never resume a cancelled run, and exit with 3; for whatever restarts this command")
 	f.machine.client.addReach(cmd)
 }
 
@@ -91,6 +93,9 @@ func (f *trainFlags) start(cmd *cobra.Command, c newjob.Config) error {
 	}
 	if cmd.Flags().Changed("run") {
 		return config.Usagef("--run names a cluster's run, so it needs --for-cluster")
+	}
+	if f.keepCancelled {
+		return config.Usagef("--keep-cancelled is about a cluster's run, so it needs --for-cluster")
 	}
 	if cmd.Flags().Changed("network") {
 		return config.Usagef("--network describes a cluster's links, so it needs --for-cluster")
@@ -138,7 +143,7 @@ func train(cmd *cobra.Command, c newjob.Config, run runFlags) error {
 func choices(cmd *cobra.Command) (words []string) {
 	others := []string{
 		"json", "page", "workers", "worker-binary",
-		"run", "coordinator", "token", "token-file", "tls-cert", "tls-key", "tls-ca", "patience",
+		"run", "keep-cancelled", "coordinator", "token", "token-file", "tls-cert", "tls-key", "tls-ca", "patience",
 		"labels", "unlabelled", "unlabeled", // compared by the images that they give
 		"set", // compared by the run
 	}

@@ -40,7 +40,11 @@ func (f *trainFlags) trainOnCluster(cmd *cobra.Command, c newjob.Config) error {
 	defer t.Close()
 	var s *local.Summary
 	err = f.machine.client.use(func(client *api.Client) (err error) {
-		s, err = t.Complete(ctx, remoteOf(cmd, client))
+		there := remoteOf(cmd, client)
+		if f.keepCancelled {
+			there.Cancelled = config.ErrCancelled
+		}
+		s, err = t.Complete(ctx, there)
 		return err
 	})
 	if err != nil {

@@ -73,8 +73,18 @@ func (c Client) Await(ctx context.Context, name string) (*api.Run, error) {
 		return nil, fmt.Errorf("no longer watching, but run %s continues on the cluster; repeat this command to pick it up, or stop it with coordinator cancel %[1]s", name)
 	case err != nil:
 		return nil, fmt.Errorf("%w; run %s may continue on the cluster, so repeat this command to pick it up", err, name)
+	case c.staysCancelled(last) != nil:
+		return nil, c.staysCancelled(last)
 	case last.Phase != cluster.Finished:
 		return nil, fmt.Errorf("run %s %s: %s; repeat this command to resume it", name, last.Phase, plain.Line(last.Reason))
 	}
 	return last, nil
+}
+
+// staysCancelled returns an error for a cancelled run that is not to be resumed.
+func (c Client) staysCancelled(r *api.Run) error {
+	if c.Cancelled == nil || r.Phase != cluster.Stopped {
+		return nil
+	}
+	return fmt.Errorf("run %s was cancelled: %s; %w", r.Run, plain.Line(r.Reason), c.Cancelled)
 }

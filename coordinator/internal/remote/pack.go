@@ -71,6 +71,9 @@ func (c Client) pack(ctx context.Context, name string, section *job.Pack) (*newj
 		return storage.Prefix(files, key)
 	}
 	known, err := c.Find(ctx, name)
+	if known != nil {
+		err = c.staysCancelled(&known.Run)
+	}
 	if err == nil && known != nil && useless(ctx, known, spec, open(known.Spec.Dataset.Train)) {
 		known = nil
 		_, err = c.API.Delete(ctx, name, false)

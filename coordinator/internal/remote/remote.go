@@ -24,7 +24,8 @@ import (
 // Client reaches one cluster, and says how to show what happens there.
 type Client struct {
 	API       *api.Client
-	NoUploads bool // the workers see a job's files at the paths that this machine does
+	NoUploads bool  // the workers see a job's files at the paths that this machine does
+	Cancelled error // if set, a cancelled run is not resumed, and gives an error that wraps this one
 
 	Notice  func(text string)
 	Meter   func(what, unit string) task.Progress

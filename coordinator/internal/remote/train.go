@@ -115,6 +115,11 @@ func (t *Training) Complete(ctx context.Context, client Client) (*local.Summary,
 	if err != nil {
 		return nil, err
 	}
+	if known != nil {
+		if err := t.client.staysCancelled(&known.Run); err != nil {
+			return nil, err
+		}
+	}
 	if p.Made == nil && known == nil {
 		if err := checkVacant(ctx, results, &wire.Record{}); err != nil {
 			return nil, usagef("%s %w; choose another folder", location.Redact(folder), err)

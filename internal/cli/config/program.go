@@ -26,6 +26,8 @@ const (
 	ExitDone   = 0
 	ExitFailed = 1
 	ExitUsage  = 2
+
+	ExitCancelled = 3 // see ErrCancelled
 )
 
 // Usage marks an error as wrong use, for the exit code. nil stays nil.
@@ -94,11 +96,17 @@ func Execute(ctx context.Context, root *cobra.Command, ready func() error) int {
 		return ExitDone
 	}
 	fmt.Fprintf(root.ErrOrStderr(), "%s: %s\n", root.Name(), plain.Short(paths(err.Error())))
-	if errors.Is(err, usage.Err) {
+	switch {
+	case errors.Is(err, ErrCancelled):
+		return ExitCancelled
+	case errors.Is(err, usage.Err):
 		return ExitUsage
 	}
 	return ExitFailed
 }
+
+// ErrCancelled marks an error after which a supervisor must not start the command again.
+var ErrCancelled = errors.New("--keep-cancelled leaves it so; to continue it, repeat the command without that flag")
 
 var escaped = regexp.MustCompile(`file://(/\S*%[0-9A-F]{2}\S*)`)
 

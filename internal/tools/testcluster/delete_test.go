@@ -79,6 +79,7 @@ func TestDeleteLeavesNothing(t *testing.T) {
 	until(t, c, func(s status) bool { return s.Runs[len(s.Runs)-1].Step > 0 })
 	do(0, "cancel cancelled")
 	until(t, c, func(s status) bool { return s.Runs[len(s.Runs)-1].Phase == "stopped" })
+	do(3, "train "+at("few/train")+" "+at("out/again")+" --run cancelled --keep-cancelled"+tiny)
 
 	written := strings.Join(filesIn(t, filepath.Join(c.Folder, "runs")), "\n")
 	expect(t, written, "masks/exemplars/train/shard", "boxes/predicted.png", "number/predicted.svg", "updated/student/model", "packed/sample/shard",
