@@ -62,8 +62,8 @@ fuzz: ## run each fuzzer for 30 s (FUZZTIME=5m for longer)
 lint: $(GOFUMPT) $(STATICCHECK) ## check formatting, static analysis, generated files, licences and other platforms
 	@found=$$(git ls-files '*.go' | xargs $(GOFUMPT) -l); test -z "$$found" || { echo "not formatted: $$found; run make format"; exit 1; }
 	.ci/scripts
-	$(ROOMY) $(GO) vet -tags e2e,profile,emulated ./...
-	$(ROOMY) $(STATICCHECK) -tags e2e,profile,emulated ./...
+	$(ROOMY) $(GO) vet -tags e2e,profile,emulated,given ./...
+	$(ROOMY) $(STATICCHECK) -tags e2e,profile,emulated,given ./...
 	GOARCH=arm64 $(ROOMY) $(GO) vet ./internal/kernel/...
 	$(GO) mod tidy -diff
 	$(ROOMY) .ci/generated
@@ -104,7 +104,7 @@ format: $(GOFUMPT) ## format the Go files
 .PHONY: chart
 chart: ## test the Helm chart, container images, compose file and systemd units
 	@command -v systemd-analyze >/dev/null || .ci/apt systemd
-	cd deploy/check && $(GO) mod tidy -diff && $(ROOMY) $(GO) vet $(QUICK) ./... && $(GO) test -count=1 -timeout 15m $(QUICK) ./...
+	cd deploy/check && $(GO) mod tidy -diff && $(ROOMY) $(GO) vet $(QUICK) -tags k8s ./... && $(GO) test -count=1 -timeout 15m $(QUICK) ./...
 	cd deploy/images && $(GO) mod tidy -diff && $(ROOMY) $(GO) vet ./... && $(GO) test -count=1 ./...
 
 # The race detector skips single-goroutine packages, and tests that differ from others only numerically.
@@ -159,9 +159,10 @@ upgrades: ## test clusters that mix the oldest or newest release with this tree 
 		else echo "this clone lacks the releases' commits (git fetch --unshallow): upgrades are left out"; fi
 
 .PHONY: e2e-k8s
-e2e-k8s: $(KUBERNETES)/whole ## test installing, upgrading and rolling back the chart on a real Kubernetes API server
+e2e-k8s: $(KUBERNETES)/whole ## test installing, upgrading and rolling back the chart on a real Kubernetes API server, and its train Job
 	cd deploy/check/cluster && $(GO) mod tidy -diff && $(GO) vet -trimpath ./... && \
 		PUPIL_KUBERNETES=$(KUBERNETES) $(GO) test -trimpath -count=1 ./...
+	cd deploy/check && $(GO) test -count=1 $(QUICK) -tags k8s -run TrainJob .
 
 .PHONY: e2e-slurm
 e2e-slurm: ## test the sbatch script on two Slurm nodes (needs root; installs Slurm)

@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -114,10 +115,14 @@ func (n *node) run(p pod, c corev1.Container, name, host string) *process {
 		}
 		args = append(args, flag)
 	}
-	proc.cmd = exec.Command(program(n.t, programOf(c)), args...)
+	if len(c.Command) > 0 {
+		proc.cmd = n.foreign(c, files, proc)
+	} else {
+		proc.cmd = exec.Command(program(n.t, programOf(c)), args...)
+	}
 	proc.cmd.Dir = n.folder
 	for key, value := range env {
-		proc.cmd.Env = append(proc.cmd.Env, key+"="+value)
+		proc.cmd.Env = append(proc.cmd.Env, key+"="+n.local(value))
 	}
 	proc.cmd.Stdout, proc.cmd.Stderr = &proc.output, &proc.output
 	if err := proc.cmd.Start(); err != nil {
@@ -131,6 +136,24 @@ func (n *node) run(p pod, c corev1.Container, name, host string) *process {
 		}
 	})
 	return proc
+}
+
+// foreign prepares the command of a container whose image is not ours. Only its paths and its port are changed.
+func (n *node) foreign(c corev1.Container, files map[string]string, proc *process) *exec.Cmd {
+	args := slices.Clone(c.Command[1:])
+	for i, a := range args {
+		for from, to := range files {
+			if a == from || strings.HasPrefix(a, from+"/") {
+				args[i] = to + strings.TrimPrefix(a, from)
+			}
+		}
+		for port, address := range proc.listen {
+			if a == fmt.Sprint(":", port) {
+				args[i] = address
+			}
+		}
+	}
+	return exec.Command(storeProgram(n.t, c.Command[0]), args...)
 }
 
 // stop ends a container as Kubernetes does, and wants it to end well.

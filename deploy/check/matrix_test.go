@@ -22,6 +22,7 @@ var matrix = []struct {
   coordinators: {serviceAccount: {annotations: {role: writer}}}}`},
 	{name: "volume", values: `storage: {type: volume, volume: {existingClaim: shared}}`, outside: []string{"PersistentVolumeClaim/shared"}},
 	{name: "store", values: `storage: {bundled: {existingSecret: keys, className: fast}}`, outside: []string{"Secret/keys"}},
+	{name: "MinIO", values: `storage: {bundled: {server: minio}}`},
 	{
 		name: "own secrets", values: `{secrets: {existingSecret: mine}, tls: {existingSecret: hosts, worker: {existingSecret: guests}}}`,
 		outside: []string{"Secret/mine", "Secret/hosts", "Secret/guests"},

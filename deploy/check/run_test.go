@@ -2,6 +2,7 @@ package check_test
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -117,7 +118,7 @@ func awaitProbe(t *testing.T, ctx context.Context, p *process, probe *corev1.Pro
 		}
 		get := probe.HTTPGet
 		request, err := http.NewRequestWithContext(ctx, http.MethodGet,
-			strings.ToLower(string(get.Scheme))+"://"+number(get.Port.String())+get.Path, nil)
+			strings.ToLower(string(cmp.Or(get.Scheme, corev1.URISchemeHTTP)))+"://"+number(get.Port.String())+get.Path, nil)
 		if err != nil {
 			return err
 		}

@@ -55,6 +55,7 @@ func TestBadValues(t *testing.T) {
 		{`train: {output: "s3://key:secret@bucket"}`, "/train/output"},
 		{`train: {run: "a/b"}`, "/train/run"},
 		{`train: {minutes: 0}`, "/train/minutes"},
+		{`storage: {bundled: {server: ceph}}`, "/storage/bundled/server"},
 		{`storage: {type: tape}`, "/storage/type"},
 		{`storage: {type: s3}`, "/storage/s3/url"},
 		{`storage: {type: s3, s3: {url: "https://bucket"}}`, "/storage/s3/url"},

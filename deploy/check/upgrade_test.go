@@ -66,7 +66,7 @@ func TestVolumesKeepTheirSize(t *testing.T) {
 		set + `coordinators: {storage: {size: 1024Mi}}}`:                     "",
 		set + `coordinators: {storage: {size: 1.5Gi}}}`:                      "coordinators.storage: the StatefulSet try-pupil-coordinator creates volumes of 1Gi",
 		set + `coordinators: {storage: {className: fast}}}`:                  `kubectl -n learning delete statefulset try-pupil-coordinator --cascade=orphan`,
-		set + `storage: {bundled: {size: 30Gi}}}`:                            `get pvc -o name | grep /data-try-pupil-store-`,
+		set + `storage: {bundled: {size: 30Gi}}}`:                            `get pvc -o name | grep /objects-try-pupil-store-`,
 		`workers: {kind: StatefulSet, cache: {persistent: true, sizeGB: 7}}`: `"storage": "8G"`,
 	} {
 		_, err := renderText(t, values, first.objects)

@@ -3,9 +3,6 @@
 package s3_test
 
 import (
-	"context"
-	"slices"
-	"strings"
 	"testing"
 
 	"pupil/internal/tools/teststore"
@@ -14,17 +11,9 @@ import (
 	"pupil/storage/storagetest"
 )
 
-// versity hides the temporary files that versitygw lists on file systems without O_TMPFILE.
-type versity struct{ *s3.Bucket }
-
-func (v versity) List(ctx context.Context, prefix string) ([]storage.Object, error) {
-	objects, err := v.Bucket.List(ctx, prefix)
-	return slices.DeleteFunc(objects, func(o storage.Object) bool { return strings.Contains(o.Key, ".sgwtmp.") }), err
-}
-
 func TestContractOnVersity(t *testing.T) {
 	server := teststore.Versity(t)
-	storagetest.Run(t, func(t *testing.T) storage.Bucket { return versity{open(t, server.URL(t, ""))} })
+	storagetest.Run(t, func(t *testing.T) storage.Bucket { return open(t, server.URL(t, "")) })
 }
 
 // open returns the bucket of a URL, with the keys of the test's stores.

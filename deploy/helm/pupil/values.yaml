@@ -118,7 +118,7 @@ workers:
 # A Job that runs coordinator train: from images in a bucket to a student.
 train:
   images: "" # s3://bucket/photos, which the workers must be able to read; "": no Job
-  run: "" # the run's name; a Job that starts again continues it
+  run: "" # the run's name; a Job that starts again continues it, unless it was cancelled
   minutes: 30
   output: "" # s3://bucket/folder for a copy of student/ and summary.json; they also stay in the run's storage
   existingSecret: "" # with the key token, of the role submitter; default: the cluster's token
@@ -136,7 +136,7 @@ train:
 
 # Where datasets, teachers and runs are.
 storage:
-  type: bundled # bundled: one MinIO, for trials; s3; volume: a claim that all pods mount
+  type: bundled # bundled: one S3 server, for trials; s3; volume: a claim that all pods mount
   s3:
     url: "" # s3://bucket/prefix, under which each run gets a folder
     endpoint: "" # https://host:port; default: AWS
@@ -146,7 +146,10 @@ storage:
   volume:
     existingClaim: "" # ReadWriteMany; jobs see it as /data, and runs go in /data/runs
   bundled:
-    image: minio/minio:RELEASE.2025-09-07T16-13-09Z
+    # versitygw or minio. Default: what the image's name says, or else what the release has already, or else versitygw. Tools that render the
+    # chart without cluster access cannot see that, so set minio there for a release that began with it.
+    server: ""
+    image: "" # default: versity/versitygw:v1.8.0, or quay.io/minio/minio:RELEASE.2025-09-07T16-13-09Z
     size: 20Gi
     className: null
     existingSecret: "" # with the keys access-key and secret-key; default: generated

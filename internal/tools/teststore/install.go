@@ -19,14 +19,16 @@ var (
 	minio   = program{"minio", "github.com/minio/minio", "v0.0.0-20260212201848-7aac2a2c5b7c", "minio-server=2025.01.20.14.49.07"}
 )
 
-// Build installs the stores that are missing.
-func Build() error {
+// Build installs the stores that are missing, and returns the paths of all.
+func Build() (paths []string, err error) {
 	for _, p := range []program{versity, minio} {
-		if _, err := p.install(); err != nil {
-			return err
+		path, err := p.install()
+		if err != nil {
+			return nil, err
 		}
+		paths = append(paths, path)
 	}
-	return nil
+	return paths, nil
 }
 
 // install returns the path of a program. One that is missing comes from conda-forge where micromamba can get it, and is built otherwise.

@@ -54,7 +54,7 @@ func VersityCommand(t testing.TB, address, folder string) []string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return []string{binary, "--quiet", "--port", address, "--access", AccessKey, "--secret", SecretKey, "posix", folder}
+	return []string{binary, "--quiet", "--port", address, "--access", AccessKey, "--secret", SecretKey, "posix", "--disableotmp", folder}
 }
 
 // MinIO starts a MinIO server over an empty folder. It ends with the test.

@@ -155,6 +155,32 @@ capabilities: {drop: [ALL]}
 {{- end }}
 {{- end -}}
 
+{{/* The bundled store's server in the release as it is installed, or "". Its container has the server's name. */}}
+{{- define "pupil.installedStore" -}}
+{{- $set := lookup "apps/v1" "StatefulSet" .Release.Namespace (printf "%s-store" (include "pupil.name" .)) | default dict -}}
+{{- range dig "spec" "template" "spec" "containers" list $set -}}
+{{- if has .name (list "minio" "versitygw") }}{{ .name }}{{ end -}}
+{{- end -}}
+{{- end -}}
+
+{{/* The bundled store's server. Earlier charts had only MinIO, so an image of an unknown name is one, and so is the volume that an uninstall has left. */}}
+{{- define "pupil.store" -}}
+{{- $b := .Values.storage.bundled -}}
+{{- $named := $b.image | default "" | splitList "/" | last | regexFind "versitygw|minio" -}}
+{{- $left := lookup "v1" "PersistentVolumeClaim" .Release.Namespace (printf "data-%s-store-0" (include "pupil.name" .)) -}}
+{{- coalesce $b.server $named (include "pupil.installedStore" .) (ternary "versitygw" "minio" (and (empty $b.image) (empty $left))) -}}
+{{- end -}}
+
+{{/* Its image. --reuse-values keeps the default of earlier charts, which Docker Hub no longer has. */}}
+{{- define "pupil.storeImage" -}}
+{{- $minio := "minio/minio:RELEASE.2025-09-07T16-13-09Z" -}}
+{{- $image := .Values.storage.bundled.image -}}
+{{- if and $image (ne $image $minio) -}}{{ $image }}
+{{- else if eq (include "pupil.store" .) "minio" -}}quay.io/{{ $minio }}
+{{- else -}}versity/versitygw:v1.8.0
+{{- end -}}
+{{- end -}}
+
 {{/* workers.hub with its defaults, which an upgrade with --reuse-values does not add. */}}
 {{- define "pupil.hub" -}}
 {{ mergeOverwrite (dict "ports" (list 443) "cache" (dict "sizeGB" 10)) (.Values.workers.hub | default dict) | toYaml }}

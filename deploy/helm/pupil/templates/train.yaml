@@ -8,7 +8,7 @@ metadata:
 {{- end }}
 spec:
   {{- include "pupil.pod" (list .) | nindent 2 }}
-  restartPolicy: OnFailure
+  restartPolicy: Never # the Job decides by the exit code
 {{- if $t.output }}
   serviceAccountName: {{ include "pupil.name" . }}-worker # for its role in the store
 {{- end }}
@@ -41,6 +41,7 @@ spec:
 {{- end }}
       env:
         - {name: HOME, value: /tmp}
+        - {name: PUPIL_KEEP_CANCELLED, value: "true"} # as a flag, it would fail in an older image
 {{- with $t.hub.endpoint }}
         - {name: HF_ENDPOINT, value: {{ . | quote }}}
 {{- end }}
@@ -79,5 +80,11 @@ metadata:
   name: {{ include "pupil.name" . }}-train-{{ sha256sum $pod | trunc 8 }}
   labels: {{- include "pupil.labels" (list . "train") | nindent 4 }}
 spec:
+  podFailurePolicy:
+    rules:
+      - action: FailJob # the run was cancelled
+        onExitCodes: {containerName: train, operator: In, values: [3]}
+      - action: Ignore # an eviction is not one of the attempts
+        onPodConditions: [{type: DisruptionTarget, status: "True"}]
   template: {{- $pod | nindent 4 }}
 {{- end }}
