@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"path/filepath"
@@ -12,9 +11,8 @@ import (
 
 	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
+	"pupil/internal/app/evaluation"
 	"pupil/internal/cli/config"
-	"pupil/storage"
-	"pupil/worker/nn"
 	"pupil/worker/student"
 )
 
@@ -43,7 +41,8 @@ func evalCommand() *cobra.Command {
 			"verification, clustering, and robustness to rotation, occlusion and brightness at five strengths. It runs with\n" +
 			"--full or --html, or when you give a STUDENT folder with your own --train and --test images.\n\n" +
 			"--html writes a self-contained report. It starts with the student's accuracy, weakest classes, misclassified\n" +
-			"images and confusion matrix, followed by all other results and plots.\n\n" +
+			"images and confusion matrix, followed by all other results and plots. For a RUN of another task, it has the score\n" +
+			"and the worst mistakes.\n\n" +
 			"--train and --test take labelled images as paths or URLs. Of a dataset with splits, each takes its own.\n" + layoutsHelp + cacheHelp,
 		Example: "  worker eval runs/fashion-20260102-150405 --json\n" +
 			"  worker eval runs/fashion-20260102-150405 --html report.html\n" +
@@ -57,7 +56,7 @@ func evalCommand() *cobra.Command {
 	f.BoolVar(&j.full, "full", false, "run the full evaluation on a RUN")
 	f.BoolVar(&j.corruptions, "corruptions", true, "include robustness to corruptions in the full evaluation; for a transformer, only if this flag is given")
 	f.BoolVar(&j.write, "write", false, "add the files that coordinator run writes but a cluster does not: a classifier for the student, if it\n"+
-		"has none, and "+student.MistakesFile+" with its most confident mistakes; for masks and boxes, a sheet of predictions and the\n"+
+		"has none, and "+student.MistakesFile+" with its worst mistakes; for masks and boxes, a sheet of predictions and the\n"+
 		"boxes' threshold")
 	f.BoolVar(&j.brief, "brief", false, "measure only what the verdict on a RUN needs, as the job key evaluate.brief does")
 	f.BoolVar(&j.progress, "progress", false, "report progress on a RUN, even if standard error is not a terminal")
@@ -81,11 +80,10 @@ func (j *evalRequest) run(cmd *cobra.Command, from string) error {
 	if err != nil {
 		return err
 	}
-	data, err := storage.ReadAll(cmd.Context(), folder, wire.RecordName, 16<<20)
-	switch {
-	case errors.Is(err, storage.ErrNotFound) && len(j.train)+len(j.test) > 0:
+	switch isRun, err := evaluation.IsRun(cmd.Context(), folder); {
+	case !isRun && len(j.train)+len(j.test) > 0:
 		return j.compare(cmd, from)
-	case errors.Is(err, storage.ErrNotFound):
+	case !isRun:
 		return config.Usagef("%s is not a run: %w; to evaluate a model, give images with --train and --test", from, err)
 	case err != nil:
 		return err
@@ -93,42 +91,25 @@ func (j *evalRequest) run(cmd *cobra.Command, from string) error {
 		return config.Usagef("%s is a run, whose job sets the images and their size; remove --train, --test and --size, or give the folder %s/%s",
 			from, from, wire.StudentFolder)
 	}
-	record, err := wire.DecodeRecord(data)
-	if err != nil {
-		return config.Usagef("%s in %s: %w", wire.RecordName, from, err)
-	}
-	trained := storage.Prefix(folder, wire.StudentFolder)
-	var made nn.ModelConfig
-	data, err = storage.ReadAll(cmd.Context(), trained, nn.ConfigFile, 1<<20)
-	if errors.Is(err, storage.ErrNotFound) {
-		return fmt.Errorf("%s has no student yet, because training has not finished (%w); continue it with --resume, then try again", from, err)
-	}
-	if err == nil {
-		err = json.Unmarshal(data, &made)
-	}
-	if err != nil {
-		return fmt.Errorf("%s in %s: %w", nn.ConfigFile, from, err)
-	}
-	opened, err := openRun(cmd.Context(), folder, record.Spec, j.jobFile, &made)
+	run, err := evaluation.Open(cmd.Context(), folder, from, j.jobFile)
 	if err != nil {
 		return err
 	}
-	if j.full || j.html != "" {
-		if made.Task != "" {
-			return config.Usagef("--full and --html compare classes, and the task of %s is %s; leave them out", from, made.Task)
-		}
-		return j.compareRun(cmd, opened, trained)
+	switch t := run.Job.Task; {
+	case t.Traits().ByClass && (j.full || j.html != ""):
+		return j.compareRun(cmd, run.Job, run.Student())
+	case j.full:
+		return config.Usagef("--full compares classes, and the task of %s is %s; leave it out", from, t.Name())
 	}
-	c := student.EvaluateConfig{Threads: j.threads, Cache: j.cache, Place: from, Brief: j.brief}
-	if j.write {
-		c.Run = folder
-	}
-	stop := func() {}
+	return j.evaluate(cmd, run)
+}
+
+func (j *evalRequest) evaluate(cmd *cobra.Command, run *evaluation.Run) error {
+	o, stop := evaluation.Options{Threads: j.threads, Cache: j.cache, Brief: j.brief, Write: j.write, HTML: j.html}, func() {}
 	if _, terminal := config.Terminal(cmd.ErrOrStderr()); terminal || j.progress {
-		c.Progress = new(func(string))
-		*c.Progress, stop = reportStatus(func(status string) { printLine(cmd)("note: " + status) })
+		o.Progress, stop = reportStatus(func(status string) { printNotes(cmd, []string{status}) })
 	}
-	report, err := student.EvaluateRun(cmd.Context(), opened, trained, c)
+	report, err := run.Evaluate(cmd.Context(), o)
 	stop()
 	if err != nil {
 		return err
@@ -138,6 +119,9 @@ func (j *evalRequest) run(cmd *cobra.Command, from string) error {
 		return json.NewEncoder(cmd.OutOrStdout()).Encode(report)
 	}
 	printReport(cmd.OutOrStdout(), report)
+	if j.html != "" {
+		fmt.Fprintf(cmd.OutOrStdout(), "\nwrote the report to %s\n", j.html)
+	}
 	return nil
 }
 

@@ -17,7 +17,7 @@ type Mistake struct {
 	File        string  // where the image lies
 	Class       string  // by its folder
 	TakenFor    string  // by the classifier
-	Probability float64 // of that
+	Probability float64 // of that; 0: there is none
 	Image       *augment.Image
 }
 
@@ -42,9 +42,11 @@ func WriteMistakes(w io.Writer, mistakes []Mistake) error {
 			return errors.New("sheet of mistakes: " + k.File + " has no pixels")
 		}
 		x, y := margin+i%mistakeColumns*(mistakeCell+groupGap), margin+i/mistakeColumns*height
-		for line, text := range []string{
-			end(k.File), "labelled " + k.Class, fmt.Sprintf("predicted %s, %.0f%%", k.TakenFor, 100*k.Probability),
-		} {
+		predicted := "predicted " + k.TakenFor
+		if k.Probability > 0 {
+			predicted += fmt.Sprintf(", %.0f%%", 100*k.Probability)
+		}
+		for line, text := range []string{end(k.File), "labelled " + k.Class, predicted} {
 			write(m, text, x, y+line*textHeight, mistakeCell)
 		}
 		y += mistakeLines * textHeight

@@ -306,7 +306,7 @@ func runFields() []Field {
 		},
 		{
 			Path: "plateau", Type: TypeSection,
-			Meaning: "Early stopping on dataset.test, which makes that accuracy slightly optimistic. Use a constant or step schedule.",
+			Meaning: "Early stopping on dataset.test, which makes that score slightly optimistic. Use a constant or step schedule.",
 		},
 		{
 			Path: "plateau.patience", Type: TypeInteger, Unit: "evaluations", Default: "0", Bounds: closed(0, 1e9),
@@ -357,7 +357,7 @@ func runFields() []Field {
 		{
 			Path: "checkpoint.metric", Type: TypeChoice, Default: MetricLoss,
 			Values:  []string{MetricLoss, MetricInformation, MetricAccuracy, MetricRank, MetricHeldOut},
-			Meaning: "What keep_best ranks by. held_out_accuracy uses up to 1,000 images of dataset.test.",
+			Meaning: "What keep_best ranks by. held_out_accuracy is the [validation score](accuracy.md#ending-early) on dataset.test.",
 		},
 		{
 			Path: "checkpoint.unsaved", Type: TypeInteger, Unit: "steps", Default: "0", Bounds: closed(0, 1e9),

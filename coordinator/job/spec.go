@@ -282,7 +282,7 @@ type Health struct {
 	RankEvery int `yaml:"rank_every" json:"rank_every"` // steps from one effective rank to the next; 0: never
 }
 
-// Plateau ends a job successfully once its held-out accuracy stops improving.
+// Plateau ends a job successfully once its validation score stops improving.
 type Plateau struct {
 	Patience int `yaml:"patience" json:"patience,omitempty"` // measurements in a row without a new best; 0: off
 	Every    int `yaml:"every" json:"every,omitempty"`       // steps from one to the next; 0: a twentieth of the job

@@ -15,8 +15,7 @@ import (
 
 	"pupil/coordinator/control"
 	"pupil/coordinator/wire"
-	"pupil/internal/task"
-	"pupil/internal/task/comparison"
+	"pupil/internal/app/evaluation"
 	"pupil/internal/workercmd"
 )
 
@@ -149,23 +148,6 @@ func (c *supervisor) stopAll() {
 	c.wait.Wait()
 }
 
-// evaluation is what `worker eval --json` prints.
-type evaluation struct {
-	KNN      Scores   `json:"knn"`
-	Probe    Scores   `json:"probe"`
-	Accuracy *float64 `json:"accuracy"`
-
-	Classifier *wire.Classifier  `json:"classifier"`
-	Verdict    *wire.Verdict     `json:"verdict"`
-	Costs      *wire.Costs       `json:"costs"`
-	Neighbours *wire.Neighbours  `json:"neighbours"`
-	Comparison *comparison.Table `json:"comparison"`
-
-	Task         string      `json:"task"`
-	Score        *task.Score `json:"score"`
-	TeacherScore *task.Score `json:"teacher_score"`
-}
-
 // evaluate measures the finished student in a worker process.
 func (e *execution) evaluate(ctx context.Context, s *Summary) error {
 	s.Student = e.place.student()
@@ -199,11 +181,11 @@ func (e *execution) evaluate(ctx context.Context, s *Summary) error {
 	} else if err != nil {
 		return fmt.Errorf("training finished, but the evaluation failed: %w\nretry it with: %s", err, e.hint())
 	}
-	var v evaluation
+	var v evaluation.Report
 	if err := json.Unmarshal(out.Bytes(), &v); err != nil {
 		return fmt.Errorf("read the evaluation: %w", err)
 	}
-	s.KNN, s.Probe, s.Accuracy, s.Neighbours = v.KNN, v.Probe, v.Accuracy, v.Neighbours
+	s.KNN, s.Probe, s.Accuracy, s.Neighbours = Scores(v.KNN), Scores(v.Probe), v.Accuracy, v.Neighbours
 	s.Task, s.Score, s.TeacherScore = v.Task, v.Score, v.TeacherScore
 	s.Classifier, s.Verdict, s.Costs, s.Comparison = v.Classifier, v.Verdict, v.Costs, v.Comparison
 	return nil

@@ -108,7 +108,7 @@ type Verdict struct {
 
 	MissingClasses []string `json:"missing_classes"` // of the held-out images, which the training images lack
 	KnownImages    int      `json:"known_images"`    // held-out images that are training images, too, and do not count
-	Mistakes       string   `json:"mistakes"`        // a sheet of the most confident mistakes; "": none was drawn
+	Mistakes       string   `json:"mistakes"`        // a sheet of the worst mistakes; "": none was drawn
 }
 
 // Text is the verdict for a reader: a paragraph a finding, and a list of what to try.

@@ -24,6 +24,7 @@ type Task interface {
 	Teacher
 	Student
 	Predictor
+	Grader
 }
 
 // Labels reads a task's labels, and keeps them true under augmentation.

@@ -9,8 +9,8 @@ import (
 	"slices"
 
 	"pupil/coordinator/job"
-	"pupil/internal/base/random/elementary"
 	"pupil/internal/data/refit"
+	"pupil/internal/task"
 	"pupil/storage/dataset"
 	"pupil/worker/nn"
 	"pupil/worker/setup"
@@ -35,9 +35,6 @@ func newValidator(ctx context.Context, j *setup.Job) (*validator, error) {
 	ends := j.Spec.Plateau.Patience > 0
 	if !ends && j.Spec.Cooldown.Patience == 0 && j.Spec.Checkpoint.Metric != job.MetricHeldOut {
 		return nil, nil
-	}
-	if j.Spec.Task != "" {
-		return nil, fmt.Errorf("plateau, cooldown and checkpoint.metric %s measure classes, and the task is %s; remove them", job.MetricHeldOut, j.Spec.Task)
 	}
 	if len(j.StudentConfig.Classes) == 0 {
 		if ends {
@@ -65,11 +62,12 @@ func newValidator(ctx context.Context, j *setup.Job) (*validator, error) {
 
 // score is how a student does on the held-out images.
 type score struct {
-	right, of int
-	loss      float64 // the mean of brier
+	of    int     // images
+	right float64 // the sum of their task.Grade.Right
+	loss  float64 // the mean of their task.Grade.Loss
 }
 
-func (s score) accuracy() float64 { return float64(s.right) / float64(s.of) }
+func (s score) accuracy() float64 { return s.right / float64(s.of) }
 
 // score measures a student. The same weights give the same bits on any worker.
 func (j *validator) score(ctx context.Context, weights *nn.State) (score, error) {
@@ -77,7 +75,7 @@ func (j *validator) score(ctx context.Context, weights *nn.State) (score, error)
 	if err := j.mark(ctx, weights, j.numbers, marks); err != nil {
 		return score{}, err
 	}
-	return total(marks)
+	return j.total(marks)
 }
 
 // scoreShared gives the same bits as score, but measures only the images of some lanes, and gets the other workers' marks from sum.
@@ -99,11 +97,19 @@ func (j *validator) scoreShared(ctx context.Context, weights *nn.State, lanes []
 	if err := sum(marks); err != nil {
 		return score{}, err
 	}
-	return total(marks)
+	return j.total(marks)
 }
 
-// An image has three marks: 1 if it counts, 1 if the guess is right, and the bits of its loss. All are 0 on the workers that did not measure it.
+// An image has three marks: 1 if it counts, its grade in units, and the bits of its loss. All are 0 on the workers that did not measure it.
 const marksPerImage = 3
+
+// unit is the mark of an image that is all right. That of a class is 1, as workers of all releases count it; other answers can be right in part.
+func (j *validator) unit() float64 {
+	if j.job.Task.Traits().ByClass {
+		return 1
+	}
+	return 1000
+}
 
 // mark writes the marks of some images.
 func (j *validator) mark(ctx context.Context, weights *nn.State, numbers []int, marks []int64) error {
@@ -114,28 +120,26 @@ func (j *validator) mark(ctx context.Context, weights *nn.State, numbers []int, 
 	if err != nil {
 		return err
 	}
-	c, err := m.Classifier(nil)
-	if err != nil {
+	p := &student.Predictor{Model: m}
+	if p.Classifier, err = m.Classifier(nil); err != nil {
 		return err
 	}
-	classes := j.data.Manifest().Classes
-	outputs := images.Match(classes, c.Classes)
 	config := student.StreamConfig{SkipBroken: j.job.Spec.Dataset.Broken == job.BrokenSkip, Threads: j.job.Threads}
-	return m.Stream(ctx, images.FromNumbers(j.data, numbers), config, func(r student.Result) error {
-		if r.Broken == nil && r.Label >= 0 {
-			f := student.Features{Width: m.Network.Features(), Outputs: m.Config.Outputs}
-			f.Add(r)
-			copy(marks, []int64{1, int64(student.Right(c.Guesses(f), f, classes)), int64(math.Float64bits(brier(r.Logits, outputs[r.Label])))})
+	_, err = p.Score(p.Results(ctx, images.FromNumbers(j.data, numbers), config), func(a student.Answer) error {
+		if a.Given == (task.Truth{}) {
+			return nil
 		}
-		marks = marks[marksPerImage:]
-		return nil
+		g, err := p.Grade(a)
+		copy(marks[marksPerImage*a.Index:], []int64{1, int64(math.Round(g.Right * j.unit())), int64(math.Float64bits(g.Loss))})
+		return err
 	})
+	return err
 }
 
 // total adds up the marks of all images, in their order.
-func total(marks []int64) (s score, err error) {
+func (j *validator) total(marks []int64) (s score, err error) {
 	for m := range slices.Chunk(marks, marksPerImage) {
-		s.of, s.right = s.of+int(m[0]), s.right+int(m[1])
+		s.of, s.right = s.of+int(m[0]), s.right+float64(m[1])/j.unit()
 	}
 	if s.of == 0 {
 		return s, errors.New("the held-out images have no labels")
@@ -144,24 +148,6 @@ func total(marks []int64) (s score, err error) {
 		s.loss += math.Float64frombits(uint64(m[2])) / float64(s.of)
 	}
 	return s, nil
-}
-
-// brier returns the squared distance between the softmax of the logits and the one-hot label, which is -1 for a class without a logit. It is at most 2,
-// whereas cross entropy lets a few wrong labels outweigh all progress as the student grows confident.
-func brier(logits []float32, label int) float64 {
-	var sum, squares, own float64
-	largest := slices.Max(logits)
-	for i, z := range logits {
-		e := elementary.Exp(float64(z - largest)) // math.Exp differs between processors
-		sum, squares = sum+e, squares+float64(e*e)
-		if i == label {
-			own = e
-		}
-	}
-	if math.IsNaN(sum) {
-		return 2
-	}
-	return 1 - 2*own/sum + squares/(sum*sum)
 }
 
 // checkpoints judges those of a run alongside its training; nil: the job does not ask for it.
@@ -203,7 +189,7 @@ func (r *run) plateau(j *validator) train.Plateau {
 		if now := r.control.now.Load(); err == nil && now.rank == 0 {
 			r.report(step, found)
 		}
-		return found.right, err
+		return int(math.Round(found.right * j.unit())), err
 	}}
 }
 
@@ -249,6 +235,10 @@ func (r *run) cooldown(j *validator) train.Cooldown {
 func (r *run) report(step int, s score) float64 {
 	accuracy := s.accuracy()
 	r.control.heldOut.Store(&accuracy)
-	r.control.now.Load().session.Notice(fmt.Sprintf("after step %d: %.1f%% of the held-out images are classified correctly", step, 100*accuracy))
+	what := "the answers for the held-out images are %.1f%% right"
+	if r.job.Task.Traits().ByClass {
+		what = "%.1f%% of the held-out images are classified correctly"
+	}
+	r.control.now.Load().session.Notice(fmt.Sprintf("after step %d: "+what, step, 100*accuracy))
 	return accuracy
 }

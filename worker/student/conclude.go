@@ -39,10 +39,12 @@ func (e *evaluation) conclude(ctx context.Context, m *Model, present *Classifier
 		return err
 	}
 	if w.Images = len(test.Labels); w.Images > 0 {
-		score, err := e.score(c, test)
+		p := &Predictor{Model: m, Classifier: c}
+		scoring, err := e.score(p, test.Results(e.classes), nil)
 		if err != nil {
 			return err
 		}
+		score := scoring.Score()
 		w.Accuracy, w.Margin, w.Guessing = &score.Value, score.Margin, new(mostFrequent(test.Labels))
 		if n := e.plan.Teacher.Test; n > 0 && n < e.test.Count() && (e.untrained != nil || e.teacher != nil) {
 			w.PeerImages = n
@@ -50,7 +52,7 @@ func (e *evaluation) conclude(ctx context.Context, m *Model, present *Classifier
 		w.Untrained, w.Teacher = e.untrained, e.teacher
 		f.Fitted = r.Probe.Student
 		f.Confused = confused(test.Labels, guesses, e.classes)
-		if f.Mistakes, err = e.drawMistakes(ctx, test, guesses); err != nil {
+		if f.Mistakes, err = e.drawMistakes(ctx, p); err != nil {
 			return err
 		}
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 
 	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
@@ -13,7 +12,6 @@ import (
 	"pupil/internal/novelty"
 	"pupil/internal/task"
 	"pupil/internal/task/comparison"
-	"pupil/internal/task/tasks"
 	"pupil/storage"
 	"pupil/storage/dataset"
 	"pupil/worker/setup"
@@ -57,12 +55,14 @@ type EvaluateConfig struct {
 	Progress *func(status string) // is told what the evaluation is doing, after each batch of images; may be nil. A pointer keeps configs comparable
 
 	// Run gets what a finished run leaves for its user and does not have yet: a classifier next to the student, and the sheet of the
-	// most confident mistakes. nil: nothing is written.
+	// worst mistakes. nil: nothing is written.
 	Run   storage.Bucket
 	Place string // of the run, as its user names it
 
 	Brief  bool    // measure only what the verdict needs; see job.Evaluate
 	Shares *Shares // what other workers have computed; nil: nothing
+
+	Mistakes *[]Mistake // gets those of the sheet, with their images; may be nil
 }
 
 // Evaluate measures the teacher, the untrained and the trained student of a job on its held-out images. folder holds the
@@ -93,7 +93,7 @@ func (e *evaluation) measureAll(ctx context.Context, folder storage.Bucket) (*Re
 	if e.test != nil {
 		r.Images = e.test.Count()
 	}
-	if j.Task != tasks.Default {
+	if !j.Task.Traits().ByClass {
 		r.Task = j.Task.Name()
 		return r, e.scoreTargets(ctx, folder, r)
 	}
@@ -101,11 +101,7 @@ func (e *evaluation) measureAll(ctx context.Context, folder storage.Bucket) (*Re
 	if !byLabels && !e.byTeacher() {
 		return r, nil // nothing to compare with
 	}
-	final, err := Load(ctx, folder)
-	if err != nil {
-		return nil, fmt.Errorf("load the student: %w", err)
-	}
-	m, err := final.Measured(ctx)
+	final, m, err := e.load(ctx, folder)
 	if err != nil {
 		return nil, err
 	}
@@ -126,11 +122,19 @@ func (e *evaluation) measureAll(ctx context.Context, folder storage.Bucket) (*Re
 	return r, nil
 }
 
-// classify evaluates a student by the labels. m is the final student as it was before its refit, if it had one.
-func (e *evaluation) classify(ctx context.Context, final, m *Model, r *Report) error {
-	if m != final {
-		e.measuredStep = m.Config.Provenance.Step
+// load returns the final student, and the one to measure: the final one as it was before its refit, if it had one.
+func (e *evaluation) load(ctx context.Context, folder storage.Bucket) (final, measured *Model, err error) {
+	if final, err = Load(ctx, folder); err != nil {
+		return nil, nil, fmt.Errorf("load the student: %w", err)
 	}
+	if measured, err = final.Measured(ctx); err == nil && measured != final {
+		e.measuredStep = measured.Config.Provenance.Step
+	}
+	return final, measured, err
+}
+
+// classify evaluates the measured student by its classes.
+func (e *evaluation) classify(ctx context.Context, final, m *Model, r *Report) error {
 	if err := e.run(ctx, m, r); err != nil {
 		return err
 	}
@@ -257,7 +261,8 @@ type evaluation struct {
 	fitted  bool             // the classifier next to the student is one that this evaluation has fitted
 	cached  int              // results that came from the cache
 
-	measuredStep int // see wire.Classifier
+	mistakes     []Mistake // of the student, as they are graded
+	measuredStep int       // see wire.Classifier
 
 	spareFeatures *Features         // the student's, once they are computed
 	detector      *novelty.Detector // that this evaluation has fitted to the measured student; nil: none
@@ -271,7 +276,7 @@ type evaluation struct {
 func newEvaluation(ctx context.Context, j *setup.Job, c EvaluateConfig) (e *evaluation, err error) {
 	e = &evaluation{EvaluateConfig: c, job: j, classes: j.Data.Manifest().Classes}
 	e.plan = j.Spec.Evaluate.Plan(len(e.classes))
-	if e.test, err = j.OpenTest(ctx); e.test != nil && len(e.test.Manifest().Classes) == 0 && j.Spec.FitsHead() && j.Task == tasks.Default {
+	if e.test, err = j.OpenTest(ctx); e.test != nil && len(e.test.Manifest().Classes) == 0 && j.Spec.FitsHead() && j.Task.Traits().ByClass {
 		e.test, e.spare = nil, e.test
 	}
 	return e, err
@@ -290,81 +295,6 @@ func (e *evaluation) byTeacher() bool {
 // stream is how a network's outputs are computed.
 func (e *evaluation) stream(ctx context.Context, m *Model) StreamConfig {
 	return StreamConfig{SkipBroken: e.job.Spec.Dataset.Broken == job.BrokenSkip, Threads: e.Threads, stored: e.Shares.lookUp(ctx, m)}
-}
-
-// open finds out which held-out images can be judged.
-func (e *evaluation) open(ctx context.Context, m *Model) error {
-	if e.test == nil {
-		return nil
-	}
-	var err error
-	if e.labels, err = e.test.Labels(ctx); err != nil {
-		return err
-	}
-	places := images.Match(e.test.Manifest().Classes, e.classes)
-	for i, label := range e.labels {
-		if label >= 0 {
-			e.labels[i] = places[label]
-		}
-	}
-	if e.missing, err = Missing(ctx, e.test, e.job.Data); err != nil {
-		return err
-	}
-	return e.compareImages(ctx, m)
-}
-
-// Missing lists the classes of the images of a dataset that those of training do not have.
-func Missing(ctx context.Context, test, training *dataset.Dataset) ([]string, error) {
-	labels, err := test.Labels(ctx)
-	if err != nil {
-		return nil, err
-	}
-	classes := test.Manifest().Classes
-	places := images.Match(classes, training.Manifest().Classes)
-	var missing []string
-	for _, l := range slices.Compact(slices.Sorted(slices.Values(labels))) {
-		if l >= 0 && places[l] < 0 {
-			missing = append(missing, classes[l])
-		}
-	}
-	return missing, nil
-}
-
-// compareImages finds held-out images that a student was trained on.
-func (e *evaluation) compareImages(ctx context.Context, m *Model) error {
-	training, err := e.job.Data.Known(ctx)
-	if err != nil {
-		return err
-	}
-	test, err := e.test.Sums(ctx)
-	if err != nil {
-		return err
-	}
-	learned, err := e.learnedTest(ctx, m)
-	if err != nil {
-		return err
-	}
-	if learned {
-		training = append(training, test...)
-	}
-	e.seen = make(map[string]bool, len(training))
-	for _, sum := range training {
-		e.seen[sum] = sum != "" // in datasets of older versions
-	}
-	e.numbers = make(map[string]int, len(test))
-	for i, sum := range test {
-		if e.seen[sum] {
-			e.known++
-		} else {
-			e.numbers[sum] = i
-		}
-	}
-	return nil
-}
-
-// measurable says whether any held-out image has a class of the training images.
-func (e *evaluation) measurable() bool {
-	return slices.ContainsFunc(e.labels, func(l int) bool { return l >= 0 })
 }
 
 // report shows what is being done with the network that is measured.
@@ -485,16 +415,4 @@ func (e *evaluation) withHead(m measured, search bool) (*float64, error) {
 	}
 	accuracy, err := Probe(m.training, m.test, config, e.Threads)
 	return &accuracy, err
-}
-
-// presentClasses are the classes of the held-out images that can be judged.
-func (e *evaluation) presentClasses() []string {
-	labels := slices.Compact(slices.Sorted(slices.Values(e.labels)))
-	var names []string
-	for _, l := range labels {
-		if l >= 0 {
-			names = append(names, e.classes[l])
-		}
-	}
-	return names
 }

@@ -8,7 +8,6 @@ import (
 
 	"pupil/coordinator/wire"
 	"pupil/internal/novelty"
-	"pupil/internal/task/tasks"
 	"pupil/storage"
 	"pupil/storage/safetensors"
 	"pupil/worker/student/images"
@@ -143,7 +142,7 @@ func (e *evaluation) familiar(ctx context.Context) (*images.Set, error) {
 	if err != nil {
 		return nil, err
 	}
-	if e.job.Spec.FitsHead() && e.job.Task == tasks.Default {
+	if e.job.Spec.FitsHead() && e.job.Task.Traits().ByClass {
 		a, err := LoadAnswers(ctx, e.job)
 		if a == nil { // a run that has lost them
 			return images.FromNumbers(e.job.Data, numbers), err

@@ -68,6 +68,21 @@ type Answer struct {
 	Result
 	Prediction task.Prediction
 	Truth      task.Truth // zero: the image has no label that the predictor could give
+	Given      task.Truth // the label also if the predictor lacks its class
+	Index      int        // among the results, the broken ones included
+}
+
+// Grade judges the answer for an image whose Given is not zero.
+func (p *Predictor) Grade(a Answer) (task.Grade, error) {
+	out := task.Outputs{Names: p.Classifier.Classes, Map: a.Dense}
+	if a.Dense == nil {
+		out.Logits = p.Classifier.rawLogits(a.Pooled, a.Logits)
+	}
+	g, err := p.Task().Grade(a.Prediction, out, a.Given)
+	if err != nil {
+		return g, fmt.Errorf("the label of %s: %w", a.Name, err)
+	}
+	return g, nil
 }
 
 // Scoring is what Predictor.Score found.
@@ -83,21 +98,24 @@ type Scoring struct {
 func (p *Predictor) Score(results Results, each func(Answer) error) (*Scoring, error) {
 	s := &Scoring{Scorer: p.Task().NewScorer(), Unknown: map[string]int{}}
 	byClass, places := p.Task().Traits().ByClass, images.Match(results.Classes, p.Classifier.Classes)
+	index := -1
 	return s, results.Each(func(r Result) error {
-		if r.Broken != nil {
+		if index++; r.Broken != nil {
 			s.Broken++
 			return nil
 		}
-		a := Answer{Result: r, Prediction: p.Predict(r)}
+		a := Answer{Result: r, Prediction: p.Predict(r), Index: index}
 		switch {
 		case !byClass && r.Target != "":
-			a.Truth.Target = r.Target
+			a.Truth.Target, a.Given.Target = r.Target, r.Target
 		case !byClass || r.Label < 0:
 			s.Unknown[""]++
 		case places[r.Label] < 0:
-			s.Unknown[results.Classes[r.Label]]++
+			a.Given.Class = results.Classes[r.Label]
+			s.Unknown[a.Given.Class]++
 		default:
 			a.Truth.Class = p.Classifier.Classes[places[r.Label]]
+			a.Given = a.Truth
 		}
 		if each != nil {
 			if err := each(a); err != nil {

@@ -4,11 +4,9 @@ import (
 	"context"
 	"fmt"
 
-	"pupil/coordinator/job"
 	"pupil/internal/base/subset"
 	"pupil/internal/task"
 	"pupil/internal/task/comparison"
-	"pupil/internal/task/tasks"
 	"pupil/storage"
 	"pupil/storage/dataset"
 	"pupil/worker/student/images"
@@ -24,10 +22,7 @@ func (e *evaluation) compareWithPrevious(ctx context.Context, folder storage.Buc
 	if err != nil {
 		return nil, err
 	}
-	updated, err := Load(ctx, folder)
-	if err == nil {
-		updated, err = updated.Measured(ctx)
-	}
+	_, updated, err := e.load(ctx, folder)
 	if err != nil {
 		return nil, err
 	}
@@ -51,7 +46,7 @@ func (e *evaluation) compareWithPrevious(ctx context.Context, folder storage.Buc
 // commonImages returns the held-out images that measure the student. Without any, classifiers are compared on a sample of the training images.
 func (e *evaluation) commonImages(ctx context.Context) (*dataset.Dataset, []int, error) {
 	const sample = 500
-	byClass := e.job.Task == tasks.Default
+	byClass := e.job.Task.Traits().ByClass
 	if e.test != nil {
 		sums, err := e.test.Sums(ctx)
 		return e.test, subset.Where(len(sums), func(i int) bool { return !e.seen[sums[i]] && (!byClass || e.labels[i] >= 0) }), err
@@ -67,20 +62,12 @@ func (e *evaluation) side(ctx context.Context, m *Model, d *dataset.Dataset, num
 	if err != nil {
 		return nil, err
 	}
-	side, names := comparison.NewSide(c.Task(), c.Classes), d.Manifest().Classes
-	config := StreamConfig{Dense: m.Dense(), Threads: e.Threads, SkipBroken: e.job.Spec.Dataset.Broken == job.BrokenSkip}
-	config.Progress = func(done int) { e.report("%d of %d images", done, len(numbers)) }
-	err = m.Stream(ctx, images.FromNumbers(d, numbers), config, func(r Result) error {
-		truth := task.Truth{Target: r.Target}
-		switch {
-		case r.Broken != nil:
-			return nil
-		case m.Dense():
-			return side.Add(c.PredictMap(r.Dense, task.Options{}), truth)
-		case d == e.test && r.Label >= 0:
-			truth.Class = names[r.Label]
+	p, side := &Predictor{Model: m, Classifier: c}, comparison.NewSide(c.Task(), c.Classes)
+	_, err = p.Score(p.Results(ctx, images.FromNumbers(d, numbers), e.counting(len(numbers), "images")), func(a Answer) error {
+		if d != e.test { // the students have learned these labels
+			return side.Add(a.Prediction, task.Truth{})
 		}
-		return side.Add(c.Predict(r.Pooled, r.Logits, task.Options{Top: 1}), truth)
+		return side.Add(a.Prediction, a.Given)
 	})
 	if err != nil {
 		return nil, fmt.Errorf("evaluate %s: %w", e.network, err)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 
+	"pupil/internal/learn/confidence"
 	"pupil/internal/task"
 	"pupil/storage"
 	"pupil/worker/student/verdict"
@@ -13,80 +14,85 @@ import (
 // plotFile is in the folder of a run for a number, and shows predicted against true values.
 const plotFile = "predicted.svg"
 
-// score measures a classifier on held-out images.
-func (e *evaluation) score(c *Classifier, f Features) (task.Score, error) {
-	scorer := c.Task().NewScorer()
-	for i, label := range f.Labels {
-		truth := task.Truth{Target: f.Targets[i]}
-		if label >= 0 {
-			truth.Class = e.classes[label]
+// score measures a predictor on held-out images, and notes its mistakes. record, which may be nil, gets its answers.
+func (e *evaluation) score(p *Predictor, results Results, record *confidence.Record) (*Scoring, error) {
+	e.mistakes = nil
+	scoring, err := p.Score(results, func(a Answer) error {
+		if err := e.grade(p, a); err != nil || record == nil {
+			return err
 		}
-		p := c.Predict(f.Row(i), f.Logits[i*f.Outputs:][:f.Outputs], task.Options{Top: 1})
-		if err := scorer.Add(p, truth); err != nil {
-			return task.Score{}, fmt.Errorf("dataset.test: the label of %s: %w", f.Names[i], err)
-		}
+		return recordAnswers(record, a.Prediction, a.Truth)
+	})
+	if err != nil {
+		return nil, fmt.Errorf("dataset.test: %w", err)
 	}
-	return scorer.Score(), nil
+	return scoring, nil
 }
 
-// scoreTargets evaluates a student whose task is not classes, on the held-out images that it was not trained on. With a run to write to, it also
+// scoreTargets evaluates a student whose labels are targets, on the held-out images that it was not trained on. With a run to write to, it also
 // calibrates the student.
 func (e *evaluation) scoreTargets(ctx context.Context, folder storage.Bucket, r *Report) error {
-	final, err := Load(ctx, folder)
-	if err != nil {
-		return fmt.Errorf("load the student: %w", err)
-	}
-	m, err := final.Measured(ctx)
+	final, m, err := e.load(ctx, folder)
 	if err != nil {
 		return err
 	}
-	c, err := m.Classifier(nil)
-	if err != nil {
+	p := &Predictor{Model: m}
+	if p.Classifier, err = m.Classifier(nil); err != nil {
 		return err
 	}
-	if m.Dense() {
-		return e.scoreMaps(ctx, final, m, c, r)
-	}
-	var test Features
 	if e.network = "the student"; e.test != nil {
 		if err := e.compareImages(ctx, m); err != nil {
 			return err
 		}
-		if test, err = e.features(ctx, m, e.test, 0); err != nil {
-			return err
-		}
-		test = test.Pick(e.unknown(test))
-	}
-	t, targeted := e.job.Task.(task.Targeted)
-	if !targeted {
-		score, err := e.score(c, test)
-		r.Score = &score
-		return err
 	}
 	review, err := e.job.Data.Review(ctx, e.test)
 	if err != nil {
 		return err
 	}
-	f := verdict.Scores{Known: e.known, Leaked: review.Leaked}
-	if m != final {
-		f.MeasuredStep = m.Config.Provenance.Step
+	if p.Task().Traits().Dense {
+		return e.scoreDense(ctx, final, p, verdict.Maps{Task: r.Task, Known: e.known, Leaked: review.Leaked, MeasuredStep: e.measuredStep}, r)
 	}
-	examples, err := e.judge(ctx, t, c.examples(test), &f)
+	return e.scorePooled(ctx, final, p, verdict.Scores{Known: e.known, Leaked: review.Leaked, MeasuredStep: e.measuredStep}, r)
+}
+
+// scorePooled is scoreTargets for a task whose logits are few enough to keep, so that its calibration can be cross-validated.
+func (e *evaluation) scorePooled(ctx context.Context, final *Model, p *Predictor, f verdict.Scores, r *Report) (err error) {
+	var test Features
+	if e.test != nil {
+		if test, err = e.features(ctx, p.Model, e.test, 0); err != nil {
+			return err
+		}
+		test = test.Pick(e.unknown(test))
+	}
+	c := p.Classifier
+	t, calibrated := p.Task().(task.Targeted)
+	if calibrated {
+		examples, err := e.judge(ctx, t, c.examples(test), &f)
+		if err == nil && (e.Run != nil || e.Mistakes != nil) {
+			c.calibration, err = t.Calibrate(e.classes, examples)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	scoring, err := e.score(p, test.Results(e.classes), nil)
 	if err != nil {
 		return err
 	}
-	r.Score, r.TeacherScore, r.Verdict = f.Student, f.Teacher, verdict.OfScores(f)
-	if e.Run == nil {
+	if f.Mistakes, err = e.drawMistakes(ctx, p); err != nil {
+		return err
+	}
+	if !calibrated {
+		r.Score = new(scoring.Score())
 		return nil
 	}
-	calibration, err := t.Calibrate(e.classes, examples)
-	if err != nil {
+	if r.Score, r.TeacherScore, r.Verdict = f.Student, f.Teacher, verdict.OfScores(f); e.Run == nil {
+		return nil
+	}
+	if r.Costs, err = e.costs(p.Model); err != nil {
 		return err
 	}
-	if r.Costs, err = e.costs(m); err != nil {
-		return err
-	}
-	err = e.equip(ctx, final, m, c, calibration, test)
+	err = e.storeCalibration(ctx, final, p.Model, c, test)
 	e.noteNovelty(r.Verdict)
 	return err
 }
@@ -125,10 +131,8 @@ func (e *evaluation) judge(ctx context.Context, t task.Targeted, student []task.
 	if err := plotter.Plot(&svg); err != nil {
 		return nil, err
 	}
-	if f.Plot, err = e.place(plotFile); err != nil {
-		return nil, err
-	}
-	return student, storage.WriteAll(ctx, e.Run, plotFile, svg.Bytes())
+	f.Plot, err = e.save(ctx, plotFile, svg.Bytes())
+	return student, err
 }
 
 // crossScore is task.Validate with its score, which is nil if there is nothing to measure.
@@ -163,14 +167,13 @@ func (e *evaluation) teacherExamples(ctx context.Context, heldOut bool) ([]task.
 	return (&Classifier{Classes: e.classes, head: a.Head}).examples(test.Pick(e.unknown(test))), nil
 }
 
-// equip stores a calibration, a confidence and a novelty detector with the measured student, and with the final one if that is another.
-func (e *evaluation) equip(ctx context.Context, final, measured *Model, c *Classifier, calibration task.Calibration, test Features) error {
+// storeCalibration stores the classifier's calibration, a confidence and a novelty detector with the measured student, and with the final one if that is another.
+func (e *evaluation) storeCalibration(ctx context.Context, final, measured *Model, c *Classifier, test Features) error {
 	e.network = "the student"
 	e.report("its novelty detector")
-	if err := measured.saveCalibration(ctx, calibration); err != nil {
+	if err := measured.saveCalibration(ctx, c.calibration); err != nil {
 		return err
 	}
-	c.calibration = calibration
 	record, err := c.fitExamples(c.examples(test))
 	if err == nil {
 		err = offerConfidence(ctx, record, measured)
@@ -181,7 +184,7 @@ func (e *evaluation) equip(ctx context.Context, final, measured *Model, c *Class
 	if err := e.keepDetector(ctx, measured, c, Features{}, test); err != nil || final == measured {
 		return err
 	}
-	if err := final.saveCalibration(ctx, calibration); err != nil {
+	if err := final.saveCalibration(ctx, c.calibration); err != nil {
 		return err
 	}
 	return e.calibrateFinal(ctx, final, measured)

@@ -12,7 +12,7 @@ type Plateau struct {
 	Patience int // measurements in a row without a new best; 0: the job continues to its last step
 	Every    int // steps from one to the next
 
-	// Right counts the held-out images that a student classifies correctly.
+	// Right counts the held-out images that a student classifies correctly. For other tasks it is any score that rises as the student improves.
 	Right func(ctx context.Context, step int, student *nn.State) (int, error)
 }
 

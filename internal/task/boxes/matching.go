@@ -79,8 +79,9 @@ func overlap(box target.Rect, label target.Box) float64 {
 	if !label.Point {
 		return box.IoU(r)
 	}
-	distance := math.Hypot(box[0]+box[2]-r[0]-r[2], box[1]+box[3]-r[1]-r[3]) / 2
-	return 1 - distance/radius(r)/2
+	across, down := box[0]+box[2]-r[0]-r[2], box[1]+box[3]-r[1]-r[3]
+	distance := math.Sqrt(float64(across*across)+float64(down*down)) / 2 // math.Hypot differs between processors
+	return 1 - float64(distance/radius(r)/2)
 }
 
 func radius(r target.Rect) float64 { return max(r.Width(), r.Height()) / 2 }

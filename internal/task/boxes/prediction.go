@@ -54,6 +54,13 @@ func ThresholdOf(c task.Calibration) float64 {
 	return c[0]
 }
 
+func describeThreshold(c task.Calibration) string {
+	if c == nil {
+		return fmt.Sprintf("A box counts from the default score of %.2f; worker predict --threshold changes that.", Threshold)
+	}
+	return fmt.Sprintf("A box counts from a score of %.2f, which best balances missed and false boxes on the held-out images.", c[0])
+}
+
 // Predict returns a Prediction. A threshold in the options replaces that of the calibration.
 func (Task) Predict(out task.Outputs, o task.Options) task.Prediction {
 	threshold := cmp.Or(o.Threshold, ThresholdOf(out.Calibration))

@@ -18,7 +18,9 @@ const usualDetections = 100
 
 // NewScorer measures the average precision at an IoU of 0.5 (AP50) as pycocotools does, over the classes that the labels have. The Scorer is a
 // task.Calibrator.
-func (Task) NewScorer() task.Scorer { return &scorer{others: map[string]bool{}} }
+func (Task) NewScorer() task.Scorer { return newScorer() }
+
+func newScorer() *scorer { return &scorer{others: map[string]bool{}} }
 
 // Details is the type of Score.Details.
 type Details struct {

@@ -13,7 +13,9 @@ import (
 
 // NewScorer measures the mean intersection over union (mIoU), as for Pascal VOC and Cityscapes: the labelled pixels of all images are counted together,
 // and the mean is over the classes that the labels or the predictions have there.
-func (Task) NewScorer() task.Scorer { return &scorer{others: map[string]bool{}} }
+func (Task) NewScorer() task.Scorer { return newScorer() }
+
+func newScorer() *scorer { return &scorer{others: map[string]bool{}} }
 
 // ClassScore is how well one class is predicted. It is the type of Score.Details' elements.
 type ClassScore struct {

@@ -6,5 +6,7 @@ import "pupil/internal/task"
 func (Task) Traits() task.Traits {
 	return task.Traits{
 		Dense: true,
+
+		SavedBy: "--masks or --coco",
 	}
 }

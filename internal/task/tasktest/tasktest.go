@@ -119,6 +119,13 @@ func (Position) Columns([]string, task.Options) []string { return []string{"acro
 // NewScorer measures the mean absolute error.
 func (Position) NewScorer() task.Scorer { return &meanError{} }
 
+// Grade counts a miss by half the image as all wrong.
+func (Position) Grade(p task.Prediction, _ task.Outputs, t task.Truth) (task.Grade, error) {
+	x, err := strconv.ParseFloat(t.Target, 64)
+	miss := min(1, math.Round(200*math.Abs(p.(prediction).Across-x))/100)
+	return task.Grade{Right: 1 - miss, Loss: miss, Label: t.Target, Answer: fmt.Sprintf("%.2f", p.(prediction).Across)}, err
+}
+
 type prediction struct {
 	Across float64 `json:"across"`
 }

@@ -2,7 +2,6 @@ package report
 
 import (
 	"cmp"
-	"encoding/base64"
 	"fmt"
 	"html/template"
 	"slices"
@@ -47,9 +46,7 @@ func (a *Answers) Mistakes() (wrong []*Answer) {
 }
 
 // Source is the thumbnail as a URL.
-func (a *Answer) Source() template.URL {
-	return template.URL("data:image/jpeg;base64," + base64.StdEncoding.EncodeToString(a.Thumbnail))
-}
+func (a *Answer) Source() template.URL { return source(a.Thumbnail) }
 
 // tally counts the answers for the images of one class.
 type tally struct {

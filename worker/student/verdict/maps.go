@@ -1,13 +1,11 @@
 package verdict
 
 import (
-	"fmt"
 	"slices"
 
 	"pupil/coordinator/wire"
-	"pupil/internal/data/target"
 	"pupil/internal/task"
-	"pupil/internal/task/boxes"
+	"pupil/internal/task/tasks"
 )
 
 // Maps are what the verdict on a student for masks or boxes is made of.
@@ -20,6 +18,7 @@ type Maps struct {
 	Leaked       int              // see dataset.Review
 	MeasuredStep int              // see wire.Classifier
 	Sheet        string           // where it lies; "": there is none
+	Mistakes     string           // likewise, the sheet of the worst ones
 }
 
 // OfMaps judges such a student.
@@ -35,7 +34,7 @@ func OfMaps(f Maps) *wire.Verdict {
 	default:
 		v.Findings, v.Next = []string{"The student was not measured: no annotated image was held out from training."}, []string{measure}
 	}
-	v.Findings = slices.Concat(v.Findings, f.threshold(), f.sheet(), left(Figures{Known: f.Known}),
+	v.Findings = slices.Concat(v.Findings, f.threshold(), f.sheet(), worst(f.Mistakes, v), left(Figures{Known: f.Known}),
 		refitted(Figures{Classifier: wire.Classifier{MeasuredStep: f.MeasuredStep}}))
 	v.Brief = v.Findings
 	return v
@@ -44,11 +43,8 @@ func OfMaps(f Maps) *wire.Verdict {
 // judge sets the verdict's state, and returns what stands out.
 func (f Maps) judge(v *wire.Verdict) (findings []string) {
 	const few, weak = 10, 0.5
-	s, flag := f.Student, "--masks"
-	if f.Task == target.Boxes {
-		flag = "--yolo"
-	}
-	more := "Annotate more images. It is quickest to correct predictions, which worker predict saves with " + flag + " or --coco."
+	s := f.Student
+	more := "Annotate more images. It is quickest to correct predictions, which worker predict saves with " + f.traits().SavedBy + "."
 	v.State, v.Compared["guessing"] = wire.StateSettled, better
 	switch {
 	case s.Value < s.Guessing-s.Margin:
@@ -68,14 +64,19 @@ func (f Maps) judge(v *wire.Verdict) (findings []string) {
 	return findings
 }
 
-func (f Maps) threshold() []string {
-	switch {
-	case f.Task != target.Boxes:
-		return nil
-	case f.Calibration != nil:
-		return []string{fmt.Sprintf("A box counts from a score of %.2f, which best balances missed and false boxes on the held-out images.", f.Calibration[0])}
+// traits are those of the task, or none if it is unknown.
+func (f Maps) traits() task.Traits {
+	if t, err := tasks.Find(f.Task); err == nil {
+		return t.Traits()
 	}
-	return []string{fmt.Sprintf("A box counts from the default score of %.2f; worker predict --threshold changes that.", boxes.Threshold)}
+	return task.Traits{}
+}
+
+func (f Maps) threshold() []string {
+	if describe := f.traits().Calibrated; describe != nil {
+		return []string{describe(f.Calibration)}
+	}
+	return nil
 }
 
 func (f Maps) sheet() []string {

@@ -18,6 +18,7 @@ type Scores struct {
 	Leaked           int         // see dataset.Review
 	MeasuredStep     int         // see wire.Classifier
 	Plot             string      // where it lies; "": there is none
+	Mistakes         string      // likewise, the sheet of the worst ones
 }
 
 // OfScores judges such a student.
@@ -39,9 +40,17 @@ func OfScores(f Scores) *wire.Verdict {
 	if f.Plot != "" {
 		v.Findings = append(v.Findings, f.Plot+" shows predicted against true values.")
 	}
-	v.Findings = slices.Concat(v.Findings, left(Figures{Known: f.Known}), refitted(Figures{Classifier: wire.Classifier{MeasuredStep: f.MeasuredStep}}))
+	v.Findings = slices.Concat(v.Findings, worst(f.Mistakes, v), left(Figures{Known: f.Known}), refitted(Figures{Classifier: wire.Classifier{MeasuredStep: f.MeasuredStep}}))
 	v.Brief = v.Findings
 	return v
+}
+
+// worst points to the sheet of mistakes, if there is one.
+func worst(sheet string, v *wire.Verdict) []string {
+	if v.Mistakes = sheet; sheet == "" {
+		return nil
+	}
+	return []string{sheet + " shows its worst mistakes."}
 }
 
 // compare sets the verdict's state, and returns what stands out.

@@ -1,4 +1,4 @@
-package main
+package evaluation
 
 import (
 	"strings"
@@ -11,7 +11,7 @@ import (
 // TestMovedRun: a run whose images and teacher are not where its record says is opened with a job file that says where they are, if these are the images
 // that it was trained on.
 func TestMovedRun(t *testing.T) {
-	const file = "../deploy/examples/fashion.yaml"
+	const file = "../../../deploy/examples/fashion.yaml"
 	open := func(jobFile, dataset string) error {
 		t.Helper()
 		spec, err := job.LoadWith(file, nil)
@@ -19,7 +19,7 @@ func TestMovedRun(t *testing.T) {
 			t.Fatal(err)
 		}
 		spec.Dataset.Train, spec.Dataset.Test, spec.Teacher.Model = "file:///gone/train", "file:///gone/test", "file:///gone/teacher"
-		_, err = openRun(t.Context(), nil, spec, jobFile, &nn.ModelConfig{Provenance: &nn.Provenance{Dataset: dataset}})
+		_, err = openJob(t.Context(), nil, spec, jobFile, &nn.ModelConfig{Provenance: &nn.Provenance{Dataset: dataset}})
 		return err
 	}
 	if err := open("", ""); err == nil || !strings.Contains(err.Error(), "--job JOB.yaml") {

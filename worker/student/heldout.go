@@ -1,0 +1,113 @@
+package student
+
+import (
+	"context"
+	"slices"
+
+	"pupil/internal/base/subset"
+	"pupil/storage/dataset"
+	"pupil/worker/student/images"
+)
+
+// open finds out which held-out images can be judged.
+func (e *evaluation) open(ctx context.Context, m *Model) error {
+	if e.test == nil {
+		return nil
+	}
+	var err error
+	if e.labels, err = e.test.Labels(ctx); err != nil {
+		return err
+	}
+	places := images.Match(e.test.Manifest().Classes, e.classes)
+	for i, label := range e.labels {
+		if label >= 0 {
+			e.labels[i] = places[label]
+		}
+	}
+	if e.missing, err = Missing(ctx, e.test, e.job.Data); err != nil {
+		return err
+	}
+	return e.compareImages(ctx, m)
+}
+
+// Missing lists the classes of the images of a dataset that those of training do not have.
+func Missing(ctx context.Context, test, training *dataset.Dataset) ([]string, error) {
+	labels, err := test.Labels(ctx)
+	if err != nil {
+		return nil, err
+	}
+	classes := test.Manifest().Classes
+	places := images.Match(classes, training.Manifest().Classes)
+	var missing []string
+	for _, l := range slices.Compact(slices.Sorted(slices.Values(labels))) {
+		if l >= 0 && places[l] < 0 {
+			missing = append(missing, classes[l])
+		}
+	}
+	return missing, nil
+}
+
+// compareImages finds held-out images that a student was trained on.
+func (e *evaluation) compareImages(ctx context.Context, m *Model) error {
+	training, err := e.job.Data.Known(ctx)
+	if err != nil {
+		return err
+	}
+	test, err := e.test.Sums(ctx)
+	if err != nil {
+		return err
+	}
+	learned, err := e.learnedTest(ctx, m)
+	if err != nil {
+		return err
+	}
+	if learned {
+		training = append(training, test...)
+	}
+	e.seen = make(map[string]bool, len(training))
+	for _, sum := range training {
+		e.seen[sum] = sum != "" // in datasets of older versions
+	}
+	e.numbers = make(map[string]int, len(test))
+	for i, sum := range test {
+		if e.seen[sum] {
+			e.known++
+		} else {
+			e.numbers[sum] = i
+		}
+	}
+	return nil
+}
+
+// measurable says whether any held-out image has a class of the training images.
+func (e *evaluation) measurable() bool {
+	return slices.ContainsFunc(e.labels, func(l int) bool { return l >= 0 })
+}
+
+// presentClasses are the classes of the held-out images that can be judged.
+func (e *evaluation) presentClasses() []string {
+	labels := slices.Compact(slices.Sorted(slices.Values(e.labels)))
+	var names []string
+	for _, l := range labels {
+		if l >= 0 {
+			names = append(names, e.classes[l])
+		}
+	}
+	return names
+}
+
+// annotated lists the held-out images that have a target, and that the student has not learned from.
+func (e *evaluation) annotated(ctx context.Context) ([]int, error) {
+	if e.test == nil {
+		return nil, nil
+	}
+	targets, err := e.test.Targets(ctx)
+	if err != nil {
+		return nil, err
+	}
+	sums, err := e.test.Sums(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return subset.Where(len(targets), func(i int) bool { return targets[i] != "" && !e.seen[sums[i]] }), nil
+}
