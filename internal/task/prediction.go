@@ -20,6 +20,9 @@ type Predictor interface {
 
 	// NewScorer returns a Scorer that has seen no image.
 	NewScorer() Scorer
+
+	// Agreement compares two predictions for one image.
+	Agreement(a, b Prediction) Agreement
 }
 
 // Outputs are what a network computes for one image.

@@ -74,6 +74,9 @@ type Student interface {
 
 	// Readout returns the operations that turn the logits into the outputs of an exported file; see encode.Readout. The calibration may be nil.
 	Readout(names []string, c Calibration) *graph.Graph
+
+	// Export describes those outputs.
+	Export(names []string, c Calibration) Export
 }
 
 // Term is a loss term as a job gives it.

@@ -8,6 +8,9 @@ type Traits struct {
 	// ByClass says that an image's label is one of its dataset's classes. Otherwise the label is the image's target, which only the task can read.
 	ByClass bool
 
+	// Compared names what an Agreement compares, as in "the same class" or "the values differ".
+	Compared string
+
 	// For the verdict on a Dense student:
 	SavedBy    string                   // the flags with which predict saves its answers as labels
 	Calibrated func(Calibration) string // a sentence about a calibration, which may be nil; nil: there is nothing to say

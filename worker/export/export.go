@@ -70,8 +70,8 @@ func (c *Config) validate(n *nn.Network, s *nn.State) error {
 	switch {
 	case c.Own && c.Head != nil:
 		return errors.New("export: choose one classifier, either the network's own or a head")
-	case c.task() != "" && (c.NoneClass || c.form.photoPrism):
-		return fmt.Errorf("export: PhotoPrism and --novelty class need classes, but the student's task is %s", c.task())
+	case !c.task().Traits().ByClass && (c.NoneClass || c.form.photoPrism):
+		return fmt.Errorf("export: PhotoPrism and --novelty class need classes, but the student's task is %s", c.taskName())
 	case c.Own && n.Width(nn.Logits) == 0:
 		return errors.New("export: the network has no classifier of its own")
 	case c.Head != nil && (len(c.Head.Bias) != len(c.Head.Classes) || len(c.Head.Weights) != len(c.Head.Classes)*n.Features()):
@@ -130,8 +130,8 @@ func (c *Config) metadata() map[string]string {
 		"image.fit":       c.fit(" with a " + filter + " filter that antialiases"),
 		"image.normalize": "(x - mean) / std",
 	}
-	if c.task() != "" {
-		m[task.NameKey] = c.task()
+	if name := c.taskName(); name != "" {
+		m[task.NameKey] = name
 	}
 	if c.Model.Channels == 1 {
 		m["image.colours"] = "grey"
@@ -157,9 +157,6 @@ func (c *Config) metadata() map[string]string {
 	mean, std := c.normalisation()
 	if !c.form.pixels {
 		m["image.mean"], m["image.std"] = asJSON(mean), asJSON(std)
-	}
-	if classes := c.Classes(); len(classes) > 0 {
-		m["classes"] = asJSON(classes)
 	}
 	_ = c.describeTask(m) // validate has tried it
 	if c.dense() {

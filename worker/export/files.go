@@ -4,7 +4,6 @@ import (
 	"fmt"
 
 	"pupil/coordinator/wire"
-	"pupil/internal/data/target"
 	"pupil/internal/net/browser"
 	"pupil/internal/net/encode"
 	"pupil/internal/net/graph"
@@ -41,13 +40,9 @@ func ONNX(n *nn.Network, s *nn.State, c Config) ([]byte, error) {
 	if c.Fold {
 		g = g.Fold()
 	}
-	readout, err := c.readout(g)
-	if err != nil {
-		return nil, err
-	}
 	return onnx.Write(g, onnx.Options{
 		Pixels: c.form.pixels, Bytes: c.form.bytes, OpenCV: c.OpenCV, Half: c.Precision == Float16,
-		Readout: readout, Map: c.decoding(), AnyShape: c.AnyShape, Refusal: c.refusal(), Version: c.Version, Metadata: c.metadata(),
+		Readout: c.readout(g), Map: c.exported().Map, AnyShape: c.AnyShape, Refusal: c.refusal(), Version: c.Version, Metadata: c.metadata(),
 	})
 }
 
@@ -63,21 +58,17 @@ func TFLite(n *nn.Network, s *nn.State, c Config) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	readout, err := c.readout(g)
-	if err != nil {
-		return nil, err
-	}
 	c.form = form{pixels: true, bytes: true}
 	return tflite.Write(g, tflite.Options{
 		Half: c.Precision == Float16, Refusal: c.refusal(), Description: "pupil " + c.Version, Metadata: []byte(asJSON(c.metadata())),
-		Readout: readout, Map: c.decoding(), Labels: names(c.labels()),
+		Readout: c.readout(g), Map: c.exported().Map, Labels: names(c.labels()),
 	})
 }
 
 // web is a page that classifies images in the browser, as files of a folder.
 func web(n *nn.Network, s *nn.State, c Config) ([]File, error) {
-	if t := c.task(); t != "" && t != target.Tags && t != target.Number && !c.dense() {
-		return nil, fmt.Errorf("export: the web page does not support the task %s; export it for onnxruntime, which also runs in browsers", t)
+	if c.exported().Script == "" {
+		return nil, fmt.Errorf("export: the web page does not support the task %s; export it for onnxruntime, which also runs in browsers", c.taskName())
 	}
 	if c.NoneClass {
 		return nil, errNoneClass
@@ -90,13 +81,9 @@ func web(n *nn.Network, s *nn.State, c Config) ([]File, error) {
 	if err != nil {
 		return nil, err
 	}
-	readout, err := c.readout(g)
-	if err != nil {
-		return nil, err
-	}
 	model, err := browser.Model(g, browser.About{
 		Student: c.Student, Classes: c.Classes(), Threshold: c.Threshold, Detector: c.Detector, Precision: string(c.Precision),
-		Background: background, Levels: c.Model.Levels, Task: c.task(), Readout: readout, Map: c.decoding(), Thresholds: c.thresholds(),
+		Background: background, Levels: c.Model.Levels, Task: c.taskName(), Readout: c.readout(g), Map: c.exported().Map, Thresholds: c.exported().Thresholds,
 		Shorter: c.Shorter(), Rounded: c.Model.Rounded,
 	})
 	return []File{{"index.html", browser.Page}, {"student.js", browser.Engine}, {"model.js", model}}, err

@@ -6,10 +6,7 @@ import (
 	"math"
 	"strconv"
 
-	"pupil/internal/data/target"
 	"pupil/internal/net/arch"
-	"pupil/internal/net/encode"
-	"pupil/internal/task/boxes"
 	"pupil/worker/nn"
 )
 
@@ -52,33 +49,21 @@ var errOneShape = errors.New("export: this file takes one shape; for any, export
 
 // checkMap refuses what does not go with a decoder, or needs one.
 func (c *Config) checkMap() error {
-	switch t := c.task(); {
+	switch {
 	case !c.dense() && (c.Width != 0 || c.Height != 0 || c.AnyShape):
 		return errors.New("export: only students for masks and boxes take another shape than a square")
 	case !c.dense():
-	case !c.Own || c.Detector != nil || t != target.Masks && t != target.Boxes:
+	case !c.Own || c.Detector != nil || !c.task().Traits().Dense:
 		return errors.New("export: a network with a decoder gives its own masks or boxes, and no features or novelty")
 	case c.AnyShape && (c.OpenCV || c.Width != 0 || c.Height != 0):
 		return errOneShape
-	case c.OpenCV && t == target.Boxes:
-		return errors.New("export: OpenCV has no operator that suppresses overlapping boxes; export them for onnxruntime or tflite")
+	case c.OpenCV && c.exported().NoOpenCV != "":
+		return errors.New("export: " + c.exported().NoOpenCV)
 	}
 	return nil
 }
 
-// decoding says how the file reads the logits of a decoder.
-func (c *Config) decoding() encode.Map {
-	const limit = 8
-	if c.task() != target.Boxes {
-		return encode.Map{Masks: c.task() == target.Masks}
-	}
-	threshold := float32(boxes.ThresholdOf(c.Calibration))
-	return encode.Map{Detector: &encode.Detector{
-		Unit: boxes.Unit, Prior: boxes.Prior, Limit: limit, Overlap: boxes.Overlap, Threshold: threshold,
-	}}
-}
-
-// describeMap replaces what the metadata say of a square, and adds the meaning of the outputs.
+// describeMap replaces what the metadata say of a square.
 func (c *Config) describeMap(m map[string]string) {
 	width, height := c.Input()
 	delete(m, "image.size")
@@ -88,31 +73,4 @@ func (c *Config) describeMap(m map[string]string) {
 		delete(m, "image.resize")
 		m["image.width"], m["image.height"] = strconv.Itoa(width), strconv.Itoa(height)
 	}
-	if c.task() == target.Masks {
-		m["output.probabilities"] = "of each class at each pixel of the input"
-		return
-	}
-	m["threshold"] = asJSON(boxes.ThresholdOf(c.Calibration))
-	m["output.scores"] = "of the boxes, the highest first; all reach the threshold"
-}
-
-// printMap is the end of the usage: Python that prints the areas or the boxes. It takes an expression for the list of classes.
-func (c *Config) printMap(names string) string {
-	if c.task() == target.Masks {
-		return lines("names = "+names, "print({name: float((mask == i).mean()) for i, name in enumerate(names)})")
-	}
-	return lines(
-		"names = "+names,
-		"for box, score, i in zip(boxes * (2 * image.size), scores, classes):  # x0, y0, x1, y1 in the image's pixels",
-		"    print(names[int(i)], score, *box)",
-	)
-}
-
-// fetchFromLiteRT is Python that reads the outputs of a TFLite file for masks or boxes.
-func (c *Config) fetchFromLiteRT() string {
-	const all = `[net.get_tensor(output["index"])[0] for output in net.get_output_details()]`
-	if c.task() == target.Masks {
-		return lines("[probabilities] = "+all, "mask = probabilities.argmax(2)")
-	}
-	return lines("boxes, classes, scores, count = "+all, "boxes = boxes[: int(count), [1, 0, 3, 2]]")
 }

@@ -2,16 +2,15 @@ package export
 
 import (
 	"fmt"
+	"maps"
 
-	"pupil/internal/data/target"
 	"pupil/internal/net/graph"
 	"pupil/internal/task"
-	"pupil/internal/task/tags"
 	"pupil/internal/task/tasks"
 )
 
-// task names what the file's outputs mean; "": classes.
-func (c *Config) task() string {
+// taskName is the stored name of the task of the file's classifier, which is empty for the default one.
+func (c *Config) taskName() string {
 	switch {
 	case c.Head != nil:
 		return c.Head.Task
@@ -21,58 +20,50 @@ func (c *Config) task() string {
 	return ""
 }
 
-// readout returns the task's operations on the logits of g.
-func (c *Config) readout(g *graph.Graph) (*graph.Graph, error) {
-	t, err := tasks.Find(c.task())
-	if err != nil {
-		return nil, fmt.Errorf("export: %w", err)
+// task says what the file's outputs mean. validate refuses an unknown one.
+func (c *Config) task() task.Task {
+	if t, err := tasks.Find(c.taskName()); err == nil {
+		return t
 	}
-	if _, targeted := t.(task.Targeted); targeted || c.dense() {
-		return t.Readout(c.Classes(), c.Calibration), nil
+	return tasks.Default
+}
+
+// exported is what the task says of the file.
+func (c *Config) exported() task.Export { return c.task().Export(c.Classes(), c.Calibration) }
+
+// readout returns the task's operations on the logits of g.
+func (c *Config) readout(g *graph.Graph) *graph.Graph {
+	if !c.task().Traits().ByClass {
+		return c.task().Readout(c.Classes(), c.Calibration)
 	}
 	logits := g.Shape(graph.Logits).C // classes need not have names
 	if c.NoneClass {
 		logits++
 	}
-	return t.Readout(make([]string, logits), nil), nil
+	return c.task().Readout(make([]string, logits), nil)
 }
 
-// labels are the names of the first output's columns. A number has none.
+// labels are the names of the first output's columns, if it has any.
 func (c *Config) labels() []string {
-	if c.task() == target.Number {
+	if c.exported().NamesKey == "" {
 		return nil
 	}
 	return c.Classes()
 }
 
-// thresholds are the scores from which the tags apply; nil for another task.
-func (c *Config) thresholds() []float64 {
-	if c.task() != target.Tags {
-		return nil
-	}
-	return tags.Thresholds(c.Classes(), c.Calibration)
-}
-
-// describeTask adds a task's names and calibration to a file's metadata. For tags or a number it explains the outputs, and removes the classes,
-// which nobody must take them for.
+// describeTask adds the task's names and calibration to a file's metadata, and explains the outputs.
 func (c *Config) describeTask(m map[string]string) error {
-	t, err := tasks.Find(c.task())
-	if _, targeted := t.(task.Targeted); targeted {
-		delete(m, "classes")
-	}
+	t, err := tasks.Find(c.taskName())
 	if checker, ok := t.(task.Checker); ok {
 		err = task.Describe(m, checker, c.Classes(), c.Calibration)
 	}
 	if err != nil {
 		return fmt.Errorf("export: %w", err)
 	}
-	switch c.task() {
-	case target.Tags:
-		m["tags"], m["thresholds"] = asJSON(c.Classes()), asJSON(c.thresholds())
-		m["output.scores"] = "the probability of each tag, which applies if it reaches the tag's threshold"
-	case target.Number:
-		m["output.value"] = "the estimate, in the unit of the labels"
-		m["output.range"] = "the low and the high end of a range that holds for 90% of new images"
+	e := c.exported()
+	if labels := c.labels(); len(labels) > 0 {
+		m[e.NamesKey] = asJSON(labels)
 	}
+	maps.Copy(m, e.Metadata)
 	return nil
 }

@@ -8,8 +8,6 @@ import (
 	"strings"
 
 	"pupil/augment"
-	"pupil/internal/data/target"
-	"pupil/internal/net/encode"
 )
 
 // Usage is a few lines that run a file of ONNX or Safetensors on image.jpg, in the file's folder. The Config is that of the file.
@@ -25,16 +23,8 @@ func Usage(file string, c Config) string {
 		fmt.Sprintf(`images = ((pixels / 255 - %s) / %s).transpose(0, 3, 1, 2).astype("float32")`, asJSON(mean), asJSON(std)),
 		fmt.Sprintf("net = onnxruntime.InferenceSession(%q)", file),
 		c.runSession("images"),
-		c.printAnswer(fmt.Sprintf("json.loads(net.get_modelmeta().custom_metadata_map[%q])", c.namesKey())),
+		c.printAnswer(fmt.Sprintf("json.loads(net.get_modelmeta().custom_metadata_map[%q])", c.exported().NamesKey)),
 	)
-}
-
-// namesKey is that of the classes or tags in the metadata.
-func (c *Config) namesKey() string {
-	if c.task() == target.Tags {
-		return target.Tags
-	}
-	return target.Classes
 }
 
 // Usage is a few lines that run what Files writes, in its folder: Python for image.jpg, HTML for a page, or YAML for PhotoPrism.
@@ -51,8 +41,8 @@ func (c *Config) liteRTUsage(file, names string) string {
 	fetch := c.fetch(func(i int, _ string) string {
 		return fmt.Sprintf(`net.get_tensor(net.get_output_details()[%d]["index"])[0]`, i)
 	})
-	if c.dense() {
-		fetch = c.fetchFromLiteRT()
+	if own := c.exported().FetchLiteRT; own != nil {
+		fetch = own(`[net.get_tensor(output["index"])[0] for output in net.get_output_details()]`)
 	}
 	return lines(
 		"import numpy as np",
@@ -89,25 +79,15 @@ func (c *Config) photoPrismUsage(file, _ string) string {
 }
 
 func (c *Config) browserUsage(_, _ string) string {
-	call, show := "[best] = (await opened).classify", `best.name + " " + best.probability`
-	switch c.task() {
-	case target.Tags:
-		call, show = "{ tags } = (await opened).predict", `tags.join(", ")`
-	case target.Number:
-		call, show = "{ value, range } = (await opened).predict", `value + " (" + range.join(" to ") + ")"`
-	case target.Masks:
-		call, show = "{ mask, width, height, areas } = (await opened).predict", "JSON.stringify(areas)"
-	case target.Boxes:
-		call, show = "{ boxes, counts } = (await opened).predict", "JSON.stringify(counts)"
-	}
+	e := c.exported()
 	return `<!-- Open index.html, or put this into a page of your own in the same folder. -->
 <input type="file" accept="image/*"> <output></output>
 <script src="model.js"></script> <script src="student.js"></script>
 <script>
   const opened = Student.open(model);
   document.querySelector("input").onchange = async ({ target }) => {
-    const ` + call + `(await createImageBitmap(target.files[0], { colorSpaceConversion: "none" }));
-    document.querySelector("output").textContent = ` + show + `;
+    const ` + e.Script + `(await createImageBitmap(target.files[0], { colorSpaceConversion: "none" }));
+    document.querySelector("output").textContent = ` + e.Show + `;
   };
 </script>`
 }
@@ -174,19 +154,10 @@ func (c *Config) openImage() string {
 
 // outputs are the names of the outputs that users want.
 func (c *Config) outputs() []string {
-	switch {
-	case len(c.Classes()) == 0:
+	if len(c.Classes()) == 0 {
 		return []string{Features}
-	case c.task() == target.Tags:
-		return []string{encode.Scores}
-	case c.task() == target.Number:
-		return []string{"value", "range"}
-	case c.task() == target.Masks:
-		return []string{encode.Mask}
-	case c.task() == target.Boxes:
-		return []string{encode.Boxes, encode.Scores, encode.Classes}
 	}
-	return []string{Probabilities}
+	return c.exported().Outputs
 }
 
 // fetch is Python that assigns each output to a variable, given an expression for it.
@@ -230,18 +201,10 @@ func (c *Config) forward() string {
 
 // printAnswer takes an expression for the list of classes or tags.
 func (c *Config) printAnswer(names string) string {
-	switch c.outputs()[0] {
-	case Features:
+	if len(c.Classes()) == 0 {
 		return "print(features)"
-	case encode.Mask, encode.Boxes:
-		return c.printMap(names)
-	case Probabilities:
-		return lines("names = "+names, "print(names[probabilities.argmax()], probabilities.max())")
-	case encode.Scores:
-		return lines("names = "+names, "thresholds = "+asJSON(c.thresholds()),
-			"print({name: float(score) for name, score, threshold in zip(names, scores, thresholds) if score >= threshold})")
 	}
-	return "print(value[0], min(low, value[0]), max(high, value[0]))"
+	return c.exported().Print(names)
 }
 
 func lines(parts ...string) string { return strings.Join(parts, "\n") }

@@ -5,7 +5,7 @@ import "pupil/internal/task"
 // Traits implements task.Task.
 func (Task) Traits() task.Traits {
 	return task.Traits{
-		Dense: true,
+		Dense: true, Compared: "boxes",
 
 		SavedBy: "--yolo or --coco", Calibrated: describeThreshold,
 	}

@@ -5,6 +5,6 @@ import "pupil/internal/task"
 // Traits implements task.Task.
 func (Task) Traits() task.Traits {
 	return task.Traits{
-		ByClass: true,
+		ByClass: true, Compared: "class",
 	}
 }

@@ -4,5 +4,7 @@ import "pupil/internal/task"
 
 // Traits implements task.Task.
 func (Task) Traits() task.Traits {
-	return task.Traits{}
+	return task.Traits{
+		Compared: "tags",
+	}
 }

@@ -38,7 +38,7 @@ func Add(t testing.TB) {
 func (Position) Name() string { return "position" }
 
 // Traits implements task.Task.
-func (Position) Traits() task.Traits { return task.Traits{} }
+func (Position) Traits() task.Traits { return task.Traits{Compared: "positions"} }
 
 // Read takes the positions from file names such as 0.25.png, unless the images are packed.
 func (p Position) Read(ctx context.Context, place string, o dataset.SourceOptions) (dataset.Parts, error) {
@@ -105,6 +105,16 @@ func (Position) Readout(names []string, _ task.Calibration) *graph.Graph {
 		Weight: graph.Constant("centres", []float32{0.25, 0.75}, 1, 2), Bias: graph.Constant("zero", []float32{0}, 1),
 	}, graph.Shape{H: 1, W: 1, C: 1})
 	return b.Graph
+}
+
+// Export implements task.Student.
+func (Position) Export([]string, task.Calibration) task.Export {
+	return task.Export{Outputs: []string{"across"}, Print: func(string) string { return "print(across[0])" }}
+}
+
+// Agreement implements task.Predictor.
+func (Position) Agreement(a, b task.Prediction) task.Agreement {
+	return task.Agreement{Distance: math.Abs(a.(prediction).Across - b.(prediction).Across)}
 }
 
 // Predict computes the same as Readout.
