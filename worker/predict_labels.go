@@ -198,7 +198,7 @@ func (f *labelFolder) add(ctx context.Context, name string, data []byte) (string
 		return "", fmt.Errorf("%s: %w", f.flag, err)
 	case bytes.Equal(old, data):
 		return f.file(name)
-	case f.amongInputs || !masks.Predicted(old):
+	case f.amongInputs || !(masks.Task{}).Uncorrected(old):
 		return "", config.Usagef("%s: %s already has another %s, which may be an image or its labels; give a new folder", f.flag, location.Redact(f.place), name)
 	}
 	file, err := f.store(ctx, name, data)

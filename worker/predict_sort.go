@@ -182,7 +182,7 @@ func (s *sorter) tag(files, keywords []string) error {
 		return nil
 	}
 	rival := func(keyword string) bool {
-		return s.folders[keyword] != "" || classname.Apart(keyword) || s.folders == nil && number.IsLabel(keyword)
+		return s.folders[keyword] != "" || classname.Apart(keyword) || s.folders == nil && number.Task{}.IsLabel(keyword)
 	}
 	for _, file := range files {
 		switch err := s.index.Tag(file, keywords, rival); {

@@ -82,51 +82,51 @@ func (p *previewRequest) run(cmd *cobra.Command, file string) error {
 	if p.progress {
 		c.Progress = func(done, total int) { fmt.Fprintf(cmd.ErrOrStderr(), "%d/%d\n", done, total) }
 	}
-	lesson, err := extract.Teach(cmd.Context(), spec, c)
+	taught, err := extract.Teach(cmd.Context(), spec, c)
 	bar.Close()
 	if err == nil && p.features != "" {
-		err = disk.Write(p.features, 0o644, func(w io.Writer) error { return writeFeatures(w, lesson) })
+		err = disk.Write(p.features, 0o644, func(w io.Writer) error { return writeFeatures(w, taught) })
 	}
 	if err != nil {
 		return err
 	}
 	if p.json {
-		return json.NewEncoder(cmd.OutOrStdout()).Encode(lesson.Look)
+		return json.NewEncoder(cmd.OutOrStdout()).Encode(taught.Look)
 	}
-	printNotes(cmd, lesson.Notes)
-	new(caching).count(lesson.Cached, printLine(cmd))
-	p.print(cmd.OutOrStdout(), lesson)
+	printNotes(cmd, taught.Notes)
+	new(caching).count(taught.Cached, printLine(cmd))
+	p.print(cmd.OutOrStdout(), taught)
 	return nil
 }
 
-func writeFeatures(w io.Writer, lesson *extract.Lesson) error {
-	t, err := table.New(w, table.JSONL, lesson.Width())
+func writeFeatures(w io.Writer, taught *extract.Result) error {
+	t, err := table.New(w, table.JSONL, taught.Width())
 	if err != nil {
 		return err
 	}
-	if err := lesson.Features(func(sum string, features []float32) error { return t.Row(table.Row{Name: sum, Values: features}) }); err != nil {
+	if err := taught.Features(func(sum string, features []float32) error { return t.Row(table.Row{Name: sum, Values: features}) }); err != nil {
 		return err
 	}
 	return t.Close()
 }
 
-func (p *previewRequest) print(w io.Writer, lesson *extract.Lesson) {
-	fmt.Fprintf(w, "the teacher processed %d of %s; ", lesson.Seen, plural.Count(lesson.Images, "image"))
+func (p *previewRequest) print(w io.Writer, taught *extract.Result) {
+	fmt.Fprintf(w, "the teacher processed %d of %s; ", taught.Seen, plural.Count(taught.Images, "image"))
 	switch {
-	case p.trial && lesson.Tried == 0:
+	case p.trial && taught.Tried == 0:
 		fmt.Fprintln(w, "cross-validation needs a class with two labelled images")
 	case p.trial:
-		fmt.Fprintf(w, "cross-validated accuracy is %.1f%% on %d images\n", 100*lesson.Accuracy, lesson.Tried)
+		fmt.Fprintf(w, "cross-validated accuracy is %.1f%% on %d images\n", 100*taught.Accuracy, taught.Tried)
 	default:
 		fmt.Fprintln(w, "it labels the unlabelled ones as follows")
 	}
-	for _, c := range lesson.Classes {
+	for _, c := range taught.Classes {
 		fmt.Fprintf(w, "%8d for %s\n", c.Images, plain.Text(c.Class))
 	}
-	if lesson.Strays > 0 {
-		fmt.Fprintf(w, "%8d for none of these\n", lesson.Strays)
+	if taught.Strays > 0 {
+		fmt.Fprintf(w, "%8d for none of these\n", taught.Strays)
 	}
 	if p.sheet != "" {
-		fmt.Fprintf(w, "%s shows %s\n", p.sheet, plural.Count(lesson.Drawn, "class"))
+		fmt.Fprintf(w, "%s shows %s\n", p.sheet, plural.Count(taught.Drawn, "class"))
 	}
 }

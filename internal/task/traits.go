@@ -2,6 +2,12 @@ package task
 
 // Traits are what a task declares about itself, as data. Code outside this package's folder reads them, and never asks for a task by its name.
 type Traits struct {
+	// MultiLabel says that any number of the logits' names can apply to an image.
+	MultiLabel bool
+
+	// ZeroThreshold is set if Options.Threshold replaces the thresholds of the calibration. It says what is wrong with 0, and what to do.
+	ZeroThreshold string
+
 	// Dense says that the logits are a map of the whole image, for which the student has a decoder. Otherwise they follow from its pooled features.
 	Dense bool
 

@@ -18,7 +18,7 @@ import (
 type extraction struct {
 	run, storage string
 	job          *setup.Job
-	extractor    *student.Looker
+	extractor    *student.Extractor
 	answered     bool // an earlier start of the run has stored the answers
 }
 
@@ -119,7 +119,7 @@ func (t *Trainer) openExtraction(ctx context.Context, m wire.LookAt) (*extractio
 	if err := checkData(ctx, l.job); err != nil {
 		return nil, err
 	}
-	if l.extractor, err = student.NewLooker(ctx, l.job, t.Threads, t.FeatureCache); err != nil {
+	if l.extractor, err = student.NewExtractor(ctx, l.job, t.Threads, t.FeatureCache); err != nil {
 		return nil, err
 	}
 	if m.Spec.Trains() && m.Spec.FitsHead() {
@@ -155,8 +155,8 @@ func (t *Trainer) answers(ctx context.Context, j *setup.Job) ([]float32, error) 
 	}
 	a, err := student.LoadAnswers(ctx, j)
 	if a == nil && err == nil {
-		var l *student.Looker
-		if l, err = student.NewLooker(ctx, j, t.Threads, t.FeatureCache); err == nil {
+		var l *student.Extractor
+		if l, err = student.NewExtractor(ctx, j, t.Threads, t.FeatureCache); err == nil {
 			a, err = l.Answers(ctx)
 		}
 	}
@@ -183,7 +183,7 @@ func (t *Trainer) targets(ctx context.Context, j *setup.Job) ([]float32, error) 
 	if !j.Spec.LearnsStored() {
 		return nil, nil
 	}
-	x, err := student.NewLooker(ctx, j, t.Threads, t.FeatureCache)
+	x, err := student.NewExtractor(ctx, j, t.Threads, t.FeatureCache)
 	if err != nil {
 		return nil, err
 	}

@@ -69,4 +69,6 @@ func (m *Model) Calibrate(ctx context.Context, c *Classifier) (err error) {
 }
 
 // Calibration is that of a classifier for tags, boxes or a number; nil: it has none, and uses the task's default.
-func (c *Classifier) Calibration() task.Calibration { return tempered(c.calibration, c.confidence) }
+func (c *Classifier) Calibration() task.Calibration {
+	return tempered(c.task, c.calibration, c.confidence)
+}

@@ -21,12 +21,11 @@ type Calibrator struct {
 
 // Add takes an image.
 func (x *Calibrator) Add(r Result, truth task.Truth) error {
-	c := x.Classifier
-	if x.Images++; r.Dense != nil {
-		return recordAnswers(&x.Before, c.PredictMap(r.Dense, task.Options{}), truth)
+	p := Predictor{Model: x.Model, Classifier: x.Classifier}
+	if x.Images++; r.Dense == nil { // a map is too large to keep, and gets no temperature
+		x.all = append(x.all, labelledLogits{x.Classifier.rawLogits(r.Pooled, r.Logits), truth})
 	}
-	x.all = append(x.all, labelledLogits{c.rawLogits(r.Pooled, r.Logits), truth})
-	return recordAnswers(&x.Before, c.Predict(r.Pooled, r.Logits, task.Options{Top: 1}), truth)
+	return recordAnswers(&x.Before, p.Predict(r), truth)
 }
 
 // Save replaces the classifier's record in the folder. The Classifier is of no use afterwards.

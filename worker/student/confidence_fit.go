@@ -5,11 +5,8 @@ import (
 	"slices"
 
 	"pupil/internal/base/subset"
-	"pupil/internal/kernel/vector"
 	"pupil/internal/learn/confidence"
 	"pupil/internal/task"
-	"pupil/internal/task/tags"
-	"pupil/internal/task/tasks"
 )
 
 // labelledLogits are a classifier's logits for an image that it has not learned from, before any temperature.
@@ -63,25 +60,19 @@ func (c *Classifier) fitConfidence(all []labelledLogits) (*confidence.Record, er
 	return r, nil
 }
 
-// judgeLogits returns a guess for each image's class or each of its tags. A number has none, since a temperature would change its value.
+// judgeLogits returns the guesses that a temperature is fitted to. There are none if a temperature would change the task's answers.
 func (c *Classifier) judgeLogits(all []labelledLogits) (guesses []confidence.Guess, err error) {
-	switch c.Task() {
-	case tasks.Default:
-		for _, x := range all {
-			guesses = append(guesses, confidence.Guess{Logits: x.logits, Right: c.Classes[vector.Argmax(x.logits)] == x.truth.Class})
+	t, ok := c.Task().(task.Temperable)
+	if !ok {
+		return nil, nil
+	}
+	guess := t.Guesser(c.Classes)
+	for _, x := range all {
+		more, err := guess(x.logits, x.truth)
+		if err != nil {
+			return nil, err
 		}
-	case tags.Task{}:
-		encode, wanted := tags.Task{}.Encoder(c.Classes), make([]float64, len(c.Classes))
-		for _, x := range all {
-			if err := encode(x.truth.Target, wanted); err != nil {
-				return nil, err
-			}
-			for k, z := range x.logits {
-				if wanted[k] != task.Unknown {
-					guesses = append(guesses, confidence.Guess{Logits: []float64{z, 0}, Right: (z > 0) == (wanted[k] == 1)})
-				}
-			}
-		}
+		guesses = append(guesses, more...)
 	}
 	return guesses, nil
 }
@@ -108,16 +99,16 @@ func (h *Head) temper(r *confidence.Record) {
 	}
 	confidence.Divide(h.Weights, r)
 	confidence.Divide(h.Bias, r)
-	h.confidence, h.calibration = r.Folded(), tempered(h.calibration, r)
+	h.confidence, h.calibration = r.Folded(), tempered(h.task, h.calibration, r)
 	if h.task == nil {
 		h.Threshold = thresholdOf(slices.Concat(r.Right, r.Wrong))
 	}
 }
 
-// tempered adapts a calibration to a record's temperature. Only tags have both.
-func tempered(c task.Calibration, r *confidence.Record) task.Calibration {
-	if r == nil || r.Temperature == 0 {
-		return c
+// tempered adapts a task's calibration to the temperature of a record, which may be nil.
+func tempered(t task.Task, c task.Calibration, r *confidence.Record) task.Calibration {
+	if t, ok := t.(task.Temperable); ok && r != nil && r.Temperature != 0 {
+		return t.Temper(c, r.Temperature)
 	}
-	return tags.Tempered(c, r.Temperature)
+	return c
 }

@@ -40,7 +40,7 @@ func (c LookConfig) check() error {
 	return nil
 }
 
-func (c LookConfig) extractor(ctx context.Context, j *setup.Job) (*Looker, error) {
+func (c LookConfig) extractor(ctx context.Context, j *setup.Job) (*Extractor, error) {
 	if c.Store == nil {
 		c.Store = mem.New()
 	}
@@ -54,7 +54,7 @@ type Extraction struct {
 	Cached int      // of these, from the feature cache
 	Notes  []string // for the user
 
-	from    *Looker
+	from    *Extractor
 	words   *Classifier // by the names of the classes; nil without a prompt
 	numbers []int       // of the images that have features, in the dataset
 }
@@ -79,7 +79,7 @@ func priority(labels []int, limit int) (labelled, others []int) {
 }
 
 // byPriority lists the images that the job's teacher is to see.
-func (x *Looker) byPriority() ([]int, error) {
+func (x *Extractor) byPriority() ([]int, error) {
 	head := x.job.Spec.Teacher.Head
 	if err := checkLabelled(x.labels, x.job.Data.Manifest().Classes); err != nil && x.targets == nil && head.Fit && head.Prompt == "" {
 		return nil, err
@@ -103,7 +103,7 @@ func extractingTeacher(j *setup.Job, cache *featurecache.Cache) (*Model, error) 
 }
 
 // newExtraction returns one without images.
-func (x *Looker) newExtraction(ctx context.Context, wanted int) (s *Extraction, err error) {
+func (x *Extractor) newExtraction(ctx context.Context, wanted int) (s *Extraction, err error) {
 	s = &Extraction{Wanted: wanted, from: x}
 	if x.job.Spec.Teacher.Head.Prompt != "" {
 		s.words, s.Notes, err = x.teacher.Describe(ctx, x.words)
@@ -112,7 +112,7 @@ func (x *Looker) newExtraction(ctx context.Context, wanted int) (s *Extraction, 
 }
 
 // extract computes the features of images in their order, for as long as there is time. Broken images are left out.
-func (x *Looker) extract(ctx context.Context, numbers []int, c LookConfig) (*Extraction, error) {
+func (x *Extractor) extract(ctx context.Context, numbers []int, c LookConfig) (*Extraction, error) {
 	s, err := x.newExtraction(ctx, len(numbers))
 	if err != nil {
 		return nil, err

@@ -4,116 +4,183 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"pupil/internal/base/subset"
 	"pupil/internal/learn/confidence"
+	"pupil/internal/learn/fewshot"
 	"pupil/internal/novelty"
-	"pupil/internal/task/tasks"
+	"pupil/internal/task"
 	"pupil/worker/student/images"
 )
 
-// FitConfig says how a classifier is fitted to labelled images.
+// FitConfig says how a head is fitted to labelled images.
 type FitConfig struct {
-	Probe   ProbeConfig // a C of 0 is chosen by cross-validation
-	Holdout float64     // share of each class by which the classifier is judged; 0: none
+	Task    task.Targeted // nil: the labels are classes
+	Probe   ProbeConfig   // for classes; a C of 0 is chosen by cross-validation
+	Holdout float64       // share of each class by which the head is judged; 0: none
 	Threads int
-	Stream  StreamConfig // how held-out images of the student's run are computed, where the given ones cannot judge
+	Stream  StreamConfig // how the held-out images of the student's run are computed, if they are needed
 }
 
 // Where held-out images come from.
 const (
 	HeldFromImages = "images" // the given ones
-	HeldFromRun    = "run"    // those of the student's job: it was trained on all that are given
+	HeldFromRun    = "run"    // those of the student's job, because the student was trained on all the given ones
 )
 
-// Fit is a classifier that was fitted, and what is known about it.
+// Fit is a head that was fitted, and what is known about it.
 type Fit struct {
-	Head      *Head   // fitted to all images
+	Head *Head // fitted to all images
+
+	Seen *int  // how many of the images the student was trained on; nil: not known
+	Why  error // why Seen is nil
+
+	Held         Features    // the images that the head was judged by; the student has not learned from them
+	Rival        *Comparison // with the student's present classifier; nil: there is none that can be compared
+	Present, New *task.Score // the scores behind Rival
+
+	// For classes:
 	Loss      float64 // of all images, in nat, with the penalty
 	Converged bool
 	C         float64 // inverse strength of the penalty
+	From      string  // HeldFromImages or HeldFromRun; "": no images are held out
+	Guesses   []Guess // for Held, by a head that was fitted without them
 
-	Seen *int  // of the images, those that the student was trained on; nil: not known
-	Why  error // then: why not
+	// For a Targeted task:
+	Score task.Score // by cross-validation
 
-	From    string    // HeldFromImages or HeldFromRun; "": no images are held out
-	Held    Features  // the images by which it was judged, with labels of the given classes; the student has not learned from them
-	Guesses []Guess   // for them, by a classifier that was fitted without them
-	Rival   *Rivalled // the classifier that the student has, nil: none that can be compared
+	validate func(held []int) (task.Scorer, error) // scores some images of Held, each by a head that was fitted without it
+	merit    func(task.Score) float64              // higher is better
 }
 
-// Rivalled is how a new classifier and the present one name the same held-out images.
-type Rivalled struct {
-	Present, New float64 // accuracies
+// Comparison is how well the present classifier and a new one do on the same held-out images.
+type Comparison struct {
+	Present, New float64 // accuracies, or for a Targeted task its skill
 	Images       int
 }
 
-// Better says whether the present classifier is.
-func (r *Rivalled) Better() bool { return r != nil && r.Present > r.New }
+// Rivalled is the earlier name of Comparison.
+//
+// Deprecated: Use [Comparison].
+type Rivalled = Comparison
 
-// Fit fits a head to images with labels, judges it by images that neither it nor the student has learned from, and compares it with the
-// classifier that the student has.
-func (m *Model) Fit(ctx context.Context, f Features, classes []string, c FitConfig) (*Fit, error) {
-	out := &Fit{C: c.Probe.C}
+// Better reports whether the present classifier is better than the new one.
+func (r *Comparison) Better() bool { return r != nil && r.Present > r.New }
+
+// Fit fits a head to labelled images, judges it by images that neither it nor the student has learned from, and compares it with the student's
+// present classifier. names are those of the head's logits.
+func (m *Model) Fit(ctx context.Context, f Features, names []string, c FitConfig) (*Fit, error) {
 	training, err := m.Training(ctx)
 	if err != nil && !errors.Is(err, ErrNoTraining) {
 		return nil, err
 	}
-	if out.Why = err; len(classes) == 1 {
-		return out, out.fitSingle(m, f, classes[0], training)
+	out := &Fit{C: c.Probe.C, Why: err}
+	if training != nil {
+		out.Seen = new(training.Images.Count(f.Sums))
 	}
-	fit, err := out.hold(ctx, m, f, classes, c, training)
+	switch {
+	case c.Task != nil:
+		err = out.regress(ctx, m, f, names, c, training)
+	case len(names) == 1:
+		err = out.fitSingle(m, f, names[0])
+	default:
+		err = out.classify(ctx, m, f, names, c, training)
+	}
 	if err != nil {
 		return nil, err
+	}
+	return out, out.compare(ctx, m, names)
+}
+
+// classify fits a softmax classifier, first without the held-out images and then with them.
+func (o *Fit) classify(ctx context.Context, m *Model, f Features, classes []string, c FitConfig, t *Training) error {
+	rest, err := o.hold(ctx, m, f, classes, c, t)
+	if err != nil {
+		return err
 	}
 	if c.Probe.C == 0 {
 		c.Probe.C = DefaultProbeConfig().C
-		if v, err := ChoosePenalty(fit, c.Probe, c.Threads); err == nil { // else there are too few images to choose by
+		if v, err := ChoosePenalty(rest, c.Probe, c.Threads); err == nil { // else there are too few images to choose by
 			c.Probe.C = v.C
 		}
-		out.C = c.Probe.C
 	}
 	var record *confidence.Record
-	if len(out.Held.Labels) > 0 {
-		h, _, err := FitHead(m, fit, classes, c.Probe, c.Threads)
+	if len(o.Held.Labels) > 0 {
+		h, _, err := FitHead(m, rest, classes, c.Probe, c.Threads)
 		if err != nil {
-			return nil, err
+			return err
 		}
-		judged := &Classifier{Classes: h.Classes, head: h}
-		if record, err = judged.fitFeatures(out.Held, classes); err != nil {
-			return nil, err
+		judged := &Predictor{Model: m, Classifier: &Classifier{Classes: h.Classes, head: h}}
+		if record, err = judged.Classifier.fitFeatures(o.Held, classes); err != nil {
+			return err
 		}
 		h.temper(record)
-		out.Guesses = judged.Guesses(out.Held)
-		if err := out.compare(ctx, m, classes); err != nil {
-			return nil, err
-		}
+		o.Guesses, o.merit = judged.Classifier.Guesses(o.Held), func(s task.Score) float64 { return s.Value }
+		o.validate = func(held []int) (task.Scorer, error) { return judged.Score(o.Held.Pick(held).Results(classes), nil) }
 	}
 	h, p, err := FitHead(m, f, classes, c.Probe, c.Threads)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	h.temper(record)
-	if out.Seen != nil && *out.Seen > 0 { // what the student was trained on lies closer together than new images do
-		h.Detector = novelty.Fit(fit.Values, out.Held.Values, f.Width)
+	if o.familiar() {
+		h.Detector = novelty.Fit(rest.Values, o.Held.Values, f.Width)
 	} else {
 		h.Detector = novelty.Fit(f.Values, nil, f.Width)
 	}
-	out.Head, out.Loss, out.Converged = h, p.Loss, p.Converged
-	return out, nil
+	o.Head, o.Loss, o.Converged, o.C = h, p.Loss, p.Converged, c.Probe.C
+	return nil
 }
+
+// regress fits and calibrates the head of a Targeted task, whose own solver also cross-validates it. All images must have targets.
+func (o *Fit) regress(ctx context.Context, m *Model, f Features, names []string, c FitConfig, training *Training) error {
+	t := c.Task
+	fitted, err := t.Fit(ctx, names, f.Targets, fewshot.Problem{Width: f.Width, Features: f.Values, Threads: c.Threads})
+	if err != nil {
+		return err
+	}
+	h := &Head{Classes: names, Width: f.Width, Weights: fitted.Weights, Bias: fitted.Bias, Student: m.Digest, Fitted: NewKnown(f.Sums), task: t}
+	if h.calibration, err = t.Calibrate(names, fitted.Validated); err != nil {
+		return err
+	}
+	scorer, err := task.Validate(t, names, fitted.Validated)
+	if err != nil {
+		return err
+	}
+	var fresh Features
+	if o.familiar() && training.Test != nil {
+		if fresh, err = m.Collect(ctx, images.FromDataset(training.Test, novelty.MostImages), c.Stream); err != nil {
+			return fmt.Errorf("the held-out images of the student's job: %w", err)
+		}
+	}
+	h.Detector = novelty.Fit(f.Values, fresh.Pick(subset.Where(len(fresh.Sums), func(i int) bool { return !h.Fitted.Has(fresh.Sums[i]) })).Values, f.Width)
+	unseen := slices.DeleteFunc(fitted.Validated, func(e task.Example) bool { return training != nil && training.Images.Has(f.Sums[e.Image]) })
+	record, err := (&Classifier{Classes: names, task: t, calibration: h.calibration}).fitExamples(unseen)
+	if err != nil {
+		return err
+	}
+	h.temper(record)
+	rows := make([]int, len(unseen))
+	for i, e := range unseen {
+		rows[i] = e.Image
+	}
+	o.Head, o.Score, o.Held, o.merit = h, scorer.Score(), f.Pick(rows), task.Score.Skill
+	o.validate = func(held []int) (task.Scorer, error) { return task.Validate(t, names, subset.Pick(unseen, held)) }
+	return h.check()
+}
+
+// familiar reports whether the student was trained on some of the images. These lie closer together than new ones, so they cannot set a detector's limit.
+func (o *Fit) familiar() bool { return o.Seen != nil && *o.Seen > 0 }
 
 // ErrSingle says that the images of a single class do not suffice for a head. Test for it with errors.Is.
 var ErrSingle = fmt.Errorf("a head for one class only flags what is unlike it, and needs %d different images for that", novelty.LeastImages)
 
 // fitSingle makes the head of a single class. It always names that class, so its detector is all that it knows.
-func (o *Fit) fitSingle(m *Model, f Features, class string, t *Training) error {
+func (o *Fit) fitSingle(m *Model, f Features, class string) error {
 	d := novelty.Fit(f.Values, nil, f.Width)
 	if d == nil {
 		return ErrSingle
-	}
-	if t != nil {
-		o.Seen = new(t.Images.Count(f.Sums))
 	}
 	o.Converged, o.Head = true, &Head{
 		Classes: []string{class}, Width: f.Width, Weights: make([]float32, f.Width), Bias: []float32{0}, Student: m.Digest, Fitted: NewKnown(f.Sums), Detector: d,
@@ -121,14 +188,10 @@ func (o *Fit) fitSingle(m *Model, f Features, class string, t *Training) error {
 	return nil
 }
 
-// hold sets images aside that can judge a classifier, and returns those that it may learn from: a share of the given ones that the
-// student was not trained on, and if there are none the held-out images of its job.
+// hold fills Held, and returns the other images. Held is a share of the given images that are new to the student or, if none are new, the held-out
+// images of the student's job.
 func (o *Fit) hold(ctx context.Context, m *Model, f Features, classes []string, c FitConfig, t *Training) (fit Features, err error) {
 	fresh := subset.Where(len(f.Sums), func(i int) bool { return t == nil || !t.Images.Has(f.Sums[i]) }) // not known to have been trained on
-	if t != nil {
-		seen := len(f.Labels) - len(fresh)
-		o.Seen = &seen
-	}
 	if c.Holdout == 0 {
 		return f, nil
 	}
@@ -155,25 +218,34 @@ func (o *Fit) hold(ctx context.Context, m *Model, f Features, classes []string, 
 	return f, nil
 }
 
-// compare judges the classifier that the student has by the held-out images that it has not learned from, if it knows their classes.
-func (o *Fit) compare(ctx context.Context, m *Model, classes []string) error {
-	present, err := m.Present(ctx)
-	if err != nil || present == nil || present.Task() != tasks.Default || !present.Knows(classes) {
-		return err
-	}
-	var judge []int
-	for i, sum := range o.Held.Sums {
-		if present.Own() && o.Seen != nil || !present.Own() && present.head.Fitted != nil && !present.head.Fitted.Has(sum) {
-			judge = append(judge, i)
-		}
-	}
-	if len(judge) == 0 {
+// compare scores the student's present classifier and the new head on the held-out images that are new to both, if they answer the same question.
+func (o *Fit) compare(ctx context.Context, m *Model, names []string) error {
+	if len(o.Held.Labels) == 0 {
 		return nil
 	}
-	held, guesses := o.Held.Pick(judge), subset.Pick(o.Guesses, judge)
-	n := float64(len(judge))
-	o.Rival = &Rivalled{
-		Present: float64(Right(present.Guesses(held), held, classes)) / n, New: float64(Right(guesses, held, classes)) / n, Images: len(judge),
+	present, err := m.Present(ctx)
+	if err != nil || present == nil || present.Task() != (&Classifier{task: o.Head.task}).Task() {
+		return err
+	}
+	if _, binned := present.Task().(task.Binned); !binned && !present.Knows(names) {
+		return nil
+	}
+	held := subset.Where(len(o.Held.Sums), func(i int) bool {
+		return present.Own() && o.Seen != nil || !present.Own() && present.head.Fitted != nil && !present.head.Fitted.Has(o.Held.Sums[i])
+	})
+	if len(held) == 0 {
+		return nil
+	}
+	before, err := (&Predictor{Model: m, Classifier: present}).Score(o.Held.Pick(held).Results(names), nil)
+	if err != nil {
+		return err
+	}
+	after, err := o.validate(held)
+	if err != nil {
+		return err
+	}
+	if was, is := before.Score(), after.Score(); was.Images > 0 && is.Images > 0 {
+		o.Present, o.New, o.Rival = &was, &is, &Comparison{Present: o.merit(was), New: o.merit(is), Images: len(held)}
 	}
 	return nil
 }

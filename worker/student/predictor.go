@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"pupil/internal/base/usage"
 	"pupil/internal/task"
 	"pupil/worker/student/images"
 )
@@ -13,6 +14,33 @@ type Predictor struct {
 	Model      *Model
 	Classifier *Classifier // with its head, calibration and novelty detector
 	Options    task.Options
+}
+
+// OpenPredictor returns the predictor with a head or, if h is nil, with the network's own classifier. It has the calibration and the novelty detector that
+// are stored with either.
+func (m *Model) OpenPredictor(ctx context.Context, h *Head) (*Predictor, error) {
+	c, err := m.Classifier(h)
+	if err != nil {
+		return nil, usage.Mark(err)
+	}
+	if err = m.Calibrate(ctx, c); err == nil && c.Own() {
+		c.Detector, err = m.OwnDetector(ctx)
+	}
+	return &Predictor{Model: m, Classifier: c}, err
+}
+
+// StoredThreshold returns the probability below which an image seems to show none of the classes, or 0 if none is stored with the classifier.
+func (p *Predictor) StoredThreshold(ctx context.Context) (_ float64, err error) {
+	var t *Threshold
+	if c := p.Classifier; c.Own() {
+		t, err = p.Model.OwnThreshold(ctx)
+	} else if c.head != nil {
+		t = c.head.Threshold
+	}
+	if t == nil {
+		return 0, err
+	}
+	return t.Probability, err
 }
 
 // Task says what the predictions mean.

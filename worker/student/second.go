@@ -9,7 +9,7 @@ import (
 	"pupil/worker/setup"
 )
 
-// A job with teacher.second fits its head to two networks' features side by side. Each network has its own Looker and its own store.
+// A job with teacher.second fits its head to two networks' features side by side. Each network has its own Extractor and its own store.
 
 // headWidth is the number of features that a job's head takes.
 func headWidth(j *setup.Job) int {
@@ -20,7 +20,7 @@ func headWidth(j *setup.Job) int {
 }
 
 // headFeatures reads the head's input for some images, [images, headWidth].
-func (x *Looker) headFeatures(ctx context.Context, numbers []int) ([]float32, error) {
+func (x *Extractor) headFeatures(ctx context.Context, numbers []int) ([]float32, error) {
 	first, err := x.features(ctx, numbers)
 	if err != nil || x.second == nil {
 		return first, err
@@ -33,7 +33,7 @@ func (x *Looker) headFeatures(ctx context.Context, numbers []int) ([]float32, er
 }
 
 // computeBoth is compute for both teachers. They take turns, so that both have seen every image that done was called for, whenever it stops them.
-func (x *Looker) computeBoth(ctx context.Context, numbers []int, done func(image int, r Result) error) error {
+func (x *Extractor) computeBoth(ctx context.Context, numbers []int, done func(image int, r Result) error) error {
 	const turn = 64 // images
 	if x.second == nil {
 		return x.compute(ctx, numbers, done)

@@ -24,9 +24,9 @@ import (
 // ErrUnstored says that features could not be written to their store. They are kept for another try. Test for it with errors.Is.
 var ErrUnstored = errors.New("store the teacher's features")
 
-// Looker computes the teacher's features of a job's images, alone or as one of a cluster's workers. They go into a store, by the content of their
+// Extractor computes the teacher's features of a job's images, alone or as one of a cluster's workers. They go into a store, by the content of their
 // images, so it does not matter who computes them, or for which job.
-type Looker struct {
+type Extractor struct {
 	Computed func() // called for each image that was neither stored nor cached; may be nil
 
 	job     *setup.Job
@@ -35,8 +35,8 @@ type Looker struct {
 	data    *dataset.Dataset
 	bucket  storage.Bucket
 	store   *feature.Store
-	words   Words   // of a job with a prompt
-	second  *Looker // of teacher.second; nil: there is none
+	words   Words      // of a job with a prompt
+	second  *Extractor // of teacher.second; nil: there is none
 
 	cachedOnly bool // it computes nothing
 	maps       bool // the features are those of the patches
@@ -49,8 +49,8 @@ type Looker struct {
 }
 
 // newExtractor reads the index of a job's images, and keeps their features in a bucket.
-func newExtractor(ctx context.Context, j *setup.Job, threads int, cache *featurecache.Cache, bucket storage.Bucket) (x *Looker, err error) {
-	x = &Looker{job: j, threads: threads, bucket: bucket}
+func newExtractor(ctx context.Context, j *setup.Job, threads int, cache *featurecache.Cache, bucket storage.Bucket) (x *Extractor, err error) {
+	x = &Extractor{job: j, threads: threads, bucket: bucket}
 	if x.teacher, err = extractingTeacher(j, cache); err != nil {
 		return nil, err
 	}
@@ -66,7 +66,7 @@ func newExtractor(ctx context.Context, j *setup.Job, threads int, cache *feature
 	return x, x.open(ctx, j.Data)
 }
 
-func (x *Looker) open(ctx context.Context, d *dataset.Dataset) (err error) {
+func (x *Extractor) open(ctx context.Context, d *dataset.Dataset) (err error) {
 	x.data = d
 	if x.labels, err = d.Labels(ctx); err != nil {
 		return err
@@ -86,15 +86,15 @@ func (x *Looker) open(ctx context.Context, d *dataset.Dataset) (err error) {
 }
 
 // layout is that of an image's features.
-func (x *Looker) layout() feature.Layout {
+func (x *Extractor) layout() feature.Layout {
 	if x.maps {
 		return x.teacher.mapLayout()
 	}
 	return feature.Layout{Width: x.job.Teacher.Features()}
 }
 
-// NewLooker returns a worker's extractor for a run. It refuses a head that could not be fitted, before any time is spent on it.
-func NewLooker(ctx context.Context, j *setup.Job, threads int, cache *featurecache.Cache) (x *Looker, err error) {
+// NewExtractor returns a worker's extractor for a run. It refuses a head that could not be fitted, before any time is spent on it.
+func NewExtractor(ctx context.Context, j *setup.Job, threads int, cache *featurecache.Cache) (x *Extractor, err error) {
 	const mostTargets = 8e9 // bytes
 	if bytes := 4 * float64(j.Data.Count()) * float64(j.Teacher.Features()); j.Spec.LearnsStored() && bytes > mostTargets {
 		return nil, fmt.Errorf("teacher.once: each worker would hold %.1f GB of features, and the limit is %g GB; use fewer images, or only terms on logits",
@@ -152,10 +152,10 @@ func keysOf(ctx context.Context, d *dataset.Dataset) ([]uint64, error) {
 }
 
 // Images is the number of different images in all shards.
-func (x *Looker) Images() int { return len(x.distinct) }
+func (x *Extractor) Images() int { return len(x.distinct) }
 
 // Shard stores the features of a shard. One beyond the last is empty.
-func (x *Looker) Shard(ctx context.Context, shard int) error {
+func (x *Extractor) Shard(ctx context.Context, shard int) error {
 	n, size := x.Images(), wire.ShardSize(x.Images())
 	numbers := x.distinct[min(n, shard*size):min(n, (shard+1)*size)]
 	if err := x.ensure(ctx, numbers); err != nil || x.second == nil {
@@ -165,7 +165,7 @@ func (x *Looker) Shard(ctx context.Context, shard int) error {
 }
 
 // ensure stores the features of those images that the store lacks.
-func (x *Looker) ensure(ctx context.Context, numbers []int) error {
+func (x *Extractor) ensure(ctx context.Context, numbers []int) error {
 	stored := func(image int) bool { return x.store.Has(x.keys[image]) }
 	missing := slices.DeleteFunc(slices.Clone(numbers), stored)
 	if len(missing) > 0 {
@@ -186,7 +186,7 @@ func (x *Looker) ensure(ctx context.Context, numbers []int) error {
 }
 
 // compute stores the features of some images, and calls done after each. After an error, or when ctx ends, it still stores what it has.
-func (x *Looker) compute(ctx context.Context, numbers []int, done func(image int, r Result) error) error {
+func (x *Extractor) compute(ctx context.Context, numbers []int, done func(image int, r Result) error) error {
 	rest := numbers
 	stream := StreamConfig{Batch: extractBatch, Threads: x.threads, SkipBroken: x.job.Spec.Dataset.Broken == job.BrokenSkip, cachedOnly: x.cachedOnly}
 	stream.Maps = x.maps
@@ -208,7 +208,7 @@ func (x *Looker) compute(ctx context.Context, numbers []int, done func(image int
 	return x.flush(ctx)
 }
 
-func (x *Looker) flush(ctx context.Context) error {
+func (x *Extractor) flush(ctx context.Context) error {
 	if err := x.store.Flush(ctx); err != nil {
 		return fmt.Errorf("%w: %w", ErrUnstored, err)
 	}
@@ -216,7 +216,7 @@ func (x *Looker) flush(ctx context.Context) error {
 }
 
 // all completes the store, and returns the wanted images without the broken ones.
-func (x *Looker) all(ctx context.Context) ([]int, error) {
+func (x *Extractor) all(ctx context.Context) ([]int, error) {
 	for shard := range slices.Chunk(x.distinct, wire.ShardSize(x.Images())) {
 		if err := x.ensure(ctx, shard); err != nil {
 			return nil, err
@@ -226,7 +226,7 @@ func (x *Looker) all(ctx context.Context) ([]int, error) {
 }
 
 // features reads those of images that were seen, [images, width]. Damaged ones are computed again.
-func (x *Looker) features(ctx context.Context, numbers []int) ([]float32, error) {
+func (x *Extractor) features(ctx context.Context, numbers []int) ([]float32, error) {
 	rows := make([]float32, 0, len(numbers)*x.layout().Width)
 	for i, image := range numbers {
 		for try, found := 0, false; !found; try++ {
@@ -246,7 +246,7 @@ func (x *Looker) features(ctx context.Context, numbers []int) ([]float32, error)
 }
 
 // each visits the features of images that were seen, in their order.
-func (x *Looker) each(ctx context.Context, numbers []int, visit func(image int, features []float32) error) error {
+func (x *Extractor) each(ctx context.Context, numbers []int, visit func(image int, features []float32) error) error {
 	const most = 16 << 20 // values at a time
 	width := x.layout().Width
 	for some := range slices.Chunk(numbers, min(wire.ShardSize(x.Images()), max(1, most/width))) {
@@ -262,7 +262,7 @@ func (x *Looker) each(ctx context.Context, numbers []int, visit func(image int, 
 }
 
 // Answers fits the head to the stored features, and saves its answers in the run. They have the bits of AnswersOf.
-func (x *Looker) Answers(ctx context.Context) (*Answers, error) {
+func (x *Extractor) Answers(ctx context.Context) (*Answers, error) {
 	s, err := x.newExtraction(ctx, len(x.wanted))
 	if err != nil {
 		return nil, err
@@ -291,10 +291,10 @@ func pick(values, indices []int) []int {
 
 // Targets returns the features that the student learns, [images, width]: of the training images, and then of those that a refit adds. It computes any that
 // the store lacks. Those of broken images are zeros.
-func (x *Looker) Targets(ctx context.Context) ([]float32, error) {
+func (x *Extractor) Targets(ctx context.Context) ([]float32, error) {
 	width := x.job.Teacher.Features()
 	targets := make([]float32, (x.data.Count()+x.job.Refit.Count)*width)
-	fill := func(from *Looker, first int) error {
+	fill := func(from *Extractor, first int) error {
 		numbers, err := from.all(ctx)
 		if err != nil {
 			return err
@@ -315,8 +315,8 @@ func (x *Looker) Targets(ctx context.Context) ([]float32, error) {
 }
 
 // heldOut returns an extractor for the images of the job's refit.
-func (x *Looker) heldOut(ctx context.Context) (held *Looker, err error) {
-	held = &Looker{job: x.job, threads: x.threads, teacher: x.teacher, bucket: x.bucket}
+func (x *Extractor) heldOut(ctx context.Context) (held *Extractor, err error) {
+	held = &Extractor{job: x.job, threads: x.threads, teacher: x.teacher, bucket: x.bucket}
 	if err := held.open(ctx, x.job.Refit.Data); err != nil {
 		return nil, err
 	}

@@ -16,7 +16,7 @@ import (
 )
 
 // WriteResults stores what a run with teacher.only is for: the features of the images, their names, and their classes if there are answers.
-func (x *Looker) WriteResults(ctx context.Context, a *Answers) error {
+func (x *Extractor) WriteResults(ctx context.Context, a *Answers) error {
 	seen, err := x.all(ctx)
 	if err != nil {
 		return err
@@ -40,7 +40,7 @@ func (x *Looker) WriteResults(ctx context.Context, a *Answers) error {
 }
 
 // writeFeatures streams them from the store into an .npy file.
-func (x *Looker) writeFeatures(ctx context.Context, seen []int) error {
+func (x *Extractor) writeFeatures(ctx context.Context, seen []int) error {
 	width := x.job.Teacher.Features()
 	header := table.NPYHeader(len(seen), width)
 	rows, w := io.Pipe()
@@ -53,7 +53,7 @@ func (x *Looker) writeFeatures(ctx context.Context, seen []int) error {
 	return x.put(ctx, wire.FeaturesName, io.MultiReader(bytes.NewReader(header), rows), len(header)+4*len(seen)*width)
 }
 
-func (x *Looker) put(ctx context.Context, name string, body io.Reader, size int) error {
+func (x *Extractor) put(ctx context.Context, name string, body io.Reader, size int) error {
 	if err := x.job.Run().Put(ctx, name, body, int64(size)); err != nil {
 		return fmt.Errorf("%w: %w", ErrUnstored, err)
 	}

@@ -24,7 +24,7 @@ func ShareFeatures(ctx context.Context, j *setup.Job, cache *featurecache.Cache,
 	if err != nil {
 		return 0, err
 	}
-	for _, x := range []*Looker{first, first.second} {
+	for _, x := range []*Extractor{first, first.second} {
 		for _, d := range []*dataset.Dataset{j.Data, test} {
 			if x == nil || d == nil || x.teacher.cached(ctx, false).Empty() {
 				continue
@@ -38,7 +38,7 @@ func ShareFeatures(ctx context.Context, j *setup.Job, cache *featurecache.Cache,
 	return copied, nil
 }
 
-func (x *Looker) share(ctx context.Context, d *dataset.Dataset, progress func(done, total int)) (copied int, err error) {
+func (x *Extractor) share(ctx context.Context, d *dataset.Dataset, progress func(done, total int)) (copied int, err error) {
 	if err := x.open(ctx, d); err != nil {
 		return 0, err
 	}

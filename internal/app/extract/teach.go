@@ -26,8 +26,8 @@ type TeachConfig struct {
 	Progress func(done, total int)
 }
 
-// Lesson is what a teacher makes of a job's images.
-type Lesson struct {
+// Result is what a teacher makes of a job's images.
+type Result struct {
 	wire.Look
 
 	train *student.Extraction
@@ -36,7 +36,7 @@ type Lesson struct {
 
 // Teach does what a run of a job with teacher.head or teacher.once does before its first step: it extracts the teacher's features, and fits any head
 // to them. A later run on this machine finds the features in the cache.
-func Teach(ctx context.Context, spec *job.Spec, t TeachConfig) (l *Lesson, err error) {
+func Teach(ctx context.Context, spec *job.Spec, t TeachConfig) (l *Result, err error) {
 	c := student.LookConfig{Threads: runtime.NumCPU(), Store: t.Store}
 	if t.Minutes > 0 {
 		c.Until = time.Now().Add(time.Duration(t.Minutes * float64(time.Minute)))
@@ -48,7 +48,7 @@ func Teach(ctx context.Context, spec *job.Spec, t TeachConfig) (l *Lesson, err e
 	if err != nil {
 		return nil, err
 	}
-	l, held := &Lesson{}, &images.Set{}
+	l, held := &Result{}, &images.Set{}
 	if t.HeldOut && spec.Dataset.Test != "" {
 		const most = 1000 // as many as the teacher sees at the end of a run
 		test, err := j.OpenTest(ctx)
@@ -79,7 +79,7 @@ func Teach(ctx context.Context, spec *job.Spec, t TeachConfig) (l *Lesson, err e
 	})
 }
 
-func (l *Lesson) fit(ctx context.Context, j *setup.Job, c student.LookConfig, t TeachConfig) (err error) {
+func (l *Result) fit(ctx context.Context, j *setup.Job, c student.LookConfig, t TeachConfig) (err error) {
 	if !j.Spec.FitsHead() {
 		l.train, err = student.Extract(ctx, j, c)
 		return err
@@ -104,10 +104,10 @@ func (l *Lesson) fit(ctx context.Context, j *setup.Job, c student.LookConfig, t 
 }
 
 // Width is the number of an image's features.
-func (l *Lesson) Width() int { return l.held.Width }
+func (l *Result) Width() int { return l.held.Width }
 
 // Features streams those of all images, each with its image's checksum.
-func (l *Lesson) Features(take func(sum string, features []float32) error) error {
+func (l *Result) Features(take func(sum string, features []float32) error) error {
 	err := l.train.Features(take)
 	for i := 0; err == nil && i < len(l.held.Sums); i++ {
 		err = take(l.held.Sums[i], l.held.Row(i))

@@ -24,3 +24,17 @@ func (Prediction) Expected(t task.Truth) (right, unknown []string, err error) {
 	}
 	return right, label.Unsought, err
 }
+
+var _ task.LabelWriter = Task{}
+
+// LabelFormat implements task.LabelWriter.
+func (Task) LabelFormat() (name, suffix string) { return "yolo", ".txt" }
+
+// WriteLabel implements task.LabelWriter.
+func (Task) WriteLabel(p task.Prediction, store func([]byte) (string, error)) (task.Prediction, error) {
+	_, err := store(p.(Prediction).YOLO())
+	return p, err
+}
+
+// Uncorrected is always false, because YOLO's format has no room for a mark.
+func (Task) Uncorrected([]byte) bool { return false }

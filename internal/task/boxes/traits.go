@@ -8,5 +8,6 @@ func (Task) Traits() task.Traits {
 		Dense: true, Compared: "boxes",
 
 		SavedBy: "--yolo or --coco", Calibrated: describeThreshold,
+		ZeroThreshold: "every cell of the map reaches; give a higher one, such as 0.02",
 	}
 }

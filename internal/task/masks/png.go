@@ -8,6 +8,7 @@ import (
 	"image/png"
 	"slices"
 
+	"pupil/internal/task"
 	"pupil/internal/task/overlay"
 )
 
@@ -30,7 +31,31 @@ func (p Prediction) PNG() ([]byte, error) {
 	return slices.Insert(file.Bytes(), headerEnd, mark...), nil
 }
 
-// Predicted reports whether a file was made by Prediction.PNG, and nobody has corrected it since.
-func Predicted(file []byte) bool {
+// Uncorrected reports whether a file was made by Prediction.PNG, and nobody has corrected it since.
+func (Task) Uncorrected(file []byte) bool {
 	return len(file) > headerEnd && bytes.HasPrefix(file[headerEnd:], mark)
+}
+
+var _ task.LabelWriter = Task{}
+
+// LabelFormat implements task.LabelWriter.
+func (Task) LabelFormat() (name, suffix string) { return "masks", ".png" }
+
+// WriteLabel implements task.LabelWriter.
+func (Task) WriteLabel(prediction task.Prediction, store func([]byte) (string, error)) (task.Prediction, error) {
+	p := prediction.(Prediction)
+	data, err := p.PNG()
+	if err == nil {
+		p.File, err = store(data)
+	}
+	return p, err
+}
+
+// Inline implements task.Inliner.
+func (p Prediction) Inline() (task.Prediction, error) {
+	data, err := p.PNG()
+	return struct {
+		Prediction
+		Data []byte `json:"mask"`
+	}{p, data}, err
 }

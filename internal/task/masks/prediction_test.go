@@ -63,7 +63,7 @@ func TestPNGHasIndices(t *testing.T) {
 	if err != nil || !slices.Equal(m.(*image.Paletted).Pix, []uint8{0, 2, 1}) {
 		t.Fatalf("%v, %v", m, err)
 	}
-	if !masks.Predicted(file) || masks.Predicted(testfile.PNG(t, m)) {
+	if !(masks.Task{}).Uncorrected(file) || (masks.Task{}).Uncorrected(testfile.PNG(t, m)) {
 		t.Error("a mask that was saved again cannot be told from the prediction")
 	}
 }

@@ -45,8 +45,13 @@ func (s scale) group(value float64) string {
 }
 
 // IsLabel reports whether a name is a grade or a range, on any scale.
-func IsLabel(name string) bool {
+func (Task) IsLabel(name string) bool {
 	low, _, _ := strings.Cut(name, " to ")
 	_, err := target.DecodeNumber(low)
 	return err == nil
 }
+
+var _ task.Binned = Task{}
+
+// Bins implements task.Binned.
+func (Task) Bins(targets []string) []string { return Bins(targets) }

@@ -171,7 +171,7 @@ func TestTemperatureKeepsTheTags(t *testing.T) {
 	}
 	for z := -4.0; z < 4; z += 0.1 {
 		for _, temperature := range []float64{0.2, 3} {
-			if got, want := applied(z/temperature, tags.Tempered(thresholds, temperature)), applied(z, thresholds); !slices.Equal(got, want) {
+			if got, want := applied(z/temperature, (tags.Task{}).Temper(thresholds, temperature)), applied(z, thresholds); !slices.Equal(got, want) {
 				t.Errorf("logit %v at %v: %q, want %q", z, temperature, got, want)
 			}
 		}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"pupil/internal/learn/confidence"
 	"pupil/internal/task"
 )
 
@@ -90,8 +91,26 @@ func Thresholds(names []string, c task.Calibration) []float64 {
 	return c
 }
 
-// Tempered returns the thresholds at which the same tags apply after the logits are divided by a temperature.
-func Tempered(c task.Calibration, temperature float64) (tempered task.Calibration) {
+var _ task.Temperable = Task{}
+
+// Guesser gives a guess of yes or no for each tag that the label decides.
+func (t Task) Guesser(names []string) func([]float64, task.Truth) ([]confidence.Guess, error) {
+	encode, wanted := t.Encoder(names), make([]float64, len(names))
+	return func(logits []float64, truth task.Truth) (guesses []confidence.Guess, err error) {
+		if err := encode(truth.Target, wanted); err != nil {
+			return nil, err
+		}
+		for k, z := range logits {
+			if wanted[k] != task.Unknown {
+				guesses = append(guesses, confidence.Guess{Logits: []float64{z, 0}, Right: (z > 0) == (wanted[k] == 1)})
+			}
+		}
+		return guesses, nil
+	}
+}
+
+// Temper returns the thresholds at which the same tags apply after the logits are divided by a temperature.
+func (Task) Temper(c task.Calibration, temperature float64) (tempered task.Calibration) {
 	const margin = 1e-7 // keeps them from 0 and 1, also in float32
 	for _, threshold := range c {
 		tempered = append(tempered, min(1-margin, max(margin, sigmoid(logit(threshold)/temperature))))

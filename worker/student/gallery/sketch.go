@@ -117,8 +117,8 @@ func (s *sketcher) of(rows []float32, width int, ws *kernel.Workspace) []int8 {
 	return out
 }
 
-// question is what sketches are multiplied with to be compared with an image. Their centre adds the same to all products.
-func (s *sketcher) question(probe []float32) []int16 {
+// query projects and quantises an image's features. Its dot product with a sketch estimates their similarity, up to a constant from the sketches' centre.
+func (s *sketcher) query(probe []float32) []int16 {
 	along := s.project(probe, len(probe), new(kernel.Workspace))
 	most := float32(0)
 	for j := range along {
@@ -136,7 +136,7 @@ func (s *sketcher) question(probe []float32) []int16 {
 
 // likeliest are the n entries whose sketches have the largest products with those of an image, the earlier among equals, in no order.
 func (l *large) likeliest(probe []float32, n int) []int {
-	question := l.sketcher.question(probe)
+	question := l.sketcher.query(probe)
 	all := largest{most: n}
 	var lock sync.Mutex
 	divide(len(l.blocks), func(next func() (int, bool)) {

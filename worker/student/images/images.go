@@ -179,8 +179,8 @@ func (s *Set) decided(p part) bool {
 	return len(p.classes) > 0 || len(s.parts) > 1 && source.IsUnlabelled(p.folder)
 }
 
-// ByFolder is the set in which images without a class have that of their folder, where all of an argument are in one.
-// It fails for arguments whose images have no class then.
+// ByFolder returns the set in which the images of each argument without classes take their folder's name as their class. It fails if such an
+// argument's images are in several folders.
 func (s *Set) ByFolder() (*Set, error) {
 	other := &Set{Classes: slices.Clone(s.Classes), Count: s.Count, Others: s.Others, parts: slices.Clone(s.parts), opened: s.opened}
 	for i, p := range other.parts {

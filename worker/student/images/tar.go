@@ -44,7 +44,7 @@ func looksLikeTar(head []byte) bool {
 	return len(head) == tarBlock && bytes.HasPrefix(head[257:], []byte("ustar"))
 }
 
-// tarPart are the images of a tar file, in its order. They have no labels.
+// tarPart returns a part with the images of a tar file, unlabelled and in the file's order.
 func tarPart(name string, open func(context.Context) (io.ReadCloser, error)) part {
 	return part{name: name, count: -1, all: func(ctx context.Context) iter.Seq2[Item, error] {
 		return func(yield func(Item, error) bool) {

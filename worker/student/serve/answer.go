@@ -13,7 +13,6 @@ import (
 	"pupil/augment"
 	"pupil/internal/base/plural"
 	"pupil/internal/task"
-	"pupil/internal/task/tasks"
 	"pupil/worker/student"
 	"pupil/worker/student/gallery"
 )
@@ -54,7 +53,7 @@ func (s *Server) answering(prepare func(r *http.Request, served *served) (respon
 		}
 		ctx, cancel := context.WithTimeout(r.Context(), s.config.Timeout)
 		defer cancel()
-		answers, err := s.ask(ctx, images)
+		answers, err := s.ask(ctx, images, served.predictor)
 		if err != nil {
 			fail(w, err)
 			return
@@ -93,15 +92,12 @@ func (s *Server) busy() error {
 }
 
 // ask has images computed before ctx ends. What is wrong with one is the error of its answer.
-func (s *Server) ask(ctx context.Context, images []img) ([]answer, error) {
-	if s.model.Dense() { // see mapping
-		return make([]answer, len(images)), nil
-	}
+func (s *Server) ask(ctx context.Context, images []img, predictor *student.Predictor) ([]answer, error) {
 	s.batcher.coming.Add(int64(len(images)))
 	tickets, answers := make([]*ticket, len(images)), make([]answer, len(images))
 	for i, p := range images {
-		t := &ticket{ctx: ctx, values: make([]float32, s.model.View().Len()), done: make(chan answer, 1)}
-		answers[i].err = s.decode(ctx, t.values, p)
+		t := &ticket{ctx: ctx, predictor: predictor, done: make(chan answer, 1)}
+		answers[i].err = s.decode(ctx, t, p)
 		if ctx.Err() != nil {
 			s.batcher.coming.Add(int64(i - len(images))) // those that are queued already are taken by their batch
 			return nil, s.late(ctx)
@@ -125,9 +121,10 @@ func (s *Server) ask(ctx context.Context, images []img) ([]answer, error) {
 			return nil, s.late(ctx)
 		}
 		if err := answers[i].err; err != nil {
-			return nil, err
+			return nil, fmt.Errorf("%s: %w", images[i].name, err)
 		}
-		for _, v := range answers[i].pooled {
+		answers[i].err = refusal(images[i], answers[i].Broken)
+		for _, v := range answers[i].Pooled {
 			if math.IsNaN(float64(v)) || math.IsInf(float64(v), 0) {
 				return nil, fmt.Errorf("%s: the network produced the value %v", images[i].name, v)
 			}
@@ -146,26 +143,26 @@ func (s *Server) late(ctx context.Context) error {
 
 // decode turns an image into what the network takes. As many are decoded at a time as there are workers, which bounds the
 // memory of their pixels.
-func (s *Server) decode(ctx context.Context, to []float32, p img) error {
+func (s *Server) decode(ctx context.Context, to *ticket, p img) error {
 	select {
 	case s.decoders <- struct{}{}:
 		defer func() { <-s.decoders }()
 	case <-ctx.Done():
 		return s.late(ctx)
 	}
-	return s.admit(p, func() error { return s.model.Decode(to, p.data, augment.Key{}) })
-}
-
-// admit has an image decoded unless it is too large, and gives its faults their status.
-func (s *Server) admit(p img, decode func() error) error {
 	_, width, height, err := augment.Describe(p.data)
 	if err == nil && width > s.config.Pixels/height {
 		return &failure{http.StatusRequestEntityTooLarge, "image_too_large", fmt.Sprintf("%s has %d x %d pixels; the limit is %d",
 			p.name, width, height, s.config.Pixels)}
 	}
 	if err == nil {
-		err = decode()
+		to.input, err = s.model.Prepare(p.data)
 	}
+	return refusal(p, err)
+}
+
+// refusal gives an image's fault, which may be nil, its status.
+func refusal(p img, err error) error {
 	switch {
 	case errors.Is(err, augment.ErrTooLarge):
 		return &failure{http.StatusRequestEntityTooLarge, "image_too_large", fmt.Sprintf("%s: %v", p.name, err)}
@@ -210,6 +207,14 @@ func asked(r *http.Request, name string) (bool, error) {
 	return text == "true", nil
 }
 
+// noFeatures refuses to describe an image by one vector, if the student cannot.
+func (s *Server) noFeatures() error {
+	if s.model.CheckFeatures() != nil {
+		return &failure{http.StatusNotFound, "no_features", fmt.Sprintf("this model's task is %s; use /v1/predict", s.model.Config.Task)}
+	}
+	return nil
+}
+
 func (s *Server) featuring(r *http.Request, _ *served) (responder, error) {
 	normalize, err := asked(r, "normalize")
 	if err = cmp.Or(s.noFeatures(), err); err != nil {
@@ -217,23 +222,22 @@ func (s *Server) featuring(r *http.Request, _ *served) (responder, error) {
 	}
 	return func(_ context.Context, p img, a answer) (any, error) {
 		if normalize {
-			return featured{p.name, student.Unit(a.pooled, len(a.pooled))}, nil
+			return featured{p.name, student.Unit(a.Pooled, len(a.Pooled))}, nil
 		}
-		return featured{p.name, a.pooled}, nil
+		return featured{p.name, a.Pooled}, nil
 	}, nil
 }
 
 // classifying is predicting for clients that expect classes.
 func (s *Server) classifying(r *http.Request, served *served) (responder, error) {
-	if c := served.classifier; c != nil && c.Task() != tasks.Default {
+	if c := served.predictor; c != nil && !c.Task().Traits().ByClass {
 		return nil, &failure{http.StatusNotFound, "no_classifier", fmt.Sprintf("this model's task is %s; use /v1/predict", c.Task().Name())}
 	}
 	return s.predicting(r, served)
 }
 
 func (s *Server) predicting(r *http.Request, served *served) (responder, error) {
-	c := served.classifier
-	if c == nil {
+	if served.predictor == nil {
 		return nil, &failure{http.StatusNotFound, "no_classifier", "this model has no classifier; fit one with worker fit-head"}
 	}
 	explain, err := asked(r, "explain")
@@ -244,12 +248,17 @@ func (s *Server) predicting(r *http.Request, served *served) (responder, error) 
 		return nil, bad("explain: %v", served.noHeatMaps)
 	}
 	k, err := top(r, 5)
-	if s.model.Dense() {
-		return s.mapping(c), err
-	}
+	predictor := *served.predictor
+	predictor.Options = task.Options{Top: k, MaxNovelty: 1}
 	return func(ctx context.Context, p img, a answer) (_ any, err error) {
-		result := task.Record{Name: p.name, Prediction: c.Predict(a.pooled, a.logits, task.Options{Top: k, MaxNovelty: 1})}
-		if explain {
+		result := task.Record{Name: p.name, Prediction: a.prediction}
+		if a.prediction == nil {
+			result.Prediction = predictor.Predict(a.Result)
+		}
+		if inliner, ok := result.Prediction.(task.Inliner); ok {
+			result.Prediction, err = inliner.Inline()
+		}
+		if explain && err == nil {
 			result.Explanation, err = s.explain(ctx, served.explainer, p)
 		}
 		return result, err
@@ -276,7 +285,7 @@ func (s *Server) identifying(r *http.Request, served *served) (responder, error)
 	}
 	k, err := top(r, 3)
 	return func(_ context.Context, p img, a answer) (any, error) {
-		found, err := served.gallery.Identify(a.pooled, k)
+		found, err := served.gallery.Identify(a.Pooled, k)
 		for i, c := range found.Candidates {
 			found.Candidates[i].Image = path.Base(c.Image) // where it lies concerns nobody else
 		}

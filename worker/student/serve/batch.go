@@ -4,19 +4,24 @@ import (
 	"context"
 	"sync/atomic"
 	"time"
+
+	"pupil/internal/task"
+	"pupil/worker/student"
 )
 
 // ticket is one image on its way through a batch.
 type ticket struct {
-	ctx    context.Context // of its request; a ticket whose request has ended is passed over
-	values []float32       // what the network takes
-	done   chan answer     // has room for one
+	ctx       context.Context // of its request; a ticket whose request has ended is passed over
+	input     student.Input
+	predictor *student.Predictor // nil: only the features are wanted
+	done      chan answer        // has room for one
 }
 
 // answer is what the network computes of an image.
 type answer struct {
-	pooled, logits []float32
-	err            error
+	student.Result
+	prediction task.Prediction // nil: not made yet
+	err        error
 }
 
 // batcher collects tickets that are there at about the same time. A batch ends when it is full, when its first ticket has waited

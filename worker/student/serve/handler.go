@@ -14,7 +14,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"pupil/internal/base/plain"
-	"pupil/internal/data/target"
+	"pupil/internal/task/overlay"
 )
 
 //go:embed openapi.json
@@ -200,18 +200,34 @@ func (s *Server) info(w http.ResponseWriter, _ *http.Request) {
 		Version: s.config.Version,
 	}
 	served := s.served.Load()
-	if c := served.classifier; c != nil {
-		switch i.Task, i.Head = c.Task().Name(), served.head(); i.Task {
-		case target.Classes:
-			i.Classes = c.Classes
-		case target.Tags:
-			i.Tags = c.Classes
-		case target.Masks, target.Boxes:
-			i.Features, i.Legend = 0, legend(c.Classes)
+	if p := served.predictor; p != nil {
+		i.Task, i.Head = p.Task().Name(), served.head()
+		switch traits, names := p.Task().Traits(), p.Classifier.Classes; {
+		case traits.ByClass:
+			i.Classes = names
+		case traits.Dense:
+			i.Features, i.Legend = 0, legend(names)
+		case traits.MultiLabel:
+			i.Tags = names
 		}
 	}
 	i.Identities = served.identities
 	write(w, http.StatusOK, i)
+}
+
+// key is a class of a map, with the colour that it is drawn in.
+type key struct {
+	Class  string `json:"class"`
+	Colour string `json:"colour"`
+}
+
+func legend(classes []string) []key {
+	keys := make([]key, len(classes))
+	for k, c := range overlay.Palette(classes) {
+		r, g, b, _ := c.RGBA()
+		keys[k] = key{classes[k], fmt.Sprintf("#%02x%02x%02x", r>>8, g>>8, b>>8)}
+	}
+	return keys
 }
 
 // failure is an answer that is not a result.

@@ -11,25 +11,26 @@ import (
 
 // served is what can be replaced while the server runs. A request is answered by what there was when it came.
 type served struct {
-	classifier *student.Classifier // nil: none
-	explainer  *student.Explainer  // nil: there are no heat maps
-	noHeatMaps error               // then: why not
-	gallery    *gallery.Gallery    // nil: none
+	predictor  *student.Predictor // nil: there is no classifier
+	explainer  *student.Explainer // nil: there are no heat maps
+	noHeatMaps error              // then: why not
+	gallery    *gallery.Gallery   // nil: none
 	identities int
 }
 
 // head is the digest of the classifier's file; "": it has none.
 func (s *served) head() string {
-	if s.classifier == nil || s.classifier.Head() == nil {
+	if s.predictor == nil || s.predictor.Classifier.Head() == nil {
 		return ""
 	}
-	return s.classifier.Head().Digest
+	return s.predictor.Classifier.Head().Digest
 }
 
 // Replace has the server answer with another classifier and gallery from the next request on. Both may be nil; a gallery must be ready.
 func (s *Server) Replace(classifier *student.Classifier, g *gallery.Gallery) error {
-	next := &served{classifier: classifier, gallery: g}
+	next := &served{gallery: g}
 	if classifier != nil {
+		next.predictor = &student.Predictor{Model: s.model, Classifier: classifier}
 		next.explainer, next.noHeatMaps = s.model.Explainer(classifier) // a request that asks for one is told why not
 	}
 	if g != nil {

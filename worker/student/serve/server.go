@@ -21,8 +21,7 @@ type Server struct {
 	config   Config
 	model    *student.Model
 	served   atomic.Pointer[served]
-	runners  []*student.Runner    // of the batch workers
-	mappers  chan *student.Mapper // in their place, for masks and boxes: those that are free
+	engines  []*student.Engine // of the batch workers
 	batcher  batcher
 	slots    chan struct{} // of requests
 	held     atomic.Int64  // bytes of requests that have come
@@ -51,23 +50,15 @@ func New(m *student.Model, classifier *student.Classifier, g *gallery.Gallery, c
 	if s.logger == nil {
 		s.logger = slog.New(slog.DiscardHandler)
 	}
-	s.mappers = make(chan *student.Mapper, c.Threads)
 	for range c.Threads {
-		if m.Dense() {
-			s.mappers <- m.NewMapper()
-			continue
-		}
-		r, err := m.NewRunner(c.Batch)
-		if err == nil {
-			err = r.Warm()
-		}
+		e, err := m.NewEngine(c.Batch)
 		if err != nil {
 			return nil, err
 		}
-		s.runners = append(s.runners, r)
+		s.engines = append(s.engines, e)
 	}
 	s.batcher = batcher{
-		queue: make(chan *ticket, c.Requests*c.Images), size: c.Batch, delay: c.Delay, compute: s.compute,
+		queue: make(chan *ticket, c.Requests*c.Images), size: s.engines[0].Batch(), delay: c.Delay, compute: s.compute,
 		worked: func(images int) { s.metrics.batch.Observe(float64(images)) },
 	}
 	return s, nil
@@ -75,22 +66,18 @@ func New(m *student.Model, classifier *student.Classifier, g *gallery.Gallery, c
 
 // compute answers a batch.
 func (s *Server) compute(worker int, batch []*ticket) {
-	values := make([]float32, 0, len(batch)*s.model.View().Len())
-	for _, t := range batch {
-		values = append(values, t.values...)
+	inputs := make([]student.Input, len(batch))
+	for i, t := range batch {
+		inputs[i] = t.input
 	}
-	out, err := s.runners[worker].Run(values)
-	if err != nil {
+	results, err := s.engines[worker].Run(batch[0].ctx, inputs)
+	if err != nil && batch[0].ctx.Err() == nil {
 		s.logger.Error("a batch failed", "images", len(batch), "err", err)
 	}
-	features, outputs := s.model.Network.Features(), s.model.Config.Outputs
 	for i, t := range batch {
-		a := answer{err: err}
-		if err == nil {
-			a.pooled = out.Pooled[i*features:][:features]
-			if outputs > 0 {
-				a.logits = out.Logits[i*outputs:][:outputs]
-			}
+		a := answer{Result: results[i], err: err}
+		if err == nil && a.Dense != nil && t.predictor != nil { // a map is too large to wait for the other images of its request
+			a = answer{prediction: t.predictor.Predict(a.Result)}
 		}
 		t.done <- a
 	}
@@ -110,7 +97,7 @@ func (s *Server) Run(ctx context.Context, l net.Listener) error {
 	}
 	workers, stop := context.WithCancel(context.WithoutCancel(ctx))
 	var running sync.WaitGroup
-	for i := range s.runners {
+	for i := range s.engines {
 		running.Go(func() { s.batcher.run(workers, i) })
 	}
 	served := make(chan error, 1)
@@ -140,13 +127,8 @@ func (s *Server) Run(ctx context.Context, l net.Listener) error {
 	s.ready.Store(false)
 	stop()
 	running.Wait()
-	for _, r := range s.runners {
-		r.Close()
-	}
-	if s.model.Dense() {
-		for range cap(s.mappers) { // a request that was cut off returns its own after the tile in progress
-			(<-s.mappers).Close()
-		}
+	for _, e := range s.engines {
+		e.Close()
 	}
 	return err
 }

@@ -17,7 +17,7 @@ import (
 )
 
 // looker is a new worker's, with the number of images that it has computed.
-func looker(t *testing.T, file string, run storage.Bucket, overrides ...string) (*setup.Job, *student.Looker, *int) {
+func looker(t *testing.T, file string, run storage.Bucket, overrides ...string) (*setup.Job, *student.Extractor, *int) {
 	t.Helper()
 	spec, err := job.LoadWith(file, overrides)
 	if err != nil {
@@ -27,7 +27,7 @@ func looker(t *testing.T, file string, run storage.Bucket, overrides ...string) 
 	if err != nil {
 		t.Fatal(err)
 	}
-	l, err := student.NewLooker(t.Context(), j, 2, nil)
+	l, err := student.NewExtractor(t.Context(), j, 2, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,0 +1,41 @@
+package task
+
+import "pupil/internal/learn/confidence"
+
+// This file holds what only some tasks can do for predict, serve, fit-head and calibrate.
+
+// Binned is a Task whose logits are the bins of a scale. Their names follow from the targets, and are not the labels of its predictions.
+type Binned interface {
+	// Bins names the logits that suit some targets.
+	Bins(targets []string) []string
+
+	// IsLabel reports whether a prediction could have a label with this name, on any scale.
+	IsLabel(name string) bool
+}
+
+// Temperable is a Task whose probabilities a temperature can calibrate without changing its answers.
+type Temperable interface {
+	// Guesser returns a function that splits an image's logits into the guesses that the temperature is fitted to.
+	Guesser(names []string) func(logits []float64, t Truth) ([]confidence.Guess, error)
+
+	// Temper returns the calibration that gives the same answers after the logits are divided by a temperature.
+	Temper(c Calibration, temperature float64) Calibration
+}
+
+// LabelWriter is a Task whose predictions can be saved as labels, in a file for each image.
+type LabelWriter interface {
+	// LabelFormat returns the name of the format, which is also that of predict's flag, and the suffix of its files.
+	LabelFormat() (name, suffix string)
+
+	// WriteLabel hands a prediction's file to store. It returns the prediction, with the file's path if it has a field for that.
+	WriteLabel(p Prediction, store func(data []byte) (path string, err error)) (Prediction, error)
+
+	// Uncorrected reports whether a file is known to be as WriteLabel wrote it, so that it may be replaced.
+	Uncorrected(file []byte) bool
+}
+
+// Inliner is a Prediction whose JSON refers to a file.
+type Inliner interface {
+	// Inline returns the prediction with the file's content in place of its path.
+	Inline() (Prediction, error)
+}

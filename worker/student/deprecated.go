@@ -1,0 +1,42 @@
+package student
+
+import (
+	"context"
+
+	"pupil/internal/featurecache"
+	"pupil/internal/task"
+	"pupil/worker/setup"
+)
+
+// TargetsFit is a head for tags or a number, and what is known about it.
+//
+// Deprecated: Use [Fit].
+type TargetsFit struct {
+	Head         *Head
+	Score        task.Score
+	Seen         *int
+	Present, New *task.Score
+}
+
+// FitTargets fits and calibrates a head on images that all have targets.
+//
+// Deprecated: Use [Model.Fit] with FitConfig.Task.
+func (m *Model) FitTargets(ctx context.Context, t task.Targeted, names []string, f Features, c StreamConfig) (*TargetsFit, error) {
+	fit, err := m.Fit(ctx, f, names, FitConfig{Task: t, Threads: c.Threads, Stream: c})
+	if err != nil {
+		return nil, err
+	}
+	return &TargetsFit{fit.Head, fit.Score, fit.Seen, fit.Present, fit.New}, nil
+}
+
+// Looker is the earlier name of Extractor.
+//
+// Deprecated: Use [Extractor].
+type Looker = Extractor
+
+// NewLooker is the earlier name of NewExtractor.
+//
+// Deprecated: Use [NewExtractor].
+func NewLooker(ctx context.Context, j *setup.Job, threads int, cache *featurecache.Cache) (*Extractor, error) {
+	return NewExtractor(ctx, j, threads, cache)
+}

@@ -1,0 +1,79 @@
+package student
+
+import (
+	"context"
+
+	"pupil/augment"
+)
+
+// Engine computes the Results of images as they arrive, whether the network is pooled or dense. It is not safe for concurrent use.
+type Engine struct {
+	model  *Model
+	runner *Runner
+	mapper *Mapper // in place of the runner
+}
+
+// Input is an image that is ready for an Engine.
+type Input struct {
+	values  []float32
+	encoded []byte // in place of the values for a Dense model, whose decoded images are too large to wait in a queue
+}
+
+// Prepare makes an Input of an encoded image. Its errors are the image's, and Engine.Run may find others.
+func (m *Model) Prepare(data []byte) (Input, error) {
+	if m.Dense() {
+		return Input{encoded: data}, nil
+	}
+	in := Input{values: make([]float32, m.view.Len())}
+	return in, m.Decode(in.values, data, augment.Key{})
+}
+
+// NewEngine returns an Engine for batches of up to so many images. It must be closed.
+func (m *Model) NewEngine(batch int) (*Engine, error) {
+	if m.Dense() {
+		return &Engine{model: m, mapper: m.NewMapper()}, nil
+	}
+	r, err := m.NewRunner(batch)
+	if err != nil {
+		return nil, err
+	}
+	return &Engine{model: m, runner: r}, r.Warm()
+}
+
+// Batch is the most inputs that Run takes. Maps differ in their shapes, and so cannot share a batch.
+func (e *Engine) Batch() int {
+	if e.mapper != nil {
+		return 1
+	}
+	return e.runner.sizes[0]
+}
+
+// Run computes a Result for each input. ctx interrupts only a map, which can take long.
+func (e *Engine) Run(ctx context.Context, inputs []Input) (results []Result, err error) {
+	m, results := e.model, make([]Result, len(inputs))
+	if e.mapper != nil {
+		var scene *Scene
+		if scene, results[0].Broken = m.DecodeScene(inputs[0].encoded, augment.Interpolated); results[0].Broken == nil {
+			results[0].Dense, err = e.mapper.Map(ctx, scene)
+		}
+		return results, err
+	}
+	values := make([]float32, 0, len(inputs)*m.view.Len())
+	for _, in := range inputs {
+		values = append(values, in.values...)
+	}
+	out, err := e.runner.Run(values)
+	for i := range results {
+		results[i] = Result{Pooled: next(&out.Pooled, m.Network.Features()), Logits: next(&out.Logits, m.Config.Outputs)}
+	}
+	return results, err
+}
+
+// Close releases the networks' memory.
+func (e *Engine) Close() {
+	if e.mapper != nil {
+		e.mapper.Close()
+	} else {
+		e.runner.Close()
+	}
+}
