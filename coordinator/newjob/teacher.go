@@ -266,12 +266,12 @@ func (m *maker) extract(ctx context.Context, w recipe.Wish, doing string, c extr
 	bar := m.Progress(doing, "images")
 	defer bar.Close()
 	c.Progress = bar.Set
-	lesson, err := extract.Teach(ctx, spec, c)
+	taught, err := extract.Teach(ctx, spec, c)
 	if err != nil {
 		return nil, fmt.Errorf("extract the teacher's features: %w", err)
 	}
 	if !c.Trial {
-		m.features = lesson.Features
+		m.features = taught.Features
 	}
-	return new(lesson.Look), nil
+	return new(taught.Look), nil
 }

@@ -26,7 +26,7 @@ type TeachConfig struct {
 	Progress func(done, total int)
 }
 
-// Result is what a teacher makes of a job's images.
+// Result is a teacher's features of a job's images, with a summary of the head that was fitted to them.
 type Result struct {
 	wire.Look
 
