@@ -2,21 +2,19 @@ package main
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"strings"
+
+	"pupil/internal/app/heads"
 
 	"github.com/spf13/cobra"
 
 	"pupil/internal/base/plural"
 	"pupil/internal/cli/config"
 	"pupil/internal/learn/confidence"
-	"pupil/internal/task"
-	"pupil/internal/task/tasks"
 	"pupil/storage/location"
 	"pupil/worker/student"
-	"pupil/worker/student/images"
 )
 
 type calibrating struct{ use }
@@ -41,7 +39,8 @@ func calibrateCommand() *cobra.Command {
 }
 
 func (c *calibrating) run(cmd *cobra.Command, from string, args []string) error {
-	if err := c.check(); err != nil {
+	r, err := c.start(cmd)
+	if err != nil {
 		return err
 	}
 	if !isFolder(from) && !strings.HasPrefix(from, "s3://") && !strings.HasPrefix(from, "file://") {
@@ -51,67 +50,15 @@ func (c *calibrating) run(cmd *cobra.Command, from string, args []string) error 
 	if err != nil {
 		return err
 	}
-	x := &student.Calibrator{Model: m}
-	if x.Classifier, err = openClassifier(cmd, m, ""); err != nil {
-		return err
-	}
-	set, err := openFor(cmd, x.Classifier.Task(), args, &c.labels)
-	if err != nil {
-		return err
-	}
-	defer set.Close() // temporary files only
-	if err := c.feed(cmd, x, set); err != nil {
-		return err
-	}
-	r, err := x.Save(cmd.Context())
+	x, record, err := heads.Calibrate(cmd.Context(), r, m, args)
 	if err != nil {
 		return err
 	}
 	if c.json {
-		return json.NewEncoder(cmd.OutOrStdout()).Encode(newCalibrated(x, r))
+		return json.NewEncoder(r.Out).Encode(newCalibrated(x, record))
 	}
-	newCalibrated(x, r).print(cmd.OutOrStdout())
+	newCalibrated(x, record).print(r.Out)
 	return nil
-}
-
-// feed adds each image that can judge the classifier, once, and says what it leaves out.
-func (c *calibrating) feed(cmd *cobra.Command, x *student.Calibrator, set *images.Set) error {
-	training, err := x.Model.Training(cmd.Context())
-	if errors.Is(err, student.ErrNoTraining) {
-		printNotes(cmd, []string{err.Error() + "; make sure that none of them is among these"})
-	} else if err != nil {
-		return err
-	}
-	names, head := x.Classifier.Classes, x.Classifier.Head()
-	var unlabelled, learned, copies int
-	seen := map[string]bool{}
-	c.dense = x.Model.Dense()
-	_, err = c.stream(cmd, x.Model, set.As(names), func(r student.Result) error {
-		truth := task.Truth{Target: r.Target}
-		if x.Classifier.Task() == tasks.Default {
-			truth = task.Truth{Class: className(names, r.Label)}
-		}
-		switch {
-		case truth == task.Truth{}:
-			unlabelled++
-		case training != nil && training.Images.Has(r.Sum) || head != nil && head.Fitted.Has(r.Sum):
-			learned++
-		case seen[r.Sum]:
-			copies++
-		default:
-			seen[r.Sum] = true
-			return x.Add(r, truth)
-		}
-		return nil
-	})
-	var left remarks
-	left.add(unlabelled, "%s without a label that the classifier knows", plural.Count(unlabelled, "image"))
-	left.add(learned, "%s that the classifier has learned from", plural.Count(learned, "image"))
-	left.add(copies, "%s", plural.Count(copies, "duplicate"))
-	if left != nil {
-		printLine(cmd)("left out: " + strings.Join(left, "; "))
-	}
-	return err
 }
 
 // calibrated is the summary that --json prints.

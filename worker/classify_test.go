@@ -20,6 +20,11 @@ type classified struct {
 	Explanation *explained
 }
 
+type explained struct {
+	File string
+	*student.Explanation
+}
+
 // copied is a folder with the example's teacher, to write next to it.
 func copied(t testing.TB) string {
 	t.Helper()

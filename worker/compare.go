@@ -175,7 +175,7 @@ func (j *evalRequest) measureAll(cmd *cobra.Command, r report.Report, all []cont
 		}
 		r.Networks = append(r.Networks, *n)
 	}
-	r.Cached = j.cached
+	r.Cached = j.runner.Cached
 	if j.html != "" {
 		if err := disk.Write(j.html, 0o644, func(w io.Writer) error { return r.HTML(w) }); err != nil {
 			return err

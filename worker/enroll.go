@@ -1,36 +1,31 @@
 package main
 
 import (
-	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"slices"
+	"io"
 	"time"
+
+	"pupil/internal/app/enroll"
 
 	"github.com/spf13/cobra"
 
 	"pupil/internal/base/plural"
 	"pupil/internal/cli/config"
-	"pupil/storage"
 	"pupil/worker/student"
 	"pupil/worker/student/gallery"
-	"pupil/worker/student/images"
 )
 
 // enrolment is what the command was asked.
 type enrolment struct {
 	use
-	gallery, name string
-	strangers     []string
-	falseAccept   float64
-	portion       int // values that wait in memory to be written
+	options enroll.Options
 }
 
 func enrollCommand() *cobra.Command { return enrollBy(1 << 26) }
 
 func enrollBy(portion int) *cobra.Command {
-	e := enrolment{portion: portion}
+	e := enrolment{options: enroll.Options{Portion: portion, Holder: holder()}}
 	cmd := &cobra.Command{
 		Use:   "enroll STUDENT IMAGES... --gallery FILE",
 		Short: "Add known identities to a gallery for worker identify",
@@ -51,127 +46,31 @@ func enrollBy(portion int) *cobra.Command {
 	}
 	e.flags(cmd)
 	f := cmd.Flags()
-	f.StringVar(&e.gallery, "gallery", "", "file or URL of the gallery")
-	f.StringVar(&e.name, "name", "", "identity of all the images (default: the name of each image's folder)")
-	f.StringArrayVar(&e.strangers, "strangers", nil, "images for calibrating the threshold, of identities in neither the gallery nor the training data;\n"+
+	f.StringVar(&e.options.Gallery, "gallery", "", "file or URL of the gallery")
+	f.StringVar(&e.options.Name, "name", "", "identity of all the images (default: the name of each image's folder)")
+	f.StringArrayVar(&e.options.Strangers, "strangers", nil, "images for calibrating the threshold, of identities in neither the gallery nor the training data;\n"+
 		"use 100 or more, of many identities (repeatable)")
-	f.Float64Var(&e.falseAccept, "false-accept", 0.01, "fraction of unknown images that may be wrongly identified")
+	f.Float64Var(&e.options.FalseAccept, "false-accept", 0.01, "fraction of unknown images that may be wrongly identified")
 	return cmd
 }
 
-// enrolled is the summary that --json prints.
-type enrolled struct {
-	Gallery    string             `json:"gallery"`
-	Added      int                `json:"added"`
-	Present    int                `json:"present"` // images that were in it already
-	Skipped    int                `json:"skipped"` // images that cannot be decoded
-	Cached     int                `json:"cached"`  // images that came from the feature cache
-	Entries    int                `json:"entries"`
-	Identities int                `json:"identities"`
-	Threshold  *gallery.Threshold `json:"threshold"`
-	Seen       *int               `json:"seen"` // images that the student was trained on; null: not known
-
-	trained bool // the student is known to have been trained on identities of the gallery
-}
-
 func (e *enrolment) run(cmd *cobra.Command, from string, args []string) error {
-	if err := e.use.check(); err != nil {
-		return err
-	}
-	if !(e.falseAccept >= 0 && e.falseAccept < 1) {
-		return config.Usagef("--false-accept is %v; it must be at least 0 and less than 1", e.falseAccept)
-	}
-	m, b, key, err := openWithGallery(cmd, from, e.gallery)
+	r, err := e.start(cmd)
 	if err != nil {
 		return err
 	}
-	if _, err := loadGallery(cmd, b, key, m); err != nil && !errors.Is(err, storage.ErrNotFound) {
-		return err // before the images are computed
+	if o := e.options; !(o.FalseAccept >= 0 && o.FalseAccept < 1) {
+		return config.Usagef("--false-accept is %v; it must be at least 0 and less than 1", o.FalseAccept)
 	}
-	if err := followHead(cmd, m); err != nil {
-		return err
-	}
-	set, err := e.identities(cmd, args)
+	m, err := openForGallery(cmd, from, e.options.Gallery)
 	if err != nil {
 		return err
 	}
-	defer set.Close() // temporary files only
-	past, err := m.Exposure(cmd.Context(), published(m))
+	s, err := enroll.Run(cmd.Context(), r, m, args, e.options)
 	if err != nil {
 		return err
 	}
-	others, err := e.others(cmd, m, past)
-	if err != nil {
-		return err
-	}
-	s := enrolled{Gallery: e.gallery}
-	features := student.Features{Width: m.Network.Features()}
-	room := e.portion + features.Width
-	if set.Count >= 0 {
-		room = min(room, set.Count*features.Width)
-	}
-	features.Values = make([]float32, 0, room)
-	write := func() error {
-		s.count(past.Training, features.Sums)
-		err := patiently(cmd, func() error {
-			return gallery.Update(cmd.Context(), b, key, m.Digest, features.Width, holder(), func(g *gallery.Gallery) error {
-				s.review(g, past, features.Sums)
-				if err := s.add(g, features, set.Classes, e); err != nil {
-					return err
-				}
-				return s.calibrate(g, past, others, e.falseAccept)
-			})
-		})
-		features = student.Features{Width: features.Width, Values: features.Values[:0]}
-		return err
-	}
-	if s.Skipped, err = e.stream(cmd, m, set, func(r student.Result) error {
-		r.Logits = nil
-		features.Add(r)
-		if len(features.Values) < e.portion {
-			return nil
-		}
-		return write()
-	}); err != nil {
-		if s.Added > 0 {
-			return fmt.Errorf("%w; the %s before it %s in the gallery", err, plural.Count(s.Added, "image"), plural.Word(s.Added, "is", "are"))
-		}
-		return err
-	}
-	if len(features.Labels) > 0 || s.Added+s.Present == 0 {
-		if err := write(); err != nil {
-			return err
-		}
-	}
-	s.Cached = e.cached
-	return s.print(cmd, e.json)
-}
-
-// identities finds the images, whose classes are their identities unless --name gives one.
-func (e *enrolment) identities(cmd *cobra.Command, args []string) (*images.Set, error) {
-	if e.name != "" {
-		return openImages(cmd, args, &e.labels, everyImage(false))
-	}
-	found, printed, err := openLabelled(cmd, args, &e.labels, images.Options{}) // anna/ may have beach_1.jpg and party_1.jpg
-	if err != nil {
-		return nil, err
-	}
-	set, err := found.ByFolder()
-	if err != nil {
-		err = config.Usagef("the images have no identities: %w. Put each identity in its own folder, or use --name or --labels", err)
-	} else if names := found.Portraits(cmd.Context()); names != nil && e.labels.From == "" {
-		err = config.Usagef("all images would be one identity, %q, but they have %d different names, such as %q and %q; "+
-			"use --labels names to make each name an identity, or --name if they really are one", set.Classes[0], len(names), names[0], names[1])
-	} else if !printed {
-		err = printClasses(cmd, set)
-	}
-	if err == nil && set.Count >= 0 {
-		set, err = onlyLabelled(cmd, set)
-	}
-	if err != nil {
-		return nil, errors.Join(err, found.Close())
-	}
-	return set, nil
+	return (*enrolled)(s).print(cmd, e.json)
 }
 
 // holder names this process as the holder of a lock.
@@ -179,77 +78,7 @@ func holder() string {
 	return fmt.Sprintf("%s at %s", defaultID(), time.Now().Format(time.RFC3339Nano))
 }
 
-// patiently does again what somebody else's lock forbids, for longer than a million entries take to be written, and says what it waits for.
-func patiently(cmd *cobra.Command, do func() error) error {
-	const attempts, printed, pause = 1200, 40, 250 * time.Millisecond
-	again := time.NewTicker(pause)
-	defer again.Stop()
-	for n := 1; ; n++ {
-		err := do()
-		if n == attempts || !errors.Is(err, gallery.ErrLocked) {
-			return err
-		}
-		if n == printed {
-			fmt.Fprintf(cmd.ErrOrStderr(), "waiting: %v\n", err)
-		}
-		select {
-		case <-again.C:
-		case <-cmd.Context().Done():
-			return context.Cause(cmd.Context())
-		}
-	}
-}
-
-// add puts features into the gallery, and calibrates it.
-func (s *enrolled) add(g *gallery.Gallery, features student.Features, classes []string, e *enrolment) error {
-	for i, image := range features.Names {
-		identity := e.name
-		if identity == "" {
-			identity = className(classes, features.Labels[i])
-		}
-		if identity == "" {
-			return config.Usagef("%s has no identity; put each identity in its own folder, or use --name", image)
-		}
-		added, err := g.Add(identity, image, features.Row(i))
-		if err != nil {
-			return err
-		}
-		if added {
-			s.Added++
-		} else {
-			s.Present++
-		}
-	}
-	return nil
-}
-
-// review notes in a gallery whether the student saw any of its images, before those with some sums are added.
-func (s *enrolled) review(g *gallery.Gallery, past *student.Exposure, sums []string) {
-	s.trained = s.trained || slices.ContainsFunc(sums, func(sum string) bool { return past.Saw("", sum) })
-	g.Unseen = past.Known() && !s.trained && (g.Unseen || g.Len() == 0 || past.Outside)
-}
-
-// calibrate chooses the threshold.
-func (s *enrolled) calibrate(g *gallery.Gallery, past *student.Exposure, others gallery.Others, falseAccept float64) error {
-	people := g.People()
-	if slices.ContainsFunc(people, func(name string) bool { return past.Saw(name, "") }) {
-		s.trained, g.Unseen = true, false
-	}
-	err := g.Choose(falseAccept, others)
-	s.Entries, s.Identities, s.Threshold = g.Len(), len(people), g.Threshold
-	return err
-}
-
-// count adds those of the given images that the student was trained on, if that is known.
-func (s *enrolled) count(learned *student.Training, sums []string) {
-	if learned != nil {
-		seen := learned.Images.Count(sums)
-		if s.Seen != nil {
-			seen += *s.Seen
-		}
-		s.Seen = &seen
-	}
-}
+type enrolled enroll.Summary
 
 func (s *enrolled) print(cmd *cobra.Command, asJSON bool) error {
 	out := cmd.OutOrStdout()
@@ -279,15 +108,37 @@ func (s *enrolled) print(cmd *cobra.Command, asJSON bool) error {
 	return nil
 }
 
-// openWithGallery opens a student, and the place of a gallery.
-func openWithGallery(cmd *cobra.Command, from, place string) (*student.Model, storage.Bucket, string, error) {
-	if place == "" {
-		return nil, nil, "", config.Usagef("--gallery is required; give the gallery's file")
+// openForGallery is openExtractor for a command that requires --gallery.
+func openForGallery(cmd *cobra.Command, from, gallery string) (*student.Model, error) {
+	if gallery == "" {
+		return nil, config.Usagef("--gallery is required; give the gallery's file")
 	}
-	m, err := openExtractor(cmd, from)
-	if err != nil {
-		return nil, nil, "", err
+	return openExtractor(cmd, from)
+}
+
+// warn says why a threshold is cautious, and what to do.
+func (s *enrolled) warn(w io.Writer) {
+	t := s.Threshold
+	if t == nil || !t.Cautious {
+		return
 	}
-	b, key, err := openObject(cmd, place)
-	return m, b, key, err
+	why := "the student may have been trained on the gallery's identities"
+	if s.Trained {
+		why = "the student was trained on identities in this gallery, and distinguishes them better than it does strangers"
+	}
+	fmt.Fprintf(w, "warning: the false accept rate is unknown: %s.\n", why)
+	fmt.Fprintf(w, "The threshold is conservative, so more images of known identities will be reported as unknown. To calibrate it, enroll again with\n"+
+		"--strangers FOLDER: %d images or more, of identities that the student never saw.\n", gallery.Needed(t.FalseAccept))
+}
+
+// measurement says what is known of the strangers that pass a threshold.
+func measurement(t *gallery.Threshold) string {
+	if t.Measured == 0 {
+		return "conservative, not calibrated on strangers"
+	}
+	text := fmt.Sprintf("reached by %d of %s of identities that the student never saw", t.Passed, plural.Count(t.Measured, "image"))
+	if needed := gallery.Needed(t.FalseAccept); t.Measured < needed {
+		return fmt.Sprintf("%s; measuring the rate requires %d, which you can add with --strangers", text, needed)
+	}
+	return fmt.Sprintf("%s (%.2g%%)", text, 100*float64(t.Passed)/float64(t.Measured))
 }

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 
+	"pupil/internal/app/inference"
+
 	"github.com/spf13/cobra"
 
 	"pupil/internal/app/extract"
@@ -69,7 +71,11 @@ type extracted struct {
 }
 
 func (e *extraction) run(cmd *cobra.Command, from string, args []string) error {
-	format, err := e.check()
+	runner, err := e.start(cmd)
+	if err != nil {
+		return err
+	}
+	format, err := e.checkOutput()
 	if err != nil {
 		return err
 	}
@@ -77,8 +83,8 @@ func (e *extraction) run(cmd *cobra.Command, from string, args []string) error {
 	if err != nil {
 		return err
 	}
-	e.maps = e.output == "map"
-	x, err := extract.New(cmd.Context(), m, feature.Spec{Int8: e.int8, Whole: e.whole, Projected: e.output == "projection", Logits: e.output == "logits", Map: e.maps})
+	maps := e.output == "map"
+	x, err := extract.New(cmd.Context(), m, feature.Spec{Int8: e.int8, Whole: e.whole, Projected: e.output == "projection", Logits: e.output == "logits", Map: maps})
 	if err != nil {
 		return err
 	}
@@ -86,12 +92,12 @@ func (e *extraction) run(cmd *cobra.Command, from string, args []string) error {
 	if width == 0 {
 		return config.Usagef("--output is %s, but this model has none; use pooled", e.output)
 	}
-	if e.maps {
+	if maps {
 		var rows, columns int
 		rows, columns, vector = m.Network.FeatureMap()
 		printNotes(cmd, []string{fmt.Sprintf("each row is a map of %d x %d x %d values, channels last", rows, columns, vector)})
 	}
-	set, err := openImages(cmd, args, &e.labels, everyImage(true))
+	set, err := runner.OpenImages(cmd.Context(), args, runner.Labels, inference.EveryImage(true))
 	if err != nil {
 		return err
 	}
@@ -105,14 +111,14 @@ func (e *extraction) run(cmd *cobra.Command, from string, args []string) error {
 		if names != nil {
 			t.Names(names)
 		}
-		summary.Skipped, err = e.stream(cmd, m, set, func(r student.Result) error {
+		summary.Skipped, err = runner.Stream(cmd.Context(), m, set, student.StreamConfig{Maps: maps}, func(r student.Result) error {
 			values := x.Of(r)
 			if e.normalize {
 				values = student.Unit(values, vector)
 			}
-			return t.Row(table.Row{Name: r.Name, Class: className(set.Classes, r.Label), Values: values})
+			return t.Row(table.Row{Name: r.Name, Class: inference.ClassName(set.Classes, r.Label), Values: values})
 		})
-		summary.Images, summary.Cached = t.Rows(), e.cached
+		summary.Images, summary.Cached = t.Rows(), runner.Cached
 		return errors.Join(err, t.Close())
 	}
 	switch {
@@ -147,11 +153,8 @@ func skippedText(n int) string {
 	return fmt.Sprintf("; %s left out: decoding failed", plural.Count(n, "image"))
 }
 
-// check validates the flags, and fills in what follows from others.
-func (e *extraction) check() (table.Format, error) {
-	if err := e.use.check(); err != nil {
-		return "", err
-	}
+// checkOutput validates the flags, and fills in what follows from others.
+func (e *extraction) checkOutput() (table.Format, error) {
 	format := table.Format(e.format)
 	switch {
 	case e.format == "" && e.out == "-":

@@ -3,7 +3,8 @@ package main
 import (
 	"os"
 
-	"pupil/internal/base/plural"
+	"pupil/internal/app/inference"
+
 	"pupil/internal/cli/config"
 	"pupil/internal/featurecache"
 )
@@ -15,23 +16,13 @@ const cacheHelp = "\n\n" + "The features of large networks are cached, so each i
 // caching is a command's use of the feature cache.
 type caching struct {
 	cache  *featurecache.Cache // nil: it is off
-	cached int                 // cache hits so far
-	warned bool
+	runner inference.Runner    // counts the hits
 }
 
 func (c *caching) openCache() (err error) {
 	c.cache, err = featurecache.FromEnvironment(os.Getenv)
+	c.runner.Cache = c.cache
 	return config.Usage(err)
 }
 
-// count adds cache hits and tells the user of them, and once of a cache that cannot be written.
-func (c *caching) count(hits int, report func(string)) {
-	c.cached += hits
-	if hits > 0 {
-		report(plural.Count(hits, "image") + " from the feature cache")
-	}
-	if warning := c.cache.Warning(); warning != "" && !c.warned {
-		c.warned = true
-		report("note: " + warning)
-	}
-}
+func (c *caching) count(hits int, report func(string)) { c.runner.CountCached(hits, report) }

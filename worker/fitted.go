@@ -6,6 +6,10 @@ import (
 	"strings"
 	"text/tabwriter"
 
+	"pupil/internal/app/heads"
+	"pupil/internal/base/plain"
+	"pupil/internal/task"
+
 	"pupil/internal/base/plural"
 	"pupil/internal/novelty"
 	"pupil/worker/student"
@@ -36,8 +40,6 @@ type fitted struct {
 	Lost []string `json:"lost,omitempty"` // classes that only the previous classifier has
 
 	Novelty bool `json:"novelty"` // the head marks images of something else
-
-	published bool // no run has trained the model, so the user's images are new to it
 }
 
 // fittedClass is a class of the head.
@@ -48,8 +50,21 @@ type fittedClass struct {
 	Right   int    `json:"right"` // of those held out
 }
 
-func summarise(f *student.Fit, features student.Features, classes []string) *fitted {
+// headSummary is what fit-head reports. published says that no run has trained the model, so that the user's images are new to it.
+type headSummary interface {
+	print(w io.Writer, published bool) error
+}
+
+func summarise(f *heads.Fitted) headSummary {
+	features, classes := f.Features, f.Names
+	if !f.Task.Traits().ByClass {
+		return &fittedTargets{
+			File: f.File, Student: f.Head.Student, Task: f.Task.Name(), Images: len(features.Labels), Skipped: f.Skipped, Cached: features.Cached,
+			Score: f.Score, Seen: f.Seen, Present: f.Present, New: f.New, Kept: f.Kept, Lost: f.Lost,
+		}
+	}
 	s := &fitted{
+		File: f.File, Student: f.Head.Student, Skipped: f.Skipped, Kept: f.Kept, Lost: f.Lost,
 		Images: len(features.Labels), Cached: features.Cached, Loss: f.Loss, Converged: f.Converged, C: f.C, From: f.From, Seen: f.Seen,
 		HeldOut: len(f.Held.Labels), Classes: make([]fittedClass, len(classes)), Novelty: f.Head.Detector != nil,
 	}
@@ -81,7 +96,7 @@ func summarise(f *student.Fit, features student.Features, classes []string) *fit
 	return s
 }
 
-func (s *fitted) print(w io.Writer) error {
+func (s *fitted) print(w io.Writer, published bool) error {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	fmt.Fprint(t, "class\timages\theld out\tright\n")
 	for _, c := range s.Classes {
@@ -94,12 +109,12 @@ func (s *fitted) print(w io.Writer) error {
 	if err := t.Flush(); err != nil {
 		return err
 	}
-	_, err := io.WriteString(w, strings.Join(s.sentences(), "\n")+"\n")
+	_, err := io.WriteString(w, strings.Join(s.sentences(published), "\n")+"\n")
 	return err
 }
 
 // sentences say how good the classifier is, how far that can be trusted, and what was saved.
-func (s *fitted) sentences() (out []string) {
+func (s *fitted) sentences(published bool) (out []string) {
 	add := func(format string, args ...any) { out = append(out, fmt.Sprintf(format, args...)) }
 	if s.Accuracy != nil {
 		from, then := " held out", "then fitted"
@@ -119,7 +134,7 @@ func (s *fitted) sentences() (out []string) {
 		}
 	}
 	switch {
-	case s.Seen == nil && s.Accuracy != nil && !s.published:
+	case s.Seen == nil && s.Accuracy != nil && !published:
 		add("%s. If it was trained on these, expect lower accuracy on new images.", s.Why)
 	case s.Seen != nil && *s.Seen > 0:
 		add("the student was trained on %d of the images, so those cannot measure its accuracy on new ones", *s.Seen)
@@ -145,4 +160,46 @@ func (s *fitted) sentences() (out []string) {
 	}
 	add("%s: %s%s", s.File, plural.Count(len(s.Classes), "class"), skippedText(s.Skipped))
 	return out
+}
+
+// fittedTargets is the summary that --json prints for tags or a number.
+type fittedTargets struct {
+	File    string      `json:"file"`
+	Student string      `json:"student"` // digest
+	Task    string      `json:"task"`
+	Images  int         `json:"images"`
+	Skipped int         `json:"skipped"`
+	Cached  int         `json:"cached"`
+	Score   task.Score  `json:"score"`   // by cross-validation
+	Seen    *int        `json:"seen"`    // images that the student was trained on; null: not known
+	Present *task.Score `json:"present"` // of the classifier that was there; null: it cannot be compared, or there was none
+	New     *task.Score `json:"new"`     // of the new one, on the same images
+	Kept    bool        `json:"kept"`    // the classifier that was there is better, and stays
+
+	Lost []string `json:"lost,omitempty"` // tags that only the previous classifier has
+}
+
+func (s *fittedTargets) print(w io.Writer, published bool) error {
+	var lines []string
+	add := func(format string, args ...any) { lines = append(lines, plain.Text(fmt.Sprintf(format, args...))) }
+	add("cross-validated %s", s.Score.Text)
+	for _, note := range s.Score.Notes {
+		add("%s", note)
+	}
+	switch {
+	case s.Seen == nil && !published:
+		add("if the student was trained on these images, expect worse results on new ones")
+	case s.Seen != nil && *s.Seen > 0:
+		add("the student was trained on %d of the images, so expect worse results on new ones", *s.Seen)
+	}
+	if s.Present != nil {
+		add("on %s new to both, the existing classifier reaches %s and this one %s", plural.Count(s.New.Images, "image"), s.Present.Figure, s.New.Figure)
+	}
+	if s.Kept {
+		add("kept the existing classifier, which is better; use --replace to overwrite it")
+	} else {
+		add("%s: task %s, fitted to %s%s", s.File, s.Task, plural.Count(s.Images, "image"), skippedText(s.Skipped))
+	}
+	_, err := io.WriteString(w, strings.Join(lines, "\n")+"\n")
+	return err
 }

@@ -6,6 +6,9 @@ import (
 	"strings"
 	"text/tabwriter"
 
+	"pupil/internal/app/enroll"
+	"pupil/internal/app/inference"
+
 	"github.com/spf13/cobra"
 
 	"pupil/internal/base/plain"
@@ -55,7 +58,7 @@ func (u *upkeep) run(cmd *cobra.Command, place string) error {
 	}
 	var g *gallery.Gallery
 	if len(u.rename)+len(u.remove) > 0 {
-		err = patiently(cmd, func() error {
+		err = enroll.Patiently(cmd.Context(), printLine(cmd), func() error {
 			return gallery.Edit(cmd.Context(), b, key, holder(), func(edited *gallery.Gallery) error {
 				g = edited
 				before := g.Threshold
@@ -73,7 +76,7 @@ func (u *upkeep) run(cmd *cobra.Command, place string) error {
 		g, err = gallery.Read(cmd.Context(), b, key)
 	}
 	if err != nil {
-		return unusable(err)
+		return inference.GalleryError(err)
 	}
 	var members []member
 	places := map[string]int{}

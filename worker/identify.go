@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strings"
 
+	"pupil/internal/app/inference"
+
 	"github.com/spf13/cobra"
 
 	"pupil/internal/base/plain"
@@ -54,7 +56,8 @@ type identified struct {
 }
 
 func (i *identification) run(cmd *cobra.Command, from string, args []string) error {
-	if err := i.use.check(); err != nil {
+	runner, err := i.start(cmd)
+	if err != nil {
 		return err
 	}
 	if i.top < 1 {
@@ -64,19 +67,19 @@ func (i *identification) run(cmd *cobra.Command, from string, args []string) err
 	if err != nil {
 		return err
 	}
-	set, err := openImages(cmd, args, &i.labels, everyImage(false))
+	set, err := runner.OpenImages(cmd.Context(), args, runner.Labels, inference.EveryImage(false))
 	if err != nil {
 		return err
 	}
 	defer set.Close() // temporary files only
 	lines := json.NewEncoder(cmd.OutOrStdout())
-	labelled, right, unknown, left := 0, 0, 0, unmeasured{}
-	skipped, err := i.stream(cmd, m, set, func(r student.Result) error {
+	labelled, right, unknown, left := 0, 0, 0, inference.Unmeasured{}
+	skipped, err := runner.Stream(cmd.Context(), m, set, student.StreamConfig{}, func(r student.Result) error {
 		answer, err := g.Identify(r.Pooled, i.top)
 		if err != nil {
 			return err
 		}
-		label := className(set.Classes, r.Label)
+		label := inference.ClassName(set.Classes, r.Label)
 		if label == "" {
 			left[label]++
 		} else {
@@ -101,7 +104,7 @@ func (i *identification) run(cmd *cobra.Command, from string, args []string) err
 		fmt.Fprintf(cmd.ErrOrStderr(), "right: %d of %s whose identity is known, %d taken for unknown\n",
 			right, plural.Count(labelled, "image"), unknown)
 	}
-	left.print(printLine(cmd), labelled, "")
+	left.Print(runner.Say, labelled, "")
 	if g.Threshold.Cautious && unknown > 0 {
 		fmt.Fprintln(cmd.ErrOrStderr(), "note: the gallery's threshold is a conservative default; calibrate it with worker enroll --strangers")
 	}
@@ -127,11 +130,15 @@ func inWords(a gallery.Answer) string {
 }
 
 func (i *identification) open(cmd *cobra.Command, from string) (*student.Model, *gallery.Gallery, error) {
-	m, b, key, err := openWithGallery(cmd, from, i.gallery)
+	m, err := openForGallery(cmd, from, i.gallery)
 	if err != nil {
 		return nil, nil, err
 	}
-	g, err := loadGallery(cmd, b, key, m)
+	b, key, err := inference.OpenObject(cmd.Context(), i.gallery)
+	if err != nil {
+		return nil, nil, err
+	}
+	g, err := console(cmd).LoadGallery(cmd.Context(), b, key, m)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -1,35 +1,34 @@
 package main
 
 import (
-	"cmp"
-	"errors"
-	"fmt"
+	"github.com/spf13/pflag"
+
+	"pupil/internal/app/predict"
+	"pupil/internal/data/classname"
+	"pupil/internal/data/video"
 
 	"github.com/spf13/cobra"
 
-	"pupil/internal/base/plain"
-	"pupil/internal/base/plural"
 	"pupil/internal/cli/config"
-	"pupil/internal/task"
-	"pupil/internal/task/tasks"
-	"pupil/storage"
 	"pupil/worker/student"
-	"pupil/worker/student/images"
 )
 
 // prediction holds the flags of predict and classify.
 type prediction struct {
 	use
 	words   wording
-	head    string
-	options task.Options
-
-	explain, draw, csv string
-	saved              labelFlags
-	sorting            sortFlags
-	videos             videos
-	onlyClasses        bool
+	options predict.Options
 }
+
+const sortHelp = "--sort puts each image into a folder for its class, its tags, its kinds of object or its range of numbers, with its\n" +
+	"raw file and sidecars. Others go to " + classname.Unsure + ", " + classname.None + " or " + classname.Nothing + ". It makes hard links where it can, and\n" +
+	"else copies. It replaces nothing, and a second run keeps your corrections. --xmp writes the same names as keywords.\n" +
+	"darktable reads them, digiKam if \"Read from sidecar files\" is on, and Lightroom only for raw files.\n\n"
+
+const videoHelp = "With ffmpeg installed, IMAGES can also be video clips, folders with clips, or one stream: a URL, or - for standard\n" +
+	"input. A clip's summary looks like the answer for an image, and adds what was seen when; --sort and --xmp go by it.\n" +
+	"Whatever appears in any frame counts, and a class such as \"empty\" wins only if nothing else does. Ctrl-C ends a\n" +
+	"stream with its summary.\n\n"
 
 func predictCommand() *cobra.Command {
 	var p prediction
@@ -40,7 +39,7 @@ func predictCommand() *cobra.Command {
 			"The answer is the most likely classes, the tags that reach their thresholds, or a number with a range that holds\n" +
 			"for 90% of new images. It comes from the head that worker fit-head saved in the student's folder, or else from its\n" +
 			"own classifier. If the images are labelled, it also prints the accuracy, the mAP or the mean error. For a number,\n" +
-			"--draw then adds " + plotFile + ", a plot of predicted against true values.\n\n" +
+			"--draw then adds " + predict.PlotFile + ", a plot of predicted against true values.\n\n" +
 			"A student for masks gives each class's share of the image, and one for boxes the count of each class; --json adds\n" +
 			"the boxes, in pixels of the upright image. With labels, the score is the mIoU or the AP50. These students see the\n" +
 			"whole image with its shorter side as in training; use --size if objects look larger or smaller than they did\n" +
@@ -67,16 +66,16 @@ func predictCommand() *cobra.Command {
 			"  worker predict hf://google/siglip-base-patch16-224 photos/ --classes 'cat,dog,red fox'\n" +
 			"  cat cat.jpg | worker predict runs/one/student -",
 	}
-	cmd.Flags().StringVar(&p.csv, "csv", "", "file to save the predictions to, one row per image; - prints the table instead of the lines")
-	cmd.Flags().StringVar(&p.draw, "draw", "", "folder or URL to save each image with its prediction to, as NAME.predicted.jpg")
-	p.saved.flags(cmd)
-	p.sorting.flags(cmd)
-	p.videos.flags(cmd)
+	cmd.Flags().StringVar(&p.options.CSV, "csv", "", "file to save the predictions to, one row per image; - prints the table instead of the lines")
+	cmd.Flags().StringVar(&p.options.Draw, "draw", "", "folder or URL to save each image with its prediction to, as NAME.predicted.jpg")
+	labelFlags(cmd.Flags(), &p.options.Saving)
+	sortFlags(cmd.Flags(), &p.options.Sorting)
+	videoFlags(cmd.Flags(), &p.options.Video)
 	return p.command(cmd)
 }
 
 func classifyCommand() *cobra.Command {
-	p := prediction{onlyClasses: true}
+	p := prediction{options: predict.Options{OnlyClasses: true}}
 	return p.command(&cobra.Command{
 		Use:     "classify STUDENT IMAGES...",
 		Short:   "Classify images and print the probabilities",
@@ -91,246 +90,68 @@ func (p *prediction) command(cmd *cobra.Command) *cobra.Command {
 	cmd.RunE = func(cmd *cobra.Command, args []string) error { return p.run(cmd, args[0], args[1:]) }
 	p.flags(cmd)
 	p.words.flags(cmd)
-	cmd.Flags().StringVar(&p.head, "head", "",
+	cmd.Flags().StringVar(&p.options.Head, "head", "",
 		"file or URL of a head, or own for the student's own classifier (default: "+student.HeadFile+" in the student's folder)")
-	cmd.Flags().IntVar(&p.options.Top, "top", 5, "number of classes to print per image")
-	cmd.Flags().Float64Var(&p.options.Threshold, "threshold", 0, "mark an image as none of the classes if its top probability is below this; 0: never.\n"+
+	cmd.Flags().Int("top", predict.DefaultTop, "number of classes to print per image")
+	cmd.Flags().Float64("threshold", 0, "mark an image as none of the classes if its top probability is below this; 0: never.\n"+
 		"It replaces the novelty score, unless --max-novelty is given too\n"+
 		"(default: use the novelty score, or else the classifier's threshold).\n"+
 		"For tags: the score at which a tag applies, instead of each tag's own threshold.\n"+
 		"For boxes: the score from which a box counts, instead of the student's own")
-	cmd.Flags().Float64Var(&p.options.MaxNovelty, "max-novelty", 1, "mark an image as none of the classes if its novelty is above this; higher values accept more images")
-	cmd.Flags().StringVar(&p.explain, "explain", "", "folder or URL to save a heat map of each image to, as NAME.heat.jpg")
+	cmd.Flags().Float64("max-novelty", 1, "mark an image as none of the classes if its novelty is above this; higher values accept more images")
+	cmd.Flags().StringVar(&p.options.Explain, "explain", "", "folder or URL to save a heat map of each image to, as NAME.heat.jpg")
 	cmd.Flags().Lookup("json").Usage = "print JSON, one object per line"
 	return cmd
 }
 
-func (p *prediction) checkFlags(cmd *cobra.Command) error {
-	if err := p.use.check(); err != nil {
-		return err
-	}
-	if p.options.Top < 1 {
-		return config.Usagef("--top is %d; it must be at least 1", p.options.Top)
-	}
-	if !(p.options.Threshold >= 0 && p.options.Threshold <= 1) {
-		return config.Usagef("--threshold is %v; it must be 0 to 1", p.options.Threshold)
-	}
-	if !(p.options.MaxNovelty > 0) {
-		return config.Usagef("--max-novelty is %v; it must be above 0", p.options.MaxNovelty)
-	}
-	if err := p.checkTable(); err != nil {
-		return err
-	}
-	return p.words.check(cmd, p.head)
+func labelFlags(f *pflag.FlagSet, l *predict.Saving) {
+	f.StringVar(&l.Masks, "masks", "", "folder or URL to save each image's mask to, as NAME.png with a class's index as each pixel, and "+predict.ClassesFile)
+	f.StringVar(&l.YOLO, "yolo", "", "folder or URL to save each image's boxes to in YOLO's format, as NAME.txt, and "+predict.ClassesFile)
+	f.StringVar(&l.COCO, "coco", "", "file to save all boxes or masks to in COCO's format")
+}
+
+func sortFlags(f *pflag.FlagSet, s *predict.Sorting) {
+	f.StringVar(&s.Folder, "sort", "", "folder to sort the images into, with a subfolder for each answer")
+	f.BoolVar(&s.Copy, "copy", false, "with --sort, always copy; editing a hard link in place also changes the original")
+	f.BoolVar(&s.Move, "move", false, "with --sort, remove the originals at the end, after comparing them with their copies")
+	f.BoolVar(&s.Resort, "resort", false, "with --sort, move sorted images whose answer has changed, except those that you have moved")
+	f.BoolVar(&s.XMP, "xmp", false, "add the answers as keywords to XMP sidecars, next to the images or, with --sort, to the sorted ones")
+	f.Float64("min-precision", 0, "mark answers as unsure so that this share of the rest is right, e.g. 0.98, judging by the held-out images")
+	f.Float64("min-confidence", 0, "mark answers as unsure below this probability, box score or share of a mask\n"+
+		"(default with --sort or --xmp: 0.8 for calibrated classes and tags, 0 for masks and boxes, else 0.5)")
+}
+
+func videoFlags(f *pflag.FlagSet, v *predict.Video) {
+	f.StringVar(&v.Mode, "video", "", "what to report of a video: frames (and the summary), summary, or skip\n"+
+		"(default: frames, but summary for the clips in a folder)")
+	f.Float64Var(&v.Rate, "fps", video.Rate, "frames to take from each second of video")
+	f.StringSliceVar(&v.Background, "background", nil, "classes that mean an empty scene in a video (default: names such as empty, blank or no_animal)")
+	f.StringVar(&v.Authority, "stream-ca", "", "PEM certificate to trust for a stream over TLS: the camera's own, or its CA's (default: the system's CAs)")
+	f.BoolVar(&v.Verify, "stream-verify", true, "verify the certificate of a stream over TLS")
 }
 
 func (p *prediction) run(cmd *cobra.Command, from string, args []string) error {
-	if err := p.checkFlags(cmd); err != nil {
+	r, err := p.start(cmd)
+	if err != nil {
+		return err
+	}
+	f, o := cmd.Flags(), p.options
+	if f.Changed("sort") && o.Sorting.Folder == "" {
+		return config.Usagef(`--sort is ""; give a local folder, such as sorted/`)
+	}
+	if err := p.words.check(cmd, o.Head); err != nil {
+		return err
+	}
+	o.Name, o.Words, o.JSON = from, p.words.Words, p.json
+	o.Top, o.Threshold, o.MaxNovelty = given(cmd, "top", f.GetInt), given(cmd, "threshold", f.GetFloat64), given(cmd, "max-novelty", f.GetFloat64)
+	o.Sorting.MinPrecision, o.Sorting.MinConfidence = given(cmd, "min-precision", f.GetFloat64), given(cmd, "min-confidence", f.GetFloat64)
+	_, o.Terminal = config.Terminal(r.Out)
+	if err := o.Validate(args, r.Labels.From); err != nil {
 		return err
 	}
 	m, err := openStudent(cmd, from)
 	if err != nil {
 		return err
 	}
-	p.dense = m.Dense()
-	if err := onlyForFeatures(cmd, m, "head", "classes", "max-novelty"); err != nil {
-		return err
-	}
-	classifier, err := p.classifier(cmd, m)
-	if err != nil {
-		return err
-	}
-	if p.onlyClasses && classifier.Task() != tasks.Default {
-		return config.Usagef("the task of %s is %s, not classes; use worker predict", from, classifier.Task().Name())
-	}
-	if err := p.checkTask(cmd, classifier.Task()); err != nil {
-		return err
-	}
-	if err := p.saved.check(classifier.Task(), args); err != nil {
-		return err
-	}
-	if err := p.chooseLimits(cmd, m, classifier); err != nil {
-		return err
-	}
-	return p.answer(cmd, m, classifier, args)
-}
-
-// answer opens the images and all outputs, and predicts.
-func (p *prediction) answer(cmd *cobra.Command, m *student.Model, classifier *student.Classifier, args []string) (err error) {
-	sorter, err := p.sorting.newSorter(cmd, classifier, args)
-	if err != nil {
-		return err
-	}
-	if sorter != nil && isCard(args) {
-		p.labels.From = cmp.Or(p.labels.From, "none")
-	}
-	set, err := p.openInputs(cmd, classifier, args)
-	if err != nil {
-		return err
-	}
-	defer set.Close() // temporary files only
-	out, err := p.openOutput(cmd, m, classifier, args)
-	if err != nil {
-		return err
-	}
-	out.labels.plan(cmd.Context(), set)
-	if out.sorter = sorter; sorter != nil {
-		if set, err = sorter.open(cmd, set, &p.videos, args); err != nil {
-			return err
-		}
-		defer func() { err = sorter.finish(cmd, err) }()
-	}
-	defer func() { err = cmp.Or(err, p.videos.stalled) }()
-	predict := func() error { return p.predict(cmd, m, classifier, set, out) }
-	if inner := predict; p.saved.coco != "" {
-		predict = func() error { return out.withCOCO(p.saved.coco, classifier.Classes, inner) }
-	}
-	if p.csv == "" {
-		return predict()
-	}
-	return out.withTable(p.csv, classifier.Task().Columns(classifier.Classes, p.options), predict)
-}
-
-// predict writes the prediction for each image, the score of the labelled ones, and then the predictions for videos.
-func (p *prediction) predict(cmd *cobra.Command, m *student.Model, classifier *student.Classifier, set *images.Set, out *predictionOutput) error {
-	scorer, left, places := classifier.Task().NewScorer(), unmeasured{}, images.Match(set.Classes, classifier.Classes)
-	var sums []string // of the scored images
-	skipped, err := p.stream(cmd, m, set, func(r student.Result) error {
-		record := task.Record{Name: r.Name, Label: className(set.Classes, r.Label), Prediction: p.predictOne(classifier, r)}
-		if err := out.write(cmd.Context(), record, r); err != nil {
-			return err
-		}
-		if classifier.Task() != tasks.Default {
-			if r.Target != "" {
-				sums = append(sums, r.Sum)
-			}
-			return scorer.Add(record.Prediction, task.Truth{Target: r.Target})
-		}
-		if record.Label == "" || places[r.Label] < 0 {
-			left[record.Label]++
-			return nil
-		}
-		sums = append(sums, r.Sum)
-		return scorer.Add(record.Prediction, task.Truth{Class: classifier.Classes[places[r.Label]]})
-	})
-	if err != nil {
-		return err
-	}
-	if err := printScore(cmd, m, scorer.Score(), sums); err != nil {
-		return err
-	}
-	if classifier.Task() != tasks.Default {
-		qualifyScore(cmd, classifier.Head(), scorer.Score(), sums)
-	}
-	if err := out.plot(cmd, scorer); err != nil {
-		return err
-	}
-	left.print(printLine(cmd), len(sums), unknownClass)
-	if skipped > 0 {
-		fmt.Fprintf(cmd.ErrOrStderr(), "%s left out: decoding failed\n", plural.Count(skipped, "image"))
-	}
-	return p.predictClips(cmd, classifier, out)
-}
-
-func (p *prediction) predictOne(classifier *student.Classifier, r student.Result) task.Prediction {
-	if p.dense {
-		return classifier.PredictMap(r.Dense, p.options)
-	}
-	return classifier.Predict(r.Pooled, r.Logits, p.options)
-}
-
-// printScore prints the score of the images with these checksums, and how many of them the student was trained on.
-func printScore(cmd *cobra.Command, m *student.Model, score task.Score, sums []string) error {
-	if score.Images == 0 {
-		return nil
-	}
-	for _, line := range append([]string{score.Text}, score.Notes...) {
-		fmt.Fprintln(cmd.ErrOrStderr(), plain.Text(line))
-	}
-	t, err := m.Training(cmd.Context())
-	if errors.Is(err, student.ErrNoTraining) {
-		return nil
-	}
-	if err == nil && t.Images.Count(sums) > 0 {
-		fmt.Fprintf(cmd.ErrOrStderr(), "the student was trained on %d of them, so expect lower accuracy on new images\n", t.Images.Count(sums))
-	}
-	return err
-}
-
-func (p *prediction) classifier(cmd *cobra.Command, m *student.Model) (*student.Classifier, error) {
-	if p.words.Classes == nil {
-		return openClassifier(cmd, m, p.head)
-	}
-	m.Cache = p.cache
-	return p.words.classifier(cmd, m, p.threads)
-}
-
-// noDetector says why a classifier has no novelty, and what to do.
-const noDetector = "this classifier has no novelty score; add one with worker eval RUN --write, or fit a head on 20 or more images with worker fit-head"
-
-// chooseLimits decides when an image shows none of the classes: by the flags, or else by its novelty, or else by the classifier's threshold.
-func (p *prediction) chooseLimits(cmd *cobra.Command, m *student.Model, classifier *student.Classifier) (err error) {
-	given := cmd.Flags().Changed
-	var stored *student.Threshold
-	switch {
-	case classifier.Detector != nil:
-		if given("threshold") && !given("max-novelty") && classifier.Task() == tasks.Default {
-			printNotes(cmd, []string{"--threshold replaces the novelty check; add --max-novelty 1 to use both"})
-			p.options.MaxNovelty = 0
-		}
-	case given("max-novelty"):
-		return config.Usagef("--max-novelty: %s", noDetector)
-	case given("threshold") || classifier.Task() != tasks.Default:
-	case classifier.Own():
-		stored, err = m.OwnThreshold(cmd.Context())
-	case classifier.Head() != nil:
-		stored = classifier.Head().Threshold
-	}
-	if stored != nil {
-		p.options.Threshold = stored.Probability
-	}
-	return err
-}
-
-// openClassifier is the head in a file, or next to the student, or the student's own.
-func openClassifier(cmd *cobra.Command, m *student.Model, head string) (*student.Classifier, error) {
-	b, key := m.Folder, student.HeadFile
-	switch head {
-	case "own":
-		return classifierOf(cmd, m, nil)
-	case "":
-	default:
-		var err error
-		if b, key, err = openObject(cmd, head); err != nil {
-			return nil, err
-		}
-	}
-	notes := len(m.Notes)
-	h, err := student.LoadHead(cmd.Context(), b, key, m)
-	printNotes(cmd, m.Notes[notes:])
-	if errors.Is(err, storage.ErrNotFound) && head == "" {
-		h, err = nil, nil
-	}
-	if errors.Is(err, student.ErrHead) || errors.Is(err, storage.ErrNotFound) {
-		return nil, config.Usage(err)
-	}
-	if err != nil {
-		return nil, err
-	}
-	return classifierOf(cmd, m, h)
-}
-
-// classifierOf is a head, or without one the student's own classifier, with its detector and calibration.
-func classifierOf(cmd *cobra.Command, m *student.Model, h *student.Head) (*student.Classifier, error) {
-	c, err := m.Classifier(h)
-	if err != nil {
-		return nil, config.Usage(err)
-	}
-	if err := m.Calibrate(cmd.Context(), c); err != nil {
-		return nil, err
-	}
-	if c.Own() {
-		c.Detector, err = m.OwnDetector(cmd.Context())
-	}
-	return c, err
+	return predict.Run(cmd.Context(), r, m, args, o)
 }

@@ -35,7 +35,7 @@ func TestPredictMasks(t *testing.T) {
 		_, err = jpeg.Decode(bytes.NewReader(read(t, got.Drawing)))
 		succeeds(t, err)
 	}
-	if names := string(read(t, filepath.Join(out, classesFile))); names != "leaf\nlesion\n" {
+	if names := string(read(t, filepath.Join(out, "classes.txt"))); names != "leaf\nlesion\n" {
 		t.Errorf("classes: %q", names)
 	}
 

@@ -122,7 +122,7 @@ func TestTargetsNumber(t *testing.T) {
 	}
 	out := t.TempDir()
 	_, notes, err := perform(predictCommand(), nil, model, photos, "--draw", out)
-	if err != nil || !strings.Contains(notes, "the head was fitted to 19 of them") || !bytes.Contains(read(t, filepath.Join(out, plotFile)), []byte("<circle")) {
+	if err != nil || !strings.Contains(notes, "the head was fitted to 19 of them") || !bytes.Contains(read(t, filepath.Join(out, "predicted.svg")), []byte("<circle")) {
 		t.Errorf("%s%v", notes, err)
 	}
 	servesAndExports(t, model, `"task":"number","classes":[]`, want)

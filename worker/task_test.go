@@ -2,7 +2,10 @@ package main
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
+	"io"
+	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
@@ -153,6 +156,15 @@ func TestSecondTaskStudent(t *testing.T) {
 		if err != nil || !strings.Contains(text, want) {
 			t.Errorf("%s: %q, %v", flag, text, err)
 		}
+	}
+	_, _, err = perform(predictCommand(), square(t, 3), folder.URL(), "-", "--min-confidence", "0.5")
+	failsWith(t, err, "answers have no labels")
+	url, end := serving(t, folder.URL())
+	response, err := http.Post(url+"/v1/predict", "image/png", bytes.NewReader(square(t, 3)))
+	succeeds(t, err)
+	answer, err := io.ReadAll(response.Body)
+	if succeeds(t, errors.Join(err, response.Body.Close(), end())); !bytes.Contains(answer, []byte(`"across":0.`)) {
+		t.Errorf("the server answered %s", answer)
 	}
 	_, _, err = perform(classifyCommand(), square(t, 3), folder.URL(), "-")
 	failsWith(t, err, "use worker predict")

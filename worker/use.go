@@ -1,10 +1,10 @@
 package main
 
 import (
-	"errors"
-	"fmt"
-	"os"
 	"runtime"
+
+	"pupil/internal/app/inference"
+	"pupil/internal/base/progress"
 
 	"github.com/spf13/cobra"
 
@@ -13,14 +13,12 @@ import (
 	"pupil/internal/cli/config"
 	"pupil/internal/models/hubref"
 	"pupil/storage"
-	"pupil/storage/dataset"
-	"pupil/storage/location"
 	"pupil/storage/pretrained"
 	"pupil/storage/weights"
 	"pupil/worker/student"
-	"pupil/worker/student/gallery"
-	"pupil/worker/student/images"
 )
+
+const layoutsHelp = "Folders and archives can have any layout that `coordinator init` reads, such as a label file."
 
 // imagesHelp says in every command's help what images may be.
 const imagesHelp = "STUDENT is the folder or URL of a student or teacher, a PyTorch or safetensors weights file, a torchvision model\n" +
@@ -35,9 +33,6 @@ type use struct {
 	broken         string
 	int8           bool
 	json           bool
-	maps, dense    bool               // see student.StreamConfig
-	explainer      *student.Explainer // nil: no heat maps
-	encoded        bool               // results keep their encoded images
 	labels         config.Labels
 	caching
 }
@@ -72,35 +67,43 @@ func (u *use) check() error {
 	return u.openCache()
 }
 
-// stream puts images through a model, and shows its progress. It returns how many were left out.
-func (u *use) stream(cmd *cobra.Command, m *student.Model, set *images.Set, take func(student.Result) error) (skipped int, err error) {
-	m.MaxPixels, m.Int8, m.Cache = u.pixels, u.int8, u.cache
-	hits := 0
-	meter := config.Meter(cmd.ErrOrStderr(), "running the model", "images")
-	defer meter.Close()
-	c := student.StreamConfig{
-		Batch: u.batchOf(cmd, m), Threads: u.threads, SkipBroken: u.broken == job.BrokenSkip, Explain: u.explainer, Encoded: u.encoded, Maps: u.maps,
-		Dense: u.dense, Progress: func(done int) { meter.Set(done, set.Count) },
+// start checks the flags, and returns the runner that they describe.
+func (u *use) start(cmd *cobra.Command) (*inference.Runner, error) {
+	if err := u.check(); err != nil {
+		return nil, err
 	}
-	err = m.Stream(cmd.Context(), set, c, func(r student.Result) error {
-		if r.Broken != nil {
-			skipped++
-			meter.Notice("left out: " + r.Broken.Error())
-			return nil
-		}
-		if r.Cached {
-			hits++
-		}
-		return take(r)
-	})
-	u.count(hits, meter.Notice)
-	for _, line := range dataset.Unread(set.Others) {
-		meter.Notice(line)
+	r := u.configure(cmd)
+	var err error
+	r.Labels, err = labelsOf(&u.labels)
+	return r, err
+}
+
+func (u *use) configure(cmd *cobra.Command) *inference.Runner {
+	r := &u.runner
+	r.Console, r.Threads, r.MaxPixels, r.SkipBroken, r.Int8 = console(cmd), u.threads, u.pixels, u.broken == job.BrokenSkip, u.int8
+	if cmd.Flags().Changed("batch") {
+		r.Batch = u.batch
 	}
-	if errors.Is(err, student.ErrBroken) {
-		err = fmt.Errorf("%w; use --broken %s to leave such images out", err, job.BrokenSkip)
+	return r
+}
+
+func console(cmd *cobra.Command) inference.Console {
+	meter := func(what, unit string) *progress.Meter { return config.Meter(cmd.ErrOrStderr(), what, unit) }
+	return inference.Console{In: cmd.InOrStdin(), Out: cmd.OutOrStdout(), Err: cmd.ErrOrStderr(), Meter: meter}
+}
+
+func labelsOf(l *config.Labels) (inference.Labels, error) {
+	columns, err := l.Columns()
+	return inference.Labels{From: l.From, Task: l.Task, Assume: l.Assume, Columns: columns}, err
+}
+
+// given returns the value of a flag, or nil if the user has left the flag out.
+func given[T any](cmd *cobra.Command, name string, get func(string) (T, error)) *T {
+	if !cmd.Flags().Changed(name) {
+		return nil
 	}
-	return skipped, err
+	value, _ := get(name) // only an undeclared flag fails
+	return &value
 }
 
 // batchOf is --batch, or the model's own default.
@@ -109,16 +112,6 @@ func (u *use) batchOf(cmd *cobra.Command, m *student.Model) int {
 		return u.batch
 	}
 	return m.Batch()
-}
-
-// collect is the features of a set of images, and how many images were left out.
-func (u *use) collect(cmd *cobra.Command, m *student.Model, set *images.Set) (f student.Features, skipped int, err error) {
-	f = student.Features{Width: m.Network.Features(), Outputs: m.Config.Outputs}
-	skipped, err = u.stream(cmd, m, set, func(r student.Result) error {
-		f.Add(r)
-		return nil
-	})
-	return f, skipped, err
 }
 
 // sizeFlag lets a command that opens a model with openStudent change its size.
@@ -155,38 +148,13 @@ func openLikeHead(cmd *cobra.Command, address string) (*student.Model, error) {
 	if err != nil {
 		return nil, err
 	}
-	return m, followHead(cmd, m)
+	return m, console(cmd).FollowHead(cmd.Context(), m)
 }
 
-func followHead(cmd *cobra.Command, m *student.Model) error {
-	notes := len(m.Notes)
-	err := m.FollowHead(cmd.Context())
-	printNotes(cmd, m.Notes[notes:])
-	return err
-}
-
-func openModel(cmd *cobra.Command, address string) (*student.Model, error) {
-	m, err := student.OpenWith(cmd.Context(), address, weights.Options{Progress: pretrained.Lines(printLine(cmd))})
-	if errors.Is(err, student.ErrModel) {
-		return nil, config.Usage(err)
-	}
-	if err != nil {
-		return nil, err
-	}
-	printNotes(cmd, m.Notes)
-	return m, nil
-}
-
-func printNotes(cmd *cobra.Command, notes []string) {
-	for _, note := range notes {
-		fmt.Fprintln(cmd.ErrOrStderr(), "note: "+note)
-	}
-}
+func printNotes(cmd *cobra.Command, notes []string) { console(cmd).Note(notes...) }
 
 // printLine writes lines to standard error.
-func printLine(cmd *cobra.Command) func(string) {
-	return func(line string) { fmt.Fprintln(cmd.ErrOrStderr(), line) }
-}
+func printLine(cmd *cobra.Command) func(string) { return console(cmd).Say }
 
 // openFolder opens the folder of a run or a model, which may be one of the Hugging Face hub.
 func openFolder(cmd *cobra.Command, name string) (storage.Bucket, error) {
@@ -200,73 +168,6 @@ func openFolder(cmd *cobra.Command, name string) (storage.Bucket, error) {
 	return openBucket(cmd, name)
 }
 
-// openBucket opens a folder or a URL.
-func openBucket(cmd *cobra.Command, name string) (storage.Bucket, error) {
-	url, err := location.FromPath(name)
-	if err != nil {
-		return nil, config.Usage(err)
-	}
-	folder, err := location.Open(cmd.Context(), url)
-	return folder, config.Usage(err)
-}
-
-// openObject is the bucket and key of a file or an object's URL.
-func openObject(cmd *cobra.Command, name string) (storage.Bucket, string, error) {
-	url, err := location.FromPath(name)
-	if err != nil {
-		return nil, "", config.Usage(err)
-	}
-	if info, err := os.Stat(name); url != name && err == nil && info.IsDir() {
-		return nil, "", config.Usagef("%s is a folder; give a file", name)
-	}
-	parent, key, err := location.Split(url)
-	if err != nil {
-		return nil, "", config.Usage(err)
-	}
-	if err := storage.ValidateKey(key); err != nil {
-		return nil, "", config.Usagef("%q is not a file name: %w", location.Redact(name), err)
-	}
-	b, err := location.Open(cmd.Context(), parent)
-	return b, key, config.Usage(err)
-}
-
-// loadGallery reads a gallery. One that is not there or of no use is wrong use.
-func loadGallery(cmd *cobra.Command, b storage.Bucket, key string, m *student.Model) (*gallery.Gallery, error) {
-	g, err := gallery.Read(cmd.Context(), b, key)
-	if err != nil {
-		return nil, unusable(err)
-	}
-	notes := len(m.Notes)
-	if err := m.Match(cmd.Context(), g.Student); err != nil {
-		return nil, config.Usagef("%s/%s: %w; enroll again", b.URL(), key, err)
-	}
-	printNotes(cmd, m.Notes[notes:])
-	if g.Student != m.Digest {
-		_, err = gallery.Load(cmd.Context(), b, key, m.Digest) // which says whose it is
-		return nil, unusable(err)
-	}
-	return g, nil
-}
-
-// unusable makes the error of a gallery that is not there or of no use one of wrong use.
-func unusable(err error) error {
-	switch {
-	case errors.Is(err, storage.ErrNotFound):
-		return config.Usagef("%w; create a gallery with worker enroll", err)
-	case errors.Is(err, gallery.ErrGallery):
-		return config.Usage(err)
-	}
-	return err
-}
-
-// className is a label in words, "" for none.
-func className(classes []string, label int) string {
-	if label < 0 || label >= len(classes) {
-		return ""
-	}
-	return classes[label]
-}
-
 // atLeast demands arguments.
 func atLeast(n int, what string) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
@@ -275,9 +176,4 @@ func atLeast(n int, what string) cobra.PositionalArgs {
 		}
 		return nil
 	}
-}
-
-func isFolder(path string) bool {
-	info, err := os.Stat(path)
-	return err == nil && info.IsDir()
 }

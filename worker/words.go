@@ -1,7 +1,6 @@
 package main
 
 import (
-	"errors"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -39,17 +38,4 @@ func (w *wording) check(cmd *cobra.Command, head string) (err error) {
 		return config.Usagef("--classes: %w", err)
 	}
 	return nil
-}
-
-// classifier embeds the classes, and shows its progress.
-func (w *wording) classifier(cmd *cobra.Command, m *student.Model, threads int) (*student.Classifier, error) {
-	meter := config.Meter(cmd.ErrOrStderr(), "reading the names", "classes")
-	w.Threads, w.Progress = threads, func(done int) { meter.Set(done, len(w.Classes)) }
-	c, notes, err := m.Describe(cmd.Context(), w.Words)
-	meter.Close()
-	printNotes(cmd, notes)
-	if errors.Is(err, student.ErrWords) {
-		return nil, config.Usagef("--classes: %w", err)
-	}
-	return c, err
 }

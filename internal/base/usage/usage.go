@@ -1,7 +1,10 @@
 // Package usage marks the errors that a user can mend by asking for something else. Commands end with exit code 2 after one.
 package usage
 
-import "errors"
+import (
+	"errors"
+	"fmt"
+)
 
 // Err is the mark.
 var Err = errors.New("usage error")
@@ -13,6 +16,9 @@ func Mark(err error) error {
 	}
 	return marked{err}
 }
+
+// Errorf formats a new usage error.
+func Errorf(format string, args ...any) error { return Mark(fmt.Errorf(format, args...)) }
 
 type marked struct{ error }
 

@@ -1,4 +1,4 @@
-package main
+package modelserver
 
 import (
 	"strings"
@@ -9,7 +9,7 @@ import (
 )
 
 func TestServerNoticesAnotherStudent(t *testing.T) {
-	m, err := student.Open(t.Context(), teacher)
+	m, err := student.Open(t.Context(), "../../../deploy/examples/fashion-teacher")
 	if err == nil {
 		err = checkUnchanged(t.Context(), m)
 	}

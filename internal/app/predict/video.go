@@ -1,4 +1,4 @@
-package main
+package predict
 
 import (
 	"context"
@@ -7,13 +7,9 @@ import (
 	"math"
 	"strings"
 
-	"github.com/spf13/cobra"
-
-	"pupil/coordinator/job"
 	"pupil/internal/base/plain"
 	"pupil/internal/base/plural"
 	"pupil/internal/base/progress"
-	"pupil/internal/cli/config"
 	"pupil/internal/data/video"
 	"pupil/internal/task"
 	"pupil/internal/task/timeline"
@@ -22,36 +18,29 @@ import (
 	"pupil/worker/student/table"
 )
 
-// clipPredictor puts videos through a student, one after the other.
-type clipPredictor struct {
-	*prediction
-	classifier *student.Classifier
-	out        *predictionOutput
-}
-
 // predictClips writes the predictions for all videos. A broken clip in a folder is only reported, since a flat battery leaves one on many a card.
-func (p *prediction) predictClips(cmd *cobra.Command, classifier *student.Classifier, out *predictionOutput) error {
-	if p.sorting.precision > 0 && len(p.videos.clips) > 0 {
-		printNotes(cmd, []string{"--min-precision was measured on single images; a clip goes by its best frame, and may be right less often"})
+func (p *run) predictClips(ctx context.Context) error {
+	if p.Sorting.MinPrecision != nil && len(p.videos.clips) > 0 {
+		p.Note("--min-precision was measured on single images; a clip goes by its best frame, and may be right less often")
 	}
-	out.model.Cache = nil // frames would crowd out the images
-	predictor, read := clipPredictor{p, classifier, out}, 0
-	meter := config.Meter(cmd.ErrOrStderr(), "running the model", "clips")
+	p.predictor.Model.Cache = nil // frames would crowd out the images
+	read := 0
+	meter := p.Meter("running the model", "clips")
 	defer meter.Close()
-	if _, terminal := config.Terminal(out.lines); terminal { // a bar would overwrite the lines
-		meter = progress.New(cmd.ErrOrStderr(), false, "", "")
+	if p.Terminal && p.CSV != "-" { // a bar would overwrite the lines
+		meter = progress.New(p.Err, false, "", "")
 	}
 	for i, c := range p.videos.clips {
 		if c.stream != nil && c.stream.Caveat() != "" {
 			meter.Notice("warning: " + c.stream.Caveat())
 		}
-		seen, err := predictor.summarise(cmd.Context(), c, func(time float64) {
+		seen, err := p.summarise(ctx, c, func(time float64) {
 			meter.Show(i, len(p.videos.clips), fmt.Sprintf("running the model: video %d of %d, at %s", i+1, len(p.videos.clips), timeline.Clock(math.Floor(time))), false)
 		})
 		switch {
 		case errors.Is(err, video.ErrUntrusted):
 			return fmt.Errorf("%s: %w; give the camera's certificate or its CA's with --stream-ca, or accept any with --stream-verify=false", c.name, err)
-		case errors.Is(err, video.ErrUnreadable) && (!c.named || p.broken == job.BrokenSkip):
+		case errors.Is(err, video.ErrUnreadable) && (!c.named || p.SkipBroken):
 			meter.Notice(plain.Text(fmt.Sprintf("left out: %s: %v", c.name, err)))
 		case err != nil:
 			return fmt.Errorf("%s: %w", c.name, err)
@@ -70,12 +59,12 @@ func (p *prediction) predictClips(cmd *cobra.Command, classifier *student.Classi
 }
 
 // summarise writes the predictions for a clip's frames if they are wanted, and then its summary.
-func (p clipPredictor) summarise(ctx context.Context, c clip, progress func(time float64)) (*timeline.Timeline, error) {
+func (p *run) summarise(ctx context.Context, c clip, progress func(time float64)) (*timeline.Timeline, error) {
 	working, seen := ctx, timeline.New()
 	if c.stream != nil { // Ctrl-C ends only the reading
 		working = context.WithoutCancel(ctx)
 	}
-	each := p.videos.mode == videoFrames || p.videos.mode == "" && (c.named || p.savesFrames())
+	each := p.videos.Mode == videoFrames || p.videos.Mode == "" && (c.named || p.savesFrames())
 	reading, stop := context.WithCancel(ctx)
 	defer stop()
 	var ended error
@@ -84,9 +73,10 @@ func (p clipPredictor) summarise(ctx context.Context, c clip, progress func(time
 			defer context.AfterFunc(within, stop)()
 			seen.Dropped, ended = p.frames(reading, in, c.name, yield)
 		})
-		how := student.StreamConfig{Batch: 1, Threads: p.threads, Explain: p.explainer, Encoded: p.encoded, Dense: p.dense}
-		return p.out.model.Stream(working, frames, how, func(r student.Result) error {
-			record := task.Record{Name: c.name, Time: new(video.FrameTime(r.Name)), Prediction: p.predictOne(p.classifier, r)}
+		how := p.extras
+		how.Batch, how.Threads = 1, p.Threads
+		return p.predictor.Results(working, frames, how).Each(func(r student.Result) error {
+			record := task.Record{Name: c.name, Time: new(video.FrameTime(r.Name)), Prediction: p.predictor.Predict(r)}
 			seen.Add(*record.Time, record.Prediction)
 			if progress(*record.Time); !each {
 				return nil
@@ -107,13 +97,13 @@ func (p clipPredictor) summarise(ctx context.Context, c clip, progress func(time
 	default:
 		return seen, ended
 	}
-	return seen, p.out.writeSummary(working, task.Record{Name: c.name, Prediction: seen.Prediction(p.videos.background), Clip: seen})
+	return seen, p.out.writeSummary(working, task.Record{Name: c.name, Prediction: seen.Prediction(p.videos.Background), Clip: seen})
 }
 
 // frames yields the frames of an input, and returns how many were dropped and why they ended.
-func (p clipPredictor) frames(ctx context.Context, in video.Input, name string, yield func(images.Item) bool) (dropped int, err error) {
-	o, taken := video.Options{Rate: p.videos.rate, Side: video.Side}, 0
-	if p.dense { // masks and boxes are in the video's own pixels
+func (p *run) frames(ctx context.Context, in video.Input, name string, yield func(images.Item) bool) (dropped int, err error) {
+	o, taken := video.Options{Rate: p.videos.Rate, Side: video.Side}, 0
+	if p.predictor.Task().Traits().Dense { // its answers are in the video's own pixels
 		o.Side = 0
 	}
 	for f, err := range in.Frames(ctx, o) {
@@ -126,7 +116,7 @@ func (p clipPredictor) frames(ctx context.Context, in video.Input, name string, 
 }
 
 // writeSummary is write for a whole clip, which has no pixels to draw on.
-func (o *predictionOutput) writeSummary(ctx context.Context, record task.Record) error {
+func (o *output) writeSummary(ctx context.Context, record task.Record) error {
 	const spans = 3
 	seen := record.Clip.(*timeline.Timeline)
 	fields, warning := record.Prediction.Text()
@@ -144,7 +134,7 @@ func lineName(r task.Record) string {
 // videoColumns end a table that has videos.
 var videoColumns = []string{"time", "frames", "seen"}
 
-func (o *predictionOutput) videoCells(r task.Record) []string {
+func (o *output) videoCells(r task.Record) []string {
 	const spans = 100 // a spreadsheet's cell is limited
 	switch seen, isClip := r.Clip.(*timeline.Timeline); {
 	case !o.video:

@@ -1,4 +1,4 @@
-package main
+package predict
 
 import (
 	"bytes"
@@ -8,21 +8,17 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"mime"
-	"os"
 	"path"
 	"path/filepath"
 	"slices"
 	"strings"
 	"unicode"
 
-	"github.com/spf13/cobra"
-
 	"pupil/augment"
+	"pupil/internal/app/inference"
 	"pupil/internal/base/disk"
 	"pupil/internal/base/plain"
-	"pupil/internal/cli/config"
-	"pupil/internal/data/classname"
+	"pupil/internal/base/usage"
 	"pupil/internal/task"
 	"pupil/internal/task/coco"
 	"pupil/storage"
@@ -37,8 +33,8 @@ type explained struct {
 	*student.Explanation
 }
 
-// predictionOutput writes predictions in all the forms that the flags ask for.
-type predictionOutput struct {
+// output writes predictions in all the forms that the flags ask for.
+type output struct {
 	model *student.Model
 	lines io.Writer
 	json  bool
@@ -48,49 +44,33 @@ type predictionOutput struct {
 	heatMaps, drawings *imageFolder // nil without --explain and --draw
 	labels             *labelFolder // nil without --masks and --yolo
 	coco               *coco.Writer // nil without --coco
-	sorter             *sorter      // nil without the sortFlags
+	sorter             *sorter      // nil unless Sorting asks for one
 }
 
 // openOutput also tells the stream what to keep for the heat maps and drawings.
-func (p *prediction) openOutput(cmd *cobra.Command, m *student.Model, classifier *student.Classifier, inputs []string) (_ *predictionOutput, err error) {
-	out := &predictionOutput{model: m, lines: cmd.OutOrStdout(), json: p.json, video: len(p.videos.clips) > 0}
-	if p.explain != "" {
-		if p.explainer, err = m.Explainer(classifier); err == nil {
-			out.heatMaps, err = openImageFolder(cmd, p.explain, ".heat.jpg")
+func (p *run) openOutput(ctx context.Context, inputs []string) (_ *output, err error) {
+	m, classifier := p.predictor.Model, p.predictor.Classifier
+	out := &output{model: m, lines: p.Out, json: p.JSON, video: len(p.videos.clips) > 0}
+	if p.Explain != "" {
+		if p.extras.Explain, err = m.Explainer(classifier); err == nil {
+			out.heatMaps, err = openImageFolder(ctx, p.Explain, ".heat.jpg")
 		}
 		if err != nil {
-			return nil, config.Usagef("--explain: %w", err)
+			return nil, usage.Errorf("--explain: %w", err)
 		}
 	}
-	if p.draw != "" {
-		p.encoded = true
-		if out.drawings, err = openImageFolder(cmd, p.draw, ".predicted.jpg"); err != nil {
-			return nil, config.Usagef("--draw: %w", err)
+	if p.Draw != "" {
+		p.extras.Encoded = true
+		if out.drawings, err = openImageFolder(ctx, p.Draw, ".predicted.jpg"); err != nil {
+			return nil, usage.Errorf("--draw: %w", err)
 		}
 	}
-	out.labels, err = p.saved.openFolder(cmd, classifier.Classes, inputs)
+	out.labels, err = p.Saving.openFolder(ctx, classifier, inputs)
 	return out, err
 }
 
-// checkTable refuses a --csv that cannot be written, or that would overwrite an input.
-func (p *prediction) checkTable() error {
-	file, err := os.Stat(p.csv)
-	labels, _ := os.Stat(p.labels.From) // nil unless it is a file
-	switch {
-	case p.csv == "-" && p.json:
-		return config.Usagef("--csv - and --json both use standard output; give --csv a file")
-	case p.csv != "" && filepath.Clean(p.csv) == filepath.Clean(p.saved.coco):
-		return config.Usagef("--csv and --coco are both %s; give two files", p.csv)
-	case strings.Contains(p.csv, "://") || err == nil && file.IsDir():
-		return config.Usagef("--csv is %s; give a local file, such as answers.csv", location.Redact(p.csv))
-	case os.SameFile(file, labels) || strings.HasPrefix(mime.TypeByExtension(filepath.Ext(p.csv)), "image/"):
-		return config.Usagef("--csv is %s, which is an image or the file of labels; give another name, such as answers.csv", p.csv)
-	}
-	return nil
-}
-
 // withTable collects the predictions of run in a CSV file, which appears only if run succeeds. The file "-" replaces the printed lines.
-func (o *predictionOutput) withTable(file string, columns []string, run func() error) error {
+func (o *output) withTable(file string, columns []string, run func() error) error {
 	header := append([]string{"name"}, columns...)
 	if o.drawings != nil {
 		header = append(header, "drawing")
@@ -121,7 +101,7 @@ func (o *predictionOutput) withTable(file string, columns []string, run func() e
 	return cmp.Or(failed, err)
 }
 
-func (o *predictionOutput) write(ctx context.Context, record task.Record, r student.Result) (err error) {
+func (o *output) write(ctx context.Context, record task.Record, r student.Result) (err error) {
 	if o.labels != nil {
 		if record.Prediction, err = o.labels.save(ctx, r.Name, record.Prediction); err != nil {
 			return err
@@ -150,12 +130,9 @@ func (o *predictionOutput) write(ctx context.Context, record task.Record, r stud
 }
 
 // report sorts a record's file, unless it is only a frame, and writes its row and its line.
-func (o *predictionOutput) report(ctx context.Context, record task.Record, fields []string, warning string) (err error) {
-	if o.sorter != nil && record.Time != nil {
-		_, keywords := o.sorter.destinations(record.Prediction.(task.Sortable).Labels())
-		record.Unsure = slices.Contains(keywords, classname.Unsure)
-	} else if o.sorter != nil {
-		if err := o.sorter.add(ctx, &record, record.Prediction.(task.Sortable).Labels()); err != nil {
+func (o *output) report(ctx context.Context, record task.Record, fields []string, warning string) (err error) {
+	if o.sorter != nil {
+		if err := o.sorter.add(ctx, &record); err != nil {
 			return err
 		}
 	}
@@ -185,7 +162,7 @@ func (o *predictionOutput) report(ctx context.Context, record task.Record, field
 }
 
 // draw saves an image with its prediction, and returns the file.
-func (o *predictionOutput) draw(ctx context.Context, p task.Prediction, r student.Result) (string, error) {
+func (o *output) draw(ctx context.Context, p task.Prediction, r student.Result) (string, error) {
 	img, _, err := o.model.View().Decode(augment.Interpolated, r.Encoded, 3, o.model.MaxPixels)
 	if err != nil {
 		return "", err
@@ -198,7 +175,7 @@ func (o *predictionOutput) draw(ctx context.Context, p task.Prediction, r studen
 }
 
 // tableRow escapes text that a spreadsheet would take for a formula. Negative numbers stay numbers.
-func (o *predictionOutput) tableRow(r task.Record) []string {
+func (o *output) tableRow(r task.Record) []string {
 	row := []string{table.Cell(r.Name)}
 	for _, cell := range r.Prediction.Cells() {
 		switch cell := cell.(type) {
@@ -224,8 +201,8 @@ type imageFolder struct {
 	taken  map[string]int // uses of each name, in lower case, since some file systems ignore case
 }
 
-func openImageFolder(cmd *cobra.Command, place, suffix string) (*imageFolder, error) {
-	bucket, err := openBucket(cmd, place)
+func openImageFolder(ctx context.Context, place, suffix string) (*imageFolder, error) {
+	bucket, err := inference.OpenBucket(ctx, place)
 	return &imageFolder{place, suffix, bucket, map[string]int{}}, err
 }
 

@@ -1,4 +1,4 @@
-package main
+package modelserver
 
 import (
 	"context"
@@ -6,23 +6,19 @@ import (
 	"reflect"
 	"time"
 
-	"github.com/spf13/cobra"
-
+	"pupil/internal/app/inference"
 	"pupil/storage"
 	"pupil/worker/nn"
 	"pupil/worker/student"
 )
 
-// followEvery is how often a server looks whether its files have changed.
-var followEvery = 2 * time.Second
-
-// change is a file that is read again when it is another one.
+// change is a file that is read again when it has changed.
 type change struct {
 	name   string
 	bucket storage.Bucket
 	key    string
 	seen   string       // size and time of what was read last; "": not known
-	read   func() error // and have the server take it up
+	read   func() error // reads the file, and hands it to the server
 }
 
 // mark is the size and time of the file; "": there is none.
@@ -37,17 +33,17 @@ func (c *change) mark(ctx context.Context) (string, error) {
 }
 
 // changes are the files that a server follows. They are marked before they are read.
-func (s *service) changes(cmd *cobra.Command, m *student.Model) (all []*change, err error) {
+func (s *Service) changes(ctx context.Context, m *student.Model) (all []*change, err error) {
 	add := func(name string, read func() error) {
 		if name == "" || err != nil {
 			return
 		}
 		c := &change{name: name, read: read}
-		c.bucket, c.key, err = openObject(cmd, name)
+		c.bucket, c.key, err = inference.OpenObject(ctx, name)
 		all = append(all, c)
 	}
 	classifier := func() error {
-		next, err := s.classifier(cmd, m)
+		next, err := s.classifier(ctx, m)
 		if err != nil {
 			return err
 		}
@@ -55,25 +51,25 @@ func (s *service) changes(cmd *cobra.Command, m *student.Model) (all []*change, 
 		return s.server.Replace(s.present.classifier, s.present.gallery)
 	}
 	if m.Folder != nil && m.Config.Provenance != nil { // a student's config.json has the checksum of its weights
-		all = append(all, &change{name: nn.ConfigFile, bucket: m.Folder, key: nn.ConfigFile, read: func() error { return checkUnchanged(cmd.Context(), m) }})
+		all = append(all, &change{name: nn.ConfigFile, bucket: m.Folder, key: nn.ConfigFile, read: func() error { return checkUnchanged(ctx, m) }})
 		all = append(all, &change{name: student.ConfidenceFile, bucket: m.Folder, key: student.ConfidenceFile, read: func() error {
-			if err := checkUnchanged(cmd.Context(), m); err != nil { // the file is then another student's
+			if err := checkUnchanged(ctx, m); err != nil { // the file is then another student's
 				return err
 			}
 			return classifier()
 		}})
 	}
-	switch s.head {
-	case noHead, "own":
+	switch s.Head {
+	case inference.NoHead, inference.OwnHead:
 	case "":
-		if m.Folder != nil && s.words.Classes == nil {
+		if m.Folder != nil && s.Words.Classes == nil {
 			all = append(all, &change{name: student.HeadFile, bucket: m.Folder, key: student.HeadFile, read: classifier})
 		}
 	default:
-		add(s.head, classifier)
+		add(s.Head, classifier)
 	}
-	add(s.gallery, func() error {
-		next, err := s.openGallery(cmd, m)
+	add(s.Gallery, func() error {
+		next, err := s.openGallery(ctx, m)
 		if err != nil {
 			return err
 		}
@@ -82,13 +78,13 @@ func (s *service) changes(cmd *cobra.Command, m *student.Model) (all []*change, 
 	})
 	for _, c := range all {
 		if err == nil {
-			c.seen, err = c.mark(cmd.Context())
+			c.seen, err = c.mark(ctx)
 		}
 	}
-	add(s.certificate, s.readCertificate)
-	add(s.key, s.readCertificate)
-	add(s.tokensFile, func() error {
-		next, err := readTokens(s.tokensFile)
+	add(s.Certificate, s.readCertificate)
+	add(s.Key, s.readCertificate)
+	add(s.TokensFile, func() error {
+		next, err := readTokens(s.TokensFile)
 		if err != nil {
 			return err
 		}
@@ -111,9 +107,9 @@ func checkUnchanged(ctx context.Context, m *student.Model) error {
 	return err
 }
 
-// follow has the server take up what changes, until ctx ends. What cannot be used is logged, and the server keeps what it has.
-func (s *service) follow(ctx context.Context, all []*change) {
-	again := time.NewTicker(followEvery)
+// follow reloads the files that change, until ctx ends. A file that cannot be used is logged, and the server keeps its previous version.
+func (s *Service) follow(ctx context.Context, all []*change) {
+	again := time.NewTicker(s.ReloadEvery)
 	defer again.Stop()
 	for {
 		select {
@@ -129,9 +125,9 @@ func (s *service) follow(ctx context.Context, all []*change) {
 			first := c.seen == ""
 			c.seen = now
 			if err := c.read(); err != nil {
-				s.config.Logger.Warn("a changed file cannot be loaded; keeping the previous version", "file", c.name, "err", err)
+				s.Config.Logger.Warn("a changed file cannot be loaded; keeping the previous version", "file", c.name, "err", err)
 			} else if !first {
-				s.config.Logger.Info("reloaded", "file", c.name)
+				s.Config.Logger.Info("reloaded", "file", c.name)
 			}
 		}
 	}

@@ -1,4 +1,4 @@
-package main
+package predict
 
 import (
 	"bytes"
@@ -14,54 +14,51 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/spf13/cobra"
-
+	"pupil/internal/app/inference"
 	"pupil/internal/base/disk"
 	"pupil/internal/base/plain"
-	"pupil/internal/cli/config"
+	"pupil/internal/base/usage"
 	"pupil/internal/data/annotation"
 	"pupil/internal/data/pairing"
-	"pupil/internal/data/target"
 	"pupil/internal/task"
-	"pupil/internal/task/boxes"
 	"pupil/internal/task/coco"
-	"pupil/internal/task/masks"
 	"pupil/storage"
 	"pupil/storage/location"
+	"pupil/worker/student"
 	"pupil/worker/student/images"
 )
 
-// classesFile names the classes of the masks or YOLO files next to it, one per line.
-const classesFile = "classes.txt"
+// ClassesFile names the classes of the masks or YOLO files next to it, one per line.
+const ClassesFile = "classes.txt"
 
-// labelFlags say where predicted masks and boxes are saved, in the forms in which labels are read.
-type labelFlags struct{ masks, yolo, coco string }
-
-func (l *labelFlags) flags(cmd *cobra.Command) {
-	f := cmd.Flags()
-	f.StringVar(&l.masks, "masks", "", "folder or URL to save each image's mask to, as NAME.png with a class's index as each pixel, and "+classesFile)
-	f.StringVar(&l.yolo, "yolo", "", "folder or URL to save each image's boxes to in YOLO's format, as NAME.txt, and "+classesFile)
-	f.StringVar(&l.coco, "coco", "", "file to save all boxes or masks to in COCO's format")
+// Saving says where predictions are saved in the forms in which labels are read; "": nowhere.
+type Saving struct {
+	Masks, YOLO string // folders
+	COCO        string // a file
 }
 
-// check refuses the flags that the task has nothing for, and a file that must not be replaced.
-func (l *labelFlags) check(t task.Task, inputs []string) error {
-	switch name := t.Name(); {
-	case l.masks != "" && name != target.Masks:
-		return config.Usagef("--masks needs a student for masks, and this one's task is %s; leave it out", name)
-	case l.yolo != "" && name != target.Boxes:
-		return config.Usagef("--yolo needs a student for boxes, and this one's task is %s; leave it out", name)
-	case l.coco == "":
-		return nil
-	case !target.Dense(name):
-		return config.Usagef("--coco needs a student for masks or boxes, and this one's task is %s; leave it out", name)
-	case l.coco == "-" || strings.Contains(l.coco, "://") || isFolder(l.coco):
-		return config.Usagef("--coco is %s; give a local file, such as predicted.json", location.Redact(l.coco))
+// check refuses the formats that the task has nothing for, and a file that must not be replaced.
+func (l *Saving) check(t task.Task, inputs []string) error {
+	var format string
+	if writer, ok := t.(task.LabelWriter); ok {
+		format, _ = writer.LabelFormat()
 	}
-	if info, err := os.Stat(l.coco); err != nil || info.Size() == 0 || begins(l.coco, coco.Opening) && !within(l.coco, inputs) {
+	switch {
+	case l.Masks != "" && format != "masks":
+		return usage.Errorf("--masks needs a student for masks, and this one's task is %s; leave it out", t.Name())
+	case l.YOLO != "" && format != "yolo":
+		return usage.Errorf("--yolo needs a student for boxes, and this one's task is %s; leave it out", t.Name())
+	case l.COCO == "":
+		return nil
+	case format == "":
+		return usage.Errorf("--coco needs a student for masks or boxes, and this one's task is %s; leave it out", t.Name())
+	case l.COCO == "-" || strings.Contains(l.COCO, "://") || inference.IsFolder(l.COCO):
+		return usage.Errorf("--coco is %s; give a local file, such as predicted.json", location.Redact(l.COCO))
+	}
+	if info, err := os.Stat(l.COCO); err != nil || info.Size() == 0 || begins(l.COCO, coco.Opening) && !within(l.COCO, inputs) {
 		return nil
 	}
-	return config.Usagef("--coco is %s, which exists and may hold labels; give another name, or remove it", l.coco)
+	return usage.Errorf("--coco is %s, which exists and may hold labels; give another name, or remove it", l.COCO)
 }
 
 func begins(name, opening string) bool {
@@ -87,7 +84,7 @@ func within(name string, inputs []string) bool {
 	}
 	for _, input := range inputs {
 		info, _ := os.Stat(input)
-		if parent, _ := os.Stat(filepath.Dir(input)); !isFolder(input) && os.SameFile(parent, own) {
+		if parent, _ := os.Stat(filepath.Dir(input)); !inference.IsFolder(input) && os.SameFile(parent, own) {
 			return true
 		}
 		for _, folder := range around {
@@ -99,47 +96,39 @@ func within(name string, inputs []string) bool {
 	return false
 }
 
-// labelFolder receives a mask or a YOLO file for each image. It replaces nothing but masks that were predicted, away from the inputs.
+// labelFolder receives a label file for each image. It replaces only uncorrected predictions, and none among the inputs.
 type labelFolder struct {
 	*imageFolder
+	writer      task.LabelWriter
 	flag        string
 	amongInputs bool
 	planned     map[string]string // the files' names, by the images'
 }
 
 // openFolder returns nil without --masks and --yolo.
-func (l *labelFlags) openFolder(cmd *cobra.Command, classes, inputs []string) (_ *labelFolder, err error) {
-	f, place, suffix := &labelFolder{flag: "--masks"}, l.masks, ".png"
-	if l.yolo != "" {
-		f.flag, place, suffix = "--yolo", l.yolo, ".txt"
-	}
+func (l *Saving) openFolder(ctx context.Context, c *student.Classifier, inputs []string) (_ *labelFolder, err error) {
+	place := cmp.Or(l.Masks, l.YOLO)
 	if place == "" {
 		return nil, nil
 	}
-	if f.imageFolder, err = openImageFolder(cmd, place, suffix); err != nil {
-		return nil, config.Usagef("%s: %w", f.flag, err)
+	f := &labelFolder{writer: c.Task().(task.LabelWriter)} // see check
+	format, suffix := f.writer.LabelFormat()
+	f.flag = "--" + format
+	if f.imageFolder, err = openImageFolder(ctx, place, suffix); err != nil {
+		return nil, usage.Errorf("%s: %w", f.flag, err)
 	}
-	f.amongInputs, f.taken[classesFile] = within(place, inputs), 1
+	f.amongInputs, f.taken[ClassesFile] = within(place, inputs), 1
 	var names bytes.Buffer
-	for _, name := range classes {
+	for _, name := range c.Classes {
 		fmt.Fprintln(&names, plain.Line(name))
 	}
-	_, err = f.add(cmd.Context(), classesFile, names.Bytes())
+	_, err = f.add(ctx, ClassesFile, names.Bytes())
 	return f, err
 }
 
 // save stores an image's prediction, and returns it with its file where it has a field for that.
 func (f *labelFolder) save(ctx context.Context, image string, prediction task.Prediction) (task.Prediction, error) {
-	p, isMask := prediction.(masks.Prediction)
-	if !isMask {
-		_, err := f.add(ctx, f.pairedName(image), prediction.(boxes.Prediction).YOLO())
-		return prediction, err
-	}
-	data, err := p.PNG()
-	if err == nil {
-		p.File, err = f.add(ctx, f.pairedName(image), data)
-	}
-	return p, err
+	return f.writer.WriteLabel(prediction, func(data []byte) (string, error) { return f.add(ctx, f.pairedName(image), data) })
 }
 
 // plan names the files for a set's images, so that they read back as these images' labels.
@@ -198,8 +187,8 @@ func (f *labelFolder) add(ctx context.Context, name string, data []byte) (string
 		return "", fmt.Errorf("%s: %w", f.flag, err)
 	case bytes.Equal(old, data):
 		return f.file(name)
-	case f.amongInputs || !(masks.Task{}).Uncorrected(old):
-		return "", config.Usagef("%s: %s already has another %s, which may be an image or its labels; give a new folder", f.flag, location.Redact(f.place), name)
+	case f.amongInputs || !f.writer.Uncorrected(old):
+		return "", usage.Errorf("%s: %s already has another %s, which may be an image or its labels; give a new folder", f.flag, location.Redact(f.place), name)
 	}
 	file, err := f.store(ctx, name, data)
 	if err != nil {
@@ -209,7 +198,7 @@ func (f *labelFolder) add(ctx context.Context, name string, data []byte) (string
 }
 
 // withCOCO collects the predictions of run in a file, which appears only if run succeeds.
-func (o *predictionOutput) withCOCO(file string, classes []string, run func() error) error {
+func (o *output) withCOCO(file string, classes []string, run func() error) error {
 	var failed error // of run, which is no fault of the file
 	err := disk.Write(file, 0o644, func(w io.Writer) error {
 		o.coco = coco.NewWriter(w, classes)

@@ -1,4 +1,4 @@
-package main
+package predict
 
 import (
 	"cmp"
@@ -13,48 +13,47 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/spf13/cobra"
-
 	"pupil/augment/filetype"
 	"pupil/internal/app/filing"
+	"pupil/internal/app/inference"
 	"pupil/internal/app/sidecar"
 	"pupil/internal/base/plain"
 	"pupil/internal/base/plural"
-	"pupil/internal/cli/config"
+	"pupil/internal/base/usage"
 	"pupil/internal/data/classname"
-	"pupil/internal/data/target"
 	"pupil/internal/data/xmp"
 	"pupil/internal/task"
-	"pupil/internal/task/number"
-	"pupil/worker/student"
 	"pupil/worker/student/images"
 	"pupil/worker/student/table"
 )
 
-// sorter marks unsure answers, sorts files and writes their keywords, as far as the flags ask for it.
+// sorter marks unsure answers, sorts files and writes their keywords, as far as its Sorting asks for it.
 type sorter struct {
-	sortFlags
-	folders map[string]string // by label; nil for a number, whose labels are valid names
+	Sorting
+	console inference.Console
+	least   float64           // confidence of a sure label
+	folders map[string]string // by label
+	scale   task.Binned       // in place of the folders, since the ranges of a scale are valid names
 	index   sidecar.Index
-	files   *filing.Sorter // nil without --sort
+	files   *filing.Sorter // nil without a Folder
 	tally   sortTally
 }
 
-// newSorter returns nil if no flag needs one.
-func (s *sortFlags) newSorter(cmd *cobra.Command, c *student.Classifier, inputs []string) (_ *sorter, err error) {
-	if err := s.check(cmd, inputs); err != nil || !s.touchesFiles() && s.precision == 0 && !cmd.Flags().Changed("min-confidence") {
-		return nil, err
+// newSorter returns nil if no option needs one.
+func (p *run) newSorter() (s *sorter, err error) {
+	if o := p.Sorting; !o.touchesFiles() && o.MinPrecision == nil && o.MinConfidence == nil {
+		return nil, nil
 	}
-	out := &sorter{sortFlags: *s, tally: sortTally{labels: map[string]int{}, outcomes: map[filing.Outcome]int{}}}
-	if c.Task().Name() != target.Number {
-		out.folders = filing.Folders(c.Classes)
+	s = &sorter{Sorting: p.Sorting, console: p.Console, tally: sortTally{labels: map[string]int{}, outcomes: map[filing.Outcome]int{}}}
+	if s.scale, _ = p.predictor.Task().(task.Binned); s.scale == nil {
+		s.folders = filing.Folders(p.predictor.Classifier.Classes)
 	}
-	out.confidence, out.tally.evidence, err = s.leastConfidence(cmd, c)
-	return out, err
+	s.least, s.tally.evidence, err = p.leastConfidence()
+	return s, err
 }
 
 // open checks that all images and clips are files, and keeps those that are not in the sorted folder. If it succeeds, finish must follow.
-func (s *sorter) open(cmd *cobra.Command, set *images.Set, v *videos, inputs []string) (_ *images.Set, err error) {
+func (s *sorter) open(ctx context.Context, set *images.Set, v *videos, inputs []string) (_ *images.Set, err error) {
 	if !s.touchesFiles() {
 		return set, nil
 	}
@@ -71,8 +70,8 @@ func (s *sorter) open(cmd *cobra.Command, set *images.Set, v *videos, inputs []s
 			return nil, err
 		}
 	}
-	v.leaveOutSorted(cmd, s)
-	for item, err := range set.All(cmd.Context()) {
+	v.leaveOutSorted(s)
+	for item, err := range set.All(ctx) {
 		if err != nil {
 			return nil, err
 		}
@@ -85,16 +84,16 @@ func (s *sorter) open(cmd *cobra.Command, set *images.Set, v *videos, inputs []s
 			outside = append(outside, item)
 		}
 	}
-	if s.folder != "" {
+	if s.Folder != "" {
 		if !slices.ContainsFunc(inputs, func(input string) bool { return !s.holds(input) }) {
-			return nil, config.Usagef("--sort is %s, which contains the images; give another folder, such as %s", s.folder, filepath.Join(s.folder, "sorted"))
+			return nil, usage.Errorf("--sort is %s, which contains the images; give another folder, such as %s", s.Folder, filepath.Join(s.Folder, "sorted"))
 		}
-		if s.files, err = filing.Open(cmd.Context(), s.folder, &s.index, s.Options); err != nil {
+		if s.files, err = filing.Open(ctx, s.Folder, &s.index, s.Options); err != nil {
 			return nil, fmt.Errorf("--sort: %w", err)
 		}
 	}
 	if inside > 0 {
-		printLine(cmd)(fmt.Sprintf("left out: %s already in %s", plural.Count(inside, "image"), plain.Text(s.folder)))
+		s.console.Say(fmt.Sprintf("left out: %s already in %s", plural.Count(inside, "image"), plain.Text(s.Folder)))
 	}
 	rest := images.FromItems(set.Classes, outside...)
 	rest.Task, rest.Others = set.Task, others
@@ -102,7 +101,7 @@ func (s *sorter) open(cmd *cobra.Command, set *images.Set, v *videos, inputs []s
 }
 
 // holds reports whether a path is in the sorted folder, and so must not be sorted.
-func (s *sorter) holds(file string) bool { return s.folder != "" && filing.Inside(s.folder, file) }
+func (s *sorter) holds(file string) bool { return s.Folder != "" && filing.Inside(s.Folder, file) }
 
 // filesOf returns a test for the names of files that the inputs stand for. An entry of a dataset may merely be called like some file.
 func filesOf(inputs []string) func(name string) bool {
@@ -148,7 +147,7 @@ func (s *sorter) destinations(f task.Findings) (folders, keywords []string) {
 	}
 	for _, label := range f.Labels {
 		folder, keyword := cmp.Or(s.folders[label.Name], label.Name), label.Name
-		if label.Confidence < s.confidence {
+		if label.Confidence < s.least {
 			folder, keyword = path.Join(classname.Unsure, folder), classname.Unsure
 		}
 		if folders = append(folders, folder); !slices.Contains(keywords, keyword) {
@@ -158,10 +157,16 @@ func (s *sorter) destinations(f task.Findings) (folders, keywords []string) {
 	return folders, keywords
 }
 
-// add applies the findings to the file that a record names, and notes the result in it.
-func (s *sorter) add(ctx context.Context, record *task.Record, f task.Findings) error {
-	folders, keywords := s.destinations(f)
-	record.Unsure = slices.Contains(keywords, classname.Unsure)
+// add applies a record's prediction to its file, and notes the result in the record. A video's frame is only marked if it is unsure.
+func (s *sorter) add(ctx context.Context, record *task.Record) error {
+	sortable, ok := record.Prediction.(task.Sortable)
+	if !ok {
+		return usage.Errorf("this student's answers have no labels; leave out --sort, --xmp, --min-precision and --min-confidence")
+	}
+	folders, keywords := s.destinations(sortable.Labels())
+	if record.Unsure = slices.Contains(keywords, classname.Unsure); record.Time != nil {
+		return nil
+	}
 	s.tally.answer(keywords)
 	if s.files == nil {
 		return s.tag([]string{record.Name}, keywords)
@@ -178,11 +183,11 @@ func (s *sorter) add(ctx context.Context, record *task.Record, f task.Findings) 
 }
 
 func (s *sorter) tag(files, keywords []string) error {
-	if !s.xmp {
+	if !s.XMP {
 		return nil
 	}
 	rival := func(keyword string) bool {
-		return s.folders[keyword] != "" || classname.Apart(keyword) || s.folders == nil && number.Task{}.IsLabel(keyword)
+		return s.folders[keyword] != "" || classname.Apart(keyword) || s.scale != nil && s.scale.IsLabel(keyword)
 	}
 	for _, file := range files {
 		switch err := s.index.Tag(file, keywords, rival); {
@@ -206,7 +211,7 @@ func (s *sorter) columns() []string {
 	switch {
 	case s == nil:
 		return nil
-	case s.folder == "":
+	case s.Folder == "":
 		return []string{"unsure"}
 	}
 	return []string{"unsure", "sorted"}
@@ -217,32 +222,32 @@ func (s *sorter) cells(r task.Record) []string {
 }
 
 // finish prints the summary and completes a move, unless the predictions have failed.
-func (s *sorter) finish(cmd *cobra.Command, failed error) (err error) {
+func (s *sorter) finish(ctx context.Context, failed error) (err error) {
 	if s.files != nil {
 		defer func() { err = errors.Join(err, s.files.Close()) }()
 	}
 	if failed != nil {
 		if len(s.tally.outcomes) > 0 {
-			printLine(cmd)("sorting is incomplete, and the originals are untouched; another run continues it")
+			s.console.Say("sorting is incomplete, and the originals are untouched; another run continues it")
 		}
 		return failed
 	}
-	for _, line := range s.tally.lines(s.sortFlags) {
-		printLine(cmd)(plain.Text(line))
+	for _, line := range s.tally.lines(s) {
+		s.console.Say(plain.Text(line))
 	}
 	if n := len(s.tally.unusable); n > 0 {
 		return fmt.Errorf("--xmp: %s got no keywords; repair or remove the sidecars named above, and run the command again", plural.Count(n, "file"))
 	}
-	if s.move {
-		return s.removeOriginals(cmd)
+	if s.Move {
+		return s.removeOriginals(ctx)
 	}
 	return nil
 }
 
-func (s *sorter) removeOriginals(cmd *cobra.Command) error {
-	meter := config.Meter(cmd.ErrOrStderr(), "comparing and removing the originals", "files")
+func (s *sorter) removeOriginals(ctx context.Context) error {
+	meter := s.console.Meter("comparing and removing the originals", "files")
 	defer meter.Close()
-	kept, err := s.files.RemoveOriginals(cmd.Context(), meter.Set)
+	kept, err := s.files.RemoveOriginals(ctx, meter.Set)
 	if err != nil {
 		return fmt.Errorf("--move: everything is sorted, but originals remain: %w", err)
 	}

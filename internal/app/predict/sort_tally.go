@@ -1,4 +1,4 @@
-package main
+package predict
 
 import (
 	"cmp"
@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"pupil/internal/app/filing"
+	"pupil/internal/app/inference"
 	"pupil/internal/base/plural"
 	"pupil/internal/data/classname"
 	"pupil/internal/task"
@@ -51,32 +52,22 @@ func (t *sortTally) filed(r filing.Result) {
 	}
 }
 
-// remarks collects the parts of a summary.
-type remarks []string
-
-// add skips a remark about nothing.
-func (r *remarks) add(count int, format string, args ...any) {
-	if count > 0 {
-		*r = append(*r, fmt.Sprintf(format, args...))
-	}
-}
-
-func (t *sortTally) lines(s sortFlags) (lines remarks) {
-	var labels, apart, outcomes remarks
+func (t *sortTally) lines(s *sorter) (lines inference.Remarks) {
+	var labels, apart, outcomes inference.Remarks
 	frequent := func(a, b string) int { return cmp.Or(cmp.Compare(t.labels[b], t.labels[a]), cmp.Compare(a, b)) }
 	for _, label := range slices.DeleteFunc(slices.SortedFunc(maps.Keys(t.labels), frequent), classname.Apart) {
 		labels = append(labels, fmt.Sprintf("%s (%d)", label, t.labels[label]))
 	}
 	unsure, none, nothing := t.labels[classname.Unsure], t.labels[classname.None], t.labels[classname.Nothing]
 	sure := t.files - unsure - none - nothing
-	apart.add(t.files, "sure of %d of %s (%.0f%%)", sure, plural.Count(t.files, "file"), 100*float64(sure)/float64(t.files))
-	apart.add(unsure, "%d unsure (confidence below %.4g)", unsure, s.confidence)
-	apart.add(none, "%d none of these", none)
-	apart.add(nothing, "%d with nothing found", nothing)
-	lines.add(len(labels), "found: %s", task.Some(labels, listedLabels))
-	lines.add(len(apart), "%s", strings.Join(apart, "; "))
-	lines.add(len(t.evidence), "%s", t.evidence)
-	if low, _ := classes.Interval(float64(none)/float64(t.files), t.files); s.precision > 0 && low > usuallyNovel {
+	apart.Add(t.files, "sure of %d of %s (%.0f%%)", sure, plural.Count(t.files, "file"), 100*float64(sure)/float64(t.files))
+	apart.Add(unsure, "%d unsure (confidence below %.4g)", unsure, s.least)
+	apart.Add(none, "%d none of these", none)
+	apart.Add(nothing, "%d with nothing found", nothing)
+	lines.Add(len(labels), "found: %s", task.Some(labels, listedLabels))
+	lines.Add(len(apart), "%s", strings.Join(apart, "; "))
+	lines.Add(len(t.evidence), "%s", t.evidence)
+	if low, _ := classes.Interval(float64(none)/float64(t.files), t.files); s.MinPrecision != nil && low > usuallyNovel {
 		lines = append(lines, "warning: unusually many of these images are unlike the training images, so the precision may be much lower; "+
 			"label a random sample for worker calibrate")
 	}
@@ -86,14 +77,14 @@ func (t *sortTally) lines(s sortFlags) (lines remarks) {
 		filing.Outdated: "left under an earlier answer (--resort moves them)", filing.Corrected: "left as you moved or edited them",
 	} {
 		n := t.outcomes[filing.Outcome(outcome)]
-		outcomes.add(n, "%d %s", n, text)
+		outcomes.Add(n, "%d %s", n, text)
 	}
-	lines.add(len(outcomes), "%s: %s", s.folder, strings.Join(outcomes, ", "))
-	lines.add(len(t.renamed), "numbered, because the name was taken: %s", task.Some(t.renamed, listedFiles))
-	lines.add(len(t.differ), "not copied, because another version is there: %s", task.Some(t.differ, listedFiles))
+	lines.Add(len(outcomes), "%s: %s", s.Folder, strings.Join(outcomes, ", "))
+	lines.Add(len(t.renamed), "numbered, because the name was taken: %s", task.Some(t.renamed, listedFiles))
+	lines.Add(len(t.differ), "not copied, because another version is there: %s", task.Some(t.differ, listedFiles))
 
-	lines.add(t.tagged, "keywords are in the XMP sidecars of %s; digiKam needs \"Read from sidecar files\", and Lightroom reads them only for raw files", plural.Count(t.tagged, "file"))
-	lines.add(t.retagged, "kept the keywords that you corrected for %s", plural.Count(t.retagged, "file"))
+	lines.Add(t.tagged, "keywords are in the XMP sidecars of %s; digiKam needs \"Read from sidecar files\", and Lightroom reads them only for raw files", plural.Count(t.tagged, "file"))
+	lines.Add(t.retagged, "kept the keywords that you corrected for %s", plural.Count(t.retagged, "file"))
 	for _, err := range t.unusable {
 		lines = append(lines, err.Error())
 	}

@@ -1,0 +1,220 @@
+// Package enroll adds identities to a gallery, and calibrates its threshold. It is what worker enroll does.
+package enroll
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"pupil/internal/app/inference"
+	"pupil/internal/base/plural"
+	"pupil/internal/base/usage"
+	"pupil/storage"
+	"pupil/worker/student"
+	"pupil/worker/student/gallery"
+	"pupil/worker/student/images"
+)
+
+// Options are the user's choices for an enrolment.
+type Options struct {
+	Gallery     string   // file or URL
+	Name        string   // the identity of all images; "": their labels or folders
+	Strangers   []string // images of other identities
+	FalseAccept float64  // share of strangers' images that may pass the threshold
+	Portion     int      // feature values that wait in memory to be written
+	Holder      string   // names this process in the gallery's lock
+}
+
+// Summary is what an enrolment did, as --json prints it.
+type Summary struct {
+	Gallery    string             `json:"gallery"`
+	Added      int                `json:"added"`
+	Present    int                `json:"present"` // images that were in it already
+	Skipped    int                `json:"skipped"` // images that cannot be decoded
+	Cached     int                `json:"cached"`  // images that came from the feature cache
+	Entries    int                `json:"entries"`
+	Identities int                `json:"identities"`
+	Threshold  *gallery.Threshold `json:"threshold"`
+	Seen       *int               `json:"seen"` // images that the student was trained on; null: not known
+
+	Trained bool `json:"-"` // the student is known to have been trained on identities of the gallery
+}
+
+// enrolment is one call of Run.
+type enrolment struct {
+	Options
+	runner *inference.Runner
+}
+
+// Run adds the images that the inputs name to the gallery, which it creates if needed.
+func Run(ctx context.Context, r *inference.Runner, m *student.Model, inputs []string, o Options) (*Summary, error) {
+	s := &Summary{Gallery: o.Gallery}
+	return s, (&enrolment{o, r}).run(ctx, m, inputs, s)
+}
+
+func (e *enrolment) run(ctx context.Context, m *student.Model, args []string, s *Summary) error {
+	b, key, err := inference.OpenObject(ctx, e.Gallery)
+	if err != nil {
+		return err
+	}
+	if _, err := e.runner.LoadGallery(ctx, b, key, m); err != nil && !errors.Is(err, storage.ErrNotFound) {
+		return err // before the images are computed
+	}
+	if err := e.runner.FollowHead(ctx, m); err != nil {
+		return err
+	}
+	set, err := e.identities(ctx, args)
+	if err != nil {
+		return err
+	}
+	defer set.Close() // temporary files only
+	past, err := m.Exposure(ctx, inference.Published(m))
+	if err != nil {
+		return err
+	}
+	others, err := e.others(ctx, m, past)
+	if err != nil {
+		return err
+	}
+	features := student.Features{Width: m.Network.Features()}
+	room := e.Portion + features.Width
+	if set.Count >= 0 {
+		room = min(room, set.Count*features.Width)
+	}
+	features.Values = make([]float32, 0, room)
+	write := func() error {
+		s.count(past.Training, features.Sums)
+		err := Patiently(ctx, e.runner.Say, func() error {
+			return gallery.Update(ctx, b, key, m.Digest, features.Width, e.Holder, func(g *gallery.Gallery) error {
+				s.review(g, past, features.Sums)
+				if err := s.add(g, features, set.Classes, e); err != nil {
+					return err
+				}
+				return s.calibrate(g, past, others, e.FalseAccept)
+			})
+		})
+		features = student.Features{Width: features.Width, Values: features.Values[:0]}
+		return err
+	}
+	if s.Skipped, err = e.runner.Stream(ctx, m, set, student.StreamConfig{}, func(r student.Result) error {
+		r.Logits = nil
+		features.Add(r)
+		if len(features.Values) < e.Portion {
+			return nil
+		}
+		return write()
+	}); err != nil {
+		if s.Added > 0 {
+			return fmt.Errorf("%w; the %s before it %s in the gallery", err, plural.Count(s.Added, "image"), plural.Word(s.Added, "is", "are"))
+		}
+		return err
+	}
+	if len(features.Labels) > 0 || s.Added+s.Present == 0 {
+		if err := write(); err != nil {
+			return err
+		}
+	}
+	s.Cached = e.runner.Cached
+	return nil
+}
+
+// identities finds the images, whose classes are their identities unless --name gives one.
+func (e *enrolment) identities(ctx context.Context, args []string) (*images.Set, error) {
+	if e.Name != "" {
+		return e.runner.OpenImages(ctx, args, e.runner.Labels, inference.EveryImage(false))
+	}
+	found, printed, err := e.runner.OpenLabelled(ctx, args, e.runner.Labels, images.Options{}) // anna/ may have beach_1.jpg and party_1.jpg
+	if err != nil {
+		return nil, err
+	}
+	set, err := found.ByFolder()
+	if err != nil {
+		err = usage.Errorf("the images have no identities: %w. Put each identity in its own folder, or use --name or --labels", err)
+	} else if names := found.Portraits(ctx); names != nil && e.runner.Labels.From == "" {
+		err = usage.Errorf("all images would be one identity, %q, but they have %d different names, such as %q and %q; "+
+			"use --labels names to make each name an identity, or --name if they really are one", set.Classes[0], len(names), names[0], names[1])
+	} else if !printed {
+		err = e.runner.PrintClasses(ctx, set)
+	}
+	if err == nil && set.Count >= 0 {
+		set, err = e.runner.OnlyLabelled(ctx, set)
+	}
+	if err != nil {
+		return nil, errors.Join(err, found.Close())
+	}
+	return set, nil
+}
+
+// Patiently repeats an edit while another process holds the gallery's lock, for longer than a million entries take to be written.
+func Patiently(ctx context.Context, say func(string), do func() error) error {
+	const attempts, printed, pause = 1200, 40, 250 * time.Millisecond
+	again := time.NewTicker(pause)
+	defer again.Stop()
+	for n := 1; ; n++ {
+		err := do()
+		if n == attempts || !errors.Is(err, gallery.ErrLocked) {
+			return err
+		}
+		if n == printed {
+			say("waiting: " + err.Error())
+		}
+		select {
+		case <-again.C:
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	}
+}
+
+// add puts features into the gallery.
+func (s *Summary) add(g *gallery.Gallery, features student.Features, classes []string, e *enrolment) error {
+	for i, image := range features.Names {
+		identity := e.Name
+		if identity == "" {
+			identity = inference.ClassName(classes, features.Labels[i])
+		}
+		if identity == "" {
+			return usage.Errorf("%s has no identity; put each identity in its own folder, or use --name", image)
+		}
+		added, err := g.Add(identity, image, features.Row(i))
+		if err != nil {
+			return err
+		}
+		if added {
+			s.Added++
+		} else {
+			s.Present++
+		}
+	}
+	return nil
+}
+
+// review notes in a gallery whether the student saw any of its images, before those with some sums are added.
+func (s *Summary) review(g *gallery.Gallery, past *student.Exposure, sums []string) {
+	s.Trained = s.Trained || slices.ContainsFunc(sums, func(sum string) bool { return past.Saw("", sum) })
+	g.Unseen = past.Known() && !s.Trained && (g.Unseen || g.Len() == 0 || past.Outside)
+}
+
+// calibrate chooses the threshold.
+func (s *Summary) calibrate(g *gallery.Gallery, past *student.Exposure, others gallery.Others, falseAccept float64) error {
+	people := g.People()
+	if slices.ContainsFunc(people, func(name string) bool { return past.Saw(name, "") }) {
+		s.Trained, g.Unseen = true, false
+	}
+	err := g.Choose(falseAccept, others)
+	s.Entries, s.Identities, s.Threshold = g.Len(), len(people), g.Threshold
+	return err
+}
+
+// count adds those of the given images that the student was trained on, if that is known.
+func (s *Summary) count(learned *student.Training, sums []string) {
+	if learned != nil {
+		seen := learned.Images.Count(sums)
+		if s.Seen != nil {
+			seen += *s.Seen
+		}
+		s.Seen = &seen
+	}
+}

@@ -1,0 +1,68 @@
+package enroll
+
+import (
+	"context"
+	"fmt"
+
+	"pupil/internal/app/inference"
+	"pupil/internal/base/plural"
+	"pupil/internal/base/usage"
+	"pupil/worker/student"
+	"pupil/worker/student/gallery"
+	"pupil/worker/student/images"
+)
+
+// mostStrangers bounds --strangers, whose features the gallery keeps.
+const mostStrangers = 10000
+
+// others are the images that help to choose the threshold: those of --strangers, else those that the student's run has held out. There may be none.
+func (e *enrolment) others(ctx context.Context, m *student.Model, past *student.Exposure) (gallery.Others, error) {
+	if len(e.Strangers) > 0 {
+		return e.strangerImages(ctx, m, past)
+	}
+	if past.Training == nil || past.Training.Test == nil {
+		return gallery.Others{}, nil
+	}
+	const enough = 500
+	test := past.Training.Test
+	held, err := m.Collect(ctx, images.FromDataset(test, enough), e.runner.Aside())
+	o := gallery.Others{Features: held, Names: test.Manifest().Classes}
+	// Held-out images are of other identities only if both sides have names to decide by.
+	if unseen := past.Unseen(held.Labelled(), o.Names); len(past.Training.Classes) > 0 && len(unseen.Labels) >= gallery.Needed(e.FalseAccept) {
+		o.Features, o.Unseen = unseen, true
+	}
+	return o, err
+}
+
+// strangerImages are the images of --strangers, without those of identities that the student saw.
+func (e *enrolment) strangerImages(ctx context.Context, m *student.Model, past *student.Exposure) (gallery.Others, error) {
+	set, err := e.runner.OpenImages(ctx, e.Strangers, inference.Labels{}, inference.EveryImage(false))
+	if err != nil {
+		return gallery.Others{}, err
+	}
+	defer set.Close()                             // temporary files only
+	if named, err := set.ByFolder(); err == nil { // strangers need no names
+		set = named
+	}
+	all := student.Features{Width: m.Network.Features()}
+	if _, err := e.runner.Stream(ctx, m, set, student.StreamConfig{}, func(r student.Result) error {
+		r.Logits = nil
+		if len(all.Labels) == mostStrangers {
+			return usage.Errorf("--strangers has more than %d images; give fewer", mostStrangers)
+		}
+		all.Add(r)
+		return nil
+	}); err != nil {
+		return gallery.Others{}, err
+	}
+	unseen := past.Unseen(all, set.Classes)
+	switch seen := len(all.Labels) - len(unseen.Labels); {
+	case len(all.Labels) == 0:
+		return gallery.Others{}, usage.Errorf("--strangers has no image that can be decoded")
+	case seen == len(all.Labels):
+		return gallery.Others{}, usage.Errorf("--strangers: the student was trained on these images or their identities; use other identities, with one folder each")
+	case seen > 0:
+		fmt.Fprintf(e.runner.Err, "note: %s of --strangers left out: the student was trained on their identities\n", plural.Count(seen, "image"))
+	}
+	return gallery.Others{Features: unseen, Names: set.Classes, Unseen: true}, nil
+}

@@ -1,0 +1,67 @@
+package heads
+
+import (
+	"context"
+	"errors"
+	"strings"
+
+	"pupil/internal/app/inference"
+	"pupil/internal/base/plural"
+	"pupil/internal/learn/confidence"
+	"pupil/internal/task"
+	"pupil/worker/student"
+	"pupil/worker/student/images"
+)
+
+// Calibrate measures the confidence of the model's classifier on the labelled images that the inputs name, and stores the new record with it.
+func Calibrate(ctx context.Context, r *inference.Runner, m *student.Model, inputs []string) (*student.Calibrator, *confidence.Record, error) {
+	p, err := r.OpenPredictor(ctx, m, inference.Choice{})
+	if err != nil {
+		return nil, nil, err
+	}
+	set, err := r.OpenFor(ctx, p.Task(), inputs, r.Labels)
+	if err != nil {
+		return nil, nil, err
+	}
+	defer set.Close() // temporary files only
+	x := &student.Calibrator{Model: m, Classifier: p.Classifier}
+	if err := feed(ctx, r, p, set, x); err != nil {
+		return nil, nil, err
+	}
+	record, err := x.Save(ctx)
+	return x, record, err
+}
+
+// feed adds each image that can judge the predictor, once, and says what it leaves out.
+func feed(ctx context.Context, r *inference.Runner, p *student.Predictor, set *images.Set, x *student.Calibrator) error {
+	training, err := p.Model.Training(ctx)
+	if errors.Is(err, student.ErrNoTraining) {
+		r.Note(err.Error() + "; make sure that none of them is among these")
+	} else if err != nil {
+		return err
+	}
+	var unlabelled, learned, copies int
+	seen, head := map[string]bool{}, p.Classifier.Head()
+	_, err = r.Score(ctx, p, set, student.StreamConfig{}, func(a student.Answer) error {
+		switch {
+		case a.Truth == task.Truth{}:
+			unlabelled++
+		case training != nil && training.Images.Has(a.Sum) || head != nil && head.Fitted.Has(a.Sum):
+			learned++
+		case seen[a.Sum]:
+			copies++
+		default:
+			seen[a.Sum] = true
+			return x.Add(a.Result, a.Truth)
+		}
+		return nil
+	})
+	var left inference.Remarks
+	left.Add(unlabelled, "%s without a label that the classifier knows", plural.Count(unlabelled, "image"))
+	left.Add(learned, "%s that the classifier has learned from", plural.Count(learned, "image"))
+	left.Add(copies, "%s", plural.Count(copies, "duplicate"))
+	if left != nil {
+		r.Say("left out: " + strings.Join(left, "; "))
+	}
+	return err
+}

@@ -1,0 +1,107 @@
+package inference
+
+import (
+	"context"
+	"errors"
+	"os"
+
+	"pupil/internal/base/usage"
+	"pupil/internal/models/hubref"
+	"pupil/storage"
+	"pupil/storage/location"
+	"pupil/storage/pretrained"
+	"pupil/storage/weights"
+	"pupil/worker/student"
+	"pupil/worker/student/gallery"
+)
+
+// FollowHead prepares images as the head next to the model was fitted to them; see student.Model.FollowHead.
+func (c Console) FollowHead(ctx context.Context, m *student.Model) error {
+	notes := len(m.Notes)
+	err := m.FollowHead(ctx)
+	c.Note(m.Notes[notes:]...)
+	return err
+}
+
+// OpenModel opens a student or a teacher, and reports downloads and what was assumed.
+func (c Console) OpenModel(ctx context.Context, address string) (*student.Model, error) {
+	m, err := student.OpenWith(ctx, address, weights.Options{Progress: pretrained.Lines(c.Say)})
+	if errors.Is(err, student.ErrModel) {
+		return nil, usage.Mark(err)
+	}
+	if err != nil {
+		return nil, err
+	}
+	c.Note(m.Notes...)
+	return m, nil
+}
+
+// OpenBucket opens a folder or a URL.
+func OpenBucket(ctx context.Context, name string) (storage.Bucket, error) {
+	url, err := location.FromPath(name)
+	if err != nil {
+		return nil, usage.Mark(err)
+	}
+	folder, err := location.Open(ctx, url)
+	return folder, usage.Mark(err)
+}
+
+// OpenObject returns the bucket and key of a file or an object's URL.
+func OpenObject(ctx context.Context, name string) (storage.Bucket, string, error) {
+	url, err := location.FromPath(name)
+	if err != nil {
+		return nil, "", usage.Mark(err)
+	}
+	if info, err := os.Stat(name); url != name && err == nil && info.IsDir() {
+		return nil, "", usage.Errorf("%s is a folder; give a file", name)
+	}
+	parent, key, err := location.Split(url)
+	if err != nil {
+		return nil, "", usage.Mark(err)
+	}
+	if err := storage.ValidateKey(key); err != nil {
+		return nil, "", usage.Errorf("%q is not a file name: %w", location.Redact(name), err)
+	}
+	b, err := location.Open(ctx, parent)
+	return b, key, usage.Mark(err)
+}
+
+// LoadGallery reads a gallery, and checks that it is the model's.
+func (c Console) LoadGallery(ctx context.Context, b storage.Bucket, key string, m *student.Model) (*gallery.Gallery, error) {
+	g, err := gallery.Read(ctx, b, key)
+	if err != nil {
+		return nil, GalleryError(err)
+	}
+	notes := len(m.Notes)
+	if err := m.Match(ctx, g.Student); err != nil {
+		return nil, usage.Errorf("%s/%s: %w; enroll again", b.URL(), key, err)
+	}
+	c.Note(m.Notes[notes:]...)
+	if g.Student != m.Digest {
+		_, err = gallery.Load(ctx, b, key, m.Digest) // which says whose it is
+		return nil, GalleryError(err)
+	}
+	return g, nil
+}
+
+// GalleryError marks the error of a missing or unusable gallery as a usage error.
+func GalleryError(err error) error {
+	switch {
+	case errors.Is(err, storage.ErrNotFound):
+		return usage.Errorf("%w; create a gallery with worker enroll", err)
+	case errors.Is(err, gallery.ErrGallery):
+		return usage.Mark(err)
+	}
+	return err
+}
+
+// IsFolder reports whether a local path is a folder.
+func IsFolder(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.IsDir()
+}
+
+// Published recognises a model of the hub or a transformer, which no run has trained.
+func Published(m *student.Model) bool {
+	return hubref.Explicit(m.Folder.URL()) || m.Config.Transformer.Depth > 0
+}

@@ -1,0 +1,86 @@
+package inference
+
+import (
+	"context"
+	"errors"
+
+	"pupil/internal/base/usage"
+	"pupil/storage"
+	"pupil/worker/student"
+)
+
+// Values of Choice.Head that name no file.
+const (
+	OwnHead = "own"  // the network's own classifier
+	NoHead  = "none" // no classifier, for the commands that can do without one
+)
+
+// NoDetector says why a classifier has no novelty, and what to do.
+const NoDetector = "this classifier has no novelty score; add one with worker eval RUN --write, or fit a head on 20 or more images with worker fit-head"
+
+// Choice says which classifier a predictor has.
+type Choice struct {
+	Head  string        // a file, a URL or OwnHead; "": the head next to the model, or else the network's own classifier
+	Words student.Words // replace the head if they have classes
+}
+
+// Check refuses a classifier for a model that has no features to classify.
+func (c Choice) Check(m *student.Model) error {
+	if err := NeedsFeatures(m, "head", c.Head != "" && c.Head != OwnHead); err != nil {
+		return err
+	}
+	return NeedsFeatures(m, "classes", c.Words.Classes != nil)
+}
+
+// NeedsFeatures refuses a flag that was given, if the model does not describe an image by one vector.
+func NeedsFeatures(m *student.Model, flag string, given bool) error {
+	if given && m.CheckFeatures() != nil {
+		return Inapplicable(flag, m.Config.Task)
+	}
+	return nil
+}
+
+// Inapplicable is the error for a flag that means nothing for a task.
+func Inapplicable(flag, task string) error {
+	return usage.Errorf("--%s does not apply to the task %s; leave it out", flag, task)
+}
+
+// OpenPredictor opens the chosen classifier, with its calibration and its novelty detector.
+func (c Console) OpenPredictor(ctx context.Context, m *student.Model, choice Choice) (_ *student.Predictor, err error) {
+	b, key := m.Folder, student.HeadFile
+	switch {
+	case choice.Words.Classes != nil:
+		return c.describe(ctx, m, choice.Words)
+	case choice.Head == OwnHead:
+		return m.OpenPredictor(ctx, nil)
+	case choice.Head != "":
+		if b, key, err = OpenObject(ctx, choice.Head); err != nil {
+			return nil, err
+		}
+	}
+	notes := len(m.Notes)
+	h, err := student.LoadHead(ctx, b, key, m)
+	c.Note(m.Notes[notes:]...)
+	switch missing := errors.Is(err, storage.ErrNotFound); {
+	case missing && choice.Head == "":
+		return m.OpenPredictor(ctx, nil)
+	case missing || errors.Is(err, student.ErrHead):
+		return nil, usage.Mark(err)
+	case err != nil:
+		return nil, err
+	}
+	return m.OpenPredictor(ctx, h)
+}
+
+// describe embeds the names of classes, and shows its progress.
+func (c Console) describe(ctx context.Context, m *student.Model, w student.Words) (*student.Predictor, error) {
+	meter := c.Meter("reading the names", "classes")
+	w.Progress = func(done int) { meter.Set(done, len(w.Classes)) }
+	classifier, notes, err := m.Describe(ctx, w)
+	meter.Close()
+	c.Note(notes...)
+	if errors.Is(err, student.ErrWords) {
+		return nil, usage.Errorf("--classes: %w", err)
+	}
+	return &student.Predictor{Model: m, Classifier: classifier}, err
+}

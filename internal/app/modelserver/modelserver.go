@@ -1,0 +1,185 @@
+// Package modelserver runs the HTTP server of a model, and reloads its files when they change. It is what worker serve does.
+package modelserver
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"runtime"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"pupil/internal/app/inference"
+	"pupil/internal/base/usage"
+	"pupil/internal/charset"
+	"pupil/worker/student"
+	"pupil/worker/student/gallery"
+	"pupil/worker/student/serve"
+)
+
+// Options are the user's choices for a server.
+type Options struct {
+	inference.Choice // its Head may also be inference.NoHead
+
+	Config           serve.Config
+	Listen           string        // host:port
+	Gallery          string        // file or URL; "": none
+	Certificate, Key string        // files for TLS; "": plain HTTP
+	TokensFile       string        // "": anyone may ask
+	ReloadEvery      time.Duration // how often the files are checked for changes
+
+	// Chosen says which settings of Config stay as they are, whatever suits the model.
+	Chosen struct{ Threads, Batch, Timeout bool }
+}
+
+// Service is a server with the files that it follows.
+type Service struct {
+	Options
+	console inference.Console
+
+	server  *serve.Server
+	secure  *tls.Config // nil: plain HTTP
+	pair    atomic.Pointer[tls.Certificate]
+	present struct {
+		classifier *student.Classifier // nil: none
+		gallery    *gallery.Gallery    // nil: none
+	}
+}
+
+// New checks the options and reads the tokens and the certificate, which is quicker than opening a model.
+func New(console inference.Console, o Options) (s *Service, err error) {
+	s = &Service{Options: o, console: console}
+	if s.Config.Tokens, err = readTokens(o.TokensFile); err == nil {
+		err = s.Config.Validate()
+	}
+	if err == nil {
+		s.secure, err = s.tls()
+	}
+	return s, usage.Mark(err)
+}
+
+// Run serves a model until ctx ends. It calls listening with the server's URL.
+func (s *Service) Run(ctx context.Context, m *student.Model, listening func(url string)) error {
+	if err := cmp.Or(s.Check(m), inference.NeedsFeatures(m, "gallery", s.Gallery != "")); err != nil {
+		return err
+	}
+	s.suit(m)
+	s.Words.Threads = s.Config.Threads
+	changes, err := s.changes(ctx, m)
+	if err != nil {
+		return err
+	}
+	if s.present.classifier, err = s.classifier(ctx, m); err != nil {
+		return err
+	}
+	if s.present.gallery, err = s.openGallery(ctx, m); err != nil {
+		return err
+	}
+	if s.server, err = serve.New(m, s.present.classifier, s.present.gallery, s.Config); err != nil {
+		return err
+	}
+	l, err := net.Listen("tcp", s.Listen)
+	if err != nil {
+		return usage.Mark(err)
+	}
+	scheme := "http"
+	if s.secure != nil {
+		l, scheme = tls.NewListener(l, s.secure), "https"
+	}
+	listening(scheme + "://" + l.Addr().String())
+	following, end := context.WithCancel(ctx)
+	var watching sync.WaitGroup
+	watching.Go(func() { s.follow(following, changes) })
+	defer watching.Wait()
+	defer end()
+	return s.server.Run(ctx, l)
+}
+
+// suit changes the defaults for a transformer or a dense network. These take long for an image and gain little from batches, so images are
+// spread over all cores.
+func (s *Service) suit(m *student.Model) {
+	if m.Config.Transformer.Depth == 0 && !m.Dense() {
+		return
+	}
+	if !s.Chosen.Threads {
+		s.Config.Threads = min(runtime.GOMAXPROCS(0), s.Config.Images)
+	}
+	if !s.Chosen.Batch {
+		s.Config.Batch = 1
+	}
+	if !s.Chosen.Timeout {
+		s.Config.Timeout = time.Minute
+	}
+}
+
+// readTokens reads a file of tokens; "" is none.
+func readTokens(name string) ([]string, error) {
+	if name == "" {
+		return nil, nil
+	}
+	data, err := os.ReadFile(name)
+	if err != nil {
+		return nil, err
+	}
+	tokens := strings.Fields(string(charset.Unmark(data)))
+	if len(tokens) == 0 {
+		return nil, fmt.Errorf("%s contains no token; add one per line, such as the output of openssl rand -hex 32", name)
+	}
+	return tokens, nil
+}
+
+func (s *Service) tls() (*tls.Config, error) {
+	if s.Certificate == "" && s.Key == "" {
+		return nil, nil
+	}
+	if err := s.readCertificate(); err != nil {
+		return nil, err
+	}
+	current := func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return s.pair.Load(), nil }
+	return &tls.Config{GetCertificate: current, MinVersion: tls.VersionTLS12}, nil
+}
+
+func (s *Service) readCertificate() error {
+	pair, err := tls.LoadX509KeyPair(s.Certificate, s.Key)
+	if err != nil {
+		return fmt.Errorf("--tls-cert and --tls-key: %w", err)
+	}
+	s.pair.Store(&pair)
+	return nil
+}
+
+// classifier returns nil if the server is to have none.
+func (s *Service) classifier(ctx context.Context, m *student.Model) (*student.Classifier, error) {
+	if s.Head == inference.NoHead {
+		return nil, nil
+	}
+	p, err := s.console.OpenPredictor(ctx, m, s.Choice)
+	if errors.Is(err, student.ErrNoClassifier) && s.Head == "" {
+		return nil, nil
+	} else if err != nil {
+		return nil, err
+	}
+	return p.Classifier, nil
+}
+
+// openGallery returns nil if the server is to have none.
+func (s *Service) openGallery(ctx context.Context, m *student.Model) (*gallery.Gallery, error) {
+	if s.Gallery == "" {
+		return nil, nil
+	}
+	b, key, err := inference.OpenObject(ctx, s.Gallery)
+	if err != nil {
+		return nil, err
+	}
+	g, err := s.console.LoadGallery(ctx, b, key, m)
+	if err != nil {
+		return nil, err
+	}
+	return g, usage.Mark(g.Ready())
+}
