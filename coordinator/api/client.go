@@ -313,6 +313,9 @@ func (c *Client) ask(ctx context.Context, method, path string, body any) (*http.
 			return nil, last
 		}
 		if time.Now().After(until) {
+			if c.config.Learn != nil && errors.Is(last, errSilent) {
+				last = fmt.Errorf("%w; if the cluster has another coordinator by now, name it once with --coordinator https://HOST:7070", last)
+			}
 			return nil, fmt.Errorf("no coordinator at %v responds: %w", addresses, last)
 		}
 		if err := sleep.For(ctx, time.Second/5); err != nil {

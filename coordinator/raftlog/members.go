@@ -76,8 +76,8 @@ func (l *Log) AddMember(ctx context.Context, p Peer) error {
 // Reach waits for a while until a coordinator answers the leader.
 func (l *Log) Reach(ctx context.Context, p Peer) error {
 	if _, err := l.await(ctx, raft.Server{ID: raft.ServerID(p.ID), Address: raft.ServerAddress(p.Address)}, 0); err != nil {
-		return fmt.Errorf("it does not answer at %s, and nothing was changed (%w); start it first: coordinator serve --id %s --join; if it runs, open that "+
-			"port to the other coordinators", p.Address, err, p.ID)
+		return fmt.Errorf("it does not answer at %s, and nothing was changed (%w); open that port to the other coordinators, or if it is not running, "+
+			"start it first: coordinator serve --id %s --join", p.Address, err, p.ID)
 	}
 	return nil
 }

@@ -45,7 +45,7 @@ var routeDocs = map[string]string{
 	"POST /v1/members":                    "Member → the new list",
 	"DELETE /v1/members/{id}":             "the new list",
 	"POST /v1/members/join":               "a coordinator's invitation, as `secret`, a `nonce`, `id` and `address` → the cluster's secrets, settings and members",
-	"GET /v1/self":                 "this coordinator's addresses and storage, for the others",
+	"GET /v1/self":                        "this coordinator's addresses and storage, for the others",
 	"GET /v1/coordinators":                "their public `addresses`; waits up to 25 seconds for a change from `known`",
 	"POST /v1/storage/move":               "Move → a stream of Move",
 	"GET /v1/tokens":                      "a list of Token",

@@ -149,7 +149,7 @@ func (s *server) standing(ctx context.Context, wants bool) error {
 	case invited && i < 0 && s.embedded() != nil && s.embedded().Routed() == 0:
 		return fmt.Errorf("%w: this one's broker reaches none of theirs; open the port of --nats-routes, %s here, between all coordinators",
 			errUnanswered, s.self().Routes)
-	case i < 0, wants && members[i].Joining, moved && members[i].Silent && s.mayAdvertise():
+	case i < 0, wants && members[i].Joining, moved && (members[i].Silent || s.hasOutgrown(members[i].Address)) && s.mayAdvertise():
 		if members, err = peers.AddMember(ctx, api.Member{ID: s.config.ID, Address: s.address()}); err != nil {
 			return err
 		}
@@ -179,11 +179,16 @@ func (s *server) mayAdvertise() bool {
 	return !hostport.Any(host) && (!loopback(host) || !slices.ContainsFunc(s.otherMembers(), func(p raftlog.Peer) bool { return !loopback(hostOf(p.Address)) }))
 }
 
+// hasOutgrown reports whether this coordinator is listed on loopback, but no longer runs there.
+func (s *server) hasOutgrown(listed string) bool {
+	return loopback(hostOf(listed)) && !loopback(hostOf(s.address()))
+}
+
 // correctAddress gives the log the present address of a leader that is alone, or that is listed on loopback from when it was. Another address may be the
 // operator's choice, and stays until the others cannot reach it.
 func (s *server) correctAddress(ctx context.Context) error {
 	listed := s.listedAddress()
-	outgrown := len(s.otherMembers()) == 0 || loopback(hostOf(listed)) && !loopback(hostOf(s.address()))
+	outgrown := len(s.otherMembers()) == 0 || s.hasOutgrown(listed)
 	if !s.log.Leads() || listed == "" || listed == s.address() || !outgrown || !s.mayAdvertise() {
 		return nil
 	}

@@ -44,6 +44,8 @@ func (s *server) addMember(r *http.Request, leader *control.Service) (any, error
 
 // add takes a coordinator in, or changes its address, unless that would harm the cluster.
 func (s *server) add(ctx context.Context, p raftlog.Peer) error {
+	s.adding.Lock()
+	defer s.adding.Unlock()
 	members, err := s.log.Members()
 	if err != nil {
 		return err

@@ -49,6 +49,7 @@ type server struct {
 	stop     context.CancelCauseFunc // ends the server, with an error for Run
 	roster   *keeper
 	holders  holders
+	adding   sync.Mutex   // of two newcomers with one id, the second must see the first
 	moving   sync.RWMutex // nothing is written to the storage while it is moved
 	deleting sync.RWMutex // no run is submitted or resumed while one is deleted
 }
