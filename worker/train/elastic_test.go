@@ -145,7 +145,7 @@ func (s *scene) generation() train.Outcome {
 		if len(s.members) > 1 {
 			link = links[rank]
 		}
-		ring, err := allreduce.New(link, allreduce.Config{Job: "test", Generation: s.number, Rank: rank, Size: len(s.members)})
+		ring, err := allreduce.New(link, ringConfig(s.number, rank, len(s.members)))
 		if err != nil {
 			s.t.Fatal(err)
 		}

@@ -10,6 +10,7 @@ import (
 	"pupil/allreduce"
 	"pupil/allreduce/memlink"
 	"pupil/internal/base/random"
+	"pupil/internal/tools/testlimit"
 	"pupil/loss"
 	"pupil/storage/dataset"
 	"pupil/worker/feed"
@@ -288,7 +289,7 @@ func connect(ctx context.Context, t testing.TB, n int) (rings []*allreduce.Ring,
 		if n > 1 {
 			l = link
 		}
-		ring, err := allreduce.New(l, allreduce.Config{Job: "test", Generation: 1, Rank: rank, Size: n})
+		ring, err := allreduce.New(l, ringConfig(1, rank, n))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -299,6 +300,11 @@ func connect(ctx context.Context, t testing.TB, n int) (rings []*allreduce.Ring,
 		cancel()
 		running.Wait()
 	}
+}
+
+// ringConfig is that of a test's ring. With the default deadline, a machine that stands still for ten seconds would pass for a dead worker.
+func ringConfig(generation uint64, rank, size int) allreduce.Config {
+	return allreduce.Config{Job: "test", Generation: generation, Rank: rank, Size: size, Deadline: testlimit.Wait}
 }
 
 func digest(t testing.TB, s *train.State) string {
