@@ -28,7 +28,9 @@ func must[T any](v T, err error) T {
 // TestKeyForms: the keys of CAs and of hosts may have any form that OpenSSL writes, or the error says how to convert them.
 func TestKeyForms(t *testing.T) {
 	ec, rs := must(ecdsa.GenerateKey(elliptic.P384(), rand.Reader)), must(rsa.GenerateKey(rand.Reader, 2048))
-	block := func(kind string, der []byte) string { return string(pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der})) }
+	block := func(kind string, der []byte) string {
+		return string(pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der}))
+	}
 	pkcs8 := must(x509.MarshalPKCS8PrivateKey(ec))
 	sec1 := block("EC PRIVATE KEY", must(x509.MarshalECPrivateKey(ec)))
 	for name, x := range map[string]struct {

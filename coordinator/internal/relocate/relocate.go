@@ -169,18 +169,20 @@ func (m Move) record(data []byte) ([]byte, error) {
 	return append(data, '\n'), err
 }
 
-// summary replaces the URL of the student, and keeps all other bytes.
+// summary replaces the URLs of the run and its student, and keeps all other bytes.
 func (m Move) summary(data []byte) ([]byte, error) {
-	var s struct{ Student json.RawMessage }
-	var place string
+	var s struct{ Folder, Student json.RawMessage }
 	if err := json.Unmarshal(data, &s); err != nil {
 		return nil, err
 	}
-	if err := json.Unmarshal(s.Student, &place); err != nil {
-		return nil, err
+	for _, quoted := range []json.RawMessage{s.Folder, s.Student} {
+		var place string
+		if json.Unmarshal(quoted, &place) == nil {
+			moved, _ := json.Marshal(m.URL(place)) // a string always has a form
+			data = bytes.Replace(data, quoted, moved, 1)
+		}
 	}
-	moved, err := json.Marshal(m.URL(place))
-	return bytes.Replace(data, s.Student, moved, 1), err
+	return data, nil
 }
 
 func copyFile(ctx context.Context, from, to storage.Bucket, o storage.Object) error {

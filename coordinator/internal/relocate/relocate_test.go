@@ -38,8 +38,12 @@ func TestCopy(t *testing.T) {
 	if err := os.Chtimes(filepath.Join(to, "one", "weights"), time.Time{}, time.Unix(2, 0)); err != nil {
 		t.Fatal(err)
 	}
+	summary := func(root string) string {
+		return `{"folder": "` + root + `/one", "student": "` + root + `/one/student"}`
+	}
+	testfile.Write(t, filepath.Join(from, "one", wire.SummaryName), []byte(summary(m.From)))
 	for range 2 {
-		if p, err := copyAll(); err != nil || p.Files != 2 || p.Private != 1 {
+		if p, err := copyAll(); err != nil || p.Files != 3 || p.Private != 1 {
 			t.Fatalf("%+v, %v", p, err)
 		}
 	}
@@ -54,6 +58,9 @@ func TestCopy(t *testing.T) {
 	}
 	if got := string(testfile.Read(t, filepath.Join(to, "one", "weights"))); got != "new" {
 		t.Errorf("the weights are the %s ones", got)
+	}
+	if got := string(testfile.Read(t, filepath.Join(to, "one", wire.SummaryName))); got != summary(m.To) {
+		t.Errorf("the summary is %s", got)
 	}
 
 	record(to, time.Unix(3, 0))
