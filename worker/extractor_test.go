@@ -42,7 +42,7 @@ func TestLookerAnswers(t *testing.T) {
 	for _, prompt := range []string{`teacher.head.prompt=""`, `teacher.head.prompt="a {}"`} {
 		file, run := headJob(t, teacher, 3), mem.New()
 		j, first, computed := looker(t, file, run, prompt)
-		want, err := student.AnswersOf(t.Context(), j, student.LookConfig{})
+		want, err := student.AnswersOf(t.Context(), j, student.ExtractConfig{})
 		if err := errors.Join(err, first.Shard(t.Context(), 1), first.Shard(t.Context(), 0)); err != nil || *computed != first.Images() {
 			t.Fatalf("%d of %d computed: %v", *computed, first.Images(), err)
 		}
@@ -81,7 +81,7 @@ func TestSecondTeacher(t *testing.T) {
 	file, run := headJob(t, reader(t, "siglip"), 0), mem.New()
 	set := []string{`teacher.head.prompt="a {}"`, "teacher.head.refine=true", "teacher.head.descriptions=far=dot|spot", "teacher.second.model=" + copied(t)}
 	j, extractor, _ := looker(t, file, run, set...)
-	want, err := student.AnswersOf(t.Context(), j, student.LookConfig{})
+	want, err := student.AnswersOf(t.Context(), j, student.ExtractConfig{})
 	if err := errors.Join(err, extractor.Shard(t.Context(), 0)); err != nil {
 		t.Fatal(err)
 	}

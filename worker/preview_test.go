@@ -172,7 +172,7 @@ func TestAnswersAreKept(t *testing.T) {
 		}
 		j, err := setup.OpenRun(t.Context(), spec, run)
 		if err == nil {
-			a, err = student.AnswersOf(t.Context(), j, student.LookConfig{Progress: func(int, int) { computed = true }})
+			a, err = student.AnswersOf(t.Context(), j, student.ExtractConfig{Progress: func(int, int) { computed = true }})
 		}
 		if err == nil {
 			err = a.Save(t.Context(), j)

@@ -112,7 +112,7 @@ func TestSecondTaskDataset(t *testing.T) {
 
 func TestSecondTaskBatch(t *testing.T) {
 	j := positionJob(t)
-	answers, err := student.AnswersOf(t.Context(), j, student.LookConfig{Threads: 1})
+	answers, err := student.AnswersOf(t.Context(), j, student.ExtractConfig{Threads: 1})
 	succeeds(t, err)
 	f, err := feed.New(feed.Config{Data: j.Data, Order: j.Order, Views: j.Views, Answers: answers.Probabilities}, []int{0}, 0, 1)
 	succeeds(t, err)

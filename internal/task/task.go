@@ -57,11 +57,9 @@ type Teacher interface {
 
 // Head is a linear layer on a teacher's features, with its answers for a whole dataset.
 type Head struct {
-	Weights, Bias []float32 // [logits, features] and [logits]
-	Answers       []float32 // [images, logits]
-	Assigned      [][]int   // for each logit, the unlabelled images that it claims, most confident first
-	Strays        []int     // unlabelled images that seem not to belong in the dataset
-	Validated     []Example // of a Targeted task: the labelled images, each as a head that was fitted without it sees it
+	fewshot.Head
+	Assigned  [][]int   // for each logit, the unlabelled images that it claims, most confident first
+	Validated []Example // of a Targeted task: the labelled images, each as a head that was fitted without it sees it
 }
 
 // Student defines a student's outputs and how they are trained.

@@ -8,6 +8,8 @@ import (
 	"maps"
 	"slices"
 
+	"pupil/internal/base/subset"
+
 	"pupil/coordinator/wire"
 	"pupil/internal/kernel"
 	"pupil/internal/task/scene"
@@ -31,7 +33,7 @@ type Answers struct {
 }
 
 // AnswersOf reads the answers from the job's run if they are there, and else computes them in this process.
-func AnswersOf(ctx context.Context, j *setup.Job, c LookConfig) (*Answers, error) {
+func AnswersOf(ctx context.Context, j *setup.Job, c ExtractConfig) (*Answers, error) {
 	if a, err := LoadAnswers(ctx, j); a != nil || err != nil {
 		return a, err
 	}
@@ -56,7 +58,7 @@ func (s *Extraction) answers(ctx context.Context) (*Answers, error) {
 		return nil, err
 	}
 	classes := j.Task.Logits(j.Data.Manifest())
-	a := &Answers{Extraction: s, Probabilities: fit.Answers, Assigned: fit.Assigned, Strays: fit.Strays}
+	a := &Answers{Extraction: s, Probabilities: fit.Answers, Assigned: fit.Assigned, Strays: subset.Where(len(fit.Strays), func(i int) bool { return fit.Strays[i] })}
 	a.Head = &Head{Classes: classes, Width: problem.Width, Weights: fit.Weights, Bias: fit.Bias, Student: j.TeacherDigest}
 	return a, nil
 }

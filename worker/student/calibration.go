@@ -2,13 +2,10 @@ package student
 
 import (
 	"context"
-	"encoding/json"
-	"errors"
 	"fmt"
 
 	"pupil/internal/base/schema"
 	"pupil/internal/task"
-	"pupil/storage"
 )
 
 // calibrationFile is in the folder of a student for tags, boxes or a number, and has its thresholds or the width of its ranges.
@@ -23,11 +20,7 @@ type storedCalibration struct {
 }
 
 func (m *Model) saveCalibration(ctx context.Context, c task.Calibration) error {
-	data, err := json.Marshal(storedCalibration{calibrationVersion, m.base, c})
-	if err != nil {
-		return err
-	}
-	return storage.WriteAll(ctx, m.Folder, calibrationFile, append(data, '\n'))
+	return m.writeStored(ctx, calibrationFile, storedCalibration{calibrationVersion, m.base, c})
 }
 
 // Calibrate gives the network's own classifier the confidence and the calibration that are stored with it. Other classifiers bring their own.
@@ -52,20 +45,13 @@ func (m *Model) Calibrate(ctx context.Context, c *Classifier) (err error) {
 		}
 		return nil
 	}
-	data, err := storage.ReadAll(ctx, m.Folder, calibrationFile, 1<<20)
-	if errors.Is(err, storage.ErrNotFound) {
-		return nil
-	} else if err != nil {
+	return m.readStored(ctx, calibrationFile, 1<<20, evalAgain, func(data []byte) (err error) {
+		var stored storedCalibration
+		if err = schema.Decode(data, calibrationVersion, &stored); err == nil && stored.Student == m.base {
+			c.calibration, err = stored.Values, t.Check(c.Classes, stored.Values)
+		}
 		return err
-	}
-	var stored storedCalibration
-	if err = schema.Decode(data, calibrationVersion, &stored); err == nil && stored.Student == m.base {
-		c.calibration, err = stored.Values, t.Check(c.Classes, stored.Values)
-	}
-	if err != nil {
-		return fmt.Errorf("%s/%s: %w; run worker eval RUN --write again", m.Folder.URL(), calibrationFile, err)
-	}
-	return nil
+	})
 }
 
 // Calibration is that of a classifier for tags, boxes or a number; nil: it has none, and uses the task's default.

@@ -2,15 +2,12 @@ package student
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
-	"fmt"
 
 	"pupil/coordinator/wire"
 	"pupil/internal/base/schema"
 	"pupil/internal/base/subset"
 	"pupil/internal/learn/confidence"
-	"pupil/storage"
 	"pupil/worker/student/images"
 )
 
@@ -31,31 +28,18 @@ func (m *Model) ownConfidence(ctx context.Context) (*confidence.Record, error) {
 	if f, head := m.attached(); f != nil && !head && m.Digest == m.base {
 		return confidence.Get(f.Metadata)
 	}
-	if m.Folder == nil {
-		return nil, nil
-	}
-	data, err := storage.ReadAll(ctx, m.Folder, ConfidenceFile, 64<<20)
-	if errors.Is(err, storage.ErrNotFound) {
-		return nil, nil
-	} else if err != nil {
-		return nil, err
-	}
 	var stored storedConfidence
-	if err := errors.Join(schema.Decode(data, confidenceVersion, &stored), stored.Check()); err != nil {
-		return nil, fmt.Errorf("%s/%s: %w; remove it, and run worker eval RUN --write or worker calibrate", m.Folder.URL(), ConfidenceFile, err)
-	}
-	if stored.Student != m.Digest {
-		return nil, nil
+	err := m.readStored(ctx, ConfidenceFile, 64<<20, "remove it, and run worker eval RUN --write or worker calibrate", func(data []byte) error {
+		return errors.Join(schema.Decode(data, confidenceVersion, &stored), stored.Check())
+	})
+	if err != nil || stored.Student == "" || stored.Student != m.Digest {
+		return nil, err
 	}
 	return &stored.Record, nil
 }
 
 func (m *Model) saveConfidence(ctx context.Context, r *confidence.Record) error {
-	data, err := json.Marshal(storedConfidence{confidenceVersion, m.Digest, *r})
-	if err != nil {
-		return err
-	}
-	return storage.WriteAll(ctx, m.Folder, ConfidenceFile, append(data, '\n'))
+	return m.writeStored(ctx, ConfidenceFile, storedConfidence{confidenceVersion, m.Digest, *r})
 }
 
 // offerConfidence stores a record, which may be nil, with the students that have none. One that is there may be from the user's own images.

@@ -6,6 +6,7 @@ import (
 	"pupil/internal/featurecache"
 	"pupil/internal/task"
 	"pupil/worker/setup"
+	"pupil/worker/student/images"
 )
 
 // TargetsFit is a head for tags or a number, and what is known about it.
@@ -39,4 +40,16 @@ type Looker = Extractor
 // Deprecated: Use [NewExtractor].
 func NewLooker(ctx context.Context, j *setup.Job, threads int, cache *featurecache.Cache) (*Extractor, error) {
 	return NewExtractor(ctx, j, threads, cache)
+}
+
+// LookConfig is the earlier name of ExtractConfig.
+//
+// Deprecated: Use [ExtractConfig].
+type LookConfig = ExtractConfig
+
+// LookAt is the earlier name of ExtractOthers.
+//
+// Deprecated: Use [ExtractOthers].
+func LookAt(ctx context.Context, j *setup.Job, set *images.Set, c ExtractConfig, take func(sum string, features []float32) error) error {
+	return ExtractOthers(ctx, j, set, c, take)
 }

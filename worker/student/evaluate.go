@@ -372,7 +372,7 @@ func (e *evaluation) probe(m measured) (*float64, error) {
 
 // teacherWithHead measures the answers that the student has learned from.
 func (e *evaluation) teacherWithHead(ctx context.Context) error {
-	a, err := AnswersOf(ctx, e.job, LookConfig{Threads: e.Threads, Cache: e.Cache})
+	a, err := AnswersOf(ctx, e.job, ExtractConfig{Threads: e.Threads, Cache: e.Cache})
 	if err != nil {
 		return err
 	}

@@ -10,12 +10,10 @@ import (
 
 	"pupil/augment"
 	"pupil/augment/sheet"
-	"pupil/internal/data/target"
 	"pupil/internal/kernel"
 	"pupil/internal/kernel/vector"
 	"pupil/internal/net/backend"
 	"pupil/internal/net/graph"
-	"pupil/internal/task/tasks"
 	"pupil/worker/nn"
 )
 
@@ -48,7 +46,7 @@ func (m *Model) Explainer(c *Classifier) (*Explainer, error) {
 	if m.Network.Graph().Fixed != nil {
 		return nil, ErrNoHeatMap
 	}
-	if t := c.Task(); t != tasks.Default && t.Name() != target.Tags {
+	if t := c.Task(); !t.Traits().ByClass && !t.Traits().MultiLabel {
 		return nil, fmt.Errorf("heat maps show the evidence for a class or a tag, but this model's task is %s", t.Name())
 	}
 	return &Explainer{model: m, classifier: c, folded: m.Network.Graph().Bind((*graph.State)(m.State)).Fold()}, nil
@@ -93,7 +91,7 @@ func (e *Explainer) explain(img *augment.Image, view []float32) (*Explanation, e
 	}
 	probabilities := e.classifier.Probabilities(pooled, logits)
 	contrast := slices.Repeat([]float32{-1 / float32(len(probabilities))}, len(probabilities))
-	if e.classifier.Task() != tasks.Default { // tags do not compete
+	if e.classifier.Task().Traits().MultiLabel { // the labels do not compete
 		clear(contrast)
 	}
 	contrast[vector.Argmax(probabilities)]++

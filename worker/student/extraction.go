@@ -21,8 +21,8 @@ import (
 	"pupil/worker/student/images"
 )
 
-// LookConfig says how one process extracts the features of a job's images. Only Until changes the answers.
-type LookConfig struct {
+// ExtractConfig says how one process extracts the features of a job's images. Only Until changes the answers.
+type ExtractConfig struct {
 	Threads  int
 	Cache    *featurecache.Cache
 	Store    storage.Bucket        // holds the features meanwhile; nil: memory does
@@ -33,14 +33,14 @@ type LookConfig struct {
 var errTimeIsUp = errors.New("the time limit was reached")
 
 // check returns errTimeIsUp once Until has passed.
-func (c LookConfig) check() error {
+func (c ExtractConfig) check() error {
 	if !c.Until.IsZero() && time.Now().After(c.Until) {
 		return errTimeIsUp
 	}
 	return nil
 }
 
-func (c LookConfig) extractor(ctx context.Context, j *setup.Job) (*Extractor, error) {
+func (c ExtractConfig) extractor(ctx context.Context, j *setup.Job) (*Extractor, error) {
 	if c.Store == nil {
 		c.Store = mem.New()
 	}
@@ -112,7 +112,7 @@ func (x *Extractor) newExtraction(ctx context.Context, wanted int) (s *Extractio
 }
 
 // extract computes the features of images in their order, for as long as there is time. Broken images are left out.
-func (x *Extractor) extract(ctx context.Context, numbers []int, c LookConfig) (*Extraction, error) {
+func (x *Extractor) extract(ctx context.Context, numbers []int, c ExtractConfig) (*Extraction, error) {
 	s, err := x.newExtraction(ctx, len(numbers))
 	if err != nil {
 		return nil, err
@@ -160,8 +160,8 @@ func (s *Extraction) Features(take func(sum string, features []float32) error) e
 	})
 }
 
-// LookAt extracts the teacher's features of other images than the job's, for as long as there is time, and passes them on as Features does.
-func LookAt(ctx context.Context, j *setup.Job, set *images.Set, c LookConfig, take func(sum string, features []float32) error) error {
+// ExtractOthers extracts the teacher's features of other images than the job's, for as long as there is time, and passes them on as Features does.
+func ExtractOthers(ctx context.Context, j *setup.Job, set *images.Set, c ExtractConfig, take func(sum string, features []float32) error) error {
 	teacher, err := extractingTeacher(j, c.Cache)
 	if err != nil || c.check() != nil {
 		return err
@@ -183,7 +183,7 @@ func LookAt(ctx context.Context, j *setup.Job, set *images.Set, c LookConfig, ta
 }
 
 // Extract computes the features of a job's images in this process.
-func Extract(ctx context.Context, j *setup.Job, c LookConfig) (*Extraction, error) {
+func Extract(ctx context.Context, j *setup.Job, c ExtractConfig) (*Extraction, error) {
 	x, err := c.extractor(ctx, j)
 	if err != nil {
 		return nil, err
@@ -204,7 +204,7 @@ type Trial struct {
 }
 
 // Try cross-validates a head on the teacher's features of a job's labelled images.
-func Try(ctx context.Context, j *setup.Job, c LookConfig) (t Trial, err error) {
+func Try(ctx context.Context, j *setup.Job, c ExtractConfig) (t Trial, err error) {
 	x, err := c.extractor(ctx, j)
 	if err != nil {
 		return t, err
@@ -257,7 +257,7 @@ func (s *Extraction) leftOut(ctx context.Context) ([]task.Example, error) {
 }
 
 // leftOut is Extraction.leftOut for a sample of a job's labelled images. There may be none.
-func leftOut(ctx context.Context, j *setup.Job, c LookConfig) ([]task.Example, error) {
+func leftOut(ctx context.Context, j *setup.Job, c ExtractConfig) ([]task.Example, error) {
 	const most = 1000
 	x, err := c.extractor(ctx, j)
 	if err != nil {

@@ -2,13 +2,11 @@ package student
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 
 	"pupil/coordinator/wire"
 	"pupil/internal/novelty"
-	"pupil/storage"
 	"pupil/storage/safetensors"
 	"pupil/worker/student/images"
 )
@@ -25,29 +23,18 @@ func (c *Classifier) Novelty(pooled []float32) *float64 {
 }
 
 // OwnDetector reads the detector of the network's own classifier; nil: there is none for this student.
-func (m *Model) OwnDetector(ctx context.Context) (*novelty.Detector, error) {
+func (m *Model) OwnDetector(ctx context.Context) (d *novelty.Detector, err error) {
 	if f, head := m.attached(); f != nil && !head && m.Digest == m.base {
 		return novelty.Get(f, m.Network.Features())
 	}
-	if m.Folder == nil {
-		return nil, nil
-	}
-	data, err := storage.ReadAll(ctx, m.Folder, NoveltyFile, maxHeadBytes)
-	if errors.Is(err, storage.ErrNotFound) {
-		return nil, nil
-	}
-	if err != nil {
-		return nil, err
-	}
-	var d *novelty.Detector
-	f, err := safetensors.Decode(data)
-	if err == nil && f.Metadata["student"] == m.Digest {
-		d, err = novelty.Get(f, m.Network.Features())
-	}
-	if err != nil {
-		return nil, fmt.Errorf("%s/%s: %w; remove it, or run worker eval RUN --write again", m.Folder.URL(), NoveltyFile, err)
-	}
-	return d, nil
+	err = m.readStored(ctx, NoveltyFile, maxHeadBytes, "remove it, or "+evalAgain, func(data []byte) error {
+		f, err := safetensors.Decode(data)
+		if err == nil && f.Metadata["student"] == m.Digest {
+			d, err = novelty.Get(f, m.Network.Features())
+		}
+		return err
+	})
+	return d, err
 }
 
 func (m *Model) saveDetector(ctx context.Context, d *novelty.Detector) error {

@@ -149,7 +149,7 @@ func crossScore(t task.Targeted, names []string, examples []task.Example) (task.
 
 // teacherExamples returns what the job's head makes of the held-out images, or else of the labelled training images by cross-validation.
 func (e *evaluation) teacherExamples(ctx context.Context, heldOut bool) ([]task.Example, error) {
-	c := LookConfig{Threads: e.Threads, Cache: e.Cache}
+	c := ExtractConfig{Threads: e.Threads, Cache: e.Cache}
 	if !e.job.Spec.FitsHead() || heldOut && !e.job.Spec.Evaluate.Baselines {
 		return nil, nil
 	}

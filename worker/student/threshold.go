@@ -1,13 +1,11 @@
 package student
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"slices"
-
-	"pupil/storage"
 )
 
 // Threshold says from which probability on a classifier's first guess is believed: an image below it shows perhaps none of the classes. It
@@ -18,13 +16,12 @@ type Threshold struct {
 	Images      int     `json:"images"`  // held out
 }
 
-// refused is the share of the images of known classes that a threshold may take for strange ones, and leastImages what it takes to decide.
 const (
-	refused     = 0.05
-	leastImages = 20
+	refused     = 0.05 // share of the images of known classes that a threshold may reject
+	leastImages = 20   // for choosing a threshold or a temperature
 )
 
-// ChooseThreshold chooses it by the first guesses for held-out images of known classes; nil: there are too few.
+// ChooseThreshold chooses a threshold by the first guesses for held-out images of known classes; nil: there are too few.
 func ChooseThreshold(guesses []Guess) *Threshold {
 	p := make([]float64, len(guesses))
 	for i, g := range guesses {
@@ -67,11 +64,7 @@ type ownThreshold struct {
 
 // saveThreshold writes the threshold of the network's own classifier.
 func (m *Model) saveThreshold(ctx context.Context, t *Threshold) error {
-	data, err := json.Marshal(ownThreshold{m.Digest, *t})
-	if err != nil {
-		return err
-	}
-	return storage.WriteAll(ctx, m.Folder, ThresholdFile, append(data, '\n'))
+	return m.writeStored(ctx, ThresholdFile, ownThreshold{m.Digest, *t})
 }
 
 // OwnThreshold reads the threshold of the network's own classifier; nil: there is none for this student.
@@ -89,25 +82,12 @@ func (m *Model) OwnThreshold(ctx context.Context) (*Threshold, error) {
 
 // rawThreshold reads ThresholdFile, which is for probabilities before the temperature.
 func (m *Model) rawThreshold(ctx context.Context) (*Threshold, error) {
-	if m.Folder == nil {
-		return nil, nil
-	}
-	data, err := storage.ReadAll(ctx, m.Folder, ThresholdFile, 1<<16)
-	if errors.Is(err, storage.ErrNotFound) {
-		return nil, nil
-	}
-	if err != nil {
-		return nil, err
-	}
 	var t ownThreshold
-	if err = json.Unmarshal(data, &t); err == nil {
-		err = t.check()
-	}
-	if err != nil {
-		return nil, fmt.Errorf("%s/%s: %w; remove it, or run worker eval RUN --write again", m.Folder.URL(), ThresholdFile, err)
-	}
-	if t.Student != m.Digest {
-		return nil, nil
+	err := m.readStored(ctx, ThresholdFile, 1<<16, "remove it, or "+evalAgain, func(data []byte) error {
+		return cmp.Or(json.Unmarshal(data, &t), t.check())
+	})
+	if err != nil || t.Student == "" || t.Student != m.Digest {
+		return nil, err
 	}
 	return &t.Threshold, nil
 }

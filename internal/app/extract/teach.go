@@ -37,7 +37,7 @@ type Result struct {
 // Teach does what a run of a job with teacher.head or teacher.once does before its first step: it extracts the teacher's features, and fits any head
 // to them. A later run on this machine finds the features in the cache.
 func Teach(ctx context.Context, spec *job.Spec, t TeachConfig) (l *Result, err error) {
-	c := student.LookConfig{Threads: runtime.NumCPU(), Store: t.Store}
+	c := student.ExtractConfig{Threads: runtime.NumCPU(), Store: t.Store}
 	if t.Minutes > 0 {
 		c.Until = time.Now().Add(time.Duration(t.Minutes * float64(time.Minute)))
 	}
@@ -73,13 +73,13 @@ func Teach(ctx context.Context, spec *job.Spec, t TeachConfig) (l *Result, err e
 	}
 	c.Progress = func(done, total int) { t.Progress(l.Seen+done, l.Images+total) }
 	l.held.Width = j.Teacher.Features()
-	return l, student.LookAt(ctx, j, held, c, func(sum string, features []float32) error {
+	return l, student.ExtractOthers(ctx, j, held, c, func(sum string, features []float32) error {
 		l.held.Add(student.Result{Sum: sum, Pooled: features})
 		return nil
 	})
 }
 
-func (l *Result) fit(ctx context.Context, j *setup.Job, c student.LookConfig, t TeachConfig) (err error) {
+func (l *Result) fit(ctx context.Context, j *setup.Job, c student.ExtractConfig, t TeachConfig) (err error) {
 	if !j.Spec.FitsHead() {
 		l.train, err = student.Extract(ctx, j, c)
 		return err

@@ -23,14 +23,13 @@ func (Task) FitHead(ctx context.Context, d *dataset.Dataset, images []int, p few
 		return nil, err
 	}
 	n := p.Classes
-	h := &task.Head{Weights: fit.Weights, Bias: fit.Bias, Answers: fewshot.Smoothed(labels, n, 0.1), Assigned: make([][]int, n)}
+	h := &task.Head{Head: *fit, Assigned: make([][]int, n)}
+	h.Answers, h.Strays = fewshot.Smoothed(labels, n, 0.1), make([]bool, len(labels))
 	for i, image := range images {
 		row := fit.Answers[i*n:][:n]
 		copy(h.Answers[image*n:], row)
 		class := vector.Argmax(row)
-		if fit.Strays[i] {
-			h.Strays = append(h.Strays, image)
-		} else if labels[image] < 0 && class >= 0 {
+		if h.Strays[image] = fit.Strays[i]; !h.Strays[image] && labels[image] < 0 && class >= 0 {
 			h.Assigned[class] = append(h.Assigned[class], image)
 		}
 	}

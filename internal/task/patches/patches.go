@@ -12,6 +12,7 @@ import (
 	"pupil/internal/base/random/elementary"
 	"pupil/internal/kernel"
 	"pupil/internal/kernel/vector"
+	"pupil/internal/learn/fewshot"
 )
 
 // Enough is the number of patches beyond which a head gains little.
@@ -50,10 +51,8 @@ func (p *Problem) Add(features, shares []float32, most int) {
 	}
 }
 
-// Head is a linear layer on patch features.
-type Head struct {
-	Weights, Bias []float32 // [kinds, width] and [kinds]
-}
+// Head is a linear layer on patch features, with a logit for each kind. It has only weights and biases.
+type Head fewshot.Head
 
 // How a head is fitted.
 const (
@@ -75,7 +74,7 @@ func (p *Problem) Fit(ctx context.Context) (*Head, error) {
 	x, mean, scale := standardised(p.features, p.Width)
 	wanted, weights := p.weighted(), p.Kinds*p.Width
 	params := make([]float32, weights+p.Kinds)
-	h, gradient := &Head{params[:weights], params[weights:]}, make([]float32, len(params))
+	h, gradient := &Head{Weights: params[:weights], Bias: params[weights:]}, make([]float32, len(params))
 	optimiser, ws := newAdam(len(params)), new(kernel.Workspace)
 	logits, exps := make([]float32, len(wanted)), make([]float64, len(wanted))
 	for step := range steps {

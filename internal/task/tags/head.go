@@ -55,7 +55,7 @@ func (t Task) Fit(ctx context.Context, names, targets []string, p fewshot.Proble
 			leftOut[i*n+k] = float32(slope*leftOut[i*n+k]) + offset
 		}
 	}
-	h := &task.Head{Weights: fit.Weights, Bias: fit.Bias}
+	h := &task.Head{Head: *fit}
 	if h.Answers, err = r.Apply(fit); err != nil {
 		return nil, err
 	}
