@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"pupil/internal/app/heads"
+	"pupil/internal/app/inference"
 
 	"github.com/spf13/cobra"
 
@@ -43,7 +44,7 @@ func (c *calibrating) run(cmd *cobra.Command, from string, args []string) error 
 	if err != nil {
 		return err
 	}
-	if !isFolder(from) && !strings.HasPrefix(from, "s3://") && !strings.HasPrefix(from, "file://") {
+	if !inference.IsFolder(from) && !strings.HasPrefix(from, "s3://") && !strings.HasPrefix(from, "file://") {
 		return config.Usagef("%s is not a folder, so it cannot store a calibration; give the student's folder", location.Redact(from))
 	}
 	m, err := openStudent(cmd, from)

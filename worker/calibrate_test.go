@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"pupil/coordinator/job"
+	"pupil/internal/app/exporter"
 	"pupil/internal/kernel/vector"
 	"pupil/internal/net/graph"
 	"pupil/internal/tools/testfile"
@@ -36,9 +37,9 @@ func bestProbability(t *testing.T, model string) float64 {
 func exportedProbability(t *testing.T, model string) float64 {
 	m, err := student.Open(t.Context(), model)
 	succeeds(t, err)
-	cmd, c := exportCommand(), export.Config{}
-	cmd.SetContext(t.Context())
-	_, err = new(exporting).classifier(cmd, m, &c)
+	e, err := exporter.New(console(exportCommand()), exporter.Options{Out: "model.onnx", Precision: string(export.Float32)})
+	succeeds(t, err)
+	c, err := e.Config(t.Context(), m)
 	succeeds(t, err)
 	img, err := png.Decode(bytes.NewReader(square(t, 2)))
 	succeeds(t, err)

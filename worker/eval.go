@@ -4,14 +4,14 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"io"
 	"path/filepath"
+	"slices"
 
 	"github.com/spf13/cobra"
 
-	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
 	"pupil/internal/app/evaluation"
+	"pupil/internal/app/inference"
 	"pupil/internal/cli/config"
 	"pupil/worker/student"
 )
@@ -19,13 +19,13 @@ import (
 // evalRequest is what the command was asked.
 type evalRequest struct {
 	use
-	full, corruptions bool
-	write, progress   bool
-	brief             bool
-	html, teacher     string
-	jobFile           string
-	train, test       []string
-	life              func(context.Context, *cobra.Command) context.Context
+	full            bool
+	write, progress bool
+	brief           bool
+	html, teacher   string
+	jobFile         string
+	train, test     []string
+	life            func(context.Context, *cobra.Command) context.Context
 }
 
 func evalCommand() *cobra.Command {
@@ -54,7 +54,7 @@ func evalCommand() *cobra.Command {
 	j.flags(cmd)
 	f := cmd.Flags()
 	f.BoolVar(&j.full, "full", false, "run the full evaluation on a RUN")
-	f.BoolVar(&j.corruptions, "corruptions", true, "include robustness to corruptions in the full evaluation; for a transformer, only if this flag is given")
+	f.Bool("corruptions", true, "include robustness to corruptions in the full evaluation; for a transformer, only if this flag is given")
 	f.BoolVar(&j.write, "write", false, "add the files that coordinator run writes but a cluster does not: a classifier for the student, if it\n"+
 		"has none, and "+student.MistakesFile+" with its worst mistakes; for masks and boxes, a sheet of predictions and the\n"+
 		"boxes' threshold")
@@ -69,10 +69,12 @@ func evalCommand() *cobra.Command {
 }
 
 func (j *evalRequest) run(cmd *cobra.Command, from string) error {
-	if err := j.use.check(); err != nil {
+	runner, err := j.start(cmd)
+	if err != nil {
 		return err
 	}
-	if j.html != "" && !isFolder(filepath.Dir(j.html)) {
+	comparer := evaluation.Comparer{Runner: runner, Teacher: j.teacher, HTML: j.html, JSON: j.json, Corruptions: given(cmd, "corruptions", cmd.Flags().GetBool)}
+	if j.html != "" && !inference.IsFolder(filepath.Dir(j.html)) {
 		return config.Usagef("--html is %q, but the folder %s does not exist; create it, or choose another", j.html, filepath.Dir(j.html))
 	}
 	cmd.SetContext(j.life(cmd.Context(), cmd))
@@ -82,7 +84,14 @@ func (j *evalRequest) run(cmd *cobra.Command, from string) error {
 	}
 	switch isRun, err := evaluation.IsRun(cmd.Context(), folder); {
 	case !isRun && len(j.train)+len(j.test) > 0:
-		return j.compare(cmd, from)
+		if len(j.train) == 0 || len(j.test) == 0 || slices.Contains(j.test, "-") {
+			return config.Usagef("--train and --test are both required, and neither can be standard input")
+		}
+		m, err := openLikeHead(cmd, from)
+		if err != nil {
+			return err
+		}
+		return comparer.Model(cmd.Context(), m, from, j.train, j.test)
 	case !isRun:
 		return config.Usagef("%s is not a run: %w; to evaluate a model, give images with --train and --test", from, err)
 	case err != nil:
@@ -97,7 +106,7 @@ func (j *evalRequest) run(cmd *cobra.Command, from string) error {
 	}
 	switch t := run.Job.Task; {
 	case t.Traits().ByClass && (j.full || j.html != ""):
-		return j.compareRun(cmd, run.Job, run.Student())
+		return comparer.Run(cmd.Context(), run)
 	case j.full:
 		return config.Usagef("--full compares classes, and the task of %s is %s; leave it out", from, t.Name())
 	}
@@ -118,47 +127,9 @@ func (j *evalRequest) evaluate(cmd *cobra.Command, run *evaluation.Run) error {
 	if j.json {
 		return json.NewEncoder(cmd.OutOrStdout()).Encode(report)
 	}
-	printReport(cmd.OutOrStdout(), report)
+	evaluation.Print(cmd.OutOrStdout(), report)
 	if j.html != "" {
 		fmt.Fprintf(cmd.OutOrStdout(), "\nwrote the report to %s\n", j.html)
 	}
 	return nil
 }
-
-func printReport(w io.Writer, r *student.Report) {
-	if r.Score != nil && r.Verdict == nil {
-		fmt.Fprintln(w, r.Score.Text)
-	}
-	if r.Score != nil && r.TeacherScore != nil {
-		fmt.Fprintf(w, "student: %s; teacher: %s\n", r.Score.Figure, r.TeacherScore.Figure)
-	}
-	if text := r.Classifier.Text(); text != "" {
-		fmt.Fprintf(w, "%-34s  %s\n", "accuracy on new images", text)
-	}
-	for _, m := range []struct {
-		name  string
-		value *float64
-	}{
-		{"k-NN accuracy, teacher", r.KNN.Teacher},
-		{"k-NN accuracy, untrained student", r.KNN.Untrained},
-		{"k-NN accuracy, trained student", r.KNN.Student},
-		{"linear probe, teacher", r.Probe.Teacher},
-		{"linear probe, untrained student", r.Probe.Untrained},
-		{"linear probe, trained student", r.Probe.Student},
-		{"accuracy of the student's logits", r.Accuracy},
-	} {
-		if m.value != nil {
-			fmt.Fprintf(w, "%-34s %5.1f%%\n", m.name, 100**m.value)
-		}
-	}
-	if r.Neighbours != nil {
-		fmt.Fprintln(w, r.Neighbours.Text())
-	}
-	if v := r.Verdict; v != nil {
-		fmt.Fprint(w, "\n", v.Text())
-	}
-	fmt.Fprint(w, r.Comparison.Text())
-}
-
-// skip says whether a job leaves broken images out.
-func skip(spec *job.Spec) bool { return spec.Dataset.Broken == job.BrokenSkip }

@@ -19,8 +19,8 @@ func TestExportMaps(t *testing.T) {
 		s, folder := testmaps.New(t, name, "mobilenet_v3_small"), t.TempDir()
 		images, file := album(t, map[string][]byte{"a.png": s.PNG}), filepath.Join(folder, "model.tflite")
 		got := exportOf(t, s.Folder, "--for", "tflite", "--precision", "int8", "--images", images, "--rename", "weed=thistle", "--out", file)
-		if got.Task != name || got.Width != testmaps.Width || got.Height != testmaps.Height || got.Shorter.Same < 0.75 || (got.Threshold > 0) != (name == "boxes") {
-			t.Errorf("%s: %+v, %+v", name, got, got.Shorter)
+		if got.Task != name || got.Width != testmaps.Width || got.Height != testmaps.Height || got.Reduced.Same < 0.75 || (got.Threshold > 0) != (name == "boxes") {
+			t.Errorf("%s: %+v, %+v", name, got, got.Reduced)
 		}
 		if names := string(read(t, filepath.Join(folder, "labelmap.txt"))); names != "leaf\nstem\nthistle\n" {
 			t.Errorf("%s: names %q", name, names)

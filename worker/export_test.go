@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/app/exporter"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testmodel"
 	"pupil/storage/safetensors"
@@ -19,7 +20,7 @@ import (
 func TestExport(t *testing.T) {
 	model, folder := copied(t), t.TempDir()
 	file := filepath.Join(folder, "s.onnx")
-	run := func(args ...string) exported {
+	run := func(args ...string) exporter.Summary {
 		return exportOf(t, append([]string{model, "--out", file}, args...)...)
 	}
 	if s := run(); s.Classifier != "own" || len(s.Classes) != 10 || !s.Folded || s.Bytes != len(read(t, file)) {
@@ -118,20 +119,20 @@ func TestExportPage(t *testing.T) {
 // Shorter numbers make a smaller file, and the command says what they cost.
 func TestExportShorter(t *testing.T) {
 	model, folder := copied(t), t.TempDir()
-	run := func(args ...string) exported {
+	run := func(args ...string) exporter.Summary {
 		return exportOf(t, append([]string{model, "--for", "tflite", "--out", filepath.Join(folder, "model.tflite")}, args...)...)
 	}
 	whole := run()
 	for precision, least := range map[string]float64{"float16": 0.99, "int8": 0.9} {
 		s := run("--precision", precision, "--images", corners(t))
-		if s.Shorter == nil || s.Shorter.Pictures == 0 || s.Shorter.Same < least || s.Bytes*10 > whole.Bytes*6 {
-			t.Errorf("%s: %d bytes of %d, %+v", precision, s.Bytes, whole.Bytes, s.Shorter)
+		if s.Reduced == nil || s.Reduced.Images == 0 || s.Reduced.Same < least || s.Bytes*10 > whole.Bytes*6 {
+			t.Errorf("%s: %d bytes of %d, %+v", precision, s.Bytes, whole.Bytes, s.Reduced)
 		}
-		if s = run("--precision", precision, "--images", corners(t), "--head", "none"); s.Shorter == nil || !(s.Shorter.Cosine > 0.99) {
-			t.Errorf("%s: features: %+v", precision, s.Shorter)
+		if s = run("--precision", precision, "--images", corners(t), "--head", "none"); s.Reduced == nil || !(s.Reduced.Cosine > 0.99) {
+			t.Errorf("%s: features: %+v", precision, s.Reduced)
 		}
 	}
-	if s := run("--precision", "float16"); s.Shorter != nil || s.Bytes*10 > whole.Bytes*6 {
+	if s := run("--precision", "float16"); s.Reduced != nil || s.Bytes*10 > whole.Bytes*6 {
 		t.Errorf("without images: %+v", s)
 	}
 }
@@ -171,7 +172,7 @@ func TestExportEarlierHead(t *testing.T) {
 	if err := head.Save(t.Context(), old.Folder, student.HeadFile); err != nil {
 		t.Fatal(err)
 	}
-	for head, filter := range map[string]string{"": "bilinear", noHead: "bicubic"} {
+	for head, filter := range map[string]string{"": "bilinear", "none": "bicubic"} {
 		if _, _, err := perform(exportCommand(), nil, model, "--out", file, "--head", head); err != nil {
 			t.Fatal(err)
 		}
@@ -195,7 +196,7 @@ func TestExportReports(t *testing.T) {
 		out := filepath.Join(t.TempDir(), file)
 		s := exportOf(t, teacher, "--for", target, "--out", out, "--images", images, "--rename", "Coat=Mantel")
 		if s.Accuracy == nil || !strings.Contains(messages, fmt.Sprintf("right: %.0f of %d", 20**s.Accuracy, s.Measured)) || s.Precision != "float32" {
-			t.Errorf("--for %q: %+v; classify says %s", target, s.quality, messages)
+			t.Errorf("--for %q: %+v; classify says %s", target, s.Quality, messages)
 		}
 		names := cmp.Or(s.Labels, out)
 		if target == "browser" {
@@ -224,7 +225,7 @@ func TestExportMeasuresTransformer(t *testing.T) {
 	}
 }
 
-func exportOf(t *testing.T, args ...string) (s exported) {
+func exportOf(t *testing.T, args ...string) (s exporter.Summary) {
 	t.Helper()
 	text, _, err := perform(exportCommand(), nil, append(args, "--json")...)
 	if err != nil {

@@ -175,7 +175,7 @@ func (e *extraction) checkOutput() (table.Format, error) {
 		return "", config.Usagef("--json and the features cannot both go to standard output; give --out FILE")
 	case strings.Contains(e.out, "://"):
 		return "", config.Usagef("--out is %q; features can be written to a file or to standard output, not to a bucket", location.Redact(e.out))
-	case e.out != "-" && !isFolder(filepath.Dir(e.out)):
+	case e.out != "-" && !inference.IsFolder(filepath.Dir(e.out)):
 		return "", config.Usagef("--out is %q, but the folder %s does not exist; create it, or choose another", e.out, filepath.Dir(e.out))
 	case e.names != "" && format != table.NPY:
 		return "", config.Usagef("--names is only for .npy; %s already includes the names", format)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"pupil/internal/app/inference"
 	"pupil/internal/base/disk"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testhub"
@@ -51,7 +52,7 @@ func TestFitHeadLeavesAModel(t *testing.T) {
 	testfile.Write(t, filepath.Join(source, "spiece.model"), []byte("pieces"))
 	testfile.Write(t, filepath.Join(source, "notes.txt"), nil)
 	want := fitInto(t, source, photos, filepath.Join(work, "head"))
-	if isFolder(filepath.Join(work, "head")) {
+	if inference.IsFolder(filepath.Join(work, "head")) {
 		t.Error("a plain name has become a folder")
 	}
 	out, moved := filepath.Join(work, "new", "model"), filepath.Join(work, "moved")
@@ -134,8 +135,8 @@ func TestTeacherOfTheHubByItself(t *testing.T) {
 		t.Errorf("without --out: %v", err)
 	}
 	head, model, gallery := filepath.Join(work, "head.safetensors"), filepath.Join(work, "model"), filepath.Join(work, "gallery")
-	if alone, copied := fitInto(t, name, photos, head), fitInto(t, name, photos, model); alone != copied || isFolder(head) {
-		t.Errorf("digests %s and %s; %s is a folder: %v", alone, copied, head, isFolder(head))
+	if alone, copied := fitInto(t, name, photos, head), fitInto(t, name, photos, model); alone != copied || inference.IsFolder(head) {
+		t.Errorf("digests %s and %s; %s is a folder: %v", alone, copied, head, inference.IsFolder(head))
 	}
 	if _, _, err := perform(enrollCommand(), nil, name, photos, "--gallery", gallery); err != nil {
 		t.Fatal(err)

@@ -52,7 +52,7 @@ type member struct {
 }
 
 func (u *upkeep) run(cmd *cobra.Command, place string) error {
-	b, key, err := openObject(cmd, place)
+	b, key, err := inference.OpenObject(cmd.Context(), place)
 	if err != nil {
 		return err
 	}

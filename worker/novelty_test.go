@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/app/exporter"
 	"pupil/internal/base/random"
 	"pupil/internal/novelty"
 	"pupil/internal/tools/testbucket"
@@ -152,9 +153,9 @@ func TestExportNovelty(t *testing.T) {
 		t.Error("the page lacks the novelty")
 	}
 	text, _ := export("model.tflite", "--for", "tflite", "--novelty", "class", "--precision", "int8", "--images", clothes(t, 50, 30, "Sandal", "Sneaker"), "--json")
-	var s exported
+	var s exporter.Summary
 	testfile.JSON(t, []byte(text), &s)
-	if names := string(read(t, s.Labels)); names != "Sandal\nSneaker\nnone\n" || s.Shorter.Refused == nil || s.Shorter.Refused[1] > 0.15 {
+	if names := string(read(t, s.Labels)); names != "Sandal\nSneaker\nnone\n" || s.Reduced.Refused == nil || s.Reduced.Refused[1] > 0.15 {
 		t.Errorf("names %q, %s", names, text)
 	}
 

@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"testing"
 
+	"pupil/internal/app/inference"
 	"pupil/internal/base/disk"
 	"pupil/internal/data/labelfile"
 	"pupil/internal/tools/testdense"
@@ -78,7 +79,7 @@ func TestSortRefusals(t *testing.T) {
 		"below 1": {"--min-precision", "99"}, "not measured": {"--min-precision", "0.9"},
 	} {
 		_, _, err := perform(predictCommand(), nil, append([]string{teacher, card, "--sort", sorted}, args...)...)
-		if failsWith(t, err, want); isFolder(sorted) {
+		if failsWith(t, err, want); inference.IsFolder(sorted) {
 			t.Fatalf("%q has made the folder", args)
 		}
 	}

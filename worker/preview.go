@@ -10,6 +10,7 @@ import (
 
 	"pupil/coordinator/job"
 	"pupil/internal/app/extract"
+	"pupil/internal/app/inference"
 	"pupil/internal/base/disk"
 	"pupil/internal/base/plain"
 	"pupil/internal/base/plural"
@@ -53,9 +54,9 @@ func previewCommand() *cobra.Command {
 
 func (p *previewRequest) load(file string) (*job.Spec, error) {
 	switch {
-	case p.sheet != "" && (filepath.Ext(p.sheet) != ".png" || !isFolder(filepath.Dir(p.sheet))):
+	case p.sheet != "" && (filepath.Ext(p.sheet) != ".png" || !inference.IsFolder(filepath.Dir(p.sheet))):
 		return nil, config.Usagef("--sheet is %q; give a name that ends in .png, in a folder that exists", p.sheet)
-	case p.features != "" && !isFolder(filepath.Dir(p.features)):
+	case p.features != "" && !inference.IsFolder(filepath.Dir(p.features)):
 		return nil, config.Usagef("--features is %q; give a name in a folder that exists", p.features)
 	case p.sheet != "" && p.trial:
 		return nil, config.Usagef("--trial and --sheet cannot be used together, since a trial labels no images")

@@ -105,8 +105,8 @@ func TestTargetsTags(t *testing.T) {
 	succeeds(t, fails(predictCommand(), teacher, photos))
 
 	s := exportOf(t, model, "--for", "tflite", "--precision", "float16", "--images", photos, "--rename", "low=tief", "--out", filepath.Join(t.TempDir(), "s.tflite"))
-	if string(read(t, s.Labels)) != "high\ntief\n" || len(s.Thresholds) != 2 || s.Classes != nil || s.Score.Value < 0.9 || s.Shorter.Same != 1 {
-		t.Errorf("%+v, %+v, %+v", s, s.Score, s.Shorter)
+	if string(read(t, s.Labels)) != "high\ntief\n" || len(s.Thresholds) != 2 || s.Classes != nil || s.Score.Value < 0.9 || s.Reduced.Same != 1 {
+		t.Errorf("%+v, %+v, %+v", s, s.Score, s.Reduced)
 	}
 	head, err := safetensors.Decode(read(t, filepath.Join(model, student.HeadFile)))
 	if err != nil || head.Metadata["kind"] == "pupil head" || head.Metadata["classes"] != "" {

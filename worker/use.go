@@ -106,14 +106,6 @@ func given[T any](cmd *cobra.Command, name string, get func(string) (T, error)) 
 	return &value
 }
 
-// batchOf is --batch, or the model's own default.
-func (u *use) batchOf(cmd *cobra.Command, m *student.Model) int {
-	if cmd.Flags().Changed("batch") {
-		return u.batch
-	}
-	return m.Batch()
-}
-
 // sizeFlag lets a command that opens a model with openStudent change its size.
 func sizeFlag(cmd *cobra.Command) {
 	cmd.Flags().Int("size", 0, "input size in pixels; for a transformer, a multiple of its patch size; for masks and boxes, the shorter side\n"+
@@ -122,7 +114,7 @@ func sizeFlag(cmd *cobra.Command) {
 
 // openStudent opens the model that a command is about.
 func openStudent(cmd *cobra.Command, address string) (*student.Model, error) {
-	m, err := openModel(cmd, address)
+	m, err := console(cmd).OpenModel(cmd.Context(), address)
 	if err != nil || !cmd.Flags().Changed("size") {
 		return m, err
 	}
@@ -165,7 +157,7 @@ func openFolder(cmd *cobra.Command, name string) (storage.Bucket, error) {
 		}
 		return m.Folder, nil
 	}
-	return openBucket(cmd, name)
+	return inference.OpenBucket(cmd.Context(), name)
 }
 
 // atLeast demands arguments.

@@ -28,18 +28,15 @@ func Stderr() io.Writer {
 // encoder sends the worker's notes and its error, and drops what is only for a terminal.
 type encoder struct{ to io.Writer }
 
-func (e encoder) Write(text []byte) (int, error) {
-	var m message
-	switch kind, rest, _ := strings.Cut(strings.TrimSpace(string(text)), ": "); kind {
-	case "note":
-		m.Note = rest
-	case "worker":
-		m.Error = rest
-	default:
-		return len(text), nil
-	}
-	return len(text), json.NewEncoder(e.to).Encode(m)
-}
+func (encoder) Write(text []byte) (int, error) { return len(text), nil }
+
+// Note takes what progress.Note is given.
+func (e encoder) Note(text string) { e.send(message{Note: text}) }
+
+// Fail takes the error that ends the command.
+func (e encoder) Fail(text string) { e.send(message{Error: text}) }
+
+func (e encoder) send(m message) { _ = json.NewEncoder(e.to).Encode(m) } // if the caller is gone, there is nobody to tell
 
 // listen passes notes on, and returns the error. Anything that is no message, such as a crash, becomes part of that.
 func (c Command) listen(messages io.Reader) string {

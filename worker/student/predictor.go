@@ -43,6 +43,11 @@ func (p *Predictor) StoredThreshold(ctx context.Context) (_ float64, err error) 
 	return t.Probability, err
 }
 
+// PredictorOf returns the predictor for logits that come from elsewhere, such as an exported file. It has no Model.
+func PredictorOf(t task.Task, names []string, c task.Calibration) *Predictor {
+	return &Predictor{Classifier: &Classifier{Classes: names, task: t, calibration: c}}
+}
+
 // Task says what the predictions mean.
 func (p *Predictor) Task() task.Task { return p.Classifier.Task() }
 
@@ -66,6 +71,18 @@ type Results struct {
 func (p *Predictor) Results(ctx context.Context, set *images.Set, c StreamConfig) Results {
 	c.Dense = p.Model.Dense()
 	return Results{Classes: set.Classes, Each: func(take func(Result) error) error { return p.Model.Stream(ctx, set, c, take) }}
+}
+
+// ResultsOf are results that have been computed already, whose labels are indices of classes.
+func ResultsOf(classes []string, list []Result) Results {
+	return Results{Classes: classes, Each: func(take func(Result) error) error {
+		for _, r := range list {
+			if err := take(r); err != nil {
+				return err
+			}
+		}
+		return nil
+	}}
 }
 
 // Results are those of stored features, whose labels are indices of classes.

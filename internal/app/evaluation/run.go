@@ -51,7 +51,7 @@ func Open(ctx context.Context, folder storage.Bucket, place, jobFile string) (*R
 	}
 	record, err := wire.DecodeRecord(data)
 	if err != nil {
-		return nil, usagef("%s in %s: %w", wire.RecordName, place, err)
+		return nil, usage.Errorf("%s in %s: %w", wire.RecordName, place, err)
 	}
 	r := &Run{place: place, folder: folder, student: storage.Prefix(folder, wire.StudentFolder)}
 	var trained nn.ModelConfig
@@ -68,9 +68,6 @@ func Open(ctx context.Context, folder storage.Bucket, place, jobFile string) (*R
 	r.Job, err = openJob(ctx, folder, record.Spec, jobFile, &trained)
 	return r, err
 }
-
-// Student is the folder of the run's student.
-func (r *Run) Student() storage.Bucket { return r.student }
 
 // Options say how a run is evaluated.
 type Options struct {
@@ -101,14 +98,12 @@ func (r *Run) Evaluate(ctx context.Context, o Options) (*Report, error) {
 	return result, disk.Write(o.HTML, 0o644, func(w io.Writer) error { return report.WriteScores(w, r.Job.Spec.Name, result, *c.Mistakes) })
 }
 
-func usagef(format string, args ...any) error { return usage.Mark(fmt.Errorf(format, args...)) }
-
 // openJob opens what a run's record names. Images and networks that have moved since are where a job file says, if there is one.
 func openJob(ctx context.Context, run storage.Bucket, spec *job.Spec, jobFile string, trained *nn.ModelConfig) (*setup.Job, error) {
 	if jobFile != "" {
 		now, err := job.LoadWith(jobFile, nil)
 		if err != nil {
-			return nil, usagef("--job: %w", err)
+			return nil, usage.Errorf("--job: %w", err)
 		}
 		spec.Dataset.Train, spec.Student.Init = now.Dataset.Train, moved(spec.Student.Init, now.Student.Init)
 		if spec.Dataset.Test != "" {
@@ -126,7 +121,7 @@ func openJob(ctx context.Context, run storage.Bucket, spec *job.Spec, jobFile st
 	case err != nil:
 		return nil, err
 	case jobFile != "" && p != nil && p.Dataset != "" && p.Dataset != j.Data.Digest():
-		return nil, usagef("--job: %s does not contain the images that the run was trained on", spec.Dataset.Train)
+		return nil, usage.Errorf("--job: %s does not contain the images that the run was trained on", spec.Dataset.Train)
 	}
 	return j, nil
 }

@@ -22,7 +22,7 @@ func (c Console) Say(line string) { fmt.Fprintln(c.Err, line) }
 // Note writes each note to Err, marked as one.
 func (c Console) Note(notes ...string) {
 	for _, note := range notes {
-		c.Say("note: " + note)
+		progress.Note(c.Err, note)
 	}
 }
 

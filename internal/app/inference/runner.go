@@ -101,6 +101,6 @@ func (r *Runner) CountCached(hits int, report func(string)) {
 	}
 	if warning := r.Cache.Warning(); warning != "" && !r.warned {
 		r.warned = true
-		report("note: " + warning)
+		r.Note(warning)
 	}
 }

@@ -115,6 +115,29 @@ func (m *Meter) Notice(text string) {
 	}
 }
 
+// Note writes a note, as the function does, above the bar if there is one.
+func (m *Meter) Note(text string) {
+	if n, ok := m.out.(noter); ok {
+		n.Note(text)
+	} else {
+		m.Notice(notePrefix + text)
+	}
+}
+
+// noter is a writer that takes notes apart from other text, because a program reads them.
+type noter interface{ Note(text string) }
+
+const notePrefix = "note: "
+
+// Note tells the user of something that is no error, but may need attention.
+func Note(w io.Writer, text string) {
+	if n, ok := w.(noter); ok {
+		n.Note(text)
+	} else {
+		fmt.Fprintln(w, notePrefix+text)
+	}
+}
+
 // Close removes the bar. Later reports are ignored, but notices are still written.
 func (m *Meter) Close() {
 	m.mu.Lock()

@@ -95,7 +95,12 @@ func Execute(ctx context.Context, root *cobra.Command, ready func() error) int {
 	if err == nil {
 		return ExitDone
 	}
-	fmt.Fprintf(root.ErrOrStderr(), "%s: %s\n", root.Name(), plain.Short(paths(err.Error())))
+	message := plain.Short(paths(err.Error()))
+	if caller, ok := root.ErrOrStderr().(interface{ Fail(message string) }); ok { // another program, which takes the error apart from other text
+		caller.Fail(message)
+	} else {
+		fmt.Fprintf(root.ErrOrStderr(), "%s: %s\n", root.Name(), message)
+	}
 	switch {
 	case errors.Is(err, ErrCancelled):
 		return ExitCancelled

@@ -12,9 +12,10 @@ import (
 
 // Export gives a score for each tag, and states the tags' thresholds.
 func (t Task) Export(names []string, c task.Calibration) task.Export {
-	thresholds, pairs := Thresholds(names, c), make([]string, len(names))
-	for k, tag := range names {
-		pairs[k] = fmt.Sprintf("%s %g", plain.Text(tag), thresholds[k])
+	thresholds := Thresholds(names, c)
+	pairs := make([]string, min(len(names), len(thresholds))) // Check refuses unequal numbers, but may come later
+	for k := range pairs {
+		pairs[k] = fmt.Sprintf("%s %g", plain.Text(names[k]), thresholds[k])
 	}
 	return task.Export{
 		Outputs: []string{encode.Scores}, NamesKey: t.Name(), Thresholds: thresholds,

@@ -43,6 +43,14 @@ func Find(name string) (task.Task, error) {
 	return All[i], nil
 }
 
+// Stored returns the name under which files record a task: "" for Default.
+func Stored(t task.Task) string {
+	if t == Default {
+		return ""
+	}
+	return t.Name()
+}
+
 // CheckDataset returns an error unless a dataset is labelled for the task that a job names.
 func CheckDataset(name string, m dataset.Manifest) error {
 	t, err := Find(m.Task)

@@ -1,4 +1,4 @@
-package main
+package evaluation
 
 import (
 	"bytes"
@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"pupil/augment/sheet"
+	"pupil/internal/app/inference"
 	"pupil/internal/base/plural"
 	"pupil/worker/student"
 	"pupil/worker/student/images"
@@ -22,11 +23,11 @@ type examined struct {
 }
 
 // answer fills in what the page opens with. A network without a classifier for the test images' classes gets a head for the purpose.
-func (j *evalRequest) answer(ctx context.Context, x examined, test *images.Set, r *report.Report) error {
+func (c *Comparer) answer(ctx context.Context, x examined, test *images.Set, r *report.Report) error {
 	a := r.Answers
 	note := func(format string, args ...any) { a.Findings = append(a.Findings, fmt.Sprintf(format, args...)) }
 	if x.classifier == nil || !x.classifier.Knows(presentClasses(x.judged, r.Classes)) {
-		head, _, err := student.FitHead(x.model, x.learn, r.Classes, student.DefaultProbeConfig(), j.threads)
+		head, _, err := student.FitHead(x.model, x.learn, r.Classes, student.DefaultProbeConfig(), c.Threads)
 		if err == nil {
 			x.classifier, err = x.model.Classifier(head)
 		}
@@ -50,7 +51,7 @@ func (j *evalRequest) answer(ctx context.Context, x examined, test *images.Set, 
 	if r.Skipped > 0 {
 		note("Left out: %s that could not be decoded.", plural.Count(r.Skipped, "image"))
 	}
-	return j.illustrate(ctx, x.model, a.Mistakes(), test)
+	return c.illustrate(ctx, x.model, a.Mistakes(), test)
 }
 
 // presentClasses are the classes that some images have.
@@ -62,14 +63,14 @@ func presentClasses(f student.Features, classes []string) (names []string) {
 }
 
 // illustrate gives mistakes their thumbnails.
-func (j *evalRequest) illustrate(ctx context.Context, m *student.Model, mistakes []*report.Answer, test *images.Set) error {
+func (c *Comparer) illustrate(ctx context.Context, m *student.Model, mistakes []*report.Answer, test *images.Set) error {
 	const side = 240
 	for item, err := range test.All(ctx) {
 		if err != nil {
 			return err
 		}
 		i := slices.IndexFunc(mistakes, func(a *report.Answer) bool {
-			return a.Name == item.Name && a.Class == className(test.Classes, item.Label) && a.Thumbnail == nil
+			return a.Name == item.Name && a.Class == inference.ClassName(test.Classes, item.Label) && a.Thumbnail == nil
 		})
 		if i < 0 {
 			continue
@@ -78,7 +79,7 @@ func (j *evalRequest) illustrate(ctx context.Context, m *student.Model, mistakes
 		if err != nil {
 			return fmt.Errorf("read %s: %w", item.Name, err)
 		}
-		img, _, err := m.View().Decode(item.Decoding, data, 3, j.pixels)
+		img, _, err := m.View().Decode(item.Decoding, data, 3, c.MaxPixels)
 		var thumbnail bytes.Buffer
 		if err == nil {
 			err = sheet.WriteThumbnail(&thumbnail, img, side)

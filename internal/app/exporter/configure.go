@@ -1,0 +1,131 @@
+package exporter
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"image"
+	"slices"
+	"strconv"
+	"strings"
+
+	"pupil/internal/app/inference"
+	"pupil/internal/base/usage"
+	"pupil/internal/net/arch"
+	"pupil/internal/task/tasks"
+	"pupil/worker/export"
+	"pupil/worker/nn"
+	"pupil/worker/student"
+)
+
+// shapeInput applies the Shape, and refuses the options that do not go with the student.
+func (e *Exporter) shapeInput(m *student.Model, c *export.Config) error {
+	if !m.Dense() {
+		if e.Shape != "" {
+			return usage.Errorf("--shape is only for masks and boxes; this student takes squares, whose side --size sets")
+		}
+		return nil
+	}
+	switch {
+	case e.Head != "" && e.Head != inference.OwnHead || e.Novelty != "":
+		return usage.Errorf("--head and --novelty do not apply: %w", m.CheckFeatures())
+	case e.Shape == AnyShape && (c.OpenCV || e.ending == ".tflite"):
+		return usage.Errorf("--for %s takes one shape; give it as WIDTHxHEIGHT, or export for onnxruntime or browser", e.Target)
+	case e.Shape == AnyShape:
+		c.AnyShape = true
+	case e.Shape != "" && e.Resized:
+		return usage.Errorf("give either --shape or --size")
+	case e.Shape != "":
+		width, height, _ := strings.Cut(e.Shape, "x")
+		c.Width, _ = strconv.Atoi(width) // 0 is refused
+		c.Height, _ = strconv.Atoi(height)
+		if slices.ContainsFunc([]int{c.Width, c.Height}, func(side int) bool { return side < 1 || side > nn.MaxSize || side%arch.Multiple != 0 }) {
+			return usage.Errorf("--shape is %q; give WIDTHxHEIGHT in multiples of %d up to %d, such as 640x480, or any", e.Shape, arch.Multiple, nn.MaxSize)
+		}
+	}
+	if width, height := c.Input(); e.ending == safetensors && !c.AnyShape { // which takes any shape, and is only measured at one
+		c.Width, c.Height = min(width, nn.MaxSize), min(height, nn.MaxSize)
+	}
+	if e.input = image.Pt(c.Input()); max(e.input.X, e.input.Y) > nn.MaxSize {
+		return usage.Errorf("this student sees images of %d x %d pixels, but a file takes at most %d on a side; choose its input with --shape",
+			e.input.X, e.input.Y, nn.MaxSize)
+	}
+	return nil
+}
+
+// addClassifier chooses the classifier as predict does. Classes without names are numbered. Without any classifier the file gives only features.
+func (e *Exporter) addClassifier(ctx context.Context, m *student.Model, c *export.Config) error {
+	if e.task = tasks.Default; e.Head == inference.NoHead {
+		return nil
+	}
+	p, err := e.console.OpenPredictor(ctx, m, inference.Choice{Head: e.Head})
+	c.Model, c.Student = m.Config, m.Digest // a head can change the preparation
+	switch outputs := m.Network.Width(nn.Logits); {
+	case errors.Is(err, student.ErrNoClassifier) && outputs > 0 && e.ending != safetensors: // which has all tensors in any case
+		for i := range outputs {
+			c.Model.Classes = append(c.Model.Classes, strconv.Itoa(i))
+		}
+		c.Own = true
+		e.console.Note(fmt.Sprintf("the student's classes have no names, so they are numbered 0 to %d", outputs-1))
+		return nil
+	case errors.Is(err, student.ErrNoClassifier) && e.Head == "":
+		return nil
+	case err != nil:
+		return err
+	}
+	found := p.Classifier
+	e.task, c.Detector, c.Calibration, c.Confidence, c.Own = found.Task(), found.Detector, found.Calibration(), found.Confidence(), found.Own()
+	if h := found.Head(); h != nil {
+		c.Head = &export.Head{Classes: h.Classes, Weights: h.Weights, Bias: h.Bias, Task: tasks.Stored(e.task)}
+	}
+	c.Threshold, err = p.StoredThreshold(ctx)
+	return err
+}
+
+func (e *Exporter) setThreshold(c *export.Config) error {
+	switch t := e.Threshold; {
+	case t == nil:
+	case e.task.Export(c.Classes(), c.Calibration).Threshold == 0:
+		return usage.Errorf("--threshold is only for boxes; leave it out")
+	case !(*t > 0 && *t < 1):
+		return usage.Errorf("--threshold is %v; it must be above 0 and below 1", *t)
+	default:
+		c.Calibration, c.Confidence = []float64{*t}, nil // which was measured at another threshold
+	}
+	return nil
+}
+
+// renameClasses gives the classes their new names, and says which classifier the file has.
+func (e *Exporter) renameClasses(c *export.Config) (classifier string, _ error) {
+	named := e.task.Export(c.Classes(), c.Calibration).NamesKey != ""
+	classes, err := rename(c.Classes(), e.Rename)
+	switch {
+	case !named && len(e.Rename) > 0:
+		return "", inference.Inapplicable("rename", e.task.Name())
+	case err != nil:
+		return "", usage.Errorf("--rename: %w", err)
+	case c.Head != nil && !named:
+		return "head", nil
+	case c.Head != nil:
+		c.Head.Classes = classes
+		return "head of " + strings.Join(classes, ", "), nil
+	case c.Own:
+		c.Model.Classes = classes
+		return inference.OwnHead, nil
+	}
+	return inference.NoHead, nil
+}
+
+// setNovelty keeps the classifier's novelty detector only for a page, or where the options ask for it, since programs count on the number of outputs
+// and of classes. It reports whether a detector stays unused.
+func (e *Exporter) setNovelty(c *export.Config) (unused bool, err error) {
+	switch c.NoneClass = e.Novelty == AsClass; {
+	case e.Novelty == "" && !e.page():
+		unused, c.Detector = c.Detector != nil, nil
+	case e.Novelty != "" && !c.Own && c.Head == nil:
+		err = usage.Errorf("--novelty requires a classifier, and this export has none")
+	case e.Novelty != "" && c.Detector == nil:
+		err = usage.Errorf("--novelty: %s", inference.NoDetector)
+	}
+	return unused, err
+}

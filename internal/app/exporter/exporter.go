@@ -1,0 +1,230 @@
+// Package exporter is what `worker export` does: it chooses a student's classifier, measures the file on images, and writes it.
+package exporter
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"image"
+	"path"
+	"slices"
+	"strings"
+
+	"pupil/internal/app/inference"
+	"pupil/internal/base/usage"
+	"pupil/internal/base/version"
+	"pupil/internal/data/fileset"
+	"pupil/internal/task"
+	"pupil/storage"
+	"pupil/storage/location"
+	"pupil/worker/export"
+	"pupil/worker/student"
+)
+
+// Options say what is exported. Errors call them by the command's flags.
+type Options struct {
+	Out       string // a file or a URL; a folder for a web page
+	Target    string // the runtime; "": plain ONNX or safetensors
+	Precision string
+	Fold      *bool    // whether batch norms are folded; nil: all but safetensors files fold them
+	Head      string   // as inference.Choice has it, or inference.NoHead
+	Rename    []string // OLD=NEW, or JSON objects of old and new names
+	Novelty   string   // AsOutput or AsClass; "": only a web page detects novelty
+	Shape     string   // of a dense file's input: WIDTHxHEIGHT or AnyShape; "": that of the student's usual images
+	Resized   bool     // the user has changed the student's size
+	Threshold *float64 // the score below which the file drops answers; nil: the student's
+
+	Images []string // to measure and calibrate with; nil: those of the student's run
+	Labels inference.Labels
+}
+
+// Values of the Options.
+const (
+	AsOutput = "output"
+	AsClass  = "class"
+	AnyShape = "any"
+)
+
+// Exporter writes one file, or the files of one folder.
+type Exporter struct {
+	Options
+
+	console inference.Console
+	target  *export.Target // nil: none
+	ending  string         // of Out
+	task    task.Task      // of the exported classifier
+	input   image.Point    // of a dense file
+}
+
+// New checks what can be checked without the student.
+func New(c inference.Console, o Options) (*Exporter, error) {
+	e := &Exporter{Options: o, console: c, ending: endingOf(o.Out)}
+	if err := e.chooseTarget(); err != nil {
+		return nil, err
+	}
+	precisions, with := []export.Precision{export.Float32}, "without --for"
+	if e.target != nil {
+		precisions, with = append(precisions, e.target.Shorter...), "with --for "+e.Target
+	}
+	switch {
+	case o.Fold != nil && !*o.Fold && e.target != nil && !e.target.Unfolds():
+		return nil, usage.Errorf("--fold=false is only for plain ONNX; --for %s always folds batch norms", e.Target)
+	case o.Novelty != "" && o.Novelty != AsOutput && o.Novelty != AsClass:
+		return nil, usage.Errorf("--novelty is %q; give %s or %s", o.Novelty, AsOutput, AsClass)
+	case !slices.Contains(precisions, export.Precision(o.Precision)):
+		return nil, usage.Errorf("--precision is %q; %s it must be one of %v", o.Precision, with, precisions)
+	}
+	return e, nil
+}
+
+// TargetNames lists the runtimes for people.
+func TargetNames() string {
+	var names []string
+	for _, t := range export.Targets() {
+		names = append(names, t.Name)
+	}
+	return strings.Join(names, ", ")
+}
+
+// endingOf is the ending of a file's or an object's name.
+func endingOf(out string) string {
+	url, err := location.FromPath(out)
+	if err != nil {
+		return ""
+	}
+	_, key, err := location.Split(url)
+	if err != nil {
+		return ""
+	}
+	return path.Ext(key)
+}
+
+const safetensors = ".safetensors"
+
+func (e *Exporter) chooseTarget() error {
+	t, known := export.TargetOf(e.Target)
+	switch {
+	case e.Target == "" && e.ending != ".onnx" && e.ending != safetensors:
+		return usage.Errorf("--out is %q; give a name that ends in .onnx or .safetensors, or choose a runtime with --for: %s", e.Out, TargetNames())
+	case e.Target == "":
+		return nil
+	case !known:
+		return usage.Errorf("--for is %q; it must be one of %s", e.Target, TargetNames())
+	case e.Out == "":
+		return usage.Errorf("--for %s needs --out", t.Name)
+	case t.Ending != "" && e.ending != t.Ending:
+		return usage.Errorf("--out is %q; --for %s writes a file that ends in %s", e.Out, t.Name, t.Ending)
+	}
+	e.target = &t
+	return nil
+}
+
+// page reports whether the export is a web page, and so Out a folder.
+func (e *Exporter) page() bool { return e.target != nil && e.target.Ending == "" }
+
+// open returns where the files go: a bucket, and the name of the first file unless they make a folder.
+func (e *Exporter) open(ctx context.Context) (b storage.Bucket, key string, err error) {
+	if !e.page() {
+		return inference.OpenObject(ctx, e.Out)
+	}
+	b, err = inference.OpenBucket(ctx, e.Out)
+	return b, "", err
+}
+
+// Export measures a student's file and writes it.
+func (e *Exporter) Export(ctx context.Context, m *student.Model) (*Summary, error) {
+	b, key, err := e.open(ctx)
+	if err != nil {
+		return nil, err
+	}
+	c, err := e.Config(ctx, m)
+	if err != nil {
+		return nil, err
+	}
+	s, trained := &Summary{File: e.Out, Features: m.Network.Features(), Novelty: e.Novelty, page: e.page()}, c.Classes()
+	if s.Classifier, err = e.renameClasses(&c); err != nil {
+		return nil, err
+	}
+	if s.unusedDetector, err = e.setNovelty(&c); err != nil {
+		return nil, err
+	}
+	s.describe(e.task, c)
+	if s.Usage = export.Usage(key, c); e.target != nil {
+		s.Usage = e.target.Usage(key, c)
+	}
+	if s.Quality, err = e.measure(ctx, m, &c, trained); err != nil {
+		return nil, err
+	}
+	files, err := e.encode(key, m, c)
+	if err != nil {
+		return nil, err
+	}
+	for _, f := range files {
+		s.Bytes += len(f.Data)
+	}
+	if !e.page() && len(files) > 1 { // the second one has the classes' names
+		s.Bytes, s.Labels = len(files[0].Data), strings.TrimSuffix(s.File, files[0].Name)+files[1].Name
+		if err := checkLabelFile(ctx, b, files[0], files[1]); err != nil {
+			return nil, err
+		}
+	}
+	return s, fileset.Write(ctx, b, func(b storage.Bucket) error {
+		for _, f := range files {
+			if err := storage.WriteAll(ctx, b, f.Name, f.Data); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// Config describes a student's file with its classifier, before classes are renamed or added.
+func (e *Exporter) Config(ctx context.Context, m *student.Model) (c export.Config, err error) {
+	c = export.Config{Model: m.Config, Student: m.Digest, Version: version.String(), Precision: export.Precision(e.Precision), Fold: e.ending != safetensors}
+	if e.Fold != nil {
+		c.Fold = *e.Fold
+	}
+	if e.target != nil {
+		c = e.target.Adapt(c)
+	}
+	if err := e.shapeInput(m, &c); err != nil {
+		return c, err
+	}
+	if err := e.addClassifier(ctx, m, &c); err != nil {
+		return c, err
+	}
+	err = e.setThreshold(&c)
+	return c, err
+}
+
+func (e *Exporter) encode(key string, m *student.Model, c export.Config) ([]export.File, error) {
+	if e.target != nil {
+		return e.target.Files(key, m.Network, m.State, c)
+	}
+	if e.ending != safetensors {
+		data, err := export.ONNX(m.Network, m.State, c)
+		return []export.File{{Name: key, Data: data}}, err
+	}
+	f, err := export.Safetensors(m.Network, m.State, c)
+	if err != nil {
+		return nil, err
+	}
+	data, err := f.Encode()
+	return []export.File{{Name: key, Data: data}}, err
+}
+
+// checkLabelFile refuses to replace a file of names that does not belong to an older file of the model.
+func checkLabelFile(ctx context.Context, b storage.Bucket, model, labels export.File) error {
+	there, err := storage.ReadAll(ctx, b, labels.Name, int64(len(labels.Data))+1)
+	if errors.Is(err, storage.ErrNotFound) || err == nil && bytes.Equal(there, labels.Data) {
+		return nil
+	}
+	old, err := b.Get(ctx, model.Name, 0, 1)
+	if err == nil {
+		return old.Close()
+	}
+	if !errors.Is(err, storage.ErrNotFound) {
+		return err
+	}
+	return usage.Errorf("%s already exists and does not contain the class names of %s; choose another folder for --out", labels.Name, model.Name)
+}

@@ -1,0 +1,153 @@
+package exporter
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"strings"
+
+	"pupil/augment"
+	"pupil/internal/base/plain"
+	"pupil/internal/base/plural"
+	"pupil/internal/task"
+	"pupil/internal/task/tasks"
+	"pupil/worker/export"
+)
+
+// Summary describes an exported file. It is what --json prints.
+type Summary struct {
+	File       string    `json:"file"`
+	Bytes      int       `json:"bytes"`
+	Student    string    `json:"student"` // digest
+	Features   int       `json:"features"`
+	Classifier string    `json:"classifier"`     // none, own or head
+	Task       string    `json:"task,omitempty"` // "": classes
+	Classes    []string  `json:"classes,omitempty"`
+	Tags       []string  `json:"tags,omitempty"`
+	Thresholds []float64 `json:"thresholds,omitempty"` // of the tags
+	Folded     bool      `json:"folded"`
+	Labels     string    `json:"labels,omitempty"`  // file of the classes' names, one a line
+	Novelty    string    `json:"novelty,omitempty"` // output or class
+	Whole      bool      `json:"whole,omitempty"`   // images are squashed to a square, and nothing is cut off
+
+	Width     int     `json:"width,omitempty"` // of the input of a dense file
+	Height    int     `json:"height,omitempty"`
+	Side      int     `json:"shorter_side,omitempty"` // of images in their own proportions, if the file takes any shape; Width and Height are then the usual ones
+	Threshold float64 `json:"threshold,omitempty"`    // of the boxes' scores
+
+	augment.Tones
+
+	Precision export.Precision `json:"precision"`
+	Usage     string           `json:"usage"` // a few lines that run the file, in its folder
+	Quality
+
+	outputs              string // see task.Export.Summary
+	page, unusedDetector bool
+}
+
+// Quality says how good an exported file is.
+type Quality struct {
+	Accuracy *float64    `json:"accuracy,omitempty"` // of the file as it is written; with --novelty class an image that it refuses counts as wrong
+	Measured int         `json:"measured,omitempty"` // images whose label is known
+	HeldOut  bool        `json:"held_out,omitempty"` // they are the held-out images of the student's run
+	Score    *task.Score `json:"score,omitempty"`    // in place of the accuracy, for another task than classes
+	Predict  *task.Score `json:"predict,omitempty"`  // for a dense task: that of worker predict, which sees each image at its own proportions
+	Reduced  *Reduction  `json:"shorter,omitempty"`
+
+	MeasuredStep int `json:"measured_step,omitempty"` // see wire.Classifier
+}
+
+// Reduction says what float16 or int8 costs, compared with float32.
+type Reduction struct {
+	Precision export.Precision `json:"precision"`
+	Images    int              `json:"pictures"`
+	Known     int              `json:"known,omitempty"`    // of the images, those whose class is known
+	Before    float64          `json:"before,omitempty"`   // share of Known that is right in float32
+	After     float64          `json:"after,omitempty"`    // and in the reduced precision
+	Same      float64          `json:"same,omitempty"`     // share of the answers that stay the same; see task.Agreement
+	Cosine    float64          `json:"cosine,omitempty"`   // without a classifier: between the features, on average
+	HeldOut   bool             `json:"held_out,omitempty"` // the images are the held-out ones of the student's run
+
+	Float32    *task.Score `json:"float32,omitempty"`    // in place of Before, for another task than classes
+	Difference float64     `json:"difference,omitempty"` // in place of Same: the mean distance between the values
+
+	Spared  float64     `json:"spared,omitempty"`  // share of the multiply-adds that an int8 file does in float32
+	Refused *[2]float64 `json:"refused,omitempty"` // shares of the images whose novelty is above 1, in both precisions
+
+	text string
+}
+
+// describe fills in what follows from the file's Config.
+func (s *Summary) describe(t task.Task, c export.Config) {
+	e := t.Export(c.Classes(), c.Calibration)
+	s.Student, s.Task, s.Folded, s.Precision, s.Whole = c.Student, tasks.Stored(t), c.Fold, c.Precision, c.Whole()
+	s.Background, s.Levels = c.Model.Background, c.Model.Levels
+	s.Thresholds, s.Threshold, s.outputs = e.Thresholds, e.Threshold, e.Summary
+	if e.Thresholds != nil {
+		s.Tags = c.Classes()
+	} else if e.NamesKey != "" {
+		s.Classes = c.Classes()
+	}
+	if t.Traits().Dense {
+		s.Features, s.Side = 0, c.Shorter()
+		s.Width, s.Height = c.Input()
+	}
+}
+
+// Print writes the summary for people.
+func (s *Summary) Print(w io.Writer) {
+	say := func(applies bool, format string, args ...any) {
+		if applies {
+			fmt.Fprintf(w, format+"\n", args...)
+		}
+	}
+	gives, names := plural.Count(s.Features, "feature")+", classifier: "+plain.Text(s.Classifier), cmp.Or(strings.TrimSuffix(s.Task, "s"), "class")
+	if s.Width > 0 {
+		gives, names = s.Task+" of "+plural.Count(len(s.Classes), "class"), "class"
+	}
+	say(true, "%s: %.2f MB, %s", s.File, float64(s.Bytes)/1e6, gives)
+	s.Quality.print(w)
+	say(s.Side > 0 && s.Reduced != nil, "the precisions were compared on images resized to %d x %d pixels", s.Width, s.Height)
+	say(s.Side > 0, "it takes whole images in their own proportions, resized to %d pixels on the shorter side", s.Side)
+	say(s.Side == 0 && s.Width > 0, "it takes whole images, resized to %d x %d pixels; for images of other proportions, choose another --shape, or any", s.Width, s.Height)
+	say(s.outputs != "", "%s", s.outputs)
+	say(s.page, "open index.html from that folder in a browser")
+	say(s.Whole && !s.page, "resize images to a square for this model; do not crop them")
+	say(s.Background != "" && !s.page, "put transparent images on a %s background first", s.Background)
+	say(s.Levels != [2]float64{}, "rescale images with more than 8 bits first: %g becomes 0 and %g becomes 255", s.Levels[0], s.Levels[1])
+	say(s.Labels != "", "%s: %s names", s.Labels, names)
+	say(s.unusedDetector && s.Task != "", "it answers for every image; use --novelty output to detect images that are unlike the training images")
+	say(s.unusedDetector && s.Task == "", "it assigns a class to every image; use --novelty to detect images of none of the classes")
+	say(true, "\nto use it:\n\n%s", s.Usage)
+}
+
+func (q *Quality) print(w io.Writer) {
+	if q.Accuracy != nil {
+		fmt.Fprintf(w, "accuracy: %.1f%% of %s\n", 100**q.Accuracy, imageCount(q.Measured, q.HeldOut))
+	}
+	if q.Score != nil {
+		fmt.Fprintf(w, "%s on %s\n", q.Score.Figure, imageCount(q.Measured, q.HeldOut))
+	}
+	if q.Predict != nil && q.Predict != q.Score {
+		fmt.Fprintf(w, "with worker predict, at each image's own proportions: %s\n", q.Predict.Figure)
+	}
+	if r := q.Reduced; r != nil {
+		fmt.Fprintln(w, r.text)
+		if r.Refused != nil {
+			fmt.Fprintf(w, "none of these with %s: %.1f%%, with %s: %.1f%%\n", export.Float32, 100*r.Refused[0], r.Precision, 100*r.Refused[1])
+		}
+		if r.Spared > 0 {
+			fmt.Fprintf(w, "%.0f%% of the multiply-adds stay in %s, because those layers lose too much precision in %s\n", 100*r.Spared, export.Float32, r.Precision)
+		}
+	}
+	if q.MeasuredStep > 0 {
+		fmt.Fprintf(w, "measured with the student after step %d, before it learned those images; to measure this file, give new ones with --images\n", q.MeasuredStep)
+	}
+}
+
+func imageCount(n int, heldOut bool) string {
+	if heldOut {
+		return plural.Count(n, "held-out image")
+	}
+	return plural.Count(n, "image")
+}
