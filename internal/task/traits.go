@@ -2,6 +2,9 @@ package task
 
 // Traits are what a task declares about itself, as data. Code outside this package's folder reads them, and never asks for a task by its name.
 type Traits struct {
+	Labelling
+	Recipe
+
 	// MultiLabel says that any number of the logits' names can apply to an image.
 	MultiLabel bool
 

@@ -1,6 +1,9 @@
 package boxes
 
-import "pupil/internal/task"
+import (
+	"pupil/internal/data/target"
+	"pupil/internal/task"
+)
 
 // Traits implements task.Task.
 func (Task) Traits() task.Traits {
@@ -9,5 +12,11 @@ func (Task) Traits() task.Traits {
 
 		SavedBy: "--yolo or --coco", Calibrated: describeThreshold,
 		ZeroThreshold: "every cell of the map reaches; give a higher one, such as 0.02",
+
+		Labelling: task.Labelling{
+			Noun: "class", Phrase: task.PhraseOf("with boxes of", "class"), Uninformative: task.AllEmpty, Partial: true,
+			ObjectSizes: func(targets []string) (small, large float64) { return target.Sizes(target.Boxes, targets) },
+		},
+		Recipe: task.Recipe{Jitter: 0.4, LeastToHoldOut: 40, SmallestObject: 24, CoarseStride: true, Confidence: 0.5, EarlyGuesses: true},
 	}
 }

@@ -1,6 +1,12 @@
 package masks
 
-import "pupil/internal/task"
+import (
+	"fmt"
+	"slices"
+
+	"pupil/internal/data/target"
+	"pupil/internal/task"
+)
 
 // Traits implements task.Task.
 func (Task) Traits() task.Traits {
@@ -8,5 +14,20 @@ func (Task) Traits() task.Traits {
 		Dense: true, Compared: "pixels",
 
 		SavedBy: "--masks or --coco",
+
+		Labelling: task.Labelling{
+			Noun: "class", Phrase: task.PhraseOf("with masks of", "class"), Uninformative: uninformative, Partial: true,
+			ObjectSizes: func(targets []string) (small, large float64) { return target.Sizes(target.Masks, targets) },
+		},
+		Recipe: task.Recipe{Jitter: 0.4, LeastToHoldOut: 40, SmallestObject: 12, Balance: 0.3, Confidence: 0.6},
 	}
+}
+
+// uninformative finds masks that are all empty, or all filled with the same class.
+func uninformative(targets []string) string {
+	shown := target.Shown(targets[0])
+	if len(shown) != 1 || slices.ContainsFunc(targets, func(t string) bool { return !slices.Equal(target.Shown(t), shown) }) {
+		return task.AllEmpty(targets)
+	}
+	return fmt.Sprintf("show only %q; check that the annotations were saved, and exported with them", shown[0])
 }

@@ -6,5 +6,15 @@ import "pupil/internal/task"
 func (Task) Traits() task.Traits {
 	return task.Traits{
 		Compared: "values",
+
+		Labelling: task.Labelling{
+			Phrase:         func([]string) string { return "with numbers" },
+			TrainingPhrase: func(bins []string) string { return "with a number from " + bins[0] + " to " + bins[len(bins)-1] },
+		},
+		Recipe: task.Recipe{
+			StudentFeatures: true,
+			FlipOn:          "use 0 if flipping changes the quantity; add crop or brightness only if they do not",
+			FlipOff:         "off, because flipping seems to change the quantity; crops and changes of colour might, too",
+		},
 	}
 }

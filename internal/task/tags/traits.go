@@ -1,6 +1,10 @@
 package tags
 
-import "pupil/internal/task"
+import (
+	"cmp"
+
+	"pupil/internal/task"
+)
 
 // Traits implements task.Task.
 func (Task) Traits() task.Traits {
@@ -8,5 +12,15 @@ func (Task) Traits() task.Traits {
 		Compared:      "tags",
 		MultiLabel:    true,
 		ZeroThreshold: "every tag reaches; give a higher one, or use --json for all scores",
+
+		Labelling: task.Labelling{
+			Noun: "tag", Phrase: task.PhraseOf("with", "tag"),
+			Uninformative: func(targets []string) string { return cmp.Or(task.AllEmpty(targets), task.AllSame(targets)) },
+		},
+		Recipe: task.Recipe{
+			Jitter: 0.2, StudentFeatures: true,
+			FlipOn:  "use 0 if left and right matter; a crop could cut off what is tagged",
+			FlipOff: "off, because left and right seem to matter; a crop could cut off what is tagged",
+		},
 	}
 }

@@ -43,6 +43,15 @@ func Find(name string) (task.Task, error) {
 	return All[i], nil
 }
 
+// Traits returns those of the task with a stored name. A task that this build does not know has the zero ones.
+func Traits(name string) task.Traits {
+	t, err := Find(name)
+	if err != nil {
+		return task.Traits{}
+	}
+	return t.Traits()
+}
+
 // Stored returns the name under which files record a task: "" for Default.
 func Stored(t task.Task) string {
 	if t == Default {
