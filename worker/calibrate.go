@@ -6,11 +6,10 @@ import (
 	"io"
 	"strings"
 
-	"pupil/internal/app/heads"
-	"pupil/internal/app/inference"
-
 	"github.com/spf13/cobra"
 
+	"pupil/internal/app/heads"
+	"pupil/internal/app/inference"
 	"pupil/internal/base/plural"
 	"pupil/internal/cli/config"
 	"pupil/internal/learn/confidence"

@@ -4,12 +4,10 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"time"
-
-	"pupil/internal/app/enroll"
 
 	"github.com/spf13/cobra"
 
+	"pupil/internal/app/identity"
 	"pupil/internal/base/plural"
 	"pupil/internal/cli/config"
 	"pupil/worker/student"
@@ -19,13 +17,13 @@ import (
 // enrolment is what the command was asked.
 type enrolment struct {
 	use
-	options enroll.Options
+	options identity.EnrollOptions
 }
 
 func enrollCommand() *cobra.Command { return enrollBy(1 << 26) }
 
 func enrollBy(portion int) *cobra.Command {
-	e := enrolment{options: enroll.Options{Portion: portion, Holder: holder()}}
+	e := enrolment{options: identity.EnrollOptions{Portion: portion}}
 	cmd := &cobra.Command{
 		Use:   "enroll STUDENT IMAGES... --gallery FILE",
 		Short: "Add known identities to a gallery for worker identify",
@@ -66,19 +64,14 @@ func (e *enrolment) run(cmd *cobra.Command, from string, args []string) error {
 	if err != nil {
 		return err
 	}
-	s, err := enroll.Run(cmd.Context(), r, m, args, e.options)
+	s, err := identity.Enroll(cmd.Context(), r, m, args, e.options)
 	if err != nil {
 		return err
 	}
 	return (*enrolled)(s).print(cmd, e.json)
 }
 
-// holder names this process as the holder of a lock.
-func holder() string {
-	return fmt.Sprintf("%s at %s", defaultID(), time.Now().Format(time.RFC3339Nano))
-}
-
-type enrolled enroll.Summary
+type enrolled identity.Enrolled
 
 func (s *enrolled) print(cmd *cobra.Command, asJSON bool) error {
 	out := cmd.OutOrStdout()

@@ -78,7 +78,7 @@ func (j *evalRequest) run(cmd *cobra.Command, from string) error {
 		return config.Usagef("--html is %q, but the folder %s does not exist; create it, or choose another", j.html, filepath.Dir(j.html))
 	}
 	cmd.SetContext(j.life(cmd.Context(), cmd))
-	folder, err := openFolder(cmd, from)
+	folder, err := console(cmd).OpenFolder(cmd.Context(), from)
 	if err != nil {
 		return err
 	}

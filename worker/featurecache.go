@@ -4,7 +4,6 @@ import (
 	"os"
 
 	"pupil/internal/app/inference"
-
 	"pupil/internal/cli/config"
 	"pupil/internal/featurecache"
 )

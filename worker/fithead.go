@@ -2,13 +2,11 @@ package main
 
 import (
 	"encoding/json"
-	"slices"
-
-	"pupil/internal/app/heads"
-	"pupil/internal/app/inference"
 
 	"github.com/spf13/cobra"
 
+	"pupil/internal/app/heads"
+	"pupil/internal/app/inference"
 	"pupil/internal/cli/config"
 	"pupil/worker/student"
 )
@@ -69,7 +67,7 @@ func (f *fitting) run(cmd *cobra.Command, from string, args []string) error {
 	if !(o.Holdout >= 0 && o.Holdout <= 0.9) {
 		return config.Usagef("--holdout is %v; give 0 to 0.9", o.Holdout)
 	}
-	o.ClassFlags = slices.DeleteFunc([]string{"holdout", "c", "iterations", "balance"}, func(name string) bool { return !cmd.Flags().Changed(name) })
+	o.ClassFlags = changed(cmd, "holdout", "c", "iterations", "balance")
 	if !cmd.Flags().Changed("c") {
 		o.Probe.C = 0
 	}

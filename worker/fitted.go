@@ -8,10 +8,9 @@ import (
 
 	"pupil/internal/app/heads"
 	"pupil/internal/base/plain"
-	"pupil/internal/task"
-
 	"pupil/internal/base/plural"
 	"pupil/internal/novelty"
+	"pupil/internal/task"
 	"pupil/worker/student"
 	"pupil/worker/student/verdict"
 )

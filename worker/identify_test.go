@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/app/identity"
 	"pupil/internal/tools/testfile"
 	"pupil/worker/student/gallery"
 )
@@ -40,7 +41,7 @@ func TestEnrollAndIdentify(t *testing.T) {
 	if err != nil || strings.Count(lines, "\n") != 16 || !strings.Contains(messages, "right: ") {
 		t.Fatalf("%q, %q, %v", lines, messages, err)
 	}
-	var first identified
+	var first identity.Identified
 	if err := json.Unmarshal([]byte(lines[:strings.Index(lines, "\n")]), &first); err != nil || first.Label != "far" || len(first.Candidates) != 2 || first.Candidates[0].Identity != "far" {
 		t.Errorf("%+v, %v", first, err)
 	}
@@ -148,15 +149,15 @@ func TestGallery(t *testing.T) {
 	}
 	for _, step := range []struct {
 		args []string
-		want []member
+		want []identity.Member
 	}{
-		{nil, []member{{Identity: "far", Count: 8}, {Identity: "near", Count: 8}}},
-		{[]string{"--rename", "far=anna", "--remove", filepath.Join(near, "1.png")}, []member{{Identity: "anna", Count: 8}, {Identity: "near", Count: 7}}},
-		{[]string{"--rename", "near=anna"}, []member{{Identity: "anna", Count: 15}}},
-		{[]string{"--remove", "anna"}, []member{}},
+		{nil, []identity.Member{{Identity: "far", Count: 8}, {Identity: "near", Count: 8}}},
+		{[]string{"--rename", "far=anna", "--remove", filepath.Join(near, "1.png")}, []identity.Member{{Identity: "anna", Count: 8}, {Identity: "near", Count: 7}}},
+		{[]string{"--rename", "near=anna"}, []identity.Member{{Identity: "anna", Count: 15}}},
+		{[]string{"--remove", "anna"}, []identity.Member{}},
 	} {
 		text, _, err := perform(galleryCommand(), nil, append(step.args, file, "--json")...)
-		var got []member
+		var got []identity.Member
 		if err != nil || json.Unmarshal([]byte(text), &got) != nil || !reflect.DeepEqual(got, step.want) {
 			t.Errorf("%v: %s, %v; want %+v", step.args, text, err, step.want)
 		}

@@ -1,15 +1,13 @@
 package main
 
 import (
+	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"pupil/internal/app/predict"
+	"pupil/internal/cli/config"
 	"pupil/internal/data/classname"
 	"pupil/internal/data/video"
-
-	"github.com/spf13/cobra"
-
-	"pupil/internal/cli/config"
 	"pupil/worker/student"
 )
 

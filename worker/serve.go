@@ -4,10 +4,9 @@ import (
 	"fmt"
 	"time"
 
-	"pupil/internal/app/modelserver"
-
 	"github.com/spf13/cobra"
 
+	"pupil/internal/app/modelserver"
 	"pupil/internal/base/version"
 	"pupil/internal/cli/config"
 	"pupil/worker/student/serve"

@@ -2,19 +2,15 @@ package main
 
 import (
 	"runtime"
-
-	"pupil/internal/app/inference"
-	"pupil/internal/base/progress"
+	"slices"
 
 	"github.com/spf13/cobra"
 
 	"pupil/augment"
 	"pupil/coordinator/job"
+	"pupil/internal/app/inference"
+	"pupil/internal/base/progress"
 	"pupil/internal/cli/config"
-	"pupil/internal/models/hubref"
-	"pupil/storage"
-	"pupil/storage/pretrained"
-	"pupil/storage/weights"
 	"pupil/worker/student"
 )
 
@@ -97,6 +93,11 @@ func labelsOf(l *config.Labels) (inference.Labels, error) {
 	return inference.Labels{From: l.From, Task: l.Task, Assume: l.Assume, Columns: columns}, err
 }
 
+// changed returns those of some flags that the user has given.
+func changed(cmd *cobra.Command, names ...string) []string {
+	return slices.DeleteFunc(names, func(name string) bool { return !cmd.Flags().Changed(name) })
+}
+
 // given returns the value of a flag, or nil if the user has left the flag out.
 func given[T any](cmd *cobra.Command, name string, get func(string) (T, error)) *T {
 	if !cmd.Flags().Changed(name) {
@@ -147,18 +148,6 @@ func printNotes(cmd *cobra.Command, notes []string) { console(cmd).Note(notes...
 
 // printLine writes lines to standard error.
 func printLine(cmd *cobra.Command) func(string) { return console(cmd).Say }
-
-// openFolder opens the folder of a run or a model, which may be one of the Hugging Face hub.
-func openFolder(cmd *cobra.Command, name string) (storage.Bucket, error) {
-	if hubref.Explicit(name) {
-		m, err := weights.Locate(cmd.Context(), name, weights.Options{Progress: pretrained.Lines(printLine(cmd))})
-		if err != nil {
-			return nil, config.Usage(err)
-		}
-		return m.Folder, nil
-	}
-	return inference.OpenBucket(cmd.Context(), name)
-}
 
 // atLeast demands arguments.
 func atLeast(n int, what string) cobra.PositionalArgs {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"pupil/internal/app/extract"
 	"pupil/internal/tools/testfile"
 )
 
@@ -85,7 +86,7 @@ func TestExtract(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		var s extracted
+		var s extract.Written
 		if err := json.Unmarshal([]byte(text), &s); err != nil || s.Images != 3 || s.Width != 128 || len(s.Student) != 64 {
 			t.Errorf("summary %s, %v", text, err)
 		}

@@ -9,11 +9,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"pupil/coordinator/wire"
+	"pupil/internal/app/inspection"
 	"pupil/internal/cli/config"
-	"pupil/storage"
-	"pupil/storage/pretrained"
-	"pupil/storage/weights"
 	"pupil/worker/student"
 )
 
@@ -32,7 +29,7 @@ func verifyCommand() *cobra.Command {
 			"  worker verify s3://models/student --json",
 		Args: config.Args(1, "the folder of a run or of a student"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			v, err := verify(cmd, args[0])
+			v, err := inspection.Verify(cmd.Context(), console(cmd), args[0])
 			if v == nil {
 				return err
 			}
@@ -46,49 +43,6 @@ func verifyCommand() *cobra.Command {
 	}
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
 	return cmd
-}
-
-// verify checks a run or a student's folder. If the files disagree, it returns its findings together with the error.
-func verify(cmd *cobra.Command, from string) (*student.Verified, error) {
-	folder, err := openFolder(cmd, from)
-	if err != nil {
-		return nil, err
-	}
-	var run storage.Bucket
-	_, err = storage.ReadAll(cmd.Context(), folder, wire.RecordName, 16<<20)
-	switch {
-	case err == nil:
-		run, folder = folder, storage.Prefix(folder, wire.StudentFolder)
-	case !errors.Is(err, storage.ErrNotFound):
-		return nil, err
-	}
-	if run == nil && student.Foreign(cmd.Context(), folder) {
-		return verifyForeign(cmd, from)
-	}
-	v, err := student.Verify(cmd.Context(), folder, run)
-	switch {
-	case errors.Is(err, storage.ErrNotFound) && run != nil:
-		return nil, fmt.Errorf("%s has no complete student: its training has not finished, or a file is missing (%w)", from, err)
-	case errors.Is(err, storage.ErrNotFound):
-		return nil, config.Usagef("%s is neither a run nor a student's folder: %w", from, err)
-	case errors.Is(err, student.ErrAltered) && run == nil:
-		return v, fmt.Errorf("%s: %w; copy all its files again from the original run", from, err)
-	case err != nil:
-		return v, fmt.Errorf("%s: %w", from, err)
-	}
-	return v, nil
-}
-
-func verifyForeign(cmd *cobra.Command, from string) (*student.Verified, error) {
-	m, err := student.OpenWith(cmd.Context(), from, weights.Options{Progress: pretrained.Lines(printLine(cmd))})
-	if err != nil {
-		return nil, err
-	}
-	v, err := m.VerifyHead(cmd.Context())
-	if err != nil {
-		err = fmt.Errorf("%s: %w", from, err)
-	}
-	return v, err
 }
 
 func printVerified(w io.Writer, v *student.Verified) {

@@ -8,9 +8,8 @@ import (
 	"maps"
 	"slices"
 
-	"pupil/internal/base/subset"
-
 	"pupil/coordinator/wire"
+	"pupil/internal/base/subset"
 	"pupil/internal/kernel"
 	"pupil/internal/task/scene"
 	"pupil/storage"

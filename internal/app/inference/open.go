@@ -36,6 +36,18 @@ func (c Console) OpenModel(ctx context.Context, address string) (*student.Model,
 	return m, nil
 }
 
+// OpenFolder opens the folder of a run or a model, which may be one of the Hugging Face hub.
+func (c Console) OpenFolder(ctx context.Context, name string) (storage.Bucket, error) {
+	if hubref.Explicit(name) {
+		m, err := weights.Locate(ctx, name, weights.Options{Progress: pretrained.Lines(c.Say)})
+		if err != nil {
+			return nil, usage.Mark(err)
+		}
+		return m.Folder, nil
+	}
+	return OpenBucket(ctx, name)
+}
+
 // OpenBucket opens a folder or a URL.
 func OpenBucket(ctx context.Context, name string) (storage.Bucket, error) {
 	url, err := location.FromPath(name)

@@ -1,5 +1,5 @@
-// Package enroll adds identities to a gallery, and calibrates its threshold. It is what worker enroll does.
-package enroll
+// Package identity keeps galleries of known identities, and matches images against them. It is what worker enroll, gallery and identify do.
+package identity
 
 import (
 	"context"
@@ -17,18 +17,17 @@ import (
 	"pupil/worker/student/images"
 )
 
-// Options are the user's choices for an enrolment.
-type Options struct {
+// EnrollOptions are the user's choices for an enrolment.
+type EnrollOptions struct {
 	Gallery     string   // file or URL
 	Name        string   // the identity of all images; "": their labels or folders
 	Strangers   []string // images of other identities
 	FalseAccept float64  // share of strangers' images that may pass the threshold
 	Portion     int      // feature values that wait in memory to be written
-	Holder      string   // names this process in the gallery's lock
 }
 
-// Summary is what an enrolment did, as --json prints it.
-type Summary struct {
+// Enrolled is what an enrolment did, as --json prints it.
+type Enrolled struct {
 	Gallery    string             `json:"gallery"`
 	Added      int                `json:"added"`
 	Present    int                `json:"present"` // images that were in it already
@@ -42,19 +41,19 @@ type Summary struct {
 	Trained bool `json:"-"` // the student is known to have been trained on identities of the gallery
 }
 
-// enrolment is one call of Run.
+// enrolment is one call of Enroll.
 type enrolment struct {
-	Options
+	EnrollOptions
 	runner *inference.Runner
 }
 
-// Run adds the images that the inputs name to the gallery, which it creates if needed.
-func Run(ctx context.Context, r *inference.Runner, m *student.Model, inputs []string, o Options) (*Summary, error) {
-	s := &Summary{Gallery: o.Gallery}
+// Enroll adds the images that the inputs name to the gallery, which it creates if needed.
+func Enroll(ctx context.Context, r *inference.Runner, m *student.Model, inputs []string, o EnrollOptions) (*Enrolled, error) {
+	s := &Enrolled{Gallery: o.Gallery}
 	return s, (&enrolment{o, r}).run(ctx, m, inputs, s)
 }
 
-func (e *enrolment) run(ctx context.Context, m *student.Model, args []string, s *Summary) error {
+func (e *enrolment) run(ctx context.Context, m *student.Model, args []string, s *Enrolled) error {
 	b, key, err := inference.OpenObject(ctx, e.Gallery)
 	if err != nil {
 		return err
@@ -86,8 +85,8 @@ func (e *enrolment) run(ctx context.Context, m *student.Model, args []string, s 
 	features.Values = make([]float32, 0, room)
 	write := func() error {
 		s.count(past.Training, features.Sums)
-		err := Patiently(ctx, e.runner.Say, func() error {
-			return gallery.Update(ctx, b, key, m.Digest, features.Width, e.Holder, func(g *gallery.Gallery) error {
+		err := patiently(ctx, e.runner.Say, func() error {
+			return gallery.Update(ctx, b, key, m.Digest, features.Width, holder(), func(g *gallery.Gallery) error {
 				s.review(g, past, features.Sums)
 				if err := s.add(g, features, set.Classes, e); err != nil {
 					return err
@@ -147,8 +146,8 @@ func (e *enrolment) identities(ctx context.Context, args []string) (*images.Set,
 	return set, nil
 }
 
-// Patiently repeats an edit while another process holds the gallery's lock, for longer than a million entries take to be written.
-func Patiently(ctx context.Context, say func(string), do func() error) error {
+// patiently repeats an edit while another process holds the gallery's lock, for longer than a million entries take to be written.
+func patiently(ctx context.Context, say func(string), do func() error) error {
 	const attempts, printed, pause = 1200, 40, 250 * time.Millisecond
 	again := time.NewTicker(pause)
 	defer again.Stop()
@@ -169,16 +168,16 @@ func Patiently(ctx context.Context, say func(string), do func() error) error {
 }
 
 // add puts features into the gallery.
-func (s *Summary) add(g *gallery.Gallery, features student.Features, classes []string, e *enrolment) error {
+func (s *Enrolled) add(g *gallery.Gallery, features student.Features, classes []string, e *enrolment) error {
 	for i, image := range features.Names {
-		identity := e.Name
-		if identity == "" {
-			identity = inference.ClassName(classes, features.Labels[i])
+		name := e.Name
+		if name == "" {
+			name = inference.ClassName(classes, features.Labels[i])
 		}
-		if identity == "" {
+		if name == "" {
 			return usage.Errorf("%s has no identity; put each identity in its own folder, or use --name", image)
 		}
-		added, err := g.Add(identity, image, features.Row(i))
+		added, err := g.Add(name, image, features.Row(i))
 		if err != nil {
 			return err
 		}
@@ -192,13 +191,13 @@ func (s *Summary) add(g *gallery.Gallery, features student.Features, classes []s
 }
 
 // review notes in a gallery whether the student saw any of its images, before those with some sums are added.
-func (s *Summary) review(g *gallery.Gallery, past *student.Exposure, sums []string) {
+func (s *Enrolled) review(g *gallery.Gallery, past *student.Exposure, sums []string) {
 	s.Trained = s.Trained || slices.ContainsFunc(sums, func(sum string) bool { return past.Saw("", sum) })
 	g.Unseen = past.Known() && !s.Trained && (g.Unseen || g.Len() == 0 || past.Outside)
 }
 
 // calibrate chooses the threshold.
-func (s *Summary) calibrate(g *gallery.Gallery, past *student.Exposure, others gallery.Others, falseAccept float64) error {
+func (s *Enrolled) calibrate(g *gallery.Gallery, past *student.Exposure, others gallery.Others, falseAccept float64) error {
 	people := g.People()
 	if slices.ContainsFunc(people, func(name string) bool { return past.Saw(name, "") }) {
 		s.Trained, g.Unseen = true, false
@@ -209,7 +208,7 @@ func (s *Summary) calibrate(g *gallery.Gallery, past *student.Exposure, others g
 }
 
 // count adds those of the given images that the student was trained on, if that is known.
-func (s *Summary) count(learned *student.Training, sums []string) {
+func (s *Enrolled) count(learned *student.Training, sums []string) {
 	if learned != nil {
 		seen := learned.Images.Count(sums)
 		if s.Seen != nil {

@@ -1,0 +1,130 @@
+package extract
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"pupil/internal/app/inference"
+	"pupil/internal/base/disk"
+	"pupil/internal/base/usage"
+	"pupil/internal/learn/feature"
+	"pupil/storage/location"
+	"pupil/worker/student"
+	"pupil/worker/student/table"
+)
+
+// WriteOptions say which features are written, and where.
+type WriteOptions struct {
+	Out       string // a file, or "-" for the console
+	Format    string // of package table; "": by the extension of Out
+	Names     string // the file with the names of an .npy's rows; "": next to Out
+	Output    string // pooled, logits, projection or map
+	Normalize bool   // each vector gets length 1
+	Whole     bool   // images are resized to a square, not cropped
+}
+
+// Written is what Write did, as --json prints it.
+type Written struct {
+	Images  int    `json:"images"`
+	Skipped int    `json:"skipped"`
+	Cached  int    `json:"cached"` // images that came from the feature cache
+	Width   int    `json:"width"`
+	File    string `json:"file"`
+	Names   string `json:"names,omitempty"`
+	Student string `json:"student"` // digest
+}
+
+// Complete checks the options, and fills in the format and the file of names.
+func (o *WriteOptions) Complete() error {
+	format := table.Format(o.Format)
+	switch {
+	case o.Format == "" && o.Out == "-":
+		format = table.JSONL
+	case o.Format == "":
+		f, err := table.FormatOf(o.Out)
+		if err != nil {
+			return usage.Errorf("--out: %w with --format", err)
+		}
+		format = f
+	}
+	switch {
+	case !slices.Contains([]string{"pooled", "logits", "projection", "map"}, o.Output):
+		return usage.Errorf("--output is %q; give pooled, logits, projection or map", o.Output)
+	case o.Out == "-" && format == table.NPY:
+		return usage.Errorf("an .npy cannot be written to standard output; give --out FILE.npy, or another --format")
+	case strings.Contains(o.Out, "://"):
+		return usage.Errorf("--out is %q; features can be written to a file or to standard output, not to a bucket", location.Redact(o.Out))
+	case o.Out != "-" && !inference.IsFolder(filepath.Dir(o.Out)):
+		return usage.Errorf("--out is %q, but the folder %s does not exist; create it, or choose another", o.Out, filepath.Dir(o.Out))
+	case o.Names != "" && format != table.NPY:
+		return usage.Errorf("--names is only for .npy; %s already includes the names", format)
+	case o.Names == "":
+		o.Names = strings.TrimSuffix(o.Out, filepath.Ext(o.Out)) + ".names.txt"
+	}
+	if _, err := table.New(io.Discard, format, 1); format != table.NPY && err != nil {
+		return usage.Errorf("--format: %w", err)
+	}
+	o.Format = string(format)
+	return nil
+}
+
+// Write saves the features of the images that the inputs name, in their order. The options must be complete.
+func Write(ctx context.Context, runner *inference.Runner, m *student.Model, args []string, o WriteOptions) (*Written, error) {
+	maps := o.Output == "map"
+	x, err := New(ctx, m, feature.Spec{Int8: runner.Int8, Whole: o.Whole, Projected: o.Output == "projection", Logits: o.Output == "logits", Map: maps})
+	if err != nil {
+		return nil, err
+	}
+	width, vector := x.Width(), x.Width()
+	if width == 0 {
+		return nil, usage.Errorf("--output is %s, but this model has none; use pooled", o.Output)
+	}
+	if maps {
+		var rows, columns int
+		rows, columns, vector = m.Network.FeatureMap()
+		runner.Note(fmt.Sprintf("each row is a map of %d x %d x %d values, channels last", rows, columns, vector))
+	}
+	set, err := runner.OpenImages(ctx, args, runner.Labels, inference.EveryImage(true))
+	if err != nil {
+		return nil, err
+	}
+	defer set.Close() // temporary files only
+	summary := &Written{Width: width, File: o.Out, Student: m.Digest}
+	write := func(w, names io.Writer) error {
+		t, err := table.New(w, table.Format(o.Format), width)
+		if err != nil {
+			return err
+		}
+		if names != nil {
+			t.Names(names)
+		}
+		summary.Skipped, err = runner.Stream(ctx, m, set, student.StreamConfig{Maps: maps}, func(r student.Result) error {
+			values := x.Of(r)
+			if o.Normalize {
+				values = student.Unit(values, vector)
+			}
+			return t.Row(table.Row{Name: r.Name, Class: inference.ClassName(set.Classes, r.Label), Values: values})
+		})
+		summary.Images, summary.Cached = t.Rows(), runner.Cached
+		return errors.Join(err, t.Close())
+	}
+	switch {
+	case o.Out == "-":
+		err = write(runner.Out, nil)
+	case table.Format(o.Format) == table.NPY:
+		summary.Names = o.Names
+		err = disk.Together(func(b *disk.Batch) error {
+			return b.Write(o.Names, 0o644, func(names io.Writer) error {
+				return b.Write(o.Out, 0o644, func(w io.Writer) error { return write(w, names) })
+			})
+		})
+	default:
+		err = disk.Write(o.Out, 0o644, func(w io.Writer) error { return write(w, nil) })
+	}
+	return summary, err
+}
