@@ -114,16 +114,16 @@ func (j *evalRequest) run(cmd *cobra.Command, from string) error {
 }
 
 func (j *evalRequest) evaluate(cmd *cobra.Command, run *evaluation.Run) error {
-	o, stop := evaluation.Options{Threads: j.threads, Cache: j.cache, Brief: j.brief, Write: j.write, HTML: j.html}, func() {}
+	o, stop := evaluation.Options{Threads: j.runner.Threads, Cache: j.runner.Cache, Brief: j.brief, Write: j.write, HTML: j.html}, func() {}
 	if _, terminal := config.Terminal(cmd.ErrOrStderr()); terminal || j.progress {
-		o.Progress, stop = reportStatus(func(status string) { printNotes(cmd, []string{status}) })
+		o.Progress, stop = reportStatus(func(status string) { j.runner.Note(status) })
 	}
 	report, err := run.Evaluate(cmd.Context(), o)
 	stop()
 	if err != nil {
 		return err
 	}
-	j.count(report.Cached, printLine(cmd))
+	j.runner.CountCached(report.Cached, j.runner.Say)
 	if j.json {
 		return json.NewEncoder(cmd.OutOrStdout()).Encode(report)
 	}

@@ -94,8 +94,9 @@ func (p *previewRequest) run(cmd *cobra.Command, file string) error {
 	if p.json {
 		return json.NewEncoder(cmd.OutOrStdout()).Encode(taught.Look)
 	}
-	printNotes(cmd, taught.Notes)
-	new(caching).count(taught.Cached, printLine(cmd))
+	r := inference.Runner{Console: console(cmd)}
+	r.Note(taught.Notes...)
+	r.CountCached(taught.Cached, r.Say)
 	p.print(cmd.OutOrStdout(), taught)
 	return nil
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"os"
 	"runtime"
 	"slices"
 
@@ -11,6 +12,7 @@ import (
 	"pupil/internal/app/inference"
 	"pupil/internal/base/progress"
 	"pupil/internal/cli/config"
+	"pupil/internal/featurecache"
 	"pupil/worker/student"
 )
 
@@ -22,24 +24,25 @@ const imagesHelp = "STUDENT is the folder or URL of a student or teacher, a PyTo
 	"IMAGES are files, folders, globs, bucket URLs, packed datasets or tar files. Use - to read an image or a tar file\n" +
 	"from standard input.\n" + layoutsHelp + cacheHelp
 
-// use is how images go through a student.
+// cacheHelp ends the help of the commands that use the feature cache.
+const cacheHelp = "\n\n" + "The features of large networks are cached, so each image is computed once. The cache is pupil/features in the\n" +
+	"user's cache folder, or " + featurecache.FolderVariable + ". " + featurecache.SizeVariable + " limits its size (default 2GB; 0 disables it)."
+
+// use holds the flags that say how images go through a model.
 type use struct {
-	batch, threads int
-	pixels         int
-	broken         string
-	int8           bool
-	json           bool
-	labels         config.Labels
-	caching
+	runner inference.Runner
+	labels config.Labels
+	broken string
+	json   bool
 }
 
 func (u *use) flags(cmd *cobra.Command) {
 	f := cmd.Flags()
-	f.IntVar(&u.batch, "batch", student.DefaultBatch, "images per batch; the default is smaller for a transformer")
-	f.IntVar(&u.threads, "threads", runtime.NumCPU(), "number of batches to compute in parallel")
-	f.IntVar(&u.pixels, "max-pixels", augment.MaxPixels, "maximum pixels per image; JPEGs from phones may always have up to 268 million")
+	f.IntVar(&u.runner.Batch, "batch", student.DefaultBatch, "images per batch; the default is smaller for a transformer")
+	f.IntVar(&u.runner.Threads, "threads", runtime.NumCPU(), "number of batches to compute in parallel")
+	f.IntVar(&u.runner.MaxPixels, "max-pixels", augment.MaxPixels, "maximum pixels per image; JPEGs from phones may always have up to 268 million")
 	f.StringVar(&u.broken, "broken", job.BrokenFail, "what to do with images that cannot be decoded: "+job.BrokenFail+", or "+job.BrokenSkip+" and report them")
-	f.BoolVar(&u.int8, "int8", false, int8Help)
+	f.BoolVar(&u.runner.Int8, "int8", false, int8Help)
 	f.BoolVar(&u.json, "json", false, "print JSON")
 	u.labels.Add(f)
 	sizeFlag(cmd)
@@ -49,38 +52,26 @@ func (u *use) flags(cmd *cobra.Command) {
 const int8Help = "compute in int8 and int16, which is faster on most Intel and AMD CPUs, and meant only for transformers on ARM;\nthe features of ResNets and vision transformers " +
 	"change by 2 to 3%"
 
-func (u *use) check() error {
-	switch {
-	case u.batch < 1 || u.batch > student.MaxBatch:
-		return config.Usagef("--batch is %d; give 1 to %d", u.batch, student.MaxBatch)
-	case u.pixels < augment.MaxPixels || u.pixels > 1<<31-1:
-		return config.Usagef("--max-pixels is %d; give %d to %d", u.pixels, augment.MaxPixels, 1<<31-1)
-	case u.threads < 1:
-		return config.Usagef("--threads is %d; it must be at least 1", u.threads)
-	case u.broken != job.BrokenFail && u.broken != job.BrokenSkip:
-		return config.Usagef("--broken is %q; give %s or %s", u.broken, job.BrokenFail, job.BrokenSkip)
-	}
-	return u.openCache()
-}
-
 // start checks the flags, and returns the runner that they describe.
-func (u *use) start(cmd *cobra.Command) (*inference.Runner, error) {
-	if err := u.check(); err != nil {
-		return nil, err
+func (u *use) start(cmd *cobra.Command) (r *inference.Runner, err error) {
+	switch r = &u.runner; {
+	case r.Batch < 1 || r.Batch > student.MaxBatch:
+		return nil, config.Usagef("--batch is %d; give 1 to %d", r.Batch, student.MaxBatch)
+	case r.MaxPixels < augment.MaxPixels || r.MaxPixels > 1<<31-1:
+		return nil, config.Usagef("--max-pixels is %d; give %d to %d", r.MaxPixels, augment.MaxPixels, 1<<31-1)
+	case r.Threads < 1:
+		return nil, config.Usagef("--threads is %d; it must be at least 1", r.Threads)
+	case u.broken != job.BrokenFail && u.broken != job.BrokenSkip:
+		return nil, config.Usagef("--broken is %q; give %s or %s", u.broken, job.BrokenFail, job.BrokenSkip)
+	case !cmd.Flags().Changed("batch"):
+		r.Batch = 0
 	}
-	r := u.configure(cmd)
-	var err error
+	r.Console, r.SkipBroken = console(cmd), u.broken == job.BrokenSkip
+	if r.Cache, err = featurecache.FromEnvironment(os.Getenv); err != nil {
+		return nil, config.Usage(err)
+	}
 	r.Labels, err = labelsOf(&u.labels)
 	return r, err
-}
-
-func (u *use) configure(cmd *cobra.Command) *inference.Runner {
-	r := &u.runner
-	r.Console, r.Threads, r.MaxPixels, r.SkipBroken, r.Int8 = console(cmd), u.threads, u.pixels, u.broken == job.BrokenSkip, u.int8
-	if cmd.Flags().Changed("batch") {
-		r.Batch = u.batch
-	}
-	return r
 }
 
 func console(cmd *cobra.Command) inference.Console {
@@ -143,11 +134,6 @@ func openLikeHead(cmd *cobra.Command, address string) (*student.Model, error) {
 	}
 	return m, console(cmd).FollowHead(cmd.Context(), m)
 }
-
-func printNotes(cmd *cobra.Command, notes []string) { console(cmd).Note(notes...) }
-
-// printLine writes lines to standard error.
-func printLine(cmd *cobra.Command) func(string) { return console(cmd).Say }
 
 // atLeast demands arguments.
 func atLeast(n int, what string) cobra.PositionalArgs {

@@ -9,9 +9,8 @@ import (
 	"io"
 	"slices"
 
-	"pupil/internal/app/inference"
-
 	"pupil/coordinator/job"
+	"pupil/internal/app/inference"
 	"pupil/internal/base/disk"
 	"pupil/internal/base/plural"
 	"pupil/internal/base/usage"
