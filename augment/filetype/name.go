@@ -12,7 +12,7 @@ var Endings = []string{
 	".pjp", ".apng", ".dib",
 }
 
-// Picture says whether a name ends as that of an image that is read, and is not hidden.
+// Picture reports whether a file has the extension of a supported image format, and is not a hidden or leftover file.
 func Picture(name string) bool {
 	return slices.Contains(Endings, Ending(name)) && !Leftover(path.Base(name))
 }

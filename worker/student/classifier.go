@@ -40,26 +40,26 @@ func Top(names []string, probabilities []float64, k int) []Guess {
 type Classifier struct {
 	Classes []string
 
-	// Detector distinguishes images of something else; nil: there is none. That of a head comes with it, and Model.OwnDetector reads the network's own.
+	// Detector finds images that are unlike the training images; nil: there is none. A head includes its detector; see also Model.OwnDetector.
 	Detector *novelty.Detector
 
 	task        task.Task // nil: classes
 	calibration task.Calibration
 	confidence  *confidence.Record
 	head        *Head
-	words       *described // nil like head: it is the network's own
+	words       *described // if head and words are both nil, the classifier is the network's own
 }
 
 // ErrNoClassifier says that a student has neither a head nor names for its own outputs. Test for it with errors.Is.
 var ErrNoClassifier = errors.New("the model has no classifier")
 
-// Classifier is the head, or without one the network's own classifier, when its classes have names.
+// Classifier returns that of a head or, if h is nil, the network's own. It reads nothing from the model's folder; see OpenPredictor.
 func (m *Model) Classifier(h *Head) (*Classifier, error) {
 	switch {
 	case h != nil && m.Dense():
 		return nil, m.CheckFeatures()
 	case h != nil:
-		return &Classifier{Classes: h.Classes, Detector: h.Detector, task: h.task, calibration: h.calibration, confidence: h.confidence, head: h}, nil
+		return h.classifier(), nil
 	case len(m.Config.Classes) > 0 && m.Network.Width(nn.Logits) > 0:
 		return &Classifier{Classes: m.Config.Classes, task: m.task}, nil
 	}
@@ -70,7 +70,11 @@ func (m *Model) Classifier(h *Head) (*Classifier, error) {
 	return nil, fmt.Errorf("%w: there is no %s, and %s names no classes; %s", ErrNoClassifier, HeadFile, nn.ConfigFile, advice)
 }
 
-// Present is the classifier that the student's folder has: the head next to it, or its own. There may be none: nil.
+func (h *Head) classifier() *Classifier {
+	return &Classifier{Classes: h.Classes, Detector: h.Detector, task: h.task, calibration: h.calibration, confidence: h.confidence, head: h}
+}
+
+// Present returns the classifier in the student's folder: the head, or else the network's own. It returns nil if there is neither.
 func (m *Model) Present(ctx context.Context) (*Classifier, error) {
 	var h *Head
 	if m.Folder != nil {

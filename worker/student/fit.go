@@ -111,7 +111,7 @@ func (o *Fit) classify(ctx context.Context, m *Model, f Features, classes []stri
 		if err != nil {
 			return err
 		}
-		judged := &Predictor{Model: m, Classifier: &Classifier{Classes: h.Classes, head: h}}
+		judged := &Predictor{Model: m, Classifier: h.classifier()}
 		if record, err = judged.Classifier.fitFeatures(o.Held, classes); err != nil {
 			return err
 		}
@@ -156,7 +156,7 @@ func (o *Fit) regress(ctx context.Context, m *Model, f Features, names []string,
 	}
 	h.Detector = novelty.Fit(f.Values, fresh.Pick(subset.Where(len(fresh.Sums), func(i int) bool { return !h.Fitted.Has(fresh.Sums[i]) })).Values, f.Width)
 	unseen := slices.DeleteFunc(fitted.Validated, func(e task.Example) bool { return training != nil && training.Images.Has(f.Sums[e.Image]) })
-	record, err := (&Classifier{Classes: names, task: t, calibration: h.calibration}).fitExamples(unseen)
+	record, err := h.classifier().fitExamples(unseen)
 	if err != nil {
 		return err
 	}
@@ -224,7 +224,7 @@ func (o *Fit) compare(ctx context.Context, m *Model, names []string) error {
 		return nil
 	}
 	present, err := m.Present(ctx)
-	if err != nil || present == nil || present.Task() != (&Classifier{task: o.Head.task}).Task() {
+	if err != nil || present == nil || present.Task() != o.Head.classifier().Task() {
 		return err
 	}
 	if _, binned := present.Task().(task.Binned); !binned && !present.Knows(names) {

@@ -23,8 +23,8 @@ import (
 // HeadFile is the name of a head next to its student.
 const HeadFile = "head.safetensors"
 
-// Head is a fully connected classifier: a softmax of logits = features W^T + b. It is fitted on the pooled features of one
-// student, and of use with that alone.
+// Head is a fully connected classifier: a softmax of logits = features W^T + b. It is fitted to the pooled features of one
+// student, and works with no other.
 type Head struct {
 	Classes []string
 	Width   int       // of the features
@@ -86,7 +86,7 @@ func (p *LinearProbe) unscaled(i int) (weights []float64, intercept float64) {
 	return weights, intercept
 }
 
-// check lists what no head may have.
+// check refuses a head with inconsistent sizes, repeated names or values that are not finite.
 func (h *Head) check() error {
 	k := len(h.Classes)
 	if k < 1 || k < 2 && h.task == nil && h.Detector == nil || len(h.Bias) != k || h.Width < 1 || len(h.Weights) != k*h.Width {
@@ -127,7 +127,7 @@ const (
 	maxHeadBytes = 1 << 30
 )
 
-// Save writes the head.
+// Save writes the head as a safetensors file.
 func (h *Head) Save(ctx context.Context, b storage.Bucket, key string) error {
 	if err := h.check(); err != nil {
 		return err
@@ -172,7 +172,7 @@ func (h *Head) Save(ctx context.Context, b storage.Bucket, key string) error {
 	return safetensors.Put(ctx, b, key, f)
 }
 
-// LoadHead reads a head and checks that it is one of the model, see Model.Match. A missing one gives storage.ErrNotFound.
+// LoadHead reads a head and checks that it belongs to the model; see Model.Match. A missing file gives storage.ErrNotFound.
 // A head inside an exported model stands in for the one next to it.
 func LoadHead(ctx context.Context, b storage.Bucket, key string, m *Model) (*Head, error) {
 	h, err := readHead(ctx, b, key, m)
@@ -203,7 +203,7 @@ func readHead(ctx context.Context, b storage.Bucket, key string, m *Model) (*Hea
 	return h, nil
 }
 
-// DecodeHead reads a head's file. What is not one is ErrHead.
+// DecodeHead reads a head's file. Any other data gives ErrHead.
 func DecodeHead(data []byte) (*Head, error) {
 	f, err := safetensors.Decode(data)
 	if err != nil {
@@ -260,7 +260,7 @@ func (h *Head) name(metadata map[string]string) error {
 	return nil
 }
 
-// describe reads what heads of older versions do not have.
+// describe reads the optional parts, which older heads lack.
 func (h *Head) describe(f *safetensors.File) (err error) {
 	if h.confidence, err = confidence.Get(f.Metadata); err != nil {
 		return err

@@ -15,8 +15,8 @@ import (
 	"pupil/storage/safetensors"
 )
 
-// Known is a set of images that something has learned from, by the first digits of their sums (dataset.Sum). Of a million images one new
-// one in 4,000 is taken for one of them.
+// Known is the set of images that a student or a head has learned from, by the first digits of their checksums (dataset.Sum). A set of a million
+// images falsely contains one new image in 4,000.
 type Known map[string]bool
 
 // knownDigits are those of a sum that a Known keeps.
@@ -81,8 +81,8 @@ type Training struct {
 // ErrNoTraining says that it is not known which images a student was trained on. Test for it with errors.Is.
 var ErrNoTraining = errors.New("the student's training images are unknown")
 
-// Training finds out which images a student was trained on. Its run knows them, as long as the student is in the run's folder and the
-// training images where they were. Else it is ErrNoTraining.
+// Training finds out which images a student was trained on. It returns ErrNoTraining if the student has left its run's folder, or the
+// training images have moved.
 func (m *Model) Training(ctx context.Context) (*Training, error) {
 	unknown := func(format string, args ...any) (*Training, error) {
 		if ctx.Err() != nil {

@@ -24,7 +24,7 @@ type Runner struct {
 	also   []nn.Output // see nn.InferenceConfig
 }
 
-// Outputs are what a network computes of some images, row-major; nil: it does not have it.
+// Outputs are what a network computes for some images, row-major. An output that the network lacks is nil.
 type Outputs struct {
 	Pooled     []float32 // [n, Features]
 	Logits     []float32 // [n, Outputs]
@@ -118,14 +118,13 @@ func (r *Runner) Close() {
 	r.graphs = nil
 }
 
-// Decode turns an encoded image into what the network takes, and writes it to to [size, size, channels]. key is what
-// random operations of the view depend on.
+// Decode fills to, [size, size, channels], with the network's input for an encoded image. key seeds the view's random operations.
 func (m *Model) Decode(to []float32, data []byte, key augment.Key) error {
 	_, _, err := m.decode(to, data, key, augment.Interpolated)
 	return err
 }
 
-// decode also returns the upright image, and says whether every decoding gives these pixels, which only the interpolated one can decide.
+// decode also returns the upright image, and whether all decodings give the same pixels. Only the interpolated decoder can tell, so it runs first.
 func (m *Model) decode(to []float32, data []byte, key augment.Key, by augment.Decoding) (img *augment.Image, shared bool, err error) {
 	channels := m.view.Config().Channels
 	img, shared, err = m.view.Decode(augment.Interpolated, data, channels, m.MaxPixels)

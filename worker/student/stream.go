@@ -26,7 +26,7 @@ type StreamConfig struct {
 	Batch      int            // images that go through the network at once; 0: Model.Batch
 	Threads    int            // batches that are computed at the same time; 0: 1
 	SkipBroken bool           // an image that cannot be decoded is reported and left out; else it ends the stream
-	Progress   func(done int) // called in order; nil: nobody
+	Progress   func(done int) // called after each batch; may be nil
 	Explain    *Explainer     // gives each Result an Explanation and an Overlay, without the cache; nil: none
 	Encoded    bool           // each Result has its Encoded image
 	Maps       bool           // each Result has the Map in place of the other outputs
@@ -51,13 +51,13 @@ func (m *Model) Batch() int {
 	return DefaultBatch
 }
 
-// Result is what the network computes of one image.
+// Result is the network's outputs for one image.
 type Result struct {
 	Name       string
 	Label      int    // an index of the set's classes; -1: none
 	Target     string // see dataset.Sample
 	Sum        string // of the encoded image, see dataset.Sum
-	Broken     error  // not nil: there is nothing else, see StreamConfig.SkipBroken
+	Broken     error  // why the image has no outputs; see StreamConfig.SkipBroken
 	Cached     bool   // it came from Model.Cache
 	Pooled     []float32
 	Logits     []float32 // nil without a classifier
@@ -80,8 +80,8 @@ type work struct {
 	done    chan struct{}
 }
 
-// Stream computes the images of a set and hands the results to take, in the set's order and from one goroutine. Neither
-// the order nor a bit of a result depends on batch, threads and cache. take's error ends the stream.
+// Stream computes the images of a set and hands the results to take, in the set's order and from one goroutine. The results
+// have the same bits for any batch, threads and cache. An error from take ends the stream.
 func (m *Model) Stream(ctx context.Context, set *images.Set, c StreamConfig, take func(Result) error) error {
 	switch {
 	case c.Dense && !m.Dense():
@@ -175,7 +175,7 @@ type computer struct {
 	mapper *Mapper   // in their place, for StreamConfig.Dense
 }
 
-// run does batches until there are no more. A batch's own error is for deliver, which meets it in order.
+// run computes batches until there are no more. It leaves a batch's error to deliver, so that errors are reported in the images' order.
 func (c *computer) run(ctx context.Context, jobs <-chan *work) {
 	for w := range jobs {
 		w.err = c.do(ctx, w)
@@ -227,7 +227,7 @@ func (c *computer) do(ctx context.Context, w *work) error {
 	return c.compute(ctx, misses)
 }
 
-// each reads a batch's images, begins their results, and hands them to take, which tells the faults of an image from other errors.
+// each reads a batch's images, starts their results, and hands the bytes to take. take returns a fault of the image as broken, and any other as err.
 func (c *computer) each(ctx context.Context, w *work, take func(i int, data []byte) (broken, err error)) error {
 	w.results = make([]Result, len(w.items))
 	for i, item := range w.items {
@@ -327,7 +327,7 @@ func (c *computer) compute(ctx context.Context, misses []miss) (err error) {
 	return nil
 }
 
-// check refuses what no sum or comparison can use.
+// check refuses outputs that are not finite.
 func (r *Result) check() error {
 	if err := checkFinite(r.Pooled, r.Logits, r.Projection, r.Map); err != nil {
 		return fmt.Errorf("%s: %w", r.Name, err)
@@ -346,7 +346,7 @@ func checkFinite(rows ...[]float32) error {
 	return nil
 }
 
-// next takes the first row of a matrix, nil of an empty one.
+// next removes and returns the first row of a matrix, or nil if the matrix is empty.
 func next(rows *[]float32, width int) []float32 {
 	if len(*rows) == 0 {
 		return nil

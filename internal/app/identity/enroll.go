@@ -190,7 +190,7 @@ func (s *Enrolled) add(g *gallery.Gallery, features student.Features, classes []
 	return nil
 }
 
-// review notes in a gallery whether the student saw any of its images, before those with some sums are added.
+// review notes in the gallery whether the student was trained on any of its images. sums are those of the images about to be added.
 func (s *Enrolled) review(g *gallery.Gallery, past *student.Exposure, sums []string) {
 	s.Trained = s.Trained || slices.ContainsFunc(sums, func(sum string) bool { return past.Saw("", sum) })
 	g.Unseen = past.Known() && !s.Trained && (g.Unseen || g.Len() == 0 || past.Outside)
@@ -207,7 +207,7 @@ func (s *Enrolled) calibrate(g *gallery.Gallery, past *student.Exposure, others 
 	return err
 }
 
-// count adds those of the given images that the student was trained on, if that is known.
+// count adds to Seen the images that the student was trained on, if its training is known.
 func (s *Enrolled) count(learned *student.Training, sums []string) {
 	if learned != nil {
 		seen := learned.Images.Count(sums)

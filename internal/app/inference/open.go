@@ -90,7 +90,7 @@ func (c Console) LoadGallery(ctx context.Context, b storage.Bucket, key string, 
 	}
 	c.Note(m.Notes[notes:]...)
 	if g.Student != m.Digest {
-		_, err = gallery.Load(ctx, b, key, m.Digest) // which says whose it is
+		_, err = gallery.Load(ctx, b, key, m.Digest) // for its error, which names both models
 		return nil, GalleryError(err)
 	}
 	return g, nil

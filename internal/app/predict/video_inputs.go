@@ -33,7 +33,7 @@ type Video struct {
 	Rate       float64  // frames to take from each second
 	Background []string // classes that mean an empty scene; nil: those whose names say so
 	Authority  string   // file of a certificate that a stream may have; "": the system's
-	Verify     bool     // the certificate of a stream
+	Verify     bool     // check a stream's certificate
 }
 
 // videos are the clips or the stream among the inputs.
@@ -44,14 +44,14 @@ type videos struct {
 
 	clips   []clip
 	alone   bool     // there are no images
-	endings []string // of the files next to images that are accounted for here
-	stalled error    // is reported once the summary is saved
+	endings []string // of clips among images, which must not be reported as unread files
+	stalled error    // a stream's failure, which is reported once its summary is saved
 }
 
 // clip is a video file or a stream.
 type clip struct {
 	name   string
-	named  bool // it is an argument, and was not found in one
+	named  bool // the user named the clip itself, not its folder
 	file   source.Clip
 	stream *video.Input // in place of the file
 }
@@ -182,7 +182,7 @@ func (v *videos) takeClips(ctx context.Context, arg string) bool {
 		return false
 	}
 	found, err := source.ListClips(ctx, arg)
-	if err != nil { // opening its images reports that
+	if err != nil { // the error recurs when the images are opened
 		return false
 	}
 	paths := slices.Clone(found.Live)

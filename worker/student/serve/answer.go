@@ -23,8 +23,8 @@ const gone = 499
 // responder makes the result of one image.
 type responder func(context.Context, img, answer) (any, error)
 
-// answering reads the images, bounds the requests at a time, has the images computed, and gives the result that prepare's responder makes of each.
-// What is wrong with the request itself prepare refuses before that. A request that still arrives takes nobody's place.
+// answering returns a handler that reads a request's images, has them computed, and responds with what prepare's responder makes of each. prepare
+// refuses a faulty request before its body is read. A request takes one of the limited slots only once its upload is complete.
 func (s *Server) answering(prepare func(r *http.Request, served *served) (responder, error)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if len(s.slots) == cap(s.slots) {
@@ -91,7 +91,7 @@ func (s *Server) busy() error {
 	return &failure{http.StatusTooManyRequests, "busy", fmt.Sprintf("%s %s in progress, or the uploads have reached their combined size limit; try again later", plural.Count(s.config.Requests, "request"), plural.Word(s.config.Requests, "is", "are"))}
 }
 
-// ask has images computed before ctx ends. What is wrong with one is the error of its answer.
+// ask queues the images and waits for their answers, until ctx ends. A faulty image gets an answer with an error.
 func (s *Server) ask(ctx context.Context, images []img, predictor *student.Predictor) ([]answer, error) {
 	s.batcher.coming.Add(int64(len(images)))
 	tickets, answers := make([]*ticket, len(images)), make([]answer, len(images))
@@ -133,7 +133,7 @@ func (s *Server) ask(ctx context.Context, images []img, predictor *student.Predi
 	return answers, nil
 }
 
-// late is a request whose time has ended, or whose client has left.
+// late returns the error for a request that has timed out, or whose client has left.
 func (s *Server) late(ctx context.Context) error {
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		return &failure{http.StatusGatewayTimeout, "timeout", fmt.Sprintf("the request timed out after %s", s.config.Timeout)}
@@ -198,7 +198,7 @@ type (
 	}
 )
 
-// asked is a parameter of the query that is true or false.
+// asked reads a boolean parameter of the query.
 func asked(r *http.Request, name string) (bool, error) {
 	text := r.URL.Query().Get(name)
 	if text != "" && text != "true" && text != "false" {
@@ -287,7 +287,7 @@ func (s *Server) identifying(r *http.Request, served *served) (responder, error)
 	return func(_ context.Context, p img, a answer) (any, error) {
 		found, err := served.gallery.Identify(a.Pooled, k)
 		for i, c := range found.Candidates {
-			found.Candidates[i].Image = path.Base(c.Image) // where it lies concerns nobody else
+			found.Candidates[i].Image = path.Base(c.Image) // clients must not see the server's paths
 		}
 		return identified{p.name, found}, err
 	}, err
