@@ -13,7 +13,6 @@ import (
 	"pupil/internal/base/disk"
 	"pupil/internal/base/plain"
 	"pupil/internal/cli/config"
-	"pupil/internal/data/target"
 	"pupil/internal/task/tasks"
 	"pupil/storage"
 	"pupil/storage/dataset"
@@ -99,7 +98,7 @@ func importData(cmd *cobra.Command, source, dest string, f importFlags) error {
 	if err != nil {
 		return err
 	}
-	if f.perClass > 0 && parts[0].Task != "" {
+	if f.perClass > 0 && !tasks.Traits(parts[0].Task).ByClass {
 		return errors.Join(config.Usagef("--per-class is for classes, but the task is %s; leave it out", parts[0].Task), parts.Close())
 	}
 	for _, line := range parts.Describe() {
@@ -155,15 +154,7 @@ func (d *imported) print(w io.Writer, asJSON bool) error {
 	if asJSON {
 		return printJSON(w, d)
 	}
-	labels := "of " + count(len(d.Classes), "class")
-	switch d.Task {
-	case target.Tags:
-		labels = "with " + count(len(d.Classes), "tag")
-	case target.Number:
-		labels = "with numbers"
-	case target.Masks, target.Boxes:
-		labels = "with " + d.Task + " " + labels
-	}
+	labels := tasks.Traits(d.Task).Describe(d.Classes)
 	fmt.Fprintf(w, "%s: %s %s in %s, %s\n", location.Redact(d.dest), count(d.Count, "image"), labels, count(len(d.Shards), "shard"), size(d.Bytes()))
 	if len(d.Refused) > 0 {
 		fmt.Fprintf(w, "left out: %s\n", count(len(d.Refused), "image"))

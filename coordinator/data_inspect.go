@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -16,7 +15,7 @@ import (
 	"pupil/augment/sheet"
 	"pupil/internal/base/disk"
 	"pupil/internal/cli/config"
-	"pupil/internal/data/target"
+	"pupil/internal/task/tasks"
 	"pupil/storage/dataset"
 )
 
@@ -156,12 +155,11 @@ func printDataset(w io.Writer, d *dataset.Dataset, s *dataset.Summary) {
 		row(fmt.Sprintf("longer side up to %d", bar.Pixels), fmt.Sprintf("%-*s %d", width,
 			strings.Repeat("#", max(1, bar.Count*width/most)), bar.Count))
 	}
-	switch m.Task {
-	case "", target.Tags:
+	if traits := tasks.Traits(m.Task); traits.ByClass || traits.MultiLabel {
 		for label, name := range m.Classes {
-			row(fmt.Sprintf("%s %d %s", cmp.Or(strings.TrimSuffix(m.Task, "s"), "class"), label, name), s.Labels[label])
+			row(fmt.Sprintf("%s %d %s", traits.Noun, label, name), s.Labels[label])
 		}
-	default:
+	} else {
 		row("labels", s.Targets)
 	}
 	if s.Unlabelled > 0 {

@@ -27,7 +27,8 @@ import (
 	"pupil/internal/base/version"
 	"pupil/internal/cli/config"
 	"pupil/internal/data/classname"
-	"pupil/internal/data/target"
+	"pupil/internal/task"
+	"pupil/internal/task/tasks"
 	"pupil/storage/dataset"
 	"pupil/storage/location"
 )
@@ -230,13 +231,17 @@ func checkWords(c *newjob.Config, given bool) (err error) {
 	if !given && c.About != "" {
 		return errors.New("--about requires --classes")
 	}
-	if given && c.Task == target.Number {
+	t, err := tasks.Find(c.Task)
+	if err != nil {
+		return err
+	}
+	if _, binned := t.(task.Binned); given && binned {
 		return errors.New("a number has no classes; leave out --classes, and label some images")
 	}
 	if strings.Count(c.About, "{}") > 1 {
 		return fmt.Errorf("--about is %.80q; a prompt must contain {} exactly once, for the class name", c.About)
 	}
-	if given && len(c.Classes) < 2 && (c.Task != target.Tags && c.Update == nil || len(c.Classes) == 0) {
+	if given && len(c.Classes) < 2 && (!t.Traits().MultiLabel && c.Update == nil || len(c.Classes) == 0) {
 		return fmt.Errorf("--classes has %s; give two or more, separated by commas", count(len(c.Classes), "name"))
 	}
 	for i, class := range c.Classes {
@@ -262,10 +267,7 @@ func printFindings(w io.Writer, r *newjob.Result, c newjob.Config) {
 	if r.Update != nil { // the findings cover the old images too
 		c = newjob.Config{Pictures: filepath.Join(filepath.Dir(r.Job), dataset.SplitTrain)}
 	}
-	command := "coordinator check " + local.Quote(location.Redact(c.Pictures))
-	if r.Task != "" {
-		command += " --task " + r.Task
-	}
+	command := "coordinator check " + local.Quote(location.Redact(c.Pictures)) + taskFlag(" %s", r)
 	if c.Labels != "" {
 		command += " --labels " + local.Quote(location.Redact(c.Labels))
 	}
@@ -284,6 +286,36 @@ func printFindings(w io.Writer, r *newjob.Result, c newjob.Config) {
 	fmt.Fprintf(w, "  to see them: %s --html report.html\n", command)
 }
 
+// taskFlag puts the flag that selects a job's task into a format. It is empty for the default task.
+func taskFlag(format string, r *newjob.Result) string {
+	if r.Task == "" {
+		return ""
+	}
+	return fmt.Sprintf(format, "--task "+r.Task)
+}
+
+// printLabels says how the training images are labelled, and what accuracies will be measured with.
+func printLabels(w io.Writer, r *newjob.Result) {
+	t := tasks.Traits(r.Task)
+	if t.TrainingPhrase != nil {
+		t.Phrase = t.TrainingPhrase
+	}
+	labels := t.Describe(r.Classes) + taskFlag(" (%s)", r)
+	switch {
+	case t.Dense:
+		fmt.Fprintf(w, "%d of them %s", r.Train-r.Unlabelled, labels)
+		printMeasure(w, r)
+		fmt.Fprintf(w, "\ncheck in %s that the annotations were read as you meant them", r.Sheet)
+	case len(r.Classes) > 0 || !t.ByClass:
+		fmt.Fprint(w, labels)
+		printMeasure(w, r)
+	case r.HeldOut > 0:
+		fmt.Fprintf(w, "without labels; %d held out for validation", r.HeldOut)
+	default:
+		fmt.Fprint(w, "without labels")
+	}
+}
+
 // printMeasure says what accuracies will be measured with.
 func printMeasure(w io.Writer, r *newjob.Result) {
 	switch {
@@ -298,7 +330,7 @@ func printMeasure(w io.Writer, r *newjob.Result) {
 		if r.HeldOutUnlabelled > 0 {
 			fmt.Fprintf(w, ", and by agreement with the teacher on %d more unlabelled images", r.HeldOutUnlabelled)
 		}
-	case len(r.Classes) > 1 || target.Dense(r.Task):
+	case len(r.Classes) > 1 || tasks.Traits(r.Task).LeastToHoldOut > 0:
 		fmt.Fprint(w, "; none are held out, so accuracy will not be measured")
 	}
 	switch {
@@ -354,25 +386,7 @@ func printMade(w io.Writer, r *newjob.Result, c newjob.Config, where string) {
 	printFindings(w, r, c)
 	printChanges(w, r.Update)
 	fmt.Fprintf(w, "%s for training, ", count(r.Train, "image"))
-	switch {
-	case r.Task == target.Tags:
-		fmt.Fprintf(w, "with %s (--task tags)", count(len(r.Classes), "tag"))
-		printMeasure(w, r)
-	case r.Task == target.Number:
-		fmt.Fprintf(w, "with a number from %s to %s (--task number)", r.Classes[0], r.Classes[len(r.Classes)-1])
-		printMeasure(w, r)
-	case target.Dense(r.Task):
-		fmt.Fprintf(w, "%d of them with %s of %s (--task %[2]s)", r.Train-r.Unlabelled, r.Task, count(len(r.Classes), "class"))
-		printMeasure(w, r)
-		fmt.Fprintf(w, "\ncheck in %s that the annotations were read as you meant them", r.Sheet)
-	case len(r.Classes) > 0:
-		fmt.Fprintf(w, "in %s", count(len(r.Classes), "class"))
-		printMeasure(w, r)
-	case r.HeldOut > 0:
-		fmt.Fprintf(w, "without labels; %d held out for validation", r.HeldOut)
-	default:
-		fmt.Fprint(w, "without labels")
-	}
+	printLabels(w, r)
 	printLook(w, r)
 	taught := ""
 	if r.Teacher != "" {

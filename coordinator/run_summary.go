@@ -13,6 +13,7 @@ import (
 	"pupil/coordinator/local"
 	"pupil/coordinator/wire"
 	"pupil/internal/data/refit"
+	"pupil/internal/task/tasks"
 )
 
 // printSummary ends a run: what was trained, what to do with it, and last the teacher and the student side by side. The job is that of a file with
@@ -50,7 +51,7 @@ func printSummary(w io.Writer, s *local.Summary, file string, set []string) erro
 			if !strings.Contains(s.Folder, "://") {
 				text += "Add images or classes:\n  coordinator update " + local.Quote(s.Folder) + " IMAGES\n"
 			}
-			if file != "" && s.PlannedSteps == 0 && s.Task == "" && worthContinuing(s.Verdict) {
+			if file != "" && s.PlannedSteps == 0 && tasks.Traits(s.Task).ByClass && worthContinuing(s.Verdict) {
 				start := s.Student
 				if s.Classifier != nil && s.Classifier.MeasuredStep > 0 { // which the held-out images can still measure
 					start = strings.TrimSuffix(start, wire.StudentFolder) + refit.Folder
@@ -83,7 +84,7 @@ func extractorSummary(s *local.Summary) string {
 
 // sideBySide has a line for the teacher, if that was measured, and one for the student.
 func sideBySide(s *local.Summary) (text string) {
-	if s.Task != "" {
+	if !tasks.Traits(s.Task).ByClass {
 		return scoresSideBySide(s)
 	}
 	var c wire.Classifier

@@ -18,6 +18,7 @@ import (
 	"pupil/internal/data/target"
 	"pupil/internal/review"
 	"pupil/internal/task"
+	"pupil/internal/task/tasks"
 	"pupil/internal/workercmd"
 	"pupil/storage/dataset"
 	"pupil/storage/labels"
@@ -152,7 +153,7 @@ func (c Config) run(ctx context.Context, opened parts) (*Result, error) {
 	}
 	if n := len(r.Of(review.Next)); n < c.Next {
 		where := "put them outside the class folders, in a folder named unlabelled, or in --unlabelled"
-		if r.Task != "" {
+		if !r.traits().ByClass {
 			where = "leave them out of the label file, or put them in --unlabelled"
 		}
 		note(fmt.Sprintf("--next is %d, but there are only %d unlabelled images; %s", c.Next, n, where))
@@ -190,6 +191,8 @@ func (c Config) read(ctx context.Context, opened parts) (*Collection, error) {
 // Close removes what was unpacked to read the images. No page can be written after it.
 func (r *Result) Close() error { return r.opened.close() }
 
+func (r *Result) traits() task.Traits { return tasks.Traits(r.Task) }
+
 // Of returns the findings of a kind.
 func (r *Result) Of(kind review.Kind) []Finding {
 	return slices.DeleteFunc(slices.Clone(r.Findings), func(f Finding) bool { return f.Kind != kind })
@@ -208,7 +211,7 @@ func (c *Collection) Review(ctx context.Context, features []float32, next int) (
 	}
 	r := &Result{
 		Findings: append([]Finding{}, c.unreadable...), SameClasses: []SameClasses{}, Pictures: len(c.Pictures), Classes: append([]string{}, c.Classes...),
-		Leaked: report.Leaked, InSeries: report.InSeries, from: c, groups: report.Groups, remarks: c.remarks(report),
+		Task: c.name, Leaked: report.Leaked, InSeries: report.InSeries, from: c, groups: report.Groups, remarks: c.remarks(report),
 	}
 	for _, p := range c.Pictures {
 		if !p.Labelled() {
@@ -220,8 +223,6 @@ func (c *Collection) Review(ctx context.Context, features []float32, next int) (
 	}
 	if c.task != nil {
 		j.report(r)
-	} else if c.dense != nil {
-		r.Task = c.dense.Name()
 	}
 	kinds := review.Kinds()
 	slices.SortStableFunc(r.Findings, func(a, b Finding) int { return slices.Index(kinds, a.Kind) - slices.Index(kinds, b.Kind) })

@@ -5,8 +5,9 @@ import (
 	"slices"
 
 	"pupil/internal/base/plural"
-	"pupil/internal/data/target"
 	"pupil/internal/review"
+	"pupil/internal/task"
+	"pupil/internal/task/tasks"
 )
 
 // uninformative returns a sentence for each split whose labels can neither teach nor measure anything, whatever the images show.
@@ -49,36 +50,21 @@ func (c *Collection) sameness(images []review.Picture) string {
 	if len(images) < 2 {
 		return ""
 	}
-	first := images[0]
-	all := func(same func(review.Picture) bool) bool {
-		return !slices.ContainsFunc(images, func(p review.Picture) bool { return !same(p) })
-	}
-	switch name := c.taskName(); {
-	case name == "":
-		if all(func(p review.Picture) bool { return p.Label == first.Label }) {
-			return fmt.Sprintf("are %q, but a classifier needs two classes or more", c.class(first.Label))
+	t, first := tasks.Traits(c.name), images[0].Label
+	if t.ByClass {
+		if slices.ContainsFunc(images, func(p review.Picture) bool { return p.Label != first }) {
+			return ""
 		}
-	case name != target.Number && all(func(p review.Picture) bool { return len(target.Shown(p.Target)) == 0 }):
-		return "are empty; check that the annotations were saved, and exported with them"
-	case name == target.Masks:
-		if shown := target.Shown(first.Target); len(shown) == 1 && all(func(p review.Picture) bool { return slices.Equal(target.Shown(p.Target), shown) }) {
-			return fmt.Sprintf("show only %q; check that the annotations were saved, and exported with them", shown[0])
-		}
-	case name != target.Boxes && all(func(p review.Picture) bool { return p.Target == first.Target }):
-		return "are the same; check that the right column was read (--label-columns)"
+		return fmt.Sprintf("are %q, but a classifier needs two classes or more", c.class(first))
 	}
-	return ""
-}
-
-// taskName is "" for classes.
-func (t targeting) taskName() string {
-	switch {
-	case t.task != nil:
-		return t.task.Name()
-	case t.dense != nil:
-		return t.dense.Name()
+	targets := make([]string, len(images))
+	for i, p := range images {
+		targets[i] = p.Target
 	}
-	return ""
+	if t.Uninformative == nil {
+		return task.AllSame(targets)
+	}
+	return t.Uninformative(targets)
 }
 
 // Unchecked says what was not looked for, and why; "": everything was.

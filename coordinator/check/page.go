@@ -112,7 +112,7 @@ func (r *Result) section(kind review.Kind, found []Finding) section {
 			switch kind {
 			case review.Label:
 				c.Text = fmt.Sprintf("%.0f%%", 100*min(f.Score, 0.99))
-				if r.Task != "" {
+				if !r.traits().ByClass {
 					c.Text, c.Reason = "", plain.Short(f.Reason) // its score ranks, but is not the chance of an error
 				}
 			case review.Quality:

@@ -7,28 +7,22 @@ import (
 
 	"pupil/internal/base/plain"
 	"pupil/internal/base/plural"
-	"pupil/internal/data/target"
 	"pupil/internal/review"
 )
 
 // Subject says what was checked.
 func (r *Result) Subject() string {
 	text := plural.Count(r.Pictures, "image")
+	labelled := len(r.Classes) > 0 || r.traits().Noun == "" && r.Unlabelled < r.Pictures
 	switch {
-	case len(r.Classes) == 0 && r.Task != "" && r.Unlabelled < r.Pictures:
+	case labelled:
+		text += " " + r.traits().Describe(r.Classes)
+	case r.Unlabelled < r.Pictures:
 		text += " with empty labels"
-	case len(r.Classes) == 0:
-		text += " without labels"
-	case r.Task == target.Tags:
-		text += " with " + plural.Count(len(r.Classes), "tag")
-	case r.Task == target.Number:
-		text += " with numbers"
-	case target.Dense(r.Task):
-		text += " with " + r.Task + " of " + plural.Count(len(r.Classes), "class")
 	default:
-		text += " of " + plural.Count(len(r.Classes), "class")
+		text += " without labels"
 	}
-	if len(r.Classes) > 0 && r.Unlabelled > 0 {
+	if labelled && r.Unlabelled > 0 {
 		text += fmt.Sprintf(", %d without a label", r.Unlabelled)
 	}
 	if r.Model == "" {
@@ -54,7 +48,7 @@ func (r *Result) Highlights() (lines []string) {
 	}
 	if found := r.Of(review.Label); len(found) > 0 && r.sought {
 		add("%s may lack an object: %s (%s)%s", plural.Count(len(found), "label"), found[0].Files[0], found[0].Reason, etc(found))
-	} else if len(found) > 0 && r.Task != "" {
+	} else if len(found) > 0 && !r.traits().ByClass {
 		f := found[0]
 		add("%s may be wrong: %s is labelled %q but looks like %q%s", plural.Count(len(found), "label"), f.Files[0], f.Label, f.Suggested, etc(found))
 	} else if len(found) > 0 {

@@ -22,6 +22,7 @@ const fewestTargets = 10
 
 // targeting is the task of a collection whose labels are not classes.
 type targeting struct {
+	name  string // as it is stored
 	task  task.Targeted
 	names []string   // of its logits
 	dense scene.Task // in their place
@@ -29,6 +30,7 @@ type targeting struct {
 
 // adopt takes the task from the first source that has one.
 func (t *targeting) adopt(s *dataset.Source) {
+	t.name = cmp.Or(t.name, s.Task)
 	found, _ := tasks.Find(s.Task) // the labels of an unknown task are not reviewed
 	if dense, ok := found.(scene.Task); ok {
 		t.dense = dense
@@ -127,7 +129,6 @@ func (j *judge) logits(image int) []float64 {
 
 // report adds the judgement to a result.
 func (j *judge) report(r *Result) {
-	r.Task = j.task.Name()
 	if j.remark != "" {
 		r.remarks = append(r.remarks, j.remark)
 	}

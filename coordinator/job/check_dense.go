@@ -3,8 +3,8 @@ package job
 import (
 	"slices"
 
-	"pupil/internal/data/target"
 	"pupil/internal/net/arch"
+	"pupil/internal/task/tasks"
 )
 
 // This file holds the rules of jobs for masks and boxes, which learn from scenes (docs/masks.md).
@@ -19,7 +19,7 @@ func (d *decoder) checkDense(s *Spec) {
 	if !d.ok("task") {
 		return
 	}
-	if !target.Dense(s.Task) {
+	if !tasks.Traits(s.Task).Dense {
 		d.refuse(s.denseSettings(), "is only for the tasks masks and boxes; remove it")
 		return
 	}

@@ -32,8 +32,8 @@ func (d *decoder) defaults(s *Spec) {
 
 // storedTask leaves out the default task, so that naming it changes neither the digest nor which builds can run the job.
 func (s *Spec) storedTask() string {
-	if s.Task == tasks.Default.Name() {
-		return ""
+	if t, err := tasks.Find(s.Task); err == nil {
+		return tasks.Stored(t)
 	}
 	return s.Task
 }

@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+
+	"pupil/internal/task/tasks"
 )
 
 // Type is the kind of value that a key takes.
@@ -175,6 +177,9 @@ var index = sync.OnceValues(func() (byPath map[string]Field, children map[string
 func fieldAt(path string) (Field, bool) {
 	byPath, _ := index()
 	f, ok := byPath[pattern(path)]
+	if path == "task" { // tasks may have been added since the index was made
+		f.Values = tasks.Names()
+	}
 	return f, ok
 }
 

@@ -21,12 +21,12 @@ const (
 func (m *maker) remaining() float64 { return m.Minutes - time.Since(m.began).Minutes() }
 
 // teacherOptional reports whether the job may go without its teacher to save time: nobody named one, and all images have labels.
-func (m *maker) teacherOptional(w *recipe.Wish) bool {
+func (m *maker) teacherOptional(w *recipe.Requirements) bool {
 	return m.Inclusive && m.Update == nil && m.Teacher == "" && m.Classes == nil && len(m.inputs.unlabelled) == 0 && w.Supervised()
 }
 
 // teacherMinutes returns the time for trying teachers and extracting features.
-func (m *maker) teacherMinutes(w *recipe.Wish) float64 {
+func (m *maker) teacherMinutes(w *recipe.Requirements) float64 {
 	switch {
 	case m.teacherOptional(w):
 		return helpfulTeacher * m.Minutes
@@ -37,7 +37,7 @@ func (m *maker) teacherMinutes(w *recipe.Wish) float64 {
 }
 
 // forgoTeacher removes an optional teacher that is too slow at a pace of so many minutes per image, and reports whether it did.
-func (m *maker) forgoTeacher(w *recipe.Wish, pace float64) bool {
+func (m *maker) forgoTeacher(w *recipe.Requirements, pace float64) bool {
 	const fixed = 0.15 // minutes to load it, try int8, fit its head and evaluate it
 	minutes := fixed + pace*float64(w.Pictures.Train+w.Pictures.Held)/m.speedup()
 	if !m.teacherOptional(w) || minutes <= m.teacherMinutes(w) {

@@ -27,8 +27,8 @@ func checkClasses(images, classes int, sorts bool) error {
 
 // checkSingleClass tells the owner of a single class, such as good parts, what can be done with it. It is an error unless a teacher gives the student
 // something else to learn.
-func (m *maker) checkSingleClass(w *recipe.Wish) error {
-	if w.Task != "" || len(m.result.Classes) != 1 || m.Update != nil {
+func (m *maker) checkSingleClass(w *recipe.Requirements) error {
+	if !m.traits().ByClass || len(m.result.Classes) != 1 || m.Update != nil {
 		return nil
 	}
 	advice := fmt.Sprintf("To flag images that are unlike these, no training is needed: run `worker fit-head %s %s --out MODEL/` on %d images or more, "+
@@ -43,11 +43,11 @@ func (m *maker) checkSingleClass(w *recipe.Wish) error {
 
 // readNames passes on the descriptions of the classes, and finds the one that means "none of these". Labelled images or a description make it an
 // ordinary class.
-func (m *maker) readNames(w *recipe.Wish) {
+func (m *maker) readNames(w *recipe.Requirements) {
 	w.Descriptions = classname.Descriptions(m.Descriptions).String()
 	for label, class := range m.result.Classes {
 		switch {
-		case w.Task != "" || !classname.MeansOther(class) || w.Pictures.Classes[label] > 0 || m.Descriptions[class] != nil:
+		case !m.traits().ByClass || !classname.MeansOther(class) || w.Pictures.Classes[label] > 0 || m.Descriptions[class] != nil:
 		case w.Other != "":
 			m.warn("%q already gets the images that no name fits, so %q is read as an ordinary name; remove it, or describe it", w.Other, class)
 		default:
@@ -58,7 +58,7 @@ func (m *maker) readNames(w *recipe.Wish) {
 }
 
 // affordHead drops the default teacher where all images have labels, and so many classes that its head would take much of the time.
-func (m *maker) affordHead(w *recipe.Wish) error {
+func (m *maker) affordHead(w *recipe.Requirements) error {
 	const share = 0.25 // of the minutes
 	if !w.Head || len(m.inputs.unlabelled) > 0 {
 		return nil

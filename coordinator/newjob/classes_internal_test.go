@@ -29,7 +29,7 @@ func TestAffordHead(t *testing.T) {
 		stays, refused bool
 	}{{"", 300, 0.1, true, false}, {"", 2000, 1, false, false}, {"", 2000, 5, true, false}, {"", 2001, 600, false, false}, {"mine", 2000, 1, true, false}, {"mine", 2001, 600, true, true}} {
 		var notices []string
-		w := recipe.Wish{Head: true, Teacher: &recipe.Model{}, Pictures: recipe.Pictures{Train: 5 * c.classes, Classes: slices.Repeat([]int{5}, c.classes)}}
+		w := recipe.Requirements{Head: true, Teacher: &recipe.Model{}, Pictures: recipe.Pictures{Train: 5 * c.classes, Classes: slices.Repeat([]int{5}, c.classes)}}
 		err := quiet(t, Config{Teacher: c.teacher, Minutes: c.minutes}, &notices).affordHead(&w)
 		if (err != nil) != c.refused || w.Head != c.stays || (w.Teacher != nil) != c.stays || (len(notices) == 0) != c.stays {
 			t.Errorf("%+v: head %v, notices %q, %v", c, w.Head, notices, err)
@@ -40,7 +40,7 @@ func TestAffordHead(t *testing.T) {
 func TestOnlyABareNameMeansOther(t *testing.T) {
 	m := &maker{result: &Result{Classes: []string{"cat", "misc", "unknown", "Other", "none"}}}
 	m.Notice, m.Descriptions = func(string) {}, map[string][]string{"unknown": {"blur", "darkness"}}
-	w := recipe.Wish{Pictures: recipe.Pictures{Classes: []int{0, 3, 0, 0, 0}}}
+	w := recipe.Requirements{Pictures: recipe.Pictures{Classes: []int{0, 3, 0, 0, 0}}}
 	m.readNames(&w)
 	if w.Other != "Other" || w.Descriptions != "unknown=blur|darkness" || len(m.result.Warnings) != 1 {
 		t.Errorf("other is %q, with the descriptions %q and the warnings %q", w.Other, w.Descriptions, m.result.Warnings)

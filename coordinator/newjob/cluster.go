@@ -53,7 +53,7 @@ func (m *maker) fetchSample(ctx context.Context) error {
 }
 
 // countPacked replaces the sample's counts by those of all images.
-func (m *maker) countPacked(ctx context.Context, w *recipe.Wish) error {
+func (m *maker) countPacked(ctx context.Context, w *recipe.Requirements) error {
 	p, r := m.Packed, m.result
 	train, err := dataset.Open(ctx, p.Open(p.Train))
 	if err != nil {

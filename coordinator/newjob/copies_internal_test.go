@@ -57,7 +57,7 @@ func TestCopiesAreHeldOutTogether(t *testing.T) {
 				label := map[string]string{"classes": []string{"a", "b"}[photo%2], "tags": []string{"a", "a;b", "c"}[k], "number": fmt.Sprint(i * 7 % 50)}[task]
 				groups[dataset.Sum(data)], table = photo, table+name+".png,"+label+"\n"
 			}
-			c, w := Config{Pictures: root, Task: task, HoldOut: 0.25}, recipe.Wish{}
+			c, w := Config{Pictures: root, Task: task, HoldOut: 0.25}, recipe.Requirements{}
 			if task == None {
 				c.Task, c.Labels, w.Teacher = "", None, &recipe.Model{}
 			} else if task != "boxes" {

@@ -36,9 +36,9 @@ func (m *maker) fetch(ctx context.Context, role string, s stock.Model) (*recipe.
 }
 
 // chooseNetworks gives a job the student and the first teacher that the user has left open, and decides how the teacher teaches.
-func (m *maker) chooseNetworks(ctx context.Context, w *recipe.Wish) (err error) {
+func (m *maker) chooseNetworks(ctx context.Context, w *recipe.Requirements) (err error) {
 	unlabelled, labelled := w.Head, w.Supervised()
-	needed := unlabelled || len(w.Pictures.Classes) == 0 && m.Teacher == "" // there is nothing to learn from but a teacher
+	needed := unlabelled || !labelled && len(w.Pictures.Classes) == 0 && m.Teacher == "" // there is nothing to learn from but a teacher
 	switch {
 	case unlabelled && m.Teacher == None:
 		return usage.Mark(errors.New("unlabelled images need a teacher to label them; remove either --teacher none or the unlabelled images"))
@@ -91,7 +91,7 @@ func (m *maker) students() (all []stock.Model) {
 }
 
 // chooseStudent takes the first stock student that is available. If none is, a job without limits starts from random weights.
-func (m *maker) chooseStudent(ctx context.Context, w *recipe.Wish) (err error) {
+func (m *maker) chooseStudent(ctx context.Context, w *recipe.Requirements) (err error) {
 	all := m.students()
 	var missing []string
 	for i, s := range all {

@@ -51,7 +51,7 @@ func TestChooseNetworks(t *testing.T) {
 				t.Setenv("HF_HUB_OFFLINE", "1")
 			}
 			var notices []string
-			w := recipe.Wish{Head: c.unlabelled, Pictures: recipe.Pictures{Train: 20, Classes: []int{10, 10}}}
+			w := recipe.Requirements{Head: c.unlabelled, Pictures: recipe.Pictures{Train: 20, Classes: []int{10, 10}}}
 			m := quiet(t, c.Config, &notices)
 			err := m.chooseNetworks(t.Context(), &w)
 			if err == nil && strings.Contains(m.result.Fallback, "random weights") != (c.served == nil) {
@@ -92,7 +92,7 @@ func TestNoDownloadWithoutTime(t *testing.T) {
 		hub := testhub.Use(t)
 		m := quiet(t, Config{}, new([]string))
 		m.until = time.Now().Add(c.left)
-		_, err := m.challenge(t.Context(), &recipe.Wish{Pictures: recipe.Pictures{Train: 60}}, &c.first)
+		_, err := m.challenge(t.Context(), &recipe.Requirements{Pictures: recipe.Pictures{Train: 60}}, &c.first)
 		if asked := len(hub.Requests()) > 0; err != nil || asked != c.asked {
 			t.Errorf("%s: the hub was asked: %t, error %v", name, asked, err)
 		}
@@ -104,7 +104,7 @@ func TestTimeoutOfDefaultModels(t *testing.T) {
 	hub.Inject(func(_ http.ResponseWriter, r *http.Request, _ http.Handler) { <-r.Context().Done() })
 	t.Setenv("HF_HUB_ETAG_TIMEOUT", "1")
 	m := quiet(t, Config{}, new([]string))
-	err := m.chooseStudent(t.Context(), &recipe.Wish{})
+	err := m.chooseStudent(t.Context(), &recipe.Requirements{})
 	if n := len(hub.Requests()); err != nil || n > 1 || !strings.Contains(m.result.Fallback, "no response for 1s") {
 		t.Errorf("%d requests, fallback %q, error %v", n, m.result.Fallback, err)
 	}

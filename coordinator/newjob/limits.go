@@ -40,7 +40,7 @@ const (
 func (c Config) limited() bool { return c.MaxMilliseconds > 0 || c.MaxMegabytes > 0 }
 
 // applyLimits finds the students that are small and fast enough, before any is downloaded, and refuses limits that none can meet.
-func (m *maker) applyLimits(w *recipe.Wish, classes int) (err error) {
+func (m *maker) applyLimits(w *recipe.Requirements, classes int) (err error) {
 	switch {
 	case !m.limited() || w.Start != nil && w.Start.Patch > 0: // the recipe will refuse a transformer
 		return nil
@@ -58,7 +58,7 @@ func (m *maker) applyLimits(w *recipe.Wish, classes int) (err error) {
 }
 
 // candidates lists the networks that the flags leave open, the most accurate first, each at its smallest input size.
-func (m *maker) candidates(w *recipe.Wish, classes int) (all []candidate) {
+func (m *maker) candidates(w *recipe.Requirements, classes int) (all []candidate) {
 	n := dryrun.Student{Width: 1, Size: leastInput, Channels: 3}
 	switch {
 	case classes > 1:
@@ -86,7 +86,7 @@ func (m *maker) candidates(w *recipe.Wish, classes int) (all []candidate) {
 }
 
 // adopt holds the job to a candidate's input size, and reports what that costs.
-func (m *maker) adopt(w *recipe.Wish, c candidate) {
+func (m *maker) adopt(w *recipe.Requirements, c candidate) {
 	var costs []string
 	if m.MaxMegabytes > 0 {
 		costs = append(costs, fmt.Sprintf("at most %g MB", roundUp(c.megabytes)))

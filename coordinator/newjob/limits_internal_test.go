@@ -39,7 +39,7 @@ func TestShortlist(t *testing.T) {
 		"only in int8":     {Config{MaxMegabytes: 3}, nil, 10, "shrinks it to about 2.07 MB"},
 		"not even in int8": {Config{MaxMegabytes: 1, Teacher: None}, nil, 10, "needs --max-mb 6.2"},
 	} {
-		all := quiet(t, c.Config, new([]string)).candidates(&recipe.Wish{Start: c.start}, c.classes)
+		all := quiet(t, c.Config, new([]string)).candidates(&recipe.Requirements{Start: c.start}, c.classes)
 		within, err := limits{c.MaxMilliseconds, c.MaxMegabytes, steadyTime}.shortlist(all)
 		got := fmt.Sprint(err)
 		if err == nil {
@@ -54,7 +54,7 @@ func TestShortlist(t *testing.T) {
 // A network beyond the limits is never asked for, not even when those within them are missing.
 func TestLimitsAndDownloads(t *testing.T) {
 	hub := testhub.Use(t)
-	m, w := quiet(t, Config{MaxMegabytes: 15}, new([]string)), &recipe.Wish{}
+	m, w := quiet(t, Config{MaxMegabytes: 15}, new([]string)), &recipe.Requirements{}
 	if err := m.applyLimits(w, 10); err != nil {
 		t.Fatal(err)
 	}

@@ -36,13 +36,13 @@ func (noProgress) Set(int, int) {}
 func (noProgress) Close()       {}
 
 // pack packs a folder, and returns what is known then.
-func pack(t *testing.T, images string) (*maker, recipe.Wish) {
+func pack(t *testing.T, images string) (*maker, recipe.Requirements) {
 	t.Helper()
 	m := &maker{
 		Config: Config{Pictures: images, Notice: func(string) {}, Progress: func(string, string) Progress { return noProgress{} }},
 		work:   t.TempDir(), result: &Result{},
 	}
-	var w recipe.Wish
+	var w recipe.Requirements
 	if err := m.pack(t.Context(), &w); err != nil {
 		t.Fatal(err)
 	}
@@ -62,7 +62,7 @@ func TestPack(t *testing.T) {
 	m, w := pack(t, root)
 	p := w.Pictures
 	if p.Train+p.Held != 41 || p.Held < 8 || p.Side != 30 || p.Channels != 3 || len(p.Classes) != 2 || w.Test != "test" {
-		t.Errorf("the wish is %+v", w)
+		t.Errorf("the requirements are %+v", w)
 	}
 	if len(m.result.LeftOut) != 1 || !strings.HasSuffix(m.result.LeftOut[0].Picture, "broken.jpg") {
 		t.Errorf("left out: %v", m.result.LeftOut)
@@ -88,7 +88,7 @@ func TestExpert(t *testing.T) {
 	}
 	for classes, want := range map[string]bool{"Coat Bag": true, "Coat Bag Dress": false, "": false} {
 		teacher.Classes, m.work, m.inputs = strings.Fields(classes), t.TempDir(), inputs{}
-		w := recipe.Wish{Teacher: teacher}
+		w := recipe.Requirements{Teacher: teacher}
 		if err := m.pack(t.Context(), &w); err != nil || w.Expert != want {
 			t.Errorf("with the classes %q: expert %t, error %v", classes, w.Expert, err)
 		}
@@ -118,7 +118,7 @@ func TestSeen(t *testing.T) {
 		Config: Config{Pictures: root, Notice: func(string) {}, Progress: func(string, string) Progress { return noProgress{} }},
 		work:   t.TempDir(), result: &Result{},
 	}
-	w := recipe.Wish{Start: &recipe.Model{Location: filepath.Join(first.work, wire.StudentFolder)}}
+	w := recipe.Requirements{Start: &recipe.Model{Location: filepath.Join(first.work, wire.StudentFolder)}}
 	if err := second.pack(t.Context(), &w); err != nil {
 		t.Fatal(err)
 	}
@@ -162,7 +162,7 @@ func TestPackSplits(t *testing.T) {
 	}
 	m, w := pack(t, root)
 	if w.Pictures.Train != 4 || w.Pictures.Held != 2 || w.Pictures.Channels != 1 || !slices.Equal(m.result.Classes, []string{"cat", "dog"}) {
-		t.Errorf("the wish is %+v, the result %+v", w, m.result)
+		t.Errorf("the requirements are %+v, the result %+v", w, m.result)
 	}
 	if said := strings.Join(m.result.Warnings, "\n"); !strings.Contains(said, "fox") || !strings.Contains(said, "dog") {
 		t.Errorf("warnings: %s", said)

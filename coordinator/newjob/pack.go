@@ -17,6 +17,7 @@ import (
 	"pupil/internal/base/usage"
 	"pupil/internal/data/partition"
 	"pupil/internal/data/target"
+	"pupil/internal/task"
 	"pupil/internal/task/tasks"
 	"pupil/storage/dataset"
 	"pupil/storage/diskcache"
@@ -45,8 +46,11 @@ type maker struct {
 	features func(take func(sum string, features []float32) error) error // streams the teacher's; nil: there are none
 }
 
+// traits are those of the job's task, once the labels have been read.
+func (m *maker) traits() task.Traits { return tasks.Traits(m.result.Task) }
+
 func (m *maker) make(ctx context.Context, name string) error {
-	w := recipe.Wish{Name: name, Train: dataset.SplitTrain, Minutes: m.Minutes, Small: m.Small}
+	w := recipe.Requirements{Name: name, Train: dataset.SplitTrain, Minutes: m.Minutes, Small: m.Small}
 	m.machines(&w)
 	defer m.inputs.close()
 	w.Cache = diskcache.New("", diskcache.DefaultSize, nil).Capacity()
@@ -76,7 +80,7 @@ func (m *maker) make(ctx context.Context, name string) error {
 	if err := m.prepare(ctx, &w.Pictures); err != nil {
 		return err
 	}
-	if target.Dense(w.Task) {
+	if m.traits().Dense {
 		return m.makeDense(ctx, w)
 	}
 	before, err := m.chooseTeacher(ctx, &w)
@@ -90,7 +94,7 @@ func (m *maker) make(ctx context.Context, name string) error {
 }
 
 // chooseTeacher settles the networks, and has the teacher see the images. It returns the minutes that the run needs before its first step.
-func (m *maker) chooseTeacher(ctx context.Context, w *recipe.Wish) (minutes float64, err error) {
+func (m *maker) chooseTeacher(ctx context.Context, w *recipe.Requirements) (minutes float64, err error) {
 	if err := m.chooseNetworks(ctx, w); err != nil {
 		return 0, err
 	}
@@ -110,7 +114,7 @@ func (m *maker) chooseTeacher(ctx context.Context, w *recipe.Wish) (minutes floa
 }
 
 // plan gives the job its length and writes it. The run needs some minutes before its first step, to extract the remaining features.
-func (m *maker) plan(ctx context.Context, w recipe.Wish, before float64) error {
+func (m *maker) plan(ctx context.Context, w recipe.Requirements, before float64) error {
 	if m.Inclusive {
 		w.Left = func() float64 { return m.remaining() - before }
 	}
@@ -139,8 +143,8 @@ func (m *maker) plan(ctx context.Context, w recipe.Wish, before float64) error {
 	return m.write(r)
 }
 
-// draft is the job of a wish, before it has a length.
-func (m *maker) draft(w recipe.Wish) (*job.Spec, error) {
+// draft is the job of some requirements, before it has a length.
+func (m *maker) draft(w recipe.Requirements) (*job.Spec, error) {
 	w.Partial = m.partial
 	r, err := recipe.Choose(w)
 	if err != nil {
@@ -194,20 +198,20 @@ func (m *maker) write(r *recipe.Recipe) error {
 // Photographs of phones would take longer to decode than the student takes to learn from them.
 const enough = check.Side
 
-// pack packs the images, and tells the wish what they are like.
-func (m *maker) pack(ctx context.Context, w *recipe.Wish) error {
+// pack packs the images, and describes them in w.
+func (m *maker) pack(ctx context.Context, w *recipe.Requirements) error {
 	parts, err := m.openLabelled(ctx)
 	if err != nil {
 		return err
 	}
 	all := parts[0]
 	w.Task, m.result.Task = all.Task, all.Task
-	if target.Dense(w.Task) {
+	if m.traits().Dense {
 		if err := m.checkDense(w.Task); err != nil {
 			return err
 		}
 	}
-	if w.Task == "" && sameClasses(all.Classes, w.Teacher) { // in another order the labels would not be the teacher's outputs
+	if m.traits().ByClass && sameClasses(all.Classes, w.Teacher) { // in another order the labels would not be the teacher's outputs
 		partition.Relabel(all, w.Teacher.Classes)
 		w.Expert = len(all.Classes) > 1
 	}
@@ -233,7 +237,7 @@ func (m *maker) pack(ctx context.Context, w *recipe.Wish) error {
 }
 
 // packAll packs the images to measure with, from the other splits or else from all, and those to train on.
-func (m *maker) packAll(ctx context.Context, parts dataset.Parts, unlabelled []dataset.Image, w *recipe.Wish) (err error) {
+func (m *maker) packAll(ctx context.Context, parts dataset.Parts, unlabelled []dataset.Image, w *recipe.Requirements) (err error) {
 	p, all, folder := &m.inputs, parts[0], check.Folder(parts, 0)
 	p.labelled, p.ownSplit = all, len(parts) > 1
 	if len(all.Images) > 0 || len(unlabelled) == 0 {
@@ -241,7 +245,7 @@ func (m *maker) packAll(ctx context.Context, parts dataset.Parts, unlabelled []d
 			return err
 		}
 		w.Pictures.Side = p.survey.Side
-		if len(parts) == 1 && (len(all.Classes) > 1 || all.Task != "") {
+		if len(parts) == 1 && (len(all.Classes) > 1 || !m.traits().ByClass) {
 			if err := m.startBeforeRefit(ctx, w); err != nil {
 				return err
 			}
@@ -259,7 +263,7 @@ func (m *maker) packAll(ctx context.Context, parts dataset.Parts, unlabelled []d
 	for i := 1; i < len(parts); i++ { // test comes after val, and counts
 		s := parts[i]
 		w.Sealed = s.Split == dataset.SplitTest
-		if s.Task == "" {
+		if m.traits().ByClass {
 			m.compareClasses(s.Split, all.Classes, s.Classes)
 		}
 		if err := m.packTest(ctx, s, s.Split, w); err != nil {
@@ -292,7 +296,7 @@ func (m *maker) openLabelled(ctx context.Context) (dataset.Parts, error) {
 			m.Notice(line)
 		}
 	}
-	if at := slices.IndexFunc(parts[0].Classes, check.IsUnlabelled); at >= 0 && parts[0].Task == "" {
+	if at := slices.IndexFunc(parts[0].Classes, check.IsUnlabelled); at >= 0 && tasks.Traits(parts[0].Task).ByClass {
 		m.Notice(fmt.Sprintf("  %s is not a class: its images are unlabelled", parts[0].Classes[at]))
 	}
 	m.warnOtherFiles(parts[0])
@@ -332,9 +336,7 @@ func (m *maker) openImages(ctx context.Context, place string, o dataset.SourceOp
 
 // admit makes some sources part of the job's input.
 func (m *maker) admit(parts dataset.Parts) {
-	if target.Dense(parts[0].Task) {
-		m.measureObjects(parts[0])
-	}
+	m.measureObjects(parts[0])
 	for _, s := range parts {
 		m.list(s)
 		if m.Update == nil { // which first looks for the files that it knows
@@ -345,7 +347,7 @@ func (m *maker) admit(parts dataset.Parts) {
 }
 
 // packTest packs images to measure accuracies with.
-func (m *maker) packTest(ctx context.Context, s *dataset.Source, name string, w *recipe.Wish) error {
+func (m *maker) packTest(ctx context.Context, s *dataset.Source, name string, w *recipe.Requirements) error {
 	manifest, err := m.importInto(ctx, s, name)
 	m.result.HeldOut, w.Pictures.Held, w.Test = manifest.Count, manifest.Count, name
 	return err

@@ -14,7 +14,6 @@ import (
 	"pupil/internal/base/plural"
 	"pupil/internal/base/usage"
 	"pupil/internal/data/appearance"
-	"pupil/internal/data/target"
 	"pupil/storage/dataset"
 )
 
@@ -32,7 +31,7 @@ func (m *maker) prepare(ctx context.Context, p *recipe.Pictures) error {
 	m.fitShape(p, found)
 	m.chooseTones(p, found)
 	m.chooseMirroring(p, found, d.Manifest().Classes)
-	return m.refuseIdentical(ctx, sample, found, p.Long || m.result.Task != "")
+	return m.refuseIdentical(ctx, sample, found, p.Long || !m.traits().Croppable)
 }
 
 func analyse(ctx context.Context, d *dataset.Dataset) (sample appearance.Sample, found appearance.Findings, err error) {
@@ -70,12 +69,12 @@ func (m *maker) warnUnread() {
 
 // fitShape reports what becomes of the ends of long images, and gives strips enough pixels.
 func (m *maker) fitShape(p *recipe.Pictures, found appearance.Findings) {
-	if target.Dense(m.result.Task) { // which keep their proportions
+	if m.traits().Dense { // which keep their proportions
 		m.frame.Aspect = found.Aspect
 	} else if p.Long {
 		p.Side = max(p.Side, found.Length/4)
 		m.Notice("some images are far from square, so all are resized to squares instead of cropped (views.whole)")
-	} else if n := m.inputs.all.Strips(); n > 0 && m.result.Task == "" {
+	} else if n := m.inputs.all.Strips(); n > 0 && m.traits().Croppable {
 		m.Notice(fmt.Sprintf("%s %s at least twice as long as wide, so the ends are cropped; set views.whole: true in the job to keep them",
 			plural.Count(n, "image"), plural.Word(n, "is", "are")))
 	}
@@ -99,7 +98,7 @@ func (m *maker) chooseTones(p *recipe.Pictures, found appearance.Findings) {
 }
 
 func (m *maker) chooseMirroring(p *recipe.Pictures, found appearance.Findings, classes []string) {
-	if m.result.Task == target.Number {
+	if m.traits().Noun == "" { // there are no classes to name
 		if p.Sided = found.Mirrored != nil; p.Sided {
 			m.Notice("flipped images look like those of other values, so flip augmentation is off")
 		}

@@ -20,7 +20,7 @@ func prepared(t *testing.T, count int, draw func(i int) image.Image) (m *maker, 
 		testfile.Write(t, filepath.Join(root, fmt.Sprint("a", 1+i%2), fmt.Sprint(i, ".png")), testfile.PNG(t, draw(i)))
 	}
 	var notices []string
-	var w recipe.Wish
+	var w recipe.Requirements
 	m = quiet(t, Config{Pictures: root, Folder: filepath.Join(t.TempDir(), "job")}, &notices)
 	defer m.inputs.close()
 	if err := m.pack(t.Context(), &w); err != nil {

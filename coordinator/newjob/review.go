@@ -15,7 +15,7 @@ import (
 
 // review checks the images as `coordinator check` does, with the features that the teacher has computed anyway. It holds the series that these
 // show out whole, and leaves for the run what bears on its accuracies.
-func (m *maker) review(ctx context.Context, w *recipe.Wish) error {
+func (m *maker) review(ctx context.Context, w *recipe.Requirements) error {
 	p := &m.inputs
 	r, err := m.check(ctx)
 	if err != nil {

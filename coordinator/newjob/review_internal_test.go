@@ -108,7 +108,7 @@ func TestScenesAreHeldOutWhole(t *testing.T) {
 // TestFewLabelsAreAllLearned: once there is a teacher to cross-validate with, unless the user wants a hold-out.
 func TestFewLabelsAreAllLearned(t *testing.T) {
 	for share, held := range map[float64]int{0: 0, 0.2: 4} {
-		m, w := quiet(t, Config{Pictures: album(t, map[string][2]int{"a": {0, 10}, "b": {10, 20}}), HoldOut: share}, new([]string)), recipe.Wish{}
+		m, w := quiet(t, Config{Pictures: album(t, map[string][2]int{"a": {0, 10}, "b": {10, 20}}), HoldOut: share}, new([]string)), recipe.Requirements{}
 		if err := m.pack(t.Context(), &w); err != nil || w.Pictures.Held != 4 {
 			t.Fatalf("without a teacher: %+v, %v", w, err)
 		}

@@ -16,10 +16,10 @@ import (
 	"pupil/internal/base/plural"
 	"pupil/internal/base/subset"
 	"pupil/internal/base/usage"
-	"pupil/internal/data/target"
 	"pupil/internal/models/stock"
 	"pupil/internal/task/overlay"
 	"pupil/internal/task/scene"
+	"pupil/internal/task/tasks"
 	"pupil/storage/dataset"
 )
 
@@ -28,19 +28,20 @@ import (
 // labelsFile is in the job's folder, and shows some images with their masks or boxes.
 const labelsFile = "labels.png"
 
-// fewAnnotated is the number of annotated images below which none is held out: each is worth more to the student, and so few would measure little.
-const fewAnnotated = 40
-
-// measureObjects finds out how large the objects of a source are, and so how large its images must stay.
+// measureObjects finds out how large the objects of a source are, if its labels mark any, and so how large its images must stay.
 func (m *maker) measureObjects(s *dataset.Source) {
 	const sample, zoomed = 200, 1.25
+	sizes := tasks.Traits(s.Task).ObjectSizes
+	if sizes == nil {
+		return
+	}
 	var targets []string
 	for _, image := range s.Images {
 		if image.Target != "" {
 			targets = append(targets, image.Target)
 		}
 	}
-	m.frame.Small, m.frame.Large = target.Sizes(s.Task, subset.Spread(targets, sample))
+	m.frame.Small, m.frame.Large = sizes(subset.Spread(targets, sample))
 	m.detail = max(m.detail, int(zoomed*float64(m.frame.Detail(s.Task))))
 }
 
@@ -59,7 +60,7 @@ func (m *maker) checkDense(task string) error {
 }
 
 // makeDense finishes the job of packed images with masks or boxes.
-func (m *maker) makeDense(ctx context.Context, w recipe.Wish) (err error) {
+func (m *maker) makeDense(ctx context.Context, w recipe.Requirements) (err error) {
 	if w.Pictures.Targets == 0 {
 		return usage.Mark(fmt.Errorf("no image has %s; annotate a few, or name their file or folder with --labels", w.Task))
 	}
@@ -105,7 +106,7 @@ func (m *maker) drawLabels(ctx context.Context, d *dataset.Dataset) error {
 
 // teachPatches gives the unlabelled images a teacher, if that has the time for them and is of use on the labelled ones. It returns the minutes that
 // the run needs for it.
-func (m *maker) teachPatches(ctx context.Context, w *recipe.Wish) (minutes float64, err error) {
+func (m *maker) teachPatches(ctx context.Context, w *recipe.Requirements) (minutes float64, err error) {
 	const (
 		share  = 0.25 // of the minutes
 		tried  = 20   // labelled images
@@ -159,7 +160,7 @@ func (m *maker) teachPatches(ctx context.Context, w *recipe.Wish) (minutes float
 }
 
 // teacherSizes lists the teacher's inputs whose answers fit in memory, the largest first.
-func teacherSizes(w *recipe.Wish) (sizes []int) {
+func teacherSizes(w *recipe.Requirements) (sizes []int) {
 	patch := w.Teacher.Patch
 	if patch == 0 {
 		patch = 32

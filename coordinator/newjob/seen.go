@@ -68,7 +68,7 @@ func refitted(ctx context.Context, student string) bool {
 
 // startBeforeRefit replaces a student to start from by its state before the refit, if the new job has all the images that the refit added. They can
 // then be held out again, and the job's own refit learns them.
-func (m *maker) startBeforeRefit(ctx context.Context, w *recipe.Wish) error {
+func (m *maker) startBeforeRefit(ctx context.Context, w *recipe.Requirements) error {
 	if m.HoldOut < 0 || w.Start == nil || w.Start.SHA256 != "" || !refitted(ctx, m.Start) {
 		return nil
 	}

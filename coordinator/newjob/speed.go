@@ -18,8 +18,8 @@ import (
 	"pupil/internal/learn/lowrank"
 )
 
-// machines tells the wish which machines the job is for.
-func (c Config) machines(w *recipe.Wish) {
+// machines fills in which machines the job is for.
+func (c Config) machines(w *recipe.Requirements) {
 	w.Workers, w.Threads, w.Measuring, w.Memory = c.Workers, cmp.Or(c.Cores, system.Cores()), c.measuring(), c.Memory
 	w.Cores, w.Network = c.Threads, c.Network
 	if c.Cores == 0 {

@@ -12,7 +12,6 @@ import (
 	"pupil/coordinator/recipe"
 	"pupil/internal/data/partition"
 	"pupil/internal/data/refit"
-	"pupil/internal/data/target"
 	"pupil/storage/dataset"
 )
 
@@ -57,13 +56,13 @@ func (p *inputs) join(groups [][]string) {
 }
 
 // split packs the images to train on, and those to hold out unless the user has chosen them. Called again, it packs them again if other ones are to be held out.
-func (m *maker) split(ctx context.Context, w *recipe.Wish) (err error) {
+func (m *maker) split(ctx context.Context, w *recipe.Requirements) (err error) {
 	p := &m.inputs
 	train, held := new(*p.labelled), &dataset.Source{}
-	taught := w.Head && (w.Task == "" || len(p.unlabelled) > 0) // only a student that imitates a head can take over its calibration
+	taught := w.Head && (m.traits().ByClass || len(p.unlabelled) > 0) // only a student that imitates a head can take over its calibration
 	spared := taught && partition.FewLabels(p.labelled)
-	if target.Dense(w.Task) {
-		spared = len(train.Images) < fewAnnotated
+	if least := m.traits().LeastToHoldOut; least > 0 { // each is worth more to the student, and so few would measure little
+		spared = len(train.Images) < least
 	}
 	if p.autoSplit && m.HoldOut >= 0 && !(spared && m.HoldOut == 0) {
 		share := m.HoldOut
@@ -96,7 +95,7 @@ func (m *maker) split(ctx context.Context, w *recipe.Wish) (err error) {
 }
 
 // packSplit packs the two parts of the labelled images, with the unlabelled ones to train on and the old ones of an update.
-func (m *maker) packSplit(ctx context.Context, w *recipe.Wish, train, held *dataset.Source, more []dataset.Image) error {
+func (m *maker) packSplit(ctx context.Context, w *recipe.Requirements, train, held *dataset.Source, more []dataset.Image) error {
 	p, unlabelled := &m.inputs, len(more)
 	if p.old != nil {
 		held, train.Images = new(*p.old.Test), slices.Concat(p.old.Train.Images, train.Images)
@@ -155,7 +154,7 @@ func (p *inputs) comparePixels(ctx context.Context) (err error) {
 }
 
 // unpack undoes a split.
-func (m *maker) unpack(w *recipe.Wish) error {
+func (m *maker) unpack(w *recipe.Requirements) error {
 	m.result.HeldOut, m.result.LeftOut, w.Pictures.Held, w.Test, w.Refit = 0, m.result.LeftOut[:m.inputs.leftOut], 0, "", ""
 	m.result.HeldOutUnlabelled, w.Pictures.Spare, w.Spare = 0, 0, ""
 	for _, folder := range []string{dataset.SplitTest, spareFolder, dataset.SplitTrain} {

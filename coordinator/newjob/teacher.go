@@ -40,7 +40,7 @@ const (
 
 // teach prepares the teacher of a job that extracts features first: it is chosen, and extracts features, both within the job's minutes. It returns the minutes that the
 // run will need for the rest.
-func (m *maker) teach(ctx context.Context, w *recipe.Wish) (minutes float64, err error) {
+func (m *maker) teach(ctx context.Context, w *recipe.Requirements) (minutes float64, err error) {
 	if m.Classes != nil {
 		m.readNames(w)
 		if err := m.addSecond(ctx, w); err != nil {
@@ -80,12 +80,12 @@ func (m *maker) teach(ctx context.Context, w *recipe.Wish) (minutes float64, err
 
 // weigh repeats the teacher's trial with the student's initial weights. Fine-tuning will improve on these, so a teacher that is not clearly ahead of them
 // would hold the student back.
-func (m *maker) weigh(ctx context.Context, w *recipe.Wish, teacher *wire.Look) error {
+func (m *maker) weigh(ctx context.Context, w *recipe.Requirements, teacher *wire.Look) error {
 	const clearly = 0.75 // of the student's errors
 	if !w.Stored() || teacher.Tried == 0 {
 		return nil
 	}
-	self := recipe.Wish{Name: w.Name, Task: w.Task, Train: w.Train, Pictures: w.Pictures, Teacher: w.Start, Start: w.Start, Head: true}
+	self := recipe.Requirements{Name: w.Name, Task: w.Task, Train: w.Train, Pictures: w.Pictures, Teacher: w.Start, Start: w.Start, Head: true}
 	student, err := m.try(ctx, self, teacher.Seen, 0)
 	if err != nil {
 		return err
@@ -94,7 +94,7 @@ func (m *maker) weigh(ctx context.Context, w *recipe.Wish, teacher *wire.Look) e
 	if w.Weak {
 		m.Notice(fmt.Sprintf("the teacher's features reach %s and the untrained student's %s, so they get a low weight in the loss", figure(teacher), figure(student)))
 	}
-	if w.Task != "" && w.Second == nil && m.result.Unlabelled > 0 { // they cost little, and gain a point or two
+	if m.traits().StudentFeatures && w.Second == nil && m.result.Unlabelled > 0 { // they cost little, and gain a point or two
 		w.Second = w.Start
 		m.Notice("the features of the teacher and of the untrained student label the images together")
 	}
@@ -117,15 +117,15 @@ func pace(look *wire.Look) float64 {
 	return 0
 }
 
-// try measures the teacher of a wish on so many labelled images, or on as many as the minutes allow.
-func (m *maker) try(ctx context.Context, w recipe.Wish, images int, minutes float64) (*wire.Look, error) {
+// try measures the teacher of some requirements on so many labelled images, or on as many as the minutes allow.
+func (m *maker) try(ctx context.Context, w recipe.Requirements, images int, minutes float64) (*wire.Look, error) {
 	w.Labelled = images
 	return m.extract(ctx, w, "trying "+w.Teacher.Architecture, extract.TeachConfig{Trial: true, Minutes: minutes})
 }
 
 // challenge tries SigLIP on the images of DINOv2's trial if it could see all others in time, and takes it if it is clearly better. If most images are
 // unlabelled and there is time, the head takes the features of the loser too. It returns the winner's trial.
-func (m *maker) challenge(ctx context.Context, w *recipe.Wish, first *wire.Look) (*wire.Look, error) {
+func (m *maker) challenge(ctx context.Context, w *recipe.Requirements, first *wire.Look) (*wire.Look, error) {
 	m.result.Trials = []Trial{{stock.DINOv2.Name, first.Accuracy, first.Tried, true}}
 	found := fmt.Sprintf("cross-validated on %s, %s reaches %s", plural.Count(first.Tried, "image"), stock.DINOv2.Name, figure(first))
 	keep := func(why string, args ...any) (*wire.Look, error) {
@@ -174,7 +174,7 @@ func (m *maker) challenge(ctx context.Context, w *recipe.Wish, first *wire.Look)
 }
 
 // addSecond gives SigLIP's head the features of DINOv2 too, if the minutes are enough for both on cores half as fast as the best.
-func (m *maker) addSecond(ctx context.Context, w *recipe.Wish) (err error) {
+func (m *maker) addSecond(ctx context.Context, w *recipe.Requirements) (err error) {
 	const margin = 2
 	if m.Teacher != "" || m.result.Unlabelled == 0 || margin*(1+slower)*bestPace(w.Pictures)*float64(w.Pictures.Train) > m.teacherMinutes(w)*m.speedup() {
 		return nil
@@ -210,7 +210,7 @@ func rivalMinutes(first *wire.Look, needed int, downloaded bool) float64 {
 }
 
 // sort extracts the images' features, which fills the feature cache for the run, and reports what it makes of them. each is its pace, if that is known.
-func (m *maker) sort(ctx context.Context, w *recipe.Wish, each float64) (minutes float64, err error) {
+func (m *maker) sort(ctx context.Context, w *recipe.Requirements, each float64) (minutes float64, err error) {
 	look, err := m.extract(ctx, *w, "extracting features", extract.TeachConfig{Minutes: m.minutesHere(), Sheet: filepath.Join(m.work, SheetFile), HeldOut: true})
 	if err != nil {
 		return 0, err
@@ -254,8 +254,8 @@ func (m *maker) sort(ctx context.Context, w *recipe.Wish, each float64) (minutes
 	return minutes, nil
 }
 
-// extract runs the teacher of a wish on its images.
-func (m *maker) extract(ctx context.Context, w recipe.Wish, doing string, c extract.TeachConfig) (*wire.Look, error) {
+// extract runs the teacher of some requirements on its images.
+func (m *maker) extract(ctx context.Context, w recipe.Requirements, doing string, c extract.TeachConfig) (*wire.Look, error) {
 	spec, err := m.draft(w)
 	if err != nil {
 		return nil, err

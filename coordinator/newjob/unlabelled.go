@@ -16,7 +16,7 @@ import (
 // separate takes the images without a label out of a source; see partition.Separate.
 func (m *maker) separate(s *dataset.Source) ([]dataset.Image, error) {
 	unlabelled, dropped, err := partition.Separate(s, m.Classes, m.Unlabelled != "")
-	if len(dropped) > 0 && s.Task != "" {
+	if len(dropped) > 0 && m.traits().MultiLabel {
 		m.warn("tags that are not in --classes are not learned: %s", some(dropped))
 	} else if len(dropped) > 0 {
 		m.warn("images in folders that are not in --classes count as unlabelled: %s", some(dropped))
@@ -68,10 +68,10 @@ const spareFolder = "held-out"
 
 // holdOutUnlabelled sets some unlabelled images aside where the labels are too few to hold any out. The teacher is then measured by cross-validation,
 // and the student by how often it agrees with the teacher on these.
-func (m *maker) holdOutUnlabelled(ctx context.Context, w *recipe.Wish, heldLabels int) (learned, spare []dataset.Image, err error) {
+func (m *maker) holdOutUnlabelled(ctx context.Context, w *recipe.Requirements, heldLabels int) (learned, spare []dataset.Image, err error) {
 	p := &m.inputs
 	count := partition.UsualSpare(len(p.unlabelled))
-	validates := w.Task == "" && len(p.labelled.Images) > len(p.labelled.Classes)
+	validates := m.traits().ByClass && len(p.labelled.Images) > len(p.labelled.Classes)
 	if count == 0 || !validates || heldLabels > 0 || !p.autoSplit || m.HoldOut != 0 || p.old != nil || m.Packed != nil {
 		return p.unlabelled, nil, nil
 	}
@@ -91,7 +91,7 @@ func (m *maker) holdOutUnlabelled(ctx context.Context, w *recipe.Wish, heldLabel
 }
 
 // packSpare packs those images, if there are any.
-func (m *maker) packSpare(ctx context.Context, spare []dataset.Image, w *recipe.Wish) error {
+func (m *maker) packSpare(ctx context.Context, spare []dataset.Image, w *recipe.Requirements) error {
 	if len(spare) == 0 {
 		return nil
 	}

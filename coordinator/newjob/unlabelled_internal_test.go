@@ -50,7 +50,7 @@ func TestHeaps(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			var notices []string
-			m, w := quiet(t, Config{Pictures: album(t, c.images), Classes: c.classes}, &notices), recipe.Wish{}
+			m, w := quiet(t, Config{Pictures: album(t, c.images), Classes: c.classes}, &notices), recipe.Requirements{}
 			if c.unlabelled != nil {
 				m.Unlabelled = album(t, c.unlabelled)
 			}
@@ -69,7 +69,7 @@ func TestHeaps(t *testing.T) {
 func TestAHeapNeedsClasses(t *testing.T) {
 	var notices []string
 	unlabelled := album(t, map[string][2]int{"": {0, 4}})
-	if err := quiet(t, Config{Pictures: unlabelled, Unlabelled: unlabelled}, &notices).pack(t.Context(), &recipe.Wish{}); !errors.Is(err, ErrUsage) {
+	if err := quiet(t, Config{Pictures: unlabelled, Unlabelled: unlabelled}, &notices).pack(t.Context(), &recipe.Requirements{}); !errors.Is(err, ErrUsage) {
 		t.Errorf("without classes: %v", err)
 	}
 }
@@ -108,7 +108,7 @@ func TestUnlabelledAreHeldOut(t *testing.T) {
 		t.Errorf("held out by photo: %v, %+v", held, r)
 	}
 	m = quiet(t, Config{Pictures: root, HoldOut: -1}, new([]string))
-	if err := m.pack(t.Context(), &recipe.Wish{}); err != nil || m.result.Train != 216 {
+	if err := m.pack(t.Context(), &recipe.Requirements{}); err != nil || m.result.Train != 216 {
 		t.Errorf("--hold-out 0: %+v, %v", m.result, err)
 	}
 }

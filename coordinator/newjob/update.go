@@ -17,7 +17,7 @@ import (
 	"pupil/internal/base/system"
 	"pupil/internal/base/usage"
 	"pupil/internal/data/classname"
-	"pupil/internal/data/target"
+	"pupil/internal/task/tasks"
 	"pupil/storage/location"
 )
 
@@ -51,8 +51,12 @@ func (m *maker) findParent(ctx context.Context) (err error) {
 	if m.parent, err = lineage.Find(ctx, m.Update.From); err != nil {
 		return usage.Mark(err)
 	}
-	m.Task = cmp.Or(m.parent.Config.Task, target.Classes)
-	if len(m.parent.Classes()) == 0 { // a feature extractor
+	t, err := tasks.Find(m.parent.Config.Task)
+	if err != nil {
+		return usage.Mark(err)
+	}
+	m.Task, m.result.Task = t.Name(), tasks.Stored(t)
+	if m.parent.Extractor() {
 		m.Labels = None
 	}
 	m.result.Listing = m.parent.Config.Provenance.Weights
@@ -60,7 +64,7 @@ func (m *maker) findParent(ctx context.Context) (err error) {
 }
 
 // makeUpdate is make for a job that continues a student.
-func (m *maker) makeUpdate(ctx context.Context, w recipe.Wish) (err error) {
+func (m *maker) makeUpdate(ctx context.Context, w recipe.Requirements) (err error) {
 	if err := m.findParent(ctx); err != nil {
 		return err
 	}
@@ -69,12 +73,12 @@ func (m *maker) makeUpdate(ctx context.Context, w recipe.Wish) (err error) {
 	if _, err := os.Stat(filepath.Join(p.Student, "head.safetensors")); err == nil {
 		m.warn("the update continues the student without the head that was fitted to it; fit that again afterwards, or add its images")
 	}
-	if len(p.Classes()) == 0 {
+	if p.Extractor() {
 		m.Notice("the student is a feature extractor, so the images' labels are ignored; to give it classes, use coordinator train --start-from")
 	}
 	m.Minutes = cmp.Or(m.Minutes, unlimited)
 	m.result.Update = &Changes{From: p.Student, Parent: p.Config.Provenance.Weights, Views: m.firstViews()}
-	w.Minutes, w.Task, w.Previous, m.result.Task = m.Minutes, p.Config.Task, previousOf(p), p.Config.Task
+	w.Minutes, w.Task, w.Previous = m.Minutes, m.result.Task, previousOf(p)
 	if err := m.inheritNames(&w); err != nil {
 		return usage.Mark(err)
 	}
@@ -83,7 +87,7 @@ func (m *maker) makeUpdate(ctx context.Context, w recipe.Wish) (err error) {
 	}
 	if c := m.result.Update; !timed {
 		w.Previous.Length = recipe.UpdateLength(c.Views, c.New+c.Relabelled, c.New+m.oldImages())
-		if target.Dense(w.Task) && len(c.Added) > 0 { // which cannot be fitted in advance
+		if m.traits().Dense && len(c.Added) > 0 { // which cannot be fitted in advance
 			w.Previous.Length = max(w.Previous.Length, c.Views)
 		}
 	}
@@ -130,7 +134,7 @@ func previousOf(p *lineage.Parent) *recipe.Previous {
 }
 
 // prepareUpdate is prepare, but analyses the images only if the old job cannot say how to augment them.
-func (m *maker) prepareUpdate(ctx context.Context, w *recipe.Wish) error {
+func (m *maker) prepareUpdate(ctx context.Context, w *recipe.Requirements) error {
 	m.warnUnread()
 	w.Pictures.Background, w.Pictures.Levels = m.parent.Config.Background, m.parent.Config.Levels
 	train, err := m.packed(ctx, w.Train)
@@ -144,7 +148,7 @@ func (m *maker) prepareUpdate(ctx context.Context, w *recipe.Wish) error {
 		}
 		m.chooseMirroring(&w.Pictures, found, m.result.Classes)
 	}
-	if !target.Dense(w.Task) {
+	if !m.traits().Dense {
 		return nil
 	}
 	if needed, has := min(m.frame.Detail(w.Task), w.Pictures.Side), w.Previous.Resize; 4*needed > 5*has {
@@ -162,7 +166,7 @@ func (m *maker) oldTeacher() *job.Teacher {
 }
 
 // inheritNames lets the teacher read the classes' names as it did before.
-func (m *maker) inheritNames(w *recipe.Wish) error {
+func (m *maker) inheritNames(w *recipe.Requirements) error {
 	t := m.oldTeacher()
 	if t == nil || t.Head.Prompt == "" || m.Teacher == None {
 		if m.Classes != nil {
@@ -181,7 +185,7 @@ func (m *maker) inheritNames(w *recipe.Wish) error {
 
 // teachUpdate keeps the old job's teacher, whose features of the old images are cached. A teacher is chosen afresh only if the user names one, or
 // unlabelled images need one. It returns the minutes that the run needs before its first step.
-func (m *maker) teachUpdate(ctx context.Context, w *recipe.Wish) (minutes float64, err error) {
+func (m *maker) teachUpdate(ctx context.Context, w *recipe.Requirements) (minutes float64, err error) {
 	t := m.oldTeacher()
 	if t != nil && m.Teacher == "" {
 		if err := m.inheritTeacher(ctx, w, t); errors.Is(err, ErrUsage) && w.Prompt == "" {
@@ -189,7 +193,7 @@ func (m *maker) teachUpdate(ctx context.Context, w *recipe.Wish) (minutes float6
 			w.Teacher, w.Second = nil, nil
 		} else if err != nil {
 			return 0, fmt.Errorf("%w; name a copy with --teacher, or use --teacher none", err)
-		} else if target.Dense(w.Task) || !w.Head && !w.Stored() {
+		} else if m.traits().Dense || !w.Head && !w.Stored() {
 			return 0, nil
 		} else {
 			m.until = time.Now().Add(time.Duration(m.teacherMinutes(w) * float64(time.Minute)))
@@ -199,14 +203,14 @@ func (m *maker) teachUpdate(ctx context.Context, w *recipe.Wish) (minutes float6
 	if m.Teacher == "" && !w.Head && w.Supervised() {
 		m.Teacher = None
 	}
-	if target.Dense(w.Task) {
+	if m.traits().Dense {
 		return m.teachPatches(ctx, w)
 	}
 	return m.chooseTeacher(ctx, w)
 }
 
-func (m *maker) inheritTeacher(ctx context.Context, w *recipe.Wish, t *job.Teacher) (err error) {
-	if target.Dense(w.Task) && !w.Head { // all images are annotated by now
+func (m *maker) inheritTeacher(ctx context.Context, w *recipe.Requirements, t *job.Teacher) (err error) {
+	if m.traits().Dense && !w.Head { // all images are annotated by now
 		return nil
 	}
 	if w.Teacher, err = m.open(ctx, "the old teacher", localPath(t.Model), "teacher"); err != nil {
@@ -215,7 +219,7 @@ func (m *maker) inheritTeacher(ctx context.Context, w *recipe.Wish, t *job.Teach
 	if w.Second, err = m.open(ctx, "the old second teacher", localPath(t.Second.Model), "second"); err != nil {
 		return err
 	}
-	w.Expert = w.Task == "" && !t.Head.Fit && !w.Head && len(w.Pictures.Classes) > 1 && sameClasses(m.result.Classes, w.Teacher)
+	w.Expert = m.traits().ByClass && !t.Head.Fit && !w.Head && len(w.Pictures.Classes) > 1 && sameClasses(m.result.Classes, w.Teacher)
 	w.Head = w.Head || w.Supervised() && !w.Expert
 	w.Previous.Taught, w.Int8, w.SecondInt8, w.Labelled = true, t.Quantized, t.Second.Quantized, t.Head.Labelled
 	return nil

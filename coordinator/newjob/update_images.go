@@ -18,6 +18,8 @@ import (
 	"pupil/internal/data/partition"
 	"pupil/internal/data/source"
 	"pupil/internal/data/target"
+	"pupil/internal/task"
+	"pupil/internal/task/tasks"
 	"pupil/storage/dataset"
 )
 
@@ -48,7 +50,7 @@ func (m *maker) openUpdate(ctx context.Context) (parts dataset.Parts, more *data
 }
 
 // packUpdate is pack for new images that join a parent's.
-func (m *maker) packUpdate(ctx context.Context, w *recipe.Wish) error {
+func (m *maker) packUpdate(ctx context.Context, w *recipe.Requirements) error {
 	parts, more, err := m.openUpdate(ctx)
 	if err != nil {
 		return err
@@ -77,7 +79,7 @@ func (m *maker) merge(ctx context.Context, parts dataset.Parts, more *dataset.So
 	p, c, replace := m.parent, m.result.Update, m.Update.Replace
 	had, given := p.Classes(), slices.Concat(parts[0].Classes, m.Classes)
 	classes := lineage.Extend(had, given, replace)
-	if m.Task == target.Number {
+	if m.traits().Noun == "" {
 		classes = had
 	}
 	c.Added, c.Dropped = subset.Without(classes, had), subset.Without(had, classes)
@@ -85,7 +87,7 @@ func (m *maker) merge(ctx context.Context, parts dataset.Parts, more *dataset.So
 	if err != nil {
 		return nil, fmt.Errorf("read the old images: %w", err)
 	}
-	if m.Task == target.Tags && !replace {
+	if m.traits().MultiLabel && !replace {
 		if assumed := old.AlignTags(had, parts[0].Classes, parts); len(assumed) > 0 {
 			m.warn("the old images count as not having the tag %s, since hardly a new one lacks it; if some have it, give them again with it", plain.Text(some(assumed)))
 		}
@@ -115,8 +117,9 @@ func (m *maker) merge(ctx context.Context, parts dataset.Parts, more *dataset.So
 		c.Removed = old.Finish()
 	}
 	c.Removed, c.Relabelled, c.Known, c.Old = max(0, c.Removed), old.Relabelled, old.Known, len(old.Train.Images)+len(old.Test.Images)
-	if m.Task == target.Number {
-		bins := lineage.Bins(had, slices.Concat(old.Train.Images, parts[0].Images))
+	t, _ := tasks.Find(m.Task) // findParent has checked the name
+	if scale, ok := t.(task.Binned); ok {
+		bins := lineage.Bins(scale, had, slices.Concat(old.Train.Images, parts[0].Images))
 		for _, s := range append(dataset.Parts{old.Train, old.Test}, parts...) {
 			s.Classes = bins
 		}
@@ -129,13 +132,13 @@ func (m *maker) merge(ctx context.Context, parts dataset.Parts, more *dataset.So
 func (m *maker) alignAnnotations(had []string, old *lineage.Merge, parts dataset.Parts) error {
 	assumed, _ := assume.Parse(m.Assume) // reading the images has checked it
 	given, added := parts[0].Classes, m.result.Update.Added
-	if m.Update.Replace || m.Task == target.Number || len(given) == 0 {
+	if m.Update.Replace || m.traits().Noun == "" || len(given) == 0 {
 		return nil
 	}
 	if err := source.CheckAddedClasses(had, given); err != nil && !assumed.Intended {
 		return err
 	}
-	if !target.Dense(m.Task) || assumed.Empty {
+	if !m.traits().Partial || assumed.Empty {
 		return nil
 	}
 	mark := func(classes []string, sources ...*dataset.Source) {
@@ -164,7 +167,7 @@ func (m *maker) alignAnnotations(had []string, old *lineage.Merge, parts dataset
 }
 
 // checkUpdate refuses an update that changes nothing or would forget a class, and warns of what it cannot know.
-func (m *maker) checkUpdate(w *recipe.Wish, old *lineage.Merge, fresh *dataset.Source) error {
+func (m *maker) checkUpdate(w *recipe.Requirements, old *lineage.Merge, fresh *dataset.Source) error {
 	p, c := m.parent, m.result.Update
 	if c.New+c.Relabelled+c.Removed+len(c.Added) == 0 && m.Minutes == unlimited {
 		return fmt.Errorf("nothing is new: %s already has these %s and their labels; to train it further anyway, give --minutes", p.Student, plural.Count(c.Known, "image"))
@@ -172,7 +175,7 @@ func (m *maker) checkUpdate(w *recipe.Wish, old *lineage.Merge, fresh *dataset.S
 	if len(fresh.Classes) == 0 && len(c.Dropped) > 0 {
 		return errors.New("--replace would drop every class, because the images have no labels; leave it out")
 	}
-	if p.Gone != nil && p.Train == nil && w.Task != target.Number && w.Prompt == "" {
+	if p.Gone != nil && p.Train == nil && m.traits().Noun != "" && w.Prompt == "" {
 		if lost := subset.Without(lineage.Unseen(fresh.Classes, fresh.Images), c.Added); lost != nil {
 			return fmt.Errorf("the student would forget %s, because its old images are missing (%w); add about 20 images of each, or drop them with --replace",
 				plain.Text(some(lost)), p.Gone)
@@ -190,10 +193,10 @@ func (m *maker) checkUpdate(w *recipe.Wish, old *lineage.Merge, fresh *dataset.S
 	if n := len(old.Unmatched); n > 0 {
 		m.warn("%s, such as %s, count as new, though the old student has seen them; this may inflate the accuracies", plural.Count(n, "image"), plain.Text(old.Unmatched[0]))
 	}
-	if assumed, _ := assume.Parse(m.Assume); target.Dense(w.Task) && len(c.Added) > 0 && c.Old > c.Known+c.Relabelled && !assumed.Unlabelled && !assumed.Empty {
+	if assumed, _ := assume.Parse(m.Assume); m.traits().Partial && len(c.Added) > 0 && c.Old > c.Known+c.Relabelled && !assumed.Unlabelled && !assumed.Empty {
 		m.warn("the old annotations count as showing no %s; if some of their images do, pass --assume unlabelled", plain.Text(some(c.Added)))
 	}
-	if w.Task != target.Number {
+	if m.traits().Noun != "" {
 		for _, note := range subset.Without(source.Lookalikes(fresh.Classes), source.Lookalikes(p.Classes())) {
 			m.warn("%s", note)
 		}
@@ -202,7 +205,7 @@ func (m *maker) checkUpdate(w *recipe.Wish, old *lineage.Merge, fresh *dataset.S
 }
 
 // surveyUpdate reads the new images, and enough old ones to find series and wrong labels across both.
-func (m *maker) surveyUpdate(ctx context.Context, w *recipe.Wish, old *lineage.Merge, parts dataset.Parts, more *dataset.Source) (err error) {
+func (m *maker) surveyUpdate(ctx context.Context, w *recipe.Requirements, old *lineage.Merge, parts dataset.Parts, more *dataset.Source) (err error) {
 	const sample = 5000 // of each old split
 	p, fresh, folder := &m.inputs, parts[0], check.Folder(parts, 0)
 	unlabelled := slices.DeleteFunc(slices.Concat(fresh.Images, more.Images), lineage.Labelled)
@@ -243,7 +246,7 @@ func (m *maker) surveyUpdate(ctx context.Context, w *recipe.Wish, old *lineage.M
 }
 
 // holdOutUpdate decides which share of the new images joins the old held-out ones, and keeps the series of old training images out of it.
-func (m *maker) holdOutUpdate(ctx context.Context, w *recipe.Wish, old *lineage.Merge) (err error) {
+func (m *maker) holdOutUpdate(ctx context.Context, w *recipe.Requirements, old *lineage.Merge) (err error) {
 	p, trained := &m.inputs, 0
 	for _, image := range old.Train.Images {
 		if lineage.Labelled(image) {
@@ -252,7 +255,7 @@ func (m *maker) holdOutUpdate(ctx context.Context, w *recipe.Wish, old *lineage.
 	}
 	w.Head = len(p.labelled.Classes) > 0 && len(p.unlabelled)+len(old.Train.Images) > trained
 	held, fresh := len(old.Test.Images), p.labelled
-	partial := held == 0 && w.Task != target.Number && lineage.Unseen(fresh.Classes, fresh.Images) != nil // would measure only some classes
+	partial := held == 0 && m.traits().Noun != "" && lineage.Unseen(fresh.Classes, fresh.Images) != nil // would measure only some classes
 	if p.survey == nil || partial && m.HoldOut == 0 {
 		return nil
 	}

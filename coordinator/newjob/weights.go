@@ -142,7 +142,7 @@ func (m *maker) place(model *recipe.Model) string {
 }
 
 // quantize lets the teacher compute in int8 where that is faster, unless it changes its features too much on the user's images.
-func (m *maker) quantize(ctx context.Context, w *recipe.Wish) error {
+func (m *maker) quantize(ctx context.Context, w *recipe.Requirements) error {
 	most := 0.03
 	if w.Head || w.Stored() { // whatever learns from it sees only the changed features
 		most = 0.05

@@ -54,7 +54,7 @@ func TestHubModelsArePinned(t *testing.T) {
 	sum := fmt.Sprintf("%x", sha256.Sum256(files["model.safetensors"]))
 	var said string
 	m := &maker{Config: Config{Notice: func(line string) { said += line }, Progress: func(string, string) Progress { return noProgress{} }}, work: t.TempDir()}
-	w := recipe.Wish{Name: "a", Train: "train", Pictures: recipe.Pictures{Train: 500, Classes: []int{250, 250}, Side: 28, Channels: 1}}
+	w := recipe.Requirements{Name: "a", Train: "train", Pictures: recipe.Pictures{Train: 500, Classes: []int{250, 250}, Side: 28, Channels: 1}}
 	for _, model := range []**recipe.Model{&w.Teacher, &w.Start} {
 		var err error
 		said = ""

@@ -11,7 +11,6 @@ import (
 	"pupil/coordinator/job"
 	"pupil/internal/base/plural"
 	"pupil/internal/base/system"
-	"pupil/internal/data/target"
 	"pupil/internal/task/tasks"
 	"pupil/storage"
 	"pupil/storage/dataset"
@@ -58,7 +57,7 @@ func Check(ctx context.Context, s *job.Spec, stores bool) *Findings {
 		return f
 	}
 	m := train.Manifest()
-	if m.Count < s.Batch && !target.Dense(s.Task) { // whose views of one image differ enough
+	if m.Count < s.Batch && !tasks.Traits(s.Task).Dense { // whose views of one image differ enough
 		f.fault("batch: is %d, but dataset.train has only %s; use %d or fewer", s.Batch, plural.Count(m.Count, "image"), m.Count)
 	}
 	f.labels(s, m)
@@ -127,7 +126,7 @@ func (f *Findings) open(ctx context.Context, key, url string) *dataset.Dataset {
 // labels checks that there are labels for terms that learn from them.
 func (f *Findings) labels(s *job.Spec, m dataset.Manifest) {
 	i := slices.IndexFunc(s.Loss, func(t job.Term) bool { return t.Name == job.TermCrossEntropy && t.Learns() })
-	if i < 0 || m.Task != "" { // other tasks check their terms when the job is opened
+	if i < 0 || !tasks.Traits(m.Task).ByClass { // other tasks check their terms when the job is opened
 		return
 	}
 	switch n := len(m.Classes); {

@@ -11,8 +11,8 @@ import (
 	"pupil/internal/learn/feature"
 )
 
-// networks lists the students for a wish, the best one first, and each next one faster.
-func networks(w Wish) []network {
+// networks lists the students for some requirements, the best one first, and each next one faster.
+func networks(w Requirements) []network {
 	all := suitable(w)
 	if w.MaxSize == 0 {
 		return all
@@ -25,13 +25,14 @@ func networks(w Wish) []network {
 }
 
 // suitable is networks without regard to MaxSize.
-func suitable(w Wish) []network {
+func suitable(w Requirements) []network {
 	if w.Previous != nil {
 		return []network{w.continued()}
 	}
-	if w.dense() {
-		return []network{w.sceneNetwork()}
-	}
+	return w.method().networks(w)
+}
+
+func pooledNetworks(w Requirements) []network {
 	if w.transfers() {
 		return transferred(w)
 	}
@@ -63,7 +64,7 @@ func suitable(w Wish) []network {
 
 // transferred are the students of the default recipe. The first stages of a network for ImageNet suit most images as they are, and take most of its
 // time, which brings more when it goes into pixels. Freezing a fourth stage costs accuracy, and frozen norms help most with few labels.
-func transferred(w Wish) (all []network) {
+func transferred(w Requirements) (all []network) {
 	s := w.Start
 	if p := w.Pictures; s.Stock && !w.Small && p.Train >= ample && (p.Side >= 320 || p.Long && p.Side >= 224) { // spare time goes into detail, if there is any
 		all = append(all, network{s.Architecture, s.Width, 320, 3, 40})
@@ -124,16 +125,12 @@ func (r *Recipe) write() {
 			f.set("projection_rank", ProjectionRank, "the same for the layer that predicts the teacher's features")
 		}
 	}
-	if w.dense() {
-		f.set("steps", 1, "")
-	} else {
-		f.set("epochs", 1.0, "")
-	}
+	f.keys = append(f.keys, w.method().length)
 	r.writeViews()
 	r.writeLoss()
 	r.writeOptimizer()
 	f.set("checkpoint.every", 100, "")
-	if w.Test != "" && w.Supervised() && !w.dense() {
+	if w.Test != "" && w.Supervised() && w.method().samples {
 		r.writeValidation()
 		f.set("evaluate.quick", true, "evaluate on a sample at the end, which takes a minute instead of many")
 		if w.baselines() {
@@ -155,7 +152,7 @@ func (r *Recipe) write() {
 func (r *Recipe) writeValidation() {
 	const enough = 100
 	w, f := r.request, &r.file
-	if w.Sealed || w.Task != "" {
+	if w.Sealed || !w.traits().EndsEarly {
 		return
 	}
 	shared := w.Pictures.Held >= enough && r.plan.machines > 1
@@ -192,14 +189,7 @@ func (r *Recipe) writeModel(key, hashKey string, m *Model, why string) {
 func (r *Recipe) writeTeacher() {
 	w, f := r.request, &r.file
 	r.writeModel("teacher.model", "teacher.sha256", w.Teacher, "the trained network to learn from")
-	reduced := feature.InputSize(w.Teacher.Size, w.Teacher.Patch, w.Pictures.Side)
-	size, why := w.Teacher.Size, "input size in pixels; it works best at the size that it was trained with"
-	if general := w.Teacher.Outputs == 0 || w.Teacher.Outputs == 1000; general && !w.answers() && size > reduced {
-		size, why = reduced, fmt.Sprintf("input size in pixels; its native %d would be slower and add no detail", size)
-	}
-	if w.dense() {
-		size, why = w.Pictures.Frame.TeacherSize, "input size in pixels; more give it more patches, and take longer"
-	}
+	size, why := w.method().teacherSize(w)
 	if size >= least && size <= largest { // without the key, a bare file of weights would see the student's size
 		f.set("teacher.size", size, why)
 	}
@@ -216,7 +206,7 @@ func (r *Recipe) writeTeacher() {
 	if w.Head {
 		f.set("teacher.head.fit", true, "fit a classifier on its features that labels the images")
 	}
-	if w.Head && w.Task == "" {
+	if w.Head && w.traits().SemiSupervised {
 		f.set("teacher.head.information", 1, "also fit it to the unlabelled images, by prior mutual information")
 	}
 	if w.Head && w.Pictures.balance() == 1 {
@@ -231,6 +221,15 @@ func (r *Recipe) writeTeacher() {
 	if w.Second != nil {
 		r.writeSecond()
 	}
+}
+
+func pooledTeacherSize(w Requirements) (size int, why string) {
+	reduced := feature.InputSize(w.Teacher.Size, w.Teacher.Patch, w.Pictures.Side)
+	size, why = w.Teacher.Size, "input size in pixels; it works best at the size that it was trained with"
+	if general := w.Teacher.Outputs == 0 || w.Teacher.Outputs == 1000; general && !w.answers() && size > reduced {
+		size, why = reduced, fmt.Sprintf("input size in pixels; its native %d would be slower and add no detail", size)
+	}
+	return size, why
 }
 
 func (r *Recipe) writeNames() {
@@ -255,7 +254,7 @@ func (r *Recipe) writeSecond() {
 }
 
 // answers reports whether the student learns the teacher's classes, for want of labels. Otherwise it learns its features.
-func (w Wish) answers() bool { return !w.Supervised() && w.Teacher.Outputs > 1 }
+func (w Requirements) answers() bool { return !w.Supervised() && w.Teacher.Outputs > 1 }
 
 func (r *Recipe) writeStudent() {
 	w, f := r.request, &r.file
@@ -265,10 +264,7 @@ func (r *Recipe) writeStudent() {
 	}
 	f.set("student.architecture", r.net.architecture, why)
 	f.set("student.width", r.net.width, "channel multiplier; wider is more accurate but slower")
-	f.set("student.size", r.net.size, "input size in pixels; images are resized to it")
-	if w.dense() {
-		r.writeDecoder()
-	}
+	w.method().writeInput(r)
 	channels, why := 3, "colour"
 	if w.Pictures.Channels == 1 && w.Start == nil {
 		channels, why = 1, "all images are grey"
@@ -287,14 +283,18 @@ func (r *Recipe) writeStudent() {
 	}
 }
 
+func (r *Recipe) writeSize() {
+	r.file.set("student.size", r.net.size, "input size in pixels; images are resized to it")
+}
+
 func (r *Recipe) writeViews() {
 	w, f := r.request, &r.file
 	if w.live() {
 		f.set("views.policy", job.PolicySame, "the student sees the same view as the teacher")
 	}
-	if w.Task != "" && !w.dense() {
+	if crops := w.traits().Croppable; !crops && w.method().squashes {
 		f.set("views.whole", true, "resize the images instead of cropping them, since any part may count")
-	} else if w.Pictures.Long && !w.dense() {
+	} else if crops && w.Pictures.Long {
 		f.set("views.whole", true, "the images are far from square, so resize them instead of cropping")
 	}
 	if w.Pictures.Background != "" {
@@ -307,14 +307,7 @@ func (r *Recipe) writeViews() {
 	if w.live() {
 		view = "views.teacher."
 	}
-	switch {
-	case w.dense():
-		r.writeSceneViews()
-	case w.Task != "":
-		r.writeTargetViews(view)
-	default:
-		r.writeAugmentation(view)
-	}
+	w.method().writeViews(r, view)
 	r.writeNormalisation("student", w.Start, "the normalisation that the initial weights were trained with")
 	if w.Teacher != nil {
 		r.writeNormalisation("teacher", w.Teacher, "")
@@ -324,8 +317,12 @@ func (r *Recipe) writeViews() {
 // measured reports whether the images' exact values may be what the labels are about.
 func (p Pictures) measured() bool { return p.Levels != [2]float64{} || p.Faint != [2]float64{} }
 
-func (r *Recipe) writeAugmentation(view string) {
+func (r *Recipe) writePooledViews(view string) {
 	w, f := r.request, &r.file
+	if !w.traits().Croppable {
+		r.writeFlipAndJitter(view)
+		return
+	}
 	least, light := 0.25, 0.4
 	if w.transfers() { // which has few epochs, and one answer for all views of an image
 		least, light = 0.5, 0.2
@@ -383,10 +380,7 @@ func short(v float64) float64 { return math.Round(v*1e5) / 1e5 }
 
 func (r *Recipe) writeOptimizer() {
 	f := &r.file
-	name, why, rate := job.OptimizerMuon, "works best from random weights", 0.04
-	if r.request.dense() {
-		rate = 0.01
-	}
+	name, why, rate := job.OptimizerMuon, "works best from random weights", r.request.method().rate
 	if r.request.Start != nil {
 		name, why, rate = job.OptimizerAdamW, "", 0.001
 	}

@@ -9,7 +9,7 @@ import (
 // With many classes, the work around the steps no longer fits into the share of the time that Fit leaves for it.
 
 // HeadMinutes is about how long the teacher's head takes to fit; 0 unless there are many classes.
-func (w Wish) HeadMinutes() float64 {
+func (w Requirements) HeadMinutes() float64 {
 	const (
 		sample = 20000  // labelled images that the fit uses at most, and unlabelled ones
 		pass   = 1.3e-6 // seconds for an image and a class, with DINOv2's 384 features on a core of a Zen 5
@@ -26,7 +26,7 @@ func (w Wish) HeadMinutes() float64 {
 }
 
 // bank is the job's evaluate.bank.
-func (w Wish) bank() int {
+func (w Requirements) bank() int {
 	if w.transfers() {
 		return 2000
 	}

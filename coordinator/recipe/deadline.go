@@ -3,10 +3,10 @@ package recipe
 import "pupil/coordinator/job"
 
 // hurried reports whether the deadline is so near that checkpoints, baselines and rounding to whole epochs would cost accuracy.
-func (w Wish) hurried() bool { return w.Left != nil && w.Minutes < 5 }
+func (w Requirements) hurried() bool { return w.Left != nil && w.Minutes < 5 }
 
 // baselines is the job's evaluate.baselines. A teacher is always worth comparing with.
-func (w Wish) baselines() bool { return !w.hurried() || w.Teacher != nil }
+func (w Requirements) baselines() bool { return !w.hurried() || w.Teacher != nil }
 
 // secondsToDeadline returns the time for the steps, after all else that a run does, if a step of the smallest plan takes so many seconds. A budget that
 // is already spent still gives them a quarter, since a late student is better than an untrained one.

@@ -9,7 +9,7 @@ import (
 // TestDeadline: the steps get most of what is left and leave room for the evaluation, but never shrink to nothing.
 func TestDeadline(t *testing.T) {
 	for _, c := range []struct{ left, least, most float64 }{{1.9, 1.2, 1.7}, {1.3, 0.6, 1.1}, {-1, 0.45, 0.5}} {
-		w := wishes["default"]
+		w := examples["default"]
 		w.Name, w.Train, w.Reserved, w.Pictures.Train, w.Minutes = "t", "train", 0, 1500, 2
 		w.Left = func() float64 { return c.left }
 		r, err := recipe.Choose(w)

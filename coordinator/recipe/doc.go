@@ -1,5 +1,5 @@
 // Package recipe chooses the training settings for a user's images. The result is a job file with a comment that explains each value. It does no I/O, so
-// the same [Wish] always gives the same file.
+// the same [Requirements] always give the same file.
 //
 // The values come from trials, each with one seed, top-1 on held-out images. CIFAR-10 as JPEG, 48,000 images, ± 0.5 points:
 //

@@ -9,9 +9,9 @@ import (
 
 // Stored reports whether the student learns the teacher's stored features. The teacher must have the time to see every image, and each worker the
 // memory to hold the result.
-func (w Wish) Stored() bool {
+func (w Requirements) Stored() bool {
 	const most = 4 << 30 // bytes
-	if w.Teacher == nil || w.Start == nil || !w.Start.Deep || w.dense() {
+	if w.Teacher == nil || w.Start == nil || !w.Start.Deep || !w.method().stores {
 		return false
 	}
 	bytes := 4 * int64(w.Pictures.Train) * int64(w.Teacher.Features)
@@ -22,13 +22,13 @@ func (w Wish) Stored() bool {
 }
 
 // Extractor reports whether the student will have no classifier, because neither the images nor the teacher have classes.
-func (w Wish) Extractor() bool {
-	return w.Teacher != nil && len(w.Pictures.Classes) == 0 && !w.answers()
+func (w Requirements) Extractor() bool {
+	return w.Teacher != nil && len(w.Pictures.Classes) == 0 && !w.Supervised() && !w.answers()
 }
 
 // lossWriter appends terms to a job's loss.
 type lossWriter struct {
-	Wish
+	Requirements
 	*file
 	terms int
 }
@@ -42,17 +42,20 @@ func (l *lossWriter) term(name, why string) string {
 }
 
 func (r *Recipe) writeLoss() {
-	l := lossWriter{Wish: r.request, file: &r.file}
+	l := lossWriter{Requirements: r.request, file: &r.file}
 	if l.Stored() {
 		l.storedFeatures()
 	}
 	if l.live() {
 		l.liveTeacher()
 	}
+	l.method().writeLoss(&l)
+}
+
+// pooled adds the terms that learn one label for each image.
+func (l *lossWriter) pooled() {
 	switch {
-	case l.dense():
-		l.scenes()
-	case l.Task != "":
+	case !l.traits().ByClass:
 		l.targets()
 	case l.Head:
 		l.headAndLabels()
@@ -72,7 +75,7 @@ func (l *lossWriter) storedFeatures() {
 	weight, why := 10.0, ""
 	if l.Weak {
 		weight, why = 2, "low, because they separate your classes little better than the student's own"
-		if l.Task != "" {
+		if !l.traits().ByClass {
 			why = "low, because they predict your labels little better than the student's own"
 		}
 	}

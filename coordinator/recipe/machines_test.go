@@ -8,9 +8,9 @@ import (
 	"pupil/coordinator/recipe"
 )
 
-// onMachines is a wish of the table for some machines, with many images.
-func onMachines(name string, workers, threads int) recipe.Wish {
-	w := wishes[name]
+// onMachines is an entry of the table for some machines, with many images.
+func onMachines(name string, workers, threads int) recipe.Requirements {
+	w := examples[name]
 	w.Name, w.Train, w.Reserved, w.Pictures.Train, w.Minutes = "t", "train", 0, 50000, 30
 	w.Workers, w.Threads, w.Measuring = workers, threads, 2
 	return w
@@ -19,7 +19,7 @@ func onMachines(name string, workers, threads int) recipe.Wish {
 // TestNetworks: only the default recipe gets gradient_rank, where the network is slow for its machines, and other jobs then use fewer machines.
 func TestNetworks(t *testing.T) {
 	for _, c := range []struct {
-		wish             string
+		example          string
 		workers, threads int
 		network          float64
 		machines, rank   int
@@ -32,7 +32,7 @@ func TestNetworks(t *testing.T) {
 		{"start", 2, 2, 10e9, 2, 0},
 		{"start", 2, 2, 100e6, 1, 0},
 	} {
-		w := onMachines(c.wish, c.workers, c.threads)
+		w := onMachines(c.example, c.workers, c.threads)
 		w.Network = c.network
 		r := fitted(t, w, mobileNet)
 		s := r.Summary()

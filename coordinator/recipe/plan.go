@@ -42,11 +42,11 @@ const (
 	usable   = 0.8              // share of a machine's memory; the rest is for images, kernels and the system
 )
 
-// smallest is the plan for one small machine. Its batch is 64, and less where there are few images, so that an epoch has some steps.
-func (w Wish) smallest() plan {
-	if w.dense() { // each view has thousands of cells
-		return alone(2, 8)
-	}
+// smallest is the plan for one small machine.
+func (w Requirements) smallest() plan { return w.method().smallest(w) }
+
+// smallestPooledPlan has a batch of 64, and less where there are few images, so that an epoch has some steps.
+func smallestPooledPlan(w Requirements) plan {
 	batch := 64
 	if w.transfers() && w.Pictures.Train < many { // more steps bring more than larger ones
 		batch = 32
@@ -61,6 +61,10 @@ func (w Wish) smallest() plan {
 	return alone(lanes, batch/lanes)
 }
 
+func pooledLanes(w Requirements) (images []int, batch int) {
+	return []int{8, 16, 32}, max(w.smallest().batch(), min(largestBatch, w.Pictures.Train/leastInEpoch))
+}
+
 // plans lists the ways to share a step, the smallest plan first.
 //
 // Only the default recipe, whose batch norms are frozen, gets small lanes and larger batches. Other students' norms see one lane alone: with 10,000 images of
@@ -73,10 +77,7 @@ func (r *Recipe) plans() []plan {
 		return all
 	}
 	if w.transfers() {
-		sizes, most = []int{8, 16, 32}, max(most, min(largestBatch, w.Pictures.Train/leastInEpoch))
-	}
-	if w.transfers() && w.dense() {
-		sizes, most = []int{2, 4}, 8*first.batch()
+		sizes, most = w.method().tunedLanes(w)
 	}
 	sizes = append(sizes, first.images)
 	slices.Sort(sizes)
@@ -95,6 +96,9 @@ func (r *Recipe) plans() []plan {
 	}
 	return all
 }
+
+// epoch is the number of views that count as a pass over the images. A few images have many different scenes.
+func (w Requirements) epoch() int { return max(w.Pictures.Train, w.method().leastEpoch) }
 
 // work is how long some threads take for a machine's lanes, in the time that one takes for a pixel. Threads share about 0.9 of a lane (docs/benchmarks.md).
 func (r *Recipe) work(lanes, images, threads int) float64 {
@@ -128,7 +132,7 @@ func (r *Recipe) fits(p plan) bool {
 func (r *Recipe) choose(measured float64) {
 	all := r.plans()
 	r.plan = r.best(slices.Clone(all), measured)
-	if !r.request.transfers() || r.request.dense() || r.Needs.Projections == 0 {
+	if !r.request.transfers() || !r.request.method().projects || r.Needs.Projections == 0 {
 		return
 	}
 	for i := range all {

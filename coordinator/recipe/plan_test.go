@@ -15,14 +15,14 @@ var mobileNet = recipe.Needs{Shared: 357e6, Lane: 17e6, Picture: 24e6, Gradients
 // planned is the default recipe for some machines, measured on two cores that take 12 ms each for an image.
 func planned(t *testing.T, images, workers, cores int, memory int64, minutes float64) *recipe.Recipe {
 	t.Helper()
-	w := wishes["default"]
+	w := examples["default"]
 	w.Name, w.Train, w.Reserved, w.Pictures.Train, w.Minutes = "t", "train", 0, images, minutes
 	w.Workers, w.Threads, w.Measuring, w.Memory = workers, cores, 2, memory
 	return fitted(t, w, mobileNet)
 }
 
-// fitted is the recipe of a wish, measured likewise.
-func fitted(t *testing.T, w recipe.Wish, needs recipe.Needs) *recipe.Recipe {
+// fitted is the recipe of some requirements, measured likewise.
+func fitted(t *testing.T, w recipe.Requirements, needs recipe.Needs) *recipe.Recipe {
 	t.Helper()
 	r, err := recipe.Choose(w)
 	if err != nil {

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"math"
 
-	"pupil/coordinator/job"
 	"pupil/internal/base/plural"
 )
 
@@ -48,8 +47,13 @@ type Model struct {
 	Tuned bool // it is a student, which was or may have been fine-tuned by the default recipe
 }
 
-// Wish is what somebody wants.
-type Wish struct {
+// Wish is the earlier name of Requirements.
+//
+// Deprecated: Use [Requirements].
+type Wish = Requirements
+
+// Requirements are what a job must do, and with which images, networks and machines.
+type Requirements struct {
 	Name        string // of the job
 	Task        string // "": classes
 	Train, Test string // where the packed images are, as the job file names them; Test "": nowhere
@@ -90,11 +94,11 @@ type Wish struct {
 	SecondInt8   bool   // it is quantized
 }
 
-// Recipe is a job for a wish.
+// Recipe is a job that meets some requirements.
 type Recipe struct {
 	Needs Needs // of the job as it is; Fit plans with them
 
-	request Wish
+	request Requirements
 	net     network
 	file    file
 
@@ -116,8 +120,8 @@ type network struct {
 }
 
 // Choose makes the recipe, but for how long the job trains: Fit says that.
-func Choose(w Wish) (*Recipe, error) {
-	if w.Pictures.Train < 2 && !w.dense() {
+func Choose(w Requirements) (*Recipe, error) {
+	if w.Pictures.Train < w.method().leastImages {
 		return nil, fmt.Errorf("only %s to train on: at least 2 are required, and a few hundred to learn much", plural.Count(w.Pictures.Train, "image"))
 	}
 	if !w.Supervised() && w.Teacher == nil {
@@ -153,7 +157,7 @@ func (r *Recipe) seconds(measured float64) float64 {
 }
 
 // mostEpochs is where more epochs give next to nothing.
-func (w Wish) mostEpochs() float64 {
+func (w Requirements) mostEpochs() float64 {
 	if p := w.Previous; p != nil && p.Length > 0 {
 		return float64(p.Length) / float64(w.epoch())
 	}
@@ -169,19 +173,20 @@ func (r *Recipe) Fit(measured, teacher float64) (enough bool) {
 	measured, teacher = r.fromProbe(measured, teacher)
 	r.choose(measured)
 	r.gain = r.speedup(measured)
-	step, most := r.step(r.plan, measured), r.request.mostEpochs()
+	r.write()
+	return r.request.method().writeLength(r, r.seconds(measured), r.step(r.plan, measured), teacher)
+}
+
+// writeEpochs gives the job as many epochs as fit into some seconds, and repeats the teacher's views where that saves time.
+func (r *Recipe) writeEpochs(seconds, step, teacher float64) (enough bool) {
+	most := r.request.mostEpochs()
 	perEpoch := float64(max(1, r.request.Pictures.Train/r.plan.batch()))
-	budget := r.seconds(measured) / perEpoch // seconds of a step, times epochs
+	budget := seconds / perEpoch // seconds of a step, times epochs
 	epochs := budget / step
 	views := epochs // in which the teacher computes
-	r.write()
-	if r.request.dense() {
-		r.fitScenes(r.seconds(measured), step)
-		return true
-	}
 	switch {
 	case !r.request.live() || epochs <= leastViews:
-	case epochs >= patient && r.request.Start == nil && r.request.Task == "":
+	case epochs >= patient && r.request.Start == nil && r.request.traits().Mixable:
 		r.file.set("views.mix", 0.5, "blends pairs of images, so that a long run keeps giving the teacher new inputs")
 	default:
 		round := step * (teacher + uses*(1-teacher)) // of a view, with all its uses
@@ -207,20 +212,18 @@ func (r *Recipe) Fit(measured, teacher float64) (enough bool) {
 }
 
 // transfers says whether a network for ImageNet is fine-tuned, on labels or on what a teacher has stored: the default recipe.
-func (w Wish) transfers() bool {
-	return w.Start != nil && w.Start.Deep && !w.live() && (w.Teacher != nil || w.Start.Stock || w.Start.Tuned || w.dense())
+func (w Requirements) transfers() bool {
+	return w.Start != nil && w.Start.Deep && !w.live() && (w.Teacher != nil || w.Start.Stock || w.Start.Tuned || w.method().fineTunes)
 }
 
 // live says whether the teacher computes in the steps.
-func (w Wish) live() bool { return w.Teacher != nil && !w.Head && !w.Stored() }
+func (w Requirements) live() bool { return w.Teacher != nil && !w.Head && !w.Stored() }
 
 // WithoutTeacher are overrides of the job that spare it feature extraction, so that its steps can be timed.
 func (r *Recipe) WithoutTeacher() []string {
 	switch w := r.request; {
-	case w.Head && w.dense():
-		return []string{"teacher=null"}
 	case w.Head:
-		return []string{"teacher=null", "loss=[{name: " + job.TermCrossEntropy + "}]"}
+		return w.method().withoutHead
 	case w.Stored(): // there are no labels to learn instead, so the teacher runs in the steps, on next to no pixels
 		patch := max(1, w.Teacher.Patch)
 		return []string{"teacher.once=false", fmt.Sprint("teacher.size=", (least+patch-1)/patch*patch)}
@@ -249,7 +252,7 @@ func (r *Recipe) fromProbe(seconds, teacher float64) (float64, float64) {
 }
 
 // cached reports whether the teacher's outputs for so many views of each image fit on the disk. What does not would be computed again.
-func (w Wish) cached(views float64) bool {
+func (w Requirements) cached(views float64) bool {
 	values := w.Teacher.Features
 	if w.Expert {
 		const cells = 4 * 4 // of a map, at most

@@ -18,7 +18,7 @@ var (
 	stockTeacher = &recipe.Model{Location: "teacher", Architecture: "dinov2", Size: 224, Channels: 3, Patch: 14, Features: 384}
 )
 
-var wishes = map[string]recipe.Wish{
+var examples = map[string]recipe.Requirements{
 	"photographs": {Pictures: recipe.Pictures{Train: 3111, Held: 346, Classes: []int{600, 700, 650, 561, 600}, Side: 128, Channels: 3}},
 	"small":       {Pictures: recipe.Pictures{Train: 48000, Held: 2000, Classes: alike(4800, 10), Side: 32, Channels: 3}},
 	"cluster":     {Pictures: recipe.Pictures{Train: 48000, Held: 2000, Classes: alike(4800, 10), Side: 32, Channels: 3}, Workers: 3, Threads: 2},
@@ -99,9 +99,9 @@ func alike(n, classes int) []int {
 	return all
 }
 
-// TestFiles: each wish gives the job file of testdata, which is a valid job without warnings.
+// TestFiles: each entry of the table gives the job file of testdata, which is a valid job without warnings.
 func TestFiles(t *testing.T) {
-	for name, w := range wishes {
+	for name, w := range examples {
 		w.Name, w.Train, w.Minutes = name, "train", 30
 		if w.Pictures.Held > 0 {
 			w.Test = "test"
@@ -144,7 +144,7 @@ func TestFiles(t *testing.T) {
 // TestMachines: a job that trains batch norms gets lanes of 16 images where that is much faster, and never smaller ones.
 func TestMachines(t *testing.T) {
 	for _, c := range []struct{ workers, threads, lanes, epochs int }{{0, 1, 2, 18}, {1, 2, 2, 18}, {1, 8, 2, 18}, {1, 96, 4, 31}, {2, 2, 2, 32}, {3, 1, 3, 50}, {8, 8, 4, 50}} {
-		w := wishes["small"]
+		w := examples["small"]
 		w.Name, w.Train, w.Minutes, w.Workers, w.Threads = "t", "train", 45, c.workers, c.threads
 		r, err := recipe.Choose(w)
 		if err != nil {
@@ -162,7 +162,7 @@ func TestMachines(t *testing.T) {
 func TestViewsComeBackSeldom(t *testing.T) {
 	for _, teacher := range []float64{0.1, 0.5, 0.9, 0.99} {
 		for _, minutes := range []float64{3, 4, 10, 30, 600} {
-			w := wishes["teacher"]
+			w := examples["teacher"]
 			w.Name, w.Train, w.Minutes = "t", "train", minutes
 			r, err := recipe.Choose(w)
 			if err != nil {
@@ -179,7 +179,7 @@ func TestViewsComeBackSeldom(t *testing.T) {
 
 // Views are new in a short job, repeated in a longer one and blended in a long one, whatever was chosen for a speed before.
 func TestViewsByLength(t *testing.T) {
-	w := wishes["teacher"]
+	w := examples["teacher"]
 	w.Name, w.Train, w.Minutes = "t", "train", 30
 	r, err := recipe.Choose(w)
 	if err != nil {
@@ -204,7 +204,7 @@ func TestViewsFitTheCache(t *testing.T) {
 		epochs float64
 		repeat int
 	}{{true, 16e9, 18, 10}, {true, 15e9, 14, 0}, {false, 1.1e9, 18, 10}, {false, 1e9, 14, 0}} {
-		w := wishes["expert"]
+		w := examples["expert"]
 		w.Name, w.Train, w.Minutes, w.Expert, w.Cache = "t", "train", 40, c.expert, c.cache
 		r, err := recipe.Choose(w)
 		if err != nil {
@@ -227,7 +227,7 @@ func TestTeachersSize(t *testing.T) {
 		"a small teacher":        {500, 5, 32, 10, 32},
 		"beyond the key's range": {500, 5, 600, 10, 0},
 	} {
-		r, err := recipe.Choose(recipe.Wish{
+		r, err := recipe.Choose(recipe.Requirements{
 			Name: "t", Train: "train",
 			Pictures: recipe.Pictures{Train: 500, Classes: alike(100, c.classes), Side: c.side, Channels: 3},
 			Teacher:  &recipe.Model{Location: "weights.pth", Size: c.size, Outputs: c.outputs},
@@ -256,7 +256,7 @@ func jobOf(t *testing.T, r *recipe.Recipe) *job.Spec {
 
 // A transformer sees a multiple of its patch, costs the student none of its size, and is not a student itself.
 func TestTransformers(t *testing.T) {
-	w := wishes["photographs"]
+	w := examples["photographs"]
 	w.Name, w.Train, w.Minutes, w.Teacher = "t", "train", 10, &recipe.Model{Location: "dino", Architecture: "dinov2", Size: 224, Patch: 14, Features: 384}
 	r, err := recipe.Choose(w)
 	if err != nil {
@@ -272,7 +272,7 @@ func TestTransformers(t *testing.T) {
 }
 
 func TestStartFromGreyWeights(t *testing.T) {
-	w := wishes["photographs"]
+	w := examples["photographs"]
 	w.Name, w.Train = "t", "train"
 	w.Start = &recipe.Model{Location: "grey", Architecture: "resnet10", Width: 1, Size: 96, Channels: 1, Mean: []float64{0.3}, Std: []float64{0.2}}
 	r, err := recipe.Choose(w)
@@ -286,7 +286,7 @@ func TestStartFromGreyWeights(t *testing.T) {
 
 func TestManyClassesLeaveTimeToEvaluate(t *testing.T) {
 	for classes, want := range map[int]float64{250: 8, 2000: 7} {
-		r, err := recipe.Choose(recipe.Wish{Minutes: 1, Pictures: recipe.Pictures{Train: 10000, Held: 2000, Classes: alike(10000/classes, classes), Side: 16, Channels: 3}})
+		r, err := recipe.Choose(recipe.Requirements{Minutes: 1, Pictures: recipe.Pictures{Train: 10000, Held: 2000, Classes: alike(10000/classes, classes), Side: 16, Channels: 3}})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -297,7 +297,7 @@ func TestManyClassesLeaveTimeToEvaluate(t *testing.T) {
 }
 
 func TestManyClassesAreNoCollapse(t *testing.T) {
-	for _, w := range wishes {
+	for _, w := range examples {
 		if !w.Head {
 			continue
 		}
@@ -311,13 +311,13 @@ func TestManyClassesAreNoCollapse(t *testing.T) {
 		}
 		return
 	}
-	t.Fatal("no wish has a head")
+	t.Fatal("no entry has a head")
 }
 
 func TestMaxSize(t *testing.T) {
 	for _, stock := range []bool{true, false} {
 		for _, size := range []int{160, 96} {
-			r, err := recipe.Choose(recipe.Wish{
+			r, err := recipe.Choose(recipe.Requirements{
 				Minutes: 10, MaxSize: size, Pictures: recipe.Pictures{Train: 1000, Classes: alike(500, 2), Side: 300, Channels: 3},
 				Start: &recipe.Model{Architecture: "mobilenet_v3_large", Width: 1, Size: 224, Channels: 3, Deep: true, Stock: stock},
 			})
@@ -337,7 +337,7 @@ func TestStoredFeaturesFitInMemory(t *testing.T) {
 		memory int64
 		want   bool
 	}{{1e6, 0, true}, {1e7, 0, false}, {1e6, 8e9, true}, {1e6, 4e9, false}} {
-		w := wishes["labelled"]
+		w := examples["labelled"]
 		w.Pictures.Train, w.Memory = c.images, c.memory
 		if w.Stored() != c.want {
 			t.Errorf("%+v: got the opposite", c)
@@ -351,7 +351,7 @@ func TestWeightOfFeatures(t *testing.T) {
 		weak   bool
 		want   float64
 	}{{5000, false, 10}, {5000, true, 2}, {250, false, 5}, {75, true, 0.3}} {
-		w := wishes["labelled"]
+		w := examples["labelled"]
 		w.Name, w.Train, w.Pictures.Train, w.Weak = "job", "train", c.images, c.weak
 		r, err := recipe.Choose(w)
 		if err != nil {

@@ -5,8 +5,8 @@ import (
 	"math"
 
 	"pupil/coordinator/job"
-	"pupil/internal/data/target"
 	"pupil/internal/net/arch"
+	"pupil/internal/task/tasks"
 )
 
 // This file holds what a job for masks or boxes does differently; docs/masks.md has the reasons.
@@ -19,33 +19,25 @@ type Frame struct {
 	TeacherSize  int     // the teacher's input, in pixels
 }
 
-func (w Wish) dense() bool { return target.Dense(w.Task) }
-
 // The student's sizes, in pixels.
 const (
 	usualCrop, largestCrop = 256, 384
 	largestResize          = 2048
-	smallestBox            = 24 // that a decoder of stride 8 finds well
-	thinnestRegion         = 12
 )
 
 // Detail returns the shorter side at which the small objects of a task can be told apart.
 func (f Frame) Detail(task string) int {
-	wanted := float64(thinnestRegion)
-	if task == target.Boxes {
-		wanted = smallestBox
-	}
 	if f.Small == 0 {
 		return usualCrop
 	}
-	return int(min(max(wanted/f.Small, usualCrop), largestResize))
+	return int(min(max(float64(tasks.Traits(task).SmallestObject)/f.Small, usualCrop), largestResize))
 }
 
 // scale returns the shorter side of the student's images, and the stride of its decoder.
-func (w Wish) scale() (resize, decoder int) {
+func (w Requirements) scale() (resize, decoder int) {
 	p := w.Pictures
 	resize = rounded(min(p.Frame.Detail(w.Task), max(p.Side, min(2*p.Side, usualCrop))))
-	if w.Task == target.Boxes && (p.Frame.Small == 0 || p.Frame.Small*float64(resize) >= smallestBox*2/3) {
+	if t := w.traits(); t.CoarseStride && (p.Frame.Small == 0 || p.Frame.Small*float64(resize) >= float64(t.SmallestObject)*2/3) {
 		return resize, 8
 	}
 	return resize, 4
@@ -54,8 +46,8 @@ func (w Wish) scale() (resize, decoder int) {
 // rounded is the nearest side that a decoder takes.
 func rounded(pixels int) int { return max(2, (pixels+arch.Multiple/2)/arch.Multiple) * arch.Multiple }
 
-// sceneNetwork is the student, whose crops hold a large object.
-func (w Wish) sceneNetwork() network {
+// sceneNetworks has the only student, whose crops hold a large object.
+func sceneNetworks(w Requirements) []network {
 	resize, _ := w.scale()
 	n := network{architecture: "resnet10", width: 0.5, size: min(resize, max(usualCrop, rounded(min(int(w.Pictures.Frame.Large*float64(resize)), largestCrop))))}
 	if s := w.Start; s != nil {
@@ -64,24 +56,28 @@ func (w Wish) sceneNetwork() network {
 	if w.transfers() {
 		n.freeze = 2
 	}
-	return n
+	return []network{n}
 }
 
-// epoch is the number of views that count as a pass over the images. A few images have many different scenes.
-func (w Wish) epoch() int {
-	if w.dense() {
-		return max(w.Pictures.Train, 2000)
-	}
-	return w.Pictures.Train
+// smallestScenePlan has few views, since each has thousands of cells.
+func smallestScenePlan(Requirements) plan { return alone(2, 8) }
+
+func sceneLanes(w Requirements) (images []int, batch int) {
+	return []int{2, 4}, 8 * w.smallest().batch()
 }
 
-// fitScenes gives the job as many steps of so many seconds as fit into a budget.
-func (r *Recipe) fitScenes(budget, step float64) {
+func sceneTeacherSize(w Requirements) (size int, why string) {
+	return w.Pictures.Frame.TeacherSize, "input size in pixels; more give it more patches, and take longer"
+}
+
+// writeSteps gives the job as many steps of so many seconds as fit into a budget.
+func (r *Recipe) writeSteps(budget, step, _ float64) (enough bool) {
 	w, batch := r.request, float64(r.plan.batch())
 	steps := int(max(10, min(budget/step, w.mostEpochs()*float64(w.epoch())/batch)))
 	r.epochs, r.minutes = math.Ceil(float64(steps)*batch/float64(w.Pictures.Train)), float64(steps)*step/60
 	r.file.set("steps", steps, fmt.Sprintf("about %.0f min at %.2g s per step", math.Ceil(r.minutes), step))
 	r.file.set("checkpoint.every", min(max(steps/r.checkpoints(), 50), 1000), "steps between checkpoints; --resume continues from the last one")
+	return true
 }
 
 func (r *Recipe) writeDecoder() {
@@ -93,26 +89,16 @@ func (r *Recipe) writeDecoder() {
 	f.set("student.decoder", decoder, "stride of its output map")
 }
 
-func (r *Recipe) writeSceneViews() {
+func (r *Recipe) writeSceneViews(view string) {
 	w, f := r.request, &r.file
 	f.set("views.zoom", 1.5, "the most that an image is enlarged or reduced")
 	if w.Pictures.Frame.Topless && !w.Pictures.Sided {
 		f.set("views.turn", true, "rotate by right angles, since the images seem to have no top")
 	}
 	f.set("views.paste", 0.5, "probability that a piece of a labelled image is pasted in")
-	if w.Pictures.Sided {
-		f.set("views.student.flip", 0, "off, because left and right seem to matter")
-	} else {
-		f.set("views.student.flip", 0.5, "use 0 if left and right matter")
-	}
-	if w.Pictures.measured() {
-		return
-	}
-	f.set("views.student.brightness", 0.4, "random changes of brightness")
-	f.set("views.student.contrast", 0.4, "")
-	if w.Pictures.Channels == 3 {
-		f.set("views.student.saturation", 0.4, "")
-		f.set("views.student.hue", 0.03, "slight colour changes; use 0 if the exact colour matters")
+	if r.writeFlipAndJitter(view) && w.Pictures.Channels == 3 {
+		f.set(view+"saturation", 0.4, "")
+		f.set(view+"hue", 0.03, "slight colour changes; use 0 if the exact colour matters")
 	}
 }
 
@@ -125,21 +111,20 @@ func (l *lossWriter) scenes() {
 	l.set("average.warmup", true, "over the last ninth of the steps so far, so that guesses drift no further in a long job")
 	l.set("optimizer.clip_norm", 5, "")
 	path := l.term(job.TermCrossEntropy, "learn from the annotations")
-	confidence := 0.5
-	if l.Task == target.Masks {
-		l.set(path+"balance", 0.3, "small classes count more")
-		confidence = 0.6
+	t := l.traits()
+	if t.Balance > 0 {
+		l.set(path+"balance", t.Balance, "small classes count more")
 	}
 	if l.Pictures.labelled() >= l.Pictures.Train {
 		return
 	}
 	path = l.term(job.TermPseudoLabels, "and from guesses for the other images, by the averaged student")
-	l.set(path+"confidence", confidence, "doubtful places are left out")
+	l.set(path+"confidence", t.Confidence, "doubtful places are left out")
 	if l.Head {
 		l.set(path+"trust", 0.5, "the teacher's say in a guess")
 	}
 	l.set(path+"ramp.from", 0, "the first guesses are poor")
-	if l.Head && l.Task == target.Boxes {
+	if l.Head && t.EarlyGuesses {
 		l.set(path+"ramp.end", 0.3, "")
 	} else {
 		l.set(path+"ramp.begin", 0.4, "so the student first learns from the annotations alone")

@@ -1,32 +1,30 @@
 package recipe
 
 import (
+	"cmp"
+
 	"pupil/coordinator/job"
-	"pupil/internal/data/target"
 )
 
 // This file holds what a job for tags or a number does differently; docs/tags.md and docs/numbers.md have the reasons.
 
-// Supervised reports whether the images have classes to tell apart, tags or numbers.
-func (w Wish) Supervised() bool { return len(w.Pictures.Classes) > 1 || w.Task != "" }
+// Supervised reports whether the images have classes to tell apart, or targets.
+func (w Requirements) Supervised() bool { return len(w.Pictures.Classes) > 1 || !w.traits().ByClass }
 
-// writeTargetViews writes augmentations that keep the labels true.
-func (r *Recipe) writeTargetViews(view string) {
-	w, f := r.request, &r.file
-	switch {
-	case w.Task == target.Number && w.Pictures.Sided:
-		f.set(view+"flip", 0, "off, because flipping seems to change the quantity; crops and changes of colour might, too")
-	case w.Task == target.Number:
-		f.set(view+"flip", 0.5, "use 0 if flipping changes the quantity; add crop or brightness only if they do not")
-	case w.Pictures.Sided:
-		f.set(view+"flip", 0, "off, because left and right seem to matter; a crop could cut off what is tagged")
-	default:
-		f.set(view+"flip", 0.5, "use 0 if left and right matter; a crop could cut off what is tagged")
+// writeFlipAndJitter writes the augmentations of images that cannot be cropped, and reports whether these change the brightness.
+func (r *Recipe) writeFlipAndJitter(view string) bool {
+	w, f, t := r.request, &r.file, r.request.traits()
+	if w.Pictures.Sided {
+		f.set(view+"flip", 0, cmp.Or(t.FlipOff, "off, because left and right seem to matter"))
+	} else {
+		f.set(view+"flip", 0.5, cmp.Or(t.FlipOn, "use 0 if left and right matter"))
 	}
-	if w.Task == target.Tags && !w.Pictures.measured() {
-		f.set(view+"brightness", 0.2, "random changes of brightness")
-		f.set(view+"contrast", 0.2, "")
+	if t.Jitter == 0 || w.Pictures.measured() {
+		return false
 	}
+	f.set(view+"brightness", t.Jitter, "random changes of brightness")
+	f.set(view+"contrast", t.Jitter, "")
+	return true
 }
 
 // targets trains the last layer on the labels, and on the head's predictions as far as they are needed and can be trusted.

@@ -32,14 +32,12 @@ func UpdateLength(first, changed, all int) int {
 }
 
 // continued is the only student of an update.
-func (w Wish) continued() network {
+func (w Requirements) continued() network {
 	n := network{architecture: w.Start.Architecture, width: w.Start.Width, size: w.Start.Size}
 	if s := w.Previous.Job; s != nil {
 		n.freeze = s.Student.Freeze
-	} else if w.dense() {
-		n.freeze = w.sceneNetwork().freeze
-	} else if w.transfers() {
-		n.freeze = transferred(w)[0].freeze
+	} else {
+		n.freeze = w.method().networks(w)[0].freeze
 	}
 	return n
 }
@@ -50,22 +48,26 @@ const asBefore = "as in the old job"
 func (r *Recipe) writeUpdate() {
 	w, p, f := r.request, r.request.Previous, &r.file
 	f.set("student.continues", true, "its classes keep their weights, and the run ends by comparing the two")
-	if w.dense() {
-		f.set("student.resize", p.Resize, asBefore)
-		f.set("student.aspect", p.Aspect, "")
-		f.set("student.decoder", p.Decoder, "")
-	} else {
-		f.set("views.whole", p.Whole, asBefore)
-	}
+	w.method().keepInput(r)
 	if p.Job == nil {
 		return
-	}
-	if o := p.Job.Optimizer; w.dense() && o.Name == job.OptimizerAdamW { // a decoder learns a new class too slowly at a gentler rate
-		f.set("optimizer.learning_rate", o.LearningRate, asBefore)
 	}
 	r.keepAugmentation(p.Job.Views)
 	if p.Taught {
 		r.keepTeacher(p.Job)
+	}
+}
+
+func (r *Recipe) keepCrop() { r.file.set("views.whole", r.request.Previous.Whole, asBefore) }
+
+// keepDecoder keeps the old scale, and the old learning rate too: a decoder learns a new class too slowly at a gentler one.
+func (r *Recipe) keepDecoder() {
+	p, f := r.request.Previous, &r.file
+	f.set("student.resize", p.Resize, asBefore)
+	f.set("student.aspect", p.Aspect, "")
+	f.set("student.decoder", p.Decoder, "")
+	if p.Job != nil && p.Job.Optimizer.Name == job.OptimizerAdamW {
+		f.set("optimizer.learning_rate", p.Job.Optimizer.LearningRate, asBefore)
 	}
 }
 

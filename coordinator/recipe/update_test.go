@@ -10,7 +10,7 @@ import (
 
 func fineTuning(t *testing.T, previous *recipe.Previous) *job.Spec {
 	t.Helper()
-	r, err := recipe.Choose(recipe.Wish{
+	r, err := recipe.Choose(recipe.Requirements{
 		Name: "more", Train: "train", Minutes: 1000, Previous: previous, Pictures: recipe.Pictures{Train: 1000, Classes: []int{500, 500}, Side: 100, Channels: 3},
 		Start: &recipe.Model{Location: "start", Architecture: "mobilenet_v2", Width: 1, Size: 200, Channels: 3, Deep: true, Tuned: true},
 	})

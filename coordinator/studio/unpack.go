@@ -13,6 +13,7 @@ import (
 	"pupil/internal/base/plain"
 	"pupil/internal/base/system"
 	"pupil/internal/data/target"
+	"pupil/internal/task/tasks"
 	"pupil/storage/dataset"
 )
 
@@ -128,7 +129,7 @@ func (p *Project) takeOut(ctx context.Context, archive string, u Upload, now *Un
 		return err
 	}
 	defer func() { err = errors.Join(err, parts.Close()) }()
-	if parts[0].Task != "" && u.Class == "" {
+	if !tasks.Traits(parts[0].Task).ByClass && u.Class == "" {
 		return otherTask(parts[0].Task)
 	}
 	for _, part := range parts {

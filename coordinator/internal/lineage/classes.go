@@ -6,7 +6,8 @@ import (
 	"pupil/internal/base/subset"
 	"pupil/internal/data/source"
 	"pupil/internal/data/target"
-	"pupil/internal/task/number"
+	"pupil/internal/task"
+	"pupil/internal/task/tasks"
 	"pupil/storage/dataset"
 )
 
@@ -16,6 +17,11 @@ func (p *Parent) Classes() []string {
 		return p.Train.Manifest().Classes
 	}
 	return p.Config.Classes
+}
+
+// Extractor reports whether the parent has features only, and gives no answers.
+func (p *Parent) Extractor() bool {
+	return len(p.Classes()) == 0 && tasks.Traits(p.Config.Task).ByClass
 }
 
 // Extend returns the classes of an update: the old ones in their order, so that they keep their numbers, and then those of the given ones that are new.
@@ -39,14 +45,14 @@ func Unseen(classes []string, images []dataset.Image) []string {
 	return subset.Without(classes, seen)
 }
 
-// Bins returns those of a number for an update's images. The old ones stay, unless a value is beyond them or the values call for many more.
-func Bins(old []string, images []dataset.Image) []string {
+// Bins returns the bins of a scale for an update's images. The old ones stay, unless a value is beyond them or the values call for many more.
+func Bins(scale task.Binned, old []string, images []dataset.Image) []string {
 	targets := slices.Clone(old) // so that the range never shrinks
 	for _, image := range images {
 		targets = append(targets, image.Target)
 	}
 	const plenty = 32
-	bins := number.Bins(targets)
+	bins := scale.Bins(targets)
 	if len(old) >= plenty && len(bins) > 0 && bins[0] == old[0] && bins[len(bins)-1] == old[len(old)-1] {
 		return old
 	}

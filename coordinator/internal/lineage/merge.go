@@ -156,7 +156,7 @@ func sameMask(a, b string) bool {
 // adopt gives the parent's copies of an image its label. Without one they keep theirs, unless the images are being replaced.
 func (m *Merge) adopt(image dataset.Image, copies []*dataset.Image) {
 	keeps := !Labelled(image) && (!m.replace || m.given[copies[0]])
-	if m.Train.Task == target.Tags && !m.replace {
+	if !m.replace {
 		image.Target = completeTags(image.Target, copies[0].Target)
 	}
 	image.Target = target.Complete(image.Target, copies[0].Target)

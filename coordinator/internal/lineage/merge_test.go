@@ -9,6 +9,7 @@ import (
 	"pupil/coordinator/internal/lineage"
 	"pupil/internal/data/imagefile"
 	"pupil/internal/data/partition"
+	"pupil/internal/task/number"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testscene"
 	"pupil/storage/dataset"
@@ -108,7 +109,7 @@ func TestMergeTags(t *testing.T) {
 }
 
 func TestBinsGrow(t *testing.T) {
-	if got := lineage.Bins([]string{"0", "1", "2"}, []dataset.Image{{Target: "4"}, {}}); fmt.Sprint(got) != "[0 1 2 3 4]" {
+	if got := lineage.Bins(number.Task{}, []string{"0", "1", "2"}, []dataset.Image{{Target: "4"}, {}}); fmt.Sprint(got) != "[0 1 2 3 4]" {
 		t.Error(got)
 	}
 }

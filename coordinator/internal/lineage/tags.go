@@ -38,7 +38,7 @@ func markUnknown(tags []string, sources ...*dataset.Source) {
 	}
 }
 
-// completeTags fills in what a label leaves unknown from an older one of the same image.
+// completeTags fills in what a label leaves unknown from an older one of the same image. Other labels than tags stay as they are.
 func completeTags(label, older string) string {
 	t, err := target.DecodeTags(label)
 	old, missing := target.DecodeTags(older)

@@ -48,7 +48,27 @@ func (t *Tree) Surface() []string {
 			}
 		}
 	}
+	addRenamed(lines)
 	return slices.Sorted(maps.Keys(lines))
+}
+
+var localAlias = regexp.MustCompile(`^(go \S+: )type (\w+) = ([A-Z]\w*)$`)
+
+// addRenamed repeats the lines about a type under each alias that its own package has for it, since programs may use either name.
+func addRenamed(lines map[string]bool) {
+	all := slices.Collect(maps.Keys(lines))
+	for _, alias := range all {
+		m := localAlias.FindStringSubmatch(alias)
+		if m == nil {
+			continue
+		}
+		name := regexp.MustCompile(`\b` + m[3] + `\b`)
+		for _, line := range all {
+			if strings.HasPrefix(line, m[1]) && line != alias {
+				lines[name.ReplaceAllString(line, m[2])] = true
+			}
+		}
+	}
 }
 
 // aliased returns what the types have that a file declares by those of other packages of the tree: for programs they are declared here. An alias
