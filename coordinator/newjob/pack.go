@@ -1,6 +1,7 @@
 package newjob
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 	"pupil/coordinator/internal/lineage"
 	"pupil/coordinator/job"
 	"pupil/coordinator/recipe"
+	"pupil/internal/app/extract"
 	"pupil/internal/base/disk"
 	"pupil/internal/base/usage"
 	"pupil/internal/data/partition"
@@ -35,6 +37,7 @@ type maker struct {
 	inputs inputs
 	parent *lineage.Parent // of an update
 
+	checked bool // a draft of the job has been found valid
 	partial bool // some packed annotations leave classes unknown
 	sampled int  // images on this machine, of those that are Packed
 
@@ -143,14 +146,26 @@ func (m *maker) plan(ctx context.Context, w recipe.Requirements, before float64)
 	return m.write(r)
 }
 
-// draft is the job of some requirements, before it has a length.
-func (m *maker) draft(w recipe.Requirements) (*job.Spec, error) {
-	w.Partial = m.partial
+// extraction says how the job for some requirements would extract its teacher's features. The first call also checks that job, so that a wrong prompt
+// or student is refused before the teacher spends minutes on the images.
+func (m *maker) extraction(w recipe.Requirements) (o extract.Options, err error) {
 	r, err := recipe.Choose(w)
 	if err != nil {
-		return nil, usage.Mark(err)
+		return o, usage.Mark(err)
 	}
-	return m.spec(r, nil)
+	if !m.checked {
+		if _, err := m.decode(r, nil); err != nil {
+			return o, err
+		}
+		m.checked = true
+	}
+	o = extract.Options{Task: w.Task, Train: w.Train, Test: cmp.Or(w.Test, w.Spare), Partial: m.partial, DefaultSize: r.Summary().Size}
+	if m.Packed != nil { // this machine has only the sample
+		o.Train, o.Test = dataset.SplitTrain, ""
+	}
+	o.Teacher, o.Views = r.Teacher()
+	o.Folder, err = filepath.Abs(m.work)
+	return o, err
 }
 
 // spec is the job of a recipe as it stands, with overrides.

@@ -256,7 +256,7 @@ func (m *maker) sort(ctx context.Context, w *recipe.Requirements, each float64) 
 
 // extract runs the teacher of some requirements on its images.
 func (m *maker) extract(ctx context.Context, w recipe.Requirements, doing string, c extract.TeachConfig) (*wire.Look, error) {
-	spec, err := m.draft(w)
+	o, err := m.extraction(w)
 	if err != nil {
 		return nil, err
 	}
@@ -266,7 +266,7 @@ func (m *maker) extract(ctx context.Context, w recipe.Requirements, doing string
 	bar := m.Progress(doing, "images")
 	defer bar.Close()
 	c.Progress = bar.Set
-	taught, err := extract.Teach(ctx, spec, c)
+	taught, err := o.Teach(ctx, c)
 	if err != nil {
 		return nil, fmt.Errorf("extract the teacher's features: %w", err)
 	}

@@ -151,15 +151,15 @@ func (m *maker) quantize(ctx context.Context, w *recipe.Requirements) error {
 	if t := w.Teacher; t == nil || t.Patch == 0 && !kernel.QuantizingPays() || t.Patch > 0 && !transformer.QuantizingPays() {
 		return nil
 	}
-	spec, err := m.draft(*w)
+	o, err := m.extraction(*w)
 	if err != nil {
 		return err
 	}
-	j, err := dryrun.Open(ctx, spec)
+	j, err := o.Open(ctx)
 	if err != nil {
 		return err
 	}
-	change, err := j.QuantizedChange(ctx)
+	change, err := dryrun.Job{Job: j}.QuantizedChange(ctx)
 	if err != nil {
 		return fmt.Errorf("measure the effect of int8 on the teacher: %w", err)
 	}

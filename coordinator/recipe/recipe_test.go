@@ -4,6 +4,7 @@ import (
 	"flag"
 	"os"
 	"path/filepath"
+	"reflect"
 	"strings"
 	"testing"
 
@@ -128,6 +129,7 @@ func TestFiles(t *testing.T) {
 		if warnings := s.Warnings(); len(warnings) > 0 {
 			t.Errorf("%s: %s", name, strings.Join(warnings, "\n"))
 		}
+		checkTeacher(t, r, s)
 		file := filepath.Join("testdata", name+".yaml")
 		if *update {
 			if err := os.WriteFile(file, got, 0o644); err != nil {
@@ -138,6 +140,20 @@ func TestFiles(t *testing.T) {
 		if err != nil || string(got) != string(want) {
 			t.Errorf("%s is not %s (error %v); -update writes it anew:\n%s", name, file, err, got)
 		}
+	}
+}
+
+// checkTeacher compares Recipe.Teacher with the job that was decoded from the recipe's file.
+func checkTeacher(t *testing.T, r *recipe.Recipe, s *job.Spec) {
+	t.Helper()
+	if s.Teacher == nil {
+		return
+	}
+	teacher, views := r.Teacher()
+	teacher.Winograd, teacher.Once = s.Teacher.Winograd, s.Teacher.Once // which change no features
+	want := job.Views{Whole: s.Views.Whole, Background: s.Views.Background, Levels: s.Views.Levels, Teacher: job.View{Normalize: s.Views.Teacher.Normalize}}
+	if teacher != *s.Teacher || !reflect.DeepEqual(views, want) {
+		t.Errorf("%s: the teacher is %+v with %+v, but the file has %+v with %+v", s.Name, teacher, views, *s.Teacher, want)
 	}
 }
 

@@ -36,7 +36,11 @@ type Result struct {
 
 // Teach does what a run of a job with teacher.head or teacher.once does before its first step: it extracts the teacher's features, and fits any head
 // to them. A later run on this machine finds the features in the cache.
-func Teach(ctx context.Context, spec *job.Spec, t TeachConfig) (l *Result, err error) {
+func Teach(ctx context.Context, spec *job.Spec, t TeachConfig) (*Result, error) {
+	return teach(ctx, func(ctx context.Context) (*setup.Job, error) { return setup.Open(ctx, spec) }, t)
+}
+
+func teach(ctx context.Context, open func(context.Context) (*setup.Job, error), t TeachConfig) (l *Result, err error) {
 	c := student.ExtractConfig{Threads: runtime.NumCPU(), Store: t.Store}
 	if t.Minutes > 0 {
 		c.Until = time.Now().Add(time.Duration(t.Minutes * float64(time.Minute)))
@@ -44,12 +48,12 @@ func Teach(ctx context.Context, spec *job.Spec, t TeachConfig) (l *Result, err e
 	if c.Cache, err = userCache(); err != nil {
 		return nil, err
 	}
-	j, err := setup.Open(ctx, spec)
+	j, err := open(ctx)
 	if err != nil {
 		return nil, err
 	}
 	l, held := &Result{}, &images.Set{}
-	if t.HeldOut && spec.Dataset.Test != "" {
+	if t.HeldOut && j.Spec.Dataset.Test != "" {
 		const most = 1000 // as many as the teacher sees at the end of a run
 		test, err := j.OpenTest(ctx)
 		if err != nil {

@@ -1,0 +1,37 @@
+package extract
+
+import (
+	"context"
+
+	"pupil/coordinator/job"
+	"pupil/worker/setup"
+)
+
+// Options name some packed images and a teacher, for those who want the features without a job to train.
+type Options struct {
+	Task        string // as it is stored
+	Folder      string // absolute; the other paths are relative to it
+	Train, Test string // the packed images; Test may be empty
+	Partial     bool   // some annotations leave classes unknown
+
+	Teacher     job.Teacher
+	Views       job.Views // of which only the teacher's plain view matters
+	DefaultSize int       // pixels for a teacher whose size neither Teacher nor its own files give
+}
+
+// Open reads the images' manifest and the teacher's weights.
+func (o Options) Open(ctx context.Context) (*setup.Job, error) {
+	const chunk = 64 // images that are read together
+	o.Teacher.Only = true
+	spec := &job.Spec{
+		Task: o.Task, Dataset: job.Dataset{Train: o.Train, Test: o.Test, Partial: o.Partial, Broken: job.BrokenFail, Chunk: chunk},
+		Teacher: &o.Teacher, Views: o.Views, Student: job.Student{Size: o.DefaultSize}, Steps: 1, Batch: 1, Lanes: 1,
+	}
+	spec.Resolve(o.Folder)
+	return setup.OpenLook(ctx, spec, nil)
+}
+
+// Teach is the function [Teach] for these images.
+func (o Options) Teach(ctx context.Context, t TeachConfig) (*Result, error) {
+	return teach(ctx, o.Open, t)
+}
