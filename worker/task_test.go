@@ -52,9 +52,9 @@ func tempBucket(t *testing.T) storage.Bucket {
 func packPositions(t *testing.T, offsets ...int) string {
 	files := map[string][]byte{}
 	for _, at := range offsets {
-		files[fmt.Sprintf("%.3f.png", float64(at+5)/28)] = square(t, at)
+		files[fmt.Sprintf("a_%.3f.png", float64(at+5)/28)] = square(t, at)
 	}
-	parts, err := tasktest.Position{}.Read(t.Context(), album(t, files), dataset.SourceOptions{Labels: dataset.LabelsNone})
+	parts, err := tasktest.Position{}.Read(t.Context(), album(t, files), dataset.SourceOptions{})
 	succeeds(t, err)
 	defer parts.Close()
 	b := tempBucket(t)

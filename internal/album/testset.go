@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"pupil/internal/base/random"
-	"pupil/internal/task/classes"
+	"pupil/internal/learn/confidence"
 )
 
 // The sizes of a test set.
@@ -55,7 +55,7 @@ func ScoreOf(images []TestImage, classify func(Sum) string) *Score {
 	if s.Of < leastTest {
 		return nil
 	}
-	s.Low, s.High = classes.Interval(float64(s.Right)/float64(s.Of), s.Of)
+	s.Low, s.High = confidence.Interval(float64(s.Right)/float64(s.Of), s.Of)
 	return &s
 }
 

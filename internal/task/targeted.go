@@ -10,7 +10,7 @@ import (
 
 // Targeted is a task whose labels are the images' targets, not their classes. Everywhere, names are those of the logits.
 type Targeted interface {
-	Task
+	Pooled
 
 	// Check returns an error unless Predict and Readout can take these names and this calibration, which may be nil.
 	Check(names []string, c Calibration) error

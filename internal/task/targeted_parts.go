@@ -32,6 +32,12 @@ func ReadTargets(ctx context.Context, name, place string, o dataset.SourceOption
 	return parts, nil
 }
 
+// ReadImages finds the images at a place, for a task that reads their labels itself. Only those that are packed for the task have their targets already.
+func ReadImages(ctx context.Context, name, place string, o dataset.SourceOptions) (dataset.Parts, error) {
+	o.Task, o.Labels = name, dataset.LabelsNone
+	return dataset.OpenParts(ctx, place, o)
+}
+
 // Labelled returns the labels for a fewshot.Regression: 0 for an image with a target, and -1 for the others.
 func Labelled(targets []string) []int {
 	labels := make([]int, len(targets))

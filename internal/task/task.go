@@ -20,17 +20,21 @@ type Task interface {
 
 	Traits() Traits
 
-	Labels
-	Teacher
+	// Read finds the images and labels at a path or URL. It fails if the labels belong to another task.
+	Read(ctx context.Context, place string, o dataset.SourceOptions) (dataset.Parts, error)
+
 	Student
 	Predictor
 	Grader
 }
 
-// Labels reads a task's labels, and keeps them true under augmentation.
-type Labels interface {
-	// Read finds the images and labels at a path or URL. It fails if the labels belong to another task.
-	Read(ctx context.Context, place string, o dataset.SourceOptions) (dataset.Parts, error)
+// Pooled is a Task whose logits follow from an image's pooled features. Any other one is dense, and implements scene.Task.
+type Pooled interface {
+	Task
+	Teacher
+
+	// Readout returns the operations that turn the logits into the outputs of an exported file; see encode.Readout. The calibration may be nil.
+	Readout(names []string, c Calibration) *graph.Graph
 
 	// Follow returns the sample with the Label and Target that hold for a view of it. Training calls it for every image of every step.
 	Follow(s dataset.Sample, v View) (dataset.Sample, error)
@@ -70,10 +74,7 @@ type Student interface {
 	// Term fits one of the job's loss terms to a dataset, or says why it does not suit the task.
 	Term(ctx context.Context, d *dataset.Dataset, t Term) (loss.Config, error)
 
-	// Readout returns the operations that turn the logits into the outputs of an exported file; see encode.Readout. The calibration may be nil.
-	Readout(names []string, c Calibration) *graph.Graph
-
-	// Export describes those outputs.
+	// Export describes the outputs of an exported file. The calibration may be nil.
 	Export(names []string, c Calibration) Export
 }
 

@@ -52,7 +52,7 @@ func (s *Source) Choose(skip, perClass int) ([]Image, error) {
 
 // strata returns the images' labels, or what stands in for them in another task.
 func (s *Source) strata() []int {
-	if s.Task == "" {
+	if target.KindOf(s.Task).ByClass {
 		return mapped(s.Images, func(m Image) int { return m.Label })
 	}
 	return target.Strata(mapped(s.Images, func(m Image) string { return m.Target }))

@@ -168,14 +168,14 @@ func (d *Dataset) summary(found []*finding) *Summary {
 			} else if e.Target == nil {
 				s.Unlabelled++
 			}
-			if d.manifest.Task != "" {
+			if !target.KindOf(d.manifest.Task).ByClass {
 				targets = append(targets, string(e.Target))
 			}
 		}
 	}
-	if m := d.manifest; m.Task != "" {
+	if m := d.manifest; !target.KindOf(m.Task).ByClass {
 		s.Targets = source.TargetCensus(m.Task, m.Classes, targets)
-		if m.Task == target.Tags {
+		if target.KindOf(m.Task).MultiLabel {
 			s.Labels, _, _ = source.CountTags(m.Classes, targets)
 		}
 	}

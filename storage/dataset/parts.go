@@ -7,6 +7,7 @@ import (
 
 	"pupil/internal/base/plain"
 	"pupil/internal/data/source"
+	"pupil/internal/data/target"
 )
 
 // Values of SourceOptions.Labels that say where classes come from, in place of a file.
@@ -64,7 +65,7 @@ func (p Parts) Describe() []string {
 
 // Census says how many images each class has: the first and the last few of many. For other tasks it summarises the targets.
 func (s *Source) Census() string {
-	if s.Task != "" {
+	if !target.KindOf(s.Task).ByClass {
 		return source.TargetCensus(s.Task, s.Classes, mapped(s.Images, func(m Image) string { return m.Target }))
 	}
 	counts := make([]int, len(s.Classes)+1)

@@ -17,6 +17,7 @@ import (
 	"pupil/augment"
 	"pupil/internal/data/duplicate"
 	"pupil/internal/data/source"
+	"pupil/internal/data/target"
 	"pupil/internal/data/video"
 )
 
@@ -103,7 +104,7 @@ func (s *Source) SurveyWith(ctx context.Context, progress func(done, total int),
 	}
 	slices.Sort(sides)
 	v.Side = sides[len(sides)/2]
-	v.stratified = s.Task != ""
+	v.stratified = !target.KindOf(s.Task).ByClass
 	v.findTwins(s.Images)
 	v.findCopies(s)
 	v.Join(mapped(video.Clips(len(s.Images), s.nameAndLabel), func(frames []int) []string { return mapped(frames, v.Sum) }))
@@ -145,7 +146,7 @@ func (v *Survey) findCopies(s *Source) {
 		groups := duplicate.Group(v.signatures, images)
 		copies := len(images) - len(groups)
 		if isScene(groups, len(images)) && i > 0 {
-			if s.Task == "" { // otherwise the group has no name, and init's review reports the series
+			if target.KindOf(s.Task).ByClass { // otherwise the group has no name, and init's review reports the series
 				v.Scenes = append(v.Scenes, s.Classes[i-1])
 			}
 			groups = slices.Collect(slices.Chunk(images, 1))

@@ -31,16 +31,20 @@ func (c *Config) task() task.Task {
 // exported is what the task says of the file.
 func (c *Config) exported() task.Export { return c.task().Export(c.Classes(), c.Calibration) }
 
-// readout returns the task's operations on the logits of g.
+// readout returns the task's operations on the logits of g. It is nil for a dense task, whose map each format decodes with operations of its own.
 func (c *Config) readout(g *graph.Graph) *graph.Graph {
-	if !c.task().Traits().ByClass {
-		return c.task().Readout(c.Classes(), c.Calibration)
+	t, pooled := c.task().(task.Pooled)
+	switch {
+	case !pooled:
+		return nil
+	case !t.Traits().ByClass:
+		return t.Readout(c.Classes(), c.Calibration)
 	}
 	logits := g.Shape(graph.Logits).C // classes need not have names
 	if c.NoneClass {
 		logits++
 	}
-	return c.task().Readout(make([]string, logits), nil)
+	return t.Readout(make([]string, logits), nil)
 }
 
 // labels are the names of the first output's columns, if it has any.

@@ -16,9 +16,9 @@ import (
 type Feed struct {
 	config  Config
 	lanes   []*lane
-	first   int // step
-	last    int // one past the last step
-	task    task.Task
+	first   int                                         // step
+	last    int                                         // one past the last step
+	task    task.Pooled                                 // nil for a dense task, which has scenes
 	encode  func(target string, wanted []float64) error // nil unless the task is Targeted
 	logits  int                                         // that it writes
 	slots   chan slot
@@ -37,7 +37,8 @@ func New(c Config, lanes []int, firstStep, lastStep int) (*Feed, error) {
 	if err != nil {
 		return nil, fmt.Errorf("feed: %w", err)
 	}
-	f := &Feed{config: c, first: firstStep, last: lastStep, task: t, slots: make(chan slot), images: newPrefetcher(c, len(lanes))}
+	f := &Feed{config: c, first: firstStep, last: lastStep, slots: make(chan slot), images: newPrefetcher(c, len(lanes))}
+	f.task, _ = t.(task.Pooled)
 	if t, ok := t.(task.Targeted); ok {
 		names := t.Logits(c.Data.Manifest())
 		f.encode, f.logits = t.Encoder(names), len(names)

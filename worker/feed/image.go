@@ -77,7 +77,10 @@ func (f *Feed) makeImage(ctx context.Context, t slot) result {
 			continue
 		}
 		key := augment.Key{Seed: f.config.Seed, Epoch: uint64(t.epoch), Sample: uint64(t.order[t.position])}
-		seen, err := f.task.Follow(s, task.View{Views: f.config.Views, Image: img, Key: key})
+		seen := s
+		if f.task != nil {
+			seen, err = f.task.Follow(s, task.View{Views: f.config.Views, Image: img, Key: key})
+		}
 		if err == nil && f.encode != nil {
 			err = f.encode(seen.Target, b.Targets[t.i*f.logits:][:f.logits])
 		}

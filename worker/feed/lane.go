@@ -114,7 +114,7 @@ func (l *lane) fill(ctx context.Context, f *Feed, b *Batch, epoch int, order []i
 		return fmt.Errorf("lane %d, step %d: %w", l.number, b.Step, err)
 	}
 	b.mix(f.config.Mix, f.config.Seed)
-	if answers := f.config.Answers; answers != nil {
+	if answers := f.config.Answers; answers != nil && f.task != nil {
 		b.answer(f.task, answers, len(answers)/f.config.images())
 	}
 	if features := f.config.Features; features != nil {

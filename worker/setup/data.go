@@ -55,7 +55,7 @@ func (j *Job) openDataset(ctx context.Context, key, url string) (*dataset.Datase
 	if err == nil {
 		err = tasks.CheckDataset(j.Spec.Task, d.Manifest())
 	}
-	if err == nil && target.Dense(j.Spec.Task) && !j.Spec.Dataset.Partial && key == "dataset.train" {
+	if err == nil && target.KindOf(j.Spec.Task).Located && !j.Spec.Dataset.Partial && key == "dataset.train" {
 		err = checkComplete(ctx, d)
 	}
 	if err != nil {

@@ -46,7 +46,7 @@ func (j *Job) imprint(ctx context.Context, s *nn.State, origins []int) error {
 		var examples []margin.Example
 		for _, x := range all {
 			lead := x.logits[k] // a tag's rival is 0, and a class's the best old one
-			if c.Task == "" && len(kept) > 0 {
+			if j.Task.Traits().ByClass && len(kept) > 0 {
 				lead -= slices.Max(subset.Pick(x.logits, kept))
 			}
 			if !slices.Contains(x.label.Unknown, c.Classes[k]) {

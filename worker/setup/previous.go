@@ -79,7 +79,7 @@ func origins(old, updated nn.ModelConfig) (all []int) {
 		index[name] = k + 1
 	}
 	for _, name := range updated.Classes {
-		if updated.Task == target.Number {
+		if target.KindOf(updated.Task).Numeric {
 			name = nearestBin(old.Classes, name)
 		}
 		all = append(all, index[name]-1)

@@ -11,6 +11,7 @@ import (
 	"pupil/coordinator/wire"
 	"pupil/internal/base/subset"
 	"pupil/internal/kernel"
+	"pupil/internal/task"
 	"pupil/internal/task/scene"
 	"pupil/storage"
 	"pupil/storage/safetensors"
@@ -52,7 +53,7 @@ func (s *Extraction) answers(ctx context.Context) (*Answers, error) {
 	if err := s.hint(ctx, &problem); err != nil {
 		return nil, err
 	}
-	fit, err := j.Task.FitHead(ctx, j.Data, s.numbers, problem)
+	fit, err := j.Task.(task.Pooled).FitHead(ctx, j.Data, s.numbers, problem)
 	if err != nil {
 		return nil, err
 	}

@@ -12,6 +12,7 @@ import (
 	"pupil/augment"
 	"pupil/internal/net/arch"
 	"pupil/internal/task"
+	"pupil/internal/task/scene"
 	"pupil/worker/nn"
 )
 
@@ -29,7 +30,7 @@ func (m *Model) CheckFeatures() error {
 
 // checkTask returns an error unless a config's task, decoder, classes and outputs go together. A network that names nothing is only timed.
 func checkTask(t task.Task, c nn.ModelConfig) error {
-	dense, ok := t.(task.Dense)
+	dense, ok := t.(scene.Task)
 	switch {
 	case ok && c.Decoder == 0:
 		return fmt.Errorf("the task is %s, but there is no decoder", t.Name())

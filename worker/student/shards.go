@@ -71,7 +71,7 @@ func (x *Extractor) open(ctx context.Context, d *dataset.Dataset) (err error) {
 	if x.labels, err = d.Labels(ctx); err != nil {
 		return err
 	}
-	_, x.maps = x.job.Task.(task.Dense)
+	x.maps = x.job.Task.Traits().Dense
 	if _, targeted := x.job.Task.(task.Targeted); targeted || x.maps {
 		if x.targets, err = d.Targets(ctx); err != nil {
 			return err

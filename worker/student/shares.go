@@ -11,7 +11,6 @@ import (
 	"pupil/coordinator/job"
 	"pupil/internal/learn/feature"
 	"pupil/internal/novelty"
-	"pupil/internal/task/tasks"
 	"pupil/storage"
 	"pupil/storage/dataset"
 	"pupil/storage/safetensors"
@@ -81,7 +80,7 @@ func (e *evaluation) passes(ctx context.Context, finalState, measuredState *nn.S
 	if err != nil {
 		return nil, err
 	}
-	if j.Task != tasks.Default {
+	if !j.Task.Traits().ByClass {
 		if j.Spec.FitsHead() {
 			add(teacher, e.test, e.plan.Teacher.Test, true)
 			add(second, e.test, e.plan.Teacher.Test, true)

@@ -41,8 +41,8 @@ type Summary struct {
 	Usage     string           `json:"usage"` // a few lines that run the file, in its folder
 	Quality
 
-	outputs              string // see task.Export.Summary
-	page, unusedDetector bool
+	outputs                       string // see task.Export.Summary
+	page, byClass, unusedDetector bool
 }
 
 // Quality says how good an exported file is.
@@ -83,7 +83,7 @@ func (s *Summary) describe(t task.Task, c export.Config) {
 	s.Student, s.Task, s.Folded, s.Precision, s.Whole = c.Student, tasks.Stored(t), c.Fold, c.Precision, c.Whole()
 	s.Background, s.Levels = c.Model.Background, c.Model.Levels
 	s.Thresholds, s.Threshold, s.outputs = e.Thresholds, e.Threshold, e.Summary
-	if e.Thresholds != nil {
+	if s.byClass = t.Traits().ByClass; e.Thresholds != nil {
 		s.Tags = c.Classes()
 	} else if e.NamesKey != "" {
 		s.Classes = c.Classes()
@@ -116,8 +116,8 @@ func (s *Summary) Print(w io.Writer) {
 	say(s.Background != "" && !s.page, "put transparent images on a %s background first", s.Background)
 	say(s.Levels != [2]float64{}, "rescale images with more than 8 bits first: %g becomes 0 and %g becomes 255", s.Levels[0], s.Levels[1])
 	say(s.Labels != "", "%s: %s names", s.Labels, names)
-	say(s.unusedDetector && s.Task != "", "it answers for every image; use --novelty output to detect images that are unlike the training images")
-	say(s.unusedDetector && s.Task == "", "it assigns a class to every image; use --novelty to detect images of none of the classes")
+	say(s.unusedDetector && !s.byClass, "it answers for every image; use --novelty output to detect images that are unlike the training images")
+	say(s.unusedDetector && s.byClass, "it assigns a class to every image; use --novelty to detect images of none of the classes")
 	say(true, "\nto use it:\n\n%s", s.Usage)
 }
 

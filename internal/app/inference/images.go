@@ -11,6 +11,7 @@ import (
 	"pupil/internal/base/plain"
 	"pupil/internal/base/plural"
 	"pupil/internal/base/usage"
+	"pupil/internal/data/target"
 	"pupil/internal/task"
 	"pupil/internal/task/tasks"
 	"pupil/storage/dataset"
@@ -39,7 +40,7 @@ func EveryImage(guessNames bool) images.Options {
 // OpenImages finds the images that a user names, and says what it understood. The set must be closed.
 func (c Console) OpenImages(ctx context.Context, args []string, l Labels, o images.Options) (*images.Set, error) {
 	set, printed, err := c.OpenLabelled(ctx, args, l, o)
-	if err == nil && !printed && set.Task == "" {
+	if err == nil && !printed && target.KindOf(set.Task).ByClass {
 		c.Note(dataset.Lookalikes(set.Classes)...)
 	}
 	return set, err

@@ -11,8 +11,8 @@ import (
 	"pupil/internal/app/inference"
 	"pupil/internal/base/plural"
 	"pupil/internal/data/classname"
+	"pupil/internal/learn/confidence"
 	"pupil/internal/task"
-	"pupil/internal/task/classes"
 )
 
 // The most that a line of the summary names.
@@ -67,7 +67,7 @@ func (t *sortTally) lines(s *sorter) (lines inference.Remarks) {
 	lines.Add(len(labels), "found: %s", task.Some(labels, listedLabels))
 	lines.Add(len(apart), "%s", strings.Join(apart, "; "))
 	lines.Add(len(t.evidence), "%s", t.evidence)
-	if low, _ := classes.Interval(float64(none)/float64(t.files), t.files); s.MinPrecision != nil && low > usuallyNovel {
+	if low, _ := confidence.Interval(float64(none)/float64(t.files), t.files); s.MinPrecision != nil && low > usuallyNovel {
 		lines = append(lines, "warning: unusually many of these images are unlike the training images, so the precision may be much lower; "+
 			"label a random sample for worker calibrate")
 	}

@@ -1,7 +1,7 @@
 package config
 
 import (
-	"errors"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -10,6 +10,8 @@ import (
 	"pupil/internal/base/plural"
 	"pupil/internal/charset"
 	"pupil/internal/data/assume"
+	"pupil/internal/data/target"
+	"pupil/internal/task/tasks"
 )
 
 // Labels are the flags that say where the classes of images are.
@@ -62,16 +64,20 @@ func (t *taskName) String() string { return string(*t) }
 func (*taskName) Type() string     { return "string" }
 
 func (t *taskName) Set(name string) error {
-	if !slices.Contains([]string{"", "auto", "classes", "tags", "number", "masks", "boxes"}, name) {
-		return errors.New("it must be classes, tags, number, masks or boxes")
+	if names := tasks.Names(); name != "" && name != "auto" && !slices.Contains(names, name) {
+		last := len(names) - 1
+		return fmt.Errorf("it must be %s or %s", strings.Join(names[:last], ", "), names[last])
 	}
-	*t = taskName(strings.TrimPrefix(name, "auto"))
+	*t = taskName(name)
+	if name == "auto" {
+		*t = ""
+	}
 	return nil
 }
 
 // Columns checks the flags, and returns what can be assigned to a labels.Columns.
 func (l *Labels) Columns() (c struct{ Image, Label, Encoding string }, err error) {
-	if n := len(l.columns); n == 2 || n > 2 && (l.Task == "" || l.Task == "tags") {
+	if n := len(l.columns); n == 2 || n > 2 && (l.Task == "" || target.KindOf(l.Task).MultiLabel) {
 		c.Image, c.Label = l.columns[0], strings.Join(l.columns[1:], ",")
 	} else if n != 0 {
 		return c, Usagef("--label-columns has %s; give two, such as image,label", plural.Count(n, "name"))

@@ -153,7 +153,7 @@ func (s *Set) Read(ctx context.Context, task string, given []string) (*Labels, e
 	var err error
 	switch {
 	case !s.Labelled():
-	case task == target.Masks && s.masked() > 0:
+	case target.KindOf(task).PerPixel && s.masked() > 0:
 		read := s.readMasks
 		if len(s.layers) > 0 {
 			read = s.readLayers
@@ -201,7 +201,7 @@ const maxClasses = 10_000
 
 func checkClasses(task string, classes []string) error {
 	most := maxClasses
-	if task == target.Masks {
+	if target.KindOf(task).PerPixel {
 		most = target.Unknown
 	}
 	if len(classes) > most {

@@ -91,15 +91,16 @@ func (s *Set) drawnClasses(listed []string) (classes []string, drawn map[string]
 }
 
 func (s *Set) readDrawings(ctx context.Context, out *Labels, task string, given []string) error {
+	perPixel := target.KindOf(task).PerPixel
 	listed, unnamed := s.nameClasses(given)
 	classes, drawn := s.drawnClasses(listed)
 	outlines, others := s.countShapes()
 	out.Objects, out.Unnamed = outlines+others, unnamed
 	out.Format = "boxes in the format of " + strings.Join(s.formats, " and ")
-	if outlines > others || task == target.Masks {
+	if outlines > others || perPixel {
 		out.Format = fmt.Sprintf("outlines in the format of %s, read as %s", strings.Join(s.formats, " and "), task)
 	}
-	if task == target.Masks {
+	if perPixel {
 		if !s.hasOutline() {
 			return fmt.Errorf("it has boxes or points, but no outlines to make masks of; %w boxes", ErrOtherTask)
 		}
@@ -111,7 +112,7 @@ func (s *Set) readDrawings(ctx context.Context, out *Labels, task string, given 
 		})
 	}
 	if out.Classes = classes; len(given) > 0 {
-		if out.Classes = given; task == target.Masks && !slices.ContainsFunc(given, target.IsBackground) {
+		if out.Classes = given; perPixel && !slices.ContainsFunc(given, target.IsBackground) {
 			out.Classes = append([]string{background}, given...)
 		}
 	}
@@ -131,13 +132,13 @@ func (s *Set) readDrawings(ctx context.Context, out *Labels, task string, given 
 		return err
 	}
 	p := painter{classes: out.Classes, number: numbers(out.Classes), assume: s.assume, remarks: s.remarks, pointSides: pointSides(s.drawings, canvases)}
-	if task == target.Masks {
+	if perPixel {
 		p.setGround(drawn)
 	}
 	return each(ctx, s.drawings, func(i int) {
 		switch {
 		case canvases[i].width == 0:
-		case task == target.Masks:
+		case perPixel:
 			out.Images[i].Target = p.mask(s.drawings[i], canvases[i])
 		default:
 			out.Images[i].Target = p.objects(s.drawings[i], canvases[i]).Encode()

@@ -25,7 +25,7 @@ type Sample struct {
 // Of takes a sample of at most some 2,000 images.
 func Of(ctx context.Context, d *dataset.Dataset) (Sample, error) {
 	labels, err := d.Labels(ctx)
-	if err == nil && d.Manifest().Task == target.Number {
+	if err == nil && target.KindOf(d.Manifest().Task).Numeric {
 		labels, err = extremes(ctx, d)
 	}
 	return Sample{d, labels, choose(labels)}, err

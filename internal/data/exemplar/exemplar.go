@@ -51,7 +51,7 @@ func choose(s *dataset.Source, each int) (chosen []dataset.Image) {
 	unlabelled := groups[-1]
 	delete(groups, -1)
 	classes := len(s.Classes)
-	if classes == 0 || s.Task == target.Number {
+	if classes == 0 || target.KindOf(s.Task).Numeric {
 		classes = unnamed
 	}
 	places := min(most, each*classes)
@@ -70,7 +70,7 @@ func strata(s *dataset.Source) []int {
 	for i, image := range s.Images {
 		groups[i], targets[i] = image.Label, image.Target
 	}
-	if s.Task == "" {
+	if target.KindOf(s.Task).ByClass {
 		return groups
 	}
 	return target.StrataOf(targets, 1)

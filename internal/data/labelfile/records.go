@@ -74,7 +74,7 @@ func (b *Builder) Read(images *Index, c Columns) (*Table, error) {
 
 func (b *Builder) reading(images *Index, c Columns) (r *reading, err error) {
 	var notes []string
-	if c.Label == "" && c.Task != target.Number {
+	if c.Label == "" && !target.KindOf(c.Task).Numeric {
 		declared := fields{}
 		for _, column := range b.Declared {
 			if !slices.Contains(splitNames, Fold(column)) {

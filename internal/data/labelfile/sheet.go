@@ -49,10 +49,10 @@ func readSheet(all rows, line *int, images *Index, c Columns) (*reading, error) 
 		r.notes = []string{boxesIgnored}
 	}
 	find := s.findClasses
-	switch c.Task {
-	case target.Tags:
+	switch kind := target.KindOf(c.Task); {
+	case kind.MultiLabel:
 		find = s.findTags
-	case target.Number:
+	case kind.Numeric:
 		find = s.findNumber
 	}
 	fill, err := find(c.Label, r)
@@ -303,7 +303,7 @@ func (s *sheet) findClasses(wanted string, r *reading) (filler, error) {
 	if err := s.mixed(); err != nil {
 		return nil, err
 	}
-	if binary := s.where(column.binary); s.task == "" && s.header != nil && len(binary) > 1 && len(binary) == len(others) {
+	if binary := s.where(column.binary); target.KindOf(s.task).ByClass && s.header != nil && len(binary) > 1 && len(binary) == len(others) {
 		return nil, &target.OtherError{Task: target.Tags, Err: fmt.Errorf("it has tags in %s, %w", s.title(binary...), ErrUndecided)}
 	}
 	return nil, fmt.Errorf("its columns are %q, and none is called label or class; choose the image and class columns with --label-columns %s,COLUMN",

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/text/unicode/norm"
 
 	"pupil/internal/data/parquet"
+	"pupil/internal/data/target"
 )
 
 // Columns selects a table's columns, by header or by position from 1. An empty field is detected.
@@ -142,7 +143,7 @@ func recognise(data []byte, images *Index, c Columns) (r *reading, encoding stri
 
 // table gives the images their labels.
 func (r *reading) table(task string) (*Table, error) {
-	if task != "" {
+	if !target.KindOf(task).ByClass {
 		return r.targets(task)
 	}
 	n := len(r.index.images)

@@ -35,7 +35,7 @@ func (r *reading) targets(task string) (*Table, error) {
 	if err != nil {
 		return nil, err
 	}
-	if task == target.Tags {
+	if target.KindOf(task).MultiLabel {
 		err = r.tags(t, entries)
 	} else {
 		err = r.numbers(t, entries)

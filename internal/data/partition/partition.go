@@ -37,7 +37,7 @@ func Relabel(s *dataset.Source, classes []string) {
 // Separate takes the images without a label out of a source, if it has any or the user has asked to learn from such; else unlabelled is nil. named are the
 // classes that the user has named, if any, and dropped the folders that are not among them. more says that further unlabelled images will be added.
 func Separate(s *dataset.Source, named []string, more bool) (unlabelled []dataset.Image, dropped []string, err error) {
-	if s.Task != "" {
+	if !target.KindOf(s.Task).ByClass {
 		return separateTargets(s, named)
 	}
 	classes := slices.DeleteFunc(slices.Clone(s.Classes), source.IsUnlabelled)
@@ -72,7 +72,7 @@ func Added(s *dataset.Source) {
 // FewLabels reports whether labels are too scarce to hold some out: cross-validation then measures with all of them, and the student learns from all.
 func FewLabels(s *dataset.Source) bool {
 	const each, most, targets = 20, 1000, 150
-	if s.Task != "" {
+	if !target.KindOf(s.Task).ByClass {
 		return len(s.Images) <= targets
 	}
 	return len(s.Images) <= min(each*len(s.Classes), most)
@@ -121,7 +121,7 @@ func ByName(s *dataset.Source, share float64) (train, held []dataset.Image) {
 	for i, image := range s.Images {
 		labels[i], targets[i] = image.Label, image.Target
 	}
-	if s.Task != "" {
+	if !target.KindOf(s.Task).ByClass {
 		labels = target.Strata(targets)
 	}
 	anchors, out := Anchors(s.Images), make([]bool, len(s.Images))

@@ -12,12 +12,13 @@ import (
 
 // separateTargets is Separate for a source whose labels are targets.
 func separateTargets(s *dataset.Source, named []string) (unlabelled []dataset.Image, dropped []string, err error) {
-	if named != nil && s.Task == target.Tags {
+	kind := target.KindOf(s.Task)
+	if named != nil && kind.MultiLabel {
 		if dropped, err = retag(s, named); err != nil {
 			return nil, nil, err
 		}
 	}
-	if named != nil && target.Dense(s.Task) {
+	if named != nil && kind.Located {
 		return nil, nil, usage.Mark(fmt.Errorf("the classes of %s come from their labels; leave out --classes, and name them in a classes.txt", s.Task))
 	}
 	s.Images = slices.DeleteFunc(s.Images, func(image dataset.Image) bool {
@@ -27,15 +28,17 @@ func separateTargets(s *dataset.Source, named []string) (unlabelled []dataset.Im
 		return image.Target == ""
 	})
 	switch {
-	case s.Task == target.Number && len(s.Classes) < 2:
+	case kind.Foreign && len(s.Images) == 0:
+		return nil, nil, usage.Errorf("no image has a label for the task %s", s.Task)
+	case kind.Numeric && len(s.Classes) < 2:
 		return nil, nil, usage.Mark(errors.New("there is no quantity to learn: give a table with at least two different numbers, with --labels and --label-columns"))
-	case target.Dense(s.Task) && (len(s.Images) == 0 || len(s.Classes) == 0):
+	case kind.Located && (len(s.Images) == 0 || len(s.Classes) == 0):
 		return nil, nil, usage.Mark(fmt.Errorf("no image has %s: label a few, or give their labels with --labels; see docs/annotations.md", s.Task))
-	case s.Task == target.Boxes && !slices.ContainsFunc(s.Images, hasObject):
+	case kind.Located && !kind.PerPixel && !slices.ContainsFunc(s.Images, hasObject):
 		return nil, nil, usage.Mark(errors.New("all labels are empty, or have only crowds: draw a box around some single objects"))
-	case s.Task == target.Masks && len(s.Classes) < 2:
+	case kind.PerPixel && len(s.Classes) < 2:
 		return nil, nil, usage.Mark(fmt.Errorf("the masks have only the class %s: label what is around it too", s.Classes[0]))
-	case len(s.Classes) == 0:
+	case kind.MultiLabel && len(s.Classes) == 0:
 		return nil, nil, usage.Mark(errors.New("no image has a tag: give a table of tags with --labels, or name the tags with --classes"))
 	}
 	return unlabelled, dropped, nil
@@ -68,7 +71,7 @@ func retag(s *dataset.Source, named []string) (dropped []string, err error) {
 
 // Measures reports whether a split has the labels that it takes to measure a student of the training images.
 func Measures(split, train *dataset.Source) bool {
-	if split.Task != "" {
+	if !target.KindOf(split.Task).ByClass {
 		return Targets(split) > 0
 	}
 	return len(split.Classes) > 0 || len(train.Classes) == 0

@@ -96,7 +96,7 @@ func (p Plan) Start(shortened int) int {
 // labels returns the held-out images' labels, as indices into the training classes.
 func labels(ctx context.Context, test *dataset.Dataset, classes []string) ([]int, error) {
 	labels, err := test.Labels(ctx)
-	if err != nil || test.Manifest().Task != "" { // targets go by name or value
+	if err != nil || !target.KindOf(test.Manifest().Task).ByClass { // targets go by name or value
 		return labels, err
 	}
 	index, own := map[string]int{}, test.Manifest().Classes
@@ -140,7 +140,7 @@ func (p Plan) Digest(train string) string {
 // Order returns the order of a job's training images, without the refit. With masks or boxes, an epoch passes over fewer images than a batch several times.
 func Order(s *job.Spec, m dataset.Manifest) dataset.Order {
 	times := 1
-	if target.Dense(s.Task) && m.Count > 0 {
+	if target.KindOf(s.Task).Located && m.Count > 0 {
 		times = (s.Batch + m.Count - 1) / m.Count
 	}
 	return dataset.Order{

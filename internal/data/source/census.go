@@ -54,14 +54,14 @@ func without(unlabelled int) string {
 func TargetCensus(task string, tags, targets []string) string {
 	labelled := slices.DeleteFunc(slices.Clone(targets), func(t string) bool { return t == "" })
 	text := "labels for the task " + plain.Text(task)
-	switch {
+	switch kind := target.KindOf(task); {
 	case len(labelled) == 0:
 		return Census(nil, nil, len(targets))
-	case task == target.Tags:
+	case kind.MultiLabel:
 		text = tagCensus(tags, labelled)
-	case target.Dense(task):
-		text = denseCensus(task, tags, labelled)
-	case task == target.Number:
+	case kind.Located:
+		text = denseCensus(kind, tags, labelled)
+	case kind.Numeric:
 		values := make([]float64, len(labelled))
 		for i, t := range labelled {
 			values[i], _ = target.DecodeNumber(t) // training reports a damaged one
@@ -110,11 +110,11 @@ func tagCensus(tags, targets []string) string {
 }
 
 // denseCensus gives each class's objects, or its share of an average mask.
-func denseCensus(task string, classes, targets []string) string {
+func denseCensus(kind target.Kind, classes, targets []string) string {
 	sums, empty, total, crowds := map[string]float64{}, 0, 0, 0
 	for _, label := range targets {
 		amounts, all := target.Amounts(label), 0
-		if task == target.Boxes && strings.Contains(label, `"crowd"`) {
+		if !kind.PerPixel && strings.Contains(label, `"crowd"`) {
 			o, _ := target.DecodeObjects(label) // training reports a damaged one
 			for _, b := range o.Boxes {
 				if b.Crowd {
@@ -127,7 +127,7 @@ func denseCensus(task string, classes, targets []string) string {
 			all += n
 		}
 		for class, n := range amounts {
-			if task == target.Masks {
+			if kind.PerPixel {
 				sums[class] += 100 * float64(n) / float64(all*len(targets))
 			} else {
 				sums[class] += float64(n)
@@ -137,7 +137,7 @@ func denseCensus(task string, classes, targets []string) string {
 			empty++
 		}
 	}
-	if task == target.Masks {
+	if kind.PerPixel {
 		share := func(class string) string { return fmt.Sprintf("%.*f%%", digits(sums[class]), sums[class]) }
 		text := fmt.Sprintf("masks of %s: %s", plural.Count(len(classes), "class"), listed(classes, func(i int) string { return share(classes[i]) }))
 		if sums[""] > 0 {

@@ -28,10 +28,10 @@ import (
 // target.OtherError if they are all the labels there are.
 func fromAnnotated(ctx context.Context, c *contents, o Options) ([]*Source, error) {
 	var masks []annotation.File
-	if target.Dense(o.Task) || o.from == None || o.divide && o.from != Folders {
-		masks = c.takeMasks(ctx, target.Dense(o.Task))
+	if o.kind().Located || o.from == None || o.divide && o.from != Folders {
+		masks = c.takeMasks(ctx, o.kind().Located)
 	}
-	if target.Dense(o.Task) {
+	if o.kind().Located {
 		return []*Source{c.source}, c.readAnnotations(ctx, masks, o)
 	}
 	parts, err := fromImages(ctx, c, o)
@@ -70,7 +70,7 @@ func (c *contents) lacksClasses(parts []*Source, err error, masks []annotation.F
 	}
 	s := parts[0]
 	switch classes := slices.DeleteFunc(slices.Clone(s.Classes), IsUnlabelled); {
-	case s.Task == "" && len(classes) < 2:
+	case s.kind().ByClass && len(classes) < 2:
 		return true
 	case strings.HasPrefix(s.Layout, layoutFolders):
 		return all(classes, isBatch) || len(masks) > 0 && len(classes) == len(s.Images) ||
@@ -304,7 +304,7 @@ func (c *contents) annotations(ctx context.Context, masks []annotation.File, o O
 // shareTask gives all parts the task and classes of the first. Images of a layout that has no masks or boxes become unlabelled.
 func shareTask(parts []*Source, o Options) {
 	for _, s := range parts {
-		if s.Layout == layoutPacked && s.Task != "" {
+		if s.Layout == layoutPacked && !s.kind().ByClass {
 			continue
 		}
 		if s.Task != o.Task {

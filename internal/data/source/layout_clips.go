@@ -59,13 +59,13 @@ var clipsFolder = regexp.MustCompile(`(?i)^(videos?|clips?|movies?)$`)
 // labelClips reads the layout with all clips, or else with those at the images' depth, or else with none. A stray clip must not cost the images their labels.
 func (c *contents) labelClips(ctx context.Context, clips []string, o Options) ([]*Source, error) {
 	if len(c.paths) == 0 {
-		if target.Dense(o.Task) {
+		if o.kind().Located {
 			return nil, errors.New("clips cannot have masks or boxes; annotate some frames as images, and pass the clips to --unlabelled")
 		}
 		return fromImages(ctx, c.including(clips), o)
 	}
 	without, err := fromAnnotated(ctx, c.including(nil), o)
-	if _, other := errors.AsType[*target.OtherError](err); other || target.Dense(o.Task) {
+	if _, other := errors.AsType[*target.OtherError](err); other || o.kind().Located {
 		return without, err
 	}
 	depths := map[int]bool{}
@@ -87,7 +87,7 @@ func (c *contents) labelClips(ctx context.Context, clips []string, o Options) ([
 // labelRank is higher for labels that are more likely to be meant.
 func (s *Source) labelRank() int {
 	switch {
-	case s.Task == "" && len(s.Classes) < 2:
+	case s.kind().ByClass && len(s.Classes) < 2:
 		return 1
 	case !strings.HasPrefix(s.Layout, layoutFolders):
 		return 3

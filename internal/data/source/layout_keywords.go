@@ -70,12 +70,12 @@ func (c *contents) readSidecars(ctx context.Context, files []string) ([]sidecar,
 
 // fromKeywords takes the tags from XMP sidecars, as photo managers write them. For classes it only notes that there are some.
 func fromKeywords(ctx context.Context, c *contents, o Options) (*Source, error) {
-	if o.from != "" || o.Labels != "" || o.Task == target.Number || o.Task == "" && (o.All || c.train != nil) {
+	if o.from != "" || o.Labels != "" || o.kind().Numeric || o.kind().ByClass && (o.All || c.train != nil) {
 		return nil, nil
 	}
 	files := c.xmpFiles()
 	present := slices.DeleteFunc(distinct(files), func(name string) bool { return name == "" })
-	if o.Task == "" {
+	if o.kind().ByClass {
 		const sample = 16
 		if sidecars, _ := c.readSidecars(ctx, subset.Spread(present, sample)); slices.ContainsFunc(sidecars, sidecar.tagged) {
 			c.note("XMP sidecars have keywords, which are not used; to learn them, use --task tags")

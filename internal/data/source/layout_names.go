@@ -8,8 +8,6 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf8"
-
-	"pupil/internal/data/target"
 )
 
 // LayoutNames begins the Layout of a source whose classes are in the names of its files.
@@ -56,7 +54,7 @@ func namedClass(file string) (class string, numbered bool) {
 // classes must recur.
 func fromNames(_ context.Context, c *contents, o Options) (*Source, error) {
 	asked := o.from == Names
-	if !asked && (o.from != "" || !o.divide || !c.flat() || o.Task != "") {
+	if !asked && (o.from != "" || !o.divide || !c.flat() || !o.kind().ByClass) {
 		return nil, nil
 	}
 	classes, named, example := make([]string, len(c.paths)), 0, ""
@@ -65,7 +63,7 @@ func fromNames(_ context.Context, c *contents, o Options) (*Source, error) {
 		if asked && class == "" {
 			class = strings.TrimRight(leadingNumber.FindString(path.Base(p)), "_- ")
 		}
-		if o.Task == target.Number {
+		if o.kind().Numeric {
 			class = strings.TrimRight(leadingValue.FindString(withoutEnding(path.Base(p))), "_- ")
 		}
 		if class != "" && (asked || numbered && NamedClass(p) != "") {
@@ -74,7 +72,7 @@ func fromNames(_ context.Context, c *contents, o Options) (*Source, error) {
 	}
 	different := tableClasses(classes)
 	switch {
-	case named == 0 && asked && c.train == nil && o.Task == target.Number:
+	case named == 0 && asked && c.train == nil && o.kind().Numeric:
 		return nil, errors.New("no file's name begins with a number, like 25_anna.jpg")
 	case named == 0 && asked && c.train == nil:
 		return nil, errors.New("no file has a class in its name, like cat.12.jpg or cat.jpg")

@@ -185,8 +185,8 @@ func (x *extraction) label(o Options) error {
 	}
 	x.whole.Notes = slices.Concat(x.whole.Notes, found.Notes, mergeSpellings(found, o))
 	x.contents.table = &classTable{Table: found, files: []string{"its row"}}
-	x.source.Layout += ", with the " + noun(o.Task) + " in " + found.Format
-	if o.Task != "" {
+	x.source.Layout += ", with the " + o.kind().Plural + " in " + found.Format
+	if !o.kind().ByClass {
 		x.tableTargets()
 		return nil
 	}

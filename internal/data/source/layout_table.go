@@ -31,9 +31,9 @@ func fromTable(_ context.Context, c *contents, o Options) (*Source, error) {
 	switch follows := c.train != nil && c.train.tabled; {
 	case named == 0:
 		return nil, nil
-	case o.Labels != "" || follows, o.Task != "" && len(tops) < 2:
-	case o.Task != "":
-		c.note("the %s come from %s, not from the folders %s; to use the folders, pass --labels folders", noun(o.Task), some(t.files), some(namesOf(tops)))
+	case o.Labels != "" || follows, !o.kind().ByClass && len(tops) < 2:
+	case !o.kind().ByClass:
+		c.note("the %s come from %s, not from the folders %s; to use the folders, pass --labels folders", o.kind().Plural, some(t.files), some(namesOf(tops)))
 	case 2*named < len(c.paths)-aside:
 		t.unused = fmt.Sprintf("it labels only %d of %s", named, plural.Count(len(c.paths), "image"))
 		return nil, nil
@@ -47,8 +47,8 @@ func fromTable(_ context.Context, c *contents, o Options) (*Source, error) {
 		c.note("the classes come from %s, not from the folders %s; to use the folders, pass --labels folders", some(t.files), some(namesOf(tops)))
 	}
 	c.tabled, t.taken = true, true
-	c.source.Layout = fmt.Sprintf("%s in %s (%s)", noun(o.Task), some(t.files), t.Format)
-	if o.Task != "" {
+	c.source.Layout = fmt.Sprintf("%s in %s (%s)", o.kind().Plural, some(t.files), t.Format)
+	if !o.kind().ByClass {
 		c.tableTargets()
 		return c.source, nil
 	}
@@ -107,7 +107,7 @@ func (c *contents) classify(o Options, of func(i int) (class, without string)) e
 			label, ok = n, true // classes are named in the order of their numbers
 		}
 		switch {
-		case class == "" && labelled[c.splitOf(i)] && !c.setAside(i) && o.Task == "" && (!o.Loose || c.tabled && c.table.Tags[c.at[i]] != nil):
+		case class == "" && labelled[c.splitOf(i)] && !c.setAside(i) && o.kind().ByClass && (!o.Loose || c.tabled && c.table.Tags[c.at[i]] != nil):
 			_, without := of(i)
 			s.Refused = append(s.Refused, Refusal{c.origin(i), without})
 			continue

@@ -10,7 +10,6 @@ import (
 
 	"pupil/internal/base/plural"
 	"pupil/internal/data/assume"
-	"pupil/internal/data/target"
 	"pupil/storage/location"
 )
 
@@ -30,14 +29,13 @@ func openPlace(ctx context.Context, place string, o Options) (_ []*Source, err e
 		o.from, o.Labels = o.Labels, ""
 	}
 	tags := o.Classes
-	switch o.Task {
-	case "", target.Classes:
+	switch kind := o.kind(); {
+	case kind.ByClass:
 		o.Task, o.anyTask = "", o.Task == ""
-	case target.Masks, target.Boxes:
-	case target.Tags, target.Number:
+	case kind.Foreign:
+		return openForeign(ctx, place, o)
+	case !kind.Located:
 		o.Classes = nil // the layouts find their own
-	default:
-		return nil, fmt.Errorf("the task %.40q is not classes, tags, number, masks or boxes", o.Task)
 	}
 	parts, err := fromPlace(ctx, place, o)
 	if err != nil {
@@ -47,13 +45,13 @@ func openPlace(ctx context.Context, place string, o Options) (_ []*Source, err e
 		parts[0].dropOtherSplits(o)
 		parts = parts[0].divided()
 	}
-	if o.from == None {
+	if o.from == None && (o.keep == "" || parts[0].Task != o.keep) {
 		parts[0].dropLabels()
 	}
 	dropUnlabelledClasses(parts, o)
-	if target.Dense(o.Task) {
+	if o.kind().Located {
 		shareTask(parts, o)
-	} else if o.Task != "" {
+	} else if !o.kind().ByClass {
 		if err := retarget(ctx, parts, o, tags); err != nil {
 			return nil, closeAll(parts, fmt.Errorf("import %s: %w", location.Redact(place), err))
 		}
@@ -76,6 +74,20 @@ func openPlace(ctx context.Context, place string, o Options) (_ []*Source, err e
 		}
 	}
 	return parts, nil
+}
+
+// openForeign finds the images for a task that reads its labels itself. Those that are packed for the task keep their targets.
+func openForeign(ctx context.Context, place string, o Options) ([]*Source, error) {
+	task := o.Task
+	if o.Task, o.Labels = "", o.from; o.from != None {
+		return nil, fmt.Errorf("the task %.40q is not classes, tags, number, masks or boxes", task)
+	}
+	o.keep = task
+	parts, err := openPlace(ctx, place, o)
+	for _, s := range parts {
+		s.Task = task
+	}
+	return parts, err
 }
 
 // closeAll closes the parts after an error.
@@ -102,7 +114,7 @@ func fromSplits(ctx context.Context, splits []Split, o Options) (parts []*Source
 // divided splits a source as its labels say. Images without a split are used for training.
 func (s *Source) divided() []*Source {
 	of := func(m Image) string { return cmp.Or(m.split, SplitTrain) }
-	labelled := func(m Image) bool { return m.Label >= 0 || m.Target != "" || len(s.Classes) == 0 && s.Task == "" }
+	labelled := func(m Image) bool { return m.Label >= 0 || m.Target != "" || len(s.Classes) == 0 && s.kind().ByClass }
 	if !slices.ContainsFunc(s.Images, func(m Image) bool { return of(m) == SplitTrain && labelled(m) }) ||
 		!slices.ContainsFunc(s.Images, func(m Image) bool { return of(m) != SplitTrain }) {
 		return []*Source{s}
@@ -115,7 +127,7 @@ func (s *Source) divided() []*Source {
 			part = &Source{Place: s.Place, Layout: s.Layout}
 		}
 		part.Split, part.Images, part.Classes = split, nil, nil
-		if target.Dense(s.Task) {
+		if s.kind().Located {
 			part.Task, part.Classes = s.Task, classes
 		}
 		for _, m := range all {
@@ -151,7 +163,7 @@ func (s *Source) dropOtherSplits(o Options) {
 		return
 	}
 	s.Images, s.Notes = slices.DeleteFunc(s.Images, other), append(s.Notes, otherSplits(plural.Count(len(names), "image"), names))
-	if len(o.Classes) == 0 && !target.Dense(s.Task) { // some classes may have had no other images
+	if len(o.Classes) == 0 && !s.kind().Located { // some classes may have had no other images
 		used := map[string]bool{}
 		for _, m := range s.Images {
 			if m.Label >= 0 {

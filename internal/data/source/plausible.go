@@ -109,7 +109,7 @@ func (s *Source) checkRunningNumbers(o Options) error {
 	}
 	byStem := map[string]map[string]int{}
 	for _, class := range s.Classes {
-		if m := counted.FindStringSubmatch(class); m != nil && (s.Task != target.Masks || class != "0") {
+		if m := counted.FindStringSubmatch(class); m != nil && (!s.kind().PerPixel || class != "0") {
 			if byStem[m[1]] == nil {
 				byStem[m[1]] = map[string]int{}
 			}
@@ -121,10 +121,10 @@ func (s *Source) checkRunningNumbers(o Options) error {
 		classes := slices.SortedFunc(maps.Keys(number), func(a, b string) int { return cmp.Or(number[a]-number[b], cmp.Compare(a, b)) })
 		switch {
 		case len(classes) < least:
-		case target.Dense(s.Task) && s.countsObjects(number, number[classes[0]]):
+		case s.kind().Located && s.countsObjects(number, number[classes[0]]):
 			return fmt.Errorf("the classes %s seem to count the objects of each image, and not to say what they are; give all objects of a kind one class, "+
 				"which for plain numbers is a matter of repeating its name in classes.txt", some(classes))
-		case s.Task == "" && !o.Shown && len(classes) >= max(10, len(s.Images)):
+		case s.kind().ByClass && !o.Shown && len(classes) >= max(10, len(s.Images)):
 			return fmt.Errorf("each image has a class of its own (%s), which seems to be a running number; choose other labels with --labels or --label-columns, "+
 				"or use --labels none", some(classes))
 		}
@@ -140,7 +140,7 @@ func (s *Source) countsObjects(number map[string]int, first int) bool {
 	for _, m := range subset.Spread(labelled, sample) {
 		n, last := 0, first-1
 		for class, amount := range target.Amounts(m.Target) {
-			if k, ok := number[class]; ok && s.Task == target.Boxes && amount > 1 {
+			if k, ok := number[class]; ok && !s.kind().PerPixel && amount > 1 {
 				return false
 			} else if ok {
 				n, last, recurs, seen[class] = n+1, max(last, k), recurs || seen[class], true
@@ -158,7 +158,7 @@ var firstNumber = regexp.MustCompile(`\d+`)
 // checkForMasks finds masks among the images, under names that do not give them away: flat images that are numbered and sized like photographs.
 func (s *Source) checkForMasks(ctx context.Context, o Options) error {
 	const sample, partners, largestLossy = 16, 2, 256 << 10
-	if o.All || o.from == Folders || o.from == Subfolders || target.Dense(s.Task) && s.Classes != nil {
+	if o.All || o.from == Folders || o.from == Subfolders || s.kind().Located && s.Classes != nil {
 		return nil
 	}
 	key := func(m Image) string {

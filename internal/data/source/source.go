@@ -9,6 +9,7 @@ import (
 	"pupil/internal/base/bounded"
 	"pupil/internal/data/annotation"
 	"pupil/internal/data/assume"
+	"pupil/internal/data/target"
 	"pupil/storage"
 	"pupil/storage/labels"
 )
@@ -113,7 +114,7 @@ type Options struct {
 	Loose   bool           // images outside the folders of classes, or that a table leaves out, have no label; else they are an error
 	Shown   bool           // use the size limit for inference instead of that for packing
 	All     bool           // OpenParts returns one part with every image, even those that the layout has no use for
-	Task    string         // a task of package target, whose labels are targets; "": classes
+	Task    string         // "": classes. One that package target does not know needs Labels to be None
 	Assume  string         // words of package assume
 
 	// Progress is told how many clips have been decoded; it may be nil.
@@ -125,6 +126,7 @@ type Options struct {
 	assume  assume.Set
 	from    string // Labels, where it is a constant
 	anyTask bool   // no task was named, not even classes
+	keep    string // the task whose targets stay, although no labels are read
 	divide  bool   // for OpenParts
 }
 
@@ -137,3 +139,7 @@ func Open(ctx context.Context, place string, o Options) (*Source, error) {
 	}
 	return parts[0], nil
 }
+
+func (s *Source) kind() target.Kind { return target.KindOf(s.Task) }
+
+func (o Options) kind() target.Kind { return target.KindOf(o.Task) }

@@ -16,6 +16,7 @@ import (
 	"pupil/internal/base/plural"
 	"pupil/internal/charset"
 	"pupil/internal/data/labelfile"
+	"pupil/internal/data/target"
 )
 
 // classTable is what one or several label files say about all images of a tree.
@@ -80,7 +81,7 @@ func (c *contents) findLabels(ctx context.Context, views []*contents, o Options)
 	} else if s.try(ctx, c.labelFiles()); s.merged == nil {
 		s.try(ctx, c.siblingLabelFiles(ctx))
 	}
-	if s.merged != nil && len(o.Classes) == 0 && o.Task == "" {
+	if s.merged != nil && len(o.Classes) == 0 && o.kind().ByClass {
 		s.nameClasses(ctx)
 	}
 	if s.merged != nil {
@@ -91,14 +92,14 @@ func (c *contents) findLabels(ctx context.Context, views []*contents, o Options)
 
 // mergeSpellings makes one class of Bag, BAG and Bag., and returns a note if it did.
 func mergeSpellings(t *labelfile.Table, o Options) []string {
-	if t.Task != "" {
+	if !target.KindOf(t.Task).ByClass {
 		return nil // see nameTags
 	}
 	changes := t.MergeSpellings(o.Classes)
 	if len(changes) == 0 {
 		return nil
 	}
-	return []string{"labels that look the same are merged: " + some(changes) + "; if they are separate " + noun(o.Task) + ", give them distinct names"}
+	return []string{"labels that look the same are merged: " + some(changes) + "; if they are separate " + o.kind().Plural + ", give them distinct names"}
 }
 
 // try reads files, and merges the one that labels most images with those that label others.
@@ -339,7 +340,7 @@ func (s *search) refusal(train *contents, failed bool) error {
 	switch {
 	case s.invalid != nil:
 		return s.invalid
-	case s.fatal == nil && s.unusable != nil && !train.tabled && s.o.Task != "":
+	case s.fatal == nil && s.unusable != nil && !train.tabled && !s.o.kind().ByClass:
 		return s.unusable
 	case s.fatal == nil && s.unusable != nil && !s.o.All && (failed || len(train.source.Classes) == 0):
 		return s.unusable

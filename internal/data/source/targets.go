@@ -29,26 +29,18 @@ func (c *contents) tableTargets() {
 	}
 }
 
-// noun is what a task's labels are called in messages.
-func noun(task string) string {
-	if task == target.Number {
-		return "numbers"
-	}
-	return cmp.Or(task, target.Classes)
-}
-
 // retarget gives all parts the task of the options. The classes that a layout has found become tags or numbers.
 func retarget(ctx context.Context, parts []*Source, o Options, tags []string) error {
-	if s := parts[0]; s.Layout == layoutPacked && s.Task != o.Task && (s.Task != "" || len(s.Classes) > 0) {
-		s.Notes = append(s.Notes, fmt.Sprintf("it is packed with %s, and keeps them; for %s, give the original images", noun(s.Task), noun(o.Task)))
+	if s := parts[0]; s.Layout == layoutPacked && s.Task != o.Task && (!s.kind().ByClass || len(s.Classes) > 0) {
+		s.Notes = append(s.Notes, fmt.Sprintf("it is packed with %s, and keeps them; for %s, give the original images", s.kind().Plural, o.kind().Plural))
 		return nil
 	}
 	for _, s := range parts {
-		if s.Layout == layoutPacked && s.Task != "" {
+		if s.Layout == layoutPacked && !s.kind().ByClass {
 			s.columns = s.Classes
 			continue
 		}
-		targets, err := s.classTargets(o.Task)
+		targets, err := s.classTargets(o.kind())
 		if err != nil {
 			return err
 		}
@@ -61,16 +53,16 @@ func retarget(ctx context.Context, parts []*Source, o Options, tags []string) er
 			m.Name, m.Label = free.take(-1, cmp.Or(m.path, m.Name), m.Origin), -1
 		}
 		if len(s.Classes) > 0 {
-			s.Layout += ", read as " + noun(o.Task)
+			s.Layout += ", read as " + o.kind().Plural
 		}
-		if len(s.Classes) > 0 && o.Task == target.Tags {
+		if len(s.Classes) > 0 && o.kind().MultiLabel {
 			if err := s.mergeCopies(ctx, o.All); err != nil {
 				return err
 			}
 		}
 		s.Task, s.Classes = o.Task, nil
 	}
-	if o.Task == target.Tags {
+	if o.kind().MultiLabel {
 		settleUntagged(parts, o)
 		addParents(parts)
 		return nameTags(parts, tags)
@@ -79,10 +71,10 @@ func retarget(ctx context.Context, parts []*Source, o Options, tags []string) er
 }
 
 // classTargets returns a target for each class.
-func (s *Source) classTargets(task string) ([]string, error) {
+func (s *Source) classTargets(kind target.Kind) ([]string, error) {
 	targets, units := make([]string, len(s.Classes)), make([]string, len(s.Classes))
 	for i, class := range s.Classes {
-		if task == target.Tags {
+		if kind.MultiLabel {
 			targets[i] = target.Tagging{Yes: slices.DeleteFunc([]string{class}, func(tag string) bool { return labelfile.TagName(tag) == "" })}.Encode()
 			continue
 		}

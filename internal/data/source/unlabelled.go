@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"pupil/internal/data/classname"
-	"pupil/internal/data/target"
 )
 
 // IsUnlabelled reports whether a folder's name says that its images have no class. FiftyOne writes _unlabeled, init packs --unlabelled, and
@@ -24,7 +23,7 @@ const noLabel = "no_label"
 
 // dropUnlabelledClasses removes the classes that stand for no class, unless the user or a packed dataset declares them.
 func dropUnlabelledClasses(parts []*Source, o Options) {
-	if len(o.Classes) > 0 || parts[0].Layout == layoutPacked || target.Dense(o.Task) {
+	if len(o.Classes) > 0 || parts[0].Layout == layoutPacked || o.kind().Located {
 		return
 	}
 	// Where bottles are inspected, no_label is a real class: the only alternative, or one next to torn_label.

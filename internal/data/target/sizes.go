@@ -9,9 +9,9 @@ import (
 // Sizes returns how large the small and the large objects of some masks or boxes are, as shares of an image's side. Small is a typical size of the
 // class with the smallest ones. Both are 0 if there are none. Damaged targets are left out.
 func Sizes(task string, targets []string) (small, large float64) {
-	byClass := map[string][]float64{}
+	byClass, perPixel := map[string][]float64{}, KindOf(task).PerPixel
 	for _, text := range targets {
-		if task == Masks {
+		if perPixel {
 			m, _ := DecodeMask(text)
 			for class, width := range m.widths() {
 				byClass[class] = append(byClass[class], width)
@@ -30,7 +30,7 @@ func Sizes(task string, targets []string) (small, large float64) {
 		}
 		large = max(large, sizes[len(sizes)*9/10])
 	}
-	if task == Masks { // a region need not be seen whole
+	if perPixel { // a region need not be seen whole
 		large = 0
 	}
 	return small, large

@@ -9,18 +9,6 @@ import (
 	"strconv"
 )
 
-// Names of the tasks, as in Source.Task.
-const (
-	Classes = "classes" // never stored: an empty name means it
-	Tags    = "tags"
-	Number  = "number"
-	Masks   = "masks"
-	Boxes   = "boxes"
-)
-
-// Dense reports whether a task's labels say where things are.
-func Dense(task string) bool { return task == Masks || task == Boxes }
-
 // Tagging is the label of an image with tags. A tag of the dataset that is in neither list does not apply.
 // Tags go by name, since datasets number them differently.
 type Tagging struct {

@@ -13,8 +13,11 @@ import (
 	"pupil/storage/dataset"
 )
 
-// Task implements task.Dense.
-type Task struct{ task.Maps }
+// Task implements scene.Task.
+type Task struct{}
+
+// Logits names the classes.
+func (Task) Logits(m dataset.Manifest) []string { return m.Classes }
 
 // Name returns "boxes".
 func (Task) Name() string { return target.Boxes }

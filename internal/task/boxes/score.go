@@ -9,8 +9,8 @@ import (
 
 	"pupil/internal/base/plural"
 	"pupil/internal/data/target"
+	"pupil/internal/learn/confidence"
 	"pupil/internal/task"
-	"pupil/internal/task/classes"
 )
 
 // usualDetections is how many of an image's detections of a class are ranked, as for COCO. With more objects than that, it is twice their number.
@@ -181,7 +181,7 @@ func (s *scorer) Score() task.Score {
 		return score
 	}
 	score.Value, score.Images, score.Details = s.ap50(s.once()), s.images, d
-	score.Margin = max(task.Bootstrap(s.images, s.ap50), classes.Margin(score.Value, objects)) // the former is 0 without mistakes
+	score.Margin = max(task.Bootstrap(s.images, s.ap50), confidence.Margin(score.Value, objects)) // the former is 0 without mistakes
 	score.Figure = fmt.Sprintf("AP50 %.1f%%", 100*score.Value)
 	score.Text = fmt.Sprintf("AP50: %s on %s with %s; AP at IoU 0.5 to 0.95: %.1f%%",
 		task.Percent(score), plural.Count(s.images, "image"), plural.Count(objects, "object"), 100*d.AP)

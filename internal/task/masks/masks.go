@@ -16,8 +16,11 @@ import (
 	"pupil/storage/dataset"
 )
 
-// Task implements task.Dense.
-type Task struct{ task.Maps }
+// Task implements scene.Task.
+type Task struct{}
+
+// Logits names the classes.
+func (Task) Logits(m dataset.Manifest) []string { return m.Classes }
 
 // Name returns "masks".
 func (Task) Name() string { return target.Masks }

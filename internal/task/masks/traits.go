@@ -9,8 +9,9 @@ import (
 )
 
 // Traits implements task.Task.
-func (Task) Traits() task.Traits {
+func (t Task) Traits() task.Traits {
 	return task.Traits{
+		Kind:  target.KindOf(t.Name()),
 		Dense: true, Compared: "pixels",
 
 		SavedBy: "--masks or --coco",

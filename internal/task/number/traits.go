@@ -1,10 +1,14 @@
 package number
 
-import "pupil/internal/task"
+import (
+	"pupil/internal/data/target"
+	"pupil/internal/task"
+)
 
 // Traits implements task.Task.
-func (Task) Traits() task.Traits {
+func (t Task) Traits() task.Traits {
 	return task.Traits{
+		Kind:     target.KindOf(t.Name()),
 		Compared: "values",
 
 		Labelling: task.Labelling{

@@ -13,9 +13,12 @@ import (
 	"pupil/internal/task"
 )
 
-// Task is a kind of answer that is learned from scenes.
+// Task is a dense kind of answer, which is learned from scenes. The names of its logits are those of the classes.
 type Task interface {
-	task.Dense
+	task.Task
+
+	// Channels is the number of logits of a cell of the map.
+	Channels(classes int) int
 
 	// Kinds is the number of things that a patch can show: the classes, and background if that is not one of them.
 	Kinds(classes int) int

@@ -10,8 +10,8 @@ import (
 	"pupil/internal/base/plain"
 	"pupil/internal/base/plural"
 	"pupil/internal/data/target"
+	"pupil/internal/learn/confidence"
 	"pupil/internal/task"
-	"pupil/internal/task/classes"
 )
 
 // NewScorer measures the mean average precision (mAP) over the tags that some images have and others do not.
@@ -98,7 +98,7 @@ func (s *scorer) Score() task.Score {
 	}
 	score.Value, score.Guessing = score.Value/float64(len(scores)), score.Guessing/float64(len(scores))
 	score.Images, score.Details = s.images, scores
-	score.Margin = max(jackknife(ranked, s.images), classes.Margin(score.Value, positives)) // the former is 0 without mistakes
+	score.Margin = max(jackknife(ranked, s.images), confidence.Margin(score.Value, positives)) // the former is 0 without mistakes
 	score.Figure = fmt.Sprintf("mAP %.1f%%", 100*score.Value)
 	score.Text = fmt.Sprintf("mAP: %.1f%% (± %.1f) on %s with %s; guessing gets %.1f%%",
 		100*score.Value, 100*score.Margin, plural.Count(s.images, "image"), plural.Count(len(scores), "tag"), 100*score.Guessing)

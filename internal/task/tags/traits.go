@@ -3,14 +3,15 @@ package tags
 import (
 	"cmp"
 
+	"pupil/internal/data/target"
 	"pupil/internal/task"
 )
 
 // Traits implements task.Task.
-func (Task) Traits() task.Traits {
+func (t Task) Traits() task.Traits {
 	return task.Traits{
+		Kind:          target.KindOf(t.Name()),
 		Compared:      "tags",
-		MultiLabel:    true,
 		ZeroThreshold: "every tag reaches; give a higher one, or use --json for all scores",
 
 		Labelling: task.Labelling{

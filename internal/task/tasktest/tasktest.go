@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,6 +15,7 @@ import (
 
 	"pupil/augment"
 	"pupil/augment/sheet"
+	"pupil/internal/data/target"
 	"pupil/internal/kernel/vector"
 	"pupil/internal/learn/fewshot"
 	"pupil/internal/net/graph"
@@ -38,20 +40,21 @@ func Add(t testing.TB) {
 func (Position) Name() string { return "position" }
 
 // Traits implements task.Task.
-func (Position) Traits() task.Traits { return task.Traits{Compared: "positions"} }
+func (p Position) Traits() task.Traits {
+	return task.Traits{Kind: target.KindOf(p.Name()), Compared: "positions"}
+}
 
-// Read takes the positions from file names such as 0.25.png, unless the images are packed.
+// Read takes the positions from the ends of file names such as a_0.25.png, unless the images are packed.
 func (p Position) Read(ctx context.Context, place string, o dataset.SourceOptions) (dataset.Parts, error) {
-	parts, err := dataset.OpenParts(ctx, place, o)
-	if err != nil || parts[0].Task == p.Name() {
-		return parts, err
+	parts, err := task.ReadImages(ctx, p.Name(), place, o)
+	for _, s := range parts {
+		for i, m := range s.Images {
+			if _, x, named := strings.Cut(strings.TrimSuffix(path.Base(m.Name), ".png"), "_"); named && m.Target == "" {
+				s.Images[i].Target = x
+			}
+		}
 	}
-	s := parts[0]
-	s.Task = p.Name()
-	for i, m := range s.Images {
-		s.Images[i].Target = strings.TrimSuffix(m.Name, ".png")
-	}
-	return parts, nil
+	return parts, err
 }
 
 // Follow labels a view with the half that the object is in.

@@ -59,6 +59,7 @@ func Rules() []Rule {
 		{"panic", "Only broken invariants inside kernels panic.", checkPanic},
 		{"sleep", "Tests do not sleep.", checkSleep},
 		{"skip", "Tests do not skip.", checkSkip},
+		{"tasks", "Code outside internal/task reads a task's traits, and few lines ask which task it is.", checkTasks},
 		{"comment", "Every package has a comment.", checkComment},
 		{"size", "Files have at most 500 lines.", checkSize},
 		{"top", "The top level of the tree is as given.", checkTop},
@@ -70,6 +71,8 @@ type Tree struct {
 	Module string   // its path, from go.mod
 	Files  []*File  // the Go files, sorted by path
 	Top    []string // names at the top level, sorted, without those that .gitignore names
+
+	TaskLineLimit int // the most TaskLines that the tree may have
 }
 
 // File is a Go file.

@@ -23,7 +23,13 @@ import (
 // served starts worker serve and returns its URL. stop ends it as Ctrl-C does, and wants it to end well.
 func served(t *testing.T, args ...string) (url string, stop func()) {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), testcluster.Build(t).Worker, append([]string{"serve", "--listen", "127.0.0.1:0"}, args...)...)
+	return servedBy(t, testcluster.Build(t).Worker, args...)
+}
+
+// servedBy is served for a certain build of the worker.
+func servedBy(t *testing.T, worker string, args ...string) (url string, stop func()) {
+	t.Helper()
+	cmd := exec.CommandContext(t.Context(), worker, append([]string{"serve", "--listen", "127.0.0.1:0"}, args...)...)
 	var messages bytes.Buffer
 	cmd.Stderr = &messages
 	out, err := cmd.StdoutPipe()

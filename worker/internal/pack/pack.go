@@ -13,6 +13,7 @@ import (
 	"pupil/coordinator/wire"
 	"pupil/internal/data/imagefile"
 	"pupil/internal/data/partition"
+	"pupil/internal/data/target"
 	"pupil/internal/task/tasks"
 	"pupil/storage"
 	"pupil/storage/dataset"
@@ -158,7 +159,7 @@ func (p *Packer) separate(s *dataset.Source, named []string, more bool) ([]datas
 		return nil, nil
 	}
 	unlabelled, dropped, err := partition.Separate(s, named, more)
-	if len(dropped) > 0 && s.Task != "" {
+	if len(dropped) > 0 && !target.KindOf(s.Task).ByClass {
 		p.note("tags that are not in --classes are ignored: %.200s", strings.Join(dropped, ", "))
 	} else if len(dropped) > 0 {
 		p.note("images in folders that are not in --classes count as unlabelled: %.200s", strings.Join(dropped, ", "))

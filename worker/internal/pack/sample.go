@@ -32,7 +32,7 @@ func (p *Packer) reduceToSample(train, test *dataset.Source) {
 // chooseSample chooses as many images as it takes to try a teacher and to time some steps.
 func chooseSample(taskName string, classes int, labels []int, targets []string) []int {
 	const enough, perClass = 400, 3
-	if taskName != "" {
+	if !target.KindOf(taskName).ByClass {
 		labels = task.Labelled(targets)
 	}
 	chosen := spread(labels, true, max(enough, perClass*classes))

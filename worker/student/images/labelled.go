@@ -14,6 +14,7 @@ import (
 
 	"pupil/augment/filetype"
 	"pupil/internal/data/source"
+	"pupil/internal/data/target"
 	"pupil/storage/dataset"
 	"pupil/storage/location"
 )
@@ -103,7 +104,7 @@ func (r *reader) withoutLayout(ctx context.Context, arg string, refusal error) (
 	if r.Loose && r.Labels == "" && filetype.Ending(below(arg)) != ".parquet" {
 		if p, err := open(ctx, arg, r.stdin); err == nil {
 			instead := "without labels"
-			if len(p.classes) > 0 && r.Task == "" {
+			if len(p.classes) > 0 && target.KindOf(r.Task).ByClass {
 				instead = "with its top folders as classes"
 			}
 			r.Say(fmt.Sprintf("note: %s is read %s: %v", location.Redact(arg), instead, refusal))

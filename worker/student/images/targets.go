@@ -6,6 +6,7 @@ import (
 	"iter"
 	"slices"
 
+	"pupil/internal/data/target"
 	"pupil/storage/location"
 )
 
@@ -33,10 +34,10 @@ func (s *Set) where(keep func(Item) bool) *Set {
 
 // forTask drops a part's labels if they are for another task than the one that was asked for, as those of a packed dataset can be.
 func (r *reader) forTask(p part) part {
-	if r.Task == "" || p.task == r.Task {
+	if target.KindOf(r.Task).ByClass || p.task == r.Task {
 		return p
 	}
-	if p.task != "" {
+	if !target.KindOf(p.task).ByClass {
 		r.Say(fmt.Sprintf("note: %s is read without labels: they are for the task %.40q, not %s", location.Redact(p.name), p.task, r.Task))
 	}
 	all := p.all

@@ -6,14 +6,14 @@ import (
 	"pupil/coordinator/wire"
 	"pupil/internal/base/plural"
 	"pupil/internal/data/refit"
-	"pupil/internal/task/classes"
+	"pupil/internal/learn/confidence"
 )
 
 // interval is where the accuracy on a few hundred new images falls in 95% of cases, if it was a share of n others. It is Wilson's interval (1927) for
 // the noise of both samples.
 func interval(share float64, n int) (low, high float64) {
 	const fresh = 400
-	return classes.Interval(share, max(1, n*fresh/(n+fresh)))
+	return confidence.Interval(share, max(1, n*fresh/(n+fresh)))
 }
 
 // fineTuning is how much a student was seen to gain on the better of the two heads.

@@ -8,7 +8,7 @@ import (
 
 	"pupil/coordinator/wire"
 	"pupil/internal/base/plural"
-	"pupil/internal/task/classes"
+	"pupil/internal/learn/confidence"
 )
 
 const (
@@ -29,7 +29,7 @@ func ByClass(recalls []wire.Recall, labels []int) *wire.ByClass {
 		if r.Of > 0 {
 			b.Classes++
 			sum += recall(r)
-			low, high := classes.Interval(recall(r), r.Of)
+			low, high := confidence.Interval(recall(r), r.Of)
 			below, above = math.Hypot(below, recall(r)-low), math.Hypot(above, high-recall(r))
 		}
 	}

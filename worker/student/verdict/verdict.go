@@ -12,7 +12,7 @@ import (
 	"pupil/internal/base/plain"
 	"pupil/internal/base/plural"
 	"pupil/internal/data/refit"
-	"pupil/internal/task/classes"
+	"pupil/internal/learn/confidence"
 	"pupil/storage/dataset"
 )
 
@@ -35,7 +35,7 @@ type Figures struct {
 }
 
 // Margin is half the 95% interval (Wilson 1927) of a share that was measured on n images.
-func Margin(share float64, n int) float64 { return classes.Margin(share, n) }
+func Margin(share float64, n int) float64 { return confidence.Margin(share, n) }
 
 // The words of Verdict.Compared.
 const (

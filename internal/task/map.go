@@ -1,0 +1,14 @@
+package task
+
+// Map is the logits of a whole image. Its cells cover the image evenly, whatever their ratios.
+type Map struct {
+	Rows, Columns, Channels int
+	Values                  []float32 // [rows, columns, channels]
+
+	Width, Height int // of the upright image, in its own pixels
+}
+
+// Cell returns the logits of one cell.
+func (m *Map) Cell(row, column int) []float32 {
+	return m.Values[(row*m.Columns+column)*m.Channels:][:m.Channels]
+}

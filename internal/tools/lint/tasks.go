@@ -1,0 +1,109 @@
+package lint
+
+import (
+	"go/ast"
+	"go/token"
+	"path"
+	"slices"
+	"strconv"
+)
+
+var taskNames = []string{"classes", "tags", "number", "masks", "boxes"}
+
+// TaskLines returns the product's lines outside internal/task that depend on the task: they name one, use its package, compare tasks, or ask whether
+// one is dense. Code that reads another of a task's traits does not count.
+func (t *Tree) TaskLines() (found []Finding) {
+	for _, f := range t.Files {
+		if f.Test() || within(f.Package, "internal/task/...", "internal/tools/...") {
+			continue
+		}
+		imported := map[string]string{} // the tree's own packages, by their names in the file
+		f.imports(func(spec *ast.ImportSpec, full string) {
+			if pkg, ok := t.own(full); ok && spec.Name != nil {
+				imported[spec.Name.Name] = pkg
+			} else if ok {
+				imported[path.Base(pkg)] = pkg
+			}
+		})
+		ast.Inspect(f.AST, func(n ast.Node) bool {
+			if namesTask(n, imported) || comparesTasks(n) || asksDense(n) {
+				found = append(found, f.at(n, "the line depends on the task"))
+			}
+			return true
+		})
+	}
+	return slices.Compact(found)
+}
+
+func checkTasks(t *Tree) []Finding {
+	if found := t.TaskLines(); len(found) > t.TaskLineLimit {
+		return found
+	}
+	return nil
+}
+
+// namesTask recognises target.Boxes, tasks.Default, and anything from a task's own package.
+func namesTask(n ast.Node, imported map[string]string) bool {
+	s, ok := n.(*ast.SelectorExpr)
+	if !ok {
+		return false
+	}
+	x, ok := s.X.(*ast.Ident)
+	if !ok {
+		return false
+	}
+	switch folder, name := path.Split(imported[x.Name]); folder + name {
+	case "internal/data/target":
+		return slices.Contains([]string{"Classes", "Tags", "Number", "Masks", "Boxes"}, s.Sel.Name)
+	case "internal/task/tasks":
+		return s.Sel.Name == "Default"
+	default:
+		return folder == "internal/task/" && slices.Contains(taskNames, name)
+	}
+}
+
+// comparesTasks recognises a field, variable or method called task that is compared with a text, or switched on.
+func comparesTasks(n ast.Node) bool {
+	switch n := n.(type) {
+	case *ast.SwitchStmt:
+		return isTask(n.Tag)
+	case *ast.BinaryExpr:
+		if text, ok := n.Y.(*ast.BasicLit); ok && (n.Op == token.EQL || n.Op == token.NEQ) {
+			name, _ := strconv.Unquote(text.Value) // a number is no name
+			return isTask(n.X) && text.Kind == token.STRING && (name == "" || slices.Contains(taskNames, name))
+		}
+	}
+	return false
+}
+
+func isTask(e ast.Expr) bool {
+	switch e := e.(type) {
+	case *ast.Ident:
+		return e.Name == "task" || e.Name == "Task" || e.Name == "taskName"
+	case *ast.SelectorExpr:
+		return isTask(e.Sel) || e.Sel.Name == "Name" && isTask(e.X)
+	case *ast.CallExpr:
+		return isTask(e.Fun)
+	}
+	return false
+}
+
+// asksDense recognises calls of Dense or dense, that trait, and the assertion that a task is a scene.Task.
+func asksDense(n ast.Node) bool {
+	switch n := n.(type) {
+	case *ast.TypeAssertExpr:
+		s, ok := n.Type.(*ast.SelectorExpr)
+		return ok && s.Sel.Name == "Task"
+	case *ast.CallExpr:
+		s, ok := n.Fun.(*ast.SelectorExpr)
+		return ok && (s.Sel.Name == "Dense" || s.Sel.Name == "dense" && len(n.Args) == 0)
+	case *ast.SelectorExpr:
+		call, ok := n.X.(*ast.CallExpr)
+		if !ok || n.Sel.Name != "Dense" {
+			return false
+		}
+		s, ok := call.Fun.(*ast.SelectorExpr)
+		return ok && s.Sel.Name == "Traits"
+	}
+	return false
+}
