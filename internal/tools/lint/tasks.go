@@ -6,6 +6,7 @@ import (
 	"path"
 	"slices"
 	"strconv"
+	"strings"
 )
 
 var taskNames = []string{"classes", "tags", "number", "masks", "boxes"}
@@ -77,15 +78,12 @@ func comparesTasks(n ast.Node) bool {
 }
 
 func isTask(e ast.Expr) bool {
-	switch e := e.(type) {
-	case *ast.Ident:
-		return e.Name == "task" || e.Name == "Task" || e.Name == "taskName"
-	case *ast.SelectorExpr:
-		return isTask(e.Sel) || e.Sel.Name == "Name" && isTask(e.X)
-	case *ast.CallExpr:
-		return isTask(e.Fun)
+	if call, ok := e.(*ast.CallExpr); ok && lastName(e) == "Name" {
+		if method, ok := call.Fun.(*ast.SelectorExpr); ok {
+			e = method.X
+		}
 	}
-	return false
+	return slices.Contains([]string{"task", "Task", "taskName"}, lastName(e))
 }
 
 // asksDense recognises calls of Dense or dense, that trait, and the assertion that a task is a scene.Task.
@@ -98,12 +96,20 @@ func asksDense(n ast.Node) bool {
 		s, ok := n.Fun.(*ast.SelectorExpr)
 		return ok && (s.Sel.Name == "Dense" || s.Sel.Name == "dense" && len(n.Args) == 0)
 	case *ast.SelectorExpr:
-		call, ok := n.X.(*ast.CallExpr)
-		if !ok || n.Sel.Name != "Dense" {
-			return false
-		}
-		s, ok := call.Fun.(*ast.SelectorExpr)
-		return ok && s.Sel.Name == "Traits"
+		return n.Sel.Name == "Dense" && strings.EqualFold(lastName(n.X), "traits")
 	}
 	return false
+}
+
+// lastName is the name of a variable, a field, or the function that is called.
+func lastName(e ast.Expr) string {
+	switch e := e.(type) {
+	case *ast.Ident:
+		return e.Name
+	case *ast.SelectorExpr:
+		return e.Sel.Name
+	case *ast.CallExpr:
+		return lastName(e.Fun)
+	}
+	return ""
 }
