@@ -2,8 +2,6 @@ package main
 
 import (
 	"cmp"
-	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -13,16 +11,10 @@ import (
 
 	"pupil/coordinator/api"
 	"pupil/coordinator/audit"
-	"pupil/coordinator/cluster"
+	"pupil/coordinator/internal/ledger"
 	"pupil/coordinator/job"
-	"pupil/coordinator/local"
-	"pupil/coordinator/wire"
 	"pupil/internal/cli/config"
-	"pupil/internal/data/refit"
-	"pupil/internal/data/served"
 	"pupil/storage"
-	"pupil/storage/checkpoint"
-	"pupil/storage/location"
 )
 
 func auditCommand() *cobra.Command {
@@ -46,12 +38,15 @@ func auditCommand() *cobra.Command {
 				return config.Usagef("give either the name of a run on the cluster, or a local run with --folder")
 			}
 			var spec *job.Spec
-			var ledger audit.Ledger
+			var steps audit.Ledger
 			var err error
 			if folder != "" {
-				spec, ledger, err = ledgerOfFolder(cmd.Context(), folder)
+				spec, steps, err = ledger.OfFolder(cmd.Context(), folder)
 			} else {
-				spec, ledger, err = f.ledger(cmd.Context(), args[0])
+				err = f.use(func(c *api.Client) (err error) {
+					spec, steps, err = ledger.OfRun(cmd.Context(), c, args[0])
+					return err
+				})
 			}
 			if err != nil {
 				return err
@@ -63,7 +58,7 @@ func auditCommand() *cobra.Command {
 				}
 				spec.Dataset.Train, spec.Dataset.Test = now.Dataset.Train, cmp.Or(now.Dataset.Test, spec.Dataset.Test)
 			}
-			err = auditRun(cmd, spec, ledger, record, f.json)
+			err = auditRun(cmd, spec, steps, record, f.json)
 			if errors.Is(err, storage.ErrNotFound) && jobFile == "" {
 				err = fmt.Errorf("%w; if it has moved, pass --job JOB.yaml with its new location", err)
 			}
@@ -96,88 +91,6 @@ func auditRun(cmd *cobra.Command, spec *job.Spec, l audit.Ledger, record string,
 		return errors.New("the audit failed: not every sample was used exactly once")
 	}
 	return err
-}
-
-func coolsDown(s *job.Spec) bool { return s.Cooldown.Patience > 0 && s.Plateau.Patience == 0 }
-
-// ledger asks the cluster for a run's ledger.
-func (f *clientFlags) ledger(ctx context.Context, run string) (spec *job.Spec, l audit.Ledger, err error) {
-	err = f.use(func(c *api.Client) error {
-		d, err := c.Run(ctx, run)
-		if err != nil {
-			return err
-		}
-		spec, l = d.Spec, audit.Ledger{Run: d.Run.Run, Committed: d.Committed}
-		mountFor(ctx, c, spec.Dataset.Train)
-		if coolsDown(spec) {
-			l.Shortened = d.Total
-			if d.Phase == cluster.Finished { // a later leader has no report of the total
-				l.Shortened = d.Committed
-			}
-		}
-		for _, s := range d.Spans {
-			l.Spans = append(l.Spans, audit.Span{Generation: s.Generation, From: s.From, To: s.To})
-		}
-		return nil
-	})
-	return spec, l, err
-}
-
-// mountFor lets this process read a dataset through the coordinators, if it is in their storage and the token allows that.
-func mountFor(ctx context.Context, c *api.Client, dataset string) {
-	if info, err := c.Files().Storage(ctx); err == nil && info != nil {
-		if _, ok := location.Relative(dataset, info.URL); ok {
-			location.Mount(info.URL, c.Files().Bucket(served.FilesPath))
-		}
-	}
-}
-
-// ledgerOfFolder reads what the folder of a local run has reached: its summary, or else its newest checkpoint.
-func ledgerOfFolder(ctx context.Context, folder string) (*job.Spec, audit.Ledger, error) {
-	none := audit.Ledger{}
-	url, err := location.FromPath(folder)
-	if err != nil {
-		return nil, none, config.Usagef("--folder: %w", err)
-	}
-	b, err := location.Open(ctx, url)
-	if err != nil {
-		return nil, none, config.Usagef("--folder: %w", err)
-	}
-	data, err := storage.ReadAll(ctx, b, wire.RecordName, api.MaxBody)
-	if errors.Is(err, storage.ErrNotFound) {
-		return nil, none, config.Usagef("--folder: %s is not a run: %s is missing", folder, wire.RecordName)
-	}
-	if err != nil {
-		return nil, none, err
-	}
-	record, err := wire.DecodeRecord(data)
-	if err != nil {
-		return nil, none, fmt.Errorf("%s in %s: %w", wire.RecordName, folder, err)
-	}
-	l := audit.Ledger{Run: record.Job}
-	data, err = storage.ReadAll(ctx, b, wire.SummaryName, api.MaxBody)
-	if err == nil {
-		var done local.Summary
-		err = json.Unmarshal(data, &done)
-		l.Committed = done.Steps
-		if done.PlannedSteps > 0 {
-			l.Shortened = done.TotalSteps
-		} else if coolsDown(record.Spec) && done.Outcome == string(cluster.Finished) { // its last start may have made no step
-			l.Shortened = done.Steps
-		}
-		return record.Spec, l, err
-	}
-	if !errors.Is(err, storage.ErrNotFound) {
-		return nil, none, err
-	}
-	newest, _, err := checkpoint.Latest(ctx, b)
-	if err != nil && !errors.Is(err, checkpoint.ErrNone) {
-		return nil, none, err
-	}
-	if newest != nil {
-		l.Committed, l.Shortened = newest.Step, refit.Shortened(newest.Meta)
-	}
-	return record.Spec, l, nil
 }
 
 func printAudit(w io.Writer, r *audit.Report) {

@@ -8,13 +8,17 @@ import (
 	"github.com/spf13/cobra"
 
 	"pupil/coordinator/control"
+	"pupil/coordinator/internal/certdir"
+	"pupil/coordinator/internal/profile"
+	"pupil/coordinator/internal/startup"
+	"pupil/internal/certificate"
 	"pupil/internal/cli/config"
 )
 
 func brokerCommand() *cobra.Command {
 	var listen, file string
 	var insecure, open bool
-	var files tlsFlags
+	var files certificate.Files
 	cmd := &cobra.Command{
 		Use:   "broker",
 		Short: "Run a standalone message broker for a cluster",
@@ -31,11 +35,12 @@ func brokerCommand() *cobra.Command {
 			if err != nil {
 				return config.Usage(err)
 			}
-			tls, err := files.load(logger, true)
+			tls, err := certdir.Open(files, logger, true)
 			if err != nil {
 				return err
 			}
-			if _, _, err := brokerAddress(listen, tls != nil, insecure); err != nil { // before anything is written
+			host, port, err := startup.BrokerAddress(listen, tls != nil, insecure) // before anything is written
+			if err != nil {
 				return config.Usage(err)
 			}
 			users, err := control.LoadCredentials(file, true)
@@ -45,7 +50,7 @@ func brokerCommand() *cobra.Command {
 			config.OutlivePipes()
 			ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM)
 			defer stop()
-			b, err := startBroker(listen, users, tls, insecure, control.BrokerOptions{Logger: logger, Open: open})
+			b, err := control.StartBroker(control.BrokerOptions{Host: host, Port: port, Credentials: &users, TLS: tls, Logger: logger, Open: open})
 			if err != nil {
 				return config.Usage(err)
 			}
@@ -58,9 +63,9 @@ func brokerCommand() *cobra.Command {
 	}
 	f := cmd.Flags()
 	f.StringVar(&listen, "listen", "127.0.0.1:4222", "address to listen on, host:port (port 0 picks a free port)")
-	f.StringVar(&file, "credentials", defaultSecret("broker.json"), "password file; created if it does not exist")
+	f.StringVar(&file, "credentials", profile.Path("broker.json"), "password file; created if it does not exist")
 	f.BoolVar(&insecure, "insecure", false, "allow non-loopback addresses without TLS; for trusted networks only")
 	addOpenBroker(cmd, &open)
-	files.add(cmd)
+	addTLS(cmd, &files)
 	return cmd
 }

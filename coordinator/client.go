@@ -4,14 +4,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"time"
 
 	"github.com/jedib0t/go-pretty/v6/table"
 	"github.com/spf13/cobra"
 
 	"pupil/coordinator/api"
-	"pupil/coordinator/control"
+	"pupil/coordinator/internal/profile"
 	"pupil/coordinator/internal/remote"
 	"pupil/coordinator/local"
 	"pupil/internal/base/plain"
@@ -22,13 +21,9 @@ import (
 
 // clientFlags say how a command reaches a cluster.
 type clientFlags struct {
-	addresses        []string
-	token, tokenFile string
-	tls              tlsFlags
-	patience         time.Duration
-	json             bool
-	given            func(flag string) bool                  // nil once the profile is applied
-	learn            func(answered string, members []string) // keeps the profile up to date; nil: none is in use
+	profile.Options
+	json  bool
+	given func(flag string) bool
 }
 
 func (f *clientFlags) add(cmd *cobra.Command) {
@@ -40,39 +35,21 @@ func (f *clientFlags) add(cmd *cobra.Command) {
 func (f *clientFlags) addReach(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	f.given = flags.Changed
-	flags.StringSliceVar(&f.addresses, "coordinator", []string{"http://127.0.0.1:7070"},
+	flags.StringSliceVar(&f.Addresses, "coordinator", []string{"http://127.0.0.1:7070"},
 		"coordinator address, http(s)://host:port; a comma-separated list is tried in order. Unless a coordinator\n"+
 			"responds at the default, the cluster of coordinator login or serve --public-host is used, with its token and CA")
-	flags.StringVar(&f.token, "token", "", "cluster token; prefer PUPIL_TOKEN, since other users can see flags")
-	flags.StringVar(&f.tokenFile, "token-file", defaultSecret("token"), "file that contains the cluster token")
-	f.tls.add(cmd)
-	flags.DurationVar(&f.patience, "patience", 15*time.Second, "how long to wait for a cluster that is unreachable, starting or electing a leader")
+	flags.StringVar(&f.Token, "token", "", "cluster token; prefer PUPIL_TOKEN, since other users can see flags")
+	flags.StringVar(&f.TokenFile, "token-file", profile.Path("token"), "file that contains the cluster token")
+	addTLS(cmd, &f.TLS)
+	flags.DurationVar(&f.Patience, "patience", 15*time.Second, "how long to wait for a cluster that is unreachable, starting or electing a leader")
 }
 
 func (f *clientFlags) open() (*api.Client, error) {
-	if err := f.applyProfile(); err != nil {
-		return nil, err
-	}
-	token := f.token
-	if token == "" {
-		var err error
-		if token, err = control.LoadToken(f.tokenFile, false); err != nil {
-			if errors.Is(err, os.ErrNotExist) {
-				return nil, config.Usagef("cluster token: %w; copy it from a coordinator's host, or set PUPIL_TOKEN", err)
-			}
-			return nil, config.Usagef("cluster token: %w", err)
-		}
-	}
-	c := api.Config{Addresses: f.addresses, Token: token, Patience: f.patience, Learn: f.learn}
-	var err error
-	if c.TLS, err = f.tls.load(nil, false); err != nil {
-		return nil, err
-	}
-	client, err := api.NewClient(c)
-	return client, config.Usage(err)
+	f.ChoseAddresses, f.ChoseTokenFile, f.ChoseAuthority = f.given("coordinator"), f.given("token-file"), f.given("tls-ca")
+	return f.Open()
 }
 
-// use runs f with a client.
+// use calls do with a client.
 func (f *clientFlags) use(do func(*api.Client) error) error {
 	c, err := f.open()
 	if err != nil {

@@ -12,11 +12,10 @@ import (
 
 	"pupil/coordinator/api"
 	"pupil/coordinator/check"
+	"pupil/coordinator/internal/remote"
 	"pupil/coordinator/wire"
 	"pupil/internal/cli/config"
 	"pupil/internal/data/classname"
-	"pupil/internal/learn/feature"
-
 	"pupil/storage/location"
 )
 
@@ -26,16 +25,11 @@ const readingModel = "hf://google/siglip-base-patch16-224"
 // extractRequest is what the command was asked.
 type extractRequest struct {
 	clientFlags
-	network       feature.Spec
-	classes       []string
-	descriptions  classname.Descriptions
-	prompt, store string
-	out, page     string
-	maxWorkers    int
-	check         bool
+	remote.Extraction
+	out, page string
+	check     bool
 
-	cmd    *cobra.Command
-	client *api.Client
+	cmd *cobra.Command
 }
 
 func extractCommand() *cobra.Command {
@@ -56,17 +50,17 @@ func extractCommand() *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error { return l.run(cmd, args[0]) },
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&l.network.Address, "model", "", "a file, a folder or hf://OWNER/NAME (default "+check.DefaultModel+"; with --classes\n"+readingModel+")")
-	flags.IntVar(&l.network.Size, "size", 0, "input size in pixels (default: the model's own)")
-	flags.BoolVar(&l.network.Int8, "int8", false, "compute in int8 and int16, like teacher.quantized")
-	flags.BoolVar(&l.network.Whole, "whole", false, "resize images to a square instead of cropping them")
-	flags.StringSliceVar(&l.classes, "classes", nil, "classify the images into these classes, named in English (zero-shot)")
-	flags.StringVar(&l.prompt, "prompt", "a photo of a {}.", "prompt template, with {} for the class name")
+	flags.StringVar(&l.Network.Address, "model", "", "a file, a folder or hf://OWNER/NAME (default "+check.DefaultModel+"; with --classes\n"+readingModel+")")
+	flags.IntVar(&l.Network.Size, "size", 0, "input size in pixels (default: the model's own)")
+	flags.BoolVar(&l.Network.Int8, "int8", false, "compute in int8 and int16, like teacher.quantized")
+	flags.BoolVar(&l.Network.Whole, "whole", false, "resize images to a square instead of cropping them")
+	flags.StringSliceVar(&l.Classes, "classes", nil, "classify the images into these classes, named in English (zero-shot)")
+	flags.StringVar(&l.Prompt, "prompt", "a photo of a {}.", "prompt template, with {} for the class name")
 	flags.BoolVar(&l.check, "check", false, "run coordinator check with the features from the cluster")
 	flags.StringVar(&l.page, "html", "", "with --check, write an HTML report to this file")
 	flags.StringVar(&l.out, "out", "", "folder or URL to copy the results to")
-	flags.StringVar(&l.store, "store", "", "folder or URL of the feature cache (default: features, under the coordinators' --storage)")
-	flags.IntVar(&l.maxWorkers, "max-workers", 0, "maximum number of workers to use (default: all idle workers)")
+	flags.StringVar(&l.Store, "store", "", "folder or URL of the feature cache (default: features, under the coordinators' --storage)")
+	flags.IntVar(&l.MaxWorkers, "max-workers", 0, "maximum number of workers to use (default: all idle workers)")
 	l.add(cmd)
 	return cmd
 }
@@ -78,17 +72,17 @@ func (l *extractRequest) validate() (err error) {
 		return config.Usagef("--check uses its own settings and only prints findings; remove --classes, --out, --int8 and --whole")
 	case l.page != "" && !l.check:
 		return config.Usagef("--html requires --check")
-	case given("classes") && len(l.classes) < 2, given("prompt") && !given("classes"):
+	case given("classes") && len(l.Classes) < 2, given("prompt") && !given("classes"):
 		return config.Usagef("give two or more --classes, such as --classes cat,dog")
-	case l.network.Address == check.None:
+	case l.Network.Address == check.None:
 		return config.Usagef("--model none leaves nothing for a cluster to do; use coordinator check")
-	case l.maxWorkers < 0:
-		return config.Usagef("--max-workers is %d; it must not be negative", l.maxWorkers)
+	case l.MaxWorkers < 0:
+		return config.Usagef("--max-workers is %d; it must not be negative", l.MaxWorkers)
 	}
-	if l.classes, l.descriptions, err = classname.Split(l.classes); err != nil {
+	if l.Classes, l.Descriptions, err = classname.Split(l.Classes); err != nil {
 		return config.Usagef("--classes: %w", err)
 	}
-	for name, place := range map[string]*string{"--store": &l.store, "--out": &l.out} {
+	for name, place := range map[string]*string{"--store": &l.Store, "--out": &l.out} {
 		if *place == "" {
 			continue
 		}
@@ -108,7 +102,7 @@ func (l *extractRequest) run(cmd *cobra.Command, images string) error {
 		return err
 	}
 	return l.use(func(c *api.Client) error {
-		l.client = c
+		l.Client = remoteOf(cmd, c)
 		if _, err := c.Status(cmd.Context()); err != nil { // before any image is read
 			return err
 		}
@@ -116,7 +110,7 @@ func (l *extractRequest) run(cmd *cobra.Command, images string) error {
 			return l.results(images)
 		}
 		checked := checking{page: l.page, asJSON: l.json}
-		checked.Config = check.Config{Pictures: images, Model: cmp.Or(l.network.Address, check.DefaultModel), Size: l.network.Size, Remote: l.features}
+		checked.Config = check.Config{Pictures: images, Model: cmp.Or(l.Network.Address, check.DefaultModel), Size: l.Network.Size, Remote: l.Features}
 		return checked.run(cmd)
 	})
 }
@@ -126,16 +120,16 @@ func (l *extractRequest) results(images string) error {
 	ctx, stop := signal.NotifyContext(l.cmd.Context(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	model, files := check.DefaultModel, []string{wire.FeaturesName, wire.NamesName}
-	if l.classes != nil {
+	if l.Classes != nil {
 		model, files = readingModel, append(files, wire.ClassesName)
 	}
-	l.network.Address = cmp.Or(l.network.Address, model)
-	r, from, err := l.extractFrom(ctx, images)
+	l.Network.Address = cmp.Or(l.Network.Address, model)
+	r, from, err := l.Run(ctx, images)
 	if err != nil {
 		return err
 	}
 	for i := 0; l.out != "" && i < len(files); i++ {
-		if err := copyObject(ctx, from, l.out, files[i]); err != nil {
+		if err := remote.CopyObject(ctx, from, l.out, files[i]); err != nil {
 			return fmt.Errorf("copy the results from %s: %w", location.Redact(r.Storage), err)
 		}
 	}

@@ -175,11 +175,13 @@ func initJob(cmd *cobra.Command, c newjob.Config, machines *machineFlags, asJSON
 			return err
 		}
 	}
-	create := makeJob
-	if remote.InBucket(c.Folder) {
-		create = makeJobInBucket
+	var made *newjob.Result
+	var err error
+	if create := func(c newjob.Config) (*newjob.Result, error) { return makeJob(cmd, c) }; remote.InBucket(c.Folder) {
+		made, err = remote.MakeInBucket(cmd.Context(), c, create, remoteOf(cmd, nil).Meter)
+	} else {
+		made, err = create(c)
 	}
-	made, err := create(cmd, c)
 	if err != nil {
 		return err
 	}

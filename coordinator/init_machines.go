@@ -4,22 +4,18 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
-	"sync"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"pupil/coordinator/api"
+	"pupil/coordinator/internal/remote"
 	"pupil/coordinator/job"
 	"pupil/coordinator/local"
 	"pupil/coordinator/newjob"
 	"pupil/coordinator/recipe"
-	"pupil/internal/base/sleep"
 	"pupil/internal/cli/config"
 	"pupil/storage/diskcache"
 )
@@ -74,7 +70,7 @@ func (f *machineFlags) fill(cmd *cobra.Command, c *newjob.Config) (err error) {
 		return all, err
 	}
 	return f.client.use(func(client *api.Client) error {
-		workers, err := awaitWorkers(cmd.Context(), client.Status, f.client.patience, cmd.ErrOrStderr())
+		workers, err := remote.AwaitWorkers(cmd.Context(), client.Status, f.client.Patience, remoteOf(cmd, client).Notice)
 		if err != nil {
 			return err
 		}
@@ -85,43 +81,10 @@ func (f *machineFlags) fill(cmd *cobra.Command, c *newjob.Config) (err error) {
 			c.Workers = len(workers)
 		}
 		if c.Joined = len(workers); c.Cores == 0 {
-			c.Cores, c.Threads = threadsOf(workers, c.Workers)
+			c.Cores, c.Threads = remote.ThreadsOf(workers, c.Workers)
 		}
 		return nil
 	})
-}
-
-// awaitWorkers returns a cluster's workers once they have stopped arriving, or when the patience ends. A job that is planned for the first few may have no
-// lanes for the others.
-func awaitWorkers(ctx context.Context, status func(context.Context) (*api.Status, error), patience time.Duration, messages io.Writer) ([]api.Worker, error) {
-	const lull = 2 * time.Second
-	notice := sync.OnceFunc(func() { fmt.Fprintf(messages, "waiting up to %s for workers to join\n", patience) })
-	for until := time.Now().Add(patience); ; {
-		s, err := status(ctx)
-		if err != nil {
-			return nil, err
-		}
-		arriving := len(s.Workers) == 0 || slices.ContainsFunc(s.Workers, func(w api.Worker) bool { return s.Time.Sub(w.Joined).Abs() < lull })
-		if !arriving || !time.Now().Before(until) {
-			return s.Workers, nil
-		}
-		notice()
-		if err := sleep.For(ctx, time.Second/5); err != nil {
-			return nil, err
-		}
-	}
-}
-
-// threadsOf returns the median of the workers' threads, and those of each if a job for so many machines has to mind that they differ.
-func threadsOf(workers []api.Worker, machines int) (median int, each []int) {
-	for _, w := range workers {
-		each = append(each, w.Threads)
-	}
-	sorted := slices.Sorted(slices.Values(each))
-	if machines == 1 || sorted[0] == sorted[len(sorted)-1] {
-		each = nil
-	}
-	return sorted[(len(sorted)-1)/2], each
 }
 
 // parseNetwork reads --network as bits a second. It refuses MB and GB, which could mean bits or bytes.
@@ -171,7 +134,7 @@ func (f *machineFlags) advice(r *newjob.Result, c newjob.Config) (where, command
 	}
 	command = "coordinator submit " + local.Quote(r.Job)
 	if f.cluster && f.named {
-		command += " --coordinator " + local.Quote(strings.Join(f.client.addresses, ","))
+		command += " --coordinator " + local.Quote(strings.Join(f.client.Addresses, ","))
 	}
 	if r.MaxWorkers > 0 {
 		command += fmt.Sprint(" --max-workers ", r.MaxWorkers)

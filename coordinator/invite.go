@@ -13,6 +13,7 @@ import (
 
 	"pupil/coordinator/api"
 	"pupil/coordinator/cluster"
+	"pupil/coordinator/internal/profile"
 	"pupil/internal/cli/config"
 	"pupil/internal/ops/invitation"
 )
@@ -91,11 +92,11 @@ func (f *inviteFlags) run(cmd *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	if !cmd.Flags().Changed("coordinator") && !hasProfile() && !f.plainResponds() { // the coordinator may be starting
-		config.Await(cmd.Context(), profileFile(), logger)
+	if !cmd.Flags().Changed("coordinator") && !profile.Exists() && !f.PlainResponds() { // the coordinator may be starting
+		config.Await(cmd.Context(), profile.File(), logger)
 	}
 	return f.use(func(c *api.Client) error {
-		made, err := c.Invite(cmd.Context(), api.Invitation{Role: role, Expires: time.Now().UTC().Add(f.life).Truncate(time.Second), Addresses: f.addresses})
+		made, err := c.Invite(cmd.Context(), api.Invitation{Role: role, Expires: time.Now().UTC().Add(f.life).Truncate(time.Second), Addresses: f.Addresses})
 		if err != nil {
 			return err
 		}

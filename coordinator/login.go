@@ -2,12 +2,11 @@ package main
 
 import (
 	"fmt"
-	"path/filepath"
 	"strings"
 
 	"github.com/spf13/cobra"
 
-	"pupil/internal/base/disk"
+	"pupil/coordinator/internal/profile"
 	"pupil/internal/cli/config"
 )
 
@@ -19,7 +18,7 @@ func loginCommand() *cobra.Command {
 		Short: "Accept an invitation, so that commands reach its cluster without flags",
 		Long: "Login exchanges an invitation from coordinator invite --user for a token of your own. It stores the token, the\n" +
 			"cluster's addresses and its CA among your settings, in place of any earlier cluster's. Flags and PUPIL_\n" +
-			"variables still take precedence. To log out, delete " + profileFile() + ".",
+			"variables still take precedence. To log out, delete " + profile.File() + ".",
 		Example: "  coordinator login --invite pupil_invite_...\n  coordinator login --invite-file invitation.txt --name anna",
 		Args:    config.Args(0, "no arguments; give the invitation with --invite"),
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -27,22 +26,8 @@ func loginCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if err := disk.MkdirAll(filepath.Dir(profileFile()), 0o700); err != nil {
-				return err
-			}
-			g, err := i.Accept(cmd.Context(), name, nil)
+			g, err := profile.Login(cmd.Context(), i, name)
 			if err != nil {
-				return err
-			}
-			// Each cluster has its own files, so that an interruption cannot pair one's token with another's addresses.
-			stem := defaultSecret(fmt.Sprintf("cluster-%.8x", i.Fingerprint))
-			p := profile{Addresses: i.Addresses, Authority: stem + ".pem", TokenFile: stem + ".token"}
-			for file, text := range map[string]string{p.Authority: g.Authority, p.TokenFile: g.Token + "\n"} {
-				if err := disk.Write(file, 0o600, disk.Bytes([]byte(text))); err != nil {
-					return err
-				}
-			}
-			if err := p.save(); err != nil {
 				return err
 			}
 			_, err = fmt.Fprintf(cmd.OutOrStdout(), "Logged in to %s as %s, a %s. Try: coordinator status\n", strings.Join(i.Addresses, ", "), g.Name, g.Role)

@@ -1,8 +1,11 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"io"
+	"io/fs"
+	"os"
 	"path/filepath"
 	"strings"
 
@@ -93,7 +96,8 @@ func recoverCommand() *cobra.Command {
 
 // logFolder is where a data folder has its log. The log's own folder may be given too.
 func logFolder(data string) string {
-	if inner := filepath.Join(data, "raft"); exists(inner) {
+	inner := filepath.Join(data, "raft")
+	if _, err := os.Stat(inner); !errors.Is(err, fs.ErrNotExist) {
 		return inner
 	}
 	return data

@@ -1,44 +1,24 @@
 package main
 
 import (
-	"cmp"
-	"context"
 	"fmt"
-	"net"
 	"os"
 	"os/signal"
-	"path/filepath"
-	"strconv"
 	"strings"
 	"syscall"
 
 	"github.com/spf13/cobra"
 
-	"pupil/coordinator/control"
-	"pupil/coordinator/internal/roster"
-	"pupil/coordinator/local"
-	"pupil/coordinator/raftlog"
+	"pupil/coordinator/internal/profile"
+	"pupil/coordinator/internal/startup"
 	"pupil/coordinator/serve"
-	"pupil/coordinator/wire"
 	"pupil/internal/base/version"
-	"pupil/internal/certificate"
 	"pupil/internal/cli/config"
-	"pupil/internal/tracing"
-	"pupil/storage/diskcache"
-	"pupil/storage/location"
 )
 
 type serveFlags struct {
-	peers, tokenFile, token string
-	expect                  int
-	nats, natsFile          string
-	embedded                embeddedFlags
-	workerToken, maxUpload  string
-	tls                     tlsFlags
-	public                  publicFlags
-	traces                  tracing.Config
-	invite                  config.Invite
-	record                  roster.Record // of the data folder
+	startup.Options
+	invite config.Invite
 }
 
 func serveCommand() *cobra.Command {
@@ -77,19 +57,19 @@ func serveCommand() *cobra.Command {
 	flags.StringVar(&c.Listen, "listen", c.Listen, "address to listen on for clients and workers, host:port")
 	flags.StringVar(&c.Raft, "raft", c.Raft, "address to listen on for other coordinators, host:port")
 	flags.StringVar(&c.Advertise, "advertise", "", "address at which other coordinators reach this one (default: --raft)")
-	flags.StringVar(&f.peers, "peers", "", "initial coordinators of a new cluster, or with --join some existing ones: id=host:port,...\n"+
+	flags.StringVar(&f.Peers, "peers", "", "initial coordinators of a new cluster, or with --join some existing ones: id=host:port,...\n"+
 		"or srv://NAME for a DNS SRV record")
-	flags.IntVar(&f.expect, "expect", 3, "with srv://, the number of coordinators to wait for")
+	flags.IntVar(&f.Expect, "expect", 3, "with srv://, the number of coordinators to wait for")
 	flags.BoolVar(&c.Join, "join", false, "join the existing cluster at --peers, and leave it on SIGTERM if three others remain;\n"+
 		"without --peers, wait for coordinator members add")
-	flags.StringVar(&f.token, "token", "", "cluster token; prefer PUPIL_TOKEN, since other users can see flags")
-	flags.StringVar(&f.tokenFile, "token-file", defaultSecret("token"), "file that contains the cluster token; created if it does not exist")
-	flags.StringVar(&f.nats, "nats", "", "standalone broker, nats://host:port,... or tls:// (default: a broker embedded in each coordinator)")
-	f.embedded.add(cmd)
-	flags.StringVar(&f.natsFile, "nats-credentials", "", "file with the broker's credentials (default: "+defaultSecret("broker.json")+" with --nats;\n"+
+	flags.StringVar(&f.Token, "token", "", "cluster token; prefer PUPIL_TOKEN, since other users can see flags")
+	flags.StringVar(&f.TokenFile, "token-file", profile.Path("token"), "file that contains the cluster token; created if it does not exist")
+	flags.StringVar(&f.BrokerURL, "nats", "", "standalone broker, nats://host:port,... or tls:// (default: a broker embedded in each coordinator)")
+	addEmbedded(cmd, &f.Embedded)
+	flags.StringVar(&f.BrokerFile, "nats-credentials", "", "file with the broker's credentials (default: "+profile.Path("broker.json")+" with --nats;\n"+
 		"otherwise they are derived from the cluster token)")
 	flags.StringVar(&c.Storage, "storage", "", "URL or folder under which runs are stored by default (default: runs in --data)")
-	flags.StringVar(&f.maxUpload, "max-upload", "16GB", "size limit of one file that a client or a worker uploads to --storage")
+	flags.StringVar(&f.MaxUpload, "max-upload", "16GB", "size limit of one file that a client or a worker uploads to --storage")
 	flags.DurationVar(&c.Timeout, "worker-timeout", c.Timeout, "consider a worker lost after it has been silent for this long")
 	flags.DurationVar(&c.Backoff, "worker-backoff", c.Backoff, "how long a run first sets aside a worker that slows it down or keeps leaving; it doubles each time\n(0: use every worker at once)")
 	flags.IntVar(&c.KeepRuns, "keep-runs", c.KeepRuns, "number of ended runs to keep in list, events and audit (0: all)")
@@ -105,15 +85,17 @@ func serveCommand() *cobra.Command {
 	flags.BoolVar(&c.Metrics.Insecure, "metrics-insecure", false,
 		"serve --metrics-listen without a token; for trusted networks only")
 	flags.BoolVar(&c.Insecure, "insecure", false, "allow non-loopback addresses without TLS; for trusted networks only")
-	flags.StringVar(&f.workerToken, "worker-token-file", "", "file with a token that only lets workers join; a single coordinator creates it if it is missing, and\n"+
+	flags.StringVar(&f.WorkerTokenFile, "worker-token-file", "", "file with a token that only lets workers join; a single coordinator creates it if it is missing, and\n"+
 		"several need the same file (default: only tokens from coordinator tokens add)")
 	flags.StringArrayVar(&c.Allow, "allow-storage", nil, "URL prefix that jobs may read and write, in addition to --storage; hf://OWNER allows that owner's\n"+
 		"models (repeatable; default: no restriction)")
 	flags.BoolVar(&c.Public, "anonymous-viewer", false, "allow read-only access to --listen without a token")
-	f.tls.add(cmd)
-	f.public.add(cmd)
+	addTLS(cmd, &f.TLS)
+	flags.StringSliceVar(&f.Hosts, "public-host", nil, "names or IP addresses by which other machines reach this coordinator; it then creates its own\n"+
+		"certificates in --data, listens on all interfaces, and can invite. Workers and other coordinators must be able to reach the first")
+	flags.StringVar(&f.AuthorityKey, "tls-ca-key", "", "PEM private key of --tls-ca, which lets coordinators with their own certificates invite; give it to all of them")
 	f.invite.Add(flags)
-	addTracing(cmd, &f.traces)
+	addTracing(cmd, &f.Traces)
 	return cmd
 }
 
@@ -126,172 +108,21 @@ func runServe(cmd *cobra.Command, c serve.Config, f serveFlags) error {
 		return config.Usagef("--allow-storage is an empty list, which would let jobs read and write anywhere; give a location, or remove the flag")
 	}
 	c.Logger, c.Version = logger, version.String()
-	if err := f.goPublic(&c); err != nil {
-		return err
+	if f.BrokerURL != "" {
+		if err := refuseEmbedded(cmd); err != nil {
+			return err
+		}
 	}
-	if c.TLS, err = f.tls.load(logger, true); err != nil {
-		return err
+	f.Await, f.Ready = config.Await, func(address string) {
+		fmt.Fprintf(cmd.OutOrStdout(), "The cluster is at %s. On this host, run\n"+
+			"  coordinator invite           to add workers\n"+
+			"  coordinator invite --user    to let someone submit jobs from their own machine\n"+
+			"  coordinator invite --member  to add a coordinator\n", address)
 	}
-	c.Certificates = f.tls.expiring()
 	config.OutlivePipes()
 	ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	if c.Peers, err = parsePeers(ctx, f.peers, f.expect); err != nil {
-		return config.Usage(err)
-	}
-	if c.Worker, err = local.WorkerBinary(""); err != nil {
-		logger.Debug("the dashboard will show no views", "err", err)
-	}
-	if c.Storage == "" {
-		c.Storage = filepath.Join(c.Folder, "runs")
-	}
-	if c.Storage, err = location.FromPath(c.Storage); err != nil {
-		return config.Usagef("--storage: %w", err)
-	}
-	if c.MaxUpload, err = diskcache.ParseSize(f.maxUpload); err != nil || c.MaxUpload < 1 {
-		return config.Usagef("--max-upload is %q; give a size with a unit, such as 500MB or 16GB", f.maxUpload)
-	}
-	c.Private = []string{f.tokenFile, f.workerToken, f.natsFile, c.Metrics.TokenFile, f.tls.files.Key, filepath.Dir(defaultSecret("token"))}
-	c.Private = append(c.Private, f.public.key, ownCerts(c.Folder).folder())
-	if f.nats != "" {
-		if err := f.embedded.refuse(cmd); err != nil {
-			return err
-		}
-		if c.DataPlane == wire.AutoPlane { // who has such a broker may let workers reach nothing else
-			c.DataPlane = wire.BrokerPlane
-		}
-	}
-	if err := c.Check(); err != nil {
-		return config.Usage(err)
-	}
-	if err := f.checkStorage(ctx, c); err != nil {
-		return err
-	}
-	var embedded control.BrokerOptions
-	if f.nats == "" {
-		if embedded, err = f.embedded.options(c); err != nil {
-			return config.Usage(err)
-		}
-		addRoutes(embedded.Routes, f.record.Others)
-	}
-	if c.Token = f.token; c.Token == "" {
-		if c.Token, err = control.LoadToken(f.tokenFile, true); err != nil {
-			return config.Usagef("cluster token: %w", err)
-		}
-	}
-	if c.WorkerToken, err = workerToken(ctx, c, f.workerToken); err != nil {
-		return config.Usagef("--worker-token-file: %w", err)
-	}
-	var end func()
-	if c.Broker, end, err = openBroker(ctx, c, f, embedded); err != nil {
-		return config.Usage(err)
-	}
-	defer end()
-	if err := c.Validate(); err != nil {
-		return config.Usage(err)
-	}
-	f.traces.Service, f.traces.Instance, f.traces.Version, f.traces.Logger = "pupil-coordinator", c.ID, c.Version, logger
-	if c.Tracing, err = tracing.Start(ctx, f.traces); err != nil {
-		return config.Usage(err)
-	}
-	defer c.Tracing.Close()
-	defer f.announce(ctx, cmd, c)()
-	return serve.Run(ctx, c)
-}
-
-// workerToken reads the token with which workers join, or draws it when no other coordinator must have the same.
-func workerToken(ctx context.Context, c serve.Config, file string) (string, error) {
-	if file == "" {
-		return "", nil
-	}
-	alone := len(c.Peers) <= 1 && !c.Join
-	if !alone {
-		config.Await(ctx, file, c.Logger)
-	}
-	token, err := control.LoadToken(file, alone)
-	if err == nil && token == c.Token {
-		err = fmt.Errorf("%s contains the cluster token, which grants full access; give workers a token of their own", file)
-	}
-	return token, err
-}
-
-// openBroker is the way to the broker: that of another process, or one that begins here.
-func openBroker(ctx context.Context, c serve.Config, f serveFlags, embedded control.BrokerOptions) (control.Link, func(), error) {
-	if f.nats != "" {
-		file := cmp.Or(f.natsFile, defaultSecret("broker.json"))
-		config.Await(ctx, file, c.Logger)
-		users, err := control.LoadCredentials(file, false)
-		if err != nil {
-			return nil, nil, fmt.Errorf("%w; copy the file from the broker's host, or give its path with --nats-credentials", err)
-		}
-		r, err := control.NewRemote(f.nats, users, c.TLS)
-		if err == nil {
-			r.Check(c.Logger)
-		}
-		return r, func() {}, err
-	}
-	users := control.DeriveCredentials(c.Token)
-	if f.natsFile != "" {
-		config.Await(ctx, f.natsFile, c.Logger)
-		var err error
-		if users, err = control.LoadCredentials(f.natsFile, false); err != nil {
-			return nil, nil, err
-		}
-	}
-	embedded.Credentials = &users
-	b, err := control.StartBroker(embedded)
-	if err != nil {
-		return nil, nil, fmt.Errorf("%w; choose other addresses with --nats-listen and --nats-routes, or use a running broker with --nats", err)
-	}
-	return b, b.Close, nil
-}
-
-// brokerAddress reads where a broker shall listen, and refuses what others could read along.
-func brokerAddress(listen string, encrypted, insecure bool) (host string, port int, err error) {
-	host, text, err := net.SplitHostPort(listen)
-	if err != nil {
-		return "", 0, fmt.Errorf("the broker's address is %q; use host:port", listen)
-	}
-	if port, err = strconv.Atoi(text); err != nil {
-		return "", 0, fmt.Errorf("the broker's address is %q; the port must be a number", listen)
-	}
-	ip := net.ParseIP(host)
-	if !encrypted && !insecure && host != "localhost" && (ip == nil || !ip.IsLoopback()) {
-		return "", 0, fmt.Errorf("the broker would listen on %s without TLS, so other machines could read its traffic; provide certificates, "+
-			"or pass --insecure on a trusted network", listen)
-	}
-	return host, port, nil
-}
-
-// startBroker starts a NATS server at an address.
-func startBroker(listen string, users control.Credentials, files *certificate.Source, insecure bool, o control.BrokerOptions,
-) (*control.Broker, error) {
-	host, port, err := brokerAddress(listen, files != nil, insecure)
-	if err != nil {
-		return nil, err
-	}
-	o.Port = port
-	o.Host, o.Credentials, o.TLS = host, &users, files
-	return control.StartBroker(o)
-}
-
-// parsePeers reads id=host:port,... or waits for the targets of an SRV record.
-func parsePeers(ctx context.Context, text string, expect int) ([]raftlog.Peer, error) {
-	if name, ok := strings.CutPrefix(text, "srv://"); ok {
-		return raftlog.LookUpPeers(ctx, net.DefaultResolver, name, expect)
-	}
-	var peers []raftlog.Peer
-	for _, part := range strings.Split(text, ",") {
-		if part = strings.TrimSpace(part); part == "" {
-			continue
-		}
-		id, address, ok := strings.Cut(part, "=")
-		if !ok {
-			return nil, fmt.Errorf("--peers: %q; use id=host:port", part)
-		}
-		peers = append(peers, raftlog.Peer{ID: id, Address: address})
-	}
-	return peers, nil
+	return f.Serve(ctx, c)
 }
 
 func hostName() string {
@@ -301,13 +132,4 @@ func hostName() string {
 	}
 	name, _, _ = strings.Cut(name, ".")
 	return name
-}
-
-// defaultSecret is a file among the user's own settings, which all programs of this user find.
-func defaultSecret(name string) string {
-	folder, err := os.UserConfigDir()
-	if err != nil {
-		return filepath.Join(".pupil", name)
-	}
-	return filepath.Join(folder, "pupil", name)
 }

@@ -117,7 +117,7 @@ func (f *studioFlags) cluster(cmd *cobra.Command) (*studio.Cluster, error) {
 	} else if info == nil {
 		return nil, errors.New("the coordinators are too old to take the studio's images; upgrade them")
 	}
-	return &studio.Cluster{Client: client, Name: f.client.addresses[0]}, nil
+	return &studio.Cluster{Client: client, Name: f.client.Addresses[0]}, nil
 }
 
 func runStudio(cmd *cobra.Command, folder string, f studioFlags) error {

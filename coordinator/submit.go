@@ -13,6 +13,7 @@ import (
 
 	"pupil/coordinator/api"
 	"pupil/coordinator/cluster"
+	"pupil/coordinator/internal/profile"
 	"pupil/coordinator/internal/remote"
 	"pupil/coordinator/job"
 	"pupil/coordinator/preflight"
@@ -97,12 +98,12 @@ func submit(cmd *cobra.Command, file string, f submitFlags) error {
 	if text := cluster.Surplus(spec, max(f.minWorkers, f.workers)); text != "" {
 		fmt.Fprintln(cmd.ErrOrStderr(), "warning: the run is waiting because it cannot use some workers: "+text)
 	}
-	if f.token == "" && !hasProfile() { // a coordinator that is just being started draws the token
+	if f.Token == "" && !profile.Exists() { // a coordinator that is just being started draws the token
 		logger, err := config.Logger(cmd)
 		if err != nil {
 			return err
 		}
-		config.Await(cmd.Context(), f.tokenFile, logger)
+		config.Await(cmd.Context(), f.TokenFile, logger)
 	}
 	return f.use(func(c *api.Client) error {
 		there := remoteOf(cmd, c)

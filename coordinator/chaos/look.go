@@ -23,7 +23,7 @@ type Look struct {
 type shardTracker struct {
 	mu       sync.Mutex
 	images   int
-	computed map[uint64]int // by turn
+	computed map[uint64]int // images computed in each assignment of a shard, by wire.Looking.Turn
 	begun    chan struct{}  // closed at the first report
 }
 

@@ -33,7 +33,7 @@ type site struct {
 	workers      []*slot        // places of workers; one may be empty
 	network      *network       // nil: all is on loopback
 	dataPlane    wire.DataPlane // of coordinators
-	seed         uint64         // of what lossy links lose
+	seed         uint64         // decides which messages the lossy links drop
 	bucket       bucket         // of the runs
 	record       string         // folder of what was fed
 	credentials  control.Credentials

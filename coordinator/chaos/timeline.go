@@ -64,8 +64,8 @@ func (t *timeline) take(m *nats.Msg, run string) {
 	}
 }
 
-// add notes a step. A generation that begins below what was reported makes steps again: they were lost. Not so the newest
-// one alone: the worker that reported it may have died before another had committed it as well.
+// add notes a reported step. If a new generation's first step is below the newest reported step, the steps after it count as lost. Repeating only the
+// newest step loses nothing: the worker that reported that step may have died before the others committed it.
 func (t *timeline) add(generation uint64, step int, at time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -41,7 +41,7 @@ func (c Client) DownloadAs(ctx context.Context, name, folder string, here *job.S
 		return nil, err
 	}
 	if err := checkVacant(ctx, to, record); err != nil {
-		return nil, usagef("%s %w; choose another folder", location.Redact(folder), err)
+		return nil, usage.Errorf("%s %w; choose another folder", location.Redact(folder), err)
 	}
 	for _, prefix := range wire.Results() {
 		unwritten := prefix == exemplar.Folder+"/" && record.Spec.Evaluate.Exemplars == 0 || prefix == wire.PackedName && record.Spec.Pack == nil
@@ -131,7 +131,7 @@ func (c Client) finishedRun(ctx context.Context, name string) (listed *api.Detai
 	switch {
 	case listed == nil:
 	case !listed.Spec.Trains():
-		return nil, nil, usagef("run %s trains no student; its results are in %s", name, location.Redact(listed.Storage))
+		return nil, nil, usage.Errorf("run %s trains no student; its results are in %s", name, location.Redact(listed.Storage))
 	case !listed.Phase.Over():
 		return nil, nil, fmt.Errorf("run %s is still %s; wait for it with coordinator watch %[1]s", name, listed.Phase)
 	case listed.Phase != cluster.Finished:
@@ -143,7 +143,7 @@ func (c Client) finishedRun(ctx context.Context, name string) (listed *api.Detai
 	}
 	switch {
 	case errors.Is(err, storage.ErrNotFound) && listed == nil:
-		err = usagef("there is no finished run %s; coordinator list shows all runs", name)
+		err = usage.Errorf("there is no finished run %s; coordinator list shows all runs", name)
 	case errors.Is(err, storage.ErrNotFound):
 		err = fmt.Errorf("the coordinators do not find the student of run %s in %s, or are too old to serve it; copy it from there", name, location.Redact(listed.Storage))
 	case errors.Is(err, served.ErrDenied):

@@ -9,6 +9,7 @@ import (
 	"pupil/coordinator/local"
 	"pupil/internal/base/plain"
 	"pupil/internal/base/plural"
+	"pupil/internal/base/usage"
 )
 
 // Follow shows a run until it is over, and returns how it stands then.
@@ -39,7 +40,7 @@ func (c Client) Follow(ctx context.Context, name string) (*api.Run, error) {
 		}
 	})
 	if err == nil && last == nil {
-		return nil, usagef("there is no run %s; coordinator list shows all runs", name)
+		return nil, usage.Errorf("there is no run %s; coordinator list shows all runs", name)
 	}
 	return last, err
 }

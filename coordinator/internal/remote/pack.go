@@ -82,7 +82,7 @@ func (c Client) pack(ctx context.Context, name string, section *job.Pack) (*newj
 		return nil, err
 	}
 	if known != nil && known.Digest != spec.Digest() {
-		return nil, usagef("run %s has packed other images, or with other flags; choose another --run or folder", name)
+		return nil, usage.Errorf("run %s has packed other images, or with other flags; choose another --run or folder", name)
 	}
 	if known != nil {
 		spec = known.Spec

@@ -6,7 +6,6 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
-	"fmt"
 	"io"
 	"net/url"
 	"strings"
@@ -15,7 +14,6 @@ import (
 	"pupil/coordinator/api"
 	"pupil/coordinator/local"
 	"pupil/internal/base/progress"
-	"pupil/internal/base/usage"
 	"pupil/internal/data/served"
 	"pupil/internal/task"
 	"pupil/storage"
@@ -62,5 +60,3 @@ func (c Client) Find(ctx context.Context, name string) (*api.Detail, error) {
 func RunName(job string) string {
 	return job + "-" + time.Now().Format("20060102-150405") + "-" + strings.ToLower(rand.Text()[:4])
 }
-
-func usagef(format string, args ...any) error { return usage.Mark(fmt.Errorf(format, args...)) }

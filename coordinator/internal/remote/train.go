@@ -50,7 +50,7 @@ type Training struct {
 func OpenTraining(o TrainingOptions) (_ *Training, err error) {
 	const longest = 120 // with room for the packing run's suffix
 	if err := wire.CheckName("run", cmp.Or(o.Run, "any")); err != nil || len(o.Run) > longest {
-		return nil, usagef("--run is %.40q; give up to %d letters, digits, '-', '_' and '.'", o.Run, longest)
+		return nil, usage.Errorf("--run is %.40q; give up to %d letters, digits, '-', '_' and '.'", o.Run, longest)
 	}
 	c := o.Job
 	if InBucket(c.Folder) {
@@ -122,7 +122,7 @@ func (t *Training) Complete(ctx context.Context, client Client) (*local.Summary,
 	}
 	if p.Made == nil && known == nil {
 		if err := checkVacant(ctx, results, &wire.Record{}); err != nil {
-			return nil, usagef("%s %w; choose another folder", location.Redact(folder), err)
+			return nil, usage.Errorf("%s %w; choose another folder", location.Redact(folder), err)
 		}
 	}
 	spec, err := t.job(ctx, known)
@@ -190,13 +190,13 @@ func (t *Training) packs() bool { return WorkersPack(t.options.Job) && t.options
 
 // checkImages refuses a job on the cluster unless it was made of this training's images.
 func (t *Training) checkImages(ctx context.Context, spec *job.Spec) error {
-	taken := usagef("run %s already exists, with other images; choose another --run, or fetch it with coordinator download", t.name)
+	taken := usage.Errorf("run %s already exists, with other images; choose another --run, or fetch it with coordinator download", t.name)
 	if !t.packs() {
 		return taken
 	}
 	if spec.Pack != nil {
 		if *spec.Pack != *packSection(t.options.Job, job.PackForTrain) {
-			return usagef("run %s has packed other images, or with other flags; choose another --run or folder", t.name)
+			return usage.Errorf("run %s has packed other images, or with other flags; choose another --run or folder", t.name)
 		}
 		return nil
 	}
@@ -235,7 +235,7 @@ func (t *Training) make(ctx context.Context) (err error) {
 // submit starts or resumes the run, unless it is under way or has finished.
 func (t *Training) submit(ctx context.Context, spec *job.Spec, known *api.Detail) error {
 	if known != nil && known.Digest != spec.Digest() {
-		return usagef("run %s is on the cluster with a different job; repeat the first --set flags to continue it, or choose another folder", t.name)
+		return usage.Errorf("run %s is on the cluster with a different job; repeat the first --set flags to continue it, or choose another folder", t.name)
 	}
 	if known != nil && known.Phase != cluster.Failed && known.Phase != cluster.Stopped {
 		return nil

@@ -1,4 +1,4 @@
-package main
+package remote
 
 import (
 	"bufio"
@@ -16,13 +16,13 @@ import (
 	"pupil/coordinator/api"
 	"pupil/coordinator/check"
 	"pupil/coordinator/cluster"
-	"pupil/coordinator/internal/remote"
 	"pupil/coordinator/job"
 	"pupil/coordinator/newjob"
 	"pupil/coordinator/wire"
 	"pupil/internal/app/extract"
-	"pupil/internal/base/plain"
-	"pupil/internal/cli/config"
+	"pupil/internal/base/plural"
+	"pupil/internal/base/usage"
+	"pupil/internal/data/classname"
 	"pupil/internal/learn/feature"
 	"pupil/internal/workercmd"
 	"pupil/storage"
@@ -35,46 +35,55 @@ import (
 // packedFolder is where the copy of the images is, in the storage of the run.
 const packedFolder = "pictures"
 
-func (l *extractRequest) notice(text string) { fmt.Fprintln(l.cmd.ErrOrStderr(), plain.Line(text)) }
+// Extraction says how a cluster extracts features, without training.
+type Extraction struct {
+	Client       Client
+	Network      feature.Spec
+	Classes      []string // into which the images are classified by name; nil: they are not
+	Descriptions classname.Descriptions
+	Prompt       string
+	Store        string // URL of the features; "": the cluster's usual one
+	MaxWorkers   int    // 0: all idle ones
+}
 
-// extractFrom extracts from a packed dataset where it is, or from a copy of other images. It returns the finished run and its storage.
-func (l *extractRequest) extractFrom(ctx context.Context, images string) (*api.Run, storage.Bucket, error) {
+// Run extracts from a packed dataset where it is, or from a copy of other images. It returns the finished run and its storage.
+func (x *Extraction) Run(ctx context.Context, images string) (*api.Run, storage.Bucket, error) {
 	if url, d := openPacked(ctx, images); d != nil {
-		if have := d.Manifest().Classes; l.classes != nil && !slices.Equal(slices.Sorted(slices.Values(have)), slices.Sorted(slices.Values(l.classes))) {
-			return nil, nil, config.Usagef("%s was packed with the classes %.200q; use the same --classes, or give the unpacked images",
+		if have := d.Manifest().Classes; x.Classes != nil && !slices.Equal(slices.Sorted(slices.Values(have)), slices.Sorted(slices.Values(x.Classes))) {
+			return nil, nil, usage.Errorf("%s was packed with the classes %.200q; use the same --classes, or give the unpacked images",
 				location.Redact(images), strings.Join(have, ","))
 		}
-		return l.execute(ctx, url, nil)
+		return x.execute(ctx, url, nil)
 	}
-	if info, _ := l.client.Files().Storage(ctx); remote.InBucket(images) && info != nil && !info.Older {
-		return l.packFirst(ctx, images)
+	if info, _ := x.Client.API.Files().Storage(ctx); InBucket(images) && info != nil && !info.Older {
+		return x.packFirst(ctx, images)
 	}
 	s, err := dataset.OpenSourceWith(ctx, images, dataset.SourceOptions{Labels: dataset.LabelsNone})
 	if err != nil {
-		return nil, nil, config.Usage(err)
+		return nil, nil, usage.Mark(err)
 	}
 	defer s.Close()
 	for _, note := range append(dataset.Unread(s.Others), s.Notes...) {
-		l.notice("note: " + note)
+		x.Client.Notice("note: " + note)
 	}
 	s.Smaller(check.Side) // as init does, so that its jobs find these features
-	s.Classes = l.classes
-	return l.execute(ctx, "", s)
+	s.Classes = x.Classes
+	return x.execute(ctx, "", s)
 }
 
 // packFirst has the workers pack the images of a bucket, and then extract from them.
-func (l *extractRequest) packFirst(ctx context.Context, images string) (*api.Run, storage.Bucket, error) {
-	c := newjob.Config{Pictures: images, Labels: dataset.LabelsNone, Classes: l.classes, HoldOut: -1}
-	p, err := remoteOf(l.cmd, l.client).Pack(ctx, remote.RunName("pack"), c)
+func (x *Extraction) packFirst(ctx context.Context, images string) (*api.Run, storage.Bucket, error) {
+	c := newjob.Config{Pictures: images, Labels: dataset.LabelsNone, Classes: x.Classes, HoldOut: -1}
+	p, err := x.Client.Pack(ctx, RunName("pack"), c)
 	if err != nil {
 		return nil, nil, err
 	}
 	if left := p.Report.LeftOut; len(left) > 0 {
-		l.notice(fmt.Sprintf("warning: %s left out, such as %s: %s", count(len(left), "image"), left[0].Origin, left[0].Reason))
+		x.Client.Notice(fmt.Sprintf("warning: %s left out, such as %s: %s", plural.Count(len(left), "image"), left[0].Origin, left[0].Reason))
 	}
-	r, run, err := l.execute(ctx, p.Train, nil)
+	r, run, err := x.execute(ctx, p.Train, nil)
 	if err == nil {
-		l.notice("the packed images stay on the cluster until coordinator delete " + r.Run)
+		x.Client.Notice("the packed images stay on the cluster until coordinator delete " + r.Run)
 	}
 	return r, run, err
 }
@@ -91,14 +100,14 @@ func openPacked(ctx context.Context, place string) (url string, d *dataset.Datas
 	return url, d
 }
 
-// features is check.Config.Remote.
-func (l *extractRequest) features(ctx context.Context, n workercmd.Network, images []dataset.Image) ([]float32, error) {
+// Features is check.Config.Remote.
+func (x *Extraction) Features(ctx context.Context, n workercmd.Network, images []dataset.Image) ([]float32, error) {
 	s := &dataset.Source{Place: "the images", Images: slices.Clone(images)}
 	for i := range s.Images { // of several classes, so their names may be equal
 		s.Images[i].Name, s.Images[i].Label = fmt.Sprint(i, path.Ext(images[i].Name)), -1
 	}
-	l.network = feature.Spec(n)
-	_, run, err := l.execute(ctx, "", s)
+	x.Network = feature.Spec(n)
+	_, run, err := x.execute(ctx, "", s)
 	if err != nil {
 		return nil, err
 	}
@@ -120,7 +129,7 @@ func readFeatures(ctx context.Context, run storage.Bucket, rows int) ([]float32,
 	var have, width int
 	_, shape, _ := strings.Cut(string(header), "'shape': ")
 	if _, err := fmt.Sscanf(shape, "(%d, %d)", &have, &width); err != nil || have != rows || width < 1 || width > widest {
-		return nil, fmt.Errorf("%s/%s does not contain the features of %s", run.URL(), wire.FeaturesName, count(rows, "image"))
+		return nil, fmt.Errorf("%s/%s does not contain the features of %s", run.URL(), wire.FeaturesName, plural.Count(rows, "image"))
 	}
 	features := make([]float32, rows*width)
 	for row := range slices.Chunk(features, width) {
@@ -131,23 +140,23 @@ func readFeatures(ctx context.Context, run storage.Bucket, rows int) ([]float32,
 	return features, nil
 }
 
-// job is that for a packed dataset.
-func (l *extractRequest) job(ctx context.Context, train string) (*job.Spec, error) {
-	n := l.network
-	found, err := weights.Locate(ctx, n.Address, weights.Options{Progress: pretrained.Lines(l.notice)})
+// job returns the job that extracts from a packed dataset.
+func (x *Extraction) job(ctx context.Context, train string) (*job.Spec, error) {
+	n := x.Network
+	found, err := weights.Locate(ctx, n.Address, weights.Options{Progress: pretrained.Lines(x.Client.Notice)})
 	if err != nil {
-		return nil, config.Usagef("--model: %w", err)
+		return nil, usage.Errorf("--model: %w", err)
 	}
 	n.Address = cmp.Or(found.Pinned(), n.Address)
 	prompt := ""
-	if l.classes != nil {
-		prompt = l.prompt
+	if x.Classes != nil {
+		prompt = x.Prompt
 	}
-	spec, err := extract.Job(n, cmp.Or(train, "."), l.store, prompt)
+	spec, err := extract.Job(n, cmp.Or(train, "."), x.Store, prompt)
 	if err != nil {
-		return nil, config.Usage(err)
+		return nil, usage.Mark(err)
 	}
-	spec.Teacher.Head.Descriptions = l.descriptions.String()
+	spec.Teacher.Head.Descriptions = x.Descriptions.String()
 	here, err := os.Getwd()
 	spec.Resolve(here)
 	if train == "" { // to ask for the run's storage, any place that the cluster allows will do
@@ -157,14 +166,14 @@ func (l *extractRequest) job(ctx context.Context, train string) (*job.Spec, erro
 }
 
 // execute submits the job for a packed dataset, or else for a source, and waits for its end.
-func (l *extractRequest) execute(ctx context.Context, packed string, s *dataset.Source) (r *api.Run, run storage.Bucket, err error) {
-	in := api.Submission{Run: remote.RunName("look"), MaxWorkers: l.maxWorkers, DryRun: true}
-	if in.Spec, err = l.job(ctx, packed); err != nil {
+func (x *Extraction) execute(ctx context.Context, packed string, s *dataset.Source) (r *api.Run, run storage.Bucket, err error) {
+	in := api.Submission{Run: RunName("look"), MaxWorkers: x.MaxWorkers, DryRun: true}
+	if in.Spec, err = x.job(ctx, packed); err != nil {
 		return nil, nil, err
 	}
-	planned, err := l.client.Submit(ctx, in)
+	planned, err := x.Client.API.Submit(ctx, in)
 	if err == nil {
-		run, err = l.openRun(ctx, planned, s != nil)
+		run, err = x.openRun(ctx, planned, s != nil)
 	}
 	if err != nil {
 		return nil, nil, err
@@ -181,16 +190,16 @@ func (l *extractRequest) execute(ctx context.Context, packed string, s *dataset.
 		if in.Spec.Dataset.Train, err = location.Join(planned.Storage, packedFolder); err != nil {
 			return nil, nil, err
 		}
-		if err := l.pack(ctx, s, copies); err != nil {
+		if err := x.pack(ctx, s, copies); err != nil {
 			return nil, nil, err
 		}
 	}
-	if _, err := remoteOf(l.cmd, l.client).Submit(ctx, in); err != nil {
+	if _, err := x.Client.Submit(ctx, in); err != nil {
 		return nil, nil, err
 	}
-	if r, err = remoteOf(l.cmd, l.client).Follow(ctx, in.Run); err != nil {
+	if r, err = x.Client.Follow(ctx, in.Run); err != nil {
 		running = true
-		l.notice(fmt.Sprintf("no longer watching; the run continues in %s: coordinator watch %s, or coordinator cancel %[2]s", location.Redact(planned.Storage), in.Run))
+		x.Client.Notice(fmt.Sprintf("no longer watching; the run continues in %s: coordinator watch %s, or coordinator cancel %[2]s", location.Redact(planned.Storage), in.Run))
 		return nil, nil, err
 	}
 	if r.Phase != cluster.Finished {
@@ -200,20 +209,20 @@ func (l *extractRequest) execute(ctx context.Context, packed string, s *dataset.
 }
 
 // openRun opens a run's storage through the coordinators, unless they are too old or images are to be written there.
-func (l *extractRequest) openRun(ctx context.Context, r *api.Run, writes bool) (storage.Bucket, error) {
-	if info, _ := l.client.Files().Storage(ctx); info != nil && !writes {
-		return remoteOf(l.cmd, l.client).Storage(r.Run), nil
+func (x *Extraction) openRun(ctx context.Context, r *api.Run, writes bool) (storage.Bucket, error) {
+	if info, _ := x.Client.API.Files().Storage(ctx); info != nil && !writes {
+		return x.Client.Storage(r.Run), nil
 	}
 	return location.Open(ctx, r.Storage)
 }
 
 // pack copies images to where the workers read them, and reports those that it leaves out.
-func (l *extractRequest) pack(ctx context.Context, s *dataset.Source, to storage.Bucket) error {
-	bar := config.Meter(l.cmd.ErrOrStderr(), "packing", "images")
+func (x *Extraction) pack(ctx context.Context, s *dataset.Source, to storage.Bucket) error {
+	bar := x.Client.Meter("packing", "images")
 	_, refused, err := dataset.Import(ctx, to, s, dataset.ImportOptions{KeepGoing: true, Progress: bar.Set})
 	bar.Close()
 	if len(refused) > 0 {
-		l.notice(fmt.Sprintf("warning: %s left out, such as %s: %s", count(len(refused), "image"), refused[0].Origin, refused[0].Reason))
+		x.Client.Notice(fmt.Sprintf("warning: %s left out, such as %s: %s", plural.Count(len(refused), "image"), refused[0].Origin, refused[0].Reason))
 	}
 	return err
 }
@@ -226,8 +235,8 @@ func removeAll(ctx context.Context, b storage.Bucket) error {
 	return err
 }
 
-// copyObject replaces an object at a URL. Unlike storage.Copy it does not trust one of the same size.
-func copyObject(ctx context.Context, from storage.Bucket, url, key string) error {
+// CopyObject replaces an object at a URL. Unlike storage.Copy it does not trust one of the same size.
+func CopyObject(ctx context.Context, from storage.Bucket, url, key string) error {
 	to, err := location.Open(ctx, url)
 	if err != nil {
 		return err

@@ -1,22 +1,24 @@
-package main
+package remote
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"path"
 	"path/filepath"
 
-	"github.com/spf13/cobra"
-
 	"pupil/coordinator/newjob"
-	"pupil/internal/cli/config"
+	"pupil/internal/base/usage"
+	"pupil/internal/task"
 	"pupil/storage"
 	"pupil/storage/location"
 )
 
-// makeJobInBucket is makeJob for a folder in a store. The job file is copied last, so a folder that has one is complete.
-func makeJobInBucket(cmd *cobra.Command, c newjob.Config) (*newjob.Result, error) {
-	ctx, url := cmd.Context(), c.Folder
+// MakeInBucket has create make a job on this machine, and copies it to the Folder, which is in a store. The job file is copied last, so a folder
+// that has one is complete.
+func MakeInBucket(ctx context.Context, c newjob.Config, create func(newjob.Config) (*newjob.Result, error), meter func(what, unit string) task.Progress,
+) (*newjob.Result, error) {
+	url := c.Folder
 	to, err := openPlace(ctx, url)
 	if err != nil {
 		return nil, err
@@ -24,7 +26,7 @@ func makeJobInBucket(cmd *cobra.Command, c newjob.Config) (*newjob.Result, error
 	if there, err := to.List(ctx, ""); err != nil {
 		return nil, err
 	} else if len(there) > 0 {
-		return nil, config.Usagef("%s already exists; choose another name, or remove it first", location.Redact(url))
+		return nil, usage.Errorf("%s already exists; choose another name, or remove it first", location.Redact(url))
 	}
 	work, err := os.MkdirTemp("", "pupil-init-")
 	if err != nil {
@@ -32,7 +34,7 @@ func makeJobInBucket(cmd *cobra.Command, c newjob.Config) (*newjob.Result, error
 	}
 	defer os.RemoveAll(work)
 	c.Name, c.Folder = path.Base(to.URL()), filepath.Join(work, "job")
-	made, err := makeJob(cmd, c)
+	made, err := create(c)
 	if err != nil {
 		return nil, err
 	}
@@ -47,7 +49,7 @@ func makeJobInBucket(cmd *cobra.Command, c newjob.Config) (*newjob.Result, error
 	if err != nil {
 		return nil, err
 	}
-	bar := config.Meter(cmd.ErrOrStderr(), "uploading", "kB")
+	bar := meter("uploading", "kB")
 	defer bar.Close()
 	if err = storage.Copy(ctx, from, to, "", func(done, total int64) { bar.Set(int(done/1000), int(total/1000)) }); err == nil {
 		err = storage.WriteAll(ctx, to, newjob.File, text)
