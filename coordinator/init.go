@@ -298,17 +298,17 @@ func taskFlag(format string, r *newjob.Result) string {
 
 // printLabels says how the training images are labelled, and what accuracies will be measured with.
 func printLabels(w io.Writer, r *newjob.Result) {
-	t := tasks.Traits(r.Task)
-	if t.TrainingPhrase != nil {
-		t.Phrase = t.TrainingPhrase
+	traits := tasks.Traits(r.Task)
+	if traits.TrainingPhrase != nil {
+		traits.Phrase = traits.TrainingPhrase
 	}
-	labels := t.Describe(r.Classes) + taskFlag(" (%s)", r)
+	labels := traits.Describe(r.Classes) + taskFlag(" (%s)", r)
 	switch {
-	case t.Dense:
+	case traits.Dense:
 		fmt.Fprintf(w, "%d of them %s", r.Train-r.Unlabelled, labels)
 		printMeasure(w, r)
 		fmt.Fprintf(w, "\ncheck in %s that the annotations were read as you meant them", r.Sheet)
-	case len(r.Classes) > 0 || !t.ByClass:
+	case len(r.Classes) > 0 || !traits.ByClass:
 		fmt.Fprint(w, labels)
 		printMeasure(w, r)
 	case r.HeldOut > 0:
