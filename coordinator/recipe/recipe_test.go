@@ -5,11 +5,13 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
 	"pupil/coordinator/job"
 	"pupil/coordinator/recipe"
+	"pupil/internal/task/tasktest"
 )
 
 var update = flag.Bool("update", false, "write the job files of testdata anew")
@@ -376,5 +378,29 @@ func TestWeightOfFeatures(t *testing.T) {
 		if term := jobOf(t, r).Loss[0]; term.Name != job.TermPriorMutualInformation || term.Weight != c.want {
 			t.Errorf("%+v: the first term is %s, of weight %g", c, term.Name, term.Weight)
 		}
+	}
+}
+
+// TestTaskWithoutTraits: a task that declares no recipe, and whose dataset has no classes, learns its labels from whole images.
+func TestTaskWithoutTraits(t *testing.T) {
+	tasktest.Add(t)
+	w := examples["default"]
+	w.Name, w.Train, w.Minutes, w.Task = "t", "train", 30, tasktest.Position{}.Name()
+	w.Pictures.Classes, w.Pictures.Targets = nil, w.Pictures.Train
+	r, err := recipe.Choose(w)
+	if err != nil {
+		t.Fatal(err)
+	}
+	file, err := r.Encode()
+	if err != nil {
+		t.Fatal(err)
+	}
+	s, err := job.Decode(file, "t.yaml", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	learns := slices.ContainsFunc(s.Loss, func(term job.Term) bool { return term.Name == job.TermCrossEntropy })
+	if v := s.Views.Student; w.Extractor() || !learns || !s.Views.Whole || v.Crop.Scale != [2]float64{1, 1} || v.Brightness != 0 {
+		t.Errorf("the job is\n%s", file)
 	}
 }

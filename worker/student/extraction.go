@@ -200,7 +200,7 @@ type Trial struct {
 	*Extraction
 	Accuracy float64 // for tags or a number, task.Score.Skill
 	Figure   string  // of these, for people
-	Tried    int     // images; 0: no class has two
+	Tried    int     // images; 0: no class has two, or the task cannot be cross-validated
 }
 
 // Try cross-validates a head on the teacher's features of a job's labelled images.
@@ -235,11 +235,15 @@ func Try(ctx context.Context, j *setup.Job, c ExtractConfig) (t Trial, err error
 
 func (t *Trial) scoreTargets(ctx context.Context) error {
 	j := t.from.job
+	targeted, ok := j.Task.(task.Targeted)
+	if !ok { // its head cannot be cross-validated
+		return nil
+	}
 	examples, err := t.leftOut(ctx)
 	if err != nil {
 		return err
 	}
-	_, score, err := crossScore(j.Task.(task.Targeted), j.Data.Manifest().Classes, examples)
+	_, score, err := crossScore(targeted, j.Data.Manifest().Classes, examples)
 	if score != nil {
 		t.Accuracy, t.Figure, t.Tried = score.Skill(), score.Figure, score.Images
 	}

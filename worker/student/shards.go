@@ -42,7 +42,7 @@ type Extractor struct {
 	maps       bool // the features are those of the patches
 
 	labels   []int    // by the images' numbers
-	targets  []string // nil unless the task is Targeted or Dense; labels then say only which images have one
+	targets  []string // nil if the labels are classes; otherwise labels says only which images have one
 	keys     []uint64 // likewise: their sums
 	wanted   []int    // images that the teacher is to see, ascending
 	distinct []int    // the same without copies; shards are consecutive ones
@@ -72,7 +72,7 @@ func (x *Extractor) open(ctx context.Context, d *dataset.Dataset) (err error) {
 		return err
 	}
 	x.maps = x.job.Task.Traits().Dense
-	if _, targeted := x.job.Task.(task.Targeted); targeted || x.maps {
+	if !x.job.Task.Traits().ByClass {
 		if x.targets, err = d.Targets(ctx); err != nil {
 			return err
 		}

@@ -59,6 +59,9 @@ func (p Position) Read(ctx context.Context, place string, o dataset.SourceOption
 
 // Follow labels a view with the half that the object is in.
 func (Position) Follow(s dataset.Sample, v task.View) (dataset.Sample, error) {
+	if s.Target == "" {
+		return s, nil
+	}
 	x, err := strconv.ParseFloat(s.Target, 64)
 	x, _ = v.Locate(x, 0.5)
 	s.Label = half(x)
@@ -75,6 +78,10 @@ func (Position) FitHead(ctx context.Context, d *dataset.Dataset, images []int, p
 	}
 	p.Classes, p.Labels = 2, nil
 	for _, image := range images {
+		if targets[image] == "" {
+			p.Labels = append(p.Labels, -1)
+			continue
+		}
 		x, err := strconv.ParseFloat(targets[image], 64)
 		if err != nil {
 			return nil, err
