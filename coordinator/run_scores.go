@@ -6,6 +6,15 @@ import (
 	"pupil/internal/task"
 )
 
+// scoreSummary ends the run of a student whose task has a score but no verdict.
+func scoreSummary(s *local.Summary) string {
+	score := "not measured, because no labelled images were held out"
+	if s.Score.Images > 0 {
+		score = s.Score.Text + "  (on " + count(s.Score.Images, "new image") + ")"
+	}
+	return "\nUse it:\n  worker predict " + local.Quote(s.Student) + " IMAGES\n\nstudent  " + score + "\n"
+}
+
 // scoresSideBySide is sideBySide for a student whose task is not classes.
 func scoresSideBySide(s *local.Summary) (text string) {
 	var costs wire.Costs

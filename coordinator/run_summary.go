@@ -68,6 +68,8 @@ func printSummary(w io.Writer, s *local.Summary, file string, set []string) erro
 		text += "\n" + sideBySide(s) + s.Comparison.Text()
 	} else if s.Neighbours != nil {
 		text += extractorSummary(s)
+	} else if s.Score != nil {
+		text += scoreSummary(s)
 	}
 	_, err := io.WriteString(w, text)
 	return err

@@ -109,11 +109,20 @@ func conforms(t *testing.T, programs testcluster.Binaries, each task.Task) {
 	example := writeSpots(t, filepath.Join(folder, "photos"), each.Name())
 	worker := func(args string) []byte { return runIn(t, folder, programs.Worker, args) }
 
+	teacher := "none"
+	_, added := each.(tasktest.Position)
+	if added { // the listed tasks meet teachers in their own tests
+		teacher = filepath.Join(testcluster.Root(), "deploy", "examples", "fashion-teacher")
+	}
+	train := "train photos run --minutes 0.1 --teacher " + teacher + " --start-from none --task " + each.Name() +
+		" --set steps=12 --set batch=8 --set student.width=0.25 --set checkpoint.every=4 --set checkpoint.keep_best=1 --set cooldown.patience=1 --set cooldown.every=4"
 	var trained local.Summary
-	testfile.JSON(t, runIn(t, folder, programs.Coordinator, "train photos run --json --minutes 0.1 --teacher none --start-from none --task "+each.Name()+
-		" --set steps=12 --set batch=8 --set student.width=0.25 --set checkpoint.every=4 --set checkpoint.keep_best=1 --set cooldown.patience=1 --set cooldown.every=4"), &trained)
+	testfile.JSON(t, runIn(t, folder, programs.Coordinator, train+" --json"), &trained)
 	if trained.Task != tasks.Stored(each) || trained.WeightsSHA256 == "" {
 		t.Fatalf("%+v", trained)
+	}
+	if added { // the same command prints the result again
+		expect(t, string(runIn(t, folder, programs.Coordinator, train)), `Use it:\n  worker predict \S+student IMAGES\n\nstudent  mean error: 0\.\d+ .* new images`)
 	}
 	testfile.Read(t, filepath.Join(trained.Folder, "mistakes.png"))
 
