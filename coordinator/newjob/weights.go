@@ -8,6 +8,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -62,8 +63,10 @@ func (m *maker) open(ctx context.Context, flag, address, folder string) (*recipe
 	model := &recipe.Model{
 		Location: address, Architecture: c.Architecture, Width: c.Width, Size: c.Size, Channels: c.Channels, Classes: c.Classes, Outputs: c.Outputs,
 	}
-	g, err := arch.New(arch.Config{Architecture: c.Architecture, Width: c.Width, Size: c.Size, Channels: c.Channels, Transformer: c.Transformer})
-	if err != nil {
+	var g *graph.Graph
+	if found.ONNX != nil {
+		g, model.Fixed = found.ONNX.Graph, found.ONNX.Fixed()
+	} else if g, err = arch.New(arch.Config{Architecture: c.Architecture, Width: c.Width, Size: c.Size, Channels: c.Channels, Transformer: c.Transformer}); err != nil {
 		return nil, usage.Mark(fmt.Errorf("%s: %w", flag, err))
 	}
 	model.Features, model.Patch = g.Shape(graph.Pooled).C, c.Transformer.Patch
@@ -76,7 +79,11 @@ func (m *maker) open(ctx context.Context, flag, address, folder string) (*recipe
 		model.Tuned = bytes.Contains(found.Written, []byte(`"provenance"`))
 	}
 	if c.Normalize != nil {
-		model.Mean, model.Std = c.Normalize.Mean, c.Normalize.Std
+		model.Mean, model.Std = slices.Clone(c.Normalize.Mean), slices.Clone(c.Normalize.Std)
+	}
+	if c.BGR { // a job's images have red first
+		slices.Reverse(model.Mean)
+		slices.Reverse(model.Std)
 	}
 	if found.Pinned() != "" {
 		model.Location, model.Licence = found.Pinned(), found.Licence

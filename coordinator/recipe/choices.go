@@ -226,7 +226,7 @@ func (r *Recipe) writeTeacher() {
 func pooledTeacherSize(w Requirements) (size int, why string) {
 	reduced := feature.InputSize(w.Teacher.Size, w.Teacher.Patch, w.Pictures.Side)
 	size, why = w.Teacher.Size, "input size in pixels; it works best at the size that it was trained with"
-	if general := w.Teacher.Outputs == 0 || w.Teacher.Outputs == 1000; general && !w.answers() && size > reduced {
+	if general := w.Teacher.Outputs == 0 || w.Teacher.Outputs == 1000; general && !w.Teacher.Fixed && !w.answers() && size > reduced {
 		size, why = reduced, fmt.Sprintf("input size in pixels; its native %d would be slower and add no detail", size)
 	}
 	return size, why

@@ -2,10 +2,12 @@ package recipe
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"math"
 
 	"pupil/internal/base/plural"
+	"pupil/internal/net/arch"
 )
 
 // Pictures is what is known of somebody's images.
@@ -43,6 +45,7 @@ type Model struct {
 	SHA256, Licence string // of a model of the Hugging Face hub; "": not known
 
 	Deep  bool // it has five stages, as networks for ImageNet do
+	Fixed bool // its ONNX file declares the size of its images
 	Stock bool // the user has not named it
 	Tuned bool // it is a student, which was or may have been fine-tuned by the default recipe
 }
@@ -130,6 +133,9 @@ func Choose(w Requirements) (*Recipe, error) {
 	}
 	if w.Start != nil && w.Start.Patch > 0 {
 		return nil, fmt.Errorf("%s is a vision transformer, which can be a teacher but not a student; pass it to --teacher", w.Start.Architecture)
+	}
+	if w.Start != nil && w.Start.Architecture == arch.ONNX {
+		return nil, errors.New("a network in ONNX can be a teacher but not a student; pass it to --teacher")
 	}
 	w.Workers, w.Threads = max(1, w.Workers), max(1, w.Threads)
 	w.Measuring = cmp.Or(w.Measuring, w.Threads)

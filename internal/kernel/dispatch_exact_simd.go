@@ -243,3 +243,19 @@ func collect(dst, before, first, second, after []float32) {
 	}
 	collectSIMD(dst, before, first, second, after)
 }
+
+func rescale(x, scale, shift, y []float32) {
+	if chosen == generic {
+		rescaleGeneric(x, scale, shift, y)
+		return
+	}
+	rescaleSIMD(x, scale, shift, y)
+}
+
+func prelu(x, slopes, y []float32) {
+	if chosen == generic {
+		preluGeneric(x, slopes, y)
+		return
+	}
+	preluSIMD(x, slopes, y)
+}

@@ -270,3 +270,7 @@ func depthwiseBandSums(
 ) {
 	depthwiseBandSumsGeneric(size, blocks, rows, cols, x, table, block, step, dy, dyTable, dyBlock, sums)
 }
+
+func rescale(x, scale, shift, y []float32) { rescaleGeneric(x, scale, shift, y) }
+
+func prelu(x, slopes, y []float32) { preluGeneric(x, slopes, y) }

@@ -120153,3 +120153,169 @@ values_by1_end:
 values_end:
 	VZEROUPPER
 	RET
+
+// func rescaleSIMD(x []float32, scale []float32, shift []float32, y []float32)
+// Requires: AVX
+TEXT ·rescaleSIMD(SB), NOSPLIT, $0-96
+	MOVQ x_base+0(FP), AX
+	MOVQ scale_base+24(FP), CX
+	MOVQ shift_base+48(FP), DX
+	MOVQ y_base+72(FP), BX
+	MOVQ x_len+8(FP), SI
+
+values_by4:
+	CMPQ    SI, $0x00000020
+	JLT     values_by4_end
+	VMOVUPS (AX), Y0
+	VMOVUPS (CX), Y1
+	VMOVUPS (DX), Y2
+	VMULPS  Y1, Y0, Y0
+	VADDPS  Y2, Y0, Y0
+	VMOVUPS Y0, (BX)
+	VMOVUPS 32(AX), Y0
+	VMOVUPS 32(CX), Y1
+	VMOVUPS 32(DX), Y2
+	VMULPS  Y1, Y0, Y0
+	VADDPS  Y2, Y0, Y0
+	VMOVUPS Y0, 32(BX)
+	VMOVUPS 64(AX), Y0
+	VMOVUPS 64(CX), Y1
+	VMOVUPS 64(DX), Y2
+	VMULPS  Y1, Y0, Y0
+	VADDPS  Y2, Y0, Y0
+	VMOVUPS Y0, 64(BX)
+	VMOVUPS 96(AX), Y0
+	VMOVUPS 96(CX), Y1
+	VMOVUPS 96(DX), Y2
+	VMULPS  Y1, Y0, Y0
+	VADDPS  Y2, Y0, Y0
+	VMOVUPS Y0, 96(BX)
+	ADDQ    $0x00000080, AX
+	ADDQ    $0x00000080, CX
+	ADDQ    $0x00000080, DX
+	ADDQ    $0x00000080, BX
+	SUBQ    $0x00000020, SI
+	JMP     values_by4
+
+values_by4_end:
+values_by1:
+	CMPQ    SI, $0x00000008
+	JLT     values_by1_end
+	VMOVUPS (AX), Y0
+	VMOVUPS (CX), Y1
+	VMOVUPS (DX), Y2
+	VMULPS  Y1, Y0, Y0
+	VADDPS  Y2, Y0, Y0
+	VMOVUPS Y0, (BX)
+	ADDQ    $0x00000020, AX
+	ADDQ    $0x00000020, CX
+	ADDQ    $0x00000020, DX
+	ADDQ    $0x00000020, BX
+	SUBQ    $0x00000008, SI
+	JMP     values_by1
+
+values_by1_end:
+	TESTQ      SI, SI
+	JZ         values_end
+	MOVQ       $0x00000008, DI
+	SUBQ       SI, DI
+	LEAQ       masks<>+0(SB), SI
+	VMOVUPS    (SI)(DI*4), Y0
+	VMASKMOVPS (AX), Y0, Y1
+	VMASKMOVPS (CX), Y0, Y2
+	VMASKMOVPS (DX), Y0, Y3
+	VMULPS     Y2, Y1, Y1
+	VADDPS     Y3, Y1, Y1
+	VMASKMOVPS Y1, Y0, (BX)
+
+values_end:
+	VZEROUPPER
+	RET
+
+// func preluSIMD(x []float32, slopes []float32, y []float32)
+// Requires: AVX
+TEXT ·preluSIMD(SB), NOSPLIT, $0-72
+	VXORPS Y0, Y0, Y0
+	MOVQ   x_base+0(FP), AX
+	MOVQ   slopes_base+24(FP), CX
+	MOVQ   y_base+48(FP), DX
+	MOVQ   x_len+8(FP), BX
+
+values_by4:
+	CMPQ    BX, $0x00000020
+	JLT     values_by4_end
+	VMOVUPS (AX), Y1
+	VMOVUPS (AX), Y2
+	VMOVUPS (CX), Y3
+	VMAXPS  Y1, Y0, Y1
+	VMINPS  Y2, Y0, Y2
+	VMULPS  Y3, Y2, Y2
+	VADDPS  Y2, Y1, Y1
+	VMOVUPS Y1, (DX)
+	VMOVUPS 32(AX), Y1
+	VMOVUPS 32(AX), Y2
+	VMOVUPS 32(CX), Y3
+	VMAXPS  Y1, Y0, Y1
+	VMINPS  Y2, Y0, Y2
+	VMULPS  Y3, Y2, Y2
+	VADDPS  Y2, Y1, Y1
+	VMOVUPS Y1, 32(DX)
+	VMOVUPS 64(AX), Y1
+	VMOVUPS 64(AX), Y2
+	VMOVUPS 64(CX), Y3
+	VMAXPS  Y1, Y0, Y1
+	VMINPS  Y2, Y0, Y2
+	VMULPS  Y3, Y2, Y2
+	VADDPS  Y2, Y1, Y1
+	VMOVUPS Y1, 64(DX)
+	VMOVUPS 96(AX), Y1
+	VMOVUPS 96(AX), Y2
+	VMOVUPS 96(CX), Y3
+	VMAXPS  Y1, Y0, Y1
+	VMINPS  Y2, Y0, Y2
+	VMULPS  Y3, Y2, Y2
+	VADDPS  Y2, Y1, Y1
+	VMOVUPS Y1, 96(DX)
+	ADDQ    $0x00000080, AX
+	ADDQ    $0x00000080, CX
+	ADDQ    $0x00000080, DX
+	SUBQ    $0x00000020, BX
+	JMP     values_by4
+
+values_by4_end:
+values_by1:
+	CMPQ    BX, $0x00000008
+	JLT     values_by1_end
+	VMOVUPS (AX), Y1
+	VMOVUPS (AX), Y2
+	VMOVUPS (CX), Y3
+	VMAXPS  Y1, Y0, Y1
+	VMINPS  Y2, Y0, Y2
+	VMULPS  Y3, Y2, Y2
+	VADDPS  Y2, Y1, Y1
+	VMOVUPS Y1, (DX)
+	ADDQ    $0x00000020, AX
+	ADDQ    $0x00000020, CX
+	ADDQ    $0x00000020, DX
+	SUBQ    $0x00000008, BX
+	JMP     values_by1
+
+values_by1_end:
+	TESTQ      BX, BX
+	JZ         values_end
+	MOVQ       $0x00000008, SI
+	SUBQ       BX, SI
+	LEAQ       masks<>+0(SB), BX
+	VMOVUPS    (BX)(SI*4), Y1
+	VMASKMOVPS (AX), Y1, Y2
+	VMASKMOVPS (AX), Y1, Y3
+	VMASKMOVPS (CX), Y1, Y4
+	VMAXPS     Y2, Y0, Y2
+	VMINPS     Y3, Y0, Y3
+	VMULPS     Y4, Y3, Y0
+	VADDPS     Y0, Y2, Y0
+	VMASKMOVPS Y0, Y1, (DX)
+
+values_end:
+	VZEROUPPER
+	RET

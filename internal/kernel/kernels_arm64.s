@@ -103198,3 +103198,268 @@ values_by1_end:
 	CALL store8<>(SB)
 values_end:
 	RET
+
+// func rescaleSIMD(x []float32, scale []float32, shift []float32, y []float32)
+TEXT ·rescaleSIMD(SB), NOSPLIT, $80-96
+	MOVD x_base+0(FP), R0
+	MOVD scale_base+24(FP), R1
+	MOVD shift_base+48(FP), R2
+	MOVD y_base+72(FP), R3
+	MOVD x_len+8(FP), R6
+values_by4:
+	CMP $32, R6
+	BLT values_by4_end
+	FLDPQ 0(R0), (F0, F1)
+	FLDPQ 0(R1), (F2, F3)
+	FLDPQ 0(R2), (F4, F5)
+	WORD $0x6e22dc00 // fmul v0.4s, v0.4s, v2.4s
+	WORD $0x6e23dc21 // fmul v1.4s, v1.4s, v3.4s
+	WORD $0x4e24d400 // fadd v0.4s, v0.4s, v4.4s
+	WORD $0x4e25d421 // fadd v1.4s, v1.4s, v5.4s
+	FSTPQ (F0, F1), 0(R3)
+	FLDPQ 32(R0), (F0, F1)
+	FLDPQ 32(R1), (F2, F3)
+	FLDPQ 32(R2), (F4, F5)
+	WORD $0x6e22dc00 // fmul v0.4s, v0.4s, v2.4s
+	WORD $0x6e23dc21 // fmul v1.4s, v1.4s, v3.4s
+	WORD $0x4e24d400 // fadd v0.4s, v0.4s, v4.4s
+	WORD $0x4e25d421 // fadd v1.4s, v1.4s, v5.4s
+	FSTPQ (F0, F1), 32(R3)
+	FLDPQ 64(R0), (F0, F1)
+	FLDPQ 64(R1), (F2, F3)
+	FLDPQ 64(R2), (F4, F5)
+	WORD $0x6e22dc00 // fmul v0.4s, v0.4s, v2.4s
+	WORD $0x6e23dc21 // fmul v1.4s, v1.4s, v3.4s
+	WORD $0x4e24d400 // fadd v0.4s, v0.4s, v4.4s
+	WORD $0x4e25d421 // fadd v1.4s, v1.4s, v5.4s
+	FSTPQ (F0, F1), 64(R3)
+	FLDPQ 96(R0), (F0, F1)
+	FLDPQ 96(R1), (F2, F3)
+	FLDPQ 96(R2), (F4, F5)
+	WORD $0x6e22dc00 // fmul v0.4s, v0.4s, v2.4s
+	WORD $0x6e23dc21 // fmul v1.4s, v1.4s, v3.4s
+	WORD $0x4e24d400 // fadd v0.4s, v0.4s, v4.4s
+	WORD $0x4e25d421 // fadd v1.4s, v1.4s, v5.4s
+	FSTPQ (F0, F1), 96(R3)
+	ADD $128, R0
+	ADD $128, R1
+	ADD $128, R2
+	ADD $128, R3
+	SUB $32, R6
+	B values_by4
+values_by4_end:
+values_by1:
+	CMP $8, R6
+	BLT values_by1_end
+	FLDPQ 0(R0), (F0, F1)
+	FLDPQ 0(R1), (F2, F3)
+	FLDPQ 0(R2), (F4, F5)
+	WORD $0x6e22dc00 // fmul v0.4s, v0.4s, v2.4s
+	WORD $0x6e23dc21 // fmul v1.4s, v1.4s, v3.4s
+	WORD $0x4e24d400 // fadd v0.4s, v0.4s, v4.4s
+	WORD $0x4e25d421 // fadd v1.4s, v1.4s, v5.4s
+	FSTPQ (F0, F1), 0(R3)
+	ADD $32, R0
+	ADD $32, R1
+	ADD $32, R2
+	ADD $32, R3
+	SUB $8, R6
+	B values_by1
+values_by1_end:
+	CMP $0, R6
+	BEQ values_end
+	MOVD $8, R7
+	SUB R6, R7
+	MOVD $masks<>(SB), R19
+	MOVD $0(R19), R6
+	ADD R7<<2, R6, R20
+	FLDPQ 0(R20), (F0, F1)
+	FSTPQ (F0, F1), 16(RSP)
+	MOVD $0(R0), R4
+	CALL load8<>(SB)
+	FLDPQ 16(RSP), (F2, F3)
+	FSTPQ (F0, F1), 16(RSP)
+	MOVD $0(R1), R4
+	CALL load8<>(SB)
+	FLDPQ 16(RSP), (F4, F5)
+	FSTPQ (F0, F1), 16(RSP)
+	MOVD $0(R2), R4
+	CALL load8<>(SB)
+	FLDPQ 16(RSP), (F6, F7)
+	WORD $0x6e24dc42 // fmul v2.4s, v2.4s, v4.4s
+	WORD $0x6e25dc63 // fmul v3.4s, v3.4s, v5.4s
+	WORD $0x4e26d442 // fadd v2.4s, v2.4s, v6.4s
+	WORD $0x4e27d463 // fadd v3.4s, v3.4s, v7.4s
+	FSTPQ (F0, F1), 16(RSP)
+	FSTPQ (F2, F3), 48(RSP)
+	MOVD $0(R3), R4
+	CALL store8<>(SB)
+values_end:
+	RET
+
+// func preluSIMD(x []float32, slopes []float32, y []float32)
+TEXT ·preluSIMD(SB), NOSPLIT, $80-72
+	WORD $0x6f00e400 // movi v0.2d, #0
+	MOVD x_base+0(FP), R0
+	MOVD slopes_base+24(FP), R1
+	MOVD y_base+48(FP), R2
+	MOVD x_len+8(FP), R3
+values_by4:
+	CMP $32, R3
+	BLT values_by4_end
+	FLDPQ 0(R0), (F1, F2)
+	FLDPQ 0(R0), (F3, F4)
+	FLDPQ 0(R1), (F5, F6)
+	WORD $0x6ea1e407 // fcmgt v7.4s, v0.4s, v1.4s
+	VMOV V0.B16, V8.B16
+	WORD $0x6ee71c28 // bif v8.16b, v1.16b, v7.16b
+	WORD $0x6ea2e401 // fcmgt v1.4s, v0.4s, v2.4s
+	VMOV V0.B16, V7.B16
+	WORD $0x6ee11c47 // bif v7.16b, v2.16b, v1.16b
+	WORD $0x6ea0e461 // fcmgt v1.4s, v3.4s, v0.4s
+	VMOV V0.B16, V2.B16
+	WORD $0x6ee11c62 // bif v2.16b, v3.16b, v1.16b
+	WORD $0x6ea0e481 // fcmgt v1.4s, v4.4s, v0.4s
+	VMOV V0.B16, V3.B16
+	WORD $0x6ee11c83 // bif v3.16b, v4.16b, v1.16b
+	WORD $0x6e25dc41 // fmul v1.4s, v2.4s, v5.4s
+	WORD $0x6e26dc62 // fmul v2.4s, v3.4s, v6.4s
+	WORD $0x4e21d501 // fadd v1.4s, v8.4s, v1.4s
+	WORD $0x4e22d4e2 // fadd v2.4s, v7.4s, v2.4s
+	FSTPQ (F1, F2), 0(R2)
+	FLDPQ 32(R0), (F1, F2)
+	FLDPQ 32(R0), (F3, F4)
+	FLDPQ 32(R1), (F5, F6)
+	WORD $0x6ea1e407 // fcmgt v7.4s, v0.4s, v1.4s
+	VMOV V0.B16, V8.B16
+	WORD $0x6ee71c28 // bif v8.16b, v1.16b, v7.16b
+	WORD $0x6ea2e401 // fcmgt v1.4s, v0.4s, v2.4s
+	VMOV V0.B16, V7.B16
+	WORD $0x6ee11c47 // bif v7.16b, v2.16b, v1.16b
+	WORD $0x6ea0e461 // fcmgt v1.4s, v3.4s, v0.4s
+	VMOV V0.B16, V2.B16
+	WORD $0x6ee11c62 // bif v2.16b, v3.16b, v1.16b
+	WORD $0x6ea0e481 // fcmgt v1.4s, v4.4s, v0.4s
+	VMOV V0.B16, V3.B16
+	WORD $0x6ee11c83 // bif v3.16b, v4.16b, v1.16b
+	WORD $0x6e25dc41 // fmul v1.4s, v2.4s, v5.4s
+	WORD $0x6e26dc62 // fmul v2.4s, v3.4s, v6.4s
+	WORD $0x4e21d501 // fadd v1.4s, v8.4s, v1.4s
+	WORD $0x4e22d4e2 // fadd v2.4s, v7.4s, v2.4s
+	FSTPQ (F1, F2), 32(R2)
+	FLDPQ 64(R0), (F1, F2)
+	FLDPQ 64(R0), (F3, F4)
+	FLDPQ 64(R1), (F5, F6)
+	WORD $0x6ea1e407 // fcmgt v7.4s, v0.4s, v1.4s
+	VMOV V0.B16, V8.B16
+	WORD $0x6ee71c28 // bif v8.16b, v1.16b, v7.16b
+	WORD $0x6ea2e401 // fcmgt v1.4s, v0.4s, v2.4s
+	VMOV V0.B16, V7.B16
+	WORD $0x6ee11c47 // bif v7.16b, v2.16b, v1.16b
+	WORD $0x6ea0e461 // fcmgt v1.4s, v3.4s, v0.4s
+	VMOV V0.B16, V2.B16
+	WORD $0x6ee11c62 // bif v2.16b, v3.16b, v1.16b
+	WORD $0x6ea0e481 // fcmgt v1.4s, v4.4s, v0.4s
+	VMOV V0.B16, V3.B16
+	WORD $0x6ee11c83 // bif v3.16b, v4.16b, v1.16b
+	WORD $0x6e25dc41 // fmul v1.4s, v2.4s, v5.4s
+	WORD $0x6e26dc62 // fmul v2.4s, v3.4s, v6.4s
+	WORD $0x4e21d501 // fadd v1.4s, v8.4s, v1.4s
+	WORD $0x4e22d4e2 // fadd v2.4s, v7.4s, v2.4s
+	FSTPQ (F1, F2), 64(R2)
+	FLDPQ 96(R0), (F1, F2)
+	FLDPQ 96(R0), (F3, F4)
+	FLDPQ 96(R1), (F5, F6)
+	WORD $0x6ea1e407 // fcmgt v7.4s, v0.4s, v1.4s
+	VMOV V0.B16, V8.B16
+	WORD $0x6ee71c28 // bif v8.16b, v1.16b, v7.16b
+	WORD $0x6ea2e401 // fcmgt v1.4s, v0.4s, v2.4s
+	VMOV V0.B16, V7.B16
+	WORD $0x6ee11c47 // bif v7.16b, v2.16b, v1.16b
+	WORD $0x6ea0e461 // fcmgt v1.4s, v3.4s, v0.4s
+	VMOV V0.B16, V2.B16
+	WORD $0x6ee11c62 // bif v2.16b, v3.16b, v1.16b
+	WORD $0x6ea0e481 // fcmgt v1.4s, v4.4s, v0.4s
+	VMOV V0.B16, V3.B16
+	WORD $0x6ee11c83 // bif v3.16b, v4.16b, v1.16b
+	WORD $0x6e25dc41 // fmul v1.4s, v2.4s, v5.4s
+	WORD $0x6e26dc62 // fmul v2.4s, v3.4s, v6.4s
+	WORD $0x4e21d501 // fadd v1.4s, v8.4s, v1.4s
+	WORD $0x4e22d4e2 // fadd v2.4s, v7.4s, v2.4s
+	FSTPQ (F1, F2), 96(R2)
+	ADD $128, R0
+	ADD $128, R1
+	ADD $128, R2
+	SUB $32, R3
+	B values_by4
+values_by4_end:
+values_by1:
+	CMP $8, R3
+	BLT values_by1_end
+	FLDPQ 0(R0), (F1, F2)
+	FLDPQ 0(R0), (F3, F4)
+	FLDPQ 0(R1), (F5, F6)
+	WORD $0x6ea1e407 // fcmgt v7.4s, v0.4s, v1.4s
+	VMOV V0.B16, V8.B16
+	WORD $0x6ee71c28 // bif v8.16b, v1.16b, v7.16b
+	WORD $0x6ea2e401 // fcmgt v1.4s, v0.4s, v2.4s
+	VMOV V0.B16, V7.B16
+	WORD $0x6ee11c47 // bif v7.16b, v2.16b, v1.16b
+	WORD $0x6ea0e461 // fcmgt v1.4s, v3.4s, v0.4s
+	VMOV V0.B16, V2.B16
+	WORD $0x6ee11c62 // bif v2.16b, v3.16b, v1.16b
+	WORD $0x6ea0e481 // fcmgt v1.4s, v4.4s, v0.4s
+	VMOV V0.B16, V3.B16
+	WORD $0x6ee11c83 // bif v3.16b, v4.16b, v1.16b
+	WORD $0x6e25dc41 // fmul v1.4s, v2.4s, v5.4s
+	WORD $0x6e26dc62 // fmul v2.4s, v3.4s, v6.4s
+	WORD $0x4e21d501 // fadd v1.4s, v8.4s, v1.4s
+	WORD $0x4e22d4e2 // fadd v2.4s, v7.4s, v2.4s
+	FSTPQ (F1, F2), 0(R2)
+	ADD $32, R0
+	ADD $32, R1
+	ADD $32, R2
+	SUB $8, R3
+	B values_by1
+values_by1_end:
+	CMP $0, R3
+	BEQ values_end
+	MOVD $8, R6
+	SUB R3, R6
+	MOVD $masks<>(SB), R19
+	MOVD $0(R19), R3
+	ADD R6<<2, R3, R20
+	FLDPQ 0(R20), (F1, F2)
+	FSTPQ (F1, F2), 16(RSP)
+	MOVD $0(R0), R4
+	CALL load8<>(SB)
+	FLDPQ 16(RSP), (F3, F4)
+	FSTPQ (F1, F2), 16(RSP)
+	MOVD $0(R0), R4
+	CALL load8<>(SB)
+	FLDPQ 16(RSP), (F5, F6)
+	FSTPQ (F1, F2), 16(RSP)
+	MOVD $0(R1), R4
+	CALL load8<>(SB)
+	FLDPQ 16(RSP), (F7, F8)
+	WORD $0x6ea3e409 // fcmgt v9.4s, v0.4s, v3.4s
+	VMOV V0.B16, V10.B16
+	WORD $0x6ee91c6a // bif v10.16b, v3.16b, v9.16b
+	WORD $0x6ea4e403 // fcmgt v3.4s, v0.4s, v4.4s
+	VMOV V0.B16, V9.B16
+	WORD $0x6ee31c89 // bif v9.16b, v4.16b, v3.16b
+	WORD $0x6ea0e4a3 // fcmgt v3.4s, v5.4s, v0.4s
+	VMOV V0.B16, V4.B16
+	WORD $0x6ee31ca4 // bif v4.16b, v5.16b, v3.16b
+	WORD $0x6ea0e4c3 // fcmgt v3.4s, v6.4s, v0.4s
+	WORD $0x6ee31cc0 // bif v0.16b, v6.16b, v3.16b
+	WORD $0x6e27dc83 // fmul v3.4s, v4.4s, v7.4s
+	WORD $0x6e28dc00 // fmul v0.4s, v0.4s, v8.4s
+	WORD $0x4e23d543 // fadd v3.4s, v10.4s, v3.4s
+	WORD $0x4e20d520 // fadd v0.4s, v9.4s, v0.4s
+	FSTPQ (F1, F2), 16(RSP)
+	FSTPQ (F3, F0), 48(RSP)
+	MOVD $0(R2), R4
+	CALL store8<>(SB)
+values_end:
+	RET

@@ -628,3 +628,13 @@ func interpolateSIMD(dst []float32, near []float32, far []float32)
 //
 //go:noescape
 func collectSIMD(dst []float32, before []float32, first []float32, second []float32, after []float32)
+
+// rescaleSIMD is rescaleGeneric.
+//
+//go:noescape
+func rescaleSIMD(x []float32, scale []float32, shift []float32, y []float32)
+
+// preluSIMD is preluGeneric.
+//
+//go:noescape
+func preluSIMD(x []float32, slopes []float32, y []float32)

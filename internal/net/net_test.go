@@ -14,7 +14,7 @@ import (
 	"pupil/internal/net/onnx"
 	"pupil/internal/net/tflite"
 	"pupil/internal/net/train"
-	"pupil/internal/task/tasks"
+	"pupil/internal/task/classes"
 )
 
 // bound is a graph with weights, for pixels from 0 to 1.
@@ -56,7 +56,7 @@ var consumers = map[string]func(g *graph.Graph) error{
 	"be exported to ONNX": func(g *graph.Graph) error {
 		b, _ := bound(g)
 		for _, g := range []*graph.Graph{b, b.Fold(), rounded(b.Fold().Lower(graph.Logits))} {
-			if _, err := onnx.Write(g, onnx.Options{Map: masks(g), Readout: tasks.Default.Readout(make([]string, g.Shape(graph.Logits).C), nil)}); err != nil {
+			if _, err := onnx.Write(g, onnx.Options{Map: masks(g), Readout: classes.Task{}.Readout(make([]string, g.Shape(graph.Logits).C), nil)}); err != nil {
 				return err
 			}
 		}
@@ -64,7 +64,7 @@ var consumers = map[string]func(g *graph.Graph) error{
 	},
 	"be exported to TensorFlow Lite": func(g *graph.Graph) error {
 		b, _ := bound(g)
-		_, err := tflite.Write(rounded(b.Fold().Lower(graph.Logits)), tflite.Options{Map: masks(b), Readout: tasks.Default.Readout(make([]string, b.Shape(graph.Logits).C), nil)})
+		_, err := tflite.Write(rounded(b.Fold().Lower(graph.Logits)), tflite.Options{Map: masks(b), Readout: classes.Task{}.Readout(make([]string, b.Shape(graph.Logits).C), nil)})
 		return err
 	},
 	"be exported for a browser": func(g *graph.Graph) error {

@@ -2,6 +2,7 @@ package weights
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -33,6 +34,9 @@ type Config struct {
 
 	Background string     `json:"background,omitempty"`
 	Levels     [2]float64 `json:"levels,omitzero"`
+
+	BGR       bool         `json:"bgr,omitempty"`       // the network takes blue first, and Normalize is in that order
+	Landmarks [][2]float64 `json:"landmarks,omitempty"` // where it wants the eyes, the nose and the corners of the mouth, in pixels of its input
 
 	Transformer arch.Transformer `json:"transformer,omitzero"`
 }
@@ -70,6 +74,10 @@ func (c *Config) overlay(data []byte) (whole bool, err error) {
 	var fields map[string]json.RawMessage
 	if err := json.Unmarshal(data, &fields); err != nil {
 		return false, err
+	}
+	var points [][]float64 // an array of Go would drop or make up numbers
+	if json.Unmarshal(fields["landmarks"], &points) == nil && slices.ContainsFunc(points, func(p []float64) bool { return len(p) != 2 }) {
+		return false, errors.New("landmarks must be five points [x, y]")
 	}
 	both := struct {
 		*Config

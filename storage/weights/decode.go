@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"path"
 
+	"pupil/internal/net/onnxfile"
 	"pupil/storage/archive"
 	"pupil/storage/safetensors"
 	"pupil/storage/torchfile"
@@ -19,7 +20,7 @@ const (
 	keras5         = "a Keras file (HDF5), which is not supported; export the network for TensorFlow.js (in Teachable Machine: Export Model, Tensorflow.js, Download)"
 	tensorFlowLite = "a TensorFlow Lite file, which is compiled and cannot be imported; give the weights that it was exported from, or " +
 		"export the network for TensorFlow.js (in Teachable Machine: Export Model, Tensorflow.js, Download)"
-	onnx = "an ONNX file, which is compiled and cannot be imported; give the weights that it was exported from"
+	onnx = "an ONNX file, which holds a whole network rather than named tensors"
 )
 
 // strangers are what is often found where weights should be, by how it begins, and what to do.
@@ -39,7 +40,7 @@ func Decode(data []byte) (*safetensors.File, error) {
 		return nil, fmt.Errorf("%w: it is empty", ErrFormat)
 	case len(data) > 8 && string(data[4:8]) == "TFL3":
 		return nil, fmt.Errorf("%w: it is %s", ErrFormat, tensorFlowLite)
-	case len(data) > 3 && data[0] == 8 && data[1] < 32 && (data[2] == 0x12 || data[2] == 0x3a): // version, then producer or graph
+	case isONNX(data):
 		return nil, fmt.Errorf("%w: it is %s", ErrFormat, onnx)
 	case torchfile.Is(data):
 		if what := packed(data); what != "" {
@@ -60,6 +61,11 @@ func Decode(data []byte) (*safetensors.File, error) {
 		return nil, fmt.Errorf("%w: it is a Python pickle that torch.save did not write; in Python, use torch.save(network.state_dict(), \"weights.pth\")", ErrFormat)
 	}
 	return nil, err
+}
+
+// isONNX distinguishes ONNX from safetensors, whose first bytes are the length of a header, and could be the same.
+func isONNX(data []byte) bool {
+	return onnxfile.Is(data) && !(len(data) > 8 && string(data[4:9]) == "\x00\x00\x00\x00{")
 }
 
 // packed says what of the strangers is in a zip archive.

@@ -76,7 +76,7 @@ func choose(s *hub.Snapshot, names []string, folder bool) (string, error) {
 	if !folder {
 		return "", s.Has(names[0])
 	}
-	switch found := slices.DeleteFunc(s.Files(), func(name string) bool { return !isFile(name) }); len(found) {
+	switch found := preferred(slices.DeleteFunc(s.Files(), func(name string) bool { return !isFile(name) })); len(found) {
 	case 0:
 		return "", fmt.Errorf("%s contains no weights, such as %s: %w", s.URL(), candidates[0], storage.ErrNotFound)
 	case 1:

@@ -23,7 +23,7 @@ const Scheme = "torchvision://"
 
 // candidates are the names of weights in a folder, the first that is there counts.
 var candidates = []string{
-	"model.safetensors", "pytorch_model.bin", "model.pth", "model.pt", "model.safetensors.index.json", "pytorch_model.bin.index.json", exportFile,
+	"model.safetensors", "pytorch_model.bin", "model.pth", "model.pt", "model.safetensors.index.json", "pytorch_model.bin.index.json", exportFile, onnxFile,
 }
 
 // headFile is the classifier that worker fit-head leaves next to weights.
@@ -142,7 +142,7 @@ func only(place string) []string {
 			found = append(found, e.Name())
 		}
 	}
-	if len(found) != 1 {
+	if found = preferred(found); len(found) != 1 {
 		return nil
 	}
 	return found

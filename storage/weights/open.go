@@ -10,6 +10,7 @@ import (
 
 	"pupil/internal/data/checksum"
 	"pupil/internal/net/arch"
+	"pupil/internal/net/onnxgraph"
 	"pupil/storage"
 	"pupil/storage/diskcache"
 	"pupil/storage/pretrained"
@@ -54,6 +55,8 @@ type Model struct {
 	Epsilon float32              // that the batch norms were trained with, see TensorsFor
 	Licence string               // as the Hugging Face hub names it; "": not known
 
+	ONNX *onnxgraph.Model // the network of an ONNX file, which has no Tensors; else nil
+
 	Attached *safetensors.File // the head, novelty detector and calibration in a file of worker export; nil: it has none
 
 	folder   bool // a folder was named, not a file
@@ -84,6 +87,12 @@ func Open(ctx context.Context, address string, o Options) (*Model, error) {
 		return nil, err
 	}
 	where := m.Folder.URL() + "/" + m.File
+	if isONNX(c.data) {
+		if err := m.openONNX(ctx, c, b, o); err != nil {
+			return nil, fmt.Errorf("%s: %w", where, err)
+		}
+		return m, m.checkUpload(ctx, c.sum) // now with its external data
+	}
 	if e := m.exported(ctx, c.data); e != nil {
 		if err := m.openExport(e, o); err != nil {
 			return nil, fmt.Errorf("%s: %w", where, err)

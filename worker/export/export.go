@@ -12,6 +12,7 @@ import (
 
 	"pupil/augment"
 	"pupil/internal/learn/confidence"
+	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
 	"pupil/internal/novelty"
 	"pupil/internal/task"
@@ -70,6 +71,9 @@ func (c *Config) validate(n *nn.Network, s *nn.State) error {
 	switch {
 	case c.Own && c.Head != nil:
 		return errors.New("export: choose one classifier, either the network's own or a head")
+	case n.Config().Architecture == arch.ONNX:
+		return errors.New("export: a network from an ONNX file cannot be exported again; use that file, or train a student from it: " +
+			"coordinator init IMAGES JOB --teacher MODEL")
 	case !c.task().Traits().ByClass && (c.NoneClass || c.form.photoPrism):
 		return fmt.Errorf("export: PhotoPrism and --novelty class need classes, but the student's task is %s", c.taskName())
 	case c.Own && n.Width(nn.Logits) == 0:

@@ -7,6 +7,7 @@ import (
 	"text/tabwriter"
 
 	"pupil/internal/base/plural"
+	"pupil/internal/net/arch"
 	"pupil/worker/nn"
 )
 
@@ -20,6 +21,9 @@ func (r *Report) Print(w io.Writer) error {
 	design := fmt.Sprint("width ", c.Width)
 	if t := c.Transformer; t.Depth > 0 {
 		design = fmt.Sprintf("%s of width %d with %s, patches of %d pixels", plural.Count(t.Depth, "block"), t.Width, plural.Count(t.Heads, "head"), t.Patch)
+	}
+	if c.Architecture == arch.ONNX {
+		design = plural.Count(len(r.Layers), "layer")
 	}
 	fmt.Fprintf(&b, "%s, %s, images of %d x %d x %d\n", c.Architecture, design, c.Size, c.Size, c.Channels)
 	if r.Licence != "" {

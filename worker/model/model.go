@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 
+	"pupil/internal/net/arch"
 	"pupil/storage"
 	"pupil/storage/safetensors"
 	"pupil/storage/weights"
@@ -37,9 +37,27 @@ func Open(ctx context.Context, address string, o weights.Options) (*Model, error
 	if err != nil {
 		return nil, fmt.Errorf("%s%s: %w", where, weights.ConfigFile, err)
 	}
-	n, err := nn.New(c.Config)
+	n, s, err := networkOf(found, c.Config)
 	if err != nil {
-		return nil, fmt.Errorf("%s%s: %w", where, weights.ConfigFile, err)
+		return nil, fmt.Errorf("%s%w", where, err)
+	}
+	n.TakeRGB(s, &c)
+	found.Tensors = nil
+	return &Model{
+		Network: n, State: s, Config: c, Digest: found.Digest, Revised: found.Revised, Notes: found.Notes, Folder: found.Folder, File: found.File,
+		Licence: found.Licence, Source: found,
+	}, nil
+}
+
+// networkOf builds a model's network with its weights. An error begins with the file that is at fault.
+func networkOf(found *weights.Model, c nn.Config) (*nn.Network, *nn.State, error) {
+	if found.ONNX != nil {
+		n, s := nn.FromONNX(found.ONNX)
+		return n, s, nil
+	}
+	n, err := nn.New(c)
+	if err != nil {
+		return nil, nil, fmt.Errorf("%s: %w", weights.ConfigFile, err)
 	}
 	s := n.NewState()
 	if err := n.Import(s, &safetensors.File{Tensors: found.TensorsFor(n.Epsilon())}); err != nil {
@@ -47,13 +65,9 @@ func Open(ctx context.Context, address string, o weights.Options) (*Model, error
 		if found.Torch {
 			kind = ", a PyTorch file"
 		}
-		return nil, fmt.Errorf("%s%s%s: %w", where, found.File, kind, err)
+		return nil, nil, fmt.Errorf("%s%s: %w", found.File, kind, err)
 	}
-	found.Tensors = nil
-	return &Model{
-		Network: n, State: s, Config: c, Digest: found.Digest, Revised: found.Revised, Notes: found.Notes, Folder: found.Folder, File: found.File,
-		Licence: found.Licence, Source: found,
-	}, nil
+	return n, s, nil
 }
 
 // Resize makes the network take images of another size, if its weights fit that. It sees the same part of an image.
@@ -66,13 +80,10 @@ func (m *Model) Resize(size int) error {
 		below := max(patch, size-size%patch)
 		return fmt.Errorf("%s uses patches of %d pixels, and %d is not a multiple of that; use %d or %d", c.Architecture, patch, size, below, below+patch)
 	}
-	c.Size, c.Resize = size, c.Resize*size/c.Size
-	n, err := nn.New(c.Config)
+	c.Size, c.Resize, c.Landmarks = size, c.Resize*size/c.Size, c.LandmarksAt(size)
+	n, err := m.Network.Resized(size)
 	if err != nil {
 		return err
-	}
-	if !slices.EqualFunc(n.Params(), m.Network.Params(), func(a, b nn.Tensor) bool { return a.Len == b.Len }) {
-		return fmt.Errorf("the weights of %s fit only images of %d pixels", c.Architecture, m.Config.Size)
 	}
 	m.Network, m.Config = n, c
 	return nil
@@ -92,6 +103,7 @@ func configOf(m *weights.Model) (nn.ModelConfig, error) {
 		Resize: c.Resize, Rounded: c.Rounded, Interpolation: c.Interpolation, Crop: c.Crop, Classes: c.Classes,
 	}
 	out.Background, out.Levels, out.Task, out.Aspect = c.Background, c.Levels, c.Task, c.Aspect
+	out.BGR, out.Landmarks = c.BGR, c.Landmarks
 	if c.Normalize != nil {
 		out.Normalize = &nn.Normalize{Mean: c.Normalize.Mean, Std: c.Normalize.Std}
 	}
@@ -109,6 +121,9 @@ func Start(ctx context.Context, address string, n *nn.Network, s *nn.State, o we
 	if found.Config.Transformer.Depth > 0 {
 		return nil, nil, fmt.Errorf("%s contains a vision transformer (%s), which can be a teacher but not a student", found.Folder.URL(), found.Config.Architecture)
 	}
+	if found.Config.Architecture == arch.ONNX {
+		return nil, nil, fmt.Errorf("%s/%s is an ONNX file, which can be a teacher but not a student", found.Folder.URL(), found.File)
+	}
 	left, err := n.Start(s, &safetensors.File{Tensors: found.TensorsFor(n.Epsilon())})
 	if errors.Is(err, nn.ErrWeights) {
 		theirs, mine := found.Config, n.Config()
@@ -120,9 +135,11 @@ func Start(ctx context.Context, address string, n *nn.Network, s *nn.State, o we
 	if err != nil {
 		return nil, nil, fmt.Errorf("%s/%s: %w", found.Folder.URL(), found.File, err)
 	}
+	c := nn.ModelConfig{BGR: found.Config.BGR && n.Config().Channels == 3, Normalize: (*nn.Normalize)(found.Config.Normalize)}
+	n.TakeRGB(s, &c)
 	notes = append(notes, found.Notes...)
 	for _, part := range left {
 		notes = append(notes, fmt.Sprintf("loaded all weights from %s except %s", found.File, part))
 	}
-	return found.Config.Normalize, notes, nil
+	return (*weights.Normalize)(c.Normalize), notes, nil
 }

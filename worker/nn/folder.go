@@ -44,6 +44,14 @@ type ModelConfig struct {
 	Background string     `json:"background,omitempty"` // see augment.Tones
 	Levels     [2]float64 `json:"levels,omitzero"`      // likewise
 
+	// BGR says that the network takes blue, green and red, which is then also the order of Normalize. It is false in a model that has been opened; see
+	// Network.TakeRGB.
+	BGR bool `json:"bgr,omitempty"`
+
+	// Landmarks are where a face network wants five points [x, y] of a face, in pixels of its input: the eye on the image's left, the other eye,
+	// the nose, and the left and right corners of the mouth. Empty: it is not a face network.
+	Landmarks [][2]float64 `json:"landmarks,omitempty"`
+
 	Provenance *Provenance `json:"provenance,omitempty"` // where the weights come from; nil: not known
 }
 
@@ -95,6 +103,12 @@ func (c ModelConfig) Validate() error {
 	}
 	if c.Aspect != 0 && !(c.Aspect >= 1.0/64 && c.Aspect <= 64) {
 		faults = append(faults, fmt.Errorf("aspect is %v; it must be from 1/64 to 64", c.Aspect))
+	}
+	if c.BGR && c.Channels != 3 {
+		faults = append(faults, fmt.Errorf("bgr is set, but channels is %d", c.Channels))
+	}
+	if len(c.Landmarks) > 0 {
+		faults = append(faults, validateLandmarks(c.Landmarks, c.Size))
 	}
 	if n := len(c.Classes); n > c.Outputs || n > 0 && n < c.Outputs && c.Decoder == 0 {
 		faults = append(faults, fmt.Errorf("classes has %d names; outputs is %d", n, c.Outputs))
@@ -165,6 +179,7 @@ func LoadFolder(ctx context.Context, b storage.Bucket) (*Network, *State, ModelC
 	if err != nil {
 		return fail(err)
 	}
+	n.TakeRGB(s, &c)
 	return n, s, c, digest(data, weights), nil
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
+	"pupil/internal/net/onnxgraph"
 	"pupil/internal/net/train"
 )
 
@@ -13,6 +14,7 @@ import (
 type Network struct {
 	config Config
 	graph  *graph.Graph
+	onnx   *onnxgraph.Model // nil: it is not from an ONNX file
 }
 
 // Architectures lists the names that New knows, sorted.
@@ -22,6 +24,30 @@ func Architectures() []string { return arch.Names() }
 func New(c Config) (*Network, error) {
 	g, err := arch.New(arch.Config(c))
 	return network(c, g, err)
+}
+
+// FromONNX is the network of a translated file, with its weights. It is for the packages of this module.
+func FromONNX(m *onnxgraph.Model) (*Network, *State) {
+	return &Network{config: Config(m.Config), graph: m.Graph, onnx: m}, (*State)(m.State)
+}
+
+// Resized is the network for images of another size. It takes the same State.
+func (n *Network) Resized(size int) (*Network, error) {
+	if n.onnx != nil {
+		m, err := n.onnx.At(size)
+		if err != nil {
+			return nil, err
+		}
+		other, _ := FromONNX(m)
+		return other, nil
+	}
+	c := n.config
+	c.Size = size
+	other, err := New(c)
+	if err == nil && !slices.EqualFunc(other.graph.Params, n.graph.Params, func(a, b *graph.Param) bool { return a.Len == b.Len }) {
+		return nil, fmt.Errorf("the weights of %s fit only images of %d pixels", c.Architecture, n.config.Size)
+	}
+	return other, err
 }
 
 // At returns a network with a decoder for an input of another shape, in multiples of 32 pixels. It takes the same State.
@@ -40,7 +66,7 @@ func network(c Config, g *graph.Graph, err error) (*Network, error) {
 	if err != nil {
 		return nil, fmt.Errorf("nn: %w", err)
 	}
-	return &Network{c, g}, nil
+	return &Network{config: c, graph: g}, nil
 }
 
 // NewResNet makes a network with a design of its own. Of the config it takes all but Architecture and Width; such a network has no name, so

@@ -8,6 +8,7 @@ import (
 	"pupil/internal/base/version"
 	"pupil/internal/kernel"
 	"pupil/storage/diskcache"
+	"pupil/worker/nn"
 	"pupil/worker/teachercache"
 )
 
@@ -55,13 +56,13 @@ func (j *Job) taught() (teachercache.Identity, teachercache.Shape, error) {
 	if err != nil {
 		return teachercache.Identity{}, teachercache.Shape{}, fmt.Errorf("teacher cache: compute this program's digest, which the cache requires: %w", err)
 	}
-	o, freeze, grid := j.Order, j.TeacherFreeze(), 0
+	o, freeze, grid, width := j.Order, j.TeacherFreeze(), 0, j.Teacher.Features()
 	if j.Spec.Uses(job.FeaturesMap) {
-		grid = j.Student.Grid()
+		grid, width = j.Student.Grid(), j.Teacher.Width(nn.FeatureMap)
 	}
 	return teachercache.Identity{
 		Teacher: j.TeacherDigest, Direct: freeze.Direct, Int8: freeze.Int8, Quantized: freeze.Quantized, Grid: grid, Dataset: j.Refit.Digest(j.Data.Digest()), Broken: j.Spec.Dataset.Broken,
 		Channels: j.Channels(), Background: j.Views.Background(), View: j.Views.Teacher().Config(),
 		Mix: j.Spec.Views.Mix, Seed: o.Seed, Batch: o.Batch, Lanes: o.Lanes, Chunk: o.Chunk, Kernel: kernel.Class(), Executable: executable,
-	}, teachercache.Shape{Images: o.Batch / o.Lanes, Pooled: max(grid*grid, 1) * j.Teacher.Features(), Logits: j.TeacherConfig.Outputs}, nil
+	}, teachercache.Shape{Images: o.Batch / o.Lanes, Pooled: max(grid*grid, 1) * width, Logits: j.TeacherConfig.Outputs}, nil
 }

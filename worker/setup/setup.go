@@ -235,8 +235,11 @@ func (j *Job) buildStudent() (err error) {
 		names = j.logits()
 		c.Decoder, c.Outputs = s.Decoder, t.Channels(len(names))
 	}
-	if j.Spec.Uses(job.FeaturesMap) || j.Spec.Uses(job.FeaturesPooled) && s.Projection {
+	if j.Spec.Uses(job.FeaturesPooled) && s.Projection {
 		c.Projection = j.Teacher.Features()
+	}
+	if j.Spec.Uses(job.FeaturesMap) {
+		c.Projection = j.Teacher.Width(nn.FeatureMap)
 	}
 	if j.Student, err = nn.New(c); err == nil {
 		err = nettrain.Check(j.Student.Graph())

@@ -46,10 +46,25 @@ func (m *Model) Explainer(c *Classifier) (*Explainer, error) {
 	if m.Network.Graph().Fixed != nil {
 		return nil, ErrNoHeatMap
 	}
+	if !averages(m.Network.Graph()) {
+		return nil, errors.New("heat maps need features that are the mean of the last feature map, which this network's are not; a student trained from it supports them")
+	}
 	if t := c.Task(); !t.Traits().ByClass && !t.Traits().MultiLabel {
 		return nil, fmt.Errorf("heat maps show the evidence for a class or a tag, but this model's task is %s", t.Name())
 	}
 	return &Explainer{model: m, classifier: c, folded: m.Network.Graph().Bind((*graph.State)(m.State)).Fold()}, nil
+}
+
+// averages reports whether a network's features are the mean of its feature map, and only linear layers lead from them to its logits.
+func averages(g *graph.Graph) bool {
+	pooled := g.Value(graph.Pooled)
+	for v := g.Value(graph.Logits); v >= 0 && v != pooled && g.Shape(graph.Logits).H == 1; v = g.Maker(v).In[0] {
+		if g.Maker(v).Type != graph.Linear {
+			return false
+		}
+	}
+	o := g.Maker(pooled)
+	return o.Type == graph.Mean && (o.In[0] == g.Value(graph.FeatureMap) || pooled == g.Value(graph.FeatureMap))
 }
 
 // Explain is the heat map of an encoded image.

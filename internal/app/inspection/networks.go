@@ -13,6 +13,7 @@ import (
 	"pupil/internal/app/inference"
 	"pupil/internal/base/usage"
 	"pupil/internal/models/hubref"
+	"pupil/internal/net/arch"
 	"pupil/storage/pretrained"
 	"pupil/storage/weights"
 	"pupil/worker/inspect"
@@ -70,7 +71,7 @@ func (o *Options) ofNetwork(n *nn.Network) ([]*inspect.Report, error) {
 			c.Outputs[0] = out
 		}
 	}
-	if n.Config().Transformer.Depth > 0 { // which is not trained
+	if n.Config().Transformer.Depth > 0 || n.Config().Architecture == arch.ONNX { // which is not trained
 		c.Outputs = nil
 	}
 	r, err := inspect.Of(n, c)

@@ -101,6 +101,8 @@ func kernel() {
 	scaleIntegers()
 	interpolate()
 	collect()
+	rescale()
+	prelu()
 }
 
 // bands are those of depthwise convolutions behind a norm.

@@ -137,6 +137,9 @@ type Config struct {
 	Transformer Transformer `json:"transformer,omitzero"`
 }
 
+// ONNX is the Architecture of a network whose design comes with its weights, in an ONNX file.
+const ONNX = "onnx"
+
 // Bounds of a Config, so that a broken file cannot ask for all memory.
 const (
 	MaxSize    = 2048
@@ -173,6 +176,9 @@ func InClassifier(architecture, tensor string) bool {
 func New(c Config) (*graph.Graph, error) {
 	if err := c.Validate(); err != nil {
 		return nil, err
+	}
+	if c.Architecture == ONNX {
+		return nil, errors.New("a network in ONNX is defined by its file, model.onnx, and cannot be built by name")
 	}
 	if c.Transformer != (Transformer{}) {
 		return newTransformer(c), nil
@@ -225,7 +231,7 @@ func (c Config) Validate() error {
 	f, _ := find(c.Architecture)
 	if c.Transformer != (Transformer{}) {
 		faults[0] = c.Transformer.validate(c.Size)
-	} else if f == nil {
+	} else if f == nil && c.Architecture != ONNX {
 		faults[0] = fmt.Errorf("unknown architecture %q; it must be one of %s", c.Architecture, strings.Join(Names(), ", "))
 	}
 	if c.Hidden != 0 && (f == nil || !f.hidden) {

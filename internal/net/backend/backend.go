@@ -3,6 +3,7 @@
 package backend
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 
@@ -24,7 +25,7 @@ func CheckImages(images []float32, batch int, s graph.Shape) error {
 // Geometry is that of an operation with a window, for some images.
 func Geometry(g *graph.Graph, o *graph.Op, images int) kernel.Conv {
 	in := g.Values[o.In[0]]
-	return kernel.Conv{N: images, H: in.H, W: in.W, C: in.C, K: g.Values[o.Out].C, R: o.Size, S: o.Size, Stride: o.Stride, Pad: o.Pad, PadEnd: o.PadEnd}
+	return kernel.Conv{N: images, H: in.H, W: in.W, C: in.C, K: g.Values[o.Out].C, R: o.Size, S: cmp.Or(o.Columns, o.Size), Stride: o.Stride, Pad: o.Pad, PadEnd: o.PadEnd}
 }
 
 // Activations are the kernels' by the graph's.

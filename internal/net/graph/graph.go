@@ -66,7 +66,7 @@ const (
 	Snap    Type = "snap"       // v as the Rounding of its value has it
 )
 
-// The types that only a task's readout has.
+// The types of a task's readout, which ONNX files also have.
 const (
 	Softmax Type = "softmax" // over the channels
 	Sigmoid Type = "sigmoid"
@@ -95,15 +95,22 @@ type Op struct {
 	Weight, Bias *Param
 	Norm         *BatchNorm
 	Sub          *Sublayer // of a transformer's operation, which has neither of the three
+	Details
 
 	Winograd bool   // training may use Winograd's algorithm, which rounds differently
 	Format   Format // of inference; see Quantize
+}
+
+// Filters reports whether the operation is a convolution or a linear layer.
+func (o Op) Filters() bool {
+	return o.Type == Conv || o.Type == Depthwise || o.Type == Grouped || o.Type == Linear
 }
 
 // Window is the square that a convolution or a pool moves over its input.
 type Window struct {
 	Size, Stride int
 	Pad, PadEnd  int // zeros on each side, and how many more below and on the right
+	Columns      int // of a window from an ONNX file that is not square, whose Size is its rows; else 0
 }
 
 // BatchNorm is Scale (x - Mean) / sqrt(Variance + Epsilon) + Shift.
@@ -203,7 +210,7 @@ func (g *Graph) Epsilon() (epsilon float32) {
 // Signed reports whether a value may be below 0.
 func (g *Graph) Signed(value int) bool {
 	o := g.Maker(value)
-	if o.Type == MaxPool || o.Type == Mean || o.Type == Shortcut || o.Type == Upsample {
+	if o.Type == MaxPool || o.Type == Mean || o.Type == Shortcut || o.Type == Upsample || o.Type == AveragePool || o.Type == Crop {
 		return g.Signed(o.In[0])
 	}
 	return o.Act != ReLU && o.Act != ReLU6 && o.Act != HardSigmoid
@@ -252,7 +259,10 @@ func (g *Graph) Outline(o Op) Layer {
 		Shape: [3]int{v.H, v.W, v.C}, Bytes: 4 * int64(v.Len()),
 	}
 	if o.Weight != nil {
-		l.Parameters, l.MultiplyAdds = o.Weight.Len, int64(o.Weight.Len)*int64(v.H*v.W)
+		l.Parameters = o.Weight.Len
+	}
+	if o.Filters() {
+		l.MultiplyAdds = int64(o.Weight.Len) * int64(v.H*v.W)
 	}
 	if o.Bias != nil {
 		l.Parameters += v.C

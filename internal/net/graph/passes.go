@@ -31,19 +31,25 @@ func (p *Param) holding(data []float32) *Param {
 
 // Prune keeps the operations that lead to some values.
 func (g *Graph) Prune(to ...int) *Graph {
-	wanted := slices.Clone(to)
+	wanted := map[int]bool{}
+	for _, v := range to {
+		wanted[v] = true
+	}
 	var ops []Op
 	for _, o := range slices.Backward(g.Ops) {
-		if slices.Contains(wanted, o.Out) {
-			ops, wanted = append(ops, o), append(wanted, o.In...)
+		if wanted[o.Out] {
+			ops = append(ops, o)
+			for _, v := range o.In {
+				wanted[v] = true
+			}
 		}
 	}
 	slices.Reverse(ops)
 	return g.with(ops)
 }
 
-// uses counts for each value the operations that read it, and one more if it is wanted.
-func (g *Graph) uses(wanted []int) []int {
+// Uses counts for each value the operations that read it, and one more if it is wanted.
+func (g *Graph) Uses(wanted []int) []int {
 	uses := make([]int, len(g.Values))
 	for _, v := range wanted {
 		uses[v]++
@@ -123,7 +129,7 @@ func Constant(name string, data []float32, shape ...int) *Param {
 // other, if nobody else wants what it gives.
 func (g *Graph) Fuse(wanted ...int) *Graph {
 	g = g.Prune(wanted...)
-	ops, maker, uses := g.Ops, make([]int, len(g.Values)), g.uses(wanted)
+	ops, maker, uses := g.Ops, make([]int, len(g.Values)), g.Uses(wanted)
 	for i, o := range ops {
 		maker[o.Out] = i
 	}
@@ -157,6 +163,7 @@ const (
 // Quantize gives convolutions of 1 x 1 the format Int16, and larger ones Int8. Larger ones of the first stage stay in Float32, since all later layers
 // amplify their errors. With coarse all have Int8Nearest. Of a transformer the blocks get Int8.
 func (g *Graph) Quantize(coarse bool) *Graph {
+	stem := max(0, slices.IndexFunc(g.Ops, func(o Op) bool { return o.Type == Conv && o.Size > 1 }))
 	return g.each(func(o *Op) {
 		switch {
 		case o.Type == Attention || o.Type == MLP:
@@ -166,7 +173,7 @@ func (g *Graph) Quantize(coarse bool) *Graph {
 			o.Format = Int8Nearest
 		case o.Size == 1:
 			o.Format = Int16
-		case g.Values[o.Out].C > g.Values[g.Ops[0].Out].C:
+		case g.Values[o.Out].C > g.Values[g.Ops[stem].Out].C:
 			o.Format = Int8
 		}
 	})

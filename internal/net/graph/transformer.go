@@ -10,7 +10,7 @@ const (
 	MLP           Type = "mlp"            // x + Gain Down(Act(Up(Norm(x)))), or with Act(Gate) times Up in the middle
 	AttentionPool Type = "attention pool" // what a learned token reads from the sequence x
 	Take          Type = "take"           // the tokens of x from Sublayer.First on, in the output's shape
-	Concat        Type = "concatenate"    // the channels of x and y, which have one pixel
+	Concat        Type = "concatenate"    // the channels of its inputs
 )
 
 // The activations of an MLP.
@@ -96,7 +96,7 @@ func (b *Builder) Take(x int, name string, first, side int) int {
 func (g *Graph) Narrow(wanted ...int) *Graph {
 	out := g.Prune(wanted...)
 	out.Values = slices.Clone(g.Values)
-	uses := out.uses(wanted)
+	uses := out.Uses(wanted)
 	for _, o := range out.Ops {
 		if o.Type != Take || o.Sub.First > 0 || g.Values[o.Out].W > 1 {
 			continue

@@ -48,7 +48,7 @@ func Check(g *graph.Graph) error { return operations.Check(g, "be used for infer
 
 // Plan is a network without weights, which only says how much memory it would take.
 func Plan(g *graph.Graph, c FreezeConfig) *Frozen {
-	if c.Quantized || c.Int8 {
+	if g = g.Ungroup(); c.Quantized || c.Int8 {
 		g = g.Quantize(!c.Quantized)
 	}
 	return &Frozen{net: g, config: c}
@@ -60,19 +60,21 @@ func Freeze(g *graph.Graph, c FreezeConfig) (*Frozen, error) {
 		return nil, err
 	}
 	f := Plan(g, c)
-	folded := make([]graph.Op, len(g.Ops))
+	folded := make([]graph.Op, len(f.net.Ops))
 	f.weights, f.layers = map[*graph.Param]packed{}, f.prepareAll()
 	for i, o := range f.net.Ops {
 		one := graph.Graph{Ops: []graph.Op{o}} // one at a time, so that a large network is never in memory three times
 		if o = one.Fold().Ops[0]; o.Weight != nil {
-			o.Weight, o.Bias = new(*o.Weight), new(*o.Bias)
-			f.weights[o.Weight] = f.pack(&o)
-			o.Bias.Data = slices.Clone(o.Bias.Data)
-			if o.Type == graph.Depthwise {
-				o.Weight.Data = slices.Clone(o.Weight.Data)
-			} else {
+			o.Weight = new(*o.Weight)
+			if packs(&o) {
+				f.weights[o.Weight] = f.pack(&o)
 				o.Weight.Data = nil
 			}
+			o.Weight.Data = slices.Clone(o.Weight.Data)
+		}
+		if o.Bias != nil {
+			o.Bias = new(*o.Bias)
+			o.Bias.Data = slices.Clone(o.Bias.Data)
 		}
 		folded[i] = o
 	}
@@ -81,10 +83,11 @@ func Freeze(g *graph.Graph, c FreezeConfig) (*Frozen, error) {
 	return f, nil
 }
 
+// packs reports whether the kernels read an operation's weights in an arrangement of their own.
+func packs(o *graph.Op) bool { return o.Type == graph.Conv || o.Type == graph.Linear }
+
 func (f *Frozen) pack(o *graph.Op) packed {
 	switch g, w := backend.Geometry(f.net, o, 1), o.Weight.Data; {
-	case o.Type == graph.Depthwise:
-		return packed{}
 	case o.Type == graph.Linear:
 		return packed{packed: kernel.Pack(g.C, g.K, w, g.K)}
 	case f.format(o) != 0:
@@ -103,7 +106,7 @@ func (f *Frozen) weightBytes(ops []graph.Op) (bytes int) {
 		case o.Sub != nil:
 			bytes += 4 * o.Sub.Len()
 		case o.Weight == nil:
-		case o.Type == graph.Depthwise:
+		case !packs(&o):
 			bytes += 4 * (o.Weight.Len + g.K)
 		case f.format(&o) != 0:
 			bytes += 4 * (kernel.QuantizedLen(g, f.format(&o)) + g.K)

@@ -60,11 +60,7 @@ var operations = graph.Table[operation]{
 			y[i] = v / 6
 		}
 	})},
-	graph.Product: {[]int{1, 0}, elementwise(func(_ *graph.Graph, _ *graph.Op, x, other, y []float32) {
-		for i, v := range x {
-			y[i] = v * other[i]
-		}
-	})},
+	graph.Product: {[]int{1, 0}, elementwise(product)},
 	graph.Scale: {[]int{0}, func(p *program, o *graph.Op, y *backend.Memory) run {
 		s := p.net.Values[o.Out]
 		return backend.OverRows(p.ws, p.batch, s.Len(), func(in [][]float32, from, to int) {
@@ -78,6 +74,13 @@ var operations = graph.Table[operation]{
 
 	graph.Tokens: {nil, tokens}, graph.LayerNorm: {[]int{0}, layerNorm}, graph.Attention: {[]int{0}, attention}, graph.MLP: {[]int{0}, mlp},
 	graph.AttentionPool: {nil, attentionPool}, graph.Take: {nil, take}, graph.Concat: {nil, concat},
+
+	graph.Rescale: {[]int{0}, channelwise(rescale)}, graph.PReLU: {[]int{0}, channelwise(prelu)}, graph.ChannelNorm: {[]int{0}, channelNorm},
+	graph.Activate: {[]int{0}, elementwise(activate)}, graph.Sigmoid: {[]int{0}, elementwise(sigmoid)}, graph.Softmax: {[]int{0}, channelSoftmax},
+	graph.Clamp: {[]int{0}, each(clamp)}, graph.Root: {[]int{0}, each(root)}, graph.Inverse: {[]int{0}, each(inverse)},
+	graph.AveragePool: {nil, imagewise(kernel.AveragePoolForward)}, graph.Crop: {nil, rowwise(crop)}, graph.Nearest: {nil, rowwise(nearest)},
+	graph.Rearrange: {nil, rearrange},
+	graph.Grouped:   {}, // Plan makes dense convolutions of it
 }
 
 func epilogue(o *graph.Op) (e kernel.Epilogue) {

@@ -143,10 +143,6 @@ func take(p *program, o *graph.Op, y *backend.Memory) run {
 	return eachImage(p, o, y, func(x, _, y []float32) { copy(y, x[skip:]) })
 }
 
-func concat(p *program, o *graph.Op, y *backend.Memory) run {
-	return eachImage(p, o, y, func(x, other, y []float32) { copy(y[copy(y, x):], other) })
-}
-
 // probes are the query of an AttentionPool taken back through the keys' weights, [heads, width]: their products with a token are its scores.
 // The keys' bias adds the same to all scores, so it is left out.
 func probes(s *graph.Sublayer) []float32 {

@@ -60,6 +60,7 @@ var panicFiles = []exception{
 	{"augment/image.go", "an image that Decode did not make whole is a bug of the caller's, as in a kernel"},
 	{"augment/pipeline.go", "a buffer of another length than Len is a bug of the caller's, as in a kernel"},
 	{"augment/stretch.go", "likewise for a window"},
+	{"internal/net/onnxgraph/node.go", "a refusal unwinds the recursive translation, which returns it as an error"},
 	{"worker/student/gallery/fault.go", "a panic other than a fault in a mapped file is passed on unchanged"},
 	{"internal/data/served/server.go", "net/http aborts a response in no other way"},
 	{"internal/tools/testlimit/stuck.go", "a test that stands still ends in no other way"},

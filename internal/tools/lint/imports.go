@@ -135,7 +135,7 @@ var dependencies = []struct {
 	{"github.com/prometheus", []string{"internal/metrics", "worker/student/serve"}},
 	{"go.opentelemetry.io", []string{"internal/tracing"}},
 	{"github.com/getkin", nil},
-	{"google.golang.org/protobuf", []string{"internal/net/onnx", "internal/models/tokenizer"}},
+	{"google.golang.org/protobuf", []string{"internal/net/onnx", "internal/net/onnxfile", "internal/tools/testonnx", "internal/models/tokenizer"}},
 	{"gonum.org/v1/plot", []string{"worker/student/report"}},
 	{"gonum.org/v1/gonum", []string{"loss", "internal/learn/logistic"}},
 	{"gorgonia.org", []string{"internal/net/train"}},

@@ -1,0 +1,183 @@
+package weights
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/url"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"pupil/internal/base/system"
+	"pupil/internal/net/arch"
+	"pupil/internal/net/onnxfile"
+	"pupil/internal/net/onnxgraph"
+	"pupil/storage/location"
+)
+
+// onnxFile is the name of a network in ONNX, in its folder.
+const onnxFile = "model.onnx"
+
+// openONNX takes a network in ONNX. Its graph does not say how images are prepared, so something else must.
+func (m *Model) openONNX(ctx context.Context, c content, b sidecars, o Options) error {
+	left := int64(maxWeights - len(c.data))
+	f, err := onnxfile.Decode(c.data, func(name string) ([]byte, error) {
+		name = path.Join(path.Dir(m.File), name)
+		if err := m.checkInside(name); err != nil {
+			return nil, err
+		}
+		part, err := m.readWeights(ctx, name, left)
+		left, b.parts = left-int64(len(part.data)), b.parts+part.sum+"  "+name+"\n"
+		return part.data, err
+	})
+	if err != nil {
+		return err
+	}
+	b = b.preferNested()
+	m.Digest, m.Config = b.digest(m, c.sum), Config{Architecture: arch.ONNX, Width: 1}
+	if o.Bare {
+		return nil
+	}
+	if err := m.describeONNX(f, c.sum, b); err != nil {
+		return fmt.Errorf("%w: %w", ErrUnknown, err)
+	}
+	return nil
+}
+
+// checkInside refuses a file of this machine that is a link out of the model's folder. The hub's cache links both the model and its data to one folder.
+func (m *Model) checkInside(name string) error {
+	u, err := url.Parse(m.Folder.URL())
+	if err != nil || !location.Local(u.String()) {
+		return nil
+	}
+	resolved := func(name string) string {
+		target, _ := system.RealPath(system.FilePath(u.Path + "/" + name)) // reading says what is wrong with it
+		return target
+	}
+	data := resolved(name)
+	inside := strings.HasPrefix(data, strings.TrimSuffix(resolved("."), string(filepath.Separator))+string(filepath.Separator))
+	if data != "" && !inside && filepath.Dir(data) != filepath.Dir(resolved(m.File)) {
+		return errors.New("it is a link to a file outside the model's folder; copy that file into the folder")
+	}
+	return nil
+}
+
+func (m *Model) describeONNX(f *onnxfile.File, sum string, b sidecars) error {
+	in, err := onnxgraph.InputOf(f)
+	if err != nil {
+		return err
+	}
+	if in.Height != in.Width {
+		return fmt.Errorf("it takes images of %d x %d pixels, but Pupil supports only square images", in.Width, in.Height)
+	}
+	c := &m.Config
+	c.Size, c.Channels, c.Rounded = in.Height, in.Channels, true
+	if err := m.recogniseONNX(f, sum); err != nil {
+		return err
+	}
+	if err := m.prepareONNX(b); err != nil {
+		return err
+	}
+	if in.Height > 0 && c.Size != in.Height || c.Channels != in.Channels {
+		return fmt.Errorf("%s has images of %d pixels and %d channels, but the network takes %d and %d", ConfigFile, c.Size, c.Channels,
+			cmp.Or(in.Height, c.Size), in.Channels)
+	}
+	outputs := cmp.Or(c.Outputs, len(c.Classes))
+	net, err := onnxgraph.NewModel(f, onnxgraph.Options{Size: cmp.Or(c.Size, imageNetSize), BGR: c.BGR, Classifier: outputs > 0})
+	switch {
+	case err != nil && c.Size > 0:
+		return err
+	case c.Normalize == nil || c.Size == 0:
+		return errors.Join(err, m.askForConfig(b))
+	case outputs > 0 && outputs != net.Config.Outputs:
+		return fmt.Errorf("%s has %d outputs or classes, but the network has %d", ConfigFile, outputs, net.Config.Outputs)
+	}
+	c.Architecture, c.Width, c.Outputs, c.Projection, c.Hidden, m.ONNX = arch.ONNX, 1, net.Config.Outputs, 0, 0, net
+	if c.Decoder != 0 || c.Transformer != (arch.Transformer{}) {
+		return fmt.Errorf("%s describes a decoder or a transformer, which a network in ONNX cannot have", ConfigFile)
+	}
+	if c.Outputs == 0 && net.Features() == 1000 {
+		m.Notes = append(m.Notes, fmt.Sprintf(`the 1000 outputs of %s are used as features; if they are class scores, add "outputs": 1000 to %s`, m.File, ConfigFile))
+	}
+	m.warn(nil)
+	return nil
+}
+
+// prepareONNX follows the files next to the network: Pupil's config.json, or timm's, or the image processor of transformers.
+func (m *Model) prepareONNX(b sidecars) error {
+	c := &m.Config
+	b.config, b.preprocessor = unmarked(b.config), unmarked(b.preprocessor)
+	_, f, err := m.hints(b)
+	if err != nil {
+		return fmt.Errorf("%s: %w", ConfigFile, err)
+	}
+	if f != nil {
+		classes, _ := f.keys["num_classes"].(float64)
+		c.Outputs, m.imageNet = int(max(0, min(classes, arch.MaxOutputs))), f.timm()
+		c.Classes = f.classes(cmp.Or(c.Outputs, len(f.ByID)))
+	}
+	switch timm := f != nil && f.timm(); {
+	case timm && len(f.Mean)+len(f.Pretrained.Mean) > 0:
+		err = m.followTimm(f, false)
+	case !timm && b.preprocessor != nil:
+		c.Size = cmp.Or(c.Size, imageNetSize)
+		err = m.follow(&arch.Match{}, nil, b, Options{Size: c.Size})
+	}
+	if err != nil || f != nil || b.config == nil {
+		return err
+	}
+	if _, err := c.overlay(b.config); err != nil {
+		return fmt.Errorf("%s: %w", ConfigFile, err)
+	}
+	return nil
+}
+
+// askForConfig shows the config.json that a network needs.
+func (m *Model) askForConfig(b sidecars) error {
+	c, where := m.Config, "write a "+ConfigFile+" next to it"
+	if b.config != nil {
+		where = "its " + ConfigFile + " must say that"
+	} else if !m.folder && m.File != onnxFile {
+		where = fmt.Sprintf("put it in a folder of its own as %s, with a %s", onnxFile, ConfigFile)
+	}
+	example := `"normalize": {"mean": [0.485, 0.456, 0.406], "std": [0.229, 0.224, 0.225]}`
+	if c.Channels == 1 {
+		example = `"normalize": {"mean": [0.5], "std": [0.5]}`
+	}
+	return fmt.Errorf(`an ONNX file does not say how its images are prepared, so %s, with the values that the network was trained with:
+    {"size": %d, %s}
+The network gets (x - mean) / std of pixels x from 0 to 1, so for 0 to 255 give mean 0 and std 0.00392157. Add "bgr": true if blue comes first, `+
+		`"outputs": N for a classifier of N classes, and "landmarks" for a face network`, where, cmp.Or(c.Size, imageNetSize), example)
+}
+
+// recogniseONNX prepares images for a well-known file, or as one of Pupil's own exports says.
+func (m *Model) recogniseONNX(f *onnxfile.File, sum string) error {
+	c, says := &m.Config, f.Metadata
+	if i := slices.IndexFunc(faceNetworks, func(n faceNetwork) bool { return n.sha256 == sum }); i >= 0 {
+		c.Normalize, c.Landmarks = faceNetworks[i].normalize(), slices.Clone(arcFaceLandmarks)
+		return nil
+	}
+	if says["pupil.student"] == "" {
+		return nil
+	}
+	if task := says["pupil.task"]; task != "" {
+		return fmt.Errorf("it is Pupil's export of a student for the task %.40q; give the student's folder instead", task)
+	}
+	c.Normalize, c.Crop, c.Background = unscaled(c.Channels), says["image.crop"], says["image.background"]
+	if strings.Contains(says["image.fit"], bicubic) {
+		c.Interpolation = bicubic
+	}
+	for key, into := range map[string]any{
+		"image.mean": &c.Normalize.Mean, "image.std": &c.Normalize.Std, "image.resize": &c.Resize, "image.levels": &c.Levels, "classes": &c.Classes,
+	} {
+		if text, ok := says[key]; ok && json.Unmarshal([]byte(text), into) != nil {
+			return fmt.Errorf("its metadata %s is damaged", key)
+		}
+	}
+	m.Notes = append(m.Notes, m.File+" is an export, so only its network is used; the student's folder also has its thresholds and its check for unfamiliar images")
+	return nil
+}
