@@ -17,6 +17,7 @@ import (
 	"strings"
 
 	"pupil/internal/base/plural"
+	"pupil/internal/data/npy"
 )
 
 // Format is a kind of file.
@@ -113,7 +114,7 @@ func (t *Writer) Row(r Row) error {
 		}
 		return t.csv.Write(t.fields)
 	}
-	t.bytes = appendFloats(t.bytes[:0], r.Values)
+	t.bytes = npy.Append(t.bytes[:0], r.Values)
 	if _, err := t.buffer.Write(t.bytes); err != nil || t.names == nil {
 		return err
 	}
