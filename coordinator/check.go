@@ -67,7 +67,7 @@ func checkCommand() *cobra.Command {
 	flags.StringVar(&c.Unlabelled, "unlabelled", "", "additional images without labels")
 	flags.StringVar(&c.Unlabelled, "unlabeled", "", "alias for --unlabelled")
 	flags.StringVar(&c.Model, "model", "", "network that extracts the features: a file, a folder, a name such as resnet50, hf://OWNER/NAME,\n"+
-		"or none to compare only pixels (default "+check.DefaultModel+")")
+		"an .npy of the images' features (see train --teacher), or none to compare only pixels (default "+check.DefaultModel+")")
 	flags.StringVar(&c.Model, "teacher", "", "alias for --model")
 	flags.IntVar(&c.Size, "size", 0, "input size in pixels; smaller is faster (default: the model's own, or less for small images)")
 	flags.StringVar(&c.WorkerBinary, "worker-binary", "", "deprecated: has no effect")

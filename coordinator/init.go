@@ -27,6 +27,7 @@ import (
 	"pupil/internal/base/version"
 	"pupil/internal/cli/config"
 	"pupil/internal/data/classname"
+	"pupil/internal/data/npy"
 	"pupil/internal/task"
 	"pupil/internal/task/tasks"
 	"pupil/storage/dataset"
@@ -106,7 +107,9 @@ func (f *jobFlags) add(flags *pflag.FlagSet, minutes string) {
 	f.labels.AddTask(flags)
 	flags.Float64Var(&c.Minutes, "minutes", 30, minutes)
 	flags.Float64Var(&c.HoldOut, "hold-out", 0, "fraction of the images to hold out, e.g. 0.2, or 0 for none (default: 0.1, or 0.2 if there are few images)")
-	flags.StringVar(&c.Teacher, "teacher", "", "trained network to learn from: a file, a folder, a name such as resnet50, hf://OWNER/NAME, or none\n"+
+	flags.StringVar(&c.Teacher, "teacher", "", "trained network to learn from: a file, a folder, a name such as resnet50, hf://OWNER/NAME, or none;\n"+
+		"or FEATURES.npy from any other model, with a row for each image, whose paths are the lines of FEATURES.names.txt:\n"+
+		"  np.save('features.npy', model(images)); open('features.names.txt', 'w').write('\\n'.join(paths))\n"+
 		"(default: DINOv2 or SigLIP, whichever does better on your images)")
 	flags.StringVar(&c.Start, "start-from", "", "initial weights of the student: a file, a folder, a name such as mobilenet_v2, hf://OWNER/NAME, or none\n"+
 		"(default: MobileNetV3-Large)")
@@ -284,6 +287,9 @@ func printFindings(w io.Writer, r *newjob.Result, c newjob.Config) {
 	}
 	if c.Unlabelled != "" {
 		command += " --unlabelled " + local.Quote(location.Redact(c.Unlabelled))
+	}
+	if npy.Named(c.Teacher) {
+		command += " --model " + local.Quote(location.Redact(c.Teacher))
 	}
 	fmt.Fprintf(w, "  to see them: %s --html report.html\n", command)
 }

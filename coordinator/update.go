@@ -54,7 +54,7 @@ func updateCommand() *cobra.Command {
 	f.job.addImages(flags)
 	flags.Float64Var(&c.Minutes, "minutes", 0, "time budget for everything but downloads, in minutes (default: a share of the first run's steps, by how much is new)")
 	flags.Float64Var(&c.HoldOut, "hold-out", 0, "fraction of the new images to hold out, or 0 for none (default: as of the old ones)")
-	flags.StringVar(&c.Teacher, "teacher", "", "trained network to learn from, as for coordinator train, or none (default: the old job's)")
+	flags.StringVar(&c.Teacher, "teacher", "", "trained network to learn from, as for coordinator train but not a file of features, or none (default: the old job's)")
 	flags.StringSliceVar(&c.Classes, "classes", nil, "comma-separated names of new classes, for a student that was trained from class names")
 	flags.BoolVar(&update.Replace, "replace", false, "IMAGES are the whole collection: drop the old images and classes that it lacks")
 	f.add(cmd)

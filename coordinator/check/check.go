@@ -15,13 +15,16 @@ import (
 	"pupil/internal/base/plain"
 	"pupil/internal/base/subset"
 	"pupil/internal/base/usage"
+	"pupil/internal/data/npy"
 	"pupil/internal/data/target"
+	"pupil/internal/learn/featurefile"
 	"pupil/internal/review"
 	"pupil/internal/task"
 	"pupil/internal/task/tasks"
 	"pupil/internal/workercmd"
 	"pupil/storage/dataset"
 	"pupil/storage/labels"
+	"pupil/storage/weights"
 )
 
 // Config says what to check, and how.
@@ -126,7 +129,14 @@ func (c Config) run(ctx context.Context, opened parts) (*Result, error) {
 	for _, text := range opened.notes() {
 		note(text)
 	}
-	model, err := c.chooseModel(ctx, note)
+	var model *weights.Model
+	var file *featurefile.File
+	var err error
+	if npy.Named(c.Model) {
+		file, err = c.openFile(ctx)
+	} else {
+		model, err = c.chooseModel(ctx, note)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -138,9 +148,13 @@ func (c Config) run(ctx context.Context, opened parts) (*Result, error) {
 	var name string
 	if model != nil {
 		name = cmp.Or(c.Model, DefaultModel)
-		if features, err = c.features(ctx, model, all); err != nil {
-			return nil, err
-		}
+		features, err = c.features(ctx, model, all)
+	} else if file != nil {
+		name = c.Model
+		all, features, err = fromFile(file, all, note)
+	}
+	if err != nil {
+		return nil, err
 	}
 	r, err := all.Review(ctx, features, c.Next)
 	if err != nil {

@@ -23,6 +23,7 @@ func (d *decoder) check(s *Spec) {
 	d.checkLoss(s)
 	d.checkMilestones(s)
 	d.checkTeacher(s.Teacher)
+	d.checkFileTeacher(s)
 	d.checkStudent(s.Student)
 	d.checkOutputs(s)
 	d.checkDense(s)

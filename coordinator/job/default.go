@@ -17,6 +17,9 @@ import (
 func (d *decoder) defaults(s *Spec) {
 	v := reflect.ValueOf(s).Elem()
 	d.fill(v, v, "", false)
+	if _, written := d.written["teacher.once"]; !written && s.taughtByFile() {
+		s.Teacher.Once = true
+	}
 	d.fill(v, v, "", true)
 	if !s.Trains() && s.Steps == 0 && s.Epochs == 0 { // it needs no keys of training, but released builds check them
 		s.Steps, s.Batch, s.Lanes = 1, 1, 1

@@ -100,11 +100,12 @@ func networkFields() []Field {
 		},
 		{
 			Path: "teacher.model", Type: TypeLocation, Required: true,
-			Meaning: "A file, a folder, [a name](networks.md) such as resnet50, or [hf://OWNER/NAME@REVISION](storage.md#models-from-hugging-face).",
+			Meaning: "A file, a folder, [a name](networks.md) such as resnet50, [hf://OWNER/NAME@REVISION](storage.md#models-from-hugging-face), " +
+				"or [an .npy of features](teachers.md#a-file-of-features), for which `once` is true by default.",
 		},
 		{
 			Path: "teacher.sha256", Type: TypeText, Default: `""`,
-			Meaning: "Expected hash of the weights file or shard index. `--set teacher.model` clears it.",
+			Meaning: "Expected hash of the weights file, shard index or .npy. `--set teacher.model` clears it.",
 		},
 		{
 			Path: "teacher.winograd", Type: TypeBoolean, Default: "true",

@@ -10,6 +10,8 @@ import (
 	"pupil/coordinator/preflight"
 	"pupil/coordinator/stage"
 	"pupil/coordinator/wire"
+	"pupil/internal/data/npy"
+	"pupil/internal/learn/featurefile"
 	"pupil/internal/models/hubref"
 	"pupil/storage"
 	"pupil/storage/location"
@@ -80,6 +82,10 @@ func checkInputs(ctx context.Context, c Config, run storage.Bucket) error {
 
 // checkWeights looks for a file or a folder of weights, and fetches published ones, which the workers then find in the cache.
 func checkWeights(ctx context.Context, notice func(string), url string, o weights.Options) error {
+	if npy.Named(url) {
+		_, _, err := featurefile.Locate(ctx, url)
+		return err
+	}
 	m, err := weights.Locate(ctx, url, o)
 	if err == nil {
 		for _, note := range m.Notes {

@@ -5,10 +5,11 @@ import (
 	"crypto/sha256"
 	"fmt"
 
+	"pupil/internal/data/npy"
 	"pupil/storage/dataset"
 )
 
-// Listing returns a digest of the names, labels and stamps of the images that Make would read. It decodes none of them.
+// Listing returns a digest of the names, labels and stamps of the images that Make would read, and of a file of their features. It decodes no image.
 func Listing(ctx context.Context, c Config) (string, error) {
 	c.Notice = func(string) {}
 	m := &maker{Config: c, result: &Result{}}
@@ -23,6 +24,11 @@ func Listing(ctx context.Context, c Config) (string, error) {
 	_, err := m.openLabelled(ctx)
 	if err == nil && c.Unlabelled != "" {
 		_, err = m.openUnlabelled(ctx)
+	}
+	if err == nil && npy.Named(c.Teacher) {
+		if err = m.openFile(ctx); err == nil {
+			m.listFile()
+		}
 	}
 	return m.result.Listing, err
 }

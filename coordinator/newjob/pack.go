@@ -36,6 +36,7 @@ type maker struct {
 	until  time.Time // when the teachers' time is over
 	inputs inputs
 	parent *lineage.Parent // of an update
+	file   *fileTeacher    // nil: the teacher is none, or its rows have been copied
 
 	checked bool // a draft of the job has been found valid
 	partial bool // some packed annotations leave classes unknown
@@ -58,7 +59,7 @@ func (m *maker) make(ctx context.Context, name string) error {
 	defer m.inputs.close()
 	w.Cache = diskcache.New("", diskcache.DefaultSize, nil).Capacity()
 	var err error
-	if w.Teacher, err = m.open(ctx, "--teacher", m.Teacher, "teacher"); err != nil {
+	if w.Teacher, err = m.openTeacher(ctx); err != nil {
 		return err
 	}
 	if m.Update != nil {
@@ -75,6 +76,9 @@ func (m *maker) make(ctx context.Context, name string) error {
 		}
 	}
 	if err := m.pack(ctx, &w); err != nil {
+		return err
+	}
+	if err := m.keepRows(ctx, w.Teacher); err != nil {
 		return err
 	}
 	if err := m.checkSingleClass(&w); err != nil {
@@ -99,6 +103,9 @@ func (m *maker) make(ctx context.Context, name string) error {
 // chooseTeacher settles the networks, and has the teacher see the images. It returns the minutes that the run needs before its first step.
 func (m *maker) chooseTeacher(ctx context.Context, w *recipe.Requirements) (minutes float64, err error) {
 	if err := m.chooseNetworks(ctx, w); err != nil {
+		return 0, err
+	}
+	if err := m.affordRows(w); err != nil {
 		return 0, err
 	}
 	if err := m.affordHead(w); err != nil {
@@ -240,6 +247,9 @@ func (m *maker) pack(ctx context.Context, w *recipe.Requirements) error {
 			return err
 		}
 		unlabelled, all.Refused = append(unlabelled, more.Images...), append(all.Refused, more.Refused...)
+	}
+	if unlabelled, err = m.pairRows(parts, unlabelled); err != nil {
+		return err
 	}
 	if err := checkClasses(len(all.Images)+len(unlabelled), len(all.Classes), unlabelled != nil); err != nil {
 		return err

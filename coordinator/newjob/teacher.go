@@ -82,7 +82,7 @@ func (m *maker) teach(ctx context.Context, w *recipe.Requirements) (minutes floa
 // would hold the student back.
 func (m *maker) weigh(ctx context.Context, w *recipe.Requirements, teacher *wire.Look) error {
 	const clearly = 0.75 // of the student's errors
-	if !w.Stored() || teacher.Tried == 0 {
+	if !w.Stored() || w.Start == nil || teacher.Tried == 0 {
 		return nil
 	}
 	self := recipe.Requirements{Name: w.Name, Task: w.Task, Train: w.Train, Pictures: w.Pictures, Teacher: w.Start, Start: w.Start, Head: true}

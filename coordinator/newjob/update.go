@@ -17,6 +17,7 @@ import (
 	"pupil/internal/base/system"
 	"pupil/internal/base/usage"
 	"pupil/internal/data/classname"
+	"pupil/internal/data/npy"
 	"pupil/internal/task/tasks"
 	"pupil/storage/location"
 )
@@ -70,6 +71,9 @@ func (m *maker) makeUpdate(ctx context.Context, w recipe.Requirements) (err erro
 	}
 	p, timed := m.parent, m.Minutes > 0
 	m.Notice("continuing " + p.Student)
+	if err := m.checkOldFile(); err != nil {
+		return err
+	}
 	if _, err := os.Stat(filepath.Join(p.Student, "head.safetensors")); err == nil {
 		m.warn("the update continues the student without the head that was fitted to it; fit that again afterwards, or add its images")
 	}
@@ -187,7 +191,7 @@ func (m *maker) inheritNames(w *recipe.Requirements) error {
 // unlabelled images need one. It returns the minutes that the run needs before its first step.
 func (m *maker) teachUpdate(ctx context.Context, w *recipe.Requirements) (minutes float64, err error) {
 	t := m.oldTeacher()
-	if t != nil && m.Teacher == "" {
+	if t != nil && m.Teacher == "" && !npy.Named(t.Model) {
 		if err := m.inheritTeacher(ctx, w, t); errors.Is(err, ErrUsage) && w.Prompt == "" {
 			m.warn("continuing without %v", err)
 			w.Teacher, w.Second = nil, nil

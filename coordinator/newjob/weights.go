@@ -17,6 +17,7 @@ import (
 	"pupil/internal/app/dryrun"
 	"pupil/internal/base/disk"
 	"pupil/internal/base/usage"
+	"pupil/internal/data/npy"
 	"pupil/internal/kernel"
 	"pupil/internal/kernel/transformer"
 	"pupil/internal/models/hub"
@@ -155,7 +156,7 @@ func (m *maker) quantize(ctx context.Context, w *recipe.Requirements) error {
 		most = 0.05
 	}
 	w.Int8, w.Change = false, 0
-	if t := w.Teacher; t == nil || t.Patch == 0 && !kernel.QuantizingPays() || t.Patch > 0 && !transformer.QuantizingPays() {
+	if t := w.Teacher; t == nil || npy.Named(t.Location) || t.Patch == 0 && !kernel.QuantizingPays() || t.Patch > 0 && !transformer.QuantizingPays() {
 		return nil
 	}
 	o, err := m.extraction(*w)

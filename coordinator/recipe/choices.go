@@ -188,7 +188,12 @@ func (r *Recipe) writeModel(key, hashKey string, m *Model, why string) {
 
 func (r *Recipe) writeTeacher() {
 	w, f := r.request, &r.file
-	r.writeModel("teacher.model", "teacher.sha256", w.Teacher, "the trained network to learn from")
+	if w.Teacher.file() {
+		f.set("teacher.model", w.Teacher.Location, "the features to learn from, copied from "+w.Teacher.Architecture)
+		f.set("teacher.sha256", w.Teacher.SHA256, "their checksum; a mismatch is an error")
+	} else {
+		r.writeModel("teacher.model", "teacher.sha256", w.Teacher, "the trained network to learn from")
+	}
 	size, why := w.method().teacherSize(w)
 	if size >= least && size <= largest { // without the key, a bare file of weights would see the student's size
 		f.set("teacher.size", size, why)
@@ -200,7 +205,7 @@ func (r *Recipe) writeTeacher() {
 		}
 		f.set("teacher.quantized", true, why)
 	}
-	if w.Stored() {
+	if w.Stored() && !w.Teacher.file() {
 		f.set("teacher.once", true, "extract its features before training, and store them for the student to learn")
 	}
 	if w.Head {
@@ -309,7 +314,7 @@ func (r *Recipe) writeViews() {
 	}
 	w.method().writeViews(r, view)
 	r.writeNormalisation("student", w.Start, "the normalisation that the initial weights were trained with")
-	if w.Teacher != nil {
+	if w.Teacher != nil && !w.Teacher.file() {
 		r.writeNormalisation("teacher", w.Teacher, "")
 	}
 }

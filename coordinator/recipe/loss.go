@@ -11,14 +11,14 @@ import (
 // memory to hold the result.
 func (w Requirements) Stored() bool {
 	const most = 4 << 30 // bytes
-	if w.Teacher == nil || w.Start == nil || !w.Start.Deep || !w.method().stores {
+	if w.Teacher == nil || !w.Teacher.file() && (w.Start == nil || !w.Start.Deep) || !w.method().stores {
 		return false
 	}
 	bytes := 4 * int64(w.Pictures.Train) * int64(w.Teacher.Features)
 	if bytes > most || w.Memory > 0 && bytes > w.Memory/4 {
 		return false
 	}
-	return w.Head && w.Labelled == 0 || w.Extractor()
+	return w.Head && w.Labelled == 0 || w.Extractor() || w.Teacher.file()
 }
 
 // Extractor reports whether the student will have no classifier, because neither the images nor the teacher have classes.

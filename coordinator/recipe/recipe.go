@@ -7,6 +7,7 @@ import (
 	"math"
 
 	"pupil/internal/base/plural"
+	"pupil/internal/data/npy"
 	"pupil/internal/net/arch"
 )
 
@@ -49,6 +50,9 @@ type Model struct {
 	Stock bool // the user has not named it
 	Tuned bool // it is a student, which was or may have been fine-tuned by the default recipe
 }
+
+// file reports whether a teacher is a file of features. Only its Location, Architecture, Features and SHA256 are then set.
+func (m *Model) file() bool { return npy.Named(m.Location) }
 
 // Wish is the earlier name of Requirements.
 //
@@ -230,7 +234,7 @@ func (r *Recipe) WithoutTeacher() []string {
 	switch w := r.request; {
 	case w.Head:
 		return w.method().withoutHead
-	case w.Stored(): // there are no labels to learn instead, so the teacher runs in the steps, on next to no pixels
+	case w.Stored() && !w.Teacher.file(): // there are no labels to learn instead, so the teacher runs in the steps, on next to no pixels
 		patch := max(1, w.Teacher.Patch)
 		return []string{"teacher.once=false", fmt.Sprint("teacher.size=", (least+patch-1)/patch*patch)}
 	}

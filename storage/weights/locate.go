@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"pupil/internal/base/system"
+	"pupil/internal/data/npy"
 	"pupil/internal/models/hub"
 	"pupil/internal/models/hubref"
 	"pupil/storage"
@@ -35,6 +36,9 @@ var extensions = []string{".pth", ".pt", ".th", ".safetensors", ".bin", ".ckpt",
 // Locate finds what a user has named, as Open does, but does not read it: Folder, File and Licence are set. Weights of torchvision are downloaded
 // now, the files of a model of the Hugging Face hub when they are first read.
 func Locate(ctx context.Context, address string, o Options) (*Model, error) {
+	if npy.Named(address) {
+		return nil, fmt.Errorf("%w: %s is a file of features; only the --teacher of train, init and check takes one", ErrFormat, location.Redact(address))
+	}
 	find := locateInStorage
 	if hubref.Names(address, "") {
 		if m, err := locateCopy(ctx, address, o); m != nil || err != nil {

@@ -171,7 +171,11 @@ func (t *Trainer) openRun(ctx context.Context, a agent.Assignment) (*run, error)
 	if scenes != nil { // they bring the answers along
 		answers = nil
 	}
-	source, err := t.openSource(r, a, feed.Config{Answers: answers, Features: features, Scenes: scenes})
+	untaught, err := j.Untaught(ctx)
+	if err != nil {
+		return nil, err
+	}
+	source, err := t.openSource(r, a, feed.Config{Answers: answers, Features: features, Untaught: untaught, Scenes: scenes})
 	if err != nil {
 		return nil, err
 	}
@@ -220,7 +224,7 @@ func (t *Trainer) openSource(r *run, a agent.Assignment, taught feed.Config) (tr
 	j := r.job
 	c := feed.Config{
 		Data: j.Data, Order: j.Order, Views: j.Views, Channels: j.Channels(), Mix: a.Spec.Views.Mix,
-		Answers: taught.Answers, Features: taught.Features, Scenes: taught.Scenes,
+		Answers: taught.Answers, Features: taught.Features, Untaught: taught.Untaught, Scenes: taught.Scenes,
 		HeldOut: j.Refit.Data, HeldOutLabels: j.Refit.Labels,
 		Seed: a.Spec.Seed, SkipBroken: a.Spec.Dataset.Broken == job.BrokenSkip, Workers: t.Threads,
 	}

@@ -38,6 +38,7 @@ type Config struct {
 	// Those of HeldOut follow those of Data.
 	Answers  []float32
 	Features []float32 // likewise its pooled features; nil: the loss needs none
+	Untaught []bool    // likewise the images that it has nothing for, which are replaced by others; nil: there are none
 
 	SkipBroken bool // an image that cannot be decoded is replaced by another one; else it is an error
 	Prefetch   int  // batches that a lane is ahead; 0: DefaultPrefetch

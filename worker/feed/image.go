@@ -63,6 +63,9 @@ func (f *Feed) makeImage(ctx context.Context, t slot) result {
 	var first error
 	for k := range t.order {
 		number := t.order[(t.position+k)%len(t.order)]
+		if f.config.Untaught != nil && f.config.Untaught[number] {
+			continue
+		}
 		s, img, err := f.load(ctx, number)
 		if err != nil {
 			if !f.config.SkipBroken || !errors.Is(err, ErrBroken) {
@@ -94,7 +97,10 @@ func (f *Feed) makeImage(ctx context.Context, t slot) result {
 			known.outputs, known.known = b.images.Load(known.image, known.epoch)
 		}
 		f.views(t, img, key)
-		return result{replaced: k > 0}
+		return result{replaced: first != nil}
+	}
+	if first == nil {
+		return result{err: fmt.Errorf("the teacher has features for no image of lane %d in epoch %d; pack the dataset again without such images", b.Lane, t.epoch)}
 	}
 	return result{err: fmt.Errorf("no image of lane %d can be decoded in epoch %d; the first of them: %w",
 		b.Lane, t.epoch, first)}

@@ -29,6 +29,8 @@ func (j *Job) buildLoss(ctx context.Context) error {
 			h.Teacher, _ = j.answers()
 		} else if j.Teacher != nil {
 			h.Teacher = j.Teacher.Width(from.Teacher)
+		} else if j.TeacherFile != nil {
+			h.Teacher = j.TeacherFile.Width
 		}
 		position[features] = len(heads)
 		heads, j.Heads = append(heads, h), append(j.Heads, from)

@@ -15,7 +15,9 @@ import (
 	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
 	"pupil/internal/base/plural"
+	"pupil/internal/data/npy"
 	"pupil/internal/data/refit"
+	"pupil/internal/learn/featurefile"
 	"pupil/internal/net/graph"
 	nettrain "pupil/internal/net/train"
 	"pupil/internal/task"
@@ -44,10 +46,12 @@ type Job struct {
 	Student       *nn.Network
 	StudentConfig nn.ModelConfig // config.json of the student's folder
 
-	Teacher       *nn.Network // nil: supervised
+	Teacher       *nn.Network // nil: supervised, or taught by TeacherFile
 	TeacherState  *nn.State
 	TeacherDigest string // "" without a teacher
 	TeacherConfig nn.ModelConfig
+
+	TeacherFile *featurefile.Teacher // in place of Teacher, if teacher.model is a file of features
 
 	TeacherLicence string         // as the Hugging Face hub names it; "": not known
 	TeacherSource  *weights.Model // as it was found, without its tensors
@@ -159,6 +163,12 @@ func (j *Job) openTeacher(ctx context.Context, section, folder string) error {
 	if n := len(j.logits()); t.Head.Fit && n < 2 && j.dense() == nil {
 		return fmt.Errorf("teacher.head: dataset.train has %s, but a head needs two or more; name them with coordinator init --classes", plural.Count(n, "class"))
 	}
+	if npy.Named(t.Model) {
+		if err := j.openFile(ctx); err != nil {
+			return fmt.Errorf("%s.model: %w", section, err)
+		}
+		return nil
+	}
 	o, err := j.weightsOptions(ctx, t.SHA256, folder)
 	if err != nil {
 		return err
@@ -236,7 +246,7 @@ func (j *Job) buildStudent() (err error) {
 		c.Decoder, c.Outputs = s.Decoder, t.Channels(len(names))
 	}
 	if j.Spec.Uses(job.FeaturesPooled) && s.Projection {
-		c.Projection = j.Teacher.Features()
+		c.Projection = j.TeacherFeatures()
 	}
 	if j.Spec.Uses(job.FeaturesMap) {
 		c.Projection = j.Teacher.Width(nn.FeatureMap)

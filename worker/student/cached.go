@@ -18,6 +18,9 @@ const costly = 1e9
 
 // Teacher is the teacher of a job that has one, on plain views.
 func Teacher(j *setup.Job) (*Model, error) {
+	if j.TeacherFile != nil {
+		return &Model{file: j.TeacherFile}, nil
+	}
 	m, err := NewModel(j.Teacher, j.TeacherState, j.TeacherConfig)
 	if err == nil {
 		m.Digest, m.base, m.source = j.TeacherDigest, j.TeacherDigest, j.TeacherSource

@@ -209,7 +209,7 @@ func (e *evaluation) baselines(ctx context.Context, r *Report) error {
 		if err := e.teacherWithHead(ctx); err != nil {
 			return fmt.Errorf("evaluate the teacher: %w", err)
 		}
-	} else if j.Teacher != nil {
+	} else if j.Taught() {
 		teacher, err := e.openTeacher()
 		if err != nil {
 			return err
@@ -289,7 +289,7 @@ func (e *evaluation) measuresUntrained() bool {
 
 // byTeacher reports whether the student is judged by the teacher's neighbours.
 func (e *evaluation) byTeacher() bool {
-	return e.job.Teacher != nil && e.job.StudentConfig.Outputs == 0 && e.job.Spec.Evaluate.Baselines
+	return e.job.Taught() && e.job.StudentConfig.Outputs == 0 && e.job.Spec.Evaluate.Baselines
 }
 
 // stream is how a network's outputs are computed.
@@ -340,7 +340,7 @@ func (e *evaluation) measure(ctx context.Context, model *Model, n job.Sample) (m
 	if m.training, err = e.features(ctx, model, e.job.Data, n.Training); err != nil || !e.measurable() {
 		return m, err
 	}
-	if m.test, err = e.features(ctx, model, e.test, n.Test); err != nil {
+	if m.test, err = e.features(ctx, model, e.test, n.Test); err != nil || model.file != nil && len(m.test.Labels) == 0 {
 		return m, err
 	}
 	if own, err := model.Classifier(nil); err == nil && own.Knows(e.presentClasses()) {

@@ -143,7 +143,7 @@ func (x *Extractor) extract(ctx context.Context, numbers []int, c ExtractConfig)
 func (s *Extraction) problem(ctx context.Context) fewshot.Problem {
 	j := s.from.job
 	return fewshot.Problem{
-		Width: headWidth(j), Second: headWidth(j) - j.Teacher.Features(),
+		Width: headWidth(j), Second: headWidth(j) - j.TeacherFeatures(),
 		Classes: len(j.Data.Manifest().Classes), Labels: pick(s.from.labels, s.numbers), Threads: s.from.threads,
 		Information: j.Spec.Teacher.Head.Information, Balance: j.Spec.Teacher.Head.Balance,
 		Read: func(some []int) ([]float32, error) { return s.from.headFeatures(ctx, pick(s.numbers, some)) },

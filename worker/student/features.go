@@ -27,7 +27,7 @@ type Features struct {
 
 // Collect computes the features of a set of images. The result does not depend on batch and threads.
 func (m *Model) Collect(ctx context.Context, set *images.Set, c StreamConfig) (Features, error) {
-	f := Features{Width: m.Network.Features(), Outputs: m.Config.Outputs}
+	f := Features{Width: m.features(), Outputs: m.Config.Outputs}
 	if n := set.Count; n > 0 {
 		f.Values, f.Labels = make([]float32, 0, n*f.Width), make([]int, 0, n)
 		f.Logits = make([]float32, 0, n*f.Outputs)

@@ -10,6 +10,7 @@ import (
 
 	"pupil/augment"
 	"pupil/internal/featurecache"
+	"pupil/internal/learn/featurefile"
 	"pupil/internal/net/graph"
 	"pupil/internal/task"
 	"pupil/internal/task/tasks"
@@ -42,6 +43,8 @@ type Model struct {
 	view   *augment.Pipeline
 	frozen func() (*nn.Frozen, error) // made when it is first needed
 	shapes *shapes                    // in its place, of a Dense model
+
+	file *featurefile.Teacher // in place of a network, of a teacher that is a file of features
 
 	source   *weights.Model // nil: it was not opened by its name
 	base     string         // its Digest before any Resize

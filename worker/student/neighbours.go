@@ -56,7 +56,7 @@ type neighbourhoods struct {
 // search finds nearest neighbours in a fixed sample of the job's images. The queries are its held-out images, or all of them if it has none.
 func (e *evaluation) search(ctx context.Context, network string, m *Model) (n neighbourhoods, err error) {
 	e.network, m.Cache = network, e.Cache
-	width := m.Network.Features()
+	width := m.features()
 	held, err := e.unitFeatures(ctx, m, e.test, mostSearched/2)
 	if err != nil {
 		return n, err
@@ -91,7 +91,7 @@ func (e *evaluation) unitFeatures(ctx context.Context, m *Model, d *dataset.Data
 	if err != nil {
 		return nil, fmt.Errorf("evaluate %s: %w", e.network, err)
 	}
-	return Unit(f.Values, f.Width), nil
+	return Unit(e.withRows(f).Values, f.Width), nil
 }
 
 // shared returns the mean number of a query's neighbours that two searches have in common.

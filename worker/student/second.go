@@ -14,9 +14,9 @@ import (
 // headWidth is the number of features that a job's head takes.
 func headWidth(j *setup.Job) int {
 	if j.Second == nil {
-		return j.Teacher.Features()
+		return j.TeacherFeatures()
 	}
-	return j.Teacher.Features() + j.Second.Teacher.Features()
+	return j.TeacherFeatures() + j.Second.TeacherFeatures()
 }
 
 // headFeatures reads the head's input for some images, [images, headWidth].
@@ -74,7 +74,7 @@ func (e *evaluation) headFeatures(ctx context.Context, held *dataset.Dataset) (f
 	if err != nil {
 		return f, err
 	}
-	f.Width, f.Values = headWidth(e.job), sideBySide(f.Values, second.Values, len(f.Labels))
+	f.Width, f.Values = headWidth(e.job), sideBySide(f.Values, e.withRows(second).Values, len(f.Labels))
 	return f, nil
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
+	"pupil/internal/base/subset"
 	"pupil/internal/featurecache"
 	"pupil/internal/learn/feature"
 	"pupil/internal/task"
@@ -78,7 +79,7 @@ func (x *Extractor) open(ctx context.Context, d *dataset.Dataset) (err error) {
 		}
 		x.labels = task.Labelled(x.targets)
 	}
-	if x.keys, err = keysOf(ctx, d); err != nil {
+	if x.keys, err = keysOf(ctx, d); err != nil || x.teacher.file != nil {
 		return err
 	}
 	x.store, err = feature.NewStore(x.bucket, []any{x.teacher.function(), d.Decoding()}, x.layout())
@@ -90,13 +91,13 @@ func (x *Extractor) layout() feature.Layout {
 	if x.maps {
 		return x.teacher.mapLayout()
 	}
-	return feature.Layout{Width: x.job.Teacher.Features()}
+	return feature.Layout{Width: x.job.TeacherFeatures()}
 }
 
 // NewExtractor returns a worker's extractor for a run. It refuses a head that could not be fitted, before any time is spent on it.
 func NewExtractor(ctx context.Context, j *setup.Job, threads int, cache *featurecache.Cache) (x *Extractor, err error) {
 	const mostTargets = 8e9 // bytes
-	if bytes := 4 * float64(j.Data.Count()) * float64(j.Teacher.Features()); j.Spec.LearnsStored() && bytes > mostTargets {
+	if bytes := 4 * float64(j.Data.Count()) * float64(j.TeacherFeatures()); j.Spec.LearnsStored() && bytes > mostTargets {
 		return nil, fmt.Errorf("teacher.once: each worker would hold %.1f GB of features, and the limit is %g GB; use fewer images, or only terms on logits",
 			bytes/1e9, mostTargets/1e9)
 	}
@@ -166,13 +167,15 @@ func (x *Extractor) Shard(ctx context.Context, shard int) error {
 
 // ensure stores the features of those images that the store lacks.
 func (x *Extractor) ensure(ctx context.Context, numbers []int) error {
-	stored := func(image int) bool { return x.store.Has(x.keys[image]) }
-	missing := slices.DeleteFunc(slices.Clone(numbers), stored)
+	if x.teacher.file != nil {
+		return nil
+	}
+	missing := slices.DeleteFunc(slices.Clone(numbers), x.has)
 	if len(missing) > 0 {
 		if err := x.store.Refresh(ctx); err != nil {
 			return fmt.Errorf("%w: %w", ErrUnstored, err)
 		}
-		missing = slices.DeleteFunc(missing, stored)
+		missing = slices.DeleteFunc(missing, x.has)
 	}
 	if len(missing) == 0 {
 		return x.flush(ctx)
@@ -187,6 +190,9 @@ func (x *Extractor) ensure(ctx context.Context, numbers []int) error {
 
 // compute stores the features of some images, and calls done after each. After an error, or when ctx ends, it still stores what it has.
 func (x *Extractor) compute(ctx context.Context, numbers []int, done func(image int, r Result) error) error {
+	if x.teacher.file != nil {
+		return x.lookUp(numbers, done)
+	}
 	rest := numbers
 	stream := StreamConfig{Batch: extractBatch, Threads: x.threads, SkipBroken: x.job.Spec.Dataset.Broken == job.BrokenSkip, cachedOnly: x.cachedOnly}
 	stream.Maps = x.maps
@@ -222,11 +228,14 @@ func (x *Extractor) all(ctx context.Context) ([]int, error) {
 			return nil, err
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(x.wanted), func(image int) bool { return !x.store.Has(x.keys[image]) }), nil
+	return slices.DeleteFunc(slices.Clone(x.wanted), func(image int) bool { return !x.has(image) }), nil
 }
 
 // features reads those of images that were seen, [images, width]. Damaged ones are computed again.
 func (x *Extractor) features(ctx context.Context, numbers []int) ([]float32, error) {
+	if file := x.teacher.file; file != nil {
+		return file.Features(subset.Pick(x.keys, numbers)...)
+	}
 	rows := make([]float32, 0, len(numbers)*x.layout().Width)
 	for i, image := range numbers {
 		for try, found := 0, false; !found; try++ {
@@ -292,7 +301,7 @@ func pick(values, indices []int) []int {
 // Targets returns the features that the student learns, [images, width]: of the training images, and then of those that a refit adds. It computes any that
 // the store lacks. Those of broken images are zeros.
 func (x *Extractor) Targets(ctx context.Context) ([]float32, error) {
-	width := x.job.Teacher.Features()
+	width := x.job.TeacherFeatures()
 	targets := make([]float32, (x.data.Count()+x.job.Refit.Count)*width)
 	fill := func(from *Extractor, first int) error {
 		numbers, err := from.all(ctx)

@@ -41,7 +41,7 @@ func (x *Extractor) WriteResults(ctx context.Context, a *Answers) error {
 
 // writeFeatures streams them from the store into an .npy file.
 func (x *Extractor) writeFeatures(ctx context.Context, seen []int) error {
-	width := x.job.Teacher.Features()
+	width := x.job.TeacherFeatures()
 	header := table.NPYHeader(len(seen), width)
 	rows, w := io.Pipe()
 	var reading sync.WaitGroup

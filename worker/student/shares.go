@@ -202,7 +202,7 @@ func shareKey(sum string, by augment.Decoding) uint64 {
 
 // lookUp returns StreamConfig.stored for a network. What cannot be read counts as missing.
 func (s *Shares) lookUp(ctx context.Context, m *Model) func(sum string, by augment.Decoding) ([]float32, bool) {
-	if s == nil {
+	if s == nil || m.file != nil {
 		return nil
 	}
 	store, err := s.open(ctx, m)

@@ -84,6 +84,8 @@ type work struct {
 // have the same bits for any batch, threads and cache. An error from take ends the stream.
 func (m *Model) Stream(ctx context.Context, set *images.Set, c StreamConfig, take func(Result) error) error {
 	switch {
+	case m.file != nil:
+		return m.streamFile(ctx, set, take)
 	case c.Dense && !m.Dense():
 		return errors.New("the model has no decoder")
 	case c.Dense:

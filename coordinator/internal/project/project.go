@@ -24,6 +24,7 @@ import (
 	"pupil/coordinator/wire"
 	"pupil/internal/base/disk"
 	"pupil/internal/base/system"
+	"pupil/internal/data/npy"
 	"pupil/storage/location"
 )
 
@@ -140,7 +141,11 @@ func (p *Project) Check(ctx context.Context) error {
 	}
 	listing, err := newjob.Listing(ctx, p.config)
 	if err == nil && listing != p.Made.Listing {
-		err = fmt.Errorf("these images or their labels differ from those that %s was started with (%s); to train on them, choose another folder", folder, p.Images)
+		what := "these images or their labels"
+		if npy.Named(p.config.Teacher) {
+			what = "these images, their labels or their features"
+		}
+		err = fmt.Errorf("%s differ from those that %s was started with (%s); to train on them, choose another folder", what, folder, p.Images)
 	}
 	if err != nil {
 		return fmt.Errorf("%w\nto continue with the job's own copy of the images: %s", err, p.runCommand())

@@ -13,7 +13,9 @@ import (
 	"pupil/internal/app/extract"
 	"pupil/internal/base/plural"
 	"pupil/internal/data/checksum"
+	"pupil/internal/data/npy"
 	"pupil/internal/data/served"
+	"pupil/internal/learn/featurefile"
 	"pupil/internal/models/hubref"
 	"pupil/internal/task"
 	"pupil/storage"
@@ -59,6 +61,8 @@ func (u *Uploader) Inputs(ctx context.Context, s *job.Spec, hubModels bool) (_ *
 		case there || !location.Local(*in.at):
 		case in.copy == nil:
 			*in.at, err = u.dataset(ctx, in.key, *in.at)
+		case npy.Named(*in.at):
+			*in.at, err = u.featureFile(ctx, in.key, *in.at)
 		default:
 			*in.at, err = u.model(ctx, in.key, *in.at, in.sha256)
 		}
@@ -107,6 +111,23 @@ func (u *Uploader) model(ctx context.Context, key, url, sha256 string) (string, 
 		return folder, err
 	}
 	return location.Join(folder, m.File)
+}
+
+// featureFile uploads a teacher that is a file of features, with its names.
+func (u *Uploader) featureFile(ctx context.Context, key, url string) (string, error) {
+	from, names, err := featurefile.Locate(ctx, url)
+	if errors.Is(err, storage.ErrNotFound) {
+		u.missing(key, url+" and its names")
+		return url, nil
+	}
+	if err != nil {
+		return "", err
+	}
+	folder, err := u.files(ctx, key, from, names)
+	if err != nil {
+		return "", err
+	}
+	return location.Join(folder, names[0])
 }
 
 func (u *Uploader) missing(key, url string) {

@@ -66,6 +66,8 @@ func (c *Comparer) Run(ctx context.Context, run *Run) error {
 			return err
 		}
 		all = append(all, contender{"teacher", c.Teacher, t})
+	case opened.TeacherFile != nil:
+		c.Note("the teacher is a file of features, so only the student is measured; plain worker eval compares the two")
 	case opened.Teacher != nil:
 		t, err := student.Teacher(opened)
 		if err != nil {

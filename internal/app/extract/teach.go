@@ -52,6 +52,9 @@ func teach(ctx context.Context, open func(context.Context) (*setup.Job, error), 
 	if err != nil {
 		return nil, err
 	}
+	if j.TeacherFile != nil { // which has nothing to compute
+		c.Until = time.Time{}
+	}
 	l, held := &Result{}, &images.Set{}
 	if t.HeldOut && j.Spec.Dataset.Test != "" {
 		const most = 1000 // as many as the teacher sees at the end of a run
@@ -76,7 +79,7 @@ func teach(ctx context.Context, open func(context.Context) (*setup.Job, error), 
 		l.Notes = append(l.Notes, warning)
 	}
 	c.Progress = func(done, total int) { t.Progress(l.Seen+done, l.Images+total) }
-	l.held.Width = j.Teacher.Features()
+	l.held.Width = j.TeacherFeatures()
 	return l, student.ExtractOthers(ctx, j, held, c, func(sum string, features []float32) error {
 		l.held.Add(student.Result{Sum: sum, Pooled: features})
 		return nil

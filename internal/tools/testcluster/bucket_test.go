@@ -105,6 +105,14 @@ func TestTrainFromABucket(t *testing.T) {
 		t.Errorf("extract: exit code %d: %s", code, said)
 	}
 	c.JSON(&runs, "list")
+	c.Use(b)
+	var extractor local.Summary
+	c.JSON(&extractor, "train", many, filepath.Join(t.TempDir(), "extractor"), "--teacher", filepath.Join(out, wire.FeaturesName), "--start-from", "none",
+		"--for-cluster", "--minutes", "0.1", "--set", "steps=2", "--set", "student.width=0.25")
+	if n := extractor.Neighbours; n == nil || n.Among != 600 {
+		t.Errorf("taught by the extracted features: %+v", n)
+	}
+	c.Use(laptop)
 	var bare local.Summary
 	if c.JSON(&bare, "download", "from-a-url", filepath.Join(t.TempDir(), "bare")); bare.Steps != 2 || bare.WeightsSHA256 == "" || bare.Classifier != nil {
 		t.Errorf("%+v", bare)

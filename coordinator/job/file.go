@@ -1,0 +1,31 @@
+package job
+
+import (
+	"pupil/internal/data/npy"
+	"pupil/internal/task/tasks"
+)
+
+// fileTeacher stands among the Added keys for a teacher that is a file of features, which earlier builds cannot read.
+const fileTeacher = "teacher.model=npy"
+
+// taughtByFile reports whether the teacher is a file of features instead of a network.
+func (s *Spec) taughtByFile() bool { return s.Teacher != nil && npy.Named(s.Teacher.Model) }
+
+// checkFileTeacher refuses what only a network can do.
+func (d *decoder) checkFileTeacher(s *Spec) {
+	const is = "teacher.model is a file of features"
+	if s.Teacher != nil && npy.Named(s.Teacher.Second.Model) {
+		d.fault("teacher.second.model", "is a file of features, which only teacher.model can be; swap the two, or join their features in one file")
+	}
+	switch t := s.Teacher; {
+	case !s.taughtByFile():
+	case tasks.Traits(s.Task).Dense:
+		d.fault("teacher.model", "is a file with features of whole images, but %s need those of each patch; name a network, or remove the teacher", s.Task)
+	case t.Only:
+		d.fault("teacher.only", "is true, but %s, so there is nothing to extract; name a network", is)
+	case t.Head.Prompt != "":
+		d.fault("teacher.head.prompt", "needs a network that reads text, but %s; label a few images of each class instead", is)
+	case !s.Looks():
+		d.fault("teacher.once", "is false, but %s, which cannot run in the steps; set it to true, or name a network", is)
+	}
+}

@@ -1,0 +1,184 @@
+package newjob
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+
+	"pupil/coordinator/recipe"
+	"pupil/internal/base/plain"
+	"pupil/internal/base/usage"
+	"pupil/internal/data/npy"
+	"pupil/internal/learn/featurefile"
+	"pupil/storage"
+	"pupil/storage/dataset"
+)
+
+// This file holds what making a job does differently if the teacher is a file of features.
+
+// featuresFile is the job's own copy of the rows that it uses, which names them by the packed images' checksums.
+const featuresFile = "teacher/features.npy"
+
+// fileTeacher is the user's file, until the job has its copy.
+type fileTeacher struct {
+	*featurefile.File
+	rows map[string]int // by the images' origins
+}
+
+// fileUpdateAdvice says how to continue a student with a file of features.
+const fileUpdateAdvice = "to learn from features of the old and the new images, run `coordinator train ALL_IMAGES NEW_FOLDER --teacher FEATURES.npy --start-from OLD_STUDENT`"
+
+// openTeacher opens the teacher that the user has named; nil: there is none yet.
+func (m *maker) openTeacher(ctx context.Context) (*recipe.Model, error) {
+	switch {
+	case !npy.Named(m.Teacher):
+		return m.open(ctx, "--teacher", m.Teacher, "teacher")
+	case m.Update != nil:
+		return nil, usage.Errorf("--teacher: an update needs a network or none, not a file of features; %s", fileUpdateAdvice)
+	case m.Classes != nil:
+		return nil, usage.Errorf("--classes needs a teacher that reads text, but %s is a file of features; "+
+			"put a few images of each class in a folder named after it, and the others in --unlabelled", m.Teacher)
+	}
+	if err := m.openFile(ctx); err != nil {
+		return nil, err
+	}
+	return &recipe.Model{Location: featuresFile, Architecture: m.file.Name, Features: m.file.Width}, nil
+}
+
+func (m *maker) openFile(ctx context.Context) error {
+	f, err := featurefile.Open(ctx, m.Teacher)
+	if errors.Is(err, storage.ErrUnavailable) || ctx.Err() != nil {
+		return fmt.Errorf("--teacher: %w", errors.Join(err, ctx.Err()))
+	} else if err != nil {
+		return usage.Errorf("--teacher: %w", err)
+	}
+	m.file = &fileTeacher{File: f}
+	return nil
+}
+
+// listFile adds the file to the result's Listing, after the images.
+func (m *maker) listFile() {
+	m.result.Listing = fmt.Sprintf("%x", sha256.Sum256([]byte(m.result.Listing+m.file.Digest)))
+}
+
+// pairRows finds the images' rows, and leaves out the images to train on that have none. It returns the unlabelled ones that remain.
+func (m *maker) pairRows(parts dataset.Parts, unlabelled []dataset.Image) ([]dataset.Image, error) {
+	if m.file == nil {
+		return unlabelled, nil
+	}
+	if m.traits().Dense {
+		return nil, usage.Errorf("--teacher: %s has features of whole images, but %s need those of each patch; name a network, or leave out --teacher", m.Teacher, m.result.Task)
+	}
+	m.listFile()
+	main, lists := parts[0], [][]dataset.Image{parts[0].Images, unlabelled}
+	for _, s := range parts[1:] {
+		lists = append(lists, s.Images)
+	}
+	var origins []string
+	for _, images := range lists {
+		for _, image := range images {
+			origins = append(origins, image.Origin)
+		}
+	}
+	p, err := m.file.Pair(origins)
+	if err != nil {
+		return nil, err
+	}
+	learned := len(main.Images) + len(unlabelled)
+	if err := requireRows(p, main, learned); err != nil {
+		return nil, usage.Errorf("--teacher: %w", err)
+	}
+	m.file.rows = make(map[string]int, len(origins))
+	for i, origin := range origins {
+		if row, ok := p.Row(i); ok {
+			m.file.rows[origin] = row
+		} else if i < learned {
+			m.result.LeftOut = append(m.result.LeftOut, LeftOut{origin, p.Reason(i)})
+		}
+	}
+	m.Notice(fmt.Sprintf("%s has %d features for each of %d images", m.file.Name, m.file.Width, len(m.file.rows)))
+	for _, text := range slices.Concat(p.Explain(0, learned, "Such images are left out"),
+		p.Explain(learned, len(origins), "Such held-out images measure only the student"), p.Ignored()) {
+		m.warn("%s", text)
+	}
+	lacks := func(image dataset.Image) bool { _, ok := m.file.rows[image.Origin]; return !ok }
+	main.Images = slices.DeleteFunc(main.Images, lacks)
+	return slices.DeleteFunc(unlabelled, lacks), nil
+}
+
+// requireRows refuses a file that lacks most of the source's images or of the unlabelled ones that follow them, or all of a class.
+func requireRows(p *featurefile.Pairing, s *dataset.Source, learned int) error {
+	if err := p.Require(0, len(s.Images), "image"); err != nil {
+		return err
+	}
+	if err := p.Require(len(s.Images), learned, "unlabelled image"); err != nil {
+		return err
+	}
+	taught := map[int]bool{}
+	for i, image := range s.Images {
+		_, ok := p.Row(i)
+		taught[image.Label] = taught[image.Label] || ok
+	}
+	for i, image := range s.Images {
+		if image.Label >= 0 && !taught[image.Label] {
+			return fmt.Errorf("no image of the class %s has features, such as %q: %s; add their features and names to the two files, or remove the class",
+				plain.Text(s.Classes[image.Label]), image.Origin, p.Reason(i))
+		}
+	}
+	return nil
+}
+
+// keepRows copies the rows of the images that were read into the job's folder. Their order is the images', so the file's own does not matter.
+func (m *maker) keepRows(ctx context.Context, teacher *recipe.Model) (err error) {
+	if m.file == nil {
+		return nil
+	}
+	var rows []int
+	var sums []string
+	all, known := &m.inputs.all, map[string]bool{}
+	for i, image := range all.Images {
+		sum := all.Pictures[i].Sum
+		if row, ok := m.file.rows[image.Origin]; ok && !known[sum] {
+			known[sum], rows, sums = true, append(rows, row), append(sums, sum)
+		}
+	}
+	if err = os.Mkdir(filepath.Join(m.work, path.Dir(featuresFile)), 0o755); err == nil {
+		teacher.SHA256, err = m.file.Save(ctx, filepath.Join(m.work, featuresFile), rows, sums)
+	}
+	if m.file = nil; err != nil {
+		return fmt.Errorf("--teacher: copy the features into the job folder: %w", err)
+	}
+	return nil
+}
+
+// affordRows lets a head teach where the workers could not hold the features of a file, whose teacher cannot run in the steps instead.
+func (m *maker) affordRows(w *recipe.Requirements) error {
+	if !npy.Named(m.Teacher) || w.Stored() {
+		return nil
+	}
+	size := fmt.Sprintf("the features take %.1f GB, more than a worker can hold", 4*float64(w.Pictures.Train)*float64(w.Teacher.Features)/1e9)
+	if !w.Supervised() {
+		return usage.Errorf("--teacher: %s; use fewer images, or fewer features, as by PCA", size)
+	}
+	m.warn("%s, so the student learns only a classifier's answers for them", size)
+	w.Head = true
+	return nil
+}
+
+// checkOldFile deals with an update whose old teacher was a file, which has no rows for new images.
+func (m *maker) checkOldFile() error {
+	t := m.oldTeacher()
+	switch {
+	case t == nil || !npy.Named(t.Model) || m.Teacher != "":
+		return nil
+	case m.parent.Extractor():
+		return usage.Errorf("the student has learned a file of features, which has none for new images; %s", fileUpdateAdvice)
+	}
+	m.warn("continuing without the old teacher, a file of features that has none for new images; %s", fileUpdateAdvice)
+	return nil
+}

@@ -1,0 +1,162 @@
+package featurefile
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"pupil/internal/base/disk"
+	"pupil/internal/data/npy"
+	"pupil/internal/data/splitname"
+	"pupil/storage/dataset"
+)
+
+// sumPrefix begins a name that is the dataset.Sum of a packed image, which holds however the images are renamed or split.
+const sumPrefix = "sum:"
+
+// Save writes some rows as float32 to a new .npy, and beside it the checksums of their packed images as names. It returns the SHA-256 of the .npy.
+func (f *File) Save(ctx context.Context, file string, rows []int, sums []string) (string, error) {
+	hash := sha256.New()
+	err := disk.Write(file, 0o644, func(w io.Writer) (err error) {
+		var block []float32
+		data := npy.Encode(len(rows), f.Width)
+		for some := range slices.Chunk(rows, blockSize/f.Width) {
+			if block, err = f.Append(block[:0], some...); err != nil {
+				return err
+			}
+			data = npy.Append(data, block)
+			if _, err := io.MultiWriter(w, hash).Write(data); err != nil || ctx.Err() != nil {
+				return cmp.Or(err, ctx.Err())
+			}
+			data = data[:0]
+		}
+		return nil
+	})
+	if err != nil {
+		return "", err
+	}
+	return fmt.Sprintf("%x", hash.Sum(nil)), disk.Write(NamesOf(file), 0o644, func(w io.Writer) error {
+		lines := bufio.NewWriter(w)
+		for _, sum := range sums {
+			fmt.Fprintln(lines, sumPrefix+sum)
+		}
+		return lines.Flush()
+	})
+}
+
+// Teacher is a File whose rows are found by the Key of a packed image.
+type Teacher struct {
+	*File
+	Notes []string // for the user: the images and rows that are not used
+
+	rows map[uint64]int32
+}
+
+// Key returns the number for a dataset.Sum.
+func Key(sum string) uint64 {
+	key, _ := strconv.ParseUint(sum, 16, 64) // what is no checksum belongs to no image
+	return key
+}
+
+// Teach pairs the rows with a job's packed images, which are in two places; test may be nil. It refuses a file that lacks most training images.
+func (f *File) Teach(ctx context.Context, train, test *dataset.Dataset, places [2]string) (*Teacher, error) {
+	var names, sums []string
+	for _, d := range []*dataset.Dataset{train, test} {
+		if d == nil {
+			continue
+		}
+		own, err := d.Names(ctx)
+		theirs, other := d.Sums(ctx)
+		if err := errors.Join(err, other); err != nil {
+			return nil, err
+		}
+		names, sums = append(names, own...), append(sums, theirs...)
+	}
+	if slices.Contains(sums, "") {
+		return nil, errors.New("the images were packed without checksums by an early build; pack them again with coordinator data import")
+	}
+	t, n := &Teacher{File: f, rows: make(map[uint64]int32, len(sums))}, train.Count()
+	p, err := t.pair(names, sums, n, places)
+	if err != nil {
+		return nil, err
+	}
+	for i, sum := range sums { // copies of an image share its row
+		if row, ok := t.rows[Key(sum)]; ok {
+			p.rows[i], p.faults[i] = row, none
+		}
+	}
+	t.Notes = slices.Concat(p.Explain(0, n, "Such images are left out"), p.Explain(n, len(names), "Such held-out images measure only the student"), p.Ignored())
+	err = p.Require(0, n, "training image")
+	return t, err
+}
+
+// pair fills the rows, given the names and checksums of the n training images and of the held-out ones.
+func (t *Teacher) pair(names, sums []string, n int, places [2]string) (p *Pairing, err error) {
+	if !slices.ContainsFunc(t.names, func(name string) bool { return !strings.HasPrefix(name, sumPrefix) }) {
+		for row, name := range t.names {
+			if t.faults[row] == none {
+				t.rows[Key(name[len(sumPrefix):])] = int32(row)
+			}
+		}
+		return t.newPairing(names), nil
+	}
+	if p, err = t.Pair(inSplits(names, n, places)); err != nil {
+		return nil, err
+	}
+	lacking := p.lacking(0, len(names))
+	if lacking > 0 && len(slices.Compact(slices.Sorted(slices.Values(names)))) == len(names) { // the images may have been split anew
+		mixed, err := t.Pair(names)
+		if err != nil {
+			return nil, err
+		}
+		if mixed.lacking(0, len(names)) < lacking {
+			p = mixed
+		}
+	}
+	for i, sum := range slices.Backward(sums) { // of two copies, the first counts
+		if row, ok := p.Row(i); ok {
+			t.rows[Key(sum)] = int32(row)
+		}
+	}
+	return p, nil
+}
+
+// inSplits puts the names of the n training images and of the held-out ones into folders, which are called like their places if these are splits.
+func inSplits(names []string, n int, places [2]string) []string {
+	folders := [2]string{dataset.SplitTrain, dataset.SplitTest}
+	if a, b := path.Base(places[0]), path.Base(places[1]); splitname.Is(a) && splitname.Is(b) && a != b {
+		folders = [2]string{a, b}
+	}
+	paths := make([]string, len(names))
+	for i, name := range names {
+		paths[i] = folders[min(i/n, 1)] + "/" + name
+	}
+	return paths
+}
+
+// Has reports whether the image with a key has features.
+func (t *Teacher) Has(key uint64) bool {
+	_, ok := t.rows[key]
+	return ok
+}
+
+// Features returns those of some images that have them, [len(keys), Width].
+func (t *Teacher) Features(keys ...uint64) ([]float32, error) {
+	rows := make([]int, len(keys))
+	for i, key := range keys {
+		row, ok := t.rows[key]
+		if !ok {
+			return nil, fmt.Errorf("%s has no row for the image with the checksum %016x", t.Name, key)
+		}
+		rows[i] = int(row)
+	}
+	return t.Append(nil, rows...)
+}

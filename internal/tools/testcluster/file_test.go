@@ -1,0 +1,55 @@
+//go:build e2e
+
+package testcluster_test
+
+import (
+	"bytes"
+	"path/filepath"
+	"testing"
+
+	"pupil/coordinator/local"
+	"pupil/internal/tools/testcluster"
+	"pupil/internal/tools/testfile"
+)
+
+// TestFileTeacher: the features that worker extract writes teach classes, tags and a feature extractor, although one image lacks its row.
+func TestFileTeacher(t *testing.T) {
+	t.Parallel()
+	u, programs := updater{t, clothes(t, 10)}, testcluster.Build(t)
+	do := func(program, args string) string { return string(runIn(t, u.folder, program, args)) }
+	do(programs.Worker, "extract "+filepath.Join(testcluster.Root(), "deploy", "examples", "fashion-teacher")+" few --out f.npy")
+	names := testfile.Read(t, u.path("f.names.txt"))
+	testfile.Write(t, u.path("f.names.txt"), bytes.Replace(names, []byte("train/3/"), []byte("train/3/gone-"), 1))
+	const tiny = " --minutes 0.1 --start-from none --teacher f.npy"
+
+	expect(t, do(programs.Coordinator, "init few/train job --unlabelled few/test"+tiny), `left out: .*it has no row in f.npy`, `taught by f.npy`)
+	run := func(storage, flags string) local.Summary {
+		return u.do("run job/job.yaml --set steps=80 --set batch=8 --set lanes=2 --set student.width=0.25 --set checkpoint.every=70 --storage " + storage + " " + flags).Summary
+	}
+	one := run("one", "--workers 1")
+	if v := one.Classifier.CrossValidated; v == nil || v.Teacher < 0.75 || one.MutualInformation == 0 {
+		t.Errorf("%+v, %+v", one, v)
+	}
+	sameWithTwoWorkers(t, one, run)
+	expect(t, do(programs.Coordinator, "check few --model f.npy --json"), `"pictures": *199`, `"labels_checked": *true`)
+
+	do(programs.Coordinator, "data import few packed")
+	testfile.Write(t, u.path("hand.yaml"), []byte("name: hand\ndataset: {train: packed/train, test: packed/test}\nteacher: {model: f.npy}\n"+
+		"student: {architecture: plain8, width: 0.25, size: 28, channels: 1}\nsteps: 20\nbatch: 8\nlanes: 2\n"))
+	if s := u.do("run hand.yaml --storage hand"); *s.KNN.Teacher < 0.75 || s.Neighbours == nil || s.Neighbours.Among != 199 || s.SkippedImages != 0 {
+		t.Errorf("%+v, %+v", s.Summary, s.Neighbours)
+	}
+	expect(t, do(programs.Worker, "eval hand"), `k-NN accuracy, teacher`)
+
+	labelClothes(t, u.path("few/train"))
+	if s := u.do("train few/train tags --labels few/tags.csv --unlabelled few/test --set steps=4 --set student.width=0.25" + tiny); s.TeacherScore == nil {
+		t.Errorf("%+v", s.Summary)
+	}
+
+	u.refuse("init few other --classes a,b"+tiny, "needs a teacher that reads text")
+	u.refuse("update one few/test --teacher f.npy", "an update needs a network or none")
+	u.refuse("update hand few/test", "none for new images")
+	u.refuse("init few other --start-from f.npy", "is a file of features")
+	testfile.Write(t, u.path("f.names.txt"), names)
+	u.refuse("train few/train tags --labels few/tags.csv --unlabelled few/test"+tiny, "their features differ")
+}
