@@ -131,6 +131,7 @@ e2e: build ## run the end-to-end tests: clusters, faults, S3, guides, exports an
 	@$(MAKE) upgrades
 	@if test "$$(id -u)" = 0; then $(MAKE) partitions; else echo "not root: partitions are left out"; fi
 	$(GO) test -count=1 -timeout 20m -tags e2e -run 'MinIO|Versity|Hub' ./storage/s3 ./worker ./worker/model ./internal/models/tokenizer
+	$(GO) test -count=1 -tags e2e -run ONNXRuntime ./internal/net/onnxgraph
 
 .PHONY: stores
 stores: ## install MinIO and versitygw for the tests

@@ -33,7 +33,7 @@ func locateOnHub(ctx context.Context, address string, o Options) (*Model, error)
 	}
 	s, err := client.Open(ctx, ref, func(key string) bool { return folder && isFile(key) || key == names[0] })
 	if client.Need == hub.Guessed && hub.Unknown(err) {
-		return nil, missing{fmt.Errorf("there is no such file or folder; as %w", err)}
+		return nil, mark{fmt.Errorf("there is no such file or folder; as %w", err), storage.ErrNotFound}
 	}
 	if err != nil {
 		return nil, err
@@ -87,7 +87,10 @@ func choose(s *hub.Snapshot, names []string, folder bool) (string, error) {
 	}
 }
 
-// missing is an error that counts as storage.ErrNotFound without saying so again.
-type missing struct{ error }
+// mark is an error that counts as one of a kind without saying so again.
+type mark struct {
+	error
+	kind error
+}
 
-func (m missing) Unwrap() []error { return []error{m.error, storage.ErrNotFound} }
+func (m mark) Unwrap() []error { return []error{m.error, m.kind} }

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"pupil/internal/base/system"
+	"pupil/internal/data/checksum"
 	"pupil/internal/data/npy"
 	"pupil/internal/models/hub"
 	"pupil/internal/models/hubref"
@@ -82,12 +83,14 @@ func locateInStorage(ctx context.Context, address string, o Options) (*Model, er
 	if !m.folder {
 		return m, m.has(ctx, m.File)
 	}
-	names := append(slices.Clone(candidates), only(place)...)
-	for _, name := range names {
+	for _, name := range candidates {
 		if err = m.has(ctx, name); err == nil || !errors.Is(err, storage.ErrNotFound) {
 			m.File = name
 			return m, err
 		}
+	}
+	if m.File = m.only(ctx, place); m.File != "" {
+		return m, m.has(ctx, m.File)
 	}
 	return nil, fmt.Errorf("%s contains no weights, such as %s: %w", m.Folder.URL(), candidates[0], storage.ErrNotFound)
 }
@@ -133,21 +136,25 @@ func isFile(name string) bool {
 	return slices.Contains(candidates, path.Base(name)) || slices.Contains(extensions, strings.ToLower(path.Ext(name)))
 }
 
-// only is the file of weights in a folder of this machine, if there is one alone.
-func only(place string) []string {
-	u, err := url.Parse(place)
-	if err != nil || !location.Local(place) {
-		return nil
-	}
-	entries, _ := os.ReadDir(system.FilePath(u.Path)) // a folder that is not there has none
-	var found []string
-	for _, e := range entries {
-		if !e.IsDir() && slices.Contains(extensions, path.Ext(e.Name())) && e.Name() != headFile {
-			found = append(found, e.Name())
+// only is the file of weights in a folder, if there is one alone; else "".
+func (m *Model) only(ctx context.Context, place string) string {
+	var names []string
+	if u, err := url.Parse(place); err == nil && location.Local(place) {
+		entries, _ := os.ReadDir(system.FilePath(u.Path)) // a folder that is not there has none
+		for _, e := range entries {
+			if !e.IsDir() {
+				names = append(names, e.Name())
+			}
+		}
+	} else if checksum.NameOf(m.Folder.URL()) != "" { // an upload holds only a model, whereas listing any folder could take long
+		objects, _ := m.Folder.List(ctx, "")
+		for _, o := range objects {
+			names = append(names, o.Key)
 		}
 	}
-	if found = preferred(found); len(found) != 1 {
-		return nil
+	names = preferred(slices.DeleteFunc(names, func(name string) bool { return !slices.Contains(extensions, path.Ext(name)) || name == headFile }))
+	if len(names) != 1 {
+		return ""
 	}
-	return found
+	return names[0]
 }

@@ -16,6 +16,7 @@ import (
 	"pupil/internal/net/arch"
 	"pupil/internal/net/onnxfile"
 	"pupil/internal/net/onnxgraph"
+	"pupil/storage"
 	"pupil/storage/location"
 )
 
@@ -25,16 +26,22 @@ const onnxFile = "model.onnx"
 // openONNX takes a network in ONNX. Its graph does not say how images are prepared, so something else must.
 func (m *Model) openONNX(ctx context.Context, c content, b sidecars, o Options) error {
 	left := int64(maxWeights - len(c.data))
+	var external error // of the store, which is not the file's fault
 	f, err := onnxfile.Decode(c.data, func(name string) ([]byte, error) {
 		name = path.Join(path.Dir(m.File), name)
 		if err := m.checkInside(name); err != nil {
 			return nil, err
 		}
 		part, err := m.readWeights(ctx, name, left)
-		left, b.parts = left-int64(len(part.data)), b.parts+part.sum+"  "+name+"\n"
+		if errors.Is(err, storage.ErrNotFound) {
+			return nil, errors.New("the file is missing; copy it along with the model")
+		}
+		external, left, b.parts = err, left-int64(len(part.data)), b.parts+part.sum+"  "+name+"\n"
 		return part.data, err
 	})
-	if err != nil {
+	if err != nil && external == nil {
+		return mark{err, ErrFormat}
+	} else if err != nil {
 		return err
 	}
 	b = b.preferNested()
@@ -43,7 +50,7 @@ func (m *Model) openONNX(ctx context.Context, c content, b sidecars, o Options) 
 		return nil
 	}
 	if err := m.describeONNX(f, c.sum, b); err != nil {
-		return fmt.Errorf("%w: %w", ErrUnknown, err)
+		return mark{err, ErrUnknown}
 	}
 	return nil
 }
@@ -91,8 +98,10 @@ func (m *Model) describeONNX(f *onnxfile.File, sum string, b sidecars) error {
 	switch {
 	case err != nil && c.Size > 0:
 		return err
+	case err != nil:
+		return fmt.Errorf("%w (it was tried at %d pixels, since no %s gives its size)", err, imageNetSize, ConfigFile)
 	case c.Normalize == nil || c.Size == 0:
-		return errors.Join(err, m.askForConfig(b))
+		return m.askForConfig(b)
 	case outputs > 0 && outputs != net.Config.Outputs:
 		return fmt.Errorf("%s has %d outputs or classes, but the network has %d", ConfigFile, outputs, net.Config.Outputs)
 	}
@@ -148,7 +157,7 @@ func (m *Model) askForConfig(b sidecars) error {
 	if c.Channels == 1 {
 		example = `"normalize": {"mean": [0.5], "std": [0.5]}`
 	}
-	return fmt.Errorf(`an ONNX file does not say how its images are prepared, so %s, with the values that the network was trained with:
+	return fmt.Errorf(`an ONNX file does not say how its images are prepared, so %s. Use the values that the network was trained with, in this form:
     {"size": %d, %s}
 The network gets (x - mean) / std of pixels x from 0 to 1, so for 0 to 255 give mean 0 and std 0.00392157. Add "bgr": true if blue comes first, `+
 		`"outputs": N for a classifier of N classes, and "landmarks" for a face network`, where, cmp.Or(c.Size, imageNetSize), example)
@@ -168,6 +177,7 @@ func (m *Model) recogniseONNX(f *onnxfile.File, sum string) error {
 		return fmt.Errorf("it is Pupil's export of a student for the task %.40q; give the student's folder instead", task)
 	}
 	c.Normalize, c.Crop, c.Background = unscaled(c.Channels), says["image.crop"], says["image.background"]
+	c.Rounded = false // as for a student
 	if strings.Contains(says["image.fit"], bicubic) {
 		c.Interpolation = bicubic
 	}

@@ -21,6 +21,7 @@ func TestStrangers(t *testing.T) {
 		"\n<!DOCTYPE html><html>":                            "a web page",
 		"\x89HDF\r\n\x1a\n and what follows":                 "Keras",
 		"\x20\x00\x00\x00TFL3 and what follows":              "TensorFlow Lite",
+		"\x08\x08\x12\x05pupil and what follows":             "not a valid ONNX file",
 		zipped(t, "keras_model.h5"):                          "it contains a Keras file (HDF5)",
 		zipped(t, "labels.txt", "model.tflite"):              "it contains a TensorFlow Lite file",
 		"\x80\x04\x95\x05\x00\x00\x00\x00\x00\x00\x00}\x94.": "torch.save did not write",

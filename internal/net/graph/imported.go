@@ -11,6 +11,7 @@ const (
 	ChannelNorm Type = "channel norm" // a layer norm of each pixel, times Weight plus Bias
 	AveragePool Type = "average"      // of the pixels in each window; padding does not count
 	Crop        Type = "crop"         // the part of x from Offset on, with zeros where that is outside of x
+	Mirror      Type = "mirror"       // the same, with x reflected at its first and last row and column
 	Nearest     Type = "nearest"      // x at the output's size, from the pixel above and to the left
 	Rearrange   Type = "rearrange"    // the elements of x in the order of Runs
 	Clamp       Type = "clamp"        // x within Bounds

@@ -130,6 +130,14 @@ func crop(o *graph.Op, in, out graph.Shape, i int, x, y []float32) {
 	}
 }
 
+func mirror(o *graph.Op, in, out graph.Shape, i int, x, y []float32) {
+	source := func(at, n int) int { return min(max(at, -at), 2*(n-1)-at) }
+	x = x[source(i+o.Offset.H, in.H)*in.W*in.C:]
+	for j := range out.W {
+		copy(y[j*in.C:][:in.C], x[source(j+o.Offset.W, in.W)*in.C:])
+	}
+}
+
 func nearest(_ *graph.Op, in, out graph.Shape, i int, x, y []float32) {
 	source := func(at, in, out int) int { return min(in-1, int(float32(at)/(float32(out)/float32(in)))) } // rounded as in ONNX Runtime
 	x = x[source(i, in.H, out.H)*in.W*in.C:]

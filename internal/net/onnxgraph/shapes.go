@@ -116,12 +116,13 @@ func (n node) concatenated(parts []*tensor) *tensor {
 	case !first.computed:
 		return n.joined(parts, dims, axis)
 	}
-	l, o := n.layoutOf(first, only(axis, len(dims))), graph.Op{Type: graph.Concat}
+	l, o := n.layoutFrom(first, axis), graph.Op{Type: graph.Concat}
+	within := l.shape.C / first.dims[axis]
 	for _, x := range parts {
-		l.shape.C = x.dims[axis]
+		l.shape.C = x.dims[axis] * within
 		o.In = append(o.In, n.lay(x, l))
 	}
-	l.shape.C = dims[axis]
+	l.shape.C = dims[axis] * within
 	return laid(n.add(o, l.shape), dims, l.order)
 }
 
@@ -185,9 +186,10 @@ func (n node) cropped(x *tensor, first, dims []int) *tensor {
 		return n.planes(n.add(graph.Op{Type: graph.Crop, In: []int{n.asMap(x)}, Details: offset}, graph.Shape{H: dims[2], W: dims[3], C: dims[1]}))
 	}
 	for _, axis := range changed {
-		l := n.layoutOf(x, only(axis, len(dims)))
-		o := graph.Op{Type: graph.Crop, In: []int{n.lay(x, l)}, Details: graph.Details{Offset: graph.Shape{C: first[axis]}}}
-		l.shape.C = dims[axis]
+		l := n.layoutFrom(x, axis)
+		within := l.shape.C / x.dims[axis]
+		o := graph.Op{Type: graph.Crop, In: []int{n.lay(x, l)}, Details: graph.Details{Offset: graph.Shape{C: whole(float64(first[axis]) * float64(within))}}}
+		l.shape.C = size(n.checkDims([]int{dims[axis], within}))
 		x = laid(n.add(o, l.shape), with(x.dims, axis, dims[axis]), l.order)
 	}
 	return x
@@ -213,7 +215,8 @@ func (n node) split() *tensor {
 
 func (n node) pad() *tensor {
 	x, pads, axes := n.computed(0), n.list(1, "pads"), n.list(3, "")
-	n.require(n.text("mode", "constant") == "constant" && n.scalar(2, "value", 0) == 0, "only padding with zeros is supported")
+	mode := n.text("mode", "constant")
+	n.require(mode == "reflect" || mode == "constant" && n.scalar(2, "value", 0) == 0, "only padding with zeros or by reflection is supported")
 	if axes == nil {
 		axes = indices(len(x.dims))
 	}
@@ -223,7 +226,21 @@ func (n node) pad() *tensor {
 		axis = n.axis(axis, len(dims))
 		first[axis], dims[axis] = -pads[i], x.dims[axis]+pads[i]+pads[len(axes)+i]
 	}
+	if mode == "reflect" {
+		return n.mirrored(x, first, dims)
+	}
 	return n.cropped(x, first, dims)
+}
+
+// mirrored is cropped with the map's mirror image around it.
+func (n node) mirrored(x *tensor, first, dims []int) *tensor {
+	o := graph.Op{Type: graph.Mirror, In: []int{n.asMap(x)}}
+	for axis, d := range x.dims {
+		before, after := -first[axis], dims[axis]-d+first[axis]
+		n.require(min(before, after) >= 0 && max(before, after) < d && (axis > 1 || dims[axis] == d), "only rows and columns can be reflected, and only once")
+	}
+	o.Offset = graph.Shape{H: first[2], W: first[3]}
+	return n.planes(n.add(o, graph.Shape{H: dims[2], W: dims[3], C: dims[1]}))
 }
 
 func (n node) gather() *tensor {
@@ -233,7 +250,7 @@ func (n node) gather() *tensor {
 		return n.gathered(x, places, axis)
 	}
 	list, dims := wholes(n.numbers(places)), places.dims
-	if len(x.dims) == 1 && len(list) == n.batch*x.dims[0] { // of the whole batch
+	if len(x.dims) == 1 && n.batch > 1 && len(list) == n.batch*x.dims[0] { // of the whole batch
 		list, dims = list[:x.dims[0]], n.alone(dims)
 	}
 	n.require(len(list) > 0, "it has no indices")

@@ -102,7 +102,6 @@ func (n node) arrange(x *tensor, order []int, s graph.Shape) int {
 // layout says how a tensor lies in a value whose channels are some of its axes, and whose pixels are the others.
 type layout struct {
 	order []int // of the axes; the channels' are last
-	inner int   // how many those are
 	shape graph.Shape
 }
 
@@ -120,11 +119,24 @@ func (n node) layoutOf(x *tensor, channels []bool) layout {
 			l.order, l.shape.W = append(l.order, axis), l.shape.W*d
 		}
 	}
-	l.order, l.inner = append(l.order, inner...), len(inner)
+	l.order = append(l.order, inner...)
 	if own := n.Values[x.value]; own.C == l.shape.C && own.Len() == l.shape.Len() {
 		l.shape = own
 	}
 	return l
+}
+
+// layoutFrom makes the channels of an axis and those that lie within it. An axis of size 1 is taken to lie around the value's own channels.
+func (n node) layoutFrom(x *tensor, axis int) layout {
+	step := x.strides[axis]
+	if x.dims[axis] == 1 {
+		step = n.Values[x.value].C
+	}
+	channels, strides := only(axis, len(x.dims)), with(x.strides, axis, step)
+	for i, stride := range strides {
+		channels[i] = channels[i] || stride < step
+	}
+	return n.layoutOf(view(x.value, x.dims, strides), channels)
 }
 
 // asItLies is the layout that costs no copy of x, unless x repeats elements.

@@ -146,10 +146,10 @@ func (n node) convolution() *tensor {
 	switch in = n.Values[x]; {
 	case groups == 1 && in.H*in.W == 1 && w.size == [2]int{1, 1}:
 		o.Type, o.Window = graph.Linear, graph.Window{}
-	case groups == 1:
-		o.Type = graph.Conv
 	case c == 1 && k == groups:
 		o.Type = graph.Depthwise
+	case groups == 1:
+		o.Type = graph.Conv
 	default:
 		n.spend(o.Weight.Len * (graph.Bundle(k/groups) - 1) / 4)
 	}
