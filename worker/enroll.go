@@ -4,12 +4,16 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/spf13/cobra"
 
 	"pupil/internal/app/identity"
+	"pupil/internal/base/plain"
 	"pupil/internal/base/plural"
 	"pupil/internal/cli/config"
+	"pupil/internal/learn/face"
+	"pupil/storage/location"
 	"pupil/worker/student"
 	"pupil/worker/student/gallery"
 )
@@ -33,11 +37,16 @@ func enrollBy(portion int) *cobra.Command {
 			"strangers' images is accepted. Calibration requires identities that the student was not trained on: either the\n" +
 			"gallery's own, or --strangers. Without them, a conservative threshold is used. The gallery stores the strangers'\n" +
 			"features and recalibrates whenever it changes.\n\n" +
+			"With --faces, enroll finds and aligns the face in each photograph, and reports those with no face, with several, or\n" +
+			"with someone else's. The gallery remembers this, and a student of coordinator train --faces needs no flag. Without\n" +
+			"--strangers, the threshold is estimated from the gallery's people. A good model to start with is SFace (Apache-2.0),\n" +
+			face.SFace + ".\n\n" +
 			imagesHelp,
 		Example: "  worker enroll runs/one/student people/ --gallery people.gallery       # people/anna/1.jpg, ...\n" +
 			"  worker enroll runs/one/student people/anna people/bert --gallery people.gallery\n" +
 			"  worker enroll runs/one/student people/ --gallery people.gallery --strangers others/\n" +
 			"  worker enroll runs/one/student new/*.jpg --name bert --gallery people.gallery\n" +
+			"  worker enroll " + face.SFace + " people/ --gallery people.gallery --faces\n" +
 			"  worker enroll s3://models/student s3://bucket/people --gallery s3://bucket/people.gallery --false-accept 0.001",
 		Args: atLeast(2, "a student's folder and images"),
 		RunE: func(cmd *cobra.Command, args []string) error { return e.run(cmd, args[0], args[1:]) },
@@ -49,6 +58,8 @@ func enrollBy(portion int) *cobra.Command {
 	f.StringArrayVar(&e.options.Strangers, "strangers", nil, "images for calibrating the threshold, of identities in neither the gallery nor the training data;\n"+
 		"use 100 or more, of many identities (repeatable)")
 	f.Float64Var(&e.options.FalseAccept, "false-accept", 0.01, "fraction of unknown images that may be wrongly identified")
+	f.Bool("faces", false, "enroll the face in each photograph instead of the whole image (default: as the gallery or the student says)")
+	f.StringVar(&e.options.FaceFinder, "face-finder", "", face.FinderHelp)
 	return cmd
 }
 
@@ -64,6 +75,7 @@ func (e *enrolment) run(cmd *cobra.Command, from string, args []string) error {
 	if err != nil {
 		return err
 	}
+	e.options.Faces = given(cmd, "faces", cmd.Flags().GetBool)
 	s, err := identity.Enroll(cmd.Context(), r, m, args, e.options)
 	if err != nil {
 		return err
@@ -75,6 +87,7 @@ type enrolled identity.Enrolled
 
 func (s *enrolled) print(cmd *cobra.Command, asJSON bool) error {
 	out := cmd.OutOrStdout()
+	s.doubt(cmd.ErrOrStderr())
 	if asJSON {
 		s.warn(cmd.ErrOrStderr())
 		return json.NewEncoder(out).Encode(s)
@@ -87,6 +100,10 @@ func (s *enrolled) print(cmd *cobra.Command, asJSON bool) error {
 	fmt.Fprintf(out, "%s: %s added%s%s; %d of %s in all\n", s.Gallery, plural.Count(s.Added, "image"), present,
 		skippedText(s.Skipped), s.Entries, plural.Count(s.Identities, "identity"))
 	t := s.Threshold
+	if t == nil && s.Faces {
+		_, err := fmt.Fprintln(out, "no threshold for unknown faces yet: it requires a second photograph, or enough --strangers")
+		return err
+	}
 	if t == nil {
 		_, err := fmt.Fprintln(out, "no threshold for unknown images yet: it requires images of at least two identities, or enough --strangers")
 		return err
@@ -109,6 +126,19 @@ func openForGallery(cmd *cobra.Command, from, gallery string) (*student.Model, e
 	return openExtractor(cmd, from)
 }
 
+// doubt lists the photographs that the user should look at.
+func (s *enrolled) doubt(w io.Writer) {
+	for _, d := range s.Doubts {
+		fmt.Fprintln(w, d)
+	}
+	for _, name := range s.Absent {
+		fmt.Fprintf(w, "warning: %s is not enrolled: none of the photographs has a face\n", plain.Text(name))
+	}
+	if slices.ContainsFunc(s.Doubts, func(d identity.Doubt) bool { return d.Problem != identity.NoFace }) {
+		fmt.Fprintf(w, "to take a wrong photograph out again, run worker gallery %s --remove PHOTOGRAPH\n", location.Redact(s.Gallery))
+	}
+}
+
 // warn says why a threshold is cautious, and what to do.
 func (s *enrolled) warn(w io.Writer) {
 	t := s.Threshold
@@ -126,6 +156,9 @@ func (s *enrolled) warn(w io.Writer) {
 
 // measurement says what is known of the strangers that pass a threshold.
 func measurement(t *gallery.Threshold) string {
+	if t.Estimated {
+		return fmt.Sprintf("estimated from the gallery's people; to measure it, add --strangers with %d or more other faces", gallery.Needed(t.FalseAccept))
+	}
 	if t.Measured == 0 {
 		return "conservative, not calibrated on strangers"
 	}

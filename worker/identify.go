@@ -10,6 +10,7 @@ import (
 	"pupil/internal/app/identity"
 	"pupil/internal/base/plain"
 	"pupil/internal/cli/config"
+	"pupil/internal/learn/face"
 	"pupil/worker/student/gallery"
 )
 
@@ -27,10 +28,15 @@ func identifyCommand() *cobra.Command {
 		Long: "Identify compares each image with a gallery created by worker enroll, and prints the closest identities. An\n" +
 			"image is unknown if its cosine similarity to the closest one is below the gallery's threshold. A line ends with\n" +
 			"\"not sure\" if the second match is almost as close as the first.\n\n" +
+			"With a gallery of faces (worker enroll --faces), it finds the faces in each photograph and prints a line for each, with\n" +
+			"its box as left, top, right and bottom. --json lists them as \"faces\", the largest first. With ffmpeg installed, IMAGES can\n" +
+			"then also be video clips or one stream, whose summary says who was seen when.\n\n" +
 			imagesHelp,
 		Example: "  worker identify runs/one/student door.jpg --gallery people.gallery\n" +
 			"  worker identify runs/one/student photos/ --gallery people.gallery --top 3 --json\n" +
-			"  worker identify runs/one/student door.jpg --gallery people.gallery --threshold 0.8",
+			"  worker identify runs/one/student door.jpg --gallery people.gallery --threshold 0.8\n" +
+			"  worker identify " + face.SFace + " party.jpg --gallery people.gallery --draw shown/\n" +
+			"  worker identify " + face.SFace + " party.mp4 --gallery people.gallery --video summary",
 		Args: atLeast(2, "a student's folder and images"),
 		RunE: func(cmd *cobra.Command, args []string) error { return i.run(cmd, args[0], args[1:]) },
 	}
@@ -39,6 +45,9 @@ func identifyCommand() *cobra.Command {
 	f.StringVar(&i.Gallery, "gallery", "", "file or URL of the gallery")
 	f.IntVar(&i.Top, "top", 3, "number of identities to print per image")
 	f.Float64("threshold", 0, "minimum cosine similarity for a match (default: the gallery's threshold)")
+	f.StringVar(&i.FaceFinder, "face-finder", "", face.FinderHelp)
+	f.StringVar(&i.Output.Draw, "draw", "", "folder or URL to save each photograph with its named faces to, as NAME.identified.jpg")
+	videoFlags(f, &i.Output.Video)
 	f.Lookup("json").Usage = "print JSON, one object per line"
 	return cmd
 }
@@ -58,6 +67,8 @@ func (i *identification) run(cmd *cobra.Command, from string, args []string) err
 	if err != nil {
 		return err
 	}
+	i.FaceFlags, i.Output.JSON = changed(cmd, "face-finder", "draw", "video", "fps", "stream-ca", "stream-verify"), i.json
+	_, i.Output.Terminal = config.Terminal(runner.Out)
 	return identity.Identify(cmd.Context(), runner, m, args, i.IdentifyOptions, func(found identity.Identified) error {
 		if i.json {
 			return json.NewEncoder(runner.Out).Encode(found)
@@ -68,16 +79,9 @@ func (i *identification) run(cmd *cobra.Command, from string, args []string) err
 }
 
 func inWords(a gallery.Answer) string {
-	var b strings.Builder
-	b.WriteString(plain.Text(a.Identity))
-	if !a.Known {
-		b.WriteString("unknown")
+	fields := identity.Fields(a)
+	for i, field := range fields {
+		fields[i] = plain.Text(field)
 	}
-	for _, c := range a.Candidates {
-		fmt.Fprintf(&b, "\t%s %.4f", plain.Text(c.Identity), c.Cosine)
-	}
-	if a.Unsure {
-		b.WriteString("\tnot sure")
-	}
-	return b.String()
+	return strings.Join(fields, "\t")
 }

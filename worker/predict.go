@@ -69,6 +69,8 @@ func predictCommand() *cobra.Command {
 	labelFlags(cmd.Flags(), &p.options.Saving)
 	sortFlags(cmd.Flags(), &p.options.Sorting)
 	videoFlags(cmd.Flags(), &p.options.Video)
+	cmd.Flags().StringSliceVar(&p.options.Video.Background, "background", nil,
+		"classes that mean an empty scene in a video (default: names such as empty, blank or no_animal)")
 	return p.command(cmd)
 }
 
@@ -123,7 +125,6 @@ func videoFlags(f *pflag.FlagSet, v *predict.Video) {
 	f.StringVar(&v.Mode, "video", "", "what to report of a video: frames (and the summary), summary, or skip\n"+
 		"(default: frames, but summary for the clips in a folder)")
 	f.Float64Var(&v.Rate, "fps", video.Rate, "frames to take from each second of video")
-	f.StringSliceVar(&v.Background, "background", nil, "classes that mean an empty scene in a video (default: names such as empty, blank or no_animal)")
 	f.StringVar(&v.Authority, "stream-ca", "", "PEM certificate to trust for a stream over TLS: the camera's own, or its CA's (default: the system's CAs)")
 	f.BoolVar(&v.Verify, "stream-verify", true, "verify the certificate of a stream over TLS")
 }

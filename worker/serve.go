@@ -9,6 +9,7 @@ import (
 	"pupil/internal/app/modelserver"
 	"pupil/internal/base/version"
 	"pupil/internal/cli/config"
+	"pupil/internal/learn/face"
 	"pupil/worker/student/serve"
 )
 
@@ -33,11 +34,13 @@ func serveCommand() *cobra.Command {
 			"The classifier, gallery, certificate and tokens file are reloaded when they change. Ctrl-C finishes the requests\n" +
 			"in progress and exits. With --log-level debug, each request is logged with its X-Request-ID.\n\n" +
 			"Transformers and students for masks or boxes have different defaults: --batch 1, --timeout 1m, and one thread per\n" +
-			"core, up to --max-images. Those students answer only /v1/predict, with a mask as a PNG in base64.\n\n" +
+			"core, up to --max-images. Those students answer only /v1/predict, with a mask as a PNG in base64. A gallery of faces\n" +
+			"has the same defaults, and makes /v1/identify answer for each face of a photograph.\n\n" +
 			"Unless you set tokens, anyone who can reach the address can send requests. Prefer --tokens-file for them.",
 		Example: "  worker serve runs/one/student\n" +
 			"  worker serve runs/one/student --gallery people.gallery --listen 0.0.0.0:8443 \\\n" +
 			"    --tls-cert cert.pem --tls-key key.pem --tokens-file tokens.txt\n" +
+			"  worker serve " + face.SFace + " --gallery people.gallery\n" +
 			"  curl --data-binary @cat.jpg -H 'Content-Type: image/jpeg' http://127.0.0.1:8088/v1/predict",
 		Args: config.Args(1, "a student's folder"),
 		RunE: func(cmd *cobra.Command, args []string) error { return s.run(cmd, args[0]) },
@@ -48,6 +51,7 @@ func serveCommand() *cobra.Command {
 	s.words.flags(cmd)
 	sizeFlag(cmd)
 	f.StringVar(&s.options.Gallery, "gallery", "", "file or URL of a gallery, for /v1/identify")
+	f.StringVar(&s.options.FaceFinder, "face-finder", "", face.FinderHelp)
 	f.StringVar(&s.options.Certificate, "tls-cert", "", "PEM certificate chain, for HTTPS")
 	f.StringVar(&s.options.Key, "tls-key", "", "PEM private key of the certificate")
 	f.StringVar(&s.options.TokensFile, "tokens-file", "", "file of bearer tokens, one per line; every request must present one of them")

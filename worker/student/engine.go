@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"pupil/augment"
+	"pupil/internal/learn/face"
 )
 
 // Engine computes the Results of images as they arrive, whether the network is pooled or dense. It is not safe for concurrent use.
@@ -16,7 +17,8 @@ type Engine struct {
 // Input is an image that is ready for an Engine.
 type Input struct {
 	values  []float32
-	encoded []byte // in place of the values for a Dense model, whose decoded images are too large to wait in a queue
+	encoded []byte       // in place of the values for a Dense model, whose decoded images are too large to wait in a queue
+	faces   *face.Search // see PrepareFaces
 }
 
 // Prepare makes an Input of an encoded image. Its errors are the image's, and Engine.Run may find others.
@@ -48,7 +50,7 @@ func (e *Engine) Batch() int {
 	return e.runner.sizes[0]
 }
 
-// Run computes a Result for each input. ctx interrupts only a map, which can take long.
+// Run computes a Result for each input. ctx interrupts only a map or a search for faces, which can take long.
 func (e *Engine) Run(ctx context.Context, inputs []Input) (results []Result, err error) {
 	m, results := e.model, make([]Result, len(inputs))
 	if e.mapper != nil {
@@ -56,6 +58,10 @@ func (e *Engine) Run(ctx context.Context, inputs []Input) (results []Result, err
 		if scene, results[0].Broken = m.DecodeScene(inputs[0].encoded, augment.Interpolated); results[0].Broken == nil {
 			results[0].Dense, err = e.mapper.Map(ctx, scene)
 		}
+		return results, err
+	}
+	if len(inputs) == 1 && inputs[0].faces != nil {
+		results[0].Broken, err = e.runner.faces(ctx, &results[0], inputs[0].encoded, augment.Interpolated, inputs[0].faces)
 		return results, err
 	}
 	values := make([]float32, 0, len(inputs)*m.view.Len())

@@ -12,6 +12,7 @@ import (
 	"pupil/internal/base/bounded"
 	"pupil/internal/data/heif"
 	"pupil/internal/featurecache"
+	"pupil/internal/learn/face"
 	"pupil/internal/task"
 	"pupil/storage/dataset"
 	"pupil/worker/nn"
@@ -31,6 +32,7 @@ type StreamConfig struct {
 	Encoded    bool           // each Result has its Encoded image
 	Maps       bool           // each Result has the Map in place of the other outputs
 	Dense      bool           // each Result has only the logits of the whole image, of a Dense model; Batch and the cache do not apply
+	Faces      *face.Search   // each Result has its Faces, and a row of Pooled for each; Batch and the cache do not apply
 
 	cachedOnly bool // an image that is not in the cache counts as broken
 
@@ -64,7 +66,8 @@ type Result struct {
 	Projection []float32 // nil without one
 	Map        []float32 // [rows, columns, channels], rounded to float16; see StreamConfig.Maps
 
-	Dense *task.Map // see StreamConfig.Dense
+	Dense *task.Map   // see StreamConfig.Dense
+	Faces []face.Face // see StreamConfig.Faces
 
 	Explanation *Explanation // see StreamConfig.Explain
 	Overlay     []byte       // the image with its heat map, as JPEG
@@ -92,6 +95,8 @@ func (m *Model) Stream(ctx context.Context, set *images.Set, c StreamConfig, tak
 		c.Batch = 1
 	case m.Dense() && !c.Maps:
 		return m.CheckFeatures()
+	case c.Faces != nil:
+		c.Batch = 1
 	case c.Batch == 0:
 		c.Batch = m.Batch()
 	}
@@ -104,7 +109,7 @@ func (m *Model) Stream(ctx context.Context, set *images.Set, c StreamConfig, tak
 	}
 	m.settled.Store(true)
 	var cache *featurecache.Vectors
-	if c.Explain == nil && !c.Dense {
+	if c.Explain == nil && !c.Dense && c.Faces == nil {
 		cache = m.cached(ctx, c.Maps)
 		defer cache.Flush(ctx)
 	}
@@ -201,6 +206,9 @@ type miss struct {
 func (c *computer) do(ctx context.Context, w *work) error {
 	if c.config.Dense {
 		return c.mapAll(ctx, w)
+	}
+	if c.config.Faces != nil {
+		return c.findAll(ctx, w)
 	}
 	var misses []miss
 	err := c.each(ctx, w, func(i int, data []byte) (broken, err error) {

@@ -2,6 +2,7 @@
 package identity
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 	"pupil/internal/app/inference"
 	"pupil/internal/base/plural"
 	"pupil/internal/base/usage"
+	"pupil/internal/learn/face"
 	"pupil/storage"
 	"pupil/worker/student"
 	"pupil/worker/student/gallery"
@@ -24,6 +26,9 @@ type EnrollOptions struct {
 	Strangers   []string // images of other identities
 	FalseAccept float64  // share of strangers' images that may pass the threshold
 	Portion     int      // feature values that wait in memory to be written
+
+	Faces      *bool  // enrol the face in each photograph; nil: as the gallery or the student says
+	FaceFinder string // file or URL; "": the default
 }
 
 // Enrolled is what an enrolment did, as --json prints it.
@@ -38,6 +43,10 @@ type Enrolled struct {
 	Threshold  *gallery.Threshold `json:"threshold"`
 	Seen       *int               `json:"seen"` // images that the student was trained on; null: not known
 
+	Faces  bool     `json:"faces,omitempty"`  // the gallery is of faces
+	Doubts []Doubt  `json:"doubts,omitempty"` // about photographs
+	Absent []string `json:"absent,omitempty"` // identities that are not in the gallery, since none of their photographs has a face
+
 	Trained bool `json:"-"` // the student is known to have been trained on identities of the gallery
 }
 
@@ -45,12 +54,16 @@ type Enrolled struct {
 type enrolment struct {
 	EnrollOptions
 	runner *inference.Runner
+
+	faces  *gallery.Faces // nil: the entries are of whole images
+	search *face.Search   // likewise
+	groups []group        // which wait until all portraits are in the gallery
 }
 
 // Enroll adds the images that the inputs name to the gallery, which it creates if needed.
 func Enroll(ctx context.Context, r *inference.Runner, m *student.Model, inputs []string, o EnrollOptions) (*Enrolled, error) {
 	s := &Enrolled{Gallery: o.Gallery}
-	return s, (&enrolment{o, r}).run(ctx, m, inputs, s)
+	return s, (&enrolment{EnrollOptions: o, runner: r}).run(ctx, m, inputs, s)
 }
 
 func (e *enrolment) run(ctx context.Context, m *student.Model, args []string, s *Enrolled) error {
@@ -58,12 +71,17 @@ func (e *enrolment) run(ctx context.Context, m *student.Model, args []string, s 
 	if err != nil {
 		return err
 	}
-	if _, err := e.runner.LoadGallery(ctx, b, key, m); err != nil && !errors.Is(err, storage.ErrNotFound) {
+	before, err := e.runner.LoadGallery(ctx, b, key, m)
+	if err != nil && !errors.Is(err, storage.ErrNotFound) {
 		return err // before the images are computed
 	}
 	if err := e.runner.FollowHead(ctx, m); err != nil {
 		return err
 	}
+	if err := e.chooseFaces(ctx, m, before); err != nil {
+		return err
+	}
+	s.Faces = e.faces != nil
 	set, err := e.identities(ctx, args)
 	if err != nil {
 		return err
@@ -77,45 +95,60 @@ func (e *enrolment) run(ctx context.Context, m *student.Model, args []string, s 
 	if err != nil {
 		return err
 	}
+	return e.compute(ctx, m, set, s, func(features student.Features, last bool) error {
+		s.count(past.Training, features.Sums)
+		return patiently(ctx, e.runner.Say, func() error {
+			return gallery.Update(ctx, b, key, m.Digest, features.Width, holder(), func(g *gallery.Gallery) error {
+				s.review(g, past, features.Sums)
+				if err := e.add(g, features, set.Classes, last, s); err != nil {
+					return err
+				}
+				err := s.calibrate(g, past, others, e.FalseAccept)
+				if err == nil && last && s.Faces {
+					s.suspect(g)
+				}
+				return err
+			})
+		})
+	})
+}
+
+// compute hands write the features of the images, a portion at a time.
+func (e *enrolment) compute(ctx context.Context, m *student.Model, set *images.Set, s *Enrolled, write func(f student.Features, last bool) error) (err error) {
 	features := student.Features{Width: m.Network.Features()}
 	room := e.Portion + features.Width
 	if set.Count >= 0 {
 		room = min(room, set.Count*features.Width)
 	}
 	features.Values = make([]float32, 0, room)
-	write := func() error {
-		s.count(past.Training, features.Sums)
-		err := patiently(ctx, e.runner.Say, func() error {
-			return gallery.Update(ctx, b, key, m.Digest, features.Width, holder(), func(g *gallery.Gallery) error {
-				s.review(g, past, features.Sums)
-				if err := s.add(g, features, set.Classes, e); err != nil {
-					return err
-				}
-				return s.calibrate(g, past, others, e.FalseAccept)
-			})
-		})
-		features = student.Features{Width: features.Width, Values: features.Values[:0]}
-		return err
-	}
-	if s.Skipped, err = e.runner.Stream(ctx, m, set, student.StreamConfig{}, func(r student.Result) error {
+	if s.Skipped, err = e.runner.Stream(ctx, m, set, student.StreamConfig{Faces: e.search}, func(r student.Result) error {
+		if s.Faces {
+			name, err := e.identityOf(r.Name, r.Label, set.Classes)
+			if err != nil || !e.portrait(r, name, s) {
+				return err
+			}
+		}
 		r.Logits = nil
 		features.Add(r)
 		if len(features.Values) < e.Portion {
 			return nil
 		}
-		return write()
+		err := write(features, false)
+		features = student.Features{Width: features.Width, Values: features.Values[:0]}
+		return err
 	}); err != nil {
 		if s.Added > 0 {
 			return fmt.Errorf("%w; the %s before it %s in the gallery", err, plural.Count(s.Added, "image"), plural.Word(s.Added, "is", "are"))
 		}
 		return err
 	}
-	if len(features.Labels) > 0 || s.Added+s.Present == 0 {
-		if err := write(); err != nil {
-			return err
-		}
-	}
 	s.Cached = e.runner.Cached
+	switch pending := len(features.Labels) + len(e.groups); {
+	case pending+s.Added+s.Present == 0 && len(s.Doubts) > 0:
+		return usage.Errorf("no face was found in %s, such as %s; nothing was enrolled", plural.Count(len(s.Doubts), "photograph"), s.Doubts[0].Image)
+	case pending > 0 || s.Added+s.Present == 0 || s.Faces:
+		return write(features, true)
+	}
 	return nil
 }
 
@@ -167,27 +200,43 @@ func patiently(ctx context.Context, say func(string), do func() error) error {
 	}
 }
 
-// add puts features into the gallery.
-func (s *Enrolled) add(g *gallery.Gallery, features student.Features, classes []string, e *enrolment) error {
+// identityOf is that of an image with some label.
+func (e *enrolment) identityOf(image string, label int, classes []string) (string, error) {
+	name := cmp.Or(e.Name, inference.ClassName(classes, label))
+	if name == "" {
+		return "", usage.Errorf("%s has no identity; put each identity in its own folder, or use --name", image)
+	}
+	return name, nil
+}
+
+// add puts features into the gallery, and after the last ones a face of each group.
+func (e *enrolment) add(g *gallery.Gallery, features student.Features, classes []string, last bool, s *Enrolled) error {
+	if err := e.mark(g); err != nil {
+		return err
+	}
 	for i, image := range features.Names {
-		name := e.Name
-		if name == "" {
-			name = inference.ClassName(classes, features.Labels[i])
+		name, err := e.identityOf(image, features.Labels[i], classes)
+		if err == nil {
+			err = s.addOne(g, name, image, features.Row(i))
 		}
-		if name == "" {
-			return usage.Errorf("%s has no identity; put each identity in its own folder, or use --name", image)
-		}
-		added, err := g.Add(name, image, features.Row(i))
 		if err != nil {
 			return err
 		}
-		if added {
-			s.Added++
-		} else {
-			s.Present++
-		}
+	}
+	if last && len(e.groups) > 0 {
+		return e.addGroups(g, s)
 	}
 	return nil
+}
+
+func (s *Enrolled) addOne(g *gallery.Gallery, identity, image string, features []float32) error {
+	added, err := g.Add(identity, image, features)
+	if added {
+		s.Added++
+	} else if err == nil {
+		s.Present++
+	}
+	return err
 }
 
 // review notes in the gallery whether the student was trained on any of its images. sums are those of the images about to be added.

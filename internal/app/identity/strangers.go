@@ -3,6 +3,7 @@ package identity
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"pupil/internal/app/inference"
 	"pupil/internal/base/plural"
@@ -20,7 +21,7 @@ func (e *enrolment) others(ctx context.Context, m *student.Model, past *student.
 	if len(e.Strangers) > 0 {
 		return e.strangerImages(ctx, m, past)
 	}
-	if past.Training == nil || past.Training.Test == nil {
+	if past.Training == nil || past.Training.Test == nil || e.faces != nil { // unnamed faces may be those of the gallery's people
 		return gallery.Others{}, nil
 	}
 	const enough = 500
@@ -44,19 +45,29 @@ func (e *enrolment) strangerImages(ctx context.Context, m *student.Model, past *
 	if named, err := set.ByFolder(); err == nil { // strangers need no names
 		set = named
 	}
-	all := student.Features{Width: m.Network.Features()}
-	if _, err := e.runner.Stream(ctx, m, set, student.StreamConfig{}, func(r student.Result) error {
-		r.Logits = nil
-		if len(all.Labels) == mostStrangers {
-			return usage.Errorf("--strangers has more than %d images; give fewer", mostStrangers)
+	all, faceless := student.Features{Width: m.Network.Features()}, 0
+	if _, err := e.runner.Stream(ctx, m, set, student.StreamConfig{Faces: e.search}, func(r student.Result) error {
+		if r.Logits = nil; len(r.Pooled) == 0 {
+			faceless++
 		}
-		all.Add(r)
+		for row := range slices.Chunk(r.Pooled, all.Width) { // of each face, if those are wanted
+			if len(all.Labels) == mostStrangers {
+				return usage.Errorf("--strangers has more than %d images; give fewer", mostStrangers)
+			}
+			r.Pooled = row
+			all.Add(r)
+		}
 		return nil
 	}); err != nil {
 		return gallery.Others{}, err
 	}
+	if faceless > 0 {
+		e.runner.Note(plural.Count(faceless, "image") + " of --strangers left out: no face was found")
+	}
 	unseen := past.Unseen(all, set.Classes)
 	switch seen := len(all.Labels) - len(unseen.Labels); {
+	case len(all.Labels) == 0 && faceless > 0:
+		return gallery.Others{}, usage.Errorf("--strangers has no image with a face")
 	case len(all.Labels) == 0:
 		return gallery.Others{}, usage.Errorf("--strangers has no image that can be decoded")
 	case seen == len(all.Labels):

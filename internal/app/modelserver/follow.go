@@ -73,8 +73,10 @@ func (s *Service) changes(ctx context.Context, m *student.Model) (all []*change,
 		if err != nil {
 			return err
 		}
-		s.present.gallery = next
-		return s.server.Replace(s.present.classifier, s.present.gallery)
+		if err = s.server.Replace(s.present.classifier, next); err == nil {
+			s.present.gallery = next
+		}
+		return err
 	})
 	for _, c := range all {
 		if err == nil {

@@ -18,6 +18,7 @@ import (
 	"pupil/internal/app/inference"
 	"pupil/internal/base/usage"
 	"pupil/internal/charset"
+	"pupil/internal/learn/face"
 	"pupil/worker/student"
 	"pupil/worker/student/gallery"
 	"pupil/worker/student/serve"
@@ -30,6 +31,7 @@ type Options struct {
 	Config           serve.Config
 	Listen           string        // host:port
 	Gallery          string        // file or URL; "": none
+	FaceFinder       string        // for a gallery of faces; "": the default
 	Certificate, Key string        // files for TLS; "": plain HTTP
 	TokensFile       string        // "": anyone may ask
 	ReloadEvery      time.Duration // how often the files are checked for changes
@@ -44,7 +46,8 @@ type Service struct {
 	console inference.Console
 
 	server  *serve.Server
-	secure  *tls.Config // nil: plain HTTP
+	secure  *tls.Config  // nil: plain HTTP
+	finder  *face.Finder // nil: no gallery has needed it yet
 	pair    atomic.Pointer[tls.Certificate]
 	present struct {
 		classifier *student.Classifier // nil: none
@@ -69,7 +72,9 @@ func (s *Service) Run(ctx context.Context, m *student.Model, listening func(url 
 	if err := cmp.Or(s.Check(m), inference.NeedsFeatures(m, "gallery", s.Gallery != "")); err != nil {
 		return err
 	}
-	s.suit(m)
+	if m.Config.Transformer.Depth > 0 || m.Dense() {
+		s.spread()
+	}
 	s.Words.Threads = s.Config.Threads
 	changes, err := s.changes(ctx, m)
 	if err != nil {
@@ -80,6 +85,17 @@ func (s *Service) Run(ctx context.Context, m *student.Model, listening func(url 
 	}
 	if s.present.gallery, err = s.openGallery(ctx, m); err != nil {
 		return err
+	}
+	if g := s.present.gallery; g != nil && g.Faces != nil {
+		s.spread()
+	} else if s.FaceFinder != "" {
+		return inference.ErrNoFaces
+	}
+	s.Config.FaceFinder = func(f *gallery.Faces) (_ *face.Finder, err error) {
+		if s.finder == nil {
+			s.finder, err = s.console.OpenFinder(ctx, s.FaceFinder, f)
+		}
+		return s.finder, err
 	}
 	if s.server, err = serve.New(m, s.present.classifier, s.present.gallery, s.Config); err != nil {
 		return err
@@ -101,12 +117,9 @@ func (s *Service) Run(ctx context.Context, m *student.Model, listening func(url 
 	return s.server.Run(ctx, l)
 }
 
-// suit changes the defaults for a transformer or a dense network. These take long for an image and gain little from batches, so images are
-// spread over all cores.
-func (s *Service) suit(m *student.Model) {
-	if m.Config.Transformer.Depth == 0 && !m.Dense() {
-		return
-	}
+// spread changes the defaults for a transformer, a dense network or a search for faces. These take long for an image and gain little from batches, so
+// images are spread over all cores.
+func (s *Service) spread() {
 	if !s.Chosen.Threads {
 		s.Config.Threads = min(runtime.GOMAXPROCS(0), s.Config.Images)
 	}

@@ -59,14 +59,24 @@ func (p *run) openOutput(ctx context.Context, inputs []string) (_ *output, err e
 			return nil, usage.Errorf("--explain: %w", err)
 		}
 	}
-	if p.Draw != "" {
-		p.extras.Encoded = true
-		if out.drawings, err = openImageFolder(ctx, p.Draw, ".predicted.jpg"); err != nil {
-			return nil, usage.Errorf("--draw: %w", err)
-		}
+	if out.drawings, err = p.openDrawings(ctx, ".predicted.jpg"); err != nil {
+		return nil, err
 	}
 	out.labels, err = p.Saving.openFolder(ctx, classifier, inputs)
 	return out, err
+}
+
+// openDrawings returns nil without --draw.
+func (p *run) openDrawings(ctx context.Context, suffix string) (*imageFolder, error) {
+	if p.Draw == "" {
+		return nil, nil
+	}
+	p.extras.Encoded = true
+	folder, err := openImageFolder(ctx, p.Draw, suffix)
+	if err != nil {
+		return nil, usage.Errorf("--draw: %w", err)
+	}
+	return folder, nil
 }
 
 // withTable collects the predictions of run in a CSV file, which appears only if run succeeds. The file "-" replaces the printed lines.
@@ -153,12 +163,20 @@ func (o *output) report(ctx context.Context, record task.Record, fields []string
 	if warning != "" {
 		fields = append(fields, warning)
 	}
-	fields = slices.Insert(fields, 0, lineName(record))
-	for i, field := range fields {
-		fields[i] = plain.Text(field)
+	lines := [][]string{nil}
+	if lister, ok := record.Prediction.(Lister); ok && record.Clip == nil {
+		lines = lister.Lines()
 	}
-	_, err = fmt.Fprintln(o.lines, strings.Join(fields, "\t"))
-	return err
+	for _, line := range lines {
+		line = slices.Concat([]string{lineName(record)}, line, fields)
+		for i, field := range line {
+			line[i] = plain.Text(field)
+		}
+		if _, err := fmt.Fprintln(o.lines, strings.Join(line, "\t")); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // draw saves an image with its prediction, and returns the file.

@@ -21,6 +21,7 @@ type run struct {
 	*inference.Runner
 	Options
 	predictor *student.Predictor
+	source    Source               // of the images and the predictions for frames
 	extras    student.StreamConfig // what the outputs need besides the predictions
 	videos    videos
 	out       *output
@@ -46,6 +47,7 @@ func Run(ctx context.Context, r *inference.Runner, m *student.Model, inputs []st
 	if err := p.chooseLimits(ctx); err != nil {
 		return err
 	}
+	p.source = predictorSource{p}
 	return p.answer(ctx, inputs)
 }
 
@@ -72,6 +74,11 @@ func (p *run) answer(ctx context.Context, inputs []string) (err error) {
 	sorter, err := p.newSorter()
 	if err != nil {
 		return err
+	}
+	if !p.OnlyClasses {
+		if err := cmp.Or(p.videos.check(), p.videos.chooseBackground(p.predictor.Classifier)); err != nil {
+			return err
+		}
 	}
 	if sorter != nil && isCard(inputs) {
 		p.Labels.From = cmp.Or(p.Labels.From, "none")

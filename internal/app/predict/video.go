@@ -23,7 +23,7 @@ func (p *run) predictClips(ctx context.Context) error {
 	if p.Sorting.MinPrecision != nil && len(p.videos.clips) > 0 {
 		p.Note("--min-precision was measured on single images; a clip goes by its best frame, and may be right less often")
 	}
-	p.predictor.Model.Cache = nil // frames would crowd out the images
+	p.out.model.Cache = nil // frames would crowd out the images
 	read := 0
 	meter := p.Meter("running the model", "clips")
 	defer meter.Close()
@@ -75,8 +75,8 @@ func (p *run) summarise(ctx context.Context, c clip, progress func(time float64)
 		})
 		how := p.extras
 		how.Batch, how.Threads = 1, p.Threads
-		return p.predictor.Results(working, frames, how).Each(func(r student.Result) error {
-			record := task.Record{Name: c.name, Time: new(video.FrameTime(r.Name)), Prediction: p.predictor.Predict(r)}
+		return p.source.Frames(working, frames, how, func(r student.Result, prediction task.Prediction) error {
+			record := task.Record{Name: c.name, Time: new(video.FrameTime(r.Name)), Prediction: prediction}
 			seen.Add(*record.Time, record.Prediction)
 			if progress(*record.Time); !each {
 				return nil
@@ -103,7 +103,7 @@ func (p *run) summarise(ctx context.Context, c clip, progress func(time float64)
 // frames yields the frames of an input, and returns how many were dropped and why they ended.
 func (p *run) frames(ctx context.Context, in video.Input, name string, yield func(images.Item) bool) (dropped int, err error) {
 	o, taken := video.Options{Rate: p.videos.Rate, Side: video.Side}, 0
-	if p.predictor.Task().Traits().Dense { // its answers are in the video's own pixels
+	if p.source.InPixels() {
 		o.Side = 0
 	}
 	for f, err := range in.Frames(ctx, o) {

@@ -63,16 +63,17 @@ func (c clip) read(ctx context.Context, use func(video.Input) error) error {
 	return c.file.WithFile(ctx, func(file string) error { return use(video.File(file)) })
 }
 
-func (v *videos) check(c *student.Classifier) error {
+func (v *videos) check() error {
 	if !slices.Contains([]string{"", videoFrames, videoSummary, videoSkip}, v.Mode) {
 		return usage.Errorf("--video is %q; give frames, summary or skip", v.Mode)
 	}
 	if !(v.Rate >= 0.001 && v.Rate <= 1000) {
 		return usage.Errorf("--fps is %v; it must be 0.001 to 1000", v.Rate)
 	}
-	if err := v.chooseTrust(); err != nil {
-		return err
-	}
+	return v.chooseTrust()
+}
+
+func (v *videos) chooseBackground(c *student.Classifier) error {
 	if byClass := c.Task().Traits().ByClass; byClass && v.Background == nil {
 		v.Background = timeline.Background(c.Classes)
 		return nil
@@ -105,9 +106,6 @@ func (v *videos) chooseTrust() (err error) {
 func (p *run) openInputs(ctx context.Context, args []string) (*images.Set, error) {
 	v := &p.videos
 	if !p.OnlyClasses {
-		if err := v.check(p.predictor.Classifier); err != nil {
-			return nil, err
-		}
 		args = slices.DeleteFunc(expandClips(args), func(arg string) bool { return v.takeStream(arg) || v.takeClips(ctx, arg) })
 	}
 	if v.Mode == videoSkip && len(v.clips) > 0 {
@@ -127,7 +125,7 @@ func (p *run) openInputs(ctx context.Context, args []string) (*images.Set, error
 	if v.alone = len(args) == 0; v.alone {
 		return images.FromItems(nil), nil
 	}
-	set, err := p.OpenFor(ctx, p.predictor.Task(), args, p.Labels)
+	set, err := p.source.Open(ctx, args)
 	if err != nil {
 		return nil, err
 	}

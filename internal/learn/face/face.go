@@ -4,7 +4,7 @@
 //	faces, err := finder.Find(img)
 //	crop := face.Align(img, faces[0], face.ArcFace(112), 112)
 //
-// YuNet is by Wu, Peng and Yu (Machine Intelligence Research 20, 2023). On an upright image of up to 1280 x 1280 pixels whose faces are of moderate size,
+// YuNet is by Wu, Peng and Yu (Machine Intelligence Research 20, 2023). On an upright image of up to 1024 x 1024 pixels whose faces are of moderate size,
 // the results are those of OpenCV's FaceDetectorYN. Beyond that, the search goes through tiles, smaller copies of the image, and quarter turns.
 package face
 

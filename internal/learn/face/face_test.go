@@ -36,7 +36,7 @@ func TestFind(t *testing.T) {
 		"tight":        {56, 56, []testface.Face{{Cell: 8}}},
 		"each stride":  {421, 300, []testface.Face{{X: 32, Y: 64, Cell: 32}, {X: 288, Y: 16, Cell: 16}, {X: 360, Y: 240, Cell: 8}}},
 		"beyond them":  {1100, 1000, []testface.Face{{X: 128, Cell: 128}, {X: 8, Y: 920, Cell: 8}}},
-		"across tiles": {2000, 500, []testface.Face{{X: 896, Y: 256, Cell: 32}, {X: 1088, Y: 128, Cell: 16}, {X: 904, Y: 8, Cell: 8}}},
+		"across tiles": {2000, 500, []testface.Face{{X: 576, Y: 256, Cell: 32}, {X: 1328, Y: 128, Cell: 16}, {X: 704, Y: 8, Cell: 8}}},
 		"in the last":  {130, 2600, []testface.Face{{Y: 1728, Cell: 16}, {X: 72, Y: 2544, Cell: 8}}},
 	} {
 		found, err := finder.Find(testface.Draw(c.width, c.height, c.faces...))

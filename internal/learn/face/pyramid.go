@@ -95,7 +95,7 @@ func (v view) fill(to []float32, r image.Rectangle) {
 
 // Tiles bound the network's memory. Their sides and places are multiples of the coarsest stride.
 const (
-	tileSide = 1280
+	tileSide = 1024
 	tileLap  = 192 // pixels that neighbours share
 )
 

@@ -23,6 +23,7 @@ type calibration struct {
 	strangers []probe   // images beside the entries
 	features  []float32 // [strangers, width]
 	names     []string  // of the strangers' identities; "": nobody's
+	byMeans   []probe   // the sampled ones of a gallery of faces, see meanProbes; no file keeps them
 }
 
 // probe is an image that is compared with all entries: the largest cosines with those of its identity, and of others; -Inf: there are none.
@@ -82,7 +83,7 @@ func (g *Gallery) probesOf(others student.Features, names []string) ([]float32, 
 func (g *Gallery) calibrate(falseAccept float64, by evidence) {
 	g.Threshold = nil
 	several := slices.ContainsFunc(g.Identities, func(name string) bool { return name != g.Identities[0] })
-	if !several && !(by.unseen && g.Len() > 0 && len(by.names) >= Needed(falseAccept)) {
+	if g.Len() == 0 || !several && g.Faces == nil && !(by.unseen && len(by.names) >= Needed(falseAccept)) {
 		return
 	}
 	g.pack()
@@ -94,6 +95,10 @@ func (g *Gallery) calibrate(falseAccept float64, by evidence) {
 	g.compareStrangers(by.features, by.names)
 	c.entries = g.Len()
 	t, impostors := &Threshold{FalseAccept: falseAccept}, c.impostors(by.unseen)
+	if g.Faces != nil {
+		g.calibrateFaces(t, by.unseen)
+		return
+	}
 	if !several && len(impostors) < Needed(falseAccept) {
 		return
 	}

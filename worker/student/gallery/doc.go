@@ -11,4 +11,7 @@
 //
 // With 10,000 entries or more, a gallery uses the large format, which has the features in half precision, a sketch of each entry (see sketchWidth), by
 // which the nearest are found, and what has chosen the threshold (see calibration). The file is mapped, so that memory holds what is used.
+//
+// A gallery of faces has an entry for a face of each photograph, and says how faces are aligned (see Faces). It compares a face with the mean of
+// each identity, and without strangers it estimates its threshold from the entries (see estimate).
 package gallery

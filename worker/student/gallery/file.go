@@ -11,11 +11,38 @@ import (
 	"math"
 	"runtime"
 
+	"pupil/internal/base/schema"
 	"pupil/storage"
 	"pupil/storage/safetensors"
 )
 
 const kind = "pupil gallery"
+
+// versionKey is the entry of the metadata in which builds look for a version. Only large galleries had one at first, hence its name.
+const versionKey = "large"
+
+// facesVersion is that of a gallery of faces, large or not. A build that knows no faces would compare whole photographs with them.
+const facesVersion = 3
+
+// versioned begins the entry versionKey.
+type versioned struct {
+	Version int    `json:"version"`
+	Faces   *Faces `json:"faces,omitempty"`
+}
+
+// versionOf is zero for a small gallery of whole images.
+func versionOf(f *safetensors.File) (v versioned, err error) {
+	text, ok := f.Metadata[versionKey]
+	if !ok {
+		return v, nil
+	}
+	reads := largeVersion
+	if schema.One([]byte(text), &v) == nil && (v.Faces != nil || v.Version > facesVersion) {
+		reads = facesVersion
+	}
+	err = schema.Decode([]byte(text), reads, &v)
+	return v, err
+}
 
 // Encode is the gallery's file, the same bytes for the same gallery.
 func (g *Gallery) Encode() ([]byte, error) {
@@ -39,6 +66,13 @@ func (g *Gallery) encode() (*safetensors.File, error) {
 		}
 		meta[key] = string(text)
 	}
+	if g.Faces != nil {
+		text, err := json.Marshal(versioned{facesVersion, g.Faces})
+		if err != nil {
+			return nil, err
+		}
+		meta[versionKey] = string(text)
+	}
 	features := safetensors.FromFloat32("features", []int{g.Len(), g.Width}, g.Values)
 	meta["sha256"] = digest(meta, features.Data)
 	f := &safetensors.File{Metadata: meta, Tensors: []safetensors.Tensor{features}}
@@ -50,6 +84,9 @@ func digest(meta map[string]string, features []byte) string {
 	h := sha256.New()
 	for _, key := range []string{"student", "identities", "images", "threshold"} {
 		fmt.Fprintf(h, "%s %d\n%s\n", key, len(meta[key]), meta[key])
+	}
+	if text, ok := meta[versionKey]; ok {
+		fmt.Fprintf(h, "%s %d\n%s\n", versionKey, len(text), text)
 	}
 	h.Write(features)
 	return hex.EncodeToString(h.Sum(nil))
@@ -68,21 +105,25 @@ func Decode(data []byte) (*Gallery, error) {
 	if f.Metadata["kind"] != kind {
 		return nil, fmt.Errorf("%w: the file is not a gallery; create one with worker enroll", ErrGallery)
 	}
-	if _, ok := f.Metadata["large"]; ok {
+	v, err := versionOf(f)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrGallery, err)
+	}
+	features, ok := f.Lookup("features")
+	if v.Version == largeVersion || v.Version == facesVersion && !ok {
 		g, err := decodeLarge(f)
 		if err != nil {
 			return nil, fmt.Errorf("%w: %w", ErrGallery, err)
 		}
 		return g, g.checkThreshold()
 	}
-	features, ok := f.Lookup("features")
 	if !ok || len(features.Shape) != 2 {
 		return nil, fmt.Errorf("%w: it has no tensor features [entries, width]", ErrGallery)
 	}
 	if got := digest(f.Metadata, features.Data); got != f.Metadata["sha256"] {
 		return nil, fmt.Errorf("%w: %w", ErrGallery, damaged(got, f.Metadata["sha256"]))
 	}
-	g := &Gallery{Student: f.Metadata["student"], Width: features.Shape[1]}
+	g := &Gallery{Student: f.Metadata["student"], Width: features.Shape[1], Faces: v.Faces}
 	for key, to := range map[string]any{"identities": &g.Identities, "images": &g.Images, "threshold": &g.Threshold} {
 		if err := json.Unmarshal([]byte(f.Metadata[key]), to); err != nil {
 			return nil, fmt.Errorf("%w: %s: %w", ErrGallery, key, err)

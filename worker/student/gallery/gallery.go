@@ -34,6 +34,7 @@ type Gallery struct {
 	Images     []string  // of the entries: where they came from
 	Values     []float32 // [entries, Width], unit rows; of a large gallery only those that its file does not have
 	Threshold  *Threshold
+	Faces      *Faces // nil: the entries are of whole images
 
 	// Unseen says that the student is known to have been trained on none of the entries' identities. Whoever adds entries keeps it true; see Choose.
 	Unseen bool
@@ -58,6 +59,8 @@ type Threshold struct {
 	Measured int  `json:"measured,omitempty"` // images of identities that the student never saw, which were compared with all others; 0: no rate is known
 	Passed   int  `json:"passed,omitempty"`   // those of them that reach the threshold
 	Cautious bool `json:"cautious,omitempty"` // they are too few, so the threshold is higher than the entries ask for
+
+	Estimated bool `json:"estimated,omitempty"` // from the entries of a gallery of faces, for lack of strangers
 
 	Margin float64 `json:"margin,omitempty"` // by which the nearest identity must be nearer than the next for an answer to be sure
 }
@@ -96,7 +99,7 @@ func (g *Gallery) Add(identity, image string, pooled []float32) (added bool, err
 
 func length(v []float32) float64 { return math.Sqrt(vector.Dot(v, v)) }
 
-// Candidate is an identity, and the cosine of its entry that is nearest to an image.
+// Candidate is an identity, and the cosine of its entry that is nearest to an image. In a gallery of faces, the cosine is that of its entries' mean.
 type Candidate struct {
 	Identity string  `json:"identity"`
 	Cosine   float64 `json:"cosine"`
@@ -135,7 +138,11 @@ func (g *Gallery) Identify(pooled []float32, k int) (Answer, error) {
 	probe := student.Unit(pooled, g.Width)
 	var all []Candidate
 	if err := mapped(func() error {
-		all = g.nearest(probe, max(k, 2))
+		if g.Faces != nil {
+			all = g.nearestMeans(probe, max(k, 2))
+		} else {
+			all = g.nearest(probe, max(k, 2))
+		}
 		return nil
 	}); err != nil {
 		return Answer{}, err

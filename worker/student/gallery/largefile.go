@@ -44,12 +44,15 @@ func (g *Gallery) encodeLarge() (*safetensors.File, error) {
 		add(t, "")
 	}
 	add(safetensors.FromFloat32("strangers.features", []int{len(c.names), g.Width}, c.features), "")
-	head := header{Version: largeVersion, Axes: s.entries, Compared: c.entries, Threshold: g.Threshold, Unseen: g.Unseen, Sums: sums}
+	head := header{versioned: versioned{largeVersion, g.Faces}, Axes: s.entries, Compared: c.entries, Threshold: g.Threshold, Unseen: g.Unseen, Sums: sums}
+	if g.Faces != nil {
+		head.Version = facesVersion
+	}
 	text, err := json.Marshal(head)
 	if err != nil {
 		return nil, err
 	}
-	f.Metadata = map[string]string{"kind": kind, "student": g.Student, "large": string(text)}
+	f.Metadata = map[string]string{"kind": kind, "student": g.Student, versionKey: string(text)}
 	f.Metadata["sha256"] = largeDigest(f.Metadata)
 	return f, nil
 }
@@ -80,7 +83,7 @@ func compared(name string, probes []probe) []safetensors.Tensor {
 
 // header is what a large gallery's metadata say of it.
 type header struct {
-	Version   int               `json:"version"`
+	versioned
 	Axes      int               `json:"axes"`     // entries when they were chosen
 	Compared  int               `json:"compared"` // entries that the probes were compared with
 	Threshold *Threshold        `json:"threshold"`
@@ -89,7 +92,7 @@ type header struct {
 }
 
 func largeDigest(meta map[string]string) string {
-	return hexSum(fmt.Appendf(nil, "%d\n%s\n%s", len(meta["student"]), meta["student"], meta["large"]))
+	return hexSum(fmt.Appendf(nil, "%d\n%s\n%s", len(meta["student"]), meta["student"], meta[versionKey]))
 }
 
 func hexSum(data []byte) string {
@@ -109,7 +112,7 @@ func signed(v []byte) []int8 {
 // decodeLarge reads a large gallery's file, whose blocks stay where they are.
 func decodeLarge(f *safetensors.File) (*Gallery, error) {
 	var h header
-	if err := schema.Decode([]byte(f.Metadata["large"]), largeVersion, &h); err != nil {
+	if err := schema.One([]byte(f.Metadata[versionKey]), &h); err != nil {
 		return nil, err
 	}
 	if got := largeDigest(f.Metadata); got != f.Metadata["sha256"] {
@@ -126,7 +129,7 @@ func decodeLarge(f *safetensors.File) (*Gallery, error) {
 	if r.err != nil {
 		return nil, r.err
 	}
-	g := &Gallery{Student: f.Metadata["student"], Width: axes.Shape[0], Threshold: h.Threshold, Unseen: h.Unseen}
+	g := &Gallery{Student: f.Metadata["student"], Width: axes.Shape[0], Threshold: h.Threshold, Unseen: h.Unseen, Faces: h.Faces}
 	l, c := &g.large, &g.calibration
 	l.sketcher = &sketcher{
 		axes: r.floats("axes", -1, sketchWidth), centre: r.floats("centre", sketchWidth), steps: r.floats("steps", sketchWidth), entries: h.Axes,

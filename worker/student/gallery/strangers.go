@@ -93,18 +93,19 @@ func cautious(seen float64, entries []probe) float64 {
 
 // median is that of the probes that have a cosine, or -1 if none has.
 func median(probes []probe, cosine func(probe) float64) float64 {
-	var cosines []float64
-	for _, p := range probes {
-		if !math.IsInf(cosine(p), -1) {
-			cosines = append(cosines, cosine(p))
-		}
-	}
-	return above(cosines, 0.5)
+	return above(cosines(probes, cosine), 0.5)
 }
 
-// impostors are the largest cosines of the images besides the entries with other identities than their own. A stranger who has been enrolled since, under
-// whatever name, is none any more.
+// impostors are the largest cosines of the images besides the entries with other identities than their own.
 func (c *calibration) impostors(strangers bool) (cosines []float64) {
+	for _, i := range c.unenrolled(strangers) {
+		cosines = append(cosines, c.strangers[i].other)
+	}
+	return cosines
+}
+
+// unenrolled are the indices of the impostors. A stranger who has been enrolled since, under whatever name, is none any more.
+func (c *calibration) unenrolled(strangers bool) (indices []int) {
 	const same = 0.9999 // the cosine of an image with itself, also in half precision
 	enrolled := map[string]bool{}
 	for i, p := range c.strangers {
@@ -114,10 +115,10 @@ func (c *calibration) impostors(strangers bool) (cosines []float64) {
 	}
 	for i, p := range c.strangers {
 		if !math.IsInf(p.other, -1) && !enrolled[c.names[i]] && !(strangers && p.other > same) {
-			cosines = append(cosines, p.other)
+			indices = append(indices, i)
 		}
 	}
-	return cosines
+	return indices
 }
 
 // encodeStrangers adds to a small gallery's file what builds that do not know it can leave out, with a digest of its own.

@@ -12,6 +12,7 @@ import (
 
 	"pupil/augment"
 	"pupil/internal/base/plural"
+	"pupil/internal/learn/face"
 	"pupil/internal/task"
 	"pupil/worker/student"
 	"pupil/worker/student/gallery"
@@ -24,8 +25,9 @@ const gone = 499
 type responder func(context.Context, img, answer) (any, error)
 
 // answering returns a handler that reads a request's images, has them computed, and responds with what prepare's responder makes of each. prepare
-// refuses a faulty request before its body is read. A request takes one of the limited slots only once its upload is complete.
-func (s *Server) answering(prepare func(r *http.Request, served *served) (responder, error)) http.HandlerFunc {
+// refuses a faulty request before its body is read. A request takes one of the limited slots only once its upload is complete. byFace has the images
+// searched for faces, if the gallery is of faces.
+func (s *Server) answering(prepare func(r *http.Request, served *served) (responder, error), byFace bool) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if len(s.slots) == cap(s.slots) {
 			fail(w, s.busy())
@@ -53,7 +55,11 @@ func (s *Server) answering(prepare func(r *http.Request, served *served) (respon
 		}
 		ctx, cancel := context.WithTimeout(r.Context(), s.config.Timeout)
 		defer cancel()
-		answers, err := s.ask(ctx, images, served.predictor)
+		var faces *face.Search
+		if byFace {
+			faces = served.faces
+		}
+		answers, err := s.ask(ctx, images, served.predictor, faces)
 		if err != nil {
 			fail(w, err)
 			return
@@ -92,11 +98,11 @@ func (s *Server) busy() error {
 }
 
 // ask queues the images and waits for their answers, until ctx ends. A faulty image gets an answer with an error.
-func (s *Server) ask(ctx context.Context, images []img, predictor *student.Predictor) ([]answer, error) {
+func (s *Server) ask(ctx context.Context, images []img, predictor *student.Predictor, faces *face.Search) ([]answer, error) {
 	s.batcher.coming.Add(int64(len(images)))
 	tickets, answers := make([]*ticket, len(images)), make([]answer, len(images))
 	for i, p := range images {
-		t := &ticket{ctx: ctx, predictor: predictor, done: make(chan answer, 1)}
+		t := &ticket{ctx: ctx, predictor: predictor, faces: faces, done: make(chan answer, 1)}
 		answers[i].err = s.decode(ctx, t, p)
 		if ctx.Err() != nil {
 			s.batcher.coming.Add(int64(i - len(images))) // those that are queued already are taken by their batch
@@ -155,7 +161,9 @@ func (s *Server) decode(ctx context.Context, to *ticket, p img) error {
 		return &failure{http.StatusRequestEntityTooLarge, "image_too_large", fmt.Sprintf("%s has %d x %d pixels; the limit is %d",
 			p.name, width, height, s.config.Pixels)}
 	}
-	if err == nil {
+	if err == nil && to.faces != nil {
+		to.input = s.model.PrepareFaces(p.data, to.faces)
+	} else if err == nil {
 		to.input, err = s.model.Prepare(p.data)
 	}
 	return refusal(p, err)
@@ -164,7 +172,7 @@ func (s *Server) decode(ctx context.Context, to *ticket, p img) error {
 // refusal gives an image's fault, which may be nil, its status.
 func refusal(p img, err error) error {
 	switch {
-	case errors.Is(err, augment.ErrTooLarge):
+	case errors.Is(err, augment.ErrTooLarge) || errors.Is(err, face.ErrCrowd):
 		return &failure{http.StatusRequestEntityTooLarge, "image_too_large", fmt.Sprintf("%s: %v", p.name, err)}
 	case errors.Is(err, augment.ErrFormat) || errors.As(err, new(jpeg.UnsupportedError)):
 		return &failure{http.StatusUnprocessableEntity, "unread_format", fmt.Sprintf("%s: %v", p.name, err)}
@@ -183,6 +191,10 @@ type (
 	identified struct {
 		Name string `json:"name"`
 		gallery.Answer
+	}
+	identifiedFaces struct {
+		Name string `json:"name"`
+		gallery.FacesAnswer
 	}
 	failed struct {
 		Name  string   `json:"name"`
@@ -285,10 +297,23 @@ func (s *Server) identifying(r *http.Request, served *served) (responder, error)
 	}
 	k, err := top(r, 3)
 	return func(_ context.Context, p img, a answer) (any, error) {
-		found, err := served.gallery.Identify(a.Pooled, k)
-		for i, c := range found.Candidates {
-			found.Candidates[i].Image = path.Base(c.Image) // clients must not see the server's paths
+		if served.faces == nil {
+			found, err := served.gallery.Identify(a.Pooled, k)
+			hidePaths(found)
+			return identified{p.name, found}, err
 		}
-		return identified{p.name, found}, err
+		found, err := served.gallery.IdentifyFaces(a.Result, k)
+		hidePaths(found.Answer)
+		for _, f := range found.Faces {
+			hidePaths(f.Answer)
+		}
+		return identifiedFaces{p.name, found}, err
 	}, err
+}
+
+// hidePaths keeps the server's folders from its clients.
+func hidePaths(a gallery.Answer) {
+	for i, c := range a.Candidates {
+		a.Candidates[i].Image = path.Base(c.Image)
+	}
 }

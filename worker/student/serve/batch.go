@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"pupil/internal/learn/face"
 	"pupil/internal/task"
 	"pupil/worker/student"
 )
@@ -14,6 +15,7 @@ type ticket struct {
 	ctx       context.Context // of its request; a ticket whose request has ended is passed over
 	input     student.Input
 	predictor *student.Predictor // nil: only the features are wanted
+	faces     *face.Search       // nil: the image counts as a whole
 	done      chan answer        // has room for one
 }
 

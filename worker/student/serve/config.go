@@ -7,7 +7,9 @@ import (
 	"time"
 
 	"pupil/augment"
+	"pupil/internal/learn/face"
 	"pupil/worker/student"
+	"pupil/worker/student/gallery"
 )
 
 // Config are a server's bounds.
@@ -25,6 +27,9 @@ type Config struct {
 	Origins  []string      // of other pages that may ask, as http://localhost:3000; "*": all
 	Version  string        // of the program
 	Logger   *slog.Logger  // nil: no logs
+
+	// FaceFinder is called for each gallery of faces; nil: such a gallery is refused.
+	FaceFinder func(*gallery.Faces) (*face.Finder, error)
 }
 
 // DefaultConfig is a server on one thread.

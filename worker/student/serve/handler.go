@@ -58,10 +58,10 @@ func (s *Server) routes() map[string]http.Handler {
 		"GET /openapi.json": http.HandlerFunc(describe),
 		"GET /metrics":      s.guarded(scrape.ServeHTTP),
 		"GET /v1/info":      s.guarded(s.info),
-		"POST /v1/features": s.guarded(s.answering(s.featuring)),
-		"POST /v1/predict":  s.guarded(s.answering(s.predicting)),
-		"POST /v1/classify": s.guarded(s.answering(s.classifying)),
-		"POST /v1/identify": s.guarded(s.answering(s.identifying)),
+		"POST /v1/features": s.guarded(s.answering(s.featuring, false)),
+		"POST /v1/predict":  s.guarded(s.answering(s.predicting, false)),
+		"POST /v1/classify": s.guarded(s.answering(s.classifying, false)),
+		"POST /v1/identify": s.guarded(s.answering(s.identifying, true)),
 	}
 }
 
@@ -187,6 +187,7 @@ type information struct {
 	Tags         []string `json:"tags,omitempty"`
 	Legend       []key    `json:"legend,omitempty"` // of masks or boxes, in the order of a mask's indices
 	Identities   int      `json:"identities"`       // 0 without a gallery
+	Faces        bool     `json:"faces,omitempty"`  // the gallery is of faces
 	MaxImages    int      `json:"max_images"`
 	MaxBytes     int64    `json:"max_bytes"`
 	MaxPixels    int      `json:"max_pixels"`
@@ -211,7 +212,7 @@ func (s *Server) info(w http.ResponseWriter, _ *http.Request) {
 			i.Tags = names
 		}
 	}
-	i.Identities = served.identities
+	i.Identities, i.Faces = served.identities, served.faces != nil
 	write(w, http.StatusOK, i)
 }
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"pupil/internal/learn/face"
 	"pupil/worker/student"
 	"pupil/worker/student/gallery"
 )
@@ -15,6 +16,7 @@ type served struct {
 	explainer  *student.Explainer // nil: there are no heat maps
 	noHeatMaps error              // then: why not
 	gallery    *gallery.Gallery   // nil: none
+	faces      *face.Search       // nil: the gallery is of whole images
 	identities int
 }
 
@@ -38,6 +40,16 @@ func (s *Server) Replace(classifier *student.Classifier, g *gallery.Gallery) err
 			return err
 		}
 		next.identities = len(g.People())
+	}
+	if g != nil && g.Faces != nil {
+		if s.config.FaceFinder == nil {
+			return errors.New("a gallery of faces needs a face finder")
+		}
+		finder, err := s.config.FaceFinder(g.Faces)
+		if err != nil {
+			return err
+		}
+		next.faces = &face.Search{Finder: finder, Landmarks: g.Faces.Landmarks}
 	}
 	s.served.Store(next)
 	return nil

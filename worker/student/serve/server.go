@@ -64,8 +64,26 @@ func New(m *student.Model, classifier *student.Classifier, g *gallery.Gallery, c
 	return s, nil
 }
 
-// compute answers a batch.
+// compute answers a batch. The faces of a photograph make batches of their own.
 func (s *Server) compute(worker int, batch []*ticket) {
+	var whole, searched []*ticket
+	for _, t := range batch {
+		if t.faces == nil {
+			whole = append(whole, t)
+		} else {
+			searched = append(searched, t)
+		}
+	}
+	if len(whole) > 0 {
+		s.together(worker, whole)
+	}
+	for _, t := range searched {
+		s.together(worker, []*ticket{t})
+	}
+}
+
+// together answers tickets in one run of an engine.
+func (s *Server) together(worker int, batch []*ticket) {
 	inputs := make([]student.Input, len(batch))
 	for i, t := range batch {
 		inputs[i] = t.input
