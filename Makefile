@@ -256,6 +256,10 @@ test-runtimes: ## run exported files in LiteRT, MediaPipe, ONNX Runtime and Open
 	@.ci/apt libgl1 libglib2.0-0 libegl1 libgles2
 	$(GO) test -count=1 -tags runtimes -run Runtimes -v ./worker
 
+.PHONY: bench-onnx
+bench-onnx: ## compare networks from ONNX files with ONNX Runtime (installs it and PyTorch; ARGS='--models FOLDER,timm:NAME')
+	$(MEASURE) onnx $(ARGS)
+
 .PHONY: bench-torch
 bench-torch: ## compare all training steps with PyTorch's (installs it; ARGS='--only REGEXP')
 	$(MEASURE) step $(ARGS)

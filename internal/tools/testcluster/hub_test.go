@@ -16,6 +16,7 @@ import (
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testhub"
+	"pupil/internal/tools/testonnx"
 	"pupil/internal/tools/teststore"
 )
 
@@ -72,6 +73,8 @@ func TestHubTeacher(t *testing.T) {
 		t.Errorf("the workers' cache has %q", cached)
 	}
 
+	onnxTeacher(t, c, h, short)
+
 	testhub.Use(t) // the run goes to a machine that has never seen the model
 	if s := testcluster.Run(t, demo, append(short, "--storage", run, "--resume")...); s.WeightsSHA256 != want {
 		t.Errorf("resumed, the student is %s", s.WeightsSHA256)
@@ -86,5 +89,25 @@ func TestHubTeacher(t *testing.T) {
 	}
 	if _, messages, code := c.Do("submit", demo, "--set", "teacher.model="+pinned); code != 0 || !strings.Contains(messages, "warning: each worker") {
 		t.Errorf("a commit, offline: exit code %d\n%s", code, messages)
+	}
+}
+
+// onnxTeacher: a teacher in ONNX, with external data, gives the same student from the hub on this machine as from an uploaded folder on two workers.
+func onnxTeacher(t *testing.T, c *testcluster.Cluster, h *testhub.Hub, short []string) {
+	b, folder := testonnx.New(1, 17, 1, 3, testonnx.Size, testonnx.Size), t.TempDir()
+	b.External = "net.onnx.data"
+	files := map[string][]byte{
+		"net.onnx":    b.File(testonnx.ResNet(b)...),
+		"config.json": []byte(`{"outputs": 10, "bgr": true, "normalize": {"mean": [0.4, 0.5, 0.6], "std": [0.3, 0.3, 0.3]}}`),
+	}
+	files[b.External] = b.Data
+	for name, data := range files {
+		testfile.Write(t, filepath.Join(folder, name), data)
+	}
+	h.Publish("acme/onnx", testhub.Model{Files: files})
+	want := testcluster.Run(t, demo, slices.Concat(short, []string{"--set", "teacher.model=hf://acme/onnx", "--storage", t.TempDir()})...).WeightsSHA256
+	out, messages, code := c.Do(slices.Concat([]string{"submit", demo, "--wait", "--json", "--workers", "2"}, short, []string{"--set", "teacher.model=" + folder})...)
+	if code != 0 || !strings.Contains(out, want) || !strings.Contains(messages, "uploaded teacher.model") {
+		t.Errorf("a teacher in ONNX: exit code %d, or another student than %s\n%s%s", code, want, out, messages)
 	}
 }

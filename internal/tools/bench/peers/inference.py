@@ -1,4 +1,5 @@
 """A forward pass in one runtime. The folder holds the batch as pixels.bin, float32 [images, size, size, 3], and the exported models."""
+import json
 import os
 
 import numpy
@@ -56,7 +57,32 @@ class Inference(harness.Peer):
         options = onnxruntime.SessionOptions()
         options.intra_op_num_threads, options.inter_op_num_threads = self.threads, 1
         session = onnxruntime.InferenceSession(self.stem + ending, options, providers=["CPUExecutionProvider"])
-        return lambda: session.run(None, {"images": self.images})[0]
+        inputs = {session.get_inputs()[0].name: self.images}
+        return lambda: session.run(None, inputs)[0]
+
+    def onnx_file(self):
+        self.stem = self.model
+        return self.onnxruntime("")
+
+    def export_timm(self, name, folder):
+        """Writes a network of timm as a model's folder, and returns that."""
+        import timm
+        import torch
+
+        torch.manual_seed(0)
+        trained = "." in name
+        model, images = timm.create_model(name, pretrained=trained).eval(), torch.randn(2, 3, 224, 224)
+        if not trained:  # gives the batch norms statistics that fit, without which the features vanish
+            for module in model.modules():
+                if isinstance(module, torch.nn.BatchNorm2d):
+                    module.momentum = 1.0
+            with torch.no_grad():
+                model.train()(images)
+        os.makedirs(folder)
+        torch.onnx.export(model.eval(), (images,), folder + "/model.onnx", input_names=["images"], dynamic_axes={"images": {0: "N"}}, opset_version=20, dynamo=False)
+        with open(folder + "/config.json", "w") as config:
+            json.dump({"normalize": {key: model.pretrained_cfg[key] for key in ("mean", "std")}}, config)
+        return folder
 
     def onnxruntime_int8(self):
         from onnxruntime import quantization
