@@ -274,3 +274,7 @@ func depthwiseBandSums(
 func rescale(x, scale, shift, y []float32) { rescaleGeneric(x, scale, shift, y) }
 
 func prelu(x, slopes, y []float32) { preluGeneric(x, slopes, y) }
+
+func groupTile(taps []int, pixels *[narrow]int, x, w, shift, y []float32) {
+	groupTileGeneric(taps, pixels, x, w, shift, y)
+}

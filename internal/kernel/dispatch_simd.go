@@ -439,3 +439,11 @@ func copyPanels(rows, panels int, x []float32, ld int, y []float32, beside int) 
 	}
 	copyPanelsSIMD(rows, panels, x[:(rows-1)*ld+panels*tileCols], ld, y[:(panels-1)*beside+rows*tileCols], beside)
 }
+
+func groupTile(taps []int, pixels *[narrow]int, x, w, shift, y []float32) {
+	if chosen == generic {
+		groupTileGeneric(taps, pixels, x, w, shift, y)
+		return
+	}
+	groupTileSIMD(taps, pixels, x, w, shift, y)
+}

@@ -21,7 +21,8 @@
 //
 // Their weights are arranged once, by [Pack], [PackConv], or [PackWinograd] where [Conv.WinogradPays], and
 // [GemmPacked], [ConvForwardPacked] and [DepthwiseForwardThen] write a layer's output once, with its shift, residual and
-// activation. [Quantize] and [ConvForwardQuantized] do the same in integers. [BottleneckForward] does three layers at once.
+// activation. [Quantize] and [ConvForwardQuantized] do the same in integers. [BottleneckForward] does three layers at once, and
+// [GroupsForward] a convolution in groups of few channels.
 //
 // # Layers in training
 //

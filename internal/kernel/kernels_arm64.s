@@ -103463,3 +103463,358 @@ values_by1_end:
 	CALL store8<>(SB)
 values_end:
 	RET
+
+// func groupTileSIMD(taps []int, pixels *[8]int, x []float32, w []float32, shift []float32, y []float32)
+TEXT ·groupTileSIMD(SB), NOSPLIT, $80-128
+	MOVD x_base+32(FP), R0
+	MOVD pixels+24(FP), R1
+	MOVD 0(R1), R2
+	ADD R2<<2, R0, R19
+	MOVD $0(R19), R2
+	MOVD 8(R1), R3
+	ADD R3<<2, R0, R20
+	MOVD $0(R20), R3
+	MOVD 16(R1), R6
+	ADD R6<<2, R0, R21
+	MOVD $0(R21), R6
+	MOVD 24(R1), R7
+	ADD R7<<2, R0, R22
+	MOVD $0(R22), R7
+	MOVD 32(R1), R8
+	ADD R8<<2, R0, R23
+	MOVD $0(R23), R8
+	MOVD 40(R1), R9
+	ADD R9<<2, R0, R24
+	MOVD $0(R24), R9
+	MOVD 48(R1), R10
+	ADD R10<<2, R0, R25
+	MOVD $0(R25), R10
+	MOVD 56(R1), R1
+	ADD R1<<2, R0, R26
+	MOVD $0(R26), R1
+	MOVD w_base+56(FP), R0
+	EOR R11, R11
+bundle:
+	MOVD shift_base+80(FP), R12
+	ADD R11<<2, R12, R19
+	FLDPQ 0(R19), (F0, F1)
+	FLDPQ 0(R19), (F2, F3)
+	FLDPQ 0(R19), (F4, F5)
+	FLDPQ 0(R19), (F6, F7)
+	FLDPQ 0(R19), (F8, F9)
+	FLDPQ 0(R19), (F10, F11)
+	FLDPQ 0(R19), (F12, F13)
+	FLDPQ 0(R19), (F14, F15)
+	MOVD taps_base+0(FP), R12
+	MOVD taps_len+8(FP), R13
+tap:
+	MOVD 0(R12), R14
+	ADD R11, R14
+	FLDPQ 0(R0), (F16, F17)
+	ADD R14<<2, R2, R19
+	FMOVS 0(R19), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	WORD $0x4e32ce00 // fmla v0.4s, v16.4s, v18.4s
+	WORD $0x4e32ce21 // fmla v1.4s, v17.4s, v18.4s
+	ADD R14<<2, R3, R20
+	FMOVS 0(R20), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	WORD $0x4e32ce02 // fmla v2.4s, v16.4s, v18.4s
+	WORD $0x4e32ce23 // fmla v3.4s, v17.4s, v18.4s
+	ADD R14<<2, R6, R21
+	FMOVS 0(R21), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	WORD $0x4e32ce04 // fmla v4.4s, v16.4s, v18.4s
+	WORD $0x4e32ce25 // fmla v5.4s, v17.4s, v18.4s
+	ADD R14<<2, R7, R22
+	FMOVS 0(R22), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	WORD $0x4e32ce06 // fmla v6.4s, v16.4s, v18.4s
+	WORD $0x4e32ce27 // fmla v7.4s, v17.4s, v18.4s
+	ADD R14<<2, R8, R23
+	FMOVS 0(R23), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	WORD $0x4e32ce08 // fmla v8.4s, v16.4s, v18.4s
+	WORD $0x4e32ce29 // fmla v9.4s, v17.4s, v18.4s
+	ADD R14<<2, R9, R24
+	FMOVS 0(R24), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	WORD $0x4e32ce0a // fmla v10.4s, v16.4s, v18.4s
+	WORD $0x4e32ce2b // fmla v11.4s, v17.4s, v18.4s
+	ADD R14<<2, R10, R25
+	FMOVS 0(R25), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	WORD $0x4e32ce0c // fmla v12.4s, v16.4s, v18.4s
+	WORD $0x4e32ce2d // fmla v13.4s, v17.4s, v18.4s
+	ADD R14<<2, R1, R26
+	FMOVS 0(R26), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	WORD $0x4e32ce0e // fmla v14.4s, v16.4s, v18.4s
+	WORD $0x4e32ce2f // fmla v15.4s, v17.4s, v18.4s
+	FLDPQ 32(R0), (F16, F17)
+	FMOVS 4(R19), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	WORD $0x4e32ce00 // fmla v0.4s, v16.4s, v18.4s
+	WORD $0x4e32ce21 // fmla v1.4s, v17.4s, v18.4s
+	FMOVS 4(R20), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	WORD $0x4e32ce02 // fmla v2.4s, v16.4s, v18.4s
+	WORD $0x4e32ce23 // fmla v3.4s, v17.4s, v18.4s
+	FMOVS 4(R21), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	WORD $0x4e32ce04 // fmla v4.4s, v16.4s, v18.4s
+	WORD $0x4e32ce25 // fmla v5.4s, v17.4s, v18.4s
+	FMOVS 4(R22), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	WORD $0x4e32ce06 // fmla v6.4s, v16.4s, v18.4s
+	WORD $0x4e32ce27 // fmla v7.4s, v17.4s, v18.4s
+	FMOVS 4(R23), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	WORD $0x4e32ce08 // fmla v8.4s, v16.4s, v18.4s
+	WORD $0x4e32ce29 // fmla v9.4s, v17.4s, v18.4s
+	FMOVS 4(R24), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	WORD $0x4e32ce0a // fmla v10.4s, v16.4s, v18.4s
+	WORD $0x4e32ce2b // fmla v11.4s, v17.4s, v18.4s
+	FMOVS 4(R25), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	WORD $0x4e32ce0c // fmla v12.4s, v16.4s, v18.4s
+	WORD $0x4e32ce2d // fmla v13.4s, v17.4s, v18.4s
+	FMOVS 4(R26), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	WORD $0x4e32ce0e // fmla v14.4s, v16.4s, v18.4s
+	WORD $0x4e32ce2f // fmla v15.4s, v17.4s, v18.4s
+	FLDPQ 64(R0), (F16, F17)
+	FMOVS 8(R19), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	WORD $0x4e32ce00 // fmla v0.4s, v16.4s, v18.4s
+	WORD $0x4e32ce21 // fmla v1.4s, v17.4s, v18.4s
+	FMOVS 8(R20), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	WORD $0x4e32ce02 // fmla v2.4s, v16.4s, v18.4s
+	WORD $0x4e32ce23 // fmla v3.4s, v17.4s, v18.4s
+	FMOVS 8(R21), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	WORD $0x4e32ce04 // fmla v4.4s, v16.4s, v18.4s
+	WORD $0x4e32ce25 // fmla v5.4s, v17.4s, v18.4s
+	FMOVS 8(R22), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	WORD $0x4e32ce06 // fmla v6.4s, v16.4s, v18.4s
+	WORD $0x4e32ce27 // fmla v7.4s, v17.4s, v18.4s
+	FMOVS 8(R23), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	WORD $0x4e32ce08 // fmla v8.4s, v16.4s, v18.4s
+	WORD $0x4e32ce29 // fmla v9.4s, v17.4s, v18.4s
+	FMOVS 8(R24), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	WORD $0x4e32ce0a // fmla v10.4s, v16.4s, v18.4s
+	WORD $0x4e32ce2b // fmla v11.4s, v17.4s, v18.4s
+	FMOVS 8(R25), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	WORD $0x4e32ce0c // fmla v12.4s, v16.4s, v18.4s
+	WORD $0x4e32ce2d // fmla v13.4s, v17.4s, v18.4s
+	FMOVS 8(R26), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	WORD $0x4e32ce0e // fmla v14.4s, v16.4s, v18.4s
+	WORD $0x4e32ce2f // fmla v15.4s, v17.4s, v18.4s
+	FLDPQ 96(R0), (F16, F17)
+	FMOVS 12(R19), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	WORD $0x4e32ce00 // fmla v0.4s, v16.4s, v18.4s
+	WORD $0x4e32ce21 // fmla v1.4s, v17.4s, v18.4s
+	FMOVS 12(R20), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	WORD $0x4e32ce02 // fmla v2.4s, v16.4s, v18.4s
+	WORD $0x4e32ce23 // fmla v3.4s, v17.4s, v18.4s
+	FMOVS 12(R21), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	WORD $0x4e32ce04 // fmla v4.4s, v16.4s, v18.4s
+	WORD $0x4e32ce25 // fmla v5.4s, v17.4s, v18.4s
+	FMOVS 12(R22), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	WORD $0x4e32ce06 // fmla v6.4s, v16.4s, v18.4s
+	WORD $0x4e32ce27 // fmla v7.4s, v17.4s, v18.4s
+	FMOVS 12(R23), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	WORD $0x4e32ce08 // fmla v8.4s, v16.4s, v18.4s
+	WORD $0x4e32ce29 // fmla v9.4s, v17.4s, v18.4s
+	FMOVS 12(R24), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	WORD $0x4e32ce0a // fmla v10.4s, v16.4s, v18.4s
+	WORD $0x4e32ce2b // fmla v11.4s, v17.4s, v18.4s
+	FMOVS 12(R25), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	WORD $0x4e32ce0c // fmla v12.4s, v16.4s, v18.4s
+	WORD $0x4e32ce2d // fmla v13.4s, v17.4s, v18.4s
+	FMOVS 12(R26), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	WORD $0x4e32ce0e // fmla v14.4s, v16.4s, v18.4s
+	WORD $0x4e32ce2f // fmla v15.4s, v17.4s, v18.4s
+	FLDPQ 128(R0), (F16, F17)
+	FMOVS 16(R19), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	WORD $0x4e32ce00 // fmla v0.4s, v16.4s, v18.4s
+	WORD $0x4e32ce21 // fmla v1.4s, v17.4s, v18.4s
+	FMOVS 16(R20), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	WORD $0x4e32ce02 // fmla v2.4s, v16.4s, v18.4s
+	WORD $0x4e32ce23 // fmla v3.4s, v17.4s, v18.4s
+	FMOVS 16(R21), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	WORD $0x4e32ce04 // fmla v4.4s, v16.4s, v18.4s
+	WORD $0x4e32ce25 // fmla v5.4s, v17.4s, v18.4s
+	FMOVS 16(R22), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	WORD $0x4e32ce06 // fmla v6.4s, v16.4s, v18.4s
+	WORD $0x4e32ce27 // fmla v7.4s, v17.4s, v18.4s
+	FMOVS 16(R23), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	WORD $0x4e32ce08 // fmla v8.4s, v16.4s, v18.4s
+	WORD $0x4e32ce29 // fmla v9.4s, v17.4s, v18.4s
+	FMOVS 16(R24), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	WORD $0x4e32ce0a // fmla v10.4s, v16.4s, v18.4s
+	WORD $0x4e32ce2b // fmla v11.4s, v17.4s, v18.4s
+	FMOVS 16(R25), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	WORD $0x4e32ce0c // fmla v12.4s, v16.4s, v18.4s
+	WORD $0x4e32ce2d // fmla v13.4s, v17.4s, v18.4s
+	FMOVS 16(R26), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	WORD $0x4e32ce0e // fmla v14.4s, v16.4s, v18.4s
+	WORD $0x4e32ce2f // fmla v15.4s, v17.4s, v18.4s
+	FLDPQ 160(R0), (F16, F17)
+	FMOVS 20(R19), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	WORD $0x4e32ce00 // fmla v0.4s, v16.4s, v18.4s
+	WORD $0x4e32ce21 // fmla v1.4s, v17.4s, v18.4s
+	FMOVS 20(R20), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	WORD $0x4e32ce02 // fmla v2.4s, v16.4s, v18.4s
+	WORD $0x4e32ce23 // fmla v3.4s, v17.4s, v18.4s
+	FMOVS 20(R21), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	WORD $0x4e32ce04 // fmla v4.4s, v16.4s, v18.4s
+	WORD $0x4e32ce25 // fmla v5.4s, v17.4s, v18.4s
+	FMOVS 20(R22), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	WORD $0x4e32ce06 // fmla v6.4s, v16.4s, v18.4s
+	WORD $0x4e32ce27 // fmla v7.4s, v17.4s, v18.4s
+	FMOVS 20(R23), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	WORD $0x4e32ce08 // fmla v8.4s, v16.4s, v18.4s
+	WORD $0x4e32ce29 // fmla v9.4s, v17.4s, v18.4s
+	FMOVS 20(R24), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	WORD $0x4e32ce0a // fmla v10.4s, v16.4s, v18.4s
+	WORD $0x4e32ce2b // fmla v11.4s, v17.4s, v18.4s
+	FMOVS 20(R25), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	WORD $0x4e32ce0c // fmla v12.4s, v16.4s, v18.4s
+	WORD $0x4e32ce2d // fmla v13.4s, v17.4s, v18.4s
+	FMOVS 20(R26), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	WORD $0x4e32ce0e // fmla v14.4s, v16.4s, v18.4s
+	WORD $0x4e32ce2f // fmla v15.4s, v17.4s, v18.4s
+	FLDPQ 192(R0), (F16, F17)
+	FMOVS 24(R19), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	WORD $0x4e32ce00 // fmla v0.4s, v16.4s, v18.4s
+	WORD $0x4e32ce21 // fmla v1.4s, v17.4s, v18.4s
+	FMOVS 24(R20), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	WORD $0x4e32ce02 // fmla v2.4s, v16.4s, v18.4s
+	WORD $0x4e32ce23 // fmla v3.4s, v17.4s, v18.4s
+	FMOVS 24(R21), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	WORD $0x4e32ce04 // fmla v4.4s, v16.4s, v18.4s
+	WORD $0x4e32ce25 // fmla v5.4s, v17.4s, v18.4s
+	FMOVS 24(R22), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	WORD $0x4e32ce06 // fmla v6.4s, v16.4s, v18.4s
+	WORD $0x4e32ce27 // fmla v7.4s, v17.4s, v18.4s
+	FMOVS 24(R23), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	WORD $0x4e32ce08 // fmla v8.4s, v16.4s, v18.4s
+	WORD $0x4e32ce29 // fmla v9.4s, v17.4s, v18.4s
+	FMOVS 24(R24), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	WORD $0x4e32ce0a // fmla v10.4s, v16.4s, v18.4s
+	WORD $0x4e32ce2b // fmla v11.4s, v17.4s, v18.4s
+	FMOVS 24(R25), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	WORD $0x4e32ce0c // fmla v12.4s, v16.4s, v18.4s
+	WORD $0x4e32ce2d // fmla v13.4s, v17.4s, v18.4s
+	FMOVS 24(R26), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	WORD $0x4e32ce0e // fmla v14.4s, v16.4s, v18.4s
+	WORD $0x4e32ce2f // fmla v15.4s, v17.4s, v18.4s
+	FLDPQ 224(R0), (F16, F17)
+	FMOVS 28(R19), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	WORD $0x4e32ce00 // fmla v0.4s, v16.4s, v18.4s
+	WORD $0x4e32ce21 // fmla v1.4s, v17.4s, v18.4s
+	FMOVS 28(R20), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	WORD $0x4e32ce02 // fmla v2.4s, v16.4s, v18.4s
+	WORD $0x4e32ce23 // fmla v3.4s, v17.4s, v18.4s
+	FMOVS 28(R21), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	WORD $0x4e32ce04 // fmla v4.4s, v16.4s, v18.4s
+	WORD $0x4e32ce25 // fmla v5.4s, v17.4s, v18.4s
+	FMOVS 28(R22), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	WORD $0x4e32ce06 // fmla v6.4s, v16.4s, v18.4s
+	WORD $0x4e32ce27 // fmla v7.4s, v17.4s, v18.4s
+	FMOVS 28(R23), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	WORD $0x4e32ce08 // fmla v8.4s, v16.4s, v18.4s
+	WORD $0x4e32ce29 // fmla v9.4s, v17.4s, v18.4s
+	FMOVS 28(R24), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	WORD $0x4e32ce0a // fmla v10.4s, v16.4s, v18.4s
+	WORD $0x4e32ce2b // fmla v11.4s, v17.4s, v18.4s
+	FMOVS 28(R25), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	WORD $0x4e32ce0c // fmla v12.4s, v16.4s, v18.4s
+	WORD $0x4e32ce2d // fmla v13.4s, v17.4s, v18.4s
+	FMOVS 28(R26), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	WORD $0x4e32ce0e // fmla v14.4s, v16.4s, v18.4s
+	WORD $0x4e32ce2f // fmla v15.4s, v17.4s, v18.4s
+	ADD $256, R0
+	ADD $8, R12
+	SUBS $1, R13
+	BNE tap
+	MOVD y_base+104(FP), R12
+	MOVD shift_len+88(FP), R13
+	ADD R11<<2, R12, R19
+	MOVD $0(R19), R12
+	FSTPQ (F0, F1), 0(R12)
+	ADD R13<<2, R12, R20
+	MOVD $0(R20), R12
+	FSTPQ (F2, F3), 0(R12)
+	ADD R13<<2, R12, R21
+	MOVD $0(R21), R12
+	FSTPQ (F4, F5), 0(R12)
+	ADD R13<<2, R12, R22
+	MOVD $0(R22), R12
+	FSTPQ (F6, F7), 0(R12)
+	ADD R13<<2, R12, R23
+	MOVD $0(R23), R12
+	FSTPQ (F8, F9), 0(R12)
+	ADD R13<<2, R12, R24
+	MOVD $0(R24), R12
+	FSTPQ (F10, F11), 0(R12)
+	ADD R13<<2, R12, R25
+	MOVD $0(R25), R12
+	FSTPQ (F12, F13), 0(R12)
+	ADD R13<<2, R12, R26
+	MOVD $0(R26), R12
+	FSTPQ (F14, F15), 0(R12)
+	ADD R13<<2, R12, R19
+	MOVD $0(R19), R12
+	ADD $8, R11
+	CMP R13, R11
+	BLT bundle
+	RET

@@ -638,3 +638,8 @@ func rescaleSIMD(x []float32, scale []float32, shift []float32, y []float32)
 //
 //go:noescape
 func preluSIMD(x []float32, slopes []float32, y []float32)
+
+// groupTileSIMD is groupTileGeneric.
+//
+//go:noescape
+func groupTileSIMD(taps []int, pixels *[8]int, x []float32, w []float32, shift []float32, y []float32)

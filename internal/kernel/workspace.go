@@ -66,6 +66,7 @@ type Workspace struct {
 	winograd          winogradTask
 	winogradGradient  winogradGradient
 	depthwiseRows     depthwiseRows
+	grouped           groupsTask
 	bottleneck        bottleneckTask
 	maps              maps
 	mapsGradient      mapsGradient

@@ -103,6 +103,7 @@ func kernel() {
 	collect()
 	rescale()
 	prelu()
+	groupTile()
 }
 
 // bands are those of depthwise convolutions behind a norm.

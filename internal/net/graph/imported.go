@@ -36,15 +36,15 @@ const bundleWidth = 16
 // Bundle is how many groups of so many outputs each become one dense convolution, whose filters are 0 between the groups.
 func Bundle(outputs int) int { return max(1, bundleWidth/outputs) }
 
-// Ungroup replaces each grouped convolution by dense ones of some channels each, whose outputs are concatenated.
-func (g *Graph) Ungroup() *Graph {
+// Ungroup replaces each grouped convolution that is not to stay by dense ones of some channels each, whose outputs are concatenated.
+func (g *Graph) Ungroup(stays func(Op) bool) *Graph {
 	if !slices.ContainsFunc(g.Ops, func(o Op) bool { return o.Type == Grouped }) {
 		return g
 	}
 	b := Builder{Graph: g.with(nil)}
 	b.Values = slices.Clone(g.Values)
 	for _, o := range g.Ops {
-		if o.Type == Grouped {
+		if o.Type == Grouped && !stays(o) {
 			o = Op{Type: Concat, Name: o.Name, In: b.bundles(o), Out: o.Out}
 		}
 		b.Ops = append(b.Ops, o)

@@ -26,6 +26,7 @@ type Frozen struct {
 type packed struct {
 	packed    *kernel.Packed
 	quantized *kernel.Quantized
+	groups    []float32
 }
 
 // FreezeConfig says how a network is prepared.
@@ -48,7 +49,8 @@ func Check(g *graph.Graph) error { return operations.Check(g, "be used for infer
 
 // Plan is a network without weights, which only says how much memory it would take.
 func Plan(g *graph.Graph, c FreezeConfig) *Frozen {
-	if g = g.Ungroup(); c.Quantized || c.Int8 {
+	narrow := func(o graph.Op) bool { return backend.Geometry(g, &o, 1).Narrow(o.Weight.Shape[1]) }
+	if g = g.Ungroup(narrow); c.Quantized || c.Int8 {
 		g = g.Quantize(!c.Quantized)
 	}
 	return &Frozen{net: g, config: c}
@@ -84,10 +86,12 @@ func Freeze(g *graph.Graph, c FreezeConfig) (*Frozen, error) {
 }
 
 // packs reports whether the kernels read an operation's weights in an arrangement of their own.
-func packs(o *graph.Op) bool { return o.Type == graph.Conv || o.Type == graph.Linear }
+func packs(o *graph.Op) bool { return o.Filters() && o.Type != graph.Depthwise }
 
 func (f *Frozen) pack(o *graph.Op) packed {
 	switch g, w := backend.Geometry(f.net, o, 1), o.Weight.Data; {
+	case o.Type == graph.Grouped:
+		return packed{groups: kernel.PackGroups(g, o.Weight.Shape[1], w)}
 	case o.Type == graph.Linear:
 		return packed{packed: kernel.Pack(g.C, g.K, w, g.K)}
 	case f.format(o) != 0:

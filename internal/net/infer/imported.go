@@ -12,6 +12,15 @@ import (
 
 // These are the operations that only networks from ONNX files have.
 
+// groups builds a convolution in narrow groups. Plan has made dense convolutions of the others.
+func groups(p *program, o *graph.Op, y *backend.Memory) run {
+	g, w, e := p.geometry(o), p.weights[o.Weight], epilogue(o)
+	return func(in [][]float32) error {
+		kernel.GroupsForward(g, in[0], w.groups, e.Shift, e.Act, y.Data, p.ws)
+		return nil
+	}
+}
+
 func activate(_ *graph.Graph, o *graph.Op, x, _, y []float32) {
 	if act, ok := mlpActivations[o.Act]; ok {
 		transformer.Activate(act, x, y)

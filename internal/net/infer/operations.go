@@ -79,8 +79,7 @@ var operations = graph.Table[operation]{
 	graph.Activate: {[]int{0}, elementwise(activate)}, graph.Sigmoid: {[]int{0}, elementwise(sigmoid)}, graph.Softmax: {[]int{0}, channelSoftmax},
 	graph.Clamp: {[]int{0}, each(clamp)}, graph.Root: {[]int{0}, each(root)}, graph.Inverse: {[]int{0}, each(inverse)},
 	graph.AveragePool: {nil, imagewise(kernel.AveragePoolForward)}, graph.Crop: {nil, rowwise(crop)}, graph.Nearest: {nil, rowwise(nearest)},
-	graph.Rearrange: {nil, rearrange}, graph.Mirror: {nil, rowwise(mirror)},
-	graph.Grouped:   {}, // Plan makes dense convolutions of it
+	graph.Rearrange: {nil, rearrange}, graph.Mirror: {nil, rowwise(mirror)}, graph.Grouped: {nil, groups},
 }
 
 func epilogue(o *graph.Op) (e kernel.Epilogue) {

@@ -36,8 +36,8 @@ func (d *drawing) convolve() {
 	}
 	inputs, stride := d.shape[1]/groups, d.between(1, 3)
 	d.shape[1] = groups * d.between(1, max(1, 40/groups))
-	if inputs == 1 && d.between(0, 1) == 0 {
-		d.shape[1] = groups
+	if d.between(0, 1) == 0 {
+		d.shape[1] = groups * inputs
 	}
 	taps, pads, dilations, square := make([]int, 2), make([]int, 4), make([]int, 2), d.between(0, 2) > 0
 	for i := range taps {
