@@ -79,7 +79,10 @@ func printSummary(w io.Writer, s *local.Summary, file string, set []string) erro
 func extractorSummary(s *local.Summary) string {
 	text := "\nUse it:\n  worker extract " + local.Quote(s.Student) + " IMAGES --normalize --out features.npy\n\n"
 	if c := s.Costs; c != nil {
-		text += "teacher" + costText(c.Teacher) + "\nstudent" + costText(c.Student) + "\n"
+		if c.Teacher != nil { // else it is a file of features
+			text += "teacher" + costText(c.Teacher) + "\n"
+		}
+		text += "student" + costText(c.Student) + "\n"
 	}
 	return text + s.Neighbours.Text() + "\n"
 }

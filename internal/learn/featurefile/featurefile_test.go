@@ -82,6 +82,19 @@ func TestNamesOfOtherMachines(t *testing.T) {
 	}
 }
 
+func TestNamesakesInAnotherSplit(t *testing.T) {
+	f := open(t, write(t, "pets/test/cat/1.jpg\npets/test/dog/1.jpg\npets/train/cat/1.jpg\npets/train/dog/1.jpg", counting(4)...))
+	for split, want := range map[string][]int{"train": {2, 3}, "test": {0, 1}, "val": {-1, -1}} {
+		if rows, said := pair(t, f, "/home/pets/"+split+"/cat/1.jpg", "/home/pets/"+split+"/dog/1.jpg"); !slices.Equal(rows, want) {
+			t.Errorf("%s gets the rows %v. %s", split, rows, said)
+		}
+	}
+	f = open(t, write(t, "pets/test/cat/1.jpg\npets/test/dog/1.jpg\npets/test/dog/2.jpg", counting(3)...))
+	if rows, _ := pair(t, f, "/home/pets/train/cat/1.jpg", "/home/pets/train/dog/1.jpg"); !slices.Equal(rows, []int{-1, -1}) {
+		t.Errorf("the training images get the rows %v of the test images", rows)
+	}
+}
+
 func TestReports(t *testing.T) {
 	nan, inf := float32(math.NaN()), float32(math.Inf(-1))
 	f := open(t, write(t, "a/good.jpg\na/nan.jpg\na/inf.jpg\na/big.jpg\na/zero.jpg\na/twice.jpg\na/twice.jpg\na/torn.jpg\na/torn.jpg\n1.jpg\na/gone.jpg",

@@ -10,6 +10,7 @@ import (
 	"pupil/internal/base/plural"
 	"pupil/internal/data/labelfile"
 	"pupil/internal/data/pairing"
+	"pupil/internal/data/splitname"
 )
 
 // fault is why an image has no features.
@@ -93,6 +94,9 @@ func (f *File) Pair(images []string) (*Pairing, error) {
 // search returns the image of each name, or why there is none.
 func (f *File) search(paths []string) []int {
 	common, below := pairing.CommonFolder(paths), make([]string, len(paths))
+	if parent, name := path.Split(strings.TrimSuffix(common, "/")); splitname.Is(name) { // the rows of another split may have the same names
+		common = parent
+	}
 	for i, image := range paths {
 		below[i] = image[len(common):]
 	}
