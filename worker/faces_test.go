@@ -128,3 +128,18 @@ func TestEnrollReportsPhotographs(t *testing.T) {
 	succeeds(t, err)
 	hasAll(t, messages, `no "landmarks", so faces are aligned as for ArcFace`)
 }
+
+// A student with landmarks was trained on faces, so it needs no flag.
+func TestStudentOfFaces(t *testing.T) {
+	student, finder := copied(t), "--face-finder="+testface.Finder(t)
+	var config map[string]any
+	testfile.JSON(t, read(t, filepath.Join(student, "config.json")), &config)
+	config["landmarks"], config["provenance"] = testface.Landmarks(28), map[string]any{"job": "a job"}
+	testfile.Write(t, filepath.Join(student, "config.json"), testfile.Marshal(t, config))
+	for flag, faces := range map[string]bool{finder: true, "--faces=false": false} {
+		text, _, err := perform(enrollCommand(), nil, student, portraits(t, nil), "--gallery", filepath.Join(t.TempDir(), "g"), "--json", flag)
+		if err != nil || strings.Contains(text, `"faces":true`) != faces {
+			t.Errorf("%s: %s, %v", flag, text, err)
+		}
+	}
+}
