@@ -51,7 +51,8 @@ func (g *Gallery) calibrateFaces(t *Threshold, unseen bool) {
 // estimate goes by medians, and by ratios of distances, which do not depend on how a network scales its cosines. A face must be nearer than
 //
 //   - 0.82 times the usual distance to another person;
-//   - that distance less 1.5 standard deviations of its near side, for a network that finds some people much alike;
+//   - that distance less 1.5 standard deviations of its near side, for a network that finds some people much alike. Where the usual
+//     distance to oneself is over 0.68 times that to another person, the network is weak, and each further 0.1 adds 0.8 deviations;
 //   - 1.22 times the usual distance to oneself, which nearly all photographs are. This is what protects a gallery of few people, or of very different
 //     ones. Copies of one shot would make it too strict, so it asks for no less than 0.82 - 0.5/people times the distance to another person.
 //
@@ -59,18 +60,20 @@ func (g *Gallery) calibrateFaces(t *Threshold, unseen bool) {
 //
 // lowest is the laxer of the first and the last rule, which holds whatever strangers show.
 func estimate(own, others []float64, people int, falseAccept float64) (likely, lowest float64) {
-	const ofOther, deviations, ofOwn, doubt, perDecade = 0.82, 1.5, 1.22, 0.5, 0.9
+	const ofOther, ofOwn, doubt, perDecade = 0.82, 1.22, 0.5, 0.9
 	decades := elementary.Log(0.01/max(falseAccept, 1e-6)) / math.Ln10
 	scale := elementary.Exp(decades * elementary.Log(perDecade))
-	var limit float64
+	var oneself float64
 	if len(own) > 0 {
-		limit = ofOwn * distance(above(own, 0.5))
+		oneself = distance(above(own, 0.5))
 	}
+	limit := ofOwn * oneself
 	if len(others) == 0 {
 		return cosineAt(scale * limit), -1
 	}
 	usual := distance(above(others, 0.5))
 	deviation, laxest := usual-distance(above(others, 0.16)), max(limit, ofOther*usual)
+	deviations := 1.5 + float64(8*max(0, oneself/max(usual, 1e-9)-0.68))
 	limit = max(limit, (ofOther-doubt/float64(people))*usual)
 	limit = min(limit, ofOther*usual, max(usual/2, usual-float64(deviations*deviation)))
 	return cosineAt(scale * limit), cosineAt(scale * laxest)

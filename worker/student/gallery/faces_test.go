@@ -79,6 +79,20 @@ func TestThresholdForFaces(t *testing.T) {
 	}
 }
 
+// A network that hardly tells people apart names few of them, rather than many strangers.
+func TestThresholdForAWeakNetwork(t *testing.T) {
+	weak := population{0.9, 0.02}
+	g, passed := weak.gallery(t, 9, 3), 0
+	for i := range 400 {
+		if a, _ := g.Identify(weak.photograph(1000+i, 0), 1); a.Known {
+			passed++
+		}
+	}
+	if passed > 4 {
+		t.Errorf("%d of 400 strangers pass %+v", passed, g.Threshold)
+	}
+}
+
 // Photographs in the wrong folder are found, and hardly move the threshold.
 func TestSuspects(t *testing.T) {
 	for _, p := range populations {
