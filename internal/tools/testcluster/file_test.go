@@ -22,15 +22,18 @@ func TestFileTeacher(t *testing.T) {
 	testfile.Write(t, u.path("f.names.txt"), bytes.Replace(names, []byte("train/3/"), []byte("train/3/gone-"), 1))
 	const tiny = " --minutes 0.1 --start-from none --teacher f.npy"
 
-	expect(t, do(programs.Coordinator, "init few/train job --unlabelled few/test"+tiny), `left out: .*it has no row in f.npy`, `taught by f.npy`)
-	run := func(storage, flags string) local.Summary {
-		return u.do("run job/job.yaml --set steps=80 --set batch=8 --set lanes=2 --set student.width=0.25 --set checkpoint.every=70 --storage " + storage + " " + flags).Summary
+	const short = " --set steps=80 --set batch=8 --set lanes=2 --set student.width=0.25 --set checkpoint.every=70"
+	first := u.do("train few/train one --unlabelled few/test" + tiny + short)
+	if made := first.Init; made.Teacher != "f.npy" || len(made.LeftOut) != 1 || made.LeftOut[0].Reason != "it has no row in f.npy" {
+		t.Errorf("%+v", made)
 	}
-	one := run("one", "--workers 1")
+	one := first.Summary
 	if v := one.Classifier.CrossValidated; v == nil || v.Teacher < 0.75 || one.MutualInformation == 0 {
 		t.Errorf("%+v, %+v", one, v)
 	}
-	sameWithTwoWorkers(t, one, run)
+	sameWithTwoWorkers(t, one, func(storage, flags string) local.Summary {
+		return u.do("run one/job/job.yaml --storage " + storage + " " + flags + short).Summary
+	})
 	expect(t, do(programs.Coordinator, "check few --model f.npy --json"), `"pictures": *199`, `"labels_checked": *true`)
 
 	do(programs.Coordinator, "data import few packed")
