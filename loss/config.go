@@ -71,6 +71,9 @@ type Config struct {
 	Soft   bool // a sample's targets are a distribution over the classes
 	Binary bool // each logit has its own sigmoid, and a sample's value is the sum over them; also of kl, which then ignores groups
 
+	// Signed, of prior_mutual_information and kl, replaces the feature groups: each channel f is a group with the two codes f and -f.
+	Signed bool
+
 	Given bool // the caller computes the term and its gradient, under any name; the loss only adds up Batch.Given and weighs it
 }
 

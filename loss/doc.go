@@ -39,7 +39,8 @@
 // any other: the gradient goes through it.
 //
 // The channels of a head can be cut into F feature groups of equal width, as they come or in an order that is drawn from
-// the seed: each group has softmaxes, joint and prior of its own, and the term is the mean over the groups. Teacher's
+// the seed: each group has softmaxes, joint and prior of its own, and the term is the mean over the groups. A softmax
+// discards its group's mean; with Signed, each channel f is instead a group with the codes (f, -f), which discards nothing. Teacher's
 // features can be standardised first: (f_T - mean) / deviation by channel, with running moments over all lanes. A softmax over features
 // of small variance carries no signal: of 64, 0.0006 nat with a deviation of 0.5, and 2.5 nat with one of 8. The
 // product joint, with one group and no KL start, takes a student with more or fewer classes than its teacher.

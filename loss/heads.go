@@ -64,7 +64,11 @@ type source struct {
 	teacher     int   // width of a group; 0: no teacher
 	student     int   // width of a group
 	order       []int // the head's channel at each position, on both sides; nil: as they come
+	signed      bool  // each group is one channel and its negative
 }
+
+// rearranged reports whether the source's features differ from the head's in their layout, and so have a gradient of their own.
+func (s source) rearranged() bool { return s.order != nil || s.signed }
 
 // source finds or adds the source of a term.
 func (l *Loss) source(c Config) int {
@@ -76,6 +80,10 @@ func (l *Loss) source(c Config) int {
 	switch c.Name {
 	case PriorMutualInformation, KL:
 		if c.targeted() {
+			break
+		}
+		if c.Signed {
+			s.signed, s.groups, s.teacher, s.student = true, h.Student, 2, 2
 			break
 		}
 		s.groups = c.FeatureGroups
@@ -96,7 +104,7 @@ func (l *Loss) source(c Config) int {
 }
 
 func (s source) same(t source) bool {
-	return s.head == t.head && s.standardize == t.standardize && s.groups == t.groups && s.teacher == t.teacher &&
+	return s.head == t.head && s.standardize == t.standardize && s.groups == t.groups && s.teacher == t.teacher && s.signed == t.signed &&
 		slices.Equal(s.order, t.order)
 }
 
@@ -123,11 +131,11 @@ type features struct {
 
 func newFeatures(s source, n int, gradient []float64) features {
 	f := features{gradient: gradient}
-	if s.order != nil {
+	if s.rearranged() {
 		f.ownStudent = make([]float64, n*s.groups*s.student)
 		f.gradient = make([]float64, n*s.groups*s.student)
 	}
-	if s.teacher > 0 && (s.order != nil || s.standardize) {
+	if s.teacher > 0 && (s.rearranged() || s.standardize) {
 		f.ownTeacher = make([]float64, n*s.groups*s.teacher)
 	}
 	return f
@@ -136,6 +144,14 @@ func newFeatures(s source, n int, gradient []float64) features {
 // read brings a head's features into the source's form. m is nil for a source that is not standardised.
 func (f *features) read(s source, p Pair, m *Moments) {
 	f.teacher, f.student = p.Teacher, p.Student
+	if s.signed {
+		if m != nil {
+			f.teacher = f.ownTeacher[len(p.Teacher):]
+			m.standardize(f.teacher, p.Teacher)
+		}
+		f.teacher, f.student = withNegatives(f.ownTeacher, f.teacher), withNegatives(f.ownStudent, f.student)
+		return
+	}
 	if s.order != nil {
 		f.student = f.ownStudent
 		permute(f.student, p.Student, s.order)
@@ -168,8 +184,22 @@ func permute(dst, src []float64, order []int) {
 	}
 }
 
-// addBack adds the gradient of a source with an order of its own to the head's.
+// withNegatives writes each value of src to dst, followed by its negative, and returns dst. src may be the second half of dst.
+func withNegatives(dst, src []float64) []float64 {
+	for i, v := range src {
+		dst[2*i], dst[2*i+1] = v, -v
+	}
+	return dst
+}
+
+// addBack adds the gradient of a rearranged source to the head's.
 func (f *features) addBack(s source, head []float64) {
+	if s.signed {
+		for i := range head {
+			head[i] += f.gradient[2*i] - f.gradient[2*i+1]
+		}
+		return
+	}
 	for g, c := f.gradient, len(s.order); len(g) > 0; g, head = g[c:], head[c:] {
 		for j, to := range s.order {
 			head[to] += g[j]

@@ -91,7 +91,8 @@ func (sc *scenario) grouped(s *random.Stream, c loss.Config) loss.Config {
 		c.FeatureGroups = 1 + s.IntN(2)
 		c.FeatureOrder = []string{loss.OrderContiguous, loss.OrderPermuted}[s.IntN(2)]
 	}
-	c.Standardize = s.IntN(2) == 0 && sc.samples > 1 // one sample has no deviation
+	c.Signed = c.FeatureGroups == 1 && c.FeatureOrder == loss.OrderPermuted // the order means nothing for one group, so it can make this choice
+	c.Standardize = s.IntN(2) == 0 && sc.samples > 1                        // one sample has no deviation
 	c.Ramp = loss.Ramp{From: s.Uniform(0, 2), To: s.Uniform(0, 2), Begin: s.Uniform(0, 0.5), End: s.Uniform(0.5, 1)}
 	return c
 }
@@ -106,7 +107,7 @@ func (sc *scenario) drawMutual(s *random.Stream) loss.Config {
 	c.Prior.Groups = 1 + s.IntN(3)
 	c.Prior.Distribution = []string{loss.Gaussian, loss.Laplace}[s.IntN(2)]
 	c.Prior.Weights = normals(s, c.Prior.Groups, 1)
-	if s.IntN(2) == 0 {
+	if s.IntN(2) == 0 && !c.Signed {
 		c.Prior.Mean = normals(s, sc.job.Heads[c.Head].Student, 0.5)
 	}
 	c.Prior.Update = []string{

@@ -185,12 +185,16 @@ func (c Config) checkHead(heads []Head) error {
 	default:
 		paired = true
 	}
+	signed := c.Signed && !c.targeted() && (c.Name == PriorMutualInformation || c.Name == KL)
 	switch {
 	case h.Teacher < 1:
 		f.add("the head has no teacher's features")
-	case paired && h.Teacher != h.Student:
+	case (paired || signed) && h.Teacher != h.Student:
 		f.add("it compares channel by channel, but the teacher has %d and the student %d: make them equal (only the product joint without start.kl and feature "+
 			"groups accepts different widths)", h.Teacher, h.Student)
+	case signed && (groups > 1 || len(c.Prior.Mean) > 0 || len(c.ClassWeights) > 0):
+		f.add("signed makes a group of each channel, so it takes neither feature groups, nor prior.mean, nor class weights")
+	case signed:
 	case h.Student%groups != 0:
 		f.add("%d channels cannot be split into %d feature groups of equal width", h.Student, groups)
 	case (c.Name == PriorMutualInformation || c.Name == KL && !c.Binary) && min(h.Teacher, h.Student)/groups < 2:

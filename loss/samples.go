@@ -180,7 +180,7 @@ func (l *Lane) gradient(b Batch) {
 		clear(g)
 	}
 	for i, x := range l.loss.sources {
-		if x.order != nil {
+		if x.rearranged() {
 			clear(l.features[i].gradient)
 		}
 	}
@@ -190,7 +190,7 @@ func (l *Lane) gradient(b Batch) {
 		}
 	}
 	for i, x := range l.loss.sources {
-		if x.order != nil {
+		if x.rearranged() {
 			l.features[i].addBack(x, l.result.Gradients[x.head])
 		}
 	}

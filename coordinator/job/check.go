@@ -27,6 +27,10 @@ func (d *decoder) check(s *Spec) {
 	d.checkStudent(s.Student)
 	d.checkOutputs(s)
 	d.checkDense(s)
+	if s.Dataset.Faces && d.ok("teacher", "student.projection") && d.okTerms(s, "features") &&
+		(s.Teacher == nil || !s.Student.Projection || !s.Uses(FeaturesPooled) || s.Uses(FeaturesLogits)) {
+		d.fault("dataset.faces", "needs a student that learns only a teacher's pooled features, through its projection; remove the other terms, or this key")
+	}
 	if d.ok("plateau.patience", "dataset.test") && s.Plateau.Patience > 0 && s.Dataset.Test == "" {
 		d.fault("plateau.patience", "is %d, but there is no dataset.test to measure on; add one, or remove plateau", s.Plateau.Patience)
 	}

@@ -74,6 +74,9 @@ func (d *decoder) checkTerm(path string, t Term, s *Spec) {
 	if d.ok(path+".features") && t.Features == FeaturesMap && t.NeedsTeacher() {
 		d.checkMap(path+".features", s)
 	}
+	if t.Signed && t.soft() && (t.FeatureGroups > 1 || len(t.Prior.Mean) > 0 || t.Features == FeaturesLogits) {
+		d.fault(path+".signed", "makes a group of each channel of pooled features or a map; remove it, or else feature_groups, prior.mean and features: logits")
+	}
 	if n := t.channels(s); d.ok(path+".feature_groups", path+".features") && d.ok("student.outputs") && n > 1 && t.soft() {
 		d.checkGroups(path+".feature_groups", t.FeatureGroups, n)
 	}

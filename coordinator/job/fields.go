@@ -82,6 +82,10 @@ func datasetFields() []Field {
 			Meaning: "Required if some masks or boxes [leave classes unknown](update.md#what-stays). It keeps away workers that would learn those as absent.",
 		},
 		{
+			Path: "dataset.faces", Type: TypeBoolean, Default: "false",
+			Meaning: "The images are [faces](faces.md), aligned to the teacher's landmarks. The student takes these over, and gives its projection as its features.",
+		},
+		{
 			Path: "dataset.broken", Type: TypeChoice, Values: []string{BrokenFail, BrokenSkip}, Default: BrokenFail,
 			Meaning: "Whether an undecodable image fails the job or is replaced by the next one.",
 		},

@@ -59,6 +59,10 @@ func lossFields() []Field {
 			Meaning: "Channel order before grouping.",
 		},
 		{
+			Path: "loss.*.signed", Type: TypeBoolean, Default: "false", Only: soft,
+			Meaning: "In place of the groups, give each channel [a softmax with its own negative](loss.md#signed-codes).",
+		},
+		{
 			Path: "loss.*.standardize", Type: TypeBoolean, Default: "false", Only: &Condition{"loss.*.name", taught},
 			Else:    []Alternative{{pooled, "true"}},
 			Meaning: "Standardise each of the teacher's channels.",

@@ -46,6 +46,7 @@ type Dataset struct {
 	RefitSHA256 string `yaml:"refit_sha256" json:"refit_sha256,omitempty"` // but only if its images have this checksum; "": any
 
 	Partial bool `yaml:"partial" json:"partial,omitempty"` // some masks or boxes leave classes unknown, which earlier workers would learn as absent
+	Faces   bool `yaml:"faces" json:"faces,omitempty"`     // the images are faces, aligned to the teacher's landmarks
 }
 
 // Teacher is a trained network: a folder with model.safetensors and config.json.
@@ -204,6 +205,8 @@ type Term struct {
 	Prior              Prior   `yaml:"prior" json:"prior"`                             // likewise
 	Start              Start   `yaml:"start" json:"start"`                             // likewise
 
+	Signed bool `yaml:"signed" json:"signed,omitempty"` // in place of the feature groups, each channel is set against its negative
+
 	Confidence float64 `yaml:"confidence" json:"confidence,omitempty"` // pseudo_labels: below it a guess is left out
 	Trust      float64 `yaml:"trust" json:"trust,omitempty"`           // likewise: the teacher's say, against the averaged student's
 }
@@ -324,7 +327,7 @@ func (t Term) NeedsTeacher() bool { return t.Name != TermCrossEntropy && t.Name 
 
 // groups is the number of feature groups if the job file determines it, or 0 if it depends on the width of pooled features.
 func (t Term) groups() int {
-	if t.FeatureGroups == 0 && t.Features == FeaturesLogits {
+	if t.FeatureGroups == 0 && (t.Features == FeaturesLogits || t.Signed) {
 		return 1
 	}
 	return t.FeatureGroups

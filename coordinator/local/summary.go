@@ -37,6 +37,7 @@ type Summary struct {
 	Verdict    *wire.Verdict    `json:"verdict,omitempty"`    // what the figures mean; likewise
 	Costs      *wire.Costs      `json:"costs,omitempty"`      // of student and teacher in use; nil: nothing was evaluated
 	Neighbours *wire.Neighbours `json:"neighbours,omitempty"` // only for a student that has a teacher and no logits
+	People     *wire.People     `json:"people,omitempty"`     // only for a student for faces whose test split names people
 
 	Comparison *comparison.Table `json:"comparison,omitempty"` // with the student that the job continues
 

@@ -185,7 +185,7 @@ func (e *execution) evaluate(ctx context.Context, s *Summary) error {
 	if err := json.Unmarshal(out.Bytes(), &v); err != nil {
 		return fmt.Errorf("read the evaluation: %w", err)
 	}
-	s.KNN, s.Probe, s.Accuracy, s.Neighbours = Scores(v.KNN), Scores(v.Probe), v.Accuracy, v.Neighbours
+	s.KNN, s.Probe, s.Accuracy, s.Neighbours, s.People = Scores(v.KNN), Scores(v.Probe), v.Accuracy, v.Neighbours, v.People
 	s.Task, s.Score, s.TeacherScore = v.Task, v.Score, v.TeacherScore
 	s.Classifier, s.Verdict, s.Costs, s.Comparison = v.Classifier, v.Verdict, v.Costs, v.Comparison
 	return nil

@@ -52,10 +52,19 @@ func (m matrix) columns(which []int) matrix {
 	out := newMatrix(len(m), len(which))
 	for n, row := range m {
 		for j, c := range which {
-			out[n][j] = row[c]
+			channel, sign := signOf(c)
+			out[n][j] = sign * row[channel]
 		}
 	}
 	return out
+}
+
+// signOf reads a column's number, in which ^c stands for the negative of channel c.
+func signOf(column int) (channel int, sign float64) {
+	if column < 0 {
+		return ^column, -1
+	}
+	return column, 1
 }
 
 // Job is what does not change from step to step: the arguments of loss.New but for the number of samples.
@@ -102,6 +111,13 @@ func (j Job) groups(c loss.Config, h loss.Head) []channels {
 	count := 1
 	if c.Name == loss.PriorMutualInformation || c.Name == loss.KL {
 		count = c.FeatureGroups
+		if c.Signed {
+			groups := make([]channels, h.Student)
+			for g := range groups {
+				groups[g] = channels{[]int{g, ^g}, []int{g, ^g}}
+			}
+			return groups
+		}
 	}
 	all := func(n int) []int {
 		order := make([]int, n)
@@ -173,7 +189,8 @@ func (e *evaluation) add(name string, weight float64, groups []channels, values 
 		mean += v / float64(len(values))
 		for n, row := range gradients[g] {
 			for j, x := range row {
-				e.gradient[n][groups[g].student[j]] += weight * x / float64(len(values))
+				channel, sign := signOf(groups[g].student[j])
+				e.gradient[n][channel] += sign * weight * x / float64(len(values))
 			}
 		}
 	}

@@ -54,6 +54,12 @@ type Image struct {
 // Read returns the encoded image. An ErrImage is about this one alone.
 func (m Image) Read(ctx context.Context) ([]byte, error) { return m.read(ctx) }
 
+// WithContent returns the image with other bytes, such as those of a part of it.
+func (m Image) WithContent(read func(context.Context) ([]byte, error)) Image {
+	m.read, m.original = read, nil
+	return m
+}
+
 // Refusal says why an image is not packed.
 type Refusal struct {
 	Origin string `json:"origin"`

@@ -19,6 +19,7 @@ type Config struct {
 	Size         int        `json:"size"`    // height and width of the images; not to be seen in weights
 	Channels     int        `json:"channels"`
 	Projection   int        `json:"projection,omitempty"`
+	Embedding    bool       `json:"embedding,omitempty"`
 	Hidden       int        `json:"hidden,omitempty"`
 	Decoder      int        `json:"decoder,omitempty"`
 	Aspect       float64    `json:"aspect,omitempty"`

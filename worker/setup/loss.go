@@ -102,7 +102,7 @@ func (j *Job) checkTerm(t job.Term, h loss.Head) error {
 		return fmt.Errorf("features is %s, but the teacher in %s has no classifier; use pooled", t.Features, j.Spec.Teacher.Model)
 	}
 	groups := t.GroupsOf(h.Student)
-	over := t.Name == job.TermPriorMutualInformation && t.Joint == job.JointProduct && t.Start.KL == 0 && groups == 1
+	over := t.Name == job.TermPriorMutualInformation && t.Joint == job.JointProduct && t.Start.KL == 0 && groups == 1 && !t.Signed
 	if h.Teacher != h.Student && !over {
 		advice := "set student.outputs to the teacher's width (only prior_mutual_information with the product joint, " +
 			"start.kl 0 and one feature group accepts different widths)"
@@ -136,7 +136,7 @@ func (j *Job) imitates() bool {
 func lossConfig(t job.Term, head, groups int) loss.Config {
 	return loss.Config{
 		Name: t.Name, Head: head, Weight: t.Weight, Ramp: loss.Ramp(t.Ramp),
-		FeatureGroups: groups, FeatureOrder: t.FeatureOrder, Standardize: t.Standardize,
+		FeatureGroups: groups, FeatureOrder: t.FeatureOrder, Standardize: t.Standardize, Signed: t.Signed,
 		TeacherTemperature: t.TeacherTemperature, StudentTemperature: t.StudentTemperature,
 		LabelSmoothing: t.LabelSmoothing, Joint: t.Joint, Posterior: t.Posterior,
 		Prior: loss.PriorConfig(t.Prior), Start: loss.Start(t.Start),

@@ -14,6 +14,7 @@ import (
 	"pupil/internal/task/comparison"
 	"pupil/storage"
 	"pupil/storage/dataset"
+	"pupil/worker/nn"
 	"pupil/worker/setup"
 	"pupil/worker/student/images"
 )
@@ -37,6 +38,7 @@ type Report struct {
 	Verdict    *wire.Verdict    `json:"verdict,omitempty"`    // likewise
 	Costs      *wire.Costs      `json:"costs,omitempty"`      // only with EvaluateConfig.Run
 	Neighbours *wire.Neighbours `json:"neighbours,omitempty"` // only for a student that has a teacher and no logits
+	People     *wire.People     `json:"people,omitempty"`     // only for a student for faces whose test split names people
 
 	Comparison *comparison.Table `json:"comparison,omitempty"` // with the student that the job continues
 }
@@ -115,6 +117,9 @@ func (e *evaluation) measureAll(ctx context.Context, folder storage.Bucket) (*Re
 	}
 	if e.byTeacher() && err == nil {
 		r.Neighbours, err = e.compareNeighbours(ctx, m)
+	}
+	if e.byTeacher() && err == nil {
+		r.People, err = e.comparePeople(ctx, m)
 	}
 	if err != nil {
 		return nil, err
@@ -198,7 +203,14 @@ func (e *evaluation) openUntrained(ctx context.Context) (*Model, error) {
 	if err != nil {
 		return nil, err
 	}
-	return NewModel(e.job.Student, start.Model, e.job.StudentConfig)
+	network, c := e.job.Student, e.job.StudentConfig
+	if c.Embedding { // which starts at zero
+		c.Embedding = false
+		if network, err = nn.New(c.Config); err != nil {
+			return nil, err
+		}
+	}
+	return NewModel(network, start.Model, c)
 }
 
 // baselines measures what a trained student is compared with.

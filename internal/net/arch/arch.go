@@ -126,6 +126,9 @@ type Config struct {
 	// Projection is the width of a linear layer on the pooled features, besides the classifier; 0: none, as in other libraries.
 	Projection int `json:"projection,omitempty"`
 
+	// Embedding makes the projection the network's features, in place of the pooled ones. Such a network has no classifier.
+	Embedding bool `json:"embedding,omitempty"`
+
 	// Hidden is the width of a layer with ReLU between the pooled features and the classifier of a MobileNetV2; 0: none, as in
 	// torchvision. Teachable Machine has one.
 	Hidden int `json:"hidden,omitempty"`
@@ -208,6 +211,9 @@ func (v variant) graphAt(c Config, n naming, height, width int) (*graph.Graph, e
 		init := graph.Default(b.Shape(graph.Pooled).C)
 		b.Graph.Outputs[graph.Projection] = b.Linear(b.Value(graph.Pooled), "projection", c.Projection, "", init, init)
 	}
+	if c.Embedding {
+		b.Graph.Outputs[graph.Pooled] = b.Value(graph.Projection)
+	}
 	return b.Graph, nil
 }
 
@@ -262,6 +268,9 @@ func (c Config) inputFaults() (faults faultList) {
 	}
 	faults.within("outputs", c.Outputs, 0, MaxOutputs)
 	faults.within("projection", c.Projection, 0, MaxOutputs)
+	if c.Embedding && (c.Projection == 0 || c.Outputs > 0 || c.Transformer != Transformer{}) {
+		faults = append(faults, errors.New("embedding needs a convolutional network with a projection and without outputs"))
+	}
 	if c.Hidden < 0 || c.Hidden > MaxOutputs || c.Hidden > 0 && c.Outputs == 0 {
 		faults = append(faults, fmt.Errorf("hidden is %d; it must be in 0..%d, and 0 without outputs", c.Hidden, MaxOutputs))
 	}
