@@ -71,6 +71,7 @@ func initCommand() *cobra.Command {
 			"  coordinator init photos/ scenes --task tags --classes 'sea,sunset,trees'\n" +
 			"  coordinator init photos/ leaves --task number --labels labels.csv --label-columns file,severity\n" +
 			"  coordinator init few/ cells --task boxes --unlabelled many/\n" +
+			"  coordinator init photos/ faces --faces\n" +
 			"  coordinator init photos/ flowers --small --minutes 10\n" +
 			"  coordinator init photos/ flowers --max-ms 2 --max-mb 15\n" +
 			"  coordinator init photos/ flowers --workers 4 --cores 16 --memory 32GB --network 10Gbit\n" +
@@ -118,6 +119,9 @@ func (f *jobFlags) add(flags *pflag.FlagSet, minutes string) {
 	flags.Float64Var(&c.MaxMegabytes, "max-mb", 0, "choose a student whose weights take at most this many megabytes, in float32")
 	flags.StringSliceVar(&c.Classes, "classes", nil, "comma-separated class names in English; the teacher labels IMAGES from these names alone (zero-shot);\n"+
 		"a class may have descriptions, as in 'cat=tabby cat|kitten', and one named other gets the images that no name fits")
+	flags.BoolVar(&c.Faces, "faces", false, "find and align the faces in IMAGES, and train a student that tells people apart; it needs no names\n"+
+		"(default teacher: SFace)")
+	flags.StringVar(&c.FaceFinder, "face-finder", "", "YuNet's ONNX file, for --faces (default: downloaded from the Hugging Face hub)")
 	flags.StringVar(&c.About, "about", "", "what the classes are, e.g. 'breeds of cats', or a full prompt with {} for the class name")
 }
 
@@ -154,6 +158,9 @@ func checkJobFlags(cmd *cobra.Command, c *newjob.Config) error {
 	}
 	if err := errors.Join(checkLimit(cmd, "max-ms", c.MaxMilliseconds), checkLimit(cmd, "max-mb", c.MaxMegabytes)); err != nil {
 		return config.Usage(err)
+	}
+	if c.FaceFinder != "" && !c.Faces {
+		return config.Usagef("--face-finder has no effect without --faces; add that, or leave it out")
 	}
 	if c.Small && c.Start != "" {
 		return config.Usagef("--small and --start-from both choose the initial weights; use only one of them")

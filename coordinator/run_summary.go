@@ -78,11 +78,17 @@ func printSummary(w io.Writer, s *local.Summary, file string, set []string) erro
 // extractorSummary ends the run of a student that has features but no classes.
 func extractorSummary(s *local.Summary) string {
 	text := "\nUse it:\n  worker extract " + local.Quote(s.Student) + " IMAGES --normalize --out features.npy\n\n"
+	if s.Faces {
+		text = fmt.Sprintf("\nUse it:\n  worker enroll %s PEOPLE --gallery people.gallery\n  worker identify %[1]s PHOTO --gallery people.gallery\n\n", local.Quote(s.Student))
+	}
 	if c := s.Costs; c != nil {
 		if c.Teacher != nil { // else it is a file of features
 			text += "teacher" + costText(c.Teacher) + "\n"
 		}
 		text += "student" + costText(c.Student) + "\n"
+	}
+	if s.People != nil {
+		return text + s.Neighbours.Text() + "\n\n" + s.People.Text()
 	}
 	return text + s.Neighbours.Text() + "\n"
 }

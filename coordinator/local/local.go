@@ -320,7 +320,7 @@ func (e *execution) conclude(s control.Status) (*Summary, error) {
 		Seconds: e.progress.seconds(), ImagesPerSecond: e.progress.imagesPerSecond(),
 		SkippedImages: e.progress.skipped, SaturatedValues: e.progress.saturated,
 		WeightsSHA256: s.Weights, JobDigest: c.Spec.Digest(), Version: c.Version,
-		Folder: e.place.where, Ended: time.Now().UTC(),
+		Folder: e.place.where, Ended: time.Now().UTC(), Faces: c.Spec.Dataset.Faces,
 		Communication: communication(slices.Collect(maps.Values(e.progress.workers))),
 	}
 	if last := e.progress.last; last != nil {

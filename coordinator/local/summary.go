@@ -36,6 +36,7 @@ type Summary struct {
 	Classifier *wire.Classifier `json:"classifier,omitempty"` // what the run leaves to name images with; nil: the images have no classes
 	Verdict    *wire.Verdict    `json:"verdict,omitempty"`    // what the figures mean; likewise
 	Costs      *wire.Costs      `json:"costs,omitempty"`      // of student and teacher in use; nil: nothing was evaluated
+	Faces      bool             `json:"faces,omitempty"`      // the student is one for faces
 	Neighbours *wire.Neighbours `json:"neighbours,omitempty"` // only for a student that has a teacher and no logits
 	People     *wire.People     `json:"people,omitempty"`     // only for a student for faces whose test split names people
 

@@ -69,7 +69,7 @@ func (m *maker) chooseNetworks(ctx context.Context, w *recipe.Requirements) (err
 		}
 	}
 	w.Head = unlabelled || w.Teacher != nil && w.Start != nil && labelled && !w.Expert
-	if w.Extractor() {
+	if w.Extractor() && !w.Faces {
 		m.Notice("the images have no classes, so the student will be a feature extractor for search, clustering and galleries, without a classifier; " +
 			"for a classifier, put each class in a folder named after it, or name the classes with --classes")
 	}

@@ -21,6 +21,10 @@ func Listing(ctx context.Context, c Config) (string, error) {
 		}
 		return m.result.Listing, err
 	}
+	if c.Faces {
+		_, err := m.openFaces(ctx)
+		return m.result.Listing, err
+	}
 	_, err := m.openLabelled(ctx)
 	if err == nil && c.Unlabelled != "" {
 		_, err = m.openUnlabelled(ctx)

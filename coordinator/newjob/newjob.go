@@ -39,6 +39,9 @@ type Config struct {
 	Start    string  // weights to start from, likewise
 	Small    bool    // the student is to be as small and fast as can be had
 
+	Faces      bool   `json:",omitempty"` // the student learns the teacher's features of the faces in the images
+	FaceFinder string `json:",omitempty"` // YuNet's file; "": that of the Hugging Face hub
+
 	Update *Update // nil: the student is a first one
 
 	MaxMilliseconds float64 // that the student may take per image, on one thread of this machine; 0: any number

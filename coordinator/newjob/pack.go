@@ -222,6 +222,12 @@ const enough = check.Side
 
 // pack packs the images, and describes them in w.
 func (m *maker) pack(ctx context.Context, w *recipe.Requirements) error {
+	if m.Faces {
+		return m.packFaces(ctx, w)
+	}
+	if w.Teacher != nil && len(w.Teacher.Landmarks) > 0 {
+		m.warn("the teacher expects aligned faces; unless the images are such, add --faces")
+	}
 	parts, err := m.openLabelled(ctx)
 	if err != nil {
 		return err
@@ -288,7 +294,7 @@ func (m *maker) packAll(ctx context.Context, parts dataset.Parts, unlabelled []d
 	for i := 1; i < len(parts); i++ { // test comes after val, and counts
 		s := parts[i]
 		w.Sealed = s.Split == dataset.SplitTest
-		if m.traits().ByClass {
+		if m.traits().ByClass && !m.Faces {
 			m.compareClasses(s.Split, all.Classes, s.Classes)
 		}
 		if err := m.packTest(ctx, s, s.Split, w); err != nil {
@@ -364,7 +370,7 @@ func (m *maker) admit(parts dataset.Parts) {
 	m.measureObjects(parts[0])
 	for _, s := range parts {
 		m.list(s)
-		if m.Update == nil { // which first looks for the files that it knows
+		if m.Update == nil && !m.Faces { // an update first looks for the files that it knows, and small faces need all pixels
 			s.Smaller(m.side())
 		}
 	}

@@ -29,6 +29,8 @@ type inputs struct {
 	pixels     *check.Result  // the review of the images by their pixels; nil: none was needed
 	groups     [][]string     // images that belong in one split, by their checksums
 
+	crops *os.File // has the faces that were cut out of the images; nil: the job is not for faces
+
 	held    []dataset.Image // as they are packed, if ours
 	splits  int             // how often that was done
 	leftOut int             // images that were left out before
@@ -37,6 +39,10 @@ type inputs struct {
 func (p *inputs) close() {
 	for _, s := range p.sources {
 		s.Close() // temporary files only
+	}
+	if p.crops != nil {
+		p.crops.Close()
+		os.Remove(p.crops.Name())
 	}
 }
 

@@ -56,6 +56,10 @@ func (m *maker) findParent(ctx context.Context) (err error) {
 	if err != nil {
 		return usage.Mark(err)
 	}
+	if m.parent.Config.Embedding {
+		return usage.Errorf("%s is a student for faces, which needs no update for new people: enrol them with worker enroll; "+
+			"to learn from more faces, use coordinator train --faces --start-from", m.parent.Student)
+	}
 	m.Task, m.result.Task = t.Name(), tasks.Stored(t)
 	if m.parent.Extractor() {
 		m.Labels = None

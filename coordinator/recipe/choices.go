@@ -109,6 +109,9 @@ func (r *Recipe) write() {
 	if w.Partial {
 		f.set("dataset.partial", true, "some annotations leave classes unknown")
 	}
+	if w.Faces {
+		f.set("dataset.faces", true, "they are faces, aligned for the teacher; the student remembers how")
+	}
 	if w.Refit != "" {
 		f.set("dataset.refit", true, "once they have measured the student, its last steps learn them too")
 		f.set("dataset.refit_sha256", w.Refit, "their checksum: no other test set is trained on")

@@ -43,10 +43,11 @@ func (l *lossWriter) term(name, why string) string {
 
 func (r *Recipe) writeLoss() {
 	l := lossWriter{Requirements: r.request, file: &r.file}
-	if l.Stored() {
+	switch {
+	case l.Faces: // their method has the teacher's term
+	case l.Stored():
 		l.storedFeatures()
-	}
-	if l.live() {
+	case l.live():
 		l.liveTeacher()
 	}
 	l.method().writeLoss(&l)

@@ -45,7 +45,7 @@ func (w Requirements) method() method {
 			writeLength: (*Recipe).writeSteps, keepInput: (*Recipe).keepDecoder,
 		}
 	}
-	return method{
+	m := method{
 		leastImages: 2, length: key{path: "epochs", value: 1.0}, rate: 0.04, squashes: true, stores: true, projects: true, samples: true,
 		withoutHead: []string{"teacher=null", "loss=[{name: " + job.TermCrossEntropy + "}]"},
 
@@ -53,4 +53,8 @@ func (w Requirements) method() method {
 		writeInput: (*Recipe).writeSize, writeViews: (*Recipe).writePooledViews, writeLoss: (*lossWriter).pooled,
 		writeLength: (*Recipe).writeEpochs, keepInput: (*Recipe).keepCrop,
 	}
+	if w.Faces {
+		m.networks, m.teacherSize, m.writeViews, m.writeLoss = faceNetworks, faceTeacherSize, (*Recipe).writeFaceViews, (*lossWriter).faces
+	}
+	return m
 }

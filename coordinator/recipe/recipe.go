@@ -43,6 +43,8 @@ type Model struct {
 	Classes      []string  // their names; empty: not known
 	Mean, Std    []float64 // of its normalisation; empty: not known
 
+	Landmarks [][2]float64 // of a network for faces; nil: it is none
+
 	SHA256, Licence string // of a model of the Hugging Face hub; "": not known
 
 	Deep  bool // it has five stages, as networks for ImageNet do
@@ -65,6 +67,7 @@ type Requirements struct {
 	Task        string // "": classes
 	Train, Test string // where the packed images are, as the job file names them; Test "": nowhere
 	Partial     bool   // some annotations leave classes unknown
+	Faces       bool   // the images are faces, aligned to the teacher's landmarks
 	Spare       string // where Pictures.Spare are
 	Refit       string // checksum of Test, if the last steps are to train on it too
 	Sealed      bool   // Test is the user's own test split, which must decide nothing
@@ -234,6 +237,8 @@ func (r *Recipe) WithoutTeacher() []string {
 	switch w := r.request; {
 	case w.Head:
 		return w.method().withoutHead
+	case w.Stored() && w.Teacher.Fixed:
+		return []string{"teacher.once=false"}
 	case w.Stored() && !w.Teacher.file(): // there are no labels to learn instead, so the teacher runs in the steps, on next to no pixels
 		patch := max(1, w.Teacher.Patch)
 		return []string{"teacher.once=false", fmt.Sprint("teacher.size=", (least+patch-1)/patch*patch)}

@@ -155,6 +155,9 @@ func (c *Config) metadata() map[string]string {
 	if c.Model.Background != "" {
 		m["image.background"] = c.Model.Background
 	}
+	if c.faces() {
+		m["image.landmarks"] = asJSON(c.Model.Landmarks)
+	}
 	if c.deep() {
 		m["image.levels"] = asJSON(c.Model.Levels)
 	}
@@ -186,6 +189,9 @@ func (c *Config) metadata() map[string]string {
 // Whole says whether the network sees the whole image, squashed to a square, and not a part of it.
 func (c *Config) Whole() bool { return c.Model.Crop == "squash" && c.Model.Resize == c.Model.Size }
 
+// faces says whether the network takes aligned faces.
+func (c *Config) faces() bool { return len(c.Model.Landmarks) > 0 }
+
 // deep says whether images of more than 8 bits must be scaled by the model's levels.
 func (c *Config) deep() bool { return c.Model.Levels != [2]float64{} }
 
@@ -205,6 +211,8 @@ func (c *Config) background() ([3]uint8, error) {
 // fit says how an image becomes the input.
 func (c *Config) fit(filter string) string {
 	switch {
+	case c.faces():
+		return "a face, warped by the similarity transform that takes its eyes, nose and corners of the mouth (the image's left first) closest to landmarks"
 	case c.Shorter() > 0:
 		return "the whole image in its own proportions, the shorter side resized to resize and each rounded to a multiple of 32" + filter
 	case c.dense():

@@ -122,6 +122,12 @@ func (c *Config) resize(size string) string {
 func (c *Config) fitImage(width, height int) (steps []string, input string) {
 	whole := c.resize(fmt.Sprintf("(%d, %d)", width, height))
 	switch {
+	case c.faces():
+		return []string{
+			"# points.txt has the x and y of the eyes, the nose and the corners of the mouth, the image's left first, as YuNet finds them.",
+			fmt.Sprintf(`a, b = np.polyfit(np.loadtxt("points.txt") @ [1, 1j] + 0.5 + 0.5j, np.array(%s) @ [1, 1j] + 0.5 + 0.5j, 1)`, asJSON(c.Model.Landmarks)),
+			"a, b = 1 / a, -b / a  # from the aligned face back to the image",
+		}, fmt.Sprintf("image.transform((%d, %d), Image.AFFINE, (a.real, -a.imag, b.real, a.imag, a.real, b.imag), Image.BILINEAR)", width, height)
 	case c.dense(), c.Whole():
 		return nil, "image" + whole
 	case c.Model.Resize == 0:

@@ -251,6 +251,7 @@ func (j *Job) buildStudent() (err error) {
 	if j.Spec.Uses(job.FeaturesMap) {
 		c.Projection = j.Teacher.Width(nn.FeatureMap)
 	}
+	c.Embedding = j.Spec.Dataset.Faces
 	if j.Student, err = nn.New(c); err == nil {
 		err = nettrain.Check(j.Student.Graph())
 	}
@@ -258,6 +259,19 @@ func (j *Job) buildStudent() (err error) {
 		return fmt.Errorf("student: %w", err)
 	}
 	j.StudentConfig = nn.ModelConfig{Config: c, Task: j.Data.Manifest().Task, Classes: names}
+	if j.Spec.Dataset.Faces {
+		return j.inheritLandmarks()
+	}
+	return nil
+}
+
+// inheritLandmarks gives the student its teacher's landmarks, at its own size.
+func (j *Job) inheritLandmarks() error {
+	t := j.TeacherConfig
+	if len(t.Landmarks) == 0 {
+		return fmt.Errorf("dataset.faces: the config.json of %s has no landmarks; use a teacher for faces", j.Spec.Teacher.Model)
+	}
+	j.StudentConfig.Landmarks = t.LandmarksAt(j.StudentConfig.Size)
 	return nil
 }
 

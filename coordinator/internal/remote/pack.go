@@ -24,10 +24,10 @@ import (
 // InBucket reports whether a place is in a store.
 func InBucket(place string) bool { return strings.HasPrefix(place, "s3://") }
 
-// WorkersPack reports whether a cluster's workers can read all that a job is made from. The names in a file of features are paired with the images here.
+// WorkersPack reports whether a cluster's workers can read all that a job is made from. Faces are found here, and so are the images of a file of features.
 func WorkersPack(c newjob.Config) bool {
 	labels := c.Labels == "" || InBucket(c.Labels) || job.IsLabelKeyword(c.Labels)
-	return InBucket(c.Pictures) && (c.Unlabelled == "" || InBucket(c.Unlabelled)) && labels && !npy.Named(c.Teacher)
+	return InBucket(c.Pictures) && (c.Unlabelled == "" || InBucket(c.Unlabelled)) && labels && !c.Faces && !npy.Named(c.Teacher)
 }
 
 // errOlder says that a cluster cannot run a job with pack.for.

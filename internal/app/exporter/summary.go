@@ -36,6 +36,7 @@ type Summary struct {
 	Threshold float64 `json:"threshold,omitempty"`    // of the boxes' scores
 
 	augment.Tones
+	Landmarks [][2]float64 `json:"landmarks,omitempty"` // to which a face must be aligned
 
 	Precision export.Precision `json:"precision"`
 	Usage     string           `json:"usage"` // a few lines that run the file, in its folder
@@ -81,7 +82,7 @@ type Reduction struct {
 func (s *Summary) describe(t task.Task, c export.Config) {
 	e := t.Export(c.Classes(), c.Calibration)
 	s.Student, s.Task, s.Folded, s.Precision, s.Whole = c.Student, tasks.Stored(t), c.Fold, c.Precision, c.Whole()
-	s.Background, s.Levels = c.Model.Background, c.Model.Levels
+	s.Background, s.Levels, s.Landmarks = c.Model.Background, c.Model.Levels, c.Model.Landmarks
 	s.Thresholds, s.Threshold, s.outputs = e.Thresholds, e.Threshold, e.Summary
 	if s.byClass = t.Traits().ByClass; e.Thresholds != nil {
 		s.Tags = c.Classes()
@@ -112,6 +113,7 @@ func (s *Summary) Print(w io.Writer) {
 	say(s.Side == 0 && s.Width > 0, "it takes whole images, resized to %d x %d pixels; for images of other proportions, choose another --shape, or any", s.Width, s.Height)
 	say(s.outputs != "", "%s", s.outputs)
 	say(s.page, "open index.html from that folder in a browser")
+	say(len(s.Landmarks) > 0, "align each face first: turn, scale and shift it so that its eyes, nose and corners of the mouth come closest to %.1f", s.Landmarks)
 	say(s.Whole && !s.page, "resize images to a square for this model; do not crop them")
 	say(s.Background != "" && !s.page, "put transparent images on a %s background first", s.Background)
 	say(s.Levels != [2]float64{}, "rescale images with more than 8 bits first: %g becomes 0 and %g becomes 255", s.Levels[0], s.Levels[1])

@@ -1,0 +1,37 @@
+package recipe
+
+import "pupil/coordinator/job"
+
+// This file holds what a job for faces chooses differently. docs/faces.md has the trials behind it.
+
+// faceSize is the input of the usual face networks. An aligned face fills it.
+const faceSize = 112
+
+// faceNetworks have no frozen stages: what ImageNet teaches says little about who a face belongs to.
+func faceNetworks(w Requirements) []network {
+	if s := w.Start; s != nil {
+		return []network{{architecture: s.Architecture, width: s.Width, size: faceSize}}
+	}
+	return []network{{architecture: "resnet10", width: 0.5, size: faceSize}}
+}
+
+func faceTeacherSize(w Requirements) (int, string) {
+	return w.Teacher.Size, "input size in pixels, at which the faces were aligned"
+}
+
+// writeFaceViews keeps the eyes, the nose and the mouth about as close to their places as a face finder puts them.
+func (r *Recipe) writeFaceViews(view string) {
+	f := &r.file
+	f.set(view+"flip", 0.5, "probability of a horizontal flip")
+	f.set(view+"shift", 0.02, "slight shifts, which keep the alignment")
+	f.set(view+"brightness", 0.3, "random changes of light")
+	f.set(view+"contrast", 0.3, "")
+	f.set(view+"saturation", 0.3, "")
+}
+
+// faces adds the term that learns the teacher's features.
+func (l *lossWriter) faces() {
+	path := l.term(job.TermPriorMutualInformation, "match the teacher's features")
+	l.set(path+"signed", true, "each channel against its own negative, which loses nothing of the features")
+	l.set(path+"start.kl", 1, "relative weight of the KL term that comes with it")
+}
