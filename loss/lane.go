@@ -34,15 +34,16 @@ func (e *SampleError) Unwrap() error { return e.Err }
 // Lane evaluates a Loss for one lane of the global batch. It is not for concurrent use; the lanes of a batch are
 // evaluated at the same time, each in a goroutine of its own, or their Reduce could not return.
 type Lane struct {
-	loss     *Loss
-	first, n int
-	features []features      // by source
-	softened []probabilities // by softmax of the loss
-	sums     []int64
-	products []*joint  // by feature group of the main softmax: the product joint; nil if it is not formed
-	mutuals  []*mutual // by feature group; nil without a mutual information
-	mixed    []int64   // what the mixture adds over lanes
-	result   Result
+	loss      *Loss
+	first, n  int
+	features  []features      // by source
+	softened  []probabilities // by softmax of the loss
+	sums      []int64
+	products  []*joint  // by feature group of the main softmax: the product joint; nil if it is not formed
+	mutuals   []*mutual // by feature group; nil without a mutual information
+	mixed     []int64   // what the mixture adds over lanes
+	surprises []float64 // by row: the mixture's -log q, summed over the feature groups
+	result    Result
 
 	u, spare []float64 // scratch, each for the rows of any feature group, and for one at least
 }
@@ -96,7 +97,7 @@ func (l *Lane) addJoints() {
 	}
 	size := x.teacher * x.student
 	if l.loss.posterior() == PosteriorMixture {
-		l.mixed = make([]int64, x.groups*size+2)
+		l.mixed, l.surprises = make([]int64, x.groups*size+2), make([]float64, l.rows(x))
 	}
 	for g := range x.groups {
 		product := newJoint(x.teacher, x.student)

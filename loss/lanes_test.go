@@ -419,3 +419,22 @@ func TestStandardize(t *testing.T) {
 	}
 	within(t, "mean of the first four batches", []float64{mean}, []float64{want}, 1e-12, 0)
 }
+
+// TestMixtureOfManyGroups: a student that knows next to nothing has a value next to 0, however many groups add to it.
+func TestMixtureOfManyGroups(t *testing.T) {
+	const samples, channels = 32, 128
+	teacher := normals(random.New(random.PurposeTest), samples*channels, 1)
+	student := make([]float64, len(teacher))
+	for i, v := range teacher {
+		student[i] = 0.02 * v
+	}
+	for _, groups := range []int{0, 16} {
+		c := loss.DefaultConfig(loss.PriorMutualInformation)
+		c.Posterior, c.FeatureGroups, c.Signed = loss.PosteriorMixture, max(1, groups), groups == 0
+		l := must(single([]loss.Config{c}, channels, samples))
+		r := must(l.Lane(0, samples).Evaluate(loss.Batch{Heads: []loss.Pair{{Teacher: teacher, Student: student}}}, must(l.NewState()), 0, alone))
+		if v := r.Terms[0].Value; !(v < 0 && v > -1e-3) {
+			t.Errorf("%d groups: the value is %g", groups, v)
+		}
+	}
+}

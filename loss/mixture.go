@@ -25,10 +25,14 @@ const smallest = 0x1p-960
 // exp(shift), shift the largest -log p(s)_j, so that none overflows whatever the prior is.
 func (l *Lane) mixture(reduce Reduce) (float64, error) {
 	clear(l.mixed)
+	clear(l.surprises)
 	x := l.loss.mainSource()
 	for g, m := range l.mutuals {
 		p := l.softened[l.loss.main].group(x, g)
-		m.countMixture(p, l.u[:l.rows(x)], l.spare[:len(p.s)], l.loss.unit, l.mixed[len(l.mixed)-2:])
+		m.countMixture(p, l.u[:l.rows(x)], l.spare[:len(p.s)], l.loss.unit, l.surprises)
+	}
+	for _, v := range l.surprises { // the format has room for one value of each sample, not of each group too
+		l.loss.unit.addValue(l.mixed[len(l.mixed)-2:], v)
 	}
 	if err := reduce(l.mixed); err != nil {
 		return 0, fmt.Errorf("reduce the mixture's responsibilities: %w", err)
@@ -55,8 +59,8 @@ func (m *mutual) ratios() (shift float64) {
 	return shift
 }
 
-// countMixture adds the samples' responsibilities to the group's sums, and their values, -log q_n, to value. q [n] and spare [n, Cs] are scratch.
-func (m *mutual) countMixture(p probabilities, q, spare []float64, format fixed, value []int64) {
+// countMixture adds the samples' responsibilities to the group's sums, and their values, -log q_n, to values [n]. q [n] and spare [n, Cs] are scratch.
+func (m *mutual) countMixture(p probabilities, q, spare []float64, format fixed, values []float64) {
 	shift, teacher, c := m.ratios(), m.joint.teacher, m.joint.student
 	kernel.Multiply64(len(q), teacher, c, p.t, m.aux, m.v)
 	for n := range q {
@@ -71,9 +75,9 @@ func (m *mutual) countMixture(p probabilities, q, spare []float64, format fixed,
 	for n := range q {
 		if q[n] < smallest {
 			q[n] = math.Inf(1) // the sample has neither responsibilities nor a gradient of its own
-			format.addValue(value, -logFloor)
+			values[n] -= logFloor
 		} else {
-			format.addValue(value, -(logQ[n] + shift))
+			values[n] -= logQ[n] + shift
 		}
 	}
 	kernel.DivideRows(c, m.v, q, m.v)
