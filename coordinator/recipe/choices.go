@@ -392,7 +392,8 @@ func (r *Recipe) writeOptimizer() {
 	if r.request.Start != nil {
 		name, why, rate = job.OptimizerAdamW, "", 0.001
 	}
-	if r.request.transfers() {
+	tuned := r.request.transfers() || r.request.Faces && r.request.Start != nil
+	if tuned {
 		rate = r.request.Start.fineTuningRate()
 	}
 	f.set("optimizer.name", name, why)
@@ -408,6 +409,8 @@ func (r *Recipe) writeOptimizer() {
 	f.set("optimizer.weight_decay", 0.05, "")
 	if r.request.transfers() {
 		f.set("optimizer.layer_decay", 0.1, "the first trained layer's share of that rate; early layers need less change")
+	}
+	if tuned {
 		f.set("schedule.warmup", 0.1, "fraction of the steps in which the learning rate rises")
 	}
 }

@@ -48,7 +48,7 @@ func (w Requirements) smallest() plan { return w.method().smallest(w) }
 // smallestPooledPlan has a batch of 64, and less where there are few images, so that an epoch has some steps.
 func smallestPooledPlan(w Requirements) plan {
 	batch := 64
-	if w.transfers() && w.Pictures.Train < many { // more steps bring more than larger ones
+	if (w.transfers() || w.Faces) && w.Pictures.Train < many { // more steps bring more than larger ones
 		batch = 32
 	}
 	for batch > 8 && w.Pictures.Train < leastInEpoch*batch {

@@ -226,7 +226,7 @@ func (r *Recipe) writeEpochs(seconds, step, teacher float64) (enough bool) {
 
 // transfers says whether a network for ImageNet is fine-tuned, on labels or on what a teacher has stored: the default recipe.
 func (w Requirements) transfers() bool {
-	return w.Start != nil && w.Start.Deep && !w.live() && (w.Teacher != nil || w.Start.Stock || w.Start.Tuned || w.method().fineTunes)
+	return w.Start != nil && w.Start.Deep && !w.Faces && !w.live() && (w.Teacher != nil || w.Start.Stock || w.Start.Tuned || w.method().fineTunes)
 }
 
 // live says whether the teacher computes in the steps.

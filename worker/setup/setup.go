@@ -444,7 +444,7 @@ func (j *Job) initialise(ctx context.Context, s *nn.State) error {
 	if j.Spec.Student.Init == "" {
 		return nil
 	}
-	if g := j.Student.Graph(); j.Spec.LearnsStored() && j.StudentConfig.Projection > 0 {
+	if g := j.Student.Graph(); (j.Spec.LearnsStored() || j.Spec.Dataset.Faces) && j.StudentConfig.Projection > 0 {
 		// A random projection predicts noise, and the quickest way to lower that loss is to silence the pretrained features.
 		clear(g.Maker(g.Value(graph.Projection)).Weight.Of(s.Params))
 	}
