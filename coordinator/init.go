@@ -28,6 +28,7 @@ import (
 	"pupil/internal/cli/config"
 	"pupil/internal/data/classname"
 	"pupil/internal/data/npy"
+	"pupil/internal/learn/face"
 	"pupil/internal/task"
 	"pupil/internal/task/tasks"
 	"pupil/storage/dataset"
@@ -121,7 +122,7 @@ func (f *jobFlags) add(flags *pflag.FlagSet, minutes string) {
 		"a class may have descriptions, as in 'cat=tabby cat|kitten', and one named other gets the images that no name fits")
 	flags.BoolVar(&c.Faces, "faces", false, "find and align the faces in IMAGES, and train a student that tells people apart; it needs no names\n"+
 		"(default teacher: SFace)")
-	flags.StringVar(&c.FaceFinder, "face-finder", "", "YuNet's ONNX file, for --faces (default: downloaded from the Hugging Face hub)")
+	flags.StringVar(&c.FaceFinder, "face-finder", "", face.FinderHelp)
 	flags.StringVar(&c.About, "about", "", "what the classes are, e.g. 'breeds of cats', or a full prompt with {} for the class name")
 }
 

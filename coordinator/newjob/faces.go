@@ -96,10 +96,12 @@ func (m *maker) packFaces(ctx context.Context, w *recipe.Requirements) error {
 	c := cropper{finder: finder, teacher: w.Teacher, file: m.inputs.crops}
 	for i, s := range parts {
 		bar := m.Progress("finding faces", "images")
-		parts[i], err = c.crop(ctx, s, bar.Set)
+		var without []LeftOut
+		parts[i], without, err = c.crop(ctx, s, bar.Set)
 		if bar.Close(); err != nil {
 			return err
 		}
+		m.result.LeftOut = append(m.result.LeftOut, without...)
 		text := fmt.Sprintf("%s in %s", plural.Count(len(parts[i].Images), "face"), plural.Count(len(s.Images), "image"))
 		if n := len(s.Classes); n > 0 {
 			text += fmt.Sprintf(" of %d named %s", n, plural.Word(n, "person", "people"))
@@ -125,8 +127,8 @@ type cropper struct {
 	size int64
 }
 
-// crop returns a source with the faces of another. An image with a label gives its largest face, and any other image all of its faces.
-func (c *cropper) crop(ctx context.Context, s *dataset.Source, progress func(done, total int)) (*dataset.Source, error) {
+// crop returns a source with the faces of another, and the images that gave none. An image with a label gives its largest face, and any other image all of its faces.
+func (c *cropper) crop(ctx context.Context, s *dataset.Source, progress func(done, total int)) (_ *dataset.Source, without []LeftOut, _ error) {
 	faces, errs, done := make([][]dataset.Image, len(s.Images)), make([]error, len(s.Images)), 0
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -142,10 +144,10 @@ func (c *cropper) crop(ctx context.Context, s *dataset.Source, progress func(don
 	out := &dataset.Source{Place: s.Place, Split: s.Split, Layout: s.Layout, Classes: s.Classes, Images: slices.Concat(faces...), Refused: s.Refused}
 	for i, err := range errs {
 		if err != nil {
-			out.Refused = append(out.Refused, dataset.Refusal{Origin: s.Images[i].Origin, Reason: err.Error()})
+			without = append(without, LeftOut{s.Images[i].Origin, err.Error()})
 		}
 	}
-	return out, context.Cause(ctx)
+	return out, without, context.Cause(ctx)
 }
 
 // unusable is a dataset.ErrImage with a message of its own.
@@ -164,7 +166,9 @@ func (c *cropper) facesOf(ctx context.Context, image dataset.Image) (crops []dat
 		return nil, unusable{err}
 	}
 	found, err := c.finder.Find(photo)
-	if err != nil {
+	if errors.Is(err, face.ErrCrowd) {
+		return nil, unusable{err}
+	} else if err != nil {
 		return nil, err
 	}
 	for _, f := range found {

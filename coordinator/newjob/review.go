@@ -21,7 +21,9 @@ func (m *maker) review(ctx context.Context, w *recipe.Requirements) error {
 	if err != nil {
 		return err
 	}
-	m.result.Checked, m.result.Findings = r.Pictures, r.Highlights()
+	if !m.Faces { // else coordinator check, which shows the findings, would see other images
+		m.result.Checked, m.result.Findings = r.Pictures, r.Highlights()
+	}
 	if look := m.result.Look; p.autoSplit && m.Packed == nil && look != nil && look.Seen == look.Images && w.Labelled == 0 { // else the run would have to extract features of other images
 		p.join(r.Groups())
 		if err := m.split(ctx, w); err != nil {
