@@ -111,6 +111,16 @@ func TestONNXFeaturesAndLogits(t *testing.T) {
 	}
 }
 
+func TestONNXFromTransformers(t *testing.T) {
+	files := onnxFiles(func(b *testonnx.Builder) []string { return b.Node("Identity", nil, testonnx.ResNet(b), "logits") }, 0, "", `"model_type": "regnet"`)
+	files["preprocessor_config.json"] = []byte(`{"image_processor_type": "ConvNextImageProcessor", "size": {"shortest_edge": 56}, "crop_pct": 0.875,
+		"resample": 3, "image_mean": [0.1, 0.2, 0.3], "image_std": [0.4, 0.5, 0.6]}`)
+	c := mustOpen(t, folderWith(t, files), weights.Options{}).Config
+	if c.Size != 56 || c.Resize != 64 || c.Interpolation != "bicubic" || c.Outputs != 10 || math.Abs(c.Normalize.Std[2]-0.6) > 1e-9 {
+		t.Errorf("%+v, %+v", c, c.Normalize)
+	}
+}
+
 func TestONNXRefusals(t *testing.T) {
 	unpooled := func(b *testonnx.Builder) []string { return []string{b.Conv(testonnx.Input, 3, 4, 3, 1, 1)} }
 	for want, files := range map[string]map[string][]byte{

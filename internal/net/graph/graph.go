@@ -209,11 +209,16 @@ func (g *Graph) Epsilon() (epsilon float32) {
 
 // Signed reports whether a value may be below 0.
 func (g *Graph) Signed(value int) bool {
-	o := g.Maker(value)
-	if o.Type == MaxPool || o.Type == Mean || o.Type == Shortcut || o.Type == Upsample || o.Type == AveragePool || o.Type == Crop {
-		return g.Signed(o.In[0])
+	for _, o := range slices.Backward(g.Ops) {
+		switch {
+		case o.Out != value:
+		case slices.Contains([]Type{MaxPool, Mean, Shortcut, Upsample, AveragePool, Crop}, o.Type):
+			value = o.In[0]
+		default:
+			return o.Act != ReLU && o.Act != ReLU6 && o.Act != HardSigmoid
+		}
 	}
-	return o.Act != ReLU && o.Act != ReLU6 && o.Act != HardSigmoid
+	return true
 }
 
 // Table has what a consumer of graphs does for each type of operation that it knows.

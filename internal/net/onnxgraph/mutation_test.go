@@ -3,10 +3,10 @@ package onnxgraph_test
 import (
 	"flag"
 	"maps"
-	"math/rand/v2"
 	"slices"
 	"testing"
 
+	"pupil/internal/base/random"
 	"pupil/internal/net/encode"
 	"pupil/internal/net/infer"
 	"pupil/internal/net/onnxfile"
@@ -38,7 +38,7 @@ func TestMutants(t *testing.T) {
 	operators = slices.Compact(slices.Sorted(slices.Values(operators)))
 	accepted := uint64(0)
 	for seed := range *mutants {
-		n, r := networks[seed%uint64(len(networks))], rand.New(rand.NewPCG(seed, 0))
+		n, r := networks[seed%uint64(len(networks))], random.New(random.PurposeTest, seed)
 		f := decode(n)
 		for range 1 + r.IntN(3) {
 			mutate(f, r, operators)
@@ -53,7 +53,7 @@ func TestMutants(t *testing.T) {
 	}
 }
 
-func mutate(f *onnxfile.File, r *rand.Rand, operators []string) {
+func mutate(f *onnxfile.File, r *random.Stream, operators []string) {
 	numbers := make([]int, r.IntN(5))
 	for i := range numbers {
 		numbers[i] = []int{0, 0, 1, 1, 1, 2, 2, 3, 4, 5, -1, -1, -2, -5, 1<<31 - 1, -1 << 31}[r.IntN(16)]

@@ -118,11 +118,12 @@ func (n node) spelledLayerNorm() (*tensor, bool) {
 // merge prunes a graph to some values, and lets operations do the rescaling and the activation that follow them, if nothing else reads their output.
 func merge(g *graph.Graph, wanted []int) *graph.Graph {
 	g = g.Prune(wanted...)
-	uses, place := g.Uses(wanted), map[int]int{}
+	const most = 8 // that one operation absorbs, since each takes a pass over its weights
+	uses, place, absorbed := g.Uses(wanted), map[int]int{}, map[int]int{}
 	var ops []graph.Op
 	for _, o := range g.Ops {
-		if i, made := place[o.In[0]]; made && uses[o.In[0]] == 1 && absorb(&ops[i], o) {
-			ops[i].Out, place[o.Out] = o.Out, i
+		if i, made := place[o.In[0]]; made && uses[o.In[0]] == 1 && absorbed[i] < most && absorb(&ops[i], o) {
+			ops[i].Out, place[o.Out], absorbed[i] = o.Out, i, absorbed[i]+1
 		} else {
 			ops, place[o.Out] = append(ops, o), len(ops)
 		}

@@ -20,9 +20,16 @@ func Networks() (list []Network) {
 		opset, batch int
 		build        func(b *Builder) []string
 	}{
-		{"resnet", 17, 0, ResNet}, {"resnet with a fixed batch", 13, 3, ResNet}, {"efficientnet", 17, 0, efficientNet}, {"mobilenet", 14, 1, mobileNet},
-		{"densenet", 13, 0, denseNet}, {"convnext", 20, 0, convNeXt}, {"convnext at opset 13", 13, 0, convNeXt}, {"attention", 13, 0, attention},
-		{"face", 13, 1, Face}, {"detector", 13, 0, detector},
+		{"resnet", 17, 0, ResNet},
+		{"resnet with a fixed batch", 13, 3, ResNet},
+		{"efficientnet", 17, 0, efficientNet},
+		{"mobilenet", 14, 1, mobileNet},
+		{"densenet", 13, 0, denseNet},
+		{"convnext", 20, 0, convNeXt},
+		{"convnext at opset 13", 13, 0, convNeXt},
+		{"attention", 13, 0, attention},
+		{"face", 13, 1, Face},
+		{"detector", 13, 0, detector},
 	} {
 		b := New(uint64(i), n.opset, n.batch, 3, Size, Size)
 		list = append(list, Network{n.name, b.File(n.build(b)...), n.batch, Size, Size, 3})
