@@ -10,7 +10,7 @@ import (
 
 	"pupil/internal/net/graph"
 	"pupil/internal/net/tflite"
-	"pupil/internal/task/tasks"
+	"pupil/internal/task/classes"
 )
 
 // table reads a flatbuffer's fields by their place in the schema.
@@ -39,7 +39,7 @@ func TestMetadata(t *testing.T) {
 	b.Input.Mean, b.Input.Std = []float64{0.5, 0.5, 0.5}, []float64{1, 1, 1}
 	b.Outputs[graph.Logits] = b.Linear(b.Pool(0), "fc", 2, "", graph.Init{}, graph.Init{})
 	const labels = "1 car\nleer\n"
-	file, err := tflite.Write(b.Bind(b.NewState()).Lower(graph.Logits), tflite.Options{Readout: tasks.Default.Readout(make([]string, b.Shape(graph.Logits).C), nil), Labels: []byte(labels)})
+	file, err := tflite.Write(b.Bind(b.NewState()).Lower(graph.Logits), tflite.Options{Readout: classes.Task{}.Readout(make([]string, b.Shape(graph.Logits).C), nil), Labels: []byte(labels)})
 	if err != nil {
 		t.Fatal(err)
 	}
