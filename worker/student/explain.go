@@ -12,6 +12,7 @@ import (
 	"pupil/augment/sheet"
 	"pupil/internal/kernel"
 	"pupil/internal/kernel/vector"
+	"pupil/internal/net/arch"
 	"pupil/internal/net/backend"
 	"pupil/internal/net/graph"
 	"pupil/worker/nn"
@@ -46,7 +47,7 @@ func (m *Model) Explainer(c *Classifier) (*Explainer, error) {
 	if m.Network.Graph().Fixed != nil {
 		return nil, ErrNoHeatMap
 	}
-	if !averages(m.Network.Graph()) {
+	if g := m.Network.Graph(); g.Name == arch.ONNX && !averages(g) {
 		return nil, errors.New("heat maps need features that are the mean of the last feature map, which this network's are not; a student trained from it supports them")
 	}
 	if t := c.Task(); !t.Traits().ByClass && !t.Traits().MultiLabel {
@@ -58,7 +59,7 @@ func (m *Model) Explainer(c *Classifier) (*Explainer, error) {
 // averages reports whether a network's features are the mean of its feature map, and only linear layers lead from them to its logits.
 func averages(g *graph.Graph) bool {
 	pooled := g.Value(graph.Pooled)
-	for v := g.Value(graph.Logits); v >= 0 && v != pooled && g.Shape(graph.Logits).H == 1; v = g.Maker(v).In[0] {
+	for v := g.Value(graph.Logits); v >= 0 && v != pooled; v = g.Maker(v).In[0] {
 		if g.Maker(v).Type != graph.Linear {
 			return false
 		}
