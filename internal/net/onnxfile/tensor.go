@@ -49,6 +49,7 @@ func (d *decoder) tensor(data []byte) *safetensors.Tensor {
 	switch {
 	case len(t.Shape) > MaxRank:
 		d.fail(fmt.Errorf("tensor %.60q has %d dimensions, and the limit is %d", t.Name, len(t.Shape), MaxRank))
+		return t
 	case t.DType == "":
 		t.Data = nil
 		return t
