@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"image"
+	"math"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -257,7 +258,12 @@ func TestExportsComeBack(t *testing.T) {
 			}
 		}
 	}
-	for name, flags := range map[string][]string{"a.safetensors": {"--fold"}, "a.onnx": nil, "a.tflite": {"--for", "tflite"}} {
+	graph := filepath.Join(t.TempDir(), "a.onnx")
+	exportOf(t, shoes, "--out", graph)
+	if got, want := answer(graph).Classes[0], answer(shoes).Classes[0]; got.Class != want.Class || math.Abs(got.Probability-want.Probability) > 1e-4 {
+		t.Errorf("ONNX: %v, want %v", got, want)
+	}
+	for name, flags := range map[string][]string{"a.safetensors": {"--fold"}, "a.tflite": {"--for", "tflite"}} {
 		file := filepath.Join(t.TempDir(), name)
 		exportOf(t, append([]string{shoes, "--out", file}, flags...)...)
 		if _, _, err := perform(classifyCommand(), static(t), file, "-"); err == nil || !strings.Contains(err.Error(), "; give the ") {

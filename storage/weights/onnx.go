@@ -183,6 +183,7 @@ func (m *Model) recogniseONNX(f *onnxfile.File, sum string) error {
 	}
 	for key, into := range map[string]any{
 		"image.mean": &c.Normalize.Mean, "image.std": &c.Normalize.Std, "image.resize": &c.Resize, "image.levels": &c.Levels, "classes": &c.Classes,
+		"image.landmarks": &c.Landmarks,
 	} {
 		if text, ok := says[key]; ok && json.Unmarshal([]byte(text), into) != nil {
 			return fmt.Errorf("its metadata %s is damaged", key)

@@ -212,7 +212,7 @@ func (c *Config) background() ([3]uint8, error) {
 func (c *Config) fit(filter string) string {
 	switch {
 	case c.faces():
-		return "a face, warped by the similarity transform that takes its eyes, nose and corners of the mouth (the image's left first) closest to landmarks"
+		return "a face, warped by the similarity transform that takes its eyes, nose and corners of the mouth (the image's left first) closest to landmarks," + filter
 	case c.Shorter() > 0:
 		return "the whole image in its own proportions, the shorter side resized to resize and each rounded to a multiple of 32" + filter
 	case c.dense():

@@ -277,7 +277,7 @@ func TestOwnExportsOpen(t *testing.T) {
 		m := mustOpen(t, filepath.Join(folder, name), weights.Options{})
 		got, want := m.Config, c
 		if name == "s.onnx" {
-			want.Architecture, want.Width, want.Landmarks = "onnx", 1, nil
+			want.Architecture, want.Width = "onnx", 1
 		}
 		if !alike(outputsOf(t, m.Network, m.State, false), outputsOf(t, n, s, false)) || !reflect.DeepEqual(got, want) {
 			t.Errorf("%s: other outputs, or the config %+v; want %+v", name, got, want)
