@@ -137,6 +137,10 @@ func decodeProcessor(data []byte, usual string, size int, how reading) (p proces
 		p.Size, p.Centre = square, false
 	case strings.HasPrefix(class, "Siglip"):
 		p.Size, p.Centre, p.Filter = square, false, pilBicubic
+	case strings.HasPrefix(class, "OwlViT"):
+		p.Size, p.Centre, p.Filter, p.Mean, p.Std = edge{length: 768, both: true}, false, pilBicubic, arch.CLIPMean, arch.CLIPStd
+	case strings.HasPrefix(class, "Owlv2"):
+		p.Size, p.Centre, p.Mean, p.Std = edge{length: 960, both: true}, false, arch.CLIPMean, arch.CLIPStd
 	case strings.HasPrefix(class, "DINOv3"):
 		p.Size, p.Centre, p.Mean, p.Std = square, false, imageNet().Mean, imageNet().Std
 	case strings.HasPrefix(class, "CLIP"), strings.HasPrefix(class, "Bit"):

@@ -57,7 +57,8 @@ func TestTransformers(t *testing.T) {
 	for name, files := range testmodel.All(t) {
 		t.Run(name, func(t *testing.T) {
 			m, want := opened(t, files.Write(t)), testmodel.Outputs(t, name)
-			if delete(want, "words"); m.Config.Size != 32 || len(m.Notes) > 0 {
+			maps.DeleteFunc(want, func(key string, _ []float32) bool { return !strings.Contains(key, "/") }) // those need a text tower
+			if m.Config.Size != 32 || len(m.Notes) > 0 {
 				t.Errorf("size %d, notes %q", m.Config.Size, m.Notes)
 			}
 			for _, size := range []int{32, 16, 56} {
@@ -169,6 +170,8 @@ func TestBrokenTransformers(t *testing.T) {
 		change func(testmodel.Model)
 		want   string
 	}{
+		{"owlvit", shape("class_head.dense0.weight"), "looks like OWL-ViT, but it lacks the heads that find objects"},
+		{"owlv2", shape("box_head.dense2.weight", 5, 24), "the tensor box_head.dense2.weight has shape [5 24]"},
 		{"dinov2", shape("encoder.layer.1.mlp.fc1.bias"), "looks like DINOv2, but the tensor encoder.layer.1.mlp.fc1.bias is missing"},
 		{"dinov2", shape("encoder.layer.1.norm2.weight", 25), "encoder.layer.1.norm2.weight has shape [25], while the others require [24]"},
 		{"dinov2", shape("encoder.layer.0.attention.q_norm.weight", 24), "also has the unknown tensor encoder.layer.0.attention.q_norm.weight"},

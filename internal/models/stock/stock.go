@@ -24,6 +24,7 @@ type Model struct {
 var (
 	DINOv2 = Model{"facebook/dinov2-small", 88, "Apache-2.0"}
 	SigLIP = Model{"google/siglip-base-patch16-224", 813, "Apache-2.0"} // which also reads
+	OWLViT = Model{"google/owlvit-base-patch32", 613, "Apache-2.0"}     // which finds the objects that words name
 )
 
 // TeacherFeatures is the most features that either teacher has.

@@ -9,8 +9,8 @@ import (
 	"pupil/internal/net/graph"
 )
 
-// Transformer is the design of a transformer with pre-norm blocks (Dosovitskiy et al., 2021). ViT, DINOv2, DINOv3, CLIP and SigLIP differ only in
-// these fields, and so do the text towers of the last two.
+// Transformer is the design of a transformer with pre-norm blocks (Dosovitskiy et al., 2021). ViT, DINOv2, DINOv3, CLIP, SigLIP and OWL-ViT differ only
+// in these fields, and so do the text towers of the last three.
 type Transformer struct {
 	Width      int              `json:"width"`
 	Depth      int              `json:"depth"`
@@ -36,6 +36,10 @@ type Transformer struct {
 	LateNorm bool    `json:"late_norm,omitempty"` // the last norm follows the pooling, so the feature map has none
 	Pool     Pooling `json:"pool"`                // gives the pooled features
 	Reads    Pooling `json:"reads,omitempty"`     // gives what the classifier reads; "": it reads the pooled features
+
+	// Of OWL-ViT and OWLv2, which find objects (Minderer et al., 2022):
+	Query  int  `json:"query,omitempty"`  // width of a patch's embedding, which is compared with those of texts; 0: the network is no detector
+	Padded bool `json:"padded,omitempty"` // images are padded to squares, below and on the right
 }
 
 // Pooling is how a sequence of tokens becomes one vector.
@@ -62,6 +66,7 @@ func (t Transformer) validate(size int) error {
 	t.validateBlocks(&faults)
 	faults.within("patch", t.Patch, 1, MaxSize)
 	faults.within("registers", t.Registers, 0, 256)
+	faults.within("query", t.Query, 0, maxChannels)
 	if t.Rotary == 0 {
 		faults.within("grid", t.Grid, 1, maxGrid)
 	}
@@ -75,6 +80,9 @@ func (t Transformer) validate(size int) error {
 	}
 	if t.Pool == ByClass && !t.Class {
 		faults = append(faults, errors.New("pooling by the class token needs one"))
+	}
+	if t.Query > 0 && (t.Pool != ByClass || t.LateNorm) {
+		faults = append(faults, errors.New("a detector must pool by the class token, after the last norm"))
 	}
 	oneOf(&faults, "pool", t.Pool, ByClass, ByMean, ByAttention)
 	oneOf(&faults, "reads", t.Reads, "", ByMean, ByBoth)
@@ -132,6 +140,9 @@ func newTransformer(c Config) *graph.Graph {
 		pooled = e.norm(pooled, "norm")
 	}
 	e.Outputs[graph.FeatureMap], e.Outputs[graph.Pooled] = patches, pooled
+	if e.Query > 0 {
+		e.Outputs[graph.FeatureMap] = e.detect(patches, pooled)
+	}
 	if c.Projection > 0 {
 		e.Outputs[graph.Projection] = e.linear(pooled, "projection", c.Projection)
 	}
@@ -146,6 +157,18 @@ func newTransformer(c Config) *graph.Graph {
 	}
 	e.Outputs[graph.Logits] = e.linear(pooled, "classifier", c.Outputs)
 	return e.Graph
+}
+
+// detect adds the heads of OWL-ViT. Each patch gets its embedding, the shift and the scale of its logits, and the four logits of its box, side by side.
+func (e encoder) detect(patches, class int) int {
+	e.Block = "detector"
+	x := e.norm(e.Scale(patches, class), "detector.norm")
+	gelu := func(x int) int {
+		return e.Op(graph.Op{Type: graph.Activate, In: []int{x}, Act: graph.GELU}, e.Values[x])
+	}
+	parts := []int{e.linear(x, "detector.embed", e.Query), e.linear(x, "detector.shift", 1), e.linear(x, "detector.scale", 1)}
+	parts = append(parts, e.linear(gelu(e.linear(gelu(e.linear(x, "detector.box1", e.Width)), "detector.box2", e.Width)), "detector.box3", 4))
+	return e.Op(graph.Op{Type: graph.Concat, In: parts}, graph.Shape{H: e.Values[x].H, W: e.Values[x].W, C: e.Query + 6})
 }
 
 // NewTextTower builds the text side of CLIP or SigLIP. Value 0 is the embeddings of some tokens with their positions, and the Projection has a row

@@ -16,7 +16,7 @@ import (
 type kind struct {
 	name, title string
 	types       []string       // its model_type in transformers
-	timm        *regexp.Regexp // the architectures of timm that are of this kind
+	timm        *regexp.Regexp // the architectures of timm that are of this kind; nil: timm has none
 	processor   string         // the class that prepares its images in transformers
 	input       graph.Preparation
 
@@ -54,8 +54,19 @@ var (
 		timm:  regexp.MustCompile(`^vit_[a-z0-9]+_patch\d+_siglip(_gap)?_\d+$`),
 		input: graph.Preparation{Size: 224, Resize: 224, Interpolation: "bicubic", Crop: "squash", Mean: halves, Std: halves},
 	}
-	kinds = []*kind{dinoV2, dinoV3, vit, sigLIP, clip}
+	owlViT = &kind{
+		name: "owlvit", title: "OWL-ViT", types: []string{"owlvit"}, processor: "OwlViT", heads: 12, epsilon: 1e-5, activation: graph.QuickGELU,
+		input: graph.Preparation{Size: 768, Resize: 768, Interpolation: "bicubic", Crop: "squash", Mean: CLIPMean, Std: CLIPStd},
+	}
+	owlV2 = &kind{
+		name: "owlv2", title: "OWLv2", types: []string{"owlv2"}, processor: "Owlv2", heads: 12, epsilon: 1e-5, activation: graph.QuickGELU,
+		input: graph.Preparation{Size: 960, Resize: 960, Crop: "squash", Mean: CLIPMean, Std: CLIPStd},
+	}
+	kinds = []*kind{dinoV2, dinoV3, vit, sigLIP, clip, owlViT, owlV2}
 )
+
+// detects reports whether networks of this kind find objects.
+func (k *kind) detects() bool { return k == owlViT || k == owlV2 }
 
 // CLIP's normalisation of images.
 var (
@@ -76,7 +87,7 @@ func Families() string {
 func kindOf(t tower, h Hints) (*kind, error) {
 	name := h.Name()
 	for _, k := range kinds {
-		if h.Timm && k.timm.MatchString(name) || !h.Timm && slices.Contains(k.types, name) {
+		if h.Timm && k.timm != nil && k.timm.MatchString(name) || !h.Timm && slices.Contains(k.types, name) {
 			return k, nil
 		}
 	}
@@ -85,6 +96,10 @@ func kindOf(t tower, h Hints) (*kind, error) {
 		return nil, fmt.Errorf("config.json names %.60q, which has the tensors of a vision transformer but may compute something else", name)
 	case t.has("attn_pool.latent"):
 		return sigLIP, nil
+	case t.has("detector.embed.weight") && strings.HasPrefix(t.prefix, owlV2.name):
+		return owlV2, nil
+	case t.has("detector.embed.weight"):
+		return owlViT, nil
 	case t.has("norm_pre.weight"):
 		return clip, nil
 	case t.has("blocks.0.ls1") && !t.has("pos_embed"):

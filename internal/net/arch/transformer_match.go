@@ -69,6 +69,11 @@ func (e *Encoder) measure() error {
 	default:
 		d.Pool = ByMean
 	}
+	if e.kind.detects() {
+		if d.Query, d.Padded = dimension(t.shape("detector.embed.weight"), 0), e.kind == owlV2; d.Query == 0 {
+			return errors.New("it lacks the heads that find objects; use the weights of a model for object detection")
+		}
+	}
 	if e.kind != dinoV3 {
 		rows := t.rows("pos_embed")
 		d.Grid = int(math.Sqrt(float64(rows)))
@@ -164,7 +169,7 @@ func (e *Encoder) findSources() error {
 	return nil
 }
 
-// Text is the text tower of CLIP or SigLIP.
+// Text is the text tower of CLIP, SigLIP or OWL-ViT.
 type Text struct {
 	Transformer
 	Vocabulary, Tokens int // rows of its tables of embeddings and of positions
@@ -180,20 +185,23 @@ var ErrNoText = errors.New("it has no text tower")
 // Text finds the text tower that belongs to the vision transformer.
 func (e *Encoder) Text() (*Text, error) {
 	t, ok := findTower(e.tower.all, "token_embed")
-	if !ok || e.kind != clip && e.kind != sigLIP {
+	if !ok || e.kind != clip && e.kind != sigLIP && !e.kind.detects() {
 		return nil, ErrNoText
 	}
 	x := &Text{Transformer: t.measure(), Vocabulary: t.rows("token_embed"), Tokens: t.rows("pos_embed"), End: 49407}
-	x.Causal, x.Projection = e.kind == clip, cmp.Or(e.Projection, e.Transformer.Width)
+	x.Causal, x.Projection = e.kind != sigLIP, cmp.Or(e.Projection, e.Transformer.Width)
 	s, err := settingsOf(e.keys, "text")
-	heads := map[*kind]int{clip: 8, sigLIP: 12}[e.kind]
+	heads := map[*kind]int{clip: 8, sigLIP: 12, owlViT: 8, owlV2: 8}[e.kind]
 	if err == nil {
 		err = x.follow(e.kind, s, heads)
 	}
-	if s.End != nil && *s.End == 2 { // a mistake in the first files, which transformers takes as a sign
+	if e.kind.detects() || s.End != nil && *s.End == 2 { // a mistake in CLIP's first files, which transformers takes as a sign
 		x.End = -1
 	} else if s.End != nil {
 		x.End = *s.End
+	}
+	if query := e.Transformer.Query; err == nil && query > 0 && query != x.Projection {
+		err = fmt.Errorf("its embeddings have %d values, and those of the patches %d", x.Projection, query)
 	}
 	faults := faultList{err}
 	x.validateBlocks(&faults)

@@ -11,14 +11,14 @@ import (
 )
 
 // otherNames are what transformers, timm and Meta call a transformer's tensors, by Pupil's names. Those of blocks are below the block's own name.
-// A * stands for weight or bias, 2/3 for the second third of the rows, and ../ for the module around the tower.
+// A * stands for weight or bias, 2/3 for the second third of the rows, ../ for the module around the tower, and / for the whole model.
 var otherNames = map[string][]string{
 	"patch_embed.*": {"embeddings.patch_embeddings.projection.*", "embeddings.patch_embeddings.*", "embeddings.patch_embedding.*", "patch_embed.proj.*"},
 	"cls_token":     {"embeddings.cls_token", "embeddings.class_embedding", "cls_token"},
 	"reg_token":     {"embeddings.register_tokens", "reg_token", "register_tokens"},
 	"pos_embed":     {"embeddings.position_embeddings", "embeddings.position_embedding.weight", "pos_embed"},
 	"token_embed":   {"embeddings.token_embedding.weight"},
-	"norm_pre.*":    {"pre_layrnorm.*", "norm_pre.*"},
+	"norm_pre.*":    {"pre_layrnorm.*", "pre_layernorm.*", "norm_pre.*"},
 
 	"norm1.*":     {"norm1.*", "layernorm_before.*", "layer_norm1.*"},
 	"attn.q.*":    {"attention.attention.query.*", "attention.q_proj.*", "self_attn.q_proj.*", "attn.qkv.* 1/3", "attn.q_*"},
@@ -45,6 +45,14 @@ var otherNames = map[string][]string{
 	"projection.*":         {"../visual_projection.*"},
 	"text_projection.*":    {"head.*", "../text_projection.*"},
 	"logit_scale":          {"../logit_scale"},
+
+	"detector.norm.*":  {"/layer_norm.*"},
+	"detector.embed.*": {"/class_head.dense0.*"},
+	"detector.shift.*": {"/class_head.logit_shift.*"},
+	"detector.scale.*": {"/class_head.logit_scale.*"},
+	"detector.box1.*":  {"/box_head.dense0.*"},
+	"detector.box2.*":  {"/box_head.dense1.*"},
+	"detector.box3.*":  {"/box_head.dense2.*"},
 }
 
 // packedGate are the names where the first layer of an MLP holds the gate too, as in timm's largest DINOv2.
@@ -115,6 +123,10 @@ func (t tower) spellings(ours string) (names []string) {
 	}
 	for _, other := range others {
 		name, outside := strings.CutPrefix(strings.Replace(other, "*", kind, 1), "../")
+		if top, ok := strings.CutPrefix(name, "/"); ok {
+			names = append(names, top)
+			continue
+		}
 		names = append(names, prefix+name)
 		if outside {
 			names = append(names, t.parent()+name)

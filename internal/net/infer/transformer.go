@@ -114,7 +114,7 @@ func mlp(p *program, o *graph.Op, y *backend.Memory) run {
 
 func layerNorm(p *program, o *graph.Op, y *backend.Memory) run {
 	n, s := norm(o.Sub), p.net.Values[o.Out]
-	return backend.OverRows(p.ws, p.batch*s.W, s.C, func(in [][]float32, from, to int) {
+	return backend.OverRows(p.ws, p.batch*s.H*s.W, s.C, func(in [][]float32, from, to int) {
 		n.Forward(to-from, in[0][from*s.C:to*s.C], y.Data[from*s.C:to*s.C])
 	})
 }

@@ -122,7 +122,9 @@ func (c *contest) infer(ctx context.Context, m *student.Model, name, pattern str
 		}
 		defer inference.Close()
 		pass := func() (err error) {
-			features[e.name], _, err = inference.Run(images)
+			if features[e.name], _, err = inference.Run(images); m.Config.Transformer.Query > 0 {
+				features[e.name] = inference.Output(nn.FeatureMap)
+			}
 			return err
 		}
 		e.run = func() (cost, error) { return timed(size.times, pass) }
@@ -159,7 +161,11 @@ func newInference(m *student.Model, freeze nn.FreezeConfig, size inferenceCase) 
 	}
 	slots := make(chan struct{}, size.threads)
 	slots <- struct{}{} // for the caller of Run
-	return frozen.NewInference(nn.InferenceConfig{Batch: size.batch, Places: slots})
+	c := nn.InferenceConfig{Batch: size.batch, Places: slots}
+	if m.Config.Transformer.Query > 0 { // a detector is compared with its heads
+		c.Also = []nn.Output{nn.FeatureMap}
+	}
+	return frozen.NewInference(c)
 }
 
 // relativeError formats the mean relative L2 error of a batch's rows, if they can be compared.

@@ -5,6 +5,7 @@ import (
 	"embed"
 	"encoding/json"
 	"hash/crc32"
+	"image"
 	"maps"
 	"math"
 	"path/filepath"
@@ -45,6 +46,18 @@ func All(t testing.TB) (all map[string]Model) {
 func Folder(t testing.TB, name string) string {
 	t.Helper()
 	return All(t)[name].Write(t)
+}
+
+// Reader writes a model with a text tower, with room for long texts and with the tokenizer in a folder.
+func Reader(t testing.TB, name, tokenizer string) string {
+	t.Helper()
+	m := All(t)[name]
+	for tensor, shape := range m.Shapes {
+		if strings.HasSuffix(tensor, "text_model.embeddings.position_embedding.weight") {
+			shape[0] = 32
+		}
+	}
+	return testfile.Copy(t, m.Write(t), tokenizer)
 }
 
 // Write returns a new folder with the model.
@@ -96,7 +109,17 @@ func noise(name string, count int, centre, reach float64) []float32 {
 // Pixels are the two prepared images of a size that the Outputs are of.
 func Pixels(size int) []float32 { return noise("pixels", 2*size*size*3, 0, 1) }
 
-// Outputs are what the model's library computes, by SIZE/OUTPUT. Under "words" are the probabilities of the Texts for each image of 32 pixels.
+// Image is the picture of 32 x 24 pixels in which the detectors have looked for the Texts.
+func Image() *image.RGBA {
+	img := image.NewRGBA(image.Rect(0, 0, 32, 24))
+	for i, v := range noise("image", 32*24*3, 127.5, 127.5) {
+		img.Pix[i/3*4+i%3], img.Pix[i/3*4+3] = uint8(v), 255
+	}
+	return img
+}
+
+// Outputs are what the model's library computes, by SIZE/OUTPUT. Under "words" are the probabilities of the Texts for each image of 32 pixels. A detector
+// has the "logits" of the Texts and the "boxes" for each patch of the Image.
 func Outputs(t testing.TB, model string) map[string][]float32 {
 	t.Helper()
 	f, err := safetensors.Decode(read(t, "outputs.safetensors"))

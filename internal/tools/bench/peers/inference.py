@@ -42,14 +42,27 @@ class Inference(harness.Peer):
             def forward(self, images):
                 return self.tower(pixel_values=images).pooler_output
 
+        class Heads(torch.nn.Module):
+            """What a detector computes before it reads any words, in the layout of Pupil's map."""
+
+            def __init__(self, whole):
+                super().__init__()
+                self.whole = whole
+
+            def forward(self, images):
+                patches, head = self.whole.image_embedder(images)[0], self.whole.class_head
+                return torch.cat([part(patches) for part in (head.dense0, head.logit_shift, head.logit_scale, self.whole.box_head)], -1)
+
         torch.set_num_threads(self.threads)
         name, _, revision = self.model.removeprefix("hf://").partition("@")
-        pooled = Pooled(transformers.AutoModel.from_pretrained(name, revision=revision or None)).eval().requires_grad_(False)
+        detects = transformers.AutoConfig.from_pretrained(name, revision=revision or None).model_type.startswith("owl")
+        part, kind = (Heads, transformers.AutoModelForZeroShotObjectDetection) if detects else (Pooled, transformers.AutoModel)
+        network = part(kind.from_pretrained(name, revision=revision or None)).eval().requires_grad_(False)
         batch = torch.from_numpy(self.images)
-        torch.onnx.export(pooled, (batch,), self.stem + ".onnx", input_names=["images"], opset_version=20, dynamo=False)
-        converted = openvino.convert_model(torch.export.export(pooled, (batch,)), input=list(batch.shape))
+        torch.onnx.export(network, (batch,), self.stem + ".onnx", input_names=["images"], opset_version=20, dynamo=False)
+        converted = openvino.convert_model(torch.export.export(network, (batch,)), input=list(batch.shape))
         openvino.save_model(converted, self.stem + ".xml", compress_to_fp16=False)
-        return torch.inference_mode()(lambda: pooled(batch))
+        return torch.inference_mode()(lambda: network(batch))
 
     def onnxruntime(self, ending=".onnx"):
         import onnxruntime

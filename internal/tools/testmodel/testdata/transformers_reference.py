@@ -46,6 +46,8 @@ TRANSFORMERS: dict[str, tuple[str, str, dict[str, Any]]] = {
     "clip-classifier": ("CLIPForImageClassification", "CLIP", {"vision_config": VISION, **LABELS}),
     "siglip": ("SiglipModel", "Siglip", {"vision_config": VISION, "text_config": {**TEXT, "projection_size": 24}}),
     "siglip-classifier": ("SiglipForImageClassification", "Siglip", {"vision_config": VISION, **LABELS}),
+    "owlvit": ("OwlViTForObjectDetection", "OwlViT", {"vision_config": VISION, "text_config": TEXT, "projection_dim": 16}),
+    "owlv2": ("Owlv2ForObjectDetection", "Owlv2", {"vision_config": VISION, "text_config": TEXT, "projection_dim": 16}),
 }
 
 SMALL = {"embed_dim": 24, "depth": 2, "num_heads": 2, "patch_size": 8, "img_size": 32}
@@ -99,8 +101,23 @@ def save_transformers(folder: Path, class_name: str, processor: str, config: dic
     (folder / "preprocessor_config.json").write_text(json.dumps({"image_processor_type": processor + "ImageProcessor", **sizes}))
 
 
+def run_detector(folder: Path, model: transformers.PreTrainedModel) -> Outputs:
+    """The logits of the texts and the boxes in pixels, for an image of 32 x 24 pixels that the model's own processor prepares."""
+    for size in SIZES:
+        yield f"{size}/pooled", model.base_model.vision_model(pixels(size), interpolate_pos_encoding=True).pooler_output
+    image = (127.5 * (noise("image", [24, 32, 3]) + 1)).to(torch.uint8).permute(2, 0, 1)
+    processor = transformers.AutoImageProcessor.from_pretrained(folder)
+    ids = torch.tensor([text + [0] * (12 - len(text)) for text in TEXTS])
+    out = model(input_ids=ids, attention_mask=ids > 0, **processor(images=image, return_tensors="pt"))
+    yield "logits", out.logits
+    yield "boxes", processor.post_process_object_detection(out, threshold=-1, target_sizes=[(24, 32)])[0]["boxes"]
+
+
 def run_transformers(folder: Path, class_name: str) -> Outputs:
     model = getattr(transformers, class_name).from_pretrained(folder).eval()
+    if class_name.endswith("ObjectDetection"):
+        yield from run_detector(folder, model)
+        return
     tower = getattr(model, "vision_model", model.base_model if "For" in class_name else model)
     resample = {} if class_name.lower().startswith("dino") else {"interpolate_pos_encoding": True}
     for size in SIZES:
