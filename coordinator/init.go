@@ -71,6 +71,7 @@ func initCommand() *cobra.Command {
 			"  coordinator init photos/ scenes --labels tags.csv\n" +
 			"  coordinator init photos/ scenes --task tags --classes 'sea,sunset,trees'\n" +
 			"  coordinator init photos/ leaves --task number --labels labels.csv --label-columns file,severity\n" +
+			"  coordinator init photos/ finder --task boxes --classes 'raccoon,cat'\n" +
 			"  coordinator init few/ cells --task boxes --unlabelled many/\n" +
 			"  coordinator init photos/ faces --faces\n" +
 			"  coordinator init photos/ flowers --small --minutes 10\n" +
@@ -119,6 +120,7 @@ func (f *jobFlags) add(flags *pflag.FlagSet, minutes string) {
 	flags.Float64Var(&c.MaxMilliseconds, "max-ms", 0, "choose a student and input size that take at most this many milliseconds per image, on one core of this machine")
 	flags.Float64Var(&c.MaxMegabytes, "max-mb", 0, "choose a student whose weights take at most this many megabytes, in float32")
 	flags.StringSliceVar(&c.Classes, "classes", nil, "comma-separated class names in English; the teacher labels IMAGES from these names alone (zero-shot);\n"+
+		"with --task boxes, it finds these objects;\n"+
 		"a class may have descriptions, as in 'cat=tabby cat|kitten', and one named other gets the images that no name fits")
 	flags.BoolVar(&c.Faces, "faces", false, "find and align the faces in IMAGES, and train a student that tells people apart; it needs no names\n"+
 		"(default teacher: SFace)")
@@ -254,7 +256,7 @@ func checkWords(c *newjob.Config, given bool) (err error) {
 	if strings.Count(c.About, "{}") > 1 {
 		return fmt.Errorf("--about is %.80q; a prompt must contain {} exactly once, for the class name", c.About)
 	}
-	if given && len(c.Classes) < 2 && (!t.Traits().MultiLabel && c.Update == nil || len(c.Classes) == 0) {
+	if given && len(c.Classes) < 2 && (!t.Traits().MultiLabel && !t.Traits().Detected && c.Update == nil || len(c.Classes) == 0) {
 		return fmt.Errorf("--classes has %s; give two or more, separated by commas", count(len(c.Classes), "name"))
 	}
 	for i, class := range c.Classes {
@@ -318,6 +320,9 @@ func printLabels(w io.Writer, r *newjob.Result) {
 	}
 	labels := traits.Describe(r.Classes) + taskFlag(" (%s)", r)
 	switch {
+	case traits.Detected && r.Unlabelled == r.Train:
+		fmt.Fprintf(w, "without annotations, for %s", count(len(r.Classes), traits.Noun)+taskFlag(" (%s)", r))
+		printMeasure(w, r)
 	case traits.Dense:
 		fmt.Fprintf(w, "%d of them %s", r.Train-r.Unlabelled, labels)
 		printMeasure(w, r)
@@ -339,6 +344,10 @@ func printMeasure(w io.Writer, r *newjob.Result) {
 		fmt.Fprintf(w, "; %d held out for validation, and learned in the last steps", r.HeldOut)
 	case r.HeldOut > 0:
 		fmt.Fprintf(w, "; %d held out for validation", r.HeldOut)
+	case r.Caught != "" && r.HeldOutUnlabelled > 0:
+		fmt.Fprintf(w, "; %d more are held out to compare the student with its teacher", r.HeldOutUnlabelled)
+	case r.Caught != "":
+		fmt.Fprint(w, "; none are held out, so accuracy will not be measured")
 	case r.Look != nil && r.Unlabelled == r.Train:
 		fmt.Fprint(w, "\naccuracy cannot be measured without labels, and agreement with the teacher is not accuracy; to measure it, label 50 random images")
 	case r.Look != nil:
@@ -384,9 +393,13 @@ func printLook(w io.Writer, r *newjob.Result) {
 	if r.Look.Seen < r.Look.Images {
 		sorted = "a sample of the " + sorted
 	}
+	sheet := r.Sheet
+	if r.Caught != "" {
+		sheet, sorted = r.Caught, sorted+"; the images with each class are"
+	}
 	fmt.Fprintf(w, "\nthe teacher labelled %s: %s", sorted, strings.Join(parts, ", "))
-	if r.Sheet != "" {
-		fmt.Fprintf(w, "\ncheck the samples in %s: the student will learn the teacher's mistakes too", r.Sheet)
+	if sheet != "" {
+		fmt.Fprintf(w, "\ncheck the samples in %s: the student will learn the teacher's mistakes too", sheet)
 	}
 }
 

@@ -34,5 +34,8 @@ func scoresSideBySide(s *local.Summary) (text string) {
 	if s.TeacherScore != nil || costs.Teacher != nil {
 		text = "teacher  " + line(s.TeacherScore, how, costs.Teacher)
 	}
+	if s.Agreement != nil {
+		return text + "student  " + line(s.Agreement, "against its teacher, on new images", costs.Student)
+	}
 	return text + "student  " + line(s.Score, how, costs.Student)
 }

@@ -40,6 +40,7 @@ func trainCommand() *cobra.Command {
 			"  coordinator train photos/ flowers --labels export.json\n" +
 			"  coordinator train s3://bucket/photos flowers --for-cluster\n" +
 			"  coordinator train few/ flowers --unlabelled many/\n" +
+			"  coordinator train photos/ finder --task boxes --classes 'raccoon,cat'\n" +
 			"  coordinator train many/ flowers --classes 'rose,tulip,daisy' --about 'kinds of flowers'",
 		Args: config.Args(2, "a folder of images and a folder for the student"),
 		RunE: func(cmd *cobra.Command, args []string) error {

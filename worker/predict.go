@@ -44,7 +44,9 @@ func predictCommand() *cobra.Command {
 			"there. --masks, --yolo and --coco save predictions as labels, to correct in a labelling tool. They never replace\n" +
 			"an image or its labels.\n\n" +
 			"An image-text model such as SigLIP needs no classifier: name the classes in English with --classes, and\n" +
-			"optionally describe them with --prompt.\n\n" +
+			"optionally describe them with --prompt. A detector such as OWL-ViT finds the objects that --classes names. Its\n" +
+			"scores are not probabilities: a box counts from 0.1, unless you give a --threshold. It looks again in tiles at a\n" +
+			"large image whose best box is small.\n\n" +
 			"A line ends with \"none of these?\" if the image is unlike the training images, that is, if its novelty score (see\n" +
 			"--json) is above 1. This also happens to about 5% of new images of the known classes. Classifiers from older\n" +
 			"versions use a probability threshold instead.\n\n" +
@@ -62,6 +64,7 @@ func predictCommand() *cobra.Command {
 			"  worker predict runs/one/student photos/ --explain heat/\n" +
 			"  worker predict runs/one/student photos/ --head other-head.safetensors\n" +
 			"  worker predict hf://google/siglip-base-patch16-224 photos/ --classes 'cat,dog,red fox'\n" +
+			"  worker predict hf://google/owlvit-base-patch32 photos/ --classes raccoon --json --yolo guessed/\n" +
 			"  cat cat.jpg | worker predict runs/one/student -",
 	}
 	cmd.Flags().StringVar(&p.options.CSV, "csv", "", "file to save the predictions to, one row per image; - prints the table instead of the lines")

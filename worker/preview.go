@@ -95,7 +95,9 @@ func (p *previewRequest) run(cmd *cobra.Command, file string) error {
 		return json.NewEncoder(cmd.OutOrStdout()).Encode(taught.Look)
 	}
 	r := inference.Runner{Console: console(cmd)}
-	r.Note(taught.Notes...)
+	if r.Note(taught.Notes...); taught.Unseen != nil {
+		r.Note(taught.Unseen.Error())
+	}
 	r.CountCached(taught.Cached, r.Say)
 	p.print(cmd.OutOrStdout(), taught)
 	return nil

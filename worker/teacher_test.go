@@ -2,6 +2,7 @@ package main
 
 import (
 	"encoding/json"
+	"fmt"
 	"math"
 	"path/filepath"
 	"strings"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"pupil/internal/task/boxes"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testmodel"
 	"pupil/storage/safetensors"
@@ -17,9 +19,7 @@ import (
 // reader is a small CLIP or SigLIP with a tokenizer.
 func reader(t *testing.T, kind string) string {
 	t.Helper()
-	m := testmodel.All(t)[kind]
-	m.Shapes["text_model.embeddings.position_embedding.weight"][0] = 32
-	return testfile.Copy(t, m.Write(t), "../internal/models/tokenizer/testdata/"+kind)
+	return testmodel.Reader(t, kind, "../internal/models/tokenizer/testdata/"+kind)
 }
 
 // probabilities are those of the classes for one image.
@@ -38,6 +38,35 @@ func probabilities(t *testing.T, args ...string) map[string]float64 {
 		all[guess.Class] = guess.Probability
 	}
 	return all
+}
+
+func TestPredictBoxesByWords(t *testing.T) {
+	model, guessed := testmodel.Reader(t, "owlvit", "../internal/models/tokenizer/testdata/clip"), t.TempDir()
+	photo := filepath.Join(t.TempDir(), "new.png")
+	testfile.Write(t, photo, testfile.PNG(t, testmodel.Image()))
+	find := func(args ...string) (p boxes.Prediction) {
+		line, _, err := perform(predictCommand(), nil, append([]string{model, photo, "--json"}, args...)...)
+		if err != nil {
+			t.Fatal(err)
+		}
+		testfile.JSON(t, []byte(line), &p)
+		return p
+	}
+	plain := find("--classes", "cat", "--yolo", guessed)
+	if lines := strings.Count(string(testfile.Read(t, filepath.Join(guessed, "new.txt"))), "\n"); lines == 0 || lines != plain.Counts["cat"] {
+		t.Fatalf("%d lines for %+v", lines, plain)
+	}
+	if described := find("--classes", "pet=cat"); described.Counts["pet"] != plain.Counts["cat"] || described.Boxes[0].Score != plain.Boxes[0].Score {
+		t.Errorf("with a description %+v, without %+v", described, plain)
+	}
+	if best := find("--classes", "cat", "--threshold", fmt.Sprint(plain.Boxes[0].Score)); len(best.Boxes) != 1 {
+		t.Errorf("%+v", best)
+	}
+	for want, args := range map[string][]string{"name the objects to find": {model, photo}, "give 2 to": {reader(t, "clip"), photo, "--classes", "cat"}} {
+		if _, _, err := perform(predictCommand(), nil, args...); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: %v", args, err)
+		}
+	}
 }
 
 func TestClassifyByWords(t *testing.T) {

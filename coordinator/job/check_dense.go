@@ -19,6 +19,9 @@ func (d *decoder) checkDense(s *Spec) {
 	if !d.ok("task") {
 		return
 	}
+	if s.Teacher != nil {
+		d.checkDetector(s)
+	}
 	if !tasks.Traits(s.Task).Dense {
 		d.refuse(s.denseSettings(), "is only for the tasks masks and boxes; remove it")
 		return
@@ -28,18 +31,34 @@ func (d *decoder) checkDense(s *Spec) {
 	if s.Teacher != nil && !s.Teacher.Head.Fit {
 		d.fault("teacher.head.fit", "is false, but a teacher of %s needs a head; set it to true", s.Task)
 	}
+	detects := s.Teacher != nil && s.Teacher.Head.Detect
 	for i, t := range s.Loss {
 		switch path := termPath(i); {
 		case !d.ok(path+".name", path+".features"):
 		case t.Features != FeaturesLogits:
 			d.fault(path+".features", "is %s, but a student of %s has only logits; use those", t.Features, s.Task)
-		case t.Name == TermPseudoLabels && s.Average.Decay == 0:
+		case t.Name == TermPseudoLabels && s.Average.Decay == 0 && !detects:
 			d.fault(path+".name", "pseudo_labels come from the averaged student; set average.decay, such as 0.99")
-		case t.Name == TermPseudoLabels && s.Batch == s.Lanes && d.ok("batch", "lanes"):
+		case t.Name == TermPseudoLabels && s.Batch == s.Lanes && !detects && d.ok("batch", "lanes"):
 			d.fault("lanes", "leaves each lane one image, but pseudo_labels needs room for an unlabelled one beside it; use fewer lanes or a larger batch")
 		case !t.NeedsTeacher() && slices.ContainsFunc(s.Loss[:i], func(u Term) bool { return u.Name == t.Name }):
 			d.fault(path+".name", "is a second %s; remove one", t.Name)
 		}
+	}
+}
+
+// checkDetector checks the keys of a teacher that finds objects.
+func (d *decoder) checkDetector(s *Spec) {
+	switch h := s.Teacher.Head; {
+	case !d.ok("teacher.head.detect", "teacher.head.prompt"):
+	case !h.Detect:
+		d.refuse([]setting{{"teacher.head.tiles", h.Tiles > 0}, {"teacher.head.unlabelled", h.Unlabelled > 0}}, "has no effect without teacher.head.detect; remove it")
+	case !tasks.Traits(s.Task).Detected:
+		d.fault("teacher.head.detect", "is only for the task boxes; remove it")
+	case h.Prompt == "":
+		d.fault("teacher.head.prompt", "is missing, but a detector needs words; set it, such as 'a photo of a {}.'")
+	case d.okTerms(s, "name") && !slices.ContainsFunc(s.Loss, func(t Term) bool { return t.Name == TermPseudoLabels }):
+		d.fault("teacher.head.detect", "has no effect without the term pseudo_labels, which learns the teacher's boxes; add that to loss")
 	}
 }
 
@@ -81,7 +100,7 @@ func (s *Spec) otherSettings() []setting {
 	}
 	if t := s.Teacher; t != nil {
 		all = append(all, setting{"teacher.once", t.Once}, setting{"teacher.only", t.Only}, setting{"teacher.second.model", t.Second.Model != ""},
-			setting{"teacher.head.prompt", t.Head.Prompt != ""}, setting{"teacher.head.information", t.Head.Information > 0},
+			setting{"teacher.head.prompt", t.Head.Prompt != "" && !t.Head.Detect}, setting{"teacher.head.refine", t.Head.Refine}, setting{"teacher.head.information", t.Head.Information > 0},
 			setting{"teacher.head.balance", t.Head.Balance > 0})
 	}
 	for i, t := range s.Loss {

@@ -1,6 +1,7 @@
 package job
 
 import (
+	"pupil/internal/task/detector"
 	"pupil/internal/task/tasks"
 )
 
@@ -167,6 +168,18 @@ func networkFields() []Field {
 		{
 			Path: "teacher.head.other", Type: TypeText, Default: `""`,
 			Meaning: "The class of the images that no name fits. Requires refine.",
+		},
+		{
+			Path: "teacher.head.detect", Type: TypeBoolean, Default: "false",
+			Meaning: "For [boxes](boxes.md): the teacher is OWL-ViT or OWLv2, and pseudo_labels are the objects that it finds by the prompt.",
+		},
+		{
+			Path: "teacher.head.tiles", Type: TypeInteger, Default: "0", Bounds: closed(0, detector.MaxTiles),
+			Meaning: "With detect: the teacher also sees each image in this many tiles along each side, to find small objects.",
+		},
+		{
+			Path: "teacher.head.unlabelled", Type: TypeInteger, Unit: "images", Default: "0", Bounds: closed(0, 1e9),
+			Meaning: "With detect: limit on the unlabelled images that the teacher sees and the student learns. 0 means all.",
 		},
 		{
 			Path: "teacher.second", Type: TypeSection,

@@ -87,6 +87,10 @@ type Head struct {
 	Descriptions string `yaml:"descriptions" json:"descriptions,omitempty"` // read in place of class names: "cat=tabby cat|kitten,dog=puppy"
 	Refine       bool   `yaml:"refine" json:"refine,omitempty"`             // make the zero-shot scores of similar images agree
 	Other        string `yaml:"other" json:"other,omitempty"`               // the class of the images that no name fits; "": none
+
+	Detect     bool `yaml:"detect" json:"detect,omitempty"`         // the teacher finds the objects that the prompt names
+	Tiles      int  `yaml:"tiles" json:"tiles,omitempty"`           // along a side, in which it also sees each image; 0: none
+	Unlabelled int  `yaml:"unlabelled" json:"unlabelled,omitempty"` // limit on the unlabelled images that it sees; 0: all
 }
 
 // FitsHead reports whether the teacher's logits come from a Head.

@@ -103,6 +103,7 @@ type Result struct {
 	Unlabelled int        `json:"unlabelled,omitempty"` // of the images to train on, if a teacher sorts them
 	Look       *wire.Look `json:"look,omitempty"`       // how it does
 	Sheet      string     `json:"sheet,omitempty"`      // path of the SheetFile, or of the sheet of masks or boxes
+	Caught     string     `json:"caught,omitempty"`     // path of the SheetFile of a detector
 	Trials     []Trial    `json:"trials,omitempty"`     // of the teachers that were candidates
 
 	HeldOutUnlabelled int `json:"held_out_unlabelled,omitempty"` // images on which the student is compared with its teacher, in place of HeldOut

@@ -38,6 +38,9 @@ type maker struct {
 	parent *lineage.Parent // of an update
 	file   *fileTeacher    // nil: the teacher is none, or its rows have been copied
 
+	teacher *recipe.Model // the user's, or the default detector once it has been opened; nil: neither
+	detects bool          // the teacher is a detector
+
 	checked bool // a draft of the job has been found valid
 	partial bool // some packed annotations leave classes unknown
 	sampled int  // images on this machine, of those that are Packed
@@ -62,7 +65,7 @@ func (m *maker) make(ctx context.Context, name string) error {
 	if w.Teacher, err = m.openTeacher(ctx); err != nil {
 		return err
 	}
-	if m.Update != nil {
+	if m.teacher = w.Teacher; m.Update != nil {
 		return m.makeUpdate(ctx, w)
 	}
 	if w.Start, err = m.open(ctx, "--start-from", m.Start, "start"); err != nil {
@@ -128,7 +131,7 @@ func (m *maker) plan(ctx context.Context, w recipe.Requirements, before float64)
 	if m.Inclusive {
 		w.Left = func() float64 { return m.remaining() - before }
 	}
-	w.Partial = m.partial
+	w.Partial, m.detects = m.partial, w.Detects
 	r, err := recipe.Choose(w)
 	if err != nil {
 		return usage.Mark(err)
@@ -361,8 +364,9 @@ func (m *maker) openImages(ctx context.Context, place string, o dataset.SourceOp
 	if err != nil {
 		return nil, usage.Mark(err)
 	}
+	err = m.glance(ctx, parts[0])
 	m.admit(parts)
-	return parts, nil
+	return parts, err
 }
 
 // admit makes some sources part of the job's input.

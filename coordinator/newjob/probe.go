@@ -10,6 +10,7 @@ import (
 	"pupil/coordinator/job"
 	"pupil/coordinator/recipe"
 	"pupil/internal/base/plural"
+	"pupil/internal/data/target"
 	"pupil/storage/dataset"
 	"pupil/storage/dir"
 )
@@ -78,6 +79,9 @@ func (m *maker) writeProbe(ctx context.Context, spec *job.Spec) error {
 		sample, data, err := from.Sample(ctx, i*from.Count()/spec.Batch)
 		if err == nil {
 			sample.Name = fmt.Sprint(i, filepath.Ext(sample.Name))
+			if m.detects { // any box takes about as long as the teacher's
+				sample.Target = target.Objects{Boxes: []target.Box{{Class: from.Manifest().Classes[0], Box: target.Rect{0.3, 0.3, 0.7, 0.7}}}}.Encode()
+			}
 			err = w.AddSample(ctx, sample, data)
 		}
 		if err != nil {

@@ -30,19 +30,21 @@ const labelsFile = "labels.png"
 
 // measureObjects finds out how large the objects of a source are, if its labels mark any, and so how large its images must stay.
 func (m *maker) measureObjects(s *dataset.Source) {
-	const sample, zoomed = 200, 1.25
-	sizes := tasks.Traits(s.Task).ObjectSizes
-	if sizes == nil {
-		return
-	}
 	var targets []string
 	for _, image := range s.Images {
 		if image.Target != "" {
 			targets = append(targets, image.Target)
 		}
 	}
-	m.frame.Small, m.frame.Large = sizes(subset.Spread(targets, sample))
-	m.detail = max(m.detail, int(zoomed*float64(m.frame.Detail(s.Task))))
+	m.measureTargets(s.Task, targets)
+}
+
+func (m *maker) measureTargets(task string, targets []string) {
+	const sample, zoomed = 200, 1.25
+	if sizes := tasks.Traits(task).ObjectSizes; sizes != nil && len(targets) > 0 {
+		m.frame.Small, m.frame.Large = sizes(subset.Spread(targets, sample))
+		m.detail = max(m.detail, int(zoomed*float64(m.frame.Detail(task))))
+	}
 }
 
 // side is the shorter side of a packed image, in pixels.
@@ -51,7 +53,7 @@ func (m *maker) side() int { return max(enough, m.detail) }
 // checkDense refuses the flags that mean nothing for a task.
 func (m *maker) checkDense(task string) error {
 	switch {
-	case m.Classes != nil:
+	case m.Classes != nil && !m.traits().Detected:
 		return usage.Mark(fmt.Errorf("%s cannot be learned from names; leave out --classes, and annotate a few images", task))
 	case m.limited():
 		return usage.Mark(fmt.Errorf("--max-ms and --max-mb do not apply to %s; for a smaller student use --small", task))
@@ -61,7 +63,7 @@ func (m *maker) checkDense(task string) error {
 
 // makeDense finishes the job of packed images with masks or boxes.
 func (m *maker) makeDense(ctx context.Context, w recipe.Requirements) (err error) {
-	if w.Pictures.Targets == 0 {
+	if w.Pictures.Targets == 0 && m.Classes == nil {
 		return usage.Mark(fmt.Errorf("no image has %s; annotate a few, or name their file or folder with --labels", w.Task))
 	}
 	train, err := m.packed(ctx, dataset.SplitTrain)
@@ -73,8 +75,10 @@ func (m *maker) makeDense(ctx context.Context, w recipe.Requirements) (err error
 			return err
 		}
 	}
-	if err := m.drawLabels(ctx, train); err != nil {
-		return err
+	if w.Pictures.Targets > 0 {
+		if err := m.drawLabels(ctx, train); err != nil {
+			return err
+		}
 	}
 	if w.Start != nil && w.Start.Patch == 0 {
 		if m.frame.Topless, err = dryrun.Topless(ctx, m.place(w.Start), train); err != nil {
@@ -85,12 +89,12 @@ func (m *maker) makeDense(ctx context.Context, w recipe.Requirements) (err error
 		m.Notice("the images look the same upside down, so training rotates them by right angles (views.turn)")
 	}
 	w.Pictures.Frame = m.frame
-	before, err := m.teachPatches(ctx, &w)
+	before, err := m.teachDense(ctx, &w)
 	if err != nil {
 		return err
 	}
 	if !m.Inclusive {
-		w.Reserved = before
+		w.Reserved += before
 	}
 	if err := errors.Join(os.RemoveAll(filepath.Join(m.work, wire.FeaturesFolder)), m.review(ctx, &w)); err != nil {
 		return err
@@ -102,6 +106,17 @@ func (m *maker) drawLabels(ctx context.Context, d *dataset.Dataset) error {
 	const most = 12
 	m.result.Sheet = filepath.Join(m.Folder, labelsFile)
 	return disk.Write(filepath.Join(m.work, labelsFile), 0o644, func(w io.Writer) error { return overlay.WriteSheet(ctx, w, d, most) })
+}
+
+// teachDense chooses between a detector, a head on a teacher's patches, and no teacher. It returns the minutes that the run needs for it.
+func (m *maker) teachDense(ctx context.Context, w *recipe.Requirements) (minutes float64, err error) {
+	if m.traits().Detected {
+		if minutes, err = m.teachObjects(ctx, w); w.Detects || err != nil {
+			return minutes, err
+		}
+	}
+	w.Prompt = ""
+	return m.teachPatches(ctx, w)
 }
 
 // teachPatches gives the unlabelled images a teacher, if that has the time for them and is of use on the labelled ones. It returns the minutes that
@@ -144,6 +159,11 @@ func (m *maker) teachPatches(ctx context.Context, w *recipe.Requirements) (minut
 		return 0, err
 	case trial.Tried > 0 && trial.Accuracy < useful && m.Teacher == "":
 		return without("cross-validated on the annotated images, %s reaches only %s", w.Teacher.Architecture, trial.Figure)
+	case m.traits().Uniform > 0 && trial.Accuracy >= m.traits().Uniform && m.Teacher == "":
+		m.Notice(fmt.Sprintf("cross-validated on the annotated images, %s already reaches %s; with images so alike, the student does better without the "+
+			"unlabelled ones, so they are not used (to use them, give --teacher %s)", w.Teacher.Architecture, trial.Figure, stock.DINOv2.Address()))
+		w.Teacher, w.Head, w.Int8, w.Pictures.Frame.Uniform = nil, false, false, true
+		return 0, nil
 	case trial.Tried > 0:
 		m.Notice(fmt.Sprintf("cross-validated on %s, the teacher reaches %s", plural.Count(trial.Tried, "image"), trial.Figure))
 	}

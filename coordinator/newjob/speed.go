@@ -126,6 +126,12 @@ func (m *maker) measure(ctx context.Context, r *recipe.Recipe, more []string) (s
 	if err != nil {
 		return 0, 0, err
 	}
+	if m.detects { // without the teacher, the images may have no labels
+		defer os.RemoveAll(filepath.Join(m.work, probeFolder))
+		if err := m.writeProbe(ctx, spec); err != nil {
+			return 0, 0, err
+		}
+	}
 	storage := filepath.Join(m.work, "measured")
 	defer os.RemoveAll(storage)
 	watch := &stopwatch{bar: m.Progress("measuring", "steps"), until: time.Now().Add(m.probeTime()), stop: make(chan struct{})}

@@ -256,6 +256,18 @@ func (m *maker) sort(ctx context.Context, w *recipe.Requirements, each float64) 
 
 // extract runs the teacher of some requirements on its images.
 func (m *maker) extract(ctx context.Context, w recipe.Requirements, doing string, c extract.TeachConfig) (*wire.Look, error) {
+	taught, err := m.teachWith(ctx, w, doing, c)
+	if err != nil {
+		return nil, err
+	}
+	if !c.Trial {
+		m.features = taught.Features
+	}
+	return new(taught.Look), nil
+}
+
+// teachWith is extract with all of its result.
+func (m *maker) teachWith(ctx context.Context, w recipe.Requirements, doing string, c extract.TeachConfig) (*extract.Result, error) {
 	o, err := m.extraction(w)
 	if err != nil {
 		return nil, err
@@ -270,8 +282,5 @@ func (m *maker) extract(ctx context.Context, w recipe.Requirements, doing string
 	if err != nil {
 		return nil, fmt.Errorf("extract the teacher's features: %w", err)
 	}
-	if !c.Trial {
-		m.features = taught.Features
-	}
-	return new(taught.Look), nil
+	return taught, nil
 }

@@ -18,6 +18,8 @@ func (m *maker) separate(s *dataset.Source) ([]dataset.Image, error) {
 	unlabelled, dropped, err := partition.Separate(s, m.Classes, m.Unlabelled != "")
 	if len(dropped) > 0 && m.traits().MultiLabel {
 		m.warn("tags that are not in --classes are not learned: %s", some(dropped))
+	} else if len(dropped) > 0 && m.traits().Located {
+		m.warn("the annotations of classes that are not in --classes are not learned: %s", some(dropped))
 	} else if len(dropped) > 0 {
 		m.warn("images in folders that are not in --classes count as unlabelled: %s", some(dropped))
 	}
@@ -72,7 +74,10 @@ func (m *maker) holdOutUnlabelled(ctx context.Context, w *recipe.Requirements, h
 	p := &m.inputs
 	count := partition.UsualSpare(len(p.unlabelled))
 	validates := m.traits().ByClass && len(p.labelled.Images) > len(p.labelled.Classes)
-	if count == 0 || !validates || heldLabels > 0 || !p.autoSplit || m.HoldOut != 0 || p.old != nil || m.Packed != nil {
+	if w.Detects { // which needs no labels
+		count, validates = partition.UsualDetected(len(p.unlabelled)), true
+	}
+	if count == 0 || !validates || heldLabels > 0 || p.ownSplit || !p.autoSplit && !w.Detects || m.HoldOut != 0 || p.old != nil || m.Packed != nil {
 		return p.unlabelled, nil, nil
 	}
 	if err := p.comparePixels(ctx); err != nil {
@@ -80,7 +85,7 @@ func (m *maker) holdOutUnlabelled(ctx context.Context, w *recipe.Requirements, h
 	}
 	sums := slices.Clone(p.checksums)
 	for i, sum := range sums {
-		if p.survey.Seen[sum] {
+		if p.survey != nil && p.survey.Seen[sum] {
 			sums[i] = ""
 		}
 	}
@@ -95,7 +100,11 @@ func (m *maker) packSpare(ctx context.Context, spare []dataset.Image, w *recipe.
 	if len(spare) == 0 {
 		return nil
 	}
-	manifest, err := m.importInto(ctx, &dataset.Source{Place: m.inputs.labelled.Place, Images: spare}, spareFolder)
+	s := &dataset.Source{Place: m.inputs.labelled.Place, Images: spare}
+	if w.Detects {
+		s.Task, s.Classes = m.inputs.labelled.Task, m.inputs.labelled.Classes
+	}
+	manifest, err := m.importInto(ctx, s, spareFolder)
 	m.result.HeldOutUnlabelled, w.Pictures.Spare, w.Spare = manifest.Count, manifest.Count, spareFolder
 	return err
 }

@@ -162,6 +162,9 @@ func (m *maker) prepareUpdate(ctx context.Context, w *recipe.Requirements) error
 	if needed, has := min(m.frame.Detail(w.Task), w.Pictures.Side), w.Previous.Resize; 4*needed > 5*has {
 		m.warn("the new annotations have objects that call for %d pixels, but the student sees %d; if it misses them, use --set student.resize=%d", needed, has, (needed+31)/32*32)
 	}
+	if w.Pictures.Targets == 0 {
+		return nil
+	}
 	return m.drawLabels(ctx, train)
 }
 
@@ -212,7 +215,7 @@ func (m *maker) teachUpdate(ctx context.Context, w *recipe.Requirements) (minute
 		m.Teacher = None
 	}
 	if m.traits().Dense {
-		return m.teachPatches(ctx, w)
+		return m.teachDense(ctx, w)
 	}
 	return m.chooseTeacher(ctx, w)
 }
@@ -230,6 +233,7 @@ func (m *maker) inheritTeacher(ctx context.Context, w *recipe.Requirements, t *j
 	w.Expert = m.traits().ByClass && !t.Head.Fit && !w.Head && len(w.Pictures.Classes) > 1 && sameClasses(m.result.Classes, w.Teacher)
 	w.Head = w.Head || w.Supervised() && !w.Expert
 	w.Previous.Taught, w.Int8, w.SecondInt8, w.Labelled = true, t.Quantized, t.Second.Quantized, t.Head.Labelled
+	w.Detects, w.Pictures.Frame.Tiles, w.Unlabelled = t.Head.Detect, t.Head.Tiles, t.Head.Unlabelled
 	return nil
 }
 

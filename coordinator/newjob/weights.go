@@ -63,7 +63,7 @@ func (m *maker) open(ctx context.Context, flag, address, folder string) (*recipe
 	c := found.Config
 	model := &recipe.Model{
 		Location: address, Architecture: c.Architecture, Width: c.Width, Size: c.Size, Channels: c.Channels, Classes: c.Classes, Outputs: c.Outputs,
-		Landmarks: c.Landmarks,
+		Landmarks: c.Landmarks, Detects: c.Transformer.Query > 0,
 	}
 	var g *graph.Graph
 	if found.ONNX != nil {

@@ -246,6 +246,10 @@ func (r *Recipe) writeNames() {
 	if w.Descriptions != "" {
 		f.set("teacher.head.descriptions", w.Descriptions, "read in place of these classes' names")
 	}
+	if w.Detects {
+		r.writeDetector()
+		return
+	}
 	f.set("teacher.head.refine", true, "make the scores of similar images agree")
 	if w.Other != "" {
 		f.set("teacher.head.other", w.Other, "the class of the images that no name fits")

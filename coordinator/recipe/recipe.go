@@ -47,10 +47,11 @@ type Model struct {
 
 	SHA256, Licence string // of a model of the Hugging Face hub; "": not known
 
-	Deep  bool // it has five stages, as networks for ImageNet do
-	Fixed bool // its ONNX file declares the size of its images
-	Stock bool // the user has not named it
-	Tuned bool // it is a student, which was or may have been fine-tuned by the default recipe
+	Detects bool // it finds the objects that words name
+	Deep    bool // it has five stages, as networks for ImageNet do
+	Fixed   bool // its ONNX file declares the size of its images
+	Stock   bool // the user has not named it
+	Tuned   bool // it is a student, which was or may have been fine-tuned by the default recipe
 }
 
 // file reports whether a teacher is a file of features. Only its Location, Architecture, Features and SHA256 are then set.
@@ -102,6 +103,9 @@ type Requirements struct {
 	Other        string // the class of the images that no name fits; "": none
 	Second       *Model // whose features the head also takes; nil: none
 	SecondInt8   bool   // it is quantized
+
+	Detects    bool // the teacher finds the objects that the Prompt names, and the student learns its boxes
+	Unlabelled int  // images without a label that it has the time to see; 0: all
 }
 
 // Recipe is a job that meets some requirements.

@@ -16,7 +16,9 @@ type Frame struct {
 	Aspect       float64 // the usual width over height
 	Small, Large float64 // the sizes of small and of large objects, as shares of an image's shorter side; 0: not known
 	Topless      bool    // they might as well be upside down
+	Uniform      bool    // they are so alike that the unlabelled ones would add only the student's own mistakes
 	TeacherSize  int     // the teacher's input, in pixels
+	Tiles        int     // along a side, in which a detector sees them
 }
 
 // The student's sizes, in pixels.
@@ -67,6 +69,9 @@ func sceneLanes(w Requirements) (images []int, batch int) {
 }
 
 func sceneTeacherSize(w Requirements) (size int, why string) {
+	if w.Detects { // it keeps its own
+		return 0, ""
+	}
 	return w.Pictures.Frame.TeacherSize, "input size in pixels; more give it more patches, and take longer"
 }
 
@@ -110,12 +115,16 @@ func (l *lossWriter) scenes() {
 	l.set("average.decay", 0.9999, "the student is a moving average of the weights")
 	l.set("average.warmup", true, "over the last ninth of the steps so far, so that guesses drift no further in a long job")
 	l.set("optimizer.clip_norm", 5, "")
-	path := l.term(job.TermCrossEntropy, "learn from the annotations")
 	t := l.traits()
+	if l.Detects {
+		l.detected(t.Confidence)
+		return
+	}
+	path := l.term(job.TermCrossEntropy, "learn from the annotations")
 	if t.Balance > 0 {
 		l.set(path+"balance", t.Balance, "small classes count more")
 	}
-	if l.Pictures.labelled() >= l.Pictures.Train {
+	if l.Pictures.labelled() >= l.Pictures.Train || l.Pictures.Frame.Uniform {
 		return
 	}
 	path = l.term(job.TermPseudoLabels, "and from guesses for the other images, by the averaged student")
@@ -129,5 +138,25 @@ func (l *lossWriter) scenes() {
 	} else {
 		l.set(path+"ramp.begin", 0.4, "so the student first learns from the annotations alone")
 		l.set(path+"ramp.end", 0.5, "")
+	}
+}
+
+// detected trains on a detector's boxes, and on any annotations.
+func (l *lossWriter) detected(confidence float64) {
+	if l.Pictures.Targets > 0 {
+		l.set(l.term(job.TermCrossEntropy, "learn from the annotations")+"weight", 0.25, "they are in fewer views than the teacher's boxes")
+	}
+	path := l.term(job.TermPseudoLabels, "learn from the teacher's boxes")
+	l.set(path+"confidence", confidence, "less certain boxes are left out; 0.5 is at each class's threshold")
+}
+
+func (r *Recipe) writeDetector() {
+	w, f := r.request, &r.file
+	f.set("teacher.head.detect", true, "the teacher finds the objects that the prompt names")
+	if tiles := w.Pictures.Frame.Tiles; tiles > 1 {
+		f.set("teacher.head.tiles", tiles, "it also sees each image in so many tiles along each side, since the objects are small")
+	}
+	if w.Unlabelled > 0 {
+		f.set("teacher.head.unlabelled", w.Unlabelled, "unlabelled images that it has time to process; the student learns only these")
 	}
 }

@@ -39,3 +39,9 @@ type Inliner interface {
 	// Inline returns the prediction with the file's content in place of its path.
 	Inline() (Prediction, error)
 }
+
+// Counter is a Task that can be calibrated without held-out labels, by how much it finds.
+type Counter interface {
+	// CalibrateByCount compares the targets of some images with the predictions for others of their kind; nil: they give no reason to leave the default.
+	CalibrateByCount(labels []string, unlabelled []Prediction) Calibration
+}

@@ -79,4 +79,5 @@ type Recipe struct {
 	Balance        float64 // of the cross-entropy, from 0 to 1
 	Confidence     float64 // below which a pseudo-label is left out
 	EarlyGuesses   bool    // with a teacher, pseudo-labels count from the first step
+	Uniform        float64 // a teacher's cross-validated mIoU from which the annotations alone teach better than pseudo-labels; 0: they never do
 }

@@ -14,10 +14,13 @@ type Traits struct {
 	// Dense says that the logits are a map of the whole image, for which the student has a decoder. Otherwise they follow from its pooled features.
 	Dense bool
 
+	// Detected says that a detector can be the teacher, so that the names of the classes are enough to learn from. The task is then a scene.Detected.
+	Detected bool
+
 	// Compared names what an Agreement compares, as in "the same class" or "the values differ".
 	Compared string
 
 	// For the verdict on a Dense student:
-	SavedBy    string                   // the flags with which predict saves its answers as labels
-	Calibrated func(Calibration) string // a sentence about a calibration, which may be nil; nil: there is nothing to say
+	SavedBy    string                                   // the flags with which predict saves its answers as labels
+	Calibrated func(c Calibration, byCount bool) string // a sentence about a calibration, which may be nil or a Counter's; nil: there is nothing to say
 }

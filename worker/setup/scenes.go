@@ -23,6 +23,9 @@ func (j *Job) dense() scene.Task {
 	return t
 }
 
+// detects reports whether the teacher labels the images with boxes.
+func (j *Job) detects() bool { return j.Spec.Teacher != nil && j.Spec.Teacher.Head.Detect }
+
 // prepareScenes lets the teacher see whole images, and says at which scale the student does.
 func (j *Job) prepareScenes() {
 	s, teacher := j.Spec.Student, &j.TeacherConfig
@@ -35,7 +38,7 @@ func (j *Job) buildSceneLoss(ctx context.Context) (err error) {
 	t, classes := j.dense(), len(j.logits())
 	d := &train.Scenes{Labelled: -1, Guessed: -1, Classes: classes}
 	head := loss.Head{Student: classes, Positions: train.SampledCells}
-	var settings scene.Settings
+	settings := scene.Settings{Detected: j.detects()}
 	var terms []loss.Config
 	for i, term := range j.Spec.Loss {
 		c := lossConfig(term, 0, 1)
@@ -75,6 +78,12 @@ func (j *Job) alone() int {
 	return steps
 }
 
+// taughtLabels decodes the answers of a detector.
+func (j *Job) taughtLabels(answers []float32) []scene.Taught {
+	term := j.Spec.Loss[j.Scenes.Guessed]
+	return j.Task.(scene.Detected).Taught(answers, j.Data.Count(), len(j.logits()), term.Confidence)
+}
+
 // Composer returns what draws the job's scenes, given the teacher's answers if it has any. It is nil unless the job is for masks or boxes.
 func (j *Job) Composer(ctx context.Context, answers []float32) (*scene.Composer, error) {
 	if j.Scenes == nil {
@@ -85,7 +94,9 @@ func (j *Job) Composer(ctx context.Context, answers []float32) (*scene.Composer,
 		Task: j.dense(), Classes: j.logits(), Answers: answers, Alone: j.alone(),
 		Resize: j.StudentConfig.Resize, Zoom: v.Zoom, Flip: strong.Flip, Turn: v.Turn, Paste: v.Paste,
 	}
-	if answers != nil {
+	if j.detects() {
+		c.Answers, c.Taught = nil, j.taughtLabels(answers)
+	} else if answers != nil {
 		c.Grid, _, _ = j.Teacher.FeatureMap()
 	}
 	var err error

@@ -8,6 +8,7 @@ import (
 	"pupil/augment"
 	"pupil/augment/sheet"
 	"pupil/coordinator/job"
+	"pupil/internal/task/detector"
 	"pupil/internal/task/scene"
 	"pupil/storage/dataset"
 )
@@ -22,7 +23,11 @@ func (j *Job) Sheet(ctx context.Context, images, views int) ([]sheet.Row, error)
 	if err != nil {
 		return nil, err
 	}
-	composer, err := j.Composer(ctx, nil)
+	var answers []float32
+	if j.detects() {
+		answers = detector.StandIn(numbers)
+	}
+	composer, err := j.Composer(ctx, answers)
 	if err != nil {
 		return nil, err
 	}

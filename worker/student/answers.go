@@ -12,6 +12,7 @@ import (
 	"pupil/internal/base/subset"
 	"pupil/internal/kernel"
 	"pupil/internal/task"
+	"pupil/internal/task/detector"
 	"pupil/internal/task/scene"
 	"pupil/storage"
 	"pupil/storage/safetensors"
@@ -24,12 +25,13 @@ const AnswersFile = wire.AnswersName
 // Answers are what a job's teacher says of the training images, through a head that is fitted to them.
 type Answers struct {
 	Head          *Head     // on the features of teacher.model, followed by those of teacher.second
-	Probabilities []float32 // [images, classes], in the dataset's order; for masks and boxes their logarithms, [images, patches, kinds]
+	Probabilities []float32 // [images, classes], in the dataset's order; for masks and boxes their logarithms, [images, patches, kinds]; a detector's boxes
 
 	// Of answers that were computed, not read:
 	*Extraction
-	Assigned [][]int // for each class the unlabelled images that it gets, the most confident first
-	Strays   []int   // unlabelled images that seem to be of no class
+	Assigned [][]int  // for each class the unlabelled images that it gets, the most confident first unless the teacher is a detector
+	Strays   []int    // unlabelled images that seem to be of no class
+	Unseen   []string // classes that a detector does not find
 }
 
 // AnswersOf reads the answers from the job's run if they are there, and else computes them in this process.
@@ -46,6 +48,9 @@ func AnswersOf(ctx context.Context, j *setup.Job, c ExtractConfig) (*Answers, er
 
 // answers fits a head to the features.
 func (s *Extraction) answers(ctx context.Context) (*Answers, error) {
+	if s.from.detects() {
+		return s.detections(ctx)
+	}
 	if t, dense := s.from.job.Task.(scene.Task); dense {
 		return s.patchAnswers(ctx, t)
 	}
@@ -87,9 +92,12 @@ func (a *Answers) Save(ctx context.Context, j *setup.Job) error {
 	if a.Extraction == nil {
 		return nil
 	}
-	classes := len(a.Head.Classes)
+	classes, row := len(a.Head.Classes), len(a.Head.Classes)
+	if a.from.detects() {
+		row = detector.RowWidth
+	}
 	f := &safetensors.File{Metadata: answersIdentity(j), Tensors: []safetensors.Tensor{
-		safetensors.FromFloat32("answers", []int{len(a.Probabilities) / classes, classes}, a.Probabilities),
+		safetensors.FromFloat32("answers", []int{len(a.Probabilities) / row, row}, a.Probabilities),
 		safetensors.FromFloat32("head.weight", []int{classes, a.Head.Width}, a.Head.Weights),
 		safetensors.FromFloat32("head.bias", []int{classes}, a.Head.Bias),
 	}}
@@ -113,6 +121,9 @@ func LoadAnswers(ctx context.Context, j *setup.Job) (*Answers, error) {
 	classes, places := answerShape(j)
 	width := headWidth(j)
 	lengths := []int{j.Data.Count() * places * len(classes), len(classes) * width, len(classes)}
+	if j.Spec.Teacher.Head.Detect { // at most
+		lengths[0] = scene.MaxAnswers / 4
+	}
 	data, err := storage.ReadAll(ctx, j.Run(), AnswersFile, 4*int64(lengths[0]+lengths[1]+lengths[2])+1<<20)
 	if errors.Is(err, storage.ErrNotFound) || errors.Is(err, storage.ErrSize) {
 		return nil, nil
@@ -130,6 +141,9 @@ func LoadAnswers(ctx context.Context, j *setup.Job) (*Answers, error) {
 	for _, t := range f.Tensors {
 		values, _ := t.Float32() // another type has the wrong length
 		parts = append(parts, values)
+	}
+	if j.Spec.Teacher.Head.Detect && len(parts) > 0 {
+		lengths[0] = len(parts[0])
 	}
 	if !maps.Equal(f.Metadata, want) || !slices.EqualFunc(parts, lengths, func(v []float32, n int) bool { return len(v) == n }) {
 		return nil, nil

@@ -36,12 +36,14 @@ func (m *Model) MultiplyAdds() (sum int64) {
 	return sum
 }
 
-// cached opens the model's results in its cache, or its feature maps. It returns nil if it keeps none.
-func (m *Model) cached(ctx context.Context, maps bool) *featurecache.Vectors {
+// cached opens the results of a stream in the model's cache. It returns nil if it keeps none.
+func (m *Model) cached(ctx context.Context, c StreamConfig) *featurecache.Vectors {
 	switch {
 	case m.Cache == nil || m.Digest == "" || m.MultiplyAdds() < costly:
 		return nil
-	case maps:
+	case c.Dense:
+		return m.Cache.Open(ctx, m.function(), m.patchLayout(1))
+	case c.Maps:
 		return m.Cache.Open(ctx, m.function(), m.mapLayout())
 	}
 	return m.Cache.Open(ctx, m.function(), m.rowLayout())

@@ -12,6 +12,7 @@ import (
 	"pupil/internal/novelty"
 	"pupil/internal/task"
 	"pupil/internal/task/classes"
+	"pupil/internal/task/detector"
 	"pupil/internal/task/tasks"
 	"pupil/storage"
 	"pupil/worker/nn"
@@ -47,7 +48,8 @@ type Classifier struct {
 	calibration task.Calibration
 	confidence  *confidence.Record
 	head        *Head
-	words       *described // if head and words are both nil, the classifier is the network's own
+	words       *described     // if head and words are both nil, the classifier is the network's own
+	finder      *detector.Head // beside the words, if the network is a detector
 }
 
 // ErrNoClassifier says that a student has neither a head nor names for its own outputs. Test for it with errors.Is.
@@ -64,7 +66,9 @@ func (m *Model) Classifier(h *Head) (*Classifier, error) {
 		return &Classifier{Classes: m.Config.Classes, task: m.task}, nil
 	}
 	advice := "fit one with worker fit-head"
-	if m.readsText() {
+	if m.detects() {
+		advice = "name the objects to find with --classes"
+	} else if m.readsText() {
 		advice = "name the classes with --classes, or " + advice
 	}
 	return nil, fmt.Errorf("%w: there is no %s, and %s names no classes; %s", ErrNoClassifier, HeadFile, nn.ConfigFile, advice)

@@ -138,13 +138,21 @@ func (m *Model) DecodeScene(data []byte, by augment.Decoding) (*Scene, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Scene{pixels: img, width: img.Width, height: img.Height}
-	if _, width, height, err := augment.Describe(data); err == nil && width*height > augment.MaxPixels {
-		if s.width, s.height = width, height; (width > height) != (img.Width > img.Height) {
-			s.width, s.height = height, width
-		}
-	}
+	s := &Scene{pixels: img}
+	s.width, s.height = uprightSize(data, img)
 	return s, m.plan(s)
+}
+
+// uprightSize is that of an image as its file has it. A huge JPEG is decoded to fewer pixels.
+func uprightSize(data []byte, decoded *augment.Image) (width, height int) {
+	_, width, height, err := augment.Describe(data)
+	switch {
+	case err != nil || width*height <= augment.MaxPixels:
+		return decoded.Width, decoded.Height
+	case (width > height) != (decoded.Width > decoded.Height):
+		return height, width
+	}
+	return width, height
 }
 
 // plan chooses the size and the tiles. It refuses a sliver that would be enlarged to a huge strip, and a map of more than a gigabyte.
@@ -211,5 +219,8 @@ func (c *computer) mapAll(ctx context.Context, w *work) error {
 
 // PredictMap is Predict for a Dense model.
 func (c *Classifier) PredictMap(m *task.Map, o task.Options) task.Prediction {
+	if c.finder != nil {
+		return c.finder.Predict(m, o)
+	}
 	return c.Task().Predict(task.Outputs{Names: c.Classes, Map: m, Calibration: c.calibration}, o)
 }

@@ -31,6 +31,7 @@ type Report struct {
 	Task         string      `json:"task,omitempty"`
 	Score        *task.Score `json:"score,omitempty"`
 	TeacherScore *task.Score `json:"teacher_score,omitempty"` // of its head; by cross-validation if there is no Score
+	Agreement    *task.Score `json:"agreement,omitempty"`     // in place of Score: against a detector's boxes in unlabelled images that the student has not seen
 
 	Cached int `json:"cached,omitempty"` // results of any of the networks that came from the feature cache
 

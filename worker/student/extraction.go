@@ -88,6 +88,9 @@ func (x *Extractor) byPriority() ([]int, error) {
 		head.Labelled = 0
 	}
 	labelled, others := priority(x.labels, head.Labelled)
+	if head.Unlabelled > 0 {
+		others = others[:min(len(others), head.Unlabelled)]
+	}
 	return append(labelled, others...), nil
 }
 
@@ -214,6 +217,10 @@ func Try(ctx context.Context, j *setup.Job, c ExtractConfig) (t Trial, err error
 		return t, fmt.Errorf("%s has no labelled image to try the teacher on", j.Spec.Dataset.Train)
 	}
 	if t.Extraction, err = x.extract(ctx, labelled, c); err != nil {
+		return t, err
+	}
+	if x.detects() {
+		err = t.scoreDetector(ctx)
 		return t, err
 	}
 	if dense, ok := j.Task.(scene.Task); ok {

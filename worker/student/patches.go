@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"pupil/internal/task/detector"
 	"pupil/internal/task/patches"
 	"pupil/internal/task/scene"
 	"pupil/worker/setup"
@@ -16,7 +17,7 @@ import (
 func answerShape(j *setup.Job) (names []string, places int) {
 	names = j.Task.Logits(j.Data.Manifest())
 	t, dense := j.Task.(scene.Task)
-	if !dense {
+	if !dense || j.Spec.Teacher.Head.Detect {
 		return names, 1
 	}
 	rows, columns, _ := j.Teacher.FeatureMap()
@@ -25,6 +26,9 @@ func answerShape(j *setup.Job) (names []string, places int) {
 
 // checkAnswers refuses a job whose answers would not fit in a worker's memory.
 func checkAnswers(j *setup.Job) error {
+	if j.Spec.Teacher.Head.Detect && j.Data.Count() > detector.MostImages {
+		return fmt.Errorf("teacher.head.detect: dataset.train has %d images, and the limit is %d; use fewer", j.Data.Count(), detector.MostImages)
+	}
 	names, places := answerShape(j)
 	if bytes := 4 * float64(j.Data.Count()) * float64(places*len(names)); places > 1 && bytes > scene.MaxAnswers {
 		return fmt.Errorf("teacher.head: each worker would hold %.1f GB of answers, and the limit is %g GB; lower teacher.size, or use fewer images",
@@ -92,8 +96,11 @@ func (t *Trial) scorePatches(ctx context.Context, dense scene.Task) error {
 
 // stored is what a store keeps of a result.
 func (r Result) stored() []float32 {
-	if r.Map != nil {
+	switch {
+	case r.Map != nil:
 		return r.Map
+	case r.Dense != nil:
+		return r.Dense.Values
 	}
 	return r.Pooled
 }

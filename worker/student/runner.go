@@ -124,16 +124,20 @@ func (m *Model) Decode(to []float32, data []byte, key augment.Key) error {
 	return err
 }
 
-// decode also returns the upright image, and whether all decodings give the same pixels. Only the interpolated decoder can tell, so it runs first.
+// decode also returns the results of decodeImage.
 func (m *Model) decode(to []float32, data []byte, key augment.Key, by augment.Decoding) (img *augment.Image, shared bool, err error) {
+	if img, shared, err = m.decodeImage(data, by); err == nil {
+		m.view.Apply(to, img, key)
+	}
+	return img, shared, err
+}
+
+// decodeImage returns the upright image, and whether all decodings give the same pixels. Only the interpolated decoder can tell, so it runs first.
+func (m *Model) decodeImage(data []byte, by augment.Decoding) (img *augment.Image, shared bool, err error) {
 	channels := m.view.Config().Channels
 	img, shared, err = m.view.Decode(augment.Interpolated, data, channels, m.MaxPixels)
 	if !shared && by != augment.Interpolated {
 		img, _, err = m.view.Decode(by, data, channels, m.MaxPixels)
 	}
-	if err != nil {
-		return nil, false, err
-	}
-	m.view.Apply(to, img, key)
-	return img, shared, nil
+	return img, shared, err
 }

@@ -3,6 +3,7 @@ package student
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
@@ -16,8 +17,15 @@ import (
 // scoreDense is scoreTargets for a task whose maps are too large to keep, so that each pass over the images runs the network again.
 func (e *evaluation) scoreDense(ctx context.Context, final *Model, p *Predictor, f verdict.Maps, r *Report) error {
 	held, err := e.annotated(ctx)
-	if err == nil {
-		err = e.calibrateDense(ctx, final, p, held)
+	switch t := e.job.Spec.Teacher; {
+	case err != nil:
+	case len(held) > 0:
+		err = e.calibrateDense(ctx, final, p, e.heldOut(ctx, p, subset.Spread(held, calibrating)))
+	case e.test != nil && t != nil && t.Head.Detect:
+		f.Agreement, err = e.agreeDense(ctx, final, p)
+		r.Agreement = f.Agreement
+	default:
+		f.ByCount, err = true, e.calibrateByCount(ctx, final, p)
 	}
 	if err != nil {
 		return err
@@ -48,25 +56,83 @@ func (e *evaluation) scoreDense(ctx context.Context, final *Model, p *Predictor,
 	return err
 }
 
-// calibrateDense fits a calibration and stores it with both students, if there is a run to write to, the task has one and the images suffice. Otherwise
-// the predictor gets the stored one.
-func (e *evaluation) calibrateDense(ctx context.Context, final *Model, p *Predictor, held []int) error {
-	const enough = 500 // images
-	m, c := p.Model, p.Classifier
-	if _, calibrates := p.Task().NewScorer().(task.Calibrator); !calibrates || e.Run == nil {
-		return m.Calibrate(ctx, c)
+// calibrating is the most images that a dense student is calibrated on.
+const calibrating = 500
+
+// agreeDense calibrates and scores a student by its detector's boxes in the held-out images. The score is nil if these have none.
+func (e *evaluation) agreeDense(ctx context.Context, final *Model, p *Predictor) (*task.Score, error) {
+	e.network = "the teacher"
+	numbers, targets, err := e.detectHeldOut(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("evaluate the teacher: %w", err)
 	}
-	scoring, err := p.Score(e.heldOut(ctx, p, subset.Spread(held, enough)), nil)
+	e.network = "the student"
+	results := Results{Each: func(take func(Result) error) error {
+		return e.heldOut(ctx, p, numbers).Each(func(r Result) error {
+			r.Target = targets[r.Sum]
+			return take(r)
+		})
+	}}
+	if err := e.calibrateDense(ctx, final, p, results); err != nil {
+		return nil, err
+	}
+	scoring, err := p.Score(results, nil)
+	if err != nil {
+		return nil, fmt.Errorf("dataset.test: %w", err)
+	}
+	if score := scoring.Score(); score.Images > 0 {
+		return &score, nil
+	}
+	return nil, nil
+}
+
+// calibrateByCount is calibrateDense for want of held-out images, by the annotated and the unlabelled ones that the student has learned.
+func (e *evaluation) calibrateByCount(ctx context.Context, final *Model, p *Predictor) error {
+	const most = 200 // unlabelled images
+	counter, counts := p.Task().(task.Counter)
+	if !counts || e.Run == nil {
+		return p.Model.Calibrate(ctx, p.Classifier)
+	}
+	targets, err := e.job.Data.Targets(ctx)
+	if err != nil {
+		return err
+	}
+	numbers := subset.Spread(subset.Where(len(targets), func(i int) bool { return targets[i] == "" }), most)
+	var predictions []task.Prediction
+	if len(numbers) > 0 {
+		_, err = p.Score(p.Results(ctx, images.FromNumbers(e.job.Data, numbers), e.counting(len(numbers), "unlabelled images")), func(a Answer) error {
+			predictions = append(predictions, a.Prediction)
+			return nil
+		})
+	}
+	if err != nil {
+		return fmt.Errorf("dataset.train: %w", err)
+	}
+	labels := slices.DeleteFunc(slices.Clone(targets), func(target string) bool { return target == "" })
+	return keepCalibration(ctx, final, p, counter.CalibrateByCount(labels, predictions))
+}
+
+// calibrateDense fits a calibration to some held-out images, if there is a run to write to and the task has one. Otherwise the predictor gets the stored one.
+func (e *evaluation) calibrateDense(ctx context.Context, final *Model, p *Predictor, held Results) error {
+	if _, calibrates := p.Task().NewScorer().(task.Calibrator); !calibrates || e.Run == nil {
+		return p.Model.Calibrate(ctx, p.Classifier)
+	}
+	scoring, err := p.Score(held, nil)
 	if err != nil {
 		return fmt.Errorf("dataset.test: %w", err)
 	}
-	if c.calibration = scoring.Scorer.(task.Calibrator).Calibrate(); c.calibration == nil {
-		return m.Calibrate(ctx, c)
+	return keepCalibration(ctx, final, p, scoring.Scorer.(task.Calibrator).Calibrate())
+}
+
+// keepCalibration gives the predictor a calibration, and stores that with both students. For nil, the predictor gets the stored one.
+func keepCalibration(ctx context.Context, final *Model, p *Predictor, c task.Calibration) error {
+	if p.Classifier.calibration = c; c == nil {
+		return p.Model.Calibrate(ctx, p.Classifier)
 	}
-	if err := m.saveCalibration(ctx, c.calibration); err != nil || final == m {
+	if err := p.Model.saveCalibration(ctx, c); err != nil || final == p.Model {
 		return err
 	}
-	return final.saveCalibration(ctx, c.calibration)
+	return final.saveCalibration(ctx, c)
 }
 
 // heldOut returns the network's outputs for some held-out images.

@@ -13,7 +13,10 @@ import (
 
 // headWidth is the number of features that a job's head takes.
 func headWidth(j *setup.Job) int {
-	if j.Second == nil {
+	switch {
+	case j.Spec.Teacher.Head.Detect: // a correction and its bias
+		return j.TeacherConfig.Transformer.Query + 1
+	case j.Second == nil:
 		return j.TeacherFeatures()
 	}
 	return j.TeacherFeatures() + j.Second.TeacherFeatures()

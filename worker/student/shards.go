@@ -40,7 +40,6 @@ type Extractor struct {
 	second  *Extractor // of teacher.second; nil: there is none
 
 	cachedOnly bool // it computes nothing
-	maps       bool // the features are those of the patches
 
 	labels   []int    // by the images' numbers
 	targets  []string // nil if the labels are classes; otherwise labels says only which images have one
@@ -58,6 +57,9 @@ func newExtractor(ctx context.Context, j *setup.Job, threads int, cache *feature
 	if x.words, err = wordsOf(j); err != nil {
 		return nil, err
 	}
+	if err := x.checkDetector(); err != nil {
+		return nil, err
+	}
 	x.words.Threads = threads
 	if j.Second != nil {
 		if x.second, err = newExtractor(ctx, j.Second, threads, cache, bucket); err != nil {
@@ -72,7 +74,6 @@ func (x *Extractor) open(ctx context.Context, d *dataset.Dataset) (err error) {
 	if x.labels, err = d.Labels(ctx); err != nil {
 		return err
 	}
-	x.maps = x.job.Task.Traits().Dense
 	if !x.job.Task.Traits().ByClass {
 		if x.targets, err = d.Targets(ctx); err != nil {
 			return err
@@ -88,7 +89,10 @@ func (x *Extractor) open(ctx context.Context, d *dataset.Dataset) (err error) {
 
 // layout is that of an image's features.
 func (x *Extractor) layout() feature.Layout {
-	if x.maps {
+	switch {
+	case x.detects():
+		return x.teacher.patchLayout(tilesOf(x.job.Spec))
+	case x.stream().Maps:
 		return x.teacher.mapLayout()
 	}
 	return feature.Layout{Width: x.job.TeacherFeatures()}
@@ -194,9 +198,7 @@ func (x *Extractor) compute(ctx context.Context, numbers []int, done func(image 
 		return x.lookUp(numbers, done)
 	}
 	rest := numbers
-	stream := StreamConfig{Batch: extractBatch, Threads: x.threads, SkipBroken: x.job.Spec.Dataset.Broken == job.BrokenSkip, cachedOnly: x.cachedOnly}
-	stream.Maps = x.maps
-	err := x.teacher.Stream(ctx, images.FromNumbers(x.data, numbers), stream, func(r Result) error {
+	err := x.teacher.Stream(ctx, images.FromNumbers(x.data, numbers), x.stream(), func(r Result) error {
 		image := rest[0]
 		rest = rest[1:]
 		full := r.Broken == nil && x.store.Add(x.keys[image], r.stored()) >= feature.PackBytes
@@ -212,6 +214,17 @@ func (x *Extractor) compute(ctx context.Context, numbers []int, done func(image 
 		return errors.Join(cmp.Or(context.Cause(ctx), err), x.store.Flush(late))
 	}
 	return x.flush(ctx)
+}
+
+// stream says what the teacher computes.
+func (x *Extractor) stream() StreamConfig {
+	c := StreamConfig{Batch: extractBatch, Threads: x.threads, SkipBroken: x.job.Spec.Dataset.Broken == job.BrokenSkip, cachedOnly: x.cachedOnly}
+	if x.detects() {
+		c.Dense, c.tiles = true, tilesOf(x.job.Spec)
+	} else {
+		c.Maps = x.job.Task.Traits().Dense
+	}
+	return c
 }
 
 func (x *Extractor) flush(ctx context.Context) error {
@@ -281,6 +294,9 @@ func (x *Extractor) Answers(ctx context.Context) (*Answers, error) {
 	}
 	s.Seen = s.Wanted
 	a, err := s.answers(ctx)
+	if err == nil {
+		err = a.CheckSeen()
+	}
 	if err != nil {
 		return nil, err
 	}

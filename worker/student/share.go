@@ -26,7 +26,7 @@ func ShareFeatures(ctx context.Context, j *setup.Job, cache *featurecache.Cache,
 	}
 	for _, x := range []*Extractor{first, first.second} {
 		for _, d := range []*dataset.Dataset{j.Data, test} {
-			if x == nil || d == nil || x.teacher.cached(ctx, false).Empty() {
+			if x == nil || d == nil || x.teacher.cached(ctx, x.stream()).Empty() {
 				continue
 			}
 			n, err := x.share(ctx, d, progress)

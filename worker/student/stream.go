@@ -14,6 +14,7 @@ import (
 	"pupil/internal/featurecache"
 	"pupil/internal/learn/face"
 	"pupil/internal/task"
+	"pupil/internal/task/detector"
 	"pupil/storage/dataset"
 	"pupil/worker/nn"
 	"pupil/worker/student/images"
@@ -31,10 +32,14 @@ type StreamConfig struct {
 	Explain    *Explainer     // gives each Result an Explanation and an Overlay, without the cache; nil: none
 	Encoded    bool           // each Result has its Encoded image
 	Maps       bool           // each Result has the Map in place of the other outputs
-	Dense      bool           // each Result has only the logits of the whole image, of a Dense model; Batch and the cache do not apply
+	Dense      bool           // each Result has only the logits of the whole image, of a Dense model, or a detector's patches; Batch does not apply
 	Faces      *face.Search   // each Result has its Faces, and a row of Pooled for each; Batch and the cache do not apply
 
 	cachedOnly bool // an image that is not in the cache counts as broken
+
+	// Of a detector:
+	tiles  int            // along a side of each image; 0: as the finder chooses
+	finder *detector.Head // nil: it chooses none
 
 	stored func(sum string, by augment.Decoding) (row []float32, found bool) // is asked before the cache; may be nil
 }
@@ -89,7 +94,7 @@ func (m *Model) Stream(ctx context.Context, set *images.Set, c StreamConfig, tak
 	switch {
 	case m.file != nil:
 		return m.streamFile(ctx, set, take)
-	case c.Dense && !m.Dense():
+	case c.Dense && !m.Dense() && !m.detects():
 		return errors.New("the model has no decoder")
 	case c.Dense:
 		c.Batch = 1
@@ -109,8 +114,8 @@ func (m *Model) Stream(ctx context.Context, set *images.Set, c StreamConfig, tak
 	}
 	m.settled.Store(true)
 	var cache *featurecache.Vectors
-	if c.Explain == nil && !c.Dense && c.Faces == nil {
-		cache = m.cached(ctx, c.Maps)
+	if c.Explain == nil && (!c.Dense || m.detects()) && c.Faces == nil {
+		cache = m.cached(ctx, c)
 		defer cache.Flush(ctx)
 	}
 	group, ctx := errgroup.WithContext(ctx)
@@ -204,6 +209,9 @@ type miss struct {
 }
 
 func (c *computer) do(ctx context.Context, w *work) error {
+	if c.config.Dense && c.model.detects() {
+		return c.detectAll(ctx, w)
+	}
 	if c.config.Dense {
 		return c.mapAll(ctx, w)
 	}

@@ -16,6 +16,7 @@ import (
 	"pupil/internal/models/tokenizer"
 	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
+	"pupil/internal/task/detector"
 	"pupil/storage"
 )
 
@@ -45,9 +46,11 @@ const (
 var ErrWords = errors.New("cannot classify by these class names")
 
 // Validate says what is wrong with the classes or the prompts.
-func (w Words) Validate() error {
-	if len(w.Classes) < 2 || len(w.Classes) > MaxClasses || len(w.Prompts) > maxPrompts {
-		return fmt.Errorf("give 2 to %d classes and at most %d prompts, not %d and %d", MaxClasses, maxPrompts, len(w.Classes), len(w.Prompts))
+func (w Words) Validate() error { return w.validate(2) }
+
+func (w Words) validate(least int) error {
+	if len(w.Classes) < least || len(w.Classes) > MaxClasses || len(w.Prompts) > maxPrompts {
+		return fmt.Errorf("give %d to %d classes and at most %d prompts, not %d and %d", least, MaxClasses, maxPrompts, len(w.Classes), len(w.Prompts))
 	}
 	for i, class := range w.Classes {
 		if strings.TrimSpace(class) == "" || len(class) > maxText {
@@ -125,10 +128,14 @@ func (d *described) logits(pooled []float32) []float64 {
 	return logits
 }
 
-// Describe makes a classifier of words. Notes are for the user.
+// Describe makes a classifier of words, whose task is boxes if the model is a detector. Notes are for the user.
 func (m *Model) Describe(ctx context.Context, w Words) (c *Classifier, notes []string, err error) {
 	expanded, counts := w.expand()
-	if err := cmp.Or(w.Validate(), expanded.Validate()); err != nil {
+	least := 2
+	if m.detects() {
+		least = 1
+	}
+	if err := cmp.Or(w.validate(least), expanded.validate(least)); err != nil {
 		return nil, nil, fmt.Errorf("%w: %w", ErrWords, err)
 	}
 	tower, spelling, err := m.openText(ctx)
@@ -144,7 +151,11 @@ func (m *Model) Describe(ctx context.Context, w Words) (c *Classifier, notes []s
 		d.projection = g.Maker(g.Value(graph.Projection)).Weight.Of(m.State.Params)
 	}
 	d.texts, err = m.embed(ctx, tower, spelling.Pad(), ids, expanded)
-	return &Classifier{Classes: w.Classes, words: d}, notes, err
+	if c = (&Classifier{Classes: w.Classes, words: d}); m.detects() {
+		c.finder = &detector.Head{Network: m.detector(), Classes: w.Classes, Texts: d.texts, Counts: counts}
+		c.task = c.finder.Task()
+	}
+	return c, notes, err
 }
 
 // Embed returns a vector for each text. Its product with an image's features, scaled to length 1, is the text's logit. projected says that these are the

@@ -51,7 +51,8 @@ func NewMerge(ctx context.Context, p *Parent, classes []string, replace bool) (m
 	if m.Test, err = m.list(ctx, p.Test, p.Config.Task, classes); err != nil {
 		return nil, err
 	}
-	if len(p.Classes()) > 0 && p.Test != nil && len(p.Test.Manifest().Classes) == 0 { // unlabelled images cannot measure an update
+	detected := p.Spec != nil && p.Spec.Teacher != nil && p.Spec.Teacher.Head.Detect && !slices.ContainsFunc(m.Test.Images, Labelled)
+	if len(p.Classes()) > 0 && p.Test != nil && (len(p.Test.Manifest().Classes) == 0 || detected) { // unlabelled images cannot measure an update
 		m.Release()
 	}
 	m.index()

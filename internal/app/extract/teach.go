@@ -30,6 +30,10 @@ type TeachConfig struct {
 type Result struct {
 	wire.Look
 
+	// Of a teacher that detects:
+	Targets []string // its sure boxes in a sample of the images
+	Unseen  error    // says which classes it does not find; nil: it finds all
+
 	train *student.Extraction
 	held  student.Features
 }
@@ -56,6 +60,9 @@ func teach(ctx context.Context, open func(context.Context) (*setup.Job, error), 
 		c.Until = time.Time{}
 	}
 	l, held := &Result{}, &images.Set{}
+	if t.HeldOut && j.Spec.Teacher.Head.Detect {
+		return nil, usage.Errorf("a detector has no features of a whole image; leave out --features")
+	}
 	if t.HeldOut && j.Spec.Dataset.Test != "" {
 		const most = 1000 // as many as the teacher sees at the end of a run
 		test, err := j.OpenTest(ctx)
@@ -103,6 +110,9 @@ func (l *Result) fit(ctx context.Context, j *setup.Job, c student.ExtractConfig,
 	l.train, l.Strays = a.Extraction, len(a.Strays)
 	for class, assigned := range a.Assigned {
 		l.Classes = append(l.Classes, wire.ClassCount{Class: a.Head.Classes[class], Images: len(assigned)})
+	}
+	if j.Spec.Teacher.Head.Detect {
+		return l.describeObjects(ctx, j.Data, a, t.Sheet)
 	}
 	if t.Sheet != "" {
 		l.Drawn, err = drawSheet(ctx, t.Sheet, j.Data, a)

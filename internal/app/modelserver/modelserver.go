@@ -72,6 +72,9 @@ func (s *Service) Run(ctx context.Context, m *student.Model, listening func(url 
 	if err := cmp.Or(s.Check(m), inference.NeedsFeatures(m, "gallery", s.Gallery != "")); err != nil {
 		return err
 	}
+	if m.Config.Transformer.Query > 0 && s.Words.Classes != nil {
+		return usage.Errorf("a detector cannot be served; use worker predict, or serve its student (coordinator train --task boxes --classes)")
+	}
 	if m.Config.Transformer.Depth > 0 || m.Dense() {
 		s.spread()
 	}

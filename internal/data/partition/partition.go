@@ -101,6 +101,15 @@ func UsualSpare(unlabelled int) int {
 	return min(unlabelled/part, most)
 }
 
+// UsualDetected is UsualSpare beside a detector. Each image takes it long, and may have several objects.
+func UsualDetected(unlabelled int) int {
+	const part, least, most = 8, 8, 60
+	if unlabelled < part*least {
+		return 0
+	}
+	return min(unlabelled/part, most)
+}
+
 // Anchors returns for each image the one that it must follow in a split, so that neither a clip nor the named copies of a photo are divided.
 func Anchors(images []dataset.Image) []int {
 	name := func(i int) (string, int) { return images[i].Name, images[i].Label }

@@ -57,6 +57,21 @@ func (o Objects) Encode() string {
 	return string(data)
 }
 
+// Boxed returns the classes of which some targets have a single object. Damaged targets are left out.
+func Boxed(targets []string) map[string]bool {
+	boxed := map[string]bool{}
+	for _, text := range targets {
+		if text == "" {
+			continue
+		}
+		o, _ := DecodeObjects(text)
+		for _, b := range o.Boxes {
+			boxed[b.Class] = boxed[b.Class] || !b.Crowd
+		}
+	}
+	return boxed
+}
+
 // DecodeObjects reads what Objects.Encode wrote.
 func DecodeObjects(target string) (o Objects, err error) {
 	odd := func(b Box) bool { return b.Box.Area() == 0 || b.Box.Within(Rect{0, 0, 1, 1}) != b.Box }

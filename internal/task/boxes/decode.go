@@ -51,7 +51,7 @@ func Decode(m *task.Map, least float64) []Found {
 		}
 	}
 	slices.SortStableFunc(all, func(a, b Found) int { return cmp.Compare(b.Score, a.Score) })
-	return suppress(all)
+	return suppress(all, false)
 }
 
 // boxOf returns a cell's box, in cells.
@@ -64,16 +64,21 @@ func boxOf(v []float32, row, column int) target.Rect {
 	return target.Rect{x - w, y - h, x + w, y + h}
 }
 
+// Suppress drops each of some sorted boxes that overlaps a better one of any class.
+func Suppress(sorted []Found) []Found { return suppress(sorted, true) }
+
 // suppress is greedy non-maximum suppression of sorted boxes. Each is compared only with those that touch the same squares of a grid, so that
 // thousands of objects take no quadratic time.
-func suppress(sorted []Found) (kept []Found) {
+func suppress(sorted []Found, acrossClasses bool) (kept []Found) {
 	const side = 32
 	var grid [side * side][]int32
 	for _, f := range sorted {
 		x0, y0, x1, y1 := int(f.Box[0]*side), int(f.Box[1]*side), min(side-1, int(f.Box[2]*side)), min(side-1, int(f.Box[3]*side))
 		centre := min(side-1, int((f.Box[1]+f.Box[3])*side/2))*side + min(side-1, int((f.Box[0]+f.Box[2])*side/2))
 		// A box that overlaps this one by more than half contains its centre.
-		if slices.ContainsFunc(grid[centre], func(i int32) bool { return kept[i].Class == f.Class && kept[i].Box.IoU(f.Box) > Overlap }) {
+		if slices.ContainsFunc(grid[centre], func(i int32) bool {
+			return (acrossClasses || kept[i].Class == f.Class) && kept[i].Box.IoU(f.Box) > Overlap
+		}) {
 			continue
 		}
 		for y := y0; y <= y1; y++ {

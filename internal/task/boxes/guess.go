@@ -24,7 +24,7 @@ func (c *criterion) guess(p *scene.Piece) (objects []object) {
 		if p.Answers != nil {
 			score += float64(c.Trust * (c.agreement(p, core(box), f.Class) - score))
 		}
-		objects = append(objects, object{f.Class, box, score < c.Confidence})
+		objects = append(objects, object{f.Class, box, score < c.Confidence, 1})
 	}
 	return objects
 }

@@ -15,9 +15,10 @@ func (Task) Kinds(classes int) int { return classes + 1 }
 
 // object is a box with one of the job's classes.
 type object struct {
-	class    int
-	box      target.Rect
-	doubtful bool // nothing is learned of the cells in it
+	class     int
+	box       target.Rect
+	doubtful  bool    // nothing is learned of the cells in it
+	certainty float64 // of a detector; else 1
 }
 
 // label is the objects of an image.
@@ -34,23 +35,34 @@ func (Task) Label(text string, classes []string) (scene.Label, error) {
 	if err != nil {
 		return nil, err
 	}
-	l, byClass := &label{classes: len(classes)}, make([][]target.Rect, len(classes))
-	for _, b := range found.Boxes {
+	objects := make([]object, len(found.Boxes))
+	for i, b := range found.Boxes {
 		class := slices.Index(classes, b.Class)
-		o := object{class, b.Box, b.Crowd || class < 0}
-		if l.objects = append(l.objects, o); !o.doubtful {
-			byClass[class] = append(byClass[class], b.Box)
-		}
+		objects[i] = object{class, b.Box, b.Crowd || class < 0, 1}
 	}
+	l := newLabel(objects, len(classes))
 	for k, class := range classes {
 		if len(found.Unsought) > 0 && slices.Contains(found.Unsought, class) {
 			l.unsought = append(l.unsought, make([]bool, len(classes)-len(l.unsought))...)
 			l.unsought[k] = true
 		}
 	}
-	l.byClass = slices.DeleteFunc(byClass, func(boxes []target.Rect) bool { return boxes == nil })
 	return l, nil
 }
+
+func newLabel(objects []object, classes int) *label {
+	byClass := make([][]target.Rect, classes)
+	for _, o := range objects {
+		if !o.doubtful {
+			byClass[o.class] = append(byClass[o.class], o.box)
+		}
+	}
+	byClass = slices.DeleteFunc(byClass, func(boxes []target.Rect) bool { return boxes == nil })
+	return &label{classes: classes, objects: objects, byClass: slices.Clone(byClass)}
+}
+
+// Empty implements scene.Taught.
+func (l *label) Empty() bool { return len(l.byClass) == 0 }
 
 // Spot implements scene.Label.
 func (l *label) Spot(r *random.Stream) scene.Point {

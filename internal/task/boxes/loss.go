@@ -78,16 +78,24 @@ func (c *criterion) Evaluate(scenes []scene.Scene, logits []task.Map, gradient [
 			continue
 		}
 		sum, weight, share := &loss.Labelled, weights.Labelled, cell.weight/total.Labelled
-		if cell.piece.Label == nil {
+		if cell.piece.Guessed() {
 			sum, weight, share = &loss.Guessed, weights.Guessed, cell.weight/total.Guessed
 		}
 		z, g := at(i), gradient[i*(c.classes+4):][:c.classes+4]
 		*sum += float64(share * c.scoreLoss(i, z[:c.classes], g, weight*share))
-		if share *= cell.height; share > 0 {
+		if share *= cell.height * c.boxWeight(); share > 0 {
 			*sum += float64(share * boxLoss(z[c.classes:], i%each/c.side, i%c.side, cell.box, g[c.classes:], weight*share))
 		}
 	}
 	return loss
+}
+
+// boxWeight is that of the boxes against the scores. A detector's boxes are many and tight, and a short job learns them better with more.
+func (c *criterion) boxWeight() float64 {
+	if c.Detected {
+		return 3
+	}
+	return 1
 }
 
 // draw writes what is wanted of a scene's cells, and adds the weights of its objects to total.
@@ -100,7 +108,7 @@ func (c *criterion) draw(s scene.Scene, cells []cell, wanted []float64, total *s
 	}
 	for i := range s {
 		p, sum := &s[i], &total.Labelled
-		if p.Label == nil {
+		if p.Guessed() {
 			sum = &total.Guessed
 		}
 		objects := c.visible(s, p)
@@ -138,7 +146,7 @@ func (c *criterion) visible(s scene.Scene, p *scene.Piece) []object {
 			shown -= box.Within(top.Area).Area()
 		}
 		o.doubtful = o.doubtful || shown < enough*o.box.Area() || s.At(middle(box)) != p
-		objects[i] = object{o.class, box.Scaled(float64(c.side), float64(c.side)), o.doubtful}
+		objects[i] = object{o.class, box.Scaled(float64(c.side), float64(c.side)), o.doubtful, o.certainty}
 	}
 	return slices.DeleteFunc(objects, func(o object) bool { return o.box.Area() == 0 })
 }
@@ -152,7 +160,7 @@ func (c *criterion) cover(cells []cell, p *scene.Piece, box target.Rect, weight 
 	})
 }
 
-// bump draws an object, with the height 1 at the cell of its middle, and returns its weight.
+// bump draws an object, with its certainty as the height at the cell of its middle, and returns its weight.
 func (c *criterion) bump(cells []cell, wanted []float64, p *scene.Piece, o object) float64 {
 	centre, deviation := middle(o.box), scene.Point{X: max(spread*o.box.Width(), narrowest), Y: max(spread*o.box.Height(), narrowest)}
 	distance := func(at scene.Point) float64 {
@@ -171,7 +179,7 @@ func (c *criterion) bump(cells []cell, wanted []float64, p *scene.Piece, o objec
 	mass := 0.0
 	each(func(_ int, height float64) { mass += height })
 	each(func(i int, height float64) {
-		wanted[i*c.classes+o.class] = max(wanted[i*c.classes+o.class], height)
+		wanted[i*c.classes+o.class] = max(wanted[i*c.classes+o.class], float64(o.certainty*height))
 		if height > cells[i].height {
 			cells[i] = cell{p, math.Sqrt(usualMass / mass), height, o.box}
 		}

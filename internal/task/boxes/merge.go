@@ -18,7 +18,7 @@ func (p Prediction) Merge(other task.Prediction) task.Prediction {
 		merged = append(merged, a...)
 	}
 	slices.SortStableFunc(merged, func(a, b Found) int { return cmp.Compare(b.Score, a.Score) })
-	return newPrediction(merged, p.Classes, p.Width, p.Height, 0)
+	return NewPrediction(merged, p.Classes, p.Width, p.Height, 0)
 }
 
 func (p Prediction) foundOf(class int) []Found {

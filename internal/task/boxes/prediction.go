@@ -54,9 +54,13 @@ func ThresholdOf(c task.Calibration) float64 {
 	return c[0]
 }
 
-func describeThreshold(c task.Calibration) string {
+func describeThreshold(c task.Calibration, byCount bool) string {
 	if c == nil {
 		return fmt.Sprintf("A box counts from the default score of %.2f; worker predict --threshold changes that.", Threshold)
+	}
+	if byCount {
+		return fmt.Sprintf("A box counts from a score of %.2f, at which the unlabelled images have about as many as the annotated ones; "+
+			"if they really have more, lower it with worker predict --threshold.", c[0])
 	}
 	return fmt.Sprintf("A box counts from a score of %.2f, which best balances missed and false boxes on the held-out images.", c[0])
 }
@@ -64,10 +68,11 @@ func describeThreshold(c task.Calibration) string {
 // Predict returns a Prediction. A threshold in the options replaces that of the calibration.
 func (Task) Predict(out task.Outputs, o task.Options) task.Prediction {
 	threshold := cmp.Or(o.Threshold, ThresholdOf(out.Calibration))
-	return newPrediction(Decode(out.Map, min(faintest, threshold)), out.Names, out.Map.Width, out.Map.Height, threshold)
+	return NewPrediction(Decode(out.Map, min(faintest, threshold)), out.Names, out.Map.Width, out.Map.Height, threshold)
 }
 
-func newPrediction(ranked []Found, classes []string, width, height int, threshold float64) Prediction {
+// NewPrediction keeps the objects that reach a threshold. They must be sorted, the highest score first.
+func NewPrediction(ranked []Found, classes []string, width, height int, threshold float64) Prediction {
 	p := Prediction{[]Detection{}, map[string]int{}, width, height, classes, ranked}
 	for _, f := range ranked {
 		if f.Score < threshold {

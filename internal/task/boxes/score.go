@@ -220,7 +220,7 @@ func (d Details) notes(images int) (lines []string) {
 // best is partly chance.
 func (s *scorer) Calibrate() task.Calibration {
 	const (
-		enough = 30 // objects
+		enough = 10 // objects
 		toll   = 5  // objects' worth of F1, for a step of 1
 	)
 	_, objects := s.details()

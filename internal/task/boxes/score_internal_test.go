@@ -2,6 +2,7 @@ package boxes
 
 import (
 	"math"
+	"slices"
 	"strings"
 	"testing"
 
@@ -15,7 +16,7 @@ var kinds = []string{"a", "b", "c"}
 // see shows a scorer a square image of 128 pixels.
 func see(t *testing.T, s task.Scorer, ranked []Found, labels ...target.Box) {
 	t.Helper()
-	if err := s.Add(newPrediction(ranked, kinds, 128, 128, Threshold), task.Truth{Target: target.Objects{Boxes: labels}.Encode()}); err != nil {
+	if err := s.Add(NewPrediction(ranked, kinds, 128, 128, Threshold), task.Truth{Target: target.Objects{Boxes: labels}.Encode()}); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -90,7 +91,7 @@ func TestScoreWithoutObjects(t *testing.T) {
 }
 
 func TestCalibrateThreshold(t *testing.T) {
-	for objects, want := range map[int]float64{29: Threshold, 40: 0.25} {
+	for objects, want := range map[int]float64{9: Threshold, 10: 0.25, 40: 0.25} {
 		s := Task{}.NewScorer()
 		ranked, labels := grid(objects, 0.255)
 		see(t, s, ranked, labels...)
@@ -122,10 +123,28 @@ func TestUnsoughtClassIsNotScored(t *testing.T) {
 	s, box := Task{}.NewScorer(), target.Rect{0.1, 0.1, 0.5, 0.5}
 	see(t, s, []Found{{Class: 0, Score: 0.5, Box: box}}, target.Box{Class: "a", Box: box})
 	truth := task.Truth{Target: target.Objects{Unsought: []string{"a"}}.Encode()}
-	if err := s.Add(newPrediction([]Found{{Class: 0, Score: 0.9, Box: box}}, kinds, 128, 128, Threshold), truth); err != nil {
+	if err := s.Add(NewPrediction([]Found{{Class: 0, Score: 0.9, Box: box}}, kinds, 128, 128, Threshold), truth); err != nil {
 		t.Fatal(err)
 	}
 	if d, _ := s.(*scorer).details(); d.Classes[0].AP50 != 1 || d.Precision != 1 {
 		t.Errorf("%+v", d)
+	}
+}
+
+func TestCalibrateByCount(t *testing.T) {
+	label := func(objects int) string {
+		return target.Objects{Boxes: slices.Repeat([]target.Box{{Class: "a", Box: target.Rect{0, 0, 1, 1}}}, objects)}.Encode()
+	}
+	found := []Found{{Score: 0.95}, {Score: 0.9}, {Score: 0.655}, {Score: 0.505}, {Score: 0.3}}
+	unlabelled := slices.Repeat([]task.Prediction{NewPrediction(found, []string{"a"}, 1, 1, Threshold)}, 20)
+	for want, labels := range map[float64][]string{
+		0.8:       {label(1), label(1), label(1)},
+		0.66:      {label(2), label(2), label(2), target.Unsought(label(9), []string{"b"})},
+		0.51:      {label(1), label(2), label(4)},
+		Threshold: {label(9), label(9), label(9)},
+	} {
+		if got := ThresholdOf(Task{}.CalibrateByCount(labels, unlabelled)); got != want {
+			t.Errorf("%v, want %v", got, want)
+		}
 	}
 }

@@ -9,7 +9,7 @@ import (
 func (t Task) Traits() task.Traits {
 	return task.Traits{
 		Kind:  target.KindOf(t.Name()),
-		Dense: true, Compared: "boxes",
+		Dense: true, Detected: true, Compared: "boxes",
 
 		SavedBy: "--yolo or --coco", Calibrated: describeThreshold,
 		ZeroThreshold: "every cell of the map reaches; give a higher one, such as 0.02",

@@ -75,7 +75,7 @@ func (p *Problem) Fit(ctx context.Context) (*Head, error) {
 	wanted, weights := p.weighted(), p.Kinds*p.Width
 	params := make([]float32, weights+p.Kinds)
 	h, gradient := &Head{Weights: params[:weights], Bias: params[weights:]}, make([]float32, len(params))
-	optimiser, ws := newAdam(len(params)), new(kernel.Workspace)
+	optimiser, ws := NewAdam(len(params)), new(kernel.Workspace)
 	logits, exps := make([]float32, len(wanted)), make([]float64, len(wanted))
 	for step := range steps {
 		if err := context.Cause(ctx); err != nil {
@@ -96,7 +96,7 @@ func (p *Problem) Fit(ctx context.Context) (*Head, error) {
 		for i, w := range h.Weights {
 			gradient[i] += float32(penalty * w)
 		}
-		optimiser.step(params, gradient, rate*float64(steps-step)/steps)
+		optimiser.Step(params, gradient, rate*float64(steps-step)/steps)
 	}
 	for i := range h.Weights {
 		h.Weights[i] *= scale[i%p.Width]
@@ -174,15 +174,17 @@ func (h *Head) Answer(answers, features []float32) {
 	}
 }
 
-// adam is the optimiser of Kingma and Ba.
-type adam struct {
+// Adam is the optimiser of Kingma and Ba.
+type Adam struct {
 	mean, square []float64
 	left         [2]float64 // of their initial zeros
 }
 
-func newAdam(n int) *adam { return &adam{make([]float64, n), make([]float64, n), [2]float64{1, 1}} }
+// NewAdam returns one for n parameters.
+func NewAdam(n int) *Adam { return &Adam{make([]float64, n), make([]float64, n), [2]float64{1, 1}} }
 
-func (a *adam) step(params, gradient []float32, rate float64) {
+// Step moves the parameters against their gradient.
+func (a *Adam) Step(params, gradient []float32, rate float64) {
 	const first, second = 0.9, 0.99
 	a.left = [2]float64{float64(a.left[0] * first), float64(a.left[1] * second)}
 	for i, v := range gradient {

@@ -20,7 +20,8 @@ type Config struct {
 	Targets []string  // of the training images
 	Answers []float32 // the teacher's log-probabilities for these, [images, Grid, Grid, kinds]; nil: there is none
 	Grid    int
-	Alone   int // the first steps, in which the loss learns nothing from unlabelled images, so that labelled ones take their places
+	Taught  []Taught // a detector's labels for the training images, in place of Answers
+	Alone   int      // the first steps, in which the loss learns nothing from unlabelled images, so that labelled ones take their places
 
 	Strong, Plain *augment.Pipeline // which leave the geometry alone
 	Resize        int               // the pixels of an image's shorter side, at a zoom of 1
@@ -37,6 +38,8 @@ type Load func(ctx context.Context, number int) (dataset.Sample, *augment.Image,
 type Composer struct {
 	Config
 	labelled []int // of the training images
+	taught   []int // those that have a detector's label
+	showing  []int // those that are labelled, or in which it is sure of an object
 
 	mu    sync.Mutex
 	kept  map[int]*picture
@@ -51,6 +54,7 @@ type picture struct {
 	dataset.Sample
 	image   *augment.Image
 	label   Label
+	taught  bool
 	answers *task.Map
 }
 
@@ -58,11 +62,16 @@ type picture struct {
 func New(c Config) (*Composer, error) {
 	composer := &Composer{Config: c, kept: map[int]*picture{}}
 	for number, target := range c.Targets {
-		if target != "" {
-			composer.labelled = append(composer.labelled, number)
+		switch {
+		case target != "":
+			composer.labelled, composer.showing = append(composer.labelled, number), append(composer.showing, number)
+		case c.Taught != nil && c.Taught[number] != nil:
+			if composer.taught = append(composer.taught, number); !c.Taught[number].Empty() {
+				composer.showing = append(composer.showing, number)
+			}
 		}
 	}
-	if len(composer.labelled) == 0 {
+	if len(composer.showing) == 0 {
 		return nil, fmt.Errorf("no image has %s; annotate a few", c.Task.Name())
 	}
 	return composer, nil
@@ -107,16 +116,24 @@ func (c *Composer) Compose(ctx context.Context, load Load, slot Slot, view, plai
 	return s, back.Sample, nil
 }
 
-// choose returns the image of a slot, and the one to paste. At least every other slot has a labelled one. Where it can, it follows the job's order,
-// whose images are fetched ahead.
+// choose returns the image of a slot, and the one to paste. Without a detector, at least every other slot has a labelled one. Where it can, it follows the
+// job's order, whose images are fetched ahead.
 func (c *Composer) choose(slot Slot, r *random.Stream) (first, second int) {
+	const annotated = 0.1 // of the slots, at least, beside a detector's labels
 	unlabelled := func(number int) bool { return number < len(c.Targets) && c.Targets[number] == "" }
-	first, second = slot.Number, slot.Next
-	if unlabelled(first) && (slot.Index%2 == 0 || slot.Step < c.Alone) {
-		first = c.labelled[r.IntN(len(c.labelled))]
+	draw := func(from []int) int { return from[r.IntN(len(from))] }
+	switch first, second = slot.Number, slot.Next; {
+	case !unlabelled(first):
+	case c.taught == nil && (slot.Index%2 == 0 || slot.Step < c.Alone):
+		first = draw(c.labelled)
+	case c.taught == nil:
+	case c.labelled != nil && (r.Float64() < annotated || slot.Step < c.Alone):
+		first = draw(c.labelled)
+	case c.Taught[first] == nil:
+		first = draw(c.taught)
 	}
-	if unlabelled(second) {
-		second = c.labelled[r.IntN(len(c.labelled))]
+	if unlabelled(second) && (c.taught == nil || c.Taught[second] == nil || c.Taught[second].Empty()) {
+		second = draw(c.showing)
 	}
 	return first, second
 }
@@ -141,6 +158,8 @@ func (c *Composer) picture(ctx context.Context, load Load, number int) (*picture
 			return nil, fmt.Errorf("the label of image %s: %w", sample.Name, err)
 		}
 		bytes += p.label.Bytes()
+	} else if number < len(c.Taught) && c.Taught[number] != nil {
+		p.label, p.taught = c.Taught[number], true
 	}
 	if each := len(c.Answers) / len(c.Targets); each > 0 && number < len(c.Targets) {
 		p.answers = &task.Map{Rows: c.Grid, Columns: c.Grid, Channels: each / (c.Grid * c.Grid), Values: c.Answers[number*each:][:each]}
@@ -181,7 +200,7 @@ func (c *Composer) place(p *picture, area target.Rect, aimed bool, r *random.Str
 		spot = p.label.Spot(r)
 	}
 	t.Shift = Point{position(spot.X, shown.Width(), r) - shown[0], position(spot.Y, shown.Height(), r) - shown[1]}
-	return Piece{Area: area, ToImage: t, Label: p.label, Answers: p.answers}
+	return Piece{Area: area, ToImage: t, Label: p.label, Taught: p.taught, Answers: p.answers}
 }
 
 // position draws where a window of some length begins, so that it has a spot near its middle, and shows as much of the image as it can.

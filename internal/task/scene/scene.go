@@ -2,7 +2,8 @@
 //
 // A scene is a square crop of an image, with a piece of a labelled image pasted over it. Labels stay in their image's coordinates, and each piece has the
 // map that leads there. An image without a label gets a guess instead, from two teachers: the student's own averaged weights, which see a plain view of
-// the same place and know where edges lie, and a head on a large network's patches, which knows what things are.
+// the same place and know where edges lie, and a head on a large network's patches, which knows what things are. A teacher that
+// detects objects replaces both, and labels the image before the first step.
 //
 // A scene is a function of its key and its images. Products are rounded before they are added, so that it has the same bits on every processor.
 package scene
@@ -30,6 +31,20 @@ type Task interface {
 	Criterion(s Settings) Criterion
 }
 
+// Detected is a Task whose teacher can be a detector, which labels images by itself.
+type Detected interface {
+	// Taught decodes a detector's answers. An image that it has not seen gets nil, and an object is doubtful below some confidence.
+	Taught(answers []float32, images, classes int, confidence float64) []Taught
+}
+
+// Taught is a Label that a detector gave.
+type Taught interface {
+	Label
+
+	// Empty reports whether the image has no sure object.
+	Empty() bool
+}
+
 // Label is what a person has marked in an image. It is immutable.
 type Label interface {
 	// Spot draws a class that the image shows, and then a place where it does.
@@ -47,6 +62,7 @@ type Settings struct {
 	ClassWeights []float64 // nil: all 1
 	Confidence   float64   // below which a guess is left out of the loss
 	Trust        float64   // the teacher's say in a guess, from 0 to 1
+	Detected     bool      // the guesses are a detector's labels
 }
 
 // Criterion compares a student's maps with the labels and guesses of some scenes. It is not safe for concurrent use.
@@ -66,12 +82,16 @@ type Piece struct {
 	Area    target.Rect // in the view; its edges are those of the cells of any decoder
 	ToImage Transform
 	Label   Label     // nil: the image has none
+	Taught  bool      // the Label is a detector's
 	Answers *task.Map // the teacher's log-probabilities of the kinds, over the whole image; nil: there is no teacher
 
 	// Without a label:
 	ToPlain Transform // from the view to the plain one
 	Guess   *task.Map // the averaged student's logits for that; the trainer sets it
 }
+
+// Guessed reports whether the piece lacks a person's label.
+func (p *Piece) Guessed() bool { return p.Label == nil || p.Taught }
 
 // At returns the piece that shows at a point of the view.
 func (s Scene) At(p Point) *Piece {

@@ -76,6 +76,39 @@ func noise(n int, mean float64) []float32 {
 	return values
 }
 
+// A detector's labels take the place of guesses. Images that it has not seen are not learned, and only those with a sure object are pasted.
+func TestTaughtScenes(t *testing.T) {
+	const annotated, sure, doubtful, unseen = 0, 1, 2, 3
+	pipeline, err := augment.New(augment.Config{Size: size, Channels: 3})
+	if err != nil {
+		t.Fatal(err)
+	}
+	rows := boxes.AppendRows(nil, sure, []boxes.Found{{Class: 1, Score: 0.9, Box: target.Rect{0.2, 0.2, 0.6, 0.6}}})
+	rows = boxes.AppendRows(rows, doubtful, []boxes.Found{{Class: 1, Score: 0.3, Box: target.Rect{0.2, 0.2, 0.6, 0.6}}})
+	all, taught := []string{targets(boxes.Task{})[0], "", "", ""}, boxes.Task{}.Taught(rows, 4, len(classes), boxes.Sure)
+	composer, err := scene.New(scene.Config{Task: boxes.Task{}, Classes: classes, Targets: all, Taught: taught, Strong: pipeline, Plain: pipeline, Resize: size, Paste: 1})
+	if err != nil {
+		t.Fatal(err)
+	}
+	load := func(_ context.Context, number int) (dataset.Sample, *augment.Image, error) {
+		return dataset.Sample{Label: number, Target: all[number]}, &augment.Image{Width: size, Height: size, Channels: 3, Pix: make([]uint8, 3*size*size)}, nil
+	}
+	var shown [4]int
+	for i := range 200 {
+		slot := scene.Slot{Key: augment.Key{Sample: uint64(i)}, Index: i, Number: 1 + i%3, Next: i % 4}
+		s, sample, err := composer.Compose(t.Context(), load, slot, make([]float32, pipeline.Len()), nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if shown[sample.Label]++; s[0].Label == nil || s[0].Guessed() != (sample.Label != annotated) || s[1].Taught && s[1].Label != taught[sure] {
+			t.Fatalf("scene %d of image %d: %+v", i, sample.Label, s)
+		}
+	}
+	if shown[unseen] > 0 || shown[annotated] < 10 || shown[annotated] > 30 || shown[doubtful] < 50 {
+		t.Errorf("the images were shown %v times", shown)
+	}
+}
+
 // TestPiecesLeadToTheirPixels: each pixel of a view shows the place that its piece says, and so does the plain view.
 func TestPiecesLeadToTheirPixels(t *testing.T) {
 	scenes, views, plains := compose(t, masks.Task{}, 60)

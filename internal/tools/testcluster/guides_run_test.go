@@ -26,7 +26,7 @@ import (
 // The images are a few of the example's clothes; [reader.adapt] has the other differences.
 func TestGuides(t *testing.T) {
 	t.Parallel()
-	download(t, stock.DINOv2, stock.SigLIP, stock.Students[0])
+	download(t, stock.DINOv2, stock.SigLIP, stock.OWLViT, stock.Students[0])
 	r := newReader(t)
 	for _, page := range guides {
 		if page == "docs/check.md" {
@@ -50,7 +50,7 @@ func TestGuides(t *testing.T) {
 	}
 	for _, file := range []string{
 		"few-cats/job/caught.png", "named/job/caught.png", "report.html", "model.tflite", "labelmap.txt", "page/index.html", "student.onnx", "grader/predicted.svg",
-		"spots/job/labels.png", "out/new.png", "counter/predicted.png", "guessed/new.txt",
+		"spots/job/labels.png", "out/new.png", "finder/job/caught.png", "counter/predicted.png", "guessed/new.txt",
 	} {
 		if _, err := os.Stat(filepath.Join(r.folder, file)); err != nil {
 			t.Error(err)
@@ -77,6 +77,7 @@ func newReader(t *testing.T) *reader {
 	writeImages(t, r.folder)
 	writeShapes(t, filepath.Join(r.folder, "lesions"), "masks", 3, 3)
 	writeShapes(t, filepath.Join(r.folder, "cells"), "boxes", 3, 3)
+	writeShapes(t, filepath.Join(r.folder, "drawn"), "boxes", 0, 3)
 	return r
 }
 
@@ -86,6 +87,7 @@ func (r *reader) adapt(commands string) string {
 		{`make build`, "cd .."}, // the programs are built, and the shell starts in the quick start's folder
 		{`photos && (tar .*) photos\nmv photos(.*) new`, "all && $1 all\nmv all$2 other"}, // the reader has images already
 		{`Bengal,Birman,Persian --about '.*'`, "Bag,Sneaker,Trouser --about clothes"},
+		{`garden/(.*)'raccoon,cat'`, "drawn/many${1}'raccoon=red circle'"},
 		{`--minutes [\d.]+`, "--minutes 10"},                 // so that a slow machine makes the same choices
 		{`job\.yaml|coordinator train`, "$0 --set epochs=2"}, // and yet is done soon
 	} {

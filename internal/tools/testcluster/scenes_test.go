@@ -7,12 +7,14 @@ import (
 	"image"
 	"image/color"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"pupil/coordinator/local"
 	"pupil/internal/base/random"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
+	"pupil/internal/tools/testmodel"
 )
 
 // writeShapes draws red discs and blue squares on noise: some with their masks or boxes in few, and others without in many.
@@ -75,4 +77,30 @@ func TestMasksAndBoxes(t *testing.T) {
 		runIn(t, folder, programs.Coordinator, "views job/job.yaml")
 		sameWithTwoWorkers(t, one, run)
 	}
+}
+
+// TestBoxesFromWords: a detector's boxes give a student the same weights from one worker, or from two with a resume. The detector has random weights, so the
+// guides' test shows what real ones find.
+func TestBoxesFromWords(t *testing.T) {
+	t.Parallel()
+	programs, folder := testcluster.Build(t), t.TempDir()
+	teacher := testmodel.Reader(t, "owlv2", filepath.Join(testcluster.Root(), "internal", "models", "tokenizer", "testdata", "clip"))
+	writeShapes(t, folder, "boxes", 3, 72)
+	flags := " --minutes 0.1 --start-from none --teacher " + teacher
+	expect(t, string(runIn(t, folder, programs.Coordinator, "init many named --task boxes --classes disc"+flags)),
+		`63 images for training, without annotations, for 1 class \(--task boxes\); 9 more are held out`)
+	expect(t, string(runIn(t, folder, programs.Coordinator, "init few job --unlabelled many"+flags)), `the teacher labelled 63 unlabelled images`)
+	run := func(storage, flags string) (s local.Summary) {
+		args := "run job/job.yaml --json --set steps=80 --set checkpoint.every=70 --set batch=4 --set lanes=2 --set student.width=0.25 --set student.size=64" +
+			" --set student.resize=64 --set teacher.head.tiles=2 --set teacher.head.unlabelled=50"
+		testfile.JSON(t, runIn(t, folder, programs.Coordinator, args+" --storage "+storage+" "+flags), &s)
+		return s
+	}
+	one := run("one", "--workers 1")
+	expect(t, strings.Join(one.Verdict.Findings, " "), `agreement with its teacher is AP50: .* on 9 images.* not its accuracy`)
+	sameWithTwoWorkers(t, one, run)
+	runIn(t, folder, programs.Coordinator, "views named/job.yaml")
+	writeShapes(t, filepath.Join(folder, "more"), "boxes", 0, 77)
+	runIn(t, folder, programs.Coordinator, "update one more/many next --set steps=2 --set batch=4")
+	expect(t, string(testfile.Read(t, filepath.Join(folder, "next", "job", "job.yaml"))), `77 images, 3 of them labelled`) // with those that were held out
 }

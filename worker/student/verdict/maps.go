@@ -12,7 +12,9 @@ import (
 type Maps struct {
 	Task         string
 	Student      *task.Score      // nil: not measured
+	Agreement    *task.Score      // in its place: against the teacher's answers for held-out images
 	Calibration  task.Calibration // nil: the default
+	ByCount      bool             // it is that of a task.Counter
 	Held         int              // annotated images that the student has not learned from
 	Known        int              // held-out images that are training images, too
 	Leaked       int              // see dataset.Review
@@ -29,6 +31,10 @@ func OfMaps(f Maps) *wire.Verdict {
 	case f.Student != nil:
 		v.Findings = append(sentences(append([]string{"the student's " + f.Student.Text}, f.Student.Notes...)), f.judge(v)...)
 		v.Findings = append(v.Findings, leaks(f.Leaked, f.Student.Images, "score")...)
+	case f.Agreement != nil:
+		v.Findings = append(sentences(append([]string{"the student's agreement with its teacher is " + f.Agreement.Text}, f.Agreement.Notes...)),
+			"That is not its accuracy: no annotated image was held out, and the student shares its teacher's mistakes.")
+		v.Next = []string{measure}
 	case f.Held > 0:
 		v.Findings, v.Next = []string{"The student was not measured: the held-out images show nothing of its classes."}, []string{measure}
 	default:
@@ -74,7 +80,7 @@ func (f Maps) traits() task.Traits {
 
 func (f Maps) threshold() []string {
 	if describe := f.traits().Calibrated; describe != nil {
-		return []string{describe(f.Calibration)}
+		return []string{describe(f.Calibration, f.ByCount)}
 	}
 	return nil
 }

@@ -1,0 +1,62 @@
+package extract
+
+import (
+	"context"
+	"errors"
+	"io"
+	"runtime"
+
+	"pupil/internal/base/disk"
+	"pupil/internal/base/usage"
+	"pupil/internal/kernel/transformer"
+	"pupil/internal/learn/feature"
+	"pupil/internal/task"
+	"pupil/internal/task/detector"
+	"pupil/internal/task/overlay"
+	"pupil/storage/dataset"
+	"pupil/worker/student"
+	"pupil/worker/student/images"
+)
+
+// This file holds what a teacher that detects adds to Teach.
+
+// Words are what a detector is to find.
+type Words = student.Words
+
+// ErrWords says that a model cannot read them. Test for it with errors.Is.
+var ErrWords = student.ErrWords
+
+// Glance returns the objects that a detector finds in a few images, as their targets. It takes each image in the tiles that it needs.
+func Glance(ctx context.Context, address string, w Words, encoded [][]byte) (targets []string, err error) {
+	x, err := Open(ctx, feature.Spec{Address: address, Int8: transformer.QuantizingPays()})
+	if err != nil {
+		return nil, err
+	}
+	w.Threads = runtime.NumCPU()
+	p := &student.Predictor{Model: x.Model, Options: task.Options{Threshold: detector.Visible}}
+	if p.Classifier, _, err = x.Describe(ctx, w); errors.Is(err, student.ErrWords) {
+		return nil, usage.Mark(err)
+	} else if err != nil {
+		return nil, err
+	}
+	set := images.FromFunc(len(encoded), func(i int) ([]byte, error) { return encoded[i], nil })
+	err = p.Results(ctx, set, student.StreamConfig{Threads: w.Threads, SkipBroken: true}).Each(func(r student.Result) error {
+		if r.Broken == nil {
+			targets = append(targets, detector.TargetOf(p.Predict(r)))
+		}
+		return nil
+	})
+	return targets, err
+}
+
+// describeObjects adds what a detector has found, and draws the sheet unless there is nothing to show or no file to write.
+func (l *Result) describeObjects(ctx context.Context, d *dataset.Dataset, a *student.Answers, sheet string) error {
+	if l.Targets, l.Unseen = detector.SureTargets(a.Probabilities, d.Count(), a.Head.Classes), a.CheckSeen(); sheet == "" {
+		return nil
+	}
+	cells, drawn, err := detector.Sheet(ctx, d, a.Probabilities, a.Head.Classes)
+	if l.Drawn = drawn; drawn == 0 || err != nil {
+		return err
+	}
+	return disk.Write(sheet, 0o644, func(w io.Writer) error { return overlay.WriteCells(w, cells) })
+}

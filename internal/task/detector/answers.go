@@ -1,0 +1,85 @@
+package detector
+
+import (
+	"slices"
+
+	"pupil/internal/base/subset"
+	"pupil/internal/task"
+	"pupil/internal/task/boxes"
+	"pupil/internal/task/scene"
+)
+
+// A job's answers are the rows of package boxes.
+const (
+	RowWidth   = boxes.RowWidth
+	MostImages = boxes.MostImages
+)
+
+// Task is that of a Head's predictions.
+func (*Head) Task() task.Task { return boxes.Task{} }
+
+// Heap collects what a head finds in a job's images.
+type Heap struct {
+	*Head
+	images []int
+	found  [][]boxes.Found
+}
+
+// Add takes an image's number, and its values as in Find.
+func (p *Heap) Add(image int, values []float32) {
+	background := func(f boxes.Found) bool { return certainty(f.Score, Threshold) < doubtful } // at any threshold
+	p.images, p.found = append(p.images, image), append(p.found, slices.Clone(slices.DeleteFunc(p.Find(values), background)))
+}
+
+// Survey is the function Survey for these images.
+func (p *Heap) Survey() []Class { return Survey(p.found, len(p.Classes)) }
+
+// Answers labels the images that have no target. It also lists those with a sure object of each class.
+func (p *Heap) Answers(thresholds []float64, targets []string) (answers []float32, showing [][]int) {
+	showing = make([][]int, len(p.Classes))
+	for i, image := range p.images {
+		if targets[image] != "" {
+			continue
+		}
+		taught := Judge(p.found[i], thresholds)
+		answers = boxes.AppendRows(answers, image, taught)
+		for class := range showing {
+			if slices.ContainsFunc(taught, func(f boxes.Found) bool { return f.Class == class && f.Score >= boxes.Sure }) {
+				showing[class] = append(showing[class], image)
+			}
+		}
+	}
+	return answers, showing
+}
+
+// Target labels one image, whose values are as in Find.
+func (h *Head) Target(values []float32, thresholds []float64) string {
+	return boxes.Target(Judge(h.Find(values), thresholds), h.Classes)
+}
+
+// TargetOf returns the boxes of a Head's prediction as a label.
+func TargetOf(p task.Prediction) string {
+	found := slices.Clone(p.(boxes.Prediction).Found())
+	for i := range found {
+		found[i].Score = boxes.Sure
+	}
+	return boxes.Target(found, p.(boxes.Prediction).Classes)
+}
+
+// SureTargets returns the sure boxes of some answers as labels, for a sample of the images.
+func SureTargets(answers []float32, images int, classes []string) (targets []string) {
+	const most = 200
+	taught := slices.DeleteFunc(boxes.FromRows(answers, images), func(found []boxes.Found) bool { return len(found) == 0 })
+	for _, found := range subset.Spread(taught, most) {
+		targets = append(targets, boxes.Target(slices.DeleteFunc(found, func(f boxes.Found) bool { return f.Score < boxes.Sure }), classes))
+	}
+	return targets
+}
+
+// StandIn returns answers in which each of some images is one object, for those who want a job's views without running its teacher.
+func StandIn(images []int) (answers []float32) {
+	for _, image := range images {
+		answers = boxes.AppendRows(answers, image, []boxes.Found{{Score: 1, Box: scene.Whole}})
+	}
+	return answers
+}

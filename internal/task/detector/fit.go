@@ -1,0 +1,186 @@
+package detector
+
+import (
+	"cmp"
+	"context"
+	"math"
+	"slices"
+
+	"pupil/internal/base/subset"
+	"pupil/internal/data/target"
+	"pupil/internal/kernel"
+	"pupil/internal/kernel/vector"
+	"pupil/internal/task"
+	"pupil/internal/task/boxes"
+	"pupil/internal/task/patches"
+)
+
+// Example is an annotated image, with the patches that a fit needs of it.
+type Example struct {
+	embeddings []float32 // [patches, Query]
+	logits     []float32 // [patches, classes], by the words alone
+	wanted     []float32 // likewise: 1 for the patch that is to find an object, and else 0
+	weights    []float32 // likewise; 0: it does not matter
+}
+
+// How annotations are matched with patches, by the IoU of their boxes.
+const (
+	fitting  = 0.6 // of the patches that fit an object so well, the one with the best score is to find it
+	possible = 0.5 // an object that no patch fits so well is left out
+	near     = 0.4 // the other patches that fit so well are not taught as background, since suppression removes them
+)
+
+// NewExample matches an image's annotations with its patches, whose values are as in Find. Of the background it keeps about so many patches: those with the best
+// scores, and a sample that stands for the rest. The head must not have been fitted.
+func (h *Head) NewExample(values []float32, label target.Objects, most int) Example {
+	all, classes := h.patches(values), len(h.Classes)
+	all = slices.DeleteFunc(all, func(p patch) bool { return p.box.Area() == 0 })
+	slices.SortStableFunc(all, func(a, b patch) int { return cmp.Compare(slices.Max(b.logits), slices.Max(a.logits)) })
+	wanted, weights := make([]float32, len(all)*classes), slices.Repeat([]float32{1}, len(all)*classes)
+	for class, name := range h.Classes {
+		for i, p := range all {
+			if slices.Contains(label.Unsought, name) || slices.ContainsFunc(label.Boxes, func(b target.Box) bool { return b.Class == name && covers(b, p.box) }) {
+				weights[i*classes+class] = 0
+			}
+		}
+	}
+	for _, b := range label.Boxes {
+		if class := slices.Index(h.Classes, b.Class); class >= 0 && !b.Crowd {
+			if i := finder(all, b.Box, class); i >= 0 {
+				wanted[i*classes+class], weights[i*classes+class] = 1, 1
+			}
+		}
+	}
+	var e Example
+	hard := most / 2
+	stride := max(1, (len(all)-hard)/max(1, hard))
+	for i, p := range all {
+		wants, weighs := wanted[i*classes:][:classes], weights[i*classes:][:classes]
+		if i >= hard && slices.Max(wants) == 0 {
+			if i%stride != 0 {
+				continue
+			}
+			for class := range weighs {
+				weighs[class] *= float32(stride)
+			}
+		}
+		e.embeddings, e.logits = append(e.embeddings, p.embedding...), append(e.logits, p.logits...)
+		e.wanted, e.weights = append(e.wanted, wants...), append(e.weights, weighs...)
+	}
+	return e
+}
+
+// covers reports whether a patch's box shows an annotated object, or lies in a crowd.
+func covers(b target.Box, box target.Rect) bool {
+	return b.Box.IoU(box) > near || b.Crowd && box.Within(b.Box).Area() > possible*box.Area()
+}
+
+// finder returns the patch that is to find an object; -1: none fits.
+func finder(all []patch, box target.Rect, class int) (best int) {
+	closest := 0.0
+	for _, p := range all {
+		closest = max(closest, p.box.IoU(box))
+	}
+	best = -1
+	for i, p := range all {
+		if p.box.IoU(box) >= max(possible, min(fitting, closest)) && (best < 0 || p.logits[class] > all[best].logits[class]) {
+			best = i
+		}
+	}
+	return best
+}
+
+// How a head is fitted. The penalty keeps it near the words. With ten times as much it learned little of blood cells from five images, and with a tenth no more.
+const (
+	penalty     = 0.1 // on the correction, for centred embeddings of length 1, against the sum of all patches' cross-entropies
+	biasPenalty = penalty / 100
+	steps       = 150
+	rate        = 0.4
+)
+
+// Fit returns the head with the corrections that minimise the binary cross-entropy of some examples.
+func (h *Head) Fit(ctx context.Context, examples []Example) (*Head, error) {
+	var all Example
+	for _, e := range examples {
+		all.embeddings, all.logits = append(all.embeddings, e.embeddings...), append(all.logits, e.logits...)
+		all.wanted, all.weights = append(all.wanted, e.wanted...), append(all.weights, e.weights...)
+	}
+	fitted, classes, width := new(*h), len(h.Classes), h.Query+1
+	n := len(all.logits) / classes
+	if n == 0 {
+		return fitted, nil
+	}
+	x, mean, scale := centred(all.embeddings, h.Query)
+	params, gradient, logits := make([]float32, classes*width), make([]float32, classes*width), make([]float32, n*classes)
+	optimiser, ws := patches.NewAdam(len(params)), new(kernel.Workspace)
+	for step := range steps {
+		if err := context.Cause(ctx); err != nil {
+			return nil, err
+		}
+		copy(logits, all.logits)
+		kernel.Gemm(false, true, n, classes, width, x, width, params, width, true, logits, classes, ws)
+		for i, z := range logits {
+			logits[i] = all.weights[i] * (float32(sigmoid(float64(z))) - all.wanted[i])
+		}
+		kernel.Gemm(true, false, classes, width, n, logits, classes, x, width, false, gradient, width, ws)
+		for i, w := range params {
+			if i%width == h.Query {
+				gradient[i] += float32(biasPenalty * w)
+			} else {
+				gradient[i] += float32(penalty * w)
+			}
+		}
+		optimiser.Step(params, gradient, rate*float64(steps-step)/steps)
+	}
+	for row := range slices.Chunk(params, width) {
+		for i := range mean {
+			row[i] *= scale
+			row[h.Query] -= float32(row[i] * mean[i])
+		}
+	}
+	fitted.Corrections = params
+	return fitted, nil
+}
+
+// centred returns rows with the mean 0 and a mean square length of 1, each followed by a 1, and what was subtracted and multiplied.
+func centred(rows []float32, width int) (out, mean []float32, scale float32) {
+	mean = vector.Flat(rows, width).Mean()
+	squares := 0.0
+	for i, v := range rows {
+		off := float64(v - mean[i%width])
+		squares += float64(off * off)
+	}
+	scale = float32(1 / math.Sqrt(squares/float64(len(rows)/width)+1e-6))
+	for row := range slices.Chunk(rows, width) {
+		for i, v := range row {
+			out = append(out, (v-mean[i])*scale)
+		}
+		out = append(out, 1)
+	}
+	return out, mean, scale
+}
+
+// Validate cross-validates Fit. read returns the values and the target of the image that an example was made of.
+func (h *Head) Validate(ctx context.Context, examples []Example, read func(example int) (values []float32, target string, err error)) (task.Score, error) {
+	const most = 5
+	scorer, folds := boxes.Task{}.NewScorer(), make([]int, len(examples))
+	for i := range folds {
+		folds[i] = i % most
+	}
+	for fitted, held := range subset.Folds(folds) {
+		head, err := h.Fit(ctx, subset.Pick(examples, fitted))
+		if err != nil {
+			return task.Score{}, err
+		}
+		for _, i := range held {
+			values, label, err := read(i)
+			if err == nil { // overlaps do not depend on the image's size
+				err = scorer.Add(head.Predict(&task.Map{Values: values, Width: h.Size, Height: h.Size}, task.Options{}), task.Truth{Target: label})
+			}
+			if err != nil {
+				return task.Score{}, err
+			}
+		}
+	}
+	return scorer.Score(), nil
+}

@@ -1,0 +1,92 @@
+package student
+
+import (
+	"context"
+	"slices"
+
+	"pupil/augment"
+	"pupil/internal/data/target"
+	"pupil/internal/learn/feature"
+	"pupil/internal/task"
+	"pupil/internal/task/detector"
+	"pupil/worker/nn"
+)
+
+// This file holds how a stream runs a network that finds objects by words, such as OWL-ViT.
+
+func (m *Model) detects() bool { return m.Config.Transformer.Query > 0 }
+
+func (m *Model) detector() detector.Network {
+	t := m.Config.Transformer
+	return detector.Network{Size: m.Config.Size, Grid: m.Config.Size / t.Patch, Query: t.Query, Padded: t.Padded}
+}
+
+// patchLayout is that of an image that a detector has seen in some tiles along a side.
+func (m *Model) patchLayout(tiles int) feature.Layout {
+	return feature.Layout{Width: len(detector.Views(tiles)) * m.detector().Width(), Half: true}
+}
+
+// detectAll is do for StreamConfig.Dense with a detector. A map's Values are the patches of all views of its image.
+func (c *computer) detectAll(ctx context.Context, w *work) error {
+	return c.each(ctx, w, func(i int, data []byte) (broken, err error) {
+		to, by := &w.results[i], w.items[i].Decoding
+		img, shared, broken := c.model.decodeImage(data, by)
+		if broken != nil {
+			return broken, nil
+		}
+		common, key := cacheKeys(data, by)
+		if shared {
+			key = common
+		}
+		to.Dense, to.Cached = &task.Map{}, true
+		to.Dense.Width, to.Dense.Height = uprightSize(data, img)
+		for next, views := 0, detector.Views(c.config.tiles); next < len(views) && to.Broken == nil; next++ {
+			if err := c.look(ctx, to, img, views[next], append(slices.Clip(key), byte(min(next, 1)*len(views)), byte(next))); err != nil {
+				return nil, err
+			}
+			if h := c.config.finder; next == 0 && c.config.tiles == 0 && h != nil && to.Broken == nil {
+				views = detector.Views(h.TilesFor(to.Dense.Values, max(img.Width, img.Height)))
+			}
+		}
+		return nil, nil
+	})
+}
+
+// look appends the patches of one view to a result.
+func (c *computer) look(ctx context.Context, to *Result, img *augment.Image, view target.Rect, key []byte) (err error) {
+	if c.cache != nil {
+		if patches, hit := c.cache.Get(ctx, key); hit {
+			to.Dense.Values = append(to.Dense.Values, patches...)
+			return nil
+		}
+	}
+	if to.Cached = false; c.config.cachedOnly {
+		to.Broken = errUncached
+		return nil
+	}
+	m, network := c.model, c.model.detector()
+	if c.runner == nil {
+		if c.runner, err = m.NewRunner(1); err != nil {
+			return err
+		}
+		c.runner.also = []nn.Output{nn.FeatureMap}
+	}
+	pixels, filled := network.Cut(img, view)
+	m.view.Apply(c.slot(0), pixels, augment.Key{})
+	out, err := c.runner.Run(c.slot(0))
+	if err == nil {
+		err = checkFinite(out.maps)
+	}
+	if err != nil {
+		return err
+	}
+	patches := network.Patches(out.maps, filled)
+	m.patchLayout(1).Round(patches)
+	if err := checkFinite(patches); err != nil {
+		return err
+	}
+	if to.Dense.Values = append(to.Dense.Values, patches...); c.cache != nil {
+		c.cache.Put(ctx, key, patches)
+	}
+	return context.Cause(ctx)
+}
