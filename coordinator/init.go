@@ -344,9 +344,9 @@ func printMeasure(w io.Writer, r *newjob.Result) {
 		fmt.Fprintf(w, "; %d held out for validation, and learned in the last steps", r.HeldOut)
 	case r.HeldOut > 0:
 		fmt.Fprintf(w, "; %d held out for validation", r.HeldOut)
-	case r.Caught != "" && r.HeldOutUnlabelled > 0:
+	case detected(r) && r.HeldOutUnlabelled > 0:
 		fmt.Fprintf(w, "; %d more are held out to compare the student with its teacher", r.HeldOutUnlabelled)
-	case r.Caught != "":
+	case detected(r):
 		fmt.Fprint(w, "; none are held out, so accuracy will not be measured")
 	case r.Look != nil && r.Unlabelled == r.Train:
 		fmt.Fprint(w, "\naccuracy cannot be measured without labels, and agreement with the teacher is not accuracy; to measure it, label 50 random images")
@@ -371,6 +371,9 @@ func printMeasure(w io.Writer, r *newjob.Result) {
 	}
 }
 
+// detected reports whether a detector has labelled the images.
+func detected(r *newjob.Result) bool { return r.Look != nil && tasks.Traits(r.Task).Detected }
+
 // printLook says how the teacher sorts the unlabelled images.
 func printLook(w io.Writer, r *newjob.Result) {
 	const most = 12 // classes that are named
@@ -394,7 +397,7 @@ func printLook(w io.Writer, r *newjob.Result) {
 		sorted = "a sample of the " + sorted
 	}
 	sheet := r.Sheet
-	if r.Caught != "" {
+	if detected(r) {
 		sheet, sorted = r.Caught, sorted+"; the images with each class are"
 	}
 	fmt.Fprintf(w, "\nthe teacher labelled %s: %s", sorted, strings.Join(parts, ", "))

@@ -316,7 +316,7 @@ func (m *maker) packAll(ctx context.Context, parts dataset.Parts, unlabelled []d
 
 // openLabelled finds the user's images and says what it understood. Of the other splits it keeps those that can measure the first.
 func (m *maker) openLabelled(ctx context.Context) (dataset.Parts, error) {
-	o := dataset.SourceOptions{Task: m.Task, Labels: m.Labels, Columns: m.Columns, Assume: m.Assume}
+	o := dataset.SourceOptions{Task: m.Task, Labels: m.Labels, Columns: m.Columns, Assume: m.Assume, Named: m.Classes != nil && m.Update == nil}
 	parts, err := m.openImages(ctx, m.Pictures, o)
 	if m.Classes != nil && errors.Is(err, dataset.ErrNotClasses) { // folders that --classes does not name give no labels anyway
 		o.Labels = dataset.LabelsFolders

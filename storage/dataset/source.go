@@ -83,6 +83,7 @@ type SourceOptions struct {
 	Task string // what the labels are read as: "tags", "number", "masks" or "boxes"; "": classes
 
 	Assume string // what the labels leave open, as in --assume
+	Named  bool   // a teacher can find objects by their names, so a train split needs no annotations
 
 	Progress func(done, total int) // is told how many video clips have been decoded; may be nil
 }
@@ -108,6 +109,7 @@ func OpenSourceWith(ctx context.Context, place string, o SourceOptions) (*Source
 
 func (o SourceOptions) inner(packed packedSources) source.Options {
 	return source.Options{
+		Named:  o.Named,
 		Labels: o.Labels, Columns: o.Columns, Classes: o.Classes, Loose: o.Loose, Shown: o.Shown, All: o.All, Task: o.Task, Assume: o.Assume,
 		Packed: packed.open, Progress: o.Progress,
 	}

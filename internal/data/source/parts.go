@@ -43,7 +43,7 @@ func openPlace(ctx context.Context, place string, o Options) (_ []*Source, err e
 	}
 	if len(parts) == 1 && o.divide && o.from != None {
 		parts[0].dropOtherSplits(o)
-		parts = parts[0].divided()
+		parts = parts[0].divided(o.Named && parts[0].kind().Located)
 	}
 	if o.from == None && (o.keep == "" || parts[0].Task != o.keep) {
 		parts[0].dropLabels()
@@ -111,10 +111,13 @@ func fromSplits(ctx context.Context, splits []Split, o Options) (parts []*Source
 	return parts, nil
 }
 
-// divided splits a source as its labels say. Images without a split are used for training.
-func (s *Source) divided() []*Source {
+// divided splits a source as its labels say. Images without a split are used for training. If only the other splits have labels, all
+// are, unless the training images need none.
+func (s *Source) divided(named bool) []*Source {
 	of := func(m Image) string { return cmp.Or(m.split, SplitTrain) }
-	labelled := func(m Image) bool { return m.Label >= 0 || m.Target != "" || len(s.Classes) == 0 && s.kind().ByClass }
+	labelled := func(m Image) bool {
+		return named || m.Label >= 0 || m.Target != "" || len(s.Classes) == 0 && s.kind().ByClass
+	}
 	if !slices.ContainsFunc(s.Images, func(m Image) bool { return of(m) == SplitTrain && labelled(m) }) ||
 		!slices.ContainsFunc(s.Images, func(m Image) bool { return of(m) != SplitTrain }) {
 		return []*Source{s}

@@ -116,6 +116,7 @@ type Options struct {
 	All     bool           // OpenParts returns one part with every image, even those that the layout has no use for
 	Task    string         // "": classes. One that package target does not know needs Labels to be None
 	Assume  string         // words of package assume
+	Named   bool           // a teacher can find objects by their names, so a train split needs no annotations
 
 	// Progress is told how many clips have been decoded; it may be nil.
 	Progress func(done, total int)

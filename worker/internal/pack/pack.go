@@ -125,6 +125,7 @@ func (p *Packer) list(ctx context.Context, c *job.Pack) (train, test *dataset.So
 	}
 	o := dataset.SourceOptions{
 		Task: c.Task, Labels: c.Labels, Columns: labels.Columns{Image: c.ImageColumn, Label: c.LabelColumn, Encoding: c.Encoding}, Assume: c.Assume,
+		Named: named != nil,
 	}
 	parts, err := p.read(ctx, c.Images, o)
 	if named != nil && errors.Is(err, dataset.ErrNotClasses) {
@@ -160,7 +161,7 @@ func (p *Packer) separate(s *dataset.Source, named []string, more bool) ([]datas
 	}
 	unlabelled, dropped, err := partition.Separate(s, named, more)
 	if len(dropped) > 0 && !target.KindOf(s.Task).ByClass {
-		p.note("tags that are not in --classes are ignored: %.200s", strings.Join(dropped, ", "))
+		p.note("labels that are not in --classes are ignored: %.200s", strings.Join(dropped, ", "))
 	} else if len(dropped) > 0 {
 		p.note("images in folders that are not in --classes count as unlabelled: %.200s", strings.Join(dropped, ", "))
 	}
