@@ -36,6 +36,7 @@ func TestDamagedUploadIsNotStored(t *testing.T) {
 		"emptied":        func(r *http.Request) { r.Body, r.ContentLength = http.NoBody, 0 },
 	} {
 		client, behind := serve(t, func(w http.ResponseWriter, r *http.Request, next http.Handler) {
+			r = r.Clone(r.Context()) // the server still needs its own body
 			damage(r)
 			next.ServeHTTP(w, r)
 		})
