@@ -257,7 +257,7 @@ func checkWords(c *newjob.Config, given bool) (err error) {
 		return fmt.Errorf("--about is %.80q; a prompt must contain {} exactly once, for the class name", c.About)
 	}
 	if given && len(c.Classes) < 2 && (!t.Traits().MultiLabel && !t.Traits().Detected && c.Update == nil || len(c.Classes) == 0) {
-		return fmt.Errorf("--classes has %s; give two or more, separated by commas", count(len(c.Classes), "name"))
+		return fmt.Errorf("--classes has %s; give two or more, separated by commas, or add --task tags or --task boxes", count(len(c.Classes), "name"))
 	}
 	for i, class := range c.Classes {
 		c.Classes[i] = dataset.ClassName(class)
