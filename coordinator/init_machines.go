@@ -62,12 +62,14 @@ func (f *machineFlags) fill(cmd *cobra.Command, c *newjob.Config) (err error) {
 		return nil
 	}
 	c.ForCluster, f.named = true, cmd.Flags().Changed("coordinator")
-	c.TimeWorkers = func(ctx context.Context, spec *job.Spec, workers int, progress func(done, total int)) (all []recipe.Timing, err error) {
-		err = f.client.use(func(client *api.Client) (err error) {
-			all, err = remoteOf(cmd, client).TimeWorkers(ctx, spec, workers, progress)
-			return err
-		})
-		return all, err
+	if c.TimeWorkers == nil {
+		c.TimeWorkers = func(ctx context.Context, spec *job.Spec, workers int, progress func(done, total int)) (all []recipe.Timing, err error) {
+			err = f.client.use(func(client *api.Client) (err error) {
+				all, err = remoteOf(cmd, client).TimeWorkers(ctx, spec, workers, progress)
+				return err
+			})
+			return all, err
+		}
 	}
 	return f.client.use(func(client *api.Client) error {
 		workers, err := remote.AwaitWorkers(cmd.Context(), client.Status, f.client.Patience, remoteOf(cmd, client).Notice)
@@ -103,8 +105,12 @@ func parseNetwork(text string) (float64, error) {
 
 // expectation says what a job gains from its machines; "": it is for one.
 func expectation(r *newjob.Result, c newjob.Config) string {
-	if r.Speedup == 0 {
+	if r.Sooner == 0 {
 		return ""
+	}
+	sooner := fmt.Sprintf("expect as good a student %.1f times as soon as on one machine", r.Sooner)
+	if r.Speedup == 0 { // only one takes the steps
+		return sooner + "\n"
 	}
 	source, means := " (assumed; set it with --network)", ""
 	if c.Network > 0 {
@@ -115,7 +121,7 @@ func expectation(r *newjob.Result, c newjob.Config) string {
 	if r.GradientRank > 0 {
 		means = fmt.Sprint(", with gradient_rank ", r.GradientRank)
 	}
-	return fmt.Sprintf("expect %.1f times the speed of one machine, on a network of %s%s%s\n", r.Speedup, recipe.Rate(r.Network), source, means)
+	return fmt.Sprintf("%s; the steps run at %.1f times the speed, on a network of %s%s%s\n", sooner, r.Speedup, recipe.Rate(r.Network), source, means)
 }
 
 // advice says which machines the estimate of a job is for, and the command that runs it there.

@@ -178,6 +178,9 @@ func (f *runFlags) conclude(w io.Writer, file string, s *local.Summary, failed e
 	} else {
 		err = printSummary(w, s, file, f.set)
 	}
+	if m := f.made; err == nil && !f.json && m != nil && m.Omitted > 0 {
+		_, err = fmt.Fprintf(w, "It learned %d of the %d images, since the teacher had no time for the others.\n", m.Train, m.Train+m.Omitted)
+	}
 	if err != nil {
 		return errors.Join(failed, fmt.Errorf("write the result: %w; %s prints it again", err, cmp.Or(f.hint, "--resume")))
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"pupil/coordinator/wire"
+	"pupil/internal/app/extract"
 	"pupil/internal/base/system"
 	"pupil/internal/base/version"
 	"pupil/internal/cli/config"
@@ -159,7 +160,7 @@ func (j *joining) run(cmd *cobra.Command) error {
 	defer tracer.Close()
 	t := &carry.Trainer{
 		Threads: c.Threads, Version: c.Version, Worker: c.ID, Record: j.record, Logger: logger, Metrics: m, Tracing: tracer,
-		TeacherCache: cache, RepeatCache: repeated, Attach: &mounter{}, Memory: c.Memory,
+		TeacherCache: cache, RepeatCache: repeated, Attach: &mounter{}, Memory: c.Memory, Reporter: extract.Reporter{},
 	}
 	if c.Access != nil { // else an address in the environment may be another cluster's
 		t.Attach = j.cluster.mounter(c.TLS, logger)

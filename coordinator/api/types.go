@@ -140,6 +140,8 @@ type Submission struct {
 	MaxWorkers int       `json:"max_workers"` // that it takes, the others are for later runs; 0: as many as it has lanes
 	Resume     bool      `json:"resume"`      // resume what is in the storage, or with a run that has ended
 
+	ExtractOnAll bool `json:"extract_on_all,omitempty"` // MaxWorkers limits only the steps, and all free workers pack and extract features
+
 	DryRun bool `json:"dry_run,omitempty"` // only check it; the answer has the run's name and storage
 
 	Evaluate bool        `json:"evaluate,omitempty"` // end the run with its evaluation and summary.json

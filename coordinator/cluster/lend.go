@@ -6,7 +6,7 @@ import (
 	"pupil/coordinator/wire"
 )
 
-// Shards is how many workers a run's extraction could still use: its shards that are not stored, up to MaxWorkers. Before a worker has counted the
+// Shards is how many workers a run's extraction could still use: its shards that are not stored, up to any limit. Before a worker has counted the
 // images, and for the gathering, it is 1.
 func (r *Run) Shards() int {
 	l := &r.Look
@@ -15,7 +15,7 @@ func (r *Run) Shards() int {
 	}
 	size := wire.ShardSize(l.Images)
 	n := max(1, (l.Images-l.Seen+size-1)/size)
-	if r.MaxWorkers > 0 {
+	if r.MaxWorkers > 0 && !r.ExtractOnAll {
 		return min(n, r.MaxWorkers)
 	}
 	return n

@@ -89,11 +89,14 @@ func decideLook(s *State, r *Run, p *pool, kernel string) (Decision, string) {
 	_, free := p.candidates(r)
 	free = slices.DeleteFunc(free, func(id string) bool { return !s.Worker(id).supports(kernel) })
 	slices.SortStableFunc(free, s.byShardTime)
-	if shard, ok := r.Look.due(held); ok && len(free) > 0 && (r.MaxWorkers == 0 || len(held) < r.MaxWorkers) {
+	if shard, ok := r.Look.due(held); ok && len(free) > 0 && r.takesLooker(len(held)) {
+		if shard == wire.Gather && r.Packs() { // those that have waited would have to list the images again
+			slices.SortStableFunc(free, s.lastDoneFirst)
+		}
 		return Decision{Kind: DoLook, Run: r.Run, Command: ShardAssigned{Worker: free[0], Run: r.Run, Shard: shard, Kernel: kernel}}, "worker " + free[0] + " is free"
 	}
 	shard, helper, until := s.overdueShard(r, free, p.now)
-	if helper != "" && (r.MaxWorkers == 0 || len(p.looking[r.Run]) < r.MaxWorkers) {
+	if helper != "" && r.takesLooker(len(p.looking[r.Run])) {
 		return Decision{Kind: DoLook, Run: r.Run, Command: ShardAssigned{Worker: helper, Run: r.Run, Shard: shard, Kernel: kernel}}, fmt.Sprintf("shard %d is overdue", shard)
 	}
 	if r.Look.Failure != "" && !slices.ContainsFunc(s.Workers, func(w Worker) bool { return r.suits(&w) }) {
@@ -103,6 +106,11 @@ func decideLook(s *State, r *Run, p *pool, kernel string) (Decision, string) {
 		return Decision{Kind: DoNothing, Run: r.Run}, "no worker is free to extract features"
 	}
 	return r.await(until), r.Looks()
+}
+
+// takesLooker reports whether a run's look may have a worker besides so many.
+func (r *Run) takesLooker(has int) bool {
+	return r.MaxWorkers == 0 || r.ExtractOnAll || has < r.MaxWorkers
 }
 
 // leastOverdue is the shortest time after which a shard is overdue.
@@ -137,6 +145,12 @@ func (s *State) overdueShard(r *Run, free []string, now time.Time) (shard int, h
 // byShardTime orders workers by how long their last shards took; those that have done none come last.
 func (s *State) byShardTime(a, b string) int {
 	return cmp.Compare(cmp.Or(s.Worker(a).ShardTime, math.MaxInt64), cmp.Or(s.Worker(b).ShardTime, math.MaxInt64))
+}
+
+// lastDoneFirst orders workers by when their last shards ended, the latest first.
+func (s *State) lastDoneFirst(a, b string) int {
+	ended := func(w *Worker) time.Time { return w.ShardBegan.Add(w.ShardTime) }
+	return ended(s.Worker(b)).Compare(ended(s.Worker(a)))
 }
 
 // ShardAssigned has a worker look at a shard. Decide makes it.

@@ -65,3 +65,51 @@ func TestLookUnderAnySequence(t *testing.T) {
 		}
 	}
 }
+
+// Listing a large bucket takes minutes, and only the worker that has packed the last shard still has the list.
+func TestLastPackerGathers(t *testing.T) {
+	s, now := cluster.New(), time.Unix(1, 0)
+	apply := func(c cluster.Command) {
+		now = now.Add(time.Second)
+		advance(t, s, now, c)
+	}
+	apply(cluster.Join{Worker: "fast", Session: "s"})
+	apply(cluster.Join{Worker: "slow", Session: "s"})
+	apply(cluster.Submit{Submission: cluster.Submission{Run: "a", Spec: &job.Spec{Lanes: 1, Pack: &job.Pack{}}, MinWorkers: 1, Restore: -1}})
+	for _, id := range []string{"fast", "slow"} {
+		apply(cluster.Looked{Looked: wire.Looked{Worker: id, Session: "s", Looking: wire.Looking{Turn: s.Worker(id).Task.Turn, Images: 64}}})
+	}
+	if task := s.Worker("slow").Task; task.Run != "a" || task.Shard != wire.Gather {
+		t.Errorf("the last packer has %+v", task)
+	}
+}
+
+func TestExtractOnAll(t *testing.T) {
+	for all, want := range map[bool]int{false: 1, true: 3} {
+		s, now := cluster.New(), time.Unix(1, 0)
+		spec := &job.Spec{Lanes: 1, Teacher: &job.Teacher{Only: true}}
+		for _, c := range []cluster.Command{
+			cluster.Join{Worker: "a", Session: "s"},
+			cluster.Join{Worker: "b", Session: "s"},
+			cluster.Join{Worker: "c", Session: "s"},
+			cluster.Submit{Submission: cluster.Submission{Run: "r", Spec: spec, MinWorkers: 1, MaxWorkers: 1, ExtractOnAll: all, Restore: -1}},
+		} {
+			advance(t, s, now, c)
+		}
+		if open := s.Run("r").Look.Open; len(open) != want {
+			t.Errorf("on all (%t), the shards %v are under way", all, open)
+		}
+	}
+}
+
+// advance applies a command, and then all that are decided.
+func advance(t *testing.T, s *cluster.State, now time.Time, c cluster.Command) {
+	t.Helper()
+	for c != nil {
+		if err := s.Apply(now, c); err != nil {
+			t.Fatalf("%+v: %v", c, err)
+		}
+		d, _ := cluster.Decide(s, now, cluster.DefaultConfig())
+		c = d.Command
+	}
+}

@@ -60,6 +60,8 @@ type Submission struct {
 
 	RestoreKernel string `json:"restore_kernel,omitempty"` // kernel class of the checkpoint to begin from; "": unknown
 
+	ExtractOnAll bool `json:"extract_on_all,omitempty"` // MaxWorkers does not limit the run's Look
+
 	Submitter string `json:"submitter,omitempty"` // name of the token; "": an earlier release took the job
 }
 

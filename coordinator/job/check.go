@@ -164,6 +164,9 @@ func (d *decoder) checkTeacher(t *Teacher) {
 	d.checkModel("teacher", t.Model, t.SHA256, t.Size)
 	d.checkSecond(t)
 	d.checkNames(t.Head)
+	if t.Report != "" && !t.Only && d.ok("teacher.report", "teacher.only") {
+		d.fault("teacher.report", "has no effect without teacher.only; remove it")
+	}
 	if !d.ok("teacher.head.fit", "teacher.head.information", "teacher.head.prompt", "teacher.head.labelled", "teacher.head.balance") {
 		return
 	}
@@ -207,6 +210,9 @@ func (d *decoder) checkNames(h Head) {
 	}
 	if h.Other != "" && !h.Refine && d.ok("teacher.head.refine") {
 		d.fault("teacher.head.other", "requires teacher.head.refine; set that to true")
+	}
+	if h.Calibrate && !h.Refine && d.ok("teacher.head.refine") {
+		d.fault("teacher.head.calibrate", "requires teacher.head.refine; set that to true")
 	}
 }
 

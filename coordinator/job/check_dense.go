@@ -16,7 +16,7 @@ type setting struct {
 }
 
 func (d *decoder) checkDense(s *Spec) {
-	if !d.ok("task") {
+	if !d.ok("task") || s.Teacher != nil && s.Teacher.Report != "" { // which has no student
 		return
 	}
 	if s.Teacher != nil {

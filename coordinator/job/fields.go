@@ -166,6 +166,10 @@ func networkFields() []Field {
 			Meaning: "[Refine the prompt's scores](no-labels.md#how-it-works), so that similar images agree.",
 		},
 		{
+			Path: "teacher.head.calibrate", Type: TypeBoolean, Default: "false",
+			Meaning: "[Correct the prompt's scores by the labels](few-labels.md#the-names-of-the-classes), which every class must then have. Requires refine.",
+		},
+		{
 			Path: "teacher.head.other", Type: TypeText, Default: `""`,
 			Meaning: "The class of the images that no name fits. Requires refine.",
 		},
@@ -204,6 +208,11 @@ func networkFields() []Field {
 		{
 			Path: "teacher.only", Type: TypeBoolean, Default: "false",
 			Meaning: "[Extract features](operations.md#feature-extraction) on a cluster without training a student.",
+		},
+		{
+			Path: "teacher.report", Type: TypeChoice, Values: []string{ReportTrial, ReportSample}, Default: `""`,
+			Meaning: "With only: the run reports the teacher's speed, and what its head makes of the labelled images (trial) or of the others (sample). " +
+				"`train --for-cluster` plans with such runs.",
 		},
 		{
 			Path: "teacher.store", Type: TypeText, Default: `""`,

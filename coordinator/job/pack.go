@@ -21,6 +21,8 @@ type Pack struct {
 	Encoding    string `yaml:"encoding" json:"encoding,omitempty"`
 	Assume      string `yaml:"assume" json:"assume,omitempty"`
 
+	Limit int `yaml:"limit" json:"limit,omitempty"` // on the training images without a label; 0: none
+
 	For string `yaml:"for" json:"for,omitempty"` // "": for other runs
 }
 
@@ -59,6 +61,10 @@ func packFields() []Field {
 		{
 			Path: "pack.hold_out", Type: TypeNumber, Default: "0", Bounds: closed(-1, 0.9),
 			Meaning: "Share of each class to hold out, unless the images have splits. 0 is automatic, and -1 is none.",
+		},
+		{
+			Path: "pack.limit", Type: TypeInteger, Unit: "images", Default: "0", Bounds: closed(0, 1e9),
+			Meaning: "Limit on the training images without a label, which are then taken evenly from all. 0 means all.",
 		},
 		text("task", "As `--task`."),
 		text("labels", "As `--labels`: a keyword, or the URL of a file."),

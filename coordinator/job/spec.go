@@ -60,12 +60,19 @@ type Teacher struct {
 
 	Head   Head   `yaml:"head" json:"head,omitzero"`
 	Second Second `yaml:"second" json:"second,omitzero"`
-	Once   bool   `yaml:"once" json:"once,omitempty"`   // it sees each image once, and terms on pooled features compare the stored ones
-	Only   bool   `yaml:"only" json:"only,omitempty"`   // the run ends after feature extraction
-	Store  string `yaml:"store" json:"store,omitempty"` // URL of the extracted features; "": in the run's storage
+	Once   bool   `yaml:"once" json:"once,omitempty"`     // it sees each image once, and terms on pooled features compare the stored ones
+	Only   bool   `yaml:"only" json:"only,omitempty"`     // the run ends after feature extraction
+	Report string `yaml:"report" json:"report,omitempty"` // with Only: ReportTrial or ReportSample; "": none
+	Store  string `yaml:"store" json:"store,omitempty"`   // URL of the extracted features; "": in the run's storage
 
 	SHA256 string `yaml:"sha256" json:"sha256,omitempty"` // expected hash of the weights file; "": any
 }
+
+// The values of Teacher.Report.
+const (
+	ReportTrial  = "trial"  // a head is cross-validated on the labelled images
+	ReportSample = "sample" // a head labels the other images
+)
 
 // Second is another network whose features the Head takes along with the teacher's. Its fields are as in Teacher.
 type Second struct {
@@ -86,6 +93,7 @@ type Head struct {
 
 	Descriptions string `yaml:"descriptions" json:"descriptions,omitempty"` // read in place of class names: "cat=tabby cat|kitten,dog=puppy"
 	Refine       bool   `yaml:"refine" json:"refine,omitempty"`             // make the zero-shot scores of similar images agree
+	Calibrate    bool   `yaml:"calibrate" json:"calibrate,omitempty"`       // correct those scores by the labels first
 	Other        string `yaml:"other" json:"other,omitempty"`               // the class of the images that no name fits; "": none
 
 	Detect     bool `yaml:"detect" json:"detect,omitempty"`         // the teacher finds the objects that the prompt names

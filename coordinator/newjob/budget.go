@@ -12,13 +12,23 @@ import (
 
 // The shares of an inclusive budget. The steps get what is left.
 const (
-	helpfulTeacher = 0.3 // for a teacher of images that all have labels
-	neededTeacher  = 0.5 // for one that the student cannot do without
-	probeShare     = 0.02
+	helpfulTeacher = 0.3  // for a teacher of images that all have labels
+	neededTeacher  = 0.5  // for one that the student cannot do without
+	probeShare     = 0.01 // for each of the probes, of which there are usually two
 )
 
 // remaining returns the minutes that are left of an inclusive budget.
 func (m *maker) remaining() float64 { return m.Minutes - time.Since(m.began).Minutes() }
+
+// fixedMinutes are those of a job that more machines do not shorten.
+func (m *maker) fixedMinutes(w recipe.Requirements) float64 {
+	const ending = 0.15 // to start the run, and to evaluate the student
+	minutes := ending + w.HeadMinutes()
+	if m.Inclusive {
+		minutes += time.Since(m.began).Minutes()
+	}
+	return minutes
+}
 
 // teacherOptional reports whether the job may go without its teacher to save time: nobody named one, and all images have labels.
 func (m *maker) teacherOptional(w *recipe.Requirements) bool {

@@ -44,6 +44,10 @@ func (m *maker) openTeacher(ctx context.Context) (*recipe.Model, error) {
 		return nil, usage.Errorf("--classes needs a teacher that reads text, but %s is a file of features; "+
 			"put a few images of each class in a folder named after it, and the others in --unlabelled", m.Teacher)
 	}
+	if m.Packed != nil { // the workers read it where it is
+		name, width, err := featurefile.Describe(ctx, m.Teacher)
+		return &recipe.Model{Location: m.Teacher, Architecture: name, Features: width}, fileError(ctx, err)
+	}
 	if err := m.openFile(ctx); err != nil {
 		return nil, err
 	}
@@ -52,12 +56,20 @@ func (m *maker) openTeacher(ctx context.Context) (*recipe.Model, error) {
 
 func (m *maker) openFile(ctx context.Context) error {
 	f, err := featurefile.Open(ctx, m.Teacher)
+	if err := fileError(ctx, err); err != nil {
+		return err
+	}
+	m.file = &fileTeacher{File: f}
+	return nil
+}
+
+// fileError marks what is the fault of the user's file.
+func fileError(ctx context.Context, err error) error {
 	if errors.Is(err, storage.ErrUnavailable) || ctx.Err() != nil {
 		return fmt.Errorf("--teacher: %w", errors.Join(err, ctx.Err()))
 	} else if err != nil {
 		return usage.Errorf("--teacher: %w", err)
 	}
-	m.file = &fileTeacher{File: f}
 	return nil
 }
 
@@ -153,20 +165,6 @@ func (m *maker) keepRows(ctx context.Context, teacher *recipe.Model) (err error)
 	if m.file = nil; err != nil {
 		return fmt.Errorf("--teacher: copy the features into the job folder: %w", err)
 	}
-	return nil
-}
-
-// affordRows lets a head teach where the workers could not hold the features of a file, whose teacher cannot run in the steps instead.
-func (m *maker) affordRows(w *recipe.Requirements) error {
-	if !npy.Named(m.Teacher) || w.Stored() {
-		return nil
-	}
-	size := fmt.Sprintf("the features take %.1f GB, more than a worker can hold", 4*float64(w.Pictures.Train)*float64(w.Teacher.Features)/1e9)
-	if !w.Supervised() {
-		return usage.Errorf("--teacher: %s; use fewer images, or fewer features, as by PCA", size)
-	}
-	m.warn("%s, so the student learns only a classifier's answers for them", size)
-	w.Head = true
 	return nil
 }
 

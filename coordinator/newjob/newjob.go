@@ -19,6 +19,7 @@ import (
 	"pupil/internal/base/system"
 	"pupil/internal/base/usage"
 	"pupil/internal/task"
+	"pupil/storage"
 	"pupil/storage/dataset"
 	"pupil/storage/labels"
 )
@@ -56,6 +57,9 @@ type Config struct {
 
 	// TimeWorkers runs a job on some workers until it knows how long their steps take. nil: there is no cluster to measure.
 	TimeWorkers func(ctx context.Context, spec *job.Spec, workers int, progress func(done, total int)) ([]recipe.Timing, error)
+
+	// Extract runs a job with teacher.report on the cluster, and returns its run's storage. If it is set, this machine runs no network that the workers can.
+	Extract func(ctx context.Context, spec *job.Spec, progress func(done, total int)) (storage.Bucket, error)
 
 	ForCluster bool    // with Inclusive, the run follows on the Workers instead
 	Packed     *Packed // the images, if these have packed them; nil: they are read here
@@ -106,12 +110,16 @@ type Result struct {
 	Caught     string     `json:"caught,omitempty"`     // path of the SheetFile of a detector
 	Trials     []Trial    `json:"trials,omitempty"`     // of the teachers that were candidates
 
+	Omitted int `json:"omitted,omitempty"` // unlabelled images that are not learned, because the teacher has no time for them
+
 	HeldOutUnlabelled int `json:"held_out_unlabelled,omitempty"` // images on which the student is compared with its teacher, in place of HeldOut
 
 	Checked  int      `json:"checked"`             // images that were reviewed: all, or those that the teacher had the time to see
 	Findings []string `json:"findings,omitempty"`  // the gist of that
 	InSeries bool     `json:"in_series,omitempty"` // so many are in series that a random split would flatter
 	Leaked   int      `json:"leaked,omitempty"`    // held-out images with a near copy, or an image of their series, among those to train on
+
+	Sooner float64 `json:"sooner,omitempty"` // how many times as soon as one of them the machines are expected to have as good a student
 
 	Measured   bool `json:"measured,omitempty"`    // the plan goes by a run on the cluster
 	MaxWorkers int  `json:"max_workers,omitempty"` // that the run should take, if it would take more than can help

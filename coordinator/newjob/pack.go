@@ -17,6 +17,7 @@ import (
 	"pupil/internal/app/extract"
 	"pupil/internal/base/disk"
 	"pupil/internal/base/usage"
+	"pupil/internal/data/npy"
 	"pupil/internal/data/partition"
 	"pupil/internal/data/target"
 	"pupil/internal/task"
@@ -40,6 +41,10 @@ type maker struct {
 
 	teacher *recipe.Model // the user's, or the default detector once it has been opened; nil: neither
 	detects bool          // the teacher is a detector
+
+	secondPace float64 // minutes that teacher.second takes for an image, if a trial has shown that
+	samples    []int   // the training images in a random order; see sample
+	tried      int     // labelled images that the workers' trials take; 0: not settled
 
 	checked bool // a draft of the job has been found valid
 	partial bool // some packed annotations leave classes unknown
@@ -108,9 +113,6 @@ func (m *maker) chooseTeacher(ctx context.Context, w *recipe.Requirements) (minu
 	if err := m.chooseNetworks(ctx, w); err != nil {
 		return 0, err
 	}
-	if err := m.affordRows(w); err != nil {
-		return 0, err
-	}
 	if err := m.affordHead(w); err != nil {
 		return 0, err
 	}
@@ -122,6 +124,9 @@ func (m *maker) chooseTeacher(ctx context.Context, w *recipe.Requirements) (minu
 	}
 	if err := m.quantize(ctx, w); err != nil || !w.Head && !w.Stored() {
 		return 0, err
+	}
+	if m.Packed != nil && npy.Named(m.Teacher) { // which has nothing to compute, and may be too large to try
+		return 0, nil
 	}
 	return m.teach(ctx, w)
 }
@@ -140,12 +145,16 @@ func (m *maker) plan(ctx context.Context, w recipe.Requirements, before float64)
 	if err != nil {
 		return err
 	}
-	if most := m.maxWorkers(r.Summary()); most > 0 && m.delegates() { // only so many extract features, too
+	if most := m.maxWorkers(r.Summary()); most > 0 && m.delegates() && m.Extract == nil { // only so many may extract features, too
 		before *= float64(m.Workers) / float64(most)
 		r.Fit(step, teacher)
 	}
 	m.result.Summary, m.result.MaxWorkers, m.result.Refit = r.Summary(), m.maxWorkers(r.Summary()), w.Refit != ""
 	m.result.Minutes += m.extractionMinutes(before) + w.HeadMinutes()
+	m.result.Sooner = r.Sooner(m.fixedMinutes(w), m.extractionMinutes(before))
+	if r.Saturated() {
+		m.Notice(fmt.Sprintf("the job ends early: %g epochs teach all that these images can, so more minutes or machines would gain nothing", m.result.Epochs))
+	}
 	for _, text := range r.Warnings() {
 		m.warn("%s", text)
 	}

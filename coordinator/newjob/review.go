@@ -24,7 +24,7 @@ func (m *maker) review(ctx context.Context, w *recipe.Requirements) error {
 	if !m.Faces { // else coordinator check, which shows the findings, would see other images
 		m.result.Checked, m.result.Findings = r.Pictures, r.Highlights()
 	}
-	if look := m.result.Look; p.autoSplit && m.Packed == nil && look != nil && look.Seen == look.Images && w.Labelled == 0 { // else the run would have to extract features of other images
+	if look := m.result.Look; p.autoSplit && m.Packed == nil && look != nil && look.Seen == look.Images && w.Labelled == 0 && m.result.Omitted == 0 { // else the run would have to extract features of other images
 		p.join(r.Groups())
 		if err := m.split(ctx, w); err != nil {
 			return err
@@ -56,7 +56,7 @@ func (m *maker) review(ctx context.Context, w *recipe.Requirements) error {
 func (m *maker) check(ctx context.Context) (*check.Result, error) {
 	p := &m.inputs
 	if m.features != nil {
-		seen, matrix, err := p.all.With(m.features)
+		seen, matrix, err := p.all.With(atMost(m.features, len(p.all.Pictures)))
 		if err != nil {
 			return nil, fmt.Errorf("read the teacher's features: %w", err)
 		}
@@ -77,6 +77,20 @@ func (m *maker) check(ctx context.Context) (*check.Result, error) {
 		return p.pixels, nil
 	}
 	return p.all.Review(ctx, nil, 0)
+}
+
+// atMost streams the features of so many images, or an even part of them if all would take much memory.
+func atMost(features func(func(string, []float32) error) error, images int) func(func(string, []float32) error) error {
+	const most = 512 << 20 // bytes
+	return func(take func(string, []float32) error) error {
+		passed := 0
+		return features(func(sum string, row []float32) error {
+			if passed++; (passed-1)%(1+4*len(row)*images/most) != 0 {
+				return nil
+			}
+			return take(sum, row)
+		})
+	}
 }
 
 // leaks returns the digest of the held-out images, and how many of them have their like among those to train on.

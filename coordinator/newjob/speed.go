@@ -49,42 +49,86 @@ func (m *maker) extractionMinutes(here float64) float64 {
 }
 
 // fit shares the job among the machines and gives it its length. Where so few passes over the images fit into the time that a faster network would learn
-// more, it is taken. It returns what it has last given to Fit.
+// more, it is taken, and its speed is computed instead of measured if the probes have used up their time. It returns what it has last given to Fit.
 func (m *maker) fit(ctx context.Context, r *recipe.Recipe) (step, teacher float64, err error) {
+	const nearly = 0.8 // of the passes that a network should have; falling short by so little is not worth another probe
+	began := time.Now()
+	hurried := func() bool {
+		return m.Inclusive && teacher == 0 && time.Since(began).Minutes() > 2*probeShare*m.Minutes
+	}
+	var measured recipe.Summary // the network that step is for
 	for first := true; ; first = false {
 		if r.Needs, err = m.needs(ctx, r); err != nil {
 			return 0, 0, fmt.Errorf("estimate the job's memory use: %w", err)
 		}
 		var enough bool
-		for round := range 2 { // the first gives a plan, whose own lanes the second measures
-			probe, fresh := r.Probe()
-			if round > 0 && !fresh {
-				break
-			}
-			if step, teacher, err = m.measure(ctx, r, probe); err != nil {
-				return 0, 0, fmt.Errorf("measure the training speed: %w", err)
-			}
+		if next := r.Summary(); !first && hurried() && shrinks(measured, next) {
+			step *= timeRatio(measured, next)
 			enough = r.Fit(step, teacher)
+		} else if step, teacher, enough, err = m.probe(ctx, r, hurried); err != nil {
+			return 0, 0, fmt.Errorf("measure the training speed: %w", err)
 		}
 		if first && m.calibrate(ctx, r, step) {
 			enough = r.Fit(step, teacher)
 		}
-		measured := r.Summary()
+		if !enough && !first {
+			enough = r.Fit(nearly*step, teacher)
+			r.Fit(step, teacher)
+		}
+		measured = r.Summary()
 		if ctx.Err() != nil || enough || !r.Faster() {
 			return step, teacher, ctx.Err()
 		}
-		hopeless := func(next recipe.Summary) bool { // even if a step's time falls with its pixels
-			pixels := float64(next.Size*next.Size) / float64(measured.Size*measured.Size)
-			return next.Architecture == measured.Architecture && pixels < 1 && !r.Fit(step*pixels, teacher)
+		hopeless := func(next recipe.Summary) bool {
+			return shrinks(measured, next) && !r.Fit(nearly*step*timeRatio(measured, next), teacher)
 		}
 		for hopeless(r.Summary()) && r.Faster() {
 		}
 	}
 }
 
+// probe measures the recipe's network and fits the job to it. If that changes the lanes, it measures these too, unless it is hurried.
+func (m *maker) probe(ctx context.Context, r *recipe.Recipe, hurried func() bool) (step, teacher float64, enough bool, err error) {
+	if m.Extract != nil {
+		r.Fit(usualStep(r.Summary(), m.measuring()), 0) // so that the first probe most likely has the final lanes
+	}
+	for round := range 2 {
+		if round > 0 && hurried() {
+			break
+		}
+		overrides, fresh := r.Probe()
+		if round > 0 && !fresh {
+			break
+		}
+		if step, teacher, err = m.measure(ctx, r, overrides); err != nil {
+			return 0, 0, false, err
+		}
+		enough = r.Fit(step, teacher)
+	}
+	return step, teacher, enough, nil
+}
+
+// shrinks reports whether a network is another one with fewer pixels.
+func shrinks(from, to recipe.Summary) bool {
+	return to.Architecture == from.Architecture && to.Size < from.Size
+}
+
+// timeRatio is about what part of its time a step then takes.
+func timeRatio(from, to recipe.Summary) float64 {
+	const fixed = 3000 // pixels of an image that take as long as what does not depend on them
+	return float64(fixed+to.Size*to.Size) / float64(fixed+from.Size*from.Size)
+}
+
+// usualStep guesses the seconds that some threads take for a step of 32 images.
+func usualStep(s recipe.Summary, threads int) float64 {
+	const pixel = 2e-7 // seconds on one core
+	return pixel * 32 * float64(s.Size*s.Size) / float64(threads)
+}
+
 // needs finds out what the job's steps take of a worker.
 func (m *maker) needs(ctx context.Context, r *recipe.Recipe) (needs recipe.Needs, err error) {
-	spec, err := m.spec(r, r.WithoutTeacher())
+	defer os.RemoveAll(filepath.Join(m.work, probeFolder))
+	spec, err := m.localProbe(ctx, r, r.WithoutTeacher())
 	if err != nil {
 		return needs, err
 	}
@@ -122,15 +166,15 @@ func withoutSaving(steps int) []string {
 func (m *maker) measure(ctx context.Context, r *recipe.Recipe, more []string) (step, teacher float64, err error) {
 	const steps = 60
 	overrides := append(withoutSaving(steps), more...)
-	spec, err := m.spec(r, overrides)
+	if t, _ := r.Teacher(); m.Extract != nil && m.TimeWorkers != nil && (t.Model == "" || t.Head.Fit || standsIn(r)) { // workers do not report a teacher's share
+		if step := m.measureCluster(ctx, r); step > 0 {
+			return step, 0, nil
+		}
+	}
+	defer os.RemoveAll(filepath.Join(m.work, probeFolder))
+	spec, err := m.localProbe(ctx, r, overrides)
 	if err != nil {
 		return 0, 0, err
-	}
-	if m.detects { // without the teacher, the images may have no labels
-		defer os.RemoveAll(filepath.Join(m.work, probeFolder))
-		if err := m.writeProbe(ctx, spec); err != nil {
-			return 0, 0, err
-		}
 	}
 	storage := filepath.Join(m.work, "measured")
 	defer os.RemoveAll(storage)

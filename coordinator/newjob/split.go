@@ -29,6 +29,8 @@ type inputs struct {
 	pixels     *check.Result  // the review of the images by their pixels; nil: none was needed
 	groups     [][]string     // images that belong in one split, by their checksums
 
+	thin func([]dataset.Image) []dataset.Image // chooses among the images to train on; nil: all are
+
 	crops *os.File // has the faces that were cut out of the images; nil: the job is not for faces
 
 	held    []dataset.Image // as they are packed, if ours
@@ -122,7 +124,11 @@ func (m *maker) packSplit(ctx context.Context, w *recipe.Requirements, train, he
 			return err
 		}
 	}
-	train.Images = append(slices.Clip(train.Images), more...)
+	if train.Images = append(slices.Clip(train.Images), more...); p.thin != nil {
+		all := len(train.Images)
+		train.Images = p.thin(train.Images)
+		unlabelled = max(0, unlabelled-(all-len(train.Images)))
+	}
 	manifest, err := m.importInto(ctx, train, dataset.SplitTrain)
 	m.result.Train, m.result.Classes, m.result.Unlabelled = manifest.Count, manifest.Classes, min(unlabelled, manifest.Count)
 	w.Pictures.Train, w.Pictures.Classes, w.Pictures.Channels = manifest.Count, byClass(train), manifest.Channels

@@ -14,6 +14,8 @@ import (
 	"pupil/coordinator/wire"
 	"pupil/internal/app/extract"
 	"pupil/internal/base/plural"
+	"pupil/internal/data/classname"
+	"pupil/internal/data/npy"
 	"pupil/internal/models/stock"
 	"pupil/storage/dir"
 )
@@ -32,7 +34,8 @@ type Trial struct {
 // The choice of a teacher.
 const (
 	trialShare     = 0.15 // of the minutes that the first teacher's trial may take
-	slower         = 2.5  // how many times as long SigLIP takes as DINOv2
+	triedImages    = 400  // labelled ones that it takes at most, unless there are many classes
+	slower         = 3    // how many times as long SigLIP takes as DINOv2
 	worthIt        = 0.02 // of accuracy, that it must gain
 	enoughLabelled = 2000 // labelled images that a teacher should have the time to see
 	compared       = 1000 // held-out images that it sees at the end of a run, at most
@@ -52,7 +55,7 @@ func (m *maker) teach(ctx context.Context, w *recipe.Requirements) (minutes floa
 	if labelled == 0 || !w.Head {
 		return m.sort(ctx, w, 0)
 	}
-	trial, err := m.try(ctx, *w, max(400, 3*len(w.Pictures.Classes)), trialShare*m.teacherMinutes(w))
+	trial, err := m.try(ctx, *w, max(triedImages, 3*len(w.Pictures.Classes)), trialShare*m.teacherMinutes(w))
 	if err == nil && m.forgoTeacher(w, pace(trial)) {
 		return 0, errors.Join(os.RemoveAll(filepath.Join(m.work, wire.FeaturesFolder)), m.split(ctx, w)) // few labels need a hold-out again
 	}
@@ -63,7 +66,7 @@ func (m *maker) teach(ctx context.Context, w *recipe.Requirements) (minutes floa
 		return 0, err
 	}
 	if each := pace(trial); float64(labelled+m.result.Unlabelled)*each > m.affordable() {
-		room := max(trial.Seen, int(m.affordable()/each)-m.result.Unlabelled)
+		room := max(trial.Seen, int(m.affordable()/each)-min(m.result.Unlabelled, leastHeap))
 		if m.result.Unlabelled > 0 { // their answers are only as good as the head
 			room = max(room, enoughLabelled)
 		}
@@ -75,7 +78,7 @@ func (m *maker) teach(ctx context.Context, w *recipe.Requirements) (minutes floa
 	if err := m.weigh(ctx, w, trial); err != nil {
 		return 0, err
 	}
-	return m.sort(ctx, w, pace(trial))
+	return m.sort(ctx, w, pace(trial)+m.secondPace)
 }
 
 // weigh repeats the teacher's trial with the student's initial weights. Fine-tuning will improve on these, so a teacher that is not clearly ahead of them
@@ -135,7 +138,7 @@ func (m *maker) challenge(ctx context.Context, w *recipe.Requirements, first *wi
 	needed := m.result.Unlabelled + min(w.Pictures.Train-m.result.Unlabelled, enoughLabelled)
 	if first.Accuracy > 1-worthIt {
 		return keep("no other could do much better")
-	} else if minutes := rivalMinutes(first, needed, stock.SigLIP.Cached(ctx)); minutes > m.affordable() {
+	} else if minutes := rivalMinutes(first, needed, stock.SigLIP.Cached(ctx) && m.Extract == nil); minutes > m.affordable() {
 		return keep("%s would need about %s for these images (raise --minutes to try it)", stock.SigLIP.Name, plural.Count(int(minutes/m.speedup())+1, "minute"))
 	}
 	rival, began := *w, time.Now()
@@ -147,23 +150,26 @@ func (m *maker) challenge(ctx context.Context, w *recipe.Requirements, first *wi
 	if err := m.quantize(ctx, &rival); err != nil {
 		return nil, err
 	}
-	second, err := m.try(ctx, rival, first.Seen, m.left()/2)
+	second, err := m.tryNames(ctx, &rival, first)
 	switch {
 	case err != nil:
 		return nil, err
 	case second.Seen < first.Seen || pace(second)*float64(needed-second.Seen) > m.affordable():
 		return keep("%s is too slow for the time budget (raise --minutes to try it)", stock.SigLIP.Name)
 	}
-	wins := second.Accuracy >= first.Accuracy+worthIt
+	wins := second.Accuracy >= first.Accuracy+worthIt || rival.Prompt != ""
+	if rival.Prompt != "" {
+		m.Notice(fmt.Sprintf("%s gets %.0f%% of the labels right from the names of the classes alone, so it reads them too", stock.SigLIP.Name, 100*second.Named))
+	}
 	m.result.Trials[0].Chosen = !wins
 	m.result.Trials = append(m.result.Trials, Trial{stock.SigLIP.Name, second.Accuracy, second.Tried, wins})
-	loser, trial := rival, first
+	loser, trial, lost := rival, first, second
 	if wins {
-		*w, loser, trial = rival, *w, second
+		*w, loser, trial, lost = rival, *w, second, first
 	}
 	switch rest := float64(needed - second.Seen); {
 	case 2*m.result.Unlabelled >= w.Pictures.Train && (pace(first)+pace(second))*rest <= m.affordable():
-		w.Second, w.SecondInt8 = loser.Teacher, loser.Int8
+		w.Second, w.SecondInt8, m.secondPace = loser.Teacher, loser.Int8, pace(lost)
 		m.Notice(fmt.Sprintf("%s, and %s %s; they label the images together", found, stock.SigLIP.Name, figure(second)))
 	case wins:
 		m.Notice(fmt.Sprintf("%s; %s reaches %s, so it is the teacher", found, stock.SigLIP.Name, figure(second)))
@@ -171,6 +177,30 @@ func (m *maker) challenge(ctx context.Context, w *recipe.Requirements, first *wi
 		return keep("%s is slower and not clearly better, at %s", stock.SigLIP.Name, figure(second))
 	}
 	return trial, nil
+}
+
+// tryNames is the rival's trial, on the images of the first. Where labels are few, it keeps a prompt if the names of the classes mean nearly as much to it
+// as the labels do to either teacher. docs/few-labels.md has the trials.
+func (m *maker) tryNames(ctx context.Context, rival *recipe.Requirements, first *wire.Look) (*wire.Look, error) {
+	const (
+		few    = 20  // labels of a class
+		nearly = 0.2 // of accuracy
+	)
+	classes, minutes := m.result.Classes, m.left()/2
+	labelled := rival.Pictures.Train - m.result.Unlabelled
+	if !m.traits().ByClass || m.Update != nil || labelled > min(m.result.Unlabelled, few*len(classes)) || !classname.Readable(classes) || m.ForCluster && m.Extract == nil {
+		return m.try(ctx, *rival, first.Seen, minutes)
+	}
+	named := *rival
+	named.Prompt, named.Calibrate = stock.Prompt(""), true
+	trial, err := m.try(ctx, named, first.Seen, minutes)
+	if errors.Is(err, extract.ErrWords) {
+		return m.try(ctx, *rival, first.Seen, minutes)
+	}
+	if err == nil && trial.Named >= max(first.Accuracy, trial.Accuracy)-nearly {
+		*rival = named
+	}
+	return trial, err
 }
 
 // addSecond gives SigLIP's head the features of DINOv2 too, if the minutes are enough for both on cores half as fast as the best.
@@ -191,8 +221,9 @@ func (m *maker) addSecond(ctx context.Context, w *recipe.Requirements) (err erro
 	return nil
 }
 
-// rivalMinutes estimates from DINOv2's trial how much time must be left for SigLIP to see the needed images. Before a download it errs on the long side.
-func rivalMinutes(first *wire.Look, needed int, downloaded bool) float64 {
+// rivalMinutes estimates from DINOv2's trial how much time must be left for SigLIP to see the needed images. Before a download or an
+// upload it errs on the long side.
+func rivalMinutes(first *wire.Look, needed int, there bool) float64 {
 	const (
 		loading   = 0.25      // minutes to read the weights and try int8
 		usualPace = 0.16 / 60 // minutes that DINOv2 takes for an image on one core; see docs/benchmarks.md
@@ -200,7 +231,7 @@ func rivalMinutes(first *wire.Look, needed int, downloaded bool) float64 {
 		margin    = 1.3
 	)
 	each := pace(first)
-	if downloaded {
+	if there {
 		return slower * each * float64(needed)
 	}
 	if each == 0 || first.Seen-first.Cached < timed {
@@ -228,17 +259,20 @@ func (m *maker) sort(ctx context.Context, w *recipe.Requirements, each float64) 
 			empty = append(empty, c.Class)
 		}
 	}
-	if len(empty) > 0 && len(empty) < len(look.Classes) && look.Seen == look.Images && m.Packed == nil {
+	if len(empty) > 0 && len(empty) < len(look.Classes) && look.Seen == look.Images && m.Packed == nil && m.Extract == nil {
 		m.warn("the teacher assigned no unlabelled image to %s", some(empty))
 	}
-	if pace(look) > 0 {
+	if pace(look) > 0 && (each == 0 || m.Extract == nil) { // the workers' sample has few images that the trials had not
 		each = pace(look)
 	}
-	if m.Packed != nil {
+	if m.Packed != nil || m.Extract != nil {
 		look.Images = w.Pictures.Train
 		if w.Labelled > 0 {
 			look.Images = max(look.Seen, w.Labelled+m.result.Unlabelled)
 		}
+	}
+	if err := m.thin(ctx, w, look, each); err != nil {
+		return 0, err
 	}
 	if m.delegates() {
 		w.Reserved = each * float64(min(w.Pictures.Held+w.Pictures.Spare, compared)) / m.speedup()
@@ -272,13 +306,15 @@ func (m *maker) teachWith(ctx context.Context, w recipe.Requirements, doing stri
 	if err != nil {
 		return nil, err
 	}
-	if c.Store, err = dir.New(filepath.Join(m.work, wire.FeaturesFolder)); err != nil {
-		return nil, err
-	}
 	bar := m.Progress(doing, "images")
 	defer bar.Close()
 	c.Progress = bar.Set
-	taught, err := o.Teach(ctx, c)
+	var taught *extract.Result
+	if m.Extract != nil && !npy.Named(w.Teacher.Location) {
+		taught, err = m.teachOnCluster(ctx, w, o, c)
+	} else if c.Store, err = dir.New(filepath.Join(m.work, wire.FeaturesFolder)); err == nil {
+		taught, err = o.Teach(ctx, c)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("extract the teacher's features: %w", err)
 	}

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"pupil/coordinator/recipe"
+	"pupil/coordinator/wire"
 	"pupil/internal/tools/testfile"
 	"pupil/storage/dataset"
 )
@@ -110,5 +111,34 @@ func TestUnlabelledAreHeldOut(t *testing.T) {
 	m = quiet(t, Config{Pictures: root, HoldOut: -1}, new([]string))
 	if err := m.pack(t.Context(), &recipe.Requirements{}); err != nil || m.result.Train != 216 {
 		t.Errorf("--hold-out 0: %+v, %v", m.result, err)
+	}
+}
+
+// A teacher that is too slow for the heap sees a part of it, and the job has only that part and the labelled images.
+func TestThin(t *testing.T) {
+	heap := t.TempDir()
+	for i := range 600 {
+		img(t, filepath.Join(heap, fmt.Sprint(i, ".png")), color.RGBA{uint8(i), uint8(i / 256 * 50), 9, 255})
+	}
+	for each, thinned := range map[float64]bool{1e-6: false, 1: true} {
+		var notices []string
+		m, w := quiet(t, Config{Pictures: album(t, map[string][2]int{"a": {0, 5}, "b": {5, 10}}), Unlabelled: heap, Minutes: 10}, &notices), recipe.Requirements{}
+		m.features = func(func(string, []float32) error) error { return nil }
+		if err := m.pack(t.Context(), &w); err != nil {
+			t.Fatal(err)
+		}
+		look := &wire.Look{Images: w.Pictures.Train}
+		if err := m.thin(t.Context(), &w, look, each); err != nil {
+			t.Fatal(err)
+		}
+		packed, err := m.packed(t.Context(), dataset.SplitTrain)
+		if err != nil {
+			t.Fatal(err)
+		}
+		r := m.result
+		if (r.Omitted > 0) != thinned || thinned && r.Unlabelled != leastHeap || r.Train != 10+r.Unlabelled || packed.Count() != r.Train || look.Images != r.Train ||
+			!slices.Equal(w.Pictures.Classes, []int{5, 5}) {
+			t.Errorf("at %g minutes an image: %+v, and %d are packed", each, r, packed.Count())
+		}
 	}
 }

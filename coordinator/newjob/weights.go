@@ -22,6 +22,7 @@ import (
 	"pupil/internal/kernel/transformer"
 	"pupil/internal/models/hub"
 	"pupil/internal/models/hubref"
+	"pupil/internal/models/stock"
 	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
 	"pupil/storage"
@@ -158,6 +159,10 @@ func (m *maker) quantize(ctx context.Context, w *recipe.Requirements) error {
 	}
 	w.Int8, w.Change = false, 0
 	if t := w.Teacher; t == nil || npy.Named(t.Location) || t.Patch == 0 && !kernel.QuantizingPays() || t.Patch > 0 && !transformer.QuantizingPays() {
+		return nil
+	}
+	if m.Extract != nil && (stock.DINOv2.Is(w.Teacher.Location) || stock.SigLIP.Is(w.Teacher.Location)) { // int8 changes their features by about 2%
+		w.Int8 = true
 		return nil
 	}
 	o, err := m.extraction(*w)

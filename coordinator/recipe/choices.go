@@ -191,7 +191,9 @@ func (r *Recipe) writeModel(key, hashKey string, m *Model, why string) {
 
 func (r *Recipe) writeTeacher() {
 	w, f := r.request, &r.file
-	if w.Teacher.file() {
+	if w.Teacher.file() && w.Teacher.SHA256 == "" {
+		f.set("teacher.model", w.Teacher.Location, "the features to learn from")
+	} else if w.Teacher.file() {
 		f.set("teacher.model", w.Teacher.Location, "the features to learn from, copied from "+w.Teacher.Architecture)
 		f.set("teacher.sha256", w.Teacher.SHA256, "their checksum; a mismatch is an error")
 	} else {
@@ -251,6 +253,9 @@ func (r *Recipe) writeNames() {
 		return
 	}
 	f.set("teacher.head.refine", true, "make the scores of similar images agree")
+	if w.Calibrate {
+		f.set("teacher.head.calibrate", true, "correct the names' scores by the labels")
+	}
 	if w.Other != "" {
 		f.set("teacher.head.other", w.Other, "the class of the images that no name fits")
 	}
@@ -397,7 +402,9 @@ func (r *Recipe) writeOptimizer() {
 		name, why, rate = job.OptimizerAdamW, "", 0.001
 	}
 	tuned := r.request.transfers() || r.request.Faces && r.request.Start != nil
-	if tuned {
+	if r.request.tunesFaces() {
+		rate = r.request.faceRate()
+	} else if tuned {
 		rate = r.request.Start.fineTuningRate()
 	}
 	f.set("optimizer.name", name, why)
@@ -417,13 +424,18 @@ func (r *Recipe) writeOptimizer() {
 	if tuned {
 		f.set("schedule.warmup", 0.1, "fraction of the steps in which the learning rate rises")
 	}
+	if r.request.tunesFaces() {
+		r.writeFaceOptimizer()
+	}
 }
 
 // fineTuningRate returns the learning rate of the last layers. How much a network tolerates depends on its weights, so only those that were tried
 // get a high one. With layer decay, it gains about 1.6 points over a uniform 0.0003.
 func (m *Model) fineTuningRate() float64 {
-	if m.Stock && m.Architecture == "mobilenet_v3_large" {
+	if m.tried() {
 		return 0.002
 	}
 	return 0.0006
 }
+
+func (m *Model) tried() bool { return m.Stock && m.Architecture == "mobilenet_v3_large" }

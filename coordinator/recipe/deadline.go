@@ -2,7 +2,7 @@ package recipe
 
 import "pupil/coordinator/job"
 
-// hurried reports whether the deadline is so near that checkpoints, baselines and rounding to whole epochs would cost accuracy.
+// hurried reports whether the deadline is so near that checkpoints and baselines would cost accuracy.
 func (w Requirements) hurried() bool { return w.Left != nil && w.Minutes < 5 }
 
 // baselines is the job's evaluate.baselines. A teacher is always worth comparing with.
@@ -29,6 +29,9 @@ func (r *Recipe) evaluated() int {
 	w, p := r.request, r.request.Pictures
 	plan := job.Evaluate{Quick: true, Bank: w.bank()}.Plan(len(p.Classes))
 	bank, sample := min(p.Train, plan.Student.Training), min(p.Held, plan.Untrained.Test)
+	if w.Extractor() { // which has no classifier to fit, only neighbours to find
+		bank = min(bank, 1000)
+	}
 	images := bank + p.Held + p.Spare
 	if w.baselines() && p.Held > 0 {
 		images += bank + sample

@@ -22,3 +22,15 @@ func TestDeadline(t *testing.T) {
 		}
 	}
 }
+
+// Evaluating a feature extractor takes a sample of the images, so a larger heap leaves its steps as much time.
+func TestDeadlineOfAnExtractor(t *testing.T) {
+	minutes := func(images int) float64 {
+		w := examples["extractor"]
+		w.Name, w.Train, w.Pictures.Train, w.Minutes, w.Left = "t", "train", images, 3, func() float64 { return 3 }
+		return fitted(t, w, mobileNet).Summary().Minutes
+	}
+	if few, many := minutes(1500), minutes(9000); many < 0.98*few {
+		t.Errorf("the steps get %.2f minutes with few images, and %.2f with many", few, many)
+	}
+}

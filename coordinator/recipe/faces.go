@@ -1,11 +1,40 @@
 package recipe
 
-import "pupil/coordinator/job"
+import (
+	"math"
+
+	"pupil/coordinator/job"
+)
 
 // This file holds what a job for faces chooses differently. docs/faces.md has the trials behind it.
 
 // faceSize is the input of the usual face networks. An aligned face fills it.
 const faceSize = 112
+
+// tunesFaces reports whether the default student learns faces, for which higher rates and larger batches were tuned.
+func (w Requirements) tunesFaces() bool { return w.Faces && w.Start != nil && w.Start.tried() }
+
+// faceLanes are large enough for batch norms.
+func faceLanes(w Requirements) (images []int, batch int) {
+	const largest = 128
+	return []int{16, 32}, max(w.smallest().batch(), min(largest, w.Pictures.Train/leastInEpoch))
+}
+
+// faceRate is the learning rate of the smallest plan.
+func (w Requirements) faceRate() float64 {
+	return short(0.004 * math.Sqrt(max(1, float64(w.smallest().batch())/32)))
+}
+
+// writeFaceOptimizer replaces some of the usual settings. A larger batch has fewer steps, so Adam must forget sooner, and the warm-up needs a larger
+// share of them.
+func (r *Recipe) writeFaceOptimizer() {
+	betas := [2]float64{0.9, 0.98}
+	if r.plan.batch() > 64 {
+		betas = [2]float64{0.8, 0.95}
+		r.file.set("schedule.warmup", 0.2, "fraction of the steps in which the learning rate rises; long, since they are few")
+	}
+	r.file.set("optimizer.betas", betas, "a short memory suits few steps")
+}
 
 // faceNetworks have no frozen stages: what ImageNet teaches says little about who a face belongs to.
 func faceNetworks(w Requirements) []network {

@@ -48,8 +48,12 @@ func (r *Recipe) exchange(p plan, computing float64) float64 {
 		adding += projecting * computing
 	}
 	underWay := r.sent(p) / min(payload*r.network()/8, sumRate)
-	hidden := backward * computing * min(1, threads/float64(p.each)) // a gradient leaves when the last lane has it
-	return adding + max(underWay-hidden-adding, lastBuckets*underWay) + roundTrips*2*float64(p.machines-1)*hopSeconds
+	return adding + max(underWay-hidden(computing, r.request.Threads, p.each)-adding, lastBuckets*underWay) + roundTrips*2*float64(p.machines-1)*hopSeconds
+}
+
+// hidden is the part of a machine's computing in which its gradients are already under way. Each leaves when the last lane has it.
+func hidden(computing float64, threads, lanes int) float64 {
+	return backward * computing * min(1, float64(threads)/float64(lanes))
 }
 
 // Rate writes bits a second, as in 2.5 Gbit/s.

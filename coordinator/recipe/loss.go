@@ -7,15 +7,9 @@ import (
 	"pupil/coordinator/job"
 )
 
-// Stored reports whether the student learns the teacher's stored features. The teacher must have the time to see every image, and each worker the
-// memory to hold the result.
+// Stored reports whether the student learns the teacher's stored features. The teacher must have the time to see every image.
 func (w Requirements) Stored() bool {
-	const most = 4 << 30 // bytes
 	if w.Teacher == nil || !w.Teacher.file() && (w.Start == nil || !w.Start.Deep) || !w.method().stores {
-		return false
-	}
-	bytes := 4 * int64(w.Pictures.Train) * int64(w.Teacher.Features)
-	if bytes > most || w.Memory > 0 && bytes > w.Memory/4 {
 		return false
 	}
 	return w.Head && w.Labelled == 0 || w.Extractor() || w.Teacher.file()

@@ -65,11 +65,28 @@ func (r *Recipe) speedup(measured float64) float64 {
 	return r.computing(strongest, r.plan.lanes, r.plan.images, measured) / r.step(r.plan, measured)
 }
 
+// Sooner returns how many times as soon as the strongest of its machines the job should have as good a student, or 0 if it is for one machine. Besides
+// its steps, it takes some minutes that no machine shortens, and some in which all of them extract features.
+func (r *Recipe) Sooner(fixed, extraction float64) float64 {
+	w := r.request
+	if w.Workers == 1 {
+		return 0
+	}
+	critical := 64.0 // the batch at which an image teaches half as much as in a tiny one; docs/benchmarks.md has the runs
+	if w.tunesFaces() {
+		critical = 512
+	}
+	worth := min(1, (critical+float64(w.smallest().batch()))/(critical+float64(r.plan.batch())))
+	alone := fixed + float64(w.Workers)*extraction + r.gain*worth*r.minutes
+	return math.Round(100*alone/(fixed+extraction+r.minutes)) / 100
+}
+
 // Timing is a step of the ClusterProbe on one worker.
 type Timing struct {
 	Threads, Lanes int
 	Computing      float64 // seconds of all but the exchange, and the wait for other workers
 	Exchange       float64 // seconds in which gradients were under way
+	Exposed        float64 // those of them in which it did not compute; 0: not known
 }
 
 // ClusterProbe returns the overrides of a job that shows how fast a cluster is, and for how many of its workers. It exchanges whole gradients, which
@@ -85,6 +102,16 @@ func (r *Recipe) ClusterProbe(workers int) (overrides []string, machines int) {
 	return r.overrides(p), machines
 }
 
+// Measured returns the seconds that a step of the Probe would take on a typical worker, given what the ClusterProbe took on each.
+func (r *Recipe) Measured(workers []Timing) float64 {
+	var all []float64
+	for _, t := range workers {
+		all = append(all, t.Computing/r.computing(machine{t.Threads, 1}, t.Lanes, r.plan.images, 1))
+	}
+	slices.Sort(all)
+	return all[len(all)/2]
+}
+
 // Calibrate makes the next Fit plan with what the ClusterProbe took on each worker, if a step of the Probe took so many seconds.
 func (r *Recipe) Calibrate(measured float64, workers []Timing) {
 	const alike = 0.8 // the coordinator moves no lanes for less than a fifth of a step
@@ -92,11 +119,16 @@ func (r *Recipe) Calibrate(measured float64, workers []Timing) {
 	for i, t := range workers {
 		speeds[i] = r.computing(machine{t.Threads, 1}, t.Lanes, r.plan.images, measured) / t.Computing
 		exchange = min(exchange, t.Exchange) // the others have also waited for this worker
+		if t.Exposed > 0 {                   // then the rest may have been the wait for later gradients, and no sign of a slow link
+			exchange = min(exchange, t.Exposed+hidden(t.Computing, t.Threads, t.Lanes))
+		}
 	}
 	if slowest := slices.Min(speeds); slowest > alike*slices.Max(speeds) {
 		speeds = []float64{slowest}
 	}
-	r.speeds, r.measuredNetwork = speeds, 8*r.sent(plan{machines: len(workers)})/exchange/payload
+	if r.speeds = speeds; len(workers) > 1 {
+		r.measuredNetwork = 8 * r.sent(plan{machines: len(workers)}) / exchange / payload
+	}
 }
 
 // overrides are those of a probe with a plan.

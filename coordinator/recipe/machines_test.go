@@ -91,3 +91,32 @@ func TestCalibrate(t *testing.T) {
 		t.Errorf("one half as fast: %+v", s)
 	}
 }
+
+// TestSooner: extraction gains from every machine, the steps less than their speed says, and the rest of a job not at all.
+func TestSooner(t *testing.T) {
+	r := fitted(t, onMachines("default", 8, 2), mobileNet)
+	steps := r.Sooner(0, 0)
+	if speedup := r.Summary().Speedup; steps <= 1 || steps >= speedup {
+		t.Errorf("%g times as soon with steps that are %g times as fast", steps, speedup)
+	}
+	if extracting, waiting := r.Sooner(0, 1e6), r.Sooner(1e6, 0); extracting != 8 || waiting != 1 {
+		t.Errorf("%g if all is extraction, and %g if all is fixed", extracting, waiting)
+	}
+	if alone := fitted(t, onMachines("default", 1, 2), mobileNet).Sooner(1, 1); alone != 0 {
+		t.Errorf("%g for one machine", alone)
+	}
+}
+
+// On a fast link, gradients are under way for as long as the backward pass lasts, and the little time after it tells the link's speed.
+func TestCalibrateByExposedTime(t *testing.T) {
+	network := func(exposed float64) float64 {
+		r := fitted(t, onMachines("default", 2, 2), mobileNet)
+		r.Probe()
+		r.Calibrate(0.2, slices.Repeat([]recipe.Timing{{Threads: 2, Lanes: 2, Computing: 0.2, Exchange: 0.2, Exposed: exposed}}, 2))
+		r.Fit(0.2, 0)
+		return r.Summary().Network
+	}
+	if slow, fast := network(0.15), network(0.02); slow != network(0) || math.Abs(fast/slow-2) > 0.01 {
+		t.Errorf("%g and %g bits a second", slow, fast)
+	}
+}

@@ -55,6 +55,7 @@ func (w Requirements) method() method {
 	}
 	if w.Faces {
 		m.networks, m.teacherSize, m.writeViews, m.writeLoss = faceNetworks, faceTeacherSize, (*Recipe).writeFaceViews, (*lossWriter).faces
+		m.tunedLanes = faceLanes
 	}
 	return m
 }

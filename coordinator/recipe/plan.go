@@ -32,15 +32,23 @@ type Needs struct {
 	Lean                  int64 // and with ProjectionRank too
 }
 
-// The limits of a plan. Two epochs of CIFAR-10 reach 86% in 390 steps or more, but 84% in 96 and 80% in 48 (single runs).
+// The limits of a plan.
 const (
 	largestBatch = 1024
-	leastSteps   = 400 // of a job whose batch has grown
-	leastInEpoch = 4   // steps
+	leastInEpoch = 4 // steps
 
 	laneCost = 224 * 224 / 17e6 // pixels that take as long as a lane takes to sum a byte of gradients: one image for MobileNetV3-Large
 	usable   = 0.8              // share of a machine's memory; the rest is for images, kernels and the system
 )
+
+// leastSteps are those of a job whose batch has grown. Two epochs of CIFAR-10 reach 86% in 390 steps or more, but 84% in 96 and 80% in 48 (single runs).
+// docs/faces.md has the trials for faces.
+func (w Requirements) leastSteps() float64 {
+	if w.tunesFaces() {
+		return 200
+	}
+	return 400
+}
 
 // smallest is the plan for one small machine.
 func (w Requirements) smallest() plan { return w.method().smallest(w) }
@@ -67,7 +75,8 @@ func pooledLanes(w Requirements) (images []int, batch int) {
 
 // plans lists the ways to share a step, the smallest plan first.
 //
-// Only the default recipe, whose batch norms are frozen, gets small lanes and larger batches. Other students' norms see one lane alone: with 10,000 images of
+// Only the default recipe, whose batch norms are frozen, gets small lanes, and only it and that for faces get larger batches.
+// Other students' norms see one lane alone: with 10,000 images of
 // CIFAR-10 and 10 epochs, they reached 61.0% with 2 lanes of 32, 59.1% with 4 and 59.2% with 8 (two seeds).
 func (r *Recipe) plans() []plan {
 	w := r.request
@@ -76,7 +85,7 @@ func (r *Recipe) plans() []plan {
 	if w.Workers == 1 && w.Threads <= 2 {
 		return all
 	}
-	if w.transfers() {
+	if w.transfers() || w.tunesFaces() {
 		sizes, most = w.method().tunedLanes(w)
 	}
 	sizes = append(sizes, first.images)
@@ -159,7 +168,7 @@ func (r *Recipe) best(all []plan, measured float64) plan {
 	speed := func(p plan) float64 { return float64(p.batch()) / r.step(p, measured) }
 	all = slices.DeleteFunc(all, func(p plan) bool {
 		steps := min(seconds/r.step(p, measured), w.mostEpochs()*float64(w.epoch()/p.batch()))
-		return !r.fits(p) || p.batch() > first.batch() && steps < leastSteps
+		return !r.fits(p) || p.batch() > first.batch() && steps < w.leastSteps()
 	})
 	if len(all) == 0 {
 		return first
@@ -204,7 +213,7 @@ func (r *Recipe) Warnings() (all []string) {
 	}
 	if w := r.request; r.plan.machines < w.Workers {
 		why := "more would need a larger batch, which leaves too few steps to learn well"
-		if !w.transfers() {
+		if !w.transfers() && !w.tunesFaces() {
 			why = "more would need smaller lanes, which costs accuracy when batch norms are trained"
 		}
 		all = append(all, fmt.Sprintf("only %d of the %d machines can speed up training: %s, or would lose their gain to a network of %s",

@@ -97,3 +97,9 @@ func TestProbe(t *testing.T) {
 		t.Errorf("8 cores: %q, fresh %t", probe, fresh)
 	}
 }
+
+func TestSaturated(t *testing.T) {
+	if short, long := planned(t, 1500, 1, 2, 0, 10), planned(t, 1500, 1, 2, 0, 60); short.Saturated() || !long.Saturated() || long.Summary().Minutes > 20 {
+		t.Errorf("in 10 minutes %+v, and in 60 %+v", short.Summary(), long.Summary())
+	}
+}

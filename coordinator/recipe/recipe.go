@@ -100,6 +100,7 @@ type Requirements struct {
 	Left func() float64
 
 	Descriptions string // as teacher.head.descriptions
+	Calibrate    bool   // the labels correct the scores of the Prompt, whose names are only those of folders
 	Other        string // the class of the images that no name fits; "": none
 	Second       *Model // whose features the head also takes; nil: none
 	SecondInt8   bool   // it is quantized
@@ -122,6 +123,7 @@ type Recipe struct {
 	measuredNetwork float64   // likewise, in bits a second
 
 	epochs, minutes, gain float64 // that Fit has found; gain is the speed-up
+	allowed               float64 // minutes that the steps could have taken
 }
 
 // network is the student that is trained, and on how large images.
@@ -184,6 +186,13 @@ func (w Requirements) mostEpochs() float64 {
 	return 300
 }
 
+// Saturated reports whether the job ends early, because neither more minutes nor more machines would give a better student.
+func (r *Recipe) Saturated() bool {
+	const early = 0.7 // of the minutes
+	w := r.request
+	return w.Previous == nil && r.epochs >= w.mostEpochs() && r.minutes < early*r.allowed
+}
+
 // Fit shares the steps among the machines, and sets how many epochs fit into the time when a step of the Probe takes so many seconds, of which the teacher
 // takes a share. enough is false where a faster network would learn more in it: Faster chooses that.
 func (r *Recipe) Fit(measured, teacher float64) (enough bool) {
@@ -191,7 +200,9 @@ func (r *Recipe) Fit(measured, teacher float64) (enough bool) {
 	r.choose(measured)
 	r.gain = r.speedup(measured)
 	r.write()
-	return r.request.method().writeLength(r, r.seconds(measured), r.step(r.plan, measured), teacher)
+	seconds := r.seconds(measured)
+	r.allowed = seconds / 60
+	return r.request.method().writeLength(r, seconds, r.step(r.plan, measured), teacher)
 }
 
 // writeEpochs gives the job as many epochs as fit into some seconds, and repeats the teacher's views where that saves time.
@@ -216,7 +227,7 @@ func (r *Recipe) writeEpochs(seconds, step, teacher float64) (enough bool) {
 		r.file.set("views.repeat", int(views), "distinct teacher views per image; later epochs reuse its cached outputs, which is faster")
 	}
 	epochs = math.Min(most, epochs)
-	if epochs >= 3 && !r.request.hurried() && r.request.Previous == nil {
+	if epochs >= 3 && r.request.Left == nil && r.request.Previous == nil {
 		epochs = math.Floor(epochs)
 	} else {
 		epochs = math.Max(math.Floor(epochs*100)/100, 0.01)

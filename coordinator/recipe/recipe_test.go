@@ -72,6 +72,14 @@ var examples = map[string]recipe.Requirements{
 		},
 		Start: stockStudent,
 	},
+	"faces": {
+		Faces: true, Pictures: recipe.Pictures{Train: 6000, Side: 150, Channels: 3}, Start: stockStudent, Workers: 8, Threads: 2,
+		Teacher: &recipe.Model{Location: "teacher", Architecture: "resnet29", Size: 150, Channels: 3, Features: 128},
+	},
+	"names_and_labels": {
+		Pictures: recipe.Pictures{Train: 1200, Classes: alike(10, 6), Side: 224, Channels: 3},
+		Start:    stockStudent, Teacher: stockTeacher, Head: true, Prompt: "a photo of a {}.", Calibrate: true,
+	},
 	"extractor": {Pictures: recipe.Pictures{Train: 1500, Held: 75, Side: 224, Channels: 3}, Start: stockStudent, Teacher: stockTeacher},
 	"drawings": {Pictures: recipe.Pictures{
 		Train: 60, Held: 15, Classes: alike(30, 2), Side: 32, Channels: 1, Sided: true, Background: "white", Levels: [2]float64{0, 4100}, Mean: 0.857446, Std: 0.35,
@@ -349,17 +357,10 @@ func TestMaxSize(t *testing.T) {
 	}
 }
 
-func TestStoredFeaturesFitInMemory(t *testing.T) {
-	for _, c := range []struct {
-		images int
-		memory int64
-		want   bool
-	}{{1e6, 0, true}, {1e7, 0, false}, {1e6, 8e9, true}, {1e6, 4e9, false}} {
-		w := examples["labelled"]
-		w.Pictures.Train, w.Memory = c.images, c.memory
-		if w.Stored() != c.want {
-			t.Errorf("%+v: got the opposite", c)
-		}
+func TestLargeJobsLearnTheFeatures(t *testing.T) {
+	w := examples["labelled"]
+	if w.Pictures.Train, w.Memory = 1e7, 4e9; !w.Stored() {
+		t.Error("the student does not learn features that are larger than a worker's memory")
 	}
 }
 

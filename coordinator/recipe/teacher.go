@@ -13,7 +13,7 @@ func (r *Recipe) Teacher() (job.Teacher, job.Views) {
 			Fit: get[bool](f, "teacher.head.fit"), Labelled: get[int](f, "teacher.head.labelled"),
 			Information: float64(get[int](f, "teacher.head.information")), Balance: float64(get[int](f, "teacher.head.balance")),
 			Prompt: get[string](f, "teacher.head.prompt"), Descriptions: get[string](f, "teacher.head.descriptions"),
-			Refine: get[bool](f, "teacher.head.refine"), Other: get[string](f, "teacher.head.other"),
+			Refine: get[bool](f, "teacher.head.refine"), Calibrate: get[bool](f, "teacher.head.calibrate"), Other: get[string](f, "teacher.head.other"),
 			Detect: get[bool](f, "teacher.head.detect"), Tiles: get[int](f, "teacher.head.tiles"), Unlabelled: get[int](f, "teacher.head.unlabelled"),
 		},
 		Second: job.Second{

@@ -33,7 +33,10 @@ func (s *server) storageInfo(_ *http.Request, leader *control.Service) (any, err
 	someLack := func(key string) bool {
 		return slices.ContainsFunc(state.Workers, func(w cluster.Worker) bool { return !slices.Contains(strings.Fields(w.JobKeys), key) })
 	}
-	return served.Storage{URL: s.config.Storage, MaxUpload: s.config.maxUpload(), Served: s.servesWorkers(), Older: someLack(currentKey), PackFor: !someLack("pack.for")}, nil
+	return served.Storage{
+		URL: s.config.Storage, MaxUpload: s.config.maxUpload(), Served: s.servesWorkers(),
+		Older: someLack(currentKey), PackFor: !someLack("pack.for"), Plans: !someLack("teacher.report"),
+	}, nil
 }
 
 // servesWorkers reports whether workers may use the storage through the API. A folder must be one that every coordinator sees, or the files would be gone

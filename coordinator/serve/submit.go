@@ -110,7 +110,7 @@ func (s *server) submission(in api.Submission) (cluster.Submission, error) {
 	}
 	sub := cluster.Submission{
 		Run: in.Run, Spec: in.Spec, Digest: in.Spec.Digest(), Storage: in.Storage, MinWorkers: max(1, in.MinWorkers),
-		Workers: in.Workers, MaxWorkers: in.MaxWorkers, Restore: -1,
+		Workers: in.Workers, MaxWorkers: in.MaxWorkers, ExtractOnAll: in.ExtractOnAll, Restore: -1,
 	}
 	return sub, cmp.Or(s.allowed(sub), s.sparesUploads(sub))
 }

@@ -13,8 +13,15 @@ type Look struct {
 
 	// Of a trial, which sorts nothing:
 	Accuracy float64 `json:"accuracy,omitempty"` // on the labelled images, by cross-validation; for tags or a number, from 0 for guessing to 1
+	Named    float64 `json:"named,omitempty"`    // the accuracy of the classes' names alone, if the teacher reads them
 	Figure   string  `json:"figure,omitempty"`   // the score of tags or a number, for people
 	Tried    int     `json:"tried,omitempty"`    // images that it was measured on
+}
+
+// Pace is how long workers took for the images that a teacher computed. Images that were stored or cached do not count.
+type Pace struct {
+	Images  int     `json:"images"`
+	Seconds float64 `json:"seconds"` // of all workers together
 }
 
 // ClassCount counts the unlabelled images that a teacher takes for a class.

@@ -26,8 +26,8 @@ const DefaultBlock = 64
 // requestBytes is about how much of a dataset that fits into memory is fetched by one request at most.
 const requestBytes = 8 << 20
 
-// maxIndexBytes is how much of the indexes a Dataset keeps in memory.
-const maxIndexBytes = 128 << 20
+// maxIndexBytes is how much of the indexes a Dataset keeps in memory: those of about two million images. With more, a shuffled epoch reads them often.
+const maxIndexBytes = 512 << 20
 
 // Sample is one image of a dataset.
 type Sample struct {

@@ -18,6 +18,7 @@ import (
 	"pupil/storage"
 	"pupil/storage/diskcache"
 	"pupil/storage/location"
+	"pupil/storage/safetensors"
 )
 
 // ErrOther says that weights are not the ones that were asked for by their SHA-256. Test for it with errors.Is.
@@ -32,13 +33,20 @@ type source struct {
 	Licence string            `json:"licence,omitempty"`
 	File    string            `json:"file"`   // of the weights
 	SHA256  map[string]string `json:"sha256"` // of each file
+
+	Whole string `json:"whole,omitempty"` // SHA-256 of the hub's file, if File has only its image tower
 }
 
 // Pinned names a model of the hub by its commit; "": it is none.
 func (m *Model) Pinned() string { return m.pinned }
 
 // SHA256 is that of the file of the weights, in hex. It downloads them if necessary.
-func (m *Model) SHA256(ctx context.Context) (string, error) { return m.sum(ctx, m.File) }
+func (m *Model) SHA256(ctx context.Context) (string, error) {
+	if m.whole != "" {
+		return m.whole, nil
+	}
+	return m.sum(ctx, m.File)
+}
 
 func (m *Model) sum(ctx context.Context, key string) (string, error) {
 	if local, ok := m.Folder.(localFiles); ok && isFile(key) {
@@ -106,7 +114,7 @@ func locateCopy(ctx context.Context, address string, o Options) (*Model, error) 
 	if s == nil {
 		return nil, err
 	}
-	m := &Model{Folder: o.Copy, File: s.File, Licence: s.Licence, folder: !isFile(ref.Path), pinned: s.Model}
+	m := &Model{Folder: o.Copy, File: s.File, Licence: s.Licence, folder: !isFile(ref.Path), pinned: s.Model, whole: s.Whole}
 	if o.Cache != nil && !location.Local(o.Copy.URL()) {
 		if err := m.throughCache(ctx, o.Cache, maps.Clone(s.SHA256)); err != nil {
 			return nil, err
@@ -163,6 +171,44 @@ func Copy(ctx context.Context, address string, o Options) error {
 			return err
 		}
 	}
+	return s.write(ctx, to)
+}
+
+// CopyImageTower is Copy for a model with a text tower, which it leaves out. The copy has the same digest and gives the same features. For any other
+// model it copies nothing, and returns no names. The last of the names describes the copy.
+func CopyImageTower(ctx context.Context, address string, o Options) (names []string, err error) {
+	to := o.Copy
+	o.Copy = nil
+	m, err := Open(ctx, address, o)
+	if err != nil {
+		return nil, err
+	}
+	from, ok := m.Folder.(*hub.Snapshot)
+	if _, _, noText := m.Text(); !ok || noText != nil || m.File != candidates[0] {
+		return nil, nil
+	}
+	s := source{Model: m.pinned, Licence: m.Licence, File: m.File, SHA256: map[string]string{}}
+	if s.Whole, err = m.SHA256(ctx); err != nil {
+		return nil, err
+	}
+	names = slices.Sorted(slices.Values(m.Files))
+	for _, name := range names {
+		if name == m.File {
+			err = safetensors.Put(ctx, to, name, m.imageTower)
+		} else {
+			err = copyFile(ctx, from, to, name)
+		}
+		if err == nil {
+			s.SHA256[name], err = checksum.Of(ctx, to, name)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	return append(names, sourceFile), s.write(ctx, to)
+}
+
+func (s source) write(ctx context.Context, to storage.Bucket) error {
 	data, err := json.MarshalIndent(s, "", "  ")
 	if err != nil {
 		return err

@@ -1,6 +1,7 @@
 package weights
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -63,6 +64,9 @@ type Model struct {
 	imageNet bool // see ImageNetClasses
 	text     func() (*arch.Text, []safetensors.Tensor, error)
 	pinned   string // see Pinned
+
+	imageTower *safetensors.File // the tensors of a transformer that are in use, as its file has them
+	whole      string            // see source
 }
 
 // Open finds and reads what a user has named: a path or URL of a file or a folder, or, where there is no such file, one of
@@ -108,7 +112,7 @@ func Open(ctx context.Context, address string, o Options) (*Model, error) {
 		return nil, fmt.Errorf("%s: %w", where, err)
 	}
 	m.Attached = detach(f)
-	transformer, err := m.reviseTransformer(f, b, c.sum, o)
+	transformer, err := m.reviseTransformer(f, b, cmp.Or(m.whole, c.sum), o)
 	if !transformer {
 		err = m.revise(f, b, c.sum, o)
 	}

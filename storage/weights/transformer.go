@@ -53,6 +53,9 @@ func (m *Model) describeTransformer(file *safetensors.File, b sidecars, how read
 	if m.Tensors, err = gather(file, e.Sources); err != nil {
 		return true, err
 	}
+	m.imageTower = &safetensors.File{Tensors: slices.DeleteFunc(slices.Clone(file.Tensors), func(t safetensors.Tensor) bool {
+		return !slices.ContainsFunc(e.Sources, func(s arch.Source) bool { return s.Name == t.Name })
+	})}
 	m.text = func() (*arch.Text, []safetensors.Tensor, error) {
 		text, err := e.Text()
 		if err != nil {

@@ -25,6 +25,7 @@ import (
 	"pupil/worker/agent"
 	"pupil/worker/nn"
 	"pupil/worker/setup"
+	"pupil/worker/student"
 	"pupil/worker/train"
 )
 
@@ -43,6 +44,8 @@ type Trainer struct {
 
 	FeatureCache *featurecache.Cache // for jobs with teacher.head; nil: none
 
+	Reporter Reporter // nil: it refuses jobs with teacher.report
+
 	Attach Attacher // nil: a run's storage is taken on trust
 
 	BestKernel string // the class that it returns to after a run that needs another; "": it never switches
@@ -54,6 +57,11 @@ type Trainer struct {
 	opening    *opening     // of the run that was worked on last; nil: none
 	extraction *extraction  // of the agent's goroutine for extraction; nil: none
 	packing    *packing     // likewise
+}
+
+// Reporter writes what a job with teacher.report asks for into its run. The features are stored, and c says where.
+type Reporter interface {
+	Report(ctx context.Context, j *setup.Job, c student.ExtractConfig, pace wire.Pace) error
 }
 
 // Attacher makes a cluster's storage reachable from this process. It is called before each run, from any goroutine.

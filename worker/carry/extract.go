@@ -4,12 +4,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 
 	"pupil/coordinator/wire"
 	"pupil/internal/base/system"
 	"pupil/internal/learn/fewshot"
 	"pupil/internal/task"
 	"pupil/storage"
+	"pupil/storage/diskcache"
+	"pupil/worker/feed"
 	"pupil/worker/setup"
 	"pupil/worker/student"
 )
@@ -81,6 +84,10 @@ func (t *Trainer) tryExtract(ctx context.Context, m wire.LookAt, out *wire.Looke
 	}
 	switch {
 	case l.answered:
+	case m.Spec.Teacher.Report != "" && m.Shard == wire.Gather:
+		err = t.report(ctx, l)
+	case m.Spec.Teacher.Report != "":
+		err = l.timeShard(ctx, m.Shard, out)
 	case m.Shard == wire.Gather:
 		out.Notes, err = l.gather(ctx)
 	default:
@@ -178,14 +185,24 @@ func (t *Trainer) answers(ctx context.Context, j *setup.Job) ([]float32, error) 
 	return append(a.Probabilities, fewshot.Smoothed(j.Refit.Labels, len(a.Head.Classes), smoothing)...), nil
 }
 
-// targets are the teacher's stored features, if the student learns them.
-func (t *Trainer) targets(ctx context.Context, j *setup.Job) ([]float32, error) {
+// addTargets gives a feed the teacher's stored features, if the student learns them. They stay in memory only if they take little of it.
+func (t *Trainer) addTargets(ctx context.Context, j *setup.Job, c *feed.Config) (width int, err error) {
+	const most, share = 256 << 20, 8 // bytes, and the part of the worker's memory
 	if !j.Spec.LearnsStored() {
-		return nil, nil
+		return 0, nil
 	}
 	x, err := student.NewExtractor(ctx, j, t.Threads, t.FeatureCache)
 	if err != nil {
-		return nil, err
+		return 0, err
 	}
-	return x.Targets(ctx)
+	width = j.TeacherFeatures()
+	if bytes := 4 * int64(j.Data.Count()) * int64(width); bytes <= most && (t.Memory == 0 || bytes <= t.Memory/share) {
+		c.Features, err = x.Targets(ctx)
+		return width, err
+	}
+	disk, err := diskcache.FromEnvironment(os.Getenv, t.Logger)
+	if err == nil {
+		c.ReadFeatures, err = x.TargetReader(ctx, disk)
+	}
+	return width, err
 }

@@ -157,7 +157,8 @@ func (t *Trainer) openRun(ctx context.Context, a agent.Assignment) (*run, error)
 	if err != nil {
 		return nil, err
 	}
-	features, err := t.targets(ctx, j)
+	var taught feed.Config
+	features, err := t.addTargets(ctx, j, &taught)
 	if err != nil {
 		return nil, fmt.Errorf("teacher.once: %w", err)
 	}
@@ -165,17 +166,17 @@ func (t *Trainer) openRun(ctx context.Context, a agent.Assignment) (*run, error)
 	if err != nil {
 		return nil, err
 	}
-	if r.need, err = need(j, teacher != nil, len(answers)+len(features)); err != nil {
+	if r.need, err = need(j, teacher != nil, len(answers)+len(taught.Features)); err != nil {
 		return nil, err
 	}
 	if scenes != nil { // they bring the answers along
 		answers = nil
 	}
-	untaught, err := j.Untaught(ctx)
-	if err != nil {
+	taught.Answers, taught.Scenes = answers, scenes
+	if taught.Untaught, err = j.Untaught(ctx); err != nil {
 		return nil, err
 	}
-	source, err := t.openSource(r, a, feed.Config{Answers: answers, Features: features, Untaught: untaught, Scenes: scenes})
+	source, err := t.openSource(r, a, taught)
 	if err != nil {
 		return nil, err
 	}
@@ -184,7 +185,7 @@ func (t *Trainer) openRun(ctx context.Context, a agent.Assignment) (*run, error)
 		Batch: a.Spec.Batch, Lanes: a.Spec.Lanes, Threads: t.Threads, Steps: j.Steps,
 		Epoch:   func(step int) int { return step / j.Order.StepsPerEpoch() },
 		Student: j.Student, Freeze: a.Spec.Student.Freeze, FreezeNorms: a.Spec.Student.FreezeNorms,
-		Teacher: teacher, Answers: len(answers) / images, Features: len(features) / images, Loss: j.Loss, Heads: j.Heads, Scenes: j.Scenes,
+		Teacher: teacher, Answers: len(answers) / images, Features: features, Loss: j.Loss, Heads: j.Heads, Scenes: j.Scenes,
 		Schedule: j.Schedule(), Refit: j.RefitSchedule(),
 		ClipNorm: a.Spec.Optimizer.ClipNorm, Collapse: train.Collapse(a.Spec.Collapse), Plateau: r.plateau(judge), Cooldown: r.cooldown(judge),
 		RankEvery: a.Spec.Health.RankEvery, CheckpointStep: a.Spec.Checkpoint.Every, BucketBytes: a.Spec.Bucket, CompareEvery: compareEvery, Source: source, Control: r.control,
@@ -224,7 +225,7 @@ func (t *Trainer) openSource(r *run, a agent.Assignment, taught feed.Config) (tr
 	j := r.job
 	c := feed.Config{
 		Data: j.Data, Order: j.Order, Views: j.Views, Channels: j.Channels(), Mix: a.Spec.Views.Mix,
-		Answers: taught.Answers, Features: taught.Features, Untaught: taught.Untaught, Scenes: taught.Scenes,
+		Answers: taught.Answers, Features: taught.Features, ReadFeatures: taught.ReadFeatures, Untaught: taught.Untaught, Scenes: taught.Scenes,
 		HeldOut: j.Refit.Data, HeldOutLabels: j.Refit.Labels,
 		Seed: a.Spec.Seed, SkipBroken: a.Spec.Dataset.Broken == job.BrokenSkip, Workers: t.Threads,
 	}

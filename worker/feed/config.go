@@ -1,6 +1,7 @@
 package feed
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"runtime"
@@ -38,7 +39,10 @@ type Config struct {
 	// Those of HeldOut follow those of Data.
 	Answers  []float32
 	Features []float32 // likewise its pooled features; nil: the loss needs none
-	Untaught []bool    // likewise the images that it has nothing for, which are replaced by others; nil: there are none
+	// ReadFeatures takes the place of Features that are too many for memory. It returns the rows of some images, and lanes call it concurrently.
+	ReadFeatures func(ctx context.Context, images []int) ([]float32, error)
+
+	Untaught []bool // the images that the teacher has nothing for, which are replaced by others; nil: there are none
 
 	SkipBroken bool // an image that cannot be decoded is replaced by another one; else it is an error
 	Prefetch   int  // batches that a lane is ahead; 0: DefaultPrefetch

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"pupil/internal/task/scene"
+	"pupil/storage/dataset"
 )
 
 // lane makes the batches of one lane, in the order of the steps.
@@ -117,9 +118,31 @@ func (l *lane) fill(ctx context.Context, f *Feed, b *Batch, epoch int, order []i
 	if answers := f.config.Answers; answers != nil && f.task != nil {
 		b.answer(f.task, answers, len(answers)/f.config.images())
 	}
-	if features := f.config.Features; features != nil {
+	rows, err := f.features(ctx, b.Samples)
+	if err != nil {
+		return fmt.Errorf("lane %d, step %d: read the teacher's features: %w", l.number, b.Step, err)
+	}
+	if rows != nil {
 		b.Known = cmp.Or(b.Known, &Outputs{})
-		b.Known.Pooled = b.rows(features, len(features)/f.config.images())
+		b.Known.Pooled = b.blended(rows)
 	}
 	return nil
+}
+
+// features returns the teacher's stored features of some samples, or nil if the loss needs none.
+func (f *Feed) features(ctx context.Context, samples []dataset.Sample) (rows []float32, err error) {
+	c := &f.config
+	if c.ReadFeatures != nil {
+		images := make([]int, len(samples))
+		for i, s := range samples {
+			images[i] = s.Index
+		}
+		return c.ReadFeatures(ctx, images)
+	}
+	width := len(c.Features) / c.images()
+	rows = slices.Grow(rows, len(samples)*width)
+	for _, s := range samples {
+		rows = append(rows, c.Features[s.Index*width:][:width]...)
+	}
+	return rows, nil
 }

@@ -55,13 +55,9 @@ func blendTargets(v []float64, n, i, j int, share float64) {
 	}
 }
 
-// rows returns those of the batch's images from a matrix, blended as the images are.
-func (b *Batch) rows(matrix []float32, width int) []float32 {
+// blended blends a row for each of the batch's images as the images are.
+func (b *Batch) blended(rows []float32) []float32 {
 	n := len(b.Samples)
-	rows := make([]float32, 0, n*width)
-	for _, s := range b.Samples {
-		rows = append(rows, matrix[s.Index*width:][:width]...)
-	}
 	for i := range len(b.Shares) / 2 {
 		blend(rows, n, i, n-1-i, float32(b.Shares[i]))
 	}

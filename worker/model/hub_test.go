@@ -5,9 +5,13 @@ package model_test
 import (
 	"maps"
 	"math"
+	"os"
+	"path/filepath"
+	"reflect"
 	"slices"
 	"testing"
 
+	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testmodel"
 	"pupil/storage/safetensors"
@@ -79,5 +83,33 @@ func TestHubWords(t *testing.T) {
 				t.Errorf("image %d, %q: %.4g, want %.4g", image, c.Classes[i], got, want)
 			}
 		}
+	}
+}
+
+// TestImageTower: SigLIP without its text tower is less than half as large, and the same model to a job.
+func TestImageTower(t *testing.T) {
+	whole, err := weights.Open(t.Context(), "hf://google/siglip-base-patch16-224", weights.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	folder := t.TempDir()
+	o := weights.Options{Copy: testbucket.Folder(t, folder)}
+	if o.SHA256, err = whole.SHA256(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := weights.CopyImageTower(t.Context(), whole.Pinned(), o); err != nil {
+		t.Fatal(err)
+	}
+	if file, err := os.Stat(filepath.Join(folder, whole.File)); err != nil || file.Size() > 380e6 {
+		t.Fatalf("the copy: %v, %v", file, err)
+	}
+	t.Setenv("HF_HUB_OFFLINE", "1")
+	t.Setenv("HF_HUB_CACHE", t.TempDir())
+	tower, err := weights.Open(t.Context(), whole.Pinned(), o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if tower.Digest != whole.Digest || !reflect.DeepEqual(tower.Tensors, whole.Tensors) {
+		t.Error("the copy is another model")
 	}
 }

@@ -58,6 +58,9 @@ func (s *Extraction) answers(ctx context.Context) (*Answers, error) {
 	if err := s.hint(ctx, &problem); err != nil {
 		return nil, err
 	}
+	if err := s.calibrate(ctx, &problem); err != nil {
+		return nil, err
+	}
 	fit, err := j.Task.(task.Pooled).FitHead(ctx, j.Data, s.numbers, problem)
 	if err != nil {
 		return nil, err
@@ -76,7 +79,7 @@ func checkLabelled(labels []int, classes []string) error {
 	}
 	for label, class := range classes {
 		if !has[label] {
-			return fmt.Errorf("no training image has the label %.80q; label some, or set teacher.head.prompt and use an image-text teacher", class)
+			return fmt.Errorf("no training image has the label %.80q; label some, or use an image-text teacher with teacher.head.prompt, and without calibrate", class)
 		}
 	}
 	return nil

@@ -81,7 +81,7 @@ func priority(labels []int, limit int) (labelled, others []int) {
 // byPriority lists the images that the job's teacher is to see.
 func (x *Extractor) byPriority() ([]int, error) {
 	head := x.job.Spec.Teacher.Head
-	if err := checkLabelled(x.labels, x.job.Data.Manifest().Classes); err != nil && x.targets == nil && head.Fit && head.Prompt == "" {
+	if err := checkLabelled(x.labels, x.job.Data.Manifest().Classes); err != nil && x.targets == nil && head.Fit && (head.Prompt == "" || head.Calibrate) {
 		return nil, err
 	}
 	if x.job.Spec.LearnsStored() {
@@ -114,7 +114,8 @@ func (x *Extractor) newExtraction(ctx context.Context, wanted int) (s *Extractio
 	return s, err
 }
 
-// extract computes the features of images in their order, for as long as there is time. Broken images are left out.
+// extract computes the features of images in their order, for as long as there is time. Broken images are left out. It first counts those that are
+// stored or cached, so that its progress tells how long the others will take.
 func (x *Extractor) extract(ctx context.Context, numbers []int, c ExtractConfig) (*Extraction, error) {
 	s, err := x.newExtraction(ctx, len(numbers))
 	if err != nil {
@@ -123,23 +124,59 @@ func (x *Extractor) extract(ctx context.Context, numbers []int, c ExtractConfig)
 	if c.Until.IsZero() { // the order does not matter then, and this one is the quickest to read
 		numbers = slices.Sorted(slices.Values(numbers))
 	}
-	err = x.computeBoth(ctx, numbers, func(image int, r Result) error {
-		s.Seen++
-		if r.Cached {
+	if err := errors.Join(x.recall(ctx, numbers), x.second.recall(ctx, numbers)); err != nil {
+		return nil, err
+	}
+	var missing []int
+	for _, image := range numbers {
+		if x.has(image) && (x.second == nil || x.second.has(image)) {
+			s.numbers = append(s.numbers, image)
+		} else {
+			missing = append(missing, image)
+		}
+	}
+	s.Seen, s.Cached = len(s.numbers), len(s.numbers)
+	if len(missing) == 0 {
+		c.progress(s)
+	}
+	err = x.computeBoth(ctx, missing, func(image int, r Result) error {
+		if s.Seen++; r.Cached {
 			s.Cached++
 		}
 		if r.Broken == nil {
 			s.numbers = append(s.numbers, image)
 		}
-		if c.Progress != nil {
-			c.Progress(s.Seen, s.Wanted)
-		}
+		c.progress(s)
 		return c.check()
 	})
 	if err != nil && !errors.Is(err, errTimeIsUp) {
 		return nil, err
 	}
+	slices.Sort(s.numbers)
 	return s, nil
+}
+
+func (c ExtractConfig) progress(s *Extraction) {
+	if c.Progress != nil {
+		c.Progress(s.Seen, s.Wanted)
+	}
+}
+
+// recall finds the features that the store has, and adds those of some images that are in the cache. x may be nil.
+func (x *Extractor) recall(ctx context.Context, numbers []int) error {
+	if x == nil || x.store == nil {
+		return nil
+	}
+	if err := x.store.Refresh(ctx); err != nil {
+		return err
+	}
+	missing := slices.DeleteFunc(slices.Sorted(slices.Values(numbers)), x.has)
+	if len(missing) == 0 || x.teacher.cached(ctx, x.stream()).Empty() {
+		return nil
+	}
+	x.cachedOnly = true
+	defer func() { x.cachedOnly = false }()
+	return x.compute(ctx, missing, func(int, Result) error { return nil })
 }
 
 // problem is that of fitting a head to the labels. It reads the features from the store as it needs them.
@@ -202,7 +239,8 @@ func Extract(ctx context.Context, j *setup.Job, c ExtractConfig) (*Extraction, e
 type Trial struct {
 	*Extraction
 	Accuracy float64 // for tags or a number, task.Score.Skill
-	Figure   string  // of these, for people
+	Named    float64 // accuracy of the classes' names alone, if the job has a prompt
+	Figure   string  // of tags or a number, for people
 	Tried    int     // images; 0: no class has two, or the task cannot be cross-validated
 }
 
@@ -237,7 +275,7 @@ func Try(ctx context.Context, j *setup.Job, c ExtractConfig) (t Trial, err error
 	}
 	slices.SortFunc(t.numbers, func(a, b int) int { return cmp.Or(cmp.Compare(names[a], names[b]), cmp.Compare(a, b)) }) // keeps series in one fold
 	t.Accuracy, t.Tried, err = fewshot.Validate(ctx, t.problem(ctx))
-	return t, err
+	return t, cmp.Or(err, t.scoreNames(ctx))
 }
 
 func (t *Trial) scoreTargets(ctx context.Context) error {

@@ -56,6 +56,28 @@ func (s *Extraction) hint(ctx context.Context, p *fewshot.Problem) error {
 	})
 }
 
+// calibrate corrects the zero-shot scores of a job with teacher.head.calibrate.
+func (s *Extraction) calibrate(ctx context.Context, p *fewshot.Problem) (err error) {
+	if s.from.job.Spec.Teacher.Head.Calibrate && s.from.targets == nil {
+		p.Likeness = nil // the labelled images tell better what belongs to no class
+		p.Names, err = fewshot.Calibrate(ctx, *p)
+	}
+	return err
+}
+
+// scoreNames finds the share of a trial's images that the names alone get right.
+func (t *Trial) scoreNames(ctx context.Context) error {
+	if t.words == nil {
+		return nil
+	}
+	return t.from.each(ctx, slices.Sorted(slices.Values(t.numbers)), func(image int, features []float32) error {
+		if vector.Argmax(t.words.words.logits(features)) == t.from.labels[image] {
+			t.Named += 1 / float64(len(t.numbers))
+		}
+		return nil
+	})
+}
+
 // portableSoftmax is Softmax with the same bits on every processor, which math.Exp does not give.
 func portableSoftmax(logits []float64) []float64 {
 	top, sum := slices.Max(logits), 0.0

@@ -100,11 +100,6 @@ func (x *Extractor) layout() feature.Layout {
 
 // NewExtractor returns a worker's extractor for a run. It refuses a head that could not be fitted, before any time is spent on it.
 func NewExtractor(ctx context.Context, j *setup.Job, threads int, cache *featurecache.Cache) (x *Extractor, err error) {
-	const mostTargets = 8e9 // bytes
-	if bytes := 4 * float64(j.Data.Count()) * float64(j.TeacherFeatures()); j.Spec.LearnsStored() && bytes > mostTargets {
-		return nil, fmt.Errorf("teacher.once: each worker would hold %.1f GB of features, and the limit is %g GB; use fewer images, or only terms on logits",
-			bytes/1e9, mostTargets/1e9)
-	}
 	if err := checkAnswers(j); err != nil {
 		return nil, err
 	}
@@ -156,6 +151,20 @@ func keysOf(ctx context.Context, d *dataset.Dataset) ([]uint64, error) {
 	return keys, nil
 }
 
+// Prepare readies the teachers for computing, so that a shard's time is that of its images.
+func (x *Extractor) Prepare() error {
+	if x == nil || x.teacher.file != nil {
+		return nil
+	}
+	_, err := x.teacher.frozen()
+	return errors.Join(err, x.second.Prepare())
+}
+
+// Config returns the settings with which Extract and Try find the features of the shards.
+func (x *Extractor) Config() ExtractConfig {
+	return ExtractConfig{Threads: x.threads, Cache: x.teacher.Cache, Store: x.bucket}
+}
+
 // Images is the number of different images in all shards.
 func (x *Extractor) Images() int { return len(x.distinct) }
 
@@ -194,7 +203,7 @@ func (x *Extractor) ensure(ctx context.Context, numbers []int) error {
 
 // compute stores the features of some images, and calls done after each. After an error, or when ctx ends, it still stores what it has.
 func (x *Extractor) compute(ctx context.Context, numbers []int, done func(image int, r Result) error) error {
-	if x.teacher.file != nil {
+	if x.teacher.file != nil || len(numbers) == 0 {
 		return x.lookUp(numbers, done)
 	}
 	rest := numbers
@@ -312,40 +321,4 @@ func pick(values, indices []int) []int {
 		picked[i] = values[index]
 	}
 	return picked
-}
-
-// Targets returns the features that the student learns, [images, width]: of the training images, and then of those that a refit adds. It computes any that
-// the store lacks. Those of broken images are zeros.
-func (x *Extractor) Targets(ctx context.Context) ([]float32, error) {
-	width := x.job.TeacherFeatures()
-	targets := make([]float32, (x.data.Count()+x.job.Refit.Count)*width)
-	fill := func(from *Extractor, first int) error {
-		numbers, err := from.all(ctx)
-		if err != nil {
-			return err
-		}
-		return from.each(ctx, numbers, func(image int, features []float32) error {
-			copy(targets[(first+image)*width:], features)
-			return nil
-		})
-	}
-	if err := fill(x, 0); err != nil || x.job.Refit.Count == 0 {
-		return targets, err
-	}
-	held, err := x.heldOut(ctx)
-	if err != nil {
-		return nil, err
-	}
-	return targets, fill(held, x.data.Count())
-}
-
-// heldOut returns an extractor for the images of the job's refit.
-func (x *Extractor) heldOut(ctx context.Context) (held *Extractor, err error) {
-	held = &Extractor{job: x.job, threads: x.threads, teacher: x.teacher, bucket: x.bucket}
-	if err := held.open(ctx, x.job.Refit.Data); err != nil {
-		return nil, err
-	}
-	held.wanted, err = held.data.Spread(ctx, 0)
-	held.distinct = held.wanted
-	return held, err
 }

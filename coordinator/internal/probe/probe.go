@@ -2,6 +2,7 @@
 package probe
 
 import (
+	"cmp"
 	"maps"
 	"math"
 	"slices"
@@ -12,7 +13,7 @@ import (
 
 const (
 	cold   = 3 // steps that are left out: workers take memory and connect in them
-	enough = 5 // steps that are timed on each worker
+	enough = 3 // steps that are timed on each worker
 	least  = 2 // if lanes move before that
 )
 
@@ -42,7 +43,7 @@ func (s *Stopwatch) Add(r *api.Run) (timed, needed int) {
 	for _, w := range r.Workers {
 		seen := s.workers[w.ID]
 		fresh := w.Step > s.first+cold && (len(seen) == 0 || w.Step > seen[len(seen)-1].Step)
-		if fresh && len(w.Lanes) > 0 && w.Compute > 0 && w.Under > 0 {
+		if fresh && len(w.Lanes) > 0 && w.Compute > 0 && (w.Under > 0 || len(r.Workers) == 1) {
 			s.workers[w.ID], s.steps = append(seen, w), append(s.steps, r.StepSeconds)
 		}
 		s.timed = min(s.timed, len(s.workers[w.ID]))
@@ -58,9 +59,11 @@ func (s *Stopwatch) Timings() (all []recipe.Timing) {
 	slowest, exposed := 0.0, math.Inf(1)
 	for _, id := range slices.Sorted(maps.Keys(s.workers)) {
 		seen := s.workers[id]
-		t := recipe.Timing{Threads: seen[0].Threads, Lanes: len(seen[0].Lanes), Exchange: median(seen, func(w api.Worker) float64 { return w.Under })}
+		t := recipe.Timing{Threads: seen[0].Threads, Lanes: len(seen[0].Lanes)}
+		t.Exchange = slices.MinFunc(seen, func(a, b api.Worker) int { return cmp.Compare(a.Under, b.Under) }).Under // noise only ever slows a link
 		t.Computing = median(seen, func(w api.Worker) float64 { return w.Compute }) / float64(min(t.Lanes, t.Threads))
-		slowest, exposed = max(slowest, t.Computing), min(exposed, median(seen, func(w api.Worker) float64 { return w.Exposed }))
+		t.Exposed = median(seen, func(w api.Worker) float64 { return w.Exposed })
+		slowest, exposed = max(slowest, t.Computing), min(exposed, t.Exposed)
 		all = append(all, t)
 	}
 	step := median(s.steps, func(seconds float64) float64 { return seconds })

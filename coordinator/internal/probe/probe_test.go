@@ -18,10 +18,10 @@ func status(generation uint64, step int, slower float64) *api.Run {
 }
 
 func TestStopwatch(t *testing.T) {
-	want := []recipe.Timing{{Threads: 2, Lanes: 3, Computing: 1.5, Exchange: 2.5}, {Threads: 1, Lanes: 1, Computing: 3, Exchange: 1.5}}
+	want := []recipe.Timing{{Threads: 2, Lanes: 3, Computing: 1.5, Exchange: 2.5, Exposed: 2}, {Threads: 1, Lanes: 1, Computing: 3, Exchange: 1.5, Exposed: 1}}
 	for name, run := range map[string][]*api.Run{
-		"cold, repeated and odd steps": {{}, status(1, 0, 9), status(1, 3, 9), status(1, 4, 1), status(1, 4, 1), status(1, 5, 9), status(1, 6, 1), status(1, 7, 1), status(1, 9, 1)},
-		"lanes move early":             {status(1, 0, 9), status(1, 9, 9), status(2, 16, 9), status(2, 20, 1), status(2, 21, 1), status(2, 22, 1), status(2, 23, 1), status(2, 24, 1)},
+		"cold, repeated and odd steps": {{}, status(1, 0, 9), status(1, 3, 9), status(1, 4, 1), status(1, 4, 1), status(1, 5, 9), status(1, 7, 1)},
+		"lanes move early":             {status(1, 0, 9), status(1, 9, 9), status(2, 16, 9), status(2, 20, 1), status(2, 21, 1), status(2, 22, 1)},
 		"lanes move late":              {status(1, 0, 9), status(1, 9, 1), status(1, 16, 1), status(2, 20, 9)},
 	} {
 		var watch probe.Stopwatch

@@ -24,10 +24,10 @@ import (
 // InBucket reports whether a place is in a store.
 func InBucket(place string) bool { return strings.HasPrefix(place, "s3://") }
 
-// WorkersPack reports whether a cluster's workers can read all that a job is made from. Faces are found here, and so are the images of a file of features.
+// WorkersPack reports whether a cluster's workers can read all that a job is made from. Faces are found here.
 func WorkersPack(c newjob.Config) bool {
 	labels := c.Labels == "" || InBucket(c.Labels) || job.IsLabelKeyword(c.Labels)
-	return InBucket(c.Pictures) && (c.Unlabelled == "" || InBucket(c.Unlabelled)) && labels && !c.Faces && !npy.Named(c.Teacher)
+	return InBucket(c.Pictures) && (c.Unlabelled == "" || InBucket(c.Unlabelled)) && labels && !c.Faces && (!npy.Named(c.Teacher) || InBucket(c.Teacher))
 }
 
 // errOlder says that a cluster cannot run a job with pack.for.
@@ -60,11 +60,8 @@ func (c Client) pack(ctx context.Context, name string, section *job.Pack) (*newj
 	if err != nil {
 		return nil, usage.Mark(err)
 	}
-	if section.For != "" { // the leader refuses even a dry run if another coordinator could not read the job
-		_, err := c.API.Submit(ctx, api.Submission{Run: name, Spec: spec, DryRun: true})
-		if said := (*api.Error)(nil); errors.As(err, &said) && said.Code == api.Refused {
-			return nil, errOlder
-		}
+	if section.For != "" && c.refuses(ctx, name, spec) {
+		return nil, errOlder
 	}
 	files := c.API.Files().Bucket(served.FilesPath)
 	open := func(url string) storage.Bucket {

@@ -24,23 +24,29 @@ func (c Client) TimeWorkers(ctx context.Context, spec *job.Spec, workers int, pr
 		return nil, err
 	}
 	name := RunName("probe")
-	defer c.Discard(ctx, name, "it has measured the cluster") // also if the submission's answer was lost
+	const done = "it has measured the cluster"
+	if c.planning == nil {
+		defer c.Discard(ctx, name, done) // also if the submission's answer was lost
+	} else {
+		c.planning.runs = append(c.planning.runs, name)
+		defer c.stop(context.WithoutCancel(ctx), name, done)
+	}
 	if _, err := c.quiet().Submit(ctx, api.Submission{Run: name, Spec: spec, MinWorkers: workers, MaxWorkers: workers}); err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, probePatience)
 	defer cancel()
 	var watch probe.Stopwatch
-	done := false
+	complete := false
 	last, err := c.API.Follow(ctx, name, func(r *api.Run) {
 		timed, needed := watch.Add(r)
 		progress(timed, needed)
-		if done = timed == needed; done {
+		if complete = timed == needed; complete {
 			cancel()
 		}
 	})
 	switch {
-	case done:
+	case complete:
 		return watch.Timings(), nil
 	case ctx.Err() != nil:
 		return nil, errors.New("its workers made too few steps in a minute")
@@ -82,10 +88,16 @@ func (c Client) discard(ctx context.Context, name, reason string) error {
 	if known, err := c.Find(ctx, name); known == nil {
 		return err
 	}
-	_, _ = c.API.Cancel(ctx, name, reason) // refused if it has ended; after any other error, Follow times out
-	if _, err := c.API.Follow(ctx, name, func(*api.Run) {}); err != nil {
-		return err
-	}
+	c.stop(ctx, name, reason)
 	_, err := c.API.Delete(ctx, name, false)
 	return err
+}
+
+// stop asks a run to stop, and waits a while for that. Deleting it says if that has failed.
+func (c Client) stop(ctx context.Context, name, reason string) {
+	ctx, cancel := context.WithTimeout(ctx, probePatience/2)
+	defer cancel()
+	if _, err := c.API.Cancel(ctx, name, reason); err == nil { // else it has ended, or never began
+		_, _ = c.API.Follow(ctx, name, func(*api.Run) {})
+	}
 }

@@ -28,6 +28,8 @@ type Client struct {
 	Notice  func(text string)
 	Meter   func(what, unit string) task.Progress
 	Display func() local.Display // for each run that is followed, and closed at its end
+
+	planning *planning // nil: no job is being planned with this client
 }
 
 // quiet returns a client that shows neither notices nor transfers.

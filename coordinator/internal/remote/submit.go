@@ -22,6 +22,7 @@ func (c Client) Submit(ctx context.Context, in api.Submission) (*api.Run, error)
 		return nil, err
 	}
 	info, err := c.API.Files().Storage(ctx)
+	in.ExtractOnAll = in.ExtractOnAll && info != nil && info.Plans
 	switch {
 	case errors.Is(err, served.ErrDenied):
 		return nil, usage.Mark(err)
@@ -44,7 +45,10 @@ func (c Client) Submit(ctx context.Context, in api.Submission) (*api.Run, error)
 	} else if !withoutHub(unreached) || stage.Check(in.Spec) != nil {
 		return nil, usage.Mark(unreached)
 	}
-	u := &upload.Uploader{Client: c.API.Files(), Storage: *info, Notice: c.Notice, Meter: c.Meter}
+	u := &upload.Uploader{Client: c.API.Files(), Storage: *info, Notice: c.Notice, Meter: c.Meter, Sent: map[upload.Model]string{}}
+	if c.planning != nil {
+		u.Sent = c.planning.sent
+	}
 	if in, err = withUploads(ctx, u, in, unreached == nil && !info.Older); err != nil {
 		return nil, err
 	}
@@ -64,7 +68,7 @@ func withUploads(ctx context.Context, u *upload.Uploader, in api.Submission, hub
 	if errors.Is(err, storage.ErrUnavailable) {
 		return in, fmt.Errorf("%w; the same command continues the upload", err)
 	}
-	if err != nil || !here.Looks() || in.Storage != "" || here.Teacher.Store != "" || in.Spec.Dataset.Train == here.Dataset.Train {
+	if err != nil || !here.Looks() || here.Teacher.Report != "" || in.Storage != "" || here.Teacher.Store != "" || in.Spec.Dataset.Train == here.Dataset.Train {
 		return in, err
 	}
 	if err := u.Features(ctx, here); err != nil && ctx.Err() == nil {

@@ -92,6 +92,7 @@ func standIn(url string) (string, error) {
 // Complete does whatever the training still lacks: the job, the run or the download.
 func (t *Training) Complete(ctx context.Context, client Client) (*local.Summary, error) {
 	t.client = client
+	defer t.client.endPlanning(ctx)
 	p, folder := t.project, t.options.Job.Folder
 	results, err := openPlace(ctx, folder)
 	if err != nil {
@@ -195,7 +196,8 @@ func (t *Training) checkImages(ctx context.Context, spec *job.Spec) error {
 		return taken
 	}
 	if spec.Pack != nil {
-		if *spec.Pack != *packSection(t.options.Job, job.PackForTrain) {
+		want := packSection(t.options.Job, job.PackForTrain)
+		if want.Limit = spec.Pack.Limit; *spec.Pack != *want {
 			return usage.Errorf("run %s has packed other images, or with other flags; choose another --run or folder", t.name)
 		}
 		return nil
@@ -222,6 +224,7 @@ func (t *Training) make(ctx context.Context) (err error) {
 			return err
 		}
 	}
+	t.client.plan(ctx, &c)
 	made, err := t.options.Make(c)
 	if c.Packed != nil && c.Packed.Rest != nil {
 		t.client.Discard(ctx, t.name+sampleSuffix, "its job is planned")
@@ -242,7 +245,7 @@ func (t *Training) submit(ctx context.Context, spec *job.Spec, known *api.Detail
 	}
 	in := api.Submission{Run: t.name, Spec: spec, Evaluate: true}
 	if made := t.project.Made; made != nil {
-		in.MaxWorkers = made.MaxWorkers
+		in.MaxWorkers, in.ExtractOnAll = made.MaxWorkers, true
 	}
 	if record, err := wire.ReadRecord(ctx, t.client.Results(t.name)); err == nil {
 		in.Resume = record.Digest == spec.Digest() // also if the cluster no longer lists it
@@ -250,6 +253,7 @@ func (t *Training) submit(ctx context.Context, spec *job.Spec, known *api.Detail
 	if _, err := t.client.Submit(ctx, in); err != nil {
 		return err
 	}
+	t.client.endPlanning(ctx)
 	t.client.Notice(fmt.Sprintf("submitted as %s; it continues without this machine, and the same command fetches the student", t.name))
 	return nil
 }

@@ -3,9 +3,11 @@
 package upload
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"strings"
 
 	"pupil/coordinator/job"
@@ -20,6 +22,7 @@ import (
 	"pupil/internal/task"
 	"pupil/storage"
 	"pupil/storage/dataset"
+	"pupil/storage/dir"
 	"pupil/storage/location"
 	"pupil/storage/pretrained"
 	"pupil/storage/weights"
@@ -31,6 +34,14 @@ type Uploader struct {
 	Storage served.Storage
 	Notice  func(text string)
 	Meter   func(what, unit string) task.Progress
+
+	Sent map[Model]string // the URLs of the hub's models that are known to be there; Inputs adds to it
+}
+
+// Model is a model of the hub, as a job needs it.
+type Model struct {
+	Address string
+	Text    bool // with its text tower, if it has one
 }
 
 // Inputs uploads the datasets and models of a pinned job that are on this machine. It returns the job that finds them in the cluster's storage, and where
@@ -57,7 +68,13 @@ func (u *Uploader) Inputs(ctx context.Context, s *job.Spec, hubModels bool) (_ *
 		_, there := location.Relative(*in.at, u.Storage.URL)
 		switch {
 		case hubref.Explicit(*in.at) && hubModels:
-			*in.copy, err = u.hubModel(ctx, in.key, *in.at, in.sha256)
+			m := Model{*in.at, in.copy == &copies.Teacher && s.Teacher.Head.Prompt != ""}
+			if *in.copy = cmp.Or(u.Sent[Model{m.Address, true}], u.Sent[m]); *in.copy == "" {
+				*in.copy, err = u.hubModel(ctx, in.key, m, in.sha256)
+			}
+			if err == nil {
+				u.Sent[m] = *in.copy
+			}
 		case there || !location.Local(*in.at):
 		case in.copy == nil:
 			*in.at, err = u.dataset(ctx, in.key, *in.at)
@@ -134,13 +151,19 @@ func (u *Uploader) missing(key, url string) {
 	u.Notice(fmt.Sprintf("warning: %s is not uploaded, because it is not on this machine; the workers must have %s", key, location.Redact(url)))
 }
 
-// hubModel uploads the files of a pinned model, which its address identifies.
-func (u *Uploader) hubModel(ctx context.Context, key, address, sha256 string) (string, error) {
+// hubModel uploads the files of a pinned model, which its address identifies. Unless all are there, it leaves out a text tower that is not needed.
+func (u *Uploader) hubModel(ctx context.Context, key string, m Model, sha256 string) (string, error) {
+	address := m.Address
 	to, err := u.open(ctx, key, checksum.HubName(address, sha256))
 	if err != nil {
 		return "", err
 	}
 	defer to.close()
+	if _, there := to.present[checksum.Source]; !there && !m.Text && u.Storage.Plans {
+		if url, err := u.imageTower(ctx, key, address, sha256); url != "" || err != nil {
+			return url, err
+		}
+	}
 	for range 2 { // see folder.Put
 		to.refused = nil
 		if err := weights.Copy(ctx, address, weights.Options{SHA256: sha256, Copy: to, Progress: pretrained.Lines(u.Notice)}); err != nil || to.refused == nil {
@@ -148,6 +171,24 @@ func (u *Uploader) hubModel(ctx context.Context, key, address, sha256 string) (s
 		}
 	}
 	return "", to.refused
+}
+
+// imageTower uploads a model without its text tower. The URL is "" if it has none.
+func (u *Uploader) imageTower(ctx context.Context, key, address, sha256 string) (string, error) {
+	folder, err := os.MkdirTemp("", "pupil-upload-")
+	if err != nil {
+		return "", err
+	}
+	defer os.RemoveAll(folder)
+	tower, err := dir.New(folder)
+	if err != nil {
+		return "", err
+	}
+	names, err := weights.CopyImageTower(ctx, address, weights.Options{SHA256: sha256, Copy: tower, Bare: true, Progress: pretrained.Lines(u.Notice)})
+	if names == nil || err != nil {
+		return "", err
+	}
+	return u.files(ctx, key, tower, names)
 }
 
 // Features uploads what this machine's cache has of the teacher's features of a job's images, to the store that the cluster's runs share.

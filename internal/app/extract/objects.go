@@ -6,7 +6,6 @@ import (
 	"io"
 	"runtime"
 
-	"pupil/internal/base/disk"
 	"pupil/internal/base/usage"
 	"pupil/internal/kernel/transformer"
 	"pupil/internal/learn/feature"
@@ -50,13 +49,13 @@ func Glance(ctx context.Context, address string, w Words, encoded [][]byte) (tar
 }
 
 // describeObjects adds what a detector has found, and draws the sheet unless there is nothing to show or no file to write.
-func (l *Result) describeObjects(ctx context.Context, d *dataset.Dataset, a *student.Answers, sheet string) error {
-	if l.Targets, l.Unseen = detector.SureTargets(a.Probabilities, d.Count(), a.Head.Classes), a.CheckSeen(); sheet == "" {
+func (l *Result) describeObjects(ctx context.Context, d *dataset.Dataset, a *student.Answers, sheet sheetWriter) error {
+	if l.Targets, l.Unseen = detector.SureTargets(a.Probabilities, d.Count(), a.Head.Classes), a.CheckSeen(); sheet == nil {
 		return nil
 	}
 	cells, drawn, err := detector.Sheet(ctx, d, a.Probabilities, a.Head.Classes)
 	if l.Drawn = drawn; drawn == 0 || err != nil {
 		return err
 	}
-	return disk.Write(sheet, 0o644, func(w io.Writer) error { return overlay.WriteCells(w, cells) })
+	return sheet(func(w io.Writer) error { return overlay.WriteCells(w, cells) })
 }

@@ -9,14 +9,13 @@ import (
 
 	"pupil/augment"
 	"pupil/augment/sheet"
-	"pupil/internal/base/disk"
 	"pupil/storage/dataset"
 	"pupil/worker/student"
 )
 
 // drawSheet draws a row for each class that has caught images, as far as a sheet has room, and a last one for those of no class. It returns the number
 // of classes. With none it writes no file.
-func drawSheet(ctx context.Context, file string, d *dataset.Dataset, a *student.Answers) (classes int, err error) {
+func drawSheet(ctx context.Context, save sheetWriter, d *dataset.Dataset, a *student.Answers) (classes int, err error) {
 	var cells []sheet.Cell
 	blank := &augment.Image{Width: 1, Height: 1, Channels: 3, Pix: []uint8{255, 255, 255}}
 	for class, images := range append(slices.Clone(a.Assigned), a.Strays) {
@@ -47,5 +46,5 @@ func drawSheet(ctx context.Context, file string, d *dataset.Dataset, a *student.
 	if classes == 0 {
 		return 0, nil
 	}
-	return classes, disk.Write(file, 0o644, func(w io.Writer) error { return sheet.WriteGrid(w, cells) })
+	return classes, save(func(w io.Writer) error { return sheet.WriteGrid(w, cells) })
 }

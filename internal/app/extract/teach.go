@@ -3,12 +3,14 @@ package extract
 import (
 	"context"
 	"errors"
+	"io"
 	"runtime"
 	"sync"
 	"time"
 
 	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
+	"pupil/internal/base/disk"
 	"pupil/internal/base/usage"
 	"pupil/storage"
 	"pupil/worker/setup"
@@ -76,12 +78,15 @@ func teach(ctx context.Context, open func(context.Context) (*setup.Job, error), 
 		l.Seconds = time.Since(first()).Seconds()
 		t.Progress(done, total+held.Count)
 	}
-	if err := l.fit(ctx, j, c, t); errors.Is(err, student.ErrWords) {
+	var sheet sheetWriter
+	if t.Sheet != "" {
+		sheet = func(write func(io.Writer) error) error { return disk.Write(t.Sheet, 0o644, write) }
+	}
+	if err := l.fit(ctx, j, c, t.Trial, sheet); errors.Is(err, student.ErrWords) {
 		return nil, usage.Mark(err)
 	} else if err != nil {
 		return nil, err
 	}
-	l.Images, l.Seen, l.Cached, l.Notes = l.train.Wanted, l.train.Seen, l.train.Cached, l.train.Notes
 	if warning := c.Cache.Warning(); warning != "" {
 		l.Notes = append(l.Notes, warning)
 	}
@@ -93,14 +98,23 @@ func teach(ctx context.Context, open func(context.Context) (*setup.Job, error), 
 	})
 }
 
-func (l *Result) fit(ctx context.Context, j *setup.Job, c student.ExtractConfig, t TeachConfig) (err error) {
+// sheetWriter saves the PNG that a function writes.
+type sheetWriter func(write func(io.Writer) error) error
+
+// fit extracts the features of a job's images, and tries or fits its head. sheet may be nil.
+func (l *Result) fit(ctx context.Context, j *setup.Job, c student.ExtractConfig, isTrial bool, sheet sheetWriter) (err error) {
+	defer func() {
+		if err == nil {
+			l.Images, l.Seen, l.Cached, l.Notes = l.train.Wanted, l.train.Seen, l.train.Cached, l.train.Notes
+		}
+	}()
 	if !j.Spec.FitsHead() {
 		l.train, err = student.Extract(ctx, j, c)
 		return err
 	}
-	if t.Trial {
+	if isTrial {
 		trial, err := student.Try(ctx, j, c)
-		l.train, l.Accuracy, l.Figure, l.Tried = trial.Extraction, trial.Accuracy, trial.Figure, trial.Tried
+		l.train, l.Accuracy, l.Named, l.Figure, l.Tried = trial.Extraction, trial.Accuracy, trial.Named, trial.Figure, trial.Tried
 		return err
 	}
 	a, err := student.AnswersOf(ctx, j, c)
@@ -112,10 +126,10 @@ func (l *Result) fit(ctx context.Context, j *setup.Job, c student.ExtractConfig,
 		l.Classes = append(l.Classes, wire.ClassCount{Class: a.Head.Classes[class], Images: len(assigned)})
 	}
 	if j.Spec.Teacher.Head.Detect {
-		return l.describeObjects(ctx, j.Data, a, t.Sheet)
+		return l.describeObjects(ctx, j.Data, a, sheet)
 	}
-	if t.Sheet != "" {
-		l.Drawn, err = drawSheet(ctx, t.Sheet, j.Data, a)
+	if sheet != nil {
+		l.Drawn, err = drawSheet(ctx, sheet, j.Data, a)
 	}
 	return err
 }
@@ -124,8 +138,10 @@ func (l *Result) fit(ctx context.Context, j *setup.Job, c student.ExtractConfig,
 func (l *Result) Width() int { return l.held.Width }
 
 // Features streams those of all images, each with its image's checksum.
-func (l *Result) Features(take func(sum string, features []float32) error) error {
-	err := l.train.Features(take)
+func (l *Result) Features(take func(sum string, features []float32) error) (err error) {
+	if l.train != nil { // else workers have extracted them
+		err = l.train.Features(take)
+	}
 	for i := 0; err == nil && i < len(l.held.Sums); i++ {
 		err = take(l.held.Sums[i], l.held.Row(i))
 	}

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"unicode"
 )
 
 // Descriptions maps a class to the texts that a model reads in place of its name.
@@ -64,6 +65,15 @@ func (d Descriptions) String() string {
 
 // Spaced replaces the _ and - that stand for spaces in the names of folders.
 func Spaced(name string) string { return strings.NewReplacer("_", " ", "-", " ").Replace(name) }
+
+// Readable reports whether all names may be words, unlike "3", "c07" or "n02085620", and none stands for everything else.
+func Readable(names []string) bool {
+	return !slices.ContainsFunc(names, func(name string) bool {
+		return MeansOther(name) || !slices.ContainsFunc(strings.Fields(Spaced(name)), func(word string) bool {
+			return len(word) >= 3 && !strings.ContainsFunc(word, unicode.IsDigit)
+		})
+	})
+}
 
 // MeansOther reports whether a name stands for everything that the other classes are not.
 func MeansOther(name string) bool {

@@ -30,3 +30,11 @@ func TestParseRefuses(t *testing.T) {
 		}
 	}
 }
+
+func TestReadable(t *testing.T) {
+	for list, want := range map[string]bool{"glass paper": true, "01_maine-coon 02_sphynx": true, "cat 3": false, "n02085620 dog": false, "ok ng": false, "cat other": false} {
+		if classname.Readable(strings.Fields(list)) != want {
+			t.Errorf("%s: want %t", list, want)
+		}
+	}
+}

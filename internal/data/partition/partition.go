@@ -69,6 +69,26 @@ func Added(s *dataset.Source) {
 	}
 }
 
+// Thin keeps the images that have a label, and up to limit of the others: first the preferred ones, and then some at even distances, which takes a share
+// of each folder and series. preferred may be nil.
+func Thin(images []dataset.Image, limit int, preferred func(dataset.Image) bool) []dataset.Image {
+	var kept, first, others []int
+	for i, image := range images {
+		switch {
+		case image.Label >= 0 || image.Target != "":
+			kept = append(kept, i)
+		case preferred != nil && preferred(image):
+			first = append(first, i)
+		default:
+			others = append(others, i)
+		}
+	}
+	first = subset.Spread(first, limit)
+	kept = slices.Concat(kept, first, subset.Spread(others, limit-len(first)))
+	slices.Sort(kept)
+	return subset.Pick(images, kept)
+}
+
 // FewLabels reports whether labels are too scarce to hold some out: cross-validation then measures with all of them, and the student learns from all.
 func FewLabels(s *dataset.Source) bool {
 	const each, most, targets = 20, 1000, 150
@@ -148,6 +168,7 @@ func ByName(s *dataset.Source, share float64) (train, held []dataset.Image) {
 		length := wanted*(run+1)/runs - wanted*run/runs
 		out[i] = at >= end-length && at > 0
 	}
+	train = slices.Grow(train, len(s.Images))
 	for i, image := range s.Images {
 		if out[anchors[i]] {
 			held = append(held, image)

@@ -2,6 +2,7 @@ package partition_test
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 
 	"pupil/internal/data/partition"
@@ -34,5 +35,23 @@ func TestUsualShare(t *testing.T) {
 		if got := int(partition.UsualShare(images)*float64(images) + 0.5); got != want {
 			t.Errorf("of %d images %d are held out, want %d", images, got, want)
 		}
+	}
+}
+
+func TestThin(t *testing.T) {
+	var images []dataset.Image
+	for i := range 100 {
+		images = append(images, dataset.Image{Name: fmt.Sprint(i), Label: -1})
+	}
+	images[7].Label, images[8].Target = 0, "1"
+	var kept []string
+	for _, image := range partition.Thin(images, 5, func(image dataset.Image) bool { return image.Name == "1" }) {
+		kept = append(kept, image.Name)
+	}
+	if len(kept) != 7 || !slices.Contains(kept, "1") || !slices.Contains(kept, "7") || !slices.Contains(kept, "8") || kept[6] < "70" {
+		t.Errorf("kept %q", kept)
+	}
+	if all := partition.Thin(images, 1000, nil); len(all) != len(images) {
+		t.Errorf("kept %d below the limit", len(all))
 	}
 }

@@ -32,6 +32,7 @@ type Storage struct {
 	Older     bool   `json:"older"`      // some workers can neither do that nor find shared copies of models
 
 	PackFor bool `json:"pack_for,omitempty"` // the leader and all workers know the job key pack.for
+	Plans   bool `json:"plans,omitempty"`    // likewise teacher.report and pack.limit, and the workers take a model's image tower alone
 }
 
 // Object is an entry of a listing.

@@ -193,6 +193,9 @@ func (c *contents) add(i int, name string, label int) {
 	if video.Named(raw) {
 		m.clip = &Clip{raw, t}
 	}
+	if c.source.Images == nil { // growing a list of a million would take twice its memory
+		c.source.Images = make([]Image, 0, len(c.at))
+	}
 	c.source.Images = append(c.source.Images, m)
 }
 

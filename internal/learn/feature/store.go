@@ -21,6 +21,7 @@ import (
 	"pupil/internal/base/version"
 	"pupil/internal/kernel"
 	"pupil/storage"
+	"pupil/storage/diskcache"
 )
 
 // Store keeps the vectors of one function in a bucket. It is for one goroutine, but any number of processes may share the bucket, since objects never
@@ -35,6 +36,9 @@ type Store struct {
 	layout Layout
 	folder string   // of a local bucket; else ""
 	inUse  *os.File // locks that folder against `coordinator cache --free`
+
+	scattered bool             // see Scatter
+	disk      *diskcache.Cache // likewise
 
 	packs  map[string]*pack
 	places map[uint64]place
@@ -82,6 +86,14 @@ func NewStore(b storage.Bucket, function any, l Layout) (*Store, error) {
 
 // Name is the same for all stores of the same vectors in the same bucket.
 func (s *Store) Name() string { return s.bucket.URL() + s.layout.extension() }
+
+// Scatter prepares for reads in random order, from more packs than memory holds. The packs of a remote bucket are then kept in a cache on disk. Where
+// that is nil or too small, each vector takes a request.
+func (s *Store) Scatter(disk *diskcache.Cache) {
+	if s.scattered = true; s.folder == "" {
+		s.disk = disk
+	}
+}
 
 func (s *Store) entryBytes() int { return keyBytes + s.layout.bytes() }
 
@@ -207,27 +219,59 @@ func (s *Store) read(ctx context.Context, at place) ([]byte, error) {
 	switch {
 	case p.data != nil:
 		return p.data[offset:], nil
-	case p.verified && (s.folder != "" || s.layout.Half):
+	case p.verified && (s.folder != "" || s.layout.Half || s.scattered):
+		if values, ok := s.fromDisk(p, offset, s.layout.bytes()); ok {
+			return values, nil
+		}
 		return s.readRange(ctx, p.name, offset, s.layout.bytes())
 	}
-	data, err := storage.ReadSized(ctx, s.bucket, p.name, int64(p.count*s.entryBytes()))
+	data, err := s.load(ctx, p)
+	if data == nil {
+		return nil, err
+	}
+	keep := recentPacks
+	if s.folder != "" || s.scattered {
+		keep = 1
+	}
+	if s.folder != "" {
+		_ = os.Chtimes(filepath.Join(s.folder, p.name), time.Time{}, time.Now()) // so that what is in use is freed last
+	}
+	p.verified, p.data, s.recent = true, data, append(s.recent, p)
+	for len(s.recent) > keep {
+		s.recent[0].data, s.recent = nil, s.recent[1:]
+	}
+	return data[offset:], nil
+}
+
+// load returns a whole pack, or nil if it is damaged or gone.
+func (s *Store) load(ctx context.Context, p *pack) ([]byte, error) {
+	size := p.count * s.entryBytes()
+	if data, ok := s.fromDisk(p, 0, size); ok && s.packName(data) == p.name {
+		return data, nil
+	}
+	data, err := storage.ReadSized(ctx, s.bucket, p.name, int64(size))
 	if err != nil && !errors.Is(err, storage.ErrNotFound) && !errors.Is(err, storage.ErrSize) {
 		return nil, err
 	}
 	if err != nil || s.packName(data) != p.name {
 		return nil, nil
 	}
-	keep := recentPacks
-	if s.folder != "" {
-		keep = 1
-		_ = os.Chtimes(filepath.Join(s.folder, p.name), time.Time{}, time.Now()) // so that what is in use is freed last
+	if s.disk != nil {
+		s.disk.Drop(p.piece()) // it may be there, but damaged
+		s.disk.Add(ctx, p.piece(), data)
 	}
-	p.verified, p.data, s.recent = true, data, append(s.recent, p)
-	if len(s.recent) > keep {
-		s.recent[0].data, s.recent = nil, s.recent[1:]
-	}
-	return data[offset:], nil
+	return data, nil
 }
+
+func (s *Store) fromDisk(p *pack, offset, length int) ([]byte, bool) {
+	if s.disk == nil {
+		return nil, false
+	}
+	return s.disk.Read(p.piece(), int64(offset), int64(length))
+}
+
+// piece is a pack's name in the cache on disk.
+func (p *pack) piece() string { return "features-" + p.name }
 
 // remove deletes packs, and indexes the others again, since they may have some of the same keys.
 func (s *Store) remove(ctx context.Context, packs ...*pack) error {

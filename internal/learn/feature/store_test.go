@@ -8,6 +8,7 @@ import (
 	"pupil/internal/learn/feature"
 	"pupil/internal/tools/testbucket"
 	"pupil/storage"
+	"pupil/storage/diskcache"
 	"pupil/storage/mem"
 )
 
@@ -98,6 +99,30 @@ func TestStoreWithDamage(t *testing.T) {
 		}
 		if addPack(t, s, 1, 2); !holds(t, s, 1) || !holds(t, openStore(t, b, "f"), 2) {
 			t.Fatalf("damage %d: it is not replaced", damage)
+		}
+	}
+}
+
+// In any order, a remote store gives the right vectors. With a disk to keep them on, it needs the bucket only once.
+func TestScatter(t *testing.T) {
+	const packs = 20
+	for _, disk := range []*diskcache.Cache{nil, diskcache.New(t.TempDir(), 1<<20, nil)} {
+		b := mem.New()
+		for key := range uint64(packs) {
+			addPack(t, openStore(t, b, "f"), key, key+packs)
+		}
+		s := openStore(t, b, "f")
+		s.Scatter(disk)
+		for key := range uint64(2 * packs) {
+			if key == packs && disk != nil {
+				objects, _ := b.List(t.Context(), "")
+				for _, o := range objects {
+					testbucket.Write(t, b, o.Key, nil)
+				}
+			}
+			if !holds(t, s, key) {
+				t.Fatalf("with a disk (%t), key %d is missing", disk != nil, key)
+			}
 		}
 	}
 }

@@ -82,6 +82,43 @@ func Locate(ctx context.Context, address string) (folder storage.Bucket, files [
 	return folder, files, nil
 }
 
+// Describe returns the name of the .npy at a path or URL, and the number of its columns. It reads only the header.
+func Describe(ctx context.Context, address string) (name string, width int, err error) {
+	folder, files, err := Locate(ctx, address)
+	if err != nil {
+		return "", 0, err
+	}
+	objects, err := folder.List(ctx, files[0])
+	if err != nil {
+		return "", 0, err
+	}
+	at := slices.IndexFunc(objects, func(o storage.Object) bool { return o.Key == files[0] })
+	if at < 0 {
+		return "", 0, fmt.Errorf("%s: %w", location.Redact(address), storage.ErrNotFound)
+	}
+	h, err := npy.ReadHeader(ranges{ctx, folder, files[0]}, objects[at].Size)
+	if err != nil {
+		return "", 0, fmt.Errorf("%s: %w", location.Redact(address), err)
+	}
+	return files[0], h.Columns, nil
+}
+
+// ranges reads an object with a request for each read.
+type ranges struct {
+	ctx    context.Context
+	folder storage.Bucket
+	key    string
+}
+
+func (r ranges) ReadAt(p []byte, offset int64) (int, error) {
+	body, err := r.folder.Get(r.ctx, r.key, offset, int64(len(p)))
+	if err != nil {
+		return 0, err
+	}
+	defer body.Close()
+	return io.ReadFull(body, p)
+}
+
 // Open hashes and checks the two files, given the path or URL of the .npy. One that is remote or in Fortran order is copied to a temporary file.
 func Open(ctx context.Context, address string) (*File, error) {
 	folder, files, err := Locate(ctx, address)

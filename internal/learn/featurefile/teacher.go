@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"pupil/internal/base/disk"
+	"pupil/internal/base/random"
 	"pupil/internal/data/npy"
 	"pupil/internal/data/splitname"
 	"pupil/storage/dataset"
@@ -43,7 +44,23 @@ func (f *File) Save(ctx context.Context, file string, rows []int, sums []string)
 	if err != nil {
 		return "", err
 	}
-	return fmt.Sprintf("%x", hash.Sum(nil)), disk.Write(NamesOf(file), 0o644, func(w io.Writer) error {
+	return fmt.Sprintf("%x", hash.Sum(nil)), saveSums(file, sums)
+}
+
+// MakeUp is Save for random rows, with which a job's steps can be timed.
+func MakeUp(file string, sums []string, width int) error {
+	values, normal := make([]float32, len(sums)*width), random.New(random.PurposeLook)
+	for i := range values {
+		values[i] = float32(normal.Normal())
+	}
+	if err := disk.Write(file, 0o644, disk.Bytes(npy.Append(npy.Encode(len(sums), width), values))); err != nil {
+		return err
+	}
+	return saveSums(file, sums)
+}
+
+func saveSums(file string, sums []string) error {
+	return disk.Write(NamesOf(file), 0o644, func(w io.Writer) error {
 		lines := bufio.NewWriter(w)
 		for _, sum := range sums {
 			fmt.Fprintln(lines, sumPrefix+sum)

@@ -126,3 +126,26 @@ func TestEachNetworkCountsTheSame(t *testing.T) {
 		t.Error("the scale of the second network's features changes the answers")
 	}
 }
+
+// A name that means nothing loses its class, unless the labels correct it.
+func TestCalibrate(t *testing.T) {
+	p, truth := named(100, 100, 100, 100)
+	labelled, _ := clusters(100, 100, 100, 100)
+	p.Labels = labelled.Labels
+	for i := range truth {
+		p.Names.Scores[i*p.Classes+3] = -10
+	}
+	before, _ := right(p, fitted(t, p), truth)
+	names, err := Calibrate(t.Context(), p)
+	if err != nil {
+		t.Fatal(err)
+	}
+	p.Threads = 3
+	if again, _ := Calibrate(t.Context(), p); !slices.Equal(again.Scores, names.Scores) {
+		t.Error("other bits with three threads")
+	}
+	p.Names = names
+	if after, _ := right(p, fitted(t, p), truth); before > 0.8 || after < 0.95 {
+		t.Errorf("%.3f of the answers are right, and %.3f once calibrated", before, after)
+	}
+}

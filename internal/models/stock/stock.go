@@ -55,6 +55,9 @@ const Weights = "model.safetensors"
 // Address is the model's name as weights.Open takes it.
 func (m Model) Address() string { return "hf://" + m.Name }
 
+// Is reports whether a pinned address is one of the model.
+func (m Model) Is(address string) bool { return strings.HasPrefix(address, m.Address()+"@") }
+
 // Find reports whether the model has been downloaded, or why it cannot be. A silent hub gets one attempt, of HF_HUB_ETAG_TIMEOUT.
 func (m Model) Find(ctx context.Context, offline bool) (cached bool, err error) {
 	client, err := hub.FromEnvironment()

@@ -151,6 +151,9 @@ func (p *Packer) list(ctx context.Context, c *job.Pack) (train, test *dataset.So
 	}
 	test = p.holdOut(parts, c.HoldOut, unlabelled != nil)
 	train.Images = append(train.Images, unlabelled...)
+	if c.Limit > 0 {
+		train.Images = partition.Thin(train.Images, c.Limit, nil)
+	}
 	return train, test, nil
 }
 

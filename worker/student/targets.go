@@ -1,0 +1,89 @@
+package student
+
+import (
+	"context"
+	"sync"
+
+	"pupil/storage/diskcache"
+)
+
+// Targets returns the features that the student learns, [images, width]: of the training images, and then of those that a refit adds. It computes any that
+// the store lacks. Those of broken images are zeros.
+func (x *Extractor) Targets(ctx context.Context) ([]float32, error) {
+	width := x.job.TeacherFeatures()
+	targets := make([]float32, (x.data.Count()+x.job.Refit.Count)*width)
+	fill := func(from *Extractor, first int) error {
+		numbers, err := from.all(ctx)
+		if err != nil {
+			return err
+		}
+		return from.each(ctx, numbers, func(image int, features []float32) error {
+			copy(targets[(first+image)*width:], features)
+			return nil
+		})
+	}
+	if err := fill(x, 0); err != nil || x.job.Refit.Count == 0 {
+		return targets, err
+	}
+	held, err := x.heldOut(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return targets, fill(held, x.data.Count())
+}
+
+// TargetReader returns a function that reads rows of Targets as they are needed, for jobs with too many to hold. Goroutines may call it concurrently.
+// The features of a remote store are kept in a cache on disk, which may be nil.
+func (x *Extractor) TargetReader(ctx context.Context, disk *diskcache.Cache) (func(ctx context.Context, images []int) ([]float32, error), error) {
+	parts := []*Extractor{x}
+	if x.job.Refit.Count > 0 {
+		held, err := x.heldOut(ctx)
+		if err != nil {
+			return nil, err
+		}
+		parts = append(parts, held)
+	}
+	taught := make([]bool, x.data.Count()+x.job.Refit.Count)
+	for k, part := range parts {
+		numbers, err := part.all(ctx)
+		if err != nil {
+			return nil, err
+		}
+		for _, image := range numbers {
+			taught[k*x.data.Count()+image] = true
+		}
+		if part.store != nil {
+			part.store.Scatter(disk)
+		}
+	}
+	var mu sync.Mutex // a store is for one goroutine
+	width := x.job.TeacherFeatures()
+	return func(ctx context.Context, images []int) ([]float32, error) {
+		mu.Lock()
+		defer mu.Unlock()
+		rows := make([]float32, len(images)*width)
+		for i, image := range images {
+			if !taught[image] {
+				continue
+			}
+			k := min(image/x.data.Count(), 1)
+			row, err := parts[k].features(ctx, []int{image - k*x.data.Count()})
+			if err != nil {
+				return nil, err
+			}
+			copy(rows[i*width:], row)
+		}
+		return rows, nil
+	}, nil
+}
+
+// heldOut returns an extractor for the images of the job's refit.
+func (x *Extractor) heldOut(ctx context.Context) (held *Extractor, err error) {
+	held = &Extractor{job: x.job, threads: x.threads, teacher: x.teacher, bucket: x.bucket}
+	if err := held.open(ctx, x.job.Refit.Data); err != nil {
+		return nil, err
+	}
+	held.wanted, err = held.data.Spread(ctx, 0)
+	held.distinct = held.wanted
+	return held, err
+}
