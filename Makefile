@@ -291,6 +291,15 @@ bench-scale-out: build ## compare 1 to 16 emulated machines with PyTorch's DDP (
 	@.ci/apt iproute2
 	$(MEASURE) scale-out $(ARGS) '$(JOB)'
 
+.PHONY: bench-whole-job
+bench-whole-job: build ## time coordinator train on emulated clusters, to one machine's accuracy (needs root; ARGS='--minutes 3 -- IMAGES')
+	@.ci/apt iproute2
+	$(MEASURE) whole-job $(ARGS)
+
+.PHONY: bench-heap
+bench-heap: build ## take 100,000 and a million images from a bucket to a student (needs 20 GB of disk; installs versitygw)
+	$(MEASURE) heap 100000 1000000 $(ARGS)
+
 .PHONY: data
 data: build ## repack the example's subset of Fashion-MNIST
 	deploy/examples/make-data

@@ -46,7 +46,7 @@ func featureCommands() []*cobra.Command {
 	}
 	scale := command("scale", "Measure the time and memory of coordinator check on many images", b.scale)
 	scale.Flags().IntVar(&b.images, "images", 200_000, "images to simulate")
-	return []*cobra.Command{head, check, next, scale, doubtsCommand(), command("sort", "Compare the studio's estimated accuracy with the true one", sorting)}
+	return []*cobra.Command{head, teachersCommand(), check, next, scale, doubtsCommand(), command("sort", "Compare the studio's estimated accuracy with the true one", sorting)}
 }
 
 // featureSet holds the features of images that are sorted into a folder for each class.

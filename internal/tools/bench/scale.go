@@ -53,6 +53,10 @@ quota. TCP's retransmission timeout is slowed too; the programs' own timers are 
 JOB.yaml is a job from coordinator init. Its batch and lanes grow with the number of workers. PyTorch trains the same student
 with cross-entropy, on images that are already decoded. It needs root, iproute2 and the cpu controller of cgroups.`
 
+func clusterCommands() []*cobra.Command {
+	return []*cobra.Command{wholeJobCommand(), scaleOutCommand(), heapCommand()}
+}
+
 func scaleOutCommand() *cobra.Command {
 	b := scaleOut{contest: contest{keepMemory: true}}
 	cmd := forEach("scale-out JOB.yaml", "Compare Pupil with PyTorch's DDP on emulated machines and links (resumable)", b.run)

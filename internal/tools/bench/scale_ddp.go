@@ -39,7 +39,7 @@ func (b *scaleOut) startDDP(ctx context.Context, workers, rank int) (trainingRun
 		}
 	}
 	student := b.spec.Student
-	student.Outputs = cmp.Or(student.Outputs, len(images.Manifest().Classes))
+	student.Outputs = cmp.Or(student.Outputs, len(images.Manifest().Classes), 128) // as many as a face has features
 	file := filepath.Join(b.folder, fmt.Sprint("ddp-", workers, "-", rank))
 	return ddpRun(b.peers), inParallel(workers, func(i int) error {
 		return b.peers[i].call("open", object{"rank": i, "size": workers, "file": file, "student": student, "batch": b.batch, "low_rank": rank}, nil)

@@ -19,6 +19,7 @@ import (
 // traffic. And a worker's lanes run in turn, so only the last one's backward pass hides any of it.
 type emulation struct {
 	cores   int // of each machine
+	threads int // of each worker
 	latency time.Duration
 
 	network     *netns.Network
@@ -36,7 +37,7 @@ func newEmulation(machines, cores int, latency time.Duration) (_ *emulation, err
 	if os.Geteuid() != 0 {
 		return nil, errors.New("network namespaces and cgroups need root")
 	}
-	e := &emulation{cores: cores, latency: latency, machines: make([]machine, machines)}
+	e := &emulation{cores: cores, threads: 1, latency: latency, machines: make([]machine, machines)}
 	if e.network, err = netns.Open("pupil-scale-"); err != nil {
 		return nil, err
 	}
@@ -68,9 +69,9 @@ func (e *emulation) close() {
 	e.network.Close()
 }
 
-// share is the part of a core that each of some workers gets. The rest is for the coordinator and the kernel.
+// share is the cores, or the part of one, that each of some workers gets. The rest is for the coordinator and the kernel.
 func (e *emulation) share(workers int) float64 {
-	return 0.8 * min(1, float64(system.Cores())/float64(workers))
+	return 0.8 * min(float64(e.threads), float64(system.Cores())/float64(workers))
 }
 
 func (e *emulation) slowdown(workers int) float64 { return float64(e.cores) / e.share(workers) }
@@ -144,6 +145,11 @@ func newCgroup(name string) (cgroup, error) {
 
 func (g cgroup) write(file string, value any) error {
 	return os.WriteFile(filepath.Join(g.folder, file), fmt.Append(nil, value), 0o644)
+}
+
+// command returns the command line that runs a program in the group from its start.
+func (g cgroup) command(argv []string) []string {
+	return append([]string{"sh", "-c", `echo $$ >"$0" && exec "$@"`, filepath.Join(g.folder, "cgroup.procs")}, argv...)
 }
 
 func (g cgroup) add(pid int) error { return g.write("cgroup.procs", pid) }

@@ -3,32 +3,24 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"os"
-	"os/exec"
-	"path/filepath"
-	"sync"
 	"time"
 
-	"pupil/coordinator/api"
-	"pupil/coordinator/authority"
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/recipe"
 	"pupil/internal/base/sleep"
 )
 
+// workerTimeout is the usual one. It is slowed too, since heartbeats may wait long behind gradients on a slowed link.
+const workerTimeout = 3 * time.Second
+
 // pupilRun is a job on a cluster of its own.
 type pupilRun struct {
-	client *api.Client
-	poll   time.Duration
-	step   int
-
-	environment []string
-	kill        context.CancelFunc
-	running     sync.WaitGroup
-	failures    chan error
+	*ownCluster
+	poll time.Duration
+	step int
 }
 
 func (b *scaleOut) startPupil(ctx context.Context, workers, rank int) (trainingRun, error) {
@@ -37,24 +29,17 @@ func (b *scaleOut) startPupil(ctx context.Context, workers, rank int) (trainingR
 		return nil, err
 	}
 	host := b.machines.coordinator
-	listen, token := host.Address+":7070", fmt.Sprintf("%x", authority.NewSecret())
-	r := &pupilRun{poll: b.machines.slowed(workers, time.Millisecond), failures: make(chan error, workers+2)}
-	r.environment = append(os.Environ(), "XDG_CONFIG_HOME="+folder, "PUPIL_TOKEN="+token, "PUPIL_COORDINATOR=http://"+listen)
-	if r.client, err = api.NewClient(api.Config{Addresses: []string{"http://" + listen}, Token: token, Patience: time.Minute}); err != nil {
+	listen, r := host.Address+":7070", &pupilRun{poll: b.machines.slowed(workers, time.Millisecond)}
+	if r.ownCluster, err = newCluster(ctx, folder, listen); err != nil {
 		return nil, err
 	}
-	ctx, r.kill = context.WithCancel(ctx)
-	// The ring uses TLS even with --insecure. Heartbeats may wait long behind gradients on a slowed link.
-	if _, err := r.launch(ctx, host.Command([]string{
-		"bin/coordinator", "serve", "--insecure", "--listen", listen, "--data", filepath.Join(folder, "data"), "--data-plane", "mesh",
-		"--worker-timeout", b.machines.slowed(workers, 3*time.Second).String(),
-	})); err != nil {
+	if _, err := r.launch(host.Command(r.serve(listen, b.machines.slowed(workers, workerTimeout)))); err != nil {
 		return r, err
 	}
 	for i, m := range b.machines.machines[:workers] {
-		pid, err := r.launch(ctx, m.Command([]string{"bin/worker", "join", "--threads", "1", "--id", fmt.Sprint("worker-", i)}))
+		p, err := r.launch(m.Command([]string{"bin/worker", "join", "--threads", "1", "--id", fmt.Sprint("worker-", i)}))
 		if err == nil {
-			err = m.cpu.add(pid)
+			err = m.cpu.add(p.Pid)
 		}
 		if err != nil {
 			return r, err
@@ -65,24 +50,8 @@ func (b *scaleOut) startPupil(ctx context.Context, workers, rank int) (trainingR
 	for _, o := range append(b.overrides(workers), fmt.Sprint("gradient_rank=", rank), fmt.Sprint("projection_rank=", projection)) {
 		submit = append(submit, "--set", o)
 	}
-	_, err = r.launch(ctx, submit)
+	_, err = r.launch(submit)
 	return r, err
-}
-
-// launch starts a program, and returns its process ID. If it fails later, advance says so.
-func (r *pupilRun) launch(ctx context.Context, argv []string) (int, error) {
-	var messages bytes.Buffer
-	cmd := exec.CommandContext(ctx, argv[0], argv[1:]...)
-	cmd.Env, cmd.Stderr = r.environment, &messages
-	if err := cmd.Start(); err != nil {
-		return 0, err
-	}
-	r.running.Go(func() {
-		if err := cmd.Wait(); err != nil {
-			r.failures <- fmt.Errorf("%s: %w\n%s", cmd, err, messages.Bytes()[max(0, messages.Len()-1000):])
-		}
-	})
-	return cmd.Process.Pid, nil
 }
 
 func (r *pupilRun) advance(ctx context.Context) (int, error) {
@@ -107,10 +76,4 @@ func (r *pupilRun) advance(ctx context.Context) (int, error) {
 			return 0, err
 		}
 	}
-}
-
-func (r *pupilRun) close() {
-	r.client.Close()
-	r.kill()
-	r.running.Wait()
 }

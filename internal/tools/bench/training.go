@@ -86,6 +86,17 @@ func resident(root int) (sum int) {
 	return sum
 }
 
+// accuracy is that of the student in percent, or for faces how often the nearest person is right; 0: it was not measured.
+func (t training) accuracy() float64 {
+	switch {
+	case t.People != nil:
+		return 100 * t.People.Student.Nearest
+	case t.Accuracy != nil:
+		return 100 * *t.Accuracy
+	}
+	return 0
+}
+
 // epochs returns those that were made, which are fewer than planned after a cooldown.
 func (t training) epochs() float64 { return float64(t.Steps) / float64(t.Init.Train/t.Init.Batch) }
 

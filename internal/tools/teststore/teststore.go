@@ -38,13 +38,25 @@ type Server struct {
 // Versity starts versitygw over an empty folder. It ends with the test.
 func Versity(t testing.TB) *Server {
 	t.Helper()
-	address := freeport.Loopback(t)
-	s, stop, err := start(t.Context(), address, "/", nil, VersityCommand(t, address, t.TempDir())...)
+	s, stop, err := StartVersity(t.Context(), t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(stop)
 	return s
+}
+
+// StartVersity starts a versitygw whose buckets are the subfolders of a folder. It ends with stop, or with this process.
+func StartVersity(ctx context.Context, folder string) (s *Server, stop func(), err error) {
+	binary, err := versity.install()
+	if err != nil {
+		return nil, nil, err
+	}
+	address, err := freeport.Address("127.0.0.1")
+	if err != nil {
+		return nil, nil, err
+	}
+	return start(ctx, address, "/", nil, versityCommand(binary, address, folder)...)
 }
 
 // VersityCommand is the command line of a versitygw whose buckets are the subfolders of a folder, for tests that start it on another host.
@@ -54,6 +66,10 @@ func VersityCommand(t testing.TB, address, folder string) []string {
 	if err != nil {
 		t.Fatal(err)
 	}
+	return versityCommand(binary, address, folder)
+}
+
+func versityCommand(binary, address, folder string) []string {
 	return []string{binary, "--quiet", "--port", address, "--access", AccessKey, "--secret", SecretKey, "posix", "--disableotmp", folder}
 }
 
