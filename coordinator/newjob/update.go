@@ -8,6 +8,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"pupil/augment"
@@ -176,10 +177,10 @@ func (m *maker) oldTeacher() *job.Teacher {
 	return m.parent.Spec.Teacher
 }
 
-// inheritNames lets the teacher read the classes' names as it did before.
+// inheritNames lets the teacher read the classes' names as it did before, if they were the user's; see inheritCalibration.
 func (m *maker) inheritNames(w *recipe.Requirements) error {
 	t := m.oldTeacher()
-	if t == nil || t.Head.Prompt == "" || m.Teacher == None {
+	if t == nil || t.Head.Prompt == "" || t.Head.Calibrate || m.Teacher == None {
 		if m.Classes != nil {
 			return errors.New("--classes needs a student that was trained from class names; label a few images of each new class instead")
 		}
@@ -234,7 +235,15 @@ func (m *maker) inheritTeacher(ctx context.Context, w *recipe.Requirements, t *j
 	w.Head = w.Head || w.Supervised() && !w.Expert
 	w.Previous.Taught, w.Int8, w.SecondInt8, w.Labelled = true, t.Quantized, t.Second.Quantized, t.Head.Labelled
 	w.Detects, w.Pictures.Frame.Tiles, w.Unlabelled = t.Head.Detect, t.Head.Tiles, t.Head.Unlabelled
+	inheritCalibration(w, t.Head, m.result.Classes)
 	return nil
+}
+
+// inheritCalibration lets an old teacher go on reading the names of folders, as long as all are words and have labels to correct them.
+func inheritCalibration(w *recipe.Requirements, old job.Head, classes []string) {
+	if old.Calibrate && classname.Readable(classes) && !slices.Contains(w.Pictures.Classes, 0) {
+		w.Prompt, w.Calibrate = old.Prompt, true
+	}
 }
 
 // localPath turns the URL of a file on this machine into its path, so that a new job gets its own copy.

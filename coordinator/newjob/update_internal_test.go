@@ -6,6 +6,7 @@ import (
 
 	"pupil/coordinator/internal/lineage"
 	"pupil/coordinator/job"
+	"pupil/coordinator/recipe"
 )
 
 func TestExemplarsStandForTheOldImages(t *testing.T) {
@@ -27,6 +28,25 @@ func TestExemplarsStandForTheOldImages(t *testing.T) {
 		m.Update, m.parent.Config.Provenance.Step = &Update{Replace: c.replace}, 500
 		if got := m.oldImages(); got != c.want {
 			t.Errorf("%s: %d, want %d", name, got, c.want)
+		}
+	}
+}
+
+// The names of folders that a teacher has read besides the labels are no --classes, and an update keeps them only if it can correct them all.
+func TestUpdateOfCalibratedNames(t *testing.T) {
+	old := job.Head{Prompt: "a {}", Refine: true, Calibrate: true}
+	m := &maker{Config: Config{Classes: []string{"fox"}}, parent: &lineage.Parent{Spec: &job.Spec{Teacher: &job.Teacher{Head: old}}}}
+	if err := m.inheritNames(&recipe.Requirements{}); err == nil {
+		t.Error("a class was added by its name alone")
+	}
+	for _, c := range []struct {
+		added  string
+		labels int
+		reads  bool
+	}{{"fox", 5, true}, {"x7", 5, false}, {"fox", 0, false}} {
+		w := recipe.Requirements{Pictures: recipe.Pictures{Classes: []int{5, c.labels}}}
+		if inheritCalibration(&w, old, []string{"cat", c.added}); w.Calibrate != c.reads || (w.Prompt != "") != c.reads {
+			t.Errorf("%+v: prompt %q, calibrated %t", c, w.Prompt, w.Calibrate)
 		}
 	}
 }

@@ -29,7 +29,10 @@ func (s *Studio) makeJob(ctx context.Context, c newjob.Config, w *request) (*new
 func (p *Project) updateOf(number int, byNames bool) *newjob.Update {
 	var old request
 	spec, err := job.LoadWith(p.training(number, jobFolder, newjob.File), nil)
-	if err != nil || readJSON(p.training(number, requestFile), &old) != nil || byNames != (spec.Teacher != nil && spec.Teacher.Head.Prompt != "") {
+	if err != nil || readJSON(p.training(number, requestFile), &old) != nil {
+		return nil
+	}
+	if t := spec.Teacher; byNames != (t != nil && t.Head.Prompt != "" && !t.Head.Calibrate) { // a calibrated job is one from labels
 		return nil
 	}
 	u := &newjob.Update{From: p.training(number, jobFolder), Replace: true} // which drops the images that have joined the test set since

@@ -45,7 +45,7 @@ func (c Client) Submit(ctx context.Context, in api.Submission) (*api.Run, error)
 	} else if !withoutHub(unreached) || stage.Check(in.Spec) != nil {
 		return nil, usage.Mark(unreached)
 	}
-	u := &upload.Uploader{Client: c.API.Files(), Storage: *info, Notice: c.Notice, Meter: c.Meter, Sent: map[upload.Model]string{}}
+	u := &upload.Uploader{Client: c.API.Files(), Storage: *info, Notice: c.Notice, Meter: c.Meter}
 	if c.planning != nil {
 		u.Sent = c.planning.sent
 	}

@@ -35,7 +35,7 @@ type Uploader struct {
 	Notice  func(text string)
 	Meter   func(what, unit string) task.Progress
 
-	Sent map[Model]string // the URLs of the hub's models that are known to be there; Inputs adds to it
+	Sent map[Model]string // the URLs of the hub's models that are known to be there; Inputs adds to it, unless it is nil
 }
 
 // Model is a model of the hub, as a job needs it.
@@ -72,7 +72,7 @@ func (u *Uploader) Inputs(ctx context.Context, s *job.Spec, hubModels bool) (_ *
 			if *in.copy = cmp.Or(u.Sent[Model{m.Address, true}], u.Sent[m]); *in.copy == "" {
 				*in.copy, err = u.hubModel(ctx, in.key, m, in.sha256)
 			}
-			if err == nil {
+			if err == nil && u.Sent != nil {
 				u.Sent[m] = *in.copy
 			}
 		case there || !location.Local(*in.at):
