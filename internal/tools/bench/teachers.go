@@ -101,7 +101,10 @@ func (b *teachersBench) measure(ctx context.Context, files string) error {
 	}
 	fmt.Printf("| %s |", files)
 	for _, sum := range sums {
-		fmt.Printf(" %.1f |", 100*sum/float64(b.draws))
+		if sum > 0 { // else there is no reader
+			fmt.Printf(" %.1f", 100*sum/float64(b.draws))
+		}
+		fmt.Print(" |")
 	}
 	fmt.Println()
 	return nil
