@@ -178,5 +178,5 @@ func (g *Group) transport(logger hclog.Logger) (transport, error) {
 		s.configured = newConfigured(g.Peers)
 		c.ServerAddressProvider = s.configured
 	}
-	return closing{raft.NewNetworkTransportWithConfig(c), s}, nil
+	return &closing{NetworkTransport: raft.NewNetworkTransportWithConfig(c), stream: s}, nil
 }

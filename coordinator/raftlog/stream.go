@@ -87,14 +87,28 @@ func (a *accepted) Close() error {
 	return a.Conn.Close()
 }
 
-// closing is raft's transport, which does not end the connections that it made either.
+// closing is raft's transport, which neither ends the connections that it made nor waits for the heartbeats that it is delivering.
 type closing struct {
 	*raft.NetworkTransport
-	stream *stream
+	stream     *stream
+	heartbeats sync.RWMutex // read-locked while one is handled
 }
 
-// Close ends all connections.
-func (c closing) Close() error {
+// SetHeartbeatHandler is what raft calls. The handler runs outside raft's own goroutines, and panics if it finds the log closed.
+func (c *closing) SetHeartbeatHandler(handle func(raft.RPC)) {
+	c.NetworkTransport.SetHeartbeatHandler(func(rpc raft.RPC) {
+		c.heartbeats.RLock()
+		defer c.heartbeats.RUnlock()
+		if !c.IsShutdown() {
+			handle(rpc)
+		}
+	})
+}
+
+// Close ends all connections. Once it has returned, no heartbeat is handled.
+func (c *closing) Close() error {
+	c.heartbeats.Lock()
+	defer c.heartbeats.Unlock()
 	err := c.NetworkTransport.Close()
 	c.CloseStreams()
 	return errors.Join(err, c.stream.Close())
