@@ -26,10 +26,10 @@ func studioCommand() *cobra.Command {
 		Use:   "studio [FOLDER]",
 		Short: "Label images, train a student and export it, in the browser",
 		Long: "Studio opens a web page where you label a few images, let a teacher label the rest, and then train, try out and\n" +
-			"export a student.\n\n" +
+			"export a student. The labels are classes, or boxes around objects.\n\n" +
 			"Everything is stored in FOLDER (default: Pupil in your home folder). Your images stay on this machine, and only\n" +
 			"you can open the page. The teacher (88 MB) and the student's pretrained weights (22 MB) are downloaded once from\n" +
-			"Hugging Face. The page asks before it downloads the image-text model (813 MB).\n\n" +
+			"Hugging Face. The page asks before it downloads the image-text model (813 MB) or the detector (613 MB).\n\n" +
 			"Press Ctrl-C to quit. Training in progress is saved, and resumes the next time.\n\n" +
 			"With --cluster, training runs on a cluster instead. This requires a token that may submit jobs. The images are\n" +
 			"uploaded through the coordinator, and deleted when training ends.",
@@ -56,6 +56,7 @@ func studioCommand() *cobra.Command {
 	cmd.Flags().StringVar(&f.teacher, "teacher", "",
 		"network that labels the images and teaches the student: a file, a folder, hf://OWNER/NAME, or none (default "+stock.DINOv2.Address()+")")
 	cmd.Flags().StringVar(&f.reader, "reader", "", "image-text model for labelling and searching by text, or none (default "+stock.SigLIP.Address()+")")
+	cmd.Flags().StringVar(&f.detector, "detector", "", "model that finds objects by their names, or none (default "+stock.OWLViT.Address()+")")
 	cmd.Flags().StringVar(&f.start, "start-from", "", "initial weights of the students, or none (default: MobileNetV3)")
 	f.client.addReach(cmd)
 	return cmd
@@ -66,12 +67,12 @@ type studioFlags struct {
 	storage string
 	client  clientFlags
 
-	teacher, reader, start string
+	teacher, reader, detector, start string
 }
 
 // checkModels refuses a mistyped name now. Otherwise the page would report it only when it first needs that network.
 func (f *studioFlags) checkModels(ctx context.Context) error {
-	for _, model := range []struct{ flag, name string }{{"teacher", f.teacher}, {"reader", f.reader}, {"start-from", f.start}} {
+	for _, model := range []struct{ flag, name string }{{"teacher", f.teacher}, {"reader", f.reader}, {"detector", f.detector}, {"start-from", f.start}} {
 		if model.name == "" || model.name == newjob.None {
 			continue
 		}
@@ -149,6 +150,7 @@ func runStudio(cmd *cobra.Command, folder string, f studioFlags) error {
 	defer project.Close()
 	s, err := studio.New(project, studio.Config{
 		Version: version.String(), Worker: worker, Cluster: there, Logger: logger, Teacher: f.teacher, Reader: f.reader, Start: f.start,
+		Detector: f.detector,
 	})
 	if err != nil {
 		return err

@@ -20,6 +20,7 @@ func exportCommand() *cobra.Command {
 	for _, t := range export.Targets() {
 		fmt.Fprintf(&targets, "  --for %-12s %-8s %s\n", t.Name, t.Ending, t.About)
 	}
+	fmt.Fprintf(&targets, "  --for %-12s %-8s %s\n", exporter.Android+", "+exporter.IOS, ".tflite", "the same file as for tflite, with sample code in Kotlin or Swift")
 	cmd := &cobra.Command{
 		Use:   "export STUDENT --out FILE",
 		Short: "Export a student to ONNX, TensorFlow Lite, safetensors or a web page",
@@ -42,7 +43,7 @@ func exportCommand() *cobra.Command {
 		Example: "  worker export runs/one/student --out student.onnx\n" +
 			"  worker export runs/one/student --out features.onnx --head none --fold=false\n" +
 			"  worker export runs/one/student --for opencv --out opencv.onnx\n" +
-			"  worker export runs/one/student --for tflite --out model.tflite\n" +
+			"  worker export runs/one/student --for android --out model.tflite\n" +
 			"  worker export runs/one/student --for tflite --precision int8 --out model.tflite --images photos/\n" +
 			"  worker export runs/one/student --for tflite --novelty class --out model.tflite\n" +
 			"  worker export runs/cells/student --for tflite --shape 640x480 --out model.tflite\n" +

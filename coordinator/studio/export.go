@@ -61,8 +61,10 @@ type facts struct {
 		Same     float64 `json:"same"`
 		Pictures int     `json:"pictures"`
 	} `json:"shorter"` // of int8: the share of images that get the same class as in float32
-	Usage string   `json:"usage"`
-	Notes []string `json:"notes"`
+	Usage  string   `json:"usage"`
+	Kotlin string   `json:"kotlin,omitempty"`
+	Swift  string   `json:"swift,omitempty"`
+	Notes  []string `json:"notes"`
 }
 
 // exportFacts keeps the facts of exports, since making one takes seconds.

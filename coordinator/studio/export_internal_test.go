@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"pupil/coordinator/newjob"
 	"pupil/internal/net/target"
 	"pupil/internal/tools/testfile"
 )
@@ -54,5 +55,27 @@ func TestBetter(t *testing.T) {
 		if got := s.better(t.Context(), number, 1); got != want {
 			t.Errorf("after training %d student %d is in use", number, got)
 		}
+	}
+}
+
+// A student with another class goes into use, unless it is clearly worse at the old ones. Its result has no warning about the wait.
+func TestBetterWithOtherClasses(t *testing.T) {
+	p := openTest(t)
+	for i, right := range []int{95, 90, 60} {
+		classes, answers := []string{"a", "b", "c"}[:min(3, 2+i)], []Answer{}
+		for n := range 100 {
+			answers = append(answers, Answer{Picture: Picture{Class: "a"}, Guesses: []Guess{{Class: classes[min(1, n/right)]}}})
+		}
+		made := &newjob.Result{Classes: classes, Warnings: []string{"this machine is busy with other work; the time estimate assumes that it is idle"}}
+		for name, v := range map[string]any{requestFile: request{Made: made}, answersFile: answers, "run/summary.json": nil, "job/job.yaml": map[string]string{"name": "x"}} {
+			testfile.Write(t, p.training(i+1, name), testfile.Marshal(t, v))
+		}
+	}
+	s := start(t, p)
+	if close, worse := s.better(t.Context(), 2, 1), s.better(t.Context(), 3, 1); close != 2 || worse != 1 {
+		t.Errorf("the students %d and %d are in use", close, worse)
+	}
+	if r, err := p.Result(1); err != nil || len(r.Warnings) > 0 {
+		t.Errorf("%+v, error %v", r, err)
 	}
 }

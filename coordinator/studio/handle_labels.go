@@ -15,7 +15,7 @@ import (
 func (s *Studio) editing(f route) route {
 	return func(w http.ResponseWriter, r *http.Request) (any, error) {
 		v, err := f(w, r)
-		if unread := s.album.Refresh(); err == nil {
+		if unread := s.refresh(); err == nil {
 			err = unread
 		}
 		s.classOrder() // edit by edit, so that a rename is seen as one
@@ -57,6 +57,13 @@ func (s *Studio) label(w http.ResponseWriter, r *http.Request) (any, error) {
 		return nil, err
 	}
 	if err := s.project.findFolders(moves); err != nil {
+		return nil, err
+	}
+	var paths []album.Path
+	for _, m := range moves {
+		paths = append(paths, album.Path(m.Picture))
+	}
+	if err := s.project.noteAssisted(s.album.Guessed(paths)); err != nil {
 		return nil, err
 	}
 	names, err := s.project.move(moves)
@@ -115,6 +122,7 @@ func (s *Studio) words(w http.ResponseWriter, r *http.Request) (any, error) {
 
 func (s *Studio) retry(http.ResponseWriter, *http.Request) (any, error) {
 	s.album.Retry()
+	s.assistant.Retry()
 	return nil, nil
 }
 
@@ -123,8 +131,11 @@ func (s *Studio) settle() error {
 	s.settling.Lock()
 	defer s.settling.Unlock()
 	settings, err := s.project.settings(s.life)
-	if err == nil {
-		s.album.Set(settings)
+	if err != nil {
+		return err
 	}
-	return err
+	if s.album.Set(settings); settings.Off {
+		return s.refresh()
+	}
+	return nil
 }

@@ -1,13 +1,13 @@
 package studio
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"net/http"
 	"slices"
 	"strconv"
 
-	"pupil/coordinator/api"
 	"pupil/internal/album"
 )
 
@@ -52,6 +52,9 @@ func (s *Studio) addClass(w http.ResponseWriter, r *http.Request) (any, error) {
 	if err := read(w, r, &body); err != nil {
 		return nil, err
 	}
+	if s.project.located.Load() {
+		return s.addBoxClass(body.Name)
+	}
 	return named(s.project.AddClass(body.Name))
 }
 
@@ -60,9 +63,12 @@ func (s *Studio) renameClass(w http.ResponseWriter, r *http.Request) (any, error
 	if err := read(w, r, &body); err != nil {
 		return nil, err
 	}
+	if s.project.located.Load() {
+		return s.project.renameBoxClass(body.Class, cmp.Or(body.Name, " "), body.Merge) // a blank name is refused
+	}
 	name, err := s.project.folderFor(body.Name)
 	if err == nil && !body.Merge && name != body.Class && (album.IsUnsorted(name) || isFolder(s.project.path(imagesFolder, name))) {
-		return nil, &api.Error{Code: api.Refused, Text: name + " exists already"}
+		return nil, nameTaken(name)
 	}
 	return named(s.project.RenameClass(body.Class, body.Name))
 }
@@ -80,6 +86,9 @@ func (s *Studio) removeClass(w http.ResponseWriter, r *http.Request) (any, error
 	if err := read(w, r, &body); err != nil {
 		return nil, err
 	}
+	if s.project.located.Load() {
+		return s.project.renameBoxClass(body.Class, "", false)
+	}
 	return nil, s.project.RemoveClass(body.Class)
 }
 
@@ -96,6 +105,13 @@ func (s *Studio) plan(w http.ResponseWriter, r *http.Request) (any, error) {
 		return nil, rejection{err}
 	}
 	return planned, nil
+}
+
+// labelled says whether some files seem to come with labels other than their folders. The page then sends them as one archive.
+func (s *Studio) labelled(w http.ResponseWriter, r *http.Request) (any, error) {
+	var paths []string
+	err := read(w, r, &paths)
+	return hasLabels(paths), err
 }
 
 // hasArrived says of many files at once what is here of them.

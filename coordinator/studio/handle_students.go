@@ -113,7 +113,9 @@ func (s *Studio) mistakes(_ http.ResponseWriter, r *http.Request) (any, error) {
 		answers = result.Test.answers
 	}
 	answers = wrong(answers)
-	if r.FormValue("trained") != "" {
+	if s.project.located.Load() {
+		answers = boxMistakes(result.Found)
+	} else if r.FormValue("trained") != "" {
 		answers, err = s.project.suspects(n)
 	}
 	if err != nil {
@@ -180,12 +182,7 @@ func (s *Studio) try(_ http.ResponseWriter, r *http.Request) (any, error) {
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), time.Minute)
 	defer cancel()
-	heat, err := os.MkdirTemp(s.project.path(uploadsFolder), "heat-*"+looseEnding) // the page draws its own from the numbers
-	if err != nil {
-		return nil, err
-	}
-	defer os.RemoveAll(heat)
-	answers, err := s.classify(ctx, bytes.NewReader(data), s.project.training(n, runFolder, wire.StudentFolder), "--top", "5", "--explain", heat, "-")
+	answers, err := s.ask(ctx, s.project.training(n, runFolder, wire.StudentFolder), data)
 	if err != nil {
 		return nil, err
 	}
@@ -197,4 +194,17 @@ func (s *Studio) try(_ http.ResponseWriter, r *http.Request) (any, error) {
 		Answer
 		Here []album.Path `json:"here"` // its copies in the project
 	}{names.rename(answers)[0], here}, err
+}
+
+// ask returns a student's answer for an image, or none if that cannot be read.
+func (s *Studio) ask(ctx context.Context, student string, data []byte) ([]Answer, error) {
+	if s.project.located.Load() {
+		return tryBoxes(ctx, student, data)
+	}
+	heat, err := os.MkdirTemp(s.project.path(uploadsFolder), "heat-*"+looseEnding) // the page draws its own from the numbers
+	if err != nil {
+		return nil, err
+	}
+	defer os.RemoveAll(heat)
+	return s.classify(ctx, bytes.NewReader(data), student, "--top", "5", "--explain", heat, "-")
 }

@@ -28,6 +28,8 @@ type State struct {
 	Shown     int         `json:"shown"`    // of the one in use; 0: none
 	Cluster   string      `json:"cluster"`  // that trains; "": this machine does
 
+	Task  string       `json:"task"`  // classes or boxes; "": the user has not been asked
+	Boxes *boxesState  `json:"boxes"` // null for classes
 	Album album.Status `json:"album"`
 	Undo  string       `json:"undo"` // what /undo would take back; "": nothing
 	Redo  string       `json:"redo"`
@@ -49,6 +51,7 @@ func (s *Studio) routes() map[string]route {
 		"POST /classes/rename": s.editing(s.renameClass),
 		"POST /classes/remove": s.editing(s.removeClass),
 		"POST /plan":           s.plan,
+		"POST /labelled":       s.labelled,
 		"POST /arrived":        s.hasArrived,
 		"POST /receive":        s.receive,
 
@@ -59,6 +62,11 @@ func (s *Studio) routes() map[string]route {
 		"POST /redo":    s.deciding(s.editing(s.undo(true))),
 		"POST /words":   s.deciding(s.words),
 		"POST /retry":   s.retry,
+
+		"POST /task":       s.deciding(s.editing(s.setTask)),
+		"POST /boxes/list": s.listBoxes,
+		"POST /boxes/show": s.showBoxes,
+		"POST /boxes/save": s.deciding(s.saveBoxes),
 
 		"POST /test/draw":  s.deciding(s.drawTest),
 		"POST /test/label": s.deciding(s.editing(s.labelTest)),
@@ -157,13 +165,24 @@ func (s *Studio) state(http.ResponseWriter, *http.Request) (any, error) {
 		if err := p.gather(); err != nil {
 			s.config.Logger.Warn("move loose images to the unsorted ones", "err", err)
 		}
-		if err := s.album.Refresh(); err != nil {
+		refresh := s.refresh
+		if uploaded && p.located.Load() { // an archive may have chosen the task, or brought a test set
+			refresh = s.settle
+		}
+		if err := refresh(); err != nil {
 			return nil, err
 		}
 	}
-	st.Classes, st.Album, st.Order = classesOf(s.album.Pool()), s.album.Status(), s.classOrder()
+	if st.Album = s.album.Status(); p.located.Load() {
+		s.describeBoxes(&st)
+	} else {
+		st.Classes, st.Order = classesOf(s.album.Pool()), s.classOrder()
+	}
 	st.Undo, st.Redo = p.undoable()
 	if st.Choices, err = p.Choices(); err != nil {
+		return nil, err
+	}
+	if st.Task, err = s.task(st.Choices); err != nil {
 		return nil, err
 	}
 	if st.Students, err = p.students(); err != nil {

@@ -4,8 +4,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -94,15 +92,20 @@ func (e *edit) makeFolder(path string) error {
 
 // rewrite replaces a file with the JSON of a value.
 func (e *edit) rewrite(path string, v any) error {
-	before, err := os.ReadFile(path)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
-	after, err := json.MarshalIndent(v, "", "  ")
+	text, err := json.MarshalIndent(v, "", "  ")
 	if err != nil {
 		return err
 	}
-	return e.take(step{Kind: stepWrite, Path: path, Before: string(before), After: string(after) + "\n"})
+	return e.write(path, string(text)+"\n")
+}
+
+// write replaces a file's text, or for "" removes the file.
+func (e *edit) write(path, text string) error {
+	before, err := readText(path)
+	if err != nil || before == text {
+		return err
+	}
+	return e.take(step{Kind: stepWrite, Path: path, Before: before, After: text})
 }
 
 // undo takes the last edit back, or with again does the last undone one once more.

@@ -178,8 +178,14 @@ func (p *Project) moveOne(e *edit, m move) (name string, err error) {
 	if _, err := os.Lstat(from); err != nil {
 		return "", missing(err)
 	}
-	if m.To == "" {
-		return e.setAside(from, p.path(removedFolder, m.Class), imageName(m.Name))
+	if located := p.located.Load(); m.To == "" {
+		name, err = e.setAside(from, p.path(removedFolder, m.Class), imageName(m.Name))
+		if err == nil && located && isThere(labelFile(from)) {
+			_, err = e.setAside(labelFile(from), p.path(removedFolder, m.Class), labelFile(name))
+		}
+		return name, err
+	} else if located {
+		return "", refuse("the images of a project with boxes are not sorted into classes")
 	}
 	to, err := p.folder(m.To)
 	if err == nil {
@@ -198,8 +204,11 @@ func (p *Project) gather() error {
 	for _, entry := range entries {
 		if name := entry.Name(); entry.Type().IsRegular() && !filetype.Leftover(name) && album.IsImage(name) {
 			p.mu.Lock()
-			to := p.path(imagesFolder, album.Unsorted)
-			err = cmp.Or(err, moveFile(p.path(imagesFolder, name), filepath.Join(to, free(to, name))))
+			if to := p.path(imagesFolder, album.Unsorted); p.located.Load() {
+				err = cmp.Or(err, p.moveToBoxes(p.path(imagesFolder, name)))
+			} else {
+				err = cmp.Or(err, moveFile(p.path(imagesFolder, name), filepath.Join(to, free(to, name))))
+			}
 			p.mu.Unlock()
 		}
 	}
@@ -228,7 +237,7 @@ func (p *Project) settings(ctx context.Context) (s album.Settings, err error) {
 	if err != nil {
 		return s, err
 	}
-	s.Words, s.About = c.words(), c.About
+	s.Words, s.About, s.Off = c.words(), c.About, p.located.Load()
 	if s.Test, err = p.testSet(); err != nil {
 		return s, err
 	}

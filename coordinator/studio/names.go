@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"path"
+	"regexp"
+	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -120,6 +122,31 @@ func Plan(paths []string, class string) ([]Planned, error) {
 	}
 	return out, nil
 }
+
+// hasLabels reports whether there are masks among some images, a table, or files that are named like the images.
+func hasLabels(paths []string) bool {
+	stem := func(p string) string { return strings.TrimSuffix(path.Base(p), path.Ext(p)) }
+	images := map[string]bool{}
+	for _, p := range paths {
+		images[stem(p)] = images[stem(p)] || dropped(p)
+	}
+	return slices.ContainsFunc(paths, dropped) && slices.ContainsFunc(paths, func(p string) bool {
+		switch ending := filetype.Ending(p); {
+		case filetype.Within(p):
+			return false
+		case dropped(p):
+			return maskName.MatchString(p)
+		case ending == labelEnding:
+			return images[stem(p)]
+		case ending == ".json":
+			return !dropped(stem(p)) // a.jpg.json is what a photo service knows of a.jpg
+		default:
+			return slices.Contains([]string{".xml", ".csv", ".tsv", ".jsonl", ".xlsx"}, ending)
+		}
+	})
+}
+
+var maskName = regexp.MustCompile(`(?i)(^|/)(masks|annotations|labels|gt|segmentation\w*)/|[_-](mask|seg|segmentation|gt)\.\w+$`)
 
 // dropped says whether a file was surely brought as an image.
 func dropped(path string) bool {

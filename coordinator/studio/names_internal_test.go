@@ -89,3 +89,21 @@ func TestSortNatural(t *testing.T) {
 		t.Errorf("%q, want %q", names, want)
 	}
 }
+
+func TestHasLabels(t *testing.T) {
+	for paths, want := range map[string]bool{
+		"set/images/a.jpg set/labels/a.txt":          true,
+		"set/a.jpg set/_annotations.coco.json":       true,
+		"set/images/a.jpg set/masks/a.png":           true,
+		"set/a.jpg set/ages.csv":                     true,
+		"set/cats/a.jpg set/notes.txt":               false,
+		"set/a.jpg set/a.jpg.json":                   false,
+		"set/a.jpg set/__MACOSX/._labels.csv":        false,
+		"set/labels.csv":                             false,
+		"set/with-mask/a.jpg set/without-mask/b.jpg": false,
+	} {
+		if hasLabels(strings.Fields(paths)) != want {
+			t.Errorf("%s: not %v", paths, want)
+		}
+	}
+}

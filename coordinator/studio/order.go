@@ -4,6 +4,9 @@ import "slices"
 
 // classOrder returns the classes in the order of their digits, and stores it. A removed class leaves "", so that the others keep theirs.
 func (s *Studio) classOrder() []string {
+	if s.project.located.Load() { // its classes have their numbers
+		return nil
+	}
 	s.ordering.Lock()
 	defer s.ordering.Unlock()
 	var before []string

@@ -124,27 +124,29 @@ func markOf(r io.ReaderAt, size int64) (string, error) {
 	return hex.EncodeToString(h.Sum(nil)), nil
 }
 
-// place finds the name for an image that comes into a folder: one that has its content has come before.
-func place(folder, name string, size int64, mark string) (free string, there bool, err error) {
+// place finds the name for an image that comes into a folder: one that has its content has come before. taken rules out paths that no file has.
+func place(folder, name string, size int64, mark string, taken func(path string) bool) (free string, there bool, err error) {
 	ending := path.Ext(name)
 	for n, next := 2, name; ; n++ {
-		f, err := os.Open(filepath.Join(folder, next))
-		if errors.Is(err, fs.ErrNotExist) {
+		same, err := hasContent(filepath.Join(folder, next), size, mark)
+		if absent := errors.Is(err, fs.ErrNotExist); absent && !taken(filepath.Join(folder, next)) {
 			return next, false, nil
-		}
-		if err != nil {
-			return "", false, err
-		}
-		info, err := f.Stat()
-		same := err == nil && info.Mode().IsRegular() && info.Size() == size
-		if same {
-			var have string
-			have, err = markOf(f, size)
-			same = have == mark
-		}
-		if err = errors.Join(err, f.Close()); err != nil || same {
+		} else if !absent && (err != nil || same) {
 			return next, same, err
 		}
 		next = fmt.Sprintf("%s-%d%s", strings.TrimSuffix(name, ending), n, ending)
 	}
+}
+
+func hasContent(path string, size int64, mark string) (bool, error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return false, err
+	}
+	defer f.Close()
+	if info, err := f.Stat(); err != nil || !info.Mode().IsRegular() || info.Size() != size {
+		return false, err
+	}
+	have, err := markOf(f, size)
+	return have == mark, err
 }

@@ -35,9 +35,14 @@ func (s *Studio) prepare(ctx context.Context, number int, w *request) error {
 	s.change(func(t *Training) { t.Doing = "waiting for the teacher" })
 	s.album.AwaitModels(ctx)
 	s.album.Settle(ctx)
+	gather := s.gatherImages
+	if p.located.Load() {
+		gather = s.gatherBoxes
+		s.assistant.AwaitFit(ctx)
+	}
 	_, err := s.album.Identify(ctx, s.album.Listing().Files) // ahead of the lock, which holds up labelling
 	if err == nil {
-		err = p.edit("", func(*edit) error { return s.gatherImages(ctx, number, &c, w) }) // no edit may come between the listing and the links
+		err = p.edit("", func(*edit) error { return gather(ctx, number, &c, w) }) // no edit may come between the listing and the links
 	}
 	if err != nil {
 		return err
@@ -94,8 +99,8 @@ func (s *Studio) gatherImages(ctx context.Context, number int, c *newjob.Config,
 	return p.link(number, listing)
 }
 
-// chooseNetworks gives a job the student that the user wants, and the teacher that the page shows. It reports whether the unsorted images take part.
-func (s *Studio) chooseNetworks(c *newjob.Config, w *request, listing *album.Listing) (unlabelled bool) {
+// chooseStudent gives a job the one that the user wants.
+func (s *Studio) chooseStudent(c *newjob.Config, w *request) {
 	switch {
 	case w.From > 0:
 		c.Start = s.project.training(w.From, runFolder, wire.StudentFolder)
@@ -104,6 +109,11 @@ func (s *Studio) chooseNetworks(c *newjob.Config, w *request, listing *album.Lis
 	default:
 		c.Start, c.Small = s.config.Start, s.config.Start == "" && (w.Where == whereBrowser || w.Where == whereBoard)
 	}
+}
+
+// chooseNetworks gives a job its student, and the teacher that the page shows. It reports whether the unsorted images take part.
+func (s *Studio) chooseNetworks(c *newjob.Config, w *request, listing *album.Listing) (unlabelled bool) {
+	s.chooseStudent(c, w)
 	counts, unsorted := listing.Counts()
 	teacher, reader := s.album.Models()
 	if w.Words && reader != "" && listing.NeedsWords() && !s.album.WordsIdle() {

@@ -1,6 +1,7 @@
 package studio
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 
 	"pupil/internal/base/disk"
 	"pupil/internal/base/system"
@@ -21,6 +23,7 @@ const (
 	choicesFile   = "studio.json"
 	dismissedFile = "dismissed.json"
 	testFile      = "test.json"
+	assistedFile  = "assisted.txt"
 	orderFile     = "classes.json"
 	historyFile   = "history.jsonl"
 	addressFile   = "address.json"
@@ -36,6 +39,7 @@ type Project struct {
 	mu      sync.Mutex // of changes to the images' folders and to the choices
 	busy    map[string]bool
 	history history
+	located atomic.Bool // its task is boxes
 }
 
 // Choices are what the user has chosen for the next training.
@@ -49,6 +53,7 @@ type Choices struct {
 	Where string `json:"where,omitempty"` // the student must run: phone, browser, server or board; "": phone
 	Words *bool  `json:"words,omitempty"` // the classes' names help to sort; nil: the user has not been asked
 	About string `json:"about,omitempty"` // what kind of things the classes are
+	Task  string `json:"task,omitempty"`  // classes or boxes; "": classes, and the user has not been asked
 }
 
 func (c Choices) words() bool { return c.Words != nil && *c.Words }
@@ -92,7 +97,9 @@ func OpenProject(folder string) (*Project, error) {
 		return nil, errors.Join(fmt.Errorf("%s: %w", folder, err), p.lock.Close())
 	}
 	p.tidy()
-	if err := p.loadHistory(); err != nil {
+	choices, _ := p.Choices() // New reports a damaged file
+	p.located.Store(choices.Task == taskBoxes)
+	if err := cmp.Or(p.loadHistory(), p.markEarlierLabels()); err != nil {
 		return nil, errors.Join(err, p.lock.Close())
 	}
 	return p, nil
@@ -122,6 +129,11 @@ func (p *Project) Choices() (Choices, error) {
 func (p *Project) choose(change func(*Choices)) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	return p.change(change)
+}
+
+// change is choose for a caller that holds p.mu.
+func (p *Project) change(change func(*Choices)) error {
 	c, err := p.Choices()
 	if err != nil {
 		return err

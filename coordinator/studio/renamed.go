@@ -92,9 +92,14 @@ func (n names) current(sentences []string) []string {
 func (n names) rename(answers []Answer) []Answer {
 	for i := range answers {
 		a := &answers[i]
-		a.Class = n.now(a.Class)
+		if a.Boxes == nil { // else it is only a folder
+			a.Class = n.now(a.Class)
+		}
 		for k := range a.Guesses {
 			a.Guesses[k].Class = n.now(a.Guesses[k].Class)
+		}
+		for k := range a.Boxes {
+			a.Boxes[k].Class = n.now(a.Boxes[k].Class)
 		}
 	}
 	return answers

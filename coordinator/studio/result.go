@@ -22,6 +22,8 @@ import (
 	"pupil/coordinator/wire"
 	"pupil/internal/data/refit"
 	"pupil/internal/featurecache"
+	"pupil/internal/task"
+	"pupil/internal/task/prelabel"
 	"pupil/internal/workercmd"
 	"pupil/storage/dataset"
 )
@@ -39,6 +41,13 @@ type Answer struct {
 	None    bool    `json:"none,omitempty"` // it perhaps shows none of the classes
 
 	Explanation json.RawMessage `json:"explanation,omitempty"` // where it has looked, as worker classify --explain gives it
+
+	Right float64 `json:"right,omitempty"` // the share of it that is right, where that has been judged
+
+	// Of a student for boxes:
+	Boxes []prelabel.Box `json:"boxes,omitempty"`
+	Truth []prelabel.Box `json:"truth,omitempty"`
+	Grade string         `json:"grade,omitempty"` // how many boxes are missed and false
 }
 
 // Result is what a finished training has reached.
@@ -61,6 +70,10 @@ type Result struct {
 	Teacher    string      `json:"teacher"`    // likewise; "": it had none
 	Costs      *wire.Costs `json:"costs"`      // null: an earlier build has trained it
 	Warnings   []string    `json:"warnings"`
+
+	// Of a student for boxes:
+	Score     *task.Score `json:"score,omitempty"`     // on annotated images that the job has held out
+	Agreement *task.Score `json:"agreement,omitempty"` // with its teacher, on others
 }
 
 func (r *Result) measured() bool { return r.Accuracy != nil && r.Accuracy.Accuracy != nil }
@@ -99,7 +112,7 @@ func (s *Studio) classify(ctx context.Context, in io.Reader, student string, arg
 		if err := json.Unmarshal(lines.Bytes(), &l); err != nil {
 			return nil, fmt.Errorf("read the output of worker classify: %w", err)
 		}
-		answers = append(answers, Answer{Picture{l.Label, strings.TrimPrefix(l.Name, l.Label+"/")}, l.Classes, l.None, l.Explanation})
+		answers = append(answers, Answer{Picture: Picture{l.Label, strings.TrimPrefix(l.Name, l.Label+"/")}, Guesses: l.Classes, None: l.None, Explanation: l.Explanation})
 	}
 	return answers, lines.Err()
 }
@@ -115,7 +128,7 @@ func (s *Studio) evaluate(ctx context.Context, number int, w request) error {
 	for _, of := range []struct{ split, file string }{{dataset.SplitTrain, suspectsFile}, {dataset.SplitTest, answersFile}} { // with the last one it is finished
 		packed := p.training(number, jobFolder, of.split)
 		answers := []Answer{}
-		if isThere(packed) && (of.split == dataset.SplitTest || w.Made.Teacher == "") {
+		if isThere(packed) && !p.located.Load() && (of.split == dataset.SplitTest || w.Made.Teacher == "") {
 			var err error
 			if answers, err = s.classify(ctx, nil, student, "--top", "3", packed); err != nil {
 				return err
@@ -186,7 +199,7 @@ func (p *Project) Result(number int) (*Result, error) {
 	}
 	r := &Result{
 		Number: number, Ended: summary.Ended, Accuracy: summary.Classifier, Verdict: summary.Verdict, Classes: recalls(answers), Mistakes: len(wrong(answers)), Suspects: len(suspects),
-		LeftOut: []LeftOut{}, Place: p.training(number, runFolder, wire.StudentFolder), Costs: summary.Costs,
+		LeftOut: []LeftOut{}, Place: p.training(number, runFolder, wire.StudentFolder), Costs: summary.Costs, Score: summary.Score, Agreement: summary.Agreement,
 	}
 	names, err := p.names(number)
 	if err != nil {
@@ -197,6 +210,7 @@ func (p *Project) Result(number int) (*Result, error) {
 	}
 	if m := w.Made; m != nil {
 		r.Train, r.Unlabelled, r.Student, r.Teacher, r.Warnings = m.Train, m.Unlabelled, m.Architecture, m.Teacher, m.Warnings
+		r.Warnings = slices.DeleteFunc(r.Warnings, aboutWaiting)
 		for _, class := range m.Classes {
 			r.Names = append(r.Names, names.now(class))
 		}
@@ -213,6 +227,11 @@ func (p *Project) Result(number int) (*Result, error) {
 		return nil, err
 	}
 	return r, nil
+}
+
+// aboutWaiting reports whether a warning of a job says only how long its run will take, which is of no interest once that is over.
+func aboutWaiting(warning string) bool {
+	return strings.Contains(warning, "the time estimate") || strings.Contains(warning, "expect to wait")
 }
 
 // recalls counts the right answers of each class, and puts the weakest first.

@@ -2,6 +2,7 @@ package studio
 
 import (
 	"context"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -9,13 +10,15 @@ import (
 
 	"pupil/coordinator/wire"
 	"pupil/internal/album"
+	"pupil/internal/learn/confidence"
 )
 
 // score is how a student does on the test set.
 type score struct {
 	album.Score
-	Seen  int      `json:"seen"`  // test images that were drawn only after it had trained on them
-	Lacks []string `json:"lacks"` // classes of the test set that it does not know; their images count as wrong
+	Seen    int      `json:"seen"`    // test images that were drawn only after it had trained on them
+	Changed int      `json:"changed"` // test labels that were changed after it had been measured on them
+	Lacks   []string `json:"lacks"`   // classes of the test set that it does not know; their images count as wrong
 
 	answers []Answer
 }
@@ -42,12 +45,12 @@ func (s *Studio) score(ctx context.Context, r *Result) (*score, error) {
 	if err != nil {
 		return nil, err
 	}
-	out := &score{Score: *total, Lacks: []string{}}
+	out, labels := &score{Score: *total, Lacks: []string{}}, map[album.Sum]string{}
 	for _, m := range images {
 		if m.Label == "" {
 			continue
 		}
-		if then.Used[m.Sum] {
+		if labels[m.Sum] = m.Label; then.Used[m.Sum] {
 			out.Seen++
 		}
 		if !slices.Contains(r.Names, m.Label) && !slices.Contains(out.Lacks, m.Label) {
@@ -59,7 +62,33 @@ func (s *Studio) score(ctx context.Context, r *Result) (*score, error) {
 		}
 		out.answers = append(out.answers, a)
 	}
-	return out, nil
+	s.scoring.Lock()
+	defer s.scoring.Unlock()
+	classes := s.album.Listing().Classes
+	out.Changed, err = s.project.relabelled(r.Number, labels, func(then, now string) bool {
+		return then != now && slices.Contains(classes, then) // else its class was renamed
+	})
+	return out, err
+}
+
+// relabelled counts the test labels that differ from those that a student was first measured on, which it stores. The caller holds Studio.scoring.
+func (p *Project) relabelled(number int, labels map[album.Sum]string, differ func(then, now string) bool) (changed int, err error) {
+	first, err := readMap[album.Sum, string](p.training(number, testedFile))
+	if err != nil {
+		return 0, err
+	}
+	before := maps.Clone(first)
+	for sum, now := range labels {
+		if then, known := first[sum]; known && differ(then, now) {
+			changed++
+		} else {
+			first[sum] = now
+		}
+	}
+	if maps.Equal(first, before) {
+		return changed, nil
+	}
+	return changed, writeJSON(p.training(number, testedFile), first)
 }
 
 // predictions returns a student's class for each test image. It stores them, so that each image is classified once.
@@ -101,29 +130,59 @@ func (s *Studio) predictions(ctx context.Context, number int, images []album.Tes
 // tested is a result whose accuracy by class and mistakes are those of the test set, if there is one.
 type tested struct {
 	*Result
-	Test *score `json:"test"`
+	Test    *score            `json:"test"`
+	Found   *boxScore         `json:"found"`   // in place of Test
+	Renamed map[string]string `json:"renamed"` // its own names of the classes, with those that they have now
 }
 
 func (s *Studio) tested(ctx context.Context, number int) (t tested, err error) {
 	if t.Result, err = s.project.Result(number); err != nil {
 		return t, err
 	}
-	if t.Test, err = s.score(ctx, t.Result); t.Test != nil {
+	if t.Renamed, err = s.project.names(number); err != nil {
+		return t, err
+	}
+	if s.project.located.Load() {
+		t.Found, err = s.testBoxes(ctx, number)
+		t.Mistakes = len(boxMistakes(t.Found))
+	} else if t.Test, err = s.score(ctx, t.Result); t.Test != nil {
 		t.Classes, t.Mistakes = recalls(t.Test.answers), len(wrong(t.Test.answers))
 	}
 	return t, err
 }
 
-// beats reports whether a student is more accurate than another, without the advantage of fewer classes or of having seen more test images.
+// beats reports whether a student is better than another, without the advantage of having seen more test images. On the test set, a class that a student
+// lacks counts against it.
 func (t tested) beats(other tested) bool {
 	switch {
-	case !slices.Equal(t.Names, other.Names):
-		return false
+	case t.Found != nil && other.Found != nil:
+		return t.Found.Seen <= other.Found.Seen && t.Found.Value > other.Found.Value
 	case t.Test != nil && other.Test != nil:
 		return t.Test.Seen <= other.Test.Seen && t.Test.Right > other.Test.Right
+	case !slices.Equal(t.Names, other.Names): // each has its own held-out images, so only a clear lead in the shared classes counts
+		low, _ := t.recallOf(other.Names)
+		_, high := other.recallOf(t.Names)
+		return low > high
+	case t.Train != other.Train || t.Unlabelled != other.Unlabelled: // held-out images differ once the training images do
+		return false
+	case t.Score != nil && other.Score != nil:
+		return t.Score.Value > other.Score.Value
 	}
-	// Held-out images differ once the training images do.
-	return t.measured() && other.measured() && t.Train == other.Train && t.Unlabelled == other.Unlabelled && *t.Accuracy.Accuracy > *other.Accuracy.Accuracy
+	return t.measured() && other.measured() && *t.Accuracy.Accuracy > *other.Accuracy.Accuracy
+}
+
+// recallOf returns the 95% interval of a student's accuracy on the images of some classes.
+func (r *Result) recallOf(classes []string) (low, high float64) {
+	right, of := 0, 0
+	for _, c := range r.Classes {
+		if slices.Contains(classes, c.Class) {
+			right, of = right+c.Right, of+c.Of
+		}
+	}
+	if of == 0 {
+		return 0, 1
+	}
+	return confidence.Interval(float64(right)/float64(of), of)
 }
 
 // better chooses the student to use after a training: the new one, unless the one before beats it.

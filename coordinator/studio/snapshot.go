@@ -12,7 +12,7 @@ import (
 
 // snapshot records the project's images when a training began.
 type snapshot struct {
-	Classes map[album.Sum]string `json:"classes"` // the folder of each
+	Classes map[album.Sum]string `json:"classes"` // the folder of each, or the version of its boxes
 	Used    map[album.Sum]bool   `json:"used"`    // those in its job, or in that of a student that it continues
 }
 
@@ -80,6 +80,9 @@ func (s *Studio) news(number int) *album.News {
 	classes := map[string]string{}
 	for _, class := range w.Made.Classes {
 		classes[class] = names.now(class)
+	}
+	if s.project.located.Load() {
+		return s.boxNews(classes)
 	}
 	return new(s.album.News(classes))
 }

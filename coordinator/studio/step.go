@@ -1,9 +1,7 @@
 package studio
 
 import (
-	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 
@@ -65,18 +63,18 @@ func (s step) valid() bool {
 		return filepath.IsLocal(s.Path)
 	}
 	name := filepath.Base(s.Path)
-	return s.Kind == stepWrite && filepath.IsLocal(s.Path) && (name == namesFile || name == dismissedFile || name == testFile)
+	return s.Kind == stepWrite && filepath.IsLocal(s.Path) && (name == namesFile || name == dismissedFile || name == testFile || filepath.Ext(name) == labelEnding)
 }
 
 // replace changes a file's text, unless something else has changed it.
 func replace(path, from, to string) error {
-	now, err := os.ReadFile(path)
+	now, err := readText(path)
 	switch {
-	case err != nil && !errors.Is(err, fs.ErrNotExist):
+	case err != nil:
 		return err
 	case !isFolder(filepath.Dir(path)): // its student was deleted
 		return nil
-	case string(now) != from:
+	case now != from:
 		return fmt.Errorf("%s has changed since", filepath.Base(path))
 	case to == "":
 		return disk.Remove(path)

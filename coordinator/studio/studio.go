@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"pupil/internal/album"
+	"pupil/internal/app/assist"
+	"pupil/internal/task"
 )
 
 // Config says what a Studio needs.
@@ -22,6 +24,8 @@ type Config struct {
 	Teacher string
 	Reader  string // which sorts and finds images by words
 	Start   string // the student's first weights
+
+	Detector string // which finds objects by words
 }
 
 // Studio works on a project: it unpacks what was brought, trains, and answers the page.
@@ -29,11 +33,16 @@ type Studio struct {
 	config  Config
 	project *Project
 	album   *album.Album
-	life    context.Context
-	end     context.CancelFunc
-	close   chan struct{} // closed when the studio shall end
-	running sync.WaitGroup
-	arrived chan struct{} // an archive is here
+
+	// Of a project with boxes:
+	assistant   *assist.Assistant
+	annotations atomic.Pointer[annotations]
+	detected    map[string]task.Prediction // by student and test image; scoring guards it
+	life        context.Context
+	end         context.CancelFunc
+	close       chan struct{} // closed when the studio shall end
+	running     sync.WaitGroup
+	arrived     chan struct{} // an archive is here
 
 	mu        sync.Mutex
 	now       *Training // nil: none is under way
@@ -41,7 +50,7 @@ type Studio struct {
 	cancel    context.CancelFunc
 	unpacking []Unpacking
 
-	settling, ordering, scoring sync.Mutex // held by settle, classOrder and predictions
+	settling, ordering, scoring, reading sync.Mutex // held by settle, classOrder, the scores and refresh
 
 	trying   chan struct{} // one at a time
 	thumbs   thumbnails
@@ -67,7 +76,8 @@ type Training struct {
 	Step       int       `json:"step"`
 	Steps      int       `json:"steps"`
 	Left       float64   `json:"left"`       // seconds of training
-	Accuracies []Point   `json:"accuracies"` // with held-out images
+	Measure    string    `json:"measure"`    // which images the curve is measured on
+	Accuracies []Point   `json:"accuracies"` // or for boxes the AP50
 	Samples    []Answer  `json:"samples"`    // some of these, with what the student says so far
 	Notices    []string  `json:"notices"`
 	Error      string    `json:"error"`
@@ -86,7 +96,9 @@ func New(p *Project, c Config) (*Studio, error) {
 	life, end := context.WithCancel(context.Background())
 	s := &Studio{
 		config: c, project: p, life: life, end: end, close: make(chan struct{}), arrived: make(chan struct{}, 1), trying: make(chan struct{}, 1),
+		assistant: assist.New(assist.Config{Cache: p.path(cacheFolder), Detector: c.Detector, Teacher: c.Teacher}), detected: map[string]task.Prediction{},
 	}
+	s.annotations.Store(&annotations{})
 	choices, err := p.Choices()
 	if err == nil {
 		err = s.openAlbum()
@@ -120,7 +132,10 @@ func (s *Studio) openAlbum() error {
 			}
 		},
 	}, settings)
-	return err
+	if err != nil {
+		return err
+	}
+	return s.refresh()
 }
 
 // runAlbum ends as soon as the studio shall: unlike a training, it has nothing to save.
@@ -131,6 +146,7 @@ func (s *Studio) runAlbum() {
 		<-s.close
 		cancel()
 	})
+	s.running.Go(func() { s.assistant.Run(ctx) })
 	s.album.Run(ctx)
 }
 

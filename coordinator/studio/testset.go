@@ -1,11 +1,18 @@
 package studio
 
 import (
+	"bytes"
 	"context"
+	"errors"
 	"fmt"
+	"io/fs"
 	"net/http"
+	"os"
+	"slices"
+	"strings"
 
 	"pupil/internal/album"
+	"pupil/internal/base/disk"
 	"pupil/internal/base/plural"
 )
 
@@ -35,6 +42,12 @@ func (s *Studio) testImages(ctx context.Context) ([]album.TestImage, error) {
 // blind returns the test images that wait for a label. No prediction may be shown for them.
 func (s *Studio) blind() map[Picture]bool {
 	waiting := map[Picture]bool{}
+	if s.project.located.Load() {
+		for _, m := range s.annotations.Load().where(func(m annotated) bool { return m.waiting }) {
+			waiting[Picture(m.Path)] = true
+		}
+		return waiting
+	}
 	for _, m := range s.album.TestImages() {
 		for _, f := range m.Files {
 			waiting[Picture(f.Path)] = m.Label == ""
@@ -43,7 +56,58 @@ func (s *Studio) blind() map[Picture]bool {
 	return waiting
 }
 
-// drawTest adds a number of random images to the test set.
+// noteAssisted records images that the user has labelled while seeing a guess. Such labels would flatter every score.
+func (p *Project) noteAssisted(sums []album.Sum) error {
+	var lines []byte
+	for _, sum := range sums {
+		lines = fmt.Appendln(lines, sum)
+	}
+	f, err := disk.OpenFile(p.path(assistedFile), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644)
+	if err != nil {
+		return err
+	}
+	_, err = f.Write(lines)
+	return errors.Join(err, f.Close())
+}
+
+// allAssisted starts the assistedFile of a project that an earlier build has labelled images in, without recording which.
+const allAssisted = "any\n"
+
+// markEarlierLabels writes that file, if the history calls for it.
+func (p *Project) markEarlierLabels() error {
+	for _, e := range p.history.done {
+		if strings.HasPrefix(e.Title, "labelled ") && !isThere(p.path(assistedFile)) {
+			return disk.Write(p.path(assistedFile), 0o644, disk.Bytes([]byte(allAssisted)))
+		}
+	}
+	return nil
+}
+
+// unassisted returns those of some images that have a label of the user's own.
+func (s *Studio) unassisted(sums []album.Sum) (own []album.Sum, err error) {
+	assisted, err := os.ReadFile(s.project.path(assistedFile))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	if bytes.HasPrefix(assisted, []byte(allAssisted)) {
+		return nil, nil
+	}
+	a := s.annotations.Load()
+	labelled := func(path album.Path) bool {
+		if at, located := a.at[Picture(path)]; located {
+			return a.images[at].boxes != nil
+		}
+		return !album.IsUnsorted(path.Class) && !s.project.located.Load()
+	}
+	for _, sum := range sums {
+		if slices.ContainsFunc(s.album.Find(sum), labelled) && !bytes.Contains(assisted, []byte(sum.String())) {
+			own = append(own, sum)
+		}
+	}
+	return own, nil
+}
+
+// drawTest adds a number of random images to the test set. Those that came with a label keep it.
 func (s *Studio) drawTest(w http.ResponseWriter, r *http.Request) (any, error) {
 	var n int
 	if err := read(w, r, &n); err != nil {
@@ -56,7 +120,13 @@ func (s *Studio) drawTest(w http.ResponseWriter, r *http.Request) (any, error) {
 	if len(sums) == 0 {
 		return nil, refuse("there are too few images to spare any for the test set; add more")
 	}
-	return len(sums), s.project.edit("drew "+plural.Count(len(sums), "test image"), func(e *edit) error { return s.project.markTest(e, sums, false) })
+	own, err := s.unassisted(sums)
+	if err != nil {
+		return nil, err
+	}
+	return len(sums), s.project.edit("drew "+plural.Count(len(sums), "test image"), func(e *edit) error {
+		return errors.Join(s.project.markTest(e, sums, false), s.project.markTest(e, own, true))
+	})
 }
 
 // labelTest is like label, for test images. Their copies move with them.

@@ -47,18 +47,16 @@ func trainConstant(t *testing.T, s *Studio, number, from int, classes ...string)
 	}
 }
 
-// drawAndConfirm draws test images, labels them as their folders say, and counts those of each folder.
-func drawAndConfirm(t *testing.T, s *Studio, n int) map[string]int {
+// draw draws test images, and counts those of each folder.
+func draw(t *testing.T, s *Studio, n int) map[string]int {
 	t.Helper()
+	before, counts := s.album.TestImages(), map[string]int{}
 	post(t, s, "/test/draw", n)
-	labels, counts := map[album.Sum]string{}, map[string]int{}
 	for _, m := range s.album.TestImages() {
-		if m.Label == "" {
-			labels[m.Sum] = m.Files[0].Class
+		if !slices.ContainsFunc(before, func(old album.TestImage) bool { return old.Sum == m.Sum }) {
 			counts[m.Files[0].Class]++
 		}
 	}
-	post(t, s, "/test/label", labels)
 	return counts
 }
 
@@ -69,16 +67,48 @@ func TestDraw(t *testing.T) {
 	}
 	fill(t, s, "rose", 3, 50)
 	fill(t, s, album.Unsorted, 50, 100)
-	first := drawAndConfirm(t, s, 1000)
+	first := draw(t, s, 1000)
 	if first["rose"]+first[album.Unsorted] != 30 || first["rose"] < 8 || first["rose"] > 22 || first["rare"] > 0 {
 		t.Errorf("the draw is %v", first)
 	}
 	if got := s.album.Status().Test; got.Labelled != first["rose"] || got.Waiting != first[album.Unsorted] || got.More != 3 {
 		t.Errorf("%+v", got)
 	}
+
 	post(t, s, "/undo", nil)
-	if got := s.album.Status().Test; got.Waiting != 30 {
-		t.Errorf("labels from before the draw count: %+v", got)
+	sums, _ := s.album.Identify(t.Context(), s.album.Listing().Files)
+	if err := s.project.noteAssisted(sums); err != nil {
+		t.Fatal(err)
+	}
+	if draw(t, s, 30); s.album.Status().Test.Waiting != 30 {
+		t.Errorf("labels that were given beside a guess count: %+v", s.album.Status().Test)
+	}
+}
+
+// A score says so if a test label has changed since the student was first measured, but not if its class was renamed.
+func TestChangedTestSet(t *testing.T) {
+	s := start(t, openTest(t))
+	fill(t, s, "rose", 0, 30)
+	fill(t, s, "tulip", 30, 60)
+	draw(t, s, 20)
+	trainConstant(t, s, 1, 0, "rose", "tulip")
+	changed := func() int {
+		got, err := s.tested(t.Context(), 1)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return got.Test.Changed
+	}
+	counts := []int{changed()}
+	post(t, s, "/classes/rename", naming{Class: "tulip", Name: "tulipa"})
+	counts = append(counts, changed())
+	images := s.album.TestImages()
+	tulip := images[slices.IndexFunc(images, func(m album.TestImage) bool { return m.Label == "tulipa" })]
+	post(t, s, "/label", []move{{Picture(tulip.Files[0].Path), "rose"}})
+	counts = append(counts, changed())
+	post(t, s, "/undo", nil)
+	if counts = append(counts, changed()); !slices.Equal(counts, []int{0, 0, 1, 0}) {
+		t.Errorf("at first, renamed, relabelled and undone, %v labels count as changed", counts)
 	}
 }
 
@@ -105,7 +135,7 @@ func TestScores(t *testing.T) {
 	fill(t, s, "rose", 0, 80)
 	fill(t, s, "tulip", 80, 100)
 	trainConstant(t, s, 1, 0, "rose", "tulip")
-	roses := drawAndConfirm(t, s, 20)["rose"]
+	roses := draw(t, s, 20)["rose"]
 	post(t, s, "/classes/rename", naming{Class: "rose", Name: "rosa"})
 	post(t, s, "/label", []move{{Picture(s.album.Pool().Files[0].Path), "tulip"}})
 	fill(t, s, "aster", 100, 158)
@@ -113,7 +143,7 @@ func TestScores(t *testing.T) {
 		t.Errorf("the news are %+v", got)
 	}
 	due := s.album.Status().Test.Due
-	if got := drawAndConfirm(t, s, due); due < 5 || got["aster"] != due || s.album.Status().Test.Due > 0 {
+	if got := draw(t, s, due); due < 5 || got["aster"] != due || s.album.Status().Test.Due > 0 {
 		t.Errorf("%d new images are due, and the draw is %v", due, got)
 	}
 	trainConstant(t, s, 2, 1, "rosa", "tulip", "aster")

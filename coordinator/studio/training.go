@@ -30,6 +30,7 @@ const (
 	suspectsFile    = "suspects.json"
 	snapshotFile    = "images.json"
 	predictionsFile = "predictions.json"
+	testedFile      = "tested.json"
 )
 
 // request is what a training was asked for, and what newjob has made of it.
@@ -204,8 +205,8 @@ func (s *Studio) execute(ctx context.Context, number int, stop <-chan struct{}) 
 	if err := readJSON(p.training(number, requestFile), &w); err != nil {
 		return err
 	}
-	s.album.Pause(true)
-	defer s.album.Pause(false)
+	s.pause(true)
+	defer s.pause(false)
 	if w.Made == nil {
 		if err := s.prepare(ctx, number, &w); err != nil {
 			return err
@@ -229,7 +230,7 @@ func (s *Studio) execute(ctx context.Context, number int, stop <-chan struct{}) 
 		return err
 	}
 	if s.config.Cluster != nil && w.Run != "" {
-		s.album.Pause(false)
+		s.pause(false)
 		run = s.remote(c.Display).Storage(w.Run)
 	}
 	looking, look := context.WithCancel(ctx)
@@ -249,6 +250,12 @@ func (s *Studio) execute(ctx context.Context, number int, stop <-chan struct{}) 
 		return err
 	}
 	return s.evaluate(ctx, number, w)
+}
+
+// pause leaves the cores to a training, or takes them back.
+func (s *Studio) pause(paused bool) {
+	s.album.Pause(paused)
+	s.assistant.Pause(paused)
 }
 
 // trainLocally takes a run on this machine to its end.
@@ -330,8 +337,9 @@ func (d *display) Reason(text string) {
 
 func (d *display) Progress(r wire.Report) {
 	_, left := d.speed.Add(r)
-	d.studio.change(func(t *Training) { t.Step, t.Steps, t.Left = r.Step, r.Total, left.Seconds() })
-	if accuracy, judged := r.Health[job.MetricHeldOut]; judged {
+	var measure string
+	d.studio.change(func(t *Training) { t.Step, t.Steps, t.Left, measure = r.Step, r.Total, left.Seconds(), t.Measure })
+	if accuracy, judged := r.Health[job.MetricHeldOut]; judged && measure == onHeldOut {
 		d.studio.addAccuracy(r.Step, accuracy)
 	}
 }

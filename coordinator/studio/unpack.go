@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path"
 	"path/filepath"
 	"strings"
 
@@ -13,6 +14,7 @@ import (
 	"pupil/internal/base/plain"
 	"pupil/internal/base/system"
 	"pupil/internal/data/target"
+	"pupil/internal/task/prelabel"
 	"pupil/internal/task/tasks"
 	"pupil/storage/dataset"
 )
@@ -123,26 +125,28 @@ func (p *Project) takeOut(ctx context.Context, archive string, u Upload, now *Un
 		now.Notes = append(now.Notes, "its folders do not look like classes, so its images are unsorted")
 		parts, err = dataset.OpenParts(ctx, archive, dataset.SourceOptions{Labels: dataset.LabelsNone})
 	}
-	if other, ok := errors.AsType[*target.OtherError](err); ok {
+	if other, ok := errors.AsType[*target.OtherError](err); ok && other.Task != taskBoxes {
 		return otherTask(other.Task)
-	} else if err != nil {
+	} else if ok {
+		parts, err = prelabel.Task.Read(ctx, archive, dataset.SourceOptions{})
+	}
+	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, parts.Close()) }()
-	if !tasks.Traits(parts[0].Task).ByClass && u.Class == "" {
-		return otherTask(parts[0].Task)
+	switch name := parts[0].Task; {
+	case u.Class != "":
+	case name == taskBoxes:
+		err = p.setTask(name)
+	case !tasks.Traits(name).ByClass:
+		err = otherTask(name)
+	case p.located.Load() && len(parts[0].Classes) > 0:
+		now.Notes = append(now.Notes, "its classes say nothing about where things are, so its images are not annotated")
 	}
-	for _, part := range parts {
-		if err := p.takePart(ctx, part, filepath.Dir(archive), u, now, report); err != nil {
-			return err
-		}
+	for i := 0; err == nil && i < len(parts); i++ {
+		err = p.takePart(ctx, parts[i], filepath.Dir(archive), u, now, report)
 	}
-	return nil
-}
-
-// otherTask refuses labels that are not classes.
-func otherTask(name string) error {
-	return fmt.Errorf("its labels are not classes, which the studio needs; in a terminal, run `coordinator train IMAGES FOLDER --task %s`", name)
+	return err
 }
 
 func (p *Project) takePart(ctx context.Context, s *dataset.Source, folder string, u Upload, now *Unpacking, report func(Unpacking)) error {
@@ -156,10 +160,13 @@ func (p *Project) takePart(ctx context.Context, s *dataset.Source, folder string
 	for _, r := range s.Refused {
 		leave(r.Origin, r.Reason)
 	}
+	var test []album.Sum
 	for _, m := range s.Images {
 		class := u.Class
 		switch {
 		case class != "":
+		case p.located.Load():
+			class = boxedFolder
 		case m.Label >= 0:
 			class = s.Classes[m.Label]
 		case u.Unsorted, len(s.Classes) > 0, album.IsUnsorted(strings.Split(m.Name, "/")[0]):
@@ -167,44 +174,57 @@ func (p *Project) takePart(ctx context.Context, s *dataset.Source, folder string
 		default: // it has no folders: its own name says what the images show
 			class, _, _ = strings.Cut(u.Name, ".")
 		}
-		added, err := p.add(ctx, class, m)
-		switch {
-		case errors.Is(err, ErrNotTaken), errors.Is(err, dataset.ErrImage):
-			leave(m.Origin, err.Error())
-		case err != nil:
-			return err
-		case added:
+		name, sum, added, err := p.add(ctx, class, m)
+		if added {
 			now.Added++
+		}
+		if err == nil && m.Target != "" && p.located.Load() {
+			if err = p.takeBoxes(s, m, p.path(imagesFolder, boxedFolder, name)); err == nil && s.Split == dataset.SplitTest {
+				test = append(test, sum)
+			}
+		}
+		if errors.Is(err, ErrNotTaken) || errors.Is(err, dataset.ErrImage) || errors.Is(err, errKept) {
+			leave(m.Origin, err.Error())
+		} else if err != nil {
+			return err
 		}
 		now.Done++
 		report(*now)
 	}
-	return nil
+	if test == nil {
+		return nil
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.upload(func(e *edit) error { return p.markTest(e, test, true) })
 }
 
-// add puts an image of an archive into its class.
-func (p *Project) add(ctx context.Context, class string, m dataset.Image) (added bool, err error) {
+// add puts an image of an archive into its class, and returns its name there.
+func (p *Project) add(ctx context.Context, class string, m dataset.Image) (name string, sum album.Sum, added bool, err error) {
 	if class, err = className(class); err != nil {
-		return false, rejection{err}
+		return "", 0, false, rejection{err}
 	}
 	data, err := m.Read(ctx)
 	if err != nil {
-		return false, err
+		return "", 0, false, err
 	}
 	if err := legible(data); err != nil {
-		return false, rejection{err}
+		return "", 0, false, rejection{err}
 	}
 	mark, err := markOf(bytes.NewReader(data), int64(len(data)))
 	if err != nil {
-		return false, err
+		return "", 0, false, err
 	}
 	file, err := disk.Temporary(p.path(uploadsFolder, "image-"), 0o644, false, disk.Bytes(data)) // to flush each of thousands takes minutes
 	if err != nil {
-		return false, err
+		return "", 0, false, err
 	}
-	_, known, err := p.keep(file, Upload{Planned: Planned{Class: class, Name: imageName(m.Name)}, Size: int64(len(data)), Mark: mark})
+	if name = m.Name; p.located.Load() { // its folders are those of a format, such as images/train
+		name = path.Base(name)
+	}
+	name, known, err := p.keep(file, Upload{Planned: Planned{Class: class, Name: imageName(name)}, Size: int64(len(data)), Mark: mark})
 	if err != nil {
-		return false, fmt.Errorf("%s: %w", m.Origin, err)
+		return "", 0, false, fmt.Errorf("%s: %w", m.Origin, err)
 	}
-	return !known, nil
+	return name, album.SumOf(data), !known, nil
 }

@@ -14,7 +14,16 @@ func (s *Studio) makeJob(ctx context.Context, c newjob.Config, w *request) (*new
 		return newjob.Make(ctx, c)
 	}
 	short := c
-	if short.Minutes, short.Update = 0, s.project.updateOf(w.From, c.Classes != nil); short.Update != nil {
+	update, byNames := s.project.updateOf(w.From)
+	short.Minutes, short.Update = 0, update
+	located := s.project.located.Load()
+	if located && c.Teacher != newjob.None { // the old teacher stays, whichever the page shows now
+		short.Teacher = ""
+	}
+	if located && !byNames {
+		short.Classes = nil
+	}
+	if update != nil && (located || byNames == (c.Classes != nil)) {
 		made, err := newjob.Make(ctx, short)
 		if !errors.Is(err, newjob.ErrUsage) {
 			return made, err
@@ -25,19 +34,17 @@ func (s *Studio) makeJob(ctx context.Context, c newjob.Config, w *request) (*new
 	return newjob.Make(ctx, c)
 }
 
-// updateOf returns nil if a student's job is lost, or if its teacher read the classes' names and the new one does not, or the other way round.
-func (p *Project) updateOf(number int, byNames bool) *newjob.Update {
+// updateOf returns nil if a student's job is lost. It also reports whether that job's teacher read the classes' names.
+func (p *Project) updateOf(number int) (u *newjob.Update, byNames bool) {
 	var old request
 	spec, err := job.LoadWith(p.training(number, jobFolder, newjob.File), nil)
 	if err != nil || readJSON(p.training(number, requestFile), &old) != nil {
-		return nil
+		return nil, false
 	}
-	if t := spec.Teacher; byNames != (t != nil && t.Head.Prompt != "" && !t.Head.Calibrate) { // a calibrated job is one from labels
-		return nil
-	}
-	u := &newjob.Update{From: p.training(number, jobFolder), Replace: true} // which drops the images that have joined the test set since
+	u = &newjob.Update{From: p.training(number, jobFolder), Replace: true} // which drops the images that have joined the test set since
 	if old.Made != nil && old.Made.Update != nil {
 		u.Views = old.Made.Update.Views
 	}
-	return u
+	t := spec.Teacher
+	return u, t != nil && t.Head.Prompt != "" && !t.Head.Calibrate // a calibrated job is one from labels
 }

@@ -95,8 +95,7 @@ func (p *Project) Arrived(u Upload) (Arrival, error) {
 			return Arrival{Have: u.Size, Done: true}, nil
 		}
 	} else {
-		folder := p.path(imagesFolder, u.Class)
-		name, there, err := place(folder, u.Name, u.Size, u.Mark)
+		_, name, there, err := p.place(u)
 		if there || err != nil {
 			return Arrival{Have: u.Size, Done: true, Known: true, Name: name}, err
 		}
@@ -222,12 +221,22 @@ func legible(data []byte) error {
 	return err
 }
 
+// place finds the folder and the name of an uploaded image.
+func (p *Project) place(u Upload) (folder, name string, there bool, err error) {
+	folder, taken := p.path(imagesFolder, u.Class), func(string) bool { return false }
+	if p.located.Load() {
+		folder, taken = p.path(imagesFolder, boxedFolder), labelTaken
+	}
+	name, there, err = place(folder, u.Name, u.Size, u.Mark, taken)
+	return folder, name, there, err
+}
+
 // keep moves a file into the folder of its class.
 func (p *Project) keep(file string, u Upload) (name string, known bool, err error) {
-	folder := p.path(imagesFolder, u.Class)
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if name, known, err = place(folder, u.Name, u.Size, u.Mark); err != nil {
+	folder, name, known, err := p.place(u)
+	if err != nil {
 		return "", false, err
 	}
 	if known {

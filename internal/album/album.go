@@ -30,6 +30,7 @@ type Settings struct {
 	Words     bool                // the reader sees the images, so that words can sort and find them
 	About     string              // what kind of things the classes are
 	Dismissed map[string][]string // the sums of images that are fine, by the kind of finding that is not to be shown for them
+	Off       bool                // neither network runs, because the labels are not classes
 	Test      TestSet
 	Known     map[Sum]string // the images when the last student was trained, with their folders if known; nil: there is no student
 }
@@ -91,6 +92,7 @@ func Open(c Config, s Settings) (*Album, error) {
 		teacher: newNetwork(c.Teacher, stock.DINOv2), reader: newNetwork(c.Reader, stock.SigLIP), sorted: &sorted{}, reviewed: &reviewed{},
 		interrupt: func() {}, outdate: func() {}, hashed: map[uint64]Sum{},
 	}
+	a.teacher.off, a.reader.off = s.Off, s.Off
 	return a, a.Refresh()
 }
 
@@ -153,10 +155,10 @@ func (a *Album) Revision() int {
 func (a *Album) Set(s Settings) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if s.Words != a.settings.Words {
+	if s.Words != a.settings.Words || s.Off != a.settings.Off {
 		a.interrupt()
 	}
-	a.settings = s
+	a.settings, a.teacher.off, a.reader.off = s, s.Off, s.Off
 	a.edited()
 }
 

@@ -90,7 +90,7 @@ func TestWithoutTeacher(t *testing.T) {
 	}
 }
 
-// A test image and its copy are on no other board, have no guess, and teach the teacher nothing.
+// A test image and its copy are in no other section, have no guess, and teach the teacher nothing.
 func TestTestSetIsApart(t *testing.T) {
 	c := folder(t)
 	c.Teacher = testmodel.Folder(t, "dinov2")
@@ -101,13 +101,16 @@ func TestTestSetIsApart(t *testing.T) {
 		a.Finish(t.Context())
 		for _, show := range []string{album.ShowAll, album.ShowGroups, album.ShowGuesses, album.ShowWrong, album.ShowDuplicates} {
 			sections, _ := a.Board(t.Context(), album.Query{Show: show}) // these exist
-			all = append(all, sections)
+			all = append(all, slices.DeleteFunc(sections, func(s album.Section) bool { return s.Key == album.ShowTest }))
 		}
 		return all
 	}
 	test, err := a.Board(t.Context(), album.Query{Show: album.ShowTest})
 	if err != nil || len(test) != 2 || !test[0].Pictures[0].Waiting || test[0].Pictures[0].Guess != "" || test[1].Title != "a" {
 		t.Errorf("the test set is %+v, error %v", test, err)
+	}
+	if all, _ := a.Board(t.Context(), album.Query{Show: album.ShowAll}); len(all[len(all)-1].Pictures) != 2 || all[len(all)-1].Key != album.ShowTest {
+		t.Errorf("all images do not end with the test set: %+v", all)
 	}
 	apart := boards()
 	for _, name := range []string{"a/0.png", "unlabelled/below/copy.png", "unlabelled/9.png"} {

@@ -16,7 +16,7 @@ import (
 
 // The boards.
 const (
-	ShowAll        = "all"     // every image, by class
+	ShowAll        = "all"     // every image, by class, and then the test set
 	ShowClass      = "class"   // one class
 	ShowGroups     = "groups"  // unsorted images, in groups of similar ones
 	ShowGuesses    = "guesses" // unsorted images, by their likeliest class
@@ -88,7 +88,9 @@ func (a *Album) Board(ctx context.Context, q Query) ([]Section, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	switch v := a.view(); q.Show {
-	case ShowAll, ShowClass:
+	case ShowAll:
+		return append(v.classes(v.pool(), q.Class), v.testApart()...), nil
+	case ShowClass:
 		return v.classes(v.pool(), q.Class), nil
 	case ShowGroups:
 		return v.groups(), nil
@@ -122,7 +124,7 @@ func (v view) verdict(f File) verdict {
 }
 
 func (v view) tile(f File) Tile {
-	t := Tile{Path: f.Path, Stamp: strconv.FormatUint(f.stamp, 36), New: v.isNew(f)}
+	t := Tile{Path: f.Path, Stamp: f.Stamp(), New: v.isNew(f)}
 	if found := v.verdict(f); f.label < 0 && found.guess != "" {
 		t.Guess, t.Confidence = found.guess, float32(int(100*found.confidence))/100
 	}

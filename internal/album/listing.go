@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 
 	"pupil/augment/filetype"
@@ -40,6 +41,9 @@ type File struct {
 	stamp uint64 // changes with the content, and not with the class
 	label int    // index of Listing.Classes; -1: unsorted
 }
+
+// Stamp is the same for the same content.
+func (f File) Stamp() string { return strconv.FormatUint(f.stamp, 36) }
 
 // Listing is the folder at one moment. It is immutable.
 type Listing struct {

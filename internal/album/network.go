@@ -21,6 +21,7 @@ import (
 type network struct {
 	override string      // by the user; "": stock
 	stock    stock.Model // the default
+	off      bool        // see Settings.Off
 
 	feature.Spec         // Address is "" until it is open
 	digest        string // of its weights
@@ -39,7 +40,7 @@ func newNetwork(given string, usual stock.Model) *network {
 }
 
 // usable reports whether the network can run, now or after a download.
-func (n *network) usable() bool { return n.override != None && n.failure == "" }
+func (n *network) usable() bool { return n.override != None && !n.off && n.failure == "" }
 
 // The stages of a network.
 const (
@@ -77,7 +78,7 @@ func (a *Album) progress(n *network, wanted bool) Progress {
 		}
 	}
 	switch {
-	case n.override == None:
+	case n.override == None, n.off:
 		p.Stage = Off
 	case n.failure != "":
 		p.Stage = Failed

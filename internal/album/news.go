@@ -21,6 +21,13 @@ func (v view) isNew(f File) bool {
 	return v.settings.Known != nil && sum != 0 && !known
 }
 
+// Known returns that of the settings.
+func (a *Album) Known() map[Sum]string {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.settings.Known
+}
+
 // News takes the student's classes, each with the name that it has now.
 func (a *Album) News(classes map[string]string) News {
 	a.mu.Lock()

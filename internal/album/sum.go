@@ -65,6 +65,29 @@ func (a *Album) Identify(ctx context.Context, files []File) ([]Sum, error) {
 	return sums, nil
 }
 
+// SumsSoFar is like Identify, but reads nothing: it returns 0 for files that have not been reached yet.
+func (a *Album) SumsSoFar(files []File) []Sum {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	sums := make([]Sum, len(files))
+	for i, f := range files {
+		sums[i] = a.sumOf(f)
+	}
+	return sums
+}
+
+// Guessed returns the sums of those among some images that the teacher has a guess for.
+func (a *Album) Guessed(paths []Path) (sums []Sum) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	for _, p := range a.known(paths) {
+		if a.sorted.verdicts[p.sum].guess != "" {
+			sums = append(sums, Sum(p.sum))
+		}
+	}
+	return sums
+}
+
 // Find returns the files with a content, among those that have been read.
 func (a *Album) Find(sum Sum) (paths []Path) {
 	a.mu.Lock()

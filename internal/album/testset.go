@@ -14,11 +14,11 @@ import (
 // The sizes of a test set.
 const (
 	TestBatch = 30 // images that are drawn at once
-	leastTest = 10 // labels from which on there is a score
+	LeastTest = 10 // labels from which on there is a score
 )
 
 // TestSet maps the images of a random sample to whether the user has labelled them without seeing a guess. They stay in their folders, but neither they
-// nor their copies are in any fit, or on any board other than ShowTest.
+// nor their copies are in any fit, or on any board other than ShowTest and ShowAll.
 type TestSet map[Sum]bool
 
 // Has reports whether an image is in the set.
@@ -52,7 +52,7 @@ func ScoreOf(images []TestImage, classify func(Sum) string) *Score {
 			}
 		}
 	}
-	if s.Of < leastTest {
+	if s.Of < LeastTest {
 		return nil
 	}
 	s.Low, s.High = confidence.Interval(float64(s.Right)/float64(s.Of), s.Of)
@@ -93,7 +93,7 @@ func (a *Album) pool() *Listing {
 // room is the size of the next draw. The test set takes at most a third of the images.
 func (v view) room(drawn int) int {
 	most := len(v.listing.Files) / 3
-	if most < leastTest {
+	if most < LeastTest {
 		return 0
 	}
 	return max(0, min(TestBatch, most-drawn))
@@ -210,4 +210,16 @@ func (v view) test() []Section {
 		}
 	}
 	return c.sections(byKey)
+}
+
+// testApart shows the whole test set as one section, if there is one.
+func (v view) testApart() []Section {
+	apart := Section{Key: ShowTest, Title: "Test set, which stays out of training"}
+	for _, s := range v.test() {
+		apart.Pictures = append(apart.Pictures, s.Pictures...)
+	}
+	if apart.Pictures == nil {
+		return nil
+	}
+	return []Section{apart}
 }

@@ -21,6 +21,7 @@ type Export struct {
 	// Sample code, in which the outputs are variables:
 	Print        func(names string) string // Python that prints the answer, given an expression for the list of names
 	FetchLiteRT  func(all string) string   // of a Dense task: Python that sets the variables, given an expression for the list of all outputs
+	MediaPipe    string                    // the class of its Tasks API that reads the TFLite file; "": none can
 	Script, Show string                    // JavaScript that takes a web page's answer, and that makes a text of it; "": the page lacks the task
 }
 

@@ -21,6 +21,9 @@ func (m *Model) detector() detector.Network {
 	return detector.Network{Size: m.Config.Size, Grid: m.Config.Size / t.Patch, Query: t.Query, Padded: t.Padded}
 }
 
+// Finder returns the head of a classifier that a detector has made of words, and nil for any other.
+func (c *Classifier) Finder() *detector.Head { return c.finder }
+
 // patchLayout is that of an image that a detector has seen in some tiles along a side.
 func (m *Model) patchLayout(tiles int) feature.Layout {
 	return feature.Layout{Width: len(detector.Views(tiles)) * m.detector().Width(), Half: true}

@@ -5,12 +5,14 @@ import * as theme from "/dash/theme.js";
 import { enter } from "/studio/api.js";
 import { choice } from "/studio/ask.js";
 import { arrange, open, outdate, query, undo } from "/studio/board.js";
+import "/studio/boxes.js";
 import "/studio/exports.js";
 import "/studio/keys.js";
 import "/studio/news.js";
 import "/studio/result.js";
 import { add, useWords } from "/studio/side.js";
-import { refresh, watch, whenLost } from "/studio/state.js";
+import { act, refresh, watch, whenLost } from "/studio/state.js";
+import { askTask } from "/studio/task.js";
 import "/studio/training.js";
 import { chosen, droppable, remind, unpacking } from "/studio/upload.js";
 import "/studio/use.js";
@@ -33,6 +35,14 @@ watch(({ folder, limits, cluster, album, unpacking: archives }) => {
   say(get("limits"), `Images of up to ${bytes(limits.picture)}; zip and tar archives and Teachable Machine projects of up to ${bytes(limits.archive)}. ` +
     (cluster ? `For training they are sent to the cluster at ${cluster}.` : "They stay on this machine.") +
     (download ? ` The teacher, ${name}, is downloaded once: ${download} MB.` : ""));
+});
+
+// An archive says only once it is unpacked whether it has labels.
+let asked = false;
+watch(async ({ task, album, unpacking: archives }) => {
+  if (task || asked || !album.pictures || archives?.some((u) => !u.over)) return;
+  asked = true;
+  await act("/task", await askTask() || "classes");
 });
 
 const addHere = (files) => add(files, query.class);

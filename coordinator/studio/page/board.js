@@ -6,6 +6,7 @@ import { choice } from "/studio/ask.js";
 import { Grid, idOf } from "/studio/grid.js";
 import { chips, labelling } from "/studio/labels.js";
 import { act, isUnsorted, refresh, state, unsorted, watch } from "/studio/state.js";
+import { part } from "/studio/task.js";
 import { thumb } from "/studio/thumbs.js";
 import { view } from "/studio/viewer.js";
 import { button, redraw, toast } from "/studio/widgets.js";
@@ -27,11 +28,13 @@ export const boards = {
     title: "Test set", hint: "Random images that you label without seeing a guess. They stay out of training, and measure the teacher and every student.",
     none: "How accurate is it really? Label a few random images without seeing a guess. They stay out of training, and measure the teacher and every student.",
   },
+  open: { title: "To annotate", none: "Every image is annotated." },
+  done: { title: "Annotated", none: "No image is annotated yet." },
   like: { title: "More like this" },
   search: { none: "Nothing yet: the images are still being read." },
 };
 
-/** @type {{ show: string, class?: string, like?: object[], text?: string }} */
+/** @type {{ show: string, class?: string, like?: object[], text?: string, at?: object }} */
 export let query = { show: "groups" };
 let arranged = ""; // groups or guesses, once the user has chosen
 let loaded = { revision: -1, seen: 0, images: 0, pending: false, error: "" }; // the album when the board was asked for
@@ -52,7 +55,7 @@ export function setZoom(by) { zoom = Math.max(-1, Math.min(3, zoom + by)); grid.
 const automatic = ({ album }) => (Object.keys(album.guesses).length && (album.by_words || !album.open_groups) ? "guesses" : "groups");
 
 /** open shows a board. Without one it shows the unsorted images. @param {typeof query} q */
-export function open(q = { show: arranged || automatic(state) }) {
+export function open(q = part()?.home() ?? { show: arranged || automatic(state) }) {
   query = q;
   unfolded.clear();
   if (q.show !== "search") get("query").value = "";
@@ -64,6 +67,11 @@ export function open(q = { show: arranged || automatic(state) }) {
 export function arrange(show) { arranged = show; return open(); }
 
 async function load(fresh) {
+  if (part()) {
+    loaded = { ...loaded, revision: 0, pending: false };
+    drawFrame([]);
+    return part().load(fresh);
+  }
   const mine = ++asked, { teacher, reader } = state.album;
   loaded = { revision: state.album.revision, seen: teacher.done + reader.done, images: state.album.pictures, pending: true, error: "" };
   get("grid").ariaBusy = true;
@@ -93,9 +101,12 @@ function follow({ album }) {
   if (query.show === "groups" && !arranged && album.by_words && automatic(state) === "guesses") open(); else load();
 }
 
+let task = null; // whose board is shown
 watch((s) => {
+  if (task !== part()) [task, loaded.revision] = [part(), -1];
   const gone = query.show === "class" && !s.classes.some((c) => c.name === query.class) && !loaded.pending;
   if (loaded.revision < 0 || gone) open(s.album.unsorted || !s.album.pictures ? undefined : { show: "all" });
+  else if (part()) part().watch(s);
   else if (query.show === "groups" && !s.album.unsorted && s.album.pictures && !loaded.images) open({ show: "all" });
   else follow(s);
   drawFrame(grid.sections);
@@ -114,7 +125,7 @@ export async function change(path, body) {
   return answer;
 }
 
-export const undo = (again) => (again ? state.redo : state.undo) && change(again ? "/redo" : "/undo");
+export const undo = (again) => (part() ? part().undo(again) : (again ? state.redo : state.undo) && change(again ? "/redo" : "/undo"));
 
 // label gives images the class that to() returns for each; "" removes it. They leave the grid at once, so that a second key does not reach them.
 export async function label(images, to) {
@@ -169,14 +180,16 @@ function heading(section, shown) {
     const rivals = shown.filter((p) => !isUnsorted(p.class) && p === shown.find((other) => other.class === p.class));
     parts.push(...agree(section) ? [keep("Keep the first", shown[0])] : rivals.map((p) => keep(`Keep as ${p.class}`, p)), button("Keep all", () => actions.keep(shown), small));
     if (!agree(section)) parts.push(make("span", { className: "caveat wide", text: "Their labels differ." }));
-  } else if (shown[0].waiting) {
+  } else if (shown[0].waiting && query.show === "test") {
     const sorted = shown.filter((p) => !isUnsorted(p.class) && !p.note);
     if (sorted.length) parts.push(button(`Keep ${count(sorted.length, "earlier label")}`, () => keepLabels(sorted), small));
   } else if (byGuess() && section.class) {
     parts.push(button(`✓ Accept ${whole(shown.length)}`, () => actions.accept(shown), small));
   } else if (section.key.startsWith("group")) {
-    if (section.class) parts.push(button(`✓ ${section.class}`, () => label(shown, () => section.class), { ...small, title: `Label these ${shown.length} as ${section.class}` }));
-    parts.push(button(section.class ? "Other …" : "Label these …", () => { grid.clear(); actions.name(shown); }, small));
+    const all = section.pictures.length, folded = shown.length < all, name = (images) => { grid.clear(); actions.name(images); };
+    if (section.class) parts.push(button(`✓ ${folded ? `These ${shown.length}: ` : ""}${section.class}`, () => label(shown, () => section.class), small));
+    parts.push(button(`Label all ${whole(all)} …`, () => { if (folded) actions.fold(section); name(section.pictures); }, { ...small, "data-label": folded ? "all" : "shown" }));
+    if (folded) parts.push(button(`Only these ${shown.length} …`, () => name(shown), { className: "small wide", "data-label": "shown" }));
     if (query.show === "novel") parts.push(button(dismissible.novel, () => actions.keep(section.pictures), small));
   } else {
     parts.push(button("Select", () => grid.toggle(shown), small));
@@ -208,21 +221,21 @@ function tile(p) {
 
 // drawFrame draws what is around the grid.
 function drawFrame(sections) {
-  const board = boards[query.show], { album } = state, unsortedView = board.title === "Unsorted", bare = !album.pictures && !["class", "test"].includes(query.show);
+  const board = boards[query.show], { album } = state, unsortedView = board.title === "Unsorted", bare = !album.pictures && !album.test.labelled && !["class", "test"].includes(query.show);
   say(get("title"), board.title ?? query.class ?? `“${query.text}”`);
   const ready = query.show === "groups" && automatic(state) === "guesses" ? "The teacher now has a guess for each image: see Guesses." : "";
-  say(get("hint"), sections.length && !(unsortedView && ["off", "failed"].includes(album.teacher.stage)) ? ready || board.hint || "" : "");
+  if (!part()) say(get("hint"), sections.length && !(unsortedView && ["off", "failed"].includes(album.teacher.stage)) ? ready || board.hint || "" : "");
   get("welcome").hidden = !bare;
   get("toolbar").hidden = bare && !state.redo;
   get("grid").hidden = get("bar").hidden = !sections.length;
-  get("empty").hidden = bare || sections.length > 0 || loaded.pending;
-  redraw(get("empty"), [query, loaded.error, album.unsorted], () => [make("p", { className: "quiet", text: loaded.error || (query.show === "next" && !album.unsorted ? boards.groups : board).none })]);
+  if (!part()) get("empty").hidden = bare || sections.length > 0 || loaded.pending;
+  if (!part()) redraw(get("empty"), [query, loaded.error, album.unsorted], () => [make("p", { className: "quiet", text: loaded.error || (query.show === "next" && !album.unsorted ? boards.groups : board).none })]);
   get("arrange").hidden = !unsortedView || !Object.keys(album.guesses).length;
   get("class-tools").hidden = query.show !== "class";
   get("test-more").hidden = query.show !== "test";
   get("search").hidden = query.show === "test" || album.reader.stage === "off" || album.teacher.stage === "failed";
   for (const show of ["groups", "guesses"]) get(`by-${show}`).setAttribute("aria-pressed", query.show === show);
-  for (const [id, what] of [["undo", state.undo], ["redo", state.redo]]) Object.assign(get(id), { disabled: !what, title: what ? `${capital(id)}: ${what}` : "" });
+  for (const [id, what] of [["undo", state.undo], ["redo", state.redo]]) Object.assign(get(id), { disabled: !what && !(part() && id === "undo"), title: what ? `${capital(id)}: ${what}` : "" });
 }
 
 // drawBar draws what can be done with the selection, or with the guesses in sight.

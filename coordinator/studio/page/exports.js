@@ -1,18 +1,34 @@
-// The exports of the student in use.
-
+// The exports of the student in use, by where it is to run.
 import { bytes, fill, get, make, say, whole } from "/dash/dom.js";
 import { ask, load } from "/studio/api.js";
-import { ofStudent, starred } from "/studio/figures.js";
+import { ofStudent } from "/studio/figures.js";
 import { state } from "/studio/state.js";
 import { watchStudents } from "/studio/students.js";
-import { button, toast } from "/studio/widgets.js";
+import { part } from "/studio/task.js";
+import { button, redraw, toast } from "/studio/widgets.js";
 import { count } from "/studio/words.js";
 
-async function save(number, id, { currentTarget: pressed }) {
+const phone = { "tflite": "Full size", "tflite-int8": "Smaller (int8)" };
+const untried = "This code follows MediaPipe's documentation, but has not been run on a phone.";
+// places has each one's name, the language of its code, and its files by their exports.
+const places = {
+  android: { name: "Android", language: "Kotlin", code: "kotlin", files: phone, note: untried },
+  ios: { name: "iPhone", language: "Swift", code: "swift", files: phone, note: untried },
+  browser: { name: "Web page", language: "JavaScript", files: { browser: "" } },
+  server: { name: "Computer", language: "Python", files: { onnxruntime: "ONNX Runtime", onnx: "Plain ONNX", opencv: "OpenCV" } },
+  board: { name: "Small board", language: "Python", files: { "tflite-int8": phone["tflite-int8"], "tflite": phone.tflite } },
+  pupil: { name: "Pupil", language: "Command line", files: { pupil: "" } },
+  photoprism: { name: "PhotoPrism", language: "YAML", files: { photoprism: "" } },
+};
+const offered = (id) => !part() || !["opencv", "photoprism"].includes(id); // these take only classes
+
+let student = null, place = "", file = "", described = "";
+
+async function save({ currentTarget: pressed }) {
   pressed.disabled = true;
   try {
-    const file = await load(`/students/${number}/as/${id}`), link = make("a", { download: file.headers.get("Content-Disposition").match(/"(.*)"/)[1] });
-    link.href = URL.createObjectURL(await file.blob());
+    const answer = await load(`/students/${student.number}/as/${file}`), link = make("a", { download: answer.headers.get("Content-Disposition").match(/"(.*)"/)[1] });
+    link.href = URL.createObjectURL(await answer.blob());
     link.click();
     setTimeout(() => URL.revokeObjectURL(link.href), 60_000);
   } catch (error) {
@@ -21,44 +37,46 @@ async function save(number, id, { currentTarget: pressed }) {
   pressed.disabled = false;
 }
 
-let unmeasured = [], measuring = false;
+// describe has the export made, for its size and its code.
+async function describe() {
+  const mine = described = JSON.stringify([student.number, student.names, place, file]), p = places[place];
+  say(get("export-size"), "Making the file …");
+  fill(get("export-code"), []);
+  const f = await ask(`/students/${student.number}/about/${file}`).catch((error) => ({ error: error.message }));
+  if (described !== mine) return;
+  say(get("export-size"), f.error ? "" : bytes(f.bytes));
+  const code = f[p.code] ?? f.usage, differ = f.shorter && Math.round((1 - f.shorter.same) * f.shorter.pictures);
+  const copy = () => navigator.clipboard.writeText(code).then(() => toast("Copied."), (error) => toast(error.message, { failed: true }));
+  fill(get("export-code"), f.error ? [make("p", { className: "error", text: f.error })] : [
+    make("p", { className: differ ? "caveat" : "quiet", text: f.shorter ? `Rounding to int8 changed ${whole(differ)} of ${count(f.shorter.pictures, "answer")} in a trial.` : "" }),
+    make("figure", {}, make("figcaption", {}, p.language, button("Copy", copy, { className: "small" })), make("pre", { text: code, tabindex: 0 })),
+    ...[p.note ?? "", ...f.notes ?? []].map((text) => make("p", { className: "quiet", text })),
+  ]);
+}
 
-// row is an export. Its size is filled in once it has been made.
-function row(number, e, figure) {
-  const size = make("span", { className: "n quiet", text: "…" }), accuracy = make("span", { className: "n accuracy", text: figure === "–" ? "" : `${figure} right` });
-  const item = make("li", { "data-export": e.id }, make("h3", {}, e.name + " ", make("small", { text: e.what })), size, accuracy,
-    button("Save", (event) => save(number, e.id, event), { "aria-label": `Save for ${e.name}` }));
-  unmeasured.push(() => ask(`/students/${number}/about/${e.id}`).then((f) => {
-    size.className = "n";
-    say(size, bytes(f.bytes));
-    const differ = f.shorter && Math.round((1 - f.shorter.same) * f.shorter.pictures);
-    if (f.shorter) item.append(make("p", { className: differ ? "caveat" : "quiet", text: `That figure is from before rounding to int8, which changed ${whole(differ)} of ${count(f.shorter.pictures, "answer")} in a trial.` }));
-    item.append(make("details", {}, make("summary", { text: "How to run it" }), make("pre", { text: f.usage, tabindex: 0 }),
-      ...(f.notes ?? []).map((text) => make("p", { className: "quiet", text }))));
-  }, (error) => {
-    say(size, "");
-    item.append(make("p", { className: "error", text: error.message }));
+function choose(where, id = Object.keys(places[where].files)[0]) {
+  [place, file] = [where, id];
+  draw();
+}
+
+function draw() {
+  if (!student?.exports) return;
+  const files = Object.entries(places[place].files).filter(([id]) => offered(id)), { figure, basis, caveat = "" } = ofStudent(student);
+  say(get("export-basis"), figure === "–" ? "" : `Student ${student.number} has ${figure} ${part()?.metric ?? "accuracy"}. ${basis} ${caveat}`);
+  redraw(get("places"), [place, state.task], () => Object.entries(places).filter(([id]) => offered(id)).map(([id, p]) => {
+    const b = button("", () => choose(id), { "aria-pressed": id === place, "data-key": id });
+    b.append(make("b", { text: p.name }), make("small", { text: p.language }));
+    return b;
   }));
-  return item;
+  get("export-files").hidden = files.length < 2;
+  redraw(get("export-files"), [files, file], () => files.map(([id, text]) => button(text, () => choose(place, id), { "aria-pressed": id === file, "data-key": id })));
+  say(get("export-save"), `Save for ${places[place].name}`);
+  if (!get("use").hidden && described !== JSON.stringify([student.number, student.names, place, file])) describe();
 }
-
-// measure makes the exports one after the other, while they are in sight.
-async function measure() {
-  if (measuring) return;
-  for (measuring = true; unmeasured.length && !get("use").hidden;) await unmeasured.shift()();
-  measuring = false;
-}
-
-const fitting = { phone: ["tflite", "tflite-int8"], board: ["tflite-int8", "tflite"], browser: ["browser", "onnxruntime"], server: ["onnx", "pupil"] };
 
 watchStudents((_, r) => {
-  unmeasured = [];
-  if (!r?.exports) return;
-  const first = fitting[state.choices.where || "phone"], rank = (e) => (first.includes(e.id) ? first.indexOf(e.id) : first.length);
-  const { basis, caveat } = ofStudent(r);
-  say(get("export-basis"), basis + (caveat ? ` * ${caveat}` : ""));
-  fill(get("exports"), r.exports.toSorted((a, b) => rank(a) - rank(b)).map((e) => row(r.number, e, starred(r))));
-  measure();
+  student = r;
+  if (place) draw(); else if (r) choose({ "": "android", "phone": "android" }[state.choices.where ?? ""] ?? state.choices.where);
 });
-
-document.addEventListener("view", measure);
+get("export-save").addEventListener("click", save);
+document.addEventListener("view", draw);

@@ -1,13 +1,21 @@
 // The one accuracy that the page gives for a student, and the one for the teacher, wherever they appear.
 
 import { whole } from "/dash/dom.js";
+import { part } from "/studio/task.js";
 import { count, percent } from "/studio/words.js";
 
 const span = ({ low, high }) => `${percent(low).slice(0, -1)}–${percent(high)}`;
 const tested = (t) => ({ figure: percent(t.right / t.of), basis: `Right on ${whole(t.right)} of ${count(t.of, "test image")}.`, range: `Likely ${span(t)} on images like yours.` });
 
 /** @returns {{ figure: string, basis: string, range?: string, caveat?: string }} */
-export function ofStudent({ test, accuracy: a, unlabelled }) {
+export function ofStudent(r) {
+  const own = part()?.figure(r) ?? ofClassifier(r), { changed } = r.found ?? r.test ?? {};
+  if (!changed) return own;
+  return { ...own, caveat: `${own.caveat ?? ""} The test set was changed: ${count(changed, "image was", "images were")} relabelled after this student's answers were known.`.trim() };
+}
+
+/** @returns {{ figure: string, basis: string, range?: string, caveat?: string }} */
+function ofClassifier({ test, accuracy: a, unlabelled }) {
   if (test?.seen) return { ...tested(test), range: "", caveat: `It saw ${whole(test.seen)} of the test images in training, so this figure may be too high.` };
   if (test) return tested(test);
   if (a?.accuracy == null) {

@@ -3,6 +3,7 @@
 import { fill, get, make } from "/dash/dom.js";
 import { actions, grid, label, setZoom, undo } from "/studio/board.js";
 import { classOf, typesName } from "/studio/labels.js";
+import { part } from "/studio/task.js";
 
 /** @type {[name: string, help: string, work?: (event: KeyboardEvent) => void][]} Those without work are the grid's own, the digits and the letters. */
 const keys = [
@@ -26,12 +27,16 @@ const keys = [
   ["+", "larger images", () => setZoom(1)],
   ["-", "smaller images", () => setZoom(-1)],
   ["Alt+T", "train", () => get("go").click()],
-  ["?", "this list", () => get("help").showModal()],
+  ["?", "this list", help],
 ];
 const anywhere = ["Ctrl+Z", "Alt+T", "?"]; // the others belong to the view Label
 
-fill(get("key-list"), keys.flatMap(([key, what]) => [make("dt", {}, make("kbd", { text: key })), make("dd", { text: what })]));
-get("keys").addEventListener("click", () => get("help").showModal());
+function help() {
+  const listed = part() ? [...part().keys, ...keys.filter(([key]) => anywhere.includes(key))] : keys;
+  fill(get("key-list"), listed.flatMap(([key, what]) => [make("dt", {}, make("kbd", { text: key })), make("dd", { text: what })]));
+  get("help").showModal();
+}
+get("keys").addEventListener("click", help);
 
 // nameOf names a key as the list does. With a Mac's Option key, or another alphabet, a letter is known only by its place.
 function nameOf({ key, code, altKey, ctrlKey, metaKey }) {
@@ -50,10 +55,11 @@ function press(event) {
   const key = nameOf(event), labelling = !get("label").hidden;
   if (event.target.matches("input:not([type=checkbox]), select")) {
     if (key === "Escape" && event.target === get("as")) get("as").value = "";
-    if (key === "Escape" && labelling) get("grid").focus();
+    if (key === "Escape" && labelling) get(part() ? "canvas" : "grid").focus();
     return false;
   }
   if (!labelling && !anywhere.includes(key) || (key === "Enter" || key === " ") && event.target.matches("button, input, summary")) return false;
+  if (part() && !anywhere.includes(key)) return part().press(key === " " ? "Space" : key, event);
   const name = /^\d$/.test(key) && classOf(key), work = name ? () => digit(name) : keys.find(([k]) => k === key)?.[2];
   if (!work && typesName(event)) actions.name(); // the letter then lands in that field
   if (!work) return grid.press({ key, shiftKey: event.shiftKey });

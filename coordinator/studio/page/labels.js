@@ -14,6 +14,6 @@ export const typesName = (event) => /^(\p{L}|Dead|Process)$/u.test(event.key) &&
 
 /** labelling returns the request that gives each image the class that to() returns. @returns {[path: string, body: any]} */
 export function labelling(images, to) {
-  if (images[0].test) return ["/test/label", Object.fromEntries(images.map((p) => [p.test, to(p)]))];
+  if (images.every((p) => p.test)) return ["/test/label", Object.fromEntries(images.map((p) => [p.test, to(p)]))];
   return ["/label", images.map((p) => ({ class: p.class, name: p.name, to: to(p) }))];
 }

@@ -7,6 +7,7 @@ import { change, open } from "/studio/board.js";
 import { ofStudent, ofTeacher, starred } from "/studio/figures.js";
 import { act, state, watch } from "/studio/state.js";
 import { watchStudents } from "/studio/students.js";
+import { part } from "/studio/task.js";
 import { labelTest, wanted } from "/studio/testset.js";
 import { thumb } from "/studio/thumbs.js";
 import { plan, settings } from "/studio/training.js";
@@ -22,7 +23,7 @@ function network(role, name, { figure = "–", basis, range = "", caveat = "" },
   const term = (text, value, unit) => make("div", {}, make("dt", { text }), make("dd", {}, value, unit ? make("small", { text: unit }) : ""));
   return make("section", { className: `card ${role.startsWith("Student") ? "student" : ""}`, "aria-label": role },
     make("h2", {}, role + " ", make("small", { text: networks[name] ?? name })),
-    make("dl", { className: "figures" }, term("accuracy", figure), term("size", amount(cost?.megabytes), "MB"), term("per image, one core", amount(cost?.milliseconds), "ms")),
+    make("dl", { className: "figures" }, term(part()?.metric ?? "accuracy", figure), term("size", amount(cost?.megabytes), "MB"), term("per image, one core", amount(cost?.milliseconds), "ms")),
     make("p", { className: "quiet", text: `${basis} ${range}` }), make("p", { className: "caveat", text: caveat }));
 }
 
@@ -32,7 +33,7 @@ let inUse = null;
 function drawPair() {
   const r = inUse, teacher = ofTeacher(state), need = wanted(state);
   redraw(get("pair"), [r, teacher], () => (!r || r.error ? [] : [
-    ...r.teacher ? [network("Teacher", r.teacher, teacher, r.costs?.teacher)] : [], network(`Student ${r.number}`, r.student, ofStudent(r), r.costs?.student),
+    ...r.teacher && !part() ? [network("Teacher", r.teacher, teacher, r.costs?.teacher)] : [], network(`Student ${r.number}`, r.student, ofStudent(r), r.costs?.student),
   ]));
   redraw(get("untested"), need, () => (need ? [make("span", { text: need.why }), button(need.text, () => labelTest(need.draw))] : []));
   redraw(get("findings"), [r, teacher], () => (!r ? [] : [
@@ -53,13 +54,15 @@ function onTestSet({ test, verdict }) {
 }
 
 function findings(r) {
-  const all = r.test ? onTestSet(r) : (r.verdict?.brief ?? r.verdict?.findings ?? []).filter((f) => !f.includes(r.verdict.mistakes || "\n")), left = r.left_out ?? [];
+  const verdict = (r.verdict?.brief ?? r.verdict?.findings ?? []).filter((f) => !f.includes(r.verdict.mistakes || "\n"));
+  const all = part()?.findings(r) ?? (r.test ? onTestSet(r) : verdict), left = r.left_out ?? [];
   if (left.length) all.push(`${count(left.length, "image was", "images were")} left out: ${left.slice(0, 3).map((l) => `${l.picture} (${l.reason})`).join(", ")}${left.length > 3 ? ", …" : "."}`);
   return all;
 }
 
 function advice({ verdict, test, classes }) {
   let actions = verdict?.actions ?? [];
+  if (part()) actions = state.album.unsorted ? [{ action: "pictures", text: "Annotate the images that the teacher is least sure of." }] : [];
   if (test) { // the verdict's weak classes are those of other images
     const weak = classes.filter((c) => c.right < c.of).slice(0, 3).map((c) => c.class);
     actions = [...weak.length ? [{ action: "pictures", text: `Label more images of ${weak.join(", ")}.` }] : [], ...actions.filter((a) => a.action !== "pictures")];
@@ -75,7 +78,7 @@ function advice({ verdict, test, classes }) {
 function recall(classes) {
   get("by-class").hidden = !classes.length;
   fill(get("recall"), [make("table", {}, make("tbody", {}, ...classes.map((c) => make("tr", {},
-    make("th", { scope: "row", text: c.class }), make("td", {}, bar(c.right / c.of)), make("td", { className: "n", text: `${whole(c.right)} of ${whole(c.of)}` })))))]);
+    make("th", { scope: "row", text: c.class }), make("td", {}, bar(c.share)), make("td", { className: "n", text: c.text })))))]);
 }
 
 const lists = { mistakes: { section: "wrong" }, suspects: { section: "doubtful", trained: "1" } };
@@ -86,18 +89,20 @@ async function more(id) {
   const { mistakes, total } = await ask(`/mistakes/${number}`, { from, count: page, trained: list.trained ?? "" });
   if (list.number !== number || list.from !== from) return;
   list.from += page;
-  get(id).append(...mistakes.filter((m) => m.here).map(mistake));
+  get(id).append(...mistakes.filter((m) => m.here).map((m) => (part()?.mistake ?? mistake)(m, id === "mistakes" && inUse.test)));
   get(`more-${id}`).hidden = list.from >= total;
   get(list.section).hidden = !get(id).children.length && list.from >= total;
 }
 
-function mistake(m) {
+function mistake(m, tested) {
   const [guess] = m.guesses, item = make("li", {}, thumb(m, m.name),
     make("p", { title: `Labelled ${m.class}, predicted ${guess.class}` }, make("b", { text: m.class }), make("br"), `${percent(guess.probability)} ${guess.class}`));
   if (state.classes.some((c) => c.name === guess.class)) {
-    item.append(button(`It is ${guess.class}`, async () => {
+    item.append(button("Change my label …", async () => {
+      const detail = tested ? "This changes the test set, and so every score. Do it only if you would have said so without seeing the student's answer." : "The next training learns the new label.";
+      if (!await choice(`Is this ${guess.class}, and not ${m.class}?`, detail, { no: `Keep ${m.class}`, yes: `Relabel as ${guess.class}` }).then((answer) => answer === "yes")) return;
       if (await change("/label", [{ class: m.class, name: m.name, to: guess.class }])) item.remove();
-    }, { className: "small" }));
+    }, { className: "relabel" }));
   }
   return item;
 }
@@ -110,7 +115,8 @@ function table(all, used) {
   const notes = all.flatMap((r) => [
     ofStudent(r).caveat && `* Student ${r.number}: ${ofStudent(r).caveat}`, r.test?.lacks.length && `Student ${r.number} does not know ${r.test.lacks.join(", ")}: those images count as wrong.`,
   ]);
-  const basis = used.test ? `All are measured on the same ${count(used.test.of, "test image")}.` : "Each is measured on its own held-out images. To compare them, label a test set.";
+  const images = used.found?.images ?? used.test?.of;
+  const basis = images ? `All are measured on the same ${count(images, "test image")}.` : "Each is measured on its own held-out images. To compare them, label a test set.";
   fill(get("students-notes"), [all.length > 1 && basis, ...notes].filter(Boolean).map((text) => make("li", { text })));
   fill(get("students"), all.map((r) => make("tr", {},
     make("th", { scope: "row" }, `${r.number} `, make("small", { text: r.error ?? networks[r.student] ?? r.student })), make("td", { text: r.ended ? moment(r.ended, true).slice(0, -3) : "" }),
@@ -138,7 +144,7 @@ watchStudents((all, r) => {
   inUse = r;
   drawPair();
   advice(r);
-  recall(r.classes ?? []);
+  recall(part()?.byClass(r) ?? (r.classes ?? []).map((c) => ({ class: c.class, share: c.right / c.of, text: `${whole(c.right)} of ${whole(c.of)}` })));
   settings(r.settings ?? []);
   for (const [id, list] of Object.entries(lists)) {
     Object.assign(list, { number: r.number, from: 0 });

@@ -8,13 +8,14 @@ import { shoot } from "/studio/camera.js";
 import { ofTeacher } from "/studio/figures.js";
 import { digitOf } from "/studio/labels.js";
 import { act, refresh, state, unsorted, watch } from "/studio/state.js";
+import { part } from "/studio/task.js";
 import { bring, droppable } from "/studio/upload.js";
 import { bar, button, redraw, toast } from "/studio/widgets.js";
 import { count } from "/studio/words.js";
 
 export const add = (files, to) => bring(files, to).catch((error) => toast(error.message, { failed: true })).then(refresh);
 
-function entry(key, name, number, q, current, ...more) {
+export function entry(key, name, number, q, current, ...more) {
   const b = button("", () => open(q), { "aria-current": current, "data-key": key, title: name });
   b.append(make("span", { className: "name", text: name }), make("span", { className: "count", text: whole(number) }), ...more);
   return b;
@@ -29,7 +30,7 @@ function drawBoards({ album, news }) {
     takesImages(inbox, unsorted);
     droppable(inbox, (files) => add(files, unsorted));
     return [
-      make("li", {}, entry("all", boards.all.title, album.pictures, { show: "all" }, shown === "all")), make("li", {}, inbox),
+      make("li", {}, entry("all", boards.all.title, album.pictures + counts.test, { show: "all" }, shown === "all")), make("li", {}, inbox),
       ...listed.map((show) => make("li", { className: calm.includes(show) ? "" : "alert" }, entry(show, boards[show].title, counts[show] ?? 0, { show }, show === shown))),
     ];
   });
@@ -49,7 +50,7 @@ function drawClasses({ classes, album, order }) {
   }));
 }
 
-function looking(role, doing, p) {
+export function looking(role, doing, p) {
   const line = (text, className = "") => make("p", { text, className });
   switch (p.stage) {
     case "fetching": return [line(`Downloading ${p.name}: ${whole(p.done)} of ${whole(p.total)} MB`), bar(p.done / p.total)];
@@ -69,7 +70,6 @@ function drawTeacher(s) {
     ...(twins ?? []).slice(0, 2).map(([a, b]) => make("p", { className: "note", text: `${a} and ${b} look like one class. To merge them, give one the other's name.` })),
   ]);
   get("words-switch").hidden = reader.stage === "off" || ["off", "failed"].includes(teacher.stage);
-  get("words").checked = words;
   get("about").hidden = !words;
   if (document.activeElement !== get("about")) get("about").value = s.choices.about ?? "";
   get("teacher").hidden = !s.album.pictures;
@@ -79,15 +79,17 @@ const setWords = (on) => act("/words", { on, about: get("about").value.trim() })
 
 // useWords turns words on, and says whether they are. It asks first if that takes a download.
 export async function useWords() {
-  const { name, download } = state.album.reader;
+  const { name, download, title = "Sort and search by words?", kind = `an image-text model, ${name}` } = part()?.reader() ?? state.album.reader;
   if (state.choices.words) return true;
-  const answer = !download ? "yes" : await choice("Sort and search by words?",
-    `That requires an image-text model, ${name}. It is downloaded once from Hugging Face: ${whole(download)} MB.`, { yes: "Download", no: "Not now" });
+  const answer = !download ? "yes" : await choice(title,
+    `That requires ${kind}. It is downloaded once from Hugging Face: ${whole(download)} MB.`, { yes: "Download", no: "Not now" });
   await setWords(answer === "yes");
   return answer === "yes";
 }
 
 function draw() {
+  get("words").checked = Boolean(state.choices.words);
+  if (part()) return part().drawSide(state);
   drawBoards(state);
   drawClasses(state);
   drawTeacher(state);
@@ -98,22 +100,27 @@ document.addEventListener("board", draw);
 get("words").addEventListener("change", () => (get("words").checked ? useWords() : setWords(false)));
 get("about").addEventListener("change", () => setWords(true));
 
-// addClasses takes a name, and asks whether one with commas is several. Leaving the field counts like Enter, so that nothing typed is lost.
-async function addClasses(event) {
-  event.preventDefault();
-  const typed = get("class-name").value.trim();
+// addClasses takes a name, and asks whether one with commas is several.
+export async function addClasses(typed) {
   let names = typed.split(",").map((name) => name.trim()).filter(Boolean);
-  get("class-name").value = "";
-  if (names.length > 1) {
+  if (names.length > 1 && !part()) {
     const one = { one: "One class" }, several = { several: `${names.length} classes` }, list = names.length > 2 || !state.classes.length;
-    names = { one: [typed], several: names }[await choice(`One class, or ${names.length}?`, typed, list ? { ...several, ...one } : { ...one, ...several })] ?? [];
+    names = { one: [typed.trim()], several: names }[await choice(`One class, or ${names.length}?`, typed, list ? { ...several, ...one } : { ...one, ...several })] ?? [];
   }
-  for (const name of names) await change("/classes/add", { name });
+  for (const name of names) await (part() ? act : change)("/classes/add", { name });
   const { album, classes, choices } = state;
-  if (names.length && classes.length > 1 && album.unsorted && choices.words === undefined && !get("words-switch").hidden) useWords();
+  if (names.length && (part() || classes.length > 1) && album.unsorted && choices.words === undefined && !get("words-switch").hidden) await useWords();
 }
-get("new-class").addEventListener("submit", addClasses);
-get("class-name").addEventListener("change", addClasses);
+
+// Leaving the field counts like Enter, so that nothing typed is lost.
+for (const [id, kind] of [["new-class", "submit"], ["class-name", "change"]]) {
+  get(id).addEventListener(kind, (event) => {
+    event.preventDefault();
+    const typed = get("class-name").value;
+    get("class-name").value = "";
+    addClasses(typed);
+  });
+}
 
 get("rename").addEventListener("click", async () => {
   const from = query.class, name = await question(`Rename ${from}`, "Trained students and their exports are updated too. Enter the name of another class to merge the two.", "Rename", from);
@@ -129,6 +136,7 @@ get("rename").addEventListener("click", async () => {
 });
 get("remove-class").addEventListener("click", async () => {
   const name = query.class, images = state.classes.find((c) => c.name === name).pictures;
+  if (part()) return await choice(`Remove ${name}?`, "Its boxes are removed from all images.", { yes: "Remove" }) && change("/classes/remove", { class: name });
   const tested = state.album.test.labelled + state.album.test.waiting; // a class that looks empty may have test images
   const answer = !images ? (tested ? "keep" : "all") : await choice(`Remove ${name}?`, `It has ${count(images, "image")}${tested ? ", plus any in the test set" : ""}.`, { keep: "Keep them as unsorted", all: "Remove them too" });
   if (!answer) return;

@@ -26,6 +26,7 @@ export function refresh() {
       return;
     }
     lost(null);
+    document.body.dataset.task = state.task;
     timer = setTimeout(refresh, document.hidden ? 5000 : state.album.settled ? 1000 : 400);
     for (const f of watchers) f(state);
   }).catch(reportError);

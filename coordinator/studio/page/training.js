@@ -2,7 +2,9 @@
 
 import { duration, fill, get, make, say, whole } from "/dash/dom.js";
 import { tell } from "/studio/api.js";
+import { curve } from "/studio/curve.js";
 import { act, refresh, state, watch } from "/studio/state.js";
+import { part } from "/studio/task.js";
 import { labelTest, wanted } from "/studio/testset.js";
 import { thumb } from "/studio/thumbs.js";
 import { showView } from "/studio/views.js";
@@ -31,6 +33,7 @@ export function settings(made) {
 
 // lacking says why there can be no training yet; "": there can.
 function lacking({ classes, album }) {
+  if (part()) return part().lacking(state);
   const taught = album.unsorted > 0 && !["off", "failed"].includes(album.teacher.stage);
   return album.by_words || classes.filter((c) => c.pictures > (taught ? 0 : 1)).length > 1 ? "" : "First label images of at least two classes.";
 }
@@ -46,7 +49,8 @@ export function plan(start) {
   form.elements.where.value = choices.where || "phone";
   get("where").disabled = get("start").value !== "known";
   const guesses = album.unsorted && !["off", "failed"].includes(album.teacher.stage) ? `, and from the teacher's guesses for ${count(album.unsorted, "unsorted image")}` : "";
-  say(get("from"), `It ${updating ? "continues where it stopped, and " : ""}learns from ${count(labels, "label")}${guesses}. ${cluster ? `The cluster at ${cluster} trains it.` : "You can keep labelling in the meantime."}`);
+  say(get("from"), `It ${updating ? "continues where it stopped, and " : ""}learns from ${part()?.learnsFrom(state) ?? count(labels, "label") + guesses}. ${cluster ? `The cluster at ${cluster} trains it.` : "You can keep labelling in the meantime."}`);
+  get("from").hidden = Boolean(lacking(state));
   say(get("plan-error"), lacking(state));
   get("start-training").disabled = Boolean(lacking(state));
   const need = !lacking(state) && wanted(state);
@@ -93,21 +97,37 @@ function stageOf(t) {
   }
 }
 
+// measures says what the curve is measured on, and what the images below it are.
+const measures = {
+  "test": ["on the test set", "Its answers for test images"],
+  "held-out": ["on held-out images", "Its answers for held-out images"],
+  "guesses": ["against the teacher's guesses; a test set would show how right it is", "Its answers, compared with the teacher's guesses"],
+  "training": ["on images that it learns from; a test set would show how it does on new ones", "Its answers for images that it learns from"],
+};
+
+function sample(a) {
+  const said = a.guesses?.[0]?.class;
+  return make("li", { className: !said ? "" : a.right ? "right" : "wrong" }, thumb(a, a.name), make("span", { text: said ? (a.right ? "✓ " : "✗ ") + said : "" }));
+}
+
 function drawTraining(t) {
-  const [text, share] = stageOf(t), failed = t.stage === "failed", last = t.accuracies.at(-1), best = Math.max(...t.accuracies.map((p) => p.accuracy));
+  const [text, share] = stageOf(t), failed = t.stage === "failed", [measure, title] = measures[t.measure] ?? [];
   say(get("stage"), text);
   const progress = get("training-progress");
   progress.hidden = failed;
   progress.firstElementChild.style.width = 100 * share + "%";
   progress.setAttribute("aria-valuenow", Math.round(100 * share));
   get("so-far").className = failed ? "error" : "";
-  say(get("so-far"), failed ? t.error : last && !state.album.test.labelled ? `So far it gets ${percent(last.accuracy)} of the held-out images right${best > last.accuracy ? ` (at best ${percent(best)})` : ""}.` : "");
+  const last = t.accuracies.at(-1), metric = part()?.metric ?? "accuracy";
+  redraw(get("so-far"), [t.error, last, measure], () => (failed ? [t.error] : last ? [make("b", { text: percent(last.accuracy) }), `${metric} so far, ${measure}`] :
+    measure ? [`The first checkpoint will show the ${metric} ${measure}.`] : []));
+  get("curve").toggleAttribute("hidden", failed || !measure);
+  redraw(get("curve"), [t.accuracies, t.steps], () => curve(t.accuracies, t.steps));
+  get("samples-title").hidden = get("samples").hidden = failed || !measure;
+  say(get("samples-title"), title ?? "");
   Object.assign(get("stop"), { hidden: t.stage === "judging", disabled: t.stopping && !failed });
   say(get("stop"), failed ? "OK" : t.stage === "training" && t.step ? "Stop now, and keep the best" : "Cancel");
-  redraw(get("samples"), t.samples, () => t.samples.map((a) => {
-    const said = a.guesses[0].class, right = said === a.class;
-    return make("li", { className: right ? "right" : "" }, thumb(a, a.class), make("span", { text: (right ? "✓ " : "✗ ") + said }));
-  }));
+  redraw(get("samples"), t.samples, () => t.samples.map(part()?.sample ?? sample));
   get("notes").hidden = !t.notices.length;
   redraw(get("notices"), t.notices, () => t.notices.map((notice) => make("li", { text: notice })));
 }

@@ -3,12 +3,15 @@
 import { bytes, fill, get, make, say, whole } from "/dash/dom.js";
 import { post, Refused, sha256, tell } from "/studio/api.js";
 import { choice } from "/studio/ask.js";
-import { unsorted } from "/studio/state.js";
+import { bundle } from "/studio/bundle.js";
+import { refresh, state, unsorted } from "/studio/state.js";
+import { askTask, part as taskPart } from "/studio/task.js";
 import { button, toast } from "/studio/widgets.js";
 import { count } from "/studio/words.js";
 
 const part = 8 << 20, edge = 1 << 20, batch = 100, atOnce = 6;
 const unfinished = "pupil-unfinished";
+const noClass = /^(images?|imgs?|pictures?|pics|photos?|data(set)?|train(ing)?|dcim|downloads|desktop|new folder|untitled folder)$/i; // names of folders
 let under = 0; // uploads
 
 // dropped lists the files of a drop, with those in folders.
@@ -101,9 +104,20 @@ async function some(files, report) {
 // plan says what becomes of files. Folders may be classes, or just the days on which the images were taken, so the user is asked. null: cancelled.
 async function plan(paths, to) {
   const planned = await tell("/plan", { paths, class: to });
-  const classes = [...new Set(planned.map((p) => p.class))].filter((name) => name && name !== unsorted);
-  if (!to && classes.length) {
-    const some = classes.slice(0, 8).join(", ") + (classes.length > 8 ? ` and ${whole(classes.length - 8)} more` : "");
+  let classes = [...new Set(planned.map((p) => p.class))].filter((name) => name && name !== unsorted);
+  if (!to && classes.length === 1 && noClass.test(classes[0])) {
+    classes = [];
+    for (const p of planned) p.class &&= unsorted;
+  }
+  const some = classes.slice(0, 8).join(", ") + (classes.length > 8 ? ` and ${whole(classes.length - 8)} more` : "");
+  if (!to && !state.album.pictures && !state.classes.length && !state.shown && planned.some((p) => p.name && !p.archive)) {
+    const answer = await askTask(some, classes.length > 1);
+    if (!answer) return null;
+    await tell("/task", answer === "folders" ? "classes" : answer);
+    await refresh();
+    if (answer !== "folders" && classes.length > 1) return plan(paths, unsorted);
+    if (answer !== "folders") for (const p of planned) p.class = unsorted;
+  } else if (!to && classes.length && !taskPart()) {
     const answer = await (classes.length > 1 ? choice("Are these folders your classes?", some, { yes: "Use as classes", no: "Add as unsorted" }) :
       choice(`Do all these images show “${some}”?`, "That is the name of their folder.", { no: "No, add as unsorted", yes: "Yes, it is a class" }));
     if (!answer) return null;
@@ -115,6 +129,8 @@ async function plan(paths, to) {
 
 // bring takes files into a class, or for "" into those that their folders name.
 export async function bring(files, to = "", quiet = false) {
+  if (taskPart()) to = "";
+  if (!to && await tell("/labelled", files.map((f) => f.path))) files = [bundle(files)];
   const planned = files.length && await plan(files.map((f) => f.path), to);
   if (!planned) return;
   if (!quiet) for (const old of get("uploads").querySelectorAll(".over-and-done")) old.remove();
@@ -213,8 +229,10 @@ export function unpacking(list, first) {
     if (over) return;
     archives[i].over = u.over;
     text.className = u.error ? "error" : "";
-    say(text, u.error ? `${u.name}: ${u.error}` : u.over ? `${u.name}: ${count(u.added, "new image")}, of ${whole(u.total)}.` :
-      `Unpacking ${u.name}${u.total ? `: ${whole(u.done)} of ${whole(u.total)}` : " …"}`);
+    const name = u.name.replace(/\.tar$/, ""); // which the page may have added
+    const line = u.error ? `${name}: ${u.error}` : u.over ? `${name}: ${count(u.added, "new image")}, of ${whole(u.total)}.` :
+      `Unpacking ${name}${u.total ? `: ${whole(u.done)} of ${whole(u.total)}` : " …"}`;
+    fill(text, line.split("`").map((piece, i) => (i % 2 ? make("code", { text: piece }) : piece)));
     leftOut(left, u.over ? [...u.left_out.map((l) => [l.picture, l.reason]), ...u.notes.map((n) => [u.name, n])] : []);
   });
 }

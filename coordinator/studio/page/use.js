@@ -6,6 +6,7 @@ import { question } from "/studio/ask.js";
 import { open, take } from "/studio/camera.js";
 import { refresh } from "/studio/state.js";
 import { watchStudents } from "/studio/students.js";
+import { part } from "/studio/task.js";
 import { bring, chosen, droppable } from "/studio/upload.js";
 import { bar, button, toast } from "/studio/widgets.js";
 import { percent } from "/studio/words.js";
@@ -30,6 +31,7 @@ function drawHeat() {
 }
 
 function answer(a) {
+  if (part()) return fill(get("answer"), part().answer(a));
   explanation = a?.explanation;
   drawHeat();
   get("answer").className = a?.none ? "none" : "";
@@ -79,13 +81,27 @@ async function correct(t) {
   await refresh();
 }
 
-const correction = (t) => button(t.label ? `✓ Added to ${t.label}` : "Wrong, it is …", () => correct(t), { className: "small" });
+// annotate opens a tried image in the editor, and first adds it to the project if need be.
+async function annotate(t) {
+  try {
+    let { here } = await post("/try", t.file);
+    if (!here) await bring([{ path: t.file.name, file: t.file }], "", true);
+    for (let tries = 0; !here && tries < 20; tries++) ({ here } = await refresh().then(() => post("/try", t.file))); // until the studio has read it
+    if (here) part().openImage(here[0]);
+  } catch (error) {
+    toast(error.message, { failed: true });
+  }
+}
+
+const correction = (t) => (part() ? button("Correct it …", () => annotate(t), { className: "small" }) :
+  button(t.label ? `✓ Added to ${t.label}` : "Wrong, it is …", () => correct(t), { className: "small" }));
 
 function drawCard(t) {
-  const best = t.answer?.guesses[0], text = t.error ? "Not classified" : !best ? "…" : t.answer.none ? "None of these" : `${percent(best.probability)} ${best.class}`;
+  const best = t.answer?.guesses?.[0], img = make("img", { src: t.url, alt: "", loading: "lazy" });
+  const text = t.error ? "No answer" : !t.answer ? "…" : part()?.summary(t.answer) ?? (t.answer.none ? "None of these" : `${percent(best.probability)} ${best.class}`);
   const picture = button("", () => show(t), { className: "picture", title: t.path, "aria-label": t.path });
-  picture.append(make("img", { src: t.url, alt: "", loading: "lazy" }));
-  fill(t.card, [picture, make("p", { text, title: t.error?.message ?? text, className: t.error ? "error" : "" }), best ? correction(t) : ""]);
+  picture.append(part()?.card(img, t.answer) ?? img);
+  fill(t.card, [picture, make("p", { text, title: t.error?.message ?? text, className: t.error ? "error" : "" }), t.answer ? correction(t) : ""]);
   if (t === current) show(t);
 }
 
@@ -109,7 +125,7 @@ async function tryAll(files) {
     await post("/try", t.file).then((a) => { t.answer = a; }, (error) => { t.error = error; });
     if (tried !== mine) return;
     drawCard(t);
-    if (mine.length > 1) say(get("tried-count"), `${mine.filter((m) => m.answer).length} of ${mine.length} classified`);
+    if (mine.length > 1) say(get("tried-count"), `${mine.filter((m) => m.answer).length} of ${mine.length} answered`);
   }
 }
 

@@ -52,6 +52,7 @@ type Exporter struct {
 	console inference.Console
 	target  *export.Target // nil: none
 	ending  string         // of Out
+	phone   string         // Android or IOS, if that was the Target
 	task    task.Task      // of the exported classifier
 	input   image.Point    // of a dense file
 }
@@ -59,6 +60,9 @@ type Exporter struct {
 // New checks what can be checked without the student.
 func New(c inference.Console, o Options) (*Exporter, error) {
 	e := &Exporter{Options: o, console: c, ending: endingOf(o.Out)}
+	if o.Target == Android || o.Target == IOS {
+		e.phone = o.Target
+	}
 	if err := e.chooseTarget(); err != nil {
 		return nil, err
 	}
@@ -83,7 +87,7 @@ func TargetNames() string {
 	for _, t := range export.Targets() {
 		names = append(names, t.Name)
 	}
-	return strings.Join(names, ", ")
+	return strings.Join(append(names, Android, IOS), ", ")
 }
 
 // endingOf is the ending of a file's or an object's name.
@@ -103,6 +107,9 @@ const safetensors = ".safetensors"
 
 func (e *Exporter) chooseTarget() error {
 	t, known := export.TargetOf(e.Target)
+	if e.phone != "" {
+		t, known = export.TargetOf(phoneTarget)
+	}
 	switch {
 	case e.Target == "" && e.ending != ".onnx" && e.ending != safetensors:
 		return usage.Errorf("--out is %q; give a name that ends in .onnx or .safetensors, or choose a runtime with --for: %s", e.Out, TargetNames())
@@ -111,9 +118,9 @@ func (e *Exporter) chooseTarget() error {
 	case !known:
 		return usage.Errorf("--for is %q; it must be one of %s", e.Target, TargetNames())
 	case e.Out == "":
-		return usage.Errorf("--for %s needs --out", t.Name)
+		return usage.Errorf("--for %s needs --out", e.Target)
 	case t.Ending != "" && e.ending != t.Ending:
-		return usage.Errorf("--out is %q; --for %s writes a file that ends in %s", e.Out, t.Name, t.Ending)
+		return usage.Errorf("--out is %q; --for %s writes a file that ends in %s", e.Out, e.Target, t.Ending)
 	}
 	e.target = &t
 	return nil
@@ -151,6 +158,14 @@ func (e *Exporter) Export(ctx context.Context, m *student.Model) (*Summary, erro
 	s.describe(e.task, c)
 	if s.Usage = export.Usage(key, c); e.target != nil {
 		s.Usage = e.target.Usage(key, c)
+	}
+	if e.target != nil && e.target.Name == phoneTarget && len(c.Classes()) > 0 {
+		s.Kotlin, s.Swift = phoneUsage(key, e.task.Export(c.Classes(), c.Calibration), !s.Whole && s.Width == 0)
+	}
+	if code := map[string]string{Android: s.Kotlin, IOS: s.Swift}[e.phone]; code != "" {
+		s.Usage = code + "\n\n// This follows MediaPipe's API, but has not been compiled or run on a phone."
+	} else if e.phone != "" {
+		s.Usage = "# MediaPipe cannot read these outputs. LiteRT can, on a phone as in this Python.\n" + s.Usage
 	}
 	if s.Quality, err = e.measure(ctx, m, &c, trained); err != nil {
 		return nil, err

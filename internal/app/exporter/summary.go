@@ -39,7 +39,9 @@ type Summary struct {
 	Landmarks [][2]float64 `json:"landmarks,omitempty"` // to which a face must be aligned
 
 	Precision export.Precision `json:"precision"`
-	Usage     string           `json:"usage"` // a few lines that run the file, in its folder
+	Usage     string           `json:"usage"`            // a few lines that run the file, in its folder
+	Kotlin    string           `json:"kotlin,omitempty"` // likewise for a TFLite file on Android
+	Swift     string           `json:"swift,omitempty"`  // and on iOS
 	Quality
 
 	outputs                       string // see task.Export.Summary

@@ -59,3 +59,22 @@ func (l *Result) describeObjects(ctx context.Context, d *dataset.Dataset, a *stu
 	}
 	return sheet(func(w io.Writer) error { return overlay.WriteCells(w, cells) })
 }
+
+// Predict returns a student's predictions for n images, and nil for those that cannot be decoded. It calls read from several goroutines.
+func Predict(ctx context.Context, address string, threads, n int, read func(i int) ([]byte, error)) (all []task.Prediction, err error) {
+	m, err := student.Open(ctx, address)
+	if err != nil {
+		return nil, err
+	}
+	p, err := m.OpenPredictor(ctx, nil)
+	if err != nil {
+		return nil, err
+	}
+	err = p.Results(ctx, images.FromFunc(n, read), student.StreamConfig{Threads: threads, SkipBroken: true}).Each(func(r student.Result) error {
+		if all = append(all, nil); r.Broken == nil {
+			all[len(all)-1] = p.Predict(r)
+		}
+		return nil
+	})
+	return all, err
+}

@@ -1,6 +1,8 @@
 package annotation
 
 import (
+	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -8,6 +10,7 @@ import (
 	"strings"
 
 	"pupil/internal/base/plural"
+	"pupil/internal/charset"
 	"pupil/internal/data/target"
 )
 
@@ -60,4 +63,66 @@ func yoloShape(numbers []float64, list *classList) (s shape, err error) {
 	}
 	s.class, s.numbered = strconv.Itoa(class), true
 	return s, nil
+}
+
+// ReadYOLO reads the label file of one image, for an editor. Outlines become their boxes. classes are as from ReadNames, and where names the file in errors.
+func ReadYOLO(data []byte, where string, classes []string) ([]target.Box, error) {
+	d := parseYOLO(charset.Lines(data), where, nil)
+	if d == nil {
+		return nil, fmt.Errorf("%s is not in YOLO's format", where)
+	}
+	boxes := []target.Box{}
+	for _, s := range d.drawings[0].shapes {
+		class, _ := strconv.Atoi(s.class) // yoloShape has written it
+		switch box := s.box.Within(target.Rect{0, 0, 1, 1}); {
+		case class < 0 || class >= len(classes):
+			return nil, fmt.Errorf("%s: class %s has no name in the list of classes", s.where, s.class)
+		case box.Area() == 0:
+			return nil, fmt.Errorf("%s: the box has no area within the image", s.where)
+		default:
+			boxes = append(boxes, target.Box{Class: classes[class], Box: box})
+		}
+	}
+	return boxes, d.drawings[0].fault
+}
+
+// FormatYOLO is the inverse of ReadYOLO. An image without boxes gets an empty line.
+func FormatYOLO(boxes []target.Box, classes []string) string {
+	var lines []string
+	for _, b := range boxes {
+		r := b.Box
+		lines = append(lines, fmt.Sprintf("%d %.6f %.6f %.6f %.6f", slices.Index(classes, b.Class), (r[0]+r[2])/2, (r[1]+r[3])/2, r.Width(), r.Height()))
+	}
+	return strings.Join(lines, "\n") + "\n"
+}
+
+// RenumberYOLO gives the boxes of a class another number, or for -1 removes them. All else stays as it is written.
+func RenumberYOLO(text string, from, to int) string {
+	var out strings.Builder
+	for line := range strings.Lines(string(charset.Lines([]byte(text)))) {
+		first := cmp.Or(strings.Fields(line)...)
+		if class, err := strconv.ParseFloat(first, 64); err != nil || class != float64(from) {
+			out.WriteString(line)
+		} else if to >= 0 {
+			out.WriteString(strings.Replace(line, first, strconv.Itoa(to), 1))
+		}
+	}
+	return cmp.Or(out.String(), "\n")
+}
+
+// ReadNames reads a classes.txt. The index of a name is its number in the label files.
+func ReadNames(data []byte) ([]string, error) {
+	l := &classList{file: File{Path: ListNames[0]}, names: map[int]string{}, colours: map[colour]string{}}
+	if len(bytes.TrimSpace(data)) == 0 {
+		return nil, nil
+	}
+	if err := l.parse(charset.Lines(data)); err != nil {
+		return nil, err
+	}
+	for number := range len(l.names) {
+		if l.names[number] == "" {
+			return nil, fmt.Errorf("class %d has no name; write one name on each line", number)
+		}
+	}
+	return l.ordered(), nil
 }

@@ -73,3 +73,45 @@ func (r *ridge) weights(targets []float32, columns int) []float32 {
 	kernel.Gemm(false, true, columns, r.width, r.width, r.project(targets, columns), r.width, r.whitening, r.width, false, weights, r.width, r.ws)
 	return weights
 }
+
+// WeightedRidge fits targets [rows, columns] to rows x of some width, each of which counts by its weight. The penalty is relative to the mean variance of a
+// feature, so it equals the weight of the rows that a prior is worth. It overwrites x.
+func WeightedRidge(x []float32, width int, targets []float32, weights []float64, penalty float64) *Head {
+	rows, ws := len(weights), new(kernel.Workspace)
+	columns, total := len(targets)/rows, 0.0
+	for _, w := range weights {
+		total += w
+	}
+	centre := func(values []float32, width int) (mean []float32) { // and scale each row by the root of its weight
+		sums := make([]float64, width)
+		for i, w := range weights {
+			for j, v := range values[i*width:][:width] {
+				sums[j] += w / total * float64(v)
+			}
+		}
+		mean = vector.Convert[float32](sums)
+		for i, w := range weights {
+			root, row := float32(math.Sqrt(w)), values[i*width:][:width]
+			for j := range row {
+				row[j] = root * (row[j] - mean[j])
+			}
+		}
+		return mean
+	}
+	targets = slices.Clone(targets)
+	mean, h := centre(x, width), &Head{Weights: make([]float32, columns*width), Bias: centre(targets, columns)}
+
+	gram, variance := make([]float32, width*width), 1e-12
+	kernel.Gemm(true, false, width, width, rows, x, width, x, width, false, gram, width, ws)
+	for j := range width {
+		variance += float64(gram[j*width+j]) / total / float64(width)
+	}
+	root, whitened := whitening(gram, width, penalty*variance), make([]float32, columns*width)
+	kernel.Gemm(true, false, columns, width, rows, targets, columns, x, width, false, h.Weights, width, ws)
+	kernel.Gemm(false, false, columns, width, width, h.Weights, width, root, width, false, whitened, width, ws)
+	kernel.Gemm(false, true, columns, width, width, whitened, width, root, width, false, h.Weights, width, ws)
+	for k := range h.Bias {
+		h.Bias[k] -= float32(vector.Dot(h.Weights[k*width:][:width], mean))
+	}
+	return h
+}

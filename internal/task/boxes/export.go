@@ -26,7 +26,8 @@ func (Task) Export(_ []string, c task.Calibration) task.Export {
 		FetchLiteRT: func(all string) string {
 			return "boxes, classes, scores, count = " + all + "\nboxes = boxes[: int(count), [1, 0, 3, 2]]"
 		},
-		Script: "{ boxes, counts } = (await opened).predict", Show: "JSON.stringify(counts)",
+		MediaPipe: "ObjectDetector",
+		Script:    "{ boxes, counts } = (await opened).predict", Show: "JSON.stringify(counts)",
 	}
 }
 

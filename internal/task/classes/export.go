@@ -12,7 +12,8 @@ func (t Task) Export([]string, task.Calibration) task.Export {
 		Print: func(names string) string {
 			return "names = " + names + "\nprint(names[probabilities.argmax()], probabilities.max())"
 		},
-		Script: "[best] = (await opened).classify", Show: `best.name + " " + best.probability`,
+		MediaPipe: "ImageClassifier",
+		Script:    "[best] = (await opened).classify", Show: `best.name + " " + best.probability`,
 	}
 }
 

@@ -14,6 +14,7 @@ func (Task) Export([]string, task.Calibration) task.Export {
 			return "names = " + names + "\nprint({name: float((mask == i).mean()) for i, name in enumerate(names)})"
 		},
 		FetchLiteRT: func(all string) string { return "[probabilities] = " + all + "\nmask = probabilities.argmax(2)" },
+		MediaPipe:   "ImageSegmenter",
 		Script:      "{ mask, width, height, areas } = (await opened).predict", Show: "JSON.stringify(areas)",
 	}
 }

@@ -28,7 +28,8 @@ func (t Task) Export(names []string, c task.Calibration) task.Export {
 			return "names = " + names + "\nthresholds = " + task.JSON(thresholds) +
 				"\nprint({name: float(score) for name, score, threshold in zip(names, scores, thresholds) if score >= threshold})"
 		},
-		Script: "{ tags } = (await opened).predict", Show: `tags.join(", ")`,
+		MediaPipe: "ImageClassifier",
+		Script:    "{ tags } = (await opened).predict", Show: `tags.join(", ")`,
 	}
 }
 

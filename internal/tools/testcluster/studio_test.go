@@ -21,7 +21,6 @@ import (
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
 	"pupil/storage/dataset"
-	"pupil/worker/export"
 )
 
 // TestStudio goes from a folder of images to an exported student on the page of coordinator studio, without a teacher. The page is closed during the
@@ -85,25 +84,16 @@ func TestStudio(t *testing.T) {
 
 	overrides := map[string]string{"epochs": "30", "checkpoint.every": "50", "lanes": "1", "student.width": ""}
 	var result struct {
-		Share, Says, File, Note string
-		Findings, Classes       []string
-		Exports                 int
-		Heat                    bool
+		Share, Says, File, Note   string
+		Findings, Classes, Places []string
+		Heat                      bool
 	}
 	step(map[string]any{"step": "further", "overrides": overrides, "picture": fresh, "from": "down", "to": "upright"}, &result)
-	if result.Says != "upright" || !result.Heat || !slices.Contains(result.Classes, "upright") || result.Exports != len(export.Targets())+3 {
+	if result.Says != "upright" || !result.Heat || !slices.Contains(result.Classes, "upright") || !slices.Contains(result.Places, "Android") {
 		t.Errorf("the student: %+v", result)
 	}
-	saved, err := zip.OpenReader(result.File)
-	if err != nil {
-		t.Fatal(err)
-	}
-	unpacked := t.TempDir()
-	if err := errors.Join(os.CopyFS(unpacked, saved), saved.Close()); err != nil {
-		t.Fatal(err)
-	}
 	var alone struct{ Says string }
-	step(map[string]any{"step": "alone", "file": filepath.Join(unpacked, "student", "index.html"), "picture": fresh}, &alone)
+	step(map[string]any{"step": "alone", "file": filepath.Join(unzipped(t, result.File), "student", "index.html"), "picture": fresh}, &alone)
 	if !strings.Contains(alone.Says, "upright") {
 		t.Errorf("the saved page says %q", alone.Says)
 	}
@@ -140,6 +130,20 @@ func TestStudio(t *testing.T) {
 	if want := percent(*s.Accuracy); result.Share != want {
 		t.Errorf("the page says %s, and coordinator run %s", result.Share, want)
 	}
+}
+
+// unzipped returns a folder with the files of a zip archive.
+func unzipped(t *testing.T, file string) string {
+	t.Helper()
+	saved, err := zip.OpenReader(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	folder := t.TempDir()
+	if err := errors.Join(os.CopyFS(folder, saved), saved.Close()); err != nil {
+		t.Fatal(err)
+	}
+	return folder
 }
 
 // recognised counts the images of a part of a training's job to which worker classify says their class.

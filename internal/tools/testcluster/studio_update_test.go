@@ -51,7 +51,7 @@ func TestStudioSecondDay(t *testing.T) {
 	page.step(map[string]any{"step": "away"}, new(any))
 	startStudio(t, project, models...)
 	var figures []string // the newest student's first
-	page.step(map[string]any{"step": "update", "pictures": more, "truth": truth}, &figures)
+	page.step(map[string]any{"step": "update", "pictures": more}, &figures)
 	page.step(map[string]any{"step": "correct", "pictures": tried}, new(any))
 	page.close()
 

@@ -76,7 +76,7 @@ async function accuracy(truth) {
 async function dropUnsorted(url, pictures, truth) {
   await open(url);
   await page.setInputFiles("#choose-folder", pictures);
-  await page.click("text=No, add as unsorted");
+  await page.click("text=What an image is");
   await until(({ album }) => album.pictures === Object.keys(truth).length && album.settled);
 }
 
@@ -97,14 +97,24 @@ async function labelBlind(truth) {
   await page.click("#plan-test button");
   await page.waitForSelector("#viewer[open] #large[src]");
   const [{ pictures }] = await board("test"), { order } = await state();
-  assert(pictures.every((p) => p.waiting && !p.guess));
+  assert(pictures.every((p) => p.waiting && !p.guess && p.class === "unlabelled")); // the others keep their labels
   assert.equal(await page.textContent("#viewer-title"), "What is this?");
   await keys("1", "Control+z", ...pictures.map((p) => String(order.indexOf(truth[p.name]) + 1)));
   await page.waitForSelector("#plan[open]");
   assert((await board("test")).every((section) => section.pictures.every((p) => truth[p.name] === section.title)));
 }
 
+// saveExport chooses where the student is to run, and returns the path of the download.
+async function saveExport(place) {
+  await page.click(`#places [data-key=${place}]`);
+  await page.waitForSelector("#export-code pre");
+  const [download] = await Promise.all([page.waitForEvent("download"), page.click("#export-save")]);
+  return download.path();
+}
+
 const steps = {
+  ...require("./studio_boxes.js")(() => page, { open, inspect, until, state, finished, share, saveExport }),
+
   faults: () => faults,
 
   // broken uploads a folder, and closes the page when some pictures are there.
@@ -134,7 +144,8 @@ const steps = {
 
   async train() {
     await train("random");
-    await page.waitForSelector("#samples li img[src]");
+    await page.waitForSelector("#samples :is(.right, .wrong) img[src]");
+    await page.waitForSelector("#curve circle");
     await inspect("training");
     return { stage: await page.textContent("#stage"), samples: await page.locator("#samples li").count() };
   },
@@ -167,11 +178,11 @@ const steps = {
     const seen = { share: await share(), findings: await texts("#findings p"), classes: await texts("#recall th") };
     await page.click("#to-use");
     await page.setInputFiles("#choose-try", picture);
-    await page.waitForSelector("#exports details");
-    Object.assign(seen, { says: await page.textContent("#answer h3"), heat: await page.isVisible("#heat"), exports: await page.locator("#exports li").count() });
-    const [download] = await Promise.all([page.waitForEvent("download"), page.click("[data-export=browser] button")]);
+    await page.waitForSelector("#answer h3");
+    await page.waitForSelector("#export-code >> text=ImageClassifier.createFrom");
+    Object.assign(seen, { says: await page.textContent("#answer h3"), heat: await page.isVisible("#heat"), places: await texts("#places b") });
     await inspect("use");
-    return { ...seen, file: await download.path() };
+    return { ...seen, file: await saveExport("browser") };
   },
 
   // alone asks the page that was saved, from its file.
@@ -206,7 +217,7 @@ const steps = {
     while ((await state()).album.open_groups) {
       const row = page.locator("#rows > div").nth(1), shown = (await names("#rows > div:nth-child(2) .tile")).map((name) => truth[name]);
       const pure = shown.every((name) => name === shown[0]);
-      await click(pure ? page.locator(".heading button").filter({ hasText: /Label these|Other/ }).first() : row.locator(".tile").first());
+      await click(pure ? page.locator(".heading [data-label=shown]").first() : row.locator(".tile").first());
       await give(shown[0]);
     }
 
@@ -283,7 +294,7 @@ const steps = {
     await page.selectOption("#minutes", "2");
     await inspect("plan");
     await page.click("#start-training");
-    await page.waitForSelector("#samples li img[src]");
+    await page.waitForSelector("#curve circle:nth-of-type(3)");
     await inspect("taught-training");
     await finished(1);
     await inspect("taught-result");
@@ -291,10 +302,9 @@ const steps = {
     await inspect("taught-mistakes");
     await page.click("#to-use");
     await page.setInputFiles("#choose-try", picture);
-    await page.waitForSelector("#exports li:last-child details");
-    await page.click("#exports summary");
+    await page.waitForSelector("#export-code pre");
     await inspect("taught-use");
-    await page.locator("#exports li:last-child").scrollIntoViewIfNeeded();
+    await page.locator("#export-basis").scrollIntoViewIfNeeded();
     await inspect("taught-exports");
     return null;
   },
@@ -360,6 +370,7 @@ const steps = {
     await page.click("#go");
     await inspect("plan-test");
     await labelBlind(truth);
+    assert.equal(await page.textContent("#boards .count"), "72");
     await page.selectOption("#start", "random");
     await page.click("#start-training");
     await finished(1);
@@ -382,7 +393,7 @@ const steps = {
   },
 
   // update continues in the same tab, adds a class, and returns the students' accuracies.
-  async update({ pictures, truth }) {
+  async update({ pictures }) {
     await page.waitForSelector("#lost", { state: "hidden" });
     await changes(() => keys("Control+z"));
     await until(({ album }) => album.test.waiting === 1);
@@ -394,7 +405,8 @@ const steps = {
     await visit("scene");
     assert.equal((await texts(".tag.new")).length, 24);
     await page.click("#update");
-    await labelBlind(truth);
+    await page.click("#plan-test button");
+    await page.waitForSelector("#toast >> text=moved to the test set, with their labels");
     await page.click("#start-training");
     await page.waitForSelector("#pair >> text=Student 2");
     await page.waitForSelector("#students-notes >> text=Student 1 does not know scene");
@@ -405,9 +417,9 @@ const steps = {
   // correct tries several images, and gives the last another class.
   async correct({ pictures }) {
     await page.click("#to-use");
-    assert.deepEqual([...new Set(await texts("#exports .accuracy"))], [`${await share()} right`]);
+    assert((await page.textContent("#export-basis")).includes(`has ${await share()} accuracy`));
     await page.setInputFiles("#choose-try", pictures);
-    await page.waitForSelector(`text=${pictures.length} of ${pictures.length} classified`);
+    await page.waitForSelector(`text=${pictures.length} of ${pictures.length} answered`);
     const start = await counts();
     for (const name of ["down", "across"]) {
       await page.click("#tried li:last-child .small");

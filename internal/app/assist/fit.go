@@ -1,0 +1,158 @@
+package assist
+
+import (
+	"context"
+	"errors"
+	"runtime"
+	"slices"
+	"time"
+
+	"pupil/internal/album"
+	"pupil/internal/app/extract"
+	"pupil/internal/base/plain"
+	"pupil/internal/data/target"
+	"pupil/internal/task/prelabel"
+)
+
+// The numbers of annotated images that are used.
+const (
+	mostFitted = 24 // by a fit, which then takes about a third of a second
+	mostTried  = 5  // that the detector sees only to find out whether words work
+)
+
+// fit is a guesser for one state of the folder, with what it has found so far.
+type fit struct {
+	edits   int
+	classes []string
+	source  string
+	refusal string
+	network *network
+	guesser prelabel.Guesser // nil: there is nothing to go by
+	found   map[album.Sum][]prelabel.Found
+}
+
+// refit goes by the words unless the annotations show that these fail, and then by the boxes alone. It notes the error of a network in that network.
+func (a *Assistant) refit(ctx context.Context, folder Folder, edits int) *fit {
+	f := &fit{edits: edits, classes: folder.Classes, found: map[album.Sum][]prelabel.Found{}}
+	if len(folder.Classes) == 0 || !slices.ContainsFunc(folder.Images, func(m Image) bool { return m.Boxes == nil }) {
+		return f
+	}
+	annotated := choose(folder)
+	if folder.Words && a.detector.usable() {
+		switch err := a.fitWords(ctx, f, annotated); {
+		case errors.Is(err, extract.ErrWords): // other names may do
+			f.refusal = plain.Short(err.Error())
+		case err != nil:
+			a.detector.failure = err
+		}
+	}
+	if err := a.detector.failure; err != nil {
+		f.refusal = plain.Short(err.Error())
+	}
+	if f.guesser == nil && a.teacher.usable() && slices.ContainsFunc(annotated, func(m Image) bool { return len(m.Boxes) > 0 }) {
+		examples, err := a.examples(ctx, a.teacher, annotated)
+		if a.teacher.failure = err; err == nil && len(examples) > 0 {
+			f.source, f.network, f.guesser = FromBoxes, a.teacher, prelabel.FitCentres(examples, folder.Classes, a.teacher.grid)
+		}
+	}
+	return f
+}
+
+// fitWords leaves a fit without a guesser if the words fail.
+func (a *Assistant) fitWords(ctx context.Context, f *fit, annotated []Image) error {
+	n := a.detector
+	if err := n.open(ctx, a.report); err != nil {
+		return err
+	}
+	head, err := n.read(ctx, f.classes)
+	if err != nil {
+		return err
+	}
+	tried := slices.DeleteFunc(slices.Clone(annotated), func(m Image) bool { return !n.has(m) })
+	if len(tried) < mostTried {
+		tried = annotated[:min(len(annotated), mostTried)]
+	}
+	examples, err := a.examples(ctx, n, tried)
+	if err != nil || a.teacher.usable() && (prelabel.Words{Head: head}).Fail(examples) {
+		return err
+	}
+	if len(tried) < len(annotated) {
+		if examples, err = a.examples(ctx, n, annotated); err != nil {
+			return err
+		}
+	}
+	words, err := prelabel.FitWords(ctx, head, examples)
+	if err == nil {
+		f.source, f.network, f.guesser = FromWords, n, words
+	}
+	return err
+}
+
+// choose returns the annotated images to learn from: the newest of each class in turn, and of those without any box.
+func choose(f Folder) (chosen []Image) {
+	left := slices.DeleteFunc(slices.Clone(f.Images), func(m Image) bool { return m.Boxes == nil })
+	for turn := 0; len(left) > 0 && len(chosen) < mostFitted; turn++ {
+		i := 0 // the newest of all
+		if class := turn % (len(f.Classes) + 1); class > 0 {
+			i = slices.IndexFunc(left, func(m Image) bool {
+				return slices.ContainsFunc(m.Boxes, func(b target.Box) bool { return b.Class == f.Classes[class-1] })
+			})
+		}
+		if i >= 0 {
+			chosen = append(chosen, left[i])
+			left = slices.Delete(left, i, i+1)
+		}
+	}
+	return chosen
+}
+
+// examples returns a network's values of annotated images, without those that cannot be read.
+func (a *Assistant) examples(ctx context.Context, n *network, images []Image) (examples []prelabel.Example, err error) {
+	if err := n.open(ctx, a.report); err != nil {
+		return nil, err
+	}
+	unseen, done := slices.DeleteFunc(slices.Clone(images), n.has), 0
+	for some := range slices.Chunk(unseen, runtime.NumCPU()) {
+		a.report(album.Progress{Name: n.name(), Stage: album.Looking, Done: done, Total: len(unseen)})
+		if err := n.look(ctx, some); err != nil {
+			return nil, err
+		}
+		done += len(some)
+	}
+	for _, m := range images {
+		values, err := n.values(ctx, m)
+		if err != nil {
+			return nil, err
+		}
+		if values != nil {
+			examples = append(examples, prelabel.Example{Values: values, Boxes: m.Boxes})
+		}
+	}
+	return examples, nil
+}
+
+// guessSome takes the open image if that is due. Else it takes images that the network has seen, for a moment, or has it look at new ones.
+func (f *fit) guessSome(ctx context.Context, images []Image, open album.Sum) (worked bool, err error) {
+	const moment = 100 * time.Millisecond
+	due := slices.DeleteFunc(slices.Clone(images), func(m Image) bool { _, done := f.found[m.Sum]; return done })
+	if len(due) == 0 {
+		return false, nil
+	}
+	ready := slices.DeleteFunc(slices.Clone(due), func(m Image) bool { return !f.network.has(m) })
+	if len(ready) == 0 || due[0].Sum == open && !f.network.has(due[0]) {
+		ready = due[:min(len(due), runtime.NumCPU())]
+		if err := f.network.look(ctx, slices.DeleteFunc(slices.Clone(ready), f.network.has)); err != nil {
+			return true, err
+		}
+	}
+	for began := time.Now(); len(ready) > 0 && time.Since(began) < moment; ready = ready[1:] {
+		values, err := f.network.values(ctx, ready[0])
+		if err != nil {
+			return true, err
+		}
+		if f.found[ready[0].Sum] = nil; values != nil {
+			f.found[ready[0].Sum] = f.guesser.Find(values)
+		}
+	}
+	return true, nil
+}

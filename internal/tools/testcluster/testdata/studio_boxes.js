@@ -1,0 +1,263 @@
+// The steps of studio.js for a project with boxes. It passes its helpers, and a function that returns the open page.
+const assert = require("assert");
+const fs = require("fs");
+
+const area = ([left, top, right, bottom]) => Math.max(0, right - left) * Math.max(0, bottom - top);
+function iou(a, b) {
+  const both = area([Math.max(a[0], b[0]), Math.max(a[1], b[1]), Math.min(a[2], b[2]), Math.min(a[3], b[3])]);
+  return both / (area(a) + area(b) - both);
+}
+
+// compare returns the shown boxes that a careful user would not leave as they are, and the objects that then lack one.
+function compare(shown, truth) {
+  const missing = [...truth];
+  const wrong = shown.filter((b) => {
+    const i = missing.findIndex((t) => t.class === b.class && iou(t.box, b.box) > 0.55);
+    if (i >= 0) missing.splice(i, 1);
+    return i < 0;
+  });
+  const corrected = missing.filter((t) => wrong.some((b) => iou(t.box, b.box) > 0.3)).length; // each of these is one box, which is drawn again
+  return { wrong, missing, edits: wrong.length + missing.length - Math.min(corrected, wrong.length) };
+}
+
+module.exports = (page, { open, inspect, until, state, finished, share, saveExport }) => {
+  let actions = 0;
+  const press = (key) => { actions++; return page().keyboard.press(key); };
+  const click = (selector) => { actions++; return page().click(selector); };
+  const idle = () => page().waitForSelector("#draw:not([aria-busy=true]) #photo[src]");
+  const name = () => page().getAttribute("#photo", "alt");
+  const shown = (selector = "#boxes .mark") => page().$$eval(selector, (marks) => marks.map(({ style, textContent }) => {
+    const [left, top, width, height] = [style.left, style.top, style.width, style.height].map((v) => parseFloat(v) / 100);
+    return { class: textContent, box: [left, top, left + width, top + height] };
+  }));
+
+  async function onScreen(x, y) {
+    const r = await page().locator("#sheet").boundingBox();
+    return { x: r.x + x * r.width, y: r.y + y * r.height };
+  }
+
+  async function drag([x0, y0, x1, y1], pointerType = "mouse") {
+    const from = await onScreen(x0, y0), to = await onScreen(x1, y1), cdp = await page().context().newCDPSession(page());
+    actions++;
+    for (const [mouse, touch, at] of [["mousePressed", "touchStart", from], ["mouseMoved", "touchMove", to], ["mouseReleased", "touchEnd", to]]) {
+      await (pointerType === "touch" ? cdp.send("Input.dispatchTouchEvent", { type: touch, touchPoints: touch === "touchEnd" ? [] : [at] }) :
+        cdp.send("Input.dispatchMouseEvent", { type: mouse, ...at, button: "left", buttons: mouse === "mouseReleased" ? 0 : 1, clickCount: 1, pointerType }));
+    }
+    await cdp.detach();
+  }
+
+  // select clicks on a box until it is the one that is selected, since others may cover it.
+  async function select({ box }) {
+    const { x, y } = await onScreen((box[0] + box[2]) / 2, (box[1] + box[3]) / 2);
+    for (let tries = 0; !(await shown("#boxes .selected")).some((b) => iou(b.box, box) > 0.99); tries++, actions++) {
+      assert(tries < 10, "a box cannot be selected");
+      await page().mouse.click(x, y);
+    }
+  }
+
+  async function correct({ wrong, missing }) {
+    for (const b of wrong) {
+      await select(b);
+      await press("Delete");
+    }
+    const { order } = await state();
+    for (const b of missing.sort((m, n) => m.class.localeCompare(n.class))) {
+      if (await page().getAttribute("#pens [aria-pressed=true]", "data-key") !== b.class) await press(String(order.indexOf(b.class) + 1));
+      await drag(b.box);
+    }
+  }
+
+  async function accept() {
+    await Promise.all([page().waitForResponse("**/boxes/save"), press("Enter")]);
+    await page().waitForSelector("#accept:not([aria-disabled=true])", { state: "attached" });
+  }
+
+  // guessed waits until the open image has the guesses that follow all edits.
+  async function guessed() {
+    await idle();
+    await page().waitForSelector("#accept:enabled");
+    await idle();
+  }
+
+  return {
+    // annotate types the names of the classes, and corrects the images of "Label next" as long as its budget lasts. A word counts as one action.
+    async annotate({ url, pictures, classes, truth, ...budget }) {
+      const toTrain = 2, user = { boxes: 0, images: 0, slowest: 0 };
+      await open(url);
+      actions = 3; // to choose the folder
+      await page().setInputFiles("#choose-folder", pictures);
+      await page().waitForSelector("#task[open]");
+      await inspect("question");
+      await click("text=Where things are");
+      await until(({ album }) => album.pictures === Object.keys(truth).length);
+      await idle();
+      await inspect("boxes-empty");
+      await page().focus("#canvas");
+      actions++;
+      await page().keyboard.type(classes.join(", "));
+      await press("Enter");
+      await until(({ boxes }) => boxes.guesses.source);
+      await guessed();
+      await inspect("boxes-looking");
+      await until(({ album }) => album.settled);
+      await inspect("boxes-words");
+      await click("#boards >> text=Label next");
+      while ((await state()).album.unsorted > 22) { // the rest is for a test set, and for the teacher
+        await guessed();
+        const todo = compare(await shown(), truth[await name()]);
+        if (user.boxes + todo.edits > budget.edits || actions + 3 * todo.wrong.length + todo.missing.length + 1 + toTrain > budget.actions) break;
+        await correct(todo);
+        await accept();
+        const began = Date.now();
+        await guessed();
+        fs.appendFileSync("/tmp/play.log", [user.images, todo.edits, (await state()).boxes.guesses.source, Date.now() - began].join(" ") + "\n");
+        Object.assign(user, { boxes: user.boxes + todo.edits, images: user.images + 1, slowest: Math.max(user.slowest, (Date.now() - began) / 1000) });
+        await until(({ album }) => album.settled); // a person is slower than this script
+      }
+      const done = actions;
+      if ((await shown()).length) await select((await shown())[0]);
+      await inspect("boxes-selected");
+      await press("Escape");
+      return { ...user, actions: done + toTrain, source: (await state()).boxes.guesses.source };
+    },
+
+    // annotateTest follows the offer of the dialog Train.
+    async annotateTest({ truth }) {
+      await click("#go");
+      await click("#plan-test button");
+      await page().waitForSelector("#hint >> text=A test image gets no guesses");
+      await inspect("boxes-test");
+      while ((await state()).album.test.waiting) {
+        await idle();
+        if (await page().isHidden("#hint >> text=A test image gets no guesses")) { // it has kept its label
+          await press("ArrowRight");
+          continue;
+        }
+        assert.deepEqual(await shown(), []);
+        await page().focus("#canvas");
+        await correct({ wrong: [], missing: truth[await name()] });
+        await accept();
+      }
+      return null;
+    },
+
+    async trainBoxes({ pictures }) {
+      await click("#go");
+      await inspect("boxes-plan");
+      await click("#start-training");
+      await page().waitForSelector("#curve circle:nth-of-type(3), #so-far.error", { state: "attached" });
+      assert.equal((await state()).training?.error ?? "", "");
+      await page().waitForSelector("#samples .mark", { state: "attached" });
+      await inspect("boxes-training");
+      await finished(1);
+      await inspect("boxes-result");
+      await click("#to-use");
+      await page().setInputFiles("#choose-try", pictures);
+      await page().waitForSelector(`text=${pictures.length} of ${pictures.length} answered`);
+      assert.match(await page().textContent("#found .mark"), /^\w+ \d+%$/);
+      await inspect("boxes-use");
+      await click("#camera-try");
+      await page().waitForSelector("#live:visible");
+      await page().waitForSelector("#answer h3");
+      await click("#camera-try");
+      await page().waitForSelector("#export-code >> text=ObjectDetector.createFrom");
+      await page().locator("#export-basis").scrollIntoViewIfNeeded();
+      await inspect("boxes-export");
+      return { figure: await share(), saved: await saveExport("browser") };
+    },
+
+    // updateBoxes annotates one more image, and updates the student.
+    async updateBoxes({ truth }) {
+      await click("#boards >> text=To annotate");
+      await guessed();
+      await page().focus("#canvas");
+      await correct(compare(await shown(), truth[await name()]));
+      await accept();
+      await page().waitForSelector("text=1 new label: update?");
+      await click("#update");
+      await click("#start-training");
+      await finished(2);
+      await page().waitForSelector("text=All are measured on the same 10 test images");
+      return null;
+    },
+
+    async editor({ url, boxes, masks, folder }) {
+      const file = () => `${folder}/6.txt`, lines = () => (fs.existsSync(file()) ? fs.readFileSync(file(), "utf8").trim().split("\n") : null);
+      const is = async (...wanted) => {
+        await idle();
+        const now = await shown();
+        assert(now.length === wanted.length && wanted.every(([of, ...box], i) => now[i].class === of && iou(now[i].box, box) > 0.95), JSON.stringify(now));
+      };
+      await open(url);
+      await page().setInputFiles("#choose-folder", masks);
+      await page().waitForSelector("#uploads code >> text=--task masks");
+      assert.equal((await state()).album.pictures, 0);
+      await inspect("masks");
+      await page().setInputFiles("#choose-folder", boxes);
+      const { order, boxes: { counts } } = await until(({ album, unpacking }) => album.pictures === 8 && album.unsorted === 2 && unpacking.at(-1).over);
+      assert.deepEqual([order, counts], [["disc", "square"], { disc: 9, square: 9 }]);
+      await click("#boards >> text=To annotate");
+      await idle();
+
+      for (const [i, pointer] of ["mouse", "pen", "touch"].entries()) await drag([0.1 + 0.3 * i, 0.1, 0.3 + 0.3 * i, 0.4], pointer);
+      const first = ["disc", 0.1, 0.1, 0.3, 0.4], last = ["square", 0.4, 0.5, 0.7, 0.9];
+      await select((await shown())[1]);
+      await drag([0.5, 0.2, 0.5, 0.6], "touch"); // moves it
+      await drag([0.6, 0.8, 0.7, 0.9], "pen"); // by its corner
+      await press("2");
+      await select((await shown())[2]);
+      await press("Delete");
+      await is(first, last);
+      await press("Control+z");
+      assert.equal((await shown()).length, 3);
+      await press("Space");
+      await press("Space");
+      await press("Space");
+      await press("Delete");
+
+      const width = async () => (await page().locator("#sheet").boundingBox()).width, whole = await width(), { x, y } = await onScreen(0.5, 0.5);
+      const cdp = await page().context().newCDPSession(page());
+      for (const [type, apart] of [["touchStart", 40], ["touchMove", 80], ["touchEnd", 0]]) {
+        await cdp.send("Input.dispatchTouchEvent", { type, touchPoints: apart ? [{ x: x - apart, y, id: 0 }, { x: x + apart, y, id: 1 }] : [] });
+      }
+      assert(Math.abs(await width() / whole - 2) < 0.05, "two fingers do not zoom");
+      await is(first, last);
+
+      // The draft outlives the tab, and is no label yet.
+      await open(url);
+      await is(first, last);
+      assert.equal(lines(), null);
+      await page().focus("#canvas");
+      await accept();
+      assert.deepEqual(lines().map((line) => line[0]), ["0", "1"]);
+      await press("Control+z");
+      await page().waitForSelector("#photo[alt='6.png']");
+      await page().waitForSelector("#strip [aria-current=true] >> text=draft");
+      assert.equal(lines(), null);
+
+      // Another program annotates the same image meanwhile.
+      fs.writeFileSync(file(), "1 0.5 0.5 0.2 0.2\n");
+      await until(({ album }) => album.unsorted === 1);
+      await idle();
+      await press("Enter");
+      await page().waitForSelector("text=This image was changed elsewhere");
+      await inspect("boxes-conflict");
+      await Promise.all([page().waitForResponse("**/boxes/save"), click("text=Save mine")]);
+      assert.equal(lines().length, 2);
+
+      // A second tab changes its class, which is saved at once, and the first tab follows.
+      const one = page();
+      for (const tab of [false, true]) {
+        if (tab) await open(url, true);
+        await click("#boards >> text=All images");
+        await click("#strip [title='6.png']");
+        await page().waitForSelector("#photo[alt='6.png']");
+      }
+      await select((await shown())[0]);
+      await Promise.all([page().waitForResponse("**/boxes/save"), press("2")]);
+      assert.deepEqual(lines().map((line) => line[0]), ["1", "1"]);
+      await one.waitForFunction(() => document.getElementById("boxes").textContent === "squaresquare");
+      return null;
+    },
+  };
+};
