@@ -15,6 +15,7 @@ import (
 	"pupil/augment/sheet"
 	"pupil/internal/base/disk"
 	"pupil/internal/cli/config"
+	"pupil/internal/data/classname"
 	"pupil/internal/task/tasks"
 	"pupil/storage/dataset"
 )
@@ -181,7 +182,7 @@ func drawSheet(ctx context.Context, d *dataset.Dataset, file string, images int)
 			return err
 		}
 		if img, err := augment.DecodeAtLeast(data, 3, sheet.Side); err == nil {
-			cells = append(cells, sheet.Cell{Name: sample.Name, Image: img})
+			cells = append(cells, sheet.Cell{Name: classname.OwnName(sample.Name), Image: img})
 		}
 	}
 	return disk.Write(file, 0o644, func(w io.Writer) error { return sheet.WriteGrid(w, cells) })

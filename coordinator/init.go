@@ -222,7 +222,9 @@ func makeJob(cmd *cobra.Command, c newjob.Config) (made *newjob.Result, err erro
 	defer stop()
 	messages := cmd.ErrOrStderr()
 	c.Version = version.String()
-	c.Notice = func(text string) { fmt.Fprintln(messages, text) }
+	if c.Notice == nil {
+		c.Notice = func(text string) { fmt.Fprintln(messages, text) }
+	}
 	c.Progress = func(what, unit string) newjob.Progress { return config.Meter(messages, what, unit) }
 	made, err = newjob.Make(ctx, c)
 	switch {
@@ -279,6 +281,11 @@ func printFindings(w io.Writer, r *newjob.Result, c newjob.Config) {
 		return
 	}
 	fmt.Fprintf(w, "checked %s:\n  %s\n", count(r.Checked, "image"), strings.Join(r.Findings, "\n  "))
+	fmt.Fprintf(w, "  to see them: %s\n", findingsCommand(r, c))
+}
+
+// findingsCommand is the one that shows the findings.
+func findingsCommand(r *newjob.Result, c newjob.Config) string {
 	if r.Update != nil { // the findings cover the old images too
 		c = newjob.Config{Pictures: filepath.Join(filepath.Dir(r.Job), dataset.SplitTrain)}
 	}
@@ -301,7 +308,7 @@ func printFindings(w io.Writer, r *newjob.Result, c newjob.Config) {
 	if npy.Named(c.Teacher) {
 		command += " --model " + local.Quote(location.Redact(c.Teacher))
 	}
-	fmt.Fprintf(w, "  to see them: %s --html report.html\n", command)
+	return command + " --html report.html"
 }
 
 // taskFlag puts the flag that selects a job's task into a format. It is empty for the default task.
@@ -408,6 +415,13 @@ func printLook(w io.Writer, r *newjob.Result) {
 
 // printMade says what was made. where names the machines that its time is estimated for.
 func printMade(w io.Writer, r *newjob.Result, c newjob.Config, where string) {
+	printLeftOut(w, r)
+	printFindings(w, r, c)
+	printPlan(w, r, where)
+	fmt.Fprint(w, expectation(r, c))
+}
+
+func printLeftOut(w io.Writer, r *newjob.Result) {
 	const most = 10 // images that are left out and named
 	for _, l := range r.LeftOut[:min(most, len(r.LeftOut))] {
 		fmt.Fprintf(w, "left out: %s\n", plain.Short(l.Picture+": "+l.Reason))
@@ -415,7 +429,10 @@ func printMade(w io.Writer, r *newjob.Result, c newjob.Config, where string) {
 	if n := len(r.LeftOut); n > most {
 		fmt.Fprintf(w, "left out: %s; --json lists them all\n", count(n-most, "more image"))
 	}
-	printFindings(w, r, c)
+}
+
+// printPlan says what was read, and what will be trained on it.
+func printPlan(w io.Writer, r *newjob.Result, where string) {
 	printChanges(w, r.Update)
 	fmt.Fprintf(w, "%s for training, ", count(r.Train, "image"))
 	printLabels(w, r)
@@ -426,5 +443,4 @@ func printMade(w io.Writer, r *newjob.Result, c newjob.Config, where string) {
 	}
 	fmt.Fprintf(w, "\n%s at %d x %d pixels%s, %g %s: about %s %s\n", r.Architecture, r.Size, r.Size, taught, r.Epochs,
 		plural.Word(r.Epochs, "epoch", "epochs"), count(int(math.Ceil(r.Minutes)), "minute"), where)
-	fmt.Fprint(w, expectation(r, c))
 }

@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"strings"
 	"syscall"
 
 	"github.com/spf13/cobra"
@@ -39,9 +40,10 @@ type runFlags struct {
 	traces           tracing.Config
 
 	// These are set by train.
-	cores int            // that the workers share; 0: all
-	hint  string         // the command that resumes the run
-	made  *newjob.Result // for the JSON
+	cores   int            // that the workers share; 0: all
+	hint    string         // the command that resumes the run
+	made    *newjob.Result // for the JSON
+	console *console
 }
 
 const usualRespawns = 3
@@ -127,6 +129,9 @@ func runJob(cmd *cobra.Command, file string, f runFlags) error {
 		return err
 	}
 	display := newDisplay(cmd.ErrOrStderr())
+	if f.console != nil {
+		display = f.console.display()
+	}
 	defer display.Close()
 	for _, w := range spec.Warnings() {
 		display.Notice("warning: " + w)
@@ -175,6 +180,10 @@ func (f *runFlags) conclude(w io.Writer, file string, s *local.Summary, failed e
 			*local.Summary
 			Init *newjob.Result `json:"init,omitempty"`
 		}{s, f.made})
+	} else if c := f.console; c != nil {
+		var long strings.Builder
+		_ = printSummary(&long, s, file, f.set) // a Builder does not fail
+		err = c.either(w, long.String(), briefSummary(s, c.path()))
 	} else {
 		err = printSummary(w, s, file, f.set)
 	}

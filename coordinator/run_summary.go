@@ -77,10 +77,17 @@ func printSummary(w io.Writer, s *local.Summary, file string, set []string) erro
 
 // extractorSummary ends the run of a student that has features but no classes.
 func extractorSummary(s *local.Summary) string {
-	text := "\nUse it:\n  worker extract " + local.Quote(s.Student) + " IMAGES --normalize --out features.npy\n\n"
+	return "\n" + extractorUse(s) + "\n" + extractorResult(s)
+}
+
+func extractorUse(s *local.Summary) string {
 	if s.Faces {
-		text = fmt.Sprintf("\nUse it:\n  worker enroll %s PEOPLE --gallery people.gallery\n  worker identify %[1]s PHOTO --gallery people.gallery\n\n", local.Quote(s.Student))
+		return fmt.Sprintf("Use it:\n  worker enroll %s PEOPLE --gallery people.gallery\n  worker identify %[1]s PHOTO --gallery people.gallery\n", local.Quote(s.Student))
 	}
+	return "Use it:\n  worker extract " + local.Quote(s.Student) + " IMAGES --normalize --out features.npy\n"
+}
+
+func extractorResult(s *local.Summary) (text string) {
 	if c := s.Costs; c != nil {
 		if c.Teacher != nil { // else it is a file of features
 			text += "teacher" + costText(c.Teacher) + "\n"

@@ -25,7 +25,8 @@ func trainCommand() *cobra.Command {
 		Use:   "train IMAGES FOLDER",
 		Short: "Train a student on your images",
 		Long: "Train makes a job from your images as `coordinator init` does, runs it on this machine, and leaves FOLDER/student\n" +
-			"and FOLDER/summary.json. FOLDER/job/job.yaml explains each choice. Your images are never modified.\n\n" +
+			"and FOLDER/summary.json. FOLDER/job/job.yaml explains each choice, and FOLDER/train.log has the details that\n" +
+			"only --verbose prints. Your images are never modified.\n\n" +
 			"IMAGES can have one folder per class, a label file such as labelling tools export, or class names in the file\n" +
 			"names. If you have few labels or none, use --unlabelled or --classes.\n\n" +
 			"--minutes covers everything but downloads, from reading the images to the final evaluation. If all images have\n" +
@@ -63,6 +64,7 @@ type trainFlags struct {
 	run           runFlags
 	name          string // of a cluster's run
 	keepCancelled bool
+	verbose       bool
 	planned       func() // is called when a cluster's job has been made
 }
 
@@ -84,11 +86,13 @@ func (f *trainFlags) add(cmd *cobra.Command) {
 	flags.StringVar(&f.machine.network, "network", "", "with --for-cluster, the speed of each worker's link, e.g. 100Mbit or 10Gbit (default: measured, or else 1Gbit)")
 	flags.StringVar(&f.name, "run", "", "with --for-cluster, the name of the run (default: FOLDER-DATE-TIME)")
 	flags.BoolVar(&f.keepCancelled, "keep-cancelled", false, "with --for-cluster, never resume a cancelled run, and exit with 3; for whatever restarts this command")
+	flags.BoolVar(&f.verbose, "verbose", false, "print every choice and figure, as in FOLDER/"+logFile)
 	f.machine.client.addReach(cmd)
 }
 
 // start trains here or on a cluster.
 func (f *trainFlags) start(cmd *cobra.Command, c newjob.Config) error {
+	f.run.console = &console{messages: cmd.ErrOrStderr(), verbose: f.verbose, folder: c.Folder}
 	if f.machine.cluster {
 		return f.trainOnCluster(cmd, c)
 	}
@@ -122,18 +126,19 @@ func train(cmd *cobra.Command, c newjob.Config, run runFlags) error {
 	defer p.Close()
 	messages := cmd.ErrOrStderr()
 	if p.Made == nil {
-		made, err := makeJob(cmd, p.Config())
+		made, err := run.console.makeJob(cmd, p.Config(), func(*newjob.Result) string { return "on this machine" })
 		if err != nil {
 			return err
 		}
 		if err := p.Commit(made); err != nil {
 			return err
 		}
-		printMade(messages, made, c, "on this machine")
+		run.console.save()
 		debug.FreeOSMemory() // the workers need it
 	} else if err := p.Check(cmd.Context()); err != nil {
 		return config.Usage(err)
 	}
+	defer run.console.save()
 	defer printFallback(messages, p.Made)
 	run.storage, run.resume, run.made = c.Folder, p.Started(), p.Made
 	run.worker, run.cores, run.hint = c.WorkerBinary, c.Cores, commandLine()
@@ -143,7 +148,7 @@ func train(cmd *cobra.Command, c newjob.Config, run runFlags) error {
 // choices returns the flags that shape the job, sorted, as a shell takes them.
 func choices(cmd *cobra.Command) (words []string) {
 	others := []string{
-		"json", "page", "workers", "worker-binary",
+		"json", "verbose", "page", "workers", "worker-binary",
 		"run", "keep-cancelled", "coordinator", "token", "token-file", "tls-cert", "tls-key", "tls-ca", "patience",
 		"labels", "unlabelled", "unlabeled", // compared by the images that they give
 		"set", // compared by the run

@@ -11,6 +11,7 @@ import (
 	"pupil/coordinator/internal/remote"
 	"pupil/coordinator/local"
 	"pupil/coordinator/newjob"
+	"pupil/internal/base/plain"
 	"pupil/internal/cli/config"
 )
 
@@ -27,12 +28,10 @@ func (f *trainFlags) trainOnCluster(cmd *cobra.Command, c newjob.Config) error {
 		if err := f.machine.fill(cmd, &c); err != nil {
 			return nil, err
 		}
-		made, err := makeJob(cmd, c)
-		if err == nil {
+		return f.run.console.makeJob(cmd, c, func(made *newjob.Result) string {
 			where, _ := f.machine.advice(made, c)
-			printMade(cmd.ErrOrStderr(), made, c, where)
-		}
-		return made, err
+			return where
+		})
 	}})
 	if err != nil {
 		return err
@@ -41,12 +40,16 @@ func (f *trainFlags) trainOnCluster(cmd *cobra.Command, c newjob.Config) error {
 	var s *local.Summary
 	err = f.machine.client.use(func(client *api.Client) (err error) {
 		there := remoteOf(cmd, client)
+		there.Notice, there.Display = func(text string) { f.run.console.notice(plain.Line(text)) }, f.run.console.display
 		if f.keepCancelled {
 			there.Cancelled = config.ErrCancelled
 		}
 		s, err = t.Complete(ctx, there)
 		return err
 	})
+	if t.Made() != nil { // else the folder is to stay empty
+		defer f.run.console.save()
+	}
 	if err != nil {
 		return err
 	}

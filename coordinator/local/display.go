@@ -55,3 +55,12 @@ func (d *display) Progress(r wire.Report) {
 	rate, left := d.speed.Add(r)
 	d.Show(r.Step, r.Total, line(r, rate, left), r.Step == 1 || r.Step == r.Total || r.Step%max(1, r.Total/20) == 0)
 }
+
+// detail shows a line that asks nothing of the user. A display with the method Detail gets it there.
+func detail(d Display, text string) {
+	if own, ok := d.(interface{ Detail(text string) }); ok {
+		own.Detail(text)
+	} else {
+		d.Notice(text)
+	}
+}

@@ -18,6 +18,9 @@ func newEventReporter(s *cluster.State) *eventReporter { return &eventReporter{r
 // routine begins what every run's events say, and a user need not read.
 var routine = []string{"joined from", "submitted", "resumed", "generation 1:", "generation 1 goes", "checkpoint of", "finished", "stopped", "yielded", "asked to stop", "the coordinator", "failed", "waits for workers: 0 of"}
 
+// expected begins the events that say only that a run goes as planned.
+var expected = []string{"the teacher looks at", "the teacher has seen", "student.init: loaded all weights"}
+
 func (n *eventReporter) report(events []cluster.Event, to Display) {
 	before := n.reported
 	for _, e := range events {
@@ -28,10 +31,14 @@ func (n *eventReporter) report(events []cluster.Event, to Display) {
 		if slices.ContainsFunc(routine, func(begin string) bool { return strings.HasPrefix(e.Text, begin) }) {
 			continue
 		}
+		line := e.Text
 		if e.Worker != "" {
-			to.Notice(e.Worker + ": " + e.Text)
+			line = e.Worker + ": " + line
+		}
+		if slices.ContainsFunc(expected, func(begin string) bool { return strings.HasPrefix(e.Text, begin) }) {
+			detail(to, line)
 		} else {
-			to.Notice(e.Text)
+			to.Notice(line)
 		}
 	}
 }

@@ -115,9 +115,9 @@ func Run(ctx context.Context, c Config, stop <-chan struct{}) (*Summary, error) 
 		return nil, err
 	}
 	if place.where == place.folder {
-		c.Display.Notice("run folder: " + place.folder)
+		detail(c.Display, "run folder: "+place.folder)
 	} else {
-		c.Display.Notice("run: " + place.where + "; logs: " + place.folder)
+		detail(c.Display, "run: "+place.where+"; logs: "+place.folder)
 	}
 	e := &execution{config: c, place: place, page: page}
 	summary, err := e.run(ctx, stop)

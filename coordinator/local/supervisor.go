@@ -73,7 +73,7 @@ func (c *supervisor) start(ctx context.Context, id string) (*process, error) {
 	env = append(env, "PUPIL_MEMORY=0") // no other machine could take lanes over, so the job may as well try
 	p, err := startProcess(ctx, c.binary, id, filepath.Join(e.place.folder, logFolder), env, args)
 	if err == nil {
-		e.config.Display.Notice(fmt.Sprintf("%s started (pid %d)", id, p.cmd.Process.Pid))
+		detail(e.config.Display, fmt.Sprintf("%s started (pid %d)", id, p.cmd.Process.Pid))
 	}
 	return p, err
 }
@@ -155,7 +155,7 @@ func (e *execution) evaluate(ctx context.Context, s *Summary) error {
 	if e.config.Spec.Dataset.Test == "" {
 		doing = "there are no held-out images to evaluate on (dataset.test)"
 	}
-	e.config.Display.Notice(doing)
+	detail(e.config.Display, doing)
 	input, life, err := os.Pipe() // as for a worker: it ends with this process
 	if err != nil {
 		return err

@@ -52,7 +52,7 @@ func (m *maker) readNames(w *recipe.Requirements) {
 			m.warn("%q already gets the images that no name fits, so %q is read as an ordinary name; remove it, or describe it", w.Other, class)
 		default:
 			w.Other = class
-			m.Notice(fmt.Sprintf("the class %q gets the images that no name fits", class))
+			m.explain(fmt.Sprintf("the class %q gets the images that no name fits", class))
 		}
 	}
 }

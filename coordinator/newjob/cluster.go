@@ -67,7 +67,7 @@ func (m *maker) countPacked(ctx context.Context, w *recipe.Requirements) error {
 	if err != nil {
 		return err
 	}
-	m.Notice(fmt.Sprintf("planning on a sample of %d of the %s", r.Train, plural.Count(all.Train, "image")))
+	m.explain(fmt.Sprintf("planning on a sample of %d of the %s", r.Train, plural.Count(all.Train, "image")))
 	m.sampled, m.partial, r.Train, r.Unlabelled = r.Train, all.Partial, all.Train, 0
 	w.Train, w.Pictures.Train, w.Pictures.Channels, w.Pictures.Classes, w.Pictures.Targets = p.Train, all.Train, manifest.Channels, all.Classes, all.Targets
 	if w.Head {

@@ -142,11 +142,11 @@ func (m *maker) tryDetector(ctx context.Context, w recipe.Requirements, needed b
 	switch {
 	case trial.Tried == 0:
 	case !chosen:
-		m.Notice(found + ", too little to label the others")
+		m.explain(found + ", too little to label the others")
 	case trial.Accuracy < useful:
 		m.warn("%s, so the student will learn many wrong boxes", found)
 	default:
-		m.Notice(found + ", so it labels the others")
+		m.explain(found + ", so it labels the others")
 	}
 	return chosen, nil
 }
@@ -154,7 +154,7 @@ func (m *maker) tryDetector(ctx context.Context, w recipe.Requirements, needed b
 // detect has the detector label as many images as it has time for, and stops if it does not see a class.
 func (m *maker) detect(ctx context.Context, w *recipe.Requirements) (minutes float64, err error) {
 	if tiles := w.Pictures.Frame.Tiles; tiles > 1 {
-		m.Notice(fmt.Sprintf("the objects are small, so the teacher also sees each image in %d x %[1]d tiles (teacher.head.tiles)", tiles))
+		m.explain(fmt.Sprintf("the objects are small, so the teacher also sees each image in %d x %[1]d tiles (teacher.head.tiles)", tiles))
 	}
 	sheet := filepath.Join(m.work, SheetFile)
 	taught, err := m.teachWith(ctx, *w, "finding objects", extract.TeachConfig{Minutes: m.minutesHere(), Sheet: sheet})

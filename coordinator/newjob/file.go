@@ -113,7 +113,7 @@ func (m *maker) pairRows(parts dataset.Parts, unlabelled []dataset.Image) ([]dat
 			m.result.LeftOut = append(m.result.LeftOut, LeftOut{origin, p.Reason(i)})
 		}
 	}
-	m.Notice(fmt.Sprintf("%s has %d features for each of %d images", m.file.Name, m.file.Width, len(m.file.rows)))
+	m.explain(fmt.Sprintf("%s has %d features for each of %d images", m.file.Name, m.file.Width, len(m.file.rows)))
 	for _, text := range slices.Concat(p.Explain(0, learned, "Such images are left out"),
 		p.Explain(learned, len(origins), "Such held-out images measure only the student"), p.Ignored()) {
 		m.warn("%s", text)

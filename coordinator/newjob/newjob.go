@@ -82,6 +82,7 @@ type Config struct {
 	WorkerBinary string // "": next to this executable
 	Version      string // of this build
 	Notice       func(text string)
+	Detail       func(text string) `json:"-"` // takes the notices that only explain a choice; nil: Notice does
 	Progress     func(what, unit string) Progress
 	Logger       *slog.Logger
 }

@@ -336,11 +336,11 @@ func (m *maker) openLabelled(ctx context.Context) (dataset.Parts, error) {
 	}
 	if m.Packed == nil { // else the workers have described all the images
 		for _, line := range parts.Describe() {
-			m.Notice(line)
+			m.explain(line)
 		}
 	}
 	if at := slices.IndexFunc(parts[0].Classes, check.IsUnlabelled); at >= 0 && tasks.Traits(parts[0].Task).ByClass {
-		m.Notice(fmt.Sprintf("  %s is not a class: its images are unlabelled", parts[0].Classes[at]))
+		m.explain(fmt.Sprintf("  %s is not a class: its images are unlabelled", parts[0].Classes[at]))
 	}
 	m.warnOtherFiles(parts[0])
 	useful := dataset.Parts{parts[0]}
@@ -411,7 +411,7 @@ func (m *maker) inspect(ctx context.Context, s *dataset.Source, folder string) (
 		return nil, err
 	}
 	if n := s.Larger(); n > 0 {
-		m.Notice(fmt.Sprintf("large images (%d) are resized to %d pixels on the shorter side, which makes training much faster", n, m.side()))
+		m.explain(fmt.Sprintf("large images (%d) are resized to %d pixels on the shorter side, which makes training much faster", n, m.side()))
 	}
 	m.reportDuplicates(survey.Twins)
 	m.reportNearDuplicates(survey)

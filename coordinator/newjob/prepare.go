@@ -73,7 +73,7 @@ func (m *maker) fitShape(p *recipe.Pictures, found appearance.Findings) {
 		m.frame.Aspect = found.Aspect
 	} else if p.Long {
 		p.Side = max(p.Side, found.Length/4)
-		m.Notice("some images are far from square, so all are resized to squares instead of cropped (views.whole)")
+		m.explain("some images are far from square, so all are resized to squares instead of cropped (views.whole)")
 	} else if n := m.inputs.all.Strips(); n > 0 && m.traits().Croppable {
 		m.Notice(fmt.Sprintf("%s %s at least twice as long as wide, so the ends are cropped; set views.whole: true in the job to keep them",
 			plural.Count(n, "image"), plural.Word(n, "is", "are")))
@@ -86,27 +86,27 @@ func (m *maker) chooseTones(p *recipe.Pictures, found appearance.Findings) {
 		p.Mean, p.Std = found.Mean, found.Std
 	}
 	if p.Background != "" {
-		m.Notice(fmt.Sprintf("the alpha channel is read as transparency, on a %s background, which gives the best contrast (views.background)", p.Background))
+		m.explain(fmt.Sprintf("the alpha channel is read as transparency, on a %s background, which gives the best contrast (views.background)", p.Background))
 	}
 	if p.Levels != [2]float64{} {
-		m.Notice(fmt.Sprintf("images with more than 8 bits have values from about %g to %g, which are stretched to full contrast (views.levels)", p.Levels[0], p.Levels[1]))
+		m.explain(fmt.Sprintf("images with more than 8 bits have values from about %g to %g, which are stretched to full contrast (views.levels)", p.Levels[0], p.Levels[1]))
 	}
 	if s := found.Faint; s != (augment.Span{}) {
 		p.Faint = [2]float64{s.Low / s.White, s.High / s.White}
-		m.Notice(fmt.Sprintf("the images use only the values %g to %g of 255, so the normalisation raises their contrast", s.Low, s.High))
+		m.explain(fmt.Sprintf("the images use only the values %g to %g of 255, so the normalisation raises their contrast", s.Low, s.High))
 	}
 }
 
 func (m *maker) chooseMirroring(p *recipe.Pictures, found appearance.Findings, classes []string) {
 	if m.traits().Noun == "" { // there are no classes to name
 		if p.Sided = found.Mirrored != nil; p.Sided {
-			m.Notice("flipped images look like those of other values, so flip augmentation is off")
+			m.explain("flipped images look like those of other values, so flip augmentation is off")
 		}
 	} else if pair := found.Mirrored; pair != nil {
 		p.Sided = true
-		m.Notice(fmt.Sprintf("flipped images of %s look like images of %s, so flip augmentation is off", plain.Text(classes[pair[0]]), plain.Text(classes[pair[1]])))
+		m.explain(fmt.Sprintf("flipped images of %s look like images of %s, so flip augmentation is off", plain.Text(classes[pair[0]]), plain.Text(classes[pair[1]])))
 	} else if p.Sided = appearance.Sided(classes); p.Sided {
-		m.Notice("the class names suggest that left and right matter, so flip augmentation is off")
+		m.explain("the class names suggest that left and right matter, so flip augmentation is off")
 	}
 }
 

@@ -71,7 +71,7 @@ func (m *maker) timeWorkers(ctx context.Context, r *recipe.Recipe, step float64)
 		return nil
 	}
 	if !m.result.Measured {
-		m.Notice("measured the speed and the network of " + plural.Count(workers, "worker"))
+		m.explain("measured the speed and the network of " + plural.Count(workers, "worker"))
 	}
 	m.result.Measured = true
 	return timings

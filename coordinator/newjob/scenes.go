@@ -86,7 +86,7 @@ func (m *maker) makeDense(ctx context.Context, w recipe.Requirements) (err error
 		}
 	}
 	if m.frame.Topless && !w.Pictures.Sided {
-		m.Notice("the images look the same upside down, so training rotates them by right angles (views.turn)")
+		m.explain("the images look the same upside down, so training rotates them by right angles (views.turn)")
 	}
 	w.Pictures.Frame = m.frame
 	before, err := m.teachDense(ctx, &w)
@@ -128,7 +128,7 @@ func (m *maker) teachPatches(ctx context.Context, w *recipe.Requirements) (minut
 		useful = 0.2  // mIoU
 	)
 	without := func(format string, args ...any) (float64, error) {
-		m.Notice("no teacher, so the student labels the other images by itself: " + fmt.Sprintf(format, args...))
+		m.explain("no teacher, so the student labels the other images by itself: " + fmt.Sprintf(format, args...))
 		w.Teacher, w.Head, w.Int8 = nil, false, false
 		return 0, ctx.Err()
 	}
@@ -165,7 +165,7 @@ func (m *maker) teachPatches(ctx context.Context, w *recipe.Requirements) (minut
 		w.Teacher, w.Head, w.Int8, w.Pictures.Frame.Uniform = nil, false, false, true
 		return 0, nil
 	case trial.Tried > 0:
-		m.Notice(fmt.Sprintf("cross-validated on %s, the teacher reaches %s", plural.Count(trial.Tried, "image"), trial.Figure))
+		m.explain(fmt.Sprintf("cross-validated on %s, the teacher reaches %s", plural.Count(trial.Tried, "image"), trial.Figure))
 	}
 	for _, size := range sizes {
 		minutes = pace(trial) * math.Pow(float64(size)/float64(sizes[0]), 2.3) * float64(seen) / m.speedup() // attention grows faster than the pixels

@@ -92,7 +92,7 @@ func (m *maker) startBeforeRefit(ctx context.Context, w *recipe.Requirements) er
 	if slices.ContainsFunc(held, func(sum string) bool { return !has[sum] }) {
 		return nil
 	}
-	m.Notice(fmt.Sprintf("starting from %s, the same student before it learned its held-out images, so that these can measure the new one", before))
+	m.explain(fmt.Sprintf("starting from %s, the same student before it learned its held-out images, so that these can measure the new one", before))
 	w.Start, err = m.open(ctx, "--start-from", before, "start")
 	return err
 }

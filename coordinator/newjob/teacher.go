@@ -72,7 +72,7 @@ func (m *maker) teach(ctx context.Context, w *recipe.Requirements) (minutes floa
 		}
 		if room < labelled {
 			w.Labelled = room
-			m.Notice(fmt.Sprintf("the teacher has time for %d of the %d labelled images; the student learns the rest from their labels", room, labelled))
+			m.explain(fmt.Sprintf("the teacher has time for %d of the %d labelled images; the student learns the rest from their labels", room, labelled))
 		}
 	}
 	if err := m.weigh(ctx, w, trial); err != nil {
@@ -95,11 +95,11 @@ func (m *maker) weigh(ctx context.Context, w *recipe.Requirements, teacher *wire
 	}
 	w.Weak = 1-teacher.Accuracy > clearly*(1-student.Accuracy)
 	if w.Weak {
-		m.Notice(fmt.Sprintf("the teacher's features reach %s and the untrained student's %s, so they get a low weight in the loss", figure(teacher), figure(student)))
+		m.explain(fmt.Sprintf("the teacher's features reach %s and the untrained student's %s, so they get a low weight in the loss", figure(teacher), figure(student)))
 	}
 	if m.traits().StudentFeatures && w.Second == nil && m.result.Unlabelled > 0 { // they cost little, and gain a point or two
 		w.Second = w.Start
-		m.Notice("the features of the teacher and of the untrained student label the images together")
+		m.explain("the features of the teacher and of the untrained student label the images together")
 	}
 	return nil
 }
@@ -132,7 +132,7 @@ func (m *maker) challenge(ctx context.Context, w *recipe.Requirements, first *wi
 	m.result.Trials = []Trial{{stock.DINOv2.Name, first.Accuracy, first.Tried, true}}
 	found := fmt.Sprintf("cross-validated on %s, %s reaches %s", plural.Count(first.Tried, "image"), stock.DINOv2.Name, figure(first))
 	keep := func(why string, args ...any) (*wire.Look, error) {
-		m.Notice(found + "; using it as the teacher, since " + fmt.Sprintf(why, args...))
+		m.explain(found + "; using it as the teacher, since " + fmt.Sprintf(why, args...))
 		return first, ctx.Err()
 	}
 	needed := m.result.Unlabelled + min(w.Pictures.Train-m.result.Unlabelled, enoughLabelled)
@@ -159,7 +159,7 @@ func (m *maker) challenge(ctx context.Context, w *recipe.Requirements, first *wi
 	}
 	wins := second.Accuracy >= first.Accuracy+worthIt || rival.Prompt != ""
 	if rival.Prompt != "" {
-		m.Notice(fmt.Sprintf("%s gets %.0f%% of the labels right from the names of the classes alone, so it reads them too", stock.SigLIP.Name, 100*second.Named))
+		m.explain(fmt.Sprintf("%s gets %.0f%% of the labels right from the names of the classes alone, so it reads them too", stock.SigLIP.Name, 100*second.Named))
 	}
 	m.result.Trials[0].Chosen = !wins
 	m.result.Trials = append(m.result.Trials, Trial{stock.SigLIP.Name, second.Accuracy, second.Tried, wins})
@@ -170,9 +170,9 @@ func (m *maker) challenge(ctx context.Context, w *recipe.Requirements, first *wi
 	switch rest := float64(needed - second.Seen); {
 	case 2*m.result.Unlabelled >= w.Pictures.Train && (pace(first)+pace(second))*rest <= m.affordable():
 		w.Second, w.SecondInt8, m.secondPace = loser.Teacher, loser.Int8, pace(lost)
-		m.Notice(fmt.Sprintf("%s, and %s %s; they label the images together", found, stock.SigLIP.Name, figure(second)))
+		m.explain(fmt.Sprintf("%s, and %s %s; they label the images together", found, stock.SigLIP.Name, figure(second)))
 	case wins:
-		m.Notice(fmt.Sprintf("%s; %s reaches %s, so it is the teacher", found, stock.SigLIP.Name, figure(second)))
+		m.explain(fmt.Sprintf("%s; %s reaches %s, so it is the teacher", found, stock.SigLIP.Name, figure(second)))
 	default:
 		return keep("%s is slower and not clearly better, at %s", stock.SigLIP.Name, figure(second))
 	}
@@ -211,7 +211,7 @@ func (m *maker) addSecond(ctx context.Context, w *recipe.Requirements) (err erro
 	}
 	second := *w
 	if second.Teacher, err = m.fetch(ctx, "a second teacher", stock.DINOv2); err != nil {
-		m.Notice(fmt.Sprintf("using one teacher only: %v", err))
+		m.explain(fmt.Sprintf("using one teacher only: %v", err))
 		return ctx.Err()
 	}
 	if err := m.quantize(ctx, &second); err != nil {

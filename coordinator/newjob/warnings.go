@@ -30,7 +30,7 @@ func (m *maker) reportDuplicates(all []dataset.Twins) {
 	const most = 5 // that are named
 	conflicts := slices.DeleteFunc(slices.Clone(all), func(t dataset.Twins) bool { return !t.Torn })
 	if len(all) > len(conflicts) {
-		m.Notice(fmt.Sprintf("%s more than once; copies are kept in the same split", areThere(len(all)-len(conflicts))))
+		m.explain(fmt.Sprintf("%s more than once; copies are kept in the same split", areThere(len(all)-len(conflicts))))
 	}
 	for _, t := range conflicts[:min(most, len(conflicts))] {
 		m.warn("the same image appears in different classes: %s", strings.Join(t.Origins, " and "))
@@ -43,7 +43,7 @@ func (m *maker) reportDuplicates(all []dataset.Twins) {
 // reportNearDuplicates reports images that only look like others.
 func (m *maker) reportNearDuplicates(survey *dataset.Survey) {
 	if survey.Copies > 0 {
-		m.Notice(fmt.Sprintf("%s again in another size or quality; these copies are kept in the same split", areThere(survey.Copies)))
+		m.explain(fmt.Sprintf("%s again in another size or quality; these copies are kept in the same split", areThere(survey.Copies)))
 	}
 	if len(survey.Scenes) > 0 {
 		m.warn("most images in %s look almost the same, like frames of one series, so expect lower accuracy on other images; "+
@@ -68,5 +68,14 @@ func (m *maker) compareClasses(split string, train, other []string) {
 	}
 	if missing := without(train, other); missing != "" && len(other) > 0 {
 		m.warn("%s has no images of %s", split, missing)
+	}
+}
+
+// explain says why something was chosen. Unlike a notice, it asks nothing of the user.
+func (m *maker) explain(text string) {
+	if m.Detail == nil {
+		m.Notice(text)
+	} else {
+		m.Detail(text)
 	}
 }

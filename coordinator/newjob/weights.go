@@ -55,7 +55,7 @@ func (m *maker) open(ctx context.Context, flag, address, folder string) (*recipe
 	}
 	for _, note := range found.Notes {
 		if note != found.LicenceNote() {
-			m.Notice(flag + ": " + note)
+			m.explain(flag + ": " + note)
 		}
 	}
 	if note := found.LicenceNote(); note != "" && folder != "" {
@@ -178,7 +178,7 @@ func (m *maker) quantize(ctx context.Context, w *recipe.Requirements) error {
 		return fmt.Errorf("measure the effect of int8 on the teacher: %w", err)
 	}
 	if w.Change = change.Median; w.Change > most {
-		m.Notice(fmt.Sprintf("%s runs in float32, because int8 would change its features on your images by %.1f%%", w.Teacher.Architecture, 100*w.Change))
+		m.explain(fmt.Sprintf("%s runs in float32, because int8 would change its features on your images by %.1f%%", w.Teacher.Architecture, 100*w.Change))
 	}
 	w.Int8 = w.Change <= most
 	return nil

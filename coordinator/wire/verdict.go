@@ -102,6 +102,7 @@ type Verdict struct {
 
 	Findings []string    `json:"findings"`          // sentences, the most important first
 	Brief    []string    `json:"brief,omitempty"`   // the same without the accuracies of the student and its peers
+	Caveats  []string    `json:"caveats,omitempty"` // those of them without which the figures would mislead
 	Next     []string    `json:"next"`              // what to try, the most promising first
 	Actions  []Action    `json:"actions,omitempty"` // those of Next that a page can offer
 	Confused []Confusion `json:"confused"`          // the pairs of classes that are confused most

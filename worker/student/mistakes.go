@@ -11,6 +11,7 @@ import (
 	"pupil/augment"
 	"pupil/augment/sheet"
 	"pupil/internal/base/subset"
+	"pupil/internal/data/classname"
 	"pupil/internal/task"
 	"pupil/internal/task/overlay"
 	"pupil/storage"
@@ -84,7 +85,7 @@ func (e *evaluation) captionMistakes(ctx context.Context, _ *Predictor, worst []
 		if m.Image, err = augment.DecodeAtLeast(data, 3, sheet.Side); err != nil {
 			return nil, fmt.Errorf("%s: %w", e.test.Describe(sample), err)
 		}
-		cells[i] = sheet.Mistake{File: sample.Name, Class: m.Label, TakenFor: m.Answer, Probability: m.Confidence, Image: m.Image}
+		cells[i] = sheet.Mistake{File: classname.OwnName(sample.Name), Class: m.Label, TakenFor: m.Answer, Probability: m.Confidence, Image: m.Image}
 	}
 	var png bytes.Buffer
 	err := sheet.WriteMistakes(&png, cells)
@@ -149,12 +150,12 @@ func (e *evaluation) overlays(ctx context.Context, p *Predictor, d *dataset.Data
 		if err == nil && labelled {
 			var labels overlay.Picture
 			labels, err = overlay.Labels(img, p.Task().Name(), r.Target, p.Classifier.Classes)
-			cells = append(cells, overlay.Cell{Title: r.Name + ", labelled", Picture: labels})
+			cells = append(cells, overlay.Cell{Title: classname.OwnName(r.Name) + ", labelled", Picture: labels})
 		}
 		if err != nil {
 			return fmt.Errorf("draw %s: %w", r.Name, err)
 		}
-		cells = append(cells, overlay.Cell{Title: r.Name + ", predicted", Picture: p.Predict(r).(overlay.Subject).Picture(img, overlay.CellSide)})
+		cells = append(cells, overlay.Cell{Title: classname.OwnName(r.Name) + ", predicted", Picture: p.Predict(r).(overlay.Subject).Picture(img, overlay.CellSide)})
 		return nil
 	})
 	return cells, err

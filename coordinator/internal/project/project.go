@@ -20,6 +20,7 @@ import (
 	"strings"
 
 	"pupil/coordinator/job"
+	"pupil/coordinator/local"
 	"pupil/coordinator/newjob"
 	"pupil/coordinator/wire"
 	"pupil/internal/base/disk"
@@ -146,6 +147,9 @@ func (p *Project) Check(ctx context.Context) error {
 			what = "these images, their labels or their features"
 		}
 		err = fmt.Errorf("%s differ from those that %s was started with (%s); to train on them, choose another folder", what, folder, p.Images)
+		if p.has(wire.StudentFolder) && p.config.Update == nil && !p.config.Faces && !npy.Named(p.config.Teacher) {
+			return fmt.Errorf("%w, or continue its student with them:\n  %s", err, p.updateCommand())
+		}
 	}
 	if err != nil {
 		return fmt.Errorf("%w\nto continue with the job's own copy of the images: %s", err, p.runCommand())
@@ -188,4 +192,16 @@ func (p *Project) Close() {
 	if len(entries) == 1 && os.Remove(p.lock.Name()) == nil && p.created {
 		_ = os.Remove(p.config.Folder) // it is only untidy
 	}
+}
+
+// updateCommand continues the folder's student with the images that train was given.
+func (p *Project) updateCommand() string {
+	c := p.config
+	words := []string{"coordinator update", local.Quote(c.Folder), local.Quote(location.Redact(c.Pictures))}
+	for _, flag := range [][2]string{{"--labels", c.Labels}, {"--unlabelled", c.Unlabelled}} {
+		if flag[1] != "" {
+			words = append(words, flag[0], local.Quote(location.Redact(flag[1])))
+		}
+	}
+	return strings.Join(words, " ")
 }

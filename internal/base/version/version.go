@@ -12,6 +12,7 @@ import (
 	"runtime"
 	"runtime/debug"
 	"strconv"
+	"strings"
 	"sync"
 )
 
@@ -42,9 +43,16 @@ func Numerics() int {
 	return n
 }
 
+// Release is the number of the newest release. deploy/make-release raises it.
+const Release = "0.4.0"
+
 // Line is what --version prints after the command's name.
 func Line() string {
-	return fmt.Sprintf("%s (numerics %d, %s, %s/%s)", String(), Numerics(), runtime.Version(), runtime.GOOS, runtime.GOARCH)
+	line := fmt.Sprintf("%s (numerics %d, %s, %s/%s)", String(), Numerics(), runtime.Version(), runtime.GOOS, runtime.GOARCH)
+	if strings.TrimPrefix(String(), "v") != Release {
+		line += ", after release " + Release
+	}
+	return line
 }
 
 // Executable returns the SHA-256 of the running program, in hex. It distinguishes builds that have the same version.

@@ -11,6 +11,7 @@ import (
 	"pupil/augment"
 	"pupil/augment/sheet"
 	"pupil/internal/base/subset"
+	"pupil/internal/data/classname"
 	"pupil/internal/data/target"
 	"pupil/storage/dataset"
 )
@@ -129,7 +130,7 @@ func (s Sample) Cells(ctx context.Context, p *augment.Pipeline, most int) (cells
 			return nil, err
 		}
 		if view != nil {
-			cells = append(cells, sheet.Cell{Name: name, Image: p.Picture(view)})
+			cells = append(cells, sheet.Cell{Name: classname.OwnName(name), Image: p.Picture(view)})
 		}
 	}
 	return cells, nil

@@ -83,3 +83,9 @@ func MeansOther(name string) bool {
 	}
 	return false
 }
+
+// Added starts the names of the images of --unlabelled in a dataset, so that no other image can have them.
+const Added = "--unlabelled/"
+
+// OwnName returns an image's name in a dataset as its owner knows it.
+func OwnName(name string) string { return strings.TrimPrefix(name, Added) }

@@ -9,6 +9,7 @@ import (
 
 	"pupil/internal/base/subset"
 	"pupil/internal/base/usage"
+	"pupil/internal/data/classname"
 	"pupil/internal/data/duplicate"
 	"pupil/internal/data/source"
 	"pupil/internal/data/target"
@@ -65,7 +66,7 @@ func Separate(s *dataset.Source, named []string, more bool) (unlabelled []datase
 // Added gives the images of --unlabelled names that no other image can have.
 func Added(s *dataset.Source) {
 	for i := range s.Images {
-		s.Images[i].Name = path.Join("--unlabelled", s.Images[i].Name)
+		s.Images[i].Name = path.Join(classname.Added, s.Images[i].Name)
 	}
 }
 

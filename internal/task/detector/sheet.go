@@ -8,6 +8,7 @@ import (
 
 	"pupil/augment"
 	"pupil/internal/base/subset"
+	"pupil/internal/data/classname"
 	"pupil/internal/task/boxes"
 	"pupil/internal/task/overlay"
 	"pupil/storage/dataset"
@@ -65,5 +66,5 @@ func objectsCell(ctx context.Context, d *dataset.Dataset, image int, taught [][]
 		}
 		objects = append(objects, o)
 	}
-	return overlay.Cell{Title: sample.Name, Picture: overlay.Boxes(img, objects, classes, overlay.CellSide)}, nil
+	return overlay.Cell{Title: classname.OwnName(sample.Name), Picture: overlay.Boxes(img, objects, classes, overlay.CellSide)}, nil
 }

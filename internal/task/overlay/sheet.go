@@ -11,6 +11,7 @@ import (
 	"slices"
 
 	"pupil/augment"
+	"pupil/internal/data/classname"
 	"pupil/internal/data/target"
 	"pupil/storage/dataset"
 )
@@ -60,7 +61,7 @@ func WriteSheet(ctx context.Context, w io.Writer, d *dataset.Dataset, most int) 
 		if err != nil {
 			return fmt.Errorf("%s: %w", d.Describe(sample), err)
 		}
-		cells = append(cells, Cell{sample.Name, p})
+		cells = append(cells, Cell{classname.OwnName(sample.Name), p})
 	}
 	return WriteCells(w, cells)
 }

@@ -29,11 +29,11 @@ func OfMaps(f Maps) *wire.Verdict {
 	v := &wire.Verdict{State: wire.StateUnknown, Compared: map[string]string{}, Next: []string{}, KnownImages: f.Known}
 	switch {
 	case f.Student != nil:
-		v.Findings = append(sentences(append([]string{"the student's " + f.Student.Text}, f.Student.Notes...)), f.judge(v)...)
-		v.Findings = append(v.Findings, leaks(f.Leaked, f.Student.Images, "score")...)
+		v.Caveats = append(f.judge(v), leaks(f.Leaked, f.Student.Images, "score")...)
+		v.Findings = append(sentences(append([]string{"the student's " + f.Student.Text}, f.Student.Notes...)), v.Caveats...)
 	case f.Agreement != nil:
-		v.Findings = append(sentences(append([]string{"the student's agreement with its teacher is " + f.Agreement.Text}, f.Agreement.Notes...)),
-			"That is not its accuracy: no annotated image was held out, and the student shares its teacher's mistakes.")
+		v.Caveats = []string{"That is not its accuracy: no annotated image was held out, and the student shares its teacher's mistakes."}
+		v.Findings = append(sentences(append([]string{"the student's agreement with its teacher is " + f.Agreement.Text}, f.Agreement.Notes...)), v.Caveats...)
 		v.Next = []string{measure}
 	case f.Held > 0:
 		v.Findings, v.Next = []string{"The student was not measured: the held-out images show nothing of its classes."}, []string{measure}
@@ -42,7 +42,7 @@ func OfMaps(f Maps) *wire.Verdict {
 	}
 	v.Findings = slices.Concat(v.Findings, f.threshold(), f.sheet(), worst(f.Mistakes, v), left(Figures{Known: f.Known}),
 		refitted(Figures{Classifier: wire.Classifier{MeasuredStep: f.MeasuredStep}}))
-	v.Brief = v.Findings
+	v.Brief, v.Caveats = v.Findings, append(v.Caveats, left(Figures{Known: f.Known})...)
 	return v
 }
 

@@ -29,6 +29,9 @@ func OfScores(f Scores) *wire.Verdict {
 	case s != nil:
 		v.Findings = sentences(append([]string{"the student's " + s.Text}, s.Notes...))
 		v.Findings = slices.Concat(v.Findings, f.compare(v), leaks(f.Leaked, s.Images, "score"))
+		if v.State != wire.StateFailed { // else all findings matter
+			v.Caveats = leaks(f.Leaked, s.Images, "score")
+		}
 	case f.Teacher != nil && f.CrossValidated:
 		v.Findings = sentences(append([]string{"no labels were held out. By cross-validation, the teacher's " + f.Teacher.Text}, f.Teacher.Notes...))
 		v.Findings = append(v.Findings, "The student was calibrated on these results, and may do better or worse.")
@@ -41,7 +44,7 @@ func OfScores(f Scores) *wire.Verdict {
 		v.Findings = append(v.Findings, f.Plot+" shows predicted against true values.")
 	}
 	v.Findings = slices.Concat(v.Findings, worst(f.Mistakes, v), left(Figures{Known: f.Known}), refitted(Figures{Classifier: wire.Classifier{MeasuredStep: f.MeasuredStep}}))
-	v.Brief = v.Findings
+	v.Brief, v.Caveats = v.Findings, append(v.Caveats, left(Figures{Known: f.Known})...)
 	return v
 }
 

@@ -65,7 +65,7 @@ func Of(f Figures) *wire.Verdict {
 	if c.Accuracy == nil {
 		finding, next := unmeasured(f)
 		v.Findings, v.Next = slices.Concat([]string{finding}, rareClasses(c.ByClass), caveats(f), left(f)), append(lacking(f, v), next)
-		v.Brief = v.Findings
+		v.Brief, v.Caveats = v.Findings, slices.Concat(caveats(f), left(f))
 		return v
 	}
 	judged := c.Images
@@ -92,7 +92,7 @@ func Of(f Figures) *wire.Verdict {
 	}
 	v.Brief = slices.Concat(rareClasses(c.ByClass), caveats(f), progress(f, v), left(f), confusions(v), refitted(f))
 	v.Findings = append(v.Findings, v.Brief...)
-	v.Next = next(f, v)
+	v.Next, v.Caveats = next(f, v), slices.Concat(caveats(f), progress(f, v), left(f))
 	return v
 }
 

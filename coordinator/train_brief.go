@@ -1,0 +1,128 @@
+package main
+
+import (
+	"fmt"
+	"math"
+	"strings"
+
+	"pupil/coordinator/local"
+	"pupil/coordinator/newjob"
+	"pupil/coordinator/wire"
+	"pupil/internal/task"
+	"pupil/internal/task/tasks"
+)
+
+// This file holds what train and update print without --verbose.
+
+// briefPlan is printMade with one line for all that the check has found.
+func briefPlan(r *newjob.Result, c newjob.Config, where string) string {
+	var out strings.Builder
+	printLeftOut(&out, r)
+	printPlan(&out, r, where)
+	if r.Sooner > 0 {
+		fmt.Fprintf(&out, "expect as good a student %.1f times as soon as on one machine\n", r.Sooner)
+	}
+	var found []string
+	for _, finding := range r.Findings {
+		if gist, _, _ := strings.Cut(finding, ": "); !strings.Contains(gist, "same scene") { // the plan says what series and leaks mean
+			found = append(found, gist)
+		}
+	}
+	if found != nil {
+		fmt.Fprintf(&out, "%s; to see them:\n  %s\n", strings.Join(found, "; "), findingsCommand(r, c))
+	}
+	return out.String()
+}
+
+// briefSummary is the result with one interval, what the user must know about it, and the next command. log names the file with the rest, if there is one.
+func briefSummary(s *local.Summary, log string) string {
+	if s.Student == "" { // it was stopped, and the error says how to go on
+		return ""
+	}
+	details := ""
+	if log != "" {
+		details = "Details: " + log + "\n"
+	}
+	v := s.Verdict
+	switch {
+	case v == nil && s.Neighbours != nil:
+		return "\n" + extractorResult(s) + details + extractorUse(s)
+	case v == nil && s.Score != nil:
+		return scoreSummary(s) + details
+	case v == nil:
+		return "\n" + details + "The student is in " + s.Student + "\n"
+	}
+
+	text := "\n" + briefScores(s) + s.Comparison.Text()
+	caveats := v.Caveats
+	if v.State == wire.StateFailed {
+		caveats = v.Brief
+	}
+	for _, line := range caveats {
+		text += line + "\n"
+	}
+	if len(v.Next) > 0 && (v.State == wire.StateFailed || v.State == wire.StateUnknown) && !strings.Contains(v.Next[0], wire.ViewsCommand) {
+		text += v.Next[0] + "\n"
+	}
+	if v.Mistakes != "" {
+		details = "Its worst mistakes: " + v.Mistakes + "\n" + details
+	}
+	if v.State == wire.StateFailed {
+		return text + details
+	}
+	return text + details + "Use it:\n  worker predict " + local.Quote(s.Student) + " IMAGES\n"
+}
+
+// briefScores has a line for the teacher, if there was one, and one for the student.
+func briefScores(s *local.Summary) (text string) {
+	var costs wire.Costs
+	if s.Costs != nil {
+		costs = *s.Costs
+	}
+	if !tasks.Traits(s.Task).ByClass {
+		return strings.TrimSuffix(scoresSideBySide(s), "\n") + scoreMargin(s.Score) + "\n"
+	}
+	var c wire.Classifier
+	if s.Classifier != nil {
+		c = *s.Classifier
+	}
+	line := func(accuracy *float64, cost *wire.Cost) string {
+		if accuracy == nil {
+			return "not measured" + costText(cost)
+		}
+		return fmt.Sprintf("%5.1f%% right", 100**accuracy) + costText(cost)
+	}
+	if c.Teacher != nil || costs.Teacher != nil {
+		text = "teacher  " + line(c.Teacher, costs.Teacher) + "\n"
+	}
+	text += "student  " + line(c.Accuracy, costs.Student) + "\n"
+
+	var parts []string
+	if c.Accuracy != nil {
+		parts = append(parts, "on "+count(c.Images, "held-out image"))
+	}
+	if b := c.ByClass; b != nil && b.Mean != nil {
+		parts = append(parts, fmt.Sprintf("%.0f%% as a mean over classes", 100**b.Mean))
+	}
+	if c.Range != nil {
+		parts = append(parts, c.Range.Text())
+	} else if c.Accuracy != nil {
+		parts = append(parts, fmt.Sprintf("± %.0f points", math.Ceil(100*c.Margin)))
+	}
+	if parts == nil {
+		return text
+	}
+	return text + "         " + strings.Join(parts, "; ") + "\n"
+}
+
+// scoreMargin is the line below a score, which may be nil.
+func scoreMargin(s *task.Score) string {
+	if s == nil || s.Images < 2 {
+		return ""
+	}
+	margin := fmt.Sprintf("%.2g", s.Margin)
+	if strings.HasSuffix(s.Figure, "%") {
+		margin = fmt.Sprintf("%.0f points", math.Ceil(100*s.Margin))
+	}
+	return "\n         on " + count(s.Images, "held-out image") + "; ± " + margin
+}
