@@ -124,7 +124,7 @@ func (m *maker) teachObjects(ctx context.Context, w *recipe.Requirements) (minut
 
 // tryDetector cross-validates a detector on the annotated images, if there are any, and reports whether it is to be the teacher.
 func (m *maker) tryDetector(ctx context.Context, w recipe.Requirements, needed bool) (bool, error) {
-	const tried, useful = 20, 0.75 // images, and AP50; docs/boxes.md has the figures on either side
+	const tried, useful = 20, 0.75 // images, and AP50; docs/results.md has the figures on either side
 	if w.Pictures.Targets == 0 {
 		return true, nil
 	}

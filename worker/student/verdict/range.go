@@ -23,7 +23,7 @@ const fineTuning = 0.03
 // disagreements are about images that the teacher gets wrong too, so only a share of them counts. That no longer holds when they outnumber the teacher's
 // mistakes, so the agreement also bounds both ends.
 func byAgreement(v *wire.CrossValidation, low, high float64) (float64, float64) {
-	const lost = 0.2 // of the disagreements; see docs/accuracy.md
+	const lost = 0.2 // of the disagreements; docs/results.md says how often the range holds
 	teacher, _ := interval(v.Teacher, v.Labels)
 	least, most := interval(v.Agreement, v.Compared)
 	return min(max(low, teacher-lost*(1-v.Agreement)), least), min(high, most+1-teacher)

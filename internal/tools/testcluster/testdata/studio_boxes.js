@@ -110,7 +110,6 @@ module.exports = (page, { open, inspect, until, state, finished, share, saveExpo
         await accept();
         const began = Date.now();
         await guessed();
-        fs.appendFileSync("/tmp/play.log", [user.images, todo.edits, (await state()).boxes.guesses.source, Date.now() - began].join(" ") + "\n");
         Object.assign(user, { boxes: user.boxes + todo.edits, images: user.images + 1, slowest: Math.max(user.slowest, (Date.now() - began) / 1000) });
         await until(({ album }) => album.settled); // a person is slower than this script
       }
