@@ -183,7 +183,7 @@ func (f *runFlags) conclude(w io.Writer, file string, s *local.Summary, failed e
 	} else if c := f.console; c != nil {
 		var long strings.Builder
 		_ = printSummary(&long, s, file, f.set) // a Builder does not fail
-		err = c.either(w, long.String(), briefSummary(s, c.path()))
+		err = c.either(w, long.String(), briefSummary(c.asTyped(*s), c.path()))
 	} else {
 		err = printSummary(w, s, file, f.set)
 	}

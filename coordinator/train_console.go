@@ -94,6 +94,22 @@ func (c *console) path() string {
 	return filepath.Join(c.folder, logFile)
 }
 
+// asTyped returns the summary with paths that begin with the folder as the user has named it.
+func (c *console) asTyped(s local.Summary) *local.Summary {
+	typed := func(path string) string {
+		if rest, ok := strings.CutPrefix(path, s.Folder+string(filepath.Separator)); ok && s.Folder != "" && c.path() != "" {
+			return filepath.Join(c.folder, rest)
+		}
+		return path
+	}
+	s.Student = typed(s.Student)
+	if s.Verdict != nil {
+		v := *s.Verdict
+		v.Mistakes, s.Verdict = typed(v.Mistakes), &v
+	}
+	return &s
+}
+
 // save appends to the log. A failure is left to the run, which writes to the same folder.
 func (c *console) save() {
 	c.mu.Lock()
@@ -172,6 +188,15 @@ func (d *consoleDisplay) Detail(line string) {
 type briefDisplay struct {
 	*progress.Meter
 	speed local.Estimate
+}
+
+// Notice shows the stages of the evaluation as progress.
+func (d *briefDisplay) Notice(line string) {
+	if strings.HasPrefix(line, "evaluating the ") {
+		d.Show(1, 1, line, false)
+	} else {
+		d.Meter.Notice(line)
+	}
 }
 
 func (d *briefDisplay) Progress(r wire.Report) {

@@ -19,7 +19,7 @@ func newEventReporter(s *cluster.State) *eventReporter { return &eventReporter{r
 var routine = []string{"joined from", "submitted", "resumed", "generation 1:", "generation 1 goes", "checkpoint of", "finished", "stopped", "yielded", "asked to stop", "the coordinator", "failed", "waits for workers: 0 of"}
 
 // expected begins the events that say only that a run goes as planned.
-var expected = []string{"the teacher looks at", "the teacher has seen", "student.init: loaded all weights"}
+var expected = []string{"the teacher looks at", "the teacher has seen", "student.init: loaded all weights", "after step "}
 
 func (n *eventReporter) report(events []cluster.Event, to Display) {
 	before := n.reported

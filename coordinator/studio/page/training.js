@@ -125,6 +125,7 @@ function drawTraining(t) {
   redraw(get("curve"), [t.accuracies, t.steps], () => curve(t.accuracies, t.steps));
   get("samples-title").hidden = get("samples").hidden = failed || !measure;
   say(get("samples-title"), title ?? "");
+  get("samples").classList.toggle("unsure", t.measure === "guesses"); // to differ from a guess is no mistake
   Object.assign(get("stop"), { hidden: t.stage === "judging", disabled: t.stopping && !failed });
   say(get("stop"), failed ? "OK" : t.stage === "training" && t.step ? "Stop now, and keep the best" : "Cancel");
   redraw(get("samples"), t.samples, () => t.samples.map(part()?.sample ?? sample));

@@ -78,3 +78,35 @@ func signalAt(t *testing.T, cmd *exec.Cmd, text string, signal os.Signal) {
 	}
 	_ = cmd.Wait()
 }
+
+// TestTrainIsBrief: train prints about twelve lines, logs the rest, and names update when it is repeated with more images.
+func TestTrainIsBrief(t *testing.T) {
+	t.Parallel()
+	const train = "train few out --minutes 0.1 --teacher none --start-from none --set steps=60 --set student.width=0.25"
+	folder := clothes(t, 10)
+	said := func(args string) string {
+		cmd := exec.CommandContext(t.Context(), testcluster.Build(t).Coordinator, strings.Fields(args)...)
+		cmd.Dir = folder
+		out, _ := cmd.CombinedOutput() // the text tells what has failed
+		return string(out)
+	}
+	details := regexp.MustCompile(`\bpid\b|\bnats\b|\bloss\b|SHA-256|sha256`)
+
+	brief := said(train)
+	expect(t, brief, `100 images for training, in 10 classes`, `student +[\d.]+% right`, `on 100 held-out images`, `Details: out/train.log`, `worker predict out/student `)
+	lines := regexp.MustCompile(`(?m)^.+$`).FindAllString(regexp.MustCompile(`(?m)^(step \d+ of|evaluating the).*$`).ReplaceAllString(brief, ""), -1) // a terminal has one line of progress
+	if len(lines) > 14 || details.MatchString(brief) || strings.Count(brief, "±") != 1 {
+		t.Errorf("train says too much, in %d lines:\n%s", len(lines), brief)
+	}
+	for what, text := range map[string]string{"the log": string(testfile.Read(t, filepath.Join(folder, "out", "train.log"))), "--verbose": said(train + " --verbose")} {
+		if !details.MatchString(text) {
+			t.Errorf("%s lacks the details:\n%s", what, text)
+		}
+	}
+
+	more, _ := filepath.Glob(filepath.Join(folder, "many", "*"))
+	if err := os.Rename(more[0], filepath.Join(folder, "few", "train", "0", filepath.Base(more[0]))); err != nil {
+		t.Fatal(err)
+	}
+	expect(t, said(train), "coordinator update out few")
+}

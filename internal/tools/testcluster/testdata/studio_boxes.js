@@ -160,7 +160,7 @@ module.exports = (page, { open, inspect, until, state, finished, share, saveExpo
       await page().waitForSelector("#answer h3");
       await click("#camera-try");
       await page().waitForSelector("#export-code >> text=ObjectDetector.createFrom");
-      await page().locator("#export-basis").scrollIntoViewIfNeeded();
+      await page().locator("#export-code").scrollIntoViewIfNeeded();
       await inspect("boxes-export");
       return { figure: await share(), saved: await saveExport("browser") };
     },
