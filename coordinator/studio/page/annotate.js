@@ -69,7 +69,10 @@ async function fetchStrip() {
 }
 
 // reload follows the project, or with fresh starts on another board.
-export const reload = (fresh) => inTurn(() => fetchList(fresh ? query.at : image));
+export const reload = (fresh) => inTurn(async () => {
+  await fetchList(fresh ? query.at : image);
+  if (fresh && !document.activeElement?.matches("input")) get("canvas").focus({ preventScroll: true }); // so that Enter accepts
+});
 
 // follow shows new guesses. They also change the order of "Label next".
 export const follow = () => inTurn(() => (query.show === "next" ? fetchList(image) : fetchStrip()));

@@ -169,7 +169,7 @@ module.exports = (page, { open, inspect, until, state, finished, share, saveExpo
     async updateBoxes({ truth }) {
       await click("#boards >> text=To annotate");
       await guessed();
-      await page().focus("#canvas");
+      assert.equal(await page().evaluate(() => document.activeElement.id), "canvas");
       await correct(compare(await shown(), truth[await name()]));
       await accept();
       await page().waitForSelector("text=1 new label: update?");
