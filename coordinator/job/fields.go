@@ -80,7 +80,7 @@ func datasetFields() []Field {
 		},
 		{
 			Path: "dataset.partial", Type: TypeBoolean, Default: "false",
-			Meaning: "Required if some masks or boxes [leave classes unknown](update.md#what-stays). It keeps away workers that would learn those as absent.",
+			Meaning: "Required if some masks or boxes [leave classes unknown](update.md#tags-masks-and-boxes). It keeps away workers that would learn those as absent.",
 		},
 		{
 			Path: "dataset.faces", Type: TypeBoolean, Default: "false",
@@ -167,7 +167,7 @@ func networkFields() []Field {
 		},
 		{
 			Path: "teacher.head.calibrate", Type: TypeBoolean, Default: "false",
-			Meaning: "[Correct the prompt's scores by the labels](few-labels.md#the-names-of-the-classes), which every class must then have. Requires refine.",
+			Meaning: "[Correct the prompt's scores by the labels](few-labels.md#name-the-folders), which every class must then have. Requires refine.",
 		},
 		{
 			Path: "teacher.head.other", Type: TypeText, Default: `""`,

@@ -13,8 +13,8 @@ import (
 	"pupil/internal/tools/testfile"
 )
 
-// TestDocumentsNameWhatIsThere: every test that a document or the comment of package loss names as the proof of a claim is one of
-// the tree's, and every job key in the table of docs/loss.md is one of the job file's.
+// TestDocumentsNameWhatIsThere: every test that the comment of package loss names as the proof of a claim is one of the tree's, the manual names
+// none, and every job key in the table of docs/loss.md is one of the job file's.
 func TestDocumentsNameWhatIsThere(t *testing.T) {
 	const root = "../../.."
 	tests := map[string]bool{}
@@ -37,17 +37,19 @@ func TestDocumentsNameWhatIsThere(t *testing.T) {
 		t.Fatal(pages, err)
 	}
 	named := regexp.MustCompile(`\b(Test[A-Z]\w*)`)
-	found := 0
-	for _, page := range append(pages, filepath.Join(root, "README.md"), filepath.Join(root, "loss", "doc.go")) {
-		data := testfile.Read(t, page)
-		for _, m := range named.FindAllStringSubmatch(string(data), -1) {
-			if found++; !tests[m[1]] {
-				t.Errorf("%s names %s, and there is no such test", filepath.Base(page), m[1])
-			}
+	for _, page := range append(pages, filepath.Join(root, "README.md")) {
+		if name := named.Find(testfile.Read(t, page)); name != nil {
+			t.Errorf("%s cites %s, which is of no use to a user", filepath.Base(page), name)
 		}
 	}
-	if found < 35 { // those of package loss
-		t.Errorf("the documents name %d tests", found)
+	proofs := named.FindAllString(string(testfile.Read(t, filepath.Join(root, "loss", "doc.go"))), -1)
+	for _, name := range proofs {
+		if !tests[name] {
+			t.Errorf("package loss names %s, and there is no such test", name)
+		}
+	}
+	if len(proofs) < 25 {
+		t.Errorf("package loss names only %d tests", len(proofs))
 	}
 
 	data := testfile.Read(t, filepath.Join(root, "docs", "loss.md"))
