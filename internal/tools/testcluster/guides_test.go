@@ -43,7 +43,7 @@ var variable = []struct{ sample, real string }{
 	{`about \d+ minutes?`, `.+`},
 	{`[0-9a-f]{64}`, `[0-9a-f]{64}`},
 	{`\S+\.jpg`, `\S+`},
-	{`Abyssinian|Bengal|Birman|British_Shorthair|Egyptian_Mau|Maine_Coon|Persian|Siamese|desert|mountains|sea\b|sunset|trees`, `\w+`},
+	{`Abyssinian|Bengal|Birman|Bombay|British_Shorthair|Egyptian_Mau|Maine_Coon|Persian|Siamese|desert|mountains|sea\b|sunset|trees`, `\w+`},
 	{`\b\d+(?:\.\d+)?\b`, `[\d.]+`},
 	{`\s+`, `\s+`},
 }
