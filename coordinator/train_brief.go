@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"math"
+	"path/filepath"
 	"strings"
 
 	"pupil/coordinator/local"
@@ -64,7 +65,7 @@ func briefSummary(s *local.Summary, log string) string {
 	if len(v.Next) > 0 && (v.State == wire.StateFailed || v.State == wire.StateUnknown) && !strings.Contains(v.Next[0], wire.ViewsCommand) {
 		text += v.Next[0] + "\n"
 	}
-	if v.Mistakes != "" {
+	if v.Mistakes != "" && !strings.Contains(text, filepath.Base(v.Mistakes)) {
 		details = "Its worst mistakes: " + v.Mistakes + "\n" + details
 	}
 	if v.State == wire.StateFailed {

@@ -57,6 +57,10 @@ func TestTrain(t *testing.T) {
 	if err := os.RemoveAll(filepath.Join(folder, "few/test/0")); err != nil {
 		t.Fatal(err)
 	}
+	expect(t, do(train, 2), "images or their labels differ", "coordinator update out few")
+	if err := os.RemoveAll(filepath.Join(folder, "out/student")); err != nil {
+		t.Fatal(err)
+	}
 	expect(t, do(train, 2), "images or their labels differ", "coordinator run out/job/job.yaml --storage out --resume")
 }
 
@@ -95,7 +99,7 @@ func TestTrainIsBrief(t *testing.T) {
 	brief := said(train)
 	expect(t, brief, `100 images for training, in 10 classes`, `student +[\d.]+% right`, `on 100 held-out images`, `Details: out/train.log`, `worker predict out/student `)
 	lines := regexp.MustCompile(`(?m)^.+$`).FindAllString(regexp.MustCompile(`(?m)^(step \d+ of|evaluating the).*$`).ReplaceAllString(brief, ""), -1) // a terminal has one line of progress
-	if len(lines) > 14 || details.MatchString(brief) || strings.Count(brief, "±") != 1 {
+	if len(lines) > 14 || details.MatchString(brief) || strings.Count(brief, "±")+strings.Count(brief, "% to ") != 1 {
 		t.Errorf("train says too much, in %d lines:\n%s", len(lines), brief)
 	}
 	for what, text := range map[string]string{"the log": string(testfile.Read(t, filepath.Join(folder, "out", "train.log"))), "--verbose": said(train + " --verbose")} {
