@@ -173,17 +173,17 @@ func (s *Studio) state(http.ResponseWriter, *http.Request) (any, error) {
 			return nil, err
 		}
 	}
-	if st.Album = s.album.Status(); p.located.Load() {
-		s.describeBoxes(&st)
-	} else {
-		st.Classes, st.Order = classesOf(s.album.Pool()), s.classOrder()
-	}
 	st.Undo, st.Redo = p.undoable()
 	if st.Choices, err = p.Choices(); err != nil {
 		return nil, err
 	}
 	if st.Task, err = s.task(st.Choices); err != nil {
 		return nil, err
+	}
+	if st.Album = s.album.Status(); st.Task == taskBoxes { // an upload may be choosing the task right now, and the state must agree with itself
+		s.describeBoxes(&st)
+	} else {
+		st.Classes, st.Order = classesOf(s.album.Pool()), s.classOrder()
 	}
 	if st.Students, err = p.students(); err != nil {
 		return nil, err

@@ -5,7 +5,7 @@ import "slices"
 // classOrder returns the classes in the order of their digits, and stores it. A removed class leaves "", so that the others keep theirs.
 func (s *Studio) classOrder() []string {
 	if s.project.located.Load() { // its classes have their numbers
-		return nil
+		return []string{}
 	}
 	s.ordering.Lock()
 	defer s.ordering.Unlock()
