@@ -134,6 +134,7 @@ func (s *Spec) locations() []location {
 	}
 	if s.Pack != nil {
 		l = append(l, location{"pack.images", &s.Pack.Images, false}, location{"pack.unlabelled", &s.Pack.Unlabelled, false})
+		l = append(l, location{"pack.faces", &s.Pack.Faces, false})
 	}
 	if s.Teacher != nil {
 		l = append(l, location{"teacher.model", &s.Teacher.Model, true}, location{"teacher.store", &s.Teacher.Store, false})

@@ -23,6 +23,8 @@ type Pack struct {
 
 	Limit int `yaml:"limit" json:"limit,omitempty"` // on the training images without a label; 0: none
 
+	Faces string `yaml:"faces" json:"faces,omitempty"` // a folder that says how to cut faces out of the images; "": they are packed whole
+
 	For string `yaml:"for" json:"for,omitempty"` // "": for other runs
 }
 
@@ -73,6 +75,10 @@ func packFields() []Field {
 		text("encoding", "Its text encoding."),
 		text("assume", "As `--assume`."),
 		{
+			Path: "pack.faces", Type: TypeLocation, Default: `""`,
+			Meaning: "Pack the images' aligned faces instead. This folder has YuNet as finder.onnx, and a config.json with the faces' size and landmarks.",
+		},
+		{
 			Path: "pack.for", Type: TypeChoice, Values: []string{PackForTrain, PackForPlan, PackForUpdate}, Default: `""`,
 			Meaning: "With train, the run packs the datasets that do not exist yet, and then trains. Otherwise it only packs: for plan, a sample and the " +
 				"held-out images; for update, the images unchanged.",
@@ -87,6 +93,9 @@ func (d *decoder) checkPack(s *Spec) {
 	}
 	if s.Teacher != nil && !s.Trains() {
 		d.fault("pack", "is set, but so is teacher; a job either packs images or uses them, unless it trains a student with pack.for: train")
+	}
+	if p.Faces != "" && p.For != "" {
+		d.fault("pack.faces", "is set, but so is pack.for; pack the faces in a job of their own")
 	}
 	if _, err := assume.Parse(p.Assume); err != nil {
 		d.fault("pack.assume", "is wrong: %v", err)

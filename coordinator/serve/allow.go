@@ -28,7 +28,9 @@ func (s *server) allowed(sub cluster.Submission) error {
 		places = append(places, struct{ what, url string }{"teacher.store", sub.Spec.Teacher.Store})
 	}
 	if p := sub.Spec.Pack; p != nil {
-		places = append(places, []struct{ what, url string }{{"pack.images", p.Images}, {"pack.unlabelled", p.Unlabelled}, {"pack.labels", p.LabelFile()}}...)
+		places = append(places, []struct{ what, url string }{
+			{"pack.images", p.Images}, {"pack.unlabelled", p.Unlabelled}, {"pack.labels", p.LabelFile()}, {"pack.faces", p.Faces},
+		}...)
 	}
 	for _, p := range places {
 		if p.url == "" || s.within(p.url) {

@@ -15,6 +15,10 @@ var ErrChanged = errors.New("the images changed while they were packed")
 
 // Packing packs a source in shards that any number of processes write independently. The same source gives the same bytes, whoever packs what.
 type Packing struct {
+	// Cut, if set, returns the parts of some images that are packed in their place, and the images that have none. It gets them at their full size, and
+	// calls done after each.
+	Cut func(ctx context.Context, images []Image, done func()) ([]Image, []Refusal, error)
+
 	to     storage.Bucket
 	source *Source
 	images []Image // in their packed order
@@ -59,10 +63,17 @@ func (p *Packing) Shard(ctx context.Context, shard, first, end int, packed func(
 	}
 	w.first = shard
 	part := &Source{Images: append([]Image(nil), p.images[first:end]...)}
-	part.Smaller(p.side)
+	var j journal
+	if p.Cut != nil {
+		if part.Images, j.refused, err = p.Cut(ctx, part.Images, packed); err != nil {
+			return err
+		}
+		w.size, packed = len(part.Images)+1, func() {}
+	} else {
+		part.Smaller(p.side)
+	}
 	defer part.Close()
 	const readers = 8 // enough to hide a store's latency
-	var j journal
 	if err := fill(ctx, w, &j, part.Images, ImportOptions{KeepGoing: true, Workers: readers, Progress: func(int, int) { packed() }}); err != nil {
 		return err
 	}

@@ -26,7 +26,7 @@ func (t *Trainer) tryPack(ctx context.Context, m wire.LookAt, out *wire.Looked, 
 				return err
 			}
 		}
-		packer, err := pack.Open(ctx, m.Spec, bucket)
+		packer, err := pack.Open(ctx, m.Spec, bucket, t.Threads)
 		if err != nil {
 			return err
 		}

@@ -110,7 +110,7 @@ func read(ctx context.Context, root, name, url string, r *cluster.Run) (user, er
 
 func (u *user) add(s *job.Spec) {
 	if u.packs = s.Pack != nil && !s.Trains(); s.Pack != nil {
-		u.places = append(u.places, s.Pack.Images, s.Pack.Unlabelled, s.Pack.LabelFile())
+		u.places = append(u.places, s.Pack.Images, s.Pack.Unlabelled, s.Pack.LabelFile(), s.Pack.Faces)
 	}
 	u.datasets = append(u.datasets, s.Dataset.Train, s.Dataset.Test)
 	u.places = append(u.places, s.Dataset.Train, s.Dataset.Test, s.Student.Init)

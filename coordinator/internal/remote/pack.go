@@ -24,7 +24,7 @@ import (
 // InBucket reports whether a place is in a store.
 func InBucket(place string) bool { return strings.HasPrefix(place, "s3://") }
 
-// WorkersPack reports whether a cluster's workers can read all that a job is made from. Faces are found here.
+// WorkersPack reports whether a cluster's workers can read all that a job is made from. Faces go through this machine; see findFaces.
 func WorkersPack(c newjob.Config) bool {
 	labels := c.Labels == "" || InBucket(c.Labels) || job.IsLabelKeyword(c.Labels)
 	return InBucket(c.Pictures) && (c.Unlabelled == "" || InBucket(c.Unlabelled)) && labels && !c.Faces && (!npy.Named(c.Teacher) || InBucket(c.Teacher))

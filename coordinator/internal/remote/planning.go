@@ -27,7 +27,7 @@ func (c *Client) plan(ctx context.Context, config *newjob.Config) {
 	c.planning = &planning{sent: map[upload.Model]string{}}
 	config.TimeWorkers = c.TimeWorkers
 	if err := c.checkPlans(ctx); err == nil {
-		config.Extract = c.extract
+		config.Extract, config.FindFaces = c.extract, c.findFaces
 	} else if ctx.Err() == nil {
 		c.Notice(fmt.Sprintf("this machine plans the job without the cluster: %v", err))
 	}
@@ -83,6 +83,11 @@ func (c Client) extract(ctx context.Context, spec *job.Spec, progress func(done,
 	if _, err := c.Submit(ctx, api.Submission{Run: name, Spec: spec}); err != nil {
 		return nil, err
 	}
+	return c.Storage(name), c.finish(ctx, name, progress)
+}
+
+// finish follows a run that takes no steps, and returns an error unless it finishes.
+func (c Client) finish(ctx context.Context, name string, progress func(done, total int)) error {
 	last, err := c.API.Follow(ctx, name, func(r *api.Run) {
 		if r.Look != nil && r.Look.Seen > 0 {
 			progress(r.Look.Seen, r.Look.Images)
@@ -90,11 +95,11 @@ func (c Client) extract(ctx context.Context, spec *job.Spec, progress func(done,
 	})
 	switch {
 	case err != nil:
-		return nil, err
+		return err
 	case last == nil:
-		return nil, fmt.Errorf("run %s was deleted", name)
+		return fmt.Errorf("run %s was deleted", name)
 	case last.Phase != cluster.Finished:
-		return nil, fmt.Errorf("run %s %s: %s", name, last.Phase, plain.Line(last.Reason))
+		return fmt.Errorf("run %s %s: %s", name, last.Phase, plain.Line(last.Reason))
 	}
-	return c.Storage(name), nil
+	return nil
 }

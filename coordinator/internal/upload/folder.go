@@ -147,8 +147,8 @@ func describe(ctx context.Context, name string, body io.Reader) (file, error) {
 	return file{name, fmt.Sprintf("%x", sum.Sum(nil)), size}, err
 }
 
-// files uploads some files in their order, after the list of their sums, and returns the URL of their folder.
-func (u *Uploader) files(ctx context.Context, key string, from storage.Bucket, names []string) (string, error) {
+// Files uploads some files in their order, after the list of their sums, and returns the URL of their folder.
+func (u *Uploader) Files(ctx context.Context, key string, from storage.Bucket, names []string) (string, error) {
 	list, files, err := u.hash(ctx, key, from, names)
 	if err != nil {
 		return "", err

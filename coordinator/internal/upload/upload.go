@@ -107,7 +107,7 @@ func (u *Uploader) dataset(ctx context.Context, key, url string) (string, error)
 	if err != nil {
 		return "", err
 	}
-	return u.files(ctx, key, from, names)
+	return u.Files(ctx, key, from, names)
 }
 
 func (u *Uploader) model(ctx context.Context, key, url, sha256 string) (string, error) {
@@ -123,7 +123,7 @@ func (u *Uploader) model(ctx context.Context, key, url, sha256 string) (string, 
 	if err != nil {
 		return "", err
 	}
-	folder, err := u.files(ctx, key, m.Folder, names)
+	folder, err := u.Files(ctx, key, m.Folder, names)
 	if err != nil || !strings.HasSuffix(location.Redact(url), "/"+m.File) {
 		return folder, err
 	}
@@ -140,7 +140,7 @@ func (u *Uploader) featureFile(ctx context.Context, key, url string) (string, er
 	if err != nil {
 		return "", err
 	}
-	folder, err := u.files(ctx, key, from, names)
+	folder, err := u.Files(ctx, key, from, names)
 	if err != nil {
 		return "", err
 	}
@@ -188,7 +188,7 @@ func (u *Uploader) imageTower(ctx context.Context, key, address, sha256 string) 
 	if names == nil || err != nil {
 		return "", err
 	}
-	return u.files(ctx, key, tower, names)
+	return u.Files(ctx, key, tower, names)
 }
 
 // Features uploads what this machine's cache has of the teacher's features of a job's images, to the store that the cluster's runs share.

@@ -33,6 +33,7 @@ type Storage struct {
 
 	PackFor bool `json:"pack_for,omitempty"` // the leader and all workers know the job key pack.for
 	Plans   bool `json:"plans,omitempty"`    // likewise teacher.report and pack.limit, and the workers take a model's image tower alone
+	Faces   bool `json:"faces,omitempty"`    // likewise pack.faces
 }
 
 // Object is an entry of a listing.

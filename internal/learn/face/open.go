@@ -32,6 +32,7 @@ const mostBytes = 64 << 20
 
 // Finder finds faces. It is safe for concurrent use, and gives the same bits on all processors of a kernel class.
 type Finder struct {
+	data   []byte
 	file   *onnxfile.File
 	digest string
 	idle   pool
@@ -51,15 +52,24 @@ func OpenFinder(ctx context.Context, file string, say func(string)) (*Finder, er
 	case err != nil:
 		return nil, usage.Errorf("--face-finder: %w", err)
 	}
-	f := &Finder{digest: fmt.Sprintf("%x", sha256.Sum256(data))}
-	if f.file, err = onnxfile.Decode(data, nil); err == nil {
-		_, err = f.newPass(2*coarsest, 3*coarsest)
-	}
+	f, err := NewFinder(data)
 	if err != nil {
 		return nil, usage.Errorf("--face-finder: %s cannot be used: %w; give YuNet of 2023 or later in float32, such as %s", location.Redact(cmp.Or(file, YuNet)), err, yunetFile)
 	}
 	return f, nil
 }
+
+// NewFinder decodes YuNet's ONNX file.
+func NewFinder(data []byte) (f *Finder, err error) {
+	f = &Finder{data: data, digest: fmt.Sprintf("%x", sha256.Sum256(data))}
+	if f.file, err = onnxfile.Decode(data, nil); err == nil {
+		_, err = f.newPass(2*coarsest, 3*coarsest)
+	}
+	return f, err
+}
+
+// File is the finder's ONNX file.
+func (f *Finder) File() []byte { return f.data }
 
 // Digest is the SHA-256 of the finder's file, in hex.
 func (f *Finder) Digest() string { return f.digest }

@@ -5,28 +5,38 @@ package testcluster_test
 import (
 	"fmt"
 	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
 
 	"pupil/coordinator/local"
+	"pupil/coordinator/newjob"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testface"
 	"pupil/internal/tools/testfile"
 )
 
+func photograph(t *testing.T, path string, faces ...testface.Face) {
+	testfile.Write(t, path, testface.PNG(t, testface.Draw(160, 96, faces...)))
+}
+
+// writeFaces fills the folder photos with a heap of 200 faces, two in a photograph, and with four named people.
+func writeFaces(t *testing.T, folder string) {
+	for i := range 100 {
+		photograph(t, fmt.Sprintf("%s/photos/train/%d.png", folder, i),
+			testface.Face{Person: 2 * i, X: 8, Y: 16, Cell: 8}, testface.Face{Person: 2*i + 1, X: 88, Y: 24, Cell: 8})
+	}
+	photograph(t, folder+"/photos/train/empty.png")
+	for i := range 24 {
+		photograph(t, fmt.Sprintf("%s/photos/test/p%d/%d.png", folder, i%4, i), testface.Face{Person: 1000 + i%4, Look: i, X: 8 * (1 + i%8), Y: 16, Cell: 8})
+	}
+}
+
 // TestFaceStudent: a student learns from a heap of unnamed faces, is measured on other people, and remembers how faces are aligned.
 func TestFaceStudent(t *testing.T) {
 	t.Parallel()
 	folder, programs, finder := t.TempDir(), testcluster.Build(t), " --face-finder "+testface.Finder(t)
-	photograph := func(name string, faces ...testface.Face) {
-		testfile.Write(t, filepath.Join(folder, name), testface.PNG(t, testface.Draw(160, 96, faces...)))
-	}
-	for i := range 100 {
-		photograph(fmt.Sprintf("photos/train/%d.png", i), testface.Face{Person: 2 * i, X: 8, Y: 16, Cell: 8}, testface.Face{Person: 2*i + 1, X: 88, Y: 24, Cell: 8})
-	}
-	photograph("photos/train/empty.png")
-	for i := range 24 {
-		photograph(fmt.Sprintf("photos/test/p%d/%d.png", i%4, i), testface.Face{Person: 1000 + i%4, Look: i, X: 8 * (1 + i%8), Y: 16, Cell: 8})
-	}
+	writeFaces(t, folder)
 
 	train := "train photos out --json --faces --minutes 0.1 --start-from none --teacher " + testface.Model(t, true) + finder +
 		" --set steps=30 --set student.size=32 --set student.width=0.25"
@@ -40,7 +50,43 @@ func TestFaceStudent(t *testing.T) {
 
 	worker := func(args string) string { return string(runIn(t, folder, programs.Worker, args)) }
 	worker("enroll out/student photos/test --gallery people.gallery" + finder)
-	photograph("party.png", testface.Face{Person: 1002, Look: 50, X: 88, Y: 24, Cell: 8})
+	photograph(t, filepath.Join(folder, "party.png"), testface.Face{Person: 1002, Look: 50, X: 88, Y: 24, Cell: 8})
 	expect(t, worker("identify out/student party.png --gallery people.gallery --json"+finder), `"faces":\[{"box":\[88,24,144,80\].*"identity":"p2"`)
 	expect(t, worker("export out/student --for tflite --out model.tflite"), "35 features", "align each face first", "points.txt")
+}
+
+// TestWorkersFindFaces: the workers find the faces that this machine would, and keep no photograph.
+func TestWorkersFindFaces(t *testing.T) {
+	t.Parallel()
+	folder := t.TempDir()
+	writeFaces(t, folder)
+	testfile.Write(t, folder+"/photos/train/broken.jpg", []byte("\xff\xd8\xff"))
+	photograph(t, folder+"/photos/test/p0/pair.png", testface.Face{Person: 1000, Look: 30, X: 8, Y: 16, Cell: 8}, testface.Face{Person: 1, X: 88, Y: 24, Cell: 8})
+	c := testcluster.StartCoordinators(t, 1)
+	c.StartWorker("w0")
+	c.StartWorker("w1")
+	awaitWorkers(c, 2)
+	flags := []string{"--faces", "--minutes", "0.1", "--start-from", "none", "--teacher", testface.Model(t, true), "--face-finder", testface.Finder(t)}
+	var here newjob.Result
+	var there struct{ Init newjob.Result }
+	c.JSON(&here, append([]string{"init", folder + "/photos", folder + "/here"}, flags...)...)
+	out, said, code := c.Do(append([]string{
+		"train", folder + "/photos", folder + "/there", "--json", "--for-cluster", "--set", "steps=2", "--set", "student.size=32", "--set", "student.width=0.25",
+	}, flags...)...)
+	if testfile.JSON(t, []byte(out), &there); code != 0 || strings.Contains(said, "this machine finds") {
+		t.Fatalf("exit code %d\n%s", code, said)
+	}
+	if len(here.LeftOut) != 2 || !slices.Equal(here.LeftOut, there.Init.LeftOut) {
+		t.Errorf("left out here: %v, and there: %v", here.LeftOut, there.Init.LeftOut)
+	}
+	for split, want := range map[string]int{"train": 200, "test": 25} {
+		if a, b := sumsOf(t, folder+"/here/"+split), sumsOf(t, folder+"/there/job/"+split); len(a) != want || !slices.Equal(a, b) {
+			t.Errorf("%s has %d faces here, and %d others there", split, len(a), len(b))
+		}
+	}
+	events, _, _ := c.Do("events")
+	expect(t, events, `faces-\S+.* finished`)
+	if kept := strings.Join(filesIn(t, filepath.Join(c.Folder, "runs")), "\n"); strings.Contains(kept, "photos.zip") || strings.Contains(kept, "packed") {
+		t.Errorf("the cluster keeps:\n%s", kept)
+	}
 }

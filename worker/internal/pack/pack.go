@@ -14,6 +14,7 @@ import (
 	"pupil/internal/data/imagefile"
 	"pupil/internal/data/partition"
 	"pupil/internal/data/target"
+	"pupil/internal/learn/facecrop"
 	"pupil/internal/task/tasks"
 	"pupil/storage"
 	"pupil/storage/dataset"
@@ -25,6 +26,8 @@ import (
 type Packer struct {
 	run     storage.Bucket
 	purpose string // job.Pack.For
+	cropper *facecrop.Cropper // nil: the images are packed whole
+	threads int
 	sources dataset.Parts
 	splits  []split
 	images  int
@@ -62,8 +65,13 @@ func exists(ctx context.Context, url string) (bool, error) {
 }
 
 // Open lists a job's images, and decides which are held out.
-func Open(ctx context.Context, spec *job.Spec, run storage.Bucket) (*Packer, error) {
-	p := &Packer{run: run, purpose: spec.Pack.For}
+func Open(ctx context.Context, spec *job.Spec, run storage.Bucket, threads int) (_ *Packer, err error) {
+	p := &Packer{run: run, purpose: spec.Pack.For, threads: threads}
+	if spec.Pack.Faces != "" {
+		if p.cropper, err = facecrop.Open(ctx, spec.Pack.Faces); err != nil {
+			return nil, fmt.Errorf("pack.faces: %w", err)
+		}
+	}
 	train, test, err := p.list(ctx, spec.Pack)
 	if err == nil && p.purpose == job.PackForPlan {
 		p.reduceToSample(train, test)
@@ -102,6 +110,9 @@ func (p *Packer) add(ctx context.Context, url string, s *dataset.Source) error {
 		}
 	}
 	packing, err := dataset.NewPacking(to, s, side)
+	if p.cropper != nil {
+		packing.Cut = p.cutFaces
+	}
 	p.splits = append(p.splits, split{packing, to, p.images, p.images + len(s.Images), there})
 	p.images += len(s.Images)
 	return err

@@ -58,7 +58,7 @@ func newPacking(t *testing.T, images string) packing {
 
 // work does some shards, or wire.Gather, as a new worker.
 func (p packing) work(t *testing.T, shards ...int) (packed int, err error) {
-	worker, err := pack.Open(t.Context(), p.spec, p.run)
+	worker, err := pack.Open(t.Context(), p.spec, p.run, 1)
 	if err != nil {
 		return 0, err
 	}

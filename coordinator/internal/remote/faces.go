@@ -1,0 +1,156 @@
+package remote
+
+import (
+	"archive/zip"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strconv"
+
+	"pupil/coordinator/api"
+	"pupil/coordinator/internal/upload"
+	"pupil/coordinator/job"
+	"pupil/coordinator/newjob"
+	"pupil/internal/data/served"
+	"pupil/internal/learn/facecrop"
+	"pupil/storage"
+	"pupil/storage/dataset"
+	"pupil/storage/dir"
+	"pupil/storage/location"
+)
+
+// photosFile holds the photographs of a round, named by their numbers. Each worker reads only its own parts of it.
+const photosFile = "photos.zip"
+
+// photoName finds a photograph's number in the name of one of its faces.
+var photoName = regexp.MustCompile(`(\d+)\.jpg(?:#\d+)?$`)
+
+// findFaces is newjob.Config.FindFaces. It leaves neither photographs nor faces on the cluster.
+func (c Client) findFaces(ctx context.Context, round newjob.FaceRound) (images int, err error) {
+	info, err := c.API.Files().Storage(ctx)
+	if err != nil {
+		return 0, err
+	}
+	if info == nil || !info.Faces {
+		return 0, errors.New("some of its coordinators or workers need an upgrade")
+	}
+	work, err := os.MkdirTemp(round.Folder, "round")
+	if err != nil {
+		return 0, err
+	}
+	defer os.RemoveAll(work)
+	here, err := dir.New(work)
+	if err != nil {
+		return 0, err
+	}
+	round.Bytes = min(round.Bytes, info.MaxUpload/2)
+	if images, err = zipPhotos(ctx, round, filepath.Join(work, photosFile)); err != nil {
+		return 0, err
+	}
+	if err := round.Cropper.Save(ctx, here); err != nil {
+		return 0, err
+	}
+	u := &upload.Uploader{Client: c.API.Files(), Storage: *info, Notice: func(string) {}, Meter: c.Meter}
+	folder, err := u.Files(ctx, "the photographs", here, []string{facecrop.ConfigFile, facecrop.FinderFile, photosFile})
+	if err != nil {
+		return 0, err
+	}
+	photos, _ := location.Join(folder, photosFile) // the folder is a URL
+	spec, err := packingJob(&job.Pack{Images: photos, Labels: dataset.LabelsNone, HoldOut: -1, Faces: folder}, info.URL)
+	if err != nil {
+		return 0, err
+	}
+	name := RunName("faces")
+	defer c.Discard(ctx, name, "its faces are found")
+	if _, err := c.API.Submit(ctx, api.Submission{Run: name, Spec: spec}); err != nil {
+		return 0, err
+	}
+	if err := c.finish(ctx, name, func(done, _ int) { round.Progress(done) }); err != nil {
+		return 0, err
+	}
+	round.Images = round.Images[:images]
+	key, _ := location.Relative(spec.Dataset.Train, info.URL)
+	faces := storage.Prefix(here, "faces")
+	if err := storage.Copy(ctx, storage.Prefix(c.API.Files().Bucket(served.FilesPath), key), faces, "", func(int64, int64) {}); err != nil {
+		return 0, err
+	}
+	return images, takeFaces(ctx, round, faces, c.Storage(name))
+}
+
+// zipPhotos writes the first images of a round to a file, and returns how many it has come through. It leaves out those that cannot be read.
+func zipPhotos(ctx context.Context, round newjob.FaceRound, path string) (images int, err error) {
+	const most = 50_000 // every worker holds their list
+	file, err := os.Create(path)
+	if err != nil {
+		return 0, err
+	}
+	archive := zip.NewWriter(file)
+	defer func() { err = errors.Join(err, archive.Close(), file.Close()) }()
+	for size := int64(0); images < min(len(round.Images), most) && size < round.Bytes; images++ {
+		data, err := round.Images[images].Read(ctx)
+		if errors.Is(err, dataset.ErrImage) {
+			continue
+		} else if err != nil {
+			return 0, err
+		}
+		entry, err := archive.CreateHeader(&zip.FileHeader{Name: fmt.Sprintf("%d.jpg", images), Method: zip.Store}) // a format is told by its content
+		if err != nil {
+			return 0, err
+		}
+		if _, err := entry.Write(data); err != nil {
+			return 0, err
+		}
+		size += int64(len(data))
+	}
+	return images, ctx.Err()
+}
+
+// takeFaces passes on what a run has found: the faces in its dataset, and the reasons in its report.
+func takeFaces(ctx context.Context, round newjob.FaceRound, packed, run storage.Bucket) error {
+	report, err := packReport(ctx, run)
+	if err != nil {
+		return err
+	}
+	d, err := dataset.Open(ctx, packed)
+	if err != nil {
+		return err
+	}
+	s, err := d.Source(ctx)
+	if err != nil {
+		return err
+	}
+	faces, reasons := map[int][]dataset.Image{}, map[int]string{}
+	for _, face := range s.Images {
+		faces[photoNumber(face.Name)] = append(faces[photoNumber(face.Name)], face)
+	}
+	for _, l := range report.LeftOut {
+		reasons[photoNumber(l.Origin)] = l.Reason
+	}
+	for i := range round.Images {
+		r := facecrop.Result{Reason: reasons[i]}
+		for _, face := range faces[i] {
+			data, err := face.Read(ctx)
+			if err != nil {
+				return err
+			}
+			r.Faces = append(r.Faces, data)
+		}
+		if err := round.Take(i, r); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// photoNumber is -1 for a name that zipPhotos has not given.
+func photoNumber(name string) int {
+	if m := photoName.FindStringSubmatch(name); m != nil {
+		if n, err := strconv.Atoi(m[1]); err == nil {
+			return n
+		}
+	}
+	return -1
+}
