@@ -5,6 +5,7 @@ import (
 	pkzip "archive/zip"
 	"bytes"
 	"compress/gzip"
+	"errors"
 	"io"
 	"maps"
 	"path/filepath"
@@ -17,6 +18,9 @@ import (
 
 	"pupil/internal/data/source"
 	"pupil/internal/tools/testfile"
+	"pupil/storage"
+	"pupil/storage/location"
+	"pupil/storage/mem"
 )
 
 // entries are the files of an archive, in their order: name, content, name, content.
@@ -224,6 +228,25 @@ func TestTarFiles(t *testing.T) {
 			}
 		} else if err == nil || !strings.Contains(err.Error(), tt.want[0]) {
 			t.Errorf("%s: %v, want an error with %q", name, err, tt.want[0])
+		}
+	}
+}
+
+// TestMountedPlace: a worker reads images in a coordinator's folder that it does not share.
+func TestMountedPlace(t *testing.T) {
+	b, photo := mem.New(), string(testfile.Photograph(t))
+	files := entries{"cats/1.jpg", photo, "dogs/1.jpg", photo}
+	err := storage.WriteAll(t.Context(), b, "more.zip", zipped(t, files))
+	for i := 0; i < len(files); i += 2 {
+		err = errors.Join(err, storage.WriteAll(t.Context(), b, "photos/"+files[i], []byte(photo)))
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	location.Mount("file:///another/machine", b)
+	for _, place := range []string{"more.zip", "photos"} {
+		if got, _ := found(t, "file:///another/machine/"+place); strings.Join(got, " ") != "cats/1.jpg dogs/1.jpg" {
+			t.Errorf("%s has %q", place, got)
 		}
 	}
 }

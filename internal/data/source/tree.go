@@ -123,7 +123,7 @@ func openPlain(ctx context.Context, place string) (tree, error) {
 		return nil, err
 	}
 	u, err := url.Parse(address)
-	if err == nil && u.Scheme == "file" {
+	if err == nil && u.Scheme == "file" && location.Local(u.String()) { // else it is mounted from another machine
 		return newFolder(system.FilePath(u.Path))
 	}
 	if err != nil {
