@@ -29,7 +29,7 @@ func jobFields() []Field {
 		},
 		{
 			Path: "wire", Type: TypeChoice, Values: []string{WireInt32, WireInt16}, Default: WireInt32,
-			Meaning: "Type of the gradient sums. int16 halves network traffic, but needs 4 more bytes per weight, allows at most 258 lanes, and " +
+			Meaning: "Type of the gradient sums. int16 saves a third of the traffic, but needs 4 more bytes per weight, allows at most 258 lanes, and " +
 				"rolls back to a checkpoint when a worker dies.",
 		},
 		{

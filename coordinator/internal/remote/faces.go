@@ -127,7 +127,9 @@ func takeFaces(ctx context.Context, round newjob.FaceRound, packed, run storage.
 		faces[photoNumber(face.Name)] = append(faces[photoNumber(face.Name)], face)
 	}
 	for _, l := range report.LeftOut {
-		reasons[photoNumber(l.Origin)] = l.Reason
+		if l.Reason == facecrop.NoFace || l.Reason == facecrop.TooSmall { // else this machine tries the image itself
+			reasons[photoNumber(l.Origin)] = l.Reason
+		}
 	}
 	for i := range round.Images {
 		r := facecrop.Result{Reason: reasons[i]}

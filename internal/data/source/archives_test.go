@@ -5,6 +5,7 @@ import (
 	pkzip "archive/zip"
 	"bytes"
 	"compress/gzip"
+	"context"
 	"errors"
 	"io"
 	"maps"
@@ -248,5 +249,40 @@ func TestMountedPlace(t *testing.T) {
 		if got, _ := found(t, "file:///another/machine/"+place); strings.Join(got, " ") != "cats/1.jpg dogs/1.jpg" {
 			t.Errorf("%s has %q", place, got)
 		}
+	}
+}
+
+// failing is a store that can go down.
+type failing struct {
+	storage.Bucket
+	down bool
+}
+
+func (f *failing) Get(ctx context.Context, key string, offset, length int64) (io.ReadCloser, error) {
+	if f.down {
+		return nil, storage.ErrUnavailable
+	}
+	return f.Bucket.Get(ctx, key, offset, length)
+}
+
+// TestZipInStore: a worker lists an archive for its first shard, and reads it for later ones. A store's failure is not the fault of an image.
+func TestZipInStore(t *testing.T) {
+	store := &failing{Bucket: mem.New()}
+	if err := storage.WriteAll(t.Context(), store, "photos.zip", zipped(t, entries{"1.jpg", string(testfile.Photograph(t))})); err != nil {
+		t.Fatal(err)
+	}
+	location.Mount("file:///a/store", store)
+	first, cancel := context.WithCancel(t.Context())
+	s, err := source.Open(first, "file:///a/store/photos.zip", source.Options{})
+	if cancel(); err != nil {
+		t.Fatal(err)
+	}
+	read(t, s.Images[0])
+	if _, err := s.Images[0].Read(first); !errors.Is(err, context.Canceled) || errors.Is(err, source.ErrImage) {
+		t.Errorf("cancelled: %v", err)
+	}
+	store.down = true
+	if _, err := s.Images[0].Read(t.Context()); !errors.Is(err, storage.ErrUnavailable) || errors.Is(err, source.ErrImage) {
+		t.Errorf("while the store is down: %v", err)
 	}
 }

@@ -74,8 +74,13 @@ var ErrImage = errors.New("cannot pack image")
 // errUnreadable marks a read error that affects only one image.
 var errUnreadable = fmt.Errorf("%w: it cannot be read", ErrImage)
 
-// unreadable wraps an error in errUnreadable.
-func unreadable(err error) error { return readError{err} }
+// unreadable wraps an error in errUnreadable, unless another try may succeed. An image must not be left out for that.
+func unreadable(err error) error {
+	if errors.Is(err, storage.ErrUnavailable) || errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) {
+		return err
+	}
+	return readError{err}
+}
 
 type readError struct{ reason error }
 

@@ -66,7 +66,7 @@ func openZip(ctx context.Context, t tree, name, below string) (*archiveTree, err
 	if err := bounded.Growth(size, wanted(files)); err != nil {
 		return nil, err
 	}
-	w.listed, w.piece = true, nil
+	w.ctx, w.listed, w.piece = context.WithoutCancel(ctx), true, nil // the files' headers are read later, for other callers
 	members, paths := map[string]member{}, make([]string, len(files))
 	for i, f := range files {
 		paths[i] = f.Name

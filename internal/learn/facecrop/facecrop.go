@@ -68,6 +68,12 @@ func Open(ctx context.Context, url string) (*Cropper, error) {
 	return &c, nil
 }
 
+// The reasons why an image that was searched gives no face.
+const (
+	NoFace   = "no face was found"
+	TooSmall = "its faces are too small"
+)
+
 // Result is what one image gives: its faces as JPEG files, the largest first, or else the reason why it has none.
 type Result struct {
 	Faces  [][]byte
@@ -135,9 +141,9 @@ func (c *Cropper) crop(ctx context.Context, image dataset.Image) (r Result, err 
 	}
 	switch {
 	case len(found) == 0:
-		r.Reason = "no face was found"
+		r.Reason = NoFace
 	case len(r.Faces) == 0:
-		r.Reason = "its faces are too small"
+		r.Reason = TooSmall
 	}
 	return r, nil
 }
