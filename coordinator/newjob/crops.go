@@ -16,7 +16,7 @@ import (
 type FaceRound struct {
 	Cropper  *facecrop.Cropper
 	Images   []dataset.Image
-	Bytes    int64 // the round ends with the image that reaches this many
+	Bytes    int64  // the round ends with the image that reaches this many
 	Folder   string // for temporary files
 	Progress func(done int)
 	Take     func(i int, r facecrop.Result) error

@@ -25,7 +25,7 @@ import (
 // Packer is a listing of a job's images. Shards count through the training images, and then through the held-out ones.
 type Packer struct {
 	run     storage.Bucket
-	purpose string // job.Pack.For
+	purpose string            // job.Pack.For
 	cropper *facecrop.Cropper // nil: the images are packed whole
 	threads int
 	sources dataset.Parts
