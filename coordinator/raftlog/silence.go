@@ -36,10 +36,13 @@ func (s *silence) observe(o *raft.Observation) bool {
 
 // Silent are the members that do not answer this one, which leads; none if it does not.
 func (l *Log) Silent() (ids []string) {
+	members, _ := l.Members() // a log that is closed has none
 	l.silence.mu.Lock()
 	defer l.silence.mu.Unlock()
 	for _, id := range slices.Sorted(maps.Keys(l.silence.ids)) {
-		ids = append(ids, string(id))
+		if slices.ContainsFunc(members, func(m Peer) bool { return m.ID == string(id) }) { // a heartbeat may still fail after its member's removal
+			ids = append(ids, string(id))
+		}
 	}
 	return ids
 }

@@ -3,6 +3,7 @@ package raftlog_test
 import (
 	"context"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -38,6 +39,11 @@ func TestSilent(t *testing.T) {
 	until("the leader to miss "+other.peer.ID, other.peer.ID)
 	g.up(other, g.peers)
 	until("all to answer again", "")
+
+	leader, _ = g.leader()
+	if leader.log.MissHeartbeat("removed"); slices.Contains(leader.log.Silent(), "removed") {
+		t.Error("a former member counts as silent")
+	}
 }
 
 // TestLostFolders: two of three coordinators start with empty folders. They begin no new group, but get back what the third one knows.
