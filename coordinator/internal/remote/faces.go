@@ -28,7 +28,7 @@ const photosFile = "photos.zip"
 // photoName finds a photograph's number in the name of one of its faces.
 var photoName = regexp.MustCompile(`(\d+)\.jpg(?:#\d+)?$`)
 
-// findFaces is newjob.Config.FindFaces. It leaves neither photographs nor faces on the cluster.
+// findFaces is newjob.Config.FindFaces. Deleting its run also removes the photographs and the faces from the cluster.
 func (c Client) findFaces(ctx context.Context, round newjob.FaceRound) (images int, err error) {
 	info, err := c.API.Files().Storage(ctx)
 	if err != nil {
