@@ -110,7 +110,7 @@ func TestSpecimenOfCluster(t *testing.T) {
 	t.Parallel()
 	folder, address := copyOfMore(t), freeport.Loopback(t)
 	archive(t, folder, "-xzf", "coordinator-state.tar.gz")
-	moveCluster(t, folder, address)
+	moveCluster(t, folder, "127.67.0.3:17670", address)
 	as := func(config string) testcluster.Binaries {
 		return testcluster.Build(t).With("PUPIL_KERNEL=auto", "XDG_CONFIG_HOME="+filepath.Join(folder, config))
 	}
@@ -150,14 +150,14 @@ func TestSpecimenOfCluster(t *testing.T) {
 }
 
 // moveCluster puts the folder and the coordinator's address of this test into cluster.json and the invitations.
-func moveCluster(t *testing.T, folder, address string) {
+func moveCluster(t *testing.T, folder, former, address string) {
 	t.Helper()
 	file := filepath.Join(folder, "config", "pupil", "cluster.json")
-	testfile.Write(t, file, []byte(strings.NewReplacer(writtenIn, folder, "127.67.0.3:17670", address).Replace(string(testfile.Read(t, file)))))
+	testfile.Write(t, file, []byte(strings.NewReplacer(writtenIn, folder, former, address).Replace(string(testfile.Read(t, file)))))
 	for _, name := range []string{"worker.invitation", "user.invitation"} {
 		words := strings.Fields(string(testfile.Read(t, filepath.Join(folder, name))))
 		i, err := invitation.Parse(words[len(words)-1])
-		if err != nil || !slices.Equal(i.Addresses, []string{"https://127.67.0.3:17670"}) {
+		if err != nil || !slices.Equal(i.Addresses, []string{"https://" + former}) {
 			t.Fatalf("%s has the addresses %q, error %v", name, i.Addresses, err)
 		}
 		i.Addresses = []string{"https://" + address}

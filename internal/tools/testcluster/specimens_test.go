@@ -104,6 +104,27 @@ var releases = map[string]struct {
 			"checkpoints.json":     {"coordinator", "checkpoints", "verify", "more/run", "--json"},
 		},
 	},
+	"4115c1d": {
+		job: "student: { architecture: resnet20, width: 0.125, size: 32 }\nteacher: { model: more/onnx, once: true }\n" +
+			"optimizer: { name: adamw, learning_rate: 0.01 }\nevaluate: { quick: true, brief: true }\ncheckpoint: { every: 4, keep: 2 }\n",
+		questions: map[string][]string{
+			"people.json":        identifyParty("teacher", "people"),
+			"face-student.json":  identifyParty("trained/student", "student"),
+			"face-exported.json": identifyParty("exported.safetensors", "exported"),
+			"onnx.json":          {"worker", "predict", "more/onnx", "more/new", "--json"},
+			"one-class.json":     {"worker", "predict", "more/one-class", "more/new", "more/faces/party.png", "--json"},
+			"filed.json":         {"worker", "predict", "more/filed/student", "more/new", "--json"},
+			"detector.json":      {"worker", "predict", "more/words/models/teacher", "more/new", "--classes", "disc,square", "--json"},
+			"words.json":         {"worker", "predict", "more/words/student", "more/new", "--json"},
+			"studio.json":        {"worker", "predict", "more/studio/training-1/run/student", "more/new", "--json"},
+		},
+	},
+}
+
+// identifyParty is the command that names the faces of a drawn party, with a model and a gallery of 4115c1d.
+func identifyParty(model, gallery string) []string {
+	const faces = "more/faces/"
+	return []string{"worker", "identify", faces + model, faces + "party.png", "--gallery", faces + gallery + ".gallery", "--face-finder", faces + "finder.onnx", "--json"}
 }
 
 // questions are commands about the specimens, by the file of their answer.
