@@ -29,6 +29,9 @@ func placed(spec *job.Spec, run string) (_ *job.Spec, err error) {
 		return nil, err
 	}
 	own.Dataset.Test, err = location.Join(run, packedFolder+"/test")
+	if own.Dataset.Validation != "" && err == nil {
+		own.Dataset.Validation, err = location.Join(run, packedFolder+"/val")
+	}
 	return &own, err
 }
 

@@ -31,7 +31,7 @@ func (d *decoder) check(s *Spec) {
 		(s.Teacher == nil || !s.Student.Projection || !s.Uses(FeaturesPooled) || s.Uses(FeaturesLogits)) {
 		d.fault("dataset.faces", "needs a student that learns only a teacher's pooled features, through its projection; remove the other terms, or this key")
 	}
-	if d.ok("plateau.patience", "dataset.test") && s.Plateau.Patience > 0 && s.Dataset.Test == "" {
+	if d.ok("plateau.patience", "dataset.test", "dataset.validation") && s.Plateau.Patience > 0 && s.Dataset.Test == "" && s.Dataset.Validation == "" {
 		d.fault("plateau.patience", "is %d, but there is no dataset.test to measure on; add one, or remove plateau", s.Plateau.Patience)
 	}
 	if d.ok("optimizer.nesterov", "optimizer.momentum", "optimizer.name") &&

@@ -17,9 +17,9 @@ import (
 //   - name, bucket, checkpoint.*, evaluate.* and teacher.store
 //   - health.*, unless collapse.effective_rank depends on it
 //   - views.strength, since the values derived from it are included
-//   - dataset.train, dataset.test, teacher.model, teacher.second.model and student.init, whose contents have their own digests
+//   - dataset.train, dataset.validation, dataset.test, teacher.model, teacher.second.model and student.init, whose contents have their own digests
 //
-// It does include whether there is a teacher or an initial model, and their SHA-256 if the job has it.
+// It does include whether there is a validation set, a teacher or an initial model, and the SHA-256 of the models if the job has it.
 func (s *Spec) Digest() string {
 	c := *s
 	c.Task = s.storedTask()
@@ -35,6 +35,9 @@ func (s *Spec) Digest() string {
 			t.Second.Model = "given"
 		}
 		c.Teacher = &t
+	}
+	if c.Dataset.Validation != "" {
+		c.Dataset.Validation = "given"
 	}
 	if c.Student.Init != "" {
 		c.Student.Init = "given"

@@ -71,6 +71,10 @@ func datasetFields() []Field {
 			Meaning: "Held-out images. With teacher.head, unlabelled ones measure how often the student agrees with the teacher.",
 		},
 		{
+			Path: "dataset.validation", Type: TypeLocation, Default: `""`,
+			Meaning: "Held-out images that [choose the thresholds and end the run](accuracy.md#your-own-test-set), so that test only measures. Without them, test does both.",
+		},
+		{
 			Path: "dataset.refit", Type: TypeBoolean, Default: "false",
 			Meaning: "Measure the student on test, then [train on those images too](accuracy.md#held-out-images) in the last steps. Skipped with plateau.",
 		},

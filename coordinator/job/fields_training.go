@@ -310,7 +310,7 @@ func runFields() []Field {
 		},
 		{
 			Path: "plateau", Type: TypeSection,
-			Meaning: "Early stopping on dataset.test, which makes that score slightly optimistic. Use a constant or step schedule.",
+			Meaning: "Early stopping on dataset.validation, or else on dataset.test, whose score is then slightly optimistic. Use a constant or step schedule.",
 		},
 		{
 			Path: "plateau.patience", Type: TypeInteger, Unit: "evaluations", Default: "0", Bounds: closed(0, 1e9),
@@ -322,7 +322,7 @@ func runFields() []Field {
 		},
 		{
 			Path: "cooldown", Type: TypeSection,
-			Meaning: "[Decays the learning rate and ends the run](accuracy.md#ending-early) once it stops gaining on dataset.test. Skipped with plateau.",
+			Meaning: "[Decays the learning rate and ends the run](accuracy.md#ending-early) once it stops gaining on dataset.validation, or else dataset.test. Skipped with plateau.",
 		},
 		{
 			Path: "cooldown.patience", Type: TypeInteger, Unit: "evaluations", Default: "0", Bounds: closed(0, 100),
@@ -361,7 +361,7 @@ func runFields() []Field {
 		{
 			Path: "checkpoint.metric", Type: TypeChoice, Default: MetricLoss,
 			Values:  []string{MetricLoss, MetricInformation, MetricAccuracy, MetricRank, MetricHeldOut},
-			Meaning: "What keep_best ranks by. held_out_accuracy is the [validation score](accuracy.md#ending-early) on dataset.test.",
+			Meaning: "What keep_best ranks by. held_out_accuracy is the [validation score](accuracy.md#ending-early).",
 		},
 		{
 			Path: "checkpoint.unsaved", Type: TypeInteger, Unit: "steps", Default: "0", Bounds: closed(0, 1e9),

@@ -130,7 +130,8 @@ func (s *Spec) Here() bool {
 
 func (s *Spec) locations() []location {
 	l := []location{
-		{"dataset.train", &s.Dataset.Train, false}, {"dataset.test", &s.Dataset.Test, false}, {"student.init", &s.Student.Init, true},
+		{"dataset.train", &s.Dataset.Train, false}, {"dataset.test", &s.Dataset.Test, false}, {"dataset.validation", &s.Dataset.Validation, false},
+		{"student.init", &s.Student.Init, true},
 	}
 	if s.Pack != nil {
 		l = append(l, location{"pack.images", &s.Pack.Images, false}, location{"pack.unlabelled", &s.Pack.Unlabelled, false})

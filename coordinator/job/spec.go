@@ -42,6 +42,8 @@ type Dataset struct {
 	Broken string `yaml:"broken" json:"broken"` // BrokenFail or BrokenSkip: how to handle an undecodable image
 	Chunk  int    `yaml:"chunk" json:"chunk"`   // consecutive images of a shard that stay together in an epoch's order
 
+	Validation string `yaml:"validation" json:"validation,omitempty"` // held-out images that make the run's choices, so that Test only measures; "": Test does both
+
 	Refit       bool   `yaml:"refit" json:"refit,omitempty"`               // the last steps also train on Test
 	RefitSHA256 string `yaml:"refit_sha256" json:"refit_sha256,omitempty"` // but only if its images have this checksum; "": any
 

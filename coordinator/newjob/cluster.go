@@ -82,6 +82,11 @@ func (m *maker) countPacked(ctx context.Context, w *recipe.Requirements) error {
 	if all.HeldOut > 0 {
 		w.Test, w.Sealed, w.Refit, w.Pictures.Held, r.HeldOut = p.Test, p.Report.Split == dataset.SplitTest, checksum, all.HeldOut, all.HeldOut
 	}
+	if n := p.Report.Validation; n > 0 && len(r.Classes) > 0 && w.Validation == "" {
+		folder, _, _ := location.Split(p.Test) // the workers have opened these URLs
+		place, _ := location.Join(folder, dataset.SplitValidation)
+		m.useValidation(w, place, n)
+	}
 	return nil
 }
 

@@ -16,6 +16,7 @@ import (
 	"pupil/coordinator/recipe"
 	"pupil/internal/app/extract"
 	"pupil/internal/base/disk"
+	"pupil/internal/base/plural"
 	"pupil/internal/base/usage"
 	"pupil/internal/data/npy"
 	"pupil/internal/data/partition"
@@ -195,7 +196,7 @@ func (m *maker) spec(r *recipe.Recipe, overrides []string) (*job.Spec, error) {
 	}
 	folder, err := filepath.Abs(m.work)
 	if m.Packed != nil { // this machine has only the sample
-		spec.Dataset.Train, spec.Dataset.Test = dataset.SplitTrain, ""
+		spec.Dataset.Train, spec.Dataset.Validation, spec.Dataset.Test = dataset.SplitTrain, "", ""
 		if spec.Batch > m.sampled {
 			spec.Batch, spec.Lanes = spec.Batch/spec.Lanes, 1
 		}
@@ -300,16 +301,18 @@ func (m *maker) packAll(ctx context.Context, parts dataset.Parts, unlabelled []d
 	if len(parts) > 1 && m.HoldOut != 0 {
 		m.warn("--hold-out has no effect, because the images come with their own %s split", parts[len(parts)-1].Split)
 	}
-	if len(parts) > 2 {
-		m.Notice(fmt.Sprintf("%s measures the student, and %s is not used; to learn from its images, move them to %s", parts[2].Split, parts[1].Split, parts[0].Split))
-	}
 	for i := 1; i < len(parts); i++ { // test comes after val, and counts
 		s := parts[i]
 		w.Sealed = s.Split == dataset.SplitTest
 		if m.traits().ByClass && !m.Faces {
 			m.compareClasses(s.Split, all.Classes, s.Classes)
 		}
-		if err := m.packTest(ctx, s, s.Split, w); err != nil {
+		if i < len(parts)-1 {
+			err = m.packValidation(ctx, s, w)
+		} else {
+			err = m.packTest(ctx, s, s.Split, w)
+		}
+		if err != nil {
 			return err
 		}
 		if _, err := m.survey(ctx, s, check.Folder(parts, i), true, s.Split+" images"); err != nil {
@@ -395,6 +398,22 @@ func (m *maker) packTest(ctx context.Context, s *dataset.Source, name string, w 
 	manifest, err := m.importInto(ctx, s, name)
 	m.result.HeldOut, w.Pictures.Held, w.Test = manifest.Count, manifest.Count, name
 	return err
+}
+
+// packValidation packs a val split that comes with a test split.
+func (m *maker) packValidation(ctx context.Context, s *dataset.Source, w *recipe.Requirements) error {
+	if m.Faces || len(s.Classes) == 0 { // a student without a classifier has nothing to choose
+		m.Notice("test measures the student, and val is not used; to learn from its images, move them to train")
+		return nil
+	}
+	manifest, err := m.importInto(ctx, s, dataset.SplitValidation)
+	m.useValidation(w, dataset.SplitValidation, manifest.Count)
+	return err
+}
+
+func (m *maker) useValidation(w *recipe.Requirements, place string, images int) {
+	w.Validation, w.Pictures.Validation = place, images
+	m.Notice(fmt.Sprintf("val (%s) chooses the student's thresholds, and test only measures it", plural.Count(images, "image")))
 }
 
 // survey reads some images, and adds them to those that are reviewed.

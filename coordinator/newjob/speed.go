@@ -159,7 +159,7 @@ func (m *maker) needs(ctx context.Context, r *recipe.Recipe) (needs recipe.Needs
 
 // withoutSaving are the overrides of a run of some steps that is only timed.
 func withoutSaving(steps int) []string {
-	return []string{fmt.Sprintf("steps=%d", steps), "dataset.test=", "checkpoint.every=1000000", "student.continues=false", "evaluate.exemplars=0"}
+	return []string{fmt.Sprintf("steps=%d", steps), "dataset.test=", "dataset.validation=", "checkpoint.every=1000000", "student.continues=false", "evaluate.exemplars=0"}
 }
 
 // measure trains the job for some steps, as `coordinator run` would, and returns the seconds of a step and the teacher's share in them.

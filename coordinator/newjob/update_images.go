@@ -23,7 +23,7 @@ import (
 	"pupil/storage/dataset"
 )
 
-// openUpdate finds the images that an update is given: up to two splits, and more without labels.
+// openUpdate finds the images that an update is given: their splits, and more without labels.
 func (m *maker) openUpdate(ctx context.Context) (parts dataset.Parts, more *dataset.Source, err error) {
 	var uncopied error
 	if more = new(dataset.Source); m.CopyImages != nil {
@@ -42,10 +42,6 @@ func (m *maker) openUpdate(ctx context.Context) (parts dataset.Parts, more *data
 	case uncopied != nil:
 		m.Notice(fmt.Sprintf("this machine reads the images itself, because the workers cannot copy them: %v", uncopied))
 	}
-	if len(parts) > 2 {
-		m.Notice(fmt.Sprintf("%s measures the student, and %s is not used", parts[2].Split, parts[1].Split))
-		parts = dataset.Parts{parts[0], parts[2]}
-	}
 	return parts, more, nil
 }
 
@@ -55,6 +51,10 @@ func (m *maker) packUpdate(ctx context.Context, w *recipe.Requirements) error {
 	if err != nil {
 		return err
 	}
+	var validation *dataset.Source
+	if s := m.parent.Spec; len(parts) > 2 || len(parts) == 2 && parts[1].Split == dataset.SplitValidation && s != nil && s.Dataset.Validation != "" && !m.Update.Replace {
+		validation, parts = parts[1], slices.Concat(parts[:1], parts[2:])
+	}
 	old, err := m.merge(ctx, parts, more)
 	if err != nil {
 		return err
@@ -63,6 +63,9 @@ func (m *maker) packUpdate(ctx context.Context, w *recipe.Requirements) error {
 		return usage.Mark(err)
 	}
 	if err := m.surveyUpdate(ctx, w, old, parts, more); err != nil {
+		return err
+	}
+	if err := m.updateValidation(ctx, w, validation, parts[0]); err != nil {
 		return err
 	}
 	if err := m.holdOutUpdate(ctx, w, old); err != nil {
@@ -224,7 +227,7 @@ func (m *maker) surveyUpdate(ctx context.Context, w *recipe.Requirements, old *l
 	if len(old.Test.Images) == 0 {
 		m.Start = m.parent.Student
 	} else if s := m.parent.Spec; !s.Dataset.Refit {
-		p.ownSplit, w.Sealed = true, s.Cooldown.Patience == 0
+		p.ownSplit, w.Sealed = true, s.Cooldown.Patience == 0 || s.Dataset.Validation != ""
 	}
 	if len(parts) > 1 {
 		old.Test.Images, w.Sealed = append(old.Test.Images, parts[1].Images...), w.Sealed || parts[1].Split == dataset.SplitTest
@@ -243,6 +246,42 @@ func (m *maker) surveyUpdate(ctx context.Context, w *recipe.Requirements, old *l
 	}
 	p.old = old
 	return m.addUnlabelled(ctx, unlabelled, folder, &w.Pictures)
+}
+
+// updateValidation packs the given val split, which may be nil, together with the old one. A given image replaces an old one of the same name.
+func (m *maker) updateValidation(ctx context.Context, w *recipe.Requirements, given, train *dataset.Source) error {
+	old, err := m.parent.Validation(ctx)
+	switch {
+	case m.Update.Replace:
+		old = nil
+	case err != nil:
+		m.warn("the old val images are not used: %v", err)
+	case old != nil && given == nil && len(m.result.Update.Added) > 0:
+		m.warn("val has none of the new classes, so test chooses the thresholds; to prevent that, split the new images into train and val")
+		old = nil
+	}
+	type key struct {
+		label int
+		name  string
+	}
+	all, has := &dataset.Source{Place: train.Place, Task: train.Task, Classes: train.Classes}, map[key]bool{}
+	for _, s := range []*dataset.Source{given, old} {
+		if s == nil {
+			continue
+		}
+		partition.Relabel(s, train.Classes)
+		for _, image := range s.Images {
+			if k := (key{image.Label, image.Name}); !has[k] {
+				has[k], all.Images = true, append(all.Images, image)
+			}
+		}
+		all.Refused = append(all.Refused, s.Refused...)
+	}
+	if len(all.Images) == 0 {
+		return ctx.Err()
+	}
+	all.Smaller(m.side())
+	return m.packValidation(ctx, all, w)
 }
 
 // holdOutUpdate decides which share of the new images joins the old held-out ones, and keeps the series of old training images out of it.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/bits"
 	"os"
 	"path"
 	"path/filepath"
@@ -73,6 +74,9 @@ func (m *maker) open(ctx context.Context, flag, address, folder string) (*recipe
 		return nil, usage.Mark(fmt.Errorf("%s: %w", flag, err))
 	}
 	model.Features, model.Patch = g.Shape(graph.Pooled).C, c.Transformer.Patch
+	if found.ONNX == nil && model.Patch == 0 {
+		model.Stride = 1 << bits.Len(uint(g.Values[0].H/g.Shape(graph.FeatureMap).H-1)) // the sides of maps are rounded up
+	}
 	if _, err := g.Stages(4); err == nil {
 		model.Deep = true
 	}

@@ -53,6 +53,7 @@ func Check(ctx context.Context, s *job.Spec, stores bool) *Findings {
 		return d
 	}
 	train, test := open("dataset.train", s.Dataset.Train), open("dataset.test", s.Dataset.Test)
+	open("dataset.validation", s.Dataset.Validation)
 	if train == nil {
 		return f
 	}

@@ -106,6 +106,9 @@ func (r *Recipe) write() {
 	} else if w.Spare != "" {
 		f.set("dataset.test", w.Spare, fmt.Sprintf("%d more without labels, held out to compare the student with its teacher", w.Pictures.Spare))
 	}
+	if w.Validation != "" {
+		f.set("dataset.validation", w.Validation, fmt.Sprintf("%d more, which choose the thresholds, so that the test images only measure", w.Pictures.Validation))
+	}
 	if w.Partial {
 		f.set("dataset.partial", true, "some annotations leave classes unknown")
 	}
@@ -151,19 +154,27 @@ func (r *Recipe) write() {
 	}
 }
 
+// validating is the number of held-out images that may steer the training.
+func (w Requirements) validating() int {
+	if w.Sealed || w.Validation != "" {
+		return w.Pictures.Validation
+	}
+	return w.Pictures.Held
+}
+
 // writeValidation lets the held-out images rank the checkpoints and, if there are enough to show a trend, end the run.
 func (r *Recipe) writeValidation() {
 	const enough = 100
 	w, f := r.request, &r.file
-	if w.Sealed || !w.traits().EndsEarly {
+	if w.validating() == 0 || !w.traits().EndsEarly {
 		return
 	}
-	shared := w.Pictures.Held >= enough && r.plan.machines > 1
+	shared := w.validating() >= enough && r.plan.machines > 1
 	if !shared { // the others would wait for the worker that scores the checkpoints
 		f.set("checkpoint.metric", job.MetricHeldOut, "measured on the held-out images at each checkpoint")
 		f.set("checkpoint.keep_best", 1, "also keep the best checkpoint; the student is always that of the last step")
 	}
-	if w.Pictures.Held >= enough {
+	if w.validating() >= enough {
 		f.set("cooldown.patience", 6, "decay the learning rate and end early once the held-out images show no more gain; 0 runs all epochs")
 	}
 	if shared {

@@ -32,15 +32,12 @@ func (r *Recipe) evaluated() int {
 	if w.Extractor() { // which has no classifier to fit, only neighbours to find
 		bank = min(bank, 1000)
 	}
-	images := bank + p.Held + p.Spare
+	images := bank + p.Held + p.Spare + p.Validation
 	if w.baselines() && p.Held > 0 {
 		images += bank + sample
 	}
 	if w.Refit != "" { // the finished student gets a novelty detector of its own
 		images += bank + sample
 	}
-	if !w.Sealed {
-		images += r.checkpoints() * sample
-	}
-	return images
+	return images + r.checkpoints()*min(w.validating(), plan.Untrained.Test)
 }

@@ -24,6 +24,8 @@ type Pictures struct {
 	Channels int   // 1: all are grey
 	Frame    Frame // of masks and boxes
 
+	Validation int // images that make the run's choices, so that the Held ones only measure; 0: none
+
 	Background string     // for views.background; "": they are opaque
 	Levels     [2]float64 // for views.levels; zeros: they need none
 	Mean, Std  float64    // of their values as networks see them; Std 0: the dataset's statistics will do
@@ -39,6 +41,7 @@ type Model struct {
 	Channels     int
 	Features     int       // channels of its last map
 	Patch        int       // pixels of a side of a transformer's patches; 0: it is convolutional
+	Stride       int       // of its last map, in pixels; 0: not known
 	Outputs      int       // 0: it has no classifier
 	Classes      []string  // their names; empty: not known
 	Mean, Std    []float64 // of its normalisation; empty: not known
@@ -70,6 +73,7 @@ type Requirements struct {
 	Partial     bool   // some annotations leave classes unknown
 	Faces       bool   // the images are faces, aligned to the teacher's landmarks
 	Spare       string // where Pictures.Spare are
+	Validation  string // where Pictures.Validation are
 	Refit       string // checksum of Test, if the last steps are to train on it too
 	Sealed      bool   // Test is the user's own test split, which must decide nothing
 	Pictures    Pictures

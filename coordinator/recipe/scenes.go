@@ -39,7 +39,8 @@ func (f Frame) Detail(task string) int {
 func (w Requirements) scale() (resize, decoder int) {
 	p := w.Pictures
 	resize = rounded(min(p.Frame.Detail(w.Task), max(p.Side, min(2*p.Side, usualCrop))))
-	if t := w.traits(); t.CoarseStride && (p.Frame.Small == 0 || p.Frame.Small*float64(resize) >= float64(t.SmallestObject)*2/3) {
+	shallow := w.Start != nil && 0 < w.Start.Stride && w.Start.Stride < 8 // a decoder only enlarges maps
+	if t := w.traits(); t.CoarseStride && !shallow && (p.Frame.Small == 0 || p.Frame.Small*float64(resize) >= float64(t.SmallestObject)*2/3) {
 		return resize, 8
 	}
 	return resize, 4

@@ -19,6 +19,7 @@ func (s *server) allowed(sub cluster.Submission) error {
 	places := []struct{ what, url string }{
 		{"storage", sub.Storage},
 		{"dataset.train", sub.Spec.Dataset.Train},
+		{"dataset.validation", sub.Spec.Dataset.Validation},
 		{"dataset.test", sub.Spec.Dataset.Test},
 		{"student.init", sub.Spec.Student.Init},
 	}

@@ -98,7 +98,8 @@ func once(ctx context.Context, b storage.Bucket, key, sum string) error {
 // packsInto reports whether a key is in a dataset that a run may still be packing.
 func (s *server) packsInto(key string) bool {
 	return s.someRun(func(r *cluster.Run) bool {
-		return r.Spec.Pack != nil && !r.Phase.Over() && (s.keyIn(key, r.Spec.Dataset.Train) || s.keyIn(key, r.Spec.Dataset.Test))
+		d := r.Spec.Dataset
+		return r.Spec.Pack != nil && !r.Phase.Over() && (s.keyIn(key, d.Train) || s.keyIn(key, d.Validation) || s.keyIn(key, d.Test))
 	})
 }
 
@@ -106,7 +107,8 @@ func (s *server) packsInto(key string) bool {
 func (s *server) sparesUploads(sub cluster.Submission) error {
 	written := [][2]string{{"storage", sub.Storage}}
 	if sub.Spec.Pack != nil && !sub.Spec.Trains() {
-		written = append(written, [2]string{"dataset.train", sub.Spec.Dataset.Train}, [2]string{"dataset.test", sub.Spec.Dataset.Test})
+		d := sub.Spec.Dataset
+		written = append(written, [][2]string{{"dataset.train", d.Train}, {"dataset.validation", d.Validation}, {"dataset.test", d.Test}}...)
 	}
 	for _, w := range written {
 		key, _ := location.Relative(w[1], s.config.Storage)

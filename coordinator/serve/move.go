@@ -146,7 +146,7 @@ func (s *server) adopt(r *http.Request, leader *control.Service, m relocate.Move
 		sub := run.Submission
 		sub.Storage, sub.Spec = m.URL(sub.Storage), m.Spec(sub.Spec)
 		moved.Runs = append(moved.Runs, sub)
-		if slices.ContainsFunc([]string{sub.Storage, sub.Spec.Dataset.Train, sub.Spec.Dataset.Test}, location.Local) {
+		if slices.ContainsFunc([]string{sub.Storage, sub.Spec.Dataset.Train, sub.Spec.Dataset.Validation, sub.Spec.Dataset.Test}, location.Local) {
 			elsewhere = append(elsewhere, sub.Run)
 		}
 	}

@@ -200,10 +200,11 @@ func TestAllowStorage(t *testing.T) {
 	c.nodes[0].config.Allow = []string{"file:///data", "s3://ours/team"}
 	c.up(c.nodes[0])
 	for name, change := range map[string]func(*api.Submission){
-		"storage":       func(in *api.Submission) { in.Storage = "s3://ours/team-b/run" },
-		"dataset.train": func(in *api.Submission) { in.Spec.Dataset.Train = "file:///data/../etc" },
-		"dataset.test":  func(in *api.Submission) { in.Spec.Dataset.Test = "s3://theirs/test" },
-		"student.init":  func(in *api.Submission) { in.Spec.Student.Init = "file:///elsewhere" },
+		"storage":            func(in *api.Submission) { in.Storage = "s3://ours/team-b/run" },
+		"dataset.train":      func(in *api.Submission) { in.Spec.Dataset.Train = "file:///data/../etc" },
+		"dataset.validation": func(in *api.Submission) { in.Spec.Dataset.Validation = "s3://theirs/val" },
+		"dataset.test":       func(in *api.Submission) { in.Spec.Dataset.Test = "s3://theirs/test" },
+		"student.init":       func(in *api.Submission) { in.Spec.Student.Init = "file:///elsewhere" },
 		"teacher.model": func(in *api.Submission) {
 			in.Spec.Teacher = &job.Teacher{Model: "s3://ours/team?endpoint=http://elsewhere"}
 		},

@@ -19,6 +19,8 @@ type Packed struct {
 	Notes   []string  `json:"notes"`
 	LeftOut []LeftOut `json:"left_out"`
 
+	Validation int `json:"validation,omitempty"` // with pack.for: plan, the images of the user's val split, if there is a test split too
+
 	Census *Census `json:"census,omitempty"` // with pack.for: plan, of all the images that were listed
 }
 

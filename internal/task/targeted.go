@@ -50,16 +50,24 @@ func Validate(t Targeted, names []string, examples []Example) (Scorer, error) {
 	}
 	scorer := t.NewScorer()
 	for others, held := range subset.Folds(assigned) {
-		c, err := t.Calibrate(names, subset.Pick(examples, others))
-		if err != nil {
+		if err := ScoreCalibrated(t, scorer, names, subset.Pick(examples, others), subset.Pick(examples, held)); err != nil {
 			return nil, err
-		}
-		for _, e := range subset.Pick(examples, held) {
-			p := t.Predict(Outputs{Names: names, Logits: slices.Clone(e.Logits), Calibration: c}, Options{Top: 1})
-			if err := scorer.Add(p, Truth{Target: e.Target}); err != nil {
-				return nil, err
-			}
 		}
 	}
 	return scorer, nil
+}
+
+// ScoreCalibrated calibrates a task on the validation examples, and adds its predictions for the test examples to a scorer.
+func ScoreCalibrated(t Targeted, scorer Scorer, names []string, validation, test []Example) error {
+	c, err := t.Calibrate(names, validation)
+	if err != nil {
+		return err
+	}
+	for _, e := range test {
+		p := t.Predict(Outputs{Names: names, Logits: slices.Clone(e.Logits), Calibration: c}, Options{Top: 1})
+		if err := scorer.Add(p, Truth{Target: e.Target}); err != nil {
+			return err
+		}
+	}
+	return nil
 }

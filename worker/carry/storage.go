@@ -51,16 +51,23 @@ func checkData(ctx context.Context, j *setup.Job) error {
 	if err := checkShards(ctx, j.Spec.Dataset.Train, j.Data); err != nil {
 		return fmt.Errorf("dataset.train: %w", err)
 	}
-	if test == nil {
-		return nil
-	}
 	if err := checkShards(ctx, j.Spec.Dataset.Test, test); err != nil {
 		return fmt.Errorf("dataset.test: %w", err)
+	}
+	validation, err := j.OpenValidation(ctx)
+	if err != nil {
+		return err
+	}
+	if err := checkShards(ctx, j.Spec.Dataset.Validation, validation); err != nil {
+		return fmt.Errorf("dataset.validation: %w", err)
 	}
 	return nil
 }
 
 func checkShards(ctx context.Context, url string, d *dataset.Dataset) error {
+	if d == nil {
+		return nil
+	}
 	bucket, err := location.Open(ctx, url)
 	if err != nil {
 		return err

@@ -42,7 +42,11 @@ func newValidator(ctx context.Context, j *setup.Job) (*validator, error) {
 		}
 		return nil, nil
 	}
-	d, err := j.OpenTest(ctx)
+	open, separate := j.OpenTest, j.Spec.Dataset.Validation != ""
+	if separate {
+		open = j.OpenValidation
+	}
+	d, err := open(ctx)
 	if d == nil || err != nil {
 		return nil, err
 	}
@@ -50,7 +54,7 @@ func newValidator(ctx context.Context, j *setup.Job) (*validator, error) {
 	if v.numbers, err = d.Spread(ctx, validationImages); err != nil {
 		return nil, err
 	}
-	if j.Spec.Cooldown.Patience > 0 {
+	if j.Spec.Cooldown.Patience > 0 && !separate {
 		checksum, err := refit.Checksum(ctx, d)
 		if err != nil {
 			return nil, err

@@ -130,6 +130,14 @@ func (j *Job) OpenTest(ctx context.Context) (*dataset.Dataset, error) {
 	return j.openDataset(ctx, "dataset.test", j.Spec.Dataset.Test)
 }
 
+// OpenValidation opens the images that make the run's choices in place of the test images, or returns nil when the job names none.
+func (j *Job) OpenValidation(ctx context.Context) (*dataset.Dataset, error) {
+	if j.Spec.Dataset.Validation == "" {
+		return nil, nil
+	}
+	return j.openDataset(ctx, "dataset.validation", j.Spec.Dataset.Validation)
+}
+
 // weightsOptions say how a model of the job is read: from the run's copy if there is one, and through the cache on disk if it is remote.
 func (j *Job) weightsOptions(ctx context.Context, sha256, folder string) (o weights.Options, err error) {
 	o.SHA256 = sha256

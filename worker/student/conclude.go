@@ -28,10 +28,14 @@ func (e *evaluation) conclude(ctx context.Context, m *Model, present *Classifier
 	f := verdict.Figures{Spec: e.job.Spec, Taught: e.taught, Missing: e.missing, Known: e.known, Trained: e.job.Data.Count(), Classes: len(e.job.Data.Manifest().Classes)}
 	f.NoProbes, f.Unrefitted = !e.plan.Probes, e.job.Refit.Count > 0 && e.measuredStep == 0
 	test := trained.test.Pick(e.unknown(trained.test))
-	if err := e.keepDetector(ctx, m, c, trained.training, test); err != nil {
+	validation, err := e.calibrationFeatures(ctx, m, test)
+	if err != nil {
 		return err
 	}
-	if err := e.calibrateClasses(ctx, m, c, test); err != nil {
+	if err := e.keepDetector(ctx, m, c, trained.training, validation); err != nil {
+		return err
+	}
+	if err := e.calibrateClasses(ctx, m, c, validation); err != nil {
 		return err
 	}
 	guesses := c.Guesses(test)

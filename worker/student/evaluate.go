@@ -274,6 +274,8 @@ type evaluation struct {
 	fitted  bool             // the classifier next to the student is one that this evaluation has fitted
 	cached  int              // results that came from the cache
 
+	validation *dataset.Dataset // chooses thresholds and temperatures; nil: test does
+
 	mistakes     []Mistake // of the student, as they are graded
 	measuredStep int       // see wire.Classifier
 
@@ -289,6 +291,9 @@ type evaluation struct {
 func newEvaluation(ctx context.Context, j *setup.Job, c EvaluateConfig) (e *evaluation, err error) {
 	e = &evaluation{EvaluateConfig: c, job: j, classes: j.Data.Manifest().Classes}
 	e.plan = j.Spec.Evaluate.Plan(len(e.classes))
+	if e.validation, err = j.OpenValidation(ctx); err != nil {
+		return nil, err
+	}
 	if e.test, err = j.OpenTest(ctx); e.test != nil && len(e.test.Manifest().Classes) == 0 && j.Spec.FitsHead() && j.Task.Traits().ByClass {
 		e.test, e.spare = nil, e.test
 	}
@@ -326,7 +331,7 @@ func (e *evaluation) features(ctx context.Context, m *Model, d *dataset.Dataset,
 		set = set.Labelled()
 	}
 	kind := "training"
-	if d == e.test || d == e.spare {
+	if d != e.job.Data {
 		kind = "held-out"
 	}
 	c.Progress = func(done int) { e.report("%d %s images", done, kind) }

@@ -2,6 +2,7 @@ package student
 
 import (
 	"context"
+	"fmt"
 	"slices"
 
 	"pupil/internal/base/subset"
@@ -96,16 +97,29 @@ func (e *evaluation) presentClasses() []string {
 	return names
 }
 
-// annotated lists the held-out images that have a target, and that the student has not learned from.
-func (e *evaluation) annotated(ctx context.Context) ([]int, error) {
-	if e.test == nil {
+// calibrationFeatures returns a network's features of the images that choose its thresholds. These are the test images unless the job has a validation set.
+func (e *evaluation) calibrationFeatures(ctx context.Context, m *Model, test Features) (Features, error) {
+	const enough = 5000
+	if e.validation == nil {
+		return test, nil
+	}
+	f, err := e.features(ctx, m, e.validation, enough)
+	if err != nil {
+		return f, fmt.Errorf("dataset.validation: %w", err)
+	}
+	return f.Pick(e.unknown(f)), nil
+}
+
+// annotated lists the images of a held-out dataset, which may be nil, that have a target and that the student has not learned from.
+func (e *evaluation) annotated(ctx context.Context, d *dataset.Dataset) ([]int, error) {
+	if d == nil {
 		return nil, nil
 	}
-	targets, err := e.test.Targets(ctx)
+	targets, err := d.Targets(ctx)
 	if err != nil {
 		return nil, err
 	}
-	sums, err := e.test.Sums(ctx)
+	sums, err := d.Sums(ctx)
 	if err != nil {
 		return nil, err
 	}

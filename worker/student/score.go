@@ -64,10 +64,14 @@ func (e *evaluation) scorePooled(ctx context.Context, final *Model, p *Predictor
 		}
 		test = test.Pick(e.unknown(test))
 	}
+	validation, err := e.calibrationFeatures(ctx, p.Model, test)
+	if err != nil {
+		return err
+	}
 	c := p.Classifier
 	t, calibrated := p.Task().(task.Targeted)
 	if calibrated {
-		examples, err := e.judge(ctx, t, c.examples(test), &f)
+		examples, err := e.judge(ctx, t, c.examples(test), c.examples(validation), &f)
 		if err == nil && (e.Run != nil || e.Mistakes != nil) {
 			c.calibration, err = t.Calibrate(e.classes, examples)
 		}
@@ -92,7 +96,7 @@ func (e *evaluation) scorePooled(ctx context.Context, final *Model, p *Predictor
 	if r.Costs, err = e.costs(p.Model); err != nil {
 		return err
 	}
-	err = e.storeCalibration(ctx, final, p.Model, c, test)
+	err = e.storeCalibration(ctx, final, p.Model, c, validation)
 	e.noteNovelty(r.Verdict)
 	return err
 }
@@ -105,9 +109,9 @@ func (c *Classifier) examples(f Features) (all []task.Example) {
 	return all
 }
 
-// judge scores the student's examples and the teacher, and returns the examples to calibrate with. Without held-out images these are the teacher's,
+// judge scores the student's examples of the test images and the teacher, and returns the examples to calibrate with. Without held-out images these are the teacher's,
 // from cross-validation: the student has learned to answer as it does.
-func (e *evaluation) judge(ctx context.Context, t task.Targeted, student []task.Example, f *verdict.Scores) ([]task.Example, error) {
+func (e *evaluation) judge(ctx context.Context, t task.Targeted, student, validation []task.Example, f *verdict.Scores) ([]task.Example, error) {
 	e.network = "the teacher"
 	teacher, err := e.teacherExamples(ctx, len(student) > 0)
 	if err == nil {
@@ -117,22 +121,32 @@ func (e *evaluation) judge(ctx context.Context, t task.Targeted, student []task.
 		return nil, fmt.Errorf("evaluate the teacher: %w", err)
 	}
 	if f.CrossValidated = len(student) == 0; f.CrossValidated {
+		if len(validation) > 0 {
+			return validation, nil
+		}
 		return teacher, nil
 	}
 	var scorer task.Scorer
-	if scorer, f.Student, err = crossScore(t, e.classes, student); err != nil {
+	if e.validation == nil {
+		scorer, f.Student, err = crossScore(t, e.classes, student)
+	} else {
+		scorer = t.NewScorer()
+		err = task.ScoreCalibrated(t, scorer, e.classes, validation, student)
+		f.Student = new(scorer.Score())
+	}
+	if err != nil {
 		return nil, fmt.Errorf("dataset.test: %w", err)
 	}
 	plotter, plots := scorer.(task.Plotter)
 	if !plots || e.Run == nil {
-		return student, nil
+		return validation, nil
 	}
 	var svg bytes.Buffer
 	if err := plotter.Plot(&svg); err != nil {
 		return nil, err
 	}
 	f.Plot, err = e.save(ctx, plotFile, svg.Bytes())
-	return student, err
+	return validation, err
 }
 
 // crossScore is task.Validate with its score, which is nil if there is nothing to measure.

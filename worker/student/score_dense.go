@@ -16,9 +16,11 @@ import (
 
 // scoreDense is scoreTargets for a task whose maps are too large to keep, so that each pass over the images runs the network again.
 func (e *evaluation) scoreDense(ctx context.Context, final *Model, p *Predictor, f verdict.Maps, r *Report) error {
-	held, err := e.annotated(ctx)
+	held, err := e.annotated(ctx, e.test)
 	switch t := e.job.Spec.Teacher; {
 	case err != nil:
+	case e.validation != nil:
+		err = e.validateDense(ctx, final, p)
 	case len(held) > 0:
 		err = e.calibrateDense(ctx, final, p, e.heldOut(ctx, p, subset.Spread(held, calibrating)))
 	case e.test != nil && t != nil && t.Head.Detect:
@@ -32,7 +34,7 @@ func (e *evaluation) scoreDense(ctx context.Context, final *Model, p *Predictor,
 	}
 	record := &confidence.Record{}
 	scoring, err := e.score(p, e.heldOut(ctx, p, held), record)
-	if err == nil && e.Run != nil && len(held) >= leastImages {
+	if err == nil && e.Run != nil && e.validation == nil && len(held) >= leastImages {
 		err = offerConfidence(ctx, record, p.Model, final)
 	}
 	if err != nil {
@@ -58,6 +60,28 @@ func (e *evaluation) scoreDense(ctx context.Context, final *Model, p *Predictor,
 
 // calibrating is the most images that a dense student is calibrated on.
 const calibrating = 500
+
+// validateDense calibrates a student on the job's validation set, and records how far its answers there can be trusted.
+func (e *evaluation) validateDense(ctx context.Context, final *Model, p *Predictor) error {
+	numbers, err := e.annotated(ctx, e.validation)
+	if err != nil {
+		return err
+	}
+	if numbers = subset.Spread(numbers, calibrating); len(numbers) == 0 {
+		return p.Model.Calibrate(ctx, p.Classifier)
+	}
+	results := func() Results {
+		return p.Results(ctx, images.FromNumbers(e.validation, numbers), e.counting(len(numbers), "validation images"))
+	}
+	if err := e.calibrateDense(ctx, final, p, results()); err != nil || e.Run == nil || len(numbers) < leastImages {
+		return err
+	}
+	record := &confidence.Record{}
+	if _, err := p.Score(results(), func(a Answer) error { return recordAnswers(record, a.Prediction, a.Truth) }); err != nil {
+		return fmt.Errorf("dataset.validation: %w", err)
+	}
+	return offerConfidence(ctx, record, p.Model, final)
+}
 
 // agreeDense calibrates and scores a student by its detector's boxes in the held-out images. The score is nil if these have none.
 func (e *evaluation) agreeDense(ctx context.Context, final *Model, p *Predictor) (*task.Score, error) {
@@ -119,7 +143,7 @@ func (e *evaluation) calibrateDense(ctx context.Context, final *Model, p *Predic
 	}
 	scoring, err := p.Score(held, nil)
 	if err != nil {
-		return fmt.Errorf("dataset.test: %w", err)
+		return fmt.Errorf("calibrate on the held-out images: %w", err)
 	}
 	return keepCalibration(ctx, final, p, scoring.Scorer.(task.Calibrator).Calibrate())
 }

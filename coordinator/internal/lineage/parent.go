@@ -102,6 +102,7 @@ func (p *Parent) relocate(ctx context.Context, folder string) {
 	}
 	move(&p.Spec.Dataset.Train, now.Dataset.Train)
 	move(&p.Spec.Dataset.Test, now.Dataset.Test)
+	move(&p.Spec.Dataset.Validation, now.Dataset.Validation)
 	if t := p.Spec.Teacher; t != nil && now.Teacher != nil {
 		move(&t.Model, now.Teacher.Model)
 		move(&t.Second.Model, now.Teacher.Second.Model)
@@ -119,6 +120,18 @@ func (p *Parent) openImages(ctx context.Context) (err error) {
 		p.Test, err = openWhole(ctx, p.Spec.Dataset.Test)
 	}
 	return err
+}
+
+// Validation returns the images that chose the student's thresholds in place of Test. It returns nil if its job had none.
+func (p *Parent) Validation(ctx context.Context) (*dataset.Source, error) {
+	if p.Spec == nil || p.Spec.Dataset.Validation == "" {
+		return nil, nil
+	}
+	d, err := openWhole(ctx, p.Spec.Dataset.Validation)
+	if err != nil {
+		return nil, err
+	}
+	return d.Source(ctx)
 }
 
 // openWhole opens a dataset unless its shards are gone.

@@ -112,8 +112,8 @@ func (u *user) add(s *job.Spec) {
 	if u.packs = s.Pack != nil && !s.Trains(); s.Pack != nil {
 		u.places = append(u.places, s.Pack.Images, s.Pack.Unlabelled, s.Pack.LabelFile(), s.Pack.Faces)
 	}
-	u.datasets = append(u.datasets, s.Dataset.Train, s.Dataset.Test)
-	u.places = append(u.places, s.Dataset.Train, s.Dataset.Test, s.Student.Init)
+	u.datasets = append(u.datasets, s.Dataset.Train, s.Dataset.Validation, s.Dataset.Test)
+	u.places = append(u.places, s.Dataset.Train, s.Dataset.Validation, s.Dataset.Test, s.Student.Init)
 	if t := s.Teacher; t != nil {
 		u.places = append(u.places, t.Model, t.Second.Model, t.Store)
 	}

@@ -35,7 +35,7 @@ func (m Move) URL(place string) string {
 // Spec returns a copy of a job that finds its inputs after the move. It has the same digest.
 func (m Move) Spec(s *job.Spec) *job.Spec {
 	moved := *s
-	places := []*string{&moved.Dataset.Train, &moved.Dataset.Test, &moved.Student.Init}
+	places := []*string{&moved.Dataset.Train, &moved.Dataset.Validation, &moved.Dataset.Test, &moved.Student.Init}
 	if s.Teacher != nil {
 		moved.Teacher = new(*s.Teacher)
 		places = append(places, &moved.Teacher.Model, &moved.Teacher.Second.Model, &moved.Teacher.Store)

@@ -54,7 +54,9 @@ func (u *Uploader) Inputs(ctx context.Context, s *job.Spec, hubModels bool) (_ *
 		sha256 string
 		copy   *string // nil: it is a dataset
 	}
-	inputs := []input{{key: "dataset.train", at: &moved.Dataset.Train}, {key: "dataset.test", at: &moved.Dataset.Test}}
+	inputs := []input{
+		{key: "dataset.train", at: &moved.Dataset.Train}, {key: "dataset.validation", at: &moved.Dataset.Validation}, {key: "dataset.test", at: &moved.Dataset.Test},
+	}
 	if s.Pack != nil && !s.Trains() { // its datasets are yet to be made
 		return s, copies, nil
 	}

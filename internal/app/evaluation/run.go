@@ -109,6 +109,9 @@ func openJob(ctx context.Context, run storage.Bucket, spec *job.Spec, jobFile st
 		if spec.Dataset.Test != "" {
 			spec.Dataset.Test = now.Dataset.Test
 		}
+		if spec.Dataset.Validation != "" {
+			spec.Dataset.Validation = now.Dataset.Validation
+		}
 		if spec.Teacher != nil && now.Teacher != nil {
 			spec.Teacher.Model = moved(spec.Teacher.Model, now.Teacher.Model)
 			spec.Teacher.Second.Model = moved(spec.Teacher.Second.Model, now.Teacher.Second.Model)

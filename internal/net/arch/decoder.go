@@ -45,7 +45,7 @@ func (b *builder) decoder(stride, outputs int) error {
 	backbone, x := len(b.Ops), b.Value(graph.FeatureMap)
 	level := b.Values[0].H / b.Values[x].H
 	if level < stride {
-		return fmt.Errorf("its last map has the stride %d, which is finer than the decoder's %d", level, stride)
+		return fmt.Errorf("its last map has the stride %d, which is finer than the decoder's %d; set student.decoder to %[1]d", level, stride)
 	}
 	channels := func(level int) int { return min(12*level, 96) }
 	conv := func(x int, name string, f graph.Filter, gain float64) int {

@@ -32,6 +32,8 @@ type Packer struct {
 	splits  []split
 	images  int
 	report  wire.Packed
+
+	validation *dataset.Source // the user's val split, if there is a test split too
 }
 
 type split struct {
@@ -47,8 +49,10 @@ func Done(ctx context.Context, spec *job.Spec) (bool, error) {
 		return false, nil
 	}
 	done, err := exists(ctx, spec.Dataset.Train)
-	if done && spec.Dataset.Test != "" {
-		return exists(ctx, spec.Dataset.Test)
+	for _, url := range []string{spec.Dataset.Test, spec.Dataset.Validation} {
+		if done && url != "" {
+			done, err = exists(ctx, url)
+		}
 	}
 	return done, err
 }
@@ -81,6 +85,9 @@ func Open(ctx context.Context, spec *job.Spec, run storage.Bucket, threads int) 
 	}
 	if p.report.HeldOut = err == nil && spec.Dataset.Test != "" && len(test.Images) > 0; p.report.HeldOut {
 		err = p.add(ctx, spec.Dataset.Test, test)
+	}
+	if err == nil {
+		err = p.addValidation(ctx, spec.Dataset.Validation)
 	}
 	if err != nil {
 		p.Close()
@@ -116,6 +123,23 @@ func (p *Packer) add(ctx context.Context, url string, s *dataset.Source) error {
 	p.splits = append(p.splits, split{packing, to, p.images, p.images + len(s.Images), there})
 	p.images += len(s.Images)
 	return err
+}
+
+// addValidation packs the val split into the job's dataset.validation. A plan only counts its images.
+func (p *Packer) addValidation(ctx context.Context, url string) error {
+	switch {
+	case p.validation == nil && url != "":
+		return errors.New("dataset.validation: pack.images does not have both a val and a test split; remove the key")
+	case p.validation == nil:
+		return nil
+	case url != "":
+		return p.add(ctx, url, p.validation)
+	case p.purpose == job.PackForPlan:
+		p.report.Validation = len(p.validation.Images)
+	default:
+		p.note("test measures the student, and val is not used; to learn from its images, move them to train")
+	}
+	return nil
 }
 
 func (p *Packer) read(ctx context.Context, place string, o dataset.SourceOptions) (dataset.Parts, error) {
@@ -190,10 +214,7 @@ func (p *Packer) holdOut(parts dataset.Parts, share float64, taught bool) (test 
 			p.note("%s is left out, because it has no labels to evaluate with; to train on it, pass its folder to --unlabelled", s.Split)
 			continue
 		}
-		if test != nil {
-			p.note("%s measures the student, and %s is not used; to learn from its images, move them to %s", s.Split, test.Split, train.Split)
-		}
-		test, p.report.Split = s, s.Split
+		p.validation, test, p.report.Split = test, s, s.Split
 	}
 	if test != nil {
 		return test

@@ -27,7 +27,7 @@ import (
 
 func writeImages(t *testing.T, folder string, counts map[string]int) {
 	n := 0
-	for _, class := range []string{"cat", "dog", "unlabelled", "train/cat", "train/dog", "test/cat", "test/dog"} {
+	for _, class := range []string{"cat", "dog", "unlabelled", "train/cat", "train/dog", "test/cat", "test/dog", "val/cat"} {
 		for i := range counts[class] {
 			n++
 			var data bytes.Buffer
@@ -144,6 +144,21 @@ func TestWhatIsHeldOut(t *testing.T) {
 		if r, test := p.report(t), p.open(t, "test"); r.Split != x.split || r.HeldOut != (x.held > 0) || r.HeldOut && test.Count() != x.held {
 			t.Errorf("%s: %+v", name, r)
 		}
+	}
+}
+
+func TestValidationSplit(t *testing.T) {
+	images := t.TempDir()
+	writeImages(t, images, map[string]int{"train/cat": 5, "train/dog": 5, "val/cat": 3, "test/dog": 4})
+	plan, whole := newPacking(t, images), newPacking(t, images)
+	plan.spec.Pack.For, whole.spec.Dataset.Validation = job.PackForPlan, whole.spec.Dataset.Test+"-val"
+	for _, p := range []packing{plan, whole} {
+		if _, err := p.work(t, 0, wire.Gather); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if got := []int{plan.report(t).Validation, whole.open(t, "test-val").Count(), whole.open(t, "test").Count()}; !slices.Equal(got, []int{3, 3, 4}) {
+		t.Errorf("the planned, validation and test images number %v", got)
 	}
 }
 
