@@ -173,6 +173,9 @@ func (g *Group) transport(logger hclog.Logger) (transport, error) {
 	s := newStream(g.Stream)
 	c := &raft.NetworkTransportConfig{
 		Stream: s, MaxPool: 2, Timeout: 10 * time.Second, Logger: logger, MsgpackUseNewTimeFormat: true,
+		// This turns raft's pipeline off. The pipeline stops reading answers after a refusal, and may then block for ever in its next request: the follower
+		// gets no more entries, and the leader cannot shut down.
+		MaxRPCsInFlight: 1,
 	}
 	if len(g.Peers) > 0 {
 		s.configured = newConfigured(g.Peers)

@@ -80,7 +80,7 @@ func (l *Log) AwaitLeadership(ctx context.Context) (lost <-chan struct{}, err er
 			return nil, ErrClosed
 		}
 		if lost != nil {
-			err := l.raft.Barrier(0).Error()
+			err := l.result(l.raft.Barrier(0))
 			switch {
 			case err == nil:
 				return lost, l.fsm.damage()
@@ -129,7 +129,7 @@ func (l *Log) Verify() error {
 	if l.raft.State() == raft.Shutdown { // which would take the question and not answer
 		return ErrClosed
 	}
-	if err := l.raft.VerifyLeader().Error(); err != nil {
+	if err := l.result(l.raft.VerifyLeader()); err != nil {
 		return translate("verify the leadership", err)
 	}
 	return nil

@@ -62,12 +62,12 @@ func (l *Log) AddMember(ctx context.Context, p Peer) error {
 	}
 	if !known {
 		f := l.raft.AddNonvoter(server.ID, server.Address, 0, wait(ctx))
-		if err := f.Error(); err != nil {
+		if err := l.result(f); err != nil {
 			return translate("add coordinator "+p.ID, err)
 		}
 		if _, err := l.await(ctx, server, f.Index()); err != nil {
 			err = fmt.Errorf("add coordinator %s: it does not catch up, so it was removed again: %w", p.ID, err)
-			return errors.Join(err, l.raft.RemoveServer(server.ID, 0, joinTime).Error())
+			return errors.Join(err, l.result(l.raft.RemoveServer(server.ID, 0, joinTime)))
 		}
 	}
 	return l.vote(ctx, server)
@@ -83,7 +83,7 @@ func (l *Log) Reach(ctx context.Context, p Peer) error {
 }
 
 func (l *Log) vote(ctx context.Context, s raft.Server) error {
-	if err := l.raft.AddVoter(s.ID, s.Address, 0, wait(ctx)).Error(); err != nil {
+	if err := l.result(l.raft.AddVoter(s.ID, s.Address, 0, wait(ctx))); err != nil {
 		return translate("add coordinator "+string(s.ID), err)
 	}
 	return nil
@@ -174,7 +174,7 @@ func (l *Log) HandOver() error {
 	case best.ID == "":
 		return errors.New("transfer the leadership: no other coordinator answers")
 	}
-	if err := l.raft.LeadershipTransferToServer(best.ID, best.Address).Error(); err != nil {
+	if err := l.result(l.raft.LeadershipTransferToServer(best.ID, best.Address)); err != nil {
 		return translate("transfer the leadership", err)
 	}
 	return nil
@@ -197,7 +197,7 @@ func (l *Log) RemoveMember(ctx context.Context, id string) error {
 	case len(members) == 1:
 		return fmt.Errorf("remove coordinator %s: it is the last one", id)
 	}
-	if err := l.raft.RemoveServer(raft.ServerID(id), 0, wait(ctx)).Error(); err != nil {
+	if err := l.result(l.raft.RemoveServer(raft.ServerID(id), 0, wait(ctx))); err != nil {
 		return translate("remove coordinator "+id, err)
 	}
 	return nil

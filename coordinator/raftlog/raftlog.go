@@ -39,6 +39,7 @@ type Log struct {
 	now   func() time.Time
 	terms terms
 	isNew bool
+	ended chan struct{} // closed once raft has shut down
 
 	store     *store
 	transport raft.Transport
@@ -140,15 +141,15 @@ func (l *Log) start(dir string, o Options) error {
 		return err
 	}
 	l.raft.RegisterObserver(raft.NewObserver(nil, false, l.silence.observe))
-	ended := make(chan struct{})
+	l.ended = make(chan struct{})
 	watching := make(chan struct{})
 	go func() {
 		defer close(watching)
-		l.terms.watch(notify, ended)
+		l.terms.watch(notify, l.ended)
 	}()
 	l.defers("raft", func() error {
 		err := l.raft.Shutdown().Error()
-		close(ended)
+		close(l.ended)
 		<-watching
 		return err
 	})
@@ -209,13 +210,26 @@ func (l *Log) Apply(ctx context.Context, c cluster.Command) error {
 		return err
 	}
 	f := l.raft.Apply(data, 0)
-	if err := f.Error(); err != nil {
+	if err := l.result(f); err != nil {
 		return translate("write to the coordinator's log", err)
 	}
 	if err, ok := f.Response().(error); ok {
 		return err
 	}
 	return nil
+}
+
+// result waits for raft's answer to a request. Raft never answers the requests that are still in its queues when it shuts down, so the goroutine that
+// waits for such an answer is abandoned.
+func (l *Log) result(f raft.Future) error {
+	answered := make(chan error, 1)
+	go func() { answered <- f.Error() }()
+	select {
+	case err := <-answered:
+		return err
+	case <-l.ended:
+		return raft.ErrRaftShutdown
+	}
 }
 
 // State returns a copy of the state.
