@@ -258,6 +258,7 @@ func checkWords(c *newjob.Config, given bool) (err error) {
 	if strings.Count(c.About, "{}") > 1 {
 		return fmt.Errorf("--about is %.80q; a prompt must contain {} exactly once, for the class name", c.About)
 	}
+	c.Classes = classname.Separate(c.Classes)
 	if given && len(c.Classes) < 2 && (!t.Traits().MultiLabel && !t.Traits().Detected && c.Update == nil || len(c.Classes) == 0) {
 		return fmt.Errorf("--classes has %s; give two or more, separated by commas, or add --task tags or --task boxes", count(len(c.Classes), "name"))
 	}

@@ -24,7 +24,7 @@ func (w *wording) flags(cmd *cobra.Command) {
 
 // check refuses wrong flags before a model is downloaded. head is the value of --head.
 func (w *wording) check(cmd *cobra.Command, head string) (err error) {
-	if w.Classes, w.Descriptions, err = classname.Split(w.Classes); err != nil {
+	if w.Classes, w.Descriptions, err = classname.Split(classname.Separate(w.Classes)); err != nil {
 		return config.Usagef("--classes: %w", err)
 	}
 	switch given := cmd.Flags().Changed("classes"); {

@@ -100,9 +100,10 @@ document.addEventListener("board", draw);
 get("words").addEventListener("change", () => (get("words").checked ? useWords() : setWords(false)));
 get("about").addEventListener("change", () => setWords(true));
 
-// addClasses takes a name, and asks whether one with commas is several.
+// addClasses takes a name, and asks whether one that looks like a list is several.
 export async function addClasses(typed) {
-  let names = typed.split(",").map((name) => name.trim()).filter(Boolean);
+  const separator = typed.includes(",") ? "," : /\.\s*$/.test(typed) ? /(?<!\b(?:\w|St|spp?))\.(?!\d)/ : /[;，、]| \. /; // Grounding DINO has "cat . dog ."
+  let names = typed.split(separator).map((name) => name.trim()).filter(Boolean);
   if (names.length > 1 && !part()) {
     const one = { one: "One class" }, several = { several: `${names.length} classes` }, list = names.length > 2 || !state.classes.length;
     names = { one: [typed.trim()], several: names }[await choice(`One class, or ${names.length}?`, typed, list ? { ...several, ...one } : { ...one, ...several })] ?? [];

@@ -1,6 +1,7 @@
 package classname_test
 
 import (
+	"cmp"
 	"fmt"
 	"reflect"
 	"strings"
@@ -35,6 +36,18 @@ func TestReadable(t *testing.T) {
 	for list, want := range map[string]bool{"glass paper": true, "01_maine-coon 02_sphynx": true, "cat 3": false, "n02085620 dog": false, "ok ng": false, "cat other": false} {
 		if classname.Readable(strings.Fields(list)) != want {
 			t.Errorf("%s: want %t", list, want)
+		}
+	}
+}
+
+func TestSeparate(t *testing.T) {
+	for typed, want := range map[string]string{
+		"cat . dog .": "cat,dog", "a cat. a remote control.": "a cat,a remote control", "cat.dog": "cat,dog", "cat .": "cat", "cat; dog": "cat,dog",
+		"cat|dog": "cat,dog", "cat\ndog\n": "cat,dog", "猫，狗": "猫,狗", "St. Bernard. pug.": "St. Bernard,pug", "cat=tabby|kitten . dog": "cat=tabby|kitten,dog",
+		"E. coli": "", "0.5 litres": "", "Quercus sp.": "", "U.S. flag": "", "cat=a pet. small; furry": "", "a;b,c": "", ".": "",
+	} {
+		if got := strings.Join(classname.Separate(strings.Split(typed, ",")), ","); got != cmp.Or(want, typed) {
+			t.Errorf("%q gives %q, want %q", typed, got, cmp.Or(want, typed))
 		}
 	}
 }
