@@ -142,6 +142,9 @@ func parseCOCO(data []byte, where string) (*document, error) {
 			d.add(shape{}, at, err)
 			continue
 		}
+		if len(shapes) == 0 {
+			d.present = append(d.present, names[a.Category])
+		}
 		for _, s := range shapes {
 			s.class, s.crowd = names[a.Category], a.crowd()
 			d.add(s, at, nil)
@@ -155,7 +158,7 @@ func parseCOCO(data []byte, where string) (*document, error) {
 	return doc, nil
 }
 
-// shapes returns the annotation's object, or its points if that is all it has.
+// shapes returns the annotation's object, or its points if that is all it has. An annotation of the whole image has none.
 func (a cocoAnnotation) shapes(d *drawing) (shapes []shape, err error) {
 	var s shape
 	if a.hasOutline() {
@@ -182,10 +185,10 @@ func (a cocoAnnotation) shapes(d *drawing) (shapes []shape, err error) {
 			}
 		}
 		return shapes, nil
-	case len(b) == 4:
+	case len(b) == 4 && (b[0] != 0 || b[1] != 0): // four zeros stand for no box
 		s = dot(point{b[0], b[1]})
 	default:
-		s.ignored = true
+		return nil, nil
 	}
 	return []shape{s}, nil
 }

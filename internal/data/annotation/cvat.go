@@ -52,7 +52,7 @@ func parseCVAT(data []byte, where string) (*document, error) {
 	doc, tags, drawn := &document{format: "CVAT"}, map[string]bool{}, map[string]bool{}
 	add := func(d *drawing, e located[cvatShape], label string) {
 		if label = className(label); e.value.XMLName.Local == "tag" {
-			tags[label] = true
+			tags[label], d.tags = true, append(d.tags, label)
 			return
 		}
 		shapes, err := e.value.shapes()

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"pupil/internal/base/plural"
+	"pupil/internal/base/subset"
 	"pupil/internal/data/target"
 )
 
@@ -94,6 +95,7 @@ func (s *Set) readDrawings(ctx context.Context, out *Labels, task string, given 
 	perPixel := target.KindOf(task).PerPixel
 	listed, unnamed := s.nameClasses(given)
 	classes, drawn := s.drawnClasses(listed)
+	classes = subset.Without(classes, s.settleUnlocated(given))
 	outlines, others := s.countShapes()
 	out.Objects, out.Unnamed = outlines+others, unnamed
 	out.Format = "boxes in the format of " + strings.Join(s.formats, " and ")

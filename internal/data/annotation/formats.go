@@ -28,6 +28,10 @@ type drawing struct {
 	width, height int      // of the image, if the file says so
 	relative      bool     // coordinates are fractions of the image; else they are pixels
 	shapes        []shape
+	present       []string // the classes of annotations without a shape
+	tags          []string // labels of the whole image, which may have nothing to do with objects
+	incomplete    bool     // the image has an object that no shape locates
+	vacant        bool     // a label says that the image is empty
 	fault         error
 }
 

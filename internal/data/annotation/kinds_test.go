@@ -257,3 +257,35 @@ func TestImplausible(t *testing.T) {
 		}
 	}
 }
+
+func TestClassWithoutShape(t *testing.T) {
+	const boxed, says = "boxes a; 1.png " + leftBox + "; 2.png", "1 image is unlabelled for having a class without a box"
+	images := files{"1.png": photo(t, 4, 2), "2.png": photo(t, 4, 2)}
+	traps := func(category, annotation string) files {
+		return images.with(files{"a.json": strings.NewReplacer(`"categories":[`, `"categories":[`+category, `"annotations":[`, `"annotations":[{`+annotation+`},`).
+			Replace(export("a", "[0,0,2,2]", 1, "1.png", "2.png"))})
+	}
+	second := func(name, content string) files {
+		return images.with(files{"1.xml": voc(4, 2, "a", 1, 1, 2, 2, 0), name: content})
+	}
+	tagged := func(label string) files {
+		return images.with(files{"a.xml": `<annotations><version>1.1</version><image name="1.png"><box label="a" xtl="0" ytl="0" xbr="2" ybr="2"/></image>` +
+			`<image name="2.png"><tag label="` + label + `"/></image></annotations>`})
+	}
+	table := func(class string) files {
+		return images.with(files{"a.csv": "file,class,xmin,ymin,xmax,ymax\n1.png,a,0,0,2,2\n2.png," + class + ",,,,"})
+	}
+	check(t, map[string]example{
+		"COCO":              {traps("", `"image_id":1,"category_id":1`), asBoxes, boxed + " ?", says},
+		"COCO, zeros":       {traps("", `"image_id":1,"category_id":1,"bbox":[0,0,0,0]`), assuming("boxes", "empty"), boxed + " ?", says},
+		"COCO, also boxed":  {traps("", `"image_id":0,"category_id":1`), asBoxes, boxed, ""},
+		"COCO, never boxed": {traps(`{"id":0,"name":"fox"},`, `"image_id":1,"category_id":0`), asBoxes, boxed + " ?", `"fox"`},
+		"COCO, empty":       {traps(`{"id":0,"name":"empty"},`, `"image_id":1,"category_id":0`), assuming("boxes", "unlabelled"), boxed, ""},
+		"table":             {table("a"), asBoxes, boxed + " ?", says},
+		"table, no finding": {table("No finding"), asBoxes, boxed, ""},
+		"CVAT":              {tagged("a"), asBoxes, boxed + " ?", says},
+		"CVAT, another tag": {tagged("night"), asBoxes, boxed, ""},
+		"LabelMe, flag":     {second("2.json", `{"flags":{"a":true},"shapes":[],"imagePath":"2.png"}`), asBoxes, boxed + " ?", says},
+		"LabelMe, line":     {second("2.json", `{"shapes":[{"label":"a","shape_type":"line"}],"imagePath":"2.png"}`), asBoxes, boxed + " ?", says},
+	})
+}

@@ -12,6 +12,7 @@ type labelMeFile struct {
 	Width  numeric `json:"imageWidth"`
 	Height numeric `json:"imageHeight"`
 	Shapes []labelMeShape
+	Flags  any
 }
 
 type labelMeShape struct {
@@ -33,6 +34,12 @@ func parseLabelMe(data []byte, where string) (*document, error) {
 	}
 	d := &drawing{image: file.Image, where: where}
 	d.setSize(float64(file.Width), float64(file.Height))
+	flags, _ := file.Flags.(map[string]any)
+	for name, set := range flags {
+		if set == true {
+			d.tags = append(d.tags, className(name))
+		}
+	}
 	groups := map[[2]scalar]int{} // polygons of one class and group are one object
 	for i, drawn := range file.Shapes {
 		s, err := drawn.shape()

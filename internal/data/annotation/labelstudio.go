@@ -34,7 +34,7 @@ type studioResult struct {
 		Points                                          [][2]float64
 		RLE                                             []uint8
 
-		Labels, RectangleLabels, PolygonLabels, EllipseLabels, KeypointLabels, BrushLabels []string
+		Choices, Labels, RectangleLabels, PolygonLabels, EllipseLabels, KeypointLabels, BrushLabels []string
 	}
 }
 
@@ -98,6 +98,11 @@ func addRegions(d *drawing, results []studioResult) {
 	for _, r := range results {
 		if r.Type == "labels" {
 			apart[r.ID] = r.Value.Labels
+		}
+		for _, choice := range r.Value.Choices {
+			if r.Width == 0 { // otherwise the choice is about a region
+				d.tags = append(d.tags, className(choice))
+			}
 		}
 	}
 	for i, r := range results {

@@ -36,6 +36,7 @@ var (
 	missingUnknown = oddity{"image", "is", "are", "unlabelled for having no label; to learn such images as empty, pass --assume empty, or give each an empty label"}
 	missingEmpty   = oddity{"image", "is", "are", "learned as empty for having no label, as in Ultralytics; if not annotated yet, pass --assume unlabelled"}
 	blankUnknown   = oddity{"image", "is", "are", "unlabelled for being listed without any object; to learn such images as empty, pass --assume empty"}
+	unlocated      = oddity{"image", "is", "are", "unlabelled for having a class without a box or an outline; draw the object to learn from it"}
 	blankEmpty     = oddity{"image", "is", "are", "learned as empty for having a label without any object; if not annotated yet, pass --assume unlabelled"}
 	unusedMask     = oddity{"image", "has", "have", "a mask, which is not used; to learn masks, use --task masks"}
 	unusedShapes   = oddity{"image", "has", "have", "boxes or outlines but no mask, and those are not used; choose their file or folder with --labels"}

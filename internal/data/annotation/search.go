@@ -239,7 +239,9 @@ func (s *Set) place(image int, d *drawing) {
 	switch other := s.drawings[image]; {
 	case other != nil && other.complements(d):
 		other.shapes, other.declared = append(other.shapes, d.shapes...), slices.Concat(other.declared, d.declared)
+		fallthrough
 	case other != nil && d.empty():
+		other.present, other.tags = append(other.present, d.present...), append(other.tags, d.tags...)
 	case s.claim(image, other != nil && !other.empty(), d.where):
 		s.drawings[image] = d
 	}

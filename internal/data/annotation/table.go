@@ -234,6 +234,9 @@ func (t *boxTable) draw(rows []tableRow) error {
 		s, n := shape{class: r.class, crowd: r.crowd, numbered: numbered}, r.numbers
 		switch r.relative = relative; {
 		case r.err == nil && n == nil:
+			if t.class >= 0 && r.class != "" {
+				r.tags = append(r.tags, r.class)
+			}
 			continue
 		case r.err != nil:
 		case notation == edges:

@@ -15,11 +15,49 @@ import (
 
 // This file decides what images without annotations are, and counts the labels that are not learned.
 
-// settleUnannotated drops the drawings of images that nobody has looked at, and gives empty ones to images of nothing.
+// settleUnlocated marks the drawings that name a class without saying where it is, since its objects would be learned as background. It returns the
+// names that only ever label whole images, such as "empty", which are no classes to find.
+func (s *Set) settleUnlocated(given []string) (whole []string) {
+	located := map[string]bool{}
+	for _, d := range s.drawings {
+		for _, shape := range d.shapes {
+			located[shape.class] = located[shape.class] || !shape.ignored
+		}
+	}
+	for _, d := range s.drawings {
+		named := slices.Concat(d.present, d.tags)
+		for _, shape := range d.shapes {
+			if shape.ignored {
+				named = append(named, shape.class)
+			}
+		}
+		for _, class := range distinct(named) {
+			present := slices.Contains(d.present, class)
+			switch {
+			case target.IsBackground(class), !located[class] && classname.MeansEmpty(class):
+				d.vacant = true
+			case len(given) > 0 && !slices.Contains(given, class):
+			case slices.ContainsFunc(d.shapes, func(s shape) bool { return s.class == class && !s.ignored }):
+			case located[class], present && len(d.shapes) == 0:
+				d.incomplete = true
+			}
+			if _, drawn := located[class]; present && !drawn {
+				whole = append(whole, class)
+			}
+		}
+	}
+	whole = slices.Compact(slices.Sorted(slices.Values(whole)))
+	if lost := slices.DeleteFunc(slices.Clone(whole), classname.MeansEmpty); len(lost) > 0 {
+		s.remarks.say("%s not learned for having no box or outline in any image (%.80q is the first)", count(len(lost), "class", "is", "are"), lost[0])
+	}
+	return whole
+}
+
+// settleUnannotated drops the drawings of images that nobody has looked at or finished, and gives empty ones to images of nothing.
 func (s *Set) settleUnannotated() {
 	var blank, listed []int
 	for i, d := range s.drawings {
-		if d.empty() {
+		if d.empty() && !d.incomplete && !d.vacant {
 			if blank = append(blank, i); d.listed {
 				listed = append(listed, i)
 			}
@@ -35,6 +73,12 @@ func (s *Set) settleUnannotated() {
 			delete(s.drawings, i)
 		case !s.assume.Empty && (d.listed || len(blank) > annotated):
 			s.remarks.add(blankEmpty, d.where)
+		}
+	}
+	for i, d := range s.drawings {
+		if d.incomplete && d.fault == nil {
+			s.remarks.add(unlocated, d.where)
+			delete(s.drawings, i)
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"encoding/csv"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -83,6 +84,11 @@ func MeansOther(name string) bool {
 	}
 	return false
 }
+
+var emptyName = regexp.MustCompile(`(?i)^_*(empty|blank|background|nothing|none|negative|false[ _-]?trigger|not?[ _-]\pL.*)_*$`)
+
+// MeansEmpty reports whether a name says that there is nothing to see.
+func MeansEmpty(name string) bool { return emptyName.MatchString(name) }
 
 // Added starts the names of the images of --unlabelled in a dataset, so that no other image can have them.
 const Added = "--unlabelled/"

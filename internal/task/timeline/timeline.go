@@ -6,10 +6,10 @@ package timeline
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
+	"pupil/internal/data/classname"
 	"pupil/internal/task"
 )
 
@@ -82,11 +82,9 @@ func (t *Timeline) sighting(label string, none bool) *Sighting {
 	return t.Seen[at]
 }
 
-var emptyName = regexp.MustCompile(`(?i)^_*(empty|blank|background|nothing|none|negative|false[ _-]?trigger|not?[ _-]\pL.*)_*$`)
-
 // Background returns the classes whose names say that there is nothing to see.
 func Background(classes []string) []string {
-	return slices.DeleteFunc(slices.Clone(classes), func(class string) bool { return !emptyName.MatchString(class) })
+	return slices.DeleteFunc(slices.Clone(classes), func(class string) bool { return !classname.MeansEmpty(class) })
 }
 
 // Prediction is the answer for the whole clip, which must have a frame. Where a frame has just one label, it is that of the best frame of the label with
