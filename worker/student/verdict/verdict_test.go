@@ -14,9 +14,9 @@ import (
 func share(v float64) *float64 { return &v }
 
 // spec is a job with defaults.
-func spec(t testing.TB) *job.Spec {
+func spec(t testing.TB, overrides ...string) *job.Spec {
 	t.Helper()
-	s, err := job.Decode([]byte("name: a\ndataset: {train: a}\nepochs: 10\nstudent: {width: 0.25}\n"), "job.yaml", nil)
+	s, err := job.Decode([]byte("name: a\ndataset: {train: a}\nepochs: 10\nstudent: {width: 0.25}\n"), "job.yaml", overrides)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -85,20 +85,26 @@ func TestTeacherIsUsed(t *testing.T) {
 	}
 }
 
-// Every key that is advised is one of the job file.
+// Each state advises its own key, and every advised setting is valid and changes the job.
 func TestAdviceIsTaken(t *testing.T) {
 	s := spec(t)
-	for _, training := range []float64{0.2, 0.65, 0.99} {
-		c := wire.Classifier{Images: 500, Accuracy: share(0.6), Training: &training, Guessing: share(0.1)}
-		if training < 0.5 {
-			c.Accuracy = share(0.1)
+	for key, c := range map[string]wire.Classifier{
+		"optimizer.learning_rate": {Accuracy: share(0.1), Training: share(0.2)},
+		"epochs":                  {Accuracy: share(0.6), Training: share(0.65)},
+		"views.student.flip":      {Accuracy: share(0.6), Training: share(0.99)},
+	} {
+		c.Images, c.Guessing = 500, share(0.1)
+		next := verdict.Of(verdict.Figures{Spec: s, Classifier: c}).Next
+		if !strings.Contains(strings.Join(next, "\n"), "--set "+key+"=") {
+			t.Errorf("%s is not advised in %q", key, next)
 		}
-		for _, advice := range verdict.Of(verdict.Figures{Spec: s, Classifier: c}).Next {
+		for _, advice := range next {
+			var overrides []string
 			for _, part := range strings.Split(advice, "--set ")[1:] {
-				override := strings.Trim(strings.TrimSpace(part), "'")
-				if _, err := job.Decode([]byte("name: a\ndataset: {train: a}\nepochs: 10\n"), "job.yaml", []string{override}); err != nil {
-					t.Errorf("%s: %v", advice, err)
-				}
+				overrides = append(overrides, strings.Trim(strings.TrimSpace(part), "'"))
+			}
+			if overrides != nil && spec(t, overrides...).Digest() == s.Digest() {
+				t.Errorf("%q changes nothing", advice)
 			}
 		}
 	}
