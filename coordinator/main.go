@@ -22,6 +22,12 @@ func main() {
 			"by --config or PUPIL_CONFIG.",
 	}
 	cobra.EnableCommandSorting = false
+	addCommands(root)
+	config.KeepAwake(root, "train", "update", "check", "init", "run", "import")
+	os.Exit(config.Execute(context.Background(), root, nil))
+}
+
+func addCommands(root *cobra.Command) {
 	config.AddGroup(root, "Start here", trainCommand(), updateCommand(), studioCommand(), checkCommand())
 	config.AddGroup(root, "Jobs and data", initCommand(), runCommand(), validateCommand(), views.Command("coordinator"), dataCommand(), checkpointsCommand(), cacheCommand())
 	config.AddGroup(root, "Use a cluster", loginCommand(), submitCommand(), downloadCommand(), extractCommand(), listCommand(), statusCommand(), watchCommand(),
@@ -29,6 +35,4 @@ func main() {
 	config.AddGroup(root, "Operate a cluster", serveCommand(), inviteCommand(), brokerCommand(), membersCommand(), storageCommand(), certsCommand(), tokensCommand())
 	config.AddGroup(root, "Investigate", eventsCommand(), logsCommand(), diagnoseCommand(), auditCommand(), chaosCommand())
 	root.AddCommand(config.Formerly("look", extractCommand()))
-	config.KeepAwake(root, "train", "update", "check", "init", "run", "import")
-	os.Exit(config.Execute(context.Background(), root, nil))
 }

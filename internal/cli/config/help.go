@@ -23,10 +23,13 @@ var groupedUsage = strings.NewReplacer(
 	"\n\nAdditional Commands:", "\n \nOther:",
 )
 
-// refuseUnknown makes a misspelt subcommand a usage error, at every level.
+// refuseUnknown makes a misspelt subcommand a usage error, at every level. Refused arguments get a hint if the other program may take them.
 func refuseUnknown(cmd *cobra.Command) {
 	for _, c := range cmd.Commands() {
 		refuseUnknown(c)
+	}
+	if check := cmd.Args; check != nil {
+		cmd.Args = func(cmd *cobra.Command, args []string) error { return withNamesake(cmd, check(cmd, args)) }
 	}
 	if cmd.Runnable() || !cmd.HasSubCommands() {
 		return
@@ -41,6 +44,9 @@ func refuseUnknown(cmd *cobra.Command) {
 }
 
 func unknownCommand(parent *cobra.Command, name string) error {
+	if other := elsewhere(parent, name); other != "" {
+		return Usagef("%s has no command %q, but %s has; run %[3]s %[2]s", parent.CommandPath(), name, other)
+	}
 	hint := ""
 	if near := parent.SuggestionsFor(name); len(near) > 0 {
 		hint = fmt.Sprintf("did you mean %s? ", strings.Join(near, " or "))
@@ -53,7 +59,11 @@ func setHelp(root *cobra.Command, failure *error) {
 	root.SetUsageTemplate(groupedUsage.Replace(root.UsageTemplate()))
 	help := root.HelpFunc()
 	root.SetHelpFunc(func(cmd *cobra.Command, args []string) {
-		if name := cmd.Flags().Arg(0); cmd == root && name != "" && child(root, name) == nil {
+		name := cmd.Flags().Arg(0)
+		if asked := child(root, "help"); asked != nil && elsewhere(root, asked.Flags().Arg(0)) != "" {
+			name = asked.Flags().Arg(0)
+		}
+		if cmd == root && name != "" && child(root, name) == nil {
 			*failure = unknownCommand(root, name)
 			return
 		}

@@ -80,7 +80,10 @@ func Execute(ctx context.Context, root *cobra.Command, ready func() error) int {
 		return nil
 	}
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
-		return Usagef("%w; see %s --help", err, cmd.CommandPath())
+		if name := cmd.Flags().Arg(0); cmd == root && root.HasSubCommands() && name != "" && child(root, name) == nil {
+			return unknownCommand(root, name) // the flag belongs to that command
+		}
+		return withNamesake(cmd, Usagef("%w; see %s --help", err, cmd.CommandPath()))
 	})
 	AddFlags(root)
 	if root.HasSubCommands() {

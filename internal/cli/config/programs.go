@@ -1,0 +1,41 @@
+package config
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+)
+
+// Commands lists the commands of both programs, so that each can point to the other. The programs' tests keep it complete.
+var Commands = map[string][]string{
+	"coordinator": strings.Fields(`train update studio check init run validate views data checkpoints cache login submit download extract list status watch
+		top cancel delete serve invite broker members storage certs tokens events logs diagnose audit chaos look`),
+	"worker": strings.Fields(`predict export serve eval classify extract fit-head calibrate enroll identify gallery inspect verify views preview join bench look`),
+}
+
+// elsewhere returns the name of the other program if that has a command, or else "".
+func elsewhere(root *cobra.Command, command string) string {
+	other := map[string]string{"coordinator": "worker", "worker": "coordinator"}[root.CommandPath()]
+	if !slices.Contains(Commands[other], command) {
+		return ""
+	}
+	return other
+}
+
+// namesakes describe the other program's command of the same name.
+var namesakes = map[string]string{
+	"coordinator serve":   "to serve a model's predictions, run worker serve",
+	"coordinator extract": "to extract features on this machine, run worker extract",
+	"worker serve":        "to start a cluster, run coordinator serve",
+	"worker extract":      "to extract features on a cluster, run coordinator extract",
+}
+
+// withNamesake adds to an error about flags or arguments that they may be meant for the other program.
+func withNamesake(cmd *cobra.Command, err error) error {
+	if hint := namesakes[cmd.CommandPath()]; hint != "" && err != nil {
+		return fmt.Errorf("%w (%s)", err, hint)
+	}
+	return err
+}
