@@ -17,6 +17,7 @@ import (
 	fast "pupil/augment/jpeg"
 	"pupil/augment/netpbm"
 	"pupil/augment/tiff"
+	"pupil/internal/base/filekind"
 )
 
 // MaxPixels is the largest image that Decode returns, and that it takes but for JPEG, as width times height.
@@ -252,10 +253,11 @@ func sniff(data []byte) (format, error) {
 	if len(data) == 0 {
 		return format{}, errors.New("the file is empty")
 	}
+	err := errors.New("unknown format: it does not look like an image; the supported formats are PNG, JPEG, GIF, BMP, TIFF, WebP, PGM and PPM")
 	if what := filetype.Foreign(data); what != "" {
-		return format{}, fmt.Errorf("%w: %s", ErrFormat, what)
+		err = fmt.Errorf("%w: %s", ErrFormat, what)
 	}
-	return format{}, errors.New("unknown format: it does not look like an image; the supported formats are PNG, JPEG, GIF, BMP, TIFF, WebP, PGM and PPM")
+	return format{}, filekind.Explain(err, data, filekind.AsImage)
 }
 
 func matches(data []byte, magic string) bool {

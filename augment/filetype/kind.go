@@ -2,9 +2,10 @@ package filetype
 
 import (
 	"bytes"
-	"encoding/binary"
 	"slices"
 	"strings"
+
+	"pupil/internal/base/filekind"
 )
 
 // HeadSize is how many first bytes of a file Recognise and Foreign want.
@@ -67,81 +68,30 @@ func Advice(ending string) string { return advice[kinds[strings.ToLower(ending)]
 
 // Foreign says of a file that is not a supported image what it is and what is to be done; "" where its first bytes are inconclusive.
 func Foreign(head []byte) string {
-	has := func(prefix string) bool { return bytes.HasPrefix(head, []byte(prefix)) }
-	text := strings.ToLower(string(bytes.TrimSpace(head[:min(len(head), HeadSize)])))
-	switch {
-	case len(head) >= 12 && string(head[4:8]) == "ftyp":
-		return advice[brand(head)]
-	case has("\xff\x0a") || has("\x00\x00\x00\x0cJXL "):
-		return advice[jxl]
-	case has("\x00\x00\x00\x0cjP  ") || has("\xff\x4f\xff\x51"):
-		return advice[jp2]
-	case has("II+\x00") || has("MM\x00+"):
-		return advice["BigTIFF"]
-	case has("\x00\x00\x01\x00"):
-		return advice["ICO"]
-	case has("PK\x03\x04"):
+	head = head[:min(len(head), HeadSize)]
+	switch kind := filekind.Of(head); {
+	case kind == filekind.Video && hasBrands(head): // other videos can be read from a pipe
+		return advice[video]
+	case bytes.HasPrefix(head, []byte("PK\x03\x04")): // whatever the archive holds
 		return advice["zip"]
-	case has("\x1f\x8b"):
-		return advice["gzip"]
-	case has("8BPS"):
-		return advice["Photoshop"]
-	case has("%PDF"):
-		return advice["PDF"]
-	case has("Rar!"):
-		return advice["RAR"]
-	case has("7z\xbc\xaf"):
-		return advice["7-Zip"]
-	case has("version https://git-lfs"):
-		return advice["pointer"]
-	case strings.HasPrefix(text, "<svg") || strings.HasPrefix(text, "<?xml") && strings.Contains(text, "<svg"):
-		return advice["SVG"]
-	case strings.HasPrefix(text, "<!doctype html") || strings.HasPrefix(text, "<html"):
-		return advice["web page"]
+	default:
+		return advice[foreign[kind]]
 	}
-	return ""
 }
+
+// foreign has the keys of advice for what is recognised by its content.
+var foreign = map[filekind.Kind]string{
+	filekind.HEIC: heic, filekind.AVIF: avif, filekind.JPEGXL: jxl, filekind.JPEG2000: jp2, filekind.BigTIFF: "BigTIFF", filekind.Icon: "ICO",
+	filekind.Photoshop: "Photoshop", filekind.PDF: "PDF", filekind.SVG: "SVG", filekind.Gzip: "gzip", filekind.RAR: "RAR", filekind.SevenZip: "7-Zip",
+	filekind.Pointer: "pointer", filekind.WebPage: "web page",
+}
+
+func hasBrands(head []byte) bool { return len(head) >= 12 && string(head[4:8]) == "ftyp" }
 
 // Phone says whether a file is HEIC or AVIF, by its first bytes.
 func Phone(head []byte) bool {
-	return len(head) >= 12 && string(head[4:8]) == "ftyp" && brand(head) != video
-}
-
-// brand distinguishes the files of ISO/IEC 14496-12: by the brands in their first box, of which the first is the major one.
-func brand(head []byte) string {
-	end := min(uint64(binary.BigEndian.Uint32(head)), uint64(len(head)))
-	var brands []string
-	for at := uint64(8); at+4 <= end; at += 4 {
-		if at != 12 { // the version
-			brands = append(brands, string(head[at:at+4]))
-		}
-	}
-	has := func(known ...string) bool {
-		return slices.ContainsFunc(brands, func(b string) bool { return slices.Contains(known, b) })
-	}
-	switch {
-	case has("avif", "avis"):
-		return avif
-	case has("heic", "heix", "heim", "heis", "hevc", "hevx", "mif1", "msf1"):
-		return heic
-	}
-	return video
+	return hasBrands(head) && slices.Contains([]filekind.Kind{filekind.HEIC, filekind.AVIF}, filekind.Of(head))
 }
 
 // Recognise says whether a file begins as an image that is read. It asks for more than a decoder would, since any file may be given.
-func Recognise(head []byte) bool {
-	has := func(prefix string) bool { return bytes.HasPrefix(head, []byte(prefix)) }
-	switch {
-	case has("\x89PNG\r\n\x1a\n"), has("\xff\xd8\xff"), has("GIF87a"), has("GIF89a"), has("II*\x00"), has("MM\x00*"):
-		return true
-	case has("RIFF"):
-		return len(head) >= 15 && string(head[8:15]) == "WEBPVP8"
-	case has("BM"): // two reserved words of 0, and the size of a header that there is
-		return len(head) >= 18 && binary.LittleEndian.Uint32(head[6:]) == 0 &&
-			slices.Contains([]uint32{12, 40, 52, 56, 64, 108, 124}, binary.LittleEndian.Uint32(head[14:]))
-	case has("P2"), has("P3"), has("P5"), has("P6"):
-		rest := bytes.TrimLeft(head[2:], " \t\r\n")
-		return len(rest) > 0 && len(rest) < len(head)-2 && (rest[0] == '#' || rest[0] >= '1' && rest[0] <= '9')
-	}
-	return false
-}
+func Recognise(head []byte) bool { return filekind.IsImage(head) }

@@ -14,6 +14,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"pupil/internal/base/filekind"
 	"pupil/internal/base/random"
 	"pupil/internal/charset"
 )
@@ -164,7 +165,8 @@ func LoadSchedule(path string) (Schedule, error) {
 	d := yaml.NewDecoder(bytes.NewReader(charset.Unmark(data)))
 	d.KnownFields(true)
 	if err := d.Decode(&s); err != nil && !errors.Is(err, io.EOF) {
-		return s, fmt.Errorf("schedule %s: %w\na schedule has the keys seed and faults; each fault has at, do, whom and for", path, err)
+		err = fmt.Errorf("%w\na schedule has the keys seed and faults; each fault has at, do, whom and for", err)
+		return s, fmt.Errorf("schedule %s: %w", path, filekind.Explain(err, data, filekind.AsSchedule))
 	}
 	if err := d.Decode(new(yaml.Node)); !errors.Is(err, io.EOF) {
 		return s, fmt.Errorf("schedule %s: there is more than one YAML document; put all faults in one list", path)

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"pupil/internal/base/filekind"
 	"pupil/internal/base/system"
 	"pupil/internal/models/hubref"
 )
@@ -67,6 +68,9 @@ func (s *Spec) resolve(exists func(name string) bool, toURL func(path string) st
 
 // readFile reads at most one byte more than Decode takes, so that a huge file is not read.
 func readFile(path string) (data []byte, err error) {
+	if info, err := os.Stat(path); err == nil && info.IsDir() {
+		return nil, fmt.Errorf("%s is a directory, not a job file; name the job.yaml in it, or give a folder of images to coordinator train", path)
+	}
 	file, err := os.Open(path)
 	if err != nil {
 		return nil, err
@@ -81,6 +85,14 @@ func readFile(path string) (data []byte, err error) {
 //
 // An override of steps replaces the epochs of the file, and the other way round.
 func Decode(data []byte, name string, overrides []string) (*Spec, error) {
+	s, err := decodeSpec(data, name, overrides)
+	if wrong, ok := filekind.Explain(err, data, filekind.AsJob).(*filekind.Error); ok {
+		return nil, newError([]Fault{{Source: name, Message: wrong.Error()}})
+	}
+	return s, err
+}
+
+func decodeSpec(data []byte, name string, overrides []string) (*Spec, error) {
 	root, faults := parse(data, name)
 	if root == nil {
 		return nil, newError(faults)

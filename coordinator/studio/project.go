@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 
 	"pupil/internal/base/disk"
+	"pupil/internal/base/filekind"
 	"pupil/internal/base/system"
 )
 
@@ -77,7 +78,7 @@ func OpenProject(folder string) (*Project, error) {
 	}
 	entries, err := system.ReadDir(folder)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, err
+		return nil, filekind.ExplainFile(err, folder, filekind.AsFolder)
 	}
 	p := &Project{Folder: folder, busy: map[string]bool{}}
 	if _, err := os.Stat(p.path(imagesFolder)); err != nil && len(entries) > 0 {

@@ -15,6 +15,7 @@ import (
 	"strings"
 	"time"
 
+	"pupil/internal/base/filekind"
 	"pupil/internal/charset"
 )
 
@@ -179,13 +180,8 @@ func encode(der []byte, key crypto.Signer) (Pair, error) {
 
 // Parse reads all certificates of a PEM file.
 func Parse(data []byte) ([]*x509.Certificate, error) {
-	data = charset.Unmark(data)
 	var all []*x509.Certificate
-	for {
-		var block *pem.Block
-		if block, data = pem.Decode(data); block == nil {
-			break
-		}
+	for block, rest := pem.Decode(charset.Unmark(data)); block != nil; block, rest = pem.Decode(rest) {
 		if block.Type != "CERTIFICATE" {
 			continue
 		}
@@ -196,7 +192,7 @@ func Parse(data []byte) ([]*x509.Certificate, error) {
 		all = append(all, c)
 	}
 	if len(all) == 0 {
-		return nil, errors.New("no certificate in PEM")
+		return nil, filekind.Explain(errors.New("no certificate in PEM"), data, filekind.AsCertificate)
 	}
 	return all, nil
 }

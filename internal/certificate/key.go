@@ -10,6 +10,7 @@ import (
 	"os"
 	"strings"
 
+	"pupil/internal/base/filekind"
 	"pupil/internal/charset"
 )
 
@@ -22,8 +23,8 @@ func parseKey(data []byte) (crypto.Signer, error) {
 	}
 	switch {
 	case block == nil:
-		return nil, errors.New("the file has no private key in PEM; convert a DER key with openssl pkey -inform DER -in OLD -out NEW, " +
-			"or a PKCS #12 file with openssl pkcs12 -nocerts -nodes -in OLD -out NEW")
+		return nil, filekind.Explain(errors.New("the file has no private key in PEM; convert a DER key with openssl pkey -inform DER -in OLD -out NEW, "+
+			"or a PKCS #12 file with openssl pkcs12 -nocerts -nodes -in OLD -out NEW"), data, filekind.AsKey)
 	case block.Type == "ENCRYPTED PRIVATE KEY" || strings.Contains(block.Headers["Proc-Type"], "ENCRYPTED"):
 		return nil, errors.New("the key is protected by a passphrase; remove it with openssl pkey -in OLD -out NEW")
 	}
@@ -53,5 +54,6 @@ func loadPair(certificateFile, keyFile string) (tls.Certificate, error) {
 	if err != nil {
 		return tls.Certificate{}, err
 	}
-	return tls.X509KeyPair(charset.Unmark(chain), charset.Unmark(key))
+	pair, err := tls.X509KeyPair(charset.Unmark(chain), charset.Unmark(key))
+	return pair, filekind.Explain(err, chain, filekind.AsCertificate)
 }

@@ -20,6 +20,7 @@ import (
 	"syscall"
 
 	"pupil/internal/base/disk"
+	"pupil/internal/base/filekind"
 	"pupil/internal/base/system"
 	"pupil/storage"
 )
@@ -50,7 +51,7 @@ func New(path string) (*Bucket, error) {
 	case err != nil:
 		return nil, fmt.Errorf("open folder: %w", err)
 	case !info.IsDir():
-		return nil, fmt.Errorf("open folder %s: it is not a folder", root)
+		return nil, filekind.ExplainFile(fmt.Errorf("open folder %s: it is not a folder", root), root, filekind.AsFolder)
 	}
 	return &Bucket{root}, nil
 }

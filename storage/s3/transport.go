@@ -10,6 +10,7 @@ import (
 	"os"
 	"time"
 
+	"pupil/internal/base/filekind"
 	"pupil/internal/charset"
 )
 
@@ -25,7 +26,7 @@ func (c Config) transport() (*http.Transport, error) {
 			config.RootCAs = x509.NewCertPool() // a system without certificates of its own
 		}
 		if !config.RootCAs.AppendCertsFromPEM(charset.Unmark(pem)) {
-			return nil, fmt.Errorf("certificates: %s contains none in PEM format", c.CA)
+			return nil, filekind.ExplainFile(fmt.Errorf("certificates: %s contains none in PEM format", c.CA), c.CA, filekind.AsCertificate)
 		}
 	}
 	dialer := &net.Dialer{Timeout: 10 * time.Second, KeepAlive: 15 * time.Second}

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"pupil/internal/base/filekind"
 	"pupil/internal/data/checksum"
 	"pupil/internal/net/arch"
 	"pupil/internal/net/onnxgraph"
@@ -118,6 +119,9 @@ func Open(ctx context.Context, address string, o Options) (*Model, error) {
 	}
 	if !transformer && !o.Bare && isOneWay(f) {
 		err = errOneWay
+	}
+	if err != nil && filekind.Of(c.data) != filekind.JSON { // which is the index of shards
+		err = filekind.Explain(err, c.data, filekind.AsModel)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", where, err)

@@ -22,8 +22,10 @@ func TestStrangers(t *testing.T) {
 		"\x89HDF\r\n\x1a\n and what follows":                 "Keras",
 		"\x20\x00\x00\x00TFL3 and what follows":              "TensorFlow Lite",
 		"\x08\x08\x12\x05pupil and what follows":             "not a valid ONNX file",
-		zipped(t, "keras_model.h5"):                          "it contains a Keras file (HDF5)",
-		zipped(t, "labels.txt", "model.tflite"):              "it contains a TensorFlow Lite file",
+		zipped(t, "keras_model.h5"):                          "an HDF5 or Keras file",
+		zipped(t, "labels.txt", "model.tflite"):              "a TensorFlow Lite model",
+		zipped(t, "features.npy"):                            "np.save as NAME.npy",
+		"name,f0\na.png,0.5\n":                               "np.save as NAME.npy",
 		"\x80\x04\x95\x05\x00\x00\x00\x00\x00\x00\x00}\x94.": "torch.save did not write",
 		"": "empty",
 	} {

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strconv"
 
+	"pupil/internal/base/filekind"
 	"pupil/internal/kernel/vector"
 	"pupil/internal/learn/confidence"
 	"pupil/internal/novelty"
@@ -207,10 +208,10 @@ func readHead(ctx context.Context, b storage.Bucket, key string, m *Model) (*Hea
 func DecodeHead(data []byte) (*Head, error) {
 	f, err := safetensors.Decode(data)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrHead, err)
+		return nil, filekind.Explain(fmt.Errorf("%w: %w", ErrHead, err), data, filekind.AsHead)
 	}
 	if kind := f.Metadata["kind"]; kind != headKind && kind != targetedKind {
-		return nil, fmt.Errorf("%w: the file is not a head; create one with worker fit-head", ErrHead)
+		return nil, filekind.Explain(fmt.Errorf("%w: the file is not a head; create one with worker fit-head", ErrHead), data, filekind.AsHead)
 	}
 	return headOf(f)
 }

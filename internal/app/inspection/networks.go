@@ -4,6 +4,7 @@ package inspection
 import (
 	"cmp"
 	"context"
+	"errors"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -11,6 +12,7 @@ import (
 	"pupil/coordinator/job"
 	"pupil/internal/app/dryrun"
 	"pupil/internal/app/inference"
+	"pupil/internal/base/filekind"
 	"pupil/internal/base/usage"
 	"pupil/internal/models/hubref"
 	"pupil/internal/net/arch"
@@ -80,7 +82,7 @@ func (o *Options) ofNetwork(n *nn.Network) ([]*inspect.Report, error) {
 
 func (o *Options) ofFolder(ctx context.Context, c inference.Console, what string) ([]*inspect.Report, error) {
 	m, err := model.Open(ctx, what, weights.Options{Progress: pretrained.Lines(c.Say)})
-	if err != nil && hubref.Explicit(what) {
+	if err != nil && hubref.Explicit(what) || errors.As(err, new(*filekind.Error)) {
 		return nil, usage.Mark(err)
 	}
 	if err != nil {

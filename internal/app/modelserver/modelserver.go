@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"pupil/internal/app/inference"
+	"pupil/internal/base/filekind"
 	"pupil/internal/base/usage"
 	"pupil/internal/charset"
 	"pupil/internal/learn/face"
@@ -163,6 +164,9 @@ func (s *Service) tls() (*tls.Config, error) {
 
 func (s *Service) readCertificate() error {
 	pair, err := tls.LoadX509KeyPair(s.Certificate, s.Key)
+	if err = filekind.ExplainFile(err, s.Certificate, filekind.AsCertificate); s.Key != s.Certificate {
+		err = filekind.ExplainFile(err, s.Key, filekind.AsKey)
+	}
 	if err != nil {
 		return fmt.Errorf("--tls-cert and --tls-key: %w", err)
 	}

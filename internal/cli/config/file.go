@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/pflag"
 	"github.com/spf13/viper"
 
+	"pupil/internal/base/filekind"
 	"pupil/internal/base/nearest"
 	"pupil/internal/charset"
 )
@@ -45,7 +46,7 @@ func open(cmd *cobra.Command, settings *viper.Viper) (*file, error) {
 		return f, nil
 	}
 	if err := f.read(); err != nil {
-		return nil, fmt.Errorf("%s: %w", source, err)
+		return nil, fmt.Errorf("%s: %w", source, filekind.ExplainFile(err, name, filekind.AsSettings))
 	}
 	return f, nil
 }

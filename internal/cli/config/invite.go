@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"pupil/internal/base/filekind"
 	"pupil/internal/charset"
 	"pupil/internal/ops/invitation"
 )
@@ -36,6 +37,9 @@ func (i *Invite) Read() (invitation.Invitation, error) {
 		source, text = i.file, string(charset.Unmark(data))
 	}
 	parsed, err := invitation.Parse(text)
+	if source == i.file {
+		err = filekind.Explain(err, []byte(text), filekind.AsInvitation)
+	}
 	if err != nil {
 		return parsed, Usagef("%s: %w", source, err)
 	}

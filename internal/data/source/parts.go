@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"pupil/internal/base/filekind"
 	"pupil/internal/base/plural"
 	"pupil/internal/data/assume"
 	"pupil/storage/location"
@@ -39,7 +40,8 @@ func openPlace(ctx context.Context, place string, o Options) (_ []*Source, err e
 	}
 	parts, err := fromPlace(ctx, place, o)
 	if err != nil {
-		return nil, fmt.Errorf("import %s: %w", location.Redact(place), err)
+		err = filekind.ExplainFile(fmt.Errorf("import %s: %w", location.Redact(place), err), o.Labels, filekind.AsLabels)
+		return nil, filekind.ExplainFile(err, place, filekind.AsDataset)
 	}
 	if len(parts) == 1 && o.divide && o.from != None {
 		parts[0].dropOtherSplits(o)

@@ -11,6 +11,7 @@ import (
 	"math"
 	"runtime"
 
+	"pupil/internal/base/filekind"
 	"pupil/internal/base/schema"
 	"pupil/storage"
 	"pupil/storage/safetensors"
@@ -100,10 +101,10 @@ func damaged(got, want string) error {
 func Decode(data []byte) (*Gallery, error) {
 	f, err := safetensors.Decode(data)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrGallery, err)
+		return nil, filekind.Explain(fmt.Errorf("%w: %w", ErrGallery, err), data, filekind.AsGallery)
 	}
 	if f.Metadata["kind"] != kind {
-		return nil, fmt.Errorf("%w: the file is not a gallery; create one with worker enroll", ErrGallery)
+		return nil, filekind.Explain(fmt.Errorf("%w: the file is not a gallery; create one with worker enroll", ErrGallery), data, filekind.AsGallery)
 	}
 	v, err := versionOf(f)
 	if err != nil {

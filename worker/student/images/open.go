@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"pupil/augment/filetype"
+	"pupil/internal/base/filekind"
 	"pupil/internal/data/heif"
 	"pupil/internal/data/imagefile"
 	"pupil/storage"
@@ -44,7 +45,8 @@ func open(ctx context.Context, arg string, stdin io.Reader) (part, error) {
 	case !info.Mode().IsRegular():
 		return part{}, fmt.Errorf("%s is neither a file nor a folder; pipe it to standard input and pass - instead", arg)
 	case isZip(arg):
-		return openZip(ctx, arg)
+		p, err := openZip(ctx, arg)
+		return p, filekind.ExplainFile(err, arg, filekind.AsImage)
 	}
 	return part{name: arg, folder: folderOf(arg), count: 1, all: list([]Item{file(arg, arg, -1)})}, nil
 }
