@@ -208,7 +208,7 @@ func readHead(ctx context.Context, b storage.Bucket, key string, m *Model) (*Hea
 func DecodeHead(data []byte) (*Head, error) {
 	f, err := safetensors.Decode(data)
 	if err != nil {
-		return nil, filekind.Explain(fmt.Errorf("%w: %w", ErrHead, err), data, filekind.AsHead)
+		return nil, fmt.Errorf("%w: %w", ErrHead, filekind.Explain(err, data, filekind.AsHead))
 	}
 	if kind := f.Metadata["kind"]; kind != headKind && kind != targetedKind {
 		return nil, filekind.Explain(fmt.Errorf("%w: the file is not a head; create one with worker fit-head", ErrHead), data, filekind.AsHead)

@@ -60,7 +60,7 @@ func setHelp(root *cobra.Command, failure *error) {
 	help := root.HelpFunc()
 	root.SetHelpFunc(func(cmd *cobra.Command, args []string) {
 		name := cmd.Flags().Arg(0)
-		if asked := child(root, "help"); asked != nil && elsewhere(root, asked.Flags().Arg(0)) != "" {
+		if asked, _, err := root.Find([]string{"help"}); err == nil && elsewhere(root, asked.Flags().Arg(0)) != "" {
 			name = asked.Flags().Arg(0)
 		}
 		if cmd == root && name != "" && child(root, name) == nil {

@@ -101,7 +101,7 @@ func damaged(got, want string) error {
 func Decode(data []byte) (*Gallery, error) {
 	f, err := safetensors.Decode(data)
 	if err != nil {
-		return nil, filekind.Explain(fmt.Errorf("%w: %w", ErrGallery, err), data, filekind.AsGallery)
+		return nil, fmt.Errorf("%w: %w", ErrGallery, filekind.Explain(err, data, filekind.AsGallery))
 	}
 	if f.Metadata["kind"] != kind {
 		return nil, filekind.Explain(fmt.Errorf("%w: the file is not a gallery; create one with worker enroll", ErrGallery), data, filekind.AsGallery)
