@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"pupil/coordinator/recipe"
-	"pupil/internal/base/system"
 	"pupil/internal/learn/feature"
 )
 
@@ -18,14 +17,14 @@ const (
 )
 
 // remaining returns the minutes that are left of an inclusive budget.
-func (m *maker) remaining() float64 { return m.Minutes - time.Since(m.began).Minutes() }
+func (m *maker) remaining() float64 { return m.Minutes - host.now().Sub(m.began).Minutes() }
 
 // fixedMinutes are those of a job that more machines do not shorten.
 func (m *maker) fixedMinutes(w recipe.Requirements) float64 {
 	const ending = 0.15 // to start the run, and to evaluate the student
 	minutes := ending + w.HeadMinutes()
 	if m.Inclusive {
-		minutes += time.Since(m.began).Minutes()
+		minutes += host.now().Sub(m.began).Minutes()
 	}
 	return minutes
 }
@@ -63,7 +62,7 @@ func (m *maker) forgoTeacher(w *recipe.Requirements, pace float64) bool {
 func bestPace(p recipe.Pictures) float64 {
 	const size, patch, seconds = 224, 14, 0.03 // DINOv2 in int8 on one core
 	scale := float64(feature.InputSize(size, patch, p.Side)) / size
-	return seconds / 60 * scale * scale / float64(system.Cores())
+	return seconds / 60 * scale * scale / float64(host.cores)
 }
 
 // probeTime returns for how long the training steps are timed.

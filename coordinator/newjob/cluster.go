@@ -15,7 +15,6 @@ import (
 	"pupil/coordinator/recipe"
 	"pupil/coordinator/wire"
 	"pupil/internal/base/plural"
-	"pupil/internal/base/system"
 	"pupil/internal/data/refit"
 	"pupil/storage"
 	"pupil/storage/dataset"
@@ -177,7 +176,7 @@ func (m *maker) speedup() float64 {
 	if !m.delegates() {
 		return 1
 	}
-	return float64(max(1, m.Workers)*max(1, m.Cores)) / float64(system.Cores())
+	return float64(max(1, m.Workers)*max(1, m.Cores)) / float64(host.cores)
 }
 
 // affordable returns the time that teachers may still take, in this machine's minutes.

@@ -7,7 +7,6 @@ import (
 	"sync"
 	"time"
 
-	"pupil/internal/base/system"
 	"pupil/internal/learn/facecrop"
 	"pupil/storage/dataset"
 )
@@ -43,7 +42,7 @@ func (c *crops) find(ctx context.Context, m *maker) error {
 	c.faces, c.reasons = make([][]dataset.Image, len(c.images)), make([]string, len(c.images))
 	var here time.Duration // for an image
 	for next, bytes := 0, int64(firstRound); m.FindFaces != nil && next < len(c.images); bytes = laterRounds {
-		began := time.Now()
+		began := host.now()
 		n, err := m.FindFaces(ctx, FaceRound{
 			Cropper: c.cropper, Images: c.images[next:], Bytes: bytes, Folder: m.work, Progress: func(done int) { c.report(next + done) },
 			Take: func(i int, r facecrop.Result) error { return c.keep(next+i, r) },
@@ -54,13 +53,13 @@ func (c *crops) find(ctx context.Context, m *maker) error {
 			}
 			break
 		}
-		there := time.Since(began) / time.Duration(n)
+		there := host.now().Sub(began) / time.Duration(n)
 		if next += n; bytes == firstRound && next < len(c.images) {
-			began, n = time.Now(), min(4*system.Cores(), len(c.images)-next)
+			began, n = host.now(), min(4*host.cores, len(c.images)-next)
 			if err := c.findHere(ctx, next+n); err != nil {
 				return err
 			}
-			here, next = time.Since(began)/time.Duration(n), next+n
+			here, next = host.now().Sub(began)/time.Duration(n), next+n
 		}
 		if here < there && next < len(c.images) {
 			m.Notice("this machine finds the other faces, which is quicker than sending the photographs to the cluster")
@@ -80,7 +79,7 @@ func (c *crops) findHere(ctx context.Context, end int) error {
 		}
 	}
 	c.report(end - len(images))
-	return c.cropper.Crop(ctx, images, system.Cores(), func(i int, r facecrop.Result) error {
+	return c.cropper.Crop(ctx, images, host.cores, func(i int, r facecrop.Result) error {
 		defer c.advance()
 		return c.keep(numbers[i], r)
 	})

@@ -14,7 +14,6 @@ import (
 	"pupil/internal/app/extract"
 	"pupil/internal/base/random"
 	"pupil/internal/base/subset"
-	"pupil/internal/base/system"
 	"pupil/internal/task"
 	"pupil/storage/dataset"
 	"pupil/storage/dir"
@@ -50,7 +49,7 @@ func (m *maker) teachOnCluster(ctx context.Context, w recipe.Requirements, o ext
 	}
 	taught, err := extract.ReadReport(ctx, run, c)
 	if err == nil {
-		taught.Seconds *= float64(max(1, m.Cores)) / float64(system.Cores()) // see speedup
+		taught.Seconds *= float64(max(1, m.Cores)) / float64(host.cores) // see speedup
 	}
 	return taught, err
 }

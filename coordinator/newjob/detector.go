@@ -18,7 +18,6 @@ import (
 	"pupil/internal/base/usage"
 	"pupil/internal/data/classname"
 	"pupil/internal/data/target"
-	"pupil/internal/kernel/transformer"
 	"pupil/internal/models/stock"
 	"pupil/internal/task/detector"
 	"pupil/internal/task/scene"
@@ -106,8 +105,8 @@ func (m *maker) teachObjects(ctx context.Context, w *recipe.Requirements) (minut
 	frame, network := &with.Pictures.Frame, detector.Network{Size: teacher.Size, Grid: teacher.Size / teacher.Patch}
 	aspect := cmp.Or(frame.Aspect, 1)
 	frame.Tiles = network.Tiles(m.frame.Small, int(float64(w.Pictures.Side)*max(aspect, 1/aspect)))
-	m.until = time.Now().Add(time.Duration(m.teacherMinutes(w) * float64(time.Minute)))
-	if with.Int8 = transformer.QuantizingPays(); m.Teacher != "" {
+	m.until = host.now().Add(time.Duration(m.teacherMinutes(w) * float64(time.Minute)))
+	if with.Int8 = host.int8Pays(true); m.Teacher != "" {
 		if err := m.quantize(ctx, &with); err != nil {
 			return 0, err
 		}

@@ -8,7 +8,6 @@ import (
 	"os"
 	"path"
 	"slices"
-	"time"
 
 	"pupil/coordinator/recipe"
 	"pupil/internal/base/plural"
@@ -75,9 +74,9 @@ func (m *maker) packFaces(ctx context.Context, w *recipe.Requirements) error {
 	if err := m.openFaceTeacher(ctx, w); err != nil {
 		return err
 	}
-	asked := time.Now()
+	asked := host.now()
 	finder, err := face.OpenFinder(ctx, m.FaceFinder, m.Notice)
-	if m.began = m.began.Add(time.Since(asked)); err != nil {
+	if m.began = m.began.Add(host.now().Sub(asked)); err != nil {
 		return err
 	}
 	parts, err := m.openFaces(ctx)

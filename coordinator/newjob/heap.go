@@ -8,7 +8,6 @@ import (
 	"pupil/coordinator/recipe"
 	"pupil/coordinator/wire"
 	"pupil/internal/base/plural"
-	"pupil/internal/base/system"
 	"pupil/internal/data/partition"
 	"pupil/storage/dataset"
 )
@@ -26,7 +25,7 @@ func (m *maker) thin(ctx context.Context, w *recipe.Requirements, look *wire.Loo
 	}
 	machines := m.speedup()
 	if !m.Inclusive { // the run has minutes of its own
-		minutes, machines = neededTeacher*m.Minutes, float64(max(1, m.Workers)*cmp.Or(m.Cores, system.Cores()))/float64(system.Cores())
+		minutes, machines = neededTeacher*m.Minutes, float64(max(1, m.Workers)*cmp.Or(m.Cores, host.cores))/float64(host.cores)
 	}
 	packedAlready := m.Packed != nil && (m.Packed.Rest == nil || m.Extract == nil)
 	if each*float64(look.Images-look.Seen)/machines <= minutes+tolerated*m.Minutes || m.Update != nil || packedAlready {

@@ -9,7 +9,6 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"time"
 	"unicode"
 
 	"pupil/coordinator/job"
@@ -154,7 +153,7 @@ func Make(ctx context.Context, c Config) (*Result, error) {
 		return nil, fmt.Errorf("make %s: %w", c.Folder, err)
 	}
 	defer remove()
-	m := &maker{Config: c, work: work, began: time.Now(), result: &Result{Job: filepath.Join(c.Folder, File), LeftOut: []LeftOut{}, Warnings: []string{}}}
+	m := &maker{Config: c, work: work, began: host.now(), result: &Result{Job: filepath.Join(c.Folder, File), LeftOut: []LeftOut{}, Warnings: []string{}}}
 	if err := m.make(ctx, jobName(cmp.Or(c.Name, filepath.Base(folder)))); err != nil {
 		return nil, renamed{err, filepath.Base(work), filepath.Base(folder)}
 	}

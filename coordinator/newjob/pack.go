@@ -24,7 +24,6 @@ import (
 	"pupil/internal/task"
 	"pupil/internal/task/tasks"
 	"pupil/storage/dataset"
-	"pupil/storage/diskcache"
 	"pupil/storage/location"
 )
 
@@ -66,7 +65,7 @@ func (m *maker) make(ctx context.Context, name string) error {
 	w := recipe.Requirements{Name: name, Train: dataset.SplitTrain, Minutes: m.Minutes, Small: m.Small}
 	m.machines(&w)
 	defer m.inputs.close()
-	w.Cache = diskcache.New("", diskcache.DefaultSize, nil).Capacity()
+	w.Cache = host.cache()
 	var err error
 	if w.Teacher, err = m.openTeacher(ctx); err != nil {
 		return err

@@ -14,21 +14,20 @@ import (
 	"pupil/coordinator/recipe"
 	"pupil/coordinator/wire"
 	"pupil/internal/app/dryrun"
-	"pupil/internal/base/system"
 	"pupil/internal/learn/lowrank"
 )
 
 // machines fills in which machines the job is for.
 func (c Config) machines(w *recipe.Requirements) {
-	w.Workers, w.Threads, w.Measuring, w.Memory = c.Workers, cmp.Or(c.Cores, system.Cores()), c.measuring(), c.Memory
+	w.Workers, w.Threads, w.Measuring, w.Memory = c.Workers, cmp.Or(c.Cores, host.cores), c.measuring(), c.Memory
 	w.Cores, w.Network = c.Threads, c.Network
 	if c.Cores == 0 {
-		w.Memory = cmp.Or(c.Memory, system.Memory())
+		w.Memory = cmp.Or(c.Memory, host.memory)
 	}
 }
 
 // measuring is the number of threads with which steps are measured.
-func (c Config) measuring() int { return min(cmp.Or(c.Cores, system.Cores()), system.Cores()) }
+func (c Config) measuring() int { return min(cmp.Or(c.Cores, host.cores), host.cores) }
 
 // maxWorkers is the number of workers that a job's run should take; 0: one for each lane, as it does anyway.
 func (c Config) maxWorkers(s recipe.Summary) int {
@@ -45,16 +44,16 @@ func (m *maker) extractionMinutes(here float64) float64 {
 	if r.Look == nil || m.Inclusive || m.delegates() || m.Workers <= 1 && m.Cores == 0 {
 		return here
 	}
-	return max(here, pace(r.Look)*float64(r.Look.Images)) * float64(system.Cores()) / float64(r.Machines*r.Cores)
+	return max(here, pace(r.Look)*float64(r.Look.Images)) * float64(host.cores) / float64(r.Machines*r.Cores)
 }
 
 // fit shares the job among the machines and gives it its length. Where so few passes over the images fit into the time that a faster network would learn
 // more, it is taken, and its speed is computed instead of measured if the probes have used up their time. It returns what it has last given to Fit.
 func (m *maker) fit(ctx context.Context, r *recipe.Recipe) (step, teacher float64, err error) {
 	const nearly = 0.8 // of the passes that a network should have; falling short by so little is not worth another probe
-	began := time.Now()
+	began := host.now()
 	hurried := func() bool {
-		return m.Inclusive && teacher == 0 && time.Since(began).Minutes() > 2*probeShare*m.Minutes
+		return m.Inclusive && teacher == 0 && host.now().Sub(began).Minutes() > 2*probeShare*m.Minutes
 	}
 	var measured recipe.Summary // the network that step is for
 	for first := true; ; first = false {
@@ -176,9 +175,13 @@ func (m *maker) measure(ctx context.Context, r *recipe.Recipe, more []string) (s
 	if err != nil {
 		return 0, 0, err
 	}
+	if host.step != nil {
+		step, teacher = host.step(spec, m.probeTime())
+		return step, teacher, nil
+	}
 	storage := filepath.Join(m.work, "measured")
 	defer os.RemoveAll(storage)
-	watch := &stopwatch{bar: m.Progress("measuring", "steps"), until: time.Now().Add(m.probeTime()), stop: make(chan struct{})}
+	watch := &stopwatch{bar: m.Progress("measuring", "steps"), until: host.now().Add(m.probeTime()), stop: make(chan struct{})}
 	_, err = local.Run(ctx, local.Config{
 		Spec: spec, Program: os.Args[0], LogLevel: "warn", JobFile: m.result.Job, Overrides: overrides, Storage: storage, Workers: 1, MinWorkers: 1, Threads: m.measuring(),
 		WorkerBinary: m.WorkerBinary, Version: m.Version, Display: watch, Logger: m.Logger,
@@ -220,7 +223,7 @@ func (s *stopwatch) Progress(r wire.Report) {
 	if r.Seconds > 2 { // as with a large teacher; so long a step hardly notices a cold start
 		least = 2
 	}
-	if !s.stopped && len(s.seconds) >= least && time.Now().After(s.until) {
+	if !s.stopped && len(s.seconds) >= least && host.now().After(s.until) {
 		s.stopped = true
 		close(s.stop)
 	}

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"runtime"
 	"time"
 
 	"pupil/coordinator/recipe"
@@ -50,7 +49,7 @@ func (m *maker) teach(ctx context.Context, w *recipe.Requirements) (minutes floa
 			return 0, err
 		}
 	}
-	m.until = time.Now().Add(time.Duration(m.teacherMinutes(w) * float64(time.Minute)))
+	m.until = host.now().Add(time.Duration(m.teacherMinutes(w) * float64(time.Minute)))
 	labelled := w.Pictures.Train - m.result.Unlabelled
 	if labelled == 0 || !w.Head {
 		return m.sort(ctx, w, 0)
@@ -110,7 +109,7 @@ func figure(trial *wire.Look) string {
 }
 
 // left are the minutes that teachers may still take.
-func (m *maker) left() float64 { return max(time.Until(m.until).Minutes(), 0.001) }
+func (m *maker) left() float64 { return max(m.until.Sub(host.now()).Minutes(), 0.001) }
 
 // pace is the minutes that a teacher takes for an image; 0: it has found too many in the cache to measure it.
 func pace(look *wire.Look) float64 {
@@ -141,12 +140,12 @@ func (m *maker) challenge(ctx context.Context, w *recipe.Requirements, first *wi
 	} else if minutes := rivalMinutes(first, needed, stock.SigLIP.Cached(ctx) && m.Extract == nil); minutes > m.affordable() {
 		return keep("%s would need about %s for these images (raise --minutes to try it)", stock.SigLIP.Name, plural.Count(int(minutes/m.speedup())+1, "minute"))
 	}
-	rival, began := *w, time.Now()
+	rival, began := *w, host.now()
 	var err error
 	if rival.Teacher, err = m.fetch(ctx, "a second teacher to try", stock.SigLIP); err != nil {
 		return keep("there is no other to try: %v", err)
 	}
-	m.until = m.until.Add(time.Since(began)) // a download is not the teacher's time
+	m.until = m.until.Add(host.now().Sub(began)) // a download is not the teacher's time
 	if err := m.quantize(ctx, &rival); err != nil {
 		return nil, err
 	}
@@ -235,7 +234,7 @@ func rivalMinutes(first *wire.Look, needed int, there bool) float64 {
 		return slower * each * float64(needed)
 	}
 	if each == 0 || first.Seen-first.Cached < timed {
-		each = max(each, usualPace/float64(runtime.GOMAXPROCS(0)))
+		each = max(each, usualPace/float64(host.cores))
 	}
 	return loading + margin*slower*each*float64(max(needed, 2*first.Seen)) // its trial gets half of the time
 }
@@ -278,7 +277,7 @@ func (m *maker) sort(ctx context.Context, w *recipe.Requirements, each float64) 
 		w.Reserved = each * float64(min(w.Pictures.Held+w.Pictures.Spare, compared)) / m.speedup()
 		return each * float64(look.Images-look.Seen) / m.speedup(), nil
 	}
-	if time.Now().After(m.until) { // else it has seen the held-out images too
+	if host.now().After(m.until) { // else it has seen the held-out images too
 		w.Reserved = each * float64(min(w.Pictures.Held+w.Pictures.Spare, compared))
 	}
 	if minutes = each * float64(look.Images-look.Seen); minutes >= 1 {
@@ -313,7 +312,7 @@ func (m *maker) teachWith(ctx context.Context, w recipe.Requirements, doing stri
 	if m.Extract != nil && !npy.Named(w.Teacher.Location) {
 		taught, err = m.teachOnCluster(ctx, w, o, c)
 	} else if c.Store, err = dir.New(filepath.Join(m.work, wire.FeaturesFolder)); err == nil {
-		taught, err = o.Teach(ctx, c)
+		taught, err = host.teach(o, ctx, c)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("extract the teacher's features: %w", err)

@@ -208,7 +208,7 @@ func (m *maker) teachUpdate(ctx context.Context, w *recipe.Requirements) (minute
 		} else if m.traits().Dense || !w.Head && !w.Stored() {
 			return 0, nil
 		} else {
-			m.until = time.Now().Add(time.Duration(m.teacherMinutes(w) * float64(time.Minute)))
+			m.until = host.now().Add(time.Duration(m.teacherMinutes(w) * float64(time.Minute)))
 			return m.sort(ctx, w, 0)
 		}
 	}

@@ -11,16 +11,12 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
 	"pupil/coordinator/recipe"
 	"pupil/coordinator/wire"
-	"pupil/internal/app/dryrun"
 	"pupil/internal/base/disk"
 	"pupil/internal/base/usage"
 	"pupil/internal/data/npy"
-	"pupil/internal/kernel"
-	"pupil/internal/kernel/transformer"
 	"pupil/internal/models/hub"
 	"pupil/internal/models/hubref"
 	"pupil/internal/models/stock"
@@ -38,9 +34,9 @@ func (m *maker) open(ctx context.Context, flag, address, folder string) (*recipe
 		return nil, nil
 	}
 	bar := m.Progress("downloading the weights", "kB")
-	asked := time.Now()
+	asked := host.now()
 	found, err := weights.Open(ctx, address, weights.Options{Progress: func(done, total int64) { bar.Set(int(done/1000), int(total/1000)) }})
-	m.began = m.began.Add(time.Since(asked))
+	m.began = m.began.Add(host.now().Sub(asked))
 	bar.Close()
 	switch {
 	case errors.Is(err, storage.ErrNotFound) && hubref.Names(address, ""), errors.Is(err, hubref.ErrName), errors.Is(err, hub.ErrNoModel),
@@ -162,7 +158,7 @@ func (m *maker) quantize(ctx context.Context, w *recipe.Requirements) error {
 		most = 0.05
 	}
 	w.Int8, w.Change = false, 0
-	if t := w.Teacher; t == nil || npy.Named(t.Location) || t.Patch == 0 && !kernel.QuantizingPays() || t.Patch > 0 && !transformer.QuantizingPays() {
+	if t := w.Teacher; t == nil || npy.Named(t.Location) || t.Patch == 0 && !host.int8Pays(false) || t.Patch > 0 && !host.int8Pays(true) {
 		return nil
 	}
 	if m.Extract != nil && (stock.DINOv2.Is(w.Teacher.Location) || stock.SigLIP.Is(w.Teacher.Location)) { // int8 changes their features by about 2%
@@ -173,15 +169,10 @@ func (m *maker) quantize(ctx context.Context, w *recipe.Requirements) error {
 	if err != nil {
 		return err
 	}
-	j, err := o.Open(ctx)
-	if err != nil {
+	if w.Change, err = host.int8Change(ctx, o); err != nil {
 		return err
 	}
-	change, err := dryrun.Job{Job: j}.QuantizedChange(ctx)
-	if err != nil {
-		return fmt.Errorf("measure the effect of int8 on the teacher: %w", err)
-	}
-	if w.Change = change.Median; w.Change > most {
+	if w.Change > most {
 		m.explain(fmt.Sprintf("%s runs in float32, because int8 would change its features on your images by %.1f%%", w.Teacher.Architecture, 100*w.Change))
 	}
 	w.Int8 = w.Change <= most

@@ -1,0 +1,176 @@
+package newjob
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"pupil/coordinator/job"
+	"pupil/coordinator/recipe"
+	"pupil/coordinator/wire"
+	"pupil/internal/app/extract"
+	"pupil/internal/base/system"
+	"pupil/internal/data/partition"
+	"pupil/internal/tools/testbucket"
+	"pupil/internal/tools/testfile"
+	"pupil/storage"
+	"pupil/storage/dataset"
+	"pupil/storage/mem"
+)
+
+// skill is how a scripted teacher does.
+type skill struct {
+	seconds         float64 // for an image, on the scripted machine
+	accuracy, named float64 // of its head, and of the classes' names alone
+}
+
+// usualSkills are by a word in the model's address. Under "" is any other network.
+var usualSkills = map[string]skill{"dinov2": {0.05, 0.8, 0}, "siglip": {0.15, 0.88, 0.85}, "owlvit": {0.4, 0.9, 0}, "": {0.005, 0.6, 0}}
+
+// script stands in for all that takes time: a machine with two cores, and a cluster's workers with as many. It runs no network, and keeps a clock and a log.
+type script struct {
+	t       *testing.T
+	skills  map[string]skill // in place of the usual ones
+	elapsed time.Duration
+	log     strings.Builder
+	cache   map[string]bool // the features that have been computed, by model and image
+}
+
+func (s *script) now() time.Time        { return time.Unix(0, 0).Add(s.elapsed) }
+func (s *script) spend(seconds float64) { s.elapsed += time.Duration(seconds * float64(time.Second)) }
+
+func (s *script) note(format string, args ...any) {
+	fmt.Fprintf(&s.log, "%4.0f s  %s\n", s.elapsed.Seconds(), fmt.Sprintf(format, args...))
+}
+
+// plan makes a job on the scripted machine.
+func (s *script) plan(c Config) (*Result, error) {
+	c.Notice, c.Detail = func(text string) { s.note("%s", text) }, func(text string) { s.note("(%s)", text) }
+	c.Progress = func(string, string) Progress { return noProgress{} }
+	before := host
+	defer func() { host = before }()
+	host.now, host.cores, host.memory, host.cache, host.step = s.now, 2, 16<<30, func() int64 { return 10 << 30 }, s.step
+	host.int8Pays, host.int8Change = func(bool) bool { return true }, func(context.Context, extract.Options) (float64, error) { s.spend(2); return 0.02, nil }
+	host.teach = func(o extract.Options, _ context.Context, c extract.TeachConfig) (*extract.Result, error) {
+		return &extract.Result{Look: s.look(system.FileURL(filepath.Join(o.Folder, o.Train)), o.Teacher, c, 1)}, nil
+	}
+	return Make(s.t.Context(), c)
+}
+
+func (s *script) skill(model string) (name string, _ skill) {
+	for word := range usualSkills {
+		if word != "" && strings.HasPrefix(model, "hf:") && strings.Contains(model, word) {
+			name = word
+		}
+	}
+	return cmp.Or(name, "a network"), cmp.Or(s.skills[name], usualSkills[name])
+}
+
+// look plays a teacher's pass over a packed dataset, on some machines.
+func (s *script) look(url string, teacher job.Teacher, c extract.TeachConfig, machines int) (look wire.Look) {
+	d := must(dataset.Open(s.t.Context(), testbucket.Open(s.t, url)))
+	labels, targets := must(d.Labels(s.t.Context())), must(d.Targets(s.t.Context()))
+	var images, others []string
+	for i, sum := range must(d.Sums(s.t.Context())) {
+		if labels[i] >= 0 || len(targets) > 0 && targets[i] != "" {
+			images = append(images, sum)
+		} else if !c.Trial {
+			others = append(others, sum)
+		}
+	}
+	images = append(images[:min(len(images), cmp.Or(teacher.Head.Labelled, len(images)))], others...)
+	for _, sum := range images {
+		if c.Minutes > 0 && look.Seconds >= 60*c.Minutes {
+			break
+		}
+		seconds := s.compute(teacher.Model, sum) + s.compute(teacher.Second.Model, sum)
+		if look.Seen, look.Seconds = look.Seen+1, look.Seconds+seconds; seconds == 0 {
+			look.Cached++
+		}
+	}
+	name, does := s.skill(teacher.Model)
+	if look.Images = len(images); c.Trial {
+		look.Accuracy, look.Tried, look.Figure = does.accuracy, look.Seen, fmt.Sprintf("%.0f%%", 100*does.accuracy)
+	}
+	if c.Trial && teacher.Head.Prompt != "" {
+		look.Named = does.named
+	}
+	s.note("> %s sees %d of %d images; trial: %t, machines: %d", name, look.Seen, look.Images, c.Trial, machines)
+	s.spend(look.Seconds / float64(machines))
+	return look
+}
+
+// compute returns the seconds that a model, which may be "", takes for an image.
+func (s *script) compute(model, image string) float64 {
+	if model == "" || s.cache[model+image] {
+		return 0
+	}
+	s.cache[model+image] = true
+	_, does := s.skill(model)
+	return does.seconds
+}
+
+// stepSeconds is how long two cores take for a step of a job.
+func stepSeconds(spec *job.Spec) float64 {
+	return 5e-7 * float64(spec.Batch*(3000+spec.Student.Size*spec.Student.Size))
+}
+
+// step plays the timing of a job's steps on the scripted machine.
+func (s *script) step(spec *job.Spec, limit time.Duration) (seconds, teacher float64) {
+	s.note("> steps of %d images at %d pixels are timed", spec.Batch, spec.Student.Size)
+	if s.spend(1 + limit.Seconds()); spec.Teacher != nil && !spec.Looks() {
+		teacher = 0.5
+	}
+	return stepSeconds(spec), teacher
+}
+
+// oldCluster gives a job four workers that can only be timed.
+func (s *script) oldCluster(c *Config) {
+	c.ForCluster, c.Workers, c.Joined, c.Cores = true, 4, 4, 2
+	c.TimeWorkers = func(_ context.Context, spec *job.Spec, workers int, _ func(int, int)) ([]recipe.Timing, error) {
+		s.note("> %d workers time steps of %d images at %d pixels", workers, spec.Batch, spec.Student.Size)
+		s.spend(5)
+		return slices.Repeat([]recipe.Timing{{Threads: 2, Lanes: spec.Lanes / workers, Computing: stepSeconds(spec) / float64(workers), Exchange: 0.01}}, workers), nil
+	}
+}
+
+// cluster gives a job four workers that also try teachers and find faces.
+func (s *script) cluster(c *Config) {
+	s.oldCluster(c)
+	c.Extract = func(ctx context.Context, spec *job.Spec, _ func(int, int)) (storage.Bucket, error) {
+		run, look := mem.New(), s.look(spec.Dataset.Train, *spec.Teacher, extract.TeachConfig{Trial: spec.Teacher.Report == job.ReportTrial}, c.Workers)
+		return run, storage.WriteAll(ctx, run, "report.json", testfile.Marshal(s.t, look))
+	}
+	c.FindFaces = func(ctx context.Context, r FaceRound) (int, error) {
+		s.note("> the workers find the faces of %d images", len(r.Images))
+		return len(r.Images), r.Cropper.Crop(ctx, r.Images, 1, r.Take)
+	}
+}
+
+// bucket makes a job's images the sample of many more, which a cluster's workers have counted.
+func (s *script) bucket(c *Config, report wire.Packed) {
+	s.cluster(c)
+	sample, source := mem.New(), must(dataset.OpenSourceWith(s.t.Context(), c.Pictures, dataset.SourceOptions{}))
+	unlabelled, _, err := partition.Separate(source, nil, false)
+	source.Images = append(source.Images, must(unlabelled, err)...)
+	if _, _, err := dataset.Import(s.t.Context(), sample, source, dataset.ImportOptions{}); err != nil {
+		s.t.Fatal(err)
+	}
+	c.Pictures = "s3://photos/all"
+	c.Packed = &Packed{
+		Train: "s3://runs/packed/train", Test: "s3://runs/packed/test", Report: report, Sample: sample, Open: func(string) storage.Bucket { return sample },
+		Rest: &job.Pack{Images: c.Pictures, For: job.PackForTrain},
+	}
+}
+
+func must[T any](value T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return value
+}
