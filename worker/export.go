@@ -20,7 +20,7 @@ func exportCommand() *cobra.Command {
 	for _, t := range export.Targets() {
 		fmt.Fprintf(&targets, "  --for %-12s %-8s %s\n", t.Name, t.Ending, t.About)
 	}
-	fmt.Fprintf(&targets, "  --for %-12s %-8s %s\n", exporter.Android+", "+exporter.IOS, ".tflite", "the same file as for tflite, with sample code in Kotlin or Swift")
+	fmt.Fprintf(&targets, "  --for %-12s %-8s %s\n", exporter.Android+", "+exporter.IOS, ".tflite", "as tflite, but in RGB for MediaPipe, with code in Kotlin or Swift")
 	cmd := &cobra.Command{
 		Use:   "export STUDENT --out FILE",
 		Short: "Export a student to ONNX, TensorFlow Lite, safetensors or a web page",

@@ -138,11 +138,29 @@ func TestRuntimesWithTones(t *testing.T) {
 }
 
 func TestRuntimesMediaPipe(t *testing.T) {
-	model, image := inColour(t), photograph(t, 64, 64)
-	for _, precision := range []string{"float32", "float16", "int8"} {
-		folder := album(t, map[string][]byte{"image.jpg": image})
-		exportOf(t, model, "--for", "tflite", "--precision", precision, "--images", folder, "--out", filepath.Join(folder, "model.tflite"))
-		agrees(t, folder, inMediaPipe, image, 0.02, model)
+	for model, image := range map[string][]byte{inColour(t): photograph(t, 64, 64), teacher: photograph(t, 28, 28)} { // the teacher takes grey
+		for _, precision := range []string{"float32", "float16", "int8"} {
+			folder := album(t, map[string][]byte{"image.jpg": image})
+			exportOf(t, model, "--for", "android", "--precision", precision, "--images", folder, "--out", filepath.Join(folder, "model.tflite"))
+			agrees(t, folder, inMediaPipe, image, 0.02, model)
+		}
+	}
+}
+
+// embedded follows the usage of a TFLite file of features, and prints their cosine with those of MediaPipe.
+const embedded = `
+import mediapipe as mp
+with mp.tasks.vision.ImageEmbedder.create_from_model_path("phone.tflite") as embedder:
+    theirs = embedder.embed(mp.Image.create_from_file("image.jpg")).embeddings[0].embedding
+print(f"{features @ theirs / np.linalg.norm(features) / np.linalg.norm(theirs):.3f}")
+`
+
+func TestRuntimesMediaPipeEmbeds(t *testing.T) {
+	folder := album(t, map[string][]byte{"image.jpg": photograph(t, 28, 28)})
+	exportOf(t, teacher, "--for", "android", "--head", "none", "--out", filepath.Join(folder, "phone.tflite"))
+	usage := exportOf(t, teacher, "--for", "tflite", "--head", "none", "--out", filepath.Join(folder, "grey.tflite")).Usage
+	if out := python(t, folder, usage+embedded); !strings.HasSuffix(out, "\n1.000") {
+		t.Errorf("the features, and their cosine: %s", out)
 	}
 }
 

@@ -26,6 +26,7 @@ type Config struct {
 	Version string // of this program
 	Fold    bool   // batch norms become part of the convolutions
 	OpenCV  bool   // of an ONNX file: as OpenCV's dnn module takes it, versions 4.6 and later
+	RGB     bool   // of a TFLite file: a network for grey images takes colour ones, as MediaPipe requires
 	Own     bool   // with the network's own classifier
 	Head    *Head  // with this classifier
 

@@ -59,9 +59,13 @@ func TFLite(n *nn.Network, s *nn.State, c Config) ([]byte, error) {
 		return nil, err
 	}
 	c.form = form{pixels: true, bytes: true}
+	metadata := c.metadata()
+	if c.RGB {
+		metadata["image.channels"], metadata["image.colours"] = "3", "RGB"
+	}
 	return tflite.Write(g, tflite.Options{
-		Half: c.Precision == Float16, Refusal: c.refusal(), Description: "pupil " + c.Version, Metadata: []byte(asJSON(c.metadata())),
-		Readout: c.readout(g), Map: c.exported().Map, Labels: names(c.labels()),
+		Half: c.Precision == Float16, Refusal: c.refusal(), Description: "pupil " + c.Version, Metadata: []byte(asJSON(metadata)),
+		Readout: c.readout(g), Map: c.exported().Map, Labels: names(c.labels()), RGB: c.RGB,
 	})
 }
 

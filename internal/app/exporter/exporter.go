@@ -159,13 +159,8 @@ func (e *Exporter) Export(ctx context.Context, m *student.Model) (*Summary, erro
 	if s.Usage = export.Usage(key, c); e.target != nil {
 		s.Usage = e.target.Usage(key, c)
 	}
-	if e.target != nil && e.target.Name == phoneTarget && len(c.Classes()) > 0 {
-		s.Kotlin, s.Swift = phoneUsage(key, e.task.Export(c.Classes(), c.Calibration), !s.Whole && s.Width == 0)
-	}
-	if code := map[string]string{Android: s.Kotlin, IOS: s.Swift}[e.phone]; code != "" {
-		s.Usage = code + "\n\n// This follows MediaPipe's API, but has not been compiled or run on a phone."
-	} else if e.phone != "" {
-		s.Usage = "# MediaPipe cannot read these outputs. LiteRT can, on a phone as in this Python.\n" + s.Usage
+	if e.target != nil && e.target.Name == phoneTarget {
+		e.fitPhones(key, &c, s)
 	}
 	if s.Quality, err = e.measure(ctx, m, &c, trained); err != nil {
 		return nil, err

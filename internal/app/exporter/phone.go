@@ -6,14 +6,16 @@ import (
 	"strings"
 
 	"pupil/internal/task"
+	"pupil/worker/export"
 )
 
-// The phones are targets that write a TFLite file, and differ from that target only in their sample code.
+// The phones are targets that write a TFLite file for MediaPipe. They differ from that target in their sample code, and in always taking colour.
 const (
 	Android = "android"
 	IOS     = "ios"
 
 	phoneTarget = "tflite"
+	embedder    = "ImageEmbedder" // MediaPipe's class for a file without a classifier
 )
 
 // phoneCode is the part of the sample code that depends on MediaPipe's class. In it, MODEL stands for the file.
@@ -34,6 +36,15 @@ val categories = result.classificationResult().classifications()[0].categories()
 let result = try classifier.classify(image: MPImage(uiImage: image))
 let categories = result.classificationResult.classifications[0].categories
 `,
+	},
+	embedder: {
+		imports: []string{"tasks.vision.imageembedder.ImageEmbedder"},
+		kotlin: `val embedder = ImageEmbedder.createFromFile(context, MODEL)
+val embedding = embedder.embed(BitmapImageBuilder(bitmap).build()).embeddingResult().embeddings()[0]
+println(embedding.floatEmbedding().toList()) // ImageEmbedder.cosineSimilarity compares two embeddings`,
+		swift: `let embedder = try ImageEmbedder(options: options)
+let embedding = try embedder.embed(image: MPImage(uiImage: image)).embeddingResult.embeddings[0]
+print(embedding.floatEmbedding!) // ImageEmbedder.cosineSimilarity compares two embeddings`,
 	},
 	"ObjectDetector": {
 		imports: []string{"tasks.vision.objectdetector.ObjectDetector"},
@@ -64,9 +75,32 @@ print(segmenter.labels[Int(mask.uint8Data[0])]) // a byte for each pixel, row by
 	},
 }
 
-// phoneUsage returns Kotlin and Swift that run a TFLite file in MediaPipe, or nothing if that cannot read it. cropped says that the student sees the
-// central square of an image.
-func phoneUsage(file string, e task.Export, cropped bool) (kotlin, swift string) {
+// fitPhones adds Kotlin and Swift to the summary of a TFLite file. For a phone, it makes them the usage, and lets a grey student take colour.
+func (e *Exporter) fitPhones(file string, c *export.Config, s *Summary) {
+	outputs, input := task.Export{MediaPipe: embedder}, "upright"
+	if c.Own || c.Head != nil {
+		outputs = e.task.Export(c.Classes(), c.Calibration)
+	}
+	if len(s.Landmarks) > 0 {
+		input = fmt.Sprintf("with one aligned face of %d x %[1]d pixels", c.Model.Size)
+	} else if !s.Whole && s.Width == 0 {
+		input = "upright, and cropped to its central square"
+	}
+	s.Kotlin, s.Swift = phoneUsage(file, outputs, input)
+	switch grey, readable := c.Model.Channels == 1, s.Kotlin != ""; {
+	case e.phone != "" && readable:
+		c.RGB, s.makesGrey = grey, grey
+		s.Usage = map[string]string{Android: s.Kotlin, IOS: s.Swift}[e.phone] + "\n\n// This follows MediaPipe's API, but has not been compiled or run on a phone."
+	case e.phone != "":
+		s.Usage = "# MediaPipe cannot read these outputs. LiteRT can, on a phone as in this Python.\n" + s.Usage
+	case grey && readable:
+		const instead = "// MediaPipe cannot read this file, which takes grey images. This code needs the file of worker export --for %s.\n%s"
+		s.Kotlin, s.Swift = fmt.Sprintf(instead, Android, s.Kotlin), fmt.Sprintf(instead, IOS, s.Swift)
+	}
+}
+
+// phoneUsage returns Kotlin and Swift that run a TFLite file in MediaPipe, or nothing if that cannot read it. input describes the image.
+func phoneUsage(file string, e task.Export, input string) (kotlin, swift string) {
 	code, readable := phoneCodes[e.MediaPipe]
 	if !readable {
 		return "", ""
@@ -79,11 +113,7 @@ func phoneUsage(file string, e task.Export, cropped bool) (kotlin, swift string)
 		code.kotlin += "val best = categories.maxBy { it.score() }\nprintln(\"${best.categoryName()} ${best.score()}\")"
 		code.swift += "let best = categories.max { $0.score < $1.score }!\nprint(best.categoryName ?? \"\", best.score)"
 	}
-	file, input := path.Base(file), "upright"
-	if cropped {
-		input = "upright, and cropped to its central square"
-	}
-
+	file = path.Base(file)
 	kotlin = "// Add com.google.mediapipe:tasks-vision, and put the model in assets.\n// bitmap is in ARGB_8888, " + input + ".\n"
 	for _, name := range append([]string{"framework.image.BitmapImageBuilder"}, code.imports...) {
 		kotlin += "import com.google.mediapipe." + name + "\n"

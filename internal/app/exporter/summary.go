@@ -44,8 +44,8 @@ type Summary struct {
 	Swift     string           `json:"swift,omitempty"`  // and on iOS
 	Quality
 
-	outputs                       string // see task.Export.Summary
-	page, byClass, unusedDetector bool
+	outputs                                  string // see task.Export.Summary
+	page, byClass, unusedDetector, makesGrey bool
 }
 
 // Quality says how good an exported file is.
@@ -114,6 +114,7 @@ func (s *Summary) Print(w io.Writer) {
 	say(s.Side > 0, "it takes whole images in their own proportions, resized to %d pixels on the shorter side", s.Side)
 	say(s.Side == 0 && s.Width > 0, "it takes whole images, resized to %d x %d pixels; for images of other proportions, choose another --shape, or any", s.Width, s.Height)
 	say(s.outputs != "", "%s", s.outputs)
+	say(s.makesGrey, "it takes colour images, as MediaPipe requires, and makes them grey itself; for one channel, use --for tflite")
 	say(s.page, "open index.html from that folder in a browser")
 	say(len(s.Landmarks) > 0, "align each face first: turn, scale and shift it so that its eyes, nose and corners of the mouth come closest to %.1f", s.Landmarks)
 	say(s.Whole && !s.page, "resize images to a square for this model; do not crop them")

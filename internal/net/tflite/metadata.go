@@ -31,7 +31,7 @@ func (w *writer) modelMetadata(outputs []string) []byte {
 	f := &flatFile{Builder: flatbuffers.NewBuilder(1 << 10)}
 	list := func(tables ...flatbuffers.UOffsetT) flatbuffers.UOffsetT { return f.CreateVectorOfTables(tables) }
 	colours := rgb
-	if w.net.Values[0].C == 1 {
+	if w.net.Values[0].C == 1 && !w.RGB {
 		colours = grayscale
 	}
 	input := f.table(f.CreateString(encode.Images), nil, nil, f.table(imageProperties, f.table(colours)),

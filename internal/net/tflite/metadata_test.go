@@ -35,15 +35,25 @@ func (t table) real(n int) float32  { return t.GetFloat32(t.Vector(t.field(n))) 
 
 // The way that MediaPipe takes to the normalisation and to the classes' names. make test-runtimes asks MediaPipe itself.
 func TestMetadata(t *testing.T) {
-	b := graph.NewBuilder(4, 3)
-	b.Input.Mean, b.Input.Std = []float64{0.5, 0.5, 0.5}, []float64{1, 1, 1}
+	t.Run("colour", func(t *testing.T) { checkMetadata(t, 3) })
+	t.Run("grey", func(t *testing.T) { checkMetadata(t, 1) })
+}
+
+func checkMetadata(t *testing.T, channels int) {
+	b := graph.NewBuilder(4, channels)
+	b.Input.Mean, b.Input.Std = []float64{0.5, 0.5, 0.5}[:channels], []float64{1, 1, 1}[:channels]
 	b.Outputs[graph.Logits] = b.Linear(b.Pool(0), "fc", 2, "", graph.Init{}, graph.Init{})
 	const labels = "1 car\nleer\n"
-	file, err := tflite.Write(b.Bind(b.NewState()).Lower(graph.Logits), tflite.Options{Readout: classes.Task{}.Readout(make([]string, b.Shape(graph.Logits).C), nil), Labels: []byte(labels)})
+	file, err := tflite.Write(b.Bind(b.NewState()).Lower(graph.Logits), tflite.Options{
+		RGB: channels == 1, Readout: classes.Task{}.Readout(make([]string, b.Shape(graph.Logits).C), nil), Labels: []byte(labels),
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
 	model := root(file)
+	if images := model.item(2, 0).item(0, 0); images.GetInt32(images.Vector(images.field(0))+12) != 3 {
+		t.Error("the input does not have three channels")
+	}
 	entry := model.item(6, 1)
 	data := model.item(4, int(entry.GetUint32(entry.Pos+entry.field(1)))).bytes(0)
 	if string(entry.bytes(0)) != "TFLITE_METADATA" || string(data[4:8]) != "M001" {

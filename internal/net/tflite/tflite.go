@@ -12,6 +12,7 @@ import (
 // Options say what a file holds besides the graph.
 type Options struct {
 	Half        bool           // weights are float16
+	RGB         bool           // a graph for grey images takes three channels, and converts them
 	Refusal     encode.Refusal // of a graph with logits
 	Readout     *graph.Graph   // required for a graph with logits; see encode.Readout
 	Map         encode.Map     // in its place, for a graph with a decoder
@@ -95,13 +96,7 @@ func Write(g *graph.Graph, with Options) ([]byte, error) {
 		return nil, err
 	}
 	w := &writer{Options: with, flatFile: newFlatFile(), net: g}
-	images := w.tensor(encode.Images, w.shape(0), typeUint8, nil, &rounding{scales: []float32{1}})
-	w.tensors = []int{w.value(name(0, ""), w.shape(0), 0)}
-	if g.Rounded(0) {
-		w.operator(opQuantize, 1, []int{images}, w.tensors[0], options{})
-	} else {
-		w.operator(opCast, 1, []int{images}, w.tensors[0], options{37, []any{int8(typeUint8), int8(typeFloat32)}})
-	}
+	images := w.input()
 	for _, o := range g.Ops {
 		w.tensors = append(w.tensors, w.operation(o))
 	}
@@ -114,6 +109,33 @@ func Write(g *graph.Graph, with Options) ([]byte, error) {
 		return model, nil
 	}
 	return withLabels(model, w.Labels)
+}
+
+// input writes the file's input and the graph's first value, and returns the input.
+func (w *writer) input() int {
+	shape, cast := w.shape(0), options{37, []any{int8(typeUint8), int8(typeFloat32)}}
+	converts := w.RGB && shape[3] == 1
+	if converts {
+		shape[3] = 3
+	}
+	images := w.tensor(encode.Images, shape, typeUint8, nil, &rounding{scales: []float32{1}})
+	first, pixels := w.value(name(0, ""), w.shape(0), 0), images
+	w.tensors = []int{first}
+	if converts {
+		colours := w.tensor("colours", shape, typeFloat32, nil, nil)
+		if pixels = first; w.net.Rounded(0) {
+			pixels = w.tensor("grey", w.shape(0), typeFloat32, nil, nil)
+		}
+		luma := w.floats("grey/filters", []int{1, 1, 1, 3}, []float32{0.299, 0.587, 0.114}, false) // ITU-R BT.601, as in package augment
+		w.operator(opCast, 1, []int{images}, colours, cast)
+		w.operator(opConv2D, 1, []int{colours, luma, w.floats("grey/shifts", []int{1}, []float32{0}, false)}, pixels, options{1, []any{int8(1), int32(1), int32(1)}})
+	}
+	if w.net.Rounded(0) {
+		w.operator(opQuantize, 1, []int{pixels}, first, options{})
+	} else if !converts {
+		w.operator(opCast, 1, []int{images}, first, cast)
+	}
+	return images
 }
 
 // operation writes one, and returns the tensor of its value.
