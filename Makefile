@@ -256,6 +256,10 @@ test-runtimes: ## run exported files in LiteRT, MediaPipe, ONNX Runtime and Open
 	@.ci/apt libgl1 libglib2.0-0 libegl1 libgles2
 	$(GO) test -count=1 -tags runtimes -run Runtimes -v ./worker
 
+.PHONY: onnx-exports
+onnx-exports: ## export the tests' ONNX files again with PyTorch, optimum and tf2onnx (installs them)
+	"$$(.ci/pinned exporters)/bin/python" worker/model/testdata/exporters.py worker/model/testdata/exporters.tar.gz
+
 .PHONY: bench-onnx
 bench-onnx: ## compare networks from ONNX files with ONNX Runtime (installs it and PyTorch; ARGS='--models FOLDER,timm:NAME')
 	$(MEASURE) onnx $(ARGS)

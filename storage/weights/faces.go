@@ -37,7 +37,7 @@ func unscaled(channels int) *Normalize {
 // preferred narrows several files of weights to the usual network in ONNX, if they have one: the others are its quantized versions, or helpers.
 func preferred(names []string) []string {
 	usual := slices.DeleteFunc(slices.Clone(names), func(name string) bool {
-		return name != "onnx/"+onnxFile && !slices.ContainsFunc(faceNetworks, func(n faceNetwork) bool { return n.file == path.Base(name) })
+		return name != path.Join(onnxFolder, onnxFile) && !slices.ContainsFunc(faceNetworks, func(n faceNetwork) bool { return n.file == path.Base(name) })
 	})
 	if len(usual) == 1 {
 		return usual

@@ -18,7 +18,7 @@ func TestPublishedFaceNetworks(t *testing.T) {
 	}
 	for i, n := range faceNetworks {
 		m, black, white := &Model{File: "renamed.onnx"}, -1.0, 1.0
-		if err := m.describeONNX(f, n.sha256, sidecars{}); err != nil {
+		if err := m.describeONNX(f, n.sha256, sidecars{}, false); err != nil {
 			t.Fatal(err)
 		}
 		if i == 0 {

@@ -1,6 +1,7 @@
 package weights
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -91,6 +92,10 @@ func locateInStorage(ctx context.Context, address string, o Options) (*Model, er
 	}
 	if m.File = m.only(ctx, place); m.File != "" {
 		return m, m.has(ctx, m.File)
+	}
+	m.File = path.Join(onnxFolder, cmp.Or(m.only(ctx, place+"/"+onnxFolder), onnxFile)) // as in a copy of a repository of the hub
+	if m.has(ctx, m.File) == nil {
+		return m, nil
 	}
 	return nil, fmt.Errorf("%s contains no weights, such as %s: %w", m.Folder.URL(), candidates[0], storage.ErrNotFound)
 }

@@ -3,6 +3,7 @@ package weights
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -20,8 +21,10 @@ import (
 	"pupil/storage/location"
 )
 
-// onnxFile is the name of a network in ONNX, in its folder.
-const onnxFile = "model.onnx"
+const (
+	onnxFile   = "model.onnx" // the name of a network in ONNX, in its folder
+	onnxFolder = "onnx"       // where the hub's repositories keep that file, below their config.json
+)
 
 // openONNX takes a network in ONNX. Its graph does not say how images are prepared, so something else must.
 func (m *Model) openONNX(ctx context.Context, c content, b sidecars, o Options) error {
@@ -49,8 +52,14 @@ func (m *Model) openONNX(ctx context.Context, c content, b sidecars, o Options) 
 	if o.Bare {
 		return nil
 	}
-	if err := m.describeONNX(f, c.sum, b); err != nil {
+	if err := m.describeONNX(f, c.sum, b, o.Earlier); err != nil {
 		return mark{err, ErrUnknown}
+	}
+	// Features that an earlier release has cached must not be found, so the Digest itself changes.
+	if revised := fmt.Sprintf("%x", sha256.Sum256([]byte(m.Digest+" before its scores"))); o.Earlier {
+		m.Revised = revised
+	} else if m.ONNX.Revised {
+		m.Superseded, m.Digest, m.Revised = m.Digest, revised, revised
 	}
 	return nil
 }
@@ -73,7 +82,7 @@ func (m *Model) checkInside(name string) error {
 	return nil
 }
 
-func (m *Model) describeONNX(f *onnxfile.File, sum string, b sidecars) error {
+func (m *Model) describeONNX(f *onnxfile.File, sum string, b sidecars, earlier bool) error {
 	in, err := onnxgraph.InputOf(f)
 	if err != nil {
 		return err
@@ -86,15 +95,17 @@ func (m *Model) describeONNX(f *onnxfile.File, sum string, b sidecars) error {
 	if err := m.recogniseONNX(f, sum); err != nil {
 		return err
 	}
-	if err := m.prepareONNX(b); err != nil {
+	o, err := m.prepareONNX(b)
+	if err != nil {
 		return err
 	}
 	if in.Height > 0 && c.Size != in.Height || c.Channels != in.Channels {
 		return fmt.Errorf("%s has images of %d pixels and %d channels, but the network takes %d and %d", ConfigFile, c.Size, c.Channels,
 			cmp.Or(in.Height, c.Size), in.Channels)
 	}
-	outputs := cmp.Or(c.Outputs, len(c.Classes))
-	net, err := onnxgraph.NewModel(f, onnxgraph.Options{Size: cmp.Or(c.Size, imageNetSize), BGR: c.BGR, Classifier: outputs > 0})
+	o.Size, o.BGR, o.Outputs, o.Earlier = cmp.Or(c.Size, imageNetSize), c.BGR, cmp.Or(c.Outputs, len(c.Classes)), earlier
+	o.Classifier, o.Embedding, o.Independent = o.Classifier && o.Outputs > 0, o.Embedding || len(c.Landmarks) > 0, c.Task != ""
+	net, err := onnxgraph.NewModel(f, o)
 	switch {
 	case err != nil && c.Size > 0:
 		return err
@@ -102,27 +113,32 @@ func (m *Model) describeONNX(f *onnxfile.File, sum string, b sidecars) error {
 		return fmt.Errorf("%w (it was tried at %d pixels, since no %s gives its size)", err, imageNetSize, ConfigFile)
 	case c.Normalize == nil || c.Size == 0:
 		return m.askForConfig(b)
-	case outputs > 0 && outputs != net.Config.Outputs:
-		return fmt.Errorf("%s has %d outputs or classes, but the network has %d", ConfigFile, outputs, net.Config.Outputs)
+	}
+	if err := m.labelONNX(net, o); err != nil {
+		return err
 	}
 	c.Architecture, c.Width, c.Outputs, c.Projection, c.Hidden, m.ONNX = arch.ONNX, 1, net.Config.Outputs, 0, 0, net
 	if c.Decoder != 0 || c.Transformer != (arch.Transformer{}) {
 		return fmt.Errorf("%s describes a decoder or a transformer, which a network in ONNX cannot have", ConfigFile)
 	}
-	if c.Outputs == 0 && net.Features() == 1000 {
-		m.Notes = append(m.Notes, fmt.Sprintf(`the 1000 outputs of %s are used as features; if they are class scores, add "outputs": 1000 to %s`, m.File, ConfigFile))
+	for _, note := range net.Notes {
+		m.Notes = append(m.Notes, m.File+" "+note)
 	}
 	m.warn(nil)
 	return nil
 }
 
 // prepareONNX follows the files next to the network: Pupil's config.json, or timm's, or the image processor of transformers.
-func (m *Model) prepareONNX(b sidecars) error {
+// The options have what these say of its outputs.
+func (m *Model) prepareONNX(b sidecars) (o onnxgraph.Options, err error) {
 	c := &m.Config
 	b.config, b.preprocessor = unmarked(b.config), unmarked(b.preprocessor)
 	_, f, err := m.hints(b)
+	if err == nil {
+		o, b.config, err = outputKeys(b.config, f == nil)
+	}
 	if err != nil {
-		return fmt.Errorf("%s: %w", ConfigFile, err)
+		return o, fmt.Errorf("%s: %w", ConfigFile, err)
 	}
 	if f != nil {
 		classes, _ := f.keys["num_classes"].(float64)
@@ -137,12 +153,12 @@ func (m *Model) prepareONNX(b sidecars) error {
 		err = m.follow(&arch.Match{}, nil, b, Options{Size: c.Size})
 	}
 	if err != nil || f != nil || b.config == nil {
-		return err
+		return o, err
 	}
 	if _, err := c.overlay(b.config); err != nil {
-		return fmt.Errorf("%s: %w", ConfigFile, err)
+		return o, fmt.Errorf("%s: %w", ConfigFile, err)
 	}
-	return nil
+	return o, nil
 }
 
 // askForConfig shows the config.json that a network needs.
@@ -150,6 +166,8 @@ func (m *Model) askForConfig(b sidecars) error {
 	c, where := m.Config, "write a "+ConfigFile+" next to it"
 	if b.config != nil {
 		where = "its " + ConfigFile + " must say that"
+	} else if path.Base(m.Folder.URL()) == onnxFolder && m.File == onnxFile {
+		where = "give the folder above " + onnxFolder + " if that has the publisher's " + ConfigFile + ", or " + where
 	} else if !m.folder && m.File != onnxFile {
 		where = fmt.Sprintf("put it in a folder of its own as %s, with a %s", onnxFile, ConfigFile)
 	}

@@ -59,6 +59,9 @@ type Model struct {
 
 	ONNX *onnxgraph.Model // the network of an ONNX file, which has no Tensors; else nil
 
+	// Superseded is the Digest that an ONNX file had in release 0.5.0, if that took its scores for its features; else "". Options.Earlier does so again.
+	Superseded string
+
 	Attached *safetensors.File // the head, novelty detector and calibration in a file of worker export; nil: it has none
 
 	folder   bool // a folder was named, not a file

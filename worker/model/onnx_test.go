@@ -93,7 +93,7 @@ func TestONNXFeaturesAndLogits(t *testing.T) {
 		keys              string
 		features, outputs int
 	}{
-		{testonnx.ResNet, halves, 10, 0},
+		{testonnx.ResNet, halves + `, "outputs": 0`, 10, 0},
 		{testonnx.ResNet, halves + `, "outputs": 10`, 48, 10},
 		{testonnx.ResNet, halves + `, "classes": ["a", "b", "c", "d", "e", "f", "g", "h", "i", "j"]`, 48, 10},
 		{testonnx.ResNet, `"architecture": "seresnext", "num_classes": 10, "pretrained_cfg": {"mean": [0.5, 0.5, 0.5], "std": [0.5, 0.5, 0.5]}`, 48, 10},
@@ -207,7 +207,7 @@ func TestONNXAtAnotherSize(t *testing.T) {
 	if err := m.Resize(60); err != nil {
 		t.Fatal(err)
 	}
-	native := mustOpen(t, folderWith(t, onnxFiles(testonnx.ResNet, 60, "", halves)), weights.Options{})
+	native := mustOpen(t, folderWith(t, onnxFiles(testonnx.ResNet, 60, "", halves+`, "outputs": 0`)), weights.Options{})
 	if !slices.Equal(outputsOf(t, m.Network, m.State, false), outputsOf(t, native.Network, native.State, false)) || m.Config.Landmarks[3] != [2]float64{21, 48} {
 		t.Errorf("other features, or the landmarks %v", m.Config.Landmarks)
 	}

@@ -1,6 +1,7 @@
 package student
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -82,7 +83,7 @@ func OpenWith(ctx context.Context, address string, o weights.Options) (*Model, e
 	if opened.Revised != "" && o.Earlier {
 		m.revision = &revision{other: opened.Revised}
 	} else if opened.Revised != "" {
-		m.Digest, m.revision = opened.Revised, &revision{other: opened.Digest, address: address, options: o}
+		m.Digest, m.revision = opened.Revised, &revision{other: cmp.Or(opened.Source.Superseded, opened.Digest), address: address, options: o}
 	}
 	m.base = m.Digest
 	if m.Config.Normalize == nil {

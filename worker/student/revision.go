@@ -7,7 +7,8 @@ import (
 	"pupil/storage/weights"
 )
 
-// revision belongs to a model whose images an earlier release prepared differently. Its features have two digests, one for each way.
+// revision belongs to a model whose images an earlier release prepared differently, or whose scores it took for features.
+// Its features have two digests, one for each way.
 type revision struct {
 	other   string // the digest that the model does not have
 	address string
@@ -24,7 +25,7 @@ func (m *Model) Match(ctx context.Context, digest string) error {
 	case digest == m.Digest:
 		m.settled.Store(true)
 		return nil
-	case r == nil || digest != r.other:
+	case r == nil || digest != r.other && sizeOf(r.other, digest) == 0:
 		return m.matchSize(digest)
 	case r.address == "" || m.settled.Load():
 		return errors.New("it was created with different preprocessing from the head or gallery that is in use")
@@ -37,7 +38,15 @@ func (m *Model) Match(ctx context.Context, digest string) error {
 	}
 	m.Network, m.State, m.Config, m.Digest, m.view, m.revision = old.Network, old.State, old.Config, old.Digest, old.view, old.revision
 	m.base = m.Digest
-	m.settled.Store(true)
-	m.Notes = append(m.Notes, "using the preprocessing of the earlier build that created this head or gallery; a new one would match the publisher's features")
+	defer m.settled.Store(true)
+	if old.source.ONNX != nil {
+		m.Notes = append(m.Notes, "an earlier release created this head or gallery from the network's scores, so these stand in for its features; "+
+			"create a new one to use the real features")
+	} else {
+		m.Notes = append(m.Notes, "using the preprocessing of the earlier build that created this head or gallery; a new one would match the publisher's features")
+	}
+	if digest != m.Digest {
+		return m.matchSize(digest)
+	}
 	return nil
 }

@@ -17,14 +17,17 @@ const (
 	Clamp       Type = "clamp"        // x within Bounds
 	Root        Type = "square root"
 	Inverse     Type = "inverse" // 1 / x
+	Power       Type = "power"   // x to the Exponent
+	Tanh        Type = "tanh"
 )
 
 // Details are the settings of those types.
 type Details struct {
-	Offset  Shape
-	Runs    []Run // the outermost first
-	Bounds  [2]float32
-	Epsilon float32
+	Offset   Shape
+	Runs     []Run // the outermost first
+	Bounds   [2]float32
+	Epsilon  float32
+	Exponent float32
 }
 
 // Run is one of the nested loops that read a value: so many times, so many elements apart.

@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"pupil/internal/base/random/elementary"
 	"pupil/internal/kernel"
 	"pupil/internal/kernel/transformer"
 	"pupil/internal/net/backend"
@@ -47,6 +48,17 @@ func each(f func(o *graph.Op, v float32) float32) func(*program, *graph.Op, *bac
 func clamp(o *graph.Op, v float32) float32   { return min(max(v, o.Bounds[0]), o.Bounds[1]) }
 func root(_ *graph.Op, v float32) float32    { return float32(math.Sqrt(float64(v))) }
 func inverse(_ *graph.Op, v float32) float32 { return 1 / v }
+
+// power and tanh use package elementary, whose results are the same on every processor.
+func power(o *graph.Op, v float32) float32 {
+	x, p, sign := float64(v), float64(o.Exponent), 1.0
+	if x < 0 && p == math.Trunc(p) {
+		x, sign = -x, math.Pow(-1, p)
+	}
+	return float32(sign * elementary.Exp(float64(p*elementary.Log(x))))
+}
+
+func tanh(_ *graph.Op, v float32) float32 { return float32(1 - 2/(elementary.Exp(2*float64(v))+1)) }
 
 // pixelwise builds an operation that treats each pixel alone. f gets some pixels of the input and the output.
 func pixelwise(p *program, o *graph.Op, y *backend.Memory, f func(x, y []float32)) run {

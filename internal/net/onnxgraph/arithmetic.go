@@ -2,7 +2,6 @@ package onnxgraph
 
 import (
 	"math"
-	"slices"
 
 	"pupil/internal/net/graph"
 )
@@ -135,15 +134,48 @@ func (n node) squareRoot(x *tensor) *tensor {
 func (n node) power() *tensor {
 	x, exponent := n.in(0), n.scalar(1, "", 0)
 	x = n.expanded(x, n.broadcast(x.dims, n.constant(1).dims))
-	if exponent == 0.5 {
+	switch exponent {
+	case 0.5:
 		return n.squareRoot(x)
+	case 1:
+		return x
+	case 2:
+		return n.product(x, x)
 	}
-	n.require(exponent == 2, "the exponent is %v, and only 2 and 0.5 are supported", exponent)
-	return n.product(x, x)
+	n.require(x.computed && exponent != 0, "the exponent %v is not supported here", exponent)
+	return n.unary(x, graph.Op{Type: graph.Power, Details: graph.Details{Exponent: float32(exponent)}})
+}
+
+func (n node) absolute(x *tensor) *tensor {
+	if !x.computed {
+		return n.mapped(x, x.whole, math.Abs)
+	}
+	return n.unary(x, graph.Op{Type: graph.PReLU, Weight: n.uniform(x, -1)})
+}
+
+// extreme translates Max and Min of two constants, or of any tensor and a single number.
+func (n node) extreme() *tensor {
+	n.require(len(n.In) == 2, "only two inputs are supported")
+	x, bound, choose := n.in(0), n.in(1), math.Max
+	if n.Operator == "Min" {
+		choose = math.Min
+	}
+	if bound.computed {
+		x, bound = bound, x
+	}
+	if !x.computed {
+		return n.folded(x, bound, choose)
+	}
+	n.require(!bound.computed && size(bound.dims) == 1, "one of its inputs must be a single number")
+	v := n.numbers(bound)[0]
+	return n.clipped(n.expanded(x, n.broadcast(x.dims, bound.dims)), choose(v, -math.MaxFloat32), choose(v, math.MaxFloat32))
 }
 
 func (n node) clip() *tensor {
-	x, low, high := n.in(0), n.scalar(1, "min", -math.MaxFloat32), n.scalar(2, "max", math.MaxFloat32)
+	return n.clipped(n.in(0), n.scalar(1, "min", -math.MaxFloat32), n.scalar(2, "max", math.MaxFloat32))
+}
+
+func (n node) clipped(x *tensor, low, high float64) *tensor {
 	switch {
 	case !x.computed:
 		return n.mapped(x, x.whole, func(v float64) float64 { return min(max(v, low), high) })
@@ -235,44 +267,4 @@ func (n node) batchNorm() *tensor {
 		scale.Data[c], shift.Data[c] = float32(factor), float32(tensors[1][c]-float64(tensors[2][c]*factor))
 	}
 	return n.across(x, only(1, len(x.dims)), func(int) graph.Op { return graph.Op{Type: graph.Rescale, Weight: scale, Bias: shift} })
-}
-
-// mean is that over some axes, which stay with the size 1.
-func (n node) mean(x *tensor, axes []bool) *tensor {
-	kept, dims := make([]bool, len(axes)), slices.Clone(x.dims)
-	for i := range axes {
-		if kept[i] = !axes[i]; axes[i] {
-			dims[i] = 1
-		}
-	}
-	l := n.layoutOf(x, kept)
-	return laid(n.add(graph.Op{Type: graph.Mean, In: []int{n.lay(x, l)}}, graph.Shape{H: 1, W: 1, C: l.shape.C}), dims, l.order)
-}
-
-// reducedAxes marks those of a reduction.
-func (n node) reducedAxes(rank int) []bool {
-	if list := n.list(1, "axes"); len(list) > 0 {
-		return n.axes(list, rank)
-	}
-	n.require(n.integer("noop_with_empty_axes", 0) == 0, "it has no axes")
-	return from(0, rank)
-}
-
-func (n node) reduce() *tensor {
-	x := n.computed(0)
-	axes := n.reducedAxes(len(x.dims))
-	if n.Operator == "ReduceL2" {
-		x = n.product(x, x)
-	}
-	y := n.mean(x, axes)
-	if n.Operator != "ReduceMean" {
-		y = n.rescaled(y, float64(size(x.dims)/size(y.dims)), 0)
-	}
-	if n.Operator == "ReduceL2" {
-		y = n.squareRoot(y)
-	}
-	if n.integer("keepdims", 1) == 0 {
-		return n.without(y, axes)
-	}
-	return y
 }

@@ -12,6 +12,7 @@ import (
 const (
 	maxElements   = 1 << 27 // of a tensor
 	maxOperations = 10_000  // a grouped convolution counts once for each of its parts
+	maxOutputs    = 64      // among which the features are looked for
 	maxWindow     = 64      // side of a filter, and a stride
 
 	bytesByPixel, leastBytes, mostBytes = 2 << 10, 32 << 20, 2 << 30 // of the values that one image needs at the same time

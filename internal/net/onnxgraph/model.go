@@ -1,22 +1,28 @@
 package onnxgraph
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"pupil/internal/net/arch"
-	"pupil/internal/net/encode"
 	"pupil/internal/net/graph"
 	"pupil/internal/net/onnxfile"
 )
 
 // Options say what a file does not.
 type Options struct {
-	Size       int  // height and width of the images
-	BGR        bool // the file takes blue, green and red; the graph always takes red first
-	Classifier bool // the output is logits, not features
+	Size int  // height and width of the images
+	BGR  bool // the file takes blue, green and red; the graph always takes red first
+
+	Features, Logits string // the names of their tensors; "": they are looked for
+	Outputs          int    // the width of the classifier, if the file has one; 0: not known
+	Classifier       bool   // the file certainly has one
+	Embedding        bool   // the file has none, however narrow its output is
+	Independent      bool   // the logits do not go through a softmax, so a single one stays single
+
+	Earlier bool // features end where they did in release 0.5.0; see Model.Revised
 }
 
 // Model is a network with pooled features, a feature map, and perhaps logits.
@@ -25,111 +31,89 @@ type Model struct {
 	State  *graph.State
 	Config arch.Config
 
+	Notes   []string // what was assumed: sentences that lack their subject, which is the file
+	Sigmoid bool     // the file applies a sigmoid to its logits
+	Binary  bool     // the file has one logit, which is the second of the graph's two
+	Revised bool     // release 0.5.0 took the file's scores for its features, if it opened the file
+
 	file    *onnxfile.File
 	options Options
 }
 
-// NewModel translates a file with a single output, or with outputs that are named features and logits. A single output is the features, unless it is
-// named logits, or ends with a softmax, or the options say so. A classifier's features are then what its linear layers take.
+// NewModel translates a file, and finds its features and logits by the rules in docs/networks.md.
 func NewModel(f *onnxfile.File, o Options) (*Model, error) {
-	features, logits, err := roles(f, o.Classifier)
-	if err != nil {
+	in, err := InputOf(f)
+	if err = cmp.Or(err, checkNamed(f, "features", o.Features), checkNamed(f, "logits", o.Logits)); err != nil {
 		return nil, err
 	}
 	if o.Size < 1 || o.Size > arch.MaxSize {
 		return nil, fmt.Errorf("size is %d; it must be in 1..%d", o.Size, arch.MaxSize)
 	}
-	if in, _ := InputOf(f); o.BGR && in.Channels == 1 {
+	if o.BGR && in.Channels == 1 {
 		return nil, errors.New("bgr is set, but the network takes grey images")
 	}
-	net, err := translate(f, o.Size, o.Size, o.BGR, slices.DeleteFunc([]string{features, logits}, func(name string) bool { return name == "" }))
+	outputs := outputsOf(f, o)
+	m, err := newModel(f, o, outputs)
+	if err == nil || len(outputs) == 1 || outputs[0].role != asFeatures || o.Classifier || o.Logits != "" {
+		return m, err
+	}
+	m, failed := newModel(f, o, outputs[:1]) // nothing asks for more than the features
+	if failed == nil {
+		m.note("is read only as far as %.200q, because of what follows: %v", outputs[0].name, err)
+	}
+	return m, failed
+}
+
+func newModel(f *onnxfile.File, o Options, outputs []output) (*Model, error) {
+	if len(outputs) > maxOutputs {
+		return nil, fmt.Errorf("it has %d outputs; to choose one, %s", len(f.Outputs), nameFeatures)
+	}
+	skipEndings(f, outputs)
+	var names []string
+	for _, out := range outputs {
+		names = append(names, out.tensor)
+	}
+	m := &Model{file: f, options: o}
+	g, values, err := translate(f, o.Size, o.Size, o.BGR, names, func(n node, name string) int {
+		out := outputs[slices.Index(names, name)]
+		v := n.pooled(name, func(side, channels int) bool { return m.averages(out, len(outputs) == 1, side, channels) })
+		if s := n.Values[v]; out.skipped != nil && s.H*s.W > 1 { // those operators are part of the network, and not its ending
+			n.refuse("%v", n.checkOperators([]string{out.name}))
+		}
+		return v
+	})
 	if err != nil {
 		return nil, err
 	}
-	g := net.Graph
-	for name, v := range net.Outputs {
-		if s := g.Values[v]; s.H*s.W > 1 || s.C > arch.MaxOutputs {
-			return nil, fmt.Errorf("its output %.60q has %d x %d x %d numbers for an image, but a model's is a vector of at most %d; export it with its pooling",
-				name, s.H, s.W, s.C, arch.MaxOutputs)
-		}
+	for i := range outputs {
+		outputs[i].value = values[names[i]]
 	}
-	if err := assign(g, net.Outputs[features], net.Outputs[logits]); err != nil {
+	m.Graph, g.Name = g, arch.ONNX
+	if err := m.assign(outputs); err != nil {
 		return nil, err
 	}
-	g.Name = arch.ONNX
-	c := arch.Config{Architecture: arch.ONNX, Width: 1, Outputs: g.Shape(graph.Logits).C, Size: o.Size, Channels: g.Values[0].C}
-	return &Model{Graph: g, State: net.State, Config: c, file: f, options: o}, nil
+	m.State = bind(g)
+	m.Config = arch.Config{Architecture: arch.ONNX, Width: 1, Outputs: g.Shape(graph.Logits).C, Size: o.Size, Channels: g.Values[0].C}
+	return m, nil
 }
 
-// roles are the names of the outputs that are features and logits; "": none is.
-func roles(f *onnxfile.File, classifier bool) (features, logits string, err error) {
-	var names []string
-	for _, p := range f.Outputs {
-		names = append(names, p.Name)
-	}
-	named := func(wanted ...string) string {
-		if i := slices.IndexFunc(wanted, func(name string) bool { return slices.Contains(names, name) }); i >= 0 {
-			return wanted[i]
-		}
-		return ""
-	}
-	features, logits = named(encode.Features, "pooler_output"), named(encode.Logits, encode.Probabilities)
+// averages reports whether an output that is a map gives the features by its mean. A backbone's last map is coarse and has many channels.
+func (m *Model) averages(o output, alone bool, side, channels int) bool {
+	const leastStride = 8
 	switch {
-	case len(names) == 1 && names[0] != "" && (classifier || logits != ""):
-		return "", names[0], nil
-	case len(names) == 1 && names[0] != "":
-		return names[0], "", nil
-	case features == "" && logits == "":
-		return "", "", fmt.Errorf("it has %d outputs (%s), but a model has one, or outputs that are named %s and %s", len(names),
-			label(strings.Join(names, ", ")), encode.Features, encode.Logits)
+	case o.role == asLogits || o.skipped != nil:
+		return false
+	case o.role == asFeatures || alone && o.name == hiddenState:
+		return true
+	case !alone || channels < leastEmbedding || (side-1)*leastStride >= m.options.Size:
+		return false
 	}
-	return features, logits, nil
+	m.note("ends with a map of %d x %[1]d pixels, so its features are the means of that map's %d channels", side, channels)
+	return true
 }
 
-// assign names a graph's outputs, given the values of the file's; 0: it has no such output.
-func assign(g *graph.Graph, features, logits int) error {
-	makers := map[int]graph.Op{}
-	for _, o := range g.Ops {
-		makers[o.Out] = o
-	}
-	if logits == 0 && makers[features].Type == graph.Softmax {
-		features, logits = 0, features
-	}
-	if makers[logits].Type == graph.Softmax {
-		logits = makers[logits].In[0]
-	}
-	if features == 0 {
-		if features = classified(makers, logits); features == 0 || g.Values[features].H*g.Values[features].W > 1 {
-			return errors.New("its classifier does not end with a linear layer or a pool, so its features cannot be found")
-		}
-	}
-	g.Outputs[graph.Pooled], g.Outputs[graph.FeatureMap] = features, features
-	if logits > 0 {
-		g.Outputs[graph.Logits] = logits
-	}
-	for v := features; v > 0; v = makers[v].In[0] {
-		if s := g.Values[v]; s.H == s.W && s.H > 1 {
-			g.Outputs[graph.FeatureMap] = v
-			break
-		}
-	}
-	g.Ops = g.Prune(features, logits).Ops
-	return nil
-}
-
-// classified is the value that a classifier takes: the mean of a map if only linear layers follow that, else the last linear layer's input; 0: none.
-func classified(makers map[int]graph.Op, logits int) int {
-	v := logits
-	for makers[v].Type == graph.Linear {
-		v = makers[v].In[0]
-	}
-	switch {
-	case makers[v].Type == graph.Mean:
-		return v
-	case v == logits:
-		return 0
-	}
-	return makers[logits].In[0]
+func (m *Model) note(format string, args ...any) {
+	m.Notes = append(m.Notes, fmt.Sprintf(format, args...))
 }
 
 // At is the model for images of another size, with the same State.

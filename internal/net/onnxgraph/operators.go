@@ -13,14 +13,16 @@ func operators() map[string]operator {
 	}
 	return map[string]operator{
 		"Conv": node.convolution, "Gemm": node.gemm, "MatMul": node.matMul,
-		"BatchNormalization": node.batchNorm, "LayerNormalization": node.layerNorm,
+		"BatchNormalization": node.batchNorm, "LayerNormalization": node.layerNorm, "LpNormalization": node.lpNorm,
 
 		"MaxPool": node.maxPool, "AveragePool": node.averagePool, "GlobalMaxPool": node.globalMaxPool, "GlobalAveragePool": node.globalAveragePool,
-		"ReduceMean": node.reduce, "ReduceSum": node.reduce, "ReduceL2": node.reduce, "Resize": node.resize, "Upsample": node.resize,
+		"ReduceMean": node.reduce, "ReduceSum": node.reduce, "ReduceL1": node.reduce, "ReduceL2": node.reduce, "ReduceSumSquare": node.reduce,
+		"ReduceMax": node.reduce, "Resize": node.resize, "Upsample": node.resize,
 
 		"Relu": activation(graph.ReLU), "HardSwish": activation(graph.HardSwish), "HardSigmoid": node.hardSigmoid, "Clip": node.clip,
 		"PRelu": node.prelu, "LeakyRelu": node.leakyReLU, "Gelu": node.gelu, "Softmax": node.softmax,
 		"Sigmoid": func(n node) *tensor { return n.unary(n.computed(0), graph.Op{Type: graph.Sigmoid}) },
+		"Tanh":    func(n node) *tensor { return n.unary(n.computed(0), graph.Op{Type: graph.Tanh}) },
 		"Erf": func(n node) *tensor {
 			n.refuse("the operator is supported only as a part of GELU")
 			return nil
@@ -28,6 +30,7 @@ func operators() map[string]operator {
 
 		"Add": func(n node) *tensor { return n.sum(n.in(0), n.in(1)) }, "Sub": func(n node) *tensor { return n.sum(n.in(0), n.negated(n.in(1))) },
 		"Mul": node.multiply, "Div": node.divide, "Pow": node.power, "Neg": func(n node) *tensor { return n.negated(n.in(0)) },
+		"Max": node.extreme, "Min": node.extreme, "Abs": func(n node) *tensor { return n.absolute(n.in(0)) },
 		"Sqrt": func(n node) *tensor { return n.squareRoot(n.in(0)) }, "Reciprocal": func(n node) *tensor { return n.inverse(n.in(0)) },
 
 		"Identity": func(n node) *tensor { return n.any(0) }, "Dropout": node.dropout, "Cast": node.cast,

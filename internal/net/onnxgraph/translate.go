@@ -44,7 +44,7 @@ func InputOf(f *onnxfile.File) (Input, error) {
 		return Input{}, fmt.Errorf("it has %s, but a network for images has one", plural.Count(len(f.Inputs), "input"))
 	}
 	p, colours := f.Inputs[0], func(n int) bool { return n == 1 || n == 3 }
-	switch d := p.Dims; {
+	switch d := withChannels(f); {
 	case !floating(p.Type) && p.Type != safetensors.U8:
 		return Input{}, fmt.Errorf("its input %.60q is neither floating point nor uint8", p.Name)
 	case len(d) == 4 && colours(d[1]):
@@ -55,38 +55,67 @@ func InputOf(f *onnxfile.File) (Input, error) {
 	return Input{}, fmt.Errorf("its input %.60q has the shape %.60s, but images have [N, C, H, W] or [N, H, W, C], with 1 or 3 channels", p.Name, fmt.Sprint(p.Dims))
 }
 
+// withChannels is the shape of a file's input. If that leaves the channels free, as optimum does, the first convolution says how many there are.
+// They come last if a transposition precedes that convolution.
+func withChannels(f *onnxfile.File) []int {
+	dims, axis, pixels := f.Inputs[0].Dims, 1, map[string]bool{f.Inputs[0].Name: true}
+	if len(dims) != 4 || dims[3] == 1 || dims[3] == 3 {
+		return dims
+	}
+	for _, n := range f.Nodes {
+		switch {
+		case n.Operator == "Shape" || !slices.ContainsFunc(n.In, func(name string) bool { return pixels[name] }):
+			continue
+		case n.Operator == "Transpose" && slices.Equal(n.Attributes["perm"].Numbers, []float64{0, 3, 1, 2}):
+			axis = 3
+		case n.Operator == "Conv" && len(n.In) > 1 && dims[axis] == 0:
+			if filters := f.Tensors[n.In[1]]; filters != nil && len(filters.Shape) == 4 {
+				return with(dims, axis, filters.Shape[1]*node{Node: &n}.integer("group", 1))
+			}
+			return with(dims, axis, 3) // translation checks this against the filters
+		case n.Operator == "Conv":
+			return dims
+		}
+		for _, name := range n.Out {
+			pixels[name] = name != ""
+		}
+	}
+	return dims
+}
+
 // Translate translates all outputs of a file for images of a size, whichever size the file declares.
 func Translate(f *onnxfile.File, height, width int) (*Network, error) {
 	var names []string
 	for _, p := range f.Outputs {
 		names = append(names, p.Name)
 	}
-	return translate(f, height, width, false, names)
-}
-
-// translate is Translate for some outputs. With bgr the file takes blue first, and the graph red.
-func translate(f *onnxfile.File, height, width int, bgr bool, outputs []string) (net *Network, err error) {
-	in, err := InputOf(f)
+	g, values, err := translate(f, height, width, false, names, node.output)
 	if err != nil {
 		return nil, err
+	}
+	return &Network{Graph: g, State: bind(g), Outputs: values}, nil
+}
+
+// translate returns an unbound graph, and the values that read makes of some tensors. With bgr the file takes blue first, and the graph red.
+func translate(f *onnxfile.File, height, width int, bgr bool, outputs []string, read func(node, string) int) (_ *graph.Graph, _ map[string]int, err error) {
+	in, err := InputOf(f)
+	if err != nil {
+		return nil, nil, err
 	}
 	t := &translator{Builder: graph.NewBuilder(height, in.Channels), file: f, batch: in.batch, operators: operators(), allowance: allowance(f)}
 	t.Values[0].W = width
 	top := t.scope(&f.Graph, nil)
 	if err := top.checkOperators(outputs); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	defer catch(&err)
 	top.known[f.Inputs[0].Name] = top.root().image(in, bgr)
 	values := map[string]int{}
 	for _, name := range outputs {
-		values[name] = top.root().output(name)
+		values[name] = read(top.root(), name)
 	}
 	g := merge(t.Graph, slices.Collect(maps.Values(values)))
-	if err := checkCost(g); err != nil {
-		return nil, err
-	}
-	return &Network{Graph: g, State: bind(g), Outputs: values}, nil
+	return g, values, checkCost(g)
 }
 
 // translator builds a graph in which operation i makes value i+1.

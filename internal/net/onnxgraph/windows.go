@@ -222,6 +222,12 @@ func (n node) pool(kind graph.Type, zeros bool) *tensor {
 	planes, axes := n.asPlanes(n.computed(0))
 	x, taps := n.asMap(planes), n.integers("kernel_shape")
 	in := n.Values[x]
+	if n.overhangs(taps, in) {
+		if kind == graph.AveragePool {
+			return n.globalAveragePool()
+		}
+		return n.globalMaxPool()
+	}
 	w := n.window(n.pair("kernel_shape", taps, axes, 1), axes, in)
 	n.require(taps != nil && w.dilation == [2]int{1, 1}, "it must have a kernel_shape, and no dilation")
 	out := w.over(in, in.C, n.integer("ceil_mode", 0) != 0)
@@ -234,6 +240,14 @@ func (n node) pool(kind graph.Type, zeros bool) *tensor {
 	native, ok := w.native(n.Values[x], out)
 	n.require(ok && 2*native.Pad <= min(w.size[0], w.size[1]), "its padding is not supported")
 	return n.spatial(n.add(graph.Op{Type: kind, In: []int{x}, Window: native}, out), axes)
+}
+
+// overhangs reports whether a pool has one window, which is larger than the map. That is how EfficientNet pools globally in transformers.
+func (n node) overhangs(taps []int, in graph.Shape) bool {
+	nonzero := func(v int) bool { return v != 0 }
+	return len(taps) == 2 && taps[0] > in.H && taps[1] > in.W && n.integer("ceil_mode", 0) != 0 && slices.Equal(n.integers("strides"), taps) &&
+		n.text("auto_pad", "NOTSET") == "NOTSET" && !slices.ContainsFunc(n.integers("pads"), nonzero) &&
+		n.pair("dilations", n.integers("dilations"), 2, 1) == [2]int{1, 1}
 }
 
 func (n node) globalAveragePool() *tensor {

@@ -30,6 +30,7 @@ func Networks() (list []Network) {
 		{"attention", 13, 0, attention},
 		{"face", 13, 1, Face},
 		{"detector", 13, 0, detector},
+		{"pools and norms", 18, 0, poolsAndNorms},
 	} {
 		b := New(uint64(i), n.opset, n.batch, 3, Size, Size)
 		list = append(list, Network{n.name, b.File(n.build(b)...), n.batch, Size, Size, 3})
@@ -227,4 +228,16 @@ func detector(b *Builder) (outputs []string) {
 		outputs = append(outputs, b.sigmoid(head(1)), head(4))
 	}
 	return outputs
+}
+
+// poolsAndNorms has the less common ways to end a network.
+func poolsAndNorms(b *Builder) []string {
+	x := b.Conv(Input, 3, 12, 3, 2, 1)
+	cubes := b.reduce("ReduceMean", b.Op("Pow", x, b.Number(3)), 0, 2, 3)
+	largest := b.reduce("ReduceMax", b.reduce("ReduceMax", x, 0, 3), 0, 2)
+	return []string{
+		b.Op("Pow", b.Op("Max", b.Number(0.5), b.Op("Abs", cubes)), b.Number(1.0/3)), b.Op("Tanh", b.Op("Min", x, b.Number(1))),
+		b.Op("LpNormalization", largest), b.With("LpNormalization", A{"p": 1}, cubes),
+		b.reduce("ReduceMax", x, 1, 1), b.reduce("ReduceL1", x, 0, 2, 3), b.reduce("ReduceSumSquare", x, 0, 2, 3),
+	}
 }
