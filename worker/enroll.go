@@ -13,6 +13,7 @@ import (
 	"pupil/internal/base/plural"
 	"pupil/internal/cli/config"
 	"pupil/internal/learn/face"
+	"pupil/internal/task"
 	"pupil/storage/location"
 	"pupil/worker/student"
 	"pupil/worker/student/gallery"
@@ -32,13 +33,15 @@ func enrollBy(portion int) *cobra.Command {
 		Use:   "enroll STUDENT IMAGES... --gallery FILE",
 		Short: "Add known identities to a gallery for worker identify",
 		Long: "Enroll adds the features of images to a gallery, and creates the gallery if needed. An image's identity is\n" +
-			"--name, or else the name of its folder. Images that are already in the gallery are skipped.\n\n" +
+			"--name, or else the name of its folder. Images that are already in the gallery are skipped. The gallery follows\n" +
+			"the folders: enroll them again after you rename one, or move, overwrite or delete images. A folder with a name\n" +
+			"such as unknown or others holds strangers.\n\n" +
 			"Enroll then calibrates the threshold for unknown images, so that at most the fraction --false-accept of\n" +
 			"strangers' images is accepted. Calibration requires identities that the student was not trained on: either the\n" +
 			"gallery's own, or --strangers. Without them, a conservative threshold is used. The gallery stores the strangers'\n" +
 			"features and recalibrates whenever it changes.\n\n" +
-			"With --faces, enroll finds and aligns the face in each photograph, and reports those with no face, with several, or\n" +
-			"with someone else's. The gallery remembers this, and a student of coordinator train --faces needs no flag. Without\n" +
+			"With a face network or --faces, enroll finds and aligns the face in each photograph, and reports those with no\n" +
+			"face, with several, or with someone else's. The gallery remembers this, and keeps its face finder. Without\n" +
 			"--strangers, the threshold is estimated from the gallery's people. A good model to start with is SFace (Apache-2.0),\n" +
 			face.SFace + ".\n\n" +
 			imagesHelp,
@@ -46,7 +49,7 @@ func enrollBy(portion int) *cobra.Command {
 			"  worker enroll runs/one/student people/anna people/bert --gallery people.gallery\n" +
 			"  worker enroll runs/one/student people/ --gallery people.gallery --strangers others/\n" +
 			"  worker enroll runs/one/student new/*.jpg --name bert --gallery people.gallery\n" +
-			"  worker enroll " + face.SFace + " people/ --gallery people.gallery --faces\n" +
+			"  worker enroll " + face.SFace + " people/ --gallery people.gallery\n" +
 			"  worker enroll s3://models/student s3://bucket/people --gallery s3://bucket/people.gallery --false-accept 0.001",
 		Args: atLeast(2, "a student's folder and images"),
 		RunE: func(cmd *cobra.Command, args []string) error { return e.run(cmd, args[0], args[1:]) },
@@ -58,8 +61,7 @@ func enrollBy(portion int) *cobra.Command {
 	f.StringArrayVar(&e.options.Strangers, "strangers", nil, "images for calibrating the threshold, of identities in neither the gallery nor the training data;\n"+
 		"use 100 or more, of many identities (repeatable)")
 	f.Float64Var(&e.options.FalseAccept, "false-accept", 0.01, "fraction of unknown images that may be wrongly identified")
-	f.Bool("faces", false, "enroll the face in each photograph instead of the whole image (default: as the gallery or the student says)")
-	f.StringVar(&e.options.FaceFinder, "face-finder", "", face.FinderHelp)
+	f.BoolVar(&e.options.KeepMissing, "keep-missing", false, "keep the entries of images that were deleted from the folders")
 	return cmd
 }
 
@@ -75,7 +77,6 @@ func (e *enrolment) run(cmd *cobra.Command, from string, args []string) error {
 	if err != nil {
 		return err
 	}
-	e.options.Faces = given(cmd, "faces", cmd.Flags().GetBool)
 	s, err := identity.Enroll(cmd.Context(), r, m, args, e.options)
 	if err != nil {
 		return err
@@ -96,6 +97,9 @@ func (s *enrolled) print(cmd *cobra.Command, asJSON bool) error {
 	present := ""
 	if s.Present > 0 {
 		present = fmt.Sprintf(", %d already enrolled", s.Present)
+	}
+	if len(s.Removed) > 0 {
+		present += fmt.Sprintf(", %d removed", len(s.Removed))
 	}
 	fmt.Fprintf(out, "%s: %s added%s%s; %d of %s in all\n", s.Gallery, plural.Count(s.Added, "image"), present,
 		skippedText(s.Skipped), s.Entries, plural.Count(s.Identities, "identity"))
@@ -126,16 +130,28 @@ func openForGallery(cmd *cobra.Command, from, gallery string) (*student.Model, e
 	return openExtractor(cmd, from)
 }
 
-// doubt lists the photographs that the user should look at.
+// doubt lists the entries that were removed, and what the user should look at.
 func (s *enrolled) doubt(w io.Writer) {
+	for _, r := range s.Removed {
+		fmt.Fprintln(w, r)
+	}
+	if len(s.Missing) > 0 {
+		fmt.Fprintln(w, "note: still enrolled, but no longer in the folders: "+plain.Text(task.Some(s.Missing, 10)))
+	}
 	for _, d := range s.Doubts {
 		fmt.Fprintln(w, d)
 	}
 	for _, name := range s.Absent {
-		fmt.Fprintf(w, "warning: %s is not enrolled: none of the photographs has a face\n", plain.Text(name))
+		fmt.Fprintf(w, "warning: %s is not enrolled: all of the photographs were left out\n", plain.Text(name))
 	}
-	if slices.ContainsFunc(s.Doubts, func(d identity.Doubt) bool { return d.Problem != identity.NoFace }) {
+	if len(s.Missing) > 0 || slices.ContainsFunc(s.Doubts, identity.Doubt.Enrolled) {
 		fmt.Fprintf(w, "to take a wrong photograph out again, run worker gallery %s --remove PHOTOGRAPH\n", location.Redact(s.Gallery))
+	}
+	for _, pair := range s.Doubles {
+		fmt.Fprintf(w, "warning: %s and %s seem to be the same person; if so, put their photographs in one folder and enroll again\n", plain.Text(pair[0]), plain.Text(pair[1]))
+	}
+	if s.Fault != "" {
+		fmt.Fprintln(w, "warning: "+s.Fault)
 	}
 }
 

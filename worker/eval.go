@@ -99,6 +99,8 @@ func (j *evalRequest) run(cmd *cobra.Command, from string) error {
 	case len(j.train)+len(j.test) > 0 || cmd.Flags().Changed("size"):
 		return config.Usagef("%s is a run, whose job sets the images and their size; remove --train, --test and --size, or give the folder %s/%s",
 			from, from, wire.StudentFolder)
+	case runner.Faces.Wanted != nil:
+		runner.Note("--faces is ignored: a run is measured on its images as they were packed")
 	}
 	run, err := evaluation.Open(cmd.Context(), folder, from, j.jobFile)
 	if err != nil {

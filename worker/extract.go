@@ -28,6 +28,7 @@ func extractCommand() *cobra.Command {
 		Long: "Extract writes the features of each image, in input order. The output is JSON lines or CSV with the image names,\n" +
 			"or a NumPy .npy file with a separate list of names. Images are preprocessed as the model's files specify. The\n" +
 			"result does not depend on --batch or --threads.\n\n" +
+			"A face network gives a row for each face, the largest first, with its box as left, top, right and bottom.\n\n" +
 			imagesHelp,
 		Example: "  worker extract runs/one/student photos/ --out features.npy\n" +
 			"  worker extract runs/one/student 'photos/*.jpg' --normalize --out features.csv\n" +
@@ -69,8 +70,11 @@ func (e *extraction) run(cmd *cobra.Command, from string, args []string) error {
 	if e.json {
 		return json.NewEncoder(cmd.OutOrStdout()).Encode(summary)
 	}
-	fmt.Fprintf(cmd.OutOrStdout(), "%s: %s, %s each%s\n",
-		e.Out, plural.Count(summary.Images, "image"), plural.Count(summary.Width, "feature"), skippedText(summary.Skipped))
+	rows := plural.Count(summary.Images, "image")
+	if summary.Faces != nil {
+		rows = plural.Count(*summary.Faces, "face") + " in " + rows
+	}
+	fmt.Fprintf(cmd.OutOrStdout(), "%s: %s, %s each%s\n", e.Out, rows, plural.Count(summary.Width, "feature"), skippedText(summary.Skipped))
 	return nil
 }
 

@@ -110,13 +110,14 @@ func TestEnrollReportsPhotographs(t *testing.T) {
 	hasAll(t, text, `"added":1,`, `"strangers":4,`, `"faces":true`)
 
 	whole, fresh := filepath.Join(t.TempDir(), "whole.gallery"), filepath.Join(t.TempDir(), "new.gallery")
-	_, messages, err = perform(enrollCommand(), nil, model, people, "--gallery", whole)
+	succeeds(t, fails(enrollCommand(), model, people, "--gallery", whole, "--faces=false"))
+	_, messages, err = perform(identifyCommand(), nil, model, people, "--gallery", whole)
 	succeeds(t, err)
 	hasAll(t, messages, "expects aligned faces")
 	for want, err := range map[string]error{
 		"cannot take faces":                 fails(enrollCommand(), model, people, "--gallery", whole, "--faces", finder),
 		"cannot take whole images":          fails(enrollCommand(), model, people, "--gallery", file, "--faces=false"),
-		"--face-finder requires a gallery":  fails(enrollCommand(), model, people, "--gallery", fresh, finder),
+		"--face-finder requires a gallery":  fails(enrollCommand(), model, people, "--gallery", whole, finder),
 		"no face was found in 1 photograph": fails(enrollCommand(), model, filepath.Join(people, "dora"), "--gallery", fresh, "--faces", finder),
 		"--draw requires a gallery":         fails(identifyCommand(), model, people, "--gallery", whole, "--draw", t.TempDir()),
 	} {

@@ -41,7 +41,10 @@ func TestEnrollAndIdentify(t *testing.T) {
 	if err != nil || strings.Count(lines, "\n") != 16 || !strings.Contains(messages, "right: ") {
 		t.Fatalf("%q, %q, %v", lines, messages, err)
 	}
-	var first identity.Identified
+	var first struct {
+		Label string
+		gallery.Answer
+	}
 	if err := json.Unmarshal([]byte(lines[:strings.Index(lines, "\n")]), &first); err != nil || first.Label != "far" || len(first.Candidates) != 2 || first.Candidates[0].Identity != "far" {
 		t.Errorf("%+v, %v", first, err)
 	}
@@ -172,7 +175,7 @@ func TestGallery(t *testing.T) {
 
 func TestNotSure(t *testing.T) {
 	a := gallery.Answer{Identity: "anna", Known: true, Candidates: []gallery.Candidate{{Identity: "anna", Cosine: 0.9}, {Identity: "bert", Cosine: 0.89}}, Unsure: true}
-	if got := inWords(a); got != "anna\tanna 0.9000\tbert 0.8900\tnot sure" {
+	if got := strings.Join(identity.Fields(a), "\t"); got != "anna\tanna 0.9000\tbert 0.8900\tnot sure" {
 		t.Errorf("%q", got)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"pupil/internal/app/inference"
 	"pupil/internal/app/predict"
 	"pupil/internal/cli/config"
 	"pupil/internal/data/classname"
@@ -71,6 +72,7 @@ func predictCommand() *cobra.Command {
 	cmd.Flags().StringVar(&p.options.Draw, "draw", "", "folder or URL to save each image with its prediction to, as NAME.predicted.jpg")
 	labelFlags(cmd.Flags(), &p.options.Saving)
 	sortFlags(cmd.Flags(), &p.options.Sorting)
+	confidenceFlags(cmd.Flags())
 	videoFlags(cmd.Flags(), &p.options.Video)
 	cmd.Flags().StringSliceVar(&p.options.Video.Background, "background", nil,
 		"classes that mean an empty scene in a video (default: names such as empty, blank or no_animal)")
@@ -119,6 +121,9 @@ func sortFlags(f *pflag.FlagSet, s *predict.Sorting) {
 	f.BoolVar(&s.Move, "move", false, "with --sort, remove the originals at the end, after comparing them with their copies")
 	f.BoolVar(&s.Resort, "resort", false, "with --sort, move sorted images whose answer has changed, except those that you have moved")
 	f.BoolVar(&s.XMP, "xmp", false, "add the answers as keywords to XMP sidecars, next to the images or, with --sort, to the sorted ones")
+}
+
+func confidenceFlags(f *pflag.FlagSet) {
 	f.Float64("min-precision", 0, "mark answers as unsure so that this share of the rest is right, e.g. 0.98, judging by the held-out images")
 	f.Float64("min-confidence", 0, "mark answers as unsure below this probability, box score or share of a mask\n"+
 		"(default with --sort or --xmp: 0.8 for calibrated classes and tags, 0 for masks and boxes, else 0.5)")
@@ -138,17 +143,13 @@ func (p *prediction) run(cmd *cobra.Command, from string, args []string) error {
 		return err
 	}
 	f, o := cmd.Flags(), p.options
-	if f.Changed("sort") && o.Sorting.Folder == "" {
-		return config.Usagef(`--sort is ""; give a local folder, such as sorted/`)
-	}
 	if err := p.words.check(cmd, o.Head); err != nil {
 		return err
 	}
 	o.Name, o.Words, o.JSON = from, p.words.Words, p.json
 	o.Top, o.Threshold, o.MaxNovelty = given(cmd, "top", f.GetInt), given(cmd, "threshold", f.GetFloat64), given(cmd, "max-novelty", f.GetFloat64)
 	o.Sorting.MinPrecision, o.Sorting.MinConfidence = given(cmd, "min-precision", f.GetFloat64), given(cmd, "min-confidence", f.GetFloat64)
-	_, o.Terminal = config.Terminal(r.Out)
-	if err := o.Validate(args, r.Labels.From); err != nil {
+	if err := checkOutputs(cmd, r, &o, args); err != nil {
 		return err
 	}
 	m, err := openStudent(cmd, from)
@@ -156,4 +157,13 @@ func (p *prediction) run(cmd *cobra.Command, from string, args []string) error {
 		return err
 	}
 	return predict.Run(cmd.Context(), r, m, args, o)
+}
+
+// checkOutputs completes and validates the options that predict and identify share.
+func checkOutputs(cmd *cobra.Command, r *inference.Runner, o *predict.Options, args []string) error {
+	if cmd.Flags().Changed("sort") && o.Sorting.Folder == "" {
+		return config.Usagef(`--sort is ""; give a local folder, such as sorted/`)
+	}
+	_, o.Terminal = config.Terminal(r.Out)
+	return o.Validate(args, r.Labels.From)
 }

@@ -34,8 +34,8 @@ func serveCommand() *cobra.Command {
 			"The classifier, gallery, certificate and tokens file are reloaded when they change. Ctrl-C finishes the requests\n" +
 			"in progress and exits. With --log-level debug, each request is logged with its X-Request-ID.\n\n" +
 			"Transformers and students for masks or boxes have different defaults: --batch 1, --timeout 1m, and one thread per\n" +
-			"core, up to --max-images. Those students answer only /v1/predict, with a mask as a PNG in base64. A gallery of faces\n" +
-			"has the same defaults, and makes /v1/identify answer for each face of a photograph.\n\n" +
+			"core, up to --max-images. Those students answer only /v1/predict, with a mask as a PNG in base64. A face network\n" +
+			"has the same defaults, and answers for each face of a photograph; /v1/predict takes the largest.\n\n" +
 			"Unless you set tokens, anyone who can reach the address can send requests. Prefer --tokens-file for them.",
 		Example: "  worker serve runs/one/student\n" +
 			"  worker serve runs/one/student --gallery people.gallery --listen 0.0.0.0:8443 \\\n" +
@@ -51,7 +51,7 @@ func serveCommand() *cobra.Command {
 	s.words.flags(cmd)
 	sizeFlag(cmd)
 	f.StringVar(&s.options.Gallery, "gallery", "", "file or URL of a gallery, for /v1/identify")
-	f.StringVar(&s.options.FaceFinder, "face-finder", "", face.FinderHelp)
+	faceFlags(cmd, &s.options.Faces)
 	f.StringVar(&s.options.Certificate, "tls-cert", "", "PEM certificate chain, for HTTPS")
 	f.StringVar(&s.options.Key, "tls-key", "", "PEM private key of the certificate")
 	f.StringVar(&s.options.TokensFile, "tokens-file", "", "file of bearer tokens, one per line; every request must present one of them")
@@ -80,6 +80,7 @@ func (s *service) run(cmd *cobra.Command, from string) error {
 	o, changed := s.options, cmd.Flags().Changed
 	o.Config.Logger, o.Config.Version, o.Words, o.ReloadEvery = logger, version.String(), s.words.Words, followEvery
 	o.Chosen.Threads, o.Chosen.Batch, o.Chosen.Timeout = changed("threads"), changed("batch"), changed("timeout")
+	o.Faces.Wanted = given(cmd, "faces", cmd.Flags().GetBool)
 	server, err := modelserver.New(console(cmd), o)
 	if err != nil {
 		return err

@@ -13,6 +13,7 @@ import (
 	"pupil/internal/base/progress"
 	"pupil/internal/cli/config"
 	"pupil/internal/featurecache"
+	"pupil/internal/learn/face"
 	"pupil/worker/student"
 )
 
@@ -46,6 +47,13 @@ func (u *use) flags(cmd *cobra.Command) {
 	f.BoolVar(&u.json, "json", false, "print JSON")
 	u.labels.Add(f)
 	sizeFlag(cmd)
+	faceFlags(cmd, &u.runner.Faces)
+}
+
+func faceFlags(cmd *cobra.Command, c *inference.FaceChoice) {
+	cmd.Flags().Bool("faces", false, "find and align the faces in each photograph; --faces=false takes images as they are\n"+
+		"(default: as the gallery or head was made, or else if the model has landmarks)")
+	cmd.Flags().StringVar(&c.Finder, "face-finder", "", face.FinderHelp)
 }
 
 // int8Help describes --int8 of all commands that compute with a student.
@@ -66,6 +74,7 @@ func (u *use) start(cmd *cobra.Command) (r *inference.Runner, err error) {
 	case !cmd.Flags().Changed("batch"):
 		r.Batch = 0
 	}
+	r.Faces.Wanted = given(cmd, "faces", cmd.Flags().GetBool)
 	r.Console, r.SkipBroken = console(cmd), u.broken == job.BrokenSkip
 	if r.Cache, err = featurecache.FromEnvironment(os.Getenv); err != nil {
 		return nil, config.Usage(err)

@@ -66,6 +66,7 @@ type Head struct {
 	Weights []float32 // [len(Classes), features]
 	Bias    []float32 // [len(Classes)]
 	Task    string    // "": classes
+	Faces   bool      // the head was fitted to aligned faces
 }
 
 func (c *Config) validate(n *nn.Network, s *nn.State) error {

@@ -124,6 +124,9 @@ func Safetensors(n *nn.Network, s *nn.State, c Config) (*safetensors.File, error
 	}
 	if h := c.Head; h != nil {
 		out.Metadata["pupil.classifier"] = "head"
+		if h.Faces {
+			out.Metadata["head.faces"] = "true"
+		}
 		out.Tensors = append(out.Tensors,
 			safetensors.FromFloat32("head.weight", []int{len(h.Classes), n.Features()}, h.Weights),
 			safetensors.FromFloat32("head.bias", []int{len(h.Classes)}, h.Bias))

@@ -202,7 +202,7 @@ func (r *Mapper) Map(ctx context.Context, s *Scene) (*task.Map, error) {
 	return out, checkFinite(out.Values)
 }
 
-// mapAll is do for StreamConfig.Dense.
+// mapAll is the pass for StreamConfig.Dense.
 func (c *computer) mapAll(ctx context.Context, w *work) error {
 	if c.mapper == nil {
 		c.mapper = c.model.NewMapper()

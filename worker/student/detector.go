@@ -9,7 +9,6 @@ import (
 	"pupil/internal/learn/feature"
 	"pupil/internal/task"
 	"pupil/internal/task/detector"
-	"pupil/worker/nn"
 )
 
 // This file holds how a stream runs a network that finds objects by words, such as OWL-ViT.
@@ -29,7 +28,7 @@ func (m *Model) patchLayout(tiles int) feature.Layout {
 	return feature.Layout{Width: len(detector.Views(tiles)) * m.detector().Width(), Half: true}
 }
 
-// detectAll is do for StreamConfig.Dense with a detector. A map's Values are the patches of all views of its image.
+// detectAll is the pass for StreamConfig.Dense with a detector. A map's Values are the patches of all views of its image.
 func (c *computer) detectAll(ctx context.Context, w *work) error {
 	return c.each(ctx, w, func(i int, data []byte) (broken, err error) {
 		to, by := &w.results[i], w.items[i].Decoding
@@ -68,11 +67,8 @@ func (c *computer) look(ctx context.Context, to *Result, img *augment.Image, vie
 		return nil
 	}
 	m, network := c.model, c.model.detector()
-	if c.runner == nil {
-		if c.runner, err = m.NewRunner(1); err != nil {
-			return err
-		}
-		c.runner.also = []nn.Output{nn.FeatureMap}
+	if err := c.start(1); err != nil {
+		return err
 	}
 	pixels, filled := network.Cut(img, view)
 	m.view.Apply(c.slot(0), pixels, augment.Key{})

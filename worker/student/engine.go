@@ -1,6 +1,7 @@
 package student
 
 import (
+	"cmp"
 	"context"
 
 	"pupil/augment"
@@ -61,7 +62,8 @@ func (e *Engine) Run(ctx context.Context, inputs []Input) (results []Result, err
 		return results, err
 	}
 	if len(inputs) == 1 && inputs[0].faces != nil {
-		results[0].Broken, err = e.runner.faces(ctx, &results[0], inputs[0].encoded, augment.Interpolated, inputs[0].faces)
+		broken, err := e.runner.faces(ctx, &results[0], inputs[0].encoded, augment.Interpolated, augment.Key{}, StreamConfig{Faces: inputs[0].faces})
+		results[0].Broken = cmp.Or(broken, results[0].Broken)
 		return results, err
 	}
 	values := make([]float32, 0, len(inputs)*m.view.Len())

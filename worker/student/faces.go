@@ -17,9 +17,9 @@ func (m *Model) PrepareFaces(data []byte, s *face.Search) Input {
 	return Input{encoded: data, faces: s}
 }
 
-// faces fills in the Faces of a photograph and their Pooled features. It returns a fault of the image as broken, and any other as err.
-func (r *Runner) faces(ctx context.Context, to *Result, data []byte, by augment.Decoding, s *face.Search) (broken, err error) {
-	m := r.model
+// faces fills in the Faces of a photograph and their outputs. It returns a fault of the image as broken, and any other as err.
+func (r *Runner) faces(ctx context.Context, to *Result, data []byte, by augment.Decoding, key augment.Key, c StreamConfig) (broken, err error) {
+	m, s := r.model, c.Faces
 	img, _, err := m.view.Decode(by, data, 3, m.MaxPixels)
 	if err != nil {
 		return err, nil
@@ -30,6 +30,15 @@ func (r *Runner) faces(ctx context.Context, to *Result, data []byte, by augment.
 	} else if err != nil {
 		return nil, err
 	}
+	reduction := Reduction(data, img)
+	for _, f := range found {
+		to.Faces = append(to.Faces, f.Scaled(reduction))
+	}
+	if s.Largest && len(found) == 0 {
+		to.Broken = face.ErrNone // which ends no stream
+	} else if s.Largest {
+		found = found[:1]
+	}
 	side, landmarks := m.faceSquare(s.Landmarks)
 	for some := range slices.Chunk(found, r.sizes[0]) {
 		if ctx.Err() != nil {
@@ -37,19 +46,21 @@ func (r *Runner) faces(ctx context.Context, to *Result, data []byte, by augment.
 		}
 		values := make([]float32, len(some)*m.view.Len())
 		for i, f := range some {
-			m.view.Apply(values[i*m.view.Len():][:m.view.Len()], face.Align(img, f, landmarks, side).Convert(m.Config.Channels), augment.Key{})
+			slot, aligned := values[i*m.view.Len():][:m.view.Len()], face.Align(img, f, landmarks, side).Convert(m.Config.Channels)
+			m.view.Apply(slot, aligned, key)
+			if err := c.Explain.illustrate(to, aligned, slot); err != nil {
+				return nil, err
+			}
 		}
 		out, err := r.Run(values)
 		if err != nil {
 			return nil, err
 		}
-		to.Pooled = append(to.Pooled, out.Pooled...)
+		for range some {
+			m.takeRow(to, &out)
+		}
 	}
-	reduction := Reduction(data, img)
-	for _, f := range found {
-		to.Faces = append(to.Faces, f.Scaled(reduction))
-	}
-	return nil, checkFinite(to.Pooled)
+	return nil, checkFinite(to.Pooled, to.Logits, to.Projection, to.Map)
 }
 
 // faceSquare is the square to align a face in. It has the margin that the model's view cuts off, so that the landmarks hold in the network's input.
@@ -70,14 +81,12 @@ func Reduction(data []byte, decoded *augment.Image) float64 {
 	return 1
 }
 
-// findAll is do for StreamConfig.Faces.
-func (c *computer) findAll(ctx context.Context, w *work) (err error) {
-	if c.runner == nil {
-		if c.runner, err = c.model.NewRunner(faceBatch); err != nil {
-			return err
-		}
+// findAll is the pass for StreamConfig.Faces.
+func (c *computer) findAll(ctx context.Context, w *work) error {
+	if err := c.start(faceBatch); err != nil {
+		return err
 	}
 	return c.each(ctx, w, func(i int, data []byte) (broken, err error) {
-		return c.runner.faces(ctx, &w.results[i], data, w.items[i].Decoding, c.config.Faces)
+		return c.runner.faces(ctx, &w.results[i], data, w.items[i].Decoding, augment.Key{Sample: uint64(w.first + i)}, c.config)
 	})
 }

@@ -38,6 +38,7 @@ type Head struct {
 	Fitted    Known             // the images that it was fitted to; nil: not known
 	Digest    string            // SHA-256 of its file; "": it was not loaded from one
 	Validated *float64          // accuracy by cross-validation of the images that it was fitted to; nil: not known
+	Faces     bool              // the images that it was fitted to were aligned faces
 
 	task        task.Targeted // nil: classes. Else Classes name the logits, which have no softmax
 	calibration task.Calibration
@@ -124,6 +125,7 @@ func (h *Head) logits(pooled []float32) []float64 {
 const (
 	headKind     = "pupil head"
 	targetedKind = "pupil targeted head" // which builds that know only classes refuse
+	facesKey     = "head.faces"
 	fittedTensor = "fitted"
 	maxHeadBytes = 1 << 30
 )
@@ -145,6 +147,9 @@ func (h *Head) Save(ctx context.Context, b storage.Bucket, key string) error {
 		}
 	}
 	h.confidence.Put(metadata)
+	if h.Faces {
+		metadata[facesKey] = "true"
+	}
 	if h.Validated != nil {
 		metadata["validated"] = strconv.FormatFloat(*h.Validated, 'g', -1, 64)
 	}
@@ -217,7 +222,7 @@ func DecodeHead(data []byte) (*Head, error) {
 }
 
 func headOf(f *safetensors.File) (h *Head, err error) {
-	h = &Head{Student: f.Metadata["student"]}
+	h = &Head{Student: f.Metadata["student"], Faces: f.Metadata[facesKey] == "true"}
 	if err := h.describe(f); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrHead, err)
 	}

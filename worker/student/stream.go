@@ -16,7 +16,6 @@ import (
 	"pupil/internal/task"
 	"pupil/internal/task/detector"
 	"pupil/storage/dataset"
-	"pupil/worker/nn"
 	"pupil/worker/student/images"
 )
 
@@ -33,7 +32,7 @@ type StreamConfig struct {
 	Encoded    bool           // each Result has its Encoded image
 	Maps       bool           // each Result has the Map in place of the other outputs
 	Dense      bool           // each Result has only the logits of the whole image, of a Dense model, or a detector's patches; Batch does not apply
-	Faces      *face.Search   // each Result has its Faces, and a row of Pooled for each; Batch and the cache do not apply
+	Faces      *face.Search   // each Result has its Faces, and a row of each output for each; Batch and the cache do not apply
 
 	cachedOnly bool // an image that is not in the cache counts as broken
 
@@ -91,20 +90,14 @@ type work struct {
 // Stream computes the images of a set and hands the results to take, in the set's order and from one goroutine. The results
 // have the same bits for any batch, threads and cache. An error from take ends the stream.
 func (m *Model) Stream(ctx context.Context, set *images.Set, c StreamConfig, take func(Result) error) error {
-	switch {
-	case m.file != nil:
+	if m.file != nil {
 		return m.streamFile(ctx, set, take)
-	case c.Dense && !m.Dense() && !m.detects():
-		return errors.New("the model has no decoder")
-	case c.Dense:
-		c.Batch = 1
-	case m.Dense() && !c.Maps:
-		return m.CheckFeatures()
-	case c.Faces != nil:
-		c.Batch = 1
-	case c.Batch == 0:
-		c.Batch = m.Batch()
 	}
+	p, err := m.passFor(c)
+	if err != nil {
+		return err
+	}
+	c.Batch = p.batch
 	c.Threads = max(1, c.Threads)
 	if set.Count > 0 { // each thread has some of a few images
 		c.Batch = min(c.Batch, (set.Count+c.Threads-1)/c.Threads)
@@ -114,7 +107,7 @@ func (m *Model) Stream(ctx context.Context, set *images.Set, c StreamConfig, tak
 	}
 	m.settled.Store(true)
 	var cache *featurecache.Vectors
-	if c.Explain == nil && (!c.Dense || m.detects()) && c.Faces == nil {
+	if p.cached {
 		cache = m.cached(ctx, c)
 		defer cache.Flush(ctx)
 	}
@@ -136,7 +129,7 @@ func (m *Model) Stream(ctx context.Context, set *images.Set, c StreamConfig, tak
 	})
 	for range c.Threads {
 		group.Go(func() error {
-			(&computer{model: m, config: c, cache: cache}).run(ctx, jobs)
+			(&computer{model: m, config: c, cache: cache}).run(ctx, p, jobs)
 			return nil
 		})
 	}
@@ -188,9 +181,9 @@ type computer struct {
 }
 
 // run computes batches until there are no more. It leaves a batch's error to deliver, so that errors are reported in the images' order.
-func (c *computer) run(ctx context.Context, jobs <-chan *work) {
+func (c *computer) run(ctx context.Context, p streamPass, jobs <-chan *work) {
 	for w := range jobs {
-		w.err = c.do(ctx, w)
+		w.err = p.do(c, ctx, w)
 		w.items = nil // those of a stream hold their bytes
 		close(w.done)
 	}
@@ -208,16 +201,8 @@ type miss struct {
 	key []byte // in the cache
 }
 
-func (c *computer) do(ctx context.Context, w *work) error {
-	if c.config.Dense && c.model.detects() {
-		return c.detectAll(ctx, w)
-	}
-	if c.config.Dense {
-		return c.mapAll(ctx, w)
-	}
-	if c.config.Faces != nil {
-		return c.findAll(ctx, w)
-	}
+// poolAll is the pass that puts one view of each image through the network.
+func (c *computer) poolAll(ctx context.Context, w *work) error {
 	var misses []miss
 	err := c.each(ctx, w, func(i int, data []byte) (broken, err error) {
 		to, by := &w.results[i], w.items[i].Decoding
@@ -308,18 +293,13 @@ func (c *computer) slot(i int) []float32 {
 }
 
 // compute runs the network on the decoded misses, and stores their results.
-func (c *computer) compute(ctx context.Context, misses []miss) (err error) {
+func (c *computer) compute(ctx context.Context, misses []miss) error {
 	if len(misses) == 0 {
 		return nil
 	}
 	m := c.model
-	if c.runner == nil {
-		if c.runner, err = m.NewRunner(c.config.Batch); err != nil {
-			return err
-		}
-		if c.config.Maps {
-			c.runner.also = []nn.Output{nn.FeatureMap}
-		}
+	if err := c.start(c.config.Batch); err != nil {
+		return err
 	}
 	out, err := c.runner.Run(c.values[:len(misses)*m.view.Len()])
 	if err != nil {
@@ -327,14 +307,7 @@ func (c *computer) compute(ctx context.Context, misses []miss) (err error) {
 	}
 	for _, miss := range misses {
 		to := miss.to
-		if c.config.Maps {
-			to.Map = next(&out.maps, m.mapLayout().Width)
-			m.mapLayout().Round(to.Map)
-		} else {
-			to.Pooled = next(&out.Pooled, m.Network.Features())
-			to.Logits = next(&out.Logits, m.Config.Outputs)
-			to.Projection = next(&out.Projection, m.Config.Projection)
-		}
+		m.takeRow(to, &out)
 		if err := to.check(); err != nil {
 			return err
 		}

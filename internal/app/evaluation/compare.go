@@ -41,6 +41,7 @@ type contender struct {
 // Run measures a run's student and teacher on the images of its job.
 func (c *Comparer) Run(ctx context.Context, run *Run) error {
 	opened, trained := run.Job, run.student
+	c.Faces.Wanted = new(false) // a job's faces were aligned when they were packed
 	test, err := opened.OpenTest(ctx)
 	if err != nil {
 		return err
@@ -205,6 +206,9 @@ func (c *Comparer) examine(ctx context.Context, net contender, train, test *imag
 			return x, err
 		}
 	}
+	if err := c.FindLargestFace(ctx, net.model, nil, train, test); err != nil {
+		return x, err
+	}
 	var left, also int
 	if x.learn, left, err = c.Collect(ctx, net.model, train); err != nil {
 		return x, err
@@ -259,6 +263,6 @@ func (c *Comparer) measure(ctx context.Context, net contender, train, test *imag
 		return &n, nil
 	}
 	return &n, n.Measures.Robust(ctx, net.model, test, student.StreamConfig{
-		Batch: cmp.Or(c.Batch, net.model.Batch()), Threads: c.Threads, SkipBroken: c.SkipBroken,
+		Batch: cmp.Or(c.Batch, net.model.Batch()), Threads: c.Threads, SkipBroken: c.SkipBroken, Faces: c.Search,
 	})
 }

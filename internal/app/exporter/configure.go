@@ -76,7 +76,7 @@ func (e *Exporter) addClassifier(ctx context.Context, m *student.Model, c *expor
 	found := p.Classifier
 	e.task, c.Detector, c.Calibration, c.Confidence, c.Own = found.Task(), found.Detector, found.Calibration(), found.Confidence(), found.Own()
 	if h := found.Head(); h != nil {
-		c.Head = &export.Head{Classes: h.Classes, Weights: h.Weights, Bias: h.Bias, Task: tasks.Stored(e.task)}
+		c.Head = &export.Head{Classes: h.Classes, Weights: h.Weights, Bias: h.Bias, Task: tasks.Stored(e.task), Faces: h.Faces}
 	}
 	c.Threshold, err = p.StoredThreshold(ctx)
 	return err

@@ -11,7 +11,9 @@ import (
 
 	"pupil/internal/app/inference"
 	"pupil/internal/base/disk"
+	"pupil/internal/base/plain"
 	"pupil/internal/base/usage"
+	"pupil/internal/learn/face"
 	"pupil/internal/learn/feature"
 	"pupil/storage/location"
 	"pupil/worker/student"
@@ -37,6 +39,9 @@ type Written struct {
 	File    string `json:"file"`
 	Names   string `json:"names,omitempty"`
 	Student string `json:"student"` // digest
+
+	Faces    *int     `json:"faces,omitempty"`    // the rows, if these are faces
+	Faceless []string `json:"faceless,omitempty"` // photographs that have no row
 }
 
 // Complete checks the options, and fills in the format and the file of names.
@@ -94,9 +99,21 @@ func Write(ctx context.Context, runner *inference.Runner, m *student.Model, args
 		return nil, err
 	}
 	defer set.Close() // temporary files only
-	summary := &Written{Width: width, File: o.Out, Student: m.Digest}
-	write := func(w, names io.Writer) error {
-		t, err := table.New(w, table.Format(o.Format), width)
+	if o.Whole && runner.Faces.Wanted == nil {
+		runner.Faces.Wanted = new(false)
+	}
+	if err := runner.FindFaces(ctx, m, nil, set); err != nil {
+		return nil, err
+	}
+	summary, begin := &Written{Width: width, File: o.Out, Student: m.Digest}, table.New
+	if runner.Search != nil {
+		summary.Faces, begin = new(0), table.NewBoxed
+		if runner.Faces.Wanted == nil {
+			runner.Note("the model expects aligned faces, so each face gets a row; --faces=false takes the images as they are")
+		}
+	}
+	return summary, o.save(runner.Out, summary, func(w, names io.Writer) error {
+		t, err := begin(w, table.Format(o.Format), width)
 		if err != nil {
 			return err
 		}
@@ -108,14 +125,37 @@ func Write(ctx context.Context, runner *inference.Runner, m *student.Model, args
 			if o.Normalize {
 				values = student.Unit(values, vector)
 			}
-			return t.Row(table.Row{Name: r.Name, Class: inference.ClassName(set.Classes, r.Label), Values: values})
+			return summary.add(t, table.Row{Name: r.Name, Class: inference.ClassName(set.Classes, r.Label), Values: values}, r.Faces)
 		})
-		summary.Images, summary.Cached = t.Rows(), runner.Cached
+		for _, name := range summary.Faceless {
+			runner.Say(plain.Text("left out: " + name + " has no face"))
+		}
+		summary.Cached = runner.Cached
 		return errors.Join(err, t.Close())
+	})
+}
+
+// add writes an image's row, or divides it among the image's faces.
+func (s *Written) add(t *table.Writer, image table.Row, faces []face.Face) error {
+	if s.Images++; s.Faces == nil {
+		return t.Row(image)
 	}
+	if *s.Faces += len(faces); len(faces) == 0 {
+		s.Faceless = append(s.Faceless, image.Name)
+	}
+	for i, f := range faces {
+		if err := t.Row(table.Row{Name: image.Name, Class: image.Class, Box: new(f.RoundedBox()), Values: image.Values[i*s.Width:][:s.Width]}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// save gives write the console, or files that appear only if write succeeds.
+func (o WriteOptions) save(console io.Writer, summary *Written, write func(w, names io.Writer) error) (err error) {
 	switch {
 	case o.Out == "-":
-		err = write(runner.Out, nil)
+		err = write(console, nil)
 	case table.Format(o.Format) == table.NPY:
 		summary.Names = o.Names
 		err = disk.Together(func(b *disk.Batch) error {
@@ -126,5 +166,5 @@ func Write(ctx context.Context, runner *inference.Runner, m *student.Model, args
 	default:
 		err = disk.Write(o.Out, 0o644, func(w io.Writer) error { return write(w, nil) })
 	}
-	return summary, err
+	return err
 }

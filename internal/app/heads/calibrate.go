@@ -24,6 +24,9 @@ func Calibrate(ctx context.Context, r *inference.Runner, m *student.Model, input
 		return nil, nil, err
 	}
 	defer set.Close() // temporary files only
+	if err := r.FindLargestFace(ctx, m, p.Classifier.Head(), set); err != nil {
+		return nil, nil, err
+	}
 	x := &student.Calibrator{Model: m, Classifier: p.Classifier}
 	if err := feed(ctx, r, p, set, x); err != nil {
 		return nil, nil, err

@@ -62,6 +62,9 @@ func Fit(ctx context.Context, r *inference.Runner, m *student.Model, inputs []st
 		return nil, err
 	}
 	defer set.Close() // temporary files only
+	if err := r.FindLargestFace(ctx, m, nil, set); err != nil {
+		return nil, err
+	}
 	out := &Fitted{File: place.name, Names: set.Classes}
 	if out.Task, err = tasks.Find(set.Task); err != nil {
 		return nil, usage.Mark(err)
@@ -80,6 +83,7 @@ func Fit(ctx context.Context, r *inference.Runner, m *student.Model, inputs []st
 	} else if err != nil {
 		return nil, err
 	}
+	out.Head.Faces = r.Faces.Expects(m, nil)
 	out.Lost = f.lostClasses(ctx, m, out.Names)
 	if out.Kept = out.Rival.Better() && !o.Replace && o.Out == ""; out.Kept {
 		return out, nil
@@ -133,7 +137,9 @@ func (f *fitting) collectTargets(ctx context.Context, m *student.Model, set *ima
 	if labelled < 2 {
 		return usage.Errorf("found %s with a label for the task %s, but a head needs two or more; name their table with --labels", plural.Count(labelled, "image"), t.Name())
 	}
-	if n := set.Count - out.Skipped - labelled; n > 0 {
+	if n := set.Count - out.Skipped - labelled; n > 0 && f.runner.Search != nil {
+		f.runner.Say("left out: " + plural.Count(n, "image") + " without a label or a face")
+	} else if n > 0 {
 		f.runner.Say("left out: " + plural.Count(n, "image") + " without a label")
 	}
 	if scale, ok := t.(task.Binned); ok {

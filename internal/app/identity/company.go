@@ -2,6 +2,7 @@ package identity
 
 import (
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"io"
 	"maps"
@@ -42,16 +43,63 @@ func nameOf(a gallery.Answer) string {
 type company struct {
 	gallery.FacesAnswer
 	encoded []byte // the image, if it is to be drawn
+	whole   bool   // the gallery is of whole images, and the only "face" is the image
+}
+
+// MarshalJSON lists no faces for a whole image.
+func (c *company) MarshalJSON() ([]byte, error) {
+	if c.whole {
+		return json.Marshal(c.Answer)
+	}
+	return json.Marshal(c.FacesAnswer)
 }
 
 // Text has nothing to add to Lines, or to a clip's timeline.
 func (c *company) Text() (fields []string, warning string) { return nil, "" }
 
-// Cells implements task.Prediction.
-func (c *company) Cells() []any { return []any{c.Identity, len(c.Faces)} }
+// columns name the cells of Rows.
+func columns(whole bool) []string {
+	names := []string{"identity", "known", "ambiguous", "nearest", "cosine"}
+	if whole {
+		return names
+	}
+	return append(names, "left", "top", "right", "bottom")
+}
+
+// Cells are those of the largest face.
+func (c *company) Cells() []any { return c.Rows()[0] }
+
+// Rows has a row for each face, or an empty one.
+func (c *company) Rows() (rows [][]any) {
+	width := len(columns(c.whole))
+	for _, f := range c.Faces {
+		nearest, b := f.Candidates[0], f.Box
+		rows = append(rows, []any{nameOf(f.Answer), f.Known, f.Unsure, nearest.Identity, float32(nearest.Cosine), b[0], b[1], b[2], b[3]}[:width])
+	}
+	if rows == nil {
+		return [][]any{make([]any, width)}
+	}
+	return rows
+}
+
+// Decision sorts a file under everyone who is known in it.
+func (c *company) Decision() (found task.Findings) {
+	for _, f := range best(c.Faces) {
+		if f.Unsure {
+			found.Labels = append(found.Labels, task.Label{Name: f.Identity})
+		} else if f.Known {
+			found.Labels = append(found.Labels, task.Label{Name: f.Identity, Confidence: 1})
+		}
+	}
+	found.None = len(c.Faces) > 0 && len(found.Labels) == 0
+	return found
+}
 
 // Lines has one for each face.
 func (c *company) Lines() (lines [][]string) {
+	if c.whole {
+		return [][]string{Fields(c.Answer)}
+	}
 	for _, f := range c.Faces {
 		lines = append(lines, append(Fields(f.Answer), "at "+boxText(f.Box)))
 	}

@@ -12,7 +12,7 @@ import (
 	"pupil/internal/app/inference"
 	"pupil/internal/base/plural"
 	"pupil/internal/base/usage"
-	"pupil/internal/learn/face"
+	"pupil/internal/data/classname"
 	"pupil/storage"
 	"pupil/worker/student"
 	"pupil/worker/student/gallery"
@@ -26,9 +26,7 @@ type EnrollOptions struct {
 	Strangers   []string // images of other identities
 	FalseAccept float64  // share of strangers' images that may pass the threshold
 	Portion     int      // feature values that wait in memory to be written
-
-	Faces      *bool  // enrol the face in each photograph; nil: as the gallery or the student says
-	FaceFinder string // file or URL; "": the default
+	KeepMissing bool     // entries stay although their files were deleted
 }
 
 // Enrolled is what an enrolment did, as --json prints it.
@@ -45,7 +43,12 @@ type Enrolled struct {
 
 	Faces  bool     `json:"faces,omitempty"`  // the gallery is of faces
 	Doubts []Doubt  `json:"doubts,omitempty"` // about photographs
-	Absent []string `json:"absent,omitempty"` // identities that are not in the gallery, since none of their photographs has a face
+	Absent []string `json:"absent,omitempty"` // identities that are not in the gallery, since all of their photographs were left out
+
+	Removed []Removal   `json:"removed,omitempty"`
+	Missing []string    `json:"missing,omitempty"` // images that stay enrolled although their files are gone
+	Doubles [][2]string `json:"doubles,omitempty"` // identities that seem to be one person
+	Fault   string      `json:"fault,omitempty"`   // why the threshold will name hardly anybody
 
 	Trained bool `json:"-"` // the student is known to have been trained on identities of the gallery
 }
@@ -55,15 +58,18 @@ type enrolment struct {
 	EnrollOptions
 	runner *inference.Runner
 
-	faces  *gallery.Faces // nil: the entries are of whole images
-	search *face.Search   // likewise
-	groups []group        // which wait until all portraits are in the gallery
+	folders  *folders
+	groups   map[string][]*group // by identity; they wait until all portraits are in the gallery
+	unknown  student.Features    // of the images in folders of strangers
+	added    map[entry]bool      // the entries that are new
+	rechosen map[entry]bool      // the entries of groups that follow has taken out
 }
 
-// Enroll adds the images that the inputs name to the gallery, which it creates if needed.
+// Enroll adds the images that the inputs name to the gallery, which it creates if needed, and removes the entries that they supersede.
 func Enroll(ctx context.Context, r *inference.Runner, m *student.Model, inputs []string, o EnrollOptions) (*Enrolled, error) {
 	s := &Enrolled{Gallery: o.Gallery}
-	return s, (&enrolment{EnrollOptions: o, runner: r}).run(ctx, m, inputs, s)
+	e := &enrolment{EnrollOptions: o, runner: r, folders: newFolders(inputs), groups: map[string][]*group{}, added: map[entry]bool{}, rechosen: map[entry]bool{}}
+	return s, e.run(ctx, m, inputs, s)
 }
 
 func (e *enrolment) run(ctx context.Context, m *student.Model, args []string, s *Enrolled) error {
@@ -78,15 +84,15 @@ func (e *enrolment) run(ctx context.Context, m *student.Model, args []string, s 
 	if err := e.runner.FollowHead(ctx, m); err != nil {
 		return err
 	}
-	if err := e.chooseFaces(ctx, m, before); err != nil {
-		return err
-	}
-	s.Faces = e.faces != nil
 	set, err := e.identities(ctx, args)
 	if err != nil {
 		return err
 	}
 	defer set.Close() // temporary files only
+	if err := e.chooseFaces(ctx, m, before, set); err != nil {
+		return err
+	}
+	s.Faces = e.runner.Search != nil
 	past, err := m.Exposure(ctx, inference.Published(m))
 	if err != nil {
 		return err
@@ -97,6 +103,9 @@ func (e *enrolment) run(ctx context.Context, m *student.Model, args []string, s 
 	}
 	return e.compute(ctx, m, set, s, func(features student.Features, last bool) error {
 		s.count(past.Training, features.Sums)
+		if last {
+			others = e.withUnknown(others, past, set.Classes)
+		}
 		return patiently(ctx, e.runner.Say, func() error {
 			return gallery.Update(ctx, b, key, m.Digest, features.Width, holder(), func(g *gallery.Gallery) error {
 				s.review(g, past, features.Sums)
@@ -104,8 +113,8 @@ func (e *enrolment) run(ctx context.Context, m *student.Model, args []string, s 
 					return err
 				}
 				err := s.calibrate(g, past, others, e.FalseAccept)
-				if err == nil && last && s.Faces {
-					s.suspect(g)
+				if err == nil && last {
+					e.examine(g, others, s)
 				}
 				return err
 			})
@@ -116,24 +125,29 @@ func (e *enrolment) run(ctx context.Context, m *student.Model, args []string, s 
 // compute hands write the features of the images, a portion at a time.
 func (e *enrolment) compute(ctx context.Context, m *student.Model, set *images.Set, s *Enrolled, write func(f student.Features, last bool) error) (err error) {
 	features := student.Features{Width: m.Network.Features()}
+	e.unknown.Width = features.Width
 	room := e.Portion + features.Width
 	if set.Count >= 0 {
 		room = min(room, set.Count*features.Width)
 	}
 	features.Values = make([]float32, 0, room)
-	if s.Skipped, err = e.runner.Stream(ctx, m, set, student.StreamConfig{Faces: e.search}, func(r student.Result) error {
-		if s.Faces {
-			name, err := e.identityOf(r.Name, r.Label, set.Classes)
-			if err != nil || !e.portrait(r, name, s) {
-				return err
-			}
+	if s.Skipped, err = e.runner.Stream(ctx, m, set, student.StreamConfig{}, func(r student.Result) error {
+		name, err := e.identityOf(r.Name, r.Label, set.Classes)
+		if err != nil {
+			return err
 		}
-		r.Logits = nil
+		if r.Logits = nil; e.Name == "" && classname.MeansStrangers(name) {
+			e.addUnknown(r, s)
+			return nil
+		}
+		if e.folders.see(r, name, features.Width); s.Faces && !e.portrait(r, name, s) {
+			return nil
+		}
 		features.Add(r)
 		if len(features.Values) < e.Portion {
 			return nil
 		}
-		err := write(features, false)
+		err = write(features, false)
 		features = student.Features{Width: features.Width, Values: features.Values[:0]}
 		return err
 	}); err != nil {
@@ -143,28 +157,30 @@ func (e *enrolment) compute(ctx context.Context, m *student.Model, set *images.S
 		return err
 	}
 	s.Cached = e.runner.Cached
-	switch pending := len(features.Labels) + len(e.groups); {
-	case pending+s.Added+s.Present == 0 && len(s.Doubts) > 0:
+	if len(features.Labels)+len(e.groups)+len(e.unknown.Labels)+s.Added+s.Present == 0 && len(s.Doubts) > 0 {
 		return usage.Errorf("no face was found in %s, such as %s; nothing was enrolled", plural.Count(len(s.Doubts), "photograph"), s.Doubts[0].Image)
-	case pending > 0 || s.Added+s.Present == 0 || s.Faces:
-		return write(features, true)
 	}
-	return nil
+	return write(features, true)
 }
 
 // identities finds the images, whose classes are their identities unless --name gives one.
 func (e *enrolment) identities(ctx context.Context, args []string) (*images.Set, error) {
 	if e.Name != "" {
-		return e.runner.OpenImages(ctx, args, e.runner.Labels, inference.EveryImage(false))
+		set, err := e.runner.OpenImages(ctx, args, e.runner.Labels, inference.EveryImage(false))
+		if err == nil {
+			e.folders.list(set.Listed(ctx))
+		}
+		return set, err
 	}
 	found, printed, err := e.runner.OpenLabelled(ctx, args, e.runner.Labels, images.Options{}) // anna/ may have beach_1.jpg and party_1.jpg
 	if err != nil {
 		return nil, err
 	}
+	e.folders.list(found.Listed(ctx))
 	set, err := found.ByFolder()
 	if err != nil {
 		err = usage.Errorf("the images have no identities: %w. Put each identity in its own folder, or use --name or --labels", err)
-	} else if names := found.Portraits(ctx); names != nil && e.runner.Labels.From == "" {
+	} else if names := found.Portraits(ctx); names != nil && e.runner.Labels.From == "" && !classname.MeansStrangers(set.Classes[0]) {
 		err = usage.Errorf("all images would be one identity, %q, but they have %d different names, such as %q and %q; "+
 			"use --labels names to make each name an identity, or --name if they really are one", set.Classes[0], len(names), names[0], names[1])
 	} else if !printed {
@@ -209,7 +225,7 @@ func (e *enrolment) identityOf(image string, label int, classes []string) (strin
 	return name, nil
 }
 
-// add puts features into the gallery, and after the last ones a face of each group.
+// add puts features into the gallery. After the last ones it follows the folders, and adds a face of each group.
 func (e *enrolment) add(g *gallery.Gallery, features student.Features, classes []string, last bool, s *Enrolled) error {
 	if err := e.mark(g); err != nil {
 		return err
@@ -217,21 +233,33 @@ func (e *enrolment) add(g *gallery.Gallery, features student.Features, classes [
 	for i, image := range features.Names {
 		name, err := e.identityOf(image, features.Labels[i], classes)
 		if err == nil {
-			err = s.addOne(g, name, image, features.Row(i))
+			err = e.addOne(g, name, image, features.Row(i), s)
 		}
 		if err != nil {
 			return err
 		}
 	}
-	if last && len(e.groups) > 0 {
-		return e.addGroups(g, s)
+	if !last {
+		return nil
+	}
+	e.follow(g, s)
+	e.oneName(g, s)
+	if len(e.groups) > 0 {
+		if err := e.addGroups(g, s); err != nil {
+			return err
+		}
+		e.oneName(g, s)
+	}
+	if g.Len() == 0 && len(e.unknown.Labels) > 0 {
+		return usage.Errorf("all images are in folders of strangers, such as %s; add a folder for each identity, or use --name", e.unknown.Names[0])
 	}
 	return nil
 }
 
-func (s *Enrolled) addOne(g *gallery.Gallery, identity, image string, features []float32) error {
+func (e *enrolment) addOne(g *gallery.Gallery, identity, image string, features []float32, s *Enrolled) error {
 	added, err := g.Add(identity, image, features)
-	if added {
+	if key := (entry{identity, gallery.FingerprintOf(features)}); added && !e.rechosen[key] {
+		e.added[key] = true
 		s.Added++
 	} else if err == nil {
 		s.Present++

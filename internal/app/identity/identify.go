@@ -4,13 +4,17 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 
 	"pupil/internal/app/inference"
 	"pupil/internal/app/predict"
 	"pupil/internal/base/plural"
 	"pupil/internal/base/usage"
+	"pupil/internal/data/classname"
+	"pupil/internal/task"
 	"pupil/worker/student"
 	"pupil/worker/student/gallery"
+	"pupil/worker/student/images"
 )
 
 // IdentifyOptions say how images are matched.
@@ -19,52 +23,87 @@ type IdentifyOptions struct {
 	Top       int      // most identities for each image
 	Threshold *float64 // least cosine of a match; nil: the gallery's
 
-	// For a gallery of faces:
-	FaceFinder string          // file or URL; "": the default
-	Output     predict.Options // see predict.RunWith
-	FaceFlags  []string        // those that the user has given, and that apply to no other gallery
+	Output    predict.Options // see predict.RunWith
+	FaceFlags []string        // the flags that the user has given, and that apply only to a gallery of faces
 }
 
-// Identified is the match for an image, as --json prints it.
-type Identified struct {
-	Name  string `json:"name"`
-	Label string `json:"label,omitempty"` // the image's true identity, if that is known
-	gallery.Answer
-}
-
-// Identify hands take the match for each image that the inputs name, and then says how many of the labelled ones were right. With a gallery of
-// faces it writes the answers itself, as o.Output says.
-func Identify(ctx context.Context, r *inference.Runner, m *student.Model, inputs []string, o IdentifyOptions, take func(Identified) error) error {
+// Identify matches the images that the inputs name, writes the answers as o.Output says, and then says how many of the labelled ones were right.
+func Identify(ctx context.Context, r *inference.Runner, m *student.Model, inputs []string, o IdentifyOptions) error {
 	g, err := o.open(ctx, r.Console, m)
 	if err != nil {
 		return err
 	}
-	if g.Faces != nil {
-		return identifyFaces(ctx, r, m, g, inputs, o)
-	}
-	if len(o.FaceFlags) > 0 {
+	if g.Faces == nil && len(o.FaceFlags) > 0 {
 		return usage.Errorf("--%s requires a gallery of faces; create one with worker enroll --faces", o.FaceFlags[0])
 	}
-	set, err := r.OpenImages(ctx, inputs, r.Labels, inference.EveryImage(false))
-	if err != nil {
+	if err := searchLike(ctx, r, m, g, o.Gallery); err != nil {
 		return err
 	}
-	defer set.Close() // temporary files only
+	if fault := faultOf(g, false); fault != "" && o.Threshold == nil {
+		r.Say("warning: " + fault)
+	}
+	o.Output.OnlyClasses = g.Faces == nil
+	return predict.RunWith(ctx, r, m, inputs, o.Output, &matcher{r, m, g, g.People(), o.Top})
+}
+
+// matcher matches images, or their faces, against a gallery. It is a predict.Source.
+type matcher struct {
+	runner  *inference.Runner
+	model   *student.Model
+	gallery *gallery.Gallery
+	people  []string // the gallery's, sorted
+	top     int
+}
+
+func (m *matcher) Open(ctx context.Context, args []string) (*images.Set, error) {
+	return m.runner.OpenImages(ctx, args, m.runner.Labels, inference.EveryImage(false))
+}
+
+func (m *matcher) Form() predict.Form {
+	return predict.Form{Labels: m.people, Columns: columns(m.gallery.Faces == nil), Drawing: ".identified.jpg"}
+}
+
+func (m *matcher) match(r student.Result) (*company, error) {
+	if m.gallery.Faces == nil {
+		a, err := m.gallery.Identify(r.Pooled, m.top)
+		return &company{FacesAnswer: gallery.FacesAnswer{Answer: a, Faces: []gallery.FaceAnswer{{Answer: a}}}, whole: true}, err
+	}
+	answer, err := m.gallery.IdentifyFaces(r, m.top)
+	return &company{FacesAnswer: answer, encoded: r.Encoded}, err
+}
+
+// Images counts a labelled photograph as right if any of its faces has that name, and one in a folder of strangers if none has a name.
+func (m *matcher) Images(ctx context.Context, set *images.Set, c student.StreamConfig, take func(student.Result, task.Prediction) error) error {
 	t := tally{left: inference.Unmeasured{}}
-	skipped, err := r.Stream(ctx, m, set, student.StreamConfig{}, func(result student.Result) error {
-		answer, err := g.Identify(result.Pooled, o.Top)
+	skipped, err := m.runner.Stream(ctx, m.model, set, c, func(r student.Result) error {
+		found, err := m.match(r)
 		if err != nil {
 			return err
 		}
-		label := inference.ClassName(set.Classes, result.Label)
-		t.add(label, answer.Identity == label, answer.Known)
-		return take(Identified{result.Name, label, answer})
+		label := inference.ClassName(set.Classes, r.Label)
+		named := slices.ContainsFunc(found.Faces, func(a gallery.FaceAnswer) bool { return a.Identity == label })
+		known := slices.ContainsFunc(found.Faces, func(a gallery.FaceAnswer) bool { return a.Known })
+		if len(found.Faces) == 0 {
+			t.faceless++
+		} else {
+			t.add(label, named || !known && classname.MeansStrangers(label), known)
+		}
+		return take(r, found)
 	})
-	if err != nil {
-		return err
+	if err == nil {
+		t.print(m.runner.Console, m.gallery.Threshold, skipped)
 	}
-	t.print(r.Console, g.Threshold, skipped)
-	return nil
+	return err
+}
+
+func (m *matcher) Frames(ctx context.Context, frames *images.Set, c student.StreamConfig, take func(student.Result, task.Prediction) error) error {
+	return m.model.Stream(ctx, frames, c, func(r student.Result) error {
+		found, err := m.match(r)
+		if err != nil {
+			return err
+		}
+		return take(r, found)
+	})
 }
 
 // tally counts the answers for images.

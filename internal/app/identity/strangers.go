@@ -4,9 +4,12 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"pupil/internal/app/inference"
+	"pupil/internal/base/plain"
 	"pupil/internal/base/plural"
+	"pupil/internal/base/subset"
 	"pupil/internal/base/usage"
 	"pupil/worker/student"
 	"pupil/worker/student/gallery"
@@ -21,7 +24,7 @@ func (e *enrolment) others(ctx context.Context, m *student.Model, past *student.
 	if len(e.Strangers) > 0 {
 		return e.strangerImages(ctx, m, past)
 	}
-	if past.Training == nil || past.Training.Test == nil || e.faces != nil { // unnamed faces may be those of the gallery's people
+	if past.Training == nil || past.Training.Test == nil || e.runner.Search != nil { // unnamed faces may be those of the gallery's people
 		return gallery.Others{}, nil
 	}
 	const enough = 500
@@ -46,7 +49,8 @@ func (e *enrolment) strangerImages(ctx context.Context, m *student.Model, past *
 		set = named
 	}
 	all, faceless := student.Features{Width: m.Network.Features()}, 0
-	if _, err := e.runner.Stream(ctx, m, set, student.StreamConfig{Faces: e.search}, func(r student.Result) error {
+	if _, err := e.runner.Stream(ctx, m, set, student.StreamConfig{}, func(r student.Result) error {
+		e.folders.see(r, "", all.Width)
 		if r.Logits = nil; len(r.Pooled) == 0 {
 			faceless++
 		}
@@ -76,4 +80,45 @@ func (e *enrolment) strangerImages(ctx context.Context, m *student.Model, past *
 		fmt.Fprintf(e.runner.Err, "note: %s of --strangers left out: the student was trained on their identities\n", plural.Count(seen, "image"))
 	}
 	return gallery.Others{Features: unseen, Names: set.Classes, Unseen: true}, nil
+}
+
+// addUnknown takes an image from a folder of strangers among the identities' folders.
+func (e *enrolment) addUnknown(r student.Result, s *Enrolled) {
+	if e.folders.see(r, "", e.unknown.Width); len(r.Pooled) == 0 {
+		s.Doubts = append(s.Doubts, Doubt{Image: r.Name, Problem: NoFace})
+	}
+	for r.Pooled = range slices.Chunk(r.Pooled, e.unknown.Width) {
+		if len(e.unknown.Labels) < mostStrangers {
+			e.unknown.Add(r)
+		}
+	}
+}
+
+// withUnknown adds the folders of strangers to the images of --strangers, or else to the strangers that the gallery keeps.
+func (e *enrolment) withUnknown(o gallery.Others, past *student.Exposure, classes []string) gallery.Others {
+	all := e.unknown
+	if len(all.Labels) == 0 {
+		return o
+	}
+	labels := slices.Compact(slices.Sorted(slices.Values(all.Labels)))
+	names := subset.Pick(classes, labels)
+	e.runner.Note(plain.Text("the images in " + strings.Join(names, ", ") + " count as strangers; to enroll an identity of that name, use --name"))
+	if len(all.Labels) == mostStrangers {
+		e.runner.Note(fmt.Sprintf("only the first %d of these strangers are used", mostStrangers))
+	}
+	unseen := subset.Where(len(all.Labels), func(i int) bool { return !past.Saw("", all.Sums[i]) })
+	if n := len(all.Labels) - len(unseen); n > 0 {
+		e.runner.Note(plural.Count(n, "image") + " of these strangers left out: the student was trained on them")
+	}
+	if len(unseen) > 0 && len(e.Strangers) == 0 {
+		o = gallery.Others{Features: student.Features{Width: all.Width}, Unseen: true, More: true}
+	}
+	given := student.NewKnown(o.Features.Sums)
+	for _, i := range unseen {
+		if !given.Has(all.Sums[i]) {
+			o.Features.Add(student.Result{Name: all.Names[i], Label: len(o.Names) + slices.Index(labels, all.Labels[i]), Sum: all.Sums[i], Pooled: all.Row(i)})
+		}
+	}
+	o.Names = slices.Concat(o.Names, names)
+	return o
 }

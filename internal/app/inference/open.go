@@ -6,7 +6,6 @@ import (
 	"os"
 
 	"pupil/internal/base/usage"
-	"pupil/internal/learn/face"
 	"pupil/internal/models/hubref"
 	"pupil/storage"
 	"pupil/storage/location"
@@ -95,18 +94,6 @@ func (c Console) LoadGallery(ctx context.Context, b storage.Bucket, key string, 
 		return nil, GalleryError(err)
 	}
 	return g, nil
-}
-
-// ErrNoFaces refuses a face finder that nothing would use.
-var ErrNoFaces = usage.Errorf("--face-finder requires a gallery of faces; create one with worker enroll --faces")
-
-// OpenFinder opens a face finder; "" is the default. of is that of the gallery, and nil for a new one.
-func (c Console) OpenFinder(ctx context.Context, file string, of *gallery.Faces) (*face.Finder, error) {
-	finder, err := face.OpenFinder(ctx, file, c.Say)
-	if err == nil && of != nil && of.Finder != finder.Digest() {
-		c.Note("the gallery was created with another file of the face finder, whose points may differ a little")
-	}
-	return finder, err
 }
 
 // GalleryError marks the error of a missing or unusable gallery as a usage error.

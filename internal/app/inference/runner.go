@@ -6,8 +6,12 @@ import (
 	"fmt"
 
 	"pupil/coordinator/job"
+	"pupil/internal/base/plain"
 	"pupil/internal/base/plural"
+	"pupil/internal/base/usage"
 	"pupil/internal/featurecache"
+	"pupil/internal/learn/face"
+	"pupil/internal/task"
 	"pupil/storage/dataset"
 	"pupil/worker/student"
 	"pupil/worker/student/images"
@@ -17,6 +21,8 @@ import (
 type Runner struct {
 	Console
 	Labels Labels
+	Faces  FaceChoice
+	Search *face.Search // see FindFaces; nil: images are taken as they are
 
 	Batch      int // 0: the model's own
 	Threads    int
@@ -60,6 +66,9 @@ func (r *Runner) Collect(ctx context.Context, m *student.Model, set *images.Set)
 		f.Add(result)
 		return nil
 	})
+	if err == nil && len(f.Labels) == 0 && r.Search != nil {
+		err = usage.Errorf("no face was found in any image; if the images are aligned faces already, add --faces=false")
+	}
 	return f, skipped, err
 }
 
@@ -76,7 +85,16 @@ func (r *Runner) watch(m *student.Model, set *images.Set, c student.StreamConfig
 	meter, hits := r.Meter("running the model", "images"), 0
 	defer meter.Close()
 	c.Batch, c.Threads, c.SkipBroken, c.Progress = r.Batch, r.Threads, r.SkipBroken, func(done int) { meter.Set(done, set.Count) }
+	c.Faces = r.Search
+	var crowded []string
 	err := stream(c, func(result student.Result) error {
+		if errors.Is(result.Broken, face.ErrNone) {
+			meter.Notice(plain.Text("left out: " + result.Name + " has no face"))
+			return nil
+		}
+		if len(result.Faces) > 1 && c.Faces.Largest {
+			crowded = append(crowded, result.Name)
+		}
 		if result.Broken != nil {
 			meter.Notice("left out: " + result.Broken.Error())
 		} else if result.Cached {
@@ -84,6 +102,9 @@ func (r *Runner) watch(m *student.Model, set *images.Set, c student.StreamConfig
 		}
 		return take(result)
 	})
+	if len(crowded) > 0 {
+		meter.Notice(plain.Text(fmt.Sprintf("note: only the largest face counts in %s with several: %s", plural.Count(len(crowded), "photograph"), task.Some(crowded, 3))))
+	}
 	r.CountCached(hits, meter.Notice)
 	for _, line := range dataset.Unread(set.Others) {
 		meter.Notice(line)

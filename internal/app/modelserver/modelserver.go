@@ -19,7 +19,6 @@ import (
 	"pupil/internal/base/filekind"
 	"pupil/internal/base/usage"
 	"pupil/internal/charset"
-	"pupil/internal/learn/face"
 	"pupil/worker/student"
 	"pupil/worker/student/gallery"
 	"pupil/worker/student/serve"
@@ -30,9 +29,9 @@ type Options struct {
 	inference.Choice // its Head may also be inference.NoHead
 
 	Config           serve.Config
-	Listen           string        // host:port
-	Gallery          string        // file or URL; "": none
-	FaceFinder       string        // for a gallery of faces; "": the default
+	Listen           string // host:port
+	Gallery          string // file or URL; "": none
+	Faces            inference.FaceChoice
 	Certificate, Key string        // files for TLS; "": plain HTTP
 	TokensFile       string        // "": anyone may ask
 	ReloadEvery      time.Duration // how often the files are checked for changes
@@ -47,8 +46,7 @@ type Service struct {
 	console inference.Console
 
 	server  *serve.Server
-	secure  *tls.Config  // nil: plain HTTP
-	finder  *face.Finder // nil: no gallery has needed it yet
+	secure  *tls.Config // nil: plain HTTP
 	pair    atomic.Pointer[tls.Certificate]
 	present struct {
 		classifier *student.Classifier // nil: none
@@ -90,16 +88,8 @@ func (s *Service) Run(ctx context.Context, m *student.Model, listening func(url 
 	if s.present.gallery, err = s.openGallery(ctx, m); err != nil {
 		return err
 	}
-	if g := s.present.gallery; g != nil && g.Faces != nil {
-		s.spread()
-	} else if s.FaceFinder != "" {
-		return inference.ErrNoFaces
-	}
-	s.Config.FaceFinder = func(f *gallery.Faces) (_ *face.Finder, err error) {
-		if s.finder == nil {
-			s.finder, err = s.console.OpenFinder(ctx, s.FaceFinder, f)
-		}
-		return s.finder, err
+	if err := s.chooseFaces(ctx, m); err != nil {
+		return err
 	}
 	if s.server, err = serve.New(m, s.present.classifier, s.present.gallery, s.Config); err != nil {
 		return err

@@ -24,6 +24,7 @@ import (
 	"pupil/storage"
 	"pupil/storage/location"
 	"pupil/worker/student"
+	"pupil/worker/student/images"
 	"pupil/worker/student/table"
 )
 
@@ -47,23 +48,22 @@ type output struct {
 	sorter             *sorter      // nil unless Sorting asks for one
 }
 
-// openOutput also tells the stream what to keep for the heat maps and drawings.
-func (p *run) openOutput(ctx context.Context, inputs []string) (_ *output, err error) {
-	m, classifier := p.predictor.Model, p.predictor.Classifier
-	out := &output{model: m, lines: p.Out, json: p.JSON, video: len(p.videos.clips) > 0}
+// prepareClassifier opens the outputs that only a classifier has, and decides whether it gets faces.
+func (p *run) prepareClassifier(ctx context.Context, inputs []string, set *images.Set) (err error) {
+	m, classifier, out := p.model, p.predictor.Classifier, p.out
 	if p.Explain != "" {
 		if p.extras.Explain, err = m.Explainer(classifier); err == nil {
 			out.heatMaps, err = openImageFolder(ctx, p.Explain, ".heat.jpg")
 		}
 		if err != nil {
-			return nil, usage.Errorf("--explain: %w", err)
+			return usage.Errorf("--explain: %w", err)
 		}
 	}
-	if out.drawings, err = p.openDrawings(ctx, ".predicted.jpg"); err != nil {
-		return nil, err
+	if out.labels, err = p.Saving.openFolder(ctx, classifier, inputs); err != nil {
+		return err
 	}
-	out.labels, err = p.Saving.openFolder(ctx, classifier, inputs)
-	return out, err
+	out.labels.plan(ctx, set)
+	return p.FindLargestFace(ctx, m, classifier.Head(), set)
 }
 
 // openDrawings returns nil without --draw.
@@ -150,8 +150,14 @@ func (o *output) report(ctx context.Context, record task.Record, fields []string
 		warning = "unsure"
 	}
 	if o.table != nil {
-		if err := o.table.Write(slices.Concat(o.tableRow(record), o.sorter.cells(record), o.videoCells(record))); err != nil {
-			return fmt.Errorf("--csv: %w", err)
+		rows := [][]any{record.Prediction.Cells()}
+		if lister, ok := record.Prediction.(Lister); ok {
+			rows = lister.Rows()
+		}
+		for _, cells := range rows {
+			if err := o.table.Write(slices.Concat(o.tableRow(record, cells), o.sorter.cells(record), o.videoCells(record))); err != nil {
+				return fmt.Errorf("--csv: %w", err)
+			}
 		}
 		if o.video { // someone may be following a stream
 			o.table.Flush()
@@ -193,9 +199,9 @@ func (o *output) draw(ctx context.Context, p task.Prediction, r student.Result) 
 }
 
 // tableRow escapes text that a spreadsheet would take for a formula. Negative numbers stay numbers.
-func (o *output) tableRow(r task.Record) []string {
+func (o *output) tableRow(r task.Record, cells []any) []string {
 	row := []string{table.Cell(r.Name)}
-	for _, cell := range r.Prediction.Cells() {
+	for _, cell := range cells {
 		switch cell := cell.(type) {
 		case nil:
 			row = append(row, "")

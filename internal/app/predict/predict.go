@@ -9,7 +9,6 @@ import (
 
 	"pupil/internal/app/inference"
 	"pupil/internal/base/plain"
-	"pupil/internal/base/plural"
 	"pupil/internal/base/usage"
 	"pupil/internal/task"
 	"pupil/worker/student"
@@ -20,8 +19,9 @@ import (
 type run struct {
 	*inference.Runner
 	Options
-	predictor *student.Predictor
-	source    Source               // of the images and the predictions for frames
+	model     *student.Model
+	predictor *student.Predictor   // nil in RunWith
+	source    Source               // of the images and their predictions
 	extras    student.StreamConfig // what the outputs need besides the predictions
 	videos    videos
 	out       *output
@@ -29,7 +29,7 @@ type run struct {
 
 // Run predicts the images and videos that the inputs name. The options must be valid.
 func Run(ctx context.Context, r *inference.Runner, m *student.Model, inputs []string, o Options) (err error) {
-	p := &run{Runner: r, Options: o, videos: videos{Video: o.Video, console: &r.Console}}
+	p := &run{Runner: r, Options: o, model: m, videos: videos{Video: o.Video, console: &r.Console}}
 	if err := cmp.Or(o.Check(m), inference.NeedsFeatures(m, "max-novelty", o.MaxNovelty != nil)); err != nil {
 		return err
 	}
@@ -48,7 +48,16 @@ func Run(ctx context.Context, r *inference.Runner, m *student.Model, inputs []st
 		return err
 	}
 	p.source = predictorSource{p}
-	return p.answer(ctx, inputs)
+	sorter := p.newSorter()
+	if err := p.tune(sorter); err != nil {
+		return err
+	}
+	if !p.OnlyClasses {
+		if err := cmp.Or(p.videos.check(), p.videos.chooseBackground(p.predictor.Classifier)); err != nil {
+			return err
+		}
+	}
+	return p.answer(ctx, inputs, sorter, func(set *images.Set) error { return p.prepareClassifier(ctx, inputs, set) })
 }
 
 // chooseLimits decides when an image shows none of the classes: by the options, or else by its novelty, or else by the classifier's threshold.
@@ -69,17 +78,8 @@ func (p *run) chooseLimits(ctx context.Context) (err error) {
 	return err
 }
 
-// answer opens the images and all outputs, and predicts.
-func (p *run) answer(ctx context.Context, inputs []string) (err error) {
-	sorter, err := p.newSorter()
-	if err != nil {
-		return err
-	}
-	if !p.OnlyClasses {
-		if err := cmp.Or(p.videos.check(), p.videos.chooseBackground(p.predictor.Classifier)); err != nil {
-			return err
-		}
-	}
+// answer opens the images and all outputs, and predicts. prepare adds to the outputs once the images are known. It may be nil, and so may the sorter.
+func (p *run) answer(ctx context.Context, inputs []string, sorter *sorter, prepare func(*images.Set) error) (err error) {
 	if sorter != nil && isCard(inputs) {
 		p.Labels.From = cmp.Or(p.Labels.From, "none")
 	}
@@ -88,10 +88,14 @@ func (p *run) answer(ctx context.Context, inputs []string) (err error) {
 		return err
 	}
 	defer set.Close() // temporary files only
-	if p.out, err = p.openOutput(ctx, inputs); err != nil {
+	form := p.source.Form()
+	p.out = &output{model: p.model, lines: p.Out, json: p.JSON, video: len(p.videos.clips) > 0}
+	if p.out.drawings, err = p.openDrawings(ctx, form.Drawing); err == nil && prepare != nil {
+		err = prepare(set)
+	}
+	if err != nil {
 		return err
 	}
-	p.out.labels.plan(ctx, set)
 	if p.out.sorter = sorter; sorter != nil {
 		if set, err = sorter.open(ctx, set, &p.videos, inputs); err != nil {
 			return err
@@ -99,29 +103,23 @@ func (p *run) answer(ctx context.Context, inputs []string) (err error) {
 		defer func() { err = sorter.finish(ctx, err) }()
 	}
 	defer func() { err = cmp.Or(err, p.videos.stalled) }()
-	names, predict := p.predictor.Classifier.Classes, func() error { return p.predict(ctx, set) }
+	predict := func() error { return p.predict(ctx, set) }
 	if inner := predict; p.Saving.COCO != "" {
-		predict = func() error { return p.out.withCOCO(p.Saving.COCO, names, inner) }
+		predict = func() error { return p.out.withCOCO(p.Saving.COCO, form.Labels, inner) }
 	}
 	if p.CSV == "" {
 		return predict()
 	}
-	return p.out.withTable(p.CSV, p.predictor.Task().Columns(names, p.predictor.Options), predict)
+	return p.out.withTable(p.CSV, form.Columns, predict)
 }
 
 // predict writes the prediction for each image, the score of the labelled ones, and then the predictions for videos.
 func (p *run) predict(ctx context.Context, set *images.Set) error {
-	s, err := p.Score(ctx, p.predictor, set, p.extras, func(a student.Answer) error {
-		return p.out.write(ctx, task.Record{Name: a.Name, Label: inference.ClassName(set.Classes, a.Label), Prediction: a.Prediction}, a.Result)
+	err := p.source.Images(ctx, set, p.extras, func(r student.Result, prediction task.Prediction) error {
+		return p.out.write(ctx, task.Record{Name: r.Name, Label: inference.ClassName(set.Classes, r.Label), Prediction: prediction}, r)
 	})
 	if err != nil {
 		return err
-	}
-	if err := p.printScore(ctx, s); err != nil {
-		return err
-	}
-	if s.Broken > 0 {
-		p.Say(plural.Count(s.Broken, "image") + " left out: decoding failed")
 	}
 	return p.predictClips(ctx)
 }

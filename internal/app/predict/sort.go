@@ -40,16 +40,27 @@ type sorter struct {
 }
 
 // newSorter returns nil if no option needs one.
-func (p *run) newSorter() (s *sorter, err error) {
+func (p *run) newSorter() *sorter {
 	if o := p.Sorting; !o.touchesFiles() && o.MinPrecision == nil && o.MinConfidence == nil {
-		return nil, nil
+		return nil
 	}
-	s = &sorter{Sorting: p.Sorting, console: p.Console, tally: sortTally{labels: map[string]int{}, outcomes: map[filing.Outcome]int{}}}
-	if s.scale, _ = p.predictor.Task().(task.Binned); s.scale == nil {
-		s.folders = filing.Folders(p.predictor.Classifier.Classes)
+	return &sorter{
+		Sorting: p.Sorting, console: p.Console, least: 1, folders: filing.Folders(p.source.Form().Labels),
+		tally: sortTally{labels: map[string]int{}, outcomes: map[filing.Outcome]int{}},
+	}
+}
+
+// tune gives a sorter, which may be nil, the classifier's scale and least confidence.
+func (p *run) tune(s *sorter) (err error) {
+	if s == nil {
+		return nil
+	}
+	if s.scale, _ = p.predictor.Task().(task.Binned); s.scale != nil {
+		s.folders = nil
 	}
 	s.least, s.tally.evidence, err = p.leastConfidence()
-	return s, err
+	s.tally.whyUnsure = fmt.Sprintf(" (confidence below %.4g)", s.least)
+	return err
 }
 
 // open checks that all images and clips are files, and keeps those that are not in the sorted folder. If it succeeds, finish must follow.
@@ -159,11 +170,16 @@ func (s *sorter) destinations(f task.Findings) (folders, keywords []string) {
 
 // add applies a record's prediction to its file, and notes the result in the record. A video's frame is only marked if it is unsure.
 func (s *sorter) add(ctx context.Context, record *task.Record) error {
-	sortable, ok := record.Prediction.(task.Sortable)
-	if !ok {
+	var found task.Findings
+	switch p := record.Prediction.(type) {
+	case Decided:
+		found = p.Decision()
+	case task.Sortable:
+		found = p.Labels()
+	default:
 		return usage.Errorf("this student's answers have no labels; leave out --sort, --xmp, --min-precision and --min-confidence")
 	}
-	folders, keywords := s.destinations(sortable.Labels())
+	folders, keywords := s.destinations(found)
 	if record.Unsure = slices.Contains(keywords, classname.Unsure); record.Time != nil {
 		return nil
 	}

@@ -26,9 +26,10 @@ const usuallyNovel = 0.05
 
 // sortTally counts what a sorter has done.
 type sortTally struct {
-	files    int
-	labels   map[string]int
-	evidence string // for the least confidence
+	files     int
+	labels    map[string]int
+	evidence  string // for the least confidence
+	whyUnsure string // follows the count of unsure answers
 
 	outcomes map[filing.Outcome]int
 	renamed  []string
@@ -61,7 +62,7 @@ func (t *sortTally) lines(s *sorter) (lines inference.Remarks) {
 	unsure, none, nothing := t.labels[classname.Unsure], t.labels[classname.None], t.labels[classname.Nothing]
 	sure := t.files - unsure - none - nothing
 	apart.Add(t.files, "sure of %d of %s (%.0f%%)", sure, plural.Count(t.files, "file"), 100*float64(sure)/float64(t.files))
-	apart.Add(unsure, "%d unsure (confidence below %.4g)", unsure, s.least)
+	apart.Add(unsure, "%d unsure%s", unsure, t.whyUnsure)
 	apart.Add(none, "%d none of these", none)
 	apart.Add(nothing, "%d with nothing found", nothing)
 	lines.Add(len(labels), "found: %s", task.Some(labels, listedLabels))

@@ -1,62 +1,61 @@
 package predict
 
 import (
-	"cmp"
 	"context"
+	"errors"
 
 	"pupil/internal/app/inference"
+	"pupil/internal/base/plural"
+	"pupil/internal/learn/face"
 	"pupil/internal/task"
 	"pupil/worker/student"
 	"pupil/worker/student/images"
 )
 
-// Source is where predictions come from.
+// Source is where predictions come from: a student's classifier, or a gallery.
 type Source interface {
 	// Open finds the images of the arguments that are not only videos.
 	Open(ctx context.Context, args []string) (*images.Set, error)
 
+	// Images hands take the prediction for each image, and then reports on them all.
+	Images(ctx context.Context, set *images.Set, c student.StreamConfig, take func(student.Result, task.Prediction) error) error
+
 	// Frames hands take the prediction for each frame of a video.
 	Frames(ctx context.Context, frames *images.Set, c student.StreamConfig, take func(student.Result, task.Prediction) error) error
 
-	// InPixels reports whether predictions have places in them, so that frames must keep their size.
-	InPixels() bool
+	// Form describes the predictions.
+	Form() Form
 }
 
-// Answerer is a Source other than a student's classifier.
-type Answerer interface {
-	Source
-
-	// Images hands take the prediction for each image, and then reports on them all.
-	Images(ctx context.Context, set *images.Set, c student.StreamConfig, take func(student.Result, task.Prediction) error) error
+// Form is what the outputs need to know about a Source's predictions.
+type Form struct {
+	Labels   []string // all that a prediction can have
+	Columns  []string // of a table
+	Drawing  string   // ends the name of a drawing
+	InPixels bool     // predictions have places in them, so frames must keep their size
 }
 
-// Lister is a Prediction that takes several lines of text for an image. Each comes before the fields of its Text.
+// Lister is a Prediction with several parts, such as the faces of a photograph.
 type Lister interface {
+	// Lines has a line of text for each part, which comes before the fields of the prediction's Text.
 	Lines() [][]string
+
+	// Rows has the Cells of each part.
+	Rows() [][]any
 }
 
-// RunWith is Run with the predictions of an Answerer. Of the options, only JSON, Terminal, Draw and Video apply. suffix ends the names of drawings.
-func RunWith(ctx context.Context, r *inference.Runner, m *student.Model, inputs []string, o Options, a Answerer, suffix string) error {
-	p := &run{Runner: r, Options: o, source: a, videos: videos{Video: o.Video, console: &r.Console}}
+// Decided is a Prediction that says itself how its file is sorted. Its sure labels have a confidence of 1.
+type Decided interface {
+	Decision() task.Findings
+}
+
+// RunWith is Run for a Source whose predictions are Decided. The options that choose or tune a classifier do not apply.
+func RunWith(ctx context.Context, r *inference.Runner, m *student.Model, inputs []string, o Options, s Source) error {
+	p := &run{Runner: r, Options: o, model: m, source: s, videos: videos{Video: o.Video, console: &r.Console}}
 	if err := p.videos.check(); err != nil {
 		return err
 	}
-	set, err := p.openInputs(ctx, inputs)
-	if err != nil {
-		return err
-	}
-	defer set.Close() // temporary files only
-	p.out = &output{model: m, lines: p.Out, json: p.JSON, video: len(p.videos.clips) > 0}
-	if p.out.drawings, err = p.openDrawings(ctx, suffix); err != nil {
-		return err
-	}
-	err = a.Images(ctx, set, p.extras, func(result student.Result, prediction task.Prediction) error {
-		return p.out.write(ctx, task.Record{Name: result.Name, Label: inference.ClassName(set.Classes, result.Label), Prediction: prediction}, result)
-	})
-	if err == nil {
-		err = p.predictClips(ctx)
-	}
-	return cmp.Or(err, p.videos.stalled)
+	return p.answer(ctx, inputs, p.newSorter(), nil)
 }
 
 // predictorSource is the Source of Run.
@@ -66,9 +65,31 @@ func (s predictorSource) Open(ctx context.Context, args []string) (*images.Set, 
 	return s.run.OpenFor(ctx, s.run.predictor.Task(), args, s.run.Labels)
 }
 
-func (s predictorSource) Frames(ctx context.Context, frames *images.Set, c student.StreamConfig, take func(student.Result, task.Prediction) error) error {
-	p := s.run.predictor
-	return p.Results(ctx, frames, c).Each(func(r student.Result) error { return take(r, p.Predict(r)) })
+func (s predictorSource) Images(ctx context.Context, set *images.Set, c student.StreamConfig, take func(student.Result, task.Prediction) error) error {
+	p := s.run
+	scoring, err := p.Score(ctx, p.predictor, set, c, func(a student.Answer) error { return take(a.Result, a.Prediction) })
+	if err == nil {
+		err = p.printScore(ctx, scoring)
+	}
+	if err == nil && scoring.Broken > 0 {
+		p.Say(plural.Count(scoring.Broken, "image") + " left out: decoding failed")
+	}
+	return err
 }
 
-func (s predictorSource) InPixels() bool { return s.run.predictor.Task().Traits().Dense }
+func (s predictorSource) Frames(ctx context.Context, frames *images.Set, c student.StreamConfig, take func(student.Result, task.Prediction) error) error {
+	p := s.run.predictor
+	return p.Results(ctx, frames, c).Each(func(r student.Result) error {
+		if errors.Is(r.Broken, face.ErrNone) {
+			s.run.videos.faceless++
+			return nil
+		}
+		return take(r, p.Predict(r))
+	})
+}
+
+func (s predictorSource) Form() Form {
+	p := s.run.predictor
+	names := p.Classifier.Classes
+	return Form{Labels: names, Columns: p.Task().Columns(names, p.Options), Drawing: ".predicted.jpg", InPixels: p.Task().Traits().Dense}
+}

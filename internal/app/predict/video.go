@@ -52,7 +52,9 @@ func (p *run) predictClips(ctx context.Context) error {
 		}
 		read += seen.Frames
 	}
-	if read == 0 && p.videos.alone && len(p.videos.clips) > 0 {
+	if n := p.videos.faceless; n > 0 {
+		meter.Notice("left out: " + plural.Count(n, "frame") + " without a face")
+	} else if read == 0 && p.videos.alone && len(p.videos.clips) > 0 {
 		return errors.New("none of the videos can be read")
 	}
 	return nil
@@ -75,6 +77,10 @@ func (p *run) summarise(ctx context.Context, c clip, progress func(time float64)
 		})
 		how := p.extras
 		how.Batch, how.Threads = 1, p.Threads
+		if p.Search != nil {
+			how.Faces = new(*p.Search)
+			how.Faces.Upright = true // ffmpeg has turned the frames
+		}
 		return p.source.Frames(working, frames, how, func(r student.Result, prediction task.Prediction) error {
 			record := task.Record{Name: c.name, Time: new(video.FrameTime(r.Name)), Prediction: prediction}
 			seen.Add(*record.Time, record.Prediction)
@@ -103,7 +109,7 @@ func (p *run) summarise(ctx context.Context, c clip, progress func(time float64)
 // frames yields the frames of an input, and returns how many were dropped and why they ended.
 func (p *run) frames(ctx context.Context, in video.Input, name string, yield func(images.Item) bool) (dropped int, err error) {
 	o, taken := video.Options{Rate: p.videos.Rate, Side: video.Side}, 0
-	if p.source.InPixels() {
+	if p.source.Form().InPixels || p.Search != nil {
 		o.Side = 0
 	}
 	for f, err := range in.Frames(ctx, o) {

@@ -42,10 +42,11 @@ type videos struct {
 	console *inference.Console
 	trust   video.Trust
 
-	clips   []clip
-	alone   bool     // there are no images
-	endings []string // of clips among images, which must not be reported as unread files
-	stalled error    // a stream's failure, which is reported once its summary is saved
+	clips    []clip
+	alone    bool     // there are no images
+	endings  []string // of clips among images, which must not be reported as unread files
+	faceless int      // frames that have no prediction for lack of a face
+	stalled  error    // a stream's failure, which is reported once its summary is saved
 }
 
 // clip is a video file or a stream.

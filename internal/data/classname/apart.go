@@ -1,6 +1,9 @@
 package classname
 
-import "strings"
+import (
+	"regexp"
+	"strings"
+)
 
 // The folders and keywords under which worker predict sets images apart.
 const (
@@ -16,4 +19,13 @@ func Apart(name string) bool { return name == Unsure || name == None || name == 
 func Unlabelled(folder string) bool {
 	name := strings.Trim(folder, "_-")
 	return Apart(folder) || strings.EqualFold(name, "unlabelled") || strings.EqualFold(name, "unlabeled")
+}
+
+var strangers = regexp.MustCompile(`^(unknown|stranger|other|unidentified|unrecogni[sz]ed|unnamed|impost[eo]r|distractor|nobody|not ?known|(someone|everyone) ?else)s?` +
+	` *(people|persons?|faces?|photos|images|pictures)?$`)
+
+// MeansStrangers reports whether a folder's name says that its images show none of a gallery's identities. A numbered name, such as unknown_3, is a person's.
+func MeansStrangers(folder string) bool {
+	name := strings.ToLower(strings.Trim(Spaced(folder), " ()[]!#@"))
+	return MeansOther(name) || strangers.MatchString(name)
 }

@@ -51,3 +51,13 @@ func TestSeparate(t *testing.T) {
 		}
 	}
 }
+
+func TestMeansStrangers(t *testing.T) {
+	for name, want := range map[string]bool{
+		"Unknown": true, "_unknown": true, "unknown_faces": true, "Strangers": true, "other people": true, "misc": true, "unknown_3": false, "mother": false, "": false,
+	} {
+		if classname.MeansStrangers(name) != want {
+			t.Errorf("%q: want %v", name, want)
+		}
+	}
+}

@@ -9,6 +9,7 @@
 package face
 
 import (
+	"errors"
 	"math"
 
 	"pupil/augment"
@@ -23,6 +24,14 @@ type Face struct {
 
 // Area is that of the box.
 func (f Face) Area() float64 { return float64((f.Box[2] - f.Box[0]) * (f.Box[3] - f.Box[1])) }
+
+// RoundedBox is the box to a hundredth of a pixel, as the commands report it.
+func (f Face) RoundedBox() (box [4]float64) {
+	for i, v := range f.Box {
+		box[i] = math.Round(100*v) / 100
+	}
+	return box
+}
 
 // side is the longer side of the box.
 func (f Face) side() float64 { return max(f.Box[2]-f.Box[0], f.Box[3]-f.Box[1]) }
@@ -66,11 +75,16 @@ func (f Face) plausible() bool {
 	return f.Area() >= 1 && side <= 1<<16
 }
 
+// ErrNone says that a photograph has no face.
+var ErrNone = errors.New("no face was found")
+
 // Search says how the faces of a photograph reach a face network.
 type Search struct {
 	Finder    *Finder
 	Landmarks [5][2]float64 // in the pixels of the network's input
 	Upright   bool          // see Finder.FindUpright
+	Largest   bool          // only the largest face reaches the network, and a photograph without one gives ErrNone
+	Aligned   int           // the side of the square images that a server takes for aligned faces; 0: none
 }
 
 // Find returns the faces of an image, the largest first.

@@ -25,7 +25,7 @@ const (
 )
 
 // FinderHelp describes the flag --face-finder.
-const FinderHelp = "ONNX file or URL of YuNet, which finds the faces (default: " + YuNet + ")"
+const FinderHelp = "ONNX file or URL of YuNet, which finds the faces (default: a gallery's own, or else " + YuNet + ")"
 
 // mostBytes bounds a finder's file. YuNet's have less than a megabyte.
 const mostBytes = 64 << 20

@@ -24,6 +24,7 @@ type calibration struct {
 	features  []float32 // [strangers, width]
 	names     []string  // of the strangers' identities; "": nobody's
 	byMeans   []probe   // the sampled ones of a gallery of faces, see meanProbes; no file keeps them
+	familiar  []int     // the strangers of such a gallery who are enrolled people; no file keeps them
 }
 
 // probe is an image that is compared with all entries: the largest cosines with those of its identity, and of others; -Inf: there are none.
@@ -180,7 +181,7 @@ func (g *Gallery) featuresOf(probes []probe) (features []float32, names []string
 	for i, p := range probes {
 		entries[i], names[i] = p.entry, g.Identities[p.entry]
 	}
-	return g.rows(make([]float32, len(entries)*g.Width), entries), names
+	return g.Features(entries), names
 }
 
 // compareStrangers brings the probes besides the entries up to date. Other images than before are compared with all.

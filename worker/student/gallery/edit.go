@@ -4,16 +4,17 @@ import (
 	"fmt"
 	"math"
 	"slices"
+
+	"pupil/internal/base/subset"
 )
 
 // Remove takes out the entries that gone names, and returns how many. The threshold stays until Recalibrate.
 func (g *Gallery) Remove(gone func(identity, image string) bool) int {
-	var entries []int
-	for i, identity := range g.Identities {
-		if gone(identity, g.Images[i]) {
-			entries = append(entries, i)
-		}
-	}
+	return g.RemoveEntries(subset.Where(g.Len(), func(i int) bool { return gone(g.Identities[i], g.Images[i]) }))
+}
+
+// RemoveEntries is Remove for entries by their indices, which must be ascending.
+func (g *Gallery) RemoveEntries(entries []int) int {
 	if len(entries) == 0 {
 		return 0
 	}
@@ -45,7 +46,7 @@ func without(list []string, places []int) []string {
 // forget drops the probes among entries that go, and those that one of these was the nearest to: they will be compared afresh.
 func (c *calibration) forget(g *Gallery, entries []int) {
 	const near = 1e-5 // products in float32 differ by less
-	going := &Gallery{Width: g.Width, Values: g.rows(make([]float32, len(entries)*g.Width), entries)}
+	going := &Gallery{Width: g.Width, Values: g.Features(entries)}
 	for _, i := range entries {
 		going.Identities = append(going.Identities, g.Identities[i])
 	}

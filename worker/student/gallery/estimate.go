@@ -5,15 +5,26 @@ import (
 	"slices"
 
 	"pupil/internal/base/random/elementary"
+	"pupil/internal/base/subset"
 )
 
 // calibrateFaces sets the threshold of a gallery of faces. Enough strangers decide it, or else the entries of enough people, since a face network is not
 // trained on its users' names. Failing both, it is estimated.
 func (g *Gallery) calibrateFaces(t *Threshold, unseen bool) {
 	const several = 30 // people, whose nearest pairs are no longer a matter of luck
-	sampled, outside := g.meanProbes(unseen)
-	other, people, needed := func(p probe) float64 { return p.other }, len(g.People()), Needed(t.FalseAccept)
-	others, strangers := cosines(sampled, other), cosines(outside, other)
+	c := &g.calibration
+	sampled, outside := g.meanProbes(c.features, c.names)
+	people, needed := len(g.People()), Needed(t.FalseAccept)
+	own, others := cosines(sampled, ownCosine), cosines(sampled, otherCosine)
+	strangers := cosines(outside, otherCosine)
+	if c.familiar = nil; unseen {
+		least := familiarFrom(own, others, strangers, people, t.FalseAccept)
+		c.familiar = subset.Where(len(outside), func(i int) bool { return outside[i].other >= least || c.strangers[i].other > sameImage })
+		for _, i := range c.familiar {
+			outside[i] = newProbe(-1)
+		}
+		strangers = cosines(outside, otherCosine)
+	}
 	t.Cosine, t.Unknown = above(strangers, t.FalseAccept), len(others)
 	if len(strangers) > 0 {
 		t.Strangers, t.StrangersCosine, t.StrangersUnseen = len(strangers), t.Cosine, unseen
@@ -23,7 +34,6 @@ func (g *Gallery) calibrateFaces(t *Threshold, unseen bool) {
 		t.Cosine, measured = max(t.Cosine, above(others, t.FalseAccept)), slices.Concat(strangers, others)
 	}
 	if people < max(several, needed) || len(others) < needed {
-		own := cosines(sampled, func(p probe) float64 { return p.own })
 		likely, lowest := estimate(own, others, people, t.FalseAccept)
 		t.Estimated, measured = len(strangers) < needed, strangers
 		switch {
@@ -60,9 +70,8 @@ func (g *Gallery) calibrateFaces(t *Threshold, unseen bool) {
 //
 // lowest is the laxer of the first and the last rule, which holds whatever strangers show.
 func estimate(own, others []float64, people int, falseAccept float64) (likely, lowest float64) {
-	const ofOther, ofOwn, doubt, perDecade = 0.82, 1.22, 0.5, 0.9
-	decades := elementary.Log(0.01/max(falseAccept, 1e-6)) / math.Ln10
-	scale := elementary.Exp(decades * elementary.Log(perDecade))
+	const ofOwn, doubt, perDecade = 1.22, 0.5, 0.9
+	scale := elementary.Exp(decades(falseAccept) * elementary.Log(perDecade))
 	var oneself float64
 	if len(own) > 0 {
 		oneself = distance(above(own, 0.5))
@@ -77,6 +86,14 @@ func estimate(own, others []float64, people int, falseAccept float64) (likely, l
 	limit = max(limit, (ofOther-doubt/float64(people))*usual)
 	limit = min(limit, ofOther*usual, max(usual/2, usual-float64(deviations*deviation)))
 	return cosineAt(scale * limit), cosineAt(scale * laxest)
+}
+
+// ofOther is the share of the usual distance to another person within which a face is likely to be the same person's.
+const ofOther = 0.82
+
+// decades is by how many factors of ten a false-accept rate is below 1%.
+func decades(falseAccept float64) float64 {
+	return elementary.Log(0.01/max(falseAccept, 1e-6)) / math.Ln10
 }
 
 // cosines are those of the probes that have one.

@@ -1,8 +1,10 @@
 package gallery
 
 import (
+	"fmt"
 	"math"
 
+	"pupil/storage/safetensors"
 	"pupil/worker/student"
 )
 
@@ -10,6 +12,33 @@ import (
 type Faces struct {
 	Landmarks [5][2]float64 `json:"landmarks"` // in the pixels of the model's input
 	Finder    string        `json:"finder"`    // SHA-256 of the first face finder's file
+
+	// FinderFile is the contents of that file, so that the gallery works offline and on other machines; "": the gallery does not keep it.
+	FinderFile string `json:"-"`
+}
+
+// finderTensor holds Faces.FinderFile. Builds that do not know the tensor ignore it.
+const finderTensor = "finder"
+
+// tensors are those that Faces, which may be nil, adds to a gallery's file.
+func (f *Faces) tensors() []safetensors.Tensor {
+	if f == nil || f.FinderFile == "" {
+		return nil
+	}
+	return []safetensors.Tensor{{Name: finderTensor, DType: safetensors.U8, Shape: []int{len(f.FinderFile)}, Data: []byte(f.FinderFile)}}
+}
+
+// readFinder is the inverse of tensors.
+func (f *Faces) readFinder(file *safetensors.File) error {
+	t, ok := file.Lookup(finderTensor)
+	if f == nil || !ok {
+		return nil
+	}
+	if got := hexSum(t.Data); got != f.Finder {
+		return fmt.Errorf("its face finder: %w", damaged(got, f.Finder))
+	}
+	f.FinderFile = string(t.Data)
+	return nil
 }
 
 // FaceAnswer is whose face it is. Places are in the pixels of the upright photograph.
@@ -39,9 +68,7 @@ func (g *Gallery) IdentifyFaces(r student.Result, k int) (FacesAnswer, error) {
 		if a.Answer, err = g.Identify(r.Pooled[i*width:][:width], k); err != nil {
 			return FacesAnswer{}, err
 		}
-		for j, v := range f.Box {
-			a.Box[j] = round(v)
-		}
+		a.Box = f.RoundedBox()
 		for j, p := range f.Points {
 			a.Points[j] = [2]float64{round(p[0]), round(p[1])}
 		}

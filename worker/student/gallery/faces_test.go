@@ -2,7 +2,10 @@ package gallery_test
 
 import (
 	"bytes"
+	"cmp"
+	"crypto/sha256"
 	"fmt"
+	"maps"
 	"math"
 	"reflect"
 	"strings"
@@ -32,7 +35,7 @@ func (p population) photograph(person, n int) []float32 {
 
 func (p population) gallery(t *testing.T, people, each int) *gallery.Gallery {
 	g := gallery.New("model", faceWidth)
-	g.Faces = &gallery.Faces{Landmarks: [5][2]float64{{1, 2}, {3, 4}}, Finder: "finder"}
+	g.Faces = &gallery.Faces{Landmarks: [5][2]float64{{1, 2}, {3, 4}}, Finder: fmt.Sprintf("%x", sha256.Sum256([]byte("a network"))), FinderFile: "a network"}
 	for i := range people * each {
 		if _, err := g.Add(fmt.Sprint(i/each), fmt.Sprintf("%d/%d", i/each, i%each), p.photograph(i/each, i%each)); err != nil {
 			t.Fatal(err)
@@ -134,9 +137,32 @@ func TestFileOfFaces(t *testing.T) {
 		if err := schema.Decode([]byte(f.Metadata["large"]), 2, &struct{}{}); err == nil || !strings.Contains(err.Error(), "newer build") {
 			t.Errorf("%d people: a build that reads version 2 says %v", people, err)
 		}
-		for from, to := range map[string][2]string{"[[1,2]": {"[[2,2]", "damaged"}, `version\":3`: {`version\":4`, "newer build"}} {
+		for from, to := range map[string][2]string{"a network": {"a netw0rk", "damaged"}, "[[1,2]": {"[[2,2]", "damaged"}, `version\":3`: {`version\":4`, "newer build"}} {
 			if _, err := gallery.Decode(bytes.Replace(data, []byte(from), []byte(to[0]), 1)); err == nil || !strings.Contains(err.Error(), to[1]) {
 				t.Errorf("%d people, with %s: %v", people, to[0], err)
+			}
+		}
+	}
+}
+
+// However many of the strangers are enrolled people, the threshold is that of the true ones.
+func TestFamiliarStrangers(t *testing.T) {
+	for _, p := range populations {
+		var clean float64
+		for _, family := range []int{0, 5, 200} {
+			g, strangers, want := p.gallery(t, 3, 3), student.Features{Width: faceWidth}, map[int]string{}
+			for i := range family { // the first ones are enrolled photographs
+				strangers.Add(student.Result{Pooled: p.photograph(i%3, i)})
+				want[i] = fmt.Sprint(i % 3)
+			}
+			for i := range 120 {
+				strangers.Add(student.Result{Pooled: p.photograph(1000+i, 0)})
+			}
+			if err := g.Choose(0.01, gallery.Others{Features: strangers, Names: []string{"camera"}, Unseen: true}); err != nil {
+				t.Fatal(err)
+			}
+			if clean = cmp.Or(clean, g.Threshold.Cosine); !maps.Equal(g.Familiar(), want) || g.Threshold.Cosine != clean || g.Threshold.Measured != 120 {
+				t.Errorf("%v: %d of %d are found; %+v", p, len(g.Familiar()), family, g.Threshold)
 			}
 		}
 	}

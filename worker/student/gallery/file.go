@@ -76,7 +76,7 @@ func (g *Gallery) encode() (*safetensors.File, error) {
 	}
 	features := safetensors.FromFloat32("features", []int{g.Len(), g.Width}, g.Values)
 	meta["sha256"] = digest(meta, features.Data)
-	f := &safetensors.File{Metadata: meta, Tensors: []safetensors.Tensor{features}}
+	f := &safetensors.File{Metadata: meta, Tensors: append(g.Faces.tensors(), features)}
 	return f, g.encodeStrangers(f)
 }
 
@@ -107,6 +107,9 @@ func Decode(data []byte) (*Gallery, error) {
 		return nil, filekind.Explain(fmt.Errorf("%w: the file is not a gallery; create one with worker enroll", ErrGallery), data, filekind.AsGallery)
 	}
 	v, err := versionOf(f)
+	if err == nil {
+		err = v.Faces.readFinder(f)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrGallery, err)
 	}
@@ -116,6 +119,7 @@ func Decode(data []byte) (*Gallery, error) {
 		if err != nil {
 			return nil, fmt.Errorf("%w: %w", ErrGallery, err)
 		}
+		g.Faces = v.Faces
 		return g, g.checkThreshold()
 	}
 	if !ok || len(features.Shape) != 2 {

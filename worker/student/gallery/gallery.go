@@ -20,7 +20,7 @@ var ErrGallery = errors.New("the gallery cannot be used")
 var ErrEmpty = errors.New("the gallery is empty; add images with worker enroll")
 
 // ErrThreshold says that a gallery has no threshold. Test for it with errors.Is.
-var ErrThreshold = errors.New("the gallery has no threshold for unknown images, which requires at least two identities; enroll them, or give a threshold")
+var ErrThreshold = errors.New("the gallery has no threshold for unknown images")
 
 // shortlist is how many entries of a large gallery are compared with an image by all their features.
 const shortlist = 1024
@@ -120,8 +120,10 @@ func (g *Gallery) Ready() error {
 	switch {
 	case g.Len() == 0:
 		return ErrEmpty
+	case g.Threshold == nil && g.Faces != nil:
+		return fmt.Errorf("%w, which requires a second photograph, of the same person or another; enroll one, or give a threshold", ErrThreshold)
 	case g.Threshold == nil:
-		return ErrThreshold
+		return fmt.Errorf("%w, which requires at least two identities; enroll them, or give a threshold", ErrThreshold)
 	}
 	return nil
 }

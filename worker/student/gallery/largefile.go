@@ -40,7 +40,7 @@ func (g *Gallery) encodeLarge() (*safetensors.File, error) {
 	add(safetensors.FromFloat32("centre", []int{sketchWidth}, s.centre), "")
 	add(safetensors.FromFloat32("steps", []int{sketchWidth}, s.steps), "")
 	for _, t := range slices.Concat(texts("identities", g.Identities), texts("images", g.Images), texts("strangers.identities", c.names),
-		compared("sampled", c.sampled), compared("strangers", c.strangers)) {
+		compared("sampled", c.sampled), compared("strangers", c.strangers), g.Faces.tensors()) {
 		add(t, "")
 	}
 	add(safetensors.FromFloat32("strangers.features", []int{len(c.names), g.Width}, c.features), "")
@@ -129,7 +129,7 @@ func decodeLarge(f *safetensors.File) (*Gallery, error) {
 	if r.err != nil {
 		return nil, r.err
 	}
-	g := &Gallery{Student: f.Metadata["student"], Width: axes.Shape[0], Threshold: h.Threshold, Unseen: h.Unseen, Faces: h.Faces}
+	g := &Gallery{Student: f.Metadata["student"], Width: axes.Shape[0], Threshold: h.Threshold, Unseen: h.Unseen}
 	l, c := &g.large, &g.calibration
 	l.sketcher = &sketcher{
 		axes: r.floats("axes", -1, sketchWidth), centre: r.floats("centre", sketchWidth), steps: r.floats("steps", sketchWidth), entries: h.Axes,

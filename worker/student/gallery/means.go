@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"pupil/internal/base/subset"
 	"pupil/internal/kernel/vector"
 	"pupil/worker/student"
 )
@@ -73,27 +74,45 @@ func (g *Gallery) nearestMeans(probe []float32, k int) []Candidate {
 	return all
 }
 
-// meanProbes are the sampled entries and the strangers, with their cosines to the identities' means. An entry is left out of its own mean.
-func (g *Gallery) meanProbes(unseen bool) (sampled, strangers []probe) {
-	c, means := &g.calibration, &Gallery{Width: g.Width, Identities: g.People()}
+// meanProbes compares the sampled entries, and some other unit rows with identities, with the identities' means. An entry is left out of its own mean.
+func (g *Gallery) meanProbes(rows []float32, identities []string) (sampled, others []probe) {
+	means := &Gallery{Width: g.Width, Identities: g.People()}
 	totals := g.totals(means.Identities)
 	for _, name := range means.Identities {
 		means.Values = append(means.Values, totals[name].mean()...)
 	}
-	features, names := g.featuresOf(c.sampled)
-	sampled, strangers = slices.Repeat([]probe{newProbe(-1)}, len(names)), slices.Repeat([]probe{newProbe(-1)}, len(c.names))
+	entries := g.sample()
+	features, names := g.Features(entries), subset.Pick(g.Identities, entries)
+	sampled, others = slices.Repeat([]probe{newProbe(-1)}, len(names)), slices.Repeat([]probe{newProbe(-1)}, len(identities))
 	means.compare(sampled, features, names, 0)
 	for i, name := range names {
-		p, row := newProbe(c.sampled[i].entry), features[i*g.Width:][:g.Width]
+		p, row := newProbe(entries[i]), features[i*g.Width:][:g.Width]
 		if p.other = sampled[i].other; totals[name].count > 1 {
 			p.own = vector.Dot(row, totals[name].without(row).mean())
 		}
 		sampled[i] = p
 	}
-	means.compare(strangers, c.features, c.names, 0)
-	var kept []probe
-	for _, i := range c.unenrolled(unseen) {
-		kept = append(kept, strangers[i])
-	}
-	return sampled, kept
+	means.compare(others, rows, identities, 0)
+	return sampled, others
 }
+
+// Likeness compares a face with the identity that it is said to have, and with the nearest other one.
+type Likeness struct {
+	Own, Other float64 // cosines with the means; -Inf: there is no such identity
+	Taken      bool    // the face would pass for the other identity, and not for its own
+}
+
+// Likenesses compares faces, whose features are unit rows, with the entries as they are now. It needs no threshold, and estimates one for 1% of strangers.
+func (g *Gallery) Likenesses(rows []float32, identities []string) []Likeness {
+	sampled, faces := g.meanProbes(rows, identities)
+	least, _ := estimate(cosines(sampled, ownCosine), cosines(sampled, otherCosine), len(g.People()), 0.01)
+	least = min(least, sameImage)
+	all := make([]Likeness, len(faces))
+	for i, p := range faces {
+		all[i] = Likeness{Own: p.own, Other: p.other, Taken: p.other >= least && p.own < least}
+	}
+	return all
+}
+
+func ownCosine(p probe) float64   { return p.own }
+func otherCosine(p probe) float64 { return p.other }

@@ -3,6 +3,9 @@ package gallery
 import (
 	"bytes"
 	"hash/fnv"
+	"hash/maphash"
+
+	"pupil/worker/student"
 )
 
 // present finds entries by identity and features, up to half precision.
@@ -52,4 +55,24 @@ func (g *Gallery) half(i, n int) []byte {
 		return g.large.half(i)[:2*n]
 	}
 	return halves(g.row(i, nil)[:n])
+}
+
+// Fingerprint is equal for features that are equal up to half precision, as those of one image are. It holds only within a process.
+type Fingerprint uint64
+
+var fingerprintSeed = maphash.MakeSeed()
+
+// FingerprintOf returns the fingerprint that an entry with these pooled features would have.
+func FingerprintOf(pooled []float32) Fingerprint {
+	return Fingerprint(maphash.Bytes(fingerprintSeed, halves(student.Unit(pooled, len(pooled)))))
+}
+
+// Fingerprint returns that of an entry.
+func (g *Gallery) Fingerprint(entry int) Fingerprint {
+	return Fingerprint(maphash.Bytes(fingerprintSeed, g.half(entry, g.Width)))
+}
+
+// Features returns a copy of the unit features of some entries, [entries, Width].
+func (g *Gallery) Features(entries []int) []float32 {
+	return g.rows(make([]float32, len(entries)*g.Width), entries)
 }

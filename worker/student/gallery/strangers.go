@@ -7,6 +7,7 @@ import (
 	"math"
 	"slices"
 
+	"pupil/internal/data/classname"
 	"pupil/storage/safetensors"
 	"pupil/worker/student"
 )
@@ -16,6 +17,7 @@ type Others struct {
 	Features student.Features
 	Names    []string // of their identities, by label
 	Unseen   bool     // the student was trained neither on them nor on their identities
+	More     bool     // unseen Others replace only those of the gallery's strangers that have one of their Names
 }
 
 // Choose is CalibrateBy that knows what its figures are worth. Training pushes apart the identities that it sees, so only others show how many strangers pass:
@@ -29,6 +31,13 @@ func (g *Gallery) Choose(falseAccept float64, o Others) error {
 		var err error
 		if by.features, by.names, err = g.probesOf(o.Features, o.Names); err != nil {
 			return err
+		}
+	}
+	if c := &g.calibration; o.More && o.Unseen && len(o.Features.Labels) > 0 && g.keepsStrangers() {
+		for i, name := range c.names {
+			if !slices.Contains(o.Names, name) {
+				by.features, by.names = append(by.features, c.features[i*g.Width:][:g.Width]...), append(by.names, name)
+			}
 		}
 	}
 	g.calibrate(falseAccept, by)
@@ -86,8 +95,8 @@ func (t *Threshold) calibrate(sampled []probe, entries, impostors []float64, ent
 //
 // The last two use medians, so that one pair of lookalikes does not lock everybody out. docs/unknown.md says how many strangers pass.
 func cautious(seen float64, entries []probe) float64 {
-	other := median(entries, func(p probe) float64 { return p.other })
-	own := median(entries, func(p probe) float64 { return p.own })
+	other := median(entries, otherCosine)
+	own := median(entries, ownCosine)
 	return max((1+4*seen)/5, (1+other)/2, (other+4*own)/5)
 }
 
@@ -104,17 +113,19 @@ func (c *calibration) impostors(strangers bool) (cosines []float64) {
 	return cosines
 }
 
+// sameImage is below the cosine of an image with itself, also in half precision.
+const sameImage = 0.9999
+
 // unenrolled are the indices of the impostors. A stranger who has been enrolled since, under whatever name, is none any more.
 func (c *calibration) unenrolled(strangers bool) (indices []int) {
-	const same = 0.9999 // the cosine of an image with itself, also in half precision
 	enrolled := map[string]bool{}
 	for i, p := range c.strangers {
-		if strangers && p.other > same && c.names[i] != "" {
+		if strangers && p.other > sameImage && c.names[i] != "" && !classname.MeansStrangers(c.names[i]) {
 			enrolled[c.names[i]] = true
 		}
 	}
 	for i, p := range c.strangers {
-		if !math.IsInf(p.other, -1) && !enrolled[c.names[i]] && !(strangers && p.other > same) {
+		if !math.IsInf(p.other, -1) && !enrolled[c.names[i]] && !(strangers && p.other > sameImage) {
 			indices = append(indices, i)
 		}
 	}

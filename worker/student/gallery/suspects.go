@@ -33,8 +33,7 @@ func (g *Gallery) Suspects(from int) (all []Suspect) {
 		}
 		s := Suspect{Identity: g.Identities[i], Image: g.Images[i]}
 		if mistaken[i] {
-			near := g.nearestMeans(g.row(i, room), 2)
-			s.Resembles = near[slices.IndexFunc(near, func(c Candidate) bool { return c.Identity != s.Identity })].Identity
+			s.Resembles = g.nearestOther(g.row(i, room), s.Identity)
 		}
 		all = append(all, s)
 	}
@@ -46,7 +45,7 @@ func (g *Gallery) Suspects(from int) (all []Suspect) {
 func (g *Gallery) outliers() (entries []int) {
 	const beyondThreshold, beyondUsual = 1.2, 1.5
 	limit := beyondThreshold * distance(g.Threshold.Cosine)
-	if own := cosines(g.calibration.byMeans, func(p probe) float64 { return p.own }); len(own) > 0 {
+	if own := cosines(g.calibration.byMeans, ownCosine); len(own) > 0 {
 		limit = max(limit, beyondUsual*distance(above(own, 0.5)))
 	}
 	totals, room := g.totals(g.People()), make([]float32, g.Width)

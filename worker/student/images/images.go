@@ -215,7 +215,7 @@ func (s *Set) Labelled() *Set {
 	return s.where(func(i Item) bool { return i.Label >= 0 || i.Target != "" })
 }
 
-// All gives the images in order. An error is the last that it gives. A set with standard input can be read once.
+// All gives the images in order. An error is the last that it gives. A set with a tar file on standard input can be read once.
 func (s *Set) All(ctx context.Context) iter.Seq2[Item, error] {
 	return func(yield func(Item, error) bool) {
 		for _, p := range s.parts {

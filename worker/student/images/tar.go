@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"iter"
+	"sync"
 
 	"pupil/internal/base/bounded"
 	"pupil/internal/data/imagefile"
@@ -29,9 +30,10 @@ func openStdin(stdin io.Reader) (part, error) {
 	case archive.Compressed(head) || looksLikeTar(head):
 		return tarPart(stdinName, func(context.Context) (io.ReadCloser, error) { return io.NopCloser(r), nil }), nil
 	}
+	read := sync.OnceValues(func() ([]byte, error) { return imagefile.Shown.Read(r, -1) })
 	return part{name: stdinName, count: 1, all: func(context.Context) iter.Seq2[Item, error] {
 		return func(yield func(Item, error) bool) {
-			data, err := imagefile.Shown.Read(r, -1)
+			data, err := read()
 			yield(Of("-", -1, data), err)
 		}
 	}}, nil

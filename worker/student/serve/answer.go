@@ -25,9 +25,9 @@ const gone = 499
 type responder func(context.Context, img, answer) (any, error)
 
 // answering returns a handler that reads a request's images, has them computed, and responds with what prepare's responder makes of each. prepare
-// refuses a faulty request before its body is read. A request takes one of the limited slots only once its upload is complete. byFace has the images
-// searched for faces, if the gallery is of faces.
-func (s *Server) answering(prepare func(r *http.Request, served *served) (responder, error), byFace bool) http.HandlerFunc {
+// refuses a faulty request before its body is read. A request takes one of the limited slots only once its upload is complete. faces picks the route's
+// search for faces, which may be nil.
+func (s *Server) answering(prepare func(r *http.Request, served *served) (responder, error), faces func(*served) *face.Search) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if len(s.slots) == cap(s.slots) {
 			fail(w, s.busy())
@@ -55,11 +55,7 @@ func (s *Server) answering(prepare func(r *http.Request, served *served) (respon
 		}
 		ctx, cancel := context.WithTimeout(r.Context(), s.config.Timeout)
 		defer cancel()
-		var faces *face.Search
-		if byFace {
-			faces = served.faces
-		}
-		answers, err := s.ask(ctx, images, served.predictor, faces)
+		answers, err := s.ask(ctx, images, served.predictor, faces(served))
 		if err != nil {
 			fail(w, err)
 			return
@@ -161,6 +157,9 @@ func (s *Server) decode(ctx context.Context, to *ticket, p img) error {
 		return &failure{http.StatusRequestEntityTooLarge, "image_too_large", fmt.Sprintf("%s has %d x %d pixels; the limit is %d",
 			p.name, width, height, s.config.Pixels)}
 	}
+	if to.faces != nil && width == to.faces.Aligned && height == width {
+		to.faces = nil
+	}
 	if err == nil && to.faces != nil {
 		to.input = s.model.PrepareFaces(p.data, to.faces)
 	} else if err == nil {
@@ -174,6 +173,8 @@ func refusal(p img, err error) error {
 	switch {
 	case errors.Is(err, augment.ErrTooLarge) || errors.Is(err, face.ErrCrowd):
 		return &failure{http.StatusRequestEntityTooLarge, "image_too_large", fmt.Sprintf("%s: %v", p.name, err)}
+	case errors.Is(err, face.ErrNone):
+		return &failure{http.StatusUnprocessableEntity, "no_face", fmt.Sprintf("%s: %v", p.name, err)}
 	case errors.Is(err, augment.ErrFormat) || errors.As(err, new(jpeg.UnsupportedError)):
 		return &failure{http.StatusUnprocessableEntity, "unread_format", fmt.Sprintf("%s: %v", p.name, err)}
 	case err != nil:
@@ -185,8 +186,13 @@ func refusal(p img, err error) error {
 // Answers to images.
 type (
 	featured struct {
-		Name     string    `json:"name"`
-		Features []float32 `json:"features"`
+		Name     string         `json:"name"`
+		Features []float32      `json:"features"` // of the largest face, if there are Faces
+		Faces    []featuredFace `json:"faces,omitempty"`
+	}
+	featuredFace struct {
+		Box      [4]float64 `json:"box"`
+		Features []float32  `json:"features"`
 	}
 	identified struct {
 		Name string `json:"name"`
@@ -233,10 +239,18 @@ func (s *Server) featuring(r *http.Request, _ *served) (responder, error) {
 		return nil, err
 	}
 	return func(_ context.Context, p img, a answer) (any, error) {
-		if normalize {
-			return featured{p.name, student.Unit(a.Pooled, len(a.Pooled))}, nil
+		if len(a.Pooled) == 0 {
+			return nil, refusal(p, face.ErrNone)
 		}
-		return featured{p.name, a.Pooled}, nil
+		width := s.model.Network.Features()
+		if normalize {
+			a.Pooled = student.Unit(a.Pooled, width)
+		}
+		result := featured{Name: p.name, Features: a.Pooled[:width]}
+		for i, f := range a.Faces {
+			result.Faces = append(result.Faces, featuredFace{f.RoundedBox(), a.Pooled[i*width:][:width]})
+		}
+		return result, nil
 	}, nil
 }
 
@@ -269,6 +283,9 @@ func (s *Server) predicting(r *http.Request, served *served) (responder, error) 
 		}
 		if inliner, ok := result.Prediction.(task.Inliner); ok {
 			result.Prediction, err = inliner.Inline()
+		}
+		if explain && len(a.Faces) > 0 {
+			return nil, bad("explain: the server has no heat maps of the faces in a photograph; use worker predict --explain")
 		}
 		if explain && err == nil {
 			result.Explanation, err = s.explain(ctx, served.explainer, p)

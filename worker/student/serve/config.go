@@ -30,6 +30,10 @@ type Config struct {
 
 	// FaceFinder is called for each gallery of faces; nil: such a gallery is refused.
 	FaceFinder func(*gallery.Faces) (*face.Finder, error)
+
+	// Faces returns the search for the classifier with a head or, if that is nil, for the network's own outputs. Where the function or its search is nil,
+	// images are taken as they are.
+	Faces func(*student.Head) (*face.Search, error)
 }
 
 // DefaultConfig is a server on one thread.

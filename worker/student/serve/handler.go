@@ -58,10 +58,10 @@ func (s *Server) routes() map[string]http.Handler {
 		"GET /openapi.json": http.HandlerFunc(describe),
 		"GET /metrics":      s.guarded(scrape.ServeHTTP),
 		"GET /v1/info":      s.guarded(s.info),
-		"POST /v1/features": s.guarded(s.answering(s.featuring, false)),
-		"POST /v1/predict":  s.guarded(s.answering(s.predicting, false)),
-		"POST /v1/classify": s.guarded(s.answering(s.classifying, false)),
-		"POST /v1/identify": s.guarded(s.answering(s.identifying, true)),
+		"POST /v1/features": s.guarded(s.answering(s.featuring, (*served).forFeatures)),
+		"POST /v1/predict":  s.guarded(s.answering(s.predicting, (*served).forPredictor)),
+		"POST /v1/classify": s.guarded(s.answering(s.classifying, (*served).forPredictor)),
+		"POST /v1/identify": s.guarded(s.answering(s.identifying, (*served).forGallery)),
 	}
 }
 

@@ -18,6 +18,8 @@ type served struct {
 	gallery    *gallery.Gallery   // nil: none
 	faces      *face.Search       // nil: the gallery is of whole images
 	identities int
+
+	featureFaces, predictorFaces *face.Search // see Config.Faces
 }
 
 // head is the digest of the classifier's file; "": it has none.
@@ -51,9 +53,32 @@ func (s *Server) Replace(classifier *student.Classifier, g *gallery.Gallery) err
 		}
 		next.faces = &face.Search{Finder: finder, Landmarks: g.Faces.Landmarks}
 	}
+	if err := next.chooseFaces(s.config); err != nil {
+		return err
+	}
 	s.served.Store(next)
 	return nil
 }
+
+// chooseFaces sets the searches for features and predictions. A prediction is that of the largest face.
+func (s *served) chooseFaces(c Config) (err error) {
+	if c.Faces == nil {
+		return nil
+	}
+	if s.featureFaces, err = c.Faces(nil); err != nil || s.predictor == nil {
+		return err
+	}
+	search, err := c.Faces(s.predictor.Classifier.Head())
+	if search != nil {
+		s.predictorFaces = new(*search)
+		s.predictorFaces.Largest = true
+	}
+	return err
+}
+
+func (s *served) forFeatures() *face.Search  { return s.featureFaces }
+func (s *served) forPredictor() *face.Search { return s.predictorFaces }
+func (s *served) forGallery() *face.Search   { return s.faces }
 
 // SetTokens has the server ask for others than Config.Tokens from the next request on.
 func (s *Server) SetTokens(tokens []string) error {

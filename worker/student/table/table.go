@@ -43,11 +43,12 @@ func FormatOf(name string) (Format, error) {
 	return "", fmt.Errorf("the name %q does not end in .%s; choose a format", name, strings.Join(Formats(), ", ."))
 }
 
-// Row is one image.
+// Row is one image, or one face of it.
 type Row struct {
-	Name   string    `json:"name"`
-	Class  string    `json:"class,omitempty"`
-	Values []float32 `json:"features"`
+	Name   string      `json:"name"`
+	Class  string      `json:"class,omitempty"`
+	Box    *[4]float64 `json:"box,omitempty"` // left, top, right and bottom; see NewBoxed
+	Values []float32   `json:"features"`
 }
 
 // Writer writes rows of one width.
@@ -66,7 +67,14 @@ type Writer struct {
 
 // New begins a table of rows of width values on w. For NPY, w must be an io.WriteSeeker, because the number of rows stands
 // at the file's beginning.
-func New(w io.Writer, f Format, width int) (*Writer, error) {
+func New(w io.Writer, f Format, width int) (*Writer, error) { return begin(w, f, width) }
+
+// NewBoxed is New for rows that all have a Box. In CSV the box follows the class, and in a file of names it follows the name, after tabs.
+func NewBoxed(w io.Writer, f Format, width int) (*Writer, error) {
+	return begin(w, f, width, "left", "top", "right", "bottom")
+}
+
+func begin(w io.Writer, f Format, width int, boxColumns ...string) (*Writer, error) {
 	t := &Writer{format: f, width: width, buffer: bufio.NewWriterSize(w, 1<<16)}
 	switch f {
 	case NPY:
@@ -83,7 +91,7 @@ func New(w io.Writer, f Format, width int) (*Writer, error) {
 		return t, nil
 	case CSV:
 		t.csv = csv.NewWriter(t.buffer)
-		t.fields = []string{"name", "class"}
+		t.fields = append([]string{"name", "class"}, boxColumns...)
 		for i := range width {
 			t.fields = append(t.fields, "f"+strconv.Itoa(i))
 		}
@@ -104,13 +112,19 @@ func (t *Writer) Row(r Row) error {
 		return fmt.Errorf("%s has %s; the table has %s", r.Name, plural.Count(len(r.Values), "value"), plural.Count(t.width, "column"))
 	}
 	t.rows++
+	var box []string
+	if r.Box != nil {
+		for _, v := range r.Box {
+			box = append(box, strconv.FormatFloat(v, 'f', -1, 64))
+		}
+	}
 	switch t.format {
 	case JSONL:
 		return t.json.Encode(r)
 	case CSV:
-		t.fields[0], t.fields[1] = Cell(r.Name), Cell(r.Class)
-		for i, v := range r.Values {
-			t.fields[2+i] = strconv.FormatFloat(float64(v), 'g', -1, 32)
+		t.fields = append(append(t.fields[:0], Cell(r.Name), Cell(r.Class)), box...)
+		for _, v := range r.Values {
+			t.fields = append(t.fields, strconv.FormatFloat(float64(v), 'g', -1, 32))
 		}
 		return t.csv.Write(t.fields)
 	}
@@ -121,7 +135,7 @@ func (t *Writer) Row(r Row) error {
 	if strings.ContainsAny(r.Name, "\r\n") {
 		return fmt.Errorf("the name %q contains a line break, but the names file has one name per line; use JSON lines", r.Name)
 	}
-	_, err := t.names.WriteString(r.Name + "\n")
+	_, err := t.names.WriteString(strings.Join(append([]string{r.Name}, box...), "\t") + "\n")
 	return err
 }
 

@@ -1,0 +1,90 @@
+package main
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"net/http"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"pupil/internal/tools/testface"
+	"pupil/internal/tools/testvideo"
+	"pupil/worker/student"
+)
+
+func TestIdentifySorts(t *testing.T) {
+	h := newHousehold(t)
+	h.move("people/bert", "people/=bert")
+	h.enroll("people")
+	h.put("new/three.png", photograph(t, 5, 0, 1, 9))
+	h.put("new/stranger.png", photograph(t, 5, 9))
+	h.put("new/wall.png", testface.PNG(t, testface.Draw(64, 64)))
+	table := output(t, identifyCommand(), h.model, "new", "--gallery", h.gallery, "--sort", "sorted", "--csv", "-", "--xmp")
+	hasAll(t, table, "name,identity,known,ambiguous,nearest,cosine,left,top,right,bottom,unsure,sorted\n",
+		"three.png,anna,true,", "three.png,'=bert,true,", ",136,0,192,56,", "three.png,unknown,false,", "wall.png,,,,,,,,,,false,")
+	files, _ := filepath.Glob("sorted/*/*.png")
+	if got := filepath.ToSlash(strings.Join(files, " ")); got != "sorted/=bert/three.png sorted/_none-of-these/stranger.png sorted/_nothing-found/wall.png sorted/anna/three.png" {
+		t.Error(got)
+	}
+	hasAll(t, string(read(t, "sorted/anna/three.png.xmp")), ">anna<", ">=bert<")
+
+	output(t, enrollCommand(), h.model, "people", "--gallery", "whole", "--faces=false")
+	hasAll(t, output(t, identifyCommand(), h.model, "people/anna/0.png", "--gallery", "whole", "--sort", "again", "--csv", "-"),
+		"nearest,cosine,unsure,sorted\n", "0.png,anna,true,", ",again/")
+}
+
+func TestExtractFaces(t *testing.T) {
+	model, finder := testface.Model(t, true), "--face-finder="+testface.Finder(t)
+	folder := album(t, map[string][]byte{"a.png": photograph(t, 0, 0, 1, 2), "b.png": photograph(t, 0, 3, 2), "wall.png": testface.PNG(t, testface.Draw(64, 64))})
+	table := output(t, extractCommand(), model, folder, finder, "--format", "csv", "--normalize")
+	hasAll(t, table, "wall.png has no face", "name,class,left,top,right,bottom,f0,")
+	if _, features, ok := strings.Cut(table, "b.png,,136,0,192,56,"); !ok || !strings.Contains(table, "a.png,,208,0,264,56,"+features) {
+		t.Errorf("the same face has other features:\n%s", table)
+	}
+	out := filepath.Join(t.TempDir(), "faces")
+	hasAll(t, output(t, extractCommand(), model, folder, finder, "--out", out+".npy"), "5 faces in 3 images")
+	hasAll(t, string(read(t, out+".names.txt")), "b.png\t136\t0\t192\t56\n")
+	hasAll(t, output(t, extractCommand(), model, folder, finder), `"box":[136,0,192,56],"features":[`)
+
+	// Aligned faces need no finder.
+	t.Setenv("HF_HUB_OFFLINE", "1")
+	t.Setenv("HF_HUB_CACHE", t.TempDir())
+	m, err := student.Open(t.Context(), model)
+	succeeds(t, err)
+	for side, want := range map[int]string{m.Config.Size: "so they are taken for aligned faces", 2 * m.Config.Size: "warning: the images are squares"} {
+		text, messages, err := perform(extractCommand(), testface.PNG(t, testface.Draw(side, side)), model, "-")
+		succeeds(t, err)
+		hasAll(t, messages+text, want, `{"name":"-","features":[`)
+	}
+	hasAll(t, fmt.Sprint(fails(extractCommand(), model, folder)), "expects aligned faces", "--faces=false")
+}
+
+// The faces lie in other places in the new photographs, so only a command that finds them can be right.
+func TestClassifierOfFaces(t *testing.T) {
+	model, finder, people := testface.Model(t, true), "--face-finder="+testface.Finder(t), portraits(t, nil)
+	wall := testface.PNG(t, testface.Draw(200, 120))
+	fresh := album(t, map[string][]byte{"anna/0.png": photograph(t, 5, 0, 1), "anna/1.png": wall, "bert/0.png": photograph(t, 5, 1, 2), "carla/0.png": photograph(t, 5, 2, 0)})
+	hasAll(t, output(t, evalCommand(), model, "--train", people, "--test", fresh, finder), "1.png has no face", "100.0")
+	output(t, fitHeadCommand(), model, people, finder)
+	hasAll(t, output(t, predictCommand(), model, fresh, finder),
+		"anna/0.png\tanna ", "bert/0.png\tbert ", "carla/0.png\tcarla ", "1.png has no face", "only the largest face counts in 3 photographs")
+	clip := testvideo.Convert(t, filepath.Join(t.TempDir(), "a.avi"), "-framerate", "1", "-i", filepath.Join(fresh, "anna", "%d.png"), "-c:v", "png")
+	hasAll(t, output(t, predictCommand(), model, clip, finder), "a.avi@0:00\tanna ", "1 frame without a face")
+
+	url, end := serving(t, model, finder)
+	for route, want := range map[string]string{"features": `{"box":[136,0,192,56],"features":[`, "predict": `[{"class":"carla"`} {
+		for want, image := range map[string][]byte{want: photograph(t, 5, 2, 0), `"no_face"`: wall} {
+			response, err := http.Post(url+"/v1/"+route, "image/png", bytes.NewReader(image))
+			succeeds(t, err)
+			body, _ := io.ReadAll(response.Body)
+			response.Body.Close()
+			hasAll(t, string(body), want)
+		}
+	}
+	succeeds(t, end())
+
+	output(t, fitHeadCommand(), model, people, "--faces=false", "--replace")
+	hasAll(t, output(t, predictCommand(), model, fresh), "its head was fitted to images as they were", "anna/1.png\t")
+}
