@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"pupil/internal/tools/testface"
+	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testvideo"
 	"pupil/worker/student"
 )
@@ -87,4 +88,14 @@ func TestClassifierOfFaces(t *testing.T) {
 
 	output(t, fitHeadCommand(), model, people, "--faces=false", "--replace")
 	hasAll(t, output(t, predictCommand(), model, fresh), "its head was fitted to images as they were", "anna/1.png\t")
+}
+
+func TestHeadOfAStudentForFaces(t *testing.T) {
+	model, finder, people := t.TempDir(), "--face-finder="+testface.Finder(t), portraits(t, nil)
+	testfile.Copy(t, model, "../internal/tools/testcluster/testdata/released/4115c1d/more/faces/trained/student")
+	output(t, fitHeadCommand(), model, people, finder)
+	hasAll(t, fmt.Sprint(fails(predictCommand(), model, people, finder, "--explain", t.TempDir())), "ends with an embedding")
+	exported := filepath.Join(t.TempDir(), "model.safetensors")
+	output(t, exportCommand(), model, "--out", exported)
+	hasAll(t, output(t, predictCommand(), exported, album(t, map[string][]byte{"a.png": photograph(t, 0, 0, 1)}), finder), "only the largest face counts")
 }

@@ -50,6 +50,9 @@ func (m *Model) Explainer(c *Classifier) (*Explainer, error) {
 	if g := m.Network.Graph(); g.Name == arch.ONNX && !averages(g) {
 		return nil, errors.New("heat maps need features that are the mean of the last feature map, which this network's are not; a student trained from it supports them")
 	}
+	if m.Config.Embedding {
+		return nil, errors.New("heat maps need features that are the mean of the last feature map, but this student ends with an embedding")
+	}
 	if t := c.Task(); !t.Traits().ByClass && !t.Traits().MultiLabel {
 		return nil, fmt.Errorf("heat maps show the evidence for a class or a tag, but this model's task is %s", t.Name())
 	}

@@ -19,7 +19,7 @@ func TestDrawingNames(t *testing.T) {
 
 func TestTableHasNoFormulas(t *testing.T) {
 	p := classes.Prediction{Classes: []classes.Guess{{Class: "@cat", Probability: 1}}, Novelty: new(-0.5)}
-	row := (&output{drawings: &imageFolder{}}).tableRow(task.Record{Name: "=1+1.png", Prediction: p, Drawing: "+a"})
+	row := (&output{drawings: &imageFolder{}}).tableRow(task.Record{Name: "=1+1.png", Drawing: "+a"}, p.Cells())
 	if got := strings.Join(row, " "); got != "'=1+1.png '@cat 1 false -0.5 '+a" {
 		t.Error(got)
 	}

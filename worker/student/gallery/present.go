@@ -2,8 +2,8 @@ package gallery
 
 import (
 	"bytes"
+	"hash/crc32"
 	"hash/fnv"
-	"hash/maphash"
 
 	"pupil/worker/student"
 )
@@ -57,19 +57,22 @@ func (g *Gallery) half(i, n int) []byte {
 	return halves(g.row(i, nil)[:n])
 }
 
-// Fingerprint is equal for features that are equal up to half precision, as those of one image are. It holds only within a process.
+// Fingerprint is equal for features that are equal up to half precision, as those of one image are.
 type Fingerprint uint64
 
-var fingerprintSeed = maphash.MakeSeed()
+// fingerprint joins two checksums that processors compute in hardware, since every entry of a large gallery needs one.
+func fingerprint(half []byte) Fingerprint {
+	return Fingerprint(crc32.ChecksumIEEE(half))<<32 | Fingerprint(crc32.Checksum(half, crc32.MakeTable(crc32.Castagnoli)))
+}
 
 // FingerprintOf returns the fingerprint that an entry with these pooled features would have.
 func FingerprintOf(pooled []float32) Fingerprint {
-	return Fingerprint(maphash.Bytes(fingerprintSeed, halves(student.Unit(pooled, len(pooled)))))
+	return fingerprint(halves(student.Unit(pooled, len(pooled))))
 }
 
 // Fingerprint returns that of an entry.
 func (g *Gallery) Fingerprint(entry int) Fingerprint {
-	return Fingerprint(maphash.Bytes(fingerprintSeed, g.half(entry, g.Width)))
+	return fingerprint(g.half(entry, g.Width))
 }
 
 // Features returns a copy of the unit features of some entries, [entries, Width].
