@@ -57,22 +57,20 @@ func TestCopiesAreHeldOutTogether(t *testing.T) {
 				label := map[string]string{"classes": []string{"a", "b"}[photo%2], "tags": []string{"a", "a;b", "c"}[k], "number": fmt.Sprint(i * 7 % 50)}[task]
 				groups[dataset.Sum(data)], table = photo, table+name+".png,"+label+"\n"
 			}
-			c, w := Config{Pictures: root, Task: task, HoldOut: 0.25}, recipe.Requirements{}
+			c := Config{Pictures: root, Task: task, HoldOut: 0.25}
 			if task == None {
-				c.Task, c.Labels, w.Teacher = "", None, &recipe.Model{}
+				c.Task, c.Labels = "", None
 			} else if task != "boxes" {
 				c.Pictures, c.Labels = filepath.Join(root, "images"), filepath.Join(root, "labels.csv")
 				testfile.Write(t, c.Labels, []byte(table))
 			}
-			m := quiet(t, c, new([]string))
-			if err := m.pack(t.Context(), &w); err != nil {
-				t.Fatalf("%s, %s: %v", kind, task, err)
+			m := packed(t, c)
+			if task == None {
+				m.d.teacher.model = &recipe.Model{}
 			}
-			if err := m.review(t.Context(), &w); err != nil {
-				t.Fatal(err)
-			}
-			if n := torn(t, m, groups); n > 0 || w.Pictures.Held < 9 || m.result.Leaked > 0 || m.result.InSeries {
-				t.Errorf("%s, %s: %d photos on both sides, %+v", kind, task, n, m.result)
+			r := m.reviewed()
+			if n := torn(t, m, groups); n > 0 || r.HeldOut < 9 || r.Leaked > 0 || r.InSeries {
+				t.Errorf("%s, %s: %d photos on both sides, %+v", kind, task, n, r)
 			}
 		}
 	}
@@ -91,8 +89,7 @@ func TestCopiesInTheUsersSplit(t *testing.T) {
 	write("val/a/turned", augmented(t, 0, 5))
 	write(fmt.Sprintf("train/a/x_jpg.rf.%032x", 1), augmented(t, 60, 0))
 	write(fmt.Sprintf("val/a/x_jpg.rf.%032x", 2), augmented(t, 61, 0))
-	m, w := pack(t, root)
-	if err := m.review(t.Context(), &w); err != nil || m.result.Leaked != 2 {
-		t.Errorf("%+v, %v", m.result, err)
+	if r := packed(t, Config{Pictures: root}).reviewed(); r.Leaked != 2 {
+		t.Errorf("%+v", r)
 	}
 }

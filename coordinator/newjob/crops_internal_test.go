@@ -47,16 +47,15 @@ func TestFaceRounds(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer file.Close()
-			rounds, said, done := 0, "", 0
-			m := &maker{Config: Config{Notice: func(text string) { said += text }, FindFaces: func(ctx context.Context, r FaceRound) (int, error) {
+			rounds, done := 0, 0
+			m := newStages(t, Config{FindFaces: func(ctx context.Context, r FaceRound) (int, error) {
 				rounds++
 				time.Sleep(c.takes)
 				return 3, errors.Join(r.Cropper.Crop(ctx, r.Images[:2], 1, r.Take), c.fails) // the third is left to this machine
-			}}}
-			all := crops{
-				cropper: &facecrop.Cropper{Finder: finder, Size: 32, Landmarks: points[:]}, images: s.Images, file: file, progress: func(n, _ int) { done = n },
-			}
-			if err := all.find(t.Context(), m); err != nil || rounds != c.rounds || done != images || !strings.Contains(said, c.notice) || c.notice == "" && said != "" {
+			}})
+			all := newCrops(&facecrop.Cropper{Finder: finder, Size: 32, Landmarks: points[:]}, s.Images, file, func(n, _ int) { done = n })
+			err = m.site.findFaces(t.Context(), all)
+			if said := m.said(); err != nil || rounds != c.rounds || done != images || !strings.Contains(said, c.notice) || c.notice == "" && said != "" {
 				t.Errorf("%s: %d rounds, %d done, %q, %v", name, rounds, done, said, err)
 			}
 			for i, faces := range all.faces {

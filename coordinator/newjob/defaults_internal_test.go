@@ -50,14 +50,15 @@ func TestChooseNetworks(t *testing.T) {
 			if c.served == nil {
 				t.Setenv("HF_HUB_OFFLINE", "1")
 			}
-			var notices []string
-			w := recipe.Requirements{Head: c.unlabelled, Pictures: recipe.Pictures{Train: 20, Classes: []int{10, 10}}}
-			m := quiet(t, c.Config, &notices)
-			err := m.chooseNetworks(t.Context(), &w)
-			if err == nil && strings.Contains(m.result.Fallback, "random weights") != (c.served == nil) {
-				t.Errorf("the fallback is %q", m.result.Fallback)
+			m := newStages(t, c.Config).count(10, 10)
+			m.d.teacher.head = c.unlabelled
+			m.d.student = must(m.chooseStudent(t.Context(), m.d.survey))
+			teacher, err := m.selector().choose(t.Context(), m.d)
+			w := m.d.with(teacher).requirements()
+			if err == nil && strings.Contains(m.fallback, "random weights") != (c.served == nil) {
+				t.Errorf("the fallback is %q", m.fallback)
 			}
-			if said := fmt.Sprint(notices, err); (err != nil) != (c.unlabelled && c.served == nil) || !strings.Contains(said, c.said) {
+			if said := fmt.Sprint(m.notices, err); (err != nil) != (c.unlabelled && c.served == nil) || !strings.Contains(said, c.said) {
 				t.Fatal(said)
 			}
 			if repository(w.Teacher) != c.teacher.Name || repository(w.Start) != c.student.Name || w.Head != (c.unlabelled || w.Teacher != nil) {
@@ -90,9 +91,8 @@ func TestNoDownloadWithoutTime(t *testing.T) {
 		"time enough":      {wire.Look{Seen: 60, Seconds: 60}, time.Hour, true},
 	} {
 		hub := testhub.Use(t)
-		m := quiet(t, Config{}, new([]string))
-		m.until = time.Now().Add(c.left)
-		_, err := m.challenge(t.Context(), &recipe.Requirements{Pictures: recipe.Pictures{Train: 60}}, &c.first)
+		m := newStages(t, Config{}).count(30, 30)
+		_, _, err := (&selector{planner: m.planner, until: c.left.Minutes()}).challenge(t.Context(), m.d, &c.first)
 		if asked := len(hub.Requests()) > 0; err != nil || asked != c.asked {
 			t.Errorf("%s: the hub was asked: %t, error %v", name, asked, err)
 		}
@@ -103,9 +103,9 @@ func TestTimeoutOfDefaultModels(t *testing.T) {
 	hub := testhub.Use(t)
 	hub.Inject(func(_ http.ResponseWriter, r *http.Request, _ http.Handler) { <-r.Context().Done() })
 	t.Setenv("HF_HUB_ETAG_TIMEOUT", "1")
-	m := quiet(t, Config{}, new([]string))
-	err := m.chooseStudent(t.Context(), &recipe.Requirements{})
-	if n := len(hub.Requests()); err != nil || n > 1 || !strings.Contains(m.result.Fallback, "no response for 1s") {
-		t.Errorf("%d requests, fallback %q, error %v", n, m.result.Fallback, err)
+	m := newStages(t, Config{})
+	_, err := m.chooseStudent(t.Context(), &survey{})
+	if n := len(hub.Requests()); err != nil || n > 1 || !strings.Contains(m.fallback, "no response for 1s") {
+		t.Errorf("%d requests, fallback %q, error %v", n, m.fallback, err)
 	}
 }

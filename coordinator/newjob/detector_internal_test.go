@@ -8,7 +8,6 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/coordinator/recipe"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testmodel"
 	"pupil/storage/safetensors"
@@ -31,12 +30,7 @@ func garden(t *testing.T) string {
 
 // With words, the only annotations may be those of the test split, and they must not be trained on.
 func TestWordsKeepTheTestSplit(t *testing.T) {
-	var w recipe.Requirements
-	m := quiet(t, Config{Pictures: garden(t), Task: "boxes", Classes: []string{"cat"}}, new([]string))
-	defer m.inputs.close()
-	if err := m.pack(t.Context(), &w); err != nil {
-		t.Fatal(err)
-	}
+	w := packed(t, Config{Pictures: garden(t), Task: "boxes", Classes: []string{"cat"}}).d.requirements()
 	if p := w.Pictures; p.Train != 4 || p.Targets != 0 || p.Held != 2 || !w.Sealed {
 		t.Errorf("%+v", p)
 	}
@@ -63,7 +57,7 @@ func TestWordsThatCannotTeach(t *testing.T) {
 		blind: "the teacher does not see cat in 4 images; annotate it", None: "no annotation shows cat", testmodel.Folder(t, "dinov2"): "no annotation shows cat",
 	} {
 		c := Config{Pictures: garden(t), Folder: filepath.Join(t.TempDir(), "job"), Task: "boxes", Classes: []string{"cat"}, Teacher: teacher, Start: None, Minutes: 10}
-		if _, err := Make(t.Context(), quiet(t, c, new([]string)).Config); !errors.Is(err, ErrUsage) || !strings.Contains(err.Error(), want) {
+		if _, err := Make(t.Context(), newStages(t, c).Config); !errors.Is(err, ErrUsage) || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %q", err, want)
 		}
 	}

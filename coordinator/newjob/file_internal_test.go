@@ -22,7 +22,7 @@ func TestRowsOfAFile(t *testing.T) {
 		names = append(names, fmt.Sprintf("%s/%d.png", []string{"train/rose", "train/rose", "train/tulip", "test/rose"}[i%4], i))
 		img(t, filepath.Join(root, names[i]), color.RGBA{uint8(20 * i), 0, 0, 255})
 	}
-	keep := func(rows ...int) (*maker, recipe.Requirements, error) {
+	keep := func(rows ...int) (*stages, recipe.Requirements, error) {
 		data, text := npy.Encode(len(rows), 2), ""
 		for _, i := range rows {
 			data, text = npy.Append(data, []float32{float32(i), 1}), text+"/elsewhere/"+names[i]+"\n"
@@ -30,34 +30,25 @@ func TestRowsOfAFile(t *testing.T) {
 		file := filepath.Join(t.TempDir(), "f.npy")
 		testfile.Write(t, file, data)
 		testfile.Write(t, featurefile.NamesOf(file), []byte(text))
-		m := &maker{
-			Config: Config{Pictures: root, Teacher: file, Notice: func(string) {}, Progress: func(string, string) Progress { return noProgress{} }},
-			work:   t.TempDir(), result: &Result{},
+		m := newStages(t, Config{Pictures: root, Teacher: file})
+		if err := m.pack(); err != nil {
+			return nil, recipe.Requirements{}, err
 		}
-		t.Cleanup(m.inputs.close)
-		var w recipe.Requirements
-		var err error
-		if w.Teacher, err = m.openTeacher(t.Context()); err != nil {
-			t.Fatal(err)
-		}
-		if err = m.pack(t.Context(), &w); err == nil {
-			err = m.keepRows(t.Context(), w.Teacher)
-		}
-		return m, w, err
+		return m, m.d.requirements(), nil
 	}
 	rows := []int{1, 2, 3, 4, 5, 6, 8, 9, 10}
 	m, w, err := keep(rows...)
-	if err != nil || w.Pictures.Train != 8 || w.Pictures.Held != 3 || len(m.result.LeftOut) != 1 || m.result.LeftOut[0].Reason != "it has no row in f.npy" {
-		t.Fatalf("%+v, %+v, %v", w.Pictures, m.result, err)
+	if err != nil || w.Pictures.Train != 8 || w.Pictures.Held != 3 || len(m.made().LeftOut) != 1 || m.made().LeftOut[0].Reason != "it has no row in f.npy" {
+		t.Fatalf("%+v, %+v, %v", w.Pictures, m.made(), err)
 	}
-	if said := strings.Join(m.result.Warnings, "\n"); !strings.Contains(said, "1 image has no row") || !strings.Contains(said, "measure only the student") {
+	if said := strings.Join(m.warnings, "\n"); !strings.Contains(said, "1 image has no row") || !strings.Contains(said, "measure only the student") {
 		t.Error(said)
 	}
-	if listing, err := Listing(t.Context(), m.Config); err != nil || listing != m.result.Listing {
+	if listing, err := Listing(t.Context(), m.Config); err != nil || listing != m.made().Listing {
 		t.Errorf("the listing has changed: %v", err)
 	}
 	slices.Reverse(rows)
-	if other, reversed, err := keep(rows...); err != nil || reversed.Teacher.SHA256 != w.Teacher.SHA256 || other.result.Listing == m.result.Listing {
+	if other, reversed, err := keep(rows...); err != nil || reversed.Teacher.SHA256 != w.Teacher.SHA256 || other.made().Listing == m.made().Listing {
 		t.Errorf("in reverse: %+v, %v", reversed.Teacher, err)
 	}
 	for want, rows := range map[string][]int{"for 3 of the 9 images": {0, 1, 2}, "no image of the class tulip": {0, 1, 4, 5, 8}} {

@@ -39,7 +39,7 @@ func TestShortlist(t *testing.T) {
 		"only in int8":     {Config{MaxMegabytes: 3}, nil, 10, "shrinks it to about 2.07 MB"},
 		"not even in int8": {Config{MaxMegabytes: 1, Teacher: None}, nil, 10, "needs --max-mb 6.2"},
 	} {
-		all := quiet(t, c.Config, new([]string)).candidates(&recipe.Requirements{Start: c.start}, c.classes)
+		all := c.candidates(nil, c.start, c.classes)
 		within, err := limits{c.MaxMilliseconds, c.MaxMegabytes, steadyTime}.shortlist(all)
 		got := fmt.Sprint(err)
 		if err == nil {
@@ -54,18 +54,16 @@ func TestShortlist(t *testing.T) {
 // A network beyond the limits is never asked for, not even when those within them are missing.
 func TestLimitsAndDownloads(t *testing.T) {
 	hub := testhub.Use(t)
-	m, w := quiet(t, Config{MaxMegabytes: 15}, new([]string)), &recipe.Requirements{}
-	if err := m.applyLimits(w, 10); err != nil {
-		t.Fatal(err)
-	}
-	if err := m.chooseStudent(t.Context(), w); err == nil || !strings.Contains(err.Error(), "pass it to --start-from") {
+	m := newStages(t, Config{MaxMegabytes: 15})
+	found := &survey{shortlist: must(m.withinLimits(&survey{}, 10))}
+	if _, err := m.chooseStudent(t.Context(), found); err == nil || !strings.Contains(err.Error(), "pass it to --start-from") {
 		t.Errorf("with an empty hub: %v", err)
 	}
 
 	file := testfile.Read(t, "../../deploy/examples/fashion-teacher/"+stock.Weights)
 	hub.Publish(stock.SmallStudent.Name, testhub.Model{Files: map[string][]byte{stock.Weights: file}})
-	if err := m.chooseStudent(t.Context(), w); err != nil || repository(w.Start) != stock.SmallStudent.Name {
-		t.Errorf("the student is %q; error: %v", repository(w.Start), err)
+	if s, err := m.chooseStudent(t.Context(), found); err != nil || repository(s.start) != stock.SmallStudent.Name {
+		t.Errorf("the student is %q; error: %v", repository(s.start), err)
 	}
 	if asked := fmt.Sprint(hub.Requests()); strings.Contains(asked, "large") || !strings.Contains(asked, "mobilenetv4") {
 		t.Errorf("the hub was asked for %s", asked)

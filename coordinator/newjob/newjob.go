@@ -17,6 +17,7 @@ import (
 	"pupil/internal/base/disk"
 	"pupil/internal/base/system"
 	"pupil/internal/base/usage"
+	"pupil/internal/learn/facecrop"
 	"pupil/internal/task"
 	"pupil/storage"
 	"pupil/storage/dataset"
@@ -62,6 +63,9 @@ type Config struct {
 
 	// FindFaces has the Workers find the faces in the first images of a round, and returns how many images that was. nil: this machine finds them.
 	FindFaces func(context.Context, FaceRound) (images int, err error) `json:"-"`
+
+	// PackFaces has the Workers read the images themselves, and pack their faces where this machine can read them. If it is nil or fails, the images are read directly.
+	PackFaces func(context.Context, Config, *facecrop.Cropper) (*Packed, error) `json:"-"`
 
 	ForCluster bool    // with Inclusive, the run follows on the Workers instead
 	Packed     *Packed // the images, if these have packed them; nil: they are read here
@@ -138,8 +142,14 @@ type LeftOut struct {
 // ErrUsage marks errors of what the user asked for. Test for it with errors.Is.
 var ErrUsage = usage.Err
 
+// ErrNoWorkers marks an error of Config.Extract which says that the cluster has no workers to spare. This machine then plans the rest of the job itself.
+var ErrNoWorkers = errors.New("no worker is free")
+
 // Make makes the folder, whole or not at all.
-func Make(ctx context.Context, c Config) (*Result, error) {
+func Make(ctx context.Context, c Config) (*Result, error) { return makeOn(ctx, c, newLocalSite) }
+
+// makeOn is Make with a site for the work that no cluster takes.
+func makeOn(ctx context.Context, c Config, here func(request) site) (*Result, error) {
 	if err := c.free(); err != nil {
 		return nil, usage.Mark(err)
 	}
@@ -153,8 +163,9 @@ func Make(ctx context.Context, c Config) (*Result, error) {
 		return nil, fmt.Errorf("make %s: %w", c.Folder, err)
 	}
 	defer remove()
-	m := &maker{Config: c, work: work, began: host.now(), result: &Result{Job: filepath.Join(c.Folder, File), LeftOut: []LeftOut{}, Warnings: []string{}}}
-	if err := m.make(ctx, jobName(cmp.Or(c.Name, filepath.Base(folder)))); err != nil {
+	c.Name = jobName(cmp.Or(c.Name, filepath.Base(folder)))
+	result, err := newPlanner(c, workspace(work), here).plan(ctx)
+	if err != nil {
 		return nil, renamed{err, filepath.Base(work), filepath.Base(folder)}
 	}
 	if err := os.Chmod(work, 0o755); err != nil { // it was private
@@ -163,7 +174,7 @@ func Make(ctx context.Context, c Config) (*Result, error) {
 	if err := move(work, folder); err != nil {
 		return nil, fmt.Errorf("make %s: %w", c.Folder, err)
 	}
-	return m.result, nil
+	return result, nil
 }
 
 // renamed is an error that names the job's folder in place of the hidden one that it is made in.

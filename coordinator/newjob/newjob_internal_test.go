@@ -3,7 +3,6 @@ package newjob
 import (
 	"errors"
 	"fmt"
-	"image"
 	"image/color"
 	"os"
 	"path/filepath"
@@ -15,39 +14,9 @@ import (
 	"pupil/coordinator/recipe"
 	"pupil/coordinator/wire"
 	"pupil/internal/base/system"
-	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testfile"
 	"pupil/storage/dataset"
 )
-
-// image writes a PNG of one colour.
-func img(t *testing.T, path string, c color.Color) {
-	t.Helper()
-	m := image.NewRGBA(image.Rect(0, 0, 40, 30))
-	for i := range 40 * 30 {
-		m.Set(i%40, i/40, c)
-	}
-	testfile.Write(t, path, testfile.PNG(t, m))
-}
-
-type noProgress struct{}
-
-func (noProgress) Set(int, int) {}
-func (noProgress) Close()       {}
-
-// pack packs a folder, and returns what is known then.
-func pack(t *testing.T, images string) (*maker, recipe.Requirements) {
-	t.Helper()
-	m := &maker{
-		Config: Config{Pictures: images, Notice: func(string) {}, Progress: func(string, string) Progress { return noProgress{} }},
-		work:   t.TempDir(), result: &Result{},
-	}
-	var w recipe.Requirements
-	if err := m.pack(t.Context(), &w); err != nil {
-		t.Fatal(err)
-	}
-	return m, w
-}
 
 func TestPack(t *testing.T) {
 	root := t.TempDir()
@@ -59,15 +28,16 @@ func TestPack(t *testing.T) {
 	for name, text := range map[string]string{"broken.jpg": "no picture", "notes.txt": "", "film.mov": ""} {
 		testfile.Write(t, filepath.Join(root, "rose", name), []byte(text))
 	}
-	m, w := pack(t, root)
+	m := packed(t, Config{Pictures: root})
+	w := m.d.requirements()
 	p := w.Pictures
-	if p.Train+p.Held != 41 || p.Held < 8 || p.Side != 30 || p.Channels != 3 || len(p.Classes) != 2 || w.Test != "test" {
+	if p.Train+p.Held != 41 || p.Held < 8 || m.d.survey.side != 30 || p.Channels != 3 || len(p.Classes) != 2 || w.Test != "test" {
 		t.Errorf("the requirements are %+v", w)
 	}
-	if len(m.result.LeftOut) != 1 || !strings.HasSuffix(m.result.LeftOut[0].Picture, "broken.jpg") {
-		t.Errorf("left out: %v", m.result.LeftOut)
+	if len(m.made().LeftOut) != 1 || !strings.HasSuffix(m.made().LeftOut[0].Picture, "broken.jpg") {
+		t.Errorf("left out: %v", m.made().LeftOut)
 	}
-	said := strings.Join(m.result.Warnings, "\n")
+	said := strings.Join(m.warnings, "\n")
 	for _, want := range []string{"1 .mov, 1 .txt", "rose/3.png", "tulip/rose.png"} {
 		if !strings.Contains(said, want) {
 			t.Errorf("the warnings do not say %q: %s", want, said)
@@ -81,16 +51,11 @@ func TestExpert(t *testing.T) {
 	for i := range 10 {
 		img(t, filepath.Join(root, []string{"Bag", "Coat"}[i%2], fmt.Sprint(i, ".png")), color.RGBA{200, uint8(20 * i), 0, 255})
 	}
-	m, _ := pack(t, root)
-	teacher, err := m.open(t.Context(), "--teacher", "../../deploy/examples/fashion-teacher", "teacher")
-	if err != nil || teacher.Features != 128 {
-		t.Fatalf("the teacher is %+v, error %v", teacher, err)
-	}
 	for classes, want := range map[string]bool{"Coat Bag": true, "Coat Bag Dress": false, "": false} {
-		teacher.Classes, m.work, m.inputs = strings.Fields(classes), t.TempDir(), inputs{}
-		w := recipe.Requirements{Teacher: teacher}
-		if err := m.pack(t.Context(), &w); err != nil || w.Expert != want {
-			t.Errorf("with the classes %q: expert %t, error %v", classes, w.Expert, err)
+		v := &surveyor{planner: newStages(t, Config{Pictures: root}).planner, survey: &survey{}}
+		v.given.model = &recipe.Model{Classes: strings.Fields(classes)}
+		if err := v.readImages(t.Context()); err != nil || v.given.expert != want {
+			t.Errorf("with the classes %q: expert %t, error %v", classes, v.given.expert, err)
 		}
 	}
 }
@@ -102,56 +67,36 @@ func TestSeen(t *testing.T) {
 		img(t, filepath.Join(root, "rose", fmt.Sprint(i, ".png")), color.RGBA{200, uint8(8 * i), 0, 255})
 		img(t, filepath.Join(root, "tulip", fmt.Sprint(i, ".png")), color.RGBA{0, uint8(8 * i), 200, 255})
 	}
-	first, _ := pack(t, root)
-	spec, err := job.Decode([]byte("name: a\ndataset: {train: "+system.FileURL(first.work)+"/train}\nepochs: 1\n"), filepath.Join(root, "job.yaml"), nil)
+	first := packed(t, Config{Pictures: root})
+	spec, err := job.Decode([]byte("name: a\ndataset: {train: "+system.FileURL(string(first.work))+"/train}\nepochs: 1\n"), filepath.Join(root, "job.yaml"), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	record := testfile.Marshal(t, wire.Record{Job: "a", Spec: spec})
-	testfile.Write(t, filepath.Join(first.work, wire.RecordName), record)
+	testfile.Write(t, first.work.path(wire.RecordName), record)
 	for i := range 15 {
 		if err := os.Rename(filepath.Join(root, "rose", fmt.Sprint(i, ".png")), filepath.Join(root, "tulip", fmt.Sprint("was-a-rose-", i, ".png"))); err != nil {
 			t.Fatal(err)
 		}
 	}
-	second := &maker{
-		Config: Config{Pictures: root, Notice: func(string) {}, Progress: func(string, string) Progress { return noProgress{} }},
-		work:   t.TempDir(), result: &Result{},
-	}
-	w := recipe.Requirements{Start: &recipe.Model{Location: filepath.Join(first.work, wire.StudentFolder)}}
-	if err := second.pack(t.Context(), &w); err != nil {
-		t.Fatal(err)
-	}
-	known, err := second.seen(t.Context(), w.Start.Location)
+	start := testfile.Copy(t, first.work.path(wire.StudentFolder), "../../deploy/examples/fashion-teacher")
+	second := packed(t, Config{Pictures: root, Start: start})
+	w := second.d.requirements()
+	known, err := second.seen(t.Context(), start)
 	if err != nil || len(known) < 40 || w.Pictures.Held < 5 {
 		t.Fatalf("%d images were seen, and %d are held out: %v", len(known), w.Pictures.Held, err)
 	}
-	for _, sum := range sums(t, filepath.Join(second.work, w.Test)) {
+	for _, sum := range second.sums(w.Test) {
 		if known[sum] {
 			t.Error("an image is held out that the student knows")
 		}
 	}
 	for split, want := range map[string]bool{w.Test: false, dataset.SplitTrain: true} {
-		second.result.Warnings = nil
-		if err := second.warnSeen(t.Context(), "--teacher", w.Start, split); err != nil || (len(second.result.Warnings) > 0) != want {
-			t.Errorf("with %s held out: warnings %q, error %v", split, second.result.Warnings, err)
+		second.warnings = nil
+		if err := second.warnSeen(t.Context(), "--teacher", second.d.survey.start, split); err != nil || (len(second.warnings) > 0) != want {
+			t.Errorf("with %s held out: warnings %q, error %v", split, second.warnings, err)
 		}
 	}
-}
-
-// sums are those of a packed dataset's images.
-func sums(t *testing.T, folder string) []string {
-	t.Helper()
-	b := testbucket.Open(t, system.FileURL(folder))
-	d, err := dataset.Open(t.Context(), b)
-	if err != nil {
-		t.Fatal(err)
-	}
-	out, err := d.Sums(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
-	return out
 }
 
 // TestPackSplits: folders for training and tests are used as they are, and what only one of them has is reported.
@@ -160,11 +105,12 @@ func TestPackSplits(t *testing.T) {
 	for i, name := range []string{"train/cat/1", "train/cat/2", "train/dog/3", "train/dog/4", "test/cat/5", "test/fox/6"} {
 		img(t, filepath.Join(root, name+".png"), color.Gray{uint8(40 * i)})
 	}
-	m, w := pack(t, root)
-	if w.Pictures.Train != 4 || w.Pictures.Held != 2 || w.Pictures.Channels != 1 || !slices.Equal(m.result.Classes, []string{"cat", "dog"}) {
-		t.Errorf("the requirements are %+v, the result %+v", w, m.result)
+	m := packed(t, Config{Pictures: root})
+	w := m.d.requirements()
+	if w.Pictures.Train != 4 || w.Pictures.Held != 2 || w.Pictures.Channels != 1 || !slices.Equal(m.made().Classes, []string{"cat", "dog"}) {
+		t.Errorf("the requirements are %+v, the result %+v", w, m.made())
 	}
-	if said := strings.Join(m.result.Warnings, "\n"); !strings.Contains(said, "fox") || !strings.Contains(said, "dog") {
+	if said := strings.Join(m.warnings, "\n"); !strings.Contains(said, "fox") || !strings.Contains(said, "dog") {
 		t.Errorf("warnings: %s", said)
 	}
 }

@@ -14,20 +14,14 @@ import (
 )
 
 // prepared packs and prepares so many images, in the classes a1 and a2.
-func prepared(t *testing.T, count int, draw func(i int) image.Image) (m *maker, p recipe.Pictures, said string, err error) {
+func prepared(t *testing.T, count int, draw func(i int) image.Image) (m *stages, p recipe.Pictures, said string, err error) {
 	root := t.TempDir()
 	for i := range count {
 		testfile.Write(t, filepath.Join(root, fmt.Sprint("a", 1+i%2), fmt.Sprint(i, ".png")), testfile.PNG(t, draw(i)))
 	}
-	var notices []string
-	var w recipe.Requirements
-	m = quiet(t, Config{Pictures: root, Folder: filepath.Join(t.TempDir(), "job")}, &notices)
-	defer m.inputs.close()
-	if err := m.pack(t.Context(), &w); err != nil {
-		t.Fatal(err)
-	}
-	err = m.prepare(t.Context(), &w.Pictures)
-	return m, w.Pictures, strings.Join(notices, "\n"), err
+	m = packed(t, Config{Pictures: root, Folder: filepath.Join(t.TempDir(), "job")})
+	v, err := m.chooseViews(t.Context(), m.d)
+	return m, v.Pictures, m.said(), err
 }
 
 func TestPrepareDrawings(t *testing.T) {

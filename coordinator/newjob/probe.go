@@ -3,103 +3,83 @@ package newjob
 import (
 	"context"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"pupil/coordinator/job"
 	"pupil/coordinator/recipe"
-	"pupil/internal/base/plural"
+	"pupil/internal/app/dryrun"
 	"pupil/internal/data/target"
 	"pupil/internal/learn/featurefile"
+	"pupil/internal/learn/lowrank"
 	"pupil/storage/dataset"
 )
 
-// probeFolder holds the images of a run that is only timed, if it cannot use the job's.
+// probeFolder holds the images of a probe that cannot use the job's.
 const probeFolder = "probe"
 
-// calibrate tells the recipe how fast the cluster's workers and links are, if a step of its probe takes so many seconds here, and reports whether it did.
-func (m *maker) calibrate(ctx context.Context, r *recipe.Recipe, step float64) bool {
-	const leastMinutes = 2 // of an inclusive budget
-	_, workers := r.ClusterProbe(m.Joined)
-	if m.TimeWorkers == nil || workers < 2 || m.result.Measured {
-		return false
-	}
-	if m.Inclusive && m.Minutes < leastMinutes {
-		m.assumeCluster(ctx, fmt.Errorf("--minutes %.3g leaves no time for it", m.Minutes))
-		return false
-	}
-	timings := m.timeWorkers(ctx, r, step)
-	if timings != nil {
-		r.Calibrate(step, timings)
-	}
-	return timings != nil
+// probe makes variants of a job that run only to be measured. Whoever asks for one removes the probeFolder afterwards.
+type probe struct {
+	request
+	recipe *recipe.Recipe
+	draft  draft
 }
 
-// measureCluster is measure on the workers. It returns 0 if they cannot be timed.
-func (m *maker) measureCluster(ctx context.Context, r *recipe.Recipe) (step float64) {
-	const shortStep = 0.05 // seconds
-	timings := m.timeWorkers(ctx, r, shortStep)
-	if timings == nil {
+// withoutSaving returns the overrides with which a job takes some steps, and neither saves nor evaluates anything.
+func withoutSaving(steps int) []string {
+	return []string{fmt.Sprintf("steps=%d", steps), "dataset.test=", "dataset.validation=", "checkpoint.every=1000000", "student.continues=false", "evaluate.exemplars=0"}
+}
+
+// duration returns for how long the training steps are timed.
+func (p probe) duration() time.Duration {
+	const enough = 10 * time.Second
+	if p.Update != nil && p.Minutes == unlimited { // no deadline depends on it
 		return 0
 	}
-	step = r.Measured(timings)
-	r.Calibrate(step, timings)
-	return step
+	if !p.Inclusive {
+		return enough
+	}
+	return min(enough, time.Duration(probeShare*p.Minutes*float64(time.Minute)))
 }
 
-// assumeCluster gives up measuring the cluster, which is no error.
-func (m *maker) assumeCluster(ctx context.Context, why error) {
-	if m.TimeWorkers = nil; ctx.Err() == nil {
-		m.Notice(fmt.Sprintf("the cluster was not measured, so its speed is assumed: %v", why))
-	}
+// madeUp reports whether the probe learns made-up features. It must if the job has neither labels nor a head to learn in place of its teacher.
+func (p probe) madeUp() bool { return p.recipe.StoredFeatures() > 0 && !p.draft.teacher.head }
+
+// runsTeacher reports whether the teacher computes in the probe's steps.
+func (p probe) runsTeacher() bool {
+	return p.draft.teacher.model != nil && !p.draft.teacher.head && !p.madeUp()
 }
 
-// timeWorkers runs the recipe's ClusterProbe, whose steps take about so many seconds. It returns nil if that fails.
-func (m *maker) timeWorkers(ctx context.Context, r *recipe.Recipe, step float64) (timings []recipe.Timing) {
-	const seconds = 60 // after which the run ends by itself, should this process be killed
-	overrides, workers := r.ClusterProbe(m.Joined)
-	defer os.RemoveAll(filepath.Join(m.work, probeFolder))
-	spec, err := m.probeSpec(ctx, r, append(withoutSaving(max(20, int(seconds/step))), overrides...))
-	if err == nil {
-		bar := m.Progress("measuring the cluster", "steps")
-		timings, err = m.TimeWorkers(ctx, spec, workers, bar.Set)
-		bar.Close()
+// job returns the job with some overrides, on the images in the workspace.
+func (p probe) job(ctx context.Context, overrides []string) (*job.Spec, error) {
+	if p.draft.teacher.detects || p.madeUp() { // without the teacher, the images may have no labels
+		return p.smallJob(ctx, overrides)
 	}
+	spec, err := p.decode(p.recipe, overrides)
 	if err != nil {
-		m.assumeCluster(ctx, err)
-		return nil
+		return nil, err
 	}
-	if !m.result.Measured {
-		m.explain("measured the speed and the network of " + plural.Count(workers, "worker"))
+	if sampled := p.draft.split.sampled; sampled > 0 {
+		spec.Dataset.Train, spec.Dataset.Validation, spec.Dataset.Test = dataset.SplitTrain, "", ""
+		if spec.Batch > sampled {
+			spec.Batch, spec.Lanes = spec.Batch/spec.Lanes, 1
+		}
 	}
-	m.result.Measured = true
-	return timings
+	return spec, p.work.resolve(spec)
 }
 
-// standsIn reports whether a probe learns made-up features, because the job has neither labels nor a head to learn instead of its teacher.
-func standsIn(r *recipe.Recipe) bool {
-	teacher, _ := r.Teacher()
-	return r.StoredFeatures() > 0 && !teacher.Head.Fit
-}
-
-// probeSpec returns the job of a recipe with overrides, and with a dataset of its own that has the images of one batch. That is quick to upload, and no
-// other run needs it. The caller removes the probeFolder.
-func (m *maker) probeSpec(ctx context.Context, r *recipe.Recipe, overrides []string) (*job.Spec, error) {
+// smallJob is job with a dataset of its own, which has the images of one batch and so is quick to upload.
+func (p probe) smallJob(ctx context.Context, overrides []string) (*job.Spec, error) {
 	const features = probeFolder + "/features.npy"
-	if standsIn(r) {
+	if p.madeUp() {
 		overrides = append(slices.Clip(overrides), "teacher={model: "+features+", once: true}", "dataset.faces=false")
 	}
-	spec, err := m.decode(r, append(slices.Clip(overrides), "dataset.train="+probeFolder, "dataset.test="))
+	spec, err := p.decode(p.recipe, append(slices.Clip(overrides), "dataset.train="+probeFolder, "dataset.test="))
 	if err != nil {
 		return nil, err
 	}
-	folder, err := filepath.Abs(m.work)
-	if err != nil {
-		return nil, err
-	}
-	spec.Resolve(folder)
-	from, err := m.packed(ctx, dataset.SplitTrain)
+	from, err := p.work.dataset(ctx, dataset.SplitTrain)
 	if err != nil {
 		return nil, err
 	}
@@ -107,28 +87,53 @@ func (m *maker) probeSpec(ctx context.Context, r *recipe.Recipe, overrides []str
 	for i := range images {
 		images[i] = i * from.Count() / spec.Batch
 	}
-	err = m.copyImages(ctx, from, probeFolder, images, func(i int, s *dataset.Sample) {
+	err = p.work.copyImages(ctx, from, probeFolder, images, func(i int, s *dataset.Sample) {
 		s.Name = fmt.Sprint(i, filepath.Ext(s.Name))
-		if m.detects { // any box takes about as long as the teacher's
+		if p.draft.teacher.detects { // any box takes about as long as the teacher's
 			s.Target = target.Objects{Boxes: []target.Box{{Class: from.Manifest().Classes[0], Box: target.Rect{0.3, 0.3, 0.7, 0.7}}}}.Encode()
 		}
 	})
-	if err == nil && standsIn(r) {
+	if err == nil && p.madeUp() {
 		var sums []string
-		if sums, err = m.sums(ctx, probeFolder); err == nil {
-			err = featurefile.MakeUp(filepath.Join(folder, features), sums, r.StoredFeatures())
+		if sums, err = p.work.sums(ctx, probeFolder); err == nil {
+			err = featurefile.MakeUp(p.work.path(features), sums, p.recipe.StoredFeatures())
 		}
 	}
 	if err != nil {
 		return nil, fmt.Errorf("pack a sample of the images: %w", err)
 	}
-	return spec, nil
+	return spec, p.work.resolve(spec)
 }
 
-// localProbe returns the job of a recipe with overrides, for this machine. The caller removes the probeFolder.
-func (m *maker) localProbe(ctx context.Context, r *recipe.Recipe, overrides []string) (*job.Spec, error) {
-	if m.detects || standsIn(r) { // without the teacher, the images may have no labels
-		return m.probeSpec(ctx, r, overrides)
+// needs finds out how much memory and traffic the job's steps take.
+func (p probe) needs(ctx context.Context) (needs recipe.Needs, err error) {
+	r := p.recipe
+	defer p.work.remove(probeFolder)
+	spec, err := p.job(ctx, r.WithoutTeacher())
+	if err != nil {
+		return needs, err
 	}
-	return m.spec(r, overrides)
+	j, err := dryrun.Open(ctx, spec)
+	if err != nil {
+		return needs, err
+	}
+	networks, err := j.Networks(0, "")
+	if err != nil {
+		return needs, err
+	}
+	for _, n := range networks {
+		activations, gradients := n.Inference.Activations, int64(0)
+		if t := n.Training; t != nil {
+			activations, gradients = t.Activations, t.Gradients
+		}
+		needs.Shared += n.Peak.Lane - activations - gradients
+		needs.Lane += gradients
+		needs.Picture += activations / int64(max(1, n.Batch))
+		needs.Gradients += gradients
+	}
+	if needs.Projections, err = j.Sketch(lowrank.Ranks{Backbone: recipe.GradientRank}, r.StoredFeatures()); err != nil {
+		return needs, err
+	}
+	needs.Lean, err = j.Sketch(lowrank.Ranks{Backbone: recipe.GradientRank, Projection: recipe.ProjectionRank}, r.StoredFeatures())
+	return needs, err
 }

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/coordinator/recipe"
 	"pupil/coordinator/wire"
 	"pupil/internal/base/random"
 	"pupil/internal/tools/testfile"
@@ -17,13 +16,13 @@ import (
 )
 
 // torn counts the groups of images that are both held out and trained on. groups has them by their sums.
-func torn(t *testing.T, m *maker, groups map[string]int) int {
+func torn(t *testing.T, m *stages, groups map[string]int) int {
 	t.Helper()
 	held, both := map[int]bool{}, map[int]bool{}
-	for _, sum := range sums(t, filepath.Join(m.work, dataset.SplitTest)) {
+	for _, sum := range m.sums(dataset.SplitTest) {
 		held[groups[sum]] = true
 	}
-	for _, sum := range sums(t, filepath.Join(m.work, dataset.SplitTrain)) {
+	for _, sum := range m.sums(dataset.SplitTrain) {
 		if held[groups[sum]] {
 			both[groups[sum]] = true
 		}
@@ -32,13 +31,13 @@ func torn(t *testing.T, m *maker, groups map[string]int) int {
 }
 
 // stored is the review that a run would find.
-func stored(t *testing.T, m *maker) dataset.Review {
+func stored(t *testing.T, m *stages) dataset.Review {
 	t.Helper()
-	train, err := m.packed(t.Context(), dataset.SplitTrain)
+	train, err := m.work.dataset(t.Context(), dataset.SplitTrain)
 	if err != nil {
 		t.Fatal(err)
 	}
-	test, err := m.packed(t.Context(), dataset.SplitTest)
+	test, err := m.work.dataset(t.Context(), dataset.SplitTest)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -58,12 +57,10 @@ func TestClipsAreHeldOutWhole(t *testing.T) {
 			testfile.Write(t, filepath.Join(root, fmt.Sprint(i/8%2), fmt.Sprintf("clip%d_frame%d.png", i/8, i%8)), data)
 			groups[dataset.Sum(data)] = i / 8
 		}
-		m, w := pack(t, root)
-		if err := m.review(t.Context(), &w); err != nil {
-			t.Fatal(err)
-		}
-		if r := stored(t, m); torn(t, m, groups) > 0 || w.Pictures.Held != held || !r.InSeries || r.Leaked > 0 || !strings.Contains(fmt.Sprint(m.result.Findings), "series") {
-			t.Errorf("%d clips: %d on both sides, %+v, %+v", clips, torn(t, m, groups), r, m.result)
+		m := packed(t, Config{Pictures: root})
+		made := m.reviewed()
+		if r := stored(t, m); torn(t, m, groups) > 0 || made.HeldOut != held || !r.InSeries || r.Leaked > 0 || !strings.Contains(fmt.Sprint(made.Findings), "series") {
+			t.Errorf("%d clips: %d on both sides, %+v, %+v", clips, torn(t, m, groups), r, made)
 		}
 	}
 }
@@ -83,23 +80,21 @@ func TestScenesAreHeldOutWhole(t *testing.T) {
 		rows[dataset.Sum(data)] = features
 	}
 	for seen, whole := range map[int]bool{64: true, 60: false} {
-		m, w := pack(t, root)
-		m.result.Look, m.result.Trials, w.Head = &wire.Look{Images: 64, Seen: seen}, make([]Trial, 2), true
-		testfile.Write(t, filepath.Join(m.work, wire.FeaturesFolder, "pack"), []byte{0})
-		m.features = func(take func(string, []float32) error) (err error) {
+		m := packed(t, Config{Pictures: root})
+		m.d.teacher = teaching{look: &wire.Look{Images: 64, Seen: seen}, trials: make([]Trial, 2), head: true}
+		testfile.Write(t, m.work.path(wire.FeaturesFolder+"/pack"), []byte{0})
+		m.d.teacher.features = func(take func(string, []float32) error) (err error) {
 			for sum, row := range rows {
 				err = errors.Join(err, take(sum, row))
 			}
 			return err
 		}
-		if err := m.review(t.Context(), &w); err != nil {
-			t.Fatal(err)
-		}
+		made := m.reviewed()
 		r := stored(t, m)
-		if (torn(t, m, groups) == 0) != whole || (r.Leaked == 0) != whole || r.ChoseTeacher != whole || !r.InSeries || r.Alike <= r.Scenes || w.Pictures.Held != 16 || m.result.Train != 64 {
-			t.Errorf("%d seen: %d scenes on both sides, %+v, %+v", seen, torn(t, m, groups), r, m.result)
+		if (torn(t, m, groups) == 0) != whole || (r.Leaked == 0) != whole || r.ChoseTeacher != whole || !r.InSeries || r.Alike <= r.Scenes || made.HeldOut != 16 || made.Train != 64 {
+			t.Errorf("%d seen: %d scenes on both sides, %+v, %+v", seen, torn(t, m, groups), r, made)
 		}
-		if _, err := os.Stat(filepath.Join(m.work, wire.FeaturesFolder)); err == nil {
+		if _, err := os.Stat(m.work.path(wire.FeaturesFolder)); err == nil {
 			t.Error("the features stay in the job's folder")
 		}
 	}
@@ -108,13 +103,14 @@ func TestScenesAreHeldOutWhole(t *testing.T) {
 // TestFewLabelsAreAllLearned: once there is a teacher to cross-validate with, unless the user wants a hold-out.
 func TestFewLabelsAreAllLearned(t *testing.T) {
 	for share, held := range map[float64]int{0: 0, 0.2: 4} {
-		m, w := quiet(t, Config{Pictures: album(t, map[string][2]int{"a": {0, 10}, "b": {10, 20}}), HoldOut: share}, new([]string)), recipe.Requirements{}
-		if err := m.pack(t.Context(), &w); err != nil || w.Pictures.Held != 4 {
-			t.Fatalf("without a teacher: %+v, %v", w, err)
+		m := packed(t, Config{Pictures: album(t, map[string][2]int{"a": {0, 10}, "b": {10, 20}}), HoldOut: share})
+		if m.d.split.test.images != 4 {
+			t.Fatalf("without a teacher: %+v", m.d.split)
 		}
-		w.Head = true
-		if err := m.split(t.Context(), &w); err != nil || w.Pictures.Held != held || m.result.Train != 20-held || (w.Test == "") != (held == 0) || (w.Refit == "") != (held == 0) {
-			t.Errorf("--hold-out %v: %+v, %v", share, w, err)
+		m.d.teacher.head = true
+		m.split()
+		if s := m.d.split; s.test.images != held || s.train.images != 20-held || (s.test.place == "") != (held == 0) || (s.refit == "") != (held == 0) {
+			t.Errorf("--hold-out %v: %+v", share, s)
 		}
 	}
 }

@@ -32,8 +32,9 @@ type skill struct {
 // usualSkills are by a word in the model's address. Under "" is any other network.
 var usualSkills = map[string]skill{"dinov2": {0.05, 0.8, 0}, "siglip": {0.15, 0.88, 0.85}, "owlvit": {0.4, 0.9, 0}, "": {0.005, 0.6, 0}}
 
-// script stands in for all that takes time: a machine with two cores, and a cluster's workers with as many. It runs no network, and keeps a clock and a log.
+// script is a site with two cores, which can also play a cluster's workers. It runs no network, and keeps a clock and a log.
 type script struct {
+	localSite
 	t       *testing.T
 	skills  map[string]skill // in place of the usual ones
 	elapsed time.Duration
@@ -52,14 +53,21 @@ func (s *script) note(format string, args ...any) {
 func (s *script) plan(c Config) (*Result, error) {
 	c.Notice, c.Detail = func(text string) { s.note("%s", text) }, func(text string) { s.note("(%s)", text) }
 	c.Progress = func(string, string) Progress { return noProgress{} }
-	before := host
-	defer func() { host = before }()
-	host.now, host.cores, host.memory, host.cache, host.step = s.now, 2, 16<<30, func() int64 { return 10 << 30 }, s.step
-	host.int8Pays, host.int8Change = func(bool) bool { return true }, func(context.Context, extract.Options) (float64, error) { s.spend(2); return 0.02, nil }
-	host.teach = func(o extract.Options, _ context.Context, c extract.TeachConfig) (*extract.Result, error) {
-		return &extract.Result{Look: s.look(system.FileURL(filepath.Join(o.Folder, o.Train)), o.Teacher, c, 1)}, nil
-	}
-	return Make(s.t.Context(), c)
+	return makeOn(s.t.Context(), c, func(r request) site {
+		s.localSite = localSite{r, speedOf(r.Config, 2, 16<<30, 10<<30)}
+		return s
+	})
+}
+
+func (*script) quantizes(*recipe.Model) bool { return true }
+
+func (s *script) int8Change(context.Context, extract.Options) (float64, error) {
+	s.spend(2)
+	return 0.02, nil
+}
+
+func (s *script) extract(_ context.Context, d draft, o extract.Options, c extract.TeachConfig) (pass, error) {
+	return pass{&extract.Result{Look: s.look(system.FileURL(filepath.Join(o.Folder, o.Train)), o.Teacher, c, 1)}, d.survey.sample}, nil
 }
 
 func (s *script) skill(model string) (name string, _ skill) {
@@ -120,13 +128,17 @@ func stepSeconds(spec *job.Spec) float64 {
 	return 5e-7 * float64(spec.Batch*(3000+spec.Student.Size*spec.Student.Size))
 }
 
-// step plays the timing of a job's steps on the scripted machine.
-func (s *script) step(spec *job.Spec, limit time.Duration) (seconds, teacher float64) {
-	s.note("> steps of %d images at %d pixels are timed", spec.Batch, spec.Student.Size)
-	if s.spend(1 + limit.Seconds()); spec.Teacher != nil && !spec.Looks() {
-		teacher = 0.5
+func (s *script) timeSteps(ctx context.Context, p probe, overrides []string) (stepTime, error) {
+	spec, err := p.job(ctx, append(withoutSaving(60), overrides...))
+	if err != nil {
+		return stepTime{}, err
 	}
-	return stepSeconds(spec), teacher
+	s.note("> steps of %d images at %d pixels are timed", spec.Batch, spec.Student.Size)
+	step := stepTime{seconds: stepSeconds(spec)}
+	if s.spend(1 + p.duration().Seconds()); p.runsTeacher() {
+		step.teacher = 0.5
+	}
+	return step, s.work.remove(probeFolder)
 }
 
 // oldCluster gives a job four workers that can only be timed.
@@ -166,11 +178,4 @@ func (s *script) bucket(c *Config, report wire.Packed) {
 		Train: "s3://runs/packed/train", Test: "s3://runs/packed/test", Report: report, Sample: sample, Open: func(string) storage.Bucket { return sample },
 		Rest: &job.Pack{Images: c.Pictures, For: job.PackForTrain},
 	}
-}
-
-func must[T any](value T, err error) T {
-	if err != nil {
-		panic(err)
-	}
-	return value
 }

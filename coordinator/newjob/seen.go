@@ -18,9 +18,9 @@ import (
 	"pupil/storage/weights"
 )
 
-// seen finds the images that a student was trained on, and the students before it: to hold them out would give an accuracy that is too
-// good. What a run's folder does not reveal is not known.
-func (m *maker) seen(ctx context.Context, student string) (map[string]bool, error) {
+// seen finds the images that a student or its ancestors were trained on, as far as their runs' folders reveal that. Holding these out would inflate
+// the accuracy.
+func (j *journal) seen(ctx context.Context, student string) (map[string]bool, error) {
 	const longest = 1000 // students that were started from each other; a loop ends
 	sums := map[string]bool{}
 	for range longest {
@@ -35,7 +35,7 @@ func (m *maker) seen(ctx context.Context, student string) (map[string]bool, erro
 		for _, place := range places {
 			trained, err := openDataset(ctx, place)
 			if err != nil {
-				m.warn("the training images of %s are no longer in %s, so it may have been trained on some held-out images", record.Job, location.Redact(place))
+				j.warn("the training images of %s are no longer in %s, so it may have been trained on some held-out images", record.Job, location.Redact(place))
 				return sums, ctx.Err()
 			}
 			of, err := trained.Known(ctx)
@@ -68,11 +68,11 @@ func refitted(ctx context.Context, student string) bool {
 
 // startBeforeRefit replaces a student to start from by its state before the refit, if the new job has all the images that the refit added. They can
 // then be held out again, and the job's own refit learns them.
-func (m *maker) startBeforeRefit(ctx context.Context, w *recipe.Requirements) error {
-	if m.HoldOut < 0 || w.Start == nil || w.Start.SHA256 != "" || !refitted(ctx, m.Start) {
+func (v *surveyor) startBeforeRefit(ctx context.Context) error {
+	if v.holdOut < 0 || v.start == nil || v.start.SHA256 != "" || !refitted(ctx, v.Start) {
 		return nil
 	}
-	before := filepath.Join(m.Start, "..", refit.Folder)
+	before := filepath.Join(v.Start, "..", refit.Folder)
 	record, err := recordOf(ctx, before)
 	if _, missing := os.Stat(before); missing != nil || record == nil {
 		return err
@@ -86,53 +86,35 @@ func (m *maker) startBeforeRefit(ctx context.Context, w *recipe.Requirements) er
 		return err
 	}
 	has := map[string]bool{}
-	for i := range m.inputs.labelled.Images {
-		has[m.inputs.survey.Sum(i)] = true
+	for i := range v.labelled.Images {
+		has[v.inspection.Sum(i)] = true
 	}
 	if slices.ContainsFunc(held, func(sum string) bool { return !has[sum] }) {
 		return nil
 	}
-	m.explain(fmt.Sprintf("starting from %s, the same student before it learned its held-out images, so that these can measure the new one", before))
-	w.Start, err = m.open(ctx, "--start-from", before, "start")
+	v.explain(fmt.Sprintf("starting from %s, the same student before it learned its held-out images, so that these can measure the new one", before))
+	v.start, err = v.models.open(ctx, "--start-from", before, "start")
 	return err
 }
 
 // warnSeen warns of held-out images that a trained network, which may be nil, has learned.
-func (m *maker) warnSeen(ctx context.Context, flag string, model *recipe.Model, test string) error {
-	if model == nil || test == "" || m.Packed != nil || m.Update != nil {
+func (p planner) warnSeen(ctx context.Context, flag string, model *recipe.Model, test string) error {
+	if model == nil || test == "" {
 		return nil
 	}
-	seen, err := m.seen(ctx, m.place(model))
+	seen, err := p.seen(ctx, p.work.place(model))
 	if len(seen) == 0 || err != nil {
 		return err
 	}
-	sums, err := m.sums(ctx, test)
+	sums, err := p.work.sums(ctx, test)
 	if err != nil {
 		return err
 	}
 	held := len(sums)
 	if known := slices.DeleteFunc(sums, func(sum string) bool { return !seen[sum] }); len(known) > 0 {
-		m.warn("the network in %s was trained on %d of the %d held-out images, which inflates the accuracy; put new images in a test folder next to train", flag, len(known), held)
+		p.warn("the network in %s was trained on %d of the %d held-out images, which inflates the accuracy; put new images in a test folder next to train", flag, len(known), held)
 	}
 	return nil
-}
-
-// sums are those of the images of a dataset in the job's folder.
-func (m *maker) sums(ctx context.Context, folder string) ([]string, error) {
-	d, err := m.packed(ctx, folder)
-	if err != nil {
-		return nil, err
-	}
-	return d.Sums(ctx)
-}
-
-// packed opens a dataset in the job's folder.
-func (m *maker) packed(ctx context.Context, folder string) (*dataset.Dataset, error) {
-	url, err := location.FromPath(filepath.Join(m.work, folder))
-	if err != nil {
-		return nil, err
-	}
-	return openDataset(ctx, url)
 }
 
 func openDataset(ctx context.Context, url string) (*dataset.Dataset, error) {
@@ -143,7 +125,7 @@ func openDataset(ctx context.Context, url string) (*dataset.Dataset, error) {
 	return dataset.Open(ctx, b)
 }
 
-// recordOf is that of the run in whose folder a student lies; nil: it is in none.
+// recordOf returns the record of the run in whose folder a student lies, or nil if the student is in no run's folder.
 func recordOf(ctx context.Context, student string) (*wire.Record, error) {
 	url, err := location.FromPath(student)
 	if err != nil {

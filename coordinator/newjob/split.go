@@ -1,190 +1,178 @@
 package newjob
 
 import (
-	"cmp"
 	"context"
-	"os"
-	"path/filepath"
+	"fmt"
 	"slices"
 
-	"pupil/coordinator/check"
 	"pupil/coordinator/internal/lineage"
-	"pupil/coordinator/recipe"
+	"pupil/coordinator/job"
+	"pupil/internal/base/plural"
 	"pupil/internal/data/partition"
 	"pupil/internal/data/refit"
+	"pupil/internal/data/target"
 	"pupil/storage/dataset"
 )
 
-// inputs is the user's images, which stay open until the job is made: what the teacher sees can change which ones are held out.
-type inputs struct {
-	sources    []*dataset.Source
-	all        check.Collection
-	labelled   *dataset.Source
-	survey     *dataset.Survey // of labelled; nil: it has no images
-	unlabelled []dataset.Image
-	checksums  []string       // of unlabelled
-	old        *lineage.Merge // the images that an update takes over; nil: the job is none
-	ownSplit   bool           // the user has held out images
-	autoSplit  bool           // the user has held out no images, so some are chosen here
-	pixels     *check.Result  // the review of the images by their pixels; nil: none was needed
-	groups     [][]string     // images that belong in one split, by their checksums
+// spareFolder is in the job's folder, and has the unlabelled images that are held out.
+const spareFolder = "held-out"
 
-	thin func([]dataset.Image) []dataset.Image // chooses among the images to train on; nil: all are
-
-	crops *os.File // has the faces that were cut out of the images; nil: the job is not for faces
-
-	held    []dataset.Image // as they are packed, if ours
-	splits  int             // how often that was done
-	leftOut int             // images that were left out before
+// part is one of a job's datasets. Its zero value stands for none.
+type part struct {
+	place  string // as the job file names it
+	images int
 }
 
-func (p *inputs) close() {
-	for _, s := range p.sources {
-		s.Close() // temporary files only
-	}
-	if p.crops != nil {
-		p.crops.Close()
-		os.Remove(p.crops.Name())
-	}
+// split is a job's packed datasets.
+type split struct {
+	train, validation, test part
+	spare                   part // unlabelled images that are held out in place of test
+
+	// Of the images to train on:
+	classes    []string
+	byClass    []int
+	targets    int // that have tags, a number, a mask or boxes
+	unlabelled int // that the teacher must label
+	channels   int
+
+	partial bool   // some annotations leave classes unknown
+	sealed  bool   // test must not decide when training ends
+	refit   string // the checksum of test, if the last steps are to learn it too
+	changed bool   // other images were held out at first
+	leftOut []LeftOut
+
+	// If the site packs the datasets:
+	sampled int       // images to train on that the workspace has
+	pack    *job.Pack // how the job's own run packs them; nil: they are packed already
+	final   bool      // no image can be left out any more
 }
 
-// join keeps the images of each group in one split. In an update, a group with an old training image is trained on.
-func (p *inputs) join(groups [][]string) {
-	if p.groups = append(p.groups, groups...); p.survey == nil {
-		return
-	}
-	p.survey.Join(groups)
-	for _, sums := range groups {
-		if p.old != nil && slices.ContainsFunc(sums, func(sum string) bool { return p.survey.Seen[sum] }) {
-			for _, sum := range sums {
-				p.survey.Seen[sum] = true
-			}
-		}
-	}
+func (s split) labelled() int { return s.train.images - s.unlabelled }
+
+// selection says where the surveyed images go, apart from the user's own splits.
+type selection struct {
+	train, held    *dataset.Source // the labelled images
+	learned, spare []dataset.Image // the unlabelled images
 }
 
-// split packs the images to train on, and those to hold out unless the user has chosen them. Called again, it packs them again if other ones are to be held out.
-func (m *maker) split(ctx context.Context, w *recipe.Requirements) (err error) {
-	p := &m.inputs
-	train, held := new(*p.labelled), &dataset.Source{}
-	taught := w.Head && (m.traits().ByClass || len(p.unlabelled) > 0) // only a student that imitates a head can take over its calibration
-	spared := taught && partition.FewLabels(p.labelled)
-	if least := m.traits().LeastToHoldOut; least > 0 { // each is worth more to the student, and so few would measure little
-		spared = len(train.Images) < least
-	}
-	if p.autoSplit && m.HoldOut >= 0 && !(spared && m.HoldOut == 0) {
-		share := m.HoldOut
-		if share == 0 {
-			share = partition.UsualShare(len(train.Images))
-		}
-		train, held = train.HoldOut(p.survey, share)
-	} else if len(train.Classes) == 0 && len(train.Images) > 0 && w.Extractor() && !p.ownSplit && m.HoldOut >= 0 {
-		if train, held, err = p.holdOutQueries(ctx, m.HoldOut); err != nil {
-			return err
-		}
-	}
-	learned, spare, err := m.holdOutUnlabelled(ctx, w, len(held.Images))
+// splitter packs a job's datasets.
+type splitter struct {
+	planner
+	own  *split          // the user's own splits, once they are packed
+	held []dataset.Image // that the last split has held out
+}
+
+// split returns the split that suits the draft's teacher. It keeps the draft's own if that has the same images.
+func (p *splitter) split(ctx context.Context, d draft) (_ split, err error) {
+	chosen, err := holdOut(ctx, d)
 	if err != nil {
-		return err
+		return split{}, err
 	}
-	chosen := slices.Concat(held.Images, spare)
-	if p.splits == 0 {
-		p.leftOut = len(m.result.LeftOut)
-	} else if slices.EqualFunc(chosen, p.held, func(a, b dataset.Image) bool { return a.Label == b.Label && a.Name == b.Name }) {
-		return nil
-	} else if err := m.unpack(w); err != nil {
-		return err
+	first, held := p.own == nil, slices.Concat(chosen.held.Images, chosen.spare)
+	same := slices.EqualFunc(held, p.held, func(a, b dataset.Image) bool { return a.Label == b.Label && a.Name == b.Name })
+	switch {
+	case first:
+		p.own, err = p.packOwn(ctx, d.survey)
+	case same && d.teacher.omitted == 0:
+		return d.split, nil
+	case d.survey.test != nil:
+		err = p.work.remove(dataset.SplitTrain)
+	default:
+		err = p.work.remove(dataset.SplitTrain, dataset.SplitTest, spareFolder)
 	}
-	p.held, p.splits = chosen, p.splits+1
-	if err := m.packSpare(ctx, spare, w); err != nil {
-		return err
+	if err != nil {
+		return split{}, err
 	}
-	return m.packSplit(ctx, w, train, held, learned)
+	changed := d.split.changed || !first && !same
+	if d.split, err = p.pack(ctx, d, chosen); err != nil {
+		return split{}, err
+	}
+	p.held, d.split.changed = held, changed
+	s, err := p.site.extend(ctx, d)
+	if n := s.validation.images; first && n > 0 {
+		p.notice(fmt.Sprintf("val (%s) chooses the student's thresholds, and test only measures it", plural.Count(n, "image")))
+	}
+	return s, err
 }
 
-// packSplit packs the two parts of the labelled images, with the unlabelled ones to train on and the old ones of an update.
-func (m *maker) packSplit(ctx context.Context, w *recipe.Requirements, train, held *dataset.Source, more []dataset.Image) error {
-	p, unlabelled := &m.inputs, len(more)
-	if p.old != nil {
-		held, train.Images = new(*p.old.Test), slices.Concat(p.old.Train.Images, train.Images)
-		held.Images = slices.Concat(held.Images, p.held)
-		unlabelled += len(slices.DeleteFunc(slices.Clone(p.old.Train.Images), lineage.Labelled))
+// packOwn packs the user's own splits.
+func (p *splitter) packOwn(ctx context.Context, from *survey) (s *split, err error) {
+	s = &split{sealed: from.sealed}
+	if from.validation != nil && len(from.labelled.Classes) == 0 { // a student without a classifier has no thresholds
+		p.notice("test measures the student, and val is not used; to learn from its images, move them to train")
+	} else if from.validation != nil {
+		s.validation, err = p.add(ctx, s, from.validation, dataset.SplitValidation, nil)
+	}
+	if from.test != nil && err == nil {
+		s.test, err = p.add(ctx, s, from.test, from.test.Split, nil)
+	}
+	return s, err
+}
+
+// pack packs a selection, together with the old images of an update.
+func (p *splitter) pack(ctx context.Context, d draft, c selection) (s split, err error) {
+	s = *p.own
+	s.unlabelled, s.leftOut = len(c.learned), slices.Clone(s.leftOut)
+	if len(c.spare) > 0 {
+		spare := &dataset.Source{Place: c.train.Place, Images: c.spare}
+		if d.teacher.detects {
+			spare.Task, spare.Classes = c.train.Task, c.train.Classes
+		}
+		if s.spare, err = p.add(ctx, &s, spare, spareFolder, nil); err != nil {
+			return s, err
+		}
+	}
+	train, held, parent := c.train, c.held, &lineage.Parent{}
+	if u := d.survey.update; u != nil {
+		held, parent = new(*u.old.Test), u.parent
+		train.Images, held.Images = slices.Concat(u.old.Train.Images, train.Images), slices.Concat(held.Images, c.held.Images)
+		s.unlabelled += len(slices.DeleteFunc(slices.Clone(u.old.Train.Images), lineage.Labelled))
 	}
 	if len(held.Images) > 0 {
-		if err := m.packTest(ctx, held, dataset.SplitTest, w); err != nil {
-			return err
+		if s.test, err = p.add(ctx, &s, held, dataset.SplitTest, parent.Test); err == nil && len(held.Classes) > 0 && !d.survey.ownSplit {
+			s.refit, err = p.refitChecksum(ctx)
 		}
-	}
-	if len(held.Images) > 0 && len(held.Classes) > 0 && !p.ownSplit {
-		test, err := m.packed(ctx, dataset.SplitTest)
 		if err != nil {
-			return err
-		}
-		if w.Refit, err = refit.Checksum(ctx, test); err != nil {
-			return err
+			return s, err
 		}
 	}
-	if train.Images = append(slices.Clip(train.Images), more...); p.thin != nil {
+	if train.Images = append(slices.Clip(train.Images), c.learned...); d.teacher.omitted > 0 {
 		all := len(train.Images)
-		train.Images = p.thin(train.Images)
-		unlabelled = max(0, unlabelled-(all-len(train.Images)))
+		train.Images = thin(d, train.Images)
+		s.unlabelled = max(0, s.unlabelled-(all-len(train.Images)))
 	}
-	manifest, err := m.importInto(ctx, train, dataset.SplitTrain)
-	m.result.Train, m.result.Classes, m.result.Unlabelled = manifest.Count, manifest.Classes, min(unlabelled, manifest.Count)
-	w.Pictures.Train, w.Pictures.Classes, w.Pictures.Channels = manifest.Count, byClass(train), manifest.Channels
-	w.Pictures.Targets = partition.Targets(train)
-	if err != nil || m.Packed == nil {
-		return err
+	if s.train, err = p.add(ctx, &s, train, dataset.SplitTrain, parent.Train); err != nil {
+		return s, err
 	}
-	return m.countPacked(ctx, w)
+	packed, err := p.work.dataset(ctx, dataset.SplitTrain)
+	if err != nil {
+		return s, err
+	}
+	s.classes, s.channels = packed.Manifest().Classes, packed.Manifest().Channels
+	s.byClass, s.targets, s.unlabelled = byClass(train), partition.Targets(train), min(s.unlabelled, s.train.images)
+	return s, nil
 }
 
-// holdOutQueries holds out a share of unlabelled images, to test a feature extractor's search on. A share of 0 takes the usual number.
-func (p *inputs) holdOutQueries(ctx context.Context, share float64) (train, held *dataset.Source, err error) {
-	all, n := p.labelled, len(p.labelled.Images)
-	sums := make([]string, n)
-	for i := range sums {
-		sums[i] = p.survey.Sum(i)
+// add packs a source into a folder of the workspace, and notes in the split what it left out. It reuses the shards of base, which may be nil.
+func (p *splitter) add(ctx context.Context, s *split, from *dataset.Source, folder string, base *dataset.Dataset) (part, error) {
+	to, err := p.work.bucket(ctx, folder)
+	if err != nil {
+		return part{}, err
 	}
-	if err := p.comparePixels(ctx); err != nil {
-		return nil, nil, err
+	bar := p.Progress("packing "+folder, "images")
+	defer bar.Close()
+	manifest, refused, err := dataset.Import(ctx, to, from, dataset.ImportOptions{KeepGoing: true, Progress: bar.Set, Base: base})
+	for _, r := range refused {
+		s.leftOut = append(s.leftOut, LeftOut{r.Origin, r.Reason})
 	}
-	train, held = new(*all), &dataset.Source{Place: all.Place}
-	train.Images, held.Images = partition.ByChecksum(all.Images, sums, p.groups, int(cmp.Or(share*float64(n), float64(partition.UsualQueries(n)))))
-	return train, held, nil
+	s.partial = s.partial || slices.ContainsFunc(from.Images, func(image dataset.Image) bool { return target.Partial(image.Target) })
+	return part{folder, manifest.Count}, err
 }
 
-// comparePixels reviews all images that have been read so far by their pixels, unless that is done, and keeps their groups together.
-func (p *inputs) comparePixels(ctx context.Context) (err error) {
-	if len(p.all.Pictures) == 0 || p.pixels != nil && p.pixels.Pictures == len(p.all.Pictures) { // without any, packing says why
-		return nil
+func (p *splitter) refitChecksum(ctx context.Context) (string, error) {
+	test, err := p.work.dataset(ctx, dataset.SplitTest)
+	if err != nil {
+		return "", err
 	}
-	if p.pixels, err = p.all.Review(ctx, nil, 0); err == nil {
-		p.join(p.pixels.Groups())
-	}
-	return err
-}
-
-// unpack undoes a split.
-func (m *maker) unpack(w *recipe.Requirements) error {
-	m.result.HeldOut, m.result.LeftOut, w.Pictures.Held, w.Test, w.Refit = 0, m.result.LeftOut[:m.inputs.leftOut], 0, "", ""
-	m.result.HeldOutUnlabelled, w.Pictures.Spare, w.Spare = 0, 0, ""
-	for _, folder := range []string{dataset.SplitTest, spareFolder, dataset.SplitTrain} {
-		if err := os.RemoveAll(filepath.Join(m.work, folder)); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// prepareHoldOut tells the survey what must not be held out, or only together: what the weights to start from know, and the series that pixels show.
-func (m *maker) prepareHoldOut(ctx context.Context, start *recipe.Model) (err error) {
-	p := &m.inputs
-	if start != nil {
-		if p.survey.Seen, err = m.seen(ctx, m.place(start)); err != nil {
-			return err
-		}
-	}
-	p.autoSplit = true
-	return p.comparePixels(ctx)
+	return refit.Checksum(ctx, test)
 }

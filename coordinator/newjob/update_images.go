@@ -9,7 +9,6 @@ import (
 
 	"pupil/coordinator/check"
 	"pupil/coordinator/internal/lineage"
-	"pupil/coordinator/recipe"
 	"pupil/internal/base/plain"
 	"pupil/internal/base/plural"
 	"pupil/internal/base/subset"
@@ -23,66 +22,50 @@ import (
 	"pupil/storage/dataset"
 )
 
-// openUpdate finds the images that an update is given: their splits, and more without labels.
-func (m *maker) openUpdate(ctx context.Context) (parts dataset.Parts, more *dataset.Source, err error) {
-	var uncopied error
-	if more = new(dataset.Source); m.CopyImages != nil {
-		if parts, uncopied = m.openCopy(ctx); uncopied == nil || ctx.Err() != nil {
-			return parts, more, uncopied
-		}
-	}
-	if parts, err = m.openLabelled(ctx); err == nil && m.Unlabelled != "" {
-		more, err = m.openUnlabelled(ctx)
-	}
-	switch {
-	case err != nil && uncopied != nil:
-		return nil, nil, fmt.Errorf("the workers cannot copy the images: %w\nnor can this machine read them: %w", uncopied, err)
-	case err != nil:
-		return nil, nil, err
-	case uncopied != nil:
-		m.Notice(fmt.Sprintf("this machine reads the images itself, because the workers cannot copy them: %v", uncopied))
-	}
-	return parts, more, nil
-}
-
-// packUpdate is pack for new images that join a parent's.
-func (m *maker) packUpdate(ctx context.Context, w *recipe.Requirements) error {
-	parts, more, err := m.openUpdate(ctx)
+// readNewImages surveys the images that join those of the old student.
+func (v *surveyor) readNewImages(ctx context.Context) error {
+	parts, more, err := v.openUpdate(ctx)
 	if err != nil {
 		return err
 	}
 	var validation *dataset.Source
-	if s := m.parent.Spec; len(parts) > 2 || len(parts) == 2 && parts[1].Split == dataset.SplitValidation && s != nil && s.Dataset.Validation != "" && !m.Update.Replace {
+	if s := v.update.parent.Spec; len(parts) > 2 || len(parts) == 2 && parts[1].Split == dataset.SplitValidation && s != nil && s.Dataset.Validation != "" && !v.Update.Replace {
 		validation, parts = parts[1], slices.Concat(parts[:1], parts[2:])
 	}
-	old, err := m.merge(ctx, parts, more)
+	old, err := v.merge(ctx, parts, more)
 	if err != nil {
 		return err
 	}
-	if err := m.checkUpdate(w, old, parts[0]); err != nil {
+	if err := v.checkUpdate(old, parts[0]); err != nil {
 		return usage.Mark(err)
 	}
-	if err := m.surveyUpdate(ctx, w, old, parts, more); err != nil {
+	if err := v.readOldAndNew(ctx, old, parts, more); err != nil {
 		return err
 	}
-	if err := m.updateValidation(ctx, w, validation, parts[0]); err != nil {
+	if err := v.mergeValidation(ctx, validation, parts[0]); err != nil {
 		return err
 	}
-	if err := m.holdOutUpdate(ctx, w, old); err != nil {
-		return err
-	}
-	if err := m.split(ctx, w); err != nil {
-		return err
-	}
-	return checkClasses(m.result.Train, len(m.result.Classes), w.Head)
+	return v.holdOutUpdate(ctx, old)
 }
 
-// merge leaves only new images in some splits and in more unlabelled images, and gives old and new ones the same classes.
-func (m *maker) merge(ctx context.Context, parts dataset.Parts, more *dataset.Source) (*lineage.Merge, error) {
-	p, c, replace := m.parent, m.result.Update, m.Update.Replace
-	had, given := p.Classes(), slices.Concat(parts[0].Classes, m.Classes)
+// openUpdate finds the images that an update is given: their splits, and more without labels.
+func (v *surveyor) openUpdate(ctx context.Context) (parts dataset.Parts, more *dataset.Source, err error) {
+	more = new(dataset.Source)
+	copies, err := v.openCopies(ctx, nil, func() (err error) {
+		if parts, err = v.openLabelled(ctx); err == nil && v.Unlabelled != "" {
+			more, err = v.openUnlabelled(ctx)
+		}
+		return err
+	})
+	return append(parts, copies...), more, err
+}
+
+// merge removes the images that the old student has already from the given ones, and gives old and new images the same classes.
+func (v *surveyor) merge(ctx context.Context, parts dataset.Parts, more *dataset.Source) (*lineage.Merge, error) {
+	p, c, replace := v.update.parent, &v.update.changes, v.Update.Replace
+	had, given := p.Classes(), slices.Concat(parts[0].Classes, v.Classes)
 	classes := lineage.Extend(had, given, replace)
-	if m.traits().Noun == "" {
+	if v.traits().Noun == "" {
 		classes = had
 	}
 	c.Added, c.Dropped = subset.Without(classes, had), subset.Without(had, classes)
@@ -90,26 +73,26 @@ func (m *maker) merge(ctx context.Context, parts dataset.Parts, more *dataset.So
 	if err != nil {
 		return nil, fmt.Errorf("read the old images: %w", err)
 	}
-	if m.traits().MultiLabel && !replace {
+	if v.traits().MultiLabel && !replace {
 		if assumed := old.AlignTags(had, parts[0].Classes, parts); len(assumed) > 0 {
-			m.warn("the old images count as not having the tag %s, since hardly a new one lacks it; if some have it, give them again with it", plain.Text(some(assumed)))
+			v.warn("the old images count as not having the tag %s, since hardly a new one lacks it; if some have it, give them again with it", plain.Text(some(assumed)))
 		}
 	}
-	if err := m.alignAnnotations(had, old, parts); err != nil {
+	if err := v.alignAnnotations(had, old, parts); err != nil {
 		return nil, usage.Mark(err)
 	}
 	for i, s := range append(slices.Clone(parts), more) {
 		measures := i > 0 && s != more
 		partition.Relabel(s, classes)
 		if !measures || !replace { // a whole new set brings its own test split
-			bar := m.Progress("looking for new images", "images")
+			bar := v.Progress("looking for new images", "images")
 			err = old.Absorb(ctx, s, bar.Set)
 			bar.Close()
 		}
 		if err != nil {
 			return nil, err
 		}
-		if s.Smaller(m.side()); !measures || !replace {
+		if s.Smaller(v.packedSide()); !measures || !replace {
 			c.New += len(s.Images)
 		}
 	}
@@ -120,7 +103,7 @@ func (m *maker) merge(ctx context.Context, parts dataset.Parts, more *dataset.So
 		c.Removed = old.Finish()
 	}
 	c.Removed, c.Relabelled, c.Known, c.Old = max(0, c.Removed), old.Relabelled, old.Known, len(old.Train.Images)+len(old.Test.Images)
-	t, _ := tasks.Find(m.Task) // findParent has checked the name
+	t, _ := tasks.Find(v.Task) // findParent has checked the name
 	if scale, ok := t.(task.Binned); ok {
 		bins := lineage.Bins(scale, had, slices.Concat(old.Train.Images, parts[0].Images))
 		for _, s := range append(dataset.Parts{old.Train, old.Test}, parts...) {
@@ -132,16 +115,16 @@ func (m *maker) merge(ctx context.Context, parts dataset.Parts, more *dataset.So
 
 // alignAnnotations says what old and new labels mean for each other's classes. Whoever adds a class of masks or boxes without naming the old ones has
 // not looked for them.
-func (m *maker) alignAnnotations(had []string, old *lineage.Merge, parts dataset.Parts) error {
-	assumed, _ := assume.Parse(m.Assume) // reading the images has checked it
-	given, added := parts[0].Classes, m.result.Update.Added
-	if m.Update.Replace || m.traits().Noun == "" || len(given) == 0 {
+func (v *surveyor) alignAnnotations(had []string, old *lineage.Merge, parts dataset.Parts) error {
+	assumed, _ := assume.Parse(v.Assume) // reading the images has checked it
+	given, added := parts[0].Classes, v.update.changes.Added
+	if v.Update.Replace || v.traits().Noun == "" || len(given) == 0 {
 		return nil
 	}
 	if err := source.CheckAddedClasses(had, given); err != nil && !assumed.Intended {
 		return err
 	}
-	if !m.traits().Partial || assumed.Empty {
+	if !v.traits().Partial || assumed.Empty {
 		return nil
 	}
 	mark := func(classes []string, sources ...*dataset.Source) {
@@ -162,102 +145,101 @@ func (m *maker) alignAnnotations(had []string, old *lineage.Merge, parts dataset
 	case len(unnamed) == 0:
 	case len(added) > 0 || assumed.Unlabelled:
 		mark(unnamed, parts...)
-		m.Notice(fmt.Sprintf("note: %s, which %s unknown there; to learn that they show none, pass --assume empty", what, plural.Word(len(unnamed), "is", "are")))
+		v.notice(fmt.Sprintf("note: %s, which %s unknown there; to learn that they show none, pass --assume empty", what, plural.Word(len(unnamed), "is", "are")))
 	default:
-		m.warn("%s, so they count as showing none; if that was not annotated, pass --assume unlabelled", what)
+		v.warn("%s, so they count as showing none; if that was not annotated, pass --assume unlabelled", what)
 	}
 	return nil
 }
 
 // checkUpdate refuses an update that changes nothing or would forget a class, and warns of what it cannot know.
-func (m *maker) checkUpdate(w *recipe.Requirements, old *lineage.Merge, fresh *dataset.Source) error {
-	p, c := m.parent, m.result.Update
-	if c.New+c.Relabelled+c.Removed+len(c.Added) == 0 && m.Minutes == unlimited {
+func (v *surveyor) checkUpdate(old *lineage.Merge, fresh *dataset.Source) error {
+	p, c := v.update.parent, &v.update.changes
+	if c.New+c.Relabelled+c.Removed+len(c.Added) == 0 && v.Minutes == unlimited {
 		return fmt.Errorf("nothing is new: %s already has these %s and their labels; to train it further anyway, give --minutes", p.Student, plural.Count(c.Known, "image"))
 	}
 	if len(fresh.Classes) == 0 && len(c.Dropped) > 0 {
 		return errors.New("--replace would drop every class, because the images have no labels; leave it out")
 	}
-	if p.Gone != nil && p.Train == nil && m.traits().Noun != "" && w.Prompt == "" {
+	if p.Gone != nil && p.Train == nil && v.traits().Noun != "" && v.given.prompt == "" {
 		if lost := subset.Without(lineage.Unseen(fresh.Classes, fresh.Images), c.Added); lost != nil {
 			return fmt.Errorf("the student would forget %s, because its old images are missing (%w); add about 20 images of each, or drop them with --replace",
 				plain.Text(some(lost)), p.Gone)
 		}
 	}
-	if p.Gone != nil && !m.Update.Replace {
-		m.warn("the old images are missing (%v), so the update has %s of them to rehearse", p.Gone, plural.Count(c.Old, "exemplar"))
+	if p.Gone != nil && !v.Update.Replace {
+		v.warn("the old images are missing (%v), so the update has %s of them to rehearse", p.Gone, plural.Count(c.Old, "exemplar"))
 		if p.Refitted() && len(old.Test.Images) > 0 {
-			m.Notice(fmt.Sprintf("the student learns %d of these only after it is measured, so the comparison will understate its old classes", len(old.Test.Images)))
+			v.notice(fmt.Sprintf("the student learns %d of these only after it is measured, so the comparison will understate its old classes", len(old.Test.Images)))
 		}
 	}
 	if p.Gone != nil && len(subset.Without(lineage.Unseen(fresh.Classes, fresh.Images), c.Added)) < len(fresh.Classes)-len(c.Added) {
-		m.warn("if the old student has learned some of the new images, the accuracies will be too high")
+		v.warn("if the old student has learned some of the new images, the accuracies will be too high")
 	}
 	if n := len(old.Unmatched); n > 0 {
-		m.warn("%s, such as %s, count as new, though the old student has seen them; this may inflate the accuracies", plural.Count(n, "image"), plain.Text(old.Unmatched[0]))
+		v.warn("%s, such as %s, count as new, though the old student has seen them; this may inflate the accuracies", plural.Count(n, "image"), plain.Text(old.Unmatched[0]))
 	}
-	if assumed, _ := assume.Parse(m.Assume); m.traits().Partial && len(c.Added) > 0 && c.Old > c.Known+c.Relabelled && !assumed.Unlabelled && !assumed.Empty {
-		m.warn("the old annotations count as showing no %s; if some of their images do, pass --assume unlabelled", plain.Text(some(c.Added)))
+	if assumed, _ := assume.Parse(v.Assume); v.traits().Partial && len(c.Added) > 0 && c.Old > c.Known+c.Relabelled && !assumed.Unlabelled && !assumed.Empty {
+		v.warn("the old annotations count as showing no %s; if some of their images do, pass --assume unlabelled", plain.Text(some(c.Added)))
 	}
-	if m.traits().Noun != "" {
+	if v.traits().Noun != "" {
 		for _, note := range subset.Without(source.Lookalikes(fresh.Classes), source.Lookalikes(p.Classes())) {
-			m.warn("%s", note)
+			v.warn("%s", note)
 		}
 	}
 	return nil
 }
 
-// surveyUpdate reads the new images, and enough old ones to find series and wrong labels across both.
-func (m *maker) surveyUpdate(ctx context.Context, w *recipe.Requirements, old *lineage.Merge, parts dataset.Parts, more *dataset.Source) (err error) {
+// readOldAndNew reads the new images, and enough old ones to find series and wrong labels across both.
+func (v *surveyor) readOldAndNew(ctx context.Context, old *lineage.Merge, parts dataset.Parts, more *dataset.Source) error {
 	const sample = 5000 // of each old split
-	p, fresh, folder := &m.inputs, parts[0], check.Folder(parts, 0)
+	fresh, folder := parts[0], check.Folder(parts, 0)
 	unlabelled := slices.DeleteFunc(slices.Concat(fresh.Images, more.Images), lineage.Labelled)
 	fresh.Images = slices.DeleteFunc(fresh.Images, func(image dataset.Image) bool { return !lineage.Labelled(image) })
-	p.labelled, p.ownSplit, fresh.Refused = fresh, len(parts) > 1, append(fresh.Refused, more.Refused...)
+	v.labelled, v.ownSplit, fresh.Refused = fresh, len(parts) > 1, append(fresh.Refused, more.Refused...)
 	if len(fresh.Images) > 0 {
-		if p.survey, err = m.inspect(ctx, fresh, folder); err != nil {
+		if err := v.inspect(ctx, folder); err != nil {
 			return err
 		}
-		w.Pictures.Side = p.survey.Side
 	}
-	if m.Start = m.parent.Measured; m.Start == "" && len(old.Test.Images) > 0 {
-		m.warn("the old held-out images cannot measure the update, because the student has learned them and its run has no folder \"measured\"")
+	if v.Start = v.update.parent.Measured; v.Start == "" && len(old.Test.Images) > 0 {
+		v.warn("the old held-out images cannot measure the update, because the student has learned them and its run has no folder \"measured\"")
 		old.Release()
 	}
 	if len(old.Test.Images) == 0 {
-		m.Start = m.parent.Student
-	} else if s := m.parent.Spec; !s.Dataset.Refit {
-		p.ownSplit, w.Sealed = true, s.Cooldown.Patience == 0 || s.Dataset.Validation != ""
+		v.Start = v.update.parent.Student
+	} else if s := v.update.parent.Spec; !s.Dataset.Refit {
+		v.ownSplit, v.sealed = true, s.Cooldown.Patience == 0 || s.Dataset.Validation != ""
 	}
 	if len(parts) > 1 {
-		old.Test.Images, w.Sealed = append(old.Test.Images, parts[1].Images...), w.Sealed || parts[1].Split == dataset.SplitTest
-		fresh.Refused, m.HoldOut = append(fresh.Refused, parts[1].Refused...), -1
+		old.Test.Images, v.sealed = append(old.Test.Images, parts[1].Images...), v.sealed || parts[1].Split == dataset.SplitTest
+		fresh.Refused, v.holdOut = append(fresh.Refused, parts[1].Refused...), -1
 	}
 	for _, s := range []*dataset.Source{old.Train, old.Test} {
 		part := *s
 		if part.Images = subset.Spread(s.Images, sample); len(part.Images) == 0 {
 			continue
 		}
-		survey, err := m.survey(ctx, &part, "old", s == old.Test && p.ownSplit, "old images")
+		survey, err := v.read(ctx, &part, "old", s == old.Test && v.ownSplit, "old images")
 		if err != nil {
 			return err
 		}
-		w.Pictures.Side = cmp.Or(w.Pictures.Side, survey.Side)
+		v.side = cmp.Or(v.side, survey.Side)
 	}
-	p.old = old
-	return m.addUnlabelled(ctx, unlabelled, folder, &w.Pictures)
+	v.update.old = old
+	return v.addUnlabelled(ctx, unlabelled, folder)
 }
 
-// updateValidation packs the given val split, which may be nil, together with the old one. A given image replaces an old one of the same name.
-func (m *maker) updateValidation(ctx context.Context, w *recipe.Requirements, given, train *dataset.Source) error {
-	old, err := m.parent.Validation(ctx)
+// mergeValidation joins the given val split, which may be nil, with the old one. A given image replaces an old one of the same name.
+func (v *surveyor) mergeValidation(ctx context.Context, given, train *dataset.Source) error {
+	old, err := v.update.parent.Validation(ctx)
 	switch {
-	case m.Update.Replace:
+	case v.Update.Replace:
 		old = nil
 	case err != nil:
-		m.warn("the old val images are not used: %v", err)
-	case old != nil && given == nil && len(m.result.Update.Added) > 0:
-		m.warn("val has none of the new classes, so test chooses the thresholds; to prevent that, split the new images into train and val")
+		v.warn("the old val images are not used: %v", err)
+	case old != nil && given == nil && len(v.update.changes.Added) > 0:
+		v.warn("val has none of the new classes, so test chooses the thresholds; to prevent that, split the new images into train and val")
 		old = nil
 	}
 	type key struct {
@@ -280,30 +262,32 @@ func (m *maker) updateValidation(ctx context.Context, w *recipe.Requirements, gi
 	if len(all.Images) == 0 {
 		return ctx.Err()
 	}
-	all.Smaller(m.side())
-	return m.packValidation(ctx, all, w)
+	all.Smaller(v.packedSide())
+	v.validation = all
+	return nil
 }
 
 // holdOutUpdate decides which share of the new images joins the old held-out ones, and keeps the series of old training images out of it.
-func (m *maker) holdOutUpdate(ctx context.Context, w *recipe.Requirements, old *lineage.Merge) (err error) {
-	p, trained := &m.inputs, 0
+func (v *surveyor) holdOutUpdate(ctx context.Context, old *lineage.Merge) error {
+	trained := 0
 	for _, image := range old.Train.Images {
 		if lineage.Labelled(image) {
 			trained++
 		}
 	}
-	w.Head = len(p.labelled.Classes) > 0 && len(p.unlabelled)+len(old.Train.Images) > trained
-	held, fresh := len(old.Test.Images), p.labelled
-	partial := held == 0 && m.traits().Noun != "" && lineage.Unseen(fresh.Classes, fresh.Images) != nil // would measure only some classes
-	if p.survey == nil || partial && m.HoldOut == 0 {
+	v.given.head = len(v.labelled.Classes) > 0 && len(v.unlabelled)+len(old.Train.Images) > trained
+	held, fresh := len(old.Test.Images), v.labelled
+	partial := held == 0 && v.traits().Noun != "" && lineage.Unseen(fresh.Classes, fresh.Images) != nil // would measure only some classes
+	if v.inspection == nil || partial && v.holdOut == 0 {
 		return nil
 	}
-	if held > 0 && m.HoldOut == 0 {
-		m.HoldOut = min(float64(held)/float64(held+trained), partition.UsualShare(len(fresh.Images)))
+	if held > 0 && v.holdOut == 0 {
+		v.holdOut = min(float64(held)/float64(held+trained), partition.UsualShare(len(fresh.Images)))
 	}
-	p.survey.Seen = map[string]bool{}
+	v.inspection.Seen = map[string]bool{}
 	for _, image := range old.Train.Images {
-		p.survey.Seen[image.Stamp] = true
+		v.inspection.Seen[image.Stamp] = true
 	}
-	return m.prepareHoldOut(ctx, nil)
+	v.autoSplit = true
+	return v.comparePixels(ctx)
 }

@@ -6,7 +6,6 @@ import (
 
 	"pupil/coordinator/internal/lineage"
 	"pupil/coordinator/job"
-	"pupil/coordinator/recipe"
 )
 
 func TestExemplarsStandForTheOldImages(t *testing.T) {
@@ -24,9 +23,9 @@ func TestExemplarsStandForTheOldImages(t *testing.T) {
 		"a job of steps":  {os.ErrNotExist, &job.Spec{Batch: 32, Steps: 500}, false, kept},
 		"a student alone": {os.ErrNotExist, nil, false, kept},
 	} {
-		m := maker{parent: &lineage.Parent{Gone: c.gone, Spec: c.spec}, result: &Result{Update: &Changes{Old: kept}}}
-		m.Update, m.parent.Config.Provenance.Step = &Update{Replace: c.replace}, 500
-		if got := m.oldImages(); got != c.want {
+		u := continuation{parent: &lineage.Parent{Gone: c.gone, Spec: c.spec}, changes: Changes{Old: kept}}
+		u.parent.Config.Provenance.Step = 500
+		if got := u.oldImages(c.replace); got != c.want {
 			t.Errorf("%s: %d, want %d", name, got, c.want)
 		}
 	}
@@ -35,8 +34,9 @@ func TestExemplarsStandForTheOldImages(t *testing.T) {
 // The names of folders that a teacher has read besides the labels are no --classes, and an update keeps them only if it can correct them all.
 func TestUpdateOfCalibratedNames(t *testing.T) {
 	old := job.Head{Prompt: "a {}", Refine: true, Calibrate: true}
-	m := &maker{Config: Config{Classes: []string{"fox"}}, parent: &lineage.Parent{Spec: &job.Spec{Teacher: &job.Teacher{Head: old}}}}
-	if err := m.inheritNames(&recipe.Requirements{}); err == nil {
+	parent := &lineage.Parent{Spec: &job.Spec{Teacher: &job.Teacher{Head: old}}}
+	v := &surveyor{planner: newStages(t, Config{Classes: []string{"fox"}}).planner, survey: &survey{update: &continuation{parent: parent}}}
+	if err := v.inheritNames(); err == nil {
 		t.Error("a class was added by its name alone")
 	}
 	for _, c := range []struct {
@@ -44,9 +44,8 @@ func TestUpdateOfCalibratedNames(t *testing.T) {
 		labels int
 		reads  bool
 	}{{"fox", 5, true}, {"x7", 5, false}, {"fox", 0, false}} {
-		w := recipe.Requirements{Pictures: recipe.Pictures{Classes: []int{5, c.labels}}}
-		if inheritCalibration(&w, old, []string{"cat", c.added}); w.Calibrate != c.reads || (w.Prompt != "") != c.reads {
-			t.Errorf("%+v: prompt %q, calibrated %t", c, w.Prompt, w.Calibrate)
+		if got := keepsCalibration(old, split{classes: []string{"cat", c.added}, byClass: []int{5, c.labels}}); got != c.reads {
+			t.Errorf("%+v: the names are read: %t", c, got)
 		}
 	}
 }

@@ -25,8 +25,8 @@ func TestWeightsAreCopied(t *testing.T) {
 	for address, want := range map[string]string{
 		teacher: "t", teacher + "/model.safetensors": "t/model.safetensors", filepath.Join(run, wire.StudentFolder): "t/student",
 	} {
-		m := &maker{Config: Config{Notice: func(string) {}, Progress: func(string, string) Progress { return noProgress{} }}, work: t.TempDir()}
-		model, err := m.open(t.Context(), "--teacher", address, "t")
+		m := newStages(t, Config{})
+		model, err := m.models.open(t.Context(), "--teacher", address, "t")
 		if err != nil || model.Location != want {
 			t.Fatalf("%s: %+v, %v", address, model, err)
 		}
@@ -34,11 +34,11 @@ func TestWeightsAreCopied(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		copied, err := weights.Open(t.Context(), m.place(model), weights.Options{})
+		copied, err := weights.Open(t.Context(), m.work.place(model), weights.Options{})
 		if err != nil || copied.Digest != original.Digest || copied.Config.Size != 28 {
 			t.Errorf("%s: the copy is another model: %v", address, err)
 		}
-		if record, err := recordOf(t.Context(), m.place(model)); err != nil || (record != nil) != (want == "t/student") {
+		if record, err := recordOf(t.Context(), m.work.place(model)); err != nil || (record != nil) != (want == "t/student") {
 			t.Errorf("%s: the record is %v: %v", address, record, err)
 		}
 	}
@@ -52,32 +52,31 @@ func TestHubModelsArePinned(t *testing.T) {
 	}
 	pinned := "hf://acme/net@" + testhub.Use(t).Publish("acme/net", testhub.Model{Files: files, Licence: "mit"})
 	sum := fmt.Sprintf("%x", sha256.Sum256(files["model.safetensors"]))
-	var said string
-	m := &maker{Config: Config{Notice: func(line string) { said += line }, Progress: func(string, string) Progress { return noProgress{} }}, work: t.TempDir()}
+	m := newStages(t, Config{})
 	w := recipe.Requirements{Name: "a", Train: "train", Pictures: recipe.Pictures{Train: 500, Classes: []int{250, 250}, Side: 28, Channels: 1}}
 	for _, model := range []**recipe.Model{&w.Teacher, &w.Start} {
 		var err error
-		said = ""
-		if *model, err = m.open(t.Context(), "--flag", "acme/net", "t"); err != nil || strings.Count(said, "the licence of acme/net is mit") != 1 {
-			t.Fatalf("%v; it was said: %s", err, said)
+		m.notices = nil
+		if *model, err = m.models.open(t.Context(), "--flag", "acme/net", "t"); err != nil || strings.Count(m.said(), "the licence of acme/net is mit") != 1 {
+			t.Fatalf("%v; it was said: %s", err, m.said())
 		}
 	}
 	w.Start.Mean, w.Start.Std = nil, nil
 	r, err := recipe.Choose(w)
 	if err == nil {
-		err = m.write(r)
+		err = m.write(m.count().d, r)
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
-	file := filepath.Join(m.work, File)
+	file := m.work.path(File)
 	s, err := job.Load(file)
 	if text := string(testfile.Read(t, file)); err != nil || s.Teacher.Model != pinned || s.Teacher.SHA256 != sum || s.Student.Init != pinned ||
 		s.Student.InitSHA256 != sum || !strings.Contains(text, "licence: mit") {
 		t.Errorf("%v:\n%s", err, text)
 	}
 	for address, want := range map[string]string{"runs/one": "no such file or folder", "hf://acme/nett": "spelling", "hf://net": "owner"} {
-		if _, err := m.open(t.Context(), "--flag", address, "t"); !errors.Is(err, ErrUsage) || !strings.Contains(err.Error(), want) {
+		if _, err := m.models.open(t.Context(), "--flag", address, "t"); !errors.Is(err, ErrUsage) || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", address, err)
 		}
 	}

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"os"
 	"path"
-	"path/filepath"
 	"slices"
 
 	"pupil/coordinator/recipe"
@@ -34,32 +33,32 @@ type fileTeacher struct {
 const fileUpdateAdvice = "to learn from features of the old and the new images, run `coordinator train ALL_IMAGES NEW_FOLDER --teacher FEATURES.npy --start-from OLD_STUDENT`"
 
 // openTeacher opens the teacher that the user has named; nil: there is none yet.
-func (m *maker) openTeacher(ctx context.Context) (*recipe.Model, error) {
+func (v *surveyor) openTeacher(ctx context.Context) (*recipe.Model, error) {
 	switch {
-	case !npy.Named(m.Teacher):
-		return m.open(ctx, "--teacher", m.Teacher, "teacher")
-	case m.Update != nil:
+	case !npy.Named(v.Teacher):
+		return v.models.open(ctx, "--teacher", v.Teacher, "teacher")
+	case v.Update != nil:
 		return nil, usage.Errorf("--teacher: an update needs a network or none, not a file of features; %s", fileUpdateAdvice)
-	case m.Classes != nil:
+	case v.Classes != nil:
 		return nil, usage.Errorf("--classes needs a teacher that reads text, but %s is a file of features; "+
-			"put a few images of each class in a folder named after it, and the others in --unlabelled", m.Teacher)
+			"put a few images of each class in a folder named after it, and the others in --unlabelled", v.Teacher)
 	}
-	if m.Packed != nil { // the workers read it where it is
-		name, width, err := featurefile.Describe(ctx, m.Teacher)
-		return &recipe.Model{Location: m.Teacher, Architecture: name, Features: width}, fileError(ctx, err)
+	if v.sample { // the run reads the file where it is
+		name, width, err := featurefile.Describe(ctx, v.Teacher)
+		return &recipe.Model{Location: v.Teacher, Architecture: name, Features: width}, fileError(ctx, err)
 	}
-	if err := m.openFile(ctx); err != nil {
+	if err := v.openFile(ctx); err != nil {
 		return nil, err
 	}
-	return &recipe.Model{Location: featuresFile, Architecture: m.file.Name, Features: m.file.Width}, nil
+	return &recipe.Model{Location: featuresFile, Architecture: v.file.Name, Features: v.file.Width}, nil
 }
 
-func (m *maker) openFile(ctx context.Context) error {
-	f, err := featurefile.Open(ctx, m.Teacher)
+func (v *surveyor) openFile(ctx context.Context) error {
+	f, err := featurefile.Open(ctx, v.Teacher)
 	if err := fileError(ctx, err); err != nil {
 		return err
 	}
-	m.file = &fileTeacher{File: f}
+	v.file = &fileTeacher{File: f}
 	return nil
 }
 
@@ -73,20 +72,20 @@ func fileError(ctx context.Context, err error) error {
 	return nil
 }
 
-// listFile adds the file to the result's Listing, after the images.
-func (m *maker) listFile() {
-	m.result.Listing = fmt.Sprintf("%x", sha256.Sum256([]byte(m.result.Listing+m.file.Digest)))
+// listFile adds the file to the listing, after the images.
+func (v *surveyor) listFile() {
+	v.listing = fmt.Sprintf("%x", sha256.Sum256([]byte(v.listing+v.file.Digest)))
 }
 
 // pairRows finds the images' rows, and leaves out the images to train on that have none. It returns the unlabelled ones that remain.
-func (m *maker) pairRows(parts dataset.Parts, unlabelled []dataset.Image) ([]dataset.Image, error) {
-	if m.file == nil {
+func (v *surveyor) pairRows(parts dataset.Parts, unlabelled []dataset.Image) ([]dataset.Image, error) {
+	if v.file == nil {
 		return unlabelled, nil
 	}
-	if m.traits().Dense {
-		return nil, usage.Errorf("--teacher: %s has features of whole images, but %s need those of each patch; name a network, or leave out --teacher", m.Teacher, m.result.Task)
+	if v.traits().Dense {
+		return nil, usage.Errorf("--teacher: %s has features of whole images, but %s need those of each patch; name a network, or leave out --teacher", v.Teacher, v.task)
 	}
-	m.listFile()
+	v.listFile()
 	main, lists := parts[0], [][]dataset.Image{parts[0].Images, unlabelled}
 	for _, s := range parts[1:] {
 		lists = append(lists, s.Images)
@@ -97,7 +96,7 @@ func (m *maker) pairRows(parts dataset.Parts, unlabelled []dataset.Image) ([]dat
 			origins = append(origins, image.Origin)
 		}
 	}
-	p, err := m.file.Pair(origins)
+	p, err := v.file.Pair(origins)
 	if err != nil {
 		return nil, err
 	}
@@ -105,20 +104,20 @@ func (m *maker) pairRows(parts dataset.Parts, unlabelled []dataset.Image) ([]dat
 	if err := requireRows(p, main, learned); err != nil {
 		return nil, usage.Errorf("--teacher: %w", err)
 	}
-	m.file.rows = make(map[string]int, len(origins))
+	v.file.rows = make(map[string]int, len(origins))
 	for i, origin := range origins {
 		if row, ok := p.Row(i); ok {
-			m.file.rows[origin] = row
+			v.file.rows[origin] = row
 		} else if i < learned {
-			m.result.LeftOut = append(m.result.LeftOut, LeftOut{origin, p.Reason(i)})
+			v.leaveOut(origin, p.Reason(i))
 		}
 	}
-	m.explain(fmt.Sprintf("%s has %d features for each of %d images", m.file.Name, m.file.Width, len(m.file.rows)))
+	v.explain(fmt.Sprintf("%s has %d features for each of %d images", v.file.Name, v.file.Width, len(v.file.rows)))
 	for _, text := range slices.Concat(p.Explain(0, learned, "Such images are left out"),
 		p.Explain(learned, len(origins), "Such held-out images measure only the student"), p.Ignored()) {
-		m.warn("%s", text)
+		v.warn("%s", text)
 	}
-	lacks := func(image dataset.Image) bool { _, ok := m.file.rows[image.Origin]; return !ok }
+	lacks := func(image dataset.Image) bool { _, ok := v.file.rows[image.Origin]; return !ok }
 	main.Images = slices.DeleteFunc(main.Images, lacks)
 	return slices.DeleteFunc(unlabelled, lacks), nil
 }
@@ -146,37 +145,37 @@ func requireRows(p *featurefile.Pairing, s *dataset.Source, learned int) error {
 }
 
 // keepRows copies the rows of the images that were read into the job's folder. Their order is the images', so the file's own does not matter.
-func (m *maker) keepRows(ctx context.Context, teacher *recipe.Model) (err error) {
-	if m.file == nil {
+func (v *surveyor) keepRows(ctx context.Context) (err error) {
+	if v.file == nil {
 		return nil
 	}
 	var rows []int
 	var sums []string
-	all, known := &m.inputs.all, map[string]bool{}
+	all, known := &v.all, map[string]bool{}
 	for i, image := range all.Images {
 		sum := all.Pictures[i].Sum
-		if row, ok := m.file.rows[image.Origin]; ok && !known[sum] {
+		if row, ok := v.file.rows[image.Origin]; ok && !known[sum] {
 			known[sum], rows, sums = true, append(rows, row), append(sums, sum)
 		}
 	}
-	if err = os.Mkdir(filepath.Join(m.work, path.Dir(featuresFile)), 0o755); err == nil {
-		teacher.SHA256, err = m.file.Save(ctx, filepath.Join(m.work, featuresFile), rows, sums)
+	if err = os.Mkdir(v.work.path(path.Dir(featuresFile)), 0o755); err == nil {
+		v.given.model.SHA256, err = v.file.Save(ctx, v.work.path(featuresFile), rows, sums)
 	}
-	if m.file = nil; err != nil {
+	if err != nil {
 		return fmt.Errorf("--teacher: copy the features into the job folder: %w", err)
 	}
 	return nil
 }
 
 // checkOldFile deals with an update whose old teacher was a file, which has no rows for new images.
-func (m *maker) checkOldFile() error {
-	t := m.oldTeacher()
+func (v *surveyor) checkOldFile() error {
+	t := v.update.teacher()
 	switch {
-	case t == nil || !npy.Named(t.Model) || m.Teacher != "":
+	case t == nil || !npy.Named(t.Model) || v.Teacher != "":
 		return nil
-	case m.parent.Extractor():
+	case v.update.parent.Extractor():
 		return usage.Errorf("the student has learned a file of features, which has none for new images; %s", fileUpdateAdvice)
 	}
-	m.warn("continuing without the old teacher, a file of features that has none for new images; %s", fileUpdateAdvice)
+	v.warn("continuing without the old teacher, a file of features that has none for new images; %s", fileUpdateAdvice)
 	return nil
 }

@@ -2,6 +2,7 @@ package newjob
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,7 +17,6 @@ import (
 	"pupil/coordinator/wire"
 	"pupil/internal/base/disk"
 	"pupil/internal/base/usage"
-	"pupil/internal/data/npy"
 	"pupil/internal/models/hub"
 	"pupil/internal/models/hubref"
 	"pupil/internal/models/stock"
@@ -27,16 +27,55 @@ import (
 	"pupil/storage/weights"
 )
 
-// open finds out what a trained network is that a flag names; nil: it names none. Files of this machine are copied into a folder of the job's;
-// a stock model needs none, and its licence has been reported.
-func (m *maker) open(ctx context.Context, flag, address, folder string) (*recipe.Model, error) {
+// None is the Teacher or Start of a job that is to have none.
+const None = "none"
+
+// library opens trained networks, and downloads them if need be.
+type library struct {
+	request
+	budget *budget
+	opened map[stock.Model]*recipe.Model
+	noHub  error // why the hub has not answered; nil: it has, or has not been asked
+}
+
+// fetch opens a stock model, and says so first if that takes a download. Once the hub has not answered, only cached models are tried.
+func (l *library) fetch(ctx context.Context, role string, s stock.Model) (*recipe.Model, error) {
+	if model := l.opened[s]; model != nil {
+		return model, nil
+	}
+	cached, err := s.Find(ctx, l.noHub != nil)
+	if hub.Absent(err) {
+		l.noHub = cmp.Or(l.noHub, err)
+		return nil, l.noHub
+	} else if err != nil {
+		return nil, err
+	}
+	if !cached {
+		l.notice(fmt.Sprintf("downloading %s, hf://%s: %d MB, once; licence: %s", role, s.Name, s.Megabytes, s.Licence))
+	}
+	model, err := l.open(ctx, role, s.Address(), "")
+	if errors.Is(err, hub.ErrUnreachable) {
+		l.noHub = err
+	}
+	l.opened[s] = model
+	return model, err
+}
+
+// offlineAdvice says how to get a model onto a machine without the hub.
+func offlineAdvice(flag string, s stock.Model) string {
+	return fmt.Sprintf("copy the files of https://huggingface.co/%s into a folder, and pass it to %s", s.Name, flag)
+}
+
+// open describes the trained network that a flag names, or returns nil if the flag names none. It copies a local model into a folder of the workspace.
+// For a stock model that folder is "", and fetch reports the licence.
+func (l *library) open(ctx context.Context, flag, address, folder string) (*recipe.Model, error) {
 	if address == "" || address == None {
 		return nil, nil
 	}
-	bar := m.Progress("downloading the weights", "kB")
-	asked := host.now()
+	bar := l.Progress("downloading the weights", "kB")
+	resume := l.budget.pause()
 	found, err := weights.Open(ctx, address, weights.Options{Progress: func(done, total int64) { bar.Set(int(done/1000), int(total/1000)) }})
-	m.began = m.began.Add(host.now().Sub(asked))
+	resume()
 	bar.Close()
 	switch {
 	case errors.Is(err, storage.ErrNotFound) && hubref.Names(address, ""), errors.Is(err, hubref.ErrName), errors.Is(err, hub.ErrNoModel),
@@ -52,11 +91,11 @@ func (m *maker) open(ctx context.Context, flag, address, folder string) (*recipe
 	}
 	for _, note := range found.Notes {
 		if note != found.LicenceNote() {
-			m.explain(flag + ": " + note)
+			l.explain(flag + ": " + note)
 		}
 	}
 	if note := found.LicenceNote(); note != "" && folder != "" {
-		m.Notice(flag + ": " + note)
+		l.notice(flag + ": " + note)
 	}
 	c := found.Config
 	model := &recipe.Model{
@@ -94,16 +133,16 @@ func (m *maker) open(ctx context.Context, flag, address, folder string) (*recipe
 			return nil, fmt.Errorf("%s: %w", flag, err)
 		}
 	} else if !weights.Name(address) && !strings.Contains(address, "://") {
-		if model.Location, err = m.keep(ctx, found, address, folder); err != nil {
+		if model.Location, err = l.keep(ctx, found, address, folder); err != nil {
 			return nil, fmt.Errorf("%s: copy the weights into the job folder: %w", flag, err)
 		}
 	}
 	return model, nil
 }
 
-// keep copies a model into the job's folder, so that this can be moved, and returns its path in there. A run's student takes the run's record along, which
+// keep copies a model into the job's folder, so that the folder can be moved, and returns its path there. A run's student takes the run's record along, which
 // says what images it has seen.
-func (m *maker) keep(ctx context.Context, found *weights.Model, address, folder string) (string, error) {
+func (l *library) keep(ctx context.Context, found *weights.Model, address, folder string) (string, error) {
 	info, err := os.Stat(address)
 	if err != nil {
 		return "", err
@@ -126,7 +165,7 @@ func (m *maker) keep(ctx context.Context, found *weights.Model, address, folder 
 	}
 	for to, source := range copies {
 		data, err := os.ReadFile(source)
-		to = filepath.Join(m.work, to)
+		to = l.work.path(to)
 		if err == nil {
 			err = os.MkdirAll(filepath.Dir(to), 0o755)
 		}
@@ -141,40 +180,4 @@ func (m *maker) keep(ctx context.Context, found *weights.Model, address, folder 
 		return path.Join(folder, found.File), nil
 	}
 	return folder, nil
-}
-
-// place is where a model is while the job's folder is being made.
-func (m *maker) place(model *recipe.Model) string {
-	if filepath.IsAbs(model.Location) || weights.Name(model.Location) || strings.Contains(model.Location, "://") {
-		return model.Location
-	}
-	return filepath.Join(m.work, model.Location)
-}
-
-// quantize lets the teacher compute in int8 where that is faster, unless it changes its features too much on the user's images.
-func (m *maker) quantize(ctx context.Context, w *recipe.Requirements) error {
-	most := 0.03
-	if w.Head || w.Stored() { // whatever learns from it sees only the changed features
-		most = 0.05
-	}
-	w.Int8, w.Change = false, 0
-	if t := w.Teacher; t == nil || npy.Named(t.Location) || t.Patch == 0 && !host.int8Pays(false) || t.Patch > 0 && !host.int8Pays(true) {
-		return nil
-	}
-	if m.Extract != nil && (stock.DINOv2.Is(w.Teacher.Location) || stock.SigLIP.Is(w.Teacher.Location)) { // int8 changes their features by about 2%
-		w.Int8 = true
-		return nil
-	}
-	o, err := m.extraction(*w)
-	if err != nil {
-		return err
-	}
-	if w.Change, err = host.int8Change(ctx, o); err != nil {
-		return err
-	}
-	if w.Change > most {
-		m.explain(fmt.Sprintf("%s runs in float32, because int8 would change its features on your images by %.1f%%", w.Teacher.Architecture, 100*w.Change))
-	}
-	w.Int8 = w.Change <= most
-	return nil
 }

@@ -39,45 +39,38 @@ const (
 
 func (c Config) limited() bool { return c.MaxMilliseconds > 0 || c.MaxMegabytes > 0 }
 
-// applyLimits finds the students that are small and fast enough, before any is downloaded, and refuses limits that none can meet.
-func (m *maker) applyLimits(w *recipe.Requirements, classes int) (err error) {
+// withinLimits finds the students that are small and fast enough, before any is downloaded, and refuses limits that none can meet. Without limits it returns nil.
+func (c Config) withinLimits(s *survey, classes int) ([]candidate, error) {
 	switch {
-	case !m.limited() || w.Start != nil && w.Start.Patch > 0: // the recipe will refuse a transformer
-		return nil
-	case m.Start == None:
-		return usage.Mark(errors.New("--max-ms and --max-mb choose among pretrained networks; remove either them or --start-from none"))
+	case !c.limited() || s.start != nil && s.start.Patch > 0: // the recipe will refuse a transformer
+		return nil, nil
+	case c.Start == None:
+		return nil, usage.Mark(errors.New("--max-ms and --max-mb choose among pretrained networks; remove either them or --start-from none"))
 	}
-	l := limits{m.MaxMilliseconds, m.MaxMegabytes, dryrun.Student.Milliseconds}
-	if m.shortlist, err = l.shortlist(m.candidates(w, classes)); err != nil {
-		return err
-	}
-	if w.Start != nil {
-		m.adopt(w, m.shortlist[0])
-	}
-	return nil
+	return limits{c.MaxMilliseconds, c.MaxMegabytes, dryrun.Student.Milliseconds}.shortlist(c.candidates(s.given.model, s.start, classes))
 }
 
 // candidates lists the networks that the flags leave open, the most accurate first, each at its smallest input size.
-func (m *maker) candidates(w *recipe.Requirements, classes int) (all []candidate) {
+func (c Config) candidates(teacher, start *recipe.Model, classes int) (all []candidate) {
 	n := dryrun.Student{Width: 1, Size: leastInput, Channels: 3}
 	switch {
 	case classes > 1:
 		n.Outputs = classes
-	case w.Teacher != nil:
-		n.Outputs = w.Teacher.Outputs
+	case teacher != nil:
+		n.Outputs = teacher.Outputs
 	}
 	switch {
-	case w.Teacher != nil:
-		n.Projection = w.Teacher.Features
-	case m.Teacher != None: // it is chosen later
+	case teacher != nil:
+		n.Projection = teacher.Features
+	case c.Teacher != None: // it is chosen later
 		n.Projection = stock.TeacherFeatures
 	}
-	if s := w.Start; s != nil {
+	if s := start; s != nil {
 		n.Architecture, n.Width, n.Size, n.Channels = s.Architecture, s.Width, min(s.Size, leastInput), s.Channels
 		return []candidate{{network: n}}
 	}
 	for _, s := range stock.ByCost {
-		if !m.Small || s.Model == stock.SmallStudent {
+		if !c.Small || s.Model == stock.SmallStudent {
 			n.Architecture = s.Architecture
 			all = append(all, candidate{weights: s.Model, network: n})
 		}
@@ -85,17 +78,18 @@ func (m *maker) candidates(w *recipe.Requirements, classes int) (all []candidate
 	return all
 }
 
-// adopt holds the job to a candidate's input size, and reports what that costs.
-func (m *maker) adopt(w *recipe.Requirements, c candidate) {
+// adopt reports what a candidate costs, and returns the largest input size that --max-ms allows it, or else 0.
+func (p planner) adopt(c candidate) (maxSize int) {
 	var costs []string
-	if m.MaxMegabytes > 0 {
+	if p.MaxMegabytes > 0 {
 		costs = append(costs, fmt.Sprintf("at most %g MB", roundUp(c.megabytes)))
 	}
-	if m.MaxMilliseconds > 0 {
-		w.MaxSize = c.network.Size
-		costs = append(costs, fmt.Sprintf("up to %d pixels, which take %g ms per image on this machine", w.MaxSize, roundUp(c.milliseconds)))
+	if p.MaxMilliseconds > 0 {
+		maxSize = c.network.Size
+		costs = append(costs, fmt.Sprintf("up to %d pixels, which take %g ms per image on this machine", maxSize, roundUp(c.milliseconds)))
 	}
-	m.Notice(fmt.Sprintf("within the limits: %s, %s", c.network.Architecture, strings.Join(costs, ", ")))
+	p.notice(fmt.Sprintf("within the limits: %s, %s", c.network.Architecture, strings.Join(costs, ", ")))
+	return maxSize
 }
 
 // shortlist measures the candidates, and returns those within the limits, the most promising first. The last one given must be the cheapest.

@@ -1,0 +1,67 @@
+package newjob
+
+import (
+	"fmt"
+
+	"pupil/coordinator/job"
+	"pupil/internal/base/system"
+	"pupil/internal/base/usage"
+	"pupil/internal/models/stock"
+	"pupil/internal/novelty"
+	"pupil/storage/location"
+)
+
+// This file holds the refusals of jobs that could teach a student nothing.
+
+// checkClasses refuses more classes than a job can take, before any image is read. sorts says that a teacher has to sort unlabelled images.
+func checkClasses(images, classes int, sorts bool) error {
+	if classes > job.MaxInitClasses {
+		return usage.Mark(fmt.Errorf("the images have %d classes, but init supports at most %d; merge or remove some, or write the job yourself (docs/job.md)",
+			classes, job.MaxInitClasses))
+	}
+	if err := job.CheckHeadSize(images, classes); err != nil && sorts {
+		return usage.Mark(fmt.Errorf("%w; omit the unlabelled images, or some classes", err))
+	}
+	return nil
+}
+
+// checkFlags refuses the flags that mean nothing for the task.
+func (v *surveyor) checkFlags() error {
+	switch {
+	case !v.traits().Dense:
+	case v.Classes != nil && !v.traits().Detected:
+		return usage.Mark(fmt.Errorf("%s cannot be learned from names; leave out --classes, and annotate a few images", v.task))
+	case v.limited():
+		return usage.Mark(fmt.Errorf("--max-ms and --max-mb do not apply to %s; for a smaller student use --small", v.task))
+	}
+	return nil
+}
+
+// checkLearnable refuses images from which nothing can be learned, before any default network is downloaded.
+func (p planner) checkLearnable(d draft) error {
+	switch {
+	case p.Update != nil:
+		return checkClasses(d.split.train.images, len(d.split.classes), d.teacher.head)
+	case d.traits().Dense && d.split.targets == 0 && p.Classes == nil:
+		return fmt.Errorf("no image has %s; annotate a few, or name their file or folder with --labels", d.survey.task)
+	case !d.survey.supervised() && len(d.split.classes) == 1:
+		return p.checkSingleClass(d)
+	case d.split.train.images < 2 || !d.survey.supervised() && p.Teacher == None:
+		_, err := d.recipe() // which says what is missing
+		return err
+	}
+	return nil
+}
+
+// checkSingleClass tells the owner of a single class, such as good parts, what can be done with it. It is an error unless a teacher gives the student
+// something else to learn.
+func (p planner) checkSingleClass(d draft) error {
+	advice := fmt.Sprintf("To flag images that are unlike these, no training is needed: run `worker fit-head %s %s --out MODEL/` on %d images or more, "+
+		"then `worker predict MODEL NEW_IMAGES` (docs/unknown.md). For a classifier, put each class in a folder named after it, or name the classes with --classes",
+		stock.DINOv2.Address(), system.Quote(location.Redact(p.Pictures)), novelty.LeastImages)
+	if d.teacher.model == nil {
+		return fmt.Errorf("the images have one class, %.80q, so there is nothing to learn from the labels. %s", d.split.classes[0], advice)
+	}
+	p.warn("the images have one class, %.80q, so the student cannot classify them, and learns only the teacher's outputs. %s", d.split.classes[0], advice)
+	return nil
+}

@@ -1,0 +1,83 @@
+package newjob
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+
+	"pupil/coordinator/job"
+	"pupil/coordinator/recipe"
+	"pupil/internal/base/disk"
+	"pupil/storage/dataset"
+)
+
+// jobFile is where the job file will be once the workspace has been moved to its place.
+func (c Config) jobFile() string { return filepath.Join(c.Folder, File) }
+
+// decode returns the job of a recipe with overrides. Its paths are still relative.
+func (c Config) decode(r *recipe.Recipe, overrides []string) (*job.Spec, error) {
+	data, err := r.Encode()
+	if err != nil {
+		return nil, err
+	}
+	return job.Decode(data, c.jobFile(), overrides)
+}
+
+// write writes the job file, and removes the images that were only a sample.
+func (p planner) write(d draft, r *recipe.Recipe) error {
+	data, err := r.Encode()
+	if err != nil {
+		return err
+	}
+	if d.split.pack != nil {
+		section, err := packSection(d.split.pack)
+		if err != nil {
+			return err
+		}
+		data = append(data, section...)
+	}
+	if d.survey.sample {
+		if err := p.work.remove(sampleFolder, dataset.SplitTrain); err != nil {
+			return err
+		}
+	}
+	return disk.Write(p.work.path(File), 0o644, disk.Bytes(data))
+}
+
+// packSection returns the part of a job file that has its run pack the images.
+func packSection(p *job.Pack) ([]byte, error) {
+	var keys map[string]json.RawMessage // JSON is YAML
+	data, err := json.Marshal(p)
+	if err == nil {
+		err = json.Unmarshal(data, &keys)
+	}
+	text := []byte("\npack: # the workers pack these images into the datasets, and then train\n")
+	for _, key := range slices.Sorted(maps.Keys(keys)) {
+		text = fmt.Appendf(text, "  %s: %s\n", key, keys[key])
+	}
+	return text, err
+}
+
+// result describes the finished job to its user.
+func (p planner) result(d draft, timed timing) *Result {
+	s, t := d.split, d.teacher
+	r := &Result{
+		Job: p.jobFile(), Task: d.survey.task, Listing: d.survey.listing, Warnings: p.warnings, Fallback: p.fallback, LeftOut: append(p.leftOut, s.leftOut...),
+		Train: s.train.images, HeldOut: s.test.images, HeldOutUnlabelled: s.spare.images, Unlabelled: s.unlabelled, Classes: s.classes, Refit: s.refit != "",
+		Look: t.look, Trials: t.trials, Omitted: t.omitted, InSeries: d.leaks.InSeries, Leaked: d.leaks.Leaked,
+		Summary: timed.summary, MaxWorkers: timed.maxWorkers, Sooner: timed.sooner, Measured: p.site.speed().measured,
+	}
+	if r.Sheet = cmp.Or(d.views.sheet, t.sheet); t.detects {
+		r.Sheet, r.Caught = d.views.sheet, t.sheet
+	}
+	if !p.Faces { // else coordinator check, which shows the findings, would see other images
+		r.Checked, r.Findings = d.findings.Pictures, d.findings.Highlights()
+	}
+	if u := d.survey.update; u != nil {
+		r.Update = &u.changes
+	}
+	return r
+}

@@ -1,0 +1,101 @@
+package newjob
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"pupil/coordinator/recipe"
+	"pupil/internal/app/extract"
+	"pupil/internal/learn/facecrop"
+	"pupil/storage/dataset"
+)
+
+// site is where the long computations of planning run. No stage knows whether that is this machine or a cluster.
+type site interface {
+	packingSite
+	teachingSite
+	timingSite
+	speed() speed
+	now() time.Time
+}
+
+// packingSite may read the user's images in this machine's place.
+type packingSite interface {
+	// sample returns a folder with a sample of the images, if the site packs the job's datasets itself. Otherwise it returns "".
+	sample(ctx context.Context) (folder string, err error)
+
+	// extend turns the split of that sample into the split of all images. Without a sample, it returns the draft's split as it is.
+	extend(ctx context.Context, d draft) (split, error)
+
+	// copyImages returns the site's copies of the images, or with a cropper of their faces. It returns nil if the images are to be read directly.
+	copyImages(ctx context.Context, images Config, faces *facecrop.Cropper) (dataset.Parts, error)
+
+	// findFaces gives each image of the crops its faces, or a reason why it has none.
+	findFaces(ctx context.Context, c *crops) error
+}
+
+// teachingSite runs teachers.
+type teachingSite interface {
+	// extract runs the draft's teacher on the training images in the workspace, or on a sample of them.
+	extract(ctx context.Context, d draft, o extract.Options, c extract.TeachConfig) (pass, error)
+
+	// quantizes reports whether a network is faster in int8.
+	quantizes(model *recipe.Model) bool
+
+	// int8Change returns by what share of their length int8 changes a teacher's features, or 0 if that is known to be little.
+	int8Change(ctx context.Context, o extract.Options) (float64, error)
+}
+
+// timingSite times a job's steps.
+type timingSite interface {
+	// guessStep returns the seconds that a step is likely to take, if timing is so costly that the lanes should be chosen first. Otherwise it returns 0.
+	guessStep(s recipe.Summary) float64
+
+	// timeSteps trains the probe's job for a short while, with some overrides.
+	timeSteps(ctx context.Context, p probe, overrides []string) (stepTime, error)
+
+	// calibrate tells the probe's recipe how fast the run's machines and links are, if timeSteps has not.
+	calibrate(ctx context.Context, p probe, step stepTime)
+}
+
+// pass is the result of a teacher's pass over images.
+type pass struct {
+	*extract.Result
+	sample bool // the teacher was given only a sample of the job's images
+}
+
+// speed is what a plan must know of its site.
+type speed struct {
+	machines machines // that will run the job
+	cores    int      // of this machine, in whose minutes all paces are given
+	speedup  float64  // how many times as fast as this machine a teacher runs
+
+	deferred bool // planning extracts features only from a sample, and leaves the rest to the run
+	uploads  bool // a model must be sent to the site before it can be tried
+	outdated bool // the run's workers may lack recent job keys, and only those that train extract features
+	measured bool // the run's own machines have been timed
+}
+
+// machines describes those that will run the job.
+type machines struct {
+	workers   int
+	threads   int     // of a typical worker
+	each      []int   // the threads of each worker, if they differ
+	measuring int     // threads with which this machine times the steps
+	power     float64 // the threads of all workers, over this machine's cores
+	others    bool    // they are not just this machine, so they lack its cached features
+	network   float64 // bits a second between them; 0: not known
+
+	memory, cache int64 // bytes of each worker's memory, and of its disk for cached features; 0: enough
+}
+
+// speedOf is the speed of a machine with some cores and some bytes of memory and cache, which plans for the machines of a Config.
+func speedOf(c Config, cores int, memory, cache int64) speed {
+	m := machines{workers: max(1, c.Workers), threads: cmp.Or(c.Cores, cores), each: c.Threads, network: c.Network, memory: c.Memory, cache: cache}
+	m.measuring, m.power, m.others = min(m.threads, cores), float64(m.workers*m.threads)/float64(cores), m.workers > 1 || c.Cores > 0
+	if c.Cores == 0 {
+		m.memory = cmp.Or(c.Memory, memory)
+	}
+	return speed{machines: m, cores: cores, speedup: 1}
+}

@@ -1,0 +1,197 @@
+package newjob
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"pupil/coordinator/recipe"
+	"pupil/coordinator/wire"
+	"pupil/internal/app/extract"
+	"pupil/internal/base/plural"
+	"pupil/internal/base/random"
+	"pupil/internal/base/subset"
+	"pupil/internal/data/npy"
+	"pupil/internal/models/stock"
+	"pupil/internal/task"
+	"pupil/storage/dataset"
+)
+
+// clusterSite has a cluster's workers do what they can, and leaves the rest to this machine. Only its methods use the fields of Config that reach a cluster.
+// It sets such a function to nil in its own copy once the cluster has let it down.
+type clusterSite struct {
+	site // this machine
+	request
+
+	outdated, measured bool // as in speed
+
+	counted bool // the user has been told of the sample
+	tried   int  // the labelled images that each trial takes; 0: no trial has run
+}
+
+// withCluster returns the site of a request. If that has no cluster, all work falls through to this machine.
+func withCluster(r request, here site) site {
+	return &clusterSite{site: here, request: r, outdated: (r.ForCluster || r.Packed != nil) && r.Extract == nil}
+}
+
+func (c *clusterSite) speed() speed {
+	s := c.site.speed()
+	s.uploads, s.outdated, s.measured = c.Extract != nil, c.outdated, c.measured
+	if s.deferred = c.Packed != nil || c.ForCluster && (c.Inclusive || !c.outdated); s.deferred {
+		s.speedup = s.machines.power
+	}
+	return s
+}
+
+func (c *clusterSite) extract(ctx context.Context, d draft, o extract.Options, t extract.TeachConfig) (pass, error) {
+	if c.Extract != nil && !npy.Named(o.Teacher.Model) {
+		result, err := c.extractSample(ctx, d, o, t)
+		if !errors.Is(err, ErrNoWorkers) {
+			return pass{result, true}, err
+		}
+		c.Extract, c.TimeWorkers = nil, nil
+		c.notice(fmt.Sprintf("this machine plans the job without the cluster: %v", err))
+	}
+	const share, least = 0.1, 0.5 // of the minutes, and in minutes; the workers do the rest sooner
+	if c.speed().deferred && !t.Trial {
+		t.Minutes = min(t.Minutes, max(share*c.Minutes, least))
+	}
+	return c.site.extract(ctx, d, o, t)
+}
+
+// extractSample has the workers run a teacher on a sample. They store its features, so the job's run does not compute them again.
+func (c *clusterSite) extractSample(ctx context.Context, d draft, o extract.Options, t extract.TeachConfig) (*extract.Result, error) {
+	const folder = "trial"
+	from, err := c.work.dataset(ctx, dataset.SplitTrain)
+	if err != nil {
+		return nil, err
+	}
+	images, err := c.chooseSample(ctx, from, d, t)
+	if err != nil {
+		return nil, err
+	}
+	defer c.work.remove(folder)
+	if err := c.work.copyImages(ctx, from, folder, images, func(int, *dataset.Sample) {}); err != nil {
+		return nil, fmt.Errorf("pack a sample of the images: %w", err)
+	}
+	o.Train, o.Teacher.Head.Labelled, o.Teacher.Head.Unlabelled = folder, 0, 0
+	spec, err := o.Job(t)
+	if err != nil {
+		return nil, err
+	}
+	run, err := c.Extract(ctx, spec, t.Progress)
+	if err != nil {
+		return nil, err
+	}
+	result, err := extract.ReadReport(ctx, run, t)
+	if s := c.speed(); err == nil {
+		result.Seconds *= float64(s.machines.threads) / float64(s.cores) // from a worker's seconds to this machine's
+	}
+	return result, err
+}
+
+// chooseSample chooses the labelled images that a trial needs, and enough unlabelled ones to give each worker as much to do. The unlabelled ones are a random
+// choice that is the same for all teachers. If their features are all stored already, so are most likely those of the other images.
+func (c *clusterSite) chooseSample(ctx context.Context, from *dataset.Dataset, d draft, t extract.TeachConfig) ([]int, error) {
+	const shown = 48 // unlabelled images that a sheet needs
+	labels, err := from.Labels(ctx)
+	if err == nil && d.split.targets > 0 {
+		var targets []string
+		targets, err = from.Targets(ctx)
+		labels = task.Labelled(targets)
+	}
+	if err != nil {
+		return nil, err
+	}
+	s := c.speed()
+	round, usual := s.machines.workers*wire.ShardSize(0), trialImages(d)
+	if t.Trial && t.Minutes > 0 {
+		const slowest = 4 // times the best pace
+		affordable, _ := allowance{t.Minutes, s.speedup}.afford(slowest*bestPace(d.views.Side, s.cores), usual)
+		c.tried = cmp.Or(c.tried, max(3*len(d.split.classes), round, affordable))
+	}
+	labelled := subset.Where(len(labels), func(i int) bool { return labels[i] >= 0 })
+	images := subset.Pick(labelled, dataset.SpreadLabels(subset.Pick(labels, labelled), min(cmp.Or(d.teacher.labelled, usual), cmp.Or(c.tried, usual), usual)))
+	if t.Trial && d.traits().Dense { // whose teacher is slow, and often rejected
+		return images, nil
+	}
+	others := slices.DeleteFunc(random.New(random.PurposeLook, 1).Perm(len(labels)), func(i int) bool { return labels[i] >= 0 })
+	total := (len(images) + shown + round - 1) / round * round
+	images = append(images, others[:min(len(others), total-len(images))]...)
+	slices.Sort(images)
+	return images, nil
+}
+
+// int8Change spares this machine the default teachers, whose features int8 changes by about 2%.
+func (c *clusterSite) int8Change(ctx context.Context, o extract.Options) (float64, error) {
+	if c.Extract != nil && (stock.DINOv2.Is(o.Teacher.Model) || stock.SigLIP.Is(o.Teacher.Model)) {
+		return 0, nil
+	}
+	return c.site.int8Change(ctx, o)
+}
+
+func (c *clusterSite) guessStep(s recipe.Summary) float64 {
+	const pixel, images = 2e-7, 32 // seconds on one core; of a step
+	if c.Extract == nil {
+		return 0
+	}
+	return pixel * images * float64(s.Size*s.Size) / float64(c.speed().machines.measuring)
+}
+
+func (c *clusterSite) timeSteps(ctx context.Context, p probe, overrides []string) (stepTime, error) {
+	const shortStep = 0.05                                            // seconds
+	if c.Extract != nil && c.TimeWorkers != nil && !p.runsTeacher() { // workers do not report a teacher's share
+		if timings := c.timeWorkers(ctx, p, shortStep); timings != nil {
+			seconds := p.recipe.Measured(timings)
+			p.recipe.Calibrate(seconds, timings)
+			return stepTime{seconds: seconds}, nil
+		}
+	}
+	return c.site.timeSteps(ctx, p, overrides)
+}
+
+func (c *clusterSite) calibrate(ctx context.Context, p probe, step stepTime) {
+	const leastMinutes = 2 // of an inclusive budget
+	_, workers := p.recipe.ClusterProbe(c.Joined)
+	if c.TimeWorkers == nil || workers < 2 || c.measured {
+		return
+	}
+	if c.Inclusive && c.Minutes < leastMinutes {
+		c.assumeCluster(ctx, fmt.Errorf("--minutes %.3g leaves no time for it", c.Minutes))
+		return
+	}
+	if timings := c.timeWorkers(ctx, p, step.seconds); timings != nil {
+		p.recipe.Calibrate(step.seconds, timings)
+	}
+}
+
+// timeWorkers runs the recipe's ClusterProbe, whose steps take about so many seconds. It returns nil if that fails.
+func (c *clusterSite) timeWorkers(ctx context.Context, p probe, step float64) (timings []recipe.Timing) {
+	const seconds = 60 // after which the run ends by itself, should this process be killed
+	overrides, workers := p.recipe.ClusterProbe(c.Joined)
+	defer c.work.remove(probeFolder)
+	spec, err := p.smallJob(ctx, append(withoutSaving(max(20, int(seconds/step))), overrides...))
+	if err == nil {
+		bar := c.Progress("measuring the cluster", "steps")
+		timings, err = c.TimeWorkers(ctx, spec, workers, bar.Set)
+		bar.Close()
+	}
+	if err != nil {
+		c.assumeCluster(ctx, err)
+		return nil
+	}
+	if !c.measured {
+		c.explain("measured the speed and the network of " + plural.Count(workers, "worker"))
+	}
+	c.measured = true
+	return timings
+}
+
+// assumeCluster gives up measuring the cluster, which is no error.
+func (c *clusterSite) assumeCluster(ctx context.Context, why error) {
+	if c.TimeWorkers = nil; ctx.Err() == nil {
+		c.notice(fmt.Sprintf("the cluster was not measured, so its speed is assumed: %v", why))
+	}
+}

@@ -1,0 +1,152 @@
+package newjob
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"time"
+
+	"pupil/coordinator/local"
+	"pupil/coordinator/recipe"
+	"pupil/coordinator/wire"
+	"pupil/internal/app/dryrun"
+	"pupil/internal/app/extract"
+	"pupil/internal/base/system"
+	"pupil/internal/kernel"
+	"pupil/internal/kernel/transformer"
+	"pupil/internal/learn/facecrop"
+	"pupil/storage/dataset"
+	"pupil/storage/dir"
+	"pupil/storage/diskcache"
+)
+
+// localSite is this machine.
+type localSite struct {
+	request
+	own speed
+}
+
+func newLocalSite(r request) site {
+	return &localSite{r, speedOf(r.Config, system.Cores(), system.Memory(), diskcache.New("", diskcache.DefaultSize, nil).Capacity())}
+}
+
+func (l *localSite) speed() speed { return l.own }
+func (*localSite) now() time.Time { return time.Now() }
+
+func (*localSite) sample(context.Context) (string, error)           { return "", nil }
+func (*localSite) extend(_ context.Context, d draft) (split, error) { return d.split, nil }
+
+func (*localSite) copyImages(context.Context, Config, *facecrop.Cropper) (dataset.Parts, error) {
+	return nil, nil
+}
+
+func (*localSite) findFaces(ctx context.Context, c *crops) error { return c.find(ctx, len(c.images)) }
+
+func (l *localSite) extract(ctx context.Context, d draft, o extract.Options, c extract.TeachConfig) (_ pass, err error) {
+	if c.Store, err = dir.New(l.work.path(wire.FeaturesFolder)); err != nil {
+		return pass{}, err
+	}
+	result, err := o.Teach(ctx, c)
+	return pass{result, d.survey.sample}, err
+}
+
+func (*localSite) quantizes(model *recipe.Model) bool {
+	if model.Patch > 0 {
+		return transformer.QuantizingPays()
+	}
+	return kernel.QuantizingPays()
+}
+
+func (*localSite) int8Change(ctx context.Context, o extract.Options) (float64, error) {
+	j, err := o.Open(ctx)
+	if err != nil {
+		return 0, err
+	}
+	change, err := dryrun.Job{Job: j}.QuantizedChange(ctx)
+	if err != nil {
+		return 0, fmt.Errorf("measure the effect of int8 on the teacher: %w", err)
+	}
+	return change.Median, nil
+}
+
+func (*localSite) guessStep(recipe.Summary) float64           { return 0 }
+func (*localSite) calibrate(context.Context, probe, stepTime) {}
+
+// timeSteps starts a worker, as `coordinator run` would.
+func (l *localSite) timeSteps(ctx context.Context, p probe, overrides []string) (stepTime, error) {
+	const steps, runFolder = 60, "measured"
+	overrides = append(withoutSaving(steps), overrides...)
+	defer l.work.remove(probeFolder, runFolder)
+	spec, err := p.job(ctx, overrides)
+	if err != nil {
+		return stepTime{}, err
+	}
+	threads := l.own.machines.measuring
+	watch := &stopwatch{bar: l.Progress("measuring", "steps"), until: time.Now().Add(p.duration()), stop: make(chan struct{})}
+	_, err = local.Run(ctx, local.Config{
+		Spec: spec, Program: os.Args[0], LogLevel: "warn", JobFile: l.jobFile(), Overrides: overrides, Storage: l.work.path(runFolder), Workers: 1, MinWorkers: 1,
+		Threads: threads, WorkerBinary: l.WorkerBinary, Version: l.Version, Display: watch, Logger: l.Logger,
+	}, watch.stop)
+	watch.bar.Close()
+	if failure, ok := errors.AsType[*local.Failure](err); ok {
+		return stepTime{}, errors.New(failure.Reason)
+	}
+	if err != nil && (!watch.stopped || ctx.Err() != nil) { // a run that ends with its last step says that its evaluation was interrupted
+		return stepTime{}, err
+	}
+	seconds, busy := watch.step(threads)
+	if busy {
+		l.warn("this machine is busy with other work; the time estimate assumes that it is idle")
+	}
+	return stepTime{seconds, median(watch.teacher)}, nil
+}
+
+// stopwatch is the display of a run that is measured. It stops the run when the time is over.
+type stopwatch struct {
+	bar       Progress
+	until     time.Time
+	stop      chan struct{}
+	stopped   bool
+	seconds   []float64 // that each step took
+	processor []float64 // the processor seconds of each step
+	teacher   []float64 // the teacher's share in each step
+}
+
+func (s *stopwatch) Notice(string) {}
+func (s *stopwatch) Close()        {}
+
+func (s *stopwatch) Progress(r wire.Report) {
+	s.seconds, s.processor = append(s.seconds, r.Seconds), append(s.processor, r.Health[wire.ProcessorSeconds])
+	s.teacher = append(s.teacher, r.Health[wire.TeacherShare])
+	s.bar.Set(r.Step, r.Total)
+	least := 6
+	if r.Seconds > 2 { // as with a large teacher; so long a step hardly notices a cold start
+		least = 2
+	}
+	if !s.stopped && len(s.seconds) >= least && time.Now().After(s.until) {
+		s.stopped = true
+		close(s.stop)
+	}
+}
+
+// step returns how long a step takes on an idle machine. The machine is busy if the steps took longer than their processor time explains.
+func (s *stopwatch) step(threads int) (seconds float64, busy bool) {
+	const (
+		parallel = 0.85 // of the threads' time is used while a step has work for all
+		slower   = 1.5
+	)
+	wall, alone := median(s.seconds), median(s.processor)/float64(threads)/parallel
+	if alone == 0 || wall <= slower*alone {
+		return wall, false
+	}
+	return alone, true
+}
+
+// median leaves out the first steps, which allocate memory.
+func median(v []float64) float64 {
+	const cold = 3
+	v = slices.Sorted(slices.Values(v[min(cold, len(v)-1):]))
+	return v[len(v)/2]
+}

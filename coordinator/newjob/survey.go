@@ -1,0 +1,277 @@
+package newjob
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"slices"
+
+	"pupil/coordinator/check"
+	"pupil/coordinator/recipe"
+	"pupil/internal/base/plural"
+	"pupil/internal/data/partition"
+	"pupil/internal/task"
+	"pupil/internal/task/tasks"
+	"pupil/storage/dataset"
+	"pupil/storage/labels"
+)
+
+// survey is what the user has given. The images stay open until the job is made, because the teacher can change which of them are held out.
+type survey struct {
+	task    string
+	listing string // as in Result
+	faces   bool   // the images are faces, aligned for the teacher
+	sample  bool   // the images are only a sample of those that the site packs
+
+	given     teaching      // what the flags and the labels say about the teacher
+	start     *recipe.Model // of --start-from, or the student that an update continues
+	shortlist []candidate   // the students within --max-ms and --max-mb
+	update    *continuation // nil: the student is a first one
+
+	labelled         *dataset.Source
+	inspection       *dataset.Survey // of labelled; nil if that has no images
+	unlabelled       []dataset.Image
+	checksums        []string        // of unlabelled
+	validation, test *dataset.Source // the user's own splits, or nil. A val split without a test split takes its place
+
+	holdOut   float64 // as in Config
+	ownSplit  bool    // the user has held out images
+	autoSplit bool    // the splitter may hold out labelled images
+	sealed    bool    // the user's held-out images must not decide when training ends
+
+	side    int // the median of the images' shorter sides, in pixels
+	objects objectSizes
+
+	all    check.Collection // every image that has been read
+	pixels *check.Result    // the review of all by their pixels; nil until one is needed
+	groups [][]string       // the checksums of images that belong in one split
+
+	sources []*dataset.Source
+	crops   *os.File // has the faces that were cut out of the images; nil: there are none
+}
+
+func (s *survey) traits() task.Traits { return tasks.Traits(s.task) }
+
+func (s *survey) close() {
+	for _, source := range s.sources {
+		source.Close() // temporary files only
+	}
+	if s.crops != nil {
+		s.crops.Close()
+		os.Remove(s.crops.Name())
+	}
+}
+
+// join keeps the images of each group in one split. In an update, a group with an old training image is trained on.
+func (s *survey) join(groups [][]string) {
+	if s.groups = append(s.groups, groups...); s.inspection == nil {
+		return
+	}
+	s.inspection.Join(groups)
+	for _, sums := range groups {
+		if s.update != nil && slices.ContainsFunc(sums, func(sum string) bool { return s.inspection.Seen[sum] }) {
+			for _, sum := range sums {
+				s.inspection.Seen[sum] = true
+			}
+		}
+	}
+}
+
+// comparePixels reviews all images that have been read so far by their pixels, unless that is done, and keeps their groups together.
+func (s *survey) comparePixels(ctx context.Context) (err error) {
+	if len(s.all.Pictures) == 0 || s.pixels != nil && s.pixels.Pictures == len(s.all.Pictures) { // without any, packing says why
+		return nil
+	}
+	if s.pixels, err = s.all.Review(ctx, nil, 0); err == nil {
+		s.join(s.pixels.Groups())
+	}
+	return err
+}
+
+// surveyor makes a survey. It has its own copy of the Config, in which it notes how the images are really to be read.
+type surveyor struct {
+	planner
+	*survey
+	file   *fileTeacher // nil: the teacher is not a file of features
+	detail int          // the shorter side that small objects need, in pixels
+
+	listsOnly bool // nothing will be packed, so no network needs to run
+}
+
+// takeSurvey opens the networks that the user has named, and reads the images. The caller closes the survey, also after an error.
+func (p planner) takeSurvey(ctx context.Context) (*survey, error) {
+	v := &surveyor{planner: p, survey: &survey{holdOut: p.HoldOut}}
+	return v.survey, v.run(ctx)
+}
+
+func (v *surveyor) run(ctx context.Context) (err error) {
+	if v.Update != nil {
+		return v.readUpdate(ctx)
+	}
+	sample, err := v.site.sample(ctx)
+	if err != nil {
+		return fmt.Errorf("fetch a sample of the images: %w", err)
+	}
+	if v.sample = sample != ""; v.sample { // which is a packed dataset
+		v.Pictures, v.Unlabelled, v.Labels, v.Columns, v.holdOut = sample, "", "", labels.Columns{}, -1
+	}
+	if v.given.model, err = v.openTeacher(ctx); err != nil {
+		return err
+	}
+	if v.start, err = v.models.open(ctx, "--start-from", v.Start, "start"); err != nil {
+		return err
+	}
+	if v.Faces {
+		return v.readFaces(ctx)
+	}
+	if err := v.readImages(ctx); err != nil {
+		return err
+	}
+	return v.keepRows(ctx)
+}
+
+// readImages finds the images and their labels. It refuses what no job can take before it decodes them.
+func (v *surveyor) readImages(ctx context.Context) error {
+	teacher := v.given.model
+	if teacher != nil && len(teacher.Landmarks) > 0 {
+		v.warn("the teacher expects aligned faces; unless the images are such, add --faces")
+	}
+	parts, err := v.openLabelled(ctx)
+	if err != nil {
+		return err
+	}
+	train := parts[0]
+	v.task = train.Task
+	if err := v.checkFlags(); err != nil {
+		return err
+	}
+	if v.knowsClasses(teacher, train.Classes) { // in another order the labels would not be the teacher's outputs
+		partition.Relabel(train, teacher.Classes)
+		v.given.expert = len(train.Classes) > 1
+	}
+	unlabelled, err := v.separate(train)
+	if err != nil {
+		return err
+	}
+	if v.Unlabelled != "" {
+		more, err := v.openUnlabelled(ctx)
+		if err != nil {
+			return err
+		}
+		unlabelled, train.Refused = append(unlabelled, more.Images...), append(train.Refused, more.Refused...)
+	}
+	if unlabelled, err = v.pairRows(parts, unlabelled); err != nil {
+		return err
+	}
+	if err := checkClasses(len(train.Images)+len(unlabelled), len(train.Classes), unlabelled != nil); err != nil {
+		return err
+	}
+	if v.shortlist, err = v.withinLimits(v.survey, len(train.Classes)); err != nil {
+		return err
+	}
+	v.given.head, v.given.prompt = unlabelled != nil, v.prompt()
+	return v.readAll(ctx, parts, unlabelled)
+}
+
+// knowsClasses reports whether a teacher, which may be nil, is a classifier for just these classes, in any order.
+func (s *survey) knowsClasses(teacher *recipe.Model, classes []string) bool {
+	return teacher != nil && s.traits().ByClass && slices.Equal(slices.Sorted(slices.Values(classes)), slices.Sorted(slices.Values(teacher.Classes)))
+}
+
+// readAll decodes the images of the user's splits, and the unlabelled ones.
+func (v *surveyor) readAll(ctx context.Context, parts dataset.Parts, unlabelled []dataset.Image) error {
+	train, folder := parts[0], check.Folder(parts, 0)
+	v.labelled, v.ownSplit = train, len(parts) > 1
+	if len(train.Images) > 0 || len(unlabelled) == 0 {
+		if err := v.inspect(ctx, folder); err != nil {
+			return err
+		}
+		if !v.ownSplit && v.supervised() {
+			if err := v.prepareHoldOut(ctx); err != nil {
+				return err
+			}
+		}
+	}
+	if v.ownSplit && v.holdOut != 0 {
+		v.warn("--hold-out has no effect, because the images come with their own %s split", parts[len(parts)-1].Split)
+	}
+	for i, s := range parts[1:] { // test comes after val
+		v.validation, v.test, v.sealed = v.test, s, s.Split == dataset.SplitTest
+		if v.traits().ByClass && !v.Faces {
+			v.compareClasses(s.Split, train.Classes, s.Classes)
+		}
+		if _, err := v.read(ctx, s, check.Folder(parts, i+1), true, s.Split+" images"); err != nil {
+			return err
+		}
+	}
+	return v.addUnlabelled(ctx, unlabelled, folder)
+}
+
+// supervised reports whether the labels give a student anything to learn.
+func (s *survey) supervised() bool { return len(s.labelled.Classes) > 1 || !s.traits().ByClass }
+
+// read decodes some images, and adds them to those that are reviewed.
+func (v *surveyor) read(ctx context.Context, s *dataset.Source, folder string, test bool, unit string) (*dataset.Survey, error) {
+	bar := v.Progress("reading", unit)
+	defer bar.Close()
+	return v.all.Add(ctx, s, folder, test, bar.Set)
+}
+
+// inspect reads the labelled images, and reports what their owner may want to know.
+func (v *surveyor) inspect(ctx context.Context, folder string) (err error) {
+	if v.inspection, err = v.read(ctx, v.labelled, folder, false, "images"); err != nil {
+		return err
+	}
+	v.side = v.inspection.Side
+	if n := v.labelled.Larger(); n > 0 {
+		v.explain(fmt.Sprintf("large images (%d) are resized to %d pixels on the shorter side, which makes training much faster", n, v.packedSide()))
+	}
+	v.reportDuplicates(v.inspection.Twins)
+	v.reportNearDuplicates(v.inspection)
+	v.warnFewClips(v.labelled)
+	return nil
+}
+
+// prepareHoldOut finds the images that must not be held out because the initial weights know them, and the series that must stay together.
+func (v *surveyor) prepareHoldOut(ctx context.Context) (err error) {
+	if err := v.startBeforeRefit(ctx); err != nil {
+		return err
+	}
+	if v.start != nil {
+		if v.inspection.Seen, err = v.seen(ctx, v.work.place(v.start)); err != nil {
+			return err
+		}
+	}
+	v.autoSplit = true
+	return v.comparePixels(ctx)
+}
+
+// addUnlabelled reads the unlabelled images, and leaves out those that are copies of any other image.
+func (v *surveyor) addUnlabelled(ctx context.Context, unlabelled []dataset.Image, folder string) error {
+	if len(unlabelled) == 0 {
+		return nil
+	}
+	known := map[string]bool{}
+	for _, img := range v.all.Pictures {
+		known[img.Sum] = true
+	}
+	survey, err := v.read(ctx, &dataset.Source{Place: v.labelled.Place, Images: unlabelled}, folder, false, "unlabelled images")
+	if err != nil {
+		return err
+	}
+	v.side = survey.Side
+	copies := 0
+	for i, image := range unlabelled {
+		sum := survey.Sum(i)
+		if known[sum] && sum != "" {
+			copies++
+			continue
+		}
+		known[sum], v.unlabelled = true, append(v.unlabelled, image)
+		v.checksums = append(v.checksums, sum)
+	}
+	if copies > 0 {
+		v.notice(fmt.Sprintf("left out of the unlabelled images: %s of other images", plural.Count(copies, "duplicate")))
+	}
+	return nil
+}

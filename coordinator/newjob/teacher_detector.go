@@ -1,0 +1,162 @@
+package newjob
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"pupil/coordinator/recipe"
+	"pupil/internal/app/extract"
+	"pupil/internal/base/plural"
+	"pupil/internal/base/usage"
+	"pupil/internal/data/classname"
+	"pupil/internal/data/target"
+	"pupil/internal/models/stock"
+	"pupil/internal/task/detector"
+	"pupil/internal/task/scene"
+	"pupil/storage/dataset"
+)
+
+// This file holds the teacher that finds objects by their names.
+
+// openDetector returns the teacher that the user has given, or else the default detector.
+func (p planner) openDetector(ctx context.Context, given *recipe.Model) (*recipe.Model, error) {
+	if p.Teacher != "" {
+		return given, nil
+	}
+	return p.models.fetch(ctx, "the teacher", stock.OWLViT)
+}
+
+// chooseDetector makes a detector the teacher, unless the annotations show that it is of no use.
+func (s *selector) chooseDetector(ctx context.Context, d draft) (teaching, error) {
+	t := teaching{names: d.teacher.names, inRun: true}
+	named, err := s.unannotated(ctx, d)
+	if err != nil {
+		return t, err
+	}
+	if d.split.unlabelled > 0 {
+		t.model, err = s.openDetector(ctx, d.teacher.model)
+	}
+	switch missing := t.model == nil || !t.model.Detects; {
+	case ctx.Err() != nil:
+		return t, ctx.Err()
+	case len(named) > 0 && err != nil:
+		return t, fmt.Errorf("%w; %s", err, offlineAdvice("--teacher", stock.OWLViT))
+	case len(named) > 0 && missing:
+		return t, usage.Errorf("no annotation shows %s; to learn from names alone, give unlabelled images and a detector as the teacher, such as the default %s",
+			some(named), stock.OWLViT.Address())
+	case err != nil:
+		s.notice(fmt.Sprintf("no detector is tried as the teacher: %v", err))
+		return t, nil
+	case missing:
+		return t, nil
+	}
+	t.head, t.detects, t.labelled = true, true, min(d.split.targets, scene.HeadImages)
+	t.prompt, t.descriptions = cmp.Or(t.prompt, stock.Prompt("")), cmp.Or(t.descriptions, classname.Descriptions(s.Descriptions).String())
+	aspect := cmp.Or(d.views.Frame.Aspect, 1)
+	longerSide := int(float64(d.views.Side) * max(aspect, 1/aspect))
+	t.tiles = detector.Network{Size: t.model.Size, Grid: t.model.Size / t.model.Patch}.Tiles(d.survey.objects.small, longerSide)
+	s.startClock(d)
+	if t.int8 = s.site.quantizes(t.model); s.Teacher != "" { // the default detector is known to bear int8
+		t.network, err = s.quantize(ctx, d.with(t))
+	}
+	if err != nil || d.split.targets == 0 {
+		return t, err
+	}
+	return s.tryDetector(ctx, d.with(t), len(named) > 0 || s.Teacher != "")
+}
+
+// unannotated lists the classes of --classes, or of an update's old words, that no annotation shows.
+func (s *selector) unannotated(ctx context.Context, d draft) ([]string, error) {
+	if d.teacher.prompt == "" {
+		return nil, nil
+	}
+	train, err := s.work.dataset(ctx, dataset.SplitTrain)
+	if err != nil {
+		return nil, err
+	}
+	targets, err := train.Targets(ctx)
+	boxed := target.Boxed(targets)
+	return slices.DeleteFunc(slices.Clone(d.split.classes), func(class string) bool { return boxed[class] }), err
+}
+
+// tryDetector cross-validates the draft's detector on the annotated images. It dismisses a poor one, unless that is needed.
+func (s *selector) tryDetector(ctx context.Context, d draft, needed bool) (teaching, error) {
+	const tried, useful = 20, 0.75 // images, and AP50; docs/results.md has the figures on either side
+	t := d.teacher
+	trial, err := s.try(ctx, d, tried, trialShare*s.Minutes)
+	if errors.Is(err, extract.ErrWords) && !needed { // such as a name that is too long to read
+		s.notice(fmt.Sprintf("no detector is tried as the teacher: %v", err))
+		return t.dismissed(), nil
+	} else if err != nil {
+		return t, err
+	}
+	chosen := needed || trial.Accuracy >= useful
+	t.trials = append(t.trials, Trial{cmp.Or(s.Teacher, stock.OWLViT.Name), trial.Accuracy, trial.Tried, chosen})
+	found := fmt.Sprintf("cross-validated on %s, %s reaches %s", plural.Count(trial.Tried, "annotated image"), t.model.Architecture, figure(trial))
+	switch {
+	case trial.Tried == 0:
+	case !chosen:
+		s.explain(found + ", too little to label the others")
+	case trial.Accuracy < useful:
+		s.warn("%s, so the student will learn many wrong boxes", found)
+	default:
+		s.explain(found + ", so it labels the others")
+	}
+	if !chosen {
+		return t.dismissed(), nil
+	}
+	return t, nil
+}
+
+// detect has the detector label as many images as it has time for. It is an error if the detector does not see a class.
+func (s *selector) detect(ctx context.Context, d draft) (teaching, error) {
+	if tiles := d.teacher.tiles; tiles > 1 {
+		s.explain(fmt.Sprintf("the objects are small, so the teacher also sees each image in %d x %[1]d tiles (teacher.head.tiles)", tiles))
+	}
+	t, result, err := s.label(ctx, d, "finding objects")
+	if err != nil {
+		return t, err
+	}
+	var run allowance // none if this machine has used the teacher's time
+	if run.speedup = d.machines.power; s.site.speed().deferred || !s.Inclusive && d.machines.others {
+		run.minutes = s.share(d).minutes
+	}
+	each, seen, all := pace(t.look), t.look.Seen, t.labelled+d.split.unlabelled
+	affordable, _ := run.afford(each, all)
+	affordable = max(affordable, seen)
+	if err := s.refuseUnseen(result.Unseen, affordable > seen, affordable < all); err != nil {
+		return t, err
+	}
+	if affordable < all {
+		t.unlabelled = max(1, affordable-t.labelled)
+		s.warnPartlySeen(t.unlabelled, d.split.unlabelled)
+	}
+	if d.split.targets == 0 {
+		t.objects = sizesOf(d.survey.task, result.Targets)
+	}
+	_, t.before = s.left().afford(each, affordable-seen)
+	_, t.after = s.left().afford(each, d.split.spare.images)
+	return t, nil
+}
+
+// refuseUnseen ends with the teacher's complaint, and keeps its sheet next to the job's folder. If the run will see more images, it only warns.
+func (s *selector) refuseUnseen(unseen error, sample, hurried bool) error {
+	switch {
+	case unseen == nil:
+		return nil
+	case sample:
+		s.warn("%v; the run stops if the other images do not show more", unseen)
+		return nil
+	case hurried:
+		unseen = fmt.Errorf("%w; with more --minutes it would see more images", unseen)
+	}
+	if file := filepath.Clean(s.Folder) + "-" + SheetFile; os.Rename(s.work.path(SheetFile), file) == nil { // there may be none
+		unseen = fmt.Errorf("%w; %s shows what it caught", unseen, file)
+	}
+	return usage.Mark(unseen)
+}

@@ -1,0 +1,246 @@
+package newjob
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math"
+
+	"pupil/coordinator/job"
+	"pupil/coordinator/wire"
+	"pupil/internal/base/plural"
+	"pupil/internal/base/usage"
+	"pupil/internal/data/classname"
+	"pupil/internal/models/stock"
+)
+
+// This file holds the teachers that give one vector of features for each image.
+
+const (
+	trialShare      = 0.15 // of the teachers' minutes, for the first trial
+	enoughLabelled  = 2000 // labelled images that a teacher should have the time to see
+	leastUnlabelled = 500  // images that a teacher sees even if that takes it beyond its time
+	compared        = 1000 // held-out images that a teacher sees at the end of a run, at most
+)
+
+// trialImages is the most labelled images that a trial takes.
+func trialImages(d draft) int { return max(400, 3*len(d.split.classes)) }
+
+// choosePooled takes the default teacher if the user has named none and one is of use, and decides whether it teaches through a head.
+func (s *selector) choosePooled(ctx context.Context, d draft) (_ teaching, err error) {
+	t, pretrained := d.teacher, d.student.start != nil
+	unlabelled, classless := t.head, !d.survey.supervised() && len(d.split.classes) == 0
+	if unlabelled && s.Teacher == None {
+		return t, usage.Errorf("unlabelled images need a teacher to label them; remove either --teacher none or the unlabelled images")
+	}
+	if pretrained && s.tooSlow(d, bestPace(d.views.Side, s.site.speed().cores)) { // so it is not even downloaded
+		return t.dismissed(), nil
+	}
+	if s.Teacher == "" && t.model == nil && (unlabelled || classless || pretrained) { // a head's answers for labelled images are of no use to a student from random weights
+		first := stock.DINOv2
+		if s.Classes != nil {
+			first = stock.SigLIP
+		}
+		advice := offlineAdvice("--teacher", first)
+		switch t.model, err = s.models.fetch(ctx, "the teacher", first); {
+		case ctx.Err() != nil:
+			return t, ctx.Err()
+		case err != nil && unlabelled:
+			return t, fmt.Errorf("%w; %s", err, advice)
+		case err != nil && classless:
+			return t, usage.Errorf("the images have no classes, so they need a teacher: %w; put each class in a folder named after it, or %s", err, advice)
+		case err != nil:
+			s.fallBack("training on the labels only, without a teacher: %v. To use a teacher, %s", err, advice)
+		}
+	}
+	t.head = unlabelled || t.model != nil && pretrained && d.survey.supervised() && !t.expert
+	if d.with(t).requirements().Extractor() && !s.Faces {
+		s.notice("the images have no classes, so the student will be a feature extractor for search, clustering and galleries, without a classifier; " +
+			"for a classifier, put each class in a folder named after it, or name the classes with --classes")
+	}
+	return s.affordHead(d.with(t))
+}
+
+// tooSlow reports whether the job had better do without an optional teacher of some pace, and tells the user if so.
+func (s *selector) tooSlow(d draft, pace float64) bool {
+	const fixed = 0.15 // minutes to load the teacher, try int8, fit its head and evaluate it
+	_, minutes := s.share(d).afford(pace, d.split.train.images+d.split.test.images)
+	if minutes += fixed; !s.optional(d) || minutes <= s.share(d).minutes {
+		return false
+	}
+	s.notice(fmt.Sprintf("training on the labels only: a teacher would take %.0f seconds or more, too much of --minutes %.3g; it needs at least --minutes %g",
+		60*minutes, s.Minutes, math.Ceil(minutes/helpfulTeacher)))
+	return true
+}
+
+// affordHead drops the default teacher where all images have labels, and so many classes that its head would take much of the time.
+func (s *selector) affordHead(d draft) (teaching, error) {
+	const share = 0.25 // of the minutes
+	if !d.teacher.head || len(d.survey.unlabelled) > 0 {
+		return d.teacher, nil
+	}
+	tooLarge := job.CheckHeadSize(d.split.train.images, len(d.split.byClass))
+	switch minutes := d.requirements().HeadMinutes(); {
+	case s.Teacher != "" && tooLarge != nil:
+		return d.teacher, usage.Mark(fmt.Errorf("--teacher: %w; use --teacher none", tooLarge))
+	case tooLarge != nil:
+		s.notice(fmt.Sprintf("training on the labels only: %v", tooLarge))
+	case s.Teacher == "" && minutes > share*s.Minutes:
+		s.notice(fmt.Sprintf("training on the labels only: with %d classes, a teacher needs --minutes %.0f or more", len(d.split.byClass), minutes/share+0.5))
+	default:
+		return d.teacher, nil
+	}
+	return d.teacher.dismissed(), nil
+}
+
+// teachPooled tries the teacher and its rival on the labels, and then extracts the winner's features.
+func (s *selector) teachPooled(ctx context.Context, d draft) (_ teaching, err error) {
+	t := &d.teacher
+	if s.Classes != nil && !t.inherited {
+		t.names = s.readNames(d)
+		if t.second, err = s.secondForNames(ctx, d); err != nil {
+			return *t, err
+		}
+	}
+	s.startClock(d)
+	if t.inherited || !t.head || d.split.labelled() == 0 { // there is nothing to choose, or nothing to choose by
+		return s.extractAll(ctx, d)
+	}
+	trial, err := s.try(ctx, d, trialImages(d), trialShare*s.share(d).minutes)
+	if err != nil {
+		return *t, err
+	}
+	if t.pace = pace(trial); s.tooSlow(d, t.pace) {
+		return t.dismissed(), nil
+	}
+	if s.Teacher == "" && s.Classes == nil && trial.Tried > 0 {
+		if *t, trial, err = s.challenge(ctx, d, trial); err != nil {
+			return *t, err
+		}
+	}
+	t.labelled = s.limitLabelled(d, trial.Seen)
+	if *t, err = s.weigh(ctx, d, trial); err != nil {
+		return *t, err
+	}
+	return s.extractAll(ctx, d)
+}
+
+// readNames passes on the descriptions of the classes, and finds the one that means "none of these". Labelled images or a description make it an
+// ordinary class.
+func (s *selector) readNames(d draft) names {
+	n := d.teacher.names
+	n.descriptions = classname.Descriptions(s.Descriptions).String()
+	for label, class := range d.split.classes {
+		switch {
+		case !d.traits().ByClass || !classname.MeansOther(class) || d.split.byClass[label] > 0 || s.Descriptions[class] != nil:
+		case n.other != "":
+			s.warn("%q already gets the images that no name fits, so %q is read as an ordinary name; remove it, or describe it", n.other, class)
+		default:
+			n.other = class
+			s.explain(fmt.Sprintf("the class %q gets the images that no name fits", class))
+		}
+	}
+	return n
+}
+
+// limitLabelled returns how many labelled images the teacher has time for, or 0 if it has time for all. It has seen some in its trial.
+func (s *selector) limitLabelled(d draft, seen int) int {
+	affordable, _ := s.left().afford(d.teacher.pace, d.split.train.images)
+	limit := max(seen, affordable-min(d.split.unlabelled, leastUnlabelled))
+	if d.split.unlabelled > 0 { // whose labels are only as good as the head
+		limit = max(limit, enoughLabelled)
+	}
+	if limit >= d.split.labelled() {
+		return 0
+	}
+	s.explain(fmt.Sprintf("the teacher has time for %d of the %d labelled images; the student learns the rest from their labels", limit, d.split.labelled()))
+	return limit
+}
+
+// weigh repeats the teacher's trial with the student's initial weights. Fine-tuning will improve on these, so a teacher that is not clearly ahead of them
+// would hold the student back.
+func (s *selector) weigh(ctx context.Context, d draft, trial *wire.Look) (teaching, error) {
+	const clearly = 0.75 // of the student's errors
+	t, untrained := d.teacher, network{model: d.student.start}
+	if !d.requirements().Stored() || untrained.model == nil || trial.Tried == 0 {
+		return t, nil
+	}
+	own, err := s.try(ctx, d.with(teaching{network: untrained, head: true}), trial.Seen, 0)
+	if err != nil {
+		return t, err
+	}
+	if t.weak = 1-trial.Accuracy > clearly*(1-own.Accuracy); t.weak {
+		s.explain(fmt.Sprintf("the teacher's features reach %s and the untrained student's %s, so they get a low weight in the loss", figure(trial), figure(own)))
+	}
+	if d.traits().StudentFeatures && t.second.model == nil && d.split.unlabelled > 0 { // they cost little, and gain a point or two
+		t.second = untrained
+		s.explain("the features of the teacher and of the untrained student label the images together")
+	}
+	return t, nil
+}
+
+// extractAll extracts features for the rest of the teachers' time, which fills the cache for the run. It then works out what is left for the run to do.
+func (s *selector) extractAll(ctx context.Context, d draft) (teaching, error) {
+	t, result, err := s.label(ctx, d, "extracting features")
+	if err != nil {
+		return t, err
+	}
+	look, each := t.look, cmp.Or(pace(t.look), t.pace+t.second.pace)
+	if t.features = result.Features; result.sample { // which has few images that the trials had not
+		each, look.Images = cmp.Or(t.pace+t.second.pace, each), d.split.train.images
+		if t.labelled > 0 {
+			look.Images = max(look.Seen, t.labelled+d.split.unlabelled)
+		}
+	} else if look.Seen == look.Images {
+		s.warnEmptyClasses(look)
+	}
+	if t, err = s.limitUnlabelled(d.with(t), each); err != nil {
+		return t, err
+	}
+	deferred := s.site.speed().deferred
+	if deferred || s.budget.spent() > s.until { // else the teacher has seen the held-out images too
+		_, t.after = s.left().afford(each, min(d.split.test.images+d.split.spare.images, compared))
+	}
+	if _, t.before = s.left().afford(each, look.Images-look.Seen); t.before >= 1 && !deferred {
+		s.warn("in %.3g minutes the teacher processed %d of the %s; the run will need about %.0f more minutes for the rest before it trains",
+			s.share(d).minutes, look.Seen, plural.Count(look.Images, "image"), t.before)
+	}
+	return t, nil
+}
+
+func (s *selector) warnEmptyClasses(look *wire.Look) {
+	var empty []string
+	for _, c := range look.Classes {
+		if c.Images == 0 {
+			empty = append(empty, c.Class)
+		}
+	}
+	if len(empty) > 0 && len(empty) < len(look.Classes) {
+		s.warn("the teacher assigned no unlabelled image to %s", some(empty))
+	}
+}
+
+// limitUnlabelled takes the unlabelled images out of the job for which teachers of some pace have no time. The student learns the others with the whole loss.
+func (s *selector) limitUnlabelled(d draft, pace float64) (teaching, error) {
+	const tolerated = 0.1 // of the minutes, to see all images after all
+	t, look, unlabelled, left := d.teacher, d.teacher.look, d.split.unlabelled, s.left()
+	if d.requirements().Extractor() {
+		unlabelled = d.split.train.images
+	}
+	if !s.Inclusive { // the run has minutes of its own
+		left = allowance{neededTeacher * s.Minutes, d.machines.power}
+	}
+	more, minutes := left.afford(pace, look.Images-look.Seen)
+	kept := max(leastUnlabelled, look.Seen+more-(look.Images-unlabelled))
+	if minutes <= left.minutes+tolerated*s.Minutes || kept >= unlabelled || s.Update != nil || d.split.final {
+		return t, nil
+	}
+	s.warnPartlySeen(kept, unlabelled)
+	t.kept, t.omitted, t.seen = kept, unlabelled-kept, map[string]bool{}
+	look.Images -= t.omitted
+	look.Seen = min(look.Seen, look.Images)
+	return t, t.features(func(sum string, _ []float32) error {
+		t.seen[sum] = true
+		return nil
+	})
+}

@@ -1,0 +1,189 @@
+package newjob
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"path/filepath"
+
+	"pupil/augment"
+	"pupil/augment/sheet"
+	"pupil/coordinator/recipe"
+	"pupil/internal/app/dryrun"
+	"pupil/internal/base/disk"
+	"pupil/internal/base/plain"
+	"pupil/internal/base/plural"
+	"pupil/internal/base/usage"
+	"pupil/internal/data/appearance"
+	"pupil/internal/task/overlay"
+	"pupil/storage/dataset"
+)
+
+// labelsFile is in the job's folder, and shows some images with their masks or boxes.
+const labelsFile = "labels.png"
+
+// views says how the packed images become the networks' inputs.
+type views struct {
+	recipe.Pictures        // without the numbers of images, which are the split's
+	sheet           string // the path of the labelsFile; "": there is none
+}
+
+// chooseViews looks at the images to train on, and reports what their preparation changes or drops.
+func (p planner) chooseViews(ctx context.Context, d draft) (v views, err error) {
+	train, err := p.work.dataset(ctx, dataset.SplitTrain)
+	if err != nil {
+		return v, err
+	}
+	p.warnUnread(d.survey)
+	if d.survey.update != nil {
+		v, err = p.keepViews(ctx, d, train)
+	} else {
+		v, err = p.newViews(ctx, d, train)
+	}
+	if err != nil || !d.traits().Located || d.split.targets == 0 {
+		return v, err
+	}
+	const shown = 12
+	v.sheet = filepath.Join(p.Folder, labelsFile)
+	return v, disk.Write(p.work.path(labelsFile), 0o644, func(w io.Writer) error { return overlay.WriteSheet(ctx, w, train, shown) })
+}
+
+// newViews chooses the views of a first student. It refuses images that all give the same view.
+func (p planner) newViews(ctx context.Context, d draft, train *dataset.Dataset) (v views, err error) {
+	sample, found, err := analyse(ctx, train)
+	if err != nil {
+		return v, err
+	}
+	v.Side, v.Long = d.survey.side, d.survey.all.Long()
+	p.fitShape(&v, found, d.survey)
+	p.chooseTones(&v, found)
+	p.chooseMirroring(&v, found, d)
+	if err := p.refuseIdentical(ctx, sample, found, v.Long || !d.traits().Croppable); err != nil {
+		return v, err
+	}
+	if start := d.student.start; d.traits().Dense && start != nil && start.Patch == 0 {
+		if v.Frame.Topless, err = dryrun.Topless(ctx, p.work.place(start), train); err != nil {
+			return v, fmt.Errorf("analyse the images: %w", err)
+		}
+	}
+	if v.Frame.Topless && !v.Sided {
+		p.explain("the images look the same upside down, so training rotates them by right angles (views.turn)")
+	}
+	return v, nil
+}
+
+// keepViews gives an update the old student's views. It analyses the images only if the old job is lost.
+func (p planner) keepViews(ctx context.Context, d draft, train *dataset.Dataset) (v views, err error) {
+	s, old := d.survey, d.survey.update.parent
+	v.Side, v.Background, v.Levels = s.side, old.Config.Background, old.Config.Levels
+	if old.Spec == nil {
+		_, found, err := analyse(ctx, train)
+		if err != nil {
+			return v, err
+		}
+		p.chooseMirroring(&v, found, d)
+	}
+	if needed, has := min(s.objects.detail(s.task), s.side), old.Config.Resize; old.Config.Decoder > 0 && 4*needed > 5*has {
+		p.warn("the new annotations have objects that call for %d pixels, but the student sees %d; if it misses them, use --set student.resize=%d", needed, has, (needed+31)/32*32)
+	}
+	return v, nil
+}
+
+func analyse(ctx context.Context, d *dataset.Dataset) (sample appearance.Sample, found appearance.Findings, err error) {
+	if sample, err = appearance.Of(ctx, d); err != nil {
+		return sample, found, err
+	}
+	if found, err = sample.Survey(ctx); err != nil {
+		err = fmt.Errorf("analyse the images: %w", err)
+	}
+	return sample, found, err
+}
+
+// warnUnread warns of pages and channels that no network will see.
+func (p planner) warnUnread(found *survey) {
+	var pages, channels []string
+	for _, s := range found.sources {
+		for _, image := range s.Images {
+			morePages, moreChannels := image.Unread()
+			if morePages > 0 {
+				pages = append(pages, image.Origin)
+			}
+			if moreChannels > 0 {
+				channels = append(channels, image.Origin)
+			}
+		}
+	}
+	warn := func(files []string, what, advice string) {
+		if n := len(files); n > 0 {
+			p.warn("%s %s %s, such as %s; %s", plural.Count(n, "image"), plural.Word(n, "has", "have"), what, plain.Text(files[0]), advice)
+		}
+	}
+	warn(pages, "several pages, of which only the first is read", "if the others matter, save a projection of them, or three of them as RGB")
+	warn(channels, "channels other than grey or RGB, which are dropped", "if they matter, save the three most informative ones as RGB")
+}
+
+// fitShape reports what becomes of the ends of long images, and gives strips enough pixels.
+func (p planner) fitShape(v *views, found appearance.Findings, s *survey) {
+	if s.traits().Dense { // whose student sees images in their own proportions
+		v.Frame.Aspect = found.Aspect
+	} else if v.Long {
+		v.Side = max(v.Side, found.Length/4)
+		p.explain("some images are far from square, so all are resized to squares instead of cropped (views.whole)")
+	} else if n := s.all.Strips(); n > 0 && s.traits().Croppable {
+		p.notice(fmt.Sprintf("%s %s at least twice as long as wide, so the ends are cropped; set views.whole: true in the job to keep them",
+			plural.Count(n, "image"), plural.Word(n, "is", "are")))
+	}
+}
+
+func (p planner) chooseTones(v *views, found appearance.Findings) {
+	v.Background, v.Levels = found.Tones.Background, found.Tones.Levels
+	if found.Tones != (augment.Tones{}) || found.Faint != (augment.Span{}) {
+		v.Mean, v.Std = found.Mean, found.Std
+	}
+	if v.Background != "" {
+		p.explain(fmt.Sprintf("the alpha channel is read as transparency, on a %s background, which gives the best contrast (views.background)", v.Background))
+	}
+	if v.Levels != [2]float64{} {
+		p.explain(fmt.Sprintf("images with more than 8 bits have values from about %g to %g, which are stretched to full contrast (views.levels)", v.Levels[0], v.Levels[1]))
+	}
+	if s := found.Faint; s != (augment.Span{}) {
+		v.Faint = [2]float64{s.Low / s.White, s.High / s.White}
+		p.explain(fmt.Sprintf("the images use only the values %g to %g of 255, so the normalisation raises their contrast", s.Low, s.High))
+	}
+}
+
+func (p planner) chooseMirroring(v *views, found appearance.Findings, d draft) {
+	classes := d.split.classes
+	if d.traits().Noun == "" { // there are no classes to name
+		if v.Sided = found.Mirrored != nil; v.Sided {
+			p.explain("flipped images look like those of other values, so flip augmentation is off")
+		}
+	} else if pair := found.Mirrored; pair != nil {
+		v.Sided = true
+		p.explain(fmt.Sprintf("flipped images of %s look like images of %s, so flip augmentation is off", plain.Text(classes[pair[0]]), plain.Text(classes[pair[1]])))
+	} else if v.Sided = appearance.Sided(classes); v.Sided {
+		p.explain("the class names suggest that left and right matter, so flip augmentation is off")
+	}
+}
+
+// refuseIdentical returns an error if the images all give the same view, and draws some next to the job's folder.
+func (p planner) refuseIdentical(ctx context.Context, sample appearance.Sample, found appearance.Findings, whole bool) error {
+	const size = 224 // pixels of the largest student
+	view, err := augment.New(augment.Config{Size: size, Channels: 3, Tones: found.Tones, Crop: augment.Crop{Squash: whole}})
+	if err != nil {
+		return err
+	}
+	if alike, err := sample.Alike(ctx, view); !alike || err != nil {
+		return err
+	}
+	cells, err := sample.Cells(ctx, view, 3*sheet.GridColumns)
+	if err != nil {
+		return err
+	}
+	file := filepath.Clean(p.Folder) + "-alike.png"
+	if err := disk.Write(file, 0o644, func(w io.Writer) error { return sheet.WriteGrid(w, cells) }); err != nil {
+		return err
+	}
+	return usage.Mark(fmt.Errorf("all images look the same to the network, so there is nothing to learn; %s shows some. If they look different in your viewer, "+
+		"they differ at the edges, or in pages or channels that Pupil does not read: save that part as grey or RGB images", file))
+}

@@ -1,0 +1,97 @@
+package newjob
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"pupil/coordinator/job"
+	"pupil/coordinator/recipe"
+	"pupil/storage"
+	"pupil/storage/dataset"
+	"pupil/storage/dir"
+	"pupil/storage/location"
+	"pupil/storage/weights"
+)
+
+// workspace is the hidden folder in which a job's folder is made.
+type workspace string
+
+func (w workspace) path(name string) string { return filepath.Join(string(w), name) }
+
+// remove removes folders of the workspace, if they exist.
+func (w workspace) remove(folders ...string) (err error) {
+	for _, folder := range folders {
+		err = errors.Join(err, os.RemoveAll(w.path(folder)))
+	}
+	return err
+}
+
+// resolve points a job's relative paths into the workspace.
+func (w workspace) resolve(spec *job.Spec) error {
+	folder, err := filepath.Abs(string(w))
+	spec.Resolve(folder)
+	return err
+}
+
+func (w workspace) bucket(ctx context.Context, folder string) (storage.Bucket, error) {
+	url, err := location.FromPath(w.path(folder))
+	if err != nil {
+		return nil, err
+	}
+	return location.Open(ctx, url)
+}
+
+func (w workspace) dataset(ctx context.Context, folder string) (*dataset.Dataset, error) {
+	b, err := w.bucket(ctx, folder)
+	if err != nil {
+		return nil, err
+	}
+	return dataset.Open(ctx, b)
+}
+
+// sums returns the checksums of a dataset's images.
+func (w workspace) sums(ctx context.Context, folder string) ([]string, error) {
+	d, err := w.dataset(ctx, folder)
+	if err != nil {
+		return nil, err
+	}
+	return d.Sums(ctx)
+}
+
+// place is where a model is while the job's folder is being made.
+func (w workspace) place(model *recipe.Model) string {
+	if filepath.IsAbs(model.Location) || weights.Name(model.Location) || strings.Contains(model.Location, "://") {
+		return model.Location
+	}
+	return w.path(model.Location)
+}
+
+// copyImages packs some images of a dataset into a folder of the workspace. edit may change each sample.
+func (w workspace) copyImages(ctx context.Context, from *dataset.Dataset, folder string, images []int, edit func(i int, s *dataset.Sample)) error {
+	to, err := dir.New(w.path(folder))
+	if err != nil {
+		return err
+	}
+	classes := from.Manifest().Classes
+	writer, err := dataset.NewWriter(to, dataset.WriterOptions{Task: from.Manifest().Task, Classes: classes})
+	if err != nil {
+		return err
+	}
+	for i, image := range images {
+		sample, data, err := from.Sample(ctx, image)
+		if err != nil {
+			return err
+		}
+		if sample.Label >= 0 {
+			sample.Name = strings.TrimPrefix(sample.Name, classes[sample.Label]+"/")
+		}
+		edit(i, &sample)
+		if err := writer.AddSample(ctx, sample, data); err != nil {
+			return err
+		}
+	}
+	return writer.Close(ctx)
+}
