@@ -236,8 +236,11 @@ func makeJob(cmd *cobra.Command, c newjob.Config) (made *newjob.Result, err erro
 	return made, err
 }
 
-// printFallback repeats the warning of a missing default model. It goes last, where it cannot be missed.
+// printFallback says what the plan had to do without: enough minutes, or a default model. That goes last, where it cannot be missed.
 func printFallback(w io.Writer, r *newjob.Result) {
+	if r.Advice != "" {
+		fmt.Fprintln(w, r.Advice)
+	}
 	if r.Fallback != "" {
 		fmt.Fprintf(w, "\nwarning: %s\n", r.Fallback)
 	}

@@ -119,6 +119,8 @@ type Result struct {
 
 	Omitted int `json:"omitted,omitempty"` // unlabelled images that are not learned, because the teacher has no time for them
 
+	Advice string `json:"advice,omitempty"` // what more minutes would gain, if that is clear
+
 	HeldOutUnlabelled int `json:"held_out_unlabelled,omitempty"` // images on which the student is compared with its teacher, in place of HeldOut
 
 	Checked  int      `json:"checked"`             // images that were reviewed: all, or those that the teacher had the time to see

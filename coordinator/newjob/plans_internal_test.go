@@ -15,6 +15,7 @@ import (
 	"pupil/coordinator/wire"
 	"pupil/internal/base/random"
 	"pupil/internal/data/npy"
+	"pupil/internal/learn/face"
 	"pupil/internal/models/stock"
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testface"
@@ -66,6 +67,9 @@ func scenarios() map[string]scenario {
 		"few-labels-poor-rival":   {Config: train(3, large), skills: map[string]skill{"siglip": {0.15, 0.7, 0.3}}},
 		"few-labels-large-heap":   {Config: train(3, large)},
 		"few-labels-slow-teacher": {Config: train(6, large), skills: slow},
+		"few-labels-own-test":     {Config: train(2, Config{Pictures: "splits", Unlabelled: "large", Teacher: stock.SigLIP.Address()})},
+		"faces-default-teacher":   {Config: train(5, Config{Pictures: "faces", Faces: true, FaceFinder: "finder.onnx"})},
+		"cluster-busy":            {Config: train(5, few), where: (*script).busyCluster},
 		"extractor":               {Config: train(5, Config{Pictures: "heap"})},
 		"tags":                    {Config: train(5, Config{Pictures: "heap", Labels: "tags.csv", Task: "tags"})},
 		"number":                  {Config: train(5, Config{Pictures: "heap", Labels: "number.csv", Task: "number", Unlabelled: "few"})},
@@ -123,14 +127,14 @@ func publishStock(t *testing.T) {
 	hub := testhub.Use(t)
 	for model, folder := range map[stock.Model]string{
 		stock.DINOv2: testmodel.Folder(t, "dinov2"), stock.SigLIP: testmodel.Folder(t, "siglip"), stock.OWLViT: testmodel.Folder(t, "owlvit"),
-		stock.LargeStudent: writeStudent(t, t.TempDir(), "resnet10", 128),
+		stock.LargeStudent: writeStudent(t, t.TempDir(), "resnet10", 128), {Name: strings.TrimPrefix(face.SFace, "hf://")}: testface.Model(t, true),
 	} {
 		files := map[string][]byte{}
 		for _, entry := range must(os.ReadDir(folder)) {
 			files[entry.Name()] = testfile.Read(t, filepath.Join(folder, entry.Name()))
 		}
 		hub.Publish(model.Name, testhub.Model{Files: files})
-		must(stock.Open(t.Context(), "", model, nil))
+		must(stock.Open(t.Context(), model.Address(), model, nil))
 	}
 }
 

@@ -164,6 +164,18 @@ func (s *script) cluster(c *Config) {
 	}
 }
 
+// busyCluster is a cluster that another user takes after its first trial.
+func (s *script) busyCluster(c *Config) {
+	s.cluster(c)
+	idle, trials := c.Extract, 0
+	c.Extract = func(ctx context.Context, spec *job.Spec, progress func(int, int)) (storage.Bucket, error) {
+		if trials++; trials > 1 {
+			return nil, ErrNoWorkers
+		}
+		return idle(ctx, spec, progress)
+	}
+}
+
 // bucket makes a job's images the sample of many more, which a cluster's workers have counted.
 func (s *script) bucket(c *Config, report wire.Packed) {
 	s.cluster(c)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"path/filepath"
 
 	"pupil/coordinator/recipe"
@@ -50,6 +51,7 @@ type teaching struct {
 
 	// What planning has seen of the teacher:
 	trials   []Trial
+	advice   string // as in Result
 	look     *wire.Look
 	sheet    string        // the path of the SheetFile; "": there is none
 	features featureStream // nil: none were extracted
@@ -182,9 +184,14 @@ func (s *selector) label(ctx context.Context, d draft, doing string) (teaching, 
 	return t, result, nil
 }
 
-func (s *selector) warnPartlySeen(seen, unlabelled int) {
+// reportPartlySeen warns that a teacher of some pace sees only some of the unlabelled images. It returns the job's advice, which is new if many are missing.
+func (s *selector) reportPartlySeen(d draft, pace float64, seen, unlabelled int) string {
 	s.warn("the teacher has time for %d of the %s, and the student learns only those; more --minutes or more machines give it the rest",
 		seen, plural.Count(unlabelled, "unlabelled image"))
+	if 3*seen > 2*unlabelled {
+		return d.teacher.advice
+	}
+	return s.adviseMinutes(d, pace, d.split.train.images, fmt.Sprintf("it would learn from all %d unlabelled images instead of %d", unlabelled, seen))
 }
 
 // extract has the site run the draft's teacher.
@@ -241,4 +248,17 @@ func (s *selector) quantize(ctx context.Context, d draft) (network, error) {
 		s.explain(fmt.Sprintf("%s runs in float32, because int8 would change its features on your images by %.1f%%", n.model.Architecture, 100*n.change))
 	}
 	return n, err
+}
+
+// adviseMinutes says with how many minutes a teacher of some pace would see so many images, and what that would gain. It returns "" if all images have
+// labels, since a teacher then adds little.
+func (s *selector) adviseMinutes(d draft, pace float64, images int, gain string) string {
+	const trials = 0.5 // minutes
+	if d.split.unlabelled == 0 && d.survey.supervised() {
+		return ""
+	}
+	share := s.share(d)
+	_, needed := share.afford(pace, images)
+	minutes := max(math.Ceil(s.Minutes*(needed+trials)/share.minutes), math.Floor(s.Minutes)+1)
+	return fmt.Sprintf("More time should give a better student: with --minutes %.0f, %s.", minutes, gain)
 }

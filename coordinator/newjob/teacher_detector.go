@@ -134,7 +134,7 @@ func (s *selector) detect(ctx context.Context, d draft) (teaching, error) {
 	}
 	if affordable < all {
 		t.unlabelled = max(1, affordable-t.labelled)
-		s.warnPartlySeen(t.unlabelled, d.split.unlabelled)
+		t.advice = s.reportPartlySeen(d, each, t.unlabelled, d.split.unlabelled)
 	}
 	if d.split.targets == 0 {
 		t.objects = sizesOf(d.survey.task, result.Targets)

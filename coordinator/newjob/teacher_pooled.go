@@ -19,7 +19,7 @@ import (
 const (
 	trialShare      = 0.15 // of the teachers' minutes, for the first trial
 	enoughLabelled  = 2000 // labelled images that a teacher should have the time to see
-	leastUnlabelled = 500  // images that a teacher sees even if that takes it beyond its time
+	leastUnlabelled = 300  // images that a teacher sees even if that takes it beyond its time
 	compared        = 1000 // held-out images that a teacher sees at the end of a run, at most
 )
 
@@ -106,17 +106,20 @@ func (s *selector) teachPooled(ctx context.Context, d draft) (_ teaching, err er
 	if t.inherited || !t.head || d.split.labelled() == 0 { // there is nothing to choose, or nothing to choose by
 		return s.extractAll(ctx, d)
 	}
-	trial, err := s.try(ctx, d, trialImages(d), trialShare*s.share(d).minutes)
-	if err != nil {
+	var trial *wire.Look
+	if *t, trial, err = s.tryWithNames(ctx, d, trialImages(d), trialShare*s.share(d).minutes, 0); err != nil {
 		return *t, err
 	}
-	if t.pace = pace(trial); s.tooSlow(d, t.pace) {
+	if s.tooSlow(d, t.pace) {
 		return t.dismissed(), nil
 	}
 	if s.Teacher == "" && s.Classes == nil && trial.Tried > 0 {
 		if *t, trial, err = s.challenge(ctx, d, trial); err != nil {
 			return *t, err
 		}
+	}
+	if t.calibrate {
+		s.explain(fmt.Sprintf("the teacher gets %.0f%% of the labels right from the names of the classes alone, so it reads them too", 100*trial.Named))
 	}
 	t.labelled = s.limitLabelled(d, trial.Seen)
 	if *t, err = s.weigh(ctx, d, trial); err != nil {
@@ -235,7 +238,7 @@ func (s *selector) limitUnlabelled(d draft, pace float64) (teaching, error) {
 	if minutes <= left.minutes+tolerated*s.Minutes || kept >= unlabelled || s.Update != nil || d.split.final {
 		return t, nil
 	}
-	s.warnPartlySeen(kept, unlabelled)
+	t.advice = s.reportPartlySeen(d, pace, kept, unlabelled)
 	t.kept, t.omitted, t.seen = kept, unlabelled-kept, map[string]bool{}
 	look.Images -= t.omitted
 	look.Seen = min(look.Seen, look.Images)
