@@ -21,7 +21,6 @@ func main() {
 	config.AddGroup(root, "Speed", stepCommand(), studentCommand(), teacherCommand(), onnxCommand(), ringCommand(), rankCommand(), coresCommand())
 	config.AddGroup(root, "Clusters", clusterCommands()...)
 	config.AddGroup(root, "Accuracy of students", labelsCommand(), raceCommand(), sweepCommand())
-	config.AddGroup(root, "On features from `worker extract MODEL FOLDER --out FEATURES.npy`", featureCommands()...)
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	code := config.Execute(ctx, root, func() error { return config.Usage(kernel.Select(os.Getenv("PUPIL_KERNEL"))) })
 	stop()
