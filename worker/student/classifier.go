@@ -149,21 +149,19 @@ func (c *Classifier) rawLogits(pooled, logits []float32) []float64 {
 	return z
 }
 
-// Guesses are the most probable classes of images, in their order.
-func (c *Classifier) Guesses(f Features) []Guess {
-	out := make([]Guess, len(f.Labels))
-	for i := range out {
-		out[i] = Top(c.Classes, c.Probabilities(f.Row(i), f.Logits[i*f.Outputs:][:f.Outputs]), 1)[0]
-	}
-	return out
+// topClass returns a predictor that only names the classifier's most probable class. It skips the novelty detector, which no score depends on.
+func (c *Classifier) topClass() *Predictor {
+	return &Predictor{Classifier: &Classifier{Classes: c.Classes, confidence: c.confidence, head: c.head, words: c.words}}
 }
 
-// Right counts the guesses that are the names of the images' labels.
-func Right(guesses []Guess, f Features, classes []string) (right int) {
-	for i, g := range guesses {
-		if label := f.Labels[i]; label >= 0 && g.Class == classes[label] {
-			right++
-		}
+// guessOf returns the class and the probability in a prediction of topClass.
+func guessOf(p task.Prediction) Guess { return Guess(p.(classes.Prediction).Classes[0]) }
+
+// Guesses returns the most probable class of each image.
+func (c *Classifier) Guesses(f Features) []Guess {
+	p, out := c.topClass(), make([]Guess, len(f.Labels))
+	for i := range out {
+		out[i] = guessOf(p.Predict(Result{Pooled: f.Row(i), Logits: f.Logits[i*f.Outputs:][:f.Outputs]}))
 	}
-	return right
+	return out
 }

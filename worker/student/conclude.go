@@ -10,7 +10,7 @@ import (
 	"pupil/worker/student/verdict"
 )
 
-// conclude reports how good the classifier is that the run leaves, and what that means.
+// conclude calibrates and scores the classifier that the run leaves, and adds its figures and verdict to the report.
 func (e *evaluation) conclude(ctx context.Context, m *Model, present *Classifier, trained measured, r *Report) error {
 	e.network = "the student"
 	e.report("its classifier")
@@ -38,17 +38,18 @@ func (e *evaluation) conclude(ctx context.Context, m *Model, present *Classifier
 	if err := e.calibrateClasses(ctx, m, c, validation); err != nil {
 		return err
 	}
-	guesses := c.Guesses(test)
+	var guesses []Guess
+	score, mistakes, err := e.score(ctx, c.topClass(), test.Results(e.classes), func(a Answer) error {
+		guesses = append(guesses, guessOf(a.Prediction))
+		return nil
+	})
+	if err != nil {
+		return err
+	}
 	if w.ByClass, err = e.byClass(ctx, test.Labels, guesses); err != nil {
 		return err
 	}
 	if w.Images = len(test.Labels); w.Images > 0 {
-		p := &Predictor{Model: m, Classifier: c}
-		scoring, err := e.score(p, test.Results(e.classes), nil)
-		if err != nil {
-			return err
-		}
-		score := scoring.Score()
 		w.Accuracy, w.Margin, w.Guessing = &score.Value, score.Margin, new(mostFrequent(test.Labels))
 		if n := e.plan.Teacher.Test; n > 0 && n < e.test.Count() && (e.untrained != nil || e.teacher != nil) {
 			w.PeerImages = n
@@ -56,29 +57,25 @@ func (e *evaluation) conclude(ctx context.Context, m *Model, present *Classifier
 		w.Untrained, w.Teacher = e.untrained, e.teacher
 		f.Fitted = r.Probe.Student
 		f.Confused = confused(test.Labels, guesses, e.classes)
-		if f.Mistakes, err = e.drawMistakes(ctx, p); err != nil {
-			return err
-		}
 	}
-	f.Classifier = *w
+	f.Classifier, f.Mistakes, f.Review = *w, mistakes, e.review
 	if err := e.addEstimates(ctx, m, c, &f); err != nil {
 		return err
 	}
 	f.Classifier.Range = verdict.Range(f)
 	r.Classifier, r.Verdict = new(f.Classifier), verdict.Of(f)
-	e.noteNovelty(r.Verdict)
 	return nil
 }
 
-// classifier is the one that the run leaves, and how much of the training images it classifies correctly (nil: not known): the one that is
-// there when it names all their classes, else a head that is fitted to their features. A single class needs none: nil.
+// classifier returns the classifier that the run leaves, and its accuracy on the training images if that is known. The present classifier stays if it names
+// all their classes. Otherwise a head is fitted to their features, unless they have a single class, for which the classifier is nil.
 func (e *evaluation) classifier(ctx context.Context, m *Model, present *Classifier, training Features) (*Classifier, *float64, error) {
 	switch {
 	case present != nil && present.Knows(e.classes) && len(training.Labels) == 0:
 		return present, nil, nil
 	case present != nil && present.Knows(e.classes) && present.Own():
-		share := float64(Right(present.Guesses(training), training, e.classes)) / float64(len(training.Labels))
-		return present, &share, nil
+		accuracy, err := e.accuracy(present, training)
+		return present, accuracy, err
 	case present != nil && present.Knows(e.classes):
 		return present, present.head.Validated, nil
 	case len(slices.Compact(slices.Sorted(slices.Values(training.Labels)))) < 2:
@@ -120,7 +117,7 @@ func (e *evaluation) fitHead(m *Model, training Features) (*Head, error) {
 	return h, nil
 }
 
-// unknown are the images that are no training images.
+// unknown returns the indices of the images that the student was not trained on.
 func (e *evaluation) unknown(test Features) (indices []int) {
 	for i, sum := range test.Sums {
 		if !e.seen[sum] {

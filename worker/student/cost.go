@@ -62,10 +62,10 @@ func (m *Model) trial() (compute func() error, release func(), err error) {
 	}, runner.Close, nil
 }
 
-// costs are those of the trained student, and of the teacher if that has been evaluated.
+// costs measures the trained student, and the teacher if the two are compared. A dense student is not compared with its teacher.
 func (e *evaluation) costs(trained *Model) (c *wire.Costs, err error) {
 	c = &wire.Costs{}
-	if c.Student, err = trained.Cost(); err != nil || e.job.Teacher == nil || !e.job.Spec.Evaluate.Baselines {
+	if c.Student, err = trained.Cost(); err != nil || e.job.Teacher == nil || !e.job.Spec.Evaluate.Baselines || trained.Dense() {
 		return c, err
 	}
 	teacher, err := e.openTeacher()

@@ -53,3 +53,15 @@ type LookConfig = ExtractConfig
 func LookAt(ctx context.Context, j *setup.Job, set *images.Set, c ExtractConfig, take func(sum string, features []float32) error) error {
 	return ExtractOthers(ctx, j, set, c, take)
 }
+
+// Right counts the guesses that are the names of the images' labels.
+//
+// Deprecated: Use [Predictor.Score].
+func Right(guesses []Guess, f Features, classes []string) (right int) {
+	for i, g := range guesses {
+		if label := f.Labels[i]; label >= 0 && g.Class == classes[label] {
+			right++
+		}
+	}
+	return right
+}

@@ -12,10 +12,10 @@ import (
 )
 
 // addEstimates adds to the figures what the run knows of new images besides the held-out ones.
-func (e *evaluation) addEstimates(ctx context.Context, m *Model, c *Classifier, f *verdict.Figures) (err error) {
+func (e *evaluation) addEstimates(ctx context.Context, m *Model, c *Classifier, f *verdict.Figures) error {
 	const most = 1000 // labels that are cross-validated; with more, some should be held out
-	if f.Review, err = e.job.Data.Review(ctx, e.test); err != nil || e.test != nil || !e.job.Spec.FitsHead() {
-		return err
+	if e.test != nil || !e.job.Spec.FitsHead() {
+		return nil
 	}
 	labels, err := e.job.Data.Labels(ctx)
 	if err != nil {
@@ -35,7 +35,11 @@ func (e *evaluation) addEstimates(ctx context.Context, m *Model, c *Classifier, 
 	if err != nil {
 		return err
 	}
-	v.Learned, f.Classifier.CrossValidated = float64(Right(c.Guesses(own), own, e.classes))/float64(len(own.Labels)), v
+	learned, err := e.accuracy(c, own)
+	if err != nil {
+		return err
+	}
+	v.Learned, f.Classifier.CrossValidated = *learned, v
 	if err := e.addAgreement(ctx, m, c, v); err != nil {
 		return fmt.Errorf("compare the student with its teacher: %w", err)
 	}
@@ -48,16 +52,12 @@ func (e *evaluation) addAgreement(ctx context.Context, m *Model, c *Classifier, 
 	if err != nil || len(own.Labels) == 0 {
 		return err
 	}
-	a, err := AnswersOf(ctx, e.job, ExtractConfig{Threads: e.Threads, Cache: e.Cache})
-	if err != nil {
-		return err
-	}
-	theirs, err := e.headFeatures(ctx, e.spare)
+	head, theirs, err := e.teacherHead(ctx, e.spare)
 	if err != nil {
 		return err
 	}
 	answers, same := map[string]string{}, 0
-	for i, guess := range (&Classifier{Classes: e.classes, head: a.Head}).Guesses(theirs) {
+	for i, guess := range head.Guesses(theirs) {
 		answers[theirs.Sums[i]] = guess.Class
 	}
 	for i, guess := range c.Guesses(own) {

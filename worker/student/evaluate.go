@@ -12,6 +12,7 @@ import (
 	"pupil/internal/novelty"
 	"pupil/internal/task"
 	"pupil/internal/task/comparison"
+	"pupil/internal/task/tasks"
 	"pupil/storage"
 	"pupil/storage/dataset"
 	"pupil/worker/nn"
@@ -90,31 +91,22 @@ func EvaluateRun(ctx context.Context, j *setup.Job, folder storage.Bucket, c Eva
 	return r, err
 }
 
-// measureAll measures the student in a folder, and its baselines.
+// measureAll measures the student in a folder against the labels of its task. A student without logits is also measured against its teacher's features.
 func (e *evaluation) measureAll(ctx context.Context, folder storage.Bucket) (*Report, error) {
-	j, c, r := e.job, e.EvaluateConfig, &Report{}
+	r := &Report{Task: tasks.Stored(e.job.Task)}
 	if e.test != nil {
 		r.Images = e.test.Count()
 	}
-	if !j.Task.Traits().ByClass {
-		r.Task = j.Task.Name()
-		return r, e.scoreTargets(ctx, folder, r)
-	}
-	byLabels := len(e.classes) > 0 && (e.test != nil || c.Run != nil)
-	if !byLabels && !e.byTeacher() {
+	score := e.scoringStage()
+	if score == nil && !e.byTeacher() {
 		return r, nil // nothing to compare with
 	}
 	final, m, err := e.load(ctx, folder)
-	if err != nil {
-		return nil, err
+	if err == nil && e.Run != nil {
+		r.Costs, err = e.costs(m)
 	}
-	if c.Run != nil {
-		if r.Costs, err = e.costs(m); err != nil {
-			return nil, err
-		}
-	}
-	if byLabels {
-		err = e.classify(ctx, final, m, r)
+	if score != nil && err == nil {
+		err = e.scoreLabels(ctx, score, final, m, r)
 	}
 	if e.byTeacher() && err == nil {
 		r.Neighbours, err = e.compareNeighbours(ctx, m)
@@ -139,20 +131,9 @@ func (e *evaluation) load(ctx context.Context, folder storage.Bucket) (final, me
 	return final, measured, err
 }
 
-// classify evaluates the measured student by its classes.
-func (e *evaluation) classify(ctx context.Context, final, m *Model, r *Report) error {
-	if err := e.run(ctx, m, r); err != nil {
-		return err
-	}
-	if m != final && e.Run != nil {
-		return e.calibrateFinal(ctx, final, m)
-	}
-	return nil
-}
-
-// run measures a trained student and its baselines.
-func (e *evaluation) run(ctx context.Context, m *Model, r *Report) error {
-	if err := e.open(ctx, m); err != nil {
+// scoreClasses is the scoringStage for classes. It also measures the student's features and baselines, and fits a head if the student has no classifier.
+func (e *evaluation) scoreClasses(ctx context.Context, final, m *Model, r *Report) error {
+	if err := e.matchClasses(ctx); err != nil {
 		return err
 	}
 	if e.measurable() && e.job.Spec.Evaluate.Baselines {
@@ -185,7 +166,10 @@ func (e *evaluation) run(ctx context.Context, m *Model, r *Report) error {
 		r.KNN.Student, r.Probe.Student, r.Accuracy = trained.knn, trained.probe, trained.top
 	}
 	r.Cached = e.cached
-	return e.conclude(ctx, m, present, trained, r)
+	if err := e.conclude(ctx, m, present, trained, r); err != nil || m == final || e.Run == nil {
+		return err
+	}
+	return e.calibrateFinal(ctx, final, m)
 }
 
 // openTeacher returns the job's teacher; if its features were extracted, it computes as it did then.
@@ -275,6 +259,7 @@ type evaluation struct {
 	cached  int              // results that came from the cache
 
 	validation *dataset.Dataset // chooses thresholds and temperatures; nil: test does
+	review     dataset.Review   // of the training images, compared with the held-out ones
 
 	mistakes     []Mistake // of the student, as they are graded
 	measuredStep int       // see wire.Classifier
@@ -322,10 +307,15 @@ func (e *evaluation) report(format string, args ...any) {
 	}
 }
 
+// collect computes a network's outputs for a set of images, or takes them from the cache or from other workers. progress is called after each batch.
+func (e *evaluation) collect(ctx context.Context, m *Model, set *images.Set, progress func(done int)) (Features, error) {
+	c := e.stream(ctx, m)
+	m.Cache, c.Progress = e.Cache, progress
+	return m.Collect(ctx, set, c)
+}
+
 // features are those of a dataset's images with labels that are indices of the training images' classes, up to a limit; 0: all.
 func (e *evaluation) features(ctx context.Context, m *Model, d *dataset.Dataset, limit int) (Features, error) {
-	c := e.stream(ctx, m)
-	m.Cache = e.Cache
 	set := images.FromDataset(d, limit).As(e.classes)
 	if e.job.Spec.FitsHead() && d != e.spare { // whose images may nearly all be without a label
 		set = set.Labelled()
@@ -334,11 +324,10 @@ func (e *evaluation) features(ctx context.Context, m *Model, d *dataset.Dataset,
 	if d != e.job.Data {
 		kind = "held-out"
 	}
-	c.Progress = func(done int) { e.report("%d %s images", done, kind) }
 	if set.Count > 0 {
-		c.Progress = func(done int) { e.report("%d of %d %s images", done, set.Count, kind) }
+		kind = fmt.Sprintf("of %d %s", set.Count, kind)
 	}
-	f, err := m.Collect(ctx, set, c)
+	f, err := e.collect(ctx, m, set, func(done int) { e.report("%d %s images", done, kind) })
 	if e.cached += f.Cached; d == e.spare {
 		return f, err
 	}
@@ -362,8 +351,9 @@ func (e *evaluation) measure(ctx context.Context, model *Model, n job.Sample) (m
 		return m, err
 	}
 	if own, err := model.Classifier(nil); err == nil && own.Knows(e.presentClasses()) {
-		share := float64(Right(own.Guesses(m.test), m.test, e.classes)) / float64(len(m.test.Labels))
-		m.top = &share
+		if m.top, err = e.accuracy(own, m.test); err != nil {
+			return m, err
+		}
 	}
 	if m.covered = len(m.training.Labels) > 0 && e.plan.Covers(n, len(e.classes)); !m.covered {
 		return m, nil
@@ -390,17 +380,27 @@ func (e *evaluation) probe(m measured) (*float64, error) {
 
 // teacherWithHead measures the answers that the student has learned from.
 func (e *evaluation) teacherWithHead(ctx context.Context) error {
+	head, test, err := e.teacherHead(ctx, e.test)
+	if err != nil || len(test.Labels) == 0 {
+		return err
+	}
+	e.taught = true
+	e.teacher, err = e.accuracy(head, test)
+	return err
+}
+
+// teacherHead returns the head that the job has fitted to its teacher, and the head's inputs for a held-out dataset. Images that compareImages has found
+// among the training images are left out.
+func (e *evaluation) teacherHead(ctx context.Context, d *dataset.Dataset) (*Classifier, Features, error) {
 	a, err := AnswersOf(ctx, e.job, ExtractConfig{Threads: e.Threads, Cache: e.Cache})
 	if err != nil {
-		return err
+		return nil, Features{}, err
 	}
-	test, err := e.headFeatures(ctx, e.test)
-	if test = test.Pick(e.unknown(test)); err != nil || len(test.Labels) == 0 {
-		return err
+	f, err := e.headFeatures(ctx, d)
+	if err != nil {
+		return nil, Features{}, err
 	}
-	right := Right((&Classifier{Classes: e.classes, head: a.Head}).Guesses(test), test, e.classes)
-	e.teacher, e.taught = new(float64(right)/float64(len(test.Labels))), true
-	return nil
+	return &Classifier{Classes: e.classes, head: a.Head}, f.Pick(e.unknown(f)), nil
 }
 
 // withHead is the accuracy of a classifier that is fitted as a student's is. The probe's fixed penalty overfits many features of few images:

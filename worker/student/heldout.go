@@ -10,8 +10,8 @@ import (
 	"pupil/worker/student/images"
 )
 
-// open finds out which held-out images can be judged.
-func (e *evaluation) open(ctx context.Context, m *Model) error {
+// matchClasses numbers the held-out images' classes as the training images do, and notes the classes that only held-out images have.
+func (e *evaluation) matchClasses(ctx context.Context) error {
 	if e.test == nil {
 		return nil
 	}
@@ -25,10 +25,8 @@ func (e *evaluation) open(ctx context.Context, m *Model) error {
 			e.labels[i] = places[label]
 		}
 	}
-	if e.missing, err = Missing(ctx, e.test, e.job.Data); err != nil {
-		return err
-	}
-	return e.compareImages(ctx, m)
+	e.missing, err = Missing(ctx, e.test, e.job.Data)
+	return err
 }
 
 // Missing lists the classes of the images of a dataset that those of training do not have.

@@ -55,7 +55,7 @@ type neighbourhoods struct {
 
 // search finds nearest neighbours in a fixed sample of the job's images. The queries are its held-out images, or all of them if it has none.
 func (e *evaluation) search(ctx context.Context, network string, m *Model) (n neighbourhoods, err error) {
-	e.network, m.Cache = network, e.Cache
+	e.network = network
 	width := m.features()
 	held, err := e.unitFeatures(ctx, m, e.test, mostSearched/2)
 	if err != nil {
@@ -85,9 +85,8 @@ func (e *evaluation) unitFeatures(ctx context.Context, m *Model, d *dataset.Data
 	if d == nil {
 		return nil, nil
 	}
-	set, c := images.FromDataset(d, limit), e.stream(ctx, m)
-	c.Progress = func(done int) { e.report("neighbours of %d of %d images", done, set.Count) }
-	f, err := m.Collect(ctx, set, c)
+	set := images.FromDataset(d, limit)
+	f, err := e.collect(ctx, m, set, func(done int) { e.report("neighbours of %d of %d images", done, set.Count) })
 	if err != nil {
 		return nil, fmt.Errorf("evaluate %s: %w", e.network, err)
 	}

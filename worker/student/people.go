@@ -34,10 +34,9 @@ func (e *evaluation) comparePeople(ctx context.Context, trained *Model) (*wire.P
 		model  *Model
 		scores *wire.PeopleScores
 	}{{"the teacher", teacher, &p.Teacher}, {"the student", trained, &p.Student}} {
-		e.network, n.model.Cache = n.name, e.Cache
-		set, c := images.FromDataset(e.test, mostFaces), e.stream(ctx, n.model)
-		c.Progress = func(done int) { e.report("%d of %d faces", done, set.Count) }
-		f, err := n.model.Collect(ctx, set, c)
+		e.network = n.name
+		set := images.FromDataset(e.test, mostFaces)
+		f, err := e.collect(ctx, n.model, set, func(done int) { e.report("%d of %d faces", done, set.Count) })
 		if err != nil {
 			return nil, fmt.Errorf("evaluate %s: %w", n.name, err)
 		}

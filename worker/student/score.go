@@ -5,70 +5,88 @@ import (
 	"context"
 	"fmt"
 
-	"pupil/internal/learn/confidence"
 	"pupil/internal/task"
-	"pupil/storage"
 	"pupil/worker/student/verdict"
 )
 
 // plotFile is in the folder of a run for a number, and shows predicted against true values.
 const plotFile = "predicted.svg"
 
-// score measures a predictor on held-out images, and notes its mistakes. record, which may be nil, gets its answers.
-func (e *evaluation) score(p *Predictor, results Results, record *confidence.Record) (*Scoring, error) {
+// scoringStage calibrates and scores the measured student, and adds its figures and verdict to a report. See load for the two students.
+type scoringStage func(ctx context.Context, final, measured *Model, r *Report) error
+
+// scoringStage chooses the stage for the job's task. It returns nil if there are no labels to score or to fit a classifier to.
+func (e *evaluation) scoringStage() scoringStage {
+	switch traits := e.job.Task.Traits(); {
+	case traits.Dense:
+		return e.scoreDense
+	case !traits.ByClass:
+		return e.scorePooled
+	case len(e.classes) > 0 && (e.test != nil || e.Run != nil):
+		return e.scoreClasses
+	}
+	return nil
+}
+
+// scoreLabels finds out which held-out images are new to the student, and then runs the task's stage.
+func (e *evaluation) scoreLabels(ctx context.Context, score scoringStage, final, measured *Model, r *Report) (err error) {
+	if e.network = "the student"; e.test != nil {
+		if err := e.compareImages(ctx, measured); err != nil {
+			return err
+		}
+	}
+	if e.review, err = e.job.Data.Review(ctx, e.test); err != nil {
+		return err
+	}
+	if err = score(ctx, final, measured, r); err == nil && r.Verdict != nil {
+		e.noteNovelty(r.Verdict)
+	}
+	return err
+}
+
+// score measures a predictor of any task on held-out images, and draws its worst mistakes; see drawMistakes for sheet. each gets every answer, and may be nil.
+func (e *evaluation) score(ctx context.Context, p *Predictor, results Results, each func(Answer) error) (_ task.Score, sheet string, err error) {
 	e.mistakes = nil
 	scoring, err := p.Score(results, func(a Answer) error {
-		if err := e.grade(p, a); err != nil || record == nil {
+		if err := e.grade(p, a); err != nil || each == nil {
 			return err
 		}
-		return recordAnswers(record, a.Prediction, a.Truth)
+		return each(a)
 	})
 	if err != nil {
-		return nil, fmt.Errorf("dataset.test: %w", err)
+		return task.Score{}, "", fmt.Errorf("dataset.test: %w", err)
 	}
-	return scoring, nil
+	sheet, err = e.drawMistakes(ctx, p)
+	return scoring.Score(), sheet, err
 }
 
-// scoreTargets evaluates a student whose labels are targets, on the held-out images that it was not trained on. With a run to write to, it also
-// calibrates the student.
-func (e *evaluation) scoreTargets(ctx context.Context, folder storage.Bucket, r *Report) error {
-	final, m, err := e.load(ctx, folder)
+// accuracy returns a classifier's top-1 accuracy on images whose labels are indices of the training images' classes.
+func (e *evaluation) accuracy(c *Classifier, f Features) (*float64, error) {
+	scoring, err := c.topClass().Score(f.Results(e.classes), nil)
+	if err != nil {
+		return nil, err
+	}
+	return new(scoring.Score().Value), nil
+}
+
+// scorePooled is the scoringStage for targets whose logits are few enough to keep, so that their calibration can be cross-validated.
+func (e *evaluation) scorePooled(ctx context.Context, final, m *Model, r *Report) error {
+	c, err := m.Classifier(nil)
 	if err != nil {
 		return err
 	}
-	p := &Predictor{Model: m}
-	if p.Classifier, err = m.Classifier(nil); err != nil {
-		return err
-	}
-	if e.network = "the student"; e.test != nil {
-		if err := e.compareImages(ctx, m); err != nil {
-			return err
-		}
-	}
-	review, err := e.job.Data.Review(ctx, e.test)
-	if err != nil {
-		return err
-	}
-	if p.Task().Traits().Dense {
-		return e.scoreDense(ctx, final, p, verdict.Maps{Task: r.Task, Known: e.known, Leaked: review.Leaked, MeasuredStep: e.measuredStep}, r)
-	}
-	return e.scorePooled(ctx, final, p, verdict.Scores{Known: e.known, Leaked: review.Leaked, MeasuredStep: e.measuredStep}, r)
-}
-
-// scorePooled is scoreTargets for a task whose logits are few enough to keep, so that its calibration can be cross-validated.
-func (e *evaluation) scorePooled(ctx context.Context, final *Model, p *Predictor, f verdict.Scores, r *Report) (err error) {
+	p, f := &Predictor{Model: m, Classifier: c}, verdict.Scores{Known: e.known, Leaked: e.review.Leaked, MeasuredStep: e.measuredStep}
 	var test Features
 	if e.test != nil {
-		if test, err = e.features(ctx, p.Model, e.test, 0); err != nil {
+		if test, err = e.features(ctx, m, e.test, 0); err != nil {
 			return err
 		}
 		test = test.Pick(e.unknown(test))
 	}
-	validation, err := e.calibrationFeatures(ctx, p.Model, test)
+	validation, err := e.calibrationFeatures(ctx, m, test)
 	if err != nil {
 		return err
 	}
-	c := p.Classifier
 	t, calibrated := p.Task().(task.Targeted)
 	if calibrated {
 		examples, err := e.judge(ctx, t, c.examples(test), c.examples(validation), &f)
@@ -79,26 +97,18 @@ func (e *evaluation) scorePooled(ctx context.Context, final *Model, p *Predictor
 			return err
 		}
 	}
-	scoring, err := e.score(p, test.Results(e.classes), nil)
-	if err != nil {
-		return err
-	}
-	if f.Mistakes, err = e.drawMistakes(ctx, p); err != nil {
+	var score task.Score
+	if score, f.Mistakes, err = e.score(ctx, p, test.Results(e.classes), nil); err != nil {
 		return err
 	}
 	if !calibrated {
-		r.Score = new(scoring.Score())
+		r.Score = &score
 		return nil
 	}
 	if r.Score, r.TeacherScore, r.Verdict = f.Student, f.Teacher, verdict.OfScores(f); e.Run == nil {
 		return nil
 	}
-	if r.Costs, err = e.costs(p.Model); err != nil {
-		return err
-	}
-	err = e.storeCalibration(ctx, final, p.Model, c, validation)
-	e.noteNovelty(r.Verdict)
-	return err
+	return e.storeCalibration(ctx, final, m, c, validation)
 }
 
 // examples returns the classifier's logits for some images that have targets.
@@ -163,22 +173,17 @@ func crossScore(t task.Targeted, names []string, examples []task.Example) (task.
 
 // teacherExamples returns what the job's head makes of the held-out images, or else of the labelled training images by cross-validation.
 func (e *evaluation) teacherExamples(ctx context.Context, heldOut bool) ([]task.Example, error) {
-	c := ExtractConfig{Threads: e.Threads, Cache: e.Cache}
 	if !e.job.Spec.FitsHead() || heldOut && !e.job.Spec.Evaluate.Baselines {
 		return nil, nil
 	}
 	if !heldOut {
-		return leftOut(ctx, e.job, c)
+		return leftOut(ctx, e.job, ExtractConfig{Threads: e.Threads, Cache: e.Cache})
 	}
-	a, err := AnswersOf(ctx, e.job, c)
+	head, test, err := e.teacherHead(ctx, e.test)
 	if err != nil {
 		return nil, err
 	}
-	test, err := e.headFeatures(ctx, e.test)
-	if err != nil {
-		return nil, err
-	}
-	return (&Classifier{Classes: e.classes, head: a.Head}).examples(test.Pick(e.unknown(test))), nil
+	return head.examples(test), nil
 }
 
 // storeCalibration stores the classifier's calibration, a confidence and a novelty detector with the measured student, and with the final one if that is another.

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"pupil/coordinator/job"
-	"pupil/coordinator/wire"
 	"pupil/internal/base/subset"
 	"pupil/internal/learn/confidence"
 	"pupil/internal/task"
@@ -14,8 +13,13 @@ import (
 	"pupil/worker/student/verdict"
 )
 
-// scoreDense is scoreTargets for a task whose maps are too large to keep, so that each pass over the images runs the network again.
-func (e *evaluation) scoreDense(ctx context.Context, final *Model, p *Predictor, f verdict.Maps, r *Report) error {
+// scoreDense is the scoringStage for a task whose maps are too large to keep, so that each pass over the images runs the network again.
+func (e *evaluation) scoreDense(ctx context.Context, final, m *Model, r *Report) error {
+	c, err := m.Classifier(nil)
+	if err != nil {
+		return err
+	}
+	p, f := &Predictor{Model: m, Classifier: c}, verdict.Maps{Task: r.Task, Known: e.known, Leaked: e.review.Leaked, MeasuredStep: e.measuredStep}
 	held, err := e.annotated(ctx, e.test)
 	switch t := e.job.Spec.Teacher; {
 	case err != nil:
@@ -33,29 +37,24 @@ func (e *evaluation) scoreDense(ctx context.Context, final *Model, p *Predictor,
 		return err
 	}
 	record := &confidence.Record{}
-	scoring, err := e.score(p, e.heldOut(ctx, p, held), record)
+	score, mistakes, err := e.score(ctx, p, e.heldOut(ctx, p, held), func(a Answer) error { return recordAnswers(record, a.Prediction, a.Truth) })
 	if err == nil && e.Run != nil && e.validation == nil && len(held) >= leastImages {
 		err = offerConfidence(ctx, record, p.Model, final)
 	}
 	if err != nil {
 		return err
 	}
-	if score := scoring.Score(); score.Images > 0 {
+	if score.Images > 0 {
 		r.Score = &score
-	}
-	if f.Mistakes, err = e.drawMistakes(ctx, p); err != nil {
-		return err
 	}
 	if e.Run != nil {
 		if f.Sheet, err = e.drawPredictions(ctx, p, held); err != nil {
 			return err
 		}
-		r.Costs = &wire.Costs{}
-		r.Costs.Student, err = p.Model.Cost()
 	}
-	f.Student, f.Held, f.Calibration = r.Score, len(held), p.Classifier.calibration
+	f.Student, f.Held, f.Calibration, f.Mistakes = r.Score, len(held), c.calibration, mistakes
 	r.Verdict = verdict.OfMaps(f)
-	return err
+	return nil
 }
 
 // calibrating is the most images that a dense student is calibrated on.

@@ -80,17 +80,14 @@ func (e *evaluation) passes(ctx context.Context, finalState, measuredState *nn.S
 	if err != nil {
 		return nil, err
 	}
+	if j.Spec.FitsHead() {
+		add(teacher, e.test, e.plan.Teacher.Test, true)
+		add(second, e.test, e.plan.Teacher.Test, true)
+	}
 	if !j.Task.Traits().ByClass {
-		if j.Spec.FitsHead() {
-			add(teacher, e.test, e.plan.Teacher.Test, true)
-			add(second, e.test, e.plan.Teacher.Test, true)
-		}
 		add(trained, e.test, 0, true)
 	} else if len(e.classes) > 0 && e.test != nil {
-		if j.Spec.FitsHead() {
-			add(teacher, e.test, e.plan.Teacher.Test, true)
-			add(second, e.test, e.plan.Teacher.Test, true)
-		} else {
+		if !j.Spec.FitsHead() {
 			measure(teacher, e.plan.Teacher)
 		}
 		if e.measuresUntrained() {

@@ -46,27 +46,20 @@ const (
 
 // compare says how a share of n images stands to one of m images. What the images cannot distinguish is alike.
 func compare(a float64, n int, b float64, m int) string {
-	switch margin := math.Hypot(Margin(a, n), Margin(b, m)); {
-	case a > b+margin:
-		return better
-	case a < b-margin:
-		return worse
-	}
-	return alike
+	return rank(a, b, math.Hypot(Margin(a, n), Margin(b, m)))
 }
 
-// Of judges a student.
-func Of(f Figures) *wire.Verdict {
+// Of judges a student for classes.
+func Of(f Figures) *wire.Verdict { return build(f.Missing, f.Known, f.Mistakes, f.judge) }
+
+func (f Figures) judge(v *wire.Verdict) (d draft) {
 	c := f.Classifier
-	v := &wire.Verdict{
-		State: wire.StateUnknown, Compared: map[string]string{}, Findings: []string{}, Next: []string{}, Confused: f.Confused[:min(3, len(f.Confused))],
-		MissingClasses: f.Missing, KnownImages: f.Known, Mistakes: f.Mistakes,
-	}
+	rare := rareClasses(c.ByClass)
+	v.Confused = f.Confused[:min(3, len(f.Confused))]
 	if c.Accuracy == nil {
 		finding, next := unmeasured(f)
-		v.Findings, v.Next = slices.Concat([]string{finding}, rareClasses(c.ByClass), caveats(f), left(f)), append(lacking(f, v), next)
-		v.Brief, v.Caveats = v.Findings, slices.Concat(caveats(f), left(f))
-		return v
+		v.Next = append(lacking(f, v), next)
+		return draft{findings: slices.Concat([]string{finding}, rare, caveats(f)), caveats: caveats(f)}
 	}
 	judged := c.Images
 	if c.PeerImages > 0 {
@@ -84,16 +77,16 @@ func Of(f Figures) *wire.Verdict {
 	if decisive {
 		v.State = state(c, v.Compared)
 	}
-	v.Findings = append(v.Findings, fmt.Sprintf("On %s that it was not trained on, the student's accuracy is %s (± %s).",
+	d.figures = append(d.figures, fmt.Sprintf("On %s that it was not trained on, the student's accuracy is %s (± %s).",
 		plural.Count(c.Images, "image"), percent(*c.Accuracy), plural.Count(Points(c.Margin), "point")))
-	v.Findings = append(v.Findings, peers(c, v.Compared)...)
+	d.figures = append(d.figures, peers(c, v.Compared)...)
 	if f.NoProbes {
-		v.Findings = append(v.Findings, withoutProbes(f))
+		d.figures = append(d.figures, withoutProbes(f))
 	}
-	v.Brief = slices.Concat(rareClasses(c.ByClass), caveats(f), progress(f, v), left(f), confusions(v), refitted(f))
-	v.Findings = append(v.Findings, v.Brief...)
-	v.Next, v.Caveats = next(f, v), slices.Concat(caveats(f), progress(f, v), left(f))
-	return v
+	d.caveats = slices.Concat(caveats(f), progress(f, v))
+	d.findings, d.closing = slices.Concat(rare, d.caveats), append(confusions(v), refitted(c.MeasuredStep, f.Unrefitted)...)
+	v.Next = next(f, v)
+	return d
 }
 
 // withoutProbes says what the number of classes has changed.
@@ -105,10 +98,10 @@ func withoutProbes(f Figures) string {
 	return text + "The untrained network was measured by nearest class mean, which usually scores lower."
 }
 
-// gap is how much better than new images a student that does not overfit may know those of its training.
+// gap is how far the training accuracy may exceed the held-out accuracy before a student counts as overfitting.
 const gap = 0.1
 
-// learnt is the share of its training images from which on a student knows them.
+// learnt is the training accuracy at which a student has learned its images.
 const learnt = 0.95
 
 func overfits(c wire.Classifier) bool {
@@ -129,7 +122,7 @@ func state(c wire.Classifier, compared map[string]string) string {
 	return wire.StateSettled
 }
 
-// peers compares with who guesses, with the student before its training, and with the teacher.
+// peers compares the student with guessing, with its untrained network, and with its teacher.
 func peers(c wire.Classifier, compared map[string]string) []string {
 	words := map[string]string{better: "better than", alike: "about as good as", worse: "worse than"}
 	var parts []string
@@ -153,7 +146,7 @@ func peers(c wire.Classifier, compared map[string]string) []string {
 	return []string{"That is " + list(parts) + "." + quick}
 }
 
-// progress says whether it still learns or overfits.
+// progress says whether the student still learns or overfits.
 func progress(f Figures, v *wire.Verdict) []string {
 	c, known := f.Classifier, ""
 	if c.Training != nil {
@@ -179,29 +172,29 @@ func progress(f Figures, v *wire.Verdict) []string {
 }
 
 // refitted says which network was measured, if the job has a refit.
-func refitted(f Figures) []string {
-	switch step := f.Classifier.MeasuredStep; {
+func refitted(step int, unrefitted bool) []string {
+	switch {
 	case step > 0:
 		return []string{fmt.Sprintf("These figures are those of the student after step %d (the run's folder %q). Its last steps then learned the held-out images too.",
 			step, refit.Folder)}
-	case f.Unrefitted:
+	case unrefitted:
 		return []string{"This student is from before the job's last steps, so it has not learned the held-out images."}
 	}
 	return nil
 }
 
-// left are the held-out images that do not count.
-func left(f Figures) (out []string) {
-	if n := len(f.Missing); n > 0 {
+// excluded says which held-out images do not count: those of missing classes, and those known from training.
+func excluded(missing []string, known int) (out []string) {
+	if n := len(missing); n > 0 {
 		names := make([]string, n)
-		for i, m := range f.Missing {
+		for i, m := range missing {
 			names[i] = Plain(m)
 		}
 		out = append(out, fmt.Sprintf("The held-out images of %s are excluded, because no training image has that class: check the folder names.", list(names)))
 	}
-	if f.Known > 0 {
-		out = append(out, fmt.Sprintf("%s of the held-out images %s also among the training images, and %s not count.", strconv.Itoa(f.Known),
-			plural.Word(f.Known, "is", "are"), plural.Word(f.Known, "does", "do")))
+	if known > 0 {
+		out = append(out, fmt.Sprintf("%s of the held-out images %s also among the training images, and %s not count.", strconv.Itoa(known),
+			plural.Word(known, "is", "are"), plural.Word(known, "does", "do")))
 	}
 	return out
 }
