@@ -59,7 +59,7 @@ func Rules() []Rule {
 		{"panic", "Only broken invariants inside kernels panic.", checkPanic},
 		{"sleep", "Tests do not sleep.", checkSleep},
 		{"skip", "Tests do not skip.", checkSkip},
-		{"tasks", "Code outside internal/task reads a task's traits, and few lines ask which task it is.", checkTasks},
+		{"tasks", "Only a limited number of lines outside internal/task ask which task it is, by its name or its kind of label.", checkTasks},
 		{"comment", "Every package has a comment.", checkComment},
 		{"size", "Files have at most 500 lines.", checkSize},
 		{"top", "The top level of the tree is as given.", checkTop},

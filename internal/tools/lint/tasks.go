@@ -11,8 +11,11 @@ import (
 
 var taskNames = []string{"classes", "tags", "number", "masks", "boxes"}
 
-// TaskLines returns the product's lines outside internal/task that depend on the task: they name one, use its package, compare tasks, or ask whether
-// one is dense. Code that reads another of a task's traits does not count.
+// kindTraits are the traits of target.Kind that stand for tasks' names. ByClass, for example, holds exactly when the task is classes.
+var kindTraits = []string{"ByClass", "MultiLabel", "Numeric", "Located", "PerPixel"}
+
+// TaskLines returns the product's lines outside internal/task that depend on the task. Such a line names a task, uses its package, compares tasks, asks
+// whether one is dense, or reads one of the kindTraits. Other traits, such as nouns for messages, do not count.
 func (t *Tree) TaskLines() (found []Finding) {
 	for _, f := range t.Files {
 		if f.Test() || within(f.Package, "internal/task/...", "internal/tools/...") {
@@ -27,7 +30,7 @@ func (t *Tree) TaskLines() (found []Finding) {
 			}
 		})
 		ast.Inspect(f.AST, func(n ast.Node) bool {
-			if namesTask(n, imported) || comparesTasks(n) || asksDense(n) {
+			if namesTask(n, imported) || comparesTasks(n) || asksDense(n) || asksKind(n, imported) {
 				found = append(found, f.at(n, "the line depends on the task"))
 			}
 			return true
@@ -99,6 +102,16 @@ func asksDense(n ast.Node) bool {
 		return n.Sel.Name == "Dense" && strings.EqualFold(lastName(n.X), "traits")
 	}
 	return false
+}
+
+// asksKind recognises a field with the name of one of the kindTraits. The linter knows no types, so a report's ByClass counts too.
+func asksKind(n ast.Node, imported map[string]string) bool {
+	s, ok := n.(*ast.SelectorExpr)
+	if !ok || !slices.Contains(kindTraits, s.Sel.Name) {
+		return false
+	}
+	x, named := s.X.(*ast.Ident)
+	return !named || imported[x.Name] == ""
 }
 
 // lastName is the name of a variable, a field, or the function that is called.

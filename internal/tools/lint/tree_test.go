@@ -16,7 +16,7 @@ func TestTree(t *testing.T) {
 	if len(tree.Files) < 20 {
 		t.Fatalf("only %d Go files were found", len(tree.Files))
 	}
-	tree.TaskLineLimit = 99 // readers must name the task that they have found, and dense networks have a path of their own
+	tree.TaskLineLimit = 270 // readers differ by the kind of label, classes have their own reports, and dense networks have a path of their own
 	t.Logf("%d lines depend on the task", len(tree.TaskLines()))
 	for _, rule := range lint.Rules() {
 		t.Run(rule.Name, func(t *testing.T) {
