@@ -55,7 +55,7 @@ func blendTargets(v []float64, n, i, j int, share float64) {
 	}
 }
 
-// blended blends a row for each of the batch's images as the images are.
+// blended mixes rows of values in place, with the same pairs and shares as the batch's images. There is one row for each image.
 func (b *Batch) blended(rows []float32) []float32 {
 	n := len(b.Samples)
 	for i := range len(b.Shares) / 2 {

@@ -18,8 +18,8 @@ type cells struct {
 	book       *excelize.File
 	sheet      string
 	raw, shown *excelize.Rows
-	merged     []merge         // by their first rows; those that have not begun
-	open       []merge         // those that reach the current row
+	merged     []merge         // merged cells that start below the current row, sorted by their first row
+	open       []merge         // merged cells that reach the current row
 	uncomputed map[string]bool // cells that on some sheet have a formula without a result, as when a script has written the file
 }
 

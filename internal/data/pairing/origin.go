@@ -76,8 +76,11 @@ type claims struct {
 	most      map[*scope]claim // filled as needed
 }
 
-// claim is the strongest claim on any of a scope's folders, and on any that labels mirror exactly.
-type claim struct{ strongest, mirrored int }
+// claim says how strongly labels claim the folders of a scope.
+type claim struct {
+	strongest int // the highest strength among all the folders
+	mirrored  int // the highest among the folders that a folder of labels mirrors exactly
+}
 
 func claimsOf(origins map[originKey]*origin) *claims {
 	strengths, exact := map[*scope]int{}, map[*scope]bool{}
