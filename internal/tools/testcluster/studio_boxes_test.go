@@ -21,9 +21,10 @@ import (
 
 // played is what the browser's user has done to annotate a folder.
 type played struct {
-	Actions, Boxes, Images int
-	Source                 string  // of the last guesses
-	Slowest                float64 // seconds from accepting an image to guesses that follow from it
+	Actions, Boxes int
+	Images         []string
+	Source         string  // of the last guesses
+	Slowest        float64 // seconds from accepting an image to guesses that follow from it
 }
 
 // readBoxes returns the classes of a YOLO folder, and the boxes of each image by its name.
@@ -61,7 +62,7 @@ func ap50(t *testing.T, student, folder string) float64 {
 //
 // The images are drawn shapes. With BOXES=FOLDER they are those of its YOLO folders train and test, and the student is a usual one, trained for MINUTES.
 // The user then stops at ACTIONS clicks and keys, or at EDITS boxes that were drawn, corrected or deleted. AP50 is the goal. The shapes
-// reach 74 to 78, by which images the user happens to get.
+// reach 87.5. Their user waits for all guesses, and so annotates the same images in every run.
 func TestStudioBoxes(t *testing.T) {
 	t.Parallel()
 	set, project := os.Getenv("BOXES"), filepath.Join(t.TempDir(), "my boxes")
@@ -91,9 +92,10 @@ func TestStudioBoxes(t *testing.T) {
 	var user played
 	page.step(map[string]any{
 		"step": "annotate", "url": url, "pictures": filepath.Join(train, "images"), "classes": classes, "truth": truth, "actions": number("ACTIONS", 1000), "edits": edits,
+		"patient": set == "",
 	}, &user)
-	if t.Logf("%+v", user); user.Images < 2 {
-		t.Errorf("the budget was enough for %d images", user.Images)
+	if t.Logf("%+v", user); len(user.Images) < 2 {
+		t.Errorf("the budget was enough for %d images", len(user.Images))
 	}
 	if set == "" {
 		page.step(map[string]any{"step": "annotateTest", "truth": truth}, new(any))
@@ -102,7 +104,7 @@ func TestStudioBoxes(t *testing.T) {
 	picture, _ := filepath.Glob(filepath.Join(test, "images", "*"))
 	page.step(map[string]any{"step": "trainBoxes", "pictures": picture[:6]}, &result)
 	reached := ap50(t, filepath.Join(project, "training-1", "run", "student"), test)
-	if t.Logf("AP50 %.1f; the page says %s", 100*reached, result.Figure); reached < number("AP50", 55)/100 {
+	if t.Logf("AP50 %.1f; the page says %s", 100*reached, result.Figure); reached < number("AP50", 85)/100 {
 		t.Errorf("the student reaches an AP50 of %.1f", 100*reached)
 	}
 	var alone struct{ Says string }

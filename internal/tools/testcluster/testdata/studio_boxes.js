@@ -81,8 +81,10 @@ module.exports = (page, { open, inspect, until, state, finished, share, saveExpo
 
   return {
     // annotate types the names of the classes, and corrects the images of "Label next" as long as its budget lasts. A word counts as one action.
-    async annotate({ url, pictures, classes, truth, ...budget }) {
-      const toTrain = 2, user = { boxes: 0, images: 0, slowest: 0 };
+    // The page opens the next image before all guesses follow the last one, so its choice depends on the machine's speed. A patient user waits for them
+    // and opens the board again, and so gets the same images in every run.
+    async annotate({ url, pictures, classes, truth, patient, ...budget }) {
+      const toTrain = 2, user = { boxes: 0, images: [], slowest: 0 };
       await open(url);
       actions = 3; // to choose the folder
       await page().setInputFiles("#choose-folder", pictures);
@@ -106,12 +108,14 @@ module.exports = (page, { open, inspect, until, state, finished, share, saveExpo
         await guessed();
         const todo = compare(await shown(), truth[await name()]);
         if (user.boxes + todo.edits > budget.edits || actions + 3 * todo.wrong.length + todo.missing.length + 1 + toTrain > budget.actions) break;
+        user.images.push(await name());
         await correct(todo);
         await accept();
         const began = Date.now();
         await guessed();
-        Object.assign(user, { boxes: user.boxes + todo.edits, images: user.images + 1, slowest: Math.max(user.slowest, (Date.now() - began) / 1000) });
+        Object.assign(user, { boxes: user.boxes + todo.edits, slowest: Math.max(user.slowest, (Date.now() - began) / 1000) });
         await until(({ album }) => album.settled); // a person is slower than this script
+        if (patient) await click("#boards >> text=Label next");
       }
       const done = actions;
       if ((await shown()).length) await select((await shown())[0]);
