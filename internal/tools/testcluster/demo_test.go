@@ -16,20 +16,6 @@ import (
 	"pupil/worker/student/report"
 )
 
-// TestMakeDemo runs a tenth of the job of `make demo`, after which its small student is already well on its way.
-func TestMakeDemo(t *testing.T) {
-	t.Parallel()
-	s := testcluster.Run(t, "deploy/examples/demo.yaml", "--workers", "2", "--storage", filepath.Join(t.TempDir(), "run"),
-		"--set", "epochs=2", "--set", "evaluate.baselines=false", "--set", "evaluate.bank=500")
-	if s.Classifier.Accuracy < 0.8 || s.MutualInformation < 0.02 {
-		t.Errorf("the accuracy is %.3f and the mutual information %.3f nat; want at least 0.8 and 0.02", s.Classifier.Accuracy, s.MutualInformation)
-	}
-	teacher := testfile.Read(t, filepath.Join(testcluster.Root(), "deploy/examples/fashion-teacher/model.safetensors"))
-	if trained := testfile.Read(t, filepath.Join(s.Folder, "student/model.safetensors")); 5*len(trained) > len(teacher) {
-		t.Errorf("the student has %d bytes, more than a fifth of the teacher's %d", len(trained), len(teacher))
-	}
-}
-
 // TestWholeJob runs fashion.yaml to its end, and checks its weights and everything else that the run leaves.
 func TestWholeJob(t *testing.T) {
 	t.Parallel()

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"pupil/internal/tools/testcluster"
+	"pupil/internal/tools/testfile"
 )
 
 // TestInstalled: the example runs from an empty folder with the programs as each way of installing them leaves them.
@@ -32,7 +33,11 @@ func TestInstalled(t *testing.T) {
 	command("sh", "-c", `grep "sha256 \"$(sha256sum <"$0/pupil-v1-linux-amd64.tar.gz" | cut -c -64)" "$0/pupil.rb"`, work)
 	weights := map[string]string{}
 	for _, folder := range []string{"prefix", "pupil-v1-linux-amd64", "package/usr"} {
-		cmd := exec.CommandContext(t.Context(), filepath.Join(work, folder, "bin", "coordinator"), append([]string{"run", "--example", "--json"}, shortened(6)...)...)
+		settings := shortened(6)
+		if folder == "prefix" {
+			settings = []string{"--workers", "2", "--set", "epochs=2", "--set", "evaluate.baselines=false", "--set", "evaluate.bank=500"}
+		}
+		cmd := exec.CommandContext(t.Context(), filepath.Join(work, folder, "bin", "coordinator"), append([]string{"run", "--example", "--json"}, settings...)...)
 		cmd.Dir = t.TempDir()
 		cmd.Env = []string{"HOME=" + cmd.Dir, "PATH=/usr/bin:/bin", "PUPIL_S3_CREDENTIALS=env"}
 		cmd.Stderr = t.Output()
@@ -44,9 +49,13 @@ func TestInstalled(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%s: %v\n%s", folder, err, out)
 		}
-		weights[s.WeightsSHA256] = folder
-		if found, err := filepath.Glob(filepath.Join(cmd.Dir, "runs", "*", "student", "model.safetensors")); err != nil || len(found) != 1 {
+		switch found, err := filepath.Glob(filepath.Join(cmd.Dir, "runs", "*", "student", "model.safetensors")); {
+		case err != nil || len(found) != 1:
 			t.Errorf("%s: students %q, error %v", folder, found, err)
+		case folder == "prefix":
+			expectDemo(t, s, found[0])
+		default:
+			weights[s.WeightsSHA256] = folder
 		}
 	}
 	if len(weights) != 1 {
@@ -56,5 +65,17 @@ func TestInstalled(t *testing.T) {
 		if _, err := os.Stat(filepath.Join(work, "prefix", "share", "man", "man1", page)); err != nil {
 			t.Error(err)
 		}
+	}
+}
+
+// expectDemo checks a tenth of the job of `make demo`, after which its small student is already well on its way.
+func expectDemo(t *testing.T, s testcluster.Summary, weights string) {
+	t.Helper()
+	if s.Classifier.Accuracy < 0.8 || s.MutualInformation < 0.02 {
+		t.Errorf("the accuracy is %.3f and the mutual information %.3f nat; want at least 0.8 and 0.02", s.Classifier.Accuracy, s.MutualInformation)
+	}
+	teacher := testfile.Read(t, filepath.Join(testcluster.Root(), "deploy/examples/fashion-teacher/model.safetensors"))
+	if trained := testfile.Read(t, weights); 5*len(trained) > len(teacher) {
+		t.Errorf("the student has %d bytes, more than a fifth of the teacher's %d", len(trained), len(teacher))
 	}
 }

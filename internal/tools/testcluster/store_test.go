@@ -25,14 +25,15 @@ import (
 	"pupil/worker/student"
 )
 
-// jobOnStore runs a job of two workers whose images, teacher and run are on a store: it is killed, and continues on what could
+// TestJobOnStores runs a job of two workers whose images and teacher are on versitygw, and whose run is on MinIO: it is killed, and continues on what could
 // be another machine, with the log of the first gone. The weights are those of a run in a folder, and no key is shown.
-func jobOnStore(t *testing.T, server *teststore.Server) {
+// TestDemoChaos has a run on versitygw.
+func TestJobOnStores(t *testing.T) {
 	const steps = 12
 	teststore.SetEnvironment(t)
 	want := quiet(t, shortened(steps)...)
 
-	place := server.URL(t, "runs/one")
+	server, place := teststore.Versity(t), teststore.MinIO(t).URL(t, "runs/one")
 	examples := filepath.Join(testcluster.Root(), "deploy/examples")
 	args := append(short(t, steps, "--workers", "2"), "--storage", place,
 		"--set", "dataset.train="+server.Upload(t, filepath.Join(examples, "fashion-mnist/train"), "train"),
@@ -56,7 +57,7 @@ func jobOnStore(t *testing.T, server *teststore.Server) {
 	if got.WeightsSHA256 != want {
 		t.Errorf("on the store: weights %.16s, in a folder %.16s", got.WeightsSHA256, want)
 	}
-	commands(t, place, steps)
+	commands(t, place, server, steps)
 	run := testbucket.Open(t, place)
 	objects, err := run.List(t.Context(), "")
 	if err != nil {
@@ -134,14 +135,10 @@ func exported(t *testing.T, folder string, steps int) {
 	}
 }
 
-// commands tries what a user does with a run and a dataset on a store.
-func commands(t *testing.T, place string, steps int) {
+// commands tries what a user does with a run and a dataset on a store. The dataset is imported from the other store.
+func commands(t *testing.T, place string, other *teststore.Server, steps int) {
 	t.Helper()
-	data, raw, here := place+"-data", place+"-raw", t.TempDir()
-	// The run's URL has parameters: those of the others are put in front of them.
-	if run, parameters, ok := strings.Cut(place, "?"); ok {
-		data, raw = run+"-data?"+parameters, run+"-raw?"+parameters
-	}
+	data, raw, here := strings.Replace(place, "?", "-data?", 1), other.URL(t, "raw"), t.TempDir()
 	bucket := testbucket.Open(t, raw)
 	for i := range 5 {
 		image := fmt.Appendf(nil, "P5 3 2 255 %06d", i)
@@ -203,5 +200,3 @@ func files(t *testing.T, folder string) map[string][]byte {
 	}
 	return out
 }
-
-func TestJobOnVersity(t *testing.T) { jobOnStore(t, teststore.Versity(t)) }

@@ -27,7 +27,7 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-// demo is the job that most tests run. `make demo` has another; see TestMakeDemo.
+// demo is the job that most tests run. `make demo` has another; see TestInstalled.
 const demo = "deploy/examples/fashion.yaml"
 
 // shortened is that job with few steps, of 64 images in 8 lanes. Its epoch has 93 steps; the tests that stop do so in
