@@ -142,7 +142,9 @@ func (s *Spec) Here() bool {
 
 func (s *Spec) locations() []location {
 	l := []location{
-		{"dataset.train", &s.Dataset.Train, false}, {"dataset.test", &s.Dataset.Test, false}, {"dataset.validation", &s.Dataset.Validation, false},
+		{"dataset.train", &s.Dataset.Train, false},
+		{"dataset.test", &s.Dataset.Test, false},
+		{"dataset.validation", &s.Dataset.Validation, false},
 		{"student.init", &s.Student.Init, true},
 	}
 	if s.Pack != nil {
