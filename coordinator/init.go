@@ -188,6 +188,16 @@ func initJob(cmd *cobra.Command, c newjob.Config, machines *machineFlags, asJSON
 			return err
 		}
 	}
+	if c.ForCluster && c.Faces {
+		client, err := machines.client.open()
+		if err != nil {
+			return err
+		}
+		defer client.Close()
+		there := remoteOf(cmd, client)
+		there.PrepareFaces(&c)
+		defer there.Release(cmd.Context())
+	}
 	var made *newjob.Result
 	var err error
 	if create := func(c newjob.Config) (*newjob.Result, error) { return makeJob(cmd, c) }; remote.InBucket(c.Folder) {

@@ -82,9 +82,7 @@ func (f *machineFlags) fill(cmd *cobra.Command, c *newjob.Config) (err error) {
 		if !cmd.Flags().Changed("workers") {
 			c.Workers = len(workers)
 		}
-		if c.Joined = len(workers); c.Cores == 0 {
-			c.Cores, c.Threads = remote.ThreadsOf(workers, c.Workers)
-		}
+		remote.SetWorkers(c, workers)
 		return nil
 	})
 }

@@ -28,17 +28,17 @@ func listCommand() *cobra.Command {
 		Args:    config.Args(0, "no arguments"),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return f.use(func(c *api.Client) error {
-				runs, err := c.Runs(cmd.Context())
+				s, err := c.Status(cmd.Context())
 				switch {
 				case err != nil:
 					return err
 				case f.json:
-					return printJSON(cmd.OutOrStdout(), runs)
-				case len(runs) == 0:
+					return printJSON(cmd.OutOrStdout(), slices.DeleteFunc(s.Runs, api.Run.Short))
+				case len(s.Runs) == 0:
 					_, err = fmt.Fprintln(cmd.OutOrStdout(), "no job has been submitted yet")
 					return err
 				}
-				return printRuns(cmd.OutOrStdout(), runs)
+				return printRuns(cmd.OutOrStdout(), s.Runs)
 			})
 		},
 	}
@@ -93,7 +93,18 @@ func atMostOne(what string) cobra.PositionalArgs {
 	}
 }
 
+// printRuns lists the users' runs. While a client plans a job, its short runs follow in a table of their own, since they occupy workers.
 func printRuns(w io.Writer, runs []api.Run) error {
+	err := printRunTable(w, slices.DeleteFunc(slices.Clone(runs), api.Run.Short))
+	short := slices.DeleteFunc(slices.Clone(runs), func(r api.Run) bool { return !r.Short() })
+	if err != nil || len(short) == 0 {
+		return err
+	}
+	fmt.Fprintln(w, "\nshort runs of jobs that are being planned:")
+	return printRunTable(w, short)
+}
+
+func printRunTable(w io.Writer, runs []api.Run) error {
 	t := newTable(w, "run", "phase", "step", "workers", "images/s", "ETA", "submitter", "reason")
 	for _, r := range runs {
 		t.AppendRow(table.Row{r.Run, r.Phase, remote.Position(&r), activeWorkers(&r), rate(&r), eta(&r), r.Submitter, plain.Line(cmp.Or(r.Reason, r.Unsaved))})

@@ -188,7 +188,7 @@ func (t *top) image(s *api.Status, events []*api.Event, width int) []byte {
 	}
 	for i := range s.Runs {
 		r := &s.Runs[i]
-		if t.run == "" || t.run == r.Run {
+		if t.run == "" && !(r.Short() && r.Phase.Over()) || t.run == r.Run {
 			t.drawRun(&b, r, width)
 		}
 	}

@@ -24,10 +24,9 @@ func briefPlan(r *newjob.Result, c newjob.Config, where string) string {
 		fmt.Fprintf(&out, "expect as good a student %.1f times as soon as on one machine\n", r.Sooner)
 	}
 	var found []string
-	for _, finding := range r.Findings {
-		if gist, _, _ := strings.Cut(finding, ": "); !strings.Contains(gist, "same scene") { // the plan says what series and leaks mean
-			found = append(found, gist)
-		}
+	for _, fault := range r.Faults {
+		gist, _, _ := strings.Cut(fault, ": ") // without its example
+		found = append(found, gist)
 	}
 	if found != nil {
 		fmt.Fprintf(&out, "%s; to see them:\n  %s\n", strings.Join(found, "; "), findingsCommand(r, c))

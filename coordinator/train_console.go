@@ -184,19 +184,20 @@ func (d *consoleDisplay) Detail(line string) {
 	}
 }
 
+// Status shows a stage of the evaluation, which without --verbose takes the place of the progress.
+func (d *consoleDisplay) Status(line string) {
+	if brief, ok := d.Display.(*briefDisplay); ok {
+		d.console.note(line)
+		brief.Show(1, 1, line, false)
+	} else {
+		d.Notice(line)
+	}
+}
+
 // briefDisplay shows only how far the steps are.
 type briefDisplay struct {
 	*progress.Meter
 	speed local.Estimate
-}
-
-// Notice shows the stages of the evaluation as progress.
-func (d *briefDisplay) Notice(line string) {
-	if strings.HasPrefix(line, "evaluating the ") {
-		d.Show(1, 1, line, false)
-	} else {
-		d.Meter.Notice(line)
-	}
 }
 
 func (d *briefDisplay) Progress(r wire.Report) {

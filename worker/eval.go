@@ -118,7 +118,11 @@ func (j *evalRequest) run(cmd *cobra.Command, from string) error {
 func (j *evalRequest) evaluate(cmd *cobra.Command, run *evaluation.Run) error {
 	o, stop := evaluation.Options{Threads: j.runner.Threads, Cache: j.runner.Cache, Brief: j.brief, Write: j.write, HTML: j.html}, func() {}
 	if _, terminal := config.Terminal(cmd.ErrOrStderr()); terminal || j.progress {
-		o.Progress, stop = reportStatus(func(status string) { j.runner.Note(status) })
+		show := func(status string) { j.runner.Note(status) }
+		if caller, ok := cmd.ErrOrStderr().(interface{ Status(text string) }); ok {
+			show = caller.Status
+		}
+		o.Progress, stop = reportStatus(show)
 	}
 	report, err := run.Evaluate(cmd.Context(), o)
 	stop()

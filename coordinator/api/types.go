@@ -61,6 +61,8 @@ type Run struct {
 	LaneMemory   int64 `json:"lane_memory_bytes,omitempty"`
 
 	Look *wire.LookStatus `json:"look,omitempty"` // of the teacher at the images, before the first step; nil: there is none
+
+	Lease string `json:"lease,omitempty"` // as in Submission
 }
 
 // Slow names the worker that the others wait for.
@@ -146,6 +148,8 @@ type Submission struct {
 
 	Evaluate bool        `json:"evaluate,omitempty"` // end the run with its evaluation and summary.json
 	Models   wire.Models `json:"models,omitzero"`    // uploaded copies of the job's hub models
+
+	Lease string `json:"lease,omitempty"` // makes it a short run, which is deleted when the Lease of this name ends
 }
 
 // Reason says why something is asked for.

@@ -32,7 +32,12 @@ func (r *Result) Subject() string {
 }
 
 // Highlights has a line for each kind of trouble, with its strongest example. It is safe for terminals.
-func (r *Result) Highlights() (lines []string) {
+func (r *Result) Highlights() (lines []string) { return r.highlights(true) }
+
+// Faults is Highlights without the series and the leaks, which a job's plan explains itself.
+func (r *Result) Faults() []string { return r.highlights(false) }
+
+func (r *Result) highlights(scenes bool) (lines []string) {
 	add := func(format string, args ...any) {
 		lines = append(lines, plain.Short(plain.Text(fmt.Sprintf(format, args...))))
 	}
@@ -61,10 +66,10 @@ func (r *Result) Highlights() (lines []string) {
 		}
 		add("%s duplicates%s: %s%s", plural.Count(len(found), "image")+plural.Word(len(found), " has", " have"), conflicts, strings.Join(found[0].Files[:2], " = "), etc(found))
 	}
-	if found := r.Of(review.Series); len(found) > 0 {
+	if found := r.Of(review.Series); scenes && len(found) > 0 {
 		add("%d images are in %d series of the same scene or object", files(found), len(found))
 	}
-	if r.Leaked > 0 {
+	if scenes && r.Leaked > 0 {
 		add("%s a duplicate or the same scene in train, which inflates the accuracy", plural.Count(r.Leaked, "test image")+plural.Word(r.Leaked, " has", " have"))
 	}
 	if found := r.Of(review.Outlier); len(found) > 0 {

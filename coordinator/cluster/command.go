@@ -64,12 +64,23 @@ func (s *State) Apply(at time.Time, c Command) error {
 
 // event records something for the operator.
 func (s *State) event(at time.Time, run, worker, format string, args ...any) {
+	if s.usersRun(run) != run {
+		return
+	}
 	const limit = 1024
 	text := fmt.Sprintf(format, args...)
 	if len(text) > limit {
 		text = strings.ToValidUTF8(text[:limit], "") + "..."
 	}
 	s.Events = append(s.Events, Event{Sequence: s.Sequence, Time: at, Run: run, Worker: worker, Text: text})
+}
+
+// usersRun returns the name of a run, or "" for a short run. The end of a worker is an event whatever it was working on.
+func (s *State) usersRun(name string) string {
+	if r := s.Run(name); r != nil && r.Lease != "" {
+		return ""
+	}
+	return name
 }
 
 // The version of encoded commands and snapshots. Fields may be added within it, since a build that does not know them leaves

@@ -37,7 +37,9 @@ func (c Forgotten) apply(s *State, at time.Time) error {
 				w.Preparing, w.Prepared = "", false
 			}
 		}
-		s.event(at, c.Run, "", "deleted, it was %s: %s", r.Phase, c.Reason)
+		if r.Lease == "" {
+			s.event(at, c.Run, "", "deleted, it was %s: %s", r.Phase, c.Reason)
+		}
 		return nil
 	}
 	s.event(at, c.Run, "", "forgotten, it was %s: %s; what it has stored stays in %s", r.Phase, c.Reason, r.Storage)
@@ -50,7 +52,7 @@ func (s *State) forget(now time.Time, c Config) (Decision, string) {
 	var oldest *Run
 	over := 0
 	for i := range s.Runs {
-		if r := &s.Runs[i]; r.Phase.Over() {
+		if r := &s.Runs[i]; r.Phase.Over() && r.Lease == "" {
 			over++
 			if oldest == nil || r.Since.Before(oldest.Since) {
 				oldest = r

@@ -79,7 +79,7 @@ func (c Lost) apply(s *State, at time.Time) error {
 		r.countDeath(&w, c.Reason, at)
 	}
 	s.remove(w, "was lost: "+c.Reason, at)
-	s.event(at, cmp.Or(w.Run, w.Task.Run), c.Worker, "lost: %s", c.Reason)
+	s.event(at, s.usersRun(cmp.Or(w.Run, w.Task.Run)), c.Worker, "lost: %s", c.Reason)
 	return nil
 }
 
@@ -135,7 +135,7 @@ func (c Leave) apply(s *State, at time.Time) error {
 	}
 	run := w.Run
 	s.remove(*w, "left", at)
-	s.event(at, run, c.Worker, "left")
+	s.event(at, s.usersRun(run), c.Worker, "left")
 	return nil
 }
 

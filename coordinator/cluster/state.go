@@ -63,6 +63,9 @@ type Submission struct {
 	ExtractOnAll bool `json:"extract_on_all,omitempty"` // MaxWorkers does not limit the run's Look
 
 	Submitter string `json:"submitter,omitempty"` // name of the token; "": an earlier release took the job
+
+	// Lease names the client whose job this short run helps to plan. Such a run has no events, and does not count among the runs that are kept.
+	Lease string `json:"lease,omitempty"`
 }
 
 // Run is a submitted job.

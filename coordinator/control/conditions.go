@@ -61,7 +61,8 @@ func (s *Service) reportConditions(now time.Time) {
 		}
 	}
 	slices.SortFunc(due, func(a, b *condition) int { return strings.Compare(a.worker, b.worker) })
-	workers := map[string][]string{} // by why they are idle
+	workers := map[string][]string{}                                                                                // by why they are idle
+	used := slices.ContainsFunc(s.state.Runs, func(r cluster.Run) bool { return !r.Phase.Over() && r.Lease == "" }) // short runs cause no events
 	for _, l := range due {
 		l.told = true
 		switch {
@@ -69,7 +70,7 @@ func (s *Service) reportConditions(now time.Time) {
 			s.notice(cluster.Noticed{Run: l.run, Text: "waits for workers: " + l.text})
 		case l.coordinator != "":
 			s.notice(cluster.Noticed{Text: l.text})
-		case l.text != cluster.NoRun:
+		case l.text != cluster.NoRun && used:
 			workers[l.text] = append(workers[l.text], l.worker)
 		}
 	}

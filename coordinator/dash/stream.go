@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"strconv"
 	"time"
 
@@ -93,7 +94,9 @@ type events struct {
 
 // status sends where things stand, and what has happened since.
 func (e *events) status(st control.Status) {
-	e.send("status", "", view.Status(e.site.ID, st))
+	status := view.Status(e.site.ID, st)
+	status.Runs = slices.DeleteFunc(status.Runs, api.Run.Short)
+	e.send("status", "", status)
 	var news []cluster.Event
 	for _, x := range st.Events {
 		if x.Sequence > e.after {

@@ -167,6 +167,9 @@ func (e *execution) evaluate(ctx context.Context, s *Summary) error {
 		Binary: e.config.WorkerBinary, Detached: true, In: input, Out: &out, Note: e.config.Display.Notice,
 		Args: []string{"eval", e.place.where, "--json", "--write", "--progress", "--end-with-stdin", "--threads", strconv.Itoa(e.config.Workers * e.config.Threads)},
 	}
+	if d, ok := e.config.Display.(interface{ Status(text string) }); ok {
+		cmd.Status = d.Status
+	}
 	if s.Kernel == "generic" && cmp.Or(os.Getenv("PUPIL_KERNEL"), "auto") == "auto" { // the run's stored features and answers are of that class
 		cmd.Args = append(cmd.Args, "--kernel", s.Kernel)
 	}

@@ -125,6 +125,7 @@ type Result struct {
 
 	Checked  int      `json:"checked"`             // images that were reviewed: all, or those that the teacher had the time to see
 	Findings []string `json:"findings,omitempty"`  // the gist of that
+	Faults   []string `json:"-"`                   // the Findings that are not about series or leaks
 	InSeries bool     `json:"in_series,omitempty"` // so many are in series that a random split would flatter
 	Leaked   int      `json:"leaked,omitempty"`    // held-out images with a near copy, or an image of their series, among those to train on
 

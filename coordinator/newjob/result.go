@@ -74,7 +74,7 @@ func (p planner) result(d draft, timed timing) *Result {
 		r.Sheet, r.Caught = d.views.sheet, t.sheet
 	}
 	if !p.Faces { // else coordinator check, which shows the findings, would see other images
-		r.Checked, r.Findings = d.findings.Pictures, d.findings.Highlights()
+		r.Checked, r.Findings, r.Faults = d.findings.Pictures, d.findings.Highlights(), d.findings.Faults()
 	}
 	if u := d.survey.update; u != nil {
 		r.Update = &u.changes

@@ -1,6 +1,7 @@
 package serve
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net/http"
@@ -22,18 +23,26 @@ func locked(lock sync.Locker, f answer) answer {
 	}
 }
 
-// delete removes a run's files, and then the run. After an interruption, the same request removes the rest.
 func (s *server) delete(r *http.Request, leader *control.Service) (any, error) {
-	ctx, name, state := r.Context(), r.PathValue("run"), leader.Status().State
 	dry, err := dryRun(r)
 	if err != nil {
 		return nil, err
 	}
+	return s.deleteRun(r.Context(), leader, r.PathValue("run"), dry)
+}
+
+// deleteRun removes a run's files, and then the run. After an interruption, the same call removes the rest.
+func (s *server) deleteRun(ctx context.Context, leader *control.Service, name string, dry bool) (any, error) {
+	state := leader.Status().State
 	url, err := s.storageOf(ctx, state, name)
 	if err != nil {
 		return nil, err
 	}
-	plan, err := purge.NewPlan(ctx, s.config.Storage, state, name, url)
+	held, err := s.leases.Held(ctx)
+	if err != nil {
+		return nil, err
+	}
+	plan, err := purge.NewPlan(ctx, s.config.Storage, state, name, url, held...)
 	if err != nil {
 		return nil, err
 	}
@@ -66,7 +75,11 @@ func (s *server) deleteUnused(r *http.Request, leader *control.Service) (any, er
 	if state == nil {
 		return nil, errNoLeader
 	}
-	plan, err := purge.Unused(r.Context(), s.config.Storage, state)
+	held, err := s.leases.Held(r.Context())
+	if err != nil {
+		return nil, err
+	}
+	plan, err := purge.Unused(r.Context(), s.config.Storage, state, held...)
 	if err != nil {
 		return nil, err
 	}

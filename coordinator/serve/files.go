@@ -14,6 +14,7 @@ import (
 	"pupil/coordinator/internal/roster"
 	"pupil/coordinator/wire"
 	"pupil/internal/base/system"
+	"pupil/internal/data/checksum"
 	"pupil/internal/data/served"
 	"pupil/storage/location"
 )
@@ -58,6 +59,9 @@ func (s *server) files(w http.ResponseWriter, r *http.Request) {
 		if err != nil {
 			fail(w, err)
 			return
+		}
+		if parts := strings.SplitN(r.PathValue("key"), "/", 3); r.Method == http.MethodPut && len(parts) == 3 && checksum.NameOf("/"+parts[0]+"/"+parts[1]) != "" {
+			defer s.leases.Receive(parts[0] + "/" + parts[1])()
 		}
 		s.serveFiles(w, r, s.config.Storage, func(string) bool { return true })
 	})

@@ -97,6 +97,9 @@ func (s *server) measure() metrics.Cluster {
 	}
 	st.Stalled = nil // the metrics keep the newest step's rate
 	for _, r := range view.Status(s.config.ID, st).Runs {
+		if r.Short() && r.Phase.Over() { // until then, an autoscaler must see that the run needs workers
+			continue
+		}
 		m := metrics.Run{
 			Run: r.Run, Phase: string(r.Phase), Committed: r.Committed, Step: r.Step, Total: r.Total, Workers: len(r.Workers),
 			MinWorkers: r.MinWorkers, Lanes: st.State.Run(r.Run).Spec.Lanes, Generation: r.Generation, Loss: r.Loss,

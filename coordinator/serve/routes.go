@@ -49,6 +49,9 @@ func (s *server) routes(streams context.Context) []route {
 		{"DELETE /v1/runs/{run}", cluster.Submitter, one(locked(&s.deleting, s.delete))},
 		{"DELETE /v1/unused", cluster.Submitter, one(locked(&s.deleting, s.deleteUnused))},
 		{"POST /v1/runs/{run}/cancel", cluster.Submitter, one(s.cancel)},
+		{"POST /v1/leases/{lease}", cluster.Submitter, s.unlessMoving(one(locked(s.deleting.RLocker(), s.setLease)))},
+		{"GET /v1/leases/{lease}", cluster.Submitter, lines(s.keepLease)},
+		{"DELETE /v1/leases/{lease}", cluster.Submitter, one(s.endLease)},
 		{"POST /v1/members", cluster.Admin, one(s.addMember)},
 		{"DELETE /v1/members/{id}", cluster.Admin, one(s.removeMember)},
 		{"POST " + roster.JoinPath, anonymous, one(s.admitMember)}, // the invitation is in the body

@@ -17,6 +17,7 @@ import (
 	"pupil/coordinator/control"
 	"pupil/coordinator/dash"
 	"pupil/coordinator/history"
+	"pupil/coordinator/internal/lease"
 	"pupil/coordinator/internal/roster"
 	"pupil/coordinator/peer"
 	"pupil/coordinator/raftlog"
@@ -49,6 +50,7 @@ type server struct {
 	stop     context.CancelCauseFunc // ends the server, with an error for Run
 	roster   *keeper
 	holders  holders
+	leases   *lease.Table
 	adding   sync.Mutex   // of two newcomers with one id, the second must see the first
 	moving   sync.RWMutex // nothing is written to the storage while it is moved
 	deleting sync.RWMutex // no run is submitted or resumed while one is deleted
@@ -87,7 +89,7 @@ func run(process context.Context, c Config, record roster.Record) (err error) {
 	}
 	ctx, stop := context.WithCancelCause(process)
 	defer stop(nil)
-	s := &server{config: c, logger: c.Logger, ending: ctx, stop: stop}
+	s := &server{config: c, logger: c.Logger, ending: ctx, stop: stop, leases: lease.NewTable(c.Storage)}
 	s.roster = &keeper{folder: c.Folder, process: control.NewSecret(), current: record, saved: record}
 	if s.logger == nil {
 		s.logger = slog.New(slog.DiscardHandler)
@@ -222,6 +224,10 @@ func (s *server) term(ctx context.Context, lost <-chan struct{}) error {
 		case <-ctx.Done():
 		}
 	}()
+	s.leases.Reset()
+	var expiry sync.WaitGroup
+	expiry.Go(func() { s.expireLeases(ctx, service) })
+	defer func() { cancel(); expiry.Wait() }()
 	s.service.Store(service)
 	s.trouble.Store(nil)
 	defer s.service.Store(nil)

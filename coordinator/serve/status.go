@@ -3,6 +3,7 @@ package serve
 import (
 	"errors"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -25,7 +26,7 @@ func (s *server) runs(r *http.Request, leader *control.Service) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return v.(*api.Status).Runs, nil
+	return slices.DeleteFunc(v.(*api.Status).Runs, api.Run.Short), nil
 }
 
 func (s *server) run(r *http.Request, leader *control.Service) (any, error) {

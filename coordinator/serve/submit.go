@@ -83,6 +83,9 @@ func (s *server) submission(in api.Submission) (cluster.Submission, error) {
 	if err := wire.CheckName("run", in.Run); err != nil {
 		return none, refuse(api.Invalid, err.Error())
 	}
+	if err := checkLease(in.Lease); in.Lease != "" && err != nil {
+		return none, err
+	}
 	if in.Spec == nil {
 		return none, refuse(api.Invalid, "the submission has no job")
 	}
@@ -110,7 +113,7 @@ func (s *server) submission(in api.Submission) (cluster.Submission, error) {
 	}
 	sub := cluster.Submission{
 		Run: in.Run, Spec: in.Spec, Digest: in.Spec.Digest(), Storage: in.Storage, MinWorkers: max(1, in.MinWorkers),
-		Workers: in.Workers, MaxWorkers: in.MaxWorkers, ExtractOnAll: in.ExtractOnAll, Restore: -1,
+		Workers: in.Workers, MaxWorkers: in.MaxWorkers, ExtractOnAll: in.ExtractOnAll, Restore: -1, Lease: in.Lease,
 	}
 	return sub, cmp.Or(s.allowed(sub), s.sparesUploads(sub))
 }

@@ -12,6 +12,7 @@ import (
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/internal/remote"
 	"pupil/coordinator/local"
+	"pupil/coordinator/newjob"
 	"pupil/coordinator/wire"
 	"pupil/internal/task"
 )
@@ -24,16 +25,15 @@ type Cluster struct {
 	NewRun  func() string // a name that no run has; nil: one with the time
 }
 
-// workers returns how many there are, and the threads of the weakest.
-func (c *Cluster) workers(ctx context.Context) (workers, cores int, err error) {
-	s, err := c.Client.Status(ctx)
-	if err != nil {
-		return 0, 0, err
+// planOnCluster has a job planned for the cluster's workers, and with their help. Without any, the job is planned for this machine and waits for one.
+func planOnCluster(ctx context.Context, there *remote.Client, c *newjob.Config) error {
+	const patience = 3 * time.Second
+	workers, err := remote.AwaitWorkers(ctx, there.API.Status, patience, there.Notice)
+	if len(workers) > 0 {
+		remote.SetWorkers(c, workers)
+		there.Plan(ctx, c)
 	}
-	for _, w := range s.Workers {
-		cores = min(cmp.Or(cores, w.Threads), w.Threads)
-	}
-	return len(s.Workers), cores, nil
+	return err
 }
 
 func (c *Cluster) newRun() string {
@@ -45,19 +45,23 @@ func (c *Cluster) newRun() string {
 
 // remote returns the cluster's client, which shows its progress on the page.
 func (s *Studio) remote(d local.Display) remote.Client {
+	if s.config.Cluster == nil {
+		return remote.Client{}
+	}
 	return remote.Client{
 		API: s.config.Cluster.Client, Notice: d.Notice, Display: func() local.Display { return d },
-		Meter: func(what, unit string) task.Progress { return s.meter(what, unit) },
+		Waiting: func(why string) { s.change(func(t *Training) { t.Doing = why }) },
+		Meter:   func(what, unit string) task.Progress { return s.meter(what, unit) },
 	}
 }
 
-// trainOnCluster takes the cluster's run of a name from where it is to its end, and leaves here what the local run c would. Unless the studio ends
+// trainOnCluster takes the cluster's run of a request from where it is to its end, and leaves here what the local run c would. Unless the studio ends
 // meanwhile, the run is then deleted, and with it the images and their features.
-func (s *Studio) trainOnCluster(ctx context.Context, name string, c local.Config, stop <-chan struct{}) error {
+func (s *Studio) trainOnCluster(ctx context.Context, there remote.Client, w *request, c local.Config, stop <-chan struct{}) error {
+	name := w.Run
 	if s.config.Cluster == nil {
 		return fmt.Errorf("this training runs on a cluster, as %s; to continue it, start the studio with --cluster again", name)
 	}
-	there := s.remote(c.Display)
 	keep := false
 	defer func() {
 		if !s.closing() && !keep {
@@ -70,7 +74,7 @@ func (s *Studio) trainOnCluster(ctx context.Context, name string, c local.Config
 	known, err := there.Find(ctx, name)
 	if known == nil && err == nil {
 		s.change(func(t *Training) { t.Stage = stagePreparing })
-		_, err = there.Submit(ctx, api.Submission{Run: name, Spec: c.Spec, Evaluate: true})
+		err = there.SubmitPlanned(ctx, name, c.Spec, w.Made)
 	}
 	if err != nil {
 		return err

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"pupil/coordinator/internal/remote"
 	"pupil/coordinator/newjob"
 	"pupil/coordinator/wire"
 	"pupil/internal/album"
@@ -19,7 +20,7 @@ import (
 )
 
 // prepare makes the job, as coordinator init does. It works on links to the images, so that the user can continue labelling.
-func (s *Studio) prepare(ctx context.Context, number int, w *request) error {
+func (s *Studio) prepare(ctx context.Context, there *remote.Client, number int, w *request) error {
 	p := s.project
 	folder, linked := p.training(number, jobFolder), p.training(number, imagesFolder)
 	if err := errors.Join(disk.RemoveAll(folder), disk.RemoveAll(linked)); err != nil { // left by a program that was killed
@@ -47,11 +48,11 @@ func (s *Studio) prepare(ctx context.Context, number int, w *request) error {
 	if err != nil {
 		return err
 	}
-	if there := s.config.Cluster; there != nil {
-		if c.Workers, c.Cores, err = there.workers(ctx); err != nil {
+	if s.config.Cluster != nil {
+		if err := planOnCluster(ctx, there, &c); err != nil {
 			return err
 		}
-		w.Run = there.newRun()
+		w.Run = s.config.Cluster.newRun()
 	}
 	if w.Made, err = s.makeJob(ctx, c, w); err != nil {
 		return errors.New(strings.ReplaceAll(err.Error(), linked, p.path(imagesFolder)))

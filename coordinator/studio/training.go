@@ -207,8 +207,11 @@ func (s *Studio) execute(ctx context.Context, number int, stop <-chan struct{}) 
 	}
 	s.pause(true)
 	defer s.pause(false)
+	page := &display{studio: s}
+	there := s.remote(page)
+	defer func() { there.Release(ctx) }()
 	if w.Made == nil {
-		if err := s.prepare(ctx, number, &w); err != nil {
+		if err := s.prepare(ctx, &there, number, &w); err != nil {
 			return err
 		}
 	}
@@ -220,7 +223,7 @@ func (s *Studio) execute(ctx context.Context, number int, stop <-chan struct{}) 
 	s.change(func(t *Training) { t.Stage, t.Doing, t.Done, t.Total = stageTraining, "", 0, 0 })
 	c := local.Config{
 		Spec: spec, Program: os.Args[0], LogLevel: "warn", JobFile: file, Overrides: w.Overrides, Storage: p.training(number, runFolder),
-		Workers: 1, MinWorkers: 1, Respawn: 3, Threads: system.Cores(), Version: s.config.Version, Display: &display{studio: s}, Logger: s.config.Logger,
+		Workers: 1, MinWorkers: 1, Respawn: 3, Threads: system.Cores(), Version: s.config.Version, Display: page, Logger: s.config.Logger,
 	}
 	if _, err := os.Stat(p.training(number, runFolder, wire.RecordName)); err == nil {
 		c.Resume = true
@@ -231,7 +234,7 @@ func (s *Studio) execute(ctx context.Context, number int, stop <-chan struct{}) 
 	}
 	if s.config.Cluster != nil && w.Run != "" {
 		s.pause(false)
-		run = s.remote(c.Display).Storage(w.Run)
+		run = there.Storage(w.Run)
 	}
 	looking, look := context.WithCancel(ctx)
 	looked := make(chan struct{})
@@ -242,7 +245,7 @@ func (s *Studio) execute(ctx context.Context, number int, stop <-chan struct{}) 
 	if w.Run == "" {
 		err = s.trainLocally(ctx, c, stop)
 	} else {
-		err = s.trainOnCluster(ctx, w.Run, c, stop)
+		err = s.trainOnCluster(ctx, there, &w, c, stop)
 	}
 	look()
 	<-looked

@@ -50,7 +50,7 @@ func run(st control.Status, r *cluster.Run, workers []api.Worker) api.Run {
 		MinWorkers: r.MinWorkers, MaxWorkers: r.MaxWorkers, Submitted: r.Submitted, Since: r.Since, Committed: r.Committed, Step: r.Position,
 		Total: r.Spec.Steps, Submitter: r.Submitter, Checkpoints: append([]int{}, r.Checkpoints...), Weights: r.Weights, Workers: []api.Worker{},
 	}
-	v.SharedMemory, v.LaneMemory = r.Need.Shared, r.Need.Lane
+	v.SharedMemory, v.LaneMemory, v.Lease = r.Need.Shared, r.Need.Lane, r.Lease
 	if r.Plan != nil {
 		v.Generation = r.Plan.Generation
 	}

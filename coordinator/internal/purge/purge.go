@@ -4,6 +4,7 @@ package purge
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -20,7 +21,9 @@ import (
 	"pupil/internal/base/disk"
 	"pupil/internal/base/plural"
 	"pupil/internal/base/system"
+	"pupil/internal/data/checksum"
 	"pupil/internal/data/runfile"
+	"pupil/internal/models/stock"
 	"pupil/storage"
 	"pupil/storage/location"
 )
@@ -32,6 +35,9 @@ type Plan struct {
 	run     string
 	folders []folder // the run's own is the last
 	kept    []string
+
+	held     []string // the shared folders that clients are sending or using
+	defaults bool     // unused default models are deleted too
 }
 
 type folder struct {
@@ -45,7 +51,8 @@ type refusal struct{ error }
 func (refusal) Is(target error) bool { return target == cluster.ErrRefused }
 
 // NewPlan finds what belongs to a run, whose storage is at url. root is the coordinators' storage. The state need not have the run.
-func NewPlan(ctx context.Context, root string, state *cluster.State, name, url string) (*Plan, error) {
+// held are the keys of the shared folders that clients are sending or using.
+func NewPlan(ctx context.Context, root string, state *cluster.State, name, url string, held ...string) (*Plan, error) {
 	if r := state.Run(name); r != nil && !r.Phase.Over() {
 		return nil, refusal{fmt.Errorf("run %s has not ended; stop it first with coordinator cancel %s", name, name)}
 	}
@@ -69,7 +76,7 @@ func NewPlan(ctx context.Context, root string, state *cluster.State, name, url s
 			return nil, refusal{fmt.Errorf("run %s reads files of run %s; wait for it to end, or cancel it", o.name, name)}
 		}
 	}
-	p := &Plan{run: name}
+	p := &Plan{run: name, held: held}
 	for _, key := range sharedFolders(everything) {
 		if err := p.addShared(ctx, root, key, &self, others); err != nil {
 			return nil, err
@@ -118,7 +125,7 @@ func (p *Plan) addShared(ctx context.Context, root, key string, self *user, othe
 	}
 	theirs := slices.DeleteFunc(slices.Clone(others), func(o user) bool { return !o.uses(url) })
 	if self != nil && !self.uses(url) {
-		if len(theirs) == 0 && key != wire.FeaturesFolder {
+		if len(theirs) == 0 && key != wire.FeaturesFolder && !slices.Contains(p.held, key) {
 			p.keep(url, "no run uses this upload; coordinator delete --unused removes it")
 		}
 		return nil
@@ -131,10 +138,29 @@ func (p *Plan) addShared(ctx context.Context, root, key string, self *user, othe
 		p.keep(url, fmt.Sprintf("run %s uses %s; the folder goes with the last run that does", theirs[i].name, what))
 		return nil
 	}
+	if slices.Contains(p.held, key) {
+		p.keep(url, "a client is sending or using this upload")
+		return nil
+	}
+	if !p.defaults && isDefaultModel(ctx, url) {
+		p.keep(url, "the next training may need this default model; coordinator delete --unused removes it")
+		return nil
+	}
 	for _, o := range theirs {
 		p.keep(o.storage, fmt.Sprintf("run %s packed the images, and has a sample of them; coordinator delete %[1]s removes it", o.name))
 	}
 	return p.add(ctx, url, func(file string) bool { return key != wire.FeaturesFolder || featureFile.MatchString(file) })
+}
+
+// isDefaultModel reports whether an upload is a complete copy of a default teacher or student.
+func isDefaultModel(ctx context.Context, url string) bool {
+	b, err := location.Open(ctx, url)
+	if err != nil {
+		return false
+	}
+	var source struct{ Model string }
+	data, err := storage.ReadAll(ctx, b, checksum.Source, api.MaxBody)
+	return err == nil && json.Unmarshal(data, &source) == nil && stock.Has(source.Model)
 }
 
 // add plans to delete our files in a folder.

@@ -17,6 +17,7 @@ import (
 	"pupil/coordinator/wire"
 	"pupil/internal/base/disk"
 	"pupil/internal/base/system"
+	"pupil/internal/models/stock"
 	"pupil/internal/tools/testfile"
 	"pupil/storage"
 	"pupil/storage/location"
@@ -198,4 +199,16 @@ func TestUnused(t *testing.T) {
 	s.must(err)
 	s.must(p.Delete(t.Context()))
 	s.has(append(stay, "runs/a/run.json")...)
+}
+
+// TestDefaultModelStays: the teacher that has lost its trial is not uploaded again for the next one.
+func TestDefaultModelStays(t *testing.T) {
+	s := newSite(t)
+	for folder, model := range map[string]string{"default": stock.SigLIP.Address(), "own": "hf://someone/else"} {
+		s.must(storage.WriteAll(t.Context(), s.bucket, "runs/@inputs/"+folder+"/source.json", []byte(`{"model": "`+model+`@1"}`)))
+	}
+	r := s.reading("images")
+	r.Models = wire.Models{Teacher: s.url + "/runs/@inputs/default", Init: s.url + "/runs/@inputs/own"}
+	s.run("a", "runs/a", cluster.Finished, r)
+	s.delete("a", "runs/a", "runs/@inputs/default/source.json")
 }

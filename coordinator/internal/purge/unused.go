@@ -15,7 +15,7 @@ import (
 
 // Unused finds what belongs to no run in the coordinators' storage: uploads whose job was never submitted, features, and the exemplars that earlier
 // releases left behind when they deleted a run.
-func Unused(ctx context.Context, root string, state *cluster.State) (*Plan, error) {
+func Unused(ctx context.Context, root string, state *cluster.State, held ...string) (*Plan, error) {
 	everything, err := list(ctx, root)
 	if err != nil {
 		return nil, err
@@ -24,7 +24,7 @@ func Unused(ctx context.Context, root string, state *cluster.State) (*Plan, erro
 	if err != nil {
 		return nil, err
 	}
-	p := &Plan{}
+	p := &Plan{held: held, defaults: true}
 	for _, key := range sharedFolders(everything) {
 		if err := p.addShared(ctx, root, key, nil, all); err != nil {
 			return nil, err
@@ -42,6 +42,25 @@ func Unused(ctx context.Context, root string, state *cluster.State) (*Plan, erro
 		}
 	}
 	return p, nil
+}
+
+// Uploads finds those of some shared folders that no run uses and no client holds.
+func Uploads(ctx context.Context, root string, state *cluster.State, keys []string, held ...string) (*Plan, error) {
+	p := &Plan{held: held}
+	if len(keys) == 0 {
+		return p, nil
+	}
+	everything, err := list(ctx, root)
+	if err != nil {
+		return nil, err
+	}
+	all, err := users(ctx, root, everything, state, user{})
+	for _, key := range sharedFolders(everything) {
+		if err == nil && slices.Contains(keys, key) {
+			err = p.addShared(ctx, root, key, nil, all)
+		}
+	}
+	return p, err
 }
 
 // remnants are the folders that have exemplars, but no record and no student.

@@ -2,6 +2,7 @@ package remote
 
 import (
 	"archive/zip"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,11 +11,8 @@ import (
 	"regexp"
 	"strconv"
 
-	"pupil/coordinator/api"
-	"pupil/coordinator/internal/upload"
 	"pupil/coordinator/job"
 	"pupil/coordinator/newjob"
-	"pupil/internal/data/served"
 	"pupil/internal/learn/facecrop"
 	"pupil/storage"
 	"pupil/storage/dataset"
@@ -28,15 +26,53 @@ const photosFile = "photos.zip"
 // photoName finds a photograph's number in the name of one of its faces.
 var photoName = regexp.MustCompile(`(\d+)\.jpg(?:#\d+)?$`)
 
-// findFaces is newjob.Config.FindFaces. Deleting its run also removes the photographs and the faces from the cluster.
-func (c Client) findFaces(ctx context.Context, round newjob.FaceRound) (images int, err error) {
-	info, err := c.API.Files().Storage(ctx)
+// PrepareFaces lets the workers cut out a job's faces if its photographs are in a bucket, so that this machine needs no keys. The client's Release must follow.
+func (c *Client) PrepareFaces(config *newjob.Config) {
+	if c.lease == nil {
+		*c = c.withLease()
+	}
+	if workersRead(*config) {
+		config.PackFaces = c.packFaces
+	}
+}
+
+// packFaces is newjob.Config.PackFaces.
+func (c Client) packFaces(ctx context.Context, images newjob.Config, cropper *facecrop.Cropper) (*newjob.Packed, error) {
+	info, err := c.currentStorage(ctx)
+	if err != nil || !info.Faces {
+		return nil, cmp.Or(err, errOlder)
+	}
+	work, err := os.MkdirTemp("", "pupil-upload-")
 	if err != nil {
+		return nil, err
+	}
+	defer os.RemoveAll(work)
+	here, err := dir.New(work)
+	if err == nil {
+		err = cropper.Save(ctx, here)
+	}
+	if err != nil {
+		return nil, err
+	}
+	images.HoldOut = -1
+	section := packSection(images, "")
+	if section.Faces, err = c.uploader(info, true).Files(ctx, "the face finder", here, []string{facecrop.ConfigFile, facecrop.FinderFile}); err != nil {
+		return nil, err
+	}
+	return c.readBucket(ctx, "faces", section)
+}
+
+// findFaces is newjob.Config.FindFaces. Each round has its own lease, so its photographs leave the cluster before the next ones come.
+func (c Client) findFaces(ctx context.Context, round newjob.FaceRound) (images int, err error) {
+	info, err := c.currentStorage(ctx)
+	if err != nil || !info.Faces {
+		return 0, cmp.Or(err, errOlder)
+	}
+	if err := c.checkFree(ctx); err != nil {
 		return 0, err
 	}
-	if info == nil || !info.Faces {
-		return 0, errors.New("some of its coordinators or workers need an upgrade")
-	}
+	c = c.withLease()
+	defer c.Release(ctx)
 	work, err := os.MkdirTemp(round.Folder, "round")
 	if err != nil {
 		return 0, err
@@ -53,8 +89,7 @@ func (c Client) findFaces(ctx context.Context, round newjob.FaceRound) (images i
 	if err := round.Cropper.Save(ctx, here); err != nil {
 		return 0, err
 	}
-	u := &upload.Uploader{Client: c.API.Files(), Storage: *info, Notice: func(string) {}, Meter: c.Meter}
-	folder, err := u.Files(ctx, "the photographs", here, []string{facecrop.ConfigFile, facecrop.FinderFile, photosFile})
+	folder, err := c.uploader(info, true).Images(ctx, "the photographs", here, []string{facecrop.ConfigFile, facecrop.FinderFile, photosFile})
 	if err != nil {
 		return 0, err
 	}
@@ -63,18 +98,13 @@ func (c Client) findFaces(ctx context.Context, round newjob.FaceRound) (images i
 	if err != nil {
 		return 0, err
 	}
-	name := RunName("faces")
-	defer c.Discard(ctx, name, "its faces are found")
-	if _, err := c.API.Submit(ctx, api.Submission{Run: name, Spec: spec}); err != nil {
-		return 0, err
-	}
-	if err := c.finish(ctx, name, func(done, _ int) { round.Progress(done) }); err != nil {
+	name, err := c.runShort(ctx, shortRun{kind: "faces", spec: spec, observe: countImages(func(done, _ int) { round.Progress(done) })})
+	if err != nil {
 		return 0, err
 	}
 	round.Images = round.Images[:images]
-	key, _ := location.Relative(spec.Dataset.Train, info.URL)
 	faces := storage.Prefix(here, "faces")
-	if err := storage.Copy(ctx, storage.Prefix(c.API.Files().Bucket(served.FilesPath), key), faces, "", func(int64, int64) {}); err != nil {
+	if err := storage.Copy(ctx, c.opener(info)(spec.Dataset.Train), faces, "", func(int64, int64) {}); err != nil {
 		return 0, err
 	}
 	return images, takeFaces(ctx, round, faces, c.Storage(name))

@@ -24,14 +24,14 @@ import (
 // InBucket reports whether a place is in a store.
 func InBucket(place string) bool { return strings.HasPrefix(place, "s3://") }
 
-// WorkersPack reports whether a cluster's workers can read all that a job is made from. Faces go through this machine; see findFaces.
-func WorkersPack(c newjob.Config) bool {
-	labels := c.Labels == "" || InBucket(c.Labels) || job.IsLabelKeyword(c.Labels)
-	return InBucket(c.Pictures) && (c.Unlabelled == "" || InBucket(c.Unlabelled)) && labels && !c.Faces && (!npy.Named(c.Teacher) || InBucket(c.Teacher))
-}
+// WorkersPack reports whether a cluster's workers pack a job's datasets. Those of faces are packed on this machine; see PrepareFaces.
+func WorkersPack(c newjob.Config) bool { return workersRead(c) && !c.Faces }
 
-// errOlder says that a cluster cannot run a job with pack.for.
-var errOlder = errors.New("some of the cluster's coordinators or workers need an upgrade")
+// workersRead reports whether a cluster's workers can read all that a job is made from.
+func workersRead(c newjob.Config) bool {
+	labels := c.Labels == "" || InBucket(c.Labels) || job.IsLabelKeyword(c.Labels)
+	return InBucket(c.Pictures) && (c.Unlabelled == "" || InBucket(c.Unlabelled)) && labels && (!npy.Named(c.Teacher) || InBucket(c.Teacher))
+}
 
 // packSection says how to read a job's images, for a purpose that is a value of job.Pack.For.
 func packSection(c newjob.Config, purpose string) *job.Pack {
@@ -43,31 +43,18 @@ func packSection(c newjob.Config, purpose string) *job.Pack {
 
 // Pack has the workers pack a job's images in a run of a name, or continues that run.
 func (c Client) Pack(ctx context.Context, name string, images newjob.Config) (*newjob.Packed, error) {
-	return c.pack(ctx, name, packSection(images, ""))
-}
-
-func (c Client) pack(ctx context.Context, name string, section *job.Pack) (*newjob.Packed, error) {
 	info, err := c.API.Files().Storage(ctx)
 	switch {
 	case err != nil:
 		return nil, err
-	case section.For != "" && (info == nil || !info.PackFor):
-		return nil, errOlder
 	case info == nil:
 		return nil, errors.New("the coordinators are too old to have the workers pack a bucket; upgrade them, or use coordinator data import")
 	}
-	spec, err := packingJob(section, info.URL)
+	spec, err := packingJob(packSection(images, ""), info.URL)
 	if err != nil {
 		return nil, usage.Mark(err)
 	}
-	if section.For != "" && c.refuses(ctx, name, spec) {
-		return nil, errOlder
-	}
-	files := c.API.Files().Bucket(served.FilesPath)
-	open := func(url string) storage.Bucket {
-		key, _ := location.Relative(url, info.URL)
-		return storage.Prefix(files, key)
-	}
+	open := c.opener(info)
 	known, err := c.Find(ctx, name)
 	if known != nil {
 		err = c.staysCancelled(&known.Run)
@@ -96,14 +83,40 @@ func (c Client) pack(ctx context.Context, name string, section *job.Pack) (*newj
 	return packedBy(ctx, c.Storage(name), spec, open)
 }
 
+// readBucket has the workers pack images of a bucket in a short run. The run waits for its turn, since only the workers need have the bucket's keys.
+func (c Client) readBucket(ctx context.Context, kind string, section *job.Pack) (*newjob.Packed, error) {
+	info, err := c.currentStorage(ctx)
+	if err != nil {
+		return nil, err
+	}
+	spec, err := packingJob(section, info.URL)
+	if err != nil {
+		return nil, usage.Mark(err)
+	}
+	if !info.PackFor || c.refuses(ctx, RunName(kind), spec) {
+		return nil, errOlder
+	}
+	bar := c.Meter("reading the bucket", "images")
+	defer bar.Close()
+	name, err := c.runShort(ctx, shortRun{kind: kind, spec: spec, waits: true, observe: countImages(bar.Set)})
+	if err != nil {
+		return nil, err
+	}
+	return packedBy(ctx, c.Storage(name), spec, c.opener(info))
+}
+
+// opener returns a function that opens a URL of the cluster's storage through the coordinators.
+func (c Client) opener(info *served.Storage) func(url string) storage.Bucket {
+	return func(url string) storage.Bucket {
+		key, _ := location.Relative(url, info.URL)
+		return storage.Prefix(c.API.Files().Bucket(served.FilesPath), key)
+	}
+}
+
 // useless reports whether a packing run should make way for a job: it has failed with other flags, or its images were deleted with their training run.
-// A sample is always taken afresh.
 func useless(ctx context.Context, run *api.Detail, spec *job.Spec, packed storage.Bucket) bool {
 	if run.Spec.Pack == nil || !run.Phase.Over() {
 		return false
-	}
-	if run.Spec.Pack.For == job.PackForPlan {
-		return true
 	}
 	if run.Phase != cluster.Finished {
 		return run.Digest != spec.Digest()
@@ -133,9 +146,9 @@ func packingJob(section *job.Pack, root string) (*job.Spec, error) {
 	return job.Decode(text, "the packing job", nil)
 }
 
-// sample has the workers count a job's images and pack a sample, in a run of a name. The job that is made of the result packs all images itself.
-func (c Client) sample(ctx context.Context, name string, images newjob.Config) (*newjob.Packed, error) {
-	p, err := c.pack(ctx, name, packSection(images, job.PackForPlan))
+// sample has the workers count a job's images and pack a sample. The job that is made of the result packs all images itself.
+func (c Client) sample(ctx context.Context, images newjob.Config) (*newjob.Packed, error) {
+	p, err := c.readBucket(ctx, "sample", packSection(images, job.PackForPlan))
 	if err != nil {
 		return nil, err
 	}

@@ -1,31 +1,30 @@
 package remote
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"strings"
+	"sync"
+	"time"
 
 	"pupil/coordinator/api"
-	"pupil/coordinator/cluster"
-	"pupil/coordinator/internal/upload"
+	"pupil/coordinator/internal/probe"
 	"pupil/coordinator/job"
 	"pupil/coordinator/newjob"
+	"pupil/coordinator/recipe"
 	"pupil/internal/app/extract"
-	"pupil/internal/base/plain"
+	"pupil/internal/data/served"
 	"pupil/storage"
 )
 
-// planning is what the short runs share with which a cluster helps to plan a job.
-type planning struct {
-	runs []string // they are deleted only once the job is submitted, since their uploads and features would go with them
-	sent map[upload.Model]string
-}
+// errOlder says that a cluster cannot run some kind of short run.
+var errOlder = errors.New("some of the cluster's coordinators or workers need an upgrade")
 
-// plan has the workers try a job's teachers and time its steps, if the cluster is idle and new enough. The caller must end the planning.
-func (c *Client) plan(ctx context.Context, config *newjob.Config) {
-	c.planning = &planning{sent: map[upload.Model]string{}}
-	config.TimeWorkers = c.TimeWorkers
+// Plan lets the workers try a job's teachers, find its faces and time its steps, as far as they are new enough. The client's SubmitPlanned or Release must follow.
+func (c *Client) Plan(ctx context.Context, config *newjob.Config) {
+	c.PrepareFaces(config)
+	config.ForCluster, config.TimeWorkers = true, c.TimeWorkers
 	if err := c.checkPlans(ctx); err == nil {
 		config.Extract, config.FindFaces = c.extract, c.findFaces
 	} else if ctx.Err() == nil {
@@ -33,12 +32,18 @@ func (c *Client) plan(ctx context.Context, config *newjob.Config) {
 	}
 }
 
-// checkPlans says why a cluster cannot run jobs with teacher.report now.
-func (c Client) checkPlans(ctx context.Context) error {
-	if err := c.checkMeasurable(ctx); err != nil {
-		return err
-	}
+// currentStorage describes the cluster's storage, or returns errOlder if the workers cannot use uploads.
+func (c Client) currentStorage(ctx context.Context) (*served.Storage, error) {
 	info, err := c.API.Files().Storage(ctx)
+	if err == nil && (info == nil || info.Older) {
+		return nil, errOlder
+	}
+	return info, err
+}
+
+// checkPlans says why a cluster cannot run jobs with teacher.report.
+func (c Client) checkPlans(ctx context.Context) error {
+	info, err := c.currentStorage(ctx)
 	if err != nil {
 		return err
 	}
@@ -47,7 +52,7 @@ func (c Client) checkPlans(ctx context.Context) error {
 		return err
 	}
 	if !info.Plans || c.refuses(ctx, RunName("trial"), spec) {
-		return errors.New("some of its coordinators or workers are too old")
+		return errOlder
 	}
 	return nil
 }
@@ -59,47 +64,34 @@ func (c Client) refuses(ctx context.Context, name string, spec *job.Spec) bool {
 	return ok && said.Code == api.Refused
 }
 
-// endPlanning deletes the runs that have served it.
-func (c *Client) endPlanning(ctx context.Context) {
-	if c.planning == nil {
-		return
-	}
-	for _, name := range c.planning.runs {
-		c.Discard(ctx, name, "its job is planned")
-	}
-	c.planning = nil
-}
-
 // extract is newjob.Config.Extract.
 func (c Client) extract(ctx context.Context, spec *job.Spec, progress func(done, total int)) (storage.Bucket, error) {
-	name := RunName("trial")
-	c.planning.runs = append(c.planning.runs, name) // also if the submission's answer is lost
-	notice := c.Notice
-	c.Notice = func(text string) {
-		if !strings.HasPrefix(text, "uploaded dataset") { // only a sample
-			notice(text)
-		}
-	}
-	if _, err := c.Submit(ctx, api.Submission{Run: name, Spec: spec}); err != nil {
+	name, err := c.runShort(ctx, shortRun{kind: "trial", spec: spec, observe: countImages(progress)})
+	if err != nil {
 		return nil, err
 	}
-	return c.Storage(name), c.finish(ctx, name, progress)
+	return c.Storage(name), nil
 }
 
-// finish follows a run that takes no steps, and returns an error unless it finishes.
-func (c Client) finish(ctx context.Context, name string, progress func(done, total int)) error {
-	last, err := c.API.Follow(ctx, name, func(r *api.Run) {
-		if r.Look != nil && r.Look.Seen > 0 {
-			progress(r.Look.Seen, r.Look.Images)
-		}
-	})
-	switch {
-	case err != nil:
-		return err
-	case last == nil:
-		return fmt.Errorf("run %s was deleted", name)
-	case last.Phase != cluster.Finished:
-		return fmt.Errorf("run %s %s: %s", name, last.Phase, plain.Line(last.Reason))
+// TimeWorkers runs a job on some workers of an idle cluster until it has timed enough steps, or for a minute.
+func (c Client) TimeWorkers(ctx context.Context, spec *job.Spec, workers int, progress func(done, total int)) ([]recipe.Timing, error) {
+	if _, err := c.currentStorage(ctx); err != nil {
+		return nil, err
 	}
-	return nil
+	if c.lease == nil {
+		c = c.withLease()
+		defer c.Release(ctx)
+	}
+	var watch probe.Stopwatch
+	complete, submitted := false, sync.OnceValue(time.Now)
+	_, err := c.runShort(ctx, shortRun{kind: "probe", spec: spec, workers: workers, observe: func(r *api.Run) bool {
+		timed, needed := watch.Add(r)
+		progress(timed, needed)
+		complete = timed == needed
+		return complete || time.Since(submitted()) > time.Minute
+	}})
+	if !complete {
+		return nil, cmp.Or(err, errors.New("its workers made too few steps to time"))
+	}
+	return watch.Timings(), nil
 }

@@ -6,14 +6,12 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
-	"io"
 	"net/url"
 	"strings"
 	"time"
 
 	"pupil/coordinator/api"
 	"pupil/coordinator/local"
-	"pupil/internal/base/progress"
 	"pupil/internal/data/served"
 	"pupil/internal/task"
 	"pupil/storage"
@@ -26,17 +24,11 @@ type Client struct {
 	Cancelled error // if set, a cancelled run is not resumed, and gives an error that wraps this one
 
 	Notice  func(text string)
+	Waiting func(text string) // hears why planning has to wait; nil: Notice does
 	Meter   func(what, unit string) task.Progress
 	Display func() local.Display // for each run that is followed, and closed at its end
 
-	planning *planning // nil: no job is being planned with this client
-}
-
-// quiet returns a client that shows neither notices nor transfers.
-func (c Client) quiet() Client {
-	c.Notice = func(string) {}
-	c.Meter = func(what, unit string) task.Progress { return progress.New(io.Discard, false, what, unit) }
-	return c
+	lease *lease // nil: the client is neither planning nor submitting a job
 }
 
 // Results returns the part of a run's storage that the coordinators serve to its user.

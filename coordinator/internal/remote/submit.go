@@ -7,6 +7,8 @@ import (
 
 	"pupil/coordinator/api"
 	"pupil/coordinator/internal/upload"
+	"pupil/coordinator/job"
+	"pupil/coordinator/newjob"
 	"pupil/coordinator/stage"
 	"pupil/coordinator/wire"
 	"pupil/internal/base/usage"
@@ -18,6 +20,29 @@ import (
 
 // Submit submits a job together with what it needs from this machine, unless NoUploads is set or the workers could not reach an upload.
 func (c Client) Submit(ctx context.Context, in api.Submission) (*api.Run, error) {
+	if c.lease == nil {
+		c = c.withLease()
+		defer c.Release(ctx)
+	}
+	return c.submit(ctx, in, false)
+}
+
+// SubmitPlanned submits a job for the workers that it was planned for, and ends the planning. made is nil if another machine has made the job.
+func (c Client) SubmitPlanned(ctx context.Context, name string, spec *job.Spec, made *newjob.Result) error {
+	defer c.Release(ctx) // only now, so that the run takes over the short runs' models and features
+	in := api.Submission{Run: name, Spec: spec, Evaluate: true}
+	if made != nil {
+		in.MaxWorkers, in.ExtractOnAll = made.MaxWorkers, true
+	}
+	if record, err := wire.ReadRecord(ctx, c.Results(name)); err == nil {
+		in.Resume = record.Digest == spec.Digest() // also if the cluster no longer lists it
+	}
+	_, err := c.Submit(ctx, in)
+	return err
+}
+
+// submit is Submit for a client with a lease. A short run and its uploads end with that lease.
+func (c Client) submit(ctx context.Context, in api.Submission, short bool) (*api.Run, error) {
 	if _, err := c.API.Members(ctx); err != nil { // with the API's own errors
 		return nil, err
 	}
@@ -45,12 +70,13 @@ func (c Client) Submit(ctx context.Context, in api.Submission) (*api.Run, error)
 	} else if !withoutHub(unreached) || stage.Check(in.Spec) != nil {
 		return nil, usage.Mark(unreached)
 	}
-	u := &upload.Uploader{Client: c.API.Files(), Storage: *info, Notice: c.Notice, Meter: c.Meter}
-	if c.planning != nil {
-		u.Sent = c.planning.sent
-	}
-	if in, err = withUploads(ctx, u, in, unreached == nil && !info.Older); err != nil {
+	if in, err = withUploads(ctx, c.uploader(info, short), in, unreached == nil && !info.Older); err != nil {
 		return nil, err
+	}
+	if short {
+		if in.Lease, err = c.announce(ctx); err != nil {
+			return nil, err
+		}
 	}
 	if info.Older || unreached != nil { // then each run has its own copy of a model, or each worker downloads it
 		return c.submitStaged(ctx, in)

@@ -22,11 +22,8 @@ import (
 	"pupil/storage/location"
 )
 
-// The suffixes of the runs that come before a training's own.
-const (
-	sampleSuffix = "-sample"
-	packSuffix   = "-pack" // on a cluster that cannot pack and train in one run
-)
+// packSuffix names the run that comes before a training's own, on a cluster that cannot pack and train in one run.
+const packSuffix = "-pack"
 
 // TrainingOptions say what to train on a cluster.
 type TrainingOptions struct {
@@ -91,8 +88,8 @@ func standIn(url string) (string, error) {
 
 // Complete does whatever the training still lacks: the job, the run or the download.
 func (t *Training) Complete(ctx context.Context, client Client) (*local.Summary, error) {
-	t.client = client
-	defer t.client.endPlanning(ctx)
+	t.client = client.withLease()
+	defer t.client.Release(ctx)
 	p, folder := t.project, t.options.Job.Folder
 	results, err := openPlace(ctx, folder)
 	if err != nil {
@@ -216,7 +213,7 @@ func (t *Training) checkImages(ctx context.Context, spec *job.Spec) error {
 func (t *Training) make(ctx context.Context) (err error) {
 	c := t.project.Config()
 	if t.packs() {
-		if c.Packed, err = t.client.sample(ctx, t.name+sampleSuffix, c); errors.Is(err, errOlder) {
+		if c.Packed, err = t.client.sample(ctx, c); errors.Is(err, errOlder) {
 			t.client.Notice(fmt.Sprintf("warning: this machine must stay until the images are packed, because %v to pack and train in one run", err))
 			c.Packed, err = t.client.Pack(ctx, t.name+packSuffix, c)
 		}
@@ -224,11 +221,8 @@ func (t *Training) make(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	t.client.plan(ctx, &c)
+	t.client.Plan(ctx, &c)
 	made, err := t.options.Make(c)
-	if c.Packed != nil && c.Packed.Rest != nil {
-		t.client.Discard(ctx, t.name+sampleSuffix, "its job is planned")
-	}
 	if err != nil {
 		return err
 	}
@@ -243,17 +237,9 @@ func (t *Training) submit(ctx context.Context, spec *job.Spec, known *api.Detail
 	if known != nil && known.Phase != cluster.Failed && known.Phase != cluster.Stopped {
 		return nil
 	}
-	in := api.Submission{Run: t.name, Spec: spec, Evaluate: true}
-	if made := t.project.Made; made != nil {
-		in.MaxWorkers, in.ExtractOnAll = made.MaxWorkers, true
-	}
-	if record, err := wire.ReadRecord(ctx, t.client.Results(t.name)); err == nil {
-		in.Resume = record.Digest == spec.Digest() // also if the cluster no longer lists it
-	}
-	if _, err := t.client.Submit(ctx, in); err != nil {
+	if err := t.client.SubmitPlanned(ctx, t.name, spec, t.project.Made); err != nil {
 		return err
 	}
-	t.client.endPlanning(ctx)
 	t.client.Notice(fmt.Sprintf("submitted as %s; it continues without this machine, and the same command fetches the student", t.name))
 	return nil
 }

@@ -2,7 +2,6 @@ package remote
 
 import (
 	"context"
-	"sync"
 
 	"pupil/coordinator/job"
 	"pupil/coordinator/newjob"
@@ -22,21 +21,15 @@ func (c Client) PrepareUpdate(ctx context.Context, images *newjob.Config) (relea
 	if !WorkersPack(*images) {
 		return func() {}
 	}
-	var (
-		name   string // of the run that copies; "": there is none yet
-		copied *newjob.Packed
-		failed error
-	)
+	c = c.withLease()
+	var copied *newjob.Packed
+	var failed error
 	images.CopyImages = func(ctx context.Context, images newjob.Config) (*newjob.Packed, error) {
-		if name == "" {
-			name, images.Classes, images.HoldOut = RunName("copy"), nil, -1
-			copied, failed = c.pack(ctx, name, packSection(images, job.PackForUpdate))
+		if copied == nil && failed == nil {
+			images.Classes, images.HoldOut = nil, -1
+			copied, failed = c.readBucket(ctx, "copy", packSection(images, job.PackForUpdate))
 		}
 		return copied, failed
 	}
-	return sync.OnceFunc(func() {
-		if name != "" {
-			c.Discard(ctx, name, "its update is planned")
-		}
-	})
+	return func() { c.Release(ctx) }
 }

@@ -1,6 +1,7 @@
 package remote
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -8,6 +9,7 @@ import (
 	"time"
 
 	"pupil/coordinator/api"
+	"pupil/coordinator/newjob"
 	"pupil/internal/base/sleep"
 )
 
@@ -32,8 +34,16 @@ func AwaitWorkers(ctx context.Context, status func(context.Context) (*api.Status
 	}
 }
 
-// ThreadsOf returns the median of the workers' threads, and those of each if a job for so many machines has to mind that they differ.
-func ThreadsOf(workers []api.Worker, machines int) (median int, each []int) {
+// SetWorkers describes a cluster's workers in a job's configuration, as far as the user has left that open. There must be at least one.
+func SetWorkers(c *newjob.Config, workers []api.Worker) {
+	c.Workers, c.Joined = cmp.Or(c.Workers, len(workers)), len(workers)
+	if c.Cores == 0 {
+		c.Cores, c.Threads = threadsOf(workers, c.Workers)
+	}
+}
+
+// threadsOf returns the median of the workers' threads, and those of each if a job for so many machines has to mind that they differ.
+func threadsOf(workers []api.Worker, machines int) (median int, each []int) {
 	for _, w := range workers {
 		each = append(each, w.Threads)
 	}

@@ -38,6 +38,9 @@ type folder struct {
 // open returns the folder of a name.
 func (u *Uploader) open(ctx context.Context, key, name string) (*folder, error) {
 	name = wire.InputsFolder + "/" + name
+	if err := u.hold(ctx, name); err != nil {
+		return nil, err
+	}
 	remote := u.Client.Bucket(served.FilesPath)
 	f := &folder{Bucket: storage.Prefix(remote, name), uploader: u, remote: remote, name: name, key: key, present: map[string]int64{}, sums: map[string]string{}}
 	objects, err := f.List(ctx, "")

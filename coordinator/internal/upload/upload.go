@@ -19,6 +19,7 @@ import (
 	"pupil/internal/data/served"
 	"pupil/internal/learn/featurefile"
 	"pupil/internal/models/hubref"
+	"pupil/internal/models/stock"
 	"pupil/internal/task"
 	"pupil/storage"
 	"pupil/storage/dataset"
@@ -35,7 +36,10 @@ type Uploader struct {
 	Notice  func(text string)
 	Meter   func(what, unit string) task.Progress
 
-	Sent map[Model]string // the URLs of the hub's models that are known to be there; Inputs adds to it, unless it is nil
+	Hold    func(ctx context.Context, folder string) error // protects a folder from deletion before it is looked at; may be nil
+	Samples bool                                           // the images serve only to plan a job, so no notice reports their upload
+
+	Sent map[Model]string // the URLs of the default models that are known to be there; Inputs adds to it, unless it is nil
 }
 
 // Model is a model of the hub, as a job needs it.
@@ -74,7 +78,7 @@ func (u *Uploader) Inputs(ctx context.Context, s *job.Spec, hubModels bool) (_ *
 			if *in.copy = cmp.Or(u.Sent[Model{m.Address, true}], u.Sent[m]); *in.copy == "" {
 				*in.copy, err = u.hubModel(ctx, in.key, m, in.sha256)
 			}
-			if err == nil && u.Sent != nil {
+			if err == nil && u.Sent != nil && stock.Has(m.Address) { // other models go when a lease expires
 				u.Sent[m] = *in.copy
 			}
 		case there || !location.Local(*in.at):
@@ -109,7 +113,23 @@ func (u *Uploader) dataset(ctx context.Context, key, url string) (string, error)
 	if err != nil {
 		return "", err
 	}
-	return u.Files(ctx, key, from, names)
+	return u.Images(ctx, key, from, names)
+}
+
+// Images is Files for a dataset or an archive of photographs.
+func (u *Uploader) Images(ctx context.Context, key string, from storage.Bucket, names []string) (string, error) {
+	own := *u
+	if u.Samples {
+		own.Notice = func(string) {}
+	}
+	return own.Files(ctx, key, from, names)
+}
+
+func (u *Uploader) hold(ctx context.Context, folder string) error {
+	if u.Hold == nil {
+		return nil
+	}
+	return u.Hold(ctx, folder)
 }
 
 func (u *Uploader) model(ctx context.Context, key, url, sha256 string) (string, error) {
@@ -195,6 +215,9 @@ func (u *Uploader) imageTower(ctx context.Context, key, address, sha256 string) 
 
 // Features uploads what this machine's cache has of the teacher's features of a job's images, to the store that the cluster's runs share.
 func (u *Uploader) Features(ctx context.Context, s *job.Spec) error {
+	if err := u.hold(ctx, wire.FeaturesFolder); err != nil {
+		return err
+	}
 	bar := u.Meter("uploading features", "images")
 	n, err := extract.Share(ctx, s, storage.Prefix(u.Client.Bucket(served.FilesPath), wire.FeaturesFolder), bar.Set)
 	bar.Close()

@@ -4,6 +4,7 @@ package stock
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"time"
 
@@ -109,4 +110,10 @@ func Prompt(about string) string {
 		return about + ": a photo of a {}."
 	}
 	return "a photo of a {}."
+}
+
+// Has reports whether a pinned address is that of a default teacher or student.
+func Has(address string) bool {
+	all := append([]Model{DINOv2, SigLIP, OWLViT, MediumStudent, SmallStudent}, Students...)
+	return slices.ContainsFunc(all, func(m Model) bool { return m.Is(address) })
 }

@@ -14,6 +14,7 @@ import (
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testface"
 	"pupil/internal/tools/testfile"
+	"pupil/internal/tools/teststore"
 )
 
 func photograph(t *testing.T, path string, faces ...testface.Face) {
@@ -73,7 +74,7 @@ func TestWorkersFindFaces(t *testing.T) {
 	out, said, code := c.Do(append([]string{
 		"train", folder + "/photos", folder + "/there", "--json", "--for-cluster", "--set", "steps=2", "--set", "student.size=32", "--set", "student.width=0.25",
 	}, flags...)...)
-	if testfile.JSON(t, []byte(out), &there); code != 0 || strings.Contains(said, "this machine finds") {
+	if testfile.JSON(t, []byte(out), &there); code != 0 || strings.Contains(said, "this machine finds") || strings.Contains(said, "without the cluster") {
 		t.Fatalf("exit code %d\n%s", code, said)
 	}
 	if len(here.LeftOut) != 2 || !slices.Equal(here.LeftOut, there.Init.LeftOut) {
@@ -84,9 +85,44 @@ func TestWorkersFindFaces(t *testing.T) {
 			t.Errorf("%s has %d faces here, and %d others there", split, len(a), len(b))
 		}
 	}
-	events, _, _ := c.Do("events")
-	expect(t, events, `faces-\S+.* finished`)
 	if kept := strings.Join(filesIn(t, filepath.Join(c.Folder, "runs")), "\n"); strings.Contains(kept, "photos.zip") || strings.Contains(kept, "packed") {
 		t.Errorf("the cluster keeps:\n%s", kept)
+	}
+}
+
+// TestSplitsInABucket: a client without keys trains on faces and on classes in a bucket, and its own splits are kept.
+func TestSplitsInABucket(t *testing.T) {
+	t.Parallel()
+	store, folder, b := teststore.MinIO(t), t.TempDir(), withKeys(t)
+	for i := range 60 {
+		split := []string{"train", "train", "train", "val", "test"}[i%5]
+		photograph(t, fmt.Sprintf("%s/photos/%s/p%d/%d.png", folder, split, i%3, i), testface.Face{Person: i % 3, Look: i, X: 8 * (1 + i%8), Y: 16, Cell: 8})
+	}
+	photograph(t, folder+"/photos/train/p0/empty.png")
+	photograph(t, folder+"/more/pair.png", testface.Face{Person: 7, X: 8, Y: 16, Cell: 8}, testface.Face{Person: 8, X: 88, Y: 24, Cell: 8})
+	photos, more := store.Upload(t, folder+"/photos", "photos"), store.Upload(t, folder+"/more", "more")
+	c := testcluster.StartCoordinatorsOf(t, b, 1)
+	c.StartWorker("w0")
+	awaitWorkers(c, 1)
+	c.Use(b.With("PUPIL_S3_ACCESS_KEY=", "PUPIL_S3_SECRET_KEY="))
+	train := func(args ...string) (s local.Summary) {
+		const tiny = "train --for-cluster --minutes 0.1 --start-from none --set steps=2 --set student.size=32 --set student.width=0.25"
+		c.JSON(&s, append(strings.Fields(tiny), args...)...)
+		return s
+	}
+	faces := []string{photos, folder + "/faces", "--unlabelled", more, "--faces", "--teacher", testface.Model(t, true), "--face-finder", testface.Finder(t)}
+	for range 2 { // the second time, the folder has the student
+		if p, n := train(faces...).People, len(sumsOf(t, folder+"/faces/job/train")); p == nil || p.People != 3 || p.Faces != 12 || n != 38 {
+			t.Errorf("trained on %d faces, and measured on %+v", n, p)
+		}
+	}
+	if kept := strings.Join(filesIn(t, filepath.Join(c.Folder, "runs")), "\n"); strings.Contains(kept, "packed") {
+		t.Errorf("the cluster keeps:\n%s", kept)
+	}
+	for out, images := range map[string]string{folder + "/bucket": photos, folder + "/local": folder + "/photos"} {
+		if s := train(images, out, "--teacher", "none"); s.Classifier == nil || s.Classifier.Images != 12 {
+			t.Errorf("%s: %+v", images, s.Classifier)
+		}
+		expect(t, string(testfile.Read(t, out+"/job/job.yaml")), `(?m)^  validation: \S*val`)
 	}
 }

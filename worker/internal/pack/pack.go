@@ -167,6 +167,10 @@ func (p *Packer) list(ctx context.Context, c *job.Pack) (train, test *dataset.So
 		o.Labels = dataset.LabelsFolders
 		parts, err = p.read(ctx, c.Images, o)
 	}
+	if p.cropper != nil && c.Labels == "" && err != nil && !errors.Is(err, storage.ErrUnavailable) { // photographs of faces may be in any folders
+		o.Labels = dataset.LabelsNone
+		parts, err = p.read(ctx, c.Images, o)
+	}
 	if err != nil {
 		return nil, nil, fmt.Errorf("pack.images: %w", err)
 	}
@@ -194,7 +198,7 @@ func (p *Packer) list(ctx context.Context, c *job.Pack) (train, test *dataset.So
 
 // separate takes the images without a label out of a source; see partition.Separate.
 func (p *Packer) separate(s *dataset.Source, named []string, more bool) ([]dataset.Image, error) {
-	if p.purpose == job.PackForUpdate { // whose classes are also the old student's
+	if p.purpose == job.PackForUpdate || p.cropper != nil { // an update also has the old student's classes, and faces need none
 		return nil, nil
 	}
 	unlabelled, dropped, err := partition.Separate(s, named, more)

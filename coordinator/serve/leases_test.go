@@ -1,0 +1,206 @@
+package serve_test
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	"pupil/coordinator/api"
+	"pupil/coordinator/cluster"
+	"pupil/coordinator/internal/remote"
+	"pupil/coordinator/newjob"
+	"pupil/coordinator/wire"
+	"pupil/internal/base/system"
+	"pupil/internal/task"
+	"pupil/internal/tools/testbucket"
+	"pupil/internal/tools/testface"
+	"pupil/internal/tools/testfile"
+	"pupil/storage"
+	"pupil/storage/dataset"
+)
+
+// planner is a user who plans a job.
+type planner struct {
+	remote.Client
+	config newjob.Config
+}
+
+func (c *cluster3) planner(client *api.Client) *planner {
+	p := &planner{Client: remote.Client{API: client, Notice: func(string) {}, Meter: func(string, string) task.Progress { return unseen{} }}}
+	p.Plan(c.t.Context(), &p.config)
+	c.t.Cleanup(func() { p.Release(c.t.Context()) })
+	return p
+}
+
+// trial starts a short run on two datasets, and returns where its error will come.
+func (c *cluster3) trial(p *planner, train, test string) <-chan error {
+	spec, ended := c.submission("trial").Spec, make(chan error, 1)
+	spec.Dataset.Train, spec.Dataset.Test = train, test
+	go func() { ended <- errorOf(p.config.Extract(c.t.Context(), spec, func(int, int) {})) }()
+	return ended
+}
+
+// photographs packs an image of a width, and returns the dataset's URL.
+func photographs(t *testing.T, width int) string {
+	folder, packed := t.TempDir(), system.FileURL(t.TempDir())
+	testfile.Write(t, folder+"/a.png", testface.PNG(t, testface.Draw(width, 32)))
+	s, err := dataset.OpenSourceWith(t.Context(), folder, dataset.SourceOptions{Labels: dataset.LabelsNone})
+	if err == nil {
+		defer s.Close()
+		_, _, err = dataset.Import(t.Context(), testbucket.Open(t, packed), s, dataset.ImportOptions{})
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return packed
+}
+
+// slowLink leads to a coordinator. Once its client renews a lease, the link stalls at a chosen request. To the cluster, kill is the end of the client's process.
+func (c *cluster3) slowLink(stallsAt func(*http.Request) bool) (client *api.Client, stalled <-chan struct{}, kill func()) {
+	renewing, renew := context.WithCancel(c.t.Context())
+	stalling, stall := context.WithCancel(c.t.Context())
+	alive, die := context.WithCancel(c.t.Context())
+	proxy := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: c.nodes[0].config.Listen})
+	proxy.ModifyResponse = func(r *http.Response) error {
+		if r.Request.Method == http.MethodGet && strings.HasPrefix(r.Request.URL.Path, "/v1/leases/") {
+			renew()
+		}
+		return nil
+	}
+	link := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if stallsAt(r) {
+			<-renewing.Done()
+			stall()
+			<-alive.Done()
+		}
+		if alive.Err() != nil {
+			_, _ = io.Copy(io.Discard, r.Body)
+			w.WriteHeader(http.StatusForbidden)
+			return
+		}
+		proxy.ServeHTTP(w, r)
+	}))
+	c.t.Cleanup(link.Close)
+	return c.connect(link.URL), stalling.Done(), func() { die(); link.CloseClientConnections() }
+}
+
+// stored counts the files of the cluster's storage whose keys contain a text.
+func (c *cluster3) stored(text string) int {
+	all, err := testbucket.Open(c.t, c.nodes[0].config.Storage).List(c.t.Context(), "")
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	return len(slices.DeleteFunc(all, func(o storage.Object) bool { return !strings.Contains(o.Key, text) }))
+}
+
+// TestTwoUsersPlan: two users share some photographs. The one behind a slow link loses no upload while she is there, and leaves nothing when she is killed.
+func TestTwoUsersPlan(t *testing.T) {
+	t.Parallel()
+	var phases sync.WaitGroup // they mostly wait, so all run at once
+	defer phases.Wait()
+	for phase, request := range map[string]string{
+		"uploading": "/manifest.json", "submitting": "/v1/runs", "waiting": "/v1/watch", "running": "/v1/watch", "finished": "/cancel",
+	} {
+		phases.Go(func() { t.Run(phase, func(t *testing.T) { killWhilePlanning(t, phase, request) }) })
+	}
+}
+
+func killWhilePlanning(t *testing.T, phase, request string) {
+	c, shared := newCluster(t, 1), photographs(t, 32)
+	held, proceed := context.WithCancel(t.Context())
+	defer proceed()
+	c.work("w", trainer{steps: 2, hold: func(int, int) { <-held.Done() }})
+	c.until("the worker", func(s *api.Status) bool { return len(s.Workers) == 1 })
+	link, stalled, kill := c.slowLink(func(r *http.Request) bool { return strings.HasSuffix(r.URL.Path, request) && c.stored(".tar") >= 2 })
+	slow, quick := c.planner(link), c.planner(c.client)
+	other := sync.OnceValue(func() <-chan error { return c.trial(quick, shared, "") })
+	running := func(s *api.Status) bool { return len(s.Runs) > 0 && s.Runs[0].Phase == cluster.Running }
+	switch phase {
+	case "waiting":
+		other()
+		c.until("the other user's run", running)
+	case "finished":
+		proceed()
+	}
+	killed := c.trial(slow, shared, photographs(t, 40))
+	if <-stalled; phase == "running" {
+		c.until("her run", running)
+	}
+	other()
+	if _, err := c.client.DeleteUnused(t.Context(), false); err != nil || c.stored(".tar") != 2 {
+		t.Errorf("%d of her 2 uploads are left; error %v", c.stored(".tar"), err)
+	}
+	if runs, err := c.client.Runs(t.Context()); len(runs) > 0 || err != nil {
+		t.Errorf("the users' runs are %+v; error %v", runs, err)
+	}
+
+	kill()
+	if <-killed; phase == "running" {
+		c.until("her run to be cancelled", func(s *api.Status) bool { return !running(s) })
+		proceed()
+	}
+	c.until("her photographs to go", func(*api.Status) bool { return c.stored(".tar") < 2 && c.stored("lease-") < 2 })
+	proceed()
+	if err := <-other(); err != nil || c.stored(".tar") != 1 || c.stored(wire.RecordName) != 1 {
+		t.Errorf("the other user has %d uploads and %d runs; error %v", c.stored(".tar"), c.stored(wire.RecordName), err)
+	}
+	if quick.Release(t.Context()); c.stored("") > 0 {
+		t.Errorf("%d files are left", c.stored(""))
+	}
+	err := c.client.Events(t.Context(), 0, false, func(e *api.Event) error {
+		if strings.Contains(e.Run+e.Text, "trial") {
+			t.Errorf("an event is about planning: %+v", e)
+		}
+		return nil
+	})
+	if err != nil {
+		t.Error(err)
+	}
+}
+
+// TestShortRunsDoNotQueue: without workers, or behind a user's run, the client is told to plan by itself.
+func TestShortRunsDoNotQueue(t *testing.T) {
+	t.Parallel()
+	c, images := newCluster(t, 1), photographs(t, 32)
+	c.until("a leader", func(*api.Status) bool { return true })
+	p := c.planner(c.client)
+	if err := <-c.trial(p, images, ""); !errors.Is(err, newjob.ErrNoWorkers) {
+		t.Errorf("without workers: %v", err)
+	}
+	c.work("w", trainer{steps: 2, hold: func(int, int) { <-t.Context().Done() }})
+	c.until("the worker", func(s *api.Status) bool { return len(s.Workers) == 1 })
+	p.Meter = func(string, string) task.Progress { // a colleague comes during the upload
+		if _, err := c.client.Submit(t.Context(), c.submission("long")); err != nil {
+			t.Error(err)
+		}
+		return unseen{}
+	}
+	p.Plan(t.Context(), &p.config)
+	if err := <-c.trial(p, images, ""); !errors.Is(err, newjob.ErrNoWorkers) || !strings.Contains(err.Error(), "busy with run long") {
+		t.Errorf("behind a user's run: %v", err)
+	}
+}
+
+// TestLeaseOutlivesItsLeader: the next leader protects a lease's uploads, and deletes the temporary ones at its end.
+func TestLeaseOutlivesItsLeader(t *testing.T) {
+	t.Parallel()
+	c, ctx := newCluster(t, 1), t.Context()
+	b := testbucket.Open(t, c.nodes[0].config.Storage)
+	err := errors.Join(c.client.SetLease(ctx, "a", api.Lease{Uploads: map[string]bool{"@inputs/sample": true, "@inputs/job": false}}),
+		storage.WriteAll(ctx, b, "@inputs/sample/0.tar", nil), storage.WriteAll(ctx, b, "@inputs/job/0.tar", nil))
+	c.restart()
+	if err := errors.Join(err, errorOf(c.client.DeleteUnused(ctx, false))); err != nil || c.stored(".tar") != 2 {
+		t.Errorf("%d of 2 uploads are left; error %v", c.stored(".tar"), err)
+	}
+	if err := c.client.EndLease(ctx, "a"); err != nil || c.stored("") != 1 || c.stored("job/0.tar") != 1 {
+		t.Errorf("%d files are left; error %v", c.stored(""), err)
+	}
+}
