@@ -25,8 +25,8 @@ func TestAfford(t *testing.T) {
 }
 
 func TestForecast(t *testing.T) {
-	images := split{train: part{images: 2000}, unlabelled: 1900}
-	for affordable, want := range map[float64]float64{5000: 0.9, 900: 0.9 - halvingCost, 400: 0.9 - 2*halvingCost, leastUnlabelled - 1: math.Inf(-1)} {
+	images := split{train: part{images: 2500}, unlabelled: 2400}
+	for affordable, want := range map[float64]float64{5000: 0.856, 1500: 0.845, 300: 0.79, leastUnlabelled - 1: math.Inf(-1)} {
 		if got := forecast(0.9, 1, 100, images, allowance{affordable, 1}); got != want && math.Abs(got-want) > 1e-9 {
 			t.Errorf("with time for %g more images: %g, want %g", affordable, got, want)
 		}

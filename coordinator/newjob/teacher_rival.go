@@ -21,20 +21,19 @@ const (
 	worthIt = 0.02 // the accuracy that SigLIP must gain, since the steps pay for its time
 
 	// docs/few-labels.md has the measurements behind these two.
-	namesGain   = 0.03  // the accuracy that a head gains from meaningful names
-	halvingCost = 0.025 // the accuracy that a student loses each time its images are halved
+	namesGain = 0.03 // the accuracy that a head gains from meaningful names
+	scarcity  = 2.2  // the accuracy that a student loses against its teacher, times the square root of its images
 )
 
 // forecast estimates a student's accuracy from that of its teacher, if the teacher has some pace and has seen some labelled images already. Only the difference
 // of two forecasts means anything. The forecast is -Inf if the time does not suffice for the labels and a fair number of unlabelled images.
 func forecast(accuracy, pace float64, seen int, s split, left allowance) float64 {
 	labelled := min(s.labelled(), enoughLabelled)
-	all := labelled + s.unlabelled
-	more, _ := left.afford(pace, all-seen)
+	more, _ := left.afford(pace, labelled+s.unlabelled-seen)
 	if seen+more < labelled+min(s.unlabelled, leastUnlabelled) {
 		return math.Inf(-1)
 	}
-	return accuracy - halvingCost*math.Log2(float64(all)/float64(seen+more))
+	return accuracy - scarcity/math.Sqrt(float64(seen+more))
 }
 
 // challenge tries SigLIP on the images of DINOv2's trial, and takes the teacher whose student should be better. SigLIP is slower, so it may have to win
