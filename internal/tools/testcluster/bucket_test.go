@@ -58,7 +58,7 @@ func TestTrainFromABucket(t *testing.T) {
 	c.Use(laptop)
 	teacher := filepath.Join(testcluster.Root(), "deploy/examples/fashion-teacher")
 	train := func(folder string) []string {
-		return []string{"train", few, folder, "--unlabelled", many, "--teacher", teacher, "--start-from", "none", "--for-cluster", "--run", "clothes", "--minutes", "0.1"}
+		return []string{"train", few, folder, "--unlabelled", many, "--teacher", teacher, "--start-from", "none", "--for-cluster", "--run", "clothes", "--minutes", "2"}
 	}
 	var first, again struct {
 		local.Summary
