@@ -363,6 +363,8 @@ func printMeasure(w io.Writer, r *newjob.Result) {
 	switch {
 	case r.Refit:
 		fmt.Fprintf(w, "; %d held out for validation, and learned in the last steps", r.HeldOut)
+	case r.Validation > 0:
+		fmt.Fprintf(w, "; %d held out for validation, and %d for testing", r.Validation, r.HeldOut)
 	case r.HeldOut > 0:
 		fmt.Fprintf(w, "; %d held out for validation", r.HeldOut)
 	case detected(r) && r.HeldOutUnlabelled > 0:

@@ -121,6 +121,8 @@ type Result struct {
 
 	Advice string `json:"advice,omitempty"` // what more minutes would gain, if that is clear
 
+	Validation int `json:"validation,omitempty"` // images that choose the thresholds, so that those HeldOut only measure
+
 	HeldOutUnlabelled int `json:"held_out_unlabelled,omitempty"` // images on which the student is compared with its teacher, in place of HeldOut
 
 	Checked  int      `json:"checked"`             // images that were reviewed: all, or those that the teacher had the time to see

@@ -81,6 +81,7 @@ func scenarios() map[string]scenario {
 		"faces":                   {Config: train(5, faces)},
 		"update":                  {Config: train(0, Config{Pictures: "old/more", Update: &Update{From: "old/trained"}})},
 		"update-new-teacher":      {Config: train(5, Config{Pictures: "old/more", Teacher: stock.DINOv2.Address(), Update: &Update{From: "old/trained"}})},
+		"update-three-splits":     {Config: train(0, Config{Pictures: "splits", Update: &Update{From: "old/trained"}})},
 		"update-boxes":            {Config: train(0, Config{Pictures: "boxes", Assume: "intended", Update: &Update{From: "old/boxes/run"}})},
 		"cluster":                 {Config: train(5, few), where: cluster},
 		"cluster-of-old-workers":  {Config: train(5, few), where: (*script).oldCluster, skills: slow},

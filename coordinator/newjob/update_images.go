@@ -28,10 +28,7 @@ func (v *surveyor) readNewImages(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	var validation *dataset.Source
-	if s := v.update.parent.Spec; len(parts) > 2 || len(parts) == 2 && parts[1].Split == dataset.SplitValidation && s != nil && s.Dataset.Validation != "" && !v.Update.Replace {
-		validation, parts = parts[1], slices.Concat(parts[:1], parts[2:])
-	}
+	parts, validation := v.takeValidation(parts)
 	old, err := v.merge(ctx, parts, more)
 	if err != nil {
 		return err
@@ -228,6 +225,16 @@ func (v *surveyor) readOldAndNew(ctx context.Context, old *lineage.Merge, parts 
 	}
 	v.update.old = old
 	return v.addUnlabelled(ctx, unlabelled, folder)
+}
+
+// takeValidation takes the val split out of the given ones if there is a test split beside it, among them or in the old job. Otherwise val stays, and measures.
+func (v *surveyor) takeValidation(parts dataset.Parts) (others dataset.Parts, validation *dataset.Source) {
+	old := v.update.parent.Spec
+	hadBoth := old != nil && old.Dataset.Validation != "" && !v.Update.Replace
+	if len(parts) > 1 && parts[1].Split == dataset.SplitValidation && (len(parts) > 2 || hadBoth) {
+		return slices.Concat(parts[:1], parts[2:]), parts[1]
+	}
+	return parts, nil
 }
 
 // mergeValidation joins the given val split, which may be nil, with the old one. A given image replaces an old one of the same name.
