@@ -109,7 +109,7 @@ chart: ## test the Helm chart, container images, compose file and systemd units
 
 # The race detector skips single-goroutine packages, and tests that differ from others only numerically.
 SEQUENTIAL := machine|scaling|audit|authority|cluster|job|recipe|view|archive|labels|location|pickle|safetensors|tfjs|torchfile|weights|plain|table|verdict
-NUMERIC    := ^Test(Learning|OverClustering|LargeIsStored|LargeIsDamaged|Wire16|AverageAndClip|Plateau|PlanDoesNotMatterInAnyKernel)$$
+NUMERIC    := ^Test(Learning|OverClustering|LargeIsStored|LargeIsDamaged|Wire16|AverageAndClip|Plateau|PlanDoesNotMatterInAnyKernel|Plans|ValidationChooses)$$
 RACE        = -race $(QUICK) -tags e2e $$($(GO) list ./allreduce/... ./storage/... ./worker/feed ./worker/train ./worker/student/... ./worker/agent \
 	./coordinator/... ./loss/... ./internal/data/source ./internal/album | grep -Ev '/($(SEQUENTIAL))$$')
 GCC        := command -v gcc >/dev/null || .ci/apt gcc libc6-dev

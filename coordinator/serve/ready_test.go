@@ -19,11 +19,18 @@ func TestRemovedIsNotReady(t *testing.T) {
 		t.Fatal(err)
 	}
 	id := members[slices.IndexFunc(members, func(m api.Member) bool { return !m.Leader })].ID
-	url := "http://" + c.nodes[slices.IndexFunc(c.nodes, func(n *coordinator) bool { return n.config.ID == id })].config.Listen
+	node := c.nodes[slices.IndexFunc(c.nodes, func(n *coordinator) bool { return n.config.ID == id })]
+	url := "http://" + node.config.Listen
 	own := c.connect(url)
-	if _, err := own.Members(ctx); err != nil { // it knows the leader
-		t.Fatal(err)
+	knowsLeader := func() {
+		if _, err := own.Members(ctx); err != nil {
+			t.Fatal(err)
+		}
 	}
+	knowsLeader()
+	node.end() // soon after its first start, a coordinator asks to be a member, which could undo the removal
+	c.up(node)
+	knowsLeader()
 	if _, err := c.client.RemoveMember(ctx, id); err != nil {
 		t.Fatal(err)
 	}

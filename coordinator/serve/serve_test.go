@@ -190,8 +190,8 @@ func TestLeaders(t *testing.T) {
 	c.work("w1", work)
 
 	testlimit.Receive(t, reached, "the step of interest")
-	s := c.until("the times of both workers", func(s *api.Status) bool {
-		return len(s.Runs) == 1 && len(s.Runs[0].Workers) == 2 && s.Runs[0].Workers[0].Compute > 0 && s.Runs[0].Workers[1].Compute > 0
+	s := c.until("step 4, and the times of both workers", func(s *api.Status) bool {
+		return len(s.Runs) == 1 && s.Runs[0].Step >= 4 && len(s.Runs[0].Workers) == 2 && s.Runs[0].Workers[0].Compute > 0 && s.Runs[0].Workers[1].Compute > 0
 	})
 	first := s.Leader
 	if r := s.Runs[0]; r.Step != 4 || r.Total != 12 || r.ImagesPerSecond != 16 || r.ETASeconds != 4 || r.Slow != nil ||
