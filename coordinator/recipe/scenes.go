@@ -69,13 +69,6 @@ func sceneLanes(w Requirements) (images []int, batch int) {
 	return []int{2, 4}, 8 * w.smallest().batch()
 }
 
-func sceneTeacherSize(w Requirements) (size int, why string) {
-	if w.Detects { // it keeps its own
-		return 0, ""
-	}
-	return w.Pictures.Frame.TeacherSize, "input size in pixels; more give it more patches, and take longer"
-}
-
 // writeSteps gives the job as many steps of so many seconds as fit into a budget.
 func (r *Recipe) writeSteps(budget, step, _ float64) (enough bool) {
 	w, batch := r.request, float64(r.plan.batch())
@@ -149,15 +142,4 @@ func (l *lossWriter) detected(confidence float64) {
 	}
 	path := l.term(job.TermPseudoLabels, "learn from the teacher's boxes")
 	l.set(path+"confidence", confidence, "less certain boxes are left out; 0.5 is at each class's threshold")
-}
-
-func (r *Recipe) writeDetector() {
-	w, f := r.request, &r.file
-	f.set("teacher.head.detect", true, "the teacher finds the objects that the prompt names")
-	if tiles := w.Pictures.Frame.Tiles; tiles > 1 {
-		f.set("teacher.head.tiles", tiles, "it also sees each image in so many tiles along each side, since the objects are small")
-	}
-	if w.Unlabelled > 0 {
-		f.set("teacher.head.unlabelled", w.Unlabelled, "unlabelled images that it has time to process; the student learns only these")
-	}
 }

@@ -1,0 +1,21 @@
+package recipe
+
+// This file holds the keys of a teacher that finds objects by their names.
+
+func sceneTeacherSize(w Requirements) (size int, why string) {
+	if w.Detects { // it keeps its own
+		return 0, ""
+	}
+	return w.Pictures.Frame.TeacherSize, "input size in pixels; more give it more patches, and take longer"
+}
+
+func (r *Recipe) writeDetector() {
+	w, f := r.request, &r.file
+	f.set("teacher.head.detect", true, "the teacher finds the objects that the prompt names")
+	if tiles := w.Pictures.Frame.Tiles; tiles > 1 {
+		f.set("teacher.head.tiles", tiles, "it also sees each image in so many tiles along each side, since the objects are small")
+	}
+	if w.Unlabelled > 0 {
+		f.set("teacher.head.unlabelled", w.Unlabelled, "unlabelled images that it has time to process; the student learns only these")
+	}
+}
