@@ -89,7 +89,7 @@ func exportCommand() *cobra.Command {
 	f.StringVar(&o.Novelty, "novelty", "", "detect images of none of the classes, with an extra output or an extra class: output or class (default: off)")
 	f.StringVar(&o.Shape, "shape", "", "input of a model for masks or boxes, as WIDTHxHEIGHT in multiples of 32, or for ONNX also any\n"+
 		"(default: that of the student's usual images; for browser, any)")
-	f.Float64("threshold", 0, "lowest score of the boxes that the model gives (default: the student's)")
+	f.Float64("threshold", 0, "lowest score of the boxes that the model gives (default: each class's own)")
 	f.BoolVar(&asJSON, "json", false, "print JSON")
 	labels.Add(f)
 	sizeFlag(cmd)

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testmaps"
 	"pupil/storage/safetensors"
 	"pupil/storage/weights"
@@ -51,7 +50,11 @@ func TestExportMapsRefuses(t *testing.T) {
 			t.Errorf("%s: %v", args, err)
 		}
 	}
-	if got := exportOf(t, s.Folder, "--threshold", "0.25", "--out", file); got.Threshold != 0.25 {
+	s.Calibrate(t, 0.8, 0.7, 0.9)
+	if got := exportOf(t, s.Folder, "--out", file); got.Threshold != 0.7 || len(got.Thresholds) != len(got.Classes) {
+		t.Errorf("the thresholds of %v are %v and %v", got.Classes, got.Threshold, got.Thresholds)
+	}
+	if got := exportOf(t, s.Folder, "--threshold", "0.25", "--out", file); got.Threshold != 0.25 || got.Thresholds != nil {
 		t.Errorf("the threshold is %v", got.Threshold)
 	}
 	if _, _, err := perform(exportCommand(), nil, teacher, "--shape", "64x64", "--out", file); err == nil || !strings.Contains(err.Error(), "only for masks and boxes") {
@@ -69,7 +72,7 @@ func TestExportedMapsOpenAgain(t *testing.T) {
 			return line
 		}
 		if uncalibrated := predict(s.Folder); name == "boxes" {
-			calibrate(t, s.Folder)
+			s.Calibrate(t, 0.8, 0.7, 0.9)
 			if predict(s.Folder) == uncalibrated {
 				t.Error("the threshold changes nothing")
 			}
@@ -80,19 +83,12 @@ func TestExportedMapsOpenAgain(t *testing.T) {
 		}
 		f, err := safetensors.Decode(read(t, file))
 		succeeds(t, err)
-		if m := f.Metadata; m["image.width"] != "96" || m["image.size"] != "" || name == "boxes" && m["threshold"] != "0.7" {
+		if m := f.Metadata; m["image.width"] != "96" || m["image.size"] != "" || name == "boxes" && (m["threshold"] != "0.7" || m["thresholds"] != "[0.8,0.7,0.9]") {
 			t.Errorf("%s: metadata %v", name, m)
 		}
 		startsStudents(t, s.Folder)
 		startsStudents(t, file)
 	}
-}
-
-func calibrate(t *testing.T, folder string) {
-	t.Helper()
-	m, err := model.Open(t.Context(), folder, weights.Options{})
-	succeeds(t, err)
-	testfile.Write(t, filepath.Join(folder, "calibration.json"), []byte(`{"version": 1, "student": "`+m.Digest+`", "values": [0.7]}`))
 }
 
 // startsStudents checks that other students take all that they can of one with a decoder.

@@ -102,7 +102,7 @@ func (p *prediction) command(cmd *cobra.Command) *cobra.Command {
 		"It replaces the novelty score, unless --max-novelty is given too\n"+
 		"(default: use the novelty score, or else the classifier's threshold).\n"+
 		"For tags: the score at which a tag applies, instead of each tag's own threshold.\n"+
-		"For boxes: the score from which a box counts, instead of the student's own")
+		"For boxes: the score from which a box counts, instead of each class's own threshold")
 	cmd.Flags().Float64("max-novelty", 1, "mark an image as none of the classes if its novelty is above this; higher values accept more images")
 	cmd.Flags().StringVar(&p.options.Explain, "explain", "", "folder or URL to save a heat map of each image to, as NAME.heat.jpg")
 	cmd.Flags().Lookup("json").Usage = "print JSON, one object per line"

@@ -90,9 +90,20 @@ func (p *splitter) split(ctx context.Context, d draft) (_ split, err error) {
 	p.held, d.split.changed = held, changed
 	s, err := p.site.extend(ctx, d)
 	if n := s.validation.images; first && n > 0 {
-		p.notice(fmt.Sprintf("val (%s) chooses the student's thresholds, and test only measures it", plural.Count(n, "image")))
+		p.reportValidation(d, n)
 	}
 	return s, err
+}
+
+// reportValidation says what the user's val split of so many images is for, or that its labels are too few for that.
+func (p *splitter) reportValidation(d draft, images int) {
+	if lacks, val := d.traits().Uncalibrated, d.survey.validation; lacks != nil && val != nil && !d.survey.sample {
+		if why := lacks(targetsOf(val)); why != "" {
+			p.warn("val (%s) cannot choose the student's thresholds: %s; move more annotated images there", plural.Count(images, "image"), why)
+			return
+		}
+	}
+	p.notice(fmt.Sprintf("val (%s) chooses the student's thresholds, and test only measures it", plural.Count(images, "image")))
 }
 
 // packOwn packs the user's own splits.

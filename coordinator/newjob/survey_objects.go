@@ -35,14 +35,16 @@ func sizesOf(task string, targets []string) (o objectSizes) {
 func (o objectSizes) detail(task string) int { return recipe.Frame{Small: o.small}.Detail(task) }
 
 // measureObjects finds out how large the objects of a source are, if its labels mark any, and so how large its images must stay.
-func (v *surveyor) measureObjects(s *dataset.Source) {
-	var targets []string
+func (v *surveyor) measureObjects(s *dataset.Source) { v.measureTargets(s.Task, targetsOf(s)) }
+
+// targetsOf returns the targets of the images that have one.
+func targetsOf(s *dataset.Source) (targets []string) {
 	for _, image := range s.Images {
 		if image.Target != "" {
 			targets = append(targets, image.Target)
 		}
 	}
-	v.measureTargets(s.Task, targets)
+	return targets
 }
 
 func (v *surveyor) measureTargets(task string, targets []string) {

@@ -16,7 +16,7 @@ type Export struct {
 	NoOpenCV string            // why OpenCV cannot run the file, and what to do; "": it can
 
 	Thresholds []float64 // for each name, the score from which it applies; nil: there are none
-	Threshold  float64   // the score below which the file drops an answer; 0: it drops none
+	Threshold  float64   // the score below which the file drops an answer; 0: it drops none, and its reader applies any Thresholds
 
 	// Sample code, in which the outputs are variables:
 	Print        func(names string) string // Python that prints the answer, given an expression for the list of names

@@ -20,7 +20,13 @@ type Traits struct {
 	// Compared names what an Agreement compares, as in "the same class" or "the values differ".
 	Compared string
 
-	// For the verdict on a Dense student:
-	SavedBy    string                                   // the flags with which predict saves its answers as labels
-	Calibrated func(c Calibration, byCount bool) string // a sentence about a calibration, which may be nil or a Counter's; nil: there is nothing to say
+	// SavedBy names the flags with which predict saves a Dense student's answers as labels.
+	SavedBy string
+
+	// Calibrated returns a sentence about a Dense student's calibration, which may be nil. images names those that were to choose the calibration, and is ""
+	// for a Counter's. The function is nil if there is nothing to say.
+	Calibrated func(names []string, c Calibration, images string) string
+
+	// Uncalibrated says why some targets cannot choose a calibration, or returns "" if they can. The function may be nil.
+	Uncalibrated func(targets []string) string
 }

@@ -24,7 +24,7 @@ func (e *evaluation) scoreDense(ctx context.Context, final, m *Model, r *Report)
 	switch t := e.job.Spec.Teacher; {
 	case err != nil:
 	case e.validation != nil:
-		err = e.validateDense(ctx, final, p)
+		f.Validated, err = true, e.validateDense(ctx, final, p)
 	case len(held) > 0:
 		err = e.calibrateDense(ctx, final, p, e.heldOut(ctx, p, subset.Spread(held, calibrating)))
 	case e.test != nil && t != nil && t.Head.Detect:
@@ -52,7 +52,7 @@ func (e *evaluation) scoreDense(ctx context.Context, final, m *Model, r *Report)
 			return err
 		}
 	}
-	f.Student, f.Held, f.Calibration, f.Mistakes = r.Score, len(held), c.calibration, mistakes
+	f.Student, f.Held, f.Classes, f.Calibration, f.Mistakes = r.Score, len(held), c.Classes, c.calibration, mistakes
 	r.Verdict = verdict.OfMaps(f)
 	return nil
 }

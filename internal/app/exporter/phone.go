@@ -106,7 +106,7 @@ func phoneUsage(file string, e task.Export, input string) (kotlin, swift string)
 		return "", ""
 	}
 	switch list := strings.Trim(task.JSON(e.Thresholds), "[]"); {
-	case e.Thresholds != nil:
+	case e.Thresholds != nil && e.Threshold == 0:
 		code.kotlin += "val thresholds = arrayOf<Number>(" + list + ")\nprintln(categories.filter { it.score() >= thresholds[it.index()].toFloat() }.map { it.categoryName() })"
 		code.swift += "let thresholds: [Float] = [" + list + "]\nprint(categories.filter { $0.score >= thresholds[$0.index] }.compactMap { $0.categoryName })"
 	case strings.HasSuffix(code.kotlin, "\n"): // a classifier

@@ -24,7 +24,7 @@ type Summary struct {
 	Task       string    `json:"task,omitempty"` // "": classes
 	Classes    []string  `json:"classes,omitempty"`
 	Tags       []string  `json:"tags,omitempty"`
-	Thresholds []float64 `json:"thresholds,omitempty"` // of the tags
+	Thresholds []float64 `json:"thresholds,omitempty"` // of the tags, or of the classes of boxes if they differ
 	Folded     bool      `json:"folded"`
 	Labels     string    `json:"labels,omitempty"`  // file of the classes' names, one a line
 	Novelty    string    `json:"novelty,omitempty"` // output or class
@@ -33,7 +33,7 @@ type Summary struct {
 	Width     int     `json:"width,omitempty"` // of the input of a dense file
 	Height    int     `json:"height,omitempty"`
 	Side      int     `json:"shorter_side,omitempty"` // of images in their own proportions, if the file takes any shape; Width and Height are then the usual ones
-	Threshold float64 `json:"threshold,omitempty"`    // of the boxes' scores
+	Threshold float64 `json:"threshold,omitempty"`    // of the boxes' scores; the lowest, if there are several
 
 	augment.Tones
 	Landmarks [][2]float64 `json:"landmarks,omitempty"` // to which a face must be aligned
@@ -86,7 +86,7 @@ func (s *Summary) describe(t task.Task, c export.Config) {
 	s.Student, s.Task, s.Folded, s.Precision, s.Whole = c.Student, tasks.Stored(t), c.Fold, c.Precision, c.Whole()
 	s.Background, s.Levels, s.Landmarks = c.Model.Background, c.Model.Levels, c.Model.Landmarks
 	s.Thresholds, s.Threshold, s.outputs = e.Thresholds, e.Threshold, e.Summary
-	if s.byClass = t.Traits().ByClass; e.Thresholds != nil {
+	if s.byClass = t.Traits().ByClass; e.Thresholds != nil && e.Threshold == 0 {
 		s.Tags = c.Classes()
 	} else if e.NamesKey != "" {
 		s.Classes = c.Classes()

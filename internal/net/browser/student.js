@@ -133,7 +133,7 @@ class Student {
 
   // detect gives the boxes in an image of some size as worker predict --json does, the highest score first.
   detect(map, width, height) {
-    const { classes, detector: { unit, prior, limit, overlap, threshold } } = this.model, all = [], boxes = [];
+    const { classes, detector: { unit, prior, limit, overlap, threshold, thresholds } } = this.model, all = [], boxes = [];
     const clip = (v, low, high) => Math.min(Math.max(v, low), high);
     const edges = (cell, offset, size, cells, pixels) =>
       [-0.5, 0.5].map((side) => pixels * clip((cell + 0.5 + unit * (offset + side * Math.exp(clip(size, -limit, limit)))) / cells, 0, 1));
@@ -141,7 +141,7 @@ class Student {
       const logits = map.logits.subarray(cell * map.wide), [dy, dx, tall, wide] = logits.subarray(classes.length, classes.length + 4);
       classes.forEach((name, c) => {
         const score = 1 / (1 + Math.exp(-logits[c] - prior));
-        if (score < threshold) return;
+        if (score < (thresholds?.[c] ?? threshold)) return;
         const [x0, x1] = edges(cell % map.width, dx, wide, map.width, width), [y0, y1] = edges(Math.floor(cell / map.width), dy, tall, map.height, height);
         if (x1 > x0 && y1 > y0) all.push({ class: name, score, box: [x0, y0, x1, y1] });
       });

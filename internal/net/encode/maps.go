@@ -24,6 +24,8 @@ type Detector struct {
 	Limit     float32 `json:"limit"`     // of the logarithm of a size, on either side of 0
 	Overlap   float32 `json:"overlap"`   // the IoU above which the weaker of two boxes of a class is dropped
 	Threshold float32 `json:"threshold"` // the score from which a file gives a box
+
+	Thresholds []float32 `json:"thresholds,omitempty"` // by class, and none below Threshold; nil: all classes have that
 }
 
 // Function is an operation on each element, by its name in ONNX.
@@ -50,7 +52,7 @@ type Table[T any] interface {
 // Candidates are the boxes of all cells, before suppression.
 type Candidates[T any] struct {
 	Low, High T // [cells, 2]: the corners as y and x, in fractions of the image and within it
-	Scores    T // [cells, classes]; 0 for a box outside the image
+	Scores    T // [cells, classes]; 0 for a box outside the image, or below its class's own threshold
 }
 
 // Grid has the places of a map's cells, as y and x in fractions of the image.
@@ -77,9 +79,12 @@ func Decode[T any](t Table[T], d *Detector, logits T, channels int, g Grid[T]) (
 	half := with(Mul, t.Apply(Mul, t.Apply(Exp, clip(t.Columns(logits, classes+2, channels), -d.Limit, d.Limit)), g.Unit), 0.5)
 	c.Low, c.High = clip(t.Apply(Sub, centre, half), 0, 1), clip(t.Apply(Add, centre, half), 0, 1)
 
-	const steep = 1e12 // makes 1 of any side but 0
+	const steep = 1e12 // makes 1 of any side or margin but 0
 	sides := t.Apply(Sub, c.High, c.Low)
 	inside := with(Min, with(Mul, t.Apply(Min, t.Columns(sides, 0, 1), t.Columns(sides, 1, 2)), steep), 1)
 	c.Scores = t.Apply(Mul, t.Apply(Sigmoid, with(Add, t.Columns(logits, 0, classes), d.Prior)), inside)
+	if d.Thresholds != nil { // the operators that suppress boxes take only one threshold
+		c.Scores = t.Apply(Mul, c.Scores, with(Min, with(Mul, with(Max, with(Sub, c.Scores, d.Thresholds...), 0), steep), 1))
+	}
 	return c
 }

@@ -4,15 +4,17 @@ import (
 	"fmt"
 	"slices"
 
+	"pupil/internal/kernel/vector"
 	"pupil/internal/net/encode"
 	"pupil/internal/task"
 )
 
-// Export gives the decoded boxes whose scores reach the threshold.
-func (Task) Export(_ []string, c task.Calibration) task.Export {
+// Export gives the decoded boxes whose scores reach their classes' thresholds. Where a format has room for only one threshold, that is the lowest.
+func (Task) Export(names []string, c task.Calibration) task.Export {
 	const limit = 8
-	threshold := ThresholdOf(c)
-	return task.Export{
+	thresholds := thresholdsOf(c, len(names))
+	threshold := slices.Min(thresholds)
+	e := task.Export{
 		Outputs: []string{encode.Boxes, encode.Scores, encode.Classes}, NamesKey: encode.Classes, Threshold: threshold,
 		Map:      encode.Map{Detector: &encode.Detector{Unit: Unit, Prior: Prior, Limit: limit, Overlap: Overlap, Threshold: float32(threshold)}},
 		Metadata: map[string]string{"threshold": task.JSON(threshold), "output.scores": "of the boxes, the highest first; all reach the threshold"},
@@ -29,6 +31,11 @@ func (Task) Export(_ []string, c task.Calibration) task.Export {
 		MediaPipe: "ObjectDetector",
 		Script:    "{ boxes, counts } = (await opened).predict", Show: "JSON.stringify(counts)",
 	}
+	if slices.Max(thresholds) > threshold {
+		e.Thresholds, e.Map.Detector.Thresholds, e.Metadata["thresholds"] = thresholds, vector.Convert[float32](thresholds), task.JSON(thresholds)
+		e.Summary = "it gives the boxes that reach their class's threshold (" + listThresholds(names, c) + "); --threshold changes that"
+	}
+	return e
 }
 
 // Agreement counts the boxes of each prediction that the other one has too.

@@ -23,7 +23,7 @@ func (Task) Grade(p task.Prediction, _ task.Outputs, truth task.Truth) (task.Gra
 			}
 		}
 	}
-	found, given := s.tally(func(o outcome) bool { return o.printed })
+	found, given := s.tally()
 	g := task.Grade{Right: 1, Loss: (squares + objects - boxed) / max(1, objects), Answer: fmt.Sprintf("%.0f missed, %.0f false", objects-found, given-found)}
 	if objects+given > 0 {
 		g.Right = 2 * found / (objects + given)

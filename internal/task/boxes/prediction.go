@@ -1,11 +1,10 @@
 package boxes
 
 import (
-	"cmp"
-	"errors"
 	"fmt"
 	"io"
 	"math"
+	"slices"
 
 	"pupil/augment"
 	"pupil/internal/data/target"
@@ -16,7 +15,7 @@ import (
 // faintest is the lowest score of the boxes that average precision ranks.
 const faintest = 0.02
 
-// Prediction lists the objects that reach the threshold, the most certain first.
+// Prediction lists the objects that reach their classes' thresholds, the most certain first.
 type Prediction struct {
 	Boxes  []Detection    `json:"boxes"`
 	Counts map[string]int `json:"counts"` // of the classes that were found
@@ -25,7 +24,7 @@ type Prediction struct {
 	Height  int      `json:"-"`
 	Classes []string `json:"-"`
 
-	ranked []Found // those of Boxes, and then fainter ones
+	ranked []Found // those of Boxes, and then the others; within a class, the highest score is first
 }
 
 // Detection is one object.
@@ -35,49 +34,26 @@ type Detection struct {
 	Box   target.Rect `json:"box"` // in pixels of the upright image
 }
 
-// Check wants a class, and a calibration that is one threshold.
-func (Task) Check(names []string, c task.Calibration) error {
-	if len(names) == 0 {
-		return errors.New("boxes need at least one class")
-	}
-	if c != nil && (len(c) != 1 || !(c[0] > 0 && c[0] < 1)) {
-		return errors.New("boxes need one threshold between 0 and 1")
-	}
-	return nil
-}
-
-// ThresholdOf returns the score from which a box counts, given a calibration that may be nil.
-func ThresholdOf(c task.Calibration) float64 {
-	if c == nil {
-		return Threshold
-	}
-	return c[0]
-}
-
-func describeThreshold(c task.Calibration, byCount bool) string {
-	if c == nil {
-		return fmt.Sprintf("A box counts from the default score of %.2f; worker predict --threshold changes that.", Threshold)
-	}
-	if byCount {
-		return fmt.Sprintf("A box counts from a score of %.2f, at which the unlabelled images have about as many as the annotated ones; "+
-			"if they really have more, lower it with worker predict --threshold.", c[0])
-	}
-	return fmt.Sprintf("A box counts from a score of %.2f, which best balances missed and false boxes on the held-out images.", c[0])
-}
-
-// Predict returns a Prediction. A threshold in the options replaces that of the calibration.
+// Predict returns a Prediction. A threshold in the options replaces all those of the calibration.
 func (Task) Predict(out task.Outputs, o task.Options) task.Prediction {
-	threshold := cmp.Or(o.Threshold, ThresholdOf(out.Calibration))
-	return NewPrediction(Decode(out.Map, min(faintest, threshold)), out.Names, out.Map.Width, out.Map.Height, threshold)
+	thresholds := thresholdsOf(out.Calibration, len(out.Names))
+	if o.Threshold != 0 {
+		thresholds = []float64{o.Threshold}
+	}
+	return NewPrediction(Decode(out.Map, min(faintest, slices.Min(thresholds))), out.Names, out.Map.Width, out.Map.Height, thresholds...)
 }
 
-// NewPrediction keeps the objects that reach a threshold. They must be sorted, the highest score first.
-func NewPrediction(ranked []Found, classes []string, width, height int, threshold float64) Prediction {
-	p := Prediction{[]Detection{}, map[string]int{}, width, height, classes, ranked}
+// NewPrediction keeps the objects that reach a threshold, of which there is one for all classes or one for each. The objects must be sorted, the highest
+// score first.
+func NewPrediction(ranked []Found, classes []string, width, height int, thresholds ...float64) Prediction {
+	p := Prediction{[]Detection{}, map[string]int{}, width, height, classes, make([]Found, 0, len(ranked))}
+	var faint []Found
 	for _, f := range ranked {
-		if f.Score < threshold {
-			break
+		if f.Score < thresholds[min(f.Class, len(thresholds)-1)] {
+			faint = append(faint, f)
+			continue
 		}
+		p.ranked = append(p.ranked, f)
 		box := f.Box.Scaled(float64(width), float64(height))
 		for i, edge := range box {
 			box[i] = math.Round(100*edge) / 100
@@ -85,6 +61,7 @@ func NewPrediction(ranked []Found, classes []string, width, height int, threshol
 		p.Boxes = append(p.Boxes, Detection{classes[f.Class], f.Score, box})
 		p.Counts[classes[f.Class]]++
 	}
+	p.ranked = append(p.ranked, faint...)
 	return p
 }
 

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"math"
 	"slices"
 
 	"pupil/internal/base/plural"
@@ -150,16 +149,16 @@ func (s *scorer) details() (d Details, objects int) {
 		}
 		d.AP, d.Classes, objects = d.AP+c.AP, append(d.Classes, c), objects+c.Objects
 	}
-	found, given := s.tally(func(o outcome) bool { return o.printed })
+	found, given := s.tally()
 	d.AP, d.Precision, d.Recall = d.AP/float64(len(d.Classes)), found/max(1, given), found/float64(objects)
 	return d, objects
 }
 
-// tally counts the detections that keep accepts, and the right ones among them.
-func (s *scorer) tally(keep func(outcome) bool) (found, given float64) {
+// tally counts the detections that reach their thresholds, and the right ones among them.
+func (s *scorer) tally() (found, given float64) {
 	for _, r := range s.records {
 		for _, o := range r.outcomes {
-			if o.ignored&1 == 0 && keep(o) {
+			if o.ignored&1 == 0 && o.printed {
 				found, given = found+float64(o.hit&1), given+1
 			}
 		}
@@ -214,26 +213,4 @@ func (d Details) notes(images int) (lines []string) {
 		lines = append(lines, "mean error of an image's count: "+task.Some(counts, listed))
 	}
 	return lines
-}
-
-// Calibrate returns the threshold with the best F1 score at an IoU of 0.5. A step away from the usual one must pay for itself, since on few objects the
-// best is partly chance.
-func (s *scorer) Calibrate() task.Calibration {
-	const (
-		enough = 10 // objects
-		toll   = 5  // objects' worth of F1, for a step of 1
-	)
-	_, objects := s.details()
-	if objects < enough {
-		return nil
-	}
-	best, chosen := math.Inf(-1), Threshold
-	for percent := 5; percent <= 95; percent++ {
-		threshold := float64(percent) / 100
-		found, given := s.tally(func(o outcome) bool { return o.score >= threshold })
-		if f1 := 2*found/(given+float64(objects)) - toll*math.Abs(threshold-Threshold)/float64(objects); f1 > best {
-			best, chosen = f1, threshold
-		}
-	}
-	return task.Calibration{chosen}
 }

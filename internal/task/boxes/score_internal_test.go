@@ -97,7 +97,7 @@ func TestCalibrateThreshold(t *testing.T) {
 		see(t, s, ranked, labels...)
 		ranked, _ = grid(objects, 0.2)
 		see(t, s, ranked)
-		if got := ThresholdOf(s.(task.Calibrator).Calibrate()); got != want {
+		if got := thresholdsOf(s.(task.Calibrator).Calibrate(), 1)[0]; got != want {
 			t.Errorf("%d objects: %v, want %v", objects, got, want)
 		}
 	}
@@ -143,7 +143,7 @@ func TestCalibrateByCount(t *testing.T) {
 		0.51:      {label(1), label(2), label(4)},
 		Threshold: {label(9), label(9), label(9)},
 	} {
-		if got := ThresholdOf(Task{}.CalibrateByCount(labels, unlabelled)); got != want {
+		if got := thresholdsOf(Task{}.CalibrateByCount(labels, unlabelled), 1)[0]; got != want {
 			t.Errorf("%v, want %v", got, want)
 		}
 	}

@@ -11,7 +11,7 @@ func (t Task) Traits() task.Traits {
 		Kind:  target.KindOf(t.Name()),
 		Dense: true, Detected: true, Compared: "boxes",
 
-		SavedBy: "--yolo or --coco", Calibrated: describeThreshold,
+		SavedBy: "--yolo or --coco", Calibrated: describeThresholds, Uncalibrated: uncalibrated,
 		ZeroThreshold: "every cell of the map reaches; give a higher one, such as 0.02",
 
 		Labelling: task.Labelling{

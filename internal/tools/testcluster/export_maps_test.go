@@ -151,7 +151,7 @@ print(probabilities.argmax(0).flatten().tolist())
 func TestBoxesInRuntimes(t *testing.T) {
 	t.Parallel()
 	e := newExportedMaps(t, target.Boxes, "resnet18")
-	want := boxes.Task{}.Predict(task.Outputs{Names: testmaps.Classes, Map: e.Map}, task.Options{}).(boxes.Prediction).Boxes
+	want := boxes.Task{}.Predict(task.Outputs{Names: testmaps.Classes, Map: e.Map, Calibration: e.Calibrate(t, 0.4, 0.25, 0.55)}, task.Options{}).(boxes.Prediction).Boxes
 	check := func(runtime, precision string, got []boxes.Detection) {
 		same := func(a, b boxes.Detection) bool {
 			return a.Class == b.Class && math.Abs(a.Score-b.Score) < 1e-4 && a.Box.IoU(b.Box) > 0.99

@@ -5,6 +5,7 @@ import (
 	"image"
 	"image/color"
 	"math"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -14,6 +15,7 @@ import (
 	"pupil/internal/task"
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testfile"
+	"pupil/storage/weights"
 	"pupil/worker/nn"
 )
 
@@ -60,6 +62,15 @@ func New(t testing.TB, name, architecture string) Student {
 	student.Map = &task.Map{Rows: Height / c.Decoder, Columns: Width / c.Decoder, Channels: c.Outputs, Values: logits(t, n, s, values), Width: Width, Height: Height}
 	must(t, nn.SaveFolder(t.Context(), testbucket.Folder(t, student.Folder), square, s, c, nil))
 	return student
+}
+
+// Calibrate stores thresholds with a student for boxes, and returns them.
+func (s Student) Calibrate(t testing.TB, thresholds ...float64) task.Calibration {
+	t.Helper()
+	m, err := weights.Open(t.Context(), s.Folder, weights.Options{})
+	must(t, err)
+	testfile.Write(t, filepath.Join(s.Folder, "calibration.json"), testfile.Marshal(t, map[string]any{"version": 1, "student": m.Digest, "values": thresholds}))
+	return thresholds
 }
 
 func must(t testing.TB, err error) {

@@ -15,12 +15,14 @@ type Maps struct {
 	Agreement    *task.Score      // in its place: against the teacher's answers for held-out images
 	Calibration  task.Calibration // nil: the default
 	ByCount      bool             // it is that of a task.Counter
-	Held         int              // annotated images that the student has not learned from
-	Known        int              // held-out images that are training images, too
-	Leaked       int              // see dataset.Review
-	MeasuredStep int              // see wire.Classifier
-	Sheet        string           // where it lies; "": there is none
-	Mistakes     string           // likewise, the sheet of the worst ones
+	Validated    bool             // the calibration was left to a validation set
+	Classes      []string
+	Held         int    // annotated images that the student has not learned from
+	Known        int    // held-out images that are training images, too
+	Leaked       int    // see dataset.Review
+	MeasuredStep int    // see wire.Classifier
+	Sheet        string // where it lies; "": there is none
+	Mistakes     string // likewise, the sheet of the worst ones
 }
 
 // OfMaps judges a student for masks or boxes.
@@ -72,10 +74,16 @@ func (f Maps) traits() task.Traits {
 }
 
 func (f Maps) threshold() []string {
-	if describe := f.traits().Calibrated; describe != nil {
-		return []string{describe(f.Calibration, f.ByCount)}
+	describe, images := f.traits().Calibrated, "held-out images"
+	switch {
+	case describe == nil:
+		return nil
+	case f.ByCount:
+		images = ""
+	case f.Validated:
+		images = "validation images"
 	}
-	return nil
+	return []string{describe(f.Classes, f.Calibration, images)}
 }
 
 func (f Maps) sheet() []string {
