@@ -1,6 +1,8 @@
 package main
 
 import (
+	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -28,6 +30,8 @@ import (
 	"pupil/internal/cli/config"
 	"pupil/internal/data/classname"
 	"pupil/internal/data/npy"
+	"pupil/internal/data/source"
+	"pupil/internal/data/target"
 	"pupil/internal/learn/face"
 	"pupil/internal/task"
 	"pupil/internal/task/tasks"
@@ -113,6 +117,7 @@ func (f *jobFlags) add(flags *pflag.FlagSet, minutes string) {
 	flags.StringVar(&c.Teacher, "teacher", "", "trained network to learn from: a file, a folder, a name such as resnet50, hf://OWNER/NAME, or none;\n"+
 		"or FEATURES.npy from any other model, with a row for each image, whose paths are the lines of FEATURES.names.txt:\n"+
 		"  np.save('features.npy', model(images)); open('features.names.txt', 'w').write('\\n'.join(paths))\n"+
+		"or any detector's results for the images: a JSON file in COCO's format, or a folder of YOLO files with scores\n"+
 		"(default: DINOv2 or SigLIP, whichever does better on your images)")
 	flags.StringVar(&c.Start, "start-from", "", "initial weights of the student: a file, a folder, a name such as mobilenet_v2, hf://OWNER/NAME, or none\n"+
 		"(default: MobileNetV3-Large)")
@@ -120,7 +125,7 @@ func (f *jobFlags) add(flags *pflag.FlagSet, minutes string) {
 	flags.Float64Var(&c.MaxMilliseconds, "max-ms", 0, "choose a student and input size that take at most this many milliseconds per image, on one core of this machine")
 	flags.Float64Var(&c.MaxMegabytes, "max-mb", 0, "choose a student whose weights take at most this many megabytes, in float32")
 	flags.StringSliceVar(&c.Classes, "classes", nil, "comma-separated class names in English; the teacher labels IMAGES from these names alone (zero-shot);\n"+
-		"with --task boxes, it finds these objects;\n"+
+		"with --task boxes, it finds these objects; of a detector's results, they choose or name the classes, as in 'zebra=24';\n"+
 		"a class may have descriptions, as in 'cat=tabby cat|kitten', and one named other gets the images that no name fits")
 	flags.BoolVar(&c.Faces, "faces", false, "find and align the faces in IMAGES, and train a student that tells people apart; it needs no names\n"+
 		"(default teacher: SFace)")
@@ -168,7 +173,21 @@ func checkJobFlags(cmd *cobra.Command, c *newjob.Config) error {
 	if c.Small && c.Start != "" {
 		return config.Usagef("--small and --start-from both choose the initial weights; use only one of them")
 	}
+	if err := recogniseDetections(cmd.Context(), c); err != nil {
+		return config.Usage(err)
+	}
 	return config.Usage(checkWords(c, cmd.Flags().Changed("classes")))
+}
+
+// recogniseDetections finds out whether --teacher is a detector's results, which imply the task.
+func recogniseDetections(ctx context.Context, c *newjob.Config) error {
+	if c.Detections = c.Teacher != newjob.None && source.IsDetections(ctx, c.Teacher); !c.Detections {
+		return nil
+	}
+	if c.Task = cmp.Or(c.Task, target.Boxes); c.Task != target.Boxes || c.Faces || c.About != "" {
+		return fmt.Errorf("--teacher: %s has a detector's results, which teach only boxes; leave out --task, --faces and --about", location.Redact(c.Teacher))
+	}
+	return nil
 }
 
 func checkLimit(cmd *cobra.Command, flag string, limit float64) error {

@@ -26,7 +26,7 @@ func Added() []string {
 			keys = append(keys, f.Path+"="+value)
 		}
 	}
-	return added(append(keys, fileTeacher))
+	return added(append(keys, fileTeacher, boxesTeacher))
 }
 
 // UsesAdded returns the entries of Added that the job sets to a non-zero value.
@@ -42,7 +42,9 @@ func (s *Spec) UsesAdded() []string {
 			keys = append(keys, fmt.Sprintf("%s=%v", key, v))
 		}
 	})
-	if s.taughtByFile() {
+	if s.taughtByFile() && s.Teacher.Head.Detect {
+		keys = append(keys, boxesTeacher)
+	} else if s.taughtByFile() {
 		keys = append(keys, fileTeacher)
 	}
 	return added(keys)

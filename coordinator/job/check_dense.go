@@ -55,7 +55,7 @@ func (d *decoder) checkDetector(s *Spec) {
 		d.refuse([]setting{{"teacher.head.tiles", h.Tiles > 0}, {"teacher.head.unlabelled", h.Unlabelled > 0}}, "has no effect without teacher.head.detect; remove it")
 	case !tasks.Traits(s.Task).Detected:
 		d.fault("teacher.head.detect", "is only for the task boxes; remove it")
-	case h.Prompt == "":
+	case h.Prompt == "" && !s.taughtByFile():
 		d.fault("teacher.head.prompt", "is missing, but a detector needs words; set it, such as 'a photo of a {}.'")
 	case d.okTerms(s, "name") && !slices.ContainsFunc(s.Loss, func(t Term) bool { return t.Name == TermPseudoLabels }):
 		d.fault("teacher.head.detect", "has no effect without the term pseudo_labels, which learns the teacher's boxes; add that to loss")

@@ -17,7 +17,7 @@ import (
 func (d *decoder) defaults(s *Spec) {
 	v := reflect.ValueOf(s).Elem()
 	d.fill(v, v, "", false)
-	if _, written := d.written["teacher.once"]; !written && s.taughtByFile() {
+	if _, written := d.written["teacher.once"]; !written && s.taughtByFile() && !s.Teacher.Head.Detect {
 		s.Teacher.Once = true
 	}
 	d.fill(v, v, "", true)

@@ -110,7 +110,8 @@ func networkFields() []Field {
 		{
 			Path: "teacher.model", Type: TypeLocation, Required: true,
 			Meaning: "A file, a folder, [a name](networks.md) such as resnet50, [hf://OWNER/NAME@REVISION](storage.md#models-from-hugging-face), " +
-				"or [an .npy of features](teachers.md#a-file-of-features), for which `once` is true by default.",
+				"or [an .npy of features](teachers.md#a-file-of-features), for which `once` is true by default. " +
+				"With `head.detect`, an .npy is the copy that `init` makes of [another detector's boxes](boxes.md#from-another-detector).",
 		},
 		{
 			Path: "teacher.sha256", Type: TypeText, Default: `""`,

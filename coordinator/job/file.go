@@ -8,7 +8,10 @@ import (
 // fileTeacher stands among the Added keys for a teacher that is a file of features, which earlier builds cannot read.
 const fileTeacher = "teacher.model=npy"
 
-// taughtByFile reports whether the teacher is a file of features instead of a network.
+// boxesTeacher is like fileTeacher, for a file of another detector's boxes.
+const boxesTeacher = "teacher.model=boxes"
+
+// taughtByFile reports whether the teacher is a file of features or boxes instead of a network.
 func (s *Spec) taughtByFile() bool { return s.Teacher != nil && npy.Named(s.Teacher.Model) }
 
 // checkFileTeacher refuses what only a network can do.
@@ -19,6 +22,9 @@ func (d *decoder) checkFileTeacher(s *Spec) {
 	}
 	switch t := s.Teacher; {
 	case !s.taughtByFile():
+	case t.Head.Detect:
+		d.refuse([]setting{{"teacher.head.prompt", t.Head.Prompt != ""}, {"teacher.head.tiles", t.Head.Tiles > 0}, {"teacher.second.model", t.Second.Model != ""}},
+			"has no effect, since teacher.model is a file of boxes; remove it")
 	case tasks.Traits(s.Task).Dense:
 		d.fault("teacher.model", "is a file with features of whole images, but %s need those of each patch; name a network, or remove the teacher", s.Task)
 	case t.Only:

@@ -42,7 +42,7 @@ func (p planner) checkLearnable(d draft) error {
 	switch {
 	case p.Update != nil:
 		return checkClasses(d.split.train.images, len(d.split.classes), d.teacher.head)
-	case d.traits().Dense && d.split.targets == 0 && p.Classes == nil:
+	case d.traits().Dense && d.split.targets == 0 && p.Classes == nil && !p.Detections:
 		return fmt.Errorf("no image has %s; annotate a few, or name their file or folder with --labels", d.survey.task)
 	case !d.survey.supervised() && len(d.split.classes) == 1:
 		return p.checkSingleClass(d)

@@ -83,6 +83,8 @@ type Config struct {
 	Classes    []string // names that the teacher reads; folders with these names give labels
 	About      string   // what kind of things the Classes are, or a prompt with {}
 
+	Detections bool // Teacher is not a network, but a file or folder with a detector's results
+
 	Descriptions map[string][]string // that the teacher reads in place of the names of some Classes
 
 	WorkerBinary string // "": next to this executable

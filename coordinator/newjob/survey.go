@@ -121,6 +121,9 @@ func (v *surveyor) run(ctx context.Context) (err error) {
 	if v.start, err = v.models.open(ctx, "--start-from", v.Start, "start"); err != nil {
 		return err
 	}
+	if v.Detections {
+		return v.readDetected(ctx)
+	}
 	if v.Faces {
 		return v.readFaces(ctx)
 	}

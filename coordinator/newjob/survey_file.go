@@ -35,6 +35,10 @@ const fileUpdateAdvice = "to learn from features of the old and the new images, 
 // openTeacher opens the teacher that the user has named; nil: there is none yet.
 func (v *surveyor) openTeacher(ctx context.Context) (*recipe.Model, error) {
 	switch {
+	case v.Detections && v.Update != nil:
+		return nil, usage.Errorf("--teacher: an update needs a network or none, not a detector's results; %s", detectionsUpdateAdvice)
+	case v.Detections: // they are read with the images
+		return nil, nil
 	case !npy.Named(v.Teacher):
 		return v.models.open(ctx, "--teacher", v.Teacher, "teacher")
 	case v.Update != nil:
@@ -172,6 +176,9 @@ func (v *surveyor) checkOldFile() error {
 	t := v.update.teacher()
 	switch {
 	case t == nil || !npy.Named(t.Model) || v.Teacher != "":
+		return nil
+	case t.Head.Detect:
+		v.warn("continuing without the old teacher, a detector's results that lack the new images; %s", detectionsUpdateAdvice)
 		return nil
 	case v.update.parent.Extractor():
 		return usage.Errorf("the student has learned a file of features, which has none for new images; %s", fileUpdateAdvice)

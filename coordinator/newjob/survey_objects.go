@@ -58,7 +58,7 @@ func (v *surveyor) measureTargets(task string, targets []string) {
 func (v *surveyor) glance(ctx context.Context, s *dataset.Source) error {
 	const most = 8
 	annotated := slices.ContainsFunc(s.Images, func(image dataset.Image) bool { return image.Target != "" })
-	if !tasks.Traits(s.Task).Detected || v.Classes == nil || annotated || v.sample || v.listsOnly || v.Update != nil {
+	if !tasks.Traits(s.Task).Detected || v.Classes == nil || annotated || v.Detections || v.sample || v.listsOnly || v.Update != nil {
 		return nil
 	}
 	var large [][]byte

@@ -21,6 +21,9 @@ import (
 // openLabelled finds the user's images and says what it understood. Of the other splits it keeps those that can measure the first.
 func (v *surveyor) openLabelled(ctx context.Context) (dataset.Parts, error) {
 	o := dataset.SourceOptions{Task: v.Task, Labels: v.Labels, Columns: v.Columns, Assume: v.Assume, Named: v.Classes != nil && v.Update == nil}
+	if v.Detections {
+		o.Named, o.Detections = true, v.Teacher
+	}
 	parts, err := v.openImages(ctx, v.Pictures, o)
 	if v.Classes != nil && errors.Is(err, dataset.ErrNotClasses) { // folders that --classes does not name give no labels anyway
 		o.Labels = dataset.LabelsFolders
@@ -111,7 +114,7 @@ func (v *surveyor) admit(parts dataset.Parts) {
 	v.measureObjects(parts[0])
 	for _, s := range parts {
 		v.list(s)
-		if v.Update == nil && !v.Faces { // an update first looks for the files that it knows, and small faces need all pixels
+		if v.Update == nil && !v.Faces && !v.Detections { // an update first looks for the files that it knows, and faces and results need all pixels
 			s.Smaller(v.packedSide())
 		}
 	}
@@ -139,7 +142,7 @@ func (v *surveyor) prompt() string {
 	return stock.Prompt(v.About)
 }
 
-// Listing returns a digest of the names, labels and stamps of the images that Make would read, and of a file of their features. It decodes no image.
+// Listing returns a digest of the names, labels and stamps of the images that Make would read, and of a file of their features or boxes. It decodes no image.
 func Listing(ctx context.Context, c Config) (string, error) {
 	c.Notice, c.Detail = func(string) {}, nil
 	v := &surveyor{planner: newPlanner(c, "", newLocalSite), survey: &survey{}, listsOnly: true}
@@ -149,6 +152,10 @@ func Listing(ctx context.Context, c Config) (string, error) {
 		if err == nil {
 			_, _, err = v.openUpdate(ctx)
 		}
+		return v.listing, err
+	}
+	if c.Detections {
+		_, _, _, err := v.openDetected(ctx)
 		return v.listing, err
 	}
 	if c.Faces {

@@ -86,6 +86,9 @@ type selector struct {
 
 // choose settles what kind of teacher the job has, which the split depends on.
 func (s *selector) choose(ctx context.Context, d draft) (teaching, error) {
+	if s.Detections {
+		return d.teacher, nil
+	}
 	if d.survey.update != nil {
 		if t, settled, err := s.inherit(ctx, d); settled || err != nil {
 			return t, err
@@ -115,6 +118,9 @@ func (s *selector) teach(ctx context.Context, d draft) (_ teaching, err error) {
 		}
 	}
 	switch {
+	case s.Detections:
+		*t, _, err = s.label(ctx, d, "reading boxes")
+		return *t, err
 	case t.detects && !t.inherited:
 		return s.detect(ctx, d)
 	case t.model == nil || d.traits().Dense: // maps are too large to cache, so the run computes them

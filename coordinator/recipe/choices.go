@@ -200,8 +200,21 @@ func (r *Recipe) writeModel(key, hashKey string, m *Model, why string) {
 	}
 }
 
+// writeBoxesFile writes a teacher that is a file of another detector's boxes.
+func (r *Recipe) writeBoxesFile() {
+	m, f := r.request.Teacher, &r.file
+	f.set("teacher.model", m.Location, "the boxes to learn from, taken from "+m.Architecture)
+	f.set("teacher.sha256", m.SHA256, "their checksum; a mismatch is an error")
+	f.set("teacher.head.fit", true, "they label the images that have no annotations")
+	f.set("teacher.head.detect", true, "")
+}
+
 func (r *Recipe) writeTeacher() {
 	w, f := r.request, &r.file
+	if w.Teacher.file() && w.Detects {
+		r.writeBoxesFile()
+		return
+	}
 	if w.Teacher.file() && w.Teacher.SHA256 == "" {
 		f.set("teacher.model", w.Teacher.Location, "the features to learn from")
 	} else if w.Teacher.file() {

@@ -85,6 +85,8 @@ type SourceOptions struct {
 	Assume string // what the labels leave open, as in --assume
 	Named  bool   // a teacher can find objects by their names, so a train split needs no annotations
 
+	Detections string // path or URL of a detector's results, which are no annotations even if they lie among the images
+
 	Progress func(done, total int) // is told how many video clips have been decoded; may be nil
 }
 
@@ -109,7 +111,7 @@ func OpenSourceWith(ctx context.Context, place string, o SourceOptions) (*Source
 
 func (o SourceOptions) inner(packed packedSources) source.Options {
 	return source.Options{
-		Named:  o.Named,
+		Named: o.Named, Detections: o.Detections,
 		Labels: o.Labels, Columns: o.Columns, Classes: o.Classes, Loose: o.Loose, Shown: o.Shown, All: o.All, Task: o.Task, Assume: o.Assume,
 		Packed: packed.open, Progress: o.Progress,
 	}

@@ -48,6 +48,9 @@ func AnswersOf(ctx context.Context, j *setup.Job, c ExtractConfig) (*Answers, er
 
 // answers fits a head to the features.
 func (s *Extraction) answers(ctx context.Context) (*Answers, error) {
+	if s.from.detects() && s.from.teacher.file != nil {
+		return s.fileDetections()
+	}
 	if s.from.detects() {
 		return s.detections(ctx)
 	}

@@ -24,6 +24,7 @@ func (x *Extractor) detects() bool { return x.job.Spec.Teacher.Head.Detect }
 // checkDetector refuses a job whose keys and teacher disagree on whether that finds objects.
 func (x *Extractor) checkDetector() error {
 	switch head := x.job.Spec.Teacher.Head; {
+	case x.teacher.file != nil:
 	case head.Detect && !x.teacher.detects():
 		return fmt.Errorf("%w: teacher.head.detect needs a detector such as OWL-ViT, but the teacher is %s", ErrWords, x.teacher.Config.Architecture)
 	case !head.Detect && head.Prompt != "" && x.teacher.detects():

@@ -250,6 +250,9 @@ func Try(ctx context.Context, j *setup.Job, c ExtractConfig) (t Trial, err error
 	if err != nil {
 		return t, err
 	}
+	if x.detects() && j.TeacherFile != nil {
+		return t, errors.New("the teacher is a file of boxes, which has no head to try")
+	}
 	labelled, _ := priority(x.labels, j.Spec.Teacher.Head.Labelled)
 	if len(labelled) == 0 {
 		return t, fmt.Errorf("%s has no labelled image to try the teacher on", j.Spec.Dataset.Train)

@@ -85,7 +85,7 @@ func (e *evaluation) validateDense(ctx context.Context, final *Model, p *Predict
 // agreeDense calibrates and scores a student by its detector's boxes in the held-out images. The score is nil if these have none.
 func (e *evaluation) agreeDense(ctx context.Context, final *Model, p *Predictor) (*task.Score, error) {
 	e.network = "the teacher"
-	numbers, targets, err := e.detectHeldOut(ctx)
+	numbers, targets, err := e.labelHeldOut(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("evaluate the teacher: %w", err)
 	}

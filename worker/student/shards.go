@@ -90,6 +90,7 @@ func (x *Extractor) open(ctx context.Context, d *dataset.Dataset) (err error) {
 // layout is that of an image's features.
 func (x *Extractor) layout() feature.Layout {
 	switch {
+	case x.teacher.file != nil:
 	case x.detects():
 		return x.teacher.patchLayout(tilesOf(x.job.Spec))
 	case x.stream().Maps:

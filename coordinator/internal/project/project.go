@@ -145,9 +145,11 @@ func (p *Project) Check(ctx context.Context) error {
 		what := "these images or their labels"
 		if npy.Named(p.config.Teacher) {
 			what = "these images, their labels or their features"
+		} else if p.config.Detections {
+			what = "these images, their labels or the teacher's results"
 		}
 		err = fmt.Errorf("%s differ from those that %s was started with (%s); to train on them, choose another folder", what, folder, p.Images)
-		if p.has(wire.StudentFolder) && p.config.Update == nil && !p.config.Faces && !npy.Named(p.config.Teacher) {
+		if p.has(wire.StudentFolder) && p.config.Update == nil && !p.config.Faces && !p.config.Detections && !npy.Named(p.config.Teacher) {
 			return fmt.Errorf("%w, or continue its student with them:\n  %s", err, p.updateCommand())
 		}
 	}

@@ -30,7 +30,8 @@ func WorkersPack(c newjob.Config) bool { return workersRead(c) && !c.Faces }
 // workersRead reports whether a cluster's workers can read all that a job is made from.
 func workersRead(c newjob.Config) bool {
 	labels := c.Labels == "" || InBucket(c.Labels) || job.IsLabelKeyword(c.Labels)
-	return InBucket(c.Pictures) && (c.Unlabelled == "" || InBucket(c.Unlabelled)) && labels && (!npy.Named(c.Teacher) || InBucket(c.Teacher))
+	teacher := !c.Detections && (!npy.Named(c.Teacher) || InBucket(c.Teacher))
+	return InBucket(c.Pictures) && (c.Unlabelled == "" || InBucket(c.Unlabelled)) && labels && teacher
 }
 
 // packSection says how to read a job's images, for a purpose that is a value of job.Pack.For.

@@ -73,13 +73,16 @@ type Set struct {
 	used     []File
 	doubts   []error // why tables with boxes cannot be read
 	remarks  *remarks
+	results  *results // nil unless the labels are a detector's
 }
 
 // Find matches masks and label files with images. It decodes only a few masks.
-func Find(ctx context.Context, files Files) (*Set, error) {
+func Find(ctx context.Context, files Files) (*Set, error) { return find(ctx, files, nil) }
+
+func find(ctx context.Context, files Files, r *results) (*Set, error) {
 	s := &Set{
 		images: files.Images, index: labelfile.NewIndexBelow(files.Root, paths(files.Images)), chosen: files.Chosen, columns: files.Columns, assume: files.Assume,
-		masks: map[int]File{}, layers: map[int][]layer{}, drawings: map[int]*drawing{}, remarks: &remarks{},
+		masks: map[int]File{}, layers: map[int][]layer{}, drawings: map[int]*drawing{}, remarks: &remarks{}, results: r,
 	}
 	s.splits, s.lists = make([]string, len(s.images)), readLists(ctx, files.Others)
 	if len(s.lists) == 0 {

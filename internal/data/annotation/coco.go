@@ -18,6 +18,12 @@ const PredictedCOCO = `{"info":{"description":"predicted by a Pupil student"},"l
 
 // cocoFile is described at https://cocodataset.org/#format-data.
 type cocoFile struct {
+	cocoIndex
+	Annotations []cocoAnnotation
+}
+
+// cocoIndex says what the ids of images and categories stand for.
+type cocoIndex struct {
 	Images []struct {
 		ID            scalar
 		Name          string `json:"file_name"`
@@ -28,7 +34,6 @@ type cocoFile struct {
 		Name          scalar
 		Supercategory scalar
 	}
-	Annotations []cocoAnnotation
 }
 
 type cocoAnnotation struct {
@@ -38,6 +43,7 @@ type cocoAnnotation struct {
 	Box          numerics `json:"bbox"` // left, top, width, height
 	Crowd        scalar   `json:"iscrowd"`
 	Keypoints    numerics // x, y and visibility of each
+	Score        *numeric
 	Segmentation json.RawMessage
 	Attributes   json.RawMessage // CVAT's
 }
@@ -146,7 +152,7 @@ func parseCOCO(data []byte, where string) (*document, error) {
 			d.present = append(d.present, names[a.Category])
 		}
 		for _, s := range shapes {
-			s.class, s.crowd = names[a.Category], a.crowd()
+			s.class, s.category, s.crowd, s.score = names[a.Category], string(a.Category), a.crowd(), a.Score
 			d.add(s, at, nil)
 		}
 	}

@@ -47,12 +47,15 @@ type document struct {
 func (s *Set) parse(data []byte, f File, list *classList) (*document, error) {
 	switch ending := filetype.Ending(f.Path); {
 	case ending == ".txt":
-		return parseYOLO(charset.Lines(data), f.String(), list), nil
+		return s.withoutFaint(parseYOLO(charset.Lines(data), f.String(), list)), nil
 	case slices.Contains(tableEndings, ending):
 		return s.parseTable(data, f.String())
 	}
 	if data = charset.Lines(data); s.chosen && opens(data, `{"name":`) && bytes.Contains(data, []byte(`"counts":`)) {
 		return parsePredicted(data, f.String())
+	}
+	if s.results != nil && opens(data, "[") {
+		return s.parseResults(data, f.String())
 	}
 	for _, format := range formats {
 		if filetype.Ending(f.Path) == format.ending && !slices.ContainsFunc(format.marks, func(mark string) bool { return !bytes.Contains(data, []byte(mark)) }) {
@@ -116,7 +119,7 @@ func decodeJSON(data []byte, v any) error {
 		return fmt.Errorf("line %d: %w; export it again", line(e.Offset), err)
 	}
 	if e, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
-		return fmt.Errorf("line %d: %s cannot be a JSON %s; export it again", line(e.Offset), cmp.Or(e.Field, "the file"), e.Value)
+		return fmt.Errorf("line %d: %s cannot be a JSON %s; export it again", line(e.Offset), cmp.Or(strings.TrimPrefix(e.Field, "cocoIndex."), "the file"), e.Value)
 	}
 	return err
 }

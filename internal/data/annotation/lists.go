@@ -34,14 +34,14 @@ const background = "background"
 
 // classList is a file that names classes.
 type classList struct {
-	file      File
-	names     map[int]string    // by number
-	inOrder   []string          // the names as they were first read
-	lines     []string          // whole, if each begins with a number, which may be an index or a part of the name
-	colours   map[colour]string // empty unless it has them
-	keypoints bool              // YOLO's boxes are followed by a pose
-	listed    bool              // it comes with files for single images, so all its names are classes
-	fault     error             // matters only if the list is needed
+	file    File
+	names   map[int]string    // by number
+	inOrder []string          // the names as they were first read
+	lines   []string          // whole, if each begins with a number, which may be an index or a part of the name
+	colours map[colour]string // empty unless it has them
+	pose    int               // how many numbers of a pose follow each of YOLO's boxes
+	listed  bool              // it comes with files for single images, so all its names are classes
+	fault   error             // matters only if the list is needed
 }
 
 // listOf numbers some names.
@@ -142,7 +142,9 @@ func (l *classList) parseYAML(data []byte) error {
 	if err := yaml.Unmarshal(charset.YAML(data), &file); err != nil {
 		return err
 	}
-	l.keypoints = file.Pose != nil
+	for _, n := range file.Pose {
+		l.pose = max(1, l.pose) * max(1, n)
+	}
 	var listed []string
 	if file.Names.Decode(&listed) == nil {
 		l.names = listOf(listed).names

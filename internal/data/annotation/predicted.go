@@ -16,6 +16,7 @@ func parsePredicted(data []byte, where string) (*document, error) {
 			Name  string
 			Boxes []struct {
 				Class string
+				Score *numeric
 				Box   target.Rect // in pixels of the upright image
 			}
 		}
@@ -26,7 +27,7 @@ func parsePredicted(data []byte, where string) (*document, error) {
 		}
 		d := &drawing{image: image.Name, where: atLine(where, line)}
 		for _, b := range image.Boxes {
-			d.add(shape{class: className(b.Class), box: b.Box}, d.where, nil)
+			d.add(shape{class: className(b.Class), box: b.Box, score: b.Score}, d.where, nil)
 		}
 		doc.drawings = append(doc.drawings, d)
 	}

@@ -38,6 +38,7 @@ var (
 	blankUnknown   = oddity{"image", "is", "are", "unlabelled for being listed without any object; to learn such images as empty, pass --assume empty"}
 	unlocated      = oddity{"image", "is", "are", "unlabelled for having a class without a box or an outline; draw the object to learn from it"}
 	blankEmpty     = oddity{"image", "is", "are", "learned as empty for having a label without any object; if not annotated yet, pass --assume unlabelled"}
+	undetected     = oddity{"image", "is", "are", "learned as empty for having no result; to leave such images out, pass --assume unlabelled"}
 	unusedMask     = oddity{"image", "has", "have", "a mask, which is not used; to learn masks, use --task masks"}
 	unusedShapes   = oddity{"image", "has", "have", "boxes or outlines but no mask, and those are not used; choose their file or folder with --labels"}
 )

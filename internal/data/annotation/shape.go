@@ -17,6 +17,8 @@ type shape struct {
 	bitmap   *bitmap
 	list     *classList // names its class if that is numbered; may be nil
 	layer    int        // higher ones cover lower ones
+	score    *numeric   // of a detector; nil: the file has none
+	category string     // the id of its class in a file of COCO's
 
 	numbered bool // the class has only a number
 	crowd    bool

@@ -43,11 +43,15 @@ func parseYOLO(data []byte, where string, list *classList) *document {
 
 func yoloShape(numbers []float64, list *classList) (s shape, err error) {
 	class, n := int(numbers[0]), numbers[1:]
-	if len(n) > 4 && list != nil && list.keypoints {
+	var score *numeric
+	if len(n) > 4 && list != nil && list.pose > 0 {
+		if len(n) == 4+list.pose+1 {
+			score = new(numeric(n[len(n)-1]))
+		}
 		n = n[:4]
 	}
 	if len(n)%2 == 1 && len(n) > 4 && n[len(n)-1] >= 0 && n[len(n)-1] <= 1 {
-		n = n[:len(n)-1] // the score
+		n, score = n[:len(n)-1], new(numeric(n[len(n)-1]))
 	}
 	switch {
 	case len(n) < 4 || len(n)%2 == 1:
@@ -61,7 +65,7 @@ func yoloShape(numbers []float64, list *classList) (s shape, err error) {
 	default:
 		s = outline(polygonOf(n))
 	}
-	s.class, s.numbered = strconv.Itoa(class), true
+	s.class, s.numbered, s.score = strconv.Itoa(class), true, score
 	return s, nil
 }
 

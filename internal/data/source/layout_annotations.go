@@ -150,7 +150,7 @@ func (c *contents) otherFiles() (files []annotation.File) {
 // that it has looked at.
 func (c *contents) findAnnotations(ctx context.Context, masks []annotation.File, o Options) (*annotation.Set, []annotation.File, error) {
 	files := annotation.Files{
-		Root: c.tree.origin(""), Masks: masks, Others: c.otherFiles(), Lists: listsAbove(ctx, c.place), Assume: o.assume,
+		Root: c.tree.origin(""), Masks: masks, Others: withoutDetections(ctx, c.otherFiles(), o.Detections), Lists: listsAbove(ctx, c.place), Assume: o.assume,
 		Columns: labelfile.Columns{Image: o.Columns.Image, Label: o.Columns.Label, Encoding: o.Columns.Encoding},
 	}
 	if o.Labels != "" {

@@ -123,6 +123,8 @@ type Options struct {
 	Assume  string         // words of package assume
 	Named   bool           // a teacher can find objects by their names, so a train split needs no annotations
 
+	Detections string // path or URL of a detector's results, which are no annotations even if they lie among the images
+
 	// Progress is told how many clips have been decoded; it may be nil.
 	Progress func(done, total int)
 

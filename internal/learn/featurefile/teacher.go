@@ -53,10 +53,17 @@ func MakeUp(file string, sums []string, width int) error {
 	for i := range values {
 		values[i] = float32(normal.Normal())
 	}
-	if err := disk.Write(file, 0o644, disk.Bytes(npy.Append(npy.Encode(len(sums), width), values))); err != nil {
-		return err
+	_, err := Write(file, sums, width, values)
+	return err
+}
+
+// Write is Save for rows in memory, [len(sums), width].
+func Write(file string, sums []string, width int, values []float32) (string, error) {
+	data := npy.Append(npy.Encode(len(sums), width), values)
+	if err := disk.Write(file, 0o644, disk.Bytes(data)); err != nil {
+		return "", err
 	}
-	return saveSums(file, sums)
+	return fmt.Sprintf("%x", sha256.Sum256(data)), saveSums(file, sums)
 }
 
 func saveSums(file string, sums []string) error {
@@ -175,5 +182,16 @@ func (t *Teacher) Features(keys ...uint64) ([]float32, error) {
 		}
 		rows[i] = int(row)
 	}
+	return t.Append(nil, rows...)
+}
+
+// Rows returns all rows of an image, if the file names images by their checksums and has consecutive rows for each. There may be none.
+func (t *Teacher) Rows(key uint64) ([]float32, error) {
+	var rows []int
+	last, ok := t.rows[key]
+	for row := int(last); ok && row >= 0 && t.names[row] == t.names[last]; row-- {
+		rows = append(rows, row)
+	}
+	slices.Reverse(rows)
 	return t.Append(nil, rows...)
 }

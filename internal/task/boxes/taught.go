@@ -12,6 +12,9 @@ import (
 // Sure is the certainty from which a teacher's box counts as an object.
 const Sure = 0.5
 
+// Unsought is the certainty of a row that is no box, but says that the teacher does not know its class. The image then teaches nothing about that class.
+const Unsought = -1
+
 // RowWidth is the length of a row: the number of an image, a class, a certainty and a box. Each image that the teacher has seen starts with a row of class -1.
 const RowWidth = 7
 
@@ -29,6 +32,15 @@ func AppendRows(rows []float32, image int, taught []Found) []float32 {
 
 // FromRows returns the boxes of each of some images. Those of an image that the teacher has not seen are nil.
 func FromRows(rows []float32, images int) [][]Found {
+	all := decodeRows(rows, images)
+	for image := range all {
+		all[image] = slices.DeleteFunc(all[image], func(f Found) bool { return f.Score == Unsought })
+	}
+	return all
+}
+
+// decodeRows is FromRows that keeps the Unsought rows.
+func decodeRows(rows []float32, images int) [][]Found {
 	all := make([][]Found, images)
 	for row := range slices.Chunk(rows, RowWidth) {
 		if of := &all[int(row[0])]; row[1] < 0 {
@@ -43,15 +55,22 @@ func FromRows(rows []float32, images int) [][]Found {
 // Taught implements scene.Detected.
 func (Task) Taught(rows []float32, images, classes int, confidence float64) []scene.Taught {
 	labels := make([]scene.Taught, images)
-	for image, taught := range FromRows(rows, images) {
+	for image, taught := range decodeRows(rows, images) {
 		if taught == nil {
 			continue
 		}
-		objects := make([]object, len(taught))
-		for i, f := range taught {
-			objects[i] = object{f.Class, f.Box, f.Score < confidence, f.Score}
+		var unsought []bool
+		objects := make([]object, 0, len(taught))
+		for _, f := range taught {
+			if f.Score == Unsought {
+				unsought = append(unsought, make([]bool, classes-len(unsought))...)
+				unsought[f.Class] = true
+				continue
+			}
+			objects = append(objects, object{f.Class, f.Box, f.Score < confidence, f.Score})
 		}
-		labels[image] = newLabel(objects, classes)
+		l := newLabel(objects, classes)
+		labels[image], l.unsought = l, unsought
 	}
 	return labels
 }
@@ -60,6 +79,10 @@ func (Task) Taught(rows []float32, images, classes int, confidence float64) []sc
 func Target(taught []Found, classes []string) string {
 	var o target.Objects
 	for _, f := range taught {
+		if f.Score == Unsought {
+			o.Unsought = append(o.Unsought, classes[f.Class])
+			continue
+		}
 		o.Boxes = append(o.Boxes, target.Box{Class: classes[f.Class], Box: f.Box, Crowd: f.Score < Sure})
 	}
 	return o.Encode()

@@ -4,12 +4,14 @@ package testcluster_test
 
 import (
 	"bytes"
+	"fmt"
 	"path/filepath"
 	"testing"
 
 	"pupil/coordinator/local"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
+	"pupil/internal/tools/testscene"
 )
 
 // TestFileTeacher: the features that worker extract writes teach classes, tags and a feature extractor, although one image lacks its row.
@@ -55,4 +57,27 @@ func TestFileTeacher(t *testing.T) {
 	u.refuse("init few other --start-from f.npy", "is a file of features")
 	testfile.Write(t, u.path("f.names.txt"), names)
 	u.refuse("train few/train tags --labels few/tags.csv --unlabelled few/test"+tiny, "their features differ")
+}
+
+// TestResultsTeacher: a detector's results teach boxes, and the held-out ones measure the student.
+func TestResultsTeacher(t *testing.T) {
+	t.Parallel()
+	u := updater{t, t.TempDir()}
+	var results []map[string]any
+	for i := range 90 {
+		testfile.Write(t, u.path(fmt.Sprintf("photos/%03d.png", i)), testscene.View{Scene: i}.PNG(t))
+		results = append(results, map[string]any{"image_id": i, "category_id": 24, "bbox": []int{8, 8, 40, 40}, "score": 0.9})
+	}
+	testfile.Write(t, u.path("r.json"), testfile.Marshal(t, results))
+	const short = " --set steps=80 --set batch=2 --set lanes=2 --set student.width=0.25 --set student.size=64 --set student.resize=64 --set checkpoint.every=70"
+	first := u.do("train photos one --minutes 0.1 --start-from none --teacher r.json --classes wave=24" + short)
+	if made := first.Init; made.Teacher != "r.json" || made.Look.Classes[0].Images != made.Train || first.Agreement == nil || first.Agreement.Images != made.HeldOutUnlabelled {
+		t.Errorf("%+v, %+v", made, first.Agreement)
+	}
+	sameWithTwoWorkers(t, first.Summary, func(storage, flags string) local.Summary {
+		return u.do("run one/job/job.yaml --storage " + storage + " " + flags + short).Summary
+	})
+	u.refuse("init photos other --teacher r.json --classes wave", "NAME=NUMBER")
+	u.refuse("init photos other --teacher r.json --task tags", "teach only boxes")
+	u.refuse("update one photos --teacher r.json", "not a detector's results")
 }
