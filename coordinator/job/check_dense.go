@@ -21,6 +21,7 @@ func (d *decoder) checkDense(s *Spec) {
 	}
 	if s.Teacher != nil {
 		d.checkDetector(s)
+		d.checkComponents(s)
 	}
 	if !tasks.Traits(s.Task).Dense {
 		d.refuse(s.denseSettings(), "is only for the tasks masks and boxes; remove it")
@@ -35,8 +36,9 @@ func (d *decoder) checkDense(s *Spec) {
 	for i, t := range s.Loss {
 		switch path := termPath(i); {
 		case !d.ok(path+".name", path+".features"):
+		case t.Features == FeaturesMap && t.NeedsTeacher() && s.storesPatches():
 		case t.Features != FeaturesLogits:
-			d.fault(path+".features", "is %s, but a student of %s has only logits; use those", t.Features, s.Task)
+			d.fault(path+".features", "is %s, but a student of %s has only logits; use those, or map with teacher.head.components", t.Features, s.Task)
 		case t.Name == TermPseudoLabels && s.Average.Decay == 0 && !detects:
 			d.fault(path+".name", "pseudo_labels come from the averaged student; set average.decay, such as 0.99")
 		case t.Name == TermPseudoLabels && s.Batch == s.Lanes && !detects && d.ok("batch", "lanes"):
@@ -59,6 +61,24 @@ func (d *decoder) checkDetector(s *Spec) {
 		d.fault("teacher.head.prompt", "is missing, but a detector needs words; set it, such as 'a photo of a {}.'")
 	case d.okTerms(s, "name") && !slices.ContainsFunc(s.Loss, func(t Term) bool { return t.Name == TermPseudoLabels }):
 		d.fault("teacher.head.detect", "has no effect without the term pseudo_labels, which learns the teacher's boxes; add that to loss")
+	}
+}
+
+// storesPatches reports whether the teacher leaves patch features behind, which follow the student's views.
+func (s *Spec) storesPatches() bool { return s.Teacher != nil && s.Teacher.Head.Components > 0 }
+
+// checkComponents checks the keys of a teacher whose patch features the student learns.
+func (d *decoder) checkComponents(s *Spec) {
+	const key = "teacher.head.components"
+	switch h := s.Teacher.Head; {
+	case h.Components == 0 || !d.ok(key):
+	case !tasks.Traits(s.Task).Dense:
+		d.fault(key, "is only for the tasks masks and boxes; remove it")
+	case d.okTerms(s, "features") && !s.Uses(FeaturesMap):
+		d.fault(key, "has no effect without a term that has features: map; add one to loss")
+	default:
+		d.refuse([]setting{{"teacher.head.detect", h.Detect}, {"teacher.head.labelled", h.Labelled > 0}},
+			"cannot be used with "+key+", which needs the patch features of every image; remove one of them")
 	}
 }
 

@@ -3,6 +3,8 @@ package job
 import (
 	"fmt"
 	"slices"
+
+	"pupil/internal/task/tasks"
 )
 
 // maxPriorRate bounds the prior's natural update, which does not converge at a rate of 2 or more.
@@ -68,7 +70,7 @@ func (d *decoder) checkTerm(path string, t Term, s *Spec) {
 		d.fault(path+".features", "is %s, but cross_entropy compares logits with labels; remove features, or use another "+
 			"term", t.Features)
 	}
-	if d.ok(path+".features", "teacher.once") && t.NeedsTeacher() && s.Teacher != nil {
+	if d.ok(path+".features", "teacher.once") && t.NeedsTeacher() && s.Teacher != nil && !tasks.Traits(s.Task).Dense {
 		d.checkStored(path+".features", t.Features, s.Teacher)
 	}
 	if d.ok(path+".features") && t.Features == FeaturesMap && t.NeedsTeacher() {

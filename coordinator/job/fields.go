@@ -191,6 +191,11 @@ func networkFields() []Field {
 			Meaning: "With detect: limit on the unlabelled images that the teacher sees and the student learns. 0 means all.",
 		},
 		{
+			Path: "teacher.head.components", Type: TypeInteger, Default: "0", Bounds: closed(0, 256),
+			Meaning: "For masks and boxes: this many principal components of [the teacher's patch features](boxes.md#a-teacher-for-annotated-images) " +
+				"are stored for terms with `features: map`.",
+		},
+		{
 			Path: "teacher.second", Type: TypeSection,
 			Meaning: "[A second network](few-labels.md#two-teachers), whose features the head also takes.",
 		},

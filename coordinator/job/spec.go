@@ -101,6 +101,8 @@ type Head struct {
 	Detect     bool `yaml:"detect" json:"detect,omitempty"`         // the teacher finds the objects that the prompt names
 	Tiles      int  `yaml:"tiles" json:"tiles,omitempty"`           // along a side, in which it also sees each image; 0: none
 	Unlabelled int  `yaml:"unlabelled" json:"unlabelled,omitempty"` // limit on the unlabelled images that it sees; 0: all
+
+	Components int `yaml:"components" json:"components,omitempty"` // principal ones of the patch features, which terms on the map compare; 0: none
 }
 
 // FitsHead reports whether the teacher's logits come from a Head.

@@ -53,7 +53,7 @@ func (s *Spec) warnTerm(warn func(string, ...any), path string, t Term) {
 	if t.soft() && t.groups() == 1 && t.FeatureOrder != OrderContiguous {
 		warn("%s.feature_order: is %s, but has an effect only when feature_groups is above 1", path, t.FeatureOrder)
 	}
-	if t.Features == FeaturesMap && !s.Views.aligned() {
+	if t.Features == FeaturesMap && !s.storesPatches() && !s.Views.aligned() {
 		warn("%s.features: is map, but the student's view is cropped, shifted, flipped or rotated differently from the teacher's, so their "+
 			"cells show different things; use views.policy: same, or nested with only colour changes and occlusion", path)
 	}

@@ -47,7 +47,7 @@ func (d draft) requirements() recipe.Requirements {
 
 		Start: d.student.start, Small: d.student.small, MaxSize: d.student.maxSize,
 
-		Teacher: t.model, Int8: t.int8, Change: t.change, Second: t.second.model, SecondInt8: t.second.int8,
+		Teacher: t.model, Int8: t.int8, Change: t.change, Second: t.second.model, SecondInt8: t.second.int8, Components: t.components,
 		Expert: t.expert, Head: t.head, Weak: t.weak, Detects: t.detects, Labelled: t.labelled, Unlabelled: t.unlabelled, Reserved: t.after,
 		Prompt: t.prompt, Descriptions: t.descriptions, Other: t.other, Calibrate: t.calibrate,
 

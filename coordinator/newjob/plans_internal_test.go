@@ -74,6 +74,7 @@ func scenarios() map[string]scenario {
 		"tags":                    {Config: train(5, Config{Pictures: "heap", Labels: "tags.csv", Task: "tags"})},
 		"number":                  {Config: train(5, Config{Pictures: "heap", Labels: "number.csv", Task: "number", Unlabelled: "few"})},
 		"masks":                   {Config: train(10, Config{Pictures: "old/masks/test", Unlabelled: "heap"}), skills: map[string]skill{"dinov2": {4, 0.5, 0}}},
+		"boxes-patch-features":    {Config: train(5, Config{Pictures: "boxes", Teacher: stock.DINOv2.Address()}), skills: map[string]skill{"dinov2": {2, 0, 0}}},
 		"boxes-shallow-student":   {Config: train(5, Config{Pictures: "boxes", Start: "resnet20"})},
 		"boxes-detector":          {Config: train(10, Config{Pictures: "boxes", Unlabelled: "heap"})},
 		"boxes-blind-detector":    {Config: Config{Pictures: "boxes", Unlabelled: "heap", Minutes: 10}, skills: map[string]skill{"owlvit": {0.4, 0.3, 0}}},

@@ -38,6 +38,7 @@ type teaching struct {
 
 	// For masks and boxes:
 	size, tiles int
+	components  int
 	uniform     bool
 	objects     objectSizes // as a detector sees them, if no annotation does
 

@@ -13,7 +13,7 @@ import (
 )
 
 // choosePatches gives the unlabelled images of a job for masks or boxes a teacher with a head on its patches. A default teacher must have the time for them, and
-// be of use on the annotated images.
+// be of use on the annotated images. If all images are annotated, a teacher has only its patch features to give.
 func (s *selector) choosePatches(ctx context.Context, d draft) (_ teaching, err error) {
 	const (
 		share  = 0.25 // of the minutes
@@ -21,11 +21,15 @@ func (s *selector) choosePatches(ctx context.Context, d draft) (_ teaching, err 
 		useful = 0.2  // mIoU
 	)
 	t := teaching{network: d.teacher.network, trials: d.teacher.trials, head: true, inRun: true}
+	annotated, instead := d.split.unlabelled == 0, "labels the other images by itself"
+	if annotated {
+		instead = "learns from the annotations alone"
+	}
 	without := func(format string, args ...any) (teaching, error) {
-		s.explain("no teacher, so the student labels the other images by itself: " + fmt.Sprintf(format, args...))
+		s.explain("no teacher, so the student " + instead + ": " + fmt.Sprintf(format, args...))
 		return t.dismissed(), ctx.Err()
 	}
-	if d.split.unlabelled == 0 || s.Teacher == None {
+	if annotated && !s.learnsPatches(d) || s.Teacher == None {
 		if t.model != nil {
 			s.warn("--teacher has no effect, because all images are annotated")
 		}
@@ -36,7 +40,10 @@ func (s *selector) choosePatches(ctx context.Context, d draft) (_ teaching, err 
 			return without("%v; to use one, %s", err, offlineAdvice("--teacher", stock.DINOv2))
 		}
 	}
-	sizes := teacherSizes(t.model, d.split)
+	if annotated {
+		return s.chooseComponents(ctx, d.with(t))
+	}
+	sizes := teacherSizes(t.model, d.split.train.images, len(d.split.classes)+1)
 	if len(sizes) == 0 {
 		return without("its answers for so many images and classes would not fit in memory")
 	}
@@ -59,24 +66,72 @@ func (s *selector) choosePatches(ctx context.Context, d draft) (_ teaching, err 
 		s.explain(fmt.Sprintf("cross-validated on %s, the teacher reaches %s", plural.Count(trial.Tried, "image"), trial.Figure))
 	}
 	run, images := allowance{share * s.Minutes, s.site.speed().speedup}, d.split.unlabelled+min(d.split.targets, scene.HeadImages)
-	for _, t.size = range sizes {
-		each := pace(trial) * math.Pow(float64(t.size)/float64(sizes[0]), 2.3) // attention grows faster than the pixels
-		if _, t.before = run.afford(each, images); t.before <= run.minutes {
-			return t, nil
-		}
-	}
-	if s.Teacher != "" {
+	if t.fitSize(sizes, pace(trial), images, run) || s.Teacher != "" {
 		return t, nil
 	}
 	return without("%s would need --minutes %.0f or more", t.model.Architecture, math.Ceil(t.before/share))
 }
 
+// learnsPatches reports whether a job whose images are all annotated should learn a teacher's patch features too.
+func (s *selector) learnsPatches(d draft) bool {
+	m := d.teacher.model
+	wanted := s.Teacher != "" && s.Teacher != None
+	return wanted && d.traits().Detected && (m == nil || m.Stride+m.Patch > 0 && !m.Detects)
+}
+
+// chooseComponents has the student learn the patch features of the draft's teacher, at the largest size for which there is time.
+func (s *selector) chooseComponents(ctx context.Context, d draft) (_ teaching, err error) {
+	const (
+		share      = 0.15 // of the minutes
+		components = 32
+		timed      = 64 // images
+		slowest    = 4  // times the best pace, for a teacher that the cache keeps from being timed
+	)
+	t, images, speed := d.teacher, d.split.train.images, s.site.speed()
+	sizes := teacherSizes(t.model, images, components)
+	if len(sizes) == 0 {
+		s.warn("the job has no teacher, because the patch features of %d images would not fit in memory", images)
+		return t.dismissed(), nil
+	}
+	t.components, t.size = components, sizes[len(sizes)-1]
+	if t.network, err = s.quantize(ctx, d.with(t)); err != nil {
+		return t, err
+	}
+	trial, err := s.try(ctx, d.with(t), timed, 0)
+	if err != nil {
+		return t, err
+	}
+	each := cmp.Or(pace(trial), slowest*bestPace(t.size, speed.cores))
+	if !t.fitSize(sizes, each, images, allowance{share * s.Minutes, speed.speedup}) {
+		if s.Teacher == "" {
+			s.explain(fmt.Sprintf("no teacher: %s would need --minutes %.0f or more", t.model.Architecture, math.Ceil(t.before/share)))
+			return t.dismissed(), nil
+		}
+		s.warn("the teacher takes %.2g of the %.3g minutes; give --minutes %.0f or more, or --teacher none", t.before, s.Minutes, math.Ceil(t.before/share))
+	}
+	s.explain(fmt.Sprintf("the student also learns the patch features of %s, which sees each image once at %d pixels", t.model.Architecture, t.size))
+	return t, nil
+}
+
+// fitSize gives the teacher the first of some sizes at which it has time for the images, given its pace at its present size. If there is none, the teacher
+// gets the last size, and the result is false.
+func (t *teaching) fitSize(sizes []int, pace float64, images int, run allowance) bool {
+	timed := t.size
+	for _, t.size = range sizes {
+		each := pace * math.Pow(float64(t.size)/float64(timed), 2.3) // attention grows faster than the pixels
+		if _, t.before = run.afford(each, images); t.before <= run.minutes {
+			return true
+		}
+	}
+	return false
+}
+
 // teacherSizes lists the teacher's inputs whose answers fit in memory, the largest first.
-func teacherSizes(teacher *recipe.Model, s split) (sizes []int) {
+func teacherSizes(teacher *recipe.Model, images, channels int) (sizes []int) {
 	patch := cmp.Or(teacher.Patch, 32)
 	for _, size := range []int{448, 336, 224} {
 		grid := size / patch
-		if 4*float64(s.train.images)*float64(grid*grid*(len(s.classes)+1)) <= scene.MaxAnswers {
+		if 4*float64(images)*float64(grid*grid*channels) <= scene.MaxAnswers {
 			sizes = append(sizes, grid*patch)
 		}
 	}

@@ -45,6 +45,9 @@ func (r *Recipe) writeLoss() {
 		l.liveTeacher()
 	}
 	l.method().writeLoss(&l)
+	if l.Components > 0 {
+		l.patchFeatures()
+	}
 }
 
 // pooled adds the terms that learn one label for each image.

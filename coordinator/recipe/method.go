@@ -47,7 +47,7 @@ func (w Requirements) method() method {
 	}
 	m := method{
 		leastImages: 2, length: key{path: "epochs", value: 1.0}, rate: 0.04, squashes: true, stores: true, projects: true, samples: true,
-		withoutHead: []string{"teacher=null", "loss=[{name: " + job.TermCrossEntropy + "}]"},
+		withoutHead: labelsOnly(),
 
 		networks: pooledNetworks, smallest: smallestPooledPlan, tunedLanes: pooledLanes, teacherSize: pooledTeacherSize,
 		writeInput: (*Recipe).writeSize, writeViews: (*Recipe).writePooledViews, writeLoss: (*lossWriter).pooled,
@@ -58,4 +58,9 @@ func (w Requirements) method() method {
 		m.tunedLanes = faceLanes
 	}
 	return m
+}
+
+// labelsOnly returns the overrides that take a job's teacher and its terms away.
+func labelsOnly() []string {
+	return []string{"teacher=null", "loss=[{name: " + job.TermCrossEntropy + "}]"}
 }

@@ -98,6 +98,8 @@ type Requirements struct {
 	Change      float64 // how little, as a share of their length; 0: not known
 	Cache       int64   // bytes that the teacher's outputs may take on their disks; 0: any number
 
+	Components int // of the teacher's patch features, which the student learns beside the annotations of all images; 0: none
+
 	Previous *Previous // of Start, if the job continues it; else nil
 
 	// Left returns the minutes until the run must have ended, with its evaluation. nil: Minutes are the run's own.
@@ -254,6 +256,8 @@ func (w Requirements) live() bool { return w.Teacher != nil && !w.Head && !w.Sto
 // WithoutTeacher are overrides of the job that spare it feature extraction, so that its steps can be timed.
 func (r *Recipe) WithoutTeacher() []string {
 	switch w := r.request; {
+	case w.Components > 0:
+		return labelsOnly()
 	case w.Head:
 		return w.method().withoutHead
 	case w.Stored() && w.Teacher.Fixed:
@@ -277,6 +281,8 @@ func (r *Recipe) StoredFeatures() int {
 func (r *Recipe) fromProbe(seconds, teacher float64) (float64, float64) {
 	const featureLoss = 2500 // pixels of an image that take as long as its projection and mutual information
 	switch w := r.request; {
+	case w.Components > 0:
+		return seconds * patchCost, 0
 	case !w.Stored():
 		return seconds, teacher
 	case w.Head:

@@ -10,7 +10,7 @@ func (r *Recipe) Teacher() (job.Teacher, job.Views) {
 		Model: get[string](f, "teacher.model"), SHA256: get[string](f, "teacher.sha256"),
 		Size: get[int](f, "teacher.size"), Quantized: get[bool](f, "teacher.quantized"),
 		Head: job.Head{
-			Fit: get[bool](f, "teacher.head.fit"), Labelled: get[int](f, "teacher.head.labelled"),
+			Fit: get[bool](f, "teacher.head.fit"), Labelled: get[int](f, "teacher.head.labelled"), Components: get[int](f, "teacher.head.components"),
 			Information: float64(get[int](f, "teacher.head.information")), Balance: float64(get[int](f, "teacher.head.balance")),
 			Prompt: get[string](f, "teacher.head.prompt"), Descriptions: get[string](f, "teacher.head.descriptions"),
 			Refine: get[bool](f, "teacher.head.refine"), Calibrate: get[bool](f, "teacher.head.calibrate"), Other: get[string](f, "teacher.head.other"),

@@ -147,7 +147,7 @@ func subspace(rows [][]float32, width int) *Detector {
 	projected := make([]float32, len(basis)/width*n)                // [rank, n]
 	var ws kernel.Workspace
 	for i := 0; ; i++ {
-		basis = orthonormal(basis, width)
+		basis = vector.Orthonormal(basis, width)
 		rank := len(basis) / width
 		if rank < 2 {
 			return nil
@@ -163,29 +163,6 @@ func subspace(rows [][]float32, width int) *Detector {
 		kept += squares(projected[rank*n:][:n])
 	}
 	return &Detector{Width: width, Basis: transpose(basis[:rank*width], width), Limit: 1}
-}
-
-// orthonormal applies Gram-Schmidt to the rows, twice to make up for rounding. It drops rows that depend on earlier ones.
-func orthonormal(rows []float32, width int) (basis []float32) {
-	products, along := make([]float32, len(rows)/width), make([]float32, width)
-	var ws kernel.Workspace
-	for row := range slices.Chunk(rows, width) {
-		before, n := squares(row), len(basis)/width
-		for pass := 0; pass < 2 && n > 0; pass++ {
-			kernel.Gemm(false, false, n, 1, width, basis, width, row, 1, false, products, 1, &ws)
-			kernel.CombineRows(along, basis, products[:n])
-			for i, v := range along {
-				row[i] -= v
-			}
-		}
-		if after := squares(row); after > 1e-10*before {
-			length := math.Sqrt(after)
-			for _, v := range row {
-				basis = append(basis, float32(float64(v)/length))
-			}
-		}
-	}
-	return basis
 }
 
 // Shifted adapts the detector to a quantised network, whose noise adds to the residuals. Given the same images' features with and without that noise, it raises

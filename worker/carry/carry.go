@@ -239,19 +239,23 @@ func retry(ctx context.Context, within time.Duration, passes func(error) bool, l
 // writeStudent writes the student, config.json last: with it the folder is whole. After a refit it first writes the network to measure.
 func writeStudent(ctx context.Context, run storage.Bucket, j *setup.Job, state *train.State, digest string) error {
 	save := func(folder storage.Bucket, weights *nn.State, step int, digest string) error {
+		network, weights, err := train.Saved(j.Student, weights)
+		if err == nil && digest == "" { // the folder has no prior
+			digest, err = safetensors.Digest(network.Export(weights))
+		}
+		if err != nil {
+			return err
+		}
 		config := described(j, step, state.Average != nil, state.Measured != nil && step == state.Step, digest)
+		config.Projection = network.Config().Projection
 		m, err := metadata(config)
 		if err != nil {
 			return err
 		}
-		return nn.SaveFolder(ctx, folder, j.Student, weights, config, m)
+		return nn.SaveFolder(ctx, folder, network, weights, config, m)
 	}
 	if state.Measured != nil {
-		digest, err := safetensors.Digest(j.Student.Export(state.Measured))
-		if err != nil {
-			return err
-		}
-		if err := save(storage.Prefix(run, refit.Folder), state.Measured, j.Refit.Start(state.Step), digest); err != nil {
+		if err := save(storage.Prefix(run, refit.Folder), state.Measured, j.Refit.Start(state.Step), ""); err != nil {
 			return err
 		}
 	}

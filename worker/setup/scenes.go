@@ -33,14 +33,27 @@ func (j *Job) prepareScenes() {
 	j.StudentConfig.Resize, j.StudentConfig.Aspect = cmp.Or(s.Resize, s.Size), s.Aspect
 }
 
-// buildSceneLoss makes a loss whose head is a sample of the cells. The task's criterion computes the terms that look at all of them.
+// buildSceneLoss makes a loss whose heads are a sample of the cells: their logits, and their projections if the student learns patch features. The task's
+// criterion computes the terms that look at all cells.
 func (j *Job) buildSceneLoss(ctx context.Context) (err error) {
 	t, classes := j.dense(), len(j.logits())
 	d := &train.Scenes{Labelled: -1, Guessed: -1, Classes: classes}
-	head := loss.Head{Student: classes, Positions: train.SampledCells}
+	heads := []loss.Head{{Student: classes, Positions: train.SampledCells}}
+	j.Scenes, j.Heads = d, []train.Head{{Teacher: nn.Logits, Student: nn.Logits}}
+	if n := j.StudentConfig.Projection; n > 0 {
+		heads = append(heads, loss.Head{Teacher: n, Student: n, Positions: train.SampledCells})
+		j.Heads = append(j.Heads, train.Head{Teacher: nn.FeatureMap, Student: nn.Projection})
+	}
 	settings := scene.Settings{Detected: j.detects()}
 	var terms []loss.Config
 	for i, term := range j.Spec.Loss {
+		if term.Features == job.FeaturesMap {
+			if err := j.checkTerm(term, heads[1]); err != nil {
+				return fmt.Errorf("loss.%d: %w", i, err)
+			}
+			terms = append(terms, lossConfig(term, 1, term.GroupsOf(heads[1].Student)))
+			continue
+		}
 		c := lossConfig(term, 0, 1)
 		c.Given = !term.NeedsTeacher()
 		c, err := t.Term(ctx, j.Data, task.Term{Config: c, Logits: true, Width: classes, Balance: term.Balance})
@@ -53,22 +66,21 @@ func (j *Job) buildSceneLoss(ctx context.Context) (err error) {
 		case job.TermPseudoLabels:
 			d.Guessed, settings.Confidence, settings.Trust = i, term.Confidence, term.Trust
 		default:
-			head.Teacher, d.Taught = classes, true
+			heads[0].Teacher, d.Taught = classes, true
 		}
 		terms = append(terms, c)
 	}
 	d.Criterion = func() scene.Criterion { return t.Criterion(settings) }
-	j.Scenes, j.Heads = d, []train.Head{{Teacher: nn.Logits, Student: nn.Logits}}
-	j.Loss, err = loss.New(terms, []loss.Head{head}, j.Spec.Batch, j.Spec.Seed)
+	j.Loss, err = loss.New(terms, heads, j.Spec.Batch, j.Spec.Seed)
 	return err
 }
 
-// alone is the number of first steps in which only labels count.
+// alone is the number of first steps in which only labelled images count.
 func (j *Job) alone() int {
 	steps := math.MaxInt
 	for _, t := range j.Spec.Loss {
 		switch {
-		case t.Name == job.TermCrossEntropy:
+		case t.Name == job.TermCrossEntropy, t.Features == job.FeaturesMap:
 		case t.Ramp.From > 0:
 			return 0
 		default:

@@ -257,7 +257,7 @@ func (j *Job) buildStudent() (err error) {
 		c.Projection = j.TeacherFeatures()
 	}
 	if j.Spec.Uses(job.FeaturesMap) {
-		c.Projection = j.Teacher.Width(nn.FeatureMap)
+		c.Projection = cmp.Or(j.Spec.Teacher.Head.Components, j.Teacher.Width(nn.FeatureMap))
 	}
 	c.Embedding = j.Spec.Dataset.Faces
 	if j.Student, err = nn.New(c); err == nil {

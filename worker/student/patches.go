@@ -5,13 +5,18 @@ import (
 	"fmt"
 	"slices"
 
+	"pupil/internal/base/random"
+	"pupil/internal/base/subset"
+	"pupil/internal/kernel"
 	"pupil/internal/task/detector"
 	"pupil/internal/task/patches"
 	"pupil/internal/task/scene"
+	"pupil/worker/nn"
 	"pupil/worker/setup"
 )
 
-// This file holds the teacher of masks and boxes: a head on its patch features.
+// This file holds the teacher of masks and boxes: a head on its patch features. A patch's answer is the log-probabilities of the kinds, followed by
+// any principal components of its features.
 
 // answerShape returns the names of a head's outputs, and how many sets of them an image has.
 func answerShape(j *setup.Job) (names []string, places int) {
@@ -21,7 +26,18 @@ func answerShape(j *setup.Job) (names []string, places int) {
 		return names, 1
 	}
 	rows, columns, _ := j.Teacher.FeatureMap()
-	return append(slices.Clip(names), "background")[:t.Kinds(len(names))], rows * columns
+	if names = append(slices.Clip(names), "background")[:t.Kinds(len(names))]; !needsKinds(j) {
+		names = nil
+	}
+	for k := range j.Spec.Teacher.Head.Components {
+		names = append(names, fmt.Sprint("component ", k+1))
+	}
+	return names, rows * columns
+}
+
+// needsKinds is false for a job that learns nothing from its teacher but the patch features.
+func needsKinds(j *setup.Job) bool {
+	return j.Spec.Teacher.Head.Components == 0 || j.Scenes != nil && (j.Scenes.Guessed >= 0 || j.Scenes.Taught)
 }
 
 // checkAnswers refuses a job whose answers would not fit in a worker's memory.
@@ -55,29 +71,75 @@ func (s *Extraction) patchProblem(ctx context.Context, t scene.Task) (*patches.P
 	})
 }
 
-// patchAnswers fits a head to the labelled patches, and applies it to all. Those of an image that the teacher has not seen are zeros, which favour no kind.
-func (s *Extraction) patchAnswers(ctx context.Context, t scene.Task) (*Answers, error) {
-	j := s.from.job
-	p, err := s.patchProblem(ctx, t)
+// patchComponents finds the principal components of a sample of the patches.
+func (s *Extraction) patchComponents(ctx context.Context) (*patches.Head, error) {
+	const most = 200 // images
+	j, images := s.from.job, subset.Spread(s.numbers, most)
+	rows, columns, width := j.Teacher.FeatureMap()
+	var sample []float32
+	err := s.from.each(ctx, images, func(image int, features []float32) error {
+		order := random.New(random.PurposeLook, 3, uint64(image)).Perm(rows * columns)
+		for _, patch := range order[:min(len(order), patches.Enough/len(images))] {
+			sample = append(sample, features[patch*width:][:width]...)
+		}
+		return nil
+	})
 	if err != nil {
 		return nil, err
 	}
-	head, err := p.Fit(ctx)
+	return patches.Components(sample, width, j.Spec.Teacher.Head.Components), nil
+}
+
+// patchHeads fits the two parts of the head. A part that the job does not need has no outputs.
+func (s *Extraction) patchHeads(ctx context.Context, t scene.Task) (kinds, components *patches.Head, err error) {
+	kinds, components = new(patches.Head), new(patches.Head)
+	if needsKinds(s.from.job) {
+		var p *patches.Problem
+		if p, err = s.patchProblem(ctx, t); err == nil {
+			kinds, err = p.Fit(ctx)
+		}
+	}
+	if err == nil && s.from.job.Spec.Teacher.Head.Components > 0 {
+		components, err = s.patchComponents(ctx)
+	}
+	return kinds, components, err
+}
+
+// patchAnswers fits the head, and applies it to all patches. Those of an image that the teacher has not seen are zeros, which favour no kind.
+func (s *Extraction) patchAnswers(ctx context.Context, t scene.Task) (*Answers, error) {
+	j := s.from.job
+	kinds, components, err := s.patchHeads(ctx, t)
 	if err != nil {
 		return nil, err
 	}
 	names, places := answerShape(j)
-	each := places * len(names)
-	a := &Answers{Extraction: s, Probabilities: make([]float32, j.Data.Count()*each)}
-	a.Head = &Head{Classes: names, Width: p.Width, Weights: head.Weights, Bias: head.Bias, Student: j.TeacherDigest}
+	a := &Answers{Extraction: s, Probabilities: make([]float32, j.Data.Count()*places*len(names)), Head: &Head{
+		Classes: names, Width: j.Teacher.Width(nn.FeatureMap), Student: j.TeacherDigest,
+		Weights: slices.Concat(kinds.Weights, components.Weights), Bias: slices.Concat(kinds.Bias, components.Bias),
+	}}
+	k, c := len(kinds.Bias), len(components.Bias)
+	logs, reduced, ws := make([]float32, places*k), make([]float32, places*c), new(kernel.Workspace)
 	return a, s.from.each(ctx, s.numbers, func(image int, features []float32) error {
-		head.Answer(a.Probabilities[image*each:][:each], features)
+		if k > 0 {
+			kinds.Answer(logs, features)
+		}
+		if c > 0 {
+			components.Apply(reduced, features, ws)
+		}
+		for patch := range places {
+			answer := a.Probabilities[(image*places+patch)*(k+c):]
+			copy(answer, logs[patch*k:][:k])
+			copy(answer[k:], reduced[patch*c:][:c])
+		}
 		return nil
 	})
 }
 
 // scorePatches gives the trial the mean IoU of the head's patches, over the classes that can be cross-validated.
 func (t *Trial) scorePatches(ctx context.Context, dense scene.Task) error {
+	if !needsKinds(t.from.job) {
+		return nil
+	}
 	p, err := t.patchProblem(ctx, dense)
 	if err != nil {
 		return err

@@ -75,8 +75,10 @@ func newLane(t *Trainer) (*lane, error) {
 	}
 	if c.Scenes != nil {
 		l.scenes = newSceneLane(c, size)
-		values := size * SampledCells * c.Scenes.Classes
-		l.pairs[0] = loss.Pair{Teacher: make([]float64, values), Student: make([]float64, values)}
+		l.pairs = []loss.Pair{sampledPair(size, c.Scenes.Classes)}
+		if p := l.scenes.patches; p != nil {
+			l.pairs = append(l.pairs, sampledPair(size, p.shape.C))
+		}
 	}
 	var err error
 	l.training, err = c.Student.NewTraining(t.state.Model, nn.TrainingConfig{

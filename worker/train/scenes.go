@@ -12,7 +12,8 @@ import (
 	"pupil/worker/nn"
 )
 
-// Scenes is what a job for masks or boxes needs besides its Loss, whose only head is SampledCells of the student's map.
+// Scenes is what a job for masks or boxes needs besides its Loss, whose first head is SampledCells of the student's map. If the student
+// has a projection, a second head compares as many cells of that with the last channels of the teacher's answers.
 type Scenes struct {
 	Criterion         func() scene.Criterion
 	Labelled, Guessed int  // the terms of the Loss that are the criterion's parts; -1: there is none
@@ -47,13 +48,18 @@ func (a *averaged) of(s *State) (_ *nn.Frozen, err error) {
 type sceneLane struct {
 	*Scenes
 	criterion       scene.Criterion
-	logits, guesses []task.Map // by scene
+	logits, guesses []task.Map  // by scene
+	shape           graph.Shape // of the logits
+	patches         *patchLane  // nil unless the student learns the teacher's patch features
 }
 
 func newSceneLane(c Config, size int) *sceneLane {
 	s, shape := &sceneLane{Scenes: c.Scenes, criterion: c.Scenes.Criterion()}, c.Student.Graph().Shape(graph.Logits)
 	s.logits = slices.Repeat([]task.Map{{Rows: shape.H, Columns: shape.W, Channels: shape.C}}, size)
-	s.guesses = slices.Clone(s.logits)
+	s.guesses, s.shape = slices.Clone(s.logits), shape
+	if projection := c.Student.Graph().Shape(graph.Projection); projection.C > 0 {
+		s.patches = &patchLane{shape: projection, offsets: make([]int, size*SampledCells)}
+	}
 	return s
 }
 
@@ -98,29 +104,40 @@ func (l *lane) sceneLoss(features, gradients [][]float32) (evaluated, error) {
 	parts := s.criterion.Evaluate(scenes, s.logits, gradient, scene.Parts{Labelled: weight(s.Labelled), Guessed: weight(s.Guessed)})
 	pair := l.pairs[0]
 	clear(pair.Teacher)
-	s.eachSampled(func(row, image, offset int, at scene.Point) {
+	eachSampled(l.size, s.shape, func(row, image, offset int, at scene.Point) {
 		widen(pair.Student[row*s.Classes:], logits[offset:][:s.Classes])
 		if p := scenes[image].At(at); s.Taught && p.Answers != nil && p.ToImage.Apply(at).In(scene.Whole) {
 			scene.Add(pair.Teacher[row*s.Classes:][:s.Classes], p.Answers, p.ToImage.Apply(at), 1)
 		}
 	})
+	if s.patches != nil {
+		s.patches.sample(l.pairs[1], scenes, features[1])
+	}
 	given := map[int]float64{s.Labelled: share * parts.Labelled, s.Guessed: share * parts.Guessed}
 	result, err := t.evaluate(l.loss, loss.Batch{Heads: l.pairs, Given: given}, l.reduce)
 	if err == nil && s.Taught {
-		s.eachSampled(func(row, _, offset int, _ scene.Point) {
+		eachSampled(l.size, s.shape, func(row, _, offset int, _ scene.Point) {
 			for k, g := range result.Gradients[0][row*s.Classes:][:s.Classes] {
 				gradient[offset+k] += float32(g)
 			}
 		})
 	}
+	if err == nil && s.patches != nil {
+		s.patches.spread(gradients[1], result.Gradients[1])
+	}
 	return result, err
 }
 
-// eachSampled visits the rows of the loss's head, with the offsets of their cells in the batch's logits.
-func (s *sceneLane) eachSampled(visit func(row, image, offset int, at scene.Point)) {
-	m := s.logits[0]
-	for i := range len(s.logits) * SampledCells {
-		image, row, column := i/SampledCells, i%SampledCells/sampledSide*m.Rows/sampledSide, i%sampledSide*m.Columns/sampledSide
-		visit(i, image, ((image*m.Rows+row)*m.Columns+column)*m.Channels, scene.Centre(row, column, m.Rows, m.Columns))
+// sampledPair returns the memory of a head of the loss.
+func sampledPair(images, channels int) loss.Pair {
+	values := images * SampledCells * channels
+	return loss.Pair{Teacher: make([]float64, values), Student: make([]float64, values)}
+}
+
+// eachSampled visits the rows of a head of the loss, with the offsets of their cells in a batch of maps.
+func eachSampled(images int, m graph.Shape, visit func(row, image, offset int, at scene.Point)) {
+	for i := range images * SampledCells {
+		image, row, column := i/SampledCells, i%SampledCells/sampledSide*m.H/sampledSide, i%sampledSide*m.W/sampledSide
+		visit(i, image, ((image*m.H+row)*m.W+column)*m.C, scene.Centre(row, column, m.H, m.W))
 	}
 }

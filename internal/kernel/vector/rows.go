@@ -134,3 +134,26 @@ func (r Rows) Products(with []float32, threads int, visit func(i int, products [
 		}
 	})
 }
+
+// Orthonormal applies Gram-Schmidt to the rows, twice to make up for rounding. It drops rows that depend on earlier ones.
+func Orthonormal(rows []float32, width int) (basis []float32) {
+	products, along := make([]float32, len(rows)/width), make([]float32, width)
+	var ws kernel.Workspace
+	for row := range slices.Chunk(rows, width) {
+		before, n := Dot(row, row), len(basis)/width
+		for pass := 0; pass < 2 && n > 0; pass++ {
+			kernel.Gemm(false, false, n, 1, width, basis, width, row, 1, false, products, 1, &ws)
+			kernel.CombineRows(along, basis, products[:n])
+			for i, v := range along {
+				row[i] -= v
+			}
+		}
+		if after := Dot(row, row); after > 1e-10*before {
+			length := math.Sqrt(after)
+			for _, v := range row {
+				basis = append(basis, float32(float64(v)/length))
+			}
+		}
+	}
+	return basis
+}

@@ -124,6 +124,7 @@ type Config struct {
 	Channels     int     `json:"channels"`     // of the images: 1 or 3
 
 	// Projection is the width of a linear layer on the pooled features, besides the classifier; 0: none, as in other libraries.
+	// With a decoder, the layer reads one of the decoder's maps instead.
 	Projection int `json:"projection,omitempty"`
 
 	// Embedding makes the projection the network's features, in place of the pooled ones. Such a network has no classifier.
@@ -208,8 +209,7 @@ func (v variant) graphAt(c Config, n naming, height, width int) (*graph.Graph, e
 		return nil, fmt.Errorf("%s: %w", b.Title(), err)
 	}
 	if c.Projection > 0 { // last, so that all other parameters are as they are without it
-		init := graph.Default(b.Shape(graph.Pooled).C)
-		b.Graph.Outputs[graph.Projection] = b.Linear(b.Value(graph.Pooled), "projection", c.Projection, "", init, init)
+		b.Graph.Outputs[graph.Projection] = b.projection(c.Projection)
 	}
 	if c.Embedding {
 		b.Graph.Outputs[graph.Pooled] = b.Value(graph.Projection)

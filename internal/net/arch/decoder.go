@@ -34,8 +34,8 @@ func (c Config) decoderFaults() (faults faultList) {
 		faults = append(faults, fmt.Errorf("decoder is %d; it must be the stride 4 or 8, or 0 for none", c.Decoder))
 	case c.Size%Multiple != 0:
 		faults = append(faults, fmt.Errorf("size is %d; with a decoder it must be a multiple of %d", c.Size, Multiple))
-	case c.Outputs == 0 || c.Projection > 0 || c.Hidden > 0 || c.Transformer != Transformer{}:
-		faults = append(faults, fmt.Errorf("a decoder needs a convolutional network with outputs, and without a projection or a hidden layer"))
+	case c.Outputs == 0 || c.Hidden > 0 || c.Transformer != Transformer{}:
+		faults = append(faults, fmt.Errorf("a decoder needs a convolutional network with outputs, and without a hidden layer"))
 	}
 	return faults
 }

@@ -1,4 +1,5 @@
-// Package patches fits a linear head to the patch features of a few images, so that a teacher can say what is where in all others.
+// Package patches fits a linear head to the patch features of a few images, so that a teacher can say what is where in all others. It also finds the
+// principal components of patch features, for a student to learn.
 //
 // It takes a fixed number of steps with the kernels' products, so every worker gets the same bits.
 package patches
@@ -51,7 +52,7 @@ func (p *Problem) Add(features, shares []float32, most int) {
 	}
 }
 
-// Head is a linear layer on patch features, with a logit for each kind. It has only weights and biases.
+// Head is a linear layer on patch features, with an output for each kind or component. It has only weights and biases.
 type Head fewshot.Head
 
 // How a head is fitted.
@@ -140,13 +141,18 @@ func standardised(rows []float32, width int) (out, mean, scale []float32) {
 	return out, mean, scale
 }
 
+// Apply writes the layer's outputs for some patches, [patches, outputs].
+func (h *Head) Apply(outputs, features []float32, ws *kernel.Workspace) {
+	each := len(h.Bias)
+	width, n := len(h.Weights)/each, len(outputs)/each
+	kernel.Gemm(false, true, n, each, width, features, width, h.Weights, width, false, outputs, each, ws)
+	kernel.AddBias(n, each, outputs, h.Bias)
+}
+
 // shifted writes the logits of some patches, less the largest of each, and their exponentials.
 func (h *Head) shifted(logits, features []float32, exps []float64, ws *kernel.Workspace) {
-	kinds := len(h.Bias)
-	width, n := len(h.Weights)/kinds, len(logits)/kinds
-	kernel.Gemm(false, true, n, kinds, width, features, width, h.Weights, width, false, logits, kinds, ws)
-	kernel.AddBias(n, kinds, logits, h.Bias)
-	for row := range slices.Chunk(logits, kinds) {
+	h.Apply(logits, features, ws)
+	for row := range slices.Chunk(logits, len(h.Bias)) {
 		top := row[vector.Argmax(row)]
 		for k := range row {
 			row[k] = max(row[k]-top, -80)

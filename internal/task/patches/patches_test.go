@@ -2,11 +2,13 @@ package patches_test
 
 import (
 	"image"
+	"math"
 	"slices"
 	"testing"
 
 	"pupil/internal/base/random"
 	"pupil/internal/data/target"
+	"pupil/internal/kernel"
 	"pupil/internal/task/patches"
 )
 
@@ -60,5 +62,31 @@ func TestFinder(t *testing.T) {
 	found := f.Missed(picture(9, 1, image.Rect(1, 1, 4, 4), image.Rect(4, 1, 7, 4), image.Rect(14, 1, 15, 2), image.Rect(8, 12, 11, 15)))
 	if want := (target.Rect{8, 12, 11, 15}).Scaled(1.0/grid, 1.0/grid); len(found[0]) != 1 || found[0][0].Box != want || found[1] != nil {
 		t.Errorf("%v, want only %v", found, want)
+	}
+}
+
+// TestComponents: patches that vary along two directions give back their two causes, the stronger one first, and then zeros.
+func TestComponents(t *testing.T) {
+	const n = 8 // more than the width
+	causes := [][2]float32{{1, 1}, {1, -1}, {-1, 1}, {-1, -1}}
+	var sample []float32
+	for _, c := range causes {
+		sample = append(sample, 7+5*c[0]+c[1], 5*c[0]-c[1], 3, -2*c[0], 0, 9)
+	}
+	got := make([]float32, len(causes)*n)
+	patches.Components(sample, width, n).Apply(got, sample, new(kernel.Workspace))
+	for i, v := range got {
+		want := 0.0
+		if k := i % n; k < 2 {
+			want = float64(causes[i/n][k]) * math.Copysign(1, float64(got[k]))
+		}
+		if !(math.Abs(float64(v)-want) < 1e-4) {
+			t.Fatalf("component %d of patch %d is %v, want %v", i%n, i/n, v, want)
+		}
+	}
+	for _, constant := range [][]float32{nil, sample[:width]} {
+		if h := patches.Components(constant, width, n); !slices.Equal(h.Weights, make([]float32, n*width)) {
+			t.Errorf("%v has the components %v", constant, h.Weights)
+		}
 	}
 }

@@ -66,6 +66,9 @@ func TestMasksAndBoxes(t *testing.T) {
 		run := func(storage, flags string) (s local.Summary) {
 			args := "run job/job.yaml --json --set steps=80 --set checkpoint.every=70 --set batch=8 --set lanes=2 --set student.width=0.25 --set student.size=64" +
 				" --set student.resize=64 --set teacher.size=32 --set teacher.head.fit=true --set loss.1.trust=0.2 --set teacher.model=" + teacher
+			if task == "masks" { // the teacher's answers then have both kinds and components
+				args += " --set teacher.head.components=4 --set loss.2.name=l2 --set loss.2.features=map --set loss.2.weight=0.1"
+			}
 			testfile.JSON(t, runIn(t, folder, programs.Coordinator, args+" --storage "+storage+" "+flags), &s)
 			return s
 		}
