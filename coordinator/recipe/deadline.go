@@ -1,6 +1,10 @@
 package recipe
 
-import "pupil/coordinator/job"
+import (
+	"cmp"
+
+	"pupil/coordinator/job"
+)
 
 // hurried reports whether the deadline is so near that checkpoints and baselines would cost accuracy.
 func (w Requirements) hurried() bool { return w.Left != nil && w.Minutes < 5 }
@@ -17,15 +21,22 @@ func (r *Recipe) secondsToDeadline(step float64) float64 {
 		usable  = 0.95 // of the time; the rest is for validation, and for the probe's error
 	)
 	w := r.request
-	around := fixed + forward*step*float64(r.evaluated())/float64(w.smallest().batch())
+	around := fixed + forward*step*float64(w.method().evaluated(r))/float64(w.smallest().batch())
 	if w.baselines() {
 		around += fixed
 	}
 	return max(usable*(60*(w.Left()-w.Reserved-w.HeadMinutes())-around), 60*w.Minutes/4)
 }
 
-// evaluated returns about how many images pass through the student outside the steps.
-func (r *Recipe) evaluated() int {
+// evaluatedScenes counts each whole image as the crops that it holds. A dense student has no baselines, and sees its training images only for a calibration.
+func (r *Recipe) evaluatedScenes() int {
+	const calibrating = 200
+	p := r.request.Pictures
+	scale, aspect := float64(get[int](&r.file, "student.resize"))/float64(r.net.size), cmp.Or(p.Frame.Aspect, 1)
+	return int(scale * scale * max(aspect, 1/aspect) * float64(p.Held+p.Spare+p.Validation+min(p.Train, calibrating)))
+}
+
+func (r *Recipe) evaluatedPooled() int {
 	w, p := r.request, r.request.Pictures
 	plan := job.Evaluate{Quick: true, Bank: w.bank()}.Plan(len(p.Classes))
 	bank, sample := min(p.Train, plan.Student.Training), min(p.Held, plan.Untrained.Test)

@@ -30,6 +30,7 @@ type method struct {
 	writeLoss   func(*lossWriter)                                    // the terms that learn the labels
 	writeLength func(r *Recipe, seconds, step, teacher float64) bool // as Fit, given the seconds for all steps and for one
 	keepInput   func(*Recipe)                                        // of the student that an update continues
+	evaluated   func(*Recipe) int                                    // about how many inputs pass through the student outside the steps
 }
 
 func (w Requirements) traits() task.Traits { return tasks.Traits(w.Task) }
@@ -42,7 +43,7 @@ func (w Requirements) method() method {
 
 			networks: sceneNetworks, smallest: smallestScenePlan, tunedLanes: sceneLanes, teacherSize: sceneTeacherSize,
 			writeInput: (*Recipe).writeDecoder, writeViews: (*Recipe).writeSceneViews, writeLoss: (*lossWriter).scenes,
-			writeLength: (*Recipe).writeSteps, keepInput: (*Recipe).keepDecoder,
+			writeLength: (*Recipe).writeSteps, keepInput: (*Recipe).keepDecoder, evaluated: (*Recipe).evaluatedScenes,
 		}
 	}
 	m := method{
@@ -51,7 +52,7 @@ func (w Requirements) method() method {
 
 		networks: pooledNetworks, smallest: smallestPooledPlan, tunedLanes: pooledLanes, teacherSize: pooledTeacherSize,
 		writeInput: (*Recipe).writeSize, writeViews: (*Recipe).writePooledViews, writeLoss: (*lossWriter).pooled,
-		writeLength: (*Recipe).writeEpochs, keepInput: (*Recipe).keepCrop,
+		writeLength: (*Recipe).writeEpochs, keepInput: (*Recipe).keepCrop, evaluated: (*Recipe).evaluatedPooled,
 	}
 	if w.Faces {
 		m.networks, m.teacherSize, m.writeViews, m.writeLoss = faceNetworks, faceTeacherSize, (*Recipe).writeFaceViews, (*lossWriter).faces

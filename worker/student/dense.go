@@ -208,11 +208,17 @@ func (c *computer) mapAll(ctx context.Context, w *work) error {
 		c.mapper = c.model.NewMapper()
 	}
 	return c.each(ctx, w, func(i int, data []byte) (broken, err error) {
+		to, key := &w.results[i], shareKey(w.results[i].Sum, w.items[i].Decoding)
+		if to.Dense = c.model.maps.get(key); to.Dense != nil {
+			return nil, nil
+		}
 		s, broken := c.model.DecodeScene(data, w.items[i].Decoding)
 		if broken != nil {
 			return broken, nil
 		}
-		w.results[i].Dense, err = c.mapper.Map(ctx, s)
+		if to.Dense, err = c.mapper.Map(ctx, s); err == nil {
+			c.model.maps.put(key, *to.Dense)
+		}
 		return nil, err
 	})
 }

@@ -44,6 +44,7 @@ type Model struct {
 	view   *augment.Pipeline
 	frozen func() (*nn.Frozen, error) // made when it is first needed
 	shapes *shapes                    // in its place, of a Dense model
+	maps   *mapCache                  // of a Dense model that is being evaluated
 
 	file *featurefile.Teacher // in place of a network, of a teacher that is a file of features
 
@@ -157,7 +158,7 @@ func (m *Model) With(view *augment.Pipeline) (*Model, error) {
 			want.Size, want.Size, want.Channels)
 	}
 	other := *m
-	other.view, other.Cache = view, nil // the view may be random
+	other.view, other.Cache, other.maps = view, nil, nil // the view may be random
 	return &other, nil
 }
 

@@ -13,8 +13,9 @@ import (
 	"pupil/worker/student/verdict"
 )
 
-// scoreDense is the scoringStage for a task whose maps are too large to keep, so that each pass over the images runs the network again.
+// scoreDense is the scoringStage for a task whose maps may be too large to keep. Each pass over the images computes those that were not kept.
 func (e *evaluation) scoreDense(ctx context.Context, final, m *Model, r *Report) error {
+	m.maps = e.Shares.mapsOf(ctx, m)
 	c, err := m.Classifier(nil)
 	if err != nil {
 		return err

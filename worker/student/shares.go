@@ -1,6 +1,7 @@
 package student
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strconv"
@@ -33,6 +34,9 @@ func ComputeShare(ctx context.Context, j *setup.Job, final, measured *nn.State, 
 	if err != nil {
 		return err
 	}
+	if j.StudentConfig.Decoder > 0 {
+		return e.computeMaps(ctx, cmp.Or(measured, final), lanes)
+	}
 	passes, err := e.passes(ctx, final, measured)
 	if err != nil {
 		return err
@@ -56,9 +60,6 @@ type pass struct {
 // passes lists what EvaluateRun spends most of its time on.
 func (e *evaluation) passes(ctx context.Context, finalState, measuredState *nn.State) (all []pass, err error) {
 	j := e.job
-	if j.StudentConfig.Decoder > 0 { // whose maps are larger than their images
-		return nil, nil
-	}
 	add := func(m *Model, d *dataset.Dataset, limit int, labelled bool) {
 		if m != nil && d != nil {
 			all = append(all, pass{m, d, limit, labelled})
@@ -147,11 +148,7 @@ func (e *evaluation) computePass(ctx context.Context, p pass, lanes []int) error
 	if err != nil {
 		return err
 	}
-	var own []int
-	for _, lane := range lanes {
-		own = append(own, numbers[lane*len(numbers)/e.job.Spec.Lanes:(lane+1)*len(numbers)/e.job.Spec.Lanes]...)
-	}
-	own = slices.DeleteFunc(own, func(image int) bool { return store.Has(shareKey(sums[image], p.data.Decoding())) })
+	own := slices.DeleteFunc(e.ofLanes(numbers, lanes), func(image int) bool { return store.Has(shareKey(sums[image], p.data.Decoding())) })
 	p.model.Cache = e.Cache
 	err = p.model.Stream(ctx, images.FromNumbers(p.data, own), StreamConfig{SkipBroken: true, Threads: e.Threads}, func(r Result) error {
 		if r.Broken == nil && store.Add(shareKey(r.Sum, p.data.Decoding()), r.row()) >= feature.PackBytes {
@@ -163,6 +160,14 @@ func (e *evaluation) computePass(ctx context.Context, p pass, lanes []int) error
 		return err
 	}
 	return store.Flush(ctx)
+}
+
+// ofLanes returns some lanes' part of a list of images.
+func (e *evaluation) ofLanes(numbers, lanes []int) (own []int) {
+	for _, lane := range lanes {
+		own = append(own, numbers[lane*len(numbers)/e.job.Spec.Lanes:(lane+1)*len(numbers)/e.job.Spec.Lanes]...)
+	}
+	return own
 }
 
 func (p pass) images(ctx context.Context) ([]int, error) {
@@ -210,11 +215,18 @@ func (s *Shares) lookUp(ctx context.Context, m *Model) func(sum string, by augme
 		if err == nil {
 			row, found, err = store.Append(ctx, nil, shareKey(sum, by))
 		}
-		if found {
-			s.Found.Add(1)
-		} else {
-			s.Missed.Add(1)
-		}
+		s.count(found)
 		return row, found
+	}
+}
+
+// count records a look-up. s may be nil.
+func (s *Shares) count(found bool) {
+	switch {
+	case s == nil:
+	case found:
+		s.Found.Add(1)
+	default:
+		s.Missed.Add(1)
 	}
 }

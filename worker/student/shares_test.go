@@ -4,8 +4,11 @@ import (
 	"reflect"
 	"testing"
 
+	"pupil/coordinator/job"
+	"pupil/internal/data/target"
 	"pupil/storage/mem"
 	"pupil/worker/nn"
+	"pupil/worker/setup"
 	"pupil/worker/student"
 )
 
@@ -17,6 +20,27 @@ func TestShares(t *testing.T) {
 		t.Fatal(err)
 	}
 	j.Teacher, j.TeacherState, j.TeacherConfig = teacher.Network, teacher.State, teacher.Config
+	checkShares(t, j)
+}
+
+func TestSharesOfMaps(t *testing.T) {
+	folder := t.TempDir()
+	packLabelled(t, folder, target.Boxes, map[string]int{"train": 8, "test": 4})
+	const text = `{name: fruit, task: boxes, dataset: {train: train, test: test}, batch: 8, lanes: 2, steps: 1,
+ student: {architecture: resnet20, width: 0.25, size: 32, decoder: 4}}`
+	spec, err := job.Decode([]byte(text), "job", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	spec.Resolve(folder)
+	j, err := setup.Open(t.Context(), spec)
+	if err != nil {
+		t.Fatal(err)
+	}
+	checkShares(t, j)
+}
+
+func checkShares(t *testing.T, j *setup.Job) {
 	weights, trained := j.Student.NewState(), mem.New()
 	j.Student.Init(weights, 3)
 	if err := nn.SaveFolder(t.Context(), trained, j.Student, weights, j.StudentConfig, nil); err != nil {

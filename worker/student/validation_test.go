@@ -19,28 +19,9 @@ import (
 
 // TestValidationChooses: all that a run stores with its student follows from dataset.validation, and its score is that of dataset.test.
 func TestValidationChooses(t *testing.T) {
-	classes := []string{"apple", "lime"}
-	for task, label := range map[string]func(class int) dataset.Sample{
-		"": func(class int) dataset.Sample { return dataset.Sample{Label: class} },
-		target.Tags: func(class int) dataset.Sample {
-			return dataset.Sample{Label: -1, Target: target.Tagging{Yes: classes[class : class+1]}.Encode()}
-		},
-		target.Boxes: func(class int) dataset.Sample {
-			return dataset.Sample{Label: -1, Target: target.Objects{Boxes: []target.Box{{Class: classes[class], Box: target.Rect{0.1, 0.1, 0.9, 0.9}}}}.Encode()}
-		},
-	} {
+	for _, task := range []string{"", target.Tags, target.Boxes} {
 		folder := t.TempDir()
-		for name, count := range map[string]int{"train": 30, "a": 24, "b": 10} {
-			w, err := dataset.NewWriter(testbucket.Open(t, system.FileURL(filepath.Join(folder, name))), dataset.WriterOptions{Task: task, Classes: classes})
-			for i := 0; i < count && err == nil; i++ {
-				sample := label(i % 2)
-				sample.Name = fmt.Sprint(i, ".png")
-				err = w.AddSample(t.Context(), sample, fruit(t, classes[i%2], uint64(100*count+i)))
-			}
-			if err != nil || w.Close(t.Context()) != nil {
-				t.Fatal(err)
-			}
-		}
+		packLabelled(t, folder, task, map[string]int{"train": 30, "a": 24, "b": 10})
 		byA, _ := evaluated(t, folder, task, "test: a")
 		byB, _ := evaluated(t, folder, task, "test: b")
 		if got, images := evaluated(t, folder, task, "validation: a, test: b"); got != byA || got == byB || images != 10 {
@@ -81,4 +62,29 @@ func evaluated(t *testing.T, folder, task, heldOut string) (files string, images
 		return files, r.Score.Images
 	}
 	return files, r.Classifier.Images
+}
+
+// packLabelled packs datasets of some names and sizes, with the labels of a task.
+func packLabelled(t *testing.T, folder, task string, counts map[string]int) {
+	classes := []string{"apple", "lime"}
+	label := map[string]func(class int) dataset.Sample{
+		"": func(class int) dataset.Sample { return dataset.Sample{Label: class} },
+		target.Tags: func(class int) dataset.Sample {
+			return dataset.Sample{Label: -1, Target: target.Tagging{Yes: classes[class : class+1]}.Encode()}
+		},
+		target.Boxes: func(class int) dataset.Sample {
+			return dataset.Sample{Label: -1, Target: target.Objects{Boxes: []target.Box{{Class: classes[class], Box: target.Rect{0.1, 0.1, 0.9, 0.9}}}}.Encode()}
+		},
+	}[task]
+	for name, count := range counts {
+		w, err := dataset.NewWriter(testbucket.Open(t, system.FileURL(filepath.Join(folder, name))), dataset.WriterOptions{Task: task, Classes: classes})
+		for i := 0; i < count && err == nil; i++ {
+			sample := label(i % 2)
+			sample.Name = fmt.Sprint(i, ".png")
+			err = w.AddSample(t.Context(), sample, fruit(t, classes[i%2], uint64(100*count+i)))
+		}
+		if err != nil || w.Close(t.Context()) != nil {
+			t.Fatal(err)
+		}
+	}
 }

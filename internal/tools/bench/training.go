@@ -16,6 +16,7 @@ import (
 	"pupil/coordinator/local"
 	"pupil/coordinator/newjob"
 	"pupil/internal/base/system"
+	"pupil/internal/data/target"
 	"pupil/internal/featurecache"
 )
 
@@ -86,11 +87,13 @@ func resident(root int) (sum int) {
 	return sum
 }
 
-// accuracy is that of the student in percent, or for faces how often the nearest person is right; 0: it was not measured.
+// accuracy is that of the student in percent, for faces how often the nearest person is right, and for boxes the AP50; 0: it was not measured.
 func (t training) accuracy() float64 {
 	switch {
 	case t.People != nil:
 		return 100 * t.People.Student.Nearest
+	case t.Task == target.Boxes && t.Score != nil:
+		return 100 * t.Score.Value
 	case t.Accuracy != nil:
 		return 100 * *t.Accuracy
 	}

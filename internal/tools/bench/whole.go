@@ -33,7 +33,7 @@ type wholeJob struct {
 	minutes, tolerance float64
 	gains              map[string]string
 	link               int
-	work               string
+	work, words        string
 
 	args []string // of coordinator train, without its folder
 }
@@ -50,6 +50,9 @@ const wholeJobHelp = `.
 The arguments are those of coordinator train, without its folder, and the images need a test folder. This machine first trains
 alone for --minutes. Each cluster then gets that time divided by a gain, and by the next one if its student is less accurate.
 
+With --boxes-from-words, IMAGES is a set in YOLO's format. The student learns train/images without their labels, and is measured
+by its AP50 on test. The defaults are then --minutes 20 and --gains 8=6/5/4, whose first gain is the goal for this job.
+
 The workers and the client stand for machines like this one, as in scale-out: their CPU and all links are slowed by the same
 factor, and times are divided by it. No features are cached, but the workers have the models. They read everything else over the
 coordinator's link. The programs' own timers are not slowed, and a slowed thread can use its whole machine, which both flatter
@@ -61,6 +64,12 @@ func wholeJobCommand() *cobra.Command {
 		Use: "whole-job -- IMAGES [FLAG]...", Short: "Time coordinator train on emulated clusters, to one machine's accuracy (resumable)", Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			b.args = args
+			if b.words != "" && !cmd.Flags().Changed("minutes") {
+				b.minutes = 20
+			}
+			if b.words != "" && !cmd.Flags().Changed("gains") {
+				b.gains = map[string]string{"8": "6/5/4"}
+			}
 			return b.run(cmd.Context())
 		},
 	}
@@ -69,6 +78,7 @@ func wholeJobCommand() *cobra.Command {
 	f.Float64Var(&b.minutes, "minutes", 4, "time for one machine")
 	f.StringToStringVar(&b.gains, "gains", map[string]string{"2": "1.8/1.5", "8": "5/4/3"}, "WORKERS=GAIN/GAIN,...: the gains to try, the highest first")
 	f.Float64Var(&b.tolerance, "tolerance", 1, "points by which a student may fall short")
+	f.StringVar(&b.words, "boxes-from-words", "", "learn boxes from these names of the classes alone, in the order of their numbers, such as cat,dog")
 	f.IntVar(&b.link, "link", 1000, "rate of each machine's link, in Mbit/s in each direction")
 	f.StringVar(&b.work, "work", "runs/whole-job", "folder for the results; delete a case's file to measure it again")
 	return cmd
@@ -85,9 +95,14 @@ func (b *wholeJob) run(ctx context.Context) (err error) {
 			}
 		}
 	}
-	name := fmt.Sprintf("%s-%08x", filepath.Base(b.args[0]), crc32.ChecksumIEEE(fmt.Append(nil, b.args, b.minutes, b.link)))
+	name := fmt.Sprintf("%s-%08x", filepath.Base(b.args[0]), crc32.ChecksumIEEE(fmt.Append([]byte(b.words), b.args, b.minutes, b.link)))
 	if b.work, err = filepath.Abs(filepath.Join(b.work, name)); err != nil {
 		return err
+	}
+	if b.words != "" {
+		if b.args, err = boxesFromWords(b.args, b.words, filepath.Join(b.work, "set")); err != nil {
+			return err
+		}
 	}
 	alone, err := trainOnce(ctx, filepath.Join(b.work, "alone"), b.minutes, true, b.args...)
 	if err != nil {
@@ -201,9 +216,10 @@ func (b *wholeJob) warmUp(c *ownCluster, e *emulation) error {
 	}
 	submit := c.command(e.coordinator.Command([]string{
 		"bin/coordinator", "submit", filepath.Join(job, newjob.File), "--wait", "--evaluate=false", "--patience=1m", "--set=dataset.train=" + few,
-		"--set=dataset.test=", "--set=steps=1", "--set=batch=2", "--set=lanes=1",
+		"--set=dataset.test=", "--set=dataset.validation=", "--set=steps=1", "--set=batch=2", "--set=lanes=1",
 	}))
-	if out, err := submit.CombinedOutput(); err != nil {
+	const unseen = "the teacher does not see" // so few images may not show a detector each class
+	if out, err := submit.CombinedOutput(); err != nil && !bytes.Contains(out, []byte(unseen)) {
 		return fmt.Errorf("%w\n%s", err, out)
 	}
 	stores, _ := filepath.Glob(filepath.Join(filepath.Dir(c.data), "*", wire.FeaturesFolder)) // the patterns are valid

@@ -1,0 +1,133 @@
+package student
+
+import (
+	"bytes"
+	"context"
+	"encoding/gob"
+	"errors"
+	"slices"
+	"sync"
+
+	"pupil/internal/task"
+	"pupil/storage"
+	"pupil/storage/dataset"
+	"pupil/storage/safetensors"
+	"pupil/worker/nn"
+	"pupil/worker/student/images"
+	"pupil/worker/train"
+)
+
+// This file lets an evaluation compute a dense student's map of an image only once, on any of the run's workers.
+
+// keptValues bounds the maps that an evaluation keeps. That is enough for a thousand images with boxes of a few classes.
+const keptValues = 16 << 20
+
+// mapCache keeps one network's maps by shareKey, for as long as it has room. It is safe for concurrent use, and nil keeps nothing.
+type mapCache struct {
+	mu     sync.Mutex
+	maps   map[uint64]task.Map
+	room   int     // values
+	shares *Shares // counts the look-ups; may be nil
+}
+
+// get returns a copy of a map, or nil.
+func (c *mapCache) get(key uint64) *task.Map {
+	if c == nil {
+		return nil
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	m, found := c.maps[key]
+	if c.shares.count(found); !found {
+		return nil
+	}
+	m.Values = slices.Clone(m.Values)
+	return &m
+}
+
+// put keeps a copy of a map, and reports whether there was room.
+func (c *mapCache) put(key uint64, m task.Map) bool {
+	if c == nil {
+		return false
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if len(m.Values) > c.room {
+		return false
+	}
+	m.Values = slices.Clone(m.Values)
+	c.maps[key], c.room = m, c.room-len(m.Values)
+	return true
+}
+
+// mapsFolder holds a student's maps, in one file for each worker. A file's name is its checksum.
+func (s *Shares) mapsFolder(network *nn.Network, weights *nn.State) (storage.Bucket, error) {
+	network, weights, err := train.Saved(network, weights)
+	if err != nil {
+		return nil, err
+	}
+	digest, err := safetensors.Digest(network.Export(weights))
+	return storage.Prefix(s.Bucket, "maps-"+digest), err
+}
+
+// computeMaps stores the maps of some lanes' held-out images, as far as these lanes' part of keptValues goes.
+func (e *evaluation) computeMaps(ctx context.Context, weights *nn.State, lanes []int) error {
+	m, err := NewModel(e.job.Student, weights, e.job.StudentConfig)
+	if err != nil {
+		return err
+	}
+	own, full := &mapCache{maps: map[uint64]task.Map{}, room: keptValues / e.job.Spec.Lanes * len(lanes)}, errors.New("the share is full")
+	for _, d := range []*dataset.Dataset{e.test, e.validation} {
+		if d == nil {
+			continue
+		}
+		numbers, err := d.Spread(ctx, 0)
+		if err != nil {
+			return err
+		}
+		c := StreamConfig{Dense: true, SkipBroken: true, Threads: e.Threads}
+		err = m.Stream(ctx, images.FromNumbers(d, e.ofLanes(numbers, lanes)), c, func(r Result) error {
+			if r.Broken == nil && !own.put(shareKey(r.Sum, d.Decoding()), *r.Dense) {
+				return full
+			}
+			return nil
+		})
+		if err != nil && !errors.Is(err, full) {
+			return err
+		}
+	}
+	folder, err := e.Shares.mapsFolder(m.Network, weights)
+	if err != nil {
+		return err
+	}
+	var file bytes.Buffer
+	if err := gob.NewEncoder(&file).Encode(own.maps); err != nil {
+		return err
+	}
+	return storage.WriteAll(ctx, folder, dataset.Sum(file.Bytes()), file.Bytes())
+}
+
+// mapsOf returns a cache with the maps that the workers have computed for a student. s may be nil. What cannot be read counts as missing.
+func (s *Shares) mapsOf(ctx context.Context, m *Model) *mapCache {
+	const largest = 10 * keptValues // bytes
+	c := &mapCache{maps: map[uint64]task.Map{}, room: keptValues, shares: s}
+	if s == nil {
+		return c
+	}
+	folder, err := s.mapsFolder(m.Network, m.State)
+	if err != nil {
+		return c
+	}
+	files, _ := folder.List(ctx, "")
+	for _, file := range files {
+		var some map[uint64]task.Map
+		data, err := storage.ReadAll(ctx, folder, file.Key, largest)
+		if err != nil || dataset.Sum(data) != file.Key || gob.NewDecoder(bytes.NewReader(data)).Decode(&some) != nil {
+			continue
+		}
+		for key, found := range some {
+			c.put(key, found)
+		}
+	}
+	return c
+}
