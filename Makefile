@@ -79,15 +79,20 @@ NOASM := -tags noasm ./internal/kernel/... ./internal/net/... ./worker/nn/...
 # The kernel tests that are quick under emulation.
 TWINS := LikeGo|Fixed|Extremes|Activation|^Test(Depthwise|DepthwiseTiles|BatchNorm|GemmRows|Sandwich|Pixels|InverseDCT|Updates|ExactTokens|SumsDoNotOverflow)$$
 
-# make race runs TestShare with the plain Go kernels.
+# Tests of how graphs are put together, which other kernels do not change. make race runs TestShare with the plain Go kernels.
+STRUCTURAL := ^Test(Share|ADecoderAtAnyShape|FeatureMap|FrozenStages.*|GradientsOfADecoder.*|InitIdentityBranches|InputSizes|PlannedBytes)$$
+
+.PHONY: other-kernels
+other-kernels:
+	$(GO) test -skip '$(STRUCTURAL)' $(NOASM)
+	.ci/twins '$(TWINS)'
+
 .PHONY: check
 check: lint api ## lint, check the Go API, test the plain Go kernels, alert rules and Helm chart, and look for races
-	$(GO) test -skip '^TestShare$$' $(NOASM)
-	.ci/twins '$(TWINS)'
 	rm -rf $(BIN)/scrapes && mkdir -p $(BIN)/scrapes
 	PUPIL_SCRAPES=$(CURDIR)/$(BIN)/scrapes $(GO) test -count=1 -tags e2e -run 'Metrics$$' ./internal/tools/testcluster
 	cd deploy/prometheus/_check && $(GO) run $(QUICK) . ../pupil-alerts.yaml ../../grafana/pupil.json ../../../$(BIN)/scrapes
-	$(MAKE) chart
+	$(MAKE) --jobs=2 --output-sync=target other-kernels chart
 	$(MAKE) race
 
 .PHONY: test-arm64
@@ -108,8 +113,12 @@ chart: ## test the Helm chart, container images, compose file and systemd units
 	cd deploy/images && $(GO) mod tidy -diff && $(ROOMY) $(GO) vet ./... && $(GO) test -count=1 ./...
 
 # The race detector skips single-goroutine packages, and tests that differ from others only numerically.
-SEQUENTIAL := machine|scaling|audit|authority|cluster|job|recipe|view|archive|labels|location|pickle|safetensors|tfjs|torchfile|weights|plain|table|verdict
+SEQUENTIAL := machine|scaling|audit|authority|cluster|job|recipe|view|archive|labels|location|pickle|safetensors|tfjs|torchfile|weights|plain|table|verdict|measure|preflight
 NUMERIC    := ^Test(Learning|OverClustering|LargeIsStored|LargeIsDamaged|Wire16|AverageAndClip|Plateau|PlanDoesNotMatterInAnyKernel|Plans|ValidationChooses)$$
+NUMERIC    := $(NUMERIC)|^Test(Neighbours|BaselinesAreFair|EvaluateOnTraining|EvaluateManyClasses|RunLeavesDetector|FitIsJudgedByNewImages)$$
+NUMERIC    := $(NUMERIC)|^Test(HeatIsTheSlopeOfTheScore|CacheTellsModelsApart|ThresholdForFaces|CalibrationIsKept|CentralDifferences|TornRecord)$$
+NUMERIC    := $(NUMERIC)|^Test(Shortlist|CopiesAreHeldOutTogether|UnlabelledAreHeldOut|CooldownLeavesGainsAlone|AgainstPlainTrainer)$$
+NUMERIC    := $(NUMERIC)|^TestPlanAndThreadsDoNotMatter$$/^(conditional|pooled)$$
 RACE        = -race $(QUICK) -tags e2e $$($(GO) list ./allreduce/... ./storage/... ./worker/feed ./worker/train ./worker/student/... ./worker/agent \
 	./coordinator/... ./loss/... ./internal/data/source ./internal/album | grep -Ev '/($(SEQUENTIAL))$$')
 GCC        := command -v gcc >/dev/null || .ci/apt gcc libc6-dev

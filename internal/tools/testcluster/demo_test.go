@@ -20,7 +20,8 @@ import (
 func TestWholeJob(t *testing.T) {
 	t.Parallel()
 	folder := filepath.Join(t.TempDir(), "run")
-	s := testcluster.Run(t, demo, "--workers", "2", "--storage", folder)
+	const bank = "--set=evaluate.bank=2000" // a third of the images
+	s := testcluster.Run(t, demo, bank, "--workers", "2", "--storage", folder)
 	if s.Folder != folder || s.Outcome != "finished" || s.Steps == 0 || s.ImagesPerSecond <= 0 {
 		t.Errorf("summary %+v", s)
 	}
@@ -71,7 +72,7 @@ func TestWholeJob(t *testing.T) {
 		t.Errorf("the page: %v", err)
 	}
 
-	again := testcluster.Run(t, demo, "--workers", "1", "--storage", folder, "--resume")
+	again := testcluster.Run(t, demo, bank, "--workers", "1", "--storage", folder, "--resume")
 	if again.WeightsSHA256 != s.WeightsSHA256 {
 		t.Error("--resume of a finished run tells of other weights")
 	}
