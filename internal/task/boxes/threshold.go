@@ -73,7 +73,7 @@ const lowestPercent, highestPercent = 5, 95
 type curve struct {
 	objects      int
 	found, given [highestPercent + 1]int // right boxes at an IoU of 0.5, and all boxes
-	miscount     [highestPercent + 1]int // the sum of the errors of the images' counts
+	miscount     [highestPercent + 1]int // the sum of the errors of each image's count, and of each class's total
 }
 
 func (c *curve) add(r *record) {
@@ -89,21 +89,24 @@ func (c *curve) add(r *record) {
 				lacking[o.image]--
 			}
 		}
+		total := 0
 		for _, n := range lacking {
 			c.miscount[percent] += max(n, -n)
+			total += n
 		}
+		c.miscount[percent] += max(total, -total) // the images' errors alone would favour too few boxes
 	}
 }
 
-// best returns the threshold at which the F1 score less the counts' error per object is highest. A step away from the usual threshold must pay for
+// best returns the threshold at which the F1 score less a part of the counts' error per object is highest. A step away from the usual threshold must pay for
 // itself, since on few objects the best is partly chance.
 func (c *curve) best(usual float64) (chosen float64) {
-	const toll = 30 // miscounted objects, for a step of 1
+	const part, toll = 0.25, 20 // the latter in objects' worth of F1, for a step of 1
 	best, objects := math.Inf(-1), float64(c.objects)
 	for percent := lowestPercent; percent <= highestPercent; percent++ {
 		threshold := float64(percent) / 100
 		f1 := float64(2*c.found[percent]) / float64(c.given[percent]+c.objects)
-		if merit := f1 - (float64(c.miscount[percent])+float64(toll*math.Abs(threshold-usual)))/objects; merit > best {
+		if merit := f1 - (float64(part*float64(c.miscount[percent]))+float64(toll*math.Abs(threshold-usual)))/objects; merit > best {
 			best, chosen = merit, threshold
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"pupil/internal/base/plain"
 	"pupil/internal/data/annotation"
 	"pupil/internal/data/classname"
+	"pupil/internal/kernel/vector"
 	"pupil/internal/task"
 	"pupil/internal/task/boxes"
 	"pupil/internal/task/detector"
@@ -41,7 +42,8 @@ func Judge(results *annotation.Detections, c Choice) (*Lesson, error) {
 	for i, m := range results.Images {
 		results.Images[i].Boxes = distinct(m.Boxes)
 	}
-	found, faint := census(results.Images)
+	least := leastThreshold(results.Images)
+	found, faint := census(results.Images, least)
 	l := &Lesson{Classes: c.Classes}
 	if len(found) == 0 {
 		return nil, fmt.Errorf("no box in the unlabelled images has a score of %g or more", detector.Visible)
@@ -57,7 +59,7 @@ func Judge(results *annotation.Detections, c Choice) (*Lesson, error) {
 		return nil, err
 	}
 	var missing, unknown []string
-	for k, sure := range l.judge() {
+	for k, sure := range l.judge(least) {
 		if name := l.Classes[k]; !sure && c.Annotated[name] {
 			unknown, l.unsought = append(unknown, name), append(l.unsought, boxes.Found{Class: k, Score: boxes.Unsought})
 		} else if !sure {
@@ -95,23 +97,41 @@ func (l *Lesson) note(classes []string, format string) {
 	}
 }
 
-// distinct sorts an image's boxes by their scores, and keeps only the best class for a box that the detector repeats with several.
+// distinct sorts an image's boxes by their scores, and suppresses overlaps as a student does. A box that the detector repeats with several classes keeps
+// only the best.
 func distinct(all []annotation.Detection) (kept []annotation.Detection) {
 	const same = 0.9 // IoU
 	slices.SortFunc(all, func(a, b annotation.Detection) int {
 		return cmp.Or(cmp.Compare(b.Score, a.Score), slices.Compare(a.Box[:], b.Box[:]), cmp.Compare(a.Class, b.Class))
 	})
 	for _, d := range all {
-		if !slices.ContainsFunc(kept, func(k annotation.Detection) bool { return k.Box.IoU(d.Box) > same }) {
+		if !slices.ContainsFunc(kept, func(k annotation.Detection) bool {
+			overlap := k.Box.IoU(d.Box)
+			return overlap > same || overlap > boxes.Overlap && k.Class == d.Class
+		}) {
 			kept = append(kept, d)
 		}
 	}
 	return kept
 }
 
-// census lists the detector's classes in the order of their numbers. A class is clear if one of its boxes has half of the highest score of all.
-func census(images []annotation.Detected) (found, faint []string) {
-	best, numbers, least := map[string]float64{}, map[string]int{}, detector.Visible
+// leastThreshold returns the score below which no box is sure. That matters for a detector whose scores saturate: DETR gives a typical object over 0.99,
+// and most of its boxes at 0.5 are false. The images' boxes must be sorted.
+func leastThreshold(images []annotation.Detected) float64 {
+	const ratio, highest = 50, 0.7 // between the odds of a typical best box and those of the threshold; and a score
+	var best []float64
+	for _, m := range images {
+		if len(m.Boxes) > 0 && m.Boxes[0].Score >= highest {
+			best = append(best, m.Boxes[0].Score)
+		}
+	}
+	typical := vector.Median(best)
+	return min(typical/(typical+float64(ratio*(1-typical))), highest)
+}
+
+// census lists the detector's classes in the order of their numbers. A class is clear if one of its boxes reaches a threshold, and half of the highest score of all.
+func census(images []annotation.Detected, threshold float64) (found, faint []string) {
+	best, numbers, least := map[string]float64{}, map[string]int{}, max(threshold, detector.Visible)
 	for _, m := range images {
 		for _, d := range m.Boxes {
 			best[d.Class], least = max(best[d.Class], d.Score), max(least, d.Score/2)
@@ -166,10 +186,10 @@ func (l *Lesson) take(images []annotation.Detected, sources map[string][]string)
 }
 
 // judge turns the scores into certainties, and reports for each class whether it has a sure box.
-func (l *Lesson) judge() (sure []bool) {
+func (l *Lesson) judge(least float64) (sure []bool) {
 	var thresholds []float64
 	for _, c := range detector.Survey(l.images, len(l.Classes)) {
-		thresholds = append(thresholds, c.Threshold)
+		thresholds = append(thresholds, max(c.Threshold, least))
 	}
 	sure = make([]bool, len(l.Classes))
 	for i, found := range l.images {
