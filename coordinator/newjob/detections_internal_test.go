@@ -51,7 +51,7 @@ func TestClassesOfDetections(t *testing.T) {
 func TestDetectionsBesideAnnotations(t *testing.T) {
 	c := detectedFarm(t)
 	testfile.Write(t, filepath.Join(c.Pictures, "0.txt"), []byte("0 0.5 0.5 0.2 0.2\n1 0.2 0.2 0.2 0.2\n"))
-	testfile.Write(t, filepath.Join(c.Pictures, "classes.txt"), []byte("hen\ncow\n"))
+	testfile.Write(t, filepath.Join(c.Pictures, "classes.txt"), []byte("hen\ncow\nfox\n"))
 	m := packed(t, c)
 	train, err := m.work.dataset(t.Context(), dataset.SplitTrain)
 	file, other := featurefile.Open(t.Context(), m.work.path(boxesFile))
@@ -59,10 +59,10 @@ func TestDetectionsBesideAnnotations(t *testing.T) {
 		t.Fatal(err)
 	}
 	teacher, err := file.Teach(t.Context(), train, nil, [2]string{})
-	if err != nil || !slices.Equal(m.d.split.classes, []string{"hen", "cow"}) || m.d.split.targets != 1 {
+	if err != nil || !slices.Equal(m.d.split.classes, []string{"hen", "cow", "fox"}) || m.d.split.targets != 1 {
 		t.Fatalf("%+v, %v", m.d.split, err)
 	}
-	want := target.Objects{Boxes: []target.Box{{Class: "cow", Box: target.Rect{0, 0, 0.5, 1}}}, Unsought: []string{"hen"}}.Encode()
+	want := target.Objects{Boxes: []target.Box{{Class: "cow", Box: target.Rect{0, 0, 0.5, 1}}}, Unsought: []string{"hen", "fox"}}.Encode()
 	if got, err := boxfile.Target(teacher, featurefile.Key(m.d.survey.checksums[0]), m.d.split.classes); got != want {
 		t.Errorf("%s, %v", got, err)
 	}

@@ -115,8 +115,11 @@ func (v *surveyor) readLesson(ctx context.Context, parts dataset.Parts, more *da
 		l.numbers, err = v.admitResults(results, images)
 	}
 	c := boxfile.Choice{Classes: v.Classes, Sources: v.Descriptions, Annotated: target.Boxed(targetsOf(parts[0]))}
-	if c.Classes == nil {
-		c.Classes = slices.DeleteFunc(slices.Clone(parts[0].Classes), func(class string) bool { return !c.Annotated[class] })
+	if c.Classes == nil && len(c.Annotated) > 0 {
+		c.Classes = parts[0].Classes
+		for _, class := range c.Classes { // a class that the annotations only list is no reason to stop
+			c.Annotated[class] = true
+		}
 	}
 	if err == nil {
 		l.Lesson, err = boxfile.Judge(results, c)
