@@ -54,11 +54,17 @@ func (d *decoder) checkDetector(s *Spec) {
 	switch h := s.Teacher.Head; {
 	case !d.ok("teacher.head.detect", "teacher.head.prompt"):
 	case !h.Detect:
-		d.refuse([]setting{{"teacher.head.tiles", h.Tiles > 0}, {"teacher.head.unlabelled", h.Unlabelled > 0}}, "has no effect without teacher.head.detect; remove it")
+		d.refuse([]setting{
+			{"teacher.head.tiles", h.Tiles > 0}, {"teacher.head.unlabelled", h.Unlabelled > 0}, {"teacher.head.rescale", h.Rescale}, {"teacher.head.crops", h.Crops > 0},
+		}, "has no effect without teacher.head.detect; remove it")
 	case !tasks.Traits(s.Task).Detected:
 		d.fault("teacher.head.detect", "is only for the task boxes; remove it")
 	case h.Prompt == "" && !s.taughtByFile():
 		d.fault("teacher.head.prompt", "is missing, but a detector needs words; set it, such as 'a photo of a {}.'")
+	case h.Crops > 0 && s.Teacher.Second.Model == "" && d.ok("teacher.second.model"):
+		d.fault("teacher.head.crops", "needs a network that names the crops; set teacher.second.model to a SigLIP or CLIP, or remove it")
+	case h.Crops == 0 && s.Teacher.Second.Model != "" && !s.taughtByFile() && d.ok("teacher.head.crops"):
+		d.fault("teacher.second.model", "has no effect on a detector without teacher.head.crops; set that, such as to 4")
 	case d.okTerms(s, "name") && !slices.ContainsFunc(s.Loss, func(t Term) bool { return t.Name == TermPseudoLabels }):
 		d.fault("teacher.head.detect", "has no effect without the term pseudo_labels, which learns the teacher's boxes; add that to loss")
 	}
@@ -119,7 +125,7 @@ func (s *Spec) otherSettings() []setting {
 		{"views.student.rotate", v.Rotate > 0},
 	}
 	if t := s.Teacher; t != nil {
-		all = append(all, setting{"teacher.once", t.Once}, setting{"teacher.only", t.Only}, setting{"teacher.second.model", t.Second.Model != ""},
+		all = append(all, setting{"teacher.once", t.Once}, setting{"teacher.only", t.Only}, setting{"teacher.second.model", t.Second.Model != "" && !t.Head.Detect},
 			setting{"teacher.head.prompt", t.Head.Prompt != "" && !t.Head.Detect}, setting{"teacher.head.refine", t.Head.Refine},
 			setting{"teacher.head.information", t.Head.Information > 0}, setting{"teacher.head.balance", t.Head.Balance > 0})
 	}

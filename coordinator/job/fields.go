@@ -191,6 +191,14 @@ func networkFields() []Field {
 			Meaning: "With detect: limit on the unlabelled images that the teacher sees and the student learns. 0 means all.",
 		},
 		{
+			Path: "teacher.head.rescale", Type: TypeBoolean, Default: "false",
+			Meaning: "With detect: correct the boxes for a teacher.size below the model's own, at which they come out too large.",
+		},
+		{
+			Path: "teacher.head.crops", Type: TypeInteger, Default: "0", Bounds: closed(0, detector.MaxCrops),
+			Meaning: "With detect: teacher.second, a SigLIP or CLIP, [settles the class](boxes.md#several-words) of up to this many boxes in each image.",
+		},
+		{
 			Path: "teacher.head.components", Type: TypeInteger, Default: "0", Bounds: closed(0, 256),
 			Meaning: "For masks and boxes: this many principal components of [the teacher's patch features](boxes.md#a-teacher-for-annotated-images) " +
 				"are stored for terms with `features: map`.",

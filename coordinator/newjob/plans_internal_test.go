@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -125,12 +126,15 @@ func TestPlans(t *testing.T) {
 }
 
 // publishStock puts tiny networks into a hub and its cache, under the names of the default ones.
-func publishStock(t *testing.T) {
+func publishStock(t *testing.T, without ...stock.Model) {
 	hub := testhub.Use(t)
 	for model, folder := range map[stock.Model]string{
 		stock.DINOv2: testmodel.Folder(t, "dinov2"), stock.SigLIP: testmodel.Folder(t, "siglip"), stock.OWLViT: testmodel.Folder(t, "owlvit"),
 		stock.LargeStudent: writeStudent(t, t.TempDir(), "resnet10", 128), {Name: strings.TrimPrefix(face.SFace, "hf://")}: testface.Model(t, true),
 	} {
+		if slices.Contains(without, model) {
+			continue
+		}
 		files := map[string][]byte{}
 		for _, entry := range must(os.ReadDir(folder)) {
 			files[entry.Name()] = testfile.Read(t, filepath.Join(folder, entry.Name()))

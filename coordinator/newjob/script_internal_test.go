@@ -16,6 +16,7 @@ import (
 	"pupil/internal/app/extract"
 	"pupil/internal/base/system"
 	"pupil/internal/data/partition"
+	"pupil/internal/data/target"
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testfile"
 	"pupil/storage"
@@ -37,6 +38,7 @@ type script struct {
 	localSite
 	t       *testing.T
 	skills  map[string]skill // in place of the usual ones
+	objects float64          // the size of those that a detector finds; 0: it reports none
 	elapsed time.Duration
 	log     strings.Builder
 	cache   map[string]bool // the features that have been computed, by model and image
@@ -67,7 +69,11 @@ func (s *script) int8Change(context.Context, extract.Options) (float64, error) {
 }
 
 func (s *script) extract(_ context.Context, d draft, o extract.Options, c extract.TeachConfig) (pass, error) {
-	return pass{&extract.Result{Look: s.look(system.FileURL(filepath.Join(o.Folder, o.Train)), o.Teacher, c, 1)}, d.survey.sample}, nil
+	result := &extract.Result{Look: s.look(system.FileURL(filepath.Join(o.Folder, o.Train)), o.Teacher, c, 1)}
+	if s.objects > 0 {
+		result.Targets = []string{target.Objects{Boxes: []target.Box{{Class: "cat", Box: target.Rect{0, 0, s.objects, s.objects}}}}.Encode()}
+	}
+	return pass{result, d.survey.sample}, nil
 }
 
 func (s *script) skill(model string) (name string, _ skill) {
@@ -91,7 +97,7 @@ func (s *script) look(url string, teacher job.Teacher, c extract.TeachConfig, ma
 			others = append(others, sum)
 		}
 	}
-	images = append(images[:min(len(images), cmp.Or(teacher.Head.Labelled, len(images)))], others...)
+	images = append(images[:min(len(images), cmp.Or(teacher.Head.Labelled, len(images)))], others[:min(len(others), cmp.Or(teacher.Head.Unlabelled, len(others)))]...)
 	for _, sum := range images {
 		if c.Minutes > 0 && look.Seconds >= 60*c.Minutes {
 			break

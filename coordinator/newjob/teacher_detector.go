@@ -59,7 +59,7 @@ func (s *selector) chooseDetector(ctx context.Context, d draft) (teaching, error
 	t.prompt, t.descriptions = cmp.Or(t.prompt, stock.Prompt("")), cmp.Or(t.descriptions, classname.Descriptions(s.Descriptions).String())
 	aspect := cmp.Or(d.views.Frame.Aspect, 1)
 	longerSide := int(float64(d.views.Side) * max(aspect, 1/aspect))
-	t.tiles = detector.Network{Size: t.model.Size, Grid: t.model.Size / t.model.Patch}.Tiles(d.survey.objects.small, longerSide)
+	t.tiles = shapeOf(t.model).Tiles(d.survey.objects.small, longerSide)
 	s.startClock(d)
 	if t.int8 = s.site.quantizes(t.model); s.Teacher != "" { // the default detector is known to bear int8
 		t.network, err = s.quantize(ctx, d.with(t))
@@ -68,6 +68,10 @@ func (s *selector) chooseDetector(ctx context.Context, d draft) (teaching, error
 		return t, err
 	}
 	return s.tryDetector(ctx, d.with(t), len(named) > 0 || s.Teacher != "")
+}
+
+func shapeOf(m *recipe.Model) detector.Network {
+	return detector.Network{Size: m.Size, Grid: m.Size / m.Patch}
 }
 
 // unannotated lists the classes of --classes, or of an update's old words, that no annotation shows.
@@ -113,8 +117,72 @@ func (s *selector) tryDetector(ctx context.Context, d draft, needed bool) (teach
 	return t, nil
 }
 
+// tunes reports whether a detector may get a namer and a reduced input. Both were measured only with the default one's design, and need recent workers.
+func (s *selector) tunes(m *recipe.Model) bool {
+	return (stock.OWLViT.Is(m.Location) || m.Architecture == "owlvit" && m.Patch == 32) && !s.site.speed().outdated
+}
+
+// chooseNamer returns the network that settles the classes of the detector's boxes, if there are several and annotations do not teach them all.
+func (s *selector) chooseNamer(ctx context.Context, d draft) (network, error) {
+	named, err := s.unannotated(ctx, d)
+	if err != nil || len(named) == 0 || len(d.split.classes) < 2 || !s.tunes(d.teacher.model) {
+		return network{}, err
+	}
+	model, err := s.models.fetch(ctx, "a second teacher", stock.SigLIP)
+	if ctx.Err() != nil {
+		return network{}, ctx.Err()
+	} else if err != nil {
+		return s.withoutNamer(err), nil
+	}
+	s.explain(model.Architecture + " names the boxes whose class is in doubt (teacher.second)")
+	return network{model: model, int8: s.site.quantizes(model)}, nil
+}
+
+func (s *selector) withoutNamer(why error) network {
+	s.notice(fmt.Sprintf("the detector may confuse similar classes, since %s is not available to tell them apart: %v", stock.SigLIP.Address(), why))
+	return network{}
+}
+
+// reduceInput returns a smaller input for the detector if its own would take much of the time, and a sample shows large objects of every class. Otherwise it
+// returns 0. minutes is the pace at that size. The sample is seen at the smaller size, so its time is lost only where objects are small.
+func (s *selector) reduceInput(ctx context.Context, d draft) (size int, minutes float64, err error) {
+	const (
+		usualPace = 1.0 / 60 // minutes for an image on one core; it is not measured, so that a second try chooses alike and finds the cache filled
+		brief     = 0.2      // of the minutes
+		perClass  = 8        // images of the sample
+	)
+	t, small := &d.teacher, d.survey.objects.small
+	ample := allowance{brief * s.Minutes, d.machines.power}.covers(usualPace/float64(s.site.speed().cores), t.labelled+d.split.unlabelled)
+	if ample || !s.tunes(t.model) || 0 < small && small < detector.Large {
+		return 0, 0, nil
+	}
+	t.size, t.unlabelled = shapeOf(t.model).Reduced(), perClass*max(2, len(d.split.classes))
+	t.labelled = min(t.labelled, t.unlabelled)
+	sample, err := s.extract(ctx, d, "measuring objects", extract.TeachConfig{Minutes: s.left().minutes / 3})
+	if err != nil || sample.Unseen != nil || sizesOf(d.survey.task, sample.Targets).small < detector.Large {
+		return 0, 0, err
+	}
+	s.explain(fmt.Sprintf("the objects are large, so the teacher saves time with %d pixels instead of %d (teacher.size)", t.size, t.model.Size))
+	return t.size, pace(&sample.Look), nil
+}
+
 // detect has the detector label as many images as it has time for. It is an error if the detector does not see a class.
-func (s *selector) detect(ctx context.Context, d draft) (teaching, error) {
+func (s *selector) detect(ctx context.Context, d draft) (t teaching, err error) {
+	if d.teacher.second, err = s.chooseNamer(ctx, d); err != nil {
+		return t, err
+	}
+	if t, err = s.findObjects(ctx, d); errors.Is(err, detector.ErrNamer) && errors.Is(err, extract.ErrWords) { // as without its tokenizer
+		d.teacher.second = s.withoutNamer(err)
+		return s.findObjects(ctx, d)
+	}
+	return t, err
+}
+
+// findObjects is detect, once the namer is chosen.
+func (s *selector) findObjects(ctx context.Context, d draft) (_ teaching, err error) {
+	if d.teacher.size, d.teacher.pace, err = s.reduceInput(ctx, d); err != nil {
+		return d.teacher, err
+	}
 	if tiles := d.teacher.tiles; tiles > 1 {
 		s.explain(fmt.Sprintf("the objects are small, so the teacher also sees each image in %d x %[1]d tiles (teacher.head.tiles)", tiles))
 	}
@@ -126,7 +194,7 @@ func (s *selector) detect(ctx context.Context, d draft) (teaching, error) {
 	if run.speedup = d.machines.power; s.site.speed().deferred || !s.Inclusive && d.machines.others {
 		run.minutes = s.share(d).minutes
 	}
-	each, seen, all := pace(t.look), t.look.Seen, t.labelled+d.split.unlabelled
+	each, seen, all := cmp.Or(pace(t.look), t.pace), t.look.Seen, t.labelled+d.split.unlabelled
 	affordable, _ := run.afford(each, all)
 	affordable = max(affordable, seen)
 	if err := s.refuseUnseen(result.Unseen, affordable > seen, affordable < all); err != nil {

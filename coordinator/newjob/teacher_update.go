@@ -36,6 +36,9 @@ func (s *selector) inherit(ctx context.Context, d draft) (t teaching, settled bo
 	t.head = t.head || d.survey.supervised() && !t.expert
 	t.inherited, t.int8, t.second.int8 = true, old.Quantized, old.Second.Quantized
 	t.detects, t.tiles, t.labelled, t.unlabelled = old.Head.Detect, old.Head.Tiles, old.Head.Labelled, old.Head.Unlabelled
+	if old.Head.Rescale {
+		t.size = old.Size
+	}
 	if keepsCalibration(old.Head, d.split) {
 		t.prompt, t.calibrate = old.Head.Prompt, true
 	}

@@ -287,8 +287,12 @@ func (r *Recipe) writeNames() {
 
 func (r *Recipe) writeSecond() {
 	w, f := r.request, &r.file
-	r.writeModel("teacher.second.model", "teacher.second.sha256", w.Second, "the head also takes this network's features")
-	f.set("teacher.second.size", feature.InputSize(w.Second.Size, w.Second.Patch, w.Pictures.Side), "")
+	size, why := feature.InputSize(w.Second.Size, w.Second.Patch, w.Pictures.Side), "the head also takes this network's features"
+	if w.Detects {
+		size, why = min(cropSize, w.Second.Size), "names the boxes whose class is in doubt"
+	}
+	r.writeModel("teacher.second.model", "teacher.second.sha256", w.Second, why)
+	f.set("teacher.second.size", size, "")
 	if w.SecondInt8 {
 		f.set("teacher.second.quantized", true, "")
 	}

@@ -3,8 +3,8 @@ package recipe
 // This file holds the keys of a teacher that finds objects by their names.
 
 func sceneTeacherSize(w Requirements) (size int, why string) {
-	if w.Detects { // it keeps its own
-		return 0, ""
+	if w.Detects {
+		return w.Pictures.Frame.TeacherSize, "input size in pixels; less than its own, which is faster and enough for large objects"
 	}
 	return w.Pictures.Frame.TeacherSize, "input size in pixels; more give it more patches, and take longer"
 }
@@ -12,6 +12,12 @@ func sceneTeacherSize(w Requirements) (size int, why string) {
 func (r *Recipe) writeDetector() {
 	w, f := r.request, &r.file
 	f.set("teacher.head.detect", true, "the teacher finds the objects that the prompt names")
+	if w.Pictures.Frame.TeacherSize > 0 {
+		f.set("teacher.head.rescale", true, "correct its boxes for the smaller input")
+	}
+	if w.Second != nil {
+		f.set("teacher.head.crops", 4, "the most boxes in an image that the second teacher names")
+	}
 	if tiles := w.Pictures.Frame.Tiles; tiles > 1 {
 		f.set("teacher.head.tiles", tiles, "it also sees each image in so many tiles along each side, since the objects are small")
 	}
@@ -19,3 +25,6 @@ func (r *Recipe) writeDetector() {
 		f.set("teacher.head.unlabelled", w.Unlabelled, "unlabelled images that it has time to process; the student learns only these")
 	}
 }
+
+// cropSize is the input of the network that names a detector's crops. SigLIP takes half of its usual time at this size, and fails at 128 pixels.
+const cropSize = 160

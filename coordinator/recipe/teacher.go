@@ -15,6 +15,7 @@ func (r *Recipe) Teacher() (job.Teacher, job.Views) {
 			Prompt: get[string](f, "teacher.head.prompt"), Descriptions: get[string](f, "teacher.head.descriptions"),
 			Refine: get[bool](f, "teacher.head.refine"), Calibrate: get[bool](f, "teacher.head.calibrate"), Other: get[string](f, "teacher.head.other"),
 			Detect: get[bool](f, "teacher.head.detect"), Tiles: get[int](f, "teacher.head.tiles"), Unlabelled: get[int](f, "teacher.head.unlabelled"),
+			Rescale: get[bool](f, "teacher.head.rescale"), Crops: get[int](f, "teacher.head.crops"),
 		},
 		Second: job.Second{
 			Model: get[string](f, "teacher.second.model"), SHA256: get[string](f, "teacher.second.sha256"),

@@ -24,6 +24,7 @@ func Teacher(j *setup.Job) (*Model, error) {
 	m, err := NewModel(j.Teacher, j.TeacherState, j.TeacherConfig)
 	if err == nil {
 		m.Digest, m.base, m.source = j.TeacherDigest, j.TeacherDigest, j.TeacherSource
+		m.rescales = j.Spec.Teacher.Head.Rescale
 	}
 	return m, err
 }
@@ -65,8 +66,9 @@ func (m *Model) function() any {
 		Network   nn.Config
 		View      augment.Config
 		Int8      bool
-		MaxPixels int // a cache hit must not let an image pass that would be refused
-	}{cmp.Or(m.base, m.Digest), m.Config.Config, m.view.Config(), m.Int8, max(m.MaxPixels, augment.MaxPixels)}
+		MaxPixels int  // a cache hit must not let an image pass that would be refused
+		Rescales  bool `json:",omitempty"`
+	}{cmp.Or(m.base, m.Digest), m.Config.Config, m.view.Config(), m.Int8, max(m.MaxPixels, augment.MaxPixels), m.rescales}
 }
 
 // cacheKeys name an encoded image in the cache. Most images have the same pixels in every decoding, and are kept under the common key: so an image

@@ -1,6 +1,7 @@
 package student
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -10,6 +11,7 @@ import (
 	"pupil/internal/base/plural"
 	"pupil/internal/base/subset"
 	"pupil/internal/data/target"
+	"pupil/internal/task"
 	"pupil/internal/task/detector"
 	"pupil/internal/task/patches"
 	"pupil/internal/task/scene"
@@ -61,11 +63,7 @@ func (s *Extraction) detections(ctx context.Context) (*Answers, error) {
 	if err != nil {
 		return nil, err
 	}
-	heap := &detector.Heap{Head: head}
-	err = x.each(ctx, slices.Sorted(slices.Values(s.numbers)), func(image int, values []float32) error {
-		heap.Add(image, values)
-		return nil
-	})
+	heap, err := s.find(ctx, head)
 	if err != nil {
 		return nil, err
 	}
@@ -79,6 +77,36 @@ func (s *Extraction) detections(ctx context.Context) (*Answers, error) {
 	}
 	a.Probabilities, a.Assigned = heap.Answers(a.thresholds(), x.targets)
 	return a, nil
+}
+
+// find collects a head's boxes in all images. A namer settles their classes in groups of images, each of which is spread over the dataset.
+func (s *Extraction) find(ctx context.Context, head *detector.Head) (*detector.Heap, error) {
+	x, numbers := s.from, slices.Sorted(slices.Values(s.numbers))
+	heap := &detector.Heap{Head: head, Crops: x.job.Spec.Teacher.Head.Crops}
+	add := func(image int, values []float32) error {
+		heap.Add(image, values)
+		return nil
+	}
+	if x.namer == nil {
+		return heap, x.each(ctx, numbers, add)
+	}
+	groups := make([][]int, 1+len(numbers)/detector.SettledTogether)
+	for i, image := range numbers {
+		groups[i%len(groups)] = append(groups[i%len(groups)], image)
+	}
+	for _, group := range groups {
+		if err := x.each(ctx, group, add); err != nil {
+			return nil, err
+		}
+		names, err := x.storedNames(ctx, group)
+		if err == nil {
+			err = heap.Settle(ctx, names)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	return heap, nil
 }
 
 func (a *Answers) thresholds() (all []float64) {
@@ -124,37 +152,64 @@ func (e *evaluation) detectHeldOut(ctx context.Context) (numbers []int, targets 
 	if err != nil || len(numbers) == 0 {
 		return nil, nil, err
 	}
-	teacher, head, err := e.openDetector(ctx, a)
+	heap, err := e.findHeldOut(ctx, a, numbers)
 	if err != nil {
 		return nil, nil, err
 	}
-	c := e.counting(len(numbers), "held-out images")
-	c.Dense, c.tiles, targets = true, tilesOf(e.job.Spec), map[string]string{}
-	return numbers, targets, teacher.Stream(ctx, images.FromNumbers(e.test, numbers), c, func(r Result) error {
-		if r.Broken == nil {
-			targets[r.Sum] = head.Target(r.Dense.Values, a.thresholds())
+	targets = map[string]string{}
+	labels := heap.Targets(a.thresholds())
+	for _, image := range numbers {
+		if label, found := labels[image]; found {
+			targets[sums[image]] = label
 		}
-		return nil
-	})
+	}
+	return numbers, targets, nil
 }
 
-// openDetector returns the job's teacher, and the head that gave some answers.
-func (e *evaluation) openDetector(ctx context.Context, a *Answers) (*Model, *detector.Head, error) {
+// findHeldOut collects the boxes in some held-out images, by the teachers and the head that gave some answers.
+func (e *evaluation) findHeldOut(ctx context.Context, a *Answers, numbers []int) (*detector.Heap, error) {
 	teacher, err := extractingTeacher(e.job, e.Cache)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	words, err := wordsOf(e.job)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	words.Threads = e.Threads
-	c, _, err := teacher.Describe(ctx, words)
+	second, err := newNamer(e.job, teacher, words, e.Cache)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
-	c.finder.Corrections = a.Head.Weights
-	return teacher, c.finder, nil
+	read, _, err := teacher.Describe(ctx, words)
+	if err != nil {
+		return nil, err
+	}
+	targets, err := e.job.Data.Targets(ctx)
+	if err != nil {
+		return nil, err
+	}
+	fitted, _ := priority(task.Labelled(targets), min(cmp.Or(e.job.Spec.Teacher.Head.Labelled, scene.HeadImages), scene.HeadImages))
+	read.finder.Restore(a.Head.Weights, subset.Pick(targets, fitted))
+	heap, crops := &detector.Heap{Head: read.finder, Crops: e.job.Spec.Teacher.Head.Crops}, map[int][]target.Rect{}
+	c, rest := e.counting(len(numbers), "held-out images"), numbers
+	c.Dense, c.tiles = true, tilesOf(e.job.Spec)
+	err = teacher.Stream(ctx, images.FromNumbers(e.test, numbers), c, func(r Result) error {
+		if r.Broken == nil {
+			heap.Add(rest[0], r.Dense.Values)
+			crops[rest[0]] = heap.Ambiguous(r.Dense.Values, heap.Crops)
+		}
+		rest = rest[1:]
+		return nil
+	})
+	if err != nil || second == nil {
+		return heap, err
+	}
+	names, err := second.name(ctx, e.test, crops)
+	if err != nil {
+		return nil, err
+	}
+	return heap, heap.Settle(ctx, names)
 }
 
 func tilesOf(s *job.Spec) int { return max(1, s.Teacher.Head.Tiles) }

@@ -17,7 +17,11 @@ func (m *Model) detects() bool { return m.Config.Transformer.Query > 0 }
 
 func (m *Model) detector() detector.Network {
 	t := m.Config.Transformer
-	return detector.Network{Size: m.Config.Size, Grid: m.Config.Size / t.Patch, Query: t.Query, Padded: t.Padded}
+	n := detector.Network{Size: m.Config.Size, Grid: m.Config.Size / t.Patch, Query: t.Query, Padded: t.Padded}
+	if m.rescales {
+		n.Trained = t.Grid
+	}
+	return n
 }
 
 // Finder returns the head of a classifier that a detector has made of words, and nil for any other.

@@ -129,7 +129,7 @@ func (x *Extractor) extract(ctx context.Context, numbers []int, c ExtractConfig)
 	}
 	var missing []int
 	for _, image := range numbers {
-		if x.has(image) && (x.second == nil || x.second.has(image)) {
+		if x.has(image) && x.named(image) && (x.second == nil || x.second.has(image)) {
 			s.numbers = append(s.numbers, image)
 		} else {
 			missing = append(missing, image)

@@ -46,6 +46,8 @@ type Model struct {
 	shapes *shapes                    // in its place, of a Dense model
 	maps   *mapCache                  // of a Dense model that is being evaluated
 
+	rescales bool // a detector corrects its boxes for a reduced input; see job.Head.Rescale
+
 	file *featurefile.Teacher // in place of a network, of a teacher that is a file of features
 
 	source   *weights.Model // nil: it was not opened by its name

@@ -38,6 +38,9 @@ func (x *Extractor) headFeatures(ctx context.Context, numbers []int) ([]float32,
 // computeBoth is compute for both teachers. They take turns, so that both have seen every image that done was called for, whenever it stops them.
 func (x *Extractor) computeBoth(ctx context.Context, numbers []int, done func(image int, r Result) error) error {
 	const turn = 64 // images
+	if x.namer != nil {
+		return x.computeAndName(ctx, numbers, done)
+	}
 	if x.second == nil {
 		return x.compute(ctx, numbers, done)
 	}

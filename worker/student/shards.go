@@ -39,6 +39,9 @@ type Extractor struct {
 	words   Words      // of a job with a prompt
 	second  *Extractor // of teacher.second; nil: there is none
 
+	namer *namer         // in place of second, for a detector; nil: there is none
+	names *feature.Store // of the namer's logits
+
 	cachedOnly bool // it computes nothing
 
 	labels   []int    // by the images' numbers
@@ -61,7 +64,10 @@ func newExtractor(ctx context.Context, j *setup.Job, threads int, cache *feature
 		return nil, err
 	}
 	x.words.Threads = threads
-	if j.Second != nil {
+	if err := x.openNamer(); err != nil {
+		return nil, err
+	}
+	if j.Second != nil && x.namer == nil {
 		if x.second, err = newExtractor(ctx, j.Second, threads, cache, bucket); err != nil {
 			return nil, err
 		}
@@ -158,6 +164,9 @@ func (x *Extractor) Prepare() error {
 		return nil
 	}
 	_, err := x.teacher.frozen()
+	if err == nil && x.namer != nil {
+		_, err = x.namer.model.frozen()
+	}
 	return errors.Join(err, x.second.Prepare())
 }
 
@@ -173,7 +182,10 @@ func (x *Extractor) Images() int { return len(x.distinct) }
 func (x *Extractor) Shard(ctx context.Context, shard int) error {
 	n, size := x.Images(), wire.ShardSize(x.Images())
 	numbers := x.distinct[min(n, shard*size):min(n, (shard+1)*size)]
-	if err := x.ensure(ctx, numbers); err != nil || x.second == nil {
+	switch err := x.ensure(ctx, numbers); {
+	case err == nil && x.namer != nil:
+		return x.ensureNames(ctx, numbers)
+	case err != nil || x.second == nil:
 		return err
 	}
 	return x.second.ensure(ctx, numbers)

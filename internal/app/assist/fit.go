@@ -10,6 +10,7 @@ import (
 	"pupil/internal/album"
 	"pupil/internal/app/extract"
 	"pupil/internal/base/plain"
+	"pupil/internal/base/subset"
 	"pupil/internal/data/target"
 	"pupil/internal/task/prelabel"
 )
@@ -39,7 +40,7 @@ func (a *Assistant) refit(ctx context.Context, folder Folder, edits int) *fit {
 	}
 	annotated := choose(folder)
 	if folder.Words && a.detector.usable() {
-		switch err := a.fitWords(ctx, f, annotated); {
+		switch err := a.fitWords(ctx, f, folder, annotated); {
 		case errors.Is(err, extract.ErrWords): // other names may do
 			f.refusal = plain.Short(err.Error())
 		case err != nil:
@@ -58,8 +59,8 @@ func (a *Assistant) refit(ctx context.Context, folder Folder, edits int) *fit {
 	return f
 }
 
-// fitWords leaves a fit without a guesser if the words fail.
-func (a *Assistant) fitWords(ctx context.Context, f *fit, annotated []Image) error {
+// fitWords leaves a fit without a guesser if the words fail, and no class depends on them.
+func (a *Assistant) fitWords(ctx context.Context, f *fit, folder Folder, annotated []Image) error {
 	n := a.detector
 	if err := n.open(ctx, a.report); err != nil {
 		return err
@@ -73,8 +74,13 @@ func (a *Assistant) fitWords(ctx context.Context, f *fit, annotated []Image) err
 		tried = annotated[:min(len(annotated), mostTried)]
 	}
 	examples, err := a.examples(ctx, n, tried)
-	if err != nil || a.teacher.usable() && (prelabel.Words{Head: head}).Fail(examples) {
+	if err != nil {
 		return err
+	}
+	if unfitted := (prelabel.Words{Head: head}); a.teacher.usable() && unfitted.Fail(examples) {
+		if needed, err := a.needsWords(ctx, unfitted, folder); !needed {
+			return err
+		}
 	}
 	if len(tried) < len(annotated) {
 		if examples, err = a.examples(ctx, n, annotated); err != nil {
@@ -86,6 +92,29 @@ func (a *Assistant) fitWords(ctx context.Context, f *fit, annotated []Image) err
 		f.source, f.network, f.guesser = FromWords, n, words
 	}
 	return err
+}
+
+// needsWords reports whether the words find a class without annotations, in a sample of the images that the detector has seen.
+func (a *Assistant) needsWords(ctx context.Context, words prelabel.Words, folder Folder) (bool, error) {
+	const most = 64
+	var annotated []target.Box
+	var seen []Image
+	for _, m := range folder.Images {
+		if annotated = append(annotated, m.Boxes...); m.Boxes == nil && a.detector.has(m) {
+			seen = append(seen, m)
+		}
+	}
+	var found [][]prelabel.Found
+	for _, m := range subset.Spread(seen, most) {
+		values, err := a.detector.values(ctx, m)
+		if err != nil {
+			return false, err
+		}
+		if values != nil {
+			found = append(found, words.Find(values))
+		}
+	}
+	return words.SeesUnannotated(found, annotated), nil
 }
 
 // choose returns the annotated images to learn from: the newest of each class in turn, and of those without any box.

@@ -13,6 +13,8 @@ import (
 type Names struct {
 	Scores []float32 // zero-shot logits, [images, Classes]
 	Other  int       // the class that means "none of these", whose scores are ignored; -1: there is none
+
+	uneven bool // nothing pulls the classes towards equal sizes
 }
 
 // The settings of the refinement, chosen on three sets of photographs with even, uneven and absent classes (docs/no-labels.md).
@@ -35,13 +37,27 @@ const (
 // A class's offset stands for the prior; see [refinement.offsets].
 type refinement struct {
 	classes, other         int
+	uneven                 bool
 	labels                 []int
 	scores, votes, beliefs []float32 // [images, classes]
 }
 
+// Vote refines the zero-shot logits of n rows of features, and returns their class probabilities. The classes may have any sizes.
+func Vote(ctx context.Context, features, logits []float32, n int) ([]float32, error) {
+	f, err := newFit(Problem{
+		Width: len(features) / n, Classes: len(logits) / n, Features: features, Labels: slices.Repeat([]int{-1}, n), Sample: n,
+		Names: &Names{Scores: logits, Other: -1, uneven: true},
+	}, nil)
+	if err != nil {
+		return nil, err
+	}
+	defer f.ws.Join()
+	return f.refine(ctx)
+}
+
 // refine returns the class probabilities of the sample's images.
 func (f *fit) refine(ctx context.Context) ([]float32, error) {
-	r := refinement{classes: f.Classes, other: f.Names.Other, labels: subset.Pick(f.Labels, f.sample)}
+	r := refinement{classes: f.Classes, other: f.Names.Other, uneven: f.Names.uneven, labels: subset.Pick(f.Labels, f.sample)}
 	r.scores = vector.Flat(f.Names.Scores, f.Classes).Pick(f.sample).Copy(nil)
 	r.votes, r.beliefs = make([]float32, len(r.scores)), make([]float32, len(r.scores))
 	r.calibrate()
@@ -123,7 +139,9 @@ func (r *refinement) believe(weight float32) {
 		}
 	}
 	update(make([]float32, r.classes))
-	update(r.offsets())
+	if !r.uneven {
+		update(r.offsets())
+	}
 }
 
 // offsets solves offset = -evenness × log(size / mean size), where a class's size is the sum of its beliefs once the offsets are added. These are the

@@ -21,14 +21,19 @@ func (*Head) Task() task.Task { return boxes.Task{} }
 // Heap collects what a head finds in a job's images.
 type Heap struct {
 	*Head
-	images []int
-	found  [][]boxes.Found
+	Crops int // of an image that are named, at most; 0: the classes are final without Settle
+
+	waiting []unsettled
+	images  []int
+	found   [][]boxes.Found
 }
 
 // Add takes an image's number, and its values as in Find.
 func (p *Heap) Add(image int, values []float32) {
-	background := func(f boxes.Found) bool { return certainty(f.Score, Threshold) < doubtful } // at any threshold
-	p.images, p.found = append(p.images, image), append(p.found, slices.Clone(slices.DeleteFunc(p.Find(values), background)))
+	found := slices.DeleteFunc(p.candidates(values), func(c candidate) bool { return certainty(c.Score, Threshold) < doubtful }) // background at any threshold
+	if p.images, p.found = append(p.images, image), append(p.found, boxesOf(found)); p.Crops > 0 {
+		p.await(found, values)
+	}
 }
 
 // Survey is the function Survey for these images.
@@ -52,9 +57,13 @@ func (p *Heap) Answers(thresholds []float64, targets []string) (answers []float3
 	return answers, showing
 }
 
-// Target labels one image, whose values are as in Find.
-func (h *Head) Target(values []float32, thresholds []float64) string {
-	return boxes.Target(Judge(h.Find(values), thresholds), h.Classes)
+// Targets returns the label of each image, by its number.
+func (p *Heap) Targets(thresholds []float64) map[int]string {
+	targets := map[int]string{}
+	for i, image := range p.images {
+		targets[image] = boxes.Target(Judge(p.found[i], thresholds), p.Classes)
+	}
+	return targets
 }
 
 // TargetOf returns the boxes of a Head's prediction as a label.

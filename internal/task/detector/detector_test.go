@@ -135,3 +135,88 @@ func TestFit(t *testing.T) {
 		t.Errorf("%+v, %v", score, err)
 	}
 }
+
+// Annotations of one class neither silence another, nor take its objects, however much they raise their own scores.
+func TestFitSparesOtherClasses(t *testing.T) {
+	object, beside := target.Rect{0.25, 0.25, 0.75, 0.75}, target.Rect{0.25, 0.25, 0.75, 0.875}
+	annotated := view(patch{[3]float32{6, 5, 0}, object}, patch{[3]float32{}, target.Rect{0, 0, 0.125, 0.125}})
+	other := view(patch{[3]float32{6, 8, 0}, object}, patch{[3]float32{6, 5, 0}, beside})
+	for _, label := range [][]target.Box{{{Class: "a", Box: object}}, {}} {
+		fitted, err := words().Fit(t.Context(), []detector.Example{words().NewExample(annotated, target.Objects{Boxes: label}, 16)})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got, want := fitted.Find(other), []boxes.Found{{Class: 1, Score: 0.5, Box: object}}; !slices.Equal(got, want) {
+			t.Errorf("after %v: %v, want %v", label, got, want)
+		}
+		if best := fitted.Find(annotated)[0]; len(label) > 0 && (best.Class != 0 || best.Score < 0.5) {
+			t.Errorf("the annotated object is %v", best)
+		}
+	}
+}
+
+// One annotation of a class does not expose its other objects to a class that has many.
+func TestFitSparesScarceClasses(t *testing.T) {
+	object := target.Rect{0.25, 0.25, 0.75, 0.75}
+	var examples []detector.Example
+	var targets []string
+	for _, class := range []string{"a", "a", "a", "a", "b"} {
+		label := target.Objects{Boxes: []target.Box{{Class: class, Box: object}}}
+		values := view(patch{map[string][3]float32{"a": {7, 6, 0}, "b": {0, 0, 9}}[class], object})
+		examples, targets = append(examples, words().NewExample(values, label, 16)), append(targets, label.Encode())
+	}
+	fitted, err := words().Fit(t.Context(), examples)
+	if err != nil {
+		t.Fatal(err)
+	}
+	restored := words()
+	restored.Restore(fitted.Corrections, targets)
+	for _, head := range []*detector.Head{fitted, restored} {
+		if found := head.Find(view(patch{[3]float32{6, 8, 0}, object})); len(found) != 1 || found[0].Class != 1 {
+			t.Errorf("%v, want one object of b", found)
+		}
+	}
+}
+
+// A crop's name settles the class of its object and of that object's parts, but not that of another thing on it.
+func TestSettle(t *testing.T) {
+	whole, part, thing := target.Rect{0, 0, 0.5, 0.5}, target.Rect{0, 0, 0.25, 0.25}, target.Rect{0.375, 0.375, 0.5, 0.5}
+	values := view(patch{[3]float32{9, 8, 0}, whole}, patch{[3]float32{8, 7, 0}, part}, patch{[3]float32{0, 0, 7.5}, thing})
+	heap := detector.Heap{Head: words(), Crops: 4}
+	heap.Classes, heap.Counts = []string{"a", "b", "c"}, []int{1, 1, 1}
+	if crops := heap.Ambiguous(values, 4); !slices.Equal(crops, []target.Rect{whole}) {
+		t.Fatalf("the crops are %v", crops)
+	}
+	heap.Add(7, values)
+	if err := heap.Settle(t.Context(), map[int][]float32{7: {0, 6, 0}}); err != nil {
+		t.Fatal(err)
+	}
+	want := target.Objects{Boxes: []target.Box{{Class: "b", Box: whole}, {Class: "b", Box: part, Crowd: true}, {Class: "c", Box: thing}}}.Encode()
+	if got := heap.Targets([]float64{0.1, 0.1, 0.1})[7]; got != want {
+		t.Errorf("%s, want %s", got, want)
+	}
+}
+
+// Similar boxes outvote a crop that was named wrongly.
+func TestSettleByVote(t *testing.T) {
+	heap, names := detector.Heap{Head: words(), Crops: 1}, map[int][]float32{}
+	for image := range 20 {
+		heap.Add(image, view(patch{[3]float32{9, 8, float32(5 * (image % 2))}, target.Rect{0, 0, 0.5, 0.5}}))
+		names[image] = []float32{4, float32(8 * (image % 2))}
+	}
+	names[1] = []float32{1, 0}
+	if err := heap.Settle(t.Context(), names); err != nil {
+		t.Fatal(err)
+	}
+	if _, showing := heap.Answers([]float64{0.1, 0.1}, make([]string, 20)); !slices.Equal(showing[1], []int{1, 3, 5, 7, 9, 11, 13, 15, 17, 19}) {
+		t.Errorf("the classes have the images %v", showing)
+	}
+}
+
+// On a quarter of the trained grid, the odds of a large box's side are halved, and its centre moves back by the difference of half a patch.
+func TestRescaledBox(t *testing.T) {
+	got := detector.Network{Grid: 2, Query: 1, Trained: 8}.Patches(make([]float32, 7), [2]float64{1, 1})[2:]
+	if centre, side := float64(got[0]+got[2])/2+0.5, float64(got[2]-got[0]); math.Abs(centre-5.0/16)+math.Abs(side-1.0/3) > 1e-3 {
+		t.Errorf("the centre is %v, and the side %v", centre, side)
+	}
+}

@@ -21,6 +21,7 @@ type Example struct {
 	logits     []float32 // [patches, classes], by the words alone
 	wanted     []float32 // likewise: 1 for the patch that is to find an object, and else 0
 	weights    []float32 // likewise; 0: it does not matter
+	boxed      []int     // the classes of its objects
 }
 
 // How annotations are matched with patches, by the IoU of their boxes.
@@ -51,7 +52,7 @@ func (h *Head) NewExample(values []float32, label target.Objects, most int) Exam
 			}
 		}
 	}
-	var e Example
+	e := Example{boxed: h.boxed(label)}
 	hard := most / 2
 	stride := max(1, (len(all)-hard)/max(1, hard))
 	for i, p := range all {
@@ -98,12 +99,14 @@ const (
 	rate        = 0.4
 )
 
-// Fit returns the head with the corrections that minimise the binary cross-entropy of some examples.
+// Fit returns the head with the corrections that minimise the binary cross-entropy of some examples. A class of which they show no object gets none,
+// since background alone would teach it to find nothing.
 func (h *Head) Fit(ctx context.Context, examples []Example) (*Head, error) {
 	var all Example
 	for _, e := range examples {
 		all.embeddings, all.logits = append(all.embeddings, e.embeddings...), append(all.logits, e.logits...)
 		all.wanted, all.weights = append(all.wanted, e.wanted...), append(all.weights, e.weights...)
+		all.boxed = append(all.boxed, e.boxed...)
 	}
 	fitted, classes, width := new(*h), len(h.Classes), h.Query+1
 	n := len(all.logits) / classes
@@ -138,8 +141,44 @@ func (h *Head) Fit(ctx context.Context, examples []Example) (*Head, error) {
 			row[h.Query] -= float32(row[i] * mean[i])
 		}
 	}
-	fitted.Corrections = params
+	for class := range classes {
+		if !slices.Contains(all.boxed, class) {
+			clear(params[class*width:][:width])
+		}
+	}
+	fitted.Corrections, fitted.scarce = params, scarce(all.boxed, classes)
 	return fitted, nil
+}
+
+// Restore gives a head the corrections that Fit has made of the images with some targets.
+func (h *Head) Restore(corrections []float32, targets []string) {
+	var boxed []int
+	for _, text := range targets {
+		label, _ := target.DecodeObjects(text) // the fit has read them
+		boxed = append(boxed, h.boxed(label)...)
+	}
+	h.Corrections, h.scarce = corrections, scarce(boxed, len(h.Classes))
+}
+
+// boxed returns the class of each of a label's objects.
+func (h *Head) boxed(label target.Objects) (classes []int) {
+	for _, b := range label.Boxes {
+		if class := slices.Index(h.Classes, b.Class); class >= 0 && !b.Crowd {
+			classes = append(classes, class)
+		}
+	}
+	return classes
+}
+
+// scarce lists the classes with few objects, and at most half as many as another. A fit to ten raccoons and one cat called half of all cats raccoons.
+func scarce(boxed []int, classes int) []int {
+	const enough = 8
+	counts := make([]int, classes)
+	for _, class := range boxed {
+		counts[class]++
+	}
+	most := slices.Max(counts)
+	return subset.Where(classes, func(class int) bool { return counts[class] < enough && 2*counts[class] <= most })
 }
 
 // centred returns rows with the mean 0 and a mean square length of 1, each followed by a 1, and what was subtracted and multiplied.

@@ -5,9 +5,9 @@ import (
 	"math"
 	"slices"
 
+	"pupil/internal/base/subset"
 	"pupil/internal/data/target"
 	"pupil/internal/kernel"
-	"pupil/internal/kernel/vector"
 	"pupil/internal/task"
 	"pupil/internal/task/boxes"
 )
@@ -18,7 +18,9 @@ type Head struct {
 	Classes     []string
 	Texts       []float32 // [texts, Query], each of length 1
 	Counts      []int     // of each class's texts
-	Corrections []float32 // [classes, Query + 1], with the bias last; nil: none
+	Corrections []float32 // [classes, Query + 1], with the bias last; nil, or a row of zeros: none
+
+	scarce []int // classes whose annotations are too few to hold their own against another's
 }
 
 // Threshold is the score from which a box counts if nothing is known of the images, as in transformers.
@@ -70,16 +72,81 @@ func inImage(kept []float32, view target.Rect) (box target.Rect) {
 
 // Find returns the objects in an image, the highest score first, given what Patches has kept of each of its Views. Each patch has only its best class, and of
 // boxes that overlap only the best one stays, whatever their classes.
-func (h *Head) Find(values []float32) []boxes.Found {
-	var all []boxes.Found
-	least := float32(logit(faintest))
-	for _, p := range h.patches(values) {
-		if class := vector.Argmax(p.logits); p.logits[class] >= least && p.box.Area() > 0 {
-			all = append(all, boxes.Found{Class: class, Score: sigmoid(float64(p.logits[class])), Box: p.box})
+func (h *Head) Find(values []float32) []boxes.Found { return boxesOf(h.candidates(values)) }
+
+// candidate is a box with what its patch says of it.
+type candidate struct {
+	boxes.Found
+	embedding, logits []float32
+}
+
+func boxesOf(candidates []candidate) []boxes.Found {
+	found := make([]boxes.Found, len(candidates))
+	for i, c := range candidates {
+		found[i] = c.Found
+	}
+	return found
+}
+
+// candidates does the work of Find. A correction has been shown little or nothing of the classes that are scarce or not annotated, and would take their
+// objects. So these classes keep the clear boxes that the words alone give them, which suppress all others.
+func (h *Head) candidates(values []float32) []candidate {
+	all := subset.All(len(h.Classes))
+	fitted := subset.Where(len(all), h.corrects)
+	if len(fitted) == 0 || len(fitted) == len(all) && len(h.scarce) == 0 {
+		return suppress(byScore(h.best(values, all)))
+	}
+	var kept []candidate
+	others := h.best(values, fitted)
+	for _, c := range h.unfitted().candidates(values) {
+		switch corrected := slices.Contains(fitted, c.Class); {
+		case c.Score >= Threshold && (!corrected || slices.Contains(h.scarce, c.Class)):
+			kept = append(kept, c)
+		case !corrected:
+			others = append(others, c)
 		}
 	}
-	slices.SortStableFunc(all, func(a, b boxes.Found) int { return cmp.Compare(b.Score, a.Score) })
-	return boxes.Suppress(all)
+	return byScore(suppress(append(kept, byScore(others)...)))
+}
+
+// corrects reports whether annotations have changed a class's logits.
+func (h *Head) corrects(class int) bool {
+	return h.Corrections != nil && slices.ContainsFunc(h.Corrections[class*(h.Query+1):][:h.Query+1], func(v float32) bool { return v != 0 })
+}
+
+// unfitted returns the head that goes by the words alone.
+func (h *Head) unfitted() *Head {
+	words := *h
+	words.Corrections = nil
+	return &words
+}
+
+// best gives each patch the best of some classes, unless all are too faint.
+func (h *Head) best(values []float32, classes []int) (all []candidate) {
+	least := float32(logit(faintest))
+	for _, p := range h.patches(values) {
+		class := slices.MaxFunc(classes, func(a, b int) int { return cmp.Compare(p.logits[a], p.logits[b]) })
+		if p.logits[class] >= least && p.box.Area() > 0 {
+			all = append(all, candidate{boxes.Found{Class: class, Score: sigmoid(float64(p.logits[class])), Box: p.box}, p.embedding, p.logits})
+		}
+	}
+	return all
+}
+
+func byScore(all []candidate) []candidate {
+	slices.SortStableFunc(all, func(a, b candidate) int { return cmp.Compare(b.Score, a.Score) })
+	return all
+}
+
+// suppress keeps the first of the candidates that overlap.
+func suppress(all []candidate) (kept []candidate) {
+	left := boxes.Suppress(boxesOf(all))
+	for _, c := range all {
+		if len(kept) < len(left) && c.Found == left[len(kept)] {
+			kept = append(kept, c)
+		}
+	}
+	return kept
 }
 
 // TilesFor returns how many tiles along a side an image needs, to judge by the best box in its whole view. pixels is its longer side.

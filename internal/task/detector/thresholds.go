@@ -3,6 +3,7 @@ package detector
 import (
 	"slices"
 
+	"pupil/internal/data/target"
 	"pupil/internal/kernel/vector"
 	"pupil/internal/task/boxes"
 )
@@ -56,13 +57,13 @@ func certainty(score, threshold float64) float64 {
 func Judge(found []boxes.Found, thresholds []float64) (taught []boxes.Found) {
 	for _, f := range found {
 		f.Score = certainty(f.Score, thresholds[f.Class])
-		nested := slices.ContainsFunc(taught, func(g boxes.Found) bool {
+		part := slices.ContainsFunc(taught, func(g boxes.Found) bool {
 			return g.Score >= boxes.Sure && nest(f, g)
 		})
 		switch {
-		case nested && f.Score >= boxes.Sure:
+		case part && f.Score >= boxes.Sure:
 			f.Score = doubtful
-		case nested || f.Score < doubtful:
+		case part || f.Score < doubtful:
 			continue
 		}
 		taught = append(taught, f)
@@ -71,6 +72,8 @@ func Judge(found []boxes.Found, thresholds []float64) (taught []boxes.Found) {
 }
 
 // nest reports whether two boxes have one class, and nearly all of one lies in the other.
-func nest(a, b boxes.Found) bool {
-	return a.Class == b.Class && a.Box.Within(b.Box).Area() > 0.8*min(a.Box.Area(), b.Box.Area())
+func nest(a, b boxes.Found) bool { return a.Class == b.Class && nested(a.Box, b.Box) }
+
+func nested(a, b target.Rect) bool {
+	return a.Within(b).Area() > 0.8*min(a.Area(), b.Area())
 }

@@ -22,6 +22,8 @@ type Network struct {
 	Grid   int  // patches along a side
 	Query  int  // width of an embedding
 	Padded bool // it sees an image in its own proportions, on a black square
+
+	Trained int // the Grid that it was trained with, if its boxes are to be corrected for a smaller one; else 0
 }
 
 // row is the number of values that are kept of a patch: its embedding, a bias, and its box. The product of the embedding with a text's unit vector, plus
@@ -59,6 +61,12 @@ func (n Network) Tiles(small float64, pixels int) int {
 	}
 	return max(1, min(int(math.Ceil(wanted/patches)), enlarged*pixels/n.Size, MaxTiles))
 }
+
+// Reduced returns the smaller input at which the network still finds large objects, in less than half of the time.
+func (n Network) Reduced() int { return max(1, n.Grid*2/3) * (n.Size / n.Grid) }
+
+// Large is the size from which objects are found at the Reduced input, as a share of the image's. It is two of OWL-ViT's patches there.
+const Large = 2.0 / 16
 
 // Cut returns the pixels of a view, and the shares of their width and height that are not padding.
 func (n Network) Cut(img *augment.Image, view target.Rect) (pixels *augment.Image, filled [2]float64) {
@@ -117,10 +125,23 @@ func (n Network) box(logits []float32, patch int) target.Rect {
 	var v [4]float64
 	for i, cells := range [4]int{patch%n.Grid + 1, patch/n.Grid + 1, 1, 1} {
 		usual := float64(cells) / float64(n.Grid)
-		v[i] = sigmoid(float64(logits[i]) + elementary.Log((usual+1e-4)/(1-usual+1e-4)))
+		if i < 2 && n.Trained > n.Grid { // the network expects the corner half of a trained patch from the centre
+			usual += 0.5/float64(n.Trained) - 0.5/float64(n.Grid)
+		}
+		z := float64(logits[i]) + elementary.Log((usual+1e-4)/(1-usual+1e-4))
+		if v[i] = sigmoid(z); i >= 2 && n.Trained > n.Grid {
+			v[i] = sigmoid(z - n.excess(v[i]))
+		}
 	}
 	x, y := float64(v[2]/2), float64(v[3]/2)
 	return target.Rect{v[0] - x, v[1] - y, v[0] + x, v[1] + y}
+}
+
+// excess is by how much the logit of a box's side is too high on a smaller grid. OWL-ViT measures a small object in patches, but a large one partly by the
+// patches' positions, which still span the trained grid. The constants were fitted to its own boxes at 768 pixels, from those at 384 and 480.
+func (n Network) excess(side float64) float64 {
+	const large, byPositions = 0.4, 0.5
+	return float64(byPositions * min(1, side/large) * elementary.Log(float64(n.Trained)/float64(n.Grid)))
 }
 
 func sigmoid(z float64) float64 { return 1 / (1 + elementary.Exp(-max(z, -700))) }

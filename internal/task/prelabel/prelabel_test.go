@@ -5,6 +5,7 @@ import (
 
 	"pupil/internal/base/random"
 	"pupil/internal/data/target"
+	"pupil/internal/task/detector"
 )
 
 const grid, width = 16, 384 // as wide as DINOv2, for which the penalties are
@@ -49,5 +50,14 @@ func TestDoubtIsHighestAtTheThreshold(t *testing.T) {
 	doubt := func(score float64) float64 { return guessOf([]Found{{Score: score}}, classes).Doubt }
 	if doubt(0.5) != 1 || doubt(0.95) > 0.11 || doubt(0.25) != 0.5 {
 		t.Error(doubt(0.5), doubt(0.95), doubt(0.25))
+	}
+}
+
+func TestWordsAreNeededForAClassWithoutBoxes(t *testing.T) {
+	words, found := Words{&detector.Head{Classes: classes}}, [][]Found{{{Class: 1, Score: 0.8}, {Class: 0, Score: 0.05}}}
+	for annotated, want := range map[string]bool{"large": true, "small": false} {
+		if got := words.SeesUnannotated(found, []target.Box{{Class: annotated}}); got != want {
+			t.Errorf("with a box of %s: %t", annotated, got)
+		}
 	}
 }

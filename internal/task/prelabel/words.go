@@ -56,3 +56,13 @@ func (w Words) Fail(examples []Example) bool {
 	}
 	return edits > 2*right && (edits > chance || !guessed)
 }
+
+// SeesUnannotated reports whether the candidates of some images clearly show a class that no annotated box has. Only words can find such a class.
+func (w Words) SeesUnannotated(found [][]Found, annotated []target.Box) bool {
+	for class, c := range detector.Survey(found, len(w.Classes)) {
+		if c.Clearest >= detector.Visible && !slices.ContainsFunc(annotated, func(b target.Box) bool { return b.Class == w.Classes[class] }) {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,226 @@
+package student
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"image/png"
+	"maps"
+	"slices"
+
+	"pupil/internal/data/target"
+	"pupil/internal/featurecache"
+	"pupil/internal/kernel/vector"
+	"pupil/internal/learn/feature"
+	"pupil/internal/task/detector"
+	"pupil/storage/dataset"
+	"pupil/worker/setup"
+	"pupil/worker/student/images"
+)
+
+// namer is the second teacher of a job with teacher.head.crops. It names the crops of a detector's boxes. An image's logits do not depend on other images, so
+// they are computed in the detector's shards, and stored like features.
+type namer struct {
+	model, detector *Model
+	words           Words
+	crops           int // of an image, at most
+
+	// These are set by read:
+	texts  *described
+	finder *detector.Head
+}
+
+// newNamer returns nil if the job has none.
+func newNamer(j *setup.Job, detector *Model, words Words, cache *featurecache.Cache) (*namer, error) {
+	if j.Spec.Teacher.Head.Crops == 0 || j.Second == nil {
+		return nil, nil
+	}
+	m, err := extractingTeacher(j.Second, cache)
+	if err != nil {
+		return nil, err
+	}
+	if !m.readsText() || m.detects() {
+		return nil, fmt.Errorf("%w: teacher.second.model is %s, which cannot name crops; use a complete SigLIP or CLIP", ErrWords, m.Config.Architecture)
+	}
+	return &namer{model: m, detector: detector, words: words, crops: j.Spec.Teacher.Head.Crops}, nil
+}
+
+// read has both networks read the words, unless they have.
+func (n *namer) read(ctx context.Context) error {
+	if n.texts != nil {
+		return nil
+	}
+	finding, _, err := n.detector.Describe(ctx, n.words)
+	if err != nil {
+		return err
+	}
+	naming, _, err := n.model.Describe(ctx, n.words)
+	if err != nil {
+		return fmt.Errorf("%w: %w", detector.ErrNamer, err)
+	}
+	n.finder, n.texts = finding.finder, naming.words
+	return nil
+}
+
+// name returns the logits of some boxes in a dataset's images, [boxes, classes] for each image.
+func (n *namer) name(ctx context.Context, d *dataset.Dataset, boxes map[int][]target.Rect) (map[int][]float32, error) {
+	if err := n.read(ctx); err != nil {
+		return nil, err
+	}
+	var unread error
+	set := images.FromSeq(func(ctx context.Context, yield func(images.Item) bool) {
+		for _, image := range slices.Sorted(maps.Keys(boxes)) {
+			var crops []images.Item
+			if crops, unread = n.cut(ctx, d, image, boxes[image]); unread != nil {
+				return
+			}
+			for _, crop := range crops {
+				if !yield(crop) {
+					return
+				}
+			}
+		}
+	})
+	var all []float32
+	err := n.model.Stream(ctx, set, StreamConfig{Batch: 2, Threads: n.words.Threads}, func(r Result) error {
+		all = append(all, vector.Convert[float32](n.texts.logits(r.Pooled))...)
+		return nil
+	})
+	if err := cmp.Or(err, unread); err != nil {
+		return nil, err
+	}
+	logits := map[int][]float32{}
+	for _, image := range slices.Sorted(maps.Keys(boxes)) {
+		logits[image] = next(&all, len(boxes[image])*len(n.words.Classes))
+	}
+	return logits, nil
+}
+
+// cut returns crops of an image as PNG, which lets the feature cache know them by their content.
+func (n *namer) cut(ctx context.Context, d *dataset.Dataset, image int, boxes []target.Rect) (crops []images.Item, err error) {
+	if len(boxes) == 0 {
+		return nil, nil
+	}
+	sample, data, err := d.Sample(ctx, image)
+	if err != nil {
+		return nil, err
+	}
+	img, _, err := n.detector.decodeImage(data, d.Decoding())
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", d.Describe(sample), err)
+	}
+	encoder := png.Encoder{CompressionLevel: png.NoCompression}
+	for _, box := range boxes {
+		var file bytes.Buffer
+		crop, _ := detector.Network{}.Cut(img, box)
+		if err := encoder.Encode(&file, crop.Drawn(crop.Width, crop.Height)); err != nil {
+			return nil, fmt.Errorf("a crop of %s: %w", d.Describe(sample), err)
+		}
+		crops = append(crops, images.Of("a crop of "+sample.Name, -1, file.Bytes()))
+	}
+	return crops, nil
+}
+
+// width is the number of values that are stored of an image. Zeros follow the logits of its crops.
+func (n *namer) width() int { return n.crops * len(n.words.Classes) }
+
+// openNamer gives the extractor its job's namer, if there is one, and a store for the logits.
+func (x *Extractor) openNamer() (err error) {
+	if x.namer, err = newNamer(x.job, x.teacher, x.words, x.teacher.Cache); x.namer == nil {
+		return err
+	}
+	function := []any{
+		x.teacher.function(), x.job.Data.Decoding(), tilesOf(x.job.Spec), x.namer.model.function(), x.words.Classes, x.words.Prompts, x.words.Descriptions,
+	}
+	x.names, err = feature.NewStore(x.bucket, function, feature.Layout{Width: x.namer.width()})
+	return err
+}
+
+// named reports whether the namer has nothing left to do for an image.
+func (x *Extractor) named(image int) bool { return x.namer == nil || x.names.Has(x.keys[image]) }
+
+// ensureNames stores the logits that are missing for those of some images which the detector has seen.
+func (x *Extractor) ensureNames(ctx context.Context, numbers []int) error {
+	missing := slices.DeleteFunc(slices.Clone(numbers), func(image int) bool { return !x.has(image) || x.named(image) })
+	if len(missing) > 0 {
+		if err := x.names.Refresh(ctx); err != nil {
+			return fmt.Errorf("%w: %w", ErrUnstored, err)
+		}
+	}
+	if missing = slices.DeleteFunc(missing, x.named); len(missing) > 0 {
+		if err := x.addNames(ctx, missing); err != nil {
+			return err
+		}
+	}
+	if err := x.names.Flush(ctx); err != nil {
+		return fmt.Errorf("%w: %w", ErrUnstored, err)
+	}
+	return nil
+}
+
+func (x *Extractor) addNames(ctx context.Context, numbers []int) error {
+	n, boxes := x.namer, map[int][]target.Rect{}
+	if err := n.read(ctx); err != nil {
+		return err
+	}
+	err := x.each(ctx, numbers, func(image int, values []float32) error {
+		boxes[image] = n.finder.Ambiguous(values, n.crops)
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	logits, err := n.name(ctx, x.data, boxes)
+	if err != nil {
+		return err
+	}
+	for _, image := range numbers {
+		x.names.Add(x.keys[image], append(logits[image], make([]float32, n.width()-len(logits[image]))...))
+	}
+	return nil
+}
+
+// computeAndName is compute for a detector and its namer. They take turns, so that little is left to name when the time is up.
+func (x *Extractor) computeAndName(ctx context.Context, numbers []int, done func(image int, r Result) error) error {
+	for some := range slices.Chunk(numbers, max(32, 4*x.threads)) {
+		var err error
+		for _, image := range some {
+			if x.has(image) {
+				err = cmp.Or(err, done(image, Result{Cached: true}))
+			}
+		}
+		if err == nil {
+			err = x.compute(ctx, slices.DeleteFunc(slices.Clone(some), x.has), done)
+		}
+		if err == nil || errors.Is(err, errTimeIsUp) {
+			err = cmp.Or(x.ensureNames(ctx, some), err)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// storedNames reads the logits of images that the detector has seen. Missing and damaged ones are computed.
+func (x *Extractor) storedNames(ctx context.Context, numbers []int) (map[int][]float32, error) {
+	all := map[int][]float32{}
+	for i, image := range numbers {
+		for try, found := 0, false; !found; try++ {
+			var err error
+			switch all[image], found, err = x.names.Append(ctx, nil, x.keys[image]); {
+			case err != nil || found:
+			case try == 2:
+				err = fmt.Errorf("the store returned different logits for the crops of image %d than were written", image)
+			default:
+				err = x.ensureNames(ctx, numbers[i:])
+			}
+			if err != nil {
+				return nil, err
+			}
+		}
+	}
+	return all, nil
+}
