@@ -24,7 +24,7 @@ func Teacher(j *setup.Job) (*Model, error) {
 	m, err := NewModel(j.Teacher, j.TeacherState, j.TeacherConfig)
 	if err == nil {
 		m.Digest, m.base, m.source = j.TeacherDigest, j.TeacherDigest, j.TeacherSource
-		m.rescales = j.Spec.Teacher.Head.Rescale
+		m.rescales = m.detects() && j.Spec.Teacher.Head.Rescale
 	}
 	return m, err
 }
