@@ -5,7 +5,6 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"io"
 	"net/url"
 	"os"
 	"slices"
@@ -37,10 +36,10 @@ func (m *Model) readWeights(ctx context.Context, name string, limit int64) (c co
 		if path, c.sum, err = folder.LocalFile(ctx, name); err != nil && !errors.Is(err, diskcache.ErrNoRoom) {
 			return c, err
 		}
-	} else if u, err := url.Parse(m.Folder.URL()); err == nil && location.Local(u.String()) {
-		path = system.FilePath(u.Path + "/" + name)
+	} else {
+		path = m.localPath(name)
 	}
-	if mapped, ok := mapTransformer(path, c.sum, limit); ok {
+	if mapped, ok := mapTransformer(ctx, path, c.sum, limit); ok {
 		m.Files = append(m.Files, name)
 		return mapped, nil
 	}
@@ -50,29 +49,38 @@ func (m *Model) readWeights(ctx context.Context, name string, limit int64) (c co
 	return c, err
 }
 
-// mapTransformer maps a file if it holds a transformer. Whatever goes wrong is left to the ordinary way of reading, which explains it.
-func mapTransformer(path, sum string, limit int64) (c content, ok bool) {
-	info, err := os.Stat(path)
-	if err != nil || !info.Mode().IsRegular() || info.Size() > limit {
-		return c, false
+// localPath returns that of a file in the model's folder, or "" if the folder is not on this machine.
+func (m *Model) localPath(name string) string {
+	if u, err := url.Parse(m.Folder.URL()); err == nil && location.Local(u.String()) {
+		return system.FilePath(u.Path + "/" + name)
 	}
-	f, err := os.Open(path)
-	if err != nil {
+	return ""
+}
+
+// openRegular returns nil unless a path is a regular file of a limited size that can be read.
+func openRegular(path string, limit int64) *os.File {
+	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() || info.Size() > limit {
+		return nil
+	}
+	f, _ := os.Open(path)
+	return f
+}
+
+// mapTransformer maps a file if it holds a transformer. Whatever goes wrong is left to the ordinary way of reading, which explains it.
+func mapTransformer(ctx context.Context, path, sum string, limit int64) (c content, ok bool) {
+	f := openRegular(path, limit)
+	if f == nil {
 		return c, false
 	}
 	defer f.Close()
 	if c.data = mappings.of(f); c.data == nil {
 		return c, false
 	}
-	c.sum = sum
-	if sum == "" { // not through the mapping, which would make all of it resident
-		hash := sha256.New()
-		if _, err := io.Copy(hash, io.NewSectionReader(f, 0, int64(len(c.data)))); err != nil {
-			return c, false
-		}
-		c.sum = fmt.Sprintf("%x", hash.Sum(nil))
+	var err error
+	if c.sum = sum; sum == "" { // not through the mapping, which would make all of it resident
+		c.sum, err = hashed.sum(ctx, f)
 	}
-	return c, true
+	return c, err == nil
 }
 
 // mappings last as long as the process, since nothing says when the last tensor of one has been dropped. So each file is mapped only once.
@@ -97,7 +105,7 @@ func (l *mappedFiles) of(f *os.File) []byte {
 	l.Lock()
 	defer l.Unlock()
 	for _, known := range l.list {
-		if os.SameFile(known.info, info) && known.info.Size() == info.Size() && known.info.ModTime().Equal(info.ModTime()) {
+		if unchanged(known.info, info) {
 			return known.data
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"net/url"
 	"path/filepath"
 	"slices"
@@ -57,6 +58,12 @@ func (m *Model) sum(ctx context.Context, key string) (string, error) {
 	if remote, ok := m.Folder.(summer); ok {
 		if sum, err := remote.Sum(ctx, key); sum != "" || err != nil {
 			return sum, err
+		}
+	}
+	if isFile(key) && filepath.IsLocal(key) {
+		if f := openRegular(m.localPath(key), math.MaxInt64); f != nil {
+			defer f.Close()
+			return hashed.sum(ctx, f)
 		}
 	}
 	return checksum.Of(ctx, m.Folder, key)
