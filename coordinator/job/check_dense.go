@@ -23,6 +23,9 @@ func (d *decoder) checkDense(s *Spec) {
 		d.checkDetector(s)
 		d.checkComponents(s)
 	}
+	if !tasks.Traits(s.Task).Detected {
+		d.refuse([]setting{{"student.aligned", s.Student.Aligned}, {"views.mosaic", s.Views.Mosaic > 0}}, "is only for the task boxes; remove it")
+	}
 	if !tasks.Traits(s.Task).Dense {
 		d.refuse(s.denseSettings(), "is only for the tasks masks and boxes; remove it")
 		return
@@ -100,6 +103,7 @@ func (d *decoder) refuse(settings []setting, why string) {
 func (s *Spec) denseSettings() []setting {
 	all := []setting{
 		{"student.decoder", s.Student.Decoder > 0},
+		{"student.pyramid", s.Student.Pyramid > 0},
 		{"student.resize", s.Student.Resize > 0},
 		{"student.aspect", s.Student.Aspect > 0},
 		{"views.zoom", s.Views.Zoom > 0},
@@ -146,6 +150,9 @@ func (d *decoder) checkDecoder(s Student) {
 		d.fault("student.size", "is %d; with a decoder, use a multiple of %d", s.Size, arch.Multiple)
 	case s.Resize > 0 && s.Resize < s.Size:
 		d.fault("student.resize", "is %d, less than the crops of student.size; use %d or more", s.Resize, s.Size)
+	}
+	if s.Pyramid%arch.PyramidMultiple != 0 && d.ok("student.pyramid") {
+		d.fault("student.pyramid", "is %d; use a multiple of %d", s.Pyramid, arch.PyramidMultiple)
 	}
 	if s.Aspect > 0 && s.Aspect < 1.0/64 && d.ok("student.aspect") {
 		d.fault("student.aspect", "is %v; use 1/64 or more", s.Aspect)

@@ -1,6 +1,7 @@
 package job
 
 import (
+	"pupil/internal/net/arch"
 	"pupil/internal/task/detector"
 	"pupil/internal/task/tasks"
 )
@@ -262,6 +263,14 @@ func networkFields() []Field {
 			Meaning: "For masks and boxes: the stride of the output map, 4 or 8.",
 		},
 		{
+			Path: "student.pyramid", Type: TypeInteger, Unit: "channels", Default: "0", Bounds: closed(0, arch.MaxPyramid),
+			Meaning: "For masks and boxes: the width of a decoder with residual blocks, a multiple of 16. It suits pretrained weights with freeze_norms. 0 means a plain decoder.",
+		},
+		{
+			Path: "student.aligned", Type: TypeBoolean, Default: "false",
+			Meaning: "For boxes: an object is learned by the cells whose boxes fit it best, and their scores learn that fit.",
+		},
+		{
 			Path: "student.resize", Type: TypeInteger, Unit: "pixels", Default: "0", Bounds: closed(0, 4096),
 			Meaning: "For masks and boxes: the shorter side that images are resized to. Training sees crops of student.size. 0 means that size.",
 		},
@@ -339,6 +348,10 @@ func viewsFields() []Field {
 		{
 			Path: "views.paste", Type: TypeNumber, Unit: "probability", Default: "0", Bounds: closed(0, 1),
 			Meaning: "For masks and boxes: cover a part of the view with a piece of a labelled image.",
+		},
+		{
+			Path: "views.mosaic", Type: TypeNumber, Unit: "probability", Default: "0", Bounds: closed(0, 1),
+			Meaning: "For boxes: replace a labelled view by four pieces, each around an object. Objects of rare classes are drawn more often.",
 		},
 		{
 			Path: "views.repeat", Type: TypeInteger, Unit: "epochs", Default: "0", Bounds: closed(0, 1<<20), Only: taught,

@@ -143,6 +143,8 @@ type Student struct {
 
 	// Of masks and boxes:
 	Decoder int     `yaml:"decoder" json:"decoder,omitempty"` // stride of the map of logits
+	Pyramid int     `yaml:"pyramid" json:"pyramid,omitempty"` // channels of a decoder with residual blocks; 0: the plain decoder
+	Aligned bool    `yaml:"aligned" json:"aligned,omitempty"` // a cell's score learns how well its box fits
 	Resize  int     `yaml:"resize" json:"resize,omitempty"`   // pixels of an image's shorter side, of which Size is a crop; 0: Size
 	Aspect  float64 `yaml:"aspect" json:"aspect,omitempty"`   // the images' usual width / height, for exports; 0: 1
 
@@ -161,9 +163,10 @@ type Views struct {
 	Whole    bool    `yaml:"whole" json:"whole,omitempty"`   // images are squashed to squares, not cropped
 
 	// Of masks and boxes:
-	Zoom  float64 `yaml:"zoom" json:"zoom,omitempty"`   // the largest factor by which an image is enlarged or reduced; 0: 1
-	Turn  bool    `yaml:"turn" json:"turn,omitempty"`   // by right angles
-	Paste float64 `yaml:"paste" json:"paste,omitempty"` // probability that a piece of a labelled image covers a part of the view
+	Zoom   float64 `yaml:"zoom" json:"zoom,omitempty"`     // the largest factor by which an image is enlarged or reduced; 0: 1
+	Turn   bool    `yaml:"turn" json:"turn,omitempty"`     // by right angles
+	Paste  float64 `yaml:"paste" json:"paste,omitempty"`   // probability that a piece of a labelled image covers a part of the view
+	Mosaic float64 `yaml:"mosaic" json:"mosaic,omitempty"` // probability that a view is four pieces, each around an object
 
 	Background string     `yaml:"background" json:"background,omitempty"` // under transparent pixels; "": the mean colour
 	Levels     [2]float64 `yaml:"levels" json:"levels,omitzero"`          // black and white points of 16-bit and float images; zeros: the defaults

@@ -109,6 +109,7 @@ func (l *library) open(ctx context.Context, flag, address, folder string) (*reci
 		return nil, usage.Mark(fmt.Errorf("%s: %w", flag, err))
 	}
 	model.Features, model.Patch = g.Shape(graph.Pooled).C, c.Transformer.Patch
+	model.Decoder, model.Pyramid = c.Decoder, c.Pyramid
 	if found.ONNX == nil && model.Patch == 0 {
 		model.Stride = 1 << bits.Len(uint(g.Values[0].H/g.Shape(graph.FeatureMap).H-1)) // the sides of maps are rounded up
 	}

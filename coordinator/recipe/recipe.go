@@ -46,6 +46,8 @@ type Model struct {
 	Classes      []string  // their names; empty: not known
 	Mean, Std    []float64 // of its normalisation; empty: not known
 
+	Decoder, Pyramid int // of a student for masks or boxes; see arch.Config
+
 	Landmarks [][2]float64 // of a network for faces; nil: it is none
 
 	SHA256, Licence string // of a model of the Hugging Face hub; "": not known

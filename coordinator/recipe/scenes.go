@@ -9,7 +9,7 @@ import (
 	"pupil/internal/task/tasks"
 )
 
-// This file holds what a job for masks or boxes does differently; docs/masks.md has the reasons.
+// This file holds what a job for masks or boxes does differently; docs/masks.md and docs/boxes.md have the reasons.
 
 // Frame is what is known of images with masks or boxes.
 type Frame struct {
@@ -52,7 +52,9 @@ func rounded(pixels int) int { return max(2, (pixels+arch.Multiple/2)/arch.Multi
 // sceneNetworks has the only student, whose crops hold a large object.
 func sceneNetworks(w Requirements) []network {
 	resize, _ := w.scale()
-	n := network{architecture: "resnet10", width: 0.5, size: min(resize, max(usualCrop, rounded(min(int(w.Pictures.Frame.Large*float64(resize)), largestCrop))))}
+	const room = 1.5 // for its longer side, and some surroundings
+	crop := rounded(min(int(room*w.Pictures.Frame.Large*float64(resize)), largestCrop))
+	n := network{architecture: "resnet10", width: 0.5, size: min(resize, max(usualCrop, crop))}
 	if s := w.Start; s != nil {
 		n.architecture, n.width = s.Architecture, s.Width
 	}
@@ -63,11 +65,29 @@ func sceneNetworks(w Requirements) []network {
 }
 
 // smallestScenePlan has few views, since each has thousands of cells.
-func smallestScenePlan(Requirements) plan { return alone(2, 8) }
-
-func sceneLanes(w Requirements) (images []int, batch int) {
-	return []int{2, 4}, 8 * w.smallest().batch()
+// With mosaics and frozen norms, fewer still will do.
+func smallestScenePlan(w Requirements) plan {
+	if w.aligns() {
+		return alone(2, 4)
+	}
+	return alone(2, 8)
 }
+
+func sceneLanes(Requirements) (images []int, batch int) { return []int{2, 4}, 128 }
+
+// pyramid returns the channels of a detector's decoder, or 0 for the plain decoder. A student that starts from a trained decoder keeps that, and its recipe.
+func (w Requirements) pyramid() int {
+	switch {
+	case w.Start != nil && w.Start.Decoder > 0:
+		return w.Start.Pyramid
+	case w.traits().Detected && w.transfers(): // from random weights, the plain decoder learns much sooner
+		return 96
+	}
+	return 0
+}
+
+// aligns reports whether the job has mosaics and task-aligned targets, which were tuned with the pyramid.
+func (w Requirements) aligns() bool { return w.traits().Detected && w.transfers() && w.pyramid() > 0 }
 
 // writeSteps gives the job as many steps of so many seconds as fit into a budget.
 func (r *Recipe) writeSteps(budget, step, _ float64) (enough bool) {
@@ -86,6 +106,12 @@ func (r *Recipe) writeDecoder() {
 	f.set("student.resize", resize, "images are resized to this shorter side; raise it if small objects are missed")
 	f.set("student.aspect", math.Round(1000*min(max(w.Pictures.Frame.Aspect, 1.0/32), 32))/1000, "their usual width / height, which exports take")
 	f.set("student.decoder", decoder, "stride of its output map")
+	if channels := w.pyramid(); channels > 0 {
+		f.set("student.pyramid", channels, "channels of its decoder")
+	}
+	if w.aligns() {
+		f.set("student.aligned", true, "a box's score learns how well the box fits")
+	}
 }
 
 func (r *Recipe) writeSceneViews(view string) {
@@ -95,10 +121,21 @@ func (r *Recipe) writeSceneViews(view string) {
 		f.set("views.turn", true, "rotate by right angles, since the images seem to have no top")
 	}
 	f.set("views.paste", 0.5, "probability that a piece of a labelled image is pasted in")
+	if w.aligns() {
+		f.set("views.mosaic", r.mosaics(), "probability that a view is four pieces, each around an object")
+	}
 	if r.writeFlipAndJitter(view) && w.Pictures.Channels == 3 {
 		f.set(view+"saturation", 0.4, "")
 		f.set(view+"hue", 0.03, "slight colour changes; use 0 if the exact colour matters")
 	}
+}
+
+// mosaics returns their share of the views. Objects that fill much of an image must be reduced to fit in a piece, so they need more views of their own.
+func (r *Recipe) mosaics() float64 {
+	if small := r.request.Pictures.Frame.Small; small == 0 || small > 1.0/8 {
+		return 0.5
+	}
+	return 0.75
 }
 
 // scenes trains on the labels, and on guesses for the other images.

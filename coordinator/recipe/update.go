@@ -97,6 +97,7 @@ func (r *Recipe) keepAugmentation(old job.Views) {
 	keep("views.zoom", old.Zoom, 0.0)
 	keep("views.turn", old.Turn, false)
 	keep("views.paste", old.Paste, 0.0)
+	keep("views.mosaic", old.Mosaic, 0.0)
 }
 
 // keepTeacher lets the teacher see images as it did, so that its cached features hold, and gives it the same say.

@@ -22,6 +22,7 @@ type Config struct {
 	Embedding    bool       `json:"embedding,omitempty"`
 	Hidden       int        `json:"hidden,omitempty"`
 	Decoder      int        `json:"decoder,omitempty"`
+	Pyramid      int        `json:"pyramid,omitempty"`
 	Aspect       float64    `json:"aspect,omitempty"`
 	Normalize    *Normalize `json:"normalize,omitempty"`
 	Resize       int        `json:"resize,omitempty"`

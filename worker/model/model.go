@@ -98,7 +98,7 @@ func configOf(m *weights.Model) (nn.ModelConfig, error) {
 	out := nn.ModelConfig{
 		Config: nn.Config{
 			Architecture: c.Architecture, Width: c.Width, Outputs: c.Outputs, Size: c.Size, Channels: c.Channels, Projection: c.Projection,
-			Embedding: c.Embedding, Hidden: c.Hidden, Decoder: c.Decoder, Transformer: c.Transformer,
+			Embedding: c.Embedding, Hidden: c.Hidden, Decoder: c.Decoder, Pyramid: c.Pyramid, Transformer: c.Transformer,
 		},
 		Resize: c.Resize, Rounded: c.Rounded, Interpolation: c.Interpolation, Crop: c.Crop, Classes: c.Classes,
 	}

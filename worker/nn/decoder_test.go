@@ -83,9 +83,9 @@ func calibrated(t testing.TB, n *nn.Network, s *nn.State, batch int, images []fl
 
 // Along the gradient of each tensor, the loss changes as that gradient says.
 func TestGradientsOfADecoderAreCentralDifferences(t *testing.T) {
-	for _, stride := range []int{4, 8} {
+	for _, d := range []struct{ stride, pyramid int }{{4, 0}, {8, 0}, {4, 16}} {
 		const batch, height, width = 2, 32, 64
-		n, s := decoding(t, nn.Config{Architecture: "mobilenet_v3_small", Width: 0.25, Outputs: 3, Decoder: stride}, height, width)
+		n, s := decoding(t, nn.Config{Architecture: "mobilenet_v3_small", Width: 0.25, Outputs: 3, Decoder: d.stride, Pyramid: d.pyramid}, height, width)
 		images := noise(batch * height * width * 3)
 		calibrated(t, n, s, batch, images)
 		step := newMapStep(t, n, s, nn.TrainingConfig{Batch: batch, FreezeNorms: true}).run(t, images)
@@ -103,9 +103,13 @@ func TestGradientsOfADecoderAreCentralDifferences(t *testing.T) {
 				defer copy(values, was)
 				return step.run(t, images).loss
 			}
-			const h = 1e-3
-			if slope := (lossAt(h) - lossAt(-h)) / (2 * h); !(math.Abs(slope-length) < 0.05*length+0.002) {
-				t.Errorf("stride %d, %s: the gradient has the length %.4g, and the slope is %.4g", stride, p.Name, length, slope)
+			var slope float64
+			agrees := func(h float64) bool {
+				slope = (lossAt(h) - lossAt(-h)) / (2 * h)
+				return math.Abs(slope-length) < 0.05*length+0.002
+			}
+			if !agrees(1e-3) && !agrees(1e-4) { // the longer step may cross the kinks of many ReLUs
+				t.Errorf("%+v, %s: the gradient has the length %.4g, and the slope is %.4g", d, p.Name, length, slope)
 			}
 		}
 	}
@@ -148,9 +152,9 @@ func transposed(x []float32, rows, columns, rest int) []float32 {
 
 // No kernel or pass takes a map for a square: with transposed filters, a transposed image gives the transposed map. Training agrees.
 func TestADecoderAtAnyShape(t *testing.T) {
-	for _, name := range nn.Architectures() {
+	for i, name := range nn.Architectures() {
 		const batch, height, width, outputs, stride = 2, 32, 64, 3, 4
-		c := nn.Config{Architecture: name, Width: 0.125, Outputs: outputs, Decoder: stride}
+		c := nn.Config{Architecture: name, Width: 0.125, Outputs: outputs, Decoder: stride, Pyramid: i % 2 * 16}
 		wide, s := decoding(t, c, height, width)
 		tall, mirrored := decoding(t, c, width, height)
 		images := noise(batch * height * width * 3)

@@ -44,7 +44,7 @@ func (j *Job) buildSceneLoss(ctx context.Context) (err error) {
 		heads = append(heads, loss.Head{Teacher: n, Student: n, Positions: train.SampledCells})
 		j.Heads = append(j.Heads, train.Head{Teacher: nn.FeatureMap, Student: nn.Projection})
 	}
-	settings := scene.Settings{Detected: j.detects()}
+	settings := scene.Settings{Detected: j.detects(), Aligned: j.Spec.Student.Aligned}
 	var terms []loss.Config
 	for i, term := range j.Spec.Loss {
 		if term.Features == job.FeaturesMap {
@@ -104,7 +104,7 @@ func (j *Job) Composer(ctx context.Context, answers []float32) (*scene.Composer,
 	v, strong := j.Spec.Views, j.Views.Student().Config()
 	c := scene.Config{
 		Task: j.dense(), Classes: j.logits(), Answers: answers, Alone: j.alone(),
-		Resize: j.StudentConfig.Resize, Zoom: v.Zoom, Flip: strong.Flip, Turn: v.Turn, Paste: v.Paste,
+		Resize: j.StudentConfig.Resize, Zoom: v.Zoom, Flip: strong.Flip, Turn: v.Turn, Paste: v.Paste, Mosaic: v.Mosaic,
 	}
 	if j.detects() {
 		c.Answers, c.Taught = nil, j.taughtLabels(answers)

@@ -251,7 +251,7 @@ func (j *Job) buildStudent() (err error) {
 	names := j.outputNames(c.Outputs)
 	if t := j.dense(); t != nil {
 		names = j.logits()
-		c.Decoder, c.Outputs = s.Decoder, t.Channels(len(names))
+		c.Decoder, c.Pyramid, c.Outputs = s.Decoder, s.Pyramid, t.Channels(len(names))
 	}
 	if j.Spec.Uses(job.FeaturesPooled) && s.Projection {
 		c.Projection = j.TeacherFeatures()

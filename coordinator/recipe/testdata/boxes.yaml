@@ -8,21 +8,24 @@ dataset:
 student:
   architecture: mobilenet_v3_large # small and fast
   width: 1 # channel multiplier; wider is more accurate but slower
-  size: 352 # side of the square crops that it is trained on, in pixels
-  resize: 1216 # images are resized to this shorter side; raise it if small objects are missed
+  size: 384 # side of the square crops that it is trained on, in pixels
+  resize: 992 # images are resized to this shorter side; raise it if small objects are missed
   aspect: 1 # their usual width / height, which exports take
   decoder: 8 # stride of its output map
+  pyramid: 96 # channels of its decoder
+  aligned: true # a box's score learns how well the box fits
   channels: 3 # colour
   init: start # initial weights
   freeze: 2 # number of early stages to freeze, which speeds up training
   freeze_norms: true # keep the pretrained batch norm statistics
-batch: 16 # images per step
+batch: 8 # images per step
 lanes: 2 # parts of each batch, which workers and threads compute in parallel
 steps: 8100 # about 27 min at 0.2 s per step
 views:
   zoom: 1.5 # the most that an image is enlarged or reduced
   turn: true # rotate by right angles, since the images seem to have no top
   paste: 0.5 # probability that a piece of a labelled image is pasted in
+  mosaic: 0.75 # probability that a view is four pieces, each around an object
   student:
     flip: 0.5 # use 0 if left and right matter
     brightness: 0.4 # random changes of brightness

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"pupil/augment"
+	"pupil/internal/data/target"
 	"pupil/internal/kernel/vector"
 	"pupil/storage/dataset"
 	"pupil/worker/student"
@@ -13,9 +14,14 @@ import (
 
 // Topless reports whether a dataset's images might as well be upside down, as those of a microscope or a drone might. It compares how far a pretrained
 // network's features move when a sample of them is flipped either way. For MobileNetV3, upside down is 2.6 to 3.9 times as far as mirrored with
-// groceries, animals and streets, and 1.6 to just under 2.5 times with blood cells, leaves and rubbish on a table.
+// groceries, animals and streets, and 1.6 to just under 2.5 times with blood cells, leaves and rubbish on a table. Photographs of an aquarium reach only
+// 2.46, and turning them harms a detector, so boxes need clearer evidence.
 func Topless(ctx context.Context, network string, d *dataset.Dataset) (bool, error) {
-	const sample, telling = 32, 2.5
+	const sample = 32
+	telling := 2.5
+	if d.Manifest().Task == target.Boxes {
+		telling = 2.2
+	}
 	m, err := student.Open(ctx, network)
 	if err != nil || m.Config.Decoder > 0 {
 		return false, err

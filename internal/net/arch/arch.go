@@ -137,6 +137,9 @@ type Config struct {
 	// Decoder is the stride of a map of logits, 4 or 8, which a decoder gives in place of the classifier; 0: there is none.
 	Decoder int `json:"decoder,omitempty"`
 
+	// Pyramid is the number of channels of a decoder with residual blocks; 0: the decoder is a plain one.
+	Pyramid int `json:"pyramid,omitempty"`
+
 	// Transformer is the design of a vision transformer, whose Architecture is the name of its kind; zero: the network is convolutional.
 	Transformer Transformer `json:"transformer,omitzero"`
 }

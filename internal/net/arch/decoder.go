@@ -29,6 +29,8 @@ func NewAt(c Config, height, width int) (*graph.Graph, error) {
 
 func (c Config) decoderFaults() (faults faultList) {
 	switch {
+	case c.Pyramid < 0 || c.Pyramid > MaxPyramid || c.Pyramid%PyramidMultiple != 0 || c.Pyramid > 0 && c.Decoder == 0:
+		faults = append(faults, fmt.Errorf("pyramid is %d; it must be 0, or with a decoder a multiple of %d up to %d", c.Pyramid, PyramidMultiple, MaxPyramid))
 	case c.Decoder == 0:
 	case c.Decoder != 4 && c.Decoder != 8:
 		faults = append(faults, fmt.Errorf("decoder is %d; it must be the stride 4 or 8, or 0 for none", c.Decoder))
@@ -47,14 +49,13 @@ func (b *builder) decoder(stride, outputs int) error {
 	if level < stride {
 		return fmt.Errorf("its last map has the stride %d, which is finer than the decoder's %d; set student.decoder to %[1]d", level, stride)
 	}
+	if b.Pyramid > 0 {
+		return b.pyramid(level, stride, outputs)
+	}
 	channels := func(level int) int { return min(12*level, 96) }
 	conv := func(x int, name string, f graph.Filter, gain float64) int {
 		b.Block = fmt.Sprint("decoder.", level)
-		f.Name, f.Norm, f.Stride = b.Block+"."+name+".0", b.Block+"."+name+".1", 1
-		x = b.Conv(x, f)
-		w := b.Maker(x).Weight // by its inputs, since a frozen norm does not correct the scale
-		w.Init.Normal = gain * graph.Kaiming(w.Len/f.Outputs).Normal
-		return x
+		return b.decoderConv(x, name, f, gain)
 	}
 	separable := func(x int, name string, size, outputs int) int {
 		x = conv(x, name+"filter", graph.Filter{Outputs: b.Values[x].C, Size: size, Depthwise: true, Act: graph.ReLU}, 1)

@@ -2,6 +2,7 @@ package boxes
 
 import (
 	"cmp"
+	"iter"
 	"math"
 	"slices"
 
@@ -71,6 +72,17 @@ func (l *label) Spot(r *random.Stream) scene.Point {
 	}
 	boxes := l.byClass[r.IntN(len(l.byClass))]
 	return middle(boxes[r.IntN(len(boxes))])
+}
+
+// Boxes implements scene.Boxed.
+func (l *label) Boxes() iter.Seq2[int, target.Rect] {
+	return func(yield func(int, target.Rect) bool) {
+		for _, o := range l.objects {
+			if !o.doubtful && !yield(o.class, o.box) {
+				return
+			}
+		}
+	}
 }
 
 // Shares implements scene.Label. An object has the inner part of its box, and what it has of the rest is unknown. Where boxes overlap, the smaller one counts.

@@ -12,7 +12,8 @@ import (
 )
 
 // Criterion asks each class's score for a Gaussian bump on each object, as CenterNet does (Zhou et al., 2019), by the quality focal loss (Li et al., 2020).
-// All cells of a bump learn the box, by the distances of its edges relative to its size.
+// All cells of a bump learn the box, by the distances of its edges relative to its size. With Settings.Aligned, the student's own boxes shape the
+// bumps, and are learned by their overlap; see assign.
 func (Task) Criterion(s scene.Settings) scene.Criterion { return &criterion{Settings: s} }
 
 // The shape of the loss.
@@ -27,6 +28,7 @@ type criterion struct {
 	scene.Settings
 	side, classes int
 	kinds         []float64 // scratch
+	learners      []learner // scratch
 
 	// Of all cells of a batch:
 	cells  []cell
@@ -56,7 +58,7 @@ func (c *criterion) Evaluate(scenes []scene.Scene, logits []task.Map, gradient [
 	each := c.side * c.side
 	var total scene.Parts
 	for i, s := range scenes {
-		c.draw(s, c.cells[i*each:][:each], c.wanted[i*each*c.classes:], &total)
+		c.draw(s, &logits[i], c.cells[i*each:][:each], c.wanted[i*each*c.classes:], &total)
 	}
 	least := float64(len(scenes)) * usualMass / 2 // or a batch without objects would have a large gradient
 	total = scene.Parts{Labelled: max(total.Labelled, least), Guessed: max(total.Guessed, least)}
@@ -73,6 +75,10 @@ func (c *criterion) Evaluate(scenes []scene.Scene, logits []task.Map, gradient [
 		c.logs[i] = 1 + e
 	}
 	kernel.Logs(c.logs, c.logs, 1, 0)
+	edgeLoss := boxLoss
+	if c.Aligned {
+		edgeLoss = overlapLoss
+	}
 	for i, cell := range c.cells {
 		if cell.weight == 0 {
 			continue
@@ -84,22 +90,22 @@ func (c *criterion) Evaluate(scenes []scene.Scene, logits []task.Map, gradient [
 		z, g := at(i), gradient[i*(c.classes+4):][:c.classes+4]
 		*sum += float64(share * c.scoreLoss(i, z[:c.classes], g, weight*share))
 		if share *= cell.height * c.boxWeight(); share > 0 {
-			*sum += float64(share * boxLoss(z[c.classes:], i%each/c.side, i%c.side, cell.box, g[c.classes:], weight*share))
+			*sum += float64(share * edgeLoss(z[c.classes:], i%each/c.side, i%c.side, cell.box, g[c.classes:], weight*share))
 		}
 	}
 	return loss
 }
 
-// boxWeight is that of the boxes against the scores. A detector's boxes are many and tight, and a short job learns them better with more.
+// boxWeight is that of the boxes against the scores. A detector's boxes are many and tight, and a short job learns their edges better with more.
 func (c *criterion) boxWeight() float64 {
-	if c.Detected {
+	if c.Detected && !c.Aligned {
 		return 3
 	}
 	return 1
 }
 
 // draw writes what is wanted of a scene's cells, and adds the weights of its objects to total.
-func (c *criterion) draw(s scene.Scene, cells []cell, wanted []float64, total *scene.Parts) {
+func (c *criterion) draw(s scene.Scene, logits *task.Map, cells []cell, wanted []float64, total *scene.Parts) {
 	for i := range cells {
 		at := scene.Centre(i/c.side, i%c.side, c.side, c.side)
 		if cells[i] = (cell{piece: s.At(at), weight: 1}); cells[i].piece.Label == nil && c.missed(cells[i].piece, at) {
@@ -122,7 +128,11 @@ func (c *criterion) draw(s scene.Scene, cells []cell, wanted []float64, total *s
 			}
 		}
 		for _, o := range sure {
-			*sum += c.bump(cells, wanted, p, o)
+			if c.Aligned {
+				*sum += c.assign(logits, cells, wanted, p, o)
+			} else {
+				*sum += c.bump(cells, wanted, p, o)
+			}
 		}
 	}
 }

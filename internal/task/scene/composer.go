@@ -3,13 +3,11 @@ package scene
 import (
 	"context"
 	"fmt"
-	"sync"
 
 	"pupil/augment"
 	"pupil/internal/base/random"
 	"pupil/internal/base/random/elementary"
 	"pupil/internal/data/target"
-	"pupil/internal/task"
 	"pupil/storage/dataset"
 )
 
@@ -29,6 +27,7 @@ type Config struct {
 	Flip          float64           // probability
 	Turn          bool              // images have no top: they are also turned by right angles
 	Paste         float64           // probability that a piece is pasted
+	Mosaic        float64           // probability that a mosaic takes the place of a labelled image
 }
 
 // Load returns an image by its number in the job's order.
@@ -37,30 +36,16 @@ type Load func(ctx context.Context, number int) (dataset.Sample, *augment.Image,
 // Composer draws scenes. It is safe for concurrent use.
 type Composer struct {
 	Config
-	labelled []int // of the training images
-	taught   []int // those that have a detector's label
-	showing  []int // those that are labelled, or in which it is sure of an object
-
-	mu    sync.Mutex
-	kept  map[int]*picture
-	bytes int
-}
-
-// keptBytes bounds the images that a Composer keeps decoded. A few labelled ones are in every step.
-const keptBytes = 384 << 20
-
-// picture is a decoded image with all that is known about it.
-type picture struct {
-	dataset.Sample
-	image   *augment.Image
-	label   Label
-	taught  bool
-	answers *task.Map
+	labelled []int  // of the training images
+	taught   []int  // those that have a detector's label
+	showing  []int  // those that are labelled, or in which it is sure of an object
+	motifs   motifs // of mosaics
+	kept     album
 }
 
 // New returns a Composer, or an error if no image has a label.
 func New(c Config) (*Composer, error) {
-	composer := &Composer{Config: c, kept: map[int]*picture{}}
+	composer := &Composer{Config: c}
 	for number, target := range c.Targets {
 		switch {
 		case target != "":
@@ -73,6 +58,11 @@ func New(c Config) (*Composer, error) {
 	}
 	if len(composer.showing) == 0 {
 		return nil, fmt.Errorf("no image has %s; annotate a few", c.Task.Name())
+	}
+	if c.Mosaic > 0 {
+		if err := composer.listMotifs(); err != nil {
+			return nil, err
+		}
 	}
 	return composer, nil
 }
@@ -89,12 +79,14 @@ type Slot struct {
 func (c *Composer) Compose(ctx context.Context, load Load, slot Slot, view, plain []float32) (Scene, dataset.Sample, error) {
 	r := random.New(random.PurposeScene, slot.Key.Seed, slot.Key.Epoch, slot.Key.Sample)
 	first, second := c.choose(slot, r)
-	back, err := c.picture(ctx, load, first)
+	if c.givesWay(first) && r.Float64() < c.Mosaic {
+		return c.mosaic(ctx, load, slot, r, view)
+	}
+	back, err := c.picture(ctx, load, first, false)
 	if err != nil {
 		return nil, dataset.Sample{}, err
 	}
-	size := c.Strong.Config().Size
-	canvas := &augment.Image{Width: size, Height: size, Channels: back.image.Channels, Pix: make([]uint8, size*size*back.image.Channels)}
+	canvas := c.canvas(back)
 	s := Scene{c.place(back, Whole, back.label != nil && r.Float64() < 0.5, r)}
 	if back.label == nil {
 		toImage := c.plainOf(back, s[0].ToImage)
@@ -104,16 +96,22 @@ func (c *Composer) Compose(ctx context.Context, load Load, slot Slot, view, plai
 	}
 	paint(canvas, Whole, back.image, s[0].ToImage, c.Plain.Background())
 	if r.Float64() < c.Paste {
-		front, err := c.picture(ctx, load, second)
+		front, err := c.picture(ctx, load, second, false)
 		if err != nil {
 			return nil, dataset.Sample{}, err
 		}
-		s = append(s, c.place(front, drawArea(size, r), true, r))
+		s = append(s, c.place(front, drawArea(canvas.Width, r), true, r))
 		paint(canvas, s[1].Area, front.image, s[1].ToImage, c.Plain.Background())
 	}
 	slot.Key.View = augment.StudentView
 	c.Strong.Apply(view, canvas, slot.Key)
 	return s, back.Sample, nil
+}
+
+// canvas returns a blank view with the channels of a picture.
+func (c *Composer) canvas(p *picture) *augment.Image {
+	size, channels := c.Strong.Config().Size, p.image.Channels
+	return &augment.Image{Width: size, Height: size, Channels: channels, Pix: make([]uint8, size*size*channels)}
 }
 
 // choose returns the image of a slot, and the one to paste. Without a detector, at least every other slot has a labelled one. Where it can, it follows the
@@ -138,40 +136,6 @@ func (c *Composer) choose(slot Slot, r *random.Stream) (first, second int) {
 	return first, second
 }
 
-func (c *Composer) picture(ctx context.Context, load Load, number int) (*picture, error) {
-	c.mu.Lock()
-	p := c.kept[number]
-	c.mu.Unlock()
-	if p != nil {
-		return p, nil
-	}
-	sample, img, err := load(ctx, number)
-	if err != nil {
-		return nil, err
-	}
-	for min(img.Width, img.Height) >= 2*c.Resize { // interpolation would skip pixels
-		img = halved(img)
-	}
-	p, bytes := &picture{Sample: sample, image: img}, len(img.Pix)
-	if sample.Target != "" {
-		if p.label, err = c.Task.Label(sample.Target, c.Classes); err != nil {
-			return nil, fmt.Errorf("the label of image %s: %w", sample.Name, err)
-		}
-		bytes += p.label.Bytes()
-	} else if number < len(c.Taught) && c.Taught[number] != nil {
-		p.label, p.taught = c.Taught[number], true
-	}
-	if each := len(c.Answers) / len(c.Targets); each > 0 && number < len(c.Targets) {
-		p.answers = &task.Map{Rows: c.Grid, Columns: c.Grid, Channels: each / (c.Grid * c.Grid), Values: c.Answers[number*each:][:each]}
-	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.kept[number] == nil && c.bytes+bytes <= keptBytes {
-		c.kept[number], c.bytes = p, c.bytes+bytes
-	}
-	return p, nil
-}
-
 // span returns the part of an image's width and height that a view shows at a zoom of 1.
 func (c *Composer) span(p *picture) Point {
 	pixels := float64(c.Strong.Config().Size*min(p.image.Width, p.image.Height)) / float64(c.Resize)
@@ -180,6 +144,17 @@ func (c *Composer) span(p *picture) Point {
 
 // place draws what of an image shows in an area of the view: anything, or the surroundings of something labelled.
 func (c *Composer) place(p *picture, area target.Rect, aimed bool, r *random.Stream) Piece {
+	t, spot := c.pose(p, r), Point{r.Float64(), r.Float64()}
+	if aimed {
+		spot = p.label.Spot(r)
+	}
+	shown := t.Rect(area)
+	t.Shift = Point{position(spot.X, shown.Width(), r) - shown[0], position(spot.Y, shown.Height(), r) - shown[1]}
+	return p.piece(area, t)
+}
+
+// pose draws how an image is zoomed, flipped and turned.
+func (c *Composer) pose(p *picture, r *random.Stream) Transform {
 	const stretch = 0.3 // of the zoom, for each axis alone
 	most := elementary.Log(max(c.Zoom, 1))
 	zoom, ratio := r.Uniform(-most, most), float64(stretch*r.Uniform(-most, most))
@@ -195,12 +170,7 @@ func (c *Composer) place(p *picture, area target.Rect, aimed bool, r *random.Str
 	if t.Swap = c.Turn && r.IntN(2) == 1; t.Swap { // by a quarter
 		t.Scale.X = -t.Scale.X
 	}
-	shown, spot := t.Rect(area), Point{r.Float64(), r.Float64()}
-	if aimed {
-		spot = p.label.Spot(r)
-	}
-	t.Shift = Point{position(spot.X, shown.Width(), r) - shown[0], position(spot.Y, shown.Height(), r) - shown[1]}
-	return Piece{Area: area, ToImage: t, Label: p.label, Taught: p.taught, Answers: p.answers}
+	return t
 }
 
 // position draws where a window of some length begins, so that it has a spot near its middle, and shows as much of the image as it can.
@@ -211,9 +181,11 @@ func position(spot, length float64, r *random.Stream) float64 {
 	return min(max(spot-float64(length*r.Uniform(0.25, 0.75)), 0), 1-length)
 }
 
+// cell is the side of a cell of the coarsest decoder, in pixels.
+const cell = 8
+
 // drawArea draws the rectangle of a pasted piece.
 func drawArea(size int, r *random.Stream) (area target.Rect) {
-	const cell = 8 // pixels, of the coarsest decoder
 	cells := size / cell
 	for axis := range 2 {
 		length := max(1, int(float64(cells)*r.Uniform(0.3, 0.75)))

@@ -1,6 +1,6 @@
 // Package scene makes the views from which a student learns masks or boxes, and says what a task must provide to learn from them.
 //
-// A scene is a square crop of an image, with a piece of a labelled image pasted over it. Labels stay in their image's coordinates, and each piece has the
+// A scene is a square crop of an image, with a piece of a labelled image pasted over it, or a mosaic. Labels stay in their image's coordinates, and each piece has the
 // map that leads there. An image without a label gets a guess instead, from two teachers: the student's own averaged weights, which see a plain view of
 // the same place and know where edges lie, and a head on a large network's patches, which knows what things are. A teacher that
 // detects objects replaces both, and labels the image before the first step.
@@ -9,6 +9,8 @@
 package scene
 
 import (
+	"iter"
+
 	"pupil/internal/base/random"
 	"pupil/internal/data/target"
 	"pupil/internal/task"
@@ -57,12 +59,19 @@ type Label interface {
 	Bytes() int
 }
 
+// Boxed is a Label of separate objects, around which the pieces of a mosaic are cut.
+type Boxed interface {
+	// Boxes yields the class and the box of each sure object.
+	Boxes() iter.Seq2[int, target.Rect]
+}
+
 // Settings are what a job says about a criterion.
 type Settings struct {
 	ClassWeights []float64 // nil: all 1
 	Confidence   float64   // below which a guess is left out of the loss
 	Trust        float64   // the teacher's say in a guess, from 0 to 1
 	Detected     bool      // the guesses are a detector's labels
+	Aligned      bool      // an object is assigned to cells by the student's own boxes
 }
 
 // Criterion compares a student's maps with the labels and guesses of some scenes. It is not safe for concurrent use.
@@ -74,7 +83,8 @@ type Criterion interface {
 // Parts has a number for the labelled pieces of some scenes, and one for the guessed ones.
 type Parts struct{ Labelled, Guessed float64 }
 
-// Scene is one view of the student's. Each piece covers those before it, and the first fills the view. Only that one can lack a label.
+// Scene is one view of the student's: a piece that fills it, which a second one may partly cover, or the four pieces of a mosaic. Only a piece that fills the
+// view can lack a label.
 type Scene []Piece
 
 // Piece is a part of a scene that shows one image. Coordinates are fractions of a view or an image, from the top left.

@@ -35,7 +35,16 @@ func targets(t scene.Task) []string {
 	return []string{label, target.Unsought(label, []string{"b"}), ""}
 }
 
-// compose draws scenes of images whose red says where a pixel is across, green where it is down, and blue which image it is.
+// ramps is an image whose red says where a pixel is across, green where it is down, and blue which image it is.
+func ramps(number int) *augment.Image {
+	m := &augment.Image{Width: width, Height: height, Channels: 3}
+	for i := range width * height {
+		m.Pix = append(m.Pix, uint8(255*(2*(i%width)+1)/(2*width)), uint8(255*(2*(i/width)+1)/(2*height)), uint8(100*number))
+	}
+	return m
+}
+
+// compose draws scenes of ramps.
 func compose(t *testing.T, kind scene.Task, n int) (scenes []scene.Scene, views, plains [][]float32) {
 	t.Helper()
 	pipeline, err := augment.New(augment.Config{Size: size, Channels: 3, Mean: []float64{0, 0, 0}, Std: []float64{1, 1, 1}})
@@ -51,11 +60,7 @@ func compose(t *testing.T, kind scene.Task, n int) (scenes []scene.Scene, views,
 		t.Fatal(err)
 	}
 	load := func(_ context.Context, number int) (dataset.Sample, *augment.Image, error) {
-		m := &augment.Image{Width: width, Height: height, Channels: 3}
-		for i := range width * height {
-			m.Pix = append(m.Pix, uint8(255*(2*(i%width)+1)/(2*width)), uint8(255*(2*(i/width)+1)/(2*height)), uint8(100*number))
-		}
-		return dataset.Sample{Name: strconv.Itoa(number), Target: all[number]}, m, nil
+		return dataset.Sample{Name: strconv.Itoa(number), Target: all[number]}, ramps(number), nil
 	}
 	for i := range n {
 		view, plain := make([]float32, pipeline.Len()), make([]float32, pipeline.Len())

@@ -42,7 +42,7 @@ func New(t testing.TB, name, architecture string) Student {
 		Task:      name, Classes: Classes, Resize: Height, Aspect: float64(Width) / Height,
 	}
 	if name == target.Boxes {
-		c.Outputs, c.Decoder = c.Outputs+4, 8
+		c.Outputs, c.Decoder, c.Pyramid = c.Outputs+4, 8, 96
 	}
 	square, err := nn.New(c.Config)
 	must(t, err)
