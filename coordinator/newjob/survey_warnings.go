@@ -17,7 +17,7 @@ func (j *journal) warnOtherFiles(s *dataset.Source) {
 	}
 }
 
-// reportDuplicates reports images that appear several times, and names those that are in different classes.
+// reportDuplicates reports images that appear several times, and names those whose labels differ.
 func (j *journal) reportDuplicates(all []dataset.Twins) {
 	const most = 5 // that are named
 	conflicts := slices.DeleteFunc(slices.Clone(all), func(t dataset.Twins) bool { return !t.Torn })
@@ -25,10 +25,10 @@ func (j *journal) reportDuplicates(all []dataset.Twins) {
 		j.explain(fmt.Sprintf("%s more than once; copies are kept in the same split", areThere(len(all)-len(conflicts))))
 	}
 	for _, t := range conflicts[:min(most, len(conflicts))] {
-		j.warn("the same image appears in different classes: %s", strings.Join(t.Origins, " and "))
+		j.warn("the same image appears with different labels: %s", strings.Join(t.Origins, " and "))
 	}
 	if len(conflicts) > most {
-		j.warn("%s in different classes too", areThere(len(conflicts)-most))
+		j.warn("%s with different labels too", areThere(len(conflicts)-most))
 	}
 }
 

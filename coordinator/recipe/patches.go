@@ -13,5 +13,5 @@ func (l *lossWriter) patchFeatures() {
 	l.set(path+"features", job.FeaturesMap, "")
 	l.set(path+"standardize", false, "the components are standardised already")
 	l.set(path+"start.kl", 1, "relative weight of the KL term that comes with it")
-	l.set(path+"weight", 10, "its gradient in the decoder is then about half that of the annotations")
+	l.set(path+"weight", 5, "its gradient is small beside that of the annotations")
 }
