@@ -96,14 +96,18 @@ func startsStudents(t *testing.T, address string) {
 	t.Helper()
 	m, err := model.Open(t.Context(), address, weights.Options{})
 	succeeds(t, err)
-	for left, change := range map[string]func(*nn.Config){
-		"":               func(*nn.Config) {},
-		"decoder.logits": func(c *nn.Config) { c.Outputs++ },
-		"decoder.":       func(c *nn.Config) { c.Decoder = 12 - c.Decoder },
-		"decoder":        func(c *nn.Config) { c.Decoder = 0 },
+	for _, other := range []struct {
+		left   string
+		change func(*nn.Config)
+	}{
+		{"", func(*nn.Config) {}},
+		{"decoder.logits", func(c *nn.Config) { c.Outputs++ }},
+		{"decoder.", func(c *nn.Config) { c.Decoder = 12 - c.Decoder }},
+		{"decoder.", func(c *nn.Config) { c.Decoder, c.Pyramid = 0, 0 }},
+		{"decoder.", func(c *nn.Config) { c.Pyramid = 96 - c.Pyramid }},
 	} {
-		c := m.Config.Config
-		change(&c)
+		c, left := m.Config.Config, other.left
+		other.change(&c)
 		n, err := nn.New(c)
 		succeeds(t, err)
 		s := n.NewState()
