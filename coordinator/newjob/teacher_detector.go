@@ -159,7 +159,7 @@ func (s *selector) reduceInput(ctx context.Context, d draft) (size int, minutes 
 	t.size, t.unlabelled = shapeOf(t.model).Reduced(), perClass*max(2, len(d.split.classes))
 	t.labelled = min(t.labelled, t.unlabelled)
 	sample, err := s.extract(ctx, d, "measuring objects", extract.TeachConfig{Minutes: s.left().minutes / 3})
-	if err != nil || sample.Unseen != nil || sizesOf(d.survey.task, sample.Targets).small < detector.Large {
+	if err != nil || sample.Unseen != nil || !detector.AreLarge(sample.Targets) {
 		return 0, 0, err
 	}
 	s.explain(fmt.Sprintf("the objects are large, so the teacher saves time with %d pixels instead of %d (teacher.size)", t.size, t.model.Size))

@@ -68,6 +68,30 @@ func (n Network) Reduced() int { return max(1, n.Grid*2/3) * (n.Size / n.Grid) }
 // Large is the size from which objects are found at the Reduced input, as a share of the image's. It is two of OWL-ViT's patches there.
 const Large = 2.0 / 16
 
+// AreLarge reports whether three quarters of each class's objects in some targets are Large, and there are any. Each image has one vote for a class,
+// since a single distant herd would otherwise decide a small sample.
+func AreLarge(targets []string) bool {
+	images, small := map[string]float64{}, map[string]float64{}
+	for _, text := range targets {
+		objects, _ := target.DecodeObjects(text) // a damaged target has none
+		counts := map[string]float64{}
+		for _, b := range objects.Boxes {
+			counts[b.Class]++
+		}
+		for _, b := range objects.Boxes {
+			if images[b.Class] += 1 / counts[b.Class]; b.Box.Area() < Large*Large {
+				small[b.Class] += 1 / counts[b.Class]
+			}
+		}
+	}
+	for class := range small {
+		if small[class] > images[class]/4 {
+			return false
+		}
+	}
+	return len(images) > 0
+}
+
 // Cut returns the pixels of a view, and the shares of their width and height that are not padding.
 func (n Network) Cut(img *augment.Image, view target.Rect) (pixels *augment.Image, filled [2]float64) {
 	at := view.Scaled(float64(img.Width), float64(img.Height))
