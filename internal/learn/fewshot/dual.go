@@ -21,7 +21,7 @@ func newSolver(x []float32, width int, lambda float64, ws *kernel.Workspace) sol
 	}
 	d := &dual{x: x, rows: n, width: width, lambda: lambda, inverse: make([]float32, n*n), ws: ws}
 	kernel.Gemm(false, true, n, n, width, x, width, x, width, false, d.inverse, n, ws)
-	root := whitening(d.inverse, n, lambda)
+	root := Whitening(d.inverse, n, lambda)
 	kernel.Gemm(false, true, n, n, n, root, n, root, n, false, d.inverse, n, ws)
 	return d
 }

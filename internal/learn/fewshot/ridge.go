@@ -24,7 +24,7 @@ func newRidge(x []float32, width int, lambda float64, ws *kernel.Workspace) *rid
 	r := &ridge{rows: len(x) / width, width: width, whitened: make([]float32, len(x)), ws: ws}
 	gram := make([]float32, width*width)
 	kernel.Gemm(true, false, width, width, r.rows, x, width, x, width, false, gram, width, ws)
-	r.whitening = whitening(gram, width, lambda)
+	r.whitening = Whitening(gram, width, lambda)
 	kernel.Gemm(false, false, r.rows, width, width, x, width, r.whitening, width, false, r.whitened, width, ws)
 	for row := range slices.Chunk(r.whitened, width) {
 		const most = 0.999 // a single row has a leverage of 1
@@ -33,8 +33,8 @@ func newRidge(x []float32, width int, lambda float64, ws *kernel.Workspace) *rid
 	return r
 }
 
-// whitening returns L⁻ᵀ for the Cholesky factor L of gram + λI. All are [n, n].
-func whitening(gram []float32, n int, lambda float64) []float32 {
+// Whitening returns L⁻ᵀ for the Cholesky factor L of gram + λI. All are [n, n].
+func Whitening(gram []float32, n int, lambda float64) []float32 {
 	factor, inverse := make([]float32, n*n), make([]float32, n*n)
 	for i := range n {
 		row := factor[i*n:][:i+1]
@@ -106,7 +106,7 @@ func WeightedRidge(x []float32, width int, targets []float32, weights []float64,
 	for j := range width {
 		variance += float64(gram[j*width+j]) / total / float64(width)
 	}
-	root, whitened := whitening(gram, width, penalty*variance), make([]float32, columns*width)
+	root, whitened := Whitening(gram, width, penalty*variance), make([]float32, columns*width)
 	kernel.Gemm(true, false, columns, width, rows, targets, columns, x, width, false, h.Weights, width, ws)
 	kernel.Gemm(false, false, columns, width, width, h.Weights, width, root, width, false, whitened, width, ws)
 	kernel.Gemm(false, true, columns, width, width, whitened, width, root, width, false, h.Weights, width, ws)

@@ -1,0 +1,156 @@
+package shrink
+
+import (
+	"fmt"
+	"math"
+	"slices"
+
+	"pupil/internal/net/graph"
+)
+
+// plan says what is left of a network.
+type plan struct {
+	widths  []int  // by set
+	dropped []bool // by operation
+}
+
+func (s *Survey) whole() plan {
+	p := plan{dropped: make([]bool, len(s.net.Ops))}
+	for _, set := range s.sets {
+		p.widths = append(p.widths, set.widths[0])
+	}
+	return p
+}
+
+func (p plan) with(set, width int) plan {
+	p.widths = slices.Clone(p.widths)
+	p.widths[set] = width
+	return p
+}
+
+func (p plan) without(b *branch) plan {
+	p.dropped = slices.Clone(p.dropped)
+	for _, i := range b.ops {
+		p.dropped[i] = true
+	}
+	return p
+}
+
+func (s *Survey) shape(p plan, value int) graph.Shape {
+	shape := s.net.Values[value]
+	if set := s.setOf[value]; set >= 0 {
+		shape.C = p.widths[set]
+	}
+	return shape
+}
+
+// The model of time is fixed, so that a cut is the same on every machine. Its unit is a multiply-add of a dense layer.
+const (
+	depthwiseTime = 4 // of a multiply-add
+	groupedTime   = 2
+	valueTime     = 6 // of reading or writing an element of a map
+)
+
+// cost returns the multiply-adds and the modelled time of some operations.
+func (s *Survey) cost(p plan, ops []int) (multiplyAdds, time int64) {
+	for _, i := range ops {
+		if p.dropped[i] {
+			continue
+		}
+		o := &s.net.Ops[i]
+		in, out := s.shape(p, o.In[0]), s.shape(p, o.Out)
+		time += valueTime * int64(in.Len()+out.Len())
+		if !o.Filters() {
+			continue
+		}
+		filter, each := o.Weight.Len/s.net.Values[o.Out].C, int64(1)
+		switch o.Type {
+		case graph.Depthwise:
+			each = depthwiseTime
+		case graph.Grouped:
+			each = groupedTime
+		default:
+			filter = filter / s.net.Values[o.In[0]].C * in.C
+		}
+		channel := int64(filter) * int64(out.H*out.W)
+		multiplyAdds += channel * int64(out.C)
+		time += each * channel * int64((out.C+vectorWidth-1)/vectorWidth*vectorWidth)
+	}
+	return multiplyAdds, time
+}
+
+// share is the part of the teacher's multiply-adds that a plan keeps.
+func (s *Survey) share(p plan) float64 {
+	kept, _ := s.cost(p, indices(len(s.net.Ops)))
+	return float64(max(1, kept)) / float64(max(1, MultiplyAdds(s.net)))
+}
+
+// allot makes the cheapest cuts until the share is reached. The last may go too far, so it then gives back the most useful channels that still fit.
+func (s *Survey) allot(share float64) (plan, error) {
+	if !(share > 0 && share <= 1) {
+		return plan{}, fmt.Errorf("the share of multiply-adds is %v; it must be above 0 and at most 1", share)
+	}
+	if least := s.Least(); share < least {
+		return plan{}, fmt.Errorf("the network cannot be cut to %v of its multiply-adds; the least is %v", share, least)
+	}
+	p := s.whole()
+	for more := true; more && s.share(p) > share; {
+		p, more = s.cheapestCut(p, share)
+	}
+	for more := true; more; {
+		p, more = s.bestReturn(p, share)
+	}
+	return p, nil
+}
+
+// price is the damage for each unit of time that some operations save from one plan to a smaller one, counting only as many multiply-adds as are
+// needed. It is infinite if they save nothing.
+func (s *Survey) price(from, to plan, ops []int, damage, needed float64) float64 {
+	had, before := s.cost(from, ops)
+	if has, after := s.cost(to, ops); after < before {
+		return damage / float64(before-after) * max(1, float64(had-has)/needed)
+	}
+	return math.Inf(1)
+}
+
+// cheapestCut narrows the set or drops the branch that has the lowest price.
+func (s *Survey) cheapestCut(p plan, share float64) (best plan, found bool) {
+	excess := (s.share(p) - share) * float64(MultiplyAdds(s.net))
+	best, lowest := p, math.Inf(1)
+	offer := func(next plan, ops []int, damage float64) {
+		if price := s.price(p, next, ops, damage, excess); price < lowest {
+			best, lowest, found = next, price, true
+		}
+	}
+	for i, set := range s.sets {
+		for _, width := range set.widths[slices.Index(set.widths, p.widths[i])+1:] {
+			offer(p.with(i, width), set.ops, set.damage[width]-set.damage[p.widths[i]])
+		}
+	}
+	for _, b := range s.branches {
+		damage := b.damage
+		for i, set := range s.sets {
+			if slices.Contains(b.ops, set.ops[0]) { // the set lies inside the branch, so its damage is part of the branch's
+				damage -= set.damage[p.widths[i]]
+			}
+		}
+		offer(p.without(b), b.ops, damage)
+	}
+	return best, found
+}
+
+// bestReturn widens by one step the set whose last cut had the highest price, among those that stay within the share.
+func (s *Survey) bestReturn(p plan, share float64) (best plan, found bool) {
+	best, highest := p, -1.0
+	for i, set := range s.sets {
+		at := slices.Index(set.widths, p.widths[i])
+		if at == 0 || p.dropped[set.ops[0]] {
+			continue
+		}
+		wider := p.with(i, set.widths[at-1])
+		if price := s.price(wider, p, set.ops, set.damage[p.widths[i]]-set.damage[wider.widths[i]], math.Inf(1)); price > highest && s.share(wider) <= share {
+			best, highest, found = wider, price, true
+		}
+	}
+	return best, found
+}

@@ -1,0 +1,102 @@
+package shrink
+
+import (
+	"context"
+	"slices"
+
+	"pupil/internal/kernel/vector"
+	"pupil/internal/net/graph"
+)
+
+// elimination removes a layer's input channels one by one, each time letting the others stand in by least squares, as Optimal Brain Surgeon does with
+// weights. For inputs with the second moments H and weights W, removing channel j adds (W Wᵀ)ⱼⱼ / (H⁻¹)ⱼⱼ to the squared error of the outputs.
+type elimination struct {
+	inverse, weights triangle // H⁻¹ and W Wᵀ, summed over the window
+	worth            float64  // of a unit of squared error
+}
+
+// triangle is the lower half of a symmetric matrix.
+type triangle [][]float64
+
+// remove deletes row and column j, and returns their entries off and on the diagonal.
+func (t *triangle) remove(j int) (others []float64, own float64) {
+	rows := *t
+	others, own = rows[j][:j], rows[j][j]
+	for i := j + 1; i < len(rows); i++ {
+		others = append(others, rows[i][j])
+		rows[i] = slices.Delete(rows[i], j, j+1)
+	}
+	*t = slices.Delete(rows, j, j+1)
+	return others, own
+}
+
+func (s *Survey) newElimination(o graph.Op) *elimination {
+	a, m := s.algebra(), s.moments[o.In[0]]
+	second, _ := m.about(a, o)
+	n, k := second.rows, s.net.Values[o.Out].C
+	root, weights := a.inverseRoot(second, m.ridge()), newMatrix(n, n)
+	for tap := range slices.Chunk(o.Weight.Data, n*k) {
+		a.addProduct(weights, asMatrix(tap, k), asMatrix(tap, k).t())
+	}
+	e := &elimination{worth: float64(s.net.Outline(o).MultiplyAdds) / max(tiny, vector.Dot(second.data, weights.data))}
+	inverse := a.product(root, root.t())
+	for i := range n {
+		e.inverse = append(e.inverse, vector.Convert[float64](inverse.row(i)[:i+1]))
+		e.weights = append(e.weights, vector.Convert[float64](weights.row(i)[:i+1]))
+	}
+	return e
+}
+
+// tiny keeps a divisor above 0.
+const tiny = 1e-30
+
+func (e *elimination) cost(j int) float64 {
+	return e.worth * max(0, e.weights[j][j]) / max(tiny, e.inverse[j][j])
+}
+
+// remove takes u Wⱼ from W, with u = (H⁻¹)ⱼ / (H⁻¹)ⱼⱼ, and leaves the inverse of the other channels' moments.
+func (e *elimination) remove(j int) {
+	u, pivot := e.inverse.remove(j)
+	v, square := e.weights.remove(j)
+	for i := range u {
+		u[i] /= pivot
+		v[i] -= float64(square / 2 * u[i])
+		inverse, weights, ui, vi, hi := e.inverse[i][:i+1], e.weights[i][:i+1], u[i], v[i], u[i]*pivot
+		for k, uk := range u[:i+1] {
+			inverse[k] -= float64(hi * uk)
+			weights[k] -= float64(ui*v[k]) + float64(vi*uk)
+		}
+	}
+}
+
+// rank orders a set's channels by removing, again and again, the unit that its readers miss least. Each reader counts by its multiply-adds.
+func (s *Survey) rank(ctx context.Context, set *channelSet) error {
+	var readers []*elimination
+	for _, i := range set.readers {
+		readers = append(readers, s.newElimination(s.net.Ops[i]))
+	}
+	left := indices(set.widths[0])
+	set.order, set.lost = make([]int, len(left)), make([]float64, len(left)+1)
+	for len(left) > 0 && ctx.Err() == nil {
+		gains := make([]float64, len(left)/set.unit)
+		for _, e := range readers {
+			for j := range left {
+				gains[j/set.unit] -= e.cost(j)
+			}
+		}
+		j := vector.Argmax(gains) * set.unit
+		for range set.unit {
+			width := len(left) - 1
+			set.order[width], set.lost[width] = left[j], set.lost[width+1]+tiny
+			for _, e := range readers {
+				set.lost[width] += e.cost(j)
+				e.remove(j)
+			}
+			left = slices.Delete(left, j, j+1)
+		}
+	}
+	for width := range slices.Backward(set.lost) {
+		set.lost[width] /= set.lost[0]
+	}
+	return ctx.Err()
+}

@@ -1,0 +1,132 @@
+package shrink
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"math"
+	"math/bits"
+	"runtime"
+	"slices"
+
+	"pupil/internal/net/graph"
+	"pupil/internal/net/infer"
+)
+
+// Images is how many images a cut should be given. Fewer work, but less well.
+const Images = 192
+
+// Config has the settings of a survey and its cuts.
+type Config struct {
+	Keep     []int                 // values besides the graph's outputs that must keep their channels
+	Threads  int                   // 0: all processors
+	Progress func(done, total int) // may be nil; Measure and each Cut count separately
+}
+
+// Survey says what each part of a network can spare. It is not safe for concurrent use.
+type Survey struct {
+	net      *graph.Graph // the teacher, folded
+	outputs  []int
+	images   [][]float32
+	slots    chan struct{}
+	progress func(done, total int)
+
+	blocks   []block
+	sets     []*channelSet
+	setOf    []int // by value; -1: its channels stay
+	branches []*branch
+	moments  map[int]*moments // by value
+}
+
+// Measure surveys a bound graph on prepared images [n, height, width, channels]. The survey keeps both, and changes neither.
+func Measure(ctx context.Context, g *graph.Graph, images []float32, c Config) (*Survey, error) {
+	switch in := g.Values[0]; {
+	case g.Fixed != nil:
+		return nil, fmt.Errorf("%s is a transformer, and only convolutional networks can be cut", g.Title())
+	case g.Value(graph.Pooled) < 1:
+		return nil, fmt.Errorf("%s has no pooled features, so it cannot be cut", g.Title())
+	case len(images) == 0 || len(images)%in.Len() != 0:
+		return nil, fmt.Errorf("a cut needs one or more images of %d x %d x %d, but got %d values", in.H, in.W, in.C, len(images))
+	}
+	if err := infer.Check(g); err != nil {
+		return nil, err
+	}
+	s := &Survey{
+		outputs: append(slices.Sorted(maps.Values(g.Outputs)), c.Keep...),
+		images:  interleaved(images, g.Values[0].Len()),
+		slots:   make(chan struct{}, cmp.Or(c.Threads, runtime.GOMAXPROCS(0))), progress: c.Progress,
+	}
+	s.slots <- struct{}{} // the calling goroutine's
+	if s.progress == nil {
+		s.progress = func(int, int) {}
+	}
+	s.net = g.Prune(s.outputs...).Fold()
+	s.findBlocks()
+	s.findSets()
+	s.findBranches()
+	if s.Least() == 1 {
+		return nil, errors.New("the network has too few inner channels and residual blocks to be cut")
+	}
+	if err := s.measure(ctx); err != nil {
+		return nil, err
+	}
+	return s, nil
+}
+
+// interleaved lists images in bit-reversed order. Some steps take only the first or the last ones, which must be a fair sample even of sorted images.
+func interleaved(images []float32, size int) (list [][]float32) {
+	order := indices(len(images) / size)
+	slices.SortFunc(order, func(a, b int) int { return cmp.Compare(bits.Reverse(uint(a)), bits.Reverse(uint(b))) })
+	for _, i := range order {
+		list = append(list, images[i*size:][:size])
+	}
+	return list
+}
+
+// Least is the smallest share that the network can be cut to, rounded up to a hundredth.
+func (s *Survey) Least() float64 {
+	p := s.whole()
+	for i, set := range s.sets {
+		p.widths[i] = set.widths[len(set.widths)-1]
+	}
+	for _, b := range s.branches {
+		p = p.without(b)
+	}
+	return math.Ceil(100*s.share(p)) / 100
+}
+
+// Sketch quickly returns a network with the shapes that Cut would give, to measure its size or speed. Its weights are not refitted.
+func (s *Survey) Sketch(share float64) (*graph.Graph, error) {
+	p, err := s.allot(share)
+	if err != nil {
+		return nil, err
+	}
+	return s.finish(s.narrow(p), p), nil
+}
+
+// Cut returns the network with at most a share of its multiply-adds. The graph is folded and numbers its values as the teacher does. Its tensors are only
+// in its operations, and may share memory with the teacher's.
+func (s *Survey) Cut(ctx context.Context, share float64) (*graph.Graph, error) {
+	p, err := s.allot(share)
+	if err != nil {
+		return nil, err
+	}
+	g := s.narrow(p)
+	if err := s.compensate(ctx, g, p); err != nil {
+		return nil, err
+	}
+	if err := s.refit(ctx, g, p); err != nil {
+		return nil, err
+	}
+	return s.finish(g, p), nil
+}
+
+// MultiplyAdds counts those of one image.
+func MultiplyAdds(g *graph.Graph) (n int64) {
+	for _, o := range g.Ops {
+		n += g.Outline(o).MultiplyAdds
+	}
+	return n
+}
