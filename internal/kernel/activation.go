@@ -12,10 +12,14 @@ const (
 	ReLU6                         // min(max(v, 0), 6); derivative 1 for 0 < v < 6
 	HardSwish                     // v * ReLU6(v+3) / 6; derivative 0 for v < -3, v/3 + 1/2 for v <= 3, else 1
 	HardSigmoid                   // ReLU6(v+3) / 6; derivative 1/6 for -3 < v < 3
+
+	// Only a Norm from [Norm.Bias] applies these.
+	Leaky // v for v > 0, else v times its channel's slope
+	SiLU  // v sigmoid(v)
 	activations
 )
 
-var activationNames = [activations]string{"Identity", "ReLU", "ReLU6", "HardSwish", "HardSigmoid"}
+var activationNames = [activations]string{"Identity", "ReLU", "ReLU6", "HardSwish", "HardSigmoid", "Leaky", "SiLU"}
 
 // String returns the activation's name.
 func (a Activation) String() string {
@@ -28,8 +32,10 @@ func (a Activation) String() string {
 // Clamps reports whether the activation only limits its input to a range, so that its output shows its derivative.
 func (a Activation) Clamps() bool { return a <= ReLU6 }
 
+func (a Activation) biased() bool { return a >= Leaky }
+
 func (a Activation) check(function string) {
-	if a >= activations {
+	if a.biased() {
 		panic("kernel: " + function + ": unknown " + a.String())
 	}
 }

@@ -12,7 +12,8 @@ type Backward struct {
 
 	W []float32
 	// DX is overwritten by the gradient of the convolution's input, with S of what In gives to its activation. Where it has
-	// the shape of the output (at stride 1), it may take the place of the dz of After, or of what that norm was given, unless a Sandwich made dz.
+	// the shape of the output (at stride 1), it may take the place of the dz of After, or of what that norm was given, unless a Sandwich made dz
+	// or the norm is a bias.
 	DX []float32
 	S  *NormGradient // overwritten by the sums of In; nil: they are not wanted
 	DW []float32     // overwritten

@@ -49,6 +49,10 @@ func normalise(s []strip, x, z []float32) {
 func normApplyGeneric(rows, n, stride int, x []float32, s []strip, act Activation, y []float32) {
 	for r := range rows {
 		dst := y[r*stride:][:n]
+		if act.biased() {
+			biasApplyGeneric(s, act, x[r*stride:][:n], dst)
+			continue
+		}
 		normalise(s, x[r*stride:][:n], dst)
 		if act != Identity {
 			activateGeneric(act, dst, dst)
@@ -59,6 +63,10 @@ func normApplyGeneric(rows, n, stride int, x []float32, s []strip, act Activatio
 // normBackwardSumsGeneric adds, for each channel, dz to the sums and dz * (x - mean) to the products, where
 // dz = dy * act'((x - mean) * scale + shift), which it writes unless the activation is Identity. dz may be dy.
 func normBackwardSumsGeneric(rows, n, stride int, x, dy []float32, s []strip, act Activation, dz []float32) {
+	if act.biased() {
+		biasBackwardSumsGeneric(rows, n, stride, x, dy, s, act, dz)
+		return
+	}
 	if act != Identity {
 		for r := range rows {
 			for c := 0; c < n; c += stripWidth {

@@ -88,3 +88,41 @@ func AveragePoolForward(g Conv, x, y []float32) {
 		}
 	}
 }
+
+// AveragePoolBackward overwrites dx [N, H, W, C] by the gradient of AveragePoolForward, from the gradient dy [N, OH, OW, C] of its output.
+func AveragePoolBackward(g Conv, dy, dx []float32) {
+	g.checkPool("AveragePoolBackward", len(dx), len(dy))
+	clear(dx[:g.N*g.H*g.W*g.C])
+	oh, ow := g.Out()
+	rows, cols := forwardAxis(g.H, g.R, g.Stride, g.Pad), forwardAxis(g.W, g.S, g.Stride, g.Pad)
+	var block [passWidth]float32
+	for p := range g.N * oh * ow {
+		h, _, taps := rows.span(p / ow % oh)
+		v, _, across := cols.span(p % ow)
+		first, share := dx[((p/(oh*ow)*g.H+h)*g.W+v)*g.C:], 1/float32(taps*across)
+		for c := 0; c < g.C; c += len(block) {
+			part := block[:min(len(block), g.C-c)]
+			for i := range part {
+				part[i] = dy[p*g.C+c+i] * share
+			}
+			for tap := range taps * across {
+				sum := first[(tap/across*g.W+tap%across)*g.C+c:][:len(part)]
+				add(part, sum, sum)
+			}
+		}
+	}
+}
+
+// UnitLength computes y = x / max(|x|, 1e-12), as normalize does in PyTorch, and returns the factor. y may be x.
+func UnitLength(x, y []float32) float32 {
+	checkLen("UnitLength", "y", len(y), len(x))
+	squares := 0.0
+	for _, v := range x {
+		squares += float64(v) * float64(v) // exact, so it may be fused
+	}
+	factor := float32(1 / max(math.Sqrt(squares), 1e-12))
+	for i, v := range x {
+		y[i] = v * factor
+	}
+	return factor
+}

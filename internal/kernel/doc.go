@@ -33,6 +33,7 @@
 // gradient of its output as they read it, give that of the weights, and hand that of the input, through the norm before,
 // to the next NormGradient. Geometries that are not [Conv.Fused] have functions for each part, with Norm in their names.
 // Between norms with fixed statistics, a [Sandwich] does the work of both for a depthwise convolution.
+// [Norm.Bias] makes a norm of a bias with its activation, for networks whose norms are folded.
 // [WinogradForwardNorm] and its like compute 3 x 3 convolutions by Winograd's algorithm, whose filters are transformed again in each step.
 //
 // # Exactness

@@ -94661,7 +94661,7 @@ values_end:
 	RET
 
 // func normBandSIMD(cols int, n int, stride int, x []float32, s *float32, act uint8, y []float32, block int)
-// Requires: AVX, FMA3
+// Requires: AVX, AVX2, FMA3
 TEXT ·normBandSIMD(SB), NOSPLIT, $0-96
 	MOVB    act+56(FP), AL
 	MOVBLZX AL, AX
@@ -94673,6 +94673,10 @@ TEXT ·normBandSIMD(SB), NOSPLIT, $0-96
 	JEQ     act3_begin
 	CMPL    AX, $0x00000004
 	JEQ     act4_begin
+	CMPL    AX, $0x00000005
+	JEQ     act5_begin
+	CMPL    AX, $0x00000006
+	JEQ     act6_begin
 	MOVQ    x_base+24(FP), AX
 	MOVQ    y_base+64(FP), CX
 	MOVQ    s+48(FP), DX
@@ -95068,6 +95072,265 @@ act4_eight_pixel:
 act4_end:
 	VZEROUPPER
 	RET
+
+act5_begin:
+	VXORPS Y0, Y0, Y0
+	MOVQ   x_base+24(FP), AX
+	MOVQ   y_base+64(FP), CX
+	MOVQ   s+48(FP), DX
+	MOVQ   stride+16(FP), BX
+	SHLQ   $0x02, BX
+	MOVQ   block+88(FP), SI
+	SHLQ   $0x02, SI
+	MOVQ   n+8(FP), DI
+	SUBQ   $0x00000010, DI
+	JLT    act5_last
+
+act5_channels:
+	VMOVUPS (DX), Y0
+	VMOVUPS 64(DX), Y1
+	VMOVUPS 288(DX), Y2
+	VMOVUPS 352(DX), Y3
+	MOVQ    AX, R8
+	MOVQ    cols+0(FP), R10
+	MOVQ    CX, R9
+
+act5_sixteen_pixel:
+	VMOVUPS   (R8), Y4
+	VSUBPS    Y0, Y4, Y4
+	VMULPS    Y1, Y4, Y5
+	VCMPPS    $0x1e, table1<>+0(SB), Y4, Y6
+	VBLENDVPS Y6, Y4, Y5, Y5
+	VMOVUPS   Y5, (R9)
+	VMOVUPS   32(R8), Y4
+	VSUBPS    Y2, Y4, Y4
+	VMULPS    Y3, Y4, Y5
+	VCMPPS    $0x1e, table1<>+0(SB), Y4, Y6
+	VBLENDVPS Y6, Y4, Y5, Y5
+	VMOVUPS   Y5, (R9)(SI*1)
+	ADDQ      BX, R8
+	ADDQ      $0x00000020, R9
+	DECQ      R10
+	JNZ       act5_sixteen_pixel
+	ADDQ      $0x00000040, AX
+	ADDQ      SI, CX
+	ADDQ      SI, CX
+	ADDQ      $0x00000240, DX
+	SUBQ      $0x00000010, DI
+	JGE       act5_channels
+
+act5_last:
+	ADDQ    $0x00000010, DI
+	JZ      act5_end
+	VMOVUPS (DX), Y0
+	VMOVUPS 64(DX), Y1
+	MOVQ    AX, DI
+	MOVQ    cols+0(FP), R9
+	MOVQ    CX, R8
+
+act5_eight_pixel:
+	VMOVUPS   (DI), Y2
+	VSUBPS    Y0, Y2, Y2
+	VMULPS    Y1, Y2, Y3
+	VCMPPS    $0x1e, table1<>+0(SB), Y2, Y4
+	VBLENDVPS Y4, Y2, Y3, Y3
+	VMOVUPS   Y3, (R8)
+	ADDQ      BX, DI
+	ADDQ      $0x00000020, R8
+	DECQ      R9
+	JNZ       act5_eight_pixel
+	ADDQ      $0x00000020, AX
+	ADDQ      SI, CX
+	ADDQ      $0x00000120, DX
+
+act5_end:
+	VZEROUPPER
+	RET
+
+act6_begin:
+	MOVQ x_base+24(FP), AX
+	MOVQ y_base+64(FP), CX
+	MOVQ s+48(FP), DX
+	MOVQ stride+16(FP), BX
+	SHLQ $0x02, BX
+	MOVQ block+88(FP), SI
+	SHLQ $0x02, SI
+	MOVQ n+8(FP), DI
+	SUBQ $0x00000010, DI
+	JLT  act6_last
+
+act6_channels:
+	VMOVUPS (DX), Y0
+	VMOVUPS 288(DX), Y1
+	MOVQ    AX, R8
+	MOVQ    cols+0(FP), R10
+	MOVQ    CX, R9
+
+act6_sixteen_pixel:
+	VMOVUPS      (R8), Y2
+	VSUBPS       Y0, Y2, Y2
+	VBROADCASTSS constant7<>+0(SB), Y3
+	VMULPS       Y3, Y2, Y3
+	VBROADCASTSS constant8<>+0(SB), Y4
+	VMAXPS       Y3, Y4, Y3
+	VBROADCASTSS constant9<>+0(SB), Y4
+	VMINPS       Y3, Y4, Y3
+	VBROADCASTSS constant10<>+0(SB), Y4
+	VADDPS       Y4, Y3, Y4
+	VBROADCASTSS constant10<>+0(SB), Y5
+	VSUBPS       Y5, Y4, Y5
+	VSUBPS       Y5, Y3, Y3
+	VPSLLD       $0x17, Y4, Y4
+	VBROADCASTSS constant11<>+0(SB), Y5
+	VBROADCASTSS constant12<>+0(SB), Y6
+	VFMADD213PS  Y6, Y3, Y5
+	VBROADCASTSS constant13<>+0(SB), Y6
+	VFMADD213PS  Y6, Y3, Y5
+	VBROADCASTSS constant14<>+0(SB), Y6
+	VFMADD213PS  Y6, Y3, Y5
+	VBROADCASTSS constant15<>+0(SB), Y6
+	VFMADD213PS  Y6, Y3, Y5
+	VBROADCASTSS constant16<>+0(SB), Y6
+	VFMADD213PS  Y6, Y3, Y5
+	VBROADCASTSS constant16<>+0(SB), Y3
+	VFMADD213PS  Y3, Y5, Y4
+	VBROADCASTSS constant16<>+0(SB), Y3
+	VDIVPS       Y4, Y3, Y3
+	VMULPS       Y2, Y3, Y2
+	VMOVUPS      Y2, (R9)
+	VMOVUPS      32(R8), Y2
+	VSUBPS       Y1, Y2, Y2
+	VBROADCASTSS constant7<>+0(SB), Y3
+	VMULPS       Y3, Y2, Y3
+	VBROADCASTSS constant8<>+0(SB), Y4
+	VMAXPS       Y3, Y4, Y3
+	VBROADCASTSS constant9<>+0(SB), Y4
+	VMINPS       Y3, Y4, Y3
+	VBROADCASTSS constant10<>+0(SB), Y4
+	VADDPS       Y4, Y3, Y4
+	VBROADCASTSS constant10<>+0(SB), Y5
+	VSUBPS       Y5, Y4, Y5
+	VSUBPS       Y5, Y3, Y3
+	VPSLLD       $0x17, Y4, Y4
+	VBROADCASTSS constant11<>+0(SB), Y5
+	VBROADCASTSS constant12<>+0(SB), Y6
+	VFMADD213PS  Y6, Y3, Y5
+	VBROADCASTSS constant13<>+0(SB), Y6
+	VFMADD213PS  Y6, Y3, Y5
+	VBROADCASTSS constant14<>+0(SB), Y6
+	VFMADD213PS  Y6, Y3, Y5
+	VBROADCASTSS constant15<>+0(SB), Y6
+	VFMADD213PS  Y6, Y3, Y5
+	VBROADCASTSS constant16<>+0(SB), Y6
+	VFMADD213PS  Y6, Y3, Y5
+	VBROADCASTSS constant16<>+0(SB), Y3
+	VFMADD213PS  Y3, Y5, Y4
+	VBROADCASTSS constant16<>+0(SB), Y3
+	VDIVPS       Y4, Y3, Y3
+	VMULPS       Y2, Y3, Y2
+	VMOVUPS      Y2, (R9)(SI*1)
+	ADDQ         BX, R8
+	ADDQ         $0x00000020, R9
+	DECQ         R10
+	JNZ          act6_sixteen_pixel
+	ADDQ         $0x00000040, AX
+	ADDQ         SI, CX
+	ADDQ         SI, CX
+	ADDQ         $0x00000240, DX
+	SUBQ         $0x00000010, DI
+	JGE          act6_channels
+
+act6_last:
+	ADDQ    $0x00000010, DI
+	JZ      act6_end
+	VMOVUPS (DX), Y0
+	MOVQ    AX, DI
+	MOVQ    cols+0(FP), R9
+	MOVQ    CX, R8
+
+act6_eight_pixel:
+	VMOVUPS      (DI), Y1
+	VSUBPS       Y0, Y1, Y1
+	VBROADCASTSS constant7<>+0(SB), Y2
+	VMULPS       Y2, Y1, Y2
+	VBROADCASTSS constant8<>+0(SB), Y3
+	VMAXPS       Y2, Y3, Y2
+	VBROADCASTSS constant9<>+0(SB), Y3
+	VMINPS       Y2, Y3, Y2
+	VBROADCASTSS constant10<>+0(SB), Y3
+	VADDPS       Y3, Y2, Y3
+	VBROADCASTSS constant10<>+0(SB), Y4
+	VSUBPS       Y4, Y3, Y4
+	VSUBPS       Y4, Y2, Y2
+	VPSLLD       $0x17, Y3, Y3
+	VBROADCASTSS constant11<>+0(SB), Y4
+	VBROADCASTSS constant12<>+0(SB), Y5
+	VFMADD213PS  Y5, Y2, Y4
+	VBROADCASTSS constant13<>+0(SB), Y5
+	VFMADD213PS  Y5, Y2, Y4
+	VBROADCASTSS constant14<>+0(SB), Y5
+	VFMADD213PS  Y5, Y2, Y4
+	VBROADCASTSS constant15<>+0(SB), Y5
+	VFMADD213PS  Y5, Y2, Y4
+	VBROADCASTSS constant16<>+0(SB), Y5
+	VFMADD213PS  Y5, Y2, Y4
+	VBROADCASTSS constant16<>+0(SB), Y2
+	VFMADD213PS  Y2, Y4, Y3
+	VBROADCASTSS constant16<>+0(SB), Y2
+	VDIVPS       Y3, Y2, Y2
+	VMULPS       Y1, Y2, Y1
+	VMOVUPS      Y1, (R8)
+	ADDQ         BX, DI
+	ADDQ         $0x00000020, R8
+	DECQ         R9
+	JNZ          act6_eight_pixel
+	ADDQ         $0x00000020, AX
+	ADDQ         SI, CX
+	ADDQ         $0x00000120, DX
+
+act6_end:
+	VZEROUPPER
+	RET
+
+DATA table1<>+0(SB)/4, $0x00000000
+DATA table1<>+4(SB)/4, $0x00000000
+DATA table1<>+8(SB)/4, $0x00000000
+DATA table1<>+12(SB)/4, $0x00000000
+DATA table1<>+16(SB)/4, $0x00000000
+DATA table1<>+20(SB)/4, $0x00000000
+DATA table1<>+24(SB)/4, $0x00000000
+DATA table1<>+28(SB)/4, $0x00000000
+GLOBL table1<>(SB), RODATA|NOPTR, $32
+
+DATA constant7<>+0(SB)/4, $(-1.442695)
+GLOBL constant7<>(SB), RODATA|NOPTR, $4
+
+DATA constant8<>+0(SB)/4, $(-40.0)
+GLOBL constant8<>(SB), RODATA|NOPTR, $4
+
+DATA constant9<>+0(SB)/4, $(40.0)
+GLOBL constant9<>(SB), RODATA|NOPTR, $4
+
+DATA constant10<>+0(SB)/4, $(12583039.0)
+GLOBL constant10<>(SB), RODATA|NOPTR, $4
+
+DATA constant11<>+0(SB)/4, $(0.0013264742)
+GLOBL constant11<>(SB), RODATA|NOPTR, $4
+
+DATA constant12<>+0(SB)/4, $(0.009671518)
+GLOBL constant12<>(SB), RODATA|NOPTR, $4
+
+DATA constant13<>+0(SB)/4, $(0.055507336)
+GLOBL constant13<>(SB), RODATA|NOPTR, $4
+
+DATA constant14<>+0(SB)/4, $(0.24022242)
+GLOBL constant14<>(SB), RODATA|NOPTR, $4
+
+DATA constant15<>+0(SB)/4, $(0.693147)
+GLOBL constant15<>(SB), RODATA|NOPTR, $4
+
+DATA constant16<>+0(SB)/4, $(1.0)
+GLOBL constant16<>(SB), RODATA|NOPTR, $4
 
 // func normBackwardBandSIMD(cols int, n int, stride int, x []float32, dz []float32, s *float32, y []float32, block int)
 // Requires: AVX, FMA3
@@ -101618,7 +101881,7 @@ next:
 	RET
 
 // func normPlanesSIMD(e struct{lanes int; blocks int; rows int; cols int}, s *float32, act uint8, x struct{values []float32; block int; row int; col int}, y struct{values []float32; block int; row int; col int}, sums []float32)
-// Requires: AVX, FMA3, MMX+
+// Requires: AVX, AVX2, FMA3, MMX+
 TEXT ·normPlanesSIMD(SB), NOSPLIT, $0-168
 	MOVQ    x_row+80(FP), AX
 	IMULQ   e_rows+16(FP), AX
@@ -101648,6 +101911,10 @@ TEXT ·normPlanesSIMD(SB), NOSPLIT, $0-168
 	JEQ     act3_begin
 	CMPL    AX, $0x00000004
 	JEQ     act4_begin
+	CMPL    AX, $0x00000005
+	JEQ     act5_begin
+	CMPL    AX, $0x00000006
+	JEQ     act6_begin
 	MOVQ    x_values_base+48(FP), AX
 	MOVQ    x_col+88(FP), CX
 	MOVQ    y_values_base+96(FP), DX
@@ -101900,8 +102167,127 @@ act4_pixel:
 	VZEROUPPER
 	RET
 
+act5_begin:
+	VXORPS Y0, Y0, Y0
+	MOVQ   x_values_base+48(FP), AX
+	MOVQ   x_col+88(FP), CX
+	MOVQ   y_values_base+96(FP), DX
+	MOVQ   y_col+136(FP), BX
+	MOVQ   s+32(FP), SI
+
+act5_block:
+	VMOVUPS (SI), Y0
+	VMOVUPS 64(SI), Y1
+	VXORPS  Y2, Y2, Y2
+	MOVQ    e_rows+16(FP), DI
+
+act5_row:
+	VXORPS Y3, Y3, Y3
+	MOVQ   e_cols+24(FP), R8
+
+act5_pixel:
+	PREFETCHT1 128(AX)
+	PREFETCHT1 128(DX)
+	VMOVUPS    (AX), Y4
+	VSUBPS     Y0, Y4, Y4
+	VMULPS     Y1, Y4, Y5
+	VCMPPS     $0x1e, table1<>+0(SB), Y4, Y6
+	VBLENDVPS  Y6, Y4, Y5, Y5
+	VMOVUPS    Y5, (DX)
+	VADDPS     Y5, Y3, Y3
+	ADDQ       CX, AX
+	ADDQ       BX, DX
+	DECQ       R8
+	JNZ        act5_pixel
+	VADDPS     Y3, Y2, Y2
+	ADDQ       x_row+80(FP), AX
+	ADDQ       y_row+128(FP), DX
+	DECQ       DI
+	JNZ        act5_row
+	MOVQ       sums_base+144(FP), DI
+	VMOVUPS    Y2, (DI)
+	ADDQ       $0x00000020, sums_base+144(FP)
+	ADDQ       $0x00000120, SI
+	ADDQ       x_block+72(FP), AX
+	ADDQ       y_block+120(FP), DX
+	DECQ       e_blocks+8(FP)
+	JNZ        act5_block
+	VZEROUPPER
+	RET
+
+act6_begin:
+	MOVQ x_values_base+48(FP), AX
+	MOVQ x_col+88(FP), CX
+	MOVQ y_values_base+96(FP), DX
+	MOVQ y_col+136(FP), BX
+	MOVQ s+32(FP), SI
+
+act6_block:
+	VMOVUPS (SI), Y0
+	VXORPS  Y1, Y1, Y1
+	MOVQ    e_rows+16(FP), DI
+
+act6_row:
+	VXORPS Y2, Y2, Y2
+	MOVQ   e_cols+24(FP), R8
+
+act6_pixel:
+	PREFETCHT1   128(AX)
+	PREFETCHT1   128(DX)
+	VMOVUPS      (AX), Y3
+	VSUBPS       Y0, Y3, Y3
+	VBROADCASTSS constant7<>+0(SB), Y4
+	VMULPS       Y4, Y3, Y4
+	VBROADCASTSS constant8<>+0(SB), Y5
+	VMAXPS       Y4, Y5, Y4
+	VBROADCASTSS constant9<>+0(SB), Y5
+	VMINPS       Y4, Y5, Y4
+	VBROADCASTSS constant10<>+0(SB), Y5
+	VADDPS       Y5, Y4, Y5
+	VBROADCASTSS constant10<>+0(SB), Y6
+	VSUBPS       Y6, Y5, Y6
+	VSUBPS       Y6, Y4, Y4
+	VPSLLD       $0x17, Y5, Y5
+	VBROADCASTSS constant11<>+0(SB), Y6
+	VBROADCASTSS constant12<>+0(SB), Y7
+	VFMADD213PS  Y7, Y4, Y6
+	VBROADCASTSS constant13<>+0(SB), Y7
+	VFMADD213PS  Y7, Y4, Y6
+	VBROADCASTSS constant14<>+0(SB), Y7
+	VFMADD213PS  Y7, Y4, Y6
+	VBROADCASTSS constant15<>+0(SB), Y7
+	VFMADD213PS  Y7, Y4, Y6
+	VBROADCASTSS constant16<>+0(SB), Y7
+	VFMADD213PS  Y7, Y4, Y6
+	VBROADCASTSS constant16<>+0(SB), Y4
+	VFMADD213PS  Y4, Y6, Y5
+	VBROADCASTSS constant16<>+0(SB), Y4
+	VDIVPS       Y5, Y4, Y4
+	VMULPS       Y3, Y4, Y3
+	VMOVUPS      Y3, (DX)
+	VADDPS       Y3, Y2, Y2
+	ADDQ         CX, AX
+	ADDQ         BX, DX
+	DECQ         R8
+	JNZ          act6_pixel
+	VADDPS       Y2, Y1, Y1
+	ADDQ         x_row+80(FP), AX
+	ADDQ         y_row+128(FP), DX
+	DECQ         DI
+	JNZ          act6_row
+	MOVQ         sums_base+144(FP), DI
+	VMOVUPS      Y1, (DI)
+	ADDQ         $0x00000020, sums_base+144(FP)
+	ADDQ         $0x00000120, SI
+	ADDQ         x_block+72(FP), AX
+	ADDQ         y_block+120(FP), DX
+	DECQ         e_blocks+8(FP)
+	JNZ          act6_block
+	VZEROUPPER
+	RET
+
 // func dotPlanesSIMD(e struct{lanes int; blocks int; rows int; cols int}, s *float32, act uint8, x struct{values []float32; block int; row int; col int}, y struct{values []float32; block int; row int; col int}, sums []float32)
-// Requires: AVX, FMA3, MMX+
+// Requires: AVX, AVX2, FMA3, MMX+
 TEXT ·dotPlanesSIMD(SB), NOSPLIT, $0-168
 	MOVQ    x_row+80(FP), AX
 	IMULQ   e_rows+16(FP), AX
@@ -101931,6 +102317,10 @@ TEXT ·dotPlanesSIMD(SB), NOSPLIT, $0-168
 	JEQ     act3_begin
 	CMPL    AX, $0x00000004
 	JEQ     act4_begin
+	CMPL    AX, $0x00000005
+	JEQ     act5_begin
+	CMPL    AX, $0x00000006
+	JEQ     act6_begin
 	MOVQ    x_values_base+48(FP), AX
 	MOVQ    x_col+88(FP), CX
 	MOVQ    y_values_base+96(FP), DX
@@ -102178,8 +102568,125 @@ act4_pixel:
 	VZEROUPPER
 	RET
 
+act5_begin:
+	VXORPS Y0, Y0, Y0
+	MOVQ   x_values_base+48(FP), AX
+	MOVQ   x_col+88(FP), CX
+	MOVQ   y_values_base+96(FP), DX
+	MOVQ   y_col+136(FP), BX
+	MOVQ   s+32(FP), SI
+
+act5_block:
+	VMOVUPS (SI), Y0
+	VMOVUPS 64(SI), Y1
+	VXORPS  Y2, Y2, Y2
+	MOVQ    e_rows+16(FP), DI
+
+act5_row:
+	VXORPS Y3, Y3, Y3
+	MOVQ   e_cols+24(FP), R8
+
+act5_pixel:
+	PREFETCHT1  128(AX)
+	PREFETCHT1  128(DX)
+	VMOVUPS     (AX), Y4
+	VSUBPS      Y0, Y4, Y4
+	VMULPS      Y1, Y4, Y5
+	VCMPPS      $0x1e, table1<>+0(SB), Y4, Y6
+	VBLENDVPS   Y6, Y4, Y5, Y5
+	VFMADD231PS (DX), Y5, Y3
+	ADDQ        CX, AX
+	ADDQ        BX, DX
+	DECQ        R8
+	JNZ         act5_pixel
+	VADDPS      Y3, Y2, Y2
+	ADDQ        x_row+80(FP), AX
+	ADDQ        y_row+128(FP), DX
+	DECQ        DI
+	JNZ         act5_row
+	MOVQ        sums_base+144(FP), DI
+	VMOVUPS     Y2, (DI)
+	ADDQ        $0x00000020, sums_base+144(FP)
+	ADDQ        $0x00000120, SI
+	ADDQ        x_block+72(FP), AX
+	ADDQ        y_block+120(FP), DX
+	DECQ        e_blocks+8(FP)
+	JNZ         act5_block
+	VZEROUPPER
+	RET
+
+act6_begin:
+	MOVQ x_values_base+48(FP), AX
+	MOVQ x_col+88(FP), CX
+	MOVQ y_values_base+96(FP), DX
+	MOVQ y_col+136(FP), BX
+	MOVQ s+32(FP), SI
+
+act6_block:
+	VMOVUPS (SI), Y0
+	VXORPS  Y1, Y1, Y1
+	MOVQ    e_rows+16(FP), DI
+
+act6_row:
+	VXORPS Y2, Y2, Y2
+	MOVQ   e_cols+24(FP), R8
+
+act6_pixel:
+	PREFETCHT1   128(AX)
+	PREFETCHT1   128(DX)
+	VMOVUPS      (AX), Y3
+	VSUBPS       Y0, Y3, Y3
+	VBROADCASTSS constant7<>+0(SB), Y4
+	VMULPS       Y4, Y3, Y4
+	VBROADCASTSS constant8<>+0(SB), Y5
+	VMAXPS       Y4, Y5, Y4
+	VBROADCASTSS constant9<>+0(SB), Y5
+	VMINPS       Y4, Y5, Y4
+	VBROADCASTSS constant10<>+0(SB), Y5
+	VADDPS       Y5, Y4, Y5
+	VBROADCASTSS constant10<>+0(SB), Y6
+	VSUBPS       Y6, Y5, Y6
+	VSUBPS       Y6, Y4, Y4
+	VPSLLD       $0x17, Y5, Y5
+	VBROADCASTSS constant11<>+0(SB), Y6
+	VBROADCASTSS constant12<>+0(SB), Y7
+	VFMADD213PS  Y7, Y4, Y6
+	VBROADCASTSS constant13<>+0(SB), Y7
+	VFMADD213PS  Y7, Y4, Y6
+	VBROADCASTSS constant14<>+0(SB), Y7
+	VFMADD213PS  Y7, Y4, Y6
+	VBROADCASTSS constant15<>+0(SB), Y7
+	VFMADD213PS  Y7, Y4, Y6
+	VBROADCASTSS constant16<>+0(SB), Y7
+	VFMADD213PS  Y7, Y4, Y6
+	VBROADCASTSS constant16<>+0(SB), Y4
+	VFMADD213PS  Y4, Y6, Y5
+	VBROADCASTSS constant16<>+0(SB), Y4
+	VDIVPS       Y5, Y4, Y4
+	VMULPS       Y3, Y4, Y3
+	VFMADD231PS  (DX), Y3, Y2
+	ADDQ         CX, AX
+	ADDQ         BX, DX
+	DECQ         R8
+	JNZ          act6_pixel
+	VADDPS       Y2, Y1, Y1
+	ADDQ         x_row+80(FP), AX
+	ADDQ         y_row+128(FP), DX
+	DECQ         DI
+	JNZ          act6_row
+	MOVQ         sums_base+144(FP), DI
+	VMOVUPS      Y1, (DI)
+	ADDQ         $0x00000020, sums_base+144(FP)
+	ADDQ         $0x00000120, SI
+	ADDQ         x_block+72(FP), AX
+	ADDQ         y_block+120(FP), DX
+	DECQ         e_blocks+8(FP)
+	JNZ          act6_block
+	VZEROUPPER
+	RET
+
 // func normBackwardPlanesSIMD(e struct{lanes int; blocks int; rows int; cols int}, s *float32, act uint8, x struct{values []float32; block int; row int; col int}, dy struct{values []float32; block int; row int; col int}, dx struct{values []float32; block int; row int; col int}, factor []float32, addend []float32, sums []float32, products []float32)
-// Requires: AVX, FMA3, MMX+
+// Requires: AVX, AVX2, FMA3, MMX+
 TEXT ·normBackwardPlanesSIMD(SB), NOSPLIT, $0-288
 	MOVQ    x_row+80(FP), AX
 	IMULQ   e_rows+16(FP), AX
@@ -102218,6 +102725,10 @@ TEXT ·normBackwardPlanesSIMD(SB), NOSPLIT, $0-288
 	JEQ     act3_begin
 	CMPL    AX, $0x00000004
 	JEQ     act4_begin
+	CMPL    AX, $0x00000005
+	JEQ     act5_begin
+	CMPL    AX, $0x00000006
+	JEQ     act6_begin
 	MOVQ    x_values_base+48(FP), AX
 	MOVQ    x_col+88(FP), CX
 	MOVQ    dy_values_base+96(FP), DX
@@ -102473,9 +102984,9 @@ act3_pixel:
 	VMOVUPS      (DX), Y12
 	VFMADD231PS  Y1, Y10, Y11
 	VFMADD213PS  Y5, Y4, Y12
-	VBROADCASTSS constant7<>+0(SB), Y13
+	VBROADCASTSS constant17<>+0(SB), Y13
 	VMULPS       Y13, Y11, Y13
-	VBROADCASTSS constant8<>+0(SB), Y14
+	VBROADCASTSS constant18<>+0(SB), Y14
 	VADDPS       Y14, Y13, Y13
 	VCMPPS       $0x1e, table3<>+0(SB), Y11, Y14
 	VBLENDVPS    Y14, table4<>+0(SB), Y13, Y13
@@ -102593,15 +103104,172 @@ act4_pixel:
 	VZEROUPPER
 	RET
 
-DATA table1<>+0(SB)/4, $0x00000000
-DATA table1<>+4(SB)/4, $0x00000000
-DATA table1<>+8(SB)/4, $0x00000000
-DATA table1<>+12(SB)/4, $0x00000000
-DATA table1<>+16(SB)/4, $0x00000000
-DATA table1<>+20(SB)/4, $0x00000000
-DATA table1<>+24(SB)/4, $0x00000000
-DATA table1<>+28(SB)/4, $0x00000000
-GLOBL table1<>(SB), RODATA|NOPTR, $32
+act5_begin:
+	VXORPS Y0, Y0, Y0
+	MOVQ   x_values_base+48(FP), AX
+	MOVQ   x_col+88(FP), CX
+	MOVQ   dy_values_base+96(FP), DX
+	MOVQ   dy_col+136(FP), BX
+	MOVQ   dx_values_base+144(FP), SI
+	MOVQ   dx_col+184(FP), DI
+	MOVQ   s+32(FP), R8
+
+act5_block:
+	VMOVUPS (R8), Y1
+	VMOVUPS 64(R8), Y2
+	MOVQ    factor_base+192(FP), R9
+	VMOVUPS (R9), Y3
+	MOVQ    addend_base+216(FP), R9
+	VMOVUPS (R9), Y4
+	VXORPS  Y5, Y5, Y5
+	VXORPS  Y6, Y6, Y6
+	MOVQ    e_rows+16(FP), R9
+
+act5_row:
+	VXORPS Y7, Y7, Y7
+	VXORPS Y8, Y8, Y8
+	MOVQ   e_cols+24(FP), R10
+
+act5_pixel:
+	PREFETCHT1  128(AX)
+	PREFETCHT1  128(DX)
+	VMOVUPS     (DX), Y9
+	VFMADD213PS Y4, Y3, Y9
+	VMOVUPS     (AX), Y10
+	VSUBPS      Y1, Y10, Y10
+	VMULPS      Y2, Y9, Y11
+	VCMPPS      $0x1e, table1<>+0(SB), Y10, Y12
+	VBLENDVPS   Y12, Y9, Y11, Y11
+	VMINPS      Y10, Y0, Y10
+	VADDPS      Y11, Y7, Y7
+	VFMADD231PS Y9, Y10, Y8
+	VMOVUPS     Y11, (SI)
+	ADDQ        CX, AX
+	ADDQ        BX, DX
+	ADDQ        DI, SI
+	DECQ        R10
+	JNZ         act5_pixel
+	VADDPS      Y7, Y5, Y5
+	VADDPS      Y8, Y6, Y6
+	ADDQ        x_row+80(FP), AX
+	ADDQ        dy_row+128(FP), DX
+	ADDQ        dx_row+176(FP), SI
+	DECQ        R9
+	JNZ         act5_row
+	MOVQ        sums_base+240(FP), R9
+	VMOVUPS     Y5, (R9)
+	MOVQ        products_base+264(FP), R9
+	VMOVUPS     Y6, (R9)
+	ADDQ        $0x00000020, factor_base+192(FP)
+	ADDQ        $0x00000020, addend_base+216(FP)
+	ADDQ        $0x00000020, sums_base+240(FP)
+	ADDQ        $0x00000020, products_base+264(FP)
+	ADDQ        $0x00000120, R8
+	ADDQ        x_block+72(FP), AX
+	ADDQ        dy_block+120(FP), DX
+	ADDQ        dx_block+168(FP), SI
+	DECQ        e_blocks+8(FP)
+	JNZ         act5_block
+	VZEROUPPER
+	RET
+
+act6_begin:
+	MOVQ x_values_base+48(FP), AX
+	MOVQ x_col+88(FP), CX
+	MOVQ dy_values_base+96(FP), DX
+	MOVQ dy_col+136(FP), BX
+	MOVQ dx_values_base+144(FP), SI
+	MOVQ dx_col+184(FP), DI
+	MOVQ s+32(FP), R8
+
+act6_block:
+	VMOVUPS (R8), Y0
+	MOVQ    factor_base+192(FP), R9
+	VMOVUPS (R9), Y1
+	MOVQ    addend_base+216(FP), R9
+	VMOVUPS (R9), Y2
+	VXORPS  Y3, Y3, Y3
+	VXORPS  Y4, Y4, Y4
+	MOVQ    e_rows+16(FP), R9
+
+act6_row:
+	VXORPS Y5, Y5, Y5
+	VXORPS Y6, Y6, Y6
+	MOVQ   e_cols+24(FP), R10
+
+act6_pixel:
+	PREFETCHT1   128(AX)
+	PREFETCHT1   128(DX)
+	VMOVUPS      (DX), Y7
+	VFMADD213PS  Y2, Y1, Y7
+	VMOVUPS      (AX), Y8
+	VSUBPS       Y0, Y8, Y8
+	VBROADCASTSS constant7<>+0(SB), Y9
+	VMULPS       Y9, Y8, Y9
+	VBROADCASTSS constant8<>+0(SB), Y10
+	VMAXPS       Y9, Y10, Y9
+	VBROADCASTSS constant9<>+0(SB), Y10
+	VMINPS       Y9, Y10, Y9
+	VBROADCASTSS constant10<>+0(SB), Y10
+	VADDPS       Y10, Y9, Y10
+	VBROADCASTSS constant10<>+0(SB), Y11
+	VSUBPS       Y11, Y10, Y11
+	VSUBPS       Y11, Y9, Y9
+	VPSLLD       $0x17, Y10, Y10
+	VBROADCASTSS constant11<>+0(SB), Y11
+	VBROADCASTSS constant12<>+0(SB), Y12
+	VFMADD213PS  Y12, Y9, Y11
+	VBROADCASTSS constant13<>+0(SB), Y12
+	VFMADD213PS  Y12, Y9, Y11
+	VBROADCASTSS constant14<>+0(SB), Y12
+	VFMADD213PS  Y12, Y9, Y11
+	VBROADCASTSS constant15<>+0(SB), Y12
+	VFMADD213PS  Y12, Y9, Y11
+	VBROADCASTSS constant16<>+0(SB), Y12
+	VFMADD213PS  Y12, Y9, Y11
+	VBROADCASTSS constant16<>+0(SB), Y9
+	VFMADD213PS  Y9, Y11, Y10
+	VBROADCASTSS constant16<>+0(SB), Y9
+	VDIVPS       Y10, Y9, Y9
+	VBROADCASTSS constant16<>+0(SB), Y10
+	VSUBPS       Y9, Y10, Y10
+	VBROADCASTSS constant16<>+0(SB), Y11
+	VFMADD213PS  Y11, Y8, Y10
+	VMULPS       Y9, Y10, Y9
+	VMULPS       Y7, Y9, Y9
+	VXORPS       Y10, Y10, Y10
+	VMINPS       Y8, Y10, Y8
+	VADDPS       Y9, Y5, Y5
+	VFMADD231PS  Y7, Y8, Y6
+	VMOVUPS      Y9, (SI)
+	ADDQ         CX, AX
+	ADDQ         BX, DX
+	ADDQ         DI, SI
+	DECQ         R10
+	JNZ          act6_pixel
+	VADDPS       Y5, Y3, Y3
+	VADDPS       Y6, Y4, Y4
+	ADDQ         x_row+80(FP), AX
+	ADDQ         dy_row+128(FP), DX
+	ADDQ         dx_row+176(FP), SI
+	DECQ         R9
+	JNZ          act6_row
+	MOVQ         sums_base+240(FP), R9
+	VMOVUPS      Y3, (R9)
+	MOVQ         products_base+264(FP), R9
+	VMOVUPS      Y4, (R9)
+	ADDQ         $0x00000020, factor_base+192(FP)
+	ADDQ         $0x00000020, addend_base+216(FP)
+	ADDQ         $0x00000020, sums_base+240(FP)
+	ADDQ         $0x00000020, products_base+264(FP)
+	ADDQ         $0x00000120, R8
+	ADDQ         x_block+72(FP), AX
+	ADDQ         dy_block+120(FP), DX
+	ADDQ         dx_block+168(FP), SI
+	DECQ         e_blocks+8(FP)
+	JNZ          act6_block
+	VZEROUPPER
+	RET
 
 DATA table2<>+0(SB)/4, $0x40c00000
 DATA table2<>+4(SB)/4, $0x40c00000
@@ -102613,11 +103281,11 @@ DATA table2<>+24(SB)/4, $0x40c00000
 DATA table2<>+28(SB)/4, $0x40c00000
 GLOBL table2<>(SB), RODATA|NOPTR, $32
 
-DATA constant7<>+0(SB)/4, $(0.33333334)
-GLOBL constant7<>(SB), RODATA|NOPTR, $4
+DATA constant17<>+0(SB)/4, $(0.33333334)
+GLOBL constant17<>(SB), RODATA|NOPTR, $4
 
-DATA constant8<>+0(SB)/4, $(0.5)
-GLOBL constant8<>(SB), RODATA|NOPTR, $4
+DATA constant18<>+0(SB)/4, $(0.5)
+GLOBL constant18<>(SB), RODATA|NOPTR, $4
 
 DATA table3<>+0(SB)/4, $0x40400000
 DATA table3<>+4(SB)/4, $0x40400000
@@ -102662,6 +103330,10 @@ TEXT ·normBandAVX512(SB), NOSPLIT, $0-96
 	JEQ     act3_begin
 	CMPL    AX, $0x00000004
 	JEQ     act4_begin
+	CMPL    AX, $0x00000005
+	JEQ     act5_begin
+	CMPL    AX, $0x00000006
+	JEQ     act6_begin
 	MOVQ    x_base+24(FP), AX
 	MOVQ    y_base+64(FP), CX
 	MOVQ    s+48(FP), DX
@@ -102891,6 +103563,114 @@ act4_sixteen_pixel:
 	JGE         act4_channels
 
 act4_last:
+	VZEROUPPER
+	RET
+
+act5_begin:
+	VXORPS Z0, Z0, Z0
+	MOVQ   x_base+24(FP), AX
+	MOVQ   y_base+64(FP), CX
+	MOVQ   s+48(FP), DX
+	MOVQ   stride+16(FP), BX
+	SHLQ   $0x02, BX
+	MOVQ   block+88(FP), SI
+	SHLQ   $0x02, SI
+	MOVQ   n+8(FP), DI
+	SUBQ   $0x00000010, DI
+	JLT    act5_last
+
+act5_channels:
+	VMOVUPS      (DX), Y1
+	VINSERTF32X8 $0x01, 288(DX), Z1, Z1
+	VMOVUPS      64(DX), Y2
+	VINSERTF32X8 $0x01, 352(DX), Z2, Z2
+	MOVQ         AX, R8
+	MOVQ         cols+0(FP), R10
+	MOVQ         CX, R9
+
+act5_sixteen_pixel:
+	VMOVUPS (R8), Z3
+	VSUBPS  Z1, Z3, Z3
+	VMULPS  Z2, Z3, Z4
+	VCMPPS  $0x1e, Z0, Z3, K1
+	VMOVAPS Z3, K1, Z4
+	VMOVUPS Z4, (R9)
+	ADDQ    BX, R8
+	ADDQ    $0x00000040, R9
+	DECQ    R10
+	JNZ     act5_sixteen_pixel
+	ADDQ    $0x00000040, AX
+	ADDQ    SI, CX
+	ADDQ    $0x00000240, DX
+	SUBQ    $0x00000010, DI
+	JGE     act5_channels
+
+act5_last:
+	VZEROUPPER
+	RET
+
+act6_begin:
+	MOVQ x_base+24(FP), AX
+	MOVQ y_base+64(FP), CX
+	MOVQ s+48(FP), DX
+	MOVQ stride+16(FP), BX
+	SHLQ $0x02, BX
+	MOVQ block+88(FP), SI
+	SHLQ $0x02, SI
+	MOVQ n+8(FP), DI
+	SUBQ $0x00000010, DI
+	JLT  act6_last
+
+act6_channels:
+	VMOVUPS      (DX), Y0
+	VINSERTF32X8 $0x01, 288(DX), Z0, Z0
+	MOVQ         AX, R8
+	MOVQ         cols+0(FP), R10
+	MOVQ         CX, R9
+
+act6_sixteen_pixel:
+	VMOVUPS      (R8), Z1
+	VSUBPS       Z0, Z1, Z1
+	VBROADCASTSS constant7<>+0(SB), Z2
+	VMULPS       Z2, Z1, Z2
+	VBROADCASTSS constant8<>+0(SB), Z3
+	VMAXPS       Z2, Z3, Z2
+	VBROADCASTSS constant9<>+0(SB), Z3
+	VMINPS       Z2, Z3, Z2
+	VBROADCASTSS constant10<>+0(SB), Z3
+	VADDPS       Z3, Z2, Z3
+	VBROADCASTSS constant10<>+0(SB), Z4
+	VSUBPS       Z4, Z3, Z4
+	VSUBPS       Z4, Z2, Z2
+	VPSLLD       $0x17, Z3, Z3
+	VBROADCASTSS constant11<>+0(SB), Z4
+	VBROADCASTSS constant12<>+0(SB), Z5
+	VFMADD213PS  Z5, Z2, Z4
+	VBROADCASTSS constant13<>+0(SB), Z5
+	VFMADD213PS  Z5, Z2, Z4
+	VBROADCASTSS constant14<>+0(SB), Z5
+	VFMADD213PS  Z5, Z2, Z4
+	VBROADCASTSS constant15<>+0(SB), Z5
+	VFMADD213PS  Z5, Z2, Z4
+	VBROADCASTSS constant16<>+0(SB), Z5
+	VFMADD213PS  Z5, Z2, Z4
+	VBROADCASTSS constant16<>+0(SB), Z2
+	VFMADD213PS  Z2, Z4, Z3
+	VBROADCASTSS constant16<>+0(SB), Z2
+	VDIVPS       Z3, Z2, Z2
+	VMULPS       Z1, Z2, Z1
+	VMOVUPS      Z1, (R9)
+	ADDQ         BX, R8
+	ADDQ         $0x00000040, R9
+	DECQ         R10
+	JNZ          act6_sixteen_pixel
+	ADDQ         $0x00000040, AX
+	ADDQ         SI, CX
+	ADDQ         $0x00000240, DX
+	SUBQ         $0x00000010, DI
+	JGE          act6_channels
+
+act6_last:
 	VZEROUPPER
 	RET
 
@@ -109921,6 +110701,10 @@ TEXT ·normPlanesAVX512(SB), NOSPLIT, $0-168
 	JEQ     act3_begin
 	CMPL    AX, $0x00000004
 	JEQ     act4_begin
+	CMPL    AX, $0x00000005
+	JEQ     act5_begin
+	CMPL    AX, $0x00000006
+	JEQ     act6_begin
 	MOVQ    x_values_base+48(FP), AX
 	MOVQ    x_col+88(FP), CX
 	MOVQ    y_values_base+96(FP), DX
@@ -110078,10 +110862,10 @@ act3_begin:
 	VXORPS       Z1, Z1, Z1
 	VBROADCASTSS constant0<>+0(SB), Z2
 	VBROADCASTSS constant2<>+0(SB), Z3
-	VBROADCASTSS constant9<>+0(SB), Z4
-	VBROADCASTSS constant7<>+0(SB), Z4
-	VBROADCASTSS constant8<>+0(SB), Z4
-	VBROADCASTSS constant10<>+0(SB), Z4
+	VBROADCASTSS constant19<>+0(SB), Z4
+	VBROADCASTSS constant17<>+0(SB), Z4
+	VBROADCASTSS constant18<>+0(SB), Z4
+	VBROADCASTSS constant16<>+0(SB), Z4
 	MOVQ         x_values_base+48(FP), AX
 	MOVQ         x_col+88(FP), CX
 	MOVQ         y_values_base+96(FP), DX
@@ -110192,11 +110976,130 @@ act4_pixel:
 	VZEROUPPER
 	RET
 
-DATA constant9<>+0(SB)/4, $(-3.0)
-GLOBL constant9<>(SB), RODATA|NOPTR, $4
+act5_begin:
+	VXORPS Z0, Z0, Z0
+	MOVQ   x_values_base+48(FP), AX
+	MOVQ   x_col+88(FP), CX
+	MOVQ   y_values_base+96(FP), DX
+	MOVQ   y_col+136(FP), BX
+	MOVQ   s+32(FP), SI
 
-DATA constant10<>+0(SB)/4, $(1.0)
-GLOBL constant10<>(SB), RODATA|NOPTR, $4
+act5_block:
+	VMOVUPS      (SI), Y1
+	VINSERTF32X8 $0x01, 288(SI), Z1, Z1
+	VMOVUPS      64(SI), Y2
+	VINSERTF32X8 $0x01, 352(SI), Z2, Z2
+	VXORPS       Z3, Z3, Z3
+	MOVQ         e_rows+16(FP), DI
+
+act5_row:
+	VXORPS Z4, Z4, Z4
+	MOVQ   e_cols+24(FP), R8
+
+act5_pixel:
+	PREFETCHT1 128(AX)
+	PREFETCHT1 128(DX)
+	VMOVUPS    (AX), Z5
+	VSUBPS     Z1, Z5, Z5
+	VMULPS     Z2, Z5, Z6
+	VCMPPS     $0x1e, Z0, Z5, K1
+	VMOVAPS    Z5, K1, Z6
+	VMOVUPS    Z6, (DX)
+	VADDPS     Z6, Z4, Z4
+	ADDQ       CX, AX
+	ADDQ       BX, DX
+	DECQ       R8
+	JNZ        act5_pixel
+	VADDPS     Z4, Z3, Z3
+	ADDQ       x_row+80(FP), AX
+	ADDQ       y_row+128(FP), DX
+	DECQ       DI
+	JNZ        act5_row
+	MOVQ       sums_base+144(FP), DI
+	VMOVUPS    Z3, (DI)
+	ADDQ       $0x00000040, sums_base+144(FP)
+	ADDQ       $0x00000240, SI
+	ADDQ       x_block+72(FP), AX
+	ADDQ       y_block+120(FP), DX
+	DECQ       e_blocks+8(FP)
+	JNZ        act5_block
+	VZEROUPPER
+	RET
+
+act6_begin:
+	MOVQ x_values_base+48(FP), AX
+	MOVQ x_col+88(FP), CX
+	MOVQ y_values_base+96(FP), DX
+	MOVQ y_col+136(FP), BX
+	MOVQ s+32(FP), SI
+
+act6_block:
+	VMOVUPS      (SI), Y0
+	VINSERTF32X8 $0x01, 288(SI), Z0, Z0
+	VXORPS       Z1, Z1, Z1
+	MOVQ         e_rows+16(FP), DI
+
+act6_row:
+	VXORPS Z2, Z2, Z2
+	MOVQ   e_cols+24(FP), R8
+
+act6_pixel:
+	PREFETCHT1   128(AX)
+	PREFETCHT1   128(DX)
+	VMOVUPS      (AX), Z3
+	VSUBPS       Z0, Z3, Z3
+	VBROADCASTSS constant7<>+0(SB), Z4
+	VMULPS       Z4, Z3, Z4
+	VBROADCASTSS constant8<>+0(SB), Z5
+	VMAXPS       Z4, Z5, Z4
+	VBROADCASTSS constant9<>+0(SB), Z5
+	VMINPS       Z4, Z5, Z4
+	VBROADCASTSS constant10<>+0(SB), Z5
+	VADDPS       Z5, Z4, Z5
+	VBROADCASTSS constant10<>+0(SB), Z6
+	VSUBPS       Z6, Z5, Z6
+	VSUBPS       Z6, Z4, Z4
+	VPSLLD       $0x17, Z5, Z5
+	VBROADCASTSS constant11<>+0(SB), Z6
+	VBROADCASTSS constant12<>+0(SB), Z7
+	VFMADD213PS  Z7, Z4, Z6
+	VBROADCASTSS constant13<>+0(SB), Z7
+	VFMADD213PS  Z7, Z4, Z6
+	VBROADCASTSS constant14<>+0(SB), Z7
+	VFMADD213PS  Z7, Z4, Z6
+	VBROADCASTSS constant15<>+0(SB), Z7
+	VFMADD213PS  Z7, Z4, Z6
+	VBROADCASTSS constant16<>+0(SB), Z7
+	VFMADD213PS  Z7, Z4, Z6
+	VBROADCASTSS constant16<>+0(SB), Z4
+	VFMADD213PS  Z4, Z6, Z5
+	VBROADCASTSS constant16<>+0(SB), Z4
+	VDIVPS       Z5, Z4, Z4
+	VMULPS       Z3, Z4, Z3
+	VMOVUPS      Z3, (DX)
+	VADDPS       Z3, Z2, Z2
+	ADDQ         CX, AX
+	ADDQ         BX, DX
+	DECQ         R8
+	JNZ          act6_pixel
+	VADDPS       Z2, Z1, Z1
+	ADDQ         x_row+80(FP), AX
+	ADDQ         y_row+128(FP), DX
+	DECQ         DI
+	JNZ          act6_row
+	MOVQ         sums_base+144(FP), DI
+	VMOVUPS      Z1, (DI)
+	ADDQ         $0x00000040, sums_base+144(FP)
+	ADDQ         $0x00000240, SI
+	ADDQ         x_block+72(FP), AX
+	ADDQ         y_block+120(FP), DX
+	DECQ         e_blocks+8(FP)
+	JNZ          act6_block
+	VZEROUPPER
+	RET
+
+DATA constant19<>+0(SB)/4, $(-3.0)
+GLOBL constant19<>(SB), RODATA|NOPTR, $4
 
 // func dotPlanesAVX512(e struct{lanes int; blocks int; rows int; cols int}, s *float32, act uint8, x struct{values []float32; block int; row int; col int}, y struct{values []float32; block int; row int; col int}, sums []float32)
 // Requires: AVX, AVX512DQ, AVX512F, MMX+
@@ -110229,6 +111132,10 @@ TEXT ·dotPlanesAVX512(SB), NOSPLIT, $0-168
 	JEQ     act3_begin
 	CMPL    AX, $0x00000004
 	JEQ     act4_begin
+	CMPL    AX, $0x00000005
+	JEQ     act5_begin
+	CMPL    AX, $0x00000006
+	JEQ     act6_begin
 	MOVQ    x_values_base+48(FP), AX
 	MOVQ    x_col+88(FP), CX
 	MOVQ    y_values_base+96(FP), DX
@@ -110383,10 +111290,10 @@ act3_begin:
 	VXORPS       Z1, Z1, Z1
 	VBROADCASTSS constant0<>+0(SB), Z2
 	VBROADCASTSS constant2<>+0(SB), Z3
-	VBROADCASTSS constant9<>+0(SB), Z4
-	VBROADCASTSS constant7<>+0(SB), Z4
-	VBROADCASTSS constant8<>+0(SB), Z4
-	VBROADCASTSS constant10<>+0(SB), Z4
+	VBROADCASTSS constant19<>+0(SB), Z4
+	VBROADCASTSS constant17<>+0(SB), Z4
+	VBROADCASTSS constant18<>+0(SB), Z4
+	VBROADCASTSS constant16<>+0(SB), Z4
 	MOVQ         x_values_base+48(FP), AX
 	MOVQ         x_col+88(FP), CX
 	MOVQ         y_values_base+96(FP), DX
@@ -110495,6 +111402,126 @@ act4_pixel:
 	VZEROUPPER
 	RET
 
+act5_begin:
+	VXORPS Z0, Z0, Z0
+	MOVQ   x_values_base+48(FP), AX
+	MOVQ   x_col+88(FP), CX
+	MOVQ   y_values_base+96(FP), DX
+	MOVQ   y_col+136(FP), BX
+	MOVQ   s+32(FP), SI
+
+act5_block:
+	VMOVUPS      (SI), Y1
+	VINSERTF32X8 $0x01, 288(SI), Z1, Z1
+	VMOVUPS      64(SI), Y2
+	VINSERTF32X8 $0x01, 352(SI), Z2, Z2
+	VXORPS       Z3, Z3, Z3
+	MOVQ         e_rows+16(FP), DI
+
+act5_row:
+	VXORPS Z4, Z4, Z4
+	MOVQ   e_cols+24(FP), R8
+
+act5_pixel:
+	PREFETCHT1  128(AX)
+	PREFETCHT1  128(DX)
+	VMOVUPS     (AX), Z5
+	VSUBPS      Z1, Z5, Z5
+	VMULPS      Z2, Z5, Z6
+	VCMPPS      $0x1e, Z0, Z5, K1
+	VMOVAPS     Z5, K1, Z6
+	VFMADD231PS (DX), Z6, Z4
+	ADDQ        CX, AX
+	ADDQ        BX, DX
+	DECQ        R8
+	JNZ         act5_pixel
+	VADDPS      Z4, Z3, Z3
+	ADDQ        x_row+80(FP), AX
+	ADDQ        y_row+128(FP), DX
+	DECQ        DI
+	JNZ         act5_row
+	MOVQ        sums_base+144(FP), DI
+	VMOVUPS     Z3, (DI)
+	ADDQ        $0x00000040, sums_base+144(FP)
+	ADDQ        $0x00000240, SI
+	ADDQ        x_block+72(FP), AX
+	ADDQ        y_block+120(FP), DX
+	DECQ        e_blocks+8(FP)
+	JNZ         act5_block
+	VZEROUPPER
+	RET
+
+act6_begin:
+	MOVQ x_values_base+48(FP), AX
+	MOVQ x_col+88(FP), CX
+	MOVQ y_values_base+96(FP), DX
+	MOVQ y_col+136(FP), BX
+	MOVQ s+32(FP), SI
+
+act6_block:
+	VMOVUPS      (SI), Y0
+	VINSERTF32X8 $0x01, 288(SI), Z0, Z0
+	VXORPS       Z1, Z1, Z1
+	MOVQ         e_rows+16(FP), DI
+
+act6_row:
+	VXORPS Z2, Z2, Z2
+	MOVQ   e_cols+24(FP), R8
+
+act6_pixel:
+	PREFETCHT1   128(AX)
+	PREFETCHT1   128(DX)
+	VMOVUPS      (AX), Z3
+	VSUBPS       Z0, Z3, Z3
+	VBROADCASTSS constant7<>+0(SB), Z4
+	VMULPS       Z4, Z3, Z4
+	VBROADCASTSS constant8<>+0(SB), Z5
+	VMAXPS       Z4, Z5, Z4
+	VBROADCASTSS constant9<>+0(SB), Z5
+	VMINPS       Z4, Z5, Z4
+	VBROADCASTSS constant10<>+0(SB), Z5
+	VADDPS       Z5, Z4, Z5
+	VBROADCASTSS constant10<>+0(SB), Z6
+	VSUBPS       Z6, Z5, Z6
+	VSUBPS       Z6, Z4, Z4
+	VPSLLD       $0x17, Z5, Z5
+	VBROADCASTSS constant11<>+0(SB), Z6
+	VBROADCASTSS constant12<>+0(SB), Z7
+	VFMADD213PS  Z7, Z4, Z6
+	VBROADCASTSS constant13<>+0(SB), Z7
+	VFMADD213PS  Z7, Z4, Z6
+	VBROADCASTSS constant14<>+0(SB), Z7
+	VFMADD213PS  Z7, Z4, Z6
+	VBROADCASTSS constant15<>+0(SB), Z7
+	VFMADD213PS  Z7, Z4, Z6
+	VBROADCASTSS constant16<>+0(SB), Z7
+	VFMADD213PS  Z7, Z4, Z6
+	VBROADCASTSS constant16<>+0(SB), Z4
+	VFMADD213PS  Z4, Z6, Z5
+	VBROADCASTSS constant16<>+0(SB), Z4
+	VDIVPS       Z5, Z4, Z4
+	VMULPS       Z3, Z4, Z3
+	VFMADD231PS  (DX), Z3, Z2
+	ADDQ         CX, AX
+	ADDQ         BX, DX
+	DECQ         R8
+	JNZ          act6_pixel
+	VADDPS       Z2, Z1, Z1
+	ADDQ         x_row+80(FP), AX
+	ADDQ         y_row+128(FP), DX
+	DECQ         DI
+	JNZ          act6_row
+	MOVQ         sums_base+144(FP), DI
+	VMOVUPS      Z1, (DI)
+	ADDQ         $0x00000040, sums_base+144(FP)
+	ADDQ         $0x00000240, SI
+	ADDQ         x_block+72(FP), AX
+	ADDQ         y_block+120(FP), DX
+	DECQ         e_blocks+8(FP)
+	JNZ          act6_block
+	VZEROUPPER
+	RET
+
 // func normBackwardPlanesAVX512(e struct{lanes int; blocks int; rows int; cols int}, s *float32, act uint8, x struct{values []float32; block int; row int; col int}, dy struct{values []float32; block int; row int; col int}, dx struct{values []float32; block int; row int; col int}, factor []float32, addend []float32, sums []float32, products []float32)
 // Requires: AVX, AVX512DQ, AVX512F, MMX+
 TEXT ·normBackwardPlanesAVX512(SB), NOSPLIT, $0-288
@@ -110535,6 +111562,10 @@ TEXT ·normBackwardPlanesAVX512(SB), NOSPLIT, $0-288
 	JEQ     act3_begin
 	CMPL    AX, $0x00000004
 	JEQ     act4_begin
+	CMPL    AX, $0x00000005
+	JEQ     act5_begin
+	CMPL    AX, $0x00000006
+	JEQ     act6_begin
 	MOVQ    x_values_base+48(FP), AX
 	MOVQ    x_col+88(FP), CX
 	MOVQ    dy_values_base+96(FP), DX
@@ -110766,10 +111797,10 @@ act3_begin:
 	VXORPS       Z1, Z1, Z1
 	VBROADCASTSS constant0<>+0(SB), Z1
 	VBROADCASTSS constant2<>+0(SB), Z1
-	VBROADCASTSS constant9<>+0(SB), Z1
-	VBROADCASTSS constant7<>+0(SB), Z6
-	VBROADCASTSS constant8<>+0(SB), Z7
-	VBROADCASTSS constant10<>+0(SB), Z8
+	VBROADCASTSS constant19<>+0(SB), Z1
+	VBROADCASTSS constant17<>+0(SB), Z6
+	VBROADCASTSS constant18<>+0(SB), Z7
+	VBROADCASTSS constant16<>+0(SB), Z8
 	MOVQ         x_values_base+48(FP), AX
 	MOVQ         x_col+88(FP), CX
 	MOVQ         dy_values_base+96(FP), DX
@@ -110894,7 +111925,7 @@ act4_pixel:
 	VFMADD231PS  Z3, Z12, Z13
 	VFMADD213PS  Z7, Z6, Z14
 	VMULPS       Z1, Z14, Z14
-	VBROADCASTSS constant9<>+0(SB), Z15
+	VBROADCASTSS constant19<>+0(SB), Z15
 	VCMPPS       $0x1e, Z15, Z13, K1
 	VCMPPS       $0x11, Z0, Z13, K1, K1
 	VMOVAPS.Z    Z14, K1, Z14
@@ -110928,6 +111959,176 @@ act4_pixel:
 	ADDQ         dx_block+168(FP), SI
 	DECQ         e_blocks+8(FP)
 	JNZ          act4_block
+	VZEROUPPER
+	RET
+
+act5_begin:
+	VXORPS Z0, Z0, Z0
+	MOVQ   x_values_base+48(FP), AX
+	MOVQ   x_col+88(FP), CX
+	MOVQ   dy_values_base+96(FP), DX
+	MOVQ   dy_col+136(FP), BX
+	MOVQ   dx_values_base+144(FP), SI
+	MOVQ   dx_col+184(FP), DI
+	MOVQ   s+32(FP), R8
+
+act5_block:
+	VMOVUPS      (R8), Y1
+	VINSERTF32X8 $0x01, 288(R8), Z1, Z1
+	VMOVUPS      64(R8), Y2
+	VINSERTF32X8 $0x01, 352(R8), Z2, Z2
+	MOVQ         factor_base+192(FP), R9
+	VMOVUPS      (R9), Z3
+	MOVQ         addend_base+216(FP), R9
+	VMOVUPS      (R9), Z4
+	VXORPS       Z5, Z5, Z5
+	VXORPS       Z6, Z6, Z6
+	MOVQ         e_rows+16(FP), R9
+
+act5_row:
+	VXORPS Z7, Z7, Z7
+	VXORPS Z8, Z8, Z8
+	MOVQ   e_cols+24(FP), R10
+
+act5_pixel:
+	PREFETCHT1  128(AX)
+	PREFETCHT1  128(DX)
+	VMOVUPS     (DX), Z9
+	VFMADD213PS Z4, Z3, Z9
+	VMOVUPS     (AX), Z10
+	VSUBPS      Z1, Z10, Z10
+	VMULPS      Z2, Z9, Z11
+	VCMPPS      $0x1e, Z0, Z10, K1
+	VMOVAPS     Z9, K1, Z11
+	VMINPS      Z10, Z0, Z10
+	VADDPS      Z11, Z7, Z7
+	VFMADD231PS Z9, Z10, Z8
+	VMOVUPS     Z11, (SI)
+	ADDQ        CX, AX
+	ADDQ        BX, DX
+	ADDQ        DI, SI
+	DECQ        R10
+	JNZ         act5_pixel
+	VADDPS      Z7, Z5, Z5
+	VADDPS      Z8, Z6, Z6
+	ADDQ        x_row+80(FP), AX
+	ADDQ        dy_row+128(FP), DX
+	ADDQ        dx_row+176(FP), SI
+	DECQ        R9
+	JNZ         act5_row
+	MOVQ        sums_base+240(FP), R9
+	VMOVUPS     Z5, (R9)
+	MOVQ        products_base+264(FP), R9
+	VMOVUPS     Z6, (R9)
+	ADDQ        $0x00000040, factor_base+192(FP)
+	ADDQ        $0x00000040, addend_base+216(FP)
+	ADDQ        $0x00000040, sums_base+240(FP)
+	ADDQ        $0x00000040, products_base+264(FP)
+	ADDQ        $0x00000240, R8
+	ADDQ        x_block+72(FP), AX
+	ADDQ        dy_block+120(FP), DX
+	ADDQ        dx_block+168(FP), SI
+	DECQ        e_blocks+8(FP)
+	JNZ         act5_block
+	VZEROUPPER
+	RET
+
+act6_begin:
+	MOVQ x_values_base+48(FP), AX
+	MOVQ x_col+88(FP), CX
+	MOVQ dy_values_base+96(FP), DX
+	MOVQ dy_col+136(FP), BX
+	MOVQ dx_values_base+144(FP), SI
+	MOVQ dx_col+184(FP), DI
+	MOVQ s+32(FP), R8
+
+act6_block:
+	VMOVUPS      (R8), Y0
+	VINSERTF32X8 $0x01, 288(R8), Z0, Z0
+	MOVQ         factor_base+192(FP), R9
+	VMOVUPS      (R9), Z1
+	MOVQ         addend_base+216(FP), R9
+	VMOVUPS      (R9), Z2
+	VXORPS       Z3, Z3, Z3
+	VXORPS       Z4, Z4, Z4
+	MOVQ         e_rows+16(FP), R9
+
+act6_row:
+	VXORPS Z5, Z5, Z5
+	VXORPS Z6, Z6, Z6
+	MOVQ   e_cols+24(FP), R10
+
+act6_pixel:
+	PREFETCHT1   128(AX)
+	PREFETCHT1   128(DX)
+	VMOVUPS      (DX), Z7
+	VFMADD213PS  Z2, Z1, Z7
+	VMOVUPS      (AX), Z8
+	VSUBPS       Z0, Z8, Z8
+	VBROADCASTSS constant7<>+0(SB), Z9
+	VMULPS       Z9, Z8, Z9
+	VBROADCASTSS constant8<>+0(SB), Z10
+	VMAXPS       Z9, Z10, Z9
+	VBROADCASTSS constant9<>+0(SB), Z10
+	VMINPS       Z9, Z10, Z9
+	VBROADCASTSS constant10<>+0(SB), Z10
+	VADDPS       Z10, Z9, Z10
+	VBROADCASTSS constant10<>+0(SB), Z11
+	VSUBPS       Z11, Z10, Z11
+	VSUBPS       Z11, Z9, Z9
+	VPSLLD       $0x17, Z10, Z10
+	VBROADCASTSS constant11<>+0(SB), Z11
+	VBROADCASTSS constant12<>+0(SB), Z12
+	VFMADD213PS  Z12, Z9, Z11
+	VBROADCASTSS constant13<>+0(SB), Z12
+	VFMADD213PS  Z12, Z9, Z11
+	VBROADCASTSS constant14<>+0(SB), Z12
+	VFMADD213PS  Z12, Z9, Z11
+	VBROADCASTSS constant15<>+0(SB), Z12
+	VFMADD213PS  Z12, Z9, Z11
+	VBROADCASTSS constant16<>+0(SB), Z12
+	VFMADD213PS  Z12, Z9, Z11
+	VBROADCASTSS constant16<>+0(SB), Z9
+	VFMADD213PS  Z9, Z11, Z10
+	VBROADCASTSS constant16<>+0(SB), Z9
+	VDIVPS       Z10, Z9, Z9
+	VBROADCASTSS constant16<>+0(SB), Z10
+	VSUBPS       Z9, Z10, Z10
+	VBROADCASTSS constant16<>+0(SB), Z11
+	VFMADD213PS  Z11, Z8, Z10
+	VMULPS       Z9, Z10, Z9
+	VMULPS       Z7, Z9, Z9
+	VXORPS       Z10, Z10, Z10
+	VMINPS       Z8, Z10, Z8
+	VADDPS       Z9, Z5, Z5
+	VFMADD231PS  Z7, Z8, Z6
+	VMOVUPS      Z9, (SI)
+	ADDQ         CX, AX
+	ADDQ         BX, DX
+	ADDQ         DI, SI
+	DECQ         R10
+	JNZ          act6_pixel
+	VADDPS       Z5, Z3, Z3
+	VADDPS       Z6, Z4, Z4
+	ADDQ         x_row+80(FP), AX
+	ADDQ         dy_row+128(FP), DX
+	ADDQ         dx_row+176(FP), SI
+	DECQ         R9
+	JNZ          act6_row
+	MOVQ         sums_base+240(FP), R9
+	VMOVUPS      Z3, (R9)
+	MOVQ         products_base+264(FP), R9
+	VMOVUPS      Z4, (R9)
+	ADDQ         $0x00000040, factor_base+192(FP)
+	ADDQ         $0x00000040, addend_base+216(FP)
+	ADDQ         $0x00000040, sums_base+240(FP)
+	ADDQ         $0x00000040, products_base+264(FP)
+	ADDQ         $0x00000240, R8
+	ADDQ         x_block+72(FP), AX
+	ADDQ         dy_block+120(FP), DX
+	ADDQ         dx_block+168(FP), SI
+	DECQ         e_blocks+8(FP)
+	JNZ          act6_block
 	VZEROUPPER
 	RET
 
@@ -111535,9 +112736,9 @@ act3_by4:
 	JLT          act3_by4_end
 	VMOVUPS      (AX), Y0
 	VMOVUPS      (CX), Y1
-	VBROADCASTSS constant7<>+0(SB), Y2
+	VBROADCASTSS constant17<>+0(SB), Y2
 	VMULPS       Y2, Y0, Y2
-	VBROADCASTSS constant8<>+0(SB), Y3
+	VBROADCASTSS constant18<>+0(SB), Y3
 	VADDPS       Y3, Y2, Y2
 	VCMPPS       $0x1e, table3<>+0(SB), Y0, Y3
 	VBLENDVPS    Y3, table4<>+0(SB), Y2, Y2
@@ -111547,9 +112748,9 @@ act3_by4:
 	VMOVUPS      Y1, (DX)
 	VMOVUPS      32(AX), Y0
 	VMOVUPS      32(CX), Y1
-	VBROADCASTSS constant7<>+0(SB), Y2
+	VBROADCASTSS constant17<>+0(SB), Y2
 	VMULPS       Y2, Y0, Y2
-	VBROADCASTSS constant8<>+0(SB), Y3
+	VBROADCASTSS constant18<>+0(SB), Y3
 	VADDPS       Y3, Y2, Y2
 	VCMPPS       $0x1e, table3<>+0(SB), Y0, Y3
 	VBLENDVPS    Y3, table4<>+0(SB), Y2, Y2
@@ -111559,9 +112760,9 @@ act3_by4:
 	VMOVUPS      Y1, 32(DX)
 	VMOVUPS      64(AX), Y0
 	VMOVUPS      64(CX), Y1
-	VBROADCASTSS constant7<>+0(SB), Y2
+	VBROADCASTSS constant17<>+0(SB), Y2
 	VMULPS       Y2, Y0, Y2
-	VBROADCASTSS constant8<>+0(SB), Y3
+	VBROADCASTSS constant18<>+0(SB), Y3
 	VADDPS       Y3, Y2, Y2
 	VCMPPS       $0x1e, table3<>+0(SB), Y0, Y3
 	VBLENDVPS    Y3, table4<>+0(SB), Y2, Y2
@@ -111571,9 +112772,9 @@ act3_by4:
 	VMOVUPS      Y1, 64(DX)
 	VMOVUPS      96(AX), Y0
 	VMOVUPS      96(CX), Y1
-	VBROADCASTSS constant7<>+0(SB), Y2
+	VBROADCASTSS constant17<>+0(SB), Y2
 	VMULPS       Y2, Y0, Y2
-	VBROADCASTSS constant8<>+0(SB), Y3
+	VBROADCASTSS constant18<>+0(SB), Y3
 	VADDPS       Y3, Y2, Y2
 	VCMPPS       $0x1e, table3<>+0(SB), Y0, Y3
 	VBLENDVPS    Y3, table4<>+0(SB), Y2, Y2
@@ -111593,9 +112794,9 @@ act3_by1:
 	JLT          act3_by1_end
 	VMOVUPS      (AX), Y0
 	VMOVUPS      (CX), Y1
-	VBROADCASTSS constant7<>+0(SB), Y2
+	VBROADCASTSS constant17<>+0(SB), Y2
 	VMULPS       Y2, Y0, Y2
-	VBROADCASTSS constant8<>+0(SB), Y3
+	VBROADCASTSS constant18<>+0(SB), Y3
 	VADDPS       Y3, Y2, Y2
 	VCMPPS       $0x1e, table3<>+0(SB), Y0, Y3
 	VBLENDVPS    Y3, table4<>+0(SB), Y2, Y2
@@ -111618,9 +112819,9 @@ act3_by1_end:
 	VMOVUPS      (BX)(SI*4), Y0
 	VMASKMOVPS   (AX), Y0, Y1
 	VMASKMOVPS   (CX), Y0, Y2
-	VBROADCASTSS constant7<>+0(SB), Y3
+	VBROADCASTSS constant17<>+0(SB), Y3
 	VMULPS       Y3, Y1, Y3
-	VBROADCASTSS constant8<>+0(SB), Y4
+	VBROADCASTSS constant18<>+0(SB), Y4
 	VADDPS       Y4, Y3, Y3
 	VCMPPS       $0x1e, table3<>+0(SB), Y1, Y4
 	VBLENDVPS    Y4, table4<>+0(SB), Y3, Y3
@@ -111903,7 +113104,7 @@ rows_rows1_end:
 	RET
 
 // func normApplySIMD(rows int, n int, stride int, x []float32, s *float32, act uint8, y []float32)
-// Requires: AVX, FMA3
+// Requires: AVX, AVX2, FMA3
 TEXT ·normApplySIMD(SB), NOSPLIT, $0-88
 	MOVB    act+56(FP), AL
 	MOVBLZX AL, AX
@@ -111915,6 +113116,10 @@ TEXT ·normApplySIMD(SB), NOSPLIT, $0-88
 	JEQ     act3_begin
 	CMPL    AX, $0x00000004
 	JEQ     act4_begin
+	CMPL    AX, $0x00000005
+	JEQ     act5_begin
+	CMPL    AX, $0x00000006
+	JEQ     act6_begin
 	MOVQ    stride+16(FP), AX
 	SHLQ    $0x02, AX
 	MOVQ    x_base+24(FP), CX
@@ -112413,6 +113618,287 @@ act4_rows1_end:
 	VZEROUPPER
 	RET
 
+act5_begin:
+	VXORPS Y0, Y0, Y0
+	MOVQ   stride+16(FP), AX
+	SHLQ   $0x02, AX
+	MOVQ   x_base+24(FP), CX
+	MOVQ   y_base+64(FP), DX
+	MOVQ   s+48(FP), BX
+	MOVQ   rows+0(FP), SI
+	SUBQ   $0x00000001, SI
+	JLT    act5_rows1_end
+
+act5_rows1_group:
+	MOVQ n+8(FP), R8
+	MOVQ BX, DI
+	SUBQ $0x00000010, R8
+	JLT  act5_rows1_by16_end
+
+act5_rows1_by16_channels:
+	VMOVUPS   (DI), Y0
+	VMOVUPS   64(DI), Y1
+	VMOVUPS   (CX), Y2
+	VSUBPS    Y0, Y2, Y2
+	VMULPS    Y1, Y2, Y0
+	VCMPPS    $0x1e, table1<>+0(SB), Y2, Y1
+	VBLENDVPS Y1, Y2, Y0, Y0
+	VMOVUPS   Y0, (DX)
+	VMOVUPS   288(DI), Y0
+	VMOVUPS   352(DI), Y1
+	VMOVUPS   32(CX), Y2
+	VSUBPS    Y0, Y2, Y2
+	VMULPS    Y1, Y2, Y0
+	VCMPPS    $0x1e, table1<>+0(SB), Y2, Y1
+	VBLENDVPS Y1, Y2, Y0, Y0
+	VMOVUPS   Y0, 32(DX)
+	ADDQ      $0x00000040, CX
+	ADDQ      $0x00000040, DX
+	ADDQ      $0x00000240, DI
+	SUBQ      $0x00000010, R8
+	JGE       act5_rows1_by16_channels
+
+act5_rows1_by16_end:
+	ADDQ $0x00000010, R8
+	SUBQ $0x00000008, R8
+	JLT  act5_rows1_by8_end
+
+act5_rows1_by8_channels:
+	VMOVUPS   (DI), Y0
+	VMOVUPS   64(DI), Y1
+	VMOVUPS   (CX), Y2
+	VSUBPS    Y0, Y2, Y2
+	VMULPS    Y1, Y2, Y0
+	VCMPPS    $0x1e, table1<>+0(SB), Y2, Y1
+	VBLENDVPS Y1, Y2, Y0, Y0
+	VMOVUPS   Y0, (DX)
+	ADDQ      $0x00000020, CX
+	ADDQ      $0x00000020, DX
+	ADDQ      $0x00000120, DI
+	SUBQ      $0x00000008, R8
+	JGE       act5_rows1_by8_channels
+
+act5_rows1_by8_end:
+	ADDQ       $0x00000008, R8
+	JZ         act5_rows1_next
+	MOVQ       $0x00000008, R9
+	SUBQ       R8, R9
+	LEAQ       masks<>+0(SB), R10
+	VMOVUPS    (R10)(R9*4), Y0
+	VMOVUPS    (DI), Y1
+	VMOVUPS    64(DI), Y2
+	VMASKMOVPS (CX), Y0, Y3
+	VSUBPS     Y1, Y3, Y3
+	VMULPS     Y2, Y3, Y1
+	VCMPPS     $0x1e, table1<>+0(SB), Y3, Y2
+	VBLENDVPS  Y2, Y3, Y1, Y1
+	VMASKMOVPS Y1, Y0, (DX)
+
+act5_rows1_next:
+	// Back to the first channel, and on to the next rows.
+	MOVQ n+8(FP), DI
+	SUBQ R8, DI
+	SHLQ $0x02, DI
+	SUBQ DI, CX
+	ADDQ AX, CX
+	SUBQ DI, DX
+	ADDQ AX, DX
+	SUBQ $0x00000001, SI
+	JGE  act5_rows1_group
+
+act5_rows1_end:
+	ADDQ $0x00000001, SI
+	VZEROUPPER
+	RET
+
+act6_begin:
+	MOVQ stride+16(FP), AX
+	SHLQ $0x02, AX
+	MOVQ x_base+24(FP), CX
+	MOVQ y_base+64(FP), DX
+	MOVQ s+48(FP), BX
+	MOVQ rows+0(FP), SI
+	SUBQ $0x00000001, SI
+	JLT  act6_rows1_end
+
+act6_rows1_group:
+	MOVQ n+8(FP), R8
+	MOVQ BX, DI
+	SUBQ $0x00000010, R8
+	JLT  act6_rows1_by16_end
+
+act6_rows1_by16_channels:
+	VMOVUPS      (DI), Y0
+	VMOVUPS      (CX), Y1
+	VSUBPS       Y0, Y1, Y1
+	VBROADCASTSS constant7<>+0(SB), Y0
+	VMULPS       Y0, Y1, Y0
+	VBROADCASTSS constant8<>+0(SB), Y2
+	VMAXPS       Y0, Y2, Y0
+	VBROADCASTSS constant9<>+0(SB), Y2
+	VMINPS       Y0, Y2, Y0
+	VBROADCASTSS constant10<>+0(SB), Y2
+	VADDPS       Y2, Y0, Y2
+	VBROADCASTSS constant10<>+0(SB), Y3
+	VSUBPS       Y3, Y2, Y3
+	VSUBPS       Y3, Y0, Y0
+	VPSLLD       $0x17, Y2, Y2
+	VBROADCASTSS constant11<>+0(SB), Y3
+	VBROADCASTSS constant12<>+0(SB), Y4
+	VFMADD213PS  Y4, Y0, Y3
+	VBROADCASTSS constant13<>+0(SB), Y4
+	VFMADD213PS  Y4, Y0, Y3
+	VBROADCASTSS constant14<>+0(SB), Y4
+	VFMADD213PS  Y4, Y0, Y3
+	VBROADCASTSS constant15<>+0(SB), Y4
+	VFMADD213PS  Y4, Y0, Y3
+	VBROADCASTSS constant16<>+0(SB), Y4
+	VFMADD213PS  Y4, Y0, Y3
+	VBROADCASTSS constant16<>+0(SB), Y0
+	VFMADD213PS  Y0, Y3, Y2
+	VBROADCASTSS constant16<>+0(SB), Y0
+	VDIVPS       Y2, Y0, Y0
+	VMULPS       Y1, Y0, Y0
+	VMOVUPS      Y0, (DX)
+	VMOVUPS      288(DI), Y0
+	VMOVUPS      32(CX), Y1
+	VSUBPS       Y0, Y1, Y1
+	VBROADCASTSS constant7<>+0(SB), Y0
+	VMULPS       Y0, Y1, Y0
+	VBROADCASTSS constant8<>+0(SB), Y2
+	VMAXPS       Y0, Y2, Y0
+	VBROADCASTSS constant9<>+0(SB), Y2
+	VMINPS       Y0, Y2, Y0
+	VBROADCASTSS constant10<>+0(SB), Y2
+	VADDPS       Y2, Y0, Y2
+	VBROADCASTSS constant10<>+0(SB), Y3
+	VSUBPS       Y3, Y2, Y3
+	VSUBPS       Y3, Y0, Y0
+	VPSLLD       $0x17, Y2, Y2
+	VBROADCASTSS constant11<>+0(SB), Y3
+	VBROADCASTSS constant12<>+0(SB), Y4
+	VFMADD213PS  Y4, Y0, Y3
+	VBROADCASTSS constant13<>+0(SB), Y4
+	VFMADD213PS  Y4, Y0, Y3
+	VBROADCASTSS constant14<>+0(SB), Y4
+	VFMADD213PS  Y4, Y0, Y3
+	VBROADCASTSS constant15<>+0(SB), Y4
+	VFMADD213PS  Y4, Y0, Y3
+	VBROADCASTSS constant16<>+0(SB), Y4
+	VFMADD213PS  Y4, Y0, Y3
+	VBROADCASTSS constant16<>+0(SB), Y0
+	VFMADD213PS  Y0, Y3, Y2
+	VBROADCASTSS constant16<>+0(SB), Y0
+	VDIVPS       Y2, Y0, Y0
+	VMULPS       Y1, Y0, Y0
+	VMOVUPS      Y0, 32(DX)
+	ADDQ         $0x00000040, CX
+	ADDQ         $0x00000040, DX
+	ADDQ         $0x00000240, DI
+	SUBQ         $0x00000010, R8
+	JGE          act6_rows1_by16_channels
+
+act6_rows1_by16_end:
+	ADDQ $0x00000010, R8
+	SUBQ $0x00000008, R8
+	JLT  act6_rows1_by8_end
+
+act6_rows1_by8_channels:
+	VMOVUPS      (DI), Y0
+	VMOVUPS      (CX), Y1
+	VSUBPS       Y0, Y1, Y1
+	VBROADCASTSS constant7<>+0(SB), Y0
+	VMULPS       Y0, Y1, Y0
+	VBROADCASTSS constant8<>+0(SB), Y2
+	VMAXPS       Y0, Y2, Y0
+	VBROADCASTSS constant9<>+0(SB), Y2
+	VMINPS       Y0, Y2, Y0
+	VBROADCASTSS constant10<>+0(SB), Y2
+	VADDPS       Y2, Y0, Y2
+	VBROADCASTSS constant10<>+0(SB), Y3
+	VSUBPS       Y3, Y2, Y3
+	VSUBPS       Y3, Y0, Y0
+	VPSLLD       $0x17, Y2, Y2
+	VBROADCASTSS constant11<>+0(SB), Y3
+	VBROADCASTSS constant12<>+0(SB), Y4
+	VFMADD213PS  Y4, Y0, Y3
+	VBROADCASTSS constant13<>+0(SB), Y4
+	VFMADD213PS  Y4, Y0, Y3
+	VBROADCASTSS constant14<>+0(SB), Y4
+	VFMADD213PS  Y4, Y0, Y3
+	VBROADCASTSS constant15<>+0(SB), Y4
+	VFMADD213PS  Y4, Y0, Y3
+	VBROADCASTSS constant16<>+0(SB), Y4
+	VFMADD213PS  Y4, Y0, Y3
+	VBROADCASTSS constant16<>+0(SB), Y0
+	VFMADD213PS  Y0, Y3, Y2
+	VBROADCASTSS constant16<>+0(SB), Y0
+	VDIVPS       Y2, Y0, Y0
+	VMULPS       Y1, Y0, Y0
+	VMOVUPS      Y0, (DX)
+	ADDQ         $0x00000020, CX
+	ADDQ         $0x00000020, DX
+	ADDQ         $0x00000120, DI
+	SUBQ         $0x00000008, R8
+	JGE          act6_rows1_by8_channels
+
+act6_rows1_by8_end:
+	ADDQ         $0x00000008, R8
+	JZ           act6_rows1_next
+	MOVQ         $0x00000008, R9
+	SUBQ         R8, R9
+	LEAQ         masks<>+0(SB), R10
+	VMOVUPS      (R10)(R9*4), Y0
+	VMOVUPS      (DI), Y1
+	VMASKMOVPS   (CX), Y0, Y2
+	VSUBPS       Y1, Y2, Y2
+	VBROADCASTSS constant7<>+0(SB), Y1
+	VMULPS       Y1, Y2, Y1
+	VBROADCASTSS constant8<>+0(SB), Y3
+	VMAXPS       Y1, Y3, Y1
+	VBROADCASTSS constant9<>+0(SB), Y3
+	VMINPS       Y1, Y3, Y1
+	VBROADCASTSS constant10<>+0(SB), Y3
+	VADDPS       Y3, Y1, Y3
+	VBROADCASTSS constant10<>+0(SB), Y4
+	VSUBPS       Y4, Y3, Y4
+	VSUBPS       Y4, Y1, Y1
+	VPSLLD       $0x17, Y3, Y3
+	VBROADCASTSS constant11<>+0(SB), Y4
+	VBROADCASTSS constant12<>+0(SB), Y5
+	VFMADD213PS  Y5, Y1, Y4
+	VBROADCASTSS constant13<>+0(SB), Y5
+	VFMADD213PS  Y5, Y1, Y4
+	VBROADCASTSS constant14<>+0(SB), Y5
+	VFMADD213PS  Y5, Y1, Y4
+	VBROADCASTSS constant15<>+0(SB), Y5
+	VFMADD213PS  Y5, Y1, Y4
+	VBROADCASTSS constant16<>+0(SB), Y5
+	VFMADD213PS  Y5, Y1, Y4
+	VBROADCASTSS constant16<>+0(SB), Y1
+	VFMADD213PS  Y1, Y4, Y3
+	VBROADCASTSS constant16<>+0(SB), Y1
+	VDIVPS       Y3, Y1, Y1
+	VMULPS       Y2, Y1, Y1
+	VMASKMOVPS   Y1, Y0, (DX)
+
+act6_rows1_next:
+	// Back to the first channel, and on to the next rows.
+	MOVQ n+8(FP), DI
+	SUBQ R8, DI
+	SHLQ $0x02, DI
+	SUBQ DI, CX
+	ADDQ AX, CX
+	SUBQ DI, DX
+	ADDQ AX, DX
+	SUBQ $0x00000001, SI
+	JGE  act6_rows1_group
+
+act6_rows1_end:
+	ADDQ $0x00000001, SI
+	VZEROUPPER
+	RET
+
 // func normBackwardSumsSIMD(rows int, n int, stride int, x []float32, dy []float32, s *float32, act uint8, dz []float32)
 // Requires: AVX, AVX2, FMA3
 TEXT ·normBackwardSumsSIMD(SB), NOSPLIT, $0-112
@@ -112426,6 +113912,10 @@ TEXT ·normBackwardSumsSIMD(SB), NOSPLIT, $0-112
 	JEQ     act3_begin
 	CMPL    AX, $0x00000004
 	JEQ     act4_begin
+	CMPL    AX, $0x00000005
+	JEQ     act5_begin
+	CMPL    AX, $0x00000006
+	JEQ     act6_begin
 	MOVQ    stride+16(FP), AX
 	SHLQ    $0x02, AX
 	MOVQ    x_base+24(FP), CX
@@ -113159,9 +114649,9 @@ act3_rows4_by8_channels:
 	VMOVUPS      64(R9), Y2
 	VFMADD231PS  32(R9), Y1, Y2
 	VMOVUPS      (DX), Y3
-	VBROADCASTSS constant7<>+0(SB), Y4
+	VBROADCASTSS constant17<>+0(SB), Y4
 	VMULPS       Y4, Y2, Y4
-	VBROADCASTSS constant8<>+0(SB), Y5
+	VBROADCASTSS constant18<>+0(SB), Y5
 	VADDPS       Y5, Y4, Y4
 	VCMPPS       $0x1e, table3<>+0(SB), Y2, Y5
 	VBLENDVPS    Y5, table4<>+0(SB), Y4, Y4
@@ -113175,9 +114665,9 @@ act3_rows4_by8_channels:
 	VMOVUPS      64(R9), Y4
 	VFMADD231PS  32(R9), Y2, Y4
 	VMOVUPS      (DX)(AX*1), Y5
-	VBROADCASTSS constant7<>+0(SB), Y6
+	VBROADCASTSS constant17<>+0(SB), Y6
 	VMULPS       Y6, Y4, Y6
-	VBROADCASTSS constant8<>+0(SB), Y7
+	VBROADCASTSS constant18<>+0(SB), Y7
 	VADDPS       Y7, Y6, Y6
 	VCMPPS       $0x1e, table3<>+0(SB), Y4, Y7
 	VBLENDVPS    Y7, table4<>+0(SB), Y6, Y6
@@ -113192,9 +114682,9 @@ act3_rows4_by8_channels:
 	VMOVUPS      64(R9), Y4
 	VFMADD231PS  32(R9), Y2, Y4
 	VMOVUPS      (DX)(AX*2), Y5
-	VBROADCASTSS constant7<>+0(SB), Y6
+	VBROADCASTSS constant17<>+0(SB), Y6
 	VMULPS       Y6, Y4, Y6
-	VBROADCASTSS constant8<>+0(SB), Y7
+	VBROADCASTSS constant18<>+0(SB), Y7
 	VADDPS       Y7, Y6, Y6
 	VCMPPS       $0x1e, table3<>+0(SB), Y4, Y7
 	VBLENDVPS    Y7, table4<>+0(SB), Y6, Y6
@@ -113208,9 +114698,9 @@ act3_rows4_by8_channels:
 	VMOVUPS      64(R9), Y0
 	VFMADD231PS  32(R9), Y2, Y0
 	VMOVUPS      (DX)(R8*1), Y4
-	VBROADCASTSS constant7<>+0(SB), Y6
+	VBROADCASTSS constant17<>+0(SB), Y6
 	VMULPS       Y6, Y0, Y6
-	VBROADCASTSS constant8<>+0(SB), Y7
+	VBROADCASTSS constant18<>+0(SB), Y7
 	VADDPS       Y7, Y6, Y6
 	VCMPPS       $0x1e, table3<>+0(SB), Y0, Y7
 	VBLENDVPS    Y7, table4<>+0(SB), Y6, Y6
@@ -113255,9 +114745,9 @@ act3_rows4_by8_end:
 	VMOVUPS      64(R9), Y3
 	VFMADD231PS  32(R9), Y2, Y3
 	VMASKMOVPS   (DX), Y0, Y4
-	VBROADCASTSS constant7<>+0(SB), Y5
+	VBROADCASTSS constant17<>+0(SB), Y5
 	VMULPS       Y5, Y3, Y5
-	VBROADCASTSS constant8<>+0(SB), Y6
+	VBROADCASTSS constant18<>+0(SB), Y6
 	VADDPS       Y6, Y5, Y5
 	VCMPPS       $0x1e, table3<>+0(SB), Y3, Y6
 	VBLENDVPS    Y6, table4<>+0(SB), Y5, Y5
@@ -113271,9 +114761,9 @@ act3_rows4_by8_end:
 	VMOVUPS      64(R9), Y5
 	VFMADD231PS  32(R9), Y3, Y5
 	VMASKMOVPS   (DX)(AX*1), Y0, Y6
-	VBROADCASTSS constant7<>+0(SB), Y7
+	VBROADCASTSS constant17<>+0(SB), Y7
 	VMULPS       Y7, Y5, Y7
-	VBROADCASTSS constant8<>+0(SB), Y8
+	VBROADCASTSS constant18<>+0(SB), Y8
 	VADDPS       Y8, Y7, Y7
 	VCMPPS       $0x1e, table3<>+0(SB), Y5, Y8
 	VBLENDVPS    Y8, table4<>+0(SB), Y7, Y7
@@ -113288,9 +114778,9 @@ act3_rows4_by8_end:
 	VMOVUPS      64(R9), Y5
 	VFMADD231PS  32(R9), Y3, Y5
 	VMASKMOVPS   (DX)(AX*2), Y0, Y6
-	VBROADCASTSS constant7<>+0(SB), Y7
+	VBROADCASTSS constant17<>+0(SB), Y7
 	VMULPS       Y7, Y5, Y7
-	VBROADCASTSS constant8<>+0(SB), Y8
+	VBROADCASTSS constant18<>+0(SB), Y8
 	VADDPS       Y8, Y7, Y7
 	VCMPPS       $0x1e, table3<>+0(SB), Y5, Y8
 	VBLENDVPS    Y8, table4<>+0(SB), Y7, Y7
@@ -113304,9 +114794,9 @@ act3_rows4_by8_end:
 	VMOVUPS      64(R9), Y1
 	VFMADD231PS  32(R9), Y3, Y1
 	VMASKMOVPS   (DX)(R8*1), Y0, Y5
-	VBROADCASTSS constant7<>+0(SB), Y7
+	VBROADCASTSS constant17<>+0(SB), Y7
 	VMULPS       Y7, Y1, Y7
-	VBROADCASTSS constant8<>+0(SB), Y8
+	VBROADCASTSS constant18<>+0(SB), Y8
 	VADDPS       Y8, Y7, Y7
 	VCMPPS       $0x1e, table3<>+0(SB), Y1, Y8
 	VBLENDVPS    Y8, table4<>+0(SB), Y7, Y7
@@ -113364,9 +114854,9 @@ act3_rows1_by8_channels:
 	VMOVUPS      64(R8), Y0
 	VFMADD231PS  32(R8), Y1, Y0
 	VMOVUPS      (DX), Y2
-	VBROADCASTSS constant7<>+0(SB), Y3
+	VBROADCASTSS constant17<>+0(SB), Y3
 	VMULPS       Y3, Y0, Y3
-	VBROADCASTSS constant8<>+0(SB), Y4
+	VBROADCASTSS constant18<>+0(SB), Y4
 	VADDPS       Y4, Y3, Y3
 	VCMPPS       $0x1e, table3<>+0(SB), Y0, Y4
 	VBLENDVPS    Y4, table4<>+0(SB), Y3, Y3
@@ -113409,9 +114899,9 @@ act3_rows1_by8_end:
 	VMOVUPS      64(R8), Y1
 	VFMADD231PS  32(R8), Y2, Y1
 	VMASKMOVPS   (DX), Y0, Y3
-	VBROADCASTSS constant7<>+0(SB), Y4
+	VBROADCASTSS constant17<>+0(SB), Y4
 	VMULPS       Y4, Y1, Y4
-	VBROADCASTSS constant8<>+0(SB), Y5
+	VBROADCASTSS constant18<>+0(SB), Y5
 	VADDPS       Y5, Y4, Y4
 	VCMPPS       $0x1e, table3<>+0(SB), Y1, Y5
 	VBLENDVPS    Y5, table4<>+0(SB), Y4, Y4
@@ -113740,6 +115230,830 @@ act4_rows1_next:
 	JGE  act4_rows1_group
 
 act4_rows1_end:
+	ADDQ $0x00000001, DI
+	VZEROUPPER
+	RET
+
+act5_begin:
+	MOVQ stride+16(FP), AX
+	SHLQ $0x02, AX
+	MOVQ x_base+24(FP), CX
+	MOVQ dy_base+48(FP), DX
+	MOVQ dz_base+88(FP), BX
+	MOVQ s+72(FP), SI
+	MOVQ rows+0(FP), DI
+	LEAQ (AX)(AX*2), R8
+	SUBQ $0x00000004, DI
+	JLT  act5_rows4_end
+
+act5_rows4_group:
+	MOVQ n+8(FP), R10
+	MOVQ SI, R9
+	SUBQ $0x00000008, R10
+	JLT  act5_rows4_by8_end
+
+act5_rows4_by8_channels:
+	VMOVUPS      (R9), Y0
+	VMOVUPS      64(R9), Y1
+	VMOVUPS      (DX), Y2
+	VMOVUPS      (CX), Y3
+	VSUBPS       Y0, Y3, Y3
+	VMULPS       Y1, Y2, Y4
+	VCMPPS       $0x1e, table1<>+0(SB), Y3, Y5
+	VBLENDVPS    Y5, Y2, Y4, Y4
+	VXORPS       Y5, Y5, Y5
+	VMINPS       Y3, Y5, Y3
+	VMOVUPS      Y4, (BX)
+	VMULPS       Y2, Y3, Y2
+	VMOVUPS      (DX)(AX*1), Y3
+	VMOVUPS      (CX)(AX*1), Y5
+	VSUBPS       Y0, Y5, Y5
+	VMULPS       Y1, Y3, Y6
+	VCMPPS       $0x1e, table1<>+0(SB), Y5, Y7
+	VBLENDVPS    Y7, Y3, Y6, Y6
+	VXORPS       Y7, Y7, Y7
+	VMINPS       Y5, Y7, Y5
+	VMOVUPS      Y6, (BX)(AX*1)
+	VFMADD231PS  Y3, Y5, Y2
+	VADDPS       Y6, Y4, Y4
+	VMOVUPS      (DX)(AX*2), Y3
+	VMOVUPS      (CX)(AX*2), Y5
+	VSUBPS       Y0, Y5, Y5
+	VMULPS       Y1, Y3, Y6
+	VCMPPS       $0x1e, table1<>+0(SB), Y5, Y7
+	VBLENDVPS    Y7, Y3, Y6, Y6
+	VXORPS       Y7, Y7, Y7
+	VMINPS       Y5, Y7, Y5
+	VMOVUPS      Y6, (BX)(AX*2)
+	VFMADD231PS  Y3, Y5, Y2
+	VMOVUPS      (DX)(R8*1), Y3
+	VMOVUPS      (CX)(R8*1), Y5
+	VSUBPS       Y0, Y5, Y5
+	VMULPS       Y1, Y3, Y0
+	VCMPPS       $0x1e, table1<>+0(SB), Y5, Y1
+	VBLENDVPS    Y1, Y3, Y0, Y0
+	VXORPS       Y1, Y1, Y1
+	VMINPS       Y5, Y1, Y5
+	VMOVUPS      Y0, (BX)(R8*1)
+	VFMADD231PS  Y3, Y5, Y2
+	VADDPS       Y0, Y6, Y6
+	VADDPS       Y6, Y4, Y4
+	VCVTPS2PD    X4, Y0
+	VEXTRACTF128 $0x01, Y4, X1
+	VCVTPS2PD    X1, Y1
+	VADDPD       160(R9), Y0, Y0
+	VADDPD       192(R9), Y1, Y1
+	VMOVUPD      Y0, 160(R9)
+	VMOVUPD      Y1, 192(R9)
+	VCVTPS2PD    X2, Y0
+	VEXTRACTF128 $0x01, Y2, X1
+	VCVTPS2PD    X1, Y1
+	VADDPD       224(R9), Y0, Y0
+	VADDPD       256(R9), Y1, Y1
+	VMOVUPD      Y0, 224(R9)
+	VMOVUPD      Y1, 256(R9)
+	ADDQ         $0x00000020, CX
+	ADDQ         $0x00000020, DX
+	ADDQ         $0x00000020, BX
+	ADDQ         $0x00000120, R9
+	SUBQ         $0x00000008, R10
+	JGE          act5_rows4_by8_channels
+
+act5_rows4_by8_end:
+	ADDQ         $0x00000008, R10
+	JZ           act5_rows4_next
+	MOVQ         $0x00000008, R11
+	SUBQ         R10, R11
+	LEAQ         masks<>+0(SB), R12
+	VMOVUPS      (R12)(R11*4), Y0
+	VMOVUPS      (R9), Y1
+	VMOVUPS      64(R9), Y2
+	VMASKMOVPS   (DX), Y0, Y3
+	VMASKMOVPS   (CX), Y0, Y4
+	VSUBPS       Y1, Y4, Y4
+	VMULPS       Y2, Y3, Y5
+	VCMPPS       $0x1e, table1<>+0(SB), Y4, Y6
+	VBLENDVPS    Y6, Y3, Y5, Y5
+	VXORPS       Y6, Y6, Y6
+	VMINPS       Y4, Y6, Y4
+	VMASKMOVPS   Y5, Y0, (BX)
+	VMULPS       Y3, Y4, Y3
+	VMASKMOVPS   (DX)(AX*1), Y0, Y4
+	VMASKMOVPS   (CX)(AX*1), Y0, Y6
+	VSUBPS       Y1, Y6, Y6
+	VMULPS       Y2, Y4, Y7
+	VCMPPS       $0x1e, table1<>+0(SB), Y6, Y8
+	VBLENDVPS    Y8, Y4, Y7, Y7
+	VXORPS       Y8, Y8, Y8
+	VMINPS       Y6, Y8, Y6
+	VMASKMOVPS   Y7, Y0, (BX)(AX*1)
+	VFMADD231PS  Y4, Y6, Y3
+	VADDPS       Y7, Y5, Y5
+	VMASKMOVPS   (DX)(AX*2), Y0, Y4
+	VMASKMOVPS   (CX)(AX*2), Y0, Y6
+	VSUBPS       Y1, Y6, Y6
+	VMULPS       Y2, Y4, Y7
+	VCMPPS       $0x1e, table1<>+0(SB), Y6, Y8
+	VBLENDVPS    Y8, Y4, Y7, Y7
+	VXORPS       Y8, Y8, Y8
+	VMINPS       Y6, Y8, Y6
+	VMASKMOVPS   Y7, Y0, (BX)(AX*2)
+	VFMADD231PS  Y4, Y6, Y3
+	VMASKMOVPS   (DX)(R8*1), Y0, Y4
+	VMASKMOVPS   (CX)(R8*1), Y0, Y6
+	VSUBPS       Y1, Y6, Y6
+	VMULPS       Y2, Y4, Y1
+	VCMPPS       $0x1e, table1<>+0(SB), Y6, Y2
+	VBLENDVPS    Y2, Y4, Y1, Y1
+	VXORPS       Y2, Y2, Y2
+	VMINPS       Y6, Y2, Y6
+	VMASKMOVPS   Y1, Y0, (BX)(R8*1)
+	VFMADD231PS  Y4, Y6, Y3
+	VADDPS       Y1, Y7, Y7
+	VADDPS       Y7, Y5, Y5
+	VCVTPS2PD    X5, Y0
+	VEXTRACTF128 $0x01, Y5, X1
+	VCVTPS2PD    X1, Y1
+	VADDPD       160(R9), Y0, Y0
+	VADDPD       192(R9), Y1, Y1
+	VMOVUPD      Y0, 160(R9)
+	VMOVUPD      Y1, 192(R9)
+	VCVTPS2PD    X3, Y0
+	VEXTRACTF128 $0x01, Y3, X1
+	VCVTPS2PD    X1, Y1
+	VADDPD       224(R9), Y0, Y0
+	VADDPD       256(R9), Y1, Y1
+	VMOVUPD      Y0, 224(R9)
+	VMOVUPD      Y1, 256(R9)
+
+act5_rows4_next:
+	// Back to the first channel, and on to the next rows.
+	MOVQ n+8(FP), R9
+	SUBQ R10, R9
+	SHLQ $0x02, R9
+	SUBQ R9, CX
+	LEAQ (CX)(AX*4), CX
+	SUBQ R9, DX
+	LEAQ (DX)(AX*4), DX
+	SUBQ R9, BX
+	LEAQ (BX)(AX*4), BX
+	SUBQ $0x00000004, DI
+	JGE  act5_rows4_group
+
+act5_rows4_end:
+	ADDQ $0x00000004, DI
+	SUBQ $0x00000001, DI
+	JLT  act5_rows1_end
+
+act5_rows1_group:
+	MOVQ n+8(FP), R9
+	MOVQ SI, R8
+	SUBQ $0x00000008, R9
+	JLT  act5_rows1_by8_end
+
+act5_rows1_by8_channels:
+	VMOVUPS      (R8), Y0
+	VMOVUPS      64(R8), Y1
+	VMOVUPS      (DX), Y2
+	VMOVUPS      (CX), Y3
+	VSUBPS       Y0, Y3, Y3
+	VMULPS       Y1, Y2, Y0
+	VCMPPS       $0x1e, table1<>+0(SB), Y3, Y1
+	VBLENDVPS    Y1, Y2, Y0, Y0
+	VXORPS       Y1, Y1, Y1
+	VMINPS       Y3, Y1, Y3
+	VMOVUPS      Y0, (BX)
+	VMULPS       Y2, Y3, Y1
+	VCVTPS2PD    X0, Y2
+	VEXTRACTF128 $0x01, Y0, X0
+	VCVTPS2PD    X0, Y0
+	VADDPD       160(R8), Y2, Y2
+	VADDPD       192(R8), Y0, Y0
+	VMOVUPD      Y2, 160(R8)
+	VMOVUPD      Y0, 192(R8)
+	VCVTPS2PD    X1, Y0
+	VEXTRACTF128 $0x01, Y1, X1
+	VCVTPS2PD    X1, Y1
+	VADDPD       224(R8), Y0, Y0
+	VADDPD       256(R8), Y1, Y1
+	VMOVUPD      Y0, 224(R8)
+	VMOVUPD      Y1, 256(R8)
+	ADDQ         $0x00000020, CX
+	ADDQ         $0x00000020, DX
+	ADDQ         $0x00000020, BX
+	ADDQ         $0x00000120, R8
+	SUBQ         $0x00000008, R9
+	JGE          act5_rows1_by8_channels
+
+act5_rows1_by8_end:
+	ADDQ         $0x00000008, R9
+	JZ           act5_rows1_next
+	MOVQ         $0x00000008, R10
+	SUBQ         R9, R10
+	LEAQ         masks<>+0(SB), R11
+	VMOVUPS      (R11)(R10*4), Y0
+	VMOVUPS      (R8), Y1
+	VMOVUPS      64(R8), Y2
+	VMASKMOVPS   (DX), Y0, Y3
+	VMASKMOVPS   (CX), Y0, Y4
+	VSUBPS       Y1, Y4, Y4
+	VMULPS       Y2, Y3, Y1
+	VCMPPS       $0x1e, table1<>+0(SB), Y4, Y2
+	VBLENDVPS    Y2, Y3, Y1, Y1
+	VXORPS       Y2, Y2, Y2
+	VMINPS       Y4, Y2, Y4
+	VMASKMOVPS   Y1, Y0, (BX)
+	VMULPS       Y3, Y4, Y0
+	VCVTPS2PD    X1, Y2
+	VEXTRACTF128 $0x01, Y1, X1
+	VCVTPS2PD    X1, Y1
+	VADDPD       160(R8), Y2, Y2
+	VADDPD       192(R8), Y1, Y1
+	VMOVUPD      Y2, 160(R8)
+	VMOVUPD      Y1, 192(R8)
+	VCVTPS2PD    X0, Y1
+	VEXTRACTF128 $0x01, Y0, X0
+	VCVTPS2PD    X0, Y0
+	VADDPD       224(R8), Y1, Y1
+	VADDPD       256(R8), Y0, Y0
+	VMOVUPD      Y1, 224(R8)
+	VMOVUPD      Y0, 256(R8)
+
+act5_rows1_next:
+	// Back to the first channel, and on to the next rows.
+	MOVQ n+8(FP), R8
+	SUBQ R9, R8
+	SHLQ $0x02, R8
+	SUBQ R8, CX
+	ADDQ AX, CX
+	SUBQ R8, DX
+	ADDQ AX, DX
+	SUBQ R8, BX
+	ADDQ AX, BX
+	SUBQ $0x00000001, DI
+	JGE  act5_rows1_group
+
+act5_rows1_end:
+	ADDQ $0x00000001, DI
+	VZEROUPPER
+	RET
+
+act6_begin:
+	MOVQ stride+16(FP), AX
+	SHLQ $0x02, AX
+	MOVQ x_base+24(FP), CX
+	MOVQ dy_base+48(FP), DX
+	MOVQ dz_base+88(FP), BX
+	MOVQ s+72(FP), SI
+	MOVQ rows+0(FP), DI
+	LEAQ (AX)(AX*2), R8
+	SUBQ $0x00000004, DI
+	JLT  act6_rows4_end
+
+act6_rows4_group:
+	MOVQ n+8(FP), R10
+	MOVQ SI, R9
+	SUBQ $0x00000008, R10
+	JLT  act6_rows4_by8_end
+
+act6_rows4_by8_channels:
+	VMOVUPS      (R9), Y0
+	VMOVUPS      (DX), Y1
+	VMOVUPS      (CX), Y2
+	VSUBPS       Y0, Y2, Y2
+	VBROADCASTSS constant7<>+0(SB), Y3
+	VMULPS       Y3, Y2, Y3
+	VBROADCASTSS constant8<>+0(SB), Y4
+	VMAXPS       Y3, Y4, Y3
+	VBROADCASTSS constant9<>+0(SB), Y4
+	VMINPS       Y3, Y4, Y3
+	VBROADCASTSS constant10<>+0(SB), Y4
+	VADDPS       Y4, Y3, Y4
+	VBROADCASTSS constant10<>+0(SB), Y5
+	VSUBPS       Y5, Y4, Y5
+	VSUBPS       Y5, Y3, Y3
+	VPSLLD       $0x17, Y4, Y4
+	VBROADCASTSS constant11<>+0(SB), Y5
+	VBROADCASTSS constant12<>+0(SB), Y6
+	VFMADD213PS  Y6, Y3, Y5
+	VBROADCASTSS constant13<>+0(SB), Y6
+	VFMADD213PS  Y6, Y3, Y5
+	VBROADCASTSS constant14<>+0(SB), Y6
+	VFMADD213PS  Y6, Y3, Y5
+	VBROADCASTSS constant15<>+0(SB), Y6
+	VFMADD213PS  Y6, Y3, Y5
+	VBROADCASTSS constant16<>+0(SB), Y6
+	VFMADD213PS  Y6, Y3, Y5
+	VBROADCASTSS constant16<>+0(SB), Y3
+	VFMADD213PS  Y3, Y5, Y4
+	VBROADCASTSS constant16<>+0(SB), Y3
+	VDIVPS       Y4, Y3, Y3
+	VBROADCASTSS constant16<>+0(SB), Y4
+	VSUBPS       Y3, Y4, Y4
+	VBROADCASTSS constant16<>+0(SB), Y5
+	VFMADD213PS  Y5, Y2, Y4
+	VMULPS       Y3, Y4, Y3
+	VMULPS       Y1, Y3, Y3
+	VXORPS       Y4, Y4, Y4
+	VMINPS       Y2, Y4, Y2
+	VMOVUPS      Y3, (BX)
+	VMULPS       Y1, Y2, Y1
+	VMOVUPS      (DX)(AX*1), Y2
+	VMOVUPS      (CX)(AX*1), Y4
+	VSUBPS       Y0, Y4, Y4
+	VBROADCASTSS constant7<>+0(SB), Y5
+	VMULPS       Y5, Y4, Y5
+	VBROADCASTSS constant8<>+0(SB), Y6
+	VMAXPS       Y5, Y6, Y5
+	VBROADCASTSS constant9<>+0(SB), Y6
+	VMINPS       Y5, Y6, Y5
+	VBROADCASTSS constant10<>+0(SB), Y6
+	VADDPS       Y6, Y5, Y6
+	VBROADCASTSS constant10<>+0(SB), Y7
+	VSUBPS       Y7, Y6, Y7
+	VSUBPS       Y7, Y5, Y5
+	VPSLLD       $0x17, Y6, Y6
+	VBROADCASTSS constant11<>+0(SB), Y7
+	VBROADCASTSS constant12<>+0(SB), Y8
+	VFMADD213PS  Y8, Y5, Y7
+	VBROADCASTSS constant13<>+0(SB), Y8
+	VFMADD213PS  Y8, Y5, Y7
+	VBROADCASTSS constant14<>+0(SB), Y8
+	VFMADD213PS  Y8, Y5, Y7
+	VBROADCASTSS constant15<>+0(SB), Y8
+	VFMADD213PS  Y8, Y5, Y7
+	VBROADCASTSS constant16<>+0(SB), Y8
+	VFMADD213PS  Y8, Y5, Y7
+	VBROADCASTSS constant16<>+0(SB), Y5
+	VFMADD213PS  Y5, Y7, Y6
+	VBROADCASTSS constant16<>+0(SB), Y5
+	VDIVPS       Y6, Y5, Y5
+	VBROADCASTSS constant16<>+0(SB), Y6
+	VSUBPS       Y5, Y6, Y6
+	VBROADCASTSS constant16<>+0(SB), Y7
+	VFMADD213PS  Y7, Y4, Y6
+	VMULPS       Y5, Y6, Y5
+	VMULPS       Y2, Y5, Y5
+	VXORPS       Y6, Y6, Y6
+	VMINPS       Y4, Y6, Y4
+	VMOVUPS      Y5, (BX)(AX*1)
+	VFMADD231PS  Y2, Y4, Y1
+	VADDPS       Y5, Y3, Y3
+	VMOVUPS      (DX)(AX*2), Y2
+	VMOVUPS      (CX)(AX*2), Y4
+	VSUBPS       Y0, Y4, Y4
+	VBROADCASTSS constant7<>+0(SB), Y5
+	VMULPS       Y5, Y4, Y5
+	VBROADCASTSS constant8<>+0(SB), Y6
+	VMAXPS       Y5, Y6, Y5
+	VBROADCASTSS constant9<>+0(SB), Y6
+	VMINPS       Y5, Y6, Y5
+	VBROADCASTSS constant10<>+0(SB), Y6
+	VADDPS       Y6, Y5, Y6
+	VBROADCASTSS constant10<>+0(SB), Y7
+	VSUBPS       Y7, Y6, Y7
+	VSUBPS       Y7, Y5, Y5
+	VPSLLD       $0x17, Y6, Y6
+	VBROADCASTSS constant11<>+0(SB), Y7
+	VBROADCASTSS constant12<>+0(SB), Y8
+	VFMADD213PS  Y8, Y5, Y7
+	VBROADCASTSS constant13<>+0(SB), Y8
+	VFMADD213PS  Y8, Y5, Y7
+	VBROADCASTSS constant14<>+0(SB), Y8
+	VFMADD213PS  Y8, Y5, Y7
+	VBROADCASTSS constant15<>+0(SB), Y8
+	VFMADD213PS  Y8, Y5, Y7
+	VBROADCASTSS constant16<>+0(SB), Y8
+	VFMADD213PS  Y8, Y5, Y7
+	VBROADCASTSS constant16<>+0(SB), Y5
+	VFMADD213PS  Y5, Y7, Y6
+	VBROADCASTSS constant16<>+0(SB), Y5
+	VDIVPS       Y6, Y5, Y5
+	VBROADCASTSS constant16<>+0(SB), Y6
+	VSUBPS       Y5, Y6, Y6
+	VBROADCASTSS constant16<>+0(SB), Y7
+	VFMADD213PS  Y7, Y4, Y6
+	VMULPS       Y5, Y6, Y5
+	VMULPS       Y2, Y5, Y5
+	VXORPS       Y6, Y6, Y6
+	VMINPS       Y4, Y6, Y4
+	VMOVUPS      Y5, (BX)(AX*2)
+	VFMADD231PS  Y2, Y4, Y1
+	VMOVUPS      (DX)(R8*1), Y2
+	VMOVUPS      (CX)(R8*1), Y4
+	VSUBPS       Y0, Y4, Y4
+	VBROADCASTSS constant7<>+0(SB), Y0
+	VMULPS       Y0, Y4, Y0
+	VBROADCASTSS constant8<>+0(SB), Y6
+	VMAXPS       Y0, Y6, Y0
+	VBROADCASTSS constant9<>+0(SB), Y6
+	VMINPS       Y0, Y6, Y0
+	VBROADCASTSS constant10<>+0(SB), Y6
+	VADDPS       Y6, Y0, Y6
+	VBROADCASTSS constant10<>+0(SB), Y7
+	VSUBPS       Y7, Y6, Y7
+	VSUBPS       Y7, Y0, Y0
+	VPSLLD       $0x17, Y6, Y6
+	VBROADCASTSS constant11<>+0(SB), Y7
+	VBROADCASTSS constant12<>+0(SB), Y8
+	VFMADD213PS  Y8, Y0, Y7
+	VBROADCASTSS constant13<>+0(SB), Y8
+	VFMADD213PS  Y8, Y0, Y7
+	VBROADCASTSS constant14<>+0(SB), Y8
+	VFMADD213PS  Y8, Y0, Y7
+	VBROADCASTSS constant15<>+0(SB), Y8
+	VFMADD213PS  Y8, Y0, Y7
+	VBROADCASTSS constant16<>+0(SB), Y8
+	VFMADD213PS  Y8, Y0, Y7
+	VBROADCASTSS constant16<>+0(SB), Y0
+	VFMADD213PS  Y0, Y7, Y6
+	VBROADCASTSS constant16<>+0(SB), Y0
+	VDIVPS       Y6, Y0, Y0
+	VBROADCASTSS constant16<>+0(SB), Y6
+	VSUBPS       Y0, Y6, Y6
+	VBROADCASTSS constant16<>+0(SB), Y7
+	VFMADD213PS  Y7, Y4, Y6
+	VMULPS       Y0, Y6, Y0
+	VMULPS       Y2, Y0, Y0
+	VXORPS       Y6, Y6, Y6
+	VMINPS       Y4, Y6, Y4
+	VMOVUPS      Y0, (BX)(R8*1)
+	VFMADD231PS  Y2, Y4, Y1
+	VADDPS       Y0, Y5, Y5
+	VADDPS       Y5, Y3, Y3
+	VCVTPS2PD    X3, Y0
+	VEXTRACTF128 $0x01, Y3, X2
+	VCVTPS2PD    X2, Y2
+	VADDPD       160(R9), Y0, Y0
+	VADDPD       192(R9), Y2, Y2
+	VMOVUPD      Y0, 160(R9)
+	VMOVUPD      Y2, 192(R9)
+	VCVTPS2PD    X1, Y0
+	VEXTRACTF128 $0x01, Y1, X1
+	VCVTPS2PD    X1, Y1
+	VADDPD       224(R9), Y0, Y0
+	VADDPD       256(R9), Y1, Y1
+	VMOVUPD      Y0, 224(R9)
+	VMOVUPD      Y1, 256(R9)
+	ADDQ         $0x00000020, CX
+	ADDQ         $0x00000020, DX
+	ADDQ         $0x00000020, BX
+	ADDQ         $0x00000120, R9
+	SUBQ         $0x00000008, R10
+	JGE          act6_rows4_by8_channels
+
+act6_rows4_by8_end:
+	ADDQ         $0x00000008, R10
+	JZ           act6_rows4_next
+	MOVQ         $0x00000008, R11
+	SUBQ         R10, R11
+	LEAQ         masks<>+0(SB), R12
+	VMOVUPS      (R12)(R11*4), Y0
+	VMOVUPS      (R9), Y1
+	VMASKMOVPS   (DX), Y0, Y2
+	VMASKMOVPS   (CX), Y0, Y3
+	VSUBPS       Y1, Y3, Y3
+	VBROADCASTSS constant7<>+0(SB), Y4
+	VMULPS       Y4, Y3, Y4
+	VBROADCASTSS constant8<>+0(SB), Y5
+	VMAXPS       Y4, Y5, Y4
+	VBROADCASTSS constant9<>+0(SB), Y5
+	VMINPS       Y4, Y5, Y4
+	VBROADCASTSS constant10<>+0(SB), Y5
+	VADDPS       Y5, Y4, Y5
+	VBROADCASTSS constant10<>+0(SB), Y6
+	VSUBPS       Y6, Y5, Y6
+	VSUBPS       Y6, Y4, Y4
+	VPSLLD       $0x17, Y5, Y5
+	VBROADCASTSS constant11<>+0(SB), Y6
+	VBROADCASTSS constant12<>+0(SB), Y7
+	VFMADD213PS  Y7, Y4, Y6
+	VBROADCASTSS constant13<>+0(SB), Y7
+	VFMADD213PS  Y7, Y4, Y6
+	VBROADCASTSS constant14<>+0(SB), Y7
+	VFMADD213PS  Y7, Y4, Y6
+	VBROADCASTSS constant15<>+0(SB), Y7
+	VFMADD213PS  Y7, Y4, Y6
+	VBROADCASTSS constant16<>+0(SB), Y7
+	VFMADD213PS  Y7, Y4, Y6
+	VBROADCASTSS constant16<>+0(SB), Y4
+	VFMADD213PS  Y4, Y6, Y5
+	VBROADCASTSS constant16<>+0(SB), Y4
+	VDIVPS       Y5, Y4, Y4
+	VBROADCASTSS constant16<>+0(SB), Y5
+	VSUBPS       Y4, Y5, Y5
+	VBROADCASTSS constant16<>+0(SB), Y6
+	VFMADD213PS  Y6, Y3, Y5
+	VMULPS       Y4, Y5, Y4
+	VMULPS       Y2, Y4, Y4
+	VXORPS       Y5, Y5, Y5
+	VMINPS       Y3, Y5, Y3
+	VMASKMOVPS   Y4, Y0, (BX)
+	VMULPS       Y2, Y3, Y2
+	VMASKMOVPS   (DX)(AX*1), Y0, Y3
+	VMASKMOVPS   (CX)(AX*1), Y0, Y5
+	VSUBPS       Y1, Y5, Y5
+	VBROADCASTSS constant7<>+0(SB), Y6
+	VMULPS       Y6, Y5, Y6
+	VBROADCASTSS constant8<>+0(SB), Y7
+	VMAXPS       Y6, Y7, Y6
+	VBROADCASTSS constant9<>+0(SB), Y7
+	VMINPS       Y6, Y7, Y6
+	VBROADCASTSS constant10<>+0(SB), Y7
+	VADDPS       Y7, Y6, Y7
+	VBROADCASTSS constant10<>+0(SB), Y8
+	VSUBPS       Y8, Y7, Y8
+	VSUBPS       Y8, Y6, Y6
+	VPSLLD       $0x17, Y7, Y7
+	VBROADCASTSS constant11<>+0(SB), Y8
+	VBROADCASTSS constant12<>+0(SB), Y9
+	VFMADD213PS  Y9, Y6, Y8
+	VBROADCASTSS constant13<>+0(SB), Y9
+	VFMADD213PS  Y9, Y6, Y8
+	VBROADCASTSS constant14<>+0(SB), Y9
+	VFMADD213PS  Y9, Y6, Y8
+	VBROADCASTSS constant15<>+0(SB), Y9
+	VFMADD213PS  Y9, Y6, Y8
+	VBROADCASTSS constant16<>+0(SB), Y9
+	VFMADD213PS  Y9, Y6, Y8
+	VBROADCASTSS constant16<>+0(SB), Y6
+	VFMADD213PS  Y6, Y8, Y7
+	VBROADCASTSS constant16<>+0(SB), Y6
+	VDIVPS       Y7, Y6, Y6
+	VBROADCASTSS constant16<>+0(SB), Y7
+	VSUBPS       Y6, Y7, Y7
+	VBROADCASTSS constant16<>+0(SB), Y8
+	VFMADD213PS  Y8, Y5, Y7
+	VMULPS       Y6, Y7, Y6
+	VMULPS       Y3, Y6, Y6
+	VXORPS       Y7, Y7, Y7
+	VMINPS       Y5, Y7, Y5
+	VMASKMOVPS   Y6, Y0, (BX)(AX*1)
+	VFMADD231PS  Y3, Y5, Y2
+	VADDPS       Y6, Y4, Y4
+	VMASKMOVPS   (DX)(AX*2), Y0, Y3
+	VMASKMOVPS   (CX)(AX*2), Y0, Y5
+	VSUBPS       Y1, Y5, Y5
+	VBROADCASTSS constant7<>+0(SB), Y6
+	VMULPS       Y6, Y5, Y6
+	VBROADCASTSS constant8<>+0(SB), Y7
+	VMAXPS       Y6, Y7, Y6
+	VBROADCASTSS constant9<>+0(SB), Y7
+	VMINPS       Y6, Y7, Y6
+	VBROADCASTSS constant10<>+0(SB), Y7
+	VADDPS       Y7, Y6, Y7
+	VBROADCASTSS constant10<>+0(SB), Y8
+	VSUBPS       Y8, Y7, Y8
+	VSUBPS       Y8, Y6, Y6
+	VPSLLD       $0x17, Y7, Y7
+	VBROADCASTSS constant11<>+0(SB), Y8
+	VBROADCASTSS constant12<>+0(SB), Y9
+	VFMADD213PS  Y9, Y6, Y8
+	VBROADCASTSS constant13<>+0(SB), Y9
+	VFMADD213PS  Y9, Y6, Y8
+	VBROADCASTSS constant14<>+0(SB), Y9
+	VFMADD213PS  Y9, Y6, Y8
+	VBROADCASTSS constant15<>+0(SB), Y9
+	VFMADD213PS  Y9, Y6, Y8
+	VBROADCASTSS constant16<>+0(SB), Y9
+	VFMADD213PS  Y9, Y6, Y8
+	VBROADCASTSS constant16<>+0(SB), Y6
+	VFMADD213PS  Y6, Y8, Y7
+	VBROADCASTSS constant16<>+0(SB), Y6
+	VDIVPS       Y7, Y6, Y6
+	VBROADCASTSS constant16<>+0(SB), Y7
+	VSUBPS       Y6, Y7, Y7
+	VBROADCASTSS constant16<>+0(SB), Y8
+	VFMADD213PS  Y8, Y5, Y7
+	VMULPS       Y6, Y7, Y6
+	VMULPS       Y3, Y6, Y6
+	VXORPS       Y7, Y7, Y7
+	VMINPS       Y5, Y7, Y5
+	VMASKMOVPS   Y6, Y0, (BX)(AX*2)
+	VFMADD231PS  Y3, Y5, Y2
+	VMASKMOVPS   (DX)(R8*1), Y0, Y3
+	VMASKMOVPS   (CX)(R8*1), Y0, Y5
+	VSUBPS       Y1, Y5, Y5
+	VBROADCASTSS constant7<>+0(SB), Y1
+	VMULPS       Y1, Y5, Y1
+	VBROADCASTSS constant8<>+0(SB), Y7
+	VMAXPS       Y1, Y7, Y1
+	VBROADCASTSS constant9<>+0(SB), Y7
+	VMINPS       Y1, Y7, Y1
+	VBROADCASTSS constant10<>+0(SB), Y7
+	VADDPS       Y7, Y1, Y7
+	VBROADCASTSS constant10<>+0(SB), Y8
+	VSUBPS       Y8, Y7, Y8
+	VSUBPS       Y8, Y1, Y1
+	VPSLLD       $0x17, Y7, Y7
+	VBROADCASTSS constant11<>+0(SB), Y8
+	VBROADCASTSS constant12<>+0(SB), Y9
+	VFMADD213PS  Y9, Y1, Y8
+	VBROADCASTSS constant13<>+0(SB), Y9
+	VFMADD213PS  Y9, Y1, Y8
+	VBROADCASTSS constant14<>+0(SB), Y9
+	VFMADD213PS  Y9, Y1, Y8
+	VBROADCASTSS constant15<>+0(SB), Y9
+	VFMADD213PS  Y9, Y1, Y8
+	VBROADCASTSS constant16<>+0(SB), Y9
+	VFMADD213PS  Y9, Y1, Y8
+	VBROADCASTSS constant16<>+0(SB), Y1
+	VFMADD213PS  Y1, Y8, Y7
+	VBROADCASTSS constant16<>+0(SB), Y1
+	VDIVPS       Y7, Y1, Y1
+	VBROADCASTSS constant16<>+0(SB), Y7
+	VSUBPS       Y1, Y7, Y7
+	VBROADCASTSS constant16<>+0(SB), Y8
+	VFMADD213PS  Y8, Y5, Y7
+	VMULPS       Y1, Y7, Y1
+	VMULPS       Y3, Y1, Y1
+	VXORPS       Y7, Y7, Y7
+	VMINPS       Y5, Y7, Y5
+	VMASKMOVPS   Y1, Y0, (BX)(R8*1)
+	VFMADD231PS  Y3, Y5, Y2
+	VADDPS       Y1, Y6, Y6
+	VADDPS       Y6, Y4, Y4
+	VCVTPS2PD    X4, Y0
+	VEXTRACTF128 $0x01, Y4, X1
+	VCVTPS2PD    X1, Y1
+	VADDPD       160(R9), Y0, Y0
+	VADDPD       192(R9), Y1, Y1
+	VMOVUPD      Y0, 160(R9)
+	VMOVUPD      Y1, 192(R9)
+	VCVTPS2PD    X2, Y0
+	VEXTRACTF128 $0x01, Y2, X1
+	VCVTPS2PD    X1, Y1
+	VADDPD       224(R9), Y0, Y0
+	VADDPD       256(R9), Y1, Y1
+	VMOVUPD      Y0, 224(R9)
+	VMOVUPD      Y1, 256(R9)
+
+act6_rows4_next:
+	// Back to the first channel, and on to the next rows.
+	MOVQ n+8(FP), R9
+	SUBQ R10, R9
+	SHLQ $0x02, R9
+	SUBQ R9, CX
+	LEAQ (CX)(AX*4), CX
+	SUBQ R9, DX
+	LEAQ (DX)(AX*4), DX
+	SUBQ R9, BX
+	LEAQ (BX)(AX*4), BX
+	SUBQ $0x00000004, DI
+	JGE  act6_rows4_group
+
+act6_rows4_end:
+	ADDQ $0x00000004, DI
+	SUBQ $0x00000001, DI
+	JLT  act6_rows1_end
+
+act6_rows1_group:
+	MOVQ n+8(FP), R9
+	MOVQ SI, R8
+	SUBQ $0x00000008, R9
+	JLT  act6_rows1_by8_end
+
+act6_rows1_by8_channels:
+	VMOVUPS      (R8), Y0
+	VMOVUPS      (DX), Y1
+	VMOVUPS      (CX), Y2
+	VSUBPS       Y0, Y2, Y2
+	VBROADCASTSS constant7<>+0(SB), Y0
+	VMULPS       Y0, Y2, Y0
+	VBROADCASTSS constant8<>+0(SB), Y3
+	VMAXPS       Y0, Y3, Y0
+	VBROADCASTSS constant9<>+0(SB), Y3
+	VMINPS       Y0, Y3, Y0
+	VBROADCASTSS constant10<>+0(SB), Y3
+	VADDPS       Y3, Y0, Y3
+	VBROADCASTSS constant10<>+0(SB), Y4
+	VSUBPS       Y4, Y3, Y4
+	VSUBPS       Y4, Y0, Y0
+	VPSLLD       $0x17, Y3, Y3
+	VBROADCASTSS constant11<>+0(SB), Y4
+	VBROADCASTSS constant12<>+0(SB), Y5
+	VFMADD213PS  Y5, Y0, Y4
+	VBROADCASTSS constant13<>+0(SB), Y5
+	VFMADD213PS  Y5, Y0, Y4
+	VBROADCASTSS constant14<>+0(SB), Y5
+	VFMADD213PS  Y5, Y0, Y4
+	VBROADCASTSS constant15<>+0(SB), Y5
+	VFMADD213PS  Y5, Y0, Y4
+	VBROADCASTSS constant16<>+0(SB), Y5
+	VFMADD213PS  Y5, Y0, Y4
+	VBROADCASTSS constant16<>+0(SB), Y0
+	VFMADD213PS  Y0, Y4, Y3
+	VBROADCASTSS constant16<>+0(SB), Y0
+	VDIVPS       Y3, Y0, Y0
+	VBROADCASTSS constant16<>+0(SB), Y3
+	VSUBPS       Y0, Y3, Y3
+	VBROADCASTSS constant16<>+0(SB), Y4
+	VFMADD213PS  Y4, Y2, Y3
+	VMULPS       Y0, Y3, Y0
+	VMULPS       Y1, Y0, Y0
+	VXORPS       Y3, Y3, Y3
+	VMINPS       Y2, Y3, Y2
+	VMOVUPS      Y0, (BX)
+	VMULPS       Y1, Y2, Y1
+	VCVTPS2PD    X0, Y2
+	VEXTRACTF128 $0x01, Y0, X0
+	VCVTPS2PD    X0, Y0
+	VADDPD       160(R8), Y2, Y2
+	VADDPD       192(R8), Y0, Y0
+	VMOVUPD      Y2, 160(R8)
+	VMOVUPD      Y0, 192(R8)
+	VCVTPS2PD    X1, Y0
+	VEXTRACTF128 $0x01, Y1, X1
+	VCVTPS2PD    X1, Y1
+	VADDPD       224(R8), Y0, Y0
+	VADDPD       256(R8), Y1, Y1
+	VMOVUPD      Y0, 224(R8)
+	VMOVUPD      Y1, 256(R8)
+	ADDQ         $0x00000020, CX
+	ADDQ         $0x00000020, DX
+	ADDQ         $0x00000020, BX
+	ADDQ         $0x00000120, R8
+	SUBQ         $0x00000008, R9
+	JGE          act6_rows1_by8_channels
+
+act6_rows1_by8_end:
+	ADDQ         $0x00000008, R9
+	JZ           act6_rows1_next
+	MOVQ         $0x00000008, R10
+	SUBQ         R9, R10
+	LEAQ         masks<>+0(SB), R11
+	VMOVUPS      (R11)(R10*4), Y0
+	VMOVUPS      (R8), Y1
+	VMASKMOVPS   (DX), Y0, Y2
+	VMASKMOVPS   (CX), Y0, Y3
+	VSUBPS       Y1, Y3, Y3
+	VBROADCASTSS constant7<>+0(SB), Y1
+	VMULPS       Y1, Y3, Y1
+	VBROADCASTSS constant8<>+0(SB), Y4
+	VMAXPS       Y1, Y4, Y1
+	VBROADCASTSS constant9<>+0(SB), Y4
+	VMINPS       Y1, Y4, Y1
+	VBROADCASTSS constant10<>+0(SB), Y4
+	VADDPS       Y4, Y1, Y4
+	VBROADCASTSS constant10<>+0(SB), Y5
+	VSUBPS       Y5, Y4, Y5
+	VSUBPS       Y5, Y1, Y1
+	VPSLLD       $0x17, Y4, Y4
+	VBROADCASTSS constant11<>+0(SB), Y5
+	VBROADCASTSS constant12<>+0(SB), Y6
+	VFMADD213PS  Y6, Y1, Y5
+	VBROADCASTSS constant13<>+0(SB), Y6
+	VFMADD213PS  Y6, Y1, Y5
+	VBROADCASTSS constant14<>+0(SB), Y6
+	VFMADD213PS  Y6, Y1, Y5
+	VBROADCASTSS constant15<>+0(SB), Y6
+	VFMADD213PS  Y6, Y1, Y5
+	VBROADCASTSS constant16<>+0(SB), Y6
+	VFMADD213PS  Y6, Y1, Y5
+	VBROADCASTSS constant16<>+0(SB), Y1
+	VFMADD213PS  Y1, Y5, Y4
+	VBROADCASTSS constant16<>+0(SB), Y1
+	VDIVPS       Y4, Y1, Y1
+	VBROADCASTSS constant16<>+0(SB), Y4
+	VSUBPS       Y1, Y4, Y4
+	VBROADCASTSS constant16<>+0(SB), Y5
+	VFMADD213PS  Y5, Y3, Y4
+	VMULPS       Y1, Y4, Y1
+	VMULPS       Y2, Y1, Y1
+	VXORPS       Y4, Y4, Y4
+	VMINPS       Y3, Y4, Y3
+	VMASKMOVPS   Y1, Y0, (BX)
+	VMULPS       Y2, Y3, Y0
+	VCVTPS2PD    X1, Y2
+	VEXTRACTF128 $0x01, Y1, X1
+	VCVTPS2PD    X1, Y1
+	VADDPD       160(R8), Y2, Y2
+	VADDPD       192(R8), Y1, Y1
+	VMOVUPD      Y2, 160(R8)
+	VMOVUPD      Y1, 192(R8)
+	VCVTPS2PD    X0, Y1
+	VEXTRACTF128 $0x01, Y0, X0
+	VCVTPS2PD    X0, Y0
+	VADDPD       224(R8), Y1, Y1
+	VADDPD       256(R8), Y0, Y0
+	VMOVUPD      Y1, 224(R8)
+	VMOVUPD      Y0, 256(R8)
+
+act6_rows1_next:
+	// Back to the first channel, and on to the next rows.
+	MOVQ n+8(FP), R8
+	SUBQ R9, R8
+	SHLQ $0x02, R8
+	SUBQ R8, CX
+	ADDQ AX, CX
+	SUBQ R8, DX
+	ADDQ AX, DX
+	SUBQ R8, BX
+	ADDQ AX, BX
+	SUBQ $0x00000001, DI
+	JGE  act6_rows1_group
+
+act6_rows1_end:
 	ADDQ $0x00000001, DI
 	VZEROUPPER
 	RET
@@ -114085,7 +116399,7 @@ rows_rows1_end:
 	RET
 
 // func normApplyAVX512(rows int, n int, stride int, x []float32, s *float32, act uint8, y []float32)
-// Requires: AVX, AVX512DQ, AVX512F, AVX512VL, BMI2, FMA3
+// Requires: AVX, AVX2, AVX512DQ, AVX512F, AVX512VL, BMI2, FMA3
 TEXT ·normApplyAVX512(SB), NOSPLIT, $0-88
 	MOVB    act+56(FP), AL
 	MOVBLZX AL, AX
@@ -114097,6 +116411,10 @@ TEXT ·normApplyAVX512(SB), NOSPLIT, $0-88
 	JEQ     act3_begin
 	CMPL    AX, $0x00000004
 	JEQ     act4_begin
+	CMPL    AX, $0x00000005
+	JEQ     act5_begin
+	CMPL    AX, $0x00000006
+	JEQ     act6_begin
 	MOVQ    stride+16(FP), AX
 	SHLQ    $0x02, AX
 	MOVQ    x_base+24(FP), CX
@@ -114558,8 +116876,250 @@ act4_rows1_end:
 	VZEROUPPER
 	RET
 
+act5_begin:
+	VXORPS Z0, Z0, Z0
+	MOVQ   stride+16(FP), AX
+	SHLQ   $0x02, AX
+	MOVQ   x_base+24(FP), CX
+	MOVQ   y_base+64(FP), DX
+	MOVQ   s+48(FP), BX
+	MOVQ   rows+0(FP), SI
+	SUBQ   $0x00000001, SI
+	JLT    act5_rows1_end
+
+act5_rows1_group:
+	MOVQ n+8(FP), R8
+	MOVQ BX, DI
+	SUBQ $0x00000010, R8
+	JLT  act5_rows1_by16_end
+
+act5_rows1_by16_channels:
+	VMOVUPS      (DI), Y1
+	VINSERTF32X8 $0x01, 288(DI), Z1, Z1
+	VMOVUPS      64(DI), Y2
+	VINSERTF32X8 $0x01, 352(DI), Z2, Z2
+	VMOVUPS      (CX), Z3
+	VSUBPS       Z1, Z3, Z3
+	VMULPS       Z2, Z3, Z4
+	VCMPPS       $0x1e, Z0, Z3, K1
+	VMOVAPS      Z3, K1, Z4
+	VMOVUPS      Z4, (DX)
+	ADDQ         $0x00000040, CX
+	ADDQ         $0x00000040, DX
+	ADDQ         $0x00000240, DI
+	SUBQ         $0x00000010, R8
+	JGE          act5_rows1_by16_channels
+
+act5_rows1_by16_end:
+	ADDQ $0x00000010, R8
+	SUBQ $0x00000008, R8
+	JLT  act5_rows1_by8_end
+
+act5_rows1_by8_channels:
+	VMOVUPS (DI), Y1
+	VMOVUPS 64(DI), Y2
+	VMOVUPS (CX), Y3
+	VSUBPS  Y1, Y3, Y3
+	VMULPS  Y2, Y3, Y1
+	VCMPPS  $0x1e, Y0, Y3, K1
+	VMOVAPS Y3, K1, Y1
+	VMOVUPS Y1, (DX)
+	ADDQ    $0x00000020, CX
+	ADDQ    $0x00000020, DX
+	ADDQ    $0x00000120, DI
+	SUBQ    $0x00000008, R8
+	JGE     act5_rows1_by8_channels
+
+act5_rows1_by8_end:
+	ADDQ      $0x00000008, R8
+	JZ        act5_rows1_next
+	MOVL      $0xffffffff, R9
+	BZHIL     R8, R9, R9
+	KMOVW     R9, K1
+	VMOVUPS   (DI), Y1
+	VMOVUPS   64(DI), Y2
+	VMOVUPS.Z (CX), K1, Y3
+	VSUBPS    Y1, Y3, Y3
+	VMULPS    Y2, Y3, Y1
+	VCMPPS    $0x1e, Y0, Y3, K2
+	VMOVAPS   Y3, K2, Y1
+	VMOVUPS   Y1, K1, (DX)
+
+act5_rows1_next:
+	// Back to the first channel, and on to the next rows.
+	MOVQ n+8(FP), DI
+	SUBQ R8, DI
+	SHLQ $0x02, DI
+	SUBQ DI, CX
+	ADDQ AX, CX
+	SUBQ DI, DX
+	ADDQ AX, DX
+	SUBQ $0x00000001, SI
+	JGE  act5_rows1_group
+
+act5_rows1_end:
+	ADDQ $0x00000001, SI
+	VZEROUPPER
+	RET
+
+act6_begin:
+	MOVQ stride+16(FP), AX
+	SHLQ $0x02, AX
+	MOVQ x_base+24(FP), CX
+	MOVQ y_base+64(FP), DX
+	MOVQ s+48(FP), BX
+	MOVQ rows+0(FP), SI
+	SUBQ $0x00000001, SI
+	JLT  act6_rows1_end
+
+act6_rows1_group:
+	MOVQ n+8(FP), R8
+	MOVQ BX, DI
+	SUBQ $0x00000010, R8
+	JLT  act6_rows1_by16_end
+
+act6_rows1_by16_channels:
+	VMOVUPS      (DI), Y0
+	VINSERTF32X8 $0x01, 288(DI), Z0, Z0
+	VMOVUPS      (CX), Z1
+	VSUBPS       Z0, Z1, Z1
+	VBROADCASTSS constant7<>+0(SB), Z2
+	VMULPS       Z2, Z1, Z2
+	VBROADCASTSS constant8<>+0(SB), Z3
+	VMAXPS       Z2, Z3, Z2
+	VBROADCASTSS constant9<>+0(SB), Z3
+	VMINPS       Z2, Z3, Z2
+	VBROADCASTSS constant10<>+0(SB), Z3
+	VADDPS       Z3, Z2, Z3
+	VBROADCASTSS constant10<>+0(SB), Z4
+	VSUBPS       Z4, Z3, Z4
+	VSUBPS       Z4, Z2, Z2
+	VPSLLD       $0x17, Z3, Z3
+	VBROADCASTSS constant11<>+0(SB), Z4
+	VBROADCASTSS constant12<>+0(SB), Z5
+	VFMADD213PS  Z5, Z2, Z4
+	VBROADCASTSS constant13<>+0(SB), Z5
+	VFMADD213PS  Z5, Z2, Z4
+	VBROADCASTSS constant14<>+0(SB), Z5
+	VFMADD213PS  Z5, Z2, Z4
+	VBROADCASTSS constant15<>+0(SB), Z5
+	VFMADD213PS  Z5, Z2, Z4
+	VBROADCASTSS constant16<>+0(SB), Z5
+	VFMADD213PS  Z5, Z2, Z4
+	VBROADCASTSS constant16<>+0(SB), Z2
+	VFMADD213PS  Z2, Z4, Z3
+	VBROADCASTSS constant16<>+0(SB), Z2
+	VDIVPS       Z3, Z2, Z2
+	VMULPS       Z1, Z2, Z1
+	VMOVUPS      Z1, (DX)
+	ADDQ         $0x00000040, CX
+	ADDQ         $0x00000040, DX
+	ADDQ         $0x00000240, DI
+	SUBQ         $0x00000010, R8
+	JGE          act6_rows1_by16_channels
+
+act6_rows1_by16_end:
+	ADDQ $0x00000010, R8
+	SUBQ $0x00000008, R8
+	JLT  act6_rows1_by8_end
+
+act6_rows1_by8_channels:
+	VMOVUPS      (DI), Y0
+	VMOVUPS      (CX), Y1
+	VSUBPS       Y0, Y1, Y1
+	VBROADCASTSS constant7<>+0(SB), Y0
+	VMULPS       Y0, Y1, Y0
+	VBROADCASTSS constant8<>+0(SB), Y2
+	VMAXPS       Y0, Y2, Y0
+	VBROADCASTSS constant9<>+0(SB), Y2
+	VMINPS       Y0, Y2, Y0
+	VBROADCASTSS constant10<>+0(SB), Y2
+	VADDPS       Y2, Y0, Y2
+	VBROADCASTSS constant10<>+0(SB), Y3
+	VSUBPS       Y3, Y2, Y3
+	VSUBPS       Y3, Y0, Y0
+	VPSLLD       $0x17, Y2, Y2
+	VBROADCASTSS constant11<>+0(SB), Y3
+	VBROADCASTSS constant12<>+0(SB), Y4
+	VFMADD213PS  Y4, Y0, Y3
+	VBROADCASTSS constant13<>+0(SB), Y4
+	VFMADD213PS  Y4, Y0, Y3
+	VBROADCASTSS constant14<>+0(SB), Y4
+	VFMADD213PS  Y4, Y0, Y3
+	VBROADCASTSS constant15<>+0(SB), Y4
+	VFMADD213PS  Y4, Y0, Y3
+	VBROADCASTSS constant16<>+0(SB), Y4
+	VFMADD213PS  Y4, Y0, Y3
+	VBROADCASTSS constant16<>+0(SB), Y0
+	VFMADD213PS  Y0, Y3, Y2
+	VBROADCASTSS constant16<>+0(SB), Y0
+	VDIVPS       Y2, Y0, Y0
+	VMULPS       Y1, Y0, Y0
+	VMOVUPS      Y0, (DX)
+	ADDQ         $0x00000020, CX
+	ADDQ         $0x00000020, DX
+	ADDQ         $0x00000120, DI
+	SUBQ         $0x00000008, R8
+	JGE          act6_rows1_by8_channels
+
+act6_rows1_by8_end:
+	ADDQ         $0x00000008, R8
+	JZ           act6_rows1_next
+	MOVL         $0xffffffff, R9
+	BZHIL        R8, R9, R9
+	KMOVW        R9, K1
+	VMOVUPS      (DI), Y0
+	VMOVUPS.Z    (CX), K1, Y1
+	VSUBPS       Y0, Y1, Y1
+	VBROADCASTSS constant7<>+0(SB), Y0
+	VMULPS       Y0, Y1, Y0
+	VBROADCASTSS constant8<>+0(SB), Y2
+	VMAXPS       Y0, Y2, Y0
+	VBROADCASTSS constant9<>+0(SB), Y2
+	VMINPS       Y0, Y2, Y0
+	VBROADCASTSS constant10<>+0(SB), Y2
+	VADDPS       Y2, Y0, Y2
+	VBROADCASTSS constant10<>+0(SB), Y3
+	VSUBPS       Y3, Y2, Y3
+	VSUBPS       Y3, Y0, Y0
+	VPSLLD       $0x17, Y2, Y2
+	VBROADCASTSS constant11<>+0(SB), Y3
+	VBROADCASTSS constant12<>+0(SB), Y4
+	VFMADD213PS  Y4, Y0, Y3
+	VBROADCASTSS constant13<>+0(SB), Y4
+	VFMADD213PS  Y4, Y0, Y3
+	VBROADCASTSS constant14<>+0(SB), Y4
+	VFMADD213PS  Y4, Y0, Y3
+	VBROADCASTSS constant15<>+0(SB), Y4
+	VFMADD213PS  Y4, Y0, Y3
+	VBROADCASTSS constant16<>+0(SB), Y4
+	VFMADD213PS  Y4, Y0, Y3
+	VBROADCASTSS constant16<>+0(SB), Y0
+	VFMADD213PS  Y0, Y3, Y2
+	VBROADCASTSS constant16<>+0(SB), Y0
+	VDIVPS       Y2, Y0, Y0
+	VMULPS       Y1, Y0, Y0
+	VMOVUPS      Y0, K1, (DX)
+
+act6_rows1_next:
+	// Back to the first channel, and on to the next rows.
+	MOVQ n+8(FP), DI
+	SUBQ R8, DI
+	SHLQ $0x02, DI
+	SUBQ DI, CX
+	ADDQ AX, CX
+	SUBQ DI, DX
+	ADDQ AX, DX
+	SUBQ $0x00000001, SI
+	JGE  act6_rows1_group
+
+act6_rows1_end:
+	ADDQ $0x00000001, SI
+	VZEROUPPER
+	RET
+
 // func normBackwardSumsAVX512(rows int, n int, stride int, x []float32, dy []float32, s *float32, act uint8, dz []float32)
-// Requires: AVX, AVX512DQ, AVX512F, AVX512VL, BMI2, FMA3
+// Requires: AVX, AVX2, AVX512DQ, AVX512F, AVX512VL, BMI2, FMA3
 TEXT ·normBackwardSumsAVX512(SB), NOSPLIT, $0-112
 	MOVB    act+80(FP), AL
 	MOVBLZX AL, AX
@@ -114571,6 +117131,10 @@ TEXT ·normBackwardSumsAVX512(SB), NOSPLIT, $0-112
 	JEQ     act3_begin
 	CMPL    AX, $0x00000004
 	JEQ     act4_begin
+	CMPL    AX, $0x00000005
+	JEQ     act5_begin
+	CMPL    AX, $0x00000006
+	JEQ     act6_begin
 	MOVQ    stride+16(FP), AX
 	SHLQ    $0x02, AX
 	MOVQ    x_base+24(FP), CX
@@ -115554,16 +118118,16 @@ act3_rows4_by16_channels:
 	VMOVAPS       Z2, Z4
 	VFMADD231PS   Z1, Z3, Z4
 	VMOVUPS       (DX), Z5
-	VBROADCASTSS  constant7<>+0(SB), Z6
+	VBROADCASTSS  constant17<>+0(SB), Z6
 	VMULPS        Z6, Z4, Z6
-	VBROADCASTSS  constant8<>+0(SB), Z7
+	VBROADCASTSS  constant18<>+0(SB), Z7
 	VADDPS        Z7, Z6, Z6
-	VBROADCASTSS  constant10<>+0(SB), Z7
+	VBROADCASTSS  constant16<>+0(SB), Z7
 	VBROADCASTSS  constant1<>+0(SB), Z11
 	VCMPPS        $0x1e, Z11, Z4, K1
 	VMOVAPS       Z7, K1, Z6
 	VMULPS        Z6, Z5, Z5
-	VBROADCASTSS  constant9<>+0(SB), Z6
+	VBROADCASTSS  constant19<>+0(SB), Z6
 	VCMPPS        $0x15, Z6, Z4, K1
 	VMOVAPS.Z     Z5, K1, Z5
 	VMOVUPS       Z5, (BX)
@@ -115573,16 +118137,16 @@ act3_rows4_by16_channels:
 	VMOVAPS       Z2, Z6
 	VFMADD231PS   Z1, Z4, Z6
 	VMOVUPS       (DX)(AX*1), Z7
-	VBROADCASTSS  constant7<>+0(SB), Z11
+	VBROADCASTSS  constant17<>+0(SB), Z11
 	VMULPS        Z11, Z6, Z11
-	VBROADCASTSS  constant8<>+0(SB), Z12
+	VBROADCASTSS  constant18<>+0(SB), Z12
 	VADDPS        Z12, Z11, Z11
-	VBROADCASTSS  constant10<>+0(SB), Z12
+	VBROADCASTSS  constant16<>+0(SB), Z12
 	VBROADCASTSS  constant1<>+0(SB), Z13
 	VCMPPS        $0x1e, Z13, Z6, K1
 	VMOVAPS       Z12, K1, Z11
 	VMULPS        Z11, Z7, Z7
-	VBROADCASTSS  constant9<>+0(SB), Z11
+	VBROADCASTSS  constant19<>+0(SB), Z11
 	VCMPPS        $0x15, Z11, Z6, K1
 	VMOVAPS.Z     Z7, K1, Z7
 	VMOVUPS       Z7, (BX)(AX*1)
@@ -115593,16 +118157,16 @@ act3_rows4_by16_channels:
 	VMOVAPS       Z2, Z6
 	VFMADD231PS   Z1, Z4, Z6
 	VMOVUPS       (DX)(AX*2), Z7
-	VBROADCASTSS  constant7<>+0(SB), Z11
+	VBROADCASTSS  constant17<>+0(SB), Z11
 	VMULPS        Z11, Z6, Z11
-	VBROADCASTSS  constant8<>+0(SB), Z12
+	VBROADCASTSS  constant18<>+0(SB), Z12
 	VADDPS        Z12, Z11, Z11
-	VBROADCASTSS  constant10<>+0(SB), Z12
+	VBROADCASTSS  constant16<>+0(SB), Z12
 	VBROADCASTSS  constant1<>+0(SB), Z13
 	VCMPPS        $0x1e, Z13, Z6, K1
 	VMOVAPS       Z12, K1, Z11
 	VMULPS        Z11, Z7, Z7
-	VBROADCASTSS  constant9<>+0(SB), Z11
+	VBROADCASTSS  constant19<>+0(SB), Z11
 	VCMPPS        $0x15, Z11, Z6, K1
 	VMOVAPS.Z     Z7, K1, Z7
 	VMOVUPS       Z7, (BX)(AX*2)
@@ -115612,16 +118176,16 @@ act3_rows4_by16_channels:
 	VMOVAPS       Z2, Z6
 	VFMADD231PS   Z1, Z4, Z6
 	VMOVUPS       (DX)(R8*1), Z11
-	VBROADCASTSS  constant7<>+0(SB), Z12
+	VBROADCASTSS  constant17<>+0(SB), Z12
 	VMULPS        Z12, Z6, Z12
-	VBROADCASTSS  constant8<>+0(SB), Z13
+	VBROADCASTSS  constant18<>+0(SB), Z13
 	VADDPS        Z13, Z12, Z12
-	VBROADCASTSS  constant10<>+0(SB), Z13
+	VBROADCASTSS  constant16<>+0(SB), Z13
 	VBROADCASTSS  constant1<>+0(SB), Z14
 	VCMPPS        $0x1e, Z14, Z6, K1
 	VMOVAPS       Z13, K1, Z12
 	VMULPS        Z12, Z11, Z11
-	VBROADCASTSS  constant9<>+0(SB), Z12
+	VBROADCASTSS  constant19<>+0(SB), Z12
 	VCMPPS        $0x15, Z12, Z6, K1
 	VMOVAPS.Z     Z11, K1, Z11
 	VMOVUPS       Z11, (BX)(R8*1)
@@ -115663,16 +118227,16 @@ act3_rows4_by8_channels:
 	VMOVAPS      Y3, Y5
 	VFMADD231PS  Y2, Y0, Y5
 	VMOVUPS      (DX), Y4
-	VBROADCASTSS constant7<>+0(SB), Y6
+	VBROADCASTSS constant17<>+0(SB), Y6
 	VMULPS       Y6, Y5, Y6
-	VBROADCASTSS constant8<>+0(SB), Y7
+	VBROADCASTSS constant18<>+0(SB), Y7
 	VADDPS       Y7, Y6, Y6
-	VBROADCASTSS constant10<>+0(SB), Y7
+	VBROADCASTSS constant16<>+0(SB), Y7
 	VBROADCASTSS constant1<>+0(SB), Y8
 	VCMPPS       $0x1e, Y8, Y5, K1
 	VMOVAPS      Y7, K1, Y6
 	VMULPS       Y6, Y4, Y4
-	VBROADCASTSS constant9<>+0(SB), Y6
+	VBROADCASTSS constant19<>+0(SB), Y6
 	VCMPPS       $0x15, Y6, Y5, K1
 	VMOVAPS.Z    Y4, K1, Y4
 	VMOVUPS      Y4, (BX)
@@ -115682,16 +118246,16 @@ act3_rows4_by8_channels:
 	VMOVAPS      Y3, Y6
 	VFMADD231PS  Y2, Y5, Y6
 	VMOVUPS      (DX)(AX*1), Y7
-	VBROADCASTSS constant7<>+0(SB), Y8
+	VBROADCASTSS constant17<>+0(SB), Y8
 	VMULPS       Y8, Y6, Y8
-	VBROADCASTSS constant8<>+0(SB), Y9
+	VBROADCASTSS constant18<>+0(SB), Y9
 	VADDPS       Y9, Y8, Y8
-	VBROADCASTSS constant10<>+0(SB), Y9
+	VBROADCASTSS constant16<>+0(SB), Y9
 	VBROADCASTSS constant1<>+0(SB), Y10
 	VCMPPS       $0x1e, Y10, Y6, K1
 	VMOVAPS      Y9, K1, Y8
 	VMULPS       Y8, Y7, Y7
-	VBROADCASTSS constant9<>+0(SB), Y8
+	VBROADCASTSS constant19<>+0(SB), Y8
 	VCMPPS       $0x15, Y8, Y6, K1
 	VMOVAPS.Z    Y7, K1, Y7
 	VMOVUPS      Y7, (BX)(AX*1)
@@ -115702,16 +118266,16 @@ act3_rows4_by8_channels:
 	VMOVAPS      Y3, Y6
 	VFMADD231PS  Y2, Y5, Y6
 	VMOVUPS      (DX)(AX*2), Y7
-	VBROADCASTSS constant7<>+0(SB), Y8
+	VBROADCASTSS constant17<>+0(SB), Y8
 	VMULPS       Y8, Y6, Y8
-	VBROADCASTSS constant8<>+0(SB), Y9
+	VBROADCASTSS constant18<>+0(SB), Y9
 	VADDPS       Y9, Y8, Y8
-	VBROADCASTSS constant10<>+0(SB), Y9
+	VBROADCASTSS constant16<>+0(SB), Y9
 	VBROADCASTSS constant1<>+0(SB), Y10
 	VCMPPS       $0x1e, Y10, Y6, K1
 	VMOVAPS      Y9, K1, Y8
 	VMULPS       Y8, Y7, Y7
-	VBROADCASTSS constant9<>+0(SB), Y8
+	VBROADCASTSS constant19<>+0(SB), Y8
 	VCMPPS       $0x15, Y8, Y6, K1
 	VMOVAPS.Z    Y7, K1, Y7
 	VMOVUPS      Y7, (BX)(AX*2)
@@ -115721,16 +118285,16 @@ act3_rows4_by8_channels:
 	VMOVAPS      Y3, Y1
 	VFMADD231PS  Y2, Y5, Y1
 	VMOVUPS      (DX)(R8*1), Y2
-	VBROADCASTSS constant7<>+0(SB), Y3
+	VBROADCASTSS constant17<>+0(SB), Y3
 	VMULPS       Y3, Y1, Y3
-	VBROADCASTSS constant8<>+0(SB), Y6
+	VBROADCASTSS constant18<>+0(SB), Y6
 	VADDPS       Y6, Y3, Y3
-	VBROADCASTSS constant10<>+0(SB), Y6
+	VBROADCASTSS constant16<>+0(SB), Y6
 	VBROADCASTSS constant1<>+0(SB), Y8
 	VCMPPS       $0x1e, Y8, Y1, K1
 	VMOVAPS      Y6, K1, Y3
 	VMULPS       Y3, Y2, Y2
-	VBROADCASTSS constant9<>+0(SB), Y3
+	VBROADCASTSS constant19<>+0(SB), Y3
 	VCMPPS       $0x15, Y3, Y1, K1
 	VMOVAPS.Z    Y2, K1, Y2
 	VMOVUPS      Y2, (BX)(R8*1)
@@ -115764,16 +118328,16 @@ act3_rows4_by8_end:
 	VMOVAPS      Y3, Y5
 	VFMADD231PS  Y2, Y0, Y5
 	VMOVUPS.Z    (DX), K1, Y4
-	VBROADCASTSS constant7<>+0(SB), Y6
+	VBROADCASTSS constant17<>+0(SB), Y6
 	VMULPS       Y6, Y5, Y6
-	VBROADCASTSS constant8<>+0(SB), Y7
+	VBROADCASTSS constant18<>+0(SB), Y7
 	VADDPS       Y7, Y6, Y6
-	VBROADCASTSS constant10<>+0(SB), Y7
+	VBROADCASTSS constant16<>+0(SB), Y7
 	VBROADCASTSS constant1<>+0(SB), Y8
 	VCMPPS       $0x1e, Y8, Y5, K2
 	VMOVAPS      Y7, K2, Y6
 	VMULPS       Y6, Y4, Y4
-	VBROADCASTSS constant9<>+0(SB), Y6
+	VBROADCASTSS constant19<>+0(SB), Y6
 	VCMPPS       $0x15, Y6, Y5, K2
 	VMOVAPS.Z    Y4, K2, Y4
 	VMOVUPS      Y4, K1, (BX)
@@ -115783,16 +118347,16 @@ act3_rows4_by8_end:
 	VMOVAPS      Y3, Y6
 	VFMADD231PS  Y2, Y5, Y6
 	VMOVUPS.Z    (DX)(AX*1), K1, Y7
-	VBROADCASTSS constant7<>+0(SB), Y8
+	VBROADCASTSS constant17<>+0(SB), Y8
 	VMULPS       Y8, Y6, Y8
-	VBROADCASTSS constant8<>+0(SB), Y9
+	VBROADCASTSS constant18<>+0(SB), Y9
 	VADDPS       Y9, Y8, Y8
-	VBROADCASTSS constant10<>+0(SB), Y9
+	VBROADCASTSS constant16<>+0(SB), Y9
 	VBROADCASTSS constant1<>+0(SB), Y10
 	VCMPPS       $0x1e, Y10, Y6, K2
 	VMOVAPS      Y9, K2, Y8
 	VMULPS       Y8, Y7, Y7
-	VBROADCASTSS constant9<>+0(SB), Y8
+	VBROADCASTSS constant19<>+0(SB), Y8
 	VCMPPS       $0x15, Y8, Y6, K2
 	VMOVAPS.Z    Y7, K2, Y7
 	VMOVUPS      Y7, K1, (BX)(AX*1)
@@ -115803,16 +118367,16 @@ act3_rows4_by8_end:
 	VMOVAPS      Y3, Y6
 	VFMADD231PS  Y2, Y5, Y6
 	VMOVUPS.Z    (DX)(AX*2), K1, Y7
-	VBROADCASTSS constant7<>+0(SB), Y8
+	VBROADCASTSS constant17<>+0(SB), Y8
 	VMULPS       Y8, Y6, Y8
-	VBROADCASTSS constant8<>+0(SB), Y9
+	VBROADCASTSS constant18<>+0(SB), Y9
 	VADDPS       Y9, Y8, Y8
-	VBROADCASTSS constant10<>+0(SB), Y9
+	VBROADCASTSS constant16<>+0(SB), Y9
 	VBROADCASTSS constant1<>+0(SB), Y10
 	VCMPPS       $0x1e, Y10, Y6, K2
 	VMOVAPS      Y9, K2, Y8
 	VMULPS       Y8, Y7, Y7
-	VBROADCASTSS constant9<>+0(SB), Y8
+	VBROADCASTSS constant19<>+0(SB), Y8
 	VCMPPS       $0x15, Y8, Y6, K2
 	VMOVAPS.Z    Y7, K2, Y7
 	VMOVUPS      Y7, K1, (BX)(AX*2)
@@ -115822,16 +118386,16 @@ act3_rows4_by8_end:
 	VMOVAPS      Y3, Y1
 	VFMADD231PS  Y2, Y5, Y1
 	VMOVUPS.Z    (DX)(R8*1), K1, Y2
-	VBROADCASTSS constant7<>+0(SB), Y3
+	VBROADCASTSS constant17<>+0(SB), Y3
 	VMULPS       Y3, Y1, Y3
-	VBROADCASTSS constant8<>+0(SB), Y6
+	VBROADCASTSS constant18<>+0(SB), Y6
 	VADDPS       Y6, Y3, Y3
-	VBROADCASTSS constant10<>+0(SB), Y6
+	VBROADCASTSS constant16<>+0(SB), Y6
 	VBROADCASTSS constant1<>+0(SB), Y8
 	VCMPPS       $0x1e, Y8, Y1, K2
 	VMOVAPS      Y6, K2, Y3
 	VMULPS       Y3, Y2, Y2
-	VBROADCASTSS constant9<>+0(SB), Y3
+	VBROADCASTSS constant19<>+0(SB), Y3
 	VCMPPS       $0x15, Y3, Y1, K2
 	VMOVAPS.Z    Y2, K2, Y2
 	VMOVUPS      Y2, K1, (BX)(R8*1)
@@ -115882,16 +118446,16 @@ act3_rows1_by16_channels:
 	VMOVAPS       Z10, Z1
 	VFMADD231PS   Z9, Z0, Z1
 	VMOVUPS       (DX), Z2
-	VBROADCASTSS  constant7<>+0(SB), Z3
+	VBROADCASTSS  constant17<>+0(SB), Z3
 	VMULPS        Z3, Z1, Z3
-	VBROADCASTSS  constant8<>+0(SB), Z4
+	VBROADCASTSS  constant18<>+0(SB), Z4
 	VADDPS        Z4, Z3, Z3
-	VBROADCASTSS  constant10<>+0(SB), Z4
+	VBROADCASTSS  constant16<>+0(SB), Z4
 	VBROADCASTSS  constant1<>+0(SB), Z5
 	VCMPPS        $0x1e, Z5, Z1, K1
 	VMOVAPS       Z4, K1, Z3
 	VMULPS        Z3, Z2, Z2
-	VBROADCASTSS  constant9<>+0(SB), Z3
+	VBROADCASTSS  constant19<>+0(SB), Z3
 	VCMPPS        $0x15, Z3, Z1, K1
 	VMOVAPS.Z     Z2, K1, Z2
 	VMOVUPS       Z2, (BX)
@@ -115931,16 +118495,16 @@ act3_rows1_by8_channels:
 	VMOVAPS      Y3, Y2
 	VFMADD231PS  Y0, Y1, Y2
 	VMOVUPS      (DX), Y0
-	VBROADCASTSS constant7<>+0(SB), Y3
+	VBROADCASTSS constant17<>+0(SB), Y3
 	VMULPS       Y3, Y2, Y3
-	VBROADCASTSS constant8<>+0(SB), Y4
+	VBROADCASTSS constant18<>+0(SB), Y4
 	VADDPS       Y4, Y3, Y3
-	VBROADCASTSS constant10<>+0(SB), Y4
+	VBROADCASTSS constant16<>+0(SB), Y4
 	VBROADCASTSS constant1<>+0(SB), Y5
 	VCMPPS       $0x1e, Y5, Y2, K1
 	VMOVAPS      Y4, K1, Y3
 	VMULPS       Y3, Y0, Y0
-	VBROADCASTSS constant9<>+0(SB), Y3
+	VBROADCASTSS constant19<>+0(SB), Y3
 	VCMPPS       $0x15, Y3, Y2, K1
 	VMOVAPS.Z    Y0, K1, Y0
 	VMOVUPS      Y0, (BX)
@@ -115972,16 +118536,16 @@ act3_rows1_by8_end:
 	VMOVAPS      Y3, Y2
 	VFMADD231PS  Y0, Y1, Y2
 	VMOVUPS.Z    (DX), K1, Y0
-	VBROADCASTSS constant7<>+0(SB), Y3
+	VBROADCASTSS constant17<>+0(SB), Y3
 	VMULPS       Y3, Y2, Y3
-	VBROADCASTSS constant8<>+0(SB), Y4
+	VBROADCASTSS constant18<>+0(SB), Y4
 	VADDPS       Y4, Y3, Y3
-	VBROADCASTSS constant10<>+0(SB), Y4
+	VBROADCASTSS constant16<>+0(SB), Y4
 	VBROADCASTSS constant1<>+0(SB), Y5
 	VCMPPS       $0x1e, Y5, Y2, K2
 	VMOVAPS      Y4, K2, Y3
 	VMULPS       Y3, Y0, Y0
-	VBROADCASTSS constant9<>+0(SB), Y3
+	VBROADCASTSS constant19<>+0(SB), Y3
 	VCMPPS       $0x15, Y3, Y2, K2
 	VMOVAPS.Z    Y0, K2, Y0
 	VMOVUPS      Y0, K1, (BX)
@@ -116044,7 +118608,7 @@ act4_rows4_by16_channels:
 	VMOVUPS       (DX), Z5
 	VBROADCASTSS  constant2<>+0(SB), Z6
 	VMULPS        Z6, Z5, Z5
-	VBROADCASTSS  constant9<>+0(SB), Z6
+	VBROADCASTSS  constant19<>+0(SB), Z6
 	VCMPPS        $0x1e, Z6, Z4, K1
 	VBROADCASTSS  constant1<>+0(SB), Z6
 	VCMPPS        $0x11, Z6, Z4, K1, K1
@@ -116058,7 +118622,7 @@ act4_rows4_by16_channels:
 	VMOVUPS       (DX)(AX*1), Z10
 	VBROADCASTSS  constant2<>+0(SB), Z11
 	VMULPS        Z11, Z10, Z10
-	VBROADCASTSS  constant9<>+0(SB), Z11
+	VBROADCASTSS  constant19<>+0(SB), Z11
 	VCMPPS        $0x1e, Z11, Z6, K1
 	VBROADCASTSS  constant1<>+0(SB), Z11
 	VCMPPS        $0x11, Z11, Z6, K1, K1
@@ -116073,7 +118637,7 @@ act4_rows4_by16_channels:
 	VMOVUPS       (DX)(AX*2), Z10
 	VBROADCASTSS  constant2<>+0(SB), Z11
 	VMULPS        Z11, Z10, Z10
-	VBROADCASTSS  constant9<>+0(SB), Z11
+	VBROADCASTSS  constant19<>+0(SB), Z11
 	VCMPPS        $0x1e, Z11, Z6, K1
 	VBROADCASTSS  constant1<>+0(SB), Z11
 	VCMPPS        $0x11, Z11, Z6, K1, K1
@@ -116087,7 +118651,7 @@ act4_rows4_by16_channels:
 	VMOVUPS       (DX)(R8*1), Z11
 	VBROADCASTSS  constant2<>+0(SB), Z12
 	VMULPS        Z12, Z11, Z11
-	VBROADCASTSS  constant9<>+0(SB), Z12
+	VBROADCASTSS  constant19<>+0(SB), Z12
 	VCMPPS        $0x1e, Z12, Z6, K1
 	VBROADCASTSS  constant1<>+0(SB), Z12
 	VCMPPS        $0x11, Z12, Z6, K1, K1
@@ -116133,7 +118697,7 @@ act4_rows4_by8_channels:
 	VMOVUPS      (DX), Y4
 	VBROADCASTSS constant2<>+0(SB), Y6
 	VMULPS       Y6, Y4, Y4
-	VBROADCASTSS constant9<>+0(SB), Y6
+	VBROADCASTSS constant19<>+0(SB), Y6
 	VCMPPS       $0x1e, Y6, Y5, K1
 	VBROADCASTSS constant1<>+0(SB), Y6
 	VCMPPS       $0x11, Y6, Y5, K1, K1
@@ -116147,7 +118711,7 @@ act4_rows4_by8_channels:
 	VMOVUPS      (DX)(AX*1), Y7
 	VBROADCASTSS constant2<>+0(SB), Y8
 	VMULPS       Y8, Y7, Y7
-	VBROADCASTSS constant9<>+0(SB), Y8
+	VBROADCASTSS constant19<>+0(SB), Y8
 	VCMPPS       $0x1e, Y8, Y6, K1
 	VBROADCASTSS constant1<>+0(SB), Y8
 	VCMPPS       $0x11, Y8, Y6, K1, K1
@@ -116162,7 +118726,7 @@ act4_rows4_by8_channels:
 	VMOVUPS      (DX)(AX*2), Y7
 	VBROADCASTSS constant2<>+0(SB), Y8
 	VMULPS       Y8, Y7, Y7
-	VBROADCASTSS constant9<>+0(SB), Y8
+	VBROADCASTSS constant19<>+0(SB), Y8
 	VCMPPS       $0x1e, Y8, Y6, K1
 	VBROADCASTSS constant1<>+0(SB), Y8
 	VCMPPS       $0x11, Y8, Y6, K1, K1
@@ -116176,7 +118740,7 @@ act4_rows4_by8_channels:
 	VMOVUPS      (DX)(R8*1), Y2
 	VBROADCASTSS constant2<>+0(SB), Y3
 	VMULPS       Y3, Y2, Y2
-	VBROADCASTSS constant9<>+0(SB), Y3
+	VBROADCASTSS constant19<>+0(SB), Y3
 	VCMPPS       $0x1e, Y3, Y1, K1
 	VBROADCASTSS constant1<>+0(SB), Y3
 	VCMPPS       $0x11, Y3, Y1, K1, K1
@@ -116214,7 +118778,7 @@ act4_rows4_by8_end:
 	VMOVUPS.Z    (DX), K1, Y4
 	VBROADCASTSS constant2<>+0(SB), Y6
 	VMULPS       Y6, Y4, Y4
-	VBROADCASTSS constant9<>+0(SB), Y6
+	VBROADCASTSS constant19<>+0(SB), Y6
 	VCMPPS       $0x1e, Y6, Y5, K2
 	VBROADCASTSS constant1<>+0(SB), Y6
 	VCMPPS       $0x11, Y6, Y5, K2, K2
@@ -116228,7 +118792,7 @@ act4_rows4_by8_end:
 	VMOVUPS.Z    (DX)(AX*1), K1, Y7
 	VBROADCASTSS constant2<>+0(SB), Y8
 	VMULPS       Y8, Y7, Y7
-	VBROADCASTSS constant9<>+0(SB), Y8
+	VBROADCASTSS constant19<>+0(SB), Y8
 	VCMPPS       $0x1e, Y8, Y6, K2
 	VBROADCASTSS constant1<>+0(SB), Y8
 	VCMPPS       $0x11, Y8, Y6, K2, K2
@@ -116243,7 +118807,7 @@ act4_rows4_by8_end:
 	VMOVUPS.Z    (DX)(AX*2), K1, Y7
 	VBROADCASTSS constant2<>+0(SB), Y8
 	VMULPS       Y8, Y7, Y7
-	VBROADCASTSS constant9<>+0(SB), Y8
+	VBROADCASTSS constant19<>+0(SB), Y8
 	VCMPPS       $0x1e, Y8, Y6, K2
 	VBROADCASTSS constant1<>+0(SB), Y8
 	VCMPPS       $0x11, Y8, Y6, K2, K2
@@ -116257,7 +118821,7 @@ act4_rows4_by8_end:
 	VMOVUPS.Z    (DX)(R8*1), K1, Y2
 	VBROADCASTSS constant2<>+0(SB), Y3
 	VMULPS       Y3, Y2, Y2
-	VBROADCASTSS constant9<>+0(SB), Y3
+	VBROADCASTSS constant19<>+0(SB), Y3
 	VCMPPS       $0x1e, Y3, Y1, K2
 	VBROADCASTSS constant1<>+0(SB), Y3
 	VCMPPS       $0x11, Y3, Y1, K2, K2
@@ -116312,7 +118876,7 @@ act4_rows1_by16_channels:
 	VMOVUPS       (DX), Z2
 	VBROADCASTSS  constant2<>+0(SB), Z3
 	VMULPS        Z3, Z2, Z2
-	VBROADCASTSS  constant9<>+0(SB), Z3
+	VBROADCASTSS  constant19<>+0(SB), Z3
 	VCMPPS        $0x1e, Z3, Z1, K1
 	VBROADCASTSS  constant1<>+0(SB), Z3
 	VCMPPS        $0x11, Z3, Z1, K1, K1
@@ -116356,7 +118920,7 @@ act4_rows1_by8_channels:
 	VMOVUPS      (DX), Y0
 	VBROADCASTSS constant2<>+0(SB), Y3
 	VMULPS       Y3, Y0, Y0
-	VBROADCASTSS constant9<>+0(SB), Y3
+	VBROADCASTSS constant19<>+0(SB), Y3
 	VCMPPS       $0x1e, Y3, Y2, K1
 	VBROADCASTSS constant1<>+0(SB), Y3
 	VCMPPS       $0x11, Y3, Y2, K1, K1
@@ -116392,7 +118956,7 @@ act4_rows1_by8_end:
 	VMOVUPS.Z    (DX), K1, Y0
 	VBROADCASTSS constant2<>+0(SB), Y3
 	VMULPS       Y3, Y0, Y0
-	VBROADCASTSS constant9<>+0(SB), Y3
+	VBROADCASTSS constant19<>+0(SB), Y3
 	VCMPPS       $0x1e, Y3, Y2, K2
 	VBROADCASTSS constant1<>+0(SB), Y3
 	VCMPPS       $0x11, Y3, Y2, K2, K2
@@ -116421,6 +118985,1153 @@ act4_rows1_next:
 	JGE  act4_rows1_group
 
 act4_rows1_end:
+	ADDQ $0x00000001, DI
+	VZEROUPPER
+	RET
+
+act5_begin:
+	MOVQ stride+16(FP), AX
+	SHLQ $0x02, AX
+	MOVQ x_base+24(FP), CX
+	MOVQ dy_base+48(FP), DX
+	MOVQ dz_base+88(FP), BX
+	MOVQ s+72(FP), SI
+	MOVQ rows+0(FP), DI
+	LEAQ (AX)(AX*2), R8
+	SUBQ $0x00000004, DI
+	JLT  act5_rows4_end
+
+act5_rows4_group:
+	MOVQ n+8(FP), R10
+	MOVQ SI, R9
+	SUBQ $0x00000010, R10
+	JLT  act5_rows4_by16_end
+
+act5_rows4_by16_channels:
+	VMOVUPS       (R9), Y0
+	VINSERTF32X8  $0x01, 288(R9), Z0, Z0
+	VMOVUPS       64(R9), Y1
+	VINSERTF32X8  $0x01, 352(R9), Z1, Z1
+	VMOVUPS       (DX), Z2
+	VMOVUPS       (CX), Z3
+	VSUBPS        Z0, Z3, Z3
+	VMULPS        Z1, Z2, Z4
+	VXORPS        Z5, Z5, Z5
+	VCMPPS        $0x1e, Z5, Z3, K1
+	VMOVAPS       Z2, K1, Z4
+	VXORPS        Z5, Z5, Z5
+	VMINPS        Z3, Z5, Z3
+	VMOVUPS       Z4, (BX)
+	VMULPS        Z2, Z3, Z2
+	VMOVUPS       (DX)(AX*1), Z3
+	VMOVUPS       (CX)(AX*1), Z5
+	VSUBPS        Z0, Z5, Z5
+	VMULPS        Z1, Z3, Z8
+	VXORPS        Z9, Z9, Z9
+	VCMPPS        $0x1e, Z9, Z5, K1
+	VMOVAPS       Z3, K1, Z8
+	VXORPS        Z9, Z9, Z9
+	VMINPS        Z5, Z9, Z5
+	VMOVUPS       Z8, (BX)(AX*1)
+	VFMADD231PS   Z3, Z5, Z2
+	VADDPS        Z8, Z4, Z4
+	VMOVUPS       (DX)(AX*2), Z3
+	VMOVUPS       (CX)(AX*2), Z5
+	VSUBPS        Z0, Z5, Z5
+	VMULPS        Z1, Z3, Z8
+	VXORPS        Z9, Z9, Z9
+	VCMPPS        $0x1e, Z9, Z5, K1
+	VMOVAPS       Z3, K1, Z8
+	VXORPS        Z9, Z9, Z9
+	VMINPS        Z5, Z9, Z5
+	VMOVUPS       Z8, (BX)(AX*2)
+	VFMADD231PS   Z3, Z5, Z2
+	VMOVUPS       (DX)(R8*1), Z3
+	VMOVUPS       (CX)(R8*1), Z5
+	VSUBPS        Z0, Z5, Z5
+	VMULPS        Z1, Z3, Z9
+	VXORPS        Z10, Z10, Z10
+	VCMPPS        $0x1e, Z10, Z5, K1
+	VMOVAPS       Z3, K1, Z9
+	VXORPS        Z10, Z10, Z10
+	VMINPS        Z5, Z10, Z5
+	VMOVUPS       Z9, (BX)(R8*1)
+	VFMADD231PS   Z3, Z5, Z2
+	VADDPS        Z9, Z8, Z8
+	VADDPS        Z8, Z4, Z4
+	VCVTPS2PD     Y4, Z3
+	VADDPD        160(R9), Z3, Z3
+	VMOVUPD       Z3, 160(R9)
+	VEXTRACTF32X8 $0x01, Z4, Y0
+	VCVTPS2PD     Y0, Z3
+	VADDPD        448(R9), Z3, Z3
+	VMOVUPD       Z3, 448(R9)
+	VCVTPS2PD     Y2, Z3
+	VADDPD        224(R9), Z3, Z3
+	VMOVUPD       Z3, 224(R9)
+	VEXTRACTF32X8 $0x01, Z2, Y0
+	VCVTPS2PD     Y0, Z2
+	VADDPD        512(R9), Z2, Z2
+	VMOVUPD       Z2, 512(R9)
+	ADDQ          $0x00000040, CX
+	ADDQ          $0x00000040, DX
+	ADDQ          $0x00000040, BX
+	ADDQ          $0x00000240, R9
+	SUBQ          $0x00000010, R10
+	JGE           act5_rows4_by16_channels
+
+act5_rows4_by16_end:
+	ADDQ $0x00000010, R10
+	SUBQ $0x00000008, R10
+	JLT  act5_rows4_by8_end
+
+act5_rows4_by8_channels:
+	VMOVUPS     (R9), Y1
+	VMOVUPS     64(R9), Y2
+	VMOVUPS     (DX), Y0
+	VMOVUPS     (CX), Y4
+	VSUBPS      Y1, Y4, Y4
+	VMULPS      Y2, Y0, Y3
+	VXORPS      Y5, Y5, Y5
+	VCMPPS      $0x1e, Y5, Y4, K1
+	VMOVAPS     Y0, K1, Y3
+	VXORPS      Y5, Y5, Y5
+	VMINPS      Y4, Y5, Y4
+	VMOVUPS     Y3, (BX)
+	VMULPS      Y0, Y4, Y0
+	VMOVUPS     (DX)(AX*1), Y4
+	VMOVUPS     (CX)(AX*1), Y5
+	VSUBPS      Y1, Y5, Y5
+	VMULPS      Y2, Y4, Y6
+	VXORPS      Y7, Y7, Y7
+	VCMPPS      $0x1e, Y7, Y5, K1
+	VMOVAPS     Y4, K1, Y6
+	VXORPS      Y7, Y7, Y7
+	VMINPS      Y5, Y7, Y5
+	VMOVUPS     Y6, (BX)(AX*1)
+	VFMADD231PS Y4, Y5, Y0
+	VADDPS      Y6, Y3, Y3
+	VMOVUPS     (DX)(AX*2), Y4
+	VMOVUPS     (CX)(AX*2), Y5
+	VSUBPS      Y1, Y5, Y5
+	VMULPS      Y2, Y4, Y6
+	VXORPS      Y7, Y7, Y7
+	VCMPPS      $0x1e, Y7, Y5, K1
+	VMOVAPS     Y4, K1, Y6
+	VXORPS      Y7, Y7, Y7
+	VMINPS      Y5, Y7, Y5
+	VMOVUPS     Y6, (BX)(AX*2)
+	VFMADD231PS Y4, Y5, Y0
+	VMOVUPS     (DX)(R8*1), Y4
+	VMOVUPS     (CX)(R8*1), Y5
+	VSUBPS      Y1, Y5, Y5
+	VMULPS      Y2, Y4, Y1
+	VXORPS      Y2, Y2, Y2
+	VCMPPS      $0x1e, Y2, Y5, K1
+	VMOVAPS     Y4, K1, Y1
+	VXORPS      Y2, Y2, Y2
+	VMINPS      Y5, Y2, Y5
+	VMOVUPS     Y1, (BX)(R8*1)
+	VFMADD231PS Y4, Y5, Y0
+	VADDPS      Y1, Y6, Y6
+	VADDPS      Y6, Y3, Y3
+	VCVTPS2PD   Y3, Z2
+	VADDPD      160(R9), Z2, Z2
+	VMOVUPD     Z2, 160(R9)
+	VCVTPS2PD   Y0, Z2
+	VADDPD      224(R9), Z2, Z2
+	VMOVUPD     Z2, 224(R9)
+	ADDQ        $0x00000020, CX
+	ADDQ        $0x00000020, DX
+	ADDQ        $0x00000020, BX
+	ADDQ        $0x00000120, R9
+	SUBQ        $0x00000008, R10
+	JGE         act5_rows4_by8_channels
+
+act5_rows4_by8_end:
+	ADDQ        $0x00000008, R10
+	JZ          act5_rows4_next
+	MOVL        $0xffffffff, R11
+	BZHIL       R10, R11, R11
+	KMOVW       R11, K1
+	VMOVUPS     (R9), Y1
+	VMOVUPS     64(R9), Y2
+	VMOVUPS.Z   (DX), K1, Y0
+	VMOVUPS.Z   (CX), K1, Y4
+	VSUBPS      Y1, Y4, Y4
+	VMULPS      Y2, Y0, Y3
+	VXORPS      Y5, Y5, Y5
+	VCMPPS      $0x1e, Y5, Y4, K2
+	VMOVAPS     Y0, K2, Y3
+	VXORPS      Y5, Y5, Y5
+	VMINPS      Y4, Y5, Y4
+	VMOVUPS     Y3, K1, (BX)
+	VMULPS      Y0, Y4, Y0
+	VMOVUPS.Z   (DX)(AX*1), K1, Y4
+	VMOVUPS.Z   (CX)(AX*1), K1, Y5
+	VSUBPS      Y1, Y5, Y5
+	VMULPS      Y2, Y4, Y6
+	VXORPS      Y7, Y7, Y7
+	VCMPPS      $0x1e, Y7, Y5, K2
+	VMOVAPS     Y4, K2, Y6
+	VXORPS      Y7, Y7, Y7
+	VMINPS      Y5, Y7, Y5
+	VMOVUPS     Y6, K1, (BX)(AX*1)
+	VFMADD231PS Y4, Y5, Y0
+	VADDPS      Y6, Y3, Y3
+	VMOVUPS.Z   (DX)(AX*2), K1, Y4
+	VMOVUPS.Z   (CX)(AX*2), K1, Y5
+	VSUBPS      Y1, Y5, Y5
+	VMULPS      Y2, Y4, Y6
+	VXORPS      Y7, Y7, Y7
+	VCMPPS      $0x1e, Y7, Y5, K2
+	VMOVAPS     Y4, K2, Y6
+	VXORPS      Y7, Y7, Y7
+	VMINPS      Y5, Y7, Y5
+	VMOVUPS     Y6, K1, (BX)(AX*2)
+	VFMADD231PS Y4, Y5, Y0
+	VMOVUPS.Z   (DX)(R8*1), K1, Y4
+	VMOVUPS.Z   (CX)(R8*1), K1, Y5
+	VSUBPS      Y1, Y5, Y5
+	VMULPS      Y2, Y4, Y1
+	VXORPS      Y2, Y2, Y2
+	VCMPPS      $0x1e, Y2, Y5, K2
+	VMOVAPS     Y4, K2, Y1
+	VXORPS      Y2, Y2, Y2
+	VMINPS      Y5, Y2, Y5
+	VMOVUPS     Y1, K1, (BX)(R8*1)
+	VFMADD231PS Y4, Y5, Y0
+	VADDPS      Y1, Y6, Y6
+	VADDPS      Y6, Y3, Y3
+	VCVTPS2PD   Y3, Z2
+	VADDPD      160(R9), Z2, Z2
+	VMOVUPD     Z2, 160(R9)
+	VCVTPS2PD   Y0, Z2
+	VADDPD      224(R9), Z2, Z2
+	VMOVUPD     Z2, 224(R9)
+
+act5_rows4_next:
+	// Back to the first channel, and on to the next rows.
+	MOVQ n+8(FP), R9
+	SUBQ R10, R9
+	SHLQ $0x02, R9
+	SUBQ R9, CX
+	LEAQ (CX)(AX*4), CX
+	SUBQ R9, DX
+	LEAQ (DX)(AX*4), DX
+	SUBQ R9, BX
+	LEAQ (BX)(AX*4), BX
+	SUBQ $0x00000004, DI
+	JGE  act5_rows4_group
+
+act5_rows4_end:
+	ADDQ $0x00000004, DI
+	SUBQ $0x00000001, DI
+	JLT  act5_rows1_end
+
+act5_rows1_group:
+	MOVQ n+8(FP), R9
+	MOVQ SI, R8
+	SUBQ $0x00000010, R9
+	JLT  act5_rows1_by16_end
+
+act5_rows1_by16_channels:
+	VMOVUPS       (R8), Y6
+	VINSERTF32X8  $0x01, 288(R8), Z6, Z6
+	VMOVUPS       64(R8), Y7
+	VINSERTF32X8  $0x01, 352(R8), Z7, Z7
+	VMOVUPS       (DX), Z0
+	VMOVUPS       (CX), Z1
+	VSUBPS        Z6, Z1, Z1
+	VMULPS        Z7, Z0, Z2
+	VXORPS        Z3, Z3, Z3
+	VCMPPS        $0x1e, Z3, Z1, K1
+	VMOVAPS       Z0, K1, Z2
+	VXORPS        Z3, Z3, Z3
+	VMINPS        Z1, Z3, Z1
+	VMOVUPS       Z2, (BX)
+	VMULPS        Z0, Z1, Z0
+	VCVTPS2PD     Y2, Z1
+	VADDPD        160(R8), Z1, Z1
+	VMOVUPD       Z1, 160(R8)
+	VEXTRACTF32X8 $0x01, Z2, Y1
+	VCVTPS2PD     Y1, Z1
+	VADDPD        448(R8), Z1, Z1
+	VMOVUPD       Z1, 448(R8)
+	VCVTPS2PD     Y0, Z1
+	VADDPD        224(R8), Z1, Z1
+	VMOVUPD       Z1, 224(R8)
+	VEXTRACTF32X8 $0x01, Z0, Y0
+	VCVTPS2PD     Y0, Z0
+	VADDPD        512(R8), Z0, Z0
+	VMOVUPD       Z0, 512(R8)
+	ADDQ          $0x00000040, CX
+	ADDQ          $0x00000040, DX
+	ADDQ          $0x00000040, BX
+	ADDQ          $0x00000240, R8
+	SUBQ          $0x00000010, R9
+	JGE           act5_rows1_by16_channels
+
+act5_rows1_by16_end:
+	ADDQ $0x00000010, R9
+	SUBQ $0x00000008, R9
+	JLT  act5_rows1_by8_end
+
+act5_rows1_by8_channels:
+	VMOVUPS   (R8), Y0
+	VMOVUPS   64(R8), Y3
+	VMOVUPS   (DX), Y1
+	VMOVUPS   (CX), Y2
+	VSUBPS    Y0, Y2, Y2
+	VMULPS    Y3, Y1, Y0
+	VXORPS    Y3, Y3, Y3
+	VCMPPS    $0x1e, Y3, Y2, K1
+	VMOVAPS   Y1, K1, Y0
+	VXORPS    Y3, Y3, Y3
+	VMINPS    Y2, Y3, Y2
+	VMOVUPS   Y0, (BX)
+	VMULPS    Y1, Y2, Y1
+	VCVTPS2PD Y0, Z0
+	VADDPD    160(R8), Z0, Z0
+	VMOVUPD   Z0, 160(R8)
+	VCVTPS2PD Y1, Z0
+	VADDPD    224(R8), Z0, Z0
+	VMOVUPD   Z0, 224(R8)
+	ADDQ      $0x00000020, CX
+	ADDQ      $0x00000020, DX
+	ADDQ      $0x00000020, BX
+	ADDQ      $0x00000120, R8
+	SUBQ      $0x00000008, R9
+	JGE       act5_rows1_by8_channels
+
+act5_rows1_by8_end:
+	ADDQ      $0x00000008, R9
+	JZ        act5_rows1_next
+	MOVL      $0xffffffff, R10
+	BZHIL     R9, R10, R10
+	KMOVW     R10, K1
+	VMOVUPS   (R8), Y0
+	VMOVUPS   64(R8), Y3
+	VMOVUPS.Z (DX), K1, Y1
+	VMOVUPS.Z (CX), K1, Y2
+	VSUBPS    Y0, Y2, Y2
+	VMULPS    Y3, Y1, Y0
+	VXORPS    Y3, Y3, Y3
+	VCMPPS    $0x1e, Y3, Y2, K2
+	VMOVAPS   Y1, K2, Y0
+	VXORPS    Y3, Y3, Y3
+	VMINPS    Y2, Y3, Y2
+	VMOVUPS   Y0, K1, (BX)
+	VMULPS    Y1, Y2, Y1
+	VCVTPS2PD Y0, Z0
+	VADDPD    160(R8), Z0, Z0
+	VMOVUPD   Z0, 160(R8)
+	VCVTPS2PD Y1, Z0
+	VADDPD    224(R8), Z0, Z0
+	VMOVUPD   Z0, 224(R8)
+
+act5_rows1_next:
+	// Back to the first channel, and on to the next rows.
+	MOVQ n+8(FP), R8
+	SUBQ R9, R8
+	SHLQ $0x02, R8
+	SUBQ R8, CX
+	ADDQ AX, CX
+	SUBQ R8, DX
+	ADDQ AX, DX
+	SUBQ R8, BX
+	ADDQ AX, BX
+	SUBQ $0x00000001, DI
+	JGE  act5_rows1_group
+
+act5_rows1_end:
+	ADDQ $0x00000001, DI
+	VZEROUPPER
+	RET
+
+act6_begin:
+	MOVQ stride+16(FP), AX
+	SHLQ $0x02, AX
+	MOVQ x_base+24(FP), CX
+	MOVQ dy_base+48(FP), DX
+	MOVQ dz_base+88(FP), BX
+	MOVQ s+72(FP), SI
+	MOVQ rows+0(FP), DI
+	LEAQ (AX)(AX*2), R8
+	SUBQ $0x00000004, DI
+	JLT  act6_rows4_end
+
+act6_rows4_group:
+	MOVQ n+8(FP), R10
+	MOVQ SI, R9
+	SUBQ $0x00000010, R10
+	JLT  act6_rows4_by16_end
+
+act6_rows4_by16_channels:
+	VMOVUPS       (R9), Y0
+	VINSERTF32X8  $0x01, 288(R9), Z0, Z0
+	VMOVUPS       (DX), Z1
+	VMOVUPS       (CX), Z2
+	VSUBPS        Z0, Z2, Z2
+	VBROADCASTSS  constant7<>+0(SB), Z3
+	VMULPS        Z3, Z2, Z3
+	VBROADCASTSS  constant8<>+0(SB), Z5
+	VMAXPS        Z3, Z5, Z3
+	VBROADCASTSS  constant9<>+0(SB), Z5
+	VMINPS        Z3, Z5, Z3
+	VBROADCASTSS  constant10<>+0(SB), Z5
+	VADDPS        Z5, Z3, Z5
+	VBROADCASTSS  constant10<>+0(SB), Z6
+	VSUBPS        Z6, Z5, Z6
+	VSUBPS        Z6, Z3, Z3
+	VPSLLD        $0x17, Z5, Z5
+	VBROADCASTSS  constant11<>+0(SB), Z6
+	VBROADCASTSS  constant12<>+0(SB), Z7
+	VFMADD213PS   Z7, Z3, Z6
+	VBROADCASTSS  constant13<>+0(SB), Z7
+	VFMADD213PS   Z7, Z3, Z6
+	VBROADCASTSS  constant14<>+0(SB), Z7
+	VFMADD213PS   Z7, Z3, Z6
+	VBROADCASTSS  constant15<>+0(SB), Z7
+	VFMADD213PS   Z7, Z3, Z6
+	VBROADCASTSS  constant16<>+0(SB), Z7
+	VFMADD213PS   Z7, Z3, Z6
+	VBROADCASTSS  constant16<>+0(SB), Z3
+	VFMADD213PS   Z3, Z6, Z5
+	VBROADCASTSS  constant16<>+0(SB), Z3
+	VDIVPS        Z5, Z3, Z3
+	VBROADCASTSS  constant16<>+0(SB), Z5
+	VSUBPS        Z3, Z5, Z5
+	VBROADCASTSS  constant16<>+0(SB), Z6
+	VFMADD213PS   Z6, Z2, Z5
+	VMULPS        Z3, Z5, Z3
+	VMULPS        Z1, Z3, Z3
+	VXORPS        Z5, Z5, Z5
+	VMINPS        Z2, Z5, Z2
+	VMOVUPS       Z3, (BX)
+	VMULPS        Z1, Z2, Z1
+	VMOVUPS       (DX)(AX*1), Z2
+	VMOVUPS       (CX)(AX*1), Z5
+	VSUBPS        Z0, Z5, Z5
+	VBROADCASTSS  constant7<>+0(SB), Z6
+	VMULPS        Z6, Z5, Z6
+	VBROADCASTSS  constant8<>+0(SB), Z7
+	VMAXPS        Z6, Z7, Z6
+	VBROADCASTSS  constant9<>+0(SB), Z7
+	VMINPS        Z6, Z7, Z6
+	VBROADCASTSS  constant10<>+0(SB), Z7
+	VADDPS        Z7, Z6, Z7
+	VBROADCASTSS  constant10<>+0(SB), Z8
+	VSUBPS        Z8, Z7, Z8
+	VSUBPS        Z8, Z6, Z6
+	VPSLLD        $0x17, Z7, Z7
+	VBROADCASTSS  constant11<>+0(SB), Z8
+	VBROADCASTSS  constant12<>+0(SB), Z9
+	VFMADD213PS   Z9, Z6, Z8
+	VBROADCASTSS  constant13<>+0(SB), Z9
+	VFMADD213PS   Z9, Z6, Z8
+	VBROADCASTSS  constant14<>+0(SB), Z9
+	VFMADD213PS   Z9, Z6, Z8
+	VBROADCASTSS  constant15<>+0(SB), Z9
+	VFMADD213PS   Z9, Z6, Z8
+	VBROADCASTSS  constant16<>+0(SB), Z9
+	VFMADD213PS   Z9, Z6, Z8
+	VBROADCASTSS  constant16<>+0(SB), Z6
+	VFMADD213PS   Z6, Z8, Z7
+	VBROADCASTSS  constant16<>+0(SB), Z6
+	VDIVPS        Z7, Z6, Z6
+	VBROADCASTSS  constant16<>+0(SB), Z7
+	VSUBPS        Z6, Z7, Z7
+	VBROADCASTSS  constant16<>+0(SB), Z8
+	VFMADD213PS   Z8, Z5, Z7
+	VMULPS        Z6, Z7, Z6
+	VMULPS        Z2, Z6, Z6
+	VXORPS        Z7, Z7, Z7
+	VMINPS        Z5, Z7, Z5
+	VMOVUPS       Z6, (BX)(AX*1)
+	VFMADD231PS   Z2, Z5, Z1
+	VADDPS        Z6, Z3, Z3
+	VMOVUPS       (DX)(AX*2), Z2
+	VMOVUPS       (CX)(AX*2), Z5
+	VSUBPS        Z0, Z5, Z5
+	VBROADCASTSS  constant7<>+0(SB), Z6
+	VMULPS        Z6, Z5, Z6
+	VBROADCASTSS  constant8<>+0(SB), Z7
+	VMAXPS        Z6, Z7, Z6
+	VBROADCASTSS  constant9<>+0(SB), Z7
+	VMINPS        Z6, Z7, Z6
+	VBROADCASTSS  constant10<>+0(SB), Z7
+	VADDPS        Z7, Z6, Z7
+	VBROADCASTSS  constant10<>+0(SB), Z8
+	VSUBPS        Z8, Z7, Z8
+	VSUBPS        Z8, Z6, Z6
+	VPSLLD        $0x17, Z7, Z7
+	VBROADCASTSS  constant11<>+0(SB), Z8
+	VBROADCASTSS  constant12<>+0(SB), Z9
+	VFMADD213PS   Z9, Z6, Z8
+	VBROADCASTSS  constant13<>+0(SB), Z9
+	VFMADD213PS   Z9, Z6, Z8
+	VBROADCASTSS  constant14<>+0(SB), Z9
+	VFMADD213PS   Z9, Z6, Z8
+	VBROADCASTSS  constant15<>+0(SB), Z9
+	VFMADD213PS   Z9, Z6, Z8
+	VBROADCASTSS  constant16<>+0(SB), Z9
+	VFMADD213PS   Z9, Z6, Z8
+	VBROADCASTSS  constant16<>+0(SB), Z6
+	VFMADD213PS   Z6, Z8, Z7
+	VBROADCASTSS  constant16<>+0(SB), Z6
+	VDIVPS        Z7, Z6, Z6
+	VBROADCASTSS  constant16<>+0(SB), Z7
+	VSUBPS        Z6, Z7, Z7
+	VBROADCASTSS  constant16<>+0(SB), Z8
+	VFMADD213PS   Z8, Z5, Z7
+	VMULPS        Z6, Z7, Z6
+	VMULPS        Z2, Z6, Z6
+	VXORPS        Z7, Z7, Z7
+	VMINPS        Z5, Z7, Z5
+	VMOVUPS       Z6, (BX)(AX*2)
+	VFMADD231PS   Z2, Z5, Z1
+	VMOVUPS       (DX)(R8*1), Z2
+	VMOVUPS       (CX)(R8*1), Z5
+	VSUBPS        Z0, Z5, Z5
+	VBROADCASTSS  constant7<>+0(SB), Z7
+	VMULPS        Z7, Z5, Z7
+	VBROADCASTSS  constant8<>+0(SB), Z8
+	VMAXPS        Z7, Z8, Z7
+	VBROADCASTSS  constant9<>+0(SB), Z8
+	VMINPS        Z7, Z8, Z7
+	VBROADCASTSS  constant10<>+0(SB), Z8
+	VADDPS        Z8, Z7, Z8
+	VBROADCASTSS  constant10<>+0(SB), Z9
+	VSUBPS        Z9, Z8, Z9
+	VSUBPS        Z9, Z7, Z7
+	VPSLLD        $0x17, Z8, Z8
+	VBROADCASTSS  constant11<>+0(SB), Z9
+	VBROADCASTSS  constant12<>+0(SB), Z10
+	VFMADD213PS   Z10, Z7, Z9
+	VBROADCASTSS  constant13<>+0(SB), Z10
+	VFMADD213PS   Z10, Z7, Z9
+	VBROADCASTSS  constant14<>+0(SB), Z10
+	VFMADD213PS   Z10, Z7, Z9
+	VBROADCASTSS  constant15<>+0(SB), Z10
+	VFMADD213PS   Z10, Z7, Z9
+	VBROADCASTSS  constant16<>+0(SB), Z10
+	VFMADD213PS   Z10, Z7, Z9
+	VBROADCASTSS  constant16<>+0(SB), Z7
+	VFMADD213PS   Z7, Z9, Z8
+	VBROADCASTSS  constant16<>+0(SB), Z7
+	VDIVPS        Z8, Z7, Z7
+	VBROADCASTSS  constant16<>+0(SB), Z8
+	VSUBPS        Z7, Z8, Z8
+	VBROADCASTSS  constant16<>+0(SB), Z9
+	VFMADD213PS   Z9, Z5, Z8
+	VMULPS        Z7, Z8, Z7
+	VMULPS        Z2, Z7, Z7
+	VXORPS        Z8, Z8, Z8
+	VMINPS        Z5, Z8, Z5
+	VMOVUPS       Z7, (BX)(R8*1)
+	VFMADD231PS   Z2, Z5, Z1
+	VADDPS        Z7, Z6, Z6
+	VADDPS        Z6, Z3, Z3
+	VCVTPS2PD     Y3, Z2
+	VADDPD        160(R9), Z2, Z2
+	VMOVUPD       Z2, 160(R9)
+	VEXTRACTF32X8 $0x01, Z3, Y0
+	VCVTPS2PD     Y0, Z2
+	VADDPD        448(R9), Z2, Z2
+	VMOVUPD       Z2, 448(R9)
+	VCVTPS2PD     Y1, Z2
+	VADDPD        224(R9), Z2, Z2
+	VMOVUPD       Z2, 224(R9)
+	VEXTRACTF32X8 $0x01, Z1, Y0
+	VCVTPS2PD     Y0, Z1
+	VADDPD        512(R9), Z1, Z1
+	VMOVUPD       Z1, 512(R9)
+	ADDQ          $0x00000040, CX
+	ADDQ          $0x00000040, DX
+	ADDQ          $0x00000040, BX
+	ADDQ          $0x00000240, R9
+	SUBQ          $0x00000010, R10
+	JGE           act6_rows4_by16_channels
+
+act6_rows4_by16_end:
+	ADDQ $0x00000010, R10
+	SUBQ $0x00000008, R10
+	JLT  act6_rows4_by8_end
+
+act6_rows4_by8_channels:
+	VMOVUPS      (R9), Y1
+	VMOVUPS      (DX), Y0
+	VMOVUPS      (CX), Y3
+	VSUBPS       Y1, Y3, Y3
+	VBROADCASTSS constant7<>+0(SB), Y2
+	VMULPS       Y2, Y3, Y2
+	VBROADCASTSS constant8<>+0(SB), Y4
+	VMAXPS       Y2, Y4, Y2
+	VBROADCASTSS constant9<>+0(SB), Y4
+	VMINPS       Y2, Y4, Y2
+	VBROADCASTSS constant10<>+0(SB), Y4
+	VADDPS       Y4, Y2, Y4
+	VBROADCASTSS constant10<>+0(SB), Y5
+	VSUBPS       Y5, Y4, Y5
+	VSUBPS       Y5, Y2, Y2
+	VPSLLD       $0x17, Y4, Y4
+	VBROADCASTSS constant11<>+0(SB), Y5
+	VBROADCASTSS constant12<>+0(SB), Y6
+	VFMADD213PS  Y6, Y2, Y5
+	VBROADCASTSS constant13<>+0(SB), Y6
+	VFMADD213PS  Y6, Y2, Y5
+	VBROADCASTSS constant14<>+0(SB), Y6
+	VFMADD213PS  Y6, Y2, Y5
+	VBROADCASTSS constant15<>+0(SB), Y6
+	VFMADD213PS  Y6, Y2, Y5
+	VBROADCASTSS constant16<>+0(SB), Y6
+	VFMADD213PS  Y6, Y2, Y5
+	VBROADCASTSS constant16<>+0(SB), Y2
+	VFMADD213PS  Y2, Y5, Y4
+	VBROADCASTSS constant16<>+0(SB), Y2
+	VDIVPS       Y4, Y2, Y2
+	VBROADCASTSS constant16<>+0(SB), Y4
+	VSUBPS       Y2, Y4, Y4
+	VBROADCASTSS constant16<>+0(SB), Y5
+	VFMADD213PS  Y5, Y3, Y4
+	VMULPS       Y2, Y4, Y2
+	VMULPS       Y0, Y2, Y2
+	VXORPS       Y4, Y4, Y4
+	VMINPS       Y3, Y4, Y3
+	VMOVUPS      Y2, (BX)
+	VMULPS       Y0, Y3, Y0
+	VMOVUPS      (DX)(AX*1), Y3
+	VMOVUPS      (CX)(AX*1), Y4
+	VSUBPS       Y1, Y4, Y4
+	VBROADCASTSS constant7<>+0(SB), Y5
+	VMULPS       Y5, Y4, Y5
+	VBROADCASTSS constant8<>+0(SB), Y6
+	VMAXPS       Y5, Y6, Y5
+	VBROADCASTSS constant9<>+0(SB), Y6
+	VMINPS       Y5, Y6, Y5
+	VBROADCASTSS constant10<>+0(SB), Y6
+	VADDPS       Y6, Y5, Y6
+	VBROADCASTSS constant10<>+0(SB), Y7
+	VSUBPS       Y7, Y6, Y7
+	VSUBPS       Y7, Y5, Y5
+	VPSLLD       $0x17, Y6, Y6
+	VBROADCASTSS constant11<>+0(SB), Y7
+	VBROADCASTSS constant12<>+0(SB), Y8
+	VFMADD213PS  Y8, Y5, Y7
+	VBROADCASTSS constant13<>+0(SB), Y8
+	VFMADD213PS  Y8, Y5, Y7
+	VBROADCASTSS constant14<>+0(SB), Y8
+	VFMADD213PS  Y8, Y5, Y7
+	VBROADCASTSS constant15<>+0(SB), Y8
+	VFMADD213PS  Y8, Y5, Y7
+	VBROADCASTSS constant16<>+0(SB), Y8
+	VFMADD213PS  Y8, Y5, Y7
+	VBROADCASTSS constant16<>+0(SB), Y5
+	VFMADD213PS  Y5, Y7, Y6
+	VBROADCASTSS constant16<>+0(SB), Y5
+	VDIVPS       Y6, Y5, Y5
+	VBROADCASTSS constant16<>+0(SB), Y6
+	VSUBPS       Y5, Y6, Y6
+	VBROADCASTSS constant16<>+0(SB), Y7
+	VFMADD213PS  Y7, Y4, Y6
+	VMULPS       Y5, Y6, Y5
+	VMULPS       Y3, Y5, Y5
+	VXORPS       Y6, Y6, Y6
+	VMINPS       Y4, Y6, Y4
+	VMOVUPS      Y5, (BX)(AX*1)
+	VFMADD231PS  Y3, Y4, Y0
+	VADDPS       Y5, Y2, Y2
+	VMOVUPS      (DX)(AX*2), Y3
+	VMOVUPS      (CX)(AX*2), Y4
+	VSUBPS       Y1, Y4, Y4
+	VBROADCASTSS constant7<>+0(SB), Y5
+	VMULPS       Y5, Y4, Y5
+	VBROADCASTSS constant8<>+0(SB), Y6
+	VMAXPS       Y5, Y6, Y5
+	VBROADCASTSS constant9<>+0(SB), Y6
+	VMINPS       Y5, Y6, Y5
+	VBROADCASTSS constant10<>+0(SB), Y6
+	VADDPS       Y6, Y5, Y6
+	VBROADCASTSS constant10<>+0(SB), Y7
+	VSUBPS       Y7, Y6, Y7
+	VSUBPS       Y7, Y5, Y5
+	VPSLLD       $0x17, Y6, Y6
+	VBROADCASTSS constant11<>+0(SB), Y7
+	VBROADCASTSS constant12<>+0(SB), Y8
+	VFMADD213PS  Y8, Y5, Y7
+	VBROADCASTSS constant13<>+0(SB), Y8
+	VFMADD213PS  Y8, Y5, Y7
+	VBROADCASTSS constant14<>+0(SB), Y8
+	VFMADD213PS  Y8, Y5, Y7
+	VBROADCASTSS constant15<>+0(SB), Y8
+	VFMADD213PS  Y8, Y5, Y7
+	VBROADCASTSS constant16<>+0(SB), Y8
+	VFMADD213PS  Y8, Y5, Y7
+	VBROADCASTSS constant16<>+0(SB), Y5
+	VFMADD213PS  Y5, Y7, Y6
+	VBROADCASTSS constant16<>+0(SB), Y5
+	VDIVPS       Y6, Y5, Y5
+	VBROADCASTSS constant16<>+0(SB), Y6
+	VSUBPS       Y5, Y6, Y6
+	VBROADCASTSS constant16<>+0(SB), Y7
+	VFMADD213PS  Y7, Y4, Y6
+	VMULPS       Y5, Y6, Y5
+	VMULPS       Y3, Y5, Y5
+	VXORPS       Y6, Y6, Y6
+	VMINPS       Y4, Y6, Y4
+	VMOVUPS      Y5, (BX)(AX*2)
+	VFMADD231PS  Y3, Y4, Y0
+	VMOVUPS      (DX)(R8*1), Y3
+	VMOVUPS      (CX)(R8*1), Y4
+	VSUBPS       Y1, Y4, Y4
+	VBROADCASTSS constant7<>+0(SB), Y1
+	VMULPS       Y1, Y4, Y1
+	VBROADCASTSS constant8<>+0(SB), Y6
+	VMAXPS       Y1, Y6, Y1
+	VBROADCASTSS constant9<>+0(SB), Y6
+	VMINPS       Y1, Y6, Y1
+	VBROADCASTSS constant10<>+0(SB), Y6
+	VADDPS       Y6, Y1, Y6
+	VBROADCASTSS constant10<>+0(SB), Y7
+	VSUBPS       Y7, Y6, Y7
+	VSUBPS       Y7, Y1, Y1
+	VPSLLD       $0x17, Y6, Y6
+	VBROADCASTSS constant11<>+0(SB), Y7
+	VBROADCASTSS constant12<>+0(SB), Y8
+	VFMADD213PS  Y8, Y1, Y7
+	VBROADCASTSS constant13<>+0(SB), Y8
+	VFMADD213PS  Y8, Y1, Y7
+	VBROADCASTSS constant14<>+0(SB), Y8
+	VFMADD213PS  Y8, Y1, Y7
+	VBROADCASTSS constant15<>+0(SB), Y8
+	VFMADD213PS  Y8, Y1, Y7
+	VBROADCASTSS constant16<>+0(SB), Y8
+	VFMADD213PS  Y8, Y1, Y7
+	VBROADCASTSS constant16<>+0(SB), Y1
+	VFMADD213PS  Y1, Y7, Y6
+	VBROADCASTSS constant16<>+0(SB), Y1
+	VDIVPS       Y6, Y1, Y1
+	VBROADCASTSS constant16<>+0(SB), Y6
+	VSUBPS       Y1, Y6, Y6
+	VBROADCASTSS constant16<>+0(SB), Y7
+	VFMADD213PS  Y7, Y4, Y6
+	VMULPS       Y1, Y6, Y1
+	VMULPS       Y3, Y1, Y1
+	VXORPS       Y6, Y6, Y6
+	VMINPS       Y4, Y6, Y4
+	VMOVUPS      Y1, (BX)(R8*1)
+	VFMADD231PS  Y3, Y4, Y0
+	VADDPS       Y1, Y5, Y5
+	VADDPS       Y5, Y2, Y2
+	VCVTPS2PD    Y2, Z1
+	VADDPD       160(R9), Z1, Z1
+	VMOVUPD      Z1, 160(R9)
+	VCVTPS2PD    Y0, Z1
+	VADDPD       224(R9), Z1, Z1
+	VMOVUPD      Z1, 224(R9)
+	ADDQ         $0x00000020, CX
+	ADDQ         $0x00000020, DX
+	ADDQ         $0x00000020, BX
+	ADDQ         $0x00000120, R9
+	SUBQ         $0x00000008, R10
+	JGE          act6_rows4_by8_channels
+
+act6_rows4_by8_end:
+	ADDQ         $0x00000008, R10
+	JZ           act6_rows4_next
+	MOVL         $0xffffffff, R11
+	BZHIL        R10, R11, R11
+	KMOVW        R11, K1
+	VMOVUPS      (R9), Y1
+	VMOVUPS.Z    (DX), K1, Y0
+	VMOVUPS.Z    (CX), K1, Y3
+	VSUBPS       Y1, Y3, Y3
+	VBROADCASTSS constant7<>+0(SB), Y2
+	VMULPS       Y2, Y3, Y2
+	VBROADCASTSS constant8<>+0(SB), Y4
+	VMAXPS       Y2, Y4, Y2
+	VBROADCASTSS constant9<>+0(SB), Y4
+	VMINPS       Y2, Y4, Y2
+	VBROADCASTSS constant10<>+0(SB), Y4
+	VADDPS       Y4, Y2, Y4
+	VBROADCASTSS constant10<>+0(SB), Y5
+	VSUBPS       Y5, Y4, Y5
+	VSUBPS       Y5, Y2, Y2
+	VPSLLD       $0x17, Y4, Y4
+	VBROADCASTSS constant11<>+0(SB), Y5
+	VBROADCASTSS constant12<>+0(SB), Y6
+	VFMADD213PS  Y6, Y2, Y5
+	VBROADCASTSS constant13<>+0(SB), Y6
+	VFMADD213PS  Y6, Y2, Y5
+	VBROADCASTSS constant14<>+0(SB), Y6
+	VFMADD213PS  Y6, Y2, Y5
+	VBROADCASTSS constant15<>+0(SB), Y6
+	VFMADD213PS  Y6, Y2, Y5
+	VBROADCASTSS constant16<>+0(SB), Y6
+	VFMADD213PS  Y6, Y2, Y5
+	VBROADCASTSS constant16<>+0(SB), Y2
+	VFMADD213PS  Y2, Y5, Y4
+	VBROADCASTSS constant16<>+0(SB), Y2
+	VDIVPS       Y4, Y2, Y2
+	VBROADCASTSS constant16<>+0(SB), Y4
+	VSUBPS       Y2, Y4, Y4
+	VBROADCASTSS constant16<>+0(SB), Y5
+	VFMADD213PS  Y5, Y3, Y4
+	VMULPS       Y2, Y4, Y2
+	VMULPS       Y0, Y2, Y2
+	VXORPS       Y4, Y4, Y4
+	VMINPS       Y3, Y4, Y3
+	VMOVUPS      Y2, K1, (BX)
+	VMULPS       Y0, Y3, Y0
+	VMOVUPS.Z    (DX)(AX*1), K1, Y3
+	VMOVUPS.Z    (CX)(AX*1), K1, Y4
+	VSUBPS       Y1, Y4, Y4
+	VBROADCASTSS constant7<>+0(SB), Y5
+	VMULPS       Y5, Y4, Y5
+	VBROADCASTSS constant8<>+0(SB), Y6
+	VMAXPS       Y5, Y6, Y5
+	VBROADCASTSS constant9<>+0(SB), Y6
+	VMINPS       Y5, Y6, Y5
+	VBROADCASTSS constant10<>+0(SB), Y6
+	VADDPS       Y6, Y5, Y6
+	VBROADCASTSS constant10<>+0(SB), Y7
+	VSUBPS       Y7, Y6, Y7
+	VSUBPS       Y7, Y5, Y5
+	VPSLLD       $0x17, Y6, Y6
+	VBROADCASTSS constant11<>+0(SB), Y7
+	VBROADCASTSS constant12<>+0(SB), Y8
+	VFMADD213PS  Y8, Y5, Y7
+	VBROADCASTSS constant13<>+0(SB), Y8
+	VFMADD213PS  Y8, Y5, Y7
+	VBROADCASTSS constant14<>+0(SB), Y8
+	VFMADD213PS  Y8, Y5, Y7
+	VBROADCASTSS constant15<>+0(SB), Y8
+	VFMADD213PS  Y8, Y5, Y7
+	VBROADCASTSS constant16<>+0(SB), Y8
+	VFMADD213PS  Y8, Y5, Y7
+	VBROADCASTSS constant16<>+0(SB), Y5
+	VFMADD213PS  Y5, Y7, Y6
+	VBROADCASTSS constant16<>+0(SB), Y5
+	VDIVPS       Y6, Y5, Y5
+	VBROADCASTSS constant16<>+0(SB), Y6
+	VSUBPS       Y5, Y6, Y6
+	VBROADCASTSS constant16<>+0(SB), Y7
+	VFMADD213PS  Y7, Y4, Y6
+	VMULPS       Y5, Y6, Y5
+	VMULPS       Y3, Y5, Y5
+	VXORPS       Y6, Y6, Y6
+	VMINPS       Y4, Y6, Y4
+	VMOVUPS      Y5, K1, (BX)(AX*1)
+	VFMADD231PS  Y3, Y4, Y0
+	VADDPS       Y5, Y2, Y2
+	VMOVUPS.Z    (DX)(AX*2), K1, Y3
+	VMOVUPS.Z    (CX)(AX*2), K1, Y4
+	VSUBPS       Y1, Y4, Y4
+	VBROADCASTSS constant7<>+0(SB), Y5
+	VMULPS       Y5, Y4, Y5
+	VBROADCASTSS constant8<>+0(SB), Y6
+	VMAXPS       Y5, Y6, Y5
+	VBROADCASTSS constant9<>+0(SB), Y6
+	VMINPS       Y5, Y6, Y5
+	VBROADCASTSS constant10<>+0(SB), Y6
+	VADDPS       Y6, Y5, Y6
+	VBROADCASTSS constant10<>+0(SB), Y7
+	VSUBPS       Y7, Y6, Y7
+	VSUBPS       Y7, Y5, Y5
+	VPSLLD       $0x17, Y6, Y6
+	VBROADCASTSS constant11<>+0(SB), Y7
+	VBROADCASTSS constant12<>+0(SB), Y8
+	VFMADD213PS  Y8, Y5, Y7
+	VBROADCASTSS constant13<>+0(SB), Y8
+	VFMADD213PS  Y8, Y5, Y7
+	VBROADCASTSS constant14<>+0(SB), Y8
+	VFMADD213PS  Y8, Y5, Y7
+	VBROADCASTSS constant15<>+0(SB), Y8
+	VFMADD213PS  Y8, Y5, Y7
+	VBROADCASTSS constant16<>+0(SB), Y8
+	VFMADD213PS  Y8, Y5, Y7
+	VBROADCASTSS constant16<>+0(SB), Y5
+	VFMADD213PS  Y5, Y7, Y6
+	VBROADCASTSS constant16<>+0(SB), Y5
+	VDIVPS       Y6, Y5, Y5
+	VBROADCASTSS constant16<>+0(SB), Y6
+	VSUBPS       Y5, Y6, Y6
+	VBROADCASTSS constant16<>+0(SB), Y7
+	VFMADD213PS  Y7, Y4, Y6
+	VMULPS       Y5, Y6, Y5
+	VMULPS       Y3, Y5, Y5
+	VXORPS       Y6, Y6, Y6
+	VMINPS       Y4, Y6, Y4
+	VMOVUPS      Y5, K1, (BX)(AX*2)
+	VFMADD231PS  Y3, Y4, Y0
+	VMOVUPS.Z    (DX)(R8*1), K1, Y3
+	VMOVUPS.Z    (CX)(R8*1), K1, Y4
+	VSUBPS       Y1, Y4, Y4
+	VBROADCASTSS constant7<>+0(SB), Y1
+	VMULPS       Y1, Y4, Y1
+	VBROADCASTSS constant8<>+0(SB), Y6
+	VMAXPS       Y1, Y6, Y1
+	VBROADCASTSS constant9<>+0(SB), Y6
+	VMINPS       Y1, Y6, Y1
+	VBROADCASTSS constant10<>+0(SB), Y6
+	VADDPS       Y6, Y1, Y6
+	VBROADCASTSS constant10<>+0(SB), Y7
+	VSUBPS       Y7, Y6, Y7
+	VSUBPS       Y7, Y1, Y1
+	VPSLLD       $0x17, Y6, Y6
+	VBROADCASTSS constant11<>+0(SB), Y7
+	VBROADCASTSS constant12<>+0(SB), Y8
+	VFMADD213PS  Y8, Y1, Y7
+	VBROADCASTSS constant13<>+0(SB), Y8
+	VFMADD213PS  Y8, Y1, Y7
+	VBROADCASTSS constant14<>+0(SB), Y8
+	VFMADD213PS  Y8, Y1, Y7
+	VBROADCASTSS constant15<>+0(SB), Y8
+	VFMADD213PS  Y8, Y1, Y7
+	VBROADCASTSS constant16<>+0(SB), Y8
+	VFMADD213PS  Y8, Y1, Y7
+	VBROADCASTSS constant16<>+0(SB), Y1
+	VFMADD213PS  Y1, Y7, Y6
+	VBROADCASTSS constant16<>+0(SB), Y1
+	VDIVPS       Y6, Y1, Y1
+	VBROADCASTSS constant16<>+0(SB), Y6
+	VSUBPS       Y1, Y6, Y6
+	VBROADCASTSS constant16<>+0(SB), Y7
+	VFMADD213PS  Y7, Y4, Y6
+	VMULPS       Y1, Y6, Y1
+	VMULPS       Y3, Y1, Y1
+	VXORPS       Y6, Y6, Y6
+	VMINPS       Y4, Y6, Y4
+	VMOVUPS      Y1, K1, (BX)(R8*1)
+	VFMADD231PS  Y3, Y4, Y0
+	VADDPS       Y1, Y5, Y5
+	VADDPS       Y5, Y2, Y2
+	VCVTPS2PD    Y2, Z1
+	VADDPD       160(R9), Z1, Z1
+	VMOVUPD      Z1, 160(R9)
+	VCVTPS2PD    Y0, Z1
+	VADDPD       224(R9), Z1, Z1
+	VMOVUPD      Z1, 224(R9)
+
+act6_rows4_next:
+	// Back to the first channel, and on to the next rows.
+	MOVQ n+8(FP), R9
+	SUBQ R10, R9
+	SHLQ $0x02, R9
+	SUBQ R9, CX
+	LEAQ (CX)(AX*4), CX
+	SUBQ R9, DX
+	LEAQ (DX)(AX*4), DX
+	SUBQ R9, BX
+	LEAQ (BX)(AX*4), BX
+	SUBQ $0x00000004, DI
+	JGE  act6_rows4_group
+
+act6_rows4_end:
+	ADDQ $0x00000004, DI
+	SUBQ $0x00000001, DI
+	JLT  act6_rows1_end
+
+act6_rows1_group:
+	MOVQ n+8(FP), R9
+	MOVQ SI, R8
+	SUBQ $0x00000010, R9
+	JLT  act6_rows1_by16_end
+
+act6_rows1_by16_channels:
+	VMOVUPS       (R8), Y4
+	VINSERTF32X8  $0x01, 288(R8), Z4, Z4
+	VMOVUPS       (DX), Z0
+	VMOVUPS       (CX), Z1
+	VSUBPS        Z4, Z1, Z1
+	VBROADCASTSS  constant7<>+0(SB), Z2
+	VMULPS        Z2, Z1, Z2
+	VBROADCASTSS  constant8<>+0(SB), Z3
+	VMAXPS        Z2, Z3, Z2
+	VBROADCASTSS  constant9<>+0(SB), Z3
+	VMINPS        Z2, Z3, Z2
+	VBROADCASTSS  constant10<>+0(SB), Z3
+	VADDPS        Z3, Z2, Z3
+	VBROADCASTSS  constant10<>+0(SB), Z5
+	VSUBPS        Z5, Z3, Z5
+	VSUBPS        Z5, Z2, Z2
+	VPSLLD        $0x17, Z3, Z3
+	VBROADCASTSS  constant11<>+0(SB), Z5
+	VBROADCASTSS  constant12<>+0(SB), Z6
+	VFMADD213PS   Z6, Z2, Z5
+	VBROADCASTSS  constant13<>+0(SB), Z6
+	VFMADD213PS   Z6, Z2, Z5
+	VBROADCASTSS  constant14<>+0(SB), Z6
+	VFMADD213PS   Z6, Z2, Z5
+	VBROADCASTSS  constant15<>+0(SB), Z6
+	VFMADD213PS   Z6, Z2, Z5
+	VBROADCASTSS  constant16<>+0(SB), Z6
+	VFMADD213PS   Z6, Z2, Z5
+	VBROADCASTSS  constant16<>+0(SB), Z2
+	VFMADD213PS   Z2, Z5, Z3
+	VBROADCASTSS  constant16<>+0(SB), Z2
+	VDIVPS        Z3, Z2, Z2
+	VBROADCASTSS  constant16<>+0(SB), Z3
+	VSUBPS        Z2, Z3, Z3
+	VBROADCASTSS  constant16<>+0(SB), Z5
+	VFMADD213PS   Z5, Z1, Z3
+	VMULPS        Z2, Z3, Z2
+	VMULPS        Z0, Z2, Z2
+	VXORPS        Z3, Z3, Z3
+	VMINPS        Z1, Z3, Z1
+	VMOVUPS       Z2, (BX)
+	VMULPS        Z0, Z1, Z0
+	VCVTPS2PD     Y2, Z1
+	VADDPD        160(R8), Z1, Z1
+	VMOVUPD       Z1, 160(R8)
+	VEXTRACTF32X8 $0x01, Z2, Y1
+	VCVTPS2PD     Y1, Z1
+	VADDPD        448(R8), Z1, Z1
+	VMOVUPD       Z1, 448(R8)
+	VCVTPS2PD     Y0, Z1
+	VADDPD        224(R8), Z1, Z1
+	VMOVUPD       Z1, 224(R8)
+	VEXTRACTF32X8 $0x01, Z0, Y0
+	VCVTPS2PD     Y0, Z0
+	VADDPD        512(R8), Z0, Z0
+	VMOVUPD       Z0, 512(R8)
+	ADDQ          $0x00000040, CX
+	ADDQ          $0x00000040, DX
+	ADDQ          $0x00000040, BX
+	ADDQ          $0x00000240, R8
+	SUBQ          $0x00000010, R9
+	JGE           act6_rows1_by16_channels
+
+act6_rows1_by16_end:
+	ADDQ $0x00000010, R9
+	SUBQ $0x00000008, R9
+	JLT  act6_rows1_by8_end
+
+act6_rows1_by8_channels:
+	VMOVUPS      (R8), Y0
+	VMOVUPS      (DX), Y1
+	VMOVUPS      (CX), Y2
+	VSUBPS       Y0, Y2, Y2
+	VBROADCASTSS constant7<>+0(SB), Y0
+	VMULPS       Y0, Y2, Y0
+	VBROADCASTSS constant8<>+0(SB), Y3
+	VMAXPS       Y0, Y3, Y0
+	VBROADCASTSS constant9<>+0(SB), Y3
+	VMINPS       Y0, Y3, Y0
+	VBROADCASTSS constant10<>+0(SB), Y3
+	VADDPS       Y3, Y0, Y3
+	VBROADCASTSS constant10<>+0(SB), Y4
+	VSUBPS       Y4, Y3, Y4
+	VSUBPS       Y4, Y0, Y0
+	VPSLLD       $0x17, Y3, Y3
+	VBROADCASTSS constant11<>+0(SB), Y4
+	VBROADCASTSS constant12<>+0(SB), Y5
+	VFMADD213PS  Y5, Y0, Y4
+	VBROADCASTSS constant13<>+0(SB), Y5
+	VFMADD213PS  Y5, Y0, Y4
+	VBROADCASTSS constant14<>+0(SB), Y5
+	VFMADD213PS  Y5, Y0, Y4
+	VBROADCASTSS constant15<>+0(SB), Y5
+	VFMADD213PS  Y5, Y0, Y4
+	VBROADCASTSS constant16<>+0(SB), Y5
+	VFMADD213PS  Y5, Y0, Y4
+	VBROADCASTSS constant16<>+0(SB), Y0
+	VFMADD213PS  Y0, Y4, Y3
+	VBROADCASTSS constant16<>+0(SB), Y0
+	VDIVPS       Y3, Y0, Y0
+	VBROADCASTSS constant16<>+0(SB), Y3
+	VSUBPS       Y0, Y3, Y3
+	VBROADCASTSS constant16<>+0(SB), Y4
+	VFMADD213PS  Y4, Y2, Y3
+	VMULPS       Y0, Y3, Y0
+	VMULPS       Y1, Y0, Y0
+	VXORPS       Y3, Y3, Y3
+	VMINPS       Y2, Y3, Y2
+	VMOVUPS      Y0, (BX)
+	VMULPS       Y1, Y2, Y1
+	VCVTPS2PD    Y0, Z0
+	VADDPD       160(R8), Z0, Z0
+	VMOVUPD      Z0, 160(R8)
+	VCVTPS2PD    Y1, Z0
+	VADDPD       224(R8), Z0, Z0
+	VMOVUPD      Z0, 224(R8)
+	ADDQ         $0x00000020, CX
+	ADDQ         $0x00000020, DX
+	ADDQ         $0x00000020, BX
+	ADDQ         $0x00000120, R8
+	SUBQ         $0x00000008, R9
+	JGE          act6_rows1_by8_channels
+
+act6_rows1_by8_end:
+	ADDQ         $0x00000008, R9
+	JZ           act6_rows1_next
+	MOVL         $0xffffffff, R10
+	BZHIL        R9, R10, R10
+	KMOVW        R10, K1
+	VMOVUPS      (R8), Y0
+	VMOVUPS.Z    (DX), K1, Y1
+	VMOVUPS.Z    (CX), K1, Y2
+	VSUBPS       Y0, Y2, Y2
+	VBROADCASTSS constant7<>+0(SB), Y0
+	VMULPS       Y0, Y2, Y0
+	VBROADCASTSS constant8<>+0(SB), Y3
+	VMAXPS       Y0, Y3, Y0
+	VBROADCASTSS constant9<>+0(SB), Y3
+	VMINPS       Y0, Y3, Y0
+	VBROADCASTSS constant10<>+0(SB), Y3
+	VADDPS       Y3, Y0, Y3
+	VBROADCASTSS constant10<>+0(SB), Y4
+	VSUBPS       Y4, Y3, Y4
+	VSUBPS       Y4, Y0, Y0
+	VPSLLD       $0x17, Y3, Y3
+	VBROADCASTSS constant11<>+0(SB), Y4
+	VBROADCASTSS constant12<>+0(SB), Y5
+	VFMADD213PS  Y5, Y0, Y4
+	VBROADCASTSS constant13<>+0(SB), Y5
+	VFMADD213PS  Y5, Y0, Y4
+	VBROADCASTSS constant14<>+0(SB), Y5
+	VFMADD213PS  Y5, Y0, Y4
+	VBROADCASTSS constant15<>+0(SB), Y5
+	VFMADD213PS  Y5, Y0, Y4
+	VBROADCASTSS constant16<>+0(SB), Y5
+	VFMADD213PS  Y5, Y0, Y4
+	VBROADCASTSS constant16<>+0(SB), Y0
+	VFMADD213PS  Y0, Y4, Y3
+	VBROADCASTSS constant16<>+0(SB), Y0
+	VDIVPS       Y3, Y0, Y0
+	VBROADCASTSS constant16<>+0(SB), Y3
+	VSUBPS       Y0, Y3, Y3
+	VBROADCASTSS constant16<>+0(SB), Y4
+	VFMADD213PS  Y4, Y2, Y3
+	VMULPS       Y0, Y3, Y0
+	VMULPS       Y1, Y0, Y0
+	VXORPS       Y3, Y3, Y3
+	VMINPS       Y2, Y3, Y2
+	VMOVUPS      Y0, K1, (BX)
+	VMULPS       Y1, Y2, Y1
+	VCVTPS2PD    Y0, Z0
+	VADDPD       160(R8), Z0, Z0
+	VMOVUPD      Z0, 160(R8)
+	VCVTPS2PD    Y1, Z0
+	VADDPD       224(R8), Z0, Z0
+	VMOVUPD      Z0, 224(R8)
+
+act6_rows1_next:
+	// Back to the first channel, and on to the next rows.
+	MOVQ n+8(FP), R8
+	SUBQ R9, R8
+	SHLQ $0x02, R8
+	SUBQ R8, CX
+	ADDQ AX, CX
+	SUBQ R8, DX
+	ADDQ AX, DX
+	SUBQ R8, BX
+	ADDQ AX, BX
+	SUBQ $0x00000001, DI
+	JGE  act6_rows1_group
+
+act6_rows1_end:
 	ADDQ $0x00000001, DI
 	VZEROUPPER
 	RET
@@ -119967,8 +123678,8 @@ values_end:
 // func interpolateSIMD(dst []float32, near []float32, far []float32)
 // Requires: AVX
 TEXT ·interpolateSIMD(SB), NOSPLIT, $0-72
-	VBROADCASTSS constant11<>+0(SB), Y0
-	VBROADCASTSS constant12<>+0(SB), Y1
+	VBROADCASTSS constant20<>+0(SB), Y0
+	VBROADCASTSS constant21<>+0(SB), Y1
 	MOVQ         dst_base+0(FP), AX
 	MOVQ         near_base+24(FP), CX
 	MOVQ         far_base+48(FP), DX
@@ -120041,17 +123752,17 @@ values_end:
 	VZEROUPPER
 	RET
 
-DATA constant11<>+0(SB)/4, $(0.75)
-GLOBL constant11<>(SB), RODATA|NOPTR, $4
+DATA constant20<>+0(SB)/4, $(0.75)
+GLOBL constant20<>(SB), RODATA|NOPTR, $4
 
-DATA constant12<>+0(SB)/4, $(0.25)
-GLOBL constant12<>(SB), RODATA|NOPTR, $4
+DATA constant21<>+0(SB)/4, $(0.25)
+GLOBL constant21<>(SB), RODATA|NOPTR, $4
 
 // func collectSIMD(dst []float32, before []float32, first []float32, second []float32, after []float32)
 // Requires: AVX
 TEXT ·collectSIMD(SB), NOSPLIT, $0-120
-	VBROADCASTSS constant11<>+0(SB), Y0
-	VBROADCASTSS constant12<>+0(SB), Y1
+	VBROADCASTSS constant20<>+0(SB), Y0
+	VBROADCASTSS constant21<>+0(SB), Y1
 	MOVQ         dst_base+0(FP), AX
 	MOVQ         before_base+24(FP), CX
 	MOVQ         first_base+48(FP), DX

@@ -63,6 +63,36 @@ DATA table1<>+24(SB)/4, $0x00000000
 DATA table1<>+28(SB)/4, $0x00000000
 GLOBL table1<>(SB), RODATA|NOPTR, $32
 
+DATA constant7<>+0(SB)/4, $(-1.442695)
+GLOBL constant7<>(SB), RODATA|NOPTR, $4
+
+DATA constant8<>+0(SB)/4, $(-40.0)
+GLOBL constant8<>(SB), RODATA|NOPTR, $4
+
+DATA constant9<>+0(SB)/4, $(40.0)
+GLOBL constant9<>(SB), RODATA|NOPTR, $4
+
+DATA constant10<>+0(SB)/4, $(12583039.0)
+GLOBL constant10<>(SB), RODATA|NOPTR, $4
+
+DATA constant11<>+0(SB)/4, $(0.0013264742)
+GLOBL constant11<>(SB), RODATA|NOPTR, $4
+
+DATA constant12<>+0(SB)/4, $(0.009671518)
+GLOBL constant12<>(SB), RODATA|NOPTR, $4
+
+DATA constant13<>+0(SB)/4, $(0.055507336)
+GLOBL constant13<>(SB), RODATA|NOPTR, $4
+
+DATA constant14<>+0(SB)/4, $(0.24022242)
+GLOBL constant14<>(SB), RODATA|NOPTR, $4
+
+DATA constant15<>+0(SB)/4, $(0.693147)
+GLOBL constant15<>(SB), RODATA|NOPTR, $4
+
+DATA constant16<>+0(SB)/4, $(1.0)
+GLOBL constant16<>(SB), RODATA|NOPTR, $4
+
 DATA table2<>+0(SB)/4, $0x40c00000
 DATA table2<>+4(SB)/4, $0x40c00000
 DATA table2<>+8(SB)/4, $0x40c00000
@@ -73,11 +103,11 @@ DATA table2<>+24(SB)/4, $0x40c00000
 DATA table2<>+28(SB)/4, $0x40c00000
 GLOBL table2<>(SB), RODATA|NOPTR, $32
 
-DATA constant7<>+0(SB)/4, $(0.33333334)
-GLOBL constant7<>(SB), RODATA|NOPTR, $4
+DATA constant17<>+0(SB)/4, $(0.33333334)
+GLOBL constant17<>(SB), RODATA|NOPTR, $4
 
-DATA constant8<>+0(SB)/4, $(0.5)
-GLOBL constant8<>(SB), RODATA|NOPTR, $4
+DATA constant18<>+0(SB)/4, $(0.5)
+GLOBL constant18<>(SB), RODATA|NOPTR, $4
 
 DATA table3<>+0(SB)/4, $0x40400000
 DATA table3<>+4(SB)/4, $0x40400000
@@ -109,11 +139,8 @@ DATA table5<>+24(SB)/4, $0xc0400000
 DATA table5<>+28(SB)/4, $0xc0400000
 GLOBL table5<>(SB), RODATA|NOPTR, $32
 
-DATA constant9<>+0(SB)/4, $(-3.0)
-GLOBL constant9<>(SB), RODATA|NOPTR, $4
-
-DATA constant10<>+0(SB)/4, $(1.0)
-GLOBL constant10<>(SB), RODATA|NOPTR, $4
+DATA constant19<>+0(SB)/4, $(-3.0)
+GLOBL constant19<>(SB), RODATA|NOPTR, $4
 
 DATA table6<>+0(SB)/4, $0x80000000
 DATA table6<>+4(SB)/4, $0x80000000
@@ -827,11 +854,11 @@ DATA table39<>+24(SB)/4, $0x0001c5a2
 DATA table39<>+28(SB)/4, $0x0001c5a2
 GLOBL table39<>(SB), RODATA|NOPTR, $32
 
-DATA constant11<>+0(SB)/4, $(0.75)
-GLOBL constant11<>(SB), RODATA|NOPTR, $4
+DATA constant20<>+0(SB)/4, $(0.75)
+GLOBL constant20<>(SB), RODATA|NOPTR, $4
 
-DATA constant12<>+0(SB)/4, $(0.25)
-GLOBL constant12<>(SB), RODATA|NOPTR, $4
+DATA constant21<>+0(SB)/4, $(0.25)
+GLOBL constant21<>(SB), RODATA|NOPTR, $4
 
 TEXT load4<>(SB), NOSPLIT|NOFRAME, $0
 	MOVD RSP, R17
@@ -80662,6 +80689,10 @@ TEXT ·normBandSIMD(SB), NOSPLIT, $80-96
 	BEQ act3_begin
 	CMPW $4, R0
 	BEQ act4_begin
+	CMPW $5, R0
+	BEQ act5_begin
+	CMPW $6, R0
+	BEQ act6_begin
 	MOVD x_base+24(FP), R0
 	MOVD y_base+64(FP), R1
 	MOVD s+48(FP), R2
@@ -81221,6 +81252,391 @@ act4_eight_pixel:
 	ADD R6, R1
 	ADD $288, R2
 act4_end:
+	RET
+act5_begin:
+	MOVD x_base+24(FP), R0
+	MOVD y_base+64(FP), R1
+	MOVD s+48(FP), R2
+	MOVD stride+16(FP), R3
+	LSL $2, R3
+	MOVD block+88(FP), R6
+	LSL $2, R6
+	MOVD n+8(FP), R7
+	SUBS $16, R7
+	BLT act5_last
+act5_channels:
+	FLDPQ 0(R2), (F0, F1)
+	FLDPQ 64(R2), (F2, F3)
+	FLDPQ 288(R2), (F4, F5)
+	FLDPQ 352(R2), (F6, F7)
+	MOVD R0, R8
+	MOVD cols+0(FP), R10
+	MOVD R1, R9
+act5_sixteen_pixel:
+	FLDPQ 0(R8), (F8, F9)
+	WORD $0x4ea0d508 // fsub v8.4s, v8.4s, v0.4s
+	WORD $0x4ea1d529 // fsub v9.4s, v9.4s, v1.4s
+	WORD $0x6e22dd0a // fmul v10.4s, v8.4s, v2.4s
+	WORD $0x6e23dd2b // fmul v11.4s, v9.4s, v3.4s
+	MOVD $table1<>(SB), R19
+	FLDPQ 0(R19), (F12, F13)
+	WORD $0x6eace50c // fcmgt v12.4s, v8.4s, v12.4s
+	WORD $0x6eade52d // fcmgt v13.4s, v9.4s, v13.4s
+	WORD $0x4ea0a98c // cmlt v12.4s, v12.4s, #0
+	WORD $0x6e6a1d0c // bsl v12.16b, v8.16b, v10.16b
+	WORD $0x4ea0a9a8 // cmlt v8.4s, v13.4s, #0
+	WORD $0x6e6b1d28 // bsl v8.16b, v9.16b, v11.16b
+	FSTPQ (F12, F8), 0(R9)
+	FLDPQ 32(R8), (F8, F9)
+	WORD $0x4ea4d508 // fsub v8.4s, v8.4s, v4.4s
+	WORD $0x4ea5d529 // fsub v9.4s, v9.4s, v5.4s
+	WORD $0x6e26dd0a // fmul v10.4s, v8.4s, v6.4s
+	WORD $0x6e27dd2b // fmul v11.4s, v9.4s, v7.4s
+	FLDPQ 0(R19), (F12, F13)
+	WORD $0x6eace50c // fcmgt v12.4s, v8.4s, v12.4s
+	WORD $0x6eade52d // fcmgt v13.4s, v9.4s, v13.4s
+	WORD $0x4ea0a98c // cmlt v12.4s, v12.4s, #0
+	WORD $0x6e6a1d0c // bsl v12.16b, v8.16b, v10.16b
+	WORD $0x4ea0a9a8 // cmlt v8.4s, v13.4s, #0
+	WORD $0x6e6b1d28 // bsl v8.16b, v9.16b, v11.16b
+	ADD R6<<0, R9, R20
+	FSTPQ (F12, F8), 0(R20)
+	ADD R3, R8
+	ADD $32, R9
+	SUBS $1, R10
+	BNE act5_sixteen_pixel
+	ADD $64, R0
+	ADD R6, R1
+	ADD R6, R1
+	ADD $576, R2
+	SUBS $16, R7
+	BGE act5_channels
+act5_last:
+	ADDS $16, R7
+	BEQ act5_end
+	FLDPQ 0(R2), (F0, F1)
+	FLDPQ 64(R2), (F2, F3)
+	MOVD R0, R7
+	MOVD cols+0(FP), R9
+	MOVD R1, R8
+act5_eight_pixel:
+	FLDPQ 0(R7), (F4, F5)
+	WORD $0x4ea0d484 // fsub v4.4s, v4.4s, v0.4s
+	WORD $0x4ea1d4a5 // fsub v5.4s, v5.4s, v1.4s
+	WORD $0x6e22dc86 // fmul v6.4s, v4.4s, v2.4s
+	WORD $0x6e23dca7 // fmul v7.4s, v5.4s, v3.4s
+	MOVD $table1<>(SB), R19
+	FLDPQ 0(R19), (F8, F9)
+	WORD $0x6ea8e488 // fcmgt v8.4s, v4.4s, v8.4s
+	WORD $0x6ea9e4a9 // fcmgt v9.4s, v5.4s, v9.4s
+	WORD $0x4ea0a908 // cmlt v8.4s, v8.4s, #0
+	WORD $0x6e661c88 // bsl v8.16b, v4.16b, v6.16b
+	WORD $0x4ea0a924 // cmlt v4.4s, v9.4s, #0
+	WORD $0x6e671ca4 // bsl v4.16b, v5.16b, v7.16b
+	FSTPQ (F8, F4), 0(R8)
+	ADD R3, R7
+	ADD $32, R8
+	SUBS $1, R9
+	BNE act5_eight_pixel
+	ADD $32, R0
+	ADD R6, R1
+	ADD $288, R2
+act5_end:
+	RET
+act6_begin:
+	MOVD x_base+24(FP), R0
+	MOVD y_base+64(FP), R1
+	MOVD s+48(FP), R2
+	MOVD stride+16(FP), R3
+	LSL $2, R3
+	MOVD block+88(FP), R6
+	LSL $2, R6
+	MOVD n+8(FP), R7
+	SUBS $16, R7
+	BLT act6_last
+act6_channels:
+	FLDPQ 0(R2), (F0, F1)
+	FLDPQ 288(R2), (F2, F3)
+	MOVD R0, R8
+	MOVD cols+0(FP), R10
+	MOVD R1, R9
+act6_sixteen_pixel:
+	FLDPQ 0(R8), (F4, F5)
+	WORD $0x4ea0d484 // fsub v4.4s, v4.4s, v0.4s
+	WORD $0x4ea1d4a5 // fsub v5.4s, v5.4s, v1.4s
+	MOVD $constant7<>(SB), R19
+	FMOVS 0(R19), F6
+	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
+	WORD $0x6e26dc87 // fmul v7.4s, v4.4s, v6.4s
+	WORD $0x6e26dca6 // fmul v6.4s, v5.4s, v6.4s
+	MOVD $constant8<>(SB), R20
+	FMOVS 0(R20), F8
+	WORD $0x4e040508 // dup v8.4s, v8.s[0]
+	WORD $0x6ea7e509 // fcmgt v9.4s, v8.4s, v7.4s
+	VMOV V8.B16, V10.B16
+	WORD $0x6ee91cea // bif v10.16b, v7.16b, v9.16b
+	WORD $0x6ea6e507 // fcmgt v7.4s, v8.4s, v6.4s
+	WORD $0x6ee71cc8 // bif v8.16b, v6.16b, v7.16b
+	MOVD $constant9<>(SB), R21
+	FMOVS 0(R21), F6
+	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
+	WORD $0x6ea6e547 // fcmgt v7.4s, v10.4s, v6.4s
+	VMOV V6.B16, V9.B16
+	WORD $0x6ee71d49 // bif v9.16b, v10.16b, v7.16b
+	WORD $0x6ea6e507 // fcmgt v7.4s, v8.4s, v6.4s
+	WORD $0x6ee71d06 // bif v6.16b, v8.16b, v7.16b
+	MOVD $constant10<>(SB), R22
+	FMOVS 0(R22), F7
+	WORD $0x4e0404e7 // dup v7.4s, v7.s[0]
+	WORD $0x4e27d528 // fadd v8.4s, v9.4s, v7.4s
+	WORD $0x4e27d4c7 // fadd v7.4s, v6.4s, v7.4s
+	FMOVS 0(R22), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	WORD $0x4eaad50b // fsub v11.4s, v8.4s, v10.4s
+	WORD $0x4eaad4ea // fsub v10.4s, v7.4s, v10.4s
+	WORD $0x4eabd529 // fsub v9.4s, v9.4s, v11.4s
+	WORD $0x4eaad4c6 // fsub v6.4s, v6.4s, v10.4s
+	WORD $0x4f375508 // shl v8.4s, v8.4s, #23
+	WORD $0x4f3754e7 // shl v7.4s, v7.4s, #23
+	MOVD $constant11<>(SB), R23
+	FMOVS 0(R23), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	VMOV V10.B16, V11.B16
+	MOVD $constant12<>(SB), R24
+	FMOVS 0(R24), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	VMOV V12.B16, V13.B16
+	WORD $0x4e2acd2d // fmla v13.4s, v9.4s, v10.4s
+	WORD $0x4e2bcccc // fmla v12.4s, v6.4s, v11.4s
+	MOVD $constant13<>(SB), R25
+	FMOVS 0(R25), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	VMOV V10.B16, V11.B16
+	WORD $0x4e2dcd2b // fmla v11.4s, v9.4s, v13.4s
+	WORD $0x4e2cccca // fmla v10.4s, v6.4s, v12.4s
+	MOVD $constant14<>(SB), R26
+	FMOVS 0(R26), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	VMOV V12.B16, V13.B16
+	WORD $0x4e2bcd2d // fmla v13.4s, v9.4s, v11.4s
+	WORD $0x4e2acccc // fmla v12.4s, v6.4s, v10.4s
+	MOVD $constant15<>(SB), R19
+	FMOVS 0(R19), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	VMOV V10.B16, V11.B16
+	WORD $0x4e2dcd2b // fmla v11.4s, v9.4s, v13.4s
+	WORD $0x4e2cccca // fmla v10.4s, v6.4s, v12.4s
+	MOVD $constant16<>(SB), R20
+	FMOVS 0(R20), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	VMOV V12.B16, V13.B16
+	WORD $0x4e2bcd2d // fmla v13.4s, v9.4s, v11.4s
+	WORD $0x4e2acccc // fmla v12.4s, v6.4s, v10.4s
+	FMOVS 0(R20), F6
+	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
+	VMOV V6.B16, V9.B16
+	WORD $0x4e28cda9 // fmla v9.4s, v13.4s, v8.4s
+	WORD $0x4e27cd86 // fmla v6.4s, v12.4s, v7.4s
+	FMOVS 0(R20), F7
+	WORD $0x4e0404e7 // dup v7.4s, v7.s[0]
+	WORD $0x6e29fce8 // fdiv v8.4s, v7.4s, v9.4s
+	WORD $0x6e26fce6 // fdiv v6.4s, v7.4s, v6.4s
+	WORD $0x6e24dd04 // fmul v4.4s, v8.4s, v4.4s
+	WORD $0x6e25dcc5 // fmul v5.4s, v6.4s, v5.4s
+	FSTPQ (F4, F5), 0(R9)
+	FLDPQ 32(R8), (F4, F5)
+	WORD $0x4ea2d484 // fsub v4.4s, v4.4s, v2.4s
+	WORD $0x4ea3d4a5 // fsub v5.4s, v5.4s, v3.4s
+	MOVD $constant7<>(SB), R21
+	FMOVS 0(R21), F6
+	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
+	WORD $0x6e26dc87 // fmul v7.4s, v4.4s, v6.4s
+	WORD $0x6e26dca6 // fmul v6.4s, v5.4s, v6.4s
+	MOVD $constant8<>(SB), R22
+	FMOVS 0(R22), F8
+	WORD $0x4e040508 // dup v8.4s, v8.s[0]
+	WORD $0x6ea7e509 // fcmgt v9.4s, v8.4s, v7.4s
+	VMOV V8.B16, V10.B16
+	WORD $0x6ee91cea // bif v10.16b, v7.16b, v9.16b
+	WORD $0x6ea6e507 // fcmgt v7.4s, v8.4s, v6.4s
+	WORD $0x6ee71cc8 // bif v8.16b, v6.16b, v7.16b
+	MOVD $constant9<>(SB), R23
+	FMOVS 0(R23), F6
+	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
+	WORD $0x6ea6e547 // fcmgt v7.4s, v10.4s, v6.4s
+	VMOV V6.B16, V9.B16
+	WORD $0x6ee71d49 // bif v9.16b, v10.16b, v7.16b
+	WORD $0x6ea6e507 // fcmgt v7.4s, v8.4s, v6.4s
+	WORD $0x6ee71d06 // bif v6.16b, v8.16b, v7.16b
+	MOVD $constant10<>(SB), R24
+	FMOVS 0(R24), F7
+	WORD $0x4e0404e7 // dup v7.4s, v7.s[0]
+	WORD $0x4e27d528 // fadd v8.4s, v9.4s, v7.4s
+	WORD $0x4e27d4c7 // fadd v7.4s, v6.4s, v7.4s
+	FMOVS 0(R24), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	WORD $0x4eaad50b // fsub v11.4s, v8.4s, v10.4s
+	WORD $0x4eaad4ea // fsub v10.4s, v7.4s, v10.4s
+	WORD $0x4eabd529 // fsub v9.4s, v9.4s, v11.4s
+	WORD $0x4eaad4c6 // fsub v6.4s, v6.4s, v10.4s
+	WORD $0x4f375508 // shl v8.4s, v8.4s, #23
+	WORD $0x4f3754e7 // shl v7.4s, v7.4s, #23
+	MOVD $constant11<>(SB), R25
+	FMOVS 0(R25), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	VMOV V10.B16, V11.B16
+	MOVD $constant12<>(SB), R26
+	FMOVS 0(R26), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	VMOV V12.B16, V13.B16
+	WORD $0x4e2acd2d // fmla v13.4s, v9.4s, v10.4s
+	WORD $0x4e2bcccc // fmla v12.4s, v6.4s, v11.4s
+	MOVD $constant13<>(SB), R19
+	FMOVS 0(R19), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	VMOV V10.B16, V11.B16
+	WORD $0x4e2dcd2b // fmla v11.4s, v9.4s, v13.4s
+	WORD $0x4e2cccca // fmla v10.4s, v6.4s, v12.4s
+	MOVD $constant14<>(SB), R20
+	FMOVS 0(R20), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	VMOV V12.B16, V13.B16
+	WORD $0x4e2bcd2d // fmla v13.4s, v9.4s, v11.4s
+	WORD $0x4e2acccc // fmla v12.4s, v6.4s, v10.4s
+	MOVD $constant15<>(SB), R21
+	FMOVS 0(R21), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	VMOV V10.B16, V11.B16
+	WORD $0x4e2dcd2b // fmla v11.4s, v9.4s, v13.4s
+	WORD $0x4e2cccca // fmla v10.4s, v6.4s, v12.4s
+	MOVD $constant16<>(SB), R22
+	FMOVS 0(R22), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	VMOV V12.B16, V13.B16
+	WORD $0x4e2bcd2d // fmla v13.4s, v9.4s, v11.4s
+	WORD $0x4e2acccc // fmla v12.4s, v6.4s, v10.4s
+	FMOVS 0(R22), F6
+	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
+	VMOV V6.B16, V9.B16
+	WORD $0x4e28cda9 // fmla v9.4s, v13.4s, v8.4s
+	WORD $0x4e27cd86 // fmla v6.4s, v12.4s, v7.4s
+	FMOVS 0(R22), F7
+	WORD $0x4e0404e7 // dup v7.4s, v7.s[0]
+	WORD $0x6e29fce8 // fdiv v8.4s, v7.4s, v9.4s
+	WORD $0x6e26fce6 // fdiv v6.4s, v7.4s, v6.4s
+	WORD $0x6e24dd04 // fmul v4.4s, v8.4s, v4.4s
+	WORD $0x6e25dcc5 // fmul v5.4s, v6.4s, v5.4s
+	ADD R6<<0, R9, R23
+	FSTPQ (F4, F5), 0(R23)
+	ADD R3, R8
+	ADD $32, R9
+	SUBS $1, R10
+	BNE act6_sixteen_pixel
+	ADD $64, R0
+	ADD R6, R1
+	ADD R6, R1
+	ADD $576, R2
+	SUBS $16, R7
+	BGE act6_channels
+act6_last:
+	ADDS $16, R7
+	BEQ act6_end
+	FLDPQ 0(R2), (F0, F1)
+	MOVD R0, R7
+	MOVD cols+0(FP), R9
+	MOVD R1, R8
+act6_eight_pixel:
+	FLDPQ 0(R7), (F2, F3)
+	WORD $0x4ea0d442 // fsub v2.4s, v2.4s, v0.4s
+	WORD $0x4ea1d463 // fsub v3.4s, v3.4s, v1.4s
+	MOVD $constant7<>(SB), R19
+	FMOVS 0(R19), F4
+	WORD $0x4e040484 // dup v4.4s, v4.s[0]
+	WORD $0x6e24dc45 // fmul v5.4s, v2.4s, v4.4s
+	WORD $0x6e24dc64 // fmul v4.4s, v3.4s, v4.4s
+	MOVD $constant8<>(SB), R20
+	FMOVS 0(R20), F6
+	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
+	WORD $0x6ea5e4c7 // fcmgt v7.4s, v6.4s, v5.4s
+	VMOV V6.B16, V8.B16
+	WORD $0x6ee71ca8 // bif v8.16b, v5.16b, v7.16b
+	WORD $0x6ea4e4c5 // fcmgt v5.4s, v6.4s, v4.4s
+	WORD $0x6ee51c86 // bif v6.16b, v4.16b, v5.16b
+	MOVD $constant9<>(SB), R21
+	FMOVS 0(R21), F4
+	WORD $0x4e040484 // dup v4.4s, v4.s[0]
+	WORD $0x6ea4e505 // fcmgt v5.4s, v8.4s, v4.4s
+	VMOV V4.B16, V7.B16
+	WORD $0x6ee51d07 // bif v7.16b, v8.16b, v5.16b
+	WORD $0x6ea4e4c5 // fcmgt v5.4s, v6.4s, v4.4s
+	WORD $0x6ee51cc4 // bif v4.16b, v6.16b, v5.16b
+	MOVD $constant10<>(SB), R22
+	FMOVS 0(R22), F5
+	WORD $0x4e0404a5 // dup v5.4s, v5.s[0]
+	WORD $0x4e25d4e6 // fadd v6.4s, v7.4s, v5.4s
+	WORD $0x4e25d485 // fadd v5.4s, v4.4s, v5.4s
+	FMOVS 0(R22), F8
+	WORD $0x4e040508 // dup v8.4s, v8.s[0]
+	WORD $0x4ea8d4c9 // fsub v9.4s, v6.4s, v8.4s
+	WORD $0x4ea8d4a8 // fsub v8.4s, v5.4s, v8.4s
+	WORD $0x4ea9d4e7 // fsub v7.4s, v7.4s, v9.4s
+	WORD $0x4ea8d484 // fsub v4.4s, v4.4s, v8.4s
+	WORD $0x4f3754c6 // shl v6.4s, v6.4s, #23
+	WORD $0x4f3754a5 // shl v5.4s, v5.4s, #23
+	MOVD $constant11<>(SB), R23
+	FMOVS 0(R23), F8
+	WORD $0x4e040508 // dup v8.4s, v8.s[0]
+	VMOV V8.B16, V9.B16
+	MOVD $constant12<>(SB), R24
+	FMOVS 0(R24), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	VMOV V10.B16, V11.B16
+	WORD $0x4e28cceb // fmla v11.4s, v7.4s, v8.4s
+	WORD $0x4e29cc8a // fmla v10.4s, v4.4s, v9.4s
+	MOVD $constant13<>(SB), R25
+	FMOVS 0(R25), F8
+	WORD $0x4e040508 // dup v8.4s, v8.s[0]
+	VMOV V8.B16, V9.B16
+	WORD $0x4e2bcce9 // fmla v9.4s, v7.4s, v11.4s
+	WORD $0x4e2acc88 // fmla v8.4s, v4.4s, v10.4s
+	MOVD $constant14<>(SB), R26
+	FMOVS 0(R26), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	VMOV V10.B16, V11.B16
+	WORD $0x4e29cceb // fmla v11.4s, v7.4s, v9.4s
+	WORD $0x4e28cc8a // fmla v10.4s, v4.4s, v8.4s
+	MOVD $constant15<>(SB), R19
+	FMOVS 0(R19), F8
+	WORD $0x4e040508 // dup v8.4s, v8.s[0]
+	VMOV V8.B16, V9.B16
+	WORD $0x4e2bcce9 // fmla v9.4s, v7.4s, v11.4s
+	WORD $0x4e2acc88 // fmla v8.4s, v4.4s, v10.4s
+	MOVD $constant16<>(SB), R20
+	FMOVS 0(R20), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	VMOV V10.B16, V11.B16
+	WORD $0x4e29cceb // fmla v11.4s, v7.4s, v9.4s
+	WORD $0x4e28cc8a // fmla v10.4s, v4.4s, v8.4s
+	FMOVS 0(R20), F4
+	WORD $0x4e040484 // dup v4.4s, v4.s[0]
+	VMOV V4.B16, V7.B16
+	WORD $0x4e26cd67 // fmla v7.4s, v11.4s, v6.4s
+	WORD $0x4e25cd44 // fmla v4.4s, v10.4s, v5.4s
+	FMOVS 0(R20), F5
+	WORD $0x4e0404a5 // dup v5.4s, v5.s[0]
+	WORD $0x6e27fca6 // fdiv v6.4s, v5.4s, v7.4s
+	WORD $0x6e24fca4 // fdiv v4.4s, v5.4s, v4.4s
+	WORD $0x6e22dcc2 // fmul v2.4s, v6.4s, v2.4s
+	WORD $0x6e23dc83 // fmul v3.4s, v4.4s, v3.4s
+	FSTPQ (F2, F3), 0(R8)
+	ADD R3, R7
+	ADD $32, R8
+	SUBS $1, R9
+	BNE act6_eight_pixel
+	ADD $32, R0
+	ADD R6, R1
+	ADD $288, R2
+act6_end:
 	RET
 
 // func normBackwardBandSIMD(cols int, n int, stride int, x []float32, dz []float32, s *float32, y []float32, block int)
@@ -91900,6 +92316,10 @@ TEXT ·normPlanesSIMD(SB), NOSPLIT, $80-168
 	BEQ act3_begin
 	CMPW $4, R0
 	BEQ act4_begin
+	CMPW $5, R0
+	BEQ act5_begin
+	CMPW $6, R0
+	BEQ act6_begin
 	MOVD x_values_base+48(FP), R0
 	MOVD x_col+88(FP), R1
 	MOVD y_values_base+96(FP), R2
@@ -92271,6 +92691,202 @@ act4_pixel:
 	MOVD R16, e_blocks+8(FP)
 	BNE act4_block
 	RET
+act5_begin:
+	MOVD x_values_base+48(FP), R0
+	MOVD x_col+88(FP), R1
+	MOVD y_values_base+96(FP), R2
+	MOVD y_col+136(FP), R3
+	MOVD s+32(FP), R6
+act5_block:
+	FLDPQ 0(R6), (F0, F1)
+	FLDPQ 64(R6), (F2, F3)
+	WORD $0x6f00e404 // movi v4.2d, #0
+	WORD $0x6f00e405 // movi v5.2d, #0
+	MOVD e_rows+16(FP), R7
+act5_row:
+	WORD $0x6f00e406 // movi v6.2d, #0
+	WORD $0x6f00e407 // movi v7.2d, #0
+	MOVD e_cols+24(FP), R8
+act5_pixel:
+	MOVD $128(R0), R16
+	PRFM (R16), PLDL2KEEP
+	MOVD $128(R2), R16
+	PRFM (R16), PLDL2KEEP
+	FLDPQ 0(R0), (F8, F9)
+	WORD $0x4ea0d508 // fsub v8.4s, v8.4s, v0.4s
+	WORD $0x4ea1d529 // fsub v9.4s, v9.4s, v1.4s
+	WORD $0x6e22dd0a // fmul v10.4s, v8.4s, v2.4s
+	WORD $0x6e23dd2b // fmul v11.4s, v9.4s, v3.4s
+	MOVD $table1<>(SB), R19
+	FLDPQ 0(R19), (F12, F13)
+	WORD $0x6eace50c // fcmgt v12.4s, v8.4s, v12.4s
+	WORD $0x6eade52d // fcmgt v13.4s, v9.4s, v13.4s
+	WORD $0x4ea0a98c // cmlt v12.4s, v12.4s, #0
+	WORD $0x6e6a1d0c // bsl v12.16b, v8.16b, v10.16b
+	WORD $0x4ea0a9a8 // cmlt v8.4s, v13.4s, #0
+	WORD $0x6e6b1d28 // bsl v8.16b, v9.16b, v11.16b
+	FSTPQ (F12, F8), 0(R2)
+	WORD $0x4e2cd4c6 // fadd v6.4s, v6.4s, v12.4s
+	WORD $0x4e28d4e7 // fadd v7.4s, v7.4s, v8.4s
+	ADD R1, R0
+	ADD R3, R2
+	SUBS $1, R8
+	BNE act5_pixel
+	WORD $0x4e26d484 // fadd v4.4s, v4.4s, v6.4s
+	WORD $0x4e27d4a5 // fadd v5.4s, v5.4s, v7.4s
+	MOVD x_row+80(FP), R17
+	ADD R17, R0
+	MOVD y_row+128(FP), R17
+	ADD R17, R2
+	SUBS $1, R7
+	BNE act5_row
+	MOVD sums_base+144(FP), R7
+	FSTPQ (F4, F5), 0(R7)
+	MOVD sums_base+144(FP), R16
+	ADD $32, R16
+	MOVD R16, sums_base+144(FP)
+	ADD $288, R6
+	MOVD x_block+72(FP), R17
+	ADD R17, R0
+	MOVD y_block+120(FP), R17
+	ADD R17, R2
+	MOVD e_blocks+8(FP), R16
+	SUBS $1, R16
+	MOVD R16, e_blocks+8(FP)
+	BNE act5_block
+	RET
+act6_begin:
+	MOVD x_values_base+48(FP), R0
+	MOVD x_col+88(FP), R1
+	MOVD y_values_base+96(FP), R2
+	MOVD y_col+136(FP), R3
+	MOVD s+32(FP), R6
+act6_block:
+	FLDPQ 0(R6), (F0, F1)
+	WORD $0x6f00e402 // movi v2.2d, #0
+	WORD $0x6f00e403 // movi v3.2d, #0
+	MOVD e_rows+16(FP), R7
+act6_row:
+	WORD $0x6f00e404 // movi v4.2d, #0
+	WORD $0x6f00e405 // movi v5.2d, #0
+	MOVD e_cols+24(FP), R8
+act6_pixel:
+	MOVD $128(R0), R16
+	PRFM (R16), PLDL2KEEP
+	MOVD $128(R2), R16
+	PRFM (R16), PLDL2KEEP
+	FLDPQ 0(R0), (F6, F7)
+	WORD $0x4ea0d4c6 // fsub v6.4s, v6.4s, v0.4s
+	WORD $0x4ea1d4e7 // fsub v7.4s, v7.4s, v1.4s
+	MOVD $constant7<>(SB), R19
+	FMOVS 0(R19), F8
+	WORD $0x4e040508 // dup v8.4s, v8.s[0]
+	WORD $0x6e28dcc9 // fmul v9.4s, v6.4s, v8.4s
+	WORD $0x6e28dce8 // fmul v8.4s, v7.4s, v8.4s
+	MOVD $constant8<>(SB), R20
+	FMOVS 0(R20), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	WORD $0x6ea9e54b // fcmgt v11.4s, v10.4s, v9.4s
+	VMOV V10.B16, V12.B16
+	WORD $0x6eeb1d2c // bif v12.16b, v9.16b, v11.16b
+	WORD $0x6ea8e549 // fcmgt v9.4s, v10.4s, v8.4s
+	WORD $0x6ee91d0a // bif v10.16b, v8.16b, v9.16b
+	MOVD $constant9<>(SB), R21
+	FMOVS 0(R21), F8
+	WORD $0x4e040508 // dup v8.4s, v8.s[0]
+	WORD $0x6ea8e589 // fcmgt v9.4s, v12.4s, v8.4s
+	VMOV V8.B16, V11.B16
+	WORD $0x6ee91d8b // bif v11.16b, v12.16b, v9.16b
+	WORD $0x6ea8e549 // fcmgt v9.4s, v10.4s, v8.4s
+	WORD $0x6ee91d48 // bif v8.16b, v10.16b, v9.16b
+	MOVD $constant10<>(SB), R22
+	FMOVS 0(R22), F9
+	WORD $0x4e040529 // dup v9.4s, v9.s[0]
+	WORD $0x4e29d56a // fadd v10.4s, v11.4s, v9.4s
+	WORD $0x4e29d509 // fadd v9.4s, v8.4s, v9.4s
+	FMOVS 0(R22), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	WORD $0x4eacd54d // fsub v13.4s, v10.4s, v12.4s
+	WORD $0x4eacd52c // fsub v12.4s, v9.4s, v12.4s
+	WORD $0x4eadd56b // fsub v11.4s, v11.4s, v13.4s
+	WORD $0x4eacd508 // fsub v8.4s, v8.4s, v12.4s
+	WORD $0x4f37554a // shl v10.4s, v10.4s, #23
+	WORD $0x4f375529 // shl v9.4s, v9.4s, #23
+	MOVD $constant11<>(SB), R23
+	FMOVS 0(R23), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	VMOV V12.B16, V13.B16
+	MOVD $constant12<>(SB), R24
+	FMOVS 0(R24), F14
+	WORD $0x4e0405ce // dup v14.4s, v14.s[0]
+	VMOV V14.B16, V15.B16
+	WORD $0x4e2ccd6f // fmla v15.4s, v11.4s, v12.4s
+	WORD $0x4e2dcd0e // fmla v14.4s, v8.4s, v13.4s
+	MOVD $constant13<>(SB), R25
+	FMOVS 0(R25), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	VMOV V12.B16, V13.B16
+	WORD $0x4e2fcd6d // fmla v13.4s, v11.4s, v15.4s
+	WORD $0x4e2ecd0c // fmla v12.4s, v8.4s, v14.4s
+	MOVD $constant14<>(SB), R26
+	FMOVS 0(R26), F14
+	WORD $0x4e0405ce // dup v14.4s, v14.s[0]
+	VMOV V14.B16, V15.B16
+	WORD $0x4e2dcd6f // fmla v15.4s, v11.4s, v13.4s
+	WORD $0x4e2ccd0e // fmla v14.4s, v8.4s, v12.4s
+	MOVD $constant15<>(SB), R19
+	FMOVS 0(R19), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	VMOV V12.B16, V13.B16
+	WORD $0x4e2fcd6d // fmla v13.4s, v11.4s, v15.4s
+	WORD $0x4e2ecd0c // fmla v12.4s, v8.4s, v14.4s
+	MOVD $constant16<>(SB), R20
+	FMOVS 0(R20), F14
+	WORD $0x4e0405ce // dup v14.4s, v14.s[0]
+	VMOV V14.B16, V15.B16
+	WORD $0x4e2dcd6f // fmla v15.4s, v11.4s, v13.4s
+	WORD $0x4e2ccd0e // fmla v14.4s, v8.4s, v12.4s
+	FMOVS 0(R20), F8
+	WORD $0x4e040508 // dup v8.4s, v8.s[0]
+	VMOV V8.B16, V11.B16
+	WORD $0x4e2acdeb // fmla v11.4s, v15.4s, v10.4s
+	WORD $0x4e29cdc8 // fmla v8.4s, v14.4s, v9.4s
+	FMOVS 0(R20), F9
+	WORD $0x4e040529 // dup v9.4s, v9.s[0]
+	WORD $0x6e2bfd2a // fdiv v10.4s, v9.4s, v11.4s
+	WORD $0x6e28fd28 // fdiv v8.4s, v9.4s, v8.4s
+	WORD $0x6e26dd46 // fmul v6.4s, v10.4s, v6.4s
+	WORD $0x6e27dd07 // fmul v7.4s, v8.4s, v7.4s
+	FSTPQ (F6, F7), 0(R2)
+	WORD $0x4e26d484 // fadd v4.4s, v4.4s, v6.4s
+	WORD $0x4e27d4a5 // fadd v5.4s, v5.4s, v7.4s
+	ADD R1, R0
+	ADD R3, R2
+	SUBS $1, R8
+	BNE act6_pixel
+	WORD $0x4e24d442 // fadd v2.4s, v2.4s, v4.4s
+	WORD $0x4e25d463 // fadd v3.4s, v3.4s, v5.4s
+	MOVD x_row+80(FP), R17
+	ADD R17, R0
+	MOVD y_row+128(FP), R17
+	ADD R17, R2
+	SUBS $1, R7
+	BNE act6_row
+	MOVD sums_base+144(FP), R7
+	FSTPQ (F2, F3), 0(R7)
+	MOVD sums_base+144(FP), R16
+	ADD $32, R16
+	MOVD R16, sums_base+144(FP)
+	ADD $288, R6
+	MOVD x_block+72(FP), R17
+	ADD R17, R0
+	MOVD y_block+120(FP), R17
+	ADD R17, R2
+	MOVD e_blocks+8(FP), R16
+	SUBS $1, R16
+	MOVD R16, e_blocks+8(FP)
+	BNE act6_block
+	RET
 
 // func dotPlanesSIMD(e struct{lanes int; blocks int; rows int; cols int}, s *float32, act uint8, x struct{values []float32; block int; row int; col int}, y struct{values []float32; block int; row int; col int}, sums []float32)
 TEXT ·dotPlanesSIMD(SB), NOSPLIT, $80-168
@@ -92326,6 +92942,10 @@ TEXT ·dotPlanesSIMD(SB), NOSPLIT, $80-168
 	BEQ act3_begin
 	CMPW $4, R0
 	BEQ act4_begin
+	CMPW $5, R0
+	BEQ act5_begin
+	CMPW $6, R0
+	BEQ act6_begin
 	MOVD x_values_base+48(FP), R0
 	MOVD x_col+88(FP), R1
 	MOVD y_values_base+96(FP), R2
@@ -92697,6 +93317,202 @@ act4_pixel:
 	MOVD R16, e_blocks+8(FP)
 	BNE act4_block
 	RET
+act5_begin:
+	MOVD x_values_base+48(FP), R0
+	MOVD x_col+88(FP), R1
+	MOVD y_values_base+96(FP), R2
+	MOVD y_col+136(FP), R3
+	MOVD s+32(FP), R6
+act5_block:
+	FLDPQ 0(R6), (F0, F1)
+	FLDPQ 64(R6), (F2, F3)
+	WORD $0x6f00e404 // movi v4.2d, #0
+	WORD $0x6f00e405 // movi v5.2d, #0
+	MOVD e_rows+16(FP), R7
+act5_row:
+	WORD $0x6f00e406 // movi v6.2d, #0
+	WORD $0x6f00e407 // movi v7.2d, #0
+	MOVD e_cols+24(FP), R8
+act5_pixel:
+	MOVD $128(R0), R16
+	PRFM (R16), PLDL2KEEP
+	MOVD $128(R2), R16
+	PRFM (R16), PLDL2KEEP
+	FLDPQ 0(R0), (F8, F9)
+	WORD $0x4ea0d508 // fsub v8.4s, v8.4s, v0.4s
+	WORD $0x4ea1d529 // fsub v9.4s, v9.4s, v1.4s
+	WORD $0x6e22dd0a // fmul v10.4s, v8.4s, v2.4s
+	WORD $0x6e23dd2b // fmul v11.4s, v9.4s, v3.4s
+	MOVD $table1<>(SB), R19
+	FLDPQ 0(R19), (F12, F13)
+	WORD $0x6eace50c // fcmgt v12.4s, v8.4s, v12.4s
+	WORD $0x6eade52d // fcmgt v13.4s, v9.4s, v13.4s
+	WORD $0x4ea0a98c // cmlt v12.4s, v12.4s, #0
+	WORD $0x6e6a1d0c // bsl v12.16b, v8.16b, v10.16b
+	WORD $0x4ea0a9a8 // cmlt v8.4s, v13.4s, #0
+	WORD $0x6e6b1d28 // bsl v8.16b, v9.16b, v11.16b
+	FLDPQ 0(R2), (F9, F10)
+	WORD $0x4e29cd86 // fmla v6.4s, v12.4s, v9.4s
+	WORD $0x4e2acd07 // fmla v7.4s, v8.4s, v10.4s
+	ADD R1, R0
+	ADD R3, R2
+	SUBS $1, R8
+	BNE act5_pixel
+	WORD $0x4e26d484 // fadd v4.4s, v4.4s, v6.4s
+	WORD $0x4e27d4a5 // fadd v5.4s, v5.4s, v7.4s
+	MOVD x_row+80(FP), R17
+	ADD R17, R0
+	MOVD y_row+128(FP), R17
+	ADD R17, R2
+	SUBS $1, R7
+	BNE act5_row
+	MOVD sums_base+144(FP), R7
+	FSTPQ (F4, F5), 0(R7)
+	MOVD sums_base+144(FP), R16
+	ADD $32, R16
+	MOVD R16, sums_base+144(FP)
+	ADD $288, R6
+	MOVD x_block+72(FP), R17
+	ADD R17, R0
+	MOVD y_block+120(FP), R17
+	ADD R17, R2
+	MOVD e_blocks+8(FP), R16
+	SUBS $1, R16
+	MOVD R16, e_blocks+8(FP)
+	BNE act5_block
+	RET
+act6_begin:
+	MOVD x_values_base+48(FP), R0
+	MOVD x_col+88(FP), R1
+	MOVD y_values_base+96(FP), R2
+	MOVD y_col+136(FP), R3
+	MOVD s+32(FP), R6
+act6_block:
+	FLDPQ 0(R6), (F0, F1)
+	WORD $0x6f00e402 // movi v2.2d, #0
+	WORD $0x6f00e403 // movi v3.2d, #0
+	MOVD e_rows+16(FP), R7
+act6_row:
+	WORD $0x6f00e404 // movi v4.2d, #0
+	WORD $0x6f00e405 // movi v5.2d, #0
+	MOVD e_cols+24(FP), R8
+act6_pixel:
+	MOVD $128(R0), R16
+	PRFM (R16), PLDL2KEEP
+	MOVD $128(R2), R16
+	PRFM (R16), PLDL2KEEP
+	FLDPQ 0(R0), (F6, F7)
+	WORD $0x4ea0d4c6 // fsub v6.4s, v6.4s, v0.4s
+	WORD $0x4ea1d4e7 // fsub v7.4s, v7.4s, v1.4s
+	MOVD $constant7<>(SB), R19
+	FMOVS 0(R19), F8
+	WORD $0x4e040508 // dup v8.4s, v8.s[0]
+	WORD $0x6e28dcc9 // fmul v9.4s, v6.4s, v8.4s
+	WORD $0x6e28dce8 // fmul v8.4s, v7.4s, v8.4s
+	MOVD $constant8<>(SB), R20
+	FMOVS 0(R20), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	WORD $0x6ea9e54b // fcmgt v11.4s, v10.4s, v9.4s
+	VMOV V10.B16, V12.B16
+	WORD $0x6eeb1d2c // bif v12.16b, v9.16b, v11.16b
+	WORD $0x6ea8e549 // fcmgt v9.4s, v10.4s, v8.4s
+	WORD $0x6ee91d0a // bif v10.16b, v8.16b, v9.16b
+	MOVD $constant9<>(SB), R21
+	FMOVS 0(R21), F8
+	WORD $0x4e040508 // dup v8.4s, v8.s[0]
+	WORD $0x6ea8e589 // fcmgt v9.4s, v12.4s, v8.4s
+	VMOV V8.B16, V11.B16
+	WORD $0x6ee91d8b // bif v11.16b, v12.16b, v9.16b
+	WORD $0x6ea8e549 // fcmgt v9.4s, v10.4s, v8.4s
+	WORD $0x6ee91d48 // bif v8.16b, v10.16b, v9.16b
+	MOVD $constant10<>(SB), R22
+	FMOVS 0(R22), F9
+	WORD $0x4e040529 // dup v9.4s, v9.s[0]
+	WORD $0x4e29d56a // fadd v10.4s, v11.4s, v9.4s
+	WORD $0x4e29d509 // fadd v9.4s, v8.4s, v9.4s
+	FMOVS 0(R22), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	WORD $0x4eacd54d // fsub v13.4s, v10.4s, v12.4s
+	WORD $0x4eacd52c // fsub v12.4s, v9.4s, v12.4s
+	WORD $0x4eadd56b // fsub v11.4s, v11.4s, v13.4s
+	WORD $0x4eacd508 // fsub v8.4s, v8.4s, v12.4s
+	WORD $0x4f37554a // shl v10.4s, v10.4s, #23
+	WORD $0x4f375529 // shl v9.4s, v9.4s, #23
+	MOVD $constant11<>(SB), R23
+	FMOVS 0(R23), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	VMOV V12.B16, V13.B16
+	MOVD $constant12<>(SB), R24
+	FMOVS 0(R24), F14
+	WORD $0x4e0405ce // dup v14.4s, v14.s[0]
+	VMOV V14.B16, V15.B16
+	WORD $0x4e2ccd6f // fmla v15.4s, v11.4s, v12.4s
+	WORD $0x4e2dcd0e // fmla v14.4s, v8.4s, v13.4s
+	MOVD $constant13<>(SB), R25
+	FMOVS 0(R25), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	VMOV V12.B16, V13.B16
+	WORD $0x4e2fcd6d // fmla v13.4s, v11.4s, v15.4s
+	WORD $0x4e2ecd0c // fmla v12.4s, v8.4s, v14.4s
+	MOVD $constant14<>(SB), R26
+	FMOVS 0(R26), F14
+	WORD $0x4e0405ce // dup v14.4s, v14.s[0]
+	VMOV V14.B16, V15.B16
+	WORD $0x4e2dcd6f // fmla v15.4s, v11.4s, v13.4s
+	WORD $0x4e2ccd0e // fmla v14.4s, v8.4s, v12.4s
+	MOVD $constant15<>(SB), R19
+	FMOVS 0(R19), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	VMOV V12.B16, V13.B16
+	WORD $0x4e2fcd6d // fmla v13.4s, v11.4s, v15.4s
+	WORD $0x4e2ecd0c // fmla v12.4s, v8.4s, v14.4s
+	MOVD $constant16<>(SB), R20
+	FMOVS 0(R20), F14
+	WORD $0x4e0405ce // dup v14.4s, v14.s[0]
+	VMOV V14.B16, V15.B16
+	WORD $0x4e2dcd6f // fmla v15.4s, v11.4s, v13.4s
+	WORD $0x4e2ccd0e // fmla v14.4s, v8.4s, v12.4s
+	FMOVS 0(R20), F8
+	WORD $0x4e040508 // dup v8.4s, v8.s[0]
+	VMOV V8.B16, V11.B16
+	WORD $0x4e2acdeb // fmla v11.4s, v15.4s, v10.4s
+	WORD $0x4e29cdc8 // fmla v8.4s, v14.4s, v9.4s
+	FMOVS 0(R20), F9
+	WORD $0x4e040529 // dup v9.4s, v9.s[0]
+	WORD $0x6e2bfd2a // fdiv v10.4s, v9.4s, v11.4s
+	WORD $0x6e28fd28 // fdiv v8.4s, v9.4s, v8.4s
+	WORD $0x6e26dd46 // fmul v6.4s, v10.4s, v6.4s
+	WORD $0x6e27dd07 // fmul v7.4s, v8.4s, v7.4s
+	FLDPQ 0(R2), (F8, F9)
+	WORD $0x4e28ccc4 // fmla v4.4s, v6.4s, v8.4s
+	WORD $0x4e29cce5 // fmla v5.4s, v7.4s, v9.4s
+	ADD R1, R0
+	ADD R3, R2
+	SUBS $1, R8
+	BNE act6_pixel
+	WORD $0x4e24d442 // fadd v2.4s, v2.4s, v4.4s
+	WORD $0x4e25d463 // fadd v3.4s, v3.4s, v5.4s
+	MOVD x_row+80(FP), R17
+	ADD R17, R0
+	MOVD y_row+128(FP), R17
+	ADD R17, R2
+	SUBS $1, R7
+	BNE act6_row
+	MOVD sums_base+144(FP), R7
+	FSTPQ (F2, F3), 0(R7)
+	MOVD sums_base+144(FP), R16
+	ADD $32, R16
+	MOVD R16, sums_base+144(FP)
+	ADD $288, R6
+	MOVD x_block+72(FP), R17
+	ADD R17, R0
+	MOVD y_block+120(FP), R17
+	ADD R17, R2
+	MOVD e_blocks+8(FP), R16
+	SUBS $1, R16
+	MOVD R16, e_blocks+8(FP)
+	BNE act6_block
+	RET
 
 // func normBackwardPlanesSIMD(e struct{lanes int; blocks int; rows int; cols int}, s *float32, act uint8, x struct{values []float32; block int; row int; col int}, dy struct{values []float32; block int; row int; col int}, dx struct{values []float32; block int; row int; col int}, factor []float32, addend []float32, sums []float32, products []float32)
 TEXT ·normBackwardPlanesSIMD(SB), NOSPLIT, $80-288
@@ -92773,6 +93589,10 @@ TEXT ·normBackwardPlanesSIMD(SB), NOSPLIT, $80-288
 	BEQ act3_begin
 	CMPW $4, R0
 	BEQ act4_begin
+	CMPW $5, R0
+	BEQ act5_begin
+	CMPW $6, R0
+	BEQ act6_begin
 	MOVD x_values_base+48(FP), R0
 	MOVD x_col+88(FP), R1
 	MOVD dy_values_base+96(FP), R2
@@ -93124,12 +93944,12 @@ act3_pixel:
 	WORD $0x4e36cd1a // fmla v26.4s, v8.4s, v22.4s
 	VMOV V11.B16, V22.B16
 	WORD $0x4e37cd36 // fmla v22.4s, v9.4s, v23.4s
-	MOVD $constant7<>(SB), R19
+	MOVD $constant17<>(SB), R19
 	FMOVS 0(R19), F23
 	WORD $0x4e0406f7 // dup v23.4s, v23.s[0]
 	WORD $0x6e37df1b // fmul v27.4s, v24.4s, v23.4s
 	WORD $0x6e37df37 // fmul v23.4s, v25.4s, v23.4s
-	MOVD $constant8<>(SB), R20
+	MOVD $constant18<>(SB), R20
 	FMOVS 0(R20), F28
 	WORD $0x4e04079c // dup v28.4s, v28.s[0]
 	WORD $0x4e3cd77b // fadd v27.4s, v27.4s, v28.4s
@@ -93319,6 +94139,296 @@ act4_pixel:
 	SUBS $1, R16
 	MOVD R16, e_blocks+8(FP)
 	BNE act4_block
+	RET
+act5_begin:
+	WORD $0x6f00e400 // movi v0.2d, #0
+	MOVD x_values_base+48(FP), R0
+	MOVD x_col+88(FP), R1
+	MOVD dy_values_base+96(FP), R2
+	MOVD dy_col+136(FP), R3
+	MOVD dx_values_base+144(FP), R6
+	MOVD dx_col+184(FP), R7
+	MOVD s+32(FP), R8
+act5_block:
+	FLDPQ 0(R8), (F1, F2)
+	FLDPQ 64(R8), (F3, F4)
+	MOVD factor_base+192(FP), R9
+	FLDPQ 0(R9), (F5, F6)
+	MOVD addend_base+216(FP), R9
+	FLDPQ 0(R9), (F7, F8)
+	WORD $0x6f00e409 // movi v9.2d, #0
+	WORD $0x6f00e40a // movi v10.2d, #0
+	WORD $0x6f00e40b // movi v11.2d, #0
+	WORD $0x6f00e40c // movi v12.2d, #0
+	MOVD e_rows+16(FP), R9
+act5_row:
+	WORD $0x6f00e40d // movi v13.2d, #0
+	WORD $0x6f00e40e // movi v14.2d, #0
+	WORD $0x6f00e40f // movi v15.2d, #0
+	WORD $0x6f00e410 // movi v16.2d, #0
+	MOVD e_cols+24(FP), R10
+act5_pixel:
+	MOVD $128(R0), R16
+	PRFM (R16), PLDL2KEEP
+	MOVD $128(R2), R16
+	PRFM (R16), PLDL2KEEP
+	FLDPQ 0(R2), (F17, F18)
+	VMOV V7.B16, V19.B16
+	WORD $0x4e31ccb3 // fmla v19.4s, v5.4s, v17.4s
+	VMOV V8.B16, V17.B16
+	WORD $0x4e32ccd1 // fmla v17.4s, v6.4s, v18.4s
+	FLDPQ 0(R0), (F18, F20)
+	WORD $0x4ea1d652 // fsub v18.4s, v18.4s, v1.4s
+	WORD $0x4ea2d694 // fsub v20.4s, v20.4s, v2.4s
+	WORD $0x6e23de75 // fmul v21.4s, v19.4s, v3.4s
+	WORD $0x6e24de36 // fmul v22.4s, v17.4s, v4.4s
+	MOVD $table1<>(SB), R19
+	FLDPQ 0(R19), (F23, F24)
+	WORD $0x6eb7e657 // fcmgt v23.4s, v18.4s, v23.4s
+	WORD $0x6eb8e698 // fcmgt v24.4s, v20.4s, v24.4s
+	WORD $0x4ea0aaf7 // cmlt v23.4s, v23.4s, #0
+	WORD $0x6e751e77 // bsl v23.16b, v19.16b, v21.16b
+	WORD $0x4ea0ab15 // cmlt v21.4s, v24.4s, #0
+	WORD $0x6e761e35 // bsl v21.16b, v17.16b, v22.16b
+	WORD $0x6ea0e656 // fcmgt v22.4s, v18.4s, v0.4s
+	VMOV V0.B16, V24.B16
+	WORD $0x6ef61e58 // bif v24.16b, v18.16b, v22.16b
+	WORD $0x6ea0e692 // fcmgt v18.4s, v20.4s, v0.4s
+	VMOV V0.B16, V22.B16
+	WORD $0x6ef21e96 // bif v22.16b, v20.16b, v18.16b
+	WORD $0x4e37d5ad // fadd v13.4s, v13.4s, v23.4s
+	WORD $0x4e35d5ce // fadd v14.4s, v14.4s, v21.4s
+	WORD $0x4e33cf0f // fmla v15.4s, v24.4s, v19.4s
+	WORD $0x4e31ced0 // fmla v16.4s, v22.4s, v17.4s
+	FSTPQ (F23, F21), 0(R6)
+	ADD R1, R0
+	ADD R3, R2
+	ADD R7, R6
+	SUBS $1, R10
+	BNE act5_pixel
+	WORD $0x4e2dd529 // fadd v9.4s, v9.4s, v13.4s
+	WORD $0x4e2ed54a // fadd v10.4s, v10.4s, v14.4s
+	WORD $0x4e2fd56b // fadd v11.4s, v11.4s, v15.4s
+	WORD $0x4e30d58c // fadd v12.4s, v12.4s, v16.4s
+	MOVD x_row+80(FP), R17
+	ADD R17, R0
+	MOVD dy_row+128(FP), R17
+	ADD R17, R2
+	MOVD dx_row+176(FP), R17
+	ADD R17, R6
+	SUBS $1, R9
+	BNE act5_row
+	MOVD sums_base+240(FP), R9
+	FSTPQ (F9, F10), 0(R9)
+	MOVD products_base+264(FP), R9
+	FSTPQ (F11, F12), 0(R9)
+	MOVD factor_base+192(FP), R16
+	ADD $32, R16
+	MOVD R16, factor_base+192(FP)
+	MOVD addend_base+216(FP), R16
+	ADD $32, R16
+	MOVD R16, addend_base+216(FP)
+	MOVD sums_base+240(FP), R16
+	ADD $32, R16
+	MOVD R16, sums_base+240(FP)
+	MOVD products_base+264(FP), R16
+	ADD $32, R16
+	MOVD R16, products_base+264(FP)
+	ADD $288, R8
+	MOVD x_block+72(FP), R17
+	ADD R17, R0
+	MOVD dy_block+120(FP), R17
+	ADD R17, R2
+	MOVD dx_block+168(FP), R17
+	ADD R17, R6
+	MOVD e_blocks+8(FP), R16
+	SUBS $1, R16
+	MOVD R16, e_blocks+8(FP)
+	BNE act5_block
+	RET
+act6_begin:
+	MOVD x_values_base+48(FP), R0
+	MOVD x_col+88(FP), R1
+	MOVD dy_values_base+96(FP), R2
+	MOVD dy_col+136(FP), R3
+	MOVD dx_values_base+144(FP), R6
+	MOVD dx_col+184(FP), R7
+	MOVD s+32(FP), R8
+act6_block:
+	FLDPQ 0(R8), (F0, F1)
+	MOVD factor_base+192(FP), R9
+	FLDPQ 0(R9), (F2, F3)
+	MOVD addend_base+216(FP), R9
+	FLDPQ 0(R9), (F4, F5)
+	WORD $0x6f00e406 // movi v6.2d, #0
+	WORD $0x6f00e407 // movi v7.2d, #0
+	WORD $0x6f00e408 // movi v8.2d, #0
+	WORD $0x6f00e409 // movi v9.2d, #0
+	MOVD e_rows+16(FP), R9
+act6_row:
+	WORD $0x6f00e40a // movi v10.2d, #0
+	WORD $0x6f00e40b // movi v11.2d, #0
+	WORD $0x6f00e40c // movi v12.2d, #0
+	WORD $0x6f00e40d // movi v13.2d, #0
+	MOVD e_cols+24(FP), R10
+act6_pixel:
+	MOVD $128(R0), R16
+	PRFM (R16), PLDL2KEEP
+	MOVD $128(R2), R16
+	PRFM (R16), PLDL2KEEP
+	FLDPQ 0(R2), (F14, F15)
+	VMOV V4.B16, V16.B16
+	WORD $0x4e2ecc50 // fmla v16.4s, v2.4s, v14.4s
+	VMOV V5.B16, V14.B16
+	WORD $0x4e2fcc6e // fmla v14.4s, v3.4s, v15.4s
+	FLDPQ 0(R0), (F15, F17)
+	WORD $0x4ea0d5ef // fsub v15.4s, v15.4s, v0.4s
+	WORD $0x4ea1d631 // fsub v17.4s, v17.4s, v1.4s
+	MOVD $constant7<>(SB), R19
+	FMOVS 0(R19), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	WORD $0x6e32ddf3 // fmul v19.4s, v15.4s, v18.4s
+	WORD $0x6e32de32 // fmul v18.4s, v17.4s, v18.4s
+	MOVD $constant8<>(SB), R20
+	FMOVS 0(R20), F20
+	WORD $0x4e040694 // dup v20.4s, v20.s[0]
+	WORD $0x6eb3e695 // fcmgt v21.4s, v20.4s, v19.4s
+	VMOV V20.B16, V22.B16
+	WORD $0x6ef51e76 // bif v22.16b, v19.16b, v21.16b
+	WORD $0x6eb2e693 // fcmgt v19.4s, v20.4s, v18.4s
+	WORD $0x6ef31e54 // bif v20.16b, v18.16b, v19.16b
+	MOVD $constant9<>(SB), R21
+	FMOVS 0(R21), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	WORD $0x6eb2e6d3 // fcmgt v19.4s, v22.4s, v18.4s
+	VMOV V18.B16, V21.B16
+	WORD $0x6ef31ed5 // bif v21.16b, v22.16b, v19.16b
+	WORD $0x6eb2e693 // fcmgt v19.4s, v20.4s, v18.4s
+	WORD $0x6ef31e92 // bif v18.16b, v20.16b, v19.16b
+	MOVD $constant10<>(SB), R22
+	FMOVS 0(R22), F19
+	WORD $0x4e040673 // dup v19.4s, v19.s[0]
+	WORD $0x4e33d6b4 // fadd v20.4s, v21.4s, v19.4s
+	WORD $0x4e33d653 // fadd v19.4s, v18.4s, v19.4s
+	FMOVS 0(R22), F22
+	WORD $0x4e0406d6 // dup v22.4s, v22.s[0]
+	WORD $0x4eb6d697 // fsub v23.4s, v20.4s, v22.4s
+	WORD $0x4eb6d676 // fsub v22.4s, v19.4s, v22.4s
+	WORD $0x4eb7d6b5 // fsub v21.4s, v21.4s, v23.4s
+	WORD $0x4eb6d652 // fsub v18.4s, v18.4s, v22.4s
+	WORD $0x4f375694 // shl v20.4s, v20.4s, #23
+	WORD $0x4f375673 // shl v19.4s, v19.4s, #23
+	MOVD $constant11<>(SB), R23
+	FMOVS 0(R23), F22
+	WORD $0x4e0406d6 // dup v22.4s, v22.s[0]
+	VMOV V22.B16, V23.B16
+	MOVD $constant12<>(SB), R24
+	FMOVS 0(R24), F24
+	WORD $0x4e040718 // dup v24.4s, v24.s[0]
+	VMOV V24.B16, V25.B16
+	WORD $0x4e36ceb9 // fmla v25.4s, v21.4s, v22.4s
+	WORD $0x4e37ce58 // fmla v24.4s, v18.4s, v23.4s
+	MOVD $constant13<>(SB), R25
+	FMOVS 0(R25), F22
+	WORD $0x4e0406d6 // dup v22.4s, v22.s[0]
+	VMOV V22.B16, V23.B16
+	WORD $0x4e39ceb7 // fmla v23.4s, v21.4s, v25.4s
+	WORD $0x4e38ce56 // fmla v22.4s, v18.4s, v24.4s
+	MOVD $constant14<>(SB), R26
+	FMOVS 0(R26), F24
+	WORD $0x4e040718 // dup v24.4s, v24.s[0]
+	VMOV V24.B16, V25.B16
+	WORD $0x4e37ceb9 // fmla v25.4s, v21.4s, v23.4s
+	WORD $0x4e36ce58 // fmla v24.4s, v18.4s, v22.4s
+	MOVD $constant15<>(SB), R19
+	FMOVS 0(R19), F22
+	WORD $0x4e0406d6 // dup v22.4s, v22.s[0]
+	VMOV V22.B16, V23.B16
+	WORD $0x4e39ceb7 // fmla v23.4s, v21.4s, v25.4s
+	WORD $0x4e38ce56 // fmla v22.4s, v18.4s, v24.4s
+	MOVD $constant16<>(SB), R20
+	FMOVS 0(R20), F24
+	WORD $0x4e040718 // dup v24.4s, v24.s[0]
+	VMOV V24.B16, V25.B16
+	WORD $0x4e37ceb9 // fmla v25.4s, v21.4s, v23.4s
+	WORD $0x4e36ce58 // fmla v24.4s, v18.4s, v22.4s
+	FMOVS 0(R20), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	VMOV V18.B16, V21.B16
+	WORD $0x4e34cf35 // fmla v21.4s, v25.4s, v20.4s
+	WORD $0x4e33cf12 // fmla v18.4s, v24.4s, v19.4s
+	FMOVS 0(R20), F19
+	WORD $0x4e040673 // dup v19.4s, v19.s[0]
+	WORD $0x6e35fe74 // fdiv v20.4s, v19.4s, v21.4s
+	WORD $0x6e32fe72 // fdiv v18.4s, v19.4s, v18.4s
+	FMOVS 0(R20), F19
+	WORD $0x4e040673 // dup v19.4s, v19.s[0]
+	WORD $0x4eb4d675 // fsub v21.4s, v19.4s, v20.4s
+	WORD $0x4eb2d673 // fsub v19.4s, v19.4s, v18.4s
+	FMOVS 0(R20), F22
+	WORD $0x4e0406d6 // dup v22.4s, v22.s[0]
+	VMOV V22.B16, V23.B16
+	WORD $0x4e35cdf7 // fmla v23.4s, v15.4s, v21.4s
+	WORD $0x4e33ce36 // fmla v22.4s, v17.4s, v19.4s
+	WORD $0x6e34def3 // fmul v19.4s, v23.4s, v20.4s
+	WORD $0x6e32ded2 // fmul v18.4s, v22.4s, v18.4s
+	WORD $0x6e30de73 // fmul v19.4s, v19.4s, v16.4s
+	WORD $0x6e2ede52 // fmul v18.4s, v18.4s, v14.4s
+	WORD $0x6f00e414 // movi v20.2d, #0
+	WORD $0x6eb4e5f5 // fcmgt v21.4s, v15.4s, v20.4s
+	VMOV V20.B16, V22.B16
+	WORD $0x6ef51df6 // bif v22.16b, v15.16b, v21.16b
+	WORD $0x6eb4e62f // fcmgt v15.4s, v17.4s, v20.4s
+	WORD $0x6eef1e34 // bif v20.16b, v17.16b, v15.16b
+	WORD $0x4e33d54a // fadd v10.4s, v10.4s, v19.4s
+	WORD $0x4e32d56b // fadd v11.4s, v11.4s, v18.4s
+	WORD $0x4e30cecc // fmla v12.4s, v22.4s, v16.4s
+	WORD $0x4e2ece8d // fmla v13.4s, v20.4s, v14.4s
+	FSTPQ (F19, F18), 0(R6)
+	ADD R1, R0
+	ADD R3, R2
+	ADD R7, R6
+	SUBS $1, R10
+	BNE act6_pixel
+	WORD $0x4e2ad4c6 // fadd v6.4s, v6.4s, v10.4s
+	WORD $0x4e2bd4e7 // fadd v7.4s, v7.4s, v11.4s
+	WORD $0x4e2cd508 // fadd v8.4s, v8.4s, v12.4s
+	WORD $0x4e2dd529 // fadd v9.4s, v9.4s, v13.4s
+	MOVD x_row+80(FP), R17
+	ADD R17, R0
+	MOVD dy_row+128(FP), R17
+	ADD R17, R2
+	MOVD dx_row+176(FP), R17
+	ADD R17, R6
+	SUBS $1, R9
+	BNE act6_row
+	MOVD sums_base+240(FP), R9
+	FSTPQ (F6, F7), 0(R9)
+	MOVD products_base+264(FP), R9
+	FSTPQ (F8, F9), 0(R9)
+	MOVD factor_base+192(FP), R16
+	ADD $32, R16
+	MOVD R16, factor_base+192(FP)
+	MOVD addend_base+216(FP), R16
+	ADD $32, R16
+	MOVD R16, addend_base+216(FP)
+	MOVD sums_base+240(FP), R16
+	ADD $32, R16
+	MOVD R16, sums_base+240(FP)
+	MOVD products_base+264(FP), R16
+	ADD $32, R16
+	MOVD R16, products_base+264(FP)
+	ADD $288, R8
+	MOVD x_block+72(FP), R17
+	ADD R17, R0
+	MOVD dy_block+120(FP), R17
+	ADD R17, R2
+	MOVD dx_block+168(FP), R17
+	ADD R17, R6
+	MOVD e_blocks+8(FP), R16
+	SUBS $1, R16
+	MOVD R16, e_blocks+8(FP)
+	BNE act6_block
 	RET
 
 TEXT ·normBandAVX512(SB), NOSPLIT, $0-96
@@ -94290,12 +95400,12 @@ act3_by4:
 	BLT act3_by4_end
 	FLDPQ 0(R0), (F0, F1)
 	FLDPQ 0(R1), (F2, F3)
-	MOVD $constant7<>(SB), R19
+	MOVD $constant17<>(SB), R19
 	FMOVS 0(R19), F4
 	WORD $0x4e040484 // dup v4.4s, v4.s[0]
 	WORD $0x6e24dc05 // fmul v5.4s, v0.4s, v4.4s
 	WORD $0x6e24dc24 // fmul v4.4s, v1.4s, v4.4s
-	MOVD $constant8<>(SB), R20
+	MOVD $constant18<>(SB), R20
 	FMOVS 0(R20), F6
 	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
 	WORD $0x4e26d4a5 // fadd v5.4s, v5.4s, v6.4s
@@ -94408,12 +95518,12 @@ act3_by1:
 	BLT act3_by1_end
 	FLDPQ 0(R0), (F0, F1)
 	FLDPQ 0(R1), (F2, F3)
-	MOVD $constant7<>(SB), R19
+	MOVD $constant17<>(SB), R19
 	FMOVS 0(R19), F4
 	WORD $0x4e040484 // dup v4.4s, v4.s[0]
 	WORD $0x6e24dc05 // fmul v5.4s, v0.4s, v4.4s
 	WORD $0x6e24dc24 // fmul v4.4s, v1.4s, v4.4s
-	MOVD $constant8<>(SB), R20
+	MOVD $constant18<>(SB), R20
 	FMOVS 0(R20), F6
 	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
 	WORD $0x4e26d4a5 // fadd v5.4s, v5.4s, v6.4s
@@ -94459,12 +95569,12 @@ act3_by1_end:
 	MOVD $0(R1), R4
 	CALL load8<>(SB)
 	FLDPQ 16(RSP), (F4, F5)
-	MOVD $constant7<>(SB), R21
+	MOVD $constant17<>(SB), R21
 	FMOVS 0(R21), F6
 	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
 	WORD $0x6e26dc47 // fmul v7.4s, v2.4s, v6.4s
 	WORD $0x6e26dc66 // fmul v6.4s, v3.4s, v6.4s
-	MOVD $constant8<>(SB), R22
+	MOVD $constant18<>(SB), R22
 	FMOVS 0(R22), F8
 	WORD $0x4e040508 // dup v8.4s, v8.s[0]
 	WORD $0x4e28d4e7 // fadd v7.4s, v7.4s, v8.4s
@@ -94916,6 +96026,10 @@ TEXT ·normApplySIMD(SB), NOSPLIT, $80-88
 	BEQ act3_begin
 	CMPW $4, R0
 	BEQ act4_begin
+	CMPW $5, R0
+	BEQ act5_begin
+	CMPW $6, R0
+	BEQ act6_begin
 	MOVD stride+16(FP), R0
 	LSL $2, R0
 	MOVD x_base+24(FP), R1
@@ -95618,6 +96732,521 @@ act4_rows1_next:
 act4_rows1_end:
 	ADD $1, R6
 	RET
+act5_begin:
+	MOVD stride+16(FP), R0
+	LSL $2, R0
+	MOVD x_base+24(FP), R1
+	MOVD y_base+64(FP), R2
+	MOVD s+48(FP), R3
+	MOVD rows+0(FP), R6
+	SUBS $1, R6
+	BLT act5_rows1_end
+act5_rows1_group:
+	MOVD n+8(FP), R8
+	MOVD R3, R7
+	SUBS $16, R8
+	BLT act5_rows1_by16_end
+act5_rows1_by16_channels:
+	FLDPQ 0(R7), (F0, F1)
+	FLDPQ 64(R7), (F2, F3)
+	FLDPQ 0(R1), (F4, F5)
+	WORD $0x4ea0d480 // fsub v0.4s, v4.4s, v0.4s
+	WORD $0x4ea1d4a1 // fsub v1.4s, v5.4s, v1.4s
+	WORD $0x6e22dc02 // fmul v2.4s, v0.4s, v2.4s
+	WORD $0x6e23dc23 // fmul v3.4s, v1.4s, v3.4s
+	MOVD $table1<>(SB), R19
+	FLDPQ 0(R19), (F4, F5)
+	WORD $0x6ea4e404 // fcmgt v4.4s, v0.4s, v4.4s
+	WORD $0x6ea5e425 // fcmgt v5.4s, v1.4s, v5.4s
+	WORD $0x4ea0a884 // cmlt v4.4s, v4.4s, #0
+	WORD $0x6e621c04 // bsl v4.16b, v0.16b, v2.16b
+	WORD $0x4ea0a8a0 // cmlt v0.4s, v5.4s, #0
+	WORD $0x6e631c20 // bsl v0.16b, v1.16b, v3.16b
+	FSTPQ (F4, F0), 0(R2)
+	FLDPQ 288(R7), (F0, F1)
+	FLDPQ 352(R7), (F2, F3)
+	FLDPQ 32(R1), (F4, F5)
+	WORD $0x4ea0d480 // fsub v0.4s, v4.4s, v0.4s
+	WORD $0x4ea1d4a1 // fsub v1.4s, v5.4s, v1.4s
+	WORD $0x6e22dc02 // fmul v2.4s, v0.4s, v2.4s
+	WORD $0x6e23dc23 // fmul v3.4s, v1.4s, v3.4s
+	FLDPQ 0(R19), (F4, F5)
+	WORD $0x6ea4e404 // fcmgt v4.4s, v0.4s, v4.4s
+	WORD $0x6ea5e425 // fcmgt v5.4s, v1.4s, v5.4s
+	WORD $0x4ea0a884 // cmlt v4.4s, v4.4s, #0
+	WORD $0x6e621c04 // bsl v4.16b, v0.16b, v2.16b
+	WORD $0x4ea0a8a0 // cmlt v0.4s, v5.4s, #0
+	WORD $0x6e631c20 // bsl v0.16b, v1.16b, v3.16b
+	FSTPQ (F4, F0), 32(R2)
+	ADD $64, R1
+	ADD $64, R2
+	ADD $576, R7
+	SUBS $16, R8
+	BGE act5_rows1_by16_channels
+act5_rows1_by16_end:
+	ADD $16, R8
+	SUBS $8, R8
+	BLT act5_rows1_by8_end
+act5_rows1_by8_channels:
+	FLDPQ 0(R7), (F0, F1)
+	FLDPQ 64(R7), (F2, F3)
+	FLDPQ 0(R1), (F4, F5)
+	WORD $0x4ea0d480 // fsub v0.4s, v4.4s, v0.4s
+	WORD $0x4ea1d4a1 // fsub v1.4s, v5.4s, v1.4s
+	WORD $0x6e22dc02 // fmul v2.4s, v0.4s, v2.4s
+	WORD $0x6e23dc23 // fmul v3.4s, v1.4s, v3.4s
+	MOVD $table1<>(SB), R19
+	FLDPQ 0(R19), (F4, F5)
+	WORD $0x6ea4e404 // fcmgt v4.4s, v0.4s, v4.4s
+	WORD $0x6ea5e425 // fcmgt v5.4s, v1.4s, v5.4s
+	WORD $0x4ea0a884 // cmlt v4.4s, v4.4s, #0
+	WORD $0x6e621c04 // bsl v4.16b, v0.16b, v2.16b
+	WORD $0x4ea0a8a0 // cmlt v0.4s, v5.4s, #0
+	WORD $0x6e631c20 // bsl v0.16b, v1.16b, v3.16b
+	FSTPQ (F4, F0), 0(R2)
+	ADD $32, R1
+	ADD $32, R2
+	ADD $288, R7
+	SUBS $8, R8
+	BGE act5_rows1_by8_channels
+act5_rows1_by8_end:
+	ADDS $8, R8
+	BEQ act5_rows1_next
+	MOVD $8, R9
+	SUB R8, R9
+	MOVD $masks<>(SB), R19
+	MOVD $0(R19), R10
+	ADD R9<<2, R10, R20
+	FLDPQ 0(R20), (F0, F1)
+	FLDPQ 0(R7), (F2, F3)
+	FLDPQ 64(R7), (F4, F5)
+	FSTPQ (F0, F1), 16(RSP)
+	MOVD $0(R1), R4
+	CALL load8<>(SB)
+	FLDPQ 16(RSP), (F6, F7)
+	WORD $0x4ea2d4c2 // fsub v2.4s, v6.4s, v2.4s
+	WORD $0x4ea3d4e3 // fsub v3.4s, v7.4s, v3.4s
+	WORD $0x6e24dc44 // fmul v4.4s, v2.4s, v4.4s
+	WORD $0x6e25dc65 // fmul v5.4s, v3.4s, v5.4s
+	MOVD $table1<>(SB), R21
+	FLDPQ 0(R21), (F6, F7)
+	WORD $0x6ea6e446 // fcmgt v6.4s, v2.4s, v6.4s
+	WORD $0x6ea7e467 // fcmgt v7.4s, v3.4s, v7.4s
+	WORD $0x4ea0a8c6 // cmlt v6.4s, v6.4s, #0
+	WORD $0x6e641c46 // bsl v6.16b, v2.16b, v4.16b
+	WORD $0x4ea0a8e2 // cmlt v2.4s, v7.4s, #0
+	WORD $0x6e651c62 // bsl v2.16b, v3.16b, v5.16b
+	FSTPQ (F0, F1), 16(RSP)
+	FSTPQ (F6, F2), 48(RSP)
+	MOVD $0(R2), R4
+	CALL store8<>(SB)
+act5_rows1_next:
+	MOVD n+8(FP), R7
+	SUB R8, R7
+	LSL $2, R7
+	SUB R7, R1
+	ADD R0, R1
+	SUB R7, R2
+	ADD R0, R2
+	SUBS $1, R6
+	BGE act5_rows1_group
+act5_rows1_end:
+	ADD $1, R6
+	RET
+act6_begin:
+	MOVD stride+16(FP), R0
+	LSL $2, R0
+	MOVD x_base+24(FP), R1
+	MOVD y_base+64(FP), R2
+	MOVD s+48(FP), R3
+	MOVD rows+0(FP), R6
+	SUBS $1, R6
+	BLT act6_rows1_end
+act6_rows1_group:
+	MOVD n+8(FP), R8
+	MOVD R3, R7
+	SUBS $16, R8
+	BLT act6_rows1_by16_end
+act6_rows1_by16_channels:
+	FLDPQ 0(R7), (F0, F1)
+	FLDPQ 0(R1), (F2, F3)
+	WORD $0x4ea0d440 // fsub v0.4s, v2.4s, v0.4s
+	WORD $0x4ea1d461 // fsub v1.4s, v3.4s, v1.4s
+	MOVD $constant7<>(SB), R19
+	FMOVS 0(R19), F2
+	WORD $0x4e040442 // dup v2.4s, v2.s[0]
+	WORD $0x6e22dc03 // fmul v3.4s, v0.4s, v2.4s
+	WORD $0x6e22dc22 // fmul v2.4s, v1.4s, v2.4s
+	MOVD $constant8<>(SB), R20
+	FMOVS 0(R20), F4
+	WORD $0x4e040484 // dup v4.4s, v4.s[0]
+	WORD $0x6ea3e485 // fcmgt v5.4s, v4.4s, v3.4s
+	VMOV V4.B16, V6.B16
+	WORD $0x6ee51c66 // bif v6.16b, v3.16b, v5.16b
+	WORD $0x6ea2e483 // fcmgt v3.4s, v4.4s, v2.4s
+	WORD $0x6ee31c44 // bif v4.16b, v2.16b, v3.16b
+	MOVD $constant9<>(SB), R21
+	FMOVS 0(R21), F2
+	WORD $0x4e040442 // dup v2.4s, v2.s[0]
+	WORD $0x6ea2e4c3 // fcmgt v3.4s, v6.4s, v2.4s
+	VMOV V2.B16, V5.B16
+	WORD $0x6ee31cc5 // bif v5.16b, v6.16b, v3.16b
+	WORD $0x6ea2e483 // fcmgt v3.4s, v4.4s, v2.4s
+	WORD $0x6ee31c82 // bif v2.16b, v4.16b, v3.16b
+	MOVD $constant10<>(SB), R22
+	FMOVS 0(R22), F3
+	WORD $0x4e040463 // dup v3.4s, v3.s[0]
+	WORD $0x4e23d4a4 // fadd v4.4s, v5.4s, v3.4s
+	WORD $0x4e23d443 // fadd v3.4s, v2.4s, v3.4s
+	FMOVS 0(R22), F6
+	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
+	WORD $0x4ea6d487 // fsub v7.4s, v4.4s, v6.4s
+	WORD $0x4ea6d466 // fsub v6.4s, v3.4s, v6.4s
+	WORD $0x4ea7d4a5 // fsub v5.4s, v5.4s, v7.4s
+	WORD $0x4ea6d442 // fsub v2.4s, v2.4s, v6.4s
+	WORD $0x4f375484 // shl v4.4s, v4.4s, #23
+	WORD $0x4f375463 // shl v3.4s, v3.4s, #23
+	MOVD $constant11<>(SB), R23
+	FMOVS 0(R23), F6
+	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
+	VMOV V6.B16, V7.B16
+	MOVD $constant12<>(SB), R24
+	FMOVS 0(R24), F8
+	WORD $0x4e040508 // dup v8.4s, v8.s[0]
+	VMOV V8.B16, V9.B16
+	WORD $0x4e26cca9 // fmla v9.4s, v5.4s, v6.4s
+	WORD $0x4e27cc48 // fmla v8.4s, v2.4s, v7.4s
+	MOVD $constant13<>(SB), R25
+	FMOVS 0(R25), F6
+	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
+	VMOV V6.B16, V7.B16
+	WORD $0x4e29cca7 // fmla v7.4s, v5.4s, v9.4s
+	WORD $0x4e28cc46 // fmla v6.4s, v2.4s, v8.4s
+	MOVD $constant14<>(SB), R26
+	FMOVS 0(R26), F8
+	WORD $0x4e040508 // dup v8.4s, v8.s[0]
+	VMOV V8.B16, V9.B16
+	WORD $0x4e27cca9 // fmla v9.4s, v5.4s, v7.4s
+	WORD $0x4e26cc48 // fmla v8.4s, v2.4s, v6.4s
+	MOVD $constant15<>(SB), R19
+	FMOVS 0(R19), F6
+	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
+	VMOV V6.B16, V7.B16
+	WORD $0x4e29cca7 // fmla v7.4s, v5.4s, v9.4s
+	WORD $0x4e28cc46 // fmla v6.4s, v2.4s, v8.4s
+	MOVD $constant16<>(SB), R20
+	FMOVS 0(R20), F8
+	WORD $0x4e040508 // dup v8.4s, v8.s[0]
+	VMOV V8.B16, V9.B16
+	WORD $0x4e27cca9 // fmla v9.4s, v5.4s, v7.4s
+	WORD $0x4e26cc48 // fmla v8.4s, v2.4s, v6.4s
+	FMOVS 0(R20), F2
+	WORD $0x4e040442 // dup v2.4s, v2.s[0]
+	VMOV V2.B16, V5.B16
+	WORD $0x4e24cd25 // fmla v5.4s, v9.4s, v4.4s
+	WORD $0x4e23cd02 // fmla v2.4s, v8.4s, v3.4s
+	FMOVS 0(R20), F3
+	WORD $0x4e040463 // dup v3.4s, v3.s[0]
+	WORD $0x6e25fc64 // fdiv v4.4s, v3.4s, v5.4s
+	WORD $0x6e22fc62 // fdiv v2.4s, v3.4s, v2.4s
+	WORD $0x6e20dc80 // fmul v0.4s, v4.4s, v0.4s
+	WORD $0x6e21dc41 // fmul v1.4s, v2.4s, v1.4s
+	FSTPQ (F0, F1), 0(R2)
+	FLDPQ 288(R7), (F0, F1)
+	FLDPQ 32(R1), (F2, F3)
+	WORD $0x4ea0d440 // fsub v0.4s, v2.4s, v0.4s
+	WORD $0x4ea1d461 // fsub v1.4s, v3.4s, v1.4s
+	MOVD $constant7<>(SB), R21
+	FMOVS 0(R21), F2
+	WORD $0x4e040442 // dup v2.4s, v2.s[0]
+	WORD $0x6e22dc03 // fmul v3.4s, v0.4s, v2.4s
+	WORD $0x6e22dc22 // fmul v2.4s, v1.4s, v2.4s
+	MOVD $constant8<>(SB), R22
+	FMOVS 0(R22), F4
+	WORD $0x4e040484 // dup v4.4s, v4.s[0]
+	WORD $0x6ea3e485 // fcmgt v5.4s, v4.4s, v3.4s
+	VMOV V4.B16, V6.B16
+	WORD $0x6ee51c66 // bif v6.16b, v3.16b, v5.16b
+	WORD $0x6ea2e483 // fcmgt v3.4s, v4.4s, v2.4s
+	WORD $0x6ee31c44 // bif v4.16b, v2.16b, v3.16b
+	MOVD $constant9<>(SB), R23
+	FMOVS 0(R23), F2
+	WORD $0x4e040442 // dup v2.4s, v2.s[0]
+	WORD $0x6ea2e4c3 // fcmgt v3.4s, v6.4s, v2.4s
+	VMOV V2.B16, V5.B16
+	WORD $0x6ee31cc5 // bif v5.16b, v6.16b, v3.16b
+	WORD $0x6ea2e483 // fcmgt v3.4s, v4.4s, v2.4s
+	WORD $0x6ee31c82 // bif v2.16b, v4.16b, v3.16b
+	MOVD $constant10<>(SB), R24
+	FMOVS 0(R24), F3
+	WORD $0x4e040463 // dup v3.4s, v3.s[0]
+	WORD $0x4e23d4a4 // fadd v4.4s, v5.4s, v3.4s
+	WORD $0x4e23d443 // fadd v3.4s, v2.4s, v3.4s
+	FMOVS 0(R24), F6
+	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
+	WORD $0x4ea6d487 // fsub v7.4s, v4.4s, v6.4s
+	WORD $0x4ea6d466 // fsub v6.4s, v3.4s, v6.4s
+	WORD $0x4ea7d4a5 // fsub v5.4s, v5.4s, v7.4s
+	WORD $0x4ea6d442 // fsub v2.4s, v2.4s, v6.4s
+	WORD $0x4f375484 // shl v4.4s, v4.4s, #23
+	WORD $0x4f375463 // shl v3.4s, v3.4s, #23
+	MOVD $constant11<>(SB), R25
+	FMOVS 0(R25), F6
+	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
+	VMOV V6.B16, V7.B16
+	MOVD $constant12<>(SB), R26
+	FMOVS 0(R26), F8
+	WORD $0x4e040508 // dup v8.4s, v8.s[0]
+	VMOV V8.B16, V9.B16
+	WORD $0x4e26cca9 // fmla v9.4s, v5.4s, v6.4s
+	WORD $0x4e27cc48 // fmla v8.4s, v2.4s, v7.4s
+	MOVD $constant13<>(SB), R19
+	FMOVS 0(R19), F6
+	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
+	VMOV V6.B16, V7.B16
+	WORD $0x4e29cca7 // fmla v7.4s, v5.4s, v9.4s
+	WORD $0x4e28cc46 // fmla v6.4s, v2.4s, v8.4s
+	MOVD $constant14<>(SB), R20
+	FMOVS 0(R20), F8
+	WORD $0x4e040508 // dup v8.4s, v8.s[0]
+	VMOV V8.B16, V9.B16
+	WORD $0x4e27cca9 // fmla v9.4s, v5.4s, v7.4s
+	WORD $0x4e26cc48 // fmla v8.4s, v2.4s, v6.4s
+	MOVD $constant15<>(SB), R21
+	FMOVS 0(R21), F6
+	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
+	VMOV V6.B16, V7.B16
+	WORD $0x4e29cca7 // fmla v7.4s, v5.4s, v9.4s
+	WORD $0x4e28cc46 // fmla v6.4s, v2.4s, v8.4s
+	MOVD $constant16<>(SB), R22
+	FMOVS 0(R22), F8
+	WORD $0x4e040508 // dup v8.4s, v8.s[0]
+	VMOV V8.B16, V9.B16
+	WORD $0x4e27cca9 // fmla v9.4s, v5.4s, v7.4s
+	WORD $0x4e26cc48 // fmla v8.4s, v2.4s, v6.4s
+	FMOVS 0(R22), F2
+	WORD $0x4e040442 // dup v2.4s, v2.s[0]
+	VMOV V2.B16, V5.B16
+	WORD $0x4e24cd25 // fmla v5.4s, v9.4s, v4.4s
+	WORD $0x4e23cd02 // fmla v2.4s, v8.4s, v3.4s
+	FMOVS 0(R22), F3
+	WORD $0x4e040463 // dup v3.4s, v3.s[0]
+	WORD $0x6e25fc64 // fdiv v4.4s, v3.4s, v5.4s
+	WORD $0x6e22fc62 // fdiv v2.4s, v3.4s, v2.4s
+	WORD $0x6e20dc80 // fmul v0.4s, v4.4s, v0.4s
+	WORD $0x6e21dc41 // fmul v1.4s, v2.4s, v1.4s
+	FSTPQ (F0, F1), 32(R2)
+	ADD $64, R1
+	ADD $64, R2
+	ADD $576, R7
+	SUBS $16, R8
+	BGE act6_rows1_by16_channels
+act6_rows1_by16_end:
+	ADD $16, R8
+	SUBS $8, R8
+	BLT act6_rows1_by8_end
+act6_rows1_by8_channels:
+	FLDPQ 0(R7), (F0, F1)
+	FLDPQ 0(R1), (F2, F3)
+	WORD $0x4ea0d440 // fsub v0.4s, v2.4s, v0.4s
+	WORD $0x4ea1d461 // fsub v1.4s, v3.4s, v1.4s
+	MOVD $constant7<>(SB), R19
+	FMOVS 0(R19), F2
+	WORD $0x4e040442 // dup v2.4s, v2.s[0]
+	WORD $0x6e22dc03 // fmul v3.4s, v0.4s, v2.4s
+	WORD $0x6e22dc22 // fmul v2.4s, v1.4s, v2.4s
+	MOVD $constant8<>(SB), R20
+	FMOVS 0(R20), F4
+	WORD $0x4e040484 // dup v4.4s, v4.s[0]
+	WORD $0x6ea3e485 // fcmgt v5.4s, v4.4s, v3.4s
+	VMOV V4.B16, V6.B16
+	WORD $0x6ee51c66 // bif v6.16b, v3.16b, v5.16b
+	WORD $0x6ea2e483 // fcmgt v3.4s, v4.4s, v2.4s
+	WORD $0x6ee31c44 // bif v4.16b, v2.16b, v3.16b
+	MOVD $constant9<>(SB), R21
+	FMOVS 0(R21), F2
+	WORD $0x4e040442 // dup v2.4s, v2.s[0]
+	WORD $0x6ea2e4c3 // fcmgt v3.4s, v6.4s, v2.4s
+	VMOV V2.B16, V5.B16
+	WORD $0x6ee31cc5 // bif v5.16b, v6.16b, v3.16b
+	WORD $0x6ea2e483 // fcmgt v3.4s, v4.4s, v2.4s
+	WORD $0x6ee31c82 // bif v2.16b, v4.16b, v3.16b
+	MOVD $constant10<>(SB), R22
+	FMOVS 0(R22), F3
+	WORD $0x4e040463 // dup v3.4s, v3.s[0]
+	WORD $0x4e23d4a4 // fadd v4.4s, v5.4s, v3.4s
+	WORD $0x4e23d443 // fadd v3.4s, v2.4s, v3.4s
+	FMOVS 0(R22), F6
+	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
+	WORD $0x4ea6d487 // fsub v7.4s, v4.4s, v6.4s
+	WORD $0x4ea6d466 // fsub v6.4s, v3.4s, v6.4s
+	WORD $0x4ea7d4a5 // fsub v5.4s, v5.4s, v7.4s
+	WORD $0x4ea6d442 // fsub v2.4s, v2.4s, v6.4s
+	WORD $0x4f375484 // shl v4.4s, v4.4s, #23
+	WORD $0x4f375463 // shl v3.4s, v3.4s, #23
+	MOVD $constant11<>(SB), R23
+	FMOVS 0(R23), F6
+	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
+	VMOV V6.B16, V7.B16
+	MOVD $constant12<>(SB), R24
+	FMOVS 0(R24), F8
+	WORD $0x4e040508 // dup v8.4s, v8.s[0]
+	VMOV V8.B16, V9.B16
+	WORD $0x4e26cca9 // fmla v9.4s, v5.4s, v6.4s
+	WORD $0x4e27cc48 // fmla v8.4s, v2.4s, v7.4s
+	MOVD $constant13<>(SB), R25
+	FMOVS 0(R25), F6
+	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
+	VMOV V6.B16, V7.B16
+	WORD $0x4e29cca7 // fmla v7.4s, v5.4s, v9.4s
+	WORD $0x4e28cc46 // fmla v6.4s, v2.4s, v8.4s
+	MOVD $constant14<>(SB), R26
+	FMOVS 0(R26), F8
+	WORD $0x4e040508 // dup v8.4s, v8.s[0]
+	VMOV V8.B16, V9.B16
+	WORD $0x4e27cca9 // fmla v9.4s, v5.4s, v7.4s
+	WORD $0x4e26cc48 // fmla v8.4s, v2.4s, v6.4s
+	MOVD $constant15<>(SB), R19
+	FMOVS 0(R19), F6
+	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
+	VMOV V6.B16, V7.B16
+	WORD $0x4e29cca7 // fmla v7.4s, v5.4s, v9.4s
+	WORD $0x4e28cc46 // fmla v6.4s, v2.4s, v8.4s
+	MOVD $constant16<>(SB), R20
+	FMOVS 0(R20), F8
+	WORD $0x4e040508 // dup v8.4s, v8.s[0]
+	VMOV V8.B16, V9.B16
+	WORD $0x4e27cca9 // fmla v9.4s, v5.4s, v7.4s
+	WORD $0x4e26cc48 // fmla v8.4s, v2.4s, v6.4s
+	FMOVS 0(R20), F2
+	WORD $0x4e040442 // dup v2.4s, v2.s[0]
+	VMOV V2.B16, V5.B16
+	WORD $0x4e24cd25 // fmla v5.4s, v9.4s, v4.4s
+	WORD $0x4e23cd02 // fmla v2.4s, v8.4s, v3.4s
+	FMOVS 0(R20), F3
+	WORD $0x4e040463 // dup v3.4s, v3.s[0]
+	WORD $0x6e25fc64 // fdiv v4.4s, v3.4s, v5.4s
+	WORD $0x6e22fc62 // fdiv v2.4s, v3.4s, v2.4s
+	WORD $0x6e20dc80 // fmul v0.4s, v4.4s, v0.4s
+	WORD $0x6e21dc41 // fmul v1.4s, v2.4s, v1.4s
+	FSTPQ (F0, F1), 0(R2)
+	ADD $32, R1
+	ADD $32, R2
+	ADD $288, R7
+	SUBS $8, R8
+	BGE act6_rows1_by8_channels
+act6_rows1_by8_end:
+	ADDS $8, R8
+	BEQ act6_rows1_next
+	MOVD $8, R9
+	SUB R8, R9
+	MOVD $masks<>(SB), R19
+	MOVD $0(R19), R10
+	ADD R9<<2, R10, R20
+	FLDPQ 0(R20), (F0, F1)
+	FLDPQ 0(R7), (F2, F3)
+	FSTPQ (F0, F1), 16(RSP)
+	MOVD $0(R1), R4
+	CALL load8<>(SB)
+	FLDPQ 16(RSP), (F4, F5)
+	WORD $0x4ea2d482 // fsub v2.4s, v4.4s, v2.4s
+	WORD $0x4ea3d4a3 // fsub v3.4s, v5.4s, v3.4s
+	MOVD $constant7<>(SB), R21
+	FMOVS 0(R21), F4
+	WORD $0x4e040484 // dup v4.4s, v4.s[0]
+	WORD $0x6e24dc45 // fmul v5.4s, v2.4s, v4.4s
+	WORD $0x6e24dc64 // fmul v4.4s, v3.4s, v4.4s
+	MOVD $constant8<>(SB), R22
+	FMOVS 0(R22), F6
+	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
+	WORD $0x6ea5e4c7 // fcmgt v7.4s, v6.4s, v5.4s
+	VMOV V6.B16, V8.B16
+	WORD $0x6ee71ca8 // bif v8.16b, v5.16b, v7.16b
+	WORD $0x6ea4e4c5 // fcmgt v5.4s, v6.4s, v4.4s
+	WORD $0x6ee51c86 // bif v6.16b, v4.16b, v5.16b
+	MOVD $constant9<>(SB), R23
+	FMOVS 0(R23), F4
+	WORD $0x4e040484 // dup v4.4s, v4.s[0]
+	WORD $0x6ea4e505 // fcmgt v5.4s, v8.4s, v4.4s
+	VMOV V4.B16, V7.B16
+	WORD $0x6ee51d07 // bif v7.16b, v8.16b, v5.16b
+	WORD $0x6ea4e4c5 // fcmgt v5.4s, v6.4s, v4.4s
+	WORD $0x6ee51cc4 // bif v4.16b, v6.16b, v5.16b
+	MOVD $constant10<>(SB), R24
+	FMOVS 0(R24), F5
+	WORD $0x4e0404a5 // dup v5.4s, v5.s[0]
+	WORD $0x4e25d4e6 // fadd v6.4s, v7.4s, v5.4s
+	WORD $0x4e25d485 // fadd v5.4s, v4.4s, v5.4s
+	FMOVS 0(R24), F8
+	WORD $0x4e040508 // dup v8.4s, v8.s[0]
+	WORD $0x4ea8d4c9 // fsub v9.4s, v6.4s, v8.4s
+	WORD $0x4ea8d4a8 // fsub v8.4s, v5.4s, v8.4s
+	WORD $0x4ea9d4e7 // fsub v7.4s, v7.4s, v9.4s
+	WORD $0x4ea8d484 // fsub v4.4s, v4.4s, v8.4s
+	WORD $0x4f3754c6 // shl v6.4s, v6.4s, #23
+	WORD $0x4f3754a5 // shl v5.4s, v5.4s, #23
+	MOVD $constant11<>(SB), R25
+	FMOVS 0(R25), F8
+	WORD $0x4e040508 // dup v8.4s, v8.s[0]
+	VMOV V8.B16, V9.B16
+	MOVD $constant12<>(SB), R26
+	FMOVS 0(R26), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	VMOV V10.B16, V11.B16
+	WORD $0x4e28cceb // fmla v11.4s, v7.4s, v8.4s
+	WORD $0x4e29cc8a // fmla v10.4s, v4.4s, v9.4s
+	MOVD $constant13<>(SB), R19
+	FMOVS 0(R19), F8
+	WORD $0x4e040508 // dup v8.4s, v8.s[0]
+	VMOV V8.B16, V9.B16
+	WORD $0x4e2bcce9 // fmla v9.4s, v7.4s, v11.4s
+	WORD $0x4e2acc88 // fmla v8.4s, v4.4s, v10.4s
+	MOVD $constant14<>(SB), R20
+	FMOVS 0(R20), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	VMOV V10.B16, V11.B16
+	WORD $0x4e29cceb // fmla v11.4s, v7.4s, v9.4s
+	WORD $0x4e28cc8a // fmla v10.4s, v4.4s, v8.4s
+	MOVD $constant15<>(SB), R21
+	FMOVS 0(R21), F8
+	WORD $0x4e040508 // dup v8.4s, v8.s[0]
+	VMOV V8.B16, V9.B16
+	WORD $0x4e2bcce9 // fmla v9.4s, v7.4s, v11.4s
+	WORD $0x4e2acc88 // fmla v8.4s, v4.4s, v10.4s
+	MOVD $constant16<>(SB), R22
+	FMOVS 0(R22), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	VMOV V10.B16, V11.B16
+	WORD $0x4e29cceb // fmla v11.4s, v7.4s, v9.4s
+	WORD $0x4e28cc8a // fmla v10.4s, v4.4s, v8.4s
+	FMOVS 0(R22), F4
+	WORD $0x4e040484 // dup v4.4s, v4.s[0]
+	VMOV V4.B16, V7.B16
+	WORD $0x4e26cd67 // fmla v7.4s, v11.4s, v6.4s
+	WORD $0x4e25cd44 // fmla v4.4s, v10.4s, v5.4s
+	FMOVS 0(R22), F5
+	WORD $0x4e0404a5 // dup v5.4s, v5.s[0]
+	WORD $0x6e27fca6 // fdiv v6.4s, v5.4s, v7.4s
+	WORD $0x6e24fca4 // fdiv v4.4s, v5.4s, v4.4s
+	WORD $0x6e22dcc2 // fmul v2.4s, v6.4s, v2.4s
+	WORD $0x6e23dc83 // fmul v3.4s, v4.4s, v3.4s
+	FSTPQ (F0, F1), 16(RSP)
+	FSTPQ (F2, F3), 48(RSP)
+	MOVD $0(R2), R4
+	CALL store8<>(SB)
+act6_rows1_next:
+	MOVD n+8(FP), R7
+	SUB R8, R7
+	LSL $2, R7
+	SUB R7, R1
+	ADD R0, R1
+	SUB R7, R2
+	ADD R0, R2
+	SUBS $1, R6
+	BGE act6_rows1_group
+act6_rows1_end:
+	ADD $1, R6
+	RET
 
 // func normBackwardSumsSIMD(rows int, n int, stride int, x []float32, dy []float32, s *float32, act uint8, dz []float32)
 TEXT ·normBackwardSumsSIMD(SB), NOSPLIT, $80-112
@@ -95631,6 +97260,10 @@ TEXT ·normBackwardSumsSIMD(SB), NOSPLIT, $80-112
 	BEQ act3_begin
 	CMPW $4, R0
 	BEQ act4_begin
+	CMPW $5, R0
+	BEQ act5_begin
+	CMPW $6, R0
+	BEQ act6_begin
 	MOVD stride+16(FP), R0
 	LSL $2, R0
 	MOVD x_base+24(FP), R1
@@ -96847,12 +98480,12 @@ act3_rows4_by8_channels:
 	WORD $0x4e26cc44 // fmla v4.4s, v2.4s, v6.4s
 	WORD $0x4e27cc65 // fmla v5.4s, v3.4s, v7.4s
 	FLDPQ 0(R2), (F6, F7)
-	MOVD $constant7<>(SB), R19
+	MOVD $constant17<>(SB), R19
 	FMOVS 0(R19), F8
 	WORD $0x4e040508 // dup v8.4s, v8.s[0]
 	WORD $0x6e28dc89 // fmul v9.4s, v4.4s, v8.4s
 	WORD $0x6e28dca8 // fmul v8.4s, v5.4s, v8.4s
-	MOVD $constant8<>(SB), R20
+	MOVD $constant18<>(SB), R20
 	FMOVS 0(R20), F10
 	WORD $0x4e04054a // dup v10.4s, v10.s[0]
 	WORD $0x4e2ad529 // fadd v9.4s, v9.4s, v10.4s
@@ -96927,12 +98560,12 @@ act3_rows4_by8_channels:
 	WORD $0x4e2bcce9 // fmla v9.4s, v7.4s, v11.4s
 	ADD R0<<1, R2, R20
 	FLDPQ 0(R20), (F10, F11)
-	MOVD $constant7<>(SB), R21
+	MOVD $constant17<>(SB), R21
 	FMOVS 0(R21), F12
 	WORD $0x4e04058c // dup v12.4s, v12.s[0]
 	WORD $0x6e2cdd0d // fmul v13.4s, v8.4s, v12.4s
 	WORD $0x6e2cdd2c // fmul v12.4s, v9.4s, v12.4s
-	MOVD $constant8<>(SB), R22
+	MOVD $constant18<>(SB), R22
 	FMOVS 0(R22), F14
 	WORD $0x4e0405ce // dup v14.4s, v14.s[0]
 	WORD $0x4e2ed5ad // fadd v13.4s, v13.4s, v14.4s
@@ -97054,12 +98687,12 @@ act3_rows4_by8_end:
 	MOVD $0(R2), R4
 	CALL load8<>(SB)
 	FLDPQ 16(RSP), (F8, F9)
-	MOVD $constant7<>(SB), R21
+	MOVD $constant17<>(SB), R21
 	FMOVS 0(R21), F10
 	WORD $0x4e04054a // dup v10.4s, v10.s[0]
 	WORD $0x6e2adccb // fmul v11.4s, v6.4s, v10.4s
 	WORD $0x6e2adcea // fmul v10.4s, v7.4s, v10.4s
-	MOVD $constant8<>(SB), R22
+	MOVD $constant18<>(SB), R22
 	FMOVS 0(R22), F12
 	WORD $0x4e04058c // dup v12.4s, v12.s[0]
 	WORD $0x4e2cd56b // fadd v11.4s, v11.4s, v12.4s
@@ -97152,12 +98785,12 @@ act3_rows4_by8_end:
 	MOVD $0(R22), R4
 	CALL load8<>(SB)
 	FLDPQ 16(RSP), (F12, F13)
-	MOVD $constant7<>(SB), R23
+	MOVD $constant17<>(SB), R23
 	FMOVS 0(R23), F14
 	WORD $0x4e0405ce // dup v14.4s, v14.s[0]
 	WORD $0x6e2edd4f // fmul v15.4s, v10.4s, v14.4s
 	WORD $0x6e2edd6e // fmul v14.4s, v11.4s, v14.4s
-	MOVD $constant8<>(SB), R24
+	MOVD $constant18<>(SB), R24
 	FMOVS 0(R24), F16
 	WORD $0x4e040610 // dup v16.4s, v16.s[0]
 	WORD $0x4e30d5ef // fadd v15.4s, v15.4s, v16.4s
@@ -97295,12 +98928,12 @@ act3_rows1_by8_channels:
 	WORD $0x4e24cc02 // fmla v2.4s, v0.4s, v4.4s
 	WORD $0x4e25cc23 // fmla v3.4s, v1.4s, v5.4s
 	FLDPQ 0(R2), (F4, F5)
-	MOVD $constant7<>(SB), R19
+	MOVD $constant17<>(SB), R19
 	FMOVS 0(R19), F6
 	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
 	WORD $0x6e26dc47 // fmul v7.4s, v2.4s, v6.4s
 	WORD $0x6e26dc66 // fmul v6.4s, v3.4s, v6.4s
-	MOVD $constant8<>(SB), R20
+	MOVD $constant18<>(SB), R20
 	FMOVS 0(R20), F8
 	WORD $0x4e040508 // dup v8.4s, v8.s[0]
 	WORD $0x4e28d4e7 // fadd v7.4s, v7.4s, v8.4s
@@ -97380,12 +99013,12 @@ act3_rows1_by8_end:
 	MOVD $0(R2), R4
 	CALL load8<>(SB)
 	FLDPQ 16(RSP), (F6, F7)
-	MOVD $constant7<>(SB), R21
+	MOVD $constant17<>(SB), R21
 	FMOVS 0(R21), F8
 	WORD $0x4e040508 // dup v8.4s, v8.s[0]
 	WORD $0x6e28dc89 // fmul v9.4s, v4.4s, v8.4s
 	WORD $0x6e28dca8 // fmul v8.4s, v5.4s, v8.4s
-	MOVD $constant8<>(SB), R22
+	MOVD $constant18<>(SB), R22
 	FMOVS 0(R22), F10
 	WORD $0x4e04054a // dup v10.4s, v10.s[0]
 	WORD $0x4e2ad529 // fadd v9.4s, v9.4s, v10.4s
@@ -97982,6 +99615,1792 @@ act4_rows1_next:
 	SUBS $1, R7
 	BGE act4_rows1_group
 act4_rows1_end:
+	ADD $1, R7
+	RET
+act5_begin:
+	MOVD stride+16(FP), R0
+	LSL $2, R0
+	MOVD x_base+24(FP), R1
+	MOVD dy_base+48(FP), R2
+	MOVD dz_base+88(FP), R3
+	MOVD s+72(FP), R6
+	MOVD rows+0(FP), R7
+	ADD R0<<1, R0, R19
+	MOVD $0(R19), R8
+	SUBS $4, R7
+	BLT act5_rows4_end
+act5_rows4_group:
+	MOVD n+8(FP), R10
+	MOVD R6, R9
+	SUBS $8, R10
+	BLT act5_rows4_by8_end
+act5_rows4_by8_channels:
+	FLDPQ 0(R9), (F0, F1)
+	FLDPQ 64(R9), (F2, F3)
+	FLDPQ 0(R2), (F4, F5)
+	FLDPQ 0(R1), (F6, F7)
+	WORD $0x4ea0d4c6 // fsub v6.4s, v6.4s, v0.4s
+	WORD $0x4ea1d4e7 // fsub v7.4s, v7.4s, v1.4s
+	WORD $0x6e22dc88 // fmul v8.4s, v4.4s, v2.4s
+	WORD $0x6e23dca9 // fmul v9.4s, v5.4s, v3.4s
+	MOVD $table1<>(SB), R19
+	FLDPQ 0(R19), (F10, F11)
+	WORD $0x6eaae4ca // fcmgt v10.4s, v6.4s, v10.4s
+	WORD $0x6eabe4eb // fcmgt v11.4s, v7.4s, v11.4s
+	WORD $0x4ea0a94a // cmlt v10.4s, v10.4s, #0
+	WORD $0x6e681c8a // bsl v10.16b, v4.16b, v8.16b
+	WORD $0x4ea0a968 // cmlt v8.4s, v11.4s, #0
+	WORD $0x6e691ca8 // bsl v8.16b, v5.16b, v9.16b
+	WORD $0x6f00e409 // movi v9.2d, #0
+	WORD $0x6ea9e4cb // fcmgt v11.4s, v6.4s, v9.4s
+	VMOV V9.B16, V12.B16
+	WORD $0x6eeb1ccc // bif v12.16b, v6.16b, v11.16b
+	WORD $0x6ea9e4e6 // fcmgt v6.4s, v7.4s, v9.4s
+	WORD $0x6ee61ce9 // bif v9.16b, v7.16b, v6.16b
+	FSTPQ (F10, F8), 0(R3)
+	WORD $0x6e24dd84 // fmul v4.4s, v12.4s, v4.4s
+	WORD $0x6e25dd25 // fmul v5.4s, v9.4s, v5.4s
+	ADD R0<<0, R2, R20
+	FLDPQ 0(R20), (F6, F7)
+	ADD R0<<0, R1, R21
+	FLDPQ 0(R21), (F9, F11)
+	WORD $0x4ea0d529 // fsub v9.4s, v9.4s, v0.4s
+	WORD $0x4ea1d56b // fsub v11.4s, v11.4s, v1.4s
+	WORD $0x6e22dccc // fmul v12.4s, v6.4s, v2.4s
+	WORD $0x6e23dced // fmul v13.4s, v7.4s, v3.4s
+	FLDPQ 0(R19), (F14, F15)
+	WORD $0x6eaee52e // fcmgt v14.4s, v9.4s, v14.4s
+	WORD $0x6eafe56f // fcmgt v15.4s, v11.4s, v15.4s
+	WORD $0x4ea0a9ce // cmlt v14.4s, v14.4s, #0
+	WORD $0x6e6c1cce // bsl v14.16b, v6.16b, v12.16b
+	WORD $0x4ea0a9ec // cmlt v12.4s, v15.4s, #0
+	WORD $0x6e6d1cec // bsl v12.16b, v7.16b, v13.16b
+	WORD $0x6f00e40d // movi v13.2d, #0
+	WORD $0x6eade52f // fcmgt v15.4s, v9.4s, v13.4s
+	VMOV V13.B16, V16.B16
+	WORD $0x6eef1d30 // bif v16.16b, v9.16b, v15.16b
+	WORD $0x6eade569 // fcmgt v9.4s, v11.4s, v13.4s
+	WORD $0x6ee91d6d // bif v13.16b, v11.16b, v9.16b
+	ADD R0<<0, R3, R22
+	FSTPQ (F14, F12), 0(R22)
+	WORD $0x4e26ce04 // fmla v4.4s, v16.4s, v6.4s
+	WORD $0x4e27cda5 // fmla v5.4s, v13.4s, v7.4s
+	WORD $0x4e2ed546 // fadd v6.4s, v10.4s, v14.4s
+	WORD $0x4e2cd507 // fadd v7.4s, v8.4s, v12.4s
+	ADD R0<<1, R2, R23
+	FLDPQ 0(R23), (F8, F9)
+	ADD R0<<1, R1, R24
+	FLDPQ 0(R24), (F10, F11)
+	WORD $0x4ea0d54a // fsub v10.4s, v10.4s, v0.4s
+	WORD $0x4ea1d56b // fsub v11.4s, v11.4s, v1.4s
+	WORD $0x6e22dd0c // fmul v12.4s, v8.4s, v2.4s
+	WORD $0x6e23dd2d // fmul v13.4s, v9.4s, v3.4s
+	FLDPQ 0(R19), (F14, F15)
+	WORD $0x6eaee54e // fcmgt v14.4s, v10.4s, v14.4s
+	WORD $0x6eafe56f // fcmgt v15.4s, v11.4s, v15.4s
+	WORD $0x4ea0a9ce // cmlt v14.4s, v14.4s, #0
+	WORD $0x6e6c1d0e // bsl v14.16b, v8.16b, v12.16b
+	WORD $0x4ea0a9ec // cmlt v12.4s, v15.4s, #0
+	WORD $0x6e6d1d2c // bsl v12.16b, v9.16b, v13.16b
+	WORD $0x6f00e40d // movi v13.2d, #0
+	WORD $0x6eade54f // fcmgt v15.4s, v10.4s, v13.4s
+	VMOV V13.B16, V16.B16
+	WORD $0x6eef1d50 // bif v16.16b, v10.16b, v15.16b
+	WORD $0x6eade56a // fcmgt v10.4s, v11.4s, v13.4s
+	WORD $0x6eea1d6d // bif v13.16b, v11.16b, v10.16b
+	ADD R0<<1, R3, R25
+	FSTPQ (F14, F12), 0(R25)
+	WORD $0x4e28ce04 // fmla v4.4s, v16.4s, v8.4s
+	WORD $0x4e29cda5 // fmla v5.4s, v13.4s, v9.4s
+	ADD R8<<0, R2, R26
+	FLDPQ 0(R26), (F8, F9)
+	ADD R8<<0, R1, R19
+	FLDPQ 0(R19), (F10, F11)
+	WORD $0x4ea0d540 // fsub v0.4s, v10.4s, v0.4s
+	WORD $0x4ea1d561 // fsub v1.4s, v11.4s, v1.4s
+	WORD $0x6e22dd02 // fmul v2.4s, v8.4s, v2.4s
+	WORD $0x6e23dd23 // fmul v3.4s, v9.4s, v3.4s
+	MOVD $table1<>(SB), R20
+	FLDPQ 0(R20), (F10, F11)
+	WORD $0x6eaae40a // fcmgt v10.4s, v0.4s, v10.4s
+	WORD $0x6eabe42b // fcmgt v11.4s, v1.4s, v11.4s
+	WORD $0x4ea0a94a // cmlt v10.4s, v10.4s, #0
+	WORD $0x6e621d0a // bsl v10.16b, v8.16b, v2.16b
+	WORD $0x4ea0a962 // cmlt v2.4s, v11.4s, #0
+	WORD $0x6e631d22 // bsl v2.16b, v9.16b, v3.16b
+	WORD $0x6f00e403 // movi v3.2d, #0
+	WORD $0x6ea3e40b // fcmgt v11.4s, v0.4s, v3.4s
+	VMOV V3.B16, V13.B16
+	WORD $0x6eeb1c0d // bif v13.16b, v0.16b, v11.16b
+	WORD $0x6ea3e420 // fcmgt v0.4s, v1.4s, v3.4s
+	WORD $0x6ee01c23 // bif v3.16b, v1.16b, v0.16b
+	ADD R8<<0, R3, R21
+	FSTPQ (F10, F2), 0(R21)
+	WORD $0x4e28cda4 // fmla v4.4s, v13.4s, v8.4s
+	WORD $0x4e29cc65 // fmla v5.4s, v3.4s, v9.4s
+	WORD $0x4e2ad5c0 // fadd v0.4s, v14.4s, v10.4s
+	WORD $0x4e22d581 // fadd v1.4s, v12.4s, v2.4s
+	WORD $0x4e20d4c0 // fadd v0.4s, v6.4s, v0.4s
+	WORD $0x4e21d4e1 // fadd v1.4s, v7.4s, v1.4s
+	WORD $0x0e617802 // fcvtl v2.2d, v0.2s
+	WORD $0x4e617800 // fcvtl2 v0.2d, v0.4s
+	WORD $0x0e617823 // fcvtl v3.2d, v1.2s
+	WORD $0x4e617821 // fcvtl2 v1.2d, v1.4s
+	FLDPQ 160(R9), (F6, F7)
+	WORD $0x4e66d442 // fadd v2.2d, v2.2d, v6.2d
+	WORD $0x4e67d400 // fadd v0.2d, v0.2d, v7.2d
+	FLDPQ 192(R9), (F6, F7)
+	WORD $0x4e66d463 // fadd v3.2d, v3.2d, v6.2d
+	WORD $0x4e67d421 // fadd v1.2d, v1.2d, v7.2d
+	FSTPQ (F2, F0), 160(R9)
+	FSTPQ (F3, F1), 192(R9)
+	WORD $0x0e617880 // fcvtl v0.2d, v4.2s
+	WORD $0x4e617881 // fcvtl2 v1.2d, v4.4s
+	WORD $0x0e6178a2 // fcvtl v2.2d, v5.2s
+	WORD $0x4e6178a3 // fcvtl2 v3.2d, v5.4s
+	FLDPQ 224(R9), (F4, F5)
+	WORD $0x4e64d400 // fadd v0.2d, v0.2d, v4.2d
+	WORD $0x4e65d421 // fadd v1.2d, v1.2d, v5.2d
+	FLDPQ 256(R9), (F4, F5)
+	WORD $0x4e64d442 // fadd v2.2d, v2.2d, v4.2d
+	WORD $0x4e65d463 // fadd v3.2d, v3.2d, v5.2d
+	FSTPQ (F0, F1), 224(R9)
+	FSTPQ (F2, F3), 256(R9)
+	ADD $32, R1
+	ADD $32, R2
+	ADD $32, R3
+	ADD $288, R9
+	SUBS $8, R10
+	BGE act5_rows4_by8_channels
+act5_rows4_by8_end:
+	ADDS $8, R10
+	BEQ act5_rows4_next
+	MOVD $8, R11
+	SUB R10, R11
+	MOVD $masks<>(SB), R19
+	MOVD $0(R19), R12
+	ADD R11<<2, R12, R20
+	FLDPQ 0(R20), (F0, F1)
+	FLDPQ 0(R9), (F2, F3)
+	FLDPQ 64(R9), (F4, F5)
+	FSTPQ (F0, F1), 16(RSP)
+	MOVD $0(R2), R4
+	CALL load8<>(SB)
+	FLDPQ 16(RSP), (F6, F7)
+	FSTPQ (F0, F1), 16(RSP)
+	MOVD $0(R1), R4
+	CALL load8<>(SB)
+	FLDPQ 16(RSP), (F8, F9)
+	WORD $0x4ea2d508 // fsub v8.4s, v8.4s, v2.4s
+	WORD $0x4ea3d529 // fsub v9.4s, v9.4s, v3.4s
+	WORD $0x6e24dcca // fmul v10.4s, v6.4s, v4.4s
+	WORD $0x6e25dceb // fmul v11.4s, v7.4s, v5.4s
+	MOVD $table1<>(SB), R21
+	FLDPQ 0(R21), (F12, F13)
+	WORD $0x6eace50c // fcmgt v12.4s, v8.4s, v12.4s
+	WORD $0x6eade52d // fcmgt v13.4s, v9.4s, v13.4s
+	WORD $0x4ea0a98c // cmlt v12.4s, v12.4s, #0
+	WORD $0x6e6a1ccc // bsl v12.16b, v6.16b, v10.16b
+	WORD $0x4ea0a9aa // cmlt v10.4s, v13.4s, #0
+	WORD $0x6e6b1cea // bsl v10.16b, v7.16b, v11.16b
+	WORD $0x6f00e40b // movi v11.2d, #0
+	WORD $0x6eabe50d // fcmgt v13.4s, v8.4s, v11.4s
+	VMOV V11.B16, V14.B16
+	WORD $0x6eed1d0e // bif v14.16b, v8.16b, v13.16b
+	WORD $0x6eabe528 // fcmgt v8.4s, v9.4s, v11.4s
+	WORD $0x6ee81d2b // bif v11.16b, v9.16b, v8.16b
+	FSTPQ (F0, F1), 16(RSP)
+	FSTPQ (F12, F10), 48(RSP)
+	MOVD $0(R3), R4
+	CALL store8<>(SB)
+	WORD $0x6e26ddc6 // fmul v6.4s, v14.4s, v6.4s
+	WORD $0x6e27dd67 // fmul v7.4s, v11.4s, v7.4s
+	FSTPQ (F0, F1), 16(RSP)
+	ADD R0<<0, R2, R22
+	MOVD $0(R22), R4
+	CALL load8<>(SB)
+	FLDPQ 16(RSP), (F8, F9)
+	FSTPQ (F0, F1), 16(RSP)
+	ADD R0<<0, R1, R23
+	MOVD $0(R23), R4
+	CALL load8<>(SB)
+	FLDPQ 16(RSP), (F11, F13)
+	WORD $0x4ea2d56b // fsub v11.4s, v11.4s, v2.4s
+	WORD $0x4ea3d5ad // fsub v13.4s, v13.4s, v3.4s
+	WORD $0x6e24dd0e // fmul v14.4s, v8.4s, v4.4s
+	WORD $0x6e25dd2f // fmul v15.4s, v9.4s, v5.4s
+	FLDPQ 0(R21), (F16, F17)
+	WORD $0x6eb0e570 // fcmgt v16.4s, v11.4s, v16.4s
+	WORD $0x6eb1e5b1 // fcmgt v17.4s, v13.4s, v17.4s
+	WORD $0x4ea0aa10 // cmlt v16.4s, v16.4s, #0
+	WORD $0x6e6e1d10 // bsl v16.16b, v8.16b, v14.16b
+	WORD $0x4ea0aa2e // cmlt v14.4s, v17.4s, #0
+	WORD $0x6e6f1d2e // bsl v14.16b, v9.16b, v15.16b
+	WORD $0x6f00e40f // movi v15.2d, #0
+	WORD $0x6eafe571 // fcmgt v17.4s, v11.4s, v15.4s
+	VMOV V15.B16, V18.B16
+	WORD $0x6ef11d72 // bif v18.16b, v11.16b, v17.16b
+	WORD $0x6eafe5ab // fcmgt v11.4s, v13.4s, v15.4s
+	WORD $0x6eeb1daf // bif v15.16b, v13.16b, v11.16b
+	FSTPQ (F0, F1), 16(RSP)
+	FSTPQ (F16, F14), 48(RSP)
+	ADD R0<<0, R3, R24
+	MOVD $0(R24), R4
+	CALL store8<>(SB)
+	WORD $0x4e28ce46 // fmla v6.4s, v18.4s, v8.4s
+	WORD $0x4e29cde7 // fmla v7.4s, v15.4s, v9.4s
+	WORD $0x4e30d588 // fadd v8.4s, v12.4s, v16.4s
+	WORD $0x4e2ed549 // fadd v9.4s, v10.4s, v14.4s
+	FSTPQ (F0, F1), 16(RSP)
+	ADD R0<<1, R2, R25
+	MOVD $0(R25), R4
+	CALL load8<>(SB)
+	FLDPQ 16(RSP), (F10, F11)
+	FSTPQ (F0, F1), 16(RSP)
+	ADD R0<<1, R1, R26
+	MOVD $0(R26), R4
+	CALL load8<>(SB)
+	FLDPQ 16(RSP), (F12, F13)
+	WORD $0x4ea2d58c // fsub v12.4s, v12.4s, v2.4s
+	WORD $0x4ea3d5ad // fsub v13.4s, v13.4s, v3.4s
+	WORD $0x6e24dd4e // fmul v14.4s, v10.4s, v4.4s
+	WORD $0x6e25dd6f // fmul v15.4s, v11.4s, v5.4s
+	FLDPQ 0(R21), (F16, F17)
+	WORD $0x6eb0e590 // fcmgt v16.4s, v12.4s, v16.4s
+	WORD $0x6eb1e5b1 // fcmgt v17.4s, v13.4s, v17.4s
+	WORD $0x4ea0aa10 // cmlt v16.4s, v16.4s, #0
+	WORD $0x6e6e1d50 // bsl v16.16b, v10.16b, v14.16b
+	WORD $0x4ea0aa2e // cmlt v14.4s, v17.4s, #0
+	WORD $0x6e6f1d6e // bsl v14.16b, v11.16b, v15.16b
+	WORD $0x6f00e40f // movi v15.2d, #0
+	WORD $0x6eafe591 // fcmgt v17.4s, v12.4s, v15.4s
+	VMOV V15.B16, V18.B16
+	WORD $0x6ef11d92 // bif v18.16b, v12.16b, v17.16b
+	WORD $0x6eafe5ac // fcmgt v12.4s, v13.4s, v15.4s
+	WORD $0x6eec1daf // bif v15.16b, v13.16b, v12.16b
+	FSTPQ (F0, F1), 16(RSP)
+	FSTPQ (F16, F14), 48(RSP)
+	ADD R0<<1, R3, R19
+	MOVD $0(R19), R4
+	CALL store8<>(SB)
+	WORD $0x4e2ace46 // fmla v6.4s, v18.4s, v10.4s
+	WORD $0x4e2bcde7 // fmla v7.4s, v15.4s, v11.4s
+	FSTPQ (F0, F1), 16(RSP)
+	ADD R8<<0, R2, R20
+	MOVD $0(R20), R4
+	CALL load8<>(SB)
+	FLDPQ 16(RSP), (F10, F11)
+	FSTPQ (F0, F1), 16(RSP)
+	ADD R8<<0, R1, R21
+	MOVD $0(R21), R4
+	CALL load8<>(SB)
+	FLDPQ 16(RSP), (F12, F13)
+	WORD $0x4ea2d582 // fsub v2.4s, v12.4s, v2.4s
+	WORD $0x4ea3d5a3 // fsub v3.4s, v13.4s, v3.4s
+	WORD $0x6e24dd44 // fmul v4.4s, v10.4s, v4.4s
+	WORD $0x6e25dd65 // fmul v5.4s, v11.4s, v5.4s
+	MOVD $table1<>(SB), R22
+	FLDPQ 0(R22), (F12, F13)
+	WORD $0x6eace44c // fcmgt v12.4s, v2.4s, v12.4s
+	WORD $0x6eade46d // fcmgt v13.4s, v3.4s, v13.4s
+	WORD $0x4ea0a98c // cmlt v12.4s, v12.4s, #0
+	WORD $0x6e641d4c // bsl v12.16b, v10.16b, v4.16b
+	WORD $0x4ea0a9a4 // cmlt v4.4s, v13.4s, #0
+	WORD $0x6e651d64 // bsl v4.16b, v11.16b, v5.16b
+	WORD $0x6f00e405 // movi v5.2d, #0
+	WORD $0x6ea5e44d // fcmgt v13.4s, v2.4s, v5.4s
+	VMOV V5.B16, V15.B16
+	WORD $0x6eed1c4f // bif v15.16b, v2.16b, v13.16b
+	WORD $0x6ea5e462 // fcmgt v2.4s, v3.4s, v5.4s
+	WORD $0x6ee21c65 // bif v5.16b, v3.16b, v2.16b
+	FSTPQ (F0, F1), 16(RSP)
+	FSTPQ (F12, F4), 48(RSP)
+	ADD R8<<0, R3, R23
+	MOVD $0(R23), R4
+	CALL store8<>(SB)
+	WORD $0x4e2acde6 // fmla v6.4s, v15.4s, v10.4s
+	WORD $0x4e2bcca7 // fmla v7.4s, v5.4s, v11.4s
+	WORD $0x4e2cd600 // fadd v0.4s, v16.4s, v12.4s
+	WORD $0x4e24d5c1 // fadd v1.4s, v14.4s, v4.4s
+	WORD $0x4e20d500 // fadd v0.4s, v8.4s, v0.4s
+	WORD $0x4e21d521 // fadd v1.4s, v9.4s, v1.4s
+	WORD $0x0e617802 // fcvtl v2.2d, v0.2s
+	WORD $0x4e617800 // fcvtl2 v0.2d, v0.4s
+	WORD $0x0e617823 // fcvtl v3.2d, v1.2s
+	WORD $0x4e617821 // fcvtl2 v1.2d, v1.4s
+	FLDPQ 160(R9), (F4, F5)
+	WORD $0x4e64d442 // fadd v2.2d, v2.2d, v4.2d
+	WORD $0x4e65d400 // fadd v0.2d, v0.2d, v5.2d
+	FLDPQ 192(R9), (F4, F5)
+	WORD $0x4e64d463 // fadd v3.2d, v3.2d, v4.2d
+	WORD $0x4e65d421 // fadd v1.2d, v1.2d, v5.2d
+	FSTPQ (F2, F0), 160(R9)
+	FSTPQ (F3, F1), 192(R9)
+	WORD $0x0e6178c0 // fcvtl v0.2d, v6.2s
+	WORD $0x4e6178c1 // fcvtl2 v1.2d, v6.4s
+	WORD $0x0e6178e2 // fcvtl v2.2d, v7.2s
+	WORD $0x4e6178e3 // fcvtl2 v3.2d, v7.4s
+	FLDPQ 224(R9), (F4, F5)
+	WORD $0x4e64d400 // fadd v0.2d, v0.2d, v4.2d
+	WORD $0x4e65d421 // fadd v1.2d, v1.2d, v5.2d
+	FLDPQ 256(R9), (F4, F5)
+	WORD $0x4e64d442 // fadd v2.2d, v2.2d, v4.2d
+	WORD $0x4e65d463 // fadd v3.2d, v3.2d, v5.2d
+	FSTPQ (F0, F1), 224(R9)
+	FSTPQ (F2, F3), 256(R9)
+act5_rows4_next:
+	MOVD n+8(FP), R9
+	SUB R10, R9
+	LSL $2, R9
+	SUB R9, R1
+	ADD R0<<2, R1, R19
+	MOVD $0(R19), R1
+	SUB R9, R2
+	ADD R0<<2, R2, R20
+	MOVD $0(R20), R2
+	SUB R9, R3
+	ADD R0<<2, R3, R21
+	MOVD $0(R21), R3
+	SUBS $4, R7
+	BGE act5_rows4_group
+act5_rows4_end:
+	ADD $4, R7
+	SUBS $1, R7
+	BLT act5_rows1_end
+act5_rows1_group:
+	MOVD n+8(FP), R9
+	MOVD R6, R8
+	SUBS $8, R9
+	BLT act5_rows1_by8_end
+act5_rows1_by8_channels:
+	FLDPQ 0(R8), (F0, F1)
+	FLDPQ 64(R8), (F2, F3)
+	FLDPQ 0(R2), (F4, F5)
+	FLDPQ 0(R1), (F6, F7)
+	WORD $0x4ea0d4c0 // fsub v0.4s, v6.4s, v0.4s
+	WORD $0x4ea1d4e1 // fsub v1.4s, v7.4s, v1.4s
+	WORD $0x6e22dc82 // fmul v2.4s, v4.4s, v2.4s
+	WORD $0x6e23dca3 // fmul v3.4s, v5.4s, v3.4s
+	MOVD $table1<>(SB), R19
+	FLDPQ 0(R19), (F6, F7)
+	WORD $0x6ea6e406 // fcmgt v6.4s, v0.4s, v6.4s
+	WORD $0x6ea7e427 // fcmgt v7.4s, v1.4s, v7.4s
+	WORD $0x4ea0a8c6 // cmlt v6.4s, v6.4s, #0
+	WORD $0x6e621c86 // bsl v6.16b, v4.16b, v2.16b
+	WORD $0x4ea0a8e2 // cmlt v2.4s, v7.4s, #0
+	WORD $0x6e631ca2 // bsl v2.16b, v5.16b, v3.16b
+	WORD $0x6f00e403 // movi v3.2d, #0
+	WORD $0x6ea3e407 // fcmgt v7.4s, v0.4s, v3.4s
+	VMOV V3.B16, V8.B16
+	WORD $0x6ee71c08 // bif v8.16b, v0.16b, v7.16b
+	WORD $0x6ea3e420 // fcmgt v0.4s, v1.4s, v3.4s
+	WORD $0x6ee01c23 // bif v3.16b, v1.16b, v0.16b
+	FSTPQ (F6, F2), 0(R3)
+	WORD $0x6e24dd00 // fmul v0.4s, v8.4s, v4.4s
+	WORD $0x6e25dc61 // fmul v1.4s, v3.4s, v5.4s
+	WORD $0x0e6178c3 // fcvtl v3.2d, v6.2s
+	WORD $0x4e6178c4 // fcvtl2 v4.2d, v6.4s
+	WORD $0x0e617845 // fcvtl v5.2d, v2.2s
+	WORD $0x4e617842 // fcvtl2 v2.2d, v2.4s
+	FLDPQ 160(R8), (F6, F7)
+	WORD $0x4e66d463 // fadd v3.2d, v3.2d, v6.2d
+	WORD $0x4e67d484 // fadd v4.2d, v4.2d, v7.2d
+	FLDPQ 192(R8), (F6, F7)
+	WORD $0x4e66d4a5 // fadd v5.2d, v5.2d, v6.2d
+	WORD $0x4e67d442 // fadd v2.2d, v2.2d, v7.2d
+	FSTPQ (F3, F4), 160(R8)
+	FSTPQ (F5, F2), 192(R8)
+	WORD $0x0e617802 // fcvtl v2.2d, v0.2s
+	WORD $0x4e617800 // fcvtl2 v0.2d, v0.4s
+	WORD $0x0e617823 // fcvtl v3.2d, v1.2s
+	WORD $0x4e617821 // fcvtl2 v1.2d, v1.4s
+	FLDPQ 224(R8), (F4, F5)
+	WORD $0x4e64d442 // fadd v2.2d, v2.2d, v4.2d
+	WORD $0x4e65d400 // fadd v0.2d, v0.2d, v5.2d
+	FLDPQ 256(R8), (F4, F5)
+	WORD $0x4e64d463 // fadd v3.2d, v3.2d, v4.2d
+	WORD $0x4e65d421 // fadd v1.2d, v1.2d, v5.2d
+	FSTPQ (F2, F0), 224(R8)
+	FSTPQ (F3, F1), 256(R8)
+	ADD $32, R1
+	ADD $32, R2
+	ADD $32, R3
+	ADD $288, R8
+	SUBS $8, R9
+	BGE act5_rows1_by8_channels
+act5_rows1_by8_end:
+	ADDS $8, R9
+	BEQ act5_rows1_next
+	MOVD $8, R10
+	SUB R9, R10
+	MOVD $masks<>(SB), R19
+	MOVD $0(R19), R11
+	ADD R10<<2, R11, R20
+	FLDPQ 0(R20), (F0, F1)
+	FLDPQ 0(R8), (F2, F3)
+	FLDPQ 64(R8), (F4, F5)
+	FSTPQ (F0, F1), 16(RSP)
+	MOVD $0(R2), R4
+	CALL load8<>(SB)
+	FLDPQ 16(RSP), (F6, F7)
+	FSTPQ (F0, F1), 16(RSP)
+	MOVD $0(R1), R4
+	CALL load8<>(SB)
+	FLDPQ 16(RSP), (F8, F9)
+	WORD $0x4ea2d502 // fsub v2.4s, v8.4s, v2.4s
+	WORD $0x4ea3d523 // fsub v3.4s, v9.4s, v3.4s
+	WORD $0x6e24dcc4 // fmul v4.4s, v6.4s, v4.4s
+	WORD $0x6e25dce5 // fmul v5.4s, v7.4s, v5.4s
+	MOVD $table1<>(SB), R21
+	FLDPQ 0(R21), (F8, F9)
+	WORD $0x6ea8e448 // fcmgt v8.4s, v2.4s, v8.4s
+	WORD $0x6ea9e469 // fcmgt v9.4s, v3.4s, v9.4s
+	WORD $0x4ea0a908 // cmlt v8.4s, v8.4s, #0
+	WORD $0x6e641cc8 // bsl v8.16b, v6.16b, v4.16b
+	WORD $0x4ea0a924 // cmlt v4.4s, v9.4s, #0
+	WORD $0x6e651ce4 // bsl v4.16b, v7.16b, v5.16b
+	WORD $0x6f00e405 // movi v5.2d, #0
+	WORD $0x6ea5e449 // fcmgt v9.4s, v2.4s, v5.4s
+	VMOV V5.B16, V10.B16
+	WORD $0x6ee91c4a // bif v10.16b, v2.16b, v9.16b
+	WORD $0x6ea5e462 // fcmgt v2.4s, v3.4s, v5.4s
+	WORD $0x6ee21c65 // bif v5.16b, v3.16b, v2.16b
+	FSTPQ (F0, F1), 16(RSP)
+	FSTPQ (F8, F4), 48(RSP)
+	MOVD $0(R3), R4
+	CALL store8<>(SB)
+	WORD $0x6e26dd40 // fmul v0.4s, v10.4s, v6.4s
+	WORD $0x6e27dca1 // fmul v1.4s, v5.4s, v7.4s
+	WORD $0x0e617902 // fcvtl v2.2d, v8.2s
+	WORD $0x4e617903 // fcvtl2 v3.2d, v8.4s
+	WORD $0x0e617885 // fcvtl v5.2d, v4.2s
+	WORD $0x4e617884 // fcvtl2 v4.2d, v4.4s
+	FLDPQ 160(R8), (F6, F7)
+	WORD $0x4e66d442 // fadd v2.2d, v2.2d, v6.2d
+	WORD $0x4e67d463 // fadd v3.2d, v3.2d, v7.2d
+	FLDPQ 192(R8), (F6, F7)
+	WORD $0x4e66d4a5 // fadd v5.2d, v5.2d, v6.2d
+	WORD $0x4e67d484 // fadd v4.2d, v4.2d, v7.2d
+	FSTPQ (F2, F3), 160(R8)
+	FSTPQ (F5, F4), 192(R8)
+	WORD $0x0e617802 // fcvtl v2.2d, v0.2s
+	WORD $0x4e617800 // fcvtl2 v0.2d, v0.4s
+	WORD $0x0e617823 // fcvtl v3.2d, v1.2s
+	WORD $0x4e617821 // fcvtl2 v1.2d, v1.4s
+	FLDPQ 224(R8), (F4, F5)
+	WORD $0x4e64d442 // fadd v2.2d, v2.2d, v4.2d
+	WORD $0x4e65d400 // fadd v0.2d, v0.2d, v5.2d
+	FLDPQ 256(R8), (F4, F5)
+	WORD $0x4e64d463 // fadd v3.2d, v3.2d, v4.2d
+	WORD $0x4e65d421 // fadd v1.2d, v1.2d, v5.2d
+	FSTPQ (F2, F0), 224(R8)
+	FSTPQ (F3, F1), 256(R8)
+act5_rows1_next:
+	MOVD n+8(FP), R8
+	SUB R9, R8
+	LSL $2, R8
+	SUB R8, R1
+	ADD R0, R1
+	SUB R8, R2
+	ADD R0, R2
+	SUB R8, R3
+	ADD R0, R3
+	SUBS $1, R7
+	BGE act5_rows1_group
+act5_rows1_end:
+	ADD $1, R7
+	RET
+act6_begin:
+	MOVD stride+16(FP), R0
+	LSL $2, R0
+	MOVD x_base+24(FP), R1
+	MOVD dy_base+48(FP), R2
+	MOVD dz_base+88(FP), R3
+	MOVD s+72(FP), R6
+	MOVD rows+0(FP), R7
+	ADD R0<<1, R0, R19
+	MOVD $0(R19), R8
+	SUBS $4, R7
+	BLT act6_rows4_end
+act6_rows4_group:
+	MOVD n+8(FP), R10
+	MOVD R6, R9
+	SUBS $8, R10
+	BLT act6_rows4_by8_end
+act6_rows4_by8_channels:
+	FLDPQ 0(R9), (F0, F1)
+	FLDPQ 0(R2), (F2, F3)
+	FLDPQ 0(R1), (F4, F5)
+	WORD $0x4ea0d484 // fsub v4.4s, v4.4s, v0.4s
+	WORD $0x4ea1d4a5 // fsub v5.4s, v5.4s, v1.4s
+	MOVD $constant7<>(SB), R19
+	FMOVS 0(R19), F6
+	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
+	WORD $0x6e26dc87 // fmul v7.4s, v4.4s, v6.4s
+	WORD $0x6e26dca6 // fmul v6.4s, v5.4s, v6.4s
+	MOVD $constant8<>(SB), R20
+	FMOVS 0(R20), F8
+	WORD $0x4e040508 // dup v8.4s, v8.s[0]
+	WORD $0x6ea7e509 // fcmgt v9.4s, v8.4s, v7.4s
+	VMOV V8.B16, V10.B16
+	WORD $0x6ee91cea // bif v10.16b, v7.16b, v9.16b
+	WORD $0x6ea6e507 // fcmgt v7.4s, v8.4s, v6.4s
+	WORD $0x6ee71cc8 // bif v8.16b, v6.16b, v7.16b
+	MOVD $constant9<>(SB), R21
+	FMOVS 0(R21), F6
+	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
+	WORD $0x6ea6e547 // fcmgt v7.4s, v10.4s, v6.4s
+	VMOV V6.B16, V9.B16
+	WORD $0x6ee71d49 // bif v9.16b, v10.16b, v7.16b
+	WORD $0x6ea6e507 // fcmgt v7.4s, v8.4s, v6.4s
+	WORD $0x6ee71d06 // bif v6.16b, v8.16b, v7.16b
+	MOVD $constant10<>(SB), R22
+	FMOVS 0(R22), F7
+	WORD $0x4e0404e7 // dup v7.4s, v7.s[0]
+	WORD $0x4e27d528 // fadd v8.4s, v9.4s, v7.4s
+	WORD $0x4e27d4c7 // fadd v7.4s, v6.4s, v7.4s
+	FMOVS 0(R22), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	WORD $0x4eaad50b // fsub v11.4s, v8.4s, v10.4s
+	WORD $0x4eaad4ea // fsub v10.4s, v7.4s, v10.4s
+	WORD $0x4eabd529 // fsub v9.4s, v9.4s, v11.4s
+	WORD $0x4eaad4c6 // fsub v6.4s, v6.4s, v10.4s
+	WORD $0x4f375508 // shl v8.4s, v8.4s, #23
+	WORD $0x4f3754e7 // shl v7.4s, v7.4s, #23
+	MOVD $constant11<>(SB), R23
+	FMOVS 0(R23), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	VMOV V10.B16, V11.B16
+	MOVD $constant12<>(SB), R24
+	FMOVS 0(R24), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	VMOV V12.B16, V13.B16
+	WORD $0x4e2acd2d // fmla v13.4s, v9.4s, v10.4s
+	WORD $0x4e2bcccc // fmla v12.4s, v6.4s, v11.4s
+	MOVD $constant13<>(SB), R25
+	FMOVS 0(R25), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	VMOV V10.B16, V11.B16
+	WORD $0x4e2dcd2b // fmla v11.4s, v9.4s, v13.4s
+	WORD $0x4e2cccca // fmla v10.4s, v6.4s, v12.4s
+	MOVD $constant14<>(SB), R26
+	FMOVS 0(R26), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	VMOV V12.B16, V13.B16
+	WORD $0x4e2bcd2d // fmla v13.4s, v9.4s, v11.4s
+	WORD $0x4e2acccc // fmla v12.4s, v6.4s, v10.4s
+	MOVD $constant15<>(SB), R19
+	FMOVS 0(R19), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	VMOV V10.B16, V11.B16
+	WORD $0x4e2dcd2b // fmla v11.4s, v9.4s, v13.4s
+	WORD $0x4e2cccca // fmla v10.4s, v6.4s, v12.4s
+	MOVD $constant16<>(SB), R20
+	FMOVS 0(R20), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	VMOV V12.B16, V13.B16
+	WORD $0x4e2bcd2d // fmla v13.4s, v9.4s, v11.4s
+	WORD $0x4e2acccc // fmla v12.4s, v6.4s, v10.4s
+	FMOVS 0(R20), F6
+	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
+	VMOV V6.B16, V9.B16
+	WORD $0x4e28cda9 // fmla v9.4s, v13.4s, v8.4s
+	WORD $0x4e27cd86 // fmla v6.4s, v12.4s, v7.4s
+	FMOVS 0(R20), F7
+	WORD $0x4e0404e7 // dup v7.4s, v7.s[0]
+	WORD $0x6e29fce8 // fdiv v8.4s, v7.4s, v9.4s
+	WORD $0x6e26fce6 // fdiv v6.4s, v7.4s, v6.4s
+	FMOVS 0(R20), F7
+	WORD $0x4e0404e7 // dup v7.4s, v7.s[0]
+	WORD $0x4ea8d4e9 // fsub v9.4s, v7.4s, v8.4s
+	WORD $0x4ea6d4e7 // fsub v7.4s, v7.4s, v6.4s
+	FMOVS 0(R20), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	VMOV V10.B16, V11.B16
+	WORD $0x4e29cc8b // fmla v11.4s, v4.4s, v9.4s
+	WORD $0x4e27ccaa // fmla v10.4s, v5.4s, v7.4s
+	WORD $0x6e28dd67 // fmul v7.4s, v11.4s, v8.4s
+	WORD $0x6e26dd46 // fmul v6.4s, v10.4s, v6.4s
+	WORD $0x6e22dce7 // fmul v7.4s, v7.4s, v2.4s
+	WORD $0x6e23dcc6 // fmul v6.4s, v6.4s, v3.4s
+	WORD $0x6f00e408 // movi v8.2d, #0
+	WORD $0x6ea8e489 // fcmgt v9.4s, v4.4s, v8.4s
+	VMOV V8.B16, V10.B16
+	WORD $0x6ee91c8a // bif v10.16b, v4.16b, v9.16b
+	WORD $0x6ea8e4a4 // fcmgt v4.4s, v5.4s, v8.4s
+	WORD $0x6ee41ca8 // bif v8.16b, v5.16b, v4.16b
+	FSTPQ (F7, F6), 0(R3)
+	WORD $0x6e22dd42 // fmul v2.4s, v10.4s, v2.4s
+	WORD $0x6e23dd03 // fmul v3.4s, v8.4s, v3.4s
+	ADD R0<<0, R2, R21
+	FLDPQ 0(R21), (F4, F5)
+	ADD R0<<0, R1, R22
+	FLDPQ 0(R22), (F8, F9)
+	WORD $0x4ea0d508 // fsub v8.4s, v8.4s, v0.4s
+	WORD $0x4ea1d529 // fsub v9.4s, v9.4s, v1.4s
+	MOVD $constant7<>(SB), R23
+	FMOVS 0(R23), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	WORD $0x6e2add0b // fmul v11.4s, v8.4s, v10.4s
+	WORD $0x6e2add2a // fmul v10.4s, v9.4s, v10.4s
+	MOVD $constant8<>(SB), R24
+	FMOVS 0(R24), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	WORD $0x6eabe58d // fcmgt v13.4s, v12.4s, v11.4s
+	VMOV V12.B16, V14.B16
+	WORD $0x6eed1d6e // bif v14.16b, v11.16b, v13.16b
+	WORD $0x6eaae58b // fcmgt v11.4s, v12.4s, v10.4s
+	WORD $0x6eeb1d4c // bif v12.16b, v10.16b, v11.16b
+	MOVD $constant9<>(SB), R25
+	FMOVS 0(R25), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	WORD $0x6eaae5cb // fcmgt v11.4s, v14.4s, v10.4s
+	VMOV V10.B16, V13.B16
+	WORD $0x6eeb1dcd // bif v13.16b, v14.16b, v11.16b
+	WORD $0x6eaae58b // fcmgt v11.4s, v12.4s, v10.4s
+	WORD $0x6eeb1d8a // bif v10.16b, v12.16b, v11.16b
+	MOVD $constant10<>(SB), R26
+	FMOVS 0(R26), F11
+	WORD $0x4e04056b // dup v11.4s, v11.s[0]
+	WORD $0x4e2bd5ac // fadd v12.4s, v13.4s, v11.4s
+	WORD $0x4e2bd54b // fadd v11.4s, v10.4s, v11.4s
+	FMOVS 0(R26), F14
+	WORD $0x4e0405ce // dup v14.4s, v14.s[0]
+	WORD $0x4eaed58f // fsub v15.4s, v12.4s, v14.4s
+	WORD $0x4eaed56e // fsub v14.4s, v11.4s, v14.4s
+	WORD $0x4eafd5ad // fsub v13.4s, v13.4s, v15.4s
+	WORD $0x4eaed54a // fsub v10.4s, v10.4s, v14.4s
+	WORD $0x4f37558c // shl v12.4s, v12.4s, #23
+	WORD $0x4f37556b // shl v11.4s, v11.4s, #23
+	MOVD $constant11<>(SB), R19
+	FMOVS 0(R19), F14
+	WORD $0x4e0405ce // dup v14.4s, v14.s[0]
+	VMOV V14.B16, V15.B16
+	MOVD $constant12<>(SB), R20
+	FMOVS 0(R20), F16
+	WORD $0x4e040610 // dup v16.4s, v16.s[0]
+	VMOV V16.B16, V17.B16
+	WORD $0x4e2ecdb1 // fmla v17.4s, v13.4s, v14.4s
+	WORD $0x4e2fcd50 // fmla v16.4s, v10.4s, v15.4s
+	MOVD $constant13<>(SB), R21
+	FMOVS 0(R21), F14
+	WORD $0x4e0405ce // dup v14.4s, v14.s[0]
+	VMOV V14.B16, V15.B16
+	WORD $0x4e31cdaf // fmla v15.4s, v13.4s, v17.4s
+	WORD $0x4e30cd4e // fmla v14.4s, v10.4s, v16.4s
+	MOVD $constant14<>(SB), R22
+	FMOVS 0(R22), F16
+	WORD $0x4e040610 // dup v16.4s, v16.s[0]
+	VMOV V16.B16, V17.B16
+	WORD $0x4e2fcdb1 // fmla v17.4s, v13.4s, v15.4s
+	WORD $0x4e2ecd50 // fmla v16.4s, v10.4s, v14.4s
+	MOVD $constant15<>(SB), R23
+	FMOVS 0(R23), F14
+	WORD $0x4e0405ce // dup v14.4s, v14.s[0]
+	VMOV V14.B16, V15.B16
+	WORD $0x4e31cdaf // fmla v15.4s, v13.4s, v17.4s
+	WORD $0x4e30cd4e // fmla v14.4s, v10.4s, v16.4s
+	MOVD $constant16<>(SB), R24
+	FMOVS 0(R24), F16
+	WORD $0x4e040610 // dup v16.4s, v16.s[0]
+	VMOV V16.B16, V17.B16
+	WORD $0x4e2fcdb1 // fmla v17.4s, v13.4s, v15.4s
+	WORD $0x4e2ecd50 // fmla v16.4s, v10.4s, v14.4s
+	FMOVS 0(R24), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	VMOV V10.B16, V13.B16
+	WORD $0x4e2cce2d // fmla v13.4s, v17.4s, v12.4s
+	WORD $0x4e2bce0a // fmla v10.4s, v16.4s, v11.4s
+	FMOVS 0(R24), F11
+	WORD $0x4e04056b // dup v11.4s, v11.s[0]
+	WORD $0x6e2dfd6c // fdiv v12.4s, v11.4s, v13.4s
+	WORD $0x6e2afd6a // fdiv v10.4s, v11.4s, v10.4s
+	FMOVS 0(R24), F11
+	WORD $0x4e04056b // dup v11.4s, v11.s[0]
+	WORD $0x4eacd56d // fsub v13.4s, v11.4s, v12.4s
+	WORD $0x4eaad56b // fsub v11.4s, v11.4s, v10.4s
+	FMOVS 0(R24), F14
+	WORD $0x4e0405ce // dup v14.4s, v14.s[0]
+	VMOV V14.B16, V15.B16
+	WORD $0x4e2dcd0f // fmla v15.4s, v8.4s, v13.4s
+	WORD $0x4e2bcd2e // fmla v14.4s, v9.4s, v11.4s
+	WORD $0x6e2cddeb // fmul v11.4s, v15.4s, v12.4s
+	WORD $0x6e2addca // fmul v10.4s, v14.4s, v10.4s
+	WORD $0x6e24dd6b // fmul v11.4s, v11.4s, v4.4s
+	WORD $0x6e25dd4a // fmul v10.4s, v10.4s, v5.4s
+	WORD $0x6f00e40c // movi v12.2d, #0
+	WORD $0x6eace50d // fcmgt v13.4s, v8.4s, v12.4s
+	VMOV V12.B16, V14.B16
+	WORD $0x6eed1d0e // bif v14.16b, v8.16b, v13.16b
+	WORD $0x6eace528 // fcmgt v8.4s, v9.4s, v12.4s
+	WORD $0x6ee81d2c // bif v12.16b, v9.16b, v8.16b
+	ADD R0<<0, R3, R25
+	FSTPQ (F11, F10), 0(R25)
+	WORD $0x4e24cdc2 // fmla v2.4s, v14.4s, v4.4s
+	WORD $0x4e25cd83 // fmla v3.4s, v12.4s, v5.4s
+	WORD $0x4e2bd4e4 // fadd v4.4s, v7.4s, v11.4s
+	WORD $0x4e2ad4c5 // fadd v5.4s, v6.4s, v10.4s
+	ADD R0<<1, R2, R26
+	FLDPQ 0(R26), (F6, F7)
+	ADD R0<<1, R1, R19
+	FLDPQ 0(R19), (F8, F9)
+	WORD $0x4ea0d508 // fsub v8.4s, v8.4s, v0.4s
+	WORD $0x4ea1d529 // fsub v9.4s, v9.4s, v1.4s
+	MOVD $constant7<>(SB), R20
+	FMOVS 0(R20), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	WORD $0x6e2add0b // fmul v11.4s, v8.4s, v10.4s
+	WORD $0x6e2add2a // fmul v10.4s, v9.4s, v10.4s
+	MOVD $constant8<>(SB), R21
+	FMOVS 0(R21), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	WORD $0x6eabe58d // fcmgt v13.4s, v12.4s, v11.4s
+	VMOV V12.B16, V14.B16
+	WORD $0x6eed1d6e // bif v14.16b, v11.16b, v13.16b
+	WORD $0x6eaae58b // fcmgt v11.4s, v12.4s, v10.4s
+	WORD $0x6eeb1d4c // bif v12.16b, v10.16b, v11.16b
+	MOVD $constant9<>(SB), R22
+	FMOVS 0(R22), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	WORD $0x6eaae5cb // fcmgt v11.4s, v14.4s, v10.4s
+	VMOV V10.B16, V13.B16
+	WORD $0x6eeb1dcd // bif v13.16b, v14.16b, v11.16b
+	WORD $0x6eaae58b // fcmgt v11.4s, v12.4s, v10.4s
+	WORD $0x6eeb1d8a // bif v10.16b, v12.16b, v11.16b
+	MOVD $constant10<>(SB), R23
+	FMOVS 0(R23), F11
+	WORD $0x4e04056b // dup v11.4s, v11.s[0]
+	WORD $0x4e2bd5ac // fadd v12.4s, v13.4s, v11.4s
+	WORD $0x4e2bd54b // fadd v11.4s, v10.4s, v11.4s
+	FMOVS 0(R23), F14
+	WORD $0x4e0405ce // dup v14.4s, v14.s[0]
+	WORD $0x4eaed58f // fsub v15.4s, v12.4s, v14.4s
+	WORD $0x4eaed56e // fsub v14.4s, v11.4s, v14.4s
+	WORD $0x4eafd5ad // fsub v13.4s, v13.4s, v15.4s
+	WORD $0x4eaed54a // fsub v10.4s, v10.4s, v14.4s
+	WORD $0x4f37558c // shl v12.4s, v12.4s, #23
+	WORD $0x4f37556b // shl v11.4s, v11.4s, #23
+	MOVD $constant11<>(SB), R24
+	FMOVS 0(R24), F14
+	WORD $0x4e0405ce // dup v14.4s, v14.s[0]
+	VMOV V14.B16, V15.B16
+	MOVD $constant12<>(SB), R25
+	FMOVS 0(R25), F16
+	WORD $0x4e040610 // dup v16.4s, v16.s[0]
+	VMOV V16.B16, V17.B16
+	WORD $0x4e2ecdb1 // fmla v17.4s, v13.4s, v14.4s
+	WORD $0x4e2fcd50 // fmla v16.4s, v10.4s, v15.4s
+	MOVD $constant13<>(SB), R26
+	FMOVS 0(R26), F14
+	WORD $0x4e0405ce // dup v14.4s, v14.s[0]
+	VMOV V14.B16, V15.B16
+	WORD $0x4e31cdaf // fmla v15.4s, v13.4s, v17.4s
+	WORD $0x4e30cd4e // fmla v14.4s, v10.4s, v16.4s
+	MOVD $constant14<>(SB), R19
+	FMOVS 0(R19), F16
+	WORD $0x4e040610 // dup v16.4s, v16.s[0]
+	VMOV V16.B16, V17.B16
+	WORD $0x4e2fcdb1 // fmla v17.4s, v13.4s, v15.4s
+	WORD $0x4e2ecd50 // fmla v16.4s, v10.4s, v14.4s
+	MOVD $constant15<>(SB), R20
+	FMOVS 0(R20), F14
+	WORD $0x4e0405ce // dup v14.4s, v14.s[0]
+	VMOV V14.B16, V15.B16
+	WORD $0x4e31cdaf // fmla v15.4s, v13.4s, v17.4s
+	WORD $0x4e30cd4e // fmla v14.4s, v10.4s, v16.4s
+	MOVD $constant16<>(SB), R21
+	FMOVS 0(R21), F16
+	WORD $0x4e040610 // dup v16.4s, v16.s[0]
+	VMOV V16.B16, V17.B16
+	WORD $0x4e2fcdb1 // fmla v17.4s, v13.4s, v15.4s
+	WORD $0x4e2ecd50 // fmla v16.4s, v10.4s, v14.4s
+	FMOVS 0(R21), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	VMOV V10.B16, V13.B16
+	WORD $0x4e2cce2d // fmla v13.4s, v17.4s, v12.4s
+	WORD $0x4e2bce0a // fmla v10.4s, v16.4s, v11.4s
+	FMOVS 0(R21), F11
+	WORD $0x4e04056b // dup v11.4s, v11.s[0]
+	WORD $0x6e2dfd6c // fdiv v12.4s, v11.4s, v13.4s
+	WORD $0x6e2afd6a // fdiv v10.4s, v11.4s, v10.4s
+	FMOVS 0(R21), F11
+	WORD $0x4e04056b // dup v11.4s, v11.s[0]
+	WORD $0x4eacd56d // fsub v13.4s, v11.4s, v12.4s
+	WORD $0x4eaad56b // fsub v11.4s, v11.4s, v10.4s
+	FMOVS 0(R21), F14
+	WORD $0x4e0405ce // dup v14.4s, v14.s[0]
+	VMOV V14.B16, V15.B16
+	WORD $0x4e2dcd0f // fmla v15.4s, v8.4s, v13.4s
+	WORD $0x4e2bcd2e // fmla v14.4s, v9.4s, v11.4s
+	WORD $0x6e2cddeb // fmul v11.4s, v15.4s, v12.4s
+	WORD $0x6e2addca // fmul v10.4s, v14.4s, v10.4s
+	WORD $0x6e26dd6b // fmul v11.4s, v11.4s, v6.4s
+	WORD $0x6e27dd4a // fmul v10.4s, v10.4s, v7.4s
+	WORD $0x6f00e40c // movi v12.2d, #0
+	WORD $0x6eace50d // fcmgt v13.4s, v8.4s, v12.4s
+	VMOV V12.B16, V14.B16
+	WORD $0x6eed1d0e // bif v14.16b, v8.16b, v13.16b
+	WORD $0x6eace528 // fcmgt v8.4s, v9.4s, v12.4s
+	WORD $0x6ee81d2c // bif v12.16b, v9.16b, v8.16b
+	ADD R0<<1, R3, R22
+	FSTPQ (F11, F10), 0(R22)
+	WORD $0x4e26cdc2 // fmla v2.4s, v14.4s, v6.4s
+	WORD $0x4e27cd83 // fmla v3.4s, v12.4s, v7.4s
+	ADD R8<<0, R2, R23
+	FLDPQ 0(R23), (F6, F7)
+	ADD R8<<0, R1, R24
+	FLDPQ 0(R24), (F8, F9)
+	WORD $0x4ea0d500 // fsub v0.4s, v8.4s, v0.4s
+	WORD $0x4ea1d521 // fsub v1.4s, v9.4s, v1.4s
+	MOVD $constant7<>(SB), R25
+	FMOVS 0(R25), F8
+	WORD $0x4e040508 // dup v8.4s, v8.s[0]
+	WORD $0x6e28dc09 // fmul v9.4s, v0.4s, v8.4s
+	WORD $0x6e28dc28 // fmul v8.4s, v1.4s, v8.4s
+	MOVD $constant8<>(SB), R26
+	FMOVS 0(R26), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	WORD $0x6ea9e58d // fcmgt v13.4s, v12.4s, v9.4s
+	VMOV V12.B16, V14.B16
+	WORD $0x6eed1d2e // bif v14.16b, v9.16b, v13.16b
+	WORD $0x6ea8e589 // fcmgt v9.4s, v12.4s, v8.4s
+	WORD $0x6ee91d0c // bif v12.16b, v8.16b, v9.16b
+	MOVD $constant9<>(SB), R19
+	FMOVS 0(R19), F8
+	WORD $0x4e040508 // dup v8.4s, v8.s[0]
+	WORD $0x6ea8e5c9 // fcmgt v9.4s, v14.4s, v8.4s
+	VMOV V8.B16, V13.B16
+	WORD $0x6ee91dcd // bif v13.16b, v14.16b, v9.16b
+	WORD $0x6ea8e589 // fcmgt v9.4s, v12.4s, v8.4s
+	WORD $0x6ee91d88 // bif v8.16b, v12.16b, v9.16b
+	MOVD $constant10<>(SB), R20
+	FMOVS 0(R20), F9
+	WORD $0x4e040529 // dup v9.4s, v9.s[0]
+	WORD $0x4e29d5ac // fadd v12.4s, v13.4s, v9.4s
+	WORD $0x4e29d509 // fadd v9.4s, v8.4s, v9.4s
+	FMOVS 0(R20), F14
+	WORD $0x4e0405ce // dup v14.4s, v14.s[0]
+	WORD $0x4eaed58f // fsub v15.4s, v12.4s, v14.4s
+	WORD $0x4eaed52e // fsub v14.4s, v9.4s, v14.4s
+	WORD $0x4eafd5ad // fsub v13.4s, v13.4s, v15.4s
+	WORD $0x4eaed508 // fsub v8.4s, v8.4s, v14.4s
+	WORD $0x4f37558c // shl v12.4s, v12.4s, #23
+	WORD $0x4f375529 // shl v9.4s, v9.4s, #23
+	MOVD $constant11<>(SB), R21
+	FMOVS 0(R21), F14
+	WORD $0x4e0405ce // dup v14.4s, v14.s[0]
+	VMOV V14.B16, V15.B16
+	MOVD $constant12<>(SB), R22
+	FMOVS 0(R22), F16
+	WORD $0x4e040610 // dup v16.4s, v16.s[0]
+	VMOV V16.B16, V17.B16
+	WORD $0x4e2ecdb1 // fmla v17.4s, v13.4s, v14.4s
+	WORD $0x4e2fcd10 // fmla v16.4s, v8.4s, v15.4s
+	MOVD $constant13<>(SB), R23
+	FMOVS 0(R23), F14
+	WORD $0x4e0405ce // dup v14.4s, v14.s[0]
+	VMOV V14.B16, V15.B16
+	WORD $0x4e31cdaf // fmla v15.4s, v13.4s, v17.4s
+	WORD $0x4e30cd0e // fmla v14.4s, v8.4s, v16.4s
+	MOVD $constant14<>(SB), R24
+	FMOVS 0(R24), F16
+	WORD $0x4e040610 // dup v16.4s, v16.s[0]
+	VMOV V16.B16, V17.B16
+	WORD $0x4e2fcdb1 // fmla v17.4s, v13.4s, v15.4s
+	WORD $0x4e2ecd10 // fmla v16.4s, v8.4s, v14.4s
+	MOVD $constant15<>(SB), R25
+	FMOVS 0(R25), F14
+	WORD $0x4e0405ce // dup v14.4s, v14.s[0]
+	VMOV V14.B16, V15.B16
+	WORD $0x4e31cdaf // fmla v15.4s, v13.4s, v17.4s
+	WORD $0x4e30cd0e // fmla v14.4s, v8.4s, v16.4s
+	MOVD $constant16<>(SB), R26
+	FMOVS 0(R26), F16
+	WORD $0x4e040610 // dup v16.4s, v16.s[0]
+	VMOV V16.B16, V17.B16
+	WORD $0x4e2fcdb1 // fmla v17.4s, v13.4s, v15.4s
+	WORD $0x4e2ecd10 // fmla v16.4s, v8.4s, v14.4s
+	FMOVS 0(R26), F8
+	WORD $0x4e040508 // dup v8.4s, v8.s[0]
+	VMOV V8.B16, V13.B16
+	WORD $0x4e2cce2d // fmla v13.4s, v17.4s, v12.4s
+	WORD $0x4e29ce08 // fmla v8.4s, v16.4s, v9.4s
+	FMOVS 0(R26), F9
+	WORD $0x4e040529 // dup v9.4s, v9.s[0]
+	WORD $0x6e2dfd2c // fdiv v12.4s, v9.4s, v13.4s
+	WORD $0x6e28fd28 // fdiv v8.4s, v9.4s, v8.4s
+	FMOVS 0(R26), F9
+	WORD $0x4e040529 // dup v9.4s, v9.s[0]
+	WORD $0x4eacd52d // fsub v13.4s, v9.4s, v12.4s
+	WORD $0x4ea8d529 // fsub v9.4s, v9.4s, v8.4s
+	FMOVS 0(R26), F14
+	WORD $0x4e0405ce // dup v14.4s, v14.s[0]
+	VMOV V14.B16, V15.B16
+	WORD $0x4e2dcc0f // fmla v15.4s, v0.4s, v13.4s
+	WORD $0x4e29cc2e // fmla v14.4s, v1.4s, v9.4s
+	WORD $0x6e2cdde9 // fmul v9.4s, v15.4s, v12.4s
+	WORD $0x6e28ddc8 // fmul v8.4s, v14.4s, v8.4s
+	WORD $0x6e26dd29 // fmul v9.4s, v9.4s, v6.4s
+	WORD $0x6e27dd08 // fmul v8.4s, v8.4s, v7.4s
+	WORD $0x6f00e40c // movi v12.2d, #0
+	WORD $0x6eace40d // fcmgt v13.4s, v0.4s, v12.4s
+	VMOV V12.B16, V14.B16
+	WORD $0x6eed1c0e // bif v14.16b, v0.16b, v13.16b
+	WORD $0x6eace420 // fcmgt v0.4s, v1.4s, v12.4s
+	WORD $0x6ee01c2c // bif v12.16b, v1.16b, v0.16b
+	ADD R8<<0, R3, R19
+	FSTPQ (F9, F8), 0(R19)
+	WORD $0x4e26cdc2 // fmla v2.4s, v14.4s, v6.4s
+	WORD $0x4e27cd83 // fmla v3.4s, v12.4s, v7.4s
+	WORD $0x4e29d560 // fadd v0.4s, v11.4s, v9.4s
+	WORD $0x4e28d541 // fadd v1.4s, v10.4s, v8.4s
+	WORD $0x4e20d480 // fadd v0.4s, v4.4s, v0.4s
+	WORD $0x4e21d4a1 // fadd v1.4s, v5.4s, v1.4s
+	WORD $0x0e617804 // fcvtl v4.2d, v0.2s
+	WORD $0x4e617800 // fcvtl2 v0.2d, v0.4s
+	WORD $0x0e617825 // fcvtl v5.2d, v1.2s
+	WORD $0x4e617821 // fcvtl2 v1.2d, v1.4s
+	FLDPQ 160(R9), (F6, F7)
+	WORD $0x4e66d484 // fadd v4.2d, v4.2d, v6.2d
+	WORD $0x4e67d400 // fadd v0.2d, v0.2d, v7.2d
+	FLDPQ 192(R9), (F6, F7)
+	WORD $0x4e66d4a5 // fadd v5.2d, v5.2d, v6.2d
+	WORD $0x4e67d421 // fadd v1.2d, v1.2d, v7.2d
+	FSTPQ (F4, F0), 160(R9)
+	FSTPQ (F5, F1), 192(R9)
+	WORD $0x0e617840 // fcvtl v0.2d, v2.2s
+	WORD $0x4e617841 // fcvtl2 v1.2d, v2.4s
+	WORD $0x0e617862 // fcvtl v2.2d, v3.2s
+	WORD $0x4e617863 // fcvtl2 v3.2d, v3.4s
+	FLDPQ 224(R9), (F4, F5)
+	WORD $0x4e64d400 // fadd v0.2d, v0.2d, v4.2d
+	WORD $0x4e65d421 // fadd v1.2d, v1.2d, v5.2d
+	FLDPQ 256(R9), (F4, F5)
+	WORD $0x4e64d442 // fadd v2.2d, v2.2d, v4.2d
+	WORD $0x4e65d463 // fadd v3.2d, v3.2d, v5.2d
+	FSTPQ (F0, F1), 224(R9)
+	FSTPQ (F2, F3), 256(R9)
+	ADD $32, R1
+	ADD $32, R2
+	ADD $32, R3
+	ADD $288, R9
+	SUBS $8, R10
+	BGE act6_rows4_by8_channels
+act6_rows4_by8_end:
+	ADDS $8, R10
+	BEQ act6_rows4_next
+	MOVD $8, R11
+	SUB R10, R11
+	MOVD $masks<>(SB), R19
+	MOVD $0(R19), R12
+	ADD R11<<2, R12, R20
+	FLDPQ 0(R20), (F0, F1)
+	FLDPQ 0(R9), (F2, F3)
+	FSTPQ (F0, F1), 16(RSP)
+	MOVD $0(R2), R4
+	CALL load8<>(SB)
+	FLDPQ 16(RSP), (F4, F5)
+	FSTPQ (F0, F1), 16(RSP)
+	MOVD $0(R1), R4
+	CALL load8<>(SB)
+	FLDPQ 16(RSP), (F6, F7)
+	WORD $0x4ea2d4c6 // fsub v6.4s, v6.4s, v2.4s
+	WORD $0x4ea3d4e7 // fsub v7.4s, v7.4s, v3.4s
+	MOVD $constant7<>(SB), R21
+	FMOVS 0(R21), F8
+	WORD $0x4e040508 // dup v8.4s, v8.s[0]
+	WORD $0x6e28dcc9 // fmul v9.4s, v6.4s, v8.4s
+	WORD $0x6e28dce8 // fmul v8.4s, v7.4s, v8.4s
+	MOVD $constant8<>(SB), R22
+	FMOVS 0(R22), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	WORD $0x6ea9e54b // fcmgt v11.4s, v10.4s, v9.4s
+	VMOV V10.B16, V12.B16
+	WORD $0x6eeb1d2c // bif v12.16b, v9.16b, v11.16b
+	WORD $0x6ea8e549 // fcmgt v9.4s, v10.4s, v8.4s
+	WORD $0x6ee91d0a // bif v10.16b, v8.16b, v9.16b
+	MOVD $constant9<>(SB), R23
+	FMOVS 0(R23), F8
+	WORD $0x4e040508 // dup v8.4s, v8.s[0]
+	WORD $0x6ea8e589 // fcmgt v9.4s, v12.4s, v8.4s
+	VMOV V8.B16, V11.B16
+	WORD $0x6ee91d8b // bif v11.16b, v12.16b, v9.16b
+	WORD $0x6ea8e549 // fcmgt v9.4s, v10.4s, v8.4s
+	WORD $0x6ee91d48 // bif v8.16b, v10.16b, v9.16b
+	MOVD $constant10<>(SB), R24
+	FMOVS 0(R24), F9
+	WORD $0x4e040529 // dup v9.4s, v9.s[0]
+	WORD $0x4e29d56a // fadd v10.4s, v11.4s, v9.4s
+	WORD $0x4e29d509 // fadd v9.4s, v8.4s, v9.4s
+	FMOVS 0(R24), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	WORD $0x4eacd54d // fsub v13.4s, v10.4s, v12.4s
+	WORD $0x4eacd52c // fsub v12.4s, v9.4s, v12.4s
+	WORD $0x4eadd56b // fsub v11.4s, v11.4s, v13.4s
+	WORD $0x4eacd508 // fsub v8.4s, v8.4s, v12.4s
+	WORD $0x4f37554a // shl v10.4s, v10.4s, #23
+	WORD $0x4f375529 // shl v9.4s, v9.4s, #23
+	MOVD $constant11<>(SB), R25
+	FMOVS 0(R25), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	VMOV V12.B16, V13.B16
+	MOVD $constant12<>(SB), R26
+	FMOVS 0(R26), F14
+	WORD $0x4e0405ce // dup v14.4s, v14.s[0]
+	VMOV V14.B16, V15.B16
+	WORD $0x4e2ccd6f // fmla v15.4s, v11.4s, v12.4s
+	WORD $0x4e2dcd0e // fmla v14.4s, v8.4s, v13.4s
+	MOVD $constant13<>(SB), R19
+	FMOVS 0(R19), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	VMOV V12.B16, V13.B16
+	WORD $0x4e2fcd6d // fmla v13.4s, v11.4s, v15.4s
+	WORD $0x4e2ecd0c // fmla v12.4s, v8.4s, v14.4s
+	MOVD $constant14<>(SB), R20
+	FMOVS 0(R20), F14
+	WORD $0x4e0405ce // dup v14.4s, v14.s[0]
+	VMOV V14.B16, V15.B16
+	WORD $0x4e2dcd6f // fmla v15.4s, v11.4s, v13.4s
+	WORD $0x4e2ccd0e // fmla v14.4s, v8.4s, v12.4s
+	MOVD $constant15<>(SB), R21
+	FMOVS 0(R21), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	VMOV V12.B16, V13.B16
+	WORD $0x4e2fcd6d // fmla v13.4s, v11.4s, v15.4s
+	WORD $0x4e2ecd0c // fmla v12.4s, v8.4s, v14.4s
+	MOVD $constant16<>(SB), R22
+	FMOVS 0(R22), F14
+	WORD $0x4e0405ce // dup v14.4s, v14.s[0]
+	VMOV V14.B16, V15.B16
+	WORD $0x4e2dcd6f // fmla v15.4s, v11.4s, v13.4s
+	WORD $0x4e2ccd0e // fmla v14.4s, v8.4s, v12.4s
+	FMOVS 0(R22), F8
+	WORD $0x4e040508 // dup v8.4s, v8.s[0]
+	VMOV V8.B16, V11.B16
+	WORD $0x4e2acdeb // fmla v11.4s, v15.4s, v10.4s
+	WORD $0x4e29cdc8 // fmla v8.4s, v14.4s, v9.4s
+	FMOVS 0(R22), F9
+	WORD $0x4e040529 // dup v9.4s, v9.s[0]
+	WORD $0x6e2bfd2a // fdiv v10.4s, v9.4s, v11.4s
+	WORD $0x6e28fd28 // fdiv v8.4s, v9.4s, v8.4s
+	FMOVS 0(R22), F9
+	WORD $0x4e040529 // dup v9.4s, v9.s[0]
+	WORD $0x4eaad52b // fsub v11.4s, v9.4s, v10.4s
+	WORD $0x4ea8d529 // fsub v9.4s, v9.4s, v8.4s
+	FMOVS 0(R22), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	VMOV V12.B16, V13.B16
+	WORD $0x4e2bcccd // fmla v13.4s, v6.4s, v11.4s
+	WORD $0x4e29ccec // fmla v12.4s, v7.4s, v9.4s
+	WORD $0x6e2adda9 // fmul v9.4s, v13.4s, v10.4s
+	WORD $0x6e28dd88 // fmul v8.4s, v12.4s, v8.4s
+	WORD $0x6e24dd29 // fmul v9.4s, v9.4s, v4.4s
+	WORD $0x6e25dd08 // fmul v8.4s, v8.4s, v5.4s
+	WORD $0x6f00e40a // movi v10.2d, #0
+	WORD $0x6eaae4cb // fcmgt v11.4s, v6.4s, v10.4s
+	VMOV V10.B16, V12.B16
+	WORD $0x6eeb1ccc // bif v12.16b, v6.16b, v11.16b
+	WORD $0x6eaae4e6 // fcmgt v6.4s, v7.4s, v10.4s
+	WORD $0x6ee61cea // bif v10.16b, v7.16b, v6.16b
+	FSTPQ (F0, F1), 16(RSP)
+	FSTPQ (F9, F8), 48(RSP)
+	MOVD $0(R3), R4
+	CALL store8<>(SB)
+	WORD $0x6e24dd84 // fmul v4.4s, v12.4s, v4.4s
+	WORD $0x6e25dd45 // fmul v5.4s, v10.4s, v5.4s
+	FSTPQ (F0, F1), 16(RSP)
+	ADD R0<<0, R2, R23
+	MOVD $0(R23), R4
+	CALL load8<>(SB)
+	FLDPQ 16(RSP), (F6, F7)
+	FSTPQ (F0, F1), 16(RSP)
+	ADD R0<<0, R1, R24
+	MOVD $0(R24), R4
+	CALL load8<>(SB)
+	FLDPQ 16(RSP), (F10, F11)
+	WORD $0x4ea2d54a // fsub v10.4s, v10.4s, v2.4s
+	WORD $0x4ea3d56b // fsub v11.4s, v11.4s, v3.4s
+	MOVD $constant7<>(SB), R25
+	FMOVS 0(R25), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	WORD $0x6e2cdd4d // fmul v13.4s, v10.4s, v12.4s
+	WORD $0x6e2cdd6c // fmul v12.4s, v11.4s, v12.4s
+	MOVD $constant8<>(SB), R26
+	FMOVS 0(R26), F14
+	WORD $0x4e0405ce // dup v14.4s, v14.s[0]
+	WORD $0x6eade5cf // fcmgt v15.4s, v14.4s, v13.4s
+	VMOV V14.B16, V16.B16
+	WORD $0x6eef1db0 // bif v16.16b, v13.16b, v15.16b
+	WORD $0x6eace5cd // fcmgt v13.4s, v14.4s, v12.4s
+	WORD $0x6eed1d8e // bif v14.16b, v12.16b, v13.16b
+	MOVD $constant9<>(SB), R19
+	FMOVS 0(R19), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	WORD $0x6eace60d // fcmgt v13.4s, v16.4s, v12.4s
+	VMOV V12.B16, V15.B16
+	WORD $0x6eed1e0f // bif v15.16b, v16.16b, v13.16b
+	WORD $0x6eace5cd // fcmgt v13.4s, v14.4s, v12.4s
+	WORD $0x6eed1dcc // bif v12.16b, v14.16b, v13.16b
+	MOVD $constant10<>(SB), R20
+	FMOVS 0(R20), F13
+	WORD $0x4e0405ad // dup v13.4s, v13.s[0]
+	WORD $0x4e2dd5ee // fadd v14.4s, v15.4s, v13.4s
+	WORD $0x4e2dd58d // fadd v13.4s, v12.4s, v13.4s
+	FMOVS 0(R20), F16
+	WORD $0x4e040610 // dup v16.4s, v16.s[0]
+	WORD $0x4eb0d5d1 // fsub v17.4s, v14.4s, v16.4s
+	WORD $0x4eb0d5b0 // fsub v16.4s, v13.4s, v16.4s
+	WORD $0x4eb1d5ef // fsub v15.4s, v15.4s, v17.4s
+	WORD $0x4eb0d58c // fsub v12.4s, v12.4s, v16.4s
+	WORD $0x4f3755ce // shl v14.4s, v14.4s, #23
+	WORD $0x4f3755ad // shl v13.4s, v13.4s, #23
+	MOVD $constant11<>(SB), R21
+	FMOVS 0(R21), F16
+	WORD $0x4e040610 // dup v16.4s, v16.s[0]
+	VMOV V16.B16, V17.B16
+	MOVD $constant12<>(SB), R22
+	FMOVS 0(R22), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	VMOV V18.B16, V19.B16
+	WORD $0x4e30cdf3 // fmla v19.4s, v15.4s, v16.4s
+	WORD $0x4e31cd92 // fmla v18.4s, v12.4s, v17.4s
+	MOVD $constant13<>(SB), R23
+	FMOVS 0(R23), F16
+	WORD $0x4e040610 // dup v16.4s, v16.s[0]
+	VMOV V16.B16, V17.B16
+	WORD $0x4e33cdf1 // fmla v17.4s, v15.4s, v19.4s
+	WORD $0x4e32cd90 // fmla v16.4s, v12.4s, v18.4s
+	MOVD $constant14<>(SB), R24
+	FMOVS 0(R24), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	VMOV V18.B16, V19.B16
+	WORD $0x4e31cdf3 // fmla v19.4s, v15.4s, v17.4s
+	WORD $0x4e30cd92 // fmla v18.4s, v12.4s, v16.4s
+	MOVD $constant15<>(SB), R25
+	FMOVS 0(R25), F16
+	WORD $0x4e040610 // dup v16.4s, v16.s[0]
+	VMOV V16.B16, V17.B16
+	WORD $0x4e33cdf1 // fmla v17.4s, v15.4s, v19.4s
+	WORD $0x4e32cd90 // fmla v16.4s, v12.4s, v18.4s
+	MOVD $constant16<>(SB), R26
+	FMOVS 0(R26), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	VMOV V18.B16, V19.B16
+	WORD $0x4e31cdf3 // fmla v19.4s, v15.4s, v17.4s
+	WORD $0x4e30cd92 // fmla v18.4s, v12.4s, v16.4s
+	FMOVS 0(R26), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	VMOV V12.B16, V15.B16
+	WORD $0x4e2ece6f // fmla v15.4s, v19.4s, v14.4s
+	WORD $0x4e2dce4c // fmla v12.4s, v18.4s, v13.4s
+	FMOVS 0(R26), F13
+	WORD $0x4e0405ad // dup v13.4s, v13.s[0]
+	WORD $0x6e2ffdae // fdiv v14.4s, v13.4s, v15.4s
+	WORD $0x6e2cfdac // fdiv v12.4s, v13.4s, v12.4s
+	FMOVS 0(R26), F13
+	WORD $0x4e0405ad // dup v13.4s, v13.s[0]
+	WORD $0x4eaed5af // fsub v15.4s, v13.4s, v14.4s
+	WORD $0x4eacd5ad // fsub v13.4s, v13.4s, v12.4s
+	FMOVS 0(R26), F16
+	WORD $0x4e040610 // dup v16.4s, v16.s[0]
+	VMOV V16.B16, V17.B16
+	WORD $0x4e2fcd51 // fmla v17.4s, v10.4s, v15.4s
+	WORD $0x4e2dcd70 // fmla v16.4s, v11.4s, v13.4s
+	WORD $0x6e2ede2d // fmul v13.4s, v17.4s, v14.4s
+	WORD $0x6e2cde0c // fmul v12.4s, v16.4s, v12.4s
+	WORD $0x6e26ddad // fmul v13.4s, v13.4s, v6.4s
+	WORD $0x6e27dd8c // fmul v12.4s, v12.4s, v7.4s
+	WORD $0x6f00e40e // movi v14.2d, #0
+	WORD $0x6eaee54f // fcmgt v15.4s, v10.4s, v14.4s
+	VMOV V14.B16, V16.B16
+	WORD $0x6eef1d50 // bif v16.16b, v10.16b, v15.16b
+	WORD $0x6eaee56a // fcmgt v10.4s, v11.4s, v14.4s
+	WORD $0x6eea1d6e // bif v14.16b, v11.16b, v10.16b
+	FSTPQ (F0, F1), 16(RSP)
+	FSTPQ (F13, F12), 48(RSP)
+	ADD R0<<0, R3, R19
+	MOVD $0(R19), R4
+	CALL store8<>(SB)
+	WORD $0x4e26ce04 // fmla v4.4s, v16.4s, v6.4s
+	WORD $0x4e27cdc5 // fmla v5.4s, v14.4s, v7.4s
+	WORD $0x4e2dd526 // fadd v6.4s, v9.4s, v13.4s
+	WORD $0x4e2cd507 // fadd v7.4s, v8.4s, v12.4s
+	FSTPQ (F0, F1), 16(RSP)
+	ADD R0<<1, R2, R20
+	MOVD $0(R20), R4
+	CALL load8<>(SB)
+	FLDPQ 16(RSP), (F8, F9)
+	FSTPQ (F0, F1), 16(RSP)
+	ADD R0<<1, R1, R21
+	MOVD $0(R21), R4
+	CALL load8<>(SB)
+	FLDPQ 16(RSP), (F10, F11)
+	WORD $0x4ea2d54a // fsub v10.4s, v10.4s, v2.4s
+	WORD $0x4ea3d56b // fsub v11.4s, v11.4s, v3.4s
+	MOVD $constant7<>(SB), R22
+	FMOVS 0(R22), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	WORD $0x6e2cdd4d // fmul v13.4s, v10.4s, v12.4s
+	WORD $0x6e2cdd6c // fmul v12.4s, v11.4s, v12.4s
+	MOVD $constant8<>(SB), R23
+	FMOVS 0(R23), F14
+	WORD $0x4e0405ce // dup v14.4s, v14.s[0]
+	WORD $0x6eade5cf // fcmgt v15.4s, v14.4s, v13.4s
+	VMOV V14.B16, V16.B16
+	WORD $0x6eef1db0 // bif v16.16b, v13.16b, v15.16b
+	WORD $0x6eace5cd // fcmgt v13.4s, v14.4s, v12.4s
+	WORD $0x6eed1d8e // bif v14.16b, v12.16b, v13.16b
+	MOVD $constant9<>(SB), R24
+	FMOVS 0(R24), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	WORD $0x6eace60d // fcmgt v13.4s, v16.4s, v12.4s
+	VMOV V12.B16, V15.B16
+	WORD $0x6eed1e0f // bif v15.16b, v16.16b, v13.16b
+	WORD $0x6eace5cd // fcmgt v13.4s, v14.4s, v12.4s
+	WORD $0x6eed1dcc // bif v12.16b, v14.16b, v13.16b
+	MOVD $constant10<>(SB), R25
+	FMOVS 0(R25), F13
+	WORD $0x4e0405ad // dup v13.4s, v13.s[0]
+	WORD $0x4e2dd5ee // fadd v14.4s, v15.4s, v13.4s
+	WORD $0x4e2dd58d // fadd v13.4s, v12.4s, v13.4s
+	FMOVS 0(R25), F16
+	WORD $0x4e040610 // dup v16.4s, v16.s[0]
+	WORD $0x4eb0d5d1 // fsub v17.4s, v14.4s, v16.4s
+	WORD $0x4eb0d5b0 // fsub v16.4s, v13.4s, v16.4s
+	WORD $0x4eb1d5ef // fsub v15.4s, v15.4s, v17.4s
+	WORD $0x4eb0d58c // fsub v12.4s, v12.4s, v16.4s
+	WORD $0x4f3755ce // shl v14.4s, v14.4s, #23
+	WORD $0x4f3755ad // shl v13.4s, v13.4s, #23
+	MOVD $constant11<>(SB), R26
+	FMOVS 0(R26), F16
+	WORD $0x4e040610 // dup v16.4s, v16.s[0]
+	VMOV V16.B16, V17.B16
+	MOVD $constant12<>(SB), R19
+	FMOVS 0(R19), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	VMOV V18.B16, V19.B16
+	WORD $0x4e30cdf3 // fmla v19.4s, v15.4s, v16.4s
+	WORD $0x4e31cd92 // fmla v18.4s, v12.4s, v17.4s
+	MOVD $constant13<>(SB), R20
+	FMOVS 0(R20), F16
+	WORD $0x4e040610 // dup v16.4s, v16.s[0]
+	VMOV V16.B16, V17.B16
+	WORD $0x4e33cdf1 // fmla v17.4s, v15.4s, v19.4s
+	WORD $0x4e32cd90 // fmla v16.4s, v12.4s, v18.4s
+	MOVD $constant14<>(SB), R21
+	FMOVS 0(R21), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	VMOV V18.B16, V19.B16
+	WORD $0x4e31cdf3 // fmla v19.4s, v15.4s, v17.4s
+	WORD $0x4e30cd92 // fmla v18.4s, v12.4s, v16.4s
+	MOVD $constant15<>(SB), R22
+	FMOVS 0(R22), F16
+	WORD $0x4e040610 // dup v16.4s, v16.s[0]
+	VMOV V16.B16, V17.B16
+	WORD $0x4e33cdf1 // fmla v17.4s, v15.4s, v19.4s
+	WORD $0x4e32cd90 // fmla v16.4s, v12.4s, v18.4s
+	MOVD $constant16<>(SB), R23
+	FMOVS 0(R23), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	VMOV V18.B16, V19.B16
+	WORD $0x4e31cdf3 // fmla v19.4s, v15.4s, v17.4s
+	WORD $0x4e30cd92 // fmla v18.4s, v12.4s, v16.4s
+	FMOVS 0(R23), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	VMOV V12.B16, V15.B16
+	WORD $0x4e2ece6f // fmla v15.4s, v19.4s, v14.4s
+	WORD $0x4e2dce4c // fmla v12.4s, v18.4s, v13.4s
+	FMOVS 0(R23), F13
+	WORD $0x4e0405ad // dup v13.4s, v13.s[0]
+	WORD $0x6e2ffdae // fdiv v14.4s, v13.4s, v15.4s
+	WORD $0x6e2cfdac // fdiv v12.4s, v13.4s, v12.4s
+	FMOVS 0(R23), F13
+	WORD $0x4e0405ad // dup v13.4s, v13.s[0]
+	WORD $0x4eaed5af // fsub v15.4s, v13.4s, v14.4s
+	WORD $0x4eacd5ad // fsub v13.4s, v13.4s, v12.4s
+	FMOVS 0(R23), F16
+	WORD $0x4e040610 // dup v16.4s, v16.s[0]
+	VMOV V16.B16, V17.B16
+	WORD $0x4e2fcd51 // fmla v17.4s, v10.4s, v15.4s
+	WORD $0x4e2dcd70 // fmla v16.4s, v11.4s, v13.4s
+	WORD $0x6e2ede2d // fmul v13.4s, v17.4s, v14.4s
+	WORD $0x6e2cde0c // fmul v12.4s, v16.4s, v12.4s
+	WORD $0x6e28ddad // fmul v13.4s, v13.4s, v8.4s
+	WORD $0x6e29dd8c // fmul v12.4s, v12.4s, v9.4s
+	WORD $0x6f00e40e // movi v14.2d, #0
+	WORD $0x6eaee54f // fcmgt v15.4s, v10.4s, v14.4s
+	VMOV V14.B16, V16.B16
+	WORD $0x6eef1d50 // bif v16.16b, v10.16b, v15.16b
+	WORD $0x6eaee56a // fcmgt v10.4s, v11.4s, v14.4s
+	WORD $0x6eea1d6e // bif v14.16b, v11.16b, v10.16b
+	FSTPQ (F0, F1), 16(RSP)
+	FSTPQ (F13, F12), 48(RSP)
+	ADD R0<<1, R3, R24
+	MOVD $0(R24), R4
+	CALL store8<>(SB)
+	WORD $0x4e28ce04 // fmla v4.4s, v16.4s, v8.4s
+	WORD $0x4e29cdc5 // fmla v5.4s, v14.4s, v9.4s
+	FSTPQ (F0, F1), 16(RSP)
+	ADD R8<<0, R2, R25
+	MOVD $0(R25), R4
+	CALL load8<>(SB)
+	FLDPQ 16(RSP), (F8, F9)
+	FSTPQ (F0, F1), 16(RSP)
+	ADD R8<<0, R1, R26
+	MOVD $0(R26), R4
+	CALL load8<>(SB)
+	FLDPQ 16(RSP), (F10, F11)
+	WORD $0x4ea2d542 // fsub v2.4s, v10.4s, v2.4s
+	WORD $0x4ea3d563 // fsub v3.4s, v11.4s, v3.4s
+	MOVD $constant7<>(SB), R19
+	FMOVS 0(R19), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	WORD $0x6e2adc4b // fmul v11.4s, v2.4s, v10.4s
+	WORD $0x6e2adc6a // fmul v10.4s, v3.4s, v10.4s
+	MOVD $constant8<>(SB), R20
+	FMOVS 0(R20), F14
+	WORD $0x4e0405ce // dup v14.4s, v14.s[0]
+	WORD $0x6eabe5cf // fcmgt v15.4s, v14.4s, v11.4s
+	VMOV V14.B16, V16.B16
+	WORD $0x6eef1d70 // bif v16.16b, v11.16b, v15.16b
+	WORD $0x6eaae5cb // fcmgt v11.4s, v14.4s, v10.4s
+	WORD $0x6eeb1d4e // bif v14.16b, v10.16b, v11.16b
+	MOVD $constant9<>(SB), R21
+	FMOVS 0(R21), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	WORD $0x6eaae60b // fcmgt v11.4s, v16.4s, v10.4s
+	VMOV V10.B16, V15.B16
+	WORD $0x6eeb1e0f // bif v15.16b, v16.16b, v11.16b
+	WORD $0x6eaae5cb // fcmgt v11.4s, v14.4s, v10.4s
+	WORD $0x6eeb1dca // bif v10.16b, v14.16b, v11.16b
+	MOVD $constant10<>(SB), R22
+	FMOVS 0(R22), F11
+	WORD $0x4e04056b // dup v11.4s, v11.s[0]
+	WORD $0x4e2bd5ee // fadd v14.4s, v15.4s, v11.4s
+	WORD $0x4e2bd54b // fadd v11.4s, v10.4s, v11.4s
+	FMOVS 0(R22), F16
+	WORD $0x4e040610 // dup v16.4s, v16.s[0]
+	WORD $0x4eb0d5d1 // fsub v17.4s, v14.4s, v16.4s
+	WORD $0x4eb0d570 // fsub v16.4s, v11.4s, v16.4s
+	WORD $0x4eb1d5ef // fsub v15.4s, v15.4s, v17.4s
+	WORD $0x4eb0d54a // fsub v10.4s, v10.4s, v16.4s
+	WORD $0x4f3755ce // shl v14.4s, v14.4s, #23
+	WORD $0x4f37556b // shl v11.4s, v11.4s, #23
+	MOVD $constant11<>(SB), R23
+	FMOVS 0(R23), F16
+	WORD $0x4e040610 // dup v16.4s, v16.s[0]
+	VMOV V16.B16, V17.B16
+	MOVD $constant12<>(SB), R24
+	FMOVS 0(R24), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	VMOV V18.B16, V19.B16
+	WORD $0x4e30cdf3 // fmla v19.4s, v15.4s, v16.4s
+	WORD $0x4e31cd52 // fmla v18.4s, v10.4s, v17.4s
+	MOVD $constant13<>(SB), R25
+	FMOVS 0(R25), F16
+	WORD $0x4e040610 // dup v16.4s, v16.s[0]
+	VMOV V16.B16, V17.B16
+	WORD $0x4e33cdf1 // fmla v17.4s, v15.4s, v19.4s
+	WORD $0x4e32cd50 // fmla v16.4s, v10.4s, v18.4s
+	MOVD $constant14<>(SB), R26
+	FMOVS 0(R26), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	VMOV V18.B16, V19.B16
+	WORD $0x4e31cdf3 // fmla v19.4s, v15.4s, v17.4s
+	WORD $0x4e30cd52 // fmla v18.4s, v10.4s, v16.4s
+	MOVD $constant15<>(SB), R19
+	FMOVS 0(R19), F16
+	WORD $0x4e040610 // dup v16.4s, v16.s[0]
+	VMOV V16.B16, V17.B16
+	WORD $0x4e33cdf1 // fmla v17.4s, v15.4s, v19.4s
+	WORD $0x4e32cd50 // fmla v16.4s, v10.4s, v18.4s
+	MOVD $constant16<>(SB), R20
+	FMOVS 0(R20), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	VMOV V18.B16, V19.B16
+	WORD $0x4e31cdf3 // fmla v19.4s, v15.4s, v17.4s
+	WORD $0x4e30cd52 // fmla v18.4s, v10.4s, v16.4s
+	FMOVS 0(R20), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	VMOV V10.B16, V15.B16
+	WORD $0x4e2ece6f // fmla v15.4s, v19.4s, v14.4s
+	WORD $0x4e2bce4a // fmla v10.4s, v18.4s, v11.4s
+	FMOVS 0(R20), F11
+	WORD $0x4e04056b // dup v11.4s, v11.s[0]
+	WORD $0x6e2ffd6e // fdiv v14.4s, v11.4s, v15.4s
+	WORD $0x6e2afd6a // fdiv v10.4s, v11.4s, v10.4s
+	FMOVS 0(R20), F11
+	WORD $0x4e04056b // dup v11.4s, v11.s[0]
+	WORD $0x4eaed56f // fsub v15.4s, v11.4s, v14.4s
+	WORD $0x4eaad56b // fsub v11.4s, v11.4s, v10.4s
+	FMOVS 0(R20), F16
+	WORD $0x4e040610 // dup v16.4s, v16.s[0]
+	VMOV V16.B16, V17.B16
+	WORD $0x4e2fcc51 // fmla v17.4s, v2.4s, v15.4s
+	WORD $0x4e2bcc70 // fmla v16.4s, v3.4s, v11.4s
+	WORD $0x6e2ede2b // fmul v11.4s, v17.4s, v14.4s
+	WORD $0x6e2ade0a // fmul v10.4s, v16.4s, v10.4s
+	WORD $0x6e28dd6b // fmul v11.4s, v11.4s, v8.4s
+	WORD $0x6e29dd4a // fmul v10.4s, v10.4s, v9.4s
+	WORD $0x6f00e40e // movi v14.2d, #0
+	WORD $0x6eaee44f // fcmgt v15.4s, v2.4s, v14.4s
+	VMOV V14.B16, V16.B16
+	WORD $0x6eef1c50 // bif v16.16b, v2.16b, v15.16b
+	WORD $0x6eaee462 // fcmgt v2.4s, v3.4s, v14.4s
+	WORD $0x6ee21c6e // bif v14.16b, v3.16b, v2.16b
+	FSTPQ (F0, F1), 16(RSP)
+	FSTPQ (F11, F10), 48(RSP)
+	ADD R8<<0, R3, R21
+	MOVD $0(R21), R4
+	CALL store8<>(SB)
+	WORD $0x4e28ce04 // fmla v4.4s, v16.4s, v8.4s
+	WORD $0x4e29cdc5 // fmla v5.4s, v14.4s, v9.4s
+	WORD $0x4e2bd5a0 // fadd v0.4s, v13.4s, v11.4s
+	WORD $0x4e2ad581 // fadd v1.4s, v12.4s, v10.4s
+	WORD $0x4e20d4c0 // fadd v0.4s, v6.4s, v0.4s
+	WORD $0x4e21d4e1 // fadd v1.4s, v7.4s, v1.4s
+	WORD $0x0e617802 // fcvtl v2.2d, v0.2s
+	WORD $0x4e617800 // fcvtl2 v0.2d, v0.4s
+	WORD $0x0e617823 // fcvtl v3.2d, v1.2s
+	WORD $0x4e617821 // fcvtl2 v1.2d, v1.4s
+	FLDPQ 160(R9), (F6, F7)
+	WORD $0x4e66d442 // fadd v2.2d, v2.2d, v6.2d
+	WORD $0x4e67d400 // fadd v0.2d, v0.2d, v7.2d
+	FLDPQ 192(R9), (F6, F7)
+	WORD $0x4e66d463 // fadd v3.2d, v3.2d, v6.2d
+	WORD $0x4e67d421 // fadd v1.2d, v1.2d, v7.2d
+	FSTPQ (F2, F0), 160(R9)
+	FSTPQ (F3, F1), 192(R9)
+	WORD $0x0e617880 // fcvtl v0.2d, v4.2s
+	WORD $0x4e617881 // fcvtl2 v1.2d, v4.4s
+	WORD $0x0e6178a2 // fcvtl v2.2d, v5.2s
+	WORD $0x4e6178a3 // fcvtl2 v3.2d, v5.4s
+	FLDPQ 224(R9), (F4, F5)
+	WORD $0x4e64d400 // fadd v0.2d, v0.2d, v4.2d
+	WORD $0x4e65d421 // fadd v1.2d, v1.2d, v5.2d
+	FLDPQ 256(R9), (F4, F5)
+	WORD $0x4e64d442 // fadd v2.2d, v2.2d, v4.2d
+	WORD $0x4e65d463 // fadd v3.2d, v3.2d, v5.2d
+	FSTPQ (F0, F1), 224(R9)
+	FSTPQ (F2, F3), 256(R9)
+act6_rows4_next:
+	MOVD n+8(FP), R9
+	SUB R10, R9
+	LSL $2, R9
+	SUB R9, R1
+	ADD R0<<2, R1, R19
+	MOVD $0(R19), R1
+	SUB R9, R2
+	ADD R0<<2, R2, R20
+	MOVD $0(R20), R2
+	SUB R9, R3
+	ADD R0<<2, R3, R21
+	MOVD $0(R21), R3
+	SUBS $4, R7
+	BGE act6_rows4_group
+act6_rows4_end:
+	ADD $4, R7
+	SUBS $1, R7
+	BLT act6_rows1_end
+act6_rows1_group:
+	MOVD n+8(FP), R9
+	MOVD R6, R8
+	SUBS $8, R9
+	BLT act6_rows1_by8_end
+act6_rows1_by8_channels:
+	FLDPQ 0(R8), (F0, F1)
+	FLDPQ 0(R2), (F2, F3)
+	FLDPQ 0(R1), (F4, F5)
+	WORD $0x4ea0d480 // fsub v0.4s, v4.4s, v0.4s
+	WORD $0x4ea1d4a1 // fsub v1.4s, v5.4s, v1.4s
+	MOVD $constant7<>(SB), R19
+	FMOVS 0(R19), F4
+	WORD $0x4e040484 // dup v4.4s, v4.s[0]
+	WORD $0x6e24dc05 // fmul v5.4s, v0.4s, v4.4s
+	WORD $0x6e24dc24 // fmul v4.4s, v1.4s, v4.4s
+	MOVD $constant8<>(SB), R20
+	FMOVS 0(R20), F6
+	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
+	WORD $0x6ea5e4c7 // fcmgt v7.4s, v6.4s, v5.4s
+	VMOV V6.B16, V8.B16
+	WORD $0x6ee71ca8 // bif v8.16b, v5.16b, v7.16b
+	WORD $0x6ea4e4c5 // fcmgt v5.4s, v6.4s, v4.4s
+	WORD $0x6ee51c86 // bif v6.16b, v4.16b, v5.16b
+	MOVD $constant9<>(SB), R21
+	FMOVS 0(R21), F4
+	WORD $0x4e040484 // dup v4.4s, v4.s[0]
+	WORD $0x6ea4e505 // fcmgt v5.4s, v8.4s, v4.4s
+	VMOV V4.B16, V7.B16
+	WORD $0x6ee51d07 // bif v7.16b, v8.16b, v5.16b
+	WORD $0x6ea4e4c5 // fcmgt v5.4s, v6.4s, v4.4s
+	WORD $0x6ee51cc4 // bif v4.16b, v6.16b, v5.16b
+	MOVD $constant10<>(SB), R22
+	FMOVS 0(R22), F5
+	WORD $0x4e0404a5 // dup v5.4s, v5.s[0]
+	WORD $0x4e25d4e6 // fadd v6.4s, v7.4s, v5.4s
+	WORD $0x4e25d485 // fadd v5.4s, v4.4s, v5.4s
+	FMOVS 0(R22), F8
+	WORD $0x4e040508 // dup v8.4s, v8.s[0]
+	WORD $0x4ea8d4c9 // fsub v9.4s, v6.4s, v8.4s
+	WORD $0x4ea8d4a8 // fsub v8.4s, v5.4s, v8.4s
+	WORD $0x4ea9d4e7 // fsub v7.4s, v7.4s, v9.4s
+	WORD $0x4ea8d484 // fsub v4.4s, v4.4s, v8.4s
+	WORD $0x4f3754c6 // shl v6.4s, v6.4s, #23
+	WORD $0x4f3754a5 // shl v5.4s, v5.4s, #23
+	MOVD $constant11<>(SB), R23
+	FMOVS 0(R23), F8
+	WORD $0x4e040508 // dup v8.4s, v8.s[0]
+	VMOV V8.B16, V9.B16
+	MOVD $constant12<>(SB), R24
+	FMOVS 0(R24), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	VMOV V10.B16, V11.B16
+	WORD $0x4e28cceb // fmla v11.4s, v7.4s, v8.4s
+	WORD $0x4e29cc8a // fmla v10.4s, v4.4s, v9.4s
+	MOVD $constant13<>(SB), R25
+	FMOVS 0(R25), F8
+	WORD $0x4e040508 // dup v8.4s, v8.s[0]
+	VMOV V8.B16, V9.B16
+	WORD $0x4e2bcce9 // fmla v9.4s, v7.4s, v11.4s
+	WORD $0x4e2acc88 // fmla v8.4s, v4.4s, v10.4s
+	MOVD $constant14<>(SB), R26
+	FMOVS 0(R26), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	VMOV V10.B16, V11.B16
+	WORD $0x4e29cceb // fmla v11.4s, v7.4s, v9.4s
+	WORD $0x4e28cc8a // fmla v10.4s, v4.4s, v8.4s
+	MOVD $constant15<>(SB), R19
+	FMOVS 0(R19), F8
+	WORD $0x4e040508 // dup v8.4s, v8.s[0]
+	VMOV V8.B16, V9.B16
+	WORD $0x4e2bcce9 // fmla v9.4s, v7.4s, v11.4s
+	WORD $0x4e2acc88 // fmla v8.4s, v4.4s, v10.4s
+	MOVD $constant16<>(SB), R20
+	FMOVS 0(R20), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	VMOV V10.B16, V11.B16
+	WORD $0x4e29cceb // fmla v11.4s, v7.4s, v9.4s
+	WORD $0x4e28cc8a // fmla v10.4s, v4.4s, v8.4s
+	FMOVS 0(R20), F4
+	WORD $0x4e040484 // dup v4.4s, v4.s[0]
+	VMOV V4.B16, V7.B16
+	WORD $0x4e26cd67 // fmla v7.4s, v11.4s, v6.4s
+	WORD $0x4e25cd44 // fmla v4.4s, v10.4s, v5.4s
+	FMOVS 0(R20), F5
+	WORD $0x4e0404a5 // dup v5.4s, v5.s[0]
+	WORD $0x6e27fca6 // fdiv v6.4s, v5.4s, v7.4s
+	WORD $0x6e24fca4 // fdiv v4.4s, v5.4s, v4.4s
+	FMOVS 0(R20), F5
+	WORD $0x4e0404a5 // dup v5.4s, v5.s[0]
+	WORD $0x4ea6d4a7 // fsub v7.4s, v5.4s, v6.4s
+	WORD $0x4ea4d4a5 // fsub v5.4s, v5.4s, v4.4s
+	FMOVS 0(R20), F8
+	WORD $0x4e040508 // dup v8.4s, v8.s[0]
+	VMOV V8.B16, V9.B16
+	WORD $0x4e27cc09 // fmla v9.4s, v0.4s, v7.4s
+	WORD $0x4e25cc28 // fmla v8.4s, v1.4s, v5.4s
+	WORD $0x6e26dd25 // fmul v5.4s, v9.4s, v6.4s
+	WORD $0x6e24dd04 // fmul v4.4s, v8.4s, v4.4s
+	WORD $0x6e22dca5 // fmul v5.4s, v5.4s, v2.4s
+	WORD $0x6e23dc84 // fmul v4.4s, v4.4s, v3.4s
+	WORD $0x6f00e406 // movi v6.2d, #0
+	WORD $0x6ea6e407 // fcmgt v7.4s, v0.4s, v6.4s
+	VMOV V6.B16, V8.B16
+	WORD $0x6ee71c08 // bif v8.16b, v0.16b, v7.16b
+	WORD $0x6ea6e420 // fcmgt v0.4s, v1.4s, v6.4s
+	WORD $0x6ee01c26 // bif v6.16b, v1.16b, v0.16b
+	FSTPQ (F5, F4), 0(R3)
+	WORD $0x6e22dd00 // fmul v0.4s, v8.4s, v2.4s
+	WORD $0x6e23dcc1 // fmul v1.4s, v6.4s, v3.4s
+	WORD $0x0e6178a2 // fcvtl v2.2d, v5.2s
+	WORD $0x4e6178a3 // fcvtl2 v3.2d, v5.4s
+	WORD $0x0e617885 // fcvtl v5.2d, v4.2s
+	WORD $0x4e617884 // fcvtl2 v4.2d, v4.4s
+	FLDPQ 160(R8), (F6, F7)
+	WORD $0x4e66d442 // fadd v2.2d, v2.2d, v6.2d
+	WORD $0x4e67d463 // fadd v3.2d, v3.2d, v7.2d
+	FLDPQ 192(R8), (F6, F7)
+	WORD $0x4e66d4a5 // fadd v5.2d, v5.2d, v6.2d
+	WORD $0x4e67d484 // fadd v4.2d, v4.2d, v7.2d
+	FSTPQ (F2, F3), 160(R8)
+	FSTPQ (F5, F4), 192(R8)
+	WORD $0x0e617802 // fcvtl v2.2d, v0.2s
+	WORD $0x4e617800 // fcvtl2 v0.2d, v0.4s
+	WORD $0x0e617823 // fcvtl v3.2d, v1.2s
+	WORD $0x4e617821 // fcvtl2 v1.2d, v1.4s
+	FLDPQ 224(R8), (F4, F5)
+	WORD $0x4e64d442 // fadd v2.2d, v2.2d, v4.2d
+	WORD $0x4e65d400 // fadd v0.2d, v0.2d, v5.2d
+	FLDPQ 256(R8), (F4, F5)
+	WORD $0x4e64d463 // fadd v3.2d, v3.2d, v4.2d
+	WORD $0x4e65d421 // fadd v1.2d, v1.2d, v5.2d
+	FSTPQ (F2, F0), 224(R8)
+	FSTPQ (F3, F1), 256(R8)
+	ADD $32, R1
+	ADD $32, R2
+	ADD $32, R3
+	ADD $288, R8
+	SUBS $8, R9
+	BGE act6_rows1_by8_channels
+act6_rows1_by8_end:
+	ADDS $8, R9
+	BEQ act6_rows1_next
+	MOVD $8, R10
+	SUB R9, R10
+	MOVD $masks<>(SB), R19
+	MOVD $0(R19), R11
+	ADD R10<<2, R11, R20
+	FLDPQ 0(R20), (F0, F1)
+	FLDPQ 0(R8), (F2, F3)
+	FSTPQ (F0, F1), 16(RSP)
+	MOVD $0(R2), R4
+	CALL load8<>(SB)
+	FLDPQ 16(RSP), (F4, F5)
+	FSTPQ (F0, F1), 16(RSP)
+	MOVD $0(R1), R4
+	CALL load8<>(SB)
+	FLDPQ 16(RSP), (F6, F7)
+	WORD $0x4ea2d4c2 // fsub v2.4s, v6.4s, v2.4s
+	WORD $0x4ea3d4e3 // fsub v3.4s, v7.4s, v3.4s
+	MOVD $constant7<>(SB), R21
+	FMOVS 0(R21), F6
+	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
+	WORD $0x6e26dc47 // fmul v7.4s, v2.4s, v6.4s
+	WORD $0x6e26dc66 // fmul v6.4s, v3.4s, v6.4s
+	MOVD $constant8<>(SB), R22
+	FMOVS 0(R22), F8
+	WORD $0x4e040508 // dup v8.4s, v8.s[0]
+	WORD $0x6ea7e509 // fcmgt v9.4s, v8.4s, v7.4s
+	VMOV V8.B16, V10.B16
+	WORD $0x6ee91cea // bif v10.16b, v7.16b, v9.16b
+	WORD $0x6ea6e507 // fcmgt v7.4s, v8.4s, v6.4s
+	WORD $0x6ee71cc8 // bif v8.16b, v6.16b, v7.16b
+	MOVD $constant9<>(SB), R23
+	FMOVS 0(R23), F6
+	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
+	WORD $0x6ea6e547 // fcmgt v7.4s, v10.4s, v6.4s
+	VMOV V6.B16, V9.B16
+	WORD $0x6ee71d49 // bif v9.16b, v10.16b, v7.16b
+	WORD $0x6ea6e507 // fcmgt v7.4s, v8.4s, v6.4s
+	WORD $0x6ee71d06 // bif v6.16b, v8.16b, v7.16b
+	MOVD $constant10<>(SB), R24
+	FMOVS 0(R24), F7
+	WORD $0x4e0404e7 // dup v7.4s, v7.s[0]
+	WORD $0x4e27d528 // fadd v8.4s, v9.4s, v7.4s
+	WORD $0x4e27d4c7 // fadd v7.4s, v6.4s, v7.4s
+	FMOVS 0(R24), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	WORD $0x4eaad50b // fsub v11.4s, v8.4s, v10.4s
+	WORD $0x4eaad4ea // fsub v10.4s, v7.4s, v10.4s
+	WORD $0x4eabd529 // fsub v9.4s, v9.4s, v11.4s
+	WORD $0x4eaad4c6 // fsub v6.4s, v6.4s, v10.4s
+	WORD $0x4f375508 // shl v8.4s, v8.4s, #23
+	WORD $0x4f3754e7 // shl v7.4s, v7.4s, #23
+	MOVD $constant11<>(SB), R25
+	FMOVS 0(R25), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	VMOV V10.B16, V11.B16
+	MOVD $constant12<>(SB), R26
+	FMOVS 0(R26), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	VMOV V12.B16, V13.B16
+	WORD $0x4e2acd2d // fmla v13.4s, v9.4s, v10.4s
+	WORD $0x4e2bcccc // fmla v12.4s, v6.4s, v11.4s
+	MOVD $constant13<>(SB), R19
+	FMOVS 0(R19), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	VMOV V10.B16, V11.B16
+	WORD $0x4e2dcd2b // fmla v11.4s, v9.4s, v13.4s
+	WORD $0x4e2cccca // fmla v10.4s, v6.4s, v12.4s
+	MOVD $constant14<>(SB), R20
+	FMOVS 0(R20), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	VMOV V12.B16, V13.B16
+	WORD $0x4e2bcd2d // fmla v13.4s, v9.4s, v11.4s
+	WORD $0x4e2acccc // fmla v12.4s, v6.4s, v10.4s
+	MOVD $constant15<>(SB), R21
+	FMOVS 0(R21), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	VMOV V10.B16, V11.B16
+	WORD $0x4e2dcd2b // fmla v11.4s, v9.4s, v13.4s
+	WORD $0x4e2cccca // fmla v10.4s, v6.4s, v12.4s
+	MOVD $constant16<>(SB), R22
+	FMOVS 0(R22), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	VMOV V12.B16, V13.B16
+	WORD $0x4e2bcd2d // fmla v13.4s, v9.4s, v11.4s
+	WORD $0x4e2acccc // fmla v12.4s, v6.4s, v10.4s
+	FMOVS 0(R22), F6
+	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
+	VMOV V6.B16, V9.B16
+	WORD $0x4e28cda9 // fmla v9.4s, v13.4s, v8.4s
+	WORD $0x4e27cd86 // fmla v6.4s, v12.4s, v7.4s
+	FMOVS 0(R22), F7
+	WORD $0x4e0404e7 // dup v7.4s, v7.s[0]
+	WORD $0x6e29fce8 // fdiv v8.4s, v7.4s, v9.4s
+	WORD $0x6e26fce6 // fdiv v6.4s, v7.4s, v6.4s
+	FMOVS 0(R22), F7
+	WORD $0x4e0404e7 // dup v7.4s, v7.s[0]
+	WORD $0x4ea8d4e9 // fsub v9.4s, v7.4s, v8.4s
+	WORD $0x4ea6d4e7 // fsub v7.4s, v7.4s, v6.4s
+	FMOVS 0(R22), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	VMOV V10.B16, V11.B16
+	WORD $0x4e29cc4b // fmla v11.4s, v2.4s, v9.4s
+	WORD $0x4e27cc6a // fmla v10.4s, v3.4s, v7.4s
+	WORD $0x6e28dd67 // fmul v7.4s, v11.4s, v8.4s
+	WORD $0x6e26dd46 // fmul v6.4s, v10.4s, v6.4s
+	WORD $0x6e24dce7 // fmul v7.4s, v7.4s, v4.4s
+	WORD $0x6e25dcc6 // fmul v6.4s, v6.4s, v5.4s
+	WORD $0x6f00e408 // movi v8.2d, #0
+	WORD $0x6ea8e449 // fcmgt v9.4s, v2.4s, v8.4s
+	VMOV V8.B16, V10.B16
+	WORD $0x6ee91c4a // bif v10.16b, v2.16b, v9.16b
+	WORD $0x6ea8e462 // fcmgt v2.4s, v3.4s, v8.4s
+	WORD $0x6ee21c68 // bif v8.16b, v3.16b, v2.16b
+	FSTPQ (F0, F1), 16(RSP)
+	FSTPQ (F7, F6), 48(RSP)
+	MOVD $0(R3), R4
+	CALL store8<>(SB)
+	WORD $0x6e24dd40 // fmul v0.4s, v10.4s, v4.4s
+	WORD $0x6e25dd01 // fmul v1.4s, v8.4s, v5.4s
+	WORD $0x0e6178e2 // fcvtl v2.2d, v7.2s
+	WORD $0x4e6178e3 // fcvtl2 v3.2d, v7.4s
+	WORD $0x0e6178c4 // fcvtl v4.2d, v6.2s
+	WORD $0x4e6178c5 // fcvtl2 v5.2d, v6.4s
+	FLDPQ 160(R8), (F6, F7)
+	WORD $0x4e66d442 // fadd v2.2d, v2.2d, v6.2d
+	WORD $0x4e67d463 // fadd v3.2d, v3.2d, v7.2d
+	FLDPQ 192(R8), (F6, F7)
+	WORD $0x4e66d484 // fadd v4.2d, v4.2d, v6.2d
+	WORD $0x4e67d4a5 // fadd v5.2d, v5.2d, v7.2d
+	FSTPQ (F2, F3), 160(R8)
+	FSTPQ (F4, F5), 192(R8)
+	WORD $0x0e617802 // fcvtl v2.2d, v0.2s
+	WORD $0x4e617800 // fcvtl2 v0.2d, v0.4s
+	WORD $0x0e617823 // fcvtl v3.2d, v1.2s
+	WORD $0x4e617821 // fcvtl2 v1.2d, v1.4s
+	FLDPQ 224(R8), (F4, F5)
+	WORD $0x4e64d442 // fadd v2.2d, v2.2d, v4.2d
+	WORD $0x4e65d400 // fadd v0.2d, v0.2d, v5.2d
+	FLDPQ 256(R8), (F4, F5)
+	WORD $0x4e64d463 // fadd v3.2d, v3.2d, v4.2d
+	WORD $0x4e65d421 // fadd v1.2d, v1.2d, v5.2d
+	FSTPQ (F2, F0), 224(R8)
+	FSTPQ (F3, F1), 256(R8)
+act6_rows1_next:
+	MOVD n+8(FP), R8
+	SUB R9, R8
+	LSL $2, R8
+	SUB R8, R1
+	ADD R0, R1
+	SUB R8, R2
+	ADD R0, R2
+	SUB R8, R3
+	ADD R0, R3
+	SUBS $1, R7
+	BGE act6_rows1_group
+act6_rows1_end:
 	ADD $1, R7
 	RET
 
@@ -102945,10 +106364,10 @@ values_end:
 
 // func interpolateSIMD(dst []float32, near []float32, far []float32)
 TEXT ·interpolateSIMD(SB), NOSPLIT, $80-72
-	MOVD $constant11<>(SB), R19
+	MOVD $constant20<>(SB), R19
 	FMOVS 0(R19), F0
 	WORD $0x4e040400 // dup v0.4s, v0.s[0]
-	MOVD $constant12<>(SB), R20
+	MOVD $constant21<>(SB), R20
 	FMOVS 0(R20), F1
 	WORD $0x4e040421 // dup v1.4s, v1.s[0]
 	MOVD dst_base+0(FP), R0
@@ -103049,10 +106468,10 @@ values_end:
 
 // func collectSIMD(dst []float32, before []float32, first []float32, second []float32, after []float32)
 TEXT ·collectSIMD(SB), NOSPLIT, $80-120
-	MOVD $constant11<>(SB), R19
+	MOVD $constant20<>(SB), R19
 	FMOVS 0(R19), F0
 	WORD $0x4e040400 // dup v0.4s, v0.s[0]
-	MOVD $constant12<>(SB), R20
+	MOVD $constant21<>(SB), R20
 	FMOVS 0(R20), F1
 	WORD $0x4e040421 // dup v1.4s, v1.s[0]
 	MOVD dst_base+0(FP), R0

@@ -65,6 +65,12 @@ func normBackwardPlanesGeneric(e extent, s []strip, act Activation, x, dy, dx pl
 			var z [bandLanes]float32
 			p, from, to, dz := &s[b], pixelOf(x, b, i, j), pixelOf(dx, b, i, j), *eightAt(addend, b*bandLanes)
 			multiplyAdd(pixelOf(dy, b, i, j), eightAt(factor, b*bandLanes), &dz)
+			if act.biased() {
+				leaks := biasBackwardGeneric(p, act, from[:], dz[:], to[:])
+				addGeneric(to[:], sum[:], sum[:])
+				addGeneric(leaks[:], product[:], product[:])
+				continue
+			}
 			normalise(s[b:], from[:], z[:])
 			activateBackwardGeneric(act, z[:], dz[:], dz[:])
 			for k, d := range dz {

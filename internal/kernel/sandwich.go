@@ -120,7 +120,7 @@ type SandwichGradients struct {
 	DX       []float32 // overwritten by the gradient of X; at stride 1 it may be DY; nil: it is not wanted, nor is Before
 	DFilters []float32 // overwritten
 
-	// They are overwritten by the sums of the two norms, and FinishFixed follows. Before has been applied to DX already.
+	// They are overwritten by the sums of the two norms, and FinishFixed or FinishBias follows. Before has been applied to DX already.
 	Before, After *NormGradient
 }
 
@@ -140,7 +140,7 @@ func (s *Sandwich) Backward(d *SandwichGradients, ws *Workspace) {
 	}
 	b := &ws.sandwichBackward
 	ws.calls++
-	*b = sandwichBackward{Sandwich: *s, d: *d, call: ws.calls, total: grow(&ws.gathered, (g.R*g.S+3)*g.C)}
+	*b = sandwichBackward{Sandwich: *s, d: *d, call: ws.calls, total: grow(&ws.gathered, (g.R*g.S+4)*g.C)}
 	if d.DX != nil {
 		d.Before.begin(function, s.Before, g.N*g.H*g.W, g.C, d.DX, d.DX)
 		d.Before.applied = true
@@ -179,11 +179,12 @@ type sandwichBackward struct {
 type sandwichSums struct {
 	taps                    []float32 // the gradient of the scaled filters, in blocks
 	after, before, products []float32 // [C]
+	leaks                   []float32 // [C]: the gradient of After's slopes, if it is Leaky
 }
 
 func (b *sandwichBackward) split(v []float32) sandwichSums {
 	c := b.Depthwise.C
-	return sandwichSums{v[3*c:], v[:c], v[c : 2*c], v[2*c : 3*c]}
+	return sandwichSums{v[4*c:], v[:c], v[c : 2*c], v[2*c : 3*c], v[3*c : 4*c]}
 }
 
 func (b *sandwichBackward) part(n int, ws *Workspace) {
@@ -199,7 +200,7 @@ func (b *sandwichBackward) part(n int, ws *Workspace) {
 		}
 		lay := func(dz planes) {
 			normBackwardPlanes(p.outputs(), after, b.After.act, p.output(b.kept()), p.output(d.DY), dz,
-				gates[p.first:], spread[p.first:], sums.after[p.first:], unused)
+				gates[p.first:], spread[p.first:], sums.after[p.first:], sums.leaks[p.first:])
 		}
 		lay(p.out.planes(1))
 		normPlanes(p.inputs(), p.of(b.Before.strips), b.Before.act, p.input(b.X), p.in.planes(1), unused)
@@ -249,6 +250,9 @@ func (b *sandwichBackward) finish(ws *Workspace) {
 		for k, sum := range sums.after[first:][:n] {
 			after, i := of(d.After.strips, first+k)
 			after.sums[i], after.products[i] = float64(sum), products[k]-float64(float64(sum)*float64(after.mean[i]))
+			if b.After.act == Leaky {
+				after.products[i] = float64(sums.leaks[first+k])
+			}
 		}
 	}
 	b.scaled(d.DFilters, d.DFilters, ws)

@@ -80,15 +80,11 @@ func bandLoop(l labels, sources []string, make func(s Mem) func(at []Mem) VecVir
 func normBand() {
 	begin("normBand", "(cols, n, stride int, x []float32, s *float32, act uint8, y []float32, block int)",
 		"normBand"+set+" is normBandGeneric.")
-	eachActivation(func(l labels, a activation) {
+	eachNormActivation(func(l labels, a activation) {
 		a.hold()
 		bandLoop(l, []string{"x"}, func(s Mem) func(at []Mem) VecVirtual {
-			mean, scale, shift := load(s, stripMean), load(s, stripScale), load(s, stripShift)
-			return func(at []Mem) VecVirtual {
-				z := lane{}.normalised(at[0], mean, scale, shift)
-				a.forward(z)
-				return z
-			}
+			norm := a.norm(s)
+			return func(at []Mem) VecVirtual { return norm(lane{}, at[0]) }
 		})
 		release()
 	})

@@ -21,11 +21,17 @@ const (
 	relu6
 	hardSwish
 	hardSigmoid
-	activations
+	leaky
+	silu
 )
 
 // eachActivation emits a copy of a kernel for each activation, and the choice among them by the parameter act.
-func eachActivation(emit func(l labels, a activation)) {
+func eachActivation(emit func(l labels, a activation)) { firstActivations(leaky, emit) }
+
+// eachNormActivation is eachActivation with those that only a norm applies.
+func eachNormActivation(emit func(l labels, a activation)) { firstActivations(silu+1, emit) }
+
+func firstActivations(activations int, emit func(l labels, a activation)) {
 	kind := GP32()
 	Load(Param("act"), kind.As8())
 	MOVBLZX(kind.As8(), kind)
@@ -63,7 +69,7 @@ func (a activation) forward(v VecVirtual) {
 // hold keeps the constants of forward in registers.
 func (a activation) hold() {
 	switch a.kind {
-	case relu:
+	case relu, leaky:
 		hold(0)
 	case relu6:
 		hold(0, 6)

@@ -258,9 +258,9 @@ func (t *tile) activate() {
 	TESTL(kind, kind)
 	JZ(LabelRef(t.name("activated")))
 	name := func(k int) string { return t.name(fmt.Sprintf("act%d", k)) }
-	for k := relu; k < activations; k++ {
+	for k := relu; k < leaky; k++ {
 		Label(name(k))
-		if k+1 < activations {
+		if k+1 < leaky {
 			CMPL(kind, U32(k))
 			JNE(LabelRef(name(k + 1)))
 		}

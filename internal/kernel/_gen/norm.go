@@ -235,16 +235,16 @@ func addTo(m Mem, v VecVirtual) {
 	p.store(m)
 }
 
-// addSums adds to the strip what each of some rows gives: the sum of a group is (0 + 1) + (2 + 3).
-func addSums(s Mem, rows int, row func(i int) (v, d VecVirtual)) {
+// addSums adds to the strip the v and the a * b of some rows: the sum of a group is (0 + 1) + (2 + 3).
+func addSums(s Mem, rows int, row func(i int) (v, a, b VecVirtual)) {
 	var sum, half, product VecVirtual
 	for i := range rows {
-		v, d := row(i)
+		v, a, b := row(i)
 		if i == 0 {
 			product = vector()
-			VMULPS(v, d, product)
+			VMULPS(a, b, product)
 		} else {
-			VFMADD231PS(v, d, product)
+			VFMADD231PS(a, b, product)
 		}
 		switch i {
 		case 0:
@@ -266,9 +266,9 @@ func normSums() {
 	begin("normSums", "(rows, n, stride int, x []float32, s *float32)", "normSums"+set+" is normSumsGeneric.")
 	strips("rows", func(v lane, s Mem, at [][]Mem) {
 		mean := load(s, stripMean)
-		addSums(s, len(at[0]), func(i int) (VecVirtual, VecVirtual) {
+		addSums(s, len(at[0]), func(i int) (_, _, _ VecVirtual) {
 			d := v.minus(at[0][i], mean)
-			return d, d
+			return d, d, d
 		})
 	}, "x").grouped()
 	end()
@@ -284,14 +284,12 @@ func (l lane) normalised(m Mem, mean, scale, shift VecVirtual) VecVirtual {
 func normApply() {
 	begin("normApply", "(rows, n, stride int, x []float32, s *float32, act uint8, y []float32)",
 		"normApply"+set+" is normApplyGeneric.")
-	eachActivation(func(l labels, a activation) {
+	eachNormActivation(func(l labels, a activation) {
 		a.hold()
 		strips(l, func(v lane, s Mem, at [][]Mem) {
-			mean, scale, shift := load(s, stripMean), load(s, stripScale), load(s, stripShift)
+			norm := a.norm(s)
 			for i, m := range at[0] {
-				z := v.normalised(m, mean, scale, shift)
-				a.forward(z)
-				v.store(z, at[1][i])
+				v.store(norm(v, m), at[1][i])
 			}
 		}, "x", "y").single()
 		release()
@@ -301,10 +299,14 @@ func normApply() {
 func normBackwardSums() {
 	begin("normBackwardSums", "(rows, n, stride int, x, dy []float32, s *float32, act uint8, dz []float32)",
 		"normBackwardSums"+set+" is normBackwardSumsGeneric.")
-	eachActivation(func(l labels, a activation) {
+	eachNormActivation(func(l labels, a activation) {
 		moving := []string{"x", "dy", "dz"}
 		if a.kind == identity {
 			moving = moving[:2]
+		}
+		if a.biased() {
+			strips(l, a.biasBackwardRows, moving...).grouped()
+			return
 		}
 		base := a.backwardBase()
 		strips(l, func(v lane, s Mem, at [][]Mem) {
@@ -313,12 +315,12 @@ func normBackwardSums() {
 			if a.kind != identity && set == avx512 { // which has registers for them
 				scale, shift = load(s, stripScale), load(s, stripShift)
 			}
-			addSums(s, len(at[0]), func(i int) (VecVirtual, VecVirtual) {
+			addSums(s, len(at[0]), func(i int) (_, _, _ VecVirtual) {
 				d := v.minus(at[0][i], mean)
 				if a.kind == identity {
 					dz := vector()
 					v.load(at[1][i], dz)
-					return dz, d
+					return dz, dz, d
 				}
 				z := vector()
 				if shift != nil {
@@ -329,9 +331,21 @@ func normBackwardSums() {
 				VFMADD231PS(scale, d, z)
 				dz := a.backwardFrom(v, at[1][i], base, z)
 				v.store(dz, at[2][i])
-				return dz, d
+				return dz, dz, d
 			})
 		}, moving...).grouped()
+	})
+}
+
+// biasBackwardRows is the step of normBackwardSums for an activation that follows a bias.
+func (a activation) biasBackwardRows(v lane, s Mem, at [][]Mem) {
+	backward := a.biasBackward(s)
+	addSums(s, len(at[0]), func(i int) (dz, dy, below VecVirtual) {
+		dy = vector()
+		v.load(at[1][i], dy)
+		dz, below = backward(v, at[0][i], dy)
+		v.store(dz, at[2][i])
+		return dz, dy, below
 	})
 }
 

@@ -93,7 +93,7 @@ func (l planeLoop) emit() {
 func planeFunction(name, parameters string, loop planeLoop, block func(a activation, strip Mem) func(at []Mem, sums []VecVirtual)) {
 	begin(name, "(e "+extentType+", s *float32, act uint8, "+parameters+")", name+set+" is "+name+"Generic.")
 	gaps(loop.operands...)
-	eachActivation(func(l labels, a activation) {
+	eachNormActivation(func(l labels, a activation) {
 		loop.labels, loop.block = l, func(strip Mem) func([]Mem, []VecVirtual) { return block(a, strip) }
 		a.hold()
 		if set == avx512 && a.kind == hardSwish {
@@ -107,10 +107,9 @@ func planeFunction(name, parameters string, loop planeLoop, block func(a activat
 func normPlanes() {
 	loop := planeLoop{operands: []string{"x", "y"}, sums: []string{"sums"}}
 	planeFunction("normPlanes", "x, y "+planesType+", sums []float32", loop, func(a activation, s Mem) func([]Mem, []VecVirtual) {
-		mean, scale, shift := load(s, stripMean), load(s, stripScale), load(s, stripShift)
+		norm := a.norm(s)
 		return func(at []Mem, sums []VecVirtual) {
-			y := lane{}.normalised(at[0], mean, scale, shift)
-			a.forward(y)
+			y := norm(lane{}, at[0])
 			VMOVUPS(y, at[1])
 			VADDPS(y, sums[0], sums[0])
 		}
@@ -120,10 +119,9 @@ func normPlanes() {
 func dotPlanes() {
 	loop := planeLoop{operands: []string{"x", "y"}, sums: []string{"sums"}}
 	planeFunction("dotPlanes", "x, y "+planesType+", sums []float32", loop, func(a activation, s Mem) func([]Mem, []VecVirtual) {
-		mean, scale, shift := load(s, stripMean), load(s, stripScale), load(s, stripShift)
+		norm := a.norm(s)
 		return func(at []Mem, sums []VecVirtual) {
-			x := lane{}.normalised(at[0], mean, scale, shift)
-			a.forward(x)
+			x := norm(lane{}, at[0])
 			VFMADD231PS(at[1], x, sums[0])
 		}
 	})
@@ -133,6 +131,9 @@ func normBackwardPlanes() {
 	loop := planeLoop{operands: []string{"x", "dy", "dx"}, perChannel: []string{"factor", "addend"}, sums: []string{"sums", "products"}}
 	parameters := "x, dy, dx " + planesType + ", factor, addend, sums, products []float32"
 	planeFunction("normBackwardPlanes", parameters, loop, func(a activation, s Mem) func([]Mem, []VecVirtual) {
+		if a.biased() {
+			return a.biasBackwardPixel(s)
+		}
 		mean, scale, shift, slope := load(s, stripMean), load(s, stripScale), load(s, stripShift), load(s, stripSlope)
 		factor, addend := result(VMOVUPS, Mem{Base: pointer("factor")}), result(VMOVUPS, Mem{Base: pointer("addend")})
 		return func(at []Mem, sums []VecVirtual) {
@@ -145,4 +146,18 @@ func normBackwardPlanes() {
 			VMOVUPS(result(VMULPS, slope, dz), at[2])
 		}
 	})
+}
+
+// biasBackwardPixel is the block of normBackwardPlanes for an activation that follows a bias.
+func (a activation) biasBackwardPixel(s Mem) func([]Mem, []VecVirtual) {
+	backward := a.biasBackward(s)
+	factor, addend := result(VMOVUPS, Mem{Base: pointer("factor")}), result(VMOVUPS, Mem{Base: pointer("addend")})
+	return func(at []Mem, sums []VecVirtual) {
+		dy := result(VMOVUPS, at[1])
+		VFMADD213PS(addend, factor, dy)
+		dz, below := backward(lane{}, at[0], dy)
+		VADDPS(dz, sums[0], sums[0])
+		VFMADD231PS(dy, below, sums[1])
+		VMOVUPS(dz, at[2])
+	}
 }

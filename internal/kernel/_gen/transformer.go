@@ -143,8 +143,7 @@ func polynomial(c ...float32) func(x group) group {
 // powerOfTwo returns a function that splits 2^t, for t from -126 to 126, into a power with a whole exponent and a factor near 1. Their product is
 // off by less than 2e-7 of itself. It overwrites t.
 func powerOfTwo() func(t group) (power, factor group) {
-	rounder := splat(3<<22 + 127) // a sum with it has the biased exponent in its last bits
-	series := polynomial(1, 0.693146978, 0.24022242, 0.0555073376, 0.00967151798, 0.00132647423)
+	rounder, series := splat(exponentRounder), polynomial(fractionSeries...)
 	return func(t group) (power, factor group) {
 		power = compute(VADDPS, rounder, t)
 		t.update(VSUBPS, compute(VSUBPS, rounder, power), t)
