@@ -28,7 +28,7 @@ func (d *decoder) check(s *Spec) {
 	d.checkOutputs(s)
 	d.checkDense(s)
 	if s.Dataset.Faces && d.ok("teacher", "student.projection") && d.okTerms(s, "features") &&
-		(s.Teacher == nil || !s.Student.Projection || !s.Uses(FeaturesPooled) || s.Uses(FeaturesLogits)) {
+		(s.Teacher == nil || !s.Student.Projection && s.Student.Architecture != arch.ONNX || !s.Uses(FeaturesPooled) || s.Uses(FeaturesLogits)) {
 		d.fault("dataset.faces", "needs a student that learns only a teacher's pooled features, through its projection; remove the other terms, or this key")
 	}
 	if d.ok("plateau.patience", "dataset.test", "dataset.validation") && s.Plateau.Patience > 0 && s.Dataset.Test == "" && s.Dataset.Validation == "" {
@@ -228,6 +228,10 @@ func (d *decoder) checkStudent(s Student) {
 	if d.ok("student.freeze_norms", "student.init") && s.FreezeNorms && s.Init == "" {
 		d.fault("student.freeze_norms", "is true, but random weights have no statistics to keep; set student.init, or remove it")
 	}
+	if s.Architecture == arch.ONNX {
+		d.checkFolded(s)
+		return
+	}
 	g, err := arch.New(arch.Config{Architecture: s.Architecture, Width: s.Width, Size: s.Size, Channels: s.Channels})
 	if err != nil {
 		d.fault("student.width", "does not suit %v", err)
@@ -237,6 +241,19 @@ func (d *decoder) checkStudent(s Student) {
 		d.fault("student.freeze", "is %d, but %v", s.Freeze, err)
 	} else if s.Freeze > 0 && s.Init == "" {
 		d.fault("student.freeze", "is %d, and those stages would keep random weights; set student.init, or remove it", s.Freeze)
+	}
+}
+
+// checkFolded checks a student whose layers are known only once student.init is opened.
+func (d *decoder) checkFolded(s Student) {
+	if d.ok("student.init") && s.Init == "" {
+		d.fault("student.init", "is missing, but the architecture onnx takes its layers from it; name a folder with model.onnx")
+	}
+	if s.Width != 1 {
+		d.fault("student.width", "is %v, but the architecture onnx has the widths of student.init; remove it", s.Width)
+	}
+	if d.ok("student.decoder") && s.Decoder > 0 {
+		d.fault("student.architecture", "is onnx, which cannot learn masks or boxes; choose another")
 	}
 }
 

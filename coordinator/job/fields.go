@@ -239,8 +239,8 @@ func networkFields() []Field {
 		},
 		{Path: "student", Type: TypeSection, Meaning: "The network to train."},
 		{
-			Path: "student.architecture", Type: TypeChoice, Values: Architectures(), Default: "mobilenet_v2",
-			Meaning: "One of the [networks](networks.md).",
+			Path: "student.architecture", Type: TypeChoice, Values: append(Architectures(), arch.ONNX), Default: "mobilenet_v2",
+			Meaning: "One of the [networks](networks.md). With onnx, the student has the layers of student.init.",
 		},
 		{
 			Path: "student.width", Type: TypeNumber, Default: "1", Bounds: afterTo(0, 16),

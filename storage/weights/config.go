@@ -41,6 +41,7 @@ type Config struct {
 	Landmarks [][2]float64 `json:"landmarks,omitempty"` // where it wants the eyes, the nose and the corners of the mouth, in pixels of its input
 
 	Transformer arch.Transformer `json:"transformer,omitzero"`
+	Listing     arch.Listing     `json:"graph,omitempty"`
 }
 
 // Normalize is (x - mean) / std for pixels x in [0, 1], a value for each channel.

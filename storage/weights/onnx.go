@@ -103,6 +103,7 @@ func (m *Model) describeONNX(f *onnxfile.File, sum string, b sidecars, earlier b
 		return fmt.Errorf("%s has images of %d pixels and %d channels, but the network takes %d and %d", ConfigFile, c.Size, c.Channels,
 			cmp.Or(in.Height, c.Size), in.Channels)
 	}
+	o.Features, o.Logits = cmp.Or(o.Features, f.Metadata[onnxgraph.FeaturesKey]), cmp.Or(o.Logits, f.Metadata[onnxgraph.LogitsKey])
 	o.Size, o.BGR, o.Outputs, o.Earlier = cmp.Or(c.Size, imageNetSize), c.BGR, cmp.Or(c.Outputs, len(c.Classes)), earlier
 	o.Classifier, o.Embedding, o.Independent = o.Classifier && o.Outputs > 0, o.Embedding || len(c.Landmarks) > 0, c.Task != ""
 	net, err := onnxgraph.NewModel(f, o)
@@ -118,6 +119,7 @@ func (m *Model) describeONNX(f *onnxfile.File, sum string, b sidecars, earlier b
 		return err
 	}
 	c.Architecture, c.Width, c.Outputs, c.Projection, c.Hidden, m.ONNX = arch.ONNX, 1, net.Config.Outputs, 0, 0, net
+	c.Listing = "" // of a student's config.json that was copied next to its export
 	if c.Decoder != 0 || c.Transformer != (arch.Transformer{}) {
 		return fmt.Errorf("%s describes a decoder or a transformer, which a network in ONNX cannot have", ConfigFile)
 	}
@@ -195,13 +197,13 @@ func (m *Model) recogniseONNX(f *onnxfile.File, sum string) error {
 		return fmt.Errorf("it is Pupil's export of a student for the task %.40q; give the student's folder instead", task)
 	}
 	c.Normalize, c.Crop, c.Background = unscaled(c.Channels), says["image.crop"], says["image.background"]
-	c.Rounded = false // as for a student
+	c.Rounded, c.BGR = says["image.rounded"] == "true", says["image.colours"] == "BGR"
 	if strings.Contains(says["image.fit"], bicubic) {
 		c.Interpolation = bicubic
 	}
 	for key, into := range map[string]any{
 		"image.mean": &c.Normalize.Mean, "image.std": &c.Normalize.Std, "image.resize": &c.Resize, "image.levels": &c.Levels, "classes": &c.Classes,
-		"image.landmarks": &c.Landmarks,
+		"image.landmarks": &c.Landmarks, "image.size": &c.Size,
 	} {
 		if text, ok := says[key]; ok && json.Unmarshal([]byte(text), into) != nil {
 			return fmt.Errorf("its metadata %s is damaged", key)

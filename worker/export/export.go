@@ -73,7 +73,7 @@ func (c *Config) validate(n *nn.Network, s *nn.State) error {
 	switch {
 	case c.Own && c.Head != nil:
 		return errors.New("export: choose one classifier, either the network's own or a head")
-	case n.Config().Architecture == arch.ONNX:
+	case n.Config().Architecture == arch.ONNX && n.Config().Listing == "":
 		return errors.New("export: a network from an ONNX file cannot be exported again; use that file, or train a student from it: " +
 			"coordinator init IMAGES JOB --teacher MODEL")
 	case !c.task().Traits().ByClass && (c.NoneClass || c.form.photoPrism):
@@ -150,6 +150,9 @@ func (c *Config) metadata() map[string]string {
 	}
 	if c.Model.Resize > 0 {
 		m["image.resize"] = strconv.Itoa(c.Model.Resize)
+	}
+	if c.Model.Rounded && c.Model.Listing != "" {
+		m["image.rounded"] = "true"
 	}
 	if c.Model.Crop != "" {
 		m["image.crop"] = c.Model.Crop

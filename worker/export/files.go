@@ -24,7 +24,7 @@ const (
 	Probabilities = encode.Probabilities
 )
 
-// ONNX is the file of a network.
+// ONNX is the file of a network. See also Config.KeepsInterface.
 func ONNX(n *nn.Network, s *nn.State, c Config) ([]byte, error) {
 	c.form.pixels = c.form.pixels || c.OpenCV
 	if c.OpenCV && n.Graph().Fixed != nil {
@@ -36,6 +36,10 @@ func ONNX(n *nn.Network, s *nn.State, c Config) ([]byte, error) {
 	}
 	if err != nil {
 		return nil, err
+	}
+	if kept := c.kept(); kept != nil {
+		g.Outputs[graph.FeatureMap] = n.ValueOf(nn.FeatureMap)
+		return onnx.Write(g, onnx.Options{Interface: kept, Version: c.Version, Metadata: c.keptMetadata(kept)})
 	}
 	if c.Fold {
 		g = g.Fold()
@@ -106,12 +110,10 @@ func Safetensors(n *nn.Network, s *nn.State, c Config) (*safetensors.File, error
 	s = c.tempered(n, s)
 	out := &safetensors.File{Metadata: c.metadata()}
 	c.Confidence.Put(out.Metadata)
-	if c.Fold && n.Graph().Fixed == nil {
+	if c.Fold && len(n.Graph().Buffers) > 0 {
 		for _, o := range n.Graph().Bind((*graph.State)(s)).Fold().Ops {
-			for _, p := range []*graph.Param{o.Weight, o.Bias} {
-				if p != nil {
-					out.Tensors = append(out.Tensors, safetensors.FromFloat32(p.Name, p.Shape, p.Outward(p.Data)))
-				}
+			for _, p := range o.Tensors() {
+				out.Tensors = append(out.Tensors, safetensors.FromFloat32(p.Name, p.Shape, p.Outward(p.Data)))
 			}
 		}
 	} else {

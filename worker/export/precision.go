@@ -62,6 +62,9 @@ func (c *Config) lower(n *nn.Network, s *nn.State) (*graph.Graph, error) {
 	if err != nil {
 		return nil, err
 	}
+	if c.form.page {
+		g = g.Ungroup(func(graph.Op) bool { return false })
+	}
 	if g.Value(graph.Logits) >= 0 {
 		g = g.Fold().Lower(graph.Logits)
 	} else {

@@ -15,11 +15,12 @@ func (c *Config) tempered(n *nn.Network, s *nn.State) *nn.State {
 	}
 	g, out := n.Graph(), *s
 	last := g.Maker(g.Value(graph.Logits))
+	for slices.Contains([]graph.Type{graph.Mean, graph.MaxPool, graph.AveragePool, graph.Crop, graph.PReLU}, last.Type) { // these pass a factor on
+		last = g.Maker(last.In[0])
+	}
 	out.Params = slices.Clone(s.Params)
-	for _, p := range []*graph.Param{last.Weight, last.Bias} {
-		if p != nil {
-			confidence.Divide(p.Of(out.Params), c.Confidence)
-		}
+	for _, p := range last.Tensors() {
+		confidence.Divide(p.Of(out.Params), c.Confidence)
 	}
 	return &out
 }

@@ -16,6 +16,9 @@ func Usage(file string, c Config) string {
 	if path.Ext(file) == ".safetensors" {
 		return c.safetensorsUsage(file)
 	}
+	if kept := c.kept(); kept != nil {
+		return c.keptUsage(kept, file)
+	}
 	mean, std := c.normalisation()
 	return lines(
 		"import json, numpy as np, onnxruntime",

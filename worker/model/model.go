@@ -122,7 +122,7 @@ func Start(ctx context.Context, address string, n *nn.Network, s *nn.State, o we
 		return nil, nil, fmt.Errorf("%s contains a vision transformer (%s), which can be a teacher but not a student", found.Folder.URL(), found.Config.Architecture)
 	}
 	if found.Config.Architecture == arch.ONNX {
-		return nil, nil, fmt.Errorf("%s/%s is an ONNX file, which can be a teacher but not a student", found.Folder.URL(), found.File)
+		return nil, nil, fmt.Errorf("%s/%s has a design of its own; to train it, set student.architecture to onnx", found.Folder.URL(), found.File)
 	}
 	left, err := n.Start(s, &safetensors.File{Tensors: found.TensorsFor(n.Epsilon())})
 	if errors.Is(err, nn.ErrWeights) {

@@ -146,7 +146,7 @@ func TestONNXRefusals(t *testing.T) {
 	}
 	folder := folderWith(t, onnxFiles(testonnx.ResNet, 30, "", halves))
 	n := mustOpen(t, folder, weights.Options{})
-	if _, _, err := model.Start(t.Context(), folder, n.Network, n.State, weights.Options{}); err == nil || !strings.Contains(err.Error(), "not a student") {
+	if _, _, err := model.Start(t.Context(), folder, n.Network, n.State, weights.Options{}); err == nil || !strings.Contains(err.Error(), "student.architecture to onnx") {
 		t.Errorf("starting from it: %v", err)
 	}
 	if _, err := export.ONNX(n.Network, n.State, export.Config{Model: n.Config}); err == nil || !strings.Contains(err.Error(), "cannot be exported again") {

@@ -14,7 +14,7 @@ type Step struct {
 
 	Pad    int // of a window, on each side
 	PadEnd int // more of it below and on the right
-	Groups int // of a convolution: 1, or its channels
+	Groups int // of a convolution: from 1 to its channels
 
 	// Names of tensors as in Network.Export, "" for none. A convolution has a weight and a batch norm with scale, shift,
 	// mean and variance; a linear layer has a weight and a bias.
@@ -30,6 +30,9 @@ func (n *Network) Steps(outputs ...Output) []Step {
 	for _, o := range n.graph.Prune(n.graph.ValuesOf(inner(outputs)...)...).Ops {
 		s := Step{Layer: Layer(n.graph.Outline(o)), In: slices.Clone(o.In), Out: o.Out, Pad: o.Pad, PadEnd: o.PadEnd}
 		s.Groups = map[graph.Type]int{graph.Conv: 1, graph.Depthwise: s.Shape[2]}[o.Type]
+		if o.Type == graph.Grouped {
+			s.Groups = n.graph.Values[o.In[0]].C / o.Weight.Shape[1]
+		}
 		if o.Weight != nil {
 			s.Weight = o.Weight.Name
 		}

@@ -18,6 +18,7 @@ import (
 	"pupil/internal/data/npy"
 	"pupil/internal/data/refit"
 	"pupil/internal/learn/featurefile"
+	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
 	nettrain "pupil/internal/net/train"
 	"pupil/internal/task"
@@ -71,6 +72,7 @@ type Job struct {
 	Notes   []string
 	started bool
 
+	folded    *folded   // what a student of the architecture onnx starts from
 	continued []float32 // the initial parameters of an update, once they are known
 
 	run storage.Bucket // see OpenRun
@@ -110,7 +112,7 @@ func OpenLook(ctx context.Context, spec *job.Spec, run storage.Bucket) (*Job, er
 		j.prepareImages()
 		return j, nil
 	}
-	if err := j.buildStudent(); err != nil {
+	if err := j.buildStudent(ctx); err != nil {
 		return nil, err
 	}
 	if err := j.buildViews(); err != nil {
@@ -242,7 +244,7 @@ func (j *Job) TeacherFreeze() nn.FreezeConfig {
 	return nn.FreezeConfig{Direct: !t.Winograd, Quantized: t.Quantized, Int8: t.Int8 && !t.Quantized}
 }
 
-func (j *Job) buildStudent() (err error) {
+func (j *Job) buildStudent(ctx context.Context) (err error) {
 	s := j.Spec.Student
 	c := nn.Config{Architecture: s.Architecture, Width: s.Width, Size: s.Size, Channels: s.Channels}
 	if j.Spec.Uses(job.FeaturesLogits) { // else a classifier would never learn
@@ -259,14 +261,22 @@ func (j *Job) buildStudent() (err error) {
 	if j.Spec.Uses(job.FeaturesMap) {
 		c.Projection = cmp.Or(j.Spec.Teacher.Head.Components, j.Teacher.Width(nn.FeatureMap))
 	}
-	c.Embedding = j.Spec.Dataset.Faces
-	if j.Student, err = nn.New(c); err == nil {
+	c.Embedding = j.Spec.Dataset.Faces && s.Projection
+	j.StudentConfig = nn.ModelConfig{Config: c, Task: j.Data.Manifest().Task, Classes: names}
+	if s.Architecture == arch.ONNX {
+		if err := j.openFolded(ctx); err != nil {
+			return fmt.Errorf("student.init: %w", err)
+		}
+	}
+	if j.Student, err = nn.New(j.StudentConfig.Config); err == nil {
 		err = nettrain.Check(j.Student.Graph())
 	}
 	if err != nil {
 		return fmt.Errorf("student: %w", err)
 	}
-	j.StudentConfig = nn.ModelConfig{Config: c, Task: j.Data.Manifest().Task, Classes: names}
+	if _, err := j.Student.Graph().Stages(s.Freeze); err != nil {
+		return fmt.Errorf("student.freeze: %w", err)
+	}
 	if j.Spec.Dataset.Faces {
 		return j.inheritLandmarks()
 	}
@@ -329,7 +339,7 @@ func (j *Job) prepareImages() {
 		}
 		j.TeacherConfig.Normalize = choose(s.Views.Teacher.Normalize, fallback, j.TeacherConfig.Channels)
 	}
-	j.StudentConfig.Normalize = choose(s.Views.Student.Normalize, fallback, s.Student.Channels)
+	j.StudentConfig.Normalize = choose(s.Views.Student.Normalize, cmp.Or(j.StudentConfig.Normalize, fallback), s.Student.Channels)
 }
 
 func (j *Job) buildViews() (err error) {
@@ -456,11 +466,7 @@ func (j *Job) initialise(ctx context.Context, s *nn.State) error {
 		// A random projection predicts noise, and the quickest way to lower that loss is to silence the pretrained features.
 		clear(g.Maker(g.Value(graph.Projection)).Weight.Of(s.Params))
 	}
-	o, err := j.weightsOptions(ctx, j.Spec.Student.InitSHA256, wire.InitFolder)
-	if err != nil {
-		return err
-	}
-	normalize, notes, err := model.Start(ctx, j.Spec.Student.Init, j.Student, s, o)
+	normalize, notes, err := j.start(ctx, s)
 	if err != nil {
 		return fmt.Errorf("student.init: %w", err)
 	}
@@ -478,6 +484,19 @@ func (j *Job) initialise(ctx context.Context, s *nn.State) error {
 		}
 	}
 	return nil
+}
+
+// start copies the weights of student.init into a state. Its results are those of model.Start.
+func (j *Job) start(ctx context.Context, s *nn.State) (*weights.Normalize, []string, error) {
+	if f := j.folded; f != nil {
+		f.copyTo(j.Student, s)
+		return (*weights.Normalize)(f.Config.Normalize), f.Notes, nil
+	}
+	o, err := j.weightsOptions(ctx, j.Spec.Student.InitSHA256, wire.InitFolder)
+	if err != nil {
+		return nil, nil, err
+	}
+	return model.Start(ctx, j.Spec.Student.Init, j.Student, s, o)
 }
 
 // average is that of the job, begun at the initial weights, or nil.

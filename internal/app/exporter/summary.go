@@ -35,6 +35,8 @@ type Summary struct {
 	Side      int     `json:"shorter_side,omitempty"` // of images in their own proportions, if the file takes any shape; Width and Height are then the usual ones
 	Threshold float64 `json:"threshold,omitempty"`    // of the boxes' scores; the lowest, if there are several
 
+	SameInterface bool `json:"same_interface,omitempty"` // the input and outputs are those of the ONNX file that the student was made from
+
 	augment.Tones
 	Landmarks [][2]float64 `json:"landmarks,omitempty"` // to which a face must be aligned
 
@@ -95,6 +97,16 @@ func (s *Summary) describe(t task.Task, c export.Config) {
 		s.Features, s.Side = 0, c.Shorter()
 		s.Width, s.Height = c.Input()
 	}
+}
+
+// describeInterface says whether the file can take the place of the ONNX file that the student was made from.
+func (s *Summary) describeInterface(c export.Config) {
+	if s.SameInterface = c.KeepsInterface(); s.SameInterface {
+		s.outputs, s.unusedDetector = "it has the input and outputs of the ONNX file that the student was made from", false
+		return
+	}
+	s.outputs = strings.TrimSpace(s.outputs + "\nit has Pupil's input and outputs; for those of the original ONNX file, " +
+		"keep its size and its classifier (--head own, or none), and leave out --novelty")
 }
 
 // Print writes the summary for people.

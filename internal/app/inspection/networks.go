@@ -73,7 +73,7 @@ func (o *Options) ofNetwork(n *nn.Network) ([]*inspect.Report, error) {
 			c.Outputs[0] = out
 		}
 	}
-	if n.Config().Transformer.Depth > 0 || n.Config().Architecture == arch.ONNX { // which is not trained
+	if d := n.Config(); d.Transformer.Depth > 0 || d.Architecture == arch.ONNX && d.Listing == "" { // which is not trained as it is
 		c.Outputs = nil
 	}
 	r, err := inspect.Of(n, c)

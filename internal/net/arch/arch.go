@@ -142,9 +142,12 @@ type Config struct {
 
 	// Transformer is the design of a vision transformer, whose Architecture is the name of its kind; zero: the network is convolutional.
 	Transformer Transformer `json:"transformer,omitzero"`
+
+	// Listing has the layers of a student whose Architecture is ONNX.
+	Listing Listing `json:"graph,omitempty"`
 }
 
-// ONNX is the Architecture of a network whose design comes with its weights, in an ONNX file.
+// ONNX is the Architecture of a network whose design comes with its weights: in an ONNX file, or as a student's Listing.
 const ONNX = "onnx"
 
 // Bounds of a Config, so that a broken file cannot ask for all memory.
@@ -183,6 +186,9 @@ func InClassifier(architecture, tensor string) bool {
 func New(c Config) (*graph.Graph, error) {
 	if err := c.Validate(); err != nil {
 		return nil, err
+	}
+	if c.Listing != "" {
+		return variant{name: ONNX, build: c.Listing.build}.graph(c, naming{})
 	}
 	if c.Architecture == ONNX {
 		return nil, errors.New("a network in ONNX is defined by its file, model.onnx, and cannot be built by name")
@@ -242,6 +248,9 @@ func (c Config) Validate() error {
 		faults[0] = c.Transformer.validate(c.Size)
 	} else if f == nil && c.Architecture != ONNX {
 		faults[0] = fmt.Errorf("unknown architecture %q; it must be one of %s", c.Architecture, strings.Join(Names(), ", "))
+	}
+	if c.Listing != "" && (c.Architecture != ONNX || c.Decoder != 0 || c.Transformer != Transformer{}) {
+		faults = append(faults, errors.New("graph needs the architecture onnx, and goes with neither a decoder nor a transformer"))
 	}
 	if c.Hidden != 0 && (f == nil || !f.hidden) {
 		faults = append(faults, fmt.Errorf("hidden is %d; only a mobilenet_v2 can have such a layer", c.Hidden))

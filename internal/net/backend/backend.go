@@ -61,3 +61,21 @@ func OverValues(ws *kernel.Workspace, n int, do Part) func(in [][]float32) error
 		}
 	})
 }
+
+// CropRow computes row i of the part of an image x from an offset on, with zeros where that is outside of x.
+func CropRow(offset, in, out graph.Shape, i int, x, y []float32) {
+	overlap := func(offset, in, out int) (first, count int) { // of the output
+		first = max(0, -offset)
+		return first, min(out, in-offset) - first
+	}
+	j, pixels := overlap(offset.W, in.W, out.W)
+	c, channels := overlap(offset.C, in.C, out.C)
+	i += offset.H
+	outside := i < 0 || i >= in.H || pixels < 1 || channels < 1
+	if outside || pixels*channels < len(y) {
+		clear(y)
+	}
+	if !outside {
+		kernel.CopyRows(pixels, channels, x[(i*in.W+j+offset.W)*in.C+c+offset.C:], in.C, y[j*out.C+c:], out.C)
+	}
+}

@@ -5,6 +5,7 @@ import (
 	_ "embed"
 	"encoding/json"
 	"errors"
+	"fmt"
 
 	"pupil/internal/net/encode"
 	"pupil/internal/net/graph"
@@ -25,10 +26,19 @@ var (
 var operations = graph.Table[string]{
 	graph.Conv: "convolution", graph.Depthwise: "depthwise", graph.MaxPool: "max pool", graph.Add: "add", graph.Scale: "scale", graph.Mean: "mean",
 	graph.Swish: "hard swish", graph.Sixth: "sixth", graph.Upsample: "upsample",
+	graph.PReLU: "prelu", graph.Sigmoid: "sigmoid", graph.Product: "product", graph.Normalize: "normalize", graph.AveragePool: "average pool",
+	graph.Crop: "crop", graph.Concat: "concatenate", graph.Rearrange: "flatten",
 }
 
 // Check returns an error if the page lacks an operation of a lowered graph.
-func Check(g *graph.Graph) error { return operations.Check(g, "be exported for a browser") }
+func Check(g *graph.Graph) error {
+	for _, o := range g.Ops {
+		if o.Columns > 0 {
+			return fmt.Errorf("%s cannot be exported for a browser: the window of %s is not square; export it for onnxruntime", g.Title(), o.Name)
+		}
+	}
+	return operations.Check(g, "be exported for a browser")
+}
 
 // layer is an operation as student.js reads it. Weights are the places of its first filter's value and of its first bias.
 type layer struct {
@@ -40,6 +50,9 @@ type layer struct {
 	Pad        int              `json:"pad"`
 	Activation graph.Activation `json:"activation,omitempty"`
 	Weights    []int            `json:"weights,omitempty"`
+	Slopes     []float32        `json:"slopes,omitempty"`
+	Offset     [3]int           `json:"offset,omitzero"`
+	Planar     bool             `json:"planar,omitempty"`
 }
 
 // About is what the page knows besides the network.
@@ -72,8 +85,10 @@ func Model(g *graph.Graph, about About) ([]byte, error) {
 	var layers []layer
 	var filters, shifts []float32
 	for _, o := range g.Ops {
-		l := layer{operations[o.Type], o.In, g.Outline(o).Shape, o.Size, o.Stride, o.Pad, o.Act, nil}
-		if o.Weight != nil {
+		l := layer{operations[o.Type], o.In, g.Outline(o).Shape, o.Size, o.Stride, o.Pad, o.Act, nil, nil, [3]int{o.Offset.H, o.Offset.W, o.Offset.C}, o.Planar()}
+		if o.Type == graph.PReLU {
+			l.Slopes = o.Weight.Data
+		} else if o.Weight != nil {
 			l.Weights = []int{len(filters), len(shifts)}
 			filters, shifts = append(filters, encode.OutputsFirst(o, o.Weight.Data)...), append(shifts, o.Bias.Data...)
 		}

@@ -253,7 +253,62 @@ class Student {
       case "upsample":
         return this.upsample(x, y);
       default:
+        return this.imported(l, x, other, y);
+    }
+  }
+
+  // imported computes the layers that only students from ONNX files have.
+  imported(l, x, other, y) {
+    const m = this.memory, from = x.at / 4, to = y.at / 4;
+    const each = (f) => {
+      for (let i = 0; i < y.size; i += y.wide) for (let c = 0; c < y.channels; c++) m[to + i + c] = f(m[from + i + c], c, i);
+    };
+    m.fill(0, to, to + y.size);
+    switch (l.kind) {
+      case "prelu":
+        return each((v, c) => (v > 0 ? v : v * l.slopes[c]));
+      case "sigmoid":
+        return each((v) => 1 / (1 + Math.exp(-v)));
+      case "product":
+        return each((v, c, i) => v * m[other.at / 4 + i + c]);
+      case "normalize": {
+        const length = Math.sqrt(m.subarray(from, from + x.channels).reduce((sum, v) => sum + v * v, 0));
+        return each((v) => v / Math.max(length, 1e-12));
+      }
+      case "average pool":
+        return this.windows(l, x, y, (at, row, column, tall, wide, out) => {
+          for (let r = 0; r < tall; r++) {
+            for (let s = 0; s < wide; s++) for (let c = 0; c < x.wide; c++) m[to + out + c] += m[from + at + (r * x.width + s) * x.wide + c] / (tall * wide);
+          }
+        });
+      case "flatten":
+        for (let i = 0, pixels = x.height * x.width; i < pixels; i++) {
+          for (let c = 0; c < x.channels; c++) m[to + (l.planar ? c * pixels + i : i * x.channels + c)] = m[from + i * x.wide + c];
+        }
+        return;
+      case "crop":
+        return this.crop(x, y, l.offset ?? [0, 0, 0]);
+      case "concatenate": {
+        let first = 0;
+        for (const v of l.in) {
+          this.crop(this.values[v], y, [0, 0, -first]);
+          first += this.values[v].channels;
+        }
+        return;
+      }
+      default:
         throw new Error("a layer of the kind " + l.kind + " is not known");
+    }
+  }
+
+  // crop copies what x has from an offset on into y, as far as they overlap.
+  crop(x, y, [top, left, channel]) {
+    const first = Math.max(0, -channel), count = Math.min(y.channels, x.channels - channel) - first;
+    for (let i = Math.max(0, -top); i < Math.min(y.height, x.height - top); i++) {
+      for (let j = Math.max(0, -left); j < Math.min(y.width, x.width - left); j++) {
+        const at = x.at / 4 + ((i + top) * x.width + j + left) * x.wide + channel + first;
+        this.memory.copyWithin(y.at / 4 + (i * y.width + j) * y.wide + first, at, at + count);
+      }
     }
   }
 

@@ -1,5 +1,7 @@
 package graph
 
+import "cmp"
+
 // Builder makes a graph, operation by operation. Its methods take values and return the new one.
 type Builder struct {
 	*Graph
@@ -64,7 +66,7 @@ func (b *Builder) Conv(x int, f Filter) int {
 	o.Weight = b.Param(f.Name+".weight", Weight, Kaiming(f.Outputs*f.Size*f.Size), f.Outputs, v.C, f.Size, f.Size)
 	if f.Norm == "" {
 		o.Bias = b.Param(f.Name+".bias", Bias, Init{}, f.Outputs)
-		return b.Op(o, o.over(v, f.Outputs))
+		return b.Op(o, o.Over(v, f.Outputs))
 	}
 	o.Norm = &BatchNorm{
 		Scale:    b.Param(f.Norm+".weight", Norm, Init{Value: 1}, f.Outputs),
@@ -73,13 +75,13 @@ func (b *Builder) Conv(x int, f Filter) int {
 		Variance: add(&b.Buffers, f.Norm+".running_var", Norm, Init{Value: 1}, f.Outputs),
 		Epsilon:  b.Epsilon, Momentum: b.Momentum,
 	}
-	return b.Op(o, o.over(v, f.Outputs))
+	return b.Op(o, o.Over(v, f.Outputs))
 }
 
-// over is the shape that the window makes of another.
-func (w Window) over(s Shape, channels int) Shape {
-	side := func(n int) int { return (n+2*w.Pad+w.PadEnd-w.Size)/w.Stride + 1 }
-	return Shape{side(s.H), side(s.W), channels}
+// Over is the shape that the window makes of another.
+func (w Window) Over(s Shape, channels int) Shape {
+	side := func(n, size int) int { return (n+2*w.Pad+w.PadEnd-size)/w.Stride + 1 }
+	return Shape{side(s.H, w.Size), side(s.W, cmp.Or(w.Columns, w.Size)), channels}
 }
 
 // Linear adds a fully connected layer. Where PyTorch has a convolution of 1 x 1 for it, more is 1, 1.
@@ -113,13 +115,13 @@ func (b *Builder) Softmax(x int, name string) int {
 // MaxPool adds the maximum of each window.
 func (b *Builder) MaxPool(x int, name string, size, stride int) int {
 	w := Window{Size: size, Stride: stride, Pad: (size - 1) / 2}
-	return b.Op(Op{Type: MaxPool, Name: name, In: []int{x}, Window: w}, w.over(b.Values[x], b.Values[x].C))
+	return b.Op(Op{Type: MaxPool, Name: name, In: []int{x}, Window: w}, w.Over(b.Values[x], b.Values[x].C))
 }
 
 // Shortcut adds a shortcut without weights.
 func (b *Builder) Shortcut(x, channels, stride int) int {
 	w := Window{Size: 1, Stride: stride}
-	return b.Op(Op{Type: Shortcut, In: []int{x}, Window: w}, w.over(b.Values[x], channels))
+	return b.Op(Op{Type: Shortcut, In: []int{x}, Window: w}, w.Over(b.Values[x], channels))
 }
 
 // Upsample adds a map of twice the height and width.

@@ -27,6 +27,7 @@ type Graph struct {
 
 	Outputs   map[Output]int // their values
 	Roundings []Rounding     // of each value, after Round; else nil
+	Interface *Interface     // of the ONNX file that a student was made from; nil: none
 }
 
 // Shape is that of a value of one image.
@@ -104,6 +105,11 @@ type Op struct {
 // Filters reports whether the operation is a convolution or a linear layer.
 func (o Op) Filters() bool {
 	return o.Type == Conv || o.Type == Depthwise || o.Type == Grouped || o.Type == Linear
+}
+
+// Tensors are the weight and the bias, as far as the operation has them.
+func (o Op) Tensors() []*Param {
+	return slices.DeleteFunc([]*Param{o.Weight, o.Bias}, func(p *Param) bool { return p == nil })
 }
 
 // Window is the square that a convolution or a pool moves over its input.
@@ -185,7 +191,7 @@ func (g *Graph) Stages(n int) ([]Op, error) {
 	}
 	side, stages := g.Values[0].H+1, 0
 	for i, o := range g.Ops {
-		if h := g.Values[o.Out].H; h < side && (i == 0 || o.Stride > 1) {
+		if h := g.Values[o.Out].H; h < side && (stages == 0 && o.Type != Rescale || o.Stride > 1) {
 			if stages == n {
 				return g.Ops[:i], nil
 			}

@@ -31,7 +31,11 @@ func (g *Graph) Lower(output Output) *Graph {
 		Type: Depthwise, Name: "pixels", In: []int{0}, Window: Window{Size: 1, Stride: 1},
 		Weight: Constant("pixels.weight", factors, image.C, 1, 1, 1), Bias: Constant("pixels.bias", shifts, image.C),
 	}, image)}
-	for _, o := range g.Prune(g.Value(output)).Ops {
+	wanted := g.ValuesOf(output)
+	if g.Shape(output).H == 1 { // a classifier from an ONNX file need not read the features
+		wanted = g.ValuesOf(output, Pooled)
+	}
+	for _, o := range g.Prune(wanted...).Ops {
 		o.In = slices.Clone(o.In)
 		for i, v := range o.In {
 			o.In[i] = at[v]
@@ -52,6 +56,13 @@ func (b *Builder) lower(o Op, out Shape) int {
 		o.Type, o.Window, o.Weight = Conv, Window{Size: 1, Stride: 1}, Constant(o.Weight.Name, o.Weight.Data, out.C, in, 1, 1)
 	case Shortcut:
 		o = o.AsConv(in, out.C)
+	case Rescale:
+		o = o.asDepthwise(o.Weight.Data, o.Bias.Data)
+	case Activate:
+		if o.Act == SiLU {
+			return b.Op(Op{Type: Product, Name: o.Name, In: []int{o.In[0], b.Op(Op{Type: Sigmoid, Name: o.Name, In: o.In}, out)}}, out)
+		}
+		o = o.asDepthwise(slices.Repeat([]float32{1}, in), make([]float32, in))
 	}
 	switch o.Act {
 	case HardSwish:
@@ -65,6 +76,13 @@ func (b *Builder) lower(o Op, out Shape) int {
 		return b.Op(Op{Type: Sixth, Name: o.Name, In: []int{b.Op(o, out)}}, out)
 	}
 	return b.Op(o, out)
+}
+
+// asDepthwise is the convolution of 1 x 1 that multiplies each channel by a factor, adds a shift, and ends with the operation's activation.
+func (o Op) asDepthwise(factors, shifts []float32) Op {
+	o.Type, o.Window = Depthwise, Window{Size: 1, Stride: 1}
+	o.Weight, o.Bias = Constant(o.Name+".weight", factors, len(factors), 1, 1, 1), Constant(o.Name+".bias", shifts, len(shifts))
+	return o
 }
 
 // AsConv is the convolution that does what a Shortcut between two numbers of channels does.

@@ -32,6 +32,9 @@ func (g *Graph) Rounded(value int) bool {
 
 // Integer says whether an operation computes in int8. The others of a rounded graph compute in float32, from weights that are stored in int8.
 func (g *Graph) Integer(o Op) bool {
+	if slices.Contains([]Type{PReLU, Sigmoid, Normalize, AveragePool, Crop, Concat, Rearrange}, o.Type) {
+		return false
+	}
 	return g.Rounded(o.In[0]) && g.Rounded(o.In[len(o.In)-1]) && g.Rounded(o.Out)
 }
 
@@ -68,7 +71,7 @@ func (g *Graph) Round(rangeOf func(value int) [2]float32, most float32) *Graph {
 		if o.Type == MaxPool || o.Type == Upsample {
 			values[o.Out] = values[o.In[0]] // as the runtimes' operators want it
 		}
-		if o.Weight != nil {
+		if o.Filters() {
 			o.round(values[o.In[0]].Scale, most)
 		}
 	})

@@ -135,21 +135,10 @@ func rowwise(f func(o *graph.Op, in, out graph.Shape, i int, x, y []float32)) fu
 }
 
 func crop(o *graph.Op, in, out graph.Shape, i int, x, y []float32) {
-	overlap := func(offset, in, out int) (first, count int) { // of the output
-		first = max(0, -offset)
-		return first, min(out, in-offset) - first
-	}
-	j, pixels := overlap(o.Offset.W, in.W, out.W)
-	c, channels := overlap(o.Offset.C, in.C, out.C)
-	i += o.Offset.H
-	outside := i < 0 || i >= in.H || pixels < 1 || channels < 1
-	if outside || pixels*channels < len(y) {
-		clear(y)
-	}
-	if !outside {
-		kernel.CopyRows(pixels, channels, x[(i*in.W+j+o.Offset.W)*in.C+c+o.Offset.C:], in.C, y[j*out.C+c:], out.C)
-	}
+	backend.CropRow(o.Offset, in, out, i, x, y)
 }
+
+func normalize(_ *graph.Op, _, _ graph.Shape, _ int, x, y []float32) { kernel.UnitLength(x, y) }
 
 func mirror(o *graph.Op, in, out graph.Shape, i int, x, y []float32) {
 	source := func(at, n int) int { return min(max(at, -at), 2*(n-1)-at) }

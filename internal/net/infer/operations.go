@@ -80,7 +80,7 @@ var operations = graph.Table[operation]{
 	graph.Clamp: {[]int{0}, each(clamp)}, graph.Root: {[]int{0}, each(root)}, graph.Inverse: {[]int{0}, each(inverse)},
 	graph.Power: {[]int{0}, each(power)}, graph.Tanh: {[]int{0}, each(tanh)},
 	graph.AveragePool: {nil, imagewise(kernel.AveragePoolForward)}, graph.Crop: {nil, rowwise(crop)}, graph.Nearest: {nil, rowwise(nearest)},
-	graph.Rearrange: {nil, rearrange}, graph.Mirror: {nil, rowwise(mirror)}, graph.Grouped: {nil, groups},
+	graph.Rearrange: {nil, rearrange}, graph.Mirror: {nil, rowwise(mirror)}, graph.Grouped: {nil, groups}, graph.Normalize: {nil, rowwise(normalize)},
 }
 
 func epilogue(o *graph.Op) (e kernel.Epilogue) {

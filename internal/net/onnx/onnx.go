@@ -5,6 +5,7 @@
 package onnx
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -21,22 +22,24 @@ const (
 
 // Options say what a file takes and who reads it.
 type Options struct {
-	Pixels   bool // 0 to 255 go in, and one output comes out
-	Bytes    bool // they are uint8 [N, size, size, channels], not float32 [N, channels, size, size]
-	OpenCV   bool
-	Half     bool           // weights are float16
-	Refusal  encode.Refusal // of a graph with logits
-	Readout  *graph.Graph   // required for a graph with logits; see encode.Readout
-	Map      encode.Map     // in its place, for a graph with a decoder
-	AnyShape bool           // of such a graph: the file takes any height and width that are multiples of 32
-	Version  string
-	Metadata map[string]string
+	Pixels    bool // 0 to 255 go in, and one output comes out
+	Bytes     bool // they are uint8 [N, size, size, channels], not float32 [N, channels, size, size]
+	OpenCV    bool
+	Half      bool             // weights are float16
+	Refusal   encode.Refusal   // of a graph with logits
+	Readout   *graph.Graph     // required for a graph with logits; see encode.Readout
+	Map       encode.Map       // in its place, for a graph with a decoder
+	AnyShape  bool             // of such a graph: the file takes any height and width that are multiples of 32
+	Interface *graph.Interface // gives the file another's input and outputs, in place of all the above; nil: none
+	Version   string
+	Metadata  map[string]string
 }
 
 // writer writes operations as nodes.
 type writer struct {
 	Options
 	file
+	opset int
 	net   *graph.Graph
 	names map[int]string // of values
 	flat  map[int]bool   // values [N, C]; others are [N, C, H, W]
@@ -52,7 +55,7 @@ var operations = graph.Table[func(w *writer, o graph.Op, in []string, out string
 		}
 		w.node("Mul", in, out)
 	},
-	graph.MaxPool:  func(w *writer, o graph.Op, in []string, out string) { w.node("MaxPool", in, out, window(o)...) },
+	graph.MaxPool:  (*writer).maxPool,
 	graph.Upsample: func(w *writer, _ graph.Op, in []string, out string) { w.resize(in[0], out, 2) },
 	graph.Shortcut: func(w *writer, o graph.Op, in []string, out string) {
 		w.convolution(o.AsConv(w.net.Values[o.In[0]].C, w.net.Values[o.Out].C), in, out)
@@ -65,6 +68,10 @@ var operations = graph.Table[func(w *writer, o graph.Op, in []string, out string
 	},
 	graph.Tokens: (*writer).tokens, graph.LayerNorm: (*writer).layerNorm, graph.Attention: (*writer).attention, graph.MLP: (*writer).mlp,
 	graph.AttentionPool: (*writer).attentionPool, graph.Take: (*writer).take, graph.Concat: (*writer).concat,
+
+	graph.Grouped: (*writer).convolution, graph.Rescale: (*writer).rescale, graph.PReLU: (*writer).prelu, graph.Activate: (*writer).activate,
+	graph.Sigmoid: plain("Sigmoid"), graph.Normalize: (*writer).normalize, graph.Crop: (*writer).crop, graph.Rearrange: (*writer).flattenMap,
+	graph.AveragePool: func(w *writer, o graph.Op, in []string, out string) { w.node("AveragePool", in, out, window(o)...) },
 }
 
 func plain(operator string) func(*writer, graph.Op, []string, string) {
@@ -88,7 +95,17 @@ func Write(g *graph.Graph, options Options) ([]byte, error) {
 		return nil, err
 	}
 	w := &writer{Options: options, file: file{half: options.Half}, net: g, names: map[int]string{}, flat: map[int]bool{}}
-	w.names[0] = w.images()
+	begin, end := w.images, w.outputs
+	switch w.opset = Opset; {
+	case w.Interface != nil:
+		if err := w.adapt(); err != nil {
+			return nil, err
+		}
+		g, begin, end = w.net, w.keptInput, w.keptOutputs
+	case w.OpenCV:
+		w.opset = openCVOpset
+	}
+	w.names[0] = begin()
 	for _, o := range g.Ops {
 		var in []string
 		for _, v := range o.In {
@@ -104,13 +121,10 @@ func Write(g *graph.Graph, options Options) ([]byte, error) {
 			w.names[o.Out] = w.quantize(out, g.Roundings[o.Out])
 		}
 	}
-	if err := w.outputs(); err != nil {
+	if err := end(); err != nil {
 		return nil, err
 	}
-	if w.OpenCV {
-		return w.model(openCVOpset, w.Version, w.Metadata), nil
-	}
-	return w.model(Opset, w.Version, w.Metadata), nil
+	return w.model(w.opset, w.Version, w.Metadata), nil
 }
 
 // images declares the input, and returns the tensor that is value 0.
@@ -185,10 +199,18 @@ func (w *writer) flatten(in, out string) string {
 	return w.node("Flatten", []string{in}, out, integer("axis", 1))
 }
 
+func (w *writer) maxPool(o graph.Op, in []string, out string) {
+	if x := w.net.Values[o.In[0]]; o.Window == (graph.Window{Size: x.H, Stride: 1}) && x.H == x.W {
+		w.node("GlobalMaxPool", in, out) // which also suits an Interface that takes any size
+	} else {
+		w.node("MaxPool", in, out, window(o)...)
+	}
+}
+
 // window are the attributes of what moves over an image.
 func window(o graph.Op) []attribute {
 	end := o.Pad + o.PadEnd
-	return []attribute{integers("kernel_shape", o.Size, o.Size), integers("strides", o.Stride, o.Stride), integers("pads", o.Pad, o.Pad, end, end)}
+	return []attribute{integers("kernel_shape", o.Size, cmp.Or(o.Columns, o.Size)), integers("strides", o.Stride, o.Stride), integers("pads", o.Pad, o.Pad, end, end)}
 }
 
 // params writes the tensors that are not nil, and returns their names. Rounded ones are integers with a step for each output channel.
@@ -222,10 +244,7 @@ func (w *writer) widened(o graph.Op) []string {
 }
 
 func (w *writer) convolution(o graph.Op, in []string, out string) {
-	groups, raw := 1, out
-	if o.Type == graph.Depthwise {
-		groups = o.Weight.Shape[0]
-	}
+	groups, raw := w.net.Values[o.In[0]].C/o.Weight.Shape[1], out
 	if o.Norm != nil {
 		raw += "/raw"
 	}
@@ -259,11 +278,13 @@ func (w *writer) activation(act graph.Activation, tensor string) string {
 	switch {
 	case act == graph.ReLU:
 		return w.node("Relu", in, out)
-	case act == graph.ReLU6 && w.OpenCV:
+	case act == graph.ReLU6 && w.opset < 11:
 		return w.node("Clip", in, out, real("min", 0), real("max", 6))
+	case act == graph.ReLU6 && w.Interface != nil: // whose ending may have any plain name
+		return w.node("Clip", append(in, w.scalar("layers.zero", 0), w.scalar("layers.six", 6)), out)
 	case act == graph.ReLU6:
 		return w.node("Clip", append(in, w.scalar("zero", 0), w.scalar("six", 6)), out)
-	case act == graph.HardSwish && w.OpenCV:
+	case act == graph.HardSwish && w.opset < 14:
 		return w.node("Mul", append(in, w.node("HardSigmoid", in, out+"/gate", real("alpha", 1.0/6), real("beta", 0.5))), out)
 	case act == graph.HardSwish:
 		return w.node("HardSwish", in, out)

@@ -157,5 +157,8 @@ func (w *writer) take(o graph.Op, in []string, out string) {
 }
 
 func (w *writer) concat(_ graph.Op, in []string, out string) {
-	w.node("Concat", []string{w.flatten(in[0], out+"/first"), w.flatten(in[1], out+"/second")}, out, integer("axis", 1))
+	if w.net.Fixed != nil { // a transformer's tokens have another layout than maps
+		in = []string{w.flatten(in[0], out+"/first"), w.flatten(in[1], out+"/second")}
+	}
+	w.node("Concat", in, out, integer("axis", 1))
 }

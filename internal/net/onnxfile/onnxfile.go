@@ -29,9 +29,10 @@ type Graph struct {
 
 // Port is an input or an output.
 type Port struct {
-	Name string
-	Type safetensors.DType // "": not a tensor of numbers
-	Dims []int             // 0 where any size will do
+	Name    string
+	Type    safetensors.DType // "": not a tensor of numbers
+	Dims    []int             // 0 where any size will do
+	encoded []byte
 }
 
 // Node is a NodeProto. The Operator of another domain than ONNX's own begins with that domain.
@@ -39,6 +40,7 @@ type Node struct {
 	Name, Operator string
 	In, Out        []string // "" for an optional one that is left out
 	Attributes     map[string]Attribute
+	encoded        []byte
 }
 
 // Attribute is an AttributeProto.
@@ -163,7 +165,7 @@ func (d *decoder) node(data []byte, depth int) Node {
 	if d.nodes++; d.nodes > MaxNodes {
 		d.fail(fmt.Errorf("it has more than %d nodes, which is the limit", MaxNodes))
 	}
-	n, domain := Node{Attributes: map[string]Attribute{}}, ""
+	n, domain := Node{Attributes: map[string]Attribute{}, encoded: data}, ""
 	for v := range d.fields(data) {
 		switch v.number {
 		case 1:
@@ -219,7 +221,7 @@ func (d *decoder) attribute(data []byte, depth int) (name string, a Attribute) {
 
 // port decodes a ValueInfoProto.
 func (d *decoder) port(data []byte) Port {
-	p := Port{Name: string(d.last(data, 1).bytes)}
+	p := Port{Name: string(d.last(data, 1).bytes), encoded: data}
 	tensor := d.last(d.last(data, 2).bytes, 1).bytes
 	p.Type = types[d.last(tensor, 1).bits]
 	for v := range d.fields(d.last(tensor, 2).bytes) {

@@ -38,6 +38,7 @@ type Model struct {
 
 	file    *onnxfile.File
 	options Options
+	tensors map[string]*tensor // those of the file that are computed from the image
 }
 
 // NewModel translates a file, and finds its features and logits by the rules in docs/networks.md.
@@ -73,13 +74,14 @@ func newModel(f *onnxfile.File, o Options, outputs []output) (*Model, error) {
 	for _, out := range outputs {
 		names = append(names, out.tensor)
 	}
-	m := &Model{file: f, options: o}
+	m := &Model{file: f, options: o, tensors: map[string]*tensor{}}
 	g, values, err := translate(f, o.Size, o.Size, o.BGR, names, func(n node, name string) int {
 		out := outputs[slices.Index(names, name)]
 		v := n.pooled(name, func(side, channels int) bool { return m.averages(out, len(outputs) == 1, side, channels) })
 		if s := n.Values[v]; out.skipped != nil && s.H*s.W > 1 { // those operators are part of the network, and not its ending
 			n.refuse("%v", n.checkOperators([]string{out.name}))
 		}
+		m.remember(n, name, v)
 		return v
 	})
 	if err != nil {

@@ -25,7 +25,7 @@ func balance(g *graph.Graph, ranges ranges) (*graph.Graph, []span) {
 			o.In[i] = at[v]
 		}
 		switch {
-		case o.Weight != nil:
+		case o.Filters():
 			o = rescaled(o, from, units[o.Out])
 		case o.Type == graph.Swish && from != nil:
 			o.Type, o.In = graph.Product, append(o.In, b.Op(gate(o, from), shape))
@@ -146,7 +146,7 @@ func families(g *graph.Graph) [][]int {
 		case graph.Scale:
 			join(o.Out, o.In[0])
 			join(0, o.In[1])
-		case graph.Add, graph.Mean, graph.MaxPool, graph.Upsample, graph.Swish:
+		case graph.Add, graph.Mean, graph.MaxPool, graph.Upsample, graph.Swish, graph.PReLU, graph.AveragePool:
 			join(o.Out, o.In[0])
 			join(o.Out, o.In[len(o.In)-1])
 		default:

@@ -32,7 +32,10 @@ type moments struct {
 func newMoments(g *graph.Graph) *moments {
 	m := &moments{net: g, blocks: make([][]block, len(g.Ops))}
 	for i, o := range g.Ops {
-		if o.Weight == nil || o.Type == graph.Depthwise && o.Size == 1 { // a single weight is exact
+		if o.Type == graph.Grouped || o.Columns > 0 { // their weights are rounded one by one
+			continue
+		}
+		if !o.Filters() || o.Type == graph.Depthwise && o.Size == 1 { // a single weight is exact
 			continue
 		}
 		taps, all := o.Size*o.Size, g.Values[o.In[0]].C

@@ -28,11 +28,13 @@ type operator int32
 
 const (
 	opAdd             operator = 0
+	opAveragePool2D   operator = 1
 	opConcatenation   operator = 2
 	opConv2D          operator = 3
 	opDepthwiseConv2D operator = 4
 	opDequantize      operator = 6
 	opFullyConnected  operator = 9
+	opL2Normalization operator = 11
 	opLogistic        operator = 14
 	opMaxPool2D       operator = 17
 	opMul             operator = 18
@@ -41,10 +43,12 @@ const (
 	opSoftmax         operator = 25
 	opCustom          operator = 32
 	opPad             operator = 34
+	opTranspose       operator = 39
 	opMean            operator = 40
 	opSub             operator = 41
 	opExp             operator = 47
 	opCast            operator = 53
+	opPReLU           operator = 54
 	opMaximum         operator = 55
 	opMinimum         operator = 57
 	opSlice           operator = 65

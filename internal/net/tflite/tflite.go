@@ -44,10 +44,10 @@ var operations = graph.Table[func(w *writer, c call)]{
 		w.emit(c, opConv2D, 3, w.weights(c.Op, s[0], s[2], s[3], s[1]), 1, c.padding, c.stride, c.stride, c.act)
 	},
 	graph.Depthwise: func(w *writer, c call) {
-		w.emit(c, opDepthwiseConv2D, 3, w.weights(c.Op, 1, c.Size, c.Size, c.Bias.Len), 2, c.padding, c.stride, c.stride, int32(1), c.act)
+		w.emit(c, opDepthwiseConv2D, 3, w.weights(c.Op, 1, c.Size, c.columns(), c.Bias.Len), 2, c.padding, c.stride, c.stride, int32(1), c.act)
 	},
 	graph.MaxPool: func(w *writer, c call) {
-		w.emit(c, opMaxPool2D, 2, nil, 5, c.padding, c.stride, c.stride, int32(c.Size), int32(c.Size), c.act)
+		w.emit(c, opMaxPool2D, 2, nil, 5, c.padding, c.stride, c.stride, int32(c.columns()), int32(c.Size), c.act)
 	},
 	graph.Add:     func(w *writer, c call) { w.emit(c, opAdd, 2, nil, 11, c.act) },
 	graph.Scale:   func(w *writer, c call) { w.emit(c, opMul, 3, nil, 21, c.act) },
@@ -58,6 +58,12 @@ var operations = graph.Table[func(w *writer, c call)]{
 	},
 	graph.Swish:    func(w *writer, c call) { w.emit(c, opHardSwish, 1, nil, 0) },
 	graph.Upsample: func(w *writer, c call) { w.resize(name(c.Out, "/size"), c.in[0], c.out, w.net.Values[c.Out]) },
+
+	graph.Grouped: (*writer).grouped, graph.PReLU: (*writer).prelu, graph.AveragePool: (*writer).averagePool, graph.Crop: (*writer).crop,
+	graph.Rearrange: (*writer).flatten,
+	graph.Sigmoid:   func(w *writer, c call) { w.emit(c, opLogistic, 2, nil, 0) },
+	graph.Normalize: func(w *writer, c call) { w.emit(c, opL2Normalization, 2, nil, 12, c.act) },
+	graph.Concat:    func(w *writer, c call) { w.emit(c, opConcatenation, 2, nil, 10, int32(3)) },
 }
 
 // emit writes an operator, with the version that takes int8, more inputs, and the number and fields of its options.
@@ -75,8 +81,15 @@ func (w *writer) version(o graph.Op, ofInt8 int32) int32 {
 // Check returns an error if the writer lacks an operation of a lowered graph.
 func Check(g *graph.Graph) error {
 	for _, o := range g.Ops {
-		if o.Type == graph.MaxPool && o.Pad > 0 && g.Signed(o.In[0]) { // else zeros around it change nothing
+		if o.Pad+o.PadEnd == 0 {
+			continue
+		}
+		_, _, native := margins(g, o)
+		if o.Type == graph.MaxPool && !native && g.Signed(o.In[0]) { // else zeros around it change nothing
 			return fmt.Errorf("%s cannot be exported to TensorFlow Lite: %s takes values below 0", g.Title(), o.Name)
+		}
+		if o.Type == graph.AveragePool && !native || o.Columns > 0 {
+			return fmt.Errorf("%s cannot be exported to TensorFlow Lite: that lacks the padding of the %s in %s", g.Title(), o.Type, o.Name)
 		}
 	}
 	return operations.Check(g, "be exported to TensorFlow Lite")
@@ -218,16 +231,22 @@ func (w *writer) sixth(o graph.Op) int {
 	return w.tensor(name, []int{1}, typeFloat32, encode.Float32([]float32{1.0 / 6}), nil)
 }
 
+// margins returns the padding that a window reads, and whether TensorFlow has a name for it.
+func margins(g *graph.Graph, o graph.Op) (before, behind int, native bool) {
+	size, out := g.Values[o.In[0]].H, g.Values[o.Out].H
+	before, behind = o.Pad, max((out-1)*o.Stride+o.Size-size-o.Pad, 0)
+	return before, behind, before+behind == 0 || out == (size+o.Stride-1)/o.Stride && before == (before+behind)/2
+}
+
 // pad makes room for a window as Padding says it, or with a PAD before it: with a stride, TensorFlow pads other sides than PyTorch.
 // Both sides of a map that is not square are even before a stride, so they get the same padding.
 func (w *writer) pad(o graph.Op, in int) (tensor int, padding int8) {
 	const same, valid = 0, 1
-	size, out := w.net.Values[o.In[0]].H, w.net.Values[o.Out].H
-	before, behind := o.Pad, max((out-1)*o.Stride+o.Size-size-o.Pad, 0)
+	before, behind, native := margins(w.net, o)
 	if before+behind == 0 {
 		return in, valid
 	}
-	if out == (size+o.Stride-1)/o.Stride && before == (before+behind)/2 {
+	if native {
 		return in, same
 	}
 	shape := w.shape(o.In[0])

@@ -8,11 +8,12 @@ import (
 	"pupil/internal/net/graph"
 )
 
-// convolution is a dense or a depthwise convolution of a whole batch.
+// convolution is a dense, depthwise or grouped convolution of a whole batch.
 type convolution struct {
 	kernel.Conv
 	depthwise bool
-	winograd  bool // in training
+	winograd  bool    // in training
+	groups    *groups // nil: it is not grouped
 	ws        *kernel.Workspace
 }
 
@@ -20,13 +21,30 @@ type convolution struct {
 const winogradChannels = 8
 
 func (g *tape) convolution(l *graph.Op) convolution {
-	one, depthwise := backend.Geometry(g.net, l, 1), l.Type == graph.Depthwise
-	return convolution{backend.Geometry(g.net, l, g.batch), depthwise, l.Winograd && !depthwise && one.WinogradTrains() && one.C >= winogradChannels, g.ws}
+	c := convolution{Conv: backend.Geometry(g.net, l, g.batch), depthwise: l.Type == graph.Depthwise, ws: g.ws}
+	switch {
+	case l.Type == graph.Rescale:
+		c.R, c.S, c.Stride, c.depthwise = 1, 1, 1, true
+	case l.Type == graph.Grouped:
+		c.groups = &groups{l.Weight, &g.bundle}
+	case g.coversMap(l):
+		c.Conv = kernel.Conv{N: c.N, H: 1, W: 1, C: c.H * c.W * c.C, K: c.K, R: 1, S: 1, Stride: 1}
+	}
+	c.winograd = l.Winograd && !c.depthwise && c.WinogradTrains() && c.C >= winogradChannels
+	return c
+}
+
+// coversMap reports whether a convolution's window is its whole input, which makes it a linear layer.
+func (g *tape) coversMap(l *graph.Op) bool {
+	c := backend.Geometry(g.net, l, 1)
+	return l.Type == graph.Conv && l.Norm == nil && c.R > 1 && c.R == c.H && c.S == c.W && c.Pad+c.PadEnd == 0
 }
 
 // forwardThrough reads x through a norm, which may be nil, and gathers the moments of y.
 func (c convolution) forwardThrough(x []float32, in *kernel.Norm, w, y []float32, m *kernel.Moments) {
 	switch {
+	case c.groups != nil:
+		c.groups.forward(c, x, w, y)
 	case c.depthwise:
 		kernel.DepthwiseForwardNorm(c.Conv, x, in, w, y, m, c.ws)
 	case c.winograd:
@@ -38,6 +56,8 @@ func (c convolution) forwardThrough(x []float32, in *kernel.Norm, w, y []float32
 
 func (c convolution) backwardData(dy, w, dx []float32) {
 	switch {
+	case c.groups != nil:
+		c.groups.backwardData(c, dy, w, dx)
 	case c.depthwise:
 		kernel.DepthwiseBackwardData(c.Conv, dy, w, dx, c.ws)
 	case c.winograd:
@@ -63,6 +83,8 @@ func (c convolution) backwardThrough(dy, w []float32, in *kernel.Norm, x, dz []f
 // backwardWeights reads x through a norm, which may be nil.
 func (c convolution) backwardWeights(x []float32, in *kernel.Norm, dy, dw []float32) {
 	switch {
+	case c.groups != nil:
+		c.groups.backwardWeights(c, x, dy, dw)
 	case c.depthwise:
 		kernel.DepthwiseBackwardWeightsNorm(c.Conv, x, in, dy, dw, c.ws)
 	case c.winograd:
@@ -81,21 +103,21 @@ func (c convolution) backward(b *kernel.Backward) {
 	}
 }
 
-// convNorm adds a convolution and, as a second operation, its batch norm with activation.
+// convNorm adds a convolution and, as a second operation, its batch norm or bias with the activation.
 func (g *tape) convNorm(l *graph.Op) error {
 	v := g.net.Values[l.Out]
 	rows := g.batch * v.H * v.W
-	if rows < 2 {
+	if rows < 2 && l.Norm != nil {
 		return fmt.Errorf("nn: %s: batch statistics need at least 2 values a channel, there is %d: "+
 			"use a larger batch or larger images", l.Norm.Scale.Name, rows)
 	}
-	x, b := g.operand(l.In[0]), newBatchNorm(l, rows)
+	x, b := g.operand(l.In[0]), g.newBatchNorm(l)
 	conv, shape := g.convolution(l), g.shape(l.Out)
 	if g.train.config.FreezeNorms && !g.frozen && x.thin && conv.depthwise && conv.Sandwiches() {
 		return g.sandwich(b, x)
 	}
 	z := g.output(l.Out)
-	b.fused = x.route != nowhere && conv.Fused(conv.depthwise) && (x.thin || !conv.depthwise)
+	b.fused = x.route != nowhere && conv.groups == nil && conv.Fused(conv.depthwise) && (x.thin || !conv.depthwise)
 	var in *kernel.Norm
 	if x.thin {
 		in = &x.norm.norm
@@ -117,7 +139,7 @@ func (g *tape) convNorm(l *graph.Op) error {
 	if b.before, err = g.apply(o, x.node, g.param(l.Weight)); err != nil {
 		return err
 	}
-	return g.norm(b)
+	return g.norm(b, operand{node: b.before, route: direct})
 }
 
 // convGradient makes dW and dX, in one operation where the kernels can, and no dX where the input needs none. Where a
@@ -167,7 +189,7 @@ func (g *tape) fusedGradient(
 ) (symbols, error) {
 	l, conv, shape := b.layer, g.convolution(b.layer), g.shape(b.layer.In[0])
 	over := []*backend.Memory{memoryOf(grad), memoryOf(b.before)}
-	if b.sandwiched { // grad is read where it is, while dx is written
+	if b.sandwiched || l.Norm == nil { // grad is read where it is, while dx is written
 		over = over[1:]
 	}
 	dx := g.memory.Reserve(product(shape), over...)
@@ -190,106 +212,4 @@ func (g *tape) fusedGradient(
 		return nil, err
 	}
 	return symbols{x.deliver(node), gradients[1]}, nil
-}
-
-// batchNorm is what a batch norm's forward pass leaves for its backward pass.
-type batchNorm struct {
-	layer        *graph.Op
-	rows, c      int
-	mean, invStd []float32
-
-	before     symbol         // what it is given
-	thin       bool           // the layer that reads its output applies it
-	fused      bool           // the convolution before it makes the gradient of its own output
-	sandwiched bool           // a sandwich applies it, forward and backward
-	moments    kernel.Moments // of what it is given
-	norm       kernel.Norm
-	sums       kernel.NormGradient
-}
-
-func newBatchNorm(l *graph.Op, rows int) *batchNorm {
-	c := l.Norm.Scale.Len
-	return &batchNorm{layer: l, rows: rows, c: c, mean: make([]float32, c), invStd: make([]float32, c)}
-}
-
-// norm adds batch norm with the batch's statistics, or frozen ones, fused with the activation. A thin one takes the statistics only: its
-// node has what it was given.
-func (g *tape) norm(b *batchNorm) error {
-	l, a := b.layer, &g.values[b.layer.Out]
-	a.norm, b.thin = b, a.thin
-	y := memoryOf(b.before)
-	if !b.thin {
-		y = g.output(l.Out)
-	}
-	o := g.newOp("batch norm", y, g.shape(l.Out)...)
-	apply := backend.OverRows(g.ws, b.rows, b.c, func(in [][]float32, from, to int) {
-		b.norm.Apply(in[0][from*b.c:to*b.c], y.Data[from*b.c:to*b.c])
-	})
-	o.run = func(in [][]float32) error {
-		g.statistics(b, in[1], in[2])
-		if b.thin {
-			return nil
-		}
-		return apply(in)
-	}
-	o.wrt = []bool{true, true, true}
-	o.diff = func(inputs symbols, grad symbol) (symbols, error) {
-		return g.normGradient(b, inputs, grad)
-	}
-	n, err := g.apply(o, b.before, g.param(l.Norm.Scale), g.param(l.Norm.Shift))
-	if err != nil {
-		return err
-	}
-	return g.produce(l.Out, n)
-}
-
-// statistics makes a norm ready to be applied, and hands on its statistics.
-func (g *tape) statistics(b *batchNorm, gamma, beta []float32) {
-	n, act := b.layer.Norm, backend.Activations[b.layer.Act]
-	if running, variance := g.train.state.Buffers, g.statistic(n.Variance); g.train.config.FreezeNorms {
-		copy(b.mean, n.Mean.Of(running))
-		copy(variance, n.Variance.Of(running))
-		b.norm.Fix(gamma, beta, b.mean, variance, n.Epsilon, act, b.invStd)
-	} else {
-		b.moments.Norm(gamma, beta, n.Epsilon, act, b.mean, b.invStd, variance, &b.norm)
-	}
-	copy(g.statistic(n.Mean), b.mean)
-}
-
-// normGradient makes one operation that computes all three gradients, and one for each parameter that hands on its
-// gradient: an operation has one output. It reads the convolution's output, not the norm's. What it hands to a fused
-// convolution is the gradient of what the norm gives its activation.
-func (g *tape) normGradient(b *batchNorm, inputs symbols, grad symbol) (symbols, error) {
-	l, shape := b.layer, g.shape(b.layer.Out)
-	toGamma, toBeta := g.gradientOf(l.Norm.Scale), g.gradientOf(l.Norm.Shift)
-	dz := memoryOf(grad)
-	if !b.fused || !b.thin && l.Act != "" {
-		dz = g.memory.Reserve(product(shape), dz)
-	}
-	o := g.newOp("batch norm gradient", dz, shape...)
-	apply := backend.OverRows(g.ws, b.rows, b.c, func(_ [][]float32, from, to int) { b.sums.ApplyRows(from, to-from, dz.Data[from*b.c:]) })
-	o.run = func(in [][]float32) error {
-		z, dy := in[0], in[1]
-		switch {
-		case b.thin:
-		case l.Act == "":
-			b.sums.Gather(&b.norm, z, dy, dy, g.ws)
-		default:
-			b.sums.Gather(&b.norm, z, dy, dz.Data, g.ws)
-		}
-		if g.train.config.FreezeNorms {
-			b.sums.FinishFixed(b.invStd, toGamma, toBeta)
-		} else {
-			b.sums.Finish(b.invStd, toGamma, toBeta)
-		}
-		if b.fused || b.sandwiched {
-			return nil
-		}
-		return apply(in)
-	}
-	node, err := g.apply(o, inputs[0], grad)
-	if err != nil {
-		return nil, err
-	}
-	return g.handOn(node, l.Norm.Scale, l.Norm.Shift)
 }

@@ -16,6 +16,9 @@
 // With frozen statistics, frozen stages are computed by package infer (see prefix), and a depthwise layer takes over the norms
 // on both its sides (see sandwich).
 //
+// In a network whose norms are folded, a convolution's bias and the activation that follows, also a PReLU or a SiLU, take the place of a norm
+// with frozen statistics.
+//
 // A criterion sees one output or several: logits, pooled features, and a projection of them or of the last feature map. The pooled
 // features feed the classifier, the projection and the criterion; the three gradients are summed in a fixed order.
 package train

@@ -26,8 +26,8 @@ func seenAs(n *graph.Graph, outputs []graph.Output) *graph.Graph {
 	return &m
 }
 
-// cells stand between a linear layer and a map with more pixels than the layer's output: it reads their means. They are part of the layer,
-// because an operation without parameters cannot be a value's second consumer (see fork). Nil: the layer reads its input as it is.
+// cells stand between a linear layer and a map with more pixels than the layer's output: it reads their means.
+// Nil: the layer reads its input as it is.
 type cells struct {
 	pool   kernel.AdaptivePool
 	images int

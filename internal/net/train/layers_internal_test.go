@@ -75,6 +75,11 @@ var layerTests = []struct {
 		x := b.Conv(1, graph.Filter{Name: "c", Norm: "n", Outputs: 4, Size: 1, Stride: 1})
 		return b.Add(x, x, "")
 	}},
+	{"fork to a layer without parameters", 2, []graph.Shape{{H: 3, W: 3, C: 4}}, func(b *graph.Builder) int {
+		x := b.Linear(1, "l", 4, "", graph.Init{}, graph.Init{}, 1, 1)
+		y := b.Add(x, x, "")
+		return b.Scale(y, b.Mean(x))
+	}},
 	{"fork of three", 7, []graph.Shape{{H: 3, W: 3, C: 4}}, func(b *graph.Builder) int {
 		x := b.Conv(1, graph.Filter{Name: "c1", Norm: "n1", Outputs: 4, Size: 1, Stride: 1})
 		s := b.Mean(x)
@@ -182,21 +187,6 @@ func TestGradientsOfSeveralOutputsAreCentralDifferences(t *testing.T) {
 				return values
 			}).compare(t)
 		})
-	}
-}
-
-func TestParameterlessSecondConsumerIsRefused(t *testing.T) {
-	b := graph.NewBuilder(4, 1)
-	x := b.Conv(0, graph.Filter{Name: "c", Norm: "n", Outputs: 4, Size: 1, Stride: 1})
-	y := b.Add(x, x, "")
-	b.Outputs[graph.Logits] = b.Scale(y, b.Mean(x))
-	s := b.NewState()
-	_, err := New(b.Graph, s, Config{
-		Batch: 2, Gradients: make([]float32, len(s.Params)), Statistics: make([]float32, len(s.Buffers)),
-		Outputs: []graph.Output{graph.Logits}, Loss: func(_, _ [][]float32) (float64, error) { return 0, nil },
-	})
-	if err == nil || !strings.Contains(err.Error(), "first consumer") {
-		t.Errorf("got %v", err)
 	}
 }
 

@@ -7,7 +7,7 @@ import (
 )
 
 // unary adds a layer of one input that treats each image alone, as a pair of functions: forward computes the outputs of some images, and backward the gradients of
-// their inputs from those of the outputs. It must be the first consumer of its input: see fork.
+// their inputs from those of the outputs.
 func (g *tape) unary(l *graph.Op, name string, forward, backward func(first, images int, from, to []float32)) error {
 	x := g.operand(l.In[0])
 	y, shape := g.output(l.Out), g.shape(l.In[0])

@@ -27,8 +27,7 @@ type operand struct {
 // fork sums the gradients of a value that has several consumers. gorgonia would add them with operations of its own
 // that may write over their inputs. So only the first consumer's gradient goes through gorgonia's differentiation;
 // the others leave theirs here. They are later in the forward pass, hence earlier in the backward pass, and their
-// gradients are there when that of the first arrives. (gorgonia differentiates an operation only if it has some
-// gradient to give it: the others need another input or parameters, which a graph's apply asserts.)
+// gradients are there when that of the first arrives. See also anchor.
 type fork struct {
 	taken bool // by the first consumer
 	extra []symbol
@@ -95,7 +94,7 @@ func (g *tape) addGradients(x, y symbol, shape []int) (symbol, error) {
 	return g.apply(o, x, y)
 }
 
-// join adds activation(x + y). The activation is ReLU, whose gradient can be derived from its output, or none.
+// join adds activation(x + y). The activation is ReLU or ReLU6, whose gradient can be derived from its output, or none.
 func (g *tape) join(l *graph.Op) error {
 	x, y := g.operand(l.In[0]), g.operand(l.In[1])
 	// The sum may be written over x or y: each element is read before it is written.
@@ -138,11 +137,11 @@ func (g *tape) joinGradient(l *graph.Op, output, grad symbol) (symbol, error) {
 	return g.apply(o, output, grad)
 }
 
-// gate adds x[n,h,w,c] * s[n,c].
+// gate adds x[n,h,w,c] * s[n,c], or the product of two values of the same shape.
 func (g *tape) gate(l *graph.Op) error {
 	x, s := g.operand(l.In[0]), g.operand(l.In[1])
 	y, shape := g.output(l.Out, memoryOf(x.node)), g.shape(l.Out)
-	pixels, c := shape[1]*shape[2], shape[3]
+	pixels, c := g.gated(l)
 	o := g.newOp("gate", y, shape...)
 	one := pixels * c
 	o.run = backend.OverRows(g.ws, g.batch, one, func(in [][]float32, from, to int) {
@@ -166,11 +165,17 @@ func (g *tape) gate(l *graph.Op) error {
 	return g.produce(l.Out, n)
 }
 
+// gated returns how many values each factor of a gate applies to, and how many factors an image has.
+func (g *tape) gated(l *graph.Op) (pixels, factors int) {
+	factors = g.net.Values[l.In[1]].Len()
+	return g.net.Values[l.Out].Len() / factors, factors
+}
+
 // gateGradient makes one operation that computes both gradients and a second that hands on that of s: an operation has
 // one output.
 func (g *tape) gateGradient(l *graph.Op, inputs symbols, grad symbol) (dx, ds symbol, err error) {
 	shape := g.shape(l.Out)
-	pixels, c := shape[1]*shape[2], shape[3]
+	pixels, c := g.gated(l)
 	toX, toS := g.memory.Reserve(product(shape), memoryOf(grad)), g.memory.Reserve(g.batch*c)
 	o := g.newOp("gate gradient", toX, shape...)
 	one := pixels * c
@@ -182,7 +187,7 @@ func (g *tape) gateGradient(l *graph.Op, inputs symbols, grad symbol) (dx, ds sy
 	if dx, err = g.apply(o, inputs[0], inputs[1], grad); err != nil {
 		return nil, nil, err
 	}
-	o = g.newOp("gate scale gradient", toS, g.batch, 1, 1, c)
+	o = g.newOp("gate scale gradient", toS, g.shape(l.In[1])...)
 	o.run = func([][]float32) error { return nil }
 	if ds, err = g.apply(o, dx); err != nil {
 		return nil, nil, err

@@ -36,7 +36,7 @@ func (g *tape) sandwich(b *batchNorm, x operand) error {
 		s.means.Touch(o.id)
 	}
 	s.kept = y
-	if a.excited != nil || !backend.Activations[l.Act].Clamps() {
+	if a.excited != nil || !b.act.Clamps() {
 		s.kept = g.output(l.Out)
 		s.kept.Touch(o.id)
 	}
@@ -50,17 +50,21 @@ func (g *tape) sandwich(b *batchNorm, x operand) error {
 		}
 	})
 	o.run = func(in [][]float32) error {
-		g.statistics(b, in[2], in[3])
+		g.statistics(b)
 		s.X, s.Filters = in[0], in[1]
 		s.Forward(g.ws)
 		return nil
 	}
-	o.wrt, o.diff = []bool{x.route == direct, true, true, true}, s.gradient
-	n, err := g.apply(o, x.node, g.param(l.Weight), g.param(l.Norm.Scale), g.param(l.Norm.Shift))
+	o.diff = s.gradient
+	n, err := g.applyWith(o, x, s.params()...)
 	if err != nil {
 		return err
 	}
 	return g.produce(l.Out, n)
+}
+
+func (s *sandwich) params() []*graph.Param {
+	return append([]*graph.Param{s.after.layer.Weight}, s.after.params...)
 }
 
 // gradient makes the operation that computes all gradients.
@@ -86,14 +90,14 @@ func (s *sandwich) gradient(inputs symbols, grad symbol) (symbols, error) {
 			d.DX = dx.Data
 		}
 		s.Backward(d, g.ws)
-		d.After.FinishFixed(s.after.invStd, g.gradientOf(l.Norm.Scale), g.gradientOf(l.Norm.Shift))
+		g.finish(s.after)
 		return nil
 	}
 	node, err := g.apply(o, children...)
 	if err != nil {
 		return nil, err
 	}
-	gradients, err := g.handOn(node, l.Weight, l.Norm.Scale, l.Norm.Shift)
+	gradients, err := g.handOn(node, s.params()...)
 	if err != nil {
 		return nil, err
 	}

@@ -32,6 +32,8 @@ type tape struct {
 	salt    uint64 // of the hashes
 	ops     int
 	train   *Training
+	anchors symbols      // see anchor
+	bundle  [3][]float32 // the input, filters and output of some groups of a convolution
 
 	// of the plan
 	dry    bool         // it is only planned: there is no memory, and no run
@@ -58,6 +60,7 @@ type activation struct {
 	norm    *batchNorm   // that made it from its convolution's output, in training
 	fork    *fork        // when the value has several consumers whose gradients must be summed
 
+	applies *graph.Op // the activation that makes it, if the convolution before that applies it
 	excited *sandwich // that made it, if squeeze-and-excitation alone reads it
 
 	constant bool // no weight that learns has a part in it, so it needs no gradient
@@ -201,8 +204,7 @@ func (g *tape) apply(o *op, children ...symbol) (symbol, error) {
 		o.wrt, o.diff = make([]bool, len(children)), nil
 	}
 	if o.diff != nil && !slices.Contains(o.wrt, true) {
-		return nil, fmt.Errorf("nn: %s: gorgonia would leave it out of the backward pass: "+
-			"let it be the first consumer of its input", o)
+		children = append(children, g.anchor(o))
 	}
 	o.types = make([]hm.Type, len(children))
 	o.in = make([][]float32, len(children))
@@ -223,6 +225,24 @@ func (g *tape) apply(o *op, children ...symbol) (symbol, error) {
 		return nil, errCollision
 	}
 	return n, nil
+}
+
+// anchor returns one more input for an operation whose gradients all go to forks. gorgonia differentiates an operation only if it wants the gradient of
+// one of its inputs, and it is told to want this one's.
+func (g *tape) anchor(o *op) symbol {
+	anchor, diff := g.parameter(fmt.Sprint("anchor ", o.id), []float32{0}, 1), o.diff
+	g.anchors, o.wrt = append(g.anchors, anchor), append(o.wrt, true)
+	o.diff = func(inputs symbols, grad symbol) (symbols, error) {
+		gradients, err := diff(inputs, grad)
+		if err != nil {
+			return nil, err
+		}
+		nothing := g.newOp("anchor gradient", g.memory.Reserve(1), 1)
+		nothing.run = func([][]float32) error { return nil }
+		node, err := g.apply(nothing, anchor)
+		return append(gradients, node), err
+	}
+	return anchor
 }
 
 // memoryOf is the memory of a node's value, nil for inputs and scalars.
@@ -247,7 +267,11 @@ func (g *tape) forward(to []int) error {
 	}
 	for i := first; i < len(layers); i++ {
 		l := &layers[i]
-		g.frozen = i < len(frozen) || l.Weight == nil && len(l.In) == 1 && g.values[l.In[0]].constant
+		prepares := l.Type == graph.Rescale && l.In[0] == 0 // the network's own normalisation of its pixels
+		g.frozen = i < len(frozen) || prepares || l.Weight == nil && len(l.In) == 1 && g.values[l.In[0]].constant
+		if i+1 < len(layers) && g.absorb(l, &layers[i+1]) {
+			i++
+		}
 		if err := operations[l.Type](g, l); err != nil {
 			return err
 		}
@@ -266,7 +290,7 @@ func (g *tape) plan(layers []graph.Op, to []int) {
 			a := &g.values[v]
 			a.uses++
 			a.readers = append(a.readers, l.Type)
-			a.kept = a.kept || l.Type == graph.Linear || l.Type == graph.Scale
+			a.kept = a.kept || l.Type == graph.Linear || l.Type == graph.Scale || l.Type == graph.Product || l.Type == graph.Grouped || g.coversMap(l)
 			a.thin = a.uses == 1 && (l.Type == graph.Depthwise || l.Type == graph.Conv && backend.Geometry(g.net, l, 1).Pointwise())
 		}
 	}

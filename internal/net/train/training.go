@@ -14,12 +14,17 @@ import (
 var operations = graph.Table[func(*tape, *graph.Op) error]{
 	graph.Conv: (*tape).convNorm, graph.Depthwise: (*tape).convNorm, graph.Linear: (*tape).linear, graph.Add: (*tape).join, graph.Scale: (*tape).gate,
 	graph.Mean: (*tape).averagePool, graph.MaxPool: (*tape).maxPool, graph.Shortcut: (*tape).shortcut, graph.Upsample: (*tape).upsample,
+
+	graph.Grouped: (*tape).convNorm, graph.Rescale: (*tape).convNorm, graph.PReLU: (*tape).activate, graph.Activate: (*tape).activate,
+	graph.Product: (*tape).gate, graph.Sigmoid: (*tape).sigmoid, graph.Normalize: (*tape).normalize, graph.AveragePool: (*tape).windowMean,
+	graph.Crop: (*tape).crop, graph.Concat: (*tape).concat, graph.Rearrange: (*tape).flatten,
 }
 
 // Check returns an error if training lacks an operation of a graph.
 func Check(n *graph.Graph) error {
 	for _, o := range n.Ops {
-		if operations[o.Type] == nil || (o.Type == graph.Conv || o.Type == graph.Depthwise) && o.Norm == nil {
+		act, known := activationOf(&o)
+		if operations[o.Type] == nil || !known || o.Type == graph.Add && !act.Clamps() || o.Type == graph.Rearrange && !n.Flattens(o) {
 			return fmt.Errorf("%s can teach, but cannot be trained: training lacks the operation %q as it is in %s", n.Title(), o.Type, o.Name)
 		}
 	}
@@ -77,6 +82,7 @@ func Bytes(n *graph.Graph, c Config) (int64, error) {
 
 // build only plans where s is nil.
 func build(n *graph.Graph, s *graph.State, c Config) (*Training, error) {
+	c.FreezeNorms = c.FreezeNorms || len(n.Buffers) == 0
 	t := &Training{state: s, config: c}
 	if _, err := newTape(seenAs(n, c.Outputs), c.Batch, t, s == nil, func(g *tape) error { return t.build(g, n.ValuesOf(c.Outputs...)) }); err != nil {
 		return nil, err
@@ -238,7 +244,7 @@ func (g *tape) backward(outputs []int) error {
 	for i, p := range g.train.wrt {
 		wrt[i] = g.train.nodes[p]
 	}
-	return g.differentiate(cost, wrt)
+	return g.differentiate(cost, append(wrt, g.anchors...))
 }
 
 // loss adds the operation that calls the criterion with the values of the outputs.

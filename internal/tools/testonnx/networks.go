@@ -208,7 +208,7 @@ func attention(b *Builder) []string {
 
 // Face is like SFace and ArcFace. It takes pixels from 0 to 255, only at Size, and gives 16 features of length 1.
 func Face(b *Builder) []string {
-	prelu := func(x string, c int) string { return b.Op("PRelu", b.batchNorm(x, c), b.Uniform(-0.2, 0.6, c, 1, 1)) }
+	prelu := func(x string, c int) string { return b.prelu(b.batchNorm(x, c), c) }
 	x := prelu(b.Conv(b.Op("Mul", b.Op("Sub", Input, b.Floats([]int{1}, 127.5)), b.Floats([]int{1}, 1.0/128)), 3, 16, 3, 2, 1), 16)
 	x = prelu(b.Conv(x, 16, 16, 3, 2, 16), 16)
 	x = b.Op("Add", b.Conv(prelu(b.Conv(b.batchNorm(x, 16), 16, 20, 3, 1, 1), 20), 20, 20, 3, 2, 1), b.Conv(x, 16, 20, 1, 2, 1))
