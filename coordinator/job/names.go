@@ -84,7 +84,7 @@ const (
 	MetricHeldOut     = "held_out_accuracy"
 )
 
-// Architectures lists the names that student.architecture may have, sorted. A name ending in _cifar is the variant for
+// Architectures lists the names that student.architecture may have besides onnx, sorted. A name ending in _cifar is the variant for
 // small images: its stem keeps their resolution; _tf pads as TensorFlow does.
 func Architectures() []string { return arch.Names() }
 

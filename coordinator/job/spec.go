@@ -127,7 +127,7 @@ func (s *Spec) Looks() bool {
 
 // Student is the network to train.
 type Student struct {
-	Architecture string  `yaml:"architecture" json:"architecture"` // one of Architectures
+	Architecture string  `yaml:"architecture" json:"architecture"` // one of Architectures, or onnx
 	Width        float64 `yaml:"width" json:"width"`               // width multiplier
 	Outputs      int     `yaml:"outputs" json:"outputs"`           // of the logits; 0: the teacher's or the dataset's
 	Projection   bool    `yaml:"projection" json:"projection"`     // a linear layer between pooled features and the loss

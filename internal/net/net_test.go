@@ -129,8 +129,7 @@ func TestWhatAConsumerLacks(t *testing.T) {
 		if err == nil || slices.ContainsFunc([]string{"tiny ", "cannot " + purpose, `"recurrence"`, "block"}, func(part string) bool { return !strings.Contains(err.Error(), part) }) {
 			t.Errorf("%s, with an unknown operation: %v", purpose, err)
 		}
-		err = consume(tiny("", graph.Add))
-		if refused := err != nil && strings.Contains(err.Error(), "tiny can teach, but cannot be trained"); refused != (purpose == "be trained") || !refused && err != nil {
+		if err := consume(tiny("", graph.Add)); err != nil {
 			t.Errorf("%s, with a convolution without a batch norm: %v", purpose, err)
 		}
 	}

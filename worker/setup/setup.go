@@ -19,7 +19,6 @@ import (
 	"pupil/internal/data/refit"
 	"pupil/internal/learn/featurefile"
 	"pupil/internal/net/arch"
-	"pupil/internal/net/graph"
 	nettrain "pupil/internal/net/train"
 	"pupil/internal/task"
 	"pupil/internal/task/tasks"
@@ -452,52 +451,6 @@ func (j *Job) State(ctx context.Context) (*train.State, error) {
 
 // formats are those of the job's wire.
 var formats = map[string]allreduce.Format{job.WireInt32: allreduce.Fixed32, job.WireInt16: allreduce.Fixed16}
-
-func (j *Job) initialise(ctx context.Context, s *nn.State) error {
-	draw := j.Student.Init
-	if j.Spec.Student.IdentityInit {
-		draw = j.Student.InitIdentity
-	}
-	draw(s, j.Spec.Seed) // also for what the weights to start from do not have
-	if j.Spec.Student.Init == "" {
-		return nil
-	}
-	if g := j.Student.Graph(); (j.Spec.LearnsStored() || j.Spec.Dataset.Faces) && j.StudentConfig.Projection > 0 {
-		// A random projection predicts noise, and the quickest way to lower that loss is to silence the pretrained features.
-		clear(g.Maker(g.Value(graph.Projection)).Weight.Of(s.Params))
-	}
-	normalize, notes, err := j.start(ctx, s)
-	if err != nil {
-		return fmt.Errorf("student.init: %w", err)
-	}
-	if j.Spec.Student.Continues {
-		return j.continueFrom(ctx, s)
-	}
-	if !j.started { // the first call is that of the goroutine that has opened the job
-		j.started = true
-		for _, note := range notes {
-			j.Notes = append(j.Notes, "student.init: "+note)
-		}
-		if mine := j.StudentConfig.Normalize; normalize != nil && len(normalize.Mean) == len(mine.Mean) && !normalize.Like(mine.Mean, mine.Std) {
-			j.Notes = append(j.Notes, fmt.Sprintf("student.init: the weights were trained on images with mean %.3v and std %.3v, "+
-				"but this job uses %.3v and %.3v; set them with views.student.normalize", normalize.Mean, normalize.Std, mine.Mean, mine.Std))
-		}
-	}
-	return nil
-}
-
-// start copies the weights of student.init into a state. Its results are those of model.Start.
-func (j *Job) start(ctx context.Context, s *nn.State) (*weights.Normalize, []string, error) {
-	if f := j.folded; f != nil {
-		f.copyTo(j.Student, s)
-		return (*weights.Normalize)(f.Config.Normalize), f.Notes, nil
-	}
-	o, err := j.weightsOptions(ctx, j.Spec.Student.InitSHA256, wire.InitFolder)
-	if err != nil {
-		return nil, nil, err
-	}
-	return model.Start(ctx, j.Spec.Student.Init, j.Student, s, o)
-}
 
 // average is that of the job, begun at the initial weights, or nil.
 func (j *Job) average(s *nn.State) (*optim.Average, error) {

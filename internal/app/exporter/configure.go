@@ -1,6 +1,7 @@
 package exporter
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -53,12 +54,30 @@ func (e *Exporter) shapeInput(m *student.Model, c *export.Config) error {
 	return nil
 }
 
-// addClassifier chooses the classifier as predict does. Classes without names are numbered. Without any classifier the file gives only features.
+// originalHead is the Head with which a plain ONNX file can take the place of the one that the student was made from; "": there is none.
+func (e *Exporter) originalHead(m *student.Model, c export.Config) string {
+	kept := m.Network.Graph().Interface
+	if kept == nil || !e.plainONNX() || e.Novelty != "" {
+		return ""
+	}
+	switch c.Own = kept.Classifies(); {
+	case !c.KeepsInterface():
+		return ""
+	case c.Own:
+		return inference.OwnHead
+	}
+	return inference.NoHead
+}
+
+func (e *Exporter) plainONNX() bool { return e.target == nil && e.ending != safetensors }
+
+// addClassifier chooses the originalHead, or else as predict does. Classes without names are numbered. Without any classifier the file gives only features.
 func (e *Exporter) addClassifier(ctx context.Context, m *student.Model, c *export.Config) error {
-	if e.task = tasks.Default; e.Head == inference.NoHead {
+	head := cmp.Or(e.Head, e.originalHead(m, *c))
+	if e.task = tasks.Default; head == inference.NoHead {
 		return nil
 	}
-	p, err := e.console.OpenPredictor(ctx, m, inference.Choice{Head: e.Head})
+	p, err := e.console.OpenPredictor(ctx, m, inference.Choice{Head: head})
 	c.Model, c.Student = m.Config, m.Digest // a head can change the preparation
 	switch outputs := m.Network.Width(nn.Logits); {
 	case errors.Is(err, student.ErrNoClassifier) && outputs > 0 && e.ending != safetensors: // which has all tensors in any case

@@ -156,7 +156,7 @@ func (e *Exporter) Export(ctx context.Context, m *student.Model) (*Summary, erro
 		return nil, err
 	}
 	s.describe(e.task, c)
-	if e.target == nil && e.ending != safetensors && m.Network.Graph().Interface != nil {
+	if e.plainONNX() && m.Network.Graph().Interface != nil {
 		s.describeInterface(c)
 	}
 	if s.Usage = export.Usage(key, c); e.target != nil {

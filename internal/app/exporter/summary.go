@@ -102,11 +102,10 @@ func (s *Summary) describe(t task.Task, c export.Config) {
 // describeInterface says whether the file can take the place of the ONNX file that the student was made from.
 func (s *Summary) describeInterface(c export.Config) {
 	if s.SameInterface = c.KeepsInterface(); s.SameInterface {
-		s.outputs, s.unusedDetector = "it has the input and outputs of the ONNX file that the student was made from", false
+		s.outputs, s.unusedDetector = "it has the input and outputs of the ONNX file that the student was made from; --head chooses another classifier", false
 		return
 	}
-	s.outputs = strings.TrimSpace(s.outputs + "\nit has Pupil's input and outputs; for those of the original ONNX file, " +
-		"keep its size and its classifier (--head own, or none), and leave out --novelty")
+	s.outputs = strings.TrimSpace(s.outputs + "\nit has Pupil's input and outputs; for those of the original ONNX file, keep its size, and leave out --head and --novelty")
 }
 
 // Print writes the summary for people.

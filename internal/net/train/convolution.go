@@ -113,7 +113,7 @@ func (g *tape) convNorm(l *graph.Op) error {
 	}
 	x, b := g.operand(l.In[0]), g.newBatchNorm(l)
 	conv, shape := g.convolution(l), g.shape(l.Out)
-	if g.train.config.FreezeNorms && !g.frozen && x.thin && conv.depthwise && conv.Sandwiches() {
+	if g.train.config.FreezeNorms && !g.frozen && x.thin && conv.depthwise && conv.Sandwiches() && g.sandwichPays(l) {
 		return g.sandwich(b, x)
 	}
 	z := g.output(l.Out)

@@ -22,6 +22,14 @@ type sandwich struct {
 	gates, dy, dMeans symbol
 }
 
+// sandwichPays reports whether a depthwise layer is to be a sandwich. Bands are faster on large maps, as measured with MobileFaceNet, unless
+// squeeze-and-excitation follows. Layers with norms keep the bits that they have had.
+func (g *tape) sandwichPays(l *graph.Op) bool {
+	const largeSide = 20
+	c := g.convolution(l)
+	return l.Norm != nil || c.H < largeSide || !c.Fused(true) || !g.values[l.Out].thin
+}
+
 // sandwich adds the convolution before a norm, which reads the thin x.
 func (g *tape) sandwich(b *batchNorm, x operand) error {
 	l, a := b.layer, &g.values[b.layer.Out]

@@ -12,7 +12,7 @@ func (b *Builder) prelu(x string, c int) string {
 
 // MobileFace is like MobileFaceNet, with a block of EfficientNet. As in AdaFace, its outputs are 32 features of length 1 and the length that they had.
 func MobileFace(b *Builder) []string {
-	x := b.prelu(b.Conv(b.prelu(b.Conv(Input, 3, 16, 3, 2, 1), 16), 16, 16, 3, 1, 16), 16)
+	x := b.prelu(b.Conv(b.prelu(b.Conv(Input, 3, 16, 3, 1, 1), 16), 16, 16, 3, 2, 16), 16)
 	x = b.pointwise(b.prelu(b.Conv(b.prelu(b.pointwise(x, 16, 40), 40), 40, 40, 3, 2, 40), 40), 40, 24)
 	y := b.silu(b.Conv(b.silu(b.pointwise(x, 24, 24)), 24, 24, 5, 1, 24))
 	x = b.prelu(b.pointwise(b.Op("Add", x, b.pointwise(b.excite(y, 24, b.sigmoid), 24, 24)), 24, 24), 24)

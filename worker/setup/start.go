@@ -1,0 +1,59 @@
+package setup
+
+import (
+	"context"
+	"fmt"
+
+	"pupil/coordinator/wire"
+	"pupil/internal/net/graph"
+	"pupil/storage/weights"
+	"pupil/worker/model"
+	"pupil/worker/nn"
+)
+
+// initialise gives a state the student's first weights.
+func (j *Job) initialise(ctx context.Context, s *nn.State) error {
+	draw := j.Student.Init
+	if j.Spec.Student.IdentityInit {
+		draw = j.Student.InitIdentity
+	}
+	draw(s, j.Spec.Seed) // also for what the weights to start from do not have
+	if j.Spec.Student.Init == "" {
+		return nil
+	}
+	if g := j.Student.Graph(); (j.Spec.LearnsStored() || j.Spec.Dataset.Faces) && j.StudentConfig.Projection > 0 {
+		// A random projection predicts noise, and the quickest way to lower that loss is to silence the pretrained features.
+		clear(g.Maker(g.Value(graph.Projection)).Weight.Of(s.Params))
+	}
+	normalize, notes, err := j.start(ctx, s)
+	if err != nil {
+		return fmt.Errorf("student.init: %w", err)
+	}
+	if j.Spec.Student.Continues {
+		return j.continueFrom(ctx, s)
+	}
+	if !j.started { // the first call is that of the goroutine that has opened the job
+		j.started = true
+		for _, note := range notes {
+			j.Notes = append(j.Notes, "student.init: "+note)
+		}
+		if mine := j.StudentConfig.Normalize; normalize != nil && len(normalize.Mean) == len(mine.Mean) && !normalize.Like(mine.Mean, mine.Std) {
+			j.Notes = append(j.Notes, fmt.Sprintf("student.init: the weights were trained on images with mean %.3v and std %.3v, "+
+				"but this job uses %.3v and %.3v; set them with views.student.normalize", normalize.Mean, normalize.Std, mine.Mean, mine.Std))
+		}
+	}
+	return nil
+}
+
+// start copies the weights of student.init into a state. Its results are those of model.Start.
+func (j *Job) start(ctx context.Context, s *nn.State) (*weights.Normalize, []string, error) {
+	if f := j.folded; f != nil {
+		f.copyTo(j.Student, s)
+		return (*weights.Normalize)(f.Config.Normalize), f.Notes, nil
+	}
+	o, err := j.weightsOptions(ctx, j.Spec.Student.InitSHA256, wire.InitFolder)
+	if err != nil {
+		return nil, nil, err
+	}
+	return model.Start(ctx, j.Spec.Student.Init, j.Student, s, o)
+}
