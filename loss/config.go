@@ -74,6 +74,10 @@ type Config struct {
 	// Signed, of prior_mutual_information and kl, replaces the feature groups: each channel f is a group with the two codes f and -f.
 	Signed bool
 
+	// Shared changes Standardize for a student whose features must stay in the teacher's space. Both networks' features then lose the teacher's mean,
+	// and are divided by one deviation for all channels, which keeps their angles.
+	Shared bool
+
 	Given bool // the caller computes the term and its gradient, under any name; the loss only adds up Batch.Given and weighs it
 }
 

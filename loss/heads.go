@@ -65,10 +65,14 @@ type source struct {
 	student     int   // width of a group
 	order       []int // the head's channel at each position, on both sides; nil: as they come
 	signed      bool  // each group is one channel and its negative
+	shared      bool  // the student is standardised too, as in Config.Shared
 }
 
-// rearranged reports whether the source's features differ from the head's in their layout, and so have a gradient of their own.
+// rearranged reports whether the source's features differ from the head's in their layout.
 func (s source) rearranged() bool { return s.order != nil || s.signed }
+
+// ownsGradient reports whether the source's student differs from the head's, so that addBack must convert its gradient.
+func (s source) ownsGradient() bool { return s.rearranged() || s.shared }
 
 // source finds or adds the source of a term.
 func (l *Loss) source(c Config) int {
@@ -94,6 +98,7 @@ func (l *Loss) source(c Config) int {
 	case CrossEntropy:
 		s.teacher, s.standardize = 0, false
 	}
+	s.shared = c.Shared && s.standardize && h.Teacher == h.Student
 	for i, have := range l.sources {
 		if s.same(have) {
 			return i
@@ -105,7 +110,7 @@ func (l *Loss) source(c Config) int {
 
 func (s source) same(t source) bool {
 	return s.head == t.head && s.standardize == t.standardize && s.groups == t.groups && s.teacher == t.teacher && s.signed == t.signed &&
-		slices.Equal(s.order, t.order)
+		s.shared == t.shared && slices.Equal(s.order, t.order)
 }
 
 // group is row n's part of feature group g in v, [n, groups * width].
@@ -127,15 +132,24 @@ type features struct {
 	gradient []float64 // [n, groups * student]
 
 	ownTeacher, ownStudent []float64 // memory for those that are not the batch's own
+
+	// Of a shared source:
+	standard Pair    // the head's features, standardised
+	scale    float64 // that they were multiplied by
 }
 
 func newFeatures(s source, n int, gradient []float64) features {
 	f := features{gradient: gradient}
 	if s.rearranged() {
 		f.ownStudent = make([]float64, n*s.groups*s.student)
+	}
+	if s.ownsGradient() {
 		f.gradient = make([]float64, n*s.groups*s.student)
 	}
-	if s.teacher > 0 && (s.rearranged() || s.standardize) {
+	if s.shared {
+		f.standard = Pair{make([]float64, len(gradient)), make([]float64, len(gradient))}
+	}
+	if s.teacher > 0 && (s.rearranged() || s.standardize && !s.shared) {
 		f.ownTeacher = make([]float64, n*s.groups*s.teacher)
 	}
 	return f
@@ -143,6 +157,12 @@ func newFeatures(s source, n int, gradient []float64) features {
 
 // read brings a head's features into the source's form. m is nil for a source that is not standardised.
 func (f *features) read(s source, p Pair, m *Moments) {
+	if s.shared {
+		f.scale = 1 / max(m.deviation(), minDeviation)
+		m.centre(f.standard.Teacher, p.Teacher, f.scale)
+		m.centre(f.standard.Student, p.Student, f.scale)
+		p, m = f.standard, nil
+	}
 	f.teacher, f.student = p.Teacher, p.Student
 	if s.signed {
 		if m != nil {
@@ -192,8 +212,19 @@ func withNegatives(dst, src []float64) []float64 {
 	return dst
 }
 
-// addBack adds the gradient of a rearranged source to the head's.
+// addBack adds a source's own gradient to the head's.
 func (f *features) addBack(s source, head []float64) {
+	if s.shared {
+		for i := range f.gradient {
+			f.gradient[i] *= f.scale
+		}
+	}
+	if !s.rearranged() {
+		for i, g := range f.gradient {
+			head[i] += g
+		}
+		return
+	}
 	if s.signed {
 		for i := range head {
 			head[i] += f.gradient[2*i] - f.gradient[2*i+1]

@@ -94,6 +94,7 @@ func (sc *scenario) grouped(s *random.Stream, c loss.Config) loss.Config {
 	c.Signed = c.FeatureGroups == 1 && c.FeatureOrder == loss.OrderPermuted // the order means nothing for one group, so it can make this choice
 	c.Standardize = s.IntN(2) == 0 && sc.samples > 1                        // one sample has no deviation
 	c.Ramp = loss.Ramp{From: s.Uniform(0, 2), To: s.Uniform(0, 2), Begin: s.Uniform(0, 0.5), End: s.Uniform(0.5, 1)}
+	c.Shared = c.Ramp.From > 1
 	return c
 }
 
@@ -437,4 +438,26 @@ func TestMixtureOfManyGroups(t *testing.T) {
 			t.Errorf("%d groups: the value is %g", groups, v)
 		}
 	}
+}
+
+// TestSharedKeepsTheSpace: under the terms of a shrunk network, free features settle at the teacher's, with its offset and scale.
+func TestSharedKeepsTheSpace(t *testing.T) {
+	const width, samples, scale = 4, 64, 7
+	mutual, l2 := loss.DefaultConfig(loss.PriorMutualInformation), loss.DefaultConfig(loss.L2)
+	mutual.Posterior, mutual.Signed, mutual.StudentTemperature, mutual.Start = loss.PosteriorMixture, true, 0.7, loss.Start{KL: 1, Hold: true}
+	mutual.Standardize, mutual.Shared, l2.Standardize, l2.Shared, l2.Weight = true, true, true, true, 0.5
+	l := must(single([]loss.Config{mutual, l2}, width, samples))
+	b, state, lane := randomBatch(1, samples, width), must(l.NewState()), l.Lane(0, samples)
+	teacher, student := b.Heads[0].Teacher, b.Heads[0].Student
+	for i := range teacher {
+		teacher[i] = float64(50*(i%width)) + scale*math.Sqrt2*math.Sin(float64(i))
+	}
+	for range 100 {
+		r := must(lane.Evaluate(b, state, 0, alone))
+		for i, g := range r.Gradients[0] {
+			student[i] -= 0.2 * scale * scale * width * samples * g
+		}
+		state = r.State
+	}
+	within(t, "features", student, teacher, 0, 0.1*scale)
 }

@@ -180,7 +180,7 @@ func (l *Lane) gradient(b Batch) {
 		clear(g)
 	}
 	for i, x := range l.loss.sources {
-		if x.rearranged() {
+		if x.ownsGradient() {
 			clear(l.features[i].gradient)
 		}
 	}
@@ -190,7 +190,7 @@ func (l *Lane) gradient(b Batch) {
 		}
 	}
 	for i, x := range l.loss.sources {
-		if x.rearranged() {
+		if x.ownsGradient() {
 			l.features[i].addBack(x, l.result.Gradients[x.head])
 		}
 	}

@@ -107,11 +107,7 @@ func (s *State) check(l *Loss) error {
 // standardize writes (x - mean) / deviation, row by row.
 func (m *Moments) standardize(dst, src []float64) {
 	c := len(m.Mean)
-	total := 0.0
-	for j := range c {
-		total += m.variance(j)
-	}
-	least := max(leastDeviation*math.Sqrt(total/float64(c)), minDeviation)
+	least := max(leastDeviation*m.deviation(), minDeviation)
 	var room [256]float64 // the scales of the channels that are done together
 	for first := 0; first < c; first += len(room) {
 		scales := room[:min(len(room), c-first)]
@@ -126,6 +122,24 @@ func (m *Moments) standardize(dst, src []float64) {
 			}
 		}
 	}
+}
+
+// centre writes (x - mean) * scale, row by row.
+func (m *Moments) centre(dst, src []float64, scale float64) {
+	for at := 0; at < len(src); at += len(m.Mean) {
+		for j, mean := range m.Mean {
+			dst[at+j] = (src[at+j] - mean) * scale
+		}
+	}
+}
+
+// deviation is the root mean square of the channels' deviations.
+func (m *Moments) deviation() float64 {
+	total := 0.0
+	for j := range m.Mean {
+		total += m.variance(j)
+	}
+	return math.Sqrt(total / float64(len(m.Mean)))
 }
 
 // variance is that of a channel.

@@ -87,7 +87,7 @@ func Evaluate(j Job, b loss.Batch, state *loss.State, progress float64) (*Result
 			return nil, fmt.Errorf("loss term %d (%s): %w", i+1, c.Name, err)
 		}
 		h := j.Heads[c.Head]
-		e := evaluation{config: c, result: r, progress: progress, batch: b, gradient: gradients[c.Head]}
+		e := evaluation{config: c, result: r, progress: progress, batch: b, gradient: gradients[c.Head], scale: 1}
 		e.student = rows(b.Heads[c.Head].Student, h.Student)
 		if c.Name != loss.CrossEntropy {
 			e.teacher = rows(b.Heads[c.Head].Teacher, h.Teacher)
@@ -145,7 +145,8 @@ type evaluation struct {
 	teacher, student matrix // [N, Ct], [N, Cs]
 	batch            loss.Batch
 	progress         float64
-	gradient         matrix // [N, Cs], of its head
+	gradient         matrix  // [N, Cs], of its head
+	scale            float64 // that the student's features were multiplied by
 	result           *Result
 }
 
@@ -174,12 +175,21 @@ func (e *evaluation) standardize(state *loss.State) {
 		deviations = append(deviations, math.Sqrt(variance))
 		total += variance / float64(len(used.Mean))
 	}
+	e.result.State.Moments[e.config.Head] = next
+	if e.config.Shared && len(e.student[0]) == len(used.Mean) {
+		e.scale = 1 / max(math.Sqrt(total), 1e-6)
+		for _, row := range slices.Concat(e.teacher, e.student) {
+			for j, mean := range used.Mean {
+				row[j] = (row[j] - mean) * e.scale
+			}
+		}
+		return
+	}
 	for j, d := range deviations {
 		for _, row := range e.teacher {
 			row[j] = (row[j] - used.Mean[j]) / max(d, math.Sqrt(total)/32, 1e-6)
 		}
 	}
-	e.result.State.Moments[e.config.Head] = next
 }
 
 // add enters a value, the mean over groups, and its gradients with respect to the features.
@@ -190,7 +200,7 @@ func (e *evaluation) add(name string, weight float64, groups []channels, values 
 		for n, row := range gradients[g] {
 			for j, x := range row {
 				channel, sign := signOf(groups[g].student[j])
-				e.gradient[n][channel] += sign * weight * x / float64(len(values))
+				e.gradient[n][channel] += e.scale * sign * weight * x / float64(len(values))
 			}
 		}
 	}
