@@ -33,6 +33,7 @@ type Config struct {
 	Saturation float64 // likewise, of the distance from grey; colour only
 	Hue        float64 // turns of the colour circle, 0..0.5: the angle is uniform in [-Hue, Hue]; colour only
 	Occlude    Occlude
+	Degrade    Degrade `json:",omitzero"`
 
 	// (x - Mean) / Std for x in [0, 1], a value for each channel; both nil leave x as it is.
 	Mean, Std []float64
@@ -95,7 +96,7 @@ func (c Config) Validate() error {
 	fault(c.Contrast >= 0 && c.Contrast <= math.MaxFloat32, "contrast is %g; it must be finite and 0 or more", c.Contrast)
 	fault(c.Saturation >= 0 && c.Saturation <= math.MaxFloat32, "saturation is %g; it must be finite and 0 or more", c.Saturation)
 	fault(c.Hue >= 0 && c.Hue <= 0.5, "hue is %g; it must be 0..0.5 turns", c.Hue)
-	faults = append(faults, c.Tones.Validate())
+	faults = append(faults, c.Tones.Validate(), c.Degrade.fault())
 	faults = append(faults, c.Occlude.faults()...)
 	faults = append(faults, c.normalizeFaults()...)
 	return errors.Join(faults...)

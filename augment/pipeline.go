@@ -34,6 +34,7 @@ const (
 	opSaturation
 	opHue
 	opShift
+	opDegrade
 )
 
 // stream returns the randomness of one operation of one view.
@@ -96,6 +97,7 @@ type draws struct {
 	degrees  float64 // counterclockwise; 0: no rotation
 	factor   float32 // of the brightness; 1: no change
 	colours  colours
+	damage   damage
 	occluded bool
 	hidden   rectangle  // of the view
 	value    [3]float32 // what the rectangle is filled with, a value for each channel
@@ -122,6 +124,9 @@ func (c *Config) drawIn(crop rectangle, key Key) draws {
 		d.factor = drawFactor(c.Brightness, key)
 	}
 	d.colours = c.drawColours(key)
+	if c.Degrade != (Degrade{}) {
+		c.Degrade.draw(&d, key)
+	}
 	if c.Occlude.Probability > 0 {
 		d.hidden, d.occluded = c.Occlude.draw(c.Size, key)
 		v := float32(c.Occlude.Value)
@@ -138,6 +143,10 @@ func (p *Pipeline) render(dst []float32, img *Image, d draws) {
 	s := p.scratch.Get().(*scratch)
 	defer p.scratch.Put(s)
 
+	if d.damage.detail > 0 {
+		side := max(1, roundToInt(d.damage.detail*float64(c.Size)))
+		img, d.crop = coarsen(img, d.crop, side, s), rectangle{0, 0, side, side}
+	}
 	last := p.finish
 	recoloured := d.colours != colours{}
 	if recoloured { // needs the whole view before it is normalised
@@ -154,6 +163,11 @@ func (p *Pipeline) render(dst []float32, img *Image, d draws) {
 	if recoloured {
 		d.colours.apply(dst, c.Channels)
 		p.finish.apply(dst)
+	}
+	if d.damage.mask.height > 0 {
+		lit := p.finish
+		lit.factor = d.factor
+		d.damage.mask.cover(dst, c.Size, c.Channels, lit)
 	}
 	if d.occluded {
 		occlude(dst, c.Size, c.Channels, d.hidden, d.value)

@@ -206,13 +206,14 @@ func (v *Views) drawStudent(img *Image, key Key, t draws) draws {
 	}
 }
 
-// after returns d with the flip, shift, rotation, brightness and colours of t before it, for a view of some size.
+// after returns d with the flip, shift, rotation, brightness, colours and damage of t before it, for a view of some size.
 func (d draws) after(t draws, size int) draws {
 	d.flip = d.flip != t.flip
 	d.shift = d.shift.after(t.shift, size)
 	d.degrees += t.degrees
 	d.factor *= t.factor
 	d.colours = d.colours.after(t.colours)
+	d.damage = d.damage.after(t.damage)
 	return d
 }
 
