@@ -78,6 +78,7 @@ func initCommand() *cobra.Command {
 			"  coordinator init photos/ finder --task boxes --classes 'raccoon,cat'\n" +
 			"  coordinator init few/ cells --task boxes --unlabelled many/\n" +
 			"  coordinator init photos/ faces --faces\n" +
+			"  coordinator init photos/ smaller --teacher model/ --shrink 0.5\n" +
 			"  coordinator init photos/ flowers --small --minutes 10\n" +
 			"  coordinator init photos/ flowers --max-ms 2 --max-mb 15\n" +
 			"  coordinator init photos/ flowers --workers 4 --cores 16 --memory 32GB --network 10Gbit\n" +
@@ -119,8 +120,10 @@ func (f *jobFlags) add(flags *pflag.FlagSet, minutes string) {
 		"  np.save('features.npy', model(images)); open('features.names.txt', 'w').write('\\n'.join(paths))\n"+
 		"or any detector's results for the images: a JSON file in COCO's format, or a folder of YOLO files with scores\n"+
 		"(default: DINOv2 or SigLIP, whichever does better on your images)")
-	flags.StringVar(&c.Start, "start-from", "", "initial weights of the student: a file, a folder, a name such as mobilenet_v2, hf://OWNER/NAME, or none\n"+
-		"(default: MobileNetV3-Large)")
+	flags.StringVar(&c.Start, "start-from", "", "initial weights of the student: a file, a folder, a name such as mobilenet_v2, hf://OWNER/NAME, or none;\n"+
+		"a folder may have a convolutional network as model.onnx (default: MobileNetV3-Large)")
+	flags.Var((*shrinkFlag)(&c.Shrink), "shrink", "make the student by cutting --teacher to this share of its multiply-adds, e.g. 0.5, or auto to let --max-ms and\n"+
+		"--max-mb choose; it needs no labels, and keeps the teacher's inputs, outputs and feature space")
 	flags.BoolVar(&c.Small, "small", false, "train a smaller, faster and less accurate student: MobileNetV3-Small at up to 160 pixels")
 	flags.Float64Var(&c.MaxMilliseconds, "max-ms", 0, "choose a student and input size that take at most this many milliseconds per image, on one core of this machine")
 	flags.Float64Var(&c.MaxMegabytes, "max-mb", 0, "choose a student whose weights take at most this many megabytes, in float32")
@@ -128,7 +131,7 @@ func (f *jobFlags) add(flags *pflag.FlagSet, minutes string) {
 		"with --task boxes, it finds these objects; of a detector's results, they choose or name the classes, as in 'zebra=24';\n"+
 		"a class may have descriptions, as in 'cat=tabby cat|kitten', and one named other gets the images that no name fits")
 	flags.BoolVar(&c.Faces, "faces", false, "find and align the faces in IMAGES, and train a student that tells people apart; it needs no names\n"+
-		"(default teacher: SFace)")
+		"(default: the teacher is SFace, and the student is that teacher with --shrink 0.5)")
 	flags.StringVar(&c.FaceFinder, "face-finder", "", face.FinderHelp)
 	flags.StringVar(&c.About, "about", "", "what the classes are, e.g. 'breeds of cats', or a full prompt with {} for the class name")
 }
@@ -167,14 +170,17 @@ func checkJobFlags(cmd *cobra.Command, c *newjob.Config) error {
 	if err := errors.Join(checkLimit(cmd, "max-ms", c.MaxMilliseconds), checkLimit(cmd, "max-mb", c.MaxMegabytes)); err != nil {
 		return config.Usage(err)
 	}
-	if c.FaceFinder != "" && !c.Faces {
-		return config.Usagef("--face-finder has no effect without --faces; add that, or leave it out")
-	}
 	if c.Small && c.Start != "" {
 		return config.Usagef("--small and --start-from both choose the initial weights; use only one of them")
 	}
 	if err := recogniseDetections(cmd.Context(), c); err != nil {
 		return config.Usage(err)
+	}
+	if err := checkShrink(cmd, c); err != nil {
+		return config.Usage(err)
+	}
+	if c.FaceFinder != "" && !c.Faces {
+		return config.Usagef("--face-finder has no effect without --faces; add that, or leave it out")
 	}
 	return config.Usage(checkWords(c, cmd.Flags().Changed("classes")))
 }

@@ -65,8 +65,8 @@ func printSummary(w io.Writer, s *local.Summary, file string, set []string) erro
 		if s.Neighbours != nil {
 			text += "\n" + s.Neighbours.Text()
 		}
-		text += "\n" + sideBySide(s) + s.Comparison.Text()
-	} else if s.Neighbours != nil {
+		text += "\n" + sideBySide(s) + s.Fidelity.Text() + s.Comparison.Text()
+	} else if s.Neighbours != nil || s.Fidelity != nil {
 		text += extractorSummary(s)
 	} else if s.Score != nil {
 		text += scoreSummary(s)
@@ -75,12 +75,15 @@ func printSummary(w io.Writer, s *local.Summary, file string, set []string) erro
 	return err
 }
 
-// extractorSummary ends the run of a student that has features but no classes.
+// extractorSummary ends the run of a student whose images have no classes.
 func extractorSummary(s *local.Summary) string {
 	return "\n" + extractorUse(s) + "\n" + extractorResult(s)
 }
 
 func extractorUse(s *local.Summary) string {
+	if s.Fidelity != nil && !s.Faces {
+		return "Use it in the teacher's place:\n  worker export " + local.Quote(s.Student) + " --out smaller.onnx\n"
+	}
 	if s.Faces {
 		return fmt.Sprintf("Use it:\n  worker enroll %s PEOPLE --gallery people.gallery\n  worker identify %[1]s PHOTO --gallery people.gallery\n", local.Quote(s.Student))
 	}
@@ -94,10 +97,13 @@ func extractorResult(s *local.Summary) (text string) {
 		}
 		text += "student" + costText(c.Student) + "\n"
 	}
-	if s.People != nil {
-		return text + s.Neighbours.Text() + "\n\n" + s.People.Text()
+	if text += s.Fidelity.Text(); s.Neighbours != nil {
+		text += s.Neighbours.Text() + "\n"
 	}
-	return text + s.Neighbours.Text() + "\n"
+	if s.People != nil {
+		text += "\n" + s.People.Text()
+	}
+	return text
 }
 
 // sideBySide has a line for the teacher, if that was measured, and one for the student.

@@ -45,7 +45,7 @@ func briefSummary(s *local.Summary, log string) string {
 	}
 	v := s.Verdict
 	switch {
-	case v == nil && s.Neighbours != nil:
+	case v == nil && (s.Neighbours != nil || s.Fidelity != nil):
 		return "\n" + extractorResult(s) + details + extractorUse(s)
 	case v == nil && s.Score != nil:
 		return scoreSummary(s) + details
@@ -53,7 +53,7 @@ func briefSummary(s *local.Summary, log string) string {
 		return "\n" + details + "The student is in " + s.Student + "\n"
 	}
 
-	text := "\n" + briefScores(s) + s.Comparison.Text()
+	text := "\n" + briefScores(s) + s.Fidelity.Text() + s.Comparison.Text()
 	caveats := v.Caveats
 	if v.State == wire.StateFailed {
 		caveats = v.Brief

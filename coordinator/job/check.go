@@ -34,6 +34,11 @@ func (d *decoder) check(s *Spec) {
 	if d.ok("plateau.patience", "dataset.test", "dataset.validation") && s.Plateau.Patience > 0 && s.Dataset.Test == "" && s.Dataset.Validation == "" {
 		d.fault("plateau.patience", "is %d, but there is no dataset.test to measure on; add one, or remove plateau", s.Plateau.Patience)
 	}
+	if s.Student.Replaces && d.ok("teacher", "student.projection") && d.okTerms(s, "features") &&
+		(s.Teacher == nil || s.taughtByFile() || s.FitsHead() || s.Student.Projection || !s.Uses(FeaturesPooled)) {
+		d.fault("student.replaces", "needs a teacher network without teacher.head, a loss term on pooled features, and student.projection: false; "+
+			"set these, or remove this key")
+	}
 	if d.ok("optimizer.nesterov", "optimizer.momentum", "optimizer.name") &&
 		s.Optimizer.Name != OptimizerAdamW && s.Optimizer.Nesterov && s.Optimizer.Momentum == 0 {
 		d.fault("optimizer.nesterov", "is true, but momentum is 0; set a momentum above 0, or remove nesterov")

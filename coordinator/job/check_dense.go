@@ -127,6 +127,7 @@ func (s *Spec) otherSettings() []setting {
 		{"views.student.crop.ratio", v.Crop.Ratio != one},
 		{"views.student.shift", v.Shift > 0},
 		{"views.student.rotate", v.Rotate > 0},
+		{"views.student.degrade", v.Degrade != Degrade{}},
 	}
 	if t := s.Teacher; t != nil {
 		all = append(all, setting{"teacher.once", t.Once}, setting{"teacher.only", t.Only}, setting{"teacher.second.model", t.Second.Model != "" && !t.Head.Detect},

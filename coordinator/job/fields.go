@@ -303,6 +303,11 @@ func networkFields() []Field {
 			Meaning: "`init` is an earlier student: match its classes by name, and [compare the two](update.md) at the end.",
 		},
 		{
+			Path: "student.replaces", Type: TypeBoolean, Default: "false",
+			Meaning: "The student [takes the teacher's place](shrink.md#how-it-learns): its features stay in the teacher's space, and the run compares the two. " +
+				"Requires `projection: false`.",
+		},
+		{
 			Path: "student.identity_init", Type: TypeBoolean, Default: "false",
 			Meaning: "Initialise residual blocks and depthwise filters near the identity. [MobileNets learn faster](loss.md#a-mobilenet-from-random-weights).",
 		},
@@ -413,11 +418,13 @@ func viewFields(path, of string) []Field {
 			Path: path + ".hue", Type: TypeNumber, Unit: "turns", Default: "0", Bounds: closed(0, 0.5),
 			Meaning: "Maximum hue rotation.",
 		},
+		{Path: path + ".degrade", Type: TypeSection, Meaning: "Imitates poor photographs."},
+		probability(path+".degrade.tiny", "Keep the detail of only a sixth to a half of the side."),
+		probability(path+".degrade.grey", "Remove the colours."),
+		probability(path+".degrade.dark", "Keep 15 to 50% of the brightness."),
+		probability(path+".degrade.mask", "Cover the nose and mouth of an aligned face."),
 		{Path: path + ".occlude", Type: TypeSection, Meaning: "Random erasing."},
-		{
-			Path: path + ".occlude.probability", Type: TypeNumber, Unit: "probability", Default: "0", Bounds: closed(0, 1),
-			Meaning: "Chance per image.",
-		},
+		probability(path+".occlude.probability", "Chance per image."),
 		{
 			Path: path + ".occlude.scale", Type: TypeRange, Default: "[0.02, 0.33]",
 			Bounds:  afterTo(0, 1),
@@ -444,4 +451,9 @@ func viewFields(path, of string) []Field {
 			Meaning: "One per channel.",
 		},
 	}...)
+}
+
+// probability is the key of an operation that is off by default.
+func probability(path, meaning string) Field {
+	return Field{Path: path, Type: TypeNumber, Unit: "probability", Default: "0", Bounds: closed(0, 1), Meaning: meaning}
 }

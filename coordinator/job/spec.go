@@ -140,6 +140,7 @@ type Student struct {
 	Freeze      int  `yaml:"freeze" json:"freeze,omitempty"`             // stages, from the first, that keep the weights of Init
 	FreezeNorms bool `yaml:"freeze_norms" json:"freeze_norms,omitempty"` // batch norms keep the statistics of Init
 	Continues   bool `yaml:"continues" json:"continues,omitempty"`       // Init is an earlier student, whose classes keep their weights
+	Replaces    bool `yaml:"replaces" json:"replaces,omitempty"`         // the student keeps the teacher's feature space, and can take its place
 
 	// Of masks and boxes:
 	Decoder int     `yaml:"decoder" json:"decoder,omitempty"` // stride of the map of logits
@@ -183,6 +184,7 @@ type View struct {
 	Contrast   float64    `yaml:"contrast" json:"contrast,omitempty"`     // as Brightness, of the distance from the mean grey
 	Saturation float64    `yaml:"saturation" json:"saturation,omitempty"` // as Brightness, of the distance from grey
 	Hue        float64    `yaml:"hue" json:"hue,omitempty"`               // turns: the angle is uniform in [-Hue, Hue]
+	Degrade    Degrade    `yaml:"degrade" json:"degrade,omitzero"`        // imitations of poor photographs
 	Occlude    Occlude    `yaml:"occlude" json:"occlude"`                 // RandomErasing
 	Normalize  *Normalize `yaml:"normalize" json:"normalize"`             // nil: the teacher's, else the dataset's
 }
@@ -192,6 +194,14 @@ type View struct {
 type Crop struct {
 	Scale [2]float64 `yaml:"scale" json:"scale"` // share of the area, lowest and highest
 	Ratio [2]float64 `yaml:"ratio" json:"ratio"` // width / height, lowest and highest
+}
+
+// Degrade has the probabilities that a view is changed in each of these ways.
+type Degrade struct {
+	Tiny float64 `yaml:"tiny" json:"tiny,omitempty"`
+	Grey float64 `yaml:"grey" json:"grey,omitempty"`
+	Dark float64 `yaml:"dark" json:"dark,omitempty"`
+	Mask float64 `yaml:"mask" json:"mask,omitempty"`
 }
 
 // Occlude replaces a random rectangle by a value.

@@ -34,6 +34,10 @@ func (d *decoder) derive(v *Views) {
 		{"contrast", func() { s.Contrast = min(maxBrightness, strength*t.Contrast) }},
 		{"saturation", func() { s.Saturation = min(maxBrightness, strength*t.Saturation) }},
 		{"hue", func() { s.Hue = min(maxHue, strength*t.Hue) }},
+		{"degrade.tiny", func() { s.Degrade.Tiny = min(1, strength*t.Degrade.Tiny) }},
+		{"degrade.grey", func() { s.Degrade.Grey = min(1, strength*t.Degrade.Grey) }},
+		{"degrade.dark", func() { s.Degrade.Dark = min(1, strength*t.Degrade.Dark) }},
+		{"degrade.mask", func() { s.Degrade.Mask = min(1, strength*t.Degrade.Mask) }},
 		{"occlude.probability", func() { s.Occlude.Probability = min(1, strength*t.Occlude.Probability) }},
 		{"occlude.scale", func() {
 			x := t.Occlude.Scale

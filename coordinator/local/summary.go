@@ -39,6 +39,7 @@ type Summary struct {
 	Faces      bool             `json:"faces,omitempty"`      // the student is one for faces
 	Neighbours *wire.Neighbours `json:"neighbours,omitempty"` // only for a student that has a teacher and no logits
 	People     *wire.People     `json:"people,omitempty"`     // only for a student for faces whose test split names people
+	Fidelity   *wire.Fidelity   `json:"fidelity,omitempty"`   // only for a student that takes its teacher's place
 
 	Comparison *comparison.Table `json:"comparison,omitempty"` // with the student that the job continues
 

@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strings"
 
+	"pupil/augment"
 	"pupil/coordinator/recipe"
 	"pupil/coordinator/wire"
 	"pupil/internal/base/disk"
@@ -105,10 +106,17 @@ func (l *library) open(ctx context.Context, flag, address, folder string) (*reci
 	var g *graph.Graph
 	if found.ONNX != nil {
 		g, model.Fixed = found.ONNX.Graph, found.ONNX.Fixed()
-	} else if g, err = arch.New(arch.Config{Architecture: c.Architecture, Width: c.Width, Size: c.Size, Channels: c.Channels, Transformer: c.Transformer}); err != nil {
+	} else if g, err = arch.New(arch.Config{
+		Architecture: c.Architecture, Width: c.Width, Size: c.Size, Channels: c.Channels, Transformer: c.Transformer, Listing: c.Listing,
+	}); err != nil {
 		return nil, usage.Mark(fmt.Errorf("%s: %w", flag, err))
 	}
 	model.Features, model.Patch = g.Shape(graph.Pooled).C, c.Transformer.Patch
+	if c.Embedding {
+		model.Features = c.Projection
+	}
+	model.Weights, model.MultiplyAdds = costOf(g)
+	model.Whole = c.Crop == string(augment.CutSquash) && c.Resize == c.Size
 	model.Decoder, model.Pyramid = c.Decoder, c.Pyramid
 	if found.ONNX == nil && model.Patch == 0 {
 		model.Stride = 1 << bits.Len(uint(g.Values[0].H/g.Shape(graph.FeatureMap).H-1)) // the sides of maps are rounded up
@@ -139,6 +147,15 @@ func (l *library) open(ctx context.Context, flag, address, folder string) (*reci
 		}
 	}
 	return model, nil
+}
+
+// costOf counts a network's weights, and its multiply-adds for one image.
+func costOf(g *graph.Graph) (weights, multiplyAdds int64) {
+	for _, o := range g.Ops {
+		layer := g.Outline(o)
+		weights, multiplyAdds = weights+int64(layer.Parameters), multiplyAdds+layer.MultiplyAdds
+	}
+	return weights, multiplyAdds
 }
 
 // keep copies a model into the job's folder, so that the folder can be moved, and returns its path there. A run's student takes the run's record along, which

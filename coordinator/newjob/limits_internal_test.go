@@ -69,3 +69,21 @@ func TestLimitsAndDownloads(t *testing.T) {
 		t.Errorf("the hub was asked for %s", asked)
 	}
 }
+
+func TestLimitsChooseTheShare(t *testing.T) {
+	sketch := func(share float64) (dryrun.Student, error) {
+		return dryrun.Student{Architecture: "plain8", Width: 0.125, Outputs: int(100*share + 0.5), Size: 32, Channels: 3}, nil
+	}
+	time := func(s dryrun.Student) (float64, error) { return float64(s.Outputs) / 10, nil }
+	for want, l := range map[string]limits{
+		"0.9 <nil>":                              {20, 0, time},
+		"0.43 <nil>":                             {4.35, 100, time},
+		"0.25 <nil>":                             {2.5, 0, time},
+		"the deepest cut, to 0.25, takes 2.5 ms": {2, 0, time},
+		"--max-mb 0.001 is too low":              {0, 0.001, time},
+	} {
+		if got := fmt.Sprint(l.largestShare(sketch, 0.25, 0.9)); !strings.Contains(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

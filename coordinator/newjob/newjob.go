@@ -40,6 +40,9 @@ type Config struct {
 	Start    string  // weights to start from, likewise
 	Small    bool    // the student is to be as small and fast as can be had
 
+	// Shrink makes the Teacher itself the student, cut to at most this share of its multiply-adds, or as ShrinkAuto says. With 0, only a job for Faces does so.
+	Shrink float64 `json:",omitempty"`
+
 	Faces      bool   `json:",omitempty"` // the student learns the teacher's features of the faces in the images
 	FaceFinder string `json:",omitempty"` // YuNet's file; "": that of the Hugging Face hub
 

@@ -81,6 +81,9 @@ func (p planner) plan(ctx context.Context) (_ *Result, err error) {
 	}
 
 	timed, err := p.time(ctx, d)
+	if err == nil {
+		err = p.warnLarger(d, timed.recipe)
+	}
 	if err != nil {
 		return nil, err
 	}

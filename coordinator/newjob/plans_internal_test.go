@@ -81,6 +81,10 @@ func scenarios() map[string]scenario {
 		"boxes-blind-detector":    {Config: Config{Pictures: "boxes", Unlabelled: "heap", Minutes: 10}, skills: map[string]skill{"owlvit": {0.4, 0.3, 0}}},
 		"boxes-from-words":        {Config: train(3, words), skills: slow},
 		"faces":                   {Config: train(5, faces)},
+		"shrink-faces":            {Config: train(5, Config{Pictures: "faces", Faces: true, Teacher: "wide-model", FaceFinder: "finder.onnx"}), where: cluster},
+		"shrink-classifier":       {Config: train(5, Config{Pictures: "few", Unlabelled: "heap", Teacher: "old/trained/student", Shrink: 0.8})},
+		"own-classifier":          {Config: train(5, Config{Pictures: "heap", Teacher: "old/trained/student"})},
+		"start-from-onnx":         {Config: train(5, Config{Pictures: "classes", Start: "wide-model", Teacher: None})},
 		"update":                  {Config: train(0, Config{Pictures: "old/more", Update: &Update{From: "old/trained"}})},
 		"update-new-teacher":      {Config: train(5, Config{Pictures: "old/more", Teacher: stock.DINOv2.Address(), Update: &Update{From: "old/trained"}})},
 		"update-three-splits":     {Config: train(0, Config{Pictures: "splits", Update: &Update{From: "old/trained"}})},
@@ -115,6 +119,7 @@ func TestPlans(t *testing.T) {
 			got := fmt.Sprintf("%s\n%s\n%s\n\n%s", &s.log, testfile.Marshal(t, made), must(fs.Glob(os.DirFS(c.Folder), "*")), testfile.Read(t, made.Job))
 			got = regexp.MustCompile(`[0-9a-f]{40,}`).ReplaceAllString(strings.ReplaceAll(got, root, ""), "HASH")
 			got = regexp.MustCompile(`\d+\.\d{7,}`).ReplaceAllStringFunc(got, func(n string) string { return fmt.Sprintf("%.4g", must(strconv.ParseFloat(n, 64))) })
+			got = regexp.MustCompile(`cut to \d+%`).ReplaceAllString(got, "cut to SHARE") // which may depend on the processor
 			file := filepath.Join(recordings, name+".txt")
 			if *update {
 				testfile.Write(t, file, []byte(got))
@@ -191,6 +196,7 @@ func writeInputs(t *testing.T) string {
 	}
 	writeStudent(t, filepath.Join(root, "resnet20"), "resnet20", 32)
 	testfile.Copy(t, filepath.Join(root, "face-model"), testface.Model(t, true))
+	testfile.Copy(t, filepath.Join(root, "wide-model"), testface.WideModel(t))
 	for _, folder := range []string{"trained", "more", "masks", "boxes"} {
 		testfile.Copy(t, filepath.Join(root, "old", folder), "../../internal/tools/testcluster/testdata/released/5ac5353/more/"+folder)
 	}

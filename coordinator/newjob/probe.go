@@ -28,7 +28,10 @@ type probe struct {
 
 // withoutSaving returns the overrides with which a job takes some steps, and neither saves nor evaluates anything.
 func withoutSaving(steps int) []string {
-	return []string{fmt.Sprintf("steps=%d", steps), "dataset.test=", "dataset.validation=", "checkpoint.every=1000000", "student.continues=false", "evaluate.exemplars=0"}
+	return []string{
+		fmt.Sprintf("steps=%d", steps), "dataset.test=", "dataset.validation=", "checkpoint.every=1000000", "student.continues=false", "student.replaces=false",
+		"evaluate.exemplars=0",
+	}
 }
 
 // duration returns for how long the training steps are timed.
@@ -73,7 +76,7 @@ func (p probe) job(ctx context.Context, overrides []string) (*job.Spec, error) {
 func (p probe) smallJob(ctx context.Context, overrides []string) (*job.Spec, error) {
 	const features = probeFolder + "/features.npy"
 	if p.madeUp() {
-		overrides = append(slices.Clip(overrides), "teacher={model: "+features+", once: true}", "dataset.faces=false")
+		overrides = append(slices.Clip(overrides), "teacher={model: "+features+", once: true}", "dataset.faces=false", "student.replaces=false")
 	}
 	spec, err := p.decode(p.recipe, append(slices.Clip(overrides), "dataset.train="+probeFolder, "dataset.test="))
 	if err != nil {

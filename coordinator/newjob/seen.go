@@ -93,7 +93,7 @@ func (v *surveyor) startBeforeRefit(ctx context.Context) error {
 		return nil
 	}
 	v.explain(fmt.Sprintf("starting from %s, the same student before it learned its held-out images, so that these can measure the new one", before))
-	v.start, err = v.models.open(ctx, "--start-from", before, "start")
+	v.start, err = v.models.open(ctx, "--start-from", before, startFolder)
 	return err
 }
 

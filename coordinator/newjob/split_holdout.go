@@ -17,7 +17,7 @@ func holdOut(ctx context.Context, d draft) (c selection, err error) {
 	case s.holdOut < 0:
 	case s.autoSplit && (s.holdOut > 0 || !labelsAreScarce(d)):
 		c.train, c.held = c.train.HoldOut(s.inspection, cmp.Or(s.holdOut, partition.UsualShare(len(c.train.Images))))
-	case len(c.train.Classes) == 0 && len(c.train.Images) > 0 && !s.ownSplit && d.requirements().Extractor():
+	case len(c.train.Classes) == 0 && len(c.train.Images) > 0 && !s.ownSplit && (s.replaces || d.requirements().Extractor()):
 		c.train, c.held, err = s.holdOutQueries(ctx)
 	}
 	if err == nil && len(c.held.Images) == 0 && s.holdOut == 0 && !s.ownSplit && s.update == nil {
@@ -36,7 +36,7 @@ func labelsAreScarce(d draft) bool {
 	return imitates && partition.FewLabels(s.labelled)
 }
 
-// holdOutQueries holds out some unlabelled images, to test a feature extractor's search on.
+// holdOutQueries holds out some unlabelled images, on which the student is compared with its teacher.
 func (s *survey) holdOutQueries(ctx context.Context) (train, held *dataset.Source, err error) {
 	all, n := s.labelled, len(s.labelled.Images)
 	sums := make([]string, n)

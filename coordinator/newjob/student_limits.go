@@ -42,7 +42,7 @@ func (c Config) limited() bool { return c.MaxMilliseconds > 0 || c.MaxMegabytes 
 // withinLimits finds the students that are small and fast enough, before any is downloaded, and refuses limits that none can meet. Without limits it returns nil.
 func (c Config) withinLimits(s *survey, classes int) ([]candidate, error) {
 	switch {
-	case !c.limited() || s.start != nil && s.start.Patch > 0: // the recipe will refuse a transformer
+	case !c.limited() || s.replaces || s.start != nil && s.start.Patch > 0: // the recipe will refuse a transformer
 		return nil, nil
 	case c.Start == None:
 		return nil, usage.Mark(errors.New("--max-ms and --max-mb choose among pretrained networks; remove either them or --start-from none"))
@@ -99,7 +99,7 @@ func (l limits) shortlist(all []candidate) (within []candidate, err error) {
 		if c, err = l.measure(c); err != nil {
 			return nil, fmt.Errorf("measure %s: %w", c.network.Architecture, err)
 		}
-		if !exceeds(c.megabytes, l.megabytes) && !exceeds(c.milliseconds, l.milliseconds) {
+		if l.allow(c) {
 			within = append(within, c)
 		}
 	}
@@ -112,12 +112,21 @@ func (l limits) shortlist(all []candidate) (within []candidate, err error) {
 	return within, nil
 }
 
+func (l limits) allow(c candidate) bool {
+	return !exceeds(c.megabytes, l.megabytes) && !exceeds(c.milliseconds, l.milliseconds)
+}
+
+// cost fills in a candidate's size, and its time if that is limited.
+func (l limits) cost(c candidate) (_ candidate, err error) {
+	if c.megabytes, err = c.network.Megabytes(); err == nil && l.milliseconds > 0 {
+		c.milliseconds, err = l.time(c.network)
+	}
+	return c, err
+}
+
 // measure fills in a candidate's costs. Under a time limit, it enlarges the input for as long as the limit holds.
 func (l limits) measure(c candidate) (_ candidate, err error) {
-	if c.megabytes, err = c.network.Megabytes(); err != nil || l.milliseconds == 0 {
-		return c, err
-	}
-	if c.milliseconds, err = l.time(c.network); err != nil {
+	if c, err = l.cost(c); err != nil || l.milliseconds == 0 {
 		return c, err
 	}
 	for next := c; c.network.Size < mostInput; c = next {

@@ -8,6 +8,7 @@ import (
 
 	"pupil/coordinator/check"
 	"pupil/coordinator/recipe"
+	"pupil/internal/app/shrinker"
 	"pupil/internal/base/plural"
 	"pupil/internal/data/partition"
 	"pupil/internal/task"
@@ -27,6 +28,9 @@ type survey struct {
 	start     *recipe.Model // of --start-from, or the student that an update continues
 	shortlist []candidate   // the students within --max-ms and --max-mb
 	update    *continuation // nil: the student is a first one
+
+	replaces bool              // the student is to take its teacher's place
+	uncut    *shrinker.Network // the teacher, until it has been cut; nil: the student is another network
 
 	labelled         *dataset.Source
 	inspection       *dataset.Survey // of labelled; nil if that has no images
@@ -118,7 +122,10 @@ func (v *surveyor) run(ctx context.Context) (err error) {
 	if v.given.model, err = v.openTeacher(ctx); err != nil {
 		return err
 	}
-	if v.start, err = v.models.open(ctx, "--start-from", v.Start, "start"); err != nil {
+	if v.start, err = v.models.open(ctx, "--start-from", v.Start, startFolder); err != nil {
+		return err
+	}
+	if err := v.checkStart(ctx); err != nil {
 		return err
 	}
 	if v.Detections {
@@ -126,6 +133,9 @@ func (v *surveyor) run(ctx context.Context) (err error) {
 	}
 	if v.Faces {
 		return v.readFaces(ctx)
+	}
+	if err := v.considerShrinking(ctx); err != nil {
+		return err
 	}
 	if err := v.readImages(ctx); err != nil {
 		return err
@@ -138,8 +148,12 @@ func (v *surveyor) readImages(ctx context.Context) error {
 	teacher := v.given.model
 	if teacher != nil && len(teacher.Landmarks) > 0 {
 		v.warn("the teacher expects aligned faces; unless the images are such, add --faces")
+		v.faces = v.replaces
 	}
 	parts, err := v.openLabelled(ctx)
+	if err == nil && v.replaces {
+		err = v.dropForeignLabels(parts)
+	}
 	if err != nil {
 		return err
 	}
@@ -163,6 +177,9 @@ func (v *surveyor) readImages(ctx context.Context) error {
 		}
 		unlabelled, train.Refused = append(unlabelled, more.Images...), append(train.Refused, more.Refused...)
 	}
+	if v.replaces && !v.given.expert {
+		train.Images, unlabelled = append(train.Images, unlabelled...), nil
+	}
 	if unlabelled, err = v.pairRows(parts, unlabelled); err != nil {
 		return err
 	}
@@ -172,7 +189,7 @@ func (v *surveyor) readImages(ctx context.Context) error {
 	if v.shortlist, err = v.withinLimits(v.survey, len(train.Classes)); err != nil {
 		return err
 	}
-	v.given.head, v.given.prompt = unlabelled != nil, v.prompt()
+	v.given.head, v.given.prompt = unlabelled != nil && !v.replaces, v.prompt()
 	return v.readAll(ctx, parts, unlabelled)
 }
 

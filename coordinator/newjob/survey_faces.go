@@ -21,6 +21,9 @@ func (v *surveyor) readFaces(ctx context.Context) error {
 	if err := v.openFaceTeacher(ctx); err != nil {
 		return err
 	}
+	if err := v.considerShrinking(ctx); err != nil {
+		return err
+	}
 	resume := v.budget.pause()
 	finder, err := face.OpenFinder(ctx, v.FaceFinder, v.notice)
 	if resume(); err != nil {
@@ -96,6 +99,11 @@ func (v *surveyor) dropLabels(parts dataset.Parts) {
 	if len(heap.Classes) > 0 && len(parts) == 1 {
 		v.notice("the student learns from its teacher, so the images' labels are not used; to measure it on named people, put them in a folder test next to train")
 	}
+	unlabel(heap)
+}
+
+// unlabel takes the labels off a source's images, whose names stay distinct.
+func unlabel(heap *dataset.Source) {
 	for i, image := range heap.Images {
 		if image.Label >= 0 {
 			heap.Images[i].Name = path.Join(heap.Classes[image.Label], image.Name)

@@ -29,6 +29,10 @@ func (v *surveyor) openLabelled(ctx context.Context) (dataset.Parts, error) {
 		o.Labels = dataset.LabelsFolders
 		parts, err = v.openImages(ctx, v.Pictures, o)
 	}
+	if v.Shrink != 0 && v.Labels == "" && errors.Is(err, usage.Err) { // such a job needs no labels, so any folders will do
+		o.Labels = dataset.LabelsNone
+		parts, err = v.openImages(ctx, v.Pictures, o)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -123,7 +127,7 @@ func (v *surveyor) admit(parts dataset.Parts) {
 
 // separate takes the images without a label out of a source; see partition.Separate.
 func (v *surveyor) separate(s *dataset.Source) ([]dataset.Image, error) {
-	unlabelled, dropped, err := partition.Separate(s, v.Classes, v.Unlabelled != "")
+	unlabelled, dropped, err := partition.Separate(s, v.Classes, v.Unlabelled != "" && !v.replaces)
 	if len(dropped) > 0 && v.traits().MultiLabel {
 		v.warn("tags that are not in --classes are not learned: %s", some(dropped))
 	} else if len(dropped) > 0 && v.traits().Located {

@@ -87,7 +87,7 @@ type selector struct {
 
 // choose settles what kind of teacher the job has, which the split depends on.
 func (s *selector) choose(ctx context.Context, d draft) (teaching, error) {
-	if s.Detections {
+	if s.Detections || d.survey.replaces {
 		return d.teacher, nil
 	}
 	if d.survey.update != nil {
@@ -113,7 +113,8 @@ func (s *selector) choose(ctx context.Context, d draft) (teaching, error) {
 // teach lets the chosen teacher see the images, for as long as there is time. On the way, a rival may take its place.
 func (s *selector) teach(ctx context.Context, d draft) (_ teaching, err error) {
 	t := &d.teacher
-	if test := d.split.test.place; !d.survey.sample && d.survey.update == nil {
+	onlyAgrees := d.survey.replaces && !t.expert // so there is no accuracy to inflate
+	if test := d.split.test.place; !d.survey.sample && d.survey.update == nil && !onlyAgrees {
 		if err := errors.Join(s.warnSeen(ctx, "--teacher", t.model, test), s.warnSeen(ctx, "--start-from", d.student.start, test)); err != nil {
 			return *t, err
 		}
@@ -128,6 +129,7 @@ func (s *selector) teach(ctx context.Context, d draft) (_ teaching, err error) {
 		return *t, nil
 	case d.survey.sample && npy.Named(s.Teacher): // the file has nothing to compute, and may be too large to try
 		return *t, nil
+	case d.survey.replaces && d.requirements().Stored(): // the features are computed only once, and must be exact
 	case !t.inherited:
 		t.network, err = s.quantize(ctx, d)
 	}

@@ -55,8 +55,12 @@ func (p planner) newViews(ctx context.Context, d draft, train *dataset.Dataset) 
 		return v, err
 	}
 	v.Side, v.Long = d.survey.side, d.survey.all.Long()
-	p.fitShape(&v, found, d.survey)
-	p.chooseTones(&v, found)
+	if d.survey.replaces { // the student sees images as its teacher does
+		v.Long = d.teacher.model.Whole
+	} else {
+		p.fitShape(&v, found, d.survey)
+		p.chooseTones(&v, found)
+	}
 	p.chooseMirroring(&v, found, d)
 	if err := p.refuseIdentical(ctx, sample, found, v.Long || !d.traits().Croppable); err != nil {
 		return v, err

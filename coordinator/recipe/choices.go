@@ -166,7 +166,7 @@ func (w Requirements) validating() int {
 func (r *Recipe) writeValidation() {
 	const enough = 100
 	w, f := r.request, &r.file
-	if w.validating() == 0 || !w.traits().EndsEarly {
+	if w.validating() == 0 || !w.traits().EndsEarly || w.Replaces { // whose features go on improving after its accuracy
 		return
 	}
 	shared := w.validating() >= enough && r.plan.machines > 1
@@ -260,7 +260,7 @@ func (r *Recipe) writeTeacher() {
 func pooledTeacherSize(w Requirements) (size int, why string) {
 	reduced := feature.InputSize(w.Teacher.Size, w.Teacher.Patch, w.Pictures.Side)
 	size, why = w.Teacher.Size, "input size in pixels; it works best at the size that it was trained with"
-	if general := w.Teacher.Outputs == 0 || w.Teacher.Outputs == 1000; general && !w.Teacher.Fixed && !w.answers() && size > reduced {
+	if general := w.Teacher.Outputs == 0 || w.Teacher.Outputs == 1000; general && !w.Teacher.Fixed && !w.answers() && !w.Replaces && size > reduced {
 		size, why = reduced, fmt.Sprintf("input size in pixels; its native %d would be slower and add no detail", size)
 	}
 	return size, why
@@ -307,8 +307,12 @@ func (r *Recipe) writeStudent() {
 	if r.net.architecture == "plain8" {
 		why = fmt.Sprintf("for small images: yours have about %d pixels", w.Pictures.Side)
 	}
-	f.set("student.architecture", r.net.architecture, why)
-	f.set("student.width", r.net.width, "channel multiplier; wider is more accurate but slower")
+	if w.folded() {
+		f.set("student.architecture", r.net.architecture, "the layers are those of init")
+	} else {
+		f.set("student.architecture", r.net.architecture, why)
+		f.set("student.width", r.net.width, "channel multiplier; wider is more accurate but slower")
+	}
 	w.method().writeInput(r)
 	channels, why := 3, "colour"
 	if w.Pictures.Channels == 1 && w.Start == nil {
@@ -323,7 +327,11 @@ func (r *Recipe) writeStudent() {
 	if r.net.freeze > 0 {
 		f.set("student.freeze", r.net.freeze, "number of early stages to freeze, which speeds up training")
 	}
-	if w.transfers() {
+	if w.Replaces {
+		f.set("student.replaces", true, "its features stay in the teacher's space, so that it can take the teacher's place")
+		f.set("student.projection", false, "")
+	}
+	if w.transfers() && !w.folded() {
 		f.set("student.freeze_norms", true, "keep the pretrained batch norm statistics")
 	}
 }
@@ -354,7 +362,9 @@ func (r *Recipe) writeViews() {
 	}
 	w.method().writeViews(r, view)
 	r.writeNormalisation("student", w.Start, "the normalisation that the initial weights were trained with")
-	if w.Teacher != nil && !w.Teacher.file() {
+	if w.Replaces {
+		r.writeNormalisation("teacher", w.Teacher, "the same as the student's")
+	} else if w.Teacher != nil && !w.Teacher.file() {
 		r.writeNormalisation("teacher", w.Teacher, "")
 	}
 }
@@ -429,9 +439,11 @@ func (r *Recipe) writeOptimizer() {
 	if r.request.Start != nil {
 		name, why, rate = job.OptimizerAdamW, "", 0.001
 	}
-	tuned := r.request.transfers() || r.request.Faces && r.request.Start != nil
+	tuned := r.request.steady() || r.request.Faces && r.request.Start != nil
 	if r.request.tunesFaces() {
 		rate = r.request.faceRate()
+	} else if r.request.folded() {
+		rate = r.request.foldedRate()
 	} else if tuned {
 		rate = r.request.Start.fineTuningRate()
 	}
@@ -446,7 +458,9 @@ func (r *Recipe) writeOptimizer() {
 	}
 	f.set("optimizer.learning_rate", rate, why)
 	f.set("optimizer.weight_decay", 0.05, "")
-	if r.request.transfers() {
+	if r.request.Replaces {
+		f.set("optimizer.weight_decay", 0, "the weights are to stay near the teacher's")
+	} else if r.request.steady() {
 		f.set("optimizer.layer_decay", 0.1, "the first trained layer's share of that rate; early layers need less change")
 	}
 	if tuned {

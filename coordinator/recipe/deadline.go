@@ -43,6 +43,9 @@ func (r *Recipe) evaluatedPooled() int {
 	if w.Extractor() { // which has no classifier to fit, only neighbours to find
 		bank = min(bank, 1000)
 	}
+	if w.Replaces && w.answers() { // both networks see only the held-out images, and the teacher takes twice as long
+		return 3 * p.Held
+	}
 	images := bank + p.Held + p.Spare + p.Validation
 	if w.baselines() && p.Held > 0 {
 		images += bank + sample

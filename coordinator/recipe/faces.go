@@ -56,11 +56,22 @@ func (r *Recipe) writeFaceViews(view string) {
 	f.set(view+"brightness", 0.3, "random changes of light")
 	f.set(view+"contrast", 0.3, "")
 	f.set(view+"saturation", 0.3, "")
+	if r.request.Replaces {
+		r.writeHardFaces(view)
+	}
 }
 
 // faces adds the term that learns the teacher's features.
 func (l *lossWriter) faces() {
+	if !l.Replaces { // else the loss has that term already
+		l.signedFeatures()
+	}
+}
+
+// signedFeatures adds the mutual information on signed codes, and returns the prefix of its keys.
+func (l *lossWriter) signedFeatures() string {
 	path := l.term(job.TermPriorMutualInformation, "match the teacher's features")
 	l.set(path+"signed", true, "each channel against its own negative, which loses nothing of the features")
 	l.set(path+"start.kl", 1, "relative weight of the KL term that comes with it")
+	return path
 }

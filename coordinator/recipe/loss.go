@@ -9,7 +9,10 @@ import (
 
 // Stored reports whether the student learns the teacher's stored features. The teacher must have the time to see every image.
 func (w Requirements) Stored() bool {
-	if w.Teacher == nil || !w.Teacher.file() && (w.Start == nil || !w.Start.Deep) || !w.method().stores {
+	if w.Replaces { // a crop changes the features of any image but an aligned face, so other teachers see each view
+		return w.Faces
+	}
+	if w.Teacher == nil || !w.Teacher.file() && (w.Start == nil || !w.Start.Deep && !w.folded()) || !w.method().stores {
 		return false
 	}
 	return w.Head && w.Labelled == 0 || w.Extractor() || w.Teacher.file()
@@ -38,6 +41,10 @@ func (l *lossWriter) term(name, why string) string {
 func (r *Recipe) writeLoss() {
 	l := lossWriter{Requirements: r.request, file: &r.file}
 	switch {
+	case l.Replaces:
+		if l.sameFeatures(); l.live() && l.Teacher.Outputs > 1 {
+			l.predictions()
+		}
 	case l.Faces: // their method has the teacher's term
 	case l.Stored():
 		l.storedFeatures()
@@ -99,11 +106,8 @@ func (l *lossWriter) headAndLabels() {
 func (l *lossWriter) liveTeacher() {
 	switch {
 	case l.answers():
-		const temperature = 4
-		path := l.term(job.TermKL, "match the teacher's predictions, including the unlikely classes")
-		l.set(path+"teacher_temperature", temperature, "gives the unlikely classes more weight")
-		l.set(path+"student_temperature", temperature, "")
-		l.set(path+"weight", temperature*temperature, "compensates for the temperature")
+		l.predictions()
+		l.term(job.TermPriorMutualInformation, "match the teacher's features, which say more than its classes")
 	case l.Expert:
 		path := l.term(job.TermPriorMutualInformation, "match the teacher's features")
 		l.set(path+"features", job.FeaturesMap, "at each position of the feature map, not only pooled")
@@ -111,6 +115,15 @@ func (l *lossWriter) liveTeacher() {
 	default:
 		l.term(job.TermPriorMutualInformation, "match the teacher's features")
 	}
+}
+
+// predictions adds the term that learns a live teacher's logits.
+func (l *lossWriter) predictions() {
+	const temperature = 4
+	path := l.term(job.TermKL, "match the teacher's predictions, including the unlikely classes")
+	l.set(path+"teacher_temperature", temperature, "gives the unlikely classes more weight")
+	l.set(path+"student_temperature", temperature, "")
+	l.set(path+"weight", temperature*temperature, "compensates for the temperature")
 }
 
 // labels adds the cross-entropy, and returns the prefix of its keys.

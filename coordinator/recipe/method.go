@@ -58,6 +58,9 @@ func (w Requirements) method() method {
 		m.networks, m.teacherSize, m.writeViews, m.writeLoss = faceNetworks, faceTeacherSize, (*Recipe).writeFaceViews, (*lossWriter).faces
 		m.tunedLanes = faceLanes
 	}
+	if w.folded() {
+		m.networks = foldedNetworks
+	}
 	return m
 }
 

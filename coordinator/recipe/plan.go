@@ -56,7 +56,7 @@ func (w Requirements) smallest() plan { return w.method().smallest(w) }
 // smallestPooledPlan has a batch of 64, and less where there are few images, so that an epoch has some steps.
 func smallestPooledPlan(w Requirements) plan {
 	batch := 64
-	if (w.transfers() || w.Faces) && w.Pictures.Train < many { // more steps bring more than larger ones
+	if w.Replaces || (w.steady() || w.Faces) && w.Pictures.Train < many { // more steps bring more than larger ones
 		batch = 32
 	}
 	for batch > 8 && w.Pictures.Train < leastInEpoch*batch {
@@ -75,7 +75,7 @@ func pooledLanes(w Requirements) (images []int, batch int) {
 
 // plans lists the ways to share a step, the smallest plan first.
 //
-// Only the default recipe, whose batch norms are frozen, gets small lanes, and only it and that for faces get larger batches.
+// Only students whose batch norms are frozen or folded get small lanes, and only they and the default one for faces get larger batches.
 // Other students' norms see one lane alone: with 10,000 images of
 // CIFAR-10 and 10 epochs, they reached 61.0% with 2 lanes of 32, 59.1% with 4 and 59.2% with 8 (two seeds).
 func (r *Recipe) plans() []plan {
@@ -85,7 +85,7 @@ func (r *Recipe) plans() []plan {
 	if w.Workers == 1 && w.Threads <= 2 {
 		return all
 	}
-	if w.transfers() || w.tunesFaces() {
+	if w.steady() || w.tunesFaces() {
 		sizes, most = w.method().tunedLanes(w)
 	}
 	sizes = append(sizes, first.images)
@@ -177,14 +177,14 @@ func (r *Recipe) best(all []plan, measured float64) plan {
 		return cmp.Or(cmp.Compare(speed(a), speed(b)), cmp.Compare(b.machines, a.machines))
 	})
 	nearly := 0.8
-	if !w.transfers() { // smaller lanes cost accuracy
+	if !w.steady() { // smaller lanes cost accuracy
 		nearly = 0.7
 	} else if fastest.machines > 1 { // a fifth could be all that some of them add
 		nearly = 0.9
 	}
 	all = slices.DeleteFunc(all, func(p plan) bool { return p.machines != fastest.machines || speed(p) < nearly*speed(fastest) })
 	return slices.MinFunc(all, func(a, b plan) int {
-		if !w.transfers() {
+		if !w.steady() {
 			return cmp.Or(cmp.Compare(b.images, a.images), cmp.Compare(speed(b), speed(a)))
 		}
 		return cmp.Or(cmp.Compare(max(a.batch(), first.batch()), max(b.batch(), first.batch())), cmp.Compare(speed(b), speed(a)))
@@ -213,7 +213,7 @@ func (r *Recipe) Warnings() (all []string) {
 	}
 	if w := r.request; r.plan.machines < w.Workers {
 		why := "more would need a larger batch, which leaves too few steps to learn well"
-		if !w.transfers() && !w.tunesFaces() {
+		if !w.steady() && !w.tunesFaces() {
 			why = "more would need smaller lanes, which costs accuracy when batch norms are trained"
 		}
 		all = append(all, fmt.Sprintf("only %d of the %d machines can speed up training: %s, or would lose their gain to a network of %s",

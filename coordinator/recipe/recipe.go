@@ -2,13 +2,11 @@ package recipe
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"math"
 
 	"pupil/internal/base/plural"
 	"pupil/internal/data/npy"
-	"pupil/internal/net/arch"
 )
 
 // Pictures is what is known of somebody's images.
@@ -48,6 +46,8 @@ type Model struct {
 
 	Decoder, Pyramid int // of a student for masks or boxes; see arch.Config
 
+	Weights, MultiplyAdds int64 // the latter for one image; 0: not known
+
 	Landmarks [][2]float64 // of a network for faces; nil: it is none
 
 	SHA256, Licence string // of a model of the Hugging Face hub; "": not known
@@ -55,6 +55,7 @@ type Model struct {
 	Detects bool // it finds the objects that words name
 	Deep    bool // it has five stages, as networks for ImageNet do
 	Fixed   bool // its ONNX file declares the size of its images
+	Whole   bool // it sees images resized to squares, instead of cropped
 	Stock   bool // the user has not named it
 	Tuned   bool // it is a student, which was or may have been fine-tuned by the default recipe
 }
@@ -89,6 +90,7 @@ type Requirements struct {
 	Small       bool    // a faster student is worth some accuracy
 	MaxSize     int     // pixels of the student's input; 0: any number
 	Start       *Model  // nil: random weights
+	Replaces    bool    // Start was cut from the teacher, and is to take its place
 	Minutes     float64 // that the run may take
 	Workers     int     // machines that share it; 0: one
 	Threads     int     // of each; 0: one
@@ -154,9 +156,6 @@ func Choose(w Requirements) (*Recipe, error) {
 	}
 	if w.Start != nil && w.Start.Patch > 0 {
 		return nil, fmt.Errorf("%s is a vision transformer, which can be a teacher but not a student; pass it to --teacher", w.Start.Architecture)
-	}
-	if w.Start != nil && w.Start.Architecture == arch.ONNX {
-		return nil, errors.New("a network in ONNX can be a teacher but not a student; pass it to --teacher")
 	}
 	w.Workers, w.Threads = max(1, w.Workers), max(1, w.Threads)
 	w.Measuring = cmp.Or(w.Measuring, w.Threads)
@@ -252,6 +251,9 @@ func (w Requirements) transfers() bool {
 	return w.Start != nil && w.Start.Deep && !w.Faces && !w.live() && (w.Teacher != nil || w.Start.Stock || w.Start.Tuned || w.method().fineTunes)
 }
 
+// steady reports whether the student trains no batch norms, so that small lanes cost it nothing.
+func (w Requirements) steady() bool { return w.transfers() || w.folded() }
+
 // live says whether the teacher computes in the steps.
 func (w Requirements) live() bool { return w.Teacher != nil && !w.Head && !w.Stored() }
 
@@ -296,7 +298,7 @@ func (r *Recipe) fromProbe(seconds, teacher float64) (float64, float64) {
 // cached reports whether the teacher's outputs for so many views of each image fit on the disk. What does not would be computed again.
 func (w Requirements) cached(views float64) bool {
 	values := w.Teacher.Features
-	if w.Expert {
+	if w.Expert && !w.Replaces {
 		const cells = 4 * 4 // of a map, at most
 		values *= cells
 	}

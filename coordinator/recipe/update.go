@@ -94,6 +94,7 @@ func (r *Recipe) keepAugmentation(old job.Views) {
 	if v.Occlude.Probability > 0 {
 		f.set(view+"occlude", v.Occlude, asBefore)
 	}
+	keep(view+"degrade", v.Degrade, job.Degrade{})
 	keep("views.zoom", old.Zoom, 0.0)
 	keep("views.turn", old.Turn, false)
 	keep("views.paste", old.Paste, 0.0)

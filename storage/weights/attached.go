@@ -8,6 +8,9 @@ import (
 	"pupil/storage/safetensors"
 )
 
+// StandInMetadata is the key of Model.StandIn in an exported file.
+const StandInMetadata = "pupil.teacher"
+
 var errOneWay = fmt.Errorf("%w: this export is folded, or from an older version; give the student's folder, or export it again without --fold", ErrUnknown)
 
 // isOneWay recognises an export of a convolutional network that cannot be opened: it has lost its batch norms, or has a detector but no description.

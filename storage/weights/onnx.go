@@ -186,6 +186,7 @@ The network gets (x - mean) / std of pixels x from 0 to 1, so for 0 to 255 give 
 // recogniseONNX prepares images for a well-known file, or as one of Pupil's own exports says.
 func (m *Model) recogniseONNX(f *onnxfile.File, sum string) error {
 	c, says := &m.Config, f.Metadata
+	m.StandIn = says[StandInMetadata]
 	if i := slices.IndexFunc(faceNetworks, func(n faceNetwork) bool { return n.sha256 == sum }); i >= 0 {
 		c.Normalize, c.Landmarks = faceNetworks[i].normalize(), slices.Clone(arcFaceLandmarks)
 		return nil

@@ -63,6 +63,7 @@ type Model struct {
 	Superseded string
 
 	Attached *safetensors.File // the head, novelty detector and calibration in a file of worker export; nil: it has none
+	StandIn  string            // the JSON in such a file that says which teacher's place the network can take; "": none
 
 	folder   bool // a folder was named, not a file
 	imageNet bool // see ImageNetClasses
@@ -115,7 +116,7 @@ func Open(ctx context.Context, address string, o Options) (*Model, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", where, err)
 	}
-	m.Attached = detach(f)
+	m.Attached, m.StandIn = detach(f), f.Metadata[StandInMetadata]
 	transformer, err := m.reviseTransformer(f, b, cmp.Or(m.whole, c.sum), o)
 	if !transformer {
 		err = m.revise(f, b, c.sum, o)

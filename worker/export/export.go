@@ -16,6 +16,7 @@ import (
 	"pupil/internal/net/graph"
 	"pupil/internal/novelty"
 	"pupil/internal/task"
+	"pupil/storage/weights"
 	"pupil/worker/nn"
 )
 
@@ -35,6 +36,8 @@ type Config struct {
 	Calibration []float64 // of a classifier for tags, boxes or a number; nil: the task's default
 
 	Confidence *confidence.Record // its temperature goes into the own classifier's weights, and its answers into a safetensors file; may be nil
+
+	StandIn string // the JSON that lets the file use its teacher's galleries; "": there is none
 
 	Width, Height int  // of the input of a file for masks or boxes, in multiples of 32 pixels; 0: see Input
 	AnyShape      bool // in their place: an ONNX file takes any such width and height
@@ -184,6 +187,9 @@ func (c *Config) metadata() map[string]string {
 			m["photoprism.resize_mode"] = "stretch"
 			delete(m, "photoprism.resize_short_edge")
 		}
+	}
+	if c.StandIn != "" {
+		m[weights.StandInMetadata] = c.StandIn
 	}
 	if p := c.Model.Provenance; p != nil {
 		m["pupil.provenance"] = asJSON(p)

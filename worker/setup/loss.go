@@ -45,6 +45,7 @@ func (j *Job) buildLoss(ctx context.Context) error {
 		}
 		head := position[t.Features]
 		c := lossConfig(t, head, t.GroupsOf(heads[head].Student))
+		c.Shared = j.Spec.Student.Replaces
 		if t.Name == job.TermKL && t.Features == job.FeaturesLogits && j.Spec.FitsHead() && t.FeatureOrder == job.OrderContiguous {
 			t.Balance = j.Spec.Teacher.Head.Balance
 		}

@@ -396,7 +396,7 @@ func view(v job.View, whole bool, c nn.ModelConfig) (*augment.Pipeline, error) {
 		Shift:      v.Shift,
 		Flip:       v.Flip,
 		Rotate:     v.Rotate,
-		Brightness: v.Brightness, Contrast: v.Contrast, Saturation: v.Saturation, Hue: v.Hue,
+		Brightness: v.Brightness, Contrast: v.Contrast, Saturation: v.Saturation, Hue: v.Hue, Degrade: augment.Degrade(v.Degrade),
 		Occlude: augment.Occlude{
 			Probability: v.Occlude.Probability, Scale: v.Occlude.Scale, Ratio: v.Occlude.Ratio, Value: v.Occlude.Value,
 		},

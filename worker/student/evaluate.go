@@ -41,6 +41,7 @@ type Report struct {
 	Costs      *wire.Costs      `json:"costs,omitempty"`      // only with EvaluateConfig.Run
 	Neighbours *wire.Neighbours `json:"neighbours,omitempty"` // only for a student that has a teacher and no logits
 	People     *wire.People     `json:"people,omitempty"`     // only for a student for faces whose test split names people
+	Fidelity   *wire.Fidelity   `json:"fidelity,omitempty"`   // only with student.replaces
 
 	Comparison *comparison.Table `json:"comparison,omitempty"` // with the student that the job continues
 }
@@ -98,7 +99,7 @@ func (e *evaluation) measureAll(ctx context.Context, folder storage.Bucket) (*Re
 		r.Images = e.test.Count()
 	}
 	score := e.scoringStage()
-	if score == nil && !e.byTeacher() {
+	if score == nil && !e.byTeacher() && !e.job.Spec.Student.Replaces {
 		return r, nil // nothing to compare with
 	}
 	final, m, err := e.load(ctx, folder)
@@ -113,6 +114,9 @@ func (e *evaluation) measureAll(ctx context.Context, folder storage.Bucket) (*Re
 	}
 	if e.byTeacher() && err == nil {
 		r.People, err = e.comparePeople(ctx, m)
+	}
+	if e.job.Spec.Student.Replaces && err == nil {
+		r.Fidelity, err = e.compareWithTeacher(ctx, final, m)
 	}
 	if err != nil {
 		return nil, err

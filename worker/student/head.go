@@ -201,6 +201,11 @@ func readHead(ctx context.Context, b storage.Bucket, key string, m *Model) (*Hea
 	if err := m.Match(ctx, h.Student); err != nil {
 		return nil, fmt.Errorf("%w: %s/%s: %w; fit it again with worker fit-head", ErrHead, b.URL(), key, err)
 	}
+	if r, err := m.Replaces(ctx, h.Student); err != nil {
+		return nil, err
+	} else if r != nil {
+		h.Student = m.Digest
+	}
 	if h.Student != m.Digest || h.Width != m.Network.Features() {
 		return nil, fmt.Errorf("%w: %s/%s belongs to a different model (SHA-256 %.12s..., this one has %.12s...); fit one for this model with worker fit-head", ErrHead, b.URL(), key, h.Student, m.Digest)
 	}

@@ -200,6 +200,11 @@ func (e *Exporter) Config(ctx context.Context, m *student.Model) (c export.Confi
 	if e.target != nil {
 		c = e.target.Adapt(c)
 	}
+	standIn, err := m.StandIn(ctx)
+	if err != nil {
+		return c, err
+	}
+	c.StandIn = standIn.Encode()
 	if err := e.shapeInput(m, &c); err != nil {
 		return c, err
 	}

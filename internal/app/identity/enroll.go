@@ -81,6 +81,10 @@ func (e *enrolment) run(ctx context.Context, m *student.Model, args []string, s 
 	if err != nil && !errors.Is(err, storage.ErrNotFound) {
 		return err // before the images are computed
 	}
+	if before != nil && before.Student != m.Digest {
+		return usage.Errorf("%s/%s was made by this network's teacher, and one threshold cannot suit the entries of both; enroll with the teacher, "+
+			"or give another --gallery", b.URL(), key)
+	}
 	if err := e.runner.FollowHead(ctx, m); err != nil {
 		return err
 	}

@@ -3,6 +3,7 @@ package inference
 import (
 	"context"
 	"errors"
+	"fmt"
 	"os"
 
 	"pupil/internal/base/usage"
@@ -78,7 +79,8 @@ func OpenObject(ctx context.Context, name string) (storage.Bucket, string, error
 	return b, key, usage.Mark(err)
 }
 
-// LoadGallery reads a gallery, and checks that it is the model's.
+// LoadGallery reads a gallery, and checks that it is the model's, or that of a teacher whose place the model takes. The latter gets a threshold for the
+// model, and so must not be saved.
 func (c Console) LoadGallery(ctx context.Context, b storage.Bucket, key string, m *student.Model) (*gallery.Gallery, error) {
 	g, err := gallery.Read(ctx, b, key)
 	if err != nil {
@@ -89,7 +91,16 @@ func (c Console) LoadGallery(ctx context.Context, b storage.Bucket, key string, 
 		return nil, usage.Errorf("%s/%s: %w; enroll again", b.URL(), key, err)
 	}
 	c.Note(m.Notes[notes:]...)
-	if g.Student != m.Digest {
+	standIn, err := m.Replaces(ctx, g.Student)
+	if err != nil {
+		return nil, usage.Mark(err)
+	}
+	if t := g.Threshold; standIn != nil && t != nil {
+		own := standIn.Threshold(t.Cosine)
+		c.Note(fmt.Sprintf("the gallery was made by this network's teacher, so its threshold of %.3f becomes %.3f", t.Cosine, own))
+		t.Cosine = own
+	}
+	if standIn == nil && g.Student != m.Digest {
 		_, err = gallery.Load(ctx, b, key, m.Digest) // for its error, which names both models
 		return nil, GalleryError(err)
 	}

@@ -55,8 +55,9 @@ func (n *network) head(name string, stride int, x string, channels int) {
 
 const modelSide = 4 * Cells
 
-// model has a feature for each cell between the bands: the mean of its four pixels in the middle.
-func model() []byte {
+// model has a feature for each cell between the bands: the mean of its four pixels in the middle. With spare channels, it computes that mean
+// so many times, and averages them.
+func model(spare int) []byte {
 	const features = Cells * (Cells - 2)
 	var n network
 	n.value(11, "image", 1, 3, modelSide, modelSide)
@@ -65,7 +66,15 @@ func model() []byte {
 	for i := range features {
 		pick[(Cells+i)*features+i] = 1
 	}
-	cells := n.node("Flatten", "cells", n.conv("image", 3, 4, 4, middle, 0))
+	var means string
+	if spare == 0 {
+		means = n.conv("image", 3, 4, 4, middle, 0)
+	} else {
+		const lift = 2 // which keeps them above 0
+		copies := n.node("Relu", "copies", n.conv("image", 3, 4, 4, slices.Repeat(middle, spare), slices.Repeat([]float32{lift}, spare)...))
+		means = n.conv(copies, spare, 1, 1, slices.Repeat([]float32{1 / float32(spare)}, spare), -lift)
+	}
+	cells := n.node("Flatten", "cells", means)
 	n.node("MatMul", "features", cells, n.tensor(1, encode.Float32(pick), Cells*Cells, features))
 	n.value(12, "features", 1, features)
 	return n.file()

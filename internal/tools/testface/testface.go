@@ -99,13 +99,18 @@ func Finder(t testing.TB) string {
 }
 
 // Model writes a face network whose features are the grey levels of an aligned face's pattern, and returns its folder.
-func Model(t testing.TB, landmarks bool) string {
+func Model(t testing.TB, landmarks bool) string { return writeModel(t, landmarks, model(0)) }
+
+// WideModel is Model with landmarks, and with a layer of 64 channels of which one would do.
+func WideModel(t testing.TB) string { return writeModel(t, true, model(64)) }
+
+func writeModel(t testing.TB, landmarks bool, network []byte) string {
 	folder := t.TempDir()
 	config := map[string]any{"normalize": map[string]any{"mean": []float64{0.5, 0.5, 0.5}, "std": []float64{0.5, 0.5, 0.5}}}
 	if landmarks {
 		config["landmarks"] = Landmarks(modelSide)
 	}
 	testfile.Write(t, filepath.Join(folder, "config.json"), testfile.Marshal(t, config))
-	testfile.Write(t, filepath.Join(folder, "model.onnx"), model())
+	testfile.Write(t, filepath.Join(folder, "model.onnx"), network)
 	return folder
 }

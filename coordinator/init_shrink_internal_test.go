@@ -1,0 +1,28 @@
+package main
+
+import (
+	"io"
+	"strings"
+	"testing"
+)
+
+func TestShrinkRefusals(t *testing.T) {
+	for flags, want := range map[string]string{
+		"--teacher m --shrink 1":               "below 1",
+		"--teacher m --shrink NaN":             "below 1",
+		"--teacher m --shrink -1":              "above 0",
+		"--teacher m --shrink --max-ms=2":      "or auto",
+		"--shrink 50%":                         "name it with --teacher",
+		"--teacher m.npy --shrink auto":        "needs a network",
+		"--teacher m --shrink 0.5 --small":     "leave out --small",
+		"--teacher m --shrink 0.5 --task tags": "keeps the teacher's outputs",
+	} {
+		cmd := initCommand()
+		cmd.SetOut(io.Discard)
+		cmd.SetErr(io.Discard)
+		cmd.SetArgs(strings.Fields("photos job " + flags))
+		if err := cmd.ExecuteContext(t.Context()); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v", flags, err)
+		}
+	}
+}

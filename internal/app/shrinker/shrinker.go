@@ -1,0 +1,125 @@
+// Package shrinker cuts a user's network, and saves the result as the initial weights of a student.
+package shrinker
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"pupil/augment"
+	"pupil/internal/app/dryrun"
+	"pupil/internal/learn/shrink"
+	"pupil/internal/net/graph"
+	"pupil/storage"
+	"pupil/storage/dataset"
+	"pupil/storage/weights"
+	"pupil/worker/model"
+	"pupil/worker/nn"
+	"pupil/worker/student"
+)
+
+// Network is a trained network that can be trained further.
+type Network struct {
+	folded *model.Model
+	survey *shrink.Survey // nil until Measure
+}
+
+// Open reads a network. Its error says why the network cannot be a student.
+func Open(ctx context.Context, address string) (*Network, error) {
+	m, err := model.Open(ctx, address, weights.Options{})
+	if err != nil {
+		return nil, err
+	}
+	m.Notes = nil
+	folded, err := m.Folded()
+	if err != nil {
+		return nil, err
+	}
+	return &Network{folded: folded}, nil
+}
+
+// Task says what the network's outputs mean; "": classes.
+func (n *Network) Task() string { return n.folded.Config.Task }
+
+// Notes say what a student will lack of the network.
+func (n *Network) Notes() []string { return n.folded.Notes }
+
+// Measure finds out what the network can spare on a sample of a dataset. It returns the least share of the multiply-adds that a cut can keep. Save reports
+// to the same progress function.
+func (n *Network) Measure(ctx context.Context, d *dataset.Dataset, progress func(done, total int)) (least float64, err error) {
+	images, err := n.sample(ctx, d)
+	if err != nil {
+		return 0, fmt.Errorf("read a sample of the images: %w", err)
+	}
+	g := n.folded.Network.Graph().Bind((*graph.State)(n.folded.State))
+	if n.survey, err = shrink.Measure(ctx, g, images, shrink.Config{Progress: progress}); err != nil {
+		return 0, err
+	}
+	return n.survey.Least(), nil
+}
+
+// sample returns the network's inputs [images, size, size, channels] for an even sample of a dataset.
+func (n *Network) sample(ctx context.Context, d *dataset.Dataset) ([]float32, error) {
+	m, err := student.NewModel(n.folded.Network, n.folded.State, n.folded.Config)
+	if err != nil {
+		return nil, err
+	}
+	count, view := min(shrink.Images, d.Count()), make([]float32, m.View().Len())
+	images := make([]float32, 0, count*len(view))
+	for i := range count {
+		_, data, err := d.Sample(ctx, i*d.Count()/count)
+		if err != nil {
+			return nil, err
+		}
+		if m.Decode(view, data, augment.Key{}) == nil {
+			images = append(images, view...)
+		}
+	}
+	if len(images) == 0 {
+		return nil, errors.New("none can be decoded")
+	}
+	return images, nil
+}
+
+// Sketch returns the layers that a cut to some share would leave. It is far quicker than Save.
+func (n *Network) Sketch(share float64) (dryrun.Student, error) {
+	g, err := n.survey.Sketch(share)
+	if err != nil {
+		return dryrun.Student{}, err
+	}
+	m, err := n.folded.WithGraph(g)
+	if err != nil {
+		return dryrun.Student{}, err
+	}
+	return dryrun.Student(m.Config.Config), nil
+}
+
+// Save cuts the network to at most a share of its multiply-adds, and writes the result as a model's folder.
+func (n *Network) Save(ctx context.Context, share float64, to storage.Bucket) error {
+	g, err := n.survey.Cut(ctx, share)
+	if err != nil {
+		return err
+	}
+	m, err := n.folded.WithGraph(g)
+	if err != nil {
+		return err
+	}
+	return nn.SaveFolder(ctx, to, m.Network, m.State, m.Config, nil)
+}
+
+// SameSpace reports whether a network is a teacher itself, or has been trained to take that teacher's place.
+func SameSpace(ctx context.Context, network, teacher string) (bool, error) {
+	m, err := student.Open(ctx, network)
+	if err != nil {
+		return false, err
+	}
+	t, err := student.Open(ctx, teacher)
+	if err != nil {
+		return false, err
+	}
+	r, err := m.Replaces(ctx, t.Digest)
+	return r != nil || m.Digest == t.Digest, err
+}
+
+// HeadFile is the name of a classifier that has been fitted to a network, in that network's folder.
+const HeadFile = student.HeadFile
