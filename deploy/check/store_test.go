@@ -110,7 +110,9 @@ func TestUpgradeKeepsTheStore(t *testing.T) {
 		{"server: versitygw", volume, versity},
 		{`server: versitygw, image: "` + earlier + `"`, volume, versity},
 		{`server: null, image: "` + earlier + `"`, withMinIO, minio}, // --reuse-values
-		{`image: "` + earlier + `"`, nil, minio},
+		{`image: "` + earlier + `"`, nil, "minio data " + earlier},
+		{"", render(t, `storage: {bundled: {image: "`+earlier+`"}}`).objects, "minio data " + earlier},
+		{`image: "mirror.example/minio:2"`, withMinIO, "minio data mirror.example/minio:2"},
 		{`image: "mirror.example/store:1"`, nil, "minio data mirror.example/store:1"},
 		{`image: "mirror.example/store:1"`, withVersity, "versitygw objects mirror.example/store:1"},
 		{`image: "minio.example/versitygw:1"`, nil, "versitygw objects minio.example/versitygw:1"},
@@ -123,6 +125,12 @@ func TestUpgradeKeepsTheStore(t *testing.T) {
 	}
 	if _, err := renderText(t, "storage: {bundled: {server: versitygw}}", withMinIO); err == nil || !strings.Contains(err.Error(), "storage.bundled.server=minio") {
 		t.Errorf("a change of the server: %v", err)
+	}
+	forked := find[*appsv1.StatefulSet](render(t, "storage: {bundled: {server: minio, program: fork}}"))
+	if !slices.ContainsFunc(forked, func(s *appsv1.StatefulSet) bool {
+		return slices.Index(s.Spec.Template.Spec.Containers[0].Command, "fork") == 0
+	}) {
+		t.Error("storage.bundled.program is not the store's command")
 	}
 	if notes := render(t, `storage: {bundled: {image: "minio/minio:mine"}}`).notes; !strings.Contains(notes, "has left Docker Hub") {
 		t.Errorf("no warning in\n%s", notes)

@@ -60,7 +60,7 @@ func TestUpgradeFromReleased(t *testing.T) {
 		s.want(t, "helm upgrade", drawn)
 	}
 	store, err := s.client.AppsV1().StatefulSets(namespace).Get(t.Context(), "pupil-store", metav1.GetOptions{})
-	if err != nil || !strings.HasPrefix(store.Spec.Template.Spec.Containers[0].Image, "quay.io/minio/minio:") || store.Spec.VolumeClaimTemplates[0].Name != "data" {
+	if err != nil || !strings.HasPrefix(store.Spec.Template.Spec.Containers[0].Image, "minio/minio:") || store.Spec.VolumeClaimTemplates[0].Name != "data" {
 		t.Errorf("the upgrade has not kept MinIO and its volume: %v\n%v", err, store)
 	}
 	drawn["pupil-secrets"]["worker-token"] = s.replaceToken(t)

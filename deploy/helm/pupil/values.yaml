@@ -149,7 +149,8 @@ storage:
     # versitygw or minio. Default: what the image's name says, or else what the release has already, or else versitygw. Tools that render the
     # chart without cluster access cannot see that, so set minio there for a release that began with it.
     server: ""
-    image: "" # default: versity/versitygw:v1.8.0, or quay.io/minio/minio:RELEASE.2025-09-07T16-13-09Z
+    image: "" # default: versity/versitygw:v1.8.0; for MinIO the installed image, or else quay.io/minio/minio:RELEASE.2025-09-07T16-13-09Z
+    program: "" # the server's command in that image, if it is not versitygw or minio
     size: 20Gi
     className: null
     existingSecret: "" # with the keys access-key and secret-key; default: generated

@@ -171,12 +171,17 @@ capabilities: {drop: [ALL]}
 {{- coalesce $b.server $named (include "pupil.installedStore" .) (ternary "versitygw" "minio" (and (empty $b.image) (empty $left))) -}}
 {{- end -}}
 
-{{/* Its image. --reuse-values keeps the default of earlier charts, which Docker Hub no longer has. */}}
+{{/* Its image. An installed MinIO keeps its own, since no registry may serve another. --reuse-values passes the default of earlier charts, which is no choice. */}}
 {{- define "pupil.storeImage" -}}
 {{- $minio := "minio/minio:RELEASE.2025-09-07T16-13-09Z" -}}
 {{- $image := .Values.storage.bundled.image -}}
+{{- $installed := "" -}}
+{{- $set := lookup "apps/v1" "StatefulSet" .Release.Namespace (printf "%s-store" (include "pupil.name" .)) | default dict -}}
+{{- range dig "spec" "template" "spec" "containers" list $set -}}
+{{- if eq .name "minio" }}{{ $installed = .image }}{{ end -}}
+{{- end -}}
 {{- if and $image (ne $image $minio) -}}{{ $image }}
-{{- else if eq (include "pupil.store" .) "minio" -}}quay.io/{{ $minio }}
+{{- else if eq (include "pupil.store" .) "minio" -}}{{ coalesce $installed $image (print "quay.io/" $minio) }}
 {{- else -}}versity/versitygw:v1.8.0
 {{- end -}}
 {{- end -}}

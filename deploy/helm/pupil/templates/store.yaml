@@ -46,7 +46,7 @@ spec:
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           securityContext: {{- include "pupil.container" . | nindent 12 }}
 {{- if $minio }}
-          command: [minio, server, --address, ":9000", --config-dir, /tmp/config, /data]
+          command: [{{ $b.program | default "minio" | quote }}, server, --address, ":9000", --config-dir, /tmp/config, /data]
           env:
             - name: MINIO_ROOT_USER
               valueFrom: {secretKeyRef: {name: {{ include "pupil.storageSecret" . }}, key: access-key}}
@@ -57,7 +57,7 @@ spec:
             - {name: HOME, value: /tmp}
 {{- else }}
           {{- /* With O_TMPFILE, a listing can show the temporary name of an object that is being replaced. */}}
-          command: [versitygw, --port, ":9000", --health, /health, --quiet, posix, --disableotmp, /data/buckets]
+          command: [{{ $b.program | default "versitygw" | quote }}, --port, ":9000", --health, /health, --quiet, posix, --disableotmp, /data/buckets]
           env:
             - name: ROOT_ACCESS_KEY
               valueFrom: {secretKeyRef: {name: {{ include "pupil.storageSecret" . }}, key: access-key}}
