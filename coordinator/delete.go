@@ -38,9 +38,14 @@ func deleteCommand() *cobra.Command {
 				case err != nil:
 					return err
 				case f.json:
-					return printJSON(cmd.OutOrStdout(), d)
+					err = printJSON(cmd.OutOrStdout(), d)
+				default:
+					err = printDeletion(cmd.OutOrStdout(), d)
 				}
-				return printDeletion(cmd.OutOrStdout(), d)
+				if err == nil && d.NotFound && !d.DryRun {
+					err = fmt.Errorf("run %s has left the list, but its files were not found, so none was deleted; if they have moved, delete them there", d.Run)
+				}
+				return err
 			})
 		},
 	}
@@ -60,6 +65,9 @@ func printDeletion(w io.Writer, d *api.Deletion) error {
 	}
 	for _, text := range d.Kept {
 		fmt.Fprintln(w, kept, plain.Line(text))
+	}
+	if d.NotFound {
+		return nil
 	}
 	what := "run " + d.Run
 	if d.Run == "" {

@@ -16,6 +16,8 @@ type Deletion struct {
 	Removed []Removed `json:"removed"` // shared folders that no other run uses, and then the run's own
 	Bytes   int64     `json:"bytes"`   // of them all
 	Kept    []string  `json:"kept"`    // what stays, and why
+
+	NotFound bool `json:"not_found,omitempty"` // the run's files were not found, so the run only leaves the list
 }
 
 // Removed counts the deleted files of a folder.

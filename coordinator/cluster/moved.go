@@ -9,12 +9,15 @@ import (
 type Moved struct {
 	To   string       `json:"to"`   // the new storage, for the event
 	Runs []Submission `json:"runs"` // of these, only the storage and the job count
+
+	// Restart says that the move has already happened. Runs may then be under way, and their workers must register again.
+	Restart bool `json:"restart,omitempty"`
 }
 
 func (Moved) kind() string { return "moved" }
 
 func (c Moved) apply(s *State, at time.Time) error {
-	if r := s.Active(); r != nil {
+	if r := s.Active(); r != nil && !c.Restart {
 		return refuse(ErrRefused, "run %s is %s", r.Run, r.Phase)
 	}
 	for _, m := range c.Runs {
@@ -28,5 +31,8 @@ func (c Moved) apply(s *State, at time.Time) error {
 		}
 	}
 	s.event(at, "", "", "the storage was moved to %s", c.To)
+	if c.Restart {
+		return Restarted{}.apply(s, at)
+	}
 	return nil
 }

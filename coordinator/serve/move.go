@@ -63,6 +63,26 @@ func (s *server) followMove(in api.Submission) api.Submission {
 	return in
 }
 
+// followStorage points the runs at the storage, if someone has moved or restored that to another place. The records come first, so that the next
+// leader repeats an interrupted attempt.
+func (s *server) followStorage(ctx context.Context) error {
+	brief, cancel := context.WithTimeout(ctx, 30*time.Second) // a store that is down must not leave the cluster without a leader
+	defer cancel()
+	arrivals, err := relocate.Arrivals(brief, s.config.Storage, s.log.State().Runs)
+	if err != nil || len(arrivals) == 0 {
+		return err
+	}
+	if err := relocate.Rewrite(ctx, arrivals); err != nil {
+		return err
+	}
+	moved := cluster.Moved{To: location.Redact(s.config.Storage), Restart: true}
+	for _, a := range arrivals {
+		moved.Runs = append(moved.Runs, a.Submission)
+	}
+	s.logger.Info("the storage was moved", "from", location.Redact(arrivals[0].Move.From), "to", moved.To, "runs", len(arrivals))
+	return s.log.Apply(ctx, moved)
+}
+
 // moveStorage copies a single coordinator's folder to S3, and then works from there. Its last line has the outcome.
 func (s *server) moveStorage(out *stream, r *http.Request, leader *control.Service) error {
 	var in api.Move

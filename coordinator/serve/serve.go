@@ -200,6 +200,9 @@ func (s *server) lead(ctx context.Context) error {
 
 // term serves until the leadership is lost.
 func (s *server) term(ctx context.Context, lost <-chan struct{}) error {
+	if err := s.followStorage(ctx); err != nil {
+		s.logger.Warn("could not check whether the storage has moved; if it has, mend this and restart the coordinator", "err", err)
+	}
 	c := control.DefaultConfig()
 	c.Broker, c.Log, c.Version, c.Leader, c.Logger = s.config.Broker, s.log, s.config.Version, s.config.ID, s.config.Logger
 	c.Decide.KeepRuns, c.Decide.KeepFor, c.Decide.Backoff = s.config.KeepRuns, s.config.KeepFor, s.config.Backoff

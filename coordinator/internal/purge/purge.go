@@ -35,6 +35,7 @@ type Plan struct {
 	run     string
 	folders []folder // the run's own is the last
 	kept    []string
+	lost    bool // the run's files were not found
 
 	held     []string // the shared folders that clients are sending or using
 	defaults bool     // unused default models are deleted too
@@ -76,7 +77,10 @@ func NewPlan(ctx context.Context, root string, state *cluster.State, name, url s
 			return nil, refusal{fmt.Errorf("run %s reads files of run %s; wait for it to end, or cancel it", o.name, name)}
 		}
 	}
-	p := &Plan{run: name, held: held}
+	p := &Plan{run: name, held: held, lost: self.lost(root)}
+	if p.lost {
+		everything = nil
+	}
 	for _, key := range sharedFolders(everything) {
 		if err := p.addShared(ctx, root, key, &self, others); err != nil {
 			return nil, err
@@ -136,6 +140,10 @@ func (p *Plan) addShared(ctx context.Context, root, key string, self *user, othe
 			what = "these features, which include those of all deleted runs' images"
 		}
 		p.keep(url, fmt.Sprintf("run %s uses %s; the folder goes with the last run that does", theirs[i].name, what))
+		return nil
+	}
+	if i := slices.IndexFunc(others, func(o user) bool { return o.lost(root) }); i >= 0 {
+		p.keep(url, fmt.Sprintf("run %s may use it, and is not found in %s; restore that, or delete the run", others[i].name, location.Redact(others[i].storage)))
 		return nil
 	}
 	if slices.Contains(p.held, key) {
@@ -198,7 +206,7 @@ func (p *Plan) keep(url, why string) { p.kept = append(p.kept, location.Redact(u
 
 // Deletion describes the plan.
 func (p *Plan) Deletion() api.Deletion {
-	d := api.Deletion{Run: p.run, Removed: []api.Removed{}, Kept: append([]string{}, p.kept...)}
+	d := api.Deletion{Run: p.run, NotFound: p.lost, Removed: []api.Removed{}, Kept: append([]string{}, p.kept...)}
 	for _, f := range p.folders {
 		r := api.Removed{Folder: f.bucket.URL(), Files: len(f.files)}
 		for _, o := range f.files {

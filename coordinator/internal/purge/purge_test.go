@@ -212,3 +212,25 @@ func TestDefaultModelStays(t *testing.T) {
 	s.run("a", "runs/a", cluster.Finished, r)
 	s.delete("a", "runs/a", "runs/@inputs/default/source.json")
 }
+
+func TestMovedStorageKeepsItsUploads(t *testing.T) {
+	s := newSite(t)
+	const used, other = "runs/@inputs/d/manifest.json", "runs/@inputs/d2/manifest.json"
+	collect := func(want ...string) {
+		t.Helper()
+		p, err := purge.Unused(t.Context(), s.url+"/runs", s.state)
+		s.must(err)
+		s.must(p.Delete(t.Context()))
+		s.has(want...)
+	}
+	s.write(used, other)
+	s.run("forgotten", "runs/forgotten", "", s.reading("old/@inputs/d"))
+	s.run("lost", "old/lost", cluster.Finished, s.reading("data"))
+	s.must(os.RemoveAll(filepath.Join(s.folder, "old")))
+	collect(used, other, "runs/forgotten/run.json") // the lost record may name a model there
+	if p, err := s.plan("lost", "old/lost"); err != nil || !p.Deletion().NotFound {
+		t.Errorf("the deletion of a lost run: %+v, %v", p, err)
+	}
+	s.delete("lost", "old/lost", used, other, "runs/forgotten/run.json")
+	collect(used, "runs/forgotten/run.json")
+}

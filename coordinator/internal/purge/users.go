@@ -9,6 +9,7 @@ import (
 
 	"pupil/coordinator/api"
 	"pupil/coordinator/cluster"
+	"pupil/coordinator/internal/relocate"
 	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
 	"pupil/storage"
@@ -26,9 +27,17 @@ type user struct {
 	unread        error    // why that is not known
 }
 
+// uses reports whether the run names a place in a folder. An upload goes by its name alone, since the storage may have moved.
 func (u user) uses(folder string) bool {
-	return slices.ContainsFunc(u.places, func(place string) bool { return within(place, folder) })
+	_, upload, shared := relocate.Upload(folder)
+	return slices.ContainsFunc(u.places, func(place string) bool {
+		_, key, ok := relocate.Upload(place)
+		return within(place, folder) || shared && ok && strings.HasPrefix(key+"/", upload+"/")
+	})
 }
+
+// lost reports whether the run's files may be in a place that is not known. A run that has ended and has no record in root was deleted there.
+func (u user) lost(root string) bool { return !u.recorded && (u.active || !within(u.storage, root)) }
 
 // reads reports whether a key of the run's storage is in one of the job's datasets, which the user may have put there under any name.
 func (u user) reads(key string) bool {

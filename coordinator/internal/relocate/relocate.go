@@ -1,4 +1,5 @@
-// Package relocate copies the coordinators' storage to another place, and rewrites the URLs by which runs name their datasets, models and features.
+// Package relocate copies the coordinators' storage to another place, or finds that someone has, and rewrites the URLs by which runs name their datasets,
+// models and features.
 package relocate
 
 import (
@@ -25,6 +26,10 @@ func (m Move) URL(place string) string {
 	if !ok || place == "" || m.From == "" {
 		return place
 	}
+	_, arrived := location.Relative(place, m.To)
+	if _, deeper := location.Relative(m.To, m.From); arrived && deeper { // the new storage lies within the old one
+		return place
+	}
 	moved, err := location.Join(m.To, key)
 	if err != nil {
 		return place
@@ -35,15 +40,22 @@ func (m Move) URL(place string) string {
 // Spec returns a copy of a job that finds its inputs after the move. It has the same digest.
 func (m Move) Spec(s *job.Spec) *job.Spec {
 	moved := *s
-	places := []*string{&moved.Dataset.Train, &moved.Dataset.Validation, &moved.Dataset.Test, &moved.Student.Init}
 	if s.Teacher != nil {
 		moved.Teacher = new(*s.Teacher)
-		places = append(places, &moved.Teacher.Model, &moved.Teacher.Second.Model, &moved.Teacher.Store)
 	}
-	for _, place := range places {
+	for _, place := range places(&moved) {
 		*place = m.URL(*place)
 	}
 	return &moved
+}
+
+// places returns the URLs of a job that are not part of its digest.
+func places(s *job.Spec) []*string {
+	all := []*string{&s.Dataset.Train, &s.Dataset.Validation, &s.Dataset.Test, &s.Student.Init}
+	if t := s.Teacher; t != nil {
+		all = append(all, &t.Model, &t.Second.Model, &t.Store)
+	}
+	return all
 }
 
 // Models returns where the copies of hub models are after the move.
