@@ -149,6 +149,7 @@ func (d *decoder) checkDecoder(s Student) {
 		d.fault("student.decoder", "is %d; use the stride 4 for masks and small objects, or 8", s.Decoder)
 	case s.Size%arch.Multiple != 0:
 		d.fault("student.size", "is %d; with a decoder, use a multiple of %d", s.Size, arch.Multiple)
+	case s.Pyramid > 0 && s.Resize >= max(arch.Multiple, s.Size/2): // a crop may then hold the image's longer side
 	case s.Resize > 0 && s.Resize < s.Size:
 		d.fault("student.resize", "is %d, less than the crops of student.size; use %d or more", s.Resize, s.Size)
 	}

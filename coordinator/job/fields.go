@@ -272,7 +272,8 @@ func networkFields() []Field {
 		},
 		{
 			Path: "student.resize", Type: TypeInteger, Unit: "pixels", Default: "0", Bounds: closed(0, 4096),
-			Meaning: "For masks and boxes: the shorter side that images are resized to. Training sees crops of student.size. 0 means that size.",
+			Meaning: "For masks and boxes: the shorter side that images are resized to. Training sees crops of student.size. 0 means that size. " +
+				"With student.pyramid it can be as little as half of that, so that a crop holds a whole image.",
 		},
 		{
 			Path: "student.aspect", Type: TypeNumber, Default: "0", Bounds: closed(0, 64),

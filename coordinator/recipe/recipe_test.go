@@ -72,6 +72,12 @@ var examples = map[string]recipe.Requirements{
 		},
 		Start: stockStudent,
 	},
+	"large_objects": {
+		Task: "boxes", Pictures: recipe.Pictures{
+			Train: 170, Targets: 170, Held: 35, Classes: alike(0, 3), Side: 600, Channels: 3, Frame: recipe.Frame{Aspect: 1.5, Small: 0.25, Large: 0.85},
+		},
+		Start: stockStudent,
+	},
 	"faces": {
 		Faces: true, Pictures: recipe.Pictures{Train: 6000, Side: 150, Channels: 3}, Start: stockStudent, Workers: 8, Threads: 2,
 		Teacher: &recipe.Model{Location: "teacher", Architecture: "resnet29", Size: 150, Channels: 3, Features: 128},

@@ -23,9 +23,13 @@ type Frame struct {
 
 // The student's sizes, in pixels.
 const (
-	usualCrop, largestCrop = 256, 384
-	largestResize          = 2048
+	usualCrop, largestCrop     = 256, 384
+	leastResize, largestResize = 192, 2048
 )
+
+// room is the side of a crop that holds an object's longer side and some surroundings, relative to the object's size. A detector splits an object that
+// is longer than the crops of its training.
+const room = 1.5
 
 // Detail returns the shorter side at which the small objects of a task can be told apart.
 func (f Frame) Detail(task string) int {
@@ -39,6 +43,9 @@ func (f Frame) Detail(task string) int {
 func (w Requirements) scale() (resize, decoder int) {
 	p := w.Pictures
 	resize = rounded(min(p.Frame.Detail(w.Task), max(p.Side, min(2*p.Side, usualCrop))))
+	if f := p.Frame; w.aligns() && f.Small > 0 && room*f.Large > 1 { // fewer pixels are cheaper than larger crops
+		resize = min(resize, rounded(int(max(usualCrop/(room*f.Large), float64(w.traits().SmallestObject)/f.Small, leastResize))))
+	}
 	shallow := w.Start != nil && 0 < w.Start.Stride && w.Start.Stride < 8 // a decoder only enlarges maps
 	if t := w.traits(); t.CoarseStride && !shallow && (p.Frame.Small == 0 || p.Frame.Small*float64(resize) >= float64(t.SmallestObject)*2/3) {
 		return resize, 8
@@ -52,9 +59,11 @@ func rounded(pixels int) int { return max(2, (pixels+arch.Multiple/2)/arch.Multi
 // sceneNetworks has the only student, whose crops hold a large object.
 func sceneNetworks(w Requirements) []network {
 	resize, _ := w.scale()
-	const room = 1.5 // for its longer side, and some surroundings
 	crop := rounded(min(int(room*w.Pictures.Frame.Large*float64(resize)), largestCrop))
 	n := network{architecture: "resnet10", width: 0.5, size: min(resize, max(usualCrop, crop))}
+	if w.aligns() {
+		n.size = max(n.size, min(crop, rounded(resize*usualCrop/leastResize)))
+	}
 	if s := w.Start; s != nil {
 		n.architecture, n.width = s.Architecture, s.Width
 	}

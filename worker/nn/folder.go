@@ -85,7 +85,8 @@ func (c ModelConfig) Validate() error {
 	if c.Normalize != nil {
 		faults = append(faults, c.Normalize.validate(c.Channels))
 	}
-	if c.Resize != 0 && (c.Resize < c.Size || c.Resize > 2*MaxSize) {
+	padded := c.Pyramid > 0 && c.Resize >= c.Size/2 // the crops of its training were larger than the images
+	if c.Resize != 0 && (c.Resize < c.Size && !padded || c.Resize > 2*MaxSize) {
 		faults = append(faults, fmt.Errorf("resize is %d; it must be 0, or at least the size %d and at most %d", c.Resize,
 			c.Size, 2*MaxSize))
 	}

@@ -415,7 +415,9 @@ func (j *Job) Channels() int { return max(j.Spec.Student.Channels, j.TeacherConf
 // then cut; normalised.
 func Plain(c nn.ModelConfig) (*augment.Pipeline, error) {
 	p := augment.Config{Size: c.Size, Channels: c.Channels, Resize: c.Resize, Rounded: c.Rounded, Bicubic: c.Interpolation == "bicubic", Cut: augment.Cut(c.Crop)}
-	p.Tones = tones(c)
+	if p.Tones = tones(c); c.Pyramid > 0 { // its crops may be larger than its images
+		p.Resize = max(c.Resize, c.Size)
+	}
 	if c.Normalize != nil {
 		p.Mean, p.Std = c.Normalize.Mean, c.Normalize.Std
 	}

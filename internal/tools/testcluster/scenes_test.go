@@ -95,7 +95,7 @@ func TestBoxesFromWords(t *testing.T) {
 	expect(t, string(runIn(t, folder, programs.Coordinator, "init few job --unlabelled many"+flags)), `the teacher labelled 63 unlabelled images`)
 	run := func(storage, flags string) (s local.Summary) {
 		args := "run job/job.yaml --json --set steps=80 --set checkpoint.every=70 --set batch=4 --set lanes=2 --set student.width=0.25 --set student.size=64" +
-			" --set student.resize=64 --set teacher.head.tiles=2 --set teacher.head.unlabelled=50" +
+			" --set student.resize=48 --set teacher.head.tiles=2 --set teacher.head.unlabelled=50" +
 			" --set student.pyramid=16 --set student.aligned=true --set views.mosaic=0.5"
 		testfile.JSON(t, runIn(t, folder, programs.Coordinator, args+" --storage "+storage+" "+flags), &s)
 		return s
