@@ -200,6 +200,11 @@ func optimizerFields() []Field {
 			Meaning: "Factor on the learning rate of the first trained layer. It rises geometrically to 1 at the classifier. 0 disables this.",
 		},
 		{
+			Path: "optimizer.relative", Type: TypeBoolean, Default: "false",
+			Meaning: "Multiply each tensor's learning rate by the root mean square of its initial values, over the square root of its fan-in (at least 64). " +
+				"It suits Adam on [folded weights](shrink.md#how-it-learns), at a rate near 0.03.",
+		},
+		{
 			Path: "optimizer.clip_norm", Type: TypeNumber, Default: "0", Bounds: atLeast(0),
 			Meaning: "Maximum global gradient norm. 0 disables clipping.",
 		},

@@ -283,6 +283,7 @@ type Optimizer struct {
 	Epsilon          float64    `yaml:"epsilon" json:"epsilon"`                     // adamw, muon
 
 	LayerDecay float64 `yaml:"layer_decay" json:"layer_decay,omitempty"` // the first trained layer's share of the learning rate; 0: all of it
+	Relative   bool    `yaml:"relative" json:"relative,omitempty"`       // each tensor's rate follows the scale of its initial values
 }
 
 // Schedule is the factor on the learning rate.

@@ -434,6 +434,10 @@ func (r *Recipe) writeNormalisation(view string, m *Model, why string) {
 func short(v float64) float64 { return math.Round(v*1e5) / 1e5 }
 
 func (r *Recipe) writeOptimizer() {
+	if r.request.Replaces {
+		r.writeShrunkOptimizer()
+		return
+	}
 	f := &r.file
 	name, why, rate := job.OptimizerMuon, "works best from random weights", r.request.method().rate
 	if r.request.Start != nil {
@@ -443,7 +447,7 @@ func (r *Recipe) writeOptimizer() {
 	if r.request.tunesFaces() {
 		rate = r.request.faceRate()
 	} else if r.request.folded() {
-		rate = r.request.foldedRate()
+		rate = foldedRate
 	} else if tuned {
 		rate = r.request.Start.fineTuningRate()
 	}
@@ -458,9 +462,7 @@ func (r *Recipe) writeOptimizer() {
 	}
 	f.set("optimizer.learning_rate", rate, why)
 	f.set("optimizer.weight_decay", 0.05, "")
-	if r.request.Replaces {
-		f.set("optimizer.weight_decay", 0, "the weights are to stay near the teacher's")
-	} else if r.request.steady() {
+	if r.request.steady() {
 		f.set("optimizer.layer_decay", 0.1, "the first trained layer's share of that rate; early layers need less change")
 	}
 	if tuned {

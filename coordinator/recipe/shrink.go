@@ -21,12 +21,18 @@ func foldedNetworks(w Requirements) []network {
 	return []network{whole, frozen}
 }
 
-// foldedRate is low, since no norm undoes what a step does to the scale of a layer.
-func (w Requirements) foldedRate() float64 {
-	if w.Replaces {
-		return 0.0001
-	}
-	return 0.0003
+// foldedRate is the learning rate for new labels. It is low, since no norm undoes what a step does to the scale of a layer.
+const foldedRate = 0.0003
+
+// writeShrunkOptimizer gives each tensor a rate of its own. Folding leaves layers whose scales differ fifty-fold, so no plain rate suits all networks.
+func (r *Recipe) writeShrunkOptimizer() {
+	const rate = 0.03 // for the smallest plan
+	f := &r.file
+	f.set("optimizer.name", job.OptimizerAdamW, "")
+	f.set("optimizer.learning_rate", short(rate*r.rateFactor()), "the peak, between warm-up and decay")
+	f.set("optimizer.relative", true, "that rate is relative to the scale of each layer's weights")
+	f.set("optimizer.weight_decay", 0, "the weights are to stay near the teacher's")
+	f.set("schedule.warmup", 0.1, "fraction of the steps in which the learning rate rises")
 }
 
 // sameFeatures adds the terms that keep the student's features in the teacher's space.

@@ -38,6 +38,7 @@ type summary struct {
 	Health            map[string]float64 `json:"health"`
 
 	student.Report
+	Faces bool `json:"faces,omitempty"`
 
 	JobDigest string    `json:"job_digest"`
 	Kernel    string    `json:"kernel"`
@@ -82,7 +83,7 @@ func (t *Trainer) summarise(ctx context.Context, r *run, a agent.Assignment, ses
 	s := r.control.tally.summary()
 	s.Job, s.JobDigest, s.Kernel, s.Version = a.Spec.Name, a.Digest, kernel.Class(), t.Version
 	s.Outcome, s.Steps, s.TotalSteps, s.WeightsSHA256 = out.Kind, out.Step, out.Step, out.WeightsSHA256
-	s.Workers, s.Threads = a.Size, t.Threads
+	s.Workers, s.Threads, s.Faces = a.Size, t.Threads, a.Spec.Dataset.Faces
 	if out.Step < r.job.Steps && a.Spec.Cooldown.Patience > 0 {
 		s.PlannedSteps = r.job.Steps
 	}

@@ -1,7 +1,9 @@
 package setup
 
 import (
+	"cmp"
 	"fmt"
+	"math"
 	"slices"
 
 	"pupil/internal/base/random/elementary"
@@ -10,7 +12,8 @@ import (
 	"pupil/worker/optim"
 )
 
-func (j *Job) optimizer() (optim.Optimizer, error) {
+// optimizer returns that of a student with some initial parameters.
+func (j *Job) optimizer(initial []float32) (optim.Optimizer, error) {
 	o, g := j.Spec.Optimizer, j.Student.Graph()
 	stages, err := g.Stages(j.Spec.Student.Freeze)
 	if err != nil {
@@ -27,6 +30,9 @@ func (j *Job) optimizer() (optim.Optimizer, error) {
 	size := 0
 	for _, p := range j.Student.Params() {
 		group := optim.Group{Offset: p.Offset, Len: p.Len, Decay: p.Kind == nn.Weight && !frozen[p.Offset], Factor: factors[p.Offset]}
+		if o.Relative {
+			group.Factor = cmp.Or(group.Factor, 1) * relativeFactor(initial[p.Offset:][:p.Len], p.Len/p.Shape[0])
+		}
 		if len(p.Shape) == 4 && p.Shape[1] > 1 {
 			group.Columns = p.Shape[0]
 		}
@@ -37,6 +43,20 @@ func (j *Job) optimizer() (optim.Optimizer, error) {
 		Name: o.Name, WeightDecay: o.WeightDecay, Momentum: o.Momentum, Nesterov: o.Nesterov,
 		TrustCoefficient: o.TrustCoefficient, Beta1: o.Betas[0], Beta2: o.Betas[1], Epsilon: o.Epsilon, Threads: j.Threads,
 	}, size, groups)
+}
+
+// relativeFactor returns the learning rate factor with which a step of Adam changes each layer's outputs by a similar share. Such a step moves an output
+// by up to rate * fanIn inputs, while the output itself is about rms * sqrt(fanIn) inputs.
+func relativeFactor(values []float32, fanIn int) float64 {
+	const (
+		leastFanIn = 64   // so that biases and depthwise filters do not outrun the other tensors
+		unknown    = 0.01 // stands in for the scale of a tensor of zeros
+	)
+	squares := 0.0
+	for _, v := range values {
+		squares += float64(float64(v) * float64(v))
+	}
+	return cmp.Or(math.Sqrt(squares/float64(len(values))), unknown) / math.Sqrt(float64(max(fanIn, leastFanIn)))
 }
 
 // layerFactors returns the learning rate factors of the backbone's parameters, by offset. They rise geometrically from first, for the layer that

@@ -6,12 +6,14 @@ import (
 	"testing"
 
 	"pupil/worker/nn"
+	"pupil/worker/setup"
+	"pupil/worker/train"
 )
 
 // With layer_decay, the first layer moves a tenth as far as without, the projection as far, and the layers between them further and further.
 func TestLayerDecay(t *testing.T) {
 	for _, name := range []string{"adamw", "sgd", "lars", "muon"} {
-		plain, decayed := firstMoves(t, name, "0"), firstMoves(t, name, "0.1")
+		plain, decayed := firstMoves(t, name, "layer_decay: 0"), firstMoves(t, name, "layer_decay: 0.1")
 		var factors []float64
 		for i := range plain {
 			factors = append(factors, decayed[i]/plain[i])
@@ -22,10 +24,27 @@ func TestLayerDecay(t *testing.T) {
 	}
 }
 
-// firstMoves returns how far one step on a constant gradient moves each layer's first weight.
-func firstMoves(t *testing.T, optimizer, decay string) (moves []float64) {
+// With relative rates, Adam's first step moves a layer by the root mean square of its weights, over the square root of its fan-in.
+func TestRelativeRates(t *testing.T) {
+	j, s := optimized(t, "adamw", "relative: true, weight_decay: 0")
+	before := slices.Clone(s.Model.Params)
+	s.Optimizer.Step(s.Model.Params, slices.Repeat([]float32{1}, len(before)), 0, 1)
+	for _, p := range j.Student.Params() {
+		norm := 0.0
+		for _, v := range before[p.Offset:][:p.Len] {
+			norm = math.Hypot(norm, float64(v))
+		}
+		got, want := float64(before[p.Offset]-s.Model.Params[p.Offset]), norm/math.Sqrt(float64(p.Len*max(64, p.Len/p.Shape[0])))
+		if got <= 0 || norm > 0 && math.Abs(got/want-1) > 1e-3 {
+			t.Errorf("%s moves by %g, want %g", p.Name, got, want)
+		}
+	}
+}
+
+// optimized opens a job whose optimiser has some more keys.
+func optimized(t *testing.T, optimizer, key string) (*setup.Job, *train.State) {
 	t.Helper()
-	j, err := open(t, "student.projection=true", "student.width=0.25", "optimizer={name: "+optimizer+", learning_rate: 1, layer_decay: "+decay+"}")
+	j, err := open(t, "student.projection=true", "student.width=0.25", "optimizer={name: "+optimizer+", learning_rate: 1, "+key+"}")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -33,6 +52,13 @@ func firstMoves(t *testing.T, optimizer, decay string) (moves []float64) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	return j, s
+}
+
+// firstMoves returns how far one step on a constant gradient moves each layer's first weight.
+func firstMoves(t *testing.T, optimizer, key string) (moves []float64) {
+	t.Helper()
+	j, s := optimized(t, optimizer, key)
 	before := slices.Clone(s.Model.Params)
 	s.Optimizer.Step(s.Model.Params, slices.Repeat([]float32{1}, len(before)), 0, 1)
 	for _, p := range j.Student.Params() {

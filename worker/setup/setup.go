@@ -434,7 +434,7 @@ func (j *Job) State(ctx context.Context) (*train.State, error) {
 	if s.Loss, err = j.Loss.NewState(); err != nil {
 		return nil, err
 	}
-	if s.Optimizer, err = j.optimizer(); err != nil {
+	if s.Optimizer, err = j.optimizer(s.Model.Params); err != nil {
 		return nil, err
 	}
 	if s.Average, err = j.average(s.Model); err != nil {
