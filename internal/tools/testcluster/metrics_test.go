@@ -210,13 +210,15 @@ func TestMetrics(t *testing.T) {
 		{1, "pupil_run_generation", nil},
 		{0, "pupil_run_lanes", nil}, // the run is over
 		{0, "pupil_run_unsaved_steps", nil},
-		{2, "pupil_coordinator_commands_total", []string{"kind", "join"}},
 		{1, "pupil_coordinator_commands_total", []string{"kind", "planned"}},
 		{3, "pupil_coordinator_commands_total", []string{"kind", "checkpointed"}},
 	} {
 		if v := value(leader, x.name, x.labels...); v != x.want {
 			t.Errorf("%s %v is %v, want %v", x.name, x.labels, v, x.want)
 		}
+	}
+	if v := value(leader, "pupil_coordinator_commands_total", "kind", "join"); v < 2 { // a worker asks again if the answer is slow
+		t.Errorf("%v joins, want 2 or more", v)
 	}
 	if v := value(leader, "pupil_run_checkpoint_timestamp_seconds"); v < 1.7e9 {
 		t.Errorf("the newest checkpoint is of %v", v)
