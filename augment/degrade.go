@@ -11,10 +11,12 @@ type Degrade struct {
 	Grey float64 // it loses its colours
 	Dark float64 // it has 15 to 50% of its brightness
 	Mask float64 // a patch of one colour covers the place of an aligned face's nose and mouth
+
+	Backdrop float64 // a random pattern replaces what lies around an aligned face
 }
 
 func (d Degrade) fault() error {
-	if isProbability(d.Tiny) && isProbability(d.Grey) && isProbability(d.Dark) && isProbability(d.Mask) {
+	if isProbability(d.Tiny) && isProbability(d.Grey) && isProbability(d.Dark) && isProbability(d.Mask) && isProbability(d.Backdrop) {
 		return nil
 	}
 	return fmt.Errorf("degrade is %+v; each value must be a probability, 0..1", d)
@@ -22,8 +24,9 @@ func (d Degrade) fault() error {
 
 // damage holds the choices of Degrade that no other operation can express. Lengths are shares of the view's side.
 type damage struct {
-	detail float64 // 0: the view keeps all its detail
-	mask   mask
+	detail   float64 // 0: the view keeps all its detail
+	mask     mask
+	backdrop backdrop
 }
 
 type mask struct {
@@ -50,11 +53,14 @@ func (d Degrade) draw(to *draws, key Key) {
 			m.colour[c] = float32(light + s.Uniform(0, 0.25))
 		}
 	}
+	if s.Float64() < d.Backdrop {
+		to.damage.backdrop = drawBackdrop(s.Uniform)
+	}
 }
 
 // after returns d with the changes of e that it lacks.
 func (d damage) after(e damage) damage {
-	return damage{cmp.Or(d.detail, e.detail), cmp.Or(d.mask, e.mask)}
+	return damage{cmp.Or(d.detail, e.detail), cmp.Or(d.mask, e.mask), cmp.Or(d.backdrop, e.backdrop)}
 }
 
 // coarsen returns a part of an image as a small square.

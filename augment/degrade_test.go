@@ -27,6 +27,10 @@ func TestDegrade(t *testing.T) {
 		{Mask: 0.25}: func(v []float32) bool {
 			return slices.Equal(v[:len(v)/2], clean[:len(v)/2]) && slices.Equal(pixel(v, 4, 16), pixel(v, 19, 23))
 		},
+		{Backdrop: 0.25}: func(v []float32) bool {
+			kept := func(x, y int) bool { return slices.Equal(pixel(v, x, y), pixel(clean, x, y)) }
+			return kept(8, 11) && kept(16, 11) && kept(9, 20) && kept(15, 20) && !kept(0, 0) && !kept(23, 0) && slices.Min(v) >= 0 && slices.Max(v) <= 1
+		},
 	} {
 		c.Degrade = degrade
 		changed := 0
@@ -42,5 +46,22 @@ func TestDegrade(t *testing.T) {
 		if changed < 30 || changed > 70 {
 			t.Errorf("%+v changes %d of %d views", degrade, changed, views)
 		}
+	}
+}
+
+// TestNestedBackdrop: a student whose view is cut from the teacher's gets the teacher's backdrop.
+func TestNestedBackdrop(t *testing.T) {
+	const side = 24
+	img, c := noise(side, side, 3, 1), plain(side, 3)
+	clean, student := apply(t, c, img, augment.Key{}), pipeline(t, c)
+	c.Degrade.Backdrop = 1
+	views, err := augment.NewViews(pipeline(t, c), student, augment.PolicyNested)
+	if err != nil {
+		t.Fatal(err)
+	}
+	first, second := make([]float32, len(clean)), make([]float32, len(clean))
+	views.Apply(first, second, img, augment.Key{})
+	if !slices.Equal(first, second) || slices.Equal(first, clean) {
+		t.Error("the two views do not share a backdrop")
 	}
 }

@@ -164,6 +164,9 @@ func (p *Pipeline) render(dst []float32, img *Image, d draws) {
 		d.colours.apply(dst, c.Channels)
 		p.finish.apply(dst)
 	}
+	if d.damage.backdrop.width > 0 {
+		d.damage.backdrop.paint(dst, c.Size, c.Channels, p.finish, s)
+	}
 	if d.damage.mask.height > 0 {
 		lit := p.finish
 		lit.factor = d.factor

@@ -33,6 +33,7 @@ import (
 	"pupil/internal/data/source"
 	"pupil/internal/data/target"
 	"pupil/internal/learn/face"
+	"pupil/internal/net/arch"
 	"pupil/internal/task"
 	"pupil/internal/task/tasks"
 	"pupil/storage/dataset"
@@ -480,8 +481,16 @@ func printPlan(w io.Writer, r *newjob.Result, where string) {
 	printLook(w, r)
 	taught := ""
 	if r.Teacher != "" {
-		taught = ", taught by " + r.Teacher
+		taught = ", taught by " + networkName(r.Teacher, "your ONNX network")
 	}
-	fmt.Fprintf(w, "\n%s at %d x %d pixels%s, %g %s: about %s %s\n", r.Architecture, r.Size, r.Size, taught, r.Epochs,
+	fmt.Fprintf(w, "\n%s at %d x %d pixels%s, %g %s: about %s %s\n", networkName(r.Architecture, "the student"), r.Size, r.Size, taught, r.Epochs,
 		plural.Word(r.Epochs, "epoch", "epochs"), count(int(math.Ceil(r.Minutes)), "minute"), where)
+}
+
+// networkName returns an architecture's name, or other words for the architecture onnx, which says nothing about the layers.
+func networkName(architecture, other string) string {
+	if architecture == arch.ONNX {
+		return other
+	}
+	return architecture
 }

@@ -424,6 +424,7 @@ func viewFields(path, of string) []Field {
 		probability(path+".degrade.grey", "Remove the colours."),
 		probability(path+".degrade.dark", "Keep 15 to 50% of the brightness."),
 		probability(path+".degrade.mask", "Cover the nose and mouth of an aligned face."),
+		probability(path+".degrade.backdrop", "Replace what lies around an aligned face. The teacher must see this too, so set it in views.teacher."),
 		{Path: path + ".occlude", Type: TypeSection, Meaning: "Random erasing."},
 		probability(path+".occlude.probability", "Chance per image."),
 		{

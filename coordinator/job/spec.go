@@ -202,6 +202,8 @@ type Degrade struct {
 	Grey float64 `yaml:"grey" json:"grey,omitempty"`
 	Dark float64 `yaml:"dark" json:"dark,omitempty"`
 	Mask float64 `yaml:"mask" json:"mask,omitempty"`
+
+	Backdrop float64 `yaml:"backdrop" json:"backdrop,omitempty"`
 }
 
 // Occlude replaces a random rectangle by a value.

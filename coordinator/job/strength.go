@@ -38,6 +38,7 @@ func (d *decoder) derive(v *Views) {
 		{"degrade.grey", func() { s.Degrade.Grey = min(1, strength*t.Degrade.Grey) }},
 		{"degrade.dark", func() { s.Degrade.Dark = min(1, strength*t.Degrade.Dark) }},
 		{"degrade.mask", func() { s.Degrade.Mask = min(1, strength*t.Degrade.Mask) }},
+		{"degrade.backdrop", func() { s.Degrade.Backdrop = min(1, strength*t.Degrade.Backdrop) }},
 		{"occlude.probability", func() { s.Occlude.Probability = min(1, strength*t.Occlude.Probability) }},
 		{"occlude.scale", func() {
 			x := t.Occlude.Scale

@@ -129,7 +129,7 @@ func (s *selector) teach(ctx context.Context, d draft) (_ teaching, err error) {
 		return *t, nil
 	case d.survey.sample && npy.Named(s.Teacher): // the file has nothing to compute, and may be too large to try
 		return *t, nil
-	case d.survey.replaces && d.requirements().Stored(): // the features are computed only once, and must be exact
+	case d.survey.replaces && s.Faces: // the features must be those of the teacher's galleries
 	case !t.inherited:
 		t.network, err = s.quantize(ctx, d)
 	}

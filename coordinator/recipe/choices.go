@@ -342,7 +342,9 @@ func (r *Recipe) writeSize() {
 
 func (r *Recipe) writeViews() {
 	w, f := r.request, &r.file
-	if w.live() {
+	if w.Replaces && w.Faces {
+		f.set("views.policy", job.PolicyNested, "the student sees the teacher's view, with further changes")
+	} else if w.live() {
 		f.set("views.policy", job.PolicySame, "the student sees the same view as the teacher")
 	}
 	if crops := w.traits().Croppable; !crops && w.method().squashes {

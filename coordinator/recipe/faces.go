@@ -53,12 +53,13 @@ func (r *Recipe) writeFaceViews(view string) {
 	f := &r.file
 	f.set(view+"flip", 0.5, "probability of a horizontal flip")
 	f.set(view+"shift", 0.02, "slight shifts, which keep the alignment")
+	if r.request.Replaces {
+		r.writeHardFaces()
+		view = "views.student."
+	}
 	f.set(view+"brightness", 0.3, "random changes of light")
 	f.set(view+"contrast", 0.3, "")
 	f.set(view+"saturation", 0.3, "")
-	if r.request.Replaces {
-		r.writeHardFaces(view)
-	}
 }
 
 // faces adds the term that learns the teacher's features.

@@ -9,8 +9,8 @@ import (
 
 // Stored reports whether the student learns the teacher's stored features. The teacher must have the time to see every image.
 func (w Requirements) Stored() bool {
-	if w.Replaces { // a crop changes the features of any image but an aligned face, so other teachers see each view
-		return w.Faces
+	if w.Replaces { // such a teacher is quick enough to see each view
+		return false
 	}
 	if w.Teacher == nil || !w.Teacher.file() && (w.Start == nil || !w.Start.Deep && !w.folded()) || !w.method().stores {
 		return false

@@ -28,7 +28,7 @@ const foldedRate = 0.0003
 func (r *Recipe) writeShrunkOptimizer() {
 	const rate = 0.03 // for the smallest plan
 	f := &r.file
-	f.set("optimizer.name", job.OptimizerAdamW, "")
+	f.set("optimizer.name", job.OptimizerMuon, "repairs the cut sooner than AdamW")
 	f.set("optimizer.learning_rate", short(rate*r.rateFactor()), "the peak, between warm-up and decay")
 	f.set("optimizer.relative", true, "that rate is relative to the scale of each layer's weights")
 	f.set("optimizer.weight_decay", 0, "the weights are to stay near the teacher's")
@@ -48,7 +48,9 @@ func (l *lossWriter) sameFeatures() {
 	l.set(l2+"weight", 0.5, "")
 }
 
-// writeHardFaces degrades a few of the student's views, which must still give the teacher's features of the clean face.
-func (r *Recipe) writeHardFaces(view string) {
-	r.file.set(view+"degrade", job.Degrade{Tiny: 0.03, Grey: 0.03, Dark: 0.03, Mask: 0.02}, "shares of poor photographs; more of them cost accuracy on good ones")
+// writeHardFaces gives both networks new backdrops, and degrades a few of the student's views, which must still give the teacher's features of the clean face.
+func (r *Recipe) writeHardFaces() {
+	f := &r.file
+	f.set("views.teacher.degrade.backdrop", 0.7, "share of the faces that get other surroundings")
+	f.set("views.student.degrade", job.Degrade{Tiny: 0.03, Grey: 0.03, Dark: 0.03, Mask: 0.02}, "shares of poor photographs; more of them cost accuracy on good ones")
 }

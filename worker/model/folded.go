@@ -18,7 +18,7 @@ func (m *Model) Folded() (*Model, error) {
 	case g.Fixed != nil:
 		return nil, fmt.Errorf("it is a vision transformer (%s), which can teach but cannot be trained", m.Config.Architecture)
 	case m.Config.Decoder > 0:
-		return nil, errors.New("it has a decoder for masks or boxes, which a student of the architecture onnx cannot have")
+		return nil, errors.New("it predicts masks or boxes, but must be a classifier or a feature extractor")
 	case m.Source != nil && m.Source.ONNX != nil:
 		file, err := m.Source.ONNX.At(m.Config.Size)
 		if err != nil {
