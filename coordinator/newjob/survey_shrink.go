@@ -81,6 +81,31 @@ func (v *surveyor) openUncut(ctx context.Context) error {
 	return nil
 }
 
+// keepReplacing lets the update of a shrunk student go on imitating the old teacher, or warns that it cannot.
+func (v *surveyor) keepReplacing(ctx context.Context) (err error) {
+	parent, changes, t := v.update.parent, v.update.changes, &v.given
+	switch {
+	case parent.Spec == nil || !parent.Spec.Student.Replaces:
+		return nil
+	case len(changes.Added)+len(changes.Dropped) > 0 || v.Teacher == None || v.file != nil:
+	case t.model != nil:
+		if v.replaces, err = shrinker.SameSpace(ctx, parent.Student, v.work.place(t.model)); err != nil {
+			return err
+		}
+	default:
+		if t.model, err = v.models.open(ctx, "the old teacher", localPath(parent.Spec.Teacher.Model), "teacher"); err != nil {
+			return fmt.Errorf("%w; name a copy with --teacher", err)
+		}
+		v.replaces = true
+	}
+	if !v.replaces {
+		v.warn("with other classes or another teacher, the student no longer takes its old teacher's place, so it needs galleries and heads of its own")
+		return nil
+	}
+	t.inherited, t.int8, t.head, t.expert = true, parent.Spec.Teacher.Quantized, false, v.supervised()
+	return nil
+}
+
 // dropForeignLabels takes the labels off the images of a student that keeps its teacher's outputs, unless they are just the teacher's classes.
 func (v *surveyor) dropForeignLabels(parts dataset.Parts) error {
 	train := parts[0]

@@ -91,7 +91,9 @@ func (v *surveyor) readUpdate(ctx context.Context) (err error) {
 	if _, err := os.Stat(filepath.Join(p.Student, "head.safetensors")); err == nil {
 		v.warn("the update continues the student without the head that was fitted to it; fit that again afterwards, or add its images")
 	}
-	if p.Extractor() {
+	if p.Extractor() && len(p.Config.Classes) > 0 {
+		v.notice("the student learned its classes from its teacher alone, so the images' labels are ignored; to learn labels, use coordinator train --start-from")
+	} else if p.Extractor() {
 		v.notice("the student is a feature extractor, so the images' labels are ignored; to give it classes, use coordinator train --start-from")
 	}
 	u.changes = Changes{From: p.Student, Parent: p.Config.Provenance.Weights, Views: v.firstViews()}
@@ -99,6 +101,9 @@ func (v *surveyor) readUpdate(ctx context.Context) (err error) {
 		return usage.Mark(err)
 	}
 	if err := v.readNewImages(ctx); err != nil {
+		return err
+	}
+	if err := v.keepReplacing(ctx); err != nil {
 		return err
 	}
 	if c := u.changes; v.Minutes == unlimited {

@@ -49,7 +49,7 @@ func (e *evaluation) commonImages(ctx context.Context) (*dataset.Dataset, []int,
 	byClass := e.job.Task.Traits().ByClass
 	if e.test != nil {
 		sums, err := e.test.Sums(ctx)
-		return e.test, subset.Where(len(sums), func(i int) bool { return !e.seen[sums[i]] && (!byClass || e.labels[i] >= 0) }), err
+		return e.test, subset.Where(len(sums), func(i int) bool { return !e.seen[sums[i]] && (!byClass || e.labels == nil || e.labels[i] >= 0) }), err
 	} else if !byClass {
 		return nil, nil, nil
 	}

@@ -42,7 +42,8 @@ func TestShrunkFaceNetwork(t *testing.T) {
 	expect(t, string(said), "enroll with the teacher")
 }
 
-// TestShrunkClassifier: one of Pupil's own classifiers is shrunk on images without its labels, and keeps its classes.
+// TestShrunkClassifier: one of Pupil's own classifiers is shrunk on images without its labels, and keeps its classes. After an update, it
+// still takes its teacher's place.
 func TestShrunkClassifier(t *testing.T) {
 	t.Parallel()
 	folder, programs := t.TempDir(), testcluster.Build(t)
@@ -60,5 +61,12 @@ func TestShrunkClassifier(t *testing.T) {
 	testfile.JSON(t, testfile.Read(t, folder+"/out/student/config.json"), &student)
 	if len(teacher.Classes) == 0 || !slices.Equal(student.Classes, teacher.Classes) {
 		t.Errorf("the student has the classes %q", student.Classes)
+	}
+
+	photograph(t, folder+"/more/new.png", testface.Face{Person: 3000, X: 8, Y: 16, Cell: 8})
+	var updated local.Summary
+	testfile.JSON(t, runIn(t, folder, programs.Coordinator, "update out more next --minutes 0.1 --set steps=2 --json"), &updated)
+	if f := updated.Fidelity; f == nil || f.Cosine < 0.9 {
+		t.Errorf("after the update: %+v", f)
 	}
 }
