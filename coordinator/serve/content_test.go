@@ -17,6 +17,7 @@ import (
 	"pupil/internal/task"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testhub"
+	"pupil/internal/tools/testmodel"
 	"pupil/storage"
 	"pupil/storage/dataset"
 	"pupil/storage/location"
@@ -130,5 +131,50 @@ func TestUploadsKeepTheirContent(t *testing.T) {
 	in.Storage = moved.Dataset.Train
 	if _, err := c.client.Submit(ctx, in); err == nil || !strings.Contains(err.Error(), "an upload that the run would write to") {
 		t.Errorf("a run in an upload: %v", err)
+	}
+}
+
+// TestUploadedTextTowers: a teacher from the hub takes its text tower to the cluster only if it reads words.
+func TestUploadedTextTowers(t *testing.T) {
+	c, ctx, hub := newCluster(t, 1), t.Context(), testhub.Use(t)
+	files := map[string][]byte{}
+	paths, _ := filepath.Glob(testmodel.Reader(t, "siglip", "../../internal/models/tokenizer/testdata/siglip") + "/*") // the pattern is valid
+	for _, path := range paths {
+		files[filepath.Base(path)] = testfile.Read(t, path)
+	}
+	u := upload.Uploader{Client: c.as(cluster.Submitter), Notice: func(string) {}, Meter: func(string, string) task.Progress { return unseen{} }}
+	info, err := u.Client.Storage(ctx)
+	if err != nil {
+		t.Fatal(err)
+	}
+	u.Storage = *info
+	reads := func(address, uploaded string) bool {
+		b, err := location.Open(ctx, uploaded)
+		if err != nil {
+			t.Fatal(err)
+		}
+		whole, err := checksum.Of(ctx, b, "model.safetensors")
+		if err != nil {
+			t.Fatalf("%s: %v", address, err)
+		}
+		return whole == sumOf(files["model.safetensors"])
+	}
+	publish := func(name string) string { return "hf://" + name + "@" + hub.Publish(name, testhub.Model{Files: files}) }
+	teacher := &job.Teacher{Model: publish("acme/first")}
+	teacher.Second.Model = publish("acme/second")
+	for _, want := range []struct {
+		head          job.Head
+		first, second bool
+	}{{job.Head{}, false, false}, {job.Head{Prompt: "a {}"}, true, false}, {job.Head{Prompt: "a {}", Detect: true, Crops: 2}, true, true}} {
+		teacher.Head = want.head
+		spec := c.submission("a").Spec
+		spec.Teacher = teacher
+		_, copies, err := u.Inputs(ctx, spec, true)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if first, second := reads(teacher.Model, copies.Teacher), reads(teacher.Second.Model, copies.Second); first != want.first || second != want.second {
+			t.Errorf("text towers: %v and %v, want %+v", first, second, want)
+		}
 	}
 }

@@ -74,7 +74,8 @@ func (u *Uploader) Inputs(ctx context.Context, s *job.Spec, hubModels bool) (_ *
 		_, there := location.Relative(*in.at, u.Storage.URL)
 		switch {
 		case hubref.Explicit(*in.at) && hubModels:
-			m := Model{*in.at, in.copy == &copies.Teacher && s.Teacher.Head.Prompt != ""}
+			readsWords := in.copy == &copies.Teacher && s.Teacher.Head.Prompt != "" || in.copy == &copies.Second && s.Teacher.Head.Crops > 0
+			m := Model{*in.at, readsWords}
 			if *in.copy = cmp.Or(u.Sent[Model{m.Address, true}], u.Sent[m]); *in.copy == "" {
 				*in.copy, err = u.hubModel(ctx, in.key, m, in.sha256)
 			}
