@@ -442,7 +442,7 @@ func printLook(w io.Writer, r *newjob.Result) {
 		parts = append(parts, fmt.Sprintf("none of these %d", r.Look.Strays))
 	}
 	sorted := count(r.Unlabelled, "unlabelled image")
-	if r.Look.Seen < r.Look.Images {
+	if r.Look.Seen < r.Look.Images || detected(r) && r.Look.Seen < r.Unlabelled { // a cluster's detector is given only a sample
 		sorted = "a sample of the " + sorted
 	}
 	sheet := r.Sheet
