@@ -24,7 +24,7 @@ func TestShrunkFaceNetwork(t *testing.T) {
 	awaitWorkers(c, 1)
 	var s local.Summary
 	c.JSON(&s, strings.Fields("train "+folder+"/photos "+folder+"/out --for-cluster --shrink 0.5 --minutes 0.1 --set steps=10 --teacher "+teacher+finder)...)
-	if f := s.Fidelity; !s.Faces || f == nil || f.Cosine < 0.99 || f.Error > 0.2 || f.MultiplyAdds > 0.5 || s.Costs.Student.Megabytes >= s.Costs.Teacher.Megabytes {
+	if f := s.Fidelity; !s.Faces || f == nil || f.Cosine < 0.99 || f.Error > 0.1 || f.MultiplyAdds > 0.5 || s.Costs.Student.Megabytes >= s.Costs.Teacher.Megabytes {
 		t.Fatalf("%+v in %+v", f, s)
 	}
 
