@@ -141,6 +141,7 @@ e2e: build ## run the end-to-end tests: clusters, faults, S3, guides, exports an
 	@if test "$$(id -u)" = 0; then $(MAKE) partitions; else echo "not root: partitions are left out"; fi
 	$(GO) test -count=1 -timeout 20m -tags e2e -run 'MinIO|Versity|Hub' ./storage/s3 ./worker ./worker/model ./internal/models/tokenizer
 	$(GO) test -count=1 -tags e2e -run ONNXRuntime ./internal/net/onnxgraph
+	$(GO) test -count=1 -tags e2e -run Chips ./worker/export
 
 .PHONY: stores
 stores: ## install MinIO and versitygw for the tests
@@ -152,6 +153,7 @@ COMPILE := $(ROOMY) $(GO) list -export -deps -test >/dev/null
 ahead: ## install and compile what e2e and check need, without running tests
 	for script in node browser opencv heif exiftool ffmpeg arm64; do .ci/$$script || exit 1; done
 	.ci/pinned samples
+	.ci/pinned chips
 	$(MAKE) stores
 	$(COMPILE) $(NOASM)
 	GOARCH=arm64 $(COMPILE) ./internal/kernel/...

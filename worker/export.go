@@ -38,6 +38,8 @@ func exportCommand() *cobra.Command {
 			"Images of other proportions get squashed, and so get other answers than from predict. That does not happen\n" +
 			"in a web page, or with --shape any, which OpenCV and TensorFlow Lite lack.\n" +
 			"Masks are each pixel's probabilities. Boxes are decoded, with scores and classes; OpenCV cannot do that.\n\n" +
+			"--for micro writes a network for chips without floating point, and --precision integer writes the same one for\n" +
+			"tflite or onnxruntime. It takes the pixels less 128, and leaves the decoding of masks and boxes to the sample code.\n\n" +
 			"Export prints the file's size, its accuracy on the run's held-out images or on --images, and sample code.\n\n" +
 			"STUDENT is the folder or URL of a student (config.json and model.safetensors).",
 		Example: "  worker export runs/one/student --out student.onnx\n" +
@@ -48,12 +50,16 @@ func exportCommand() *cobra.Command {
 			"  worker export runs/one/student --for tflite --novelty class --out model.tflite\n" +
 			"  worker export runs/cells/student --for tflite --shape 640x480 --out model.tflite\n" +
 			"  worker export runs/one/student --rename tulip=Tulpe --rename rose=Rose --out student.onnx\n" +
+			"  worker export runs/one/student --for micro --out model/\n" +
 			"  worker export runs/one/student --for browser --out page/\n" +
 			"  worker export runs/one/student --out s3://models/student.safetensors",
 		Args: config.Args(1, "a student's folder"),
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			f := cmd.Flags()
 			o.Fold, o.Threshold, o.Resized = given(cmd, "fold", f.GetBool), given(cmd, "threshold", f.GetFloat64), f.Changed("size")
+			if !f.Changed("precision") {
+				o.Precision = ""
+			}
 			if o.Labels, err = labelsOf(&labels); err != nil {
 				return err
 			}
@@ -77,13 +83,14 @@ func exportCommand() *cobra.Command {
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&o.Out, "out", "", "file or URL to write, ending in .onnx, .safetensors or the extension for --for; a folder for browser")
+	f.StringVar(&o.Out, "out", "", "file or URL to write, ending in .onnx, .safetensors or the extension for --for; a folder for browser and micro")
 	f.StringVar(&o.Head, "head", "", "classifier to include: file or URL of a head, own, or none (default: the one that worker predict uses)")
 	f.StringVar(&o.Target, "for", "", "target runtime: "+exporter.TargetNames()+" (default: any that supports ONNX opset 17)")
 	f.Bool("fold", true, "fold batch norms into the convolutions; for safetensors, only if this flag is given")
 	f.StringVar(&o.Precision, "precision", string(export.Float32),
-		"float32, or with --for also float16 (half the size) or int8 (under a third of the size, and usually faster)")
-	f.StringArrayVar(&o.Images, "images", nil, "images for measuring accuracy and calibrating int8 (repeatable; default: those of the student's run)")
+		"float32, or with --for also float16 (half the size), int8 (under a third of the size, and usually faster)\n"+
+			"or integer (no floating point at all, as --for micro always has it)")
+	f.StringArrayVar(&o.Images, "images", nil, "images for measuring accuracy and calibrating int8 or integer (repeatable; default: those of the student's run)")
 	config.Alias(f, "pictures", "images")
 	f.StringArrayVar(&o.Rename, "rename", nil, `rename a class in the exported file: OLD=NEW, or JSON {"OLD": "NEW", ...} (repeatable)`)
 	f.StringVar(&o.Novelty, "novelty", "", "detect images of none of the classes, with an extra output or an extra class: output or class (default: off)")

@@ -36,7 +36,9 @@ type Export struct {
 
 // exports are the targets of worker export, and some more forms.
 func exports() (all []Export) {
-	titles := map[string]string{"browser": "Web page", "photoprism": "PhotoPrism", "onnxruntime": "ONNX Runtime", "opencv": "OpenCV", "tflite": "TensorFlow Lite"}
+	titles := map[string]string{
+		"browser": "Web page", "micro": "Microcontroller", "photoprism": "PhotoPrism", "onnxruntime": "ONNX Runtime", "opencv": "OpenCV", "tflite": "TensorFlow Lite",
+	}
 	for _, t := range slices.Backward(target.All) { // the last are those that need no program of one's own
 		e := Export{ID: t.Name, Name: cmp.Or(titles[t.Name], t.Name), What: t.About, file: "student" + t.Ending, target: t.Name}
 		if t.Name == "tflite" {
@@ -160,7 +162,7 @@ func (s *Studio) convert(ctx context.Context, number int, e Export, folder strin
 	worker := s.command(args...)
 	worker.Out, worker.Note = &out, func(text string) { f.Notes = append(f.Notes, text) }
 	err := worker.Run(ctx)
-	if _, refused := errors.AsType[*workercmd.Refusal](err); refused && e.int8 {
+	if _, refused := errors.AsType[*workercmd.Refusal](err); refused && (e.int8 || e.target == "micro") {
 		// The run no longer finds the images to calibrate with: the folder was moved, or a cluster has trained.
 		worker.Args, f.Notes = append(args, "--images", s.project.training(number, jobFolder, dataset.SplitTrain)), nil
 		err = worker.Run(ctx)

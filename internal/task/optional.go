@@ -2,7 +2,7 @@ package task
 
 import "pupil/internal/learn/confidence"
 
-// This file holds what only some tasks can do for predict, serve, fit-head and calibrate.
+// This file holds what only some tasks can do for predict, serve, export, fit-head and calibrate.
 
 // Binned is a Task whose logits are the bins of a scale. Their names follow from the targets, and are not the labels of its predictions.
 type Binned interface {
@@ -44,4 +44,10 @@ type Inliner interface {
 type Counter interface {
 	// CalibrateByCount compares the targets of some images with the predictions for others of their kind; nil: they give no reason to leave the default.
 	CalibrateByCount(labels []string, unlabelled []Prediction) Calibration
+}
+
+// OutputReader is a Pooled task whose answers change when an integer network rounds the outputs of its Readout.
+type OutputReader interface {
+	// WithOutputs returns a prediction with the answer that those outputs give.
+	WithOutputs(p Prediction, outputs [][]float32) Prediction
 }

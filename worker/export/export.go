@@ -48,7 +48,7 @@ type Config struct {
 	NoneClass bool
 
 	Precision Precision  // of a Target's file; "": float32
-	Quantized *Quantized // for int8
+	Quantized *Quantized // for int8 and integer
 	Ranges    []Range    // for int8 without Quantized
 	Progress  func()     // called by Quantize, Calibrate and Compute after each image, from several goroutines; nil: nobody
 

@@ -26,6 +26,9 @@ const (
 
 // ONNX is the file of a network. See also Config.KeepsInterface.
 func ONNX(n *nn.Network, s *nn.State, c Config) ([]byte, error) {
+	if c.Precision == Integer {
+		return c.integerONNX()
+	}
 	c.form.pixels = c.form.pixels || c.OpenCV
 	if c.OpenCV && n.Graph().Fixed != nil {
 		return nil, errTransformer
@@ -53,10 +56,17 @@ func ONNX(n *nn.Network, s *nn.State, c Config) ([]byte, error) {
 // TFLite is the file of a network for TensorFlow Lite (LiteRT). It takes images, uint8 [1, size, size, channels] with pixels of 0 to 255,
 // and gives probabilities [1, classes], or without a classifier features [1, width], both float32. For tags it gives scores instead, and for a number
 // value and range. For masks it takes the shape of Config.Input and gives probabilities [1, height, width, classes], and for boxes what
-// TensorFlow's detectors give: boxes, classes, scores and count.
+// TensorFlow's detectors give: boxes, classes, scores and count. With the precision Integer all tensors are int8, and maps are not decoded.
 func TFLite(n *nn.Network, s *nn.State, c Config) ([]byte, error) {
 	if c.AnyShape {
 		return nil, errOneShape
+	}
+	if c.Precision == Integer {
+		f, err := c.integerTFLite()
+		if err != nil {
+			return nil, err
+		}
+		return f.Data, nil
 	}
 	g, err := c.lowered(n, s)
 	if err != nil {

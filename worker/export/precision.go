@@ -13,6 +13,7 @@ import (
 	"pupil/internal/net/encode"
 	"pupil/internal/net/graph"
 	"pupil/internal/net/infer"
+	"pupil/internal/net/integer"
 	"pupil/internal/net/quantize"
 	"pupil/worker/nn"
 )
@@ -25,6 +26,7 @@ const (
 	Float32 Precision = "float32"
 	Float16 Precision = "float16" // weights; what is computed of them is float32
 	Int8    Precision = "int8"    // weights and what is computed; see Quantized.Spared. It needs Config.Quantized
+	Integer Precision = "integer" // int8 from the input, which is the pixels less 128, to the outputs. It needs Config.Quantized
 )
 
 // Range is from the least to the greatest value that a layer gives.
@@ -41,6 +43,8 @@ func Pixels(images []float32, m nn.ModelConfig) []byte {
 	}
 	return out
 }
+
+var errNoImages = errors.New("export: there are no images to calibrate with")
 
 var errTransformer = errors.New("a vision transformer can be exported only as safetensors or as float32 ONNX (also for onnxruntime and photoprism); " +
 	"for other runtimes and smaller files, train a student from it: coordinator init IMAGES JOB --teacher MODEL")
@@ -76,7 +80,7 @@ func (c *Config) lower(n *nn.Network, s *nn.State) (*graph.Graph, error) {
 	case Float16:
 		return g.MapWeights(encode.AsFloat16), nil
 	case Int8:
-		if q := c.Quantized; q != nil && q.steps > c.steps() {
+		if q := c.Quantized; q != nil && (q.steps > c.steps() || q.integer != nil) {
 			return nil, errors.New("export: int8: the network was quantized for another target; give Quantize the Config of Target.Adapt")
 		} else if q != nil {
 			return q.net, nil
@@ -100,8 +104,9 @@ func (c *Config) steps() float32 {
 
 // Quantized is a network in int8, with the classifier and for the target of the Config that it was made with.
 type Quantized struct {
-	net   *graph.Graph
-	steps float32
+	net     *graph.Graph
+	steps   float32
+	integer *integer.Network // nil for int8
 }
 
 // Quantize uses QuantizeImages at most, and reports progress QuantizePasses times for each.
@@ -113,8 +118,11 @@ const (
 // Spared is the share of the multiply-adds that are done in float32: those of the layers that int8 would spoil.
 func (q *Quantized) Spared() float64 { return quantize.Spared(q.net) }
 
-// Quantize makes what int8 needs, from images of the kind that the student will see: [size, size, channels], 0 to 255.
+// Quantize makes what int8 needs, or the Config's precision Integer, from images of the kind that the student will see: [size, size, channels], 0 to 255.
 func Quantize(n *nn.Network, s *nn.State, c Config, images [][]byte) (*Quantized, error) {
+	if c.Precision == Integer {
+		return c.quantizeInteger(n, s, images)
+	}
 	c.Precision = Float32
 	g, err := c.lowered(n, s)
 	if err != nil {
@@ -123,7 +131,7 @@ func Quantize(n *nn.Network, s *nn.State, c Config, images [][]byte) (*Quantized
 	if g, err = quantize.Int8(g, quantize.Config{Images: images, Most: c.steps(), Progress: c.Progress}); err != nil {
 		return nil, fmt.Errorf("export: int8: %w", err)
 	}
-	return &Quantized{g, c.steps()}, nil
+	return &Quantized{net: g, steps: c.steps()}, nil
 }
 
 // Calibrate finds the Ranges of plain rounding to int8, from images as Quantize takes them. That is quicker than Quantize, and far less exact for
@@ -135,7 +143,7 @@ func Calibrate(n *nn.Network, s *nn.State, c Config, images [][]byte) ([]Range, 
 		return nil, err
 	}
 	if len(images) == 0 {
-		return nil, errors.New("export: there are no images to calibrate with")
+		return nil, errNoImages
 	}
 	var values []int
 	for _, o := range g.Ops {
@@ -159,6 +167,9 @@ func Compute(n *nn.Network, s *nn.State, c Config, images [][]byte) ([][]float32
 
 // ComputeFeatures is Compute that also gives the pooled features, [images, width]. Those of a network with a decoder are 0.
 func ComputeFeatures(n *nn.Network, s *nn.State, c Config, images [][]byte) (outputs [][]float32, features []float32, err error) {
+	if c.Precision == Integer {
+		return c.computeInteger(images, n.Features())
+	}
 	g, err := c.lower(n, s)
 	if err != nil {
 		return nil, nil, err

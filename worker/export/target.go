@@ -20,6 +20,7 @@ type Target struct {
 	OpenCV  bool   // see Config
 	form    form
 	Shorter []Precision // besides float32
+	Only    Precision   // the one that the target takes, in place of those; "": it takes float32
 	encode  func(*nn.Network, *nn.State, Config) ([]byte, error)
 	files   func(*nn.Network, *nn.State, Config) ([]File, error) // of a folder
 	usage   func(c *Config, file, names string) string           // names is Python for the list of classes
@@ -33,12 +34,13 @@ type File struct {
 
 // Targets are all that there are. Files without a target are ONNX as any program with opset 17 takes it, or safetensors.
 func Targets() (all []Target) {
-	both := []Precision{Float16, Int8}
+	both, every := []Precision{Float16, Int8}, []Precision{Float16, Int8, Integer}
 	writers := map[string]Target{
 		"opencv":      {Labels: "*.txt", OpenCV: true, encode: ONNX, usage: (*Config).openCVUsage},
 		"photoprism":  {Labels: "labels.txt", form: form{pixels: true, photoPrism: true}, Shorter: both, encode: ONNX, usage: (*Config).photoPrismUsage},
-		"onnxruntime": {Labels: "*.txt", form: form{pixels: true, bytes: true}, Shorter: both, encode: ONNX, usage: (*Config).onnxRuntimeUsage},
-		"tflite":      {Labels: "labelmap.txt", Loaded: "model.tflite", Shorter: both, encode: TFLite, usage: (*Config).liteRTUsage},
+		"onnxruntime": {Labels: "*.txt", form: form{pixels: true, bytes: true}, Shorter: every, encode: ONNX, usage: (*Config).onnxRuntimeUsage},
+		"tflite":      {Labels: "labelmap.txt", Loaded: "model.tflite", Shorter: every, encode: TFLite, usage: (*Config).liteRTUsage},
+		"micro":       {Only: Integer, files: firmware, usage: (*Config).microUsage},
 		"browser":     {form: form{page: true}, Shorter: []Precision{Float16}, files: web, usage: (*Config).browserUsage},
 	}
 	for _, t := range target.All {

@@ -30,14 +30,18 @@ func Usage(file string, c Config) string {
 	)
 }
 
-// Usage is a few lines that run what Files writes, in its folder: Python for image.jpg, HTML for a page, or YAML for PhotoPrism.
+// Usage is a few lines that run what Files writes, in its folder: Python for image.jpg, HTML for a page, C++ for firmware, or YAML for PhotoPrism.
 func (t *Target) Usage(file string, c Config) string {
 	file = path.Base(file)
 	return t.usage(&c, file, fmt.Sprintf(`open(%q, encoding="utf-8").read().splitlines()`, t.LabelsOf(file)))
 }
 
 func (c *Config) onnxRuntimeUsage(file, names string) string {
-	return lines("import numpy as np, onnxruntime", c.readImage(), fmt.Sprintf("net = onnxruntime.InferenceSession(%q)", file), c.runSession("pixels"), c.printAnswer(names))
+	run := c.runSession("pixels")
+	if c.Quantized.Integer() != nil {
+		run = lines(fmt.Sprintf("outputs = net.run(None, {%q: %s})", Images, lessHalf), c.readIntegers())
+	}
+	return lines("import numpy as np, onnxruntime", c.readImage(), fmt.Sprintf("net = onnxruntime.InferenceSession(%q)", file), run, c.printAnswer(names))
 }
 
 func (c *Config) liteRTUsage(file, names string) string {
@@ -47,13 +51,18 @@ func (c *Config) liteRTUsage(file, names string) string {
 	if own := c.exported().FetchLiteRT; own != nil {
 		fetch = own(`[net.get_tensor(output["index"])[0] for output in net.get_output_details()]`)
 	}
+	input := "pixels"
+	if c.Quantized.Integer() != nil {
+		const dequantize = `outputs = [(net.get_tensor(o["index"]) - float(o["quantization"][1])) * o["quantization"][0] for o in net.get_output_details()]`
+		input, fetch = lessHalf, lines(dequantize, c.readIntegers())
+	}
 	return lines(
 		"import numpy as np",
 		"from ai_edge_litert.interpreter import Interpreter",
 		c.readImage(),
 		fmt.Sprintf("net = Interpreter(%q)", file),
 		"net.allocate_tensors()",
-		`net.set_tensor(net.get_input_details()[0]["index"], pixels)`,
+		`net.set_tensor(net.get_input_details()[0]["index"], `+input+")",
 		"net.invoke()",
 		fetch,
 		c.printAnswer(names),

@@ -17,6 +17,7 @@ const places = {
   browser: { name: "Web page", language: "JavaScript", files: { browser: "" } },
   server: { name: "Computer", language: "Python", files: { onnxruntime: "ONNX Runtime", onnx: "Plain ONNX", opencv: "OpenCV" } },
   board: { name: "Small board", language: "Python", files: { "tflite-int8": phone["tflite-int8"], "tflite": phone.tflite } },
+  micro: { name: "Microcontroller", language: "C++", files: { micro: "" }, note: "This code has not been run on a real chip." },
   pupil: { name: "Pupil", language: "Command line", files: { pupil: "" } },
   photoprism: { name: "PhotoPrism", language: "YAML", files: { photoprism: "" } },
 };

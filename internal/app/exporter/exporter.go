@@ -3,6 +3,7 @@ package exporter
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"image"
@@ -23,9 +24,9 @@ import (
 
 // Options say what is exported. Errors call them by the command's flags.
 type Options struct {
-	Out       string // a file or a URL; a folder for a web page
-	Target    string // the runtime; "": plain ONNX or safetensors
-	Precision string
+	Out       string   // a file or a URL; a folder for a web page or firmware
+	Target    string   // the runtime; "": plain ONNX or safetensors
+	Precision string   // "": float32, or the only one that the target takes
 	Fold      *bool    // whether batch norms are folded; nil: all but safetensors files fold them
 	Head      string   // as inference.Choice has it, or inference.NoHead
 	Rename    []string // OLD=NEW, or JSON objects of old and new names
@@ -69,16 +70,19 @@ func New(c inference.Console, o Options) (*Exporter, error) {
 	precisions, with := []export.Precision{export.Float32}, "without --for"
 	if e.target != nil {
 		precisions, with = append(precisions, e.target.Shorter...), "with --for "+e.Target
+		if e.target.Only != "" {
+			precisions = []export.Precision{e.target.Only}
+		}
 	}
-	switch {
+	switch e.Precision = cmp.Or(e.Precision, string(precisions[0])); {
 	case o.Fold != nil && !*o.Fold && e.target != nil && !e.target.Unfolds():
 		return nil, usage.Errorf("--fold=false is only for plain ONNX; --for %s always folds batch norms", e.Target)
 	case o.Novelty != "" && o.Novelty != AsOutput && o.Novelty != AsClass:
 		return nil, usage.Errorf("--novelty is %q; give %s or %s", o.Novelty, AsOutput, AsClass)
-	case !slices.Contains(precisions, export.Precision(o.Precision)):
+	case !slices.Contains(precisions, export.Precision(e.Precision)):
 		return nil, usage.Errorf("--precision is %q; %s it must be one of %v", o.Precision, with, precisions)
 	}
-	return e, nil
+	return e, e.checkInteger()
 }
 
 // TargetNames lists the runtimes for people.
@@ -119,6 +123,8 @@ func (e *Exporter) chooseTarget() error {
 		return usage.Errorf("--for is %q; it must be one of %s", e.Target, TargetNames())
 	case e.Out == "":
 		return usage.Errorf("--for %s needs --out", e.Target)
+	case t.Only != "" && e.ending == ".tflite":
+		return usage.Errorf("--out is %q, but --for %s writes a folder; for that file alone, use --for tflite --precision %s", e.Out, e.Target, t.Only)
 	case t.Ending != "" && e.ending != t.Ending:
 		return usage.Errorf("--out is %q; --for %s writes a file that ends in %s", e.Out, e.Target, t.Ending)
 	}
@@ -126,12 +132,15 @@ func (e *Exporter) chooseTarget() error {
 	return nil
 }
 
-// page reports whether the export is a web page, and so Out a folder.
-func (e *Exporter) page() bool { return e.target != nil && e.target.Ending == "" }
+// folder reports whether Out is a folder.
+func (e *Exporter) folder() bool { return e.target != nil && e.target.Ending == "" }
+
+// page reports whether the export is a web page.
+func (e *Exporter) page() bool { return e.folder() && !e.integer() }
 
 // open returns where the files go: a bucket, and the name of the first file unless they make a folder.
 func (e *Exporter) open(ctx context.Context) (b storage.Bucket, key string, err error) {
-	if !e.page() {
+	if !e.folder() {
 		return inference.OpenObject(ctx, e.Out)
 	}
 	b, err = inference.OpenBucket(ctx, e.Out)
@@ -159,24 +168,31 @@ func (e *Exporter) Export(ctx context.Context, m *student.Model) (*Summary, erro
 	if e.plainONNX() && m.Network.Graph().Interface != nil {
 		s.describeInterface(c)
 	}
+	if s.Quality, err = e.measure(ctx, m, &c, trained); err != nil {
+		return nil, err
+	}
 	if s.Usage = export.Usage(key, c); e.target != nil {
 		s.Usage = e.target.Usage(key, c)
 	}
-	if e.target != nil && e.target.Name == phoneTarget {
+	if e.target != nil && e.target.Name == phoneTarget && !e.integer() {
 		e.fitPhones(key, &c, s)
-	}
-	if s.Quality, err = e.measure(ctx, m, &c, trained); err != nil {
-		return nil, err
 	}
 	files, err := e.encode(key, m, c)
 	if err != nil {
 		return nil, err
 	}
-	for _, f := range files {
-		s.Bytes += len(f.Data)
+	for i, f := range files {
+		if i == 0 || e.page() {
+			s.Bytes += len(f.Data)
+		}
 	}
-	if !e.page() && len(files) > 1 { // the second one has the classes' names
-		s.Bytes, s.Labels = len(files[0].Data), strings.TrimSuffix(s.File, files[0].Name)+files[1].Name
+	if net := c.Quantized.Integer(); net != nil {
+		if err := e.describeInteger(net, s); err != nil {
+			return nil, err
+		}
+	}
+	if !e.folder() && len(files) > 1 { // the second one has the classes' names
+		s.Labels = strings.TrimSuffix(s.File, files[0].Name) + files[1].Name
 		if err := checkLabelFile(ctx, b, files[0], files[1]); err != nil {
 			return nil, err
 		}
@@ -199,6 +215,9 @@ func (e *Exporter) Config(ctx context.Context, m *student.Model) (c export.Confi
 	}
 	if e.target != nil {
 		c = e.target.Adapt(c)
+	}
+	if m.State.Ranges != nil && !e.integer() && e.ending != safetensors {
+		e.console.Note("the student was trained for integers; to export that network, use --for micro, or --precision integer with tflite or onnxruntime")
 	}
 	standIn, err := m.StandIn(ctx)
 	if err != nil {

@@ -17,7 +17,7 @@ import (
 	"pupil/worker/student"
 )
 
-// measure runs the file's network on the sample. For int8 it first quantises the Config. trained are the names that the classes had before they were renamed.
+// measure runs the file's network on the sample. For int8 and integer it first quantises the Config. trained are the classes' names before any renaming.
 //
 // A student that has learned the held-out images cannot be measured on them. The network from before that is converted in the same way and stands in.
 func (e *Exporter) measure(ctx context.Context, m *student.Model, c *export.Config, trained []string) (Quality, error) {
@@ -39,7 +39,7 @@ func (e *Exporter) measure(ctx context.Context, m *student.Model, c *export.Conf
 		}
 		standIn.Detector = cmp.Or(own, c.Detector)
 	}
-	if c.Precision == export.Int8 {
+	if c.Precision == export.Int8 || e.integer() {
 		if _, err := e.measureNetwork(ctx, m, c, trained); err != nil {
 			return Quality{}, err
 		}
@@ -55,13 +55,17 @@ func (e *Exporter) measureNetwork(ctx context.Context, m *student.Model, c *expo
 	if c.Precision == export.Float32 && len(trained) == 0 {
 		return Quality{}, nil
 	}
-	s, err := e.sample(ctx, m, c.Classes()[:len(trained)], trained)
+	calibrates := c.NeedsImages(m.Network, m.State)
+	s, err := e.sample(ctx, m, c.Classes()[:len(trained)], trained, calibrates)
 	switch {
 	case err != nil:
 		return Quality{}, err
 	case len(s.pixels) > 0:
-	case c.Precision == export.Int8:
-		return Quality{}, usage.Errorf("--precision %s needs images for calibration; give a folder of them with --images", export.Int8)
+	case calibrates:
+		return Quality{}, usage.Errorf("--precision %s needs images for calibration; give a folder of them with --images", c.Precision)
+	case e.integer():
+		c.Quantized, err = export.Quantize(m.Network, m.State, *c, nil)
+		return Quality{}, err
 	case c.Precision == export.Float16:
 		e.console.Note(fmt.Sprintf("use --images FOLDER to measure how much accuracy %s costs", c.Precision))
 		fallthrough
@@ -198,15 +202,18 @@ const fewImages = 50
 func (t *trial) reduce(before pass) (r *Reduction, after pass, err error) {
 	c, s := t.config, t.sample
 	quantised := c.Precision == export.Int8
-	if quantised {
-		if len(s.calibration) < fewImages && !t.model.Dense() {
-			t.meter.Note(fmt.Sprintf("%s should be calibrated on at least 100 images, but there are only %d", export.Int8, len(s.calibration)))
+	if quantised || t.integer() {
+		if s.calibration != nil && len(s.calibration) < fewImages && !t.model.Dense() {
+			t.meter.Note(fmt.Sprintf("%s should be calibrated on at least 100 images, but there are only %d", c.Precision, len(s.calibration)))
 		}
 		if c.Quantized, err = export.Quantize(t.model.Network, t.model.State, *c, s.calibration); err != nil {
 			return nil, after, err
 		}
 	}
 	if after, err = t.compute(*c); err != nil {
+		return nil, after, err
+	}
+	if err := t.reread(&after, c.Quantized.Integer()); err != nil {
 		return nil, after, err
 	}
 	r = &Reduction{Precision: c.Precision, Images: len(s.pixels), HeldOut: s.heldOut}
@@ -223,6 +230,9 @@ func (t *trial) reduce(before pass) (r *Reduction, after pass, err error) {
 	}
 	if r.Before-r.After > 0.02 && quantised {
 		t.meter.Note(fmt.Sprintf("%s costs accuracy; --precision %s hardly does", export.Int8, export.Float16))
+	}
+	if r.Before-r.After > 0.02 && t.integer() && t.model.State.Ranges == nil {
+		t.meter.Note("rounding costs this student accuracy, because it was not trained for integers")
 	}
 	return r, after, nil
 }

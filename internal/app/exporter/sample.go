@@ -27,13 +27,13 @@ type sample struct {
 	heldOut bool
 	total   int // of which the images are a part; 0: they are all
 
-	calibration [][]byte // for int8 only
+	calibration [][]byte // nil: the precision needs none
 }
 
 // sample reads the images to measure and calibrate with; there may be none. The user's labels may have the classes' new names or their trained ones.
-func (e *Exporter) sample(ctx context.Context, m *student.Model, renamed, trained []string) (sample, error) {
+func (e *Exporter) sample(ctx context.Context, m *student.Model, renamed, trained []string, calibrates bool) (sample, error) {
 	if len(e.Images) == 0 {
-		s, err := e.sampleOfRun(ctx, m)
+		s, err := e.sampleOfRun(ctx, m, calibrates)
 		s.names = trained
 		return s, err
 	}
@@ -56,14 +56,14 @@ func (e *Exporter) sample(ctx context.Context, m *student.Model, renamed, traine
 			}
 		}
 	}
-	if e.Precision == string(export.Int8) {
+	if calibrates {
 		s.calibration = s.pixels
 	}
 	return s, err
 }
 
 // sampleOfRun measures with the run's held-out images, and calibrates with its training images.
-func (e *Exporter) sampleOfRun(ctx context.Context, m *student.Model) (s sample, err error) {
+func (e *Exporter) sampleOfRun(ctx context.Context, m *student.Model, calibrates bool) (s sample, err error) {
 	t, err := m.Training(ctx)
 	if errors.Is(err, student.ErrNoTraining) {
 		return s, nil
@@ -85,7 +85,7 @@ func (e *Exporter) sampleOfRun(ctx context.Context, m *student.Model) (s sample,
 			s = sample{}
 		}
 	}
-	if e.Precision != string(export.Int8) {
+	if !calibrates {
 		return s, context.Cause(ctx)
 	}
 	seen, err := e.read(ctx, m, images.FromDataset(t.Train, export.QuantizeImages), export.QuantizeImages)

@@ -37,6 +37,9 @@ type Summary struct {
 
 	SameInterface bool `json:"same_interface,omitempty"` // the input and outputs are those of the ONNX file that the student was made from
 
+	Arena     int      `json:"arena,omitempty"`     // bytes that an integer file needs in TensorFlow Lite Micro
+	Operators []string `json:"operators,omitempty"` // that it needs there
+
 	augment.Tones
 	Landmarks [][2]float64 `json:"landmarks,omitempty"` // to which a face must be aligned
 
@@ -62,7 +65,7 @@ type Quality struct {
 	MeasuredStep int `json:"measured_step,omitempty"` // see wire.Classifier
 }
 
-// Reduction says what float16 or int8 costs, compared with float32.
+// Reduction says what a shorter precision costs, compared with float32.
 type Reduction struct {
 	Precision export.Precision `json:"precision"`
 	Images    int              `json:"pictures"`
@@ -123,7 +126,11 @@ func (s *Summary) Print(w io.Writer) {
 	s.Quality.print(w)
 	say(s.Side > 0 && s.Reduced != nil, "the precisions were compared on images resized to %d x %d pixels", s.Width, s.Height)
 	say(s.Side > 0, "it takes whole images in their own proportions, resized to %d pixels on the shorter side", s.Side)
-	say(s.Side == 0 && s.Width > 0, "it takes whole images, resized to %d x %d pixels; for images of other proportions, choose another --shape, or any", s.Width, s.Height)
+	shapes := "another --shape, or any"
+	if s.Precision == export.Integer {
+		shapes = "another --shape"
+	}
+	say(s.Side == 0 && s.Width > 0, "it takes whole images, resized to %d x %d pixels; for images of other proportions, choose %s", s.Width, s.Height, shapes)
 	say(s.outputs != "", "%s", s.outputs)
 	say(s.makesGrey, "it takes colour images, as MediaPipe requires, and makes them grey itself; for one channel, use --for tflite")
 	say(s.page, "open index.html from that folder in a browser")

@@ -28,6 +28,8 @@ type Graph struct {
 	Outputs   map[Output]int // their values
 	Roundings []Rounding     // of each value, after Round; else nil
 	Interface *Interface     // of the ONNX file that a student was made from; nil: none
+
+	IntegerOnly bool // every operation of a rounded graph computes in int8; see package integer
 }
 
 // Shape is that of a value of one image.

@@ -20,6 +20,12 @@ func (g *Graph) Classify(weights, bias []float32) *Graph {
 // output, besides which it names the pooled features. Operation i makes value i+1. Linear layers and shortcuts become convolutions, and
 // the only activations are ReLU and ReLU6.
 func (g *Graph) Lower(output Output) *Graph {
+	lowered, _ := g.LowerTraced(output)
+	return lowered
+}
+
+// LowerTraced is Lower that also returns which value each of the graph's has become.
+func (g *Graph) LowerTraced(output Output) (*Graph, map[int]int) {
 	image := g.Values[0]
 	b := NewBuilder(image.H, image.C)
 	b.Name, b.Input, b.Graph.Fixed, b.Values[0] = g.Name, g.Input, g.Fixed, image
@@ -40,16 +46,17 @@ func (g *Graph) Lower(output Output) *Graph {
 		for i, v := range o.In {
 			o.In[i] = at[v]
 		}
-		at[o.Out] = b.lower(o, g.Values[o.Out])
+		at[o.Out] = b.Lowered(o, g.Values[o.Out])
 	}
 	if v, ok := at[g.Value(Pooled)]; ok {
 		b.Outputs[Pooled] = v
 	}
 	b.Outputs[output] = len(b.Ops)
-	return b.Graph
+	return b.Graph, at
 }
 
-func (b *Builder) lower(o Op, out Shape) int {
+// Lowered adds the operations that Lower makes of one.
+func (b *Builder) Lowered(o Op, out Shape) int {
 	in := b.Values[o.In[0]].C
 	switch o.Type {
 	case Linear:

@@ -71,6 +71,7 @@ type State struct {
 	Buffers []float32   // see Graph.Buffers
 	Fixed   [][]float32 // see Graph.Fixed; they may be read-only memory
 	Batches int64       // torch's num_batches_tracked: steps that the running statistics have seen
+	Ranges  []float32   // of the activations, from integer.Calibrate; nil: the network was not trained for integers
 }
 
 // Len is the length of the flat vector of some tensors.

@@ -33,7 +33,7 @@ func (g *Graph) Rounded(value int) bool {
 // Integer says whether an operation computes in int8. The others of a rounded graph compute in float32, from weights that are stored in int8.
 func (g *Graph) Integer(o Op) bool {
 	if slices.Contains([]Type{PReLU, Sigmoid, Normalize, AveragePool, Crop, Concat, Rearrange}, o.Type) {
-		return false
+		return g.IntegerOnly
 	}
 	return g.Rounded(o.In[0]) && g.Rounded(o.In[len(o.In)-1]) && g.Rounded(o.Out)
 }

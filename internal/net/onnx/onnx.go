@@ -25,12 +25,13 @@ type Options struct {
 	Pixels    bool // 0 to 255 go in, and one output comes out
 	Bytes     bool // they are uint8 [N, size, size, channels], not float32 [N, channels, size, size]
 	OpenCV    bool
-	Half      bool             // weights are float16
-	Refusal   encode.Refusal   // of a graph with logits
-	Readout   *graph.Graph     // required for a graph with logits; see encode.Readout
-	Map       encode.Map       // in its place, for a graph with a decoder
-	AnyShape  bool             // of such a graph: the file takes any height and width that are multiples of 32
-	Interface *graph.Interface // gives the file another's input and outputs, in place of all the above; nil: none
+	Half      bool                   // weights are float16
+	Refusal   encode.Refusal         // of a graph with logits
+	Readout   *graph.Graph           // required for a graph with logits; see encode.Readout
+	Map       encode.Map             // in its place, for a graph with a decoder
+	AnyShape  bool                   // of such a graph: the file takes any height and width that are multiples of 32
+	Interface *graph.Interface       // gives the file another's input and outputs, in place of all the above; nil: none
+	Integer   []encode.IntegerOutput // of a graph that is IntegerOnly, likewise
 	Version   string
 	Metadata  map[string]string
 }
@@ -71,6 +72,7 @@ var operations = graph.Table[func(w *writer, o graph.Op, in []string, out string
 
 	graph.Grouped: (*writer).convolution, graph.Rescale: (*writer).rescale, graph.PReLU: (*writer).prelu, graph.Activate: (*writer).activate,
 	graph.Sigmoid: plain("Sigmoid"), graph.Normalize: (*writer).normalize, graph.Crop: (*writer).crop, graph.Rearrange: (*writer).flattenMap,
+	graph.Softmax:     func(w *writer, _ graph.Op, in []string, out string) { w.pixelSoftmax(in[0], out) },
 	graph.AveragePool: func(w *writer, o graph.Op, in []string, out string) { w.node("AveragePool", in, out, window(o)...) },
 }
 
@@ -102,6 +104,8 @@ func Write(g *graph.Graph, options Options) ([]byte, error) {
 			return nil, err
 		}
 		g, begin, end = w.net, w.keptInput, w.keptOutputs
+	case g.IntegerOnly:
+		g, begin, end = integerGraph(g, w.Integer), w.integerInput, w.integerOutputs
 	case w.OpenCV:
 		w.opset = openCVOpset
 	}
@@ -113,7 +117,7 @@ func Write(g *graph.Graph, options Options) ([]byte, error) {
 		}
 		out := fmt.Sprintf("%s/%d", o.Name, o.Out)
 		operations[o.Type](w, o, in, out)
-		if !g.Integer(o) && o.Type != graph.MLP { // whose activation is in its middle
+		if !clamps(g, o) && o.Type != graph.MLP { // whose activation is in its middle
 			out = w.activation(o.Act, out)
 		}
 		w.names[o.Out] = out
@@ -125,6 +129,15 @@ func Write(g *graph.Graph, options Options) ([]byte, error) {
 		return nil, err
 	}
 	return w.model(w.opset, w.Version, w.Metadata), nil
+}
+
+// clamps reports whether rounding an operation's output does the work of its activation. A range that is shared with other values can be too wide.
+func clamps(g *graph.Graph, o graph.Op) bool {
+	if !g.IntegerOnly {
+		return g.Integer(o)
+	}
+	r := g.Roundings[o.Out]
+	return r.Zero == -128 && (o.Act != graph.ReLU6 || 254.5*r.Scale < 6)
 }
 
 // images declares the input, and returns the tensor that is value 0.
@@ -227,6 +240,8 @@ func (w *writer) params(list ...*graph.Param) (names []string) {
 		element, data := elementInt8, encode.Int8
 		if len(p.Shape) == 1 {
 			element, data = elementInt32, func(v []float32) []byte { return encode.Int32(v...) }
+		} else if w.net.IntegerOnly {
+			element, data = elementUint8, unsigned
 		}
 		w.raw(p.Name+"/quantized", element, p.Shape, data(p.Outward(p.Multiples())))
 		w.raw(p.Name+"/zero", element, p.Shape[:1], data(make([]float32, len(p.Steps))))

@@ -9,12 +9,10 @@ import (
 
 // balance rewrites a lowered graph so that each channel counts in a unit of its own, in which it fills its value's range (Nagel et al., "Data-Free
 // Quantization Through Weight Equalization and Bias Correction", 2019). The convolutions before and after a value take the units into their weights.
-// It takes the ranges of all channels, and returns those of the new graph's values.
 //
 // Hard swish does not commute with a factor. So it becomes the product of its input and a gate, ReLU6(v+3), which a depthwise convolution of 1 x 1
 // computes in the true unit.
-func balance(g *graph.Graph, ranges ranges) (*graph.Graph, []span) {
-	units := chooseUnits(g, ranges)
+func balance(g *graph.Graph, ranges Ranges, units []unit) *Plan {
 	b := graph.NewBuilder(g.Values[0].H, g.Values[0].C)
 	b.Name, b.Input, b.Outputs, b.Values[0] = g.Name, g.Input, maps.Clone(g.Outputs), g.Values[0]
 	at, spans := make([]int, len(g.Values)), []span{{0, 255}}
@@ -36,7 +34,7 @@ func balance(g *graph.Graph, ranges ranges) (*graph.Graph, []span) {
 	for output, v := range g.Outputs {
 		b.Outputs[output] = at[v]
 	}
-	return b.Graph, spans
+	return &Plan{b.Graph, spans, at, units}
 }
 
 // unit is what 1 means in each channel of a value; nil: 1.
@@ -85,7 +83,7 @@ func gate(swish graph.Op, in unit) graph.Op {
 }
 
 // chooseUnits returns the unit of each value.
-func chooseUnits(g *graph.Graph, ranges ranges) []unit {
+func chooseUnits(g *graph.Graph, ranges Ranges) []unit {
 	units := make([]unit, len(g.Values))
 	for _, members := range families(g) {
 		u := make(unit, len(ranges[members[0]]))

@@ -6,7 +6,6 @@
 package quantize
 
 import (
-	"errors"
 	"math"
 
 	"pupil/internal/base/subset"
@@ -29,22 +28,18 @@ type Config struct {
 
 // Int8 is like graph.Graph.Round. The result depends on the images and their order, but not on threads.
 func Int8(g *graph.Graph, c Config) (*graph.Graph, error) {
-	if len(c.Images) == 0 {
-		return nil, errors.New("there are no images to calibrate with")
-	}
-	c.Images = subset.Spread(c.Images, Images)
-	seen := newRanges(g)
-	if err := c.observe(g, made(g), seen.add); err != nil {
+	seen, err := c.Measure(g)
+	if err != nil {
 		return nil, err
 	}
-	seen.adjust(g)
-	g, spans := balance(g, seen)
+	plan := Balance(g, seen, 0)
+	g, c.Images = plan.Graph, subset.Spread(c.Images, Images)
 	inputs := newMoments(g)
 	if err := c.observe(g, made(g), inputs.add); err != nil {
 		return nil, err
 	}
 	round := func(most float32) *graph.Graph {
-		rounded := g.Round(func(v int) span { return spans[v] }, most)
+		rounded := g.Round(func(v int) span { return plan.Spans[v] }, most)
 		inputs.compensate(rounded, most)
 		return rounded
 	}

@@ -49,9 +49,9 @@ func outputsOf(t *testing.T, c Config, g *graph.Graph) []float32 {
 	return out
 }
 
-func rangesOf(t *testing.T, c Config, g *graph.Graph) ranges {
+func rangesOf(t *testing.T, c Config, g *graph.Graph) Ranges {
 	t.Helper()
-	r := newRanges(g)
+	r := NewRanges(g)
 	if err := c.observe(g, made(g), r.add); err != nil {
 		t.Fatal(err)
 	}
@@ -66,7 +66,8 @@ func TestBalanceKeepsTheFunction(t *testing.T) {
 			t.Fatal(err)
 		}
 		g := lowered(built, func(*graph.State) {})
-		balanced, spans := balance(g, rangesOf(t, c, g))
+		plan := Balance(g, rangesOf(t, c, g), 0)
+		balanced, spans := plan.Graph, plan.Spans
 		if d := distance(outputsOf(t, c, balanced), outputsOf(t, c, g)); !(d < 1e-4) {
 			t.Errorf("%s: the features are off by %v", name, d)
 		}

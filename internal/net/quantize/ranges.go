@@ -9,11 +9,12 @@ import (
 // span is from the least to the greatest of some numbers, and includes 0.
 type span = [2]float32
 
-// ranges are the spans of a graph's values: [value][channel]. Nothing is clipped, since the features of MobileNets depend on rare large numbers.
-type ranges [][]span
+// Ranges are the spans of a graph's values: [value][channel]. Nothing is clipped, since the features of MobileNets depend on rare large numbers.
+type Ranges [][]span
 
-func newRanges(g *graph.Graph) ranges {
-	r := make(ranges, len(g.Values))
+// NewRanges returns empty spans.
+func NewRanges(g *graph.Graph) Ranges {
+	r := make(Ranges, len(g.Values))
 	for v, s := range g.Values {
 		r[v] = make([]span, s.C)
 	}
@@ -21,7 +22,7 @@ func newRanges(g *graph.Graph) ranges {
 }
 
 // add takes the values of an image.
-func (r ranges) add(values [][]float32) {
+func (r Ranges) add(values [][]float32) {
 	for v, channels := range r {
 		for pixel := range slices.Chunk(values[v], len(channels)) {
 			for c, x := range pixel {
@@ -36,7 +37,7 @@ func (r ranges) add(values [][]float32) {
 }
 
 // adjust changes what was seen to what must be kept.
-func (r ranges) adjust(g *graph.Graph) {
+func (r Ranges) adjust(g *graph.Graph) {
 	const room = 1.5 // for values of one pixel, of which few were seen
 	for _, o := range g.Ops {
 		for c, s := range r[o.Out] {

@@ -13,6 +13,7 @@ var All = []Target{
 	{"opencv", "OpenCV's dnn module, 4.6 or later", ".onnx"},
 	{"photoprism", "PhotoPrism's labels", ".onnx"},
 	{"onnxruntime", "ONNX Runtime in apps and web pages: uint8 [N, size, size, channels]", ".onnx"},
+	{"micro", "TensorFlow Lite Micro and NPUs: an integer network, its C array and an example", ""},
 	{"tflite", "TensorFlow Lite (LiteRT): Android, iOS, Frigate", ".tflite"},
 	{"browser", "a web page that classifies images or the camera's view, without a server", ""},
 }

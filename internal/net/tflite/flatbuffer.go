@@ -78,7 +78,9 @@ type flatFile struct {
 	*flatbuffers.Builder
 	buffers, tensors, operators, codes []flatbuffers.UOffsetT
 
-	known map[[2]int32]uint32 // operators with their version
+	known  map[[2]int32]uint32          // operators with their version
+	zeros  map[int]flatbuffers.UOffsetT // vectors of zero points by their length, which tensors share; nil: each has its own
+	memory memory
 }
 
 func newFlatFile() *flatFile {
@@ -138,25 +140,40 @@ func (f *flatFile) buffer(data []byte) int {
 
 // tensor writes a Tensor and returns its number. Without data it is computed.
 func (f *flatFile) tensor(name string, shape []int, kind element, data []byte, r *rounding) int {
+	f.memory.addTensor(shape, data)
 	buffer := 0
 	if data != nil {
 		buffer = f.buffer(data)
 	}
 	var quantization any
 	if r != nil {
-		f.StartVector(8, len(r.scales), 8)
-		for range r.scales {
-			f.PrependInt64(r.zero)
-		}
-		zeros := f.EndVector(len(r.scales))
+		zeros := f.zeroPoints(r)
 		quantization = f.table(nil, nil, f.reals(r.scales...), zeros, nil, nil, r.channel)
 	}
 	f.tensors = append(f.tensors, f.table(f.integers(shape...), int8(kind), uint32(buffer), f.CreateString(name), quantization))
 	return len(f.tensors) - 1
 }
 
+// zeroPoints writes a zero point for each scale. Where there are several, they are 0.
+func (f *flatFile) zeroPoints(r *rounding) flatbuffers.UOffsetT {
+	n := len(r.scales)
+	if shared, ok := f.zeros[n]; ok {
+		return shared
+	}
+	f.StartVector(8, n, 8)
+	for range n {
+		f.PrependInt64(r.zero)
+	}
+	vector := f.EndVector(n)
+	if f.zeros != nil && n > 1 {
+		f.zeros[n] = vector
+	}
+	return vector
+}
+
 // operator writes an Operator.
 func (f *flatFile) operator(kind operator, version int32, in []int, out int, o options) {
+	f.memory.addNode(kind, in, out)
 	code, ok := f.known[[2]int32{int32(kind), version}]
 	if !ok {
 		code = uint32(len(f.codes))
@@ -179,9 +196,12 @@ func (f *flatFile) custom(name string, in, out []int, options []byte) {
 	f.operators = append(f.operators, f.table(code, f.integers(in...), f.integers(out...), nil, nil, bytes))
 }
 
-// model ends the file with a Model of one SubGraph, with our own metadata and the standard ones.
+// model ends the file with a Model of one SubGraph, with our own metadata and any standard ones.
 func (f *flatFile) model(in int, out []int, description string, own, standard []byte) []byte {
-	about := []flatbuffers.UOffsetT{f.table(f.CreateString("pupil"), uint32(f.buffer(own))), f.table(f.CreateString(metadataKey), uint32(f.buffer(standard)))}
+	about := []flatbuffers.UOffsetT{f.table(f.CreateString("pupil"), uint32(f.buffer(own)))}
+	if standard != nil {
+		about = append(about, f.table(f.CreateString(metadataKey), uint32(f.buffer(standard))))
+	}
 	graph := f.table(f.CreateVectorOfTables(f.tensors), f.integers(in), f.integers(out...), f.CreateVectorOfTables(f.operators), f.CreateString("student"))
 	root := f.table(uint32(schemaVersion), f.CreateVectorOfTables(f.codes), f.CreateVectorOfTables([]flatbuffers.UOffsetT{graph}),
 		f.CreateString(description), f.CreateVectorOfTables(f.buffers), nil, f.CreateVectorOfTables(about))

@@ -3,6 +3,8 @@ package tflite
 import (
 	"cmp"
 	"slices"
+
+	"pupil/internal/net/encode"
 )
 
 // These are the operations that only students from ONNX files have.
@@ -16,7 +18,20 @@ func (w *writer) grouped(c call) {
 }
 
 func (w *writer) prelu(c call) {
-	w.emit(c, opPReLU, 1, []int{w.floats(name(c.Out, "/slopes"), []int{1, 1, c.Weight.Len}, c.Weight.Data, false)}, 0)
+	slopes, shape := name(c.Out, "/slopes"), []int{1, 1, c.Weight.Len}
+	if w.net.Integer(c.Op) {
+		w.emit(c, opPReLU, 1, []int{w.tensor(slopes, shape, typeInt8, encode.Int8(c.Weight.Multiples()), &rounding{scales: c.Weight.Steps})}, 0)
+	} else {
+		w.emit(c, opPReLU, 1, []int{w.floats(slopes, shape, c.Weight.Data, false)}, 0)
+	}
+}
+
+// between writes a tensor between two operators of one operation.
+func (w *writer) between(c call, ending string, shape []int) int {
+	if w.net.Integer(c.Op) {
+		return w.value(name(c.Out, ending), shape, c.Out)
+	}
+	return w.tensor(name(c.Out, ending), shape, typeFloat32, nil, nil)
 }
 
 func (w *writer) averagePool(c call) {
@@ -25,8 +40,8 @@ func (w *writer) averagePool(c call) {
 
 func (w *writer) flatten(c call) {
 	if s := w.net.Values[c.In[0]]; c.Planar() {
-		planes := w.tensor(name(c.Out, "/planes"), []int{1, s.C, s.H, s.W}, typeFloat32, nil, nil)
-		w.operator(opTranspose, 1, append(c.in, w.indices(name(c.Out, "/order"), []int{0, 3, 1, 2}, 4)), planes, options{})
+		planes := w.between(c, "/planes", []int{1, s.C, s.H, s.W})
+		w.operator(opTranspose, w.version(c.Op, 2), append(c.in, w.indices(name(c.Out, "/order"), []int{0, 3, 1, 2}, 4)), planes, options{})
 		c.in[0] = planes
 	}
 	w.emit(c, opReshape, 1, []int{w.indices(name(c.Out, "/shape"), w.shape(c.Out), 4)}, 0)
@@ -43,11 +58,11 @@ func (w *writer) crop(c call) {
 	x := c.in[0]
 	if slices.Max(pads) > 0 {
 		if x = c.out; !slices.Equal(padded, out) {
-			x = w.tensor(name(c.Out, "/padded"), padded, typeFloat32, nil, nil)
+			x = w.between(c, "/padded", padded)
 		}
-		w.operator(opPad, 1, append(c.in, w.indices(name(c.Out, "/padding"), pads, 4, 2)), x, options{22, nil})
+		w.operator(opPad, w.version(c.Op, 2), append(c.in, w.indices(name(c.Out, "/padding"), pads, 4, 2)), x, options{22, nil})
 	}
 	if x != c.out {
-		w.operator(opSlice, 1, []int{x, w.indices(name(c.Out, "/first"), first, 4), w.indices(name(c.Out, "/size"), out, 4)}, c.out, options{})
+		w.operator(opSlice, w.version(c.Op, 2), []int{x, w.indices(name(c.Out, "/first"), first, 4), w.indices(name(c.Out, "/size"), out, 4)}, c.out, options{})
 	}
 }

@@ -62,6 +62,7 @@ var operations = graph.Table[func(w *writer, c call)]{
 	graph.Grouped: (*writer).grouped, graph.PReLU: (*writer).prelu, graph.AveragePool: (*writer).averagePool, graph.Crop: (*writer).crop,
 	graph.Rearrange: (*writer).flatten,
 	graph.Sigmoid:   func(w *writer, c call) { w.emit(c, opLogistic, 2, nil, 0) },
+	graph.Softmax:   func(w *writer, c call) { w.emit(c, opSoftmax, 2, nil, 9, float32(1)) },
 	graph.Normalize: func(w *writer, c call) { w.emit(c, opL2Normalization, 2, nil, 12, c.act) },
 	graph.Concat:    func(w *writer, c call) { w.emit(c, opConcatenation, 2, nil, 10, int32(3)) },
 }

@@ -24,3 +24,11 @@ func (Task) Export([]string, task.Calibration) task.Export {
 func (Task) Agreement(a, b task.Prediction) task.Agreement {
 	return task.Agreement{Distance: math.Abs(a.(Prediction).Value - b.(Prediction).Value)}
 }
+
+// WithOutputs implements task.OutputReader.
+func (Task) WithOutputs(p task.Prediction, outputs [][]float32) task.Prediction {
+	read := p.(Prediction)
+	read.Value = float64(outputs[0][0])
+	read.Range = [2]float64{min(float64(outputs[1][0]), read.Value), max(float64(outputs[1][1]), read.Value)}
+	return read
+}

@@ -1,0 +1,78 @@
+// Package micro writes the C files with which firmware runs an integer network in TensorFlow Lite Micro.
+package micro
+
+import (
+	"bytes"
+	"embed"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"text/template"
+
+	"pupil/internal/net/encode"
+	"pupil/internal/net/graph"
+	"pupil/internal/net/tflite"
+)
+
+// Sources are the names of the files.
+var Sources = []string{"model.h", "model.c", "example.cc"}
+
+// Model is what the files say.
+type Model struct {
+	*tflite.Integer
+	encode.Map
+	Graph       *graph.Graph
+	Outputs     []encode.IntegerOutput
+	Names       []string  // of the classes or tags; nil: there are none
+	Thresholds  []float64 // for each name; nil: there are none
+	Preparation []string  // lines that say how an image becomes the input
+}
+
+//go:embed *.tmpl
+var templates embed.FS
+
+// Source returns one of the Sources.
+func (m Model) Source(name string) ([]byte, error) {
+	functions := template.FuncMap{"upper": strings.ToUpper, "quoted": quoted, "float": literal, "bytes": byteRows}
+	t, err := template.New(name+".tmpl").Funcs(functions).ParseFS(templates, name+".tmpl")
+	if err != nil {
+		return nil, err
+	}
+	var text bytes.Buffer
+	err = t.Execute(&text, m)
+	return text.Bytes(), err
+}
+
+// quoted is a string literal of C. An octal escape has a fixed length, and a question mark could begin a trigraph.
+func quoted(text string) string {
+	out := []byte{'"'}
+	for _, b := range []byte(text) {
+		if b < ' ' || b > '~' || strings.IndexByte(`"\?`, b) >= 0 {
+			out = fmt.Appendf(out, `\%03o`, b)
+		} else {
+			out = append(out, b)
+		}
+	}
+	return string(out) + `"`
+}
+
+// literal is a float32 or a float64 as a float of C.
+func literal(number any) string {
+	text := fmt.Sprint(number)
+	if !strings.ContainsAny(text, ".e") {
+		text += ".0"
+	}
+	return text + "f"
+}
+
+func byteRows(data []byte) string {
+	var out []byte
+	for row := range slices.Chunk(data, 32) {
+		out = append(out, "\n  "...)
+		for _, b := range row {
+			out = append(strconv.AppendUint(out, uint64(b), 10), ',')
+		}
+	}
+	return string(out)
+}
