@@ -11,6 +11,7 @@ import (
 	"pupil/internal/net/encode"
 	"pupil/internal/net/graph"
 	"pupil/internal/net/infer"
+	"pupil/internal/net/integer"
 	"pupil/internal/net/onnx"
 	"pupil/internal/net/tflite"
 	"pupil/internal/net/train"
@@ -65,6 +66,10 @@ var consumers = map[string]func(g *graph.Graph) error{
 	"be exported to TensorFlow Lite": func(g *graph.Graph) error {
 		b, _ := bound(g)
 		_, err := tflite.Write(rounded(b.Fold().Lower(graph.Logits)), tflite.Options{Map: masks(b), Readout: classes.Task{}.Readout(make([]string, b.Shape(graph.Logits).C), nil)})
+		return err
+	},
+	"become an integer network": func(g *graph.Graph) error {
+		_, err := integer.Estimate(g, nil)
 		return err
 	},
 	"be exported for a browser": func(g *graph.Graph) error {
