@@ -82,6 +82,7 @@ func initCommand() *cobra.Command {
 			"  coordinator init photos/ smaller --teacher model/ --shrink 0.5\n" +
 			"  coordinator init photos/ flowers --small --minutes 10\n" +
 			"  coordinator init photos/ flowers --max-ms 2 --max-mb 15\n" +
+			"  coordinator init photos/ camera --flash 500kB --ram 256kB\n" +
 			"  coordinator init photos/ flowers --workers 4 --cores 16 --memory 32GB --network 10Gbit\n" +
 			"  coordinator init photos/ flowers --teacher hf://facebook/dinov2-base\n" +
 			"  coordinator init photos/ flowers --teacher none --start-from none",
@@ -128,6 +129,7 @@ func (f *jobFlags) add(flags *pflag.FlagSet, minutes string) {
 	flags.BoolVar(&c.Small, "small", false, "train a smaller, faster and less accurate student: MobileNetV3-Small at up to 160 pixels")
 	flags.Float64Var(&c.MaxMilliseconds, "max-ms", 0, "choose a student and input size that take at most this many milliseconds per image, on one core of this machine")
 	flags.Float64Var(&c.MaxMegabytes, "max-mb", 0, "choose a student whose weights take at most this many megabytes, in float32")
+	addChipFlags(flags, c)
 	flags.StringSliceVar(&c.Classes, "classes", nil, "comma-separated class names in English; the teacher labels IMAGES from these names alone (zero-shot);\n"+
 		"with --task boxes, it finds these objects; of a detector's results, they choose or name the classes, as in 'zebra=24';\n"+
 		"a class may have descriptions, as in 'cat=tabby cat|kitten', and one named other gets the images that no name fits")
@@ -173,6 +175,9 @@ func checkJobFlags(cmd *cobra.Command, c *newjob.Config) error {
 	}
 	if c.Small && c.Start != "" {
 		return config.Usagef("--small and --start-from both choose the initial weights; use only one of them")
+	}
+	if err := checkChip(cmd, c); err != nil {
+		return config.Usage(err)
 	}
 	if err := recogniseDetections(cmd.Context(), c); err != nil {
 		return config.Usage(err)

@@ -16,6 +16,10 @@ func TestShrinkRefusals(t *testing.T) {
 		"--teacher m.npy --shrink auto":        "needs a network",
 		"--teacher m --shrink 0.5 --small":     "leave out --small",
 		"--teacher m --shrink 0.5 --task tags": "keeps the teacher's outputs",
+		"--teacher m --shrink 0.5 --ram 1MB":   "use --integer",
+		"--flash 500":                          "such as 500kB",
+		"--flash 1MB --small":                  "leave out --small",
+		"--flash 1MB --integer=false":          "limit an integer network",
 	} {
 		cmd := initCommand()
 		cmd.SetOut(io.Discard)

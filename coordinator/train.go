@@ -29,7 +29,8 @@ func trainCommand() *cobra.Command {
 			"only --verbose prints. Your images are never modified.\n\n" +
 			"IMAGES can have one folder per class, a label file such as labelling tools export, or class names in the file\n" +
 			"names. If you have few labels or none, use --unlabelled or --classes.\n\n" +
-			"To make a network that you already have smaller and faster, pass it to --teacher and add --shrink.\n\n" +
+			"To make a network that you already have smaller and faster, pass it to --teacher and add --shrink.\n" +
+			"For a microcontroller or an NPU, add --integer, or give its memory with --flash and --ram.\n\n" +
 			"--minutes covers everything but downloads, from reading the images to the final evaluation. If all images have\n" +
 			"labels and the time is too short for a teacher, the student learns from the labels alone. A run that has stopped\n" +
 			"gaining on its validation images ends early.\n\n" +
@@ -43,6 +44,7 @@ func trainCommand() *cobra.Command {
 			"  coordinator train s3://bucket/photos flowers --for-cluster\n" +
 			"  coordinator train few/ flowers --unlabelled many/\n" +
 			"  coordinator train photos/ smaller --teacher model/ --shrink 0.5\n" +
+			"  coordinator train photos/ camera --flash 500kB --ram 256kB\n" +
 			"  coordinator train photos/ finder --task boxes --classes 'raccoon,cat'\n" +
 			"  coordinator train many/ flowers --classes 'rose,tulip,daisy' --about 'kinds of flowers'",
 		Args: config.Args(2, "a folder of images and a folder for the student"),

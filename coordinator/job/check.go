@@ -34,6 +34,9 @@ func (d *decoder) check(s *Spec) {
 	if d.ok("plateau.patience", "dataset.test", "dataset.validation") && s.Plateau.Patience > 0 && s.Dataset.Test == "" && s.Dataset.Validation == "" {
 		d.fault("plateau.patience", "is %d, but there is no dataset.test to measure on; add one, or remove plateau", s.Plateau.Patience)
 	}
+	if d.ok("plateau.patience", "student.integer") && s.Plateau.Patience > 0 && s.Student.Integer > 0 {
+		d.fault("plateau.patience", "is %d, which could end the run before student.integer begins to round; use cooldown instead", s.Plateau.Patience)
+	}
 	if s.Student.Replaces && d.ok("teacher", "student.projection") && d.okTerms(s, "features") &&
 		(s.Teacher == nil || s.taughtByFile() || s.FitsHead() || s.Student.Projection || !s.Uses(FeaturesPooled)) {
 		d.fault("student.replaces", "needs a teacher network without teacher.head, a loss term on pooled features, and student.projection: false; "+
@@ -256,9 +259,6 @@ func (d *decoder) checkFolded(s Student) {
 	}
 	if s.Width != 1 {
 		d.fault("student.width", "is %v, but the architecture onnx has the widths of student.init; remove it", s.Width)
-	}
-	if d.ok("student.decoder") && s.Decoder > 0 {
-		d.fault("student.architecture", "is onnx, which cannot learn masks or boxes; choose another")
 	}
 }
 

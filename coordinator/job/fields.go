@@ -309,6 +309,10 @@ func networkFields() []Field {
 				"Requires `projection: false`.",
 		},
 		{
+			Path: "student.integer", Type: TypeNumber, Unit: "fraction", Default: "0", Bounds: closed(0, 1),
+			Meaning: "Train [an integer network](chips.md): round weights and activations to int8 in this last fraction of the steps, and in the refit that follows them.",
+		},
+		{
 			Path: "student.identity_init", Type: TypeBoolean, Default: "false",
 			Meaning: "Initialise residual blocks and depthwise filters near the identity. [MobileNets learn faster](loss.md#a-mobilenet-from-random-weights).",
 		},

@@ -142,6 +142,8 @@ type Student struct {
 	Continues   bool `yaml:"continues" json:"continues,omitempty"`       // Init is an earlier student, whose classes keep their weights
 	Replaces    bool `yaml:"replaces" json:"replaces,omitempty"`         // the student keeps the teacher's feature space, and can take its place
 
+	Integer float64 `yaml:"integer" json:"integer,omitempty"` // the last share of the steps, which round weights and activations to int8
+
 	// Of masks and boxes:
 	Decoder int     `yaml:"decoder" json:"decoder,omitempty"` // stride of the map of logits
 	Pyramid int     `yaml:"pyramid" json:"pyramid,omitempty"` // channels of a decoder with residual blocks; 0: the plain decoder

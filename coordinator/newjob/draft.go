@@ -46,6 +46,7 @@ func (d draft) requirements() recipe.Requirements {
 		Train: s.train.place, Validation: s.validation.place, Test: s.test.place, Spare: s.spare.place, Partial: s.partial, Refit: s.refit, Sealed: s.sealed,
 
 		Start: d.student.start, Small: d.student.small, MaxSize: d.student.maxSize, Replaces: d.survey.replaces,
+		Integer: d.student.integer, Budgeted: d.student.budgeted,
 
 		Teacher: t.model, Int8: t.int8, Change: t.change, Second: t.second.model, SecondInt8: t.second.int8, Components: t.components,
 		Expert: t.expert, Head: t.head, Weak: t.weak, Detects: t.detects, Labelled: t.labelled, Unlabelled: t.unlabelled, Reserved: t.after,

@@ -51,6 +51,10 @@ type Config struct {
 	MaxMilliseconds float64 // that the student may take per image, on one thread of this machine; 0: any number
 	MaxMegabytes    float64 // of its model.safetensors; 0: any number
 
+	Integer bool `json:",omitempty"` // the student is trained to run in integers; Flash and RAM imply that
+	Flash   int  `json:",omitempty"` // bytes that its model.tflite may have; 0: any number
+	RAM     int  `json:",omitempty"` // bytes of its arena in TFLite Micro; likewise
+
 	Name      string // of the job; "": that of the Folder
 	Inclusive bool   // the run follows at once on this machine, and Minutes also cover Make, downloads aside
 

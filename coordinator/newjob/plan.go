@@ -58,6 +58,9 @@ func (p planner) plan(ctx context.Context) (_ *Result, err error) {
 	if d.views, err = p.chooseViews(ctx, d); err != nil {
 		return nil, err
 	}
+	if d.student, err = p.suitChip(ctx, d); err != nil {
+		return nil, err
+	}
 
 	if d.teacher, err = teachers.choose(ctx, d); err != nil {
 		return nil, err

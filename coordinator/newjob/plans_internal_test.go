@@ -85,6 +85,9 @@ func scenarios() map[string]scenario {
 		"shrink-classifier":       {Config: train(5, Config{Pictures: "few", Unlabelled: "heap", Teacher: "old/trained/student", Shrink: 0.8})},
 		"own-classifier":          {Config: train(5, Config{Pictures: "heap", Teacher: "old/trained/student"})},
 		"start-from-onnx":         {Config: train(5, Config{Pictures: "classes", Start: "wide-model", Teacher: None})},
+		"integer":                 {Config: train(5, Config{Pictures: "classes", Teacher: None, Integer: true})},
+		"chip":                    {Config: train(5, Config{Pictures: "classes", Flash: 500_000})},
+		"chip-boxes":              {Config: train(5, Config{Pictures: "boxes", Flash: 500_000, RAM: 256_000})},
 		"update":                  {Config: train(0, Config{Pictures: "old/more", Update: &Update{From: "old/trained"}})},
 		"update-new-teacher":      {Config: train(5, Config{Pictures: "old/more", Teacher: stock.DINOv2.Address(), Update: &Update{From: "old/trained"}})},
 		"update-three-splits":     {Config: train(0, Config{Pictures: "splits", Update: &Update{From: "old/trained"}})},
@@ -135,7 +138,8 @@ func publishStock(t *testing.T, without ...stock.Model) {
 	hub := testhub.Use(t)
 	for model, folder := range map[stock.Model]string{
 		stock.DINOv2: testmodel.Folder(t, "dinov2"), stock.SigLIP: testmodel.Folder(t, "siglip"), stock.OWLViT: testmodel.Folder(t, "owlvit"),
-		stock.LargeStudent: writeStudent(t, t.TempDir(), "resnet10", 128), {Name: strings.TrimPrefix(face.SFace, "hf://")}: testface.Model(t, true),
+		stock.MediumStudent: writeStudent(t, t.TempDir(), "resnet10", 96),
+		stock.LargeStudent:  writeStudent(t, t.TempDir(), "resnet10", 128), {Name: strings.TrimPrefix(face.SFace, "hf://")}: testface.Model(t, true),
 	} {
 		if slices.Contains(without, model) {
 			continue

@@ -15,6 +15,8 @@ type student struct {
 	start   *recipe.Model // nil: it starts from random weights
 	small   bool          // speed is worth some accuracy
 	maxSize int           // pixels of its input; 0: any number
+
+	integer, budgeted bool // as in recipe.Requirements
 }
 
 // chooseStudent takes the cut teacher or the user's student, or else the first stock student that is available. If none is, a job without limits starts from random weights.
@@ -48,7 +50,7 @@ func (p planner) chooseStudent(ctx context.Context, s *survey) (_ student, err e
 		}
 		return chosen, nil
 	}
-	if p.limited() {
+	if p.limited() || p.budgeted() {
 		return chosen, fmt.Errorf("no student within the limits can be downloaded: %w; %s", err, offlineAdvice("--start-from", all[0]))
 	}
 	p.fallBack("the student starts from random weights: %v. With a few thousand photographs or fewer, that costs 10 points of accuracy or more. For pretrained "+
@@ -64,6 +66,8 @@ func (c Config) students(shortlist []candidate) (all []stock.Model) {
 			all = append(all, c.weights)
 		}
 		return all
+	case c.budgeted():
+		return stock.ForChips
 	case c.Small:
 		return append([]stock.Model{stock.SmallStudent}, stock.Students...)
 	}
@@ -74,7 +78,7 @@ func (c Config) students(shortlist []candidate) (all []stock.Model) {
 func (p planner) warnLarger(d draft, r *recipe.Recipe) error {
 	w := d.requirements()
 	t := w.Teacher
-	if t == nil || w.Replaces || p.Teacher == "" || t.MultiplyAdds == 0 || w.Supervised() && !w.Expert {
+	if t == nil || w.Replaces || w.Budgeted || p.Teacher == "" || t.MultiplyAdds == 0 || w.Supervised() && !w.Expert {
 		return nil
 	}
 	spec, err := p.decode(r, nil)

@@ -17,9 +17,12 @@ import (
 
 // This file holds what a survey does differently for a student that starts from the user's own network.
 
-// checkStart refuses a network in ONNX that cannot be the student, before any image is read.
+// checkStart refuses a start that cannot be the student, before any image is read.
 func (v *surveyor) checkStart(ctx context.Context) error {
-	if v.start == nil || v.start.Architecture != arch.ONNX {
+	if v.budgeted() && v.Start == None {
+		return usage.Errorf("--flash and --ram cut a pretrained network; leave out --start-from none")
+	}
+	if v.start == nil || v.start.Architecture != arch.ONNX || v.start.Decoder > 0 {
 		return nil
 	}
 	if v.limited() {

@@ -115,7 +115,7 @@ func (s *selector) teach(ctx context.Context, d draft) (_ teaching, err error) {
 	t := &d.teacher
 	onlyAgrees := d.survey.replaces && !t.expert // so there is no accuracy to inflate
 	if test := d.split.test.place; !d.survey.sample && d.survey.update == nil && !onlyAgrees {
-		if err := errors.Join(s.warnSeen(ctx, "--teacher", t.model, test), s.warnSeen(ctx, "--start-from", d.student.start, test)); err != nil {
+		if err := errors.Join(s.warnSeen(ctx, "--teacher", t.model, test), s.warnSeen(ctx, "--start-from", cmp.Or(d.survey.start, d.student.start), test)); err != nil {
 			return *t, err
 		}
 	}

@@ -331,8 +331,11 @@ func (r *Recipe) writeStudent() {
 		f.set("student.replaces", true, "its features stay in the teacher's space, so that it can take the teacher's place")
 		f.set("student.projection", false, "")
 	}
-	if w.transfers() && !w.folded() {
+	if w.transfers() && (!w.folded() || w.pyramid() > 0) {
 		f.set("student.freeze_norms", true, "keep the pretrained batch norm statistics")
+	}
+	if share := w.rounding(); share > 0 {
+		f.set("student.integer", share, "this last fraction of the steps rounds weights and activations to int8, as the chip will")
 	}
 }
 
@@ -436,6 +439,10 @@ func (r *Recipe) writeNormalisation(view string, m *Model, why string) {
 func short(v float64) float64 { return math.Round(v*1e5) / 1e5 }
 
 func (r *Recipe) writeOptimizer() {
+	if r.request.cutForChip() {
+		r.writeChipOptimizer()
+		return
+	}
 	if r.request.Replaces {
 		r.writeShrunkOptimizer()
 		return

@@ -104,6 +104,9 @@ type Requirements struct {
 
 	Components int // of the teacher's patch features, which the student learns beside the annotations of all images; 0: none
 
+	Integer  bool // the student is to run in integers
+	Budgeted bool // Start was cut to fit a chip's memory, at its Size and with a decoder of its Pyramid
+
 	Previous *Previous // of Start, if the job continues it; else nil
 
 	// Left returns the minutes until the run must have ended, with its evaluation. nil: Minutes are the run's own.
@@ -209,7 +212,7 @@ func (r *Recipe) Fit(measured, teacher float64) (enough bool) {
 	r.write()
 	seconds := r.seconds(measured)
 	r.allowed = seconds / 60
-	return r.request.method().writeLength(r, seconds, r.step(r.plan, measured), teacher)
+	return r.request.method().writeLength(r, seconds, r.step(r.plan, measured)*r.request.slowdown(teacher), teacher/r.request.slowdown(teacher))
 }
 
 // writeEpochs gives the job as many epochs as fit into some seconds, and repeats the teacher's views where that saves time.

@@ -41,6 +41,9 @@ func (f Frame) Detail(task string) int {
 
 // scale returns the shorter side of the student's images, and the stride of its decoder.
 func (w Requirements) scale() (resize, decoder int) {
+	if w.Budgeted {
+		return w.Start.Size, BudgetStride
+	}
 	p := w.Pictures
 	resize = rounded(min(p.Frame.Detail(w.Task), max(p.Side, min(2*p.Side, usualCrop))))
 	if f := p.Frame; w.aligns() && f.Small > 0 && room*f.Large > 1 { // fewer pixels are cheaper than larger crops
@@ -67,7 +70,7 @@ func sceneNetworks(w Requirements) []network {
 	if s := w.Start; s != nil {
 		n.architecture, n.width = s.Architecture, s.Width
 	}
-	if w.transfers() {
+	if w.transfers() && !w.Budgeted {
 		n.freeze = 2
 	}
 	return []network{n}
@@ -87,7 +90,7 @@ func sceneLanes(Requirements) (images []int, batch int) { return []int{2, 4}, 12
 // pyramid returns the channels of a detector's decoder, or 0 for the plain decoder. A student that starts from a trained decoder keeps that, and its recipe.
 func (w Requirements) pyramid() int {
 	switch {
-	case w.Start != nil && w.Start.Decoder > 0:
+	case w.Budgeted, w.Start != nil && w.Start.Decoder > 0:
 		return w.Start.Pyramid
 	case w.traits().Detected && w.transfers(): // from random weights, the plain decoder learns much sooner
 		return 96
@@ -113,7 +116,7 @@ func (r *Recipe) writeDecoder() {
 	resize, decoder := w.scale()
 	f.set("student.size", r.net.size, "side of the square crops that it is trained on, in pixels")
 	f.set("student.resize", resize, "images are resized to this shorter side; raise it if small objects are missed")
-	f.set("student.aspect", math.Round(1000*min(max(w.Pictures.Frame.Aspect, 1.0/32), 32))/1000, "their usual width / height, which exports take")
+	f.set("student.aspect", w.aspect(), "their usual width / height, which exports take")
 	f.set("student.decoder", decoder, "stride of its output map")
 	if channels := w.pyramid(); channels > 0 {
 		f.set("student.pyramid", channels, "channels of its decoder")

@@ -13,7 +13,7 @@ func (w Requirements) folded() bool { return w.Start != nil && w.Start.Architect
 // foldedNetworks keep the size of their input. A cut network must repair all its layers, but another one can save time on its first stages.
 func foldedNetworks(w Requirements) []network {
 	whole := network{architecture: arch.ONNX, width: 1, size: w.Start.Size}
-	if w.Replaces || !w.Start.Deep {
+	if w.Replaces || w.Budgeted || !w.Start.Deep {
 		return []network{whole}
 	}
 	frozen := whole

@@ -190,4 +190,8 @@ type Cost struct {
 	Megabytes    float64 `json:"megabytes"`      // of its weights in float32
 	Milliseconds float64 `json:"milliseconds"`   // for one image with one thread, on the machine of the evaluation, without decoding
 	Int8         bool    `json:"int8,omitempty"` // it was timed with quantized weights
+
+	// Of a student that computes in integers, at most:
+	Flash int `json:"flash_bytes,omitempty"` // of its model.tflite
+	RAM   int `json:"ram_bytes,omitempty"`   // of its arena in TFLite Micro
 }

@@ -7,6 +7,7 @@ import (
 	"pupil/coordinator/wire"
 	"pupil/internal/base/plural"
 	"pupil/internal/net/graph"
+	"pupil/internal/net/qat"
 	nettrain "pupil/internal/net/train"
 	"pupil/worker/agent"
 	"pupil/worker/feed"
@@ -30,7 +31,11 @@ func need(j *setup.Job, live bool, stored int) (wire.Need, error) {
 	if err != nil {
 		return wire.Need{}, fmt.Errorf("student: %w", err)
 	}
-	activations, err := nettrain.Bytes(j.Student.Graph(), lane) // unlike inspect's, without those of frozen stages
+	g := j.Student.Graph()
+	if s.Student.Integer > 0 { // the last steps need the most
+		g = qat.Outline(g)
+	}
+	activations, err := nettrain.Bytes(g, lane) // unlike inspect's, without those of frozen stages
 	if err != nil {
 		return wire.Need{}, fmt.Errorf("student: %w", err)
 	}

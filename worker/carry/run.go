@@ -176,6 +176,10 @@ func (t *Trainer) openRun(ctx context.Context, a agent.Assignment) (*run, error)
 	if taught.Untaught, err = j.Untaught(ctx); err != nil {
 		return nil, err
 	}
+	rounding, err := j.Rounding(ctx)
+	if err != nil {
+		return nil, err
+	}
 	source, err := t.openSource(r, a, taught)
 	if err != nil {
 		return nil, err
@@ -186,7 +190,7 @@ func (t *Trainer) openRun(ctx context.Context, a agent.Assignment) (*run, error)
 		Epoch:   func(step int) int { return step / j.Order.StepsPerEpoch() },
 		Student: j.Student, Freeze: a.Spec.Student.Freeze, FreezeNorms: a.Spec.Student.FreezeNorms,
 		Teacher: teacher, Answers: len(answers) / images, Features: features, Loss: j.Loss, Heads: j.Heads, Scenes: j.Scenes,
-		Schedule: j.Schedule(), Refit: j.RefitSchedule(),
+		Schedule: j.Schedule(), Refit: j.RefitSchedule(), Rounding: rounding,
 		ClipNorm: a.Spec.Optimizer.ClipNorm, Collapse: train.Collapse(a.Spec.Collapse), Plateau: r.plateau(judge), Cooldown: r.cooldown(judge),
 		RankEvery: a.Spec.Health.RankEvery, CheckpointStep: a.Spec.Checkpoint.Every, BucketBytes: a.Spec.Bucket, CompareEvery: compareEvery, Source: source, Control: r.control,
 		Trace: r.control.traces(t.Tracing, tracing.Run{Name: a.Run, Digest: a.Digest, Storage: a.Storage}),

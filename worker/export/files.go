@@ -127,7 +127,9 @@ func Safetensors(n *nn.Network, s *nn.State, c Config) (*safetensors.File, error
 			}
 		}
 	} else {
-		out.Tensors = n.Export(s).Tensors
+		plain := *s
+		plain.Ranges = nil // other libraries would refuse them
+		out.Tensors = n.Export(&plain).Tensors
 		config, err := c.Model.Encode()
 		if err != nil {
 			return nil, err

@@ -3,7 +3,6 @@ package export
 import (
 	"cmp"
 	"errors"
-	"math"
 	"strconv"
 
 	"pupil/internal/net/arch"
@@ -19,12 +18,11 @@ func (c *Config) Input() (width, height int) {
 	if !c.dense() {
 		return c.Model.Size, c.Model.Size
 	}
-	shorter, aspect := float64(cmp.Or(c.Model.Resize, c.Model.Size)), cmp.Or(c.Model.Aspect, 1)
-	side := func(ratio float64) int { return arch.Multiple * int(math.Round(shorter*max(ratio, 1)/arch.Multiple)) }
+	width, height = arch.Frame(cmp.Or(c.Model.Resize, c.Model.Size), c.Model.Aspect)
 	if c.Shorter() > 0 { // it is only measured at this shape
-		return min(side(aspect), nn.MaxSize), min(side(1/aspect), nn.MaxSize)
+		return min(width, nn.MaxSize), min(height, nn.MaxSize)
 	}
-	return cmp.Or(c.Width, side(aspect)), cmp.Or(c.Height, side(1/aspect))
+	return cmp.Or(c.Width, width), cmp.Or(c.Height, height)
 }
 
 // Shorter is the side to which images are resized, in their own proportions as in worker predict, for a file of AnyShape, or for a page for masks or boxes

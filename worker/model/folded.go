@@ -3,6 +3,7 @@ package model
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"strings"
 
 	"pupil/internal/net/arch"
@@ -13,12 +14,28 @@ import (
 // Folded returns a model of the architecture onnx that computes the same and can be trained. Its norms are folded into its weights, and it has no
 // projection. If it comes from an ONNX file, its export has that file's input and outputs.
 func (m *Model) Folded() (*Model, error) {
+	if m.Config.Decoder > 0 {
+		return nil, errors.New("it predicts masks or boxes, but must be a classifier or a feature extractor")
+	}
+	return m.fold(true)
+}
+
+// Backbone is Folded as far as the pooled features, without a classifier, a decoder or an ONNX file's interface. It resizes images as Pupil's own students do.
+func (m *Model) Backbone() (*Model, error) {
+	b, err := m.fold(false)
+	if err != nil {
+		return nil, err
+	}
+	b.Config.Task, b.Config.Classes, b.Config.Landmarks, b.Config.Aspect, b.Notes = "", nil, nil, 0, nil
+	b.Config.Resize, b.Config.Rounded, b.Config.Interpolation, b.Config.Crop = 0, false, "", ""
+	return b, nil
+}
+
+func (m *Model) fold(heads bool) (*Model, error) {
 	g, lacking := m.Network.Graph(), []string(nil)
 	switch {
 	case g.Fixed != nil:
 		return nil, fmt.Errorf("it is a vision transformer (%s), which can teach but cannot be trained", m.Config.Architecture)
-	case m.Config.Decoder > 0:
-		return nil, errors.New("it predicts masks or boxes, but must be a classifier or a feature extractor")
 	case m.Source != nil && m.Source.ONNX != nil:
 		file, err := m.Source.ONNX.At(m.Config.Size)
 		if err != nil {
@@ -27,6 +44,11 @@ func (m *Model) Folded() (*Model, error) {
 		g, lacking = file.Student()
 	default:
 		g = g.Bind((*graph.State)(m.State)).Fold()
+	}
+	if !heads {
+		g = new(*g)
+		g.Outputs, g.Interface = maps.Clone(g.Outputs), nil
+		delete(g.Outputs, graph.Logits)
 	}
 	folded, err := m.listed(g, g.Interface)
 	if err != nil {

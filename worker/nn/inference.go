@@ -6,12 +6,14 @@ import (
 
 	"pupil/internal/net/graph"
 	"pupil/internal/net/infer"
+	"pupil/internal/net/qat"
 )
 
 // Frozen is a network with weights that no longer change, prepared for inference. It is immutable, and any number of Inferences share it.
 type Frozen struct {
 	network *Network
 	frozen  *infer.Frozen
+	integer *qat.Frozen // nil: it computes in float32
 }
 
 // Freeze copies the weights and running statistics that s has now.
@@ -23,7 +25,7 @@ func (n *Network) Freeze(s *State, c FreezeConfig) (*Frozen, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Frozen{n, f}, nil
+	return &Frozen{network: n, frozen: f}, nil
 }
 
 // FrozenBytes is the memory that Freeze takes.
@@ -49,6 +51,9 @@ func (f *Frozen) NewInference(c InferenceConfig) (*Inference, error) {
 	values, err := f.network.inferred(c.Also)
 	if err != nil {
 		return nil, err
+	}
+	if f.integer != nil && !slices.Contains(c.Also, FeatureMap) {
+		return &Inference{f.network.graph, f.integer.NewInference(c.Batch)}, nil
 	}
 	i, err := infer.New(f.frozen, infer.Config{Batch: c.Batch, Values: values, Slots: c.Places, Threads: c.Threads})
 	if err != nil {
@@ -76,7 +81,7 @@ func (n *Network) NewInference(s *State, batch int, also ...Output) (*Inference,
 
 // InferenceBytes is Bytes of an Inference of one thread, as NewInference makes it. It plans the memory without taking it.
 func (n *Network) InferenceBytes(batch int, also ...Output) (int64, error) {
-	i, err := (&Frozen{n, infer.Plan(n.graph, infer.FreezeConfig{})}).NewInference(InferenceConfig{Batch: batch, Also: also})
+	i, err := (&Frozen{network: n, frozen: infer.Plan(n.graph, infer.FreezeConfig{})}).NewInference(InferenceConfig{Batch: batch, Also: also})
 	if err != nil {
 		return 0, err
 	}
@@ -86,7 +91,15 @@ func (n *Network) InferenceBytes(batch int, also ...Output) (int64, error) {
 // Inference is a frozen network in evaluation mode for a fixed batch. It is not safe for concurrent use.
 type Inference struct {
 	graph     *graph.Graph
-	inference *infer.Inference
+	inference engine
+}
+
+// engine is an infer.Inference or a qat.Inference.
+type engine interface {
+	Run(images []float32) error
+	Value(v int) []float32
+	Bytes() int64
+	Close()
 }
 
 // Run computes the outputs of images [batch, height, width, channels], and returns two of them.

@@ -24,7 +24,7 @@ var prefixes = [...]string{"module.", "backbone.", "model."}
 // prefixes module., backbone. and model., in any nesting, are taken off names. F64, F16 and BF16 are converted. Every
 // parameter and running statistic must be there, with its shape, and nothing else: one error, which wraps ErrWeights,
 // counts the tensors that are missing, extra, of another shape or type, or there twice, and names ten at most.
-// num_batches_tracked is optional.
+// num_batches_tracked and activation_ranges are optional.
 // After an error s is as it was. The state of a transformer keeps the memory of f's tensors, which must not change.
 func (n *Network) Import(s *State, f *safetensors.File) error {
 	return n.importTensors(s, f.Tensors, func(string) bool { return false })
@@ -71,7 +71,7 @@ func (n *Network) Start(s *State, f *safetensors.File) (left []string, err error
 	tensors := slices.DeleteFunc(slices.Clone(f.Tensors), func(t safetensors.Tensor) bool {
 		name := bare(t.Name)
 		head := n.headOf(name)
-		return head != "" && !mine[head] || other[name]
+		return head != "" && !mine[head] || other[name] || name == rangesTensor
 	})
 	return left, n.importTensors(s, tensors, func(name string) bool {
 		head := n.headOf(name)
@@ -160,6 +160,7 @@ func (n *Network) importTensors(s *State, tensors []safetensors.Tensor, skip fun
 	for _, p := range n.graph.Fixed {
 		out.Fixed = append(out.Fixed, take(p, given, &faults))
 	}
+	out.Ranges = takeRanges(given, &faults)
 	for name, t := range given {
 		faults.add("extra", fmt.Sprintf("%s %v", name, t.Shape))
 	}
@@ -168,7 +169,7 @@ func (n *Network) importTensors(s *State, tensors []safetensors.Tensor, skip fun
 	}
 	copy(s.Params, out.Params)
 	copy(s.Buffers, out.Buffers)
-	s.Batches, s.Fixed = out.Batches, out.Fixed
+	s.Batches, s.Fixed, s.Ranges = out.Batches, out.Fixed, out.Ranges
 	return nil
 }
 
@@ -211,7 +212,7 @@ func bare(name string) string {
 }
 
 // Export writes a torchvision state_dict: names, shapes, layout and order, with num_batches_tracked. projection.weight
-// and projection.bias, if the network has them, come last.
+// and projection.bias, if the network has them, come last, followed by the activation_ranges of a student for integers.
 func (n *Network) Export(s *State) *safetensors.File {
 	f := &safetensors.File{}
 	write := func(p *graph.Param, flat []float32) {
@@ -232,6 +233,9 @@ func (n *Network) Export(s *State) *safetensors.File {
 	}
 	for i, v := range s.Fixed {
 		f.Tensors = append(f.Tensors, safetensors.FromFloat32(n.graph.Fixed[i].Name, n.graph.Fixed[i].Shape, v))
+	}
+	if s.Ranges != nil {
+		f.Tensors = append(f.Tensors, safetensors.FromFloat32(rangesTensor, []int{len(s.Ranges)}, s.Ranges))
 	}
 	return f
 }

@@ -38,7 +38,16 @@ func (j *Job) openFolded(ctx context.Context) error {
 		return fmt.Errorf("%w; set student.size to %d", err, m.Config.Size)
 	}
 	f := &folded{}
-	if f.Model, err = m.Folded(); err != nil {
+	switch {
+	case j.StudentConfig.Decoder == 0:
+		f.Model, err = m.Folded()
+	case m.Config.Decoder > 0 && m.Config.Listing != "": // an earlier student of this kind, whose decoder goes on learning
+		f.Model = new(*m)
+		f.Notes = nil
+	default:
+		f.Model, err = m.Backbone()
+	}
+	if err != nil {
 		return fmt.Errorf("%s/%s: %w", m.Folder.URL(), m.File, err)
 	}
 	f.Notes = slices.Concat(m.Notes, f.Notes)
@@ -57,6 +66,9 @@ func (f *folded) adapt(want nn.ModelConfig) (c nn.ModelConfig, err error) {
 	c.Projection, c.Embedding = want.Projection, want.Embedding
 	c.Normalize = cmp.Or(c.Normalize, &nn.Normalize{Mean: []float64{0}, Std: []float64{1}})
 	switch {
+	case want.Decoder > 0:
+		want.Listing, want.Normalize = c.Listing, c.Normalize
+		return want, nil
 	case want.Outputs == 0 && want.Projection == 0:
 		return c, nil
 	case want.Outputs > 0 && want.Outputs == c.Outputs && want.Task == c.Task && (c.Classes == nil || want.Classes == nil || slices.Equal(c.Classes, want.Classes)):
@@ -74,13 +86,18 @@ func (f *folded) adapt(want nn.ModelConfig) (c nn.ModelConfig, err error) {
 }
 
 // copyTo overwrites the parameters of a student that the network has too.
-func (f *folded) copyTo(student *nn.Network, s *nn.State) {
+func (f *folded) copyTo(student *nn.Network, s *nn.State) error {
+	if student.Config().Decoder > 0 {
+		_, err := student.Start(s, f.Network.Export(f.State))
+		return err
+	}
 	end := projectionStart(student)
 	copy(s.Params[end:], f.projection)
 	if f.newClassifier {
 		end = lastLayer(student).Weight.Offset
 	}
 	copy(s.Params[:end], f.State.Params)
+	return nil
 }
 
 // projectionStart is the number of parameters before those of the projection, which come last.

@@ -27,10 +27,12 @@ func (j *Job) optimizer(initial []float32) (optim.Optimizer, error) {
 	}
 	factors := layerFactors(g, len(stages), o.LayerDecay)
 	var groups []optim.Group
-	size := 0
+	size, heads := 0, headsStart(g)
 	for _, p := range j.Student.Params() {
 		group := optim.Group{Offset: p.Offset, Len: p.Len, Decay: p.Kind == nn.Weight && !frozen[p.Offset], Factor: factors[p.Offset]}
-		if o.Relative {
+		if o.Relative && p.Offset >= heads && !j.Spec.Student.Replaces {
+			group.Factor = headFactor
+		} else if o.Relative {
 			group.Factor = cmp.Or(group.Factor, 1) * relativeFactor(initial[p.Offset:][:p.Len], p.Len/p.Shape[0])
 		}
 		if len(p.Shape) == 4 && p.Shape[1] > 1 {
@@ -43,6 +45,19 @@ func (j *Job) optimizer(initial []float32) (optim.Optimizer, error) {
 		Name: o.Name, WeightDecay: o.WeightDecay, Momentum: o.Momentum, Nesterov: o.Nesterov,
 		TrustCoefficient: o.TrustCoefficient, Beta1: o.Betas[0], Beta2: o.Betas[1], Epsilon: o.Epsilon, Threads: j.Threads,
 	}, size, groups)
+}
+
+// headFactor takes the place of relativeFactor in the heads, whose first weights say nothing about the scale that they must reach.
+const headFactor = 0.02
+
+// headsStart is the number of parameters before those of the first layer after the pooled features.
+func headsStart(g *graph.Graph) int {
+	for _, op := range g.Ops {
+		if op.Out > g.Value(graph.Pooled) && op.Weight != nil {
+			return op.Weight.Offset
+		}
+	}
+	return graph.Len(g.Params)
 }
 
 // relativeFactor returns the learning rate factor with which a step of Adam changes each layer's outputs by a similar share. Such a step moves an output

@@ -3,6 +3,7 @@ package setup_test
 import (
 	"math"
 	"slices"
+	"strings"
 	"testing"
 
 	"pupil/worker/nn"
@@ -24,7 +25,7 @@ func TestLayerDecay(t *testing.T) {
 	}
 }
 
-// With relative rates, Adam's first step moves a layer by the root mean square of its weights, over the square root of its fan-in.
+// With relative rates, Adam's first step moves a layer by the root mean square of its weights, over the square root of its fan-in. A head has a fixed rate.
 func TestRelativeRates(t *testing.T) {
 	j, s := optimized(t, "adamw", "relative: true, weight_decay: 0")
 	before := slices.Clone(s.Model.Params)
@@ -35,6 +36,9 @@ func TestRelativeRates(t *testing.T) {
 			norm = math.Hypot(norm, float64(v))
 		}
 		got, want := float64(before[p.Offset]-s.Model.Params[p.Offset]), norm/math.Sqrt(float64(p.Len*max(64, p.Len/p.Shape[0])))
+		if strings.HasPrefix(p.Name, "projection.") {
+			want = 0.02
+		}
 		if got <= 0 || norm > 0 && math.Abs(got/want-1) > 1e-3 {
 			t.Errorf("%s moves by %g, want %g", p.Name, got, want)
 		}

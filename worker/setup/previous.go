@@ -49,7 +49,7 @@ func (j *Job) inheritLogits(ctx context.Context, s *nn.State) error {
 	if err != nil || len(old.Config.Classes) == 0 || len(j.StudentConfig.Classes) == 0 {
 		return err
 	}
-	if f := j.folded; f != nil && (!f.newClassifier || lastLayer(old.Network).Type != graph.Linear) { // it is all there, or has no weights by class
+	if f := j.folded; f != nil && j.dense() == nil && (!f.newClassifier || lastLayer(old.Network).Type != graph.Linear) { // it is all there, or has no weights by class
 		return nil
 	}
 	last := func(n *nn.Network) []*graph.Param { return []*graph.Param{lastLayer(n).Weight, lastLayer(n).Bias} }

@@ -19,6 +19,7 @@ import (
 	"pupil/internal/data/refit"
 	"pupil/internal/learn/featurefile"
 	"pupil/internal/net/arch"
+	"pupil/internal/net/integer"
 	nettrain "pupil/internal/net/train"
 	"pupil/internal/task"
 	"pupil/internal/task/tasks"
@@ -275,6 +276,11 @@ func (j *Job) buildStudent(ctx context.Context) (err error) {
 	}
 	if _, err := j.Student.Graph().Stages(s.Freeze); err != nil {
 		return fmt.Errorf("student.freeze: %w", err)
+	}
+	if s.Integer > 0 {
+		if err := integer.Check(j.Student.Graph()); err != nil {
+			return fmt.Errorf("student.integer: %w", err)
+		}
 	}
 	if j.Spec.Dataset.Faces {
 		return j.inheritLandmarks()

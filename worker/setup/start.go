@@ -48,8 +48,7 @@ func (j *Job) initialise(ctx context.Context, s *nn.State) error {
 // start copies the weights of student.init into a state. Its results are those of model.Start.
 func (j *Job) start(ctx context.Context, s *nn.State) (*weights.Normalize, []string, error) {
 	if f := j.folded; f != nil {
-		f.copyTo(j.Student, s)
-		return (*weights.Normalize)(f.Config.Normalize), f.Notes, nil
+		return (*weights.Normalize)(f.Config.Normalize), f.Notes, f.copyTo(j.Student, s)
 	}
 	o, err := j.weightsOptions(ctx, j.Spec.Student.InitSHA256, wire.InitFolder)
 	if err != nil {

@@ -23,6 +23,11 @@ func (m *Model) Cost() (*wire.Cost, error) {
 	for _, l := range m.Network.Layers() {
 		c.Megabytes += 4 * float64(l.Parameters) / 1e6
 	}
+	if m.State.Ranges != nil {
+		if c.Flash, c.RAM, err = Footprint(m.Config); err != nil {
+			return nil, err
+		}
+	}
 	began, used := time.Now(), system.ProcessorSeconds()
 	run := 0
 	for ; run < 2 || time.Since(began) < warmUp || run < runs && time.Since(began) < patience; run++ { // the first one builds the graph

@@ -79,7 +79,7 @@ func (m *Model) frozenAt(shape image.Point) (*nn.Frozen, error) {
 		if err != nil {
 			return nil, err
 		}
-		return n.Freeze(m.State, nn.FreezeConfig{Quantized: m.Int8})
+		return n.FreezeAsTrained(m.State, m.Config, nn.FreezeConfig{Quantized: m.Int8})
 	})
 }
 

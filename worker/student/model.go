@@ -148,7 +148,7 @@ func NewModel(n *nn.Network, s *nn.State, c nn.ModelConfig) (*Model, error) {
 	m := &Model{Network: n, State: s, Config: c, task: t, view: view, settled: new(atomic.Bool), shapes: new(shapes)}
 	m.frozen = sync.OnceValues(func() (*nn.Frozen, error) {
 		m.settled.Store(true)
-		return m.Network.Freeze(m.State, nn.FreezeConfig{Quantized: m.Int8})
+		return m.Network.FreezeAsTrained(m.State, m.Config, nn.FreezeConfig{Quantized: m.Int8})
 	})
 	return m, nil
 }

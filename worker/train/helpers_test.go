@@ -46,6 +46,7 @@ type world struct {
 	bucket           int // bytes; 0: by the number of gradients
 	plateau          train.Plateau
 	cooldown         train.Cooldown
+	rounding         *train.Rounding
 	refit            optim.Schedule
 	trace            func(step int) train.Trace
 }
@@ -227,7 +228,7 @@ func (w *world) config(t testing.TB, threads int, c train.Control) train.Config 
 		Batch: images, Lanes: lanes, Threads: threads, Steps: w.steps,
 		Epoch: func(int) int { return 0 }, Student: w.student, Freeze: w.freeze, FreezeNorms: w.freeze > 0,
 		Teacher: teacher, Loss: w.loss(t), Heads: w.heads, Schedule: w.schedule, ClipNorm: w.clip,
-		BucketBytes: w.bucket, Plateau: w.plateau, Cooldown: w.cooldown, Refit: w.refit,
+		BucketBytes: w.bucket, Plateau: w.plateau, Cooldown: w.cooldown, Refit: w.refit, Rounding: w.rounding,
 		Source: &source{world: w}, Control: c, Trace: w.trace,
 	}
 }

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"pupil/internal/kernel"
+	"pupil/internal/net/graph"
+	nettrain "pupil/internal/net/train"
 	"pupil/loss"
 	"pupil/worker/feed"
 	"pupil/worker/nn"
@@ -21,9 +23,10 @@ type lane struct {
 	number   int // of the job's lanes
 	size     int // images
 	warming  bool
-	training *nn.Training
-	teacher  *teacher   // nil: supervised
-	scenes   *sceneLane // nil unless the job has Scenes
+	training *nettrain.Training
+	network  *graph.Graph // of training
+	teacher  *teacher     // nil: supervised
+	scenes   *sceneLane   // nil unless the job has Scenes
 	loss     *loss.Lane
 	divide   func(n, each int, f func(from, to int)) // the graph's
 
@@ -59,9 +62,7 @@ func newLane(t *Trainer) (*lane, error) {
 		missing:    make([]int, len(t.layout.buckets)),
 	}
 	l.sent = t.sentOf(l.gradients)
-	outputs := make([]nn.Output, len(c.Heads))
-	for i, h := range c.Heads {
-		outputs[i] = h.Student
+	for _, h := range c.Heads {
 		rows := size * h.Positions(c.Student)
 		p := loss.Pair{Student: make([]float64, rows*c.Student.Width(h.Student))}
 		if c.Teacher != nil {
@@ -80,16 +81,31 @@ func newLane(t *Trainer) (*lane, error) {
 			l.pairs = append(l.pairs, sampledPair(size, p.shape.C))
 		}
 	}
-	var err error
-	l.training, err = c.Student.NewTraining(t.state.Model, nn.TrainingConfig{
-		Batch: size, Freeze: c.Freeze, FreezeNorms: c.FreezeNorms, Outputs: outputs, Loss: l.criterion,
-		Gradients: l.gradients, Statistics: l.statistics, OnGradient: l.onGradient, Places: t.places,
+	return l, l.build()
+}
+
+// build gives the lane a graph of the network that the trainer computes now, unless it has one.
+func (l *lane) build() (err error) {
+	t, c := l.trainer, &l.trainer.config
+	if l.network == t.computed.graph {
+		return nil
+	}
+	if l.training != nil {
+		l.training.Close()
+	}
+	var outputs []graph.Output
+	for _, h := range c.Heads {
+		outputs = append(outputs, graph.Output(h.Student))
+	}
+	l.training, err = nettrain.New(t.computed.graph, t.computed.weights, nettrain.Config{
+		Batch: l.size, Freeze: c.Freeze, FreezeNorms: c.FreezeNorms, Outputs: outputs, Loss: l.criterion,
+		Gradients: l.gradients, Statistics: l.statistics, OnGradient: l.onGradient, Slots: t.places,
 	})
 	if err != nil {
-		return nil, fmt.Errorf("student: %w", err)
+		return fmt.Errorf("student: %w", err)
 	}
-	l.divide = l.training.Divide
-	return l, nil
+	l.network, l.divide, l.ahead.begun = t.computed.graph, l.training.Divide, false
+	return nil
 }
 
 // among gives the lane a teacher that suits its share of the threads, as one of so many lanes.
@@ -145,6 +161,9 @@ func (l *lane) close() {
 func (l *lane) step(ctx context.Context) (err error) {
 	t := l.trainer
 	l.ctx, l.err, l.result, l.skipped, l.calls = ctx, nil, evaluated{}, 0, 0
+	if err := l.build(); err != nil {
+		return err
+	}
 	l.begin()
 	begun, err := l.take(ctx)
 	if err != nil {

@@ -26,6 +26,7 @@ type Trainer struct {
 	idleResult evaluated     // its result
 	places     chan struct{}
 	averaged   averaged
+	computed   computed
 	saver      saver
 	pending    *pending // nil between two steps
 	position   int      // the pending step's place in the job's plan, for the lanes
@@ -58,7 +59,7 @@ func New(c Config, state *State) (*Trainer, error) {
 	t.saturated = make([]int, len(t.layout.tensors))
 	t.exchange = newExchange(t.layout, state.Scales)
 	t.workspace.Share(t.places)
-	return t, nil
+	return t, t.computed.follow(state, &c)
 }
 
 // Close ends what a step under way still computes, and releases the lanes' graphs. There is no error.
@@ -215,8 +216,11 @@ func (t *Trainer) progress() float64 { return float64(t.state.Step) / float64(t.
 
 // begin lets the lanes that this worker runs compute their part of the next step, unless they do already. What they give
 // is summed as soon as the step enters a generation.
-func (t *Trainer) begin(carried []int) *pending {
+func (t *Trainer) begin(carried []int) error {
 	if t.pending == nil {
+		if err := t.computed.follow(t.state, &t.config); err != nil {
+			return err
+		}
 		t.pending = newPending(t.living, t.state.Step)
 		t.position = t.planned(t.state.Step)
 		t.exchange.begin(t.state.Scales.exponents())
@@ -228,15 +232,17 @@ func (t *Trainer) begin(carried []int) *pending {
 	if len(carried) == 0 {
 		t.pending.start(idleLane, t.takePart)
 	}
-	return t.pending
+	return nil
 }
 
 // step makes one step, or ends the one that an earlier generation has begun, and says what the workers ask for.
 func (t *Trainer) step(ctx context.Context, part Part) (agreed votes, err error) {
 	step := t.state.Step
 	ring := ringFirst + uint64(step)
-	group := newTaskGroup(ctx)
-	p := t.begin(part.Carried)
+	if err := t.begin(part.Carried); err != nil {
+		return agreed, fmt.Errorf("step %d: %w", step+1, err)
+	}
+	p, group := t.pending, newTaskGroup(ctx)
 	t.exchange.enter(&attempt{reducer: part.Reducer, step: ring, lanes: max(1, len(part.Carried)), alone: part.Size == 1, group: group})
 	if err := p.wait(group.ctx); err != nil { // some lanes may still compute
 		group.cancel(err)
@@ -292,12 +298,15 @@ func (t *Trainer) finish() error {
 	}
 	rate := t.rate(step)
 	norm, saturated, err := t.update(result.Result, rate)
+	if err == nil {
+		err = t.calibrate()
+	}
 	if err != nil {
 		return fmt.Errorf("step %d: %w", step+1, err)
 	}
 	if from, rates := t.refit(); rates.Steps > 0 && t.state.Step == from {
 		s := t.state.Student()
-		t.state.Measured = &nn.State{Params: slices.Clone(s.Params), Buffers: slices.Clone(s.Buffers), Batches: s.Batches}
+		t.state.Measured = &nn.State{Params: slices.Clone(s.Params), Buffers: slices.Clone(s.Buffers), Batches: s.Batches, Ranges: s.Ranges}
 	}
 	t.span(spanUpdate, 0, reduced)
 	progress := Progress{

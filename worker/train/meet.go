@@ -77,7 +77,7 @@ func (t *Trainer) goOn(carried []int) error {
 	}
 	err := t.carry(carried)
 	if err == nil {
-		t.begin(carried)
+		err = t.begin(carried)
 	}
 	return err
 }

@@ -80,7 +80,7 @@ func DecodeSnapshot(data []byte) (s Snapshot, err error) {
 	return s, nil
 }
 
-// Fingerprint is a checksum of what the next step computes with: weights, running statistics, prior, bases, and the step
+// Fingerprint is a checksum of what the next step computes with: weights, running statistics, prior, bases, ranges, and the step
 // itself. Replicas compare it. It detects any single flipped bit, and other differences but for one in 2^32.
 func (s *State) Fingerprint() uint64 {
 	weights := crc32.Update(0, castagnoli, bytesOf(s.Model.Params))
@@ -90,6 +90,7 @@ func (s *State) Fingerprint() uint64 {
 		rest = crc32.Update(rest, castagnoli, bytesOf(p.D))
 	}
 	rest = crc32.Update(rest, castagnoli, bytesOf(s.bases()))
+	rest = crc32.Update(rest, castagnoli, bytesOf(s.Model.Ranges))
 	return uint64(weights)<<32 | uint64(rest)
 }
 

@@ -56,7 +56,7 @@ func (s *State) Student() *nn.State {
 	if s.Average == nil {
 		return s.Model
 	}
-	return &nn.State{Params: s.Average.Params(), Buffers: s.Average.Statistics(), Batches: s.Model.Batches}
+	return &nn.State{Params: s.Average.Params(), Buffers: s.Average.Statistics(), Batches: s.Model.Batches, Ranges: s.Model.Ranges}
 }
 
 // moments are the optimiser's and the average's.

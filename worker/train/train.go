@@ -153,10 +153,11 @@ type Config struct {
 	Collapse       Collapse
 	Plateau        Plateau
 	Cooldown       Cooldown
-	RankEvery      int // the effective rank is measured every so many steps; 0: never
-	BucketBytes    int // of gradients that cross the ring together, from which a bucket takes no more; 0: by their number
-	CheckpointStep int // a checkpoint every so many steps; 0: only at the end
-	CompareEvery   int // the workers compare a checksum of their weights every so many steps; 0: only when a generation begins
+	Rounding       *Rounding // nil: the student stays in float32
+	RankEvery      int       // the effective rank is measured every so many steps; 0: never
+	BucketBytes    int       // of gradients that cross the ring together, from which a bucket takes no more; 0: by their number
+	CheckpointStep int       // a checkpoint every so many steps; 0: only at the end
+	CompareEvery   int       // the workers compare a checksum of their weights every so many steps; 0: only when a generation begins
 
 	Source  Source
 	Control Control

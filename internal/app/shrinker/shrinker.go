@@ -1,4 +1,4 @@
-// Package shrinker cuts a user's network, and saves the result as the initial weights of a student.
+// Package shrinker cuts a network to a share of its work or to a chip's memory, and saves the result as the initial weights of a student.
 package shrinker
 
 import (
@@ -47,15 +47,23 @@ func (n *Network) Notes() []string { return n.folded.Notes }
 // Measure finds out what the network can spare on a sample of a dataset. It returns the least share of the multiply-adds that a cut can keep. Save reports
 // to the same progress function.
 func (n *Network) Measure(ctx context.Context, d *dataset.Dataset, progress func(done, total int)) (least float64, err error) {
-	images, err := n.sample(ctx, d)
-	if err != nil {
-		return 0, fmt.Errorf("read a sample of the images: %w", err)
-	}
-	g := n.folded.Network.Graph().Bind((*graph.State)(n.folded.State))
-	if n.survey, err = shrink.Measure(ctx, g, images, shrink.Config{Progress: progress}); err != nil {
+	if err := n.measure(ctx, d, shrink.Config{Progress: progress}); err != nil {
 		return 0, err
 	}
 	return n.survey.Least(), nil
+}
+
+func (n *Network) measure(ctx context.Context, d *dataset.Dataset, c shrink.Config) error {
+	images, err := n.sample(ctx, d)
+	if err != nil {
+		return fmt.Errorf("read a sample of the images: %w", err)
+	}
+	n.survey, err = shrink.Measure(ctx, n.bound(), images, c)
+	return err
+}
+
+func (n *Network) bound() *graph.Graph {
+	return n.folded.Network.Graph().Bind((*graph.State)(n.folded.State))
 }
 
 // sample returns the network's inputs [images, size, size, channels] for an even sample of a dataset.

@@ -22,6 +22,18 @@ func (s *Survey) whole() plan {
 	return p
 }
 
+// smallest makes every cut that is possible.
+func (s *Survey) smallest() plan {
+	p := s.whole()
+	for i, set := range s.sets {
+		p.widths[i] = set.widths[len(set.widths)-1]
+	}
+	for _, b := range s.branches {
+		p = p.without(b)
+	}
+	return p
+}
+
 func (p plan) with(set, width int) plan {
 	p.widths = slices.Clone(p.widths)
 	p.widths[set] = width
@@ -63,20 +75,27 @@ func (s *Survey) cost(p plan, ops []int) (multiplyAdds, time int64) {
 		if !o.Filters() {
 			continue
 		}
-		filter, each := o.Weight.Len/s.net.Values[o.Out].C, int64(1)
+		each := int64(1)
 		switch o.Type {
 		case graph.Depthwise:
 			each = depthwiseTime
 		case graph.Grouped:
 			each = groupedTime
-		default:
-			filter = filter / s.net.Values[o.In[0]].C * in.C
 		}
-		channel := int64(filter) * int64(out.H*out.W)
+		channel := int64(s.filter(p, o)) * int64(out.H*out.W)
 		multiplyAdds += channel * int64(out.C)
 		time += each * channel * int64((out.C+vectorWidth-1)/vectorWidth*vectorWidth)
 	}
 	return multiplyAdds, time
+}
+
+// filter counts the weights that each output channel of a layer has.
+func (s *Survey) filter(p plan, o *graph.Op) int {
+	n := o.Weight.Len / s.net.Values[o.Out].C
+	if dense(*o) {
+		return n / s.net.Values[o.In[0]].C * s.shape(p, o.In[0]).C
+	}
+	return n
 }
 
 // share is the part of the teacher's multiply-adds that a plan keeps.
@@ -95,10 +114,14 @@ func (s *Survey) allot(share float64) (plan, error) {
 	}
 	p := s.whole()
 	for more := true; more && s.share(p) > share; {
-		p, more = s.cheapestCut(p, share)
+		excess := (s.share(p) - share) * float64(MultiplyAdds(s.net))
+		p, more = s.cheapestCut(p, func(next plan, ops []int, damage float64) float64 { return s.price(p, next, ops, damage, excess) })
 	}
 	for more := true; more; {
-		p, more = s.bestReturn(p, share)
+		p, more = s.bestReturn(p, func(wider plan) bool { return s.share(wider) <= share },
+			func(wider plan, ops []int, damage float64) float64 {
+				return s.price(wider, p, ops, damage, math.Inf(1))
+			})
 	}
 	return p, nil
 }
@@ -113,12 +136,14 @@ func (s *Survey) price(from, to plan, ops []int, damage, needed float64) float64
 	return math.Inf(1)
 }
 
+// pricing returns the damage for each unit that is saved between the current plan and another, which differs from it in some operations.
+type pricing func(other plan, ops []int, damage float64) float64
+
 // cheapestCut narrows the set or drops the branch that has the lowest price.
-func (s *Survey) cheapestCut(p plan, share float64) (best plan, found bool) {
-	excess := (s.share(p) - share) * float64(MultiplyAdds(s.net))
+func (s *Survey) cheapestCut(p plan, priceOf pricing) (best plan, found bool) {
 	best, lowest := p, math.Inf(1)
 	offer := func(next plan, ops []int, damage float64) {
-		if price := s.price(p, next, ops, damage, excess); price < lowest {
+		if price := priceOf(next, ops, damage); price < lowest {
 			best, lowest, found = next, price, true
 		}
 	}
@@ -139,8 +164,8 @@ func (s *Survey) cheapestCut(p plan, share float64) (best plan, found bool) {
 	return best, found
 }
 
-// bestReturn widens by one step the set whose last cut had the highest price, among those that stay within the share.
-func (s *Survey) bestReturn(p plan, share float64) (best plan, found bool) {
+// bestReturn widens by one step the set whose last cut had the highest price, among those that still fit.
+func (s *Survey) bestReturn(p plan, fits func(plan) bool, priceOf pricing) (best plan, found bool) {
 	best, highest := p, -1.0
 	for i, set := range s.sets {
 		at := slices.Index(set.widths, p.widths[i])
@@ -148,7 +173,7 @@ func (s *Survey) bestReturn(p plan, share float64) (best plan, found bool) {
 			continue
 		}
 		wider := p.with(i, set.widths[at-1])
-		if price := s.price(wider, p, set.ops, set.damage[p.widths[i]]-set.damage[wider.widths[i]], math.Inf(1)); price > highest && s.share(wider) <= share {
+		if price := priceOf(wider, set.ops, set.damage[p.widths[i]]-set.damage[wider.widths[i]]); price > highest && fits(wider) {
 			best, highest, found = wider, price, true
 		}
 	}

@@ -8,6 +8,7 @@
 //  3. It cuts one set or drops one branch at a time, and measures the damage to the features.
 //
 // [Survey.Cut] then chooses the cuts that do the least damage for the time they save, and refits one layer after another to the teacher's outputs.
+// [Survey.Allot] chooses them for the bytes they save on a chip instead.
 //
 // The result depends on the network, the images and the class of kernels, but not on the number of threads.
 package shrink

@@ -20,7 +20,7 @@ type moments struct {
 	products matrix // empty where only the mean is needed
 }
 
-// gather computes the moments of what the sets' readers read, and the mean of each branch.
+// gather computes the moments of what the sets' readers read and of features that may be cut, and the mean of each branch.
 func (s *Survey) gather(ctx context.Context, images [][]float32, step func()) error {
 	s.moments = map[int]*moments{}
 	for _, b := range s.branches {
@@ -30,6 +30,9 @@ func (s *Survey) gather(ctx context.Context, images [][]float32, step func()) er
 		for _, i := range set.readers {
 			s.moments[s.net.Ops[i].In[0]] = &moments{products: newMatrix(set.widths[0], set.widths[0])}
 		}
+	}
+	if v := s.net.Value(graph.Pooled); s.setOf[v] >= 0 {
+		s.moments[v] = &moments{products: newMatrix(s.net.Values[v].C, s.net.Values[v].C)}
 	}
 	a, values, sound := s.algebra(), slices.Sorted(maps.Keys(s.moments)), true
 	all := s.part(s.net, 0, values...)

@@ -1,6 +1,7 @@
 package shrink
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -99,4 +100,23 @@ func (s *Survey) rank(ctx context.Context, set *channelSet) error {
 		set.lost[width] /= set.lost[0]
 	}
 	return ctx.Err()
+}
+
+// rankFeatures orders a backbone's features by their variance over the images, since no layer reads them yet. Their damage is half of what dropping them
+// does to the cosine, because a new head finds much of a lost feature in the others.
+func (s *Survey) rankFeatures(set *channelSet) {
+	second, _ := s.moments[s.net.Value(graph.Pooled)].about(s.algebra(), graph.Op{})
+	n := len(set.order)
+	variances := make([]float64, n/set.unit)
+	for c := range n {
+		variances[c/set.unit] += max(tiny, float64(second.row(c)[c]))
+	}
+	slices.SortStableFunc(set.order, func(a, b int) int { return cmp.Compare(variances[b/set.unit], variances[a/set.unit]) })
+	kept := make([]float64, n+1)
+	for i, c := range set.order {
+		kept[i+1] = kept[i] + variances[c/set.unit]
+	}
+	for _, variance := range kept {
+		set.damage = append(set.damage, unbounded(variance/kept[n])/4)
+	}
 }

@@ -21,6 +21,7 @@ const Images = 192
 // Config has the settings of a survey and its cuts.
 type Config struct {
 	Keep     []int                 // values besides the graph's outputs that must keep their channels
+	Backbone bool                  // the network will get new heads, so its features may be cut too
 	Threads  int                   // 0: all processors
 	Progress func(done, total int) // may be nil; Measure and each Cut count separately
 }
@@ -29,6 +30,7 @@ type Config struct {
 type Survey struct {
 	net      *graph.Graph // the teacher, folded
 	outputs  []int
+	fixed    []int // the values that keep their channels
 	images   [][]float32
 	slots    chan struct{}
 	progress func(done, total int)
@@ -53,19 +55,12 @@ func Measure(ctx context.Context, g *graph.Graph, images []float32, c Config) (*
 	if err := infer.Check(g); err != nil {
 		return nil, err
 	}
-	s := &Survey{
-		outputs: append(slices.Sorted(maps.Values(g.Outputs)), c.Keep...),
-		images:  interleaved(images, g.Values[0].Len()),
-		slots:   make(chan struct{}, cmp.Or(c.Threads, runtime.GOMAXPROCS(0))), progress: c.Progress,
-	}
+	s := outline(g, c)
+	s.images, s.slots, s.progress = interleaved(images, g.Values[0].Len()), make(chan struct{}, cmp.Or(c.Threads, runtime.GOMAXPROCS(0))), c.Progress
 	s.slots <- struct{}{} // the calling goroutine's
 	if s.progress == nil {
 		s.progress = func(int, int) {}
 	}
-	s.net = g.Prune(s.outputs...).Fold()
-	s.findBlocks()
-	s.findSets()
-	s.findBranches()
 	if s.Least() == 1 {
 		return nil, errors.New("the network has too few inner channels and residual blocks to be cut")
 	}
@@ -73,6 +68,19 @@ func Measure(ctx context.Context, g *graph.Graph, images []float32, c Config) (*
 		return nil, err
 	}
 	return s, nil
+}
+
+// outline returns a survey that knows what can be cut, but not yet the damage.
+func outline(g *graph.Graph, c Config) *Survey {
+	s := &Survey{outputs: append(slices.Sorted(maps.Values(g.Outputs)), c.Keep...), fixed: c.Keep}
+	if !c.Backbone {
+		s.fixed = s.outputs
+	}
+	s.net = g.Prune(s.outputs...).Fold()
+	s.findBlocks()
+	s.findSets()
+	s.findBranches()
+	return s
 }
 
 // interleaved lists images in bit-reversed order. Some steps take only the first or the last ones, which must be a fair sample even of sorted images.
@@ -86,16 +94,7 @@ func interleaved(images []float32, size int) (list [][]float32) {
 }
 
 // Least is the smallest share that the network can be cut to, rounded up to a hundredth.
-func (s *Survey) Least() float64 {
-	p := s.whole()
-	for i, set := range s.sets {
-		p.widths[i] = set.widths[len(set.widths)-1]
-	}
-	for _, b := range s.branches {
-		p = p.without(b)
-	}
-	return math.Ceil(100*s.share(p)) / 100
-}
+func (s *Survey) Least() float64 { return math.Ceil(100*s.share(s.smallest())) / 100 }
 
 // Sketch quickly returns a network with the shapes that Cut would give, to measure its size or speed. Its weights are not refitted.
 func (s *Survey) Sketch(share float64) (*graph.Graph, error) {
@@ -103,8 +102,10 @@ func (s *Survey) Sketch(share float64) (*graph.Graph, error) {
 	if err != nil {
 		return nil, err
 	}
-	return s.finish(s.narrow(p), p), nil
+	return s.sketch(p), nil
 }
+
+func (s *Survey) sketch(p plan) *graph.Graph { return s.finish(s.narrow(p), p) }
 
 // Cut returns the network with at most a share of its multiply-adds. The graph is folded and numbers its values as the teacher does. Its tensors are only
 // in its operations, and may share memory with the teacher's.
@@ -113,6 +114,10 @@ func (s *Survey) Cut(ctx context.Context, share float64) (*graph.Graph, error) {
 	if err != nil {
 		return nil, err
 	}
+	return s.cut(ctx, p)
+}
+
+func (s *Survey) cut(ctx context.Context, p plan) (*graph.Graph, error) {
 	g := s.narrow(p)
 	if err := s.compensate(ctx, g, p); err != nil {
 		return nil, err

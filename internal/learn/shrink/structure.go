@@ -85,7 +85,7 @@ func (s *Survey) roots() []int {
 			}
 		}
 	}
-	join(0, s.outputs...)
+	join(0, s.fixed...)
 	for _, o := range s.net.Ops {
 		if uses[o.Out] > 0 && dense(o) {
 			continue
@@ -106,7 +106,7 @@ func (s *Survey) findSets() {
 			s.setOf[v] = s.setOf[root]
 			continue
 		}
-		set := &channelSet{unit: 1}
+		set := &channelSet{unit: 1, order: indices(s.net.Values[v].C)}
 		for i, o := range s.net.Ops {
 			reads := roots[o.In[0]] == root
 			if reads || roots[o.Out] == root {
@@ -118,7 +118,7 @@ func (s *Survey) findSets() {
 				set.unit = commonMultiple(set.unit, o.Weight.Shape[1])
 			}
 		}
-		if set.widths = widths(s.net.Values[v].C, set.unit); len(set.widths) > 1 && set.readers != nil {
+		if set.widths = widths(s.net.Values[v].C, set.unit); len(set.widths) > 1 && (set.readers != nil || root == roots[s.net.Value(graph.Pooled)]) {
 			s.setOf[v], s.sets = len(s.sets), append(s.sets, set)
 		}
 	}

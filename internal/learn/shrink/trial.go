@@ -82,6 +82,10 @@ func (t *trials) tryBlock(ctx context.Context, step func()) (err error) {
 // trySet measures a light and a deep cut of a set. The damage at other widths follows from what the set's readers lose there.
 func (t *trials) trySet(ctx context.Context, i int) error {
 	set := t.sets[i]
+	if i == t.setOf[t.net.Value(graph.Pooled)] {
+		t.rankFeatures(set)
+		return nil
+	}
 	if err := t.rank(ctx, set); err != nil {
 		return err
 	}

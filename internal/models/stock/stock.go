@@ -36,13 +36,18 @@ var (
 	Students = []Model{
 		LargeStudent,
 		{"timm/efficientnet_lite0.ra_in1k", 19, "Apache-2.0"},
-		{"timm/mobilenetv2_100.ra_in1k", 14, "Apache-2.0"},
+		mobileNetV2,
 		{"timm/resnet18.a1_in1k", 47, "Apache-2.0"},
 	}
 	LargeStudent  = Model{"timm/mobilenetv3_large_100.ra_in1k", 22, "Apache-2.0"}
 	MediumStudent = Model{"timm/mobilenetv4_conv_small.e2400_r224_in1k", 15, "Apache-2.0"}
 	SmallStudent  = Model{"timm/mobilenetv3_small_100.lamb_in1k", 10, "Apache-2.0"}
+	mobileNetV2   = Model{"timm/mobilenetv2_100.ra_in1k", 14, "Apache-2.0"}
 )
+
+// ForChips are the students to cut to a budget, in order of preference. They have neither hard swish nor squeeze-and-excitation, which round badly, and the
+// first has no wide layer on a large map.
+var ForChips = []Model{MediumStudent, mobileNetV2}
 
 // ByCost are the students to choose from under a limit. Each is smaller and faster than the one before.
 var ByCost = []struct {

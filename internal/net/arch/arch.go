@@ -187,8 +187,12 @@ func New(c Config) (*graph.Graph, error) {
 	if err := c.Validate(); err != nil {
 		return nil, err
 	}
+	return newAt(c, c.Size, c.Size)
+}
+
+func newAt(c Config, height, width int) (*graph.Graph, error) {
 	if c.Listing != "" {
-		return variant{name: ONNX, build: c.Listing.build}.graph(c, naming{})
+		return variant{name: ONNX, build: c.Listing.build}.graphAt(c, naming{}, height, width)
 	}
 	if c.Architecture == ONNX {
 		return nil, errors.New("a network in ONNX is defined by its file, model.onnx, and cannot be built by name")
@@ -197,7 +201,7 @@ func New(c Config) (*graph.Graph, error) {
 		return newTransformer(c), nil
 	}
 	f, v := find(c.Architecture)
-	return v.graph(c, f.namings[0])
+	return v.graphAt(c, f.namings[0], height, width)
 }
 
 func (v variant) graph(c Config, n naming) (*graph.Graph, error) {
@@ -249,8 +253,8 @@ func (c Config) Validate() error {
 	} else if f == nil && c.Architecture != ONNX {
 		faults[0] = fmt.Errorf("unknown architecture %q; it must be one of %s", c.Architecture, strings.Join(Names(), ", "))
 	}
-	if c.Listing != "" && (c.Architecture != ONNX || c.Decoder != 0 || c.Transformer != Transformer{}) {
-		faults = append(faults, errors.New("graph needs the architecture onnx, and goes with neither a decoder nor a transformer"))
+	if c.Listing != "" && (c.Architecture != ONNX || c.Transformer != Transformer{}) {
+		faults = append(faults, errors.New("graph needs the architecture onnx, and does not go with a transformer"))
 	}
 	if c.Hidden != 0 && (f == nil || !f.hidden) {
 		faults = append(faults, fmt.Errorf("hidden is %d; only a mobilenet_v2 can have such a layer", c.Hidden))

@@ -1,7 +1,9 @@
 package arch
 
 import (
+	"cmp"
 	"fmt"
+	"math"
 	"slices"
 
 	"pupil/internal/net/graph"
@@ -9,6 +11,13 @@ import (
 
 // Multiple divides the height and the width of the input of a network with a decoder, so that each of its maps is exactly twice the next.
 const Multiple = 32
+
+// Frame returns the input that is nearest to images with some shorter side and some width over height; 0: they are square.
+func Frame(shorter int, aspect float64) (width, height int) {
+	aspect = cmp.Or(aspect, 1)
+	side := func(ratio float64) int { return Multiple * int(math.Round(float64(shorter)*max(ratio, 1)/Multiple)) }
+	return side(aspect), side(1 / aspect)
+}
 
 // NewAt builds a network with a decoder for an input of another height and width. Its tensors are those of New.
 func NewAt(c Config, height, width int) (*graph.Graph, error) {
@@ -23,8 +32,7 @@ func NewAt(c Config, height, width int) (*graph.Graph, error) {
 			return nil, fmt.Errorf("the input is %d x %d; each side must be a multiple of %d, at most %d", width, height, Multiple, MaxSize)
 		}
 	}
-	f, v := find(c.Architecture)
-	return v.graphAt(c, f.namings[0], height, width)
+	return newAt(c, height, width)
 }
 
 func (c Config) decoderFaults() (faults faultList) {

@@ -67,6 +67,8 @@ const (
 	Sixth   Type = "sixth"      // v / 6
 	Product Type = "product"    // x y, of the same shape
 	Snap    Type = "snap"       // v as the Rounding of its value has it
+
+	FakeQuantize Type = "fake quantize" // each channel as its Rounding in the Grid has it; training passes the gradient straight through
 )
 
 // The types of a task's readout, which ONNX files also have.
@@ -99,6 +101,8 @@ type Op struct {
 	Norm         *BatchNorm
 	Sub          *Sublayer // of a transformer's operation, which has neither of the three
 	Details
+
+	Grid []Rounding // of a FakeQuantize, by channel
 
 	Winograd bool   // training may use Winograd's algorithm, which rounds differently
 	Format   Format // of inference; see Quantize
@@ -193,7 +197,7 @@ func (g *Graph) Stages(n int) ([]Op, error) {
 	}
 	side, stages := g.Values[0].H+1, 0
 	for i, o := range g.Ops {
-		if h := g.Values[o.Out].H; h < side && (stages == 0 && o.Type != Rescale || o.Stride > 1) {
+		if h := g.Values[o.Out].H; h < side && (stages == 0 && o.Type != Rescale && o.Type != FakeQuantize || o.Stride > 1) {
 			if stages == n {
 				return g.Ops[:i], nil
 			}

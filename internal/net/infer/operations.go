@@ -60,6 +60,9 @@ var operations = graph.Table[operation]{
 			y[i] = v / 6
 		}
 	})},
+	graph.FakeQuantize: {[]int{0}, func(p *program, o *graph.Op, y *backend.Memory) run {
+		return pixelwise(p, o, y, backend.NewRounder(o.Grid).Forward)
+	}},
 	graph.Product: {[]int{1, 0}, elementwise(product)},
 	graph.Scale: {[]int{0}, func(p *program, o *graph.Op, y *backend.Memory) run {
 		s := p.net.Values[o.Out]

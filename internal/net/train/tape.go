@@ -267,7 +267,7 @@ func (g *tape) forward(to []int) error {
 	}
 	for i := first; i < len(layers); i++ {
 		l := &layers[i]
-		prepares := l.Type == graph.Rescale && l.In[0] == 0 // the network's own normalisation of its pixels
+		prepares := l.Type == graph.Rescale && unrounded(g.net, l.In[0]) == 0 // the network's own normalisation of its pixels
 		g.frozen = i < len(frozen) || prepares || l.Weight == nil && len(l.In) == 1 && g.values[l.In[0]].constant
 		if i+1 < len(layers) && g.absorb(l, &layers[i+1]) {
 			i++

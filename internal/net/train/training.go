@@ -18,6 +18,8 @@ var operations = graph.Table[func(*tape, *graph.Op) error]{
 	graph.Grouped: (*tape).convNorm, graph.Rescale: (*tape).convNorm, graph.PReLU: (*tape).activate, graph.Activate: (*tape).activate,
 	graph.Product: (*tape).gate, graph.Sigmoid: (*tape).sigmoid, graph.Normalize: (*tape).normalize, graph.AveragePool: (*tape).windowMean,
 	graph.Crop: (*tape).crop, graph.Concat: (*tape).concat, graph.Rearrange: (*tape).flatten,
+
+	graph.FakeQuantize: (*tape).fakeQuantize,
 }
 
 // Check returns an error if training lacks an operation of a graph.
@@ -118,7 +120,7 @@ func checkOutputs(n *graph.Graph, outputs []graph.Output) error {
 			return fmt.Errorf("the network has no classifier (outputs is 0): it has no logits")
 		case n.Value(o) < 0:
 			return fmt.Errorf("the network has no projection (projection is 0)")
-		case o == graph.ProjectedMap && n.Maker(n.Value(graph.Pooled)).Type != graph.Mean:
+		case o == graph.ProjectedMap && n.Maker(unrounded(n, n.Value(graph.Pooled))).Type != graph.Mean:
 			return fmt.Errorf("the pooled features of %s are not the mean of a map, so it has no projected map", n.Title())
 		}
 	}

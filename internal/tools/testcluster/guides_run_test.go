@@ -26,7 +26,7 @@ import (
 // The images are a few of the example's clothes; [reader.adapt] has the other differences.
 func TestGuides(t *testing.T) {
 	t.Parallel()
-	download(t, stock.DINOv2, stock.SigLIP, stock.OWLViT, stock.Students[0])
+	download(t, stock.DINOv2, stock.SigLIP, stock.OWLViT, stock.Students[0], stock.ForChips[0])
 	r := newReader(t)
 	for _, page := range guides {
 		if page == "docs/check.md" {

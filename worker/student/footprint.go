@@ -1,0 +1,37 @@
+package student
+
+import (
+	"cmp"
+
+	"pupil/internal/net/arch"
+	"pupil/internal/net/graph"
+	"pupil/internal/net/integer"
+	"pupil/internal/task"
+	"pupil/internal/task/tasks"
+	"pupil/worker/nn"
+)
+
+// Footprint returns the most bytes that a student's integer network takes on a microcontroller, as worker export writes it by default: those of the file,
+// and those of the arena.
+func Footprint(c nn.ModelConfig) (flash, ram int, err error) {
+	t, err := tasks.Find(c.Task)
+	if err != nil {
+		return 0, 0, err
+	}
+	g, err := arch.New(arch.Config(c.Config))
+	var readout *graph.Graph
+	switch pooled, ok := t.(task.Pooled); {
+	case c.Decoder > 0:
+		width, height := arch.Frame(cmp.Or(c.Resize, c.Size), c.Aspect)
+		g, err = arch.NewAt(arch.Config(c.Config), min(height, arch.MaxSize), min(width, arch.MaxSize))
+	case ok && c.Outputs > 0:
+		names := make([]string, c.Outputs) // classes need not have any
+		copy(names, c.Classes)
+		readout = pooled.Readout(names, nil)
+	}
+	if err != nil {
+		return 0, 0, err
+	}
+	f, err := integer.Estimate(g, readout)
+	return f.Flash, f.RAM, err
+}
