@@ -23,8 +23,10 @@ import (
 	"pupil/internal/models/stock"
 	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
+	"pupil/internal/net/qat"
 	"pupil/storage"
 	"pupil/storage/pretrained"
+	"pupil/storage/safetensors"
 	"pupil/storage/weights"
 )
 
@@ -118,6 +120,7 @@ func (l *library) open(ctx context.Context, flag, address, folder string) (*reci
 	model.Weights, model.MultiplyAdds = costOf(g)
 	model.Whole = c.Crop == string(augment.CutSquash) && c.Resize == c.Size
 	model.Decoder, model.Pyramid = c.Decoder, c.Pyramid
+	model.Integer = slices.ContainsFunc(found.Tensors, func(t safetensors.Tensor) bool { return t.Name == qat.RangesTensor })
 	if found.ONNX == nil && model.Patch == 0 {
 		model.Stride = 1 << bits.Len(uint(g.Values[0].H/g.Shape(graph.FeatureMap).H-1)) // the sides of maps are rounded up
 	}

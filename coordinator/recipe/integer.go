@@ -12,12 +12,12 @@ import (
 // BudgetStride is that of the decoder of a Budgeted student.
 const BudgetStride = 8
 
-// rounding returns the job's student.integer. An update keeps that of the old job.
+// rounding returns the job's student.integer. An update keeps an integer student so, even without the old job.
 func (w Requirements) rounding() float64 {
 	switch {
 	case w.Previous != nil && w.Previous.Job != nil:
 		return w.Previous.Job.Student.Integer
-	case w.Integer:
+	case w.Integer, w.Previous != nil && w.Start != nil && w.Start.Integer:
 		return 0.15
 	}
 	return 0

@@ -56,6 +56,7 @@ type Model struct {
 	Deep    bool // it has five stages, as networks for ImageNet do
 	Fixed   bool // its ONNX file declares the size of its images
 	Whole   bool // it sees images resized to squares, instead of cropped
+	Integer bool // it was trained for integers
 	Stock   bool // the user has not named it
 	Tuned   bool // it is a student, which was or may have been fine-tuned by the default recipe
 }

@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"pupil/internal/base/plain"
+	"pupil/internal/net/encode"
 	"pupil/internal/net/graph"
 	"pupil/internal/net/integer"
 	"pupil/internal/net/micro"
@@ -106,9 +107,10 @@ func (c Config) integerMetadata(net *integer.Network) map[string]string {
 	c.form = form{pixels: true, bytes: true}
 	m := c.metadata()
 	m["image.normalize"] = "x - 128"
-	if c.dense() { // the map is not decoded
-		maps.DeleteFunc(m, func(key, _ string) bool { return strings.HasPrefix(key, "output.") })
-	}
+	maps.DeleteFunc(m, func(key, _ string) bool { // the outputs that this network lacks, such as decoded boxes
+		name, isOutput := strings.CutPrefix(key, "output.")
+		return isOutput && !slices.ContainsFunc(net.Outputs, func(o encode.IntegerOutput) bool { return o.Name == name })
+	})
 	for _, o := range net.Outputs {
 		if o.Factors != nil {
 			m["output."+o.Name+".factors"] = asJSON(o.Factors)

@@ -48,9 +48,10 @@ var errOneShape = errors.New("export: this file takes one shape; for any, export
 // checkMap refuses what does not go with a decoder, or needs one.
 func (c *Config) checkMap() error {
 	switch {
-	case !c.dense() && (c.Width != 0 || c.Height != 0 || c.AnyShape):
-		return errors.New("export: only students for masks and boxes take another shape than a square")
 	case !c.dense():
+		if c.Width != 0 || c.Height != 0 || c.AnyShape {
+			return errors.New("export: only students for masks and boxes take another shape than a square")
+		}
 	case !c.Own || c.Detector != nil || !c.task().Traits().Dense:
 		return errors.New("export: a network with a decoder gives its own masks or boxes, and no features or novelty")
 	case c.AnyShape && (c.OpenCV || c.Width != 0 || c.Height != 0):

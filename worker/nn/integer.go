@@ -9,9 +9,6 @@ import (
 	"pupil/storage/safetensors"
 )
 
-// rangesTensor holds State.Ranges in the weights of a student that was trained for integers.
-const rangesTensor = "activation_ranges"
-
 // Integer is the network of a model as package qat takes it. It is for the packages of this module.
 func (n *Network) Integer(c ModelConfig) qat.Student {
 	g := new(*n.graph)
@@ -30,16 +27,16 @@ func (n *Network) FreezeAsTrained(s *State, model ModelConfig, c FreezeConfig) (
 		return f, err
 	}
 	if f.integer, err = n.Integer(model).Freeze((*graph.State)(s)); err != nil {
-		return nil, fmt.Errorf("%s: %s: %w", WeightsFile, rangesTensor, err)
+		return nil, fmt.Errorf("%s: %s: %w", WeightsFile, qat.RangesTensor, err)
 	}
 	return f, nil
 }
 
 // takeRanges takes the ranges out of a file's tensors, if it has any.
 func takeRanges(given map[string]safetensors.Tensor, faults *faultList) []float32 {
-	t, ok := given[rangesTensor]
+	t, ok := given[qat.RangesTensor]
 	if !ok {
 		return nil
 	}
-	return slices.Clone(take(&graph.Param{Name: rangesTensor, Shape: t.Shape}, given, faults))
+	return slices.Clone(take(&graph.Param{Name: qat.RangesTensor, Shape: t.Shape}, given, faults))
 }

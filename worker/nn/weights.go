@@ -8,6 +8,7 @@ import (
 
 	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
+	"pupil/internal/net/qat"
 	"pupil/storage/safetensors"
 )
 
@@ -71,7 +72,7 @@ func (n *Network) Start(s *State, f *safetensors.File) (left []string, err error
 	tensors := slices.DeleteFunc(slices.Clone(f.Tensors), func(t safetensors.Tensor) bool {
 		name := bare(t.Name)
 		head := n.headOf(name)
-		return head != "" && !mine[head] || other[name] || name == rangesTensor
+		return head != "" && !mine[head] || other[name] || name == qat.RangesTensor
 	})
 	return left, n.importTensors(s, tensors, func(name string) bool {
 		head := n.headOf(name)
@@ -235,7 +236,7 @@ func (n *Network) Export(s *State) *safetensors.File {
 		f.Tensors = append(f.Tensors, safetensors.FromFloat32(n.graph.Fixed[i].Name, n.graph.Fixed[i].Shape, v))
 	}
 	if s.Ranges != nil {
-		f.Tensors = append(f.Tensors, safetensors.FromFloat32(rangesTensor, []int{len(s.Ranges)}, s.Ranges))
+		f.Tensors = append(f.Tensors, safetensors.FromFloat32(qat.RangesTensor, []int{len(s.Ranges)}, s.Ranges))
 	}
 	return f
 }

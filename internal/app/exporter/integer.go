@@ -2,9 +2,11 @@ package exporter
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"pupil/internal/base/usage"
+	"pupil/internal/net/graph"
 	"pupil/internal/net/integer"
 	"pupil/internal/net/tflite"
 	"pupil/internal/task"
@@ -47,6 +49,10 @@ func (e *Exporter) describeInteger(net *integer.Network, s *Summary) error {
 		s.Arena, s.Operators = f.Arena, f.Operators
 		lines = append(lines, fmt.Sprintf("in TensorFlow Lite Micro it needs %d bytes of flash, an arena of %d bytes, and the operators %s",
 			s.Bytes, s.Arena, strings.Join(s.Operators, ", ")))
+	}
+	const overflowing = 512 // exponentials in a softmax of TensorFlow Lite Micro
+	if g := net.Graph; slices.ContainsFunc(g.Ops, func(o graph.Op) bool { return o.Type == graph.Softmax && g.Values[o.Out].C >= overflowing }) {
+		e.console.Note(fmt.Sprintf("TensorFlow Lite Micro aborts on an image for which no class has a probability above 1/%d, which is possible with so many classes", overflowing))
 	}
 	s.outputs = strings.TrimSpace(strings.Join(lines, "\n"))
 	return nil

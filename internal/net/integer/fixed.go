@@ -31,6 +31,25 @@ func (m multiplier) times(x int32) int32 {
 	return shiftRight(multiply(x, m.fraction), -m.exponent)
 }
 
+// fused is a multiplier whose two roundings are one addition and one shift, for the loops that take most of the time.
+type fused struct {
+	fraction, half int64
+	negative       int64 // is added for a negative number, whose ties are rounded down
+	shift          int
+}
+
+func (m multiplier) fuse() fused {
+	f := fused{fraction: int64(m.fraction), shift: max(31-m.exponent, 0)}
+	if f.half = 1 << f.shift >> 1; m.exponent < 0 {
+		f.half, f.negative = f.half+1<<30, -1<<31
+	}
+	return f
+}
+
+func (f *fused) times(x int64) int32 {
+	return int32((x*f.fraction + f.half + x>>63&f.negative) >> (f.shift & 63))
+}
+
 // times16 multiplies by the fraction alone, with 16 bits.
 func (m multiplier) times16(x int32) int32 {
 	return (x*min(shiftRight(m.fraction, 16), math.MaxInt16) + 1<<14) >> 15

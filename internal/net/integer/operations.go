@@ -68,9 +68,9 @@ func convolution(g *graph.Graph, o graph.Op) step {
 			kernel.ConvForwardPacked(c, x, packed, kernel.Epilogue{}, y, ws)
 		})
 	}
-	bias, by := make([]int32, c.K), make([]multiplier, c.K)
+	bias, by := make([]int32, c.K), make([]fused, c.K)
 	for k, b := range o.Bias.Multiples() {
-		bias[k], by[k] = int32(b), newMultiplier(scale(g, o.In[0])*float64(o.Weight.Steps[k])/scale(g, o.Out))
+		bias[k], by[k] = int32(b), newMultiplier(scale(g, o.In[0])*float64(o.Weight.Steps[k])/scale(g, o.Out)).fuse()
 	}
 	return func(in [][]float32, y []float32, ws *kernel.Workspace) {
 		sums := bias // of one pixel, or of all
@@ -83,11 +83,18 @@ func convolution(g *graph.Graph, o graph.Op) step {
 		}
 		parts[0](in[0], y, ws)
 		for at := 0; at < len(y); at += len(by) {
-			pixel, others := y[at:][:len(by)], sums[at%len(sums):][:len(by)]
-			for k, m := range by {
-				pixel[k] = l.clamp(m.times(int32(pixel[k]) + others[k]))
-			}
+			l.requantize(y[at:], sums[min(at, len(sums)-len(by)):], by)
 		}
+	}
+}
+
+// requantize turns the sums of a pixel's channels, with others added, into its outputs. Inlined, its loop runs out of registers.
+//
+//go:noinline
+func (l limits) requantize(pixel []float32, others []int32, by []fused) {
+	pixel, others = pixel[:len(by)], others[:len(by)]
+	for k := range by {
+		pixel[k] = l.clamp(by[k].times(int64(pixel[k]) + int64(others[k])))
 	}
 }
 
@@ -95,22 +102,29 @@ func convolution(g *graph.Graph, o graph.Op) step {
 func add(g *graph.Graph, o graph.Op) step {
 	const more = 20
 	common, l := 2*max(scale(g, o.In[0]), scale(g, o.In[1])), limitsOf(g, o)
-	first, second := newMultiplier(scale(g, o.In[0])/common), newMultiplier(scale(g, o.In[1])/common)
-	out := newMultiplier(common / (1 << more * scale(g, o.Out)))
+	var scaled [2][256]int64 // of each input's integers, by their lowest byte
+	for i, v := range o.In {
+		m, zero := newMultiplier(scale(g, v)/common), int32(g.Roundings[v].Zero)
+		for x := math.MinInt8 - zero; x <= math.MaxInt8-zero; x++ {
+			scaled[i][byte(x)] = int64(m.times(x << more))
+		}
+	}
+	out := newMultiplier(common / (1 << more * scale(g, o.Out))).fuse()
 	return func(in [][]float32, y []float32, _ *kernel.Workspace) {
+		a, b := in[0][:len(y)], in[1][:len(y)]
 		for i := range y {
-			y[i] = l.clamp(out.times(first.times(int32(in[0][i])<<more) + second.times(int32(in[1][i])<<more)))
+			y[i] = l.clamp(out.times(scaled[0][byte(int32(a[i]))] + scaled[1][byte(int32(b[i]))]))
 		}
 	}
 }
 
 // product repeats its second input if that has one pixel.
 func product(g *graph.Graph, o graph.Op) step {
-	m, l := newMultiplier(scale(g, o.In[0])*scale(g, o.In[1])/scale(g, o.Out)), limitsOf(g, o)
+	m, l := newMultiplier(scale(g, o.In[0])*scale(g, o.In[1])/scale(g, o.Out)).fuse(), limitsOf(g, o)
 	return func(in [][]float32, y []float32, _ *kernel.Workspace) {
 		for at := 0; at < len(y); at += len(in[1]) {
 			for i, v := range in[1] {
-				y[at+i] = l.clamp(m.times(int32(in[0][at+i] * v)))
+				y[at+i] = l.clamp(m.times(int64(in[0][at+i] * v)))
 			}
 		}
 	}

@@ -10,6 +10,9 @@ import (
 	"pupil/internal/net/integer"
 )
 
+// RangesTensor holds State.Ranges in the weights of a student that was trained for integers.
+const RangesTensor = "activation_ranges"
+
 // Student is a network that is to run in integers.
 type Student struct {
 	Graph *graph.Graph // not bound; its Input has the student's normalisation

@@ -67,13 +67,16 @@ func TestClassifierWithinABudget(t *testing.T) {
 	}
 }
 
-// TestDetectorWithinABudget: a cut backbone gets a decoder, and an update keeps the student an integer network of that size.
+// TestDetectorWithinABudget: a cut backbone gets a decoder, and an update keeps the student an integer network of that size, also without its run.
 func TestDetectorWithinABudget(t *testing.T) {
 	t.Parallel()
 	folder, programs := writeBudgetInputs(t), testcluster.Build(t)
 	const short = " --assume intended --teacher none --set steps=4 --json"
 	runIn(t, folder, programs.Coordinator, "train boxes out --start-from start --flash 80kB --ram 130kB --minutes 0.1"+short)
-	var updated local.Summary
-	testfile.JSON(t, runIn(t, folder, programs.Coordinator, "update out more"+short), &updated)
-	exportWithin(t, folder, updated, 80_000, 130_000)
+	testfile.Copy(t, folder+"/alone", folder+"/out/student")
+	for _, from := range []string{"out", "alone"} {
+		var updated local.Summary
+		testfile.JSON(t, runIn(t, folder, programs.Coordinator, "update "+from+" more"+short), &updated)
+		exportWithin(t, folder, updated, 80_000, 130_000)
+	}
 }
