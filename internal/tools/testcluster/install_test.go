@@ -21,7 +21,7 @@ func TestInstalled(t *testing.T) {
 		t.Helper()
 		cmd := exec.CommandContext(t.Context(), name, args...)
 		cmd.Dir = testcluster.Root()
-		cmd.Env = append(cmd.Environ(), "DPKG_DEB_COMPRESSOR_LEVEL=0", "GZIP_LEVEL=1") // the usual ones take over a minute
+		cmd.Env = append(cmd.Environ(), "DPKG_DEB_COMPRESSOR_TYPE=none", "GZIP_LEVEL=1") // the usual ones take over a minute
 		if out, err := cmd.CombinedOutput(); err != nil {
 			t.Fatalf("%s %v: %v\n%s", name, args, err, out)
 		}
@@ -29,7 +29,8 @@ func TestInstalled(t *testing.T) {
 	command("make", "install", "PREFIX="+filepath.Join(work, "prefix"))
 	command("deploy/make-dist", work, "v1", "amd64")
 	command("tar", "-C", work, "-xzf", filepath.Join(work, "pupil-v1-linux-amd64.tar.gz"))
-	command("dpkg-deb", "-x", filepath.Join(work, "pupil-v1-amd64.deb"), filepath.Join(work, "package"))
+	command("grep", "-q", "run --example", filepath.Join(work, "pupil-v1-linux-amd64", "README.md"))
+	installPackage(t, filepath.Join(work, "pupil-v1-amd64.deb"), filepath.Join(work, "package"))
 	command("sh", "-c", `grep "sha256 \"$(sha256sum <"$0/pupil-v1-linux-amd64.tar.gz" | cut -c -64)" "$0/pupil.rb"`, work)
 	weights := map[string]string{}
 	for _, folder := range []string{"prefix", "pupil-v1-linux-amd64", "package/usr"} {
