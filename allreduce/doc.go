@@ -11,7 +11,7 @@
 // # What it promises
 //
 // The link may lose, repeat, reorder, cut and damage messages, and replay old ones. A call then ends in one of two ways: with the right sums, or with an
-// error on every rank, within Config.Deadline of the last progress. It never returns a wrong sum, and it never hangs. docs/protocol.md says how, and
+// error on every rank, within Config.Deadline of the last progress. It never returns a wrong sum, and it never hangs. docs/architecture.md says how, and
 // where the promise ends: a message that is damaged in a way that two CRC-32C miss, and a program that breaks the rules below.
 //
 // # The caller's duties

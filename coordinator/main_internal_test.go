@@ -1,12 +1,15 @@
 package main
 
 import (
+	"flag"
 	"slices"
 	"testing"
 
 	"github.com/spf13/cobra"
 
 	"pupil/internal/cli/config"
+	"pupil/internal/cli/helppage"
+	"pupil/internal/tools/testfile"
 )
 
 func TestCommandsAreListed(t *testing.T) {
@@ -18,4 +21,12 @@ func TestCommandsAreListed(t *testing.T) {
 	if slices.Sort(names); !slices.Equal(names, slices.Sorted(slices.Values(config.Commands["coordinator"]))) {
 		t.Errorf("config.Commands should have %q", names)
 	}
+}
+
+var updatePage = flag.Bool("update", false, "regenerate docs/commands.md")
+
+func TestCommandsPage(t *testing.T) {
+	root := &cobra.Command{Use: "coordinator"}
+	addCommands(root)
+	testfile.Generated(t, "../docs/commands.md", root.Name(), helppage.Markdown(root), *updatePage, "go test ./coordinator -run CommandsPage -update")
 }

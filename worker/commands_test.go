@@ -1,6 +1,7 @@
 package main
 
 import (
+	"flag"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -9,6 +10,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"pupil/internal/cli/config"
+	"pupil/internal/cli/helppage"
+	"pupil/internal/tools/testfile"
 )
 
 func TestCommandsAreListed(t *testing.T) {
@@ -58,4 +61,12 @@ func TestWrongFiles(t *testing.T) {
 			t.Errorf("%q: exit code %d and %q, want %q", args, code, said, want)
 		}
 	}
+}
+
+var updatePage = flag.Bool("update", false, "regenerate docs/commands.md")
+
+func TestCommandsPage(t *testing.T) {
+	root := &cobra.Command{Use: "worker"}
+	addCommands(root)
+	testfile.Generated(t, "../docs/commands.md", root.Name(), helppage.Markdown(root), *updatePage, "go test ./worker -run CommandsPage -update")
 }

@@ -14,7 +14,7 @@ func jobFields() []Field {
 		},
 		{
 			Path: "task", Type: TypeChoice, Values: tasks.Names(), Default: `""`,
-			Meaning: "What the student learns. Empty means classes: one class per image. See [tags](tags.md), [numbers](numbers.md), [masks](masks.md) and [boxes](boxes.md). The datasets must be labelled for this task.",
+			Meaning: "What the student learns. Empty means classes: one class per image. See [tags](tags.md), [numbers](tags.md#numbers), [masks](masks.md) and [boxes](boxes.md). The datasets must be labelled for this task.",
 		},
 		{
 			Path: "seed", Type: TypeInteger, Default: "1", Bounds: atLeast(0),
@@ -85,11 +85,11 @@ func datasetFields() []Field {
 		},
 		{
 			Path: "dataset.partial", Type: TypeBoolean, Default: "false",
-			Meaning: "Required if some masks or boxes [leave classes unknown](update.md#tags-masks-and-boxes). It keeps away workers that would learn those as absent.",
+			Meaning: "Required if some masks or boxes [leave classes unknown](update.md#tags-masks-and-boxes). It excludes older workers, which would treat those classes as absent.",
 		},
 		{
 			Path: "dataset.faces", Type: TypeBoolean, Default: "false",
-			Meaning: "The images are [faces](faces.md), aligned to the teacher's landmarks. The student takes these over, and gives its projection as its features.",
+			Meaning: "The images are [faces](faces.md), aligned to the teacher's landmarks. The student keeps these landmarks, and its features have the teacher's width.",
 		},
 		{
 			Path: "dataset.broken", Type: TypeChoice, Values: []string{BrokenFail, BrokenSkip}, Default: BrokenFail,
@@ -197,7 +197,7 @@ func networkFields() []Field {
 		},
 		{
 			Path: "teacher.head.crops", Type: TypeInteger, Default: "0", Bounds: closed(0, detector.MaxCrops),
-			Meaning: "With detect: teacher.second, a SigLIP or CLIP, [settles the class](boxes.md#several-words) of up to this many boxes in each image.",
+			Meaning: "With detect: teacher.second, a SigLIP or CLIP, [decides the class](boxes.md#several-words) of up to this many boxes in each image.",
 		},
 		{
 			Path: "teacher.head.components", Type: TypeInteger, Default: "0", Bounds: closed(0, 256),
@@ -268,7 +268,7 @@ func networkFields() []Field {
 		},
 		{
 			Path: "student.aligned", Type: TypeBoolean, Default: "false",
-			Meaning: "For boxes: an object is learned by the cells whose boxes fit it best, and their scores learn that fit.",
+			Meaning: "For boxes: assign each object to the output cells whose boxes fit it best, and train their scores to predict that fit.",
 		},
 		{
 			Path: "student.resize", Type: TypeInteger, Unit: "pixels", Default: "0", Bounds: closed(0, 4096),
@@ -353,7 +353,7 @@ func viewsFields() []Field {
 		},
 		{
 			Path: "views.turn", Type: TypeBoolean, Default: "false",
-			Meaning: "For masks and boxes: rotate by right angles, for images without a top.",
+			Meaning: "For masks and boxes: rotate by right angles, for images that can be any way up.",
 		},
 		{
 			Path: "views.paste", Type: TypeNumber, Unit: "probability", Default: "0", Bounds: closed(0, 1),

@@ -92,7 +92,7 @@ func lossFields() []Field {
 		},
 		{
 			Path: "loss.*.trust", Type: TypeNumber, Default: "0", Bounds: closed(0, 1), Only: guessed,
-			Meaning: "The teacher's say in a guess.",
+			Meaning: "Weight of the teacher's prediction in a pseudo-label.",
 		},
 		{
 			Path: "loss.*.joint", Type: TypeChoice, Values: []string{JointProduct, JointSymmetric}, Default: JointProduct,
@@ -331,7 +331,7 @@ func runFields() []Field {
 		},
 		{
 			Path: "cooldown.patience", Type: TypeInteger, Unit: "evaluations", Default: "0", Bounds: closed(0, 100),
-			Meaning: "Cool down when the mean of this many is no better than that of as many before. 0 disables it.",
+			Meaning: "Cool down when the mean score of the last N evaluations is no better than that of the N before. 0 disables it.",
 		},
 		{
 			Path: "cooldown.every", Type: TypeInteger, Unit: "steps", Default: "0", Bounds: closed(0, 1e9),
@@ -339,7 +339,7 @@ func runFields() []Field {
 		},
 		{
 			Path: "cooldown.shared", Type: TypeBoolean, Default: "false",
-			Meaning: "The workers share each evaluation, which otherwise all of them compute whole. The weights are the same.",
+			Meaning: "Divide each evaluation among the workers, instead of repeating it on each. This does not change the student.",
 		},
 		{Path: "health", Type: TypeSection, Meaning: "Extra measurements."},
 		{

@@ -57,7 +57,7 @@ func packFields() []Field {
 			Path: "pack", Type: TypeSection,
 			Meaning: "A cluster's workers [pack images](cluster.md#images-in-a-bucket) into dataset.train and dataset.test, and a val split beside test into dataset.validation.",
 		},
-		{Path: "pack.images", Type: TypeLocation, Required: true, Meaning: "Images in [any layout](storage.md#datasets)."},
+		{Path: "pack.images", Type: TypeLocation, Required: true, Meaning: "Images in [any layout](datasets.md)."},
 		{Path: "pack.unlabelled", Type: TypeLocation, Default: `""`, Meaning: "More images, without labels."},
 		text("classes", "Class names, separated by slashes. Images in other folders are unlabelled."),
 		{

@@ -20,7 +20,8 @@ const (
 	slower  = 3    // how many times as long SigLIP takes as DINOv2
 	worthIt = 0.02 // the accuracy that SigLIP must gain, since the steps pay for its time
 
-	// docs/few-labels.md has the measurements behind these two.
+	// Names added 5 points on waste and 2 on cats. Learning about 340 images instead of 1,200 cost 10.6 points on waste and 1.5 on cats, in single
+	// runs of 150 steps with DINOv2.
 	namesGain = 0.03 // the accuracy that a head gains from meaningful names
 	scarcity  = 2.2  // the accuracy that a student loses against its teacher, times the square root of its images
 )

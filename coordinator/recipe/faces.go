@@ -6,7 +6,18 @@ import (
 	"pupil/coordinator/job"
 )
 
-// This file holds what a job for faces chooses differently. docs/faces.md has the trials behind it.
+// This file holds what a job for faces chooses differently.
+//
+// The values come from trials of a MobileNetV3, for 4 epochs at 64 pixels with one seed. These are the shares of nine actors' faces whose nearest person
+// was right (± 2 points):
+//
+//	batch 32     rate 0.004    71.9
+//	batch 128    rate 0.008    68.7    68.2 with wire: int16
+//	batch 256    rate 0.012    47.4    in only 100 steps
+//
+// Half these rates with Adam's usual betas cost 2 to 3 points, and gradient_rank 12 cost 7. A weight average gained nothing, and Muon broke down.
+// Averaging the lanes' weights only every four steps lowered the cosine with the teacher's features from 0.64 to 0.60, in a PyTorch model.
+// A teacher that saw each view, with mixup, was 4 points worse than stored features and took a quarter more time.
 
 // faceSize is the input of the usual face networks. An aligned face fills it.
 const faceSize = 112

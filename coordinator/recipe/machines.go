@@ -72,7 +72,7 @@ func (r *Recipe) Sooner(fixed, extraction float64) float64 {
 	if w.Workers == 1 {
 		return 0
 	}
-	critical := 64.0 // the batch at which an image teaches half as much as in a tiny one; docs/benchmarks.md has the runs
+	critical := 64.0 // the batch at which an image teaches half as much as in a tiny one; a rough fit to CIFAR-10, and below to the trials in faces.go
 	if w.tunesFaces() {
 		critical = 512
 	}

@@ -42,7 +42,7 @@ const (
 )
 
 // leastSteps are those of a job whose batch has grown. Two epochs of CIFAR-10 reach 86% in 390 steps or more, but 84% in 96 and 80% in 48 (single runs).
-// docs/faces.md has the trials for faces.
+// faces.go has the trials for faces.
 func (w Requirements) leastSteps() float64 {
 	if w.tunesFaces() {
 		return 200

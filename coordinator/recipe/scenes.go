@@ -98,7 +98,8 @@ func (w Requirements) pyramid() int {
 	return 0
 }
 
-// aligns reports whether the job has mosaics and task-aligned targets, which were tuned with the pyramid.
+// aligns reports whether the job has mosaics and task-aligned targets, which were tuned with the pyramid. After 300 steps, the aquarium's validation
+// images had an AP50 of 7 with none of the three, 32 with the pyramid and mosaics, and 44 with all (one seed).
 func (w Requirements) aligns() bool { return w.traits().Detected && w.transfers() && w.pyramid() > 0 }
 
 // writeSteps gives the job as many steps of so many seconds as fit into a budget.

@@ -6,7 +6,7 @@ import (
 	"pupil/coordinator/job"
 )
 
-// This file holds what a job for tags or a number does differently; docs/tags.md and docs/numbers.md have the reasons.
+// This file holds what a job for tags or a number does differently; docs/tags.md has the reasons.
 
 // Supervised reports whether the images have classes to tell apart, or targets.
 func (w Requirements) Supervised() bool { return len(w.Pictures.Classes) > 1 || !w.traits().ByClass }

@@ -76,3 +76,17 @@ func headings(t *testing.T, page string) map[string]bool {
 	}
 	return all
 }
+
+// TestContents checks that every page has its place in the manual's table of contents.
+func TestContents(t *testing.T) {
+	contents := string(testfile.Read(t, "../../../docs/README.md"))
+	pages, err := fs.Glob(os.DirFS("../../../docs"), "[a-z]*.md")
+	if err != nil || len(pages) == 0 {
+		t.Fatal(pages, err)
+	}
+	for _, page := range pages {
+		if !strings.Contains(contents, "]("+page+")") {
+			t.Errorf("docs/README.md does not list %s", page)
+		}
+	}
+}

@@ -14,8 +14,8 @@ import (
 
 // guides are the pages that TestGuides runs, in order. They share a folder, so a page can use the results of an earlier one.
 var guides = []string{
-	"docs/quickstart.md", "README.md", "docs/phone.md", "docs/few-labels.md", "docs/no-labels.md", "docs/offline.md", "docs/check.md",
-	"docs/tags.md", "docs/numbers.md", "docs/masks.md", "docs/boxes.md", "docs/chips.md",
+	"docs/quickstart.md", "README.md", "docs/phone.md", "docs/few-labels.md", "docs/no-labels.md", "docs/install.md", "docs/check.md",
+	"docs/tags.md", "docs/masks.md", "docs/boxes.md", "docs/chips.md",
 }
 
 // A step is some commands of a guide, and the sample of their output that the guide shows.

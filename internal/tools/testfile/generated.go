@@ -20,7 +20,7 @@ func Generated(t testing.TB, page, name, text string, update bool, command strin
 	case update:
 		Write(t, page, []byte(before+begin+text+end+after))
 	case old != text:
-		t.Errorf("%s is stale in its part %q; run: %s\nit should read:\n%s", page, name, command, text)
+		t.Errorf("%s is stale in its part %q; run: %s", page, name, command)
 	}
 }
 
