@@ -440,11 +440,11 @@ func short(v float64) float64 { return math.Round(v*1e5) / 1e5 }
 
 func (r *Recipe) writeOptimizer() {
 	if r.request.cutForChip() {
-		r.writeChipOptimizer()
+		r.writeCutOptimizer(chipRate)
 		return
 	}
 	if r.request.Replaces {
-		r.writeShrunkOptimizer()
+		r.writeCutOptimizer(shrunkRate)
 		return
 	}
 	f := &r.file

@@ -21,7 +21,7 @@ func (r *Recipe) secondsToDeadline(step float64) float64 {
 		usable  = 0.95 // of the time; the rest is for validation, and for the probe's error
 	)
 	w := r.request
-	around := fixed + forward*step*float64(w.method().evaluated(r))/float64(w.smallest().batch())
+	around := fixed + forward*w.inferenceSlowdown()*step*float64(w.method().evaluated(r))/float64(w.smallest().batch())
 	if w.baselines() {
 		around += fixed
 	}

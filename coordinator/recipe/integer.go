@@ -3,8 +3,6 @@ package recipe
 import (
 	"cmp"
 	"math"
-
-	"pupil/coordinator/job"
 )
 
 // This file holds what a job chooses differently for a student that runs in integers, or was cut to fit a chip.
@@ -33,6 +31,14 @@ func (w Requirements) slowdown(teacher float64) float64 {
 	return 1 + extra*share*(1-teacher)
 }
 
+// inferenceSlowdown returns how much longer the student takes for an image than it would in float32.
+func (w Requirements) inferenceSlowdown() float64 {
+	if w.rounding() > 0 {
+		return 2
+	}
+	return 1
+}
+
 // LargestInput returns the shorter side beyond which more pixels are not worth a chip's memory, and the input's width over its height. Start must be set.
 func (w Requirements) LargestInput() (side int, aspect float64) {
 	switch {
@@ -56,13 +62,4 @@ func (w Requirements) cutForChip() bool {
 		return p.Job.Optimizer.Relative && !p.Job.Student.Replaces
 	}
 	return w.Budgeted || w.folded() && w.Start.Decoder > 0
-}
-
-// writeChipOptimizer is that of a shrunk student with a higher rate, since this one is cut deeper and need not stay near its first weights.
-func (r *Recipe) writeChipOptimizer() {
-	const rate = 0.1 // for the smallest plan
-	r.writeShrunkOptimizer()
-	r.file.set("optimizer.name", job.OptimizerMuon, "repairs the cut sooner than AdamW")
-	r.file.set("optimizer.learning_rate", short(rate*r.rateFactor()), "the peak, between warm-up and decay")
-	r.file.set("optimizer.weight_decay", 0, "")
 }

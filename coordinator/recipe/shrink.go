@@ -24,14 +24,16 @@ func foldedNetworks(w Requirements) []network {
 // foldedRate is the learning rate for new labels. It is low, since no norm undoes what a step does to the scale of a layer.
 const foldedRate = 0.0003
 
-// writeShrunkOptimizer gives each tensor a rate of its own. Folding leaves layers whose scales differ fifty-fold, so no plain rate suits all networks.
-func (r *Recipe) writeShrunkOptimizer() {
-	const rate = 0.03 // for the smallest plan
+// The relative learning rates of cut networks, for the smallest plan. For a chip, 0.1 costs 7 points of accuracy, and 0.3 diverges.
+const shrunkRate, chipRate = 0.03, 0.02
+
+// writeCutOptimizer gives each tensor a rate of its own. Folding leaves layers whose scales differ fifty-fold, so no plain rate suits all networks.
+func (r *Recipe) writeCutOptimizer(rate float64) {
 	f := &r.file
 	f.set("optimizer.name", job.OptimizerMuon, "repairs the cut sooner than AdamW")
 	f.set("optimizer.learning_rate", short(rate*r.rateFactor()), "the peak, between warm-up and decay")
 	f.set("optimizer.relative", true, "that rate is relative to the scale of each layer's weights")
-	f.set("optimizer.weight_decay", 0, "the weights are to stay near the teacher's")
+	f.set("optimizer.weight_decay", 0, "the weights are to stay near the pretrained ones")
 	f.set("schedule.warmup", 0.1, "fraction of the steps in which the learning rate rises")
 }
 

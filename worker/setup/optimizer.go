@@ -48,7 +48,7 @@ func (j *Job) optimizer(initial []float32) (optim.Optimizer, error) {
 }
 
 // headFactor takes the place of relativeFactor in the heads, whose first weights say nothing about the scale that they must reach.
-const headFactor = 0.02
+const headFactor = 0.2
 
 // headsStart is the number of parameters before those of the first layer after the pooled features.
 func headsStart(g *graph.Graph) int {

@@ -37,7 +37,7 @@ func TestRelativeRates(t *testing.T) {
 		}
 		got, want := float64(before[p.Offset]-s.Model.Params[p.Offset]), norm/math.Sqrt(float64(p.Len*max(64, p.Len/p.Shape[0])))
 		if strings.HasPrefix(p.Name, "projection.") {
-			want = 0.02
+			want = 0.2
 		}
 		if got <= 0 || norm > 0 && math.Abs(got/want-1) > 1e-3 {
 			t.Errorf("%s moves by %g, want %g", p.Name, got, want)
