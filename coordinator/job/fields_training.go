@@ -202,7 +202,7 @@ func optimizerFields() []Field {
 		{
 			Path: "optimizer.relative", Type: TypeBoolean, Default: "false",
 			Meaning: "Multiply each tensor's learning rate by the root mean square of its initial values, over the square root of its fan-in (at least 64). " +
-				"It suits Adam on [folded weights](shrink.md#how-it-learns), at a rate near 0.03. Without `student.replaces`, the heads get 0.02 times the rate.",
+				"It suits [folded weights](shrink.md#how-it-learns), at a rate near 0.03. Without `student.replaces`, the heads get 0.2 times the rate.",
 		},
 		{
 			Path: "optimizer.clip_norm", Type: TypeNumber, Default: "0", Bounds: atLeast(0),
