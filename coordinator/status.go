@@ -22,13 +22,15 @@ import (
 func listCommand() *cobra.Command {
 	var f clientFlags
 	cmd := &cobra.Command{
-		Use:     "list",
-		Short:   "List a cluster's jobs",
+		Use:   "list",
+		Short: "List a cluster's jobs",
+		Long: "List shows a cluster's runs and what they occupy. SIZE counts a run's own files. UPLOADS counts its datasets and\n" +
+			"models, which other runs may share; `coordinator delete RUN --dry-run` says how much deleting the run would free.",
 		Example: "  coordinator list\n  coordinator list --json",
 		Args:    config.Args(0, "no arguments"),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return f.use(func(c *api.Client) error {
-				s, err := c.Status(cmd.Context())
+				s, err := c.StatusWithSizes(cmd.Context())
 				switch {
 				case err != nil:
 					return err
@@ -53,7 +55,8 @@ func statusCommand() *cobra.Command {
 		Short: "Show the status of a cluster or of one run",
 		Long: "Status shows a cluster's jobs and workers. Given a RUN, it shows the run's phase, step, speed and estimated time\n" +
 			"left, and each worker's lanes and the timing of its last step. If one worker is slowing down the others, status\n" +
-			"names it and gives the cause. If the network is the limit, status says what to do.",
+			"names it and gives the cause. If the network is the limit, status says what to do. For a run without workers, it says\n" +
+			"whose run has them, and for about how long.",
 		Example: "  coordinator status\n  coordinator status faces-1 --json",
 		Args:    atMostOne("the name of a run"),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -105,9 +108,22 @@ func printRuns(w io.Writer, runs []api.Run) error {
 }
 
 func printRunTable(w io.Writer, runs []api.Run) error {
-	t := newTable(w, "run", "phase", "step", "workers", "images/s", "ETA", "submitter", "reason")
+	t := newTable(w, "run", "phase", "step", "workers", "images/s", "ETA", "submitter", "priority", "size", "uploads", "reason")
+	ranked := slices.ContainsFunc(runs, func(r api.Run) bool { return r.Priority != 0 })
+	measured := slices.ContainsFunc(runs, func(r api.Run) bool { return r.Bytes > 0 })
+	t.SetColumnConfigs([]table.ColumnConfig{{Name: "priority", Hidden: !ranked}, {Name: "size", Hidden: !measured}, {Name: "uploads", Hidden: !measured}})
 	for _, r := range runs {
-		t.AppendRow(table.Row{r.Run, r.Phase, remote.Position(&r), activeWorkers(&r), rate(&r), eta(&r), r.Submitter, plain.Line(cmp.Or(r.Reason, r.Unsaved))})
+		own, uploads := "unknown", ""
+		if r.Bytes > 0 {
+			own = size(r.Bytes)
+		}
+		if r.UploadBytes > 0 {
+			uploads = size(r.UploadBytes)
+		}
+		t.AppendRow(table.Row{
+			r.Run, r.Phase, remote.Position(&r), activeWorkers(&r), rate(&r), eta(&r), plain.Line(r.Submitter), r.Priority, own, uploads,
+			plain.Line(cmp.Or(r.Reason, r.Unsaved)),
+		})
 	}
 	t.Render()
 	return nil
@@ -160,7 +176,10 @@ func printRun(w io.Writer, r *api.Run) error {
 	row := func(name string, value any) { t.AppendRow(table.Row{name, value}) }
 	row("run", r.Run)
 	if r.Submitter != "" {
-		row("submitter", r.Submitter)
+		row("submitter", plain.Line(r.Submitter))
+	}
+	if r.Priority != 0 {
+		row("priority", r.Priority)
 	}
 	row("phase", r.Phase)
 	if r.Reason != "" {

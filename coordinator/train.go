@@ -89,6 +89,7 @@ func (f *trainFlags) add(cmd *cobra.Command) {
 	flags.BoolVar(&f.machine.cluster, "for-cluster", false, "train on the cluster at --coordinator, and download the student")
 	flags.StringVar(&f.machine.network, "network", "", "with --for-cluster, the speed of each worker's link, e.g. 100Mbit or 10Gbit (default: measured, or else 1Gbit)")
 	flags.StringVar(&f.name, "run", "", "with --for-cluster, the name of the run (default: FOLDER-DATE-TIME)")
+	flags.Int("priority", 0, "with --for-cluster, "+priorityHelp)
 	flags.BoolVar(&f.keepCancelled, "keep-cancelled", false, "with --for-cluster, never resume a cancelled run, and exit with 3; for whatever restarts this command")
 	flags.BoolVar(&f.verbose, "verbose", false, "print every choice and figure, as in FOLDER/"+logFile)
 	f.machine.client.addReach(cmd)
@@ -102,6 +103,9 @@ func (f *trainFlags) start(cmd *cobra.Command, c newjob.Config) error {
 	}
 	if cmd.Flags().Changed("run") {
 		return config.Usagef("--run names a cluster's run, so it needs --for-cluster")
+	}
+	if p := priorityOf(cmd); p != nil && *p != 0 {
+		return config.Usagef("--priority orders a cluster's runs, so it needs --for-cluster")
 	}
 	if f.keepCancelled {
 		return config.Usagef("--keep-cancelled is about a cluster's run, so it needs --for-cluster")
@@ -153,7 +157,7 @@ func train(cmd *cobra.Command, c newjob.Config, run runFlags) error {
 func choices(cmd *cobra.Command) (words []string) {
 	others := []string{
 		"json", "verbose", "page", "workers", "worker-binary",
-		"run", "keep-cancelled", "coordinator", "token", "token-file", "tls-cert", "tls-key", "tls-ca", "patience",
+		"run", "priority", "keep-cancelled", "coordinator", "token", "token-file", "tls-cert", "tls-key", "tls-ca", "patience",
 		"labels", "unlabelled", "unlabeled", // compared by the images that they give
 		"set", // compared by the run
 	}

@@ -41,6 +41,7 @@ func (f *trainFlags) trainOnCluster(cmd *cobra.Command, c newjob.Config) error {
 	err = f.machine.client.use(func(client *api.Client) (err error) {
 		there := remoteOf(cmd, client)
 		there.Notice, there.Display = func(text string) { f.run.console.notice(plain.Line(text)) }, f.run.console.display
+		there.Priority = priorityOf(cmd)
 		if f.keepCancelled {
 			there.Cancelled = config.ErrCancelled
 		}

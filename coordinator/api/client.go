@@ -91,6 +91,11 @@ func (c *Client) Status(ctx context.Context) (*Status, error) {
 	return call[Status](ctx, c, http.MethodGet, "/v1/status", nil)
 }
 
+// StatusWithSizes is Status with what each run occupies, for which the coordinator lists the storage.
+func (c *Client) StatusWithSizes(ctx context.Context) (*Status, error) {
+	return call[Status](ctx, c, http.MethodGet, "/v1/status?sizes=true", nil)
+}
+
 // Runs returns the submitted jobs.
 func (c *Client) Runs(ctx context.Context) ([]Run, error) {
 	r, err := call[[]Run](ctx, c, http.MethodGet, "/v1/runs", nil)

@@ -44,6 +44,12 @@ func (c *Client) Delete(ctx context.Context, run string, dryRun bool) (*Deletion
 	return call[Deletion](ctx, c, http.MethodDelete, "/v1/runs/"+neturl.PathEscape(run)+"?dry_run="+strconv.FormatBool(dryRun), nil)
 }
 
+// PlanDeletion says what Delete would remove after some other runs were deleted.
+func (c *Client) PlanDeletion(ctx context.Context, run string, after []string) (*Deletion, error) {
+	q := neturl.Values{"dry_run": {"true"}, "after": after}
+	return call[Deletion](ctx, c, http.MethodDelete, "/v1/runs/"+neturl.PathEscape(run)+"?"+q.Encode(), nil)
+}
+
 // DeleteUnused deletes the files of the cluster's storage that belong to no run, or with dryRun only says which they are.
 func (c *Client) DeleteUnused(ctx context.Context, dryRun bool) (*Deletion, error) {
 	return call[Deletion](ctx, c, http.MethodDelete, "/v1/unused?dry_run="+strconv.FormatBool(dryRun), nil)

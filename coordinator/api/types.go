@@ -63,6 +63,16 @@ type Run struct {
 	Look *wire.LookStatus `json:"look,omitempty"` // of the teacher at the images, before the first step; nil: there is none
 
 	Lease string `json:"lease,omitempty"` // as in Submission
+
+	Priority    int     `json:"priority,omitempty"`
+	WaitsFor    string  `json:"waits_for,omitempty"`    // the run that has the workers which this one needs
+	WaitSeconds float64 `json:"wait_seconds,omitempty"` // an estimate of that wait; 0: unknown
+
+	Found bool `json:"found,omitempty"` // the run was found in the storage, and has not been resumed since
+
+	// Only with sizes=true, and 0 if the storage does not answer.
+	Bytes       int64 `json:"bytes,omitempty"`        // of the run's own files
+	UploadBytes int64 `json:"upload_bytes,omitempty"` // of its uploaded datasets and models, which other runs may share
 }
 
 // Slow names the worker that the others wait for.
@@ -134,8 +144,8 @@ type Event = cluster.Event
 
 // Submission asks for a run. To send the same one again changes nothing.
 type Submission struct {
-	Run        string    `json:"run"` // name, unique in the cluster
-	Spec       *job.Spec `json:"spec"`
+	Run        string    `json:"run"`         // name, unique in the cluster
+	Spec       *job.Spec `json:"spec"`        // nil with Resume: the run's own, with the settings that are left out here
 	Storage    string    `json:"storage"`     // URL of the run's checkpoints and results; "": below the coordinators' own
 	MinWorkers int       `json:"min_workers"` // with fewer the run waits; 0: 1
 	Workers    int       `json:"workers"`     // that it waits for at its beginning, for a while; 0: MinWorkers
@@ -143,6 +153,8 @@ type Submission struct {
 	Resume     bool      `json:"resume"`      // resume what is in the storage, or with a run that has ended
 
 	ExtractOnAll bool `json:"extract_on_all,omitempty"` // MaxWorkers limits only the steps, and all free workers pack and extract features
+
+	Priority *int `json:"priority,omitempty"` // a run takes workers from those with a lower one; nil: 0, or the one that the run has
 
 	DryRun bool `json:"dry_run,omitempty"` // only check it; the answer has the run's name and storage
 

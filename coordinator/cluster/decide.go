@@ -80,6 +80,7 @@ const (
 	DoForget  Kind = "forget"  // a run that is over leaves the state
 
 	DoSetAside Kind = "set_aside" // a worker is to stay out of a run for a while
+	DoPassTurn Kind = "pass_turn" // another submitter goes first
 )
 
 // Decision is what to do.
@@ -94,7 +95,15 @@ type Decision struct {
 // first for which there is something to do. With nothing to do at all it says when to decide again.
 func Decide(s *State, now time.Time, c Config) (Decision, string) {
 	next, why := Decision{Kind: DoNothing}, "there is no run to carry"
+	if i := slices.IndexFunc(s.Runs, func(r Run) bool { return r.Found != nil && !r.Phase.Over() && r.Plan == nil }); i >= 0 {
+		return decideFound(&s.Runs[i])
+	}
 	pool := s.pool(now, c)
+	pool.allot()
+	turn, reason := pool.decideTurn()
+	if turn.Command != nil {
+		return turn, reason
+	}
 	for i := range s.Runs {
 		r := &s.Runs[i]
 		if r.Phase.Over() {
@@ -120,8 +129,8 @@ func Decide(s *State, now time.Time, c Config) (Decision, string) {
 	if old.Command != nil {
 		return old, reason
 	}
-	if !old.Until.IsZero() && (next.Until.IsZero() || old.Until.Before(next.Until)) {
-		next.Kind, next.Until = DoWait, old.Until
+	if until := earlier(next.Until, earlier(old.Until, turn.Until)); !until.IsZero() {
+		next.Kind, next.Until = DoWait, until
 	}
 	return next, why
 }
@@ -146,6 +155,9 @@ func decideWaiting(s *State, r *Run, p *pool, now time.Time, c Config) (Decision
 		want = max(r.Workers, r.MinWorkers) - len(r.Losses)
 		if want < least && len(ids) < least {
 			return r.conclude(Failed, describe(r.Losses[0]))
+		}
+		if p.scarce && want <= len(s.Workers) { // the missing workers have joined, but serve other runs
+			want = min(want, p.quota(r))
 		}
 		want = max(want, least)
 	}
@@ -215,6 +227,9 @@ func decideRunning(s *State, r *Run, p *pool, now time.Time, c Config) (Decision
 				ofWorkers(len(r.Endings), len(r.Plan.Members), "has stopped", "have stopped")
 		}
 		return r.conclude(Failed, fmt.Sprintf("it did not stop within %s", c.StopTimeout))
+	case r.Handover && r.Evaluating: // a worker that is told to stop would cut the evaluation short
+		const why = "the evaluation comes before the hand-over"
+		return Decision{Kind: DoYield, Run: r.Run, Command: YieldRequested{Run: r.Run, Generation: r.generation(), Reason: why}}, why
 	case r.Yielding != "":
 		return r.await(overdue), "the generation is to end after a step: " + r.Yielding
 	}
@@ -246,6 +261,9 @@ func decideMembers(s *State, r *Run, p *pool, now time.Time, c Config) (Decision
 		} else if w != nil && w.Evicted != "" {
 			return yield(false, "to continue without worker %s", w.ID)
 		}
+	}
+	if q := p.claimant(r); q != nil {
+		return yield(true, "to hand workers over to %s", q.title())
 	}
 	var fresh []string
 	var until time.Time

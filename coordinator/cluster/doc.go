@@ -17,7 +17,7 @@
 //  3. Tell each worker its Order, again and again until it is seen to follow it.
 //  4. Report a worker as Lost when its lease runs out. The state knows nothing of heartbeats.
 //
-// Runs are processed in the order of their submission, side by side as far as there are workers. The generation rises with every
+// One submitter's runs are processed in the order of their submission, side by side as far as there are workers. The generation rises with every
 // plan, over all runs; what a worker says about another generation than its run's is refused with ErrStale.
 //
 // # A run's phases
@@ -29,6 +29,11 @@
 //
 // A run whose teacher must first see the images has a [Look] where its first plan would be. It waits meanwhile, and all free workers take shards,
 // except those that it lends to later runs: up to half.
+//
+// # Sharing
+//
+// When runs differ in submitter or priority, each worker is allotted to one of them: to the highest priority first, and within a priority evenly to the
+// submitters. A [Turn] decides who gets what cannot be divided. A run hands workers over after a step, with a checkpoint.
 //
 // # Generations
 //

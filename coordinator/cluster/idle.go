@@ -23,6 +23,7 @@ const NoRun = "there is no run to carry"
 func (s *State) Idle(now time.Time, c Config) (runs, workers map[string]string) {
 	runs, workers = map[string]string{}, map[string]string{}
 	p := s.pool(now, c)
+	p.allot()
 	idle, seen := slices.Clone(p.free), 0
 	for i := range s.Runs {
 		r := &s.Runs[i]

@@ -1,8 +1,11 @@
 package cluster
 
 import (
+	"cmp"
 	"slices"
 	"time"
+
+	"pupil/coordinator/wire"
 )
 
 // Noticed says that a worker has met something and continues, such as a storage that fails. It is an event; said twice it is one.
@@ -16,6 +19,10 @@ type Noticed struct {
 	// Remedy is what the coordinator does about Worker in Run, for the reason in Text. It is no command of its own, because builds that do not know
 	// a command cannot follow the log; these only record the event.
 	Remedy Remedy `json:"remedy,omitempty"`
+
+	// Turn and Priority, which is Run's new one, travel here for the same reason. They only guide decisions: no command is refused because of them.
+	Turn     *Turn `json:"turn,omitempty"`
+	Priority *int  `json:"priority,omitempty"`
 }
 
 func (Noticed) kind() string { return "noticed" }
@@ -23,6 +30,10 @@ func (Noticed) kind() string { return "noticed" }
 func (c Noticed) apply(s *State, at time.Time) error {
 	if c.Generation == 0 && c.Text != "" { // builds from before refuse it, and have no such event
 		s.event(at, c.Run, c.Worker, "%s", s.remedy(c, at))
+		s.Turn = cmp.Or(c.Turn, s.Turn)
+		if r := s.Run(c.Run); r != nil && c.Priority != nil {
+			r.Priority = *c.Priority
+		}
 		return nil
 	}
 	r, err := s.current(c.Run, c.Generation)
@@ -33,6 +44,9 @@ func (c Noticed) apply(s *State, at time.Time) error {
 		return refuse(ErrStale, "worker %s is no member of generation %d", c.Worker, c.Generation)
 	case c.Text == "":
 		return refuse(ErrRefused, "a notice without a text")
+	}
+	if c.Text == wire.Evaluating && r.Phase == Running {
+		r.Evaluating = true
 	}
 	for _, e := range slices.Backward(s.Events) {
 		if e.Run == r.Run && e.Worker == c.Worker {

@@ -27,6 +27,7 @@ func (c Preparing) apply(s *State, at time.Time) error {
 		return refuse(ErrRefused, "worker %s is working on run %s", c.Worker, w.Run)
 	}
 	w.Preparing, w.Prepared, w.Asked, w.Relayed = c.Run, false, at, "" // its links are tested again
+	w.Diverted = false
 	s.event(at, c.Run, c.Worker, "is to prepare, before it is taken in")
 	return nil
 }
@@ -62,7 +63,7 @@ func (c Prepared) apply(s *State, at time.Time) error {
 
 // ready says whether a worker can join a run that is under way without the others waiting for it.
 func (w *Worker) ready(r *Run, c Config) bool {
-	return c.Prepare == 0 || w.Preparing == r.Run && w.Prepared
+	return c.Prepare == 0 || w.Preparing == r.Run && w.Prepared && !w.Diverted
 }
 
 // Share is how many lanes a worker would run that the run took in besides those of the newest plan; at most, when all are
@@ -83,7 +84,7 @@ func (p *pool) decidePreparation(r *Run) (Decision, string) {
 		w := p.state.Worker(id)
 		switch due := w.Asked.Add(p.config.Prepare); {
 		case w.ready(r, p.config):
-		case w.Preparing != r.Run:
+		case w.Preparing != r.Run || w.Diverted:
 			return Decision{Kind: DoPrepare, Run: r.Run, Command: Preparing{Worker: id, Run: r.Run}}, "before worker " + id + " is taken in"
 		case p.now.Before(due):
 			until = earlier(until, due)

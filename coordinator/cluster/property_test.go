@@ -78,6 +78,9 @@ func (w *world) event() cluster.Command {
 	submission := cluster.Submission{
 		Run: run, Spec: &job.Spec{Lanes: 1 + w.r.IntN(9)}, MinWorkers: 1 + w.r.IntN(3), Workers: w.r.IntN(4), MaxWorkers: w.r.IntN(5), Restore: w.r.IntN(5) - 1,
 	}
+	if w.seed%2 == 1 {
+		submission.Submitter, submission.Priority = fmt.Sprint("user", w.r.IntN(2)), w.r.IntN(4)/3
+	}
 	need := wire.Need{Shared: int64(w.r.IntN(2)), Lane: int64(w.r.IntN(2))}
 	switch w.r.IntN(26) {
 	case 23, 24, 25:

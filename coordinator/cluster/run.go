@@ -13,6 +13,7 @@ import (
 // Submit adds a run. It waits for its turn.
 type Submit struct {
 	Submission
+	Found *Found `json:"found,omitempty"` // nil: a user has submitted the run
 }
 
 func (Submit) kind() string { return "submit" }
@@ -26,6 +27,10 @@ func (c Submit) apply(s *State, at time.Time) error {
 			c.Run, r.Phase)
 	}
 	s.Runs = append(s.Runs, Run{Submission: c.Submission, Phase: Waiting, Submitted: at, Since: at})
+	if c.Found != nil {
+		s.Runs[len(s.Runs)-1].adopt(c.Found)
+		return nil
+	}
 	s.event(at, c.Run, "", "submitted")
 	s.pass(at, &s.Runs[len(s.Runs)-1])
 	return nil
@@ -82,6 +87,7 @@ func (c Resume) apply(s *State, at time.Time) error {
 	next.Begun, next.Kernel, next.Yielding, next.Handover, next.Fruitless = false, "", "", false, 0
 	next.Paces, next.Look, next.Packed = nil, Look{}, false
 	next.Need, next.Backoffs, next.Deaths = wire.Need{}, nil, Deaths{}
+	next.Left, next.Found = 0, nil
 	kept := slices.IndexFunc(r.Checkpoints, func(step int) bool { return step > c.Restore })
 	if kept >= 0 { // newer ones are not whole, or the user will not have them
 		next.Checkpoints = slices.Clone(r.Checkpoints[:kept])
@@ -152,6 +158,7 @@ func (c Planned) apply(s *State, at time.Time) error {
 	for _, m := range c.Plan.Members {
 		w := s.Worker(m.Worker)
 		w.Run, w.Generation, w.Done, w.Evicted = r.Run, c.Plan.Generation, false, ""
+		w.Diverted = w.Preparing != "" && w.Preparing != r.Run
 	}
 	s.event(at, r.Run, "", "%s: %s", text, c.Reason)
 	return nil
@@ -169,7 +176,7 @@ func (r *Run) plan(p Plan, at time.Time) {
 		r.Position = max(0, p.Restore)
 	}
 	r.Plan, r.Losses, r.Endings = &p, nil, nil
-	r.Begun, r.Yielding, r.Handover = true, "", false
+	r.Begun, r.Yielding, r.Handover, r.Evaluating = true, "", false, false
 	if r.Phase == Waiting {
 		r.enter(Running, "", at)
 	}
@@ -236,6 +243,8 @@ type Committed struct {
 	Run        string `json:"run"`
 	Generation uint64 `json:"generation"`
 	Step       int    `json:"step"`
+
+	Left time.Duration `json:"left_ns,omitempty"` // until the last step; 0: unknown
 }
 
 func (Committed) kind() string { return "committed" }
@@ -249,6 +258,7 @@ func (c Committed) apply(s *State, _ time.Time) error {
 		return refuse(ErrStale, "run %s is %s", c.Run, r.Phase)
 	}
 	r.commit(c.Step)
+	r.Left = cmp.Or(c.Left, r.Left)
 	return nil
 }
 
@@ -369,7 +379,7 @@ type YieldRequested struct {
 	Run        string `json:"run"`
 	Generation uint64 `json:"generation"`
 	Reason     string `json:"reason"`
-	Handover   bool   `json:"handover"` // save a checkpoint: nobody is there to take over
+	Handover   bool   `json:"handover"` // save a checkpoint: the run may be left without workers
 }
 
 func (YieldRequested) kind() string { return "yield_requested" }
@@ -447,7 +457,10 @@ func (c Concluded) apply(s *State, at time.Time) error {
 	}
 	r.enter(c.Phase, c.Reason, at)
 	r.Weights, r.EndedStep = c.Weights, c.Step
-	r.Yielding, r.Handover = "", false
+	r.Yielding, r.Handover, r.Evaluating = "", false, false
+	if r.Found != nil && r.Found.Written.Before(at) {
+		r.Since = r.Found.Written
+	}
 	s.free(r.Run, nil)
 	s.cancelShards(r.Run)
 	text := string(c.Phase)

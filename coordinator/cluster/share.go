@@ -34,6 +34,9 @@ type pool struct {
 	own     map[string][]*Worker // by the run that they work on
 	looking map[string][]*Worker // by the run whose shard they hold
 	free    []*Worker            // those that are idle, and that no run before has claimed
+
+	allotted map[string]*Run // by worker, see allot; nil: the order of submission alone decides
+	scarce   bool            // the allotment gives some run fewer workers than it can use
 }
 
 func (s *State) pool(now time.Time, c Config) *pool {
@@ -71,16 +74,16 @@ func (p *pool) candidates(r *Run) (own, free []string) {
 // suited are the workers that suit a run: its own, and those that are free.
 func (p *pool) suited(r *Run) (own, free []string) {
 	for _, w := range p.own[r.Run] {
-		if r.suits(w) {
+		if r.suits(w) && p.allows(r, w) {
 			own = append(own, w.ID)
 		}
 	}
 	var lent map[string]bool
-	if r.Looking() && len(p.free) > 0 {
+	if r.Looking() && len(p.free) > 0 && p.allotted == nil {
 		lent = p.lent(r)
 	}
 	for _, w := range p.restorers(r) {
-		if r.suits(w) && !lent[w.ID] {
+		if r.suits(w) && !lent[w.ID] && p.allows(r, w) {
 			free = append(free, w.ID)
 		}
 	}

@@ -18,6 +18,8 @@ type State struct {
 	Events      []Event        `json:"events"`            // the newest MaxEvents, oldest first
 	Removed     []RemovedToken `json:"removed,omitempty"` // of late; likewise
 	Tokens      []Token        `json:"tokens,omitempty"`  // of the API, besides the cluster's; without any the state reads as before there were some
+
+	Turn *Turn `json:"turn,omitempty"` // nil: submitters have never competed for workers
 }
 
 // MaxEvents is the number of events that the state keeps.
@@ -64,6 +66,8 @@ type Submission struct {
 
 	Submitter string `json:"submitter,omitempty"` // name of the token; "": an earlier release took the job
 
+	Priority int `json:"priority,omitempty"` // a run takes workers from those with a lower one
+
 	// Lease names the client whose job this short run helps to plan. Such a run has no events, and does not count among the runs that are kept.
 	Lease string `json:"lease,omitempty"`
 }
@@ -80,7 +84,7 @@ type Run struct {
 	Kernel      string    `json:"kernel"`             // of the members since then
 	Numerics    int       `json:"numerics,omitempty"` // likewise
 	Yielding    string    `json:"yielding"`           // why the generation shall end after a step; "": it shall not
-	Handover    bool      `json:"handover"`           // with Yielding: nobody is there to take over, so a checkpoint is saved
+	Handover    bool      `json:"handover"`           // with Yielding: the run may be left without workers, so a checkpoint is saved
 	Fruitless   int       `json:"fruitless"`          // generations in a row that have committed nothing
 	Plan        *Plan     `json:"plan"`               // the newest; nil before the first
 	Committed   int       `json:"committed"`          // the most steps that were ever committed; it never falls
@@ -100,6 +104,12 @@ type Run struct {
 	Need     wire.Need `json:"need,omitzero"`      // of memory, as a worker has found
 	Backoffs []Backoff `json:"backoffs,omitempty"` // the oldest first
 	Deaths   Deaths    `json:"deaths,omitzero"`
+
+	Left       time.Duration `json:"left_ns,omitempty"`    // until its last step, at the pace that it last had; 0: unknown
+	Evaluating bool          `json:"evaluating,omitempty"` // the newest generation has begun to evaluate the student
+
+	Found   *Found    `json:"found,omitempty"`  // of a run that was found in the storage, until it is resumed
+	Created time.Time `json:"created,omitzero"` // when such a run was first submitted
 }
 
 const (
@@ -179,6 +189,8 @@ type Worker struct {
 
 	ShardBegan time.Time     `json:"shard_began,omitzero"`    // when it got its Task
 	ShardTime  time.Duration `json:"shard_time_ns,omitempty"` // that its last shard took; 0: it has done none
+
+	Diverted bool `json:"diverted,omitempty"` // it has trained another run since Preparing, which undoes the preparation
 }
 
 // Event is something worth telling an operator.

@@ -78,6 +78,11 @@ func (s *Service) Delete(ctx context.Context, run, reason string) error {
 	return s.call(ctx, func() error { return s.apply(cluster.Forgotten{Run: run, Reason: reason, Deleted: true}) })
 }
 
+// Apply puts a command into the log that needs no preparation, such as a notice or a run that was found in the storage.
+func (s *Service) Apply(ctx context.Context, c cluster.Command) error {
+	return s.call(ctx, func() error { return s.apply(c) })
+}
+
 // AddToken makes a token of the API known.
 func (s *Service) AddToken(ctx context.Context, c cluster.TokenAdded) error {
 	return s.call(ctx, func() error { return s.apply(c) })

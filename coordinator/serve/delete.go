@@ -24,15 +24,19 @@ func locked(lock sync.Locker, f answer) answer {
 }
 
 func (s *server) delete(r *http.Request, leader *control.Service) (any, error) {
-	dry, err := dryRun(r)
+	dry, err := option(r, "dry_run")
 	if err != nil {
 		return nil, err
 	}
-	return s.deleteRun(r.Context(), leader, r.PathValue("run"), dry)
+	after := r.URL.Query()["after"]
+	if len(after) > 0 && !dry {
+		return nil, refuse(api.Invalid, "after needs dry_run=true")
+	}
+	return s.deleteRun(r.Context(), leader, r.PathValue("run"), dry, after...)
 }
 
 // deleteRun removes a run's files, and then the run. After an interruption, the same call removes the rest.
-func (s *server) deleteRun(ctx context.Context, leader *control.Service, name string, dry bool) (any, error) {
+func (s *server) deleteRun(ctx context.Context, leader *control.Service, name string, dry bool, after ...string) (any, error) {
 	state := leader.Status().State
 	url, err := s.storageOf(ctx, state, name)
 	if err != nil {
@@ -42,7 +46,7 @@ func (s *server) deleteRun(ctx context.Context, leader *control.Service, name st
 	if err != nil {
 		return nil, err
 	}
-	plan, err := purge.NewPlan(ctx, s.config.Storage, state, name, url, held...)
+	plan, err := purge.NewPlan(ctx, s.config.Storage, state, name, url, after, held...)
 	if err != nil {
 		return nil, err
 	}
@@ -67,7 +71,7 @@ func (s *server) deleteRun(ctx context.Context, leader *control.Service, name st
 
 // deleteUnused removes the files that belong to no run.
 func (s *server) deleteUnused(r *http.Request, leader *control.Service) (any, error) {
-	dry, err := dryRun(r)
+	dry, err := option(r, "dry_run")
 	if err != nil {
 		return nil, err
 	}
@@ -90,10 +94,11 @@ func (s *server) deleteUnused(r *http.Request, leader *control.Service) (any, er
 	return d, err
 }
 
-func dryRun(r *http.Request) (bool, error) {
-	dry := r.URL.Query().Get("dry_run")
-	if dry != "" && dry != "true" && dry != "false" {
-		return false, refuse(api.Invalid, fmt.Sprintf("dry_run is %.20q; give true or false", dry))
+// option reads a parameter of a request that is true or false.
+func option(r *http.Request, name string) (bool, error) {
+	value := r.URL.Query().Get(name)
+	if value != "" && value != "true" && value != "false" {
+		return false, refuse(api.Invalid, fmt.Sprintf("%s is %.20q; give true or false", name, value))
 	}
-	return dry == "true", nil
+	return value == "true", nil
 }

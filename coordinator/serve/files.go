@@ -11,6 +11,7 @@ import (
 	"pupil/coordinator/api"
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/control"
+	"pupil/coordinator/internal/catalogue"
 	"pupil/coordinator/internal/roster"
 	"pupil/coordinator/wire"
 	"pupil/internal/base/system"
@@ -87,7 +88,8 @@ func (s *server) mayUse(r *http.Request) error {
 func (s *server) results(w http.ResponseWriter, r *http.Request) {
 	s.leading(w, r, func(leader *control.Service) {
 		name, state := r.PathValue("run"), leader.Status().State
-		place, err := location.Join(s.config.Storage, name)
+		var place string
+		var err error
 		switch {
 		case wire.CheckName("run", name) != nil:
 			err = refuse(api.Invalid, wire.CheckName("run", name).Error())
@@ -95,6 +97,8 @@ func (s *server) results(w http.ResponseWriter, r *http.Request) {
 			err = errNoLeader
 		case state.Run(name) != nil:
 			place = state.Run(name).Storage
+		default:
+			place, _, err = catalogue.Locate(r.Context(), s.config.Storage, name)
 		}
 		if err != nil {
 			fail(w, err)

@@ -10,6 +10,7 @@ import (
 	"pupil/coordinator/api"
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/control"
+	"pupil/coordinator/internal/catalogue"
 	"pupil/coordinator/internal/runlog"
 	"pupil/coordinator/wire"
 	"pupil/internal/base/sleep"
@@ -67,9 +68,9 @@ func (s *server) storageOf(ctx context.Context, state *cluster.State, name strin
 	if err := wire.CheckName("run", name); err != nil {
 		return "", refuse(api.Invalid, err.Error())
 	}
-	url, err := location.Join(s.config.Storage, name)
-	if err != nil {
-		return "", err
+	url, linked, err := catalogue.Locate(ctx, s.config.Storage, name)
+	if err != nil || linked {
+		return url, err
 	}
 	b, err := location.Open(ctx, url)
 	if err == nil {

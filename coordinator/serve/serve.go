@@ -203,6 +203,7 @@ func (s *server) term(ctx context.Context, lost <-chan struct{}) error {
 	if err := s.followStorage(ctx); err != nil {
 		s.logger.Warn("could not check whether the storage has moved; if it has, mend this and restart the coordinator", "err", err)
 	}
+	restored := s.restoreFirst(ctx)
 	c := control.DefaultConfig()
 	c.Broker, c.Log, c.Version, c.Leader, c.Logger = s.config.Broker, s.log, s.config.Version, s.config.ID, s.config.Logger
 	c.Decide.KeepRuns, c.Decide.KeepFor, c.Decide.Backoff = s.config.KeepRuns, s.config.KeepFor, s.config.Backoff
@@ -228,9 +229,12 @@ func (s *server) term(ctx context.Context, lost <-chan struct{}) error {
 		}
 	}()
 	s.leases.Reset()
-	var expiry sync.WaitGroup
-	expiry.Go(func() { s.expireLeases(ctx, service) })
-	defer func() { cancel(); expiry.Wait() }()
+	var chores sync.WaitGroup
+	chores.Go(func() { s.expireLeases(ctx, service) })
+	if !restored {
+		chores.Go(func() { s.restoreLater(ctx, service) })
+	}
+	defer func() { cancel(); chores.Wait() }()
 	s.service.Store(service)
 	s.trouble.Store(nil)
 	defer s.service.Store(nil)

@@ -1,6 +1,7 @@
 package serve
 
 import (
+	"context"
 	"errors"
 	"net/http"
 	"slices"
@@ -9,16 +10,29 @@ import (
 
 	"pupil/coordinator/api"
 	"pupil/coordinator/control"
+	"pupil/coordinator/internal/purge"
 	"pupil/coordinator/view"
 	"pupil/coordinator/wire"
 )
 
-func (s *server) status(_ *http.Request, leader *control.Service) (any, error) {
+// storagePatience is how long a request waits for the storage if it can do without.
+const storagePatience = 3 * time.Second
+
+func (s *server) status(r *http.Request, leader *control.Service) (any, error) {
 	st := leader.Status()
 	if st.State == nil {
 		return nil, errNoLeader
 	}
-	return view.Status(s.config.ID, st), nil
+	v := view.Status(s.config.ID, st)
+	sizes, err := option(r, "sizes")
+	if sizes {
+		ctx, cancel := context.WithTimeout(r.Context(), storagePatience)
+		defer cancel()
+		for i, size := range purge.Sizes(ctx, s.config.Storage, st.State.Runs) {
+			v.Runs[i].Bytes, v.Runs[i].UploadBytes = size.Own, size.Uploads
+		}
+	}
+	return v, err
 }
 
 func (s *server) runs(r *http.Request, leader *control.Service) (any, error) {

@@ -23,11 +23,11 @@ import (
 
 // submit takes a job in: its record goes into the run's storage, then the run into the log.
 func (s *server) submit(r *http.Request, leader *control.Service) (any, error) {
-	var in api.Submission
-	if err := decode(r, &in); err != nil {
+	state := leader.Status().State
+	in, err := s.request(r, state)
+	if err != nil {
 		return nil, err
 	}
-	in = s.followMove(in)
 	sub, err := s.submission(in)
 	if err == nil {
 		err = s.readable(r.Context(), in.Spec)
@@ -36,11 +36,7 @@ func (s *server) submit(r *http.Request, leader *control.Service) (any, error) {
 		return nil, err
 	}
 	sub.Submitter, _, _ = s.owner(r.Header.Get("Authorization"))
-	st := leader.Status()
-	if st.State == nil {
-		return nil, errNoLeader
-	}
-	known := st.State.Run(sub.Run)
+	known := state.Run(sub.Run)
 	if known != nil && in.Resume && in.Storage == "" && sub.Storage != known.Storage { // a run knows where it lies
 		sub.Storage = known.Storage
 		if err := s.allowed(sub); err != nil {
@@ -55,17 +51,20 @@ func (s *server) submit(r *http.Request, leader *control.Service) (any, error) {
 	}
 	switch {
 	case known == nil:
+	case known.Found != nil && !known.Found.Done && known.Digest == sub.Digest && known.Storage == sub.Storage:
+		// The last leader may have stored the record of this very request. If the run has made steps, place asks for --resume.
 	case known.Digest == sub.Digest && known.Storage == sub.Storage && (!in.Resume || !known.Phase.Over()):
 		if known.Phase.Over() {
 			return nil, refuse(api.Refused, fmt.Sprintf("run %s is already %s; continue it with --resume, or give the new run another name", sub.Run, known.Phase))
 		}
-		return s.answerRun(sub.Run, leader) // it was sent again
+		return s.resubmit(r.Context(), leader, known, sub.Priority)
 	case !in.Resume:
 		return nil, refuse(api.Refused, fmt.Sprintf("run %s already exists, with a different job or storage; give the new run another name", sub.Run))
 	}
 	if err = s.place(r.Context(), &sub, in); err != nil {
 		return nil, err
 	}
+	s.link(r.Context(), sub)
 	if known == nil {
 		err = leader.Submit(r.Context(), sub)
 	} else {
@@ -75,6 +74,47 @@ func (s *server) submit(r *http.Request, leader *control.Service) (any, error) {
 		return nil, err
 	}
 	return s.answerRun(sub.Run, leader)
+}
+
+// request reads a submission, and adds what it leaves to an existing run.
+func (s *server) request(r *http.Request, state *cluster.State) (in api.Submission, err error) {
+	if err := decode(r, &in); err != nil {
+		return in, err
+	}
+	if state == nil {
+		return in, errNoLeader
+	}
+	if known := state.Run(in.Run); known != nil {
+		in.Priority = cmp.Or(in.Priority, &known.Priority)
+	}
+	if in.Resume && in.Spec == nil {
+		in.Storage = s.moved().URL(in.Storage)
+		in, err = s.withStoredJob(r.Context(), in, state)
+	}
+	return s.followMove(in), err
+}
+
+// resubmit answers the submission of a run that is under way, of which only the priority can change.
+func (s *server) resubmit(ctx context.Context, leader *control.Service, run *cluster.Run, priority int) (any, error) {
+	if priority == run.Priority {
+		return s.answerRun(run.Run, leader)
+	}
+	b, err := location.Open(ctx, run.Storage)
+	if err != nil {
+		return nil, err
+	}
+	record, err := wire.ReadRecord(ctx, b)
+	if err != nil {
+		return nil, err
+	}
+	record.Queue.Priority = priority
+	if err := put(ctx, b, *record); err != nil {
+		return nil, err
+	}
+	if err := leader.Apply(ctx, cluster.Noticed{Run: run.Run, Text: fmt.Sprintf("its priority is now %d", priority), Priority: &priority}); err != nil {
+		return nil, err
+	}
+	return s.answerRun(run.Run, leader)
 }
 
 // submission checks what was sent.
@@ -115,6 +155,9 @@ func (s *server) submission(in api.Submission) (cluster.Submission, error) {
 		Run: in.Run, Spec: in.Spec, Digest: in.Spec.Digest(), Storage: in.Storage, MinWorkers: max(1, in.MinWorkers),
 		Workers: in.Workers, MaxWorkers: in.MaxWorkers, ExtractOnAll: in.ExtractOnAll, Restore: -1, Lease: in.Lease,
 	}
+	if in.Priority != nil {
+		sub.Priority = *in.Priority
+	}
 	return sub, cmp.Or(s.allowed(sub), s.sparesUploads(sub))
 }
 
@@ -142,7 +185,8 @@ func (s *server) place(ctx context.Context, sub *cluster.Submission, in api.Subm
 	case have.Digest != sub.Digest:
 		return refuse(api.Refused, fmt.Sprintf("%s has a run of a different job (%s, digest %.12s; this one has %.12s); choose another storage", sub.Storage, have.Job, have.Digest, sub.Digest))
 	}
-	if resume && !reflect.DeepEqual(have.Spec, sub.Spec) || have.Models != in.Models || have.Evaluate != in.Evaluate {
+	if resume && !reflect.DeepEqual(have.Spec, sub.Spec) || have.Models != in.Models || have.Evaluate != in.Evaluate || have.Queue != queueOf(*sub) {
+		have.Queue = queueOf(*sub)
 		have.Spec, have.Models, have.Evaluate = sub.Spec, in.Models, in.Evaluate // data and weights may have moved, and the evaluation looks for them there
 		if err := put(ctx, b, *have); err != nil {
 			return err
@@ -167,8 +211,12 @@ func (s *server) place(ctx context.Context, sub *cluster.Submission, in api.Subm
 func (s *server) record(ctx context.Context, b storage.Bucket, sub cluster.Submission, in api.Submission) error {
 	return put(ctx, b, wire.Record{
 		Job: sub.Spec.Name, Digest: sub.Digest, Version: s.config.Version, Created: time.Now().UTC(), Spec: sub.Spec, Models: in.Models, Evaluate: in.Evaluate,
-		Submitter: sub.Submitter,
+		Submitter: sub.Submitter, Queue: queueOf(sub),
 	})
+}
+
+func queueOf(sub cluster.Submission) wire.Queue {
+	return wire.Queue{Priority: sub.Priority, MinWorkers: sub.MinWorkers, MaxWorkers: sub.MaxWorkers, ExtractOnAll: sub.ExtractOnAll, Lease: sub.Lease}
 }
 
 // put stores a run's record.

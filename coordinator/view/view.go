@@ -2,6 +2,7 @@
 package view
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -20,7 +21,28 @@ func Status(leader string, st control.Status) *api.Status {
 	for i := range st.State.Runs {
 		v.Runs = append(v.Runs, run(st, &st.State.Runs[i], v.Workers))
 	}
+	addWaits(v, st.State)
 	return v
+}
+
+// addWaits says for whom the runs without workers wait, and about how long.
+func addWaits(v *api.Status, s *cluster.State) {
+	left := map[*cluster.Run]time.Duration{}
+	for i, shown := range v.Runs {
+		r, seconds := &s.Runs[i], shown.ETASeconds
+		if r.Looking() {
+			seconds = shown.Look.ETASeconds
+		}
+		if !shown.Stalled && !r.Evaluating {
+			left[r] = cmp.Or(r.Left, time.Duration(seconds*float64(time.Second)))
+		}
+	}
+	waits := s.Waits(v.Time, func(r *cluster.Run) time.Duration { return left[r] })
+	for i := range v.Runs {
+		if w := waits[v.Runs[i].Run]; w.For != "" {
+			v.Runs[i].WaitsFor, v.Runs[i].WaitSeconds, v.Runs[i].Reason = w.For, w.Time.Seconds(), w.Reason
+		}
+	}
 }
 
 func worker(w control.WorkerStatus) api.Worker {
@@ -47,10 +69,11 @@ func worker(w control.WorkerStatus) api.Worker {
 func run(st control.Status, r *cluster.Run, workers []api.Worker) api.Run {
 	v := api.Run{
 		Run: r.Run, Job: r.Spec.Name, Phase: r.Phase, Reason: r.Reason, Digest: r.Digest, Storage: r.Storage,
-		MinWorkers: r.MinWorkers, MaxWorkers: r.MaxWorkers, Submitted: r.Submitted, Since: r.Since, Committed: r.Committed, Step: r.Position,
+		MinWorkers: r.MinWorkers, MaxWorkers: r.MaxWorkers, Submitted: cmp.Or(r.Created, r.Submitted), Since: r.Since, Committed: r.Committed, Step: r.Position,
 		Total: r.Spec.Steps, Submitter: r.Submitter, Checkpoints: append([]int{}, r.Checkpoints...), Weights: r.Weights, Workers: []api.Worker{},
 	}
 	v.SharedMemory, v.LaneMemory, v.Lease = r.Need.Shared, r.Need.Lane, r.Lease
+	v.Priority, v.Found = r.Priority, r.Found != nil
 	if r.Plan != nil {
 		v.Generation = r.Plan.Generation
 	}
@@ -71,7 +94,7 @@ func run(st control.Status, r *cluster.Run, workers []api.Worker) api.Run {
 		if !r.Phase.Over() {
 			v.Step = max(v.Step, p.Step)
 		}
-		if p.Seconds > 0 && !r.Phase.Over() {
+		if p.Seconds > 0 && !r.Phase.Over() && r.Phase != cluster.Waiting {
 			v.ImagesPerSecond = float64(p.Images) / p.Seconds
 			v.ETASeconds = float64(max(0, p.Total-p.Step)) * p.Seconds
 		}

@@ -47,6 +47,16 @@ type Record struct {
 	Evaluate bool   `json:"evaluate,omitempty"` // the workers evaluate the student; else whoever started the run does
 
 	Submitter string `json:"submitter,omitempty"` // name of the token with which the run came to a cluster
+	Queue     Queue  `json:"queue,omitzero"`
+}
+
+// Queue has the settings with which a run gets a cluster's workers, as in its submission. They do not affect the student.
+type Queue struct {
+	Priority     int    `json:"priority,omitempty"`
+	MinWorkers   int    `json:"min_workers,omitempty"`
+	MaxWorkers   int    `json:"max_workers,omitempty"`
+	ExtractOnAll bool   `json:"extract_on_all,omitempty"`
+	Lease        string `json:"lease,omitempty"`
 }
 
 // Models has the URLs of shared copies of a job's hub models. A model without one may have a copy in the run's own storage.

@@ -7,6 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net"
+	"net/netip"
 	"os"
 	"strings"
 	"sync"
@@ -18,6 +20,7 @@ import (
 	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
 	"pupil/internal/base/version"
+	"pupil/internal/ops/hostport"
 )
 
 // ErrCoordinatorGone says that the coordinator has ended, or its broker cannot be reached any more. Test with errors.Is.
@@ -38,6 +41,7 @@ type agent struct {
 	heard   atomic.Int64            // when a coordinator answered, Unix nanoseconds
 
 	interval, timeout time.Duration // of heartbeats, once registered
+	announced         netip.Addr    // of the ring's server, unless the user has chosen it
 
 	plans   chan *part // the newest one that is not handled yet
 	prepare chan wire.Prepare
@@ -57,7 +61,7 @@ var errForgotten = errors.New("the coordinator has dropped this worker")
 
 // Run joins the coordinator and works on plans until ctx ends, Config.Drain is closed and the worker's lanes are handed
 // over, or the coordinator is gone. A worker that the coordinator has given up, as one that stood still for too long,
-// joins again.
+// joins again, and so does one whose address has changed.
 func Run(ctx context.Context, c Config, t Trainer) error {
 	if err := c.Validate(); err != nil {
 		return fmt.Errorf("worker: %w", err)
@@ -80,7 +84,7 @@ func Run(ctx context.Context, c Config, t Trainer) error {
 	defer c.own.close(c.Logger)
 	for {
 		err := runSession(ctx, c, t)
-		if !errors.Is(err, errForgotten) {
+		if !errors.Is(err, errForgotten) && !errors.Is(err, errMoved) {
 			return err
 		}
 		c.Logger.Warn("joining again", "worker", c.ID, "err", err)
@@ -128,6 +132,7 @@ func runSession(ctx context.Context, c Config, t Trainer) error {
 	wg.Go(func() { a.looks(living, t) })
 	wg.Go(func() { a.drain(living) })
 	wg.Go(func() { a.sendNotices(living) })
+	wg.Go(func() { a.watchAddress(living) })
 	err := a.serve(ctx, t)
 	end() // before the goodbye: a heartbeat after it would be refused
 	wg.Wait()
@@ -153,6 +158,9 @@ func (a *agent) register(ctx context.Context) error {
 		Numerics: version.Numerics(), JobKeys: strings.Join(job.Added(), " "), Memory: a.config.Memory, Probes: true,
 	}
 	m.RingAddress, m.RingKey = a.ringServer()
+	if host, _, _ := net.SplitHostPort(a.config.RingListen); a.config.RingAdvertise == "" && (host == "" || hostport.Any(host)) {
+		a.announced = ipOf(m.RingAddress)
+	}
 	r, err := request[wire.Registered](ctx, a.nc, wire.WorkerSubject(a.config.ID, a.session), m, time.Second/2)
 	if err != nil {
 		return err

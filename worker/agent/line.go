@@ -70,6 +70,13 @@ func (l *line) Dial(network, address string) (net.Conn, error) {
 
 func (l *line) hear() { l.heard.Store(time.Now().UnixNano()) }
 
+// local is this machine's end of the newest connection.
+func (l *line) local() string {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.conn.LocalAddr().String()
+}
+
 // cut closes what is open. Whoever writes to it or waits for it gets an error, and the connection is made again.
 func (l *line) cut() {
 	l.mu.Lock()

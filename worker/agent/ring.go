@@ -66,10 +66,21 @@ func (o *ownServer) close(logger *slog.Logger) {
 	}
 }
 
+// follow closes a server that listens on another address than the one from which the broker is now reached, unless that is loopback.
+func (o *ownServer) follow(local string, logger *slog.Logger) {
+	if o.Server != nil && o.name == "" && ipOf(o.Addr()) != ipOf(local) && !hostport.Loopback(local) {
+		o.close(logger)
+		o.Server = nil
+	}
+}
+
 // listenAsWanted starts the server of a worker that was not told where to listen, when the coordinators' data plane wants it: at the
 // address that the broker is spoken to from.
 func (a *agent) listenAsWanted() {
 	own := a.config.own
+	if a.config.RingListen == "" {
+		own.follow(a.line.local(), a.logger)
+	}
 	if own.Server != nil || !a.plane.Listens() {
 		return
 	}

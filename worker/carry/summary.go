@@ -143,15 +143,16 @@ func watched(parent context.Context, watch func(context.Context) error) (_ conte
 }
 
 // awaitStop returns a while after the run was told to stop. Most evaluations end by then, and a worker that is only leaving has gone.
+// The coordinator withdraws a stop that was only to free the workers for another run.
 func awaitStop(ctx context.Context, session agent.Session) error {
 	const grace = time.Minute
-	for session.Requested() != agent.Stop {
+	for waited := time.Duration(0); waited < grace; waited += time.Second {
 		if err := sleep.For(ctx, time.Second); err != nil {
 			return err
 		}
-	}
-	if err := sleep.For(ctx, grace); err != nil {
-		return err
+		if session.Requested() != agent.Stop {
+			waited = 0
+		}
 	}
 	return errors.New("the run was cancelled")
 }

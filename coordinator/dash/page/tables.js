@@ -35,7 +35,8 @@ export function head(r, series) {
   say(get("run-name"), r.run);
   say(get("phase"), r.phase);
   get("phase").dataset.phase = r.phase;
-  say(get("job"), `job ${r.job} · submitted ${moment(r.submitted, true)}${r.submitter ? ` by ${r.submitter}` : ""}`);
+  const by = r.submitter ? ` by ${r.submitter}` : "", priority = r.priority ? ` · priority ${r.priority}` : "";
+  say(get("job"), `job ${r.job} · submitted ${moment(r.submitted, true)}${by}${priority}`);
   get("reason").hidden = !r.reason;
   say(get("reason"), r.reason);
   const bar = get("progress"), l = look(r), [done, total] = l ? [l.seen, l.images] : [r.step, r.total];

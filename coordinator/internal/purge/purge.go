@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"net/url"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -17,10 +16,10 @@ import (
 
 	"pupil/coordinator/api"
 	"pupil/coordinator/cluster"
+	"pupil/coordinator/internal/catalogue"
 	"pupil/coordinator/wire"
 	"pupil/internal/base/disk"
 	"pupil/internal/base/plural"
-	"pupil/internal/base/system"
 	"pupil/internal/data/checksum"
 	"pupil/internal/data/runfile"
 	"pupil/internal/models/stock"
@@ -32,6 +31,7 @@ var featureFile = regexp.MustCompile(`^[0-9a-f]{32}/[0-9a-f]{64}\.f(16|32)$`)
 
 // Plan is what is to be deleted.
 type Plan struct {
+	root    string // the coordinators' storage
 	run     string
 	folders []folder // the run's own is the last
 	kept    []string
@@ -52,8 +52,8 @@ type refusal struct{ error }
 func (refusal) Is(target error) bool { return target == cluster.ErrRefused }
 
 // NewPlan finds what belongs to a run, whose storage is at url. root is the coordinators' storage. The state need not have the run.
-// held are the keys of the shared folders that clients are sending or using.
-func NewPlan(ctx context.Context, root string, state *cluster.State, name, url string, held ...string) (*Plan, error) {
+// The runs in after count as deleted. held are the keys of the shared folders that clients are sending or using.
+func NewPlan(ctx context.Context, root string, state *cluster.State, name, url string, after []string, held ...string) (*Plan, error) {
 	if r := state.Run(name); r != nil && !r.Phase.Over() {
 		return nil, refusal{fmt.Errorf("run %s has not ended; stop it first with coordinator cancel %s", name, name)}
 	}
@@ -69,6 +69,7 @@ func NewPlan(ctx context.Context, root string, state *cluster.State, name, url s
 	if err != nil {
 		return nil, err
 	}
+	others = slices.DeleteFunc(others, func(o user) bool { return slices.Contains(after, o.name) })
 	if errors.Is(self.unread, storage.ErrUnavailable) {
 		return nil, fmt.Errorf("%w; try again when the storage of run %s answers", self.unread, name)
 	}
@@ -77,7 +78,7 @@ func NewPlan(ctx context.Context, root string, state *cluster.State, name, url s
 			return nil, refusal{fmt.Errorf("run %s reads files of run %s; wait for it to end, or cancel it", o.name, name)}
 		}
 	}
-	p := &Plan{run: name, held: held, lost: self.lost(root)}
+	p := &Plan{root: root, run: name, held: held, lost: self.lost(root)}
 	if p.lost {
 		everything = nil
 	}
@@ -234,7 +235,11 @@ func (p *Plan) Delete(ctx context.Context) error {
 			return err
 		}
 	}
-	return nil
+	p.removeEmpty()
+	if p.run == "" {
+		return nil
+	}
+	return catalogue.Unlink(ctx, p.root, p.run)
 }
 
 func (f folder) remove(ctx context.Context, files []storage.Object) error {
@@ -248,19 +253,16 @@ func (f folder) remove(ctx context.Context, files []storage.Object) error {
 
 // removeUnfinished removes the files that a killed process was writing in a local folder, which no listing shows.
 func (f folder) removeUnfinished() error {
-	u, err := url.Parse(f.bucket.URL())
-	if err != nil || !location.Local(f.bucket.URL()) {
-		return err
+	root := localPath(f.bucket.URL())
+	if root == "" {
+		return nil
 	}
-	root := system.FilePath(u.Path)
 	return filepath.WalkDir(root, func(path string, e fs.DirEntry, err error) error {
 		if _, absent := os.Stat(filepath.Join(path, wire.RecordName)); absent == nil && path != root {
 			return fs.SkipDir // another run's
 		}
 		if err == nil && e.Type().IsRegular() && strings.HasPrefix(e.Name(), disk.TemporaryPrefix) {
 			err = disk.Remove(path)
-			for dir := filepath.Dir(path); dir != root && disk.Remove(dir) == nil; dir = filepath.Dir(dir) { // as long as they are empty
-			}
 		}
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil

@@ -73,7 +73,7 @@ func (s *site) reading(train string) wire.Record {
 }
 
 func (s *site) plan(name, folder string) (*purge.Plan, error) {
-	return purge.NewPlan(s.Context(), s.url+"/runs", s.state, name, s.url+"/"+folder)
+	return purge.NewPlan(s.Context(), s.url+"/runs", s.state, name, s.url+"/"+folder, nil)
 }
 
 // delete deletes a run, and expects exactly these files to be left.

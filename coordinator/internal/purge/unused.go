@@ -24,7 +24,7 @@ func Unused(ctx context.Context, root string, state *cluster.State, held ...stri
 	if err != nil {
 		return nil, err
 	}
-	p := &Plan{held: held, defaults: true}
+	p := &Plan{root: root, held: held, defaults: true}
 	for _, key := range sharedFolders(everything) {
 		if err := p.addShared(ctx, root, key, nil, all); err != nil {
 			return nil, err
@@ -46,7 +46,7 @@ func Unused(ctx context.Context, root string, state *cluster.State, held ...stri
 
 // Uploads finds those of some shared folders that no run uses and no client holds.
 func Uploads(ctx context.Context, root string, state *cluster.State, keys []string, held ...string) (*Plan, error) {
-	p := &Plan{held: held}
+	p := &Plan{root: root, held: held}
 	if len(keys) == 0 {
 		return p, nil
 	}

@@ -9,6 +9,7 @@ import (
 
 	"pupil/coordinator/api"
 	"pupil/coordinator/cluster"
+	"pupil/coordinator/internal/catalogue"
 	"pupil/coordinator/internal/relocate"
 	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
@@ -52,7 +53,7 @@ func within(url, folder string) bool {
 
 func same(a, b string) bool { return within(a, b) && within(b, a) }
 
-// users returns all runs but self: those of the state, and those that have a record among the objects of the coordinators' storage.
+// users returns all runs but self: those of the state, and those that have a record or a link among the objects of the coordinators' storage.
 func users(ctx context.Context, root string, objects []storage.Object, state *cluster.State, self user) (others []user, err error) {
 	for i := range state.Runs {
 		if r := &state.Runs[i]; r.Run != self.name {
@@ -63,19 +64,16 @@ func users(ctx context.Context, root string, objects []storage.Object, state *cl
 			others = append(others, u)
 		}
 	}
-	for _, o := range objects {
-		folder, file, _ := strings.Cut(o.Key, "/")
-		if file != wire.RecordName {
+	entries, err := catalogue.Entries(ctx, root, objects)
+	if err != nil {
+		return nil, err
+	}
+	for _, e := range entries {
+		outdated := e.Linked && state.Run(e.Name) != nil
+		if outdated || same(e.Storage, self.storage) || slices.ContainsFunc(state.Runs, func(r cluster.Run) bool { return same(r.Storage, e.Storage) }) {
 			continue
 		}
-		at, err := location.Join(root, folder)
-		if err != nil {
-			return nil, err
-		}
-		if same(at, self.storage) || slices.ContainsFunc(state.Runs, func(r cluster.Run) bool { return same(r.Storage, at) }) {
-			continue
-		}
-		u, err := read(ctx, root, folder, at, nil)
+		u, err := read(ctx, root, e.Name, e.Storage, nil)
 		if err != nil {
 			return nil, err
 		}

@@ -84,6 +84,30 @@ func formerRoot(ctx context.Context, root string, r cluster.Submission) (from st
 	return from, nil
 }
 
+// Origin returns the move that has brought the inputs of a record into the storage at root, or the zero value if there was none.
+func Origin(ctx context.Context, root string, r *wire.Record) (Move, error) {
+	for _, place := range append(places(r.Spec), &r.Models.Teacher, &r.Models.Second, &r.Models.Init) {
+		if from, _, ok := Upload(*place); ok && !same(from, root) {
+			m := Move{From: from, To: root}
+			if here, err := exists(ctx, m.URL(*place)); here || err != nil || r.Spec.Pack != nil { // a run that packs makes its own datasets
+				return m, err
+			}
+		}
+	}
+	if t := r.Spec.Teacher; t != nil && t.Store != "" { // a run without uploads may still name the shared features
+		if from, name, _ := location.Split(t.Store); name == wire.FeaturesFolder && !same(from, root) {
+			m := Move{From: from, To: root}
+			if here, err := exists(ctx, m.URL(t.Store)); !here {
+				return Move{}, err
+			}
+			if there, _ := exists(ctx, t.Store); !there {
+				return m, nil
+			}
+		}
+	}
+	return Move{}, nil
+}
+
 func same(a, b string) bool {
 	key, ok := location.Relative(a, b)
 	return ok && key == ""
@@ -132,7 +156,7 @@ func Rewrite(ctx context.Context, arrivals []Arrival) error {
 		done[a.Move] = true
 		for _, folder := range folders {
 			// A run's own storage may be gone, which must not hold up the other runs.
-			if err := a.Move.rewriteIn(ctx, folder); err != nil && folder == a.Move.To {
+			if err := a.Move.RewriteIn(ctx, folder); err != nil && folder == a.Move.To {
 				return fmt.Errorf("correct the paths in %s: %w", location.Redact(folder), err)
 			}
 		}
@@ -140,7 +164,8 @@ func Rewrite(ctx context.Context, arrivals []Arrival) error {
 	return nil
 }
 
-func (m Move) rewriteIn(ctx context.Context, folder string) error {
+// RewriteIn corrects the URLs in the records and summaries below a folder.
+func (m Move) RewriteIn(ctx context.Context, folder string) error {
 	b, err := location.Open(ctx, folder)
 	if err != nil {
 		return err

@@ -134,6 +134,8 @@ func (c Client) finishedRun(ctx context.Context, name string) (listed *api.Detai
 		return nil, nil, usage.Errorf("run %s trains no student; its results are in %s", name, location.Redact(listed.Storage))
 	case !listed.Phase.Over():
 		return nil, nil, fmt.Errorf("run %s is still %s; wait for it with coordinator watch %[1]s", name, listed.Phase)
+	case listed.Phase != cluster.Finished && listed.Found:
+		return nil, nil, fmt.Errorf("run %s has not finished; it was %s", name, listed.Reason)
 	case listed.Phase != cluster.Finished:
 		return nil, nil, fmt.Errorf("run %s has no student, because it %s: %s; continue it with coordinator submit --run %[1]s --resume", name, listed.Phase, listed.Reason)
 	}

@@ -22,8 +22,12 @@ func (c Client) Follow(ctx context.Context, name string) (*api.Run, error) {
 		if r.Reason != "" {
 			text += ": " + r.Reason
 		}
-		if text != said {
-			said = text
+		news := text
+		if r.WaitSeconds > 0 { // the estimate changes all the time
+			news = r.WaitsFor
+		}
+		if news != said {
+			said = news
 			display.Notice(text)
 			if page, ok := display.(interface{ Reason(string) }); ok && r.Reason != "" && !r.Phase.Over() {
 				page.Reason(r.Reason)
@@ -84,7 +88,7 @@ func (c Client) Await(ctx context.Context, name string) (*api.Run, error) {
 
 // staysCancelled returns an error for a cancelled run that is not to be resumed.
 func (c Client) staysCancelled(r *api.Run) error {
-	if c.Cancelled == nil || r.Phase != cluster.Stopped {
+	if c.Cancelled == nil || r.Phase != cluster.Stopped || r.Found {
 		return nil
 	}
 	return fmt.Errorf("run %s was cancelled: %s; %w", r.Run, plain.Line(r.Reason), c.Cancelled)

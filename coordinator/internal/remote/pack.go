@@ -74,7 +74,7 @@ func (c Client) Pack(ctx context.Context, name string, images newjob.Config) (*n
 		spec = known.Spec
 	}
 	if known == nil || known.Phase == cluster.Failed || known.Phase == cluster.Stopped {
-		if _, err := c.API.Submit(ctx, api.Submission{Run: name, Spec: spec, Resume: known != nil}); err != nil {
+		if _, err := c.API.Submit(ctx, api.Submission{Run: name, Spec: spec, Resume: known != nil, Priority: c.Priority}); err != nil {
 			return nil, err
 		}
 	}

@@ -22,6 +22,7 @@ type Client struct {
 	API       *api.Client
 	NoUploads bool  // the workers see a job's files at the paths that this machine does
 	Cancelled error // if set, a cancelled run is not resumed, and gives an error that wraps this one
+	Priority  *int  // of the runs that it submits, as in api.Submission
 
 	Notice  func(text string)
 	Waiting func(text string) // hears why planning has to wait; nil: Notice does

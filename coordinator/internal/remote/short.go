@@ -121,6 +121,9 @@ func (w *waiting) check(s *api.Status, r *api.Run) error {
 		w.since = s.Time
 	}
 	waited, why := s.Time.Sub(w.since), plain.Line(r.Reason)
+	if r.WaitsFor != "" { // without the estimate, which changes all the time
+		why = "run " + r.WaitsFor + " has the workers"
+	}
 	switch err := obstacle(s, r.Run); {
 	case r.Stalled:
 	case err != nil && !w.endless:

@@ -47,6 +47,7 @@ func (c Client) submit(ctx context.Context, in api.Submission, short bool) (*api
 		return nil, err
 	}
 	info, err := c.API.Files().Storage(ctx)
+	in.Priority = c.Priority
 	in.ExtractOnAll = in.ExtractOnAll && info != nil && info.Plans
 	switch {
 	case errors.Is(err, served.ErrDenied):

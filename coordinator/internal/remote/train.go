@@ -235,6 +235,10 @@ func (t *Training) submit(ctx context.Context, spec *job.Spec, known *api.Detail
 		return usage.Errorf("run %s is on the cluster with a different job; repeat the first --set flags to continue it, or choose another folder", t.name)
 	}
 	if known != nil && known.Phase != cluster.Failed && known.Phase != cluster.Stopped {
+		if p := t.client.Priority; p != nil && *p != known.Priority && !known.Phase.Over() {
+			_, err := t.client.API.Submit(ctx, api.Submission{Run: t.name, Resume: true, Priority: p})
+			return err
+		}
 		return nil
 	}
 	if err := t.client.SubmitPlanned(ctx, t.name, spec, t.project.Made); err != nil {

@@ -15,21 +15,23 @@ import (
 	"pupil/internal/tools/testlimit"
 )
 
+// checkpointed makes the demo a job of 120 small steps.
+var checkpointed = []string{
+	"--set", "steps=120", "--set", "batch=16", "--set", "student.width=0.25", "--set", "dataset.test=", "--set", "checkpoint.every=20",
+}
+
 // TestCoordinatorsGone kills all three coordinators at once, and with them all brokers, while a run is under way. The workers continue
 // meanwhile, as their own records show; then the coordinators come back with their folders and are told of what was done. Nobody
 // was given up, no step made again: the weights are those of the quiet run, in its first generation.
 func TestCoordinatorsGone(t *testing.T) {
 	t.Parallel()
 	const steps, alone = 120, 15
-	settings := []string{
-		"--set", "steps=120", "--set", "batch=16", "--set", "student.width=0.25", "--set", "dataset.test=", "--set", "checkpoint.every=20",
-	}
-	want := quiet(t, settings...)
+	want := quiet(t, checkpointed...)
 	c := testcluster.StartCoordinators(t, 3, "--worker-timeout", "10s") // so that a busy machine's delays are nobody's death
 	record := t.TempDir()
 	workers := []*testcluster.Process{c.StartWorker("w0", "--record", record), c.StartWorker("w1", "--record", record)}
 	var run struct{ Phase string }
-	c.JSON(&run, append([]string{"submit", demo, "--run", "one", "--min-workers", "2"}, settings...)...)
+	c.JSON(&run, append([]string{"submit", demo, "--run", "one", "--min-workers", "2"}, checkpointed...)...)
 	running(t, c, 5)
 	for _, n := range c.Nodes {
 		n.Kill()

@@ -59,6 +59,8 @@ func TestClusterUse(t *testing.T) {
 		{[]string{"members", "remove", "c0"}, 1, "last one"},
 		{[]string{"submit", demo, "--set", "steps=3", "--storage", "http://nowhere"}, 2, "supported"},
 		{[]string{"submit", demo, "--resume"}, 2, "--run NAME"},
+		{[]string{"submit"}, 2, "needs one job file"},
+		{[]string{"submit", "--run", "gone", "--resume"}, 2, "no run gone"},
 	} {
 		_, messages, code := c.Do(x.args...)
 		if code != x.code {

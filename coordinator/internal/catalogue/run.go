@@ -1,0 +1,95 @@
+package catalogue
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	"pupil/coordinator/cluster"
+	"pupil/coordinator/internal/relocate"
+	"pupil/coordinator/wire"
+	"pupil/storage"
+	"pupil/storage/checkpoint"
+	"pupil/storage/location"
+	"pupil/storage/weights"
+)
+
+// Run is a run as its files describe it.
+type Run struct {
+	Entry
+	Record *wire.Record  // with the places that its inputs have now
+	Move   relocate.Move // that has brought them there; the zero value if they have not moved
+
+	bucket storage.Bucket
+}
+
+// Open reads a run's record. root is the coordinators' storage.
+func (e Entry) Open(ctx context.Context, root string) (_ *Run, err error) {
+	r := &Run{Entry: e}
+	if r.bucket, err = location.Open(ctx, e.Storage); err != nil {
+		return nil, err
+	}
+	if r.Record, err = wire.ReadRecord(ctx, r.bucket); err != nil {
+		return nil, err
+	}
+	if r.Record.Spec.Digest() != r.Record.Digest {
+		return nil, fmt.Errorf("the job in %s does not match its digest; restore that file, or resume the run with its job file", wire.RecordName)
+	}
+	if r.Move, err = relocate.Origin(ctx, root, r.Record); err != nil {
+		return nil, err
+	}
+	r.Record.Spec, r.Record.Models = r.Move.Spec(r.Record.Spec), r.Move.Models(r.Record.Models)
+	return r, nil
+}
+
+// Submission is the run as it was last submitted.
+func (r *Run) Submission() cluster.Submission {
+	c := r.Record
+	return cluster.Submission{
+		Run: r.Name, Spec: c.Spec, Digest: c.Digest, Storage: r.Storage, Restore: -1, Submitter: c.Submitter,
+		MinWorkers: max(1, c.Queue.MinWorkers), MaxWorkers: c.Queue.MaxWorkers, ExtractOnAll: c.Queue.ExtractOnAll, Priority: c.Queue.Priority, Lease: c.Queue.Lease,
+	}
+}
+
+// Command returns the command that lists the run with its progress. It reads no weights: resuming verifies those.
+func (r *Run) Command(ctx context.Context) (cluster.Submit, error) {
+	found := &cluster.Found{Created: r.Record.Created}
+	c := cluster.Submit{Submission: r.Submission(), Found: found}
+	files, err := r.bucket.List(ctx, "")
+	if err != nil {
+		return c, err
+	}
+	has := map[string]bool{}
+	for _, o := range files {
+		if has[o.Key] = true; o.Modified.After(found.Written) {
+			found.Written = o.Modified.UTC()
+		}
+	}
+	if !c.Spec.Trains() {
+		found.Done = has[wire.PackedName] || has[wire.AnswersName] || has[wire.FeaturesName] || has[wire.ClassesName]
+		return c, nil
+	}
+	saved, err := checkpoint.List(ctx, r.bucket)
+	if err != nil {
+		return c, err
+	}
+	if i := slices.IndexFunc(saved, func(s checkpoint.Info) bool { return s.Fault == "" }); i >= 0 {
+		c.Restore, c.RestoreKernel, found.Step = saved[i].Step, saved[i].Manifest.Kernel, saved[i].Step
+	}
+	const config = wire.StudentFolder + "/" + weights.ConfigFile
+	if !has[config] || !has[wire.StudentFolder+"/model.safetensors"] || r.Record.Evaluate && !has[wire.SummaryName] {
+		return c, nil
+	}
+	var student struct {
+		Provenance struct {
+			Step    int    `json:"step"`
+			Weights string `json:"weights_sha256"`
+		} `json:"provenance"`
+	}
+	data, err := storage.ReadAll(ctx, r.bucket, config, 1<<28)
+	if err == nil && json.Unmarshal(data, &student) == nil { // otherwise resuming writes the student again
+		found.Done, found.Step, found.Weights = true, student.Provenance.Step, student.Provenance.Weights
+	}
+	return c, err
+}

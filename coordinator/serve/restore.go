@@ -1,0 +1,194 @@
+package serve
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"pupil/coordinator/api"
+	"pupil/coordinator/cluster"
+	"pupil/coordinator/control"
+	"pupil/coordinator/internal/catalogue"
+	"pupil/coordinator/wire"
+	"pupil/internal/base/plural"
+	"pupil/internal/base/sleep"
+	"pupil/storage"
+	"pupil/storage/location"
+)
+
+// applier puts a command into the log.
+type applier func(context.Context, cluster.Command) error
+
+// restoreFirst lets a cluster without runs look for some before it answers anybody, unless that takes long. It reports whether the search is complete.
+func (s *server) restoreFirst(ctx context.Context) bool {
+	brief, cancel := context.WithTimeout(ctx, 3*time.Second)
+	defer cancel()
+	return len(s.log.State().Runs) == 0 && s.restore(brief, func(_ context.Context, c cluster.Command) error { return s.log.Apply(ctx, c) }) == nil
+}
+
+// restoreLater repeats the search until the storage has answered.
+func (s *server) restoreLater(ctx context.Context, leader *control.Service) {
+	for pause := time.Second; ; pause = min(2*pause, time.Minute) {
+		err := s.restore(ctx, leader.Apply)
+		if err == nil || ctx.Err() != nil {
+			return
+		}
+		s.logger.Warn("could not look for runs in the storage; retrying", "err", err)
+		if sleep.For(ctx, pause) != nil {
+			return
+		}
+	}
+}
+
+// restore lists the runs of the storage that the state lacks, as far as it would keep them. Events name those that cannot be taken.
+func (s *server) restore(ctx context.Context, apply applier) error {
+	entries, err := s.unlisted(ctx)
+	if err != nil {
+		return err
+	}
+	state := s.log.State()
+	notice := func(format string, args ...any) {
+		text := fmt.Sprintf(format, args...)
+		if !slices.ContainsFunc(state.Events, func(e cluster.Event) bool { return e.Text == text }) {
+			s.logger.Warn(text)
+			_ = apply(ctx, cluster.Noticed{Text: text}) // a log that fails ends the term
+		}
+	}
+	var unanswered error
+	skip := func(e catalogue.Entry, err error) {
+		if errors.Is(err, storage.ErrUnavailable) || ctx.Err() != nil {
+			unanswered = cmp.Or(err, ctx.Err())
+		} else if err != nil {
+			notice("the run in %s is not listed: %v", location.Redact(e.Storage), err)
+		}
+	}
+	ended, older := len(slices.DeleteFunc(slices.Clone(state.Runs), func(r cluster.Run) bool { return !r.Phase.Over() && r.Found == nil })), 0
+	var runs []*catalogue.Run
+	for _, e := range entries {
+		if c := s.config; c.KeepRuns > 0 && ended+len(runs) >= c.KeepRuns || c.KeepFor > 0 && time.Since(e.Written) >= c.KeepFor {
+			older++
+		} else if r, err := s.openRun(ctx, e); err != nil {
+			skip(e, err)
+		} else {
+			runs = append(runs, r)
+		}
+	}
+	slices.SortStableFunc(runs, func(a, b *catalogue.Run) int { return a.Record.Created.Compare(b.Record.Created) })
+	for _, r := range runs {
+		skip(r.Entry, s.restoreRun(ctx, r, apply))
+	}
+	if older > 0 && (len(runs) > 0 || state.Generation == 0) {
+		notice("the storage has %s beyond --keep-runs or --keep-runs-for; download, delete and submit --resume take their names", plural.Count(older, "older run"))
+	}
+	return unanswered
+}
+
+// unlisted returns the runs of the storage that the state lacks, the newest first. It also links the listed runs, which earlier releases did not.
+func (s *server) unlisted(ctx context.Context) ([]catalogue.Entry, error) {
+	b, err := location.Open(ctx, s.config.Storage)
+	if err != nil {
+		return nil, err
+	}
+	objects, err := b.List(ctx, "")
+	if err != nil {
+		return nil, err
+	}
+	entries, err := catalogue.Entries(ctx, s.config.Storage, objects)
+	if err != nil {
+		return nil, err
+	}
+	s.deleting.RLock()
+	defer s.deleting.RUnlock()
+	seen := map[string]bool{}
+	for _, r := range s.log.State().Runs {
+		if i := slices.IndexFunc(entries, func(e catalogue.Entry) bool { return e.Name == r.Run }); i < 0 || entries[i].Storage != r.Storage {
+			s.link(ctx, r.Submission)
+		}
+		seen[r.Run], seen[r.Storage] = true, true
+	}
+	var missing []catalogue.Entry
+	for _, e := range entries {
+		if !seen[e.Name] && !seen[e.Storage] {
+			missing, seen[e.Name], seen[e.Storage] = append(missing, e), true, true
+		}
+	}
+	slices.SortStableFunc(missing, func(a, b catalogue.Entry) int { return b.Written.Compare(a.Written) })
+	return missing, nil
+}
+
+// link notes in the coordinators' storage where a run is, unless each coordinator has a folder of its own. The run does not depend on the link.
+func (s *server) link(ctx context.Context, sub cluster.Submission) {
+	if location.Local(s.config.Storage) && !s.servesWorkers() {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, storagePatience)
+	defer cancel()
+	if err := catalogue.Link(ctx, s.config.Storage, sub.Run, sub.Storage); err != nil {
+		s.logger.Warn("could not note where a run is stored, so a new cluster may not find it", "job", sub.Run, "err", err)
+	}
+}
+
+// openRun reads the record of a run, if this cluster may have it.
+func (s *server) openRun(ctx context.Context, e catalogue.Entry) (*catalogue.Run, error) {
+	if err := wire.CheckName("run", e.Name); err != nil {
+		return nil, fmt.Errorf("%w; rename its folder", err)
+	}
+	if len(s.config.Allow) > 0 && !s.within(e.Storage) {
+		return nil, errors.New("--allow-storage does not include it")
+	}
+	return e.Open(ctx, s.config.Storage)
+}
+
+// restoreRun lists a run, unless it was submitted or deleted during the search.
+func (s *server) restoreRun(ctx context.Context, r *catalogue.Run, apply applier) error {
+	if err := cmp.Or(s.allowed(r.Submission()), s.readable(ctx, r.Record.Spec)); err != nil {
+		return err
+	}
+	s.moving.RLock()
+	defer s.moving.RUnlock()
+	s.deleting.Lock()
+	defer s.deleting.Unlock()
+	r, err := r.Open(ctx, s.config.Storage)
+	if errors.Is(err, storage.ErrNotFound) {
+		return nil
+	} else if err != nil || s.log.State().Run(r.Name) != nil {
+		return err
+	}
+	c, err := r.Command(ctx)
+	if err == nil && r.Move.From != "" {
+		err = r.Move.RewriteIn(ctx, r.Storage)
+	}
+	if err != nil {
+		return err
+	}
+	return apply(ctx, c)
+}
+
+// withStoredJob completes a request to resume a run with the job and the settings that the run had.
+func (s *server) withStoredJob(ctx context.Context, in api.Submission, state *cluster.State) (_ api.Submission, err error) {
+	if in.Storage == "" {
+		if in.Storage, err = s.storageOf(ctx, state, in.Run); err != nil {
+			return in, err
+		}
+	}
+	r, err := s.openRun(ctx, catalogue.Entry{Name: in.Run, Storage: in.Storage})
+	if errors.Is(err, storage.ErrUnavailable) {
+		return in, err
+	} else if err != nil {
+		return in, refuse(api.Refused, fmt.Sprintf("%s has no run to resume: %v", location.Redact(in.Storage), err))
+	}
+	was := r.Submission()
+	if known := state.Run(in.Run); known != nil { // the records of earlier releases have no settings
+		was = known.Submission
+	}
+	in.Spec, in.Models, in.Evaluate = r.Record.Spec, r.Record.Models, in.Evaluate || r.Record.Evaluate
+	in.Priority = cmp.Or(in.Priority, &was.Priority)
+	in.MinWorkers = cmp.Or(in.MinWorkers, min(was.MinWorkers, cmp.Or(in.MaxWorkers, was.MinWorkers)))
+	if in.MaxWorkers == 0 && was.MaxWorkers > 0 {
+		in.MaxWorkers, in.ExtractOnAll = max(was.MaxWorkers, in.MinWorkers, in.Workers), was.ExtractOnAll
+	}
+	return in, nil
+}
