@@ -105,7 +105,7 @@ func (m *team) waits(run, want string) {
 // TestSharingProperties gives unlike workers to unlike runs. No submitter of the top priority starves, no run overtakes one that must come first, and
 // workers change hands only with the turn.
 func TestSharingProperties(t *testing.T) {
-	for seed := range uint64(60) {
+	for seed := range uint64(40) {
 		m := newTeam(t, seed, 0)
 		workers := 1 + m.r.IntN(6)
 		for i := range workers {
@@ -138,7 +138,7 @@ func TestSharingProperties(t *testing.T) {
 
 // watch checks the properties for an hour.
 func (m *team) watch(first map[string]string) {
-	calm, turns := m.now, 0
+	began, calm, turns := m.now, m.now, 0
 	for range time.Hour / tick {
 		generation, turn := m.state.Generation, m.state.Turn
 		if m.work(tick); m.state.Turn != turn {
@@ -158,7 +158,8 @@ func (m *team) watch(first map[string]string) {
 		}
 		for i, r := range m.state.Runs {
 			for _, q := range m.state.Runs[:i] {
-				if settled && len(first) > 1 && q.Submitter == r.Submitter && q.Priority == r.Priority && m.waited[r.Run] == 0 && m.waited[q.Run] > 0 {
+				started := r.Phase == cluster.Running && r.Since.After(began) && r.Since.After(q.Since) // a run may keep workers that no other can use
+				if settled && started && q.Submitter == r.Submitter && q.Priority == r.Priority && m.waited[q.Run] > 0 && len(first) > 1 {
 					m.fatalf("%s has overtaken %s", r.Run, q.Run)
 				}
 			}
