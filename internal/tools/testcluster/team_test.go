@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"pupil/coordinator/api"
@@ -16,13 +17,15 @@ import (
 // both runs and finishes the first without its job file, with the weights of a quiet run.
 func TestSharedAndRestored(t *testing.T) {
 	t.Parallel()
-	want := quiet(t, checkpointed...)
+	settings := append(slices.Clone(checkpointed), "--set", "steps=50", "--set", "batch=8", "--set", "lanes=2")
+	want := quiet(t, settings...)
 	c := testcluster.StartCoordinators(t, 3, "--worker-timeout", "10s")
-	worker := c.StartWorker("w0")
 	var urgent, long api.Run
-	c.JSON(&long, append([]string{"submit", demo, "--run", "long"}, checkpointed...)...)
-	running(t, c, 1)
-	c.JSON(&urgent, append(append([]string{"submit", demo, "--run", "urgent", "--priority", "1", "--wait"}, checkpointed...), "--set", "steps=2")...)
+	c.JSON(&long, append([]string{"submit", demo, "--run", "long"}, settings...)...)
+	c.JSON(&urgent, append(append([]string{"submit", demo, "--run", "urgent"}, settings...), "--set", "steps=2")...)
+	worker := c.StartWorker("w0")
+	until(t, c, func(s status) bool { return s.Runs[0].Generation > 0 })
+	c.JSON(&urgent, "submit", "--run", "urgent", "--resume", "--priority", "1", "--wait")
 	until(t, c, func(s status) bool {
 		return s.Runs[0].Generation > int(urgent.Generation) || s.Runs[0].Phase == "finished"
 	})
