@@ -31,12 +31,15 @@ func (w Requirements) slowdown(teacher float64) float64 {
 	return 1 + extra*share*(1-teacher)
 }
 
-// inferenceSlowdown returns how much longer the student takes for an image than it would in float32.
+// inferenceSlowdown returns how much longer the student takes for an image than it would in float32, with the image's decoding.
 func (w Requirements) inferenceSlowdown() float64 {
-	if w.rounding() > 0 {
+	switch {
+	case w.rounding() == 0:
+		return 1
+	case w.cutForChip():
 		return 2
 	}
-	return 1
+	return 4
 }
 
 // LargestInput returns the shorter side beyond which more pixels are not worth a chip's memory, and the input's width over its height. Start must be set.
