@@ -12,6 +12,7 @@ import (
 	"pupil/internal/album"
 	"pupil/internal/app/assist"
 	"pupil/internal/base/plain"
+	"pupil/internal/base/subset"
 	"pupil/internal/data/annotation"
 	"pupil/internal/data/imagefile"
 	"pupil/internal/data/target"
@@ -47,11 +48,19 @@ func (m annotated) read() ([]byte, error) { return imagefile.ReadFile(m.path, im
 
 // refresh reads the folder again.
 func (s *Studio) refresh() error {
-	if err := s.album.Refresh(); err != nil || !s.project.located.Load() {
+	if err := s.album.Refresh(); err != nil {
 		return err
 	}
 	s.reading.Lock()
 	defer s.reading.Unlock()
+	assisted, err := s.project.assisted()
+	if err != nil {
+		return err
+	}
+	if !s.project.located.Load() {
+		s.album.Reserve(assisted)
+		return nil
+	}
 	choices, err := s.project.Choices()
 	if err != nil {
 		return err
@@ -59,6 +68,7 @@ func (s *Studio) refresh() error {
 	now, err := s.readAnnotations(s.annotations.Load())
 	if err == nil {
 		s.annotations.Store(now)
+		s.album.Reserve(now.reserved(assisted))
 		s.assistant.Set(now.folder(choices.words()))
 	}
 	return err
@@ -124,14 +134,48 @@ func learned(m annotated) bool  { return !m.test && m.boxes != nil }
 func open(m annotated) bool     { return !m.test && m.boxes == nil }
 func measures(m annotated) bool { return m.test && !m.waiting }
 
-// folder is what the assistant may know, which excludes the test set.
+// mixed sorts images by their checksums. Names often go by class or by day, whereas any part of this order is a fair sample.
+func mixed(images []annotated) []annotated {
+	slices.SortStableFunc(images, func(a, b annotated) int { return cmp.Compare(a.sum, b.sum) })
+	return images
+}
+
+// probes returns the test images on which the guesses are measured.
+func (a *annotations) probes() []annotated { return subset.Spread(a.where(measures), album.TestBatch) }
+
+// reserved says which images the test set must leave: those that the user has annotated in the page, and a few of each class.
+func (a *annotations) reserved(assisted func(album.Sum) bool) func(album.Sum) bool {
+	reserved, examples := map[album.Sum]bool{}, map[string]int{}
+	for _, m := range mixed(a.where(learned)) {
+		classes := map[string]bool{}
+		for _, b := range m.boxes {
+			classes[b.Class] = true
+		}
+		needed := false
+		for class := range classes {
+			examples[class]++
+			needed = needed || examples[class] <= album.FewLabels
+		}
+		reserved[m.sum] = reserved[m.sum] || needed || assisted(m.sum)
+	}
+	return func(sum album.Sum) bool { return reserved[sum] }
+}
+
+// folder is what the assistant may know, which excludes the boxes of the test set.
 func (a *annotations) folder(words bool) assist.Folder {
 	done, f := a.where(learned), assist.Folder{Words: words}
 	if len(slices.Compact(slices.Sorted(slices.Values(a.classes)))) == len(a.classes) { // else a class is being removed
 		f.Classes = a.classes
 	}
 	slices.SortStableFunc(done, func(a, b annotated) int { return b.modified.Compare(a.modified) })
-	for _, m := range append(done, a.where(open)...) {
+	rest := mixed(a.where(open))
+	if len(rest) > 0 { // else no network has to run
+		rest = append(a.probes(), rest...)
+	}
+	for _, m := range append(done, rest...) {
+		if m.test {
+			m.boxes = nil
+		}
 		if m.sum != 0 {
 			f.Images = append(f.Images, assist.Image{Sum: m.sum, Read: m.read, Boxes: m.boxes})
 		}

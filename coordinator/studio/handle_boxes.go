@@ -2,6 +2,8 @@ package studio
 
 import (
 	"cmp"
+	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -9,6 +11,7 @@ import (
 
 	"pupil/internal/album"
 	"pupil/internal/app/assist"
+	"pupil/internal/base/plural"
 	"pupil/internal/data/target"
 	"pupil/internal/task/prelabel"
 )
@@ -19,6 +22,7 @@ type boxesState struct {
 	Counts   map[string]int `json:"counts"`   // of each class's boxes
 	Fault    string         `json:"fault"`    // of the list of classes
 	Guesses  assist.Status  `json:"guesses"`
+	Teacher  *boxScore      `json:"teacher"` // of the guesses, on test images; null: not known
 }
 
 // testBatch is the number of test images that are drawn at once. Boxes take longer than classes.
@@ -27,7 +31,7 @@ const testBatch = 10
 // describeBoxes puts the annotations in place of what the album makes of the folders.
 func (s *Studio) describeBoxes(st *State) {
 	a := s.annotations.Load()
-	st.Boxes = &boxesState{Revision: strconv.FormatUint(a.revision, 36), Counts: a.counts(), Guesses: s.assistant.Status()}
+	st.Boxes = &boxesState{Revision: strconv.FormatUint(a.revision, 36), Counts: a.counts(), Guesses: s.assistant.Status(), Teacher: s.scoreGuesses(a)}
 	if a.fault != nil {
 		st.Boxes.Fault = a.fault.Error()
 	}
@@ -50,7 +54,10 @@ func (s *Studio) describeBoxes(st *State) {
 // listBoxes answers with the images of a board, in their order.
 func (s *Studio) listBoxes(w http.ResponseWriter, r *http.Request) (any, error) {
 	const nextAtOnce = 24
-	var q album.Query
+	var q struct {
+		album.Query
+		Mixed bool // the images to annotate come in random order
+	}
 	if err := read(w, r, &q); err != nil {
 		return nil, err
 	}
@@ -60,7 +67,9 @@ func (s *Studio) listBoxes(w http.ResponseWriter, r *http.Request) (any, error) 
 	case album.ShowAll:
 		images = a.images
 	case "open":
-		images = a.where(open)
+		if images = a.where(open); q.Mixed {
+			images = mixed(images)
+		}
 	case "done":
 		images = a.where(learned)
 	case album.ShowTest:
@@ -87,11 +96,12 @@ func (s *Studio) listBoxes(w http.ResponseWriter, r *http.Request) (any, error) 
 // boxed is an image as the editor shows it.
 type boxed struct {
 	Picture
-	Stamp   string         `json:"stamp"`   // the same for the same content
-	Version string         `json:"version"` // of its label
-	Boxes   []prelabel.Box `json:"boxes"`   // of its label, or else the guesses
-	Done    bool           `json:"done"`    // it is annotated
-	Pending bool           `json:"pending"` // its guesses do not follow the last edit yet
+	Stamp   string         `json:"stamp"`           // the same for the same content
+	Version string         `json:"version"`         // of its label
+	Boxes   []prelabel.Box `json:"boxes"`           // of its label, or else the guesses
+	Faint   []prelabel.Box `json:"faint,omitempty"` // the guesses below the usual threshold
+	Done    bool           `json:"done"`            // it is annotated
+	Pending bool           `json:"pending"`         // its guesses do not follow the last edit yet
 	Test    bool           `json:"test"`
 	Fault   string         `json:"fault"`
 }
@@ -105,68 +115,99 @@ func (s *Studio) showBoxes(w http.ResponseWriter, r *http.Request) (any, error) 
 	a, shown := s.annotations.Load(), []boxed{}
 	guesses, current := s.assistant.Guesses()
 	status := s.assistant.Status()
-	for i, p := range wanted {
+	var inSight []album.Sum
+	for _, p := range wanted {
 		at, there := a.at[p]
 		if !there {
 			continue
 		}
 		m := a.images[at]
 		b := boxed{Picture: p, Stamp: m.Stamp(), Version: m.version, Boxes: []prelabel.Box{}, Done: learned(m) || measures(m), Test: m.test, Fault: m.fault}
-		if b.Done {
+		if m.boxes != nil { // an earlier build may have drawn an annotated image for the test set
 			b.Boxes = prelabel.Given(m.boxes)
 		} else if open(m) {
-			b.Boxes = append(b.Boxes, guesses[m.sum].Boxes...)
+			b.Boxes, b.Faint = append(b.Boxes, guesses[m.sum].Boxes...), guesses[m.sum].Faint
 			b.Pending = !current[m.sum] && len(a.classes) > 0 && (status.Source != "" && m.sum != 0 || !status.Settled)
 		}
-		if shown = append(shown, b); i == 0 {
-			s.assistant.Open(m.sum)
-		}
+		shown, inSight = append(shown, b), append(inSight, m.sum)
 	}
+	s.assistant.Open(inSight)
 	return shown, nil
 }
 
-// saveBoxes annotates an image, or takes its annotation away if there is no list of boxes. It answers with the label's new version.
+// labelling is what the user has made of an image.
+type labelling struct {
+	Picture
+	Version string       // of the label that the page has seen
+	Boxes   []target.Box // nil takes the annotation away
+}
+
+// saveBoxes stores one labelling, and answers with the label's new version.
 func (s *Studio) saveBoxes(w http.ResponseWriter, r *http.Request) (any, error) {
-	const most = 10_000
-	var body struct {
-		Picture
-		Version string
-		Boxes   []target.Box
-	}
-	if err := read(w, r, &body); err != nil {
+	var l labelling
+	if err := read(w, r, &l); err != nil {
 		return nil, err
 	}
-	a, p := s.annotations.Load(), s.project
-	at, there := a.at[body.Picture]
-	if !there {
-		return nil, fmt.Errorf("%w: it was moved or deleted", ErrMissing)
+	a, verb := s.annotations.Load(), "annotated "
+	if at, there := a.at[l.Picture]; l.Boxes == nil {
+		verb = "cleared "
+	} else if there && (learned(a.images[at]) || measures(a.images[at])) {
+		verb = "corrected "
 	}
-	m, title := a.images[at], "annotated "+body.Name
-	switch {
-	case len(body.Boxes) > most:
-		return nil, refuse("an image can have up to %d boxes", most)
-	case m.version == "":
-		return nil, refuse("%s", m.fault)
-	case body.Boxes == nil:
-		title = "cleared " + body.Name
-	case learned(m) || measures(m):
-		title = "corrected " + body.Name
-	}
-	sums, err := s.album.Identify(r.Context(), []album.File{m.File})
-	if err != nil {
-		return nil, err
-	}
-	var text string
-	err = p.edit(title, func(e *edit) error {
-		if err := p.writeBoxes(e, m.path, body.Boxes, body.Version); err != nil {
-			return err
-		}
-		if text, err = readText(labelFile(m.path)); err != nil || !m.test {
-			return cmp.Or(err, p.noteAssisted(sums))
-		}
-		return p.markTest(e, sums, true)
+	var version string
+	err := s.project.edit(verb+l.Name, func(e *edit) (err error) {
+		version, err = s.annotate(r.Context(), e, l)
+		return err
 	})
-	return versionOf(text), err
+	return version, err
+}
+
+// acceptBoxes stores many labellings as one edit. It answers for each with the reason why it was refused, or with "".
+func (s *Studio) acceptBoxes(w http.ResponseWriter, r *http.Request) (any, error) {
+	var all []labelling
+	if err := read(w, r, &all); err != nil {
+		return nil, err
+	}
+	reasons := make([]string, len(all))
+	return reasons, s.project.edit("accepted "+plural.Count(len(all), "image"), func(e *edit) error {
+		for i, l := range all {
+			if _, err := s.annotate(r.Context(), e, l); errors.Is(err, ErrBusy) || errors.Is(err, ErrMissing) || errors.Is(err, ErrNotTaken) {
+				reasons[i] = err.Error()
+			} else if err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// annotate writes an image's label, and returns its new version.
+func (s *Studio) annotate(ctx context.Context, e *edit, l labelling) (version string, err error) {
+	const most = 10_000
+	a, p := s.annotations.Load(), s.project
+	at, there := a.at[l.Picture]
+	if !there {
+		return "", fmt.Errorf("%w: it was moved or deleted", ErrMissing)
+	}
+	m := a.images[at]
+	switch {
+	case len(l.Boxes) > most:
+		return "", refuse("an image can have up to %d boxes", most)
+	case m.version == "":
+		return "", refuse("%s", m.fault)
+	}
+	sums, err := s.album.Identify(ctx, []album.File{m.File})
+	if err != nil {
+		return "", err
+	}
+	if err := p.writeBoxes(e, m.path, l.Boxes, l.Version); err != nil {
+		return "", err
+	}
+	text, err := readText(labelFile(m.path))
+	if err != nil || !m.test {
+		return versionOf(text), cmp.Or(err, p.noteAssisted(sums))
+	}
+	return versionOf(text), p.markTest(e, sums, true)
 }
 
 func (s *Studio) addBoxClass(typed string) (name string, err error) {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"path/filepath"
 	"slices"
 	"time"
 
@@ -98,9 +99,18 @@ func (s *Studio) dismiss(w http.ResponseWriter, r *http.Request) (any, error) {
 	return nil, s.project.dismiss(body.Board, sums)
 }
 
+// undo answers with the images that it has changed, where they are now.
 func (s *Studio) undo(again bool) route {
-	return func(http.ResponseWriter, *http.Request) (any, error) {
-		return nil, s.project.undo(again)
+	undo := s.deciding(s.editing(func(http.ResponseWriter, *http.Request) (any, error) { return nil, s.project.undo(again) }))
+	return func(w http.ResponseWriter, r *http.Request) (any, error) {
+		touched, changed := s.project.touched(again), []Picture{}
+		_, err := undo(w, r)
+		for _, f := range s.album.Listing().Files {
+			if path := filepath.Join(imagesFolder, f.Class, filepath.FromSlash(f.Name)); touched[path] || touched[labelFile(path)] {
+				changed = append(changed, Picture(f.Path))
+			}
+		}
+		return changed, err
 	}
 }
 

@@ -164,7 +164,9 @@ func (s *Studio) thumbnail(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	side := thumbnailSide
-	if r.FormValue("large") != "" {
+	if r.FormValue("full") != "" {
+		side = fullSide
+	} else if r.FormValue("large") != "" {
 		side = previewSide
 	}
 	data, tag, err := s.thumbs.of(r.Context(), file, side)

@@ -129,6 +129,22 @@ func (p *Project) undo(again bool) (failed error) {
 	return errors.Join(failed, p.record(e))
 }
 
+// touched returns the paths of the edit that undo would take.
+func (p *Project) touched(again bool) map[string]bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	edits, paths := p.history.done, map[string]bool{}
+	if again {
+		edits = p.history.undone
+	}
+	if len(edits) > 0 {
+		for _, s := range edits[len(edits)-1].Steps {
+			paths[s.Path], paths[s.Other] = true, true
+		}
+	}
+	return paths
+}
+
 // undoable returns the titles of the edits that undo and redo would take; "": none.
 func (p *Project) undoable() (undo, redo string) {
 	p.mu.Lock()

@@ -1,15 +1,18 @@
 package studio
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"pupil/coordinator/internal/remote"
+	"pupil/coordinator/job"
 	"pupil/coordinator/newjob"
 	"pupil/coordinator/wire"
 	"pupil/internal/album"
@@ -61,6 +64,24 @@ func (s *Studio) prepare(ctx context.Context, there *remote.Client, number int, 
 		w.Made.LeftOut[i].Picture = strings.TrimPrefix(l.Picture, linked+string(filepath.Separator))
 	}
 	return writeJSON(p.training(number, requestFile), w)
+}
+
+// checkOverrides refuses settings that would stop a training after its preparation. It tries them on the job of the student in use, if that began alike.
+func (p *Project) checkOverrides(w request) error {
+	var old request
+	number, err := p.shown()
+	if err != nil || readJSON(p.training(number, requestFile), &old) != nil || old.Known != w.Known {
+		return err
+	}
+	_, err = job.LoadWith(p.training(number, jobFolder, newjob.File), w.Overrides)
+	if faulty, ok := errors.AsType[*job.Error](err); ok {
+		for _, f := range faulty.Faults {
+			if slices.ContainsFunc(w.Overrides, func(o string) bool { return strings.HasPrefix(o, f.Key+"=") }) {
+				return refuse("the setting %s: %s; change it under Results, in Settings of this training", f.Key, f.Message)
+			}
+		}
+	}
+	return nil
 }
 
 // gatherImages gives a training all images that it can use, except the test set and its copies, and records which these are.
@@ -144,11 +165,7 @@ func (p *Project) link(number int, listing *album.Listing) error {
 			return err
 		}
 	}
-	n := names{}
-	for _, class := range listing.Classes {
-		n[class] = class
-	}
-	return writeJSON(p.training(number, namesFile), n)
+	return writeJSON(p.training(number, namesFile), ownNames(listing.Classes))
 }
 
 // linkOrCopy copies where the file system has no hard links. A file that cannot be found becomes a dangling link, which init reports.
@@ -174,9 +191,16 @@ func linkOrCopy(from, to string) error {
 	})
 }
 
+// stages has the page's words for the stages of a preparation, by the first word that the commands print for each.
+var stages = map[string]string{
+	"reading": "reading the images", "packing": "preparing the images", "trying": "checking the teacher against your labels",
+	"extracting": "analysing the images", "measuring": "planning the training", "uploading": "sending the images to the cluster",
+}
+
 // meter shows on the page what the training does now.
-func (s *Studio) meter(what, unit string) newjob.Progress {
-	s.change(func(t *Training) { t.Doing, t.Done, t.Total = what+" ("+unit+")", 0, 0 })
+func (s *Studio) meter(what, _ string) newjob.Progress {
+	verb, _, _ := strings.Cut(what, " ")
+	s.change(func(t *Training) { t.Doing, t.Done, t.Total = cmp.Or(stages[verb], what), 0, 0 })
 	return progress{s}
 }
 

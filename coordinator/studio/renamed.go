@@ -15,6 +15,15 @@ const namesFile = "names.json"
 
 type names map[string]string
 
+// ownNames are those of classes that have not been renamed.
+func ownNames(classes []string) names {
+	n := names{}
+	for _, class := range classes {
+		n[class] = class
+	}
+	return n
+}
+
 func (n names) now(class string) string { return cmp.Or(n[class], class) }
 
 // names returns those of a training; none for one that is not prepared yet.
@@ -26,9 +35,7 @@ func (p *Project) names(number int) (names, error) {
 	}
 	var w request // an earlier build has made it
 	if err := readJSON(p.training(number, requestFile), &w); err == nil && w.Made != nil {
-		for _, class := range w.Made.Classes {
-			n[class] = class
-		}
+		n = ownNames(w.Made.Classes)
 	}
 	return n, nil
 }

@@ -70,6 +70,7 @@ type Result struct {
 	Teacher    string      `json:"teacher"`    // likewise; "": it had none
 	Costs      *wire.Costs `json:"costs"`      // null: an earlier build has trained it
 	Warnings   []string    `json:"warnings"`
+	Minutes    float64     `json:"minutes"` // that the user has given it
 
 	// Of a student for boxes:
 	Score     *task.Score `json:"score,omitempty"`     // on annotated images that the job has held out
@@ -200,6 +201,7 @@ func (p *Project) Result(number int) (*Result, error) {
 	r := &Result{
 		Number: number, Ended: summary.Ended, Accuracy: summary.Classifier, Verdict: summary.Verdict, Classes: recalls(answers), Mistakes: len(wrong(answers)), Suspects: len(suspects),
 		LeftOut: []LeftOut{}, Place: p.training(number, runFolder, wire.StudentFolder), Costs: summary.Costs, Score: summary.Score, Agreement: summary.Agreement,
+		Minutes: w.Minutes,
 	}
 	names, err := p.names(number)
 	if err != nil {

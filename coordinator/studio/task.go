@@ -43,7 +43,7 @@ func (p *Project) setTask(name string) error {
 	if decided, err := p.decided(listing); err != nil {
 		return err
 	} else if decided && changes {
-		return refuse("this project is not one for %s, so nothing was added; open a new one with `coordinator studio FOLDER`", name)
+		return refuse("this project is not one for %s, so nothing was added; open a new one with `coordinator studio FOLDER` in a terminal", name)
 	}
 	if err := p.change(func(c *Choices) { c.Task = name }); err != nil || !changes {
 		return err

@@ -3,6 +3,7 @@ package studio
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -56,7 +57,7 @@ func (s *Studio) blind() map[Picture]bool {
 	return waiting
 }
 
-// noteAssisted records images that the user has labelled while seeing a guess. Such labels would flatter every score.
+// noteAssisted records images that the user has labelled while seeing a guess. Such labels would flatter every score, so they stay in training.
 func (p *Project) noteAssisted(sums []album.Sum) error {
 	var lines []byte
 	for _, sum := range sums {
@@ -83,49 +84,73 @@ func (p *Project) markEarlierLabels() error {
 	return nil
 }
 
-// unassisted returns those of some images that have a label of the user's own.
-func (s *Studio) unassisted(sums []album.Sum) (own []album.Sum, err error) {
-	assisted, err := os.ReadFile(s.project.path(assistedFile))
+// assisted returns a function that says whether noteAssisted has recorded an image.
+func (p *Project) assisted() (func(album.Sum) bool, error) {
+	data, err := os.ReadFile(p.path(assistedFile))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
-	if bytes.HasPrefix(assisted, []byte(allAssisted)) {
-		return nil, nil
+	all, noted := bytes.HasPrefix(data, []byte(allAssisted)), map[album.Sum]bool{}
+	for text := range bytes.FieldsSeq(data) {
+		var sum album.Sum
+		if sum.UnmarshalText(text) == nil { // a kill may have cut a line short
+			noted[sum] = true
+		}
 	}
+	return func(sum album.Sum) bool { return all || noted[sum] }, nil
+}
+
+// hasLabel reports whether an image, or a copy of it, has a class or boxes.
+func (s *Studio) hasLabel(sum album.Sum) bool {
 	a := s.annotations.Load()
-	labelled := func(path album.Path) bool {
+	return slices.ContainsFunc(s.album.Find(sum), func(path album.Path) bool {
 		if at, located := a.at[Picture(path)]; located {
 			return a.images[at].boxes != nil
 		}
 		return !album.IsUnsorted(path.Class) && !s.project.located.Load()
-	}
-	for _, sum := range sums {
-		if slices.ContainsFunc(s.album.Find(sum), labelled) && !bytes.Contains(assisted, []byte(sum.String())) {
-			own = append(own, sum)
-		}
-	}
-	return own, nil
+	})
 }
 
-// drawTest adds a number of random images to the test set. Those that came with a label keep it.
+// drawing is a request for test images.
+type drawing struct {
+	Count  int
+	Drafts []Picture // that the user has begun to annotate
+}
+
+// UnmarshalJSON also takes the count alone.
+func (d *drawing) UnmarshalJSON(data []byte) error {
+	type fields drawing
+	if json.Unmarshal(data, &d.Count) == nil {
+		return nil
+	}
+	return json.Unmarshal(data, (*fields)(d))
+}
+
+// drawTest adds a number of random images to the test set. Those that came with a label keep it, and the user's work is not taken.
 func (s *Studio) drawTest(w http.ResponseWriter, r *http.Request) (any, error) {
-	var n int
-	if err := read(w, r, &n); err != nil {
+	var body drawing
+	if err := read(w, r, &body); err != nil {
 		return nil, err
 	}
 	if _, err := s.album.Identify(r.Context(), s.album.Listing().Files); err != nil {
 		return nil, err
 	}
-	sums := s.album.Draw(n)
-	if len(sums) == 0 {
-		return nil, refuse("there are too few images to spare any for the test set; add more")
-	}
-	own, err := s.unassisted(sums)
-	if err != nil {
+	if err := s.refresh(); err != nil {
 		return nil, err
 	}
+	a, drafts := s.annotations.Load(), map[album.Sum]bool{}
+	for _, p := range body.Drafts {
+		if at, there := a.at[p]; there {
+			drafts[a.images[at].sum] = true
+		}
+	}
+	sums := s.album.Draw(body.Count, drafts)
+	if len(sums) == 0 {
+		return nil, refuse("there are too few images to spare any for the test set; click Add images")
+	}
+	labelled := slices.DeleteFunc(slices.Clone(sums), func(sum album.Sum) bool { return !s.hasLabel(sum) })
 	return len(sums), s.project.edit("drew "+plural.Count(len(sums), "test image"), func(e *edit) error {
-		return errors.Join(s.project.markTest(e, sums, false), s.project.markTest(e, own, true))
+		return errors.Join(s.project.markTest(e, sums, false), s.project.markTest(e, labelled, true))
 	})
 }
 

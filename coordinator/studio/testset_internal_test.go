@@ -12,6 +12,7 @@ import (
 
 	"pupil/coordinator/newjob"
 	"pupil/internal/album"
+	"pupil/internal/data/target"
 	"pupil/internal/ops/freeport"
 	"pupil/internal/tools/testdisk"
 	"pupil/internal/tools/testfile"
@@ -80,8 +81,45 @@ func TestDraw(t *testing.T) {
 	if err := s.project.noteAssisted(sums); err != nil {
 		t.Fatal(err)
 	}
-	if draw(t, s, 30); s.album.Status().Test.Waiting != 30 {
-		t.Errorf("labels that were given beside a guess count: %+v", s.album.Status().Test)
+	if got := draw(t, s, 30); got[album.Unsorted] != 30 {
+		t.Errorf("labels that were given beside a guess are taken: %v", got)
+	}
+}
+
+// Of 36 images, 3 came with the only cats, 20 are accepted, and 3 have a draft. That leaves ten for the test set.
+func TestDrawLeavesWork(t *testing.T) {
+	files, request := map[string]any{"classes.txt": "cat\nraccoon\n"}, drawing{Count: 12}
+	var accepted []labelling
+	var untouched []string
+	for n := range 36 {
+		p := Picture{boxedFolder, fmt.Sprint(n, ".png")}
+		switch files["images/"+p.Name] = n; {
+		case n < 3:
+			files["images/"+labelFile(p.Name)] = "0" + box
+		case n < 23:
+			accepted = append(accepted, labelling{p, versionOf(""), []target.Box{{Class: "raccoon", Box: target.Rect{0, 0, 1, 1}}}})
+		case n < 26:
+			request.Drafts = append(request.Drafts, p)
+		default:
+			untouched = append(untouched, p.Name)
+		}
+	}
+	s := boxesIn(t, files)
+	post(t, s, "/boxes/accept", accepted)
+	post(t, s, "/test/draw", request)
+	for _, m := range s.annotations.Load().images {
+		if m.test != slices.Contains(untouched, m.Name) {
+			t.Errorf("%s is a test image: %t", m.Name, m.test)
+		}
+	}
+}
+
+func TestWrongSettingIsRefusedAtOnce(t *testing.T) {
+	s := start(t, openTest(t))
+	trainConstant(t, s, 1, 0, "rose", "tulip")
+	post(t, s, "/choices", Choices{Minutes: 1, Overrides: map[string]string{"epochs": "many"}})
+	if err := s.Train(false); !strings.Contains(fmt.Sprint(err), "the setting epochs") || isThere(s.project.training(2)) {
+		t.Errorf("the error is %v", err)
 	}
 }
 

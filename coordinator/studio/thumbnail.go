@@ -19,6 +19,7 @@ import (
 const (
 	thumbnailSide  = 240      // pixels of the longer side
 	previewSide    = 1600     // likewise
+	fullSide       = 16384    // likewise, for the zoom
 	thumbnailBytes = 32 << 20 // of all that are kept
 )
 
@@ -70,7 +71,9 @@ func (t *thumbnails) of(ctx context.Context, file string, side int) (data []byte
 	if err := sheet.WriteThumbnail(&b, img, side); err != nil {
 		return nil, "", err
 	}
-	t.put(key, b.Bytes())
+	if side < fullSide { // a whole photograph would crowd out hundreds of thumbnails
+		t.put(key, b.Bytes())
+	}
 	return b.Bytes(), tag, nil
 }
 

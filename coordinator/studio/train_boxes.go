@@ -56,10 +56,7 @@ func (s *Studio) gatherBoxes(ctx context.Context, number int, c *newjob.Config, 
 		return errors.New("there is nothing to learn from; type what to find, or draw the boxes of a few images")
 	}
 
-	now, called := snapshot{map[album.Sum]string{}, map[album.Sum]bool{}}, names{}
-	for _, class := range classes {
-		called[class] = class
-	}
+	now, called := snapshot{map[album.Sum]string{}, map[album.Sum]bool{}}, ownNames(classes)
 	for _, m := range a.images {
 		if now.Classes[m.sum] = m.mark(); m.test {
 			continue
@@ -163,6 +160,25 @@ func scoreBoxes(images []annotated, predictions []task.Prediction, n names) (*bo
 	out.Score = scorer.Score()
 	out.Value *= 1 - float64(len(out.Lacks))/float64(max(1, len(classes)))
 	return out, nil
+}
+
+// scoreGuesses measures the teacher as a student is measured. It returns nil until the test images have their guesses.
+func (s *Studio) scoreGuesses(a *annotations) *boxScore {
+	guesses, _ := s.assistant.Guesses()
+	images := a.probes()
+	if len(images) < album.LeastTest {
+		return nil
+	}
+	var predictions []task.Prediction
+	for _, m := range images {
+		guess, there := guesses[m.sum]
+		if !there {
+			return nil
+		}
+		predictions = append(predictions, guess.Prediction(a.classes))
+	}
+	score, _ := scoreBoxes(images, predictions, ownNames(a.classes)) // the labels were checked when they were read
+	return score
 }
 
 // testBoxes is Studio.score. Predictions are kept in memory, since the page asks again whenever a test label changes.

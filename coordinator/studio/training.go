@@ -98,6 +98,9 @@ func (s *Studio) launch(further, update bool) error {
 	for _, key := range slices.Sorted(maps.Keys(c.Overrides)) {
 		w.Overrides = append(w.Overrides, key+"="+c.Overrides[key])
 	}
+	if err := p.checkOverrides(w); err != nil {
+		return err
+	}
 	all, err := p.trainings()
 	if err != nil {
 		return err
@@ -169,6 +172,7 @@ func (s *Studio) begin(number int) {
 			})
 		default:
 			s.now.Stage, s.now.Error = stageFailed, err.Error()
+			s.config.Logger.Error("the training", "number", number, "err", err) // the page shortens the message
 			err = s.project.choose(func(c *Choices) { c.Wanted = 0 })
 		}
 		if err != nil && s.life.Err() == nil {
@@ -322,7 +326,7 @@ func (d *display) Notice(text string) {
 }
 
 func (d *display) Look(l *wire.LookStatus) {
-	d.studio.change(func(t *Training) { t.Doing, t.Done, t.Total = "extracting the teacher's features", l.Seen, l.Images })
+	d.studio.change(func(t *Training) { t.Doing, t.Done, t.Total = stages["extracting"], l.Seen, l.Images })
 }
 
 func (d *display) Close() {

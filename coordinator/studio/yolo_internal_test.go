@@ -66,7 +66,14 @@ func TestEditsOfBoxesAreUndone(t *testing.T) {
 			map[string]any{"class": boxedFolder, "name": "c.png", "version": versionOf(""), "boxes": []target.Box{{Class: "dog", Box: target.Rect{0, 0, 1, 1}}}},
 			"a.png: cat fox, b.png: dog cat, c.png: dog",
 		},
-		{"/classes/rename", naming{Class: "dog", Name: "wolf"}, "a.png: cat fox, b.png: wolf cat, c.png: wolf"},
+		{ // the first image has changed since its page saw it
+			"/boxes/accept",
+			[]labelling{{Picture{boxedFolder, "a.png"}, "old", []target.Box{}}, {Picture{boxedFolder, "b.png"}, versionOf("1" + box + "0" + box), []target.Box{
+				{Class: "cat", Box: target.Rect{0, 0, 1, 1}}, {Class: "dog", Box: target.Rect{0, 0, 1, 1}},
+			}}},
+			"a.png: cat fox, b.png: cat dog, c.png: dog",
+		},
+		{"/classes/rename", naming{Class: "dog", Name: "wolf"}, "a.png: cat fox, b.png: cat wolf, c.png: wolf"},
 		{"/classes/remove", naming{Class: "cat"}, "a.png: fox, b.png: wolf, c.png: wolf"},
 		{"/classes/rename", naming{Class: "fox", Name: "Wolf", Merge: true}, "a.png: wolf, b.png: wolf, c.png: wolf"},
 		{"/label", []move{{Picture{boxedFolder, "a.png"}, ""}}, "b.png: wolf, c.png: wolf"},

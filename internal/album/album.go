@@ -48,6 +48,7 @@ type Album struct {
 	listTook time.Duration
 	settings Settings
 	paused   bool
+	reserved func(Sum) bool // see Reserve; nil: no image is
 
 	edits       int // counts changes of the listing and the settings
 	extractions int // counts new features

@@ -90,18 +90,43 @@ func (a *Album) pool() *Listing {
 	return a.listing.Without(func(f File) bool { return a.settings.Test.Has(a.sumOf(f)) })
 }
 
-// room is the size of the next draw. The test set takes at most a third of the images.
-func (v view) room(drawn int) int {
-	most := len(v.listing.Files) / 3
-	if most < LeastTest {
-		return 0
-	}
-	return max(0, min(TestBatch, most-drawn))
+// Reserve says which of the labelled images must stay in training. The function must not call the album.
+func (a *Album) Reserve(reserved func(Sum) bool) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.reserved = reserved
 }
 
-// Draw chooses up to n more test images among those that are identified. It takes labelled ones too, because those left unsorted are the harder ones,
-// but leaves each class a few labels.
-func (a *Album) Draw(n int) (drawn []Sum) {
+// spare reports whether the test set may take an image. left has the number of each class's labels, and loses the one that is taken.
+func (v view) spare(sum Sum, label int, left []int) bool {
+	if label < 0 {
+		return true
+	}
+	if left[label] <= FewLabels || v.reserved != nil && v.reserved(sum) {
+		return false
+	}
+	left[label]--
+	return true
+}
+
+// room is the size of the next draw. The test set takes at most a third of the images, and is not begun if it cannot give a score.
+func (v view) room(drawn int) (n int) {
+	pool, most := v.pool(), min(TestBatch, len(v.listing.Files)/3-drawn)
+	left, _ := pool.Counts()
+	for _, f := range pool.Files {
+		if n < most && v.spare(v.sumOf(f), f.label, left) {
+			n++
+		}
+	}
+	if drawn+n < LeastTest {
+		return 0
+	}
+	return n
+}
+
+// Draw chooses up to n more test images among those that are identified, with some exceptions. It takes labelled ones too, because those left unsorted are
+// the harder ones, but leaves the reserved ones, and a few labels of each class.
+func (a *Album) Draw(n int, except map[Sum]bool) (drawn []Sum) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	v, pool, labels := a.view(), a.pool(), map[Sum]int{}
@@ -119,12 +144,9 @@ func (a *Album) Draw(n int) (drawn []Sum) {
 		if len(drawn) >= n {
 			break
 		}
-		if label := labels[sum]; label >= 0 {
-			if left[label]--; left[label] < FewLabels {
-				continue
-			}
+		if !except[sum] && v.spare(sum, labels[sum], left) {
+			drawn = append(drawn, sum)
 		}
-		drawn = append(drawn, sum)
 	}
 	return drawn
 }
@@ -187,7 +209,7 @@ func (v view) due(images []TestImage) int {
 	pool := v.pool()
 	counts, _ := pool.Counts()
 	for _, f := range pool.Files {
-		if v.isNew(f) && lot(v.sumOf(f)) < last && (f.label < 0 || counts[f.label] > FewLabels) {
+		if v.isNew(f) && lot(v.sumOf(f)) < last && v.spare(v.sumOf(f), f.label, counts) {
 			missed[v.sumOf(f)] = true
 		}
 	}

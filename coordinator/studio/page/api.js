@@ -2,6 +2,7 @@
 // second tab works too.
 
 import { bearer, said } from "/dash/stream.js";
+import { reason } from "/studio/messages.js";
 
 const key = "pupil-studio", secretKey = "pupil-studio-secret";
 
@@ -25,7 +26,7 @@ async function send(path, options) {
     localStorage.setItem(key, (await sha256(new Blob([secret, nonce]))).slice(0, 32));
     answer = await attempt();
   }
-  if (!answer.ok) throw new Refused(answer.status, await said(answer));
+  if (!answer.ok) throw new Refused(answer.status, reason(await said(answer)));
   return answer;
 }
 

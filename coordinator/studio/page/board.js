@@ -4,11 +4,13 @@ import { get, make, say, whole } from "/dash/dom.js";
 import { tell } from "/studio/api.js";
 import { choice } from "/studio/ask.js";
 import { Grid, idOf } from "/studio/grid.js";
-import { chips, labelling } from "/studio/labels.js";
+import { chips, labelling, meant } from "/studio/labels.js";
+import { remember } from "/studio/place.js";
 import { act, isUnsorted, refresh, state, unsorted, watch } from "/studio/state.js";
 import { part } from "/studio/task.js";
 import { thumb } from "/studio/thumbs.js";
 import { view } from "/studio/viewer.js";
+import { resumeView, showView } from "/studio/views.js";
 import { button, redraw, toast } from "/studio/widgets.js";
 import { capital, count } from "/studio/words.js";
 
@@ -101,31 +103,54 @@ function follow({ album }) {
   if (query.show === "groups" && !arranged && album.by_words && automatic(state) === "guesses") open(); else load();
 }
 
+let resumed = remember("board", () => state && { task: state.task, query, arranged, zoom, unfolded: [...unfolded], top: get("grid").scrollTop });
+
+// resume returns to where the user was before a reload.
+async function resume(place) {
+  ({ arranged, zoom } = place);
+  const loading = open(place.query);
+  for (const key of place.unfolded) unfolded.add(key);
+  resumeView();
+  await loading;
+  get("grid").scrollTop = place.top;
+}
+
 let task = null; // whose board is shown
 watch((s) => {
   if (task !== part()) [task, loaded.revision] = [part(), -1];
   const gone = query.show === "class" && !s.classes.some((c) => c.name === query.class) && !loaded.pending;
-  if (loaded.revision < 0 || gone) open(s.album.unsorted || !s.album.pictures ? undefined : { show: "all" });
+  if (resumed?.task === s.task) resume(resumed);
+  else if (loaded.revision < 0 || gone) open(s.album.unsorted || !s.album.pictures ? undefined : { show: "all" });
   else if (part()) part().watch(s);
   else if (query.show === "groups" && !s.album.unsorted && s.album.pictures && !loaded.images) open({ show: "all" });
   else follow(s);
+  resumed = null;
   drawFrame(grid.sections);
   drawBar();
 });
 
 // change makes an edit that can be undone, and shows what follows from it.
 export async function change(path, body) {
-  const before = state.undo;
   asked++; // a board that is on its way is out of date
   loaded.pending = get("grid").ariaBusy = true;
   const answer = await act(path, body);
   if (answer !== undefined && state.undo && !["/undo", "/redo"].includes(path)) toast(capital(state.undo), { undo: () => undo() });
-  if (answer !== undefined && path === "/undo") toast(`Undone: ${before}`);
   await load();
   return answer;
 }
 
-export const undo = (again) => (part() ? part().undo(again) : (again ? state.redo : state.undo) && change(again ? "/redo" : "/undo"));
+// revert undoes or redoes an edit of the project, and says so with some of its images. It returns them all.
+export async function revert(again) {
+  const title = again ? state.redo : state.undo, changed = title && await change(again ? "/redo" : "/undo");
+  if (!changed) return [];
+  toast(`${again ? "Redone" : "Undone"}: ${title}`, { images: changed.slice(0, 3).map((p) => thumb(p, p.name)) });
+  return changed;
+}
+
+export async function undo(again) {
+  showView("label");
+  if (part()) await part().undo(again); else grid.reveal(await revert(again));
+}
 
 // label gives images the class that to() returns for each; "" removes it. They leave the grid at once, so that a second key does not reach them.
 export async function label(images, to) {
@@ -260,13 +285,13 @@ function drawBar() {
   ].filter(Boolean));
 }
 
-get("label-as").addEventListener("submit", (event) => {
+get("label-as").addEventListener("submit", async (event) => {
   event.preventDefault();
   const name = get("as").value.trim(), images = grid.chosen();
   get("as").value = "";
   get("grid").focus({ preventScroll: true });
   if (name && !images.length) toast("Select some images first.");
-  if (name) label(images, () => name);
+  else if (name && await meant(name)) label(images, () => name);
 });
 for (const kind of ["pointermove", "pointerdown", "keydown", "scroll"]) get("grid").addEventListener(kind, () => { touched = performance.now(); }, { passive: true });
 

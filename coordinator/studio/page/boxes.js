@@ -1,9 +1,11 @@
 // The task boxes: its boards, its sidebar, and how its students and their answers are shown. annotate.js has its view Label.
 import { get, make, say, whole } from "/dash/dom.js";
 import { follow, keys, openImage, press, reload, undo } from "/studio/annotate.js";
-import { open, query } from "/studio/board.js";
+import { change, open, query } from "/studio/board.js";
+import { drafted, renameInDrafts } from "/studio/drafts.js";
 import { digitOf } from "/studio/labels.js";
-import { captionOf, mark, marked, swatch } from "/studio/marks.js";
+import { captionOf, countsOf, mark, marked, summary, swatch } from "/studio/marks.js";
+import { reason } from "/studio/messages.js";
 import { entry, looking } from "/studio/side.js";
 import { state } from "/studio/state.js";
 import { register } from "/studio/task.js";
@@ -22,7 +24,7 @@ function watch({ boxes: { revision, guesses } }) {
 }
 
 function drawSide(s) {
-  const { album, boxes: { counts, guesses, fault }, order } = s, test = album.test.labelled + album.test.waiting;
+  const { album, boxes: { counts, guesses, fault, teacher }, order } = s, test = album.test.labelled + album.test.waiting;
   const boards = [["all", "All images", album.pictures + test], ["open", "To annotate", album.unsorted], ["done", "Annotated", annotated(s)],
     ...guesses.source ? [["next", "Label next", Math.min(24, album.unsorted)]] : [], ["test", "Test set", test]];
   redraw(get("boards"), [boards, query.show, album.test.waiting], () => boards.map(([show, title, n]) =>
@@ -34,22 +36,35 @@ function drawSide(s) {
   }));
 
   const done = count(annotated(s), "annotated image"), tried = s.choices.words && guesses.download >= 0 && !guesses.refusal;
-  redraw(get("estimate"), "", () => []);
+  redraw(get("estimate"), teacher?.value ?? "", () => (teacher ? [make("b", { text: percent(teacher.value) }), "teacher's AP50"] : []));
   say(get("estimate-note"), {
     words: annotated(s) ? `The guesses come from the names, corrected by ${done}.` : "The guesses come from the names.",
     boxes: `${tried ? "The names find too little here, so the" : "The"} guesses come from your ${done}.`,
   }[guesses.source] ?? "");
   redraw(get("looking"), [guesses.progress, guesses.refusal, fault], () => [
-    ...looking("teacher", "Finding objects", guesses.progress), ...[fault, guesses.refusal].map((text) => make("p", { className: "error", text })),
+    ...looking("teacher", "Finding objects", guesses.progress), ...[fault, guesses.refusal].map((text) => make("p", { className: "error", text: reason(text) })),
   ]);
   get("words-switch").hidden = guesses.download < 0 || !order.length;
   get("teacher").hidden = !order.length && !fault || !album.unsorted && !fault;
 }
 
+const unboxed = ({ order, boxes }) => order.filter((name) => !Object.hasOwn(boxes.counts, name));
+
+// unseen returns the classes that have only their names, by which the teacher finds nothing.
+const unseen = (s) => (s.boxes.guesses.source === "words" ? unboxed(s).filter((name) => !s.boxes.guesses.seen.includes(name)) : []);
+
+const omitted = (s) => (s.boxes.guesses.source === "words" ? [] : unboxed(s));
+
 function lacking(s) {
-  if (s.boxes.guesses.source === "words" || Object.keys(s.boxes.counts).length) return "";
-  return "First type what to find, or annotate a few images.";
+  const { fault, guesses } = s.boxes, names = unseen(s).join(", ");
+  if (fault) return reason(fault);
+  if (s.album.pictures < 2) return "A student needs more images. Click Add images.";
+  if (names && !guesses.settled) return `The teacher is still looking for ${names}. Wait for it, or draw some boxes yourself.`;
+  if (names) return `The teacher cannot find ${names} by name. Draw a few boxes as examples, or remove what your images do not show.`;
+  return omitted(s).length < s.order.length ? "" : "First type what to find, or annotate a few images.";
 }
+
+const remedies = (s) => unseen(s).slice(0, 3).map((name) => button(`Remove ${name}`, () => change("/classes/remove", { class: name })));
 
 function learnsFrom(s) {
   const rest = count(s.album.unsorted, annotated(s) ? "other" : "image");
@@ -65,6 +80,13 @@ function figure(r) {
   if (s === r.agreement) return { ...shown, caveat: "This is its agreement with the teacher, whose mistakes it shares. A test set shows how right it is." };
   if (s.seen) return { ...shown, caveat: `It saw ${whole(s.seen)} of the test images in training, so this figure may be too high.` };
   return { ...shown, range: `Likely ${Math.round(100 * Math.max(0, s.value - s.margin))}–${percent(Math.min(1, s.value + s.margin))} on images like yours.` };
+}
+
+// lag returns by how much a student is behind its teacher, and a sentence on that; null: it is not known.
+function lag(r) {
+  const { teacher } = state.boxes;
+  if (r.found && teacher) return { by: teacher.value - r.found.value, text: `On test images the teacher has ${percent(teacher.value)}, and the student ${percent(r.found.value)}.` };
+  return r.agreement?.images ? { by: 0.9 - r.agreement.value, text: `The student's agreement with its teacher is ${percent(r.agreement.value)}.` } : null; // no student agrees fully
 }
 
 function findings(r) {
@@ -90,14 +112,6 @@ function mistake(a) {
   return make("li", {}, picture, make("p", { text: a.grade }));
 }
 
-function countsOf({ boxes = [] }) {
-  const counts = new Map();
-  for (const b of boxes) counts.set(b.class, (counts.get(b.class) ?? 0) + 1);
-  return [...counts].sort((a, b) => b[1] - a[1]);
-}
-
-const summary = (a) => countsOf(a).map(([name, n]) => `${n} ${name}`).join(", ") || "Nothing found";
-
 // answer is the view Use's: it draws over the image or the camera's view, and returns what stands beside that.
 function answer(a) {
   get("found").replaceChildren(...(a?.boxes ?? []).toReversed().map((b) => mark(b, captionOf(b))));
@@ -107,7 +121,8 @@ function answer(a) {
 }
 
 register("boxes", {
-  metric: "AP50", keys, press, undo, watch, load: reload, drawSide, lacking, learnsFrom, figure, findings, byClass, sample, mistake, answer, summary, openImage,
+  metric: "AP50", keys, press, undo, watch, load: reload, drawSide, lacking, remedies, omitted, learnsFrom, figure, findings, byClass, sample, mistake, answer, summary, openImage,
+  drafted, renamed: renameInDrafts, lag,
   card: (img, a) => marked(img, a ? marksOf(a) : []),
   home: () => ({ show: state.album.unsorted || !state.album.pictures ? "open" : "all" }),
   reader: () => ({ title: "Find objects by their names?", kind: "a detector, OWL-ViT", download: state.boxes.guesses.download }),

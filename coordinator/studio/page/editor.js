@@ -4,7 +4,8 @@ import { make } from "/dash/dom.js";
 import { mark, place } from "/studio/marks.js";
 
 const slack = 4; // pixels that a click may move, and the least side of a box
-const mostZoom = 16;
+const mostZoom = 16; // or for a large photograph as much as shows each of its pixels four times as wide
+const previewSide = 1600; // as in thumbnail.go
 const handles = { nw: [0, 1], n: [1], ne: [2, 1], e: [2], se: [2, 3], s: [3], sw: [0, 3], w: [0] }; // the edges that each moves
 const arrows = { ArrowLeft: [-1, 0], ArrowRight: [1, 0], ArrowUp: [0, -1], ArrowDown: [0, 1] };
 
@@ -24,8 +25,9 @@ export class Editor {
   view = { zoom: 1, x: 0, y: 0 }; // the image's centre, in pixels from that of the canvas
   pointers = new Map();
   gesture = null;
+  preview = true; // the image may have more pixels than the editor has asked for
 
-  /** @param {any} canvas @param {{ edited: (boxes: any[]) => void, drawn: (box: number[]) => void, selected: () => void, pen: () => string }} on */
+  /** @param {any} canvas @param {{ edited: (boxes: any[]) => void, drawn: (box: number[]) => void, magnified: () => void, selected: () => void, pen: () => string }} on */
   constructor(canvas, on) {
     this.canvas = canvas;
     this.sheet = canvas.firstElementChild;
@@ -52,6 +54,13 @@ export class Editor {
     this.view = { zoom: 1, x: 0, y: 0 };
     this.selected = -1;
     this.gesture = null;
+    this.preview = true;
+  }
+
+  // sharpen shows a larger copy of the open image.
+  sharpen(url) {
+    URL.revokeObjectURL(this.photo.src);
+    this.photo.src = url;
   }
 
   // busy says that the boxes must not be replaced by other guesses.
@@ -89,11 +98,16 @@ export class Editor {
     v.x = within(v.x, width - clientWidth);
     v.y = within(v.y, height - clientHeight);
     this.sheet.style.cssText = `width: ${width}px; height: ${height}px; left: ${(clientWidth - width) / 2 + v.x}px; top: ${(clientHeight - height) / 2 + v.y}px`;
+    if (this.preview && v.zoom > 1 && scale * devicePixelRatio > 1 && Math.max(naturalWidth, naturalHeight) === previewSide) {
+      this.preview = false;
+      this.on.magnified();
+    }
   }
 
   // zoom keeps a point of the screen in its place, by default the canvas's centre.
   zoom(factor, x = NaN, y = NaN) {
-    const r = this.canvas.getBoundingClientRect(), v = this.view, by = clamp(v.zoom * factor, 1, mostZoom) / v.zoom;
+    const r = this.canvas.getBoundingClientRect(), v = this.view;
+    const by = clamp(v.zoom * factor, 1, Math.max(mostZoom, 4 * v.zoom * this.photo.naturalWidth / this.sheet.clientWidth || 0)) / v.zoom;
     const dx = x - r.left - r.width / 2 || 0, dy = y - r.top - r.height / 2 || 0;
     this.view = { zoom: v.zoom * by, x: dx + (v.x - dx) * by, y: dy + (v.y - dy) * by };
     this.layout();

@@ -178,6 +178,14 @@ export class Grid {
     this.render();
   }
 
+  // reveal moves the cursor to the first of some images that the grid has.
+  reveal(images) {
+    const ids = new Set(images.map(idOf)), at = this.cells.findIndex((c) => ids.has(idOf(c.image)));
+    if (at < 0) return;
+    this.cursor = this.anchor = at;
+    this.showCursor();
+  }
+
   // below returns the cell that is so many rows of images further down.
   below(rows) {
     const from = this.cells[this.cursor].row;

@@ -53,12 +53,13 @@ function digit(name) {
 
 function press(event) {
   const key = nameOf(event), labelling = !get("label").hidden;
-  if (event.target.matches("input:not([type=checkbox]), select")) {
+  if (event.target.matches("input:not([type=checkbox], [type=range]), select")) {
     if (key === "Escape" && event.target === get("as")) get("as").value = "";
-    if (key === "Escape" && labelling) get(part() ? "canvas" : "grid").focus();
+    if (key === "Escape" && labelling) for (const id of ["grid", "review", "canvas"]) get(id).focus(); // only the visible one takes the focus
     return false;
   }
-  if (!labelling && !anywhere.includes(key) || (key === "Enter" || key === " ") && event.target.matches("button, input, summary")) return false;
+  const operates = { "Enter": "button, summary", " ": "button, input, summary" }[key];
+  if (!labelling && !anywhere.includes(key) || operates && event.target.matches(operates)) return false;
   if (part() && !anywhere.includes(key)) return part().press(key === " " ? "Space" : key, event);
   const name = /^\d$/.test(key) && classOf(key), work = name ? () => digit(name) : keys.find(([k]) => k === key)?.[2];
   if (!work && typesName(event)) actions.name(); // the letter then lands in that field

@@ -1,5 +1,6 @@
 // What the grid and the viewer share: the digits of the classes, and how labels are sent.
 
+import { choice } from "/studio/ask.js";
 import { state } from "/studio/state.js";
 import { button } from "/studio/widgets.js";
 
@@ -11,6 +12,12 @@ export const chips = (give) => state.order.slice(0, 40).flatMap((name, i) => (na
 
 // typesName reports whether a key begins a class's name: a letter of any script, an accent, or an input method. None of these is ever a shortcut.
 export const typesName = (event) => /^(\p{L}|Dead|Process)$/u.test(event.key) && (event.getModifierState("AltGraph") || !(event.ctrlKey || event.metaKey || event.altKey));
+
+// meant asks before a single letter becomes a class, since it is usually a slip of the hand. Where a class has such a name already, it does not ask.
+export async function meant(name) {
+  const letter = (text) => /^\p{LC}$/u.test(text);
+  return !letter(name) || state.order.some(letter) || await choice(`Add a class called “${name}”?`, "", { no: "No", yes: "Add it" }) === "yes";
+}
 
 /** labelling returns the request that gives each image the class that to() returns. @returns {[path: string, body: any]} */
 export function labelling(images, to) {

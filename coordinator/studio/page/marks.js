@@ -33,3 +33,11 @@ export function swatch(name) {
   element.style.background = colourOf(name);
   return element;
 }
+
+export function countsOf({ boxes = [] }) {
+  const counts = new Map();
+  for (const b of boxes) counts.set(b.class, (counts.get(b.class) ?? 0) + 1);
+  return [...counts].sort((a, b) => b[1] - a[1]);
+}
+
+export const summary = (a) => countsOf(a).map(([name, n]) => `${n} ${name}`).join(", ") || "Nothing found";

@@ -1,16 +1,17 @@
-// The view Train: the student next to its teacher, its mistakes, and the earlier students.
+// The view Results: the student next to its teacher, its mistakes, and the earlier students.
 
 import { fill, get, make, moment, say, whole } from "/dash/dom.js";
 import { ask } from "/studio/api.js";
 import { choice } from "/studio/ask.js";
 import { change, open } from "/studio/board.js";
 import { ofStudent, ofTeacher, starred } from "/studio/figures.js";
+import { plainly } from "/studio/messages.js";
 import { act, state, watch } from "/studio/state.js";
 import { watchStudents } from "/studio/students.js";
 import { part } from "/studio/task.js";
 import { labelTest, wanted } from "/studio/testset.js";
 import { thumb } from "/studio/thumbs.js";
-import { plan, settings } from "/studio/training.js";
+import { longer, plan, settings } from "/studio/training.js";
 import { bar, button, redraw } from "/studio/widgets.js";
 import { count, percent } from "/studio/words.js";
 
@@ -37,8 +38,9 @@ function drawPair() {
   ]));
   redraw(get("untested"), need, () => (need ? [make("span", { text: need.why }), button(need.text, () => labelTest(need.draw))] : []));
   redraw(get("findings"), [r, teacher], () => (!r ? [] : [
-    ...findings(r).map((text) => make("p", { text })), ...(r.warnings ?? []).map((text) => make("p", { className: "quiet", text: `Warning: ${text}` })),
+    ...findings(r).map(plainly).map((text) => make("p", { text })), ...(r.warnings ?? []).map(plainly).filter(Boolean).map((text) => make("p", { className: "quiet", text: `Warning: ${text}` })),
   ]));
+  if (r && !r.error) drawAdvice(r);
 }
 
 // onTestSet replaces the run's verdict, which is about other images.
@@ -60,19 +62,36 @@ function findings(r) {
   return all;
 }
 
-function advice({ verdict, test, classes }) {
-  let actions = verdict?.actions ?? [];
-  if (part()) actions = state.album.unsorted ? [{ action: "pictures", text: "Annotate the images that the teacher is least sure of." }] : [];
-  if (test) { // the verdict's weak classes are those of other images
-    const weak = classes.filter((c) => c.right < c.of).slice(0, 3).map((c) => c.class);
-    actions = [...weak.length ? [{ action: "pictures", text: `Label more images of ${weak.join(", ")}.` }] : [], ...actions.filter((a) => a.action !== "pictures")];
+// lagOf returns by how much a student is behind its teacher, and a sentence on that; null: it is not known.
+function lagOf(r) {
+  if (part()) return part().lag(r);
+  if (!r.test || !state.album.test.teacher) return null;
+  const [teacher, student] = [state.album.test.teacher, r.test].map(({ right, of }) => right / of);
+  return { by: teacher - student, text: `On test images the teacher has ${percent(teacher)}, and the student ${percent(student)}.` };
+}
+
+// advice goes by the gap to the teacher. A student that is far behind needs time, and one that has caught up needs a better teacher, and so more labels.
+function advice(r) {
+  const far = 0.08, lag = lagOf(r), actions = r.verdict?.actions ?? [], lacks = (r.found ?? r.test)?.lacks ?? [];
+  if (lacks.length) return [{ action: "known", text: `Label some images of ${lacks.join(", ")} if there are none yet, and train a student that knows all classes.` }];
+  if (lag?.by > far) return [{ action: "train", text: `${lag.text} It needs more time to catch up.` }, ...actions.filter((a) => a.action === "known")];
+  if (part()) {
+    const more = state.album.unsorted ? "Annotate the images that the teacher is least sure of." : "Add more images.";
+    if (lag) return [{ action: "pictures", text: `${lag.text} A better student needs more labels. ${more}` }];
+    return [...r.minutes < longer(0) ? [{ action: "train", text: "This training was short for a detector." }] : [], { action: "pictures", text: more }];
   }
-  const can = {
-    train: ["Train further", () => plan("further")], known: ["Train again", () => plan("known")],
-    pictures: state.album.unsorted && ["Label more", () => open({ show: "next" })],
+  if (!r.test) return actions;
+  const weak = r.classes.filter((c) => c.right < c.of).slice(0, 3).map((c) => c.class); // the verdict's weak classes are those of other images
+  return [...weak.length ? [{ action: "pictures", text: `Label more images of ${weak.join(", ")}.` }] : [], ...actions.filter((a) => a.action !== "pictures")];
+}
+
+function drawAdvice(r) {
+  const actions = advice(r), can = {
+    train: ["Train longer", () => plan("further", longer(r.minutes))], known: ["Train again", () => plan("known")],
+    pictures: state.album.unsorted ? ["Label more", () => open({ show: "next" })] : ["Add images", () => get("add").click()],
   };
-  const rows = actions.map(({ action, text }) => make("li", { text }, can[action] ? button(can[action][0], can[action][1], { className: "small" }) : ""));
-  fill(get("advice"), rows.length ? [make("h3", { text: "What would help" }), make("ul", {}, ...rows)] : []);
+  const row = ({ action, text }) => make("li", { text: plainly(text) }, can[action] ? button(can[action][0], can[action][1], { className: "small" }) : "");
+  redraw(get("advice"), [r.number, actions, can], () => (actions.length ? [make("h3", { text: "What would help" }), make("ul", {}, ...actions.map(row))] : []));
 }
 
 function recall(classes) {
@@ -143,7 +162,6 @@ watchStudents((all, r) => {
   table(all, r);
   inUse = r;
   drawPair();
-  advice(r);
   recall(part()?.byClass(r) ?? (r.classes ?? []).map((c) => ({ class: c.class, share: c.right / c.of, text: `${whole(c.right)} of ${whole(c.of)}` })));
   settings(r.settings ?? []);
   for (const [id, list] of Object.entries(lists)) {

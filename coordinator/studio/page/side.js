@@ -6,14 +6,20 @@ import { choice, question } from "/studio/ask.js";
 import { boards, change, open, query, takesImages } from "/studio/board.js";
 import { shoot } from "/studio/camera.js";
 import { ofTeacher } from "/studio/figures.js";
-import { digitOf } from "/studio/labels.js";
+import { digitOf, meant } from "/studio/labels.js";
+import { reason } from "/studio/messages.js";
 import { act, refresh, state, unsorted, watch } from "/studio/state.js";
 import { part } from "/studio/task.js";
 import { bring, droppable } from "/studio/upload.js";
 import { bar, button, redraw, toast } from "/studio/widgets.js";
 import { count } from "/studio/words.js";
 
-export const add = (files, to) => bring(files, to).catch((error) => toast(error.message, { failed: true })).then(refresh);
+export async function add(files, to) {
+  const before = state.order.length;
+  await bring(files, to).catch((error) => toast(error.message, { failed: true }));
+  await refresh();
+  if (part() && state.order.length > before && state.album.unsorted === state.album.pictures) await offerWords(); // the folders have named the classes
+}
 
 export function entry(key, name, number, q, current, ...more) {
   const b = button("", () => open(q), { "aria-current": current, "data-key": key, title: name });
@@ -56,7 +62,7 @@ export function looking(role, doing, p) {
     case "fetching": return [line(`Downloading ${p.name}: ${whole(p.done)} of ${whole(p.total)} MB`), bar(p.done / p.total)];
     case "looking": return [line(`${doing}: ${whole(p.done)} of ${whole(p.total)}`), bar(p.done / p.total)];
     case "paused": return [line(`${doing} continues after training.`, "quiet")];
-    case "failed": return [line(`The ${role} is not available.`, "error"), line(p.error, "quiet"), button("Try again", () => act("/retry"), { className: "small", "data-key": role })];
+    case "failed": return [line(`The ${role} is not available.`, "error"), line(reason(p.error), "quiet"), button("Try again", () => act("/retry"), { className: "small", "data-key": role })];
     default: return [];
   }
 }
@@ -66,7 +72,7 @@ function drawTeacher(s) {
   redraw(get("estimate"), share, () => (share ? [make("b", { text: share }), "teacher's accuracy"] : []));
   say(get("estimate-note"), note);
   redraw(get("looking"), [teacher, reader, wordsError, twins], () => [
-    ...looking("teacher", "Analysing the images", teacher), ...looking("image-text model", "Matching words", reader), make("p", { className: "error", text: wordsError }),
+    ...looking("teacher", "Analysing the images", teacher), ...looking("image-text model", "Matching words", reader), make("p", { className: "error", text: reason(wordsError) }),
     ...(twins ?? []).slice(0, 2).map(([a, b]) => make("p", { className: "note", text: `${a} and ${b} look like one class. To merge them, give one the other's name.` })),
   ]);
   get("words-switch").hidden = reader.stage === "off" || ["off", "failed"].includes(teacher.stage);
@@ -108,9 +114,15 @@ export async function addClasses(typed) {
     const one = { one: "One class" }, several = { several: `${names.length} classes` }, list = names.length > 2 || !state.classes.length;
     names = { one: [typed.trim()], several: names }[await choice(`One class, or ${names.length}?`, typed, list ? { ...several, ...one } : { ...one, ...several })] ?? [];
   }
+  if (!names.length || !await meant(typed.trim())) return;
   for (const name of names) await (part() ? act : change)("/classes/add", { name });
+  await offerWords();
+}
+
+// offerWords turns words on when the first classes have their names, unless the user has decided on that.
+async function offerWords() {
   const { album, classes, choices } = state;
-  if (names.length && (part() || classes.length > 1) && album.unsorted && choices.words === undefined && !get("words-switch").hidden) await useWords();
+  if ((part() || classes.length > 1) && album.unsorted && choices.words === undefined && !get("words-switch").hidden) await useWords();
 }
 
 // Leaving the field counts like Enter, so that nothing typed is lost.
@@ -132,6 +144,7 @@ get("rename").addEventListener("click", async () => {
     const merge = await choice(`Merge ${from} into ${name}?`, `${error.message}. All images of ${from} would move there.`, { yes: "Merge" });
     return merge && change("/classes/rename", { class: from, name, merge: true });
   });
+  if (renamed) part()?.renamed(from, renamed);
   await refresh();
   open({ show: "class", class: renamed || from });
 });

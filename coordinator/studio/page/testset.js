@@ -21,7 +21,7 @@ export function wanted({ album: { test, unsorted } }) {
 export async function labelTest(draw) {
   const before = state.album.test.labelled;
   if (draw) {
-    const slow = setTimeout(() => toast("Reading all images, to draw from them …"), 1000), drawn = await act("/test/draw", draw);
+    const slow = setTimeout(() => toast("Reading all images, to draw from them …"), 1000), drawn = await act("/test/draw", { count: draw, drafts: await part()?.drafted() });
     clearTimeout(slow);
     if (!drawn) return false;
     const kept = state.album.test.labelled - before;
@@ -39,5 +39,5 @@ const next = () => wanted(state) ?? { text: `Add ${whole(state.album.test.more)}
 get("test-more").addEventListener("click", () => labelTest(next().draw));
 watch(({ album: { test } }) => {
   Object.assign(get("test-more"), { disabled: !test.waiting && !test.more, className: !wanted(state) ? "" : next().draw ? "main draws" : "main" });
-  say(get("test-more"), get("test-more").disabled ? "Too few images to draw from" : next().text);
+  say(get("test-more"), get("test-more").disabled ? "Needs more new images" : next().text);
 });

@@ -4,7 +4,7 @@ import { make } from "/dash/dom.js";
 import { load } from "/studio/api.js";
 
 const atOnce = 4; // of a browser's six connections, so that labels never wait for images
-const mostKept = 1500;
+const mostKept = 1500, unreadable = "/studio/unreadable.svg";
 const kept = new Map(); // object URLs by an image's stamp, the oldest first
 let waiting = [], busy = 0;
 
@@ -30,20 +30,24 @@ async function work() {
       const answer = await load("/thumbnail", { class: image.class, name: image.name });
       img.src = keep(keyOf(image), URL.createObjectURL(await answer.blob()));
     } catch (error) {
-      if (error.status) img.parentElement?.setAttribute("title", error.message); // else the studio is away, and the board is drawn again on its return
+      if (error.status) Object.assign(img, { src: unreadable, title: error.message });
+      else setTimeout(() => request(img, image), 2000); // the studio is away
     }
   }
   busy--;
 }
 
+function request(img, image) {
+  waiting.push({ img, image });
+  if (busy < atOnce) work();
+}
+
+// The browser cannot show every file that the student can be tried on, such as a TIFF.
+document.addEventListener("error", ({ target }) => { if (target instanceof HTMLImageElement && !target.src.endsWith(unreadable)) target.src = unreadable; }, true);
+
 // thumb returns an img element with a thumbnail.
 export function thumb(image, alt = "") {
   const img = make("img", { alt }), url = image.stamp && kept.get(image.stamp);
-  if (url) {
-    img.src = keep(image.stamp, url);
-  } else {
-    waiting.push({ img, image });
-    if (busy < atOnce) work();
-  }
+  if (url) img.src = keep(image.stamp, url); else request(img, image);
   return img;
 }

@@ -2,7 +2,9 @@
 
 import { duration, fill, get, make, say, whole } from "/dash/dom.js";
 import { tell } from "/studio/api.js";
+import { open } from "/studio/board.js";
 import { curve } from "/studio/curve.js";
+import { plainly, reason } from "/studio/messages.js";
 import { act, refresh, state, watch } from "/studio/state.js";
 import { part } from "/studio/task.js";
 import { labelTest, wanted } from "/studio/testset.js";
@@ -15,6 +17,7 @@ const times = [[2, "2 minutes"], [5, "5 minutes"], [15, "15 minutes"], [30, "hal
 const form = get("begin");
 let overrides = null; // keys of the job, with the user's values
 let updating = false; // the open dialog is for an update, which has no choices
+let drafts = []; // the images that had one when the dialog was opened
 let before = null; // the training at the last refresh
 
 // settings shows what was chosen for a training, with fields for other values.
@@ -38,25 +41,42 @@ function lacking({ classes, album }) {
   return album.by_words || classes.filter((c) => c.pictures > (taught ? 0 : 1)).length > 1 ? "" : "First label images of at least two classes.";
 }
 
+// drawChecks says in the dialog what would stop the training, and what the student would not learn.
+function drawChecks() {
+  const { album, classes } = state, obstacle = lacking(state);
+  const omitted = part()?.omitted(state) ?? classes.filter((c) => !c.pictures && !album.by_words).map((c) => c.name);
+  const leave = (text, work) => button(text, () => { get("plan").close(); work(); });
+  const note = (text, ...buttons) => make("li", { className: "note offer" }, make("span", { text }), make("span", { className: "row" }, ...buttons));
+  redraw(get("plan-checks"), [obstacle, omitted, drafts], () => [
+    obstacle && note(obstacle, leave("Label images", open), ...part()?.remedies(state) ?? []),
+    !obstacle && omitted.length && note(`The student will not know ${omitted.join(", ")}, of which there is no example.`, leave("Label images", open)),
+    drafts.length && note(`${count(drafts.length, "image has", "images have")} a draft, which the student learns only if you accept it.`, leave("Open", () => part().openImage(drafts[0]))),
+  ].filter(Boolean));
+  get("from").hidden = get("plan-test").hidden = get("start-training").disabled = Boolean(obstacle);
+}
+
+// longer returns the training time to suggest after one that was too short.
+export const longer = (minutes) => Number(times.find(([value]) => Number(value) >= Math.max(15, 2 * minutes))?.[0] ?? minutes);
+
 // plan asks where the student must run, and how long the training may take.
-export function plan(start) {
+export async function plan(start, minutes = state.choices.minutes) {
+  drafts = await part()?.drafted().catch(() => []) ?? []; // the page says elsewhere that the studio is away
   const { choices, album, shown, cluster } = state, labels = album.pictures - album.unsorted, option = ([value, text]) => make("option", { value, text });
-  fill(get("minutes"), (times.some(([value]) => value === choices.minutes) ? times : [...times, [choices.minutes, choices.minutes + " min"]]).map(option));
+  fill(get("minutes"), (times.some(([value]) => value === minutes) ? times : [...times, [minutes, minutes + " min"]]).map(option));
   fill(get("start"), [["known", "pretrained"], ...shown ? [["further", `student ${shown}`]] : [], ["random", "random weights"]].map(option));
-  get("minutes").value = choices.minutes;
+  get("minutes").value = minutes;
   get("where").hidden = get("plan-fields").hidden = updating = start === "update";
   get("start").value = updating ? "further" : start ?? (choices.known ? "known" : "random");
   form.elements.where.value = choices.where || "phone";
   get("where").disabled = get("start").value !== "known";
   const guesses = album.unsorted && !["off", "failed"].includes(album.teacher.stage) ? `, and from the teacher's guesses for ${count(album.unsorted, "unsorted image")}` : "";
   say(get("from"), `It ${updating ? "continues where it stopped, and " : ""}learns from ${part()?.learnsFrom(state) ?? count(labels, "label") + guesses}. ${cluster ? `The cluster at ${cluster} trains it.` : "You can keep labelling in the meantime."}`);
-  get("from").hidden = Boolean(lacking(state));
-  say(get("plan-error"), lacking(state));
-  get("start-training").disabled = Boolean(lacking(state));
-  const need = !lacking(state) && wanted(state);
+  say(get("plan-error"), "");
+  drawChecks();
+  const need = wanted(state);
   fill(get("plan-test"), !need ? [] : [make("span", { text: need.why }), button(`${need.text} first`, async () => {
     get("plan").close();
-    if (await labelTest(need.draw)) plan(start);
+    if (await labelTest(need.draw)) plan(start, minutes);
   }, { className: "main" })]);
   get("start-training").className = need ? "" : "main";
   say(get("plan-title"), updating ? `Update student ${shown}` : "Train the student");
@@ -70,6 +90,8 @@ const underWay = () => state.training && state.training.stage !== "failed";
 get("go").addEventListener("click", () => (underWay() ? showView("train") : plan()));
 get("plan-no").addEventListener("click", () => get("plan").close());
 get("start").addEventListener("change", () => { get("where").disabled = get("start").value !== "known"; });
+get("recover-label").addEventListener("click", () => open());
+get("recover-train").addEventListener("click", () => plan());
 get("stop").addEventListener("click", () => act("/stop"));
 form.addEventListener("submit", async (event) => {
   event.preventDefault();
@@ -78,7 +100,7 @@ form.addEventListener("submit", async (event) => {
     await tell("/choices", { minutes: Number(get("minutes").value), known, where: form.elements.where.value, overrides: overrides ?? state.choices.overrides });
     await tell("/train", { further: start === "further", update: updating });
   } catch (error) {
-    say(get("plan-error"), error.message);
+    say(get("plan-error"), `${capital(error.message)}.`);
     return;
   }
   get("plan").close();
@@ -119,7 +141,7 @@ function drawTraining(t) {
   progress.setAttribute("aria-valuenow", Math.round(100 * share));
   get("so-far").className = failed ? "error" : "";
   const last = t.accuracies.at(-1), metric = part()?.metric ?? "accuracy";
-  redraw(get("so-far"), [t.error, last, measure], () => (failed ? [t.error] : last ? [make("b", { text: percent(last.accuracy) }), `${metric} so far, ${measure}`] :
+  redraw(get("so-far"), [t.error, last, measure], () => (failed ? [`${capital(reason(t.error))}.`] : last ? [make("b", { text: percent(last.accuracy) }), `${metric} so far, ${measure}`] :
     measure ? [`The first checkpoint will show the ${metric} ${measure}.`] : []));
   get("curve").toggleAttribute("hidden", failed || !measure);
   redraw(get("curve"), [t.accuracies, t.steps], () => curve(t.accuracies, t.steps));
@@ -129,8 +151,10 @@ function drawTraining(t) {
   Object.assign(get("stop"), { hidden: t.stage === "judging", disabled: t.stopping && !failed });
   say(get("stop"), failed ? "OK" : t.stage === "training" && t.step ? "Stop now, and keep the best" : "Cancel");
   redraw(get("samples"), t.samples, () => t.samples.map(part()?.sample ?? sample));
-  get("notes").hidden = !t.notices.length;
-  redraw(get("notices"), t.notices, () => t.notices.map((notice) => make("li", { text: notice })));
+  get("recover").hidden = !failed;
+  const notices = t.notices.map(plainly).filter(Boolean);
+  get("notes").hidden = !notices.length;
+  redraw(get("notices"), notices, () => notices.map((notice) => make("li", { text: notice })));
 }
 
 watch((s) => {
@@ -141,9 +165,10 @@ watch((s) => {
   redraw(get("go"), underWay() ? share : "", () => (underWay() ? [make("span", { className: "wide", text: "Training " }), share] : ["Train", make("span", { className: "wide", text: " the student" })]));
   document.title = t?.steps && underWay() ? `${share} trained · Pupil` : "Pupil";
   if (t) drawTraining(t);
+  if (get("plan").open) drawChecks();
   if (before && get("train").hidden) {
     if (!t && s.students.includes(before.number)) toast(`Student ${before.number} is ready.`);
-    if (t?.stage === "failed" && before.stage !== "failed") toast("Training failed: see Train.", { failed: true });
+    if (t?.stage === "failed" && before.stage !== "failed") toast("Training failed. Click Results to see why.", { failed: true });
   }
   before = t;
 });

@@ -4,6 +4,7 @@ import { bytes, fill, get, make, say, whole } from "/dash/dom.js";
 import { post, Refused, sha256, tell } from "/studio/api.js";
 import { choice } from "/studio/ask.js";
 import { bundle } from "/studio/bundle.js";
+import { plainly, reason } from "/studio/messages.js";
 import { refresh, state, unsorted } from "/studio/state.js";
 import { askTask, part as taskPart } from "/studio/task.js";
 import { button, toast } from "/studio/widgets.js";
@@ -113,13 +114,16 @@ async function plan(paths, to) {
   if (!to && !state.album.pictures && !state.classes.length && !state.shown && planned.some((p) => p.name && !p.archive)) {
     const answer = await askTask(some, classes.length > 1);
     if (!answer) return null;
-    await tell("/task", answer === "folders" ? "classes" : answer);
+    const named = get("task-folders").checked;
+    await tell("/task", answer);
     await refresh();
-    if (answer !== "folders" && classes.length > 1) return plan(paths, unsorted);
-    if (answer !== "folders") for (const p of planned) p.class = unsorted;
+    if (named && taskPart()) for (const name of classes.sort()) await tell("/classes/add", { name }).catch((error) => toast(error.message, { failed: true }));
+    if ((!named || taskPart()) && classes.length > 1) return plan(paths, unsorted);
+    if (!named) for (const p of planned) p.class = unsorted;
   } else if (!to && classes.length && !taskPart()) {
+    const yes = { yes: "Yes, it is a class" }, no = { no: "No, add as unsorted" }, likely = state.order.includes(some) || !state.album.unsorted;
     const answer = await (classes.length > 1 ? choice("Are these folders your classes?", some, { yes: "Use as classes", no: "Add as unsorted" }) :
-      choice(`Do all these images show “${some}”?`, "That is the name of their folder.", { no: "No, add as unsorted", yes: "Yes, it is a class" }));
+      choice(`Do all these images show “${some}”?`, "That is the name of their folder.", likely ? { ...yes, ...no } : { ...no, ...yes }));
     if (!answer) return null;
     if (answer === "no" && classes.length > 1) return plan(paths, unsorted); // the folders become part of the names
     if (answer === "no") for (const p of planned) p.class = unsorted;
@@ -181,7 +185,7 @@ class Report {
     else this.taken++;
   }
 
-  left(path, reason) { this.out.push([path, reason]); }
+  left(path, why) { this.out.push([path, why]); }
 
   show() {
     if (this.quiet) return;
@@ -230,7 +234,7 @@ export function unpacking(list, first) {
     archives[i].over = u.over;
     text.className = u.error ? "error" : "";
     const name = u.name.replace(/\.tar$/, ""); // which the page may have added
-    const line = u.error ? `${name}: ${u.error}` : u.over ? `${name}: ${count(u.added, "new image")}, of ${whole(u.total)}.` :
+    const line = u.error ? `${name}: ${reason(u.error)}` : u.over ? `${name}: ${count(u.added, "new image")}, of ${whole(u.total)}.` :
       `Unpacking ${name}${u.total ? `: ${whole(u.done)} of ${whole(u.total)}` : " …"}`;
     fill(text, line.split("`").map((piece, i) => (i % 2 ? make("code", { text: piece }) : piece)));
     leftOut(left, u.over ? [...u.left_out.map((l) => [l.picture, l.reason]), ...u.notes.map((n) => [u.name, n])] : []);
@@ -253,7 +257,7 @@ function leftOut(details, list) {
   const most = 200;
   details.hidden = !list.length;
   say(details.firstChild, "What was left out, and why");
-  const rows = list.slice(0, most).map(([path, reason]) => make("li", {}, make("b", { text: path }), ": " + reason));
+  const rows = list.slice(0, most).map(([path, why]) => make("li", {}, make("b", { text: path }), ": " + (plainly(why) || why)));
   if (list.length > most) rows.push(make("li", { text: `and ${whole(list.length - most)} more` }));
   fill(details.lastChild, rows);
 }

@@ -117,7 +117,7 @@ function list(files) {
 }
 
 async function tryAll(files) {
-  if (files.length > mostTried) return toast(`Try up to ${mostTried} images at once. For more, export the student, or use worker predict.`, { failed: true });
+  if (files.length > mostTried) return toast(`Try up to ${mostTried} images at once. For more, export the student below.`, { failed: true });
   if (!files.length) return;
   const mine = list(files);
   show(mine[0]);

@@ -2,7 +2,7 @@
 
 import { get, say, whole } from "/dash/dom.js";
 import { load, tell } from "/studio/api.js";
-import { chips, classOf, labelling, typesName } from "/studio/labels.js";
+import { chips, classOf, labelling, meant, typesName } from "/studio/labels.js";
 import { isUnsorted, refresh, state, watch } from "/studio/state.js";
 import { redraw } from "/studio/widgets.js";
 import { capital, percent } from "/studio/words.js";
@@ -96,7 +96,7 @@ get("viewer-form").addEventListener("submit", (event) => {
   const name = get("viewer-as").value.trim();
   get("viewer-as").value = "";
   get("viewer-stage").focus();
-  if (name) inTurn(() => give(name));
+  if (name) inTurn(async () => await meant(name) && give(name));
 });
 for (const [id, work] of Object.entries({ back: () => step(-1), next: () => step(1), remove: () => give(""), undo })) {
   get(`viewer-${id}`).addEventListener("click", () => inTurn(work));

@@ -1,6 +1,7 @@
 // Which of the three views is shown, and on a narrow screen the sidebar.
 
 import { get } from "/dash/dom.js";
+import { remember } from "/studio/place.js";
 
 const views = ["label", "train", "use"];
 
@@ -11,6 +12,11 @@ export function showView(shown) {
   }
   document.dispatchEvent(new Event("view"));
 }
+
+const resumed = remember("view", () => views.find((view) => !get(view).hidden));
+
+// resumeView shows the view that was open before a reload.
+export const resumeView = () => showView(resumed);
 
 export function showMenu(shown) {
   get("side").classList.toggle("open", shown);

@@ -37,10 +37,10 @@ export function redraw(element, shown, children) {
 let toastTimer = 0;
 
 // toast shows a line for a few seconds.
-export function toast(text, { failed = false, undo = null } = {}) {
+export function toast(text, { failed = false, undo = null, images = [] } = {}) {
   const box = get("toast");
   box.className = failed ? "failed" : "";
-  fill(box, [make("span", { text }), ...undo ? [button("Undo", undo, { className: "small" })] : []]);
+  fill(box, [...images, make("span", { text }), ...undo ? [button("Undo", undo, { className: "small" })] : []]);
   clearTimeout(toastTimer);
   toastTimer = setTimeout(() => fill(box, []), failed ? 10_000 : 4000);
 }

@@ -1,5 +1,5 @@
 // Package assist keeps guesses of boxes up to date while someone annotates a folder. It runs the networks of package prelabel in one goroutine, which
-// takes the open image first, and turns to a correction after at most one pass of a network.
+// takes the images in sight first, and turns to a correction after at most one pass of a network.
 package assist
 
 import (
@@ -56,6 +56,7 @@ type Status struct {
 	Progress album.Progress `json:"progress"` // of the network in use
 	Download int            `json:"download"` // megabytes that it would take to get the detector; -1: there is none
 	Refusal  string         `json:"refusal"`  // why the detector is of no use, other than by its guesses
+	Seen     []string       `json:"seen"`     // the classes that the words have found so far
 }
 
 // Assistant is safe for concurrent use.
@@ -69,7 +70,7 @@ type Assistant struct {
 	mu      sync.Mutex
 	folder  Folder
 	edits   int // counts the changes of folder
-	open    album.Sum
+	open    []album.Sum
 	paused  bool
 	retry   bool
 	status  Status
@@ -125,12 +126,12 @@ func (a *Assistant) Set(f Folder) {
 	a.raise()
 }
 
-// Open puts an image first.
-func (a *Assistant) Open(sum album.Sum) {
+// Open puts the images in sight first, in their order.
+func (a *Assistant) Open(sums []album.Sum) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.open != sum {
-		a.open = sum
+	if !slices.Equal(a.open, sums) {
+		a.open = sums
 		a.raise()
 	}
 }
@@ -144,7 +145,7 @@ func (a *Assistant) AwaitFit(ctx context.Context) {
 	}
 }
 
-// Pause limits the work to the open image, or lifts that limit: a training needs the cores.
+// Pause limits the networks to the first image in sight, or lifts that limit: a training needs the cores.
 func (a *Assistant) Pause(paused bool) { a.change(func() { a.paused = paused }) }
 
 // Retry tries the networks again that have failed.
@@ -196,13 +197,12 @@ func (a *Assistant) step(ctx context.Context) (worked bool) {
 		return true
 	}
 	f, wanted := a.fit, waiting(folder, open)
-	due := wanted
-	if paused {
-		due = slices.DeleteFunc(slices.Clone(wanted), func(m Image) bool { return m.Sum != open })
-	}
-	if f.guesser != nil {
+	if due, first := wanted, cmp.Or(open...); f.guesser != nil {
+		if paused {
+			due = slices.DeleteFunc(slices.Clone(wanted), func(m Image) bool { return m.Sum != first && !(slices.Contains(open, m.Sum) && f.network.has(m)) })
+		}
 		var err error
-		if worked, err = f.guessSome(ctx, due, open); err != nil {
+		if worked, err = f.guessSome(ctx, due, first); err != nil {
 			f.network.failure, a.fit = err, nil // the other network may do
 			return true
 		}
@@ -211,27 +211,29 @@ func (a *Assistant) step(ctx context.Context) (worked bool) {
 	return worked
 }
 
-// waiting returns the images that are to have guesses: the open one, and then the first of the others.
-func waiting(f Folder, open album.Sum) (images []Image) {
+// waiting returns the images that are to have guesses: those in sight, and then the first of the others.
+func waiting(f Folder, open []album.Sum) []Image {
+	var first, others []Image
 	for _, m := range f.Images {
-		if m.Boxes == nil && m.Sum == open {
-			images = slices.Insert(images, 0, m)
-		} else if m.Boxes == nil && len(images) < Ahead {
-			images = append(images, m)
+		if m.Boxes == nil && slices.Contains(open, m.Sum) {
+			first = append(first, m)
+		} else if m.Boxes == nil && len(others) < Ahead {
+			others = append(others, m)
 		}
 	}
-	return images
+	slices.SortStableFunc(first, func(m, n Image) int { return slices.Index(open, m.Sum) - slices.Index(open, n.Sum) })
+	return append(first, others...)
 }
 
 // publish shows the guesses of a fit. Images that it has not reached keep those of the one before, if that had the same classes.
 func (a *Assistant) publish(f *fit, wanted []Image, finished bool) {
 	guesses, current := map[album.Sum]prelabel.Guess{}, map[album.Sum]bool{}
-	progress := album.Progress{Stage: album.Idle}
+	progress, seen := album.Progress{Stage: album.Idle}, []string{}
 	if f.guesser != nil {
 		earlier, _ := a.Guesses()
 		progress = album.Progress{Name: f.network.name(), Stage: album.Done, Total: len(wanted)}
 		for _, m := range wanted {
-			if g, ok := earlier[m.Sum]; ok && !slices.ContainsFunc(g.Boxes, func(b prelabel.Box) bool { return !slices.Contains(f.classes, b.Class) }) {
+			if g, ok := earlier[m.Sum]; ok && !slices.ContainsFunc(slices.Concat(g.Boxes, g.Faint), func(b prelabel.Box) bool { return !slices.Contains(f.classes, b.Class) }) {
 				guesses[m.Sum] = g
 			}
 			if _, done := f.found[m.Sum]; done || f.network.has(m) {
@@ -241,6 +243,9 @@ func (a *Assistant) publish(f *fit, wanted []Image, finished bool) {
 		sums := slices.Collect(maps.Keys(f.found))
 		for i, g := range f.guesser.Judge(pick(f.found, sums)) {
 			guesses[sums[i]], current[sums[i]] = g, true
+		}
+		if words, ok := f.guesser.(prelabel.Words); ok {
+			seen = append(seen, words.Seen(pick(f.found, sums))...)
 		}
 		if progress.Done < progress.Total {
 			progress.Stage = map[bool]string{false: album.Looking, true: album.Paused}[finished]
@@ -255,7 +260,7 @@ func (a *Assistant) publish(f *fit, wanted []Image, finished bool) {
 	if !finished || s.Source != f.source || len(a.current) != len(current) || len(a.guesses) != len(guesses) {
 		s.Revision++
 	}
-	s.Source, s.Progress, s.Refusal, s.Settled = f.source, progress, f.refusal, finished && len(a.wake) == 0
+	s.Source, s.Progress, s.Refusal, s.Seen, s.Settled = f.source, progress, f.refusal, seen, finished && len(a.wake) == 0
 	if a.guesses = guesses; f.edits == a.edits {
 		a.current = current
 	}

@@ -5,6 +5,7 @@
 package prelabel
 
 import (
+	"cmp"
 	"math"
 	"slices"
 
@@ -43,6 +44,7 @@ type Guesser interface {
 // Guess is what is proposed for an image.
 type Guess struct {
 	Boxes []Box
+	Faint []Box   // the candidates below the threshold
 	Doubt float64 // from 0 to 1; the annotation of a doubtful image teaches most
 }
 
@@ -55,9 +57,24 @@ func guessOf(found []Found, classes []string) Guess {
 	for _, f := range found {
 		if g.Doubt += (1 - math.Abs(2*f.Score-1)) / float64(len(found)); f.Score >= boxes.Sure {
 			g.Boxes = append(g.Boxes, Box{classes[f.Class], f.Box, f.Score})
+		} else {
+			g.Faint = append(g.Faint, Box{classes[f.Class], f.Box, f.Score})
 		}
 	}
 	return g
+}
+
+// Prediction returns the guess as a student of some classes would give it, so that the two can be scored alike.
+func (g Guess) Prediction(classes []string) task.Prediction {
+	const side = 1000 // overlaps do not depend on the image's size
+	var ranked []Found
+	for _, b := range slices.Concat(g.Boxes, g.Faint) {
+		if class := slices.Index(classes, b.Class); class >= 0 {
+			ranked = append(ranked, Found{Class: class, Score: b.Score, Box: b.Box})
+		}
+	}
+	slices.SortStableFunc(ranked, func(a, b Found) int { return cmp.Compare(b.Score, a.Score) })
+	return boxes.NewPrediction(ranked, classes, side, side, boxes.Sure)
 }
 
 // BoxesOf returns those of a student's prediction.

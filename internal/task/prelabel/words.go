@@ -57,12 +57,19 @@ func (w Words) Fail(examples []Example) bool {
 	return edits > 2*right && (edits > chance || !guessed)
 }
 
-// SeesUnannotated reports whether the candidates of some images clearly show a class that no annotated box has. Only words can find such a class.
-func (w Words) SeesUnannotated(found [][]Found, annotated []target.Box) bool {
+// Seen returns the classes that the candidates of some images clearly show. A job refuses to learn any other from its name.
+func (w Words) Seen(found [][]Found) (seen []string) {
 	for class, c := range detector.Survey(found, len(w.Classes)) {
-		if c.Clearest >= detector.Visible && !slices.ContainsFunc(annotated, func(b target.Box) bool { return b.Class == w.Classes[class] }) {
-			return true
+		if c.Clearest >= detector.Visible {
+			seen = append(seen, w.Classes[class])
 		}
 	}
-	return false
+	return seen
+}
+
+// SeesUnannotated reports whether a class is seen that no annotated box has. Only words can find such a class.
+func (w Words) SeesUnannotated(found [][]Found, annotated []target.Box) bool {
+	return slices.ContainsFunc(w.Seen(found), func(class string) bool {
+		return !slices.ContainsFunc(annotated, func(b target.Box) bool { return b.Class == class })
+	})
 }

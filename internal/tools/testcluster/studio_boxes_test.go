@@ -3,11 +3,12 @@
 package testcluster_test
 
 import (
-	"cmp"
+	"image"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -28,9 +29,13 @@ type played struct {
 }
 
 // readBoxes returns the classes of a YOLO folder, and the boxes of each image by its name.
-func readBoxes(t *testing.T, folder string) ([]string, map[string][]target.Box) {
+func readBoxes(t testing.TB, folder string) ([]string, map[string][]target.Box) {
 	t.Helper()
-	classes, err := annotation.ReadNames(testfile.Read(t, filepath.Join(folder, "classes.txt")))
+	list := filepath.Join(folder, "classes.txt")
+	if _, err := os.Stat(list); err != nil { // the splits may share one
+		list = filepath.Join(folder, "..", "classes.txt")
+	}
+	classes, err := annotation.ReadNames(testfile.Read(t, list))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -47,7 +52,7 @@ func readBoxes(t *testing.T, folder string) ([]string, map[string][]target.Box) 
 }
 
 // ap50 is that of a student on a YOLO folder, by the worker.
-func ap50(t *testing.T, student, folder string) float64 {
+func ap50(t testing.TB, student, folder string) float64 {
 	t.Helper()
 	out, err := exec.CommandContext(t.Context(), testcluster.Build(t).Worker, "predict", student, folder).CombinedOutput()
 	found := regexp.MustCompile(`AP50: ([\d.]+)%`).FindSubmatch(out)
@@ -58,53 +63,49 @@ func ap50(t *testing.T, student, folder string) float64 {
 	return percent / 100
 }
 
-// TestStudioBoxes plays a user who annotates images from their true labels, with the real OWL-ViT and DINOv2, and trains a student.
-//
-// The images are drawn shapes. With BOXES=FOLDER they are those of its YOLO folders train and test, and the student is a usual one, trained for MINUTES.
-// The user then stops at ACTIONS clicks and keys, or at EDITS boxes that were drawn, corrected or deleted. AP50 is the goal. The shapes
-// reach 87.5. Their user waits for all guesses, and so annotates the same images in every run.
-func TestStudioBoxes(t *testing.T) {
-	t.Parallel()
-	set, project := os.Getenv("BOXES"), filepath.Join(t.TempDir(), "my boxes")
-	number := func(name string, usual float64) float64 {
-		given, _ := strconv.ParseFloat(os.Getenv(name), 64)
-		return cmp.Or(given, usual)
-	}
-	train, test, edits := filepath.Join(set, "train"), filepath.Join(set, "test"), number("EDITS", 1000)
-	choices := map[string]any{"minutes": number("MINUTES", 15)}
-	if set == "" {
-		folder := t.TempDir()
-		writeShapes(t, folder, "boxes", 33, 0)
-		train, test, edits = filepath.Join(folder, "few"), filepath.Join(folder, "few"), 12
-		choices = map[string]any{"minutes": 0.1, "overrides": map[string]string{
-			"steps": "120", "checkpoint.every": "20", "batch": "8", "student.size": "64", "student.resize": "64",
-		}}
-	}
+// boxesStudio opens a new project with some choices and the real OWL-ViT and DINOv2, and brings a folder of images.
+func boxesStudio(t testing.TB, choices map[string]any, images string, classes []string, truth map[string][]target.Box) (project string, page *studioBrowser) {
+	t.Helper()
+	project = filepath.Join(t.TempDir(), "my boxes")
 	testfile.Write(t, filepath.Join(project, "studio.json"), testfile.Marshal(t, choices))
 	if err := os.Mkdir(filepath.Join(project, "pictures"), 0o755); err != nil {
 		t.Fatal(err)
 	}
-	classes, truth := readBoxes(t, train)
 	download(t, stock.OWLViT, stock.DINOv2)
 	_, url := startStudioIn(t, withHub, project)
-	page := startBrowser(t)
+	page = startBrowser(t)
+	page.step(map[string]any{"step": "begin", "url": url, "pictures": images, "classes": classes, "truth": truth}, new(any))
+	return project, page
+}
 
+// TestStudioBoxes plays a new user who brings drawn shapes in a folder for each of two classes, annotates some from their true labels, and trains a student.
+func TestStudioBoxes(t *testing.T) {
+	t.Parallel()
+	folder, truth := t.TempDir(), map[string][]target.Box{}
+	writeShapes(t, folder, "boxes", 33, 0)
+	test, sorted := filepath.Join(folder, "few"), filepath.Join(folder, "shapes")
+	classes, labels := readBoxes(t, test)
+	for name, boxes := range labels {
+		testfile.Write(t, filepath.Join(sorted, boxes[0].Class, name), testfile.Read(t, filepath.Join(test, "images", name)))
+		truth[boxes[0].Class+"-"+name] = boxes
+	}
+	project, page := boxesStudio(t, map[string]any{"minutes": 0.1, "overrides": map[string]string{
+		"steps": "120", "checkpoint.every": "20", "batch": "8", "student.size": "64", "student.resize": "64",
+	}}, sorted, classes, truth)
+	page.step(map[string]any{"step": "unseen"}, new(any))
 	var user played
-	page.step(map[string]any{
-		"step": "annotate", "url": url, "pictures": filepath.Join(train, "images"), "classes": classes, "truth": truth, "actions": number("ACTIONS", 1000), "edits": edits,
-		"patient": set == "",
-	}, &user)
+	page.step(map[string]any{"step": "annotate", "truth": truth, "actions": 1000, "edits": 12, "patient": true}, &user)
 	if t.Logf("%+v", user); len(user.Images) < 2 {
 		t.Errorf("the budget was enough for %d images", len(user.Images))
 	}
-	if set == "" {
-		page.step(map[string]any{"step": "annotateTest", "truth": truth}, new(any))
-	}
+	page.step(map[string]any{"step": "annotateTest", "truth": truth}, new(any))
+	page.step(map[string]any{"step": "grid"}, new(any))
+
 	var result struct{ Figure, Saved string }
 	picture, _ := filepath.Glob(filepath.Join(test, "images", "*"))
 	page.step(map[string]any{"step": "trainBoxes", "pictures": picture[:6]}, &result)
 	reached := ap50(t, filepath.Join(project, "training-1", "run", "student"), test)
-	if t.Logf("AP50 %.1f; the page says %s", 100*reached, result.Figure); reached < number("AP50", 85)/100 {
+	if t.Logf("AP50 %.1f; the page says %s", 100*reached, result.Figure); reached < 0.85 {
 		t.Errorf("the student reaches an AP50 of %.1f", 100*reached)
 	}
 	var alone struct{ Says string }
@@ -112,10 +113,9 @@ func TestStudioBoxes(t *testing.T) {
 	if !strings.ContainsAny(alone.Says, "123456789") {
 		t.Errorf("the saved page counts %q", alone.Says)
 	}
-	if set == "" {
-		page.step(map[string]any{"step": "updateBoxes", "truth": truth}, new(any))
-		expect(t, string(testfile.Read(t, filepath.Join(project, "training-2", "training.json"))), `"relabelled": 1`)
-	}
+	page.step(map[string]any{"step": "updateBoxes", "truth": truth}, new(any))
+	expect(t, string(testfile.Read(t, filepath.Join(project, "training-2", "training.json"))), `"relabelled": 1`)
+	page.step(map[string]any{"step": "advice"}, new(any))
 	page.close()
 }
 
@@ -135,7 +135,34 @@ func TestStudioEditor(t *testing.T) {
 	page.step(map[string]any{
 		"step": "editor", "url": url, "boxes": filepath.Join(boxes, "few"), "masks": filepath.Join(masks, "few"), "folder": filepath.Join(project, "pictures", "images"),
 	}, new(any))
+	large, widths := filepath.Join(t.TempDir(), "large.png"), []int{}
+	testfile.Write(t, large, testfile.PNG(t, image.NewGray(image.Rect(0, 0, 4000, 200))))
+	if page.step(map[string]any{"step": "zoom", "picture": large}, &widths); !slices.Equal(widths, []int{1600, 4000}) {
+		t.Errorf("the editor shows %v pixels across", widths)
+	}
+	checkWording(t, page, project)
 	page.close()
 	made := runIn(t, project, testcluster.Build(t).Coordinator, "init pictures "+filepath.Join(t.TempDir(), "job")+" --minutes 0.1 --start-from none --teacher none")
 	expect(t, string(made), `8 images for training, 7 of them with boxes of 2 classes`)
+}
+
+// checkWording checks that the page shows the commands' messages without their flags and paths.
+func checkWording(t *testing.T, page *studioBrowser, project string) {
+	t.Helper()
+	for _, c := range [][2]string{
+		{
+			"the teacher does not see cat in 30 images; annotate it in 5 to 10 images, or try other words (--classes 'NAME=WORDS|OTHER WORDS'), or leave it out; " +
+				"with more --minutes it would see more images; " + project + "/training-1/job-caught.png shows what it caught",
+			"the teacher does not see cat in 30 images; annotate it in 5 to 10 images, or try other words, or leave it out; with a longer training time it would see more images",
+		},
+		{"no image has boxes; annotate a few, or name their file or folder with --labels", "no image has boxes; annotate a few"},
+		{"--teacher: open " + project + "/cache/a.f16: permission denied; use --teacher none", "open a.f16: permission denied"},
+		{"no teacher: dinov2 would need --minutes 12 or more", "no teacher: dinov2 would need a training time of 12 min or more"},
+		{"cat/a--b.jpg is left out", "cat/a--b.jpg is left out"},
+	} {
+		var got string
+		if page.step(map[string]any{"step": "reword", "message": c[0]}, &got); got != c[1] {
+			t.Errorf("the page says %q, want %q", got, c[1])
+		}
+	}
 }

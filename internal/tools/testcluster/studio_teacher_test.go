@@ -25,7 +25,7 @@ import (
 var withHub = os.Environ()
 
 // download puts models into the cache ahead of a command that would give up on a slow hub.
-func download(t *testing.T, models ...stock.Model) {
+func download(t testing.TB, models ...stock.Model) {
 	t.Helper()
 	for _, model := range models {
 		cmd := exec.CommandContext(t.Context(), testcluster.Build(t).Worker, "inspect", model.Address())

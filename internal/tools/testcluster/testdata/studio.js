@@ -63,6 +63,9 @@ async function inspect(name) {
     const { violations } = await page.evaluate(() => window.axe.run({ resultTypes: ["violations"] }));
     for (const v of violations.filter(({ impact }) => ["serious", "critical"].includes(impact))) faults.push(`${name}, ${colorScheme}: ${v.id}: ${v.nodes[0].html}`);
     const wide = await page.$$eval("html, .view, dialog", (all) => all.filter((e) => e.scrollWidth > e.clientWidth + 1).map((e) => e.id || e.tagName));
+    const broken = await page.$$eval("img", (all) => all.filter((e) => e.complete && !e.naturalWidth && e.checkVisibility({ visibilityProperty: true })).map((e) => e.alt));
+    if (broken.length) faults.push(`${name}: broken images: ${broken}`);
+    if (await page.locator("header button", { hasText: "Train" }).count() > 1) faults.push(`${name}: there are two buttons to train`);
     if (wide.length) faults.push(`${name}: at ${width} pixels ${wide} scrolls sideways`);
   }
 }
@@ -125,7 +128,7 @@ const steps = {
     // The others get no answer. Nor does the file that is cut off: it would be sent again, wherever it comes in the folder.
     await page.route("**/receive?*", (route) => !route.request().url().includes("cut.png") && through++ < after && route.continue());
     await page.setInputFiles("#choose-folder", pictures);
-    await page.click("text=Use as classes");
+    await page.click("text=What an image is");
     await page.waitForFunction((n) => parseInt(document.querySelector("#uploads p")?.textContent) >= n, after);
     return null;
   },
@@ -335,6 +338,8 @@ const steps = {
     await visit("Unsorted");
     await keys(..."grass", "Escape");
     await page.locator(".tile").first().click();
+    await keys("z", "Enter");
+    await page.click("#answers >> text=No");
     await changes(() => keys(..."zebra 2", "Enter"));
     assert.deepEqual(await counts(), { ...start, unsorted: start.unsorted - 1, "zebra 2": 1 });
     await visit("Label next");
@@ -343,6 +348,8 @@ const steps = {
     assert.equal((await counts())["zebra 2"], 3);
 
     await visit("zebra 2");
+    await changes(() => page.reload());
+    assert.equal(await page.textContent("#title"), "zebra 2");
     await page.locator(".tile").first().dblclick();
     await keys("ArrowRight");
     await page.waitForSelector(`#large[src][alt="${(await names())[1]}"]`);
@@ -363,6 +370,7 @@ const steps = {
     await page.focus("#grid");
     for (let undone = 0; undone < 5; undone++) await changes(() => keys("Control+z"));
     assert.deepEqual(await counts(), start);
+    await page.waitForSelector("#toast:has-text('Undone: labelled 1 image as zebra 2') img[src]");
     return null;
   },
 

@@ -26,10 +26,15 @@ module.exports = (page, { open, inspect, until, state, finished, share, saveExpo
   const click = (selector) => { actions++; return page().click(selector); };
   const idle = () => page().waitForSelector("#draw:not([aria-busy=true]) #photo[src]");
   const name = () => page().getAttribute("#photo", "alt");
-  const shown = (selector = "#boxes .mark") => page().$$eval(selector, (marks) => marks.map(({ style, textContent }) => {
-    const [left, top, width, height] = [style.left, style.top, style.width, style.height].map((v) => parseFloat(v) / 100);
-    return { class: textContent, box: [left, top, left + width, top + height] };
-  }));
+  const shown = (selector = "#boxes .mark") => page().$$eval(selector, async (marks) => {
+    const { colourOf } = await import("/studio/marks.js"), { order } = (await import("/studio/state.js")).state;
+    return marks.map(({ style }) => {
+      const [left, top, width, height] = [style.left, style.top, style.width, style.height].map((v) => parseFloat(v) / 100);
+      return { class: order.find((of) => colourOf(of) === style.getPropertyValue("--colour")), box: [left, top, left + width, top + height] };
+    });
+  });
+  const tile = (file) => `#review li[title="${file}"]`;
+  const tiles = (which = "") => page().$$eval(`#review li${which}`, (all) => all.map((item) => item.title));
 
   async function onScreen(x, y) {
     const r = await page().locator("#sheet").boundingBox();
@@ -62,13 +67,15 @@ module.exports = (page, { open, inspect, until, state, finished, share, saveExpo
     }
     const { order } = await state();
     for (const b of missing.sort((m, n) => m.class.localeCompare(n.class))) {
-      if (await page().getAttribute("#pens [aria-pressed=true]", "data-key") !== b.class) await press(String(order.indexOf(b.class) + 1));
+      const [x, y] = b.box, reach = 0.03; // of the handles
+      if ((await shown("#boxes .selected")).some(({ box }) => iou(box, [x - reach, y - reach, x + reach, y + reach]) > 0)) await press("Escape");
       await drag(b.box);
+      if (await page().textContent("#boxes .selected") !== b.class) await press(String(order.indexOf(b.class) + 1));
     }
   }
 
   async function accept() {
-    await Promise.all([page().waitForResponse("**/boxes/save"), press("Enter")]);
+    await Promise.all([page().waitForResponse(/boxes\/(save|accept)/), press("Enter")]);
     await page().waitForSelector("#accept:not([aria-disabled=true])", { state: "attached" });
   }
 
@@ -79,30 +86,68 @@ module.exports = (page, { open, inspect, until, state, finished, share, saveExpo
     await idle();
   }
 
+  // reviewable waits until all images of the grid have their guesses.
+  async function reviewable() {
+    await until(({ album }) => album.settled);
+    await page().waitForSelector("#draw:not([aria-busy=true]) #review:has(li):not(:has([aria-busy=true]))");
+  }
+
+  // reviewPage leaves a tick on the images whose boxes are right, if need be after giving them another class. It gives up if that takes too many actions.
+  async function reviewPage(truth, most) {
+    await reviewable();
+    const { order } = await state(), todo = [];
+    for (const file of await tiles(":has(:checked)")) {
+      const boxes = await shown(`${tile(file)} .mark`), of = truth[file][0]?.class;
+      if (!compare(boxes, truth[file]).edits) continue;
+      todo.push(() => click(`${tile(file)} label`));
+      if (!compare(boxes.map(({ box }) => ({ class: of, box })), truth[file]).edits) todo.push(() => press(String(order.indexOf(of) + 1)));
+    }
+    if (todo.length > most) return false;
+    for (const work of todo) await work();
+    return true;
+  }
+
+  const toTrain = 2; // actions
+
   return {
-    // annotate types the names of the classes, and corrects the images of "Label next" as long as its budget lasts. A word counts as one action.
-    // The page opens the next image before all guesses follow the last one, so its choice depends on the machine's speed. A patient user waits for them
-    // and opens the board again, and so gets the same images in every run.
-    async annotate({ url, pictures, classes, truth, patient, ...budget }) {
-      const toTrain = 2, user = { boxes: 0, images: [], slowest: 0 };
+    // begin brings the images, and types the names of the classes unless folders have them. A word counts as one action.
+    async begin({ url, pictures, classes, truth }) {
       await open(url);
       actions = 3; // to choose the folder
       await page().setInputFiles("#choose-folder", pictures);
       await page().waitForSelector("#task[open]");
       await inspect("question");
+      const named = await page().isChecked("#task-folders");
       await click("text=Where things are");
       await until(({ album }) => album.pictures === Object.keys(truth).length);
-      await idle();
-      await inspect("boxes-empty");
-      await page().focus("#canvas");
-      actions++;
-      await page().keyboard.type(classes.join(", "));
-      await press("Enter");
-      await until(({ boxes }) => boxes.guesses.source);
-      await guessed();
-      await inspect("boxes-looking");
-      await until(({ album }) => album.settled);
+      if (!named) {
+        await idle();
+        actions += classes.length;
+        await page().keyboard.type(classes.join(", "));
+        await press("Enter");
+      }
+      assert.deepEqual((await until(({ boxes }) => boxes.guesses.source)).order, classes);
+      await reviewable();
       await inspect("boxes-words");
+      return null;
+    },
+
+    // review accepts pages of the grid as long as its budget lasts.
+    async review({ truth, actions: budget }) {
+      const images = [];
+      for (let left = Object.keys(truth).length; left > 0 && await reviewPage(truth, budget - actions - 1 - toTrain); await accept()) {
+        left -= (await tiles()).length;
+        images.push(...await tiles(":has(:checked)"));
+      }
+      return { images, actions: actions + toTrain, source: (await state()).boxes.guesses.source };
+    },
+
+    // annotate corrects the images of "Label next" one by one, as long as its budget lasts.
+    // The page opens the next image before all guesses follow the last one, so its choice depends on the machine's speed. A patient user waits for them
+    // and opens the board again, and so gets the same images in every run.
+    async annotate({ truth, patient, ...budget }) {
+      const user = { boxes: 0, images: [], slowest: 0 };
+      await click("#as-single");
       await click("#boards >> text=Label next");
       while ((await state()).album.unsorted > 22) { // the rest is for a test set, and for the teacher
         await guessed();
@@ -126,16 +171,13 @@ module.exports = (page, { open, inspect, until, state, finished, share, saveExpo
 
     // annotateTest follows the offer of the dialog Train.
     async annotateTest({ truth }) {
+      const { counts } = (await state()).boxes;
       await click("#go");
       await click("#plan-test button");
       await page().waitForSelector("#hint >> text=A test image gets no guesses");
-      await inspect("boxes-test");
+      assert.deepEqual((await state()).boxes.counts, counts, "the test set has taken the user's work");
       while ((await state()).album.test.waiting) {
         await idle();
-        if (await page().isHidden("#hint >> text=A test image gets no guesses")) { // it has kept its label
-          await press("ArrowRight");
-          continue;
-        }
         assert.deepEqual(await shown(), []);
         await page().focus("#canvas");
         await correct({ wrong: [], missing: truth[await name()] });
@@ -144,9 +186,88 @@ module.exports = (page, { open, inspect, until, state, finished, share, saveExpo
       return null;
     },
 
+    // grid accepts a page with a correction, and takes that back after a reload.
+    async grid() {
+      await click("#boards >> text=To annotate");
+      await click("#as-grid");
+      await reviewable();
+      const marks = [], { album, order } = await state();
+      for (const sure of ["95", "25", "45"]) {
+        await page().fill("#sure", sure);
+        marks.push((await shown("#review .mark")).length);
+      }
+      assert(marks[0] < marks[1] && marks[0] <= marks[2] && marks[2] <= marks[1], `the slider gives ${marks} boxes`);
+      const [skipped, changed, ...others] = await tiles(":has(:checked)"), relabelled = (await shown(`${tile(changed)} .mark`)).map(({ box }) => ({ class: order[1], box }));
+      await click(`${tile(skipped)} button`);
+      await page().waitForSelector(`#file >> text=${skipped}`);
+      await press("Escape");
+      for (const file of [skipped, changed]) await click(`${tile(file)} label`);
+      await press("2");
+      await press("q"); // a slip
+      await inspect("boxes-grid");
+      await reviewable();
+      await accept();
+      const after = await state(), next = await tiles();
+      assert.deepEqual([after.album.unsorted, after.order], [album.unsorted - 1 - others.length, order]);
+
+      await page().reload();
+      await reviewable();
+      assert.deepEqual([await tiles(), await page().inputValue("#sure"), await page().isChecked(`${tile(skipped)} input`)], [next, "45", false]);
+      await press("Control+z");
+      await page().waitForSelector(`${tile(changed)} >> text=Draft`);
+      assert.deepEqual([(await state()).album.unsorted, await shown(`${tile(changed)} .mark`)], [album.unsorted, relabelled]);
+      await click("#go");
+      await click("#plan-checks li:has-text('1 image has a draft') button");
+      await page().waitForSelector("#hint >> text=This draft is not saved yet");
+      await click("#as-single");
+      return null;
+    },
+
+    // unseen names something that no image shows, which the dialog Train must refuse.
+    async unseen() {
+      const { order } = await state();
+      await press("Alt+n");
+      await page().keyboard.type("giraffe\n");
+      await until((s) => s.order.length > order.length && s.album.settled);
+      await click("#go");
+      await page().waitForSelector("#plan-checks >> text=/The teacher cannot find .*giraffe/");
+      assert(await page().isDisabled("#start-training"));
+      await inspect("boxes-unseen");
+      await click("text=Remove giraffe");
+      await click("#plan-no");
+      await until((s) => s.order.length === order.length && s.album.settled);
+      return null;
+    },
+
+    // advice shows the student as if it had other scores, since a training for each would take too long.
+    async advice() {
+      await click("#to-train");
+      const path = `/students/${(await until(({ boxes, training }) => boxes.teacher && !training)).shown}`;
+      const result = await page().evaluate(async (of) => (await import("/studio/api.js")).ask(of), path);
+      for (const [value, wanted] of [[1, "Label more"], [0.19, "Train longer"]]) {
+        await page().route(`**${path}`, (route) => route.fulfill({ json: { ...result, found: { ...result.found, value, lacks: [] } } }));
+        await page().reload();
+        await page().waitForSelector("#advice button");
+        assert.deepEqual(await page().locator("#advice button").allTextContents(), [wanted]);
+      }
+      await click("#advice button");
+      await page().waitForSelector("#plan[open]");
+      assert.deepEqual([await page().inputValue("#minutes"), await page().inputValue("#start")], ["15", "further"]);
+      return null;
+    },
+
+    // trainOnly trains with the dialog's defaults.
+    async trainOnly() {
+      await click("#go");
+      await click("#start-training");
+      await page().waitForSelector("#students tr, #so-far.error", { timeout: 0 });
+      await inspect("boxes-trained");
+      assert.equal((await state()).training?.error ?? "", "");
+      return null;
+    },
+
     async trainBoxes({ pictures }) {
       await click("#go");
-      await inspect("boxes-plan");
       await click("#start-training");
       await page().waitForSelector("#curve circle:nth-of-type(3), #so-far.error", { state: "attached" });
       assert.equal((await state()).training?.error ?? "", "");
@@ -233,6 +354,8 @@ module.exports = (page, { open, inspect, until, state, finished, share, saveExpo
       await page().focus("#canvas");
       await accept();
       assert.deepEqual(lines().map((line) => line[0]), ["0", "1"]);
+      await page().reload();
+      await page().waitForSelector("#photo[alt='7.png']");
       await press("Control+z");
       await page().waitForSelector("#photo[alt='6.png']");
       await page().waitForSelector("#strip [aria-current=true] >> text=draft");
@@ -241,6 +364,7 @@ module.exports = (page, { open, inspect, until, state, finished, share, saveExpo
       // Another program annotates the same image meanwhile.
       fs.writeFileSync(file(), "1 0.5 0.5 0.2 0.2\n");
       await until(({ album }) => album.unsorted === 1);
+      await page().waitForSelector("#hint >> text=This draft is not saved yet");
       await idle();
       await press("Enter");
       await page().waitForSelector("text=This image was changed elsewhere");
@@ -262,5 +386,22 @@ module.exports = (page, { open, inspect, until, state, finished, share, saveExpo
       await one.waitForFunction(() => document.getElementById("boxes").textContent === "squaresquare");
       return null;
     },
+
+    // zoom adds a large photograph, returns the widths that the editor shows of it before and after zooming in, and removes it.
+    async zoom({ picture }) {
+      await page().setInputFiles("#choose-files", picture);
+      await click("#strip [title='large.png']");
+      await page().waitForSelector("#file >> text=large.png");
+      const wider = async (than) => (await page().waitForFunction((n) => document.getElementById("photo").naturalWidth > n && document.getElementById("photo").naturalWidth, than)).jsonValue();
+      const preview = await wider(100);
+      for (const key of "+++") await press(key);
+      const full = await wider(preview);
+      await click("#remove-image");
+      await until(({ album }) => album.pictures === 8);
+      return [preview, full];
+    },
+
+    // reword returns what the page makes of a message of the commands.
+    reword: ({ message }) => page().evaluate(async (text) => (await import("/studio/messages.js")).plainly(text), message),
   };
 };
