@@ -214,3 +214,15 @@ func TestIntegerFootprint(t *testing.T) {
 		}
 	}
 }
+
+// Resizing often gives a value halfway between two bytes. A run and its export must round those alike, or their scores differ.
+func TestIntegerPixelsAreTheStudents(t *testing.T) {
+	c := fromONNX(t, testonnx.Students["mobilenet"], true)
+	image, by := make([]float32, 3*255), c.Config.Normalize
+	for i := range image {
+		image[i] = float32(((float64(i/3)+0.5)/255 - by.Mean[i%3]) / by.Std[i%3])
+	}
+	if got, want := c.Network.Integer(c.Config).Pixels(image), export.Pixels(image, c.Config); !bytes.Equal(got, want) {
+		t.Errorf("the student sees %v, and its export %v", got, want)
+	}
+}

@@ -3,7 +3,6 @@ package export
 import (
 	"errors"
 	"fmt"
-	"math"
 	"runtime"
 	"slices"
 	"sync"
@@ -14,6 +13,7 @@ import (
 	"pupil/internal/net/graph"
 	"pupil/internal/net/infer"
 	"pupil/internal/net/integer"
+	"pupil/internal/net/qat"
 	"pupil/internal/net/quantize"
 	"pupil/worker/nn"
 )
@@ -36,12 +36,7 @@ type Range [2]float32
 func Pixels(images []float32, m nn.ModelConfig) []byte {
 	c := Config{Model: m}
 	mean, std := c.normalisation()
-	out := make([]byte, len(images))
-	for i, v := range images {
-		k := i % len(mean)
-		out[i] = byte(max(0, min(255, math.RoundToEven(255*(float64(v)*std[k]+mean[k])))))
-	}
-	return out
+	return qat.Pixels(images, mean, std)
 }
 
 var errNoImages = errors.New("export: there are no images to calibrate with")

@@ -6,6 +6,8 @@
 package qat
 
 import (
+	"math"
+
 	"pupil/internal/net/graph"
 	"pupil/internal/net/integer"
 )
@@ -26,11 +28,15 @@ func (s Student) Calibrate(weights *graph.State, images [][]byte) ([]float32, er
 
 // Pixels turns a normalised image back into the nearest bytes.
 func (s Student) Pixels(image []float32) []byte {
-	pixels, in := make([]byte, len(image)), s.Graph.Input
-	for c, std := range in.Std {
-		factor, shift := float32(255*std), float32(255*in.Mean[c])+0.5
-		for i := c; i < len(image); i += len(in.Std) {
-			pixels[i] = byte(min(max(int(float32(image[i]*factor)+shift), 0), 255))
+	return Pixels(image, s.Graph.Input.Mean, s.Graph.Input.Std)
+}
+
+// Pixels is Student.Pixels for any normalisation. Exports are measured with it too, since one pixel that is rounded differently can change a close answer.
+func Pixels(image []float32, mean, std []float64) []byte {
+	pixels := make([]byte, len(image))
+	for c := range mean {
+		for i := c; i < len(image); i += len(mean) {
+			pixels[i] = byte(max(0, min(255, math.RoundToEven(255*(float64(float64(image[i])*std[c])+mean[c])))))
 		}
 	}
 	return pixels
