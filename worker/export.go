@@ -9,6 +9,7 @@ import (
 
 	"pupil/internal/app/exporter"
 	"pupil/internal/cli/config"
+	"pupil/internal/net/target"
 	"pupil/worker/export"
 )
 
@@ -17,7 +18,7 @@ func exportCommand() *cobra.Command {
 	var labels config.Labels
 	var asJSON bool
 	var targets strings.Builder
-	for _, t := range export.Targets() {
+	for _, t := range target.All {
 		fmt.Fprintf(&targets, "  --for %-12s %-8s %s\n", t.Name, t.Ending, t.About)
 	}
 	fmt.Fprintf(&targets, "  --for %-12s %-8s %s\n", exporter.Android+", "+exporter.IOS, ".tflite", "as tflite, but in RGB for MediaPipe, with code in Kotlin or Swift")

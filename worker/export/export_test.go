@@ -178,9 +178,6 @@ func TestTargets(t *testing.T) {
 		}
 		for _, target := range export.Targets() {
 			c := own
-			if target.Only != "" { // see TestChips
-				continue
-			}
 			files, err := target.Files("x"+target.Ending, n, s, c)
 			again, _ := target.Files("x"+target.Ending, n, s, c)
 			if err != nil || len(files) < 2 || len(files) != len(again) {
@@ -195,7 +192,7 @@ func TestTargets(t *testing.T) {
 				}
 			}
 			c.Ranges = ranges
-			for _, c.Precision = range target.Shorter[:min(len(target.Shorter), 2)] { // up to int8
+			for _, c.Precision = range target.Shorter {
 				shorter, err := target.Files("x"+target.Ending, n, s, c)
 				if err != nil || len(shorter[0].Data) > len(files[0].Data) && target.Ending != "" {
 					t.Errorf("%s, %s, %s: %d bytes of %d, %v", target.Name, architecture, c.Precision, len(shorter[0].Data), len(files[0].Data), err)

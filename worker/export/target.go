@@ -3,6 +3,7 @@ package export
 import (
 	"errors"
 	"path"
+	"slices"
 	"strings"
 
 	"pupil/internal/base/plain"
@@ -19,7 +20,8 @@ type Target struct {
 	Loaded  string // the only file's name that Labels are for, since the program looks for both; those of others are in *.txt. "": any
 	OpenCV  bool   // see Config
 	form    form
-	Shorter []Precision // besides float32
+	Shorter []Precision // besides float32, with the same input and outputs
+	Integer bool        // it also takes the precision Integer
 	Only    Precision   // the one that the target takes, in place of those; "": it takes float32
 	encode  func(*nn.Network, *nn.State, Config) ([]byte, error)
 	files   func(*nn.Network, *nn.State, Config) ([]File, error) // of a folder
@@ -32,14 +34,18 @@ type File struct {
 	Data []byte
 }
 
-// Targets are all that there are. Files without a target are ONNX as any program with opset 17 takes it, or safetensors.
-func Targets() (all []Target) {
-	both, every := []Precision{Float16, Int8}, []Precision{Float16, Int8, Integer}
+// Targets are all that take float32. Files without a target are ONNX as any program with opset 17 takes it, or safetensors.
+func Targets() []Target {
+	return slices.DeleteFunc(allTargets(), func(t Target) bool { return t.Only != "" })
+}
+
+func allTargets() (all []Target) {
+	both := []Precision{Float16, Int8}
 	writers := map[string]Target{
 		"opencv":      {Labels: "*.txt", OpenCV: true, encode: ONNX, usage: (*Config).openCVUsage},
 		"photoprism":  {Labels: "labels.txt", form: form{pixels: true, photoPrism: true}, Shorter: both, encode: ONNX, usage: (*Config).photoPrismUsage},
-		"onnxruntime": {Labels: "*.txt", form: form{pixels: true, bytes: true}, Shorter: every, encode: ONNX, usage: (*Config).onnxRuntimeUsage},
-		"tflite":      {Labels: "labelmap.txt", Loaded: "model.tflite", Shorter: every, encode: TFLite, usage: (*Config).liteRTUsage},
+		"onnxruntime": {Labels: "*.txt", form: form{pixels: true, bytes: true}, Shorter: both, Integer: true, encode: ONNX, usage: (*Config).onnxRuntimeUsage},
+		"tflite":      {Labels: "labelmap.txt", Loaded: "model.tflite", Shorter: both, Integer: true, encode: TFLite, usage: (*Config).liteRTUsage},
 		"micro":       {Only: Integer, files: firmware, usage: (*Config).microUsage},
 		"browser":     {form: form{page: true}, Shorter: []Precision{Float16}, files: web, usage: (*Config).browserUsage},
 	}
@@ -51,9 +57,9 @@ func Targets() (all []Target) {
 	return all
 }
 
-// TargetOf is the target of a name.
+// TargetOf is the target of a name: one of the Targets, or micro.
 func TargetOf(name string) (Target, bool) {
-	for _, t := range Targets() {
+	for _, t := range allTargets() {
 		if t.Name == name {
 			return t, true
 		}

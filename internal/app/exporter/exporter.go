@@ -15,6 +15,7 @@ import (
 	"pupil/internal/base/usage"
 	"pupil/internal/base/version"
 	"pupil/internal/data/fileset"
+	"pupil/internal/net/target"
 	"pupil/internal/task"
 	"pupil/storage"
 	"pupil/storage/location"
@@ -70,6 +71,9 @@ func New(c inference.Console, o Options) (*Exporter, error) {
 	precisions, with := []export.Precision{export.Float32}, "without --for"
 	if e.target != nil {
 		precisions, with = append(precisions, e.target.Shorter...), "with --for "+e.Target
+		if e.target.Integer {
+			precisions = append(precisions, export.Integer)
+		}
 		if e.target.Only != "" {
 			precisions = []export.Precision{e.target.Only}
 		}
@@ -88,7 +92,7 @@ func New(c inference.Console, o Options) (*Exporter, error) {
 // TargetNames lists the runtimes for people.
 func TargetNames() string {
 	var names []string
-	for _, t := range export.Targets() {
+	for _, t := range target.All {
 		names = append(names, t.Name)
 	}
 	return strings.Join(append(names, Android, IOS), ", ")
