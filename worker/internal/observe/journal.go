@@ -107,7 +107,7 @@ func (o *Observer) write(ctx context.Context, open *buckets, r *run) error {
 	for f, n := j.unstored(), 0; f != nil && err == nil && n <= keptFiles; f, n = j.unstored(), n+1 {
 		lines := f.lines
 		f.tried = true
-		if err = unlocked(func() error { return storage.WriteAll(ctx, b, wire.LogKey(j.worker, j.began, f.number), lines) }); err == nil {
+		if err = unlocked(func() error { return putInRun(ctx, b, wire.LogKey(j.worker, j.began, f.number), lines) }); err == nil {
 			f.stored = len(lines)
 		}
 	}
@@ -118,6 +118,21 @@ func (o *Observer) write(ctx context.Context, open *buckets, r *run) error {
 		}
 	}
 	return err
+}
+
+// putInRun stores a file, and takes it back if the run was deleted meanwhile. A deletion looks for logs once more after it has removed the record, so
+// one of the two sides always notices the other.
+func putInRun(ctx context.Context, run storage.Bucket, key string, data []byte) error {
+	if err := storage.WriteAll(ctx, run, key, data); err != nil {
+		return err
+	}
+	record, err := run.Get(ctx, wire.RecordName, 0, 0)
+	if errors.Is(err, storage.ErrNotFound) {
+		return errors.Join(err, run.Delete(ctx, key))
+	} else if err != nil {
+		return err
+	}
+	return record.Close()
 }
 
 // discard gives up the log of a run that is gone, so that it does not reach a later run of that name.

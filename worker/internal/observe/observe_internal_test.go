@@ -21,6 +21,7 @@ import (
 type store struct {
 	storage.Bucket
 	fails, hangs atomic.Bool
+	loses        atomic.Bool // the run's record, just before a write
 	puts         atomic.Int64
 }
 
@@ -35,7 +36,11 @@ func (s *store) Get(ctx context.Context, key string, offset, length int64) (io.R
 }
 
 func (s *store) Put(ctx context.Context, key string, body io.Reader, size int64) error {
-	s.puts.Add(1)
+	if s.puts.Add(1); s.loses.Load() {
+		if err := s.Delete(ctx, wire.RecordName); err != nil {
+			return err
+		}
+	}
 	return s.Bucket.Put(ctx, key, body, size)
 }
 
@@ -126,6 +131,19 @@ func TestDeletedRunGetsNoLog(t *testing.T) {
 		rounds()
 		if text := run.logs(t); text != "" {
 			t.Errorf("the log is\n%s", text)
+		}
+	})
+}
+
+func TestRunDeletedDuringAWrite(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		o, run, _, end, _ := begin(t)
+		run.loses.Store(true)
+		o.Logger().Info("part ended")
+		end()
+		rounds()
+		if text, n := run.logs(t), run.puts.Load(); text != "" || n != 1 {
+			t.Errorf("after %d writes, the log is\n%s", n, text)
 		}
 	})
 }
