@@ -173,6 +173,32 @@ func checkTeacher(t *testing.T, r *recipe.Recipe, s *job.Spec) {
 	}
 }
 
+// TestDetectorWeights: a teacher's boxes for a few images do not outweigh the annotations of many.
+func TestDetectorWeights(t *testing.T) {
+	for _, c := range []struct {
+		annotated, seen int // of 1,000 images; the teacher sees all others if seen is 0
+		want            [2]float64
+	}{
+		{10, 0, [2]float64{0.25, 1}},
+		{250, 0, [2]float64{0.33, 1}},
+		{500, 0, [2]float64{1, 1}},
+		{500, 250, [2]float64{1, 0.5}},
+		{990, 0, [2]float64{1, 0.25}},
+	} {
+		w := examples["large_objects"]
+		w.Name, w.Train, w.Minutes, w.Pictures.Train, w.Pictures.Targets = "t", "train", 10, 1000, c.annotated
+		w.Teacher, w.Head, w.Detects, w.Prompt, w.Unlabelled = stockTeacher, true, true, "a photo of a {}.", c.seen
+		r, err := recipe.Choose(w)
+		if err != nil {
+			t.Fatal(err)
+		}
+		r.Fit(0.2, 0)
+		if terms := jobOf(t, r).Loss; [2]float64{terms[0].Weight, terms[1].Weight} != c.want {
+			t.Errorf("%+v: the annotations weigh %g, and the teacher's boxes %g", c, terms[0].Weight, terms[1].Weight)
+		}
+	}
+}
+
 // TestMachines: a job that trains batch norms gets lanes of 16 images where that is much faster, and never smaller ones.
 func TestMachines(t *testing.T) {
 	for _, c := range []struct{ workers, threads, lanes, epochs int }{{0, 1, 2, 18}, {1, 2, 2, 18}, {1, 8, 2, 18}, {1, 96, 4, 31}, {2, 2, 2, 32}, {3, 1, 3, 50}, {8, 8, 4, 50}} {

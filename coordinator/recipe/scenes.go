@@ -1,6 +1,7 @@
 package recipe
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 
@@ -185,11 +186,19 @@ func (l *lossWriter) scenes() {
 	}
 }
 
-// detected trains on a detector's boxes, and on any annotations.
+// detected trains on a detector's boxes, and on any annotations. Each term is a mean over its own objects, so the one with fewer images gets less weight.
 func (l *lossWriter) detected(confidence float64) {
-	if l.Pictures.Targets > 0 {
-		l.set(l.term(job.TermCrossEntropy, "learn from the annotations")+"weight", 0.25, "they are in fewer views than the teacher's boxes")
+	const least = 0.25 // since a class may be in only one of the terms
+	weigh := func(path string, images, others int, name string) {
+		if images < others {
+			l.set(path+"weight", max(least, math.Round(100*float64(images)/float64(others))/100), "they are in fewer views than the "+name)
+		}
+	}
+	annotated, taught := l.Pictures.Targets, cmp.Or(l.Unlabelled, l.Pictures.Train-l.Pictures.Targets)
+	if annotated > 0 {
+		weigh(l.term(job.TermCrossEntropy, "learn from the annotations"), annotated, taught, "teacher's boxes")
 	}
 	path := l.term(job.TermPseudoLabels, "learn from the teacher's boxes")
+	weigh(path, taught, annotated, "annotations")
 	l.set(path+"confidence", confidence, "less certain boxes are left out; 0.5 is at each class's threshold")
 }
