@@ -25,11 +25,15 @@ func printSummary(w io.Writer, s *local.Summary, file string, set []string) erro
 	if s.PlannedSteps > 0 {
 		row("ended early", fmt.Sprintf("the validation scores stopped improving; %d steps were planned", s.PlannedSteps))
 	}
-	row("images/s", fmt.Sprintf("%.0f", s.ImagesPerSecond))
+	if s.ImagesPerSecond > 0 { // the speed and the loss of a cluster's run are unknown if it was not evaluated
+		row("images/s", fmt.Sprintf("%.0f", s.ImagesPerSecond))
+	}
 	if s.Communication != nil {
 		row("communication hidden", fmt.Sprintf("%.0f%%", 100*s.Communication.Hidden))
 	}
-	row("loss", fmt.Sprintf("%.4f", s.Loss))
+	if s.ImagesPerSecond > 0 || s.Loss != 0 {
+		row("loss", fmt.Sprintf("%.4f", s.Loss))
+	}
 	if s.MutualInformation >= 0.0005 { // else it would be 0.000
 		row("mutual information", fmt.Sprintf("%.3f nat", s.MutualInformation))
 	}

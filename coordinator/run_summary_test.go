@@ -27,3 +27,13 @@ func TestSummaryAdvice(t *testing.T) {
 		}
 	}
 }
+
+func TestSummaryOmitsUnknownFigures(t *testing.T) {
+	for _, s := range []local.Summary{{}, {ImagesPerSecond: 50, Loss: 0.5}} {
+		var out strings.Builder
+		err, known := printSummary(&out, &s, "", nil), s.ImagesPerSecond > 0
+		if text := out.String(); err != nil || strings.Contains(text, "images/s") != known || strings.Contains(text, "loss") != known {
+			t.Errorf("%v\n%s", err, text)
+		}
+	}
+}
