@@ -1,6 +1,7 @@
 package control_test
 
 import (
+	"cmp"
 	"context"
 	"net"
 	"slices"
@@ -188,4 +189,26 @@ func TestNewcomerThatHangs(t *testing.T) {
 	s.work("w1", hanging{})
 	s.event("w1", "is set aside", "no step has ended")
 	s.stepsOn("w0")
+}
+
+// TestOvertakenHeartbeat: a heartbeat that arrives after later ones does not take a worker's steps back, which would give its pace a negative window.
+func TestOvertakenHeartbeat(t *testing.T) {
+	t.Parallel()
+	s := start(t, t.TempDir(), func(c *control.Config) { c.Timeout = time.Minute })
+	s.submit("a", 2)
+	workers := []*raw{s.join("w0", "s0"), s.join("w1", "s1")}
+	s.until("the plan", func(st control.Status) bool { return st.Phase == cluster.Running })
+	after := func(w *raw, steps int) wire.Heartbeat {
+		return wire.Heartbeat{Worker: w.id, Session: w.session, Generation: 1, Activity: wire.Training, Step: steps, Timed: steps}
+	}
+	for _, w := range workers {
+		w.ask(wire.WorkerSubject(w.id, w.session), after(w, 9))
+	}
+	w, subject := workers[0], wire.WorkerSubject("w0", "s0")
+	old, err := wire.Encode(after(w, 7))
+	if err := cmp.Or(err, w.nc.PublishRequest(subject, w.nc.NewInbox(), old)); err != nil {
+		t.Fatal(err)
+	}
+	w.ask(subject, wire.Noticed{Worker: "w0", Run: "a", Generation: 1, Text: "this comes after the old heartbeat"})
+	s.until("both workers at step 9", func(st control.Status) bool { return st.Workers[0].Timed == 9 && st.Workers[1].Timed == 9 })
 }

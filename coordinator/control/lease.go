@@ -41,6 +41,9 @@ func (l *lease) renew(now time.Time, timeout time.Duration) {
 // late says whether a heartbeat was sent before the connection closed, and is only read now: it is no sign of life.
 func (l *lease) late(m wire.Heartbeat) bool { return l.closed != "" && m.Connection == l.closedOn }
 
+// overtaken says whether a later heartbeat has come first. A broker that was frozen delivers its old ones after the worker has moved to another broker.
+func (l *lease) overtaken(m wire.Heartbeat) bool { return m.Timed < l.beat.Timed }
+
 // why says why a lease has ended.
 func (l *lease) why(timeout time.Duration) string {
 	switch {
@@ -92,6 +95,9 @@ func (s *Service) heartbeat(msg *nats.Msg, m wire.Heartbeat) {
 		}
 		s.refuse(msg, fmt.Sprintf("worker %s is not registered; its lease ran out, or the coordinator was restarted",
 			m.Worker), false)
+		return
+	}
+	if l.overtaken(m) {
 		return
 	}
 	now := time.Now()
