@@ -87,7 +87,8 @@ func chaosCommand() *cobra.Command {
 			"--fit-steps. The report is also printed if the run is interrupted, and --report FILE is updated after each fault.\n\n" +
 			"--quiet FILE reuses the quiet run from an earlier report, which halves the time to test another seed or build.\n" +
 			"The job must have the same digest.\n\n" +
-			"Exit codes: 0 nothing was lost and the weights are equal, 1 something was lost or differs, 2 usage error.",
+			"Exit codes: 0 nothing was lost and the weights are equal, 1 something was lost or differs, or a process crashed,\n" +
+			"2 usage error.",
 		Example: "  coordinator chaos deploy/examples/fashion.yaml --workers 3 --coordinators 3 --random 7\n" +
 			"  coordinator chaos job.yaml --schedule faults.yaml --json\n" +
 			"  coordinator chaos job.yaml --random 7 --count 200 --every 10s --faults kill,stop,join,leave --fit-steps --report soak.json\n" +

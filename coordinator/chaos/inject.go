@@ -98,6 +98,18 @@ func (in *injector) list() []Injected {
 	return slices.Clone(in.made)
 }
 
+// crashed names the processes that have crashed up to now. The others usually carry on, so the weights do not show it.
+func (in *injector) crashed() (all []string) {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	for _, p := range in.site.processes() {
+		if p.crashed.Load() {
+			all = append(all, p.name)
+		}
+	}
+	return all
+}
+
 func skipped(why string) string {
 	if why == "" {
 		return ""

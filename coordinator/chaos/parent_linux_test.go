@@ -53,6 +53,35 @@ func TestKilled(t *testing.T) {
 	}
 }
 
+// TestCrashed: a crash is told from the ends that faults cause, and is remembered after a restart.
+func TestCrashed(t *testing.T) {
+	from := newParent()
+	defer from.close()
+	for _, c := range []struct {
+		name, script string
+		memory       int
+		want         bool
+	}{
+		{"coordinator-0", "exit 2", 0, true},
+		{"coordinator-0", "exit 1", 0, true},
+		{"coordinator-0", "kill -9 $$", 0, false},
+		{"worker-0", "exit 2", 0, true},
+		{"worker-0", "exit 2", starvedMemory, false},
+		{"worker-0", "exit 1", 0, false},
+	} {
+		p := &process{name: c.name, folder: t.TempDir(), binary: "sh", parent: from, memory: c.memory}
+		for _, script := range []string{c.script, "exit 0"} {
+			p.args = []string{"-c", script}
+			if err := p.start(); err != nil {
+				t.Fatal(err)
+			}
+			if <-p.ended(); p.crashed.Load() != c.want {
+				t.Errorf("%+v: after %q, crashed is %t", c, script, !c.want)
+			}
+		}
+	}
+}
+
 // beKilled starts two processes, of which one stands still, and waits for its end.
 func beKilled(t *testing.T, folder string) {
 	from := newParent()

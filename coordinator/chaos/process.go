@@ -7,7 +7,9 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 )
@@ -25,6 +27,8 @@ type process struct {
 	memory int // kilobytes of data that it may have when it is next started; 0: any
 	cmd    *exec.Cmd
 	done   chan struct{} // closed when cmd has ended
+
+	crashed atomic.Bool // in any of its starts
 }
 
 // start starts the process, which must not run.
@@ -48,14 +52,22 @@ func (p *process) start() error {
 	if err := p.parent.start(cmd); err != nil {
 		return fmt.Errorf("start %s: %w", p.name, errors.Join(err, log.Close()))
 	}
-	done := make(chan struct{})
+	done, starved := make(chan struct{}), p.memory > 0
 	p.cmd, p.done = cmd, done
 	go func() { // ends with the process, which the site kills at its end
-		_ = cmd.Wait() // its state is asked for where it matters
+		_ = cmd.Wait() // the exit code says more
+		if !starved && p.isCrash(cmd.ProcessState.ExitCode()) {
+			p.crashed.Store(true)
+		}
 		_ = log.Close()
 		close(done)
 	}()
 	return nil
+}
+
+// isCrash says whether an exit code is one that no fault explains. A signal gives -1, an error 1 and a panic 2. An expelled worker ends with an error.
+func (p *process) isCrash(code int) bool {
+	return code > 1 || code == 1 && !strings.HasPrefix(p.name, anyWorker)
 }
 
 // limit sets the memory of the process's next starts, in kilobytes; 0: any.

@@ -49,7 +49,8 @@ type Report struct {
 	Injected        []Injected `json:"injected"`
 	Folder          string     `json:"folder"`
 
-	Evaluated string `json:"evaluation,omitempty"` // as Quiet.Evaluation
+	Evaluated string   `json:"evaluation,omitempty"` // as Quiet.Evaluation
+	Crashed   []string `json:"crashed,omitempty"`    // processes that ended in a way that no fault explains
 }
 
 // Quantiles are of times in milliseconds. Recovery: from the fault until the second step after it was committed; the first one
@@ -77,7 +78,7 @@ const notOver = "not over"
 func report(c Config, quiet Quiet, struck *outcome) *Report {
 	r := &Report{
 		Quiet: quiet, Seed: c.Schedule.Seed, Workers: c.Workers, Coordinators: c.Coordinators, Planned: len(c.Schedule.Faults), Folder: c.Folder,
-		Outcome: notOver, StepsLost: struck.lost, Injected: struck.made, Look: struck.look, Evaluated: struck.evaluation,
+		Outcome: notOver, StepsLost: struck.lost, Injected: struck.made, Look: struck.look, Evaluated: struck.evaluation, Crashed: struck.crashed,
 	}
 	if n := len(struck.commits); n > 0 {
 		r.Steps = struck.commits[n-1].step
@@ -220,6 +221,9 @@ func (r *Report) conclude() error {
 	var errs []error
 	if r.Outcome != string(cluster.Finished) {
 		errs = append(errs, fmt.Errorf("the run has %s: %s", r.Outcome, r.Reason))
+	}
+	for _, name := range r.Crashed {
+		errs = append(errs, fmt.Errorf("%s crashed", name))
 	}
 	if !r.HashEqual {
 		errs = append(errs, fmt.Errorf("the weights differ: %.12s, but %.12s in the quiet run", r.SHA256, r.Quiet.SHA256))

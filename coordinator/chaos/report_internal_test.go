@@ -192,6 +192,7 @@ func TestJudge(t *testing.T) {
 		"repeated": {func(o *outcome) { o.audit.Repeated = []audit.Use{{}, {}} }, "0 lost, 2 repeated"},
 		"unproved": {func(o *outcome) { o.audit.ExactlyOnce = false }, "samples"},
 		"fed":      {func(o *outcome) { o.audit.Fed = &audit.Fed{} }, "samples"},
+		"crash":    {func(o *outcome) { o.crashed = []string{"coordinator-1"} }, "coordinator-1 crashed"},
 		"steps":    {func(o *outcome) { o.lost = 3 }, "3 committed steps were repeated"},
 	} {
 		o := ended("a")

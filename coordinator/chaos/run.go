@@ -128,6 +128,7 @@ type outcome struct {
 	commits     []commit
 	lost        int // committed steps that were made again
 	made        []Injected
+	crashed     []string      // the names of processes
 	look        *Look         // nil: the job has none
 	audit       *audit.Report // nil while it runs
 	evaluation  string        // hash of the student's folder; "": it was not evaluated
@@ -212,6 +213,9 @@ func (c Config) undisturbed(ctx context.Context, name string) (*outcome, error) 
 	}
 	if o.Phase != cluster.Finished {
 		return nil, fmt.Errorf("the job %s without faults: %s; fix that first", o.Phase, o.Reason)
+	}
+	if len(o.crashed) > 0 {
+		return nil, fmt.Errorf("%s crashed without any fault; logs are in %s", strings.Join(o.crashed, ", "), c.Folder)
 	}
 	return o, nil
 }
@@ -299,7 +303,7 @@ func (s *site) train(ctx context.Context, c Config, schedule Schedule, keep func
 		site: s, report: c.Say, random: random.New(purposeChaos, schedule.Seed, 1), place: s.bucket.behind(runName),
 	}
 	sofar := func() *outcome {
-		o := &outcome{made: in.list()}
+		o := &outcome{made: in.list(), crashed: in.crashed()}
 		o.commits, o.lost = t.commits()
 		o.look = t.look.report(o.made, c.Workers)
 		return o
