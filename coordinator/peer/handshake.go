@@ -75,7 +75,7 @@ func admit(c net.Conn, token string) (Kind, error) {
 	}
 	proof := make([]byte, macLen)
 	if _, err := io.ReadFull(c, proof); err != nil {
-		return 0, fmt.Errorf("%w (%w)", ErrToken, err)
+		return 0, fmt.Errorf("it left during the handshake (%w), because this coordinator answered too late or because %w", err, ErrToken)
 	}
 	if !hmac.Equal(proof, mac(token, "dial", kind, a, b)) {
 		return 0, ErrToken
