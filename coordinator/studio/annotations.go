@@ -135,8 +135,9 @@ func open(m annotated) bool     { return !m.test && m.boxes == nil }
 func measures(m annotated) bool { return m.test && !m.waiting }
 
 // mixed sorts images by their checksums. Names often go by class or by day, whereas any part of this order is a fair sample.
+// Images that have not been read yet come last, since their sum of 0 wraps around.
 func mixed(images []annotated) []annotated {
-	slices.SortStableFunc(images, func(a, b annotated) int { return cmp.Compare(a.sum, b.sum) })
+	slices.SortStableFunc(images, func(a, b annotated) int { return cmp.Compare(a.sum-1, b.sum-1) })
 	return images
 }
 

@@ -156,3 +156,11 @@ func TestUploadsGetTheirOwnLabelFiles(t *testing.T) {
 		t.Errorf("a project with images changes its task: %v", err)
 	}
 }
+
+// TestMixed: just after an upload, the grid starts with images that can have guesses, and not with the first names.
+func TestMixed(t *testing.T) {
+	got := mixed([]annotated{{sum: 0}, {sum: 1 << 63}, {sum: 1}})
+	if got[0].sum != 1 || got[2].sum != 0 {
+		t.Errorf("the order is %+v", got)
+	}
+}

@@ -3,6 +3,7 @@ import { get, make, say, whole } from "/dash/dom.js";
 import { follow, keys, openImage, press, reload, undo } from "/studio/annotate.js";
 import { change, open, query } from "/studio/board.js";
 import { drafted, renameInDrafts } from "/studio/drafts.js";
+import { chosenImages } from "/studio/figures.js";
 import { digitOf } from "/studio/labels.js";
 import { captionOf, countsOf, mark, marked, summary, swatch } from "/studio/marks.js";
 import { reason } from "/studio/messages.js";
@@ -79,6 +80,7 @@ function figure(r) {
   const shown = { figure: percent(s.value), basis: `On ${count(s.images, r.found ? "test image" : "held-out image")}.` };
   if (s === r.agreement) return { ...shown, caveat: "This is its agreement with the teacher, whose mistakes it shares. A test set shows how right it is." };
   if (s.seen) return { ...shown, caveat: `It saw ${whole(s.seen)} of the test images in training, so this figure may be too high.` };
+  if (!r.found && r.unlabelled) return { ...shown, caveat: chosenImages };
   return { ...shown, range: `Likely ${Math.round(100 * Math.max(0, s.value - s.margin))}–${percent(Math.min(1, s.value + s.margin))} on images like yours.` };
 }
 

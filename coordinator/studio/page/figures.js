@@ -7,6 +7,9 @@ import { count, percent } from "/studio/words.js";
 const span = ({ low, high }) => `${percent(low).slice(0, -1)}–${percent(high)}`;
 const tested = (t) => ({ figure: percent(t.right / t.of), basis: `Right on ${whole(t.right)} of ${count(t.of, "test image")}.`, range: `Likely ${span(t)} on images like yours.` });
 
+// chosenImages is the caveat of a score on held-out images, if others were left unlabelled.
+export const chosenImages = "These are images that you chose to label, often the easy ones, so this figure may be too high.";
+
 /** @returns {{ figure: string, basis: string, range?: string, caveat?: string }} */
 export function ofStudent(r) {
   const own = part()?.figure(r) ?? ofClassifier(r), { changed } = r.found ?? r.test ?? {};
@@ -22,7 +25,7 @@ function ofClassifier({ test, accuracy: a, unlabelled }) {
     return a?.range ? { figure: span(a.range), basis: "An estimate: there were too few labels to hold some out." } : { figure: "–", basis: "Label a test set to measure it." };
   }
   const held = { figure: percent(a.accuracy), basis: `On ${count(a.images, "held-out image")}.` };
-  if (unlabelled) return { ...held, caveat: "These are images that you chose to label, often the easy ones, so this figure may be too high." };
+  if (unlabelled) return { ...held, caveat: chosenImages };
   return { ...held, range: a.range && (a.range.in_series ? `New scenes may get only ${percent(a.range.low)}.` : `Expect ${span(a.range)} on new images.`) };
 }
 

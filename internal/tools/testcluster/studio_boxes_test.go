@@ -63,14 +63,20 @@ func ap50(t testing.TB, student, folder string) float64 {
 	return percent / 100
 }
 
-// boxesStudio opens a new project with some choices and the real OWL-ViT and DINOv2, and brings a folder of images.
-func boxesStudio(t testing.TB, choices map[string]any, images string, classes []string, truth map[string][]target.Box) (project string, page *studioBrowser) {
+// makeProject writes a project that has some choices, and no images.
+func makeProject(t testing.TB, project string, choices map[string]any) {
 	t.Helper()
-	project = filepath.Join(t.TempDir(), "my boxes")
 	testfile.Write(t, filepath.Join(project, "studio.json"), testfile.Marshal(t, choices))
 	if err := os.Mkdir(filepath.Join(project, "pictures"), 0o755); err != nil {
 		t.Fatal(err)
 	}
+}
+
+// boxesStudio opens a new project with some choices and the real OWL-ViT and DINOv2, and brings a folder of images.
+func boxesStudio(t testing.TB, choices map[string]any, images string, classes []string, truth map[string][]target.Box) (project string, page *studioBrowser) {
+	t.Helper()
+	project = filepath.Join(t.TempDir(), "my boxes")
+	makeProject(t, project, choices)
 	download(t, stock.OWLViT, stock.DINOv2)
 	_, url := startStudioIn(t, withHub, project)
 	page = startBrowser(t)
@@ -119,7 +125,8 @@ func TestStudioBoxes(t *testing.T) {
 	page.close()
 }
 
-// TestStudioEditor brings a YOLO folder, and edits it with each kind of pointer, in two tabs and from outside. The commands then read the project's files.
+// TestStudioEditor brings a YOLO folder, and edits it with each kind of pointer, in two tabs and from outside. A training fails, and the commands
+// then read the project's files.
 func TestStudioEditor(t *testing.T) {
 	t.Parallel()
 	boxes, masks, project := t.TempDir(), t.TempDir(), filepath.Join(t.TempDir(), "project")
@@ -130,6 +137,7 @@ func TestStudioEditor(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+	makeProject(t, project, map[string]any{"minutes": 0.1, "overrides": map[string]string{"student.init": filepath.Join(project, "lost-weights")}})
 	_, url := startStudio(t, project, "--teacher", "none", "--detector", "none")
 	page := startBrowser(t)
 	page.step(map[string]any{
@@ -141,6 +149,10 @@ func TestStudioEditor(t *testing.T) {
 		t.Errorf("the editor shows %v pixels across", widths)
 	}
 	checkWording(t, page, project)
+	var reason string
+	if page.step(map[string]any{"step": "failure"}, &reason); !strings.Contains(reason, "lost-weights") || strings.Contains(reason, project) {
+		t.Errorf("a training without its weights fails with %q", reason)
+	}
 	page.close()
 	made := runIn(t, project, testcluster.Build(t).Coordinator, "init pictures "+filepath.Join(t.TempDir(), "job")+" --minutes 0.1 --start-from none --teacher none")
 	expect(t, string(made), `8 images for training, 7 of them with boxes of 2 classes`)

@@ -49,6 +49,12 @@ func BenchmarkEffort(b *testing.B) {
 		key, value, _ := strings.Cut(override, "=")
 		overrides[key], args = value, append(args, "--set", override)
 	}
+	// The reference comes first, because an open studio keeps guessing, and would take some of its minutes.
+	train := exec.CommandContext(b.Context(), testcluster.Build(b).Coordinator, args...)
+	train.Env = withHub
+	if out, err := train.CombinedOutput(); err != nil {
+		b.Fatalf("%v\n%s", err, out)
+	}
 
 	project, page := boxesStudio(b, map[string]any{"minutes": minutes, "overrides": overrides}, filepath.Join(folder, "images"), classes, truth)
 	step, edits, user := "review", numberFrom("EDITS", 0), played{}
@@ -59,13 +65,6 @@ func BenchmarkEffort(b *testing.B) {
 	page.step(map[string]any{"step": "trainOnly"}, new(any))
 	page.close()
 	reached := ap50(b, filepath.Join(project, "training-1", "run", "student"), filepath.Join(set, "test"))
-	b.Logf("AP50 %.1f after %+v", 100*reached, user)
-
-	train := exec.CommandContext(b.Context(), testcluster.Build(b).Coordinator, args...)
-	train.Env = withHub
-	if out, err := train.CombinedOutput(); err != nil {
-		b.Fatalf("%v\n%s", err, out)
-	}
 	b.ReportMetric(float64(user.Actions), "actions")
 	b.ReportMetric(float64(len(user.Images)), "accepted")
 	b.ReportMetric(100*reached, "AP50")

@@ -86,15 +86,13 @@ module.exports = (page, { open, inspect, until, state, finished, share, saveExpo
     await idle();
   }
 
-  // reviewable waits until all images of the grid have their guesses.
-  async function reviewable() {
-    await until(({ album }) => album.settled);
-    await page().waitForSelector("#draw:not([aria-busy=true]) #review:has(li):not(:has([aria-busy=true]))");
-  }
+  // pageGuessed waits until all images of the grid have their guesses, and reviewable until those of the others cannot change them any more.
+  const pageGuessed = () => page().waitForSelector("#draw:not([aria-busy=true]) #review:has(li):not(:has([aria-busy=true]))");
+  const reviewable = () => until(({ album }) => album.settled).then(pageGuessed);
 
   // reviewPage leaves a tick on the images whose boxes are right, if need be after giving them another class. It gives up if that takes too many actions.
   async function reviewPage(truth, most) {
-    await reviewable();
+    await pageGuessed();
     const { order } = await state(), todo = [];
     for (const file of await tiles(":has(:checked)")) {
       const boxes = await shown(`${tile(file)} .mark`), of = truth[file][0]?.class;
@@ -127,7 +125,7 @@ module.exports = (page, { open, inspect, until, state, finished, share, saveExpo
         await press("Enter");
       }
       assert.deepEqual((await until(({ boxes }) => boxes.guesses.source)).order, classes);
-      await reviewable();
+      await pageGuessed();
       await inspect("boxes-words");
       return null;
     },
@@ -244,10 +242,15 @@ module.exports = (page, { open, inspect, until, state, finished, share, saveExpo
       await click("#to-train");
       const path = `/students/${(await until(({ boxes, training }) => boxes.teacher && !training)).shown}`;
       const result = await page().evaluate(async (of) => (await import("/studio/api.js")).ask(of), path);
-      for (const [value, wanted] of [[1, "Label more"], [0.19, "Train longer"]]) {
-        await page().route(`**${path}`, (route) => route.fulfill({ json: { ...result, found: { ...result.found, value, lacks: [] } } }));
+      const show = async (changes) => {
+        await page().route(`**${path}`, (route) => route.fulfill({ json: { ...result, ...changes } }));
         await page().reload();
         await page().waitForSelector("#advice button");
+      };
+      await show({ found: null, score: { ...result.found, seen: 0 }, unlabelled: 20 }); // without a test set
+      assert.match(await page().textContent("#pair .student"), /held-out images\. These are images that you chose to label/);
+      for (const [value, wanted] of [[1, "Label more"], [0.19, "Train longer"]]) {
+        await show({ found: { ...result.found, value, lacks: [] } });
         assert.deepEqual(await page().locator("#advice button").allTextContents(), [wanted]);
       }
       await click("#advice button");
@@ -399,6 +402,26 @@ module.exports = (page, { open, inspect, until, state, finished, share, saveExpo
       await click("#remove-image");
       await until(({ album }) => album.pictures === 8);
       return [preview, full];
+    },
+
+    // failure starts a training that cannot succeed, tries each button that the page then offers, and returns the reason that it gives.
+    async failure() {
+      const { counts } = (await state()).boxes, failed = (number) => until(({ training }) => training?.stage === "failed" && training.number === number);
+      await click("#go");
+      await click("#start-training");
+      await failed(1);
+      const reason = await page().textContent("#so-far.error");
+      await inspect("failed-training");
+      await click("#recover >> text=Try again");
+      await click("#start-training");
+      await failed(2);
+      await click("#recover >> text=Label images");
+      await idle();
+      await click("#to-train");
+      await click("#stop:text-is('OK')");
+      await page().waitForSelector("#no-student");
+      assert.deepEqual((await state()).boxes.counts, counts);
+      return reason;
     },
 
     // reword returns what the page makes of a message of the commands.
