@@ -132,11 +132,20 @@ func PackWinograd(g Conv, w []float32) *Packed {
 	}
 	f, one := &winogradForms[g.Stride], PackedLen(g.C, g.K)
 	p := &Packed{k: g.R * g.S * g.C, n: g.K, panels: make([]float32, WinogradLen(g)), winograd: g.Stride}
+	// A filter's values lie far apart in the panels and evict each other from the cache, so whole rows are gathered and then written.
+	rows := make([][tileCols]float32, f.reads*f.reads)
 	f.eachFilter(g, w, func(c, k int, values []float32) {
+		column := k % tileCols
+		for i, v := range values {
+			rows[i][column] = v
+		}
+		if column < tileCols-1 && k < g.K-1 {
+			return
+		}
 		for _, q := range f.points {
 			for t := range q.rows * q.cols {
 				row := k/tileCols*q.rows*q.cols*g.C + t*g.C + c
-				p.panels[q.before*one+row*tileCols+k%tileCols] = values[q.first+t/q.cols*f.reads+t%q.cols]
+				copy(p.panels[q.before*one+row*tileCols:], rows[q.first+t/q.cols*f.reads+t%q.cols][:column+1])
 			}
 		}
 	})
