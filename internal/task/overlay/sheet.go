@@ -113,5 +113,5 @@ func WriteCells(w io.Writer, cells []Cell) error {
 		pen.write(out, pen.ending(c.Title, CellSide), places[i], ink)
 		paste(out, c.Image, places[i].Add(image.Pt(0, pen.height)))
 	}
-	return png.Encode(w, out)
+	return (&png.Encoder{CompressionLevel: png.BestSpeed}).Encode(w, out) // the default level takes seconds for a sheet of photographs
 }
