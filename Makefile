@@ -18,24 +18,20 @@ SOAK     ?= $(BIN)/soak.json
 KUBEVERSION := -X k8s.io/component-base/version.gitVersion=v1.37.2 -X k8s.io/component-base/version.gitMajor=1 -X k8s.io/component-base/version.gitMinor=37
 KUBERNETES  := $(CACHE)/kubernetes-v1.37.2-$(shell cksum deploy/check/cluster/go.sum | cut -d ' ' -f 1)
 
-export CGO_ENABLED ?= 0
 # onnxruntime, a peer in tests and benchmarks, would otherwise send telemetry.
 export ORT_DISABLE_TELEMETRY := 1
-# Programs and tests use the same flags, so they share compiled packages. Neither is linked with debug information, so the compiler
-# can skip it. Vet runs once, in make lint.
-export GOFLAGS := $(GOFLAGS) -trimpath -gcflags=all=-dwarf=false -vet=off
 # Compilers and linters are faster with more memory.
 ROOMY := GOGC=400
 # Other people's packages compile a third faster without inlining. Builds that share none of them with the programs use this.
-QUICK := -gcflags='all=-l -dwarf=false' -gcflags=std=-dwarf=false -gcflags=pupil/...=-dwarf=false
+QUICK := -gcflags='all=-l -dwarf=false' -gcflags=std= -gcflags=pupil/...=
 
 .PHONY: help
 help: ## list the targets
-	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  make %-13s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  make %-17s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 .PHONY: build
 build: ## build both programs into bin/
-	$(ROOMY) $(GO) build -trimpath -ldflags '$(LDFLAGS)' -o $(BIN)/ ./coordinator ./worker
+	$(ROOMY) $(GO) build -ldflags '$(LDFLAGS)' -o $(BIN)/ ./coordinator ./worker
 
 .PHONY: demo
 demo: build ## train a student on the example images with two workers
@@ -45,10 +41,102 @@ demo: build ## train a student on the example images with two workers
 demo-cluster: build ## train on three coordinators, three workers and MinIO, kill the leader and a worker, and compare the weights
 	@$(GO) run ./internal/tools/democluster $(BIN)/coordinator
 
-.PHONY: test
-test: ## test all packages, including a short job with two workers
-	@$(ROOMY) $(GO) list -e -export ./... >/dev/null # compiles with more memory than the tests should have
-	@.ci/test $(GO) test -timeout 10m ./...
+# Programs and tests are compiled with Go's default flags, so they share their packages with each other and with a plain go test.
+# TEST is go test, and SUITE runs the tests that a build tag adds.
+TEST  := '$(CURDIR)/.ci/test'
+SUITE := '$(CURDIR)/.ci/suite'
+
+# The tiers: make test, the checks of .ci/run, and the further suites of make test-all. The last ones need hours or large installations.
+CHECKS     := test lint api race test-slow test-integration
+SUITES     := test-sweeps test-layouts test-media test-cluster test-training test-guides test-browser test-exports test-hub test-metrics test-packaging \
+	test-noasm test-neon test-races chart upgrades partitions
+ON_REQUEST := test-arm64 test-torch test-runtimes e2e-k8s e2e-slurm
+.PHONY: $(CHECKS) $(SUITES) $(ON_REQUEST) check test-all e2e
+
+test: ## run every package's quick tests, and a job on two workers that survives a kill
+	@$(TEST) ./...
+
+check: ## run what must pass before a change lands, as .ci/run does
+	@.ci/steps $(CHECKS)
+
+e2e: test-all # its former name
+test-all: ## run those checks and all the suites from here to partitions
+	@.ci/steps $(CHECKS) $(SUITES)
+
+test-slow: ## run the packages' tests that take seconds each
+	@$(SUITE) slow
+
+test-integration: ## test the releases' files, kills and resumes, a leader's death, real S3 and each task (installs MinIO and versitygw)
+	@$(SUITE) integration
+
+test-sweeps: ## try all the shapes, networks and seeds of which make test takes a sample
+	@$(TEST) -tags sweeps,slow $$(git grep -l '"pupil/internal/tools/testsweep"' -- '*_test.go' | sed 's|\(.*\)/.*|./\1|' | sort -u)
+
+test-layouts: ## give the commands each layout of images and labels, and oversized inputs
+	@$(SUITE) layouts
+
+test-media: ## test video, HEIC and photos' keywords (installs ffmpeg, libheif and ExifTool)
+	@$(SUITE) media
+
+test-cluster: ## test clusters of real processes: faults, invitations, TLS, uploads and buckets
+	@$(SUITE) cluster
+
+test-training: ## train each kind of job with the real programs
+	@$(SUITE) training
+
+test-guides: ## run the commands of the manual (downloads the default models)
+	@$(SUITE) guides
+
+test-browser: ## test the studio, the dashboard and exported pages (installs Chromium; downloads the default models)
+	@$(SUITE) browser
+
+test-exports: ## run exported files in ONNX Runtime, LiteRT, OpenCV and TFLite Micro (installs them)
+	@$(SUITE) exports
+
+test-hub: ## compare real Hugging Face models with their libraries' outputs (downloads them)
+	@$(SUITE) hub
+
+test-metrics: ## scrape a cluster, and check the alert rules and the Grafana dashboard against it
+	rm -rf $(BIN)/scrapes && mkdir -p $(BIN)/scrapes
+	@PUPIL_SCRAPES='$(CURDIR)/$(BIN)/scrapes' $(SUITE) metrics
+	cd deploy/prometheus/_check && $(ROOMY) $(GO) run $(QUICK) . ../pupil-alerts.yaml ../../grafana/pupil.json ../../../$(BIN)/scrapes
+
+test-packaging: build ## install the programs in each way, and run the example
+	@$(SUITE) packaging
+
+test-noasm: ## test the plain Go kernels, without any assembly
+	@$(TEST) -tags noasm,sweeps,slow ./internal/kernel/... ./internal/net/... ./worker/nn/...
+
+test-neon: ## compare the bits of the arm64 kernels with amd64's (installs QEMU)
+	.ci/twins
+
+RACE := { command -v gcc >/dev/null || .ci/apt gcc libc6-dev; } && CGO_ENABLED=1 $(TEST) -race $(QUICK)
+# These packages have only one goroutine.
+SEQUENTIAL := machine|scaling|audit|authority|cluster|job|recipe|view|archive|labels|location|pickle|safetensors|tfjs|torchfile|weights|plain|table|verdict|measure|preflight
+concurrent  = $$($(GO) list $(1) | grep -Ev '/($(SEQUENTIAL))$$')
+CORE       := ./allreduce/... ./coordinator/control ./coordinator/peer ./coordinator/raftlog ./worker/agent ./worker/feed ./worker/train
+
+race: ## test the ring, Raft, leases and the training loop under the race detector (installs gcc)
+	@$(RACE) -tags slow $(call concurrent,$(CORE))
+
+# The detector does not see assembly.
+test-races: ## test all concurrent packages under the race detector
+	@$(RACE) -tags slow,integration,media $(call concurrent,$(CORE) ./coordinator/... ./storage/... ./worker/student/... ./loss/... ./internal/data/source ./internal/album)
+	@$(RACE) -tags noasm,sweeps -run 'Share|Divide' ./internal/kernel
+
+chart: ## test the Helm chart, container images, compose file and systemd units
+	@command -v systemd-analyze >/dev/null || .ci/apt systemd
+	cd deploy/check && $(GO) mod tidy -diff && $(ROOMY) $(GO) vet $(QUICK) -tags k8s ./... && $(TEST) -count=1 $(QUICK) ./...
+	cd deploy/images && $(GO) mod tidy -diff && $(ROOMY) $(GO) vet ./... && $(TEST) -count=1 ./...
+
+upgrades: ## test clusters that mix the oldest or newest release with this tree (needs a full clone; PUPIL_SOAK=1 tries all releases and orders)
+	@if git cat-file -e "$$(grep -om1 '[0-9a-f]\{40\}' internal/tools/testcluster/previous.go)^{commit}"; then $(SUITE) upgrades; \
+		else echo "this clone lacks the releases' commits (git fetch --unshallow): upgrades are left out"; fi
+
+partitions: ## test network partitions, and the cluster guide on separate hosts (needs root; installs iproute2 and nftables)
+	@test "$$(id -u)" != 0 || .ci/apt iproute2 nftables
+	@if ip netns add pupil-probe; then ip netns del pupil-probe; $(SUITE) partitions; \
+		else echo "no network namespaces can be made here (not root, or in a container): partitions are left out"; fi
 
 # How long each fuzzer runs.
 FUZZTIME ?= 30s
@@ -58,139 +146,50 @@ fuzz: ## run each fuzzer for 30 s (FUZZTIME=5m for longer)
 	@git grep -n '^func Fuzz' -- '*_test.go' | sed 's/^\(.*\)\/[^/]*:func \(Fuzz[A-Za-z0-9]*\).*/\1 \2/' | while read -r package name; do \
 		echo "$$package $$name"; $(GO) test -run '^$$' -fuzz "^$$name\$$" -fuzztime $(FUZZTIME) "./$$package" || exit 1; done
 
-.PHONY: lint
+# The linters see the files of every suite.
+TAGS = profile,given,$(shell sed -n 's/.*[$$](SUITE) \([a-z0-9]*\).*/\1/p' Makefile | paste -sd , -)
+
 lint: $(GOFUMPT) $(STATICCHECK) ## check formatting, static analysis, generated files, licences and other platforms
 	@found=$$(git ls-files '*.go' | xargs $(GOFUMPT) -l); test -z "$$found" || { echo "not formatted: $$found; run make format"; exit 1; }
 	.ci/scripts
-	$(ROOMY) $(GO) vet -tags e2e,profile,emulated,given ./...
-	$(ROOMY) $(STATICCHECK) -tags e2e,profile,emulated,given ./...
+	$(ROOMY) $(GO) vet -tags $(TAGS) ./...
+	$(ROOMY) $(STATICCHECK) -tags $(TAGS) ./...
 	GOARCH=arm64 $(ROOMY) $(GO) vet ./internal/kernel/...
 	$(GO) mod tidy -diff
 	$(ROOMY) .ci/generated
 	$(GO) run ./internal/tools/licences --check
-	$(ROOMY) $(GO) test -count=1 -timeout 1h -tags e2e -run TestPlatforms ./internal/tools/lint
+	@$(SUITE) platforms
 
-.PHONY: api
 api: $(APIDIFF) ## check that the Go API is compatible with the last release (ARGS=record after a release)
 	$(ROOMY) .ci/api $(APIDIFF) $(ARGS)
 
-NOASM := -tags noasm ./internal/kernel/... ./internal/net/... ./worker/nn/...
-
-# The kernel tests that are quick under emulation.
-TWINS := LikeGo|Fixed|Extremes|Activation|^Test(Depthwise|DepthwiseTiles|BatchNorm|GemmRows|Sandwich|Pixels|InverseDCT|Updates|ExactTokens|SumsDoNotOverflow)$$
-
-# Tests of how graphs are put together, which other kernels do not change. make race runs TestShare with the plain Go kernels.
-STRUCTURAL := ^Test(Share|ADecoderAtAnyShape|FeatureMap|FrozenStages.*|GradientsOfADecoder.*|InitIdentityBranches|InputSizes|PlannedBytes)$$
-
-.PHONY: other-kernels
-other-kernels:
-	$(GO) test -skip '$(STRUCTURAL)' $(NOASM)
-	.ci/twins '$(TWINS)'
-
-.PHONY: check
-check: lint api ## lint, check the Go API, test the plain Go kernels, alert rules and Helm chart, and look for races
-	rm -rf $(BIN)/scrapes && mkdir -p $(BIN)/scrapes
-	PUPIL_SCRAPES=$(CURDIR)/$(BIN)/scrapes $(GO) test -count=1 -tags e2e -run 'Metrics$$' ./internal/tools/testcluster
-	cd deploy/prometheus/_check && $(GO) run $(QUICK) . ../pupil-alerts.yaml ../../grafana/pupil.json ../../../$(BIN)/scrapes
-	$(MAKE) --jobs=2 --output-sync=target other-kernels chart
-	$(MAKE) race
-
-.PHONY: test-arm64
 test-arm64: ## compare arm64 with amd64 under QEMU, from kernels to clusters, and examine the NEON code with LLVM (installs both)
 	@.ci/apt llvm-19
 	$(GO) run ./internal/tools/neon
-	.ci/twins .
-	$(GO) test -count=1 -timeout 1h -tags e2e,emulated -run Emulated -v ./internal/tools/testcluster
+	.ci/twins -tags sweeps
+	@$(SUITE) emulated -v
 
 .PHONY: format
 format: $(GOFUMPT) ## format the Go files
 	git ls-files '*.go' | xargs $(GOFUMPT) -w
 
-.PHONY: chart
-chart: ## test the Helm chart, container images, compose file and systemd units
-	@command -v systemd-analyze >/dev/null || .ci/apt systemd
-	cd deploy/check && $(GO) mod tidy -diff && $(ROOMY) $(GO) vet $(QUICK) -tags k8s ./... && $(GO) test -count=1 -timeout 15m $(QUICK) ./...
-	cd deploy/images && $(GO) mod tidy -diff && $(ROOMY) $(GO) vet ./... && $(GO) test -count=1 ./...
-
-# The race detector skips single-goroutine packages, and tests that differ from others only numerically.
-SEQUENTIAL := machine|scaling|audit|authority|cluster|job|recipe|view|archive|labels|location|pickle|safetensors|tfjs|torchfile|weights|plain|table|verdict|measure|preflight
-NUMERIC    := ^Test(Learning|OverClustering|LargeIsStored|LargeIsDamaged|Wire16|AverageAndClip|Plateau|PlanDoesNotMatterInAnyKernel|Plans|ValidationChooses)$$
-NUMERIC    := $(NUMERIC)|^Test(Neighbours|BaselinesAreFair|EvaluateOnTraining|EvaluateManyClasses|RunLeavesDetector|FitIsJudgedByNewImages)$$
-NUMERIC    := $(NUMERIC)|^Test(HeatIsTheSlopeOfTheScore|CacheTellsModelsApart|ThresholdForFaces|CalibrationIsKept|CentralDifferences|TornRecord)$$
-NUMERIC    := $(NUMERIC)|^Test(Shortlist|CopiesAreHeldOutTogether|UnlabelledAreHeldOut|CooldownLeavesGainsAlone|AgainstPlainTrainer)$$
-NUMERIC    := $(NUMERIC)|^TestPlanAndThreadsDoNotMatter$$/^(conditional|pooled)$$
-RACE        = -race $(QUICK) -tags e2e $$($(GO) list ./allreduce/... ./storage/... ./worker/feed ./worker/train ./worker/student/... ./worker/agent \
-	./coordinator/... ./loss/... ./internal/data/source ./internal/album | grep -Ev '/($(SEQUENTIAL))$$')
-GCC        := command -v gcc >/dev/null || .ci/apt gcc libc6-dev
-
-# The detector does not see assembly.
-.PHONY: race
-race: ## test concurrent packages under the race detector (installs gcc)
-	@$(GCC)
-	CGO_ENABLED=1 $(GO) test -timeout 15m -skip 'MinIO|$(NUMERIC)' $(RACE)
-	CGO_ENABLED=1 $(GO) test -race $(QUICK) -tags noasm -run 'Share|Divide' ./internal/kernel
-
-# The tests in testcluster that need no build tag, as alternatives of a pattern.
-UNTAGGED = $(shell grep -L '^//go:build' internal/tools/testcluster/*_test.go | xargs sed -n 's/^func \(Test[A-Za-z0-9_]*\).*/\1/p' | paste -sd '|' -)
-
-# The skipped tests run in make test, check, upgrades or partitions.
-.PHONY: e2e
-e2e: build ## run the end-to-end tests: clusters, faults, S3, guides, exports and web pages (as root, also partitions)
-	$(GO) test -count=1 -timeout 55m -tags e2e -skip 'Partitions|ClusterGuide|Upgrade|Metrics$$|^($(UNTAGGED))$$' -v ./internal/tools/testcluster
-	@$(MAKE) upgrades
-	@if test "$$(id -u)" = 0; then $(MAKE) partitions; else echo "not root: partitions are left out"; fi
-	$(GO) test -count=1 -timeout 20m -tags e2e -run 'MinIO|Versity|Hub' ./storage/s3 ./worker ./worker/model ./internal/models/tokenizer
-	$(GO) test -count=1 -tags e2e -run ONNXRuntime ./internal/net/onnxgraph
-	$(GO) test -count=1 -tags e2e -run Chips ./worker/export
-
 .PHONY: stores
 stores: ## install MinIO and versitygw for the tests
 	$(GO) run ./internal/tools/teststore/build
 
-COMPILE := $(ROOMY) $(GO) list -export -deps -test >/dev/null
-
-.PHONY: ahead
-ahead: ## install and compile what e2e and check need, without running tests
-	for script in node browser opencv heif exiftool ffmpeg arm64; do .ci/$$script || exit 1; done
-	.ci/pinned samples
-	.ci/pinned chips
-	$(MAKE) stores
-	$(COMPILE) $(NOASM)
-	GOARCH=arm64 $(COMPILE) ./internal/kernel/...
-	cd deploy/prometheus/_check && $(COMPILE) $(QUICK) .
-	cd deploy/check && $(ROOMY) $(GO) vet $(QUICK) ./...
-	@$(GCC)
-	CGO_ENABLED=1 $(COMPILE) $(RACE)
-	CGO_ENABLED=1 $(COMPILE) -race $(QUICK) -tags noasm ./internal/kernel
-
-# TestUpgradeWithNewJobValue needs a release in between.
-.PHONY: upgrades
-upgrades: ## test clusters that mix the oldest or newest release with this tree (needs a full clone; PUPIL_SOAK=1 tries all releases and orders)
-	@if git cat-file -e "$$(grep -om1 '[0-9a-f]\{40\}' internal/tools/testcluster/previous.go)^{commit}"; then \
-		$(GO) test -count=1 -timeout 1h -tags e2e -run Upgrade $(if $(PUPIL_SOAK),,-skip NewJobValue) -v ./internal/tools/testcluster; \
-		else echo "this clone lacks the releases' commits (git fetch --unshallow): upgrades are left out"; fi
-
-.PHONY: e2e-k8s
 e2e-k8s: $(KUBERNETES)/whole ## test installing, upgrading and rolling back the chart on a real Kubernetes API server, and its train Job
 	cd deploy/check/cluster && $(GO) mod tidy -diff && $(GO) vet -trimpath ./... && \
-		PUPIL_KUBERNETES=$(KUBERNETES) $(GO) test -trimpath -count=1 ./...
-	cd deploy/check && $(GO) test -count=1 $(QUICK) -tags k8s -run TrainJob .
+		PUPIL_KUBERNETES=$(KUBERNETES) $(TEST) -trimpath -count=1 ./...
+	cd deploy/check && $(SUITE) k8s $(QUICK)
 
-.PHONY: e2e-slurm
 e2e-slurm: ## test the sbatch script on two Slurm nodes (needs root; installs Slurm)
 	@.ci/apt slurmctld slurmd slurm-client munge iproute2 procps
-	$(GO) test -count=1 -tags slurm -run Slurm -v ./internal/tools/testcluster
+	@$(SUITE) slurm -v
 
 .PHONY: screenshots pictures
 pictures: screenshots # its former name
 screenshots: ## retake the screenshots in docs/monitoring.md (installs Chromium)
-	SHOTS=$(CURDIR)/docs $(GO) test -count=1 -timeout 20m -tags e2e -run 'Dash$$' -v ./internal/tools/testcluster
-
-.PHONY: partitions
-partitions: build ## test network partitions, and the cluster guide on separate hosts (needs root; installs iproute2 and nftables)
-	@.ci/apt iproute2 nftables
-	@if ip netns add pupil-probe; then ip netns del pupil-probe; $(GO) test -count=1 -timeout 20m -tags e2e -run 'Partitions|ClusterGuide' -v ./internal/tools/testcluster; \
-		else echo "no network namespaces can be made here (in a container?): partitions are left out"; fi
+	SHOTS=$(CURDIR)/docs $(GO) test -count=1 -timeout 20m -tags browser -run 'Dash$$' -v ./internal/tools/testcluster
 
 PREFIX ?= /usr/local
 .PHONY: install
@@ -258,14 +257,12 @@ bench-storage: $(BENCHSTAT) ## measure import, streaming and checkpoints on S3 (
 	mkdir -p $(BIN) && $(BENCHMARK) -bench '$(BENCH)' -benchtime 3x -count 6 ./storage ./worker/train >$(BIN)/storage.txt
 	$(BENCHSTAT) -col /by $(BIN)/storage.txt
 
-.PHONY: test-torch
 test-torch: ## check that converted PyTorch networks give the same outputs (installs PyTorch)
-	$(GO) test -count=1 -tags torch -run Converted -v ./worker/nn
+	@$(SUITE) torch -v
 
-.PHONY: test-runtimes
 test-runtimes: ## run exported files in LiteRT, MediaPipe, ONNX Runtime and OpenCV (installs them)
 	@.ci/apt libgl1 libglib2.0-0 libegl1 libgles2
-	$(GO) test -count=1 -tags runtimes -run Runtimes -v ./worker
+	@$(SUITE) runtimes -v
 
 .PHONY: onnx-exports
 onnx-exports: ## export the tests' ONNX files again with PyTorch, optimum and tf2onnx (installs them)

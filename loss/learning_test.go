@@ -3,6 +3,7 @@ package loss_test
 import (
 	"testing"
 
+	"pupil/internal/tools/testsweep"
 	"pupil/loss"
 )
 
@@ -13,7 +14,7 @@ const enough = 0.95
 // samples, with the teacher's classes in the teacher's order, for each of three seeds. Purity is there because information alone hides two
 // classes that have merged.
 func TestLearning(t *testing.T) {
-	for _, joint := range []string{loss.JointProduct, loss.JointSymmetric} {
+	for _, joint := range testsweep.Every(2, []string{loss.JointProduct, loss.JointSymmetric}) {
 		for _, posterior := range []string{loss.PosteriorConditional, loss.PosteriorSample, loss.PosteriorMixture} {
 			for name, start := range map[string]loss.Start{
 				"falling": loss.DefaultConfig(loss.PriorMutualInformation).Start, "held 1": {KL: 1, Hold: true}, "held 3": {KL: 3, Hold: true},
@@ -22,7 +23,7 @@ func TestLearning(t *testing.T) {
 					t.Parallel()
 					c := loss.DefaultConfig(loss.PriorMutualInformation)
 					c.Joint, c.Posterior, c.Start = joint, posterior, start
-					for _, l := range lessons() {
+					for _, l := range testsweep.Every(3, lessons()) {
 						if o := l.teach(t, c, l.classes); !(o.share >= enough && o.purity >= enough && o.order >= enough) {
 							t.Errorf("seed %d: %+v; want %v or more of each", l.seed, o, enough)
 						}

@@ -5,13 +5,11 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
 
 	"github.com/spf13/cobra"
 
 	"pupil/internal/app/inference"
-	"pupil/internal/base/disk"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testhub"
 	"pupil/internal/tools/testmodel"
@@ -100,25 +98,6 @@ func TestFitHeadClobbersNothing(t *testing.T) {
 		if left, _ := os.ReadDir(out); len(left) != 1 || string(testfile.Read(t, filepath.Join(out, name))) != "mine" {
 			t.Errorf("with %s the folder has changed: %v", name, left)
 		}
-	}
-}
-
-func TestFitHeadGoesOnAfterAFullDisk(t *testing.T) {
-	photos := upsAndDowns(t)
-	for room := range 3 { // for so many of its files
-		out := t.TempDir()
-		end := disk.Inject(out, func(op, _ string) error {
-			if there, _ := os.ReadDir(out); op == "write" && len(there) > room {
-				return syscall.ENOSPC
-			}
-			return nil
-		})
-		_, _, err := perform(fitHeadCommand(), nil, teacher, photos, "--out", out)
-		if end(); err == nil {
-			t.Fatalf("no error with room for %d files", room)
-		}
-		fitInto(t, teacher, photos, out)
-		classifiesAll(t, out, photos)
 	}
 }
 

@@ -19,7 +19,6 @@ import (
 	"pupil/storage/dataset"
 	"pupil/storage/dir"
 	"pupil/storage/mem"
-	"pupil/worker/nn"
 	"pupil/worker/setup"
 	"pupil/worker/student"
 )
@@ -128,35 +127,6 @@ func TestPreviewFeatures(t *testing.T) {
 		}
 		if rows := regexp.MustCompile(`(?m)^{"name":"[0-9a-f]{16}","features":\[`).FindAll(testfile.Read(t, file), -1); len(rows) != want {
 			t.Errorf("--minutes %s: %d rows", minutes, len(rows))
-		}
-	}
-}
-
-// TestWithoutHeldOutImages: few labels are cross-validated, and with none the verdict asks for some.
-func TestWithoutHeldOutImages(t *testing.T) {
-	for labels, want := range map[int]string{4: "Cross-validated on the 8 labels", 0: "agreement is not accuracy"} {
-		spec, err := job.LoadWith(headJob(t, copied(t), labels), nil)
-		if err != nil {
-			t.Fatal(err)
-		}
-		j, err := setup.Open(t.Context(), spec)
-		if err != nil {
-			t.Fatal(err)
-		}
-		state, err := j.State(t.Context())
-		folder := mem.New()
-		if err == nil {
-			err = nn.SaveFolder(t.Context(), folder, j.Student, state.Model, j.StudentConfig, nil)
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
-		r, err := student.EvaluateRun(t.Context(), j, folder, student.EvaluateConfig{Run: mem.New()})
-		if err != nil {
-			t.Fatal(err)
-		}
-		if c := r.Classifier; !strings.Contains(r.Verdict.Text(), want) || c.Accuracy != nil || (c.Range != nil) != (labels > 0) || labels > 0 && c.CrossValidated.Teacher < 0.8 {
-			t.Errorf("%d labels: %+v\n%s", labels, c, r.Verdict.Text())
 		}
 	}
 }

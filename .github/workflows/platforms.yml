@@ -1,4 +1,4 @@
-# What depends on the system or the processor, on real machines. The full suite, .ci/run, needs Debian.
+# What depends on the system or the processor, on real machines. The other tests need Debian, and are in tests.yml.
 name: platforms
 
 on:

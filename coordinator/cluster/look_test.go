@@ -9,12 +9,13 @@ import (
 	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
 	"pupil/internal/base/random"
+	"pupil/internal/tools/testsweep"
 )
 
 // Whoever joins, dies or answers, and through snapshots, each shard is stored once before anybody gathers, and no shard has two workers.
 func TestLookUnderAnySequence(t *testing.T) {
 	const images, shards = 300, 10
-	for seed := range uint64(100) {
+	for seed := range testsweep.Choose[uint64](20, 100) {
 		s, now, draw, stored := cluster.New(), time.Unix(1, 0), random.New(seed), map[int]int{}
 		apply := func(c cluster.Command) {
 			if err := s.Apply(now, c); err != nil {

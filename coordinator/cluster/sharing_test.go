@@ -10,6 +10,7 @@ import (
 	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
 	"pupil/internal/base/random"
+	"pupil/internal/tools/testsweep"
 )
 
 const (
@@ -105,7 +106,7 @@ func (m *team) waits(run, want string) {
 // TestSharingProperties gives unlike workers to unlike runs. No submitter of the top priority starves, no run overtakes one that must come first, and
 // workers change hands only with the turn.
 func TestSharingProperties(t *testing.T) {
-	for seed := range uint64(40) {
+	for seed := range testsweep.Choose[uint64](10, 40) {
 		m := newTeam(t, seed, 0)
 		workers := 1 + m.r.IntN(6)
 		for i := range workers {

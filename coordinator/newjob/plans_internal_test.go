@@ -1,21 +1,12 @@
 package newjob
 
 import (
-	"flag"
-	"fmt"
-	"hash/crc32"
-	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 
-	"pupil/coordinator/wire"
-	"pupil/internal/base/random"
-	"pupil/internal/data/npy"
 	"pupil/internal/learn/face"
 	"pupil/internal/models/stock"
 	"pupil/internal/tools/testbucket"
@@ -25,113 +16,6 @@ import (
 	"pupil/internal/tools/testmodel"
 	"pupil/worker/nn"
 )
-
-var update = flag.Bool("update", false, "rewrite the recordings in testdata")
-
-// scenario is a job to plan. Its paths are in the folder of writeInputs.
-type scenario struct {
-	Config
-	skills map[string]skill
-	where  func(*script, *Config) // nil: the scripted machine does all
-}
-
-// train makes a Config that of `coordinator train`. Otherwise it is that of `init`.
-func train(minutes float64, c Config) Config {
-	c.Minutes, c.Inclusive = minutes, true
-	return c
-}
-
-func scenarios() map[string]scenario {
-	var (
-		classes = Config{Pictures: "classes"}
-		few     = Config{Pictures: "few", Unlabelled: "heap"}
-		large   = Config{Pictures: "few", Unlabelled: "large"}
-		words   = Config{Pictures: "heap", Task: "boxes", Classes: []string{"cat"}}
-		faces   = Config{Pictures: "faces", Faces: true, Teacher: "face-model", FaceFinder: "finder.onnx"}
-		slow    = map[string]skill{"dinov2": {1, 0.8, 0}, "siglip": {3, 0.88, 0.85}, "owlvit": {3, 0.9, 0}}
-		cluster = (*script).cluster
-	)
-	inBucket := func(report wire.Packed) func(*script, *Config) {
-		return func(s *script, c *Config) { s.bucket(c, report) }
-	}
-	return map[string]scenario{
-		"classes":                 {Config: train(10, classes)},
-		"classes-in-a-hurry":      {Config: train(0.3, classes)},
-		"classes-slow-teacher":    {Config: train(1, Config{Pictures: "few"}), skills: slow},
-		"classes-partly-seen":     {Config: train(1, Config{Pictures: "classes", Teacher: stock.DINOv2.Address()}), skills: slow},
-		"classes-live-teacher":    {Config: Config{Pictures: "classes", Teacher: "resnet20", Start: None, Minutes: 5}},
-		"classes-three-splits":    {Config: train(5, Config{Pictures: "splits", Teacher: None})},
-		"classes-other-machines":  {Config: Config{Pictures: "classes", Minutes: 10, Workers: 4, Cores: 8}},
-		"classes-from-a-file":     {Config: train(5, Config{Pictures: "few", Teacher: "few.npy"})},
-		"classes-from-words":      {Config: train(5, Config{Pictures: "heap", Classes: []string{"cat", "dog", "other"}})},
-		"few-labels":              {Config: train(10, few)},
-		"few-labels-poor-rival":   {Config: train(3, large), skills: map[string]skill{"siglip": {0.15, 0.7, 0.3}}},
-		"few-labels-large-heap":   {Config: train(3, large)},
-		"few-labels-slow-teacher": {Config: train(6, large), skills: slow},
-		"few-labels-own-test":     {Config: train(2, Config{Pictures: "splits", Unlabelled: "large", Teacher: stock.SigLIP.Address()})},
-		"faces-default-teacher":   {Config: train(5, Config{Pictures: "faces", Faces: true, FaceFinder: "finder.onnx"})},
-		"cluster-busy":            {Config: train(5, few), where: (*script).busyCluster},
-		"extractor":               {Config: train(5, Config{Pictures: "heap"})},
-		"tags":                    {Config: train(5, Config{Pictures: "heap", Labels: "tags.csv", Task: "tags"})},
-		"number":                  {Config: train(5, Config{Pictures: "heap", Labels: "number.csv", Task: "number", Unlabelled: "few"})},
-		"masks":                   {Config: train(10, Config{Pictures: "old/masks/test", Unlabelled: "heap"}), skills: map[string]skill{"dinov2": {4, 0.5, 0}}},
-		"boxes-patch-features":    {Config: train(5, Config{Pictures: "boxes", Teacher: stock.DINOv2.Address()}), skills: map[string]skill{"dinov2": {2, 0, 0}}},
-		"boxes-shallow-student":   {Config: train(5, Config{Pictures: "boxes", Start: "resnet20"})},
-		"boxes-detector":          {Config: train(10, Config{Pictures: "boxes", Unlabelled: "heap"})},
-		"boxes-blind-detector":    {Config: Config{Pictures: "boxes", Unlabelled: "heap", Minutes: 10}, skills: map[string]skill{"owlvit": {0.4, 0.3, 0}}},
-		"boxes-from-words":        {Config: train(3, words), skills: slow},
-		"faces":                   {Config: train(5, faces)},
-		"shrink-faces":            {Config: train(5, Config{Pictures: "faces", Faces: true, Teacher: "wide-model", FaceFinder: "finder.onnx"}), where: cluster},
-		"shrink-classifier":       {Config: train(5, Config{Pictures: "few", Unlabelled: "heap", Teacher: "old/trained/student", Shrink: 0.8})},
-		"own-classifier":          {Config: train(5, Config{Pictures: "heap", Teacher: "old/trained/student"})},
-		"start-from-onnx":         {Config: train(5, Config{Pictures: "classes", Start: "wide-model", Teacher: None})},
-		"integer":                 {Config: train(5, Config{Pictures: "classes", Teacher: None, Integer: true})},
-		"chip":                    {Config: train(5, Config{Pictures: "classes", Flash: 500_000})},
-		"chip-boxes":              {Config: train(5, Config{Pictures: "boxes", Flash: 500_000, RAM: 256_000})},
-		"update":                  {Config: train(0, Config{Pictures: "old/more", Update: &Update{From: "old/trained"}})},
-		"update-new-teacher":      {Config: train(5, Config{Pictures: "old/more", Teacher: stock.DINOv2.Address(), Update: &Update{From: "old/trained"}})},
-		"update-three-splits":     {Config: train(0, Config{Pictures: "splits", Update: &Update{From: "old/trained"}})},
-		"update-boxes":            {Config: train(0, Config{Pictures: "boxes", Assume: "intended", Update: &Update{From: "old/boxes/run"}})},
-		"cluster":                 {Config: train(5, few), where: cluster},
-		"cluster-of-old-workers":  {Config: train(5, few), where: (*script).oldCluster, skills: slow},
-		"cluster-init":            {Config: Config{Pictures: "classes", Minutes: 10}, where: (*script).oldCluster},
-		"cluster-boxes":           {Config: train(3, words), where: cluster, skills: slow},
-		"cluster-faces":           {Config: train(5, faces), where: cluster},
-		"bucket-three-splits": {Config: train(20, classes), where: inBucket(wire.Packed{
-			Split: "test", Validation: 300, Notes: []string{"the workers' note"}, Census: &wire.Census{Train: 9000, HeldOut: 500, Classes: []int{4000, 5000}},
-		})},
-		"bucket-large-heap": {Config: train(10, Config{Pictures: "mixed"}), where: inBucket(wire.Packed{Census: &wire.Census{Train: 100_000, Classes: []int{6, 6}}})},
-	}
-}
-
-// TestPlans compares what planning says, does and writes with the recordings in testdata.
-func TestPlans(t *testing.T) {
-	recordings, root := must(filepath.Abs("testdata")), writeInputs(t)
-	publishStock(t)
-	t.Chdir(root)
-	for name, c := range scenarios() {
-		t.Run(name, func(t *testing.T) {
-			s := &script{t: t, skills: c.skills, cache: map[string]bool{}}
-			if c.Folder = filepath.Join("jobs", name); c.where != nil {
-				c.where(s, &c.Config)
-			}
-			made, err := s.plan(c.Config)
-			if err != nil {
-				t.Fatalf("%v\n%s", err, &s.log)
-			}
-			got := fmt.Sprintf("%s\n%s\n%s\n\n%s", &s.log, testfile.Marshal(t, made), must(fs.Glob(os.DirFS(c.Folder), "*")), testfile.Read(t, made.Job))
-			got = regexp.MustCompile(`[0-9a-f]{40,}`).ReplaceAllString(strings.ReplaceAll(got, root, ""), "HASH")
-			got = regexp.MustCompile(`\d+\.\d{7,}`).ReplaceAllStringFunc(got, func(n string) string { return fmt.Sprintf("%.4g", must(strconv.ParseFloat(n, 64))) })
-			got = regexp.MustCompile(`cut to \d+%`).ReplaceAllString(got, "cut to SHARE") // which may depend on the processor
-			file := filepath.Join(recordings, name+".txt")
-			if *update {
-				testfile.Write(t, file, []byte(got))
-			} else if got != string(testfile.Read(t, file)) {
-				t.Errorf("the plan has changed; run the test with -update, and read the difference in git:\n%s", got)
-			}
-		})
-	}
-}
 
 // publishStock puts tiny networks into a hub and its cache, under the names of the default ones.
 func publishStock(t *testing.T, without ...stock.Model) {
@@ -154,55 +38,16 @@ func publishStock(t *testing.T, without ...stock.Model) {
 }
 
 func writeStudent(t *testing.T, folder, architecture string, size int) string {
+	return writeNetwork(t, folder, nn.Config{Architecture: architecture, Width: 0.125, Size: size, Channels: 3})
+}
+
+func writeNetwork(t *testing.T, folder string, network nn.Config) string {
 	c := nn.ModelConfig{
-		Config:    nn.Config{Architecture: architecture, Width: 0.125, Size: size, Channels: 3},
+		Config:    network,
 		Normalize: &nn.Normalize{Mean: []float64{0.5, 0.5, 0.5}, Std: []float64{0.25, 0.25, 0.25}},
 	}
 	n := must(nn.New(c.Config))
 	weights := n.NewState()
 	n.Init(weights, 1)
 	return must(folder, nn.SaveFolder(t.Context(), testbucket.Folder(t, folder), n, weights, c, nil))
-}
-
-// writeInputs returns a folder with all that the scenarios name. Its images are noise, in a format whose bytes depend on no encoder.
-func writeInputs(t *testing.T) string {
-	root := t.TempDir()
-	write := func(name string, data []byte) { testfile.Write(t, filepath.Join(root, name), data) }
-	for folder, count := range map[string]int{
-		"classes/cat": 25, "classes/dog": 25, "few/cat": 6, "few/dog": 6, "heap": 60, "large": 700, "boxes/images": 6,
-		"mixed/cat": 6, "mixed/dog": 6, "mixed/unlabelled": 30,
-		"splits/train/cat": 6, "splits/train/dog": 6, "splits/val/cat": 3, "splits/val/dog": 3, "splits/test/cat": 2, "splits/test/dog": 2,
-	} {
-		r := random.New(random.PurposeTest, uint64(crc32.ChecksumIEEE([]byte(folder))))
-		for i := range count {
-			data := []byte("P5 16 16 255\n")
-			for range 16 * 16 {
-				data = append(data, byte(r.IntN(256)))
-			}
-			write(fmt.Sprintf("%s/%d.pgm", folder, i), data)
-		}
-	}
-	tags, numbers := []byte("file,label\n"), []byte("file,label\n")
-	for i := range 60 {
-		tags, numbers = fmt.Appendf(tags, "%d.pgm,%s\n", i, []string{"sea", "sea;sun", "tree"}[i%3]), fmt.Appendf(numbers, "%d.pgm,%d\n", i, i*7%50)
-	}
-	features, names := npy.Encode(12, 2), ""
-	for i := range 12 {
-		features, names = npy.Append(features, []float32{float32(i), 1}), names+fmt.Sprintf("few/%s/%d.pgm\n", []string{"cat", "dog"}[i/6], i%6)
-		write(fmt.Sprintf("boxes/labels/%d.txt", i%6), []byte("0 0.5 0.5 0.6 0.6\n"))
-		write(fmt.Sprintf("faces/%d.png", i), testface.PNG(t, testface.Draw(96, 96, testface.Face{Person: i, X: 8, Y: 16, Cell: 8})))
-	}
-	for name, data := range map[string][]byte{
-		"tags.csv": tags, "number.csv": numbers, "few.npy": features, "few.names.txt": []byte(names), "boxes/classes.txt": []byte("cat\n"),
-		"finder.onnx": testfile.Read(t, testface.Finder(t)),
-	} {
-		write(name, data)
-	}
-	writeStudent(t, filepath.Join(root, "resnet20"), "resnet20", 32)
-	testfile.Copy(t, filepath.Join(root, "face-model"), testface.Model(t, true))
-	testfile.Copy(t, filepath.Join(root, "wide-model"), testface.WideModel(t))
-	for _, folder := range []string{"trained", "more", "masks", "boxes"} {
-		testfile.Copy(t, filepath.Join(root, "old", folder), "../../internal/tools/testcluster/testdata/released/5ac5353/more/"+folder)
-	}
-	return root
 }

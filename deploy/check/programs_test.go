@@ -40,7 +40,7 @@ func program(t *testing.T, name string) string {
 			return
 		}
 		build := exec.Command("go", "build", "-o", built.folder+"/", "-ldflags", "-s -w", "./coordinator", "./worker")
-		build.Dir, build.Env = root, append(os.Environ(), "CGO_ENABLED=0")
+		build.Dir = root
 		if out, err := build.CombinedOutput(); err != nil {
 			built.err = fmt.Errorf("%w\n%s", err, out)
 		}

@@ -19,7 +19,7 @@ import (
 // inTree runs Go in the repository's own module.
 func inTree(env []string, args ...string) ([]byte, error) {
 	cmd := exec.Command("go", args...)
-	cmd.Dir, cmd.Env = root, slices.Concat(os.Environ(), []string{"CGO_ENABLED=0"}, env)
+	cmd.Dir, cmd.Env = root, slices.Concat(os.Environ(), env)
 	return cmd.CombinedOutput()
 }
 

@@ -27,7 +27,7 @@ func build(t *testing.T) map[string][]byte {
 	t.Helper()
 	folder := t.TempDir()
 	cmd := exec.Command("go", "build", "-o", folder+"/", "-ldflags", "-s -w", "./coordinator", "./worker")
-	cmd.Dir, cmd.Env = "../..", append(os.Environ(), "CGO_ENABLED=0")
+	cmd.Dir, cmd.Env = "../..", append(os.Environ(), "CGO_ENABLED=0", "GOFLAGS=-trimpath -gcflags=all=-dwarf=false") // as make-dist compiles
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}

@@ -6,6 +6,7 @@ import (
 
 	"pupil/internal/base/random"
 	"pupil/internal/kernel"
+	"pupil/internal/tools/testsweep"
 )
 
 // shapes are geometries that networks use, and corners: no whole tile, one pixel, more stride than filter, blocks of
@@ -91,7 +92,7 @@ func convReference(g kernel.Conv, x, w, dy []float32) (y, dx, dw []sum) {
 func TestConv(t *testing.T) {
 	each(t, func(t *testing.T) {
 		var ws kernel.Workspace
-		for i, g := range shapes() {
+		for i, g := range testsweep.Every(2, shapes()) {
 			t.Run(fmt.Sprintf("%+v", g), func(t *testing.T) {
 				a, next := newArena(t), normal(2, uint64(i))
 				oh, ow := g.Out()

@@ -6,6 +6,7 @@ import (
 
 	"pupil/internal/base/random"
 	"pupil/internal/kernel"
+	"pupil/internal/tools/testsweep"
 )
 
 type product struct {
@@ -72,7 +73,7 @@ func element(v []float32, i, j, ld int, transposed bool) float64 {
 func TestGemm(t *testing.T) {
 	each(t, func(t *testing.T) {
 		var ws kernel.Workspace
-		for i, p := range products() {
+		for i, p := range testsweep.Every(7, products()) {
 			t.Run(fmt.Sprintf("%+v", p), func(t *testing.T) {
 				arena, next := newArena(t), normal(6, uint64(i))
 				lda, na := stored(p.m, p.k, p.gapA, p.transA)

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"pupil/internal/kernel"
+	"pupil/internal/tools/testsweep"
 )
 
 // statistics is what batch norm gives beside its output.
@@ -27,7 +28,7 @@ func TestNorm(t *testing.T) {
 			kernel.Conv{N: 2, H: 33, W: 35, C: 17, K: 260, R: 1, S: 1, Stride: 1},
 			kernel.Conv{N: 1, H: 3, W: 5, C: 260, K: 1100, R: 1, S: 1, Stride: 1},
 		)
-		for i, g := range list {
+		for i, g := range testsweep.Every(7, list) {
 			for _, depthwise := range []bool{false, true} {
 				if depthwise {
 					g.K = g.C

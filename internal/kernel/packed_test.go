@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"pupil/internal/kernel"
+	"pupil/internal/tools/testsweep"
 )
 
 // followed is a random epilogue of rows of k channels, ld apart, and what it makes of sums.
@@ -63,7 +64,7 @@ func (e followed) compare(t *testing.T, y []float32, want []sum) {
 func TestGemmPacked(t *testing.T) {
 	each(t, func(t *testing.T) {
 		var ws kernel.Workspace
-		for i, p := range products() {
+		for i, p := range testsweep.Every(5, products()) {
 			if p.transA || p.transB || p.accumulate || p.n == 0 || p.k == 0 {
 				continue
 			}
@@ -124,7 +125,7 @@ func TestLastRow(t *testing.T) {
 func TestConvForwardPacked(t *testing.T) {
 	each(t, func(t *testing.T) {
 		var ws kernel.Workspace
-		for i, g := range shapes() {
+		for i, g := range testsweep.Every(4, shapes()) {
 			t.Run(fmt.Sprintf("%+v", g), func(t *testing.T) {
 				a, next := newArena(t), normal(31, uint64(i))
 				oh, ow := g.Out()
@@ -155,7 +156,7 @@ func TestConvForwardPacked(t *testing.T) {
 func TestDepthwiseForwardThen(t *testing.T) {
 	each(t, func(t *testing.T) {
 		var ws kernel.Workspace
-		for i, g := range shapes() {
+		for i, g := range testsweep.Every(4, shapes()) {
 			g.K = g.C
 			t.Run(fmt.Sprintf("%+v", g), func(t *testing.T) {
 				a, next := newArena(t), normal(32, uint64(i))
@@ -203,7 +204,7 @@ func winogradShapes() []kernel.Conv {
 func TestWinograd(t *testing.T) {
 	each(t, func(t *testing.T) {
 		var ws kernel.Workspace
-		for i, g := range winogradShapes() {
+		for i, g := range testsweep.Every(7, winogradShapes()) {
 			t.Run(fmt.Sprintf("%+v", g), func(t *testing.T) {
 				a, next := newArena(t), normal(33, uint64(i))
 				oh, ow := g.Out()
@@ -251,7 +252,7 @@ func (e followed) compareRMS(t *testing.T, y []float32, want []sum) {
 func TestPackedImages(t *testing.T) {
 	each(t, func(t *testing.T) {
 		var used kernel.Workspace
-		for i, g := range winogradShapes() {
+		for i, g := range testsweep.Every(7, winogradShapes()) {
 			next := normal(34, uint64(i))
 			a := newArena(t)
 			oh, ow := g.Out()

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"pupil/internal/kernel"
+	"pupil/internal/tools/testsweep"
 )
 
 // TestShare holds that results do not depend on how many goroutines share the work, bit for bit: of every function that
@@ -20,7 +21,7 @@ func TestShare(t *testing.T) {
 		places := make(chan struct{}, most-1)
 		var alone, shared kernel.Workspace
 		shared.Share(places)
-		for i, g := range []kernel.Conv{
+		for i, g := range testsweep.Every(6, []kernel.Conv{
 			{N: 3, H: 31, W: 33, C: 24, K: 40, R: 1, S: 1, Stride: 1},
 			{N: 9, H: 14, W: 14, C: 96, K: 24, R: 1, S: 1, Stride: 1},
 			{N: 5, H: 7, W: 7, C: 260, K: 1100, R: 1, S: 1, Stride: 1},
@@ -33,7 +34,7 @@ func TestShare(t *testing.T) {
 			{N: 1, H: 7, W: 7, C: 260, K: 1030, R: 1, S: 1, Stride: 1},
 			{N: 1, H: 45, W: 45, C: 68, K: 24, R: 1, S: 1, Stride: 1},
 			{N: 1, H: 7, W: 7, C: 96, K: 104, R: 3, S: 3, Stride: 1, Pad: 1},
-		} {
+		}) {
 			counts := []int{2, 3, most}
 			if kernel.Name() == "generic" { // it takes many times as long: the shapes take turns
 				counts = counts[i%3:][:1]

@@ -5,13 +5,14 @@ import (
 	"testing"
 
 	"pupil/internal/kernel"
+	"pupil/internal/tools/testsweep"
 )
 
 // TestWinogradTraining holds that the three products of a convolution's training are those of the definition, with the error of Winograd's algorithm.
 func TestWinogradTraining(t *testing.T) {
 	each(t, func(t *testing.T) {
 		var ws kernel.Workspace
-		for i, g := range winogradShapes() {
+		for i, g := range testsweep.Every(7, winogradShapes()) {
 			if !g.WinogradTrains() {
 				continue
 			}

@@ -16,6 +16,7 @@ import (
 	"pupil/internal/net/tflite"
 	"pupil/internal/net/train"
 	"pupil/internal/task/classes"
+	"pupil/internal/tools/testsweep"
 )
 
 // bound is a graph with weights, for pixels from 0 to 1.
@@ -86,7 +87,7 @@ var consumers = map[string]func(g *graph.Graph) error{
 
 // TestEachConsumerTakesEachArchitecture walks the architectures by the consumers.
 func TestEachConsumerTakesEachArchitecture(t *testing.T) {
-	for _, name := range arch.Names() {
+	for _, name := range testsweep.Every(7, arch.Names()) {
 		g, err := arch.New(arch.Config{Architecture: name, Width: 0.125, Outputs: 3, Size: 32, Channels: 3})
 		if err != nil {
 			t.Fatal(err)

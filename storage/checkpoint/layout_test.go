@@ -12,6 +12,7 @@ import (
 
 	"pupil/internal/base/random"
 	"pupil/internal/tools/testbucket"
+	"pupil/internal/tools/testsweep"
 	"pupil/storage"
 	"pupil/storage/checkpoint"
 	"pupil/storage/mem"
@@ -144,11 +145,11 @@ func TestSharedWriting(t *testing.T) {
 	check(t, b, 5, 1)
 }
 
-// TestRandomCrashes lets a run save and prune, die at a random operation in a random way, and continue, 1,000 times. Whatever
+// TestRandomCrashes lets a run save and prune, die at a random operation in a random way, and continue, hundreds of times. Whatever
 // happens there is a whole checkpoint, at least as new as the last one whose Save returned.
 func TestRandomCrashes(t *testing.T) {
 	r := random.New(random.PurposeTest, 7)
-	for life := 0; life < 1000; {
+	for life := 0; life < testsweep.Choose(200, 1000); {
 		b := mem.New()
 		step, acknowledged := 0, 0
 		for range 20 {

@@ -13,6 +13,7 @@ import (
 
 	"pupil/internal/base/random"
 	"pupil/internal/novelty"
+	"pupil/internal/tools/testsweep"
 	"pupil/worker/export"
 	"pupil/worker/nn"
 )
@@ -168,7 +169,7 @@ func TestRefuses(t *testing.T) {
 
 // Each target writes each kind of network, the same bytes for the same student, and names classes in its own way.
 func TestTargets(t *testing.T) {
-	for _, architecture := range []string{"mobilenet_v2", "mobilenet_v3_small", "plain8", "resnet20", "resnet50"} {
+	for _, architecture := range testsweep.Every(3, []string{"mobilenet_v2", "mobilenet_v3_small", "plain8", "resnet20", "resnet50"}) {
 		n, s, model := network(t, architecture, 3)
 		own := export.Config{Model: model, Own: true, Fold: true}
 		own.Model.Classes = []string{"a", "b", "</script>"}

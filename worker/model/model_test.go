@@ -12,6 +12,7 @@ import (
 
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testfile"
+	"pupil/internal/tools/testsweep"
 	"pupil/storage"
 	"pupil/storage/safetensors"
 	"pupil/storage/weights"
@@ -49,7 +50,7 @@ var small = regexp.MustCompile(`_cifar$|^plain8$|^resnet(20|32|44|56|110)$`)
 
 // TestEveryArchitectureIsRecognised: weights alone reveal the network, but for MobileNets' strides and padding, which do not show.
 func TestEveryArchitectureIsRecognised(t *testing.T) {
-	for _, name := range nn.Architectures() {
+	for _, name := range testsweep.Every(7, nn.Architectures()) {
 		widths := []float64{0.125}
 		if strings.HasPrefix(name, "mobilenet") && !mobile.MatchString(name) { // which round their channels
 			widths = []float64{0.125, 0.35, 1}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/tools/testsweep"
 	"pupil/worker/nn"
 )
 
@@ -83,7 +84,7 @@ func calibrated(t testing.TB, n *nn.Network, s *nn.State, batch int, images []fl
 
 // Along the gradient of each tensor, the loss changes as that gradient says.
 func TestGradientsOfADecoderAreCentralDifferences(t *testing.T) {
-	for _, d := range []struct{ stride, pyramid int }{{4, 0}, {8, 0}, {4, 16}} {
+	for _, d := range testsweep.Every(3, []struct{ stride, pyramid int }{{4, 0}, {8, 0}, {4, 16}}) {
 		const batch, height, width = 2, 32, 64
 		n, s := decoding(t, nn.Config{Architecture: "mobilenet_v3_small", Width: 0.25, Outputs: 3, Decoder: d.stride, Pyramid: d.pyramid}, height, width)
 		images := noise(batch * height * width * 3)
@@ -117,7 +118,7 @@ func TestGradientsOfADecoderAreCentralDifferences(t *testing.T) {
 
 // Frozen stages feed the decoder too. They change no gradient of the other layers, and threads change no bit.
 func TestFrozenStagesOfADecoder(t *testing.T) {
-	for _, name := range []string{"mobilenet_v3_large", "resnet18"} {
+	for _, name := range testsweep.Every(2, []string{"mobilenet_v3_large", "resnet18"}) {
 		for _, frozenNorms := range []bool{false, true} {
 			const batch, height, width = 3, 64, 32
 			n, s := decoding(t, nn.Config{Architecture: name, Width: 0.25, Outputs: 5, Decoder: 4}, height, width)
@@ -152,7 +153,7 @@ func transposed(x []float32, rows, columns, rest int) []float32 {
 
 // No kernel or pass takes a map for a square: with transposed filters, a transposed image gives the transposed map. Training agrees.
 func TestADecoderAtAnyShape(t *testing.T) {
-	for i, name := range nn.Architectures() {
+	for i, name := range sweptArchitectures() {
 		const batch, height, width, outputs, stride = 2, 32, 64, 3, 4
 		c := nn.Config{Architecture: name, Width: 0.125, Outputs: outputs, Decoder: stride, Pyramid: i % 2 * 16}
 		wide, s := decoding(t, c, height, width)

@@ -11,7 +11,7 @@ import (
 
 // The feature map is what the pooled features are the mean of, and asking for it changes nothing else.
 func TestFeatureMap(t *testing.T) {
-	for _, name := range nn.Architectures() {
+	for _, name := range sweptArchitectures() {
 		n := mustNew(t, nn.Config{Architecture: name, Width: 0.25, Outputs: 3, Size: 38, Channels: 1, Projection: 5})
 		s := n.NewState()
 		n.Init(s, 1)

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/kernel"
+	"pupil/internal/tools/testsweep"
 	"pupil/worker/nn"
 )
 
@@ -37,22 +39,6 @@ func mustNew(t testing.TB, c nn.Config) *nn.Network {
 		t.Fatal(err)
 	}
 	return n
-}
-
-func TestEveryArchitectureTrains(t *testing.T) {
-	for _, name := range nn.Architectures() {
-		n := mustNew(t, nn.Config{Architecture: name, Width: 0.125, Outputs: 3, Size: 28, Channels: 1})
-		s := n.NewState()
-		n.Init(s, 1)
-		x := newStep(t, n, s, 2, nn.Logits, meanSquare)
-		x.run(t, noise(2*28*28))
-		if i := slices.IndexFunc(x.gradients, func(g float32) bool { return g-g != 0 }); i >= 0 {
-			t.Errorf("%s: gradient %d is %v", name, i, x.gradients[i])
-		}
-		if s := x.training; s.Bytes() <= 0 {
-			t.Errorf("%s: %d bytes of activations", name, s.Bytes())
-		}
-	}
 }
 
 // Dimensions of 1 everywhere: one image of one pixel, one output.
@@ -267,4 +253,12 @@ func TestTrainingConfigErrors(t *testing.T) {
 	if _, err := n.NewInference(s, 0); err == nil {
 		t.Error("an inference of no images is accepted")
 	}
+}
+
+// sweptArchitectures are those for the tests of how a graph is put together. The kernels play no part in that, so the slow plain Go ones always get the sample.
+func sweptArchitectures() []string {
+	if testsweep.Full && kernel.Name() != "generic" {
+		return nn.Architectures()
+	}
+	return []string{"mobilenet_v3_small", "plain8", "resnet10"}
 }

@@ -86,7 +86,7 @@ func TestLayersNameTorchvisionsModules(t *testing.T) {
 
 // What is planned is what is taken.
 func TestPlannedBytes(t *testing.T) {
-	for _, name := range nn.Architectures() {
+	for _, name := range sweptArchitectures() {
 		n := mustNew(t, nn.Config{Architecture: name, Width: 0.125, Outputs: 3, Size: 33, Channels: 3, Projection: 5})
 		s := n.NewState()
 		for _, outputs := range selections {

@@ -5,17 +5,18 @@ import (
 	"slices"
 	"testing"
 
+	"pupil/internal/tools/testsweep"
 	"pupil/worker/nn"
 )
 
 // TestPlaces holds that a run has the same bits when other goroutines share its work: of networks with every kind of layer.
 func TestPlaces(t *testing.T) {
 	const batch = 6
-	for _, c := range []nn.Config{
+	for _, c := range testsweep.Every(3, []nn.Config{
 		{Architecture: "mobilenet_v2_cifar", Width: 0.5, Outputs: 10, Size: 32, Channels: 3},
 		{Architecture: "mobilenet_v3_small", Width: 1, Outputs: 10, Size: 64, Channels: 3, Projection: 7},
 		{Architecture: "resnet18", Width: 0.5, Outputs: 10, Size: 96, Channels: 3},
-	} {
+	}) {
 		n := mustNew(t, c)
 		s := n.NewState()
 		n.Init(s, 4)

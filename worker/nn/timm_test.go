@@ -1,3 +1,5 @@
+//go:build slow
+
 package nn_test
 
 import (

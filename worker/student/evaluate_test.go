@@ -7,7 +7,6 @@ import (
 	"image/color"
 	"image/png"
 	"path/filepath"
-	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -176,30 +175,6 @@ func TestEvaluateByName(t *testing.T) {
 	}
 }
 
-// A student that has learned nothing is no better than it was, nor than a teacher with the same weights: all three get the same kind of classifier.
-func TestBaselinesAreFair(t *testing.T) {
-	classes, place := []string{"apple", "lime"}, t.TempDir()
-	pack(t, filepath.Join(place, "train"), classes, append(series(0, 20, classes...), series(50, 6, "apple=lime", "lime=apple")...)...) // wrong labels, to overfit
-	pack(t, filepath.Join(place, "test"), classes, series(100, 30, classes...)...)
-	j, folder := jobIn(t, place, true)
-	m, err := student.Load(t.Context(), folder)
-	if err != nil {
-		t.Fatal(err)
-	}
-	j.Teacher, j.TeacherState, j.TeacherConfig = m.Network, m.State, m.Config
-	r, err := student.Evaluate(t.Context(), j, folder, 2)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if c := r.Classifier; *c.Teacher != *c.Accuracy || *c.Untrained != *c.Accuracy || *r.Probe.Teacher >= *c.Accuracy {
-		t.Errorf("student %v, untrained %v, teacher %v, whose probe should be worse: %v", *c.Accuracy, *c.Untrained, *c.Teacher, *r.Probe.Teacher)
-	}
-	brief, err := student.EvaluateRun(t.Context(), j, folder, student.EvaluateConfig{Threads: 2, Brief: true})
-	if err != nil || !reflect.DeepEqual(brief.Verdict, r.Verdict) || !reflect.DeepEqual(brief.KNN, r.KNN) || brief.Probe.Untrained != nil {
-		t.Errorf("brief: %+v, %v", brief, err)
-	}
-}
-
 // Without held-out images there is a classifier, too, and no promise.
 func TestEvaluateWithoutTest(t *testing.T) {
 	j, folder := fruitJob(t, false)
@@ -209,15 +184,5 @@ func TestEvaluateWithoutTest(t *testing.T) {
 	}
 	if _, err := storage.ReadAll(t.Context(), folder, student.HeadFile, 1<<20); err != nil {
 		t.Error(err)
-	}
-}
-
-// Held-out images that are all training images promise nothing.
-func TestEvaluateOnTraining(t *testing.T) {
-	j, folder := fruitJob(t, false)
-	j.Spec.Dataset.Test = j.Spec.Dataset.Train
-	r, err := student.EvaluateRun(t.Context(), j, folder, student.EvaluateConfig{Run: mem.New()})
-	if err != nil || r.Classifier.Accuracy != nil || r.Verdict.State != wire.StateUnknown || r.Verdict.KnownImages != 32 {
-		t.Fatalf("classifier %+v, verdict %+v, %v", r.Classifier, r.Verdict, err)
 	}
 }

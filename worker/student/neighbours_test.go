@@ -1,3 +1,5 @@
+//go:build slow && !race
+
 package student_test
 
 import (
@@ -51,7 +53,7 @@ func TestNeighbours(t *testing.T) {
 func ownTeacher(t *testing.T, folder string, test bool) (*setup.Job, storage.Bucket) {
 	t.Helper()
 	c := nn.ModelConfig{
-		Config:    nn.Config{Architecture: "plain8", Width: 1, Size: 28, Channels: 3},
+		Config:    nn.Config{Architecture: "plain8", Width: 0.25, Size: 28, Channels: 3},
 		Normalize: &nn.Normalize{Mean: []float64{0.5, 0.5, 0.5}, Std: []float64{0.2, 0.2, 0.2}},
 	}
 	n, err := nn.New(c.Config)
@@ -67,7 +69,7 @@ func ownTeacher(t *testing.T, folder string, test bool) (*setup.Job, storage.Buc
 	if test {
 		set = append(set, "dataset.test=test")
 	}
-	spec, err := job.Decode([]byte("{name: fruit, dataset: {train: train}, student: {architecture: plain8, size: 28}, batch: 16, lanes: 2, steps: 1}"), "job.yaml", set)
+	spec, err := job.Decode([]byte("{name: fruit, dataset: {train: train}, student: {architecture: plain8, width: 0.25, size: 28}, batch: 16, lanes: 2, steps: 1}"), "job.yaml", set)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,3 +1,5 @@
+//go:build slow && !race
+
 package student_test
 
 import (

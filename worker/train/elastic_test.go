@@ -11,6 +11,7 @@ import (
 	"pupil/allreduce"
 	"pupil/allreduce/memlink"
 	"pupil/internal/base/random"
+	"pupil/internal/tools/testsweep"
 	"pupil/worker/feed"
 	"pupil/worker/optim"
 	"pupil/worker/train"
@@ -377,7 +378,7 @@ func TestAnySequence(t *testing.T) {
 	for _, w := range worlds {
 		wants = append(wants, w.quiet(t))
 	}
-	for seed := range uint64(12) {
+	for seed := range testsweep.Choose[uint64](3, 12) {
 		w, want := worlds[seed%3], wants[seed%3]
 		t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) {
 			r := random.New(random.PurposeTest, seed)

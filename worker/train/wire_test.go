@@ -1,3 +1,5 @@
+//go:build slow && !race
+
 package train_test
 
 import (

@@ -1,3 +1,5 @@
+//go:build media
+
 package partition_test
 
 import (

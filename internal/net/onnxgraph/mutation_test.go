@@ -12,10 +12,11 @@ import (
 	"pupil/internal/net/onnxfile"
 	"pupil/internal/net/onnxgraph"
 	"pupil/internal/tools/testonnx"
+	"pupil/internal/tools/testsweep"
 	"pupil/storage/safetensors"
 )
 
-var mutants = flag.Uint64("mutants", 3000, "how many files with changed nodes are tried")
+var mutants = flag.Uint64("mutants", testsweep.Choose[uint64](500, 3000), "how many files with changed nodes are tried")
 
 // TestMutants changes nodes, which a fuzzer of bytes seldom reaches past the weights. A file must be refused, or run.
 func TestMutants(t *testing.T) {

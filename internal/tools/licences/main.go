@@ -1,5 +1,5 @@
 // Licences lists what is linked into the two programs, with the licence of each module, in docs/licences.md, and refuses
-// licences that are not on its list. `make licences` runs it; with --check, as in `make check`, the page must be current.
+// licences that are not on its list. `make licences` runs it; with --check, as in `make lint`, the page must be current.
 // With --texts it copies the texts of the licences, which have to come with the programs.
 package main
 

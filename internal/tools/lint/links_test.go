@@ -1,3 +1,5 @@
+//go:build slow
+
 package lint_test
 
 import (
@@ -15,7 +17,7 @@ import (
 func TestLinks(t *testing.T) {
 	const root = "../../.."
 	link := regexp.MustCompile(`\]\(([^)\s]+)\)`)
-	named := regexp.MustCompile(`\bdocs/[a-z-]+\.md\b`)
+	named := regexp.MustCompile(`docs/[a-z-]+\.md\b`)
 	found := 0
 	err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
 		if err != nil {

@@ -1,4 +1,4 @@
-//go:build e2e
+//go:build metrics
 
 package testcluster_test
 
@@ -59,7 +59,7 @@ func checkQuery(t *testing.T, where, query string, all map[string]*dto.MetricFam
 	}
 }
 
-// checkAlerts reads the alert rules. make check parses them with Prometheus' own parser, and evaluates the dashboard's queries.
+// checkAlerts reads the alert rules. make test-metrics parses them with Prometheus' own parser, and evaluates the dashboard's queries.
 func checkAlerts(t *testing.T, all map[string]*dto.MetricFamily) {
 	root := testcluster.Root()
 	data := testfile.Read(t, filepath.Join(root, "deploy/prometheus/pupil-alerts.yaml"))

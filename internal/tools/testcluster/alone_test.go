@@ -1,4 +1,4 @@
-//go:build e2e
+//go:build integration
 
 package testcluster_test
 
@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 	"time"
 
@@ -114,4 +115,18 @@ func running(t *testing.T, c *testcluster.Cluster, step int) status {
 		t.Fatalf("the run is over before all has happened: %+v", s)
 	}
 	return s
+}
+
+// TestLeaderDies kills the leader of three coordinators in mid-run. Another takes over, and the workers repeat no step.
+func TestLeaderDies(t *testing.T) {
+	t.Parallel()
+	want, record := quiet(t, checkpointed...), t.TempDir()
+	c := testcluster.StartCluster(t, 3, "--worker-timeout", "10s")
+	c.StartWorker("w0", "--record", record)
+	c.StartWorker("w1", "--record", record)
+	c.JSON(new(any), append([]string{"submit", demo, "--run", "one", "--min-workers", "2"}, checkpointed...)...)
+	leader := running(t, c, 5).Leader
+	c.Nodes[slices.IndexFunc(c.Nodes, func(n *testcluster.Process) bool { return n.Name == leader })].Kill()
+	until(t, c, func(s status) bool { return s.Leader != "" && s.Leader != leader })
+	endsWell(t, c, want, record, 120)
 }

@@ -1,9 +1,8 @@
-//go:build e2e
+//go:build cluster
 
 package testcluster_test
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -21,19 +20,6 @@ import (
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/teststore"
 )
-
-func awaitWorkers(c *testcluster.Cluster, n int) {
-	c.Watch(func(line []byte) bool {
-		var s api.Status
-		return json.Unmarshal(line, &s) == nil && len(s.Workers) == n
-	})
-}
-
-// withKeys returns this tree's programs with the keys of the test stores, and a cache of their own.
-func withKeys(t *testing.T) testcluster.Binaries {
-	t.Helper()
-	return testcluster.Build(t).With(append(teststore.Environment(), "PUPIL_CACHE_DIR="+t.TempDir())...)
-}
 
 // TestTrainFromABucket: the cluster has the keys and the client has none. The run outlives the client, a worker and the coordinator, and a
 // client that lost its folder picks it up by its name. An update then takes a new class from a bucket.

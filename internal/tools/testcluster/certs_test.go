@@ -1,33 +1,17 @@
-//go:build e2e
+//go:build cluster
 
 package testcluster_test
 
 import (
-	"bytes"
 	"encoding/json"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"testing"
 	"time"
 
 	"pupil/internal/certificate"
-	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
 )
-
-// coordinator runs a command in a folder.
-func coordinator(t *testing.T, folder string, args ...string) (stdout, stderr string, code int) {
-	t.Helper()
-	cmd := exec.CommandContext(t.Context(), testcluster.Build(t).Coordinator, args...)
-	cmd.Dir = folder
-	var out, messages bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &out, &messages
-	if err := cmd.Run(); err != nil && cmd.ProcessState == nil {
-		t.Fatal(err)
-	}
-	return out.String(), messages.String(), cmd.ProcessState.ExitCode()
-}
 
 func TestCerts(t *testing.T) {
 	t.Parallel()

@@ -1,4 +1,4 @@
-//go:build e2e
+//go:build cluster
 
 package testcluster_test
 
@@ -6,40 +6,7 @@ import (
 	"testing"
 
 	"pupil/internal/tools/testcluster"
-	"pupil/internal/tools/testfile"
 )
-
-// status is what the tests read of `coordinator status --json`.
-type status struct {
-	Leader string `json:"leader"`
-	Runs   []struct {
-		Run         string `json:"run"`
-		Phase       string `json:"phase"`
-		Reason      string `json:"reason"`
-		Step        int    `json:"step"`
-		Generation  int    `json:"generation"`
-		Checkpoints []int  `json:"checkpoints"`
-		Weights     string `json:"weights_sha256"`
-		Workers     []struct {
-			ID string `json:"id"`
-		} `json:"workers"`
-	} `json:"runs"`
-	Workers []struct {
-		ID string `json:"id"`
-	} `json:"workers"`
-}
-
-// until follows the cluster until ok.
-func until(t *testing.T, c *testcluster.Cluster, ok func(status) bool) status {
-	t.Helper()
-	var s status
-	c.Watch(func(line []byte) bool {
-		s = status{}
-		testfile.JSON(t, line, &s)
-		return ok(s)
-	})
-	return s
-}
 
 // TestClusterUse: what is asked in a wrong way gets an answer that says so.
 func TestClusterUse(t *testing.T) {

@@ -1,10 +1,8 @@
-//go:build e2e
+//go:build cluster
 
 package testcluster_test
 
 import (
-	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -14,21 +12,6 @@ import (
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
 )
-
-// filesIn lists all files below a folder.
-func filesIn(t *testing.T, folder string) (files []string) {
-	t.Helper()
-	err := fs.WalkDir(os.DirFS(folder), ".", func(path string, e fs.DirEntry, err error) error {
-		if err == nil && !e.IsDir() {
-			files = append(files, path)
-		}
-		return err
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return files
-}
 
 // deleteAll deletes every run of a cluster whose storage is a folder, and expects only some files to be left.
 func deleteAll(t *testing.T, c *testcluster.Cluster, want ...string) {

@@ -1,4 +1,4 @@
-//go:build e2e && emulated
+//go:build emulated
 
 package testcluster_test
 

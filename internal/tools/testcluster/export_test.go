@@ -1,4 +1,4 @@
-//go:build e2e
+//go:build exports
 
 package testcluster_test
 
@@ -7,10 +7,8 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math"
-	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
 	"testing"
 
 	"pupil/internal/base/random"
@@ -19,31 +17,6 @@ import (
 	"pupil/internal/tools/testmodel"
 	"pupil/worker/export"
 )
-
-// script runs one of .ci and returns what it prints.
-func script(t testing.TB, name string) string {
-	t.Helper()
-	cmd := exec.CommandContext(t.Context(), filepath.Join(testcluster.Root(), ".ci", name))
-	cmd.Stderr = os.Stderr
-	out, err := cmd.Output()
-	if err != nil {
-		t.Fatalf(".ci/%s: %v", name, err)
-	}
-	return strings.TrimSpace(string(out))
-}
-
-// worker runs the worker's binary and returns its standard output.
-func worker(t *testing.T, args ...string) string {
-	t.Helper()
-	cmd := exec.CommandContext(t.Context(), testcluster.Build(t).Worker, args...)
-	var messages bytes.Buffer
-	cmd.Stderr = &messages
-	out, err := cmd.Output()
-	if err != nil {
-		t.Fatalf("worker %s: %v\n%s", strings.Join(args, " "), err, messages.String())
-	}
-	return string(out)
-}
 
 // TestStudentInONNXRuntime writes networks as ONNX and computes them in onnxruntime: the same features, logits and
 // probabilities, for any batch, with batch norms folded or not, with the network's classifier, a head or none.

@@ -1,9 +1,8 @@
-//go:build e2e
+//go:build training
 
 package testcluster_test
 
 import (
-	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -16,41 +15,11 @@ import (
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testhub"
 	"pupil/internal/tools/testmodel"
-	"pupil/storage/dataset"
 	"pupil/storage/dir"
 	"pupil/storage/weights"
 	"pupil/worker/model"
 	"pupil/worker/nn"
 )
-
-// clothes is a folder with so many images of each class in few/train, ten in few/test, and the others in many.
-func clothes(t *testing.T, labels int) string {
-	t.Helper()
-	folder := t.TempDir()
-	b, err := dir.New(filepath.Join(testcluster.Root(), "deploy", "examples", "fashion-mnist", "test"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	d, err := dataset.Open(t.Context(), b)
-	if err != nil {
-		t.Fatal(err)
-	}
-	counts := map[int]int{}
-	for i := range d.Count() {
-		s, data, err := d.Sample(t.Context(), i)
-		if err != nil {
-			t.Fatal(err)
-		}
-		place := "many"
-		if counts[s.Label]++; counts[s.Label] <= labels {
-			place = fmt.Sprint("few/train/", s.Label)
-		} else if counts[s.Label] <= labels+10 {
-			place = fmt.Sprint("few/test/", s.Label)
-		}
-		testfile.Write(t, filepath.Join(folder, place, fmt.Sprint(i, filepath.Ext(s.Name))), data)
-	}
-	return folder
-}
 
 // TestFewLabels: from two labels a class and an unlabelled set, init makes a job whose student learns what the teacher has sorted, with the same weights from one
 // worker or two.

@@ -1,10 +1,9 @@
-//go:build e2e
+//go:build guides
 
 package testcluster_test
 
 import (
 	"bytes"
-	"fmt"
 	"maps"
 	"os"
 	"os/exec"
@@ -120,31 +119,6 @@ func (r *reader) run(t *testing.T, steps []step) {
 	for i, s := range steps {
 		r.outputs[s.commands] = outputs[i]
 	}
-}
-
-// writeImages writes what the guides expect a reader to have: photos, few, many, sample and new.jpg, and for the other tasks scenes, leaves and their tables.
-func writeImages(t *testing.T, folder string) {
-	all := t.TempDir()
-	classes, counts := makeUnlabelled(t, all), map[string]int{}
-	tags, labels := []byte("file,tags\n"), []byte("file,severity\n")
-	for i, name := range slices.Sorted(maps.Keys(classes)) {
-		class, data := classes[name], testfile.Read(t, filepath.Join(all, name))
-		place := "many"
-		if counts[class]++; counts[class] <= 3 {
-			place = "few/" + class
-		} else if counts[class] > 17 {
-			place = "sample/" + class
-		}
-		testfile.Write(t, filepath.Join(folder, place, name), data)
-		testfile.Write(t, filepath.Join(folder, "photos", class, name), data)
-		testfile.Write(t, filepath.Join(folder, "new.jpg"), data)
-		testfile.Write(t, filepath.Join(folder, "scenes", name), data)
-		testfile.Write(t, filepath.Join(folder, "leaves", name), data)
-		tags = fmt.Appendf(tags, "%s,%s\n", name, map[string]string{"Bag": "sea", "Sneaker": "sea;sunset", "Trouser": "trees"}[class])
-		labels = fmt.Appendf(labels, "%s,%d\n", name, len(class)/2+i%2)
-	}
-	testfile.Write(t, filepath.Join(folder, "scenes", "tags.csv"), tags)
-	testfile.Write(t, filepath.Join(folder, "leaves", "labels.csv"), labels)
 }
 
 // plantFaults adds a wrong label and a duplicate to each class. The clothes are alike enough to have series already.

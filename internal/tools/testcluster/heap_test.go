@@ -1,4 +1,4 @@
-//go:build e2e
+//go:build cluster
 
 package testcluster_test
 
@@ -12,10 +12,8 @@ import (
 	"pupil/coordinator/local"
 	"pupil/coordinator/newjob"
 	"pupil/internal/learn/featurefile"
-	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
-	"pupil/storage/dataset"
 )
 
 // TestWorkersPlan: the client of train --for-cluster runs no teacher, and leaves no run but the job's.
@@ -69,21 +67,4 @@ loss: [{name: l2, features: pooled}], views: {mix: 0.5}, batch: 16, lanes: 2, st
 	if len(weights) != 1 || weights[""] {
 		t.Errorf("weights %v", weights)
 	}
-}
-
-// sumsOf returns the checksums of a packed dataset's images.
-func sumsOf(t *testing.T, folder string) (sums []string) {
-	t.Helper()
-	d, err := dataset.Open(t.Context(), testbucket.Folder(t, folder))
-	if err != nil {
-		t.Fatal(err)
-	}
-	for i := range d.Count() {
-		_, data, err := d.Sample(t.Context(), i)
-		if err != nil {
-			t.Fatal(err)
-		}
-		sums = append(sums, dataset.Sum(data))
-	}
-	return sums
 }

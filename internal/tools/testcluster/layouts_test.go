@@ -1,3 +1,5 @@
+//go:build layouts
+
 package testcluster_test
 
 import (
@@ -8,26 +10,15 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
-	"pupil/internal/tools/testlimit"
 	"pupil/internal/tools/testscene"
 )
-
-// says runs a command in a folder, and requires that it succeeds and prints a text.
-func says(t *testing.T, folder, want string, command ...string) {
-	t.Helper()
-	cmd := exec.CommandContext(testlimit.For(t, command[1]), command[0], command[1:]...)
-	cmd.Dir, cmd.Env = folder, append(os.Environ(), "HF_HUB_OFFLINE=1")
-	if out, err := cmd.CombinedOutput(); err != nil || !strings.Contains(string(out), want) {
-		t.Errorf("%v: %v; want %q in:\n%s", command[1:], err, want, out)
-	}
-}
 
 // writeLayouts stores the same four bags and four coats in every way, some with two unlabelled images.
 func writeLayouts(t *testing.T, root string) {
@@ -73,8 +64,9 @@ func writeLayouts(t *testing.T, root string) {
 	}
 }
 
-// TestEveryCommandReadsEveryLayout: all commands find the same labels, however they are given.
-func TestEveryCommandReadsEveryLayout(t *testing.T) {
+// TestLayouts: commands find the same labels, however they are given. They share one reader, so every layout goes through one command of each
+// program. All commands get a packed dataset, a table beside unlabelled images, splits, and labels from a flag.
+func TestLayouts(t *testing.T) {
 	t.Parallel()
 	b, root, model := testcluster.Build(t), t.TempDir(), filepath.Join(testcluster.Root(), "deploy/examples/fashion-teacher")
 	writeLayouts(t, root)
@@ -94,19 +86,22 @@ func TestEveryCommandReadsEveryLayout(t *testing.T) {
 				tested = c.test
 			}
 			try(fmt.Sprint(8+c.unlabelled, " images of 2 classes"), b.Coordinator, "data", "import", place, out+"packed")
+			try(fmt.Sprintf(`"images":%d,`, labelled+c.unlabelled), b.Worker, "extract", model, place, "--out", out+"features.csv", "--json")
+			if n := bytes.Count(testfile.Read(t, out+"features.csv"), []byte(",Coat,")); n != labelled/2 {
+				t.Errorf("extract labels %d images as coats", n)
+			}
+			if !slices.Contains([]string{"packed", "table", "splits", "bare"}, place) {
+				return
+			}
 			try(fmt.Sprint(8+c.unlabelled, " images in 2 classes"), b.Coordinator, "check", place, "--model", "none")
 			try(`{"name":"Coat","images":4,`, b.Worker, "fit-head", model, place, "--out", out+"head", "--c", "1", "--json")
 			try(`"entries":8,"identities":2`, b.Worker, "enroll", model, place, "--gallery", out+"gallery", "--json")
 			try(fmt.Sprint("of ", labelled, " images whose identity"), b.Worker, "identify", model, place, "--gallery", out+"gallery")
 			try(fmt.Sprint("of ", labelled, " images whose class"), b.Worker, "classify", model, place)
-			try(fmt.Sprintf(`"images":%d,`, labelled+c.unlabelled), b.Worker, "extract", model, place, "--out", out+"features.csv", "--json")
 			try(fmt.Sprintf(`"measured":%d`, labelled), b.Worker, "export", model, "--images", place, "--out", out+"model.onnx", "--json")
 			try(fmt.Sprintf(`"train":8,"test":%d`, tested), b.Worker, "eval", model, "--train", place, "--test", place, "--corruptions=false", "--json")
 			if place == "packed" || place == "table" { // init takes seconds to time its student
 				try("labelled 2 unlabelled images", b.Coordinator, "init", place, out+"job", "--teacher", model, "--start-from", "none", "--minutes", "0.1")
-			}
-			if n := bytes.Count(testfile.Read(t, out+"features.csv"), []byte(",Coat,")); n != labelled/2 {
-				t.Errorf("extract labels %d images as coats", n)
 			}
 		})
 	}

@@ -1,3 +1,5 @@
+//go:build layouts
+
 package testcluster_test
 
 import (
@@ -20,6 +22,7 @@ import (
 )
 
 // capped runs a command of either program in a folder, with 300 MB for its heap besides the 100 that Go's runtime maps and hardly touches.
+// The stacks that the C library gives to threads count too, so they are kept small.
 func capped(t *testing.T, folder string, stdin io.Reader, command string) (output string, code int) {
 	t.Helper()
 	args, program := strings.Fields(command), testcluster.Build(t).Worker
@@ -34,7 +37,7 @@ func capped(t *testing.T, folder string, stdin io.Reader, command string) (outpu
 			args[i] = filepath.Join(t.TempDir(), "out")
 		}
 	}
-	cmd := exec.CommandContext(testlimit.For(t, command), "sh", append([]string{"-c", `ulimit -d 400000 && exec "$@"`, "sh", program}, args...)...)
+	cmd := exec.CommandContext(testlimit.For(t, command), "sh", append([]string{"-c", `ulimit -s 256 && ulimit -d 400000 && exec "$@"`, "sh", program}, args...)...)
 	cmd.Dir, cmd.Stdin, cmd.Env = folder, stdin, append(os.Environ(), "GOMAXPROCS=2")
 	out, err := cmd.CombinedOutput()
 	if cmd.ProcessState == nil {

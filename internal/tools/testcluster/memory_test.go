@@ -1,4 +1,4 @@
-//go:build e2e && linux
+//go:build training && linux
 
 package testcluster_test
 

@@ -1,4 +1,4 @@
-//go:build e2e
+//go:build metrics
 
 package testcluster_test
 
@@ -6,7 +6,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"io"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -23,20 +22,6 @@ import (
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testlimit"
 )
-
-// get asks for a page and returns its status and text.
-func get(t *testing.T, url, token string) (int, string) {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	answer := ask(ctx, t, url, token)
-	defer answer.Body.Close()
-	text, err := io.ReadAll(answer.Body)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return answer.StatusCode, string(text)
-}
 
 // keep writes a scrape to the folder PUPIL_SCRAPES, if that is set, for deploy/prometheus/_check: the first one of a process as that
 // before, and the newest as that after.

@@ -1,4 +1,4 @@
-//go:build e2e
+//go:build exports
 
 package testcluster_test
 
@@ -10,28 +10,10 @@ import (
 	"slices"
 	"testing"
 
-	"pupil/internal/base/random"
 	"pupil/internal/novelty"
 	"pupil/internal/tools/testfile"
-	"pupil/storage/safetensors"
 	"pupil/worker/export"
-	"pupil/worker/student"
 )
-
-// detecting gives a student's own classifier a detector of random directions.
-func detecting(t *testing.T, m *student.Model) *novelty.Detector {
-	t.Helper()
-	r, features := random.New(random.PurposeTest, 31), make([]float32, 40*m.Network.Features())
-	for i := range features {
-		features[i] = float32(r.Float64())
-	}
-	d, f := novelty.Fit(features, nil, m.Network.Features()), &safetensors.File{Metadata: map[string]string{"student": m.Digest}}
-	d.Put(f)
-	if err := safetensors.Put(t.Context(), m.Folder, student.NoveltyFile, f); err != nil {
-		t.Fatal(err)
-	}
-	return d
-}
 
 // TestNoveltyInRuntimes: ONNX Runtime, LiteRT and OpenCV give the novelty that worker classify gives, as an output and as a class, in each precision.
 func TestNoveltyInRuntimes(t *testing.T) {

@@ -1,4 +1,4 @@
-//go:build e2e
+//go:build cluster
 
 package testcluster_test
 
@@ -76,22 +76,6 @@ func pageOf(t *testing.T, j *testcluster.Job) (base, token string) {
 		t.Fatalf("the page's address is %q", line)
 	}
 	return base, token
-}
-
-func ask(ctx context.Context, t *testing.T, url, token string) *http.Response {
-	t.Helper()
-	r, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if token != "" {
-		r.Header.Set("Authorization", "Bearer "+token)
-	}
-	answer, err := http.DefaultClient.Do(r)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return answer
 }
 
 // followSeries reads the stream until the curve has a step, and returns its steps.

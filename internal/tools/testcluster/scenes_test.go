@@ -1,58 +1,17 @@
-//go:build e2e
+//go:build training
 
 package testcluster_test
 
 import (
-	"fmt"
-	"image"
-	"image/color"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"pupil/coordinator/local"
-	"pupil/internal/base/random"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testmodel"
 )
-
-// writeShapes draws red discs and blue squares on noise: some with their masks or boxes in few, and others without in many.
-func writeShapes(t *testing.T, folder, task string, few, many int) {
-	const width, height, radius = 96, 64, 11
-	colours := []color.RGBA{{200, 60, 60, 255}, {60, 90, 220, 255}}
-	for i := range few + many {
-		r, frame := random.New(random.PurposeTest, uint64(i)), image.Rect(0, 0, width, height)
-		photo, mask, boxes := image.NewRGBA(frame), image.NewGray(frame), []byte{}
-		for k := range width * height {
-			photo.Set(k%width, k/width, color.Gray{uint8(100 + r.IntN(60))})
-		}
-		for column := range 3 {
-			class, x, y := (i+column)%2, 32*column+12+r.IntN(8), 12+r.IntN(40)
-			boxes = fmt.Appendf(boxes, "%d %g %g %g %g\n", class, float64(x)/width, float64(y)/height, 2.0*radius/width, 2.0*radius/height)
-			for k := range 4 * radius * radius {
-				if dx, dy := k%(2*radius)-radius, k/(2*radius)-radius; class == 1 || dx*dx+dy*dy < radius*radius {
-					photo.Set(x+dx, y+dy, colours[class])
-					mask.Set(x+dx, y+dy, color.Gray{uint8(class + 1)})
-				}
-			}
-		}
-		write := func(place, ending string, data []byte) {
-			testfile.Write(t, filepath.Join(folder, place, fmt.Sprint(i, ending)), data)
-		}
-		switch {
-		case i >= few:
-			write("many", ".png", testfile.PNG(t, photo))
-			continue
-		case task == "masks":
-			write("few/masks", ".png", testfile.PNG(t, mask))
-		default:
-			write("few/labels", ".txt", boxes)
-		}
-		write("few/images", ".png", testfile.PNG(t, photo))
-	}
-	testfile.Write(t, filepath.Join(folder, "few", "classes.txt"), []byte(map[string]string{"masks": "background\n"}[task]+"disc\nsquare\n"))
-}
 
 // TestMasksAndBoxes: a student learns either from annotations and guesses, and has the same weights from one worker, or from two with a resume.
 func TestMasksAndBoxes(t *testing.T) {

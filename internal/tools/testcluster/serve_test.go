@@ -1,13 +1,11 @@
-//go:build e2e
+//go:build browser
 
 package testcluster_test
 
 import (
-	"bufio"
 	"bytes"
 	"encoding/json"
 	"image/png"
-	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -24,36 +22,6 @@ import (
 func served(t *testing.T, args ...string) (url string, stop func()) {
 	t.Helper()
 	return servedBy(t, testcluster.Build(t).Worker, args...)
-}
-
-// servedBy is served for a certain build of the worker.
-func servedBy(t *testing.T, worker string, args ...string) (url string, stop func()) {
-	t.Helper()
-	cmd := exec.CommandContext(t.Context(), worker, append([]string{"serve", "--listen", "127.0.0.1:0"}, args...)...)
-	var messages bytes.Buffer
-	cmd.Stderr = &messages
-	out, err := cmd.StdoutPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	line, err := bufio.NewReader(out).ReadString('\n')
-	_, url, ok := strings.Cut(strings.TrimSpace(line), " on ")
-	if err != nil || !ok {
-		_, _ = io.Copy(io.Discard, out)
-		t.Fatalf("worker serve says %q: %v, %v\n%s", line, err, cmd.Wait(), messages.String())
-	}
-	return url, func() {
-		if err := cmd.Process.Signal(os.Interrupt); err != nil {
-			t.Error(err)
-		}
-		_, _ = io.Copy(io.Discard, out)
-		if err := cmd.Wait(); err != nil {
-			t.Errorf("worker serve ended with %v\n%s", err, messages.String())
-		}
-	}
 }
 
 // TestStudentOnAPage drops an image on the page of worker serve in Debian's Chromium.

@@ -1,8 +1,10 @@
-//go:build e2e
+//go:build browser
 
 package testcluster_test
 
 import (
+	"errors"
+	"fmt"
 	"image"
 	"os"
 	"os/exec"
@@ -85,14 +87,21 @@ func boxesStudio(t testing.TB, choices map[string]any, images string, classes []
 }
 
 // TestStudioBoxes plays a new user who brings drawn shapes in a folder for each of two classes, annotates some from their true labels, and trains a student.
+// The student is scored on images that the studio has never had.
 func TestStudioBoxes(t *testing.T) {
 	t.Parallel()
 	folder, truth := t.TempDir(), map[string][]target.Box{}
-	writeShapes(t, folder, "boxes", 33, 0)
+	const brought, unseen = 33, 20
+	writeShapes(t, folder, "boxes", brought+unseen, 0)
 	test, sorted := filepath.Join(folder, "few"), filepath.Join(folder, "shapes")
 	classes, labels := readBoxes(t, test)
-	for name, boxes := range labels {
-		testfile.Write(t, filepath.Join(sorted, boxes[0].Class, name), testfile.Read(t, filepath.Join(test, "images", name)))
+	for i := range brought { // these leave the test folder
+		name := fmt.Sprint(i, ".png")
+		boxes, file := labels[name], filepath.Join(test, "images", name)
+		testfile.Write(t, filepath.Join(sorted, boxes[0].Class, name), testfile.Read(t, file))
+		if err := errors.Join(os.Remove(file), os.Remove(filepath.Join(test, "labels", fmt.Sprint(i, ".txt")))); err != nil {
+			t.Fatal(err)
+		}
 		truth[boxes[0].Class+"-"+name] = boxes
 	}
 	project, page := boxesStudio(t, map[string]any{"minutes": 0.1, "overrides": map[string]string{

@@ -1,17 +1,11 @@
-//go:build e2e
+//go:build browser
 
 package testcluster_test
 
 import (
-	"archive/tar"
-	"bytes"
-	"crypto/sha256"
 	"fmt"
-	"io"
 	"maps"
 	"os"
-	"os/exec"
-	"path"
 	"path/filepath"
 	"slices"
 	"testing"
@@ -20,21 +14,6 @@ import (
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
 )
-
-// withHub is the environment before TestMain has cut it off from the Hugging Face hub.
-var withHub = os.Environ()
-
-// download puts models into the cache ahead of a command that would give up on a slow hub.
-func download(t testing.TB, models ...stock.Model) {
-	t.Helper()
-	for _, model := range models {
-		cmd := exec.CommandContext(t.Context(), testcluster.Build(t).Worker, "inspect", model.Address())
-		cmd.Env = withHub
-		if out, err := cmd.CombinedOutput(); err != nil {
-			t.Fatalf("%v\n%s", err, out)
-		}
-	}
-}
 
 // TestStudioWithTeacher plays a user who has only unlabelled images, with the real DINOv2 and SigLIP. They are some of the example's clothes, or with
 // PICTURES=FOLDER those of a folder with a subfolder for each class. With SHOTS it also trains a student, for its screenshots.
@@ -77,33 +56,6 @@ func TestStudioWithTeacher(t *testing.T) {
 		t.Errorf("words sort %.1f%% correctly, and %.0f%% of a search's first images fit", 100*worded.Accuracy, 100*worded.Found)
 	}
 	page.close()
-}
-
-// makeUnlabelled writes images under names that reveal nothing, and returns their classes.
-func makeUnlabelled(t testing.TB, heap string) map[string]string {
-	t.Helper()
-	truth := map[string]string{}
-	add := func(file string, data []byte) {
-		name := fmt.Sprintf("%.6x%s", sha256.Sum256([]byte(file)), path.Ext(file))
-		testfile.Write(t, filepath.Join(heap, name), data)
-		truth[name] = path.Base(path.Dir(file))
-	}
-	if folder := os.Getenv("PICTURES"); folder != "" {
-		files, _ := filepath.Glob(filepath.Join(folder, "*", "*"))
-		for _, file := range files {
-			add(file[len(folder):], testfile.Read(t, file))
-		}
-		return truth
-	}
-	wanted := map[string]int{"Bag": 24, "Sneaker": 24, "Trouser": 24}
-	shard := tar.NewReader(bytes.NewReader(testfile.Read(t, filepath.Join(testcluster.Root(), "deploy/examples/fashion-mnist/test/shard-00000.tar"))))
-	for h, err := shard.Next(); err == nil; h, err = shard.Next() {
-		if wanted[path.Dir(h.Name)]--; wanted[path.Dir(h.Name)] >= 0 {
-			data, _ := io.ReadAll(shard) // from memory
-			add(h.Name, data)
-		}
-	}
-	return truth
 }
 
 // plant labels all images outside of the studio, five of them wrongly, and returns the names of these.

@@ -1,4 +1,4 @@
-//go:build e2e
+//go:build browser
 
 package testcluster_test
 
@@ -6,8 +6,6 @@ import (
 	"archive/zip"
 	"errors"
 	"fmt"
-	"image"
-	"image/color"
 	"os"
 	"path/filepath"
 	"slices"
@@ -15,7 +13,6 @@ import (
 	"syscall"
 	"testing"
 
-	"pupil/internal/base/random"
 	"pupil/internal/base/system"
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testcluster"
@@ -177,24 +174,4 @@ func sums(t *testing.T, folder string) []string {
 		t.Fatal(err)
 	}
 	return out
-}
-
-// stripes draws an image of stripes that go down or across, with noise of its own.
-func stripes(t *testing.T, path string, down bool, n uint64) {
-	t.Helper()
-	const size = 32
-	r := random.New(random.PurposeTest, 27, n)
-	width, shift := 3+r.IntN(4), r.IntN(8)
-	m := image.NewRGBA(image.Rect(0, 0, size, size))
-	for y := range size {
-		for x := range size {
-			at := y
-			if down {
-				at = x
-			}
-			v := 60 + 120*((at+shift)/width%2) + r.IntN(50)
-			m.SetRGBA(x, y, color.RGBA{uint8(v), uint8(v * 3 / 4), uint8(r.IntN(90)), 255})
-		}
-	}
-	testfile.Write(t, path, testfile.PNG(t, m))
 }

@@ -1,43 +1,16 @@
-//go:build e2e
+//go:build training
 
 package testcluster_test
 
 import (
-	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"strings"
 	"testing"
 
 	"pupil/coordinator/local"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
 )
-
-// labelClothes writes tags.csv and height.csv for the images in a folder of clothes. The height is that at which they are worn.
-func labelClothes(t *testing.T, folder string) {
-	kinds := []struct{ tags, height string }{
-		{"top", "130"},
-		{"long", "55"},
-		{"top;sleeves", "130"},
-		{"top;long", "100"},
-		{"top;sleeves", "120"},
-		{"shoe", "2,5"},
-		{"top;sleeves", "130"},
-		{"shoe", "4"},
-		{"", "90"},
-		{"shoe", "8"},
-	}
-	files, _ := filepath.Glob(filepath.Join(folder, "*", "*"))
-	tags, heights := []byte("file,tags\n"), []byte("file;height\n")
-	for _, file := range files {
-		kind, name := kinds[filepath.Base(filepath.Dir(file))[0]-'0'], filepath.Base(file)
-		tags, heights = fmt.Appendf(tags, "%s,%s\n", name, kind.tags), fmt.Appendf(heights, "%s;%s\n", name, kind.height)
-	}
-	testfile.Write(t, filepath.Join(folder, "..", "tags.csv"), tags)
-	testfile.Write(t, filepath.Join(folder, "..", "height.csv"), heights)
-}
 
 // TestTagsAndNumbers: a student of either task beats guessing, and has the same weights from one worker, or from two with a resume within the refit.
 func TestTagsAndNumbers(t *testing.T) {
@@ -68,19 +41,6 @@ func TestTagsAndNumbers(t *testing.T) {
 
 		sameWithTwoWorkers(t, one, run)
 	}
-}
-
-// runIn runs a program in a folder, and returns its standard output.
-func runIn(t *testing.T, folder, program, args string) []byte {
-	t.Helper()
-	var said strings.Builder
-	cmd := exec.CommandContext(t.Context(), program, strings.Fields(args)...)
-	cmd.Dir, cmd.Stderr = folder, &said
-	out, err := cmd.Output()
-	if err != nil {
-		t.Fatalf("%s: %v\n%s", args, err, &said)
-	}
-	return out
 }
 
 // sameWithTwoWorkers runs a job of 80 steps again with two workers, and then its last steps once more, from the checkpoint before.

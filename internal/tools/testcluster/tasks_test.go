@@ -1,4 +1,4 @@
-//go:build e2e
+//go:build integration
 
 package testcluster_test
 
@@ -39,7 +39,7 @@ func init() { tasks.All = append(tasks.All, tasktest.Position{}) }`))
 	testfile.Write(t, filepath.Join(folder, "overlay.json"), overlay)
 	testcluster.Build(t) // which compiles all but the mains
 	cmd := exec.CommandContext(t.Context(), "go", "build", "-overlay", filepath.Join(folder, "overlay.json"), "-o", folder, "-ldflags", "-s -w", "./coordinator", "./worker")
-	cmd.Dir, cmd.Env = testcluster.Root(), append(cmd.Environ(), "CGO_ENABLED=0")
+	cmd.Dir = testcluster.Root()
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}

@@ -1,6 +1,8 @@
 // Package testcluster runs the real binaries for tests: it builds them once for a test process and starts jobs with
 // them, as a user would.
 //
+// A test file's build tag names its suite, such as "cluster" for `make test-cluster`. What several suites need is in the files *_helpers_test.go.
+//
 // Its tests that measure processes, keep to a schedule or set the environment of their own process run one at a time. The others call
 // t.Parallel.
 package testcluster
@@ -92,7 +94,7 @@ func buildFrom(tree, dir, version string) error {
 	}
 	cmd := exec.Command("go", "build", "-o", dir+string(filepath.Separator), "-ldflags", flags, "./coordinator", "./worker")
 	cmd.Dir = tree
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOGC=400") // the compiler is faster with more memory
+	cmd.Env = append(os.Environ(), "GOGC=400") // the compiler is faster with more memory
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("build the binaries: %w\n%s", err, out)
 	}

@@ -1,55 +1,16 @@
-//go:build e2e
+//go:build upgrades
 
 package testcluster_test
 
 import (
-	"context"
-	"fmt"
-	"maps"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
-	"time"
 
 	"pupil/internal/tools/testcluster"
-	"pupil/internal/tools/testfile"
-	"pupil/internal/tools/testlimit"
-	"pupil/storage/safetensors"
 )
-
-// quiet is the SHA-256 of the weights of the demo with some settings, from a run that nothing disturbs. Each is made once.
-func quiet(t *testing.T, settings ...string) string {
-	t.Helper()
-	quietRuns.Lock()
-	defer quietRuns.Unlock()
-	key := strings.Join(settings, " ")
-	if quietRuns.weights[key] == "" {
-		s := testcluster.Run(t, demo, append(settings, "--set", "evaluate.bank=1", "--set", "evaluate.baselines=false", "--workers", "1", "--storage", t.TempDir()+"/run")...)
-		quietRuns.weights[key] = s.WeightsSHA256
-	}
-	return quietRuns.weights[key]
-}
-
-var quietRuns = struct {
-	sync.Mutex
-	weights map[string]string
-}{weights: map[string]string{}}
-
-// upgrade is a cluster whose processes are replaced by those of another build while a run continues.
-type upgrade struct {
-	*testcluster.Cluster
-	t       *testing.T
-	workers map[string]*testcluster.Process
-}
-
-// endless is a job that no test sees the end of.
-var endless = []string{
-	"--set", "steps=100000", "--set", "batch=32", "--set", "student.width=0.25", "--set", "dataset.test=",
-	"--set", "checkpoint.every=5", "--set", "checkpoint.keep_every=5",
-}
 
 func startUpgrade(t *testing.T, b testcluster.Binaries) *upgrade {
 	t.Helper()
@@ -61,48 +22,6 @@ func startUpgrade(t *testing.T, b testcluster.Binaries) *upgrade {
 	u.JSON(&run, append([]string{"submit", demo, "--run", "one", "--workers", "2"}, endless...)...)
 	u.goesOn("at its beginning")
 	return u
-}
-
-// coordinators replaces them one by one, the leader last.
-func (u *upgrade) coordinators(b testcluster.Binaries) {
-	u.t.Helper()
-	u.Use(b)
-	var s status
-	u.JSON(&s, "status")
-	leader := slices.IndexFunc(u.Nodes, func(n *testcluster.Process) bool { return n.Name == s.Leader })
-	for i := range u.Nodes {
-		n := (leader + 1 + i) % len(u.Nodes)
-		terminate(u.t, u.Nodes[n])
-		u.StartNode(n)
-		u.goesOn("after coordinator " + u.Nodes[n].Name)
-	}
-}
-
-// worker replaces one.
-func (u *upgrade) worker(id string, b testcluster.Binaries) {
-	u.t.Helper()
-	u.Use(b)
-	terminate(u.t, u.workers[id])
-	u.workers[id] = u.StartWorker(id)
-	u.goesOn("after worker " + id)
-}
-
-// goesOn wants two workers to work on the run, and steps of theirs.
-func (u *upgrade) goesOn(when string) {
-	u.t.Helper()
-	from, generation := 0, -1
-	s := until(u.t, u.Cluster, func(s status) bool {
-		if len(s.Runs) != 1 || s.Runs[0].Phase != "running" && s.Runs[0].Phase != "waiting" {
-			return len(s.Runs) > 0
-		}
-		if r := s.Runs[0]; len(r.Workers) != 2 || r.Generation != generation {
-			from, generation = r.Step, r.Generation
-		}
-		return len(s.Runs[0].Workers) == 2 && s.Runs[0].Step >= from+3
-	})
-	if r := s.Runs[0]; r.Phase != "running" {
-		u.t.Fatalf("%s the run is %s: %s", when, r.Phase, r.Reason)
-	}
 }
 
 // TestRollingUpgrade replaces a release's programs by this tree's while a run continues, so that workers of both meet coordinators of both; with
@@ -154,47 +73,6 @@ func rollingUpgrade(t *testing.T, before testcluster.Binaries) {
 			u.Do("cancel", "one") // it has shown what it can
 			asUndisturbed(t, next, filepath.Join(u.Folder, "runs", "one"), steps[len(steps)-1])
 		})
-	}
-}
-
-// asUndisturbed wants a checkpoint of endless to have the same parts as that of one worker alone.
-func asUndisturbed(t *testing.T, b testcluster.Binaries, run string, step int) {
-	t.Helper()
-	alone := filepath.Join(t.TempDir(), "run")
-	b.Start(t, testcluster.Root(), demo, append(endless, "--workers", "1", "--storage", alone)...)
-	folder := ""
-	for at := 5; at <= step; at += 5 {
-		folder = filepath.Join("checkpoints", fmt.Sprintf("%08d", at))
-		limit := testlimit.For(t, folder+" of the run alone")
-		for _, err := os.Stat(filepath.Join(alone, folder, "manifest.json")); err != nil; _, err = os.Stat(filepath.Join(alone, folder, "manifest.json")) {
-			select {
-			case <-limit.Done():
-				t.Fatal(context.Cause(limit))
-			case <-time.After(10 * time.Millisecond):
-			}
-		}
-	}
-	parts := func(run string) map[string]string { // digests of the tensors, by the part's name
-		files, err := filepath.Glob(filepath.Join(run, folder, "*.safetensors"))
-		if err != nil || len(files) == 0 {
-			t.Fatalf("%s in %s: %d parts, error %v", folder, run, len(files), err)
-		}
-		digests := map[string]string{}
-		for _, path := range files {
-			data := testfile.Read(t, path)
-			f, err := safetensors.Decode(data)
-			if err != nil {
-				t.Fatal(err)
-			}
-			name, _, _ := strings.Cut(filepath.Base(path), "-")
-			if digests[name], err = safetensors.Digest(f); err != nil {
-				t.Fatal(err)
-			}
-		}
-		return digests
-	}
-	if got, want := parts(run), parts(alone); !maps.Equal(got, want) {
-		t.Errorf("step %d has the parts %q; an undisturbed run has %q", step, got, want)
 	}
 }
 

@@ -9,9 +9,8 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
-	"strconv"
 	"strings"
+	"syscall"
 	"testing"
 
 	"pupil/internal/kernel"
@@ -22,27 +21,10 @@ import (
 func TestMain(m *testing.M) {
 	os.Setenv("HF_HUB_OFFLINE", "1") // tests that need a Hugging Face hub bring their own
 	os.Setenv("HF_HUB_CACHE", filepath.Join(testcluster.Root(), "no-hub"))
+	os.Unsetenv("GOGC") // the programs get the memory that they have for users
 	code := m.Run()
 	testcluster.Clean()
 	os.Exit(code)
-}
-
-// demo is the job that most tests run. `make demo` has another; see TestInstalled.
-const demo = "deploy/examples/fashion.yaml"
-
-// shortened is that job with few steps, of 64 images in 8 lanes. Its epoch has 93 steps; the tests that stop do so in
-// the middle of one. It leaves no classifier and measures no baselines, since either takes longer than the steps.
-func shortened(steps int) []string {
-	return []string{
-		"--set", "steps=" + strconv.Itoa(steps), "--set", "batch=64", "--set", "student.width=0.25",
-		"--set", "dataset.test=", "--set", "checkpoint.every=5", "--set", "evaluate.bank=1", "--set", "evaluate.baselines=false",
-	}
-}
-
-// short are the arguments of a shortened run in a folder of its own.
-func short(t *testing.T, steps int, more ...string) []string {
-	t.Helper()
-	return append(append(shortened(steps), "--storage", filepath.Join(t.TempDir(), "run")), more...)
 }
 
 var update = flag.Bool("update", false, "write what the tests find into testdata")
@@ -50,8 +32,8 @@ var update = flag.Bool("update", false, "write what the tests find into testdata
 // known are the weights that TestJob trains, by the class of the kernels: these give different last bits.
 const known = "testdata/weights.json"
 
-// TestJob runs fashion.yaml, shortened, with two workers. Its weights are known to the last bit: they are a function of the job,
-// the data and the code alone. A change that gives others gives every user's job others.
+// TestJob runs fashion.yaml, shortened, with two workers, and kills one. The weights are known to the last bit: they are a
+// function of the job, the data and the code alone. A change that gives others gives every user's job others.
 func TestJob(t *testing.T) {
 	data, err := os.ReadFile(known)
 	if err != nil {
@@ -59,7 +41,17 @@ func TestJob(t *testing.T) {
 	}
 	weights := map[string]string{}
 	testfile.JSON(t, data, &weights)
-	s := testcluster.Run(t, demo, short(t, 12, "--workers", "2", "--set", "evaluate.baselines=true")...)
+	job := testcluster.Start(t, demo, short(t, 12, "--workers", "2", "--set", "evaluate.baselines=true")...)
+	pid := workerPID(t, job, "worker-1 started")
+	waitForStep(t, job, 1)
+	if err := syscall.Kill(pid, syscall.SIGKILL); err != nil {
+		t.Fatal(err)
+	}
+	s, messages, code := job.Wait(t)
+	if code != 0 {
+		t.Fatalf("exit code %d\n%s", code, messages)
+	}
+	expect(t, messages, `worker-1: .*killed by signal 9`, `generation 2: `)
 	if *update {
 		weights[kernel.Class()] = s.WeightsSHA256
 		if data, err = json.MarshalIndent(weights, "", "\t"); err == nil {
@@ -143,14 +135,5 @@ func TestWrongUse(t *testing.T) {
 				t.Errorf("there is a run folder: %v", err)
 			}
 		})
-	}
-}
-
-func expect(t *testing.T, messages string, patterns ...string) {
-	t.Helper()
-	for _, pattern := range patterns {
-		if !regexp.MustCompile(pattern).MatchString(messages) {
-			t.Errorf("no line matches %q in:\n%s", pattern, messages)
-		}
 	}
 }

@@ -61,10 +61,10 @@ func (p program) fetch() (string, error) {
 
 func (p program) build() (string, error) {
 	folder, err := Cached(p.name+"-"+p.version, []string{p.name}, func(into string) error {
-		cmd := exec.Command("nice", "-n", "19", "go", "install", "-gcflags=all=-l -dwarf=false", "-gcflags=std=-dwarf=false",
+		cmd := exec.Command("nice", "-n", "19", "go", "install", "-gcflags=all=-l -dwarf=false", "-gcflags=std=",
 			"-ldflags", "-s -w", p.module+"@"+p.version)
-		// With the Makefile's flags, the standard library is compiled already. The rest compiles a third faster without inlining.
-		cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOGC=400", "GOBIN="+into, "GOFLAGS=-trimpath")
+		// The standard library is compiled already. The rest compiles a third faster without inlining.
+		cmd.Env = append(os.Environ(), "GOGC=400", "GOBIN="+into, "GOFLAGS=")
 		if out, err := cmd.CombinedOutput(); err != nil {
 			return fmt.Errorf("build %s %s: %w\n%s", p.name, p.version, err, out)
 		}

@@ -1,0 +1,6 @@
+//go:build !sweeps
+
+package testsweep
+
+// Full says whether tests try all their cases.
+const Full = false

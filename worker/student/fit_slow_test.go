@@ -1,0 +1,43 @@
+//go:build slow && !race
+
+package student_test
+
+import (
+	"testing"
+
+	"pupil/worker/student"
+)
+
+func TestFitIsJudgedByNewImages(t *testing.T) {
+	m := fruitRun(t)
+	c := student.FitConfig{Probe: student.DefaultProbeConfig(), Holdout: 0.25}
+	c.Probe.C = 0
+	all := []string{"apple", "banana", "grape", "lime"}
+
+	// The student was trained on all of these, so the held-out images of its job judge, 19 of which are none of them.
+	trained, classes := fruits(t, m, 0, all...)
+	fit, err := m.Fit(t.Context(), trained, classes, c)
+	if err != nil || fit.Seen == nil || *fit.Seen != 32 || fit.From != student.HeldFromRun || len(fit.Held.Labels) != 19 || fit.Rival != nil || fit.C == 0 {
+		t.Fatalf("%+v, %v", fit, err)
+	}
+	if right := student.Right(fit.Guesses, fit.Held, classes); right != 18 { // a lime lies among the grapes
+		t.Errorf("%d of 19 are right", right)
+	}
+	if err := fit.Head.Save(t.Context(), m.Folder, student.HeadFile); err != nil {
+		t.Fatal(err)
+	}
+
+	// Of new images a quarter judges, and the head that is there has not seen them.
+	fresh, _ := fruits(t, m, 200, all...)
+	fit, err = m.Fit(t.Context(), fresh, classes, c)
+	if err != nil || *fit.Seen != 0 || fit.From != student.HeldFromImages || len(fit.Held.Labels) != 8 || fit.Rival == nil ||
+		*fit.Rival != (student.Rivalled{Present: 1, New: 1, Images: 8}) {
+		t.Fatalf("%+v, %v", fit, err)
+	}
+
+	// Without a share to hold out nothing is judged.
+	fit, err = m.Fit(t.Context(), trained, classes, student.FitConfig{Probe: c.Probe})
+	if err != nil || fit.From != "" || fit.Guesses != nil || fit.Rival != nil || fit.Rival.Better() {
+		t.Errorf("%+v, %v", fit, err)
+	}
+}
