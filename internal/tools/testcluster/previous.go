@@ -19,6 +19,7 @@ var Released = []string{
 	"77ab16e6892efe2b65c5d94d3f3ea90e9c49c182",
 	"5ac5353c79d5b9c8f56e1574cd12975221d671fd",
 	"4115c1dccb47f138f23a60459bf703dfe4a28dd7",
+	"0e08a69fff94750d92826f217119ff73a3705c21",
 }
 
 // EachPrevious runs a subtest with the binaries of the oldest and of the newest release, with PUPIL_SOAK set of each release, or of the

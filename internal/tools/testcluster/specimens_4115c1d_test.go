@@ -30,20 +30,26 @@ func TestSpecimensOfNewTeachers(t *testing.T) {
 		"filed":         "batch=16 student.size=32",
 		"words":         "batch=8 student.architecture=resnet20 student.width=0.125 student.decoder=4 student.size=32 student.resize=32",
 	} {
-		var then, now testcluster.Summary
-		testfile.JSON(t, testfile.Read(t, filepath.Join(more, run, "summary.json")), &then)
-		for _, name := range []string{"checkpoints/00000030", "student", "summary.json", "trained.json"} {
-			if err := os.RemoveAll(filepath.Join(more, run, name)); err != nil {
-				t.Fatal(err)
-			}
+		trainResumes(t, b, more, run, common+keys)
+	}
+}
+
+// trainResumes takes a folder of train back to before step 30, and resumes it with some job keys to the weights that it had.
+func trainResumes(t *testing.T, b testcluster.Binaries, more, run, keys string) {
+	t.Helper()
+	var then, now testcluster.Summary
+	testfile.JSON(t, testfile.Read(t, filepath.Join(more, run, "summary.json")), &then)
+	for _, name := range []string{"checkpoints/00000030", "student", "summary.json", "trained.json"} {
+		if err := os.RemoveAll(filepath.Join(more, run, name)); err != nil {
+			t.Fatal(err)
 		}
-		command := []string{"coordinator", "run", run + "/job/job.yaml", "--storage", run, "--resume", "--json"}
-		for key := range strings.FieldsSeq(common + keys) {
-			command = append(command, "--set", key)
-		}
-		if testfile.JSON(t, in(t, b, more, command...), &now); now.WeightsSHA256 != then.WeightsSHA256 {
-			t.Errorf("%s resumes to the weights %s, and had %s", run, now.WeightsSHA256, then.WeightsSHA256)
-		}
+	}
+	command := []string{"coordinator", "run", run + "/job/job.yaml", "--storage", run, "--resume", "--json"}
+	for key := range strings.FieldsSeq(keys) {
+		command = append(command, "--set", key)
+	}
+	if testfile.JSON(t, in(t, b, more, command...), &now); now.WeightsSHA256 != then.WeightsSHA256 {
+		t.Errorf("%s resumes to the weights %s, and had %s", run, now.WeightsSHA256, then.WeightsSHA256)
 	}
 }
 

@@ -104,6 +104,25 @@ var releases = map[string]struct {
 			"studio.json":        {"worker", "predict", "more/studio/training-1/run/student", "more/new", "--json"},
 		},
 	},
+	"0e08a69": {
+		job: "student: { architecture: onnx, init: more/shrunk/job/start, size: 32 }\nteacher: { model: more/onnx, once: true }\n" +
+			"optimizer: { name: adamw, learning_rate: 0.01, relative: true }\nevaluate: { quick: true, brief: true }\ncheckpoint: { every: 4, keep: 2 }\n",
+		questions: map[string][]string{
+			"onnx.json":               {"worker", "predict", "more/onnx", "more/new", "--json"},
+			"shrunk.json":             {"worker", "predict", "more/shrunk/student", "more/new", "--json"},
+			"teacher-head.json":       {"worker", "predict", "more/shrunk/student", "more/new", "--head", "more/shrunk/teacher-head.safetensors", "--json"},
+			"shrunk-exported.json":    {"worker", "predict", "more/shrunk/exported.onnx", "more/new", "--json"},
+			"integer.json":            {"worker", "predict", "more/integer/student", "more/new", "--json"},
+			"chip.json":               {"worker", "predict", "more/chip/student", "more/new/scene.png", "--threshold", "0.02", "--json"},
+			"boxes.json":              {"worker", "predict", "more/boxes/run/student", "more/new", "--json"},
+			"boxes-exported.json":     {"worker", "predict", "more/boxes/exported.safetensors", "more/new", "--json"},
+			"people.json":             {"worker", "identify", "more/faces/teacher", "more/faces/party.png", "--gallery", "more/faces/people.gallery", "--json"},
+			"face-student.json":       {"worker", "identify", "more/faces/trained/student", "more/faces/party.png", "--gallery", "more/faces/people.gallery", "--json"},
+			"face-exported.json":      {"worker", "identify", "more/faces/exported.safetensors", "more/faces/party.png", "--gallery", "more/faces/people.gallery", "--json"},
+			"face-head.json":          {"worker", "predict", "more/faces/trained/student", "more/faces/people/bo", "--head", "more/faces/head.safetensors", "--face-finder", "more/faces/finder.onnx", "--json"},
+			"face-head-exported.json": {"worker", "predict", "more/faces/exported.safetensors", "more/faces/people/bo", "--face-finder", "more/faces/finder.onnx", "--json"},
+		},
+	},
 }
 
 // identifyParty is the command that names the faces of a drawn party, with a model and a gallery of 4115c1d.
