@@ -14,6 +14,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"testing"
 	"time"
 
@@ -236,6 +237,9 @@ func archive(t *testing.T, folder string, args ...string) {
 func sameAnswer(t *testing.T, folder, name string, now []byte) {
 	t.Helper()
 	then := testfile.Read(t, filepath.Join(folder, "answers", name))
+	if name == "runs.json" { // the specimen has the coordinator's state, but not the storage in which list measures each run
+		then = regexp.MustCompile(`,\s*"(upload_)?bytes": \d+`).ReplaceAll(then, nil)
+	}
 	same(t, name, then, now)
 }
 
