@@ -2,6 +2,7 @@ package main
 
 import (
 	"errors"
+	"fmt"
 	"regexp"
 	"strconv"
 	"strings"
@@ -10,12 +11,14 @@ import (
 	"github.com/spf13/pflag"
 
 	"pupil/coordinator/newjob"
+	"pupil/internal/app/shrinker"
 )
 
 func addChipFlags(flags *pflag.FlagSet, c *newjob.Config) {
 	flags.BoolVar(&c.Integer, "integer", false, "train a student that runs in int8 from input to output, for a microcontroller or an NPU")
 	flags.Var((*memoryFlag)(&c.Flash), "flash", "cut the student until its model.tflite has at most this size, e.g. 500kB or 1MiB; implies --integer")
 	flags.Var((*memoryFlag)(&c.RAM), "ram", "cut the student and its input until its arena in TFLite Micro has at most this size, e.g. 256kB; implies --integer")
+	flags.StringVar(&c.Chip, "chip", "", "count the memory of a chip's optimised kernels against --ram: "+shrinker.ESP32S3+" (default: the reference kernels)")
 }
 
 // memoryFlag is the value of --flash or --ram, in bytes.
@@ -45,7 +48,14 @@ func (f *memoryFlag) Set(text string) error {
 
 // checkChip refuses the flags that contradict --flash and --ram.
 func checkChip(cmd *cobra.Command, c *newjob.Config) error {
+	if strings.EqualFold(strings.ReplaceAll(c.Chip, "-", ""), "esp32s3") { // as ESP-IDF spells it
+		c.Chip = shrinker.ESP32S3
+	}
 	switch {
+	case c.Chip != "" && c.Chip != shrinker.ESP32S3:
+		return fmt.Errorf("--chip is %q, but only the kernels of %s are known; for another chip, leave it out and give --ram a margin", c.Chip, shrinker.ESP32S3)
+	case c.Chip != "" && c.RAM == 0:
+		return errors.New("--chip says how --ram is counted; add a limit, such as --ram 256kB")
 	case c.Flash == 0 && c.RAM == 0:
 	case !c.Integer && cmd.Flags().Changed("integer"):
 		return errors.New("--flash and --ram limit an integer network; leave out --integer=false, or use --max-mb")

@@ -16,6 +16,8 @@ func TestShrinkRefusals(t *testing.T) {
 		"--teacher m.npy --shrink auto":        "needs a network",
 		"--teacher m --shrink 0.5 --small":     "leave out --small",
 		"--teacher m --shrink 0.5 --task tags": "keeps the teacher's outputs",
+		"--chip ESP32S3":                       "add a limit",
+		"--chip rp2040 --ram 1MB":              "only the kernels of esp32-s3",
 		"--teacher m --shrink 0.5 --ram 1MB":   "use --integer",
 		"--flash 500":                          "such as 500kB",
 		"--flash 1MB --small":                  "leave out --small",

@@ -156,7 +156,7 @@ func costText(cost *wire.Cost) string {
 		return ""
 	}
 	if cost.Flash > 0 { // the time of the interpreter here says nothing about a chip
-		return fmt.Sprintf("  in integers, with %d kB of flash and %d kB of RAM", (cost.Flash+999)/1000, (cost.RAM+999)/1000)
+		return fmt.Sprintf("  in integers, with %d kB of flash and %d kB of RAM for the reference kernels", (cost.Flash+999)/1000, (cost.RAM+999)/1000)
 	}
 	text := fmt.Sprintf("  %s MB  %s ms per image", figure(cost.Megabytes), figure(cost.Milliseconds))
 	if cost.Int8 {

@@ -36,6 +36,7 @@ func exportCommand() *cobra.Command {
 			"For tags, the output scores replaces probabilities, and the metadata has each tag's threshold. For a number, the\n" +
 			"outputs are value and range. Neither works with --for photoprism or --novelty class.\n\n" +
 			"For masks and boxes, the model takes whole images at one shape: that of the student's usual images, or --shape.\n" +
+			"The file scales that input to the size that the student has learned, unless it has only integers.\n" +
 			"Images of other proportions get squashed, and so get other answers than from predict. That does not happen\n" +
 			"in a web page, or with --shape any, which OpenCV and TensorFlow Lite lack.\n" +
 			"Masks are each pixel's probabilities. Boxes are decoded, with scores and classes; OpenCV cannot do that.\n\n" +
@@ -57,7 +58,7 @@ func exportCommand() *cobra.Command {
 		Args: config.Args(1, "a student's folder"),
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			f := cmd.Flags()
-			o.Fold, o.Threshold, o.Resized = given(cmd, "fold", f.GetBool), given(cmd, "threshold", f.GetFloat64), f.Changed("size")
+			o.Fold, o.Threshold = given(cmd, "fold", f.GetBool), given(cmd, "threshold", f.GetFloat64)
 			if !f.Changed("precision") {
 				o.Precision = ""
 			}
@@ -95,8 +96,9 @@ func exportCommand() *cobra.Command {
 	config.Alias(f, "pictures", "images")
 	f.StringArrayVar(&o.Rename, "rename", nil, `rename a class in the exported file: OLD=NEW, or JSON {"OLD": "NEW", ...} (repeatable)`)
 	f.StringVar(&o.Novelty, "novelty", "", "detect images of none of the classes, with an extra output or an extra class: output or class (default: off)")
-	f.StringVar(&o.Shape, "shape", "", "input of a model for masks or boxes, as WIDTHxHEIGHT in multiples of 32, or for ONNX also any\n"+
+	f.StringVar(&o.Shape, "shape", "", "input of a model for masks or boxes, as WIDTHxHEIGHT, or for ONNX also any\n"+
 		"(default: that of the student's usual images; for browser, any)")
+	f.StringVar(&o.Name, "name", "", "with --for micro, the name of the files and the prefix in C, so that one program can have several networks (default: model)")
 	f.Float64("threshold", 0, "lowest score of the boxes that the model gives (default: each class's own)")
 	f.BoolVar(&asJSON, "json", false, "print JSON")
 	labels.Add(f)

@@ -36,11 +36,27 @@ func TestExportMaps(t *testing.T) {
 	}
 }
 
+// Whatever a file takes, its network gets the scale that it has learned, or that of --size.
+func TestExportKeepsTheScale(t *testing.T) {
+	s, file := testmaps.New(t, "boxes", "resnet18"), filepath.Join(t.TempDir(), "model.tflite")
+	for flags, want := range map[string][4]int{
+		"--shape 1280x720": {1280, 720, 128, 64}, "--shape 300x300 --size 128": {300, 300, 128, 128}, "--shape 64x128": {64, 128},
+	} {
+		got := exportOf(t, append(strings.Fields(flags), s.Folder, "--for", "tflite", "--out", file)...)
+		if [4]int{got.Width, got.Height, got.ScaledWidth, got.ScaledHeight} != want {
+			t.Errorf("%s: %+v", flags, got)
+		}
+	}
+	images := album(t, map[string][]byte{"a.png": s.PNG})
+	hasAll(t, output(t, exportCommand(), s.Folder, "--for", "tflite", "--out", file), "choose another --shape\n")
+	hasAll(t, output(t, exportCommand(), s.Folder, "--for", "micro", "--images", images, "--shape", "192x128", "--out", t.TempDir()), "2.0 times as large", "--shape 96x64")
+}
+
 func TestExportMapsRefuses(t *testing.T) {
 	s, file := testmaps.New(t, "boxes", "mobilenet_v3_small"), filepath.Join(t.TempDir(), "s.onnx")
 	for args, want := range map[string]string{
 		"--for opencv": "suppresses", "--for photoprism": "need classes", "--head none": "do not apply", "--novelty output": "do not apply",
-		"--shape 100x64": "multiples of 32", "--shape 64": "WIDTHxHEIGHT", "--shape 64x4096": "up to", "--shape 64x64 --size 64": "either", "--size 2000": "--shape",
+		"--shape 100x64 --for onnxruntime --precision integer": "give --shape 96x64", "--shape 64": "WIDTHxHEIGHT", "--shape 64x5000": "up to", "--size 2000": "--shape",
 		"--threshold 1": "below 1", "--for opencv --shape any": "one shape",
 	} {
 		if _, _, err := perform(exportCommand(), nil, append(strings.Fields(args), s.Folder, "--out", file)...); err == nil || !strings.Contains(err.Error(), want) {

@@ -55,6 +55,8 @@ type Config struct {
 	Flash   int  `json:",omitempty"` // bytes that its model.tflite may have; 0: any number
 	RAM     int  `json:",omitempty"` // bytes of its arena in TFLite Micro; likewise
 
+	Chip string `json:",omitempty"` // whose kernels that arena is for: esp32-s3, or "" for the reference kernels
+
 	Name      string // of the job; "": that of the Folder
 	Inclusive bool   // the run follows at once on this machine, and Minutes also cover Make, downloads aside
 

@@ -34,7 +34,7 @@ func (p planner) cutToBudget(ctx context.Context, d draft) (*recipe.Model, error
 		return nil, err
 	}
 	w, whole := d.requirements(), d.student.start
-	chip := shrinker.Chip{Flash: p.Flash, RAM: p.RAM, Task: d.survey.task, Logits: d.split.classes, Stride: recipe.BudgetStride}
+	chip := shrinker.Chip{Name: p.Chip, Flash: p.Flash, RAM: p.RAM, Task: d.survey.task, Logits: d.split.classes, Stride: recipe.BudgetStride}
 	if chip.Side, chip.Aspect = w.LargestInput(); !w.Supervised() && w.Teacher != nil { // the student learns the teacher's classes, if there are any
 		chip.Logits = make([]string, w.Teacher.Outputs)
 	}
@@ -57,5 +57,8 @@ func (p planner) cutToBudget(ctx context.Context, d draft) (*recipe.Model, error
 	start.Tuned, start.Pyramid, start.Licence = true, fitted.Pyramid, whole.Licence
 	p.notice(fmt.Sprintf("the student is %s, cut to %.0f%% of its weights; at %d pixels it takes %d kB of flash and %d kB of RAM",
 		whole.Architecture, 100*fitted.Share, start.Size, (fitted.Flash+999)/1000, (fitted.RAM+999)/1000))
+	if p.RAM > 0 && fitted.ESP32S3RAM > p.RAM {
+		p.notice(fmt.Sprintf("an ESP32-S3 would need %d kB of RAM; for that chip, add --chip %s", (fitted.ESP32S3RAM+999)/1000, shrinker.ESP32S3))
+	}
 	return start, nil
 }

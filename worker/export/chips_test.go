@@ -29,6 +29,11 @@ func TestChips(t *testing.T) {
 				write(f.Name, f.Data)
 			}
 		}
+		c.config.Name = "second"
+		second, _ := c.files(t, "micro")
+		for _, f := range second {
+			write(f.Name, f.Data)
+		}
 		c.images = append(c.images, bytes.Repeat([]byte{255, 0}, len(c.images[0])/2)) // which exceeds the calibrated ranges
 		write("pixels", slices.Concat(c.images...))
 		write("want.json", testfile.Marshal(t, c.expected(t, name)))

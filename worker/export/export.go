@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"image"
 	"maps"
 	"slices"
 	"strconv"
@@ -41,6 +42,11 @@ type Config struct {
 
 	Width, Height int  // of the input of a file for masks or boxes, in multiples of 32 pixels; 0: see Input
 	AnyShape      bool // in their place: an ONNX file takes any such width and height
+
+	// Frame is the size that an ONNX or TFLite file for masks or boxes takes instead, and resizes to the Input itself; zero: it takes the Input.
+	Frame image.Point
+
+	Name string // of the files for micro, and the prefix of their C names; "": model
 
 	// Detector adds the output Novelty, float32 [N, 1], after all others; nil: none. With NoneClass the outputs stay, and the probabilities get the class None
 	// as their last. A page uses it instead of the Threshold, and a safetensors file has its basis and limit.

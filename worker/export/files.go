@@ -48,7 +48,7 @@ func ONNX(n *nn.Network, s *nn.State, c Config) ([]byte, error) {
 		g = g.Fold()
 	}
 	return onnx.Write(g, onnx.Options{
-		Pixels: c.form.pixels, Bytes: c.form.bytes, OpenCV: c.OpenCV, Half: c.Precision == Float16,
+		Pixels: c.form.pixels, Bytes: c.form.bytes, OpenCV: c.OpenCV, Frame: c.Frame, Half: c.Precision == Float16,
 		Readout: c.readout(g), Map: c.exported().Map, AnyShape: c.AnyShape, Refusal: c.refusal(), Version: c.Version, Metadata: c.metadata(),
 	})
 }
@@ -79,7 +79,7 @@ func TFLite(n *nn.Network, s *nn.State, c Config) ([]byte, error) {
 	}
 	return tflite.Write(g, tflite.Options{
 		Half: c.Precision == Float16, Refusal: c.refusal(), Description: "pupil " + c.Version, Metadata: []byte(asJSON(metadata)),
-		Readout: c.readout(g), Map: c.exported().Map, Labels: names(c.labels()), RGB: c.RGB,
+		Readout: c.readout(g), Map: c.exported().Map, Labels: names(c.labels()), RGB: c.RGB, Frame: c.Frame,
 	})
 }
 

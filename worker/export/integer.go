@@ -140,28 +140,31 @@ func (c *Config) integerTFLite() (*tflite.Integer, error) {
 
 // firmware is the folder for TensorFlow Lite Micro. Its first file is the network.
 func firmware(_ *nn.Network, _ *nn.State, c Config) ([]File, error) {
+	if c.Name != "" && !micro.ValidName.MatchString(c.Name) {
+		return nil, fmt.Errorf("export: the name %q does not match %s", c.Name, micro.ValidName)
+	}
 	file, err := c.integerTFLite()
 	if err != nil {
 		return nil, err
 	}
 	net, e := c.Quantized.integer, c.exported()
-	m := micro.Model{Integer: file, Map: e.Map, Graph: net.Graph, Outputs: net.Outputs, Names: c.labels(), Thresholds: c.thresholds()}
+	m := micro.Model{Integer: file, Name: c.Name, Map: e.Map, Graph: net.Graph, Outputs: net.Outputs, Names: c.labels(), Thresholds: c.thresholds()}
 	metadata := c.integerMetadata(net)
 	for _, key := range []string{"colours", "fit", "size", "resize", "background", "levels", "landmarks"} {
 		if text, ok := metadata["image."+key]; ok {
 			m.Preparation = append(m.Preparation, key+": "+plain.Text(text))
 		}
 	}
-	files := []File{{"model.tflite", file.Data}}
+	files := []File{{m.Renamed("model.tflite"), file.Data}}
 	for _, name := range micro.Sources {
 		text, err := m.Source(name)
 		if err != nil {
 			return nil, fmt.Errorf("export: %s: %w", name, err)
 		}
-		files = append(files, File{name, text})
+		files = append(files, File{m.Renamed(name), text})
 	}
 	if len(m.Names) > 0 {
-		files = append(files, File{"labels.txt", names(m.Names)})
+		files = append(files, File{m.Renamed("labels.txt"), names(m.Names)})
 	}
 	return files, nil
 }

@@ -3,6 +3,7 @@ package export
 import (
 	"cmp"
 	"errors"
+	"image"
 	"strconv"
 
 	"pupil/internal/net/arch"
@@ -12,7 +13,7 @@ import (
 // dense says whether the network has a decoder, as a student for masks or boxes does.
 func (c *Config) dense() bool { return c.Model.Decoder > 0 }
 
-// Input is the shape of the images that a file takes. For masks and boxes it is by default what worker predict makes of an image with the usual
+// Input is the shape of the images that a file takes, unless it has a Frame. For masks and boxes it is by default what worker predict makes of an image with the usual
 // proportions.
 func (c *Config) Input() (width, height int) {
 	if !c.dense() {
@@ -23,6 +24,12 @@ func (c *Config) Input() (width, height int) {
 		return min(width, nn.MaxSize), min(height, nn.MaxSize)
 	}
 	return cmp.Or(c.Width, width), cmp.Or(c.Height, height)
+}
+
+// taken is the Frame, or else the Input.
+func (c *Config) taken() (width, height int) {
+	size := cmp.Or(c.Frame, image.Pt(c.Input()))
+	return size.X, size.Y
 }
 
 // Shorter is the side to which images are resized, in their own proportions as in worker predict, for a file of AnyShape, or for a page for masks or boxes
@@ -48,6 +55,8 @@ var errOneShape = errors.New("export: this file takes one shape; for any, export
 // checkMap refuses what does not go with a decoder, or needs one.
 func (c *Config) checkMap() error {
 	switch {
+	case c.Frame != image.Point{} && (min(c.Frame.X, c.Frame.Y) < 1 || !c.dense() || c.AnyShape || c.form.page || c.Precision == Integer):
+		return errors.New("export: a frame needs a width and a height, and an ONNX or TFLite file for masks or boxes that has one shape and floating point")
 	case !c.dense():
 		if c.Width != 0 || c.Height != 0 || c.AnyShape {
 			return errors.New("export: only students for masks and boxes take another shape than a square")
@@ -64,7 +73,7 @@ func (c *Config) checkMap() error {
 
 // describeMap replaces what the metadata say of a square.
 func (c *Config) describeMap(m map[string]string) {
-	width, height := c.Input()
+	width, height := c.taken()
 	delete(m, "image.size")
 	if c.Shorter() > 0 {
 		m["image.resize"] = strconv.Itoa(c.Shorter())

@@ -119,7 +119,7 @@ func (c *Config) readImage() string {
 		return lines(c.openImage(), fmt.Sprintf("width, height = (32 * max(1, int(%d / min(image.size) * n / 32 + 0.5)) for n in image.size)", c.Shorter()),
 			fmt.Sprintf("pixels = np.array(image%s).reshape(1, height, width, %d)", c.resize("(width, height)"), c.Model.Channels))
 	}
-	width, height := c.Input()
+	width, height := c.taken()
 	steps, input := c.fitImage(width, height)
 	return lines(slices.Concat([]string{c.openImage()}, steps, []string{fmt.Sprintf("pixels = np.array(%s).reshape(1, %d, %d, %d)", input, height, width, c.Model.Channels)})...)
 }

@@ -10,7 +10,7 @@ import (
 const lessHalf = `(pixels.astype(int) - 128).astype("int8")`
 
 func (c *Config) microUsage(_, _ string) string {
-	text, _ := micro.Model{}.Source("example.cc") // which is the same for all networks
+	text, _ := micro.Model{Name: c.Name}.Source("example.cc") // which does not depend on the network
 	return string(text)
 }
 

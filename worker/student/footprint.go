@@ -14,9 +14,20 @@ import (
 // Footprint returns the most bytes that a student's integer network takes on a microcontroller, as worker export writes it by default: those of the file,
 // and those of the arena.
 func Footprint(c nn.ModelConfig) (flash, ram int, err error) {
+	f, err := footprint(c)
+	return f.Flash, f.RAM, err
+}
+
+// FootprintOnESP32S3 is Footprint with the optimised kernels of that chip, which need a larger arena.
+func FootprintOnESP32S3(c nn.ModelConfig) (flash, ram int, err error) {
+	f, err := footprint(c)
+	return f.Flash, f.ESP32S3RAM, err
+}
+
+func footprint(c nn.ModelConfig) (f integer.Footprint, _ error) {
 	t, err := tasks.Find(c.Task)
 	if err != nil {
-		return 0, 0, err
+		return f, err
 	}
 	g, err := arch.New(arch.Config(c.Config))
 	var readout *graph.Graph
@@ -30,8 +41,7 @@ func Footprint(c nn.ModelConfig) (flash, ram int, err error) {
 		readout = pooled.Readout(names, nil)
 	}
 	if err != nil {
-		return 0, 0, err
+		return f, err
 	}
-	f, err := integer.Estimate(g, readout)
-	return f.Flash, f.RAM, err
+	return integer.Estimate(g, readout)
 }

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"image"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -30,18 +29,13 @@ func (e *Exporter) shapeInput(m *student.Model, c *export.Config) error {
 	switch {
 	case e.Head != "" && e.Head != inference.OwnHead || e.Novelty != "":
 		return usage.Errorf("--head and --novelty do not apply: %w", m.CheckFeatures())
-	case e.Shape == AnyShape && (c.OpenCV || e.ending == ".tflite"):
+	case e.Shape == AnyShape && e.oneShape():
 		return usage.Errorf("--for %s takes one shape; give it as WIDTHxHEIGHT, or export for onnxruntime or browser", e.Target)
 	case e.Shape == AnyShape:
 		c.AnyShape = true
-	case e.Shape != "" && e.Resized:
-		return usage.Errorf("give either --shape or --size")
 	case e.Shape != "":
-		width, height, _ := strings.Cut(e.Shape, "x")
-		c.Width, _ = strconv.Atoi(width) // 0 is refused
-		c.Height, _ = strconv.Atoi(height)
-		if slices.ContainsFunc([]int{c.Width, c.Height}, func(side int) bool { return side < 1 || side > nn.MaxSize || side%arch.Multiple != 0 }) {
-			return usage.Errorf("--shape is %q; give WIDTHxHEIGHT in multiples of %d up to %d, such as 640x480, or any", e.Shape, arch.Multiple, nn.MaxSize)
+		if err := e.fixShape(c); err != nil {
+			return err
 		}
 	}
 	if width, height := c.Input(); e.ending == safetensors && !c.AnyShape { // which takes any shape, and is only measured at one
@@ -50,6 +44,38 @@ func (e *Exporter) shapeInput(m *student.Model, c *export.Config) error {
 	if e.input = image.Pt(c.Input()); max(e.input.X, e.input.Y) > nn.MaxSize {
 		return usage.Errorf("this student sees images of %d x %d pixels, but a file takes at most %d on a side; choose its input with --shape",
 			e.input.X, e.input.Y, nn.MaxSize)
+	}
+	return nil
+}
+
+// oneShape reports whether the file cannot have AnyShape.
+func (e *Exporter) oneShape() bool {
+	return e.integer() || e.ending == ".tflite" || e.target != nil && e.target.OpenCV
+}
+
+// fixShape applies a Shape of WIDTHxHEIGHT. A network finds objects only at about the size that it has learned, so it gets those proportions at its own
+// scale, as in predict, and the file resizes its input. An integer file does not, since a chip has no memory for the larger image.
+func (e *Exporter) fixShape(c *export.Config) error {
+	const most = 4096
+	var frame image.Point
+	width, height, _ := strings.Cut(e.Shape, "x")
+	frame.X, _ = strconv.Atoi(width) // 0 is refused
+	frame.Y, _ = strconv.Atoi(height)
+	if min(frame.X, frame.Y) < arch.Multiple || max(frame.X, frame.Y) > most {
+		return usage.Errorf("--shape is %q; give WIDTHxHEIGHT with sides from %d up to %d, such as 640x480", e.Shape, arch.Multiple, most)
+	}
+	own := image.Pt(arch.Frame(cmp.Or(c.Model.Resize, c.Model.Size), float64(frame.X)/float64(frame.Y)))
+	c.Width, c.Height = min(own.X, nn.MaxSize), min(own.Y, nn.MaxSize)
+	switch {
+	case frame == image.Pt(c.Width, c.Height), e.page(), e.ending == safetensors: // a page resizes any image, and weights have no input
+	case !e.integer():
+		c.Frame = frame
+	case frame.X%arch.Multiple != 0 || frame.Y%arch.Multiple != 0 || max(frame.X, frame.Y) > nn.MaxSize:
+		return usage.Errorf("an integer network takes multiples of %d up to %d; give --shape %dx%d, and scale your images to that", arch.Multiple, nn.MaxSize, c.Width, c.Height)
+	default:
+		e.console.Note(fmt.Sprintf("an integer file does not scale its input, so objects will be %.1f times as large as the student has learned them, which costs accuracy; "+
+			"give --shape %dx%d instead, and scale your images to that", float64(min(frame.X, frame.Y))/float64(min(own.X, own.Y)), c.Width, c.Height))
+		c.Width, c.Height = frame.X, frame.Y
 	}
 	return nil
 }

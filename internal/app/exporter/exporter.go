@@ -33,7 +33,7 @@ type Options struct {
 	Rename    []string // OLD=NEW, or JSON objects of old and new names
 	Novelty   string   // AsOutput or AsClass; "": only a web page detects novelty
 	Shape     string   // of a dense file's input: WIDTHxHEIGHT or AnyShape; "": that of the student's usual images
-	Resized   bool     // the user has changed the student's size
+	Name      string   // of firmware's files, and the prefix of their C names; "": model
 	Threshold *float64 // the score below which the file drops answers; nil: the student's
 
 	Images []string // to measure and calibrate with; nil: those of the student's run
@@ -56,7 +56,7 @@ type Exporter struct {
 	ending  string         // of Out
 	phone   string         // Android or IOS, if that was the Target
 	task    task.Task      // of the exported classifier
-	input   image.Point    // of a dense file
+	input   image.Point    // of a dense file's network
 }
 
 // New checks what can be checked without the student.
@@ -161,7 +161,7 @@ func (e *Exporter) Export(ctx context.Context, m *student.Model) (*Summary, erro
 	if err != nil {
 		return nil, err
 	}
-	s, trained := &Summary{File: e.Out, Features: m.Network.Features(), Novelty: e.Novelty, page: e.page()}, c.Classes()
+	s, trained := &Summary{File: e.Out, Features: m.Network.Features(), Novelty: e.Novelty, page: e.page(), oneShape: e.oneShape()}, c.Classes()
 	if s.Classifier, err = e.renameClasses(&c); err != nil {
 		return nil, err
 	}
@@ -227,7 +227,7 @@ func (e *Exporter) Config(ctx context.Context, m *student.Model) (c export.Confi
 	if err != nil {
 		return c, err
 	}
-	c.StandIn = standIn.Encode()
+	c.StandIn, c.Name = standIn.Encode(), e.Name
 	if err := e.shapeInput(m, &c); err != nil {
 		return c, err
 	}

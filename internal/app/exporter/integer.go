@@ -8,6 +8,7 @@ import (
 	"pupil/internal/base/usage"
 	"pupil/internal/net/graph"
 	"pupil/internal/net/integer"
+	"pupil/internal/net/micro"
 	"pupil/internal/net/tflite"
 	"pupil/internal/task"
 	"pupil/worker/export"
@@ -18,6 +19,10 @@ func (e *Exporter) integer() bool { return e.Precision == string(export.Integer)
 // checkInteger refuses the options that an integer network lacks.
 func (e *Exporter) checkInteger() error {
 	switch {
+	case e.Name != "" && (!e.integer() || !e.folder()):
+		return usage.Errorf("--name is only for --for micro; --out names any other file")
+	case e.Name != "" && !micro.ValidName.MatchString(e.Name):
+		return usage.Errorf("--name is %q; give up to 40 lower-case letters, digits and underscores, beginning with a letter", e.Name)
 	case !e.integer():
 	case e.phone != "":
 		return usage.Errorf("MediaPipe cannot feed an integer network; use --precision %s, or --for tflite", export.Int8)
@@ -46,9 +51,13 @@ func (e *Exporter) describeInteger(net *integer.Network, s *Summary) error {
 		if err != nil {
 			return err
 		}
-		s.Arena, s.Operators = f.Arena, f.Operators
+		s.Arena, s.ESP32S3Arena, s.Operators = f.Arena, f.ESP32S3Arena, f.Operators
 		lines = append(lines, fmt.Sprintf("in TensorFlow Lite Micro it needs %d bytes of flash, an arena of %d bytes, and the operators %s",
-			s.Bytes, s.Arena, strings.Join(s.Operators, ", ")))
+			s.Bytes, s.Arena, strings.Join(s.Operators, ", ")),
+			fmt.Sprintf("on an ESP32-S3, whose kernels take more memory, the arena needs %d bytes", s.ESP32S3Arena))
+	}
+	if e.folder() && e.Name == "" {
+		lines = append(lines, "to link several networks into one program, give each a --name")
 	}
 	const overflowing = 512 // exponentials in a softmax of TensorFlow Lite Micro
 	if g := net.Graph; slices.ContainsFunc(g.Ops, func(o graph.Op) bool { return o.Type == graph.Softmax && g.Values[o.Out].C >= overflowing }) {

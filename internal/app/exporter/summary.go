@@ -35,10 +35,14 @@ type Summary struct {
 	Side      int     `json:"shorter_side,omitempty"` // of images in their own proportions, if the file takes any shape; Width and Height are then the usual ones
 	Threshold float64 `json:"threshold,omitempty"`    // of the boxes' scores; the lowest, if there are several
 
+	ScaledWidth  int `json:"scaled_width,omitempty"` // to which such a file resizes its input, if it does
+	ScaledHeight int `json:"scaled_height,omitempty"`
+
 	SameInterface bool `json:"same_interface,omitempty"` // the input and outputs are those of the ONNX file that the student was made from
 
-	Arena     int      `json:"arena,omitempty"`     // bytes that an integer file needs in TensorFlow Lite Micro
-	Operators []string `json:"operators,omitempty"` // that it needs there
+	Arena        int      `json:"arena,omitempty"`          // bytes that an integer file needs in TensorFlow Lite Micro
+	ESP32S3Arena int      `json:"arena_esp32_s3,omitempty"` // and with that chip's optimised kernels
+	Operators    []string `json:"operators,omitempty"`      // that it needs there
 
 	augment.Tones
 	Landmarks [][2]float64 `json:"landmarks,omitempty"` // to which a face must be aligned
@@ -49,8 +53,8 @@ type Summary struct {
 	Swift     string           `json:"swift,omitempty"`  // and on iOS
 	Quality
 
-	outputs                                  string // see task.Export.Summary
-	page, byClass, unusedDetector, makesGrey bool
+	outputs                                            string // see task.Export.Summary
+	page, oneShape, byClass, unusedDetector, makesGrey bool
 }
 
 // Quality says how good an exported file is.
@@ -100,6 +104,9 @@ func (s *Summary) describe(t task.Task, c export.Config) {
 		s.Features, s.Side = 0, c.Shorter()
 		s.Width, s.Height = c.Input()
 	}
+	if c.Frame.X > 0 {
+		s.Width, s.Height, s.ScaledWidth, s.ScaledHeight = c.Frame.X, c.Frame.Y, s.Width, s.Height
+	}
 }
 
 // describeInterface says whether the file can take the place of the ONNX file that the student was made from.
@@ -127,10 +134,11 @@ func (s *Summary) Print(w io.Writer) {
 	say(s.Side > 0 && s.Reduced != nil, "the precisions were compared on images resized to %d x %d pixels", s.Width, s.Height)
 	say(s.Side > 0, "it takes whole images in their own proportions, resized to %d pixels on the shorter side", s.Side)
 	shapes := "another --shape, or any"
-	if s.Precision == export.Integer {
+	if s.oneShape {
 		shapes = "another --shape"
 	}
 	say(s.Side == 0 && s.Width > 0, "it takes whole images, resized to %d x %d pixels; for images of other proportions, choose %s", s.Width, s.Height, shapes)
+	say(s.ScaledWidth > 0, "the file scales them to %d x %d pixels for the student; --size changes that scale", s.ScaledWidth, s.ScaledHeight)
 	say(s.outputs != "", "%s", s.outputs)
 	say(s.makesGrey, "it takes colour images, as MediaPipe requires, and makes them grey itself; for one channel, use --for tflite")
 	say(s.page, "open index.html from that folder in a browser")

@@ -12,6 +12,7 @@ import (
 	"pupil/internal/learn/shrink"
 	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
+	"pupil/internal/net/tflite"
 	"pupil/internal/task/scene"
 	"pupil/internal/task/tasks"
 	"pupil/storage"
@@ -22,9 +23,13 @@ import (
 	"pupil/worker/student"
 )
 
+// ESP32S3 is the Name of the Chip whose optimised kernels are known.
+const ESP32S3 = "esp32-s3"
+
 // Chip is a budget, and the student that must fit into it.
 type Chip struct {
-	Flash, RAM int // bytes; 0: any number
+	Flash, RAM int    // bytes; 0: any number
+	Name       string // ESP32S3, or "" for the reference kernels
 
 	Task   string
 	Logits []string // their names; none: the student only extracts features
@@ -36,6 +41,7 @@ type Chip struct {
 // Fitted is a backbone that was cut for a Chip.
 type Fitted struct {
 	Flash, RAM int     // bytes of the whole student, at most
+	ESP32S3RAM int     // the RAM on that chip, whichever the budget was for
 	Pyramid    int     // channels of its decoder; 0: it has none
 	Share      float64 // of the backbone's weights that is left
 
@@ -76,6 +82,9 @@ func Fit(ctx context.Context, address string, c Chip, d *dataset.Dataset, progre
 	}
 	out := &Fitted{Pyramid: f.heads.Pyramid}
 	if out.Flash, out.RAM, err = f.footprint(g, side); err != nil {
+		return nil, err
+	}
+	if _, out.ESP32S3RAM, err = f.footprintOn(ESP32S3, g, side); err != nil {
 		return nil, err
 	}
 	if out.model, err = f.folded.WithGraph(g); err != nil {
@@ -145,14 +154,21 @@ func (c Chip) refusal(flash, ram, side int) error {
 	return fmt.Errorf("nothing fits: the deepest cut, at %d pixels, needs at least %s", side, strings.Join(least, " "))
 }
 
-// footprint is that of the student with some backbone and some side of its input.
+// footprint returns the bytes that the whole student takes on the chip, given its backbone and the shorter side of its input.
 func (f *fitting) footprint(backbone *graph.Graph, side int) (flash, ram int, err error) {
+	return f.footprintOn(f.Chip.Name, backbone, side)
+}
+
+func (f *fitting) footprintOn(chip string, backbone *graph.Graph, side int) (flash, ram int, err error) {
 	listed, _, err := arch.List(backbone, nil)
 	if err != nil {
 		return 0, 0, err
 	}
 	c := f.heads
 	c.Architecture, c.Width, c.Channels, c.Listing, c.Size = listed.Architecture, listed.Width, listed.Channels, listed.Listing, side
+	if chip == ESP32S3 {
+		return student.FootprintOnESP32S3(c)
+	}
 	return student.Footprint(c)
 }
 
@@ -196,10 +212,17 @@ func (f *fitting) allot(side int) (shrink.Allotment, error) {
 	if f.heads.Decoder > 0 {
 		width, height = arch.Frame(side, f.Aspect)
 	}
-	return f.survey.Allot(shrink.Budget{
+	budget := shrink.Budget{
 		Flash: f.Flash, RAM: f.RAM, Area: float64(width*height) / float64(surveyed*surveyed), Head: cmp.Or(f.heads.Pyramid, f.heads.Outputs),
 		Footprint: func(sketch *graph.Graph) (int, int, error) { return f.footprint(sketch, side) },
-	})
+	}
+	if f.Chip.Name == ESP32S3 {
+		scaled := func(s graph.Shape) graph.Shape {
+			return graph.Shape{H: max(1, s.H*height/surveyed), W: max(1, s.W*width/surveyed), C: s.C}
+		}
+		budget.Scratch = func(o *graph.Op, in, out graph.Shape) int { return tflite.ESP32S3Scratch(o, scaled(in), scaled(out)) }
+	}
+	return f.survey.Allot(budget)
 }
 
 // coarseness is the harm of an input with some side, as the Damage of a cut. The accuracy that pretrained features lose is inversely proportional to the

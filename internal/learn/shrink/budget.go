@@ -14,6 +14,9 @@ type Budget struct {
 	Area       float64 // of the chip's images, relative to the survey's
 	Head       int     // weights that the new head has for each feature
 
+	// Scratch returns the bytes that the chip's kernel takes besides a convolution's input and output, given their shapes in the survey; nil: none.
+	Scratch func(o *graph.Op, in, out graph.Shape) int
+
 	// Footprint returns the exact bytes that a cut needs, with its head and at the chip's size of image.
 	Footprint func(sketch *graph.Graph) (flash, ram int, err error)
 }
@@ -117,7 +120,11 @@ func (m memory) need(p plan) (file int, arenas []int) {
 		for _, v := range values {
 			elements += m.shape(p, v).Len()
 		}
-		arenas = append(arenas, int(m.limits.Area*float64(elements)))
+		bytes := int(m.limits.Area * float64(elements))
+		if o := &m.net.Ops[i]; o.Filters() && m.limits.Scratch != nil {
+			bytes += m.limits.Scratch(o, m.shape(p, o.In[0]), m.shape(p, o.Out))
+		}
+		arenas = append(arenas, bytes)
 	}
 	for i := range arenas {
 		arenas[i] += persistent

@@ -10,6 +10,8 @@ import (
 type Footprint struct {
 	Flash int // model.tflite
 	RAM   int // the arena of TensorFlow Lite Micro
+
+	ESP32S3RAM int // that arena on an ESP32-S3
 }
 
 // Estimate returns the Footprint of a graph, which need not be bound, with a readout or nil. The file can be a kilobyte or two smaller.
@@ -23,5 +25,5 @@ func Estimate(g *graph.Graph, readout *graph.Graph) (Footprint, error) {
 	if err != nil {
 		return Footprint{}, err
 	}
-	return Footprint{f.MostBytes, f.Arena}, nil
+	return Footprint{f.MostBytes, f.Arena, f.ESP32S3Arena}, nil
 }

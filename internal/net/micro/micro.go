@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"embed"
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,13 +16,14 @@ import (
 	"pupil/internal/net/tflite"
 )
 
-// Sources are the names of the files.
+// Sources are the names of the files, before Model.Renamed.
 var Sources = []string{"model.h", "model.c", "example.cc"}
 
 // Model is what the files say.
 type Model struct {
 	*tflite.Integer
 	encode.Map
+	Name        string // in place of "model" in the names of the files and of all that they declare; "": none
 	Graph       *graph.Graph
 	Outputs     []encode.IntegerOutput
 	Names       []string  // of the classes or tags; nil: there are none
@@ -32,10 +34,25 @@ type Model struct {
 //go:embed *.tmpl
 var templates embed.FS
 
+// ValidName matches the names that are good for files and for C.
+var ValidName = regexp.MustCompile(`^[a-z][a-z0-9_]{0,39}$`)
+
+// Renamed puts the Name into a file's name or a template.
+func (m Model) Renamed(text string) string {
+	if m.Name == "" {
+		return text
+	}
+	return strings.NewReplacer("model_", m.Name+"_", "MODEL_", strings.ToUpper(m.Name)+"_", "model.", m.Name+".", "labels.txt", m.Name+".txt").Replace(text)
+}
+
 // Source returns one of the Sources.
 func (m Model) Source(name string) ([]byte, error) {
 	functions := template.FuncMap{"upper": strings.ToUpper, "quoted": quoted, "float": literal, "bytes": byteRows}
-	t, err := template.New(name+".tmpl").Funcs(functions).ParseFS(templates, name+".tmpl")
+	source, err := templates.ReadFile(name + ".tmpl")
+	if err != nil {
+		return nil, err
+	}
+	t, err := template.New(name).Funcs(functions).Parse(m.Renamed(string(source)))
 	if err != nil {
 		return nil, err
 	}

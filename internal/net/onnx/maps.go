@@ -23,6 +23,38 @@ func (w *writer) resize(in, out string, factor int) string {
 	return w.node("AveragePool", []string{between}, out, integers("kernel_shape", 2, 2))
 }
 
+// stretch resizes a map to any size. OpenCV's opset cannot interpolate between the centres of pixels, so there each pixel is copied from a near one.
+func (w *writer) stretch(in, out string, from, to graph.Shape) string {
+	if from.H == to.H && from.W == to.W {
+		return in
+	}
+	scales := w.vector(out+"/scales", []float32{1, 1, ratio(from.H, to.H), ratio(from.W, to.W)})
+	if w.OpenCV {
+		return w.node("Resize", []string{in, scales}, out, word("mode", "nearest"))
+	}
+	return w.node("Resize", []string{in, "", scales}, out, word("mode", "linear"), word("coordinate_transformation_mode", "half_pixel"))
+}
+
+// ratio is to/from, rounded up, since runtimes round the product of a side and its scale down.
+func ratio(from, to int) float32 {
+	r := float32(to) / float32(from)
+	if float64(r)*float64(from) < float64(to) {
+		return math.Nextafter32(r, math.MaxFloat32)
+	}
+	return r
+}
+
+// scale takes the file's input to the network's size.
+func (w *writer) scale(in string, s encode.Scaling) string {
+	if s.Block > 0 {
+		in = w.stretch(in, "frame/stretched", s.From, s.Via)
+	}
+	if s.Block > 1 {
+		in = w.node("AveragePool", []string{in}, "frame/scaled", integers("kernel_shape", s.Block, s.Block), integers("strides", s.Block, s.Block))
+	}
+	return in
+}
+
 // pixelSoftmax writes the probabilities of each pixel of [N, classes, height, width]. Before opset 13, Softmax joins its axis with all later ones.
 func (w *writer) pixelSoftmax(in, out string) string {
 	if !w.OpenCV {
@@ -65,8 +97,8 @@ func (w *writer) mapOutputs(withLogits bool) {
 
 // masks gives probabilities [N, classes, height, width], and but for OpenCV the mask, uint8 [N, height, width].
 func (w *writer) masks(logits string, s graph.Shape) {
-	image := w.net.Values[0]
-	enlarged := []string{w.resize(logits, "enlarged", image.H/s.H)}
+	seen, image := w.net.Values[0], encode.Scale(w.Frame, w.net).From
+	enlarged := []string{w.stretch(w.resize(logits, "enlarged", seen.H/s.H), "frame/logits", seen, image)}
 	w.output(w.pixelSoftmax(enlarged[0], encode.Probabilities), w.planes(s.C, image, rows, columns)...)
 	if !w.OpenCV {
 		largest := w.node("ArgMax", enlarged, "largest", integer("axis", 1), integer("keepdims", 0))

@@ -7,6 +7,7 @@ package onnx
 import (
 	"cmp"
 	"fmt"
+	"image"
 	"slices"
 
 	"pupil/internal/net/encode"
@@ -30,6 +31,7 @@ type Options struct {
 	Readout   *graph.Graph           // required for a graph with logits; see encode.Readout
 	Map       encode.Map             // in its place, for a graph with a decoder
 	AnyShape  bool                   // of such a graph: the file takes any height and width that are multiples of 32
+	Frame     image.Point            // or it takes this size, and resizes it for the graph; zero: the graph's own size
 	Interface *graph.Interface       // gives the file another's input and outputs, in place of all the above; nil: none
 	Integer   []encode.IntegerOutput // of a graph that is IntegerOnly, likewise
 	Version   string
@@ -142,18 +144,19 @@ func clamps(g *graph.Graph, o graph.Op) bool {
 
 // images declares the input, and returns the tensor that is value 0.
 func (w *writer) images() string {
-	s, in := w.net.Values[0], encode.Images
+	scaling := encode.Scale(w.Frame, w.net)
+	s, in := scaling.From, encode.Images
 	if !w.Bytes {
 		w.input(in, elementFloat, w.planes(s.C, s, rows, columns)...)
 	} else {
 		w.input(in, elementUint8, batch, w.either(s.H, rows), w.either(s.W, columns), s.C)
-		if w.net.Rounded(0) {
+		if w.net.Rounded(0) && scaling.Block == 0 {
 			w.node("Transpose", []string{in}, "planes/quantized", integers("perm", 0, 3, 1, 2))
 			return w.dequantize("planes", w.net.Roundings[0])
 		}
 		in = w.node("Transpose", []string{w.node("Cast", []string{in}, "numbers", integer("to", elementFloat))}, "planes", integers("perm", 0, 3, 1, 2))
 	}
-	if w.net.Rounded(0) {
+	if in = w.scale(in, scaling); w.net.Rounded(0) {
 		return w.quantize(in, w.net.Roundings[0])
 	}
 	if !w.Pixels || w.net.Roundings != nil { // a rounded graph is lowered, and normalises them itself

@@ -7,7 +7,8 @@ const (
 	fixedBytes   = 1536 // the allocator and the planner, and the records of the input and the outputs
 	tensorBytes  = 24
 	nodeBytes    = 64
-	channelBytes = 8 // of a convolution: its multiplier and shift
+	channelBytes = 8  // of a convolution: its multiplier and shift
+	scratchBytes = 24 // of a scratch buffer: its handle, and its number in the kernel's state
 
 	planningBytes = 72 // of a tensor, while memory is planned; the activations use that place later
 	alignment     = 16
@@ -35,8 +36,9 @@ type memory struct {
 type block struct{ bytes, channels, first, last, offset int }
 
 type node struct {
-	kind operator
-	out  int
+	kind    operator
+	out     int
+	scratch int // bytes that ESP-NN asks for on an ESP32-S3
 }
 
 func aligned(bytes int) int { return (bytes + alignment - 1) / alignment * alignment }
@@ -55,21 +57,24 @@ func (m *memory) addTensor(shape []int, data []byte) {
 }
 
 func (m *memory) addNode(kind operator, in []int, out int) {
-	m.nodes = append(m.nodes, node{kind, out})
+	m.nodes = append(m.nodes, node{kind: kind, out: out})
 	m.tensors[out].first, m.tensors[out].last = len(m.nodes), len(m.nodes)
 	for _, t := range in {
 		m.tensors[t].last = len(m.nodes)
 	}
 }
 
-// arena is the size of an arena that is large enough for a file with some outputs.
-func (m *memory) arena(outputs []int) int {
+// arena is the size of an arena that is large enough for a file with some outputs, with the reference kernels or with the ESP32-S3's.
+func (m *memory) arena(outputs []int, esp32s3 bool) int {
 	blocks, kept, widest := slices.Clone(m.tensors), fixedBytes+tensorBytes*len(m.tensors), 0
 	for _, t := range outputs {
 		blocks[t].last = len(m.nodes)
 	}
 	for i, n := range m.nodes {
 		kept += nodeBytes + microKernels[n.kind].bytes
+		if esp32s3 && n.scratch > 0 {
+			kept, blocks = kept+scratchBytes, append(blocks, block{bytes: aligned(n.scratch), first: i + 1, last: i + 1})
+		}
 		switch channels := blocks[n.out].channels; n.kind {
 		case opConv2D, opDepthwiseConv2D:
 			kept, widest = kept+2*aligned(channelBytes/2*channels), max(widest, channels)

@@ -18,7 +18,7 @@ func (w *writer) resize(name string, in, out int, to graph.Shape) {
 
 // masks returns the only output, probabilities [1, height, width, classes]. MediaPipe would take a second one for their quality.
 func (w *writer) masks(logits int, s graph.Shape) (out []int, names []string) {
-	image := w.net.Values[0]
+	image := encode.Scale(w.Frame, w.net).From
 	shape := []int{1, image.H, image.W, s.C}
 	enlarged, probabilities := w.tensor("enlarged", shape, typeFloat32, nil, nil), w.tensor(encode.Probabilities, shape, typeFloat32, nil, nil)
 	w.resize("enlarged/size", logits, enlarged, image)

@@ -4,6 +4,7 @@ package tflite
 import (
 	"errors"
 	"fmt"
+	"image"
 
 	"pupil/internal/net/encode"
 	"pupil/internal/net/graph"
@@ -16,6 +17,7 @@ type Options struct {
 	Refusal     encode.Refusal // of a graph with logits
 	Readout     *graph.Graph   // required for a graph with logits; see encode.Readout
 	Map         encode.Map     // in its place, for a graph with a decoder
+	Frame       image.Point    // the size that such a file takes, and resizes for the graph; zero: the graph's own
 	Description string
 	Metadata    []byte // under the name pupil
 	Labels      []byte // the names of the classes, one a line; nil: there are none
@@ -127,27 +129,49 @@ func Write(g *graph.Graph, with Options) ([]byte, error) {
 
 // input writes the file's input and the graph's first value, and returns the input.
 func (w *writer) input() int {
-	shape, cast := w.shape(0), options{37, []any{int8(typeUint8), int8(typeFloat32)}}
-	converts := w.RGB && shape[3] == 1
+	scaling := encode.Scale(w.Frame, w.net)
+	s := scaling.From
+	converts := w.RGB && s.C == 1
 	if converts {
-		shape[3] = 3
+		s.C = 3
 	}
-	images := w.tensor(encode.Images, shape, typeUint8, nil, &rounding{scales: []float32{1}})
+	images := w.tensor(encode.Images, []int{1, s.H, s.W, s.C}, typeUint8, nil, &rounding{scales: []float32{1}})
 	first, pixels := w.value(name(0, ""), w.shape(0), 0), images
 	w.tensors = []int{first}
-	if converts {
-		colours := w.tensor("colours", shape, typeFloat32, nil, nil)
-		if pixels = first; w.net.Rounded(0) {
-			pixels = w.tensor("grey", w.shape(0), typeFloat32, nil, nil)
+	// then adds an operator in float32 whose output has the shape s. The last one writes the first value itself, unless that is rounded.
+	then := func(name string, write func(out int)) {
+		out := first
+		if s != w.net.Values[0] || w.net.Rounded(0) {
+			out = w.tensor(name, []int{1, s.H, s.W, s.C}, typeFloat32, nil, nil)
 		}
-		luma := w.floats("grey/filters", []int{1, 1, 1, 3}, []float32{0.299, 0.587, 0.114}, false) // ITU-R BT.601, as in package augment
-		w.operator(opCast, 1, []int{images}, colours, cast)
-		w.operator(opConv2D, 1, []int{colours, luma, w.floats("grey/shifts", []int{1}, []float32{0}, false)}, pixels, options{1, []any{int8(1), int32(1), int32(1)}})
+		write(out)
+		pixels = out
+	}
+	if s != w.net.Values[0] || !w.net.Rounded(0) {
+		then("colours", func(out int) {
+			w.operator(opCast, 1, []int{pixels}, out, options{37, []any{int8(typeUint8), int8(typeFloat32)}})
+		})
+	}
+	const valid = int8(1) // no padding
+	if scaling.Block > 0 && scaling.Via != scaling.From {
+		s.H, s.W = scaling.Via.H, scaling.Via.W
+		then("frame/stretched", func(out int) { w.resize("frame/size", pixels, out, s) })
+	}
+	if side := int32(scaling.Block); side > 1 {
+		s.H, s.W = s.H/scaling.Block, s.W/scaling.Block
+		then("frame/scaled", func(out int) {
+			w.operator(opAveragePool2D, 1, []int{pixels}, out, options{5, []any{valid, side, side, side, side}})
+		})
+	}
+	if converts {
+		s.C = 1
+		then("grey", func(out int) {
+			luma := w.floats("grey/filters", []int{1, 1, 1, 3}, []float32{0.299, 0.587, 0.114}, false) // ITU-R BT.601, as in package augment
+			w.operator(opConv2D, 1, []int{pixels, luma, w.floats("grey/shifts", []int{1}, []float32{0}, false)}, out, options{1, []any{valid, int32(1), int32(1)}})
+		})
 	}
 	if w.net.Rounded(0) {
 		w.operator(opQuantize, 1, []int{pixels}, first, options{})
-	} else if !converts {
-		w.operator(opCast, 1, []int{images}, first, cast)
 	}
 	return images
 }

@@ -240,6 +240,11 @@ func (a *agreement) add(task, student string, images []string) {
 			}
 			a.samples = append(a.samples, trial{folder, images[i], code, "the sample code for " + runtime, task, want[i]})
 		}
+		if dense { // each pixel is repeated for a camera's larger frame, so that the file's own scaling must give the student's input back
+			folder, code = a.export(student, runtime, file, "--shape", "288x192")
+			code = strings.Replace(code, "(288, 192), Image.BILINEAR)", "(96, 64), Image.BILINEAR).resize((288, 192), Image.NEAREST)", 1)
+			a.samples = append(a.samples, trial{folder, images[0], code, "a larger frame in " + runtime, task, want[0]})
+		}
 	}
 	folder, code := a.export(student, "browser", "")
 	testfile.Write(a.t, filepath.Join(folder, "sample.html"), []byte(code))

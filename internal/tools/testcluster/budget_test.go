@@ -67,6 +67,19 @@ func TestClassifierWithinABudget(t *testing.T) {
 	}
 }
 
+// TestBudgetOfAnESP32S3: the limit holds with that chip's scratch buffers.
+func TestBudgetOfAnESP32S3(t *testing.T) {
+	t.Parallel()
+	const train = "train classes out --start-from start --teacher none --minutes 0.1 --set steps=4 --json --ram 60kB --chip esp32-s3"
+	folder, programs := writeBudgetInputs(t), testcluster.Build(t)
+	runIn(t, folder, programs.Coordinator, train)
+	var file exporter.Summary
+	testfile.JSON(t, runIn(t, folder, programs.Worker, "export out/student --for micro --out model --json"), &file)
+	if file.ESP32S3Arena > 60_000 || file.ESP32S3Arena < 40_000 || file.Arena >= file.ESP32S3Arena {
+		t.Errorf("the arena has %d bytes, and %d with the reference kernels", file.ESP32S3Arena, file.Arena)
+	}
+}
+
 // TestDetectorWithinABudget: a cut backbone gets a decoder, and an update keeps the student an integer network of that size, also without its run.
 func TestDetectorWithinABudget(t *testing.T) {
 	t.Parallel()

@@ -49,7 +49,10 @@ func TestONNXFilesFollowTheStandard(t *testing.T) {
 			export(task, folder, opencv)
 		}
 		if target.Dense(task) {
-			export(task, folder, "--shape any", int8+" --shape any")
+			export(task, folder, "--shape any", int8+" --shape any", "--shape 250x170", int8+" --shape 250x170")
+		}
+		if task == target.Masks {
+			export(task, folder, opencv+" --shape 250x170")
 		}
 	}
 	for _, architecture := range []string{"mobilenet_v3_small", "efficientnet_lite0_tf", "resnet20"} {

@@ -40,6 +40,15 @@ def check_interpreter(want: dict) -> list[np.ndarray]:
     return results[0]
 
 
+def check_softmax() -> None:
+    """Espressif's kernel takes the second dimension of a softmax for its last."""
+    model = runtime.schema_fb.ModelT.InitFromPackedBuf(Path("model.tflite").read_bytes(), 0)
+    graph = model.subgraphs[0]
+    for operator in graph.operators:
+        if model.operatorCodes[operator.opcodeIndex].builtinCode == runtime.schema_fb.BuiltinOperator.SOFTMAX:
+            assert len(graph.tensors[operator.inputs[0]].shape) == 2
+
+
 def check_npu() -> None:
     vela.main(["model.tflite", "--accelerator-config", "ethos-u55-128", "--output-dir", "."])
     assert operators("model_vela.tflite") == {"ethos-u"}, operators("model_vela.tflite")
@@ -49,11 +58,13 @@ def check_c(kind: str, want: dict, outputs: list[np.ndarray]) -> None:
     arrays = ", ".join("(const int8_t[]){%s}" % ",".join(map(str, o.ravel())) for o in outputs)
     Path("main.c").write_text(f"""#include <stdio.h>
         #include "model.h"
+        #include "second.h"
+        _Static_assert(sizeof second_data == SECOND_DATA_SIZE, "a second network fits into the same program");
         int main(void) {{
             model_print((const int8_t *[]){{{arrays}}});
             return !fwrite(model_data, sizeof model_data, 1, stderr);
         }}""")
-    subprocess.run("gcc -std=c11 -pedantic -Wall -Wextra -Wconversion -Werror main.c model.c -lm".split(), check=True)
+    subprocess.run("gcc -std=c11 -pedantic -Wall -Wextra -Wconversion -Werror main.c model.c second.c -lm".split(), check=True)
     done = subprocess.run("./a.out", capture_output=True, check=True)
     assert done.stderr == Path("model.tflite").read_bytes()
 
@@ -82,4 +93,5 @@ if __name__ == "__main__":
         os.chdir(folder)
         expected = json.loads(Path("want.json").read_text())
         check_c(folder.name, expected, check_interpreter(expected))
+        check_softmax()
         check_npu()
