@@ -20,8 +20,8 @@ import (
 	"pupil/worker/nn"
 )
 
-// photograph is a JPEG of some size.
-func photograph(t *testing.T, width, height int) []byte {
+// runtimeImage is a JPEG of some size.
+func runtimeImage(t *testing.T, width, height int) []byte {
 	t.Helper()
 	img, err := augment.Decode(read(t, "../augment/testdata/photo.jpg"), 3)
 	var file bytes.Buffer
@@ -107,7 +107,7 @@ func TestRuntimesByUsage(t *testing.T) {
 			t.Run(name+" for "+target, func(t *testing.T) {
 				folder := t.TempDir()
 				args := []string{model, "--for", target, "--out", filepath.Join(folder, file)}
-				agrees(t, folder, exportOf(t, args...).Usage, photograph(t, 400, 200), 0.005, model)
+				agrees(t, folder, exportOf(t, args...).Usage, runtimeImage(t, 400, 200), 0.005, model)
 				if out := python(t, folder, exportOf(t, append(args, "--head", "none")...).Usage); !strings.HasPrefix(out, "[") {
 					t.Errorf("features: %s", out)
 				}
@@ -138,7 +138,7 @@ func TestRuntimesWithTones(t *testing.T) {
 }
 
 func TestRuntimesMediaPipe(t *testing.T) {
-	for model, image := range map[string][]byte{inColour(t): photograph(t, 64, 64), teacher: photograph(t, 28, 28)} { // the teacher takes grey
+	for model, image := range map[string][]byte{inColour(t): runtimeImage(t, 64, 64), teacher: photograph(t, 28, 28)} { // the teacher takes grey
 		for _, precision := range []string{"float32", "float16", "int8"} {
 			folder := album(t, map[string][]byte{"image.jpg": image})
 			exportOf(t, model, "--for", "android", "--precision", precision, "--images", folder, "--out", filepath.Join(folder, "model.tflite"))
@@ -156,7 +156,7 @@ print(f"{features @ theirs / np.linalg.norm(features) / np.linalg.norm(theirs):.
 `
 
 func TestRuntimesMediaPipeEmbeds(t *testing.T) {
-	folder := album(t, map[string][]byte{"image.jpg": photograph(t, 28, 28)})
+	folder := album(t, map[string][]byte{"image.jpg": runtimeImage(t, 28, 28)})
 	exportOf(t, teacher, "--for", "android", "--head", "none", "--out", filepath.Join(folder, "phone.tflite"))
 	usage := exportOf(t, teacher, "--for", "tflite", "--head", "none", "--out", filepath.Join(folder, "grey.tflite")).Usage
 	if out := python(t, folder, usage+embedded); !strings.HasSuffix(out, "\n1.000") {
