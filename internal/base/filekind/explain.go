@@ -58,6 +58,7 @@ var (
 	AsFeatures    = Role{noun: "a NumPy array", advice: "write one with np.save", own: []Kind{Empty, NPY}}
 	AsHead        = Role{noun: "a head", advice: "create one with worker fit-head", own: []Kind{Head, Safetensors}}
 	AsGallery     = Role{noun: "a gallery", advice: "create one with worker enroll", own: []Kind{Gallery, Safetensors}}
+	AsFaceFinder  = Role{noun: "a face finder", advice: "give YuNet's ONNX file", own: []Kind{ONNX}}
 	AsInvitation  = Role{noun: "an invitation", advice: "create one with coordinator invite", own: []Kind{Empty, Text}}
 	AsCertificate = Role{noun: "a certificate", advice: "give the PEM file that has BEGIN CERTIFICATE", own: []Kind{Empty, Text, Certificate}}
 	AsKey         = Role{noun: "a private key", advice: "give the PEM file that has PRIVATE KEY", own: []Kind{Empty, Text, Key}}

@@ -144,10 +144,13 @@ func TestOpenFinder(t *testing.T) {
 	hub, file := testhub.Use(t), testface.Finder(t)
 	cut := filepath.Join(t.TempDir(), "cut.onnx")
 	testfile.Write(t, cut, testfile.Read(t, file)[:500])
+	pointer := filepath.Join(t.TempDir(), "pointer.onnx")
+	testfile.Write(t, pointer, []byte("version https://git-lfs.github.com/spec/v1\noid sha256:0\nsize 1\n"))
 	for name, want := range map[string]string{
 		"":             "--face-finder FILE",
 		"missing.onnx": "missing.onnx",
 		t.TempDir():    "is not a file",
+		pointer:        "git lfs pull",
 		cut:            "cannot be used",
 		filepath.Join(testface.Model(t, true), "model.onnx"): "give YuNet",
 	} {
