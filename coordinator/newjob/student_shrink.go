@@ -3,6 +3,7 @@ package newjob
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"math"
 
@@ -61,6 +62,7 @@ func (p planner) cut(ctx context.Context, n *shrinker.Network, teacher recipe.Mo
 	if bar.Close(); err != nil {
 		return nil, usage.Mark(err)
 	}
+	p.notice(n.Uncut())
 	share, err := p.chooseShare(n, least)
 	if err != nil {
 		return nil, usage.Mark(err)
@@ -92,8 +94,15 @@ func (p planner) chooseShare(n *shrinker.Network, least float64) (float64, error
 	if share < least {
 		return 0, fmt.Errorf("the teacher cannot be cut to %g of its multiply-adds; the least is --shrink %g", share, least)
 	}
-	if !p.limited() {
+	if !p.limited() && least == 1 {
+		return 0, errors.New("no cut saves a hundredth of the teacher's multiply-adds; to cut its weights, add --max-mb")
+	} else if !p.limited() {
 		return share, nil
+	}
+	if p.MaxMegabytes > 0 {
+		if err := n.Limit(p.MaxMegabytes); err != nil {
+			return 0, err
+		}
 	}
 	return limits{p.MaxMilliseconds, p.MaxMegabytes, dryrun.Student.Milliseconds}.largestShare(n.Sketch, least, share)
 }

@@ -2,12 +2,16 @@
 package shrinker
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"math"
+	"slices"
 
 	"pupil/augment"
 	"pupil/internal/app/dryrun"
+	"pupil/internal/base/plain"
 	"pupil/internal/learn/shrink"
 	"pupil/internal/net/graph"
 	"pupil/storage"
@@ -22,6 +26,7 @@ import (
 type Network struct {
 	folded *model.Model
 	survey *shrink.Survey // nil until Measure
+	names  map[int]string // by value: what the user's file calls the layers that have filters
 }
 
 // Open reads a network. Its error says why the network cannot be a student.
@@ -35,7 +40,22 @@ func Open(ctx context.Context, address string) (*Network, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Network{folded: folded}, nil
+	return &Network{folded: folded, names: layerNames(m.Network.Graph(), folded.Network.Graph())}, nil
+}
+
+// layerNames pairs the layers of a network and of its folded form, from the last one back and for as long as their sizes agree.
+func layerNames(original, folded *graph.Graph) map[int]string {
+	names := map[int]string{}
+	for _, output := range []graph.Output{graph.Logits, graph.Pooled} {
+		layers := func(g *graph.Graph) []graph.Op {
+			return slices.DeleteFunc(g.Prune(g.ValuesOf(output)...).Ops, func(o graph.Op) bool { return !o.Filters() })
+		}
+		from, to := layers(original), layers(folded)
+		for i, j := len(from)-1, len(to)-1; min(i, j) >= 0 && from[i].Weight.Len == to[j].Weight.Len; i, j = i-1, j-1 {
+			names[to[j].Out] = plain.Text(from[i].Name)
+		}
+	}
+	return names
 }
 
 // Task says what the network's outputs mean; "": classes.
@@ -63,7 +83,22 @@ func (n *Network) measure(ctx context.Context, d *dataset.Dataset, c shrink.Conf
 }
 
 func (n *Network) bound() *graph.Graph {
-	return n.folded.Network.Graph().Bind((*graph.State)(n.folded.State))
+	g := n.folded.Network.Graph().Bind((*graph.State)(n.folded.State))
+	for i, o := range g.Ops {
+		g.Ops[i].Name = cmp.Or(n.names[o.Out], o.Name)
+	}
+	return g
+}
+
+// Uncut names the layers of a measured network whose channels cannot be cut, and says why.
+func (n *Network) Uncut() string { return n.survey.Uncut() }
+
+// Limit makes each cut of a measured network fit into so many megabytes, or come as close as it can.
+func (n *Network) Limit(megabytes float64) error {
+	const weightsPerMegabyte = 1e6 / 4
+	whole, err := dryrun.Student(n.folded.Config.Config).Megabytes()
+	n.survey.Shed(int(math.Ceil(max(0, whole-megabytes) * weightsPerMegabyte)))
+	return err
 }
 
 // sample returns the network's inputs [images, size, size, channels] for an even sample of a dataset.

@@ -48,10 +48,17 @@ func (p plan) without(b *branch) plan {
 	return p
 }
 
+func (p plan) width(run span) int {
+	if run.set < 0 {
+		return run.channels
+	}
+	return p.widths[run.set]
+}
+
 func (s *Survey) shape(p plan, value int) graph.Shape {
 	shape := s.net.Values[value]
-	if set := s.setOf[value]; set >= 0 {
-		shape.C = p.widths[set]
+	for _, run := range s.spans[value] {
+		shape.C -= run.channels - p.width(run)
 	}
 	return shape
 }
@@ -104,7 +111,34 @@ func (s *Survey) share(p plan) float64 {
 	return float64(max(1, kept)) / float64(max(1, MultiplyAdds(s.net)))
 }
 
-// allot makes the cheapest cuts until the share is reached. The last may go too far, so it then gives back the most useful channels that still fit.
+// weights counts those that a plan leaves to some operations, with the biases.
+func (s *Survey) weights(p plan, ops []int) (n int) {
+	for _, i := range ops {
+		if o := &s.net.Ops[i]; o.Weight != nil && !p.dropped[i] {
+			channels := s.shape(p, o.Out).C
+			if n += channels * s.filter(p, o); o.Bias != nil {
+				n += channels
+			}
+		}
+	}
+	return n
+}
+
+// mostWeights is how many weights a cut may keep. Multiply-adds say little about a network that has most of its weights in a dense layer on a flattened map
+// and the layers after it. So there the share holds for the weights too, as far as those layers can be cut.
+func (s *Survey) mostWeights(share float64) int {
+	ops := indices(len(s.net.Ops))
+	all := s.weights(s.whole(), ops)
+	most := all - s.shed
+	if at := slices.IndexFunc(s.net.Ops, func(o graph.Op) bool { return flattening(s.net, o) }); at >= 0 && 2*s.weights(s.whole(), ops[at:]) > all {
+		reachable := float64(s.weights(s.smallest(), ops[at:])) / float64(s.weights(s.whole(), ops[at:]))
+		most = min(most, int(max(share, reachable)*float64(all)))
+	}
+	return max(most, s.weights(s.smallest(), ops))
+}
+
+// allot makes the cheapest cuts until the share is reached, and then until few enough weights are left. The last cut may go too far, so allot then gives back
+// the most useful channels that still fit.
 func (s *Survey) allot(share float64) (plan, error) {
 	if !(share > 0 && share <= 1) {
 		return plan{}, fmt.Errorf("the share of multiply-adds is %v; it must be above 0 and at most 1", share)
@@ -117,8 +151,15 @@ func (s *Survey) allot(share float64) (plan, error) {
 		excess := (s.share(p) - share) * float64(MultiplyAdds(s.net))
 		p, more = s.cheapestCut(p, func(next plan, ops []int, damage float64) float64 { return s.price(p, next, ops, damage, excess) })
 	}
+	all, most := indices(len(s.net.Ops)), s.mostWeights(share)
+	for more := true; more && s.weights(p, all) > most; {
+		excess := s.weights(p, all) - most
+		p, more = s.cheapestCut(p, func(next plan, ops []int, damage float64) float64 {
+			return perUnit(damage, min(excess, s.weights(p, ops)-s.weights(next, ops)))
+		})
+	}
 	for more := true; more; {
-		p, more = s.bestReturn(p, func(wider plan) bool { return s.share(wider) <= share },
+		p, more = s.bestReturn(p, func(wider plan) bool { return s.share(wider) <= share && s.weights(wider, all) <= most },
 			func(wider plan, ops []int, damage float64) float64 {
 				return s.price(wider, p, ops, damage, math.Inf(1))
 			})

@@ -147,19 +147,19 @@ func (m memory) allot() plan {
 	p := m.whole()
 	for more := true; more; {
 		excess := m.excess(p)
-		p, more = m.cheapestCut(p, func(next plan, _ []int, damage float64) float64 { return perByte(damage, excess-m.excess(next)) })
+		p, more = m.cheapestCut(p, func(next plan, _ []int, damage float64) float64 { return perUnit(damage, excess-m.excess(next)) })
 	}
 	for more := true; more; {
 		file, _ := m.need(p)
 		p, more = m.bestReturn(p, func(wider plan) bool { return m.excess(wider) == 0 }, func(wider plan, _ []int, damage float64) float64 {
 			larger, _ := m.need(wider)
-			return perByte(damage, larger-file)
+			return perUnit(damage, larger-file)
 		})
 	}
 	return p
 }
 
-func perByte(damage float64, saved int) float64 {
+func perUnit(damage float64, saved int) float64 {
 	if saved <= 0 {
 		return math.Inf(1)
 	}

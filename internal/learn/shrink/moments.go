@@ -27,11 +27,13 @@ func (s *Survey) gather(ctx context.Context, images [][]float32, step func()) er
 		s.moments[b.end] = &moments{}
 	}
 	for _, set := range s.sets {
-		for _, i := range set.readers {
-			s.moments[s.net.Ops[i].In[0]] = &moments{products: newMatrix(set.widths[0], set.widths[0])}
+		for _, r := range set.readers {
+			if v := s.net.Ops[r.op].In[0]; s.moments[v] == nil || s.moments[v].products.data == nil {
+				s.moments[v] = &moments{products: newMatrix(s.net.Values[v].C, s.net.Values[v].C)}
+			}
 		}
 	}
-	if v := s.net.Value(graph.Pooled); s.setOf[v] >= 0 {
+	if v := s.net.Value(graph.Pooled); s.featureSet() >= 0 {
 		s.moments[v] = &moments{products: newMatrix(s.net.Values[v].C, s.net.Values[v].C)}
 	}
 	a, values, sound := s.algebra(), slices.Sorted(maps.Keys(s.moments)), true

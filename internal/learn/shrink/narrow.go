@@ -9,12 +9,23 @@ import (
 
 // channels returns the teacher's channels of a value that a plan keeps, in their order, and those that it cuts.
 func (s *Survey) channels(p plan, value int) (kept, cut []int) {
-	width := s.shape(p, value).C
-	if width == s.net.Values[value].C {
-		return indices(width), nil
+	first := 0
+	for _, run := range s.spans[value] {
+		order := indices(run.channels)
+		if run.set >= 0 {
+			order = s.sets[run.set].order
+		}
+		for rank, c := range order {
+			if rank < p.width(run) {
+				kept = append(kept, first+c)
+			} else {
+				cut = append(cut, first+c)
+			}
+		}
+		first += run.channels
 	}
-	order := s.sets[s.setOf[value]].order
-	return slices.Sorted(slices.Values(order[:width])), order[width:]
+	slices.Sort(kept)
+	return kept, cut
 }
 
 // narrow returns the teacher with only a plan's channels. Every operation keeps its place until finish: the sum of a dropped branch copies the block's input.

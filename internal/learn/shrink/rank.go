@@ -31,15 +31,19 @@ func (t *triangle) remove(j int) (others []float64, own float64) {
 	return others, own
 }
 
-func (s *Survey) newElimination(o graph.Op) *elimination {
+// newElimination prepares the removal of the n channels that a reader has from one set.
+func (s *Survey) newElimination(r reader, n int) *elimination {
+	o := s.net.Ops[r.op]
 	a, m := s.algebra(), s.moments[o.In[0]]
-	second, _ := m.about(a, o)
-	n, k := second.rows, s.net.Values[o.Out].C
+	all, _ := m.about(a, o)
+	second, k := all.view(r.first, n, r.first, n).clone(), s.net.Values[o.Out].C
 	root, weights := a.inverseRoot(second, m.ridge()), newMatrix(n, n)
-	for tap := range slices.Chunk(o.Weight.Data, n*k) {
-		a.addProduct(weights, asMatrix(tap, k), asMatrix(tap, k).t())
+	for tap := range slices.Chunk(o.Weight.Data, all.rows*k) {
+		own := asMatrix(tap, k).view(r.first, n, 0, k)
+		a.addProduct(weights, own, own.t())
 	}
-	e := &elimination{worth: float64(s.net.Outline(o).MultiplyAdds) / max(tiny, vector.Dot(second.data, weights.data))}
+	multiplyAdds := s.net.Outline(o).MultiplyAdds / int64(all.rows) * int64(n)
+	e := &elimination{worth: float64(multiplyAdds) / max(tiny, vector.Dot(second.data, weights.data))}
 	inverse := a.product(root, root.t())
 	for i := range n {
 		e.inverse = append(e.inverse, vector.Convert[float64](inverse.row(i)[:i+1]))
@@ -73,8 +77,8 @@ func (e *elimination) remove(j int) {
 // rank orders a set's channels by removing, again and again, the unit that its readers miss least. Each reader counts by its multiply-adds.
 func (s *Survey) rank(ctx context.Context, set *channelSet) error {
 	var readers []*elimination
-	for _, i := range set.readers {
-		readers = append(readers, s.newElimination(s.net.Ops[i]))
+	for _, r := range set.readers {
+		readers = append(readers, s.newElimination(r, set.widths[0]))
 	}
 	left := indices(set.widths[0])
 	set.order, set.lost = make([]int, len(left)), make([]float64, len(left)+1)

@@ -3,7 +3,6 @@ package shrink
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"math"
@@ -20,7 +19,7 @@ const Images = 192
 
 // Config has the settings of a survey and its cuts.
 type Config struct {
-	Keep     []int                 // values besides the graph's outputs that must keep their channels
+	Keep     []int                 // values besides the features and the heads' outputs that must keep their channels
 	Backbone bool                  // the network will get new heads, so its features may be cut too
 	Threads  int                   // 0: all processors
 	Progress func(done, total int) // may be nil; Measure and each Cut count separately
@@ -37,9 +36,11 @@ type Survey struct {
 
 	blocks   []block
 	sets     []*channelSet
-	setOf    []int // by value; -1: its channels stay
+	spans    [][]span // by value
+	held     []string // by value: why the channels that begin there stay; "": they need not
 	branches []*branch
 	moments  map[int]*moments // by value
+	shed     int              // the least number of weights that a cut removes
 }
 
 // Measure surveys a bound graph on prepared images [n, height, width, channels]. The survey keeps both, and changes neither.
@@ -61,8 +62,8 @@ func Measure(ctx context.Context, g *graph.Graph, images []float32, c Config) (*
 	if s.progress == nil {
 		s.progress = func(int, int) {}
 	}
-	if s.Least() == 1 {
-		return nil, errors.New("the network has too few inner channels and residual blocks to be cut")
+	if len(s.sets)+len(s.branches) == 0 {
+		return nil, fmt.Errorf("the network has too few inner channels and residual blocks; %s", s.Uncut())
 	}
 	if err := s.measure(ctx); err != nil {
 		return nil, err
@@ -74,7 +75,12 @@ func Measure(ctx context.Context, g *graph.Graph, images []float32, c Config) (*
 func outline(g *graph.Graph, c Config) *Survey {
 	s := &Survey{outputs: append(slices.Sorted(maps.Values(g.Outputs)), c.Keep...), fixed: c.Keep}
 	if !c.Backbone {
-		s.fixed = s.outputs
+		s.fixed = append(g.ValuesOf(graph.Pooled, graph.Logits, graph.Projection), c.Keep...)
+		// A map that is pooled into the features stays too: by a mean, or by a depthwise layer as in MobileFaceNet.
+		pools := func(o graph.Op) bool { return o.Type == graph.Depthwise && o.In[0] == g.Value(graph.FeatureMap) }
+		if g.Maker(g.Value(graph.Pooled)).Type == graph.Mean || slices.ContainsFunc(g.Ops, pools) {
+			s.fixed = s.outputs
+		}
 	}
 	s.net = g.Prune(s.outputs...).Fold()
 	s.findBlocks()
@@ -95,6 +101,9 @@ func interleaved(images []float32, size int) (list [][]float32) {
 
 // Least is the smallest share that the network can be cut to, rounded up to a hundredth.
 func (s *Survey) Least() float64 { return math.Ceil(100*s.share(s.smallest())) / 100 }
+
+// Shed makes Sketch and Cut remove at least so many weights at any share, or as many as they can.
+func (s *Survey) Shed(weights int) { s.shed = weights }
 
 // Sketch quickly returns a network with the shapes that Cut would give, to measure its size or speed. Its weights are not refitted.
 func (s *Survey) Sketch(share float64) (*graph.Graph, error) {

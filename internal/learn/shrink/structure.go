@@ -15,7 +15,7 @@ type block struct {
 // channelSet is the channels that some values have in common: those inside a block, or those along a chain of residual sums.
 type channelSet struct {
 	ops     []int // that read or write them
-	readers []int // the dense layers that read them
+	readers []reader
 	unit    int   // so many neighbours go together, as a group of a convolution
 	widths  []int // that the set may have, from the teacher's down
 
@@ -69,59 +69,6 @@ func (s *Survey) findBlocks() {
 
 func (s *Survey) blockOf(op int) int {
 	return slices.IndexFunc(s.blocks, func(b block) bool { return slices.Contains(b.ops, op) })
-}
-
-// roots returns for each value the first one that has the same channels. Channels that must stay have the root 0: those of the image, of outputs, of heads
-// beside the features, and of operations that mix channels in other ways than dense layers do.
-func (s *Survey) roots() []int {
-	roots, uses := indices(len(s.net.Values)), leadingTo(s.net, s.net.Value(graph.Pooled))
-	join := func(a int, others ...int) {
-		for _, b := range others {
-			low, high := min(roots[a], roots[b]), max(roots[a], roots[b])
-			for v, root := range roots {
-				if root == high {
-					roots[v] = low
-				}
-			}
-		}
-	}
-	join(0, s.fixed...)
-	for _, o := range s.net.Ops {
-		if uses[o.Out] > 0 && dense(o) {
-			continue
-		}
-		join(o.Out, o.In...)
-		if uses[o.Out] == 0 || !channelwise(s.net, o) {
-			join(0, o.Out)
-		}
-	}
-	return roots
-}
-
-func (s *Survey) findSets() {
-	roots := s.roots()
-	s.setOf = slices.Repeat([]int{-1}, len(roots))
-	for v, root := range roots {
-		if root == 0 || root < v {
-			s.setOf[v] = s.setOf[root]
-			continue
-		}
-		set := &channelSet{unit: 1, order: indices(s.net.Values[v].C)}
-		for i, o := range s.net.Ops {
-			reads := roots[o.In[0]] == root
-			if reads || roots[o.Out] == root {
-				set.ops = append(set.ops, i)
-			}
-			if reads && dense(o) {
-				set.readers = append(set.readers, i)
-			} else if reads && o.Type == graph.Grouped {
-				set.unit = commonMultiple(set.unit, o.Weight.Shape[1])
-			}
-		}
-		if set.widths = widths(s.net.Values[v].C, set.unit); len(set.widths) > 1 && (set.readers != nil || root == roots[s.net.Value(graph.Pooled)]) {
-			s.setOf[v], s.sets = len(s.sets), append(s.sets, set)
-		}
-	}
 }
 
 // vectorWidth is how many channels the kernels, and those of other runtimes, compute at once.

@@ -23,6 +23,7 @@ type trials struct {
 	at       int         // the block in which the current cuts begin
 	inputs   [][]float32 // of that block
 	features [][]float32 // the teacher's
+	logits   [][]float32 // the teacher's, once the trials have reached the classifier
 }
 
 // measure finds the damage of every cut. The trials' images stay out of the moments, since channels stand in best on the images that they were fitted to.
@@ -53,6 +54,26 @@ func (s *Survey) measure(ctx context.Context) error {
 			return err
 		}
 	}
+	return t.tryClassifier(ctx, held, step)
+}
+
+// tryClassifier tries the cuts of hidden layers after the features. Their damage is to the logits.
+func (t *trials) tryClassifier(ctx context.Context, images [][]float32, step func()) error {
+	for i, set := range t.sets {
+		if t.blockOf(set.ops[0]) >= 0 {
+			continue
+		}
+		if t.logits == nil {
+			t.inputs, t.logits = images, slices.Clone(images)
+			if err := t.part(t.net, 0, t.net.Value(graph.Logits)).advance(ctx, t.logits); err != nil {
+				return err
+			}
+		}
+		if err := t.trySet(ctx, i); err != nil {
+			return err
+		}
+		step()
+	}
 	return nil
 }
 
@@ -82,7 +103,7 @@ func (t *trials) tryBlock(ctx context.Context, step func()) (err error) {
 // trySet measures a light and a deep cut of a set. The damage at other widths follows from what the set's readers lose there.
 func (t *trials) trySet(ctx context.Context, i int) error {
 	set := t.sets[i]
-	if i == t.setOf[t.net.Value(graph.Pooled)] {
+	if i == t.featureSet() {
 		t.rankFeatures(set)
 		return nil
 	}
@@ -121,16 +142,23 @@ func (t *trials) trySet(ctx context.Context, i int) error {
 	return nil
 }
 
-// try returns the damage to the features in a network that differs from the teacher from the current block to a last one.
+// try returns the damage to the features in a network that differs from the teacher from the current block to a last one. If that is -1, the
+// network differs in its classifier.
 func (t *trials) try(ctx context.Context, g *graph.Graph, last int) (float64, error) {
 	runtime.GC() // the maps of earlier trials would else double the peak of memory
-	values := slices.Clone(t.inputs)
-	for _, p := range append([]*part{t.part(g, t.blocks[t.at].from, t.blocks[last].to)}, t.teacher[last+1:]...) {
+	var parts []*part
+	values, want := slices.Clone(t.inputs), t.features
+	if last < 0 {
+		parts, want = []*part{t.part(g, 0, g.Value(graph.Logits))}, t.logits
+	} else {
+		parts = append([]*part{t.part(g, t.blocks[t.at].from, t.blocks[last].to)}, t.teacher[last+1:]...)
+	}
+	for _, p := range parts {
 		if err := p.advance(ctx, values); err != nil {
 			return 0, err
 		}
 	}
-	x, y := slices.Concat(values...), slices.Concat(t.features...)
+	x, y := slices.Concat(values...), slices.Concat(want...)
 	return unbounded(vector.Dot(x, y) / max(tiny, math.Sqrt(vector.Dot(x, x)*vector.Dot(y, y)))), nil
 }
 
