@@ -111,7 +111,7 @@ func (f *jobFlags) add(flags *pflag.FlagSet, minutes string) {
 	flags.StringVar(&c.Teacher, "teacher", "", "trained network to learn from: a file, a folder, a name such as resnet50, hf://OWNER/NAME, or none;\n"+
 		"or FEATURES.npy from any other model, with a row for each image, whose paths are the lines of FEATURES.names.txt:\n"+
 		"  np.save('features.npy', model(images)); open('features.names.txt', 'w').write('\\n'.join(paths))\n"+
-		"or any detector's results for the images: a JSON file in COCO's format, or a folder of YOLO files with scores\n"+
+		"or any detector's results for the images: a JSON file in COCO's or MegaDetector's format, or a folder of YOLO's or MMDetection's files\n"+
 		"(default: DINOv2 or SigLIP, whichever does better on your images)")
 	flags.StringVar(&c.Start, "start-from", "", "initial weights of the student: a file, a folder, a name such as mobilenet_v2, hf://OWNER/NAME, or none;\n"+
 		"a folder may have a convolutional network as model.onnx (default: MobileNetV3-Large)")

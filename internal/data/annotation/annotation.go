@@ -79,7 +79,7 @@ type Set struct {
 // Find matches masks and label files with images. It decodes only a few masks.
 func Find(ctx context.Context, files Files) (*Set, error) { return find(ctx, files, nil) }
 
-func find(ctx context.Context, files Files, r *results) (*Set, error) {
+func find(ctx context.Context, files Files, r *results) (_ *Set, err error) {
 	s := &Set{
 		images: files.Images, index: labelfile.NewIndexBelow(files.Root, paths(files.Images)), chosen: files.Chosen, columns: files.Columns, assume: files.Assume,
 		masks: map[int]File{}, layers: map[int][]layer{}, drawings: map[int]*drawing{}, remarks: &remarks{}, results: r,
@@ -87,6 +87,12 @@ func find(ctx context.Context, files Files, r *results) (*Set, error) {
 	s.splits, s.lists = make([]string, len(s.images)), readLists(ctx, files.Others)
 	if len(s.lists) == 0 {
 		s.lists = readLists(ctx, files.Lists)
+	}
+	if r != nil {
+		r.lists = readLists(ctx, slices.Concat(files.Others, files.Lists))
+		if r.columns, err = s.columnsOf(ctx, files.Others); err != nil {
+			return nil, err
+		}
 	}
 	s.findMasks(ctx, files.Masks)
 	if err := s.findDrawings(ctx, files.Others); err != nil {

@@ -40,7 +40,8 @@ type cocoAnnotation struct {
 	ID           scalar
 	Image        scalar   `json:"image_id"`
 	Category     scalar   `json:"category_id"`
-	Box          numerics `json:"bbox"` // left, top, width, height
+	Name         scalar   `json:"category_name"` // SAHI adds it to a detector's boxes
+	Box          numerics `json:"bbox"`          // left, top, width, height
 	Crowd        scalar   `json:"iscrowd"`
 	Keypoints    numerics // x, y and visibility of each
 	Score        *numeric
@@ -104,6 +105,9 @@ func (a cocoAnnotation) rotation() float64 {
 	return float64(attributes.Rotation)
 }
 
+// named reports whether a detector's box has the name of its class. For a model without names, SAHI repeats the number.
+func (a cocoAnnotation) named() bool { return a.Score != nil && a.Name != "" && a.Name != a.Category }
+
 func (a cocoAnnotation) hasOutline() bool { return bytes.ContainsAny(a.Segmentation, "0123456789") }
 
 func (a cocoAnnotation) hasShape() bool { return len(a.Box)+len(a.Keypoints) > 0 || a.hasOutline() }
@@ -141,7 +145,11 @@ func parseCOCO(data []byte, where string) (*document, error) {
 			byID[a.Image], doc.drawings = d, append(doc.drawings, d)
 		}
 		shapes, err := a.shapes(d)
-		if drawn[a.Category] = true; names[a.Category] == "" {
+		name := names[a.Category]
+		if a.named() {
+			name = className(string(a.Name))
+		}
+		if drawn[a.Category] = true; name == "" {
 			err = fmt.Errorf("its category %.40q is not among the file's categories", a.Category)
 		}
 		if err != nil {
@@ -149,10 +157,10 @@ func parseCOCO(data []byte, where string) (*document, error) {
 			continue
 		}
 		if len(shapes) == 0 {
-			d.present = append(d.present, names[a.Category])
+			d.present = append(d.present, name)
 		}
 		for _, s := range shapes {
-			s.class, s.category, s.crowd, s.score = names[a.Category], string(a.Category), a.crowd(), a.Score
+			s.class, s.category, s.crowd, s.score = name, string(a.Category), a.crowd(), a.Score
 			d.add(s, at, nil)
 		}
 	}

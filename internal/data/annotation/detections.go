@@ -14,6 +14,7 @@ import (
 
 	"pupil/augment/filetype"
 	"pupil/internal/charset"
+	"pupil/internal/data/pairing"
 	"pupil/internal/data/target"
 )
 
@@ -39,7 +40,11 @@ type Detections struct {
 	Images []Detected // in the order of Files.Images
 	Notes  []string
 
-	Unnamed string // why the classes have only numbers; "": they have names
+	Unnamed  string // why the classes have only numbers; "": they have names
+	Conflict bool   // the numbers contradict the file that lists the images
+
+	Threshold float64 // the score from which the file's writer counts a box as an object; 0: the file does not say
+	Own       bool    // worker predict has written the file, perhaps with the low scores of a detector that reads words
 }
 
 // DetectionOptions say how to read results.
@@ -53,7 +58,17 @@ type DetectionOptions struct {
 type results struct {
 	DetectionOptions
 	instances []*instances
-	index     *instances // the one that lists the results' images; nil: none does
+	index     *instances   // the one that lists the results' images; nil: none does
+	lists     []*classList // all that are near, of which any may describe keypoints
+	columns   columns
+
+	// A file for all images shows these things about its writer.
+	own, ultralytics, sahi bool
+	rounded                bool // the scores have at most five decimals, as those of Ultralytics have
+	threshold              float64
+
+	nested bool             // some result names a folder
+	astray map[string]error // by an image's name in lower case: why a result with that name has gone to no image
 
 	mutex   sync.Mutex
 	numbers map[int]bool // of the classes of all boxes, even faint ones
@@ -84,16 +99,15 @@ func LooksDetected(name string, head []byte) bool {
 		doc := parseYOLO(head, name, nil)
 		return doc != nil && !doc.drawings[0].empty()
 	case ".json", ".jsonl":
-		return opens(head, "[") || slices.ContainsFunc([]string{`"bbox"`, `"file_name"`, `"categories"`, `"counts"`}, func(key string) bool {
-			return strings.Contains(string(head), key)
-		})
+		keys := []string{`"bbox"`, `"file_name"`, `"categories"`, `"counts"`, `"detections"`, `"detection_categories"`}
+		return opens(head, "[") || DetectedInOneImage(head) || slices.ContainsFunc(keys, func(key string) bool { return strings.Contains(string(head), key) })
 	}
 	return false
 }
 
 // ReadDetections matches the results in Files.Others with the images. Files.Lists may explain their ids.
 func ReadDetections(ctx context.Context, files Files, o DetectionOptions) (*Detections, error) {
-	r := &results{DetectionOptions: o, numbers: map[int]bool{}}
+	r := &results{DetectionOptions: o, numbers: map[int]bool{}, astray: map[string]error{}}
 	if filetype.Ending(files.Others[0].Path) == ".json" && len(files.Others) == 1 {
 		r.instances = readInstances(ctx, files.Lists)
 	}
@@ -101,7 +115,7 @@ func ReadDetections(ctx context.Context, files Files, o DetectionOptions) (*Dete
 	if err != nil {
 		return nil, err
 	}
-	if !s.Labelled() {
+	if s.dropNamesakes(); !s.Labelled() {
 		why := append(s.Notes(), "it needs COCO's results or YOLO's files, with at least one box")[0]
 		if slices.Contains(s.formats, formatResults) {
 			why += "; an image_id must be the image's name, or be listed in a file of COCO's instances next to the results"
@@ -109,12 +123,27 @@ func ReadDetections(ctx context.Context, files Files, o DetectionOptions) (*Dete
 		return nil, errors.New("it has no results for these images: " + why)
 	}
 	out := &Detections{Format: "boxes in the format of " + strings.Join(s.formats, " and "), Images: make([]Detected, o.Wanted)}
+	out.Threshold, out.Own = r.threshold, r.own || slices.Contains(s.formats, formatPredicted)
 	names := s.nameDetected(files.Others[0], out)
 	maps.DeleteFunc(s.drawings, func(i int, _ *drawing) bool { return i >= o.Wanted })
 	s.settleUndetected(out.Images)
-	odd := &remarks{}
-	if err := each(ctx, s.drawings, func(i int) { out.Images[i] = s.detected(ctx, i, names, odd) }); err != nil {
+	canvases, odd := make([]canvas, o.Wanted), &remarks{}
+	err = each(ctx, s.drawings, func(i int) {
+		if out.Images[i].Fault = s.drawings[i].fault; out.Images[i].Fault == nil {
+			canvases[i], out.Images[i].Fault = s.canvasOf(ctx, s.images[i], s.drawings[i])
+		}
+	})
+	if err != nil {
 		return nil, err
+	}
+	corners, err := s.settleCorners(canvases)
+	if err != nil {
+		return nil, err
+	}
+	for i, c := range canvases {
+		if c.width > 0 {
+			out.Images[i] = s.detected(s.drawings[i], c, corners, names, odd)
+		}
 	}
 	out.Notes = s.Notes()
 	return out, s.checkDetected(out.Images, odd)
@@ -123,15 +152,61 @@ func ReadDetections(ctx context.Context, files Files, o DetectionOptions) (*Dete
 // errUndetected is the fault of an image that the detector may not have seen.
 var errUndetected = errors.New("the teacher has no result for it; run the detector on it, or pass --assume empty if that found nothing")
 
+// errNamesake is the fault of an image whose results cannot be told from those of another.
+var errNamesake = errors.New("the teacher's result for its name fits several images; give the images different names, and run the detector again")
+
+// labelOf returns how a result names its image.
+func (s *Set) labelOf(d *drawing) pairing.Label {
+	return pairing.Label{Path: cmp.Or(d.file, s.index.Spell(d.image)), File: d.file != ""}
+}
+
+// notePlace remembers the name of a result with boxes that has gone to none of the images of that name, so that none of these is taken for empty.
+func (s *Set) notePlace(image int, d *drawing) {
+	r, l := s.results, s.labelOf(d)
+	name := strings.ToLower(path.Base(l.Path))
+	if r.nested = r.nested || !l.File && strings.Contains(l.Path, "/") || len(pairing.Place(path.Dir(l.Path))) > 0; l.File {
+		name = stem(name)
+	}
+	switch {
+	case d.empty():
+	case image == pairing.Several:
+		r.astray[name] = errNamesake
+	case image == pairing.Elsewhere && !s.assume.Empty:
+		r.astray[name] = cmp.Or(r.astray[name], errUndetected)
+	}
+}
+
+// dropNamesakes takes a result away from an image that shares its name, if the writer names no folders. Ultralytics merges the boxes of all such images.
+func (s *Set) dropNamesakes() {
+	if s.results.nested || s.results.index != nil || !s.sparse() {
+		return
+	}
+	for i, d := range s.drawings {
+		if !d.empty() && d.split == "" && s.index.Paths().Namesakes(s.labelOf(d)) > 1 {
+			delete(s.drawings, i)
+			s.place(pairing.Several, d)
+		}
+	}
+}
+
+// sparse reports whether the results' format leaves out the images in which nothing was found.
+func (s *Set) sparse() bool {
+	return slices.Contains(s.formats, formatResults) || slices.Contains(s.formats, formatYOLO)
+}
+
 // settleUndetected decides whether the detector has seen the images that have no result. It has if they are at most half of their folder, unless a list of
 // the seen images lacks them.
 func (s *Set) settleUndetected(images []Detected) {
-	sparse := slices.Contains(s.formats, formatResults) || slices.Contains(s.formats, formatYOLO)
+	sparse := s.sparse()
 	maybe, surplus := map[int]bool{}, map[string]int{}
 	for i := range images {
+		name := strings.ToLower(path.Base(s.images[i].Path))
+		astray := cmp.Or(s.results.astray[name], s.results.astray[stem(name)])
 		switch d, dir := s.drawings[i], path.Dir(s.images[i].Path); {
 		case d != nil && !(sparse && d.listed):
 			surplus[dir]++
+		case d == nil && astray != nil:
+			images[i].Fault = astray
 		case d != nil, sparse && s.results.index == nil:
 			maybe[i] = true
 			surplus[dir]--
@@ -151,15 +226,12 @@ func (s *Set) settleUndetected(images []Detected) {
 }
 
 // detected places the boxes of an image. Detectors often overshoot its edges a little, so only boxes that make no sense are counted as odd.
-func (s *Set) detected(ctx context.Context, image int, names map[int]string, odd *remarks) (out Detected) {
-	const overshoot = 0.1 // of the image
-	d := s.drawings[image]
-	c, err := s.canvasOf(ctx, s.images[image], d)
-	if out.Fault = cmp.Or(d.fault, err); out.Fault != nil || c.width == 0 {
-		return out
-	}
+func (s *Set) detected(d *drawing, c canvas, corners bool, names map[int]string, odd *remarks) (out Detected) {
 	for _, shape := range slices.DeleteFunc(d.shapes, s.results.isFaint) {
 		box := cmp.Or(shape.stated, &shape.box).Scaled(c.unit(d))
+		if corners && shape.stated != nil {
+			box = asCorners(box)
+		}
 		found := Detection{shape.class, shape.category, float64(*cmp.Or(shape.score, new(numeric(1)))), rounded(c.turn.rect(box).Within(wholeImage))}
 		if n, _ := strconv.Atoi(shape.class); shape.numbered {
 			found.Class, found.Number = cmp.Or(names[n], shape.class), shape.class
@@ -170,7 +242,7 @@ func (s *Set) detected(ctx context.Context, image int, names map[int]string, odd
 		case shape.score == nil:
 			s.remarks.say("boxes without a score count as certain; Ultralytics writes scores with save_conf=True, and worker predict with --coco")
 		}
-		if max(-box[0], -box[1], box[2]-1, box[3]-1) > overshoot || max(box.Width()*float64(c.width), box.Height()*float64(c.height)) < 2 {
+		if overshoot(box) > far || max(box.Width()*float64(c.width), box.Height()*float64(c.height)) < 2 {
 			odd.add(outside, shape.where)
 		}
 		if box.Area() == 0 || found.Box.Area() == 0 {

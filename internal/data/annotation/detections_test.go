@@ -3,8 +3,10 @@ package annotation_test
 import (
 	"context"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -12,23 +14,27 @@ import (
 	"pupil/internal/data/source"
 )
 
-// detect reads the results in a place for two images of 20 x 10 pixels, and returns all that it learns as text.
+// detect reads the results in a place for two images of 20 x 10 pixels and any others among the files, and returns all that it learns as text.
 func detect(t *testing.T, f files, place string, names ...string) string {
 	f["photos/007.png"], f["photos/a.b.png"] = photo(t, 20, 10), photo(t, 20, 10)
 	root := f.write(t)
 	var images []source.Image
-	for _, name := range []string{"007.png", "a.b.png"} {
-		file := filepath.Join(root, "photos", name)
+	for _, name := range slices.Sorted(maps.Keys(f)) {
+		if !strings.HasSuffix(name, ".png") {
+			continue
+		}
+		file := filepath.Join(root, name)
 		images = append(images, source.Image{Origin: file, Read: func(context.Context) ([]byte, error) { return os.ReadFile(file) }})
 	}
 	if place = filepath.Join(root, place); !source.IsDetections(t.Context(), place) {
 		return "no detections"
 	}
-	d, err := source.ReadDetections(t.Context(), place, filepath.Join(root, "photos"), images, "", annotation.DetectionOptions{Faint: 0.02, Names: names, Wanted: 2})
+	o := annotation.DetectionOptions{Faint: 0.02, Names: names, Wanted: len(images)}
+	d, err := source.ReadDetections(t.Context(), place, filepath.Join(root, "photos"), images, "", o)
 	if err != nil {
 		return err.Error()
 	}
-	return fmt.Sprintln(d.Images, d.Unnamed, d.Notes)
+	return fmt.Sprintln(d.Images, d.Unnamed, d.Notes, d.Threshold)
 }
 
 func result(image string, category int, score float64) string {
@@ -85,7 +91,11 @@ func TestDetections(t *testing.T) {
 
 func FuzzDetections(f *testing.F) {
 	f.Add("["+result("3", 1, 0.8)+"]", `{"images":[{"id":3,"file_name":"007.png","width":40,"height":20}]}`)
+	for _, seed := range []string{megaDetector, mmDetection, summary, "1 0.5 0.5 0.5 0.6 0.3 0.3 0.9 0.7 0.4 0.9 0.8 2"} {
+		f.Add(seed, "names: [a]\nkpt_shape: [2, 3]")
+	}
 	f.Fuzz(func(t *testing.T, results, instances string) {
 		detect(t, files{"r.json": results, "i.json": instances}, "r.json")
+		detect(t, files{"labels/007.txt": results, "labels/007.json": results, "data.yaml": instances}, "labels")
 	})
 }

@@ -21,6 +21,7 @@ import (
 type drawing struct {
 	image         string // as its file names it
 	where         string // for people
+	file          string // the path of its file, if that is named after the image
 	split, subset string // the latter may be a folder of the images
 	listed        bool   // the file would name the image even if nobody had looked at it
 	format        string
@@ -46,16 +47,20 @@ type document struct {
 // parse reads a file of any format. It returns nil, nil for one that has no boxes or outlines.
 func (s *Set) parse(data []byte, f File, list *classList) (*document, error) {
 	switch ending := filetype.Ending(f.Path); {
+	case ending == ".txt" && s.results != nil:
+		return s.withoutFaint(parseRows(charset.Lines(data), f.String(), s.results.columns.shape)), nil
 	case ending == ".txt":
-		return s.withoutFaint(parseYOLO(charset.Lines(data), f.String(), list)), nil
+		return parseYOLO(charset.Lines(data), f.String(), list), nil
 	case slices.Contains(tableEndings, ending):
 		return s.parseTable(data, f.String())
 	}
 	if data = charset.Lines(data); s.chosen && opens(data, `{"name":`) && bytes.Contains(data, []byte(`"counts":`)) {
 		return parsePredicted(data, f.String())
 	}
-	if s.results != nil && opens(data, "[") {
-		return s.parseResults(data, f.String())
+	if s.results != nil {
+		if d, err := s.parseDetected(data, f); d != nil || err != nil {
+			return d, err
+		}
 	}
 	for _, format := range formats {
 		if filetype.Ending(f.Path) == format.ending && !slices.ContainsFunc(format.marks, func(mark string) bool { return !bytes.Contains(data, []byte(mark)) }) {

@@ -41,6 +41,7 @@ type classList struct {
 	colours map[colour]string // empty unless it has them
 	pose    int               // how many numbers of a pose follow each of YOLO's boxes
 	listed  bool              // it comes with files for single images, so all its names are classes
+	dataset *instances        // whose categories these are; nil: the file is only a list
 	fault   error             // matters only if the list is needed
 }
 

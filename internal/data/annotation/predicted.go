@@ -8,9 +8,11 @@ import (
 	"pupil/internal/data/target"
 )
 
+const formatPredicted = "worker predict"
+
 // parsePredicted reads the lines of worker predict --json for boxes.
 func parsePredicted(data []byte, where string) (*document, error) {
-	doc, line := &document{format: "worker predict"}, 0
+	doc, line := &document{format: formatPredicted}, 0
 	for text := range bytes.Lines(data) {
 		var image struct {
 			Name  string

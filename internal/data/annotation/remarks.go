@@ -39,6 +39,7 @@ var (
 	unlocated      = oddity{"image", "is", "are", "unlabelled for having a class without a box or an outline; draw the object to learn from it"}
 	blankEmpty     = oddity{"image", "is", "are", "learned as empty for having a label without any object; if not annotated yet, pass --assume unlabelled"}
 	undetected     = oddity{"image", "is", "are", "learned as empty for having no result; to leave such images out, pass --assume unlabelled"}
+	falseAlarm     = oddity{"box", "is", "are", "learned as background for having a negative score, which marks a false alarm"}
 	unusedMask     = oddity{"image", "has", "have", "a mask, which is not used; to learn masks, use --task masks"}
 	unusedShapes   = oddity{"image", "has", "have", "boxes or outlines but no mask, and those are not used; choose their file or folder with --labels"}
 )

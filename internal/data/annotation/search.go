@@ -142,6 +142,9 @@ func (d *drawing) complete(c *candidate) {
 	if d.format, d.declared = c.format, c.classes; c.format == formatYOLO && c.list != nil {
 		d.declared = c.list.inOrder
 	}
+	if c.single {
+		d.file = c.Path
+	}
 	for i := range d.shapes {
 		d.shapes[i].list = c.list
 	}
@@ -166,7 +169,7 @@ func (s *Set) takeGroup(group []*candidate) (entries []entry, _ error) {
 			if c.err == nil {
 				c.err = fmt.Errorf("%s is not in the format of the other labels, %s; correct or remove it", c.File, group[single].format)
 			}
-			s.place(c.image, &drawing{where: c.File.String(), fault: c.err})
+			s.place(c.image, &drawing{where: c.File.String(), file: c.Path, fault: c.err})
 			s.use(c.File)
 			continue
 		case c.err != nil && !s.chosen && slices.Contains(tableEndings, filetype.Ending(c.Path)): // it may be about something else
@@ -236,6 +239,9 @@ func (s *Set) placeEntries(all []entry) {
 
 // place gives an image its drawing. Files about different classes add up. Otherwise the first that is not empty counts.
 func (s *Set) place(image int, d *drawing) {
+	if s.results != nil {
+		s.notePlace(image, d)
+	}
 	switch other := s.drawings[image]; {
 	case other != nil && other.complements(d):
 		other.shapes, other.declared = append(other.shapes, d.shapes...), slices.Concat(other.declared, d.declared)

@@ -19,6 +19,11 @@ const formatYOLO = "YOLO"
 // parseYOLO reads a line for each object: the number of its class, and then its centre and size or the points of its outline, as fractions of the
 // image. A score may follow. It returns nil unless the file is empty or some line has five numbers.
 func parseYOLO(data []byte, where string, list *classList) *document {
+	return parseRows(data, where, func(numbers []float64) (shape, error) { return yoloShape(numbers, list) })
+}
+
+// parseRows is parseYOLO with any meaning of a line's numbers.
+func parseRows(data []byte, where string, shapeOf func([]float64) (shape, error)) *document {
 	d := &drawing{where: where, relative: true}
 	line, numeric := 0, false
 	for text := range strings.Lines(string(data)) {
@@ -31,7 +36,7 @@ func parseYOLO(data []byte, where string, list *classList) *document {
 		numeric = numeric || len(numbers) >= 5
 		var s shape
 		if err == nil {
-			s, err = yoloShape(numbers, list)
+			s, err = shapeOf(numbers)
 		}
 		d.add(s, atLine(where, line), err)
 	}
@@ -45,9 +50,6 @@ func yoloShape(numbers []float64, list *classList) (s shape, err error) {
 	class, n := int(numbers[0]), numbers[1:]
 	var score *numeric
 	if len(n) > 4 && list != nil && list.pose > 0 {
-		if len(n) == 4+list.pose+1 {
-			score = new(numeric(n[len(n)-1]))
-		}
 		n = n[:4]
 	}
 	if len(n)%2 == 1 && len(n) > 4 && n[len(n)-1] >= 0 && n[len(n)-1] <= 1 {

@@ -19,23 +19,32 @@ import (
 
 // This file finds the files of a detector's results.
 
-// IsDetections reports whether a path or URL has a detector's results and not a network: it is a JSON file or a folder of text files with boxes.
+// sampledResults is how many files of a folder show what it holds.
+const sampledResults = 16
+
+// IsDetections reports whether a path or URL has a detector's results and not a network: it is a JSON file or a folder of files with boxes.
 func IsDetections(ctx context.Context, place string) bool {
-	const sample, head = 16, 64 << 10
 	if place == "" {
 		return false
 	}
 	files, _ := detectionFiles(ctx, place) // whoever opens the place as a network says what is wrong
-	files = slices.DeleteFunc(files, func(f annotation.File) bool {
+	return haveBoxes(ctx, files)
+}
+
+// haveBoxes judges by the beginnings of a few files.
+func haveBoxes(ctx context.Context, files []annotation.File) bool {
+	const head = 64 << 10
+	files = slices.DeleteFunc(slices.Clone(files), func(f annotation.File) bool {
 		return f.Size <= 1 || len(files) > 1 && annotation.IsList(path.Base(f.Path))
 	})
-	return slices.ContainsFunc(subset.Spread(files, sample), func(f annotation.File) bool {
+	return slices.ContainsFunc(subset.Spread(files, sampledResults), func(f annotation.File) bool {
 		data, _ := f.Folder.Head(ctx, f.Path, min(f.Size, head))
 		return annotation.LooksDetected(f.Path, data)
 	})
 }
 
-// detectionFiles lists a single file, or the text files and lists of classes in a folder that has no network.
+// detectionFiles lists a single file, or the text files and lists of classes in a folder that has no network. If no text file has boxes, the JSON files for
+// single images count too.
 func detectionFiles(ctx context.Context, place string) (files []annotation.File, err error) {
 	isWeights := func(name string) bool {
 		return slices.Contains([]string{".safetensors", ".onnx", ".pt", ".pth", ".bin", ".ckpt", ".npy"}, filetype.Ending(name))
@@ -43,14 +52,26 @@ func detectionFiles(ctx context.Context, place string) (files []annotation.File,
 	if isWeights(place) {
 		return nil, nil
 	}
+	var others []annotation.File
 	t, leaves, err := listLabels(ctx, place)
 	for _, l := range leaves {
 		if isWeights(l.path) {
 			return nil, nil
 		}
-		if len(leaves) == 1 || filetype.Ending(l.path) == ".txt" || annotation.IsList(path.Base(l.path)) {
-			files = append(files, annotation.File{Folder: annotated{t}, Path: l.path, Size: l.size})
+		f := annotation.File{Folder: annotated{t}, Path: l.path, Size: l.size}
+		if ending := filetype.Ending(l.path); len(leaves) == 1 || ending == ".txt" || annotation.IsList(path.Base(l.path)) {
+			files = append(files, f)
+		} else if ending == ".json" {
+			others = append(others, f)
 		}
+	}
+	forOneImage := func(f annotation.File) bool {
+		head, err := f.Folder.Head(ctx, f.Path, min(f.Size, 1024))
+		return err == nil && annotation.DetectedInOneImage(head)
+	}
+	texts := slices.DeleteFunc(slices.Clone(files), func(f annotation.File) bool { return annotation.IsList(path.Base(f.Path)) })
+	if slices.ContainsFunc(subset.Spread(others, sampledResults), forOneImage) && !haveBoxes(ctx, texts) {
+		files = append(files, slices.DeleteFunc(others, func(f annotation.File) bool { return !forOneImage(f) })...)
 	}
 	return files, err
 }
