@@ -127,6 +127,11 @@ func (v *surveyor) readLesson(ctx context.Context, parts dataset.Parts, more *da
 	if err != nil {
 		return l, fileError(ctx, fmt.Errorf("%s: %w", name, err))
 	}
+	rule := fmt.Sprintf("boxes with a score of %.2g or more are learned as objects", l.Threshold)
+	if l.Repeats > 0 {
+		rule += fmt.Sprintf(", except %d that mostly %s a better one", l.Repeats, plural.Word(l.Repeats, "overlaps", "overlap"))
+	}
+	v.notice(rule)
 	for _, note := range l.Notes {
 		v.warn("%s: %s", name, note)
 	}

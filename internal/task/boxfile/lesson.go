@@ -33,20 +33,28 @@ type Lesson struct {
 	Classes []string
 	Notes   []string // for the user
 
+	Threshold float64 // the score from which a box is an object
+	Repeats   int     // how many such boxes are dropped for overlapping a better one
+
 	images   [][]boxes.Found // whose scores are certainties
 	unsought []boxes.Found   // marks the classes that the detector does not find
 }
 
-// Judge selects and names the classes of some results, and turns their scores into certainties as for a detector that reads words. It reorders the results.
+// Judge selects and names the classes of some results, and turns their scores into certainties. It reorders the results.
 func Judge(results *annotation.Detections, c Choice) (*Lesson, error) {
-	for i, m := range results.Images {
-		results.Images[i].Boxes = distinct(m.Boxes)
+	if results.Conflict && len(c.Classes) == 0 {
+		return nil, errors.New(naming(results))
 	}
-	least := leastThreshold(results.Images)
+	least, repeats := threshold(results), 0
+	for i, m := range results.Images {
+		repeats += reaching(m.Boxes, least)
+		results.Images[i].Boxes = distinct(m.Boxes)
+		repeats -= reaching(results.Images[i].Boxes, least)
+	}
 	found, faint := census(results.Images, least)
-	l := &Lesson{Classes: c.Classes}
+	l := &Lesson{Classes: c.Classes, Threshold: least, Repeats: repeats}
 	if len(found) == 0 {
-		return nil, fmt.Errorf("no box in the unlabelled images has a score of %g or more", detector.Visible)
+		return nil, fmt.Errorf("no box in the unlabelled images has a score of %.2g or more", max(least, detector.Visible))
 	} else if len(c.Classes) == 0 {
 		l.Classes = found
 		l.note(faint, "these classes are left out for having only faint boxes: %s; to learn one, list it with the others in --classes")
@@ -59,7 +67,7 @@ func Judge(results *annotation.Detections, c Choice) (*Lesson, error) {
 		return nil, err
 	}
 	var missing, unknown []string
-	for k, sure := range l.judge(least) {
+	for k, sure := range l.judge() {
 		if name := l.Classes[k]; !sure && c.Annotated[name] {
 			unknown, l.unsought = append(unknown, name), append(l.unsought, boxes.Found{Class: k, Score: boxes.Unsought})
 		} else if !sure {
@@ -97,16 +105,30 @@ func (l *Lesson) note(classes []string, format string) {
 	}
 }
 
-// distinct sorts an image's boxes by their scores, and suppresses overlaps as a student does. A box that the detector repeats with several classes keeps
-// only the best.
+// reaching counts the boxes that have at least some score.
+func reaching(all []annotation.Detection, score float64) (n int) {
+	for _, d := range all {
+		if d.Score >= score {
+			n++
+		}
+	}
+	return n
+}
+
+// distinct sorts an image's boxes by their scores, and drops those that repeat a better one, with its class or another. A box that is about as confident as the
+// better one is an object of its own, unless both have one class and overlap more than Ultralytics allows.
 func distinct(all []annotation.Detection) (kept []annotation.Detection) {
-	const same = 0.9 // IoU
+	const same, allowed = 0.9, 0.7     // IoU
+	const confident, about = 0.7, 0.85 // a score, and a ratio of two
 	slices.SortFunc(all, func(a, b annotation.Detection) int {
 		return cmp.Or(cmp.Compare(b.Score, a.Score), slices.Compare(a.Box[:], b.Box[:]), cmp.Compare(a.Class, b.Class))
 	})
 	for _, d := range all {
 		if !slices.ContainsFunc(kept, func(k annotation.Detection) bool {
 			overlap := k.Box.IoU(d.Box)
+			if d.Score >= max(confident, about*k.Score) {
+				return overlap > allowed && k.Class == d.Class
+			}
 			return overlap > same || overlap > boxes.Overlap && k.Class == d.Class
 		}) {
 			kept = append(kept, d)
@@ -115,18 +137,32 @@ func distinct(all []annotation.Detection) (kept []annotation.Detection) {
 	return kept
 }
 
-// leastThreshold returns the score below which no box is sure. That matters for a detector whose scores saturate: DETR gives a typical object over 0.99,
-// and most of its boxes at 0.5 are false. The images' boxes must be sorted.
-func leastThreshold(images []annotation.Detected) float64 {
+// threshold returns the score from which a box of any class is sure. Unless the file states one, that is a third of a typical image's best score, and at least
+// the default of Ultralytics and SAHI. A detector whose scores saturate needs more: DETR gives a typical object over 0.99, and most of its boxes at 0.5 are false.
+func threshold(results *annotation.Detections) float64 {
 	const ratio, highest = 50, 0.7 // between the odds of a typical best box and those of the threshold; and a score
-	var best []float64
+	least := 0.25
+	if results.Own {
+		least = detector.Threshold
+	}
+	typical := typicalBest(results.Images, highest)
+	saturated := min(typical/(typical+float64(ratio*(1-typical))), highest)
+	return cmp.Or(results.Threshold, max(least, typicalBest(results.Images, least)/3, saturated))
+}
+
+// typicalBest is the median of the images' best scores, among those that reach some score.
+func typicalBest(images []annotation.Detected, from float64) float64 {
+	var all []float64
 	for _, m := range images {
-		if len(m.Boxes) > 0 && m.Boxes[0].Score >= highest {
-			best = append(best, m.Boxes[0].Score)
+		best := 0.0
+		for _, d := range m.Boxes {
+			best = max(best, d.Score)
+		}
+		if best >= from {
+			all = append(all, best)
 		}
 	}
-	typical := vector.Median(best)
-	return min(typical/(typical+float64(ratio*(1-typical))), highest)
+	return vector.Median(all)
 }
 
 // census lists the detector's classes in the order of their numbers. A class is clear if one of its boxes reaches a threshold, and half of the highest score of all.
@@ -176,24 +212,24 @@ func (l *Lesson) take(images []annotation.Detected, sources map[string][]string)
 	}
 	l.images = make([][]boxes.Found, len(images))
 	for i, m := range images {
+		var taken []annotation.Detection
 		for _, d := range m.Boxes {
 			if k := classOf[[2]string{d.Class, d.Number}]; k > 0 {
-				used[d.Class], l.images[i] = true, append(l.images[i], boxes.Found{Class: k - 1, Score: d.Score, Box: d.Box})
+				used[d.Class], taken = true, append(taken, annotation.Detection{Class: l.Classes[k-1], Score: d.Score, Box: d.Box})
 			}
+		}
+		for _, d := range distinct(taken) { // merged classes may repeat an object
+			l.images[i] = append(l.images[i], boxes.Found{Class: slices.Index(l.Classes, d.Class), Score: d.Score, Box: d.Box})
 		}
 	}
 	return used, nil
 }
 
 // judge turns the scores into certainties, and reports for each class whether it has a sure box.
-func (l *Lesson) judge(least float64) (sure []bool) {
-	var thresholds []float64
-	for _, c := range detector.Survey(l.images, len(l.Classes)) {
-		thresholds = append(thresholds, max(c.Threshold, least))
-	}
+func (l *Lesson) judge() (sure []bool) {
 	sure = make([]bool, len(l.Classes))
 	for i, found := range l.images {
-		l.images[i] = detector.Judge(found, thresholds)
+		l.images[i] = detector.Certainties(found, l.Threshold)
 		for _, f := range l.images[i] {
 			sure[f.Class] = sure[f.Class] || f.Score >= boxes.Sure
 		}

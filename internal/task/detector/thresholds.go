@@ -52,6 +52,16 @@ func certainty(score, threshold float64) float64 {
 	return odds / (odds + float64((1-score)*threshold))
 }
 
+// Certainties is Judge for a detector that was trained on its classes. One threshold serves them all, and a box within another is an object of its own.
+func Certainties(found []boxes.Found, threshold float64) (taught []boxes.Found) {
+	for _, f := range found {
+		if f.Score = certainty(f.Score, threshold); f.Score >= doubtful {
+			taught = append(taught, f)
+		}
+	}
+	return taught
+}
+
 // Judge turns an image's boxes into what a student is taught: each score becomes a certainty, which is a half at its class's threshold. A box in or around a
 // sure one of its class is nearly always a part or a group, so it is doubtful if its score is high, and else background.
 func Judge(found []boxes.Found, thresholds []float64) (taught []boxes.Found) {
