@@ -93,10 +93,14 @@ func (n *Network) bound() *graph.Graph {
 // Uncut names the layers of a measured network whose channels cannot be cut, and says why.
 func (n *Network) Uncut() string { return n.survey.Uncut() }
 
-// Limit makes each cut of a measured network fit into so many megabytes, or come as close as it can.
+// Limit makes each cut of a measured network fit into so many megabytes, or come as close as it can. It must be called at most once.
 func (n *Network) Limit(megabytes float64) error {
 	const weightsPerMegabyte = 1e6 / 4
-	whole, err := dryrun.Student(n.folded.Config.Config).Megabytes()
+	uncut, err := n.Sketch(1)
+	if err != nil {
+		return err
+	}
+	whole, err := uncut.Megabytes()
 	n.survey.Shed(int(math.Ceil(max(0, whole-megabytes) * weightsPerMegabyte)))
 	return err
 }

@@ -176,7 +176,9 @@ func (s *Survey) Uncut() string {
 		if names[why] == nil {
 			reasons = append(reasons, why)
 		}
-		names[why] = append(names[why], fmt.Sprintf("%.80s (%d)", o.Name, s.net.Values[o.Out].C))
+		if name := fmt.Sprintf("%.80s (%d)", o.Name, s.net.Values[o.Out].C); !slices.Contains(names[why], name) { // unflatten may have split the layer
+			names[why] = append(names[why], name)
+		}
 	}
 	for _, why := range reasons {
 		list := strings.Join(names[why][:min(most, len(names[why]))], ", ")

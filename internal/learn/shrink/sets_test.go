@@ -67,6 +67,24 @@ func TestDenseLayerOnAFlattenedMap(t *testing.T) {
 	}
 }
 
+func TestSeveralFlattenedMaps(t *testing.T) {
+	b := graph.NewBuilder(8, 3)
+	flat := func(x int, planar bool) int {
+		o := graph.Op{Type: graph.Rearrange, In: []int{x}, Details: graph.Details{Runs: graph.Flattening(b.Values[x], planar)}}
+		return b.Op(o, graph.Shape{H: 1, W: 1, C: b.Values[x].Len()})
+	}
+	x := concat(b, flat(conv(b, 0, "fine", 32), true), b.Mean(0), flat(b.MaxPool(conv(b, 0, "coarse", 32), "pool", 2, 2), false))
+	b.Outputs[graph.Pooled] = linear(b, b.Op(graph.Op{Type: graph.Activate, Act: graph.ReLU, In: []int{x}}, b.Values[x]), "dense", 24, graph.HardSwish)
+	g := withCopies(b, "fine", "coarse")
+	s := must(shrink.Measure(t.Context(), g, images(g, 48, 1), shrink.Config{}))
+	if got := unexplained(g, must(s.Cut(t.Context(), 1))); !(got < 1e-6) {
+		t.Errorf("the whole network misses %v of the variance", got)
+	}
+	if cut := must(s.Cut(t.Context(), 0.3)); 3*weightsOf(t, cut) > weightsOf(t, g) || !(unexplained(g, cut) < 0.01) {
+		t.Errorf("%d of %d weights miss %v of the variance", weightsOf(t, cut), weightsOf(t, g), unexplained(g, cut))
+	}
+}
+
 func TestConcatenatedChannels(t *testing.T) {
 	b := graph.NewBuilder(8, 3)
 	left := conv(b, 0, "left", 32)

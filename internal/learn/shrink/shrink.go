@@ -82,7 +82,7 @@ func outline(g *graph.Graph, c Config) *Survey {
 			s.fixed = s.outputs
 		}
 	}
-	s.net = g.Prune(s.outputs...).Fold()
+	s.net = unflatten(g.Prune(s.outputs...).Fold(), s.outputs)
 	s.findBlocks()
 	s.findSets()
 	s.findBranches()

@@ -52,7 +52,7 @@ func TestFamilies(t *testing.T) {
 					t.Errorf("a cut to %v misses %v of the variance, and %v without a refit", share, got, plain)
 				}
 			}
-			if got := unexplained(g, must(s.Cut(t.Context(), 1))); got != 0 {
+			if got := unexplained(g, must(s.Cut(t.Context(), 1))); !(got < 1e-7) { // a layer on a flattened map sums in another order
 				t.Errorf("the whole network misses %v of the variance", got)
 			}
 		})
