@@ -106,13 +106,16 @@ func (a cocoAnnotation) rotation() float64 {
 }
 
 // named reports whether a detector's box has the name of its class. For a model without names, SAHI repeats the number.
-func (a cocoAnnotation) named() bool { return a.Score != nil && a.Name != "" && a.Name != a.Category }
+func (a cocoAnnotation) named() bool { return a.Name != "" && a.Name != a.Category }
 
 func (a cocoAnnotation) hasOutline() bool { return bytes.ContainsAny(a.Segmentation, "0123456789") }
 
 func (a cocoAnnotation) hasShape() bool { return len(a.Box)+len(a.Keypoints) > 0 || a.hasOutline() }
 
-func parseCOCO(data []byte, where string) (*document, error) {
+func parseCOCO(data []byte, where string) (*document, error) { return decodeCOCO(data, where, false) }
+
+// decodeCOCO prefers a box's category_name only in a detector's results, since a person who corrects a box may change just its category_id.
+func decodeCOCO(data []byte, where string, detected bool) (*document, error) {
 	if !opens(data, "{") {
 		return nil, nil
 	}
@@ -146,7 +149,7 @@ func parseCOCO(data []byte, where string) (*document, error) {
 		}
 		shapes, err := a.shapes(d)
 		name := names[a.Category]
-		if a.named() {
+		if detected && a.named() {
 			name = className(string(a.Name))
 		}
 		if drawn[a.Category] = true; name == "" {

@@ -68,7 +68,7 @@ type results struct {
 	threshold              float64
 
 	nested bool             // some result names a folder
-	astray map[string]error // by an image's name in lower case: why a result with that name has gone to no image
+	astray map[string]error // by bareName: why a result with that name has gone to no image
 
 	mutex   sync.Mutex
 	numbers map[int]bool // of the classes of all boxes, even faint ones
@@ -155,6 +155,9 @@ var errUndetected = errors.New("the teacher has no result for it; run the detect
 // errNamesake is the fault of an image whose results cannot be told from those of another.
 var errNamesake = errors.New("the teacher's result for its name fits several images; give the images different names, and run the detector again")
 
+// bareName is a file's name without its folder, in one case and one form of Unicode.
+func bareName(file string) string { return strings.ToLower(charset.Compose(path.Base(file))) }
+
 // labelOf returns how a result names its image.
 func (s *Set) labelOf(d *drawing) pairing.Label {
 	return pairing.Label{Path: cmp.Or(d.file, s.index.Spell(d.image)), File: d.file != ""}
@@ -163,7 +166,7 @@ func (s *Set) labelOf(d *drawing) pairing.Label {
 // notePlace remembers the name of a result with boxes that has gone to none of the images of that name, so that none of these is taken for empty.
 func (s *Set) notePlace(image int, d *drawing) {
 	r, l := s.results, s.labelOf(d)
-	name := strings.ToLower(path.Base(l.Path))
+	name := bareName(l.Path)
 	if r.nested = r.nested || !l.File && strings.Contains(l.Path, "/") || len(pairing.Place(path.Dir(l.Path))) > 0; l.File {
 		name = stem(name)
 	}
@@ -200,7 +203,7 @@ func (s *Set) settleUndetected(images []Detected) {
 	sparse := s.sparse()
 	maybe, surplus := map[int]bool{}, map[string]int{}
 	for i := range images {
-		name := strings.ToLower(path.Base(s.images[i].Path))
+		name := bareName(s.images[i].Path)
 		astray := cmp.Or(s.results.astray[name], s.results.astray[stem(name)])
 		switch d, dir := s.drawings[i], path.Dir(s.images[i].Path); {
 		case d != nil && !(sparse && d.listed):

@@ -46,6 +46,8 @@ func (s *Set) parseDetected(data []byte, f File) (*document, error) {
 		return parseSummary(data, f.String())
 	case opens(data, "[") && (!IsList(path.Base(f.Path)) || has("score")):
 		return s.parseResults(data, f.String())
+	case has("annotations") && has("category_name"):
+		return decodeCOCO(data, f.String(), true)
 	case has("detection_categories") || has("images") && has("detections") && has("file"):
 		return s.parseMegaDetector(data, f.String())
 	}

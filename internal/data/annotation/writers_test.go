@@ -71,6 +71,7 @@ func TestWritersOfResults(t *testing.T) {
 	}{
 		"SAHI":               {files{"r.json": one(`3,"category_name":"dog"`, 1), "i.json": index}, onlyDog},
 		"SAHI without names": {files{"r.json": one(`3,"category_name":"1"`, 1), "i.json": index}, onlyDog},
+		"SAHI in a dataset":  {files{"r.json": `{"annotations":` + one(`3,"category_name":"dog"`, 1) + "," + index[1:]}, onlyDog},
 		"other categories":   {files{"r.json": one("3", 0), "i.json": index}, "does not fit the categories"},
 		"save_json":          {files{"r.json": one(named, 1), "data.yaml": "names: [dog, cat]"}, onlyDog},
 		"save_json and ids":  {files{"r.json": one(named, 1), "i.json": `{"categories":[{"id":0,"name":"dog"},{"id":1,"name":"cat"}]}`}, onlyDog},
