@@ -46,7 +46,7 @@ type Run struct {
 	MutualInformation float64 `json:"mutual_information"` // nats
 	StepSeconds       float64 `json:"step_seconds"`       // that the step took
 	ImagesPerSecond   float64 `json:"images_per_second"`
-	ETASeconds        float64 `json:"eta_seconds"` // until the last step, at that rate
+	ETASeconds        float64 `json:"eta_seconds"` // until the last step, at the pace of the last minutes
 
 	Workers []Worker `json:"workers"` // of the newest plan, by rank, as far as they live
 	Slow    *Slow    `json:"slow"`    // nil: no worker holds up the others

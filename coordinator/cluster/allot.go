@@ -12,8 +12,7 @@ import (
 // hand-over.
 func (p *pool) allot() {
 	queue := p.state.queue()
-	differs := func(r *Run) bool { return r.Submitter != queue[0].Submitter || r.Priority != queue[0].Priority }
-	if !slices.ContainsFunc(queue, differs) || !slices.ContainsFunc(queue, func(r *Run) bool { return r.Lease == "" }) {
+	if len(queue) == 0 || !slices.ContainsFunc(queue, queue[0].differs) || !slices.ContainsFunc(queue, func(r *Run) bool { return r.Lease == "" }) {
 		return
 	}
 	workers := p.strongestFirst(queue)
@@ -41,6 +40,9 @@ func (p *pool) allot() {
 		}
 	}
 }
+
+// differs reports whether more than the order of submission decides between two runs.
+func (r *Run) differs(q *Run) bool { return r.Submitter != q.Submitter || r.Priority != q.Priority }
 
 // strongestFirst orders the workers by their threads. Of equals, those that fewer runs can use come first.
 func (p *pool) strongestFirst(queue []*Run) (workers []*Worker) {
@@ -244,6 +246,11 @@ func (p *pool) claimant(r *Run) *Run {
 	if r.Evaluating || r.Lease != "" {
 		return nil
 	}
+	return p.allottee(r)
+}
+
+// allottee returns another run to which one of a run's workers is allotted, or nil.
+func (p *pool) allottee(r *Run) *Run {
 	for _, w := range p.own[r.Run] {
 		if q := p.allotted[w.ID]; q != nil && q != r {
 			return q

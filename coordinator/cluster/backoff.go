@@ -112,13 +112,24 @@ const (
 	Relay    Remedy = "relay"     // its all-reduce traffic goes through the broker
 	SetAside Remedy = "set_aside" // it leaves the run after a step, with a Backoff
 	Evict    Remedy = "evict"     // the same at once, because no step ends
+
+	Release Remedy = "release" // the run's storage does not answer, so its workers need not save before they go to another run
+	readmit Remedy = "readmit" // a worker that could not start the run tries again
 )
 
 // remedy applies a Noticed's remedy, and returns the text of its event.
 func (s *State) remedy(c Noticed, at time.Time) string {
 	w, r := s.Worker(c.Worker), s.Run(c.Run)
 	switch {
+	case r != nil && c.Remedy == Release:
+		r.Blocked = at
 	case w == nil || r == nil:
+	case c.Remedy == readmit:
+		w.setUnfit(s.unfit(w, r.Run))
+		r.Fruitless = 0 // one worker's tries must not use up those of the run
+		if w.Preparing == r.Run {
+			w.Preparing, w.Prepared = "", false
+		}
 	case c.Remedy == Relay:
 		w.Relayed = c.Text
 		return "its all-reduce traffic goes through the broker: " + c.Text

@@ -81,6 +81,7 @@ const (
 
 	DoSetAside Kind = "set_aside" // a worker is to stay out of a run for a while
 	DoPassTurn Kind = "pass_turn" // another submitter goes first
+	doReadmit  Kind = "readmit"   // a worker that was left out of a run tries again
 )
 
 // Decision is what to do.
@@ -100,9 +101,13 @@ func Decide(s *State, now time.Time, c Config) (Decision, string) {
 	}
 	pool := s.pool(now, c)
 	pool.allot()
-	turn, reason := pool.decideTurn()
-	if turn.Command != nil {
-		return turn, reason
+	var due time.Time
+	for _, decide := range []func() (Decision, string){pool.decideReadmission, pool.decideTurn, pool.decideBlocked} {
+		d, reason := decide()
+		if d.Command != nil {
+			return d, reason
+		}
+		due = earlier(due, d.Until)
 	}
 	for i := range s.Runs {
 		r := &s.Runs[i]
@@ -129,7 +134,7 @@ func Decide(s *State, now time.Time, c Config) (Decision, string) {
 	if old.Command != nil {
 		return old, reason
 	}
-	if until := earlier(next.Until, earlier(old.Until, turn.Until)); !until.IsZero() {
+	if until := earlier(next.Until, earlier(old.Until, due)); !until.IsZero() {
 		next.Kind, next.Until = DoWait, until
 	}
 	return next, why

@@ -47,12 +47,12 @@ func (c Forgotten) apply(s *State, at time.Time) error {
 }
 
 // forget decides about the run that is over for the longest: whether there are more such runs than are kept, or it is older. With
-// nothing to forget now it says when there may be.
+// nothing to forget now it says when there may be. A run that was found unfinished stays until somebody resumes or deletes it.
 func (s *State) forget(now time.Time, c Config) (Decision, string) {
 	var oldest *Run
 	over := 0
 	for i := range s.Runs {
-		if r := &s.Runs[i]; r.Phase.Over() && r.Lease == "" {
+		if r := &s.Runs[i]; r.Phase.Over() && r.Lease == "" && (r.Found == nil || r.Found.Done) {
 			over++
 			if oldest == nil || r.Since.Before(oldest.Since) {
 				oldest = r

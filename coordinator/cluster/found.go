@@ -9,6 +9,8 @@ type Found struct {
 	Step    int       `json:"step"`    // of its student, or else of its newest checkpoint
 	Done    bool      `json:"done"`    // the run has finished
 	Weights string    `json:"weights"` // SHA-256 of its student's
+
+	Fault string `json:"fault,omitempty"` // why the results of a run that had finished are not whole
 }
 
 // adopt gives a new run the progress that was found. The ledger has those steps as generation 0.
@@ -25,6 +27,9 @@ func decideFound(r *Run) (Decision, string) {
 	if f := r.Found; f.Done {
 		end := Concluded{Run: r.Run, Phase: Finished, Reason: why, Weights: f.Weights, Step: f.Step}
 		return Decision{Kind: DoFinish, Run: r.Run, Command: end}, why
+	}
+	if fault := r.Found.Fault; fault != "" {
+		return r.conclude(Stopped, why+", but "+fault+"; coordinator submit --run "+r.Run+" --resume writes the student again")
 	}
 	return r.conclude(Stopped, why+"; coordinator submit --run "+r.Run+" --resume continues it")
 }

@@ -79,7 +79,7 @@ func (r *Run) Laneless() string {
 func (r *Run) unsuited(w *Worker) string {
 	switch {
 	case w.UnfitFor(r.Run):
-		return fmt.Sprintf("it could not start %s (see the events); fix the cause and restart it", r.Run)
+		return fmt.Sprintf("it could not start %s (see the events); fix the cause, and restart it or wait for its next try", r.Run)
 	case r.pinned() && !w.supports(r.Kernel):
 		return fmt.Sprintf("%s computes with %s kernels, and it with %s", r.Run, r.Kernel, w.Kernel)
 	case r.pinned() && w.Numerics != r.Numerics:

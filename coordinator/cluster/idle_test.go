@@ -82,7 +82,7 @@ func TestIdleAside(t *testing.T) {
 	does(cluster.Preparing{Worker: "w1", Run: "a"})
 	does(cluster.Prepared{Worker: "w1", Session: "s", Run: "a", Error: "no such file"})
 	_, why := s.Idle(now, c)
-	if want := "it could not start a (see the events); fix the cause and restart it"; why["w1"] != want {
+	if want := "it could not start a (see the events); fix the cause, and restart it or wait for its next try"; why["w1"] != want {
 		t.Errorf("w1: %q, want %q", why["w1"], want)
 	}
 	does(cluster.Lost{Worker: "w0", Session: "s", Reason: "killed"})

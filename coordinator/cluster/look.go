@@ -206,7 +206,7 @@ func (c Looked) apply(s *State, at time.Time) error {
 	w.Task, l.Failure = (Task{}), ""
 	if c.Error != "" {
 		l.Failure = fmt.Sprintf("worker %s: %s", w.ID, c.Error)
-		s.exclude(w, r.Run)
+		s.exclude(w, r.Run, at)
 		s.event(at, r.Run, w.ID, "cannot look at the images, and is left out: %s", c.Error)
 		return nil
 	}

@@ -3,6 +3,7 @@ package cluster
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"pupil/coordinator/wire"
@@ -46,7 +47,10 @@ func (c Noticed) apply(s *State, at time.Time) error {
 		return refuse(ErrRefused, "a notice without a text")
 	}
 	if c.Text == wire.Evaluating && r.Phase == Running {
-		r.Evaluating = true
+		r.Evaluating, r.Blocked = true, time.Time{}
+	}
+	if strings.HasPrefix(c.Text, cannotSave) {
+		r.Blocked = cmp.Or(r.Blocked, at)
 	}
 	for _, e := range slices.Backward(s.Events) {
 		if e.Run == r.Run && e.Worker == c.Worker {

@@ -52,8 +52,8 @@ func (c Prepared) apply(s *State, at time.Time) error {
 	case w.Run != "", w.Prepared, w.UnfitFor(c.Run): // it was taken in meanwhile, or has said so before
 		return nil
 	case c.Error != "":
-		s.exclude(w, c.Run)
-		s.event(at, c.Run, c.Worker, "cannot prepare, and is left out: %s; start the worker again when that is mended", c.Error)
+		s.exclude(w, c.Run, at)
+		s.event(at, c.Run, c.Worker, "cannot prepare, and is left out: %s", c.Error)
 		return nil
 	}
 	w.Prepared, w.Asked = true, at

@@ -103,14 +103,15 @@ func (r *Run) compatible(w *Worker) bool {
 }
 
 // claim takes the workers for a run that later ones do not get. A run that does not find as many as it needs holds those that there are for the join
-// timeout; then later ones may have them. One that has never fitted into their memory holds none.
+// timeout, but only against its submitter's runs of the same priority. One that has never fitted into their memory holds none.
 func (p *pool) claim(r *Run) {
 	if len(p.free) == 0 || r.Phase.Over() || r.StopAsked {
 		return
 	}
 	own, free := p.candidates(r)
 	patient, tooLarge := p.now.Before(p.state.waitsSince(r).Add(p.config.JoinTimeout)), p.state.tooLarge(r) != ""
-	if (len(own)+len(free) < r.MinWorkers || tooLarge) && !patient || tooLarge && !r.hasStepped() {
+	short := len(own)+len(free) < r.MinWorkers || tooLarge
+	if short && (!patient || slices.ContainsFunc(p.state.queue(), r.differs)) || tooLarge && !r.hasStepped() {
 		return
 	}
 	free = free[:max(0, min(len(free), r.limit()-len(own)))]

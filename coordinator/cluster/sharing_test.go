@@ -209,7 +209,7 @@ func TestWaits(t *testing.T) {
 	m.waits("b", "waits for run a of anna to hand over workers")
 	m.work(time.Minute)
 	m.waits("a", "waits for run b of bob to end its turn: about 7 minutes")
-	m.waits("a2", "waits for run a of anna: at least 3 hours")
+	m.waits("a2", "waits for run a of anna: about 6 hours")
 	m.do(cluster.Noticed{Run: "a2", Text: "it is urgent", Priority: new(1)})
 	m.work(time.Minute)
 	m.waits("b", "waits for run a2 of anna, which has a higher priority: about 50 seconds")
@@ -236,5 +236,60 @@ func TestSharingDuringAnUpgrade(t *testing.T) {
 	m.submit("b", "bob", endless, 1, 0)
 	if m.work(3 * longTurn); m.state.Run("b").Phase != cluster.Running || m.state.Generation != 2 {
 		t.Errorf("%+v", m.state.Events)
+	}
+}
+
+// TestWaitsComeTrue: an estimate allows for the workers that the runs ahead will gain.
+func TestWaitsComeTrue(t *testing.T) {
+	for _, priority := range []int{0, 1} {
+		m := newTeam(t, 0, 3)
+		m.submit("a", "anna", 1000, 1, 0)
+		m.submit("b", "bob", 100, 1, 0)
+		m.submit("c", "carl", 100, 1, 0)
+		m.submit("last", "anna", endless, 1, 0)
+		m.work(2 * time.Minute)
+		m.do(cluster.Noticed{Run: "b", Text: "a new priority", Priority: &priority})
+		m.work(time.Minute)
+		from, said := m.now, m.state.Waits(m.now, func(r *cluster.Run) time.Duration { return r.Left })["last"]
+		m.work(2 * time.Hour)
+		if waited := m.state.Run("last").Since.Sub(from); (waited - said.Time).Abs() > waited/20 {
+			t.Errorf("the run %s, and started after %s", said.Reason, waited)
+		}
+	}
+}
+
+// TestWideRunReservesNothing: a run that the cluster is too small for holds up no other submitter or priority.
+func TestWideRunReservesNothing(t *testing.T) {
+	for priority, submitter := range map[int]string{-1: "anna", 0: "bob", 1: "anna"} {
+		m := newTeam(t, 0, 1)
+		m.submit("wide", submitter, 10, 2, priority)
+		if m.submit("a", "anna", 10, 1, 0); m.state.Run("a").Phase != cluster.Running {
+			t.Errorf("a run of %s with priority %d holds the worker", submitter, priority)
+		}
+	}
+}
+
+// TestBlockedRunLetsGo: a run that cannot save keeps its worker only while no other run needs that worker.
+func TestBlockedRunLetsGo(t *testing.T) {
+	for _, phases := range [][]cluster.Phase{{cluster.Waiting, cluster.Waiting, cluster.Failed}, {cluster.Stopped}} {
+		m := newTeam(t, 0, 1)
+		m.submit("a", "anna", endless, 1, 0)
+		m.do(cluster.Checkpointed{Run: "a", Generation: 1})
+		for i, want := range phases {
+			priority, next := 1, fmt.Sprint("r", i)
+			if want == cluster.Stopped {
+				priority = 0
+				m.do(cluster.StopRequested{Run: "a", Reason: "cancelled"})
+			}
+			m.do(cluster.Noticed{Worker: "w0", Run: "a", Generation: m.state.Generation, Text: "cannot save the last checkpoint"})
+			m.now = m.now.Add(time.Minute)
+			if m.do(cluster.TookOver{Coordinator: "c"}); m.state.Worker("w0").Run != "a" {
+				t.Error("the run has lost a worker that nobody needs")
+			}
+			if m.submit(next, "anna", 1, 1, priority); m.state.Run("a").Phase != want || m.state.Worker("w0").Run != next {
+				t.Fatalf("the run is not %s: %+v", want, m.state.Events)
+			}
+			m.work(tick)
+		}
 	}
 }

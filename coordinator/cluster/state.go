@@ -20,6 +20,8 @@ type State struct {
 	Tokens      []Token        `json:"tokens,omitempty"`  // of the API, besides the cluster's; without any the state reads as before there were some
 
 	Turn *Turn `json:"turn,omitempty"` // nil: submitters have never competed for workers
+
+	Leaders []string `json:"leaders,omitempty"` // the processes that have led of late, the newest last; replaced, never changed
 }
 
 // MaxEvents is the number of events that the state keeps.
@@ -108,6 +110,9 @@ type Run struct {
 	Left       time.Duration `json:"left_ns,omitempty"`    // until its last step, at the pace that it last had; 0: unknown
 	Evaluating bool          `json:"evaluating,omitempty"` // the newest generation has begun to evaluate the student
 
+	Blocked          time.Time `json:"blocked,omitzero"`            // since when the newest generation only waits for its storage
+	UnsavedHandovers int       `json:"unsaved_handovers,omitempty"` // how often the run has lost its workers in that state, since its last checkpoint
+
 	Found   *Found    `json:"found,omitempty"`  // of a run that was found in the storage, until it is resumed
 	Created time.Time `json:"created,omitzero"` // when such a run was first submitted
 }
@@ -191,6 +196,9 @@ type Worker struct {
 	ShardTime  time.Duration `json:"shard_time_ns,omitempty"` // that its last shard took; 0: it has done none
 
 	Diverted bool `json:"diverted,omitempty"` // it has trained another run since Preparing, which undoes the preparation
+
+	Excluded   time.Time `json:"excluded,omitzero"`    // when the worker was last found unfit for a run
+	Exclusions int       `json:"exclusions,omitempty"` // how often that has happened of late
 }
 
 // Event is something worth telling an operator.

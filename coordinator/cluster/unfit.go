@@ -1,10 +1,13 @@
 package cluster
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
+
+	"pupil/internal/base/released"
 )
 
 // UnfitFor says whether a worker has found that it cannot work on a run: others may be able to.
@@ -12,9 +15,35 @@ func (w *Worker) UnfitFor(run string) bool {
 	return w.Unfit == run || slices.Contains(strings.Fields(w.AlsoUnfit), run)
 }
 
-// exclude keeps a worker away from a run until it joins again, or the run is resumed.
-func (s *State) exclude(w *Worker, run string) {
+// exclude keeps a worker away from a run until the worker is readmitted or joins again, or the run is resumed.
+func (s *State) exclude(w *Worker, run string, at time.Time) {
 	w.setUnfit(append(s.unfit(w, run), run))
+	if at.Sub(w.Excluded) > forgiveness {
+		w.Exclusions = 0
+	}
+	w.Excluded, w.Exclusions = at, w.Exclusions+1
+}
+
+// decideReadmission lets workers try again after a wait that doubles with each failure, since any error may pass. Only a build that is too old stays out.
+func (p *pool) decideReadmission() (next Decision, _ string) {
+	for i := range p.state.Workers {
+		w := &p.state.Workers[i]
+		if w.Unfit == "" || w.Leaving != "" {
+			continue
+		}
+		due := w.Excluded.Add(cmp.Or(p.config.Backoff, time.Minute) << min(max(0, w.Exclusions-1), maxDoublings))
+		for _, run := range p.state.unfit(w, "") {
+			switch {
+			case len(released.Unknown(p.state.Run(run).Spec.UsesAdded(), w.Build, strings.Fields(w.JobKeys))) > 0:
+			case p.now.Before(due):
+				next.Until = earlier(next.Until, due)
+			default:
+				const why = "may try this run again"
+				return Decision{Kind: doReadmit, Run: run, Command: Noticed{Worker: w.ID, Run: run, Text: why, Remedy: readmit}}, "worker " + w.ID + " " + why
+			}
+		}
+	}
+	return next, ""
 }
 
 // unfit are the runs but one that a worker cannot work on, and that are not over.
@@ -32,12 +61,12 @@ func (w *Worker) setUnfit(runs []string) {
 	}
 }
 
-// excludeFailed does that to the members that have failed in the newest generation, before its end is forgotten.
+// excludeFailed excludes the members that have failed in the newest generation, before its end is forgotten.
 func (s *State) excludeFailed(r *Run, at time.Time) {
 	for i := range s.Workers {
 		if w := &s.Workers[i]; r.hasFailed(w.ID) {
-			s.exclude(w, r.Run)
-			s.event(at, r.Run, w.ID, "is left out of this run; start the worker again when the reason is mended")
+			s.exclude(w, r.Run, at)
+			s.event(at, r.Run, w.ID, "is left out of this run, and is tried again later")
 		}
 	}
 }

@@ -33,15 +33,16 @@ func (s *State) fits(r *Run) bool {
 // Waits estimates the waits of the runs without workers, by name. left says how long a run still needs its workers, or 0 if that is unknown.
 func (s *State) Waits(now time.Time, left func(*Run) time.Duration) map[string]Wait {
 	queue, p, waits := s.queue(), s.pool(now, Config{}), map[string]Wait{}
+	forecast := p.forecast(queue, left)
 	for _, r := range queue {
 		if r.Phase == Waiting && len(p.working(r)) == 0 {
-			waits[r.Run] = p.wait(r, queue, left)
+			waits[r.Run] = p.wait(r, queue, left, forecast[r])
 		}
 	}
 	return waits
 }
 
-func (p *pool) wait(r *Run, queue []*Run, left func(*Run) time.Duration) Wait {
+func (p *pool) wait(r *Run, queue []*Run, left func(*Run) time.Duration, expected *prospect) Wait {
 	gathering := !r.pinned() && r.Workers > r.MinWorkers && count(p.free, r.suits) >= r.MinWorkers // it starts after the join timeout at the latest
 	holders := slices.DeleteFunc(slices.Clone(queue), func(q *Run) bool { return !slices.ContainsFunc(p.working(q), r.suits) })
 	if len(holders) == 0 || gathering {
@@ -53,7 +54,7 @@ func (p *pool) wait(r *Run, queue []*Run, left func(*Run) time.Duration) Wait {
 	})
 	if own := slices.IndexFunc(ahead, func(q *Run) bool { return q.Priority == r.Priority }); own >= 0 {
 		if holders = slices.DeleteFunc(holders, r.competes); len(holders) == 0 { // the submitter's turns go to the earlier run
-			return waitFor(ahead[own], "", "at least", left(ahead[own]))
+			holders = ahead[own:]
 		}
 	} else if i := slices.IndexFunc(holders, func(q *Run) bool { return q.Priority <= r.Priority }); i >= 0 {
 		if q := holders[i]; r.competes(q) || q.Priority < r.Priority {
@@ -62,12 +63,10 @@ func (p *pool) wait(r *Run, queue []*Run, left func(*Run) time.Duration) Wait {
 	}
 	first, about, why := holders[0], "about", ""
 	total := left(first)
-	for _, q := range ahead {
-		if total > 0 && !slices.Contains(holders, q) {
-			total, about = total+left(q), "at least"
-		}
+	if total > 0 && expected.start > 0 { // else the holder keeps workers that the forecast would hand over
+		total = expected.start
 	}
-	if first.Looking() {
+	if first.Looking() || expected.atLeast {
 		about = "at least"
 	}
 	if first.Priority > r.Priority {

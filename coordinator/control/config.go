@@ -29,6 +29,8 @@ type Config struct {
 	Logger      *slog.Logger      // nil: no logs
 
 	reconnectTime time.Duration // that a worker whose connection has closed has to connect again; 0: reconnectTime
+
+	Process string // tells this process of the Leader from its others; may be ""
 }
 
 // DefaultConfig returns the defaults. Broker, Log and Version are still to be given.

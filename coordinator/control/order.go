@@ -164,7 +164,7 @@ func (s *Service) flush(p *progress) {
 	p.written, p.at = p.report.Step, time.Now()
 	c := cluster.Committed{Run: p.report.Run, Generation: p.report.Generation, Step: p.report.Step}
 	if course := s.courses[c.Run]; course != nil {
-		c.Left = time.Duration(float64(max(1, p.report.Total-c.Step)) * course.usual * float64(time.Second))
+		c.Left = time.Duration(float64(max(1, p.report.Total-c.Step)) * course.pace.mean() * float64(time.Second))
 	}
 	if err := s.apply(c); err != nil {
 		s.logger.Debug("progress of a generation that is over", "job", c.Run, "generation", c.Generation, "err", err)

@@ -138,7 +138,7 @@ func (s *Service) begin() {
 		_ = s.apply(cluster.Restarted{})
 		return
 	}
-	if s.apply(cluster.TookOver{Coordinator: s.config.Leader}) != nil {
+	if s.apply(cluster.TookOver{Coordinator: s.config.Leader, Process: s.config.Process}) != nil {
 		return
 	}
 	for _, w := range s.state.Workers {

@@ -30,6 +30,8 @@ type Status struct {
 	Stalled     map[string]string       // why a run that has workers makes no progress, or cannot rely on its storage
 	Brokered    []string                // runs whose gradients go through a broker
 	Silent      []string                // coordinators that do not answer this one
+
+	Paces map[string]float64 // mean seconds of each run's steps over the last minutes; 0: unknown
 }
 
 // WorkerStatus is a live worker.
@@ -68,7 +70,10 @@ func (s *Service) status() Status {
 			}
 		}
 	}
-	st.Stalled = s.stalled()
+	st.Stalled, st.Paces = s.stalled(), map[string]float64{}
+	for name, c := range s.courses {
+		st.Paces[name] = c.pace.mean()
+	}
 	r := current(s.state)
 	if r != nil {
 		st.Run, st.Phase, st.Reason, st.Step = r.Run, r.Phase, r.Reason, r.Position

@@ -19,6 +19,8 @@ const (
 	trialTimeouts, trialSteps = 7, 5
 	// recentSteps bounds the steps whose mean is a run's usual one.
 	recentSteps = 256
+	// lastingOutage is how long a storage must be away before a hand-over stops counting on its checkpoint.
+	lastingOutage = 10 * time.Second
 )
 
 // course is how a run's newest generation goes. It lives in memory only, so a trial ends with the leadership.
@@ -30,7 +32,25 @@ type course struct {
 	usual   float64   // their mean; at first that of the generation before, if it had the same members. 0: unknown
 	trial   trial
 	doubted time.Time // when its links were last doubted, see doubtLinks
+
+	pace     pace      // since the members last changed
+	answered time.Time // when the run's storage was last known to answer
 }
+
+// pace is the mean time of a step over the last minutes. Estimates of hours need more than the few steps that judge a trial.
+type pace struct{ seconds, steps float64 }
+
+func (p *pace) add(seconds float64) {
+	const memory, outlier = 300, 10 // seconds, and usual steps
+	if p.seconds > 0 {
+		seconds = min(seconds, outlier*p.mean()) // an outage says nothing about the steps to come
+	}
+	kept := memory / (memory + seconds)
+	p.seconds, p.steps = kept*p.seconds+seconds, kept*p.steps+1
+}
+
+// mean is in seconds; 0: unknown.
+func (p pace) mean() float64 { return p.seconds / max(1, p.steps) }
 
 // trial is the zero value when nobody is on trial.
 type trial struct {
@@ -43,7 +63,7 @@ type trial struct {
 func (s *Service) course(r *cluster.Run, now time.Time) *course {
 	c := s.courses[r.Run]
 	if c == nil {
-		c = &course{plan: r.Plan, moved: now}
+		c = &course{plan: r.Plan, moved: now, answered: now}
 		s.courses[r.Run] = c
 	}
 	if c.plan.Generation != r.Plan.Generation {
@@ -69,7 +89,7 @@ func (c *course) follow(next *cluster.Plan, now time.Time) {
 		t.lasted = 0
 	}
 	if len(came)+len(went) > 0 {
-		c.usual = 0
+		c.usual, c.pace = 0, pace{}
 	}
 	c.plan, c.moved, c.done, c.steps = next, now, false, nil
 }
@@ -95,6 +115,7 @@ func (c *course) step(m wire.Report, now time.Time) {
 	}
 	if n > 0 {
 		c.usual = sum / float64(n)
+		c.pace.add(m.Seconds)
 	}
 }
 
@@ -173,7 +194,13 @@ func (s *Service) watchCourses(now time.Time) {
 			continue
 		}
 		c := s.course(r, now)
-		if c.done || s.pulses[r.Run] != nil && s.pulses[r.Run].outage != "" {
+		outage := s.pulses[r.Run] != nil && s.pulses[r.Run].outage != ""
+		if !outage {
+			c.answered = now
+		} else if (r.Handover || r.StopAsked) && r.Blocked.IsZero() && now.Sub(c.answered) > lastingOutage {
+			_ = s.apply(cluster.Noticed{Run: r.Run, Text: "cannot save a checkpoint while its storage does not answer", Remedy: cluster.Release}) // a log that fails ends the loop
+		}
+		if c.done || outage {
 			c.moved = now // no step is due
 			continue
 		}

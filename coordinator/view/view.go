@@ -34,7 +34,7 @@ func addWaits(v *api.Status, s *cluster.State) {
 			seconds = shown.Look.ETASeconds
 		}
 		if !shown.Stalled && !r.Evaluating {
-			left[r] = cmp.Or(r.Left, time.Duration(seconds*float64(time.Second)))
+			left[r] = cmp.Or(time.Duration(seconds*float64(time.Second)), r.Left)
 		}
 	}
 	waits := s.Waits(v.Time, func(r *cluster.Run) time.Duration { return left[r] })
@@ -96,7 +96,7 @@ func run(st control.Status, r *cluster.Run, workers []api.Worker) api.Run {
 		}
 		if p.Seconds > 0 && !r.Phase.Over() && r.Phase != cluster.Waiting {
 			v.ImagesPerSecond = float64(p.Images) / p.Seconds
-			v.ETASeconds = float64(max(0, p.Total-p.Step)) * p.Seconds
+			v.ETASeconds = float64(max(0, p.Total-p.Step)) * cmp.Or(st.Paces[r.Run], p.Seconds)
 		}
 	}
 	if v.Phase == cluster.Running || v.Phase == cluster.Stopping {

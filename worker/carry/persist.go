@@ -13,7 +13,8 @@ import (
 // fullWait replaces lastWait when the disk is full. An outage passes by itself, but space appears only if someone is watching.
 const fullWait = 45 * time.Second
 
-// announceWait says that a run has nothing left to do but save something, and returns how long that is tried.
+// announceWait says that a run has nothing left to do but save something, and returns how long that is tried. The coordinator knows the notice by its
+// first two words, and frees the workers sooner if another run needs them.
 func announceWait(notice func(string), what string, err error) time.Duration {
 	if system.DiskFull(err) {
 		notice(fmt.Sprintf("cannot save %s, because the disk is full; free some space within %s, or the run fails: %v", what, fullWait, err))
