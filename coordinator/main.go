@@ -31,7 +31,7 @@ func addCommands(root *cobra.Command) {
 	config.AddGroup(root, "Start here", trainCommand(), updateCommand(), studioCommand(), checkCommand())
 	config.AddGroup(root, "Jobs and data", initCommand(), runCommand(), validateCommand(), views.Command("coordinator"), dataCommand(), checkpointsCommand(), cacheCommand())
 	config.AddGroup(root, "Use a cluster", loginCommand(), submitCommand(), downloadCommand(), extractCommand(), listCommand(), statusCommand(), watchCommand(),
-		topCommand(), cancelCommand(), deleteCommand())
+		topCommand(), priorityCommand(), cancelCommand(), deleteCommand())
 	config.AddGroup(root, "Operate a cluster", serveCommand(), inviteCommand(), brokerCommand(), membersCommand(), storageCommand(), certsCommand(), tokensCommand())
 	config.AddGroup(root, "Investigate", eventsCommand(), logsCommand(), diagnoseCommand(), auditCommand(), chaosCommand())
 	root.AddCommand(config.Formerly("look", extractCommand()))

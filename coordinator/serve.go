@@ -33,7 +33,8 @@ func serveCommand() *cobra.Command {
 			"--public-host, and each other one also with an --invite from coordinator invite --member. With your own\n" +
 			"certificates, give each its own --id, and all of them the same --peers and token. Their brokers form a cluster, and\n" +
 			"workers fail over between them. On SIGTERM, the leader hands over to another coordinator. Jobs, progress and\n" +
-			"membership are stored in --data and survive a crash. A new cluster lists the runs that it finds in --storage.\n\n" +
+			"membership are stored in --data and survive a crash. A new cluster lists the runs that it finds in --storage,\n" +
+			"and refuses to start while another cluster is using that storage.\n\n" +
 			"The cluster token grants full access. It is generated on the first start and stored in --token-file, where the\n" +
 			"same user's commands find it. Other hosts need a copy, or an invitation: see --public-host.",
 		Example: "  coordinator serve\n" +

@@ -67,7 +67,7 @@ func (m *mounter) Attach(ctx context.Context) error {
 			location.Mount(info.URL, remote)
 		}
 	}
-	if info.Served || !location.Local(info.URL) { // else the coordinators may yet find that they share it
+	if info.Served { // else the coordinators may yet find that they share the folder, or that the bucket was served before
 		m.decided = info.URL
 	}
 	return nil

@@ -121,6 +121,16 @@ func (l *Log) Leads() bool {
 	return lost != nil
 }
 
+// CaughtUp reports whether this coordinator has received the present leader's log. After a restart, heartbeats name the leader seconds before that.
+func (l *Log) CaughtUp() bool {
+	if l.raft.CommitIndex() == 0 {
+		return false
+	}
+	var newest raft.Log
+	err := l.store.GetLog(l.raft.AppliedIndex(), &newest)
+	return err != nil || newest.Term == l.Term() // a snapshot from the leader leaves no entry
+}
+
 // Term is the number of the elections so far, as this coordinator knows.
 func (l *Log) Term() uint64 { return l.raft.CurrentTerm() }
 

@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"crypto/subtle"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -30,6 +31,10 @@ func (s *server) authorized(role cluster.Role, next http.HandlerFunc) http.Handl
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if role != anonymous {
 			name, err := s.admit(r, role)
+			if errors.Is(err, errCatchingUp) && !aboutItself(r) { // the leader judges the token
+				s.leading(w, r, func(*control.Service) { fail(w, err) })
+				return
+			}
 			if err != nil {
 				fail(w, err)
 				return
@@ -51,10 +56,17 @@ func (s *server) admit(r *http.Request, role cluster.Role) (name string, err err
 	if header == "" && s.config.Public && cluster.Viewer.May(role) {
 		return "nobody's", nil
 	}
-	name, has, known := s.awaitOwner(r.Context(), header)
+	leads := s.service.Load() != nil // asked first, since the tokens are complete only from then on
+	name, has, known := s.owner(header)
+	if name == "" && aboutItself(r) {
+		name, has, known = s.awaitOwner(r.Context(), header)
+	}
+	drawn := strings.HasPrefix(header, "Bearer "+tokenPrefix)
 	switch {
-	case !known && name == "" && strings.HasPrefix(header, "Bearer "+tokenPrefix) && !s.caughtUp():
-		return "", s.noLeader() // as after a start of all coordinators: the log's newest tokens are not known yet
+	case drawn && name == "" && !s.led():
+		return "", s.noLeader()
+	case drawn && name == "" && !s.surelyUnknown(r, leads), drawn && s.led() && !s.log.CaughtUp():
+		return "", errCatchingUp
 	case !known:
 		return "", refuse(api.Unauthorized, "a valid, unexpired token is required: "+s.whyUnknown(header, name))
 	case role == fileUser && (has.May(cluster.Submitter) || has.May(cluster.Joiner)):
@@ -93,10 +105,32 @@ func (s *server) led() bool {
 	return known
 }
 
-// caughtUp says whether a coordinator leads and, if it is this one, has applied its log.
-func (s *server) caughtUp() bool {
-	leader, known := s.log.Leader()
-	return known && (leader.ID != s.config.ID || s.service.Load() != nil)
+// errCatchingUp makes a client go on to another coordinator.
+var errCatchingUp = refuse(api.NoLeader, "this coordinator is catching up with the cluster's state; try again, or ask another one")
+
+// surelyUnknown reports whether the leader lacks a request's token too. Nobody else can tell, since any other coordinator's state may be behind.
+func (s *server) surelyUnknown(r *http.Request, leads bool) bool {
+	if leads {
+		return s.log.Verify() == nil
+	}
+	leader, _ := s.log.Leader()
+	if !aboutItself(r) || leader.ID == s.config.ID {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(r.Context(), 3*time.Second)
+	defer cancel()
+	question, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+leader.Address+"/v1/members", nil)
+	if err != nil {
+		return false
+	}
+	question.Header.Set("Authorization", r.Header.Get("Authorization"))
+	question.Header.Set(passed, s.config.ID)
+	answer, err := s.pass.RoundTrip(question)
+	if err != nil {
+		return false
+	}
+	defer answer.Body.Close()
+	return answer.StatusCode == http.StatusUnauthorized
 }
 
 // newTokens is how long a coordinator that does not lead waits for the log to bring a token that it does not know: it may have

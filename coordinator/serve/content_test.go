@@ -77,7 +77,7 @@ func TestUploadsKeepTheirContent(t *testing.T) {
 	must(read())
 	root, err := location.Open(ctx, info.URL)
 	must(err)
-	files, err := root.List(ctx, "")
+	files, err := root.List(ctx, "@inputs/")
 	must(err)
 	for _, o := range files {
 		original, err := storage.ReadAll(ctx, root, o.Key, o.Size)

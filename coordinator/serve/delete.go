@@ -39,6 +39,9 @@ func (s *server) delete(r *http.Request, leader *control.Service) (any, error) {
 func (s *server) deleteRun(ctx context.Context, leader *control.Service, name string, dry bool, after ...string) (any, error) {
 	state := leader.Status().State
 	url, err := s.storageOf(ctx, state, name)
+	if err == nil {
+		err = s.mayDelete(ctx, state, name, url)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -58,6 +61,7 @@ func (s *server) deleteRun(ctx context.Context, leader *control.Service, name st
 	if err := plan.Delete(ctx); err != nil {
 		return nil, fmt.Errorf("%w; run %s is partly deleted, so repeat the command", err, name)
 	}
+	s.claim.Vacate(ctx)
 	files := 0
 	for _, folder := range d.Removed {
 		files += folder.Files
@@ -79,6 +83,9 @@ func (s *server) deleteUnused(r *http.Request, leader *control.Service) (any, er
 	if state == nil {
 		return nil, errNoLeader
 	}
+	if err := s.ownsStorage(r.Context()); err != nil {
+		return nil, err
+	}
 	held, err := s.leases.Held(r.Context())
 	if err != nil {
 		return nil, err
@@ -90,6 +97,7 @@ func (s *server) deleteUnused(r *http.Request, leader *control.Service) (any, er
 	d := plan.Deletion()
 	if d.DryRun = dry; !dry {
 		err = plan.Delete(r.Context())
+		s.claim.Vacate(r.Context())
 	}
 	return d, err
 }

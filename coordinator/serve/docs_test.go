@@ -24,7 +24,7 @@ var routeDocs = map[string]string{
 	"/": "", "GET /{$}": "", "GET /dash/": "", // the dashboard's files, and the fallback
 
 	"GET /healthz":                        "200 while the process runs",
-	"GET /readyz":                         "200 if it is a member and knows a leader",
+	"GET /readyz":                         "200 if it is a member, knows a leader and has caught up",
 	"GET /metrics":                        "[Prometheus metrics](monitoring.md#prometheus)",
 	"GET /v1/status":                      "Status; `sizes=true` adds what each run occupies",
 	"GET /v1/watch":                       "a stream of Status, one per change",
@@ -36,6 +36,7 @@ var routeDocs = map[string]string{
 	"DELETE /v1/runs/{run}":               "Deletion; takes `dry_run=true`, and with it `after=RUN` for each run to count as deleted",
 	"DELETE /v1/unused":                   "Deletion of the files that belong to no run; takes `dry_run=true`",
 	"GET /v1/runs/{run}/logs":             "a stream of LogRecord; takes `worker=ID` and `follow=true`",
+	"POST /v1/runs/{run}/priority":        "`priority` → Run",
 	"POST /v1/runs/{run}/cancel":          "Reason → Run",
 	"GET /v1/runs/{run}/series":           "training curves",
 	"GET /v1/runs/{run}/checkpoints":      "a list of Checkpoint",

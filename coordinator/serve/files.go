@@ -1,6 +1,8 @@
 package serve
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -12,11 +14,13 @@ import (
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/control"
 	"pupil/coordinator/internal/catalogue"
+	"pupil/coordinator/internal/owner"
 	"pupil/coordinator/internal/roster"
 	"pupil/coordinator/wire"
 	"pupil/internal/base/system"
 	"pupil/internal/data/checksum"
 	"pupil/internal/data/served"
+	"pupil/storage"
 	"pupil/storage/location"
 )
 
@@ -42,10 +46,10 @@ func (s *server) storageInfo(_ *http.Request, leader *control.Service) (any, err
 }
 
 // servesWorkers reports whether workers may use the storage through the API. A folder must be one that every coordinator sees, or the files would be gone
-// with the leader. S3 is served only in place of such a folder, so that workers need no keys after the move.
+// with the leader. S3 is served only in place of such a folder, so that workers need no keys after a move or a restore.
 func (s *server) servesWorkers() bool {
 	if !location.Local(s.config.Storage) {
-		return s.moved().From != ""
+		return s.moved().From != "" || s.wasServed.Load()
 	}
 	return !slices.ContainsFunc(s.others(), func(m roster.Member) bool { return !m.Shares })
 }
@@ -64,7 +68,7 @@ func (s *server) files(w http.ResponseWriter, r *http.Request) {
 		if parts := strings.SplitN(r.PathValue("key"), "/", 3); r.Method == http.MethodPut && len(parts) == 3 && checksum.NameOf("/"+parts[0]+"/"+parts[1]) != "" {
 			defer s.leases.Receive(parts[0] + "/" + parts[1])()
 		}
-		s.serveFiles(w, r, s.config.Storage, func(string) bool { return true })
+		s.serveFiles(w, r, s.config.Storage, func(key string) bool { return key != owner.File })
 	})
 }
 
@@ -100,12 +104,31 @@ func (s *server) results(w http.ResponseWriter, r *http.Request) {
 		default:
 			place, _, err = catalogue.Locate(r.Context(), s.config.Storage, name)
 		}
+		if key := r.PathValue("key"); err == nil && (key == catalogue.ConfigKey || key == catalogue.WeightsKey) { // a download asks for the first before it copies anything
+			err = checkStudent(r.Context(), name, place)
+		}
 		if err != nil {
 			fail(w, err)
 			return
 		}
 		s.serveFiles(w, r, place, wire.IsResult)
 	})
+}
+
+// checkStudent refuses to hand out a damaged student. serveFiles reports a run without any student.
+func checkStudent(ctx context.Context, run, place string) error {
+	b, err := location.Open(ctx, place)
+	if err != nil {
+		return err
+	}
+	s, err := catalogue.Verify(ctx, b)
+	if errors.Is(err, storage.ErrUnavailable) {
+		return refuse(api.NoLeader, err.Error()) // the client tries again
+	}
+	if err == nil && s.Fault != "" && (s.Weights != "" || len(s.Unreadable) > 0) {
+		return refuse(api.Refused, fmt.Sprintf("run %s in %s is not whole: %s; coordinator submit --run %[1]s --resume writes the student again", run, location.Redact(place), s.Fault))
+	}
+	return err
 }
 
 // serveFiles serves the wanted keys of a place, but nothing outside it, and none of the coordinator's own files.

@@ -12,6 +12,7 @@ import (
 	"pupil/coordinator/api"
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/control"
+	"pupil/coordinator/internal/owner"
 	"pupil/coordinator/raftlog"
 	"pupil/coordinator/view"
 	"pupil/internal/base/version"
@@ -73,7 +74,7 @@ func classify(err error) *api.Error {
 		return errNoLeader
 	case errors.Is(err, cluster.ErrUnknown):
 		return refuse(api.NotFound, err.Error())
-	case errors.Is(err, cluster.ErrRefused), errors.Is(err, cluster.ErrStale):
+	case errors.Is(err, cluster.ErrRefused), errors.Is(err, cluster.ErrStale), errors.Is(err, owner.ErrTaken):
 		return refuse(api.Refused, err.Error())
 	}
 	return refuse(api.Internal, err.Error())

@@ -122,6 +122,9 @@ func (s *server) clearLease(ctx context.Context, leader *control.Service, name s
 	if slices.ContainsFunc(temporary, s.leases.Receiving) {
 		return errInUse
 	}
+	if err := s.ownsStorage(ctx); err != nil {
+		return err
+	}
 	plan, err := purge.Uploads(ctx, s.config.Storage, leader.Status().State, temporary, held...)
 	if err == nil {
 		err = plan.Delete(ctx)
@@ -129,6 +132,7 @@ func (s *server) clearLease(ctx context.Context, leader *control.Service, name s
 	if err != nil {
 		return err
 	}
+	defer s.claim.Vacate(ctx)
 	return s.leases.Remove(ctx, name)
 }
 

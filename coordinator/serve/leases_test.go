@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"pupil/coordinator/api"
+	"pupil/coordinator/internal/owner"
 	"pupil/coordinator/internal/remote"
 	"pupil/coordinator/newjob"
 	"pupil/internal/base/system"
@@ -95,7 +96,7 @@ func (c *cluster3) stored(text string) int {
 	if err != nil {
 		c.t.Fatal(err)
 	}
-	return len(slices.DeleteFunc(all, func(o storage.Object) bool { return !strings.Contains(o.Key, text) }))
+	return len(slices.DeleteFunc(all, func(o storage.Object) bool { return o.Key == owner.File || !strings.Contains(o.Key, text) }))
 }
 
 // TestShortRunsDoNotQueue: without workers, or behind a user's run, the client is told to plan by itself.

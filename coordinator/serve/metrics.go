@@ -59,6 +59,8 @@ func (s *server) isReady() error {
 		return errors.New("this coordinator is not a member of the cluster")
 	case members[i].Joining:
 		return errors.New("this coordinator is missing part of the cluster's state")
+	case !s.log.CaughtUp():
+		return errCatchingUp
 	}
 	return nil
 }

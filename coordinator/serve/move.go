@@ -13,6 +13,7 @@ import (
 	"pupil/coordinator/api"
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/control"
+	"pupil/coordinator/internal/owner"
 	"pupil/coordinator/internal/relocate"
 	"pupil/coordinator/internal/roster"
 	"pupil/internal/base/system"
@@ -69,10 +70,14 @@ func (s *server) followStorage(ctx context.Context) error {
 	brief, cancel := context.WithTimeout(ctx, 30*time.Second) // a store that is down must not leave the cluster without a leader
 	defer cancel()
 	arrivals, err := relocate.Arrivals(brief, s.config.Storage, s.log.State().Runs)
+	if err != nil {
+		return err
+	}
+	foreign, err := s.leaveToOriginal(ctx, arrivals)
 	if err != nil || len(arrivals) == 0 {
 		return err
 	}
-	if err := relocate.Rewrite(ctx, arrivals); err != nil {
+	if err := relocate.Rewrite(ctx, slices.DeleteFunc(slices.Clone(arrivals), func(a relocate.Arrival) bool { return foreign[a.Storage] })); err != nil {
 		return err
 	}
 	moved := cluster.Moved{To: location.Redact(s.config.Storage), Restart: true}
@@ -81,6 +86,28 @@ func (s *server) followStorage(ctx context.Context) error {
 	}
 	s.logger.Info("the storage was moved", "from", location.Redact(arrivals[0].Move.From), "to", moved.To, "runs", len(arrivals))
 	return s.log.Apply(ctx, moved)
+}
+
+// leaveToOriginal stops the runs that were not copied with the storage, if the original's cluster is alive. It returns the places of those runs.
+func (s *server) leaveToOriginal(ctx context.Context, arrivals []relocate.Arrival) (map[string]bool, error) {
+	if !s.isCopy.Load() {
+		return nil, nil
+	}
+	foreign := map[string]bool{}
+	for _, r := range s.log.State().Runs {
+		if i := slices.IndexFunc(arrivals, func(a relocate.Arrival) bool { return a.Run == r.Run }); i >= 0 {
+			r.Storage = arrivals[i].Storage
+		} else if r.Phase.Over() {
+			continue
+		}
+		refusal := s.mayWrite(ctx, r.Run, r.Storage)
+		if foreign[r.Storage] = refusal != nil; refusal != nil && !r.Phase.Over() {
+			if err := s.log.Apply(ctx, cluster.StopRequested{Run: r.Run, Reason: refusal.Error()}); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return foreign, nil
 }
 
 // moveStorage copies a single coordinator's folder to S3, and then works from there. Its last line has the outcome.
@@ -94,6 +121,9 @@ func (s *server) moveStorage(out *stream, r *http.Request, leader *control.Servi
 	}
 	if err := s.mayMove(in.To); err != nil {
 		return err
+	}
+	if err := s.claim.Watch(r.Context(), in.To); errors.Is(err, owner.ErrTaken) { // the copy explains any other error
+		return fmt.Errorf("%w; choose another prefix", err)
 	}
 	s.moving.Lock()
 	defer s.moving.Unlock()

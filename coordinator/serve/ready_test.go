@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"pupil/coordinator/api"
+	"pupil/coordinator/cluster"
 	"pupil/internal/tools/testlimit"
 )
 
@@ -44,5 +45,35 @@ func TestRemovedIsNotReady(t *testing.T) {
 	cause := regexp.MustCompile("is not a member|have no leader")
 	if answer, text := fetch(t, url+"/readyz", ""); answer.StatusCode != http.StatusServiceUnavailable || !cause.MatchString(text) {
 		t.Errorf("%s: %s", answer.Status, text)
+	}
+}
+
+// A coordinator that has missed changes of the tokens neither refuses a new token nor accepts a revoked one.
+func TestTokensWhileCatchingUp(t *testing.T) {
+	t.Parallel()
+	c, ctx := newCluster(t, 3), testlimit.For(t, "a coordinator to catch up")
+	revoked, err := c.client.AddToken(ctx, api.Token{Name: "revoked", Role: cluster.Viewer})
+	c.must(revoked, err)
+	n := c.nodes[0]
+	n.end()
+	valid, err := c.client.AddToken(ctx, api.Token{Name: "valid", Role: cluster.Viewer})
+	c.must(valid, err)
+	c.must(c.client.RemoveToken(ctx, "revoked"))
+	c.up(n)
+	url := "http://" + n.config.Listen
+	c.must(c.connect(url).Diagnose(ctx))
+	for _, path := range []string{"/v1/runs", "/metrics"} {
+		for _, x := range []struct {
+			secret string
+			want   int
+		}{{valid.Secret, http.StatusOK}, {revoked.Secret, http.StatusUnauthorized}} {
+			status := http.StatusServiceUnavailable
+			for status == http.StatusServiceUnavailable && ctx.Err() == nil {
+				status, _ = request(t, http.MethodGet, url+path, x.secret)
+			}
+			if status != x.want {
+				t.Errorf("%s has the status %d, want %d", path, status, x.want)
+			}
+		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"pupil/coordinator/api"
@@ -16,23 +17,32 @@ import (
 	"pupil/internal/base/plural"
 	"pupil/internal/base/sleep"
 	"pupil/storage"
+	"pupil/storage/checkpoint"
 	"pupil/storage/location"
 )
 
 // applier puts a command into the log.
 type applier func(context.Context, cluster.Command) error
 
+// knownUntil returns the time up to which a state has seen all runs, so that it lacks only those that it has dropped. The time is zero for a new cluster.
+func knownUntil(state *cluster.State) time.Time {
+	if state.Generation == 0 || len(state.Events) == 0 {
+		return time.Time{}
+	}
+	return state.Events[len(state.Events)-1].Time
+}
+
 // restoreFirst lets a cluster without runs look for some before it answers anybody, unless that takes long. It reports whether the search is complete.
-func (s *server) restoreFirst(ctx context.Context) bool {
+func (s *server) restoreFirst(ctx context.Context, known time.Time) bool {
 	brief, cancel := context.WithTimeout(ctx, 3*time.Second)
 	defer cancel()
-	return len(s.log.State().Runs) == 0 && s.restore(brief, func(_ context.Context, c cluster.Command) error { return s.log.Apply(ctx, c) }) == nil
+	return len(s.log.State().Runs) == 0 && s.restore(brief, known, func(_ context.Context, c cluster.Command) error { return s.log.Apply(ctx, c) }) == nil
 }
 
 // restoreLater repeats the search until the storage has answered.
-func (s *server) restoreLater(ctx context.Context, leader *control.Service) {
+func (s *server) restoreLater(ctx context.Context, leader *control.Service, known time.Time) {
 	for pause := time.Second; ; pause = min(2*pause, time.Minute) {
-		err := s.restore(ctx, leader.Apply)
+		err := s.restore(ctx, known, leader.Apply)
 		if err == nil || ctx.Err() != nil {
 			return
 		}
@@ -43,8 +53,12 @@ func (s *server) restoreLater(ctx context.Context, leader *control.Service) {
 	}
 }
 
-// restore lists the runs of the storage that the state lacks, as far as it would keep them. Events name those that cannot be taken.
-func (s *server) restore(ctx context.Context, apply applier) error {
+// restore lists the runs of the storage that the state lacks, as far as it would keep them. No limit applies to the unfinished runs that were
+// submitted after the time known. Events name those that cannot be taken.
+func (s *server) restore(ctx context.Context, known time.Time, apply applier) error {
+	if err := s.ownsStorage(ctx); err != nil {
+		return err
+	}
 	entries, err := s.unlisted(ctx)
 	if err != nil {
 		return err
@@ -65,17 +79,7 @@ func (s *server) restore(ctx context.Context, apply applier) error {
 			notice("the run in %s is not listed: %v", location.Redact(e.Storage), err)
 		}
 	}
-	ended, older := len(slices.DeleteFunc(slices.Clone(state.Runs), func(r cluster.Run) bool { return !r.Phase.Over() && r.Found == nil })), 0
-	var runs []*catalogue.Run
-	for _, e := range entries {
-		if c := s.config; c.KeepRuns > 0 && ended+len(runs) >= c.KeepRuns || c.KeepFor > 0 && time.Since(e.Written) >= c.KeepFor {
-			older++
-		} else if r, err := s.openRun(ctx, e); err != nil {
-			skip(e, err)
-		} else {
-			runs = append(runs, r)
-		}
-	}
+	runs, older := s.choose(ctx, entries, state, known, skip)
 	slices.SortStableFunc(runs, func(a, b *catalogue.Run) int { return a.Record.Created.Compare(b.Record.Created) })
 	for _, r := range runs {
 		skip(r.Entry, s.restoreRun(ctx, r, apply))
@@ -84,6 +88,40 @@ func (s *server) restore(ctx context.Context, apply applier) error {
 		notice("the storage has %s beyond --keep-runs or --keep-runs-for; download, delete and submit --resume take their names", plural.Count(older, "older run"))
 	}
 	return unanswered
+}
+
+// choose opens the runs that restore is to list, and counts the older ones.
+func (s *server) choose(ctx context.Context, entries []catalogue.Entry, state *cluster.State, known time.Time, skip func(catalogue.Entry, error),
+) (runs []*catalogue.Run, older int) {
+	kept := 0
+	for _, r := range state.Runs {
+		if r.Found == nil && r.Phase.Over() || r.Found != nil && r.Found.Done {
+			kept++
+		}
+	}
+	for _, e := range entries {
+		full := s.config.KeepRuns > 0 && kept >= s.config.KeepRuns || s.config.KeepFor > 0 && time.Since(e.Written) >= s.config.KeepFor
+		if full && e.Written.Before(known) {
+			older++
+			continue
+		}
+		ended := true
+		r, err := s.openRun(ctx, e)
+		if err == nil && r.Record.Created.After(known) {
+			ended, err = r.Ended(ctx)
+		}
+		switch {
+		case err != nil:
+			skip(e, err)
+		case !ended:
+			runs = append(runs, r)
+		case full:
+			older++
+		default:
+			runs, kept = append(runs, r), kept+1
+		}
+	}
+	return runs, older
 }
 
 // unlisted returns the runs of the storage that the state lacks, the newest first. It also links the listed runs, which earlier releases did not.
@@ -108,6 +146,12 @@ func (s *server) unlisted(ctx context.Context) ([]catalogue.Entry, error) {
 			s.link(ctx, r.Submission)
 		}
 		seen[r.Run], seen[r.Storage] = true, true
+	}
+	for _, o := range objects { // an interrupted copy may lack a run's record, which an event then says
+		if name, file, _ := strings.Cut(o.Key, "/"); file == catalogue.WeightsKey || strings.HasPrefix(file, checkpoint.Folder+"/") {
+			url, _ := location.Join(s.config.Storage, name) // the storage has been opened
+			entries = append(entries, catalogue.Entry{Name: name, Storage: url, Written: o.Modified})
+		}
 	}
 	var missing []catalogue.Entry
 	for _, e := range entries {
@@ -158,7 +202,7 @@ func (s *server) restoreRun(ctx context.Context, r *catalogue.Run, apply applier
 		return err
 	}
 	c, err := r.Command(ctx)
-	if err == nil && r.Move.From != "" {
+	if err == nil && r.Move.From != "" && len(s.originalsOf(ctx, r.Name, r.Storage)) == 0 {
 		err = r.Move.RewriteIn(ctx, r.Storage)
 	}
 	if err != nil {

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"io"
 	"net/http"
+	"slices"
 
 	"pupil/coordinator/api"
 	"pupil/coordinator/cluster"
@@ -49,6 +50,7 @@ func (s *server) routes(streams context.Context) []route {
 		{"DELETE /v1/runs/{run}", cluster.Submitter, one(locked(&s.deleting, s.delete))},
 		{"DELETE /v1/unused", cluster.Submitter, one(locked(&s.deleting, s.deleteUnused))},
 		{"POST /v1/runs/{run}/cancel", cluster.Submitter, one(s.cancel)},
+		{"POST /v1/runs/{run}/priority", cluster.Submitter, one(locked(s.deleting.RLocker(), s.priority))},
 		{"POST /v1/leases/{lease}", cluster.Submitter, s.unlessMoving(one(locked(s.deleting.RLocker(), s.setLease)))},
 		{"GET /v1/leases/{lease}", cluster.Submitter, lines(s.keepLease)},
 		{"DELETE /v1/leases/{lease}", cluster.Submitter, one(s.endLease)},
@@ -82,6 +84,11 @@ func (s *server) routes(streams context.Context) []route {
 		all = append(all, route{pattern, cluster.Viewer, s.read(streams, f)})
 	}
 	return all
+}
+
+// aboutItself reports whether a coordinator answers a request that needs a token by itself, and not through the leader.
+func aboutItself(r *http.Request) bool {
+	return slices.Contains([]string{"/metrics", "/v1/job-keys", "/v1/self", "/v1/diagnosis"}, r.URL.Path)
 }
 
 // handler serves the routes.

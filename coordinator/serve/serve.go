@@ -18,6 +18,7 @@ import (
 	"pupil/coordinator/dash"
 	"pupil/coordinator/history"
 	"pupil/coordinator/internal/lease"
+	"pupil/coordinator/internal/owner"
 	"pupil/coordinator/internal/roster"
 	"pupil/coordinator/peer"
 	"pupil/coordinator/raftlog"
@@ -54,6 +55,10 @@ type server struct {
 	adding   sync.Mutex   // of two newcomers with one id, the second must see the first
 	moving   sync.RWMutex // nothing is written to the storage while it is moved
 	deleting sync.RWMutex // no run is submitted or resumed while one is deleted
+
+	claim     *owner.Claim
+	isCopy    atomic.Bool // when this term began, the storage's mark had been written at another place
+	wasServed atomic.Bool // the storage's mark says that workers have used the storage through coordinators
 }
 
 // The times of an orderly end.
@@ -116,6 +121,7 @@ func run(process context.Context, c Config, record roster.Record) (err error) {
 	}}
 	defer s.pass.CloseIdleConnections()
 
+	s.claim = s.newClaim()
 	closeMetrics, err := s.newMetrics()
 	if err != nil {
 		return err
@@ -136,6 +142,7 @@ func run(process context.Context, c Config, record roster.Record) (err error) {
 		c.started(a)
 	}
 	err = s.lead(ctx)
+	s.releaseStorage()
 	s.handOver()
 	if process.Err() == nil && ctx.Err() != nil {
 		return context.Cause(ctx)
@@ -179,10 +186,10 @@ func (s *server) lead(ctx context.Context) error {
 		switch {
 		case ctx.Err() != nil:
 			return nil
-		case err == nil, errors.Is(err, raftlog.ErrNotLeader):
+		case err == nil, errors.Is(err, raftlog.ErrNotLeader), errors.Is(err, context.Canceled):
 			failures = 0
 			s.logger.Info("this coordinator no longer leads")
-		case errors.Is(err, raftlog.ErrClosed):
+		case errors.Is(err, raftlog.ErrClosed), errors.Is(err, owner.ErrTaken):
 			return err
 		default: // such as a broker that does not answer
 			s.logger.Error("the coordinator cannot lead; retrying", "err", err)
@@ -198,16 +205,32 @@ func (s *server) lead(ctx context.Context) error {
 	}
 }
 
-// term serves until the leadership is lost.
+// term serves until the leadership or the storage is lost.
 func (s *server) term(ctx context.Context, lost <-chan struct{}) error {
+	ctx, cancel := context.WithCancel(ctx)
+	var chores sync.WaitGroup
+	defer func() { cancel(); chores.Wait() }()
+	go func() {
+		select {
+		case <-lost:
+			cancel()
+		case <-ctx.Done():
+		}
+	}()
+	if err := s.takeStorage(ctx); err != nil {
+		return err
+	}
+	chores.Go(func() { s.keepStorage(ctx); cancel() })
+	known := knownUntil(s.log.State())
 	if err := s.followStorage(ctx); err != nil {
 		s.logger.Warn("could not check whether the storage has moved; if it has, mend this and restart the coordinator", "err", err)
 	}
-	restored := s.restoreFirst(ctx)
+	restored := s.restoreFirst(ctx, known)
 	c := control.DefaultConfig()
 	c.Broker, c.Log, c.Version, c.Leader, c.Logger = s.config.Broker, s.log, s.config.Version, s.config.ID, s.config.Logger
 	c.Decide.KeepRuns, c.Decide.KeepFor, c.Decide.Backoff = s.config.KeepRuns, s.config.KeepFor, s.config.Backoff
 	c.Timeout, c.DataPlane, c.OnCommand = s.config.Timeout, s.config.DataPlane, s.metrics.Applied
+	c.Process = s.roster.process
 	if t := s.config.Tracing; t != nil {
 		c.OnCommitted = func(r *cluster.Run, m wire.Report, came time.Time) {
 			if t.Traces(m.Step - 1) {
@@ -219,22 +242,11 @@ func (s *server) term(ctx context.Context, lost <-chan struct{}) error {
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	go func() {
-		select {
-		case <-lost:
-			cancel()
-		case <-ctx.Done():
-		}
-	}()
 	s.leases.Reset()
-	var chores sync.WaitGroup
 	chores.Go(func() { s.expireLeases(ctx, service) })
 	if !restored {
-		chores.Go(func() { s.restoreLater(ctx, service) })
+		chores.Go(func() { s.restoreLater(ctx, service, known) })
 	}
-	defer func() { cancel(); chores.Wait() }()
 	s.service.Store(service)
 	s.trouble.Store(nil)
 	defer s.service.Store(nil)

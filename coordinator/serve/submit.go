@@ -14,6 +14,7 @@ import (
 	"pupil/coordinator/api"
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/control"
+	"pupil/coordinator/internal/catalogue"
 	"pupil/coordinator/stage"
 	"pupil/coordinator/wire"
 	"pupil/storage"
@@ -57,23 +58,57 @@ func (s *server) submit(r *http.Request, leader *control.Service) (any, error) {
 		if known.Phase.Over() {
 			return nil, refuse(api.Refused, fmt.Sprintf("run %s is already %s; continue it with --resume, or give the new run another name", sub.Run, known.Phase))
 		}
-		return s.resubmit(r.Context(), leader, known, sub.Priority)
+		return s.setPriority(r.Context(), leader, sub.Run, sub.Priority)
 	case !in.Resume:
 		return nil, refuse(api.Refused, fmt.Sprintf("run %s already exists, with a different job or storage; give the new run another name", sub.Run))
 	}
-	if err = s.place(r.Context(), &sub, in); err != nil {
-		return nil, err
-	}
-	s.link(r.Context(), sub)
-	if known == nil {
-		err = leader.Submit(r.Context(), sub)
-	} else {
-		err = leader.Resume(r.Context(), sub)
-	}
-	if err != nil {
+	if err := s.enqueue(r.Context(), leader, known, sub, in); err != nil {
 		return nil, err
 	}
 	return s.answerRun(sub.Run, leader)
+}
+
+// enqueue prepares a run's storage, and puts the run into the log. known is nil unless the state has the run.
+func (s *server) enqueue(ctx context.Context, leader *control.Service, known *cluster.Run, sub cluster.Submission, in api.Submission) (err error) {
+	if err := s.mayWrite(ctx, sub.Run, sub.Storage); err != nil {
+		return err
+	}
+	if err := s.place(ctx, &sub, in); err != nil {
+		return err
+	}
+	var fault string
+	if in.Resume && sub.Spec.Trains() {
+		if fault, err = clearDamage(ctx, sub.Storage); err != nil {
+			return err
+		}
+	}
+	s.link(ctx, sub)
+	switch {
+	case known == nil:
+	case known.Phase == cluster.Finished && known.Digest == sub.Digest && fault != "": // no release lets the log resume a finished run
+		sub.Submitter = known.Submitter
+		if err := leader.Apply(ctx, cluster.Forgotten{Run: sub.Run, Reason: fault + ", so the run is submitted again"}); err != nil {
+			return err
+		}
+	default:
+		return leader.Resume(ctx, sub)
+	}
+	return leader.Submit(ctx, sub)
+}
+
+// clearDamage says why a run's results are not whole, and removes those that do not decode, which would fail the next evaluation.
+func clearDamage(ctx context.Context, url string) (fault string, err error) {
+	b, err := location.Open(ctx, url)
+	if err != nil {
+		return "", err
+	}
+	student, err := catalogue.Verify(ctx, b)
+	for _, key := range student.Unreadable {
+		if err == nil {
+			err = b.Delete(ctx, key)
+		}
+	}
+	return student.Fault, err
 }
 
 // request reads a submission, and adds what it leaves to an existing run.
@@ -92,29 +127,6 @@ func (s *server) request(r *http.Request, state *cluster.State) (in api.Submissi
 		in, err = s.withStoredJob(r.Context(), in, state)
 	}
 	return s.followMove(in), err
-}
-
-// resubmit answers the submission of a run that is under way, of which only the priority can change.
-func (s *server) resubmit(ctx context.Context, leader *control.Service, run *cluster.Run, priority int) (any, error) {
-	if priority == run.Priority {
-		return s.answerRun(run.Run, leader)
-	}
-	b, err := location.Open(ctx, run.Storage)
-	if err != nil {
-		return nil, err
-	}
-	record, err := wire.ReadRecord(ctx, b)
-	if err != nil {
-		return nil, err
-	}
-	record.Queue.Priority = priority
-	if err := put(ctx, b, *record); err != nil {
-		return nil, err
-	}
-	if err := leader.Apply(ctx, cluster.Noticed{Run: run.Run, Text: fmt.Sprintf("its priority is now %d", priority), Priority: &priority}); err != nil {
-		return nil, err
-	}
-	return s.answerRun(run.Run, leader)
 }
 
 // submission checks what was sent.

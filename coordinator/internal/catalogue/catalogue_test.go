@@ -10,7 +10,7 @@ import (
 	"pupil/internal/tools/testfile"
 )
 
-// TestRunsOfReleases reads each release's run as finished, and as unfinished once its student is gone.
+// TestRunsOfReleases reads each release's run as finished, and as unfinished once its student is damaged or gone.
 func TestRunsOfReleases(t *testing.T) {
 	records, err := filepath.Glob("../../../internal/tools/testcluster/testdata/*/*/run/run.json")
 	if err != nil || len(records) < 5 {
@@ -30,6 +30,14 @@ func TestRunsOfReleases(t *testing.T) {
 		}
 		if c, err := r.Command(t.Context()); err != nil || !c.Found.Done || c.Found.Step != want.Steps || c.Found.Weights != want.Weights {
 			t.Errorf("%s: %+v, want %+v: %v", record, c.Found, want, err)
+		}
+		weights := testfile.Read(t, filepath.Join(folder, catalogue.WeightsKey))
+		weights[len(weights)-1] ^= 1
+		for _, damaged := range [][]byte{weights, weights[:len(weights)/2]} {
+			testfile.Write(t, filepath.Join(folder, catalogue.WeightsKey), damaged)
+			if c, err := r.Command(t.Context()); err != nil || c.Found.Done || c.Found.Fault == "" {
+				t.Errorf("%s with %d damaged bytes: %+v: %v", record, len(damaged), c.Found, err)
+			}
 		}
 		if err := os.RemoveAll(filepath.Join(folder, "student")); err != nil {
 			t.Fatal(err)

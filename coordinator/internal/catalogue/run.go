@@ -2,7 +2,6 @@ package catalogue
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"slices"
 
@@ -12,7 +11,6 @@ import (
 	"pupil/storage"
 	"pupil/storage/checkpoint"
 	"pupil/storage/location"
-	"pupil/storage/weights"
 )
 
 // Run is a run as its files describe it.
@@ -52,7 +50,7 @@ func (r *Run) Submission() cluster.Submission {
 	}
 }
 
-// Command returns the command that lists the run with its progress. It reads no weights: resuming verifies those.
+// Command returns the command that lists the run with its progress. A run counts as finished only if its student is whole.
 func (r *Run) Command(ctx context.Context) (cluster.Submit, error) {
 	found := &cluster.Found{Created: r.Record.Created}
 	c := cluster.Submit{Submission: r.Submission(), Found: found}
@@ -60,14 +58,13 @@ func (r *Run) Command(ctx context.Context) (cluster.Submit, error) {
 	if err != nil {
 		return c, err
 	}
-	has := map[string]bool{}
 	for _, o := range files {
-		if has[o.Key] = true; o.Modified.After(found.Written) {
+		if o.Modified.After(found.Written) {
 			found.Written = o.Modified.UTC()
 		}
 	}
 	if !c.Spec.Trains() {
-		found.Done = has[wire.PackedName] || has[wire.AnswersName] || has[wire.FeaturesName] || has[wire.ClassesName]
+		found.Done = r.hasResults(files)
 		return c, nil
 	}
 	saved, err := checkpoint.List(ctx, r.bucket)
@@ -77,19 +74,25 @@ func (r *Run) Command(ctx context.Context) (cluster.Submit, error) {
 	if i := slices.IndexFunc(saved, func(s checkpoint.Info) bool { return s.Fault == "" }); i >= 0 {
 		c.Restore, c.RestoreKernel, found.Step = saved[i].Step, saved[i].Manifest.Kernel, saved[i].Step
 	}
-	const config = wire.StudentFolder + "/" + weights.ConfigFile
-	if !has[config] || !has[wire.StudentFolder+"/model.safetensors"] || r.Record.Evaluate && !has[wire.SummaryName] {
+	if !r.hasResults(files) {
 		return c, nil
 	}
-	var student struct {
-		Provenance struct {
-			Step    int    `json:"step"`
-			Weights string `json:"weights_sha256"`
-		} `json:"provenance"`
-	}
-	data, err := storage.ReadAll(ctx, r.bucket, config, 1<<28)
-	if err == nil && json.Unmarshal(data, &student) == nil { // otherwise resuming writes the student again
-		found.Done, found.Step, found.Weights = true, student.Provenance.Step, student.Provenance.Weights
+	student, err := Verify(ctx, r.bucket)
+	if found.Fault = student.Fault; err == nil && found.Fault == "" {
+		found.Done, found.Step, found.Weights = true, student.Step, student.Weights
 	}
 	return c, err
+}
+
+// Ended reports whether the run has written its results, without reading them.
+func (r *Run) Ended(ctx context.Context) (bool, error) {
+	files, err := r.bucket.List(ctx, "")
+	return r.hasResults(files), err
+}
+
+func (r *Run) hasResults(files []storage.Object) bool {
+	if !r.Record.Spec.Trains() {
+		return has(files, wire.PackedName, wire.AnswersName, wire.FeaturesName, wire.ClassesName)
+	}
+	return has(files, ConfigKey) && has(files, WeightsKey) && (!r.Record.Evaluate || has(files, wire.SummaryName))
 }

@@ -4,12 +4,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/url"
 	"path"
 	"slices"
 	"strings"
+	"sync"
+	"time"
 
 	"pupil/coordinator/cluster"
+	"pupil/coordinator/internal/owner"
 	"pupil/coordinator/wire"
 	"pupil/storage"
 	"pupil/storage/location"
@@ -34,8 +38,14 @@ type Arrival struct {
 
 // Arrivals finds the runs that still name a former place of the storage at root. It goes by the files alone, so it works with the state of any release.
 func Arrivals(ctx context.Context, root string, runs []cluster.Run) (found []Arrival, err error) {
+	mark := sync.OnceValues(func() (owner.Mark, error) { return owner.Read(ctx, root) })
 	for _, r := range runs {
 		from, err := formerRoot(ctx, root, r.Submission)
+		if _, here := location.Relative(r.Storage, root); err == nil && from == "" && !here {
+			var m owner.Mark
+			m, err = mark()
+			from = fromOriginal(m, root, r.Since, &r.Storage).From
+		}
 		if err != nil {
 			return nil, fmt.Errorf("look for the files of run %s: %w", r.Run, err)
 		}
@@ -45,6 +55,18 @@ func Arrivals(ctx context.Context, root string, runs []cluster.Run) (found []Arr
 		}
 	}
 	return found, nil
+}
+
+// fromOriginal returns the move from a storage that was copied to root after a time, if one of some places is in that storage. The move holds even if
+// the copy lacks those files, since a cluster must not work on the original of its storage.
+func fromOriginal(mark owner.Mark, root string, after time.Time, places ...*string) Move {
+	for _, from := range slices.Sorted(maps.Keys(mark.Originals)) {
+		m := Move{From: from, To: root}
+		if mark.Originals[from].After(after) && slices.ContainsFunc(places, func(p *string) bool { return m.URL(*p) != *p }) {
+			return m
+		}
+	}
+	return Move{}
 }
 
 // formerRoot returns where the storage was when a run was submitted, if root has the run's files from there. Otherwise it returns "".
@@ -86,7 +108,12 @@ func formerRoot(ctx context.Context, root string, r cluster.Submission) (from st
 
 // Origin returns the move that has brought the inputs of a record into the storage at root, or the zero value if there was none.
 func Origin(ctx context.Context, root string, r *wire.Record) (Move, error) {
-	for _, place := range append(places(r.Spec), &r.Models.Teacher, &r.Models.Second, &r.Models.Init) {
+	inputs := append(places(r.Spec), &r.Models.Teacher, &r.Models.Second, &r.Models.Init)
+	mark, err := owner.Read(ctx, root)
+	if m := fromOriginal(mark, root, r.Created, inputs...); err != nil || m.From != "" {
+		return m, err
+	}
+	for _, place := range inputs {
 		if from, _, ok := Upload(*place); ok && !same(from, root) {
 			m := Move{From: from, To: root}
 			if here, err := exists(ctx, m.URL(*place)); here || err != nil || r.Spec.Pack != nil { // a run that packs makes its own datasets

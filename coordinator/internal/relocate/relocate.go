@@ -11,6 +11,7 @@ import (
 	"path"
 	"strings"
 
+	"pupil/coordinator/internal/owner"
 	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
 	"pupil/storage"
@@ -89,6 +90,9 @@ func (m Move) Copy(ctx context.Context, wanted func(key string) bool, report fun
 	}
 	var objects []storage.Object
 	for _, o := range all {
+		if o.Key == owner.File { // the new storage gets a mark of its own
+			continue
+		}
 		if !wanted(o.Key) {
 			p.Private++
 			continue

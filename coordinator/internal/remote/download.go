@@ -147,7 +147,8 @@ func (c Client) finishedRun(ctx context.Context, name string) (listed *api.Detai
 	case errors.Is(err, storage.ErrNotFound) && listed == nil:
 		err = usage.Errorf("there is no finished run %s; coordinator list shows all runs", name)
 	case errors.Is(err, storage.ErrNotFound):
-		err = fmt.Errorf("the coordinators do not find the student of run %s in %s, or are too old to serve it; copy it from there", name, location.Redact(listed.Storage))
+		err = fmt.Errorf("the coordinators do not find the student of run %s in %s, or are too old to serve it; copy it from there, or write it again with "+
+			"coordinator submit --run %[1]s --resume", name, location.Redact(listed.Storage))
 	case errors.Is(err, served.ErrDenied):
 		err = usage.Mark(err)
 	}

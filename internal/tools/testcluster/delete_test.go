@@ -75,5 +75,5 @@ func TestDeleteLeavesNothing(t *testing.T) {
 	for _, name := range own {
 		testfile.Write(t, filepath.Join(c.Folder, "runs", name), nil)
 	}
-	deleteAll(t, c, own...)
+	deleteAll(t, c, append([]string{"@cluster.json"}, own...)...)
 }
