@@ -4,7 +4,6 @@ package owner
 
 import (
 	"context"
-	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -94,6 +93,7 @@ type Claim struct {
 	written atomic.Bool // this process has written the mark
 
 	writing sync.Mutex
+	beats   int
 	vacated bool // see Vacate
 }
 
@@ -142,7 +142,8 @@ func (c *Claim) Renew(ctx context.Context, edit func(*Mark)) error {
 	if c.vacated = c.vacated && c.emptyFolder() != ""; err != nil || c.vacated {
 		return err
 	}
-	m.Leader, m.Beat, m.Released, m.Storage = c.Self, rand.Text(), false, c.Storage
+	c.beats++
+	m.Leader, m.Beat, m.Released, m.Storage = c.Self, fmt.Sprintf("%s-%d", c.Self.Process, c.beats), false, c.Storage
 	edit(&m)
 	data, err := json.Marshal(m)
 	if err != nil {
