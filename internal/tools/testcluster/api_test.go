@@ -44,13 +44,16 @@ func TestAPIExamples(t *testing.T) {
 	if err != nil {
 		t.Fatalf("%v\n%s\n%s", err, out, &messages)
 	}
-	var submitted, cancelled api.Run
+	var submitted, raised, cancelled api.Run
 	var detail api.Detail
 	responses := json.NewDecoder(bytes.NewReader(out))
-	for _, v := range []any{&submitted, &detail, &cancelled} {
+	for _, v := range []any{&submitted, &detail, &raised, &cancelled} {
 		if err := responses.Decode(v); err != nil {
 			t.Fatalf("%T: %v in\n%s", v, err, out)
 		}
+	}
+	if raised.Priority != 1 {
+		t.Errorf("the priority is %d", raised.Priority)
 	}
 	for event := (api.Event{}); event.Run != submitted.Run; {
 		if err := responses.Decode(&event); err != nil {
