@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io/fs"
 	"math"
+	"reflect"
 	"strings"
 	"testing"
 
@@ -265,5 +266,13 @@ func TestCollapse(t *testing.T) {
 	_, err = trainer.Run(t.Context(), alone(rings[0]))
 	if !errors.Is(err, train.ErrCollapsed) || state.Step != 3 {
 		t.Errorf("after step %d: %v; want ErrCollapsed after step 3", state.Step, err)
+	}
+	snapshot, err := state.Snapshot()
+	resumed := w.state(t)
+	if err == nil {
+		err = resumed.Restore(snapshot)
+	}
+	if err != nil || !reflect.DeepEqual(resumed.Collapsing, state.Collapsing) {
+		t.Errorf("a resumed run would begin its patience anew: %+v, want %+v; error %v", resumed.Collapsing, state.Collapsing, err)
 	}
 }
