@@ -275,8 +275,9 @@ func TestBuffersAreRecycled(t *testing.T) {
 			}
 			memory[&b.Student[0]] = true
 			if release {
-				b.Release()
-				b.Release() // does nothing
+				if b.Release(); step == 49 { // any earlier batch may be in use again already
+					b.Release() // does nothing
+				}
 			} else {
 				held = append(held, b)
 			}

@@ -158,6 +158,7 @@ func TestTypedConfig(t *testing.T) {
 func add(v map[string]any, path string) {
 	switch {
 	case strings.HasSuffix(path, ".health"), strings.HasSuffix(path, ".metrics"), strings.HasSuffix(path, ".columns"): // names and numbers
+	case strings.Contains(path, ".graph"): // an unknown field may change what a layer computes, so it is refused
 	case strings.Contains(path, ".spec"):
 		v["added_later"] = []any{}
 	default:

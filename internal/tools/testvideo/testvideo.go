@@ -19,12 +19,18 @@ var install = sync.OnceValues(func() ([]byte, error) {
 	return exec.Command(filepath.Join(filepath.Dir(string(module)), ".ci", "ffmpeg")).CombinedOutput()
 })
 
-// Convert runs ffmpeg with some arguments to write a file, and returns its path.
-func Convert(t testing.TB, file string, args ...string) string {
+// Install puts ffmpeg on the path, unless it is there.
+func Install(t testing.TB) {
 	t.Helper()
 	if said, err := install(); err != nil {
 		t.Fatalf("install ffmpeg: %v\n%s", err, said)
 	}
+}
+
+// Convert runs ffmpeg with some arguments to write a file, and returns its path.
+func Convert(t testing.TB, file string, args ...string) string {
+	t.Helper()
+	Install(t)
 	if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
 		t.Fatal(err)
 	}
