@@ -69,7 +69,12 @@ func formatsOf(release string) []format {
 			return found[0].Manifest, nil
 		}},
 		{release + "/run/run.json", false, func(_ *testing.T, data []byte) (any, error) { return wire.DecodeRecord(data) }},
-		{release + "/run/student/config.json", true, func(_ *testing.T, data []byte) (any, error) { return nn.DecodeModelConfig(data) }},
+		{release + "/run/student/config.json", true, func(t *testing.T, data []byte) (any, error) {
+			if _, err := nn.DecodeModelConfig(data); err != nil {
+				return nil, err
+			}
+			return nn.DecodeModelConfig(change(t, data, func(map[string]any, string) {})) // which sorts the keys, since a graph is kept as text
+		}},
 		{release + "/teacher/config.json", true, func(t *testing.T, data []byte) (any, error) {
 			url := t.TempDir()
 			for name, content := range map[string][]byte{"config.json": data, "model.safetensors": read(t, release+"/teacher/model.safetensors")} {
