@@ -156,6 +156,12 @@ func (v *Views) ApplyStudent(student []float32, img *Image, key Key) {
 	v.student.render(student, img, v.drawStudent(img, key, t))
 }
 
+// ApplyAfter is ApplyStudent for a teacher's view that was drawn from another key than the student's own operations.
+func (v *Views) ApplyAfter(student []float32, img *Image, teacher, own Key) {
+	img.check()
+	v.student.render(student, img, v.drawStudent(img, own, v.drawTeacher(img, teacher)))
+}
+
 // Locate returns where a point of img appears in the student's view, after its crop, flip, shift and rotation. Coordinates are fractions of the
 // width and height, from the top left. A result outside 0 to 1 is out of view.
 func (v *Views) Locate(img *Image, key Key, x, y float64) (float64, float64) {

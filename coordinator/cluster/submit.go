@@ -77,7 +77,7 @@ func (c Resume) apply(s *State, at time.Time) error {
 		return refuse(ErrRefused, "run %s is already %s", c.Run, r.Phase)
 	case r.Phase == Finished:
 		return refuse(ErrRefused, "run %s has finished; there is nothing to resume", c.Run)
-	case r.Digest != c.Digest || r.Spec.Lanes != c.Spec.Lanes:
+	case r.Digest != c.Digest && (len(c.Spec.Retime.After) == 0 || !c.Spec.Continues(r.Digest, c.Restore)) || r.Spec.Lanes != c.Spec.Lanes:
 		return refuse(ErrRefused, "run %s was submitted with a different job (digest %.12s, now %.12s); resume with the original job, or give the new run another name", c.Run, r.Digest, c.Digest)
 	}
 	next := *r

@@ -8,6 +8,7 @@ import (
 	"pupil/internal/data/classname"
 	"pupil/internal/models/hubref"
 	"pupil/internal/net/arch"
+	"pupil/internal/task/tasks"
 )
 
 // check finds problems that involve several keys.
@@ -16,15 +17,18 @@ func (d *decoder) check(s *Spec) {
 	d.checkLocations(s)
 	d.checkPack(s)
 	d.checkLength(s)
+	d.checkRetime(s)
 	d.checkCheckpoint(s)
 	d.checkBatch(s)
 	d.checkWire(s)
 	d.checkViews(s)
+	d.checkStoredViews(s)
 	d.checkLoss(s)
 	d.checkMilestones(s)
 	d.checkTeacher(s.Teacher)
 	d.checkFileTeacher(s)
 	d.checkStudent(s.Student)
+	d.checkTrainSize(s)
 	d.checkOutputs(s)
 	d.checkDense(s)
 	if s.Dataset.Faces && d.ok("teacher", "student.projection") && d.okTerms(s, "features") &&
@@ -252,6 +256,17 @@ func (d *decoder) checkStudent(s Student) {
 	}
 }
 
+func (d *decoder) checkTrainSize(s *Spec) {
+	const key = "student.train_size"
+	switch size := s.Student.TrainSize; {
+	case size == 0 || !d.ok(key):
+	case size < minSize:
+		d.fault(key, "is %d; use %d pixels or more, or 0 for student.size", size, minSize)
+	case s.Student.Architecture == arch.ONNX || s.Student.Integer > 0 || s.Dataset.Faces || s.Uses(FeaturesMap):
+		d.fault(key, "cannot be combined with the architecture onnx, student.integer, dataset.faces or a loss on the map; remove it")
+	}
+}
+
 // checkFolded checks a student whose layers are known only once student.init is opened.
 func (d *decoder) checkFolded(s Student) {
 	if d.ok("student.init") && s.Init == "" {
@@ -280,7 +295,7 @@ func (d *decoder) checkViews(s *Spec) {
 	if v := s.Views.Strength; d.ok("views.strength") && v > 0 && v < 1 {
 		d.fault("views.strength", "is %v, which would make the student's view weaker than the teacher's; use 1 or more, or 0 to turn it off", v)
 	}
-	if d.ok("views.repeat", "views.mix") && s.Views.Repeat > 0 && s.Views.Mix > 0 {
+	if d.ok("views.repeat", "views.mix", "views.stored") && s.Views.Repeat > 0 && s.Views.Mix > 0 && !s.Views.Stored {
 		d.fault("views.repeat", "is %d, but views.mix changes the teacher's views in every epoch; remove one of the two", s.Views.Repeat)
 	}
 	if b := s.Views.Background; d.ok("views.background") && b != "" && b != "white" && b != "black" && b != "grey" {
@@ -292,6 +307,21 @@ func (d *decoder) checkViews(s *Spec) {
 	d.checkView("views.teacher", s.Views.Teacher, s.Student.Channels)
 	if _, written := d.written["views.student.normalize"]; written || !s.derives() { // else it is the teacher's
 		d.checkView("views.student", s.Views.Student, s.Student.Channels)
+	}
+}
+
+func (d *decoder) checkStoredViews(s *Spec) {
+	const key = "views.stored"
+	switch t := s.Teacher; {
+	case !s.Views.Stored || t == nil || !d.ok("task", "teacher.once", "teacher.model", "views.repeat"):
+	case !tasks.Traits(s.Task).Croppable:
+		d.fault(key, "is true, but the task %s has no stored views; remove it", s.Task)
+	case s.taughtByFile():
+		d.fault(key, "is true, but teacher.model is a file of features, which cannot see new views; name a network, or remove it")
+	case !t.Once:
+		d.fault(key, "requires teacher.once; set that to true")
+	case s.Views.Repeat == 0:
+		d.fault(key, "requires views.repeat; set that to the number of views of each image")
 	}
 }
 

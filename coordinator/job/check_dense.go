@@ -121,6 +121,7 @@ func (s *Spec) otherSettings() []setting {
 	v, one := s.Views.Student, [2]float64{1, 1}
 	all := []setting{
 		{"student.outputs", s.Student.Outputs > 0},
+		{"student.train_size", s.Student.TrainSize > 0},
 		{"views.whole", s.Views.Whole},
 		{"views.mix", s.Views.Mix > 0},
 		{"views.student.crop.scale", v.Crop.Scale != one},
@@ -132,7 +133,7 @@ func (s *Spec) otherSettings() []setting {
 	if t := s.Teacher; t != nil {
 		all = append(all, setting{"teacher.once", t.Once}, setting{"teacher.only", t.Only}, setting{"teacher.second.model", t.Second.Model != "" && !t.Head.Detect},
 			setting{"teacher.head.prompt", t.Head.Prompt != "" && !t.Head.Detect}, setting{"teacher.head.refine", t.Head.Refine},
-			setting{"teacher.head.information", t.Head.Information > 0}, setting{"teacher.head.balance", t.Head.Balance > 0})
+			setting{"teacher.head.information", t.Head.Information > 0}, setting{"teacher.head.balance", t.Head.Balance > 0}, setting{"teacher.head.open", t.Head.Open})
 	}
 	for i, t := range s.Loss {
 		path := termPath(i)

@@ -68,6 +68,9 @@ func canonical(s *Spec) []byte {
 // TotalSteps returns the optimiser steps of the job on a dataset of a number of samples. An epoch has as many steps as
 // the dataset holds whole batches; a fraction of an epoch is rounded to the nearest step, and a job has at least one.
 func (s *Spec) TotalSteps(samples int) (int, error) {
+	if n := len(s.Retime.Steps); n > 0 {
+		return int(s.Retime.Steps[n-1]), nil
+	}
 	if s.Steps > 0 {
 		return s.Steps, nil
 	}

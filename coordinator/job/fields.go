@@ -148,6 +148,10 @@ func networkFields() []Field {
 			Meaning: "Weight of the mutual information on unlabelled images. 0 ignores them.",
 		},
 		{
+			Path: "teacher.head.open", Type: TypeBoolean, Default: "false",
+			Meaning: "Look for [unlabelled images of other classes](few-labels.md#images-of-other-classes), and leave them out of the fit.",
+		},
+		{
 			Path: "teacher.head.prompt", Type: TypeText, Default: `""`,
 			Meaning: "Template such as `a photo of a {}.`, from which SigLIP or CLIP initialises the head.",
 		},
@@ -161,7 +165,7 @@ func networkFields() []Field {
 		},
 		{
 			Path: "teacher.once", Type: TypeBoolean, Default: "false",
-			Meaning: "The teacher sees each image once, before the first step. Terms with `features: pooled` use [the stored features](loss.md#the-default).",
+			Meaning: "The teacher sees the images before the first step, each once unless views.stored is set. Terms with `features: pooled` use [the stored features](loss.md#the-default).",
 		},
 		{
 			Path: "teacher.head.descriptions", Type: TypeText, Default: `""`,
@@ -257,6 +261,10 @@ func networkFields() []Field {
 		{
 			Path: "student.size", Type: TypeInteger, Unit: "pixels", Default: "224", Bounds: closed(minSize, maxSize),
 			Meaning: "Input width and height.",
+		},
+		{
+			Path: "student.train_size", Type: TypeInteger, Unit: "pixels", Default: "0", Bounds: closed(0, maxSize),
+			Meaning: "Width and height of the views in training, if they are [smaller than the input](views.md#smaller-views). 0 means size.",
 		},
 		{
 			Path: "student.decoder", Type: TypeInteger, Unit: "pixels", Default: "0", Bounds: closed(0, 8),
@@ -365,7 +373,11 @@ func viewsFields() []Field {
 		},
 		{
 			Path: "views.repeat", Type: TypeInteger, Unit: "epochs", Default: "0", Bounds: closed(0, 1<<20), Only: taught,
-			Meaning: "Repeat the teacher's views with this period and cache its outputs, which [can cost accuracy](loss.md#views). Not with mix.",
+			Meaning: "Repeat the teacher's views with this period and cache its outputs, which [can cost accuracy](loss.md#views). With mix, it needs stored.",
+		},
+		{
+			Path: "views.stored", Type: TypeBoolean, Default: "false", Only: taught,
+			Meaning: "With teacher.once: the teacher sees [each image in `repeat` views](views.md#stored-views) before the first step, of which the first is plain.",
 		},
 	}
 }

@@ -341,6 +341,18 @@ func runFields() []Field {
 			Path: "cooldown.shared", Type: TypeBoolean, Default: "false",
 			Meaning: "Divide each evaluation among the workers, instead of repeating it on each. This does not change the student.",
 		},
+		{
+			Path: "retime", Type: TypeSection,
+			Meaning: "Changes the job's length part of the way through, as `train` does [to end on time](recipe.md#ending-on-time). Not with plateau.",
+		},
+		{
+			Path: "retime.after", Type: TypeNumbers, Unit: "steps", Default: "[]", Bounds: closed(1, 1<<30),
+			Meaning: "The steps after which the length changes.",
+		},
+		{
+			Path: "retime.steps", Type: TypeNumbers, Unit: "steps", Default: "[]", Bounds: closed(1, 1<<30),
+			Meaning: "The job's length from each of these on. The rest of the schedule is stretched to fit.",
+		},
 		{Path: "health", Type: TypeSection, Meaning: "Extra measurements."},
 		{
 			Path: "health.rank_every", Type: TypeInteger, Unit: "steps", Default: "100", Bounds: closed(0, 1e9),

@@ -59,13 +59,14 @@ func unset(root *yaml.Node, keys []string) {
 	}
 }
 
-// dropOtherLength removes the file's epochs when steps is overridden, and vice versa.
+// dropOtherLength removes the file's epochs when steps is overridden, and vice versa. Its changes of the old length go too.
 func dropOtherLength(root *yaml.Node, key string) {
 	other, ok := map[string]string{"steps": "epochs", "epochs": "steps"}[key]
 	if !ok {
 		return
 	}
 	dropWritten(root, other)
+	dropWritten(root, "retime")
 }
 
 // dropSHA256 removes the file's hash of a model when that model is overridden.

@@ -30,6 +30,7 @@ type Spec struct {
 	Collapse       Collapse   `yaml:"collapse" json:"collapse"`                         // when to stop a job whose student merges the classes
 	Plateau        Plateau    `yaml:"plateau" json:"plateau,omitzero"`                  // early stopping
 	Cooldown       Cooldown   `yaml:"cooldown" json:"cooldown,omitzero"`                // an early end with a decay
+	Retime         Retime     `yaml:"retime" json:"retime,omitzero"`                    // changes of the length during the run
 	Health         Health     `yaml:"health" json:"health"`                             // extra measurements
 	Checkpoint     Checkpoint `yaml:"checkpoint" json:"checkpoint"`                     //
 	Evaluate       Evaluate   `yaml:"evaluate" json:"evaluate"`                         // what is measured at the end
@@ -93,6 +94,8 @@ type Head struct {
 	Labelled    int     `yaml:"labelled" json:"labelled,omitempty"`       // limit on the labelled images that the teacher sees; 0: all
 	Balance     float64 `yaml:"balance" json:"balance,omitempty"`         // as Term.Balance, for the head and for kl on its logits
 
+	Open bool `yaml:"open" json:"open,omitempty"` // some unlabelled images may be of other classes
+
 	Descriptions string `yaml:"descriptions" json:"descriptions,omitempty"` // read in place of class names: "cat=tabby cat|kitten,dog=puppy"
 	Refine       bool   `yaml:"refine" json:"refine,omitempty"`             // make the zero-shot scores of similar images agree
 	Calibrate    bool   `yaml:"calibrate" json:"calibrate,omitempty"`       // correct those scores by the labels first
@@ -135,6 +138,8 @@ type Student struct {
 	Channels     int     `yaml:"channels" json:"channels"`         // 1 or 3
 	Init         string  `yaml:"init" json:"init"`                 // URL of a folder with model.safetensors; "": random
 
+	TrainSize int `yaml:"train_size" json:"train_size,omitempty"` // height and width of the views in training; 0: Size
+
 	IdentityInit bool `yaml:"identity_init" json:"identity_init,omitempty"` // random weights begin close to the identity
 
 	Freeze      int  `yaml:"freeze" json:"freeze,omitempty"`             // stages, from the first, that keep the weights of Init
@@ -163,6 +168,7 @@ type Views struct {
 	Policy   string  `yaml:"policy" json:"policy"`           // PolicyIndependent, PolicyNested or PolicySame
 	Mix      float64 `yaml:"mix" json:"mix,omitempty"`       // mixup: the highest share of another image in each
 	Repeat   int     `yaml:"repeat" json:"repeat,omitempty"` // epochs after which the teacher's views repeat; 0: never
+	Stored   bool    `yaml:"stored" json:"stored,omitempty"` // the teacher sees those views before the first step, and its features of them are stored
 	Whole    bool    `yaml:"whole" json:"whole,omitempty"`   // images are squashed to squares, not cropped
 
 	// Of masks and boxes:

@@ -26,9 +26,9 @@ func (s *Spec) Warnings() []string {
 	if s.Teacher != nil && !slices.ContainsFunc(s.Loss, func(t Term) bool { return t.NeedsTeacher() || t.Name == TermPseudoLabels }) {
 		warn("teacher: no loss term uses the teacher; remove it, or add a term such as kl")
 	}
-	if s.Looks() && s.Trains() && (s.Views.Policy != PolicyIndependent || s.Views.Repeat > 0) {
+	if s.Looks() && s.Trains() && !s.Views.Stored && (s.Views.Policy != PolicyIndependent || s.Views.Repeat > 0) {
 		warn("views: with teacher.head or teacher.once the teacher sees each image once, without augmentation, so views.policy and views.repeat have no effect; " +
-			"only views.student applies")
+			"set views.stored to give it more views")
 	}
 	s.warnCollapse(warn)
 	for _, v := range []struct {

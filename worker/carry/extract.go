@@ -156,9 +156,9 @@ func (l *extraction) gather(ctx context.Context) (notes []string, err error) {
 }
 
 // answers are those that the extraction has stored; nil: the job's teacher has no head. If they are damaged, each worker gathers them again.
-func (t *Trainer) answers(ctx context.Context, j *setup.Job) ([]float32, error) {
+func (t *Trainer) answers(ctx context.Context, j *setup.Job) (*student.Head, []float32, error) {
 	if !j.Spec.FitsHead() {
-		return nil, nil
+		return nil, nil, nil
 	}
 	a, err := student.LoadAnswers(ctx, j)
 	if a == nil && err == nil {
@@ -168,8 +168,14 @@ func (t *Trainer) answers(ctx context.Context, j *setup.Job) ([]float32, error) 
 		}
 	}
 	if err != nil {
-		return nil, fmt.Errorf("teacher.head: %w", err)
+		return nil, nil, fmt.Errorf("teacher.head: %w", err)
 	}
+	all, err := withHeldOut(ctx, j, a)
+	return a.Head, all, err
+}
+
+// withHeldOut returns the answers for the training images, followed by the labels of those that a refit adds.
+func withHeldOut(ctx context.Context, j *setup.Job, a *student.Answers) ([]float32, error) {
 	if j.Scenes != nil { // whose held-out images need none
 		return a.Probabilities, nil
 	}
@@ -186,9 +192,9 @@ func (t *Trainer) answers(ctx context.Context, j *setup.Job) ([]float32, error) 
 }
 
 // addTargets gives a feed the teacher's stored features, if the student learns them. They stay in memory only if they take little of it.
-func (t *Trainer) addTargets(ctx context.Context, j *setup.Job, c *feed.Config) (width int, err error) {
+func (t *Trainer) addTargets(ctx context.Context, j *setup.Job, head *student.Head, c *feed.Config) (width int, err error) {
 	const most, share = 256 << 20, 8 // bytes, and the part of the worker's memory
-	if !j.Spec.LearnsStored() {
+	if !j.Spec.LearnsStored() && j.Stored == nil {
 		return 0, nil
 	}
 	x, err := student.NewExtractor(ctx, j, t.Threads, t.FeatureCache)
@@ -196,12 +202,14 @@ func (t *Trainer) addTargets(ctx context.Context, j *setup.Job, c *feed.Config) 
 		return 0, err
 	}
 	width = j.TeacherFeatures()
-	if bytes := 4 * int64(j.Data.Count()) * int64(width); bytes <= most && (t.Memory == 0 || bytes <= t.Memory/share) {
+	if bytes := 4 * int64(j.Data.Count()) * int64(width); j.Stored == nil && bytes <= most && (t.Memory == 0 || bytes <= t.Memory/share) {
 		c.Features, err = x.Targets(ctx)
 		return width, err
 	}
 	disk, err := diskcache.FromEnvironment(os.Getenv, t.Logger)
-	if err == nil {
+	if err == nil && j.Stored != nil {
+		c.ReadStored, err = x.ViewReader(ctx, head, disk)
+	} else if err == nil {
 		c.ReadFeatures, err = x.TargetReader(ctx, disk)
 	}
 	return width, err

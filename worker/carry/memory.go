@@ -27,11 +27,11 @@ func need(j *setup.Job, live bool, stored int) (wire.Need, error) {
 	for _, h := range j.Heads {
 		c.Outputs, lane.Outputs = append(c.Outputs, h.Student), append(lane.Outputs, graph.Output(h.Student))
 	}
-	student, err := inspect.Of(j.Student, c)
+	student, err := inspect.Of(j.Trained, c)
 	if err != nil {
 		return wire.Need{}, fmt.Errorf("student: %w", err)
 	}
-	g := j.Student.Graph()
+	g := j.Trained.Graph()
 	if s.Student.Integer > 0 { // the last steps need the most
 		g = qat.Outline(g)
 	}
@@ -39,7 +39,7 @@ func need(j *setup.Job, live bool, stored int) (wire.Need, error) {
 	if err != nil {
 		return wire.Need{}, fmt.Errorf("student: %w", err)
 	}
-	in := j.Student.Config()
+	in := j.Trained.Config()
 	views := 4 * int64(feed.DefaultPrefetch*c.Batch*in.Size*in.Size*in.Channels)
 	n := wire.Need{Shared: program + student.Training.Shared() + 4*int64(stored), Lane: activations + student.Training.Gradients + views}
 	if !live {

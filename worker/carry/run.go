@@ -13,6 +13,7 @@ import (
 	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
 	"pupil/internal/base/version"
+	"pupil/internal/data/refit"
 	"pupil/internal/kernel"
 	"pupil/internal/tracing"
 	"pupil/storage"
@@ -153,12 +154,12 @@ func (t *Trainer) openRun(ctx context.Context, a agent.Assignment) (*run, error)
 	if err != nil {
 		return nil, err
 	}
-	answers, err := t.answers(ctx, j)
+	head, answers, err := t.answers(ctx, j)
 	if err != nil {
 		return nil, err
 	}
 	var taught feed.Config
-	features, err := t.addTargets(ctx, j, &taught)
+	features, err := t.addTargets(ctx, j, head, &taught)
 	if err != nil {
 		return nil, fmt.Errorf("teacher.once: %w", err)
 	}
@@ -188,9 +189,9 @@ func (t *Trainer) openRun(ctx context.Context, a agent.Assignment) (*run, error)
 	r.trainer, err = train.New(train.Config{
 		Batch: a.Spec.Batch, Lanes: a.Spec.Lanes, Threads: t.Threads, Steps: j.Steps,
 		Epoch:   func(step int) int { return step / j.Order.StepsPerEpoch() },
-		Student: j.Student, Freeze: a.Spec.Student.Freeze, FreezeNorms: a.Spec.Student.FreezeNorms,
+		Student: j.Trained, Freeze: a.Spec.Student.Freeze, FreezeNorms: a.Spec.Student.FreezeNorms,
 		Teacher: teacher, Answers: len(answers) / images, Features: features, Loss: j.Loss, Heads: j.Heads, Scenes: j.Scenes,
-		Schedule: j.Schedule(), Refit: j.RefitSchedule(), Rounding: rounding,
+		Schedule: j.Schedule(), Refit: j.RefitSchedule(), Retiming: j.Retiming, Rounding: rounding,
 		ClipNorm: a.Spec.Optimizer.ClipNorm, Collapse: train.Collapse(a.Spec.Collapse), Plateau: r.plateau(judge), Cooldown: r.cooldown(judge),
 		RankEvery: a.Spec.Health.RankEvery, CheckpointStep: a.Spec.Checkpoint.Every, BucketBytes: a.Spec.Bucket, CompareEvery: compareEvery, Source: source, Control: r.control,
 		Trace: r.control.traces(t.Tracing, tracing.Run{Name: a.Run, Digest: a.Digest, Storage: a.Storage}),
@@ -230,7 +231,7 @@ func (t *Trainer) openSource(r *run, a agent.Assignment, taught feed.Config) (tr
 	c := feed.Config{
 		Data: j.Data, Order: j.Order, Views: j.Views, Channels: j.Channels(), Mix: a.Spec.Views.Mix,
 		Answers: taught.Answers, Features: taught.Features, ReadFeatures: taught.ReadFeatures, Untaught: taught.Untaught, Scenes: taught.Scenes,
-		HeldOut: j.Refit.Data, HeldOutLabels: j.Refit.Labels,
+		Stored: j.Stored, ReadStored: taught.ReadStored, HeldOut: j.Refit.Data, HeldOutLabels: j.Refit.Labels,
 		Seed: a.Spec.Seed, SkipBroken: a.Spec.Dataset.Broken == job.BrokenSkip, Workers: t.Threads,
 	}
 	var err error
@@ -342,6 +343,9 @@ func (r *run) loadStep(ctx context.Context, step int) (train.Snapshot, error) {
 	m, parts, err := checkpoint.Load(ctx, r.bucket, step)
 	if err != nil {
 		return none, fmt.Errorf("restore step %d: %w", step, err)
+	}
+	if r.job.Spec.Continues(m.Job, m.Step) && refit.Shortened(m.Meta) == 0 {
+		want.Job = m.Job
 	}
 	for _, x := range []struct{ what, have, want string }{
 		{"job", m.Job, want.Job}, {"training images", m.Dataset, want.Dataset}, {"teacher", m.Teacher, want.Teacher},

@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 
 	"pupil/augment"
+	"pupil/internal/data/viewset"
 	"pupil/internal/task/scene"
 	"pupil/storage/dataset"
 )
@@ -26,10 +27,11 @@ type Batch struct {
 	Scenes []scene.Scene // [n], what the student's views show
 	Plain  []float32     // like Student: the plain views of those whose first piece has no label
 
-	cache    TeacherCache // nil: none
-	images   ImageCache   // nil: none
-	taught   []taught     // [n], with images
-	home     chan *Batch  // where Release puts it
+	cache    TeacherCache   // nil: none
+	images   ImageCache     // nil: none
+	taught   []taught       // [n], with images
+	stored   []viewset.View // [n], with Config.Stored
+	home     chan *Batch    // where Release puts it
 	released atomic.Bool
 	pending  sync.WaitGroup // images that are still being made
 	results  []result       // [n]
@@ -56,8 +58,7 @@ func newBatch(lane, n int, views *augment.Views, home chan *Batch) *Batch {
 	return b
 }
 
-// Release gives the batch's memory back. The batch and its slices must not be used after it. A second call does
-// nothing.
+// Release gives the batch's memory back. The batch and its slices must not be used after it. Call it once.
 func (b *Batch) Release() {
 	if b.released.Swap(true) {
 		return

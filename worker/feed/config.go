@@ -7,6 +7,7 @@ import (
 	"runtime"
 
 	"pupil/augment"
+	"pupil/internal/data/viewset"
 	"pupil/internal/task/scene"
 	"pupil/storage/dataset"
 )
@@ -41,6 +42,11 @@ type Config struct {
 	Features []float32 // likewise its pooled features; nil: the loss needs none
 	// ReadFeatures takes the place of Features that are too many for memory. It returns the rows of some images, and lanes call it concurrently.
 	ReadFeatures func(ctx context.Context, images []int) ([]float32, error)
+
+	// Stored are the views that the teacher has seen before the first step, and ReadStored gives its outputs for them. They take the place of Mix and
+	// Features; nil: there are none.
+	Stored     *viewset.Set
+	ReadStored viewset.Reader
 
 	Untaught []bool // the images that the teacher has nothing for, which are replaced by others; nil: there are none
 

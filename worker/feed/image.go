@@ -91,6 +91,9 @@ func (f *Feed) makeImage(ctx context.Context, t slot) result {
 			return result{err: fmt.Errorf("the label of image %s: %w", s.Name, err)}
 		}
 		b.Samples[t.i], b.Labels[t.i] = seen, seen.Label
+		if f.config.Stored != nil {
+			return result{replaced: first != nil, err: f.storedView(ctx, t, number, img, key)}
+		}
 		if b.images != nil && k == 0 {
 			known := &b.taught[t.i]
 			known.image, known.epoch = number, f.config.Views.TeacherEpoch(t.epoch)

@@ -7,6 +7,7 @@ import (
 	"io"
 	"slices"
 
+	"pupil/internal/data/viewset"
 	"pupil/internal/task/scene"
 	"pupil/storage/dataset"
 )
@@ -51,8 +52,7 @@ func (l *lane) steps(ctx context.Context, f *Feed) error {
 	for step := f.first; step < f.last; step++ {
 		var wanted []int
 		for ; asked < min(step+f.config.Ahead+1, f.last); asked++ {
-			_, numbers := coming.At(asked)
-			wanted = append(wanted, numbers...)
+			wanted = append(wanted, f.withPartners(coming.At(asked))...)
 		}
 		f.images.want(wanted)
 		now, within, steps := f.config.Order.Epoch(step)
@@ -88,6 +88,9 @@ func (l *lane) take(f *Feed, n int) *Batch {
 		if f.encode != nil {
 			b.Targets = make([]float64, n*f.logits)
 		}
+		if f.config.Stored != nil {
+			b.stored, b.Others, b.Shares = make([]viewset.View, n), make([]int, n), make([]float64, n)
+		}
 		if f.config.Scenes != nil {
 			b.Scenes, b.Plain = make([]scene.Scene, n), make([]float32, len(b.Student))
 		}
@@ -113,6 +116,9 @@ func (l *lane) fill(ctx context.Context, f *Feed, b *Batch, epoch int, order []i
 			return context.Cause(ctx)
 		}
 		return fmt.Errorf("lane %d, step %d: %w", l.number, b.Step, err)
+	}
+	if f.config.Stored != nil {
+		return f.readStored(ctx, b)
 	}
 	b.mix(f.config.Mix, f.config.Seed)
 	if answers := f.config.Answers; answers != nil && f.task != nil {

@@ -34,7 +34,10 @@ func (j *Job) openData(ctx context.Context) (err error) {
 	if j.Refit.Skipped != "" {
 		j.Notes = append(j.Notes, "dataset.refit: the student is not trained on dataset.test, because "+j.Refit.Skipped)
 	}
-	return err
+	if err != nil {
+		return err
+	}
+	return j.planRetiming()
 }
 
 // openDataset opens packed images, which are used in chunks of consecutive ones. Those of a store go through a cache on disk.

@@ -1,14 +1,16 @@
 package setup
 
 import (
+	"cmp"
+
 	"pupil/worker/optim"
 )
 
 // Schedule is the learning rate of the job's steps before the refit.
 func (j *Job) Schedule() optim.Schedule {
-	s := j.Spec.Schedule
+	s, steps := j.Spec.Schedule, cmp.Or(j.Retiming.Steps, j.Steps)
 	return optim.Schedule{
-		Name: s.Name, Peak: j.Spec.Optimizer.LearningRate, Warmup: s.Warmup, Final: s.Final, Steps: j.Steps - j.RefitSchedule().Steps,
+		Name: s.Name, Peak: j.Spec.Optimizer.LearningRate, Warmup: s.Warmup, Final: s.Final, Steps: steps - j.Refit.Length(steps),
 		Milestones: s.Milestones, Gamma: s.Gamma,
 		PctStart: s.PctStart, DivFactor: s.DivFactor, FinalDivFactor: s.FinalDivFactor,
 	}

@@ -17,6 +17,7 @@ import (
 	"pupil/internal/base/plural"
 	"pupil/internal/data/npy"
 	"pupil/internal/data/refit"
+	"pupil/internal/data/viewset"
 	"pupil/internal/learn/featurefile"
 	"pupil/internal/net/arch"
 	"pupil/internal/net/integer"
@@ -44,7 +45,10 @@ type Job struct {
 	Steps int // of the whole job
 	Refit refit.Plan
 
+	Retiming train.Retiming
+
 	Student       *nn.Network
+	Trained       *nn.Network    // Student as the steps compute it: at student.train_size, with the same parameters
 	StudentConfig nn.ModelConfig // config.json of the student's folder
 
 	Teacher       *nn.Network // nil: supervised, or taught by TeacherFile
@@ -62,6 +66,8 @@ type Job struct {
 	Loss  *loss.Loss
 	Heads []train.Head // where the loss's heads come from
 	Views *augment.Views
+
+	Stored *viewset.Set // the teacher's views, of a job with views.stored; else nil
 
 	Scenes *train.Scenes // nil unless the task is masks or boxes
 
@@ -116,6 +122,9 @@ func OpenLook(ctx context.Context, spec *job.Spec, run storage.Bucket) (*Job, er
 		return nil, err
 	}
 	if err := j.buildViews(); err != nil {
+		return nil, err
+	}
+	if err := j.buildStored(ctx); err != nil {
 		return nil, err
 	}
 	if err := j.buildLoss(ctx); err != nil {
@@ -271,6 +280,10 @@ func (j *Job) buildStudent(ctx context.Context) (err error) {
 	if j.Student, err = nn.New(j.StudentConfig.Config); err == nil {
 		err = nettrain.Check(j.Student.Graph())
 	}
+	if j.Trained = j.Student; err == nil && s.TrainSize > 0 {
+		c.Size = s.TrainSize
+		j.Trained, err = nn.New(c)
+	}
 	if err != nil {
 		return fmt.Errorf("student: %w", err)
 	}
@@ -352,11 +365,13 @@ func (j *Job) buildViews() (err error) {
 	j.prepareImages()
 	var teacher *augment.Pipeline
 	if j.live() {
-		if teacher, err = view(s.Views.Teacher, s.Views.Whole, j.TeacherConfig); err != nil {
-			return fmt.Errorf("views.teacher: %w", err)
+		if teacher, err = j.TeacherView(); err != nil {
+			return err
 		}
 	}
-	student, err := view(s.Views.Student, s.Views.Whole, j.StudentConfig)
+	trained := j.StudentConfig
+	trained.Size = cmp.Or(s.Student.TrainSize, trained.Size)
+	student, err := view(s.Views.Student, s.Views.Whole, trained)
 	if err != nil {
 		return fmt.Errorf("views.student: %w", err)
 	}

@@ -51,6 +51,9 @@ func (j *Job) row(ctx context.Context, composer *scene.Composer, number, views i
 		return sheet.Row{}, err
 	}
 	key := augment.Key{Seed: j.Spec.Seed, Sample: uint64(number)}
+	if j.Stored != nil {
+		return j.storedRow(ctx, sheet.Row{Name: sample.Name, Original: img}, key, views)
+	}
 	if composer == nil {
 		return sheet.NewRow(sample.Name, img, j.Views, key, views), nil
 	}
@@ -60,6 +63,35 @@ func (j *Job) row(ctx context.Context, composer *scene.Composer, number, views i
 			return row, err
 		}
 		row.Student = append(row.Student, composer.Strong.Picture(view))
+	}
+	return row, nil
+}
+
+// storedRow adds some of an image's stored views to its row.
+func (j *Job) storedRow(ctx context.Context, row sheet.Row, key augment.Key, views int) (sheet.Row, error) {
+	teacher, err := j.TeacherView()
+	if err != nil {
+		return row, err
+	}
+	plain, err := Plain(j.TeacherConfig)
+	if err != nil {
+		return row, err
+	}
+	theirs, own := make([]float32, teacher.Len()), make([]float32, j.Views.Student().Len())
+	for ; key.Epoch < uint64(views); key.Epoch++ {
+		v, partner := j.Stored.At(int(key.Sample), int(key.Epoch)), (*augment.Image)(nil)
+		if v.Share > 0 {
+			if _, partner, err = j.load(ctx, v.Partner); err != nil {
+				return row, err
+			}
+		}
+		if v.Plain() {
+			plain.Apply(theirs, row.Original, key)
+		} else {
+			j.Stored.Teacher(theirs, teacher, v, row.Original, partner)
+		}
+		j.Stored.Student(own, key, v, row.Original, partner)
+		row.Teacher, row.Student = append(row.Teacher, teacher.Picture(theirs)), append(row.Student, j.Views.Student().Picture(own))
 	}
 	return row, nil
 }

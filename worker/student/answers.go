@@ -90,7 +90,7 @@ func checkLabelled(labels []int, classes []string) error {
 
 // answersIdentity is all that the answers of a job depend on.
 func answersIdentity(j *setup.Job) map[string]string {
-	return map[string]string{"job": j.Spec.Digest(), "dataset": j.Data.Digest(), "teacher": j.TeachersDigest(), "kernel": kernel.Class()}
+	return map[string]string{"job": j.Spec.Retimed(0).Digest(), "dataset": j.Data.Digest(), "teacher": j.TeachersDigest(), "kernel": kernel.Class()}
 }
 
 // Save stores computed answers in the job's run, for workers that join and for a resume.

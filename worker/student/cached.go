@@ -37,10 +37,14 @@ func (m *Model) MultiplyAdds() (sum int64) {
 	return sum
 }
 
+func (m *Model) worthCaching() bool {
+	return m.Cache != nil && m.Digest != "" && m.MultiplyAdds() >= costly
+}
+
 // cached opens the results of a stream in the model's cache. It returns nil if it keeps none.
 func (m *Model) cached(ctx context.Context, c StreamConfig) *featurecache.Vectors {
 	switch {
-	case m.Cache == nil || m.Digest == "" || m.MultiplyAdds() < costly:
+	case !m.worthCaching():
 		return nil
 	case c.Dense:
 		return m.Cache.Open(ctx, m.function(), m.patchLayout(1))

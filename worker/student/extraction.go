@@ -84,7 +84,7 @@ func (x *Extractor) byPriority() ([]int, error) {
 	if err := checkLabelled(x.labels, x.job.Data.Manifest().Classes); err != nil && x.targets == nil && head.Fit && (head.Prompt == "" || head.Calibrate) {
 		return nil, err
 	}
-	if x.job.Spec.LearnsStored() {
+	if x.job.Spec.LearnsStored() || x.views != nil {
 		head.Labelled = 0
 	}
 	labelled, others := priority(x.labels, head.Labelled)
@@ -185,7 +185,7 @@ func (s *Extraction) problem(ctx context.Context) fewshot.Problem {
 	return fewshot.Problem{
 		Width: headWidth(j), Second: headWidth(j) - j.TeacherFeatures(),
 		Classes: len(j.Data.Manifest().Classes), Labels: pick(s.from.labels, s.numbers), Threads: s.from.threads,
-		Information: j.Spec.Teacher.Head.Information, Balance: j.Spec.Teacher.Head.Balance,
+		Information: j.Spec.Teacher.Head.Information, Balance: j.Spec.Teacher.Head.Balance, Open: j.Spec.Teacher.Head.Open,
 		Read: func(some []int) ([]float32, error) { return s.from.headFeatures(ctx, pick(s.numbers, some)) },
 	}
 }

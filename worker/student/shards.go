@@ -6,12 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strconv"
 	"time"
 
 	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
 	"pupil/internal/base/subset"
+	"pupil/internal/data/viewset"
 	"pupil/internal/featurecache"
 	"pupil/internal/learn/feature"
 	"pupil/internal/task"
@@ -36,6 +36,7 @@ type Extractor struct {
 	data    *dataset.Dataset
 	bucket  storage.Bucket
 	store   *feature.Store
+	views   *viewStore // of a job with views.stored; else nil
 	words   Words      // of a job with a prompt
 	second  *Extractor // of teacher.second; nil: there is none
 
@@ -72,7 +73,10 @@ func newExtractor(ctx context.Context, j *setup.Job, threads int, cache *feature
 			return nil, err
 		}
 	}
-	return x, x.open(ctx, j.Data)
+	if err := x.open(ctx, j.Data); err != nil {
+		return nil, err
+	}
+	return x, x.openViews()
 }
 
 func (x *Extractor) open(ctx context.Context, d *dataset.Dataset) (err error) {
@@ -86,7 +90,7 @@ func (x *Extractor) open(ctx context.Context, d *dataset.Dataset) (err error) {
 		}
 		x.labels = task.Labelled(x.targets)
 	}
-	if x.keys, err = keysOf(ctx, d); err != nil || x.teacher.file != nil {
+	if x.keys, err = viewset.Checksums(ctx, d); err != nil || x.teacher.file != nil {
 		return err
 	}
 	x.store, err = feature.NewStore(x.bucket, []any{x.teacher.function(), d.Decoding()}, x.layout())
@@ -134,28 +138,10 @@ func NewExtractor(ctx context.Context, j *setup.Job, threads int, cache *feature
 			met[key], x.distinct = true, append(x.distinct, image)
 		}
 	}
+	if x.second != nil {
+		x.second.wanted, x.second.distinct = x.wanted, x.distinct
+	}
 	return x, nil
-}
-
-func keysOf(ctx context.Context, d *dataset.Dataset) ([]uint64, error) {
-	sums, err := d.Sums(ctx)
-	if err != nil {
-		return nil, err
-	}
-	keys := make([]uint64, len(sums))
-	for image, sum := range sums {
-		if sum == "" { // the index is of an early build
-			_, data, err := d.Sample(ctx, image)
-			if err != nil {
-				return nil, err
-			}
-			sum = dataset.Sum(data)
-		}
-		if keys[image], err = strconv.ParseUint(sum, 16, 64); err != nil {
-			return nil, fmt.Errorf("%w: the checksum of image %d: %w", dataset.ErrDamaged, image, err)
-		}
-	}
-	return keys, nil
 }
 
 // Prepare readies the teachers for computing, so that a shard's time is that of its images.
@@ -175,12 +161,20 @@ func (x *Extractor) Config() ExtractConfig {
 	return ExtractConfig{Threads: x.threads, Cache: x.teacher.Cache, Store: x.bucket}
 }
 
-// Images is the number of different images in all shards.
-func (x *Extractor) Images() int { return len(x.distinct) }
+// Images is the number of different images in all shards. Stored views follow the plain images, and count as images too.
+func (x *Extractor) Images() int {
+	if x.views == nil {
+		return len(x.distinct)
+	}
+	return len(x.distinct) + x.views.set.Count()
+}
 
 // Shard stores the features of a shard. One beyond the last is empty.
 func (x *Extractor) Shard(ctx context.Context, shard int) error {
-	n, size := x.Images(), wire.ShardSize(x.Images())
+	n, size := len(x.distinct), wire.ShardSize(x.Images())
+	if err := x.ensureViews(ctx, shard*size-n, (shard+1)*size-n); err != nil {
+		return err
+	}
 	numbers := x.distinct[min(n, shard*size):min(n, (shard+1)*size)]
 	switch err := x.ensure(ctx, numbers); {
 	case err == nil && x.namer != nil:

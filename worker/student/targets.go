@@ -4,6 +4,9 @@ import (
 	"context"
 	"sync"
 
+	"pupil/coordinator/wire"
+	"pupil/internal/data/viewset"
+	"pupil/internal/kernel/vector"
 	"pupil/storage/diskcache"
 )
 
@@ -86,4 +89,48 @@ func (x *Extractor) heldOut(ctx context.Context) (held *Extractor, err error) {
 	held.wanted, err = held.data.Spread(ctx, 0)
 	held.distinct = held.wanted
 	return held, err
+}
+
+// ViewReader returns a function that reads the teacher's features of stored views, and gives them to its head, which may be nil. It first computes any
+// that the store lacks. It keeps none in memory, and is otherwise like TargetReader.
+func (x *Extractor) ViewReader(ctx context.Context, head *Head, disk *diskcache.Cache) (viewset.Reader, error) {
+	for from, size := 0, wire.ShardSize(x.Images()); from < x.job.Stored.Count(); from += size {
+		if err := x.ensureViews(ctx, from, from+size); err != nil {
+			return nil, err
+		}
+	}
+	var teachers []func(context.Context, viewset.View) ([]float32, error)
+	for from := x; from != nil; from = from.second {
+		plain, err := from.TargetReader(ctx, disk)
+		if err != nil {
+			return nil, err
+		}
+		from.views.store.Scatter(disk)
+		teachers = append(teachers, func(ctx context.Context, v viewset.View) ([]float32, error) {
+			if v.Plain() {
+				return plain(ctx, []int{v.Image})
+			}
+			return from.views.features(ctx, v)
+		})
+	}
+	var mu sync.Mutex // a store is for one goroutine
+	return func(ctx context.Context, views []viewset.View) (features, logits []float32, err error) {
+		mu.Lock()
+		defer mu.Unlock()
+		for _, v := range views {
+			var both []float32
+			for _, read := range teachers {
+				row, err := read(ctx, v)
+				if err != nil {
+					return nil, nil, err
+				}
+				both = append(both, row...)
+			}
+			features = append(features, both[:x.job.TeacherFeatures()]...)
+			for k := 0; head != nil && k < len(head.Bias); k++ {
+				logits = append(logits, head.Bias[k]+float32(vector.Dot(both, head.Weights[k*head.Width:][:head.Width])))
+			}
+		}
+		return features, logits, nil
+	}, nil
 }

@@ -64,6 +64,10 @@ func gaining(scores []score) bool {
 // watchGains scores the student if that is due, and shortens the run if it has stopped gaining.
 func (t *Trainer) watchGains(ctx context.Context, part Part) error {
 	s, c, window := t.state, &t.state.cooling, 2*t.config.Cooldown.Patience
+	if s.Step <= t.config.Retiming.last() { // the scores so far depend on the length that the job had then
+		c.Scores = nil
+		return nil
+	}
 	due := t.scoreDue()
 	helps := t.config.Cooldown.Shared != nil && part.Size > 1 && c.scored(s.Step) // others may have lost this score with the last generation
 	if !due && !helps {
@@ -100,7 +104,7 @@ func (t *Trainer) scoreDue() bool {
 	c, schedule := t.config.Cooldown, t.config.Schedule
 	step, scores := t.state.Step, t.state.cooling.scores()
 	switch {
-	case c.Patience == 0, t.state.cooling.Steps > 0, step%c.Every != 0, float64(step) <= schedule.Warmup*float64(schedule.Steps):
+	case c.Patience == 0, t.state.cooling.Steps > 0, step%c.Every != 0, float64(t.scheduled(step)) <= schedule.Warmup*float64(schedule.Steps):
 		return false
 	case t.state.cooling.scored(step): // an earlier generation took it
 		return false
@@ -145,9 +149,9 @@ func (t *Trainer) rate(step int) float64 {
 	case step >= from:
 		return rates.Rate(step - from)
 	case stalled > 0:
-		return t.config.Schedule.Rate(stalled) * float64(from-step) / float64(from-stalled)
+		return t.config.Schedule.Rate(t.scheduled(stalled)) * float64(from-step) / float64(from-stalled)
 	}
-	return t.config.Schedule.Rate(step)
+	return t.config.Schedule.Rate(t.scheduled(step))
 }
 
 // planned returns the step of the job's plan whose images a step trains on. A shortened run jumps ahead to the refit, so the order of the images never

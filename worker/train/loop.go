@@ -1,6 +1,7 @@
 package train
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -212,7 +213,9 @@ func (t *Trainer) carry(lanes []int) error {
 }
 
 // progress is the share of the job's steps that are done.
-func (t *Trainer) progress() float64 { return float64(t.state.Step) / float64(t.config.Steps) }
+func (t *Trainer) progress() float64 {
+	return float64(t.scheduled(t.state.Step)) / float64(cmp.Or(t.config.Retiming.Steps, t.config.Steps))
+}
 
 // begin lets the lanes that this worker runs compute their part of the next step, unless they do already. What they give
 // is summed as soon as the step enters a generation.

@@ -153,6 +153,7 @@ type Config struct {
 	Collapse       Collapse
 	Plateau        Plateau
 	Cooldown       Cooldown
+	Retiming       Retiming
 	Rounding       *Rounding // nil: the student stays in float32
 	RankEvery      int       // the effective rank is measured every so many steps; 0: never
 	BucketBytes    int       // of gradients that cross the ring together, from which a bucket takes no more; 0: by their number

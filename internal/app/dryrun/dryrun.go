@@ -40,7 +40,7 @@ func (j Job) Networks(batch int, optimizer string) ([]*inspect.Report, error) {
 	for _, h := range j.Heads {
 		c.Outputs = append(c.Outputs, h.Student)
 	}
-	student, err := inspect.Of(j.Student, c)
+	student, err := inspect.Of(j.Trained, c)
 	if err != nil || j.Teacher == nil {
 		return []*inspect.Report{student}, err
 	}

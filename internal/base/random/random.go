@@ -14,21 +14,22 @@ import (
 
 // Purposes are the first word of every key, so that two uses of the same numbers never share a stream.
 const (
-	PurposeInit     uint64 = iota + 1 // initial weights: seed, tensor number
-	PurposePrior                      // the prior's initial distribution: seed, group (of features and of the prior)
-	PurposeOrder                      // the order of an epoch: seed, epoch, part
-	PurposeAugment                    // views: seed, epoch, sample, view, operation
-	PurposeTest                       // tests
-	PurposeChannels                   // the order of a head's channels: seed, head
-	PurposeClusters                   // first centres of k-means: seed, start
-	PurposeMix                        // what is blended into the images of a lane: seed, step, lane
-	PurposeGallery                    // a large gallery's axes and calibration entries
-	PurposeLook                       // the order in which a teacher with a head sees images
-	PurposeReview                     // the trees, folds and samples of a review of images
-	PurposeNovelty                    // the order in which a novelty detector reads its images
-	PurposeQuantize                   // the windows that int8 is calibrated with: image, operation
-	PurposeBases                      // the first bases of a compressed gradient: seed, tensor number
-	PurposeScene                      // the pieces of a view for masks or boxes: seed, epoch, sample
+	PurposeInit       uint64 = iota + 1 // initial weights: seed, tensor number
+	PurposePrior                        // the prior's initial distribution: seed, group (of features and of the prior)
+	PurposeOrder                        // the order of an epoch: seed, epoch, part
+	PurposeAugment                      // views: seed, epoch, sample, view, operation
+	PurposeTest                         // tests
+	PurposeChannels                     // the order of a head's channels: seed, head
+	PurposeClusters                     // first centres of k-means: seed, start
+	PurposeMix                          // what is blended into the images of a lane: seed, step, lane
+	PurposeGallery                      // a large gallery's axes and calibration entries
+	PurposeLook                         // the order in which a teacher with a head sees images
+	PurposeReview                       // the trees, folds and samples of a review of images
+	PurposeNovelty                      // the order in which a novelty detector reads its images
+	PurposeQuantize                     // the windows that int8 is calibrated with: image, operation
+	PurposeBases                        // the first bases of a compressed gradient: seed, tensor number
+	PurposeScene                        // the pieces of a view for masks or boxes: seed, epoch, sample
+	PurposeStoredView                   // the partner, share and name of a stored view: checksum, number, which of these
 )
 
 // Stream is a sequence of pseudo-random numbers. It is not safe for concurrent use; make one where it is needed, that

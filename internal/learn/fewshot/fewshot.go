@@ -31,6 +31,7 @@ type Problem struct {
 
 	Information float64 // weight of the prior mutual information; 0: unlabelled images count only by their hints
 	Balance     float64 // the power of ClassWeights; 0: all labels count the same
+	Open        bool    // some unlabelled images may be of other classes; see foreign
 	Sample      int     // limit on the labelled images in the fit, and separately on the unlabelled ones; 0: 20,000
 	Threads     int
 
@@ -44,7 +45,7 @@ type Problem struct {
 type Head struct {
 	Weights, Bias []float32
 	Answers       []float32 // probabilities of the Problem's images, [images, Classes]; a label is the most probable class of its image
-	Strays        []bool    // unlabelled images that seem to belong to no class; the fit skips them, and their answers are uniform
+	Strays        []bool    // unlabelled images that seem to belong to no class; the fit skips them, and the answers of unrelated ones are uniform
 }
 
 // The settings of a fit, chosen on four sets of photographs (docs/few-labels.md). With five labels per class, the rounds on unlabelled
@@ -78,13 +79,20 @@ func Fit(ctx context.Context, p Problem) (*Head, error) {
 	if err != nil {
 		return nil, err
 	}
-	f, err := optimise(ctx, p, marks)
+	skipped, err := foreign(p)
+	if err != nil {
+		return nil, err
+	}
+	for image, marked := range marks {
+		skipped[image] = skipped[image] || marked
+	}
+	f, err := optimise(ctx, p, skipped)
 	if err != nil {
 		return nil, err
 	}
 	h := f.head()
-	h.Strays = marks
-	if err := h.answer(p); err != nil {
+	h.Strays = skipped
+	if err := h.answer(p, marks); err != nil {
 		return nil, err
 	}
 	return h, nil
@@ -339,7 +347,7 @@ func (h *Head) Logits(rows vector.Rows, threads int, visit func(i int, logits []
 }
 
 // answer fills in Answers.
-func (h *Head) answer(problem Problem) error {
+func (h *Head) answer(problem Problem, unrelated []bool) error {
 	classes := problem.Classes
 	h.Answers = make([]float32, len(problem.Labels)*classes)
 	err := problem.batches(func(first int, rows vector.Rows) {
@@ -360,7 +368,7 @@ func (h *Head) answer(problem Problem) error {
 				v += trust
 			}
 			answer[k] = float32(v)
-			if h.Strays[image] {
+			if unrelated[image] {
 				answer[k] = 1 / float32(classes)
 			}
 		}

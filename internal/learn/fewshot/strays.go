@@ -50,7 +50,7 @@ func confirmStrays(ctx context.Context, p Problem, marks []bool) error {
 	for scores := range slices.Chunk(p.Names.Scores, p.Classes) {
 		names.Scores = append(append(names.Scores, scores...), 0)
 	}
-	p.Names, p.Classes, p.Information = names, p.Classes+1, 0
+	p.Names, p.Classes, p.Information, p.Open = names, p.Classes+1, 0, false
 	h, err := Fit(ctx, p)
 	if err != nil {
 		return err

@@ -155,7 +155,7 @@ func longer(s *job.Spec) string {
 	if s.Epochs > 0 {
 		keys = fmt.Sprintf("--set epochs=%g", 2*s.Epochs)
 	}
-	if seesTeachers(s) && s.Views.Repeat > 0 {
+	if (seesTeachers(s) || s.Views.Stored) && s.Views.Repeat > 0 {
 		keys += fmt.Sprintf(" --set views.repeat=%d", 2*s.Views.Repeat)
 	}
 	return keys

@@ -1,0 +1,33 @@
+package train
+
+// Retiming is the history of a job whose length has changed. Each change stretches the rest of the first schedule, so the steps before it stay as they were.
+type Retiming struct {
+	Steps   int // that the job had at first, for which Config.Schedule is; 0: the length has never changed
+	Changes []Change
+}
+
+// Change says that once some steps are done, the schedule ends with another step.
+type Change struct{ After, End int }
+
+// scheduled returns the step that a step stands for in a first schedule of some length.
+func (r Retiming) scheduled(step, length int) int {
+	for i := len(r.Changes) - 1; i >= 0; i-- {
+		if c := r.Changes[i]; step > c.After {
+			from := r.scheduled(c.After, length)
+			return min(r.Steps-1, from+(step-c.After)*(length-from)/(c.End-c.After))
+		}
+	}
+	return step
+}
+
+// last returns the step of the last change, or 0.
+func (r Retiming) last() int {
+	if len(r.Changes) == 0 {
+		return 0
+	}
+	return r.Changes[len(r.Changes)-1].After
+}
+
+func (t *Trainer) scheduled(step int) int {
+	return t.config.Retiming.scheduled(step, t.config.Schedule.Steps)
+}
