@@ -127,7 +127,7 @@ func (f *jobFlags) add(flags *pflag.FlagSet, minutes string) {
 	flags.BoolVar(&c.Faces, "faces", false, "find and align the faces in IMAGES, and train a student that tells people apart; it needs no names\n"+
 		"(default: the teacher is SFace, and the student is that teacher with --shrink 0.5)")
 	flags.StringVar(&c.FaceFinder, "face-finder", "", face.FinderHelp)
-	flags.StringVar(&c.About, "about", "", "what the classes are, e.g. 'breeds of cats', or a full prompt with {} for the class name")
+	flags.StringVar(&c.About, "about", "", "what the names of --classes or of the folders are, e.g. 'breeds of cats', or a full prompt with {} for the class name")
 }
 
 // addImages declares the flags that update has too.
@@ -270,8 +270,8 @@ func makeJob(cmd *cobra.Command, c newjob.Config) (made *newjob.Result, err erro
 
 // checkWords splits --classes into names and descriptions, and refuses names that cannot be classes.
 func checkWords(c *newjob.Config, given bool) (err error) {
-	if !given && c.About != "" {
-		return errors.New("--about requires --classes")
+	if !given && c.About != "" && (c.Teacher == newjob.None || c.Faces || !tasks.Traits(c.Task).ByClass) {
+		return errors.New("--about requires --classes, or folders of classes and a teacher that reads their names")
 	}
 	t, err := tasks.Find(c.Task)
 	if err != nil {

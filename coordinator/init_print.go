@@ -62,6 +62,8 @@ func findingsCommand(r *newjob.Result, c newjob.Config) string {
 	}
 	if npy.Named(c.Teacher) {
 		command += " --model " + local.Quote(location.Redact(c.Teacher))
+	} else if i := slices.IndexFunc(r.Trials, func(t newjob.Trial) bool { return t.Chosen }); i > 0 && r.Task == "" { // the first is the command's default
+		command += " --model hf://" + r.Trials[i].Teacher
 	}
 	return command + " --html report.html"
 }
@@ -197,6 +199,9 @@ func printPlan(w io.Writer, r *newjob.Result, where string) {
 	taught := ""
 	if r.Teacher != "" {
 		taught = ", taught by " + networkName(r.Teacher, "your ONNX network")
+	}
+	if r.Views > 0 {
+		taught += fmt.Sprintf(" on %d views of each image", r.Views)
 	}
 	fmt.Fprintf(w, "\n%s at %d x %d pixels%s, %g %s: about %s %s\n", networkName(r.Architecture, "the student"), r.Size, r.Size, taught, r.Epochs,
 		plural.Word(r.Epochs, "epoch", "epochs"), count(int(math.Ceil(r.Minutes)), "minute"), where)

@@ -17,6 +17,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"pupil/coordinator/cluster"
+	"pupil/coordinator/internal/deadline"
 	"pupil/coordinator/job"
 	"pupil/coordinator/local"
 	"pupil/coordinator/newjob"
@@ -44,6 +45,7 @@ type runFlags struct {
 	hint    string         // the command that resumes the run
 	made    *newjob.Result // for the JSON
 	console *console
+	further func(*local.Summary) string // says how to get a better student, or ""
 }
 
 const usualRespawns = 3
@@ -146,7 +148,7 @@ func runJob(cmd *cobra.Command, file string, f runFlags) error {
 		Overrides: f.set, Storage: f.storage, Resume: f.resume, Workers: f.workers,
 		MinWorkers: f.least, Respawn: f.respawn, Threads: f.threads, DataPlane: wire.DataPlane(f.dataPlane), Page: f.page,
 		WorkerBinary: f.worker, TeacherCache: f.cache, TeacherCacheSize: f.cacheSize, TraceURL: f.traces.URL, TraceEvery: f.traces.Every,
-		Version: version.String(), Display: display, Logger: logger,
+		Deadline: f.deadline(), Version: version.String(), Display: display, Logger: logger,
 	}, stop)
 	if errors.Is(err, local.ErrUsage) {
 		return config.Usage(err)
@@ -155,6 +157,14 @@ func runJob(cmd *cobra.Command, file string, f runFlags) error {
 		return err
 	}
 	return f.conclude(cmd.OutOrStdout(), file, summary, err)
+}
+
+// deadline returns that of a job that train has just made. With --set, the job is the user's, and keeps its length.
+func (f *runFlags) deadline() *deadline.Plan {
+	if f.made == nil || len(f.set) > 0 {
+		return nil
+	}
+	return f.made.Deadline
 }
 
 // quietLogger logs only warnings unless --log-level is given, since the progress shows what a user wants to know.
@@ -183,7 +193,8 @@ func (f *runFlags) conclude(w io.Writer, file string, s *local.Summary, failed e
 	} else if c := f.console; c != nil {
 		var long strings.Builder
 		_ = printSummary(&long, s, file, f.set) // a Builder does not fail
-		err = c.either(w, long.String(), briefSummary(c.asTyped(*s), c.path()))
+		further := f.further(c.asTyped(*s))
+		err = c.either(w, long.String()+further, briefSummary(c.asTyped(*s), c.path())+further)
 	} else {
 		err = printSummary(w, s, file, f.set)
 	}

@@ -33,7 +33,7 @@ func trainCommand() *cobra.Command {
 			"For a microcontroller or an NPU, add --integer, or give its memory with --flash and --ram.\n\n" +
 			"--minutes covers everything but downloads, from reading the images to the final evaluation. If all images have\n" +
 			"labels and the time is too short for a teacher, the student learns from the labels alone. A run that has stopped\n" +
-			"gaining on its validation images ends early.\n\n" +
+			"gaining on its validation images ends early. More minutes buy more pixels, a better teacher and more views for it.\n\n" +
 			"With --for-cluster, a cluster's workers extract, train and evaluate, and this machine may leave once the job is\n" +
 			"submitted. The same run first packs IMAGES that are in a bucket, and FOLDER may then be in one too.\n\n" +
 			"After Ctrl-C or a crash, the same command continues. Once the student is finished, it prints the result again.\n\n" +
@@ -98,6 +98,7 @@ func (f *trainFlags) add(cmd *cobra.Command) {
 // start trains here or on a cluster.
 func (f *trainFlags) start(cmd *cobra.Command, c newjob.Config) error {
 	f.run.console = &console{messages: cmd.ErrOrStderr(), verbose: f.verbose, folder: c.Folder}
+	f.run.further = func(s *local.Summary) string { return goingFurther(s, c, choices(cmd)) }
 	if f.machine.cluster {
 		return f.trainOnCluster(cmd, c)
 	}

@@ -107,7 +107,7 @@ func open(ctx context.Context, c Config, now time.Time) (*run, error) {
 		return nil, refuse("%s already has a run of job %s; continue it with --resume, or choose another --storage",
 			r.where, have.Job)
 	}
-	if err := sameJob(r.where, have.Spec, c.Spec); err != nil {
+	if err := sameJob(r.where, have.Spec, c.Spec); err != nil && !r.continuedBy(ctx, c.Spec, have.Digest) {
 		if _, missing := storage.ReadAll(ctx, r.bucket, wire.StudentFolder+"/"+weights.ConfigFile, 1<<20); missing == nil {
 			err = refuse("%w\n"+
 				"to train its student further, with more epochs or more images, start a new run with --set student.init=%s and another --storage", err, r.student())
@@ -117,7 +117,7 @@ func open(ctx context.Context, c Config, now time.Time) (*run, error) {
 	if reflect.DeepEqual(have.Spec, c.Spec) {
 		return r, nil
 	}
-	have.Spec = c.Spec // where data and weights lie may have changed, and the evaluation looks for them there
+	have.Spec, have.Digest = c.Spec, c.Spec.Digest() // where data and weights lie may have changed, and the evaluation looks for them there
 	return r, r.put(ctx, wire.RecordName, have)
 }
 

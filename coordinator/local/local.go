@@ -16,6 +16,7 @@ import (
 
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/control"
+	"pupil/coordinator/internal/deadline"
 	"pupil/coordinator/job"
 	"pupil/coordinator/raftlog"
 	"pupil/coordinator/stage"
@@ -47,6 +48,8 @@ type Config struct {
 
 	TraceURL   string // collector of the workers' traces; "": what their environment says
 	TraceEvery int    // one of so many steps is traced; 0: the worker's default
+
+	Deadline *deadline.Plan // to keep by changing the length of the job in JobFile; nil: the job stays as it is
 
 	Version string // of this build
 	Display Display
@@ -119,7 +122,7 @@ func Run(ctx context.Context, c Config, stop <-chan struct{}) (*Summary, error) 
 	} else {
 		detail(c.Display, "run: "+place.where+"; logs: "+place.folder)
 	}
-	e := &execution{config: c, place: place, page: page}
+	e := &execution{config: c, place: place, page: page, pacer: newPacer(c.Deadline)}
 	summary, err := e.run(ctx, stop)
 	c.Display.Close()
 	if err != nil || summary.Outcome != string(cluster.Finished) {
@@ -171,6 +174,7 @@ type execution struct {
 	page     net.Listener // nil: none
 	service  *control.Service
 	progress tally
+	pacer    *pacer
 }
 
 func (e *execution) run(ctx context.Context, stop <-chan struct{}) (*Summary, error) {
@@ -191,6 +195,7 @@ func (e *execution) run(ctx context.Context, stop <-chan struct{}) (*Summary, er
 	c.DataPlane = e.dataPlane()
 	c.OnReport = func(r wire.Report) {
 		e.progress.add(time.Now(), r)
+		e.pacer.observe(r)
 		e.config.Display.Progress(r)
 	}
 	if e.service, err = control.New(c); err != nil {
@@ -223,6 +228,7 @@ func (e *execution) train(ctx context.Context, broker *control.Broker, log *raft
 	changes := e.service.Watch(watch)
 	news, look := newEventReporter(log.State()), LookProgress{}
 	var stalled stall
+	due, retiming, resumed := e.pacer.due, false, uint64(0)
 	for {
 		select {
 		case <-workers.alone:
@@ -242,13 +248,25 @@ func (e *execution) train(ctx context.Context, broker *control.Broker, log *raft
 			news.report(s.Events, e.config.Display)
 			look.Report(s.Look(s.State.Run(s.Run), time.Now()), e.config.Display)
 			e.progress.keepTimings(s.Workers)
-			if s.Phase.Over() {
+			switch {
+			case !s.Phase.Over() || s.State.Sequence < resumed:
+			case s.Phase != cluster.Stopped || !retiming:
 				return e.conclude(s)
+			default:
+				if err := e.retime(ctx, s.Step); err != nil {
+					return nil, fmt.Errorf("change the job's length: %w; resume with: %s", err, e.hint())
+				}
+				retiming, resumed = false, log.State().Sequence
+			}
+		case <-due:
+			retiming = true
+			if err := e.service.Stop(ctx, "to change its length"); err != nil {
+				return nil, err
 			}
 		case <-stalled.expired:
 			return nil, &Failure{Reason: "it was stopped, but could not be saved: " + stalled.reason, Step: e.service.Status().Step, Hint: e.hint()}
 		case <-stop:
-			stop = nil
+			stop, due, retiming = nil, nil, false
 			stalled.stop()
 			e.config.Display.Notice("stopping: finishing the step and saving a checkpoint; interrupt again to exit immediately")
 			if err := e.service.Stop(ctx, "interrupted by the user"); err != nil {
@@ -261,10 +279,7 @@ func (e *execution) train(ctx context.Context, broker *control.Broker, log *raft
 // submit gives the run to the coordinator: a new one, or one that its log knows already. Of one whose training has
 // finished it returns the summary; only the evaluation is missing.
 func (e *execution) submit(ctx context.Context, log *raftlog.Log) (finished *Summary, err error) {
-	c := e.config
-	sub := cluster.Submission{
-		Run: e.place.name, Spec: c.Spec, Digest: c.Spec.Digest(), Storage: e.place.url, MinWorkers: min(c.MinWorkers, c.Workers), Workers: c.Workers, Restore: -1,
-	}
+	sub := e.submission()
 	if err := e.findCheckpoint(ctx, &sub); err != nil {
 		return nil, err
 	}
@@ -277,6 +292,13 @@ func (e *execution) submit(ctx context.Context, log *raftlog.Log) (finished *Sum
 		return e.finished(ctx, log.State(), known)
 	}
 	return nil, err
+}
+
+func (e *execution) submission() cluster.Submission {
+	c := e.config
+	return cluster.Submission{
+		Run: e.place.name, Spec: c.Spec, Digest: c.Spec.Digest(), Storage: e.place.url, MinWorkers: min(c.MinWorkers, c.Workers), Workers: c.Workers, Restore: -1,
+	}
 }
 
 // finished is the summary of a run whose training ended in an earlier start.

@@ -32,6 +32,9 @@ func (b *budget) spent() float64 { return b.now().Sub(b.began).Minutes() }
 // remaining returns the minutes that are left of an inclusive budget.
 func (b *budget) remaining() float64 { return b.minutes - b.spent() }
 
+// end returns when an inclusive budget is over.
+func (b *budget) end() time.Time { return b.began.Add(time.Duration(b.minutes * float64(time.Minute))) }
+
 // pause stops the clock until resume is called.
 func (b *budget) pause() (resume func()) {
 	paused := b.now()

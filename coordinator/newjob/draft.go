@@ -15,6 +15,7 @@ type draft struct {
 	name     string
 	budget   *budget
 	machines machines
+	outdated bool // see Config.OlderCluster
 
 	survey   *survey
 	split    split
@@ -26,7 +27,7 @@ type draft struct {
 }
 
 func (p planner) newDraft(s *survey) draft {
-	return draft{name: p.Name, budget: p.budget, machines: p.site.speed().machines, survey: s, teacher: s.given}
+	return draft{name: p.Name, budget: p.budget, machines: p.site.speed().machines, outdated: p.OlderCluster, survey: s, teacher: s.given}
 }
 
 func (d draft) traits() task.Traits { return d.survey.traits() }
@@ -50,9 +51,11 @@ func (d draft) requirements() recipe.Requirements {
 
 		Teacher: t.model, Int8: t.int8, Change: t.change, Second: t.second.model, SecondInt8: t.second.int8, Components: t.components,
 		Expert: t.expert, Head: t.head, Weak: t.weak, Detects: t.detects, Labelled: t.labelled, Unlabelled: t.unlabelled, Reserved: t.after,
+		Distils: t.distils, TeacherSeconds: t.viewSeconds,
 		Prompt: t.prompt, Descriptions: t.descriptions, Other: t.other, Calibrate: t.calibrate,
 
 		Workers: m.workers, Threads: m.threads, Cores: m.each, Measuring: m.measuring, Memory: m.memory, Network: m.network, Cache: m.cache,
+		Outdated: d.outdated,
 	}
 	if u := d.survey.update; u != nil {
 		w.Previous = u.previous(t.inherited)

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"unicode"
 
+	"pupil/coordinator/internal/deadline"
 	"pupil/coordinator/job"
 	"pupil/coordinator/recipe"
 	"pupil/coordinator/wire"
@@ -79,6 +80,8 @@ type Config struct {
 	ForCluster bool    // with Inclusive, the run follows on the Workers instead
 	Packed     *Packed // the images, if these have packed them; nil: they are read here
 
+	OlderCluster bool `json:"-"` // some of its members lack the job keys views.stored and student.train_size
+
 	// CopyImages has the Workers copy the images of an Update to where this machine can read them. If it is nil or fails, they are read directly.
 	CopyImages func(context.Context, Config) (*Packed, error)
 
@@ -146,6 +149,9 @@ type Result struct {
 
 	Measured   bool `json:"measured,omitempty"`    // the plan goes by a run on the cluster
 	MaxWorkers int  `json:"max_workers,omitempty"` // that the run should take, if it would take more than can help
+
+	Deadline *deadline.Plan `json:"-"` // keeps a run on time that follows at once; nil: there is no such run
+
 	recipe.Summary
 }
 

@@ -76,6 +76,9 @@ func (p planner) result(d draft, timed timing) *Result {
 	if !p.Faces { // else coordinator check, which shows the findings, would see other images
 		r.Checked, r.Findings, r.Faults = d.findings.Pictures, d.findings.Highlights(), d.findings.Faults()
 	}
+	if p.Inclusive && p.Minutes != unlimited {
+		r.Deadline = timed.recipe.Deadline(p.budget.end())
+	}
 	if u := d.survey.update; u != nil {
 		r.Update = &u.changes
 	}

@@ -17,6 +17,7 @@ import (
 	"pupil/internal/base/system"
 	"pupil/internal/data/partition"
 	"pupil/internal/data/target"
+	"pupil/internal/models/stock"
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testfile"
 	"pupil/storage"
@@ -82,6 +83,9 @@ func (s *script) skill(model string) (name string, _ skill) {
 			name = word
 		}
 	}
+	if stock.DINOv2Base.Is(model) {
+		return "dinov2-base", skill{4 * cmp.Or(s.skills[name], usualSkills[name]).seconds, 0.86, 0}
+	}
 	return cmp.Or(name, "a network"), cmp.Or(s.skills[name], usualSkills[name])
 }
 
@@ -131,7 +135,8 @@ func (s *script) compute(model, image string) float64 {
 
 // stepSeconds is how long two cores take for a step of a job.
 func stepSeconds(spec *job.Spec) float64 {
-	return 5e-7 * float64(spec.Batch*(3000+spec.Student.Size*spec.Student.Size))
+	side := cmp.Or(spec.Student.TrainSize, spec.Student.Size)
+	return 5e-7 * float64(spec.Batch*(3000+side*side))
 }
 
 func (s *script) timeSteps(ctx context.Context, p probe, overrides []string) (stepTime, error) {
@@ -139,7 +144,7 @@ func (s *script) timeSteps(ctx context.Context, p probe, overrides []string) (st
 	if err != nil {
 		return stepTime{}, err
 	}
-	s.note("> steps of %d images at %d pixels are timed", spec.Batch, spec.Student.Size)
+	s.note("> steps of %d images at %d pixels are timed", spec.Batch, cmp.Or(spec.Student.TrainSize, spec.Student.Size))
 	step := stepTime{seconds: stepSeconds(spec)}
 	if s.spend(1 + p.duration().Seconds()); p.runsTeacher() {
 		step.teacher = 0.5
@@ -151,7 +156,7 @@ func (s *script) timeSteps(ctx context.Context, p probe, overrides []string) (st
 func (s *script) oldCluster(c *Config) {
 	c.ForCluster, c.Workers, c.Joined, c.Cores = true, 4, 4, 2
 	c.TimeWorkers = func(_ context.Context, spec *job.Spec, workers int, _ func(int, int)) ([]recipe.Timing, error) {
-		s.note("> %d workers time steps of %d images at %d pixels", workers, spec.Batch, spec.Student.Size)
+		s.note("> %d workers time steps of %d images at %d pixels", workers, spec.Batch, cmp.Or(spec.Student.TrainSize, spec.Student.Size))
 		s.spend(5)
 		return slices.Repeat([]recipe.Timing{{Threads: 2, Lanes: spec.Lanes / workers, Computing: stepSeconds(spec) / float64(workers), Exchange: 0.01}}, workers), nil
 	}

@@ -16,7 +16,7 @@ func holdOut(ctx context.Context, d draft) (c selection, err error) {
 	switch {
 	case s.holdOut < 0:
 	case s.autoSplit && (s.holdOut > 0 || !labelsAreScarce(d)):
-		c.train, c.held = c.train.HoldOut(s.inspection, cmp.Or(s.holdOut, partition.UsualShare(len(c.train.Images))))
+		c.train, c.held = c.train.HoldOut(s.inspection, cmp.Or(s.holdOut, partition.Share(c.train)))
 	case len(c.train.Classes) == 0 && len(c.train.Images) > 0 && !s.ownSplit && (s.replaces || d.requirements().Extractor()):
 		c.train, c.held, err = s.holdOutQueries(ctx)
 	}

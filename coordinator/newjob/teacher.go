@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math"
 	"path/filepath"
+	"slices"
 
 	"pupil/coordinator/recipe"
 	"pupil/coordinator/wire"
@@ -33,8 +34,8 @@ type teaching struct {
 	second  network
 	names
 
-	head, expert, weak, detects bool
-	inherited                   bool // the teacher is that of the job that an update continues
+	head, expert, weak, distils, detects bool
+	inherited                            bool // the teacher is that of the job that an update continues
 
 	// For masks and boxes:
 	size, tiles int
@@ -48,6 +49,7 @@ type teaching struct {
 	seen                 map[string]bool // the checksums of the images that must stay, since their features are known
 
 	before, after float64 // minutes that the run needs for the teacher, before its first step and after its last
+	viewSeconds   float64 // that the run's machines take for a view; 0: not measured
 	inRun         bool    // the teacher's pass counts against the run's own minutes, because the job was sized for that
 
 	// What planning has seen of the teacher:
@@ -76,7 +78,13 @@ type names struct {
 type featureStream = func(take func(sum string, features []float32) error) error
 
 // dismissed returns the teaching of a job that does without this teacher.
-func (t teaching) dismissed() teaching { return teaching{trials: t.trials} }
+func (t teaching) dismissed() teaching {
+	trials := slices.Clone(t.trials)
+	for i := range trials {
+		trials[i].Chosen = false
+	}
+	return teaching{trials: trials, advice: t.advice}
+}
 
 // selector chooses a job's teachers, and runs them within their share of the minutes.
 type selector struct {
@@ -259,11 +267,10 @@ func (s *selector) quantize(ctx context.Context, d draft) (network, error) {
 	return n, err
 }
 
-// adviseMinutes says with how many minutes a teacher of some pace would see so many images, and what that would gain. It returns "" if all images have
-// labels, since a teacher then adds little.
+// adviseMinutes says with how many minutes a teacher of some pace would see so many images, and what that would gain.
 func (s *selector) adviseMinutes(d draft, pace float64, images int, gain string) string {
-	const trials = 0.5 // minutes
-	if d.split.unlabelled == 0 && d.survey.supervised() {
+	const trials = 0.5                                  // minutes
+	if d.split.unlabelled == 0 && !d.traits().ByClass { // a teacher then adds little
 		return ""
 	}
 	share := s.share(d)

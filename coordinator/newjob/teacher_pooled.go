@@ -10,7 +10,6 @@ import (
 	"pupil/coordinator/wire"
 	"pupil/internal/base/plural"
 	"pupil/internal/base/usage"
-	"pupil/internal/data/classname"
 	"pupil/internal/models/stock"
 )
 
@@ -93,7 +92,7 @@ func (s *selector) affordHead(d draft) (teaching, error) {
 	return d.teacher.dismissed(), nil
 }
 
-// teachPooled tries the teacher and its rival on the labels, and then extracts the winner's features.
+// teachPooled races the teacher and its rivals on the labels, and then extracts the winner's features.
 func (s *selector) teachPooled(ctx context.Context, d draft) (_ teaching, err error) {
 	t := &d.teacher
 	if s.Classes != nil && !t.inherited {
@@ -107,43 +106,14 @@ func (s *selector) teachPooled(ctx context.Context, d draft) (_ teaching, err er
 		return s.extractAll(ctx, d)
 	}
 	var trial *wire.Look
-	if *t, trial, err = s.tryWithNames(ctx, d, trialImages(d), trialShare*s.share(d).minutes, 0); err != nil {
+	if *t, trial, err = s.holdRace(ctx, d); err != nil || t.model == nil {
 		return *t, err
 	}
-	if s.tooSlow(d, t.pace) {
-		return t.dismissed(), nil
-	}
-	if s.Teacher == "" && s.Classes == nil && trial.Tried > 0 {
-		if *t, trial, err = s.challenge(ctx, d, trial); err != nil {
-			return *t, err
-		}
-	}
-	if t.calibrate {
-		s.explain(fmt.Sprintf("the teacher gets %.0f%% of the labels right from the names of the classes alone, so it reads them too", 100*trial.Named))
+	if s.About != "" && s.Classes == nil && trial.Named == 0 {
+		s.warn("--about has no effect, since the teacher, %s, does not read the names of these classes", t.model.Architecture)
 	}
 	t.labelled = s.limitLabelled(d, trial.Seen)
-	if *t, err = s.weigh(ctx, d, trial); err != nil {
-		return *t, err
-	}
 	return s.extractAll(ctx, d)
-}
-
-// readNames passes on the descriptions of the classes, and finds the one that means "none of these". Labelled images or a description make it an
-// ordinary class.
-func (s *selector) readNames(d draft) names {
-	n := d.teacher.names
-	n.descriptions = classname.Descriptions(s.Descriptions).String()
-	for label, class := range d.split.classes {
-		switch {
-		case !d.traits().ByClass || !classname.MeansOther(class) || d.split.byClass[label] > 0 || s.Descriptions[class] != nil:
-		case n.other != "":
-			s.warn("%q already gets the images that no name fits, so %q is read as an ordinary name; remove it, or describe it", n.other, class)
-		default:
-			n.other = class
-			s.explain(fmt.Sprintf("the class %q gets the images that no name fits", class))
-		}
-	}
-	return n
 }
 
 // limitLabelled returns how many labelled images the teacher has time for, or 0 if it has time for all. It has seen some in its trial.
@@ -158,28 +128,6 @@ func (s *selector) limitLabelled(d draft, seen int) int {
 	}
 	s.explain(fmt.Sprintf("the teacher has time for %d of the %d labelled images; the student learns the rest from their labels", limit, d.split.labelled()))
 	return limit
-}
-
-// weigh repeats the teacher's trial with the student's initial weights. Fine-tuning will improve on these, so a teacher that is not clearly ahead of them
-// would hold the student back.
-func (s *selector) weigh(ctx context.Context, d draft, trial *wire.Look) (teaching, error) {
-	const clearly = 0.75 // of the student's errors
-	t, untrained := d.teacher, network{model: d.student.start}
-	if !d.requirements().Stored() || untrained.model == nil || trial.Tried == 0 {
-		return t, nil
-	}
-	own, err := s.try(ctx, d.with(teaching{network: untrained, head: true}), trial.Seen, 0)
-	if err != nil {
-		return t, err
-	}
-	if t.weak = 1-trial.Accuracy > clearly*(1-own.Accuracy); t.weak {
-		s.explain(fmt.Sprintf("the teacher's features reach %s and the untrained student's %s, so they get a low weight in the loss", figure(trial), figure(own)))
-	}
-	if d.traits().StudentFeatures && t.second.model == nil && d.split.unlabelled > 0 { // they cost little, and gain a point or two
-		t.second = untrained
-		s.explain("the features of the teacher and of the untrained student label the images together")
-	}
-	return t, nil
 }
 
 // extractAll extracts features for the rest of the teachers' time, which fills the cache for the run. It then works out what is left for the run to do.
@@ -201,6 +149,8 @@ func (s *selector) extractAll(ctx context.Context, d draft) (teaching, error) {
 		return t, err
 	}
 	deferred := s.site.speed().deferred
+	t.distils = t.distils && t.omitted == 0
+	t.viewSeconds = 60 * each / d.machines.power
 	if deferred || s.budget.spent() > s.until { // else the teacher has seen the held-out images too
 		_, t.after = s.left().afford(each, min(d.split.test.images+d.split.spare.images, compared))
 	}

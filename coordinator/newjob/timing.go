@@ -63,7 +63,7 @@ func (m machines) limit(s recipe.Summary) int {
 // reportTiming says where the job does not suit its minutes or its machines.
 func (p planner) reportTiming(t timing) {
 	if t.recipe.Saturated() {
-		p.notice(fmt.Sprintf("the job ends early: %g epochs teach all that these images can, so more minutes or machines would gain nothing", t.summary.Epochs))
+		p.notice(fmt.Sprintf("the job ends early: it is limited to %g epochs, since longer runs tend to learn the images by heart; --set epochs=N lifts that limit", t.summary.Epochs))
 	}
 	for _, text := range t.recipe.Warnings() {
 		p.warn("%s", text)
@@ -73,39 +73,28 @@ func (p planner) reportTiming(t timing) {
 	}
 }
 
-// fit shares the job among the machines and gives it its length. If so few epochs fit into the time that a faster network would learn more, it takes that
-// network. Once the probes have used up their time, a faster network's speed is computed instead of measured.
+// fit shares the job among the machines, and gives it the best rung of its ladder and its length. Once the probes have used up their time, a lower rung's
+// speed is estimated instead of measured.
 func (p planner) fit(ctx context.Context, trial probe) (step stepTime, err error) {
-	const nearly = 0.8 // of the epochs that a network should have; falling short by so little is not worth another probe
 	r, began := trial.recipe, p.budget.spent()
 	hurried := func() bool {
 		return p.Inclusive && step.teacher == 0 && p.budget.spent()-began > 2*probeShare*p.Minutes
 	}
-	fit := func(factor float64) (enough bool) { return r.Fit(factor*step.seconds, step.teacher) }
-	var measured recipe.Summary // the network that step is for
-	for first := true; ; first = false {
+	for first, retime := true, true; retime && ctx.Err() == nil; first = false {
 		if r.Needs, err = trial.needs(ctx); err != nil {
 			return step, fmt.Errorf("estimate the job's memory use: %w", err)
 		}
-		if next := r.Summary(); !first && hurried() && shrinks(measured, next) {
-			step.seconds *= timeRatio(measured, next)
-		} else if step, err = p.measure(ctx, trial, hurried); err != nil {
-			return step, fmt.Errorf("measure the training speed: %w", err)
+		if step.seconds == 0 || !hurried() {
+			if step, err = p.measure(ctx, trial, hurried); err != nil {
+				return step, fmt.Errorf("measure the training speed: %w", err)
+			}
 		}
 		if first {
 			p.site.calibrate(ctx, trial, step)
 		}
-		enough := !first && fit(nearly)
-		enough = fit(1) || enough
-		if measured = r.Summary(); ctx.Err() != nil || enough || !r.Faster() {
-			return step, ctx.Err()
-		}
-		hopeless := func(next recipe.Summary) bool {
-			return shrinks(measured, next) && !fit(nearly*timeRatio(measured, next))
-		}
-		for hopeless(r.Summary()) && r.Faster() {
-		}
+		step.seconds, retime = r.Descend(step.seconds, step.teacher)
 	}
+	return step, ctx.Err()
 }
 
 // measure times the recipe's network and fits the job to it. If that changes the lanes, it times the new ones too, unless it is hurried.
@@ -125,15 +114,4 @@ func (p planner) measure(ctx context.Context, trial probe, hurried func() bool) 
 		r.Fit(step.seconds, step.teacher)
 	}
 	return step, nil
-}
-
-// shrinks reports whether a network is another one with fewer pixels.
-func shrinks(from, to recipe.Summary) bool {
-	return to.Architecture == from.Architecture && to.Size < from.Size
-}
-
-// timeRatio estimates how long a step of one network takes, relative to a step of the same network with more pixels.
-func timeRatio(from, to recipe.Summary) float64 {
-	const fixed = 3000 // pixels of an image that take as long as the work that does not grow with the pixels
-	return float64(fixed+to.Size*to.Size) / float64(fixed+from.Size*from.Size)
 }

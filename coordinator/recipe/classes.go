@@ -26,8 +26,8 @@ func (w Requirements) HeadMinutes() float64 {
 }
 
 // bank is the job's evaluate.bank.
-func (w Requirements) bank() int {
-	if w.transfers() {
+func (w brief) bank() int {
+	if w.fineTuned {
 		return 2000
 	}
 	return 0
@@ -40,7 +40,7 @@ func (r *Recipe) checkpoints() int {
 		return 3
 	case len(r.request.Pictures.Classes) > job.ManyClasses: // they are large, and slow to measure
 		return 4
-	case r.request.transfers(): // its steps are so few that measuring each checkpoint would take a tenth of the time
+	case r.request.fineTuned: // its steps are so few that measuring each checkpoint would take a tenth of the time
 		return 8
 	}
 	return 20
@@ -63,5 +63,5 @@ func (r *Recipe) evaluationMinutes(step float64) float64 {
 	if plan.Covers(plan.Untrained, classes) {
 		images += size(plan.Untrained)
 	}
-	return forward * step * float64(images) / float64(r.request.smallest().batch()) / 60
+	return forward * step * float64(images) / float64(r.request.smallest.batch()) / 60
 }

@@ -2,7 +2,7 @@ package recipe
 
 // This file holds the keys of a teacher that finds objects by their names.
 
-func sceneTeacherSize(w Requirements) (size int, why string) {
+func sceneTeacherSize(w brief) (size int, why string) {
 	if w.Detects {
 		return w.Pictures.Frame.TeacherSize, "input size in pixels; less than its own, which is faster and enough for large objects"
 	}

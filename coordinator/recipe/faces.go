@@ -22,23 +22,29 @@ import (
 // faceSize is the input of the usual face networks. An aligned face fills it.
 const faceSize = 112
 
-// tunesFaces reports whether the default student learns faces, for which higher rates and larger batches were tuned.
-func (w Requirements) tunesFaces() bool { return w.Faces && w.Start != nil && w.Start.tried() }
-
-// faceLanes are large enough for batch norms.
-func faceLanes(w Requirements) (images []int, batch int) {
-	const largest = 128
-	return []int{16, 32}, max(w.smallest().batch(), min(largest, w.Pictures.Train/leastInEpoch))
-}
-
-// faceRate is the learning rate of the smallest plan.
-func (w Requirements) faceRate() float64 {
-	return short(0.004 * math.Sqrt(max(1, float64(w.smallest().batch())/32)))
+// forFaces freezes no stages: what ImageNet teaches says little about who a face belongs to. Higher rates and larger batches were tuned only for the
+// default student. Lanes stay large enough for batch norms.
+func (w *brief) forFaces() {
+	w.forImages()
+	w.teacherSize, w.writeViews, w.laneSizes = faceTeacherSize, (*Recipe).writeFaceViews, []int{16, 32}
+	w.teacherTerms, w.labelTerms = func(l *lossWriter) { l.signedFeatures() }, func(*lossWriter) {}
+	if w.ladder = []rung{{architecture: "resnet10", width: 0.5, size: faceSize}}; w.Start == nil {
+		return
+	}
+	w.ladder = startingFrom(w.Start, w.ladder...)
+	if w.steady || w.Start.tried() {
+		w.largestBatch = w.batchWithin(128)
+	}
+	if w.Start.tried() {
+		w.rate = short(0.004 * math.Sqrt(max(1, float64(w.smallest.batch())/32)))
+		w.leastSteps, w.criticalBatch, w.writeOptimizer = 200, 512, (*Recipe).writeFaceOptimizer
+	}
 }
 
 // writeFaceOptimizer replaces some of the usual settings. A larger batch has fewer steps, so Adam must forget sooner, and the warm-up needs a larger
 // share of them.
 func (r *Recipe) writeFaceOptimizer() {
+	r.writeUsualOptimizer()
 	betas := [2]float64{0.9, 0.98}
 	if r.plan.batch() > 64 {
 		betas = [2]float64{0.8, 0.95}
@@ -47,37 +53,25 @@ func (r *Recipe) writeFaceOptimizer() {
 	r.file.set("optimizer.betas", betas, "a short memory suits few steps")
 }
 
-// faceNetworks have no frozen stages: what ImageNet teaches says little about who a face belongs to.
-func faceNetworks(w Requirements) []network {
-	if s := w.Start; s != nil {
-		return []network{{architecture: s.Architecture, width: s.Width, size: faceSize}}
-	}
-	return []network{{architecture: "resnet10", width: 0.5, size: faceSize}}
-}
-
-func faceTeacherSize(w Requirements) (int, string) {
+func faceTeacherSize(w brief) (int, string) {
 	return w.Teacher.Size, "input size in pixels, at which the faces were aligned"
 }
 
-// writeFaceViews keeps the eyes, the nose and the mouth about as close to their places as a face finder puts them.
 func (r *Recipe) writeFaceViews(view string) {
-	f := &r.file
-	f.set(view+"flip", 0.5, "probability of a horizontal flip")
-	f.set(view+"shift", 0.02, "slight shifts, which keep the alignment")
-	if r.request.Replaces {
-		r.writeHardFaces()
-		view = "views.student."
-	}
-	f.set(view+"brightness", 0.3, "random changes of light")
-	f.set(view+"contrast", 0.3, "")
-	f.set(view+"saturation", 0.3, "")
+	r.writeFacePose(view)
+	r.writeFaceLight(view)
 }
 
-// faces adds the term that learns the teacher's features.
-func (l *lossWriter) faces() {
-	if !l.Replaces { // else the loss has that term already
-		l.signedFeatures()
-	}
+// writeFacePose keeps the eyes, the nose and the mouth about as close to their places as a face finder puts them.
+func (r *Recipe) writeFacePose(view string) {
+	r.file.set(view+"flip", 0.5, "probability of a horizontal flip")
+	r.file.set(view+"shift", 0.02, "slight shifts, which keep the alignment")
+}
+
+func (r *Recipe) writeFaceLight(view string) {
+	r.file.set(view+"brightness", 0.3, "random changes of light")
+	r.file.set(view+"contrast", 0.3, "")
+	r.file.set(view+"saturation", 0.3, "")
 }
 
 // signedFeatures adds the mutual information on signed codes, and returns the prefix of its keys.

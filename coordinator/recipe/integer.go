@@ -31,22 +31,11 @@ func (w Requirements) slowdown(teacher float64) float64 {
 	return 1 + extra*share*(1-teacher)
 }
 
-// inferenceSlowdown returns how much longer the student takes for an image than it would in float32, with the image's decoding.
-func (w Requirements) inferenceSlowdown() float64 {
-	switch {
-	case w.rounding() == 0:
-		return 1
-	case w.cutForChip():
-		return 2
-	}
-	return 4
-}
-
 // LargestInput returns the shorter side beyond which more pixels are not worth a chip's memory, and the input's width over its height. Start must be set.
 func (w Requirements) LargestInput() (side int, aspect float64) {
 	switch {
-	case !w.method().squashes:
-		side, _ = w.scale()
+	case w.traits().Dense:
+		side, _ = newBrief(w).scale()
 		return side, w.aspect()
 	case !w.Start.Deep:
 		return w.Start.Size, 1
@@ -60,9 +49,13 @@ func (w Requirements) aspect() float64 {
 }
 
 // cutForChip reports whether the student, or the one that it continues, was cut to a budget.
-func (w Requirements) cutForChip() bool {
+func (w brief) cutForChip() bool {
 	if p := w.Previous; p != nil && p.Job != nil {
-		return p.Job.Optimizer.Relative && !p.Job.Student.Replaces
+		return w.imported && p.Job.Optimizer.Relative && !p.Job.Student.Replaces
 	}
-	return w.Budgeted || w.folded() && w.Start.Decoder > 0
+	return w.Budgeted || w.imported && w.Start.Decoder > 0
+}
+
+func (w *brief) forChip() {
+	w.rate, w.slowInteger, w.writeOptimizer = chipRate, 2, (*Recipe).writeCutOptimizer
 }

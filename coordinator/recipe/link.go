@@ -22,7 +22,7 @@ const (
 	roundTrips   = 4       // of the ring, one after the other in each step
 	hopSeconds   = 2e-4    // from a worker to the next, on a local network
 	projecting   = 0.05    // of the computing, on top of it, for gradient_rank
-	worthRank    = 1.1     // times as fast, from which on a job gets gradient_rank
+	worthRank    = 1.1     // times as fast, from which on a very short job gets gradient_rank
 	worthLean    = 1.25    // and projection_rank, which costs more accuracy
 )
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"pupil/coordinator/job"
+	"pupil/internal/net/arch"
 )
 
 // Stored reports whether the student learns the teacher's stored features. The teacher must have the time to see every image.
@@ -12,7 +13,7 @@ func (w Requirements) Stored() bool {
 	if w.Replaces { // such a teacher is quick enough to see each view
 		return false
 	}
-	if w.Teacher == nil || !w.Teacher.file() && (w.Start == nil || !w.Start.Deep && !w.folded()) || !w.method().stores {
+	if w.Teacher == nil || !w.Teacher.file() && (w.Start == nil || !w.Start.Deep && w.Start.Architecture != arch.ONNX) || w.traits().Dense {
 		return false
 	}
 	return w.Head && w.Labelled == 0 || w.Extractor() || w.Teacher.file()
@@ -25,7 +26,8 @@ func (w Requirements) Extractor() bool {
 
 // lossWriter appends terms to a job's loss.
 type lossWriter struct {
-	Requirements
+	brief
+	rung rung
 	*file
 	terms int
 }
@@ -39,21 +41,20 @@ func (l *lossWriter) term(name, why string) string {
 }
 
 func (r *Recipe) writeLoss() {
-	l := lossWriter{Requirements: r.request, file: &r.file}
-	switch {
-	case l.Replaces:
-		if l.sameFeatures(); l.live() && l.Teacher.Outputs > 1 {
-			l.predictions()
-		}
-	case l.Faces: // their method has the teacher's term
-	case l.Stored():
-		l.storedFeatures()
-	case l.live():
-		l.liveTeacher()
-	}
-	l.method().writeLoss(&l)
+	l := &lossWriter{brief: r.request, rung: r.rung, file: &r.file}
+	l.teacherTerms(l)
+	l.labelTerms(l)
 	if l.Components > 0 {
 		l.patchFeatures()
+	}
+}
+
+// features adds the terms that learn the teacher's own outputs.
+func (l *lossWriter) features() {
+	if l.Stored() {
+		l.storedFeatures()
+	} else if l.live {
+		l.liveTeacher()
 	}
 }
 
@@ -62,6 +63,8 @@ func (l *lossWriter) pooled() {
 	switch {
 	case !l.traits().ByClass:
 		l.targets()
+	case l.Head && l.Weak && l.Stored() && l.Pictures.labelled() >= l.Pictures.Train: // the student will know better than the head
+		l.labels(0.1)
 	case l.Head:
 		l.headAndLabels()
 	case l.Supervised():
@@ -69,7 +72,7 @@ func (l *lossWriter) pooled() {
 	}
 }
 
-// storedFeatures is the default's main term; docs/loss.md says what it gains. A weight of 30, mixup, more teacher views and a projection
+// storedFeatures is the default's main term; docs/loss.md says what it gains. A weight of 30 and a projection
 // fitted beforehand add nothing, and a fixed prior collapses. The projection must start at zero: a random one ruins MobileNetV3-Small.
 func (l *lossWriter) storedFeatures() {
 	path := l.term(job.TermPriorMutualInformation, "match the teacher's stored features")
@@ -90,11 +93,15 @@ func (l *lossWriter) storedFeatures() {
 	l.set(path+"weight", weight, why)
 }
 
-// headAndLabels trains the classifier on the head's predictions and, if every image has a label, equally on the labels.
+// headAndLabels trains the classifier on the head's predictions and, if every image has a label, on the labels.
 func (l *lossWriter) headAndLabels() {
 	path := l.term(job.TermKL, "match the teacher's predictions, which include the labels")
 	l.set(path+"features", job.FeaturesLogits, "")
-	if l.transfers() && l.Pictures.labelled() >= l.Pictures.Train {
+	switch labelled := l.fineTuned && l.Pictures.labelled() >= l.Pictures.Train; {
+	case labelled && l.rung.views > 0: // a label says little about a small crop or a blend
+		l.soften(path, 2)
+		l.set(l.labels(0.2)+"weight", 0.1, "")
+	case labelled:
 		l.set(path+"weight", 0.5, "")
 		l.set(l.labels(0.2)+"weight", 0.5, "")
 	}
@@ -108,7 +115,7 @@ func (l *lossWriter) liveTeacher() {
 	case l.answers():
 		l.predictions()
 		l.term(job.TermPriorMutualInformation, "match the teacher's features, which say more than its classes")
-	case l.Expert:
+	case l.comparesMaps:
 		path := l.term(job.TermPriorMutualInformation, "match the teacher's features")
 		l.set(path+"features", job.FeaturesMap, "at each position of the feature map, not only pooled")
 		l.set(path+"weight", 10, "the teacher knows your classes, so it counts more than the labels; use 1 if it is not good at them")
@@ -119,8 +126,11 @@ func (l *lossWriter) liveTeacher() {
 
 // predictions adds the term that learns a live teacher's logits.
 func (l *lossWriter) predictions() {
-	const temperature = 4
-	path := l.term(job.TermKL, "match the teacher's predictions, including the unlikely classes")
+	l.soften(l.term(job.TermKL, "match the teacher's predictions, including the unlikely classes"), 4)
+}
+
+// soften gives the term with some prefix a temperature.
+func (l *lossWriter) soften(path string, temperature int) {
 	l.set(path+"teacher_temperature", temperature, "gives the unlikely classes more weight")
 	l.set(path+"student_temperature", temperature, "")
 	l.set(path+"weight", temperature*temperature, "compensates for the temperature")

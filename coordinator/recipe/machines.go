@@ -72,11 +72,9 @@ func (r *Recipe) Sooner(fixed, extraction float64) float64 {
 	if w.Workers == 1 {
 		return 0
 	}
-	critical := 64.0 // the batch at which an image teaches half as much as in a tiny one; a rough fit to CIFAR-10, and below to the trials in faces.go
-	if w.tunesFaces() {
-		critical = 512
-	}
-	worth := min(1, (critical+float64(w.smallest().batch()))/(critical+float64(r.plan.batch())))
+	critical := w.criticalBatch
+	extraction += r.cost.views / 60
+	worth := min(1, (critical+float64(w.smallest.batch()))/(critical+float64(r.plan.batch())))
 	alone := fixed + float64(w.Workers)*extraction + r.gain*worth*r.minutes
 	return math.Round(100*alone/(fixed+extraction+r.minutes)) / 100
 }

@@ -16,7 +16,7 @@ func onMachines(name string, workers, threads int) recipe.Requirements {
 	return w
 }
 
-// TestNetworks: only the default recipe gets gradient_rank, where the network is slow for its machines, and other jobs then use fewer machines.
+// TestNetworks: only the default recipe gets gradient_rank, and only where that more than doubles its epochs. Other jobs then use fewer machines.
 func TestNetworks(t *testing.T) {
 	for _, c := range []struct {
 		example          string
@@ -25,8 +25,9 @@ func TestNetworks(t *testing.T) {
 		machines, rank   int
 	}{
 		{"default", 1, 8, 1e6, 1, 0},
-		{"default", 2, 8, 0, 2, recipe.GradientRank},
-		{"default", 8, 8, 1e9, 8, recipe.GradientRank},
+		{"default", 2, 8, 0, 2, 0},
+		{"default", 8, 8, 1e9, 8, 0},
+		{"default", 8, 8, 100e6, 8, recipe.GradientRank},
 		{"default", 2, 1, 10e9, 2, 0},
 		{"default", 2, 8, 1e6, 1, 0},
 		{"start", 2, 2, 10e9, 2, 0},
@@ -48,11 +49,11 @@ func TestNetworks(t *testing.T) {
 	}
 }
 
-// TestProjectionRank: only a very slow network is worth its loss of accuracy.
+// TestProjectionRank: only a short job on a very slow network is worth its loss of accuracy.
 func TestProjectionRank(t *testing.T) {
 	for network, want := range map[float64]int{1e9: 0, 50e6: recipe.ProjectionRank} {
 		w, needs := onMachines("default", 4, 8), mobileNet
-		w.Network, needs.Lean = network, needs.Projections/2
+		w.Minutes, w.Network, needs.Lean = 5, network, needs.Projections/2
 		if got := jobOf(t, fitted(t, w, needs)).ProjectionRank; got != want {
 			t.Errorf("at %s: %d, want %d", recipe.Rate(network), got, want)
 		}
@@ -62,7 +63,7 @@ func TestProjectionRank(t *testing.T) {
 // TestUnequalMachines: a job has lanes for each machine's share, so that a small one helps a large one.
 func TestUnequalMachines(t *testing.T) {
 	w := onMachines("default", 2, 2)
-	w.Cores = []int{8, 2}
+	w.Cores, w.Network = []int{8, 2}, 10e9
 	if s := fitted(t, w, mobileNet).Summary(); s.Machines != 2 || s.Lanes%5 != 0 || s.Speedup < 1.1 || s.Speedup > 1.25 {
 		t.Errorf("%+v", s)
 	}
@@ -118,5 +119,15 @@ func TestCalibrateByExposedTime(t *testing.T) {
 	}
 	if slow, fast := network(0.15), network(0.02); slow != network(0) || math.Abs(fast/slow-2) > 0.01 {
 		t.Errorf("%g and %g bits a second", slow, fast)
+	}
+}
+
+func TestNoCompressionWithMinutesToSpare(t *testing.T) {
+	for _, network := range []float64{10e6, 100e6, 1e9} {
+		w := onMachines("default", 8, 2)
+		w.Pictures.Train, w.Network = 1500, network
+		if s := fitted(t, w, mobileNet).Summary(); s.GradientRank > 0 || s.Epochs != 100 {
+			t.Errorf("at %s: %+v", recipe.Rate(network), s)
+		}
 	}
 }

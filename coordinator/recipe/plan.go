@@ -41,24 +41,11 @@ const (
 	usable   = 0.8              // share of a machine's memory; the rest is for images, kernels and the system
 )
 
-// leastSteps are those of a job whose batch has grown. Two epochs of CIFAR-10 reach 86% in 390 steps or more, but 84% in 96 and 80% in 48 (single runs).
-// faces.go has the trials for faces.
-func (w Requirements) leastSteps() float64 {
-	if w.tunesFaces() {
-		return 200
-	}
-	return 400
-}
+// batchWithin returns the largest batch up to a limit that leaves an epoch some steps.
+func (w brief) batchWithin(limit int) int { return max(1, min(limit, w.Pictures.Train/leastInEpoch)) }
 
-// smallest is the plan for one small machine.
-func (w Requirements) smallest() plan { return w.method().smallest(w) }
-
-// smallestPooledPlan has a batch of 64, and less where there are few images, so that an epoch has some steps.
-func smallestPooledPlan(w Requirements) plan {
-	batch := 64
-	if w.Replaces || (w.steady() || w.Faces) && w.Pictures.Train < many { // more steps bring more than larger ones
-		batch = 32
-	}
+// smallestPlan has some batch, and less where there are few images, so that an epoch has some steps.
+func (w Requirements) smallestPlan(batch int) plan {
 	for batch > 8 && w.Pictures.Train < leastInEpoch*batch {
 		batch /= 2
 	}
@@ -69,10 +56,6 @@ func smallestPooledPlan(w Requirements) plan {
 	return alone(lanes, batch/lanes)
 }
 
-func pooledLanes(w Requirements) (images []int, batch int) {
-	return []int{8, 16, 32}, max(w.smallest().batch(), min(largestBatch, w.Pictures.Train/leastInEpoch))
-}
-
 // plans lists the ways to share a step, the smallest plan first.
 //
 // Only students whose batch norms are frozen or folded get small lanes, and only they and the default one for faces get larger batches.
@@ -80,13 +63,10 @@ func pooledLanes(w Requirements) (images []int, batch int) {
 // CIFAR-10 and 10 epochs, they reached 61.0% with 2 lanes of 32, 59.1% with 4 and 59.2% with 8 (two seeds).
 func (r *Recipe) plans() []plan {
 	w := r.request
-	first := w.smallest()
-	all, sizes, most := []plan{first}, []int{16, 32}, first.batch()
+	first := w.smallest
+	all, sizes, most := []plan{first}, slices.Clone(w.laneSizes), max(first.batch(), w.largestBatch)
 	if w.Workers == 1 && w.Threads <= 2 {
 		return all
-	}
-	if w.steady() || w.tunesFaces() {
-		sizes, most = w.method().tunedLanes(w)
 	}
 	sizes = append(sizes, first.images)
 	slices.Sort(sizes)
@@ -107,11 +87,11 @@ func (r *Recipe) plans() []plan {
 }
 
 // epoch is the number of views that count as a pass over the images. A few images have many different scenes.
-func (w Requirements) epoch() int { return max(w.Pictures.Train, w.method().leastEpoch) }
+func (w brief) epoch() int { return max(w.Pictures.Train, w.leastEpoch) }
 
 // work is how long some threads take for a machine's lanes, in the time that one takes for a pixel. Threads share about 0.9 of a lane (docs/benchmarks.md).
 func (r *Recipe) work(lanes, images, threads int) float64 {
-	lane := float64(images*r.net.size*r.net.size) + laneCost*float64(r.Needs.Gradients)
+	lane := float64(images*r.rung.trained()*r.rung.trained()) + laneCost*float64(r.Needs.Gradients)
 	if lanes < threads {
 		return lane * (0.1 + 0.9*float64(lanes)/float64(threads))
 	}
@@ -137,38 +117,40 @@ func (r *Recipe) fits(p plan) bool {
 	return r.request.Memory == 0 || float64(r.memory(p)) <= usable*float64(r.request.Memory)
 }
 
-// choose finds the plan. Projections cost a little accuracy, and were tried only with the default recipe, so a job gets them only where they save much.
+// choose finds the plan. Each kind of projection costs about a point of accuracy, which twice the epochs win back, or fewer in a very short job. So a job
+// with minutes to spare never gets one.
 func (r *Recipe) choose(measured float64) {
+	const few = 10 // epochs
 	all := r.plans()
-	r.plan = r.best(slices.Clone(all), measured)
-	if !r.request.transfers() || !r.request.method().projects || r.Needs.Projections == 0 {
+	if r.plan = r.best(slices.Clone(all), measured); !r.request.projects || r.Needs.Projections == 0 {
 		return
+	}
+	epochs := func(p plan) float64 {
+		return min(r.mostEpochs(), r.seconds(r.price(measured))/r.step(p, measured)*float64(p.batch())/float64(r.request.epoch()))
+	}
+	consider := func(p plan, worthIfFew float64) {
+		if now := epochs(r.plan); epochs(p) > 2*now || now < few && epochs(p) > worthIfFew*now {
+			r.plan = p
+		}
 	}
 	for i := range all {
 		all[i].projected = all[i].machines > 1
 	}
-	projected := r.best(all, measured)
-	whole := projected
-	whole.projected = false
-	if r.step(whole, measured) >= worthRank*r.step(projected, measured) {
-		r.plan = projected
-	}
+	consider(r.best(all, measured), worthRank)
 	lean := r.plan
 	lean.lean = lean.projected && r.Needs.Lean > 0
-	if r.step(r.plan, measured) >= worthLean*r.step(lean, measured) {
-		r.plan = lean
-	}
+	consider(lean, worthLean)
 }
 
 // best returns the fastest plan that fits into memory and leaves the job enough steps. Of those that are nearly as fast on the same machines, it takes the
 // one that learns best: with the smallest batch, or the largest lanes if batch norms are trained.
 func (r *Recipe) best(all []plan, measured float64) plan {
 	w := r.request
-	first, seconds := all[0], r.seconds(measured)
+	first, seconds := all[0], r.seconds(r.price(measured))
 	speed := func(p plan) float64 { return float64(p.batch()) / r.step(p, measured) }
 	all = slices.DeleteFunc(all, func(p plan) bool {
-		steps := min(seconds/r.step(p, measured), w.mostEpochs()*float64(w.epoch()/p.batch()))
-		return !r.fits(p) || p.batch() > first.batch() && steps < w.leastSteps()
+		steps := min(seconds/r.step(p, measured), r.mostEpochs()*float64(w.epoch()/p.batch()))
+		return !r.fits(p) || p.batch() > first.batch() && steps < w.leastSteps
 	})
 	if len(all) == 0 {
 		return first
@@ -177,14 +159,20 @@ func (r *Recipe) best(all []plan, measured float64) plan {
 		return cmp.Or(cmp.Compare(speed(a), speed(b)), cmp.Compare(b.machines, a.machines))
 	})
 	nearly := 0.8
-	if !w.steady() { // smaller lanes cost accuracy
+	if !w.steady { // smaller lanes cost accuracy
 		nearly = 0.7
 	} else if fastest.machines > 1 { // a fifth could be all that some of them add
 		nearly = 0.9
 	}
-	all = slices.DeleteFunc(all, func(p plan) bool { return p.machines != fastest.machines || speed(p) < nearly*speed(fastest) })
+	least := nearly * speed(fastest)
+	for _, p := range all {
+		if p.machines == 1 && fastest.machines > 1 {
+			least = max(least, speed(p))
+		}
+	}
+	all = slices.DeleteFunc(all, func(p plan) bool { return p.machines != fastest.machines || speed(p) < least })
 	return slices.MinFunc(all, func(a, b plan) int {
-		if !w.steady() {
+		if !w.steady {
 			return cmp.Or(cmp.Compare(b.images, a.images), cmp.Compare(speed(b), speed(a)))
 		}
 		return cmp.Or(cmp.Compare(max(a.batch(), first.batch()), max(b.batch(), first.batch())), cmp.Compare(speed(b), speed(a)))
@@ -201,7 +189,7 @@ func (r *Recipe) Probe() (overrides []string, fresh bool) {
 
 // rateFactor is what the learning rate is multiplied by: the square root of the batch's growth, as is usual for Adam.
 func (r *Recipe) rateFactor() float64 {
-	return math.Sqrt(max(1, float64(r.plan.batch())/float64(r.request.smallest().batch())))
+	return math.Sqrt(max(1, float64(r.plan.batch())/float64(r.request.smallest.batch())))
 }
 
 // Warnings say where the job and the machines do not suit each other.
@@ -213,7 +201,7 @@ func (r *Recipe) Warnings() (all []string) {
 	}
 	if w := r.request; r.plan.machines < w.Workers {
 		why := "more would need a larger batch, which leaves too few steps to learn well"
-		if !w.steady() && !w.tunesFaces() {
+		if w.largestBatch == 0 {
 			why = "more would need smaller lanes, which costs accuracy when batch norms are trained"
 		}
 		all = append(all, fmt.Sprintf("only %d of the %d machines can speed up training: %s, or would lose their gain to a network of %s",

@@ -103,10 +103,15 @@ type Requirements struct {
 	Change      float64 // how little, as a share of their length; 0: not known
 	Cache       int64   // bytes that the teacher's outputs may take on their disks; 0: any number
 
+	Distils        bool    // the teacher is so far ahead of the student that it is worth showing it more views
+	TeacherSeconds float64 // that all machines together take for one of them; 0: not measured
+
 	Components int // of the teacher's patch features, which the student learns beside the annotations of all images; 0: none
 
 	Integer  bool // the student is to run in integers
 	Budgeted bool // Start was cut to fit a chip's memory, at its Size and with a decoder of its Pyramid
+
+	Outdated bool // the machines may lack recent job keys
 
 	Previous *Previous // of Start, if the job continues it; else nil
 
@@ -127,8 +132,8 @@ type Requirements struct {
 type Recipe struct {
 	Needs Needs // of the job as it is; Fit plans with them
 
-	request Requirements
-	net     network
+	request brief
+	rung    rung
 	file    file
 
 	plan, probe plan // of the job, and of the steps that are measured
@@ -137,21 +142,16 @@ type Recipe struct {
 	measuredNetwork float64   // likewise, in bits a second
 
 	epochs, minutes, gain float64 // that Fit has found; gain is the speed-up
+	cost                  price   // likewise
 	allowed               float64 // minutes that the steps could have taken
-}
-
-// network is the student that is trained, and on how large images.
-type network struct {
-	architecture string
-	width        float64
-	size         int
-	freeze       int     // stages
-	least        float64 // passes over the images that it should have: with fewer the next one is better
 }
 
 // Choose makes the recipe, but for how long the job trains: Fit says that.
 func Choose(w Requirements) (*Recipe, error) {
-	if w.Pictures.Train < w.method().leastImages {
+	w.Workers, w.Threads = max(1, w.Workers), max(1, w.Threads)
+	w.Measuring = cmp.Or(w.Measuring, w.Threads)
+	b := newBrief(w)
+	if w.Pictures.Train < b.leastImages {
 		return nil, fmt.Errorf("only %s to train on: at least 2 are required, and a few hundred to learn much", plural.Count(w.Pictures.Train, "image"))
 	}
 	if !w.Supervised() && w.Teacher == nil {
@@ -161,9 +161,7 @@ func Choose(w Requirements) (*Recipe, error) {
 	if w.Start != nil && w.Start.Patch > 0 {
 		return nil, fmt.Errorf("%s is a vision transformer, which can be a teacher but not a student; pass it to --teacher", w.Start.Architecture)
 	}
-	w.Workers, w.Threads = max(1, w.Workers), max(1, w.Threads)
-	w.Measuring = cmp.Or(w.Measuring, w.Threads)
-	r := &Recipe{request: w, net: networks(w)[0], plan: w.smallest(), probe: w.smallest()}
+	r := &Recipe{request: b, rung: b.ladder[0], plan: b.smallest, probe: b.smallest}
 	r.write()
 	return r, nil
 }
@@ -175,33 +173,24 @@ func classes(n int) string {
 	return "one class"
 }
 
-// seconds is the time that the steps may take, if one of the probe takes so long.
-func (r *Recipe) seconds(measured float64) float64 {
-	const training = 0.9 // share of the time that training may take; the rest is for start, checkpoints and evaluation
+// mostEpochs is the limit of the job's length, beyond which the student would learn its views by heart.
+func (r *Recipe) mostEpochs() float64 {
+	const uses = 25 // of a stored view
 	w := r.request
-	if w.Left != nil {
-		return r.secondsToDeadline(r.step(w.smallest(), measured))
-	}
-	reserved := w.Reserved + w.HeadMinutes() + r.evaluationMinutes(r.step(w.smallest(), measured))
-	return 60 * max(training*w.Minutes-reserved, w.Minutes/2)
-}
-
-// mostEpochs is where more epochs give next to nothing.
-func (w Requirements) mostEpochs() float64 {
 	if p := w.Previous; p != nil && p.Length > 0 {
 		return float64(p.Length) / float64(w.epoch())
 	}
 	if w.Start != nil {
-		return 100
+		return max(100, uses*float64(r.rung.views))
 	}
 	return 300
 }
 
-// Saturated reports whether the job ends early, because neither more minutes nor more machines would give a better student.
+// Saturated reports whether the job ends early, because it has reached the limit of its length.
 func (r *Recipe) Saturated() bool {
 	const early = 0.7 // of the minutes
 	w := r.request
-	return w.Previous == nil && r.epochs >= w.mostEpochs() && r.minutes < early*r.allowed
+	return w.Previous == nil && r.epochs >= r.mostEpochs() && r.minutes < early*r.allowed
 }
 
 // Fit shares the steps among the machines, and sets how many epochs fit into the time when a step of the Probe takes so many seconds, of which the teacher
@@ -211,20 +200,23 @@ func (r *Recipe) Fit(measured, teacher float64) (enough bool) {
 	r.choose(measured)
 	r.gain = r.speedup(measured)
 	r.write()
-	seconds := r.seconds(measured)
+	r.cost = r.price(measured)
+	seconds := r.seconds(r.cost)
 	r.allowed = seconds / 60
-	return r.request.method().writeLength(r, seconds, r.step(r.plan, measured)*r.request.slowdown(teacher), teacher/r.request.slowdown(teacher))
+	slowdown := r.request.slowdown(teacher)
+	r.request.writeLength(r, seconds, r.step(r.plan, measured)*slowdown, teacher/slowdown)
+	return r.epochs >= r.rung.epochs || teacher/slowdown > dominant
 }
 
 // writeEpochs gives the job as many epochs as fit into some seconds, and repeats the teacher's views where that saves time.
-func (r *Recipe) writeEpochs(seconds, step, teacher float64) (enough bool) {
-	most := r.request.mostEpochs()
+func (r *Recipe) writeEpochs(seconds, step, teacher float64) {
+	most := r.mostEpochs()
 	perEpoch := float64(max(1, r.request.Pictures.Train/r.plan.batch()))
 	budget := seconds / perEpoch // seconds of a step, times epochs
 	epochs := budget / step
 	views := epochs // in which the teacher computes
 	switch {
-	case !r.request.live() || epochs <= leastViews:
+	case !r.request.live || epochs <= leastViews:
 	case epochs >= patient && r.request.Start == nil && r.request.traits().Mixable:
 		r.file.set("views.mix", 0.5, "blends pairs of images, so that a long run keeps giving the teacher new inputs")
 	default:
@@ -247,27 +239,17 @@ func (r *Recipe) writeEpochs(seconds, step, teacher float64) (enough bool) {
 	why := fmt.Sprintf("passes over the images: about %.0f min at %.2g s per step", math.Ceil(r.minutes), step)
 	r.file.set("epochs", epochs, why)
 	r.file.set("checkpoint.every", min(max(int(epochs*perEpoch)/r.checkpoints(), 50), 1000), "steps between checkpoints; --resume continues from the last one")
-	return epochs >= r.net.least || teacher > dominant
 }
-
-// transfers says whether a network for ImageNet is fine-tuned, on labels or on what a teacher has stored: the default recipe.
-func (w Requirements) transfers() bool {
-	return w.Start != nil && w.Start.Deep && !w.Faces && !w.live() && (w.Teacher != nil || w.Start.Stock || w.Start.Tuned || w.method().fineTunes)
-}
-
-// steady reports whether the student trains no batch norms, so that small lanes cost it nothing.
-func (w Requirements) steady() bool { return w.transfers() || w.folded() }
-
-// live says whether the teacher computes in the steps.
-func (w Requirements) live() bool { return w.Teacher != nil && !w.Head && !w.Stored() }
 
 // WithoutTeacher are overrides of the job that spare it feature extraction, so that its steps can be timed.
 func (r *Recipe) WithoutTeacher() []string {
 	switch w := r.request; {
 	case w.Components > 0:
 		return labelsOnly()
+	case r.rung.views > 0:
+		return append(labelsOnly(), "views.stored=false", "views.mix=0")
 	case w.Head:
-		return w.method().withoutHead
+		return w.withoutHead
 	case w.Stored() && w.Teacher.Fixed:
 		return []string{"teacher.once=false"}
 	case w.Stored() && !w.Teacher.file(): // there are no labels to learn instead, so the teacher runs in the steps, on next to no pixels
@@ -294,15 +276,15 @@ func (r *Recipe) fromProbe(seconds, teacher float64) (float64, float64) {
 	case !w.Stored():
 		return seconds, teacher
 	case w.Head:
-		return seconds * (1 + featureLoss/float64(r.net.size*r.net.size)), 0
+		return seconds * (1 + featureLoss/float64(r.rung.trained()*r.rung.trained())), 0
 	}
 	return seconds * (1 - teacher), 0
 }
 
 // cached reports whether the teacher's outputs for so many views of each image fit on the disk. What does not would be computed again.
-func (w Requirements) cached(views float64) bool {
+func (w brief) cached(views float64) bool {
 	values := w.Teacher.Features
-	if w.Expert && !w.Replaces {
+	if w.comparesMaps {
 		const cells = 4 * 4 // of a map, at most
 		values *= cells
 	}
@@ -317,19 +299,6 @@ const (
 	patient    = 30   // epochs from which mixup gains more than the time that repeated views save
 )
 
-// Faster moves on to the next smaller network, if there is one.
-func (r *Recipe) Faster() bool {
-	all := networks(r.request)
-	for i, n := range all[:len(all)-1] {
-		if n == r.net {
-			r.net = all[i+1]
-			r.write()
-			return true
-		}
-	}
-	return false
-}
-
 // Encode writes the job file.
 func (r *Recipe) Encode() ([]byte, error) { return r.file.encode(heading) }
 
@@ -343,6 +312,7 @@ type Summary struct {
 	Size         int     `json:"size"`
 	Epochs       float64 `json:"epochs"`
 	Teacher      string  `json:"teacher,omitempty"` // its architecture
+	Views        int     `json:"views,omitempty"`   // of each image that the teacher sees, if these are several
 	Minutes      float64 `json:"minutes"`           // of training, on these machines:
 	Machines     int     `json:"machines"`          // that can help
 	Cores        int     `json:"cores"`             // of each
@@ -357,7 +327,7 @@ type Summary struct {
 
 // Summary is the recipe in short.
 func (r *Recipe) Summary() Summary {
-	s := Summary{Architecture: r.net.architecture, Size: r.net.size, Epochs: r.epochs, Minutes: r.minutes}
+	s := Summary{Architecture: r.rung.architecture, Size: r.rung.size, Epochs: r.epochs, Views: r.rung.views, Minutes: r.minutes + r.cost.views/60}
 	s.Machines, s.Cores, s.Batch, s.Lanes = r.plan.machines, r.request.Threads, r.plan.batch(), r.plan.lanes
 	if r.plan.machines > 1 {
 		s.Speedup, s.Network = math.Round(100*r.gain)/100, math.Round(r.network())

@@ -12,6 +12,30 @@ import (
 
 // This file holds what a job for masks or boxes does differently; docs/masks.md and docs/boxes.md have the reasons.
 
+// forScenes gives a job few views in a step, since each has thousands of cells. With mosaics and frozen norms, fewer still will do.
+//
+// Mosaics and task-aligned targets were tuned with the pyramid. After 300 steps, the aquarium's validation images had an AP50 of 7 with none of the three,
+// 32 with the pyramid and mosaics, and 44 with all (one seed).
+func (w *brief) forScenes() {
+	w.leastEpoch, w.length, w.rate, w.withoutHead = 2000, key{path: "steps", value: 1}, w.usualRate(0.01), []string{"teacher=null"}
+	w.teacherSize, w.writeInput, w.writeViews, w.labelTerms = sceneTeacherSize, (*Recipe).writeDecoder, (*Recipe).writeSceneViews, (*lossWriter).scenes
+	w.writeLength, w.keepInput, w.evaluated = (*Recipe).writeSteps, (*Recipe).keepDecoder, (*Recipe).evaluatedScenes
+
+	detects := w.traits().Detected && w.fineTuned            // from random weights, the plain decoder learns much sooner
+	if w.Budgeted || w.Start != nil && w.Start.Decoder > 0 { // a trained decoder is kept, with its recipe
+		w.pyramid = w.Start.Pyramid
+	} else if detects {
+		w.pyramid = 96
+	}
+	if w.aligns, w.smallest = detects && w.pyramid > 0, alone(2, 8); w.aligns {
+		w.smallest = alone(2, 4)
+	}
+	if w.steady {
+		w.laneSizes, w.largestBatch = []int{2, 4}, 128
+	}
+	w.ladder = w.sceneLadder()
+}
+
 // Frame is what is known of images with masks or boxes.
 type Frame struct {
 	Aspect       float64 // the usual width over height
@@ -41,13 +65,13 @@ func (f Frame) Detail(task string) int {
 }
 
 // scale returns the shorter side of the student's images, and the stride of its decoder.
-func (w Requirements) scale() (resize, decoder int) {
+func (w brief) scale() (resize, decoder int) {
 	if w.Budgeted {
 		return w.Start.Size, BudgetStride
 	}
 	p := w.Pictures
 	resize = rounded(min(p.Frame.Detail(w.Task), max(p.Side, min(2*p.Side, usualCrop))))
-	if f := p.Frame; w.aligns() && f.Small > 0 && room*f.Large > 1 { // fewer pixels are cheaper than larger crops
+	if f := p.Frame; w.aligns && f.Small > 0 && room*f.Large > 1 { // fewer pixels are cheaper than larger crops
 		resize = min(resize, rounded(int(max(usualCrop/(room*f.Large), float64(w.traits().SmallestObject)/f.Small, leastResize))))
 	}
 	shallow := w.Start != nil && 0 < w.Start.Stride && w.Start.Stride < 8 // a decoder only enlarges maps
@@ -60,70 +84,43 @@ func (w Requirements) scale() (resize, decoder int) {
 // rounded is the nearest side that a decoder takes.
 func rounded(pixels int) int { return max(2, (pixels+arch.Multiple/2)/arch.Multiple) * arch.Multiple }
 
-// sceneNetworks has the only student, whose crops hold a large object.
-func sceneNetworks(w Requirements) []network {
+// sceneLadder has the only student, whose crops hold a large object.
+func (w brief) sceneLadder() []rung {
 	resize, _ := w.scale()
 	crop := rounded(min(int(room*w.Pictures.Frame.Large*float64(resize)), largestCrop))
-	n := network{architecture: "resnet10", width: 0.5, size: min(resize, max(usualCrop, crop))}
-	if w.aligns() {
+	n := rung{architecture: "resnet10", width: 0.5, size: min(resize, max(usualCrop, crop))}
+	if w.aligns {
 		n.size = max(n.size, min(crop, rounded(resize*usualCrop/leastResize)))
 	}
 	if s := w.Start; s != nil {
 		n.architecture, n.width = s.Architecture, s.Width
 	}
-	if w.transfers() && !w.Budgeted {
+	if w.fineTuned && !w.Budgeted {
 		n.freeze = 2
 	}
-	return []network{n}
+	return []rung{n}
 }
-
-// smallestScenePlan has few views, since each has thousands of cells.
-// With mosaics and frozen norms, fewer still will do.
-func smallestScenePlan(w Requirements) plan {
-	if w.aligns() {
-		return alone(2, 4)
-	}
-	return alone(2, 8)
-}
-
-func sceneLanes(Requirements) (images []int, batch int) { return []int{2, 4}, 128 }
-
-// pyramid returns the channels of a detector's decoder, or 0 for the plain decoder. A student that starts from a trained decoder keeps that, and its recipe.
-func (w Requirements) pyramid() int {
-	switch {
-	case w.Budgeted, w.Start != nil && w.Start.Decoder > 0:
-		return w.Start.Pyramid
-	case w.traits().Detected && w.transfers(): // from random weights, the plain decoder learns much sooner
-		return 96
-	}
-	return 0
-}
-
-// aligns reports whether the job has mosaics and task-aligned targets, which were tuned with the pyramid. After 300 steps, the aquarium's validation
-// images had an AP50 of 7 with none of the three, 32 with the pyramid and mosaics, and 44 with all (one seed).
-func (w Requirements) aligns() bool { return w.traits().Detected && w.transfers() && w.pyramid() > 0 }
 
 // writeSteps gives the job as many steps of so many seconds as fit into a budget.
-func (r *Recipe) writeSteps(budget, step, _ float64) (enough bool) {
+func (r *Recipe) writeSteps(budget, step, _ float64) {
 	w, batch := r.request, float64(r.plan.batch())
-	steps := int(max(10, min(budget/step, w.mostEpochs()*float64(w.epoch())/batch)))
+	steps := int(max(10, min(budget/step, r.mostEpochs()*float64(w.epoch())/batch)))
 	r.epochs, r.minutes = math.Ceil(float64(steps)*batch/float64(w.Pictures.Train)), float64(steps)*step/60
 	r.file.set("steps", steps, fmt.Sprintf("about %.0f min at %.2g s per step", math.Ceil(r.minutes), step))
 	r.file.set("checkpoint.every", min(max(steps/r.checkpoints(), 50), 1000), "steps between checkpoints; --resume continues from the last one")
-	return true
 }
 
 func (r *Recipe) writeDecoder() {
 	w, f := r.request, &r.file
 	resize, decoder := w.scale()
-	f.set("student.size", r.net.size, "side of the square crops that it is trained on, in pixels")
+	f.set("student.size", r.rung.size, "side of the square crops that it is trained on, in pixels")
 	f.set("student.resize", resize, "images are resized to this shorter side; raise it if small objects are missed")
 	f.set("student.aspect", w.aspect(), "their usual width / height, which exports take")
 	f.set("student.decoder", decoder, "stride of its output map")
-	if channels := w.pyramid(); channels > 0 {
+	if channels := w.pyramid; channels > 0 {
 		f.set("student.pyramid", channels, "channels of its decoder")
 	}
-	if w.aligns() {
+	if w.aligns {
 		f.set("student.aligned", true, "a box's score learns how well the box fits")
 	}
 }
@@ -135,7 +132,7 @@ func (r *Recipe) writeSceneViews(view string) {
 		f.set("views.turn", true, "rotate by right angles, since the images seem to have no top")
 	}
 	f.set("views.paste", 0.5, "probability that a piece of a labelled image is pasted in")
-	if w.aligns() {
+	if w.aligns {
 		f.set("views.mosaic", r.mosaics(), "probability that a view is four pieces, each around an object")
 	}
 	if r.writeFlipAndJitter(view) && w.Pictures.Channels == 3 {

@@ -7,18 +7,37 @@ import (
 
 // This file holds what a job chooses differently for a student without batch norms: a network from ONNX, or the cut teacher.
 
-// folded reports whether the student's batch norms are part of its weights.
-func (w Requirements) folded() bool { return w.Start != nil && w.Start.Architecture == arch.ONNX }
-
-// foldedNetworks keep the size of their input. A cut network must repair all its layers, but another one can save time on its first stages.
-func foldedNetworks(w Requirements) []network {
-	whole := network{architecture: arch.ONNX, width: 1, size: w.Start.Size}
-	if w.Replaces || w.Budgeted || !w.Start.Deep {
-		return []network{whole}
+// fromONNX keeps the size of the network's input. A cut network must repair all its layers, but another one can save time on its first stages.
+func (w *brief) fromONNX() {
+	if w.rate = foldedRate; w.traits().Dense {
+		return
 	}
-	frozen := whole
-	whole.least, frozen.freeze = 12, 3
-	return []network{whole, frozen}
+	whole := rung{architecture: arch.ONNX, width: 1, size: w.Start.Size}
+	if w.ladder = []rung{whole}; w.Start.Deep && !w.Replaces && !w.Budgeted {
+		frozen := whole
+		whole.epochs, frozen.freeze = 12, 3
+		w.ladder = []rung{whole, frozen}
+	}
+}
+
+// fromTeacher is for a student that was cut from its teacher, and is to take its place. Its features go on improving after its accuracy.
+func (w *brief) fromTeacher() {
+	w.smallest, w.rate, w.endsEarly, w.comparesMaps = w.smallestPlan(32), shrunkRate, false, false
+	w.teacherTerms, w.writeOptimizer, w.writeRest = (*lossWriter).sameFeatures, (*Recipe).writeCutOptimizer, (*Recipe).writeReplacing
+	if w.Faces {
+		w.policy, w.writeViews = key{"views.policy", job.PolicyNested, "the student sees the teacher's view, with further changes"}, (*Recipe).writeHardFaces
+	} else {
+		w.teacherSize = nativeTeacherSize
+	}
+	if w.Teacher != nil && w.answers() { // both networks see only the held-out images, and the teacher takes twice as long
+		w.evaluated = func(r *Recipe) int { return 3 * r.request.Pictures.Held }
+	}
+}
+
+func (r *Recipe) writeReplacing() {
+	r.file.set("student.replaces", true, "its features stay in the teacher's space, so that it can take the teacher's place")
+	r.file.set("student.projection", false, "")
+	r.writeNormalisation("teacher", r.request.Teacher, "the same as the student's")
 }
 
 // foldedRate is the learning rate for new labels. It is low, since no norm undoes what a step does to the scale of a layer.
@@ -28,10 +47,10 @@ const foldedRate = 0.0003
 const shrunkRate, chipRate = 0.03, 0.02
 
 // writeCutOptimizer gives each tensor a rate of its own. Folding leaves layers whose scales differ fifty-fold, so no plain rate suits all networks.
-func (r *Recipe) writeCutOptimizer(rate float64) {
+func (r *Recipe) writeCutOptimizer() {
 	f := &r.file
 	f.set("optimizer.name", job.OptimizerMuon, "repairs the cut sooner than AdamW")
-	f.set("optimizer.learning_rate", short(rate*r.rateFactor()), "the peak, between warm-up and decay")
+	f.set("optimizer.learning_rate", short(r.request.rate*r.rateFactor()), "the peak, between warm-up and decay")
 	f.set("optimizer.relative", true, "that rate is relative to the scale of each layer's weights")
 	f.set("optimizer.weight_decay", 0, "the weights are to stay near the pretrained ones")
 	f.set("schedule.warmup", 0.1, "fraction of the steps in which the learning rate rises")
@@ -48,13 +67,18 @@ func (l *lossWriter) sameFeatures() {
 	l2 := l.term(job.TermL2, "hold the large features, whose codes are saturated")
 	l.set(l2+"features", job.FeaturesPooled, "")
 	l.set(l2+"weight", 0.5, "")
+	if l.live && l.Teacher.Outputs > 1 {
+		l.predictions()
+	}
 }
 
 // writeHardFaces gives both networks new backdrops, and degrades a few of the student's views, which must still give the teacher's features of the clean face.
 // In short runs of MobileFaceNet, backdrops raised the cosine with the teacher from 0.859 to 0.868. Degrading cost 0.004 on clean faces, and gained 0.01 to
 // 0.03 on poor ones. Backdrops for the student alone do great harm, because a teacher's features depend on a face's surroundings.
-func (r *Recipe) writeHardFaces() {
+func (r *Recipe) writeHardFaces(view string) {
 	f := &r.file
+	r.writeFacePose(view)
 	f.set("views.teacher.degrade.backdrop", 0.7, "share of the faces that get other surroundings")
 	f.set("views.student.degrade", job.Degrade{Tiny: 0.03, Grey: 0.03, Dark: 0.03, Mask: 0.02}, "shares of poor photographs; more of them cost accuracy on good ones")
+	r.writeFaceLight("views.student.")
 }

@@ -32,12 +32,12 @@ func UpdateLength(first, changed, all int) int {
 }
 
 // continued is the only student of an update.
-func (w Requirements) continued() network {
-	n := network{architecture: w.Start.Architecture, width: w.Start.Width, size: w.Start.Size}
+func (w brief) continued() rung {
+	n := rung{architecture: w.Start.Architecture, width: w.Start.Width, size: w.Start.Size}
 	if s := w.Previous.Job; s != nil {
-		n.freeze = s.Student.Freeze
+		n.freeze, n.trainSize = s.Student.Freeze, s.Student.TrainSize
 	} else {
-		n.freeze = w.method().networks(w)[0].freeze
+		n.freeze = w.ladder[0].freeze
 	}
 	return n
 }
@@ -48,7 +48,7 @@ const asBefore = "as in the old job"
 func (r *Recipe) writeUpdate() {
 	w, p, f := r.request, r.request.Previous, &r.file
 	f.set("student.continues", true, "its classes keep their weights, and the run ends by comparing the two")
-	w.method().keepInput(r)
+	w.keepInput(r)
 	if p.Job == nil {
 		return
 	}
@@ -77,7 +77,10 @@ func (r *Recipe) keepAugmentation(old job.Views) {
 	if old.Policy == job.PolicySame && w.Previous.Job.Teacher != nil && !w.Previous.Job.Looks() {
 		v = old.Teacher
 	}
-	if w.live() {
+	if old.Stored { // the student's crops were parts of the teacher's
+		v.Crop.Scale[0] = min(v.Crop.Scale[0], 0.5)
+	}
+	if w.live {
 		view = "views.teacher."
 	}
 	keep := func(path string, value, neutral any) {

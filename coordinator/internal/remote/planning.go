@@ -24,7 +24,7 @@ var errOlder = errors.New("some of the cluster's coordinators or workers need an
 // Plan lets the workers try a job's teachers, find its faces and time its steps, as far as they are new enough. The client's SubmitPlanned or Release must follow.
 func (c *Client) Plan(ctx context.Context, config *newjob.Config) {
 	c.PrepareFaces(config)
-	config.ForCluster, config.TimeWorkers = true, c.TimeWorkers
+	config.ForCluster, config.TimeWorkers, config.OlderCluster = true, c.TimeWorkers, !c.KnowsViews(ctx)
 	if err := c.checkPlans(ctx); err == nil {
 		config.Extract, config.FindFaces = c.extract, c.findFaces
 	} else if ctx.Err() == nil {
@@ -47,7 +47,7 @@ func (c Client) checkPlans(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	spec, err := extract.Options{Train: info.URL, Teacher: job.Teacher{Model: info.URL}, DefaultSize: 224}.Job(extract.TeachConfig{})
+	spec, err := anyTrial(info)
 	if err != nil {
 		return err
 	}
@@ -55,6 +55,25 @@ func (c Client) checkPlans(ctx context.Context) error {
 		return errOlder
 	}
 	return nil
+}
+
+// KnowsViews reports whether all coordinators and workers know the job keys views.stored and student.train_size.
+func (c Client) KnowsViews(ctx context.Context) bool {
+	info, err := c.currentStorage(ctx)
+	if err != nil || !info.Views {
+		return false
+	}
+	spec, err := anyTrial(info)
+	if err != nil {
+		return false
+	}
+	spec.Student.TrainSize = spec.Student.Size
+	return !c.refuses(ctx, RunName("trial"), spec)
+}
+
+// anyTrial returns a job with teacher.report, for a dry run.
+func anyTrial(info *served.Storage) (*job.Spec, error) {
+	return extract.Options{Train: info.URL, Teacher: job.Teacher{Model: info.URL}, DefaultSize: 224}.Job(extract.TeachConfig{})
 }
 
 // refuses reports whether a coordinator could not read a job. The leader then refuses even a dry run.

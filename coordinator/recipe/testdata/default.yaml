@@ -10,6 +10,7 @@ teacher:
   head:
     fit: true # fit a classifier on its features that labels the images
     information: 1 # also fit it to the unlabelled images, by prior mutual information
+    open: true # but not to those that seem to be of other classes
     labelled: 100 # labelled images that it has time to process
 student:
   architecture: mobilenet_v3_large # small and fast

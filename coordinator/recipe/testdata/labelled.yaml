@@ -14,7 +14,8 @@ teacher:
 student:
   architecture: mobilenet_v3_large # small and fast
   width: 1 # channel multiplier; wider is more accurate but slower
-  size: 224 # input size in pixels; images are resized to it
+  size: 320 # input size in pixels; images are resized to it
+  train_size: 256 # of its views in training, which are crops and so need fewer
   channels: 3 # colour
   init: start # initial weights
   freeze: 3 # number of early stages to freeze, which speeds up training
@@ -42,10 +43,10 @@ loss:
     label_smoothing: 0.2 # allows for wrong labels
     weight: 0.5
 optimizer:
-  name: adamw
-  learning_rate: 0.002 # the peak, between warm-up and decay
+  name: muon # learns fine differences sooner than AdamW
+  learning_rate: 0.06 # the peak, between warm-up and decay
+  relative: true # that rate is relative to the scale of each layer's weights
   weight_decay: 0.05
-  layer_decay: 0.1 # the first trained layer's share of that rate; early layers need less change
 schedule:
   warmup: 0.1 # fraction of the steps in which the learning rate rises
 checkpoint:

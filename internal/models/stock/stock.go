@@ -26,9 +26,11 @@ var (
 	DINOv2 = Model{"facebook/dinov2-small", 88, "Apache-2.0"}
 	SigLIP = Model{"google/siglip-base-patch16-224", 813, "Apache-2.0"} // which also reads
 	OWLViT = Model{"google/owlvit-base-patch32", 613, "Apache-2.0"}     // which finds the objects that words name
+
+	DINOv2Base = Model{"facebook/dinov2-base", 346, "Apache-2.0"}
 )
 
-// TeacherFeatures is the most features that either teacher has.
+// TeacherFeatures is the most features that any teacher has.
 const TeacherFeatures = 768
 
 // The students. Pupil uses the first of Students that is available.
@@ -119,6 +121,6 @@ func Prompt(about string) string {
 
 // Has reports whether a pinned address is that of a default teacher or student.
 func Has(address string) bool {
-	all := append([]Model{DINOv2, SigLIP, OWLViT, MediumStudent, SmallStudent}, Students...)
+	all := append([]Model{DINOv2, DINOv2Base, SigLIP, OWLViT, MediumStudent, SmallStudent}, Students...)
 	return slices.ContainsFunc(all, func(m Model) bool { return m.Is(address) })
 }

@@ -84,7 +84,7 @@ func TestDefaultRecipe(t *testing.T) {
 		}
 		return string(said)
 	}
-	if said := do("init", "few", "job"); !regexp.MustCompile(`(?s)starts from timm/mobilenetv2.*on 100 images.*siglip\S+ reaches \d+%, so it is the teacher`).MatchString(said) {
+	if said := do("init", "few", "job"); !regexp.MustCompile(`(?s)starts from timm/mobilenetv2.*on 100 images.*siglip\S+ reaches \d+%; it is the best teacher`).MatchString(said) {
 		t.Error(said)
 	}
 	ending := regexp.MustCompile(`(?s)SHA-256 of the weights +(\w+).*\nteacher +[89]\d\.\d% right [^\n]* MB [^\n]* ms [^\n]*\nstudent [^\n]*% right [^\n]* ms [^\n]*\n$`)

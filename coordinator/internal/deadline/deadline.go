@@ -1,0 +1,80 @@
+// Package deadline keeps a run within the minutes of coordinator train. It watches the speed of the steps, and says when the job needs another length.
+//
+// The clock never reaches the workers. Each change is written into the job's section retime, so the job that is left repeats to the same student.
+package deadline
+
+import (
+	"math"
+	"time"
+
+	"pupil/coordinator/wire"
+)
+
+// Plan is what the planner knows of a run's time.
+type Plan struct {
+	End    time.Time     // by which the last step should be done
+	Budget time.Duration // of the whole command
+	Most   int           // steps, beyond which more are not known to help
+
+	// The end of the run, in which its length cannot change:
+	Closing      float64 // a share of the steps
+	ClosingSteps int     // and so many more
+	Rounding     float64 // the share of the steps that round to integers, which takes twice as long
+}
+
+const (
+	tolerance = 0.05             // of the budget, by which the run may miss its end
+	window    = 0.06             // of the budget, over which the speed is averaged
+	shortest  = 15 * time.Second // tolerance and window
+	restart   = 5 * time.Second  // that a change takes
+	stopping  = 3                // steps that a run may take before it stops
+)
+
+// Watch follows one run. It is not safe for concurrent use.
+type Watch struct {
+	Plan
+	recent []mark // the steps of the last window
+}
+
+type mark struct {
+	at   time.Time
+	step int
+}
+
+func (p Plan) share(of float64) time.Duration {
+	return max(shortest, time.Duration(of*float64(p.Budget)))
+}
+
+// Observe takes the report of a step, and returns the length that the job should have instead, or 0. It then measures the speed afresh.
+func (w *Watch) Observe(now time.Time, r wire.Report) (steps int) {
+	w.recent = append(w.recent, mark{now, r.Step})
+	for len(w.recent) > 2 && now.Sub(w.recent[1].at) >= w.share(window) {
+		w.recent = w.recent[1:]
+	}
+	first := w.recent[0]
+	if now.Sub(first.at) < w.share(window) || r.Step <= first.step+stopping {
+		return 0
+	}
+	each := now.Sub(first.at).Seconds() / float64(r.Step-first.step)
+	fitting := (float64(r.Step) + (w.End.Sub(now)-restart).Seconds()/each) / (1 + w.Rounding)
+	steps = max(min(int(fitting), max(w.Most, r.Total)), w.least(r.Step+stopping), r.Total/4) // a late student is better than an untrained one
+	if math.Abs(float64(steps-r.Total))*each*(1+w.Rounding) < w.share(tolerance).Seconds() || steps > max(r.Total, int(fitting)) {
+		return 0
+	}
+	if r.Step += stopping; !w.Allows(r, steps) {
+		return 0
+	}
+	w.recent = nil
+	return steps
+}
+
+// least returns the shortest length that leaves the learning rate time to fall after a step.
+func (p Plan) least(step int) int {
+	const decay = 1.15
+	return int(math.Ceil((decay*float64(step) + float64(p.ClosingSteps)) / (1 - p.Closing)))
+}
+
+// Allows reports whether a run that has stopped after the reported step can go on with another length. A run that is cooling down cannot.
+func (p Plan) Allows(r wire.Report, steps int) bool {
+	return r.Health[wire.PlannedSteps] == 0 && float64(r.Step+p.ClosingSteps+1) < (1-p.Closing)*float64(min(steps, r.Total))
+}

@@ -1,0 +1,322 @@
+package newjob
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math"
+	"slices"
+
+	"pupil/coordinator/wire"
+	"pupil/internal/base/plural"
+	"pupil/internal/models/stock"
+)
+
+// This file holds the race that chooses a teacher. The candidates are cross-validated on growing samples of the labelled images, and those that are clearly
+// behind drop out. The untrained student runs too, and stands for having no teacher.
+
+// rival is a default teacher that may take the place of the first one, DINOv2.
+type rival struct {
+	stock.Model
+	cost   float64 // how many times as long it takes for an image
+	passes float64 // over the images, for which there must be time
+	sequel bool    // it is a larger DINOv2, which is tried only where the small one keeps up with the leader
+}
+
+var rivals = []rival{
+	{Model: stock.SigLIP, cost: slower, passes: 1},
+	{Model: stock.DINOv2Base, cost: 4, passes: 2, sequel: true},
+}
+
+const (
+	slower  = 3    // how many times as long SigLIP takes as DINOv2
+	worthIt = 0.02 // the accuracy that a rival must gain, since the steps pay for its time
+
+	// Names added 5 points on waste and 2 on cats. Learning about 340 images instead of 1,200 cost 10.6 points on waste and 1.5 on cats, in single
+	// runs of 150 steps with DINOv2.
+	namesGain = 0.03 // the accuracy that a head gains from meaningful names
+	scarcity  = 2.2  // the accuracy that a student loses against its teacher, times the square root of its images
+)
+
+// forecast estimates a student's accuracy from that of its teacher, if the teacher has some pace and has seen some labelled images already. Only the difference
+// of two forecasts means anything. The forecast is -Inf if the time does not suffice for the labels and a fair number of unlabelled images.
+func forecast(accuracy, pace float64, seen int, s split, left allowance) float64 {
+	labelled := min(s.labelled(), enoughLabelled)
+	more, _ := left.afford(pace, labelled+s.unlabelled-seen)
+	if seen+more < labelled+min(s.unlabelled, leastUnlabelled) {
+		return math.Inf(-1)
+	}
+	return accuracy - scarcity/math.Sqrt(float64(seen+more))
+}
+
+// contender is a network in the race.
+type contender struct {
+	name string
+	teaching
+	trial *wire.Look // the latest
+	out   bool       // it has dropped out
+}
+
+// accuracy is what the contender's head should reach.
+func (c *contender) accuracy() float64 {
+	if c.calibrate {
+		return min(1, max(c.trial.Accuracy, c.trial.Named)+namesGain)
+	}
+	return c.trial.Accuracy
+}
+
+// margin is about two standard errors of the difference between two contenders.
+func (c *contender) margin(other *contender) float64 {
+	variance := func(c *contender) float64 {
+		p := min(max(c.accuracy(), 0), 1)
+		return p * (1 - p) / float64(max(1, c.trial.Tried))
+	}
+	return 2 * math.Sqrt(variance(c)+variance(other))
+}
+
+// lead is how far a teacher is from being weak, in accuracy. Fine-tuning will improve on the untrained student, so a teacher that is not clearly ahead of it
+// would hold the student back.
+func (c *contender) lead(untrained *contender) float64 {
+	const clearly = 0.75 // of the student's errors
+	return clearly*(1-untrained.accuracy()) - (1 - c.accuracy())
+}
+
+// race is one under way.
+type race struct {
+	*selector
+	draft     draft
+	field     []*contender // the teachers, in the order of their entry
+	untrained *contender   // nil: the student is not compared
+	advice    string       // as in Result
+}
+
+// firstSample is the number of labelled images with which a race begins. Cross-validation needs two of each class.
+func firstSample(d draft) int { return max(120, 2*len(d.split.classes)) }
+
+// holdRace tries the draft's teacher, and its rivals unless the user has chosen it. It returns the winner's teaching and last trial.
+func (s *selector) holdRace(ctx context.Context, d draft) (_ teaching, _ *wire.Look, err error) {
+	first := &contender{name: stock.DINOv2.Name}
+	images := firstSample(d)
+	if s.site.speed().uploads || !d.traits().ByClass { // each of a cluster's trials has an overhead, and other scores have no known margin
+		images = trialImages(d)
+	}
+	if first.teaching, first.trial, err = s.tryWithNames(ctx, d, images, trialShare*s.share(d).minutes, 0); err != nil {
+		return first.teaching, nil, err
+	}
+	if s.tooSlow(d, first.pace) {
+		return first.dismissed(), nil, nil
+	}
+	if first.trial.Tried == 0 {
+		return first.teaching, first.trial, nil
+	}
+	r, open := &race{selector: s, draft: d, field: []*contender{first}}, s.Teacher == "" && s.Classes == nil
+	for i := 0; open && err == nil && i < len(rivals); i++ {
+		err = r.enter(ctx, rivals[i])
+	}
+	if err == nil {
+		err = r.enterUntrained(ctx)
+	}
+	for most := min(trialImages(d), d.split.labelled()); err == nil && images < most && r.undecided() && r.affords(min(2*images, most)); {
+		images = min(2*images, most)
+		err = r.round(ctx, images)
+	}
+	if err != nil {
+		return first.teaching, nil, err
+	}
+	winner := r.winner()
+	if open {
+		r.report(winner)
+	}
+	return r.weigh(winner), winner.trial, nil
+}
+
+// images is how many the winner must see.
+func (r *race) images() int {
+	return r.draft.split.unlabelled + min(r.draft.split.labelled(), enoughLabelled)
+}
+
+func (r *race) forecast(c *contender) float64 {
+	return forecast(c.accuracy(), c.pace, c.trial.Seen, r.draft.split, r.left())
+}
+
+// leader is the teacher whose student should be best. A slower one may have to win with only a part of the unlabelled images.
+func (r *race) leader() (best *contender) {
+	for _, c := range r.field {
+		if !c.out && (best == nil || r.forecast(c) > r.forecast(best)+worthIt) {
+			best = c
+		}
+	}
+	return best
+}
+
+// enter tries a rival on the images of the first trial, if it could win in the time that is left.
+func (r *race) enter(ctx context.Context, entrant rival) (err error) {
+	const poor = 0.9
+	d, first, leader := r.draft, r.field[0], r.leader()
+	skip := func(why string, args ...any) error {
+		r.explain(entrant.Name + " is not tried: " + fmt.Sprintf(why, args...))
+		return ctx.Err()
+	}
+	pace, left := r.expect(ctx, entrant)
+	switch {
+	case entrant.sequel && (first.accuracy() < leader.accuracy()-worthIt || leader.accuracy() > poor || first.pace == 0 && !entrant.Cached(ctx)):
+		return nil
+	case leader.accuracy() > 1-worthIt:
+		return skip("it could not do much better")
+	case forecast(1, pace, 0, d.split, left) <= r.forecast(leader)+worthIt, !left.covers(pace, 2*first.trial.Seen), // its trial gets half of the time
+		entrant.passes > 1 && !left.covers(entrant.passes*pace, r.images()):
+		if leader.accuracy() < poor && !entrant.sequel {
+			r.advice = r.adviseMinutes(d, pace, r.images(), "SigLIP, which is often the better teacher, could be tried on all images")
+		}
+		return skip("it would see too few of the images (raise --minutes to try it)")
+	}
+	c := &contender{name: entrant.Name, teaching: d.teacher}
+	if c.model, err = r.models.fetch(ctx, "another teacher to try", entrant.Model); err != nil {
+		return skip("%v", err)
+	}
+	if c.network, err = r.quantize(ctx, d.with(c.teaching)); err != nil {
+		return err
+	}
+	if c.teaching, c.trial, err = r.tryWithNames(ctx, d.with(c.teaching), first.trial.Seen, r.left().minutes/2, first.trial.Accuracy); err != nil {
+		return err
+	} else if c.trial.Seen < first.trial.Seen {
+		return skip("it is too slow for the time budget (raise --minutes to try it)")
+	}
+	r.field = append(r.field, c)
+	r.eliminate()
+	return nil
+}
+
+// expect estimates a rival's pace from the first trial, and the time that will be left once the rival is loaded. Before a download or an upload, it
+// errs on the slow side.
+func (r *race) expect(ctx context.Context, entrant rival) (each float64, left allowance) {
+	const (
+		loading   = 0.25      // minutes to read the weights and try int8
+		usualPace = 0.16 / 60 // minutes that DINOv2 takes for an image on one core; see docs/benchmarks.md
+		timed     = 32        // images that it takes to measure a pace
+	)
+	first := r.field[0].trial
+	each, left = pace(first), r.left()
+	if speed := r.site.speed(); !entrant.Cached(ctx) || speed.uploads {
+		if left.minutes -= loading / speed.speedup; each == 0 || first.Seen-first.Cached < timed {
+			each = max(each, usualPace/float64(speed.cores))
+		}
+	}
+	return entrant.cost * each, left
+}
+
+// enterUntrained tries the student's initial weights, unless they have learned these classes already.
+func (r *race) enterUntrained(ctx context.Context) (err error) {
+	d, start := r.draft, r.draft.student.start
+	if start == nil || !d.requirements().Stored() || d.survey.knowsClasses(start, d.split.classes) {
+		return nil
+	}
+	r.untrained = &contender{teaching: teaching{network: network{model: start}, head: true}}
+	r.untrained.trial, err = r.try(ctx, d.with(r.untrained.teaching), r.field[0].trial.Seen, 0)
+	return err
+}
+
+func (r *race) eliminate() {
+	leader := r.leader()
+	for _, c := range r.field {
+		c.out = c.out || r.forecast(c) < r.forecast(leader)-c.margin(leader)
+	}
+}
+
+func (r *race) remaining() []*contender {
+	return slices.DeleteFunc(slices.Clone(r.field), func(c *contender) bool { return c.out })
+}
+
+// undecided reports whether a larger sample could change the winner, or whether that counts as weak.
+func (r *race) undecided() bool {
+	leader := r.leader()
+	return len(r.remaining()) > 1 && leader.accuracy() <= 1-worthIt || r.untrained != nil && math.Abs(leader.lead(r.untrained)) < leader.margin(r.untrained)/2
+}
+
+// affords reports whether a round on so many images leaves the winner enough time.
+func (r *race) affords(images int) bool {
+	const share = 0.2 // of the time that is left
+	pace := 0.0
+	for _, c := range r.remaining() {
+		pace += c.pace
+	}
+	return r.left().covers(pace/share, images-r.leader().trial.Seen)
+}
+
+func (r *race) round(ctx context.Context, images int) error {
+	for _, c := range append(r.remaining(), r.untrained) {
+		if c == nil {
+			continue
+		}
+		trial, err := r.try(ctx, r.draft.with(c.teaching), images, 0)
+		if err != nil {
+			return err
+		}
+		c.trial = trial
+	}
+	r.eliminate()
+	return nil
+}
+
+// winner ends the race. If most images are unlabelled and there is time for two teachers, the head takes the runner-up's features too.
+func (r *race) winner() *contender {
+	const far = 0.25 // of accuracy; a teacher that is so far behind has nothing to add
+	best, s := r.leader(), r.draft.split
+	others := slices.DeleteFunc(slices.Clone(r.field), func(c *contender) bool { return c == best })
+	if len(others) == 0 {
+		return best
+	}
+	next := slices.MaxFunc(others, func(a, b *contender) int { return cmp.Compare(a.accuracy(), b.accuracy()) })
+	if s.unlabelled >= s.labelled() && next.accuracy() > best.accuracy()-far && r.left().covers(best.pace+next.pace, r.images()-next.trial.Seen) {
+		if next.calibrate { // only the first teacher can read the names
+			best, next = next, best
+		}
+		best.second = next.network
+	} else if next.accuracy() >= best.accuracy()+2*worthIt {
+		r.advice = r.adviseMinutes(r.draft, next.pace, r.images(), next.name+", which did better on your labels, could be the teacher")
+	}
+	return best
+}
+
+func (r *race) report(winner *contender) {
+	for _, c := range r.field {
+		winner.trials = append(winner.trials, Trial{c.name, c.trial.Accuracy, c.trial.Tried, c == winner})
+		text := fmt.Sprintf("cross-validated on %s, %s reaches %s", plural.Count(c.trial.Tried, "image"), c.name, figure(c.trial))
+		if c == winner {
+			text += "; it is the best teacher in the time"
+		} else if c.model == winner.second.model {
+			text += "; it helps to label the images"
+		}
+		r.explain(text)
+	}
+}
+
+// weigh decides by the winner's lead over the untrained student how much of a say it gets.
+func (r *race) weigh(winner *contender) teaching {
+	t, d := winner.teaching, r.draft
+	if t.advice, t.distils = r.advice, true; t.calibrate {
+		r.explain(fmt.Sprintf("the teacher gets %.0f%% of the labels right from the names of the classes alone", 100*winner.trial.Named))
+	}
+	if t.calibrate && d.split.unlabelled == 0 { // the names have no images to label
+		t.names = names{}
+	}
+	if r.untrained == nil {
+		return t
+	}
+	t.weak = winner.lead(r.untrained) < 0
+	t.distils = !t.weak
+	found := fmt.Sprintf("the teacher's features reach %s and the untrained student's %s", figure(winner.trial), figure(r.untrained.trial))
+	switch {
+	case t.weak && r.optional(d) && d.traits().ByClass:
+		r.notice("training on the labels only, which is a better use of the time: on a sample, " + found)
+		return t.dismissed()
+	case t.weak:
+		found += ", so they get a low weight in the loss"
+	}
+	r.explain(found)
+	if d.traits().StudentFeatures && t.second.model == nil && d.split.unlabelled > 0 { // they cost little, and gain a point or two
+		t.second = r.untrained.network
+		r.explain("the features of the teacher and of the untrained student label the images together")
+	}
+	return t
+}

@@ -1,0 +1,69 @@
+package recipe
+
+import (
+	"cmp"
+	"slices"
+)
+
+// rung is a candidate for a job.
+type rung struct {
+	architecture string
+	width        float64
+	views        int     // of each image that the teacher sees and stores; 0: only the plain one, if there is a teacher
+	size         int     // pixels of the student's input
+	trainSize    int     // and of its views in training; 0: the same
+	freeze       int     // stages
+	epochs       float64 // that it should have at least: with fewer, the next rung is better
+}
+
+// trained is the side of the views that the steps compute.
+func (n rung) trained() int { return cmp.Or(n.trainSize, n.size) }
+
+// startingFrom returns a copy of a ladder whose students are all one network.
+func startingFrom(s *Model, ladder ...rung) []rung {
+	ladder = slices.Clone(ladder)
+	for i := range ladder {
+		ladder[i].architecture, ladder[i].width = s.Architecture, s.Width
+	}
+	return ladder
+}
+
+// within shrinks the students of a ladder to at most so many pixels, or with 0 to any number. Of rungs that have become alike, the cheapest stays.
+func within(ladder []rung, most int) (kept []rung) {
+	for _, n := range slices.Backward(ladder) {
+		if most > 0 && n.size > most {
+			n.size, n.trainSize = most, (n.trainSize*most/n.size+15)/16*16
+		}
+		if !slices.ContainsFunc(kept, func(k rung) bool { k.epochs, k.trainSize = n.epochs, n.trainSize; return k == n }) {
+			kept = slices.Insert(kept, 0, n)
+		}
+	}
+	return kept
+}
+
+// Faster moves on to the next cheaper candidate, if there is one.
+func (r *Recipe) Faster() bool {
+	ladder := r.request.ladder
+	next := slices.Index(ladder, r.rung) + 1
+	if next == len(ladder) {
+		return false
+	}
+	r.rung = ladder[next]
+	r.write()
+	return true
+}
+
+// Descend fits the job to the best candidate, from the present one down, whose price is within the time. Its arguments are those of Fit. It estimates
+// the steps of a student with fewer pixels, but stops at another network. retime says that the steps are no longer those that were measured.
+func (r *Recipe) Descend(measured, teacher float64) (estimate float64, retime bool) {
+	const fixed = 3000 // pixels of an image that take as long as the work that does not grow with the pixels
+	timed := r.rung
+	for estimate = measured; !r.Fit(estimate, teacher) && r.Faster(); {
+		n := r.rung
+		if n.architecture != timed.architecture || n.width != timed.width || n.freeze != timed.freeze {
+			return 0, true
+		}
+		estimate = measured * float64(fixed+n.trained()*n.trained()) / float64(fixed+timed.trained()*timed.trained())
+	}
+	return estimate, r.rung.trained() != timed.trained()
+}

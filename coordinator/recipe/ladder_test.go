@@ -1,0 +1,59 @@
+package recipe_test
+
+import (
+	"testing"
+
+	"pupil/coordinator/job"
+	"pupil/coordinator/recipe"
+)
+
+// climbed is the job for 1,200 labelled images, with the speeds of two slow cores and SigLIP.
+func climbed(t *testing.T, minutes float64, change func(*recipe.Requirements)) (*job.Spec, recipe.Summary) {
+	t.Helper()
+	w := examples["labelled"]
+	w.Name, w.Train, w.Minutes, w.Distils, w.TeacherSeconds = "t", "train", minutes, true, 0.18
+	change(&w)
+	r, err := recipe.Choose(w)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r.Descend(0.8, 0)
+	s := jobOf(t, r)
+	if warnings := s.Warnings(); warnings != nil {
+		t.Errorf("%g minutes: %q", minutes, warnings)
+	}
+	return s, r.Summary()
+}
+
+func TestMoreMinutesClimbTheLadder(t *testing.T) {
+	for minutes, want := range map[float64]struct{ views, size int }{0.5: {0, 128}, 3: {0, 224}, 30: {3, 320}, 120: {10, 320}, 280: {16, 320}} {
+		s, summary := climbed(t, minutes, func(*recipe.Requirements) {})
+		if s.Views.Repeat != want.views || s.Student.Size != want.size || summary.Minutes > minutes || summary.Minutes < 0.75*minutes {
+			t.Errorf("%g minutes: %+v", minutes, summary)
+		}
+	}
+}
+
+func TestLimitsOfTheLadder(t *testing.T) {
+	for name, c := range map[string]struct {
+		change      func(*recipe.Requirements)
+		views, size int
+	}{
+		"a teacher without a lead": {func(w *recipe.Requirements) { w.Distils = false }, 0, 320},
+		"a small disk":             {func(w *recipe.Requirements) { w.Cache = 5 * 1200 * 384 * 4 }, 4, 320},
+		"a limit on the student":   {func(w *recipe.Requirements) { w.MaxSize = 192 }, 16, 192},
+		"older workers":            {func(w *recipe.Requirements) { w.Outdated = true }, 0, 224},
+		"integers":                 {func(w *recipe.Requirements) { w.Integer = true }, 0, 224},
+	} {
+		if s, summary := climbed(t, 600, c.change); s.Views.Repeat != c.views || s.Student.Size != c.size || s.Student.TrainSize > c.size {
+			t.Errorf("%s: %+v", name, summary)
+		}
+	}
+}
+
+func TestAWeakTeacherTeachesNoAnswers(t *testing.T) {
+	s, _ := climbed(t, 30, func(w *recipe.Requirements) { w.Distils, w.Weak = false, true })
+	if len(s.Loss) != 2 || s.Loss[0].Features != job.FeaturesPooled || s.Loss[1].Name != job.TermCrossEntropy {
+		t.Errorf("%+v", s.Loss)
+	}
+}

@@ -1,0 +1,40 @@
+package main
+
+import (
+	"fmt"
+	"math"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"pupil/coordinator/local"
+	"pupil/coordinator/newjob"
+)
+
+// goingFurther returns the command that goes on from a finished student whose teacher is well ahead, or else "". flags are the job's choices.
+func goingFurther(s *local.Summary, c newjob.Config, flags []string) string {
+	const ahead, longer = 0.04, 4
+	scores := s.Classifier
+	plain := c.Update == nil && c.Shrink == 0 && !c.Integer && c.Flash == 0 && c.RAM == 0 && c.Start != newjob.None && !strings.Contains(c.Folder, "://")
+	if !plain || s.Student == "" || scores == nil || scores.Teacher == nil || scores.Accuracy == nil || *scores.Teacher < *scores.Accuracy+ahead {
+		return ""
+	}
+	words := []string{
+		"coordinator train", shellWord(c.Pictures), shellWord(filepath.Clean(c.Folder) + "-longer"),
+		"--start-from", shellWord(s.Student), fmt.Sprint("--minutes ", math.Ceil(longer*c.Minutes)),
+	}
+	for _, flag := range [][2]string{{"--labels", c.Labels}, {"--unlabelled", c.Unlabelled}} {
+		if flag[1] != "" {
+			words = append(words, flag[0], shellWord(flag[1]))
+		}
+	}
+	words = append(words, slices.DeleteFunc(slices.Clone(flags), func(flag string) bool {
+		return strings.HasPrefix(flag, "--minutes=") || strings.HasPrefix(flag, "--start-from=") || strings.HasPrefix(flag, "--small=")
+	})...)
+	cluster := " (add --for-cluster to use more machines)"
+	if slices.Contains(flags, "--for-cluster=true") {
+		cluster = ""
+	}
+	return fmt.Sprintf("The teacher is %.0f points ahead. To go on from this student and the teacher's stored features%s:\n  %s\n",
+		100*(*scores.Teacher-*scores.Accuracy), cluster, strings.Join(words, " "))
+}
