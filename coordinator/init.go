@@ -270,7 +270,7 @@ func makeJob(cmd *cobra.Command, c newjob.Config) (made *newjob.Result, err erro
 
 // checkWords splits --classes into names and descriptions, and refuses names that cannot be classes.
 func checkWords(c *newjob.Config, given bool) (err error) {
-	if !given && c.About != "" && (c.Teacher == newjob.None || c.Faces || !tasks.Traits(c.Task).ByClass) {
+	if !given && c.About != "" && (c.Teacher == newjob.None || c.Faces || !tasks.Traits(c.Task).Raced) {
 		return errors.New("--about requires --classes, or folders of classes and a teacher that reads their names")
 	}
 	t, err := tasks.Find(c.Task)

@@ -62,7 +62,7 @@ func findingsCommand(r *newjob.Result, c newjob.Config) string {
 	}
 	if npy.Named(c.Teacher) {
 		command += " --model " + local.Quote(location.Redact(c.Teacher))
-	} else if i := slices.IndexFunc(r.Trials, func(t newjob.Trial) bool { return t.Chosen }); i > 0 && r.Task == "" { // the first is the command's default
+	} else if i := slices.IndexFunc(r.Trials, func(t newjob.Trial) bool { return t.Chosen }); i > 0 && tasks.Traits(r.Task).Raced { // the first is the command's default
 		command += " --model hf://" + r.Trials[i].Teacher
 	}
 	return command + " --html report.html"

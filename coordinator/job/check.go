@@ -259,9 +259,9 @@ func (d *decoder) checkStudent(s Student) {
 func (d *decoder) checkTrainSize(s *Spec) {
 	const key = "student.train_size"
 	switch size := s.Student.TrainSize; {
-	case size == 0 || !d.ok(key):
-	case size < minSize:
-		d.fault(key, "is %d; use %d pixels or more, or 0 for student.size", size, minSize)
+	case size == 0 || !d.ok(key, "student.size"):
+	case size < minSize || size > s.Student.Size:
+		d.fault(key, "is %d; use from %d pixels up to student.size (%d), or remove it", size, minSize, s.Student.Size)
 	case s.Student.Architecture == arch.ONNX || s.Student.Integer > 0 || s.Dataset.Faces || s.Uses(FeaturesMap):
 		d.fault(key, "cannot be combined with the architecture onnx, student.integer, dataset.faces or a loss on the map; remove it")
 	}

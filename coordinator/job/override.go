@@ -45,6 +45,9 @@ func override(root *yaml.Node, text string) []Fault {
 			dropOtherLength(root, key)
 		}
 		dropSHA256(root, key)
+		if key == "student.size" || key == "student.integer" && node.Value != "0" { // the file's views were chosen for another student
+			dropBelow(root, "student.train_size")
+		}
 	}
 	return nil
 }

@@ -10,7 +10,10 @@ import (
 )
 
 // eventReporter tells the user of what happens to a run's workers.
-type eventReporter struct{ reported uint64 }
+type eventReporter struct {
+	reported uint64
+	retimed  bool // the run has changed its length, so new generations are no news
+}
 
 // newEventReporter begins after what has happened already.
 func newEventReporter(s *cluster.State) *eventReporter { return &eventReporter{reported: s.Sequence} }
@@ -35,7 +38,8 @@ func (n *eventReporter) report(events []cluster.Event, to Display) {
 		if e.Worker != "" {
 			line = e.Worker + ": " + line
 		}
-		if slices.ContainsFunc(expected, func(begin string) bool { return strings.HasPrefix(e.Text, begin) }) {
+		restarts := n.retimed && (strings.HasPrefix(e.Text, "generation ") || strings.HasPrefix(e.Text, "has the state of"))
+		if restarts || slices.ContainsFunc(expected, func(begin string) bool { return strings.HasPrefix(e.Text, begin) }) {
 			detail(to, line)
 		} else {
 			to.Notice(line)

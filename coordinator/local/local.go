@@ -256,7 +256,7 @@ func (e *execution) train(ctx context.Context, broker *control.Broker, log *raft
 				if err := e.retime(ctx, s.Step); err != nil {
 					return nil, fmt.Errorf("change the job's length: %w; resume with: %s", err, e.hint())
 				}
-				retiming, resumed = false, log.State().Sequence
+				retiming, news.retimed, resumed = false, true, log.State().Sequence
 			}
 		case <-due:
 			retiming = true

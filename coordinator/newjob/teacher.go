@@ -269,8 +269,8 @@ func (s *selector) quantize(ctx context.Context, d draft) (network, error) {
 
 // adviseMinutes says with how many minutes a teacher of some pace would see so many images, and what that would gain.
 func (s *selector) adviseMinutes(d draft, pace float64, images int, gain string) string {
-	const trials = 0.5                                  // minutes
-	if d.split.unlabelled == 0 && !d.traits().ByClass { // a teacher then adds little
+	const trials = 0.5                                                         // minutes
+	if d.split.unlabelled == 0 && d.survey.supervised() && !d.traits().Raced { // nothing shows that a teacher adds much
 		return ""
 	}
 	share := s.share(d)

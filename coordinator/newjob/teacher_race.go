@@ -97,7 +97,7 @@ func firstSample(d draft) int { return max(120, 2*len(d.split.classes)) }
 func (s *selector) holdRace(ctx context.Context, d draft) (_ teaching, _ *wire.Look, err error) {
 	first := &contender{name: stock.DINOv2.Name}
 	images := firstSample(d)
-	if s.site.speed().uploads || !d.traits().ByClass { // each of a cluster's trials has an overhead, and other scores have no known margin
+	if s.site.speed().uploads || !d.traits().Raced { // each of a cluster's trials has an overhead
 		images = trialImages(d)
 	}
 	if first.teaching, first.trial, err = s.tryWithNames(ctx, d, images, trialShare*s.share(d).minutes, 0); err != nil {
@@ -307,7 +307,7 @@ func (r *race) weigh(winner *contender) teaching {
 	t.distils = !t.weak
 	found := fmt.Sprintf("the teacher's features reach %s and the untrained student's %s", figure(winner.trial), figure(r.untrained.trial))
 	switch {
-	case t.weak && r.optional(d) && d.traits().ByClass:
+	case t.weak && r.optional(d) && d.traits().Raced:
 		r.notice("training on the labels only, which is a better use of the time: on a sample, " + found)
 		return t.dismissed()
 	case t.weak:

@@ -33,9 +33,9 @@ func (w Requirements) slowdown(teacher float64) float64 {
 
 // LargestInput returns the shorter side beyond which more pixels are not worth a chip's memory, and the input's width over its height. Start must be set.
 func (w Requirements) LargestInput() (side int, aspect float64) {
-	switch {
-	case w.traits().Dense:
-		side, _ = newBrief(w).scale()
+	switch b := newBrief(w); {
+	case !b.squashes:
+		side, _ = b.scale()
 		return side, w.aspect()
 	case !w.Start.Deep:
 		return w.Start.Size, 1

@@ -82,10 +82,7 @@ func (l *lossWriter) storedFeatures() {
 	}
 	weight, why := 10.0, ""
 	if l.Weak {
-		weight, why = 2, "low, because they separate your classes little better than the student's own"
-		if !l.traits().ByClass {
-			why = "low, because they predict your labels little better than the student's own"
-		}
+		weight, why = 2, "low, because they predict your labels little better than the student's own"
 	}
 	if n := l.Pictures.Train; n < ample {
 		weight, why = short(weight*float64(n)/ample), "lowered, because the student would learn the features of so few images by heart"

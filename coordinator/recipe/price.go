@@ -8,10 +8,11 @@ import (
 	"pupil/coordinator/job"
 )
 
-// price is the seconds that a run takes for each phase besides its steps.
+// price is the seconds that a run takes for each phase.
 type price struct {
 	views   float64 // for the teacher's augmented views
 	head    float64 // to fit the teacher's head
+	step    float64 // for each step
 	closing float64 // to save and evaluate the student, and to compare it with the teacher
 }
 
@@ -23,7 +24,7 @@ func (r *Recipe) price(measured float64) price {
 	)
 	w, n := r.request, r.rung
 	step := r.step(w.smallest, measured)
-	p := price{head: 60 * w.HeadMinutes(), closing: 60 * w.Reserved}
+	p := price{head: 60 * w.HeadMinutes(), step: r.step(r.plan, measured), closing: 60 * w.Reserved}
 	if images := w.Pictures.Train; n.views > 0 {
 		if w.Refit != "" {
 			images += w.Pictures.Held
@@ -74,7 +75,7 @@ func (r *Recipe) seconds(p price) float64 {
 func (r *Recipe) Deadline(end time.Time) *deadline.Plan {
 	w, p, batch := r.request, r.request.Pictures, r.plan.batch()
 	d := &deadline.Plan{
-		End: end.Add(-time.Duration(r.cost.closing * float64(time.Second))), Budget: time.Duration(w.Minutes * float64(time.Minute)),
+		End: end, Evaluation: r.cost.closing / r.cost.step, Budget: time.Duration(w.Minutes * float64(time.Minute)),
 		Most: int(r.mostEpochs() * float64(w.epoch()/batch)), Closing: w.rounding(), Rounding: w.slowdown(0) - 1,
 	}
 	if w.Refit != "" {

@@ -204,7 +204,7 @@ func (r *Recipe) Fit(measured, teacher float64) (enough bool) {
 	seconds := r.seconds(r.cost)
 	r.allowed = seconds / 60
 	slowdown := r.request.slowdown(teacher)
-	r.request.writeLength(r, seconds, r.step(r.plan, measured)*slowdown, teacher/slowdown)
+	r.request.writeLength(r, seconds, r.cost.step*slowdown, teacher/slowdown)
 	return r.epochs >= r.rung.epochs || teacher/slowdown > dominant
 }
 

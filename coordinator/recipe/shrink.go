@@ -9,7 +9,7 @@ import (
 
 // fromONNX keeps the size of the network's input. A cut network must repair all its layers, but another one can save time on its first stages.
 func (w *brief) fromONNX() {
-	if w.rate = foldedRate; w.traits().Dense {
+	if w.rate = foldedRate; !w.squashes { // scenes have their own sizes
 		return
 	}
 	whole := rung{architecture: arch.ONNX, width: 1, size: w.Start.Size}

@@ -35,7 +35,9 @@ func UpdateLength(first, changed, all int) int {
 func (w brief) continued() rung {
 	n := rung{architecture: w.Start.Architecture, width: w.Start.Width, size: w.Start.Size}
 	if s := w.Previous.Job; s != nil {
-		n.freeze, n.trainSize = s.Student.Freeze, s.Student.TrainSize
+		if n.freeze = s.Student.Freeze; !w.Outdated && !w.comparesMaps {
+			n.trainSize = s.Student.TrainSize
+		}
 	} else {
 		n.freeze = w.ladder[0].freeze
 	}

@@ -70,6 +70,7 @@ type Recipe struct {
 	EndsEarly      bool // the held-out images rank the checkpoints, and end a run that has stopped gaining
 	LeastToHoldOut int  // labelled images, below which none is held out; 0: that depends on whether a teacher can cross-validate them
 
+	Raced           bool // teachers are scored by accuracy, whose margin is known, so a small sample can choose one or show that none is of use
 	SemiSupervised  bool // the teacher's head is also fitted to the unlabelled images, by prior mutual information
 	StudentFeatures bool // the head that labels those images also takes the untrained student's features
 

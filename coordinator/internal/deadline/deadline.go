@@ -12,9 +12,11 @@ import (
 
 // Plan is what the planner knows of a run's time.
 type Plan struct {
-	End    time.Time     // by which the last step should be done
+	End    time.Time     // by which the student should be finished
 	Budget time.Duration // of the whole command
 	Most   int           // steps, beyond which more are not known to help
+
+	Evaluation float64 // steps that take as long as all that follows the last one
 
 	// The end of the run, in which its length cannot change:
 	Closing      float64 // a share of the steps
@@ -56,7 +58,7 @@ func (w *Watch) Observe(now time.Time, r wire.Report) (steps int) {
 		return 0
 	}
 	each := now.Sub(first.at).Seconds() / float64(r.Step-first.step)
-	fitting := (float64(r.Step) + (w.End.Sub(now)-restart).Seconds()/each) / (1 + w.Rounding)
+	fitting := (float64(r.Step) + (w.End.Sub(now)-restart).Seconds()/each - w.Evaluation) / (1 + w.Rounding)
 	steps = max(min(int(fitting), max(w.Most, r.Total)), w.least(r.Step+stopping), r.Total/4) // a late student is better than an untrained one
 	if math.Abs(float64(steps-r.Total))*each*(1+w.Rounding) < w.share(tolerance).Seconds() || steps > max(r.Total, int(fitting)) {
 		return 0

@@ -36,7 +36,7 @@ loss:
   - name: prior_mutual_information # match the teacher's stored features
     start:
       kl: 1 # relative weight of the KL term that comes with it
-    weight: 2 # low, because they separate your classes little better than the student's own
+    weight: 2 # low, because they predict your labels little better than the student's own
   - name: kl # match the teacher's predictions, which include the labels
     features: logits
 optimizer:

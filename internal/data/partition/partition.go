@@ -92,20 +92,22 @@ func Thin(images []dataset.Image, limit int, preferred func(dataset.Image) bool)
 
 // FewLabels reports whether labels are too scarce to hold some out: cross-validation then measures with all of them, and the student learns from all.
 func FewLabels(s *dataset.Source) bool {
-	const most, targets = 900, 150 // a tenth of fewer would measure to no better than ten points
+	const targets = 150
 	if !target.KindOf(s.Task).ByClass {
 		return len(s.Images) <= targets
 	}
-	return len(s.Images) <= min(fewEach*len(s.Classes), most)
+	return len(s.Images) <= min(fewEach*len(s.Classes), mostFew)
 }
 
-// fewEach is the number of labels per class up to which each one counts.
-const fewEach = 20
+const (
+	fewEach = 20  // labels per class, up to which each one counts
+	mostFew = 900 // labels in all; a tenth of fewer would measure to no better than ten points
+)
 
 // Share is the UsualShare of some labelled images, or only a tenth if they are many but each class has few.
 func Share(s *dataset.Source) float64 {
 	usual := UsualShare(len(s.Images))
-	if target.KindOf(s.Task).ByClass && !FewLabels(s) && len(s.Images) <= fewEach*len(s.Classes) {
+	if mostFew < len(s.Images) && len(s.Images) <= fewEach*len(s.Classes) {
 		return min(usual, 0.1)
 	}
 	return usual

@@ -55,3 +55,10 @@ func TestThin(t *testing.T) {
 		t.Errorf("kept %d below the limit", len(all))
 	}
 }
+
+func TestManyLabelsAreMeasuredThoughEachClassHasFew(t *testing.T) {
+	s := &dataset.Source{Classes: make([]string, 49), Images: make([]dataset.Image, 980)}
+	if partition.FewLabels(s) || partition.Share(s) != 0.1 {
+		t.Errorf("few: %t, and a share of %g", partition.FewLabels(s), partition.Share(s))
+	}
+}

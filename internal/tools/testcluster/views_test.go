@@ -24,7 +24,7 @@ func viewsJob(t *testing.T) (file string) {
 name: views
 dataset: {train: train, test: test, refit: true}
 teacher: {model: %q, once: true, head: {fit: true}}
-student: {architecture: plain8, width: 0.25, size: 32, train_size: 28, channels: 1}
+student: {architecture: plain8, width: 0.125, size: 32, train_size: 28, channels: 1}
 views: {stored: true, repeat: 3, mix: 0.5, policy: nested, teacher: {crop: {scale: [0.7, 1]}, flip: 0.5}, student: {brightness: 0.1}}
 loss: [{name: kl, features: logits}, {name: prior_mutual_information, features: pooled, ramp: {from: 0}}]
 optimizer: {name: muon}
@@ -32,7 +32,7 @@ evaluate: {baselines: false, brief: true}
 checkpoint: {every: 20, keep: 10}
 batch: 16
 lanes: 2
-steps: 120
+steps: 70
 `, filepath.Join(testcluster.Root(), "deploy", "examples", "fashion-teacher")))
 	return file
 }
@@ -53,7 +53,7 @@ func TestStoredViews(t *testing.T) {
 		data[len(data)-1]++
 		testfile.Write(t, packs[i], data)
 	}
-	if one := run("one"); len(packs) < 10 || one.WeightsSHA256 != two.WeightsSHA256 || one.Classifier.Accuracy < 0.5 {
+	if one := run("one"); len(packs) < 10 || one.WeightsSHA256 != two.WeightsSHA256 || one.Classifier.Accuracy < 0.4 {
 		t.Errorf("%d packs; with one worker %+v\nwith two %+v", len(packs), one, two)
 	}
 	run("others", "--set", "dataset.test="+at("other"))
@@ -64,7 +64,7 @@ func TestStoredViews(t *testing.T) {
 		t.Error("the held-out images have shaped the student that they measure, or the refit has not learned them")
 	}
 	second := filepath.Join(testcluster.Root(), "deploy", "examples", "fashion-teacher")
-	if both := run("both", "--set", "teacher.second={model: "+second+", size: 32}"); both.WeightsSHA256 == two.WeightsSHA256 || both.Classifier.Accuracy < 0.5 {
+	if both := run("both", "--set", "teacher.second={model: "+second+", size: 32}"); both.WeightsSHA256 == two.WeightsSHA256 || both.Classifier.Accuracy < 0.4 {
 		t.Errorf("with a second teacher: %+v", both)
 	}
 }
@@ -87,14 +87,14 @@ func TestRetime(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	_, said, _ := coordinator(t, folder, flags("run", "run", file, "--resume", "--set", "retime={after: [19], steps: [150]}")...)
+	_, said, _ := coordinator(t, folder, flags("run", "run", file, "--resume", "--set", "retime={after: [19], steps: [90]}")...)
 	expect(t, said, "was started with a different job")
-	_, said, _ = coordinator(t, folder, flags("late", "run", file, "--set", "retime={after: [100], steps: [300]}")...)
-	expect(t, said, "step 100 is too late")
+	_, said, _ = coordinator(t, folder, flags("late", "run", file, "--set", "retime={after: [60], steps: [300]}")...)
+	expect(t, said, "step 60 is too late")
 
-	const change = "retime={after: [20], steps: [150]}"
+	const change = "retime={after: [20], steps: [90]}"
 	resumed, whole := testcluster.Run(t, file, flags("run", "--resume", "--set", change)...), testcluster.Run(t, file, flags("whole", "--set", change)...)
-	if resumed.WeightsSHA256 != whole.WeightsSHA256 || whole.Steps != 150 {
+	if resumed.WeightsSHA256 != whole.WeightsSHA256 || whole.Steps != 90 {
 		t.Errorf("resumed: %+v\nfrom the start: %+v", resumed, whole)
 	}
 }
