@@ -35,6 +35,6 @@ func goingFurther(s *local.Summary, c newjob.Config, flags []string) string {
 	if slices.Contains(flags, "--for-cluster=true") {
 		cluster = ""
 	}
-	return fmt.Sprintf("The teacher is %.0f points ahead. To go on from this student and the teacher's stored features%s:\n  %s\n",
+	return fmt.Sprintf("The teacher is %.0f points ahead. To continue from this student and the teacher's stored features%s:\n  %s\n",
 		100*(*scores.Teacher-*scores.Accuracy), cluster, strings.Join(words, " "))
 }

@@ -45,11 +45,11 @@ func (d *decoder) checkRetime(s *Spec) {
 	default:
 		for i, after := range r.After {
 			if after != math.Trunc(after) || i > 0 && after <= r.After[i-1] {
-				d.fault("retime.after", "is %v; use whole numbers in increasing order", r.After)
+				d.fault("retime.after", "is %v; use integers in increasing order", r.After)
 				return
 			}
 			if steps := r.Steps[i]; steps != math.Trunc(steps) || steps <= after {
-				d.fault("retime.steps", "has %v for the change after step %v; use a whole number above that", steps, after)
+				d.fault("retime.steps", "has %v for the change after step %v; use an integer above that", steps, after)
 				return
 			}
 		}

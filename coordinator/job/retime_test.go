@@ -41,7 +41,7 @@ func TestFaultsOfViewsAndLengths(t *testing.T) {
 	for override, want := range map[string]string{
 		"retime.after=[20]":      "one length for each change",
 		"retime.after=[50, 20]":  "increasing order",
-		"retime.steps=[300, 50]": "a whole number above",
+		"retime.steps=[300, 50]": "an integer above",
 		"student.train_size=400": "up to student.size",
 		"teacher.once=false":     "requires teacher.once",
 		"teacher.model=rows.npy": "cannot see new views",

@@ -92,7 +92,7 @@ func writeRetime(file string, r job.Retime) error {
 		return err
 	}
 	data, _, _ = bytes.Cut(data, []byte(heading))
-	after, _ := json.Marshal(r.After) // whole numbers always marshal, and JSON is YAML
+	after, _ := json.Marshal(r.After) // integers always marshal, and JSON is YAML
 	steps, _ := json.Marshal(r.Steps)
 	return disk.Write(file, 0o644, disk.Bytes(fmt.Appendf(data, "%s  after: %s\n  steps: %s\n", heading, after, steps)))
 }

@@ -70,6 +70,9 @@ func (l *lossWriter) pooled() {
 	case l.Supervised():
 		l.labels(0.1)
 	}
+	if l.Head && len(l.Pictures.Classes) > job.ManyClasses {
+		l.set("collapse.used_classes", 0, "with this many classes, a student predicts only a few of them in its first few hundred steps")
+	}
 }
 
 // storedFeatures is the default's main term; docs/loss.md says what it gains. A weight of 30 and a projection
@@ -101,9 +104,6 @@ func (l *lossWriter) headAndLabels() {
 	case labelled:
 		l.set(path+"weight", 0.5, "")
 		l.set(l.labels(0.2)+"weight", 0.5, "")
-	}
-	if len(l.Pictures.Classes) > job.ManyClasses {
-		l.set("collapse.used_classes", 0, "with this many classes, a student predicts only a few of them in its first few hundred steps")
 	}
 }
 

@@ -355,21 +355,17 @@ func TestManyClassesLeaveTimeToEvaluate(t *testing.T) {
 }
 
 func TestManyClassesAreNoCollapse(t *testing.T) {
-	for _, w := range examples {
-		if !w.Head {
-			continue
-		}
+	for _, name := range []string{"default", "labelled", "weak_teacher", "tags"} {
+		w := examples[name]
 		w.Name, w.Train, w.Pictures.Train, w.Pictures.Classes = "t", "train", 10000, alike(5, 2000)
 		r, err := recipe.Choose(w)
 		if err != nil {
 			t.Fatal(err)
 		}
 		if got := jobOf(t, r).Collapse.UsedClasses; got != 0 {
-			t.Errorf("collapse.used_classes is %g", got)
+			t.Errorf("%s: collapse.used_classes is %g", name, got)
 		}
-		return
 	}
-	t.Fatal("no entry has a head")
 }
 
 func TestMaxSize(t *testing.T) {
