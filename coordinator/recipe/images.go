@@ -11,13 +11,13 @@ import (
 // classifier is the ladder of the default student, for classes. docs/recipe.md has the trials behind it.
 //
 // The first stages of a network for ImageNet suit most images as they are, and their time brings more when it goes into pixels. A crop enlarges what it
-// shows, so the student is best on whole images that are larger than its views. At 320 pixels it takes twice as long as at 224, which is the limit.
+// shows, so the student is best on whole images that are about a quarter larger than its views. At 320 pixels it takes twice as long as at 224, which is the limit.
 var classifier = []rung{
 	{views: 16, size: 320, trainSize: 256, freeze: 3, epochs: 180},
 	{views: 10, size: 320, trainSize: 256, freeze: 3, epochs: 110},
-	{views: 6, size: 320, trainSize: 224, freeze: 3, epochs: 70},
-	{views: 4, size: 320, trainSize: 224, freeze: 3, epochs: 50},
-	{views: 3, size: 320, trainSize: 224, freeze: 3, epochs: 36},
+	{views: 6, size: 320, trainSize: 256, freeze: 3, epochs: 70},
+	{views: 4, size: 288, trainSize: 224, freeze: 3, epochs: 50},
+	{views: 3, size: 288, trainSize: 224, freeze: 3, epochs: 36},
 	{views: 2, size: 288, trainSize: 224, freeze: 3, epochs: 26},
 	{size: 320, trainSize: 256, freeze: 3, epochs: 40},
 	{size: 288, trainSize: 224, freeze: 3, epochs: 18},
