@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"pupil/coordinator/check"
+	"pupil/internal/review"
 	"pupil/internal/task"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testscene"
@@ -55,6 +56,15 @@ func TestUselessLabels(t *testing.T) {
 		}
 		if err := r.Close(); err != nil {
 			t.Error(err)
+		}
+	}
+}
+
+func TestAWeakModelQualifiesItsDoubts(t *testing.T) {
+	for accuracy, weak := range map[float64]bool{0.46: true, 0.91: false} {
+		r := check.Result{Accuracy: &check.Accuracy{Pictures: 980, Alike: accuracy}, Findings: []check.Finding{{Kind: review.Label}}}
+		if text := r.AccuracyText(); strings.Contains(text, "may be right") != weak {
+			t.Error(text)
 		}
 	}
 }

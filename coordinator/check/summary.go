@@ -93,6 +93,8 @@ func (r *Result) AccuracyText() string {
 		return text
 	case a == nil:
 		return ""
+	case a.Alike < review.Trusted && len(r.Of(review.Label)) > 0:
+		return fmt.Sprintf("A linear probe on these features reaches only %.0f%% accuracy, so many of the doubted labels may be right; try another --model.", 100*a.Alike)
 	case r.InSeries:
 		return fmt.Sprintf("The images come in series: a linear probe on these features reaches about %.0f%% on images like these, and %.0f%% on new scenes.",
 			100*a.Alike, 100*a.Scenes)

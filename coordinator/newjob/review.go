@@ -15,13 +15,12 @@ import (
 // review checks the images as `coordinator check` does, with the features that the teacher has computed anyway. If the teacher has seen all images, the series
 // that its features show join the survey's groups. Otherwise another split would leave the run more features to extract.
 func (p planner) review(ctx context.Context, d draft) (*check.Result, error) {
-	const trusted = 0.7 // the cross-validated accuracy from which a teacher may doubt labels
 	s, t := d.survey, d.teacher
 	found, err := s.check(ctx, t.features)
 	if err != nil {
 		return nil, err
 	}
-	if a := found.Accuracy; a != nil && (t.weak || a.Alike < trusted) {
+	if a := found.Accuracy; a != nil && (t.weak || a.Alike < review.Trusted) {
 		if n := len(found.Of(review.Label)); n > 0 {
 			p.explain(fmt.Sprintf("the teacher doubts %s, but is too weak on these images to judge them", plural.Count(n, "label")))
 		}

@@ -48,7 +48,7 @@ type kind struct {
 	writeLength    func(r *Recipe, seconds, step, teacher float64) // given the seconds for all steps and for one, and the teacher's share
 	writeRest      func(*Recipe)                                   // keys that no other kind has
 	keepInput      func(*Recipe)                                   // of the student that an update continues
-	evaluated      func(*Recipe) int                               // about how many inputs pass through the student outside the steps
+	evaluated      func(*Recipe) (between, after int)              // about how many inputs pass through the student between the steps, and after the last
 }
 
 // brief is some requirements, with the kind of job that meets them.

@@ -19,6 +19,15 @@ type rung struct {
 // trained is the side of the views that the steps compute.
 func (n rung) trained() int { return cmp.Or(n.trainSize, n.size) }
 
+// work is the time that a step takes for an image, in pixels. Some of it does not grow with the views, above all Muon's part on the classifier's ladder.
+func (n rung) work() float64 {
+	fixed := 3000
+	if n.trainSize > 0 {
+		fixed = 20000
+	}
+	return float64(fixed + n.trained()*n.trained())
+}
+
 // startingFrom returns a copy of a ladder whose students are all one network.
 func startingFrom(s *Model, ladder ...rung) []rung {
 	ladder = slices.Clone(ladder)
@@ -56,14 +65,13 @@ func (r *Recipe) Faster() bool {
 // Descend fits the job to the best candidate, from the present one down, whose price is within the time. Its arguments are those of Fit. It estimates
 // the steps of a student with fewer pixels, but stops at another network. retime says that the steps are no longer those that were measured.
 func (r *Recipe) Descend(measured, teacher float64) (estimate float64, retime bool) {
-	const fixed = 3000 // pixels of an image that take as long as the work that does not grow with the pixels
 	timed := r.rung
 	for estimate = measured; !r.Fit(estimate, teacher) && r.Faster(); {
 		n := r.rung
 		if n.architecture != timed.architecture || n.width != timed.width || n.freeze != timed.freeze {
 			return 0, true
 		}
-		estimate = measured * float64(fixed+n.trained()*n.trained()) / float64(fixed+timed.trained()*timed.trained())
+		estimate = measured * n.work() / timed.work()
 	}
 	return estimate, r.rung.trained() != timed.trained()
 }

@@ -57,3 +57,16 @@ func TestAWeakTeacherTeachesNoAnswers(t *testing.T) {
 		t.Errorf("%+v", s.Loss)
 	}
 }
+
+// Views of 176 pixels have under half the area of those of 256, but their steps take well over half the time.
+func TestALowerRungKeepsTheFixedWork(t *testing.T) {
+	w := examples["labelled"]
+	w.Minutes = 3.5
+	r, err := recipe.Choose(w)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if step, _ := r.Descend(0.8, 0); r.Summary().Size != 224 || step < 0.45 || step > 0.55 {
+		t.Errorf("%.2f seconds for %+v", step, r.Summary())
+	}
+}

@@ -76,7 +76,7 @@ func (l *lossWriter) pooled() {
 }
 
 // storedFeatures is the default's main term; docs/loss.md says what it gains. A weight of 30 and a projection
-// fitted beforehand add nothing, and a fixed prior collapses. The projection must start at zero: a random one ruins MobileNetV3-Small.
+// fitted beforehand add nothing. The projection must start at zero: a random one ruins MobileNetV3-Small.
 func (l *lossWriter) storedFeatures() {
 	path := l.term(job.TermPriorMutualInformation, "match the teacher's stored features")
 	l.set(path+"start.kl", 1, "relative weight of the KL term that comes with it")

@@ -14,6 +14,8 @@ type price struct {
 	head    float64 // to fit the teacher's head
 	step    float64 // for each step
 	closing float64 // to save and evaluate the student, and to compare it with the teacher
+
+	validation float64 // the part of closing that is spent between the steps
 }
 
 // price returns that of the present rung, if a step of the probe takes so many seconds.
@@ -31,7 +33,9 @@ func (r *Recipe) price(measured float64) price {
 		}
 		p.views = float64((n.views-1)*images) * cmp.Or(w.TeacherSeconds, r.guessTeacher(step))
 	}
-	step *= float64(n.size*n.size) / float64(n.trained()*n.trained())
+	if n.trainSize > 0 {
+		step *= float64(n.size*n.size) / n.work()
+	}
 	if w.Left == nil { // seconds leaves a share of the time for a usual evaluation
 		p.closing += 60 * r.evaluationMinutes(step)
 		return p
@@ -39,7 +43,10 @@ func (r *Recipe) price(measured float64) price {
 	if w.rounding() > 0 {
 		step *= w.slowInteger
 	}
-	if p.closing += fixed + forward*step*float64(w.evaluated(r))/float64(w.smallest.batch()); w.baselines() {
+	each := forward * step / float64(w.smallest.batch())
+	between, after := w.evaluated(r)
+	p.validation = each * float64(between)
+	if p.closing += fixed + each*float64(between+after); w.baselines() {
 		p.closing += fixed
 	}
 	return p
@@ -75,7 +82,7 @@ func (r *Recipe) seconds(p price) float64 {
 func (r *Recipe) Deadline(end time.Time) *deadline.Plan {
 	w, p, batch := r.request, r.request.Pictures, r.plan.batch()
 	d := &deadline.Plan{
-		End: end, Evaluation: r.cost.closing / r.cost.step, Budget: time.Duration(w.Minutes * float64(time.Minute)),
+		End: end, Evaluation: (r.cost.closing - r.cost.validation) / r.cost.step, Budget: time.Duration(w.Minutes * float64(time.Minute)),
 		Most: int(r.mostEpochs() * float64(w.epoch()/batch)), Closing: w.rounding(), Rounding: w.slowdown(0) - 1,
 	}
 	if w.Refit != "" {
@@ -92,14 +99,14 @@ func (w Requirements) hurried() bool { return w.Left != nil && w.Minutes < 5 }
 func (w Requirements) baselines() bool { return !w.hurried() || w.Teacher != nil }
 
 // evaluatedScenes counts each whole image as the crops that it holds. A dense student has no baselines, and sees its training images only for a calibration.
-func (r *Recipe) evaluatedScenes() int {
+func (r *Recipe) evaluatedScenes() (between, after int) {
 	const calibrating = 200
 	p := r.request.Pictures
 	scale, aspect := float64(get[int](&r.file, "student.resize"))/float64(r.rung.size), cmp.Or(p.Frame.Aspect, 1)
-	return int(scale * scale * max(aspect, 1/aspect) * float64(p.Held+p.Spare+p.Validation+min(p.Train, calibrating)))
+	return 0, int(scale * scale * max(aspect, 1/aspect) * float64(p.Held+p.Spare+p.Validation+min(p.Train, calibrating)))
 }
 
-func (r *Recipe) evaluatedPooled() int {
+func (r *Recipe) evaluatedPooled() (between, after int) {
 	w, p := r.request, r.request.Pictures
 	plan := job.Evaluate{Quick: true, Bank: w.bank()}.Plan(len(p.Classes))
 	bank, sample := min(p.Train, plan.Student.Training), min(p.Held, plan.Untrained.Test)
@@ -113,5 +120,5 @@ func (r *Recipe) evaluatedPooled() int {
 	if w.Refit != "" { // the finished student gets a novelty detector of its own
 		images += bank + sample
 	}
-	return images + r.checkpoints()*min(w.validating(), plan.Untrained.Test)
+	return r.checkpoints() * min(w.validating(), plan.Untrained.Test), images
 }

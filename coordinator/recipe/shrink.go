@@ -30,7 +30,7 @@ func (w *brief) fromTeacher() {
 		w.teacherSize = nativeTeacherSize
 	}
 	if w.Teacher != nil && w.answers() { // both networks see only the held-out images, and the teacher takes twice as long
-		w.evaluated = func(r *Recipe) int { return 3 * r.request.Pictures.Held }
+		w.evaluated = func(r *Recipe) (_, after int) { return 0, 3 * r.request.Pictures.Held }
 	}
 }
 

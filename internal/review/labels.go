@@ -9,6 +9,9 @@ import (
 	"pupil/internal/kernel/vector"
 )
 
+// Trusted is the cross-validated accuracy below which features are too weak to judge labels.
+const Trusted = 0.7
+
 const (
 	topClasses = 8    // classes kept for each image besides its label
 	fewest     = 4    // images that a class needs before its labels are judged

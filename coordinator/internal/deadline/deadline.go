@@ -26,6 +26,7 @@ type Plan struct {
 
 const (
 	tolerance = 0.05             // of the budget, by which the run may miss its end
+	noise     = 0.2              // by which the speed of one window may differ from that of the steps to come
 	window    = 0.06             // of the budget, over which the speed is averaged
 	shortest  = 15 * time.Second // tolerance and window
 	restart   = 5 * time.Second  // that a change takes
@@ -60,7 +61,8 @@ func (w *Watch) Observe(now time.Time, r wire.Report) (steps int) {
 	each := now.Sub(first.at).Seconds() / float64(r.Step-first.step)
 	fitting := (float64(r.Step) + (w.End.Sub(now)-restart).Seconds()/each - w.Evaluation) / (1 + w.Rounding)
 	steps = max(min(int(fitting), max(w.Most, r.Total)), w.least(r.Step+stopping), r.Total/4) // a late student is better than an untrained one
-	if math.Abs(float64(steps-r.Total))*each*(1+w.Rounding) < w.share(tolerance).Seconds() || steps > max(r.Total, int(fitting)) {
+	open := max(0, (1-w.Closing)*float64(min(steps, r.Total))-float64(r.Step))                // steps after which the length can still change
+	if (math.Abs(float64(steps-r.Total))-noise*open)*each*(1+w.Rounding) < w.share(tolerance).Seconds() || steps > max(r.Total, int(fitting)) {
 		return 0
 	}
 	if r.Step += stopping; !w.Allows(r, steps) {

@@ -1,6 +1,7 @@
 package deadline_test
 
 import (
+	"math"
 	"testing"
 	"time"
 
@@ -40,6 +41,8 @@ func TestRunsEndOnTime(t *testing.T) {
 	}{
 		"as planned":               {busy(0, 0), 0},
 		"timed on a busy machine":  {func(float64) float64 { return 0.4 }, 1},
+		"unsteady":                 {func(minute float64) float64 { return 1 + 0.15*math.Sin(minute) }, 0},
+		"a little slow":            {func(float64) float64 { return 1.15 }, 1},
 		"busy throughout":          {busy(0, 99), 1},
 		"busy for a while":         {busy(5, 10), 4},
 		"busy in the second half":  {busy(15, 99), 2},
