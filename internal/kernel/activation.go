@@ -13,7 +13,7 @@ const (
 	HardSwish                     // v * ReLU6(v+3) / 6; derivative 0 for v < -3, v/3 + 1/2 for v <= 3, else 1
 	HardSigmoid                   // ReLU6(v+3) / 6; derivative 1/6 for -3 < v < 3
 
-	// Only a Norm from [Norm.Bias] applies these.
+	// Only a Norm applies these, and Leaky only one from [Norm.Bias].
 	Leaky // v for v > 0, else v times its channel's slope
 	SiLU  // v sigmoid(v)
 	activations
@@ -37,6 +37,12 @@ func (a Activation) biased() bool { return a >= Leaky }
 func (a Activation) check(function string) {
 	if a.biased() {
 		panic("kernel: " + function + ": unknown " + a.String())
+	}
+}
+
+func (a Activation) checkAfterNorm(function string) {
+	if a != SiLU {
+		a.check(function)
 	}
 }
 

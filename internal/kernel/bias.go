@@ -32,16 +32,18 @@ func (s *NormGradient) FinishBias(dBias, dSlopes []float32) {
 	s.x, s.applied = s.dz, true
 }
 
-// biasedGeneric computes z = x + bias for a strip's channels, and the factors of which act(z) = z * gain and act'(z) = slope.
+// biasedGeneric computes the activation's input z for a strip's channels, and the factors of which act(z) = z * gain and act'(z) = slope.
 func biasedGeneric(s *strip, act Activation, x []float32) (z, gain, slope [stripWidth]float32) {
-	for i, v := range x {
-		z[i], gain[i] = v-s.mean[i], s.shift[i]
-		if z[i] > 0 {
-			gain[i] = 1
-		}
-	}
 	if act == Leaky {
+		for i, v := range x {
+			if z[i], gain[i] = v-s.mean[i], s.shift[i]; z[i] > 0 {
+				gain[i] = 1
+			}
+		}
 		return z, gain, gain
+	}
+	for i, v := range x {
+		z[i] = float32((v-s.mean[i])*s.scale[i]) + s.shift[i]
 	}
 	Sigmoid(z[:], gain[:])
 	for i, g := range gain {
@@ -61,11 +63,14 @@ func biasApplyGeneric(s []strip, act Activation, x, y []float32) {
 	}
 }
 
-// biasBackwardGeneric computes dz = dy * act'(z) for a strip's channels, and returns dy * min(z, 0), which is the gradient of Leaky's slopes.
+// biasBackwardGeneric computes dz = dy * act'(z) for a strip's channels, and returns dz * (x - mean). For Leaky it returns dy * min(z, 0) instead, which
+// is the gradient of the slopes.
 func biasBackwardGeneric(s *strip, act Activation, x, dy, dz []float32) (products [stripWidth]float32) {
 	z, _, slope := biasedGeneric(s, act, x)
-	for i := range x {
-		dz[i], products[i] = float32(dy[i]*slope[i]), float32(dy[i]*min(z[i], 0))
+	for i, v := range x {
+		if dz[i], products[i] = float32(dy[i]*slope[i]), float32(dy[i]*min(z[i], 0)); act != Leaky {
+			products[i] = float32(dz[i] * (v - s.mean[i]))
+		}
 	}
 	return products
 }

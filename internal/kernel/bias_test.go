@@ -28,7 +28,11 @@ func newBiased(act kernel.Activation, x, dy, bias, slopes []float32) *biased {
 		}
 		b.y, b.dx = append(b.y, z*gain), append(b.dx, d*slope)
 		b.dBias[i%c] += d * slope
-		b.dSlopes[i%c] += d * min(z, 0)
+		if act == kernel.SiLU { // which has no slopes, so the same sums are the gradient of a norm's scale
+			b.dSlopes[i%c] += d * slope * z
+		} else {
+			b.dSlopes[i%c] += d * min(z, 0)
+		}
 	}
 	return b
 }

@@ -81361,43 +81361,47 @@ act6_channels:
 	MOVD cols+0(FP), R10
 	MOVD R1, R9
 act6_sixteen_pixel:
-	FLDPQ 0(R8), (F4, F5)
-	WORD $0x4ea0d484 // fsub v4.4s, v4.4s, v0.4s
-	WORD $0x4ea1d4a5 // fsub v5.4s, v5.4s, v1.4s
+	FLDPQ 32(R2), (F4, F5)
+	FLDPQ 64(R2), (F6, F7)
+	FLDPQ 0(R8), (F8, F9)
+	WORD $0x4ea0d508 // fsub v8.4s, v8.4s, v0.4s
+	WORD $0x4ea1d529 // fsub v9.4s, v9.4s, v1.4s
+	WORD $0x4e28cc86 // fmla v6.4s, v4.4s, v8.4s
+	WORD $0x4e29cca7 // fmla v7.4s, v5.4s, v9.4s
 	MOVD $constant7<>(SB), R19
-	FMOVS 0(R19), F6
-	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
-	WORD $0x6e26dc87 // fmul v7.4s, v4.4s, v6.4s
-	WORD $0x6e26dca6 // fmul v6.4s, v5.4s, v6.4s
+	FMOVS 0(R19), F4
+	WORD $0x4e040484 // dup v4.4s, v4.s[0]
+	WORD $0x6e24dcc5 // fmul v5.4s, v6.4s, v4.4s
+	WORD $0x6e24dce4 // fmul v4.4s, v7.4s, v4.4s
 	MOVD $constant8<>(SB), R20
 	FMOVS 0(R20), F8
 	WORD $0x4e040508 // dup v8.4s, v8.s[0]
-	WORD $0x6ea7e509 // fcmgt v9.4s, v8.4s, v7.4s
+	WORD $0x6ea5e509 // fcmgt v9.4s, v8.4s, v5.4s
 	VMOV V8.B16, V10.B16
-	WORD $0x6ee91cea // bif v10.16b, v7.16b, v9.16b
-	WORD $0x6ea6e507 // fcmgt v7.4s, v8.4s, v6.4s
-	WORD $0x6ee71cc8 // bif v8.16b, v6.16b, v7.16b
+	WORD $0x6ee91caa // bif v10.16b, v5.16b, v9.16b
+	WORD $0x6ea4e505 // fcmgt v5.4s, v8.4s, v4.4s
+	WORD $0x6ee51c88 // bif v8.16b, v4.16b, v5.16b
 	MOVD $constant9<>(SB), R21
-	FMOVS 0(R21), F6
-	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
-	WORD $0x6ea6e547 // fcmgt v7.4s, v10.4s, v6.4s
-	VMOV V6.B16, V9.B16
-	WORD $0x6ee71d49 // bif v9.16b, v10.16b, v7.16b
-	WORD $0x6ea6e507 // fcmgt v7.4s, v8.4s, v6.4s
-	WORD $0x6ee71d06 // bif v6.16b, v8.16b, v7.16b
+	FMOVS 0(R21), F4
+	WORD $0x4e040484 // dup v4.4s, v4.s[0]
+	WORD $0x6ea4e545 // fcmgt v5.4s, v10.4s, v4.4s
+	VMOV V4.B16, V9.B16
+	WORD $0x6ee51d49 // bif v9.16b, v10.16b, v5.16b
+	WORD $0x6ea4e505 // fcmgt v5.4s, v8.4s, v4.4s
+	WORD $0x6ee51d04 // bif v4.16b, v8.16b, v5.16b
 	MOVD $constant10<>(SB), R22
-	FMOVS 0(R22), F7
-	WORD $0x4e0404e7 // dup v7.4s, v7.s[0]
-	WORD $0x4e27d528 // fadd v8.4s, v9.4s, v7.4s
-	WORD $0x4e27d4c7 // fadd v7.4s, v6.4s, v7.4s
+	FMOVS 0(R22), F5
+	WORD $0x4e0404a5 // dup v5.4s, v5.s[0]
+	WORD $0x4e25d528 // fadd v8.4s, v9.4s, v5.4s
+	WORD $0x4e25d485 // fadd v5.4s, v4.4s, v5.4s
 	FMOVS 0(R22), F10
 	WORD $0x4e04054a // dup v10.4s, v10.s[0]
 	WORD $0x4eaad50b // fsub v11.4s, v8.4s, v10.4s
-	WORD $0x4eaad4ea // fsub v10.4s, v7.4s, v10.4s
+	WORD $0x4eaad4aa // fsub v10.4s, v5.4s, v10.4s
 	WORD $0x4eabd529 // fsub v9.4s, v9.4s, v11.4s
-	WORD $0x4eaad4c6 // fsub v6.4s, v6.4s, v10.4s
+	WORD $0x4eaad484 // fsub v4.4s, v4.4s, v10.4s
 	WORD $0x4f375508 // shl v8.4s, v8.4s, #23
-	WORD $0x4f3754e7 // shl v7.4s, v7.4s, #23
+	WORD $0x4f3754a5 // shl v5.4s, v5.4s, #23
 	MOVD $constant11<>(SB), R23
 	FMOVS 0(R23), F10
 	WORD $0x4e04054a // dup v10.4s, v10.s[0]
@@ -81407,80 +81411,84 @@ act6_sixteen_pixel:
 	WORD $0x4e04058c // dup v12.4s, v12.s[0]
 	VMOV V12.B16, V13.B16
 	WORD $0x4e2acd2d // fmla v13.4s, v9.4s, v10.4s
-	WORD $0x4e2bcccc // fmla v12.4s, v6.4s, v11.4s
+	WORD $0x4e2bcc8c // fmla v12.4s, v4.4s, v11.4s
 	MOVD $constant13<>(SB), R25
 	FMOVS 0(R25), F10
 	WORD $0x4e04054a // dup v10.4s, v10.s[0]
 	VMOV V10.B16, V11.B16
 	WORD $0x4e2dcd2b // fmla v11.4s, v9.4s, v13.4s
-	WORD $0x4e2cccca // fmla v10.4s, v6.4s, v12.4s
+	WORD $0x4e2ccc8a // fmla v10.4s, v4.4s, v12.4s
 	MOVD $constant14<>(SB), R26
 	FMOVS 0(R26), F12
 	WORD $0x4e04058c // dup v12.4s, v12.s[0]
 	VMOV V12.B16, V13.B16
 	WORD $0x4e2bcd2d // fmla v13.4s, v9.4s, v11.4s
-	WORD $0x4e2acccc // fmla v12.4s, v6.4s, v10.4s
+	WORD $0x4e2acc8c // fmla v12.4s, v4.4s, v10.4s
 	MOVD $constant15<>(SB), R19
 	FMOVS 0(R19), F10
 	WORD $0x4e04054a // dup v10.4s, v10.s[0]
 	VMOV V10.B16, V11.B16
 	WORD $0x4e2dcd2b // fmla v11.4s, v9.4s, v13.4s
-	WORD $0x4e2cccca // fmla v10.4s, v6.4s, v12.4s
+	WORD $0x4e2ccc8a // fmla v10.4s, v4.4s, v12.4s
 	MOVD $constant16<>(SB), R20
 	FMOVS 0(R20), F12
 	WORD $0x4e04058c // dup v12.4s, v12.s[0]
 	VMOV V12.B16, V13.B16
 	WORD $0x4e2bcd2d // fmla v13.4s, v9.4s, v11.4s
-	WORD $0x4e2acccc // fmla v12.4s, v6.4s, v10.4s
-	FMOVS 0(R20), F6
-	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
-	VMOV V6.B16, V9.B16
+	WORD $0x4e2acc8c // fmla v12.4s, v4.4s, v10.4s
+	FMOVS 0(R20), F4
+	WORD $0x4e040484 // dup v4.4s, v4.s[0]
+	VMOV V4.B16, V9.B16
 	WORD $0x4e28cda9 // fmla v9.4s, v13.4s, v8.4s
-	WORD $0x4e27cd86 // fmla v6.4s, v12.4s, v7.4s
-	FMOVS 0(R20), F7
-	WORD $0x4e0404e7 // dup v7.4s, v7.s[0]
-	WORD $0x6e29fce8 // fdiv v8.4s, v7.4s, v9.4s
-	WORD $0x6e26fce6 // fdiv v6.4s, v7.4s, v6.4s
-	WORD $0x6e24dd04 // fmul v4.4s, v8.4s, v4.4s
-	WORD $0x6e25dcc5 // fmul v5.4s, v6.4s, v5.4s
-	FSTPQ (F4, F5), 0(R9)
-	FLDPQ 32(R8), (F4, F5)
-	WORD $0x4ea2d484 // fsub v4.4s, v4.4s, v2.4s
-	WORD $0x4ea3d4a5 // fsub v5.4s, v5.4s, v3.4s
+	WORD $0x4e25cd84 // fmla v4.4s, v12.4s, v5.4s
+	FMOVS 0(R20), F5
+	WORD $0x4e0404a5 // dup v5.4s, v5.s[0]
+	WORD $0x6e29fca8 // fdiv v8.4s, v5.4s, v9.4s
+	WORD $0x6e24fca4 // fdiv v4.4s, v5.4s, v4.4s
+	WORD $0x6e26dd05 // fmul v5.4s, v8.4s, v6.4s
+	WORD $0x6e27dc84 // fmul v4.4s, v4.4s, v7.4s
+	FSTPQ (F5, F4), 0(R9)
+	FLDPQ 320(R2), (F4, F5)
+	FLDPQ 352(R2), (F6, F7)
+	FLDPQ 32(R8), (F8, F9)
+	WORD $0x4ea2d508 // fsub v8.4s, v8.4s, v2.4s
+	WORD $0x4ea3d529 // fsub v9.4s, v9.4s, v3.4s
+	WORD $0x4e28cc86 // fmla v6.4s, v4.4s, v8.4s
+	WORD $0x4e29cca7 // fmla v7.4s, v5.4s, v9.4s
 	MOVD $constant7<>(SB), R21
-	FMOVS 0(R21), F6
-	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
-	WORD $0x6e26dc87 // fmul v7.4s, v4.4s, v6.4s
-	WORD $0x6e26dca6 // fmul v6.4s, v5.4s, v6.4s
+	FMOVS 0(R21), F4
+	WORD $0x4e040484 // dup v4.4s, v4.s[0]
+	WORD $0x6e24dcc5 // fmul v5.4s, v6.4s, v4.4s
+	WORD $0x6e24dce4 // fmul v4.4s, v7.4s, v4.4s
 	MOVD $constant8<>(SB), R22
 	FMOVS 0(R22), F8
 	WORD $0x4e040508 // dup v8.4s, v8.s[0]
-	WORD $0x6ea7e509 // fcmgt v9.4s, v8.4s, v7.4s
+	WORD $0x6ea5e509 // fcmgt v9.4s, v8.4s, v5.4s
 	VMOV V8.B16, V10.B16
-	WORD $0x6ee91cea // bif v10.16b, v7.16b, v9.16b
-	WORD $0x6ea6e507 // fcmgt v7.4s, v8.4s, v6.4s
-	WORD $0x6ee71cc8 // bif v8.16b, v6.16b, v7.16b
+	WORD $0x6ee91caa // bif v10.16b, v5.16b, v9.16b
+	WORD $0x6ea4e505 // fcmgt v5.4s, v8.4s, v4.4s
+	WORD $0x6ee51c88 // bif v8.16b, v4.16b, v5.16b
 	MOVD $constant9<>(SB), R23
-	FMOVS 0(R23), F6
-	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
-	WORD $0x6ea6e547 // fcmgt v7.4s, v10.4s, v6.4s
-	VMOV V6.B16, V9.B16
-	WORD $0x6ee71d49 // bif v9.16b, v10.16b, v7.16b
-	WORD $0x6ea6e507 // fcmgt v7.4s, v8.4s, v6.4s
-	WORD $0x6ee71d06 // bif v6.16b, v8.16b, v7.16b
+	FMOVS 0(R23), F4
+	WORD $0x4e040484 // dup v4.4s, v4.s[0]
+	WORD $0x6ea4e545 // fcmgt v5.4s, v10.4s, v4.4s
+	VMOV V4.B16, V9.B16
+	WORD $0x6ee51d49 // bif v9.16b, v10.16b, v5.16b
+	WORD $0x6ea4e505 // fcmgt v5.4s, v8.4s, v4.4s
+	WORD $0x6ee51d04 // bif v4.16b, v8.16b, v5.16b
 	MOVD $constant10<>(SB), R24
-	FMOVS 0(R24), F7
-	WORD $0x4e0404e7 // dup v7.4s, v7.s[0]
-	WORD $0x4e27d528 // fadd v8.4s, v9.4s, v7.4s
-	WORD $0x4e27d4c7 // fadd v7.4s, v6.4s, v7.4s
+	FMOVS 0(R24), F5
+	WORD $0x4e0404a5 // dup v5.4s, v5.s[0]
+	WORD $0x4e25d528 // fadd v8.4s, v9.4s, v5.4s
+	WORD $0x4e25d485 // fadd v5.4s, v4.4s, v5.4s
 	FMOVS 0(R24), F10
 	WORD $0x4e04054a // dup v10.4s, v10.s[0]
 	WORD $0x4eaad50b // fsub v11.4s, v8.4s, v10.4s
-	WORD $0x4eaad4ea // fsub v10.4s, v7.4s, v10.4s
+	WORD $0x4eaad4aa // fsub v10.4s, v5.4s, v10.4s
 	WORD $0x4eabd529 // fsub v9.4s, v9.4s, v11.4s
-	WORD $0x4eaad4c6 // fsub v6.4s, v6.4s, v10.4s
+	WORD $0x4eaad484 // fsub v4.4s, v4.4s, v10.4s
 	WORD $0x4f375508 // shl v8.4s, v8.4s, #23
-	WORD $0x4f3754e7 // shl v7.4s, v7.4s, #23
+	WORD $0x4f3754a5 // shl v5.4s, v5.4s, #23
 	MOVD $constant11<>(SB), R25
 	FMOVS 0(R25), F10
 	WORD $0x4e04054a // dup v10.4s, v10.s[0]
@@ -81490,44 +81498,44 @@ act6_sixteen_pixel:
 	WORD $0x4e04058c // dup v12.4s, v12.s[0]
 	VMOV V12.B16, V13.B16
 	WORD $0x4e2acd2d // fmla v13.4s, v9.4s, v10.4s
-	WORD $0x4e2bcccc // fmla v12.4s, v6.4s, v11.4s
+	WORD $0x4e2bcc8c // fmla v12.4s, v4.4s, v11.4s
 	MOVD $constant13<>(SB), R19
 	FMOVS 0(R19), F10
 	WORD $0x4e04054a // dup v10.4s, v10.s[0]
 	VMOV V10.B16, V11.B16
 	WORD $0x4e2dcd2b // fmla v11.4s, v9.4s, v13.4s
-	WORD $0x4e2cccca // fmla v10.4s, v6.4s, v12.4s
+	WORD $0x4e2ccc8a // fmla v10.4s, v4.4s, v12.4s
 	MOVD $constant14<>(SB), R20
 	FMOVS 0(R20), F12
 	WORD $0x4e04058c // dup v12.4s, v12.s[0]
 	VMOV V12.B16, V13.B16
 	WORD $0x4e2bcd2d // fmla v13.4s, v9.4s, v11.4s
-	WORD $0x4e2acccc // fmla v12.4s, v6.4s, v10.4s
+	WORD $0x4e2acc8c // fmla v12.4s, v4.4s, v10.4s
 	MOVD $constant15<>(SB), R21
 	FMOVS 0(R21), F10
 	WORD $0x4e04054a // dup v10.4s, v10.s[0]
 	VMOV V10.B16, V11.B16
 	WORD $0x4e2dcd2b // fmla v11.4s, v9.4s, v13.4s
-	WORD $0x4e2cccca // fmla v10.4s, v6.4s, v12.4s
+	WORD $0x4e2ccc8a // fmla v10.4s, v4.4s, v12.4s
 	MOVD $constant16<>(SB), R22
 	FMOVS 0(R22), F12
 	WORD $0x4e04058c // dup v12.4s, v12.s[0]
 	VMOV V12.B16, V13.B16
 	WORD $0x4e2bcd2d // fmla v13.4s, v9.4s, v11.4s
-	WORD $0x4e2acccc // fmla v12.4s, v6.4s, v10.4s
-	FMOVS 0(R22), F6
-	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
-	VMOV V6.B16, V9.B16
+	WORD $0x4e2acc8c // fmla v12.4s, v4.4s, v10.4s
+	FMOVS 0(R22), F4
+	WORD $0x4e040484 // dup v4.4s, v4.s[0]
+	VMOV V4.B16, V9.B16
 	WORD $0x4e28cda9 // fmla v9.4s, v13.4s, v8.4s
-	WORD $0x4e27cd86 // fmla v6.4s, v12.4s, v7.4s
-	FMOVS 0(R22), F7
-	WORD $0x4e0404e7 // dup v7.4s, v7.s[0]
-	WORD $0x6e29fce8 // fdiv v8.4s, v7.4s, v9.4s
-	WORD $0x6e26fce6 // fdiv v6.4s, v7.4s, v6.4s
-	WORD $0x6e24dd04 // fmul v4.4s, v8.4s, v4.4s
-	WORD $0x6e25dcc5 // fmul v5.4s, v6.4s, v5.4s
+	WORD $0x4e25cd84 // fmla v4.4s, v12.4s, v5.4s
+	FMOVS 0(R22), F5
+	WORD $0x4e0404a5 // dup v5.4s, v5.s[0]
+	WORD $0x6e29fca8 // fdiv v8.4s, v5.4s, v9.4s
+	WORD $0x6e24fca4 // fdiv v4.4s, v5.4s, v4.4s
+	WORD $0x6e26dd05 // fmul v5.4s, v8.4s, v6.4s
+	WORD $0x6e27dc84 // fmul v4.4s, v4.4s, v7.4s
 	ADD R6<<0, R9, R23
-	FSTPQ (F4, F5), 0(R23)
+	FSTPQ (F5, F4), 0(R23)
 	ADD R3, R8
 	ADD $32, R9
 	SUBS $1, R10
@@ -81546,43 +81554,47 @@ act6_last:
 	MOVD cols+0(FP), R9
 	MOVD R1, R8
 act6_eight_pixel:
-	FLDPQ 0(R7), (F2, F3)
-	WORD $0x4ea0d442 // fsub v2.4s, v2.4s, v0.4s
-	WORD $0x4ea1d463 // fsub v3.4s, v3.4s, v1.4s
+	FLDPQ 32(R2), (F2, F3)
+	FLDPQ 64(R2), (F4, F5)
+	FLDPQ 0(R7), (F6, F7)
+	WORD $0x4ea0d4c6 // fsub v6.4s, v6.4s, v0.4s
+	WORD $0x4ea1d4e7 // fsub v7.4s, v7.4s, v1.4s
+	WORD $0x4e26cc44 // fmla v4.4s, v2.4s, v6.4s
+	WORD $0x4e27cc65 // fmla v5.4s, v3.4s, v7.4s
 	MOVD $constant7<>(SB), R19
-	FMOVS 0(R19), F4
-	WORD $0x4e040484 // dup v4.4s, v4.s[0]
-	WORD $0x6e24dc45 // fmul v5.4s, v2.4s, v4.4s
-	WORD $0x6e24dc64 // fmul v4.4s, v3.4s, v4.4s
+	FMOVS 0(R19), F2
+	WORD $0x4e040442 // dup v2.4s, v2.s[0]
+	WORD $0x6e22dc83 // fmul v3.4s, v4.4s, v2.4s
+	WORD $0x6e22dca2 // fmul v2.4s, v5.4s, v2.4s
 	MOVD $constant8<>(SB), R20
 	FMOVS 0(R20), F6
 	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
-	WORD $0x6ea5e4c7 // fcmgt v7.4s, v6.4s, v5.4s
+	WORD $0x6ea3e4c7 // fcmgt v7.4s, v6.4s, v3.4s
 	VMOV V6.B16, V8.B16
-	WORD $0x6ee71ca8 // bif v8.16b, v5.16b, v7.16b
-	WORD $0x6ea4e4c5 // fcmgt v5.4s, v6.4s, v4.4s
-	WORD $0x6ee51c86 // bif v6.16b, v4.16b, v5.16b
+	WORD $0x6ee71c68 // bif v8.16b, v3.16b, v7.16b
+	WORD $0x6ea2e4c3 // fcmgt v3.4s, v6.4s, v2.4s
+	WORD $0x6ee31c46 // bif v6.16b, v2.16b, v3.16b
 	MOVD $constant9<>(SB), R21
-	FMOVS 0(R21), F4
-	WORD $0x4e040484 // dup v4.4s, v4.s[0]
-	WORD $0x6ea4e505 // fcmgt v5.4s, v8.4s, v4.4s
-	VMOV V4.B16, V7.B16
-	WORD $0x6ee51d07 // bif v7.16b, v8.16b, v5.16b
-	WORD $0x6ea4e4c5 // fcmgt v5.4s, v6.4s, v4.4s
-	WORD $0x6ee51cc4 // bif v4.16b, v6.16b, v5.16b
+	FMOVS 0(R21), F2
+	WORD $0x4e040442 // dup v2.4s, v2.s[0]
+	WORD $0x6ea2e503 // fcmgt v3.4s, v8.4s, v2.4s
+	VMOV V2.B16, V7.B16
+	WORD $0x6ee31d07 // bif v7.16b, v8.16b, v3.16b
+	WORD $0x6ea2e4c3 // fcmgt v3.4s, v6.4s, v2.4s
+	WORD $0x6ee31cc2 // bif v2.16b, v6.16b, v3.16b
 	MOVD $constant10<>(SB), R22
-	FMOVS 0(R22), F5
-	WORD $0x4e0404a5 // dup v5.4s, v5.s[0]
-	WORD $0x4e25d4e6 // fadd v6.4s, v7.4s, v5.4s
-	WORD $0x4e25d485 // fadd v5.4s, v4.4s, v5.4s
+	FMOVS 0(R22), F3
+	WORD $0x4e040463 // dup v3.4s, v3.s[0]
+	WORD $0x4e23d4e6 // fadd v6.4s, v7.4s, v3.4s
+	WORD $0x4e23d443 // fadd v3.4s, v2.4s, v3.4s
 	FMOVS 0(R22), F8
 	WORD $0x4e040508 // dup v8.4s, v8.s[0]
 	WORD $0x4ea8d4c9 // fsub v9.4s, v6.4s, v8.4s
-	WORD $0x4ea8d4a8 // fsub v8.4s, v5.4s, v8.4s
+	WORD $0x4ea8d468 // fsub v8.4s, v3.4s, v8.4s
 	WORD $0x4ea9d4e7 // fsub v7.4s, v7.4s, v9.4s
-	WORD $0x4ea8d484 // fsub v4.4s, v4.4s, v8.4s
+	WORD $0x4ea8d442 // fsub v2.4s, v2.4s, v8.4s
 	WORD $0x4f3754c6 // shl v6.4s, v6.4s, #23
-	WORD $0x4f3754a5 // shl v5.4s, v5.4s, #23
+	WORD $0x4f375463 // shl v3.4s, v3.4s, #23
 	MOVD $constant11<>(SB), R23
 	FMOVS 0(R23), F8
 	WORD $0x4e040508 // dup v8.4s, v8.s[0]
@@ -81592,43 +81604,43 @@ act6_eight_pixel:
 	WORD $0x4e04054a // dup v10.4s, v10.s[0]
 	VMOV V10.B16, V11.B16
 	WORD $0x4e28cceb // fmla v11.4s, v7.4s, v8.4s
-	WORD $0x4e29cc8a // fmla v10.4s, v4.4s, v9.4s
+	WORD $0x4e29cc4a // fmla v10.4s, v2.4s, v9.4s
 	MOVD $constant13<>(SB), R25
 	FMOVS 0(R25), F8
 	WORD $0x4e040508 // dup v8.4s, v8.s[0]
 	VMOV V8.B16, V9.B16
 	WORD $0x4e2bcce9 // fmla v9.4s, v7.4s, v11.4s
-	WORD $0x4e2acc88 // fmla v8.4s, v4.4s, v10.4s
+	WORD $0x4e2acc48 // fmla v8.4s, v2.4s, v10.4s
 	MOVD $constant14<>(SB), R26
 	FMOVS 0(R26), F10
 	WORD $0x4e04054a // dup v10.4s, v10.s[0]
 	VMOV V10.B16, V11.B16
 	WORD $0x4e29cceb // fmla v11.4s, v7.4s, v9.4s
-	WORD $0x4e28cc8a // fmla v10.4s, v4.4s, v8.4s
+	WORD $0x4e28cc4a // fmla v10.4s, v2.4s, v8.4s
 	MOVD $constant15<>(SB), R19
 	FMOVS 0(R19), F8
 	WORD $0x4e040508 // dup v8.4s, v8.s[0]
 	VMOV V8.B16, V9.B16
 	WORD $0x4e2bcce9 // fmla v9.4s, v7.4s, v11.4s
-	WORD $0x4e2acc88 // fmla v8.4s, v4.4s, v10.4s
+	WORD $0x4e2acc48 // fmla v8.4s, v2.4s, v10.4s
 	MOVD $constant16<>(SB), R20
 	FMOVS 0(R20), F10
 	WORD $0x4e04054a // dup v10.4s, v10.s[0]
 	VMOV V10.B16, V11.B16
 	WORD $0x4e29cceb // fmla v11.4s, v7.4s, v9.4s
-	WORD $0x4e28cc8a // fmla v10.4s, v4.4s, v8.4s
-	FMOVS 0(R20), F4
-	WORD $0x4e040484 // dup v4.4s, v4.s[0]
-	VMOV V4.B16, V7.B16
+	WORD $0x4e28cc4a // fmla v10.4s, v2.4s, v8.4s
+	FMOVS 0(R20), F2
+	WORD $0x4e040442 // dup v2.4s, v2.s[0]
+	VMOV V2.B16, V7.B16
 	WORD $0x4e26cd67 // fmla v7.4s, v11.4s, v6.4s
-	WORD $0x4e25cd44 // fmla v4.4s, v10.4s, v5.4s
-	FMOVS 0(R20), F5
-	WORD $0x4e0404a5 // dup v5.4s, v5.s[0]
-	WORD $0x6e27fca6 // fdiv v6.4s, v5.4s, v7.4s
-	WORD $0x6e24fca4 // fdiv v4.4s, v5.4s, v4.4s
-	WORD $0x6e22dcc2 // fmul v2.4s, v6.4s, v2.4s
-	WORD $0x6e23dc83 // fmul v3.4s, v4.4s, v3.4s
-	FSTPQ (F2, F3), 0(R8)
+	WORD $0x4e23cd42 // fmla v2.4s, v10.4s, v3.4s
+	FMOVS 0(R20), F3
+	WORD $0x4e040463 // dup v3.4s, v3.s[0]
+	WORD $0x6e27fc66 // fdiv v6.4s, v3.4s, v7.4s
+	WORD $0x6e22fc62 // fdiv v2.4s, v3.4s, v2.4s
+	WORD $0x6e24dcc3 // fmul v3.4s, v6.4s, v4.4s
+	WORD $0x6e25dc42 // fmul v2.4s, v2.4s, v5.4s
+	FSTPQ (F3, F2), 0(R8)
 	ADD R3, R7
 	ADD $32, R8
 	SUBS $1, R9
@@ -92775,43 +92787,47 @@ act6_pixel:
 	PRFM (R16), PLDL2KEEP
 	MOVD $128(R2), R16
 	PRFM (R16), PLDL2KEEP
-	FLDPQ 0(R0), (F6, F7)
-	WORD $0x4ea0d4c6 // fsub v6.4s, v6.4s, v0.4s
-	WORD $0x4ea1d4e7 // fsub v7.4s, v7.4s, v1.4s
+	FLDPQ 32(R6), (F6, F7)
+	FLDPQ 64(R6), (F8, F9)
+	FLDPQ 0(R0), (F10, F11)
+	WORD $0x4ea0d54a // fsub v10.4s, v10.4s, v0.4s
+	WORD $0x4ea1d56b // fsub v11.4s, v11.4s, v1.4s
+	WORD $0x4e2accc8 // fmla v8.4s, v6.4s, v10.4s
+	WORD $0x4e2bcce9 // fmla v9.4s, v7.4s, v11.4s
 	MOVD $constant7<>(SB), R19
-	FMOVS 0(R19), F8
-	WORD $0x4e040508 // dup v8.4s, v8.s[0]
-	WORD $0x6e28dcc9 // fmul v9.4s, v6.4s, v8.4s
-	WORD $0x6e28dce8 // fmul v8.4s, v7.4s, v8.4s
+	FMOVS 0(R19), F6
+	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
+	WORD $0x6e26dd07 // fmul v7.4s, v8.4s, v6.4s
+	WORD $0x6e26dd26 // fmul v6.4s, v9.4s, v6.4s
 	MOVD $constant8<>(SB), R20
 	FMOVS 0(R20), F10
 	WORD $0x4e04054a // dup v10.4s, v10.s[0]
-	WORD $0x6ea9e54b // fcmgt v11.4s, v10.4s, v9.4s
+	WORD $0x6ea7e54b // fcmgt v11.4s, v10.4s, v7.4s
 	VMOV V10.B16, V12.B16
-	WORD $0x6eeb1d2c // bif v12.16b, v9.16b, v11.16b
-	WORD $0x6ea8e549 // fcmgt v9.4s, v10.4s, v8.4s
-	WORD $0x6ee91d0a // bif v10.16b, v8.16b, v9.16b
+	WORD $0x6eeb1cec // bif v12.16b, v7.16b, v11.16b
+	WORD $0x6ea6e547 // fcmgt v7.4s, v10.4s, v6.4s
+	WORD $0x6ee71cca // bif v10.16b, v6.16b, v7.16b
 	MOVD $constant9<>(SB), R21
-	FMOVS 0(R21), F8
-	WORD $0x4e040508 // dup v8.4s, v8.s[0]
-	WORD $0x6ea8e589 // fcmgt v9.4s, v12.4s, v8.4s
-	VMOV V8.B16, V11.B16
-	WORD $0x6ee91d8b // bif v11.16b, v12.16b, v9.16b
-	WORD $0x6ea8e549 // fcmgt v9.4s, v10.4s, v8.4s
-	WORD $0x6ee91d48 // bif v8.16b, v10.16b, v9.16b
+	FMOVS 0(R21), F6
+	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
+	WORD $0x6ea6e587 // fcmgt v7.4s, v12.4s, v6.4s
+	VMOV V6.B16, V11.B16
+	WORD $0x6ee71d8b // bif v11.16b, v12.16b, v7.16b
+	WORD $0x6ea6e547 // fcmgt v7.4s, v10.4s, v6.4s
+	WORD $0x6ee71d46 // bif v6.16b, v10.16b, v7.16b
 	MOVD $constant10<>(SB), R22
-	FMOVS 0(R22), F9
-	WORD $0x4e040529 // dup v9.4s, v9.s[0]
-	WORD $0x4e29d56a // fadd v10.4s, v11.4s, v9.4s
-	WORD $0x4e29d509 // fadd v9.4s, v8.4s, v9.4s
+	FMOVS 0(R22), F7
+	WORD $0x4e0404e7 // dup v7.4s, v7.s[0]
+	WORD $0x4e27d56a // fadd v10.4s, v11.4s, v7.4s
+	WORD $0x4e27d4c7 // fadd v7.4s, v6.4s, v7.4s
 	FMOVS 0(R22), F12
 	WORD $0x4e04058c // dup v12.4s, v12.s[0]
 	WORD $0x4eacd54d // fsub v13.4s, v10.4s, v12.4s
-	WORD $0x4eacd52c // fsub v12.4s, v9.4s, v12.4s
+	WORD $0x4eacd4ec // fsub v12.4s, v7.4s, v12.4s
 	WORD $0x4eadd56b // fsub v11.4s, v11.4s, v13.4s
-	WORD $0x4eacd508 // fsub v8.4s, v8.4s, v12.4s
+	WORD $0x4eacd4c6 // fsub v6.4s, v6.4s, v12.4s
 	WORD $0x4f37554a // shl v10.4s, v10.4s, #23
-	WORD $0x4f375529 // shl v9.4s, v9.4s, #23
+	WORD $0x4f3754e7 // shl v7.4s, v7.4s, #23
 	MOVD $constant11<>(SB), R23
 	FMOVS 0(R23), F12
 	WORD $0x4e04058c // dup v12.4s, v12.s[0]
@@ -92821,45 +92837,45 @@ act6_pixel:
 	WORD $0x4e0405ce // dup v14.4s, v14.s[0]
 	VMOV V14.B16, V15.B16
 	WORD $0x4e2ccd6f // fmla v15.4s, v11.4s, v12.4s
-	WORD $0x4e2dcd0e // fmla v14.4s, v8.4s, v13.4s
+	WORD $0x4e2dccce // fmla v14.4s, v6.4s, v13.4s
 	MOVD $constant13<>(SB), R25
 	FMOVS 0(R25), F12
 	WORD $0x4e04058c // dup v12.4s, v12.s[0]
 	VMOV V12.B16, V13.B16
 	WORD $0x4e2fcd6d // fmla v13.4s, v11.4s, v15.4s
-	WORD $0x4e2ecd0c // fmla v12.4s, v8.4s, v14.4s
+	WORD $0x4e2ecccc // fmla v12.4s, v6.4s, v14.4s
 	MOVD $constant14<>(SB), R26
 	FMOVS 0(R26), F14
 	WORD $0x4e0405ce // dup v14.4s, v14.s[0]
 	VMOV V14.B16, V15.B16
 	WORD $0x4e2dcd6f // fmla v15.4s, v11.4s, v13.4s
-	WORD $0x4e2ccd0e // fmla v14.4s, v8.4s, v12.4s
+	WORD $0x4e2cccce // fmla v14.4s, v6.4s, v12.4s
 	MOVD $constant15<>(SB), R19
 	FMOVS 0(R19), F12
 	WORD $0x4e04058c // dup v12.4s, v12.s[0]
 	VMOV V12.B16, V13.B16
 	WORD $0x4e2fcd6d // fmla v13.4s, v11.4s, v15.4s
-	WORD $0x4e2ecd0c // fmla v12.4s, v8.4s, v14.4s
+	WORD $0x4e2ecccc // fmla v12.4s, v6.4s, v14.4s
 	MOVD $constant16<>(SB), R20
 	FMOVS 0(R20), F14
 	WORD $0x4e0405ce // dup v14.4s, v14.s[0]
 	VMOV V14.B16, V15.B16
 	WORD $0x4e2dcd6f // fmla v15.4s, v11.4s, v13.4s
-	WORD $0x4e2ccd0e // fmla v14.4s, v8.4s, v12.4s
-	FMOVS 0(R20), F8
-	WORD $0x4e040508 // dup v8.4s, v8.s[0]
-	VMOV V8.B16, V11.B16
+	WORD $0x4e2cccce // fmla v14.4s, v6.4s, v12.4s
+	FMOVS 0(R20), F6
+	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
+	VMOV V6.B16, V11.B16
 	WORD $0x4e2acdeb // fmla v11.4s, v15.4s, v10.4s
-	WORD $0x4e29cdc8 // fmla v8.4s, v14.4s, v9.4s
-	FMOVS 0(R20), F9
-	WORD $0x4e040529 // dup v9.4s, v9.s[0]
-	WORD $0x6e2bfd2a // fdiv v10.4s, v9.4s, v11.4s
-	WORD $0x6e28fd28 // fdiv v8.4s, v9.4s, v8.4s
-	WORD $0x6e26dd46 // fmul v6.4s, v10.4s, v6.4s
-	WORD $0x6e27dd07 // fmul v7.4s, v8.4s, v7.4s
-	FSTPQ (F6, F7), 0(R2)
-	WORD $0x4e26d484 // fadd v4.4s, v4.4s, v6.4s
-	WORD $0x4e27d4a5 // fadd v5.4s, v5.4s, v7.4s
+	WORD $0x4e27cdc6 // fmla v6.4s, v14.4s, v7.4s
+	FMOVS 0(R20), F7
+	WORD $0x4e0404e7 // dup v7.4s, v7.s[0]
+	WORD $0x6e2bfcea // fdiv v10.4s, v7.4s, v11.4s
+	WORD $0x6e26fce6 // fdiv v6.4s, v7.4s, v6.4s
+	WORD $0x6e28dd47 // fmul v7.4s, v10.4s, v8.4s
+	WORD $0x6e29dcc6 // fmul v6.4s, v6.4s, v9.4s
+	FSTPQ (F7, F6), 0(R2)
+	WORD $0x4e27d484 // fadd v4.4s, v4.4s, v7.4s
+	WORD $0x4e26d4a5 // fadd v5.4s, v5.4s, v6.4s
 	ADD R1, R0
 	ADD R3, R2
 	SUBS $1, R8
@@ -93401,43 +93417,47 @@ act6_pixel:
 	PRFM (R16), PLDL2KEEP
 	MOVD $128(R2), R16
 	PRFM (R16), PLDL2KEEP
-	FLDPQ 0(R0), (F6, F7)
-	WORD $0x4ea0d4c6 // fsub v6.4s, v6.4s, v0.4s
-	WORD $0x4ea1d4e7 // fsub v7.4s, v7.4s, v1.4s
+	FLDPQ 32(R6), (F6, F7)
+	FLDPQ 64(R6), (F8, F9)
+	FLDPQ 0(R0), (F10, F11)
+	WORD $0x4ea0d54a // fsub v10.4s, v10.4s, v0.4s
+	WORD $0x4ea1d56b // fsub v11.4s, v11.4s, v1.4s
+	WORD $0x4e2accc8 // fmla v8.4s, v6.4s, v10.4s
+	WORD $0x4e2bcce9 // fmla v9.4s, v7.4s, v11.4s
 	MOVD $constant7<>(SB), R19
-	FMOVS 0(R19), F8
-	WORD $0x4e040508 // dup v8.4s, v8.s[0]
-	WORD $0x6e28dcc9 // fmul v9.4s, v6.4s, v8.4s
-	WORD $0x6e28dce8 // fmul v8.4s, v7.4s, v8.4s
+	FMOVS 0(R19), F6
+	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
+	WORD $0x6e26dd07 // fmul v7.4s, v8.4s, v6.4s
+	WORD $0x6e26dd26 // fmul v6.4s, v9.4s, v6.4s
 	MOVD $constant8<>(SB), R20
 	FMOVS 0(R20), F10
 	WORD $0x4e04054a // dup v10.4s, v10.s[0]
-	WORD $0x6ea9e54b // fcmgt v11.4s, v10.4s, v9.4s
+	WORD $0x6ea7e54b // fcmgt v11.4s, v10.4s, v7.4s
 	VMOV V10.B16, V12.B16
-	WORD $0x6eeb1d2c // bif v12.16b, v9.16b, v11.16b
-	WORD $0x6ea8e549 // fcmgt v9.4s, v10.4s, v8.4s
-	WORD $0x6ee91d0a // bif v10.16b, v8.16b, v9.16b
+	WORD $0x6eeb1cec // bif v12.16b, v7.16b, v11.16b
+	WORD $0x6ea6e547 // fcmgt v7.4s, v10.4s, v6.4s
+	WORD $0x6ee71cca // bif v10.16b, v6.16b, v7.16b
 	MOVD $constant9<>(SB), R21
-	FMOVS 0(R21), F8
-	WORD $0x4e040508 // dup v8.4s, v8.s[0]
-	WORD $0x6ea8e589 // fcmgt v9.4s, v12.4s, v8.4s
-	VMOV V8.B16, V11.B16
-	WORD $0x6ee91d8b // bif v11.16b, v12.16b, v9.16b
-	WORD $0x6ea8e549 // fcmgt v9.4s, v10.4s, v8.4s
-	WORD $0x6ee91d48 // bif v8.16b, v10.16b, v9.16b
+	FMOVS 0(R21), F6
+	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
+	WORD $0x6ea6e587 // fcmgt v7.4s, v12.4s, v6.4s
+	VMOV V6.B16, V11.B16
+	WORD $0x6ee71d8b // bif v11.16b, v12.16b, v7.16b
+	WORD $0x6ea6e547 // fcmgt v7.4s, v10.4s, v6.4s
+	WORD $0x6ee71d46 // bif v6.16b, v10.16b, v7.16b
 	MOVD $constant10<>(SB), R22
-	FMOVS 0(R22), F9
-	WORD $0x4e040529 // dup v9.4s, v9.s[0]
-	WORD $0x4e29d56a // fadd v10.4s, v11.4s, v9.4s
-	WORD $0x4e29d509 // fadd v9.4s, v8.4s, v9.4s
+	FMOVS 0(R22), F7
+	WORD $0x4e0404e7 // dup v7.4s, v7.s[0]
+	WORD $0x4e27d56a // fadd v10.4s, v11.4s, v7.4s
+	WORD $0x4e27d4c7 // fadd v7.4s, v6.4s, v7.4s
 	FMOVS 0(R22), F12
 	WORD $0x4e04058c // dup v12.4s, v12.s[0]
 	WORD $0x4eacd54d // fsub v13.4s, v10.4s, v12.4s
-	WORD $0x4eacd52c // fsub v12.4s, v9.4s, v12.4s
+	WORD $0x4eacd4ec // fsub v12.4s, v7.4s, v12.4s
 	WORD $0x4eadd56b // fsub v11.4s, v11.4s, v13.4s
-	WORD $0x4eacd508 // fsub v8.4s, v8.4s, v12.4s
+	WORD $0x4eacd4c6 // fsub v6.4s, v6.4s, v12.4s
 	WORD $0x4f37554a // shl v10.4s, v10.4s, #23
-	WORD $0x4f375529 // shl v9.4s, v9.4s, #23
+	WORD $0x4f3754e7 // shl v7.4s, v7.4s, #23
 	MOVD $constant11<>(SB), R23
 	FMOVS 0(R23), F12
 	WORD $0x4e04058c // dup v12.4s, v12.s[0]
@@ -93447,45 +93467,45 @@ act6_pixel:
 	WORD $0x4e0405ce // dup v14.4s, v14.s[0]
 	VMOV V14.B16, V15.B16
 	WORD $0x4e2ccd6f // fmla v15.4s, v11.4s, v12.4s
-	WORD $0x4e2dcd0e // fmla v14.4s, v8.4s, v13.4s
+	WORD $0x4e2dccce // fmla v14.4s, v6.4s, v13.4s
 	MOVD $constant13<>(SB), R25
 	FMOVS 0(R25), F12
 	WORD $0x4e04058c // dup v12.4s, v12.s[0]
 	VMOV V12.B16, V13.B16
 	WORD $0x4e2fcd6d // fmla v13.4s, v11.4s, v15.4s
-	WORD $0x4e2ecd0c // fmla v12.4s, v8.4s, v14.4s
+	WORD $0x4e2ecccc // fmla v12.4s, v6.4s, v14.4s
 	MOVD $constant14<>(SB), R26
 	FMOVS 0(R26), F14
 	WORD $0x4e0405ce // dup v14.4s, v14.s[0]
 	VMOV V14.B16, V15.B16
 	WORD $0x4e2dcd6f // fmla v15.4s, v11.4s, v13.4s
-	WORD $0x4e2ccd0e // fmla v14.4s, v8.4s, v12.4s
+	WORD $0x4e2cccce // fmla v14.4s, v6.4s, v12.4s
 	MOVD $constant15<>(SB), R19
 	FMOVS 0(R19), F12
 	WORD $0x4e04058c // dup v12.4s, v12.s[0]
 	VMOV V12.B16, V13.B16
 	WORD $0x4e2fcd6d // fmla v13.4s, v11.4s, v15.4s
-	WORD $0x4e2ecd0c // fmla v12.4s, v8.4s, v14.4s
+	WORD $0x4e2ecccc // fmla v12.4s, v6.4s, v14.4s
 	MOVD $constant16<>(SB), R20
 	FMOVS 0(R20), F14
 	WORD $0x4e0405ce // dup v14.4s, v14.s[0]
 	VMOV V14.B16, V15.B16
 	WORD $0x4e2dcd6f // fmla v15.4s, v11.4s, v13.4s
-	WORD $0x4e2ccd0e // fmla v14.4s, v8.4s, v12.4s
-	FMOVS 0(R20), F8
-	WORD $0x4e040508 // dup v8.4s, v8.s[0]
-	VMOV V8.B16, V11.B16
+	WORD $0x4e2cccce // fmla v14.4s, v6.4s, v12.4s
+	FMOVS 0(R20), F6
+	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
+	VMOV V6.B16, V11.B16
 	WORD $0x4e2acdeb // fmla v11.4s, v15.4s, v10.4s
-	WORD $0x4e29cdc8 // fmla v8.4s, v14.4s, v9.4s
-	FMOVS 0(R20), F9
-	WORD $0x4e040529 // dup v9.4s, v9.s[0]
-	WORD $0x6e2bfd2a // fdiv v10.4s, v9.4s, v11.4s
-	WORD $0x6e28fd28 // fdiv v8.4s, v9.4s, v8.4s
-	WORD $0x6e26dd46 // fmul v6.4s, v10.4s, v6.4s
-	WORD $0x6e27dd07 // fmul v7.4s, v8.4s, v7.4s
+	WORD $0x4e27cdc6 // fmla v6.4s, v14.4s, v7.4s
+	FMOVS 0(R20), F7
+	WORD $0x4e0404e7 // dup v7.4s, v7.s[0]
+	WORD $0x6e2bfcea // fdiv v10.4s, v7.4s, v11.4s
+	WORD $0x6e26fce6 // fdiv v6.4s, v7.4s, v6.4s
+	WORD $0x6e28dd47 // fmul v7.4s, v10.4s, v8.4s
+	WORD $0x6e29dcc6 // fmul v6.4s, v6.4s, v9.4s
 	FLDPQ 0(R2), (F8, F9)
-	WORD $0x4e28ccc4 // fmla v4.4s, v6.4s, v8.4s
-	WORD $0x4e29cce5 // fmla v5.4s, v7.4s, v9.4s
+	WORD $0x4e28cce4 // fmla v4.4s, v7.4s, v8.4s
+	WORD $0x4e29ccc5 // fmla v5.4s, v6.4s, v9.4s
 	ADD R1, R0
 	ADD R3, R2
 	SUBS $1, R8
@@ -94200,7 +94220,10 @@ act5_pixel:
 	WORD $0x4e35d5ce // fadd v14.4s, v14.4s, v21.4s
 	WORD $0x4e33cf0f // fmla v15.4s, v24.4s, v19.4s
 	WORD $0x4e31ced0 // fmla v16.4s, v22.4s, v17.4s
-	FSTPQ (F23, F21), 0(R6)
+	FLDPQ 96(R8), (F17, F18)
+	WORD $0x6e31def1 // fmul v17.4s, v23.4s, v17.4s
+	WORD $0x6e32deb2 // fmul v18.4s, v21.4s, v18.4s
+	FSTPQ (F17, F18), 0(R6)
 	ADD R1, R0
 	ADD R3, R2
 	ADD R7, R6
@@ -94281,43 +94304,47 @@ act6_pixel:
 	WORD $0x4e2ecc50 // fmla v16.4s, v2.4s, v14.4s
 	VMOV V5.B16, V14.B16
 	WORD $0x4e2fcc6e // fmla v14.4s, v3.4s, v15.4s
-	FLDPQ 0(R0), (F15, F17)
-	WORD $0x4ea0d5ef // fsub v15.4s, v15.4s, v0.4s
-	WORD $0x4ea1d631 // fsub v17.4s, v17.4s, v1.4s
+	FLDPQ 32(R8), (F15, F17)
+	FLDPQ 64(R8), (F18, F19)
+	FLDPQ 0(R0), (F20, F21)
+	WORD $0x4ea0d694 // fsub v20.4s, v20.4s, v0.4s
+	WORD $0x4ea1d6b5 // fsub v21.4s, v21.4s, v1.4s
+	WORD $0x4e34cdf2 // fmla v18.4s, v15.4s, v20.4s
+	WORD $0x4e35ce33 // fmla v19.4s, v17.4s, v21.4s
 	MOVD $constant7<>(SB), R19
-	FMOVS 0(R19), F18
-	WORD $0x4e040652 // dup v18.4s, v18.s[0]
-	WORD $0x6e32ddf3 // fmul v19.4s, v15.4s, v18.4s
-	WORD $0x6e32de32 // fmul v18.4s, v17.4s, v18.4s
+	FMOVS 0(R19), F15
+	WORD $0x4e0405ef // dup v15.4s, v15.s[0]
+	WORD $0x6e2fde51 // fmul v17.4s, v18.4s, v15.4s
+	WORD $0x6e2fde6f // fmul v15.4s, v19.4s, v15.4s
 	MOVD $constant8<>(SB), R20
 	FMOVS 0(R20), F20
 	WORD $0x4e040694 // dup v20.4s, v20.s[0]
-	WORD $0x6eb3e695 // fcmgt v21.4s, v20.4s, v19.4s
+	WORD $0x6eb1e695 // fcmgt v21.4s, v20.4s, v17.4s
 	VMOV V20.B16, V22.B16
-	WORD $0x6ef51e76 // bif v22.16b, v19.16b, v21.16b
-	WORD $0x6eb2e693 // fcmgt v19.4s, v20.4s, v18.4s
-	WORD $0x6ef31e54 // bif v20.16b, v18.16b, v19.16b
+	WORD $0x6ef51e36 // bif v22.16b, v17.16b, v21.16b
+	WORD $0x6eafe691 // fcmgt v17.4s, v20.4s, v15.4s
+	WORD $0x6ef11df4 // bif v20.16b, v15.16b, v17.16b
 	MOVD $constant9<>(SB), R21
-	FMOVS 0(R21), F18
-	WORD $0x4e040652 // dup v18.4s, v18.s[0]
-	WORD $0x6eb2e6d3 // fcmgt v19.4s, v22.4s, v18.4s
-	VMOV V18.B16, V21.B16
-	WORD $0x6ef31ed5 // bif v21.16b, v22.16b, v19.16b
-	WORD $0x6eb2e693 // fcmgt v19.4s, v20.4s, v18.4s
-	WORD $0x6ef31e92 // bif v18.16b, v20.16b, v19.16b
+	FMOVS 0(R21), F15
+	WORD $0x4e0405ef // dup v15.4s, v15.s[0]
+	WORD $0x6eafe6d1 // fcmgt v17.4s, v22.4s, v15.4s
+	VMOV V15.B16, V21.B16
+	WORD $0x6ef11ed5 // bif v21.16b, v22.16b, v17.16b
+	WORD $0x6eafe691 // fcmgt v17.4s, v20.4s, v15.4s
+	WORD $0x6ef11e8f // bif v15.16b, v20.16b, v17.16b
 	MOVD $constant10<>(SB), R22
-	FMOVS 0(R22), F19
-	WORD $0x4e040673 // dup v19.4s, v19.s[0]
-	WORD $0x4e33d6b4 // fadd v20.4s, v21.4s, v19.4s
-	WORD $0x4e33d653 // fadd v19.4s, v18.4s, v19.4s
+	FMOVS 0(R22), F17
+	WORD $0x4e040631 // dup v17.4s, v17.s[0]
+	WORD $0x4e31d6b4 // fadd v20.4s, v21.4s, v17.4s
+	WORD $0x4e31d5f1 // fadd v17.4s, v15.4s, v17.4s
 	FMOVS 0(R22), F22
 	WORD $0x4e0406d6 // dup v22.4s, v22.s[0]
 	WORD $0x4eb6d697 // fsub v23.4s, v20.4s, v22.4s
-	WORD $0x4eb6d676 // fsub v22.4s, v19.4s, v22.4s
+	WORD $0x4eb6d636 // fsub v22.4s, v17.4s, v22.4s
 	WORD $0x4eb7d6b5 // fsub v21.4s, v21.4s, v23.4s
-	WORD $0x4eb6d652 // fsub v18.4s, v18.4s, v22.4s
+	WORD $0x4eb6d5ef // fsub v15.4s, v15.4s, v22.4s
 	WORD $0x4f375694 // shl v20.4s, v20.4s, #23
-	WORD $0x4f375673 // shl v19.4s, v19.4s, #23
+	WORD $0x4f375631 // shl v17.4s, v17.4s, #23
 	MOVD $constant11<>(SB), R23
 	FMOVS 0(R23), F22
 	WORD $0x4e0406d6 // dup v22.4s, v22.s[0]
@@ -94327,64 +94354,64 @@ act6_pixel:
 	WORD $0x4e040718 // dup v24.4s, v24.s[0]
 	VMOV V24.B16, V25.B16
 	WORD $0x4e36ceb9 // fmla v25.4s, v21.4s, v22.4s
-	WORD $0x4e37ce58 // fmla v24.4s, v18.4s, v23.4s
+	WORD $0x4e37cdf8 // fmla v24.4s, v15.4s, v23.4s
 	MOVD $constant13<>(SB), R25
 	FMOVS 0(R25), F22
 	WORD $0x4e0406d6 // dup v22.4s, v22.s[0]
 	VMOV V22.B16, V23.B16
 	WORD $0x4e39ceb7 // fmla v23.4s, v21.4s, v25.4s
-	WORD $0x4e38ce56 // fmla v22.4s, v18.4s, v24.4s
+	WORD $0x4e38cdf6 // fmla v22.4s, v15.4s, v24.4s
 	MOVD $constant14<>(SB), R26
 	FMOVS 0(R26), F24
 	WORD $0x4e040718 // dup v24.4s, v24.s[0]
 	VMOV V24.B16, V25.B16
 	WORD $0x4e37ceb9 // fmla v25.4s, v21.4s, v23.4s
-	WORD $0x4e36ce58 // fmla v24.4s, v18.4s, v22.4s
+	WORD $0x4e36cdf8 // fmla v24.4s, v15.4s, v22.4s
 	MOVD $constant15<>(SB), R19
 	FMOVS 0(R19), F22
 	WORD $0x4e0406d6 // dup v22.4s, v22.s[0]
 	VMOV V22.B16, V23.B16
 	WORD $0x4e39ceb7 // fmla v23.4s, v21.4s, v25.4s
-	WORD $0x4e38ce56 // fmla v22.4s, v18.4s, v24.4s
+	WORD $0x4e38cdf6 // fmla v22.4s, v15.4s, v24.4s
 	MOVD $constant16<>(SB), R20
 	FMOVS 0(R20), F24
 	WORD $0x4e040718 // dup v24.4s, v24.s[0]
 	VMOV V24.B16, V25.B16
 	WORD $0x4e37ceb9 // fmla v25.4s, v21.4s, v23.4s
-	WORD $0x4e36ce58 // fmla v24.4s, v18.4s, v22.4s
-	FMOVS 0(R20), F18
-	WORD $0x4e040652 // dup v18.4s, v18.s[0]
-	VMOV V18.B16, V21.B16
+	WORD $0x4e36cdf8 // fmla v24.4s, v15.4s, v22.4s
+	FMOVS 0(R20), F15
+	WORD $0x4e0405ef // dup v15.4s, v15.s[0]
+	VMOV V15.B16, V21.B16
 	WORD $0x4e34cf35 // fmla v21.4s, v25.4s, v20.4s
-	WORD $0x4e33cf12 // fmla v18.4s, v24.4s, v19.4s
-	FMOVS 0(R20), F19
-	WORD $0x4e040673 // dup v19.4s, v19.s[0]
-	WORD $0x6e35fe74 // fdiv v20.4s, v19.4s, v21.4s
-	WORD $0x6e32fe72 // fdiv v18.4s, v19.4s, v18.4s
-	FMOVS 0(R20), F19
-	WORD $0x4e040673 // dup v19.4s, v19.s[0]
-	WORD $0x4eb4d675 // fsub v21.4s, v19.4s, v20.4s
-	WORD $0x4eb2d673 // fsub v19.4s, v19.4s, v18.4s
+	WORD $0x4e31cf0f // fmla v15.4s, v24.4s, v17.4s
+	FMOVS 0(R20), F17
+	WORD $0x4e040631 // dup v17.4s, v17.s[0]
+	WORD $0x6e35fe34 // fdiv v20.4s, v17.4s, v21.4s
+	WORD $0x6e2ffe2f // fdiv v15.4s, v17.4s, v15.4s
+	FMOVS 0(R20), F17
+	WORD $0x4e040631 // dup v17.4s, v17.s[0]
+	WORD $0x4eb4d635 // fsub v21.4s, v17.4s, v20.4s
+	WORD $0x4eafd631 // fsub v17.4s, v17.4s, v15.4s
 	FMOVS 0(R20), F22
 	WORD $0x4e0406d6 // dup v22.4s, v22.s[0]
 	VMOV V22.B16, V23.B16
-	WORD $0x4e35cdf7 // fmla v23.4s, v15.4s, v21.4s
-	WORD $0x4e33ce36 // fmla v22.4s, v17.4s, v19.4s
-	WORD $0x6e34def3 // fmul v19.4s, v23.4s, v20.4s
-	WORD $0x6e32ded2 // fmul v18.4s, v22.4s, v18.4s
-	WORD $0x6e30de73 // fmul v19.4s, v19.4s, v16.4s
-	WORD $0x6e2ede52 // fmul v18.4s, v18.4s, v14.4s
-	WORD $0x6f00e414 // movi v20.2d, #0
-	WORD $0x6eb4e5f5 // fcmgt v21.4s, v15.4s, v20.4s
-	VMOV V20.B16, V22.B16
-	WORD $0x6ef51df6 // bif v22.16b, v15.16b, v21.16b
-	WORD $0x6eb4e62f // fcmgt v15.4s, v17.4s, v20.4s
-	WORD $0x6eef1e34 // bif v20.16b, v17.16b, v15.16b
-	WORD $0x4e33d54a // fadd v10.4s, v10.4s, v19.4s
-	WORD $0x4e32d56b // fadd v11.4s, v11.4s, v18.4s
-	WORD $0x4e30cecc // fmla v12.4s, v22.4s, v16.4s
-	WORD $0x4e2ece8d // fmla v13.4s, v20.4s, v14.4s
-	FSTPQ (F19, F18), 0(R6)
+	WORD $0x4e35ce57 // fmla v23.4s, v18.4s, v21.4s
+	WORD $0x4e31ce76 // fmla v22.4s, v19.4s, v17.4s
+	WORD $0x6e34def1 // fmul v17.4s, v23.4s, v20.4s
+	WORD $0x6e2fdecf // fmul v15.4s, v22.4s, v15.4s
+	WORD $0x6e30de30 // fmul v16.4s, v17.4s, v16.4s
+	WORD $0x6e2eddee // fmul v14.4s, v15.4s, v14.4s
+	FLDPQ 0(R0), (F15, F17)
+	WORD $0x4ea0d5ef // fsub v15.4s, v15.4s, v0.4s
+	WORD $0x4ea1d631 // fsub v17.4s, v17.4s, v1.4s
+	WORD $0x4e30d54a // fadd v10.4s, v10.4s, v16.4s
+	WORD $0x4e2ed56b // fadd v11.4s, v11.4s, v14.4s
+	WORD $0x4e30cdec // fmla v12.4s, v15.4s, v16.4s
+	WORD $0x4e2ece2d // fmla v13.4s, v17.4s, v14.4s
+	FLDPQ 96(R8), (F15, F17)
+	WORD $0x6e2fde0f // fmul v15.4s, v16.4s, v15.4s
+	WORD $0x6e31ddce // fmul v14.4s, v14.4s, v17.4s
+	FSTPQ (F15, F14), 0(R6)
 	ADD R1, R0
 	ADD R3, R2
 	ADD R7, R6
@@ -96869,43 +96896,47 @@ act6_rows1_group:
 	BLT act6_rows1_by16_end
 act6_rows1_by16_channels:
 	FLDPQ 0(R7), (F0, F1)
-	FLDPQ 0(R1), (F2, F3)
-	WORD $0x4ea0d440 // fsub v0.4s, v2.4s, v0.4s
-	WORD $0x4ea1d461 // fsub v1.4s, v3.4s, v1.4s
+	FLDPQ 32(R7), (F2, F3)
+	FLDPQ 64(R7), (F4, F5)
+	FLDPQ 0(R1), (F6, F7)
+	WORD $0x4ea0d4c0 // fsub v0.4s, v6.4s, v0.4s
+	WORD $0x4ea1d4e1 // fsub v1.4s, v7.4s, v1.4s
+	WORD $0x4e20cc44 // fmla v4.4s, v2.4s, v0.4s
+	WORD $0x4e21cc65 // fmla v5.4s, v3.4s, v1.4s
 	MOVD $constant7<>(SB), R19
-	FMOVS 0(R19), F2
-	WORD $0x4e040442 // dup v2.4s, v2.s[0]
-	WORD $0x6e22dc03 // fmul v3.4s, v0.4s, v2.4s
-	WORD $0x6e22dc22 // fmul v2.4s, v1.4s, v2.4s
+	FMOVS 0(R19), F0
+	WORD $0x4e040400 // dup v0.4s, v0.s[0]
+	WORD $0x6e20dc81 // fmul v1.4s, v4.4s, v0.4s
+	WORD $0x6e20dca0 // fmul v0.4s, v5.4s, v0.4s
 	MOVD $constant8<>(SB), R20
-	FMOVS 0(R20), F4
-	WORD $0x4e040484 // dup v4.4s, v4.s[0]
-	WORD $0x6ea3e485 // fcmgt v5.4s, v4.4s, v3.4s
-	VMOV V4.B16, V6.B16
-	WORD $0x6ee51c66 // bif v6.16b, v3.16b, v5.16b
-	WORD $0x6ea2e483 // fcmgt v3.4s, v4.4s, v2.4s
-	WORD $0x6ee31c44 // bif v4.16b, v2.16b, v3.16b
-	MOVD $constant9<>(SB), R21
-	FMOVS 0(R21), F2
+	FMOVS 0(R20), F2
 	WORD $0x4e040442 // dup v2.4s, v2.s[0]
-	WORD $0x6ea2e4c3 // fcmgt v3.4s, v6.4s, v2.4s
-	VMOV V2.B16, V5.B16
-	WORD $0x6ee31cc5 // bif v5.16b, v6.16b, v3.16b
-	WORD $0x6ea2e483 // fcmgt v3.4s, v4.4s, v2.4s
-	WORD $0x6ee31c82 // bif v2.16b, v4.16b, v3.16b
+	WORD $0x6ea1e443 // fcmgt v3.4s, v2.4s, v1.4s
+	VMOV V2.B16, V6.B16
+	WORD $0x6ee31c26 // bif v6.16b, v1.16b, v3.16b
+	WORD $0x6ea0e441 // fcmgt v1.4s, v2.4s, v0.4s
+	WORD $0x6ee11c02 // bif v2.16b, v0.16b, v1.16b
+	MOVD $constant9<>(SB), R21
+	FMOVS 0(R21), F0
+	WORD $0x4e040400 // dup v0.4s, v0.s[0]
+	WORD $0x6ea0e4c1 // fcmgt v1.4s, v6.4s, v0.4s
+	VMOV V0.B16, V3.B16
+	WORD $0x6ee11cc3 // bif v3.16b, v6.16b, v1.16b
+	WORD $0x6ea0e441 // fcmgt v1.4s, v2.4s, v0.4s
+	WORD $0x6ee11c40 // bif v0.16b, v2.16b, v1.16b
 	MOVD $constant10<>(SB), R22
-	FMOVS 0(R22), F3
-	WORD $0x4e040463 // dup v3.4s, v3.s[0]
-	WORD $0x4e23d4a4 // fadd v4.4s, v5.4s, v3.4s
-	WORD $0x4e23d443 // fadd v3.4s, v2.4s, v3.4s
+	FMOVS 0(R22), F1
+	WORD $0x4e040421 // dup v1.4s, v1.s[0]
+	WORD $0x4e21d462 // fadd v2.4s, v3.4s, v1.4s
+	WORD $0x4e21d401 // fadd v1.4s, v0.4s, v1.4s
 	FMOVS 0(R22), F6
 	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
-	WORD $0x4ea6d487 // fsub v7.4s, v4.4s, v6.4s
-	WORD $0x4ea6d466 // fsub v6.4s, v3.4s, v6.4s
-	WORD $0x4ea7d4a5 // fsub v5.4s, v5.4s, v7.4s
-	WORD $0x4ea6d442 // fsub v2.4s, v2.4s, v6.4s
-	WORD $0x4f375484 // shl v4.4s, v4.4s, #23
-	WORD $0x4f375463 // shl v3.4s, v3.4s, #23
+	WORD $0x4ea6d447 // fsub v7.4s, v2.4s, v6.4s
+	WORD $0x4ea6d426 // fsub v6.4s, v1.4s, v6.4s
+	WORD $0x4ea7d463 // fsub v3.4s, v3.4s, v7.4s
+	WORD $0x4ea6d400 // fsub v0.4s, v0.4s, v6.4s
+	WORD $0x4f375442 // shl v2.4s, v2.4s, #23
+	WORD $0x4f375421 // shl v1.4s, v1.4s, #23
 	MOVD $constant11<>(SB), R23
 	FMOVS 0(R23), F6
 	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
@@ -96914,82 +96945,86 @@ act6_rows1_by16_channels:
 	FMOVS 0(R24), F8
 	WORD $0x4e040508 // dup v8.4s, v8.s[0]
 	VMOV V8.B16, V9.B16
-	WORD $0x4e26cca9 // fmla v9.4s, v5.4s, v6.4s
-	WORD $0x4e27cc48 // fmla v8.4s, v2.4s, v7.4s
+	WORD $0x4e26cc69 // fmla v9.4s, v3.4s, v6.4s
+	WORD $0x4e27cc08 // fmla v8.4s, v0.4s, v7.4s
 	MOVD $constant13<>(SB), R25
 	FMOVS 0(R25), F6
 	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
 	VMOV V6.B16, V7.B16
-	WORD $0x4e29cca7 // fmla v7.4s, v5.4s, v9.4s
-	WORD $0x4e28cc46 // fmla v6.4s, v2.4s, v8.4s
+	WORD $0x4e29cc67 // fmla v7.4s, v3.4s, v9.4s
+	WORD $0x4e28cc06 // fmla v6.4s, v0.4s, v8.4s
 	MOVD $constant14<>(SB), R26
 	FMOVS 0(R26), F8
 	WORD $0x4e040508 // dup v8.4s, v8.s[0]
 	VMOV V8.B16, V9.B16
-	WORD $0x4e27cca9 // fmla v9.4s, v5.4s, v7.4s
-	WORD $0x4e26cc48 // fmla v8.4s, v2.4s, v6.4s
+	WORD $0x4e27cc69 // fmla v9.4s, v3.4s, v7.4s
+	WORD $0x4e26cc08 // fmla v8.4s, v0.4s, v6.4s
 	MOVD $constant15<>(SB), R19
 	FMOVS 0(R19), F6
 	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
 	VMOV V6.B16, V7.B16
-	WORD $0x4e29cca7 // fmla v7.4s, v5.4s, v9.4s
-	WORD $0x4e28cc46 // fmla v6.4s, v2.4s, v8.4s
+	WORD $0x4e29cc67 // fmla v7.4s, v3.4s, v9.4s
+	WORD $0x4e28cc06 // fmla v6.4s, v0.4s, v8.4s
 	MOVD $constant16<>(SB), R20
 	FMOVS 0(R20), F8
 	WORD $0x4e040508 // dup v8.4s, v8.s[0]
 	VMOV V8.B16, V9.B16
-	WORD $0x4e27cca9 // fmla v9.4s, v5.4s, v7.4s
-	WORD $0x4e26cc48 // fmla v8.4s, v2.4s, v6.4s
-	FMOVS 0(R20), F2
-	WORD $0x4e040442 // dup v2.4s, v2.s[0]
-	VMOV V2.B16, V5.B16
-	WORD $0x4e24cd25 // fmla v5.4s, v9.4s, v4.4s
-	WORD $0x4e23cd02 // fmla v2.4s, v8.4s, v3.4s
-	FMOVS 0(R20), F3
-	WORD $0x4e040463 // dup v3.4s, v3.s[0]
-	WORD $0x6e25fc64 // fdiv v4.4s, v3.4s, v5.4s
-	WORD $0x6e22fc62 // fdiv v2.4s, v3.4s, v2.4s
-	WORD $0x6e20dc80 // fmul v0.4s, v4.4s, v0.4s
-	WORD $0x6e21dc41 // fmul v1.4s, v2.4s, v1.4s
-	FSTPQ (F0, F1), 0(R2)
+	WORD $0x4e27cc69 // fmla v9.4s, v3.4s, v7.4s
+	WORD $0x4e26cc08 // fmla v8.4s, v0.4s, v6.4s
+	FMOVS 0(R20), F0
+	WORD $0x4e040400 // dup v0.4s, v0.s[0]
+	VMOV V0.B16, V3.B16
+	WORD $0x4e22cd23 // fmla v3.4s, v9.4s, v2.4s
+	WORD $0x4e21cd00 // fmla v0.4s, v8.4s, v1.4s
+	FMOVS 0(R20), F1
+	WORD $0x4e040421 // dup v1.4s, v1.s[0]
+	WORD $0x6e23fc22 // fdiv v2.4s, v1.4s, v3.4s
+	WORD $0x6e20fc20 // fdiv v0.4s, v1.4s, v0.4s
+	WORD $0x6e24dc41 // fmul v1.4s, v2.4s, v4.4s
+	WORD $0x6e25dc00 // fmul v0.4s, v0.4s, v5.4s
+	FSTPQ (F1, F0), 0(R2)
 	FLDPQ 288(R7), (F0, F1)
-	FLDPQ 32(R1), (F2, F3)
-	WORD $0x4ea0d440 // fsub v0.4s, v2.4s, v0.4s
-	WORD $0x4ea1d461 // fsub v1.4s, v3.4s, v1.4s
+	FLDPQ 320(R7), (F2, F3)
+	FLDPQ 352(R7), (F4, F5)
+	FLDPQ 32(R1), (F6, F7)
+	WORD $0x4ea0d4c0 // fsub v0.4s, v6.4s, v0.4s
+	WORD $0x4ea1d4e1 // fsub v1.4s, v7.4s, v1.4s
+	WORD $0x4e20cc44 // fmla v4.4s, v2.4s, v0.4s
+	WORD $0x4e21cc65 // fmla v5.4s, v3.4s, v1.4s
 	MOVD $constant7<>(SB), R21
-	FMOVS 0(R21), F2
-	WORD $0x4e040442 // dup v2.4s, v2.s[0]
-	WORD $0x6e22dc03 // fmul v3.4s, v0.4s, v2.4s
-	WORD $0x6e22dc22 // fmul v2.4s, v1.4s, v2.4s
+	FMOVS 0(R21), F0
+	WORD $0x4e040400 // dup v0.4s, v0.s[0]
+	WORD $0x6e20dc81 // fmul v1.4s, v4.4s, v0.4s
+	WORD $0x6e20dca0 // fmul v0.4s, v5.4s, v0.4s
 	MOVD $constant8<>(SB), R22
-	FMOVS 0(R22), F4
-	WORD $0x4e040484 // dup v4.4s, v4.s[0]
-	WORD $0x6ea3e485 // fcmgt v5.4s, v4.4s, v3.4s
-	VMOV V4.B16, V6.B16
-	WORD $0x6ee51c66 // bif v6.16b, v3.16b, v5.16b
-	WORD $0x6ea2e483 // fcmgt v3.4s, v4.4s, v2.4s
-	WORD $0x6ee31c44 // bif v4.16b, v2.16b, v3.16b
-	MOVD $constant9<>(SB), R23
-	FMOVS 0(R23), F2
+	FMOVS 0(R22), F2
 	WORD $0x4e040442 // dup v2.4s, v2.s[0]
-	WORD $0x6ea2e4c3 // fcmgt v3.4s, v6.4s, v2.4s
-	VMOV V2.B16, V5.B16
-	WORD $0x6ee31cc5 // bif v5.16b, v6.16b, v3.16b
-	WORD $0x6ea2e483 // fcmgt v3.4s, v4.4s, v2.4s
-	WORD $0x6ee31c82 // bif v2.16b, v4.16b, v3.16b
+	WORD $0x6ea1e443 // fcmgt v3.4s, v2.4s, v1.4s
+	VMOV V2.B16, V6.B16
+	WORD $0x6ee31c26 // bif v6.16b, v1.16b, v3.16b
+	WORD $0x6ea0e441 // fcmgt v1.4s, v2.4s, v0.4s
+	WORD $0x6ee11c02 // bif v2.16b, v0.16b, v1.16b
+	MOVD $constant9<>(SB), R23
+	FMOVS 0(R23), F0
+	WORD $0x4e040400 // dup v0.4s, v0.s[0]
+	WORD $0x6ea0e4c1 // fcmgt v1.4s, v6.4s, v0.4s
+	VMOV V0.B16, V3.B16
+	WORD $0x6ee11cc3 // bif v3.16b, v6.16b, v1.16b
+	WORD $0x6ea0e441 // fcmgt v1.4s, v2.4s, v0.4s
+	WORD $0x6ee11c40 // bif v0.16b, v2.16b, v1.16b
 	MOVD $constant10<>(SB), R24
-	FMOVS 0(R24), F3
-	WORD $0x4e040463 // dup v3.4s, v3.s[0]
-	WORD $0x4e23d4a4 // fadd v4.4s, v5.4s, v3.4s
-	WORD $0x4e23d443 // fadd v3.4s, v2.4s, v3.4s
+	FMOVS 0(R24), F1
+	WORD $0x4e040421 // dup v1.4s, v1.s[0]
+	WORD $0x4e21d462 // fadd v2.4s, v3.4s, v1.4s
+	WORD $0x4e21d401 // fadd v1.4s, v0.4s, v1.4s
 	FMOVS 0(R24), F6
 	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
-	WORD $0x4ea6d487 // fsub v7.4s, v4.4s, v6.4s
-	WORD $0x4ea6d466 // fsub v6.4s, v3.4s, v6.4s
-	WORD $0x4ea7d4a5 // fsub v5.4s, v5.4s, v7.4s
-	WORD $0x4ea6d442 // fsub v2.4s, v2.4s, v6.4s
-	WORD $0x4f375484 // shl v4.4s, v4.4s, #23
-	WORD $0x4f375463 // shl v3.4s, v3.4s, #23
+	WORD $0x4ea6d447 // fsub v7.4s, v2.4s, v6.4s
+	WORD $0x4ea6d426 // fsub v6.4s, v1.4s, v6.4s
+	WORD $0x4ea7d463 // fsub v3.4s, v3.4s, v7.4s
+	WORD $0x4ea6d400 // fsub v0.4s, v0.4s, v6.4s
+	WORD $0x4f375442 // shl v2.4s, v2.4s, #23
+	WORD $0x4f375421 // shl v1.4s, v1.4s, #23
 	MOVD $constant11<>(SB), R25
 	FMOVS 0(R25), F6
 	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
@@ -96998,44 +97033,44 @@ act6_rows1_by16_channels:
 	FMOVS 0(R26), F8
 	WORD $0x4e040508 // dup v8.4s, v8.s[0]
 	VMOV V8.B16, V9.B16
-	WORD $0x4e26cca9 // fmla v9.4s, v5.4s, v6.4s
-	WORD $0x4e27cc48 // fmla v8.4s, v2.4s, v7.4s
+	WORD $0x4e26cc69 // fmla v9.4s, v3.4s, v6.4s
+	WORD $0x4e27cc08 // fmla v8.4s, v0.4s, v7.4s
 	MOVD $constant13<>(SB), R19
 	FMOVS 0(R19), F6
 	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
 	VMOV V6.B16, V7.B16
-	WORD $0x4e29cca7 // fmla v7.4s, v5.4s, v9.4s
-	WORD $0x4e28cc46 // fmla v6.4s, v2.4s, v8.4s
+	WORD $0x4e29cc67 // fmla v7.4s, v3.4s, v9.4s
+	WORD $0x4e28cc06 // fmla v6.4s, v0.4s, v8.4s
 	MOVD $constant14<>(SB), R20
 	FMOVS 0(R20), F8
 	WORD $0x4e040508 // dup v8.4s, v8.s[0]
 	VMOV V8.B16, V9.B16
-	WORD $0x4e27cca9 // fmla v9.4s, v5.4s, v7.4s
-	WORD $0x4e26cc48 // fmla v8.4s, v2.4s, v6.4s
+	WORD $0x4e27cc69 // fmla v9.4s, v3.4s, v7.4s
+	WORD $0x4e26cc08 // fmla v8.4s, v0.4s, v6.4s
 	MOVD $constant15<>(SB), R21
 	FMOVS 0(R21), F6
 	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
 	VMOV V6.B16, V7.B16
-	WORD $0x4e29cca7 // fmla v7.4s, v5.4s, v9.4s
-	WORD $0x4e28cc46 // fmla v6.4s, v2.4s, v8.4s
+	WORD $0x4e29cc67 // fmla v7.4s, v3.4s, v9.4s
+	WORD $0x4e28cc06 // fmla v6.4s, v0.4s, v8.4s
 	MOVD $constant16<>(SB), R22
 	FMOVS 0(R22), F8
 	WORD $0x4e040508 // dup v8.4s, v8.s[0]
 	VMOV V8.B16, V9.B16
-	WORD $0x4e27cca9 // fmla v9.4s, v5.4s, v7.4s
-	WORD $0x4e26cc48 // fmla v8.4s, v2.4s, v6.4s
-	FMOVS 0(R22), F2
-	WORD $0x4e040442 // dup v2.4s, v2.s[0]
-	VMOV V2.B16, V5.B16
-	WORD $0x4e24cd25 // fmla v5.4s, v9.4s, v4.4s
-	WORD $0x4e23cd02 // fmla v2.4s, v8.4s, v3.4s
-	FMOVS 0(R22), F3
-	WORD $0x4e040463 // dup v3.4s, v3.s[0]
-	WORD $0x6e25fc64 // fdiv v4.4s, v3.4s, v5.4s
-	WORD $0x6e22fc62 // fdiv v2.4s, v3.4s, v2.4s
-	WORD $0x6e20dc80 // fmul v0.4s, v4.4s, v0.4s
-	WORD $0x6e21dc41 // fmul v1.4s, v2.4s, v1.4s
-	FSTPQ (F0, F1), 32(R2)
+	WORD $0x4e27cc69 // fmla v9.4s, v3.4s, v7.4s
+	WORD $0x4e26cc08 // fmla v8.4s, v0.4s, v6.4s
+	FMOVS 0(R22), F0
+	WORD $0x4e040400 // dup v0.4s, v0.s[0]
+	VMOV V0.B16, V3.B16
+	WORD $0x4e22cd23 // fmla v3.4s, v9.4s, v2.4s
+	WORD $0x4e21cd00 // fmla v0.4s, v8.4s, v1.4s
+	FMOVS 0(R22), F1
+	WORD $0x4e040421 // dup v1.4s, v1.s[0]
+	WORD $0x6e23fc22 // fdiv v2.4s, v1.4s, v3.4s
+	WORD $0x6e20fc20 // fdiv v0.4s, v1.4s, v0.4s
+	WORD $0x6e24dc41 // fmul v1.4s, v2.4s, v4.4s
+	WORD $0x6e25dc00 // fmul v0.4s, v0.4s, v5.4s
+	FSTPQ (F1, F0), 32(R2)
 	ADD $64, R1
 	ADD $64, R2
 	ADD $576, R7
@@ -97047,43 +97082,47 @@ act6_rows1_by16_end:
 	BLT act6_rows1_by8_end
 act6_rows1_by8_channels:
 	FLDPQ 0(R7), (F0, F1)
-	FLDPQ 0(R1), (F2, F3)
-	WORD $0x4ea0d440 // fsub v0.4s, v2.4s, v0.4s
-	WORD $0x4ea1d461 // fsub v1.4s, v3.4s, v1.4s
+	FLDPQ 32(R7), (F2, F3)
+	FLDPQ 64(R7), (F4, F5)
+	FLDPQ 0(R1), (F6, F7)
+	WORD $0x4ea0d4c0 // fsub v0.4s, v6.4s, v0.4s
+	WORD $0x4ea1d4e1 // fsub v1.4s, v7.4s, v1.4s
+	WORD $0x4e20cc44 // fmla v4.4s, v2.4s, v0.4s
+	WORD $0x4e21cc65 // fmla v5.4s, v3.4s, v1.4s
 	MOVD $constant7<>(SB), R19
-	FMOVS 0(R19), F2
-	WORD $0x4e040442 // dup v2.4s, v2.s[0]
-	WORD $0x6e22dc03 // fmul v3.4s, v0.4s, v2.4s
-	WORD $0x6e22dc22 // fmul v2.4s, v1.4s, v2.4s
+	FMOVS 0(R19), F0
+	WORD $0x4e040400 // dup v0.4s, v0.s[0]
+	WORD $0x6e20dc81 // fmul v1.4s, v4.4s, v0.4s
+	WORD $0x6e20dca0 // fmul v0.4s, v5.4s, v0.4s
 	MOVD $constant8<>(SB), R20
-	FMOVS 0(R20), F4
-	WORD $0x4e040484 // dup v4.4s, v4.s[0]
-	WORD $0x6ea3e485 // fcmgt v5.4s, v4.4s, v3.4s
-	VMOV V4.B16, V6.B16
-	WORD $0x6ee51c66 // bif v6.16b, v3.16b, v5.16b
-	WORD $0x6ea2e483 // fcmgt v3.4s, v4.4s, v2.4s
-	WORD $0x6ee31c44 // bif v4.16b, v2.16b, v3.16b
-	MOVD $constant9<>(SB), R21
-	FMOVS 0(R21), F2
+	FMOVS 0(R20), F2
 	WORD $0x4e040442 // dup v2.4s, v2.s[0]
-	WORD $0x6ea2e4c3 // fcmgt v3.4s, v6.4s, v2.4s
-	VMOV V2.B16, V5.B16
-	WORD $0x6ee31cc5 // bif v5.16b, v6.16b, v3.16b
-	WORD $0x6ea2e483 // fcmgt v3.4s, v4.4s, v2.4s
-	WORD $0x6ee31c82 // bif v2.16b, v4.16b, v3.16b
+	WORD $0x6ea1e443 // fcmgt v3.4s, v2.4s, v1.4s
+	VMOV V2.B16, V6.B16
+	WORD $0x6ee31c26 // bif v6.16b, v1.16b, v3.16b
+	WORD $0x6ea0e441 // fcmgt v1.4s, v2.4s, v0.4s
+	WORD $0x6ee11c02 // bif v2.16b, v0.16b, v1.16b
+	MOVD $constant9<>(SB), R21
+	FMOVS 0(R21), F0
+	WORD $0x4e040400 // dup v0.4s, v0.s[0]
+	WORD $0x6ea0e4c1 // fcmgt v1.4s, v6.4s, v0.4s
+	VMOV V0.B16, V3.B16
+	WORD $0x6ee11cc3 // bif v3.16b, v6.16b, v1.16b
+	WORD $0x6ea0e441 // fcmgt v1.4s, v2.4s, v0.4s
+	WORD $0x6ee11c40 // bif v0.16b, v2.16b, v1.16b
 	MOVD $constant10<>(SB), R22
-	FMOVS 0(R22), F3
-	WORD $0x4e040463 // dup v3.4s, v3.s[0]
-	WORD $0x4e23d4a4 // fadd v4.4s, v5.4s, v3.4s
-	WORD $0x4e23d443 // fadd v3.4s, v2.4s, v3.4s
+	FMOVS 0(R22), F1
+	WORD $0x4e040421 // dup v1.4s, v1.s[0]
+	WORD $0x4e21d462 // fadd v2.4s, v3.4s, v1.4s
+	WORD $0x4e21d401 // fadd v1.4s, v0.4s, v1.4s
 	FMOVS 0(R22), F6
 	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
-	WORD $0x4ea6d487 // fsub v7.4s, v4.4s, v6.4s
-	WORD $0x4ea6d466 // fsub v6.4s, v3.4s, v6.4s
-	WORD $0x4ea7d4a5 // fsub v5.4s, v5.4s, v7.4s
-	WORD $0x4ea6d442 // fsub v2.4s, v2.4s, v6.4s
-	WORD $0x4f375484 // shl v4.4s, v4.4s, #23
-	WORD $0x4f375463 // shl v3.4s, v3.4s, #23
+	WORD $0x4ea6d447 // fsub v7.4s, v2.4s, v6.4s
+	WORD $0x4ea6d426 // fsub v6.4s, v1.4s, v6.4s
+	WORD $0x4ea7d463 // fsub v3.4s, v3.4s, v7.4s
+	WORD $0x4ea6d400 // fsub v0.4s, v0.4s, v6.4s
+	WORD $0x4f375442 // shl v2.4s, v2.4s, #23
+	WORD $0x4f375421 // shl v1.4s, v1.4s, #23
 	MOVD $constant11<>(SB), R23
 	FMOVS 0(R23), F6
 	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
@@ -97092,44 +97131,44 @@ act6_rows1_by8_channels:
 	FMOVS 0(R24), F8
 	WORD $0x4e040508 // dup v8.4s, v8.s[0]
 	VMOV V8.B16, V9.B16
-	WORD $0x4e26cca9 // fmla v9.4s, v5.4s, v6.4s
-	WORD $0x4e27cc48 // fmla v8.4s, v2.4s, v7.4s
+	WORD $0x4e26cc69 // fmla v9.4s, v3.4s, v6.4s
+	WORD $0x4e27cc08 // fmla v8.4s, v0.4s, v7.4s
 	MOVD $constant13<>(SB), R25
 	FMOVS 0(R25), F6
 	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
 	VMOV V6.B16, V7.B16
-	WORD $0x4e29cca7 // fmla v7.4s, v5.4s, v9.4s
-	WORD $0x4e28cc46 // fmla v6.4s, v2.4s, v8.4s
+	WORD $0x4e29cc67 // fmla v7.4s, v3.4s, v9.4s
+	WORD $0x4e28cc06 // fmla v6.4s, v0.4s, v8.4s
 	MOVD $constant14<>(SB), R26
 	FMOVS 0(R26), F8
 	WORD $0x4e040508 // dup v8.4s, v8.s[0]
 	VMOV V8.B16, V9.B16
-	WORD $0x4e27cca9 // fmla v9.4s, v5.4s, v7.4s
-	WORD $0x4e26cc48 // fmla v8.4s, v2.4s, v6.4s
+	WORD $0x4e27cc69 // fmla v9.4s, v3.4s, v7.4s
+	WORD $0x4e26cc08 // fmla v8.4s, v0.4s, v6.4s
 	MOVD $constant15<>(SB), R19
 	FMOVS 0(R19), F6
 	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
 	VMOV V6.B16, V7.B16
-	WORD $0x4e29cca7 // fmla v7.4s, v5.4s, v9.4s
-	WORD $0x4e28cc46 // fmla v6.4s, v2.4s, v8.4s
+	WORD $0x4e29cc67 // fmla v7.4s, v3.4s, v9.4s
+	WORD $0x4e28cc06 // fmla v6.4s, v0.4s, v8.4s
 	MOVD $constant16<>(SB), R20
 	FMOVS 0(R20), F8
 	WORD $0x4e040508 // dup v8.4s, v8.s[0]
 	VMOV V8.B16, V9.B16
-	WORD $0x4e27cca9 // fmla v9.4s, v5.4s, v7.4s
-	WORD $0x4e26cc48 // fmla v8.4s, v2.4s, v6.4s
-	FMOVS 0(R20), F2
-	WORD $0x4e040442 // dup v2.4s, v2.s[0]
-	VMOV V2.B16, V5.B16
-	WORD $0x4e24cd25 // fmla v5.4s, v9.4s, v4.4s
-	WORD $0x4e23cd02 // fmla v2.4s, v8.4s, v3.4s
-	FMOVS 0(R20), F3
-	WORD $0x4e040463 // dup v3.4s, v3.s[0]
-	WORD $0x6e25fc64 // fdiv v4.4s, v3.4s, v5.4s
-	WORD $0x6e22fc62 // fdiv v2.4s, v3.4s, v2.4s
-	WORD $0x6e20dc80 // fmul v0.4s, v4.4s, v0.4s
-	WORD $0x6e21dc41 // fmul v1.4s, v2.4s, v1.4s
-	FSTPQ (F0, F1), 0(R2)
+	WORD $0x4e27cc69 // fmla v9.4s, v3.4s, v7.4s
+	WORD $0x4e26cc08 // fmla v8.4s, v0.4s, v6.4s
+	FMOVS 0(R20), F0
+	WORD $0x4e040400 // dup v0.4s, v0.s[0]
+	VMOV V0.B16, V3.B16
+	WORD $0x4e22cd23 // fmla v3.4s, v9.4s, v2.4s
+	WORD $0x4e21cd00 // fmla v0.4s, v8.4s, v1.4s
+	FMOVS 0(R20), F1
+	WORD $0x4e040421 // dup v1.4s, v1.s[0]
+	WORD $0x6e23fc22 // fdiv v2.4s, v1.4s, v3.4s
+	WORD $0x6e20fc20 // fdiv v0.4s, v1.4s, v0.4s
+	WORD $0x6e24dc41 // fmul v1.4s, v2.4s, v4.4s
+	WORD $0x6e25dc00 // fmul v0.4s, v0.4s, v5.4s
+	FSTPQ (F1, F0), 0(R2)
 	ADD $32, R1
 	ADD $32, R2
 	ADD $288, R7
@@ -97145,46 +97184,50 @@ act6_rows1_by8_end:
 	ADD R9<<2, R10, R20
 	FLDPQ 0(R20), (F0, F1)
 	FLDPQ 0(R7), (F2, F3)
+	FLDPQ 32(R7), (F4, F5)
+	FLDPQ 64(R7), (F6, F7)
 	FSTPQ (F0, F1), 16(RSP)
 	MOVD $0(R1), R4
 	CALL load8<>(SB)
-	FLDPQ 16(RSP), (F4, F5)
-	WORD $0x4ea2d482 // fsub v2.4s, v4.4s, v2.4s
-	WORD $0x4ea3d4a3 // fsub v3.4s, v5.4s, v3.4s
+	FLDPQ 16(RSP), (F8, F9)
+	WORD $0x4ea2d502 // fsub v2.4s, v8.4s, v2.4s
+	WORD $0x4ea3d523 // fsub v3.4s, v9.4s, v3.4s
+	WORD $0x4e22cc86 // fmla v6.4s, v4.4s, v2.4s
+	WORD $0x4e23cca7 // fmla v7.4s, v5.4s, v3.4s
 	MOVD $constant7<>(SB), R21
-	FMOVS 0(R21), F4
-	WORD $0x4e040484 // dup v4.4s, v4.s[0]
-	WORD $0x6e24dc45 // fmul v5.4s, v2.4s, v4.4s
-	WORD $0x6e24dc64 // fmul v4.4s, v3.4s, v4.4s
+	FMOVS 0(R21), F2
+	WORD $0x4e040442 // dup v2.4s, v2.s[0]
+	WORD $0x6e22dcc3 // fmul v3.4s, v6.4s, v2.4s
+	WORD $0x6e22dce2 // fmul v2.4s, v7.4s, v2.4s
 	MOVD $constant8<>(SB), R22
-	FMOVS 0(R22), F6
-	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
-	WORD $0x6ea5e4c7 // fcmgt v7.4s, v6.4s, v5.4s
-	VMOV V6.B16, V8.B16
-	WORD $0x6ee71ca8 // bif v8.16b, v5.16b, v7.16b
-	WORD $0x6ea4e4c5 // fcmgt v5.4s, v6.4s, v4.4s
-	WORD $0x6ee51c86 // bif v6.16b, v4.16b, v5.16b
-	MOVD $constant9<>(SB), R23
-	FMOVS 0(R23), F4
+	FMOVS 0(R22), F4
 	WORD $0x4e040484 // dup v4.4s, v4.s[0]
-	WORD $0x6ea4e505 // fcmgt v5.4s, v8.4s, v4.4s
-	VMOV V4.B16, V7.B16
-	WORD $0x6ee51d07 // bif v7.16b, v8.16b, v5.16b
-	WORD $0x6ea4e4c5 // fcmgt v5.4s, v6.4s, v4.4s
-	WORD $0x6ee51cc4 // bif v4.16b, v6.16b, v5.16b
+	WORD $0x6ea3e485 // fcmgt v5.4s, v4.4s, v3.4s
+	VMOV V4.B16, V8.B16
+	WORD $0x6ee51c68 // bif v8.16b, v3.16b, v5.16b
+	WORD $0x6ea2e483 // fcmgt v3.4s, v4.4s, v2.4s
+	WORD $0x6ee31c44 // bif v4.16b, v2.16b, v3.16b
+	MOVD $constant9<>(SB), R23
+	FMOVS 0(R23), F2
+	WORD $0x4e040442 // dup v2.4s, v2.s[0]
+	WORD $0x6ea2e503 // fcmgt v3.4s, v8.4s, v2.4s
+	VMOV V2.B16, V5.B16
+	WORD $0x6ee31d05 // bif v5.16b, v8.16b, v3.16b
+	WORD $0x6ea2e483 // fcmgt v3.4s, v4.4s, v2.4s
+	WORD $0x6ee31c82 // bif v2.16b, v4.16b, v3.16b
 	MOVD $constant10<>(SB), R24
-	FMOVS 0(R24), F5
-	WORD $0x4e0404a5 // dup v5.4s, v5.s[0]
-	WORD $0x4e25d4e6 // fadd v6.4s, v7.4s, v5.4s
-	WORD $0x4e25d485 // fadd v5.4s, v4.4s, v5.4s
+	FMOVS 0(R24), F3
+	WORD $0x4e040463 // dup v3.4s, v3.s[0]
+	WORD $0x4e23d4a4 // fadd v4.4s, v5.4s, v3.4s
+	WORD $0x4e23d443 // fadd v3.4s, v2.4s, v3.4s
 	FMOVS 0(R24), F8
 	WORD $0x4e040508 // dup v8.4s, v8.s[0]
-	WORD $0x4ea8d4c9 // fsub v9.4s, v6.4s, v8.4s
-	WORD $0x4ea8d4a8 // fsub v8.4s, v5.4s, v8.4s
-	WORD $0x4ea9d4e7 // fsub v7.4s, v7.4s, v9.4s
-	WORD $0x4ea8d484 // fsub v4.4s, v4.4s, v8.4s
-	WORD $0x4f3754c6 // shl v6.4s, v6.4s, #23
-	WORD $0x4f3754a5 // shl v5.4s, v5.4s, #23
+	WORD $0x4ea8d489 // fsub v9.4s, v4.4s, v8.4s
+	WORD $0x4ea8d468 // fsub v8.4s, v3.4s, v8.4s
+	WORD $0x4ea9d4a5 // fsub v5.4s, v5.4s, v9.4s
+	WORD $0x4ea8d442 // fsub v2.4s, v2.4s, v8.4s
+	WORD $0x4f375484 // shl v4.4s, v4.4s, #23
+	WORD $0x4f375463 // shl v3.4s, v3.4s, #23
 	MOVD $constant11<>(SB), R25
 	FMOVS 0(R25), F8
 	WORD $0x4e040508 // dup v8.4s, v8.s[0]
@@ -97193,45 +97236,45 @@ act6_rows1_by8_end:
 	FMOVS 0(R26), F10
 	WORD $0x4e04054a // dup v10.4s, v10.s[0]
 	VMOV V10.B16, V11.B16
-	WORD $0x4e28cceb // fmla v11.4s, v7.4s, v8.4s
-	WORD $0x4e29cc8a // fmla v10.4s, v4.4s, v9.4s
+	WORD $0x4e28ccab // fmla v11.4s, v5.4s, v8.4s
+	WORD $0x4e29cc4a // fmla v10.4s, v2.4s, v9.4s
 	MOVD $constant13<>(SB), R19
 	FMOVS 0(R19), F8
 	WORD $0x4e040508 // dup v8.4s, v8.s[0]
 	VMOV V8.B16, V9.B16
-	WORD $0x4e2bcce9 // fmla v9.4s, v7.4s, v11.4s
-	WORD $0x4e2acc88 // fmla v8.4s, v4.4s, v10.4s
+	WORD $0x4e2bcca9 // fmla v9.4s, v5.4s, v11.4s
+	WORD $0x4e2acc48 // fmla v8.4s, v2.4s, v10.4s
 	MOVD $constant14<>(SB), R20
 	FMOVS 0(R20), F10
 	WORD $0x4e04054a // dup v10.4s, v10.s[0]
 	VMOV V10.B16, V11.B16
-	WORD $0x4e29cceb // fmla v11.4s, v7.4s, v9.4s
-	WORD $0x4e28cc8a // fmla v10.4s, v4.4s, v8.4s
+	WORD $0x4e29ccab // fmla v11.4s, v5.4s, v9.4s
+	WORD $0x4e28cc4a // fmla v10.4s, v2.4s, v8.4s
 	MOVD $constant15<>(SB), R21
 	FMOVS 0(R21), F8
 	WORD $0x4e040508 // dup v8.4s, v8.s[0]
 	VMOV V8.B16, V9.B16
-	WORD $0x4e2bcce9 // fmla v9.4s, v7.4s, v11.4s
-	WORD $0x4e2acc88 // fmla v8.4s, v4.4s, v10.4s
+	WORD $0x4e2bcca9 // fmla v9.4s, v5.4s, v11.4s
+	WORD $0x4e2acc48 // fmla v8.4s, v2.4s, v10.4s
 	MOVD $constant16<>(SB), R22
 	FMOVS 0(R22), F10
 	WORD $0x4e04054a // dup v10.4s, v10.s[0]
 	VMOV V10.B16, V11.B16
-	WORD $0x4e29cceb // fmla v11.4s, v7.4s, v9.4s
-	WORD $0x4e28cc8a // fmla v10.4s, v4.4s, v8.4s
-	FMOVS 0(R22), F4
-	WORD $0x4e040484 // dup v4.4s, v4.s[0]
-	VMOV V4.B16, V7.B16
-	WORD $0x4e26cd67 // fmla v7.4s, v11.4s, v6.4s
-	WORD $0x4e25cd44 // fmla v4.4s, v10.4s, v5.4s
-	FMOVS 0(R22), F5
-	WORD $0x4e0404a5 // dup v5.4s, v5.s[0]
-	WORD $0x6e27fca6 // fdiv v6.4s, v5.4s, v7.4s
-	WORD $0x6e24fca4 // fdiv v4.4s, v5.4s, v4.4s
-	WORD $0x6e22dcc2 // fmul v2.4s, v6.4s, v2.4s
-	WORD $0x6e23dc83 // fmul v3.4s, v4.4s, v3.4s
+	WORD $0x4e29ccab // fmla v11.4s, v5.4s, v9.4s
+	WORD $0x4e28cc4a // fmla v10.4s, v2.4s, v8.4s
+	FMOVS 0(R22), F2
+	WORD $0x4e040442 // dup v2.4s, v2.s[0]
+	VMOV V2.B16, V5.B16
+	WORD $0x4e24cd65 // fmla v5.4s, v11.4s, v4.4s
+	WORD $0x4e23cd42 // fmla v2.4s, v10.4s, v3.4s
+	FMOVS 0(R22), F3
+	WORD $0x4e040463 // dup v3.4s, v3.s[0]
+	WORD $0x6e25fc64 // fdiv v4.4s, v3.4s, v5.4s
+	WORD $0x6e22fc62 // fdiv v2.4s, v3.4s, v2.4s
+	WORD $0x6e26dc83 // fmul v3.4s, v4.4s, v6.4s
+	WORD $0x6e27dc42 // fmul v2.4s, v2.4s, v7.4s
 	FSTPQ (F0, F1), 16(RSP)
-	FSTPQ (F2, F3), 48(RSP)
+	FSTPQ (F3, F2), 48(RSP)
 	MOVD $0(R2), R4
 	CALL store8<>(SB)
 act6_rows1_next:
@@ -100130,43 +100173,47 @@ act6_rows4_group:
 act6_rows4_by8_channels:
 	FLDPQ 0(R9), (F0, F1)
 	FLDPQ 0(R2), (F2, F3)
-	FLDPQ 0(R1), (F4, F5)
-	WORD $0x4ea0d484 // fsub v4.4s, v4.4s, v0.4s
-	WORD $0x4ea1d4a5 // fsub v5.4s, v5.4s, v1.4s
+	FLDPQ 32(R9), (F4, F5)
+	FLDPQ 64(R9), (F6, F7)
+	FLDPQ 0(R1), (F8, F9)
+	WORD $0x4ea0d508 // fsub v8.4s, v8.4s, v0.4s
+	WORD $0x4ea1d529 // fsub v9.4s, v9.4s, v1.4s
+	WORD $0x4e28cc86 // fmla v6.4s, v4.4s, v8.4s
+	WORD $0x4e29cca7 // fmla v7.4s, v5.4s, v9.4s
 	MOVD $constant7<>(SB), R19
-	FMOVS 0(R19), F6
-	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
-	WORD $0x6e26dc87 // fmul v7.4s, v4.4s, v6.4s
-	WORD $0x6e26dca6 // fmul v6.4s, v5.4s, v6.4s
+	FMOVS 0(R19), F4
+	WORD $0x4e040484 // dup v4.4s, v4.s[0]
+	WORD $0x6e24dcc5 // fmul v5.4s, v6.4s, v4.4s
+	WORD $0x6e24dce4 // fmul v4.4s, v7.4s, v4.4s
 	MOVD $constant8<>(SB), R20
 	FMOVS 0(R20), F8
 	WORD $0x4e040508 // dup v8.4s, v8.s[0]
-	WORD $0x6ea7e509 // fcmgt v9.4s, v8.4s, v7.4s
+	WORD $0x6ea5e509 // fcmgt v9.4s, v8.4s, v5.4s
 	VMOV V8.B16, V10.B16
-	WORD $0x6ee91cea // bif v10.16b, v7.16b, v9.16b
-	WORD $0x6ea6e507 // fcmgt v7.4s, v8.4s, v6.4s
-	WORD $0x6ee71cc8 // bif v8.16b, v6.16b, v7.16b
+	WORD $0x6ee91caa // bif v10.16b, v5.16b, v9.16b
+	WORD $0x6ea4e505 // fcmgt v5.4s, v8.4s, v4.4s
+	WORD $0x6ee51c88 // bif v8.16b, v4.16b, v5.16b
 	MOVD $constant9<>(SB), R21
-	FMOVS 0(R21), F6
-	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
-	WORD $0x6ea6e547 // fcmgt v7.4s, v10.4s, v6.4s
-	VMOV V6.B16, V9.B16
-	WORD $0x6ee71d49 // bif v9.16b, v10.16b, v7.16b
-	WORD $0x6ea6e507 // fcmgt v7.4s, v8.4s, v6.4s
-	WORD $0x6ee71d06 // bif v6.16b, v8.16b, v7.16b
+	FMOVS 0(R21), F4
+	WORD $0x4e040484 // dup v4.4s, v4.s[0]
+	WORD $0x6ea4e545 // fcmgt v5.4s, v10.4s, v4.4s
+	VMOV V4.B16, V9.B16
+	WORD $0x6ee51d49 // bif v9.16b, v10.16b, v5.16b
+	WORD $0x6ea4e505 // fcmgt v5.4s, v8.4s, v4.4s
+	WORD $0x6ee51d04 // bif v4.16b, v8.16b, v5.16b
 	MOVD $constant10<>(SB), R22
-	FMOVS 0(R22), F7
-	WORD $0x4e0404e7 // dup v7.4s, v7.s[0]
-	WORD $0x4e27d528 // fadd v8.4s, v9.4s, v7.4s
-	WORD $0x4e27d4c7 // fadd v7.4s, v6.4s, v7.4s
+	FMOVS 0(R22), F5
+	WORD $0x4e0404a5 // dup v5.4s, v5.s[0]
+	WORD $0x4e25d528 // fadd v8.4s, v9.4s, v5.4s
+	WORD $0x4e25d485 // fadd v5.4s, v4.4s, v5.4s
 	FMOVS 0(R22), F10
 	WORD $0x4e04054a // dup v10.4s, v10.s[0]
 	WORD $0x4eaad50b // fsub v11.4s, v8.4s, v10.4s
-	WORD $0x4eaad4ea // fsub v10.4s, v7.4s, v10.4s
+	WORD $0x4eaad4aa // fsub v10.4s, v5.4s, v10.4s
 	WORD $0x4eabd529 // fsub v9.4s, v9.4s, v11.4s
-	WORD $0x4eaad4c6 // fsub v6.4s, v6.4s, v10.4s
+	WORD $0x4eaad484 // fsub v4.4s, v4.4s, v10.4s
 	WORD $0x4f375508 // shl v8.4s, v8.4s, #23
-	WORD $0x4f3754e7 // shl v7.4s, v7.4s, #23
+	WORD $0x4f3754a5 // shl v5.4s, v5.4s, #23
 	MOVD $constant11<>(SB), R23
 	FMOVS 0(R23), F10
 	WORD $0x4e04054a // dup v10.4s, v10.s[0]
@@ -100176,102 +100223,103 @@ act6_rows4_by8_channels:
 	WORD $0x4e04058c // dup v12.4s, v12.s[0]
 	VMOV V12.B16, V13.B16
 	WORD $0x4e2acd2d // fmla v13.4s, v9.4s, v10.4s
-	WORD $0x4e2bcccc // fmla v12.4s, v6.4s, v11.4s
+	WORD $0x4e2bcc8c // fmla v12.4s, v4.4s, v11.4s
 	MOVD $constant13<>(SB), R25
 	FMOVS 0(R25), F10
 	WORD $0x4e04054a // dup v10.4s, v10.s[0]
 	VMOV V10.B16, V11.B16
 	WORD $0x4e2dcd2b // fmla v11.4s, v9.4s, v13.4s
-	WORD $0x4e2cccca // fmla v10.4s, v6.4s, v12.4s
+	WORD $0x4e2ccc8a // fmla v10.4s, v4.4s, v12.4s
 	MOVD $constant14<>(SB), R26
 	FMOVS 0(R26), F12
 	WORD $0x4e04058c // dup v12.4s, v12.s[0]
 	VMOV V12.B16, V13.B16
 	WORD $0x4e2bcd2d // fmla v13.4s, v9.4s, v11.4s
-	WORD $0x4e2acccc // fmla v12.4s, v6.4s, v10.4s
+	WORD $0x4e2acc8c // fmla v12.4s, v4.4s, v10.4s
 	MOVD $constant15<>(SB), R19
 	FMOVS 0(R19), F10
 	WORD $0x4e04054a // dup v10.4s, v10.s[0]
 	VMOV V10.B16, V11.B16
 	WORD $0x4e2dcd2b // fmla v11.4s, v9.4s, v13.4s
-	WORD $0x4e2cccca // fmla v10.4s, v6.4s, v12.4s
+	WORD $0x4e2ccc8a // fmla v10.4s, v4.4s, v12.4s
 	MOVD $constant16<>(SB), R20
 	FMOVS 0(R20), F12
 	WORD $0x4e04058c // dup v12.4s, v12.s[0]
 	VMOV V12.B16, V13.B16
 	WORD $0x4e2bcd2d // fmla v13.4s, v9.4s, v11.4s
-	WORD $0x4e2acccc // fmla v12.4s, v6.4s, v10.4s
-	FMOVS 0(R20), F6
-	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
-	VMOV V6.B16, V9.B16
+	WORD $0x4e2acc8c // fmla v12.4s, v4.4s, v10.4s
+	FMOVS 0(R20), F4
+	WORD $0x4e040484 // dup v4.4s, v4.s[0]
+	VMOV V4.B16, V9.B16
 	WORD $0x4e28cda9 // fmla v9.4s, v13.4s, v8.4s
-	WORD $0x4e27cd86 // fmla v6.4s, v12.4s, v7.4s
-	FMOVS 0(R20), F7
-	WORD $0x4e0404e7 // dup v7.4s, v7.s[0]
-	WORD $0x6e29fce8 // fdiv v8.4s, v7.4s, v9.4s
-	WORD $0x6e26fce6 // fdiv v6.4s, v7.4s, v6.4s
-	FMOVS 0(R20), F7
-	WORD $0x4e0404e7 // dup v7.4s, v7.s[0]
-	WORD $0x4ea8d4e9 // fsub v9.4s, v7.4s, v8.4s
-	WORD $0x4ea6d4e7 // fsub v7.4s, v7.4s, v6.4s
+	WORD $0x4e25cd84 // fmla v4.4s, v12.4s, v5.4s
+	FMOVS 0(R20), F5
+	WORD $0x4e0404a5 // dup v5.4s, v5.s[0]
+	WORD $0x6e29fca8 // fdiv v8.4s, v5.4s, v9.4s
+	WORD $0x6e24fca4 // fdiv v4.4s, v5.4s, v4.4s
+	FMOVS 0(R20), F5
+	WORD $0x4e0404a5 // dup v5.4s, v5.s[0]
+	WORD $0x4ea8d4a9 // fsub v9.4s, v5.4s, v8.4s
+	WORD $0x4ea4d4a5 // fsub v5.4s, v5.4s, v4.4s
 	FMOVS 0(R20), F10
 	WORD $0x4e04054a // dup v10.4s, v10.s[0]
 	VMOV V10.B16, V11.B16
-	WORD $0x4e29cc8b // fmla v11.4s, v4.4s, v9.4s
-	WORD $0x4e27ccaa // fmla v10.4s, v5.4s, v7.4s
-	WORD $0x6e28dd67 // fmul v7.4s, v11.4s, v8.4s
-	WORD $0x6e26dd46 // fmul v6.4s, v10.4s, v6.4s
-	WORD $0x6e22dce7 // fmul v7.4s, v7.4s, v2.4s
-	WORD $0x6e23dcc6 // fmul v6.4s, v6.4s, v3.4s
-	WORD $0x6f00e408 // movi v8.2d, #0
-	WORD $0x6ea8e489 // fcmgt v9.4s, v4.4s, v8.4s
-	VMOV V8.B16, V10.B16
-	WORD $0x6ee91c8a // bif v10.16b, v4.16b, v9.16b
-	WORD $0x6ea8e4a4 // fcmgt v4.4s, v5.4s, v8.4s
-	WORD $0x6ee41ca8 // bif v8.16b, v5.16b, v4.16b
-	FSTPQ (F7, F6), 0(R3)
-	WORD $0x6e22dd42 // fmul v2.4s, v10.4s, v2.4s
-	WORD $0x6e23dd03 // fmul v3.4s, v8.4s, v3.4s
+	WORD $0x4e29cccb // fmla v11.4s, v6.4s, v9.4s
+	WORD $0x4e25ccea // fmla v10.4s, v7.4s, v5.4s
+	WORD $0x6e28dd65 // fmul v5.4s, v11.4s, v8.4s
+	WORD $0x6e24dd44 // fmul v4.4s, v10.4s, v4.4s
+	WORD $0x6e22dca2 // fmul v2.4s, v5.4s, v2.4s
+	WORD $0x6e23dc83 // fmul v3.4s, v4.4s, v3.4s
+	FLDPQ 0(R1), (F4, F5)
+	WORD $0x4ea0d484 // fsub v4.4s, v4.4s, v0.4s
+	WORD $0x4ea1d4a5 // fsub v5.4s, v5.4s, v1.4s
+	FSTPQ (F2, F3), 0(R3)
+	WORD $0x6e22dc84 // fmul v4.4s, v4.4s, v2.4s
+	WORD $0x6e23dca5 // fmul v5.4s, v5.4s, v3.4s
 	ADD R0<<0, R2, R21
-	FLDPQ 0(R21), (F4, F5)
+	FLDPQ 0(R21), (F6, F7)
+	FLDPQ 32(R9), (F8, F9)
+	FLDPQ 64(R9), (F10, F11)
 	ADD R0<<0, R1, R22
-	FLDPQ 0(R22), (F8, F9)
-	WORD $0x4ea0d508 // fsub v8.4s, v8.4s, v0.4s
-	WORD $0x4ea1d529 // fsub v9.4s, v9.4s, v1.4s
+	FLDPQ 0(R22), (F12, F13)
+	WORD $0x4ea0d58c // fsub v12.4s, v12.4s, v0.4s
+	WORD $0x4ea1d5ad // fsub v13.4s, v13.4s, v1.4s
+	WORD $0x4e2ccd0a // fmla v10.4s, v8.4s, v12.4s
+	WORD $0x4e2dcd2b // fmla v11.4s, v9.4s, v13.4s
 	MOVD $constant7<>(SB), R23
-	FMOVS 0(R23), F10
-	WORD $0x4e04054a // dup v10.4s, v10.s[0]
-	WORD $0x6e2add0b // fmul v11.4s, v8.4s, v10.4s
-	WORD $0x6e2add2a // fmul v10.4s, v9.4s, v10.4s
+	FMOVS 0(R23), F8
+	WORD $0x4e040508 // dup v8.4s, v8.s[0]
+	WORD $0x6e28dd49 // fmul v9.4s, v10.4s, v8.4s
+	WORD $0x6e28dd68 // fmul v8.4s, v11.4s, v8.4s
 	MOVD $constant8<>(SB), R24
 	FMOVS 0(R24), F12
 	WORD $0x4e04058c // dup v12.4s, v12.s[0]
-	WORD $0x6eabe58d // fcmgt v13.4s, v12.4s, v11.4s
+	WORD $0x6ea9e58d // fcmgt v13.4s, v12.4s, v9.4s
 	VMOV V12.B16, V14.B16
-	WORD $0x6eed1d6e // bif v14.16b, v11.16b, v13.16b
-	WORD $0x6eaae58b // fcmgt v11.4s, v12.4s, v10.4s
-	WORD $0x6eeb1d4c // bif v12.16b, v10.16b, v11.16b
+	WORD $0x6eed1d2e // bif v14.16b, v9.16b, v13.16b
+	WORD $0x6ea8e589 // fcmgt v9.4s, v12.4s, v8.4s
+	WORD $0x6ee91d0c // bif v12.16b, v8.16b, v9.16b
 	MOVD $constant9<>(SB), R25
-	FMOVS 0(R25), F10
-	WORD $0x4e04054a // dup v10.4s, v10.s[0]
-	WORD $0x6eaae5cb // fcmgt v11.4s, v14.4s, v10.4s
-	VMOV V10.B16, V13.B16
-	WORD $0x6eeb1dcd // bif v13.16b, v14.16b, v11.16b
-	WORD $0x6eaae58b // fcmgt v11.4s, v12.4s, v10.4s
-	WORD $0x6eeb1d8a // bif v10.16b, v12.16b, v11.16b
+	FMOVS 0(R25), F8
+	WORD $0x4e040508 // dup v8.4s, v8.s[0]
+	WORD $0x6ea8e5c9 // fcmgt v9.4s, v14.4s, v8.4s
+	VMOV V8.B16, V13.B16
+	WORD $0x6ee91dcd // bif v13.16b, v14.16b, v9.16b
+	WORD $0x6ea8e589 // fcmgt v9.4s, v12.4s, v8.4s
+	WORD $0x6ee91d88 // bif v8.16b, v12.16b, v9.16b
 	MOVD $constant10<>(SB), R26
-	FMOVS 0(R26), F11
-	WORD $0x4e04056b // dup v11.4s, v11.s[0]
-	WORD $0x4e2bd5ac // fadd v12.4s, v13.4s, v11.4s
-	WORD $0x4e2bd54b // fadd v11.4s, v10.4s, v11.4s
+	FMOVS 0(R26), F9
+	WORD $0x4e040529 // dup v9.4s, v9.s[0]
+	WORD $0x4e29d5ac // fadd v12.4s, v13.4s, v9.4s
+	WORD $0x4e29d509 // fadd v9.4s, v8.4s, v9.4s
 	FMOVS 0(R26), F14
 	WORD $0x4e0405ce // dup v14.4s, v14.s[0]
 	WORD $0x4eaed58f // fsub v15.4s, v12.4s, v14.4s
-	WORD $0x4eaed56e // fsub v14.4s, v11.4s, v14.4s
+	WORD $0x4eaed52e // fsub v14.4s, v9.4s, v14.4s
 	WORD $0x4eafd5ad // fsub v13.4s, v13.4s, v15.4s
-	WORD $0x4eaed54a // fsub v10.4s, v10.4s, v14.4s
+	WORD $0x4eaed508 // fsub v8.4s, v8.4s, v14.4s
 	WORD $0x4f37558c // shl v12.4s, v12.4s, #23
-	WORD $0x4f37556b // shl v11.4s, v11.4s, #23
+	WORD $0x4f375529 // shl v9.4s, v9.4s, #23
 	MOVD $constant11<>(SB), R19
 	FMOVS 0(R19), F14
 	WORD $0x4e0405ce // dup v14.4s, v14.s[0]
@@ -100281,204 +100329,100 @@ act6_rows4_by8_channels:
 	WORD $0x4e040610 // dup v16.4s, v16.s[0]
 	VMOV V16.B16, V17.B16
 	WORD $0x4e2ecdb1 // fmla v17.4s, v13.4s, v14.4s
-	WORD $0x4e2fcd50 // fmla v16.4s, v10.4s, v15.4s
+	WORD $0x4e2fcd10 // fmla v16.4s, v8.4s, v15.4s
 	MOVD $constant13<>(SB), R21
 	FMOVS 0(R21), F14
 	WORD $0x4e0405ce // dup v14.4s, v14.s[0]
 	VMOV V14.B16, V15.B16
 	WORD $0x4e31cdaf // fmla v15.4s, v13.4s, v17.4s
-	WORD $0x4e30cd4e // fmla v14.4s, v10.4s, v16.4s
+	WORD $0x4e30cd0e // fmla v14.4s, v8.4s, v16.4s
 	MOVD $constant14<>(SB), R22
 	FMOVS 0(R22), F16
 	WORD $0x4e040610 // dup v16.4s, v16.s[0]
 	VMOV V16.B16, V17.B16
 	WORD $0x4e2fcdb1 // fmla v17.4s, v13.4s, v15.4s
-	WORD $0x4e2ecd50 // fmla v16.4s, v10.4s, v14.4s
+	WORD $0x4e2ecd10 // fmla v16.4s, v8.4s, v14.4s
 	MOVD $constant15<>(SB), R23
 	FMOVS 0(R23), F14
 	WORD $0x4e0405ce // dup v14.4s, v14.s[0]
 	VMOV V14.B16, V15.B16
 	WORD $0x4e31cdaf // fmla v15.4s, v13.4s, v17.4s
-	WORD $0x4e30cd4e // fmla v14.4s, v10.4s, v16.4s
+	WORD $0x4e30cd0e // fmla v14.4s, v8.4s, v16.4s
 	MOVD $constant16<>(SB), R24
 	FMOVS 0(R24), F16
 	WORD $0x4e040610 // dup v16.4s, v16.s[0]
 	VMOV V16.B16, V17.B16
 	WORD $0x4e2fcdb1 // fmla v17.4s, v13.4s, v15.4s
-	WORD $0x4e2ecd50 // fmla v16.4s, v10.4s, v14.4s
-	FMOVS 0(R24), F10
-	WORD $0x4e04054a // dup v10.4s, v10.s[0]
-	VMOV V10.B16, V13.B16
+	WORD $0x4e2ecd10 // fmla v16.4s, v8.4s, v14.4s
+	FMOVS 0(R24), F8
+	WORD $0x4e040508 // dup v8.4s, v8.s[0]
+	VMOV V8.B16, V13.B16
 	WORD $0x4e2cce2d // fmla v13.4s, v17.4s, v12.4s
-	WORD $0x4e2bce0a // fmla v10.4s, v16.4s, v11.4s
-	FMOVS 0(R24), F11
-	WORD $0x4e04056b // dup v11.4s, v11.s[0]
-	WORD $0x6e2dfd6c // fdiv v12.4s, v11.4s, v13.4s
-	WORD $0x6e2afd6a // fdiv v10.4s, v11.4s, v10.4s
-	FMOVS 0(R24), F11
-	WORD $0x4e04056b // dup v11.4s, v11.s[0]
-	WORD $0x4eacd56d // fsub v13.4s, v11.4s, v12.4s
-	WORD $0x4eaad56b // fsub v11.4s, v11.4s, v10.4s
+	WORD $0x4e29ce08 // fmla v8.4s, v16.4s, v9.4s
+	FMOVS 0(R24), F9
+	WORD $0x4e040529 // dup v9.4s, v9.s[0]
+	WORD $0x6e2dfd2c // fdiv v12.4s, v9.4s, v13.4s
+	WORD $0x6e28fd28 // fdiv v8.4s, v9.4s, v8.4s
+	FMOVS 0(R24), F9
+	WORD $0x4e040529 // dup v9.4s, v9.s[0]
+	WORD $0x4eacd52d // fsub v13.4s, v9.4s, v12.4s
+	WORD $0x4ea8d529 // fsub v9.4s, v9.4s, v8.4s
 	FMOVS 0(R24), F14
 	WORD $0x4e0405ce // dup v14.4s, v14.s[0]
 	VMOV V14.B16, V15.B16
-	WORD $0x4e2dcd0f // fmla v15.4s, v8.4s, v13.4s
-	WORD $0x4e2bcd2e // fmla v14.4s, v9.4s, v11.4s
-	WORD $0x6e2cddeb // fmul v11.4s, v15.4s, v12.4s
-	WORD $0x6e2addca // fmul v10.4s, v14.4s, v10.4s
-	WORD $0x6e24dd6b // fmul v11.4s, v11.4s, v4.4s
-	WORD $0x6e25dd4a // fmul v10.4s, v10.4s, v5.4s
-	WORD $0x6f00e40c // movi v12.2d, #0
-	WORD $0x6eace50d // fcmgt v13.4s, v8.4s, v12.4s
-	VMOV V12.B16, V14.B16
-	WORD $0x6eed1d0e // bif v14.16b, v8.16b, v13.16b
-	WORD $0x6eace528 // fcmgt v8.4s, v9.4s, v12.4s
-	WORD $0x6ee81d2c // bif v12.16b, v9.16b, v8.16b
-	ADD R0<<0, R3, R25
-	FSTPQ (F11, F10), 0(R25)
-	WORD $0x4e24cdc2 // fmla v2.4s, v14.4s, v4.4s
-	WORD $0x4e25cd83 // fmla v3.4s, v12.4s, v5.4s
-	WORD $0x4e2bd4e4 // fadd v4.4s, v7.4s, v11.4s
-	WORD $0x4e2ad4c5 // fadd v5.4s, v6.4s, v10.4s
-	ADD R0<<1, R2, R26
-	FLDPQ 0(R26), (F6, F7)
-	ADD R0<<1, R1, R19
-	FLDPQ 0(R19), (F8, F9)
+	WORD $0x4e2dcd4f // fmla v15.4s, v10.4s, v13.4s
+	WORD $0x4e29cd6e // fmla v14.4s, v11.4s, v9.4s
+	WORD $0x6e2cdde9 // fmul v9.4s, v15.4s, v12.4s
+	WORD $0x6e28ddc8 // fmul v8.4s, v14.4s, v8.4s
+	WORD $0x6e26dd26 // fmul v6.4s, v9.4s, v6.4s
+	WORD $0x6e27dd07 // fmul v7.4s, v8.4s, v7.4s
+	ADD R0<<0, R1, R25
+	FLDPQ 0(R25), (F8, F9)
 	WORD $0x4ea0d508 // fsub v8.4s, v8.4s, v0.4s
 	WORD $0x4ea1d529 // fsub v9.4s, v9.4s, v1.4s
-	MOVD $constant7<>(SB), R20
-	FMOVS 0(R20), F10
-	WORD $0x4e04054a // dup v10.4s, v10.s[0]
-	WORD $0x6e2add0b // fmul v11.4s, v8.4s, v10.4s
-	WORD $0x6e2add2a // fmul v10.4s, v9.4s, v10.4s
-	MOVD $constant8<>(SB), R21
-	FMOVS 0(R21), F12
-	WORD $0x4e04058c // dup v12.4s, v12.s[0]
-	WORD $0x6eabe58d // fcmgt v13.4s, v12.4s, v11.4s
-	VMOV V12.B16, V14.B16
-	WORD $0x6eed1d6e // bif v14.16b, v11.16b, v13.16b
-	WORD $0x6eaae58b // fcmgt v11.4s, v12.4s, v10.4s
-	WORD $0x6eeb1d4c // bif v12.16b, v10.16b, v11.16b
-	MOVD $constant9<>(SB), R22
-	FMOVS 0(R22), F10
-	WORD $0x4e04054a // dup v10.4s, v10.s[0]
-	WORD $0x6eaae5cb // fcmgt v11.4s, v14.4s, v10.4s
-	VMOV V10.B16, V13.B16
-	WORD $0x6eeb1dcd // bif v13.16b, v14.16b, v11.16b
-	WORD $0x6eaae58b // fcmgt v11.4s, v12.4s, v10.4s
-	WORD $0x6eeb1d8a // bif v10.16b, v12.16b, v11.16b
-	MOVD $constant10<>(SB), R23
-	FMOVS 0(R23), F11
-	WORD $0x4e04056b // dup v11.4s, v11.s[0]
-	WORD $0x4e2bd5ac // fadd v12.4s, v13.4s, v11.4s
-	WORD $0x4e2bd54b // fadd v11.4s, v10.4s, v11.4s
-	FMOVS 0(R23), F14
-	WORD $0x4e0405ce // dup v14.4s, v14.s[0]
-	WORD $0x4eaed58f // fsub v15.4s, v12.4s, v14.4s
-	WORD $0x4eaed56e // fsub v14.4s, v11.4s, v14.4s
-	WORD $0x4eafd5ad // fsub v13.4s, v13.4s, v15.4s
-	WORD $0x4eaed54a // fsub v10.4s, v10.4s, v14.4s
-	WORD $0x4f37558c // shl v12.4s, v12.4s, #23
-	WORD $0x4f37556b // shl v11.4s, v11.4s, #23
-	MOVD $constant11<>(SB), R24
-	FMOVS 0(R24), F14
-	WORD $0x4e0405ce // dup v14.4s, v14.s[0]
-	VMOV V14.B16, V15.B16
-	MOVD $constant12<>(SB), R25
-	FMOVS 0(R25), F16
-	WORD $0x4e040610 // dup v16.4s, v16.s[0]
-	VMOV V16.B16, V17.B16
-	WORD $0x4e2ecdb1 // fmla v17.4s, v13.4s, v14.4s
-	WORD $0x4e2fcd50 // fmla v16.4s, v10.4s, v15.4s
-	MOVD $constant13<>(SB), R26
-	FMOVS 0(R26), F14
-	WORD $0x4e0405ce // dup v14.4s, v14.s[0]
-	VMOV V14.B16, V15.B16
-	WORD $0x4e31cdaf // fmla v15.4s, v13.4s, v17.4s
-	WORD $0x4e30cd4e // fmla v14.4s, v10.4s, v16.4s
-	MOVD $constant14<>(SB), R19
-	FMOVS 0(R19), F16
-	WORD $0x4e040610 // dup v16.4s, v16.s[0]
-	VMOV V16.B16, V17.B16
-	WORD $0x4e2fcdb1 // fmla v17.4s, v13.4s, v15.4s
-	WORD $0x4e2ecd50 // fmla v16.4s, v10.4s, v14.4s
-	MOVD $constant15<>(SB), R20
-	FMOVS 0(R20), F14
-	WORD $0x4e0405ce // dup v14.4s, v14.s[0]
-	VMOV V14.B16, V15.B16
-	WORD $0x4e31cdaf // fmla v15.4s, v13.4s, v17.4s
-	WORD $0x4e30cd4e // fmla v14.4s, v10.4s, v16.4s
-	MOVD $constant16<>(SB), R21
-	FMOVS 0(R21), F16
-	WORD $0x4e040610 // dup v16.4s, v16.s[0]
-	VMOV V16.B16, V17.B16
-	WORD $0x4e2fcdb1 // fmla v17.4s, v13.4s, v15.4s
-	WORD $0x4e2ecd50 // fmla v16.4s, v10.4s, v14.4s
-	FMOVS 0(R21), F10
-	WORD $0x4e04054a // dup v10.4s, v10.s[0]
-	VMOV V10.B16, V13.B16
-	WORD $0x4e2cce2d // fmla v13.4s, v17.4s, v12.4s
-	WORD $0x4e2bce0a // fmla v10.4s, v16.4s, v11.4s
-	FMOVS 0(R21), F11
-	WORD $0x4e04056b // dup v11.4s, v11.s[0]
-	WORD $0x6e2dfd6c // fdiv v12.4s, v11.4s, v13.4s
-	WORD $0x6e2afd6a // fdiv v10.4s, v11.4s, v10.4s
-	FMOVS 0(R21), F11
-	WORD $0x4e04056b // dup v11.4s, v11.s[0]
-	WORD $0x4eacd56d // fsub v13.4s, v11.4s, v12.4s
-	WORD $0x4eaad56b // fsub v11.4s, v11.4s, v10.4s
-	FMOVS 0(R21), F14
-	WORD $0x4e0405ce // dup v14.4s, v14.s[0]
-	VMOV V14.B16, V15.B16
-	WORD $0x4e2dcd0f // fmla v15.4s, v8.4s, v13.4s
-	WORD $0x4e2bcd2e // fmla v14.4s, v9.4s, v11.4s
-	WORD $0x6e2cddeb // fmul v11.4s, v15.4s, v12.4s
-	WORD $0x6e2addca // fmul v10.4s, v14.4s, v10.4s
-	WORD $0x6e26dd6b // fmul v11.4s, v11.4s, v6.4s
-	WORD $0x6e27dd4a // fmul v10.4s, v10.4s, v7.4s
-	WORD $0x6f00e40c // movi v12.2d, #0
-	WORD $0x6eace50d // fcmgt v13.4s, v8.4s, v12.4s
-	VMOV V12.B16, V14.B16
-	WORD $0x6eed1d0e // bif v14.16b, v8.16b, v13.16b
-	WORD $0x6eace528 // fcmgt v8.4s, v9.4s, v12.4s
-	WORD $0x6ee81d2c // bif v12.16b, v9.16b, v8.16b
-	ADD R0<<1, R3, R22
-	FSTPQ (F11, F10), 0(R22)
-	WORD $0x4e26cdc2 // fmla v2.4s, v14.4s, v6.4s
-	WORD $0x4e27cd83 // fmla v3.4s, v12.4s, v7.4s
-	ADD R8<<0, R2, R23
-	FLDPQ 0(R23), (F6, F7)
-	ADD R8<<0, R1, R24
-	FLDPQ 0(R24), (F8, F9)
-	WORD $0x4ea0d500 // fsub v0.4s, v8.4s, v0.4s
-	WORD $0x4ea1d521 // fsub v1.4s, v9.4s, v1.4s
-	MOVD $constant7<>(SB), R25
-	FMOVS 0(R25), F8
+	ADD R0<<0, R3, R26
+	FSTPQ (F6, F7), 0(R26)
+	WORD $0x4e26cd04 // fmla v4.4s, v8.4s, v6.4s
+	WORD $0x4e27cd25 // fmla v5.4s, v9.4s, v7.4s
+	WORD $0x4e26d442 // fadd v2.4s, v2.4s, v6.4s
+	WORD $0x4e27d463 // fadd v3.4s, v3.4s, v7.4s
+	ADD R0<<1, R2, R19
+	FLDPQ 0(R19), (F6, F7)
+	FLDPQ 32(R9), (F8, F9)
+	FLDPQ 64(R9), (F10, F11)
+	ADD R0<<1, R1, R20
+	FLDPQ 0(R20), (F12, F13)
+	WORD $0x4ea0d58c // fsub v12.4s, v12.4s, v0.4s
+	WORD $0x4ea1d5ad // fsub v13.4s, v13.4s, v1.4s
+	WORD $0x4e2ccd0a // fmla v10.4s, v8.4s, v12.4s
+	WORD $0x4e2dcd2b // fmla v11.4s, v9.4s, v13.4s
+	MOVD $constant7<>(SB), R21
+	FMOVS 0(R21), F8
 	WORD $0x4e040508 // dup v8.4s, v8.s[0]
-	WORD $0x6e28dc09 // fmul v9.4s, v0.4s, v8.4s
-	WORD $0x6e28dc28 // fmul v8.4s, v1.4s, v8.4s
-	MOVD $constant8<>(SB), R26
-	FMOVS 0(R26), F12
+	WORD $0x6e28dd49 // fmul v9.4s, v10.4s, v8.4s
+	WORD $0x6e28dd68 // fmul v8.4s, v11.4s, v8.4s
+	MOVD $constant8<>(SB), R22
+	FMOVS 0(R22), F12
 	WORD $0x4e04058c // dup v12.4s, v12.s[0]
 	WORD $0x6ea9e58d // fcmgt v13.4s, v12.4s, v9.4s
 	VMOV V12.B16, V14.B16
 	WORD $0x6eed1d2e // bif v14.16b, v9.16b, v13.16b
 	WORD $0x6ea8e589 // fcmgt v9.4s, v12.4s, v8.4s
 	WORD $0x6ee91d0c // bif v12.16b, v8.16b, v9.16b
-	MOVD $constant9<>(SB), R19
-	FMOVS 0(R19), F8
+	MOVD $constant9<>(SB), R23
+	FMOVS 0(R23), F8
 	WORD $0x4e040508 // dup v8.4s, v8.s[0]
 	WORD $0x6ea8e5c9 // fcmgt v9.4s, v14.4s, v8.4s
 	VMOV V8.B16, V13.B16
 	WORD $0x6ee91dcd // bif v13.16b, v14.16b, v9.16b
 	WORD $0x6ea8e589 // fcmgt v9.4s, v12.4s, v8.4s
 	WORD $0x6ee91d88 // bif v8.16b, v12.16b, v9.16b
-	MOVD $constant10<>(SB), R20
-	FMOVS 0(R20), F9
+	MOVD $constant10<>(SB), R24
+	FMOVS 0(R24), F9
 	WORD $0x4e040529 // dup v9.4s, v9.s[0]
 	WORD $0x4e29d5ac // fadd v12.4s, v13.4s, v9.4s
 	WORD $0x4e29d509 // fadd v9.4s, v8.4s, v9.4s
-	FMOVS 0(R20), F14
+	FMOVS 0(R24), F14
 	WORD $0x4e0405ce // dup v14.4s, v14.s[0]
 	WORD $0x4eaed58f // fsub v15.4s, v12.4s, v14.4s
 	WORD $0x4eaed52e // fsub v14.4s, v9.4s, v14.4s
@@ -100486,477 +100430,85 @@ act6_rows4_by8_channels:
 	WORD $0x4eaed508 // fsub v8.4s, v8.4s, v14.4s
 	WORD $0x4f37558c // shl v12.4s, v12.4s, #23
 	WORD $0x4f375529 // shl v9.4s, v9.4s, #23
-	MOVD $constant11<>(SB), R21
-	FMOVS 0(R21), F14
+	MOVD $constant11<>(SB), R25
+	FMOVS 0(R25), F14
 	WORD $0x4e0405ce // dup v14.4s, v14.s[0]
 	VMOV V14.B16, V15.B16
-	MOVD $constant12<>(SB), R22
-	FMOVS 0(R22), F16
+	MOVD $constant12<>(SB), R26
+	FMOVS 0(R26), F16
 	WORD $0x4e040610 // dup v16.4s, v16.s[0]
 	VMOV V16.B16, V17.B16
 	WORD $0x4e2ecdb1 // fmla v17.4s, v13.4s, v14.4s
 	WORD $0x4e2fcd10 // fmla v16.4s, v8.4s, v15.4s
-	MOVD $constant13<>(SB), R23
-	FMOVS 0(R23), F14
+	MOVD $constant13<>(SB), R19
+	FMOVS 0(R19), F14
 	WORD $0x4e0405ce // dup v14.4s, v14.s[0]
 	VMOV V14.B16, V15.B16
 	WORD $0x4e31cdaf // fmla v15.4s, v13.4s, v17.4s
 	WORD $0x4e30cd0e // fmla v14.4s, v8.4s, v16.4s
-	MOVD $constant14<>(SB), R24
-	FMOVS 0(R24), F16
+	MOVD $constant14<>(SB), R20
+	FMOVS 0(R20), F16
 	WORD $0x4e040610 // dup v16.4s, v16.s[0]
 	VMOV V16.B16, V17.B16
 	WORD $0x4e2fcdb1 // fmla v17.4s, v13.4s, v15.4s
 	WORD $0x4e2ecd10 // fmla v16.4s, v8.4s, v14.4s
-	MOVD $constant15<>(SB), R25
-	FMOVS 0(R25), F14
+	MOVD $constant15<>(SB), R21
+	FMOVS 0(R21), F14
 	WORD $0x4e0405ce // dup v14.4s, v14.s[0]
 	VMOV V14.B16, V15.B16
 	WORD $0x4e31cdaf // fmla v15.4s, v13.4s, v17.4s
 	WORD $0x4e30cd0e // fmla v14.4s, v8.4s, v16.4s
-	MOVD $constant16<>(SB), R26
-	FMOVS 0(R26), F16
+	MOVD $constant16<>(SB), R22
+	FMOVS 0(R22), F16
 	WORD $0x4e040610 // dup v16.4s, v16.s[0]
 	VMOV V16.B16, V17.B16
 	WORD $0x4e2fcdb1 // fmla v17.4s, v13.4s, v15.4s
 	WORD $0x4e2ecd10 // fmla v16.4s, v8.4s, v14.4s
-	FMOVS 0(R26), F8
+	FMOVS 0(R22), F8
 	WORD $0x4e040508 // dup v8.4s, v8.s[0]
 	VMOV V8.B16, V13.B16
 	WORD $0x4e2cce2d // fmla v13.4s, v17.4s, v12.4s
 	WORD $0x4e29ce08 // fmla v8.4s, v16.4s, v9.4s
-	FMOVS 0(R26), F9
+	FMOVS 0(R22), F9
 	WORD $0x4e040529 // dup v9.4s, v9.s[0]
 	WORD $0x6e2dfd2c // fdiv v12.4s, v9.4s, v13.4s
 	WORD $0x6e28fd28 // fdiv v8.4s, v9.4s, v8.4s
-	FMOVS 0(R26), F9
+	FMOVS 0(R22), F9
 	WORD $0x4e040529 // dup v9.4s, v9.s[0]
 	WORD $0x4eacd52d // fsub v13.4s, v9.4s, v12.4s
 	WORD $0x4ea8d529 // fsub v9.4s, v9.4s, v8.4s
-	FMOVS 0(R26), F14
-	WORD $0x4e0405ce // dup v14.4s, v14.s[0]
-	VMOV V14.B16, V15.B16
-	WORD $0x4e2dcc0f // fmla v15.4s, v0.4s, v13.4s
-	WORD $0x4e29cc2e // fmla v14.4s, v1.4s, v9.4s
-	WORD $0x6e2cdde9 // fmul v9.4s, v15.4s, v12.4s
-	WORD $0x6e28ddc8 // fmul v8.4s, v14.4s, v8.4s
-	WORD $0x6e26dd29 // fmul v9.4s, v9.4s, v6.4s
-	WORD $0x6e27dd08 // fmul v8.4s, v8.4s, v7.4s
-	WORD $0x6f00e40c // movi v12.2d, #0
-	WORD $0x6eace40d // fcmgt v13.4s, v0.4s, v12.4s
-	VMOV V12.B16, V14.B16
-	WORD $0x6eed1c0e // bif v14.16b, v0.16b, v13.16b
-	WORD $0x6eace420 // fcmgt v0.4s, v1.4s, v12.4s
-	WORD $0x6ee01c2c // bif v12.16b, v1.16b, v0.16b
-	ADD R8<<0, R3, R19
-	FSTPQ (F9, F8), 0(R19)
-	WORD $0x4e26cdc2 // fmla v2.4s, v14.4s, v6.4s
-	WORD $0x4e27cd83 // fmla v3.4s, v12.4s, v7.4s
-	WORD $0x4e29d560 // fadd v0.4s, v11.4s, v9.4s
-	WORD $0x4e28d541 // fadd v1.4s, v10.4s, v8.4s
-	WORD $0x4e20d480 // fadd v0.4s, v4.4s, v0.4s
-	WORD $0x4e21d4a1 // fadd v1.4s, v5.4s, v1.4s
-	WORD $0x0e617804 // fcvtl v4.2d, v0.2s
-	WORD $0x4e617800 // fcvtl2 v0.2d, v0.4s
-	WORD $0x0e617825 // fcvtl v5.2d, v1.2s
-	WORD $0x4e617821 // fcvtl2 v1.2d, v1.4s
-	FLDPQ 160(R9), (F6, F7)
-	WORD $0x4e66d484 // fadd v4.2d, v4.2d, v6.2d
-	WORD $0x4e67d400 // fadd v0.2d, v0.2d, v7.2d
-	FLDPQ 192(R9), (F6, F7)
-	WORD $0x4e66d4a5 // fadd v5.2d, v5.2d, v6.2d
-	WORD $0x4e67d421 // fadd v1.2d, v1.2d, v7.2d
-	FSTPQ (F4, F0), 160(R9)
-	FSTPQ (F5, F1), 192(R9)
-	WORD $0x0e617840 // fcvtl v0.2d, v2.2s
-	WORD $0x4e617841 // fcvtl2 v1.2d, v2.4s
-	WORD $0x0e617862 // fcvtl v2.2d, v3.2s
-	WORD $0x4e617863 // fcvtl2 v3.2d, v3.4s
-	FLDPQ 224(R9), (F4, F5)
-	WORD $0x4e64d400 // fadd v0.2d, v0.2d, v4.2d
-	WORD $0x4e65d421 // fadd v1.2d, v1.2d, v5.2d
-	FLDPQ 256(R9), (F4, F5)
-	WORD $0x4e64d442 // fadd v2.2d, v2.2d, v4.2d
-	WORD $0x4e65d463 // fadd v3.2d, v3.2d, v5.2d
-	FSTPQ (F0, F1), 224(R9)
-	FSTPQ (F2, F3), 256(R9)
-	ADD $32, R1
-	ADD $32, R2
-	ADD $32, R3
-	ADD $288, R9
-	SUBS $8, R10
-	BGE act6_rows4_by8_channels
-act6_rows4_by8_end:
-	ADDS $8, R10
-	BEQ act6_rows4_next
-	MOVD $8, R11
-	SUB R10, R11
-	MOVD $masks<>(SB), R19
-	MOVD $0(R19), R12
-	ADD R11<<2, R12, R20
-	FLDPQ 0(R20), (F0, F1)
-	FLDPQ 0(R9), (F2, F3)
-	FSTPQ (F0, F1), 16(RSP)
-	MOVD $0(R2), R4
-	CALL load8<>(SB)
-	FLDPQ 16(RSP), (F4, F5)
-	FSTPQ (F0, F1), 16(RSP)
-	MOVD $0(R1), R4
-	CALL load8<>(SB)
-	FLDPQ 16(RSP), (F6, F7)
-	WORD $0x4ea2d4c6 // fsub v6.4s, v6.4s, v2.4s
-	WORD $0x4ea3d4e7 // fsub v7.4s, v7.4s, v3.4s
-	MOVD $constant7<>(SB), R21
-	FMOVS 0(R21), F8
-	WORD $0x4e040508 // dup v8.4s, v8.s[0]
-	WORD $0x6e28dcc9 // fmul v9.4s, v6.4s, v8.4s
-	WORD $0x6e28dce8 // fmul v8.4s, v7.4s, v8.4s
-	MOVD $constant8<>(SB), R22
-	FMOVS 0(R22), F10
-	WORD $0x4e04054a // dup v10.4s, v10.s[0]
-	WORD $0x6ea9e54b // fcmgt v11.4s, v10.4s, v9.4s
-	VMOV V10.B16, V12.B16
-	WORD $0x6eeb1d2c // bif v12.16b, v9.16b, v11.16b
-	WORD $0x6ea8e549 // fcmgt v9.4s, v10.4s, v8.4s
-	WORD $0x6ee91d0a // bif v10.16b, v8.16b, v9.16b
-	MOVD $constant9<>(SB), R23
-	FMOVS 0(R23), F8
-	WORD $0x4e040508 // dup v8.4s, v8.s[0]
-	WORD $0x6ea8e589 // fcmgt v9.4s, v12.4s, v8.4s
-	VMOV V8.B16, V11.B16
-	WORD $0x6ee91d8b // bif v11.16b, v12.16b, v9.16b
-	WORD $0x6ea8e549 // fcmgt v9.4s, v10.4s, v8.4s
-	WORD $0x6ee91d48 // bif v8.16b, v10.16b, v9.16b
-	MOVD $constant10<>(SB), R24
-	FMOVS 0(R24), F9
-	WORD $0x4e040529 // dup v9.4s, v9.s[0]
-	WORD $0x4e29d56a // fadd v10.4s, v11.4s, v9.4s
-	WORD $0x4e29d509 // fadd v9.4s, v8.4s, v9.4s
-	FMOVS 0(R24), F12
-	WORD $0x4e04058c // dup v12.4s, v12.s[0]
-	WORD $0x4eacd54d // fsub v13.4s, v10.4s, v12.4s
-	WORD $0x4eacd52c // fsub v12.4s, v9.4s, v12.4s
-	WORD $0x4eadd56b // fsub v11.4s, v11.4s, v13.4s
-	WORD $0x4eacd508 // fsub v8.4s, v8.4s, v12.4s
-	WORD $0x4f37554a // shl v10.4s, v10.4s, #23
-	WORD $0x4f375529 // shl v9.4s, v9.4s, #23
-	MOVD $constant11<>(SB), R25
-	FMOVS 0(R25), F12
-	WORD $0x4e04058c // dup v12.4s, v12.s[0]
-	VMOV V12.B16, V13.B16
-	MOVD $constant12<>(SB), R26
-	FMOVS 0(R26), F14
-	WORD $0x4e0405ce // dup v14.4s, v14.s[0]
-	VMOV V14.B16, V15.B16
-	WORD $0x4e2ccd6f // fmla v15.4s, v11.4s, v12.4s
-	WORD $0x4e2dcd0e // fmla v14.4s, v8.4s, v13.4s
-	MOVD $constant13<>(SB), R19
-	FMOVS 0(R19), F12
-	WORD $0x4e04058c // dup v12.4s, v12.s[0]
-	VMOV V12.B16, V13.B16
-	WORD $0x4e2fcd6d // fmla v13.4s, v11.4s, v15.4s
-	WORD $0x4e2ecd0c // fmla v12.4s, v8.4s, v14.4s
-	MOVD $constant14<>(SB), R20
-	FMOVS 0(R20), F14
-	WORD $0x4e0405ce // dup v14.4s, v14.s[0]
-	VMOV V14.B16, V15.B16
-	WORD $0x4e2dcd6f // fmla v15.4s, v11.4s, v13.4s
-	WORD $0x4e2ccd0e // fmla v14.4s, v8.4s, v12.4s
-	MOVD $constant15<>(SB), R21
-	FMOVS 0(R21), F12
-	WORD $0x4e04058c // dup v12.4s, v12.s[0]
-	VMOV V12.B16, V13.B16
-	WORD $0x4e2fcd6d // fmla v13.4s, v11.4s, v15.4s
-	WORD $0x4e2ecd0c // fmla v12.4s, v8.4s, v14.4s
-	MOVD $constant16<>(SB), R22
 	FMOVS 0(R22), F14
 	WORD $0x4e0405ce // dup v14.4s, v14.s[0]
 	VMOV V14.B16, V15.B16
-	WORD $0x4e2dcd6f // fmla v15.4s, v11.4s, v13.4s
-	WORD $0x4e2ccd0e // fmla v14.4s, v8.4s, v12.4s
-	FMOVS 0(R22), F8
-	WORD $0x4e040508 // dup v8.4s, v8.s[0]
-	VMOV V8.B16, V11.B16
-	WORD $0x4e2acdeb // fmla v11.4s, v15.4s, v10.4s
-	WORD $0x4e29cdc8 // fmla v8.4s, v14.4s, v9.4s
-	FMOVS 0(R22), F9
-	WORD $0x4e040529 // dup v9.4s, v9.s[0]
-	WORD $0x6e2bfd2a // fdiv v10.4s, v9.4s, v11.4s
-	WORD $0x6e28fd28 // fdiv v8.4s, v9.4s, v8.4s
-	FMOVS 0(R22), F9
-	WORD $0x4e040529 // dup v9.4s, v9.s[0]
-	WORD $0x4eaad52b // fsub v11.4s, v9.4s, v10.4s
-	WORD $0x4ea8d529 // fsub v9.4s, v9.4s, v8.4s
-	FMOVS 0(R22), F12
-	WORD $0x4e04058c // dup v12.4s, v12.s[0]
-	VMOV V12.B16, V13.B16
-	WORD $0x4e2bcccd // fmla v13.4s, v6.4s, v11.4s
-	WORD $0x4e29ccec // fmla v12.4s, v7.4s, v9.4s
-	WORD $0x6e2adda9 // fmul v9.4s, v13.4s, v10.4s
-	WORD $0x6e28dd88 // fmul v8.4s, v12.4s, v8.4s
-	WORD $0x6e24dd29 // fmul v9.4s, v9.4s, v4.4s
-	WORD $0x6e25dd08 // fmul v8.4s, v8.4s, v5.4s
-	WORD $0x6f00e40a // movi v10.2d, #0
-	WORD $0x6eaae4cb // fcmgt v11.4s, v6.4s, v10.4s
-	VMOV V10.B16, V12.B16
-	WORD $0x6eeb1ccc // bif v12.16b, v6.16b, v11.16b
-	WORD $0x6eaae4e6 // fcmgt v6.4s, v7.4s, v10.4s
-	WORD $0x6ee61cea // bif v10.16b, v7.16b, v6.16b
-	FSTPQ (F0, F1), 16(RSP)
-	FSTPQ (F9, F8), 48(RSP)
-	MOVD $0(R3), R4
-	CALL store8<>(SB)
-	WORD $0x6e24dd84 // fmul v4.4s, v12.4s, v4.4s
-	WORD $0x6e25dd45 // fmul v5.4s, v10.4s, v5.4s
-	FSTPQ (F0, F1), 16(RSP)
-	ADD R0<<0, R2, R23
-	MOVD $0(R23), R4
-	CALL load8<>(SB)
-	FLDPQ 16(RSP), (F6, F7)
-	FSTPQ (F0, F1), 16(RSP)
-	ADD R0<<0, R1, R24
-	MOVD $0(R24), R4
-	CALL load8<>(SB)
-	FLDPQ 16(RSP), (F10, F11)
-	WORD $0x4ea2d54a // fsub v10.4s, v10.4s, v2.4s
-	WORD $0x4ea3d56b // fsub v11.4s, v11.4s, v3.4s
-	MOVD $constant7<>(SB), R25
-	FMOVS 0(R25), F12
-	WORD $0x4e04058c // dup v12.4s, v12.s[0]
-	WORD $0x6e2cdd4d // fmul v13.4s, v10.4s, v12.4s
-	WORD $0x6e2cdd6c // fmul v12.4s, v11.4s, v12.4s
-	MOVD $constant8<>(SB), R26
-	FMOVS 0(R26), F14
-	WORD $0x4e0405ce // dup v14.4s, v14.s[0]
-	WORD $0x6eade5cf // fcmgt v15.4s, v14.4s, v13.4s
-	VMOV V14.B16, V16.B16
-	WORD $0x6eef1db0 // bif v16.16b, v13.16b, v15.16b
-	WORD $0x6eace5cd // fcmgt v13.4s, v14.4s, v12.4s
-	WORD $0x6eed1d8e // bif v14.16b, v12.16b, v13.16b
-	MOVD $constant9<>(SB), R19
-	FMOVS 0(R19), F12
-	WORD $0x4e04058c // dup v12.4s, v12.s[0]
-	WORD $0x6eace60d // fcmgt v13.4s, v16.4s, v12.4s
-	VMOV V12.B16, V15.B16
-	WORD $0x6eed1e0f // bif v15.16b, v16.16b, v13.16b
-	WORD $0x6eace5cd // fcmgt v13.4s, v14.4s, v12.4s
-	WORD $0x6eed1dcc // bif v12.16b, v14.16b, v13.16b
-	MOVD $constant10<>(SB), R20
-	FMOVS 0(R20), F13
-	WORD $0x4e0405ad // dup v13.4s, v13.s[0]
-	WORD $0x4e2dd5ee // fadd v14.4s, v15.4s, v13.4s
-	WORD $0x4e2dd58d // fadd v13.4s, v12.4s, v13.4s
-	FMOVS 0(R20), F16
-	WORD $0x4e040610 // dup v16.4s, v16.s[0]
-	WORD $0x4eb0d5d1 // fsub v17.4s, v14.4s, v16.4s
-	WORD $0x4eb0d5b0 // fsub v16.4s, v13.4s, v16.4s
-	WORD $0x4eb1d5ef // fsub v15.4s, v15.4s, v17.4s
-	WORD $0x4eb0d58c // fsub v12.4s, v12.4s, v16.4s
-	WORD $0x4f3755ce // shl v14.4s, v14.4s, #23
-	WORD $0x4f3755ad // shl v13.4s, v13.4s, #23
-	MOVD $constant11<>(SB), R21
-	FMOVS 0(R21), F16
-	WORD $0x4e040610 // dup v16.4s, v16.s[0]
-	VMOV V16.B16, V17.B16
-	MOVD $constant12<>(SB), R22
-	FMOVS 0(R22), F18
-	WORD $0x4e040652 // dup v18.4s, v18.s[0]
-	VMOV V18.B16, V19.B16
-	WORD $0x4e30cdf3 // fmla v19.4s, v15.4s, v16.4s
-	WORD $0x4e31cd92 // fmla v18.4s, v12.4s, v17.4s
-	MOVD $constant13<>(SB), R23
-	FMOVS 0(R23), F16
-	WORD $0x4e040610 // dup v16.4s, v16.s[0]
-	VMOV V16.B16, V17.B16
-	WORD $0x4e33cdf1 // fmla v17.4s, v15.4s, v19.4s
-	WORD $0x4e32cd90 // fmla v16.4s, v12.4s, v18.4s
-	MOVD $constant14<>(SB), R24
-	FMOVS 0(R24), F18
-	WORD $0x4e040652 // dup v18.4s, v18.s[0]
-	VMOV V18.B16, V19.B16
-	WORD $0x4e31cdf3 // fmla v19.4s, v15.4s, v17.4s
-	WORD $0x4e30cd92 // fmla v18.4s, v12.4s, v16.4s
-	MOVD $constant15<>(SB), R25
-	FMOVS 0(R25), F16
-	WORD $0x4e040610 // dup v16.4s, v16.s[0]
-	VMOV V16.B16, V17.B16
-	WORD $0x4e33cdf1 // fmla v17.4s, v15.4s, v19.4s
-	WORD $0x4e32cd90 // fmla v16.4s, v12.4s, v18.4s
-	MOVD $constant16<>(SB), R26
-	FMOVS 0(R26), F18
-	WORD $0x4e040652 // dup v18.4s, v18.s[0]
-	VMOV V18.B16, V19.B16
-	WORD $0x4e31cdf3 // fmla v19.4s, v15.4s, v17.4s
-	WORD $0x4e30cd92 // fmla v18.4s, v12.4s, v16.4s
-	FMOVS 0(R26), F12
-	WORD $0x4e04058c // dup v12.4s, v12.s[0]
-	VMOV V12.B16, V15.B16
-	WORD $0x4e2ece6f // fmla v15.4s, v19.4s, v14.4s
-	WORD $0x4e2dce4c // fmla v12.4s, v18.4s, v13.4s
-	FMOVS 0(R26), F13
-	WORD $0x4e0405ad // dup v13.4s, v13.s[0]
-	WORD $0x6e2ffdae // fdiv v14.4s, v13.4s, v15.4s
-	WORD $0x6e2cfdac // fdiv v12.4s, v13.4s, v12.4s
-	FMOVS 0(R26), F13
-	WORD $0x4e0405ad // dup v13.4s, v13.s[0]
-	WORD $0x4eaed5af // fsub v15.4s, v13.4s, v14.4s
-	WORD $0x4eacd5ad // fsub v13.4s, v13.4s, v12.4s
-	FMOVS 0(R26), F16
-	WORD $0x4e040610 // dup v16.4s, v16.s[0]
-	VMOV V16.B16, V17.B16
-	WORD $0x4e2fcd51 // fmla v17.4s, v10.4s, v15.4s
-	WORD $0x4e2dcd70 // fmla v16.4s, v11.4s, v13.4s
-	WORD $0x6e2ede2d // fmul v13.4s, v17.4s, v14.4s
-	WORD $0x6e2cde0c // fmul v12.4s, v16.4s, v12.4s
-	WORD $0x6e26ddad // fmul v13.4s, v13.4s, v6.4s
-	WORD $0x6e27dd8c // fmul v12.4s, v12.4s, v7.4s
-	WORD $0x6f00e40e // movi v14.2d, #0
-	WORD $0x6eaee54f // fcmgt v15.4s, v10.4s, v14.4s
-	VMOV V14.B16, V16.B16
-	WORD $0x6eef1d50 // bif v16.16b, v10.16b, v15.16b
-	WORD $0x6eaee56a // fcmgt v10.4s, v11.4s, v14.4s
-	WORD $0x6eea1d6e // bif v14.16b, v11.16b, v10.16b
-	FSTPQ (F0, F1), 16(RSP)
-	FSTPQ (F13, F12), 48(RSP)
-	ADD R0<<0, R3, R19
-	MOVD $0(R19), R4
-	CALL store8<>(SB)
-	WORD $0x4e26ce04 // fmla v4.4s, v16.4s, v6.4s
-	WORD $0x4e27cdc5 // fmla v5.4s, v14.4s, v7.4s
-	WORD $0x4e2dd526 // fadd v6.4s, v9.4s, v13.4s
-	WORD $0x4e2cd507 // fadd v7.4s, v8.4s, v12.4s
-	FSTPQ (F0, F1), 16(RSP)
-	ADD R0<<1, R2, R20
-	MOVD $0(R20), R4
-	CALL load8<>(SB)
-	FLDPQ 16(RSP), (F8, F9)
-	FSTPQ (F0, F1), 16(RSP)
-	ADD R0<<1, R1, R21
-	MOVD $0(R21), R4
-	CALL load8<>(SB)
-	FLDPQ 16(RSP), (F10, F11)
-	WORD $0x4ea2d54a // fsub v10.4s, v10.4s, v2.4s
-	WORD $0x4ea3d56b // fsub v11.4s, v11.4s, v3.4s
-	MOVD $constant7<>(SB), R22
-	FMOVS 0(R22), F12
-	WORD $0x4e04058c // dup v12.4s, v12.s[0]
-	WORD $0x6e2cdd4d // fmul v13.4s, v10.4s, v12.4s
-	WORD $0x6e2cdd6c // fmul v12.4s, v11.4s, v12.4s
-	MOVD $constant8<>(SB), R23
-	FMOVS 0(R23), F14
-	WORD $0x4e0405ce // dup v14.4s, v14.s[0]
-	WORD $0x6eade5cf // fcmgt v15.4s, v14.4s, v13.4s
-	VMOV V14.B16, V16.B16
-	WORD $0x6eef1db0 // bif v16.16b, v13.16b, v15.16b
-	WORD $0x6eace5cd // fcmgt v13.4s, v14.4s, v12.4s
-	WORD $0x6eed1d8e // bif v14.16b, v12.16b, v13.16b
-	MOVD $constant9<>(SB), R24
-	FMOVS 0(R24), F12
-	WORD $0x4e04058c // dup v12.4s, v12.s[0]
-	WORD $0x6eace60d // fcmgt v13.4s, v16.4s, v12.4s
-	VMOV V12.B16, V15.B16
-	WORD $0x6eed1e0f // bif v15.16b, v16.16b, v13.16b
-	WORD $0x6eace5cd // fcmgt v13.4s, v14.4s, v12.4s
-	WORD $0x6eed1dcc // bif v12.16b, v14.16b, v13.16b
-	MOVD $constant10<>(SB), R25
-	FMOVS 0(R25), F13
-	WORD $0x4e0405ad // dup v13.4s, v13.s[0]
-	WORD $0x4e2dd5ee // fadd v14.4s, v15.4s, v13.4s
-	WORD $0x4e2dd58d // fadd v13.4s, v12.4s, v13.4s
-	FMOVS 0(R25), F16
-	WORD $0x4e040610 // dup v16.4s, v16.s[0]
-	WORD $0x4eb0d5d1 // fsub v17.4s, v14.4s, v16.4s
-	WORD $0x4eb0d5b0 // fsub v16.4s, v13.4s, v16.4s
-	WORD $0x4eb1d5ef // fsub v15.4s, v15.4s, v17.4s
-	WORD $0x4eb0d58c // fsub v12.4s, v12.4s, v16.4s
-	WORD $0x4f3755ce // shl v14.4s, v14.4s, #23
-	WORD $0x4f3755ad // shl v13.4s, v13.4s, #23
-	MOVD $constant11<>(SB), R26
-	FMOVS 0(R26), F16
-	WORD $0x4e040610 // dup v16.4s, v16.s[0]
-	VMOV V16.B16, V17.B16
-	MOVD $constant12<>(SB), R19
-	FMOVS 0(R19), F18
-	WORD $0x4e040652 // dup v18.4s, v18.s[0]
-	VMOV V18.B16, V19.B16
-	WORD $0x4e30cdf3 // fmla v19.4s, v15.4s, v16.4s
-	WORD $0x4e31cd92 // fmla v18.4s, v12.4s, v17.4s
-	MOVD $constant13<>(SB), R20
-	FMOVS 0(R20), F16
-	WORD $0x4e040610 // dup v16.4s, v16.s[0]
-	VMOV V16.B16, V17.B16
-	WORD $0x4e33cdf1 // fmla v17.4s, v15.4s, v19.4s
-	WORD $0x4e32cd90 // fmla v16.4s, v12.4s, v18.4s
-	MOVD $constant14<>(SB), R21
-	FMOVS 0(R21), F18
-	WORD $0x4e040652 // dup v18.4s, v18.s[0]
-	VMOV V18.B16, V19.B16
-	WORD $0x4e31cdf3 // fmla v19.4s, v15.4s, v17.4s
-	WORD $0x4e30cd92 // fmla v18.4s, v12.4s, v16.4s
-	MOVD $constant15<>(SB), R22
-	FMOVS 0(R22), F16
-	WORD $0x4e040610 // dup v16.4s, v16.s[0]
-	VMOV V16.B16, V17.B16
-	WORD $0x4e33cdf1 // fmla v17.4s, v15.4s, v19.4s
-	WORD $0x4e32cd90 // fmla v16.4s, v12.4s, v18.4s
-	MOVD $constant16<>(SB), R23
-	FMOVS 0(R23), F18
-	WORD $0x4e040652 // dup v18.4s, v18.s[0]
-	VMOV V18.B16, V19.B16
-	WORD $0x4e31cdf3 // fmla v19.4s, v15.4s, v17.4s
-	WORD $0x4e30cd92 // fmla v18.4s, v12.4s, v16.4s
-	FMOVS 0(R23), F12
-	WORD $0x4e04058c // dup v12.4s, v12.s[0]
-	VMOV V12.B16, V15.B16
-	WORD $0x4e2ece6f // fmla v15.4s, v19.4s, v14.4s
-	WORD $0x4e2dce4c // fmla v12.4s, v18.4s, v13.4s
-	FMOVS 0(R23), F13
-	WORD $0x4e0405ad // dup v13.4s, v13.s[0]
-	WORD $0x6e2ffdae // fdiv v14.4s, v13.4s, v15.4s
-	WORD $0x6e2cfdac // fdiv v12.4s, v13.4s, v12.4s
-	FMOVS 0(R23), F13
-	WORD $0x4e0405ad // dup v13.4s, v13.s[0]
-	WORD $0x4eaed5af // fsub v15.4s, v13.4s, v14.4s
-	WORD $0x4eacd5ad // fsub v13.4s, v13.4s, v12.4s
-	FMOVS 0(R23), F16
-	WORD $0x4e040610 // dup v16.4s, v16.s[0]
-	VMOV V16.B16, V17.B16
-	WORD $0x4e2fcd51 // fmla v17.4s, v10.4s, v15.4s
-	WORD $0x4e2dcd70 // fmla v16.4s, v11.4s, v13.4s
-	WORD $0x6e2ede2d // fmul v13.4s, v17.4s, v14.4s
-	WORD $0x6e2cde0c // fmul v12.4s, v16.4s, v12.4s
-	WORD $0x6e28ddad // fmul v13.4s, v13.4s, v8.4s
-	WORD $0x6e29dd8c // fmul v12.4s, v12.4s, v9.4s
-	WORD $0x6f00e40e // movi v14.2d, #0
-	WORD $0x6eaee54f // fcmgt v15.4s, v10.4s, v14.4s
-	VMOV V14.B16, V16.B16
-	WORD $0x6eef1d50 // bif v16.16b, v10.16b, v15.16b
-	WORD $0x6eaee56a // fcmgt v10.4s, v11.4s, v14.4s
-	WORD $0x6eea1d6e // bif v14.16b, v11.16b, v10.16b
-	FSTPQ (F0, F1), 16(RSP)
-	FSTPQ (F13, F12), 48(RSP)
+	WORD $0x4e2dcd4f // fmla v15.4s, v10.4s, v13.4s
+	WORD $0x4e29cd6e // fmla v14.4s, v11.4s, v9.4s
+	WORD $0x6e2cdde9 // fmul v9.4s, v15.4s, v12.4s
+	WORD $0x6e28ddc8 // fmul v8.4s, v14.4s, v8.4s
+	WORD $0x6e26dd26 // fmul v6.4s, v9.4s, v6.4s
+	WORD $0x6e27dd07 // fmul v7.4s, v8.4s, v7.4s
+	ADD R0<<1, R1, R23
+	FLDPQ 0(R23), (F8, F9)
+	WORD $0x4ea0d508 // fsub v8.4s, v8.4s, v0.4s
+	WORD $0x4ea1d529 // fsub v9.4s, v9.4s, v1.4s
 	ADD R0<<1, R3, R24
-	MOVD $0(R24), R4
-	CALL store8<>(SB)
-	WORD $0x4e28ce04 // fmla v4.4s, v16.4s, v8.4s
-	WORD $0x4e29cdc5 // fmla v5.4s, v14.4s, v9.4s
-	FSTPQ (F0, F1), 16(RSP)
+	FSTPQ (F6, F7), 0(R24)
+	WORD $0x4e26cd04 // fmla v4.4s, v8.4s, v6.4s
+	WORD $0x4e27cd25 // fmla v5.4s, v9.4s, v7.4s
 	ADD R8<<0, R2, R25
-	MOVD $0(R25), R4
-	CALL load8<>(SB)
-	FLDPQ 16(RSP), (F8, F9)
-	FSTPQ (F0, F1), 16(RSP)
+	FLDPQ 0(R25), (F8, F9)
+	FLDPQ 32(R9), (F10, F11)
+	FLDPQ 64(R9), (F12, F13)
 	ADD R8<<0, R1, R26
-	MOVD $0(R26), R4
-	CALL load8<>(SB)
-	FLDPQ 16(RSP), (F10, F11)
-	WORD $0x4ea2d542 // fsub v2.4s, v10.4s, v2.4s
-	WORD $0x4ea3d563 // fsub v3.4s, v11.4s, v3.4s
+	FLDPQ 0(R26), (F14, F15)
+	WORD $0x4ea0d5ce // fsub v14.4s, v14.4s, v0.4s
+	WORD $0x4ea1d5ef // fsub v15.4s, v15.4s, v1.4s
+	WORD $0x4e2ecd4c // fmla v12.4s, v10.4s, v14.4s
+	WORD $0x4e2fcd6d // fmla v13.4s, v11.4s, v15.4s
 	MOVD $constant7<>(SB), R19
 	FMOVS 0(R19), F10
 	WORD $0x4e04054a // dup v10.4s, v10.s[0]
-	WORD $0x6e2adc4b // fmul v11.4s, v2.4s, v10.4s
-	WORD $0x6e2adc6a // fmul v10.4s, v3.4s, v10.4s
+	WORD $0x6e2add8b // fmul v11.4s, v12.4s, v10.4s
+	WORD $0x6e2addaa // fmul v10.4s, v13.4s, v10.4s
 	MOVD $constant8<>(SB), R20
 	FMOVS 0(R20), F14
 	WORD $0x4e0405ce // dup v14.4s, v14.s[0]
@@ -101036,29 +100588,24 @@ act6_rows4_by8_end:
 	FMOVS 0(R20), F16
 	WORD $0x4e040610 // dup v16.4s, v16.s[0]
 	VMOV V16.B16, V17.B16
-	WORD $0x4e2fcc51 // fmla v17.4s, v2.4s, v15.4s
-	WORD $0x4e2bcc70 // fmla v16.4s, v3.4s, v11.4s
+	WORD $0x4e2fcd91 // fmla v17.4s, v12.4s, v15.4s
+	WORD $0x4e2bcdb0 // fmla v16.4s, v13.4s, v11.4s
 	WORD $0x6e2ede2b // fmul v11.4s, v17.4s, v14.4s
 	WORD $0x6e2ade0a // fmul v10.4s, v16.4s, v10.4s
-	WORD $0x6e28dd6b // fmul v11.4s, v11.4s, v8.4s
-	WORD $0x6e29dd4a // fmul v10.4s, v10.4s, v9.4s
-	WORD $0x6f00e40e // movi v14.2d, #0
-	WORD $0x6eaee44f // fcmgt v15.4s, v2.4s, v14.4s
-	VMOV V14.B16, V16.B16
-	WORD $0x6eef1c50 // bif v16.16b, v2.16b, v15.16b
-	WORD $0x6eaee462 // fcmgt v2.4s, v3.4s, v14.4s
-	WORD $0x6ee21c6e // bif v14.16b, v3.16b, v2.16b
-	FSTPQ (F0, F1), 16(RSP)
-	FSTPQ (F11, F10), 48(RSP)
-	ADD R8<<0, R3, R21
-	MOVD $0(R21), R4
-	CALL store8<>(SB)
-	WORD $0x4e28ce04 // fmla v4.4s, v16.4s, v8.4s
-	WORD $0x4e29cdc5 // fmla v5.4s, v14.4s, v9.4s
-	WORD $0x4e2bd5a0 // fadd v0.4s, v13.4s, v11.4s
-	WORD $0x4e2ad581 // fadd v1.4s, v12.4s, v10.4s
-	WORD $0x4e20d4c0 // fadd v0.4s, v6.4s, v0.4s
-	WORD $0x4e21d4e1 // fadd v1.4s, v7.4s, v1.4s
+	WORD $0x6e28dd68 // fmul v8.4s, v11.4s, v8.4s
+	WORD $0x6e29dd49 // fmul v9.4s, v10.4s, v9.4s
+	ADD R8<<0, R1, R21
+	FLDPQ 0(R21), (F10, F11)
+	WORD $0x4ea0d540 // fsub v0.4s, v10.4s, v0.4s
+	WORD $0x4ea1d561 // fsub v1.4s, v11.4s, v1.4s
+	ADD R8<<0, R3, R22
+	FSTPQ (F8, F9), 0(R22)
+	WORD $0x4e28cc04 // fmla v4.4s, v0.4s, v8.4s
+	WORD $0x4e29cc25 // fmla v5.4s, v1.4s, v9.4s
+	WORD $0x4e28d4c0 // fadd v0.4s, v6.4s, v8.4s
+	WORD $0x4e29d4e1 // fadd v1.4s, v7.4s, v9.4s
+	WORD $0x4e20d440 // fadd v0.4s, v2.4s, v0.4s
+	WORD $0x4e21d461 // fadd v1.4s, v3.4s, v1.4s
 	WORD $0x0e617802 // fcvtl v2.2d, v0.2s
 	WORD $0x4e617800 // fcvtl2 v0.2d, v0.4s
 	WORD $0x0e617823 // fcvtl v3.2d, v1.2s
@@ -101075,6 +100622,528 @@ act6_rows4_by8_end:
 	WORD $0x4e617881 // fcvtl2 v1.2d, v4.4s
 	WORD $0x0e6178a2 // fcvtl v2.2d, v5.2s
 	WORD $0x4e6178a3 // fcvtl2 v3.2d, v5.4s
+	FLDPQ 224(R9), (F4, F5)
+	WORD $0x4e64d400 // fadd v0.2d, v0.2d, v4.2d
+	WORD $0x4e65d421 // fadd v1.2d, v1.2d, v5.2d
+	FLDPQ 256(R9), (F4, F5)
+	WORD $0x4e64d442 // fadd v2.2d, v2.2d, v4.2d
+	WORD $0x4e65d463 // fadd v3.2d, v3.2d, v5.2d
+	FSTPQ (F0, F1), 224(R9)
+	FSTPQ (F2, F3), 256(R9)
+	ADD $32, R1
+	ADD $32, R2
+	ADD $32, R3
+	ADD $288, R9
+	SUBS $8, R10
+	BGE act6_rows4_by8_channels
+act6_rows4_by8_end:
+	ADDS $8, R10
+	BEQ act6_rows4_next
+	MOVD $8, R11
+	SUB R10, R11
+	MOVD $masks<>(SB), R19
+	MOVD $0(R19), R12
+	ADD R11<<2, R12, R20
+	FLDPQ 0(R20), (F0, F1)
+	FLDPQ 0(R9), (F2, F3)
+	FSTPQ (F0, F1), 16(RSP)
+	MOVD $0(R2), R4
+	CALL load8<>(SB)
+	FLDPQ 16(RSP), (F4, F5)
+	FLDPQ 32(R9), (F6, F7)
+	FLDPQ 64(R9), (F8, F9)
+	FSTPQ (F0, F1), 16(RSP)
+	MOVD $0(R1), R4
+	CALL load8<>(SB)
+	FLDPQ 16(RSP), (F10, F11)
+	WORD $0x4ea2d54a // fsub v10.4s, v10.4s, v2.4s
+	WORD $0x4ea3d56b // fsub v11.4s, v11.4s, v3.4s
+	WORD $0x4e2accc8 // fmla v8.4s, v6.4s, v10.4s
+	WORD $0x4e2bcce9 // fmla v9.4s, v7.4s, v11.4s
+	MOVD $constant7<>(SB), R21
+	FMOVS 0(R21), F6
+	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
+	WORD $0x6e26dd07 // fmul v7.4s, v8.4s, v6.4s
+	WORD $0x6e26dd26 // fmul v6.4s, v9.4s, v6.4s
+	MOVD $constant8<>(SB), R22
+	FMOVS 0(R22), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	WORD $0x6ea7e54b // fcmgt v11.4s, v10.4s, v7.4s
+	VMOV V10.B16, V12.B16
+	WORD $0x6eeb1cec // bif v12.16b, v7.16b, v11.16b
+	WORD $0x6ea6e547 // fcmgt v7.4s, v10.4s, v6.4s
+	WORD $0x6ee71cca // bif v10.16b, v6.16b, v7.16b
+	MOVD $constant9<>(SB), R23
+	FMOVS 0(R23), F6
+	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
+	WORD $0x6ea6e587 // fcmgt v7.4s, v12.4s, v6.4s
+	VMOV V6.B16, V11.B16
+	WORD $0x6ee71d8b // bif v11.16b, v12.16b, v7.16b
+	WORD $0x6ea6e547 // fcmgt v7.4s, v10.4s, v6.4s
+	WORD $0x6ee71d46 // bif v6.16b, v10.16b, v7.16b
+	MOVD $constant10<>(SB), R24
+	FMOVS 0(R24), F7
+	WORD $0x4e0404e7 // dup v7.4s, v7.s[0]
+	WORD $0x4e27d56a // fadd v10.4s, v11.4s, v7.4s
+	WORD $0x4e27d4c7 // fadd v7.4s, v6.4s, v7.4s
+	FMOVS 0(R24), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	WORD $0x4eacd54d // fsub v13.4s, v10.4s, v12.4s
+	WORD $0x4eacd4ec // fsub v12.4s, v7.4s, v12.4s
+	WORD $0x4eadd56b // fsub v11.4s, v11.4s, v13.4s
+	WORD $0x4eacd4c6 // fsub v6.4s, v6.4s, v12.4s
+	WORD $0x4f37554a // shl v10.4s, v10.4s, #23
+	WORD $0x4f3754e7 // shl v7.4s, v7.4s, #23
+	MOVD $constant11<>(SB), R25
+	FMOVS 0(R25), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	VMOV V12.B16, V13.B16
+	MOVD $constant12<>(SB), R26
+	FMOVS 0(R26), F14
+	WORD $0x4e0405ce // dup v14.4s, v14.s[0]
+	VMOV V14.B16, V15.B16
+	WORD $0x4e2ccd6f // fmla v15.4s, v11.4s, v12.4s
+	WORD $0x4e2dccce // fmla v14.4s, v6.4s, v13.4s
+	MOVD $constant13<>(SB), R19
+	FMOVS 0(R19), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	VMOV V12.B16, V13.B16
+	WORD $0x4e2fcd6d // fmla v13.4s, v11.4s, v15.4s
+	WORD $0x4e2ecccc // fmla v12.4s, v6.4s, v14.4s
+	MOVD $constant14<>(SB), R20
+	FMOVS 0(R20), F14
+	WORD $0x4e0405ce // dup v14.4s, v14.s[0]
+	VMOV V14.B16, V15.B16
+	WORD $0x4e2dcd6f // fmla v15.4s, v11.4s, v13.4s
+	WORD $0x4e2cccce // fmla v14.4s, v6.4s, v12.4s
+	MOVD $constant15<>(SB), R21
+	FMOVS 0(R21), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	VMOV V12.B16, V13.B16
+	WORD $0x4e2fcd6d // fmla v13.4s, v11.4s, v15.4s
+	WORD $0x4e2ecccc // fmla v12.4s, v6.4s, v14.4s
+	MOVD $constant16<>(SB), R22
+	FMOVS 0(R22), F14
+	WORD $0x4e0405ce // dup v14.4s, v14.s[0]
+	VMOV V14.B16, V15.B16
+	WORD $0x4e2dcd6f // fmla v15.4s, v11.4s, v13.4s
+	WORD $0x4e2cccce // fmla v14.4s, v6.4s, v12.4s
+	FMOVS 0(R22), F6
+	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
+	VMOV V6.B16, V11.B16
+	WORD $0x4e2acdeb // fmla v11.4s, v15.4s, v10.4s
+	WORD $0x4e27cdc6 // fmla v6.4s, v14.4s, v7.4s
+	FMOVS 0(R22), F7
+	WORD $0x4e0404e7 // dup v7.4s, v7.s[0]
+	WORD $0x6e2bfcea // fdiv v10.4s, v7.4s, v11.4s
+	WORD $0x6e26fce6 // fdiv v6.4s, v7.4s, v6.4s
+	FMOVS 0(R22), F7
+	WORD $0x4e0404e7 // dup v7.4s, v7.s[0]
+	WORD $0x4eaad4eb // fsub v11.4s, v7.4s, v10.4s
+	WORD $0x4ea6d4e7 // fsub v7.4s, v7.4s, v6.4s
+	FMOVS 0(R22), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	VMOV V12.B16, V13.B16
+	WORD $0x4e2bcd0d // fmla v13.4s, v8.4s, v11.4s
+	WORD $0x4e27cd2c // fmla v12.4s, v9.4s, v7.4s
+	WORD $0x6e2adda7 // fmul v7.4s, v13.4s, v10.4s
+	WORD $0x6e26dd86 // fmul v6.4s, v12.4s, v6.4s
+	WORD $0x6e24dce4 // fmul v4.4s, v7.4s, v4.4s
+	WORD $0x6e25dcc5 // fmul v5.4s, v6.4s, v5.4s
+	FSTPQ (F0, F1), 16(RSP)
+	MOVD $0(R1), R4
+	CALL load8<>(SB)
+	FLDPQ 16(RSP), (F6, F7)
+	WORD $0x4ea2d4c6 // fsub v6.4s, v6.4s, v2.4s
+	WORD $0x4ea3d4e7 // fsub v7.4s, v7.4s, v3.4s
+	FSTPQ (F0, F1), 16(RSP)
+	FSTPQ (F4, F5), 48(RSP)
+	MOVD $0(R3), R4
+	CALL store8<>(SB)
+	WORD $0x6e24dcc6 // fmul v6.4s, v6.4s, v4.4s
+	WORD $0x6e25dce7 // fmul v7.4s, v7.4s, v5.4s
+	FSTPQ (F0, F1), 16(RSP)
+	ADD R0<<0, R2, R23
+	MOVD $0(R23), R4
+	CALL load8<>(SB)
+	FLDPQ 16(RSP), (F8, F9)
+	FLDPQ 32(R9), (F10, F11)
+	FLDPQ 64(R9), (F12, F13)
+	FSTPQ (F0, F1), 16(RSP)
+	ADD R0<<0, R1, R24
+	MOVD $0(R24), R4
+	CALL load8<>(SB)
+	FLDPQ 16(RSP), (F14, F15)
+	WORD $0x4ea2d5ce // fsub v14.4s, v14.4s, v2.4s
+	WORD $0x4ea3d5ef // fsub v15.4s, v15.4s, v3.4s
+	WORD $0x4e2ecd4c // fmla v12.4s, v10.4s, v14.4s
+	WORD $0x4e2fcd6d // fmla v13.4s, v11.4s, v15.4s
+	MOVD $constant7<>(SB), R25
+	FMOVS 0(R25), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	WORD $0x6e2add8b // fmul v11.4s, v12.4s, v10.4s
+	WORD $0x6e2addaa // fmul v10.4s, v13.4s, v10.4s
+	MOVD $constant8<>(SB), R26
+	FMOVS 0(R26), F14
+	WORD $0x4e0405ce // dup v14.4s, v14.s[0]
+	WORD $0x6eabe5cf // fcmgt v15.4s, v14.4s, v11.4s
+	VMOV V14.B16, V16.B16
+	WORD $0x6eef1d70 // bif v16.16b, v11.16b, v15.16b
+	WORD $0x6eaae5cb // fcmgt v11.4s, v14.4s, v10.4s
+	WORD $0x6eeb1d4e // bif v14.16b, v10.16b, v11.16b
+	MOVD $constant9<>(SB), R19
+	FMOVS 0(R19), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	WORD $0x6eaae60b // fcmgt v11.4s, v16.4s, v10.4s
+	VMOV V10.B16, V15.B16
+	WORD $0x6eeb1e0f // bif v15.16b, v16.16b, v11.16b
+	WORD $0x6eaae5cb // fcmgt v11.4s, v14.4s, v10.4s
+	WORD $0x6eeb1dca // bif v10.16b, v14.16b, v11.16b
+	MOVD $constant10<>(SB), R20
+	FMOVS 0(R20), F11
+	WORD $0x4e04056b // dup v11.4s, v11.s[0]
+	WORD $0x4e2bd5ee // fadd v14.4s, v15.4s, v11.4s
+	WORD $0x4e2bd54b // fadd v11.4s, v10.4s, v11.4s
+	FMOVS 0(R20), F16
+	WORD $0x4e040610 // dup v16.4s, v16.s[0]
+	WORD $0x4eb0d5d1 // fsub v17.4s, v14.4s, v16.4s
+	WORD $0x4eb0d570 // fsub v16.4s, v11.4s, v16.4s
+	WORD $0x4eb1d5ef // fsub v15.4s, v15.4s, v17.4s
+	WORD $0x4eb0d54a // fsub v10.4s, v10.4s, v16.4s
+	WORD $0x4f3755ce // shl v14.4s, v14.4s, #23
+	WORD $0x4f37556b // shl v11.4s, v11.4s, #23
+	MOVD $constant11<>(SB), R21
+	FMOVS 0(R21), F16
+	WORD $0x4e040610 // dup v16.4s, v16.s[0]
+	VMOV V16.B16, V17.B16
+	MOVD $constant12<>(SB), R22
+	FMOVS 0(R22), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	VMOV V18.B16, V19.B16
+	WORD $0x4e30cdf3 // fmla v19.4s, v15.4s, v16.4s
+	WORD $0x4e31cd52 // fmla v18.4s, v10.4s, v17.4s
+	MOVD $constant13<>(SB), R23
+	FMOVS 0(R23), F16
+	WORD $0x4e040610 // dup v16.4s, v16.s[0]
+	VMOV V16.B16, V17.B16
+	WORD $0x4e33cdf1 // fmla v17.4s, v15.4s, v19.4s
+	WORD $0x4e32cd50 // fmla v16.4s, v10.4s, v18.4s
+	MOVD $constant14<>(SB), R24
+	FMOVS 0(R24), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	VMOV V18.B16, V19.B16
+	WORD $0x4e31cdf3 // fmla v19.4s, v15.4s, v17.4s
+	WORD $0x4e30cd52 // fmla v18.4s, v10.4s, v16.4s
+	MOVD $constant15<>(SB), R25
+	FMOVS 0(R25), F16
+	WORD $0x4e040610 // dup v16.4s, v16.s[0]
+	VMOV V16.B16, V17.B16
+	WORD $0x4e33cdf1 // fmla v17.4s, v15.4s, v19.4s
+	WORD $0x4e32cd50 // fmla v16.4s, v10.4s, v18.4s
+	MOVD $constant16<>(SB), R26
+	FMOVS 0(R26), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	VMOV V18.B16, V19.B16
+	WORD $0x4e31cdf3 // fmla v19.4s, v15.4s, v17.4s
+	WORD $0x4e30cd52 // fmla v18.4s, v10.4s, v16.4s
+	FMOVS 0(R26), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	VMOV V10.B16, V15.B16
+	WORD $0x4e2ece6f // fmla v15.4s, v19.4s, v14.4s
+	WORD $0x4e2bce4a // fmla v10.4s, v18.4s, v11.4s
+	FMOVS 0(R26), F11
+	WORD $0x4e04056b // dup v11.4s, v11.s[0]
+	WORD $0x6e2ffd6e // fdiv v14.4s, v11.4s, v15.4s
+	WORD $0x6e2afd6a // fdiv v10.4s, v11.4s, v10.4s
+	FMOVS 0(R26), F11
+	WORD $0x4e04056b // dup v11.4s, v11.s[0]
+	WORD $0x4eaed56f // fsub v15.4s, v11.4s, v14.4s
+	WORD $0x4eaad56b // fsub v11.4s, v11.4s, v10.4s
+	FMOVS 0(R26), F16
+	WORD $0x4e040610 // dup v16.4s, v16.s[0]
+	VMOV V16.B16, V17.B16
+	WORD $0x4e2fcd91 // fmla v17.4s, v12.4s, v15.4s
+	WORD $0x4e2bcdb0 // fmla v16.4s, v13.4s, v11.4s
+	WORD $0x6e2ede2b // fmul v11.4s, v17.4s, v14.4s
+	WORD $0x6e2ade0a // fmul v10.4s, v16.4s, v10.4s
+	WORD $0x6e28dd68 // fmul v8.4s, v11.4s, v8.4s
+	WORD $0x6e29dd49 // fmul v9.4s, v10.4s, v9.4s
+	FSTPQ (F0, F1), 16(RSP)
+	ADD R0<<0, R1, R19
+	MOVD $0(R19), R4
+	CALL load8<>(SB)
+	FLDPQ 16(RSP), (F10, F11)
+	WORD $0x4ea2d54a // fsub v10.4s, v10.4s, v2.4s
+	WORD $0x4ea3d56b // fsub v11.4s, v11.4s, v3.4s
+	FSTPQ (F0, F1), 16(RSP)
+	FSTPQ (F8, F9), 48(RSP)
+	ADD R0<<0, R3, R20
+	MOVD $0(R20), R4
+	CALL store8<>(SB)
+	WORD $0x4e28cd46 // fmla v6.4s, v10.4s, v8.4s
+	WORD $0x4e29cd67 // fmla v7.4s, v11.4s, v9.4s
+	WORD $0x4e28d484 // fadd v4.4s, v4.4s, v8.4s
+	WORD $0x4e29d4a5 // fadd v5.4s, v5.4s, v9.4s
+	FSTPQ (F0, F1), 16(RSP)
+	ADD R0<<1, R2, R21
+	MOVD $0(R21), R4
+	CALL load8<>(SB)
+	FLDPQ 16(RSP), (F8, F9)
+	FLDPQ 32(R9), (F10, F11)
+	FLDPQ 64(R9), (F12, F13)
+	FSTPQ (F0, F1), 16(RSP)
+	ADD R0<<1, R1, R22
+	MOVD $0(R22), R4
+	CALL load8<>(SB)
+	FLDPQ 16(RSP), (F14, F15)
+	WORD $0x4ea2d5ce // fsub v14.4s, v14.4s, v2.4s
+	WORD $0x4ea3d5ef // fsub v15.4s, v15.4s, v3.4s
+	WORD $0x4e2ecd4c // fmla v12.4s, v10.4s, v14.4s
+	WORD $0x4e2fcd6d // fmla v13.4s, v11.4s, v15.4s
+	MOVD $constant7<>(SB), R23
+	FMOVS 0(R23), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	WORD $0x6e2add8b // fmul v11.4s, v12.4s, v10.4s
+	WORD $0x6e2addaa // fmul v10.4s, v13.4s, v10.4s
+	MOVD $constant8<>(SB), R24
+	FMOVS 0(R24), F14
+	WORD $0x4e0405ce // dup v14.4s, v14.s[0]
+	WORD $0x6eabe5cf // fcmgt v15.4s, v14.4s, v11.4s
+	VMOV V14.B16, V16.B16
+	WORD $0x6eef1d70 // bif v16.16b, v11.16b, v15.16b
+	WORD $0x6eaae5cb // fcmgt v11.4s, v14.4s, v10.4s
+	WORD $0x6eeb1d4e // bif v14.16b, v10.16b, v11.16b
+	MOVD $constant9<>(SB), R25
+	FMOVS 0(R25), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	WORD $0x6eaae60b // fcmgt v11.4s, v16.4s, v10.4s
+	VMOV V10.B16, V15.B16
+	WORD $0x6eeb1e0f // bif v15.16b, v16.16b, v11.16b
+	WORD $0x6eaae5cb // fcmgt v11.4s, v14.4s, v10.4s
+	WORD $0x6eeb1dca // bif v10.16b, v14.16b, v11.16b
+	MOVD $constant10<>(SB), R26
+	FMOVS 0(R26), F11
+	WORD $0x4e04056b // dup v11.4s, v11.s[0]
+	WORD $0x4e2bd5ee // fadd v14.4s, v15.4s, v11.4s
+	WORD $0x4e2bd54b // fadd v11.4s, v10.4s, v11.4s
+	FMOVS 0(R26), F16
+	WORD $0x4e040610 // dup v16.4s, v16.s[0]
+	WORD $0x4eb0d5d1 // fsub v17.4s, v14.4s, v16.4s
+	WORD $0x4eb0d570 // fsub v16.4s, v11.4s, v16.4s
+	WORD $0x4eb1d5ef // fsub v15.4s, v15.4s, v17.4s
+	WORD $0x4eb0d54a // fsub v10.4s, v10.4s, v16.4s
+	WORD $0x4f3755ce // shl v14.4s, v14.4s, #23
+	WORD $0x4f37556b // shl v11.4s, v11.4s, #23
+	MOVD $constant11<>(SB), R19
+	FMOVS 0(R19), F16
+	WORD $0x4e040610 // dup v16.4s, v16.s[0]
+	VMOV V16.B16, V17.B16
+	MOVD $constant12<>(SB), R20
+	FMOVS 0(R20), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	VMOV V18.B16, V19.B16
+	WORD $0x4e30cdf3 // fmla v19.4s, v15.4s, v16.4s
+	WORD $0x4e31cd52 // fmla v18.4s, v10.4s, v17.4s
+	MOVD $constant13<>(SB), R21
+	FMOVS 0(R21), F16
+	WORD $0x4e040610 // dup v16.4s, v16.s[0]
+	VMOV V16.B16, V17.B16
+	WORD $0x4e33cdf1 // fmla v17.4s, v15.4s, v19.4s
+	WORD $0x4e32cd50 // fmla v16.4s, v10.4s, v18.4s
+	MOVD $constant14<>(SB), R22
+	FMOVS 0(R22), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	VMOV V18.B16, V19.B16
+	WORD $0x4e31cdf3 // fmla v19.4s, v15.4s, v17.4s
+	WORD $0x4e30cd52 // fmla v18.4s, v10.4s, v16.4s
+	MOVD $constant15<>(SB), R23
+	FMOVS 0(R23), F16
+	WORD $0x4e040610 // dup v16.4s, v16.s[0]
+	VMOV V16.B16, V17.B16
+	WORD $0x4e33cdf1 // fmla v17.4s, v15.4s, v19.4s
+	WORD $0x4e32cd50 // fmla v16.4s, v10.4s, v18.4s
+	MOVD $constant16<>(SB), R24
+	FMOVS 0(R24), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	VMOV V18.B16, V19.B16
+	WORD $0x4e31cdf3 // fmla v19.4s, v15.4s, v17.4s
+	WORD $0x4e30cd52 // fmla v18.4s, v10.4s, v16.4s
+	FMOVS 0(R24), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	VMOV V10.B16, V15.B16
+	WORD $0x4e2ece6f // fmla v15.4s, v19.4s, v14.4s
+	WORD $0x4e2bce4a // fmla v10.4s, v18.4s, v11.4s
+	FMOVS 0(R24), F11
+	WORD $0x4e04056b // dup v11.4s, v11.s[0]
+	WORD $0x6e2ffd6e // fdiv v14.4s, v11.4s, v15.4s
+	WORD $0x6e2afd6a // fdiv v10.4s, v11.4s, v10.4s
+	FMOVS 0(R24), F11
+	WORD $0x4e04056b // dup v11.4s, v11.s[0]
+	WORD $0x4eaed56f // fsub v15.4s, v11.4s, v14.4s
+	WORD $0x4eaad56b // fsub v11.4s, v11.4s, v10.4s
+	FMOVS 0(R24), F16
+	WORD $0x4e040610 // dup v16.4s, v16.s[0]
+	VMOV V16.B16, V17.B16
+	WORD $0x4e2fcd91 // fmla v17.4s, v12.4s, v15.4s
+	WORD $0x4e2bcdb0 // fmla v16.4s, v13.4s, v11.4s
+	WORD $0x6e2ede2b // fmul v11.4s, v17.4s, v14.4s
+	WORD $0x6e2ade0a // fmul v10.4s, v16.4s, v10.4s
+	WORD $0x6e28dd68 // fmul v8.4s, v11.4s, v8.4s
+	WORD $0x6e29dd49 // fmul v9.4s, v10.4s, v9.4s
+	FSTPQ (F0, F1), 16(RSP)
+	ADD R0<<1, R1, R25
+	MOVD $0(R25), R4
+	CALL load8<>(SB)
+	FLDPQ 16(RSP), (F10, F11)
+	WORD $0x4ea2d54a // fsub v10.4s, v10.4s, v2.4s
+	WORD $0x4ea3d56b // fsub v11.4s, v11.4s, v3.4s
+	FSTPQ (F0, F1), 16(RSP)
+	FSTPQ (F8, F9), 48(RSP)
+	ADD R0<<1, R3, R26
+	MOVD $0(R26), R4
+	CALL store8<>(SB)
+	WORD $0x4e28cd46 // fmla v6.4s, v10.4s, v8.4s
+	WORD $0x4e29cd67 // fmla v7.4s, v11.4s, v9.4s
+	FSTPQ (F0, F1), 16(RSP)
+	ADD R8<<0, R2, R19
+	MOVD $0(R19), R4
+	CALL load8<>(SB)
+	FLDPQ 16(RSP), (F10, F11)
+	FLDPQ 32(R9), (F12, F13)
+	FLDPQ 64(R9), (F14, F15)
+	FSTPQ (F0, F1), 16(RSP)
+	ADD R8<<0, R1, R20
+	MOVD $0(R20), R4
+	CALL load8<>(SB)
+	FLDPQ 16(RSP), (F16, F17)
+	WORD $0x4ea2d610 // fsub v16.4s, v16.4s, v2.4s
+	WORD $0x4ea3d631 // fsub v17.4s, v17.4s, v3.4s
+	WORD $0x4e30cd8e // fmla v14.4s, v12.4s, v16.4s
+	WORD $0x4e31cdaf // fmla v15.4s, v13.4s, v17.4s
+	MOVD $constant7<>(SB), R21
+	FMOVS 0(R21), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	WORD $0x6e2cddcd // fmul v13.4s, v14.4s, v12.4s
+	WORD $0x6e2cddec // fmul v12.4s, v15.4s, v12.4s
+	MOVD $constant8<>(SB), R22
+	FMOVS 0(R22), F16
+	WORD $0x4e040610 // dup v16.4s, v16.s[0]
+	WORD $0x6eade611 // fcmgt v17.4s, v16.4s, v13.4s
+	VMOV V16.B16, V18.B16
+	WORD $0x6ef11db2 // bif v18.16b, v13.16b, v17.16b
+	WORD $0x6eace60d // fcmgt v13.4s, v16.4s, v12.4s
+	WORD $0x6eed1d90 // bif v16.16b, v12.16b, v13.16b
+	MOVD $constant9<>(SB), R23
+	FMOVS 0(R23), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	WORD $0x6eace64d // fcmgt v13.4s, v18.4s, v12.4s
+	VMOV V12.B16, V17.B16
+	WORD $0x6eed1e51 // bif v17.16b, v18.16b, v13.16b
+	WORD $0x6eace60d // fcmgt v13.4s, v16.4s, v12.4s
+	WORD $0x6eed1e0c // bif v12.16b, v16.16b, v13.16b
+	MOVD $constant10<>(SB), R24
+	FMOVS 0(R24), F13
+	WORD $0x4e0405ad // dup v13.4s, v13.s[0]
+	WORD $0x4e2dd630 // fadd v16.4s, v17.4s, v13.4s
+	WORD $0x4e2dd58d // fadd v13.4s, v12.4s, v13.4s
+	FMOVS 0(R24), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	WORD $0x4eb2d613 // fsub v19.4s, v16.4s, v18.4s
+	WORD $0x4eb2d5b2 // fsub v18.4s, v13.4s, v18.4s
+	WORD $0x4eb3d631 // fsub v17.4s, v17.4s, v19.4s
+	WORD $0x4eb2d58c // fsub v12.4s, v12.4s, v18.4s
+	WORD $0x4f375610 // shl v16.4s, v16.4s, #23
+	WORD $0x4f3755ad // shl v13.4s, v13.4s, #23
+	MOVD $constant11<>(SB), R25
+	FMOVS 0(R25), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	VMOV V18.B16, V19.B16
+	MOVD $constant12<>(SB), R26
+	FMOVS 0(R26), F20
+	WORD $0x4e040694 // dup v20.4s, v20.s[0]
+	VMOV V20.B16, V21.B16
+	WORD $0x4e32ce35 // fmla v21.4s, v17.4s, v18.4s
+	WORD $0x4e33cd94 // fmla v20.4s, v12.4s, v19.4s
+	MOVD $constant13<>(SB), R19
+	FMOVS 0(R19), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	VMOV V18.B16, V19.B16
+	WORD $0x4e35ce33 // fmla v19.4s, v17.4s, v21.4s
+	WORD $0x4e34cd92 // fmla v18.4s, v12.4s, v20.4s
+	MOVD $constant14<>(SB), R20
+	FMOVS 0(R20), F20
+	WORD $0x4e040694 // dup v20.4s, v20.s[0]
+	VMOV V20.B16, V21.B16
+	WORD $0x4e33ce35 // fmla v21.4s, v17.4s, v19.4s
+	WORD $0x4e32cd94 // fmla v20.4s, v12.4s, v18.4s
+	MOVD $constant15<>(SB), R21
+	FMOVS 0(R21), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	VMOV V18.B16, V19.B16
+	WORD $0x4e35ce33 // fmla v19.4s, v17.4s, v21.4s
+	WORD $0x4e34cd92 // fmla v18.4s, v12.4s, v20.4s
+	MOVD $constant16<>(SB), R22
+	FMOVS 0(R22), F20
+	WORD $0x4e040694 // dup v20.4s, v20.s[0]
+	VMOV V20.B16, V21.B16
+	WORD $0x4e33ce35 // fmla v21.4s, v17.4s, v19.4s
+	WORD $0x4e32cd94 // fmla v20.4s, v12.4s, v18.4s
+	FMOVS 0(R22), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	VMOV V12.B16, V17.B16
+	WORD $0x4e30ceb1 // fmla v17.4s, v21.4s, v16.4s
+	WORD $0x4e2dce8c // fmla v12.4s, v20.4s, v13.4s
+	FMOVS 0(R22), F13
+	WORD $0x4e0405ad // dup v13.4s, v13.s[0]
+	WORD $0x6e31fdb0 // fdiv v16.4s, v13.4s, v17.4s
+	WORD $0x6e2cfdac // fdiv v12.4s, v13.4s, v12.4s
+	FMOVS 0(R22), F13
+	WORD $0x4e0405ad // dup v13.4s, v13.s[0]
+	WORD $0x4eb0d5b1 // fsub v17.4s, v13.4s, v16.4s
+	WORD $0x4eacd5ad // fsub v13.4s, v13.4s, v12.4s
+	FMOVS 0(R22), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	VMOV V18.B16, V19.B16
+	WORD $0x4e31cdd3 // fmla v19.4s, v14.4s, v17.4s
+	WORD $0x4e2dcdf2 // fmla v18.4s, v15.4s, v13.4s
+	WORD $0x6e30de6d // fmul v13.4s, v19.4s, v16.4s
+	WORD $0x6e2cde4c // fmul v12.4s, v18.4s, v12.4s
+	WORD $0x6e2addaa // fmul v10.4s, v13.4s, v10.4s
+	WORD $0x6e2bdd8b // fmul v11.4s, v12.4s, v11.4s
+	FSTPQ (F0, F1), 16(RSP)
+	ADD R8<<0, R1, R23
+	MOVD $0(R23), R4
+	CALL load8<>(SB)
+	FLDPQ 16(RSP), (F12, F13)
+	WORD $0x4ea2d582 // fsub v2.4s, v12.4s, v2.4s
+	WORD $0x4ea3d5a3 // fsub v3.4s, v13.4s, v3.4s
+	FSTPQ (F0, F1), 16(RSP)
+	FSTPQ (F10, F11), 48(RSP)
+	ADD R8<<0, R3, R24
+	MOVD $0(R24), R4
+	CALL store8<>(SB)
+	WORD $0x4e2acc46 // fmla v6.4s, v2.4s, v10.4s
+	WORD $0x4e2bcc67 // fmla v7.4s, v3.4s, v11.4s
+	WORD $0x4e2ad500 // fadd v0.4s, v8.4s, v10.4s
+	WORD $0x4e2bd521 // fadd v1.4s, v9.4s, v11.4s
+	WORD $0x4e20d480 // fadd v0.4s, v4.4s, v0.4s
+	WORD $0x4e21d4a1 // fadd v1.4s, v5.4s, v1.4s
+	WORD $0x0e617802 // fcvtl v2.2d, v0.2s
+	WORD $0x4e617800 // fcvtl2 v0.2d, v0.4s
+	WORD $0x0e617823 // fcvtl v3.2d, v1.2s
+	WORD $0x4e617821 // fcvtl2 v1.2d, v1.4s
+	FLDPQ 160(R9), (F4, F5)
+	WORD $0x4e64d442 // fadd v2.2d, v2.2d, v4.2d
+	WORD $0x4e65d400 // fadd v0.2d, v0.2d, v5.2d
+	FLDPQ 192(R9), (F4, F5)
+	WORD $0x4e64d463 // fadd v3.2d, v3.2d, v4.2d
+	WORD $0x4e65d421 // fadd v1.2d, v1.2d, v5.2d
+	FSTPQ (F2, F0), 160(R9)
+	FSTPQ (F3, F1), 192(R9)
+	WORD $0x0e6178c0 // fcvtl v0.2d, v6.2s
+	WORD $0x4e6178c1 // fcvtl2 v1.2d, v6.4s
+	WORD $0x0e6178e2 // fcvtl v2.2d, v7.2s
+	WORD $0x4e6178e3 // fcvtl2 v3.2d, v7.4s
 	FLDPQ 224(R9), (F4, F5)
 	WORD $0x4e64d400 // fadd v0.2d, v0.2d, v4.2d
 	WORD $0x4e65d421 // fadd v1.2d, v1.2d, v5.2d
@@ -101110,120 +101179,121 @@ act6_rows1_group:
 act6_rows1_by8_channels:
 	FLDPQ 0(R8), (F0, F1)
 	FLDPQ 0(R2), (F2, F3)
-	FLDPQ 0(R1), (F4, F5)
-	WORD $0x4ea0d480 // fsub v0.4s, v4.4s, v0.4s
-	WORD $0x4ea1d4a1 // fsub v1.4s, v5.4s, v1.4s
+	FLDPQ 32(R8), (F4, F5)
+	FLDPQ 64(R8), (F6, F7)
+	FLDPQ 0(R1), (F8, F9)
+	WORD $0x4ea0d508 // fsub v8.4s, v8.4s, v0.4s
+	WORD $0x4ea1d529 // fsub v9.4s, v9.4s, v1.4s
+	WORD $0x4e28cc86 // fmla v6.4s, v4.4s, v8.4s
+	WORD $0x4e29cca7 // fmla v7.4s, v5.4s, v9.4s
 	MOVD $constant7<>(SB), R19
 	FMOVS 0(R19), F4
 	WORD $0x4e040484 // dup v4.4s, v4.s[0]
-	WORD $0x6e24dc05 // fmul v5.4s, v0.4s, v4.4s
-	WORD $0x6e24dc24 // fmul v4.4s, v1.4s, v4.4s
+	WORD $0x6e24dcc5 // fmul v5.4s, v6.4s, v4.4s
+	WORD $0x6e24dce4 // fmul v4.4s, v7.4s, v4.4s
 	MOVD $constant8<>(SB), R20
-	FMOVS 0(R20), F6
-	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
-	WORD $0x6ea5e4c7 // fcmgt v7.4s, v6.4s, v5.4s
-	VMOV V6.B16, V8.B16
-	WORD $0x6ee71ca8 // bif v8.16b, v5.16b, v7.16b
-	WORD $0x6ea4e4c5 // fcmgt v5.4s, v6.4s, v4.4s
-	WORD $0x6ee51c86 // bif v6.16b, v4.16b, v5.16b
+	FMOVS 0(R20), F8
+	WORD $0x4e040508 // dup v8.4s, v8.s[0]
+	WORD $0x6ea5e509 // fcmgt v9.4s, v8.4s, v5.4s
+	VMOV V8.B16, V10.B16
+	WORD $0x6ee91caa // bif v10.16b, v5.16b, v9.16b
+	WORD $0x6ea4e505 // fcmgt v5.4s, v8.4s, v4.4s
+	WORD $0x6ee51c88 // bif v8.16b, v4.16b, v5.16b
 	MOVD $constant9<>(SB), R21
 	FMOVS 0(R21), F4
 	WORD $0x4e040484 // dup v4.4s, v4.s[0]
+	WORD $0x6ea4e545 // fcmgt v5.4s, v10.4s, v4.4s
+	VMOV V4.B16, V9.B16
+	WORD $0x6ee51d49 // bif v9.16b, v10.16b, v5.16b
 	WORD $0x6ea4e505 // fcmgt v5.4s, v8.4s, v4.4s
-	VMOV V4.B16, V7.B16
-	WORD $0x6ee51d07 // bif v7.16b, v8.16b, v5.16b
-	WORD $0x6ea4e4c5 // fcmgt v5.4s, v6.4s, v4.4s
-	WORD $0x6ee51cc4 // bif v4.16b, v6.16b, v5.16b
+	WORD $0x6ee51d04 // bif v4.16b, v8.16b, v5.16b
 	MOVD $constant10<>(SB), R22
 	FMOVS 0(R22), F5
 	WORD $0x4e0404a5 // dup v5.4s, v5.s[0]
-	WORD $0x4e25d4e6 // fadd v6.4s, v7.4s, v5.4s
+	WORD $0x4e25d528 // fadd v8.4s, v9.4s, v5.4s
 	WORD $0x4e25d485 // fadd v5.4s, v4.4s, v5.4s
-	FMOVS 0(R22), F8
-	WORD $0x4e040508 // dup v8.4s, v8.s[0]
-	WORD $0x4ea8d4c9 // fsub v9.4s, v6.4s, v8.4s
-	WORD $0x4ea8d4a8 // fsub v8.4s, v5.4s, v8.4s
-	WORD $0x4ea9d4e7 // fsub v7.4s, v7.4s, v9.4s
-	WORD $0x4ea8d484 // fsub v4.4s, v4.4s, v8.4s
-	WORD $0x4f3754c6 // shl v6.4s, v6.4s, #23
+	FMOVS 0(R22), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	WORD $0x4eaad50b // fsub v11.4s, v8.4s, v10.4s
+	WORD $0x4eaad4aa // fsub v10.4s, v5.4s, v10.4s
+	WORD $0x4eabd529 // fsub v9.4s, v9.4s, v11.4s
+	WORD $0x4eaad484 // fsub v4.4s, v4.4s, v10.4s
+	WORD $0x4f375508 // shl v8.4s, v8.4s, #23
 	WORD $0x4f3754a5 // shl v5.4s, v5.4s, #23
 	MOVD $constant11<>(SB), R23
-	FMOVS 0(R23), F8
-	WORD $0x4e040508 // dup v8.4s, v8.s[0]
-	VMOV V8.B16, V9.B16
+	FMOVS 0(R23), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	VMOV V10.B16, V11.B16
 	MOVD $constant12<>(SB), R24
-	FMOVS 0(R24), F10
-	WORD $0x4e04054a // dup v10.4s, v10.s[0]
-	VMOV V10.B16, V11.B16
-	WORD $0x4e28cceb // fmla v11.4s, v7.4s, v8.4s
-	WORD $0x4e29cc8a // fmla v10.4s, v4.4s, v9.4s
+	FMOVS 0(R24), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	VMOV V12.B16, V13.B16
+	WORD $0x4e2acd2d // fmla v13.4s, v9.4s, v10.4s
+	WORD $0x4e2bcc8c // fmla v12.4s, v4.4s, v11.4s
 	MOVD $constant13<>(SB), R25
-	FMOVS 0(R25), F8
-	WORD $0x4e040508 // dup v8.4s, v8.s[0]
-	VMOV V8.B16, V9.B16
-	WORD $0x4e2bcce9 // fmla v9.4s, v7.4s, v11.4s
-	WORD $0x4e2acc88 // fmla v8.4s, v4.4s, v10.4s
+	FMOVS 0(R25), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	VMOV V10.B16, V11.B16
+	WORD $0x4e2dcd2b // fmla v11.4s, v9.4s, v13.4s
+	WORD $0x4e2ccc8a // fmla v10.4s, v4.4s, v12.4s
 	MOVD $constant14<>(SB), R26
-	FMOVS 0(R26), F10
-	WORD $0x4e04054a // dup v10.4s, v10.s[0]
-	VMOV V10.B16, V11.B16
-	WORD $0x4e29cceb // fmla v11.4s, v7.4s, v9.4s
-	WORD $0x4e28cc8a // fmla v10.4s, v4.4s, v8.4s
+	FMOVS 0(R26), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	VMOV V12.B16, V13.B16
+	WORD $0x4e2bcd2d // fmla v13.4s, v9.4s, v11.4s
+	WORD $0x4e2acc8c // fmla v12.4s, v4.4s, v10.4s
 	MOVD $constant15<>(SB), R19
-	FMOVS 0(R19), F8
-	WORD $0x4e040508 // dup v8.4s, v8.s[0]
-	VMOV V8.B16, V9.B16
-	WORD $0x4e2bcce9 // fmla v9.4s, v7.4s, v11.4s
-	WORD $0x4e2acc88 // fmla v8.4s, v4.4s, v10.4s
-	MOVD $constant16<>(SB), R20
-	FMOVS 0(R20), F10
+	FMOVS 0(R19), F10
 	WORD $0x4e04054a // dup v10.4s, v10.s[0]
 	VMOV V10.B16, V11.B16
-	WORD $0x4e29cceb // fmla v11.4s, v7.4s, v9.4s
-	WORD $0x4e28cc8a // fmla v10.4s, v4.4s, v8.4s
+	WORD $0x4e2dcd2b // fmla v11.4s, v9.4s, v13.4s
+	WORD $0x4e2ccc8a // fmla v10.4s, v4.4s, v12.4s
+	MOVD $constant16<>(SB), R20
+	FMOVS 0(R20), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	VMOV V12.B16, V13.B16
+	WORD $0x4e2bcd2d // fmla v13.4s, v9.4s, v11.4s
+	WORD $0x4e2acc8c // fmla v12.4s, v4.4s, v10.4s
 	FMOVS 0(R20), F4
 	WORD $0x4e040484 // dup v4.4s, v4.s[0]
-	VMOV V4.B16, V7.B16
-	WORD $0x4e26cd67 // fmla v7.4s, v11.4s, v6.4s
-	WORD $0x4e25cd44 // fmla v4.4s, v10.4s, v5.4s
+	VMOV V4.B16, V9.B16
+	WORD $0x4e28cda9 // fmla v9.4s, v13.4s, v8.4s
+	WORD $0x4e25cd84 // fmla v4.4s, v12.4s, v5.4s
 	FMOVS 0(R20), F5
 	WORD $0x4e0404a5 // dup v5.4s, v5.s[0]
-	WORD $0x6e27fca6 // fdiv v6.4s, v5.4s, v7.4s
+	WORD $0x6e29fca8 // fdiv v8.4s, v5.4s, v9.4s
 	WORD $0x6e24fca4 // fdiv v4.4s, v5.4s, v4.4s
 	FMOVS 0(R20), F5
 	WORD $0x4e0404a5 // dup v5.4s, v5.s[0]
-	WORD $0x4ea6d4a7 // fsub v7.4s, v5.4s, v6.4s
+	WORD $0x4ea8d4a9 // fsub v9.4s, v5.4s, v8.4s
 	WORD $0x4ea4d4a5 // fsub v5.4s, v5.4s, v4.4s
-	FMOVS 0(R20), F8
-	WORD $0x4e040508 // dup v8.4s, v8.s[0]
-	VMOV V8.B16, V9.B16
-	WORD $0x4e27cc09 // fmla v9.4s, v0.4s, v7.4s
-	WORD $0x4e25cc28 // fmla v8.4s, v1.4s, v5.4s
-	WORD $0x6e26dd25 // fmul v5.4s, v9.4s, v6.4s
-	WORD $0x6e24dd04 // fmul v4.4s, v8.4s, v4.4s
-	WORD $0x6e22dca5 // fmul v5.4s, v5.4s, v2.4s
-	WORD $0x6e23dc84 // fmul v4.4s, v4.4s, v3.4s
-	WORD $0x6f00e406 // movi v6.2d, #0
-	WORD $0x6ea6e407 // fcmgt v7.4s, v0.4s, v6.4s
-	VMOV V6.B16, V8.B16
-	WORD $0x6ee71c08 // bif v8.16b, v0.16b, v7.16b
-	WORD $0x6ea6e420 // fcmgt v0.4s, v1.4s, v6.4s
-	WORD $0x6ee01c26 // bif v6.16b, v1.16b, v0.16b
-	FSTPQ (F5, F4), 0(R3)
-	WORD $0x6e22dd00 // fmul v0.4s, v8.4s, v2.4s
-	WORD $0x6e23dcc1 // fmul v1.4s, v6.4s, v3.4s
-	WORD $0x0e6178a2 // fcvtl v2.2d, v5.2s
-	WORD $0x4e6178a3 // fcvtl2 v3.2d, v5.4s
-	WORD $0x0e617885 // fcvtl v5.2d, v4.2s
-	WORD $0x4e617884 // fcvtl2 v4.2d, v4.4s
+	FMOVS 0(R20), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	VMOV V10.B16, V11.B16
+	WORD $0x4e29cccb // fmla v11.4s, v6.4s, v9.4s
+	WORD $0x4e25ccea // fmla v10.4s, v7.4s, v5.4s
+	WORD $0x6e28dd65 // fmul v5.4s, v11.4s, v8.4s
+	WORD $0x6e24dd44 // fmul v4.4s, v10.4s, v4.4s
+	WORD $0x6e22dca2 // fmul v2.4s, v5.4s, v2.4s
+	WORD $0x6e23dc83 // fmul v3.4s, v4.4s, v3.4s
+	FLDPQ 0(R1), (F4, F5)
+	WORD $0x4ea0d480 // fsub v0.4s, v4.4s, v0.4s
+	WORD $0x4ea1d4a1 // fsub v1.4s, v5.4s, v1.4s
+	FSTPQ (F2, F3), 0(R3)
+	WORD $0x6e22dc00 // fmul v0.4s, v0.4s, v2.4s
+	WORD $0x6e23dc21 // fmul v1.4s, v1.4s, v3.4s
+	WORD $0x0e617844 // fcvtl v4.2d, v2.2s
+	WORD $0x4e617842 // fcvtl2 v2.2d, v2.4s
+	WORD $0x0e617865 // fcvtl v5.2d, v3.2s
+	WORD $0x4e617863 // fcvtl2 v3.2d, v3.4s
 	FLDPQ 160(R8), (F6, F7)
-	WORD $0x4e66d442 // fadd v2.2d, v2.2d, v6.2d
-	WORD $0x4e67d463 // fadd v3.2d, v3.2d, v7.2d
+	WORD $0x4e66d484 // fadd v4.2d, v4.2d, v6.2d
+	WORD $0x4e67d442 // fadd v2.2d, v2.2d, v7.2d
 	FLDPQ 192(R8), (F6, F7)
 	WORD $0x4e66d4a5 // fadd v5.2d, v5.2d, v6.2d
-	WORD $0x4e67d484 // fadd v4.2d, v4.2d, v7.2d
-	FSTPQ (F2, F3), 160(R8)
-	FSTPQ (F5, F4), 192(R8)
+	WORD $0x4e67d463 // fadd v3.2d, v3.2d, v7.2d
+	FSTPQ (F4, F2), 160(R8)
+	FSTPQ (F5, F3), 192(R8)
 	WORD $0x0e617802 // fcvtl v2.2d, v0.2s
 	WORD $0x4e617800 // fcvtl2 v0.2d, v0.4s
 	WORD $0x0e617823 // fcvtl v3.2d, v1.2s
@@ -101256,118 +101326,122 @@ act6_rows1_by8_end:
 	MOVD $0(R2), R4
 	CALL load8<>(SB)
 	FLDPQ 16(RSP), (F4, F5)
+	FLDPQ 32(R8), (F6, F7)
+	FLDPQ 64(R8), (F8, F9)
+	FSTPQ (F0, F1), 16(RSP)
+	MOVD $0(R1), R4
+	CALL load8<>(SB)
+	FLDPQ 16(RSP), (F10, F11)
+	WORD $0x4ea2d54a // fsub v10.4s, v10.4s, v2.4s
+	WORD $0x4ea3d56b // fsub v11.4s, v11.4s, v3.4s
+	WORD $0x4e2accc8 // fmla v8.4s, v6.4s, v10.4s
+	WORD $0x4e2bcce9 // fmla v9.4s, v7.4s, v11.4s
+	MOVD $constant7<>(SB), R21
+	FMOVS 0(R21), F6
+	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
+	WORD $0x6e26dd07 // fmul v7.4s, v8.4s, v6.4s
+	WORD $0x6e26dd26 // fmul v6.4s, v9.4s, v6.4s
+	MOVD $constant8<>(SB), R22
+	FMOVS 0(R22), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	WORD $0x6ea7e54b // fcmgt v11.4s, v10.4s, v7.4s
+	VMOV V10.B16, V12.B16
+	WORD $0x6eeb1cec // bif v12.16b, v7.16b, v11.16b
+	WORD $0x6ea6e547 // fcmgt v7.4s, v10.4s, v6.4s
+	WORD $0x6ee71cca // bif v10.16b, v6.16b, v7.16b
+	MOVD $constant9<>(SB), R23
+	FMOVS 0(R23), F6
+	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
+	WORD $0x6ea6e587 // fcmgt v7.4s, v12.4s, v6.4s
+	VMOV V6.B16, V11.B16
+	WORD $0x6ee71d8b // bif v11.16b, v12.16b, v7.16b
+	WORD $0x6ea6e547 // fcmgt v7.4s, v10.4s, v6.4s
+	WORD $0x6ee71d46 // bif v6.16b, v10.16b, v7.16b
+	MOVD $constant10<>(SB), R24
+	FMOVS 0(R24), F7
+	WORD $0x4e0404e7 // dup v7.4s, v7.s[0]
+	WORD $0x4e27d56a // fadd v10.4s, v11.4s, v7.4s
+	WORD $0x4e27d4c7 // fadd v7.4s, v6.4s, v7.4s
+	FMOVS 0(R24), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	WORD $0x4eacd54d // fsub v13.4s, v10.4s, v12.4s
+	WORD $0x4eacd4ec // fsub v12.4s, v7.4s, v12.4s
+	WORD $0x4eadd56b // fsub v11.4s, v11.4s, v13.4s
+	WORD $0x4eacd4c6 // fsub v6.4s, v6.4s, v12.4s
+	WORD $0x4f37554a // shl v10.4s, v10.4s, #23
+	WORD $0x4f3754e7 // shl v7.4s, v7.4s, #23
+	MOVD $constant11<>(SB), R25
+	FMOVS 0(R25), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	VMOV V12.B16, V13.B16
+	MOVD $constant12<>(SB), R26
+	FMOVS 0(R26), F14
+	WORD $0x4e0405ce // dup v14.4s, v14.s[0]
+	VMOV V14.B16, V15.B16
+	WORD $0x4e2ccd6f // fmla v15.4s, v11.4s, v12.4s
+	WORD $0x4e2dccce // fmla v14.4s, v6.4s, v13.4s
+	MOVD $constant13<>(SB), R19
+	FMOVS 0(R19), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	VMOV V12.B16, V13.B16
+	WORD $0x4e2fcd6d // fmla v13.4s, v11.4s, v15.4s
+	WORD $0x4e2ecccc // fmla v12.4s, v6.4s, v14.4s
+	MOVD $constant14<>(SB), R20
+	FMOVS 0(R20), F14
+	WORD $0x4e0405ce // dup v14.4s, v14.s[0]
+	VMOV V14.B16, V15.B16
+	WORD $0x4e2dcd6f // fmla v15.4s, v11.4s, v13.4s
+	WORD $0x4e2cccce // fmla v14.4s, v6.4s, v12.4s
+	MOVD $constant15<>(SB), R21
+	FMOVS 0(R21), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	VMOV V12.B16, V13.B16
+	WORD $0x4e2fcd6d // fmla v13.4s, v11.4s, v15.4s
+	WORD $0x4e2ecccc // fmla v12.4s, v6.4s, v14.4s
+	MOVD $constant16<>(SB), R22
+	FMOVS 0(R22), F14
+	WORD $0x4e0405ce // dup v14.4s, v14.s[0]
+	VMOV V14.B16, V15.B16
+	WORD $0x4e2dcd6f // fmla v15.4s, v11.4s, v13.4s
+	WORD $0x4e2cccce // fmla v14.4s, v6.4s, v12.4s
+	FMOVS 0(R22), F6
+	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
+	VMOV V6.B16, V11.B16
+	WORD $0x4e2acdeb // fmla v11.4s, v15.4s, v10.4s
+	WORD $0x4e27cdc6 // fmla v6.4s, v14.4s, v7.4s
+	FMOVS 0(R22), F7
+	WORD $0x4e0404e7 // dup v7.4s, v7.s[0]
+	WORD $0x6e2bfcea // fdiv v10.4s, v7.4s, v11.4s
+	WORD $0x6e26fce6 // fdiv v6.4s, v7.4s, v6.4s
+	FMOVS 0(R22), F7
+	WORD $0x4e0404e7 // dup v7.4s, v7.s[0]
+	WORD $0x4eaad4eb // fsub v11.4s, v7.4s, v10.4s
+	WORD $0x4ea6d4e7 // fsub v7.4s, v7.4s, v6.4s
+	FMOVS 0(R22), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	VMOV V12.B16, V13.B16
+	WORD $0x4e2bcd0d // fmla v13.4s, v8.4s, v11.4s
+	WORD $0x4e27cd2c // fmla v12.4s, v9.4s, v7.4s
+	WORD $0x6e2adda7 // fmul v7.4s, v13.4s, v10.4s
+	WORD $0x6e26dd86 // fmul v6.4s, v12.4s, v6.4s
+	WORD $0x6e24dce4 // fmul v4.4s, v7.4s, v4.4s
+	WORD $0x6e25dcc5 // fmul v5.4s, v6.4s, v5.4s
 	FSTPQ (F0, F1), 16(RSP)
 	MOVD $0(R1), R4
 	CALL load8<>(SB)
 	FLDPQ 16(RSP), (F6, F7)
 	WORD $0x4ea2d4c2 // fsub v2.4s, v6.4s, v2.4s
 	WORD $0x4ea3d4e3 // fsub v3.4s, v7.4s, v3.4s
-	MOVD $constant7<>(SB), R21
-	FMOVS 0(R21), F6
-	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
-	WORD $0x6e26dc47 // fmul v7.4s, v2.4s, v6.4s
-	WORD $0x6e26dc66 // fmul v6.4s, v3.4s, v6.4s
-	MOVD $constant8<>(SB), R22
-	FMOVS 0(R22), F8
-	WORD $0x4e040508 // dup v8.4s, v8.s[0]
-	WORD $0x6ea7e509 // fcmgt v9.4s, v8.4s, v7.4s
-	VMOV V8.B16, V10.B16
-	WORD $0x6ee91cea // bif v10.16b, v7.16b, v9.16b
-	WORD $0x6ea6e507 // fcmgt v7.4s, v8.4s, v6.4s
-	WORD $0x6ee71cc8 // bif v8.16b, v6.16b, v7.16b
-	MOVD $constant9<>(SB), R23
-	FMOVS 0(R23), F6
-	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
-	WORD $0x6ea6e547 // fcmgt v7.4s, v10.4s, v6.4s
-	VMOV V6.B16, V9.B16
-	WORD $0x6ee71d49 // bif v9.16b, v10.16b, v7.16b
-	WORD $0x6ea6e507 // fcmgt v7.4s, v8.4s, v6.4s
-	WORD $0x6ee71d06 // bif v6.16b, v8.16b, v7.16b
-	MOVD $constant10<>(SB), R24
-	FMOVS 0(R24), F7
-	WORD $0x4e0404e7 // dup v7.4s, v7.s[0]
-	WORD $0x4e27d528 // fadd v8.4s, v9.4s, v7.4s
-	WORD $0x4e27d4c7 // fadd v7.4s, v6.4s, v7.4s
-	FMOVS 0(R24), F10
-	WORD $0x4e04054a // dup v10.4s, v10.s[0]
-	WORD $0x4eaad50b // fsub v11.4s, v8.4s, v10.4s
-	WORD $0x4eaad4ea // fsub v10.4s, v7.4s, v10.4s
-	WORD $0x4eabd529 // fsub v9.4s, v9.4s, v11.4s
-	WORD $0x4eaad4c6 // fsub v6.4s, v6.4s, v10.4s
-	WORD $0x4f375508 // shl v8.4s, v8.4s, #23
-	WORD $0x4f3754e7 // shl v7.4s, v7.4s, #23
-	MOVD $constant11<>(SB), R25
-	FMOVS 0(R25), F10
-	WORD $0x4e04054a // dup v10.4s, v10.s[0]
-	VMOV V10.B16, V11.B16
-	MOVD $constant12<>(SB), R26
-	FMOVS 0(R26), F12
-	WORD $0x4e04058c // dup v12.4s, v12.s[0]
-	VMOV V12.B16, V13.B16
-	WORD $0x4e2acd2d // fmla v13.4s, v9.4s, v10.4s
-	WORD $0x4e2bcccc // fmla v12.4s, v6.4s, v11.4s
-	MOVD $constant13<>(SB), R19
-	FMOVS 0(R19), F10
-	WORD $0x4e04054a // dup v10.4s, v10.s[0]
-	VMOV V10.B16, V11.B16
-	WORD $0x4e2dcd2b // fmla v11.4s, v9.4s, v13.4s
-	WORD $0x4e2cccca // fmla v10.4s, v6.4s, v12.4s
-	MOVD $constant14<>(SB), R20
-	FMOVS 0(R20), F12
-	WORD $0x4e04058c // dup v12.4s, v12.s[0]
-	VMOV V12.B16, V13.B16
-	WORD $0x4e2bcd2d // fmla v13.4s, v9.4s, v11.4s
-	WORD $0x4e2acccc // fmla v12.4s, v6.4s, v10.4s
-	MOVD $constant15<>(SB), R21
-	FMOVS 0(R21), F10
-	WORD $0x4e04054a // dup v10.4s, v10.s[0]
-	VMOV V10.B16, V11.B16
-	WORD $0x4e2dcd2b // fmla v11.4s, v9.4s, v13.4s
-	WORD $0x4e2cccca // fmla v10.4s, v6.4s, v12.4s
-	MOVD $constant16<>(SB), R22
-	FMOVS 0(R22), F12
-	WORD $0x4e04058c // dup v12.4s, v12.s[0]
-	VMOV V12.B16, V13.B16
-	WORD $0x4e2bcd2d // fmla v13.4s, v9.4s, v11.4s
-	WORD $0x4e2acccc // fmla v12.4s, v6.4s, v10.4s
-	FMOVS 0(R22), F6
-	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
-	VMOV V6.B16, V9.B16
-	WORD $0x4e28cda9 // fmla v9.4s, v13.4s, v8.4s
-	WORD $0x4e27cd86 // fmla v6.4s, v12.4s, v7.4s
-	FMOVS 0(R22), F7
-	WORD $0x4e0404e7 // dup v7.4s, v7.s[0]
-	WORD $0x6e29fce8 // fdiv v8.4s, v7.4s, v9.4s
-	WORD $0x6e26fce6 // fdiv v6.4s, v7.4s, v6.4s
-	FMOVS 0(R22), F7
-	WORD $0x4e0404e7 // dup v7.4s, v7.s[0]
-	WORD $0x4ea8d4e9 // fsub v9.4s, v7.4s, v8.4s
-	WORD $0x4ea6d4e7 // fsub v7.4s, v7.4s, v6.4s
-	FMOVS 0(R22), F10
-	WORD $0x4e04054a // dup v10.4s, v10.s[0]
-	VMOV V10.B16, V11.B16
-	WORD $0x4e29cc4b // fmla v11.4s, v2.4s, v9.4s
-	WORD $0x4e27cc6a // fmla v10.4s, v3.4s, v7.4s
-	WORD $0x6e28dd67 // fmul v7.4s, v11.4s, v8.4s
-	WORD $0x6e26dd46 // fmul v6.4s, v10.4s, v6.4s
-	WORD $0x6e24dce7 // fmul v7.4s, v7.4s, v4.4s
-	WORD $0x6e25dcc6 // fmul v6.4s, v6.4s, v5.4s
-	WORD $0x6f00e408 // movi v8.2d, #0
-	WORD $0x6ea8e449 // fcmgt v9.4s, v2.4s, v8.4s
-	VMOV V8.B16, V10.B16
-	WORD $0x6ee91c4a // bif v10.16b, v2.16b, v9.16b
-	WORD $0x6ea8e462 // fcmgt v2.4s, v3.4s, v8.4s
-	WORD $0x6ee21c68 // bif v8.16b, v3.16b, v2.16b
 	FSTPQ (F0, F1), 16(RSP)
-	FSTPQ (F7, F6), 48(RSP)
+	FSTPQ (F4, F5), 48(RSP)
 	MOVD $0(R3), R4
 	CALL store8<>(SB)
-	WORD $0x6e24dd40 // fmul v0.4s, v10.4s, v4.4s
-	WORD $0x6e25dd01 // fmul v1.4s, v8.4s, v5.4s
-	WORD $0x0e6178e2 // fcvtl v2.2d, v7.2s
-	WORD $0x4e6178e3 // fcvtl2 v3.2d, v7.4s
-	WORD $0x0e6178c4 // fcvtl v4.2d, v6.2s
-	WORD $0x4e6178c5 // fcvtl2 v5.2d, v6.4s
+	WORD $0x6e24dc40 // fmul v0.4s, v2.4s, v4.4s
+	WORD $0x6e25dc61 // fmul v1.4s, v3.4s, v5.4s
+	WORD $0x0e617882 // fcvtl v2.2d, v4.2s
+	WORD $0x4e617883 // fcvtl2 v3.2d, v4.4s
+	WORD $0x0e6178a4 // fcvtl v4.2d, v5.2s
+	WORD $0x4e6178a5 // fcvtl2 v5.2d, v5.4s
 	FLDPQ 160(R8), (F6, F7)
 	WORD $0x4e66d442 // fadd v2.2d, v2.2d, v6.2d
 	WORD $0x4e67d463 // fadd v3.2d, v3.2d, v7.2d

@@ -79,7 +79,7 @@ type Norm struct {
 // invStd and variance [c], and n by the norm with gamma and beta [c]. Without rows it leaves the statistics alone.
 func (m *Moments) Norm(gamma, beta []float32, eps float32, act Activation, mean, invStd, variance []float32, n *Norm) {
 	const function = "Norm"
-	act.check(function)
+	act.checkAfterNorm(function)
 	for _, v := range [...][]float32{gamma, beta, mean, invStd, variance} {
 		checkLen(function, "a parameter or statistic", len(v), m.c)
 	}
@@ -94,7 +94,7 @@ func (m *Moments) Norm(gamma, beta []float32, eps float32, act Activation, mean,
 // Fix makes n the norm with given statistics, as in inference, and overwrites invStd [c].
 func (n *Norm) Fix(gamma, beta, mean, variance []float32, eps float32, act Activation, invStd []float32) {
 	n.c, n.act = len(gamma), act
-	act.check("Fix")
+	act.checkAfterNorm("Fix")
 	clear(grow(&n.strips, (n.c+stripWidth-1)/stripWidth))
 	for k := range n.c {
 		s, i := of(n.strips, k)

@@ -66,9 +66,9 @@ func normBackwardPlanesGeneric(e extent, s []strip, act Activation, x, dy, dx pl
 			p, from, to, dz := &s[b], pixelOf(x, b, i, j), pixelOf(dx, b, i, j), *eightAt(addend, b*bandLanes)
 			multiplyAdd(pixelOf(dy, b, i, j), eightAt(factor, b*bandLanes), &dz)
 			if act.biased() {
-				leaks := biasBackwardGeneric(p, act, from[:], dz[:], to[:])
-				addGeneric(to[:], sum[:], sum[:])
-				addGeneric(leaks[:], product[:], product[:])
+				for k, v := range biasBackwardGeneric(p, act, from[:], dz[:], dz[:]) {
+					sum[k], product[k], to[k] = sum[k]+dz[k], product[k]+v, dz[k]*p.slope[k]
+				}
 				continue
 			}
 			normalise(s[b:], from[:], z[:])

@@ -8,7 +8,7 @@ import (
 	. "github.com/mmcloughlin/avo/reg"
 )
 
-// The activations leaky and silu follow a bias; see Norm.Bias in package kernel.
+// The activation leaky follows only a bias, and silu any norm; see Norm.Bias in package kernel.
 
 func (a activation) biased() bool { return a.kind >= leaky }
 
@@ -23,8 +23,9 @@ func (a activation) norm(s Mem) func(v lane, x Mem) VecVirtual {
 			return leak(z, z, slopes)
 		}
 	case silu:
+		scale, shift := sparing(s, stripScale), sparing(s, stripShift)
 		return func(v lane, x Mem) VecVirtual {
-			z := v.minus(x, mean)
+			z := v.normalised(x, mean, scale(), shift())
 			return result(VMULPS, z, sigmoid(z))
 		}
 	}
@@ -36,23 +37,35 @@ func (a activation) norm(s Mem) func(v lane, x Mem) VecVirtual {
 	}
 }
 
-// biasBackward is norm for the backward pass. Its code gives dy * act'(z) and min(z, 0).
-func (a activation) biasBackward(s Mem) func(v lane, x Mem, dy VecVirtual) (dz, below VecVirtual) {
-	mean, slopes := load(s, stripMean), VecVirtual(nil)
-	if a.kind == leaky {
-		slopes = load(s, stripShift)
+// sparing is load for code that is short of registers: only AVX-512 keeps the values between their uses.
+func sparing(s Mem, offset int) func() VecVirtual {
+	if set != avx512 {
+		return func() VecVirtual { return load(s, offset) }
 	}
-	return func(v lane, x Mem, dy VecVirtual) (dz, z VecVirtual) {
-		if z = v.minus(x, mean); a.kind == leaky {
-			dz = leak(z, dy, slopes)
-		} else {
-			gate := sigmoid(z)
-			slope := result(VSUBPS, gate, constant(1))
-			VFMADD213PS(constant(1), z, slope)
-			dz = result(VMULPS, dy, result(VMULPS, gate, slope))
+	kept := load(s, offset)
+	return func() VecVirtual { return kept }
+}
+
+// biasBackward is norm for the backward pass. Its code gives dy * act'(z), and the two factors of a strip's products.
+func (a activation) biasBackward(s Mem) func(v lane, x Mem, dy VecVirtual) (dz, left, right VecVirtual) {
+	mean := load(s, stripMean)
+	if a.kind == leaky {
+		slopes := load(s, stripShift)
+		return func(v lane, x Mem, dy VecVirtual) (_, _, _ VecVirtual) {
+			z := v.minus(x, mean)
+			dz := leak(z, dy, slopes)
+			high(z, 0)
+			return dz, dy, z
 		}
-		high(z, 0)
-		return dz, z
+	}
+	scale, shift := sparing(s, stripScale), sparing(s, stripShift)
+	return func(v lane, x Mem, dy VecVirtual) (_, _, _ VecVirtual) {
+		z := v.normalised(x, mean, scale(), shift())
+		gate := sigmoid(z)
+		slope := result(VSUBPS, gate, constant(1))
+		VFMADD213PS(constant(1), z, slope)
+		dz := result(VMULPS, dy, result(VMULPS, gate, slope))
+		return dz, dz, v.minus(x, mean)
 	}
 }
 

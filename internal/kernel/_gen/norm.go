@@ -340,12 +340,12 @@ func normBackwardSums() {
 // biasBackwardRows is the step of normBackwardSums for an activation that follows a bias.
 func (a activation) biasBackwardRows(v lane, s Mem, at [][]Mem) {
 	backward := a.biasBackward(s)
-	addSums(s, len(at[0]), func(i int) (dz, dy, below VecVirtual) {
-		dy = vector()
+	addSums(s, len(at[0]), func(i int) (dz, left, right VecVirtual) {
+		dy := vector()
 		v.load(at[1][i], dy)
-		dz, below = backward(v, at[0][i], dy)
+		dz, left, right = backward(v, at[0][i], dy)
 		v.store(dz, at[2][i])
-		return dz, dy, below
+		return dz, left, right
 	})
 }
 

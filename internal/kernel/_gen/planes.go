@@ -150,14 +150,14 @@ func normBackwardPlanes() {
 
 // biasBackwardPixel is the block of normBackwardPlanes for an activation that follows a bias.
 func (a activation) biasBackwardPixel(s Mem) func([]Mem, []VecVirtual) {
-	backward := a.biasBackward(s)
+	backward, slope := a.biasBackward(s), sparing(s, stripSlope)
 	factor, addend := result(VMOVUPS, Mem{Base: pointer("factor")}), result(VMOVUPS, Mem{Base: pointer("addend")})
 	return func(at []Mem, sums []VecVirtual) {
 		dy := result(VMOVUPS, at[1])
 		VFMADD213PS(addend, factor, dy)
-		dz, below := backward(lane{}, at[0], dy)
+		dz, left, right := backward(lane{}, at[0], dy)
 		VADDPS(dz, sums[0], sums[0])
-		VFMADD231PS(dy, below, sums[1])
-		VMOVUPS(dz, at[2])
+		VFMADD231PS(left, right, sums[1])
+		VMOVUPS(result(VMULPS, slope(), dz), at[2])
 	}
 }
