@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"path/filepath"
 	"runtime"
 	"runtime/debug"
 	"slices"
@@ -25,10 +26,12 @@ import (
 	"pupil/internal/data/source"
 	"pupil/internal/data/target"
 	"pupil/internal/learn/face"
+	"pupil/internal/net/arch"
 	"pupil/internal/task"
 	"pupil/internal/task/tasks"
 	"pupil/storage/dataset"
 	"pupil/storage/location"
+	"pupil/storage/weights"
 )
 
 func initCommand() *cobra.Command {
@@ -182,15 +185,31 @@ func checkJobFlags(cmd *cobra.Command, c *newjob.Config) error {
 	return config.Usage(checkWords(c, cmd.Flags().Changed("classes")))
 }
 
-// recogniseDetections finds out whether --teacher is a detector's results, which imply the task.
+// recogniseDetections finds out whether --teacher is a detector or its results, which imply the task.
 func recogniseDetections(ctx context.Context, c *newjob.Config) error {
-	if c.Detections = c.Teacher != newjob.None && source.IsDetections(ctx, c.Teacher); !c.Detections {
+	c.Detections = c.Teacher != newjob.None && source.IsDetections(ctx, c.Teacher)
+	if c.Detector = !c.Detections && isDetector(ctx, c.Teacher); !c.Detections && !c.Detector {
 		return nil
 	}
 	if c.Task = cmp.Or(c.Task, target.Boxes); c.Task != target.Boxes || c.Faces || c.About != "" {
+		if c.Detector {
+			return fmt.Errorf("--teacher: %s is a detector, which teaches only boxes; leave out --task, --faces and --about", location.Redact(c.Teacher))
+		}
 		return fmt.Errorf("--teacher: %s has a detector's results, which teach only boxes; leave out --task, --faces and --about", location.Redact(c.Teacher))
 	}
 	return nil
+}
+
+// isDetector reports whether a teacher is a detector in ONNX. It reads no other kind of weights, and leaves all errors to planning.
+func isDetector(ctx context.Context, teacher string) bool {
+	if weights.Name(teacher) {
+		return arch.IsDetector(teacher)
+	}
+	if _, err := os.Stat(filepath.Join(teacher, "model.onnx")); teacher == "" || err != nil && !strings.EqualFold(filepath.Ext(teacher), ".onnx") {
+		return false
+	}
+	m, err := weights.Open(ctx, teacher, weights.Options{})
+	return err == nil && tasks.Traits(m.Config.Task).Detected
 }
 
 func checkLimit(cmd *cobra.Command, flag string, limit float64) error {

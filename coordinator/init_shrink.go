@@ -49,6 +49,8 @@ func checkShrink(cmd *cobra.Command, c *newjob.Config) error {
 		return nil
 	case c.Teacher == "" && !c.Faces, c.Teacher == newjob.None, c.Detections, npy.Named(c.Teacher):
 		return errors.New("--shrink needs a network to cut; name it with --teacher")
+	case c.Detector:
+		return errors.New("--shrink cannot cut a detector; leave it out, and the student learns the detector's boxes")
 	case c.Small || c.Start != "":
 		return errors.New("--shrink makes the student from the teacher; leave out --small and --start-from")
 	case c.Classes != nil || c.Task != "" && c.Task != target.Classes:

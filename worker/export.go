@@ -39,7 +39,8 @@ func exportCommand() *cobra.Command {
 			"The file scales that input to the size that the student has learned, unless it has only integers.\n" +
 			"Images of other proportions get squashed, and so get other answers than from predict. That does not happen\n" +
 			"in a web page, or with --shape any, which OpenCV and TensorFlow Lite lack.\n" +
-			"Masks are each pixel's probabilities. Boxes are decoded, with scores and classes; OpenCV cannot do that.\n\n" +
+			"Masks are each pixel's probabilities. Boxes are decoded, with scores and classes. --for yolo gives them as YOLOv8\n" +
+			"does, for programs that pad the image and suppress overlapping boxes themselves. It takes pixels from 0 to 1.\n\n" +
 			"--for micro writes a network for chips without floating point, and --precision integer writes the same one for\n" +
 			"tflite or onnxruntime. It takes the pixels less 128, and leaves the decoding of masks and boxes to the sample code.\n\n" +
 			"Export prints the file's size, its accuracy on the run's held-out images or on --images, and sample code.\n\n" +
@@ -51,6 +52,7 @@ func exportCommand() *cobra.Command {
 			"  worker export runs/one/student --for tflite --precision int8 --out model.tflite --images photos/\n" +
 			"  worker export runs/one/student --for tflite --novelty class --out model.tflite\n" +
 			"  worker export runs/cells/student --for tflite --shape 640x480 --out model.tflite\n" +
+			"  worker export runs/cells/student --for yolo --out model.onnx\n" +
 			"  worker export runs/one/student --rename tulip=Tulpe --rename rose=Rose --out student.onnx\n" +
 			"  worker export runs/one/student --for micro --out model/\n" +
 			"  worker export runs/one/student --for browser --out page/\n" +

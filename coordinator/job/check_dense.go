@@ -3,6 +3,7 @@ package job
 import (
 	"slices"
 
+	"pupil/internal/net/anchor"
 	"pupil/internal/net/arch"
 	"pupil/internal/task/tasks"
 )
@@ -22,6 +23,9 @@ func (d *decoder) checkDense(s *Spec) {
 	if s.Teacher != nil {
 		d.checkDetector(s)
 		d.checkComponents(s)
+	}
+	if arch.IsDetector(s.Student.Architecture) {
+		d.checkYOLOX(s)
 	}
 	if !tasks.Traits(s.Task).Detected {
 		d.refuse([]setting{{"student.aligned", s.Student.Aligned}, {"views.mosaic", s.Views.Mosaic > 0}}, "is only for the task boxes; remove it")
@@ -54,11 +58,20 @@ func (d *decoder) checkDense(s *Spec) {
 
 // checkDetector checks the keys of a teacher that finds objects.
 func (d *decoder) checkDetector(s *Spec) {
-	switch h := s.Teacher.Head; {
+	h := s.Teacher.Head
+	if h.Detect && h.Trained {
+		d.refuse([]setting{{"teacher.size", s.Teacher.Size > 0}, {"teacher.head.tiles", h.Tiles > 0}, {"teacher.head.rescale", h.Rescale}, {"teacher.head.crops", h.Crops > 0}},
+			"does not apply with teacher.head.trained; remove it")
+	}
+	switch {
 	case !d.ok("teacher.head.detect", "teacher.head.prompt"):
 	case !h.Detect:
 		d.refuse([]setting{
-			{"teacher.head.tiles", h.Tiles > 0}, {"teacher.head.unlabelled", h.Unlabelled > 0}, {"teacher.head.rescale", h.Rescale}, {"teacher.head.crops", h.Crops > 0},
+			{"teacher.head.tiles", h.Tiles > 0},
+			{"teacher.head.unlabelled", h.Unlabelled > 0},
+			{"teacher.head.rescale", h.Rescale},
+			{"teacher.head.crops", h.Crops > 0},
+			{"teacher.head.trained", h.Trained},
 		}, "has no effect without teacher.head.detect; remove it")
 	case !tasks.Traits(s.Task).Detected:
 		d.fault("teacher.head.detect", "is only for the task boxes; remove it")
@@ -70,6 +83,25 @@ func (d *decoder) checkDetector(s *Spec) {
 		d.fault("teacher.second.model", "has no effect on a detector without teacher.head.crops; set that, such as to 4")
 	case d.okTerms(s, "name") && !slices.ContainsFunc(s.Loss, func(t Term) bool { return t.Name == TermPseudoLabels }):
 		d.fault("teacher.head.detect", "has no effect without the term pseudo_labels, which learns the teacher's boxes; add that to loss")
+	}
+}
+
+// checkYOLOX checks the keys of a student that has heads for boxes of its own.
+func (d *decoder) checkYOLOX(s *Spec) {
+	switch name := s.Student.Architecture; {
+	case !tasks.Traits(s.Task).Detected:
+		d.fault("student.architecture", "is %s, which is only for the task boxes; use another", name)
+	case s.Student.Init == "" && d.ok("student.init"):
+		d.fault("student.init", "is missing, but a %s starts from trained heads; give its ONNX file", name)
+	case s.Student.Decoder != anchor.PyramidStride && d.ok("student.decoder"):
+		d.fault("student.decoder", "is %d; for a %s, use %d", s.Student.Decoder, name, anchor.PyramidStride)
+	default:
+		d.refuse([]setting{
+			{"student.pyramid", s.Student.Pyramid > 0},
+			{"student.aligned", s.Student.Aligned},
+			{"student.integer", s.Student.Integer > 0},
+			{"teacher.head.components", s.storesPatches()},
+		}, "does not apply to a "+name+"; remove it")
 	}
 }
 
@@ -146,11 +178,11 @@ func (s *Spec) otherSettings() []setting {
 func (d *decoder) checkDecoder(s Student) {
 	switch {
 	case !d.ok("student.decoder", "student.size", "student.resize"):
-	case s.Decoder != 4 && s.Decoder != 8:
+	case s.Decoder != 4 && s.Decoder != 8 && !arch.IsDetector(s.Architecture):
 		d.fault("student.decoder", "is %d; use the stride 4 for masks and small objects, or 8", s.Decoder)
 	case s.Size%arch.Multiple != 0:
 		d.fault("student.size", "is %d; with a decoder, use a multiple of %d", s.Size, arch.Multiple)
-	case s.Pyramid > 0 && s.Resize >= max(arch.Multiple, s.Size/2): // a crop may then hold the image's longer side
+	case (s.Pyramid > 0 || arch.IsDetector(s.Architecture)) && s.Resize >= max(arch.Multiple, s.Size/2): // a crop may then hold the image's longer side
 	case s.Resize > 0 && s.Resize < s.Size:
 		d.fault("student.resize", "is %d, less than the crops of student.size; use %d or more", s.Resize, s.Size)
 	}

@@ -1,6 +1,9 @@
 package job
 
 import (
+	"slices"
+
+	"pupil/internal/net/anchor"
 	"pupil/internal/net/arch"
 	"pupil/internal/task/detector"
 	"pupil/internal/task/tasks"
@@ -196,6 +199,10 @@ func networkFields() []Field {
 			Meaning: "With detect: limit on the unlabelled images that the teacher sees and the student learns. 0 means all.",
 		},
 		{
+			Path: "teacher.head.trained", Type: TypeBoolean, Default: "false",
+			Meaning: "With detect: the model is a detector with classes of its own, such as a YOLO in ONNX or a student. The classes' names or descriptions choose among those.",
+		},
+		{
 			Path: "teacher.head.rescale", Type: TypeBoolean, Default: "false",
 			Meaning: "With detect: correct the boxes for a teacher.size below the model's own, at which they come out too large.",
 		},
@@ -243,7 +250,7 @@ func networkFields() []Field {
 		},
 		{Path: "student", Type: TypeSection, Meaning: "The network to train."},
 		{
-			Path: "student.architecture", Type: TypeChoice, Values: append(Architectures(), arch.ONNX), Default: "mobilenet_v2",
+			Path: "student.architecture", Type: TypeChoice, Values: slices.Concat(Architectures(), arch.Detectors(), []string{arch.ONNX}), Default: "mobilenet_v2",
 			Meaning: "One of the [networks](networks.md). With onnx, the student has the layers of student.init.",
 		},
 		{
@@ -267,8 +274,8 @@ func networkFields() []Field {
 			Meaning: "Width and height of the views in training, if they are [smaller than the input](views.md#smaller-views). 0 means size.",
 		},
 		{
-			Path: "student.decoder", Type: TypeInteger, Unit: "pixels", Default: "0", Bounds: closed(0, 8),
-			Meaning: "For masks and boxes: the stride of the output map, 4 or 8.",
+			Path: "student.decoder", Type: TypeInteger, Unit: "pixels", Default: "0", Bounds: closed(0, anchor.PyramidStride),
+			Meaning: "For masks and boxes: the stride of the output map, 4 or 8. A YOLOX has 32, its coarsest.",
 		},
 		{
 			Path: "student.pyramid", Type: TypeInteger, Unit: "channels", Default: "0", Bounds: closed(0, arch.MaxPyramid),

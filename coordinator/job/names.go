@@ -89,7 +89,7 @@ const (
 func Architectures() []string { return arch.Names() }
 
 // Pretrained lists the names that teacher.model and student.init accept besides locations, sorted: networks whose weights
-// torchvision publishes.
+// torchvision or YOLOX publishes.
 func Pretrained() []string {
-	return []string{"mobilenet_v2", "mobilenet_v3_large", "mobilenet_v3_small", "resnet101", "resnet18", "resnet34", "resnet50"}
+	return []string{"mobilenet_v2", "mobilenet_v3_large", "mobilenet_v3_small", "resnet101", "resnet18", "resnet34", "resnet50", "yolox_nano", "yolox_tiny"}
 }

@@ -28,7 +28,13 @@ func checkClasses(images, classes int, sorts bool) error {
 
 // checkFlags refuses the flags that mean nothing for the task.
 func (v *surveyor) checkFlags() error {
-	switch {
+	switch yolox := v.start != nil && arch.IsDetector(v.start.Architecture); {
+	case v.start != nil && v.start.Finds && v.start.Stride == 0:
+		return usage.Errorf("--start-from: of the detectors in ONNX, only YOLOX can be trained; give this one as --teacher")
+	case yolox && !v.traits().Detected:
+		return usage.Errorf("--start-from: a %s learns only boxes; leave the flag out, or give one of the networks in docs/networks.md", v.start.Architecture)
+	case yolox && (v.Integer || v.budgeted()):
+		return usage.Errorf("--start-from: a %s cannot be trained for integers or cut for a chip; leave the flag out", v.start.Architecture)
 	case !v.traits().Dense:
 	case v.Classes != nil && !v.traits().Detected:
 		return usage.Mark(fmt.Errorf("%s cannot be learned from names; leave out --classes, and annotate a few images", v.task))
@@ -45,7 +51,7 @@ func (p planner) checkLearnable(d draft) error {
 	switch {
 	case p.Update != nil:
 		return checkClasses(d.split.train.images, len(d.split.classes), d.teacher.head)
-	case d.traits().Dense && d.split.targets == 0 && p.Classes == nil && !p.Detections:
+	case d.traits().Dense && d.split.targets == 0 && d.teacher.prompt == "" && !p.Detections:
 		return fmt.Errorf("no image has %s; annotate a few, or name their file or folder with --labels", d.survey.task)
 	case !d.survey.supervised() && len(d.split.classes) == 1:
 		return p.checkSingleClass(d)

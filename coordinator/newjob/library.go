@@ -24,6 +24,7 @@ import (
 	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
 	"pupil/internal/net/qat"
+	"pupil/internal/task/tasks"
 	"pupil/storage"
 	"pupil/storage/pretrained"
 	"pupil/storage/safetensors"
@@ -103,7 +104,7 @@ func (l *library) open(ctx context.Context, flag, address, folder string) (*reci
 	c := found.Config
 	model := &recipe.Model{
 		Location: address, Architecture: c.Architecture, Width: c.Width, Size: c.Size, Channels: c.Channels, Classes: c.Classes, Outputs: c.Outputs,
-		Landmarks: c.Landmarks, Detects: c.Transformer.Query > 0,
+		Landmarks: c.Landmarks, Detects: c.Transformer.Query > 0, Finds: tasks.Traits(c.Task).Detected,
 	}
 	var g *graph.Graph
 	if found.ONNX != nil {
@@ -138,6 +139,9 @@ func (l *library) open(ctx context.Context, flag, address, folder string) (*reci
 	if c.BGR { // a job's images have red first
 		slices.Reverse(model.Mean)
 		slices.Reverse(model.Std)
+	}
+	if weights.Name(address) && model.Finds { // which is small, so the job gets a copy and its workers download nothing
+		address = filepath.Join(localPath(found.Folder.URL()), found.File)
 	}
 	if found.Pinned() != "" {
 		model.Location, model.Licence = found.Pinned(), found.Licence

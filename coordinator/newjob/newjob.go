@@ -96,6 +96,7 @@ type Config struct {
 	About      string   // what kind of things the Classes are, or a prompt with {}
 
 	Detections bool // Teacher is not a network, but a file or folder with a detector's results
+	Detector   bool // Teacher is a detector in ONNX, which needs no Classes
 
 	Descriptions map[string][]string // that the teacher reads in place of the names of some Classes
 

@@ -9,6 +9,7 @@ import (
 	"pupil/coordinator/recipe"
 	"pupil/internal/app/extract"
 	"pupil/internal/base/subset"
+	"pupil/internal/task/detector"
 	"pupil/internal/task/tasks"
 	"pupil/storage/dataset"
 )
@@ -58,24 +59,31 @@ func (v *surveyor) measureTargets(task string, targets []string) {
 func (v *surveyor) glance(ctx context.Context, s *dataset.Source) error {
 	const most = 8
 	annotated := slices.ContainsFunc(s.Images, func(image dataset.Image) bool { return image.Target != "" })
+	if v.Detector && v.Classes == nil && tasks.Traits(s.Task).Detected && !annotated && !v.listsOnly && v.Update == nil {
+		return v.findClasses(ctx, s)
+	}
 	if !tasks.Traits(s.Task).Detected || v.Classes == nil || annotated || v.Detections || v.sample || v.listsOnly || v.Update != nil {
 		return nil
 	}
-	var large [][]byte
+	var large []dataset.Image
 	for _, image := range subset.Spread(s.Images, most) {
 		data, _ := image.Read(ctx) // packing reports what cannot be read
 		if _, width, height, err := augment.Describe(data); err == nil && min(width, height) > 3*usualSide/2 {
-			large = append(large, data)
+			large = append(large, image)
 		}
 	}
 	if 2*len(large) < min(most, len(s.Images)) {
 		return ctx.Err()
 	}
 	teacher, err := v.openDetector(ctx, v.given.model)
-	if err != nil || teacher == nil || !teacher.Detects { // chooseDetector says so
+	if err != nil || teacher == nil || !teacher.Detects && !teacher.Finds { // chooseDetector says so
 		return ctx.Err()
 	}
-	targets, err := extract.Glance(ctx, v.work.place(teacher), extract.Words{Classes: v.Classes, Prompts: []string{v.prompt()}, Descriptions: v.Descriptions}, large)
+	words, least := extract.Words{Classes: v.Classes, Prompts: []string{v.prompt()}, Descriptions: v.Descriptions}, detector.Visible
+	if teacher.Finds {
+		least = detector.TrainedThreshold
+	}
+	targets, err := extract.Glance(ctx, v.work.place(teacher), words, least, large, nil)
 	v.measureTargets(s.Task, targets)
 	return err
 }

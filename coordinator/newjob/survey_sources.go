@@ -20,7 +20,7 @@ import (
 
 // openLabelled finds the user's images and says what it understood. Of the other splits it keeps those that can measure the first.
 func (v *surveyor) openLabelled(ctx context.Context) (dataset.Parts, error) {
-	o := dataset.SourceOptions{Task: v.Task, Labels: v.Labels, Columns: v.Columns, Assume: v.Assume, Named: v.Classes != nil && v.Update == nil}
+	o := dataset.SourceOptions{Task: v.Task, Labels: v.Labels, Columns: v.Columns, Assume: v.Assume, Named: (v.Classes != nil || v.Detector) && v.Update == nil}
 	if v.Detections {
 		o.Named, o.Detections = true, v.Teacher
 	}

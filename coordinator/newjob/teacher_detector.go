@@ -38,6 +38,9 @@ func (s *selector) chooseDetector(ctx context.Context, d draft) (teaching, error
 	if err != nil {
 		return t, err
 	}
+	if m := d.teacher.model; m != nil && m.Finds {
+		return s.chooseTrained(d, named)
+	}
 	if d.split.unlabelled > 0 {
 		t.model, err = s.openDetector(ctx, d.teacher.model)
 	}

@@ -1,5 +1,7 @@
 package recipe
 
+import "pupil/internal/task/detector"
+
 // This file holds the keys of a teacher that finds objects by their names.
 
 func sceneTeacherSize(w brief) (size int, why string) {
@@ -12,11 +14,14 @@ func sceneTeacherSize(w brief) (size int, why string) {
 func (r *Recipe) writeDetector() {
 	w, f := r.request, &r.file
 	f.set("teacher.head.detect", true, "the teacher finds the objects that the prompt names")
+	if w.Teacher.Finds {
+		f.set("teacher.head.trained", true, "among its own classes")
+	}
 	if w.Pictures.Frame.TeacherSize > 0 {
 		f.set("teacher.head.rescale", true, "correct its boxes for the smaller input")
 	}
 	if w.Second != nil {
-		f.set("teacher.head.crops", 4, "the most boxes in an image that the second teacher names")
+		f.set("teacher.head.crops", detector.UsualCrops, "the most boxes in an image that the second teacher names")
 	}
 	if tiles := w.Pictures.Frame.Tiles; tiles > 1 {
 		f.set("teacher.head.tiles", tiles, "it also sees each image in so many tiles along each side, since the objects are small")
@@ -25,6 +30,3 @@ func (r *Recipe) writeDetector() {
 		f.set("teacher.head.unlabelled", w.Unlabelled, "unlabelled images that it has time to process; the student learns only these")
 	}
 }
-
-// cropSize is the input of the network that names a detector's crops. SigLIP takes half of its usual time at this size, and fails at 128 pixels.
-const cropSize = 160

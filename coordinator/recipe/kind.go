@@ -20,6 +20,7 @@ type kind struct {
 	endsEarly    bool // the held-out images rank the checkpoints, and end a run that has stopped gaining
 	comparesMaps bool // the loss compares the networks' feature maps
 	pyramid      int  // channels of a detector's decoder; 0: the plain decoder
+	stride       int  // of a detector that has heads of its own; else 0
 	aligns       bool // the job has mosaics and task-aligned targets
 
 	leastImages int     // to train on

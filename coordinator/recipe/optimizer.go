@@ -42,8 +42,8 @@ func (r *Recipe) writeUsualOptimizer() {
 	}
 }
 
-// writeClassifierOptimizer takes Muon, which moves a pretrained network further than AdamW can without harming it. It was not tried on projected gradients.
-func (r *Recipe) writeClassifierOptimizer() {
+// writeMuon takes Muon, which moves a pretrained network further than AdamW can without harming it. It was not tried on projected gradients.
+func (r *Recipe) writeMuon() {
 	const rate, highest = 0.06, 0.12
 	if r.plan.projected {
 		r.writeUsualOptimizer()

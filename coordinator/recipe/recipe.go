@@ -53,6 +53,7 @@ type Model struct {
 	SHA256, Licence string // of a model of the Hugging Face hub; "": not known
 
 	Detects bool // it finds the objects that words name
+	Finds   bool // it finds the objects of its own Classes
 	Deep    bool // it has five stages, as networks for ImageNet do
 	Fixed   bool // its ONNX file declares the size of its images
 	Whole   bool // it sees images resized to squares, instead of cropped

@@ -27,13 +27,16 @@ func (w *brief) forScenes() {
 	} else if detects {
 		w.pyramid = 96
 	}
-	if w.aligns, w.smallest = detects && w.pyramid > 0, alone(2, 8); w.aligns {
+	yolox := w.Start != nil && arch.IsDetector(w.Start.Architecture)
+	if w.aligns, w.smallest = detects && w.pyramid > 0 || yolox, alone(2, 8); w.aligns {
 		w.smallest = alone(2, 4)
 	}
 	if w.steady {
 		w.laneSizes, w.largestBatch = []int{2, 4}, 128
 	}
-	w.ladder = w.sceneLadder()
+	if w.ladder = w.sceneLadder(); yolox {
+		w.fromYOLOX()
+	}
 }
 
 // Frame is what is known of images with masks or boxes.
@@ -116,11 +119,11 @@ func (r *Recipe) writeDecoder() {
 	f.set("student.size", r.rung.size, "side of the square crops that it is trained on, in pixels")
 	f.set("student.resize", resize, "images are resized to this shorter side; raise it if small objects are missed")
 	f.set("student.aspect", w.aspect(), "their usual width / height, which exports take")
-	f.set("student.decoder", decoder, "stride of its output map")
+	f.set("student.decoder", cmp.Or(w.stride, decoder), "stride of its output map")
 	if channels := w.pyramid; channels > 0 {
 		f.set("student.pyramid", channels, "channels of its decoder")
 	}
-	if w.aligns {
+	if w.aligns && w.stride == 0 {
 		f.set("student.aligned", true, "a box's score learns how well the box fits")
 	}
 }

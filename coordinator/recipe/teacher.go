@@ -5,6 +5,7 @@ import (
 
 	"pupil/coordinator/job"
 	"pupil/internal/learn/feature"
+	"pupil/internal/task/detector"
 )
 
 // Teacher returns the job's teacher as far as it decides the features and the head, and the settings of that teacher's plain view. The values are
@@ -21,6 +22,7 @@ func (r *Recipe) Teacher() (job.Teacher, job.Views) {
 			Refine: get[bool](f, "teacher.head.refine"), Calibrate: get[bool](f, "teacher.head.calibrate"), Other: get[string](f, "teacher.head.other"),
 			Detect: get[bool](f, "teacher.head.detect"), Tiles: get[int](f, "teacher.head.tiles"), Unlabelled: get[int](f, "teacher.head.unlabelled"),
 			Rescale: get[bool](f, "teacher.head.rescale"), Crops: get[int](f, "teacher.head.crops"), Open: get[bool](f, "teacher.head.open"),
+			Trained: get[bool](f, "teacher.head.trained"),
 		},
 		Second: job.Second{
 			Model: get[string](f, "teacher.second.model"), SHA256: get[string](f, "teacher.second.sha256"),
@@ -136,7 +138,7 @@ func (r *Recipe) writeSecond() {
 	w, f := r.request, &r.file
 	size, why := feature.InputSize(w.Second.Size, w.Second.Patch, w.Pictures.Side), "the head also takes this network's features"
 	if w.Detects {
-		size, why = min(cropSize, w.Second.Size), "names the boxes whose class is in doubt"
+		size, why = min(detector.CropSize, w.Second.Size), "names the boxes whose class is in doubt"
 	}
 	r.writeModel("teacher.second.model", "teacher.second.sha256", w.Second, why)
 	f.set("teacher.second.size", size, "")

@@ -157,7 +157,7 @@ func (r *Recipe) writeStudent() {
 	if r.rung.freeze > 0 {
 		f.set("student.freeze", r.rung.freeze, "number of early stages to freeze, which speeds up training")
 	}
-	if w.fineTuned && (!w.imported || w.pyramid > 0) {
+	if w.fineTuned && (!w.imported || w.pyramid > 0) && w.stride == 0 {
 		f.set("student.freeze_norms", true, "keep the pretrained batch norm statistics")
 	}
 	if share := w.rounding(); share > 0 {

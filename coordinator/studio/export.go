@@ -38,6 +38,7 @@ type Export struct {
 func exports() (all []Export) {
 	titles := map[string]string{
 		"browser": "Web page", "micro": "Microcontroller", "photoprism": "PhotoPrism", "onnxruntime": "ONNX Runtime", "opencv": "OpenCV", "tflite": "TensorFlow Lite",
+		target.YOLO: "YOLO",
 	}
 	for _, t := range slices.Backward(target.All) { // the last are those that need no program of one's own
 		e := Export{ID: t.Name, Name: cmp.Or(titles[t.Name], t.Name), What: t.About, file: "student" + t.Ending, target: t.Name}

@@ -14,6 +14,7 @@ import (
 	"pupil/internal/album"
 	"pupil/internal/data/heif"
 	"pupil/internal/data/imagefile"
+	"pupil/internal/net/target"
 	"pupil/storage/dataset"
 )
 
@@ -60,10 +61,11 @@ func (s *Studio) student(_ http.ResponseWriter, r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	offered := slices.DeleteFunc(exports(), func(e Export) bool { return e.ID == target.YOLO && !s.project.located.Load() })
 	return struct {
 		tested
 		Exports []Export `json:"exports"`
-	}{result, exports()}, nil
+	}{result, offered}, nil
 }
 
 func (s *Studio) aboutExport(_ http.ResponseWriter, r *http.Request) (any, error) {

@@ -41,7 +41,7 @@ func (s *Studio) prepare(ctx context.Context, there *remote.Client, number int, 
 	s.album.Settle(ctx)
 	gather := s.gatherImages
 	if p.located.Load() {
-		gather = s.gatherBoxes
+		gather, c.Inclusive = s.gatherBoxes, true // the teacher of classes has seen the images while they were labelled
 		s.assistant.AwaitFit(ctx)
 	}
 	_, err := s.album.Identify(ctx, s.album.Listing().Files) // ahead of the lock, which holds up labelling

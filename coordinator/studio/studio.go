@@ -96,7 +96,8 @@ func New(p *Project, c Config) (*Studio, error) {
 	life, end := context.WithCancel(context.Background())
 	s := &Studio{
 		config: c, project: p, life: life, end: end, close: make(chan struct{}), arrived: make(chan struct{}, 1), trying: make(chan struct{}, 1),
-		assistant: assist.New(assist.Config{Cache: p.path(cacheFolder), Detector: c.Detector, Teacher: c.Teacher}), detected: map[string]task.Prediction{},
+		assistant: assist.New(assist.Config{Cache: p.path(cacheFolder), Detector: c.Detector, Teacher: c.Teacher, Namer: c.Reader}),
+		detected:  map[string]task.Prediction{},
 	}
 	s.annotations.Store(&annotations{})
 	choices, err := p.Choices()

@@ -15,7 +15,7 @@ func (s *Studio) makeJob(ctx context.Context, c newjob.Config, w *request) (*new
 	}
 	short := c
 	update, byNames := s.project.updateOf(w.From)
-	short.Minutes, short.Update = 0, update
+	short.Minutes, short.Update, short.Inclusive = 0, update, false
 	located := s.project.located.Load()
 	if located && c.Teacher != newjob.None { // the old teacher stays, whichever the page shows now
 		short.Teacher = ""

@@ -6,6 +6,8 @@ type Map struct {
 	Values                  []float32 // [rows, columns, channels]
 
 	Width, Height int // of the upright image, in its own pixels
+
+	Listed bool // its cells are not logits, but the objects that a network has found; see boxes.List
 }
 
 // Cell returns the logits of one cell.

@@ -1,6 +1,7 @@
 package pretrained
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,8 +20,8 @@ const (
 	Mirror  = "PUPIL_WEIGHTS_MIRROR"
 )
 
-// files are torchvision's default weights, trained on ImageNet (torchvision.models, Weights.DEFAULT). A name ends with the first
-// digits of the file's SHA-256.
+// files are torchvision's default weights, trained on ImageNet (torchvision.models, Weights.DEFAULT), whose names end with the first
+// digits of their SHA-256, and the detectors of yoloxAddress.
 var files = map[string]string{
 	"mobilenet_v2":       "mobilenet_v2-7ebf99e0.pth",
 	"mobilenet_v3_large": "mobilenet_v3_large-5c1a4163.pth",
@@ -29,6 +30,18 @@ var files = map[string]string{
 	"resnet34":           "resnet34-b627a593.pth",
 	"resnet50":           "resnet50-11ad3fa6.pth",
 	"resnet101":          "resnet101-cd907fc2.pth",
+
+	"yolox_nano": "yolox_nano.onnx",
+	"yolox_tiny": "yolox_tiny.onnx",
+}
+
+// yoloxAddress is where Megvii publishes YOLOX, trained on COCO, under Apache-2.0.
+const yoloxAddress = "https://github.com/Megvii-BaseDetection/YOLOX/releases/download/0.1.1rc0/"
+
+// yoloxSums are the SHA-256 of its files, whose names lack them.
+var yoloxSums = map[string]string{
+	"yolox_nano.onnx": "c789161ed43c8269fcd4e67c67eeeb4e80c622da2eb296a20bc6007bd18a0b7d",
+	"yolox_tiny.onnx": "427cc366d34e27ff7a03e2899b5e3671425c262ea2291f88bb942bc1cc70b0f7",
 }
 
 // ErrUnknown says that there are no weights of a name.
@@ -65,11 +78,11 @@ func Find(ctx context.Context, name string, progress Progress) (string, error) {
 	if err != nil {
 		cache = os.TempDir() // a service without a home
 	}
-	address := os.Getenv(Mirror)
-	if address == "" {
-		address = Address
+	address := Address
+	if yoloxSums[file] != "" {
+		address = yoloxAddress
 	}
-	s := Store{Folder: filepath.Join(cache, "pupil", "weights"), Others: []string{torchFolder()}, Address: address}
+	s := Store{Folder: filepath.Join(cache, "pupil", "weights"), Others: []string{torchFolder()}, Address: cmp.Or(os.Getenv(Mirror), address)}
 	path, err := s.Find(ctx, file, progress)
 	if err != nil {
 		return "", fmt.Errorf("weights of %s: %w", name, err)

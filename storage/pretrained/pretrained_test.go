@@ -178,6 +178,21 @@ func TestCaches(t *testing.T) {
 	}
 }
 
+// A detector's name has no digits, so its whole SHA-256 is pinned.
+func TestDetectorIsPinned(t *testing.T) {
+	mux := http.NewServeMux()
+	mux.HandleFunc("/yolox_nano.onnx", func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write(content) })
+	mirror := httptest.NewServer(mux)
+	defer mirror.Close()
+	t.Setenv(pretrained.Mirror, mirror.URL)
+	for _, variable := range []string{"HOME", "XDG_CACHE_HOME", "TORCH_HOME", "LocalAppData"} {
+		t.Setenv(variable, t.TempDir())
+	}
+	if _, err := pretrained.Find(t.Context(), "yolox_nano", nil); err == nil || !strings.Contains(err.Error(), "should begin with c789161e") {
+		t.Errorf("another file of that name: %v", err)
+	}
+}
+
 func Example() {
 	fmt.Println(pretrained.Known("resnet18"), pretrained.Known("resnet19"))
 	// Output: true false

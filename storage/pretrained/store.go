@@ -1,6 +1,7 @@
 package pretrained
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -194,7 +195,7 @@ func (c *counter) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// check compares a file's SHA-256 with the digits in its name.
+// check compares a file's SHA-256 with the known one, or with the digits in its name.
 func check(f *os.File, name string) error {
 	if _, err := f.Seek(0, io.SeekStart); err != nil {
 		return err
@@ -204,7 +205,7 @@ func check(f *os.File, name string) error {
 		return err
 	}
 	stem := strings.TrimSuffix(name, filepath.Ext(name))
-	want := stem[strings.LastIndex(stem, "-")+1:]
+	want := cmp.Or(yoloxSums[name], stem[strings.LastIndex(stem, "-")+1:])
 	if got := hex.EncodeToString(h.Sum(nil)); !strings.HasPrefix(got, want) {
 		return fmt.Errorf("the download has the SHA-256 %s, which should begin with %s; it was discarded", got, want)
 	}

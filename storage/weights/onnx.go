@@ -49,10 +49,16 @@ func (m *Model) openONNX(ctx context.Context, c content, b sidecars, o Options) 
 	}
 	b = b.preferNested()
 	m.Digest, m.Config = b.digest(m, c.sum), Config{Architecture: arch.ONNX, Width: 1}
-	if o.Bare {
-		return nil
+	if is, err := m.openYOLOX(f, b.config); is || o.Bare {
+		return err
 	}
-	if err := m.describeONNX(f, c.sum, b, o.Earlier); err != nil {
+	notes := m.Notes
+	err = m.describeONNX(f, c.sum, b, o.Earlier) // a config.json may take features from a detector
+	if err != nil && onnxgraph.SeemsToDetect(f) && f.Metadata["pupil.student"] == "" {
+		m.Notes = notes
+		err = m.openUltralytics(f, b.config)
+	}
+	if err != nil {
 		return mark{err, ErrUnknown}
 	}
 	// Features that an earlier release has cached must not be found, so the Digest itself changes.

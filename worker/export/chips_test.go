@@ -67,7 +67,7 @@ func (c *chip) expected(t *testing.T, name string) map[string]any {
 	switch s := net.Graph.Values[net.Outputs[0].Value]; name {
 	case "boxes":
 		var rows [][]float64
-		for _, f := range boxes.Decode(&task.Map{Rows: s.H, Columns: s.W, Channels: s.C, Values: logits[0]}, boxes.Task{}.Export(c.config.Classes(), nil).Threshold) {
+		for _, f := range boxes.Decode(&task.Map{Rows: s.H, Columns: s.W, Channels: s.C, Values: logits[0]}, len(c.config.Classes()), boxes.Task{}.Export(c.config.Classes(), nil).Threshold) {
 			rows = append(rows, append([]float64{float64(f.Class), f.Score}, f.Box[:]...))
 		}
 		want[name] = rows

@@ -66,6 +66,7 @@ type form struct {
 	pixels     bool // 0 to 255 go in, and one output comes out
 	bytes      bool // they are uint8 [N, size, size, channels]
 	photoPrism bool // the metadata say it in PhotoPrism's words, too
+	yolo       bool // it has the input and output of YOLOv8
 	page       bool // it is a web page, which takes images of any shape
 }
 
@@ -182,6 +183,9 @@ func (c *Config) metadata() map[string]string {
 	_ = c.describeTask(m) // validate has tried it
 	if c.dense() {
 		c.describeMap(m)
+	}
+	if c.form.yolo {
+		c.describeYOLO(m)
 	}
 	if c.form.photoPrism {
 		maps.Copy(m, map[string]string{

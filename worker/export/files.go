@@ -48,7 +48,7 @@ func ONNX(n *nn.Network, s *nn.State, c Config) ([]byte, error) {
 		g = g.Fold()
 	}
 	return onnx.Write(g, onnx.Options{
-		Pixels: c.form.pixels, Bytes: c.form.bytes, OpenCV: c.OpenCV, Frame: c.Frame, Half: c.Precision == Float16,
+		Pixels: c.form.pixels, Bytes: c.form.bytes, OpenCV: c.OpenCV, YOLO: c.form.yolo, Frame: c.Frame, Half: c.Precision == Float16,
 		Readout: c.readout(g), Map: c.exported().Map, AnyShape: c.AnyShape, Refusal: c.refusal(), Version: c.Version, Metadata: c.metadata(),
 	})
 }

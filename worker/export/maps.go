@@ -14,7 +14,7 @@ import (
 func (c *Config) dense() bool { return c.Model.Decoder > 0 }
 
 // Input is the shape of the images that a file takes, unless it has a Frame. For masks and boxes it is by default what worker predict makes of an image with the usual
-// proportions.
+// proportions. For yolo it is the square that holds such an image, since those programs pad theirs.
 func (c *Config) Input() (width, height int) {
 	if !c.dense() {
 		return c.Model.Size, c.Model.Size
@@ -22,6 +22,10 @@ func (c *Config) Input() (width, height int) {
 	width, height = arch.Frame(cmp.Or(c.Model.Resize, c.Model.Size), c.Model.Aspect)
 	if c.Shorter() > 0 { // it is only measured at this shape
 		return min(width, nn.MaxSize), min(height, nn.MaxSize)
+	}
+	if c.form.yolo {
+		width = min(max(width, height), nn.MaxSize)
+		height = width
 	}
 	return cmp.Or(c.Width, width), cmp.Or(c.Height, height)
 }
@@ -55,7 +59,9 @@ var errOneShape = errors.New("export: this file takes one shape; for any, export
 // checkMap refuses what does not go with a decoder, or needs one.
 func (c *Config) checkMap() error {
 	switch {
-	case c.Frame != image.Point{} && (min(c.Frame.X, c.Frame.Y) < 1 || !c.dense() || c.AnyShape || c.form.page || c.Precision == Integer):
+	case c.form.yolo && c.exported().Map.Detector == nil:
+		return errNoYOLO
+	case c.Frame != image.Point{} && (min(c.Frame.X, c.Frame.Y) < 1 || !c.dense() || c.AnyShape || c.form.page || c.form.yolo || c.Precision == Integer):
 		return errors.New("export: a frame needs a width and a height, and an ONNX or TFLite file for masks or boxes that has one shape and floating point")
 	case !c.dense():
 		if c.Width != 0 || c.Height != 0 || c.AnyShape {
@@ -65,7 +71,7 @@ func (c *Config) checkMap() error {
 		return errors.New("export: a network with a decoder gives its own masks or boxes, and no features or novelty")
 	case c.AnyShape && (c.OpenCV || c.Width != 0 || c.Height != 0):
 		return errOneShape
-	case c.OpenCV && c.exported().NoOpenCV != "":
+	case c.OpenCV && !c.form.yolo && c.exported().NoOpenCV != "":
 		return errors.New("export: " + c.exported().NoOpenCV)
 	}
 	return nil

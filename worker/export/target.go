@@ -34,15 +34,16 @@ type File struct {
 	Data []byte
 }
 
-// Targets are all that take float32. Files without a target are ONNX as any program with opset 17 takes it, or safetensors.
+// Targets are all that take a classifier in float32. Files without a target are ONNX as any program with opset 17 takes it, or safetensors.
 func Targets() []Target {
-	return slices.DeleteFunc(allTargets(), func(t Target) bool { return t.Only != "" })
+	return slices.DeleteFunc(allTargets(), func(t Target) bool { return t.Only != "" || t.form.yolo })
 }
 
 func allTargets() (all []Target) {
 	both := []Precision{Float16, Int8}
 	writers := map[string]Target{
 		"opencv":      {Labels: "*.txt", OpenCV: true, encode: ONNX, usage: (*Config).openCVUsage},
+		target.YOLO:   {Labels: "*.txt", OpenCV: true, form: form{yolo: true}, encode: ONNX, usage: (*Config).yoloUsage},
 		"photoprism":  {Labels: "labels.txt", form: form{pixels: true, photoPrism: true}, Shorter: both, encode: ONNX, usage: (*Config).photoPrismUsage},
 		"onnxruntime": {Labels: "*.txt", form: form{pixels: true, bytes: true}, Shorter: both, Integer: true, encode: ONNX, usage: (*Config).onnxRuntimeUsage},
 		"tflite":      {Labels: "labelmap.txt", Loaded: "model.tflite", Shorter: both, Integer: true, encode: TFLite, usage: (*Config).liteRTUsage},
@@ -57,7 +58,7 @@ func allTargets() (all []Target) {
 	return all
 }
 
-// TargetOf is the target of a name: one of the Targets, or micro.
+// TargetOf is the target of a name: one of the Targets, micro or yolo.
 func TargetOf(name string) (Target, bool) {
 	for _, t := range allTargets() {
 		if t.Name == name {

@@ -32,7 +32,7 @@ func Usage(file string, c Config) string {
 
 // Usage is a few lines that run what Files writes, in its folder: Python for image.jpg, HTML for a page, C++ for firmware, or YAML for PhotoPrism.
 func (t *Target) Usage(file string, c Config) string {
-	file = path.Base(file)
+	file, c.form.yolo = path.Base(file), t.form.yolo
 	return t.usage(&c, file, fmt.Sprintf(`open(%q, encoding="utf-8").read().splitlines()`, t.LabelsOf(file)))
 }
 

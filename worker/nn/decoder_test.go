@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/net/anchor"
 	"pupil/internal/tools/testsweep"
 	"pupil/worker/nn"
 )
@@ -84,9 +85,13 @@ func calibrated(t testing.TB, n *nn.Network, s *nn.State, batch int, images []fl
 
 // Along the gradient of each tensor, the loss changes as that gradient says.
 func TestGradientsOfADecoderAreCentralDifferences(t *testing.T) {
-	for _, d := range testsweep.Every(3, []struct{ stride, pyramid int }{{4, 0}, {8, 0}, {4, 16}}) {
+	for _, d := range testsweep.Every(3, []struct{ stride, pyramid int }{{4, 0}, {8, 0}, {4, 16}, {32, 0}}) {
 		const batch, height, width = 2, 32, 64
-		n, s := decoding(t, nn.Config{Architecture: "mobilenet_v3_small", Width: 0.25, Outputs: 3, Decoder: d.stride, Pyramid: d.pyramid}, height, width)
+		c := nn.Config{Architecture: "mobilenet_v3_small", Width: 0.25, Outputs: 3, Decoder: d.stride, Pyramid: d.pyramid}
+		if d.stride == anchor.PyramidStride {
+			c.Architecture, c.Outputs = "yolox_nano", anchor.Pyramid.Channels(1)
+		}
+		n, s := decoding(t, c, height, width)
 		images := noise(batch * height * width * 3)
 		calibrated(t, n, s, batch, images)
 		step := newMapStep(t, n, s, nn.TrainingConfig{Batch: batch, FreezeNorms: true}).run(t, images)

@@ -9,6 +9,7 @@ import (
 	"math"
 
 	"pupil/internal/base/schema"
+	"pupil/internal/net/arch"
 	"pupil/storage"
 	"pupil/storage/safetensors"
 )
@@ -85,7 +86,7 @@ func (c ModelConfig) Validate() error {
 	if c.Normalize != nil {
 		faults = append(faults, c.Normalize.validate(c.Channels))
 	}
-	padded := c.Pyramid > 0 && c.Resize >= c.Size/2 // the crops of its training were larger than the images
+	padded := arch.Config(c.Config).Padded() && c.Resize >= c.Size/2
 	if c.Resize != 0 && (c.Resize < c.Size && !padded || c.Resize > 2*MaxSize) {
 		faults = append(faults, fmt.Errorf("resize is %d; it must be 0, or at least the size %d and at most %d", c.Resize,
 			c.Size, 2*MaxSize))

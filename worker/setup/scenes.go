@@ -29,7 +29,9 @@ func (j *Job) detects() bool { return j.Spec.Teacher != nil && j.Spec.Teacher.He
 // prepareScenes lets the teacher see whole images, and says at which scale the student does.
 func (j *Job) prepareScenes() {
 	s, teacher := j.Spec.Student, &j.TeacherConfig
-	teacher.Resize, teacher.Crop = teacher.Size, string(augment.CutSquash)
+	if !j.detects() || !j.Spec.Teacher.Head.Trained { // which has a scale of its own
+		teacher.Resize, teacher.Crop = teacher.Size, string(augment.CutSquash)
+	}
 	j.StudentConfig.Resize, j.StudentConfig.Aspect = cmp.Or(s.Resize, s.Size), s.Aspect
 }
 
@@ -44,7 +46,7 @@ func (j *Job) buildSceneLoss(ctx context.Context) (err error) {
 		heads = append(heads, loss.Head{Teacher: n, Student: n, Positions: train.SampledCells})
 		j.Heads = append(j.Heads, train.Head{Teacher: nn.FeatureMap, Student: nn.Projection})
 	}
-	settings := scene.Settings{Detected: j.detects(), Aligned: j.Spec.Student.Aligned}
+	settings := scene.Settings{Detected: j.detects(), Aligned: j.Spec.Student.Aligned, Stride: j.Spec.Student.Decoder}
 	var terms []loss.Config
 	for i, term := range j.Spec.Loss {
 		if term.Features == job.FeaturesMap {
@@ -119,7 +121,7 @@ func (j *Job) Composer(ctx context.Context, answers []float32) (*scene.Composer,
 	if c.Strong, err = augment.New(strong); err != nil {
 		return nil, err
 	}
-	if c.Plain, err = augment.New(augment.Config{Size: strong.Size, Channels: strong.Channels, Tones: strong.Tones, Mean: strong.Mean, Std: strong.Std}); err != nil {
+	if c.Plain, err = augment.New(plainScenes(strong)); err != nil {
 		return nil, err
 	}
 	composer, err := scene.New(c)
@@ -127,4 +129,9 @@ func (j *Job) Composer(ctx context.Context, answers []float32) (*scene.Composer,
 		return nil, fmt.Errorf("dataset.train: %w", err)
 	}
 	return composer, nil
+}
+
+// plainScenes is a view without its random changes.
+func plainScenes(strong augment.Config) augment.Config {
+	return augment.Config{Size: strong.Size, Channels: strong.Channels, Tones: strong.Tones, Mean: strong.Mean, Std: strong.Std}
 }

@@ -262,7 +262,7 @@ func (j *Job) buildStudent(ctx context.Context) (err error) {
 	names := j.outputNames(c.Outputs)
 	if t := j.dense(); t != nil {
 		names = j.logits()
-		c.Decoder, c.Pyramid, c.Outputs = s.Decoder, s.Pyramid, t.Channels(len(names))
+		c.Decoder, c.Pyramid, c.Outputs = s.Decoder, s.Pyramid, t.Channels(len(names), s.Decoder)
 	}
 	if j.Spec.Uses(job.FeaturesPooled) && s.Projection {
 		c.Projection = j.TeacherFeatures()
@@ -436,7 +436,7 @@ func (j *Job) Channels() int { return max(j.Spec.Student.Channels, j.TeacherConf
 // then cut; normalised.
 func Plain(c nn.ModelConfig) (*augment.Pipeline, error) {
 	p := augment.Config{Size: c.Size, Channels: c.Channels, Resize: c.Resize, Rounded: c.Rounded, Bicubic: c.Interpolation == "bicubic", Cut: augment.Cut(c.Crop)}
-	if p.Tones = tones(c); c.Pyramid > 0 { // its crops may be larger than its images
+	if p.Tones = tones(c); arch.Config(c.Config).Padded() {
 		p.Resize = max(c.Resize, c.Size)
 	}
 	if c.Normalize != nil {

@@ -1,10 +1,12 @@
 package setup
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
 	"pupil/coordinator/wire"
+	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
 	"pupil/storage/weights"
 	"pupil/worker/model"
@@ -29,7 +31,12 @@ func (j *Job) initialise(ctx context.Context, s *nn.State) error {
 	if err != nil {
 		return fmt.Errorf("student.init: %w", err)
 	}
-	if j.Spec.Student.Continues {
+	if arch.IsDetector(j.Spec.Student.Architecture) {
+		if err := cmp.Or(j.inheritClasses(ctx, s), j.unfold(ctx, s)); err != nil {
+			return err
+		}
+		notes = nil // they say that the layers for the classes were left out
+	} else if j.Spec.Student.Continues {
 		return j.continueFrom(ctx, s)
 	}
 	if !j.started { // the first call is that of the goroutine that has opened the job

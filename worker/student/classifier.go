@@ -48,8 +48,8 @@ type Classifier struct {
 	calibration task.Calibration
 	confidence  *confidence.Record
 	head        *Head
-	words       *described     // if head and words are both nil, the classifier is the network's own
-	finder      *detector.Head // beside the words, if the network is a detector
+	words       *described      // if head, words and finder are all nil, the classifier is the network's own
+	finder      detector.Finder // of a detector that was given words
 }
 
 // ErrNoClassifier says that a student has neither a head nor names for its own outputs. Test for it with errors.Is.
@@ -58,10 +58,12 @@ var ErrNoClassifier = errors.New("the model has no classifier")
 // Classifier returns that of a head or, if h is nil, the network's own. It reads nothing from the model's folder; see OpenPredictor.
 func (m *Model) Classifier(h *Head) (*Classifier, error) {
 	switch {
-	case h != nil && m.Dense():
+	case h != nil && m.CheckFeatures() != nil:
 		return nil, m.CheckFeatures()
 	case h != nil:
 		return h.classifier(), nil
+	case m.decodesBoxes():
+		return &Classifier{Classes: m.Config.Classes, task: m.task, calibration: task.Calibration{detector.TrainedThreshold}}, nil
 	case len(m.Config.Classes) > 0 && m.Network.Width(nn.Logits) > 0:
 		return &Classifier{Classes: m.Config.Classes, task: m.task}, nil
 	}
@@ -104,7 +106,7 @@ func (c *Classifier) Head() *Head { return c.head }
 func (c *Classifier) Confidence() *confidence.Record { return c.confidence }
 
 // Own says whether the classifier is the network's own.
-func (c *Classifier) Own() bool { return c.head == nil && c.words == nil }
+func (c *Classifier) Own() bool { return c.head == nil && c.words == nil && c.finder == nil }
 
 // Knows says whether the classifier can name all of some classes.
 func (c *Classifier) Knows(classes []string) bool {

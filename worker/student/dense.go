@@ -34,8 +34,8 @@ func checkTask(t task.Task, c nn.ModelConfig) error {
 	switch {
 	case ok && c.Decoder == 0:
 		return fmt.Errorf("the task is %s, but there is no decoder", t.Name())
-	case ok && dense.Channels(len(c.Classes)) != c.Outputs:
-		return fmt.Errorf("outputs is %d, but %s with these %d classes need %d", c.Outputs, t.Name(), len(c.Classes), dense.Channels(len(c.Classes)))
+	case ok && dense.Channels(len(c.Classes), c.Decoder) != c.Outputs:
+		return fmt.Errorf("outputs is %d, but %s with these %d classes need %d", c.Outputs, t.Name(), len(c.Classes), dense.Channels(len(c.Classes), c.Decoder))
 	case ok && len(slices.Compact(slices.Sorted(slices.Values(c.Classes)))) < len(c.Classes):
 		return errors.New("two classes have the same name")
 	case !ok && c.Decoder > 0 && (c.Task != "" || len(c.Classes) > 0):
@@ -57,6 +57,9 @@ func (m *Model) rescale(shorter int) (err error) {
 	}
 	if shorter == m.shorterSide() {
 		return nil
+	}
+	if m.decodesBoxes() {
+		return fmt.Errorf("this detector was exported for %d pixels; export it again for another size", m.Config.Size)
 	}
 	m.Config.Size, m.Config.Resize, m.Digest = min(m.Config.Size, shorter-shorter%arch.Multiple), shorter, digestAt(m.base, shorter)
 	m.Network, err = nn.New(m.Config.Config)
@@ -158,6 +161,9 @@ func uprightSize(data []byte, decoded *augment.Image) (width, height int) {
 // plan chooses the size and the tiles. It refuses a sliver that would be enlarged to a huge strip, and a map of more than a gigabyte.
 func (m *Model) plan(s *Scene) error {
 	const longest, mostValues = 64, 1 << 28
+	if m.decodesBoxes() {
+		return nil
+	}
 	shorter := m.shorterSide()
 	scale := float64(shorter) / float64(min(s.width, s.height))
 	width, height := scale*float64(s.width), scale*float64(s.height)
@@ -169,17 +175,24 @@ func (m *Model) plan(s *Scene) error {
 	return nil
 }
 
-// Map returns the logits of a whole image.
-func (r *Mapper) Map(ctx context.Context, s *Scene) (*task.Map, error) {
+func (r *Mapper) inference(shape image.Point, freeze func() (*nn.Frozen, error)) (*nn.Inference, error) {
 	const kept = 2 // enough for landscapes and portraits
-	m, stride, shape := r.model, r.model.Config.Decoder, image.Pt(s.across.tile, s.down.tile)
-	inference, err := r.inferences.get(shape, kept, (*nn.Inference).Close, func() (*nn.Inference, error) {
-		frozen, err := m.frozenAt(shape)
+	return r.inferences.get(shape, kept, (*nn.Inference).Close, func() (*nn.Inference, error) {
+		frozen, err := freeze()
 		if err != nil {
 			return nil, err
 		}
 		return frozen.NewInference(nn.InferenceConfig{Batch: 1})
 	})
+}
+
+// Map returns the logits of a whole image.
+func (r *Mapper) Map(ctx context.Context, s *Scene) (*task.Map, error) {
+	if r.model.decodesBoxes() {
+		return r.letterboxed(s)
+	}
+	m, stride, shape := r.model, r.model.Config.Decoder, image.Pt(s.across.tile, s.down.tile)
+	inference, err := r.inference(shape, func() (*nn.Frozen, error) { return m.frozenAt(shape) })
 	if err != nil {
 		return nil, err
 	}
@@ -204,23 +217,28 @@ func (r *Mapper) Map(ctx context.Context, s *Scene) (*task.Map, error) {
 
 // mapAll is the pass for StreamConfig.Dense.
 func (c *computer) mapAll(ctx context.Context, w *work) error {
-	if c.mapper == nil {
-		c.mapper = c.model.NewMapper()
-	}
 	return c.each(ctx, w, func(i int, data []byte) (broken, err error) {
 		to, key := &w.results[i], shareKey(w.results[i].Sum, w.items[i].Decoding)
 		if to.Dense = c.model.maps.get(key); to.Dense != nil {
 			return nil, nil
 		}
-		s, broken := c.model.DecodeScene(data, w.items[i].Decoding)
-		if broken != nil {
-			return broken, nil
-		}
-		if to.Dense, err = c.mapper.Map(ctx, s); err == nil {
+		if to.Dense, broken, err = c.mapOf(ctx, data, w.items[i].Decoding); broken == nil && err == nil {
 			c.model.maps.put(key, *to.Dense)
 		}
-		return nil, err
+		return broken, err
 	})
+}
+
+// mapOf returns the map of an encoded image. Its errors are as in each.
+func (c *computer) mapOf(ctx context.Context, data []byte, by augment.Decoding) (m *task.Map, broken, err error) {
+	if c.mapper == nil {
+		c.mapper = c.model.NewMapper()
+	}
+	s, broken := c.model.DecodeScene(data, by)
+	if broken == nil {
+		m, err = c.mapper.Map(ctx, s)
+	}
+	return m, broken, err
 }
 
 // PredictMap is Predict for a Dense model.

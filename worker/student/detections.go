@@ -27,6 +27,9 @@ func (x *Extractor) detects() bool { return x.job.Spec.Teacher.Head.Detect }
 func (x *Extractor) checkDetector() error {
 	switch head := x.job.Spec.Teacher.Head; {
 	case x.teacher.file != nil:
+	case head.Detect && head.Trained != x.teacher.findsOwn():
+		return fmt.Errorf("%w: teacher.head.trained must be true for a detector with classes of its own, and only then; the teacher is %s", ErrWords, x.teacher.Config.Architecture)
+	case head.Trained:
 	case head.Detect && !x.teacher.detects():
 		return fmt.Errorf("%w: teacher.head.detect needs a detector such as OWL-ViT, but the teacher is %s", ErrWords, x.teacher.Config.Architecture)
 	case !head.Detect && head.Prompt != "" && x.teacher.detects():
@@ -46,29 +49,41 @@ func (s *Extraction) examples(ctx context.Context) (examples []detector.Example,
 		if err != nil {
 			return fmt.Errorf("the label of image %d: %w", image, err)
 		}
-		examples = append(examples, s.words.finder.NewExample(values, label, patches.Enough/len(numbers)))
+		examples = append(examples, s.words.Finder().NewExample(values, label, patches.Enough/len(numbers)))
 		return nil
 	})
 	return examples, numbers, err
 }
 
+// fitted returns the finder as the annotations correct it. A trained detector stays as it is.
+func (s *Extraction) fitted(ctx context.Context) (_ detector.Finder, corrections []float32, err error) {
+	head := s.words.Finder()
+	if head == nil {
+		return s.words.finder, nil, nil
+	}
+	examples, _, err := s.examples(ctx)
+	if err == nil {
+		head, err = head.Fit(ctx, examples)
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	return head, head.Corrections, nil
+}
+
 // detections fits the words to the annotations, finds each class's threshold, and gives each unlabelled image its boxes.
 func (s *Extraction) detections(ctx context.Context) (*Answers, error) {
 	x, classes := s.from, s.words.Classes
-	examples, _, err := s.examples(ctx)
+	finder, corrections, err := s.fitted(ctx)
 	if err != nil {
 		return nil, err
 	}
-	head, err := s.words.finder.Fit(ctx, examples)
-	if err != nil {
-		return nil, err
-	}
-	heap, err := s.find(ctx, head)
+	heap, err := s.find(ctx, finder)
 	if err != nil {
 		return nil, err
 	}
 	a := &Answers{Extraction: s, Head: &Head{Classes: classes, Width: headWidth(x.job), Student: x.job.TeacherDigest}}
-	a.Head.Weights = append(head.Corrections, make([]float32, len(classes)*a.Head.Width-len(head.Corrections))...)
+	a.Head.Weights = append(corrections, make([]float32, len(classes)*a.Head.Width-len(corrections))...)
 	annotated := target.Boxed(x.targets)
 	for k, c := range heap.Survey() {
 		if a.Head.Bias = append(a.Head.Bias, float32(c.Threshold)); c.Clearest < detector.Visible && !annotated[classes[k]] {
@@ -79,10 +94,10 @@ func (s *Extraction) detections(ctx context.Context) (*Answers, error) {
 	return a, nil
 }
 
-// find collects a head's boxes in all images. A namer settles their classes in groups of images, each of which is spread over the dataset.
-func (s *Extraction) find(ctx context.Context, head *detector.Head) (*detector.Heap, error) {
+// find collects a finder's boxes in all images. A namer settles their classes in groups of images, each of which is spread over the dataset.
+func (s *Extraction) find(ctx context.Context, finder detector.Finder) (*detector.Heap, error) {
 	x, numbers := s.from, slices.Sorted(slices.Values(s.numbers))
-	heap := &detector.Heap{Head: head, Crops: x.job.Spec.Teacher.Head.Crops}
+	heap := &detector.Heap{Finder: finder, Crops: x.job.Spec.Teacher.Head.Crops}
 	add := func(image int, values []float32) error {
 		heap.Add(image, values)
 		return nil
@@ -132,7 +147,7 @@ func (t *Trial) scoreDetector(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	score, err := t.words.finder.Validate(ctx, examples, func(i int) ([]float32, string, error) {
+	score, err := t.words.Finder().Validate(ctx, examples, func(i int) ([]float32, string, error) {
 		values, err := t.from.features(ctx, numbers[i:i+1])
 		return values, t.from.targets[numbers[i]], err
 	})
@@ -190,14 +205,18 @@ func (e *evaluation) findHeldOut(ctx context.Context, a *Answers, numbers []int)
 		return nil, err
 	}
 	fitted, _ := priority(task.Labelled(targets), min(cmp.Or(e.job.Spec.Teacher.Head.Labelled, scene.HeadImages), scene.HeadImages))
-	read.finder.Restore(a.Head.Weights, subset.Pick(targets, fitted))
-	heap, crops := &detector.Heap{Head: read.finder, Crops: e.job.Spec.Teacher.Head.Crops}, map[int][]target.Rect{}
+	head := read.Finder()
+	if head != nil {
+		head.Restore(a.Head.Weights, subset.Pick(targets, fitted))
+	}
+	heap, crops := &detector.Heap{Finder: read.finder, Crops: e.job.Spec.Teacher.Head.Crops}, map[int][]target.Rect{}
 	c, rest := e.counting(len(numbers), "held-out images"), numbers
 	c.Dense, c.tiles = true, tilesOf(e.job.Spec)
 	err = teacher.Stream(ctx, images.FromNumbers(e.test, numbers), c, func(r Result) error {
 		if r.Broken == nil {
-			heap.Add(rest[0], r.Dense.Values)
-			crops[rest[0]] = heap.Ambiguous(r.Dense.Values, heap.Crops)
+			if heap.Add(rest[0], r.Dense.Values); second != nil {
+				crops[rest[0]] = head.Ambiguous(r.Dense.Values, heap.Crops)
+			}
 		}
 		rest = rest[1:]
 		return nil

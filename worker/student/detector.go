@@ -25,10 +25,16 @@ func (m *Model) detector() detector.Network {
 }
 
 // Finder returns the head of a classifier that a detector has made of words, and nil for any other.
-func (c *Classifier) Finder() *detector.Head { return c.finder }
+func (c *Classifier) Finder() *detector.Head {
+	h, _ := c.finder.(*detector.Head)
+	return h
+}
 
 // patchLayout is that of an image that a detector has seen in some tiles along a side.
 func (m *Model) patchLayout(tiles int) feature.Layout {
+	if m.findsOwn() {
+		return feature.Layout{Width: detector.TrainedWidth}
+	}
 	return feature.Layout{Width: len(detector.Views(tiles)) * m.detector().Width(), Half: true}
 }
 

@@ -250,8 +250,8 @@ func Try(ctx context.Context, j *setup.Job, c ExtractConfig) (t Trial, err error
 	if err != nil {
 		return t, err
 	}
-	if x.detects() && j.TeacherFile != nil {
-		return t, errors.New("the teacher is a file of boxes, which has no head to try")
+	if x.detects() && j.TeacherFile != nil || j.Spec.Teacher.Head.Trained {
+		return t, errors.New("the teacher is a file of boxes or a trained detector, which has no head to try")
 	}
 	labelled, _ := priority(x.labels, j.Spec.Teacher.Head.Labelled)
 	if len(labelled) == 0 {

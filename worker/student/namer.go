@@ -1,12 +1,10 @@
 package student
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"image/png"
 	"maps"
 	"slices"
 
@@ -60,7 +58,7 @@ func (n *namer) read(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("%w: %w", detector.ErrNamer, err)
 	}
-	n.finder, n.texts = finding.finder, naming.words
+	n.finder, n.texts = finding.Finder(), naming.words
 	return nil
 }
 
@@ -98,7 +96,7 @@ func (n *namer) name(ctx context.Context, d *dataset.Dataset, boxes map[int][]ta
 	return logits, nil
 }
 
-// cut returns crops of an image as PNG, which lets the feature cache know them by their content.
+// cut returns crops of an image.
 func (n *namer) cut(ctx context.Context, d *dataset.Dataset, image int, boxes []target.Rect) (crops []images.Item, err error) {
 	if len(boxes) == 0 {
 		return nil, nil
@@ -111,14 +109,12 @@ func (n *namer) cut(ctx context.Context, d *dataset.Dataset, image int, boxes []
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", d.Describe(sample), err)
 	}
-	encoder := png.Encoder{CompressionLevel: png.NoCompression}
 	for _, box := range boxes {
-		var file bytes.Buffer
-		crop, _ := detector.Network{}.Cut(img, box)
-		if err := encoder.Encode(&file, crop.Drawn(crop.Width, crop.Height)); err != nil {
+		crop, err := detector.Crop(img, box)
+		if err != nil {
 			return nil, fmt.Errorf("a crop of %s: %w", d.Describe(sample), err)
 		}
-		crops = append(crops, images.Of("a crop of "+sample.Name, -1, file.Bytes()))
+		crops = append(crops, images.Of("a crop of "+sample.Name, -1, crop))
 	}
 	return crops, nil
 }

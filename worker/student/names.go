@@ -17,7 +17,7 @@ import (
 // wordsOf returns what a job with teacher.head.prompt has its teacher read. It refuses keys that name a class which the dataset lacks.
 func wordsOf(j *setup.Job) (w Words, err error) {
 	head := j.Spec.Teacher.Head
-	w = Words{Classes: j.Data.Manifest().Classes, Prompts: []string{head.Prompt}}
+	w = Words{Classes: j.Data.Manifest().Classes, Prompts: []string{head.Prompt}, annotated: true}
 	if w.Descriptions, err = classname.Parse(head.Descriptions); err != nil {
 		return w, fmt.Errorf("%w: teacher.head.descriptions: %w", ErrWords, err)
 	}

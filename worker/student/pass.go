@@ -20,11 +20,13 @@ func (m *Model) passFor(c StreamConfig) (streamPass, error) {
 	switch {
 	case c.Dense && m.detects():
 		return streamPass{do: (*computer).detectAll, batch: 1, cached: true}, nil
+	case c.tiles > 0 && m.findsOwn():
+		return streamPass{do: (*computer).listAll, batch: 1, cached: true}, nil
 	case c.Dense && m.Dense():
 		return streamPass{do: (*computer).mapAll, batch: 1}, nil
 	case c.Dense:
 		return streamPass{}, errors.New("the model has no decoder")
-	case m.Dense() && !c.Maps:
+	case m.Dense() && !c.Maps, m.decodesBoxes():
 		return streamPass{}, m.CheckFeatures()
 	case c.Faces != nil:
 		return streamPass{do: (*computer).findAll, batch: 1}, nil

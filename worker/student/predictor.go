@@ -69,7 +69,7 @@ type Results struct {
 
 // Results computes what Predict needs of a set of images, when Each is called.
 func (p *Predictor) Results(ctx context.Context, set *images.Set, c StreamConfig) Results {
-	c.finder = p.Classifier.finder
+	c.finder = p.Classifier.Finder()
 	c.Dense = p.Model.Dense() || c.finder != nil
 	return Results{Classes: set.Classes, Each: func(take func(Result) error) error { return p.Model.Stream(ctx, set, c, take) }}
 }

@@ -126,7 +126,7 @@ func NewExtractor(ctx context.Context, j *setup.Job, threads int, cache *feature
 	if x.wanted, err = x.byPriority(); err != nil {
 		return nil, err
 	}
-	if j.Spec.Teacher.Head.Prompt != "" && !x.teacher.readsText() {
+	if j.Spec.Teacher.Head.Prompt != "" && !x.teacher.readsText() && !j.Spec.Teacher.Head.Trained {
 		if _, _, err := x.teacher.openText(ctx); err != nil {
 			return nil, err
 		}

@@ -37,7 +37,7 @@ type StreamConfig struct {
 	cachedOnly bool // an image that is not in the cache counts as broken
 
 	// Of a detector:
-	tiles  int            // along a side of each image; 0: as the finder chooses
+	tiles  int            // along a side of each image of a job; 0: as the finder chooses
 	finder *detector.Head // nil: it chooses none
 
 	stored func(sum string, by augment.Decoding) (row []float32, found bool) // is asked before the cache; may be nil

@@ -30,6 +30,8 @@ type Words struct {
 
 	Threads  int
 	Progress func(done int) // classes; may be nil
+
+	annotated bool // annotations may teach the classes that a trained detector lacks
 }
 
 // DefaultPrompts did best on the mean of three sets of photographs; see docs/teachers.md.
@@ -132,11 +134,15 @@ func (d *described) logits(pooled []float32) []float64 {
 func (m *Model) Describe(ctx context.Context, w Words) (c *Classifier, notes []string, err error) {
 	expanded, counts := w.expand()
 	least := 2
-	if m.detects() {
+	if m.detects() || m.findsOwn() {
 		least = 1
 	}
 	if err := cmp.Or(w.validate(least), expanded.validate(least)); err != nil {
 		return nil, nil, fmt.Errorf("%w: %w", ErrWords, err)
+	}
+	if m.findsOwn() {
+		c, err = m.choose(ctx, w)
+		return c, nil, err
 	}
 	tower, spelling, err := m.openText(ctx)
 	if err != nil {
@@ -153,7 +159,7 @@ func (m *Model) Describe(ctx context.Context, w Words) (c *Classifier, notes []s
 	d.texts, err = m.embed(ctx, tower, spelling.Pad(), ids, expanded)
 	if c = (&Classifier{Classes: w.Classes, words: d}); m.detects() {
 		c.finder = &detector.Head{Network: m.detector(), Classes: w.Classes, Texts: d.texts, Counts: counts}
-		c.task = c.finder.Task()
+		c.task = c.Finder().Task()
 	}
 	return c, notes, err
 }

@@ -2,6 +2,7 @@ package train
 
 import (
 	"fmt"
+	"slices"
 
 	"pupil/loss"
 	"pupil/worker/nn"
@@ -25,7 +26,7 @@ func (t *Trainer) update(result *loss.Result, rate float64) (norm float64, satur
 	norm = threads.ClipNorm(t.gradients, t.config.ClipNorm)
 	threads.Step(s.Optimizer, s.Model.Params, t.gradients, s.Step, rate)
 	if !t.config.FreezeNorms {
-		t.config.Student.UpdateRunning(s.Model.Buffers, t.statistics)
+		t.updateRunning()
 	}
 	s.Model.Batches++
 	if err := t.checkUpdated(threads); err != nil {
@@ -42,6 +43,22 @@ func (t *Trainer) update(result *loss.Result, rate float64) (norm float64, satur
 		saturated += n
 	}
 	return norm, saturated, nil
+}
+
+// updateRunning moves the batch norms' running statistics towards those of the batch. The statistics of steady stages come first, and keep their bits.
+func (t *Trainer) updateRunning() {
+	buffers, steady := t.state.Model.Buffers, 0
+	if g := t.config.Student.Graph(); g.SteadyStages {
+		frozen, _ := g.Stages(t.config.Freeze) // the lanes have been built with them
+		for _, o := range frozen {
+			if o.Norm != nil {
+				steady += o.Norm.Mean.Len + o.Norm.Variance.Len
+			}
+		}
+	}
+	kept := slices.Clone(buffers[:steady])
+	t.config.Student.UpdateRunning(buffers, t.statistics)
+	copy(buffers, kept)
 }
 
 // checkUpdated looks for the first value of the state that is not finite after an update.

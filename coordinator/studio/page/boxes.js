@@ -42,8 +42,8 @@ function drawSide(s) {
     words: annotated(s) ? `The guesses come from the names, corrected by ${done}.` : "The guesses come from the names.",
     boxes: `${tried ? "The names find too little here, so the" : "The"} guesses come from your ${done}.`,
   }[guesses.source] ?? "");
-  redraw(get("looking"), [guesses.progress, guesses.refusal, fault], () => [
-    ...looking("teacher", "Finding objects", guesses.progress), ...[fault, guesses.refusal].map((text) => make("p", { className: "error", text: reason(text) })),
+  redraw(get("looking"), [guesses.progress, guesses.refusal, guesses.warning, fault], () => [
+    ...looking("teacher", "Finding objects", guesses.progress), ...[fault, guesses.refusal || guesses.warning].map((text) => make("p", { className: "error", text: reason(text) })),
   ]);
   get("words-switch").hidden = guesses.download < 0 || !order.length;
   get("teacher").hidden = !order.length && !fault || !album.unsorted && !fault;
@@ -127,6 +127,6 @@ register("boxes", {
   drafted, renamed: renameInDrafts, lag,
   card: (img, a) => marked(img, a ? marksOf(a) : []),
   home: () => ({ show: state.album.unsorted || !state.album.pictures ? "open" : "all" }),
-  reader: () => ({ title: "Find objects by their names?", kind: "a detector, OWL-ViT", download: state.boxes.guesses.download }),
+  reader: () => ({ title: "Find objects by their names?", kind: "a detector: OWL-ViT, with SigLIP if there are several names", download: state.boxes.guesses.download }),
   labelTest: () => open({ show: "test" }),
 });

@@ -19,9 +19,10 @@ const places = {
   board: { name: "Small board", language: "Python", files: { "tflite-int8": phone["tflite-int8"], "tflite": phone.tflite } },
   micro: { name: "Microcontroller", language: "C++", files: { micro: "" }, note: "This code has not been run on a real chip." },
   pupil: { name: "Pupil", language: "Command line", files: { pupil: "" } },
+  yolo: { name: "Frigate or YOLO", language: "Python", files: { yolo: "" } },
   photoprism: { name: "PhotoPrism", language: "YAML", files: { photoprism: "" } },
 };
-const offered = (id) => !part() || !["opencv", "photoprism"].includes(id); // these take only classes
+const offered = (id) => !(part() ? ["opencv", "photoprism"] : ["yolo"]).includes(id); // these take only classes, or only boxes
 
 let student = null, place = "", file = "", described = "";
 

@@ -5,6 +5,7 @@ package assist
 import (
 	"cmp"
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"sync"
@@ -15,6 +16,7 @@ import (
 	"pupil/internal/base/sleep"
 	"pupil/internal/data/target"
 	"pupil/internal/models/stock"
+	"pupil/internal/task/detector"
 	"pupil/internal/task/prelabel"
 )
 
@@ -26,6 +28,7 @@ type Config struct {
 	Cache    string // a folder for their outputs
 	Detector string // finds objects by words; "": OWL-ViT; album.None: there is none
 	Teacher  string // whose patch features learn from the boxes, likewise; "": DINOv2
+	Namer    string // tells the classes of the detector's boxes apart, likewise; "": SigLIP for OWL-ViT, and none for another
 }
 
 // Image is one to annotate or to learn from.
@@ -54,8 +57,9 @@ type Status struct {
 	Source   string         `json:"source"`   // of the guesses; "": there is nothing to go by
 	Settled  bool           `json:"settled"`  // no work is left
 	Progress album.Progress `json:"progress"` // of the network in use
-	Download int            `json:"download"` // megabytes that it would take to get the detector; -1: there is none
+	Download int            `json:"download"` // megabytes that it would take to get the detector and its namer; -1: there is none
 	Refusal  string         `json:"refusal"`  // why the detector is of no use, other than by its guesses
+	Warning  string         `json:"warning"`  // why the guesses may be worse than those of a training
 	Seen     []string       `json:"seen"`     // the classes that the words have found so far
 }
 
@@ -65,6 +69,7 @@ type Assistant struct {
 
 	// These belong to the goroutine of Run:
 	detector, teacher *network
+	namer             *namer
 	fit               *fit
 
 	mu      sync.Mutex
@@ -80,10 +85,14 @@ type Assistant struct {
 
 // New returns an Assistant, which does nothing before Run.
 func New(c Config) *Assistant {
+	if c.Detector != "" {
+		c.Namer = cmp.Or(c.Namer, album.None)
+	}
 	return &Assistant{
 		wake:     make(chan struct{}, 1),
 		detector: &network{cache: c.Cache, named: c.Detector, stock: stock.OWLViT, detects: true},
 		teacher:  &network{cache: c.Cache, named: c.Teacher, stock: stock.DINOv2},
+		namer:    &namer{network: network{named: c.Namer, stock: stock.SigLIP}},
 	}
 }
 
@@ -168,6 +177,9 @@ func (a *Assistant) Guesses() (guesses map[album.Sum]prelabel.Guess, current map
 // Run works until ctx ends.
 func (a *Assistant) Run(ctx context.Context) {
 	download := a.detector.download(ctx)
+	if download >= 0 {
+		download += max(0, a.namer.download(ctx))
+	}
 	a.change(func() { a.status.Download = download })
 	for {
 		select {
@@ -177,6 +189,7 @@ func (a *Assistant) Run(ctx context.Context) {
 		case <-idle():
 			a.detector.unload()
 			a.teacher.unload()
+			a.namer.unload()
 		case <-ctx.Done():
 			return
 		}
@@ -188,7 +201,7 @@ func (a *Assistant) step(ctx context.Context) (worked bool) {
 	a.mu.Lock()
 	folder, edits, open, paused := a.folder, a.edits, a.open, a.paused
 	if a.retry {
-		a.retry, a.fit, a.detector.failure, a.teacher.failure = false, nil, nil, nil
+		a.retry, a.fit, a.detector.failure, a.teacher.failure, a.namer.failure = false, nil, nil, nil, nil
 	}
 	a.mu.Unlock()
 
@@ -202,7 +215,10 @@ func (a *Assistant) step(ctx context.Context) (worked bool) {
 			due = slices.DeleteFunc(slices.Clone(wanted), func(m Image) bool { return m.Sum != first && !(slices.Contains(open, m.Sum) && f.network.has(m)) })
 		}
 		var err error
-		if worked, err = f.guessSome(ctx, due, first); err != nil {
+		if worked, err = f.guessSome(ctx, due, first); errors.Is(err, detector.ErrNamer) {
+			a.fit = nil
+			return true
+		} else if err != nil {
 			f.network.failure, a.fit = err, nil // the other network may do
 			return true
 		}
@@ -261,7 +277,7 @@ func (a *Assistant) publish(f *fit, wanted []Image, finished bool) {
 		s.Revision++
 	}
 	s.Source, s.Progress, s.Refusal, s.Seen, s.Settled = f.source, progress, f.refusal, seen, finished && len(a.wake) == 0
-	if a.guesses = guesses; f.edits == a.edits {
+	if a.guesses, s.Warning = guesses, f.warning; f.edits == a.edits {
 		a.current = current
 	}
 	if a.detector.address != "" {

@@ -3,6 +3,7 @@ package assist
 import (
 	"context"
 	"errors"
+	"fmt"
 	"runtime"
 	"slices"
 	"time"
@@ -12,6 +13,7 @@ import (
 	"pupil/internal/base/plain"
 	"pupil/internal/base/subset"
 	"pupil/internal/data/target"
+	"pupil/internal/task/detector"
 	"pupil/internal/task/prelabel"
 )
 
@@ -27,8 +29,10 @@ type fit struct {
 	classes []string
 	source  string
 	refusal string
+	warning string
 	network *network
 	guesser prelabel.Guesser // nil: there is nothing to go by
+	ballot  *ballot          // nil: the guesser's classes are final
 	found   map[album.Sum][]prelabel.Found
 }
 
@@ -90,8 +94,29 @@ func (a *Assistant) fitWords(ctx context.Context, f *fit, folder Folder, annotat
 	words, err := prelabel.FitWords(ctx, head, examples)
 	if err == nil {
 		f.source, f.network, f.guesser = FromWords, n, words
+		a.addNamer(ctx, f, folder, words.Head)
 	}
 	return err
+}
+
+// addNamer gives a fit a ballot if it needs one, or else a warning if the namer fails.
+func (a *Assistant) addNamer(ctx context.Context, f *fit, folder Folder, head *detector.Head) {
+	n := a.namer
+	if !n.needed(folder) {
+		return
+	}
+	err := n.failure
+	if err == nil {
+		err = n.describe(ctx, f.classes, a.report)
+	}
+	if err == nil {
+		f.ballot = newBallot(n, head)
+		return
+	}
+	f.warning = plain.Short(fmt.Sprintf("similar classes may be confused without %s: %v", n.name(), err))
+	if !errors.Is(err, extract.ErrWords) { // else other names may do
+		n.failure = err
+	}
 }
 
 // needsWords reports whether the words find a class without annotations, in a sample of the images that the detector has seen.
@@ -179,9 +204,16 @@ func (f *fit) guessSome(ctx context.Context, images []Image, open album.Sum) (wo
 		if err != nil {
 			return true, err
 		}
-		if f.found[ready[0].Sum] = nil; values != nil {
+		if f.found[ready[0].Sum] = nil; values != nil && f.ballot == nil {
 			f.found[ready[0].Sum] = f.guesser.Find(values)
+		} else if values != nil {
+			if f.ballot.namer.failure = f.ballot.add(ctx, ready[0], values); f.ballot.namer.failure != nil {
+				return true, detector.ErrNamer
+			}
 		}
+	}
+	if f.ballot != nil {
+		return true, f.ballot.count(ctx, f.found)
 	}
 	return true, nil
 }

@@ -17,6 +17,7 @@ import (
 	"pupil/internal/models/stock"
 	"pupil/internal/task/detector"
 	"pupil/storage/dir"
+	"pupil/storage/weights"
 	"pupil/worker/student"
 	"pupil/worker/student/images"
 )
@@ -52,15 +53,21 @@ func (n *network) download(ctx context.Context) int {
 	return n.stock.Megabytes
 }
 
-// open finds the weights, downloads them if need be, and opens the store.
+// fetch finds the weights, and downloads them if need be.
+func (n *network) fetch(ctx context.Context, report func(album.Progress)) (*weights.Model, error) {
+	const mega = 1_000_000
+	return stock.Open(ctx, n.named, n.stock, func(done, total int64) {
+		report(album.Progress{Name: n.name(), Stage: album.Fetching, Done: int(done / mega), Total: int(total / mega)})
+	})
+}
+
+// open fetches the weights, and opens the store.
 func (n *network) open(ctx context.Context, report func(album.Progress)) error {
-	const mega, side = 1_000_000, 448 // the side is that of a job's teacher
+	const side = 448 // that of a job's teacher
 	if n.address != "" {
 		return nil
 	}
-	found, err := stock.Open(ctx, n.named, n.stock, func(done, total int64) {
-		report(album.Progress{Name: n.name(), Stage: album.Fetching, Done: int(done / mega), Total: int(total / mega)})
-	})
+	found, err := n.fetch(ctx, report)
 	if err != nil {
 		return err
 	}
@@ -139,13 +146,7 @@ func (n *network) look(ctx context.Context, some []Image) error {
 	if err := n.load(ctx); err != nil {
 		return err
 	}
-	set := images.FromFunc(len(some), func(i int) ([]byte, error) {
-		data, err := some[i].Read()
-		if err == nil {
-			data, _ = heif.Convert(ctx, data)
-		}
-		return data, nil // without data it counts as broken
-	})
+	set := images.FromFunc(len(some), func(i int) ([]byte, error) { return some[i].encoded(ctx), nil })
 	next, c := 0, student.StreamConfig{Batch: 1, Threads: runtime.NumCPU(), SkipBroken: true, Dense: n.detects, Maps: !n.detects}
 	err := n.model.Stream(ctx, set, c, func(r student.Result) error {
 		if values := r.Map; r.Broken == nil {
@@ -158,4 +159,13 @@ func (n *network) look(ctx context.Context, some []Image) error {
 		return nil
 	})
 	return cmp.Or(err, n.store.Flush(context.WithoutCancel(ctx)))
+}
+
+// encoded returns an image in a format that networks decode. Without data it counts as broken.
+func (m Image) encoded(ctx context.Context) []byte {
+	data, err := m.Read()
+	if err == nil {
+		data, _ = heif.Convert(ctx, data)
+	}
+	return data
 }

@@ -20,6 +20,9 @@ import (
 
 // shapeInput applies the Shape, and refuses the options that do not go with the student.
 func (e *Exporter) shapeInput(m *student.Model, c *export.Config) error {
+	if e.yolo() && !tasks.Traits(m.Config.Task).Detected {
+		return usage.Errorf("--for %s is only for students that find boxes; use opencv or onnxruntime", e.Target)
+	}
 	if !m.Dense() {
 		if e.Shape != "" {
 			return usage.Errorf("--shape is only for masks and boxes; this student takes squares, whose side --size sets")
@@ -27,6 +30,8 @@ func (e *Exporter) shapeInput(m *student.Model, c *export.Config) error {
 		return nil
 	}
 	switch {
+	case arch.Config(m.Config.Config).DecodesBoxes():
+		return usage.Errorf("a detector from an ONNX file cannot be exported again; use that file, or train a student from it: coordinator train IMAGES OUT --teacher MODEL")
 	case e.Head != "" && e.Head != inference.OwnHead || e.Novelty != "":
 		return usage.Errorf("--head and --novelty do not apply: %w", m.CheckFeatures())
 	case e.Shape == AnyShape && e.oneShape():
@@ -64,6 +69,9 @@ func (e *Exporter) fixShape(c *export.Config) error {
 	if min(frame.X, frame.Y) < arch.Multiple || max(frame.X, frame.Y) > most {
 		return usage.Errorf("--shape is %q; give WIDTHxHEIGHT with sides from %d up to %d, such as 640x480", e.Shape, arch.Multiple, most)
 	}
+	if e.yolo() {
+		return e.padTo(frame, c)
+	}
 	own := image.Pt(arch.Frame(cmp.Or(c.Model.Resize, c.Model.Size), float64(frame.X)/float64(frame.Y)))
 	c.Width, c.Height = min(own.X, nn.MaxSize), min(own.Y, nn.MaxSize)
 	switch {
@@ -77,6 +85,21 @@ func (e *Exporter) fixShape(c *export.Config) error {
 			"give --shape %dx%d instead, and scale your images to that", float64(min(frame.X, frame.Y))/float64(min(own.X, own.Y)), c.Width, c.Height))
 		c.Width, c.Height = frame.X, frame.Y
 	}
+	return nil
+}
+
+// padTo applies a Shape for the programs that fit an image into the input, and pad the rest.
+func (e *Exporter) padTo(frame image.Point, c *export.Config) error {
+	const noticed = 1.25
+	if frame.X%arch.Multiple != 0 || frame.Y%arch.Multiple != 0 || max(frame.X, frame.Y) > nn.MaxSize {
+		return usage.Errorf("--shape is %q; with --for %s, its sides must be multiples of %d up to %d", e.Shape, e.Target, arch.Multiple, nn.MaxSize)
+	}
+	width, height := arch.Frame(cmp.Or(c.Model.Resize, c.Model.Size), c.Model.Aspect)
+	if scale := min(float64(frame.X)/float64(width), float64(frame.Y)/float64(height)); max(scale, 1/scale) > noticed {
+		e.console.Note(fmt.Sprintf("objects in whole images will be %.1f times as large as the student has learned them, which costs accuracy; its own shape is %dx%d",
+			scale, width, height))
+	}
+	c.Width, c.Height = frame.X, frame.Y
 	return nil
 }
 

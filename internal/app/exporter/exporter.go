@@ -142,6 +142,8 @@ func (e *Exporter) folder() bool { return e.target != nil && e.target.Ending == 
 // page reports whether the export is a web page.
 func (e *Exporter) page() bool { return e.folder() && !e.integer() }
 
+func (e *Exporter) yolo() bool { return e.Target == target.YOLO }
+
 // open returns where the files go: a bucket, and the name of the first file unless they make a folder.
 func (e *Exporter) open(ctx context.Context) (b storage.Bucket, key string, err error) {
 	if !e.folder() {
@@ -168,7 +170,9 @@ func (e *Exporter) Export(ctx context.Context, m *student.Model) (*Summary, erro
 	if s.unusedDetector, err = e.setNovelty(&c); err != nil {
 		return nil, err
 	}
-	s.describe(e.task, c)
+	if s.describe(e.task, c); e.yolo() {
+		s.describeYOLO()
+	}
 	if e.plainONNX() && m.Network.Graph().Interface != nil {
 		s.describeInterface(c)
 	}

@@ -132,6 +132,8 @@ func (t *trial) run() (q Quality, err error) {
 		}
 		if q.Predict = brief(own); c.Shorter() > 0 && q.Reduced == nil { // such a file computes what predict does
 			q.Score = q.Predict
+		} else if t.yolo() { // the sample was squashed, but the file's programs keep the proportions, each in its own way
+			q.Score = nil
 		}
 	}
 	return q, nil

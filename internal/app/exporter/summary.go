@@ -53,8 +53,8 @@ type Summary struct {
 	Swift     string           `json:"swift,omitempty"`  // and on iOS
 	Quality
 
-	outputs                                            string // see task.Export.Summary
-	page, oneShape, byClass, unusedDetector, makesGrey bool
+	outputs                                                    string // see task.Export.Summary
+	page, padded, oneShape, byClass, unusedDetector, makesGrey bool
 }
 
 // Quality says how good an exported file is.
@@ -109,6 +109,11 @@ func (s *Summary) describe(t task.Task, c export.Config) {
 	}
 }
 
+func (s *Summary) describeYOLO() {
+	s.padded = true
+	s.outputs = "the boxes that reach their class's threshold get scores above 0.5, and the others below 0.25; --threshold changes which those are"
+}
+
 // describeInterface says whether the file can take the place of the ONNX file that the student was made from.
 func (s *Summary) describeInterface(c export.Config) {
 	if s.SameInterface = c.KeepsInterface(); s.SameInterface {
@@ -137,7 +142,8 @@ func (s *Summary) Print(w io.Writer) {
 	if s.oneShape {
 		shapes = "another --shape"
 	}
-	say(s.Side == 0 && s.Width > 0, "it takes whole images, resized to %d x %d pixels; for images of other proportions, choose %s", s.Width, s.Height, shapes)
+	say(s.padded, "it takes whole images, fitted into %d x %d pixels and padded; --shape changes that", s.Width, s.Height)
+	say(s.Side == 0 && s.Width > 0 && !s.padded, "it takes whole images, resized to %d x %d pixels; for images of other proportions, choose %s", s.Width, s.Height, shapes)
 	say(s.ScaledWidth > 0, "the file scales them to %d x %d pixels for the student; --size changes that scale", s.ScaledWidth, s.ScaledHeight)
 	say(s.outputs != "", "%s", s.outputs)
 	say(s.makesGrey, "it takes colour images, as MediaPipe requires, and makes them grey itself; for one channel, use --for tflite")

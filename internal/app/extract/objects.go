@@ -25,21 +25,25 @@ type Words = student.Words
 // ErrWords says that a model cannot read them. Test for it with errors.Is.
 var ErrWords = student.ErrWords
 
-// Glance returns the objects that a detector finds in a few images, as their targets. It takes each image in the tiles that it needs.
-func Glance(ctx context.Context, address string, w Words, encoded [][]byte) (targets []string, err error) {
+// Glance returns the objects that a detector finds in a few images with at least some score, as their targets. It takes each image in the tiles that it
+// needs. progress may be nil.
+func Glance(ctx context.Context, address string, w Words, least float64, sample []dataset.Image, progress func(done int)) (targets []string, err error) {
 	x, err := Open(ctx, feature.Spec{Address: address, Int8: transformer.QuantizingPays()})
 	if err != nil {
 		return nil, err
 	}
-	w.Threads = runtime.NumCPU()
-	p := &student.Predictor{Model: x.Model, Options: task.Options{Threshold: detector.Visible}}
+	w.Threads, x.Model.Int8 = runtime.NumCPU(), x.Model.Int8 && x.Config.Transformer.Depth > 0 // only a transformer is known to bear it
+	p := &student.Predictor{Model: x.Model, Options: task.Options{Threshold: least}}
 	if p.Classifier, _, err = x.Describe(ctx, w); errors.Is(err, student.ErrWords) {
 		return nil, usage.Mark(err)
 	} else if err != nil {
 		return nil, err
 	}
-	set := images.FromFunc(len(encoded), func(i int) ([]byte, error) { return encoded[i], nil })
-	err = p.Results(ctx, set, student.StreamConfig{Threads: w.Threads, SkipBroken: true}).Each(func(r student.Result) error {
+	set := images.FromFunc(len(sample), func(i int) ([]byte, error) {
+		data, _ := sample[i].Read(ctx) // packing reports what cannot be read
+		return data, nil
+	})
+	err = p.Results(ctx, set, student.StreamConfig{Threads: w.Threads, SkipBroken: true, Progress: progress}).Each(func(r student.Result) error {
 		if r.Broken == nil {
 			targets = append(targets, detector.TargetOf(p.Predict(r)))
 		}

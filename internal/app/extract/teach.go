@@ -91,7 +91,9 @@ func teach(ctx context.Context, open func(context.Context) (*setup.Job, error), 
 		l.Notes = append(l.Notes, warning)
 	}
 	c.Progress = func(done, total int) { t.Progress(l.Seen+done, l.Images+total) }
-	l.held.Width = j.TeacherFeatures()
+	if l.held.Width = j.TeacherFeatures(); held.Count == 0 {
+		return l, nil
+	}
 	return l, student.ExtractOthers(ctx, j, held, c, func(sum string, features []float32) error {
 		l.held.Add(student.Result{Sum: sum, Pooled: features})
 		return nil

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"pupil/internal/base/usage"
+	"pupil/internal/task/tasks"
 	"pupil/storage"
 	"pupil/worker/student"
 )
@@ -29,7 +30,7 @@ func (c Choice) Check(m *student.Model) error {
 	if err := NeedsFeatures(m, "head", c.Head != "" && c.Head != OwnHead); err != nil {
 		return err
 	}
-	return NeedsFeatures(m, "classes", c.Words.Classes != nil)
+	return NeedsFeatures(m, "classes", c.Words.Classes != nil && !tasks.Traits(m.Config.Task).Detected)
 }
 
 // NeedsFeatures refuses a flag that was given, if the model does not describe an image by one vector.

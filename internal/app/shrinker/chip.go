@@ -106,7 +106,7 @@ func (f *fitting) chooseHeads() (sides []int, err error) {
 	if !ok {
 		return f.possibleSides(arch.Multiple / 2)
 	}
-	h.Outputs, h.Decoder, h.Aspect = dense.Channels(len(f.Logits)), f.Stride, f.Aspect
+	h.Outputs, h.Decoder, h.Aspect = dense.Channels(len(f.Logits), f.Stride), f.Stride, f.Aspect
 	const widest, step = 96, arch.PyramidMultiple
 	channels := min(widest, int(math.Sqrt(float64(f.Flash)/200)), f.RAM/5000) // so that the decoder takes about a fifth of the flash
 	for h.Pyramid = max(step, channels/step*step); ; h.Pyramid -= step {

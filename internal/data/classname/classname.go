@@ -95,3 +95,11 @@ const Added = "--unlabelled/"
 
 // OwnName returns an image's name in a dataset as its owner knows it.
 func OwnName(name string) string { return strings.TrimPrefix(name, Added) }
+
+// Index returns the index of a name, or else of one that differs only in case or in what separates its words, or else -1.
+func Index(names []string, name string) int {
+	if i := slices.Index(names, name); i >= 0 {
+		return i
+	}
+	return slices.IndexFunc(names, func(other string) bool { return strings.EqualFold(Spaced(other), Spaced(name)) })
+}

@@ -1,6 +1,6 @@
 // Package arch has the architectures. Each file holds a family: the function that builds its graph, its tensors' names in each library, and how
 // it is recognised in a config.json. [families] is the only list of the convolutional ones. Vision transformers, which can only teach, share one design,
-// [Transformer], and are listed in [kinds].
+// [Transformer], and are listed in [kinds]. [Detectors] have heads of their own.
 package arch
 
 import (
@@ -134,7 +134,7 @@ type Config struct {
 	// torchvision. Teachable Machine has one.
 	Hidden int `json:"hidden,omitempty"`
 
-	// Decoder is the stride of a map of logits, 4 or 8, which a decoder gives in place of the classifier; 0: there is none.
+	// Decoder is the stride of a map of logits, 4 or 8, which a decoder gives in place of the classifier; 0: there is none. The Detectors have 32.
 	Decoder int `json:"decoder,omitempty"`
 
 	// Pyramid is the number of channels of a decoder with residual blocks; 0: the decoder is a plain one.
@@ -200,6 +200,9 @@ func newAt(c Config, height, width int) (*graph.Graph, error) {
 	if c.Transformer != (Transformer{}) {
 		return newTransformer(c), nil
 	}
+	if y, ok := detectors[c.Architecture]; ok {
+		return y.graphAt(c, height, width), nil
+	}
 	f, v := find(c.Architecture)
 	return v.graphAt(c, f.namings[0], height, width)
 }
@@ -250,6 +253,8 @@ func (c Config) Validate() error {
 	f, _ := find(c.Architecture)
 	if c.Transformer != (Transformer{}) {
 		faults[0] = c.Transformer.validate(c.Size)
+	} else if IsDetector(c.Architecture) {
+		faults[0] = c.detectorFault()
 	} else if f == nil && c.Architecture != ONNX {
 		faults[0] = fmt.Errorf("unknown architecture %q; it must be one of %s", c.Architecture, strings.Join(Names(), ", "))
 	}

@@ -35,12 +35,20 @@ func NewAt(c Config, height, width int) (*graph.Graph, error) {
 	return newAt(c, height, width)
 }
 
+// DecodesBoxes reports whether a network is a detector in ONNX that gives a table of boxes, in place of a map of logits.
+func (c Config) DecodesBoxes() bool {
+	return c.Architecture == ONNX && c.Listing == "" && c.Decoder > 0
+}
+
+// Padded reports whether a network may be trained on crops that are larger than its images.
+func (c Config) Padded() bool { return c.Pyramid > 0 || IsDetector(c.Architecture) }
+
 func (c Config) decoderFaults() (faults faultList) {
 	switch {
 	case c.Pyramid < 0 || c.Pyramid > MaxPyramid || c.Pyramid%PyramidMultiple != 0 || c.Pyramid > 0 && c.Decoder == 0:
 		faults = append(faults, fmt.Errorf("pyramid is %d; it must be 0, or with a decoder a multiple of %d up to %d", c.Pyramid, PyramidMultiple, MaxPyramid))
 	case c.Decoder == 0:
-	case c.Decoder != 4 && c.Decoder != 8:
+	case c.Decoder != 4 && c.Decoder != 8 && !IsDetector(c.Architecture):
 		faults = append(faults, fmt.Errorf("decoder is %d; it must be the stride 4 or 8, or 0 for none", c.Decoder))
 	case c.Size%Multiple != 0:
 		faults = append(faults, fmt.Errorf("size is %d; with a decoder it must be a multiple of %d", c.Size, Multiple))

@@ -25,7 +25,7 @@ var (
 // operations are the cases of Student.layer in student.js.
 var operations = graph.Table[string]{
 	graph.Conv: "convolution", graph.Depthwise: "depthwise", graph.MaxPool: "max pool", graph.Add: "add", graph.Scale: "scale", graph.Mean: "mean",
-	graph.Swish: "hard swish", graph.Sixth: "sixth", graph.Upsample: "upsample",
+	graph.Swish: "hard swish", graph.Sixth: "sixth", graph.Upsample: "upsample", graph.Repeat: "repeat", graph.SpaceToDepth: "space to depth",
 	graph.PReLU: "prelu", graph.Sigmoid: "sigmoid", graph.Product: "product", graph.Normalize: "normalize", graph.AveragePool: "average pool",
 	graph.Crop: "crop", graph.Concat: "concatenate", graph.Rearrange: "flatten",
 }
@@ -113,7 +113,7 @@ func Model(g *graph.Graph, about About) ([]byte, error) {
 		}
 	}
 	if about.Map != (encode.Map{}) {
-		describeMap(model, about)
+		describeMap(model, about, g.Shape(graph.Logits))
 	} else if about.Task != "" {
 		if err := describeTask(model, about); err != nil {
 			return nil, err

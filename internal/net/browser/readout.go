@@ -1,6 +1,9 @@
 package browser
 
-import "pupil/internal/net/encode"
+import (
+	"pupil/internal/net/encode"
+	"pupil/internal/net/graph"
+)
 
 // step is an operation of a readout as Student.read in student.js takes it. Value 0 is the logits, and step i makes value i + 1.
 type step struct {
@@ -46,11 +49,11 @@ func describeTask(model map[string]any, about About) error {
 }
 
 // describeMap adds to a model what masks and boxes need.
-func describeMap(model map[string]any, about About) {
+func describeMap(model map[string]any, about About, logits graph.Shape) {
 	if model["task"] = about.Task; about.Shorter > 0 {
 		model["shorter"] = about.Shorter
 	}
 	if delete(model, "threshold"); about.Map.Detector != nil {
-		model["detector"] = about.Map.Detector
+		model["detector"], model["anchors"] = about.Map.Detector, about.Map.Detector.Layout(logits)
 	}
 }

@@ -96,8 +96,9 @@ class Student {
     this.layOut(down.tile, across.tile);
     const tile = this.values.at(-1), stride = across.tile / tile.width, map = { ...tile, height: down.length / stride, width: across.length / stride };
     map.logits = new Float32Array(map.height * map.width * map.wide);
-    for (const y of down.spans) {
-      for (const x of across.spans) {
+    const aligned = ({ start, from, to }) => ({ start, from: from - (from % stride), to: to - (to % stride) });
+    for (const y of down.spans.map(aligned)) {
+      for (const x of across.spans.map(aligned)) {
         this.compute(resample(image, this.model, (width, height) =>
           [taps(width, across.length, x.start, across.tile, 0, bicubic), taps(height, down.length, y.start, down.tile, 0, bicubic)]));
         for (let row = y.from; row < y.to; row += stride) {
@@ -133,16 +134,19 @@ class Student {
 
   // detect gives the boxes in an image of some size as worker predict --json does, the highest score first.
   detect(map, width, height) {
-    const { classes, detector: { unit, prior, limit, overlap, threshold, thresholds } } = this.model, all = [], boxes = [];
+    const { classes, anchors: { points, objectness }, detector: { unit, prior, limit, overlap, threshold, thresholds } } = this.model, all = [], boxes = [];
     const clip = (v, low, high) => Math.min(Math.max(v, low), high);
     const edges = (cell, offset, size, cells, pixels) =>
       [-0.5, 0.5].map((side) => pixels * clip((cell + 0.5 + unit * (offset + side * Math.exp(clip(size, -limit, limit)))) / cells, 0, 1));
-    for (let cell = 0; cell < map.height * map.width; cell++) {
-      const logits = map.logits.subarray(cell * map.wide), [dy, dx, tall, wide] = logits.subarray(classes.length, classes.length + 4);
+    const sigmoid = (v) => 1 / (1 + Math.exp(-v)), each = map.channels / points.length;
+    for (let anchor = 0; anchor < map.height * map.width * points.length; anchor++) {
+      const cell = Math.floor(anchor / points.length), point = anchor % points.length, { split, row, column } = points[point];
+      const logits = map.logits.subarray(cell * map.wide + point * each), [dy, dx, tall, wide, object] = logits.subarray(classes.length, each);
       classes.forEach((name, c) => {
-        const score = 1 / (1 + Math.exp(-logits[c] - prior));
+        const score = sigmoid(logits[c] + prior) * (objectness ? sigmoid(object) : 1);
         if (score < (thresholds?.[c] ?? threshold)) return;
-        const [x0, x1] = edges(cell % map.width, dx, wide, map.width, width), [y0, y1] = edges(Math.floor(cell / map.width), dy, tall, map.height, height);
+        const [x0, x1] = edges((cell % map.width) * split + column, dx, wide, map.width * split, width);
+        const [y0, y1] = edges(Math.floor(cell / map.width) * split + row, dy, tall, map.height * split, height);
         if (x1 > x0 && y1 > y0) all.push({ class: name, score, box: [x0, y0, x1, y1] });
       });
     }
@@ -284,6 +288,18 @@ class Student {
       case "flatten":
         for (let i = 0, pixels = x.height * x.width; i < pixels; i++) {
           for (let c = 0; c < x.channels; c++) m[to + (l.planar ? c * pixels + i : i * x.channels + c)] = m[from + i * x.wide + c];
+        }
+        return;
+      case "repeat":
+        for (let i = 0; i < y.height * y.width; i++) {
+          const at = from + ((Math.floor(i / y.width) >> 1) * x.width + ((i % y.width) >> 1)) * x.wide;
+          m.copyWithin(to + i * y.wide, at, at + x.wide);
+        }
+        return;
+      case "space to depth":
+        for (let i = 0, side = l.stride; i < x.height * x.width; i++) {
+          const row = Math.floor(i / x.width), column = i % x.width, block = Math.floor(row / side) * y.width + Math.floor(column / side);
+          m.copyWithin(to + block * y.wide + ((row % side) * side + (column % side)) * x.channels, from + i * x.wide, from + i * x.wide + x.channels);
         }
         return;
       case "crop":

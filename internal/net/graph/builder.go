@@ -56,7 +56,7 @@ type Filter struct {
 // Conv adds a convolution with its batch norm and activation.
 func (b *Builder) Conv(x int, f Filter) int {
 	v := b.Values[x]
-	o := Op{Type: Conv, Name: f.Name, In: []int{x}, Window: Window{Size: f.Size, Stride: f.Stride, Pad: f.Size / 2}, Act: f.Act, Winograd: b.Winograd}
+	o := Op{Type: Conv, Name: f.Name, In: []int{x}, Window: Window{Size: f.Size, Stride: f.Stride, Pad: (f.Size - 1) / 2}, Act: f.Act, Winograd: b.Winograd}
 	if b.TensorFlow && f.Stride == 2 && v.H%2 == 0 {
 		o.Pad, o.PadEnd = o.Pad-1, 1
 	}
@@ -128,6 +128,30 @@ func (b *Builder) Shortcut(x, channels, stride int) int {
 func (b *Builder) Upsample(x int) int {
 	v := b.Values[x]
 	return b.Op(Op{Type: Upsample, In: []int{x}}, Shape{2 * v.H, 2 * v.W, v.C})
+}
+
+// Repeat is Upsample without interpolation.
+func (b *Builder) Repeat(x int) int {
+	v := b.Values[x]
+	return b.Op(Op{Type: Repeat, In: []int{x}}, Shape{2 * v.H, 2 * v.W, v.C})
+}
+
+// SpaceToDepth adds a map with a pixel for each block of some side.
+func (b *Builder) SpaceToDepth(x, side int) int {
+	if side == 1 {
+		return x
+	}
+	v := b.Values[x]
+	return b.Op(Op{Type: SpaceToDepth, In: []int{x}, Window: Window{Stride: side}}, Shape{v.H / side, v.W / side, v.C * side * side})
+}
+
+// Concat adds a map with the channels of several.
+func (b *Builder) Concat(maps ...int) int {
+	s := b.Values[maps[0]]
+	for _, v := range maps[1:] {
+		s.C += b.Values[v].C
+	}
+	return b.Op(Op{Type: Concat, In: maps}, s)
 }
 
 // Pool makes x the feature map, and its mean the pooled features.

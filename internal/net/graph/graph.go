@@ -30,6 +30,9 @@ type Graph struct {
 	Interface *Interface     // of the ONNX file that a student was made from; nil: none
 
 	IntegerOnly bool // every operation of a rounded graph computes in int8; see package integer
+
+	// SteadyStages says that the batch norms of frozen stages keep their statistics, even if the later ones train.
+	SteadyStages bool
 }
 
 // Shape is that of a value of one image.
@@ -59,6 +62,9 @@ const (
 	MaxPool   Type = "max pool"
 	Shortcut  Type = "shortcut" // every stride-th pixel, with channels of 0 before and after x's
 	Upsample  Type = "upsample" // to twice the height and width: bilinear, between the centres of pixels
+
+	Repeat       Type = "repeat"         // each pixel 2 x 2 times
+	SpaceToDepth Type = "space to depth" // each block of Stride x Stride pixels becomes one, with the block's channels pixel after pixel
 )
 
 // The types that only passes make.
@@ -280,6 +286,8 @@ func (g *Graph) Outline(o Op) Layer {
 	}
 	if o.Filters() {
 		l.MultiplyAdds = int64(o.Weight.Len) * int64(v.H*v.W)
+	} else if o.Type == MatMul {
+		l.MultiplyAdds = int64(v.Len()) * int64(g.Values[o.In[0]].C)
 	}
 	if o.Bias != nil {
 		l.Parameters += v.C

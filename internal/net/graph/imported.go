@@ -19,7 +19,8 @@ const (
 	Inverse     Type = "inverse" // 1 / x
 	Power       Type = "power"   // x to the Exponent
 	Tanh        Type = "tanh"
-	Normalize   Type = "normalize" // a vector divided by its length
+	Normalize   Type = "normalize"      // a vector divided by its length
+	MatMul      Type = "matrix product" // of each row of x, [W, C], with that row of y, [C, K]
 )
 
 // Details are the settings of those types.

@@ -38,7 +38,7 @@ func (g *Graph) LowerTraced(output Output) (*Graph, map[int]int) {
 		Weight: Constant("pixels.weight", factors, image.C, 1, 1, 1), Bias: Constant("pixels.bias", shifts, image.C),
 	}, image)}
 	wanted := g.ValuesOf(output)
-	if g.Shape(output).H == 1 { // a classifier from an ONNX file need not read the features
+	if g.Shape(output).H == 1 && !slices.ContainsFunc(g.Ops, func(o Op) bool { return o.Type == SpaceToDepth }) { // a classifier from an ONNX file need not read the features
 		wanted = g.ValuesOf(output, Pooled)
 	}
 	for _, o := range g.Prune(wanted...).Ops {

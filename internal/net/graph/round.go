@@ -32,7 +32,7 @@ func (g *Graph) Rounded(value int) bool {
 
 // Integer says whether an operation computes in int8. The others of a rounded graph compute in float32, from weights that are stored in int8.
 func (g *Graph) Integer(o Op) bool {
-	if slices.Contains([]Type{PReLU, Sigmoid, Normalize, AveragePool, Crop, Concat, Rearrange}, o.Type) {
+	if slices.Contains([]Type{PReLU, Sigmoid, Normalize, AveragePool, Crop, Concat, Rearrange, SpaceToDepth}, o.Type) {
 		return g.IntegerOnly
 	}
 	return g.Rounded(o.In[0]) && g.Rounded(o.In[len(o.In)-1]) && g.Rounded(o.Out)
@@ -43,8 +43,14 @@ func (g *Graph) Integer(o Op) bool {
 func (g *Graph) Spare(spared func(value int) bool, weights *Graph) *Graph {
 	out := g.with(slices.Clone(g.Ops))
 	out.Roundings = slices.Clone(g.Roundings)
+	logits := map[int]bool{g.Value(Logits): true}
+	for _, o := range slices.Backward(g.Ops) {
+		for _, v := range o.In { // a detector gathers its logits from several layers
+			logits[v] = logits[v] || logits[o.Out] && (o.Type == Concat || o.Type == SpaceToDepth)
+		}
+	}
 	for v := range out.Roundings {
-		if spared(v) || v == g.Value(Logits) {
+		if spared(v) || logits[v] {
 			out.Roundings[v] = Rounding{}
 		}
 	}
@@ -68,7 +74,7 @@ func (g *Graph) Round(rangeOf func(value int) [2]float32, most float32) *Graph {
 		}
 		scale := max((high-low)/255, 1e-6)
 		values[o.Out] = Rounding{scale, int(math.RoundToEven(-128 - float64(low/scale)))}
-		if o.Type == MaxPool || o.Type == Upsample {
+		if o.Type == MaxPool || o.Type == Upsample || o.Type == Repeat {
 			values[o.Out] = values[o.In[0]] // as the runtimes' operators want it
 		}
 		if o.Filters() {

@@ -165,6 +165,16 @@ func rearrange(p *program, o *graph.Op, y *backend.Memory) run {
 	})
 }
 
+func matMul(p *program, o *graph.Op, y *backend.Memory) run {
+	out, inner := p.net.Values[o.Out], p.net.Values[o.In[0]].C
+	return func(in [][]float32) error {
+		for i := range p.batch * out.H {
+			kernel.Gemm(false, false, out.W, out.C, inner, in[0][i*out.W*inner:], inner, in[1][i*inner*out.C:], out.C, false, y.Data[i*out.W*out.C:], out.C, p.ws)
+		}
+		return nil
+	}
+}
+
 // gather fills y with what nested loops read of x.
 func gather(runs []graph.Run, x, y []float32) {
 	switch {

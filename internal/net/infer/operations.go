@@ -75,13 +75,15 @@ var operations = graph.Table[operation]{
 	graph.Shortcut: {nil, imagewise(kernel.ShortcutForward)},
 	graph.Upsample: {nil, imagewise(kernel.UpsampleForward)},
 
+	graph.Repeat: {nil, imagewise(backend.Repeat)}, graph.SpaceToDepth: {nil, imagewise(backend.SpaceToDepth)},
+
 	graph.Tokens: {nil, tokens}, graph.LayerNorm: {[]int{0}, layerNorm}, graph.Attention: {[]int{0}, attention}, graph.MLP: {[]int{0}, mlp},
 	graph.AttentionPool: {nil, attentionPool}, graph.Take: {nil, take}, graph.Concat: {nil, concat},
 
 	graph.Rescale: {[]int{0}, channelwise(rescale)}, graph.PReLU: {[]int{0}, channelwise(prelu)}, graph.ChannelNorm: {[]int{0}, channelNorm},
 	graph.Activate: {[]int{0}, elementwise(activate)}, graph.Sigmoid: {[]int{0}, elementwise(sigmoid)}, graph.Softmax: {[]int{0}, channelSoftmax},
 	graph.Clamp: {[]int{0}, each(clamp)}, graph.Root: {[]int{0}, each(root)}, graph.Inverse: {[]int{0}, each(inverse)},
-	graph.Power: {[]int{0}, each(power)}, graph.Tanh: {[]int{0}, each(tanh)},
+	graph.Power: {[]int{0}, each(power)}, graph.Tanh: {[]int{0}, each(tanh)}, graph.MatMul: {nil, matMul},
 	graph.AveragePool: {nil, imagewise(kernel.AveragePoolForward)}, graph.Crop: {nil, rowwise(crop)}, graph.Nearest: {nil, rowwise(nearest)},
 	graph.Rearrange: {nil, rearrange}, graph.Mirror: {nil, rowwise(mirror)}, graph.Grouped: {nil, groups}, graph.Normalize: {nil, rowwise(normalize)},
 }

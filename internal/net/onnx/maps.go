@@ -23,6 +23,14 @@ func (w *writer) resize(in, out string, factor int) string {
 	return w.node("AveragePool", []string{between}, out, integers("kernel_shape", 2, 2))
 }
 
+// repeat writes a graph.Repeat. Every opset's way of rounding gives that.
+func (w *writer) repeat(_ graph.Op, in []string, out string) {
+	if w.opset > openCVOpset {
+		in = append(in, "")
+	}
+	w.node("Resize", append(in, w.vector("scales/2", []float32{1, 1, 2, 2})), out, word("mode", "nearest"))
+}
+
 // stretch resizes a map to any size. OpenCV's opset cannot interpolate between the centres of pixels, so there each pixel is copied from a near one.
 func (w *writer) stretch(in, out string, from, to graph.Shape) string {
 	if from.H == to.H && from.W == to.W {
@@ -109,13 +117,13 @@ func (w *writer) masks(logits string, s graph.Shape) {
 // boxes gives those of all images, the highest score first: boxes [K, 4] as x0, y0, x1, y1 in fractions of the image, and scores, classes and batch [K].
 func (w *writer) boxes(logits string, s graph.Shape) {
 	t, d := &table{writer: w}, w.Map.Detector
-	cells := t.add("Transpose", []string{t.add("Reshape", []string{logits, t.indices(0, s.C, w.either(s.H*s.W, -1))})}, integers("perm", 0, 2, 1))
-	c := encode.Decode(t, d, cells, s.C, t.grid(logits, s))
+	anchors, _ := d.Table(s)
+	c := t.candidates(logits, s)
 	corners := t.add("Concat", []string{c.Low, c.High}, integer("axis", 2))
 	scores := t.add("Transpose", []string{c.Scores}, integers("perm", 0, 2, 1))
 
-	// A row of kept is an image, a class and a cell.
-	kept := t.add("NonMaxSuppression", []string{corners, scores, t.indices(w.either(s.H*s.W, math.MaxInt32)), t.Constant(1, d.Overlap), t.Constant(1, d.Threshold)})
+	// A row of kept is an image, a class and an anchor.
+	kept := t.add("NonMaxSuppression", []string{corners, scores, t.indices(w.either(anchors, math.MaxInt32)), t.Constant(1, d.Overlap), t.Constant(1, d.Threshold)})
 	unsorted := t.add("GatherND", []string{scores, kept})
 	w.nodeOf("TopK", []string{unsorted, t.add("Shape", []string{unsorted})}, []string{encode.Scores, "order"})
 	kept = t.add("Gather", []string{kept, "order"})
@@ -132,10 +140,17 @@ func (w *writer) boxes(logits string, s graph.Shape) {
 	column(encode.Batch, 0)
 }
 
-// table is an encode.Table of tensors [N, cells, width].
+// table is an encode.Table of tensors [N, anchors, width].
 type table struct {
 	*writer
 	made int
+}
+
+// candidates decodes a map of logits.
+func (t *table) candidates(logits string, s graph.Shape) encode.Candidates[string] {
+	anchors, width := t.Map.Detector.Table(s)
+	rows := t.add("Reshape", []string{t.add("Transpose", []string{logits}, integers("perm", 0, 2, 3, 1)), t.indices(0, t.either(anchors, -1), width)})
+	return encode.Decode(t, t.Map.Detector, rows, s, t.grid(logits, s))
 }
 
 // grid is that of a map of logits. In a file for any shape, it counts the cells' rows and columns by summing ones.
@@ -151,12 +166,14 @@ func (t *table) grid(logits string, s graph.Shape) encode.Grid[string] {
 		t.raw(name, elementInt64, nil, encode.Int64(axis))
 		counts = append(counts, t.add("CumSum", []string{ones, name}))
 	}
-	places := t.add("Reshape", []string{t.add("Concat", counts, integer("axis", 2)), t.indices(-1, 2)})
+	corners := t.Apply(encode.Sub, t.add("Concat", counts, integer("axis", 2)), t.Constant(1, 1))
 	cells := t.add("Cast", []string{sides}, integer("to", elementFloat))
-	return encode.Grid[string]{
-		Centres: t.add("Div", []string{t.Apply(encode.Sub, places, t.Constant(1, 0.5)), cells}),
-		Unit:    t.add("Div", []string{t.Constant(1, t.Map.Detector.Unit), cells}),
+	within := encode.FixedGrid(t, t.Map.Detector, graph.Shape{H: 1, W: 1, C: s.C}) // one cell
+	byAnchor := func(f encode.Function, ofCells string, width int, ofAnchors string) string {
+		both := t.Apply(f, t.add("Reshape", []string{ofCells, t.indices(-1, 1, width)}), ofAnchors)
+		return t.add("Div", []string{t.add("Reshape", []string{both, t.indices(-1, 2)}), cells})
 	}
+	return encode.Grid[string]{Centres: byAnchor(encode.Add, corners, 2, within.Centres), Unit: byAnchor(encode.Mul, ones, 1, within.Unit)}
 }
 
 func (t *table) name() string {

@@ -26,6 +26,7 @@ type Options struct {
 	Pixels    bool // 0 to 255 go in, and one output comes out
 	Bytes     bool // they are uint8 [N, size, size, channels], not float32 [N, channels, size, size]
 	OpenCV    bool
+	YOLO      bool                   // with OpenCV: a detector has the input and output of YOLOv8
 	Half      bool                   // weights are float16
 	Refusal   encode.Refusal         // of a graph with logits
 	Readout   *graph.Graph           // required for a graph with logits; see encode.Readout
@@ -60,6 +61,10 @@ var operations = graph.Table[func(w *writer, o graph.Op, in []string, out string
 	},
 	graph.MaxPool:  (*writer).maxPool,
 	graph.Upsample: func(w *writer, _ graph.Op, in []string, out string) { w.resize(in[0], out, 2) },
+	graph.Repeat:   (*writer).repeat,
+	graph.SpaceToDepth: func(w *writer, o graph.Op, in []string, out string) {
+		w.node("SpaceToDepth", in, out, integer("blocksize", o.Stride))
+	},
 	graph.Shortcut: func(w *writer, o graph.Op, in []string, out string) {
 		w.convolution(o.AsConv(w.net.Values[o.In[0]].C, w.net.Values[o.Out].C), in, out)
 	},
@@ -108,6 +113,8 @@ func Write(g *graph.Graph, options Options) ([]byte, error) {
 		g, begin, end = w.net, w.keptInput, w.keptOutputs
 	case g.IntegerOnly:
 		g, begin, end = integerGraph(g, w.Integer), w.integerInput, w.integerOutputs
+	case w.YOLO:
+		g, begin, end, w.opset = g.Prune(levels(g, w.Map.Detector)...), w.yoloInput, w.yoloOutput, openCVOpset
 	case w.OpenCV:
 		w.opset = openCVOpset
 	}

@@ -125,6 +125,7 @@ type translator struct {
 	batch     int // that the file declares; 0: any
 	operators map[string]operator
 	allowance int64 // see spend
+	attends   bool  // two computed tensors may be multiplied, which is too slow for a whole transformer
 }
 
 // operator returns an output of a node.

@@ -197,6 +197,9 @@ func (n node) dense(x, matrix *tensor, transposed bool) *tensor {
 }
 
 func (n node) matMul() *tensor {
+	if n.attends && n.in(1).computed {
+		return n.matrices(n.computed(0), n.in(1))
+	}
 	n.require(!n.in(1).computed, "it multiplies two computed tensors, as attention does; Pupil reads vision transformers only from their original weights")
 	return n.dense(n.computed(0), n.constant(1), false)
 }

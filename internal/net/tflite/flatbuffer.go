@@ -41,6 +41,7 @@ const (
 	opReshape         operator = 22
 	opResizeBilinear  operator = 23
 	opSoftmax         operator = 25
+	opSpaceToDepth    operator = 26
 	opCustom          operator = 32
 	opPad             operator = 34
 	opTranspose       operator = 39
@@ -53,6 +54,7 @@ const (
 	opMinimum         operator = 57
 	opSlice           operator = 65
 	opPow             operator = 78
+	opResizeNearest   operator = 97
 	opQuantize        operator = 114
 	opHardSwish       operator = 117
 )

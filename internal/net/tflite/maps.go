@@ -32,13 +32,15 @@ func (w *writer) masks(logits int, s graph.Shape) (out []int, names []string) {
 // The operator that suppresses boxes also decodes them, but does not clip them first. So it gets the finished boxes as its anchors, and no offsets.
 func (w *writer) boxes(logits int, s graph.Shape) (out []int, names []string) {
 	const thinnest = 1e-6 // it fails on a box without area, whatever its score
-	t, d := &table{writer: w, cells: s.H * s.W}, w.Map.Detector
-	c := encode.Decode(t, d, row{t.reshape(logits, t.cells, s.C), s.C}, s.C, encode.FixedGrid(t, d, s))
+	d := w.Map.Detector
+	rows, width := d.Table(s)
+	t := &table{w, rows}
+	c := encode.Decode(t, d, row{t.reshape(logits, rows, width), width}, s, encode.FixedGrid(t, d, s))
 	centres := t.Apply(encode.Mul, t.Apply(encode.Add, c.Low, c.High), t.Constant(1, 0.5))
 	sizes := t.Apply(encode.Max, t.Apply(encode.Sub, c.High, c.Low), t.Constant(1, thinnest))
 	anchors := t.add(4, opConcatenation, options{10, []any{int32(1)}}, centres.tensor, sizes.tensor)
-	offsets := w.floats("offsets", []int{1, t.cells, 4}, make([]float32, 4*t.cells), false)
-	scores := t.reshape(c.Scores.tensor, 1, t.cells, c.Scores.width)
+	offsets := w.floats("offsets", []int{1, t.rows, 4}, make([]float32, 4*t.rows), false)
+	scores := t.reshape(c.Scores.tensor, 1, t.rows, c.Scores.width)
 
 	names = []string{encode.Boxes, encode.Classes, encode.Scores, encode.Count}
 	for i, shape := range [][]int{{1, MostBoxes, 4}, {1, MostBoxes}, {1, MostBoxes}, {1}} {
@@ -52,16 +54,16 @@ func (w *writer) boxes(logits int, s graph.Shape) (out []int, names []string) {
 	return out, names
 }
 
-// table is an encode.Table of tensors [cells, width].
+// table is an encode.Table of tensors [rows, width].
 type table struct {
 	*writer
-	cells int
+	rows int
 }
 
 func (t *table) name() string { return fmt.Sprint("decoding/", len(t.flatFile.tensors)) }
 
 func (t *table) add(width int, kind operator, o options, in ...int) row {
-	out := t.tensor(t.name(), []int{t.cells, width}, typeFloat32, nil, nil)
+	out := t.tensor(t.name(), []int{t.rows, width}, typeFloat32, nil, nil)
 	t.operator(kind, 1, in, out, o)
 	return row{out, width}
 }
@@ -77,7 +79,7 @@ func (t *table) Constant(width int, values ...float32) row {
 }
 
 func (t *table) Columns(x row, from, to int) row {
-	return t.add(to-from, opSlice, options{}, x.tensor, t.indices(t.name(), []int{0, from}, 2), t.indices(t.name(), []int{t.cells, to - from}, 2))
+	return t.add(to-from, opSlice, options{}, x.tensor, t.indices(t.name(), []int{0, from}, 2), t.indices(t.name(), []int{t.rows, to - from}, 2))
 }
 
 // functions are the operators of a table, with the number of their options.

@@ -60,6 +60,10 @@ var operations = graph.Table[func(w *writer, c call)]{
 	},
 	graph.Swish:    func(w *writer, c call) { w.emit(c, opHardSwish, 1, nil, 0) },
 	graph.Upsample: func(w *writer, c call) { w.resize(name(c.Out, "/size"), c.in[0], c.out, w.net.Values[c.Out]) },
+	graph.Repeat: func(w *writer, c call) {
+		w.emit(c, opResizeNearest, 2, []int{w.indices(name(c.Out, "/size"), w.shape(c.Out)[1:3], 2)}, 74, false)
+	},
+	graph.SpaceToDepth: func(w *writer, c call) { w.emit(c, opSpaceToDepth, 2, nil, 19, c.stride) },
 
 	graph.Grouped: (*writer).grouped, graph.PReLU: (*writer).prelu, graph.AveragePool: (*writer).averagePool, graph.Crop: (*writer).crop,
 	graph.Rearrange: (*writer).flatten,

@@ -46,15 +46,6 @@ func (g *tape) normalize(l *graph.Op) error {
 	})
 }
 
-// windowMean adds the mean of each window.
-func (g *tape) windowMean(l *graph.Op) error {
-	return g.unary(l, "average", func(_, images int, x, y []float32) {
-		kernel.AveragePoolForward(backend.Geometry(g.net, l, images), x, y)
-	}, func(_, images int, dy, dx []float32) {
-		kernel.AveragePoolBackward(backend.Geometry(g.net, l, images), dy, dx)
-	})
-}
-
 // crop adds a part of a map, or the map with zeros around it. Each is the other's gradient.
 func (g *tape) crop(l *graph.Op) error {
 	move := func(offset, in, out graph.Shape) func(_, images int, x, y []float32) {

@@ -52,9 +52,9 @@ func activationOf(l *graph.Op) (act kernel.Activation, known bool) {
 	return act, known
 }
 
-// absorb lets a convolution with a bias apply the activation that follows it, and reports whether it can.
+// absorb lets a convolution apply the activation that follows it, and reports whether it can.
 func (g *tape) absorb(l, next *graph.Op) bool {
-	if !l.Filters() || l.Type == graph.Linear || l.Norm != nil || l.Act != "" ||
+	if !l.Filters() || l.Type == graph.Linear || l.Norm != nil && next.Act != graph.SiLU || l.Act != "" ||
 		next.Type != graph.PReLU && next.Type != graph.Activate || next.In[0] != l.Out || g.values[l.Out].uses > 1 {
 		return false
 	}

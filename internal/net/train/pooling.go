@@ -62,20 +62,13 @@ func (g *tape) maxPool(l *graph.Op) error {
 	})
 }
 
-// shortcut adds a shortcut without weights.
-func (g *tape) shortcut(l *graph.Op) error {
-	return g.unary(l, "shortcut", func(_, images int, x, y []float32) {
-		kernel.ShortcutForward(backend.Geometry(g.net, l, images), x, y)
-	}, func(_, images int, dy, dx []float32) {
-		kernel.ShortcutBackward(backend.Geometry(g.net, l, images), dy, dx)
-	})
-}
-
-// upsample adds a map of twice the height and width.
-func (g *tape) upsample(l *graph.Op) error {
-	return g.unary(l, "upsample", func(_, images int, x, y []float32) {
-		kernel.UpsampleForward(backend.Geometry(g.net, l, images), x, y)
-	}, func(_, images int, dy, dx []float32) {
-		kernel.UpsampleBackward(backend.Geometry(g.net, l, images), dy, dx)
-	})
+// imagewise returns what adds an operation whose two kernels need only its geometry.
+func imagewise(forward, backward func(g kernel.Conv, from, to []float32)) func(*tape, *graph.Op) error {
+	return func(g *tape, l *graph.Op) error {
+		return g.unary(l, string(l.Type), func(_, images int, x, y []float32) {
+			forward(backend.Geometry(g.net, l, images), x, y)
+		}, func(_, images int, dy, dx []float32) {
+			backward(backend.Geometry(g.net, l, images), dy, dx)
+		})
+	}
 }

@@ -24,7 +24,7 @@ func (g *tape) prefix(layers []graph.Op, frozen int) (int, error) {
 	if frozen < len(layers) && layers[frozen].Type == graph.Depthwise {
 		frozen-- // the wide input of a depthwise layer is best left to the tape, which applies its norm while reading it
 	}
-	if !g.train.config.FreezeNorms || frozen < 1 {
+	if !g.train.config.FreezeNorms && !g.net.SteadyStages || frozen < 1 {
 		return 0, nil
 	}
 	p := &prefix{train: g.train, config: infer.Config{Batch: g.batch, Slots: g.train.config.Slots}}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"pupil/internal/kernel"
 	"pupil/internal/net/backend"
 	"pupil/internal/net/graph"
 )
@@ -13,10 +14,16 @@ import (
 // operations add the forward pass of an operation to the tape, and say how gorgonia makes its backward pass.
 var operations = graph.Table[func(*tape, *graph.Op) error]{
 	graph.Conv: (*tape).convNorm, graph.Depthwise: (*tape).convNorm, graph.Linear: (*tape).linear, graph.Add: (*tape).join, graph.Scale: (*tape).gate,
-	graph.Mean: (*tape).averagePool, graph.MaxPool: (*tape).maxPool, graph.Shortcut: (*tape).shortcut, graph.Upsample: (*tape).upsample,
+	graph.Mean: (*tape).averagePool, graph.MaxPool: (*tape).maxPool,
+
+	graph.Shortcut:     imagewise(kernel.ShortcutForward, kernel.ShortcutBackward),
+	graph.Upsample:     imagewise(kernel.UpsampleForward, kernel.UpsampleBackward),
+	graph.AveragePool:  imagewise(kernel.AveragePoolForward, kernel.AveragePoolBackward),
+	graph.Repeat:       imagewise(backend.Repeat, backend.RepeatGradient),
+	graph.SpaceToDepth: imagewise(backend.SpaceToDepth, backend.DepthToSpace),
 
 	graph.Grouped: (*tape).convNorm, graph.Rescale: (*tape).convNorm, graph.PReLU: (*tape).activate, graph.Activate: (*tape).activate,
-	graph.Product: (*tape).gate, graph.Sigmoid: (*tape).sigmoid, graph.Normalize: (*tape).normalize, graph.AveragePool: (*tape).windowMean,
+	graph.Product: (*tape).gate, graph.Sigmoid: (*tape).sigmoid, graph.Normalize: (*tape).normalize,
 	graph.Crop: (*tape).crop, graph.Concat: (*tape).concat, graph.Rearrange: (*tape).flatten,
 
 	graph.FakeQuantize: (*tape).fakeQuantize,

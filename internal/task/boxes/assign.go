@@ -5,6 +5,7 @@ import (
 
 	"pupil/internal/base/random/elementary"
 	"pupil/internal/data/target"
+	"pupil/internal/net/anchor"
 	"pupil/internal/task"
 	"pupil/internal/task/scene"
 )
@@ -73,7 +74,7 @@ func overlapLoss(v []float32, row, column int, truth target.Rect, gradient []flo
 			return slope
 		}
 		before, after := outward(box[axis] < truth[axis]), outward(box[axis+2] > truth[axis+2])
-		gradient[1-axis] = float32(factor * Unit * (after - before))
+		gradient[1-axis] = float32(factor * anchor.Unit * (after - before))
 		gradient[3-axis] = float32(factor * own[axis] / 2 * (after + before))
 	}
 	return 2 - shared/union - union/enclosed

@@ -6,6 +6,7 @@ import (
 
 	"pupil/internal/base/random"
 	"pupil/internal/data/target"
+	"pupil/internal/net/anchor"
 	"pupil/internal/task"
 	"pupil/internal/task/scene"
 )
@@ -40,7 +41,7 @@ func TestOverlapLoss(t *testing.T) {
 func TestAssignmentFollowsTheBoxes(t *testing.T) {
 	const side = 16
 	logits := task.Map{Rows: side, Columns: side, Channels: 5, Values: make([]float32, side*side*5)}
-	copy(logits.Cell(4, 5)[1:], []float32{-0.5 / Unit, -1.5 / Unit, math.Ln2, math.Ln2})
+	copy(logits.Cell(4, 5)[1:], []float32{-0.5 / anchor.Unit, -1.5 / anchor.Unit, math.Ln2, math.Ln2})
 	objects := []object{{box: target.Rect{0, 0, 0.5, 0.5}, certainty: 1}, {box: target.Rect{0.755, 0.755, 0.765, 0.765}, certainty: 1}}
 	piece := scene.Piece{Area: scene.Whole, ToImage: scene.Transform{Scale: scene.Point{X: 1, Y: 1}}, Label: newLabel(objects, 1)}
 	c := &criterion{Settings: scene.Settings{Aligned: true}}

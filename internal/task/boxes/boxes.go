@@ -1,5 +1,4 @@
-// Package boxes is the task of finding and counting objects, without anchors. A cell of the map has a logit for each class, whose sigmoid says how near
-// it is to the centre of such an object, and then four numbers for that object's box.
+// Package boxes is the task of finding and counting objects. Package anchor says how a student's map holds their scores and boxes.
 package boxes
 
 import (
@@ -8,6 +7,7 @@ import (
 	"fmt"
 
 	"pupil/internal/data/target"
+	"pupil/internal/net/anchor"
 	"pupil/internal/task"
 	"pupil/loss"
 	"pupil/storage/dataset"
@@ -27,8 +27,8 @@ func (Task) Read(ctx context.Context, place string, o dataset.SourceOptions) (da
 	return task.ReadTargets(ctx, target.Boxes, place, o)
 }
 
-// Channels are the classes' logits and the box.
-func (Task) Channels(classes int) int { return classes + 4 }
+// Channels are the classes' logits and the box, for each anchor.
+func (Task) Channels(classes, stride int) int { return anchor.ByStride(stride).Channels(classes) }
 
 // Term takes cross_entropy and pseudo_labels, which are both parts of the Criterion.
 func (Task) Term(_ context.Context, d *dataset.Dataset, t task.Term) (loss.Config, error) {

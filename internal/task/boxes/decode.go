@@ -1,23 +1,17 @@
 package boxes
 
 import (
-	"cmp"
 	"slices"
 
 	"pupil/internal/base/random/elementary"
 	"pupil/internal/data/target"
+	"pupil/internal/net/anchor"
 	"pupil/internal/task"
+	"pupil/internal/task/scene"
 )
 
 // How a map becomes boxes. Exported files do the same.
 const (
-	// Unit is the length, in cells, in which a box is given: the offset of its centre from the cell's, as y and x, and then the logarithms of its height
-	// and width.
-	Unit = 4
-
-	// Prior is added to a class's logit, so that an untrained network finds next to nothing.
-	Prior = -4
-
 	// Overlap is the IoU above which the weaker of two boxes of a class is dropped.
 	Overlap = 0.5
 
@@ -32,34 +26,41 @@ type Found struct {
 	Box   target.Rect // as fractions of the image, and within it
 }
 
-// Decode returns the objects that have at least some score, the highest first.
-func Decode(m *task.Map, least float64) []Found {
-	classes, bound := m.Channels-4, float32(elementary.Log(least/(1-least))-Prior)
+// Decode returns the objects that have at least some score in a map for so many classes, the highest first.
+func Decode(m *task.Map, classes int, least float64) []Found {
+	if m.Listed {
+		return Listed(m.Values, least)
+	}
+	layout, bound := anchor.ByChannels(m.Channels, classes), float32(elementary.Log(least/(1-least))-anchor.Prior)
+	width, points := layout.Width(classes), len(layout.Points)
 	var all []Found
-	for row := range m.Rows {
-		for column := range m.Columns {
-			cell := m.Cell(row, column)
-			for class, z := range cell[:classes] {
-				if z < bound {
-					continue
-				}
-				box := boxOf(cell[classes:], row, column).Scaled(1/float64(m.Columns), 1/float64(m.Rows)).Within(target.Rect{0, 0, 1, 1})
-				if box.Area() > 0 {
-					all = append(all, Found{class, sigmoid(float64(z) + Prior), box})
-				}
+	for i := range m.Rows * m.Columns * points {
+		logits, point, objectness := m.Values[i*width:][:width], layout.Points[i%points], 1.0
+		if layout.Objectness {
+			if objectness = sigmoid(float64(logits[width-1])); objectness < least {
+				continue
+			}
+		}
+		for class, z := range logits[:classes] {
+			if z < bound {
+				continue
+			}
+			row, column := point.In(i/points/m.Columns, i/points%m.Columns)
+			box := boxOf(logits[classes:], row, column).Scaled(1/float64(m.Columns*point.Split), 1/float64(m.Rows*point.Split)).Within(scene.Whole)
+			if score := objectness * sigmoid(float64(z)+anchor.Prior); box.Area() > 0 && (score >= least || !layout.Objectness) {
+				all = append(all, Found{class, score, box})
 			}
 		}
 	}
-	slices.SortStableFunc(all, func(a, b Found) int { return cmp.Compare(b.Score, a.Score) })
-	return suppress(all, false)
+	return Distinct(all)
 }
 
-// boxOf returns a cell's box, in cells.
+// boxOf returns an anchor's box, in cells of its level.
 func boxOf(v []float32, row, column int) target.Rect {
 	half := func(logarithm float32) float64 {
-		return float64(Unit / 2 * elementary.Exp(float64(min(max(logarithm, -8), 8))))
+		return float64(anchor.Unit / 2 * elementary.Exp(float64(min(max(logarithm, -8), 8))))
 	}
-	y, x := float64(row)+0.5+float64(Unit*float64(v[0])), float64(column)+0.5+float64(Unit*float64(v[1]))
+	y, x := float64(row)+0.5+float64(anchor.Unit*float64(v[0])), float64(column)+0.5+float64(anchor.Unit*float64(v[1]))
 	h, w := half(v[2]), half(v[3])
 	return target.Rect{x - w, y - h, x + w, y + h}
 }

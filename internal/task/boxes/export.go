@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"pupil/internal/kernel/vector"
+	"pupil/internal/net/anchor"
 	"pupil/internal/net/encode"
 	"pupil/internal/task"
 )
@@ -12,14 +13,14 @@ import (
 // Export gives the decoded boxes whose scores reach their classes' thresholds. Where a format has room for only one threshold, that is the lowest.
 func (Task) Export(names []string, c task.Calibration) task.Export {
 	const limit = 8
-	thresholds := thresholdsOf(c, len(names))
+	thresholds := Thresholds(c, len(names))
 	threshold := slices.Min(thresholds)
 	e := task.Export{
 		Outputs: []string{encode.Boxes, encode.Scores, encode.Classes}, NamesKey: encode.Classes, Threshold: threshold,
-		Map:      encode.Map{Detector: &encode.Detector{Unit: Unit, Prior: Prior, Limit: limit, Overlap: Overlap, Threshold: float32(threshold)}},
+		Map:      encode.Map{Detector: &encode.Detector{Classes: len(names), Unit: anchor.Unit, Prior: anchor.Prior, Limit: limit, Overlap: Overlap, Threshold: float32(threshold)}},
 		Metadata: map[string]string{"threshold": task.JSON(threshold), "output.scores": "of the boxes, the highest first; all reach the threshold"},
 		Summary:  fmt.Sprintf("it gives the boxes whose score reaches %g; --threshold changes that", threshold),
-		NoOpenCV: "OpenCV has no operator that suppresses overlapping boxes; export them for onnxruntime or tflite",
+		NoOpenCV: "OpenCV has no operator that suppresses overlapping boxes; export them for yolo, which leaves that to the program",
 		Print: func(names string) string {
 			return "names = " + names +
 				"\nfor box, score, i in zip(boxes * (2 * image.size), scores, classes):  # x0, y0, x1, y1 in the image's pixels" +

@@ -16,7 +16,7 @@ const (
 // guess returns the objects of an unlabelled piece, in the view: those of the averaged student, which are doubtful unless both teachers are sure enough.
 func (c *criterion) guess(p *scene.Piece) (objects []object) {
 	toView := p.ToPlain.Inverse()
-	for _, f := range Decode(p.Guess, doubt) {
+	for _, f := range Decode(p.Guess, c.classes, doubt) {
 		box, score := toView.Rect(f.Box), f.Score
 		if slices.ContainsFunc(objects, func(o object) bool { return o.class == f.Class && nested(o.box, box) }) { // it would breed more of its like
 			continue

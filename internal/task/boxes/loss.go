@@ -7,14 +7,20 @@ import (
 	"pupil/internal/base/random/elementary"
 	"pupil/internal/data/target"
 	"pupil/internal/kernel"
+	"pupil/internal/net/anchor"
 	"pupil/internal/task"
 	"pupil/internal/task/scene"
 )
 
 // Criterion asks each class's score for a Gaussian bump on each object, as CenterNet does (Zhou et al., 2019), by the quality focal loss (Li et al., 2020).
 // All cells of a bump learn the box, by the distances of its edges relative to its size. With Settings.Aligned, the student's own boxes shape the
-// bumps, and are learned by their overlap; see assign.
-func (Task) Criterion(s scene.Settings) scene.Criterion { return &criterion{Settings: s} }
+// bumps, and are learned by their overlap; see assign. A student with several strides has a pyramidCriterion.
+func (Task) Criterion(s scene.Settings) scene.Criterion {
+	if s.Stride == anchor.PyramidStride {
+		return &pyramidCriterion{criterion: criterion{Settings: s}}
+	}
+	return &criterion{Settings: s}
+}
 
 // The shape of the loss.
 const (
@@ -58,14 +64,20 @@ func (c *criterion) Evaluate(scenes []scene.Scene, logits []task.Map, gradient [
 	each := c.side * c.side
 	var total scene.Parts
 	for i, s := range scenes {
-		c.draw(s, &logits[i], c.cells[i*each:][:each], c.wanted[i*each*c.classes:], &total)
+		cells, wanted := c.cells[i*each:][:each], c.wanted[i*each*c.classes:]
+		c.draw(s, cells, &total, func(p *scene.Piece, o object) float64 {
+			if c.Aligned {
+				return c.assign(&logits[i], cells, wanted, p, o)
+			}
+			return c.bump(cells, wanted, p, o)
+		})
 	}
 	least := float64(len(scenes)) * usualMass / 2 // or a batch without objects would have a large gradient
 	total = scene.Parts{Labelled: max(total.Labelled, least), Guessed: max(total.Guessed, least)}
 	at := func(cell int) []float32 { return logits[cell/each].Cell(cell%each/c.side, cell%c.side) }
 	for i := range c.cells {
 		for k, z := range at(i)[:c.classes] {
-			if c.exps[i*c.classes+k] = -math.Abs(float64(z) + Prior); !(c.exps[i*c.classes+k] > -600) {
+			if c.exps[i*c.classes+k] = -math.Abs(float64(z) + anchor.Prior); !(c.exps[i*c.classes+k] > -600) {
 				c.exps[i*c.classes+k] = -600
 			}
 		}
@@ -104,8 +116,8 @@ func (c *criterion) boxWeight() float64 {
 	return 1
 }
 
-// draw writes what is wanted of a scene's cells, and adds the weights of its objects to total.
-func (c *criterion) draw(s scene.Scene, logits *task.Map, cells []cell, wanted []float64, total *scene.Parts) {
+// draw marks the cells of a scene of which something is known. It calls teach for each sure object, and adds the weight that this returns to total.
+func (c *criterion) draw(s scene.Scene, cells []cell, total *scene.Parts, teach func(*scene.Piece, object) float64) {
 	for i := range cells {
 		at := scene.Centre(i/c.side, i%c.side, c.side, c.side)
 		if cells[i] = (cell{piece: s.At(at), weight: 1}); cells[i].piece.Label == nil && c.missed(cells[i].piece, at) {
@@ -128,11 +140,7 @@ func (c *criterion) draw(s scene.Scene, logits *task.Map, cells []cell, wanted [
 			}
 		}
 		for _, o := range sure {
-			if c.Aligned {
-				*sum += c.assign(logits, cells, wanted, p, o)
-			} else {
-				*sum += c.bump(cells, wanted, p, o)
-			}
+			*sum += teach(p, o)
 		}
 	}
 }
@@ -199,15 +207,12 @@ func (c *criterion) bump(cells []cell, wanted []float64, p *scene.Piece, o objec
 
 // scoreLoss returns (p - y)^2 times the binary cross-entropy, summed over the classes that were sought in a cell, and writes a multiple of its gradient.
 func (c *criterion) scoreLoss(cell int, logits, gradient []float32, factor float64) (sum float64) {
-	var unsought []bool
-	if l, ok := c.cells[cell].piece.Label.(*label); ok {
-		unsought = l.unsought
-	}
+	unsought := unsought(c.cells[cell].piece)
 	for k, logit := range logits {
 		if unsought != nil && unsought[k] {
 			continue
 		}
-		i, z := cell*c.classes+k, float64(logit)+Prior
+		i, z := cell*c.classes+k, float64(logit)+anchor.Prior
 		p, y := 1/(1+c.exps[i]), c.wanted[i]
 		if z < 0 {
 			p = float64(p * c.exps[i])
@@ -219,6 +224,14 @@ func (c *criterion) scoreLoss(cell int, logits, gradient []float32, factor float
 	return sum
 }
 
+// unsought says which classes nobody has looked for in a piece. It may be nil.
+func unsought(p *scene.Piece) []bool {
+	if l, ok := p.Label.(*label); ok {
+		return l.unsought
+	}
+	return nil
+}
+
 // boxLoss returns the distances of a cell's four edges from the true ones, as shares of the true sides, and writes a multiple of the gradient.
 func boxLoss(v []float32, row, column int, truth target.Rect, gradient []float32, factor float64) (sum float64) {
 	box := boxOf(v, row, column)
@@ -227,7 +240,7 @@ func boxLoss(v []float32, row, column int, truth target.Rect, gradient []float32
 		before, after := box[axis]-truth[axis], box[axis+2]-truth[axis+2]
 		sum += (math.Abs(before) + math.Abs(after)) / side
 		before, after = math.Copysign(1, before), math.Copysign(1, after)
-		gradient[1-axis] = float32(factor * Unit * (before + after) / side)
+		gradient[1-axis] = float32(factor * anchor.Unit * (before + after) / side)
 		gradient[3-axis] = float32(factor * half * (after - before) / side)
 	}
 	return sum

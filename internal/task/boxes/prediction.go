@@ -36,11 +36,11 @@ type Detection struct {
 
 // Predict returns a Prediction. A threshold in the options replaces all those of the calibration.
 func (Task) Predict(out task.Outputs, o task.Options) task.Prediction {
-	thresholds := thresholdsOf(out.Calibration, len(out.Names))
+	thresholds := Thresholds(out.Calibration, len(out.Names))
 	if o.Threshold != 0 {
 		thresholds = []float64{o.Threshold}
 	}
-	return NewPrediction(Decode(out.Map, min(faintest, slices.Min(thresholds))), out.Names, out.Map.Width, out.Map.Height, thresholds...)
+	return NewPrediction(Decode(out.Map, len(out.Names), min(faintest, slices.Min(thresholds))), out.Names, out.Map.Width, out.Map.Height, thresholds...)
 }
 
 // NewPrediction keeps the objects that reach a threshold, of which there is one for all classes or one for each. The objects must be sorted, the highest

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"pupil/internal/data/target"
+	"pupil/internal/net/anchor"
 	"pupil/internal/task"
 	"pupil/internal/tools/testfile"
 )
@@ -97,7 +98,7 @@ func TestCalibrateThreshold(t *testing.T) {
 		see(t, s, ranked, labels...)
 		ranked, _ = grid(objects, 0.2)
 		see(t, s, ranked)
-		if got := thresholdsOf(s.(task.Calibrator).Calibrate(), 1)[0]; got != want {
+		if got := Thresholds(s.(task.Calibrator).Calibrate(), 1)[0]; got != want {
 			t.Errorf("%d objects: %v, want %v", objects, got, want)
 		}
 	}
@@ -105,7 +106,7 @@ func TestCalibrateThreshold(t *testing.T) {
 
 func TestPredictKeepsFaintBoxesForTheScorer(t *testing.T) {
 	m := &task.Map{Rows: 8, Columns: 16, Channels: 5, Values: make([]float32, 8*16*5), Width: 320, Height: 80}
-	m.Cell(3, 3)[0], m.Cell(4, 12)[0] = -Prior, -Prior-1 // scores of 0.5 and 0.27; all others have 0.018
+	m.Cell(3, 3)[0], m.Cell(4, 12)[0] = -anchor.Prior, -anchor.Prior-1 // scores of 0.5 and 0.27; all others have 0.018
 	predict := func(c task.Calibration, threshold float64) Prediction {
 		return Task{}.Predict(task.Outputs{Names: kinds[:1], Map: m, Calibration: c}, task.Options{Threshold: threshold}).(Prediction)
 	}
@@ -143,7 +144,7 @@ func TestCalibrateByCount(t *testing.T) {
 		0.51:      {label(1), label(2), label(4)},
 		Threshold: {label(9), label(9), label(9)},
 	} {
-		if got := thresholdsOf(Task{}.CalibrateByCount(labels, unlabelled), 1)[0]; got != want {
+		if got := Thresholds(Task{}.CalibrateByCount(labels, unlabelled), 1)[0]; got != want {
 			t.Errorf("%v, want %v", got, want)
 		}
 	}

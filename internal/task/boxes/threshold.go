@@ -27,8 +27,8 @@ func (Task) Check(names []string, c task.Calibration) error {
 	return nil
 }
 
-// thresholdsOf returns the threshold of each of some classes, given a calibration that may be nil. The result is never empty.
-func thresholdsOf(c task.Calibration, classes int) []float64 {
+// Thresholds returns the threshold of each of some classes, given a calibration that may be nil. The result is never empty.
+func Thresholds(c task.Calibration, classes int) []float64 {
 	if len(c) == 0 {
 		c = task.Calibration{Threshold}
 	}
@@ -147,7 +147,7 @@ func describeThresholds(names []string, c task.Calibration, images string) strin
 }
 
 func listThresholds(names []string, c task.Calibration) string {
-	pairs, thresholds := make([]string, len(names)), thresholdsOf(c, len(names))
+	pairs, thresholds := make([]string, len(names)), Thresholds(c, len(names))
 	for k, name := range names {
 		pairs[k] = fmt.Sprintf("%s %.2f", plain.Text(name), thresholds[k])
 	}

@@ -18,10 +18,28 @@ const (
 // Task is that of a Head's predictions.
 func (*Head) Task() task.Task { return boxes.Task{} }
 
-// Heap collects what a head finds in a job's images.
+// Finder turns what is kept of a network's outputs for an image into boxes of a job's classes. It is a Head or a Trained.
+type Finder interface {
+	Find(values []float32) []boxes.Found // the highest score first
+	Predict(m *task.Map, o task.Options) task.Prediction
+
+	names() []string
+	survey(images [][]boxes.Found) []Class
+	judge(found []boxes.Found, thresholds []float64) []boxes.Found
+}
+
+func (h *Head) names() []string { return h.Classes }
+
+func (h *Head) survey(images [][]boxes.Found) []Class { return Survey(images, len(h.Classes)) }
+
+func (*Head) judge(found []boxes.Found, thresholds []float64) []boxes.Found {
+	return Judge(found, thresholds)
+}
+
+// Heap collects what a finder finds in a job's images.
 type Heap struct {
-	*Head
-	Crops int // of an image that are named, at most; 0: the classes are final without Settle
+	Finder
+	Crops int // of an image that are named for a Head, at most; 0: the classes are final without Settle
 
 	waiting []unsettled
 	images  []int
@@ -30,23 +48,28 @@ type Heap struct {
 
 // Add takes an image's number, and its values as in Find.
 func (p *Heap) Add(image int, values []float32) {
-	found := slices.DeleteFunc(p.candidates(values), func(c candidate) bool { return certainty(c.Score, Threshold) < doubtful }) // background at any threshold
+	h, reads := p.Finder.(*Head)
+	if !reads {
+		p.images, p.found = append(p.images, image), append(p.found, p.Find(values))
+		return
+	}
+	found := slices.DeleteFunc(h.candidates(values), func(c candidate) bool { return certainty(c.Score, Threshold) < doubtful }) // background at any threshold
 	if p.images, p.found = append(p.images, image), append(p.found, boxesOf(found)); p.Crops > 0 {
-		p.await(found, values)
+		p.await(found, h.ambiguous(values, p.Crops))
 	}
 }
 
-// Survey is the function Survey for these images.
-func (p *Heap) Survey() []Class { return Survey(p.found, len(p.Classes)) }
+// Survey finds each class's threshold.
+func (p *Heap) Survey() []Class { return p.survey(p.found) }
 
 // Answers labels the images that have no target. It also lists those with a sure object of each class.
 func (p *Heap) Answers(thresholds []float64, targets []string) (answers []float32, showing [][]int) {
-	showing = make([][]int, len(p.Classes))
+	showing = make([][]int, len(p.names()))
 	for i, image := range p.images {
 		if targets[image] != "" {
 			continue
 		}
-		taught := Judge(p.found[i], thresholds)
+		taught := p.judge(p.found[i], thresholds)
 		answers = boxes.AppendRows(answers, image, taught)
 		for class := range showing {
 			if slices.ContainsFunc(taught, func(f boxes.Found) bool { return f.Class == class && f.Score >= boxes.Sure }) {
@@ -61,12 +84,12 @@ func (p *Heap) Answers(thresholds []float64, targets []string) (answers []float3
 func (p *Heap) Targets(thresholds []float64) map[int]string {
 	targets := map[int]string{}
 	for i, image := range p.images {
-		targets[image] = boxes.Target(Judge(p.found[i], thresholds), p.Classes)
+		targets[image] = boxes.Target(p.judge(p.found[i], thresholds), p.names())
 	}
 	return targets
 }
 
-// TargetOf returns the boxes of a Head's prediction as a label.
+// TargetOf returns the boxes of a Finder's prediction as a label.
 func TargetOf(p task.Prediction) string {
 	found := slices.Clone(p.(boxes.Prediction).Found())
 	for i := range found {

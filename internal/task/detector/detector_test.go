@@ -182,9 +182,10 @@ func TestFitSparesScarceClasses(t *testing.T) {
 func TestSettle(t *testing.T) {
 	whole, part, thing := target.Rect{0, 0, 0.5, 0.5}, target.Rect{0, 0, 0.25, 0.25}, target.Rect{0.375, 0.375, 0.5, 0.5}
 	values := view(patch{[3]float32{9, 8, 0}, whole}, patch{[3]float32{8, 7, 0}, part}, patch{[3]float32{0, 0, 7.5}, thing})
-	heap := detector.Heap{Head: words(), Crops: 4}
-	heap.Classes, heap.Counts = []string{"a", "b", "c"}, []int{1, 1, 1}
-	if crops := heap.Ambiguous(values, 4); !slices.Equal(crops, []target.Rect{whole}) {
+	head := words()
+	head.Classes, head.Counts = []string{"a", "b", "c"}, []int{1, 1, 1}
+	heap := detector.Heap{Finder: head, Crops: 4}
+	if crops := head.Ambiguous(values, 4); !slices.Equal(crops, []target.Rect{whole}) {
 		t.Fatalf("the crops are %v", crops)
 	}
 	heap.Add(7, values)
@@ -199,7 +200,7 @@ func TestSettle(t *testing.T) {
 
 // Similar boxes outvote a crop that was named wrongly.
 func TestSettleByVote(t *testing.T) {
-	heap, names := detector.Heap{Head: words(), Crops: 1}, map[int][]float32{}
+	heap, names := detector.Heap{Finder: words(), Crops: 1}, map[int][]float32{}
 	for image := range 20 {
 		heap.Add(image, view(patch{[3]float32{9, 8, float32(5 * (image % 2))}, target.Rect{0, 0, 0.5, 0.5}}))
 		names[image] = []float32{4, float32(8 * (image % 2))}

@@ -1,13 +1,17 @@
 package detector
 
 import (
+	"bytes"
 	"context"
 	"errors"
+	"image/png"
 	"slices"
 
+	"pupil/augment"
 	"pupil/internal/data/target"
 	"pupil/internal/kernel/vector"
 	"pupil/internal/learn/fewshot"
+	"pupil/internal/task/boxes"
 )
 
 // A detector finds objects better than it names them: OWL-ViT calls many rhinos elephants. So an image-text model sees crops of the boxes whose class is in
@@ -15,8 +19,11 @@ import (
 //
 // The vote needs those logits. On the detector's alone it gained on even classes, but lost up to 26 points of AP50 where a class was rare or absent.
 const (
-	// MaxCrops bounds the crops of an image that are named.
-	MaxCrops = 64
+	// MaxCrops bounds the crops of an image that are named, and UsualCrops is the default.
+	MaxCrops, UsualCrops = 64, 4
+
+	// CropSize is the input of the network that names them. SigLIP takes half of its usual time at this size, and fails at 128 pixels.
+	CropSize = 160
 
 	// SettledTogether is the number of images whose boxes a Heap should settle at once. More would only take memory.
 	SettledTogether = 1500
@@ -71,6 +78,14 @@ func (h *Head) Ambiguous(values []float32, most int) (crops []target.Rect) {
 	return crops
 }
 
+// Crop returns a box of an image as PNG, which lets the feature cache know it by its content.
+func Crop(img *augment.Image, box target.Rect) ([]byte, error) {
+	var file bytes.Buffer
+	crop, _ := Network{}.Cut(img, box)
+	err := (&png.Encoder{CompressionLevel: png.NoCompression}).Encode(&file, crop.Drawn(crop.Width, crop.Height))
+	return file.Bytes(), err
+}
+
 // unsettled is a box of a Heap that waits for its final class.
 type unsettled struct {
 	class       *int
@@ -80,8 +95,8 @@ type unsettled struct {
 }
 
 // await keeps what Settle needs of the image that was added last.
-func (p *Heap) await(found []candidate, values []float32) {
-	crops, last := p.ambiguous(values, p.Crops), len(p.images)-1
+func (p *Heap) await(found, crops []candidate) {
+	last := len(p.images) - 1
 	for i, c := range found {
 		u := unsettled{class: &p.found[last][i].Class, image: p.images[last], logits: slices.Clone(c.logits)}
 		if u.crop = slices.IndexFunc(crops, func(crop candidate) bool { return crop.Box == c.Box }); u.crop < 0 {
@@ -98,7 +113,7 @@ func (p *Heap) await(found []candidate, values []float32) {
 // Settle gives the boxes that were added since its last call their final classes. Boxes and scores stay as they are. names has each image's logits for its
 // Ambiguous boxes, [crops, classes].
 func (p *Heap) Settle(ctx context.Context, names map[int][]float32) error {
-	classes := len(p.Classes)
+	classes := len(p.names())
 	var voters []unsettled
 	var scores, directions []float32
 	for _, u := range p.waiting {
@@ -121,6 +136,14 @@ func (p *Heap) Settle(ctx context.Context, names map[int][]float32) error {
 		u.choose(beliefs[i*classes:][:classes])
 	}
 	return nil
+}
+
+// Poll is Settle for images that keep coming: their boxes vote again the next time. It returns the boxes of each image, in the order of Add.
+func (p *Heap) Poll(ctx context.Context, names map[int][]float32) ([][]boxes.Found, error) {
+	waiting := p.waiting
+	err := p.Settle(ctx, names)
+	p.waiting = waiting
+	return p.found, err
 }
 
 // choose takes the plausible class with the best score.

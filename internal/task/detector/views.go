@@ -1,6 +1,6 @@
-// Package detector turns the outputs of OWL-ViT or OWLv2 into boxes.
+// Package detector turns the outputs of a teacher that finds objects into boxes, by a [Finder].
 //
-// Such a network gives each patch of an image an embedding and a box, and neither depends on what is sought. They are computed once and stored. A [Head]
+// OWL-ViT or OWLv2 gives each patch of an image an embedding and a box, and neither depends on what is sought. They are computed once and stored. A [Head]
 // then compares the embeddings with those of some words, so other words or new annotations cost no second pass.
 //
 // All results have the same bits on every processor.

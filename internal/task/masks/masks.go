@@ -31,7 +31,7 @@ func (Task) Read(ctx context.Context, place string, o dataset.SourceOptions) (da
 }
 
 // Channels gives each class one logit.
-func (Task) Channels(classes int) int { return classes }
+func (Task) Channels(classes, _ int) int { return classes }
 
 // Term weighs the classes of a balanced term by their areas in a sample of the masks.
 func (t Task) Term(ctx context.Context, d *dataset.Dataset, term task.Term) (loss.Config, error) {

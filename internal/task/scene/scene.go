@@ -20,8 +20,8 @@ import (
 type Task interface {
 	task.Task
 
-	// Channels is the number of logits of a cell of the map.
-	Channels(classes int) int
+	// Channels is the number of logits of a cell of a map with some stride.
+	Channels(classes, stride int) int
 
 	// Kinds is the number of things that a patch can show: the classes, and background if that is not one of them.
 	Kinds(classes int) int
@@ -72,6 +72,7 @@ type Settings struct {
 	Trust        float64   // the teacher's say in a guess, from 0 to 1
 	Detected     bool      // the guesses are a detector's labels
 	Aligned      bool      // an object is assigned to cells by the student's own boxes
+	Stride       int       // of the student's map
 }
 
 // Criterion compares a student's maps with the labels and guesses of some scenes. It is not safe for concurrent use.

@@ -163,7 +163,7 @@ func TestGradients(t *testing.T) {
 	weights := scene.Parts{Labelled: 2, Guessed: 3}
 	for _, kind := range []scene.Task{masks.Task{}, boxes.Task{}} {
 		scenes, _, _ := compose(t, kind, n)
-		shape := task.Map{Rows: side, Columns: side, Channels: kind.Channels(len(classes))}
+		shape := task.Map{Rows: side, Columns: side, Channels: kind.Channels(len(classes), 8)}
 		each := side * side * shape.Channels
 		values, logits := noise(n*each, 0), slices.Repeat([]task.Map{shape}, n)
 		shape.Values = noise(each, 0)
@@ -211,7 +211,7 @@ func TestUnsoughtClassIsNotBackground(t *testing.T) {
 				t.Fatal(err)
 			}
 			scenes, _, _ := compose(t, kind, 1)
-			piece, channels := scenes[0][0], kind.Channels(len(classes))
+			piece, channels := scenes[0][0], kind.Channels(len(classes), 8)
 			piece.Label = label
 			logits, gradient := task.Map{Rows: 4, Columns: 4, Channels: channels, Values: make([]float32, 16*channels)}, make([]float32, 16*channels)
 			kind.Criterion(scene.Settings{}).Evaluate([]scene.Scene{{piece}}, []task.Map{logits}, gradient, scene.Parts{Labelled: 1})

@@ -8,6 +8,7 @@ import (
 	"pupil/augment"
 	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
+	"pupil/internal/net/arch"
 	"pupil/loss"
 	"pupil/storage/pretrained"
 	"pupil/storage/weights"
@@ -52,7 +53,7 @@ func TestJobKnowsThePublishedWeights(t *testing.T) {
 		t.Errorf("job has %q, pretrained has %q", got, want)
 	}
 	for _, name := range pretrained.Names() {
-		if !slices.Contains(nn.Architectures(), name) {
+		if !slices.Contains(nn.Architectures(), name) && !arch.IsDetector(name) {
 			t.Errorf("%s is no architecture", name)
 		}
 	}

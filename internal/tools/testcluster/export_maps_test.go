@@ -21,6 +21,7 @@ import (
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testmaps"
+	"pupil/internal/tools/testonnx"
 )
 
 // exportedMaps runs the files of a student for masks or boxes on its image.
@@ -30,15 +31,15 @@ type exportedMaps struct {
 	modules, images string
 }
 
-func newExportedMaps(t *testing.T, task, architecture string) *exportedMaps {
-	e := &exportedMaps{testmaps.New(t, task, architecture), t, script(t, "node"), t.TempDir()}
+func newExportedMaps(t *testing.T, s testmaps.Student) *exportedMaps {
+	e := &exportedMaps{s, t, script(t, "node"), t.TempDir()}
 	testfile.Write(t, filepath.Join(e.images, "a.png"), e.PNG)
 	return e
 }
 
-func (e *exportedMaps) export(target, precision, name string) string {
+func (e *exportedMaps) export(target, precision, name string, flags ...string) string {
 	out := filepath.Join(e.t.TempDir(), name)
-	worker(e.t, "export", e.Folder, "--for", target, "--precision", precision, "--images", e.images, "--out", out)
+	worker(e.t, append([]string{"export", e.Folder, "--for", target, "--precision", precision, "--images", e.images, "--out", out}, flags...)...)
 	return out
 }
 
@@ -63,8 +64,8 @@ func (e *exportedMaps) raw(black int) string {
 }
 
 // inONNXRuntime gives the outputs for a batch whose second image is the student's.
-func (e *exportedMaps) inONNXRuntime(precision string) (outputs map[string]struct{ Data []byte }) {
-	e.node(&outputs, "onnx.js", e.export("onnxruntime", precision, "s.onnx"), e.raw(1), "2", "3", fmt.Sprint(testmaps.Height, ",", testmaps.Width), "uint8")
+func (e *exportedMaps) inONNXRuntime(precision string, flags ...string) (outputs map[string]struct{ Data []byte }) {
+	e.node(&outputs, "onnx.js", e.export("onnxruntime", precision, "s.onnx", flags...), e.raw(1), "2", "3", fmt.Sprint(testmaps.Height, ",", testmaps.Width), "uint8")
 	return outputs
 }
 
@@ -106,7 +107,7 @@ func numbers[T float32 | int64](data []byte) []T {
 // TestMasksInRuntimes: each runtime gives the mask of worker predict.
 func TestMasksInRuntimes(t *testing.T) {
 	t.Parallel()
-	e := newExportedMaps(t, target.Masks, "mobilenet_v3_small")
+	e := newExportedMaps(t, testmaps.New(t, target.Masks, "mobilenet_v3_small"))
 	want := masks.Decode(e.Map)
 	check := func(runtime, precision string, got []uint8) {
 		wrong := 0
@@ -150,7 +151,12 @@ print(probabilities.argmax(0).flatten().tolist())
 // TestBoxesInRuntimes: each runtime gives the boxes of worker predict, in their order. In int8 it gives most of them.
 func TestBoxesInRuntimes(t *testing.T) {
 	t.Parallel()
-	e := newExportedMaps(t, target.Boxes, "resnet18")
+	t.Run("one stride", func(t *testing.T) { newExportedMaps(t, testmaps.New(t, target.Boxes, "resnet18")).checkBoxes() })
+	t.Run("YOLOX", func(t *testing.T) { newExportedMaps(t, testmaps.YOLOX(t)).checkBoxes() })
+}
+
+func (e *exportedMaps) checkBoxes() {
+	t := e.t
 	want := boxes.Task{}.Predict(task.Outputs{Names: testmaps.Classes, Map: e.Map, Calibration: e.Calibrate(t, 0.4, 0.25, 0.55)}, task.Options{}).(boxes.Prediction).Boxes
 	check := func(runtime, precision string, got []boxes.Detection) {
 		same := func(a, b boxes.Detection) bool {
@@ -172,16 +178,44 @@ func TestBoxesInRuntimes(t *testing.T) {
 			got = append(got, found(int(v[4*tflite.MostBoxes+k]), v[5*tflite.MostBoxes+k], target.Rect{v[4*k+1], v[4*k], v[4*k+3], v[4*k+2]}))
 		}
 		check("LiteRT", precisions[i], got)
-
-		out := e.inONNXRuntime(precisions[i])
-		got = nil
+	}
+	for _, form := range [][]string{{"float32"}, {"int8"}, {"float32", "--shape", "any"}} {
+		var got []boxes.Detection
+		out := e.inONNXRuntime(form[0], form[1:]...)
 		corners, scores, classes := vector.Convert[float64](numbers[float32](out["boxes"].Data)), numbers[float32](out["scores"].Data), numbers[int64](out["classes"].Data)
 		for k, image := range numbers[int64](out["batch"].Data) {
 			if image == 1 {
 				got = append(got, found(int(classes[k]), float64(scores[k]), target.Rect(corners[4*k:])))
 			}
 		}
-		check("ONNX Runtime", precisions[i], got)
+		check(fmt.Sprint("ONNX Runtime ", form[1:]), form[0], got)
 	}
 	check("the browser", "float32", e.inBrowser().Boxes)
+}
+
+// TestYOLOXAsInONNXRuntime: each box that Pupil finds with a file's weights is one of those that the file gives, by its makers' way of decoding.
+func TestYOLOXAsInONNXRuntime(t *testing.T) {
+	t.Parallel()
+	const width, height = testmaps.Width, testmaps.Height
+	e, classes := newExportedMaps(t, testmaps.YOLOX(t)), len(testmaps.Classes)
+	file := filepath.Join(t.TempDir(), "yolox.onnx")
+	testfile.Write(t, file, testonnx.YOLOX(height, width, classes))
+	v := vector.Convert[float64](e.withPlanes(file, func(pixel []byte, plane int) float32 { return float32(pixel[2-plane]) }))
+
+	unmatched := boxes.Decode(e.Map, classes, 0.01)
+	for _, stride := range []int{8, 16, 32} {
+		rows, columns, before := height/stride, width/stride, len(unmatched)
+		for cell := range rows * columns {
+			x, y, w, h := v[0]+float64(cell%columns), v[1]+float64(cell/columns), math.Exp(v[2])/2, math.Exp(v[3])/2
+			box := target.Rect{x - w, y - h, x + w, y + h}.Scaled(1/float64(columns), 1/float64(rows)).Within(target.Rect{0, 0, 1, 1})
+			unmatched = slices.DeleteFunc(unmatched, func(f boxes.Found) bool { return f.Box.IoU(box) > 0.999 && math.Abs(f.Score-v[4]*v[5+f.Class]) < 1e-5 })
+			v = v[5+classes:]
+		}
+		if len(unmatched) == before {
+			t.Errorf("Pupil has no box of stride %d", stride)
+		}
+	}
+	if len(unmatched) > 0 {
+		t.Errorf("the file lacks %v", unmatched)
+	}
 }

@@ -93,7 +93,7 @@ print(json.dumps({name: float(abs(got - want).max()) for name, got in [("OpenCV"
 // TestMasksAtBothOpsets: Softmax and Resize meant something else in the opset that OpenCV gets, which the checker cannot notice.
 func TestMasksAtBothOpsets(t *testing.T) {
 	t.Parallel()
-	e := newExportedMaps(t, target.Masks, "mobilenet_v3_small")
+	e := newExportedMaps(t, testmaps.New(t, target.Masks, "mobilenet_v3_small"))
 	var distances map[string]float64
 	inSamples(t, compareMasks, []string{e.export("opencv", "float32", "s.onnx"), e.export("onnxruntime", "float32", "s.onnx"), filepath.Join(e.images, "a.png")}, &distances)
 	for _, runtime := range []string{"OpenCV", "ONNX Runtime"} {

@@ -4,6 +4,7 @@ package testcluster_test
 
 import (
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -11,6 +12,7 @@ import (
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testmodel"
+	"pupil/internal/tools/testonnx"
 )
 
 // TestMasksAndBoxes: a student learns either from annotations and guesses, and has the same weights from one worker, or from two with a resume.
@@ -39,6 +41,60 @@ func TestMasksAndBoxes(t *testing.T) {
 		runIn(t, folder, programs.Coordinator, "views job/job.yaml")
 		sameWithTwoWorkers(t, one, run)
 	}
+}
+
+// TestBoxesFromYOLOX: a class starts from the weights of its namesake. The student learns, and is the same from one worker, or from two with a resume.
+func TestBoxesFromYOLOX(t *testing.T) {
+	t.Parallel()
+	programs, folder := testcluster.Build(t), t.TempDir()
+	writeShapes(t, folder, "boxes", 16, 12)
+	testfile.Write(t, filepath.Join(folder, "start", "model.onnx"), testonnx.YOLOX(64, 64, 3))
+	testfile.Write(t, filepath.Join(folder, "start", "config.json"), []byte(`{"classes": ["cat", "dog", "Disc"]}`))
+	runIn(t, folder, programs.Coordinator, "init few job --minutes 0.1 --unlabelled many --hold-out 0.25 --start-from start --teacher none")
+	run := func(storage, flags string) (s local.Summary) {
+		const args = "run job/job.yaml --json --set steps=80 --set checkpoint.every=70 --set student.size=64 --set student.resize=64 --set student.freeze=1"
+		testfile.JSON(t, runIn(t, folder, programs.Coordinator, args+" --set optimizer.learning_rate=0.005 --storage "+storage+" "+flags), &s)
+		return s
+	}
+	best := func(student, class string) string {
+		found := runIn(t, folder, programs.Worker, "predict --json --threshold 0.02 "+student+" many")
+		return strings.ToLower(string(regexp.MustCompile(class + `","score":0\.\d{4}`).Find(found)))
+	}
+	untrained := run("untrained", "--set steps=1 --set optimizer.learning_rate=1e-12 --set student.freeze_norms=true")
+	if got, want := best(untrained.Student, "disc"), best("start", "Disc"); got != want || want == "" {
+		t.Errorf("the best box has %s, and in the file %s", got, want)
+	}
+	one := run("one", "--workers 1")
+	if one.Score.Value < untrained.Score.Value+0.2 {
+		t.Errorf("the score has gone from %v to %v", untrained.Score.Value, one.Score.Value)
+	}
+	sameWithTwoWorkers(t, one, run)
+}
+
+// TestBoxesFromONNX: a detector in ONNX chooses the classes, and teaches them alike on any workers. Its student can be updated, and can teach in turn.
+func TestBoxesFromONNX(t *testing.T) {
+	t.Parallel()
+	programs, folder := testcluster.Build(t), t.TempDir()
+	writeShapes(t, folder, "boxes", 8, 72)
+	testfile.Write(t, filepath.Join(folder, "best.onnx"), testonnx.Spotter(8))
+	plan := func(args string) string {
+		return string(runIn(t, folder, programs.Coordinator, "init "+args+" --minutes 0.1 --start-from none"))
+	}
+	expect(t, plan("many all --teacher best.onnx"), `without annotations, for 2 classes`)
+	expect(t, plan("few mixed --unlabelled many --teacher best.onnx"), `the teacher labelled \d+ unlabelled images`)
+	plan("many job --teacher best.onnx --classes disc,square=1")
+	run := func(storage, flags string) (s local.Summary) {
+		const args = "run job/job.yaml --json --set steps=80 --set checkpoint.every=70 --set batch=8 --set student.width=0.25 --set student.size=64 --set student.resize=64"
+		testfile.JSON(t, runIn(t, folder, programs.Coordinator, args+" --storage "+storage+" "+flags), &s)
+		return s
+	}
+	one := run("one", "--workers 1")
+	expect(t, strings.Join(one.Verdict.Findings, " "), `agreement with its teacher is AP50: ([6-9]\d|100)`)
+	sameWithTwoWorkers(t, one, run)
+	expect(t, plan("many second --task boxes --classes disc --teacher one/student"), `the teacher labelled \d+ unlabelled images`)
+	writeShapes(t, filepath.Join(folder, "more"), "boxes", 0, 85)
+	runIn(t, folder, programs.Coordinator, "update one more/many next --set steps=2 --set batch=4")
+	expect(t, string(testfile.Read(t, filepath.Join(folder, "next", "job", "job.yaml"))), `trained: true`)
 }
 
 // TestBoxesFromWords: a detector's boxes give a student the same weights from one worker, or from two with a resume. The detector has random weights, so the

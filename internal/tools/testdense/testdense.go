@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"pupil/internal/data/target"
-	"pupil/internal/task/boxes"
+	"pupil/internal/net/anchor"
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testfile"
 	"pupil/worker/nn"
@@ -32,7 +32,7 @@ func Network(t testing.TB, task string) (*nn.Network, *nn.State, nn.ModelConfig)
 	n.Init(s, 1)
 	if ops := n.Graph().Ops; task == target.Boxes {
 		bias := ops[len(ops)-1].Bias.Of(s.Params)
-		bias[0], bias[1] = -boxes.Prior, -boxes.Prior
+		bias[0], bias[1] = -anchor.Prior, -anchor.Prior
 	}
 	return n, s, c
 }

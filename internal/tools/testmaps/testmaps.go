@@ -15,7 +15,9 @@ import (
 	"pupil/internal/task"
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testfile"
+	"pupil/internal/tools/testonnx"
 	"pupil/storage/weights"
+	"pupil/worker/model"
 	"pupil/worker/nn"
 )
 
@@ -59,9 +61,33 @@ func New(t testing.TB, name, architecture string) Student {
 	}
 	fitNorms(t, n, s, values)
 	spread(n, s, logits(t, n, s, values))
-	student.Map = &task.Map{Rows: Height / c.Decoder, Columns: Width / c.Decoder, Channels: c.Outputs, Values: logits(t, n, s, values), Width: Width, Height: Height}
+	student.Map = mapOf(c, logits(t, n, s, values))
 	must(t, nn.SaveFolder(t.Context(), testbucket.Folder(t, student.Folder), square, s, c, nil))
 	return student
+}
+
+// YOLOX saves the network of testonnx.YOLOX as a student.
+func YOLOX(t testing.TB) Student {
+	t.Helper()
+	student, file := Student{Folder: t.TempDir()}, filepath.Join(t.TempDir(), "yolox.onnx")
+	student.draw(t)
+	testfile.Write(t, file, testonnx.YOLOX(Height, Width, len(Classes)))
+	m, err := model.Open(t.Context(), file, weights.Options{})
+	must(t, err)
+	n, err := m.Network.At(Height, Width)
+	must(t, err)
+	var values []float32
+	for _, v := range student.Pixels {
+		values = append(values, float32(v)/255)
+	}
+	c := m.Config
+	c.Classes, c.Aspect, student.Map = Classes, float64(Width)/Height, mapOf(c, logits(t, n, m.State, values))
+	must(t, nn.SaveFolder(t.Context(), testbucket.Folder(t, student.Folder), m.Network, m.State, c, nil))
+	return student
+}
+
+func mapOf(c nn.ModelConfig, logits []float32) *task.Map {
+	return &task.Map{Rows: Height / c.Decoder, Columns: Width / c.Decoder, Channels: c.Outputs, Values: logits, Width: Width, Height: Height}
 }
 
 // Calibrate stores thresholds with a student for boxes, and returns them.

@@ -1,0 +1,92 @@
+package onnxgraph
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+	"strings"
+
+	"pupil/internal/net/arch"
+	"pupil/internal/net/graph"
+	"pupil/internal/net/onnxfile"
+)
+
+// This file reads detectors that decode their own boxes, as those that Ultralytics exports do.
+
+// finestStride is that of such a detector's usual levels, which are at 8, 16 and 32 pixels.
+const finestStride = 8
+
+// SeemsToDetect reports whether a file looks like a detector, of any layout.
+func SeemsToDetect(f *onnxfile.File) bool {
+	return cmp.Or(f.Metadata["task"], "classify") != "classify" ||
+		slices.ContainsFunc(f.Nodes, func(n onnxfile.Node) bool { return n.Operator == "NonMaxSuppression" }) ||
+		slices.ContainsFunc(f.Outputs, func(p onnxfile.Port) bool {
+			return strings.Contains(p.Name, "box") || len(p.Dims) == 3 && strings.HasPrefix(p.Name, "output") && p.Dims[1] != 1 && p.Dims[2] != 1
+		})
+}
+
+// NewDetector translates a file with the output of YOLOv8, [1, 4 + classes, anchors], or that of YOLOv5, [1, anchors, 5 + classes]. The graph's logits have a
+// pixel for each anchor: its box's centre and size in the input's pixels, with x first, and then the classes' scores.
+func NewDetector(f *onnxfile.File, height, width int) (*Model, error) {
+	const levelRank = 5 // of the further outputs of an old YOLOv5
+	if len(f.Outputs) == 0 || cmp.Or(f.Metadata["task"], "detect") != "detect" ||
+		slices.ContainsFunc(f.Outputs[1:], func(p onnxfile.Port) bool { return len(p.Dims) != levelRank }) {
+		return nil, errors.New("it gives something other than one table of boxes")
+	}
+	name := f.Outputs[0].Name
+	g, values, err := translate(f, height, width, false, []string{name}, node.candidates)
+	if err != nil {
+		return nil, err
+	}
+	b := graph.Builder{Graph: g}
+	b.Pool(values[name]) // every network has features
+	g.Name, g.Outputs[graph.Logits] = arch.ONNX, values[name]
+	c := arch.Config{Architecture: arch.ONNX, Width: 1, Outputs: g.Shape(graph.Logits).C, Size: min(height, width), Channels: g.Values[0].C, Decoder: finestStride}
+	return &Model{Graph: g, State: bind(g), Config: c, file: f, options: Options{Size: c.Size}}, nil
+}
+
+// candidates is the value of a detector's output. The number of anchors tells the layouts from each other, and from those that only resemble them.
+func (n node) candidates(name string) int {
+	const shapes = 3 // of YOLOv5's anchors in a cell
+	n.attends = true
+	x := n.get(name)
+	switch d, table := x.dims, x.computed && len(x.dims) == 3 && x.dims[0] == 1; {
+	case table && d[1] > 4 && n.isPyramid(d[2], 1):
+		x = n.transposed(x, []int{0, 2, 1})
+		return n.arrange(x, indices(3), graph.Shape{H: 1, W: d[2], C: d[1]})
+	case table && d[2] > 5 && n.isPyramid(d[1], shapes):
+		columns := func(first, count int) *tensor { return n.cropped(x, []int{0, 0, first}, with(d, 2, count)) }
+		rows := func(x *tensor) int { return n.arrange(x, indices(3), graph.Shape{H: 1, W: d[1], C: x.dims[2]}) }
+		parts := []int{rows(columns(0, 4)), rows(n.paired(graph.Product, columns(5, d[2]-5), columns(4, 1)))}
+		return n.add(graph.Op{Type: graph.Concat, In: parts}, graph.Shape{H: 1, W: d[1], C: d[2] - 1})
+	}
+	n.refuse("its output has the shape %v", x.dims)
+	return 0
+}
+
+// isPyramid reports whether some levels, whose strides double, have so many anchors.
+func (n node) isPyramid(anchors, inCell int) bool {
+	const least, most = 4, 64
+	image := n.Values[0]
+	for first := least; first <= most; first *= 2 {
+		for stride, sum := first, 0; stride <= most; stride *= 2 {
+			if sum += inCell * (image.H / stride) * (image.W / stride); sum == anchors {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// matrices multiplies two computed tensors, as the attention of YOLO11 does.
+func (n node) matrices(a, b *tensor) *tensor {
+	last := len(a.dims) - 1
+	n.require(last >= 1 && len(b.dims) == len(a.dims) && slices.Equal(a.dims[:last-1], b.dims[:last-1]) && a.dims[last] == b.dims[last-1],
+		"the shapes %v and %v do not fit each other", a.dims, b.dims)
+	stack := func(dims []int) graph.Shape {
+		return graph.Shape{H: size(dims[:last-1]), W: dims[last-1], C: dims[last]}
+	}
+	order, dims := indices(len(a.dims)), with(a.dims, last, b.dims[last])
+	in := []int{n.arrange(a, order, stack(a.dims)), n.arrange(b, order, stack(b.dims))}
+	return laid(n.add(graph.Op{Type: graph.MatMul, In: in}, stack(dims)), dims, order)
+}

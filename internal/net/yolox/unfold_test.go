@@ -1,0 +1,57 @@
+package yolox_test
+
+import (
+	"math"
+	"slices"
+	"testing"
+
+	"pupil/internal/base/random"
+	"pupil/internal/net/graph"
+	"pupil/internal/net/onnxfile"
+	"pupil/internal/net/yolox"
+	"pupil/internal/tools/testonnx"
+	"pupil/storage/safetensors"
+	"pupil/worker/nn"
+)
+
+// An unfolded network gives the logits of the file, with its stored statistics or with those of the batch that it was unfolded on.
+func TestUnfold(t *testing.T) {
+	const batch, side = 4, 64
+	must := func(err error) {
+		if t.Helper(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	f, err := onnxfile.Decode(testonnx.YOLOX(side, side, 2), nil)
+	must(err)
+	c, tensors, err := yolox.Import(f)
+	must(err)
+	n, err := nn.New(nn.Config(c))
+	must(err)
+	s, images, r := n.NewState(), make([]float32, batch*side*side*3), random.New(random.PurposeTest)
+	must(n.Import(s, &safetensors.File{Tensors: tensors}))
+	for i := range images {
+		images[i] = float32(r.IntN(256)) / 255
+	}
+	logits := func(c nn.TrainingConfig) (values []float32) {
+		c.Batch, c.Outputs, c.Gradients, c.Statistics = batch, []nn.Output{nn.Logits}, make([]float32, len(s.Params)), make([]float32, len(s.Buffers))
+		c.Loss = func(outputs, _ [][]float32) (float64, error) {
+			values = slices.Clone(outputs[0])
+			return 0, nil
+		}
+		step, err := n.NewTraining(s, c)
+		must(err)
+		must(step.Run(images))
+		return values
+	}
+	want, was := logits(nn.TrainingConfig{FreezeNorms: true}), yolox.Folded(n.Graph(), (*graph.State)(s))
+	must(yolox.Unfold(n.Graph(), (*graph.State)(s), slices.Collect(slices.Chunk(images, len(images)/batch))))
+	if is := yolox.Folded(n.Graph(), (*graph.State)(s)); is || !was {
+		t.Errorf("folded before: %v; and after: %v", was, is)
+	}
+	for _, c := range []nn.TrainingConfig{{FreezeNorms: true}, {}, {Freeze: 3}} {
+		if !slices.EqualFunc(logits(c), want, func(a, b float32) bool { return math.Abs(float64(a-b)) < 1e-4 }) {
+			t.Errorf("the logits differ with %d frozen stages, and frozen norms: %v", c.Freeze, c.FreezeNorms)
+		}
+	}
+}

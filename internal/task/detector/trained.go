@@ -1,0 +1,138 @@
+package detector
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"pupil/internal/base/plain"
+	"pupil/internal/base/subset"
+	"pupil/internal/data/classname"
+	"pupil/internal/kernel/vector"
+	"pupil/internal/task"
+	"pupil/internal/task/boxes"
+)
+
+// Trained is the Finder of a detector that was trained on classes of its own, such as a YOLO or a student. It chooses among those, and renames or merges them.
+type Trained struct {
+	Calibration task.Calibration // the detector's thresholds, one for all of its classes or one for each; nil: the task's default
+
+	classes, own []string
+	chosen       []int // for each of its own classes, one of classes; -1: none
+}
+
+// TrainedThreshold is the score from which a box of a YOLO counts, as in Ultralytics.
+const TrainedThreshold = 0.25
+
+// TrainedWidth is the number of values that are kept of an image. It has room for as many boxes as Ultralytics gives.
+const TrainedWidth = 300 * boxes.ListWidth
+
+// Keep returns those values, for a detector's map of so many classes.
+func Keep(m *task.Map, classes int) []float32 {
+	values := make([]float32, TrainedWidth)
+	copy(values, boxes.List(boxes.Decode(m, classes, doubtful*TrainedThreshold)))
+	return values
+}
+
+// NewTrained looks for each class among a detector's own: by its sources if it has any, and else by its name. A source may be a number.
+func NewTrained(own, classes []string, sources map[string][]string) (*Trained, error) {
+	t := &Trained{classes: classes, own: own, chosen: slices.Repeat([]int{-1}, len(own))}
+	for k, class := range classes {
+		names := sources[class]
+		if names == nil && classname.Index(own, class) >= 0 {
+			names = []string{class}
+		}
+		for _, name := range names {
+			i := classname.Index(own, name)
+			if number, err := strconv.Atoi(name); i < 0 && err == nil && number < len(own) {
+				i = number
+			}
+			if i < 0 {
+				return nil, t.lacks([]string{name})
+			} else if other := t.chosen[i]; other >= 0 && other != k {
+				return nil, fmt.Errorf("the detector's class %.80q is given to both %.80q and %.80q; choose one", own[i], classes[other], class)
+			}
+			t.chosen[i] = k
+		}
+	}
+	return t, nil
+}
+
+// Require returns an error unless the detector has some of the classes, and at least one of all.
+func (t *Trained) Require(classes []string) error {
+	missing := subset.Pick(t.classes, t.unknown())
+	if len(missing) < len(t.classes) {
+		missing = slices.DeleteFunc(missing, func(class string) bool { return !slices.Contains(classes, class) })
+	}
+	if len(missing) > 0 {
+		return t.lacks(missing)
+	}
+	return nil
+}
+
+func (t *Trained) lacks(names []string) error {
+	const most = 80
+	return fmt.Errorf("the detector has no class %.200q; choose among its own with --classes, where NAME=CLASS|CLASS renames or merges some: %s",
+		strings.Join(names, ", "), plain.Text(task.Some(t.own, most)))
+}
+
+func (t *Trained) unknown() []int {
+	return subset.Where(len(t.classes), func(k int) bool { return !slices.Contains(t.chosen, k) })
+}
+
+// Find implements Finder, for the values of Keep.
+func (t *Trained) Find(values []float32) []boxes.Found {
+	return t.choose(boxes.Listed(values, faintest))
+}
+
+func (t *Trained) choose(all []boxes.Found) (found []boxes.Found) {
+	for _, f := range all {
+		if f.Class = t.chosen[f.Class]; f.Class >= 0 {
+			found = append(found, f)
+		}
+	}
+	return boxes.Distinct(found) // merged classes may repeat an object
+}
+
+// Predict implements Finder, for the detector's own map. A merged class has the lowest threshold of its parts.
+func (t *Trained) Predict(m *task.Map, o task.Options) task.Prediction {
+	thresholds := slices.Repeat([]float64{1}, len(t.classes))
+	for i, own := range boxes.Thresholds(t.Calibration, len(t.own)) {
+		if k := t.chosen[i]; k >= 0 {
+			thresholds[k] = min(thresholds[k], cmp.Or(o.Threshold, own))
+		}
+	}
+	return boxes.NewPrediction(t.choose(boxes.Decode(m, len(t.own), min(faintest, slices.Min(thresholds)))), t.classes, m.Width, m.Height, thresholds...)
+}
+
+func (t *Trained) names() []string { return t.classes }
+
+// survey gives all classes one threshold: a third of a typical image's best score, and at least the usual one. A class is seen if one box reaches that.
+func (t *Trained) survey(images [][]boxes.Found) []Class {
+	var best []float64
+	for _, found := range images {
+		if len(found) > 0 && found[0].Score >= TrainedThreshold {
+			best = append(best, found[0].Score)
+		}
+	}
+	all := slices.Repeat([]Class{{Threshold: max(TrainedThreshold, sure*vector.Median(best))}}, len(t.classes))
+	for _, found := range images {
+		for _, f := range found {
+			if c := &all[f.Class]; f.Score >= c.Threshold {
+				c.Clearest = max(c.Clearest, f.Score)
+			}
+		}
+	}
+	return all
+}
+
+// judge also marks the classes that the detector lacks, so that their objects are not taught as background.
+func (t *Trained) judge(found []boxes.Found, thresholds []float64) []boxes.Found {
+	taught := Certainties(found, thresholds[0])
+	for _, k := range t.unknown() {
+		taught = append(taught, boxes.Found{Class: k, Score: boxes.Unsought})
+	}
+	return taught
+}

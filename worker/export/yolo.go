@@ -1,0 +1,87 @@
+package export
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"strings"
+
+	"pupil/internal/base/plain"
+	"pupil/internal/net/arch"
+	"pupil/internal/net/encode"
+)
+
+// This file holds what differs in a file for the programs that read YOLOv8's layout.
+
+var errNoYOLO = errors.New("export: a file for yolo has boxes, and this student finds none; export it for opencv or onnxruntime")
+
+// describeYOLO adds the keys that Ultralytics reads. Their values are Python's literals, whose strings Go's escapes also spell.
+func (c *Config) describeYOLO(m map[string]string) {
+	var names []string
+	for i, name := range c.Classes() {
+		names = append(names, fmt.Sprintf("%d: %q", i, name))
+	}
+	width, height := c.Input()
+	for _, key := range []string{"threshold", "thresholds", "output.scores"} {
+		delete(m, key)
+	}
+	maps.Copy(m, map[string]string{
+		"task": "detect", "batch": "1", "stride": fmt.Sprint(arch.Multiple), "imgsz": fmt.Sprintf("[%d, %d]", height, width),
+		"names": "{" + strings.Join(names, ", ") + "}",
+
+		"image.range": "0..1", "image.channels": "3", "image.colours": "RGB",
+		"image.fit":             "the whole image in its own proportions, resized to fit width and height, and padded with grey",
+		"output." + encode.YOLO: "each box's centre and size in pixels, then its classes' scores; those that reach their class's threshold are above 0.5, the others below 0.25",
+	})
+}
+
+func (c *Config) yoloUsage(file, names string) string {
+	width, height := c.Input()
+	detector := c.exported().Map.Detector
+	if detector == nil { // Files says so
+		return ""
+	}
+	overlap := detector.Overlap
+	return lines(
+		"import cv2, numpy as np",
+		`image = cv2.imread("image.jpg")`,
+		fmt.Sprintf("scale = min(%d / image.shape[1], %d / image.shape[0])", width, height),
+		"image = cv2.resize(image, None, fx=scale, fy=scale, interpolation=cv2.INTER_AREA if scale < 1 else cv2.INTER_LINEAR)",
+		fmt.Sprintf("image = np.pad(image, [(0, %d - image.shape[0]), (0, %d - image.shape[1]), (0, 0)], constant_values=114)", height, width),
+		fmt.Sprintf("net = cv2.dnn.readNetFromONNX(%q)", file),
+		"net.setInput(cv2.dnn.blobFromImage(image, 1 / 255, swapRB=True))",
+		"output = net.forward()[0]",
+		"boxes = np.vstack([output[:2] - output[2:4] / 2, output[2:4]]).T / scale  # left, top, width, height",
+		"for name, scores in zip("+names+", output[4:]):",
+		fmt.Sprintf("    for i in cv2.dnn.NMSBoxes(boxes.tolist(), scores.tolist(), 0.4, %g):", overlap),
+		"        print(name, scores[i], *boxes[i])",
+		"",
+		fmt.Sprintf(`# In Ultralytics: YOLO(%q).predict("image.jpg", iou=%g)`, file, overlap),
+		"# In Frigate's config.yml, with both files in /config/model_cache:",
+		"#   "+strings.Join(c.frigate(file), "\n#   "),
+	)
+}
+
+// frigate returns the lines of its settings. Frigate reports only the classes that it tracks, and by default only from a score of 0.7.
+func (c *Config) frigate(file string) []string {
+	const folder = "/config/model_cache/"
+	width, height := c.Input()
+	var classes, filters []string
+	for _, class := range c.Classes() {
+		name := asJSON(plain.Text(class))
+		classes, filters = append(classes, name), append(filters, name+": {threshold: 0.5}")
+	}
+	return []string{
+		"model:",
+		"  path: " + asJSON(folder+file),
+		"  labelmap_path: " + asJSON(folder+strings.TrimSuffix(file, ".onnx")+".txt"),
+		"  model_type: yolo-generic",
+		fmt.Sprint("  width: ", width),
+		fmt.Sprint("  height: ", height),
+		"  input_tensor: nchw",
+		"  input_dtype: float",
+		"objects:",
+		"  track: [" + strings.Join(classes, ", ") + "]",
+		"  filters: {" + strings.Join(filters, ", ") + "}",
+	}
+}
