@@ -55,6 +55,7 @@ func scenarios() map[string]scenario {
 		"classes":                 {Config: train(10, classes)},
 		"classes-weak-teachers":   {Config: train(10, classes), skills: map[string]skill{"": {0.005, 0.87, 0}}},
 		"classes-larger-teacher":  {Config: train(30, classes), skills: map[string]skill{"siglip": {0.15, 0.5, 0.1}}},
+		"classes-slow-rival":      {Config: train(15, classes), skills: map[string]skill{"dinov2": {1, 0.4, 0}, "siglip": {3, 0.9, 0.8}}},
 		"classes-in-a-hurry":      {Config: train(0.3, classes)},
 		"classes-slow-teacher":    {Config: train(1, Config{Pictures: "few"}), skills: slow},
 		"classes-partly-seen":     {Config: train(1, Config{Pictures: "classes", Teacher: stock.DINOv2.Address()}), skills: slow},

@@ -158,6 +158,9 @@ func (r *race) enter(ctx context.Context, entrant rival) (err error) {
 		return ctx.Err()
 	}
 	pace, left := r.expect(ctx, entrant)
+	if r.optional(d) && d.traits().Raced { // one view from so slow a teacher gains less than the steps that it costs
+		entrant.passes = 2
+	}
 	switch {
 	case entrant.sequel && (first.accuracy() < leader.accuracy()-worthIt || leader.accuracy() > poor || first.pace == 0 && !entrant.Cached(ctx)):
 		return nil
@@ -166,9 +169,9 @@ func (r *race) enter(ctx context.Context, entrant rival) (err error) {
 	case forecast(1, pace, 0, d.split, left) <= r.forecast(leader)+worthIt, !left.covers(pace, 2*first.trial.Seen), // its trial gets half of the time
 		entrant.passes > 1 && !left.covers(entrant.passes*pace, r.images()):
 		if leader.accuracy() < poor && !entrant.sequel {
-			r.advice = r.adviseMinutes(d, pace, r.images(), "SigLIP, which is often the better teacher, could be tried on all images")
+			r.advice = r.adviseMinutes(d, entrant.passes*pace, r.images(), "SigLIP, which is often the better teacher, could be tried on all images")
 		}
-		return skip("it would see too few of the images (raise --minutes to try it)")
+		return skip("it would take too much of the time (raise --minutes to try it)")
 	}
 	c := &contender{name: entrant.Name, teaching: d.teacher}
 	if c.model, err = r.models.fetch(ctx, "another teacher to try", entrant.Model); err != nil {
