@@ -60,9 +60,10 @@ func (w *Watch) Observe(now time.Time, r wire.Report) (steps int) {
 	}
 	each := now.Sub(first.at).Seconds() / float64(r.Step-first.step)
 	fitting := (float64(r.Step) + (w.End.Sub(now)-restart).Seconds()/each - w.Evaluation) / (1 + w.Rounding)
-	steps = max(min(int(fitting), max(w.Most, r.Total)), w.least(r.Step+stopping), r.Total/4) // a late student is better than an untrained one
-	open := max(0, (1-w.Closing)*float64(min(steps, r.Total))-float64(r.Step))                // steps after which the length can still change
-	if (math.Abs(float64(steps-r.Total))-noise*open)*each*(1+w.Rounding) < w.share(tolerance).Seconds() || steps > max(r.Total, int(fitting)) {
+	wanted := min(int(fitting), max(w.Most, r.Total))
+	steps = max(wanted, w.least(r.Step+stopping), r.Total/4)                   // a late student is better than an untrained one
+	open := max(0, (1-w.Closing)*float64(min(steps, r.Total))-float64(r.Step)) // steps after which the length can still change
+	if (math.Abs(float64(steps-r.Total))-noise*open)*each*(1+w.Rounding) < w.share(tolerance).Seconds() || steps > max(r.Total, wanted) {
 		return 0
 	}
 	if r.Step += stopping; !w.Allows(r, steps) {

@@ -58,6 +58,9 @@ func TestTheLimitOfTheLengthHolds(t *testing.T) {
 	if minutes, changes := run(t, 2400, func(float64) float64 { return 0.25 }); changes != 1 || minutes < 9.99 || minutes > 10.01 {
 		t.Errorf("it ends after %.2f minutes and %d changes, want 2,400 steps", minutes, changes)
 	}
+	if minutes, changes := run(t, 1800, func(float64) float64 { return 0.6 }); changes != 0 {
+		t.Errorf("a job at its limit ends after %.2f minutes and %d changes", minutes, changes)
+	}
 }
 
 func TestACoolingRunKeepsItsLength(t *testing.T) {
