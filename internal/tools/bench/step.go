@@ -8,6 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"pupil/internal/net/anchor"
+	"pupil/internal/net/arch"
 	"pupil/loss"
 	"pupil/worker/nn"
 )
@@ -29,9 +31,18 @@ type stepCase struct {
 
 func (s stepCase) String() string { return s.name }
 
+func (s stepCase) detects() bool { return arch.IsDetector(s.student.Architecture) }
+
+func (s stepCase) classes() int {
+	if s.detects() {
+		return anchor.Pyramid.Classes(s.student.Outputs)
+	}
+	return s.student.Outputs
+}
+
 func (s stepCase) frozen() int {
 	switch {
-	case s.student.Decoder > 0:
+	case s.student.Decoder > 0 && !s.detects():
 		return frozenStages - 1
 	case s.fineTunes:
 		return frozenStages
@@ -55,12 +66,20 @@ func segmenting() stepCase {
 	return s
 }
 
+// detecting is the default student for boxes, whose later norms train. Its crops have no objects, which spares PyTorch the loops that assign them to anchors.
+func detecting() stepCase {
+	s := tuning("yolox_nano", 320)
+	s.name, s.batch, s.student.Decoder, s.student.Outputs = "boxes320", 8, anchor.PyramidStride, anchor.Pyramid.Channels(7)
+	return s
+}
+
 var stepCases = []stepCase{
 	tuning("mobilenet_v3_large", 160),
 	tuning("mobilenet_v3_large", 224),
 	tuning("efficientnet_lite0", 160),
 	tuning("efficientnet_lite0", 224),
 	segmenting(),
+	detecting(),
 	{name: "step32", teacher: network("resnet18_cifar", 1, 10, 32), student: network("mobilenet_v2_cifar", 0.5, 10, 32), batch: 64},
 	{name: "step224", teacher: network("resnet50", 1, 1000, 224), student: network("mobilenet_v2", 1, 1000, 224), batch: 16},
 }

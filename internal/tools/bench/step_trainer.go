@@ -9,6 +9,7 @@ import (
 	"pupil/allreduce"
 	"pupil/internal/data/target"
 	"pupil/internal/net/graph"
+	"pupil/internal/task/boxes"
 	"pupil/internal/task/masks"
 	"pupil/internal/task/scene"
 	"pupil/worker/feed"
@@ -67,14 +68,16 @@ func newOurStep(m *models) (*ourStep, error) {
 		Source:   source, Control: c,
 	}
 	if m.pair.fineTunes {
-		config.Teacher, config.Answers, config.Freeze, config.FreezeNorms = nil, m.pair.teacher.Outputs, m.pair.frozen(), true
+		config.Teacher, config.Answers, config.Freeze, config.FreezeNorms = nil, m.pair.teacher.Outputs, m.pair.frozen(), !m.pair.detects()
 	}
 	if c := m.pair.student; c.Decoder > 0 {
-		criterion := func() scene.Criterion { return masks.Task{}.Criterion(scene.Settings{}) }
-		config.Answers, config.Scenes = 0, &train.Scenes{Criterion: criterion, Guessed: -1, Classes: c.Outputs}
-		if err := source.label(c); err != nil {
+		task, label, err := m.pair.label()
+		if err != nil {
 			return nil, err
 		}
+		criterion := func() scene.Criterion { return task.Criterion(scene.Settings{Stride: c.Decoder}) }
+		config.Answers, config.Scenes = 0, &train.Scenes{Criterion: criterion, Guessed: -1, Classes: m.pair.classes()}
+		source.label(label)
 	}
 	o.trainer, err = train.New(config, s)
 	return o, err
@@ -152,8 +155,13 @@ func (s *source) remember(teacher *nn.Frozen) error {
 	return nil
 }
 
-// label gives every image the same mask: bands of the classes, one cell high.
-func (s *source) label(c nn.Config) error {
+// label returns that of every image: no boxes, or a mask with bands of the classes, one cell high.
+func (s stepCase) label() (scene.Task, scene.Label, error) {
+	if s.detects() {
+		label, err := boxes.Task{}.Label(target.Objects{}.Encode(), make([]string, s.classes()))
+		return boxes.Task{}, label, err
+	}
+	c := s.student
 	side := c.Size / c.Decoder
 	m := target.Mask{Width: side, Height: side}
 	for class := range c.Outputs {
@@ -163,11 +171,14 @@ func (s *source) label(c nn.Config) error {
 		m.Pixels = append(m.Pixels, uint8(cell/side%c.Outputs))
 	}
 	label, err := masks.Task{}.Label(m.Encode(), m.Classes)
+	return masks.Task{}, label, err
+}
+
+func (s *source) label(label scene.Label) {
 	whole := scene.Scene{{Area: scene.Whole, ToImage: scene.Transform{Scale: scene.Point{X: 1, Y: 1}}, Label: label}}
 	for _, b := range s.batches {
 		b.Scenes = slices.Repeat([]scene.Scene{whole}, len(b.Labels))
 	}
-	return err
 }
 
 func (s *source) Carry([]int) error { return nil }

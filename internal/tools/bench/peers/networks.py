@@ -5,6 +5,7 @@ import struct
 import numpy
 import timm
 import torch
+import yolox
 from torch.fx.experimental.optimization import fuse
 from torchvision.models import mobilenet_v3_large
 from torchvision.models.mobilenetv2 import MobileNetV2
@@ -80,7 +81,9 @@ def create(config):
     """The network of a config, with random weights."""
     name, cifar = config["architecture"], config["architecture"].endswith("_cifar")
     base = name[: -len("_cifar")] if cifar else name
-    if config.get("decoder"):
+    if name == "yolox_nano":
+        model = yolox.Nano(config["outputs"])
+    elif config.get("decoder"):
         model = Segmenter(config["outputs"])
     elif base == "mobilenet_v2":
         model = mobilenet_v2(config["width"], config["outputs"], cifar)
@@ -122,7 +125,11 @@ def read_images(path, size):
 
 
 def freeze_stages(model, stages):
-    """Freezes the first stages, each of which starts with a stride, and the statistics of all norms."""
+    """Freezes the first stages, each of which starts with a stride, and the statistics of all norms. The later norms of a YOLOX go on training."""
+    if isinstance(model, yolox.Nano):
+        for name, stage in list(model.named_children())[:stages]:
+            setattr(model, name, frozen(stage))
+        return
     strides = 0
     for module in model.eval().modules():
         strides += isinstance(module, torch.nn.Conv2d) and module.stride[0] > 1

@@ -140,6 +140,13 @@ class Bands:
         return torch.nn.functional.cross_entropy(student, labels)
 
 
+class Background:
+    """YOLOX's loss for images without objects, divided as Pupil divides it."""
+
+    def loss(self, _: torch.Tensor, student: torch.Tensor) -> torch.Tensor:
+        return torch.nn.functional.softplus(student[:, -1]).sum() / (3 * len(student))
+
+
 class Tuning(Step):
     """A step on answers that are known. The student keeps its first stages, and the statistics of its norms."""
 
@@ -150,6 +157,8 @@ class Tuning(Step):
         networks.freeze_stages(self.student.model, spec["frozen"])
 
     def objective(self):
+        if self.spec["student"]["architecture"] == "yolox_nano":
+            return Background()
         return Bands() if self.spec["student"].get("decoder") else Divergence(self.spec["prior"])
 
     def teach(self):
