@@ -76,14 +76,15 @@ func TestDocumentsNameWhatIsThere(t *testing.T) {
 func TestTour(t *testing.T) {
 	const root = "../../.."
 	page := testfile.Read(t, filepath.Join(root, "docs", "architecture.md"))
-	stops := regexp.MustCompile("(?m)^\\| [^|]+ \\| `([\\w/]+\\.go)` \\| `(\\w+)` \\|$").FindAllSubmatch(page, -1)
-	if len(stops) != 13 {
+	tour, _, _ := strings.Cut(string(page), "## Data flow")
+	stops := regexp.MustCompile("\\[`(\\w+)`]\\(\\.\\./([\\w/]+\\.go)\\)").FindAllStringSubmatch(tour, -1)
+	if len(stops) != 14 {
 		t.Errorf("the tour has %d stops", len(stops))
 	}
 	for _, stop := range stops {
-		source, err := os.ReadFile(filepath.Join(root, string(stop[1])))
-		if err != nil || !regexp.MustCompile(`(?m)^func (\(.*\) )?`+string(stop[2])+`\(`).Match(source) {
-			t.Errorf("there is no function %s in %s (error %v)", stop[2], stop[1], err)
+		source, err := os.ReadFile(filepath.Join(root, stop[2]))
+		if err != nil || !regexp.MustCompile(`(?m)^func (\(.*\) )?`+stop[1]+`\(`).Match(source) {
+			t.Errorf("there is no function %s in %s (error %v)", stop[1], stop[2], err)
 		}
 	}
 }

@@ -12,7 +12,7 @@ const maxLines = 500
 // topLevel are the names that may stand at the top level. Others that start with '.' are tools' own.
 var topLevel = []string{
 	"coordinator", "worker", "allreduce", "storage", "augment", "loss", "deploy", "internal", "docs",
-	"go.mod", "go.sum", "Makefile", "README.md", "CHANGELOG.md", "CONTRIBUTING.md", "LICENSE", "NOTICE",
+	"go.mod", "go.sum", "Makefile", "README.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md", "LICENSE", "NOTICE",
 }
 
 func checkComment(t *Tree) []Finding {
