@@ -112,21 +112,18 @@ func (f *jobFlags) add(flags *pflag.FlagSet, minutes string) {
 	flags.Float64Var(&c.Minutes, "minutes", 30, minutes)
 	flags.Float64Var(&c.HoldOut, "hold-out", 0, "fraction of the images to hold out, e.g. 0.2, or 0 for none (default: 0.1, or 0.2 if there are few images)")
 	flags.StringVar(&c.Teacher, "teacher", "", "trained network to learn from: a file, a folder, a name such as resnet50, hf://OWNER/NAME, or none;\n"+
-		"or FEATURES.npy from any other model, with a row for each image, whose paths are the lines of FEATURES.names.txt:\n"+
-		"  np.save('features.npy', model(images)); open('features.names.txt', 'w').write('\\n'.join(paths))\n"+
-		"or any detector's results for the images: a JSON file in COCO's or MegaDetector's format, or a folder of YOLO's or MMDetection's files\n"+
+		"or a file of features (docs/teachers.md) or of a detector's results (docs/boxes.md)\n"+
 		"(default: DINOv2 or SigLIP, whichever does better on your images)")
 	flags.StringVar(&c.Start, "start-from", "", "initial weights of the student: a file, a folder, a name such as mobilenet_v2, hf://OWNER/NAME, or none;\n"+
-		"a folder may have a convolutional network as model.onnx (default: MobileNetV3-Large)")
+		"a folder may have a convolutional network as model.onnx (default: MobileNetV3-Large, or YOLOX-Nano for boxes)")
 	flags.Var((*shrinkFlag)(&c.Shrink), "shrink", "make the student by cutting --teacher to this share of its multiply-adds, e.g. 0.5, or auto to let --max-ms and\n"+
 		"--max-mb choose; it needs no labels, and keeps the teacher's inputs, outputs and feature space")
-	flags.BoolVar(&c.Small, "small", false, "train a smaller, faster and less accurate student: MobileNetV3-Small at up to 160 pixels")
+	flags.BoolVar(&c.Small, "small", false, "train a smaller, faster and less accurate student: MobileNetV3-Small at up to 160 pixels, or for boxes fewer pixels")
 	flags.Float64Var(&c.MaxMilliseconds, "max-ms", 0, "choose a student and input size that take at most this many milliseconds per image, on one core of this machine")
 	flags.Float64Var(&c.MaxMegabytes, "max-mb", 0, "choose a student whose weights take at most this many megabytes, in float32")
 	addChipFlags(flags, c)
-	flags.StringSliceVar(&c.Classes, "classes", nil, "comma-separated class names in English; the teacher labels IMAGES from these names alone (zero-shot);\n"+
-		"with --task boxes, it finds these objects; of a detector's results, they choose or name the classes, as in 'zebra=24';\n"+
-		"a class may have descriptions, as in 'cat=tabby cat|kitten', and one named other gets the images that no name fits")
+	flags.StringSliceVar(&c.Classes, "classes", nil, "comma-separated class names in English, from which the teacher labels IMAGES or finds their objects;\n"+
+		"docs/no-labels.md shows how to describe a class, and docs/boxes.md how to choose among a detector's")
 	flags.BoolVar(&c.Faces, "faces", false, "find and align the faces in IMAGES, and train a student that tells people apart; it needs no names\n"+
 		"(default: the teacher is SFace, and the student is that teacher with --shrink 0.5)")
 	flags.StringVar(&c.FaceFinder, "face-finder", "", face.FinderHelp)

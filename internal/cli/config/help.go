@@ -21,7 +21,10 @@ func AddGroup(root *cobra.Command, title string, commands ...*cobra.Command) {
 var groupedUsage = strings.NewReplacer(
 	"{{range $group := .Groups}}\n\n", "\n\nAvailable Commands:{{range $group := .Groups}}\n \n",
 	"\n\nAdditional Commands:", "\n \nOther:",
+	".FlagUsages", " | flagHelp",
 )
+
+func init() { cobra.AddTemplateFunc("flagHelp", flagHelp) }
 
 // refuseUnknown makes a misspelt subcommand a usage error, at every level. Refused arguments get a hint if the other program may take them.
 func refuseUnknown(cmd *cobra.Command) {

@@ -32,3 +32,25 @@ func TestGroupedHelp(t *testing.T) {
 		t.Errorf("help for a misspelt command: code %d, %s", code, out)
 	}
 }
+
+func TestFlagsByTopic(t *testing.T) {
+	for flags, want := range map[string]string{
+		"tls-ca faces own":           "--faces -h, --help help for train --on[=true|false] (default true) --own --tls-ca",
+		"tls-ca faces own a b c run": "--a --b --c -h, --help help for train --on[=true|false] (default true) --own Faces: --faces Cluster: --run Security: --tls-ca",
+	} {
+		var out strings.Builder
+		root, train := &cobra.Command{Use: "program"}, &cobra.Command{Use: "train", Run: func(*cobra.Command, []string) {}}
+		for name := range strings.FieldsSeq("on " + flags) {
+			train.Flags().Bool(name, name == "on", "")
+		}
+		root.AddCommand(train)
+		root.SetOut(&out)
+		root.SetArgs([]string{"train", "--help"})
+		config.Execute(t.Context(), root, nil)
+		_, list, _ := strings.Cut(out.String(), "\nFlags:\n")
+		list, _, _ = strings.Cut(list, "\n\n")
+		if got := strings.Join(strings.Fields(list), " "); got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}

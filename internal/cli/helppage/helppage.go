@@ -55,7 +55,7 @@ func descendants(parent *cobra.Command) (all []*cobra.Command) {
 
 // sharedFlags returns the table rows that several commands have, by the flag's name. A name with several meanings gets the most common one.
 func sharedFlags(commands []*cobra.Command) map[string]string {
-	const several = 4
+	const several = 2
 	shared, uses := map[string]string{}, map[string]int{}
 	for _, c := range commands {
 		for name, row := range flagRows(c) {
