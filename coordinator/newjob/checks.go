@@ -40,7 +40,7 @@ func (v *surveyor) checkFlags() error {
 		return usage.Mark(fmt.Errorf("%s cannot be learned from names; leave out --classes, and annotate a few images", v.task))
 	case v.start != nil && v.start.Architecture == arch.ONNX && v.start.Decoder == 0 && !v.budgeted():
 		return usage.Errorf("--start-from: a network from ONNX cannot learn %s; leave the flag out, or give one of the networks in docs/networks.md", v.task)
-	case v.limited():
+	case v.limited() && !v.traits().Detected:
 		return usage.Mark(fmt.Errorf("--max-ms and --max-mb do not apply to %s; for a smaller student use --small", v.task))
 	}
 	return nil

@@ -52,7 +52,7 @@ func TestChooseNetworks(t *testing.T) {
 			}
 			m := newStages(t, c.Config).count(10, 10)
 			m.d.teacher.head = c.unlabelled
-			m.d.student = must(m.chooseStudent(t.Context(), m.d.survey))
+			m.d.student = must(m.chooseStudent(t.Context(), m.d))
 			teacher, err := m.selector().choose(t.Context(), m.d)
 			w := m.d.with(teacher).requirements()
 			if err == nil && strings.Contains(m.fallback, "random weights") != (c.served == nil) {
@@ -105,7 +105,7 @@ func TestTimeoutOfDefaultModels(t *testing.T) {
 	hub.Inject(func(_ http.ResponseWriter, r *http.Request, _ http.Handler) { <-r.Context().Done() })
 	t.Setenv("HF_HUB_ETAG_TIMEOUT", "1")
 	m := newStages(t, Config{})
-	_, err := m.chooseStudent(t.Context(), &survey{})
+	_, err := m.chooseStudent(t.Context(), m.newDraft(&survey{}))
 	if n := len(hub.Requests()); err != nil || n > 1 || !strings.Contains(m.fallback, "no response for 1s") {
 		t.Errorf("%d requests, fallback %q, error %v", n, m.fallback, err)
 	}

@@ -55,7 +55,7 @@ func (l *library) fetch(ctx context.Context, role string, s stock.Model) (*recip
 		return nil, err
 	}
 	if !cached {
-		l.notice(fmt.Sprintf("downloading %s, hf://%s: %d MB, once; licence: %s", role, s.Name, s.Megabytes, s.Licence))
+		l.announce(role, s.Address(), s)
 	}
 	model, err := l.open(ctx, role, s.Address(), "")
 	if errors.Is(err, hub.ErrUnreachable) {
@@ -63,6 +63,10 @@ func (l *library) fetch(ctx context.Context, role string, s stock.Model) (*recip
 	}
 	l.opened[s] = model
 	return model, err
+}
+
+func (l *library) announce(role, address string, s stock.Model) {
+	l.notice(fmt.Sprintf("downloading %s, %s: %d MB, once; licence: %s", role, address, s.Megabytes, s.Licence))
 }
 
 // offlineAdvice says how to get a model onto a machine without the hub.

@@ -16,13 +16,13 @@ func TestLimitsAndDownloads(t *testing.T) {
 	hub := testhub.Use(t)
 	m := newStages(t, Config{MaxMegabytes: 15})
 	found := &survey{shortlist: must(m.withinLimits(&survey{}, 10))}
-	if _, err := m.chooseStudent(t.Context(), found); err == nil || !strings.Contains(err.Error(), "pass it to --start-from") {
+	if _, err := m.chooseStudent(t.Context(), m.newDraft(found)); err == nil || !strings.Contains(err.Error(), "pass it to --start-from") {
 		t.Errorf("with an empty hub: %v", err)
 	}
 
 	file := testfile.Read(t, "../../deploy/examples/fashion-teacher/"+stock.Weights)
 	hub.Publish(stock.SmallStudent.Name, testhub.Model{Files: map[string][]byte{stock.Weights: file}})
-	if s, err := m.chooseStudent(t.Context(), found); err != nil || repository(s.start) != stock.SmallStudent.Name {
+	if s, err := m.chooseStudent(t.Context(), m.newDraft(found)); err != nil || repository(s.start) != stock.SmallStudent.Name {
 		t.Errorf("the student is %q; error: %v", repository(s.start), err)
 	}
 	if asked := fmt.Sprint(hub.Requests()); strings.Contains(asked, "large") || !strings.Contains(asked, "mobilenetv4") {

@@ -80,7 +80,7 @@ type Config struct {
 	ForCluster bool    // with Inclusive, the run follows on the Workers instead
 	Packed     *Packed // the images, if these have packed them; nil: they are read here
 
-	OlderCluster bool `json:"-"` // some of its members lack the job keys views.stored and student.train_size
+	OlderCluster bool `json:"-"` // some of its members lack YOLOX, and the job keys views.stored and student.train_size
 
 	// CopyImages has the Workers copy the images of an Update to where this machine can read them. If it is nil or fails, they are read directly.
 	CopyImages func(context.Context, Config) (*Packed, error)

@@ -52,10 +52,13 @@ func (p planner) plan(ctx context.Context) (_ *Result, err error) {
 	if err := p.checkLearnable(d); err != nil {
 		return nil, usage.Mark(err)
 	}
-	if d.student, err = p.chooseStudent(ctx, found); err != nil {
+	if d.student, err = p.chooseStudent(ctx, d); err != nil {
 		return nil, err
 	}
 	if d.views, err = p.chooseViews(ctx, d); err != nil {
+		return nil, err
+	}
+	if d.student, err = p.limitDetector(d); err != nil {
 		return nil, err
 	}
 	if d.student, err = p.suitChip(ctx, d); err != nil {

@@ -77,6 +77,7 @@ func scenarios() map[string]scenario {
 		"masks":                   {Config: train(10, Config{Pictures: "old/masks/test", Unlabelled: "heap"}), skills: map[string]skill{"dinov2": {4, 0.5, 0}}},
 		"boxes-patch-features":    {Config: train(5, Config{Pictures: "boxes", Teacher: stock.DINOv2.Address()}), skills: map[string]skill{"dinov2": {2, 0, 0}}},
 		"boxes-shallow-student":   {Config: train(5, Config{Pictures: "boxes", Start: "resnet20"})},
+		"boxes-older-cluster":     {Config: train(5, Config{Pictures: "boxes", OlderCluster: true})},
 		"boxes-detector":          {Config: train(10, Config{Pictures: "boxes", Unlabelled: "heap"})},
 		"boxes-blind-detector":    {Config: Config{Pictures: "boxes", Unlabelled: "heap", Minutes: 10}, skills: map[string]skill{"owlvit": {0.4, 0.3, 0}}},
 		"boxes-from-words":        {Config: train(3, words), skills: slow},
@@ -115,6 +116,7 @@ func scenarios() map[string]scenario {
 func TestPlans(t *testing.T) {
 	recordings, root := must(filepath.Abs("testdata")), writeInputs(t)
 	publishStock(t)
+	cacheDetector(t)
 	t.Chdir(root)
 	for name, c := range scenarios() {
 		t.Run(name, func(t *testing.T) {

@@ -20,7 +20,8 @@ type student struct {
 }
 
 // chooseStudent takes the cut teacher or the user's student, or else the first stock student that is available. If none is, a job without limits starts from random weights.
-func (p planner) chooseStudent(ctx context.Context, s *survey) (_ student, err error) {
+func (p planner) chooseStudent(ctx context.Context, d draft) (_ student, err error) {
+	s := d.survey
 	if s.uncut != nil {
 		if cut, err := p.shrinkTeacher(ctx, s); cut.start != nil || err != nil {
 			return cut, err
@@ -32,6 +33,12 @@ func (p planner) chooseStudent(ctx context.Context, s *survey) (_ student, err e
 			chosen.maxSize = p.adopt(s.shortlist[0])
 		}
 		return chosen, nil
+	}
+	if p.suitsDetector(d) {
+		chosen.start, err = p.models.fetchDetector(ctx)
+	}
+	if chosen.start != nil || err != nil || p.limited() && d.traits().Detected { // limitDetector refuses limits without YOLOX
+		return chosen, err
 	}
 	all := p.students(s.shortlist)
 	var missing []string

@@ -44,6 +44,8 @@ func (c Config) withinLimits(s *survey, classes int) ([]candidate, error) {
 	switch {
 	case !c.limited() || s.replaces || s.start != nil && s.start.Patch > 0: // the recipe will refuse a transformer
 		return nil, nil
+	case s.traits().Detected: // see limitDetector
+		return nil, nil
 	case c.Start == None:
 		return nil, usage.Mark(errors.New("--max-ms and --max-mb choose among pretrained networks; remove either them or --start-from none"))
 	}

@@ -29,7 +29,7 @@ func (s *selector) choosePatches(ctx context.Context, d draft) (_ teaching, err 
 		s.explain("no teacher, so the student " + instead + ": " + fmt.Sprintf(format, args...))
 		return t.dismissed(), ctx.Err()
 	}
-	if annotated && !s.learnsPatches(d) || s.Teacher == None {
+	if annotated && (!s.learnsPatches(d) || d.student.yolox()) || s.Teacher == None {
 		if t.model != nil {
 			s.warn("--teacher has no effect, because all images are annotated")
 		}
@@ -73,9 +73,9 @@ func (s *selector) choosePatches(ctx context.Context, d draft) (_ teaching, err 
 }
 
 // learnsPatches reports whether a job whose images are all annotated should learn a teacher's patch features too.
-func (s *selector) learnsPatches(d draft) bool {
+func (c Config) learnsPatches(d draft) bool {
 	m := d.teacher.model
-	wanted := s.Teacher != "" && s.Teacher != None
+	wanted := c.Teacher != "" && c.Teacher != None
 	return wanted && d.traits().Detected && (m == nil || m.Stride+m.Patch > 0 && !m.Detects)
 }
 

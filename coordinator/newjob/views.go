@@ -15,6 +15,7 @@ import (
 	"pupil/internal/base/plural"
 	"pupil/internal/base/usage"
 	"pupil/internal/data/appearance"
+	"pupil/internal/models/stock"
 	"pupil/internal/task/overlay"
 	"pupil/storage/dataset"
 )
@@ -65,8 +66,14 @@ func (p planner) newViews(ctx context.Context, d draft, train *dataset.Dataset) 
 	if err := p.refuseIdentical(ctx, sample, found, v.Long || !d.traits().Croppable); err != nil {
 		return v, err
 	}
-	if start := d.student.start; d.traits().Dense && start != nil && start.Patch == 0 {
-		if v.Frame.Topless, err = dryrun.Topless(ctx, p.work.place(start), train); err != nil {
+	judge := d.student.start
+	if d.student.yolox() { // which has no features of a whole image
+		if judge, err = p.models.fetch(ctx, "a network to analyse the images", stock.LargeStudent); err != nil {
+			p.explain(fmt.Sprintf("the images are taken to be upright, since no network can analyse them: %v", err))
+		}
+	}
+	if d.traits().Dense && judge != nil && judge.Patch == 0 {
+		if v.Frame.Topless, err = dryrun.Topless(ctx, p.work.place(judge), train); err != nil {
 			return v, fmt.Errorf("analyse the images: %w", err)
 		}
 	}

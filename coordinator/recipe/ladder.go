@@ -12,6 +12,7 @@ type rung struct {
 	views        int     // of each image that the teacher sees and stores; 0: only the plain one, if there is a teacher
 	size         int     // pixels of the student's input
 	trainSize    int     // and of its views in training; 0: the same
+	resize       int     // the shorter side of the images from which a detector's crops are cut; 0: as the objects call for
 	freeze       int     // stages
 	epochs       float64 // that it should have at least: with fewer, the next rung is better
 }
@@ -28,6 +29,12 @@ func (n rung) work() float64 {
 	return float64(fixed + n.trained()*n.trained())
 }
 
+// resized returns a detector's rung for another shorter side. Its crops show as much of an image as before.
+func (n rung) resized(side int) rung {
+	n.size, n.resize = rounded(n.size*side/n.resize), rounded(side)
+	return n
+}
+
 // startingFrom returns a copy of a ladder whose students are all one network.
 func startingFrom(s *Model, ladder ...rung) []rung {
 	ladder = slices.Clone(ladder)
@@ -40,7 +47,9 @@ func startingFrom(s *Model, ladder ...rung) []rung {
 // within shrinks the students of a ladder to at most so many pixels, or with 0 to any number. Of rungs that have become alike, the cheapest stays.
 func within(ladder []rung, most int) (kept []rung) {
 	for _, n := range slices.Backward(ladder) {
-		if most > 0 && n.size > most {
+		if most > 0 && n.resize > most {
+			n = n.resized(most)
+		} else if most > 0 && n.resize == 0 && n.size > most {
 			n.size, n.trainSize = most, (n.trainSize*most/n.size+15)/16*16
 		}
 		if !slices.ContainsFunc(kept, func(k rung) bool { k.epochs, k.trainSize = n.epochs, n.trainSize; return k == n }) {

@@ -70,3 +70,27 @@ func TestALowerRungKeepsTheFixedWork(t *testing.T) {
 		t.Errorf("%.2f seconds for %+v", step, r.Summary())
 	}
 }
+
+func TestLadderOfYOLOX(t *testing.T) {
+	for name, c := range map[string]struct {
+		minutes            float64
+		small              bool
+		most, resize, crop int
+	}{
+		"a short job":  {minutes: 5, resize: 256, crop: 256},
+		"a longer one": {minutes: 30, resize: 352, crop: 256},
+		"--small":      {minutes: 30, small: true, resize: 192, crop: 192},
+		"--max-ms":     {minutes: 5, most: 128, resize: 128, crop: 128},
+	} {
+		s, _ := climbed(t, c.minutes, func(w *recipe.Requirements) {
+			*w = recipe.Requirements{
+				Name: w.Name, Train: w.Train, Task: "boxes", Minutes: c.minutes, Small: c.small, MaxSize: c.most,
+				Pictures: recipe.Pictures{Train: 500, Targets: 500, Classes: []int{0}, Side: 384, Channels: 3, Frame: recipe.Frame{Small: 0.1, Large: 0.3}},
+				Start:    &recipe.Model{Location: "start", Architecture: "yolox_nano", Width: 1, Channels: 3, Decoder: 32, Deep: true},
+			}
+		})
+		if s.Student.Resize != c.resize || s.Student.Size != c.crop {
+			t.Errorf("%s: %+v", name, s.Student)
+		}
+	}
+}

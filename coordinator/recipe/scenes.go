@@ -117,7 +117,7 @@ func (r *Recipe) writeDecoder() {
 	w, f := r.request, &r.file
 	resize, decoder := w.scale()
 	f.set("student.size", r.rung.size, "side of the square crops that it is trained on, in pixels")
-	f.set("student.resize", resize, "images are resized to this shorter side; raise it if small objects are missed")
+	f.set("student.resize", cmp.Or(r.rung.resize, resize), "images are resized to this shorter side; raise it if small objects are missed")
 	f.set("student.aspect", w.aspect(), "their usual width / height, which exports take")
 	f.set("student.decoder", cmp.Or(w.stride, decoder), "stride of its output map")
 	if channels := w.pyramid; channels > 0 {
@@ -134,7 +134,9 @@ func (r *Recipe) writeSceneViews(view string) {
 	if w.Pictures.Frame.Topless && !w.Pictures.Sided {
 		f.set("views.turn", true, "rotate by right angles, since the images seem to have no top")
 	}
-	f.set("views.paste", 0.5, "probability that a piece of a labelled image is pasted in")
+	if guesses := !w.Detects && w.Pictures.labelled() < w.Pictures.Train; guesses || w.stride == 0 {
+		f.set("views.paste", 0.5, "probability that a piece of a labelled image is pasted in")
+	}
 	if w.aligns {
 		f.set("views.mosaic", r.mosaics(), "probability that a view is four pieces, each around an object")
 	}
@@ -145,8 +147,9 @@ func (r *Recipe) writeSceneViews(view string) {
 }
 
 // mosaics returns their share of the views. Objects that fill much of an image must be reduced to fit in a piece, so they need more views of their own.
+// YOLOX gained nothing from more.
 func (r *Recipe) mosaics() float64 {
-	if small := r.request.Pictures.Frame.Small; small == 0 || small > 1.0/8 {
+	if small := r.request.Pictures.Frame.Small; small == 0 || small > 1.0/8 || r.request.stride > 0 {
 		return 0.5
 	}
 	return 0.75

@@ -7,8 +7,27 @@ import (
 
 // fromYOLOX makes a job for boxes go on from a detector's trained heads. Its batch norms train, except in the frozen stages, which reach the stride 8.
 func (w *brief) fromYOLOX() {
-	w.stride, w.rate, w.writeOptimizer = anchor.PyramidStride, 0.0015, (*Recipe).writeYOLOXOptimizer
-	w.laneSizes, w.ladder[0].freeze = []int{4}, 3
+	w.stride, w.rate, w.writeOptimizer = anchor.PyramidStride, 0.001, (*Recipe).writeYOLOXOptimizer
+	w.laneSizes, w.ladder = []int{4}, w.yoloxLadder(w.ladder[0])
+}
+
+// yoloxLadder varies the pixels of the rung that suits the sizes of the objects. docs/boxes.md has the trials behind it.
+func (w brief) yoloxLadder(usual rung) []rung {
+	const (
+		sharp      = 384   // pixels of the shorter side, up to which more were tried
+		sharpViews = 10000 // in a job that can afford them
+	)
+	usual.freeze = 3
+	if usual.resize, _ = w.scale(); w.Small {
+		return []rung{usual.resized(usual.resize * 3 / 4)}
+	}
+	larger := usual.resized(min(usual.resize*4/3, w.Pictures.Side, sharp))
+	if larger.resize <= usual.resize {
+		return []rung{usual}
+	}
+	larger.size = min(larger.size, max(usual.size, rounded(int(room*w.Pictures.Frame.Large*float64(larger.resize)))))
+	larger.epochs = sharpViews / float64(max(1, w.Pictures.Train))
+	return []rung{larger, usual}
 }
 
 func (r *Recipe) writeYOLOXOptimizer() {

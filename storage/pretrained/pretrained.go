@@ -74,6 +74,17 @@ func Find(ctx context.Context, name string, progress Progress) (string, error) {
 	if !ok {
 		return "", fmt.Errorf("%w: %q; the known names are %s", ErrUnknown, name, strings.Join(Names(), ", "))
 	}
+	path, err := storeOf(file).Find(ctx, file, progress)
+	if err != nil {
+		return "", fmt.Errorf("weights of %s: %w", name, err)
+	}
+	return path, nil
+}
+
+// Cached reports whether Find needs no download for a name.
+func Cached(name string) bool { return storeOf(files[name]).cached(files[name]) != "" }
+
+func storeOf(file string) *Store {
 	cache, err := os.UserCacheDir()
 	if err != nil {
 		cache = os.TempDir() // a service without a home
@@ -82,12 +93,7 @@ func Find(ctx context.Context, name string, progress Progress) (string, error) {
 	if yoloxSums[file] != "" {
 		address = yoloxAddress
 	}
-	s := Store{Folder: filepath.Join(cache, "pupil", "weights"), Others: []string{torchFolder()}, Address: cmp.Or(os.Getenv(Mirror), address)}
-	path, err := s.Find(ctx, file, progress)
-	if err != nil {
-		return "", fmt.Errorf("weights of %s: %w", name, err)
-	}
-	return path, nil
+	return &Store{Folder: filepath.Join(cache, "pupil", "weights"), Others: []string{torchFolder()}, Address: cmp.Or(os.Getenv(Mirror), address)}
 }
 
 // torchFolder is where PyTorch keeps what it has fetched, by the rules of torch.hub.

@@ -37,13 +37,21 @@ const (
 	poll     = time.Second / 10 // while another process fetches
 )
 
-// Find returns the path of a file.
-func (s *Store) Find(ctx context.Context, file string, progress Progress) (string, error) {
+// cached returns the path of a file, or "" if no folder has it.
+func (s *Store) cached(file string) string {
 	for _, folder := range append([]string{s.Folder}, s.Others...) {
 		path := filepath.Join(folder, file)
 		if info, err := os.Stat(path); folder != "" && err == nil && info.Mode().IsRegular() {
-			return path, nil
+			return path
 		}
+	}
+	return ""
+}
+
+// Find returns the path of a file.
+func (s *Store) Find(ctx context.Context, file string, progress Progress) (string, error) {
+	if path := s.cached(file); path != "" {
+		return path, nil
 	}
 	if err := disk.MkdirAll(s.Folder, 0o755); err != nil {
 		return "", err

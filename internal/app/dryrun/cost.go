@@ -21,11 +21,20 @@ func (s Student) Megabytes() (float64, error) {
 
 // Milliseconds times the student as the end of a run does: on one image, with one thread.
 func (s Student) Milliseconds() (float64, error) {
-	n, err := nn.New(nn.Config(s))
+	return milliseconds(nn.ModelConfig{Config: nn.Config(s)})
+}
+
+// SceneMilliseconds is Milliseconds for masks or boxes. The student's Size is the shorter side of the image, and aspect is its width over its height.
+func (s Student) SceneMilliseconds(task string, classes []string, aspect float64) (float64, error) {
+	return milliseconds(nn.ModelConfig{Config: nn.Config(s), Task: task, Classes: classes, Aspect: aspect})
+}
+
+func milliseconds(c nn.ModelConfig) (float64, error) {
+	n, err := nn.New(c.Config)
 	if err != nil {
 		return 0, err
 	}
-	m, err := student.NewModel(n, n.NewState(), nn.ModelConfig{Config: nn.Config(s)})
+	m, err := student.NewModel(n, n.NewState(), c)
 	if err != nil {
 		return 0, err
 	}

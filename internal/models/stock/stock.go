@@ -1,4 +1,4 @@
-// Package stock names the models that Pupil downloads from the Hugging Face hub unless the user chooses others. docs/few-labels.md lists them.
+// Package stock names the models that Pupil downloads unless the user chooses others. docs/few-labels.md lists them.
 package stock
 
 import (
@@ -14,7 +14,7 @@ import (
 	"pupil/storage/weights"
 )
 
-// Model is a repository on the hub.
+// Model is a repository on the Hugging Face hub.
 type Model struct {
 	Name      string
 	Megabytes int

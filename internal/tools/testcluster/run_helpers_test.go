@@ -206,8 +206,8 @@ func terminate(t *testing.T, p *testcluster.Process) {
 	}
 }
 
-// withHub is the environment before TestMain has cut it off from the Hugging Face hub.
-var withHub = os.Environ()
+// withHub is the environment before TestMain has cut it off from the Hugging Face hub. Weights by name come only from the cache, or from the user's own mirror.
+var withHub = append([]string{"PUPIL_WEIGHTS_MIRROR=http://127.0.0.1:1"}, os.Environ()...)
 
 // download puts models into the cache ahead of a command that would give up on a slow hub.
 func download(t testing.TB, models ...stock.Model) {

@@ -69,6 +69,9 @@ func TestBoxesFromYOLOX(t *testing.T) {
 		t.Errorf("the score has gone from %v to %v", untrained.Score.Value, one.Score.Value)
 	}
 	sameWithTwoWorkers(t, one, run)
+	writeShapes(t, filepath.Join(folder, "more"), "boxes", 24, 0)
+	runIn(t, folder, programs.Coordinator, "update one more/few next --teacher none --set steps=2")
+	expect(t, string(testfile.Read(t, filepath.Join(folder, "next", "job", "job.yaml"))), `(?s)yolox_nano.*resize: 64.*continues: true`)
 }
 
 // TestBoxesFromONNX: a detector in ONNX chooses the classes, and teaches them alike on any workers. Its student can be updated, and can teach in turn.

@@ -81,7 +81,7 @@ func (h *Hub) Environment() []string {
 	return []string{
 		"HF_ENDPOINT=" + h.URL, "HF_HOME=" + home, "HF_HUB_CACHE=" + h.Cache, "XDG_CACHE_HOME=" + home, "PUPIL_CACHE_DIR=",
 		"HF_TOKEN=", "HUGGING_FACE_HUB_TOKEN=", "HF_TOKEN_PATH=", "HF_HUB_OFFLINE=", "TRANSFORMERS_OFFLINE=",
-		"HF_HUB_ETAG_TIMEOUT=", "HF_HUB_DOWNLOAD_TIMEOUT=",
+		"HF_HUB_ETAG_TIMEOUT=", "HF_HUB_DOWNLOAD_TIMEOUT=", "PUPIL_WEIGHTS_MIRROR=" + h.URL,
 	}
 }
 

@@ -1,0 +1,80 @@
+package newjob
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"time"
+
+	"pupil/coordinator/recipe"
+	"pupil/internal/app/dryrun"
+	"pupil/internal/base/usage"
+	"pupil/internal/models/stock"
+	"pupil/internal/net/anchor"
+	"pupil/internal/net/arch"
+)
+
+// This file holds the choice of a student for boxes.
+
+func (s student) yolox() bool { return s.start != nil && arch.IsDetector(s.start.Architecture) }
+
+// suitsDetector reports whether a job can start from stock.Detector, which cannot learn a teacher's patch features, and runs neither in integers nor on old workers.
+func (p planner) suitsDetector(d draft) bool {
+	patches := d.split.unlabelled == 0 && p.learnsPatches(d) && !p.Detections && !p.Detector
+	return d.traits().Detected && !patches && !p.Integer && !p.budgeted() && !p.OlderCluster
+}
+
+// fetchDetector opens stock.Detector. If that cannot be downloaded, it says what the job loses, and returns nil.
+func (l *library) fetchDetector(ctx context.Context) (*recipe.Model, error) {
+	const role, patience = "the student's weights", 5 * time.Second
+	s, resume := stock.Detector, l.budget.pause()
+	err := stock.FetchDetector(ctx, patience, func() { l.announce(role, s.Name, s) })
+	if resume(); err == nil {
+		return l.open(ctx, role, s.Name, startFolder)
+	}
+	if ctx.Err() == nil {
+		l.fallBack("the student will be larger and its boxes looser, since %s cannot be downloaded: %v. To start from it, get %[1]s.onnx from "+
+			"https://github.com/Megvii-BaseDetection/YOLOX/releases, and pass it to --start-from", s.Name, err)
+	}
+	return nil, ctx.Err()
+}
+
+// limitDetector holds a student for boxes to --max-ms and --max-mb. Its time depends on the proportions of the images.
+func (p planner) limitDetector(d draft) (student, error) {
+	s := d.student
+	if !p.limited() || !d.traits().Detected {
+		return s, nil
+	}
+	if !s.yolox() {
+		return s, usage.Errorf("--max-ms and --max-mb apply to %s only if the student starts from YOLOX, and this one does not; use --small instead", d.survey.task)
+	}
+	classes := d.split.classes
+	l := limits{p.MaxMilliseconds, p.MaxMegabytes, func(n dryrun.Student) (float64, error) {
+		return n.SceneMilliseconds(d.survey.task, classes, d.views.Frame.Aspect)
+	}}
+	c, err := l.descend(candidate{network: dryrun.Student{
+		Architecture: s.start.Architecture, Width: s.start.Width, Channels: s.start.Channels, Size: min(max(d.views.Side, mostInput), arch.MaxSize) / inputStep * inputStep,
+		Decoder: anchor.PyramidStride, Outputs: anchor.Pyramid.Channels(len(classes)),
+	}})
+	if err == nil {
+		s.maxSize = p.adopt(c)
+	}
+	return s, err
+}
+
+// descend reduces a candidate's input until it is within the limits, or refuses these.
+func (l limits) descend(c candidate) (_ candidate, err error) {
+	for {
+		if c, err = l.cost(c); err != nil {
+			return c, fmt.Errorf("measure %s: %w", c.network.Architecture, err)
+		}
+		size := c.network.Size
+		if l.allow(c) {
+			return c, nil
+		} else if size <= leastInput || !exceeds(c.milliseconds, l.milliseconds) {
+			return c, usage.Mark(l.refusal(c))
+		}
+		steps := math.Ceil(float64(size) * math.Sqrt(l.milliseconds/c.milliseconds) / inputStep)
+		c.network.Size = max(leastInput, min(int(steps)*inputStep, size-inputStep))
+	}
+}
