@@ -6,10 +6,8 @@ import (
 	"image"
 
 	"pupil/augment"
-	"pupil/internal/base/random/elementary"
 	"pupil/internal/base/subset"
 	"pupil/internal/data/classname"
-	"pupil/internal/net/anchor"
 	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
 	"pupil/internal/net/yolox"
@@ -48,26 +46,20 @@ func (j *Job) unfold(ctx context.Context, s *nn.State) error {
 	return yolox.Unfold(g, (*graph.State)(s), crops)
 }
 
-// inheritClasses gives each class of one of arch.Detectors the weights of its namesake in student.init. The other classes start from zero, with
-// odds of about one to the number of classes. From lower odds, a short job ends before its scores have reached the default threshold.
+// inheritClasses gives each class of one of arch.Detectors the weights of its namesake in student.init. The other classes start from zero.
 func (j *Job) inheritClasses(ctx context.Context, s *nn.State) error {
 	old, err := j.Previous(ctx)
 	if err != nil {
 		return err
 	}
 	had, has := old.Config.Classes, j.StudentConfig.Classes
-	bias := -elementary.Log(float64(len(has))) - anchor.Prior
 	for level, head := range arch.Heads(j.Student.Graph()) {
 		for i, p := range head.Classes.Tensors() {
 			from, to := arch.Heads(old.Network.Graph())[level].Classes.Tensors()[i].Of(old.State.Params), p.Of(s.Params) // [inputs, classes]
-			fresh := p.Init.Value
-			if p == head.Classes.Bias {
-				fresh = max(fresh, bias)
-			}
 			for k, name := range has {
 				origin := classname.Index(had, name)
 				for input := range len(to) / len(has) {
-					if to[input*len(has)+k] = float32(fresh); origin >= 0 {
+					if to[input*len(has)+k] = float32(p.Init.Value); origin >= 0 {
 						to[input*len(has)+k] = from[input*len(had)+origin]
 					}
 				}
