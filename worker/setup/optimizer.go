@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"pupil/internal/base/random/elementary"
+	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
 	"pupil/worker/nn"
 	"pupil/worker/optim"
@@ -26,6 +27,9 @@ func (j *Job) optimizer(initial []float32) (optim.Optimizer, error) {
 		}
 	}
 	factors := layerFactors(g, len(stages), o.LayerDecay)
+	if arch.IsDetector(j.StudentConfig.Architecture) {
+		factors = withFasterHeads(g, factors)
+	}
 	var groups []optim.Group
 	size, heads := 0, headsStart(g)
 	for _, p := range j.Student.Params() {
