@@ -14,6 +14,7 @@ type rung struct {
 	trainSize    int     // and of its views in training; 0: the same
 	resize       int     // the shorter side of the images from which a detector's crops are cut; 0: as the objects call for
 	freeze       int     // stages
+	varied       bool    // a detector's views have more mosaics, pasted pieces and a wider zoom
 	epochs       float64 // that it should have at least: with fewer, the next rung is better
 }
 

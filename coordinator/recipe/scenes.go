@@ -130,11 +130,15 @@ func (r *Recipe) writeDecoder() {
 
 func (r *Recipe) writeSceneViews(view string) {
 	w, f := r.request, &r.file
-	f.set("views.zoom", 1.5, "the most that an image is enlarged or reduced")
+	zoom := 1.5
+	if r.rung.varied {
+		zoom = 1.8
+	}
+	f.set("views.zoom", zoom, "the most that an image is enlarged or reduced")
 	if w.Pictures.Frame.Topless && !w.Pictures.Sided {
 		f.set("views.turn", true, "rotate by right angles, since the images seem to have no top")
 	}
-	if guesses := !w.Detects && w.Pictures.labelled() < w.Pictures.Train; guesses || w.stride == 0 {
+	if guesses := !w.Detects && w.Pictures.labelled() < w.Pictures.Train; guesses || w.stride == 0 || r.rung.varied {
 		f.set("views.paste", 0.5, "probability that a piece of a labelled image is pasted in")
 	}
 	if w.aligns {
@@ -147,9 +151,9 @@ func (r *Recipe) writeSceneViews(view string) {
 }
 
 // mosaics returns their share of the views. Objects that fill much of an image must be reduced to fit in a piece, so they need more views of their own.
-// YOLOX gained nothing from more.
+// In short jobs, YOLOX gained nothing from more.
 func (r *Recipe) mosaics() float64 {
-	if small := r.request.Pictures.Frame.Small; small == 0 || small > 1.0/8 || r.request.stride > 0 {
+	if small := r.request.Pictures.Frame.Small; small == 0 || small > 1.0/8 || r.request.stride > 0 && !r.rung.varied {
 		return 0.5
 	}
 	return 0.75

@@ -1,6 +1,8 @@
 package recipe
 
 import (
+	"slices"
+
 	"pupil/coordinator/job"
 	"pupil/internal/net/anchor"
 )
@@ -9,6 +11,9 @@ import (
 func (w *brief) fromYOLOX() {
 	w.stride, w.rate, w.writeOptimizer = anchor.PyramidStride, 0.001, (*Recipe).writeYOLOXOptimizer
 	w.laneSizes, w.ladder = []int{4}, w.yoloxLadder(w.ladder[0])
+	if coreMinutes := w.Minutes * float64(w.Workers*w.Threads); coreMinutes >= 60 && w.Previous == nil { // else it is not worth a probe
+		w.ladder = slices.Insert(w.ladder, 0, w.thorough(w.ladder[0]))
+	}
 }
 
 // yoloxLadder varies the pixels of the rung that suits the sizes of the objects. docs/boxes.md has the trials behind it.
@@ -28,6 +33,14 @@ func (w brief) yoloxLadder(usual rung) []rung {
 	larger.size = min(larger.size, max(usual.size, rounded(int(room*w.Pictures.Frame.Large*float64(larger.resize)))))
 	larger.epochs = sharpViews / float64(max(1, w.Pictures.Train))
 	return []rung{larger, usual}
+}
+
+// thorough returns the rung for a long job, which would learn its images by heart on the one below. The student's input stays the same.
+func (w brief) thorough(n rung) rung {
+	const views = 40000
+	n.freeze, n.varied, n.size = 1, true, max(n.size, min(n.resize, largestCrop))
+	n.epochs = max(40, views/float64(max(1, w.Pictures.Train)))
+	return n
 }
 
 func (r *Recipe) writeYOLOXOptimizer() {
