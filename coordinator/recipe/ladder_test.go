@@ -79,6 +79,7 @@ func TestLadderOfYOLOX(t *testing.T) {
 	}{
 		"a short job":  {minutes: 5, resize: 256, crop: 256},
 		"a longer one": {minutes: 30, resize: 352, crop: 256},
+		"a long one":   {minutes: 240, resize: 352, crop: 352},
 		"--small":      {minutes: 30, small: true, resize: 192, crop: 192},
 		"--max-ms":     {minutes: 5, most: 128, resize: 128, crop: 128},
 	} {

@@ -11,7 +11,7 @@ import (
 func (w *brief) fromYOLOX() {
 	w.stride, w.rate, w.writeOptimizer = anchor.PyramidStride, 0.001, (*Recipe).writeYOLOXOptimizer
 	w.laneSizes, w.ladder = []int{4}, w.yoloxLadder(w.ladder[0])
-	if coreMinutes := w.Minutes * float64(w.Workers*w.Threads); coreMinutes >= 30 && w.Previous == nil { // else it is not worth a probe
+	if coreMinutes := w.Minutes * float64(w.Workers*w.Threads); coreMinutes >= 60 && w.Previous == nil { // else it is not worth a probe
 		w.ladder = slices.Insert(w.ladder, 0, w.thorough(w.ladder[0]))
 	}
 }
@@ -38,11 +38,11 @@ func (w brief) yoloxLadder(usual rung) []rung {
 // thorough returns the rung for a long job, which would learn its images by heart on the one below. The student's input stays the same.
 func (w brief) thorough(n rung) rung {
 	const (
-		views = 10000
+		views = 40000
 		crop  = 448 // pixels: about as far as the network looks, which a smaller crop would not prepare it for
 	)
 	n.freeze, n.varied, n.size = 1, true, max(n.size, min(n.resize, crop))
-	n.epochs = max(12, views/float64(max(1, w.Pictures.Train)))
+	n.epochs = max(40, views/float64(max(1, w.Pictures.Train)))
 	return n
 }
 
