@@ -123,6 +123,19 @@ func expectation(r *newjob.Result, c newjob.Config) string {
 	return fmt.Sprintf("%s; the steps run at %.1f times the speed, on a network of %s%s%s\n", sooner, r.Speedup, recipe.Rate(r.Network), source, means)
 }
 
+// forecasts says how long the same work would take on more machines. It is "" for a job that is too short to ask.
+func forecasts(all []recipe.Forecast) string {
+	const short = 5 // minutes
+	if len(all) == 0 || all[0].Minutes < short {
+		return ""
+	}
+	text := fmt.Sprintf("with its planning, this job takes about %.0f minutes on one machine", all[0].Minutes)
+	for _, f := range all[1:] {
+		text += fmt.Sprintf(", %.0f on %d", max(1, f.Minutes), f.Machines)
+	}
+	return fmt.Sprintf("%s; more than %d gain little\n", text, recipe.Pays(all))
+}
+
 // advice says which machines the estimate of a job is for, and the command that runs it there.
 func (f *machineFlags) advice(r *newjob.Result, c newjob.Config) (where, command string) {
 	where = "on this machine"

@@ -177,7 +177,7 @@ func printMade(w io.Writer, r *newjob.Result, c newjob.Config, where string) {
 	printLeftOut(w, r)
 	printFindings(w, r, c)
 	printPlan(w, r, where)
-	fmt.Fprint(w, expectation(r, c))
+	fmt.Fprint(w, expectation(r, c), forecasts(r.Forecasts))
 }
 
 func printLeftOut(w io.Writer, r *newjob.Result) {

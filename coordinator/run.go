@@ -25,11 +25,14 @@ import (
 	"pupil/internal/base/system"
 	"pupil/internal/base/version"
 	"pupil/internal/cli/config"
+	"pupil/internal/ops/phases"
 	"pupil/internal/tracing"
 	"pupil/storage/diskcache"
 )
 
 type runFlags struct {
+	planning *phases.Timeline // of a job that this command has made
+
 	workers, threads int
 	least, respawn   int
 	storage, worker  string
@@ -148,7 +151,7 @@ func runJob(cmd *cobra.Command, file string, f runFlags) error {
 		Overrides: f.set, Storage: f.storage, Resume: f.resume, Workers: f.workers,
 		MinWorkers: f.least, Respawn: f.respawn, Threads: f.threads, DataPlane: wire.DataPlane(f.dataPlane), Page: f.page,
 		WorkerBinary: f.worker, TeacherCache: f.cache, TeacherCacheSize: f.cacheSize, TraceURL: f.traces.URL, TraceEvery: f.traces.Every,
-		Deadline: f.deadline(), Version: version.String(), Display: display, Logger: logger,
+		Deadline: f.deadline(), Planning: f.planning, Version: version.String(), Display: display, Logger: logger,
 	}, stop)
 	if errors.Is(err, local.ErrUsage) {
 		return config.Usage(err)

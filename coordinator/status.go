@@ -17,6 +17,7 @@ import (
 	"pupil/coordinator/wire"
 	"pupil/internal/base/plain"
 	"pupil/internal/cli/config"
+	"pupil/internal/ops/phases"
 )
 
 func listCommand() *cobra.Command {
@@ -56,7 +57,7 @@ func statusCommand() *cobra.Command {
 		Long: "Status shows a cluster's jobs and workers. Given a RUN, it shows the run's phase, step, speed and estimated time\n" +
 			"left, and each worker's lanes and the timing of its last step. If one worker is slowing down the others, status\n" +
 			"names it and gives the cause. If the network is the limit, status says what to do. For a run without workers, it says\n" +
-			"whose run has them, and for about how long.",
+			"whose run has them, and for about how long. A last table says where the run's time went.",
 		Example: "  coordinator status\n  coordinator status faces-1 --json",
 		Args:    atMostOne("the name of a run"),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -69,6 +70,7 @@ func statusCommand() *cobra.Command {
 					case f.json:
 						return printJSON(cmd.OutOrStdout(), d)
 					}
+					defer printTimeline(cmd.OutOrStdout(), d.Timeline)
 					return printRun(cmd.OutOrStdout(), &d.Run)
 				}
 				s, err := c.Status(cmd.Context())
@@ -227,6 +229,24 @@ func printRun(w io.Writer, r *api.Run) error {
 		printWorkers(w, r.Workers, time.Time{})
 	}
 	return nil
+}
+
+// printTimeline lists how long each of a run's phases took, and how busy the workers were in it.
+func printTimeline(w io.Writer, timeline *phases.Timeline) {
+	all := timeline.Total()
+	if all.Seconds == 0 {
+		return
+	}
+	fmt.Fprintln(w)
+	t := newTable(w, "time spent", "seconds", "share", "workers busy")
+	for _, p := range append(timeline.Totals(), all) {
+		busy := ""
+		if p.Threads > 0 {
+			busy = fmt.Sprintf("%.0f%%", 100*p.Busy())
+		}
+		t.AppendRow(table.Row{plain.Line(p.Name), fmt.Sprintf("%.1f", p.Seconds), fmt.Sprintf("%.0f%%", 100*p.Seconds/all.Seconds), busy})
+	}
+	t.Render()
 }
 
 func networkLimit(n *api.SlowNetwork) string {

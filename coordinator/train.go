@@ -15,6 +15,7 @@ import (
 	"pupil/coordinator/wire"
 	"pupil/internal/base/system"
 	"pupil/internal/cli/config"
+	"pupil/internal/ops/phases"
 	"pupil/internal/tracing"
 	"pupil/storage/location"
 )
@@ -135,7 +136,9 @@ func train(cmd *cobra.Command, c newjob.Config, run runFlags) error {
 	defer p.Close()
 	messages := cmd.ErrOrStderr()
 	if p.Made == nil {
-		made, err := run.console.makeJob(cmd, p.Config(), func(*newjob.Result) string { return "on this machine" })
+		plan := p.Config()
+		plan.Stopwatch = new(phases.Stopwatch)
+		made, err := run.console.makeJob(cmd, plan, func(*newjob.Result) string { return "on this machine" })
 		if err != nil {
 			return err
 		}
@@ -144,6 +147,7 @@ func train(cmd *cobra.Command, c newjob.Config, run runFlags) error {
 		}
 		run.console.save()
 		debug.FreeOSMemory() // the workers need it
+		run.planning = plan.Stopwatch.Read()
 	} else if err := p.Check(cmd.Context()); err != nil {
 		return config.Usage(err)
 	}

@@ -8,6 +8,7 @@ import (
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
+	"pupil/internal/ops/phases"
 )
 
 // Status is where a cluster stands.
@@ -130,6 +131,8 @@ type Detail struct {
 	Run
 	Spec  *job.Spec `json:"spec"`
 	Spans []Span    `json:"spans"` // the ledger; joined when there are many
+
+	Timeline *phases.Timeline `json:"timeline,omitempty"` // where its time has gone so far
 }
 
 // Span says that a generation has committed the steps From+1 to To.
@@ -162,6 +165,8 @@ type Submission struct {
 	Models   wire.Models `json:"models,omitzero"`    // uploaded copies of the job's hub models
 
 	Lease string `json:"lease,omitempty"` // makes it a short run, which is deleted when the Lease of this name ends
+
+	Planning *phases.Timeline `json:"planning,omitempty"` // the client's phases, with which the run's timeline begins
 }
 
 // Reason says why something is asked for.

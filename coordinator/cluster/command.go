@@ -56,6 +56,7 @@ func (s *State) Apply(at time.Time, c Command) error {
 	if r := s.Active(); r != nil && r.Run != before {
 		s.ActiveSince = at
 	}
+	s.advanceTimelines(at)
 	if n := len(s.Events) - MaxEvents; n > 0 {
 		s.Events = append([]Event(nil), s.Events[n:]...)
 	}

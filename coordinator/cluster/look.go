@@ -10,6 +10,7 @@ import (
 	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
 	"pupil/internal/base/plural"
+	"pupil/internal/ops/phases"
 )
 
 // Look is how far a run's teacher is with the images that it must see before the first step. Workers store the features of one shard after the other,
@@ -189,7 +190,11 @@ func (c ShardAssigned) apply(s *State, at time.Time) error {
 }
 
 // Looked is a worker's answer to ShardAssigned. One that has failed is left out of the run, and its shard goes to another.
-type Looked struct{ wire.Looked }
+type Looked struct {
+	wire.Looked
+
+	Usage *phases.Usage `json:"usage,omitempty"` // for the run's timeline; may be nil
+}
 
 func (Looked) kind() string { return "looked" }
 
@@ -203,6 +208,7 @@ func (c Looked) apply(s *State, at time.Time) error {
 	}
 	r, shard := s.Run(w.Task.Run), w.Task.Shard
 	l := &r.Look
+	r.Timeline = r.Timeline.Charge(c.Usage)
 	w.Task, l.Failure = (Task{}), ""
 	if c.Error != "" {
 		l.Failure = fmt.Sprintf("worker %s: %s", w.ID, c.Error)

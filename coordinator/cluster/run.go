@@ -8,6 +8,7 @@ import (
 
 	"pupil/coordinator/wire"
 	"pupil/internal/base/plural"
+	"pupil/internal/ops/phases"
 )
 
 // Planned gives a run's lanes to workers: a new generation, at the run's beginning or in place of another one. Decide
@@ -88,6 +89,8 @@ type Began struct {
 	From       string `json:"from"` // where the worker has the state from; "": it had it
 
 	Need wire.Need `json:"need,omitzero"`
+
+	Usage *phases.Usage `json:"usage,omitempty"` // for the run's timeline; may be nil
 }
 
 func (Began) kind() string { return "began" }
@@ -104,6 +107,7 @@ func (c Began) apply(s *State, at time.Time) error {
 	case r.Plan.Rank(c.Worker) < 0:
 		return refuse(ErrStale, "worker %s is no member of generation %d", c.Worker, c.Generation)
 	}
+	r.Timeline = r.Timeline.Charge(c.Usage)
 	r.Need = cmp.Or(c.Need, r.Need)
 	if r.Plan.Rank(c.Worker) == 0 && r.begin(c.Generation, c.Step) {
 		s.event(at, r.Run, "", "generation %d goes on after step %d", c.Generation, c.Step)
@@ -141,6 +145,8 @@ type Committed struct {
 	Step       int    `json:"step"`
 
 	Left time.Duration `json:"left_ns,omitempty"` // until the last step; 0: unknown
+
+	Usage *phases.Usage `json:"usage,omitempty"` // for the run's timeline; may be nil
 }
 
 func (Committed) kind() string { return "committed" }
@@ -154,6 +160,7 @@ func (c Committed) apply(s *State, _ time.Time) error {
 		return refuse(ErrStale, "run %s is %s", c.Run, r.Phase)
 	}
 	r.commit(c.Step)
+	r.Timeline = r.Timeline.Charge(c.Usage)
 	r.Left = cmp.Or(c.Left, r.Left)
 	return nil
 }
@@ -212,6 +219,8 @@ type Ended struct {
 	Weights    string `json:"weights"` // SHA-256 of the weights after Step
 
 	Need wire.Need `json:"need,omitzero"`
+
+	Usage *phases.Usage `json:"usage,omitempty"` // for the run's timeline; may be nil
 }
 
 func (Ended) kind() string { return "ended" }
@@ -229,6 +238,7 @@ func (c Ended) apply(s *State, at time.Time) error {
 	case r.ending(c.Worker) != nil:
 		return nil
 	}
+	r.Timeline, c.Usage = r.Timeline.Charge(c.Usage), nil
 	r.Endings, r.Need = append(r.Endings, c), cmp.Or(c.Need, r.Need)
 	if w := s.Worker(c.Worker); w != nil && w.Generation == c.Generation {
 		w.Done = true

@@ -6,6 +6,7 @@ import (
 
 	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
+	"pupil/internal/ops/phases"
 )
 
 // State is what the coordinators agree on. The zero value is not ready, see New. A State is not for concurrent use.
@@ -72,6 +73,8 @@ type Submission struct {
 
 	// Lease names the client whose job this short run helps to plan. Such a run has no events, and does not count among the runs that are kept.
 	Lease string `json:"lease,omitempty"`
+
+	Planning *phases.Timeline `json:"planning,omitempty"` // the client's phases, with which a new run's Timeline begins; not kept
 }
 
 // Run is a submitted job.
@@ -112,6 +115,8 @@ type Run struct {
 
 	Blocked          time.Time `json:"blocked,omitzero"`            // since when the newest generation only waits for its storage
 	UnsavedHandovers int       `json:"unsaved_handovers,omitempty"` // how often the run has lost its workers in that state, since its last checkpoint
+
+	Timeline *phases.Timeline `json:"timeline,omitempty"` // where the run's time went
 
 	Found   *Found    `json:"found,omitempty"`  // of a run that was found in the storage, until it is resumed
 	Created time.Time `json:"created,omitzero"` // when such a run was first submitted

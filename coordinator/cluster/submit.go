@@ -26,7 +26,9 @@ func (c Submit) apply(s *State, at time.Time) error {
 		return refuse(ErrRefused, "run %s already exists and is %s; resume it, or give the new run another name",
 			c.Run, r.Phase)
 	}
-	s.Runs = append(s.Runs, Run{Submission: c.Submission, Phase: Waiting, Submitted: at, Since: at})
+	r := Run{Submission: c.Submission, Phase: Waiting, Submitted: at, Since: at, Timeline: c.Planning}
+	r.Planning = nil
+	s.Runs = append(s.Runs, r)
 	if c.Found != nil {
 		s.Runs[len(s.Runs)-1].adopt(c.Found)
 		return nil
@@ -82,7 +84,7 @@ func (c Resume) apply(s *State, at time.Time) error {
 	}
 	next := *r
 	next.Submission = c.Submission
-	next.Submitter = cmp.Or(r.Submitter, c.Submitter)
+	next.Submitter, next.Planning = cmp.Or(r.Submitter, c.Submitter), nil
 	next.Losses, next.StopAsked, next.Weights, next.EndedStep = nil, false, "", 0
 	next.Begun, next.Kernel, next.Yielding, next.Handover, next.Fruitless = false, "", "", false, 0
 	next.Paces, next.Look, next.Packed = nil, Look{}, false

@@ -32,6 +32,7 @@ type lease struct {
 	mark   mark      // of measure
 	slow   slowSpell
 	reach  reach
+	meter  meter
 }
 
 func (l *lease) renew(now time.Time, timeout time.Duration) {
@@ -107,6 +108,7 @@ func (s *Service) heartbeat(msg *nats.Msg, m wire.Heartbeat) {
 	if now.Sub(l.beatAt) > s.config.steadiness() {
 		l.steady = now
 	}
+	l.count(m)
 	l.beat, l.beatAt = m, now
 	s.reply(msg, wire.Ack{Idle: s.why(m.Worker), Probe: s.probe(l, m, now)})
 	for _, id := range m.Gone {

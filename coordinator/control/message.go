@@ -42,12 +42,12 @@ func (s *Service) receive(msg *nats.Msg) {
 		}
 		s.answer(msg, s.apply(cluster.Prepared{Worker: m.Worker, Session: m.Session, Run: m.Run, Error: m.Error}))
 	case wire.Looked:
-		s.answer(msg, s.apply(cluster.Looked{Looked: m}))
+		s.answer(msg, s.apply(s.looked(m)))
 	case wire.Leave:
 		s.leave(msg, m)
 	case wire.Began:
 		s.answer(msg, s.apply(cluster.Began{
-			Worker: m.Worker, Run: m.Run, Generation: m.Generation, Step: m.Step, From: m.From, Need: m.Need,
+			Worker: m.Worker, Run: m.Run, Generation: m.Generation, Step: m.Step, From: m.From, Need: m.Need, Usage: s.usage(m.Run),
 		}))
 	case wire.Noticed:
 		s.answer(msg, s.apply(cluster.Noticed{Worker: m.Worker, Run: m.Run, Generation: m.Generation, Text: m.Text}))
@@ -62,7 +62,7 @@ func (s *Service) receive(msg *nats.Msg) {
 		s.flushProgress()
 		s.answer(msg, s.apply(cluster.Ended{
 			Worker: m.Worker, Run: m.Run, Generation: m.Generation, Outcome: cluster.Phase(m.Outcome), Step: m.Step,
-			Error: m.Error, Weights: m.WeightsSHA256, Need: m.Need,
+			Error: m.Error, Weights: m.WeightsSHA256, Need: m.Need, Usage: s.usage(m.Run),
 		}))
 	}
 }

@@ -162,7 +162,7 @@ func (s *Service) flush(p *progress) {
 		return
 	}
 	p.written, p.at = p.report.Step, time.Now()
-	c := cluster.Committed{Run: p.report.Run, Generation: p.report.Generation, Step: p.report.Step}
+	c := cluster.Committed{Run: p.report.Run, Generation: p.report.Generation, Step: p.report.Step, Usage: s.usage(p.report.Run)}
 	if course := s.courses[c.Run]; course != nil {
 		c.Left = time.Duration(float64(max(1, p.report.Total-c.Step)) * course.pace.mean() * float64(time.Second))
 	}

@@ -63,6 +63,7 @@ func (s *Site) Endpoints() map[string]Endpoint {
 		"GET /v1/stream":                 s.stream,
 		"GET /v1/runs/{run}/series":      s.series,
 		"GET /v1/runs/{run}/checkpoints": s.checkpoints,
+		"GET /v1/runs/{run}/timeline":    s.timeline,
 		"GET /v1/runs/{run}/audit":       s.audit,
 		"GET /v1/runs/{run}/views.png":   s.views,
 	}
@@ -107,6 +108,15 @@ func (s *Site) series(w http.ResponseWriter, r *http.Request, leader *control.Se
 		return starting()
 	}
 	return send(w, u)
+}
+
+// timeline sends where a run's time has gone so far, or null.
+func (s *Site) timeline(w http.ResponseWriter, r *http.Request, leader *control.Service) error {
+	d, err := s.run(r, leader)
+	if err != nil {
+		return err
+	}
+	return send(w, d.Timeline)
 }
 
 // Checkpoint is one in a run's storage.

@@ -313,6 +313,8 @@ func (d *decoder) checkViews(s *Spec) {
 func (d *decoder) checkStoredViews(s *Spec) {
 	const key = "views.stored"
 	switch t := s.Teacher; {
+	case !s.Views.Stored && s.Views.Interval > 0:
+		d.fault("views.interval", "requires views.stored; set that to true, or remove this key")
 	case !s.Views.Stored || t == nil || !d.ok("task", "teacher.once", "teacher.model", "views.repeat"):
 	case !tasks.Traits(s.Task).Croppable:
 		d.fault(key, "is true, but the task %s has no stored views; remove it", s.Task)

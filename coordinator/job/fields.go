@@ -386,6 +386,10 @@ func viewsFields() []Field {
 			Path: "views.stored", Type: TypeBoolean, Default: "false", Only: taught,
 			Meaning: "With teacher.once: the teacher sees [each image in `repeat` views](views.md#stored-views) before the first step, of which the first is plain.",
 		},
+		{
+			Path: "views.interval", Type: TypeInteger, Unit: "epochs", Default: "0", Bounds: closed(0, 1<<20), Only: taught,
+			Meaning: "With `stored`: training starts with two views of each image, and gets [another every so many epochs](views.md#later-views). 0: all views come first.",
+		},
 	}
 }
 

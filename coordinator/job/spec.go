@@ -165,12 +165,13 @@ type Student struct {
 type Views struct {
 	Teacher  View    `yaml:"teacher" json:"teacher"`
 	Student  View    `yaml:"student" json:"student"`
-	Strength float64 `yaml:"strength" json:"strength"`       // that Student was derived with; 0: it was not
-	Policy   string  `yaml:"policy" json:"policy"`           // PolicyIndependent, PolicyNested or PolicySame
-	Mix      float64 `yaml:"mix" json:"mix,omitempty"`       // mixup: the highest share of another image in each
-	Repeat   int     `yaml:"repeat" json:"repeat,omitempty"` // epochs after which the teacher's views repeat; 0: never
-	Stored   bool    `yaml:"stored" json:"stored,omitempty"` // the teacher sees those views before the first step, and its features of them are stored
-	Whole    bool    `yaml:"whole" json:"whole,omitempty"`   // images are squashed to squares, not cropped
+	Strength float64 `yaml:"strength" json:"strength"`           // that Student was derived with; 0: it was not
+	Policy   string  `yaml:"policy" json:"policy"`               // PolicyIndependent, PolicyNested or PolicySame
+	Mix      float64 `yaml:"mix" json:"mix,omitempty"`           // mixup: the highest share of another image in each
+	Repeat   int     `yaml:"repeat" json:"repeat,omitempty"`     // epochs after which the teacher's views repeat; 0: never
+	Stored   bool    `yaml:"stored" json:"stored,omitempty"`     // the teacher sees those views before the first step, and its features of them are stored
+	Interval int     `yaml:"interval" json:"interval,omitempty"` // epochs after which each image gets another stored view; 0: it has all from the start
+	Whole    bool    `yaml:"whole" json:"whole,omitempty"`       // images are squashed to squares, not cropped
 
 	// Of masks and boxes:
 	Zoom   float64 `yaml:"zoom" json:"zoom,omitempty"`     // the largest factor by which an image is enlarged or reduced; 0: 1

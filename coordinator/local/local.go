@@ -21,6 +21,7 @@ import (
 	"pupil/coordinator/raftlog"
 	"pupil/coordinator/stage"
 	"pupil/coordinator/wire"
+	"pupil/internal/ops/phases"
 	"pupil/storage"
 	"pupil/storage/checkpoint"
 )
@@ -49,7 +50,8 @@ type Config struct {
 	TraceURL   string // collector of the workers' traces; "": what their environment says
 	TraceEvery int    // one of so many steps is traced; 0: the worker's default
 
-	Deadline *deadline.Plan // to keep by changing the length of the job in JobFile; nil: the job stays as it is
+	Deadline *deadline.Plan   // to keep by changing the length of the job in JobFile; nil: the job stays as it is
+	Planning *phases.Timeline // of the command that has just made the job; may be nil
 
 	Version string // of this build
 	Display Display
@@ -141,9 +143,11 @@ func Run(ctx context.Context, c Config, stop <-chan struct{}) (*Summary, error) 
 		case <-evaluating.Done():
 		}
 	}()
+	timeline := summary.Timeline.Enter(phases.Evaluation, time.Now())
 	if err := e.evaluate(evaluating, summary); err != nil {
 		return summary, err
 	}
+	summary.Timeline = timeline.Until(time.Now())
 	return summary, place.put(ctx, wire.SummaryName, summary)
 }
 
@@ -298,6 +302,7 @@ func (e *execution) submission() cluster.Submission {
 	c := e.config
 	return cluster.Submission{
 		Run: e.place.name, Spec: c.Spec, Digest: c.Spec.Digest(), Storage: e.place.url, MinWorkers: min(c.MinWorkers, c.Workers), Workers: c.Workers, Restore: -1,
+		Planning: c.Planning,
 	}
 }
 
@@ -354,7 +359,7 @@ func (e *execution) conclude(s control.Status) (*Summary, error) {
 		out.TotalSteps = c.Spec.Steps
 	}
 	if r := s.State.Run(e.place.name); r != nil {
-		out.Kernel = r.Kernel
+		out.Kernel, out.Timeline = r.Kernel, r.Timeline
 	}
 	if s.Phase == cluster.Stopped {
 		out.Resume = e.hint()

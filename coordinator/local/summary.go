@@ -8,6 +8,7 @@ import (
 
 	"pupil/coordinator/control"
 	"pupil/coordinator/wire"
+	"pupil/internal/ops/phases"
 	"pupil/internal/task"
 	"pupil/internal/task/comparison"
 )
@@ -50,6 +51,8 @@ type Summary struct {
 	Agreement    *task.Score `json:"agreement,omitempty"`
 
 	Communication *Communication `json:"communication,omitempty"` // nil: there was one worker
+
+	Timeline *phases.Timeline `json:"timeline,omitempty"` // where the time went, from the command to the student
 
 	// Health are the newest values besides the loss: each term, entropies in nats, the effective rank when it was last
 	// measured, the gradient's norm.

@@ -20,6 +20,7 @@ type budget struct {
 	inclusive bool // the minutes cover planning too, and not only the run
 	now       func() time.Time
 	began     time.Time
+	extracted float64 // minutes of the planning in which this machine ran teachers
 }
 
 func newBudget(c Config, now func() time.Time) *budget {

@@ -38,6 +38,12 @@ func (d draft) with(t teaching) draft {
 	return d
 }
 
+// withLikelyTeacher anticipates that words for boxes will get a detector, which changes the hold-out. The images are then packed only once.
+func (d draft) withLikelyTeacher() draft {
+	d.teacher.detects = d.teacher.detects || d.traits().Detected && d.teacher.prompt != "" && d.survey.update == nil
+	return d
+}
+
 // requirements says what the job must do, by all that is known so far.
 func (d draft) requirements() recipe.Requirements {
 	s, t, m := d.split, d.teacher, d.machines

@@ -19,6 +19,7 @@ import (
 	"pupil/internal/base/system"
 	"pupil/internal/base/usage"
 	"pupil/internal/learn/facecrop"
+	"pupil/internal/ops/phases"
 	"pupil/internal/task"
 	"pupil/storage"
 	"pupil/storage/dataset"
@@ -79,6 +80,8 @@ type Config struct {
 
 	ForCluster bool    // with Inclusive, the run follows on the Workers instead
 	Packed     *Packed // the images, if these have packed them; nil: they are read here
+
+	Stopwatch *phases.Stopwatch `json:"-"` // times the stages of the planning; may be nil
 
 	OlderCluster bool `json:"-"` // some of its members lack YOLOX, and the job keys views.stored and student.train_size
 
@@ -147,6 +150,8 @@ type Result struct {
 	Leaked   int      `json:"leaked,omitempty"`    // held-out images with a near copy, or an image of their series, among those to train on
 
 	Sooner float64 `json:"sooner,omitempty"` // how many times as soon as one of them the machines are expected to have as good a student
+
+	Forecasts []recipe.Forecast `json:"forecasts,omitempty"` // from the command to the student, with the planning
 
 	Measured   bool `json:"measured,omitempty"`    // the plan goes by a run on the cluster
 	MaxWorkers int  `json:"max_workers,omitempty"` // that the run should take, if it would take more than can help

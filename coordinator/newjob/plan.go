@@ -7,6 +7,7 @@ import (
 	"pupil/coordinator/recipe"
 	"pupil/internal/base/usage"
 	"pupil/internal/models/stock"
+	"pupil/internal/ops/phases"
 )
 
 // request is what the user has asked for, with the means to answer. Stages and sites share it.
@@ -40,15 +41,18 @@ func newPlanner(c Config, work workspace, here func(request) site) planner {
 // The split is asked for three times, because teachers need packed images but also have a say in which ones are held out. It packs the images again only if
 // that choice has changed.
 func (p planner) plan(ctx context.Context) (_ *Result, err error) {
+	p.Stopwatch.Enter(phases.Reading)
 	found, err := p.takeSurvey(ctx)
 	defer found.close()
 	if err != nil {
 		return nil, err
 	}
 	d, packer, teachers := p.newDraft(found), &splitter{planner: p}, &selector{planner: p}
-	if d.split, err = packer.split(ctx, d); err != nil {
+	p.Stopwatch.Enter(phases.Packing)
+	if d.split, err = packer.split(ctx, d.withLikelyTeacher()); err != nil {
 		return nil, err
 	}
+	p.Stopwatch.Enter(phases.Choosing)
 	if err := p.checkLearnable(d); err != nil {
 		return nil, usage.Mark(err)
 	}
@@ -65,6 +69,7 @@ func (p planner) plan(ctx context.Context) (_ *Result, err error) {
 		return nil, err
 	}
 
+	p.Stopwatch.Enter(phases.Trials)
 	if d.teacher, err = teachers.choose(ctx, d); err != nil {
 		return nil, err
 	}
@@ -75,6 +80,7 @@ func (p planner) plan(ctx context.Context) (_ *Result, err error) {
 		return nil, err
 	}
 
+	p.Stopwatch.Enter(phases.Checking)
 	if d.findings, err = p.review(ctx, d); err != nil {
 		return nil, err
 	}
@@ -86,6 +92,7 @@ func (p planner) plan(ctx context.Context) (_ *Result, err error) {
 		return nil, err
 	}
 
+	p.Stopwatch.Enter(phases.Timing)
 	timed, err := p.time(ctx, d)
 	if err == nil {
 		err = p.warnLarger(d, timed.recipe)

@@ -68,7 +68,7 @@ func (p planner) result(d draft, timed timing) *Result {
 		Job: p.jobFile(), Task: d.survey.task, Listing: d.survey.listing, Warnings: p.warnings, Fallback: p.fallback, LeftOut: append(p.leftOut, s.leftOut...),
 		Train: s.train.images, HeldOut: s.test.images, HeldOutUnlabelled: s.spare.images, Unlabelled: s.unlabelled, Classes: s.classes, Refit: s.refit != "",
 		Validation: s.validation.images, Look: t.look, Trials: t.trials, Omitted: t.omitted, Advice: t.advice, InSeries: d.leaks.InSeries, Leaked: d.leaks.Leaked,
-		Summary: timed.summary, MaxWorkers: timed.maxWorkers, Sooner: timed.sooner, Measured: p.site.speed().measured,
+		Summary: timed.summary, MaxWorkers: timed.maxWorkers, Sooner: timed.sooner, Forecasts: timed.forecasts, Measured: p.site.speed().measured,
 	}
 	if r.Sheet = cmp.Or(d.views.sheet, t.sheet); t.detects {
 		r.Sheet, r.Caught = d.views.sheet, t.sheet

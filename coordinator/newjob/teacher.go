@@ -14,6 +14,7 @@ import (
 	"pupil/internal/app/extract"
 	"pupil/internal/base/plural"
 	"pupil/internal/data/npy"
+	"pupil/internal/ops/phases"
 	"pupil/storage/dataset"
 )
 
@@ -187,6 +188,7 @@ func figure(trial *wire.Look) string {
 
 // label runs the draft's teacher on the images for the rest of its time, and returns the teaching with its look and its sheet.
 func (s *selector) label(ctx context.Context, d draft, doing string) (teaching, pass, error) {
+	s.Stopwatch.Enter(phases.Teacher)
 	t := d.teacher
 	result, err := s.extract(ctx, d, doing, extract.TeachConfig{Minutes: s.left().minutes, Sheet: s.work.path(SheetFile), HeldOut: !t.detects})
 	if err != nil {
@@ -220,7 +222,11 @@ func (s *selector) extract(ctx context.Context, d draft, doing string, c extract
 	bar := s.Progress(doing, "images")
 	defer bar.Close()
 	c.Progress = bar.Set
+	began := s.budget.spent()
 	result, err := s.site.extract(ctx, d, o, c)
+	if !result.sample {
+		s.budget.extracted += s.budget.spent() - began
+	}
 	if err != nil {
 		return result, fmt.Errorf("extract the teacher's features: %w", err)
 	}

@@ -20,6 +20,7 @@ type timing struct {
 	summary    recipe.Summary // whose minutes include what the run does before its first step
 	maxWorkers int
 	sooner     float64 // as in Result
+	forecasts  []recipe.Forecast
 }
 
 // time measures the job's steps, and gives it as many as its minutes allow.
@@ -48,6 +49,8 @@ func (p planner) time(ctx context.Context, d draft) (timing, error) {
 	}
 	t.summary.Minutes += before + head
 	t.sooner = r.Sooner(fixed, before)
+	own := p.budget.extracted
+	t.forecasts = r.Forecasts(ending+head+p.budget.spent()-own, own/d.machines.power+d.teacher.before+d.teacher.after)
 	p.reportTiming(t)
 	return t, nil
 }

@@ -145,12 +145,18 @@ func (r *Recipe) choose(measured float64) {
 // best returns the fastest plan that fits into memory and leaves the job enough steps. Of those that are nearly as fast on the same machines, it takes the
 // one that learns best: with the smallest batch, or the largest lanes if batch norms are trained.
 func (r *Recipe) best(all []plan, measured float64) plan {
-	w := r.request
-	first, seconds := all[0], r.seconds(r.price(measured))
+	seconds := r.seconds(r.price(measured))
+	return r.bestWith(all, measured, func(p plan) float64 {
+		return min(seconds/r.step(p, measured), r.mostEpochs()*float64(r.request.epoch()/p.batch()))
+	})
+}
+
+// bestWith is best, given how many steps the job would have under each plan.
+func (r *Recipe) bestWith(all []plan, measured float64, steps func(plan) float64) plan {
+	w, first := r.request, all[0]
 	speed := func(p plan) float64 { return float64(p.batch()) / r.step(p, measured) }
 	all = slices.DeleteFunc(all, func(p plan) bool {
-		steps := min(seconds/r.step(p, measured), r.mostEpochs()*float64(w.epoch()/p.batch()))
-		return !r.fits(p) || p.batch() > first.batch() && steps < w.leastSteps
+		return !r.fits(p) || p.batch() > first.batch() && steps(p) < w.leastSteps
 	})
 	if len(all) == 0 {
 		return first

@@ -103,3 +103,20 @@ func TestSaturated(t *testing.T) {
 		t.Errorf("in 10 minutes %+v, and in 60 %+v", short.Summary(), long.Summary())
 	}
 }
+
+// A teacher's time is divided among all machines, the steps only among those that the images have a use for, and the fixed time among none.
+func TestForecasts(t *testing.T) {
+	r := planned(t, 100, 1, 2, 0, 30)
+	all := r.Forecasts(1, 64)
+	for _, f := range all {
+		if want := 1 + 64/float64(f.Machines) + r.Summary().Minutes; math.Abs(f.Minutes-want) > 0.1 {
+			t.Errorf("got %+v, want %.2f minutes", f, want)
+		}
+	}
+	if pays := recipe.Pays(all); pays != 64 || all[len(all)-1].Machines != 128 {
+		t.Errorf("%d machines pay, of %v", pays, all)
+	}
+	if many := planned(t, 100000, 1, 2, 0, 120).Forecasts(0, 0); many[3].Minutes > many[0].Minutes/4 || many[3].Minutes < many[0].Minutes/8 {
+		t.Errorf("with many images: %v", many)
+	}
+}

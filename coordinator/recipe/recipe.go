@@ -144,6 +144,7 @@ type Recipe struct {
 
 	epochs, minutes, gain float64 // that Fit has found; gain is the speed-up
 	cost                  price   // likewise
+	measured              float64 // seconds of a step of the probe, as Fit was told
 	allowed               float64 // minutes that the steps could have taken
 }
 
@@ -199,7 +200,7 @@ func (r *Recipe) Saturated() bool {
 func (r *Recipe) Fit(measured, teacher float64) (enough bool) {
 	measured, teacher = r.fromProbe(measured, teacher)
 	r.choose(measured)
-	r.gain = r.speedup(measured)
+	r.measured, r.gain = measured, r.speedup(measured)
 	r.write()
 	r.cost = r.price(measured)
 	seconds := r.seconds(r.cost)

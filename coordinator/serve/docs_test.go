@@ -39,6 +39,7 @@ var routeDocs = map[string]string{
 	"POST /v1/runs/{run}/priority":        "`priority` → Run",
 	"POST /v1/runs/{run}/cancel":          "Reason → Run",
 	"GET /v1/runs/{run}/series":           "training curves",
+	"GET /v1/runs/{run}/timeline":         "where the time went",
 	"GET /v1/runs/{run}/checkpoints":      "a list of Checkpoint",
 	"GET /v1/runs/{run}/audit":            "the output of `audit --json`",
 	"GET /v1/runs/{run}/views.png":        "sample views",

@@ -144,6 +144,9 @@ func (s *server) submission(in api.Submission) (cluster.Submission, error) {
 	if err := in.Spec.Validate(); err != nil {
 		return none, refuse(api.Invalid, err.Error())
 	}
+	if err := in.Planning.Check(); err != nil {
+		return none, refuse(api.Invalid, "planning: "+err.Error())
+	}
 	if in.MinWorkers < 0 || in.Workers < 0 || in.MaxWorkers < 0 {
 		return none, refuse(api.Invalid, "a number of workers is negative")
 	}
@@ -165,7 +168,7 @@ func (s *server) submission(in api.Submission) (cluster.Submission, error) {
 	}
 	sub := cluster.Submission{
 		Run: in.Run, Spec: in.Spec, Digest: in.Spec.Digest(), Storage: in.Storage, MinWorkers: max(1, in.MinWorkers),
-		Workers: in.Workers, MaxWorkers: in.MaxWorkers, ExtractOnAll: in.ExtractOnAll, Restore: -1, Lease: in.Lease,
+		Workers: in.Workers, MaxWorkers: in.MaxWorkers, ExtractOnAll: in.ExtractOnAll, Restore: -1, Lease: in.Lease, Planning: in.Planning,
 	}
 	if in.Priority != nil {
 		sub.Priority = *in.Priority

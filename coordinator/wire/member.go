@@ -148,6 +148,8 @@ type Heartbeat struct {
 	Outage string `json:"outage,omitempty"`
 	// Probed answers the newest Probe, for as long as that is repeated.
 	Probed *Probed `json:"probed,omitempty"`
+	// CPUSeconds is the time that the process has computed for, on all cores together; 0: the worker does not say.
+	CPUSeconds float64 `json:"cpu_seconds,omitempty"`
 }
 
 // ConnectionName names a connection to a broker, by the broker's id and the number that this has given it.
@@ -163,6 +165,9 @@ func (m Heartbeat) validate() error {
 	case Idle, Training, Stopping, Done:
 	default:
 		err = fmt.Errorf("unknown activity %.20q", m.Activity)
+	}
+	if m.CPUSeconds < 0 || m.CPUSeconds > 1e12 {
+		err = errors.Join(err, fmt.Errorf("cpu_seconds is %g", m.CPUSeconds))
 	}
 	if n := len(m.Gone); n > MaxMembers {
 		err = errors.Join(err, fmt.Errorf("%d members are gone; there are at most %d", n, MaxMembers))

@@ -11,6 +11,7 @@ import (
 	"github.com/nats-io/nats.go"
 
 	"pupil/coordinator/wire"
+	"pupil/internal/base/system"
 )
 
 // request sends a message until it is answered, refused for good, or ctx ends. A try may take so long as patience.
@@ -105,6 +106,7 @@ func (a *agent) sendHeartbeat() error {
 	a.mu.Lock()
 	m := a.beat
 	a.mu.Unlock()
+	m.CPUSeconds = system.ProcessorSeconds()
 	outage := m.Looking.Outage
 	if o := a.config.Observer; o != nil {
 		outage = cmp.Or(o.Outage(), outage)

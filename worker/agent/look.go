@@ -72,6 +72,7 @@ func (a *agent) look(ctx context.Context, l Looker, m wire.LookAt) {
 	if err != nil {
 		answer.Error = wire.Clip(err.Error())
 	}
+	_ = a.sendHeartbeat() // so that the shard's CPU time counts for its own phase; the request meets the same errors
 	_, err = request[wire.Ack](ctx, a.nc, wire.WorkerSubject(a.config.ID, a.session), answer, a.interval)
 	if err != nil && ctx.Err() == nil {
 		a.logger.Warn("could not report a shard", "job", m.Run, "shard", m.Shard, "err", err)

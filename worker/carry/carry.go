@@ -15,6 +15,7 @@ import (
 	"pupil/internal/base/plural"
 	"pupil/internal/base/sleep"
 	"pupil/internal/base/system"
+	"pupil/internal/base/warm"
 	"pupil/internal/data/refit"
 	"pupil/internal/featurecache"
 	"pupil/internal/metrics"
@@ -53,6 +54,7 @@ type Trainer struct {
 	Memory int64 // bytes that it may use; 0: no lanes are refused
 
 	need       wire.Need    // of the run that Train has opened last
+	teachers   warm.Cache   // from one run to the next
 	computing  sync.RWMutex // shared by the methods; exclusive while the kernels are switched
 	opening    *opening     // of the run that was worked on last; nil: none
 	extraction *extraction  // of the agent's goroutine for extraction; nil: none
@@ -93,6 +95,7 @@ func (t *Trainer) train(ctx context.Context, a agent.Assignment, s agent.Session
 		return agent.Outcome{}, err
 	}
 	defer release()
+	defer t.keepTeachers(0)()
 	r, err := t.open(ctx, a)
 	if err != nil {
 		return agent.Outcome{}, err
@@ -101,7 +104,8 @@ func (t *Trainer) train(ctx context.Context, a agent.Assignment, s agent.Session
 	if err := t.checkMemory(len(a.Lanes)); err != nil {
 		return agent.Outcome{}, err
 	}
-	outcome, err := r.trainer.Run(ctx, r.part(a, s))
+	defer t.keepTeachers(r.need.Shared + int64(len(a.Lanes))*r.need.Lane)()
+	outcome, err := r.steps(ctx, a, s)
 	switch {
 	case errors.Is(err, train.ErrDiverged):
 		return agent.Outcome{}, fmt.Errorf("%w: %w", agent.ErrInterrupted, err)

@@ -33,6 +33,7 @@ func (t *Trainer) Look(ctx context.Context, m wire.LookAt, progress func(wire.Lo
 	}
 	defer release()
 	defer system.KeepAwake()()
+	defer t.keepTeachers(0)()
 	err = t.tryExtract(ctx, m, &out, progress)
 	passes := func(err error) bool {
 		return errors.Is(err, storage.ErrUnavailable) || errors.Is(err, student.ErrUnstored)
@@ -120,7 +121,7 @@ func (t *Trainer) openExtraction(ctx context.Context, m wire.LookAt) (*extractio
 		return nil, err
 	}
 	l := &extraction{run: m.Run, storage: m.Storage}
-	if l.job, err = setup.OpenLook(ctx, m.Spec, bucket); err != nil {
+	if l.job, err = setup.OpenWarm(ctx, m.Spec, bucket, &t.teachers); err != nil {
 		return nil, err
 	}
 	if err := checkData(ctx, l.job); err != nil {
@@ -192,14 +193,20 @@ func withHeldOut(ctx context.Context, j *setup.Job, a *student.Answers) ([]float
 }
 
 // addTargets gives a feed the teacher's stored features, if the student learns them. They stay in memory only if they take little of it.
-func (t *Trainer) addTargets(ctx context.Context, j *setup.Job, head *student.Head, c *feed.Config) (width int, err error) {
+func (t *Trainer) addTargets(ctx context.Context, r *run, head *student.Head, c *feed.Config) (width int, err error) {
 	const most, share = 256 << 20, 8 // bytes, and the part of the worker's memory
+	j := r.job
 	if !j.Spec.LearnsStored() && j.Stored == nil {
 		return 0, nil
 	}
 	x, err := student.NewExtractor(ctx, j, t.Threads, t.FeatureCache)
 	if err != nil {
 		return 0, err
+	}
+	if j.Stored != nil && j.Spec.Views.Interval > 0 {
+		if r.later, err = x.ViewWriter(); err != nil {
+			return 0, err
+		}
 	}
 	width = j.TeacherFeatures()
 	if bytes := 4 * int64(j.Data.Count()) * int64(width); j.Stored == nil && bytes <= most && (t.Memory == 0 || bytes <= t.Memory/share) {

@@ -35,6 +35,7 @@ func (t *Trainer) useKernel(ctx context.Context, class string) (release func(), 
 func (t *Trainer) switchKernel(class string) error {
 	t.closeRun()
 	t.closeExtraction()
+	t.teachers.Clear()
 	t.Logger.Info("switching kernels", "class", class)
 	if class == t.BestKernel {
 		return kernel.Select("auto") // the fastest implementation of that class

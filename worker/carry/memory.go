@@ -1,6 +1,7 @@
 package carry
 
 import (
+	"cmp"
 	"fmt"
 
 	"pupil/coordinator/job"
@@ -65,6 +66,12 @@ func (t *Trainer) checkMemory(lanes int) error {
 	}
 	return tooLarge(fmt.Sprintf("the job needs %s of memory for %s, and this worker has %s (--memory)",
 		wire.Bytes(t.need.Shared+int64(lanes)*t.need.Lane), plural.Count(lanes, "lane"), wire.Bytes(t.Memory)))
+}
+
+// keepTeachers lets teachers stay loaded, in half of the memory that some bytes for training leave.
+func (t *Trainer) keepTeachers(training int64) (release func()) {
+	const usual = 4 << 30
+	return t.teachers.Hold((cmp.Or(t.Memory, usual) - training) / 2)
 }
 
 // tooLarge is an agent.ErrInterrupted: another plan may fit.

@@ -14,6 +14,7 @@ import (
 	"pupil/coordinator/wire"
 	"pupil/internal/base/version"
 	"pupil/internal/data/refit"
+	"pupil/internal/data/viewset"
 	"pupil/internal/kernel"
 	"pupil/internal/tracing"
 	"pupil/storage"
@@ -97,6 +98,7 @@ type run struct {
 	source   *feed.Carrier
 	cache    *teachercache.Cache // of the teacher's outputs; nil: none
 	record   *recorder           // nil: none
+	later    viewset.Writer      // of a job with views.interval; else nil
 	trainer  *train.Trainer
 	control  *control
 	logger   *slog.Logger
@@ -126,7 +128,7 @@ func (t *Trainer) openRun(ctx context.Context, a agent.Assignment) (*run, error)
 	if err != nil {
 		return nil, err
 	}
-	j, err := setup.OpenRun(ctx, a.Spec, bucket)
+	j, err := setup.OpenWarm(ctx, a.Spec, bucket, &t.teachers)
 	if err == nil {
 		err = checkData(ctx, j)
 	}
@@ -159,7 +161,7 @@ func (t *Trainer) openRun(ctx context.Context, a agent.Assignment) (*run, error)
 		return nil, err
 	}
 	var taught feed.Config
-	features, err := t.addTargets(ctx, j, head, &taught)
+	features, err := t.addTargets(ctx, r, head, &taught)
 	if err != nil {
 		return nil, fmt.Errorf("teacher.once: %w", err)
 	}
@@ -287,8 +289,8 @@ func (r *run) close(logger *slog.Logger) {
 // every step it finds a flipped bit before what was computed with it is committed.
 const compareEvery = 1
 
-// part is what the trainer is to do in a generation.
-func (r *run) part(a agent.Assignment, s agent.Session) train.Part {
+// steps has the trainer do its part of a generation.
+func (r *run) steps(ctx context.Context, a agent.Assignment, s agent.Session) (train.Outcome, error) {
 	r.control.now.Store(&place{session: s, rank: a.Rank, lanes: len(a.Lanes), generation: a.Generation})
 	if a.Rank == 0 && !r.noted {
 		r.noted = true
@@ -296,12 +298,14 @@ func (r *run) part(a agent.Assignment, s agent.Session) train.Part {
 			s.Notice(note)
 		}
 	}
+	meanwhile, end := r.meanwhile(ctx, a)
+	defer end()
 	p := train.Part{
-		Carried: a.Lanes, Rank: a.Rank, Size: a.Size, Reducer: s.Ring(), Saved: a.RestoreStep,
+		Carried: a.Lanes, Rank: a.Rank, Size: a.Size, Reducer: s.Ring(), Saved: a.RestoreStep, Meanwhile: meanwhile,
 		Load: func(ctx context.Context) (train.Snapshot, error) { return r.load(ctx, a.RestoreStep) },
 	}
 	p.Saver = r.keeper.For(a.Rank, a.Size, a.RestoreStep)
-	return p
+	return r.trainer.Run(ctx, p)
 }
 
 // retention is what a job says of the checkpoints that stay.

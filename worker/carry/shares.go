@@ -25,7 +25,7 @@ func marks(a agent.Assignment) string { return fmt.Sprintf("%s/busy-%d/", shares
 
 // evaluation returns the settings of a run's evaluation.
 func (t *Trainer) evaluation(r *run, a agent.Assignment) student.EvaluateConfig {
-	c := student.EvaluateConfig{Threads: t.Threads, Cache: t.FeatureCache, Run: r.bucket, Place: a.Storage, Brief: a.Spec.Evaluate.Brief}
+	c := student.EvaluateConfig{Threads: t.Threads, Cache: t.FeatureCache, Run: r.bucket, Place: a.Storage, Brief: a.Spec.Evaluate.Brief, Stored: true}
 	if a.Size > 1 {
 		c.Shares = &student.Shares{Bucket: storage.Prefix(r.bucket, sharesFolder)}
 	}

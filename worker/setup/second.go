@@ -17,7 +17,7 @@ func (j *Job) openSecond(ctx context.Context) error {
 	spec, second := *j.Spec, j.Spec.Teacher.Second
 	spec.Teacher = &job.Teacher{Model: second.Model, SHA256: second.SHA256, Size: second.Size, Quantized: second.Quantized, Only: true}
 	spec.Views.Teacher.Normalize = nil // which is the first teacher's
-	j.Second = &Job{Spec: &spec, Task: j.Task, Data: j.Data, run: j.run}
+	j.Second = &Job{Spec: &spec, Task: j.Task, Data: j.Data, run: j.run, kept: j.kept}
 	if err := j.Second.openTeacher(ctx, "teacher.second", wire.SecondFolder); err != nil {
 		return err
 	}

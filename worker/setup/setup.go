@@ -15,6 +15,7 @@ import (
 	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
 	"pupil/internal/base/plural"
+	"pupil/internal/base/warm"
 	"pupil/internal/data/npy"
 	"pupil/internal/data/refit"
 	"pupil/internal/data/viewset"
@@ -30,7 +31,6 @@ import (
 	"pupil/storage/diskcache"
 	"pupil/storage/location"
 	"pupil/storage/weights"
-	"pupil/worker/model"
 	"pupil/worker/nn"
 	"pupil/worker/optim"
 	"pupil/worker/train"
@@ -81,7 +81,8 @@ type Job struct {
 	folded    *folded   // what a student of the architecture onnx starts from
 	continued []float32 // the initial parameters of an update, once they are known
 
-	run storage.Bucket // see OpenRun
+	run  storage.Bucket // see OpenRun
+	kept *warm.Cache    // see OpenWarm
 }
 
 // Open reads the dataset's manifest and the teacher, and builds what the job describes.
@@ -97,6 +98,11 @@ func OpenRun(ctx context.Context, spec *job.Spec, run storage.Bucket) (*Job, err
 
 // OpenLook is OpenRun, but also takes a job with teacher.only, of which it opens the data and the teacher alone.
 func OpenLook(ctx context.Context, spec *job.Spec, run storage.Bucket) (*Job, error) {
+	return OpenWarm(ctx, spec, run, nil)
+}
+
+// OpenWarm is OpenLook for a worker that keeps its teachers in a cache.
+func OpenWarm(ctx context.Context, spec *job.Spec, run storage.Bucket, kept *warm.Cache) (*Job, error) {
 	if spec.Pack != nil && !spec.Trains() {
 		return nil, errors.New("pack: the job has no networks")
 	}
@@ -104,7 +110,7 @@ func OpenLook(ctx context.Context, spec *job.Spec, run storage.Bucket) (*Job, er
 	if err != nil {
 		return nil, err
 	}
-	j := &Job{Spec: spec, Task: t, run: run}
+	j := &Job{Spec: spec, Task: t, run: run, kept: kept}
 	if err := j.openData(ctx); err != nil {
 		return nil, err
 	}
@@ -193,14 +199,9 @@ func (j *Job) openTeacher(ctx context.Context, section, folder string) error {
 		return err
 	}
 	o.Size = cmp.Or(t.Size, j.Spec.Student.Size)
-	m, err := model.Open(ctx, t.Model, o)
+	m, err := j.loadTeacher(ctx, section, o)
 	if err != nil {
-		return fmt.Errorf("%s.model: %w", section, err)
-	}
-	if t.Size > 0 {
-		if err := m.Resize(t.Size); err != nil {
-			return fmt.Errorf("%s.size: %w", section, err)
-		}
+		return err
 	}
 	j.TeacherLicence, j.TeacherSource = m.Licence, m.Source
 	j.Teacher, j.TeacherState, j.TeacherConfig, j.TeacherDigest = m.Network, m.State, m.Config, m.Digest

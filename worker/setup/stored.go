@@ -42,7 +42,7 @@ func (j *Job) buildStored(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	j.Stored = viewset.New(views, training, heldOut, v.Repeat, v.Mix)
+	j.Stored = viewset.New(views, training, heldOut, v.Repeat, v.Mix).Every(v.Interval)
 	if j.Second != nil {
 		j.Second.Stored, j.Second.Refit = j.Stored, j.Refit
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"slices"
+	"sync"
 
 	"pupil/augment"
 	"pupil/internal/featurecache"
@@ -25,6 +26,13 @@ func Teacher(j *setup.Job) (*Model, error) {
 	if err == nil {
 		m.Digest, m.base, m.source = j.TeacherDigest, j.TeacherDigest, j.TeacherSource
 		m.rescales = m.detects() && j.Spec.Teacher.Head.Rescale
+		unshared := m.frozen
+		m.frozen = sync.OnceValues(func() (*nn.Frozen, error) {
+			if m.settled.Store(true); m.Network != j.Teacher { // it was resized
+				return unshared()
+			}
+			return j.PackTeacher(m.Int8)
+		})
 	}
 	return m, err
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -11,11 +12,11 @@ import (
 	"pupil/internal/base/plural"
 	"pupil/internal/base/subset"
 	"pupil/internal/data/target"
-	"pupil/internal/task"
 	"pupil/internal/task/detector"
 	"pupil/internal/task/patches"
 	"pupil/internal/task/scene"
-	"pupil/worker/student/images"
+	"pupil/storage/dataset"
+	"pupil/storage/mem"
 )
 
 // This file holds the teacher of a job with teacher.head.detect. Its Answers are rows of boxes. Their Head has the corrections of a detector.Head as its
@@ -78,7 +79,7 @@ func (s *Extraction) detections(ctx context.Context) (*Answers, error) {
 	if err != nil {
 		return nil, err
 	}
-	heap, err := s.find(ctx, finder)
+	heap, err := s.find(ctx, finder, x.storedCandidates(ctx, corrections))
 	if err != nil {
 		return nil, err
 	}
@@ -94,26 +95,21 @@ func (s *Extraction) detections(ctx context.Context) (*Answers, error) {
 	return a, nil
 }
 
-// find collects a finder's boxes in all images. A namer settles their classes in groups of images, each of which is spread over the dataset.
-func (s *Extraction) find(ctx context.Context, finder detector.Finder) (*detector.Heap, error) {
+// find collects a finder's boxes in all images, some of whose candidates are known. A namer settles their classes in groups of images, each of which is
+// spread over the dataset.
+func (s *Extraction) find(ctx context.Context, finder detector.Finder, known map[uint64]detector.Candidates) (*detector.Heap, error) {
 	x, numbers := s.from, slices.Sorted(slices.Values(s.numbers))
 	heap := &detector.Heap{Finder: finder, Crops: x.job.Spec.Teacher.Head.Crops}
-	add := func(image int, values []float32) error {
-		heap.Add(image, values)
-		return nil
-	}
 	if x.namer == nil {
-		return heap, x.each(ctx, numbers, add)
+		_, err := x.collect(ctx, heap, numbers, known)
+		return heap, err
 	}
 	groups := make([][]int, 1+len(numbers)/detector.SettledTogether)
 	for i, image := range numbers {
 		groups[i%len(groups)] = append(groups[i%len(groups)], image)
 	}
 	for _, group := range groups {
-		if err := x.each(ctx, group, add); err != nil {
-			return nil, err
-		}
-		names, err := x.storedNames(ctx, group)
+		names, err := x.collect(ctx, heap, group, known)
 		if err == nil {
 			err = heap.Settle(ctx, names)
 		}
@@ -122,6 +118,23 @@ func (s *Extraction) find(ctx context.Context, finder detector.Finder) (*detecto
 		}
 	}
 	return heap, nil
+}
+
+// collect moves some images' candidates into a heap, and returns the namer's logits for them if there is a namer.
+func (x *Extractor) collect(ctx context.Context, heap *detector.Heap, numbers []int, known map[uint64]detector.Candidates) (map[int][]float32, error) {
+	if err := x.addCandidates(ctx, known, heap, numbers); err != nil {
+		return nil, err
+	}
+	for _, image := range numbers {
+		heap.Take(image, known[x.keys[image]])
+	}
+	for _, image := range numbers { // only now, since copies of an image share theirs
+		delete(known, x.keys[image])
+	}
+	if x.namer == nil {
+		return nil, nil
+	}
+	return x.storedNames(ctx, numbers)
 }
 
 func (a *Answers) thresholds() (all []float64) {
@@ -155,15 +168,17 @@ func (t *Trial) scoreDetector(ctx context.Context) error {
 	return err
 }
 
+// mostDetected is how many held-out images a detector labels, to measure its student.
+const mostDetected = 200
+
 // detectHeldOut has the job's teacher label the held-out images that the student has not seen. It returns their numbers, and their targets by checksum.
 func (e *evaluation) detectHeldOut(ctx context.Context) (numbers []int, targets map[string]string, err error) {
-	const most = 200
 	sums, err := e.test.Sums(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
-	numbers = subset.Spread(subset.Where(len(sums), func(i int) bool { return !e.seen[sums[i]] }), most)
-	a, err := AnswersOf(ctx, e.job, ExtractConfig{Threads: e.Threads, Cache: e.Cache})
+	numbers = subset.Spread(subset.Where(len(sums), func(i int) bool { return !e.seen[sums[i]] }), mostDetected)
+	a, err := AnswersOf(ctx, e.job, e.extraction(ctx))
 	if err != nil || len(numbers) == 0 {
 		return nil, nil, err
 	}
@@ -183,52 +198,46 @@ func (e *evaluation) detectHeldOut(ctx context.Context) (numbers []int, targets 
 
 // findHeldOut collects the boxes in some held-out images, by the teachers and the head that gave some answers.
 func (e *evaluation) findHeldOut(ctx context.Context, a *Answers, numbers []int) (*detector.Heap, error) {
-	teacher, err := extractingTeacher(e.job, e.Cache)
+	c := e.extraction(ctx)
+	x, err := c.extractor(ctx, e.job)
 	if err != nil {
 		return nil, err
 	}
-	words, err := wordsOf(e.job)
+	read, _, err := x.teacher.Describe(ctx, x.words)
 	if err != nil {
 		return nil, err
 	}
-	words.Threads = e.Threads
-	second, err := newNamer(e.job, teacher, words, e.Cache)
-	if err != nil {
-		return nil, err
+	fitted, _ := priority(x.labels, min(cmp.Or(e.job.Spec.Teacher.Head.Labelled, scene.HeadImages), scene.HeadImages))
+	if head := read.Finder(); head != nil {
+		head.Restore(a.Head.Weights, subset.Pick(x.targets, fitted))
 	}
-	read, _, err := teacher.Describe(ctx, words)
-	if err != nil {
-		return nil, err
-	}
-	targets, err := e.job.Data.Targets(ctx)
-	if err != nil {
-		return nil, err
-	}
-	fitted, _ := priority(task.Labelled(targets), min(cmp.Or(e.job.Spec.Teacher.Head.Labelled, scene.HeadImages), scene.HeadImages))
-	head := read.Finder()
-	if head != nil {
-		head.Restore(a.Head.Weights, subset.Pick(targets, fitted))
-	}
-	heap, crops := &detector.Heap{Finder: read.finder, Crops: e.job.Spec.Teacher.Head.Crops}, map[int][]target.Rect{}
-	c, rest := e.counting(len(numbers), "held-out images"), numbers
-	c.Dense, c.tiles = true, tilesOf(e.job.Spec)
-	err = teacher.Stream(ctx, images.FromNumbers(e.test, numbers), c, func(r Result) error {
-		if r.Broken == nil {
-			if heap.Add(rest[0], r.Dense.Values); second != nil {
-				crops[rest[0]] = head.Ambiguous(r.Dense.Values, heap.Crops)
-			}
+	heap, names, done := &detector.Heap{Finder: read.finder, Crops: e.job.Spec.Teacher.Head.Crops}, map[int][]float32{}, 0
+	for some := range slices.Chunk(numbers, max(16, e.Threads)) {
+		if c.Store == nil { // the patches of all images could fill the memory
+			x.bucket = mem.New()
 		}
-		rest = rest[1:]
-		return nil
-	})
-	if err != nil || second == nil {
-		return heap, err
-	}
-	names, err := second.name(ctx, e.test, crops)
-	if err != nil {
-		return nil, err
+		named, err := x.collectFrom(ctx, e.test, heap, some)
+		if err != nil {
+			return nil, err
+		}
+		maps.Copy(names, named)
+		done += len(some)
+		e.report("%d of %d held-out images", done, len(numbers))
 	}
 	return heap, heap.Settle(ctx, names)
+}
+
+// collectFrom is collect for images of another dataset, which the teachers may not have seen yet.
+func (x *Extractor) collectFrom(ctx context.Context, d *dataset.Dataset, heap *detector.Heap, numbers []int) (map[int][]float32, error) {
+	other, err := x.over(ctx, d)
+	if err == nil {
+		err = other.ensureNamed(ctx, numbers)
+	}
+	if err != nil {
+		return nil, err
+	}
+	whole := slices.DeleteFunc(slices.Clone(numbers), func(image int) bool { return !other.has(image) })
+	return other.collect(ctx, heap, whole, map[uint64]detector.Candidates{})
 }
 
 func tilesOf(s *job.Spec) int { return max(1, s.Teacher.Head.Tiles) }

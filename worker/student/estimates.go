@@ -92,7 +92,7 @@ func (e *evaluation) spared(ctx context.Context, m *Model) (Features, error) {
 // crossValidate measures heads on the features of two networks that have not learned the labels: the teacher, and the student before its first step.
 func (e *evaluation) crossValidate(ctx context.Context) (*wire.CrossValidation, error) {
 	j := e.job
-	trial, err := Try(ctx, j, ExtractConfig{Threads: e.Threads, Cache: e.Cache})
+	trial, err := Try(ctx, j, e.extraction(ctx))
 	if err != nil || trial.Tried == 0 {
 		return nil, err
 	}

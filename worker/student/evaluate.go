@@ -66,6 +66,7 @@ type EvaluateConfig struct {
 
 	Brief  bool    // measure only what the verdict needs; see job.Evaluate
 	Shares *Shares // what other workers have computed; nil: nothing
+	Stored bool    // the job's teacher.store is within reach, and has features that need not be computed again
 
 	Mistakes *[]Mistake // gets those of the sheet, with their images; may be nil
 }
@@ -184,6 +185,15 @@ func (e *evaluation) openTeacher() (m *Model, err error) {
 		}
 	}
 	return e.model, err
+}
+
+// extraction says how the evaluation gets the teacher's features.
+func (e *evaluation) extraction(ctx context.Context) ExtractConfig {
+	c := ExtractConfig{Threads: e.Threads, Cache: e.Cache}
+	if e.Stored && e.job.Spec.Teacher.Store != "" {
+		c.Store, _ = featureBucket(ctx, e.job) // without it, they are computed
+	}
+	return c
 }
 
 // openUntrained returns the student before its first step.
@@ -396,7 +406,7 @@ func (e *evaluation) teacherWithHead(ctx context.Context) error {
 // teacherHead returns the head that the job has fitted to its teacher, and the head's inputs for a held-out dataset. Images that compareImages has found
 // among the training images are left out.
 func (e *evaluation) teacherHead(ctx context.Context, d *dataset.Dataset) (*Classifier, Features, error) {
-	a, err := AnswersOf(ctx, e.job, ExtractConfig{Threads: e.Threads, Cache: e.Cache})
+	a, err := AnswersOf(ctx, e.job, e.extraction(ctx))
 	if err != nil {
 		return nil, Features{}, err
 	}

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 
+	"pupil/internal/base/parallel"
 	"pupil/internal/data/target"
 	"pupil/internal/featurecache"
 	"pupil/internal/kernel/vector"
@@ -69,18 +70,20 @@ func (n *namer) name(ctx context.Context, d *dataset.Dataset, boxes map[int][]ta
 	}
 	var unread error
 	set := images.FromSeq(func(ctx context.Context, yield func(images.Item) bool) {
-		for _, image := range slices.Sorted(maps.Keys(boxes)) {
-			var crops []images.Item
-			if crops, unread = n.cut(ctx, d, image, boxes[image]); unread != nil {
+		for some := range slices.Chunk(slices.Sorted(maps.Keys(boxes)), max(1, n.words.Threads)) {
+			crops, errs := make([][]images.Item, len(some)), make([]error, len(some))
+			parallel.For(len(some), len(some), func(i int) { crops[i], errs[i] = n.cut(ctx, d, some[i], boxes[some[i]]) })
+			if unread = cmp.Or(errs...); unread != nil {
 				return
 			}
-			for _, crop := range crops {
+			for _, crop := range slices.Concat(crops...) {
 				if !yield(crop) {
 					return
 				}
 			}
 		}
 	})
+	set.Count = len(slices.Concat(slices.Collect(maps.Values(boxes))...))
 	var all []float32
 	err := n.model.Stream(ctx, set, StreamConfig{Batch: 2, Threads: n.words.Threads}, func(r Result) error {
 		all = append(all, vector.Convert[float32](n.texts.logits(r.Pooled))...)
@@ -122,13 +125,13 @@ func (n *namer) cut(ctx context.Context, d *dataset.Dataset, image int, boxes []
 // width is the number of values that are stored of an image. Zeros follow the logits of its crops.
 func (n *namer) width() int { return n.crops * len(n.words.Classes) }
 
-// openNamer gives the extractor its job's namer, if there is one, and a store for the logits.
-func (x *Extractor) openNamer() (err error) {
-	if x.namer, err = newNamer(x.job, x.teacher, x.words, x.teacher.Cache); x.namer == nil {
-		return err
+// openNames gives the extractor a store for its namer's logits, if it has a namer.
+func (x *Extractor) openNames() (err error) {
+	if x.namer == nil {
+		return nil
 	}
 	function := []any{
-		x.teacher.function(), x.job.Data.Decoding(), tilesOf(x.job.Spec), x.namer.model.function(), x.words.Classes, x.words.Prompts, x.words.Descriptions,
+		x.teacher.function(), x.data.Decoding(), tilesOf(x.job.Spec), x.namer.model.function(), x.words.Classes, x.words.Prompts, x.words.Descriptions,
 	}
 	x.names, err = feature.NewStore(x.bucket, function, feature.Layout{Width: x.namer.width()})
 	return err

@@ -39,10 +39,13 @@ func (c *computer) start(batch int) (err error) {
 	if c.runner != nil {
 		return nil
 	}
-	if c.runner, err = c.model.NewRunner(batch); err == nil && (c.config.Maps || c.config.Dense) {
+	if c.runner, err = c.model.NewRunner(batch); err != nil {
+		return err
+	}
+	if c.runner.threads = c.config.sharing; c.config.Maps || c.config.Dense {
 		c.runner.also = []nn.Output{nn.FeatureMap}
 	}
-	return err
+	return nil
 }
 
 // takeRow moves the first row of some outputs to the end of a result's. A feature map replaces the other outputs.

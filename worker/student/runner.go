@@ -2,6 +2,7 @@ package student
 
 import (
 	"fmt"
+	"math"
 
 	"pupil/augment"
 	"pupil/worker/nn"
@@ -17,11 +18,12 @@ const shrink = 4
 // smaller ones for what is left, so that few images cost little; they are made when they are first needed. An image's
 // outputs have the same bits in every batch. It is not safe for concurrent use.
 type Runner struct {
-	model  *Model
-	frozen *nn.Frozen
-	sizes  []int // descending, to 1
-	graphs []*nn.Inference
-	also   []nn.Output // see nn.InferenceConfig
+	model   *Model
+	frozen  *nn.Frozen
+	sizes   []int // descending, to 1
+	graphs  []*nn.Inference
+	also    []nn.Output // see nn.InferenceConfig
+	threads int         // that share each batch; 0: one
 }
 
 // Outputs are what a network computes for some images, row-major. An output that the network lacks is nil.
@@ -70,7 +72,11 @@ func (r *Runner) Warm() error {
 
 func (r *Runner) graph(i int) (*nn.Inference, error) {
 	if r.graphs[i] == nil {
-		g, err := r.frozen.NewInference(nn.InferenceConfig{Batch: r.sizes[i], Also: r.also})
+		c := nn.InferenceConfig{Batch: r.sizes[i], Also: r.also}
+		if r.threads > 1 {
+			c.Places = make(chan struct{}, r.threads-1) // the caller takes none
+		}
+		g, err := r.frozen.NewInference(c)
 		if err != nil {
 			return nil, err
 		}
@@ -140,4 +146,17 @@ func (m *Model) decodeImage(data []byte, by augment.Decoding) (img *augment.Imag
 		img, _, err = m.view.Decode(by, data, channels, m.MaxPixels)
 	}
 	return img, shared, err
+}
+
+// teams divides some threads among so many images. Where the images are few, as in a shard on a large machine, several threads share each.
+func teams(threads, images int) (count, each int) {
+	const shared = 0.9 // of an image's work
+	best := math.Inf(1)
+	for size := 1; size <= max(1, threads); size++ {
+		n := max(1, min(images, threads/size))
+		if time := float64((images+n-1)/n) * (1 - shared + shared/float64(size)); time < 0.9*best {
+			best, count, each = time, n, size
+		}
+	}
+	return count, each
 }

@@ -177,7 +177,7 @@ func (e *evaluation) teacherExamples(ctx context.Context, heldOut bool) ([]task.
 		return nil, nil
 	}
 	if !heldOut {
-		return leftOut(ctx, e.job, ExtractConfig{Threads: e.Threads, Cache: e.Cache})
+		return leftOut(ctx, e.job, e.extraction(ctx))
 	}
 	head, test, err := e.teacherHead(ctx, e.test)
 	if err != nil {

@@ -15,6 +15,7 @@ import (
 	"pupil/internal/featurecache"
 	"pupil/internal/learn/feature"
 	"pupil/internal/task"
+	"pupil/internal/task/detector"
 	"pupil/storage"
 	"pupil/storage/dataset"
 	"pupil/storage/location"
@@ -43,6 +44,11 @@ type Extractor struct {
 	namer *namer         // in place of second, for a detector; nil: there is none
 	names *feature.Store // of the namer's logits
 
+	// Kept from shard to shard, once they are needed:
+	held       *Extractor     // of the held-out images
+	heap       *detector.Heap // finds candidate boxes
+	candidates storage.Bucket
+
 	cachedOnly bool // it computes nothing
 
 	labels   []int    // by the images' numbers
@@ -65,7 +71,7 @@ func newExtractor(ctx context.Context, j *setup.Job, threads int, cache *feature
 		return nil, err
 	}
 	x.words.Threads = threads
-	if err := x.openNamer(); err != nil {
+	if x.namer, err = newNamer(j, x.teacher, x.words, cache); err != nil {
 		return nil, err
 	}
 	if j.Second != nil && x.namer == nil {
@@ -94,7 +100,7 @@ func (x *Extractor) open(ctx context.Context, d *dataset.Dataset) (err error) {
 		return err
 	}
 	x.store, err = feature.NewStore(x.bucket, []any{x.teacher.function(), d.Decoding()}, x.layout())
-	return err
+	return cmp.Or(err, x.openNames())
 }
 
 // layout is that of an image's features.
@@ -114,11 +120,9 @@ func NewExtractor(ctx context.Context, j *setup.Job, threads int, cache *feature
 	if err := checkAnswers(j); err != nil {
 		return nil, err
 	}
-	bucket := storage.Prefix(j.Run(), wire.FeaturesFolder)
-	if url := j.Spec.Teacher.Store; url != "" {
-		if bucket, err = location.Open(ctx, url); err != nil {
-			return nil, fmt.Errorf("teacher.store: %w", err)
-		}
+	bucket, err := featureBucket(ctx, j)
+	if err != nil {
+		return nil, err
 	}
 	if x, err = newExtractor(ctx, j, threads, cache, bucket); err != nil {
 		return nil, err
@@ -144,6 +148,18 @@ func NewExtractor(ctx context.Context, j *setup.Job, threads int, cache *feature
 	return x, nil
 }
 
+// featureBucket is where a run's workers store the teacher's features.
+func featureBucket(ctx context.Context, j *setup.Job) (storage.Bucket, error) {
+	if j.Spec.Teacher.Store == "" {
+		return storage.Prefix(j.Run(), wire.FeaturesFolder), nil
+	}
+	bucket, err := location.Open(ctx, j.Spec.Teacher.Store)
+	if err != nil {
+		return nil, fmt.Errorf("teacher.store: %w", err)
+	}
+	return bucket, nil
+}
+
 // Prepare readies the teachers for computing, so that a shard's time is that of its images.
 func (x *Extractor) Prepare() error {
 	if x == nil || x.teacher.file != nil {
@@ -166,7 +182,7 @@ func (x *Extractor) Images() int {
 	if x.views == nil {
 		return len(x.distinct)
 	}
-	return len(x.distinct) + x.views.set.Count()
+	return len(x.distinct) + x.views.set.Initial()
 }
 
 // Shard stores the features of a shard. One beyond the last is empty.
@@ -175,14 +191,31 @@ func (x *Extractor) Shard(ctx context.Context, shard int) error {
 	if err := x.ensureViews(ctx, shard*size-n, (shard+1)*size-n); err != nil {
 		return err
 	}
-	numbers := x.distinct[min(n, shard*size):min(n, (shard+1)*size)]
-	switch err := x.ensure(ctx, numbers); {
-	case err == nil && x.namer != nil:
-		return x.ensureNames(ctx, numbers)
-	case err != nil || x.second == nil:
+	numbers := nthChunk(x.distinct, shard, size)
+	err := x.ensureNamed(ctx, numbers)
+	if err == nil && x.second != nil {
+		err = x.second.ensure(ctx, numbers)
+	}
+	if err == nil && x.sharesCandidates() {
+		err = x.storeCandidates(ctx, shard, numbers)
+	}
+	if err != nil {
 		return err
 	}
-	return x.second.ensure(ctx, numbers)
+	return x.heldOutShard(ctx, shard)
+}
+
+// nthChunk is empty beyond the last chunk.
+func nthChunk(all []int, n, size int) []int {
+	return all[min(len(all), n*size):min(len(all), (n+1)*size)]
+}
+
+// ensureNamed is ensure, followed by the work of a detector's namer.
+func (x *Extractor) ensureNamed(ctx context.Context, numbers []int) error {
+	if err := x.ensure(ctx, numbers); err != nil || x.namer == nil {
+		return err
+	}
+	return x.ensureNames(ctx, numbers)
 }
 
 // ensure stores the features of those images that the store lacks.
@@ -319,6 +352,7 @@ func (x *Extractor) Answers(ctx context.Context) (*Answers, error) {
 	if err := a.Save(ctx, x.job); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrUnstored, err)
 	}
+	x.dropCandidates(ctx)
 	return a, nil
 }
 

@@ -34,6 +34,7 @@ type StreamConfig struct {
 	Dense      bool           // each Result has only the logits of the whole image, of a Dense model, or a detector's patches; Batch does not apply
 	Faces      *face.Search   // each Result has its Faces, and a row of each output for each; Batch and the cache do not apply
 
+	sharing    int  // threads that share a batch; 0: one
 	cachedOnly bool // an image that is not in the cache counts as broken
 
 	// Of a detector:
@@ -99,6 +100,9 @@ func (m *Model) Stream(ctx context.Context, set *images.Set, c StreamConfig, tak
 	}
 	c.Batch = p.batch
 	c.Threads = max(1, c.Threads)
+	if set.Count > 0 && m.Config.Transformer.Depth > 0 { // whose layers are large enough to share
+		c.Threads, c.sharing = teams(c.Threads, set.Count)
+	}
 	if set.Count > 0 { // each thread has some of a few images
 		c.Batch = min(c.Batch, (set.Count+c.Threads-1)/c.Threads)
 	}

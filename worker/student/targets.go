@@ -28,7 +28,7 @@ func (x *Extractor) Targets(ctx context.Context) ([]float32, error) {
 	if err := fill(x, 0); err != nil || x.job.Refit.Count == 0 {
 		return targets, err
 	}
-	held, err := x.heldOut(ctx)
+	held, err := x.over(ctx, x.job.Refit.Data)
 	if err != nil {
 		return nil, err
 	}
@@ -40,7 +40,7 @@ func (x *Extractor) Targets(ctx context.Context) ([]float32, error) {
 func (x *Extractor) TargetReader(ctx context.Context, disk *diskcache.Cache) (func(ctx context.Context, images []int) ([]float32, error), error) {
 	parts := []*Extractor{x}
 	if x.job.Refit.Count > 0 {
-		held, err := x.heldOut(ctx)
+		held, err := x.over(ctx, x.job.Refit.Data)
 		if err != nil {
 			return nil, err
 		}
@@ -80,21 +80,10 @@ func (x *Extractor) TargetReader(ctx context.Context, disk *diskcache.Cache) (fu
 	}, nil
 }
 
-// heldOut returns an extractor for the images of the job's refit.
-func (x *Extractor) heldOut(ctx context.Context) (held *Extractor, err error) {
-	held = &Extractor{job: x.job, threads: x.threads, teacher: x.teacher, bucket: x.bucket}
-	if err := held.open(ctx, x.job.Refit.Data); err != nil {
-		return nil, err
-	}
-	held.wanted, err = held.data.Spread(ctx, 0)
-	held.distinct = held.wanted
-	return held, err
-}
-
 // ViewReader returns a function that reads the teacher's features of stored views, and gives them to its head, which may be nil. It first computes any
 // that the store lacks. It keeps none in memory, and is otherwise like TargetReader.
 func (x *Extractor) ViewReader(ctx context.Context, head *Head, disk *diskcache.Cache) (viewset.Reader, error) {
-	for from, size := 0, wire.ShardSize(x.Images()); from < x.job.Stored.Count(); from += size {
+	for from, size := 0, wire.ShardSize(x.Images()); from < x.job.Stored.Initial(); from += size {
 		if err := x.ensureViews(ctx, from, from+size); err != nil {
 			return nil, err
 		}

@@ -41,10 +41,10 @@ func (x *Extractor) openViews() (err error) {
 	return err
 }
 
-// ensureViews stores both teachers' features of a range of the views.
+// ensureViews stores both teachers' features of a range of the views that come before the first step.
 func (x *Extractor) ensureViews(ctx context.Context, from, to int) error {
 	for ; x != nil && x.views != nil; x = x.second {
-		if err := x.views.ensure(ctx, x.views.set.Range(from, to)); err != nil {
+		if err := x.views.ensure(ctx, x.views.set.Range(from, min(to, x.views.set.Initial()))); err != nil {
 			return err
 		}
 	}
@@ -84,31 +84,42 @@ func (s *viewStore) compute(ctx context.Context, views []viewset.View) error {
 		}
 		return hit
 	})
-	var mu sync.Mutex
-	keep := func(v viewset.View, features []float32) {
-		mu.Lock()
-		defer mu.Unlock()
+	return s.see(ctx, views, func(v viewset.View, features []float32) {
 		cache.Put(ctx, name(v), features)
 		s.store.Add(s.set.Key(v), features)
 		if x.Computed != nil {
 			x.Computed()
 		}
+	})
+}
+
+// see puts some views through the teacher, and hands over their features one at a time.
+func (s *viewStore) see(ctx context.Context, views []viewset.View, take func(viewset.View, []float32)) error {
+	var mu sync.Mutex
+	keep := func(v viewset.View, features []float32) {
+		mu.Lock()
+		defer mu.Unlock()
+		take(v, features)
 	}
-	threads := min(max(1, x.threads), len(views))
+	if len(views) == 0 {
+		return nil
+	}
+	threads, each := teams(s.from.threads, len(views))
 	errs := make([]error, threads)
 	parallel.For(threads, threads, func(i int) {
-		errs[i] = s.run(ctx, views[i*len(views)/threads:(i+1)*len(views)/threads], keep)
+		errs[i] = s.run(ctx, views[i*len(views)/threads:(i+1)*len(views)/threads], each, keep)
 	})
 	return cmp.Or(errs...)
 }
 
-// run puts some views through the teacher, on one thread.
-func (s *viewStore) run(ctx context.Context, views []viewset.View, keep func(viewset.View, []float32)) error {
+// run puts some views through the teacher, one batch after the other.
+func (s *viewStore) run(ctx context.Context, views []viewset.View, threads int, keep func(viewset.View, []float32)) error {
 	runner, err := s.from.teacher.NewRunner(extractBatch)
 	if err != nil {
 		return err
 	}
 	defer runner.Close()
+	runner.threads = threads
 	size := s.pipeline.Len()
 	pixels := make([]float32, extractBatch*size)
 	for batch := range slices.Chunk(views, extractBatch) {

@@ -257,6 +257,9 @@ func (t *Trainer) step(ctx context.Context, part Part) (agreed votes, err error)
 	stop := t.workAhead(ctx, part, p)
 	defer stop()
 	group.run(func(ctx context.Context) error { return t.vote(ctx, &agreed, part, ring) })
+	if part.Meanwhile != nil {
+		part.Meanwhile(t.position)
+	}
 	if err := t.exchange.leave(); err != nil {
 		return agreed, fmt.Errorf("step %d: %w", step+1, err)
 	}

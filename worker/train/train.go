@@ -177,6 +177,9 @@ type Part struct {
 	// Load reads the newest whole checkpoint, or makes the state before the first step when there is none. Rank 0 calls it
 	// when no worker has what is needed to continue.
 	Load func(ctx context.Context) (Snapshot, error)
+
+	// Meanwhile may start other work when the lanes have computed a step, and its gradients are under way. It gets the step's place in the job's plan, and may be nil.
+	Meanwhile func(position int)
 }
 
 // Head names the outputs that a head of the loss compares. Heads have different student's outputs.

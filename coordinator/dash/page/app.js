@@ -5,11 +5,12 @@ import * as facts from "/dash/facts.js";
 import * as matrix from "/dash/matrix.js";
 import * as tables from "/dash/tables.js";
 import * as theme from "/dash/theme.js";
+import * as timeline from "/dash/timeline.js";
 import { get, moment, say } from "/dash/dom.js";
 import { Series } from "/dash/series.js";
 import { bearer, said, Stream } from "/dash/stream.js";
 
-let stream = null, status = null, run = null, series = new Series(), events = [], saved = "", image = "";
+let stream = null, status = null, run = null, series = new Series(), events = [], saved = "", image = "", timed = 0;
 
 const token = () => sessionStorage.getItem("pupil-token");
 const chosen = () => status?.runs.find((r) => r.run === run);
@@ -63,6 +64,7 @@ function show(newer) {
   if (!r) return;
   tables.head(r, series);
   const newest = r.run + r.checkpoints.join() + r.phase;
+  if (newest !== saved || Date.now() > timed + 5000) drawTimeline();
   if (newest !== saved) {
     saved = newest;
     listCheckpoints();
@@ -88,6 +90,7 @@ function choose(name) {
 function forget() {
   for (const id of ["audit-result", "checkpoints-error"]) get(id).replaceChildren();
   tables.checkpoints([]);
+  timeline.draw(null);
   get("views").hidden = true;
   get("views").removeAttribute("src");
   if (image) URL.revokeObjectURL(image);
@@ -99,6 +102,13 @@ function take(list) {
   const key = (e) => `${e.sequence} ${e.run} ${e.worker} ${e.text}`, known = new Set(events.map(key));
   events = events.concat(list.filter((e) => !known.has(key(e)))).slice(-1000);
   tables.events(events, run);
+}
+
+async function drawTimeline() {
+  const of = run;
+  timed = Date.now();
+  const phases = await ask("timeline").then((answer) => answer.json()).catch(() => null); // the header reports an outage
+  if (phases && of === run) timeline.draw(phases);
 }
 
 async function listCheckpoints() {

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"time"
 
 	"pupil/coordinator/api"
 	"pupil/coordinator/cluster"
@@ -18,6 +19,7 @@ import (
 	"pupil/internal/data/exemplar"
 	"pupil/internal/data/refit"
 	"pupil/internal/data/served"
+	"pupil/internal/ops/phases"
 	"pupil/storage"
 	"pupil/storage/checkpoint"
 	"pupil/storage/location"
@@ -31,7 +33,7 @@ func (c Client) Download(ctx context.Context, name, folder string) (*local.Summa
 
 // DownloadAs is Download for a run of a job on this machine, which the folder then names in place of the uploaded one.
 func (c Client) DownloadAs(ctx context.Context, name, folder string, here *job.Spec) (*local.Summary, error) {
-	from := c.Results(name)
+	from, began := c.Results(name), time.Now()
 	listed, record, err := c.finishedRun(ctx, name)
 	if err != nil {
 		return nil, err
@@ -66,6 +68,9 @@ func (c Client) DownloadAs(ctx context.Context, name, folder string, here *job.S
 	}
 	if err != nil {
 		return nil, err
+	}
+	if listed != nil && listed.Timeline != nil {
+		s.Timeline = listed.Timeline.Enter(phases.Downloading, began).Until(time.Now())
 	}
 	return s, writeJSON(ctx, to, wire.SummaryName, s)
 }

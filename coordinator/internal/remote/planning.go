@@ -15,6 +15,7 @@ import (
 	"pupil/coordinator/recipe"
 	"pupil/internal/app/extract"
 	"pupil/internal/data/served"
+	"pupil/internal/ops/phases"
 	"pupil/storage"
 )
 
@@ -23,6 +24,10 @@ var errOlder = errors.New("some of the cluster's coordinators or workers need an
 
 // Plan lets the workers try a job's teachers, find its faces and time its steps, as far as they are new enough. The client's SubmitPlanned or Release must follow.
 func (c *Client) Plan(ctx context.Context, config *newjob.Config) {
+	if c.watch == nil {
+		c.watch = new(phases.Stopwatch)
+	}
+	config.Stopwatch = c.watch
 	c.PrepareFaces(config)
 	config.ForCluster, config.TimeWorkers, config.OlderCluster = true, c.TimeWorkers, !c.KnowsViews(ctx)
 	if err := c.checkPlans(ctx); err == nil {

@@ -13,6 +13,7 @@ import (
 	"pupil/coordinator/api"
 	"pupil/coordinator/local"
 	"pupil/internal/data/served"
+	"pupil/internal/ops/phases"
 	"pupil/internal/task"
 	"pupil/storage"
 )
@@ -29,7 +30,8 @@ type Client struct {
 	Meter   func(what, unit string) task.Progress
 	Display func() local.Display // for each run that is followed, and closed at its end
 
-	lease *lease // nil: the client is neither planning nor submitting a job
+	watch *phases.Stopwatch // of the job that the client plans; may be nil
+	lease *lease            // nil: the client is neither planning nor submitting a job
 }
 
 // Results returns the part of a run's storage that the coordinators serve to its user.

@@ -61,10 +61,13 @@ func (c Client) runShort(ctx context.Context, run shortRun) (name string, err er
 			return wait.check(s, r)
 		}
 	})
-	if errors.Is(err, done) {
-		return name, nil
+	if !errors.Is(err, done) {
+		return "", err
 	}
-	return "", err
+	if d, _ := c.Find(ctx, name); d != nil { // the plan does not depend on it
+		c.watch.Include(d.Timeline)
+	}
+	return name, nil
 }
 
 // countImages returns a shortRun.observe that reports how many images are done.

@@ -13,6 +13,7 @@ import (
 	"pupil/coordinator/wire"
 	"pupil/internal/base/usage"
 	"pupil/internal/data/served"
+	"pupil/internal/ops/phases"
 	"pupil/storage"
 	"pupil/storage/location"
 	"pupil/storage/weights"
@@ -30,6 +31,7 @@ func (c Client) Submit(ctx context.Context, in api.Submission) (*api.Run, error)
 // SubmitPlanned submits a job for the workers that it was planned for, and ends the planning. made is nil if another machine has made the job.
 func (c Client) SubmitPlanned(ctx context.Context, name string, spec *job.Spec, made *newjob.Result) error {
 	defer c.Release(ctx) // only now, so that the run takes over the short runs' models and features
+	c.watch.Enter(phases.Uploading)
 	in := api.Submission{Run: name, Spec: spec, Evaluate: true}
 	if made != nil {
 		in.MaxWorkers, in.ExtractOnAll = made.MaxWorkers, true
@@ -78,6 +80,8 @@ func (c Client) submit(ctx context.Context, in api.Submission, short bool) (*api
 		if in.Lease, err = c.announce(ctx); err != nil {
 			return nil, err
 		}
+	} else if info.Timelines {
+		in.Planning = c.watch.Read()
 	}
 	if info.Older || unreached != nil { // then each run has its own copy of a model, or each worker downloads it
 		return c.submitStaged(ctx, in)

@@ -18,6 +18,7 @@ import (
 	"pupil/coordinator/newjob"
 	"pupil/coordinator/wire"
 	"pupil/internal/base/usage"
+	"pupil/internal/ops/phases"
 	"pupil/storage"
 	"pupil/storage/location"
 )
@@ -212,6 +213,8 @@ func (t *Training) checkImages(ctx context.Context, spec *job.Spec) error {
 // make makes the job and records it in the folder.
 func (t *Training) make(ctx context.Context) (err error) {
 	c := t.project.Config()
+	t.client.watch = new(phases.Stopwatch)
+	t.client.watch.Enter(phases.Reading)
 	if t.packs() {
 		if c.Packed, err = t.client.sample(ctx, c); errors.Is(err, errOlder) {
 			t.client.Notice(fmt.Sprintf("warning: this machine must stay until the images are packed, because %v to pack and train in one run", err))

@@ -35,6 +35,8 @@ type Storage struct {
 	Plans   bool `json:"plans,omitempty"`    // likewise teacher.report and pack.limit, and the workers take a model's image tower alone
 	Faces   bool `json:"faces,omitempty"`    // likewise pack.faces
 	Views   bool `json:"views,omitempty"`    // likewise views.stored and student.train_size
+
+	Timelines bool `json:"timelines,omitempty"` // the leader takes the client's phases with a submission
 }
 
 // Object is an entry of a listing.

@@ -27,6 +27,7 @@ type Set struct {
 	views    *augment.Views
 	sums     []uint64
 	repeat   int
+	interval int // see Every
 	mix      float64
 	partners [][]int32 // by a view's number and its image; nil for the numbers that are not blended
 }
@@ -91,7 +92,30 @@ func (s *Set) view(image, number int) View {
 
 // At returns the view of an image that an epoch trains on. The images start at different views, so that a batch has all kinds.
 func (s *Set) At(image, epoch int) View {
-	return s.view(image, (image+epoch)%s.repeat)
+	turn := image + epoch
+	if s.interval == 0 || 1+epoch/s.interval >= s.repeat {
+		return s.view(image, turn%s.repeat)
+	}
+	newest := 1 + epoch/s.interval
+	if turn%2 == 0 { // so that late views are learned nearly as often as early ones
+		return s.view(image, newest)
+	}
+	return s.view(image, turn/2%newest)
+}
+
+// Every returns the set for a job that starts with two views of each image, and gets another every so many epochs. With 0 it starts with all.
+func (s *Set) Every(epochs int) *Set {
+	gradual := *s
+	gradual.interval = epochs
+	return &gradual
+}
+
+// Initial is the number of the views in Range that the teacher sees before the first step.
+func (s *Set) Initial() int {
+	if s.interval > 0 {
+		return min(s.Count(), len(s.sums))
+	}
+	return s.Count()
 }
 
 // Count is the number of views that are not Plain.

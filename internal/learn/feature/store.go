@@ -182,6 +182,9 @@ func (s *Store) Flush(ctx context.Context) error {
 		return err
 	}
 	s.index(name, s.keys)
+	if s.layout.Half && s.folder == "" { // a detector's patches are large, and are read again at once
+		s.remember(s.packs[name], data)
+	}
 	s.keys, s.values = s.keys[:0], s.values[:0]
 	clear(s.added)
 	return nil
@@ -229,18 +232,23 @@ func (s *Store) read(ctx context.Context, at place) ([]byte, error) {
 	if data == nil {
 		return nil, err
 	}
+	if s.folder != "" {
+		_ = os.Chtimes(filepath.Join(s.folder, p.name), time.Time{}, time.Now()) // so that what is in use is freed last
+	}
+	s.remember(p, data)
+	return data[offset:], nil
+}
+
+// remember keeps a pack's verified data in memory, in place of the oldest.
+func (s *Store) remember(p *pack, data []byte) {
 	keep := recentPacks
 	if s.folder != "" || s.scattered {
 		keep = 1
-	}
-	if s.folder != "" {
-		_ = os.Chtimes(filepath.Join(s.folder, p.name), time.Time{}, time.Now()) // so that what is in use is freed last
 	}
 	p.verified, p.data, s.recent = true, data, append(s.recent, p)
 	for len(s.recent) > keep {
 		s.recent[0].data, s.recent = nil, s.recent[1:]
 	}
-	return data[offset:], nil
 }
 
 // load returns a whole pack, or nil if it is damaged or gone.

@@ -46,18 +46,36 @@ type Heap struct {
 	found   [][]boxes.Found
 }
 
-// Add takes an image's number, and its values as in Find.
-func (p *Heap) Add(image int, values []float32) {
+// Candidates are all that a Heap needs of an image.
+type Candidates struct {
+	Boxes   []boxes.Found
+	Ballots []Ballot // one for each box, if their classes are to be settled
+}
+
+// Candidates finds those of an image, given its values as in Find. It leaves the heap as it is.
+func (p *Heap) Candidates(values []float32) Candidates {
 	h, reads := p.Finder.(*Head)
 	if !reads {
-		p.images, p.found = append(p.images, image), append(p.found, p.Find(values))
-		return
+		return Candidates{Boxes: p.Find(values)}
 	}
 	found := slices.DeleteFunc(h.candidates(values), func(c candidate) bool { return certainty(c.Score, Threshold) < doubtful }) // background at any threshold
-	if p.images, p.found = append(p.images, image), append(p.found, boxesOf(found)); p.Crops > 0 {
-		p.await(found, h.ambiguous(values, p.Crops))
+	if p.Crops == 0 {
+		return Candidates{Boxes: boxesOf(found)}
+	}
+	return Candidates{boxesOf(found), ballots(found, h.ambiguous(values, p.Crops))}
+}
+
+// Take adds the candidates of the image with some number.
+func (p *Heap) Take(image int, c Candidates) {
+	found := slices.Clone(c.Boxes)
+	p.images, p.found = append(p.images, image), append(p.found, found)
+	for i, b := range c.Ballots {
+		p.waiting = append(p.waiting, unsettled{b, &found[i].Class, image})
 	}
 }
+
+// Add takes an image's number, and its values as in Find.
+func (p *Heap) Add(image int, values []float32) { p.Take(image, p.Candidates(values)) }
 
 // Survey finds each class's threshold.
 func (p *Heap) Survey() []Class { return p.survey(p.found) }

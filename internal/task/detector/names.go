@@ -88,26 +88,31 @@ func Crop(img *augment.Image, box target.Rect) ([]byte, error) {
 
 // unsettled is a box of a Heap that waits for its final class.
 type unsettled struct {
-	class       *int
-	image, crop int       // the crop is that of its object; -1: there is none
-	logits      []float32 // the detector's
-	direction   []float32 // of its embedding; nil: the box is too faint to vote
+	Ballot
+	class *int
+	image int
 }
 
-// await keeps what Settle needs of the image that was added last.
-func (p *Heap) await(found, crops []candidate) {
-	last := len(p.images) - 1
+// Ballot is what Settle needs of a box.
+type Ballot struct {
+	Crop      int       // that shows its object; -1: there is none
+	Logits    []float32 // the detector's
+	Direction []float32 // of its embedding; nil: the box is too faint to vote
+}
+
+func ballots(found, crops []candidate) (all []Ballot) {
 	for i, c := range found {
-		u := unsettled{class: &p.found[last][i].Class, image: p.images[last], logits: slices.Clone(c.logits)}
-		if u.crop = slices.IndexFunc(crops, func(crop candidate) bool { return crop.Box == c.Box }); u.crop < 0 {
-			u.crop = slices.IndexFunc(crops, func(crop candidate) bool { return crop.shows(c) })
+		b := Ballot{Logits: slices.Clone(c.logits)}
+		if b.Crop = slices.IndexFunc(crops, func(crop candidate) bool { return crop.Box == c.Box }); b.Crop < 0 {
+			b.Crop = slices.IndexFunc(crops, func(crop candidate) bool { return crop.shows(c) })
 		}
 		if c.Score >= Threshold && i < mostVoters {
-			u.direction = slices.Clone(c.embedding)
-			vector.Normalise(u.direction)
+			b.Direction = slices.Clone(c.embedding)
+			vector.Normalise(b.Direction)
 		}
-		p.waiting = append(p.waiting, u)
+		all = append(all, b)
 	}
+	return all
 }
 
 // Settle gives the boxes that were added since its last call their final classes. Boxes and scores stay as they are. names has each image's logits for its
@@ -117,12 +122,12 @@ func (p *Heap) Settle(ctx context.Context, names map[int][]float32) error {
 	var voters []unsettled
 	var scores, directions []float32
 	for _, u := range p.waiting {
-		sums := slices.Clone(u.logits)
-		for class := 0; class < classes && u.crop >= 0; class++ {
-			sums[class] += names[u.image][u.crop*classes+class]
+		sums := slices.Clone(u.Logits)
+		for class := 0; class < classes && u.Crop >= 0; class++ {
+			sums[class] += names[u.image][u.Crop*classes+class]
 		}
-		if u.choose(sums); u.direction != nil {
-			voters, scores, directions = append(voters, u), append(scores, sums...), append(directions, u.direction...)
+		if u.choose(sums); u.Direction != nil {
+			voters, scores, directions = append(voters, u), append(scores, sums...), append(directions, u.Direction...)
 		}
 	}
 	if p.waiting = nil; len(voters) < 2 {
@@ -149,7 +154,7 @@ func (p *Heap) Poll(ctx context.Context, names map[int][]float32) ([][]boxes.Fou
 // choose takes the plausible class with the best score.
 func (u unsettled) choose(scores []float32) {
 	for class, score := range scores {
-		if score > scores[*u.class] && plausible(u.logits, class) {
+		if score > scores[*u.class] && plausible(u.Logits, class) {
 			*u.class = class
 		}
 	}

@@ -15,7 +15,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -28,12 +27,13 @@ import (
 	"pupil/storage/dir"
 )
 
-// wholeJob measures how much sooner several machines get from the command to one machine's accuracy.
+// wholeJob measures how much sooner several machines get from the command to the student.
 type wholeJob struct {
-	minutes, tolerance float64
-	gains              map[string]string
-	link               int
-	work, words        string
+	minutes     float64
+	sets        []string
+	gains       map[string]string
+	link        int
+	work, words string
 
 	args []string // of coordinator train, without its folder
 }
@@ -41,17 +41,20 @@ type wholeJob struct {
 // clusterTraining is a training on emulated machines. Its times are those of the machines that they stand for.
 type clusterTraining struct {
 	training
-	Busy   float64 `json:"busy"`   // share of the time in which the workers computed
-	Client float64 `json:"client"` // its share of all computing
+	Busy     float64 `json:"busy"`      // share of the time in which the workers computed
+	Client   float64 `json:"client"`    // its share of all computing
+	PeakGB   float64 `json:"worker_gb"` // resident in the largest worker
+	Slowdown float64 `json:"slowdown"`  // by which the Timeline's seconds are still to be divided
 }
 
 const wholeJobHelp = `.
 
 The arguments are those of coordinator train, without its folder, and the images need a test folder. This machine first trains
-alone for --minutes. Each cluster then gets that time divided by a gain, and by the next one if its student is less accurate.
+alone for --minutes. Each cluster then plans for that time divided by a gain, but gets the same teachers, pixels and number
+of views, however long these take.
 
 With --boxes-from-words, IMAGES is a set in YOLO's format. The student learns train/images without their labels, and is measured
-by its AP50 on test. The defaults are then --minutes 20 and --gains 8=6/5/4, whose first gain is the goal for this job.
+by its AP50 on test.
 
 The workers and the client stand for machines like this one, as in scale-out: their CPU and all links are slowed by the same
 factor, and times are divided by it. No features are cached, but the workers have the models. They read everything else over the
@@ -61,23 +64,17 @@ the cluster a little. It needs root, iproute2 and the cpu controller of cgroups.
 func wholeJobCommand() *cobra.Command {
 	var b wholeJob
 	cmd := &cobra.Command{
-		Use: "whole-job -- IMAGES [FLAG]...", Short: "Time coordinator train on emulated clusters, to one machine's accuracy (resumable)", Args: cobra.MinimumNArgs(1),
+		Use: "whole-job -- IMAGES [FLAG]...", Short: "Time coordinator train on emulated clusters, for the same work (resumable)", Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			b.args = args
-			if b.words != "" && !cmd.Flags().Changed("minutes") {
-				b.minutes = 20
-			}
-			if b.words != "" && !cmd.Flags().Changed("gains") {
-				b.gains = map[string]string{"8": "6/5/4"}
-			}
 			return b.run(cmd.Context())
 		},
 	}
 	cmd.Long = cmd.Short + wholeJobHelp
 	f := cmd.Flags()
-	f.Float64Var(&b.minutes, "minutes", 4, "time for one machine")
-	f.StringToStringVar(&b.gains, "gains", map[string]string{"2": "1.8/1.5", "8": "5/4/3"}, "WORKERS=GAIN/GAIN,...: the gains to try, the highest first")
-	f.Float64Var(&b.tolerance, "tolerance", 1, "points by which a student may fall short")
+	f.Float64Var(&b.minutes, "minutes", 45, "time for one machine")
+	f.StringToStringVar(&b.gains, "gains", map[string]string{"2": "1.9", "8": "7"}, "WORKERS=GAIN,...: the clusters, and the gains that they plan for")
+	f.StringArrayVar(&b.sets, "set", nil, "KEY=VALUE for the clusters' jobs alone (repeatable)")
 	f.StringVar(&b.words, "boxes-from-words", "", "learn boxes from these names of the classes alone, in the order of their numbers, such as cat,dog")
 	f.IntVar(&b.link, "link", 1000, "rate of each machine's link, in Mbit/s in each direction")
 	f.StringVar(&b.work, "work", "runs/whole-job", "folder for the results; delete a case's file to measure it again")
@@ -85,14 +82,11 @@ func wholeJobCommand() *cobra.Command {
 }
 
 func (b *wholeJob) run(ctx context.Context) (err error) {
-	gains := map[int][]float64{}
-	for count, list := range b.gains {
+	gains := map[int]float64{}
+	for count, text := range b.gains {
 		workers, _ := strconv.Atoi(count)
-		for text := range strings.SplitSeq(list, "/") {
-			gain, _ := strconv.ParseFloat(text, 64)
-			if gains[workers] = append(gains[workers], gain); workers < 1 || !(gain > 0) {
-				return config.Usagef("--gains has %s=%s; give a number of workers and gains above 0, such as 8=5/4", count, list)
-			}
+		if gains[workers], _ = strconv.ParseFloat(text, 64); workers < 1 || !(gains[workers] > 0) {
+			return config.Usagef("--gains has %s=%s; give a number of workers and a gain above 0, such as 8=5", count, text)
 		}
 	}
 	name := fmt.Sprintf("%s-%08x", filepath.Base(b.args[0]), crc32.ChecksumIEEE(fmt.Append([]byte(b.words), b.args, b.minutes, b.link)))
@@ -110,23 +104,34 @@ func (b *wholeJob) run(ctx context.Context) (err error) {
 	} else if alone.accuracy() == 0 {
 		return config.Usagef("the student was not measured; give images with a test folder")
 	}
-	header("machines", "seconds", "times as soon", "expected", "accuracy", "images", "pixels", "batch", "steps", "workers busy", "the client's share")
-	row := func(workers int, t training, more string) {
-		fmt.Printf("| %d | %.0f | %.2f | %.2f | %.1f | %d | %d | %d | %d | %s |\n", workers, t.Wall, alone.Wall/t.Wall, max(1, t.Init.Sooner), t.accuracy(), t.Init.Train,
-			t.Init.Size, t.Init.Batch, t.Steps, more)
+	same, err := sameWork(filepath.Join(b.work, "alone"), alone)
+	if err != nil {
+		return err
 	}
-	row(1, alone, " | ")
+	b.args = append(b.args, same...)
+	for _, set := range b.sets {
+		b.args = append(b.args, "--set="+set)
+	}
+	return b.compare(ctx, alone, gains)
+}
+
+// compare trains on each cluster, and prints the results beside those of one machine.
+func (b *wholeJob) compare(ctx context.Context, alone training, gains map[int]float64) error {
+	header("machines", "seconds", "forecast", "times as soon", "accuracy", "images", "batch", "steps", "workers busy", "the client's share", "a worker's peak")
+	row := func(workers int, t training, more string) {
+		fmt.Printf("| %d | %.0f | %.0f | %.2f | %.1f | %d | %d | %d | %s |\n", workers, t.Wall, alone.expected(workers), alone.Wall/t.Wall, t.accuracy(), t.Init.Train,
+			t.Init.Batch, t.Steps, more)
+	}
+	row(1, alone, " | | ")
+	defer printPhases(1, alone.Timeline, 1)
 	for _, workers := range slices.Sorted(maps.Keys(gains)) {
-		for _, gain := range gains[workers] {
-			folder := filepath.Join(b.work, fmt.Sprintf("%d-workers-%g", workers, gain))
-			t, err := remember(folder+".json", func() (clusterTraining, error) { return b.train(ctx, folder, workers, alone.Wall/60/gain) })
-			if err != nil {
-				return fmt.Errorf("%d workers: %w", workers, cmp.Or(ctx.Err(), err))
-			}
-			if row(workers, t.training, fmt.Sprintf("%.0f%% | %.1f%%", 100*t.Busy, 100*t.Client)); t.accuracy() >= alone.accuracy()-b.tolerance {
-				break
-			}
+		folder := filepath.Join(b.work, fmt.Sprintf("%d-workers-%g-%08x", workers, gains[workers], crc32.ChecksumIEEE(fmt.Append(nil, b.sets))))
+		t, err := remember(folder+".json", func() (clusterTraining, error) { return b.train(ctx, folder, workers, alone.Wall/60/gains[workers]) })
+		if err != nil {
+			return fmt.Errorf("%d workers: %w", workers, cmp.Or(ctx.Err(), err))
 		}
+		row(workers, t.training, fmt.Sprintf("%.0f%% | %.1f%% | %.1f GB", 100*t.Busy, 100*t.Client, t.PeakGB))
+		defer printPhases(workers, t.Timeline, t.Slowdown)
 	}
 	return nil
 }
@@ -171,7 +176,10 @@ func (b *wholeJob) train(ctx context.Context, folder string, workers int, minute
 	}
 	computed := processorSeconds(processes) - before
 	t.Busy, t.Client = computed/(float64(workers)*e.share(workers)*t.Wall), t.CPU/(t.CPU+computed)
-	t.Wall /= slowdown
+	t.Wall, t.Slowdown = t.Wall/slowdown, slowdown
+	for _, p := range processes {
+		t.PeakGB = max(t.PeakGB, peakGB(p))
+	}
 	return t, json.Unmarshal(out.Bytes(), &t)
 }
 
@@ -216,7 +224,7 @@ func (b *wholeJob) warmUp(c *ownCluster, e *emulation) error {
 	}
 	submit := c.command(e.coordinator.Command([]string{
 		"bin/coordinator", "submit", filepath.Join(job, newjob.File), "--wait", "--evaluate=false", "--patience=1m", "--set=dataset.train=" + few,
-		"--set=dataset.test=", "--set=dataset.validation=", "--set=steps=1", "--set=batch=2", "--set=lanes=1",
+		"--set=dataset.test=", "--set=dataset.validation=", "--set=steps=1", "--set=batch=2", "--set=lanes=1", "--set=retime=null",
 	}))
 	const unseen = "the teacher does not see" // so few images may not show a detector each class
 	if out, err := submit.CombinedOutput(); err != nil && !bytes.Contains(out, []byte(unseen)) {

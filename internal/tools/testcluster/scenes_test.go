@@ -3,16 +3,23 @@
 package testcluster_test
 
 import (
+	"errors"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
+	"pupil/coordinator/job"
 	"pupil/coordinator/local"
+	"pupil/internal/ops/phases"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testmodel"
 	"pupil/internal/tools/testonnx"
+	"pupil/storage/mem"
+	"pupil/worker/setup"
+	"pupil/worker/student"
 )
 
 // TestMasksAndBoxes: a student learns either from annotations and guesses, and has the same weights from one worker, or from two with a resume.
@@ -65,6 +72,9 @@ func TestBoxesFromYOLOX(t *testing.T) {
 		t.Errorf("the best box has %s, and in the file %s", got, want)
 	}
 	one := run("one", "--workers 1")
+	if i := slices.IndexFunc(one.Timeline.Phases, func(p phases.Phase) bool { return p.Name == phases.Steps && p.Busy() > 0 }); i < 0 {
+		t.Errorf("the summary has the timeline %+v", one.Timeline)
+	}
 	if one.Score.Value < untrained.Score.Value+0.2 {
 		t.Errorf("the score has gone from %v to %v", untrained.Score.Value, one.Score.Value)
 	}
@@ -121,8 +131,48 @@ func TestBoxesFromWords(t *testing.T) {
 	one := run("one", "--workers 1")
 	expect(t, strings.Join(one.Verdict.Findings, " "), `agreement with its teacher is AP50: .* on 9 images.* not its accuracy`)
 	sameWithTwoWorkers(t, one, run)
+	if shared := run("shared", "--workers 2 --set teacher.store="+t.TempDir()); shared.WeightsSHA256 != one.WeightsSHA256 {
+		t.Error("the student differs if the shards store their candidate boxes")
+	}
+	gathersWithoutPatches(t, filepath.Join(folder, "job", "job.yaml"))
 	runIn(t, folder, programs.Coordinator, "views named/job.yaml")
 	writeShapes(t, filepath.Join(folder, "more"), "boxes", 0, 77)
 	runIn(t, folder, programs.Coordinator, "update one more/many next --set steps=2 --set batch=4")
 	expect(t, string(testfile.Read(t, filepath.Join(folder, "next", "job", "job.yaml"))), `77 images, 3 of them labelled`) // with those that were held out
+}
+
+// gathersWithoutPatches checks that the shards leave all that is needed of the unlabelled images. Reading their patches would show, since these are damaged.
+func gathersWithoutPatches(t *testing.T, file string) {
+	t.Helper()
+	ctx, store := t.Context(), t.TempDir()
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	spec, err := job.LoadWith(file, []string{"teacher.store=" + store})
+	must(err)
+	j, err := setup.OpenRun(ctx, spec, mem.New())
+	must(err)
+	x, err := student.NewExtractor(ctx, j, 1, nil)
+	must(err)
+	must(x.Shard(ctx, 0)) // with the annotated images
+	first, _ := filepath.Glob(filepath.Join(store, "*", "*.f16"))
+	must(errors.Join(x.Shard(ctx, 1), x.Shard(ctx, 2)))
+	all, _ := filepath.Glob(filepath.Join(store, "*", "*.f16"))
+	for _, pack := range all {
+		if data := testfile.Read(t, pack); !slices.Contains(first, pack) {
+			data[len(data)-1]++
+			testfile.Write(t, pack, data)
+		}
+	}
+	x, err = student.NewExtractor(ctx, j, 1, nil)
+	must(err)
+	x.Computed = func() { t.Error("an image's patches were read") }
+	_, err = x.Answers(ctx)
+	must(err)
+	if left, _ := j.Run().List(ctx, ""); len(left) != 1 || len(all) != len(first)+3 { // two shards, and the last held-out image
+		t.Errorf("the store has %d packs, and the run %v", len(all), left)
+	}
 }

@@ -56,6 +56,12 @@ func TestStoredViews(t *testing.T) {
 	if one := run("one"); len(packs) < 10 || one.WeightsSHA256 != two.WeightsSHA256 || one.Classifier.Accuracy < 0.4 {
 		t.Errorf("%d packs; with one worker %+v\nwith two %+v", len(packs), one, two)
 	}
+	later := func(name, workers string) testcluster.Summary {
+		return testcluster.Run(t, file, "--storage", at(name), "--workers", workers, "--set", "views.repeat=4", "--set", "views.interval=3")
+	}
+	if a, b := later("later-one", "1"), later("later-three", "3"); a.WeightsSHA256 != b.WeightsSHA256 || a.Classifier.Accuracy < 0.4 {
+		t.Errorf("with views.interval and one worker %+v\nwith three %+v", a, b)
+	}
 	run("others", "--set", "dataset.test="+at("other"))
 	logits := func(student string) string {
 		return worker(t, "extract", "--output", "logits", at(student), at("few/test"))

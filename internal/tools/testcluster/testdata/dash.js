@@ -115,6 +115,7 @@ const charts = ["#chart-loss canvas", "#chart-information canvas", "#chart-throu
     // To the end of the run.
     await until(page, () => document.querySelector("#phase").textContent === "finished");
     await until(page, () => document.querySelectorAll("#checkpoints tbody tr").length > 0);
+    await until(page, () => /steps \d.*[1-9]\d* % busy/.test(document.querySelector("#phases").textContent) && document.querySelectorAll("#timeline div").length > 1);
     const steps = await page.evaluate(async () => {
       const headers = { Authorization: "Bearer " + sessionStorage.getItem("pupil-token") };
       const run = encodeURIComponent(document.querySelector("#run-name").textContent);
