@@ -188,7 +188,7 @@ func figure(trial *wire.Look) string {
 
 // label runs the draft's teacher on the images for the rest of its time, and returns the teaching with its look and its sheet.
 func (s *selector) label(ctx context.Context, d draft, doing string) (teaching, pass, error) {
-	s.Stopwatch.Enter(phases.Teacher)
+	s.Stopwatch.Enter(phases.Extracting)
 	t := d.teacher
 	result, err := s.extract(ctx, d, doing, extract.TeachConfig{Minutes: s.left().minutes, Sheet: s.work.path(SheetFile), HeldOut: !t.detects})
 	if err != nil {

@@ -26,6 +26,7 @@ var known = regexp.MustCompile(`^(` + strings.Join([]string{
 	`(sample|pictures|exemplars/(train|test))/` + datasetFile,
 	`(features|evaluation-shares)/` + featurePack,
 	`evaluation-shares/busy-\d+/\d+`,
+	`(candidates/|evaluation-shares/maps-)[0-9a-f]+/[0-9a-f]{16}`,
 }, "|") + `)(\.claim-[A-Z2-7]+)?$`) // a claim stands in for a conditional write on some stores
 
 // Is reports whether a key of a run's storage is one that Pupil writes.

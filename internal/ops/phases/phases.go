@@ -12,6 +12,7 @@ const (
 	Packing     = "packing"
 	Choosing    = "choosing"
 	Trials      = "trials"
+	Extracting  = "extracting"
 	Checking    = "checking"
 	Timing      = "timing"
 	Uploading   = "uploading"

@@ -45,7 +45,10 @@ func printPhases(machines int, timeline *phases.Timeline, slowdown float64) {
 	fmt.Println()
 	header(fmt.Sprint("phase, on ", machines), "seconds", "workers busy")
 	for _, p := range timeline.Totals() {
-		p.Seconds /= slowdown
-		fmt.Printf("| %s | %.1f | %.0f%% |\n", p.Name, p.Seconds, 100*p.Busy())
+		busy := ""
+		if p.Seconds /= slowdown; p.Threads > 0 {
+			busy = fmt.Sprintf("%.0f%%", 100*p.Busy())
+		}
+		fmt.Printf("| %s | %.1f | %s |\n", p.Name, p.Seconds, busy)
 	}
 }

@@ -12,6 +12,7 @@ import (
 
 	"pupil/coordinator/job"
 	"pupil/coordinator/local"
+	"pupil/internal/data/runfile"
 	"pupil/internal/ops/phases"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
@@ -153,7 +154,7 @@ func gathersWithoutPatches(t *testing.T, file string) {
 	}
 	spec, err := job.LoadWith(file, []string{"teacher.store=" + store})
 	must(err)
-	j, err := setup.OpenRun(ctx, spec, mem.New())
+	j, err := setup.OpenRun(ctx, spec, runfile.Guard(mem.New()))
 	must(err)
 	x, err := student.NewExtractor(ctx, j, 1, nil)
 	must(err)
