@@ -5,7 +5,9 @@ import (
 	"testing"
 
 	"pupil/coordinator/job"
+	"pupil/internal/data/runfile"
 	"pupil/internal/data/target"
+	"pupil/storage"
 	"pupil/storage/mem"
 	"pupil/worker/nn"
 	"pupil/worker/setup"
@@ -39,7 +41,7 @@ func checkShares(t *testing.T, j *setup.Job) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	store := mem.New()
+	store := storage.Prefix(runfile.Guard(mem.New()), "evaluation-shares") // as a worker has it
 	for lane := range j.Spec.Lanes {
 		c := student.EvaluateConfig{Threads: 2, Shares: &student.Shares{Bucket: store}}
 		if err := student.ComputeShare(t.Context(), j, weights, nil, []int{lane}, c); err != nil {
