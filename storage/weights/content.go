@@ -73,7 +73,7 @@ func mapTransformer(ctx context.Context, path, sum string, limit int64) (c conte
 		return c, false
 	}
 	defer f.Close()
-	if c.data = mappings.of(f); c.data == nil {
+	if c.data = mappings.of(f, sum); c.data == nil {
 		return c, false
 	}
 	var err error
@@ -93,11 +93,13 @@ type mappedFiles struct {
 
 type mappedFile struct {
 	info os.FileInfo
+	sum  string
 	data []byte
 }
 
-// of is the mapping of a file, or nil if it is not a transformer in safetensors.
-func (l *mappedFiles) of(f *os.File) []byte {
+// of is the mapping of a file, or nil if it is not a transformer in safetensors. A cache changes a file's time at each use, so its files go by
+// their sums; for others that is "".
+func (l *mappedFiles) of(f *os.File, sum string) []byte {
 	info, err := f.Stat()
 	if err != nil {
 		return nil
@@ -105,7 +107,7 @@ func (l *mappedFiles) of(f *os.File) []byte {
 	l.Lock()
 	defer l.Unlock()
 	for _, known := range l.list {
-		if unchanged(known.info, info) {
+		if unchanged(known.info, info) || sum != "" && sum == known.sum && os.SameFile(known.info, info) && known.info.Size() == info.Size() {
 			return known.data
 		}
 	}
@@ -118,6 +120,6 @@ func (l *mappedFiles) of(f *os.File) []byte {
 		_ = release() // a mapping that stays only wastes addresses
 		return nil
 	}
-	l.list = append(l.list, mappedFile{info, data})
+	l.list = append(l.list, mappedFile{info, sum, data})
 	return data
 }
