@@ -2,7 +2,7 @@
 package warm
 
 import (
-	"slices"
+	"container/list"
 	"sync"
 	"time"
 )
@@ -14,7 +14,7 @@ const Linger = 2 * time.Minute
 type Cache struct {
 	mu      sync.Mutex
 	limit   int64
-	entries []entry // the least recently used first
+	entries list.List // of entry, the least recently used first
 	holders int
 	idle    *time.Timer
 }
@@ -46,12 +46,12 @@ func (c *Cache) Hold(limit int64) (release func()) {
 func (c *Cache) Clear() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.entries = nil
+	c.entries.Init()
 }
 
 // Get returns the value of a key, which it loads if the cache lacks it. Callers share the value, and must not change it.
 func Get[K comparable, V any](c *Cache, key K, load func() (value V, bytes int64, err error)) (value V, err error) {
-	e, found := c.find(key)
+	e, found := c.take(key)
 	if found {
 		value = e.value.(V)
 	} else if value, e.bytes, err = load(); err != nil {
@@ -61,14 +61,17 @@ func Get[K comparable, V any](c *Cache, key K, load func() (value V, bytes int64
 	return value, nil
 }
 
-func (c *Cache) find(key any) (entry, bool) {
+// take removes a key's entry, and returns it.
+func (c *Cache) take(key any) (entry, bool) {
 	if c == nil {
 		return entry{}, false
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if i := slices.IndexFunc(c.entries, func(e entry) bool { return e.key == key }); i >= 0 {
-		return c.entries[i], true
+	for at := c.entries.Front(); at != nil; at = at.Next() {
+		if at.Value.(entry).key == key {
+			return c.entries.Remove(at).(entry), true
+		}
 	}
 	return entry{}, false
 }
@@ -80,17 +83,17 @@ func (c *Cache) put(e entry) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.holders > 0 && e.bytes <= c.limit {
-		c.entries = append(slices.DeleteFunc(c.entries, func(old entry) bool { return old.key == e.key }), e)
+		c.entries.PushBack(e)
 		c.trim()
 	}
 }
 
 func (c *Cache) trim() {
-	room := c.limit
-	for i, e := range slices.Backward(c.entries) {
-		if room -= e.bytes; room < 0 {
-			c.entries = slices.Delete(c.entries, 0, i+1)
-			return
-		}
+	var used int64
+	for at := c.entries.Front(); at != nil; at = at.Next() {
+		used += at.Value.(entry).bytes
+	}
+	for used > max(0, c.limit) {
+		used -= c.entries.Remove(c.entries.Front()).(entry).bytes
 	}
 }
