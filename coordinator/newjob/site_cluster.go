@@ -19,6 +19,9 @@ import (
 	"pupil/storage/dataset"
 )
 
+// trialFolder holds the sample on which the workers try teachers, until the review.
+const trialFolder = "trial"
+
 // clusterSite has a cluster's workers do what they can, and leaves the rest to this machine. Only its methods use the fields of Config that reach a cluster.
 // It sets such a function to nil in its own copy once the cluster has let it down.
 type clusterSite struct {
@@ -27,8 +30,9 @@ type clusterSite struct {
 
 	outdated, measured bool // as in speed
 
-	counted bool // the user has been told of the sample
-	tried   int  // the labelled images that each trial takes; 0: no trial has run
+	counted bool   // the user has been told of the sample
+	tried   int    // the labelled images that each trial takes; 0: no trial has run
+	packed  string // identifies the images in the trialFolder
 }
 
 // withCluster returns the site of a request. If that has no cluster, all work falls through to this machine.
@@ -63,7 +67,6 @@ func (c *clusterSite) extract(ctx context.Context, d draft, o extract.Options, t
 
 // extractSample has the workers run a teacher on a sample. They store its features, so the job's run does not compute them again.
 func (c *clusterSite) extractSample(ctx context.Context, d draft, o extract.Options, t extract.TeachConfig) (*extract.Result, error) {
-	const folder = "trial"
 	from, err := c.work.dataset(ctx, dataset.SplitTrain)
 	if err != nil {
 		return nil, err
@@ -72,11 +75,10 @@ func (c *clusterSite) extractSample(ctx context.Context, d draft, o extract.Opti
 	if err != nil {
 		return nil, err
 	}
-	defer c.work.remove(folder)
-	if err := c.work.copyImages(ctx, from, folder, images, func(int, *dataset.Sample) {}); err != nil {
+	if err := c.packSample(ctx, from, images); err != nil {
 		return nil, fmt.Errorf("pack a sample of the images: %w", err)
 	}
-	o.Train, o.Teacher.Head.Labelled, o.Teacher.Head.Unlabelled = folder, 0, 0
+	o.Train, o.Teacher.Head.Labelled, o.Teacher.Head.Unlabelled = trialFolder, 0, 0
 	spec, err := o.Job(t)
 	if err != nil {
 		return nil, err
@@ -90,6 +92,23 @@ func (c *clusterSite) extractSample(ctx context.Context, d draft, o extract.Opti
 		result.Seconds *= float64(s.machines.threads) / float64(s.cores) // from a worker's seconds to this machine's
 	}
 	return result, err
+}
+
+// packSample copies some images into the trialFolder, unless the last trial had the same ones.
+func (c *clusterSite) packSample(ctx context.Context, from *dataset.Dataset, images []int) error {
+	wanted := fmt.Sprint(from.Digest(), images)
+	if c.packed == wanted {
+		return nil
+	}
+	c.packed = ""
+	if err := c.work.remove(trialFolder); err != nil {
+		return err
+	}
+	if err := c.work.copyImages(ctx, from, trialFolder, images, func(int, *dataset.Sample) {}); err != nil {
+		return err
+	}
+	c.packed = wanted
+	return nil
 }
 
 // chooseSample chooses the labelled images that a trial needs, and enough unlabelled ones to give each worker as much to do. The unlabelled ones are a random

@@ -61,7 +61,7 @@ func (w *brief) forImages() {
 	case w.fineTuned && w.classifies():
 		w.ladder = w.classifierLadder()
 		if s.Architecture == triedArchitecture {
-			w.writeOptimizer = (*Recipe).writeMuon
+			w.writeOptimizer, w.update = (*Recipe).writeMuon, muonCost
 		}
 	case w.fineTuned:
 		w.ladder = w.fineTunedLadder()

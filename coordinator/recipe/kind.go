@@ -36,6 +36,7 @@ type kind struct {
 	largestBatch  int     // 0: that of the smallest plan, since larger ones were not tried
 	leastSteps    float64 // of a job whose batch has grown
 	criticalBatch float64 // at which an image teaches half as much as in a tiny one
+	update        float64 // pixels that take as long as the optimiser, which every machine runs for all weights; 0: few
 	projects      bool    // workers may exchange projections of the gradients
 
 	withoutHead []string // overrides that let a job with teacher.head run without its teacher

@@ -40,19 +40,25 @@ func (r *Recipe) sent(p plan) float64 {
 	return 2 * onWire * float64(bytes) * float64(p.machines-1) / float64(p.machines)
 }
 
-// exchange is the seconds that summing over the machines adds to a step, whose lanes take so many.
-func (r *Recipe) exchange(p plan, computing float64) float64 {
-	threads := float64(r.request.Threads)
-	adding := r.sent(p) / sumRate / threads
+// adding is the seconds that a machine computes for the exchange, in a step in which it computes so many otherwise.
+func (r *Recipe) adding(p plan, computing float64) float64 {
+	seconds := r.sent(p) / sumRate / float64(r.request.Threads)
 	if p.projected {
-		adding += projecting * computing
+		seconds += projecting * computing
 	}
+	return seconds
+}
+
+// pause is the seconds that a machine waits for the exchange in such a step.
+func (r *Recipe) pause(p plan, computing float64) float64 {
 	underWay := r.sent(p) / min(payload*r.network()/8, sumRate)
-	return adding + max(underWay-hidden(computing, r.request.Threads, p.each)-adding, lastBuckets*underWay) + roundTrips*2*float64(p.machines-1)*hopSeconds
+	busy := r.hidden(computing, p.each, p.images, r.request.Threads) + r.adding(p, computing)
+	return max(underWay-busy, lastBuckets*underWay) + roundTrips*2*float64(p.machines-1)*hopSeconds
 }
 
 // hidden is the part of a machine's computing in which its gradients are already under way. Each leaves when the last lane has it.
-func hidden(computing float64, threads, lanes int) float64 {
+func (r *Recipe) hidden(computing float64, lanes, images, threads int) float64 {
+	computing *= 1 - r.updating(threads)/r.work(lanes, images, threads)
 	return backward * computing * min(1, float64(threads)/float64(lanes))
 }
 

@@ -118,7 +118,7 @@ func (r *Recipe) Calibrate(measured float64, workers []Timing) {
 		speeds[i] = r.computing(machine{t.Threads, 1}, t.Lanes, r.plan.images, measured) / t.Computing
 		exchange = min(exchange, t.Exchange) // the others have also waited for this worker
 		if t.Exposed > 0 {                   // then the rest may have been the wait for later gradients, and no sign of a slow link
-			exchange = min(exchange, t.Exposed+hidden(t.Computing, t.Threads, t.Lanes))
+			exchange = min(exchange, t.Exposed+r.hidden(t.Computing, t.Lanes, r.plan.images, t.Threads))
 		}
 	}
 	if slowest := slices.Min(speeds); slowest > alike*slices.Max(speeds) {

@@ -42,6 +42,9 @@ func (r *Recipe) writeUsualOptimizer() {
 	}
 }
 
+// muonCost is the pixels that the default student trains on in the time of one step of Muon.
+const muonCost = 9 * 224 * 224
+
 // writeMuon takes Muon, which moves a pretrained network further than AdamW can without harming it. It was not tried on projected gradients.
 func (r *Recipe) writeMuon() {
 	const rate, highest = 0.06, 0.12

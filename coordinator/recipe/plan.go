@@ -89,23 +89,32 @@ func (r *Recipe) plans() []plan {
 // epoch is the number of views that count as a pass over the images. A few images have many different scenes.
 func (w brief) epoch() int { return max(w.Pictures.Train, w.leastEpoch) }
 
-// work is how long some threads take for a machine's lanes, in the time that one takes for a pixel. Threads share about 0.9 of a lane (docs/benchmarks.md).
+// work is how long some threads take for a machine's lanes and its update, in the time that one takes for a pixel. Threads share about 0.9 of a lane (docs/benchmarks.md).
 func (r *Recipe) work(lanes, images, threads int) float64 {
 	lane := float64(images*r.rung.trained()*r.rung.trained()) + laneCost*float64(r.Needs.Gradients)
 	if lanes < threads {
-		return lane * (0.1 + 0.9*float64(lanes)/float64(threads))
+		return lane*(0.1+0.9*float64(lanes)/float64(threads)) + r.updating(threads)
 	}
-	return lane * (float64(lanes) / float64(threads))
+	return lane*(float64(lanes)/float64(threads)) + r.updating(threads)
 }
+
+// updating is the optimiser's part of the work. Each matrix has one thread, and the largest is about an eighth of all.
+func (r *Recipe) updating(threads int) float64 { return r.request.update / float64(min(threads, 8)) }
 
 // step is the seconds of a step under a plan, if those of the probe were measured.
 func (r *Recipe) step(p plan, measured float64) float64 {
+	computing := r.slowest(p, measured)
+	return computing + r.adding(p, computing) + r.pause(p, computing)
+}
+
+// slowest is the seconds for which the slowest machine computes in such a step.
+func (r *Recipe) slowest(p plan, measured float64) float64 {
 	kinds, slowest := r.kinds(p.machines), 0.0
 	strongest := slices.MaxFunc(kinds, byPower)
 	for _, m := range kinds {
 		slowest = max(slowest, r.computing(m, m.share(strongest, p.each), p.images, measured))
 	}
-	return slowest + r.exchange(p, slowest)
+	return slowest
 }
 
 // memory is the bytes that a machine needs under a plan.

@@ -16,6 +16,7 @@ type price struct {
 	closing float64 // to save and evaluate the student, and to compare it with the teacher
 
 	validation float64 // the part of closing that is spent between the steps
+	overlap    float64 // the teacher's time that is not part of views, since it fills pauses of the steps
 }
 
 // price returns that of the present rung, if a step of the probe takes so many seconds.
@@ -32,6 +33,8 @@ func (r *Recipe) price(measured float64) price {
 			images += w.Pictures.Held
 		}
 		p.views = float64((n.views-1)*images) * cmp.Or(w.TeacherSeconds, r.guessTeacher(step))
+		p.overlap = r.overlap(r.plan, measured, p.views)
+		p.views -= p.overlap
 	}
 	if n.trainSize > 0 {
 		step *= float64(n.size*n.size) / n.work()

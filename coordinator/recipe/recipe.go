@@ -207,6 +207,7 @@ func (r *Recipe) Fit(measured, teacher float64) (enough bool) {
 	r.allowed = seconds / 60
 	slowdown := r.request.slowdown(teacher)
 	r.request.writeLength(r, seconds, r.cost.step*slowdown, teacher/slowdown)
+	r.writeInterval()
 	return r.epochs >= r.rung.epochs || teacher/slowdown > dominant
 }
 
@@ -249,7 +250,7 @@ func (r *Recipe) WithoutTeacher() []string {
 	case w.Components > 0:
 		return labelsOnly()
 	case r.rung.views > 0:
-		return append(labelsOnly(), "views.stored=false", "views.mix=0")
+		return append(labelsOnly(), "views.stored=false", "views.mix=0", "views.interval=0")
 	case w.Head:
 		return w.withoutHead
 	case w.Stored() && w.Teacher.Fixed:

@@ -97,7 +97,7 @@ func (r *Recipe) writeValidation() {
 		return
 	}
 	cools := w.validating() >= enough && r.rung.views == 0 // with many views, the student gains too slowly for so few images to show
-	shared := cools && r.plan.machines > 1
+	shared := r.plan.machines > 1 && (cools || r.rung.views > 0)
 	if !shared { // the others would wait for the worker that scores the checkpoints
 		f.set("checkpoint.metric", job.MetricHeldOut, "measured on the held-out images at each checkpoint")
 		f.set("checkpoint.keep_best", 1, "also keep the best checkpoint; the student is always that of the last step")
@@ -105,7 +105,7 @@ func (r *Recipe) writeValidation() {
 	if cools {
 		f.set("cooldown.patience", 6, "decay the learning rate and end early once the held-out images show no more gain; 0 runs all epochs")
 	}
-	if shared {
+	if cools && shared {
 		f.set("cooldown.shared", true, "each worker scores a part of them")
 	}
 }

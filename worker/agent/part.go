@@ -27,6 +27,7 @@ type part struct {
 	ring      *allreduce.Ring
 	closeRing func()
 	need      func() wire.Need
+	steps     int            // that SetTimes has heard of; guarded by agent.mu
 	trained   bool           // the trainer was called
 	notices   sync.WaitGroup // of checkpoints and beginnings
 }
@@ -211,6 +212,10 @@ func (p *part) SetTimes(step int, t wire.Times) {
 		b := &p.agent.beat
 		b.Step, b.Times = step, t
 		b.Timed, b.Total = b.Timed+1, b.Total.Plus(t)
+	}
+	const early = 12 // steps that are reported at once, since a client may be waiting to time them
+	if p.steps++; p.steps <= early {
+		p.agent.wake()
 	}
 }
 

@@ -62,7 +62,7 @@ func (c Client) checkPlans(ctx context.Context) error {
 	return nil
 }
 
-// KnowsViews reports whether all coordinators and workers know the job keys views.stored and student.train_size.
+// KnowsViews reports whether all coordinators and workers know the job keys views.stored, views.interval and student.train_size.
 func (c Client) KnowsViews(ctx context.Context) bool {
 	info, err := c.currentStorage(ctx)
 	if err != nil || !info.Views {
@@ -97,7 +97,7 @@ func (c Client) extract(ctx context.Context, spec *job.Spec, progress func(done,
 	return c.Storage(name), nil
 }
 
-// TimeWorkers runs a job on some workers of an idle cluster until it has timed enough steps, or for a minute.
+// TimeWorkers runs a job on some workers of an idle cluster until it has timed enough steps, or for a minute more than twenty steps take.
 func (c Client) TimeWorkers(ctx context.Context, spec *job.Spec, workers int, progress func(done, total int)) ([]recipe.Timing, error) {
 	if _, err := c.currentStorage(ctx); err != nil {
 		return nil, err
@@ -112,7 +112,7 @@ func (c Client) TimeWorkers(ctx context.Context, spec *job.Spec, workers int, pr
 		timed, needed := watch.Add(r)
 		progress(timed, needed)
 		complete = timed == needed
-		return complete || time.Since(submitted()) > time.Minute
+		return complete || time.Since(submitted()).Seconds() > 60+20*r.StepSeconds
 	}})
 	if !complete {
 		return nil, cmp.Or(err, errors.New("its workers made too few steps to time"))

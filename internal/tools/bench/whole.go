@@ -15,27 +15,25 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"syscall"
 
 	"github.com/spf13/cobra"
 
-	"pupil/coordinator/newjob"
 	"pupil/coordinator/wire"
-	"pupil/internal/base/subset"
 	"pupil/internal/base/system"
 	"pupil/internal/cli/config"
-	"pupil/storage/dataset"
-	"pupil/storage/dir"
 )
 
 // wholeJob measures how much sooner several machines get from the command to the student.
 type wholeJob struct {
-	minutes     float64
-	sets        []string
-	gains       map[string]string
-	link        int
-	work, words string
+	minutes    float64
+	sets       []string
+	gains      map[string]string
+	link       int
+	work, test string
 
 	args []string // of coordinator train, without its folder
+	same []string // the clusters' further flags
 }
 
 // clusterTraining is a training on emulated machines. Its times are those of the machines that they stand for.
@@ -49,12 +47,9 @@ type clusterTraining struct {
 
 const wholeJobHelp = `.
 
-The arguments are those of coordinator train, without its folder, and the images need a test folder. This machine first trains
-alone for --minutes. Each cluster then plans for that time divided by a gain, but gets the same teachers, pixels and number
-of views, however long these take.
-
-With --boxes-from-words, IMAGES is a set in YOLO's format. The student learns train/images without their labels, and is measured
-by its AP50 on test.
+The arguments are those of coordinator train, without its folder. This machine first trains alone for --minutes. Each
+cluster then plans for that time divided by a gain, but gets the same teachers, pixels and number of views,
+however long these take.
 
 The workers and the client stand for machines like this one, as in scale-out: their CPU and all links are slowed by the same
 factor, and times are divided by it. No features are cached, but the workers have the models. They read everything else over the
@@ -75,7 +70,7 @@ func wholeJobCommand() *cobra.Command {
 	f.Float64Var(&b.minutes, "minutes", 45, "time for one machine")
 	f.StringToStringVar(&b.gains, "gains", map[string]string{"2": "1.9", "8": "7"}, "WORKERS=GAIN,...: the clusters, and the gains that they plan for")
 	f.StringArrayVar(&b.sets, "set", nil, "KEY=VALUE for the clusters' jobs alone (repeatable)")
-	f.StringVar(&b.words, "boxes-from-words", "", "learn boxes from these names of the classes alone, in the order of their numbers, such as cat,dog")
+	f.StringVar(&b.test, "test", "", "labelled images that measure each student afterwards (default: the score is that of its run)")
 	f.IntVar(&b.link, "link", 1000, "rate of each machine's link, in Mbit/s in each direction")
 	f.StringVar(&b.work, "work", "runs/whole-job", "folder for the results; delete a case's file to measure it again")
 	return cmd
@@ -89,40 +84,39 @@ func (b *wholeJob) run(ctx context.Context) (err error) {
 			return config.Usagef("--gains has %s=%s; give a number of workers and a gain above 0, such as 8=5", count, text)
 		}
 	}
-	name := fmt.Sprintf("%s-%08x", filepath.Base(b.args[0]), crc32.ChecksumIEEE(fmt.Append([]byte(b.words), b.args, b.minutes, b.link)))
+	name := fmt.Sprintf("%s-%08x", filepath.Base(b.args[0]), crc32.ChecksumIEEE(fmt.Append(nil, b.args, b.minutes, b.link)))
 	if b.work, err = filepath.Abs(filepath.Join(b.work, name)); err != nil {
 		return err
-	}
-	if b.words != "" {
-		if b.args, err = boxesFromWords(b.args, b.words, filepath.Join(b.work, "set")); err != nil {
-			return err
-		}
 	}
 	alone, err := trainOnce(ctx, filepath.Join(b.work, "alone"), b.minutes, true, b.args...)
 	if err != nil {
 		return err
-	} else if alone.accuracy() == 0 {
-		return config.Usagef("the student was not measured; give images with a test folder")
 	}
-	same, err := sameWork(filepath.Join(b.work, "alone"), alone)
-	if err != nil {
+	if b.same, err = sameWork(filepath.Join(b.work, "alone"), alone); err != nil {
 		return err
 	}
-	b.args = append(b.args, same...)
 	for _, set := range b.sets {
-		b.args = append(b.args, "--set="+set)
+		b.same = append(b.same, "--set="+set)
 	}
 	return b.compare(ctx, alone, gains)
 }
 
 // compare trains on each cluster, and prints the results beside those of one machine.
 func (b *wholeJob) compare(ctx context.Context, alone training, gains map[int]float64) error {
-	header("machines", "seconds", "forecast", "times as soon", "accuracy", "images", "batch", "steps", "workers busy", "the client's share", "a worker's peak")
-	row := func(workers int, t training, more string) {
-		fmt.Printf("| %d | %.0f | %.0f | %.2f | %.1f | %d | %d | %d | %s |\n", workers, t.Wall, alone.expected(workers), alone.Wall/t.Wall, t.accuracy(), t.Init.Train,
+	header("machines", "seconds", "forecast", "times as soon", "score", "images", "batch", "steps", "workers busy", "the client's share", "a worker's peak")
+	row := func(workers int, t training, folder, more string) (err error) {
+		score := fmt.Sprintf("%.1f", t.accuracy())
+		if b.test != "" {
+			score, err = scoreOn(ctx, folder, b.test)
+		}
+		fmt.Printf("| %d | %.0f | %.0f | %.2f | %s | %d | %d | %d | %s |\n", workers, t.Wall, alone.expected(workers), alone.Wall/t.Wall, score, t.Init.Train,
 			t.Init.Batch, t.Steps, more)
+		return err
 	}
-	row(1, alone, " | | ")
+	if err := row(1, alone, filepath.Join(b.work, "alone"), " | | "); err != nil {
+		return err
+	}
+	defer printBound(alone)
 	defer printPhases(1, alone.Timeline, 1)
 	for _, workers := range slices.Sorted(maps.Keys(gains)) {
 		folder := filepath.Join(b.work, fmt.Sprintf("%d-workers-%g-%08x", workers, gains[workers], crc32.ChecksumIEEE(fmt.Append(nil, b.sets))))
@@ -130,7 +124,10 @@ func (b *wholeJob) compare(ctx context.Context, alone training, gains map[int]fl
 		if err != nil {
 			return fmt.Errorf("%d workers: %w", workers, cmp.Or(ctx.Err(), err))
 		}
-		row(workers, t.training, fmt.Sprintf("%.0f%% | %.1f%% | %.1f GB", 100*t.Busy, 100*t.Client, t.PeakGB))
+		load := fmt.Sprintf("%.0f%% | %.1f%% | %.1f GB", 100*t.Busy, 100*t.Client, t.PeakGB)
+		if err := row(workers, t.training, filepath.Join(folder, "student"), load); err != nil {
+			return err
+		}
 		defer printPhases(workers, t.Timeline, t.Slowdown)
 	}
 	return nil
@@ -167,7 +164,7 @@ func (b *wholeJob) train(ctx context.Context, folder string, workers int, minute
 		return t, err
 	}
 	var out bytes.Buffer
-	argv := slices.Concat([]string{"bin/coordinator", "train"}, b.args, []string{filepath.Join(folder, "student"), "--json", "--for-cluster", fmt.Sprint("--minutes=", minutes*slowdown)})
+	argv := slices.Concat([]string{"bin/coordinator", "train"}, b.args, b.same, []string{filepath.Join(folder, "student"), "--json", "--for-cluster", fmt.Sprint("--minutes=", minutes*slowdown)})
 	cmd := c.command(client.cpu.command(client.Command(argv)), caches(filepath.Join(folder, "cluster", "client"))...)
 	cmd.Stdout, cmd.Stderr = &out, os.Stderr
 	before := processorSeconds(processes)
@@ -183,81 +180,55 @@ func (b *wholeJob) train(ctx context.Context, folder string, workers int, minute
 	return t, json.Unmarshal(out.Bytes(), &t)
 }
 
-// startWorkers starts them at full speed, with the models in their caches. They do not see the coordinator's folder.
+// startWorkers starts them at full speed, with the models in their caches.
 func (b *wholeJob) startWorkers(c *ownCluster, e *emulation, workers int) (all []*os.Process, err error) {
-	home := func(worker int) string { return filepath.Join(filepath.Dir(c.data), fmt.Sprint("worker-", worker)) }
 	if err := errors.Join(e.reset(workers), os.MkdirAll(c.data, 0o700)); err != nil {
 		return nil, err
 	}
+	models, err := b.fetchModels(c, e)
+	if err != nil {
+		return nil, fmt.Errorf("give the workers the models: %w", err)
+	}
 	for i, m := range e.machines[:workers] {
-		hidden := []string{"unshare", "--mount", "sh", "-c", `mount -t tmpfs none "$0" && exec "$@"`, c.data}
-		join := []string{"bin/worker", "join", "--threads", fmt.Sprint(e.threads), "--id", fmt.Sprint("worker-", i)}
-		p, err := c.launch(m.cpu.command(m.Command(append(hidden, join...))), caches(home(i))...)
-		if err != nil {
+		home := filepath.Join(filepath.Dir(c.data), fmt.Sprint("worker-", i))
+		err := os.MkdirAll(filepath.Join(home, "blocks"), 0o755)
+		for _, file := range models {
+			err = errors.Join(err, os.Link(file, filepath.Join(home, "blocks", filepath.Base(file))))
+		}
+		p, other := m.join(c, e.threads, home)
+		if err := errors.Join(err, other); err != nil {
 			return nil, err
 		}
-		if all = append(all, p); i > 0 {
-			continue
-		}
-		if err := b.warmUp(c, e); err != nil {
-			return nil, fmt.Errorf("give the workers the models: %w", err)
-		}
-		models, _ := filepath.Glob(filepath.Join(home(0), "blocks", "weights-*")) // the pattern is valid
-		for k := 1; k < workers; k++ {
-			err = errors.Join(err, os.MkdirAll(filepath.Join(home(k), "blocks"), 0o755))
-			for _, file := range models {
-				err = errors.Join(err, os.Link(file, filepath.Join(home(k), "blocks", filepath.Base(file))))
-			}
-		}
-		if err != nil {
-			return nil, err
-		}
+		all = append(all, p)
 	}
 	return all, c.awaitWorkers(workers)
 }
 
-// warmUp runs a step of the single machine's job on a few of its images, and removes their features.
-func (b *wholeJob) warmUp(c *ownCluster, e *emulation) error {
-	job, few := filepath.Join(b.work, "alone", "job"), filepath.Join(filepath.Dir(c.data), "few")
-	if err := packFew(c.living, filepath.Join(job, dataset.SplitTrain), few); err != nil {
-		return err
-	}
-	submit := c.command(e.coordinator.Command([]string{
-		"bin/coordinator", "submit", filepath.Join(job, newjob.File), "--wait", "--evaluate=false", "--patience=1m", "--set=dataset.train=" + few,
-		"--set=dataset.test=", "--set=dataset.validation=", "--set=steps=1", "--set=batch=2", "--set=lanes=1", "--set=retime=null",
-	}))
-	const unseen = "the teacher does not see" // so few images may not show a detector each class
-	if out, err := submit.CombinedOutput(); err != nil && !bytes.Contains(out, []byte(unseen)) {
-		return fmt.Errorf("%w\n%s", err, out)
-	}
-	stores, _ := filepath.Glob(filepath.Join(filepath.Dir(c.data), "*", wire.FeaturesFolder)) // the patterns are valid
-	shared, _ := filepath.Glob(filepath.Join(c.data, "*", wire.FeaturesFolder))
-	var err error
-	for _, folder := range append(stores, shared...) {
-		err = errors.Join(err, os.RemoveAll(folder))
-	}
-	return err
+// join starts a worker with its caches in a folder. The worker does not see the coordinator's folder.
+func (m machine) join(c *ownCluster, threads int, home string) (*os.Process, error) {
+	hidden := []string{"unshare", "--mount", "sh", "-c", `mount -t tmpfs none "$0" && exec "$@"`, c.data}
+	join := []string{"bin/worker", "join", "--threads", fmt.Sprint(threads), "--id", filepath.Base(home)}
+	return c.launch(m.cpu.command(m.Command(append(hidden, join...))), caches(home)...)
 }
 
-// packFew packs about two images of each class of a dataset into another.
-func packFew(ctx context.Context, from, to string) error {
-	in, err := dir.New(from)
-	out, other := dir.New(to)
-	if err := errors.Join(err, other); err != nil {
-		return err
+// fetchModels plans the job with a worker that then leaves, and returns the files of that worker's models. The cluster keeps none of its features.
+func (b *wholeJob) fetchModels(c *ownCluster, e *emulation) ([]string, error) {
+	home := filepath.Join(filepath.Dir(c.data), "rehearsal")
+	worker, err := e.machines[0].join(c, e.threads, home)
+	if err == nil {
+		err = c.awaitWorkers(1)
 	}
-	d, err := dataset.Open(ctx, in)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	images, err := d.Spread(ctx, 2*len(d.Manifest().Classes)+4)
-	s, other := d.Source(ctx)
-	if err := errors.Join(err, other); err != nil {
-		return err
+	plan := slices.Concat([]string{"bin/coordinator", "init"}, b.args, []string{filepath.Join(home, "job"), "--for-cluster", fmt.Sprint("--minutes=", b.minutes)})
+	if out, err := c.command(e.coordinator.Command(plan), caches(home+"-client")...).CombinedOutput(); err != nil {
+		return nil, fmt.Errorf("%w\n%s", err, out)
 	}
-	s.Images = subset.Pick(s.Images, images)
-	_, _, err = dataset.Import(ctx, out, s, dataset.ImportOptions{})
-	return err
+	if err := errors.Join(worker.Signal(syscall.SIGTERM), c.awaitWorkers(0), os.RemoveAll(filepath.Join(c.data, "runs", wire.FeaturesFolder))); err != nil {
+		return nil, err
+	}
+	return filepath.Glob(filepath.Join(home, "blocks", "weights-*"))
 }
 
 // processorSeconds is the time that some processes have computed for.

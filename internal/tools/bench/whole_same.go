@@ -9,6 +9,8 @@ import (
 
 	"pupil/coordinator/job"
 	"pupil/coordinator/newjob"
+	"pupil/internal/base/system"
+	"pupil/internal/data/viewset"
 	"pupil/internal/ops/phases"
 )
 
@@ -18,7 +20,11 @@ func sameWork(folder string, alone training) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	flags := []string{"--set=steps=0", fmt.Sprint("--set=epochs=", float64(alone.Steps*spec.Batch)/float64(alone.Init.Train))}
+	epochs := float64(alone.Steps*spec.Batch) / float64(alone.Init.Train)
+	flags := []string{"--set=steps=0", fmt.Sprint("--set=epochs=", epochs)}
+	if spec.Views.Stored {
+		spec.Views.Interval = viewset.Interval(epochs, spec.Views.Repeat)
+	}
 	sections := map[string]any{"teacher": spec.Teacher, "student": spec.Student, "views": spec.Views, "loss": spec.Loss}
 	for key, section := range sections {
 		text, err := json.Marshal(section) // which is YAML
@@ -38,6 +44,16 @@ func (t training) expected(machines int) float64 {
 		}
 	}
 	return 0
+}
+
+// printBound applies Amdahl's law to a training on this machine. All idle time of its cores counts as that of work which only one core can do.
+func printBound(t training) {
+	const many = 64
+	cores := float64(system.Cores())
+	if cores > 1 {
+		serial := (cores*t.Wall - t.CPU) / (cores - 1)
+		fmt.Printf("\ncomputed: %.0f of %.0f CPU seconds are serial, so %d cores need at least %.0f seconds\n", serial, t.CPU, many, serial+(t.CPU-serial)/many)
+	}
 }
 
 // printPhases says where the time of machines went that were slowed by some factor.
