@@ -49,6 +49,29 @@ func TestNetworks(t *testing.T) {
 	}
 }
 
+// TestLaterViews: the teacher's views wait for the steps only where all machines train, and have pauses to fill.
+func TestLaterViews(t *testing.T) {
+	for _, c := range []struct {
+		workers int
+		network float64
+		later   bool
+	}{{1, 1e9, false}, {8, 1e9, true}, {2, 100e9, false}, {64, 1e9, false}} {
+		w := onMachines("labelled", c.workers, 2)
+		w.Pictures.Train, w.Pictures.Side, w.Network, w.Minutes = 880, 384, c.network, max(8, 45/float64(c.workers))
+		w.Distils, w.TeacherSeconds = true, 0.17/float64(c.workers)
+		r, err := recipe.Choose(w)
+		if err != nil {
+			t.Fatal(err)
+		}
+		r.Needs = mobileNet
+		r.Descend(0.7, 0)
+		j := jobOf(t, r)
+		if v := j.Views; !v.Stored || v.Interval > 0 != c.later || float64(v.Interval*v.Repeat) > j.Epochs {
+			t.Errorf("%+v: %d views at an interval of %d, in %g epochs", c, v.Repeat, v.Interval, j.Epochs)
+		}
+	}
+}
+
 // TestProjectionRank: only a short job on a very slow network is worth its loss of accuracy.
 func TestProjectionRank(t *testing.T) {
 	for network, want := range map[float64]int{1e9: 0, 50e6: recipe.ProjectionRank} {

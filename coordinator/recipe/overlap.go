@@ -1,7 +1,5 @@
 package recipe
 
-import "pupil/internal/data/viewset"
-
 // Machines wait for their gradients in every step. With views.interval, the teacher fills these pauses with its later views.
 
 // overlap returns how many of the seconds for the teacher's views vanish in the pauses of a plan. It is 0 if the job had better do without views.interval.
@@ -19,9 +17,16 @@ func (r *Recipe) overlap(p plan, measured, views float64) float64 {
 	return 0
 }
 
+// interval is the fitted job's views.interval. It leaves the last epochs to all views alike.
+func (r *Recipe) interval() int {
+	if r.cost.overlap == 0 {
+		return 0
+	}
+	return max(1, int(r.epochs)/r.rung.views)
+}
+
 func (r *Recipe) writeInterval() {
-	if r.cost.overlap > 0 {
-		r.file.set("views.interval", viewset.Interval(r.epochs, r.rung.views),
-			"epochs until an image gets its next view, which the teacher computes while gradients are under way")
+	if epochs := r.interval(); epochs > 0 {
+		r.file.set("views.interval", epochs, "epochs until an image gets its next view, which the teacher computes while gradients are under way")
 	}
 }

@@ -163,7 +163,9 @@ func (r *Recipe) best(all []plan, measured float64) plan {
 // bestWith is best, given how many steps the job would have under each plan.
 func (r *Recipe) bestWith(all []plan, measured float64, steps func(plan) float64) plan {
 	w, first := r.request, all[0]
-	speed := func(p plan) float64 { return float64(p.batch()) / r.step(p, measured) }
+	lanes := *r
+	lanes.request.update = 0 // a larger batch saves updates, which is no gain, since the student learns by them
+	speed := func(p plan) float64 { return float64(p.batch()) / lanes.step(p, measured) }
 	all = slices.DeleteFunc(all, func(p plan) bool {
 		return !r.fits(p) || p.batch() > first.batch() && steps(p) < w.leastSteps
 	})

@@ -110,9 +110,6 @@ func (s *Set) Every(epochs int) *Set {
 	return &gradual
 }
 
-// Interval is the argument of Every for a job of some epochs and views. It leaves the last epochs to all views alike.
-func Interval(epochs float64, repeat int) int { return max(1, int(epochs)/repeat) }
-
 // Initial is the number of the views in Range that the teacher sees before the first step.
 func (s *Set) Initial() int {
 	if s.interval > 0 {

@@ -10,15 +10,14 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
-	"maps"
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"syscall"
 
 	"github.com/spf13/cobra"
 
+	"pupil/coordinator/recipe"
 	"pupil/coordinator/wire"
 	"pupil/internal/base/system"
 	"pupil/internal/cli/config"
@@ -28,12 +27,11 @@ import (
 type wholeJob struct {
 	minutes    float64
 	sets       []string
-	gains      map[string]string
+	machines   []int
 	link       int
 	work, test string
 
 	args []string // of coordinator train, without its folder
-	same []string // the clusters' further flags
 }
 
 // clusterTraining is a training on emulated machines. Its times are those of the machines that they stand for.
@@ -48,8 +46,8 @@ type clusterTraining struct {
 const wholeJobHelp = `.
 
 The arguments are those of coordinator train, without its folder. This machine first trains alone for --minutes. Each
-cluster then plans for that time divided by a gain, but gets the same teachers, pixels and number of views,
-however long these take.
+cluster then plans the job anew, but gets the same teachers, pixels and number of views, with the batch that the first plan
+has forecast for it.
 
 The workers and the client stand for machines like this one, as in scale-out: their CPU and all links are slowed by the same
 factor, and times are divided by it. No features are cached, but the workers have the models. They read everything else over the
@@ -68,7 +66,7 @@ func wholeJobCommand() *cobra.Command {
 	cmd.Long = cmd.Short + wholeJobHelp
 	f := cmd.Flags()
 	f.Float64Var(&b.minutes, "minutes", 45, "time for one machine")
-	f.StringToStringVar(&b.gains, "gains", map[string]string{"2": "1.9", "8": "7"}, "WORKERS=GAIN,...: the clusters, and the gains that they plan for")
+	f.IntSliceVar(&b.machines, "machines", []int{2, 8}, "sizes of the clusters, from 2, 4 and 8")
 	f.StringArrayVar(&b.sets, "set", nil, "KEY=VALUE for the clusters' jobs alone (repeatable)")
 	f.StringVar(&b.test, "test", "", "labelled images that measure each student afterwards (default: the score is that of its run)")
 	f.IntVar(&b.link, "link", 1000, "rate of each machine's link, in Mbit/s in each direction")
@@ -77,12 +75,8 @@ func wholeJobCommand() *cobra.Command {
 }
 
 func (b *wholeJob) run(ctx context.Context) (err error) {
-	gains := map[int]float64{}
-	for count, text := range b.gains {
-		workers, _ := strconv.Atoi(count)
-		if gains[workers], _ = strconv.ParseFloat(text, 64); workers < 1 || !(gains[workers] > 0) {
-			return config.Usagef("--gains has %s=%s; give a number of workers and a gain above 0, such as 8=5", count, text)
-		}
+	if slices.ContainsFunc(b.machines, func(n int) bool { return n != 2 && n != 4 && n != 8 }) {
+		return config.Usagef("--machines is %v; choose from 2, 4 and 8", b.machines)
 	}
 	name := fmt.Sprintf("%s-%08x", filepath.Base(b.args[0]), crc32.ChecksumIEEE(fmt.Append(nil, b.args, b.minutes, b.link)))
 	if b.work, err = filepath.Abs(filepath.Join(b.work, name)); err != nil {
@@ -92,40 +86,38 @@ func (b *wholeJob) run(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	if b.same, err = sameWork(filepath.Join(b.work, "alone"), alone); err != nil {
-		return err
-	}
-	for _, set := range b.sets {
-		b.same = append(b.same, "--set="+set)
-	}
-	return b.compare(ctx, alone, gains)
+	return b.compare(ctx, alone)
 }
 
 // compare trains on each cluster, and prints the results beside those of one machine.
-func (b *wholeJob) compare(ctx context.Context, alone training, gains map[int]float64) error {
+func (b *wholeJob) compare(ctx context.Context, alone training) error {
 	header("machines", "seconds", "forecast", "times as soon", "score", "images", "batch", "steps", "workers busy", "the client's share", "a worker's peak")
-	row := func(workers int, t training, folder, more string) (err error) {
+	row := func(f recipe.Forecast, t training, folder, more string) (err error) {
 		score := fmt.Sprintf("%.1f", t.accuracy())
 		if b.test != "" {
 			score, err = scoreOn(ctx, folder, b.test)
 		}
-		fmt.Printf("| %d | %.0f | %.0f | %.2f | %s | %d | %d | %d | %s |\n", workers, t.Wall, alone.expected(workers), alone.Wall/t.Wall, score, t.Init.Train,
-			t.Init.Batch, t.Steps, more)
+		fmt.Printf("| %d | %.0f | %.0f | %.2f | %s | %d | %d | %d | %s |\n", f.Machines, t.Wall, 60*f.Minutes, alone.Wall/t.Wall, score, t.Init.Train,
+			f.Batch, t.Steps, more)
 		return err
 	}
-	if err := row(1, alone, filepath.Join(b.work, "alone"), " | | "); err != nil {
+	if err := row(alone.Init.Forecasts[0], alone, filepath.Join(b.work, "alone"), " | | "); err != nil {
 		return err
 	}
 	defer printBound(alone)
 	defer printPhases(1, alone.Timeline, 1)
-	for _, workers := range slices.Sorted(maps.Keys(gains)) {
-		folder := filepath.Join(b.work, fmt.Sprintf("%d-workers-%g-%08x", workers, gains[workers], crc32.ChecksumIEEE(fmt.Append(nil, b.sets))))
-		t, err := remember(folder+".json", func() (clusterTraining, error) { return b.train(ctx, folder, workers, alone.Wall/60/gains[workers]) })
+	for _, f := range alone.Init.Forecasts {
+		workers := f.Machines
+		if !slices.Contains(b.machines, workers) {
+			continue
+		}
+		folder := filepath.Join(b.work, fmt.Sprintf("%d-workers-%08x", workers, crc32.ChecksumIEEE(fmt.Append(nil, b.sets))))
+		t, err := remember(folder+".json", func() (clusterTraining, error) { return b.train(ctx, folder, alone, f) })
 		if err != nil {
 			return fmt.Errorf("%d workers: %w", workers, cmp.Or(ctx.Err(), err))
 		}
 		load := fmt.Sprintf("%.0f%% | %.1f%% | %.1f GB", 100*t.Busy, 100*t.Client, t.PeakGB)
-		if err := row(workers, t.training, filepath.Join(folder, "student"), load); err != nil {
+		if err := row(f, t.training, filepath.Join(folder, "student"), load); err != nil {
 			return err
 		}
 		defer printPhases(workers, t.Timeline, t.Slowdown)
@@ -133,9 +125,14 @@ func (b *wholeJob) compare(ctx context.Context, alone training, gains map[int]fl
 	return nil
 }
 
-// train gives the job some minutes on a new cluster.
-func (b *wholeJob) train(ctx context.Context, folder string, workers int, minutes float64) (t clusterTraining, err error) {
-	if err := errors.Join(os.RemoveAll(folder), os.MkdirAll(folder, 0o755)); err != nil {
+// train repeats the single machine's work on a new cluster.
+func (b *wholeJob) train(ctx context.Context, folder string, alone training, f recipe.Forecast) (t clusterTraining, err error) {
+	workers := f.Machines
+	same, err := sameWork(filepath.Join(b.work, "alone"), alone, f)
+	for _, set := range b.sets {
+		same = append(same, "--set="+set)
+	}
+	if err := errors.Join(err, os.RemoveAll(folder), os.MkdirAll(folder, 0o755)); err != nil {
 		return t, err
 	}
 	defer os.RemoveAll(filepath.Join(folder, "cluster"))
@@ -164,7 +161,7 @@ func (b *wholeJob) train(ctx context.Context, folder string, workers int, minute
 		return t, err
 	}
 	var out bytes.Buffer
-	argv := slices.Concat([]string{"bin/coordinator", "train"}, b.args, b.same, []string{filepath.Join(folder, "student"), "--json", "--for-cluster", fmt.Sprint("--minutes=", minutes*slowdown)})
+	argv := slices.Concat([]string{"bin/coordinator", "train"}, b.args, same, []string{filepath.Join(folder, "student"), "--json", "--for-cluster", fmt.Sprint("--minutes=", f.Minutes*slowdown)})
 	cmd := c.command(client.cpu.command(client.Command(argv)), caches(filepath.Join(folder, "cluster", "client"))...)
 	cmd.Stdout, cmd.Stderr = &out, os.Stderr
 	before := processorSeconds(processes)

@@ -9,23 +9,23 @@ import (
 
 	"pupil/coordinator/job"
 	"pupil/coordinator/newjob"
+	"pupil/coordinator/recipe"
 	"pupil/internal/base/system"
-	"pupil/internal/data/viewset"
 	"pupil/internal/ops/phases"
 )
 
-// sameWork returns the flags that give a cluster the teachers, pixels and views of the training in a folder. The cluster still plans its own batch.
-func sameWork(folder string, alone training) ([]string, error) {
+// sameWork returns the flags that give a cluster the teachers, pixels and views of the training in a folder, with the batch of a forecast.
+func sameWork(folder string, alone training, f recipe.Forecast) ([]string, error) {
 	spec, err := job.LoadWith(filepath.Join(folder, "job", newjob.File), nil)
 	if err != nil {
 		return nil, err
 	}
-	epochs := float64(alone.Steps*spec.Batch) / float64(alone.Init.Train)
-	flags := []string{"--set=steps=0", fmt.Sprint("--set=epochs=", epochs)}
-	if spec.Views.Stored {
-		spec.Views.Interval = viewset.Interval(epochs, spec.Views.Repeat)
+	spec.Views.Interval, spec.Optimizer.LearningRate = f.Interval, f.LearningRate
+	sections := map[string]any{
+		"teacher": spec.Teacher, "student": spec.Student, "views": spec.Views, "loss": spec.Loss, "optimizer": spec.Optimizer,
+		"batch": f.Batch, "lanes": f.Lanes, "steps": alone.Steps * spec.Batch / f.Batch, "epochs": 0, "gradient_rank": 0, "projection_rank": 0,
 	}
-	sections := map[string]any{"teacher": spec.Teacher, "student": spec.Student, "views": spec.Views, "loss": spec.Loss}
+	var flags []string
 	for key, section := range sections {
 		text, err := json.Marshal(section) // which is YAML
 		if err != nil {
@@ -34,16 +34,6 @@ func sameWork(folder string, alone training) ([]string, error) {
 		flags = append(flags, fmt.Sprintf("--set=%s=%s", key, text))
 	}
 	return flags, nil
-}
-
-// expected is the seconds that a training's planner has forecast for some machines, or 0.
-func (t training) expected(machines int) float64 {
-	for _, f := range t.Init.Forecasts {
-		if f.Machines == machines {
-			return 60 * f.Minutes
-		}
-	}
-	return 0
 }
 
 // printBound applies Amdahl's law to a training on this machine. All idle time of its cores counts as that of work which only one core can do.
