@@ -42,6 +42,10 @@ func newPlanner(c Config, work workspace, here func(request) site) planner {
 // that choice has changed.
 func (p planner) plan(ctx context.Context) (_ *Result, err error) {
 	p.Stopwatch.Enter(phases.Reading)
+	ctx, cancel := context.WithCancel(ctx)
+	preloaded := p.preload(ctx)
+	defer preloaded()
+	defer cancel()
 	found, err := p.takeSurvey(ctx)
 	defer found.close()
 	if err != nil {
@@ -70,6 +74,7 @@ func (p planner) plan(ctx context.Context) (_ *Result, err error) {
 	}
 
 	p.Stopwatch.Enter(phases.Trials)
+	preloaded()
 	if d.teacher, err = teachers.choose(ctx, d); err != nil {
 		return nil, err
 	}

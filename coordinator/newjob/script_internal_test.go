@@ -169,6 +169,10 @@ func (s *script) cluster(c *Config) {
 		run, look := mem.New(), s.look(spec.Dataset.Train, *spec.Teacher, extract.TeachConfig{Trial: spec.Teacher.Report == job.ReportTrial}, c.Workers)
 		return run, storage.WriteAll(ctx, run, "report.json", testfile.Marshal(s.t, look))
 	}
+	c.Preload = func(_ context.Context, spec *job.Spec) func() {
+		s.note("> the workers load a teacher that reads %q", spec.Teacher.Head.Prompt)
+		return func() {}
+	}
 	c.FindFaces = func(ctx context.Context, r FaceRound) (int, error) {
 		s.note("> the workers find the faces of %d images", len(r.Images))
 		return len(r.Images), r.Cropper.Crop(ctx, r.Images, 1, r.Take)

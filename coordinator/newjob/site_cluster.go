@@ -22,7 +22,7 @@ import (
 // trialFolder holds the sample on which the workers try teachers, until the review.
 const trialFolder = "trial"
 
-// clusterSite has a cluster's workers do what they can, and leaves the rest to this machine. Only its methods use the fields of Config that reach a cluster.
+// clusterSite has a cluster's workers do what they can, and leaves the rest to this machine. Only its methods and preload use the fields of Config that reach a cluster.
 // It sets such a function to nil in its own copy once the cluster has let it down.
 type clusterSite struct {
 	site // this machine

@@ -102,7 +102,7 @@ func (r *Recipe) writeNormalisation(view string, m *Model, why string) {
 // writeStoredViews gives the teacher its views, of which the student's are parts.
 func (r *Recipe) writeStoredViews() {
 	f := &r.file
-	f.set("views.stored", true, "the teacher sees several views of each image, once each")
+	f.set("views.stored", true, "the teacher's features of several views of each image are stored")
 	f.set("views.repeat", r.rung.views, "so many; more of them teach more, and take the teacher longer")
 	f.set("views.mix", 0.5, "every second one is a blend of two images")
 	f.set("views.policy", job.PolicyNested, "the student sees a part of the teacher's view, with further changes")

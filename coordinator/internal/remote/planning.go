@@ -31,7 +31,7 @@ func (c *Client) Plan(ctx context.Context, config *newjob.Config) {
 	c.PrepareFaces(config)
 	config.ForCluster, config.TimeWorkers, config.OlderCluster = true, c.TimeWorkers, !c.KnowsViews(ctx)
 	if err := c.checkPlans(ctx); err == nil {
-		config.Extract, config.FindFaces = c.extract, c.findFaces
+		config.Extract, config.Preload, config.FindFaces = c.extract, c.preload, c.findFaces
 	} else if ctx.Err() == nil {
 		c.Notice(fmt.Sprintf("this machine plans the job without the cluster: %v", err))
 	}
