@@ -276,6 +276,11 @@ bench-onnx: ## compare networks from ONNX files with ONNX Runtime (installs it a
 bench-torch: ## compare all training steps with PyTorch's (installs it; ARGS='--only REGEXP')
 	$(MEASURE) step $(ARGS)
 
+.PHONY: bench-result
+bench-result: build ## measure a row of docs/results.md again, and rewrite the tables (ARGS='--dataset NAME --machine NAME --test FOLDER -- IMAGES')
+	$(MEASURE) result $(ARGS)
+	$(GO) test ./internal/tools/bench -run Pages -update
+
 .PHONY: bench-race
 bench-race: build ## compare the time to accuracy with a PyTorch fine-tune (installs it; ARGS='FOLDER...', each with train and test)
 	$(MEASURE) race $(ARGS)
@@ -304,7 +309,7 @@ bench-scale-out: build ## compare 1 to 16 emulated machines with PyTorch's DDP (
 	$(MEASURE) scale-out $(ARGS) '$(JOB)'
 
 .PHONY: bench-whole-job
-bench-whole-job: build ## time coordinator train on emulated clusters, for the same work (needs root; ARGS='--minutes 3 -- IMAGES')
+bench-whole-job: build ## time coordinator train on emulated clusters, for the same work (needs root; ARGS='--test FOLDER -- IMAGES')
 	@.ci/apt iproute2
 	$(MEASURE) whole-job $(ARGS)
 

@@ -12,10 +12,10 @@ import (
 	"pupil/coordinator/wire"
 )
 
-// verdict matches the line in which `worker predict` scores classes or boxes.
-var verdict = regexp.MustCompile(`(?m)^(?:right: .* ([\d.]+)%|AP50: ([\d.]+)%.*0\.95: ([\d.]+)%)`)
+// verdict matches the line in which `worker predict` scores a student.
+var verdict = regexp.MustCompile(`(?m)^(?:right: .* ([\d.]+)%|AP50: ([\d.]+)%.*0\.95: ([\d.]+)%|(?:mAP|mIoU|mean error): ([\d.]+))`)
 
-// scoreOn measures the student of a training's folder on labelled images. The score is an accuracy, or "AP50 / AP", in percent.
+// scoreOn measures the student of a training's folder on labelled images.
 func scoreOn(ctx context.Context, folder, images string) (string, error) {
 	var messages bytes.Buffer
 	cmd := exec.CommandContext(ctx, "bin/worker", "predict", filepath.Join(folder, wire.StudentFolder), images)
@@ -23,9 +23,18 @@ func scoreOn(ctx context.Context, folder, images string) (string, error) {
 	if err := cmd.Run(); err != nil {
 		return "", fmt.Errorf("%s: %w\n%s", cmd, err, &messages)
 	}
-	found := verdict.FindStringSubmatch(messages.String())
-	if found == nil {
-		return "", fmt.Errorf("%s gave no score; the images need classes or boxes that the student knows\n%s", cmd, &messages)
+	score := scoreIn(messages.String())
+	if score == "" {
+		return "", fmt.Errorf("%s gave no score; the images need labels that the student knows\n%s", cmd, &messages)
 	}
-	return strings.Trim(strings.Join(found[1:], " / "), " /"), nil
+	return score, nil
+}
+
+// scoreIn returns the verdict's figure, or for boxes "AP50 / AP". It is "" if the messages have no verdict.
+func scoreIn(messages string) string {
+	found := verdict.FindStringSubmatch(messages)
+	if found == nil {
+		return ""
+	}
+	return strings.Trim(strings.Join(found[1:], " / "), " /")
 }

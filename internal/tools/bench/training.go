@@ -16,7 +16,6 @@ import (
 	"pupil/coordinator/local"
 	"pupil/coordinator/newjob"
 	"pupil/internal/base/system"
-	"pupil/internal/data/target"
 	"pupil/internal/featurecache"
 )
 
@@ -85,19 +84,6 @@ func resident(root int) (sum int) {
 		}
 	}
 	return sum
-}
-
-// accuracy is that of the student in percent, for faces how often the nearest person is right, and for boxes the AP50; 0: it was not measured.
-func (t training) accuracy() float64 {
-	switch {
-	case t.People != nil:
-		return 100 * t.People.Student.Nearest
-	case t.Task == target.Boxes && t.Score != nil:
-		return 100 * t.Score.Value
-	case t.Accuracy != nil:
-		return 100 * *t.Accuracy
-	}
-	return 0
 }
 
 // epochs returns those that were made, which are fewer than planned after a cooldown.

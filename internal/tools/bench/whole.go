@@ -10,26 +10,30 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
 	"syscall"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"pupil/coordinator/recipe"
 	"pupil/coordinator/wire"
+	"pupil/internal/base/sleep"
 	"pupil/internal/base/system"
 	"pupil/internal/cli/config"
 )
 
 // wholeJob measures how much sooner several machines get from the command to the student.
 type wholeJob struct {
-	minutes    float64
-	sets       []string
-	machines   []int
-	link       int
-	work, test string
+	resultFlags
+	minutes  float64
+	sets     []string
+	machines []int
+	link     int
+	work     string
 
 	args []string // of coordinator train, without its folder
 }
@@ -68,7 +72,7 @@ func wholeJobCommand() *cobra.Command {
 	f.Float64Var(&b.minutes, "minutes", 45, "time for one machine")
 	f.IntSliceVar(&b.machines, "machines", []int{2, 8}, "sizes of the clusters, from 2, 4 and 8")
 	f.StringArrayVar(&b.sets, "set", nil, "KEY=VALUE for the clusters' jobs alone (repeatable)")
-	f.StringVar(&b.test, "test", "", "labelled images that measure each student afterwards (default: the score is that of its run)")
+	b.addTo(cmd)
 	f.IntVar(&b.link, "link", 1000, "rate of each machine's link, in Mbit/s in each direction")
 	f.StringVar(&b.work, "work", "runs/whole-job", "folder for the results; delete a case's file to measure it again")
 	return cmd
@@ -91,17 +95,20 @@ func (b *wholeJob) run(ctx context.Context) (err error) {
 
 // compare trains on each cluster, and prints the results beside those of one machine.
 func (b *wholeJob) compare(ctx context.Context, alone training) error {
-	header("machines", "seconds", "forecast", "times as soon", "score", "images", "batch", "steps", "workers busy", "the client's share", "a worker's peak")
-	row := func(f recipe.Forecast, t training, folder, more string) (err error) {
-		score := fmt.Sprintf("%.1f", t.accuracy())
-		if b.test != "" {
-			score, err = scoreOn(ctx, folder, b.test)
+	header("machines", "seconds", "forecast", "times as soon", "score", "batch", "steps", "peak GB", "workers busy", "the client's share")
+	row := func(f recipe.Forecast, t training, folder, more string) error {
+		t.Init.Summary = alone.Init.Summary // whose teacher and views all jobs get
+		r, err := b.describe(ctx, t, folder, b.minutes)
+		if err != nil {
+			return err
 		}
-		fmt.Printf("| %d | %.0f | %.0f | %.2f | %s | %d | %d | %d | %s |\n", f.Machines, t.Wall, 60*f.Minutes, alone.Wall/t.Wall, score, t.Init.Train,
-			f.Batch, t.Steps, more)
-		return err
+		if r.Forecast = math.Round(60 * f.Minutes); f.Machines > 1 {
+			r.Machines = f.Machines
+		}
+		fmt.Printf("| %d | %.0f | %.0f | %.2f | %s | %d | %d | %.1f | %s |\n", f.Machines, t.Wall, r.Forecast, alone.Wall/t.Wall, r.Score, f.Batch, t.Steps, r.GB, more)
+		return b.keep(r)
 	}
-	if err := row(alone.Init.Forecasts[0], alone, filepath.Join(b.work, "alone"), " | | "); err != nil {
+	if err := row(alone.Init.Forecasts[0], alone, filepath.Join(b.work, "alone"), "|"); err != nil {
 		return err
 	}
 	defer printBound(alone)
@@ -116,7 +123,8 @@ func (b *wholeJob) compare(ctx context.Context, alone training) error {
 		if err != nil {
 			return fmt.Errorf("%d workers: %w", workers, cmp.Or(ctx.Err(), err))
 		}
-		load := fmt.Sprintf("%.0f%% | %.1f%% | %.1f GB", 100*t.Busy, 100*t.Client, t.PeakGB)
+		t.Memory = int(1e9 * t.PeakGB)
+		load := fmt.Sprintf("%.0f%% | %.1f%%", 100*t.Busy, 100*t.Client)
 		if err := row(f, t.training, filepath.Join(folder, "student"), load); err != nil {
 			return err
 		}
@@ -218,14 +226,36 @@ func (b *wholeJob) fetchModels(c *ownCluster, e *emulation) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	plan := slices.Concat([]string{"bin/coordinator", "init"}, b.args, []string{filepath.Join(home, "job"), "--for-cluster", fmt.Sprint("--minutes=", b.minutes)})
-	if out, err := c.command(e.coordinator.Command(plan), caches(home+"-client")...).CombinedOutput(); err != nil {
-		return nil, fmt.Errorf("%w\n%s", err, out)
+	if err := b.rehearse(c, e, home+"-client"); err != nil {
+		return nil, err
 	}
 	if err := errors.Join(worker.Signal(syscall.SIGTERM), c.awaitWorkers(0), os.RemoveAll(filepath.Join(c.data, "runs", wire.FeaturesFolder))); err != nil {
 		return nil, err
 	}
 	return filepath.Glob(filepath.Join(home, "blocks", "weights-*"))
+}
+
+// rehearse lets coordinator train plan and submit the job, and deletes the run.
+func (b *wholeJob) rehearse(c *ownCluster, e *emulation, folder string) error {
+	const name = "rehearsal"
+	argv := slices.Concat([]string{"bin/coordinator", "train"}, b.args, []string{folder, "--for-cluster", "--run", name, fmt.Sprint("--minutes=", b.minutes)})
+	ctx, ended := context.WithCancelCause(c.living)
+	defer ended(nil)
+	c.running.Go(func() {
+		out, _ := c.command(e.coordinator.Command(argv), caches(folder+"-cache")...).CombinedOutput() // it fails when its run is cancelled
+		ended(errors.New(string(out)))
+	})
+	for {
+		if err := sleep.For(ctx, time.Second); err != nil {
+			return context.Cause(ctx)
+		}
+		if _, err := c.client.Cancel(c.living, name, "it is planned"); err == nil {
+			break
+		}
+	}
+	<-ctx.Done()
+	_, err := c.client.Delete(c.living, name, false)
+	return err
 }
 
 // processorSeconds is the time that some processes have computed for.

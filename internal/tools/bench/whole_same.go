@@ -42,7 +42,7 @@ func printBound(t training) {
 	cores := float64(system.Cores())
 	if cores > 1 {
 		serial := (cores*t.Wall - t.CPU) / (cores - 1)
-		fmt.Printf("\ncomputed: %.0f of %.0f CPU seconds are serial, so %d cores need at least %.0f seconds\n", serial, t.CPU, many, serial+(t.CPU-serial)/many)
+		fmt.Printf("\ncomputed: %.0f of %.0f CPU seconds are serial, so %d cores would take %.0f seconds\n", serial, t.CPU, many, serial+(t.CPU-serial)/many)
 	}
 }
 

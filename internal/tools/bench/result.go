@@ -1,0 +1,146 @@
+package main
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"math"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"pupil/coordinator/newjob"
+	"pupil/internal/base/disk"
+)
+
+// resultsFile has a line for each result. The tables and the plot of the README and the manual are generated from it.
+const resultsFile = "docs/results.jsonl"
+
+// subject says what was measured. A new result replaces the one with the same subject.
+type subject struct {
+	Task     string  `json:"task"`
+	Dataset  string  `json:"dataset"`
+	Given    string  `json:"given"`
+	Minutes  float64 `json:"minutes"`            // that one machine was allowed
+	Untaught bool    `json:"untaught,omitempty"` // by --teacher none
+	Machines int     `json:"machines,omitempty"` // of an emulated cluster
+	Peer     string  `json:"peer,omitempty"`     // the other program that has the score, in Markdown
+}
+
+// result is one run.
+type result struct {
+	subject
+	Score    string  `json:"score"`
+	Seconds  float64 `json:"seconds,omitempty"`
+	Forecast float64 `json:"forecast,omitempty"` // of the Seconds, by the single machine
+	GB       float64 `json:"gb,omitempty"`       // of memory, at the peak; on a cluster, in one worker
+	Teacher  string  `json:"teacher,omitempty"`
+	Views    int     `json:"views,omitempty"`
+	Commit   string  `json:"commit,omitempty"`
+	Machine  string  `json:"machine,omitempty"`
+}
+
+func readResults(file string) (all []result, err error) {
+	data, err := os.ReadFile(file)
+	if err != nil {
+		return nil, err
+	}
+	lines := json.NewDecoder(bytes.NewReader(data))
+	for lines.DisallowUnknownFields(); lines.More(); {
+		var r result
+		if err := lines.Decode(&r); err != nil {
+			return nil, fmt.Errorf("%s, line %d: %w", file, len(all)+1, err)
+		}
+		all = append(all, r)
+	}
+	return all, nil
+}
+
+// record puts a result into a file, in place of an earlier one or else at the end.
+func (r result) record(file string) error {
+	all, err := readResults(file)
+	if err != nil {
+		return err
+	}
+	if i := slices.IndexFunc(all, func(old result) bool { return old.subject == r.subject }); i >= 0 {
+		all[i] = r
+	} else {
+		all = append(all, r)
+	}
+	var text bytes.Buffer
+	for _, r := range all {
+		if err := json.NewEncoder(&text).Encode(r); err != nil {
+			return err
+		}
+	}
+	return disk.Write(file, 0o644, disk.Bytes(text.Bytes()))
+}
+
+// resultFlags say how a command scores its students, and under which names it records them.
+type resultFlags struct {
+	test, dataset, given, machine string
+}
+
+func (f *resultFlags) addTo(cmd *cobra.Command) {
+	cmd.Flags().StringVar(&f.test, "test", "", "labelled images that measure each student afterwards (required)")
+	cmd.Flags().StringVar(&f.dataset, "dataset", "", "record the results in "+resultsFile+" under this name")
+	cmd.Flags().StringVar(&f.given, "given", "all labels", "what the training was given, as the tables say it")
+	cmd.Flags().StringVar(&f.machine, "machine", "", "this machine's name in docs/benchmarks.md")
+	cmd.MarkFlagsOneRequired("test")
+	cmd.MarkFlagsRequiredTogether("dataset", "machine")
+}
+
+// describe scores the student of a training's folder.
+func (f resultFlags) describe(ctx context.Context, t training, folder string, minutes float64) (result, error) {
+	score, err := scoreOn(ctx, folder, f.test)
+	return result{
+		subject: subject{Task: cmp.Or(t.Init.Task, "classes"), Dataset: f.dataset, Given: f.given, Minutes: minutes},
+		Score:   score, Seconds: math.Round(t.Wall), GB: math.Round(float64(t.Memory)/1e8) / 10,
+		Teacher: t.Init.Teacher, Views: t.Init.Views, Commit: t.Version, Machine: f.machine,
+	}, err
+}
+
+// keep records a result if the flags ask for that.
+func (f resultFlags) keep(r result) error {
+	if f.dataset == "" {
+		return nil
+	}
+	return r.record(resultsFile)
+}
+
+func resultCommand() *cobra.Command {
+	var (
+		flags   resultFlags
+		minutes float64
+	)
+	cmd := &cobra.Command{
+		Use: "result -- IMAGES [FLAG]...", Short: "Run coordinator train with an empty cache, and score its student for the manual", Args: cobra.MinimumNArgs(1),
+		Example: "  bench result --dataset cats --machine Xeon --minutes 5 --test cats/test -- cats/train --teacher none",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			work, err := os.MkdirTemp("", "pupil-result-")
+			if err != nil {
+				return err
+			}
+			folder := filepath.Join(work, "run")
+			t, err := trainOnce(cmd.Context(), folder, minutes, true, args...)
+			if err != nil {
+				return err
+			}
+			r, err := flags.describe(cmd.Context(), t, folder, minutes)
+			if err != nil {
+				return err
+			}
+			r.Untaught = strings.Contains(strings.Join(args, "=")+"=", "--teacher="+newjob.None+"=")
+			fmt.Printf("%s after %.0f seconds; the run is in %s\n", r.Score, r.Seconds, folder)
+			return flags.keep(r)
+		},
+	}
+	cmd.Flags().Float64Var(&minutes, "minutes", 5, "time for coordinator train")
+	flags.addTo(cmd)
+	return cmd
+}
