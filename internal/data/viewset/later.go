@@ -34,7 +34,8 @@ func (p *Pacer) Step(ctx context.Context, step int) error {
 		p.next = p.Set.Initial()
 	}
 	images, steps := len(p.Set.sums), p.Set.interval*p.StepsPerEpoch
-	due := min(p.Set.Count(), p.Set.Initial()+(step+lead)*images/steps)
+	rounds := ((step+lead)*images/steps + p.Size - 1) / p.Size // all workers get equally many views in a step, which waits for the slowest
+	due := min(p.Set.Count(), p.Set.Initial()+rounds*p.Size)
 	most, pass := 2*(1+images/steps/p.Size), p.next/images // a backlog must not stall one step
 	var own []View
 	for ; p.next < due && len(own) < most; p.next++ {

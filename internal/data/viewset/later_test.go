@@ -58,3 +58,23 @@ func TestPacer(t *testing.T) {
 		t.Errorf("%d views are learned, and %d come before the first step", len(learned), set.Initial())
 	}
 }
+
+// A step waits for its slowest worker, so none may get a view more than the others.
+func TestPacersKeepInStep(t *testing.T) {
+	const images, size, steps = 980, 8, 40
+	set := viewset.New(nil, make([]uint64, images), nil, 6, 0).Every(17)
+	var done [size][steps]int
+	for rank := range size {
+		w := &tally{published: map[viewset.View]int{}}
+		p := viewset.Pacer{Set: set, To: w, StepsPerEpoch: 6, Rank: rank, Size: size}
+		for step := range steps {
+			if err := p.Step(t.Context(), step); err != nil {
+				t.Fatal(err)
+			}
+			done[rank][step] = len(w.published) + len(w.added)
+		}
+		if done[rank] != done[0] || done[rank][steps-1] < steps {
+			t.Errorf("worker %d has done %v views, and the first one %v", rank, done[rank], done[0])
+		}
+	}
+}
