@@ -12,8 +12,8 @@ import (
 	"pupil/coordinator/job"
 	"pupil/coordinator/recipe"
 	"pupil/internal/app/extract"
-	"pupil/internal/data/target"
 	"pupil/internal/models/stock"
+	"pupil/internal/task/tasks"
 	"pupil/storage/dataset"
 )
 
@@ -23,7 +23,8 @@ const preloadFolder = "preload"
 // preload has a cluster's workers fetch and load the teachers while this machine reads the images. It does so only for jobs from words, whose large
 // teachers follow from the flags. It reports no error, since the real trials will meet the same ones. Call wait before the cluster is used again.
 func (p planner) preload(ctx context.Context) (wait func()) {
-	fromWords := p.Classes != nil && p.Teacher == "" && !p.Faces && (p.Task == "" || p.Task == target.Boxes)
+	traits := tasks.Traits(p.Task)
+	fromWords := p.Classes != nil && p.Teacher == "" && !p.Faces && (traits.Detected || !traits.Dense)
 	if p.Preload == nil || !fromWords || p.Packed != nil || p.Update != nil {
 		return func() {}
 	}
@@ -38,7 +39,7 @@ func (p planner) preload(ctx context.Context) (wait func()) {
 // count its images.
 func (p planner) blankTrial(ctx context.Context) (_ *job.Spec, err error) {
 	w := recipe.Requirements{
-		Task: p.Task, Head: true, Detects: p.Task == target.Boxes, Prompt: stock.Prompt(p.About),
+		Task: p.Task, Head: true, Detects: tasks.Traits(p.Task).Detected, Prompt: stock.Prompt(p.About),
 		Pictures: recipe.Pictures{Train: 2, Classes: make([]int, len(p.Classes)), Side: check.Side, Channels: 3},
 	}
 	first := stock.SigLIP

@@ -50,7 +50,7 @@ type clusterTraining struct {
 const wholeJobHelp = `.
 
 The arguments are those of coordinator train, without its folder. This machine first trains alone for --minutes. Each
-cluster then plans the job anew, but gets the same teachers, pixels and number of views, with the batch that the first plan
+cluster then plans the job again, but gets the same teachers, pixels and number of views, with the batch that the first plan
 has forecast for it.
 
 The workers and the client stand for machines like this one, as in scale-out: their CPU and all links are slowed by the same
