@@ -23,8 +23,7 @@ const preloadFolder = "preload"
 // preload has a cluster's workers fetch and load the teachers while this machine reads the images. It does so only for jobs from words, whose large
 // teachers follow from the flags. It reports no error, since the real trials will meet the same ones. Call wait before the cluster is used again.
 func (p planner) preload(ctx context.Context) (wait func()) {
-	traits := tasks.Traits(p.Task)
-	fromWords := p.Classes != nil && p.Teacher == "" && !p.Faces && (traits.Detected || !traits.Dense)
+	fromWords := p.Classes != nil && p.Teacher == "" && !p.Faces
 	if p.Preload == nil || !fromWords || p.Packed != nil || p.Update != nil {
 		return func() {}
 	}
