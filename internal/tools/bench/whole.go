@@ -19,6 +19,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"pupil/coordinator/api"
 	"pupil/coordinator/recipe"
 	"pupil/coordinator/wire"
 	"pupil/internal/base/sleep"
@@ -35,7 +36,8 @@ type wholeJob struct {
 	link     int
 	work     string
 
-	args []string // of coordinator train, without its folder
+	args   []string // of coordinator train, without its folder
+	images int      // for training
 }
 
 // clusterTraining is a training on emulated machines. Its times are those of the machines that they stand for.
@@ -90,6 +92,7 @@ func (b *wholeJob) run(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
+	b.images = alone.Init.Train
 	return b.compare(ctx, alone)
 }
 
@@ -235,27 +238,33 @@ func (b *wholeJob) fetchModels(c *ownCluster, e *emulation) ([]string, error) {
 	return filepath.Glob(filepath.Join(home, "blocks", "weights-*"))
 }
 
-// rehearse lets coordinator train plan and submit the job, and deletes the run.
+// rehearse runs coordinator train until the trials are over and the teacher has begun on all images, or else until the job is submitted.
+// It leaves no run on the cluster.
 func (b *wholeJob) rehearse(c *ownCluster, e *emulation, folder string) error {
 	const name = "rehearsal"
+	var messages bytes.Buffer
 	argv := slices.Concat([]string{"bin/coordinator", "train"}, b.args, []string{folder, "--for-cluster", "--run", name, fmt.Sprint("--minutes=", b.minutes)})
+	cmd := c.command(e.coordinator.Command(argv), caches(folder+"-cache")...)
+	cmd.Stderr = &messages
+	if err := cmd.Start(); err != nil {
+		return err
+	}
 	ctx, ended := context.WithCancelCause(c.living)
-	defer ended(nil)
-	c.running.Go(func() {
-		out, _ := c.command(e.coordinator.Command(argv), caches(folder+"-cache")...).CombinedOutput() // it fails when its run is cancelled
-		ended(errors.New(string(out)))
-	})
-	for {
-		if err := sleep.For(ctx, time.Second); err != nil {
-			return context.Cause(ctx)
-		}
+	c.running.Go(func() { ended(errors.Join(cmd.Wait(), errors.New(messages.String()))) })
+	extracts := func(r api.Run) bool { return r.Look != nil && r.Look.Images >= b.images && r.Look.Seen > 0 }
+	for sleep.For(ctx, time.Second) == nil {
 		if _, err := c.client.Cancel(c.living, name, "it is planned"); err == nil {
-			break
+			<-ctx.Done()
+			_, err := c.client.Delete(c.living, name, false)
+			return err
+		}
+		if s, err := c.client.Status(ctx); err == nil && slices.ContainsFunc(s.Runs, extracts) && s.Find(name) == nil {
+			err := cmd.Process.Signal(os.Interrupt) // the client deletes its short runs
+			<-ctx.Done()
+			return err
 		}
 	}
-	<-ctx.Done()
-	_, err := c.client.Delete(c.living, name, false)
-	return err
+	return context.Cause(ctx)
 }
 
 // processorSeconds is the time that some processes have computed for.
