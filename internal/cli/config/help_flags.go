@@ -16,7 +16,7 @@ var topics = []topic{
 	{"Images and labels", "about assume broken hold-out label-* labels max-pixels unlabeled"},
 	{"The student's size", "chip flash integer max-mb max-ms ram shrink small start-from"},
 	{"Faces", "face-finder faces"},
-	{"Output", "coco csv draw html json masks page quiet verbose yolo"},
+	{"Output", "coco csv draw html json masks page verbose yolo"},
 	{"Sorting files", "copy move resort sort xmp"},
 	{"Video", "fps stream-* video"},
 	{"Resources", "cores memory respawn teacher-cache* threads worker-binary *workers"},
