@@ -3,6 +3,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -20,6 +21,7 @@ import (
 	"pupil/coordinator/chaos"
 	"pupil/coordinator/job"
 	"pupil/coordinator/local"
+	"pupil/coordinator/stage"
 	"pupil/internal/base/disk"
 	"pupil/internal/cli/config"
 )
@@ -133,7 +135,7 @@ func kindNames() string {
 }
 
 func runChaos(cmd *cobra.Command, file string, c chaos.Config, f chaosFlags) error {
-	err := f.job(file, &c)
+	err := f.job(cmd.Context(), file, &c, func(text string) { fmt.Fprintln(cmd.ErrOrStderr(), text) })
 	if err != nil {
 		return config.Usage(err)
 	}
@@ -214,8 +216,15 @@ func runChaos(cmd *cobra.Command, file string, c chaos.Config, f chaosFlags) err
 }
 
 // job reads the job, and the quiet run that it is compared with where there is one: --fit-steps then takes the steps of that.
-func (f chaosFlags) job(file string, c *chaos.Config) (err error) {
-	if c.Spec, err = job.LoadWith(file, f.set); err != nil {
+func (f chaosFlags) job(ctx context.Context, file string, c *chaos.Config, notice func(string)) (err error) {
+	load := func(overrides ...string) (*job.Spec, error) {
+		spec, err := job.LoadWith(file, slices.Concat(f.set, overrides))
+		if err != nil {
+			return nil, err
+		}
+		return stage.Pin(ctx, spec, c.Spec, notice)
+	}
+	if c.Spec, err = load(); err != nil {
 		return err
 	}
 	if f.quiet != "" {
@@ -229,9 +238,7 @@ func (f chaosFlags) job(file string, c *chaos.Config) (err error) {
 	if slices.ContainsFunc(f.set, func(o string) bool { return strings.HasPrefix(o, "steps=") || strings.HasPrefix(o, "epochs=") }) {
 		return errors.New("--fit-steps sets the length of the job; remove --set steps and --set epochs")
 	}
-	refit := func(steps int) (*job.Spec, error) {
-		return job.LoadWith(file, append(slices.Clone(f.set), fmt.Sprintf("steps=%d", steps)))
-	}
+	refit := func(steps int) (*job.Spec, error) { return load(fmt.Sprintf("steps=%d", steps)) }
 	if c.Quiet == nil {
 		c.Refit = refit
 		return nil

@@ -34,14 +34,14 @@ func reported(t *testing.T, steps string) string {
 // TestChaosSteps: --fit-steps takes the steps of an earlier quiet run, and measures the pace without one.
 func TestChaosSteps(t *testing.T) {
 	var c chaos.Config
-	if err := (chaosFlags{fit: true, quiet: reported(t, "60")}).job(example, &c); err != nil {
+	if err := (chaosFlags{fit: true, quiet: reported(t, "60")}).job(t.Context(), example, &c, nil); err != nil {
 		t.Fatal(err)
 	}
 	if c.Spec.Steps != 60 || c.Spec.Digest() != c.Quiet.Job || c.Refit != nil {
 		t.Errorf("%d steps, quiet run %+v", c.Spec.Steps, c.Quiet)
 	}
 	c = chaos.Config{}
-	if err := (chaosFlags{fit: true, set: []string{"seed=2"}}).job(example, &c); err != nil {
+	if err := (chaosFlags{fit: true, set: []string{"seed=2"}}).job(t.Context(), example, &c, nil); err != nil {
 		t.Fatal(err)
 	}
 	if spec, err := c.Refit(70); err != nil || spec.Steps != 70 || spec.Seed != 2 {
