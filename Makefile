@@ -221,13 +221,15 @@ licences: ## regenerate docs/licences.md
 
 # Some faults may find no process to hit, so slightly more than 200 are scheduled.
 .PHONY: soak
-soak: build ## train through 290 random faults (ARGS='--random SEED'), then test all ring schedules, and upgrades from all releases in all orders
+soak: build ## train through 300 random faults (ARGS='--random SEED'), then test all ring schedules, and upgrades from all releases in all orders
 	$(BIN)/coordinator chaos deploy/examples/fashion.yaml --workers 3 --coordinators 3 --count 203 --every 10s --fit-steps --report $(SOAK) \
 		--set student.width=0.25 --set dataset.test= --set checkpoint.every=100 --set collapse.used_classes=0 $(ARGS)
 	$(BIN)/coordinator chaos deploy/examples/fashion.yaml --workers 3 --coordinators 3 --count 50 --every 10s --fit-steps --set gradient_rank=4 \
 		--set student.width=0.25 --set dataset.test= --set checkpoint.every=100 --set collapse.used_classes=0 $(ARGS)
 	$(BIN)/coordinator chaos deploy/examples/fashion.yaml --workers 4 --coordinators 3 --count 40 --every 15s --fit-steps --faults block,throttle,flap,starve \
 		--set student.width=0.25 --set dataset.test= --set checkpoint.every=100 --set collapse.used_classes=0 $(ARGS)
+	$(BIN)/coordinator chaos deploy/examples/demo.yaml --count 12 --every 5s --faults kill --evaluate --set lanes=4 --set wide_statistics=true \
+		--set teacher.once=true --set teacher.head.fit=true --set views.stored=true --set views.repeat=6 --set views.interval=3 $(ARGS)
 	PUPIL_SOAK=1 $(GO) test -run Schedules ./allreduce/internal/machine
 	@PUPIL_SOAK=1 $(MAKE) upgrades
 

@@ -46,6 +46,11 @@ func jobFields() []Field {
 			Meaning: "With gradient_rank, the rank for the layer that predicts the teacher's features. 0 exchanges its whole gradient.",
 		},
 		{
+			Path: "wide_statistics", Type: TypeBoolean, Default: "false",
+			Meaning: "Sum the batch norms' statistics with 64 bits instead of 32. **Set it if batch norms train on more than two lanes**, since small variances " +
+				"can otherwise be rounded to 0, which ruins the student. `init` sets it.",
+		},
+		{
 			Path: "bucket", Type: TypeInteger, Unit: "bytes", Default: "0", Bounds: closed(0, 1<<30),
 			Meaning: "Size of the gradient buckets sent during the backward pass. 0 is automatic.",
 		},

@@ -20,6 +20,7 @@ type Spec struct {
 	Wire           string     `yaml:"wire" json:"wire"`                                 // WireInt32 or WireInt16: of the gradients' sums
 	GradientRank   int        `yaml:"gradient_rank" json:"gradient_rank,omitempty"`     // of the projections that are summed in place of weight gradients; 0: none
 	ProjectionRank int        `yaml:"projection_rank" json:"projection_rank,omitempty"` // the same for Student.Projection, with a GradientRank
+	WideStatistics bool       `yaml:"wide_statistics" json:"wide_statistics,omitempty"` // the batch norms' statistics are summed with 64 bits
 	Bucket         int        `yaml:"bucket" json:"bucket"`                             // bytes of gradients that are sent together; 0: automatic
 	Steps          int        `yaml:"steps" json:"steps"`                               // optimiser steps; 0: Epochs says how long
 	Epochs         float64    `yaml:"epochs" json:"epochs"`                             // passes over the dataset; 0: Steps says how long

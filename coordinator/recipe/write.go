@@ -51,6 +51,9 @@ func (r *Recipe) write() {
 	r.writeStudent()
 	f.set("batch", r.plan.batch(), "images per step")
 	f.set("lanes", r.plan.lanes, "parts of each batch, which workers and threads compute in parallel")
+	if !get[bool](f, "student.freeze_norms") && !w.imported && !w.Outdated {
+		f.set("wide_statistics", true, "keeps the batch norms' small variances accurate with many lanes")
+	}
 	if r.plan.projected {
 		f.set("gradient_rank", GradientRank, "workers exchange projections of the gradients, since whole ones are slow at "+Rate(r.network()))
 		if r.plan.lean {

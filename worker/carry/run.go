@@ -191,7 +191,7 @@ func (t *Trainer) openRun(ctx context.Context, a agent.Assignment) (*run, error)
 	r.trainer, err = train.New(train.Config{
 		Batch: a.Spec.Batch, Lanes: a.Spec.Lanes, Threads: t.Threads, Steps: j.Steps,
 		Epoch:   func(step int) int { return step / j.Order.StepsPerEpoch() },
-		Student: j.Trained, Freeze: a.Spec.Student.Freeze, FreezeNorms: a.Spec.Student.FreezeNorms,
+		Student: j.Trained, Freeze: a.Spec.Student.Freeze, FreezeNorms: a.Spec.Student.FreezeNorms, WideStatistics: a.Spec.WideStatistics,
 		Teacher: teacher, Answers: len(answers) / images, Features: features, Loss: j.Loss, Heads: j.Heads, Scenes: j.Scenes,
 		Schedule: j.Schedule(), Refit: j.RefitSchedule(), Retiming: j.Retiming, Rounding: rounding,
 		ClipNorm: a.Spec.Optimizer.ClipNorm, Collapse: train.Collapse(a.Spec.Collapse), Plateau: r.plateau(judge), Cooldown: r.cooldown(judge),

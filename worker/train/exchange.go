@@ -95,7 +95,7 @@ func (e *exchange) limit(b bucket) int32 {
 
 // begin forgets the step before. No call may be under way.
 func (e *exchange) begin(exponents []int) {
-	e.exponents, e.calls = exponents, nil
+	e.exponents, e.calls = e.withRemainders(exponents), nil
 	for _, s := range e.buckets {
 		if s.short != nil {
 			s.short.reset()

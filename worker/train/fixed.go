@@ -122,6 +122,7 @@ func (e *exchange) result(gradients, statistics []float32, largest []float64, sa
 			from, to = from-spec.values, to-spec.values
 		}
 	})
+	e.restoreRemainders(statistics)
 	for b, spec := range e.layout.buckets {
 		for i := spec.first; i < spec.last; i++ {
 			if s, count := e.buckets[b], spec.values+i-spec.first; s.short != nil {

@@ -41,9 +41,10 @@ type world struct {
 	average          optim.AverageConfig // with decay 0, none
 	clip             float64
 	wire             allreduce.Format
-	rank             int // of compressed gradients; 0: whole ones
-	freeze           int // stages, and if there are any, the norms
-	bucket           int // bytes; 0: by the number of gradients
+	wide             bool // statistics
+	rank             int  // of compressed gradients; 0: whole ones
+	freeze           int  // stages, and if there are any, the norms
+	bucket           int  // bytes; 0: by the number of gradients
 	plateau          train.Plateau
 	cooldown         train.Cooldown
 	rounding         *train.Rounding
@@ -226,7 +227,7 @@ func (w *world) config(t testing.TB, threads int, c train.Control) train.Config 
 	}
 	return train.Config{
 		Batch: images, Lanes: lanes, Threads: threads, Steps: w.steps,
-		Epoch: func(int) int { return 0 }, Student: w.student, Freeze: w.freeze, FreezeNorms: w.freeze > 0,
+		Epoch: func(int) int { return 0 }, Student: w.student, Freeze: w.freeze, FreezeNorms: w.freeze > 0, WideStatistics: w.wide,
 		Teacher: teacher, Loss: w.loss(t), Heads: w.heads, Schedule: w.schedule, ClipNorm: w.clip,
 		BucketBytes: w.bucket, Plateau: w.plateau, Cooldown: w.cooldown, Refit: w.refit, Rounding: w.rounding,
 		Source: &source{world: w}, Control: c, Trace: w.trace,

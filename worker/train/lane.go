@@ -99,7 +99,7 @@ func (l *lane) build() (err error) {
 	}
 	l.training, err = nettrain.New(t.computed.graph, t.computed.weights, nettrain.Config{
 		Batch: l.size, Freeze: c.Freeze, FreezeNorms: c.FreezeNorms, Outputs: outputs, Loss: l.criterion,
-		Gradients: l.gradients, Statistics: l.statistics, OnGradient: l.onGradient, Slots: t.places,
+		Gradients: l.gradients, Statistics: l.statistics[:len(t.state.Model.Buffers)], OnGradient: l.onGradient, Slots: t.places,
 	})
 	if err != nil {
 		return fmt.Errorf("student: %w", err)
@@ -306,6 +306,7 @@ func (l *lane) onGradient(param int) {
 	}
 	layout := l.trainer.layout
 	if layout.buckets[0].statistics && l.missing[0] > 0 {
+		l.trainer.exchange.findRemainders(l.statistics)
 		l.complete(0)
 	}
 	if c := l.trainer.state.compressor; c != nil {

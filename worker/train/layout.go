@@ -49,6 +49,8 @@ type layout struct {
 	buckets  []bucket
 	bucketOf []int // by tensor
 	sizes    [2]int
+
+	remainders int // the number of last tensors that are remainders of the statistics
 }
 
 // newLayout fills buckets in backward order: from the last parameter to the first; statistics, which are complete

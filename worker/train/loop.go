@@ -52,9 +52,12 @@ func New(c Config, state *State) (*Trainer, error) {
 		config: c, state: state, layout: newLayout(c.Student, c.BucketBytes, state.compressor, c.FreezeNorms), lanes: map[int]*lane{},
 		places: make(chan struct{}, c.Threads),
 	}
+	if c.WideStatistics && !c.FreezeNorms {
+		t.layout.addRemainders()
+	}
 	t.living, t.end = context.WithCancel(context.Background())
 	t.gradients = make([]float32, len(state.Model.Params))
-	t.statistics = make([]float32, len(state.Model.Buffers))
+	t.statistics = make([]float32, max(len(state.Model.Buffers), t.layout.sizes[1]))
 	t.sent = t.sentOf(t.gradients)
 	t.largest = make([]float64, len(t.layout.tensors))
 	t.saturated = make([]int, len(t.layout.tensors))

@@ -141,6 +141,7 @@ type Config struct {
 	Student        *nn.Network
 	Freeze         int        // of its stages; see nn.TrainingConfig
 	FreezeNorms    bool       // likewise
+	WideStatistics bool       // sum the norms' statistics with twice the bits, so that small variances survive
 	Teacher        *nn.Frozen // that all lanes share; nil: supervised training
 	Answers        int        // in place of a Teacher: the number of its logits, which each batch brings as Known
 	Features       int        // likewise, of its pooled features

@@ -34,7 +34,8 @@ func (t *Trainer) update(result *loss.Result, rate float64) (norm float64, satur
 	}
 	threads.Average(s.Average, s.Model.Params, s.Model.Buffers, s.Step)
 	s.Loss = result.State
-	if err := s.Scales.update(t.largest, t.saturated, t.layout.params); err != nil {
+	scaled := len(t.layout.tensors) - t.layout.remainders
+	if err := s.Scales.update(t.largest[:scaled], t.saturated[:scaled], t.layout.params); err != nil {
 		return 0, 0, err
 	}
 	s.Feedback.commit()
@@ -57,7 +58,7 @@ func (t *Trainer) updateRunning() {
 		}
 	}
 	kept := slices.Clone(buffers[:steady])
-	t.config.Student.UpdateRunning(buffers, t.statistics)
+	t.config.Student.UpdateRunning(buffers, t.statistics[:len(buffers)])
 	copy(buffers, kept)
 }
 

@@ -4,6 +4,8 @@ package train_test
 
 import (
 	"bytes"
+	"math"
+	"slices"
 	"testing"
 
 	"pupil/allreduce"
@@ -66,5 +68,22 @@ func TestWire16(t *testing.T) {
 	w.wire = allreduce.Fixed32
 	if states, _ := w.cluster(t, [][]int{{0, 1, 2}}, 1, 0, nil); digest(t, states[0]) == want {
 		t.Error("sums of 32 bits give the same weights")
+	}
+}
+
+// Wide statistics give the same bits for any plan, and after a resume. They change only the running statistics, and these only a little.
+func TestWideStatisticsInARun(t *testing.T) {
+	w := newWorld(t, 4)
+	narrow, _ := w.cluster(t, [][]int{{0, 1, 2}}, 1, 0, nil)
+	w.wide = true
+	alone, _ := w.cluster(t, [][]int{{0, 1, 2}}, 1, 0, nil)
+	_, saved := w.cluster(t, [][]int{{0}, {1, 2}}, 2, 2, nil)
+	if resumed, _ := w.cluster(t, [][]int{{2}, {1}, {0}}, 1, 0, saved.last); digest(t, resumed[1]) != digest(t, alone[0]) {
+		t.Error("other workers and a resume change the student")
+	}
+	a, b := narrow[0].Model, alone[0].Model
+	near := func(x, y float32) bool { return math.Abs(float64(x-y)) < 1e-2 }
+	if !slices.Equal(a.Params, b.Params) || slices.Equal(a.Buffers, b.Buffers) || !slices.EqualFunc(a.Buffers, b.Buffers, near) {
+		t.Error("the weights should be equal, and the running statistics only close")
 	}
 }

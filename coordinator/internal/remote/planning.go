@@ -62,7 +62,7 @@ func (c Client) checkPlans(ctx context.Context) error {
 	return nil
 }
 
-// KnowsViews reports whether all coordinators and workers know the job keys views.stored, views.interval and student.train_size.
+// KnowsViews reports whether all coordinators and workers know the job keys views.stored, views.interval, wide_statistics and student.train_size.
 func (c Client) KnowsViews(ctx context.Context) bool {
 	info, err := c.currentStorage(ctx)
 	if err != nil || !info.Views {
@@ -72,7 +72,7 @@ func (c Client) KnowsViews(ctx context.Context) bool {
 	if err != nil {
 		return false
 	}
-	spec.Student.TrainSize = spec.Student.Size
+	spec.Student.TrainSize, spec.WideStatistics = spec.Student.Size, true
 	return !c.refuses(ctx, RunName("trial"), spec)
 }
 

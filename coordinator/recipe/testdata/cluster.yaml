@@ -11,6 +11,7 @@ student:
   channels: 3 # colour
 batch: 48 # images per step
 lanes: 3 # parts of each batch, which workers and threads compute in parallel
+wide_statistics: true # keeps the batch norms' small variances accurate with many lanes
 epochs: 27 # passes over the images: about 27 min at 0.058 s per step
 views:
   student:

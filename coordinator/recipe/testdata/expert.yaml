@@ -14,6 +14,7 @@ student:
   channels: 3 # colour
 batch: 64 # images per step
 lanes: 2 # parts of each batch, which workers and threads compute in parallel
+wide_statistics: true # keeps the batch norms' small variances accurate with many lanes
 epochs: 11 # passes over the images: about 27 min at 0.2 s per step
 views:
   policy: same # the student sees the same view as the teacher

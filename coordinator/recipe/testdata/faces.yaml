@@ -16,6 +16,7 @@ student:
   init: start # initial weights
 batch: 128 # images per step
 lanes: 8 # parts of each batch, which workers and threads compute in parallel
+wide_statistics: true # keeps the batch norms' small variances accurate with many lanes
 epochs: 100 # passes over the images: about 6 min at 0.077 s per step
 views:
   student:

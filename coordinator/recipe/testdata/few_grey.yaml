@@ -11,6 +11,7 @@ student:
   channels: 1 # all images are grey
 batch: 8 # images per step
 lanes: 1 # parts of each batch, which workers and threads compute in parallel
+wide_statistics: true # keeps the batch norms' small variances accurate with many lanes
 epochs: 300 # passes over the images: about 7 min at 0.2 s per step
 views:
   student:

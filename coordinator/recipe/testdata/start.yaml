@@ -12,6 +12,7 @@ student:
   init: mobilenet_v2 # initial weights
 batch: 64 # images per step
 lanes: 2 # parts of each batch, which workers and threads compute in parallel
+wide_statistics: true # keeps the batch norms' small variances accurate with many lanes
 epochs: 100 # passes over the images: about 3 min at 0.2 s per step
 views:
   student:

@@ -34,7 +34,7 @@ type Storage struct {
 	PackFor bool `json:"pack_for,omitempty"` // the leader and all workers know the job key pack.for
 	Plans   bool `json:"plans,omitempty"`    // likewise teacher.report and pack.limit, and the workers take a model's image tower alone
 	Faces   bool `json:"faces,omitempty"`    // likewise pack.faces
-	Views   bool `json:"views,omitempty"`    // likewise views.stored and student.train_size
+	Views   bool `json:"views,omitempty"`    // likewise views.stored, views.interval, student.train_size and wide_statistics
 
 	Timelines bool `json:"timelines,omitempty"` // the leader takes the client's phases with a submission
 }
