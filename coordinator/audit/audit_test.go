@@ -184,3 +184,27 @@ func TestCompare(t *testing.T) {
 		t.Errorf("no records: error %v", err)
 	}
 }
+
+// TestRecordsOfScenes: a job for boxes may show any images in a step, but not fewer than planned.
+func TestRecordsOfScenes(t *testing.T) {
+	spec, _ := packed(t, "")
+	for _, c := range []struct {
+		task, samples string
+		agrees        bool
+	}{{"", "7, 7", false}, {"boxes", "7, 7", true}, {"masks", "7, 7", true}, {"boxes", "7", false}} {
+		var lines []byte
+		for lane := range lanes {
+			lines = fmt.Appendf(lines, `{"run": "r", "lane": %d, "samples": [%s]}`+"\n", lane, c.samples)
+		}
+		folder := t.TempDir()
+		testfile.Write(t, filepath.Join(folder, "worker.jsonl"), lines)
+		spec.Task = c.task
+		r, err := audit.Run(t.Context(), spec, audit.Ledger{Run: "r", Committed: 1})
+		if err == nil {
+			err = r.Compare(t.Context(), spec, folder)
+		}
+		if err != nil || r.ExactlyOnce != c.agrees {
+			t.Errorf("%+v: %v, %+v", c, err, r)
+		}
+	}
+}

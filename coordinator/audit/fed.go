@@ -12,6 +12,7 @@ import (
 	"slices"
 
 	"pupil/coordinator/job"
+	"pupil/internal/data/refit"
 	"pupil/storage/dataset"
 )
 
@@ -90,6 +91,7 @@ func (r *Report) Compare(ctx context.Context, spec *job.Spec, folder string) err
 	for l := range c.cursors {
 		c.cursors[l] = o.Cursor(l)
 	}
+	c.drawn = refit.Repeats(spec)
 	c.seen = make([]bool, r.Committed*o.Lanes)
 	if err := ReadRecords(folder, c.add); err != nil {
 		return err
@@ -111,6 +113,7 @@ type comparison struct {
 	cursors []*dataset.Cursor
 	seen    []bool // by step and lane
 	skip    bool
+	drawn   bool // views of masks and boxes may show other images than those of the order, so only their number is known
 }
 
 func (c *comparison) add(x Record) error {
@@ -133,7 +136,7 @@ func (c *comparison) add(x Record) error {
 	}
 	c.seen[at] = true
 	_, want := c.cursors[x.Lane].At(x.Step)
-	if slices.Equal(x.Samples, want) {
+	if slices.Equal(x.Samples, want) || c.drawn && len(x.Samples) == len(want) {
 		return nil
 	}
 	if c.skip && len(x.Samples) == len(want) {

@@ -137,10 +137,13 @@ func (p Plan) Digest(train string) string {
 	return fmt.Sprintf("%x", sha256.Sum256([]byte(train+p.Data.Digest())))
 }
 
+// Repeats reports whether an epoch of a job may show an image several times, and another not at all.
+func Repeats(s *job.Spec) bool { return target.KindOf(s.Task).Located }
+
 // Order returns the order of a job's training images, without the refit. With masks or boxes, an epoch passes over fewer images than a batch several times.
 func Order(s *job.Spec, m dataset.Manifest) dataset.Order {
 	times := 1
-	if target.KindOf(s.Task).Located && m.Count > 0 {
+	if Repeats(s) && m.Count > 0 {
 		times = (s.Batch + m.Count - 1) / m.Count
 	}
 	return dataset.Order{
