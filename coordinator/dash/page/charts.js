@@ -51,10 +51,11 @@ function choices(series) {
 function chart(id, series, lines) {
   const host = get("chart-" + id);
   if (series.steps.length === 0 || lines.length === 0) {
-    if (plots[id] || !host.firstChild) {
+    const text = series.steps.length === 0 ? "No step has been reported yet." : "This job does not report that.";
+    if (host.textContent !== text) {
       plots[id]?.plot.destroy();
       delete plots[id];
-      host.replaceChildren(make("p", { className: "empty", text: "No step has been reported yet." }));
+      host.replaceChildren(make("p", { className: "empty", text }));
     }
     return;
   }
