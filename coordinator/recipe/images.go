@@ -60,7 +60,7 @@ func (w *brief) forImages() {
 	switch s, side := w.Start, w.Pictures.Side; {
 	case w.fineTuned && w.classifies():
 		w.ladder = w.classifierLadder()
-		if s.Architecture == triedArchitecture {
+		if s.Architecture == triedArchitecture && (w.Teacher != nil || w.Pictures.Train >= leastForMuon) {
 			w.writeOptimizer, w.update = (*Recipe).writeMuon, muonCost
 		}
 	case w.fineTuned:

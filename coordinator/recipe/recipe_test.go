@@ -392,6 +392,24 @@ func TestLargeJobsLearnTheFeatures(t *testing.T) {
 	}
 }
 
+func TestFewLabelsAloneGetAdamW(t *testing.T) {
+	for _, c := range []struct {
+		images  int
+		teacher *recipe.Model
+		want    string
+	}{{96, nil, job.OptimizerAdamW}, {96, stockTeacher, job.OptimizerMuon}, {880, nil, job.OptimizerMuon}} {
+		w := examples["labelled"]
+		w.Name, w.Train, w.Pictures.Train, w.Teacher, w.Head = "job", "train", c.images, c.teacher, c.teacher != nil
+		r, err := recipe.Choose(w)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := jobOf(t, r).Optimizer.Name; got != c.want {
+			t.Errorf("%d images, teacher %t: %s, want %s", c.images, w.Head, got, c.want)
+		}
+	}
+}
+
 func TestWeightOfFeatures(t *testing.T) {
 	for _, c := range []struct {
 		images int
