@@ -199,7 +199,11 @@ func TestClusterGuide(t *testing.T) {
 			t.Errorf("the cluster's %s is not that of one machine", file)
 		}
 	}
-	expect(t, a.run(t, "coordinator events"), "of which this run has computed 0")
+	events := a.run(t, "coordinator events")
+	counts := regexp.MustCompile(`has seen (\d+) images, of which this run has computed ([1-9]\d*)`).FindStringSubmatch(events)
+	if counts == nil || counts[1] == counts[2] {
+		t.Errorf("the workers should compute the features, except those that they have from the teacher's trial:\n%s", events)
+	}
 	updateOnCluster(t, a, "")
 	if out, _ := store.command(t, "grep -rlI --exclude-dir logs cluster/runs buckets").CombinedOutput(); len(out) > 0 {
 		t.Errorf("these still name the old folder:\n%s", out)
