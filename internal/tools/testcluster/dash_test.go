@@ -130,6 +130,7 @@ func TestDash(t *testing.T) {
 		Steps             []int
 		Widths            [][2]int
 		Title             string
+		Empty             [2]string
 		Errors, Elsewhere []string
 	}
 	hear(&end)
@@ -138,6 +139,9 @@ func TestDash(t *testing.T) {
 	}
 	if n := len(end.Steps); n < 150 || end.Steps[0] != 1 || end.Steps[n-1] != n || !strings.Contains(end.Title, "finished") {
 		t.Errorf("%s: the curve's steps are %v", end.Title, end.Steps)
+	}
+	if end.Empty != [2]string{"No step has been reported yet.", "This job does not report that."} {
+		t.Errorf("an empty chart says %q", end.Empty)
 	}
 	for _, w := range end.Widths {
 		if w[1] > w[0] {

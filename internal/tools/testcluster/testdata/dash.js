@@ -130,7 +130,18 @@ const charts = ["#chart-loss canvas", "#chart-information canvas", "#chart-throu
       await page.evaluate(() => new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done))));
       widths.push([width, await page.evaluate(() => document.documentElement.scrollWidth)]);
     }
-    tell({ steps, widths, title: await page.title(), errors, elsewhere });
+
+    // An empty chart says why: before the first step, and in a job whose loss has no mutual information.
+    const empty = await page.evaluate(async () => {
+      const [{ draw }, { Series }] = await Promise.all([import("/dash/charts.js"), import("/dash/series.js")]);
+      return [[], [1]].map((steps) => {
+        const series = new Series();
+        series.take({ after: 0, series: { stride: 1, steps, columns: { loss: steps } } });
+        draw(series);
+        return document.querySelector("#chart-information").textContent;
+      });
+    });
+    tell({ steps, widths, empty, title: await page.title(), errors, elsewhere });
     input.return?.();
     process.stdin.destroy();
   } finally {
