@@ -6,7 +6,7 @@ import (
 	"pupil/coordinator/job"
 )
 
-// This file holds what a job that continues a student does differently; docs/results.md has the trials behind it.
+// This file holds what a job that continues a student does differently.
 
 // Previous is what an update keeps of the student that it starts from.
 type Previous struct {

@@ -140,7 +140,7 @@ func (all results) clusters() string {
 	return table(rows)
 }
 
-// plot draws the accuracy on a dataset against the time.
+// plot draws the accuracy on a dataset against the time. A run without a time is a dashed line.
 func (all results) plot(t *testing.T, dataset string) []byte {
 	const left, width, bottom, height, low, high = 56.0, 560.0, 250.0, 205.0, 74.0, 84.0
 	x := func(minutes float64) float64 { return left + width*logPosition(minutes, 5, 140) }
@@ -174,6 +174,11 @@ func (all results) plot(t *testing.T, dataset string) []byte {
 			score, _ := strconv.ParseFloat(r.Score, 64)
 			if score < low || score > high {
 				t.Errorf("the plot has no room for the score %q", r.Score)
+			}
+			if r.Seconds == 0 {
+				c.line(left, y(score), left+width, y(score), `stroke="`+series.colour+`" stroke-dasharray="5 4"`)
+				c.text(left+width, y(score)+16, "end", series.title+", longest run")
+				continue
 			}
 			mark(x(r.Seconds/60), y(score))
 			points += fmt.Sprintf("%.1f,%.1f ", x(r.Seconds/60), y(score))
