@@ -100,7 +100,8 @@ func formatsOf(release string) []format {
 // TestFormats: of each file and message this build reads what the releases have written, leaves out the fields that a newer build has added, and
 // refuses a newer version as that.
 func TestFormats(t *testing.T) {
-	all := append(slices.Concat(formatsOf("890fa17"), formatsOf("b87f006"), formatsOf("77ab16e"), formatsOf("5ac5353"), formatsOf("4115c1d"), formatsOf("0e08a69")),
+	all := append(slices.Concat(formatsOf("890fa17"), formatsOf("b87f006"), formatsOf("77ab16e"), formatsOf("5ac5353"), formatsOf("4115c1d"), formatsOf("0e08a69"),
+		formatsOf("836ba2b")),
 		format{"../../../../../coordinator/cluster/testdata/snapshot.json", true, func(_ *testing.T, data []byte) (any, error) { return cluster.Decode(data) }})
 	for line := range bytes.Lines(read(t, "890fa17/messages.jsonl")) {
 		all = append(all, format{string(line), true, func(_ *testing.T, data []byte) (any, error) { return wire.Decode(data) }})

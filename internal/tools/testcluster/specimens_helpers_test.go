@@ -123,6 +123,17 @@ var releases = map[string]struct {
 			"face-head-exported.json": {"worker", "predict", "more/faces/exported.safetensors", "more/faces/people/bo", "--face-finder", "more/faces/finder.onnx", "--json"},
 		},
 	},
+	"836ba2b": {
+		job: "student: { architecture: resnet20, width: 0.125, size: 32, train_size: 28, channels: 1 }\nwide_statistics: true\n" +
+			"teacher: { model: teacher, once: true, store: features, head: { fit: true, open: true } }\n" +
+			"views: { stored: true, repeat: 3, interval: 2, teacher: { crop: { scale: [0.5, 1] }, flip: 0.5 } }\nretime: { after: [2], steps: [7] }\n" +
+			"optimizer: { name: muon, learning_rate: 0.01 }\nevaluate: { quick: true, brief: true }\ncheckpoint: { every: 4, keep: 2 }\n",
+		questions: map[string][]string{
+			"detector.json":       {"worker", "predict", "more/yolox/spotter.onnx", "more/new", "--json"},
+			"yolox.json":          {"worker", "predict", "more/yolox/run/student", "more/new", "--threshold", "0.02", "--json"},
+			"yolox-exported.json": {"worker", "predict", "more/yolox/exported.safetensors", "more/new", "--threshold", "0.02", "--json"},
+		},
+	},
 }
 
 // identifyParty is the command that names the faces of a drawn party, with a model and a gallery of 4115c1d.
