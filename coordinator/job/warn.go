@@ -30,6 +30,7 @@ func (s *Spec) Warnings() []string {
 		warn("views: with teacher.head or teacher.once the teacher sees each image once, without augmentation, so views.policy and views.repeat have no effect; " +
 			"set views.stored to give it more views")
 	}
+	s.warnViews(warn)
 	s.warnCollapse(warn)
 	for _, v := range []struct {
 		key string
@@ -59,6 +60,27 @@ func (s *Spec) warnTerm(warn func(string, ...any), path string, t Term) {
 	}
 	if t.Name == TermPriorMutualInformation {
 		s.warnMutual(warn, path, t)
+	}
+}
+
+// warnViews warns of augmentations that were turned off only in part.
+func (s *Spec) warnViews(warn func(string, ...any)) {
+	v, crops := s.Views, func(v View) bool { return v.Crop.Scale[0] < 1 }
+	inherits := s.Teacher != nil && v.Policy != PolicyIndependent && (v.Stored || !s.Looks())
+	own := crops(v.Student) || v.Student.Flip > 0 || v.Student.Brightness > 0 // else the student is meant to see just the teacher's views
+	if inherits && v.Stored && v.Policy == PolicyNested && own {
+		if v.Student.Flip == 0 && v.Teacher.Flip > 0 {
+			warn("views.teacher.flip: is %v, so the student still sees flipped images, although views.student.flip is 0; if left and right matter, set both to 0",
+				v.Teacher.Flip)
+		}
+		if !crops(v.Student) && crops(v.Teacher) {
+			warn("views.teacher.crop: has the scale %v, so the student still sees crops, although views.student has none; if size or edges matter, remove it too",
+				v.Teacher.Crop.Scale)
+		}
+	}
+	if size := s.Student.TrainSize; size > 0 && size < s.Student.Size && !crops(v.Student) && (!inherits || !crops(v.Teacher)) {
+		warn("student.train_size: is %d, but no view is cropped, so the student will see things %.0f%% larger than in training; set it to 0",
+			size, 100*(float64(s.Student.Size)/float64(size)-1))
 	}
 }
 
