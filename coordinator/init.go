@@ -74,6 +74,7 @@ func initCommand() *cobra.Command {
 			"  coordinator init few/ cells --task boxes --unlabelled many/\n" +
 			"  coordinator init photos/ faces --faces\n" +
 			"  coordinator init photos/ smaller --teacher model/ --shrink 0.5\n" +
+			"  coordinator init photos/ parts --matters orientation,size\n" +
 			"  coordinator init photos/ flowers --small --minutes 10\n" +
 			"  coordinator init photos/ flowers --max-ms 2 --max-mb 15\n" +
 			"  coordinator init photos/ camera --flash 500kB --ram 256kB\n" +
@@ -93,6 +94,7 @@ func initCommand() *cobra.Command {
 		},
 	}
 	f.add(cmd.Flags(), "time budget for the run, in minutes")
+	cmd.Flags().StringArrayVar(&f.given.Set, "set", nil, "give a job key a value, which the other keys then follow, e.g. --set student.size=160 (repeatable)")
 	machines.add(cmd)
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print the result as JSON on standard output")
 	return cmd
@@ -136,6 +138,8 @@ func (f *jobFlags) addImages(flags *pflag.FlagSet) {
 	f.labels.Add(flags)
 	flags.StringVar(&c.Unlabelled, "unlabelled", "", "additional images without labels; the teacher labels them for the student")
 	flags.StringVar(&c.Unlabelled, "unlabeled", "", "alias for --unlabelled")
+	flags.Var(&c.Matters, "matters", "what the labels depend on, so that training never changes it: any of orientation, size, edges and colour, separated\n"+
+		"by commas (in addition to those that the labelled images show to matter; docs/views.md)")
 	flags.StringVar(&c.WorkerBinary, "worker-binary", "", "path of the worker executable (default: worker, in the same folder as this program)")
 }
 

@@ -162,9 +162,9 @@ func runJob(cmd *cobra.Command, file string, f runFlags) error {
 	return f.conclude(cmd.OutOrStdout(), file, summary, err)
 }
 
-// deadline returns that of a job that train has just made. With --set, the job is the user's, and keeps its length.
+// deadline returns that of a job that train has just made.
 func (f *runFlags) deadline() *deadline.Plan {
-	if f.made == nil || len(f.set) > 0 {
+	if f.made == nil {
 		return nil
 	}
 	return f.made.Deadline

@@ -43,6 +43,7 @@ func trainCommand() *cobra.Command {
 			"  worker predict flowers/student new/\n\n" +
 			"  coordinator train photos/ flowers --labels export.json\n" +
 			"  coordinator train s3://bucket/photos flowers --for-cluster\n" +
+			"  coordinator train photos/ parts --matters orientation,size\n" +
 			"  coordinator train few/ flowers --unlabelled many/\n" +
 			"  coordinator train photos/ smaller --teacher model/ --shrink 0.5\n" +
 			"  coordinator train photos/ camera --flash 500kB --ram 256kB\n" +
@@ -98,6 +99,7 @@ func (f *trainFlags) add(cmd *cobra.Command) {
 
 // start trains here or on a cluster.
 func (f *trainFlags) start(cmd *cobra.Command, c newjob.Config) error {
+	c.Set = append(c.Set, f.run.set...)
 	f.run.console = &console{messages: cmd.ErrOrStderr(), verbose: f.verbose, folder: c.Folder}
 	f.run.further = func(s *local.Summary) string { return goingFurther(s, c, choices(cmd)) }
 	if f.machine.cluster {

@@ -94,8 +94,8 @@ func (c *Collection) read(ctx context.Context, image int) ([]byte, error) {
 	return data, nil
 }
 
-// Long says whether so many images are far from square that networks should see all of them whole.
-func (c *Collection) Long() bool { return c.shapes.Whole() }
+// Long says whether many images are far from square.
+func (c *Collection) Long() bool { return c.shapes.Long() }
 
 // Strips counts the images of which a centred square shows half or less.
 func (c *Collection) Strips() int { return c.shapes.Strips() }

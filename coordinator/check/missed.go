@@ -28,7 +28,7 @@ func (c Config) addMissed(ctx context.Context, model *weights.Model, r *Result) 
 	if len(labelled) == 0 || len(all.Classes) == 0 || all.sameness(subset.Pick(all.Pictures, labelled)) != "" {
 		return nil
 	}
-	spec := extract.Choose(model, c.Model, all.side, true)
+	spec := extract.Choose(model, c.Model, all.side)
 	spec.Map, spec.Size = true, cmp.Or(c.Size, usualSize)
 	x, err := extract.Open(ctx, spec)
 	if err != nil {

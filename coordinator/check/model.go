@@ -44,7 +44,7 @@ func (c Config) chooseModel(ctx context.Context, note func(string)) (*weights.Mo
 
 // features returns those of a collection's images, [images, width].
 func (c Config) features(ctx context.Context, model *weights.Model, all *Collection) ([]float32, error) {
-	spec := extract.Choose(model, c.Model, all.side, all.Long())
+	spec := extract.Choose(model, c.Model, all.side)
 	spec.Size = cmp.Or(c.Size, spec.Size)
 	if c.Remote != nil {
 		return c.Remote(ctx, workercmd.Network(spec), all.Images)

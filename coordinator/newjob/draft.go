@@ -17,6 +17,8 @@ type draft struct {
 	machines machines
 	outdated bool // see Config.OlderCluster
 
+	overrides recipe.Overrides
+
 	survey   *survey
 	split    split
 	student  student
@@ -61,7 +63,7 @@ func (d draft) requirements() recipe.Requirements {
 		Prompt: t.prompt, Descriptions: t.descriptions, Other: t.other, Calibrate: t.calibrate,
 
 		Workers: m.workers, Threads: m.threads, Cores: m.each, Measuring: m.measuring, Memory: m.memory, Network: m.network, Cache: m.cache,
-		Outdated: d.outdated,
+		Outdated: d.outdated, Overrides: d.overrides,
 	}
 	if u := d.survey.update; u != nil {
 		w.Previous = u.previous(t.inherited)

@@ -132,10 +132,11 @@ func (l *library) open(ctx context.Context, flag, address, folder string) (*reci
 	if _, err := g.Stages(4); err == nil {
 		model.Deep = true
 	}
+	model.Student = bytes.Contains(found.Written, []byte(`"provenance"`))
 	if record, err := recordOf(ctx, address); err == nil && record != nil {
 		model.Tuned = record.Spec.Student.FreezeNorms
 	} else {
-		model.Tuned = bytes.Contains(found.Written, []byte(`"provenance"`))
+		model.Tuned = model.Student
 	}
 	if c.Normalize != nil {
 		model.Mean, model.Std = slices.Clone(c.Normalize.Mean), slices.Clone(c.Normalize.Std)

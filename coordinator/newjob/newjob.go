@@ -18,6 +18,7 @@ import (
 	"pupil/internal/base/disk"
 	"pupil/internal/base/system"
 	"pupil/internal/base/usage"
+	"pupil/internal/data/matters"
 	"pupil/internal/learn/facecrop"
 	"pupil/internal/ops/phases"
 	"pupil/internal/task"
@@ -41,6 +42,9 @@ type Config struct {
 	Teacher  string  // trained network to learn from, as weights.Open takes it, or None; "": one is chosen from the Hugging Face hub, if that answers
 	Start    string  // weights to start from, likewise
 	Small    bool    // the student is to be as small and fast as can be had
+
+	Matters matters.Set `json:",omitempty"` // the properties that the labels depend on, besides those that the images show to matter
+	Set     []string    `json:",omitempty"` // overrides, as job.Decode takes them: the job file has them, and its other keys follow from them
 
 	// Shrink makes the Teacher itself the student, cut to at most this share of its multiply-adds, or as ShrinkAuto says. With 0, only a job for Faces does so.
 	Shrink float64 `json:",omitempty"`
@@ -139,6 +143,8 @@ type Result struct {
 	Trials     []Trial    `json:"trials,omitempty"`     // of the teachers that were candidates
 
 	Omitted int `json:"omitted,omitempty"` // unlabelled images that are not learned, because the teacher has no time for them
+
+	Matters matters.Set `json:"matters,omitempty"` // the properties that the views preserve, because the user or the images said so
 
 	Advice string `json:"advice,omitempty"` // what more minutes would gain, if that is clear
 

@@ -46,12 +46,17 @@ func (p planner) plan(ctx context.Context) (_ *Result, err error) {
 	preloaded := p.preload(ctx)
 	defer preloaded()
 	defer cancel()
+	overrides, err := recipe.ReadOverrides(p.Set)
+	if err != nil {
+		return nil, usage.Mark(err)
+	}
 	found, err := p.takeSurvey(ctx)
 	defer found.close()
 	if err != nil {
 		return nil, err
 	}
 	d, packer, teachers := p.newDraft(found), &splitter{planner: p}, &selector{planner: p}
+	d.overrides = overrides
 	p.Stopwatch.Enter(phases.Packing)
 	if d.split, err = packer.split(ctx, d.withLikelyTeacher()); err != nil {
 		return nil, err
@@ -105,5 +110,10 @@ func (p planner) plan(ctx context.Context) (_ *Result, err error) {
 	if err != nil {
 		return nil, err
 	}
-	return p.result(d, timed), p.write(d, timed.recipe)
+	spec, err := p.write(d, timed.recipe)
+	if err != nil {
+		return nil, err
+	}
+	timed.summary, d.views.Matters = timed.recipe.Overridden(timed.summary, spec), p.checkMatters(d, spec)
+	return p.result(d, timed), nil
 }

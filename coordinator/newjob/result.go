@@ -11,40 +11,52 @@ import (
 	"pupil/coordinator/job"
 	"pupil/coordinator/recipe"
 	"pupil/internal/base/disk"
+	"pupil/internal/base/usage"
 	"pupil/storage/dataset"
 )
 
 // jobFile is where the job file will be once the workspace has been moved to its place.
 func (c Config) jobFile() string { return filepath.Join(c.Folder, File) }
 
-// decode returns the job of a recipe with overrides. Its paths are still relative.
+// decode returns the job of a recipe with the user's student, and with overrides. Its paths are still relative.
 func (c Config) decode(r *recipe.Recipe, overrides []string) (*job.Spec, error) {
 	data, err := r.Encode()
 	if err != nil {
 		return nil, err
 	}
-	return job.Decode(data, c.jobFile(), overrides)
+	spec, err := job.Decode(data, c.jobFile(), append(r.Student(), overrides...))
+	if err != nil && c.Set != nil {
+		return nil, usage.Mark(err)
+	}
+	return spec, err
 }
 
-// write writes the job file, and removes the images that were only a sample.
-func (p planner) write(d draft, r *recipe.Recipe) error {
+// write writes the job file with the user's overrides, and returns its job. It removes the images that were only a sample.
+func (p planner) write(d draft, r *recipe.Recipe) (*job.Spec, error) {
 	data, err := r.Encode()
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if d.split.pack != nil {
 		section, err := packSection(d.split.pack)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		data = append(data, section...)
 	}
+	spec, err := job.Decode(data, p.jobFile(), p.Set)
+	if err == nil {
+		data, err = job.Edit(data, p.jobFile(), p.Set)
+	}
+	if err != nil {
+		return nil, usage.Mark(err)
+	}
 	if d.survey.sample {
 		if err := p.work.remove(sampleFolder, dataset.SplitTrain); err != nil {
-			return err
+			return nil, err
 		}
 	}
-	return disk.Write(p.work.path(File), 0o644, disk.Bytes(data))
+	return spec, disk.Write(p.work.path(File), 0o644, disk.Bytes(data))
 }
 
 // packSection returns the part of a job file that has its run pack the images.
@@ -68,7 +80,7 @@ func (p planner) result(d draft, timed timing) *Result {
 		Job: p.jobFile(), Task: d.survey.task, Listing: d.survey.listing, Warnings: p.warnings, Fallback: p.fallback, LeftOut: append(p.leftOut, s.leftOut...),
 		Train: s.train.images, HeldOut: s.test.images, HeldOutUnlabelled: s.spare.images, Unlabelled: s.unlabelled, Classes: s.classes, Refit: s.refit != "",
 		Validation: s.validation.images, Look: t.look, Trials: t.trials, Omitted: t.omitted, Advice: t.advice, InSeries: d.leaks.InSeries, Leaked: d.leaks.Leaked,
-		Summary: timed.summary, MaxWorkers: timed.maxWorkers, Sooner: timed.sooner, Forecasts: timed.forecasts, Measured: p.site.speed().measured,
+		Matters: d.views.Matters, Summary: timed.summary, MaxWorkers: timed.maxWorkers, Sooner: timed.sooner, Forecasts: timed.forecasts, Measured: p.site.speed().measured,
 	}
 	if r.Sheet = cmp.Or(d.views.sheet, t.sheet); t.detects {
 		r.Sheet, r.Caught = d.views.sheet, t.sheet
@@ -76,7 +88,7 @@ func (p planner) result(d draft, timed timing) *Result {
 	if !p.Faces { // else coordinator check, which shows the findings, would see other images
 		r.Checked, r.Findings, r.Faults = d.findings.Pictures, d.findings.Highlights(), d.findings.Faults()
 	}
-	if p.Inclusive && p.Minutes != unlimited {
+	if p.Inclusive && p.Minutes != unlimited && d.overrides.OnlyViews() {
 		r.Deadline = timed.recipe.Deadline(p.budget.end())
 	}
 	if u := d.survey.update; u != nil {

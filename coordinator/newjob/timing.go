@@ -51,7 +51,7 @@ func (p planner) time(ctx context.Context, d draft) (timing, error) {
 	t.sooner = r.Sooner(fixed, before)
 	own := p.budget.extracted
 	t.forecasts = r.Forecasts(ending+head+p.budget.spent()-own, own/d.machines.power+d.teacher.before+d.teacher.after)
-	p.reportTiming(t)
+	p.reportTiming(t, d.overrides)
 	return t, nil
 }
 
@@ -64,14 +64,14 @@ func (m machines) limit(s recipe.Summary) int {
 }
 
 // reportTiming says where the job does not suit its minutes or its machines.
-func (p planner) reportTiming(t timing) {
+func (p planner) reportTiming(t timing, overrides recipe.Overrides) {
 	if t.recipe.Saturated() {
 		p.notice(fmt.Sprintf("the job ends early: it is limited to %g epochs, since longer runs tend to learn the images by heart; --set epochs=N lifts that limit", t.summary.Epochs))
 	}
 	for _, text := range t.recipe.Warnings() {
 		p.warn("%s", text)
 	}
-	if late := t.summary.Minutes - p.budget.remaining(); p.Inclusive && late > p.Minutes/10 {
+	if late := t.summary.Minutes - p.budget.remaining(); p.Inclusive && !overrides.SetLength() && late > p.Minutes/10 {
 		p.warn("--minutes %.3g is too short for these images; expect to wait at least %.0f seconds longer", p.Minutes, math.Ceil(60*late))
 	}
 }

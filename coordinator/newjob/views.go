@@ -1,6 +1,7 @@
 package newjob
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -15,6 +16,7 @@ import (
 	"pupil/internal/base/plural"
 	"pupil/internal/base/usage"
 	"pupil/internal/data/appearance"
+	"pupil/internal/data/matters"
 	"pupil/internal/models/stock"
 	"pupil/internal/task/overlay"
 	"pupil/storage/dataset"
@@ -27,6 +29,10 @@ const labelsFile = "labels.png"
 type views struct {
 	recipe.Pictures        // without the numbers of images, which are the split's
 	sheet           string // the path of the labelsFile; "": there is none
+}
+
+func (v views) tones() augment.Tones {
+	return augment.Tones{Background: v.Background, Levels: v.Levels}
 }
 
 // chooseViews looks at the images to train on, and reports what their preparation changes or drops.
@@ -55,15 +61,18 @@ func (p planner) newViews(ctx context.Context, d draft, train *dataset.Dataset) 
 	if err != nil {
 		return v, err
 	}
-	v.Side, v.Long = d.survey.side, d.survey.all.Long()
-	if d.survey.replaces { // the student sees images as its teacher does
-		v.Long = d.teacher.model.Whole
-	} else {
-		p.fitShape(&v, found, d.survey)
+	v.Side = d.survey.side
+	if !d.survey.replaces {
 		p.chooseTones(&v, found)
 	}
-	p.chooseMirroring(&v, found, d)
-	if err := p.refuseIdentical(ctx, sample, found, v.Long || !d.traits().Croppable); err != nil {
+	v.Background, v.Levels = cmp.Or(d.overrides.Background, v.Background), cmp.Or(d.overrides.Levels, v.Levels)
+	found.Tones = v.tones()
+	d.views = v
+	if v.Matters, err = p.findMatters(ctx, d, sample, found); err != nil {
+		return v, fmt.Errorf("analyse the images: %w", err)
+	}
+	p.fitShape(&v, found, d)
+	if err := p.refuseIdentical(ctx, sample, v, v.Whole || !d.traits().Croppable); err != nil {
 		return v, err
 	}
 	judge := d.student.start
@@ -77,23 +86,25 @@ func (p planner) newViews(ctx context.Context, d draft, train *dataset.Dataset) 
 			return v, fmt.Errorf("analyse the images: %w", err)
 		}
 	}
-	if v.Frame.Topless && !v.Sided {
+	if v.Frame.Topless && !v.Matters.Any(matters.Orientation) {
 		p.explain("the images look the same upside down, so training rotates them by right angles (views.turn)")
 	}
 	return v, nil
 }
 
-// keepViews gives an update the old student's views. It analyses the images only if the old job is lost.
+// keepViews gives an update the old student's views. Its new images and classes may show that more matters than before.
 func (p planner) keepViews(ctx context.Context, d draft, train *dataset.Dataset) (v views, err error) {
 	s, old := d.survey, d.survey.update.parent
 	v.Side, v.Background, v.Levels = s.side, old.Config.Background, old.Config.Levels
-	if old.Spec == nil {
-		_, found, err := analyse(ctx, train)
-		if err != nil {
-			return v, err
-		}
-		p.chooseMirroring(&v, found, d)
+	sample, found, err := analyse(ctx, train)
+	if err != nil {
+		return v, err
 	}
+	d.views, found.Tones = v, v.tones()
+	if v.Matters, err = p.findMatters(ctx, d, sample, found); err != nil {
+		return v, fmt.Errorf("analyse the images: %w", err)
+	}
+	v.Whole = v.Matters.Any(matters.Edges)
 	if needed, has := min(s.objects.detail(s.task), s.side), old.Config.Resize; old.Config.Decoder > 0 && 4*needed > 5*has {
 		p.warn("the new annotations have objects that call for %d pixels, but the student sees %d; if it misses them, use --set student.resize=%d", needed, has, (needed+31)/32*32)
 	}
@@ -133,16 +144,27 @@ func (p planner) warnUnread(found *survey) {
 	warn(channels, "channels other than grey or RGB, which are dropped", "if they matter, save the three most informative ones as RGB")
 }
 
-// fitShape reports what becomes of the ends of long images, and gives strips enough pixels.
-func (p planner) fitShape(v *views, found appearance.Findings, s *survey) {
-	if s.traits().Dense { // whose student sees images in their own proportions
+// fitShape decides whether the networks see whole images or their central squares, and gives strips enough pixels.
+func (p planner) fitShape(v *views, found appearance.Findings, d draft) {
+	if d.traits().Dense { // whose student sees images in their own proportions
 		v.Frame.Aspect = found.Aspect
-	} else if v.Long {
+		return
+	}
+	v.Whole = !p.Faces // which are aligned squares
+	old := d.student.start
+	if d.survey.replaces {
+		old = d.teacher.model
+	}
+	if d.survey.replaces || old != nil && old.Student && d.traits().Croppable && !p.Faces {
+		v.Whole = old.Whole || v.Matters.Any(matters.Edges)
+	}
+	if whole := d.overrides.Whole; whole != nil {
+		v.Whole = *whole
+	} else if !v.Whole && found.Oblong && d.traits().Croppable {
+		p.notice("like the network that it continues, the student sees only the central square of each image; to show it the rest, use --matters edges")
+	}
+	if v.Long = v.Whole && d.survey.all.Long(); v.Long && !d.survey.replaces {
 		v.Side = max(v.Side, found.Length/4)
-		p.explain("some images are far from square, so all are resized to squares instead of cropped (views.whole)")
-	} else if n := s.all.Strips(); n > 0 && s.traits().Croppable {
-		p.notice(fmt.Sprintf("%s %s at least twice as long as wide, so the ends are cropped; set views.whole: true in the job to keep them",
-			plural.Count(n, "image"), plural.Word(n, "is", "are")))
 	}
 }
 
@@ -163,24 +185,10 @@ func (p planner) chooseTones(v *views, found appearance.Findings) {
 	}
 }
 
-func (p planner) chooseMirroring(v *views, found appearance.Findings, d draft) {
-	classes := d.split.classes
-	if d.traits().Noun == "" { // there are no classes to name
-		if v.Sided = found.Mirrored != nil; v.Sided {
-			p.explain("flipped images look like those of other values, so flip augmentation is off")
-		}
-	} else if pair := found.Mirrored; pair != nil {
-		v.Sided = true
-		p.explain(fmt.Sprintf("flipped images of %s look like images of %s, so flip augmentation is off", plain.Text(classes[pair[0]]), plain.Text(classes[pair[1]])))
-	} else if v.Sided = appearance.Sided(classes); v.Sided {
-		p.explain("the class names suggest that left and right matter, so flip augmentation is off")
-	}
-}
-
 // refuseIdentical returns an error if the images all give the same view, and draws some next to the job's folder.
-func (p planner) refuseIdentical(ctx context.Context, sample appearance.Sample, found appearance.Findings, whole bool) error {
+func (p planner) refuseIdentical(ctx context.Context, sample appearance.Sample, v views, whole bool) error {
 	const size = 224 // pixels of the largest student
-	view, err := augment.New(augment.Config{Size: size, Channels: 3, Tones: found.Tones, Crop: augment.Crop{Squash: whole}})
+	view, err := augment.New(augment.Config{Size: size, Channels: 3, Tones: v.tones(), Crop: augment.Crop{Squash: whole}})
 	if err != nil {
 		return err
 	}

@@ -2,6 +2,7 @@ package recipe
 
 import (
 	"pupil/coordinator/job"
+	"pupil/internal/data/matters"
 	"pupil/internal/net/arch"
 	"pupil/internal/task"
 	"pupil/internal/task/tasks"
@@ -61,6 +62,9 @@ type brief struct {
 
 // newBrief decides the kind of job: first by what the student answers, and then by where its layers come from. Each case is in a file of its own.
 func newBrief(w Requirements) brief {
+	if w.Pictures.Matters |= w.Overrides.Matters; w.Pictures.Sided {
+		w.Pictures.Matters |= matters.Orientation
+	}
 	b, s, dense := brief{Requirements: w}, w.Start, w.traits().Dense
 	b.live = w.Teacher != nil && !w.Head && !w.Stored()
 	b.fineTuned = s != nil && s.Deep && !w.Faces && !b.live && (w.Teacher != nil || s.Stock || s.Tuned || dense)
@@ -88,7 +92,10 @@ func newBrief(w Requirements) brief {
 	if w.Previous != nil {
 		b.ladder = []rung{b.continued()}
 	}
-	b.ladder = within(b.ladder, w.MaxSize)
+	if w.Pictures.Matters.Any(uncropped) {
+		b.ladder = b.withoutCrops(b.ladder)
+	}
+	b.ladder = w.Overrides.pinned(within(b.ladder, w.MaxSize))
 	return b
 }
 

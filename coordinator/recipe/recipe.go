@@ -6,6 +6,7 @@ import (
 	"math"
 
 	"pupil/internal/base/plural"
+	"pupil/internal/data/matters"
 	"pupil/internal/data/npy"
 )
 
@@ -16,11 +17,14 @@ type Pictures struct {
 	Spare    int   // unlabelled images that are held out in their place
 	Classes  []int // images to train on of each class; empty: they have no labels
 	Targets  int   // images to train on that have tags or a number; Classes then has a zero for each tag or bin
-	Sided    bool  // mirrored, an image can be one of another class
+	Sided    bool  // mirrored, an image can be one of another class: the same as matters.Orientation in Matters
 	Side     int   // median of their shorter sides, in pixels
 	Long     bool  // enough are far from square to squash all
 	Channels int   // 1: all are grey
 	Frame    Frame // of masks and boxes
+
+	Whole   bool        // the networks see all of each image, resized to a square, however near to square it is
+	Matters matters.Set // the properties that the labels depend on
 
 	Validation int // images that make the run's choices, so that the Held ones only measure; 0: none
 
@@ -59,6 +63,7 @@ type Model struct {
 	Whole   bool // it sees images resized to squares, instead of cropped
 	Integer bool // it was trained for integers
 	Stock   bool // the user has not named it
+	Student bool // Pupil has trained it
 	Tuned   bool // it is a student, which was or may have been fine-tuned by the default recipe
 }
 
@@ -113,6 +118,8 @@ type Requirements struct {
 	Budgeted bool // Start was cut to fit a chip's memory, at its Size and with a decoder of its Pyramid
 
 	Outdated bool // the machines may lack recent job keys
+
+	Overrides Overrides // that the job file will get; see [job.Edit]
 
 	Previous *Previous // of Start, if the job continues it; else nil
 
@@ -192,7 +199,7 @@ func (r *Recipe) mostEpochs() float64 {
 func (r *Recipe) Saturated() bool {
 	const early = 0.7 // of the minutes
 	w := r.request
-	return w.Previous == nil && r.epochs >= r.mostEpochs() && r.minutes < early*r.allowed
+	return w.Previous == nil && !w.Overrides.SetLength() && r.epochs >= r.mostEpochs() && r.minutes < early*r.allowed
 }
 
 // Fit shares the steps among the machines, and sets how many epochs fit into the time when a step of the Probe takes so many seconds, of which the teacher
@@ -207,8 +214,14 @@ func (r *Recipe) Fit(measured, teacher float64) (enough bool) {
 	r.allowed = seconds / 60
 	slowdown := r.request.slowdown(teacher)
 	r.request.writeLength(r, seconds, r.cost.step*slowdown, teacher/slowdown)
+	enough = r.epochs >= r.rung.epochs || teacher/slowdown > dominant
+	if epochs := r.request.Overrides.epochs(r.plan.batch(), r.request.Pictures.Train); epochs > 0 {
+		r.epochs, r.minutes = math.Ceil(100*epochs)/100, r.minutes*epochs/r.epochs
+		enough = enough && (r.rung.views == 0 || epochs >= r.rung.epochs) // a shorter job would not learn the views
+	}
 	r.writeInterval()
-	return r.epochs >= r.rung.epochs || teacher/slowdown > dominant
+	r.file.preserve(r.request.Pictures.Matters)
+	return enough
 }
 
 // writeEpochs gives the job as many epochs as fit into some seconds, and repeats the teacher's views where that saves time.

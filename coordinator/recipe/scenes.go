@@ -135,7 +135,7 @@ func (r *Recipe) writeSceneViews(view string) {
 		zoom = 1.8
 	}
 	f.set("views.zoom", zoom, "the most that an image is enlarged or reduced")
-	if w.Pictures.Frame.Topless && !w.Pictures.Sided {
+	if w.Pictures.Frame.Topless {
 		f.set("views.turn", true, "rotate by right angles, since the images seem to have no top")
 	}
 	if guesses := !w.Detects && w.Pictures.labelled() < w.Pictures.Train; guesses || w.stride == 0 || r.rung.varied {

@@ -14,11 +14,7 @@ func (w Requirements) Supervised() bool { return len(w.Pictures.Classes) > 1 || 
 // writeFlipAndJitter writes the augmentations of images that cannot be cropped, and reports whether these change the brightness.
 func (r *Recipe) writeFlipAndJitter(view string) bool {
 	w, f, t := r.request, &r.file, r.request.traits()
-	if w.Pictures.Sided {
-		f.set(view+"flip", 0, cmp.Or(t.FlipOff, "off, because left and right seem to matter"))
-	} else {
-		f.set(view+"flip", 0.5, cmp.Or(t.FlipOn, "use 0 if left and right matter"))
-	}
+	f.set(view+"flip", 0.5, cmp.Or(t.Flip, "use 0 if left and right matter"))
 	if t.Jitter == 0 || w.Pictures.measured() {
 		return false
 	}

@@ -60,7 +60,12 @@ func (r *Recipe) writeUpdate() {
 	}
 }
 
-func (r *Recipe) keepCrop() { r.file.set("views.whole", r.request.Previous.Whole, asBefore) }
+func (r *Recipe) keepCrop() {
+	w := r.request
+	if w.Previous.Whole || !w.Pictures.Whole { // else the edges have come to matter
+		r.file.set("views.whole", w.Previous.Whole, asBefore)
+	}
+}
 
 // keepDecoder keeps the old scale, and the old learning rate too: a decoder learns a new class too slowly at a gentler one.
 func (r *Recipe) keepDecoder() {

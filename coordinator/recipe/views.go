@@ -5,7 +5,11 @@ import (
 	"slices"
 
 	"pupil/coordinator/job"
+	"pupil/internal/data/matters"
 )
+
+// mildestCrop is the least share of an image's area that a view shows, in the job whose crops are the largest.
+const mildestCrop = 0.7
 
 func (r *Recipe) writeViews() {
 	w, f := r.request, &r.file
@@ -16,6 +20,8 @@ func (r *Recipe) writeViews() {
 		f.set("views.whole", true, "resize the images instead of cropping them, since any part may count")
 	} else if crops && w.Pictures.Long {
 		f.set("views.whole", true, "the images are far from square, so resize them instead of cropping")
+	} else if crops && w.Pictures.Whole {
+		f.set("views.whole", true, "resize the images instead of cropping them, so that their edges count")
 	}
 	if w.Pictures.Background != "" {
 		f.set("views.background", w.Pictures.Background, "colour behind transparent areas")
@@ -49,19 +55,15 @@ func (r *Recipe) writePooledViews(view string) {
 	}
 	if r.rung.views > 0 {
 		r.writeStoredViews()
-		least = 0.7
+		least = mildestCrop
 	}
-	if r.rung.size <= small { // a part of a small image, made larger, would be blurred
+	if r.rung.size <= small || w.Pictures.Matters&uncropped == matters.Size { // a part of a small image, made larger, would be blurred
 		f.set(view+"shift", 0.0625, "small random shifts")
 	} else {
 		f.set(view+"crop.scale", [2]float64{least, 1}, "random crops")
 		f.set(view+"crop.ratio", [2]float64{0.75, 1.33}, "")
 	}
-	if w.Pictures.Sided {
-		f.set(view+"flip", 0, "off, because a flipped image could belong to another class")
-	} else {
-		f.set(view+"flip", 0.5, "probability of a horizontal flip; use 0 if left and right matter")
-	}
+	f.set(view+"flip", 0.5, "probability of a horizontal flip; use 0 if left and right matter")
 	if !w.Pictures.measured() && (r.rung.size > small || w.Pictures.Train < many) { // of many small images the colours vary enough: more only slows the learning down
 		f.set(view+"brightness", light, "random changes of brightness")
 		f.set(view+"contrast", light, "")
@@ -106,9 +108,7 @@ func (r *Recipe) writeStoredViews() {
 	f.set("views.repeat", r.rung.views, "so many; more of them teach more, and take the teacher longer")
 	f.set("views.mix", 0.5, "every second one is a blend of two images")
 	f.set("views.policy", job.PolicyNested, "the student sees a part of the teacher's view, with further changes")
-	f.set("views.teacher.crop.scale", [2]float64{0.25, 1}, "random crops")
+	f.set("views.teacher.crop.scale", [2]float64{0.25, 1}, "random crops, which the student sees too")
 	f.set("views.teacher.crop.ratio", [2]float64{0.6, 1.66}, "")
-	if !r.request.Pictures.Sided {
-		f.set("views.teacher.flip", 0.5, "")
-	}
+	f.set("views.teacher.flip", 0.5, "the student sees these flips too; use 0 if left and right matter")
 }

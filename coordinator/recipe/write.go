@@ -82,6 +82,7 @@ func (r *Recipe) write() {
 	if w.Previous != nil {
 		r.writeUpdate()
 	}
+	f.preserve(w.Pictures.Matters)
 }
 
 // validating is the number of held-out images that may steer the training.

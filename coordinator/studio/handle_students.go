@@ -31,7 +31,7 @@ func (s *Studio) choices(w http.ResponseWriter, r *http.Request) (any, error) {
 		return nil, refuse("the target must be phone, browser, server or board, not %.40q", body.Where)
 	}
 	return nil, s.project.choose(func(c *Choices) {
-		c.Minutes, c.Known, c.Overrides, c.Where = body.Minutes, body.Known, body.Overrides, body.Where
+		c.Minutes, c.Known, c.Overrides, c.Where, c.Matters = body.Minutes, body.Known, body.Overrides, body.Where, body.Matters
 	})
 }
 

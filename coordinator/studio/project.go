@@ -14,6 +14,7 @@ import (
 	"pupil/internal/base/disk"
 	"pupil/internal/base/filekind"
 	"pupil/internal/base/system"
+	"pupil/internal/data/matters"
 )
 
 // The names in a project's folder.
@@ -51,7 +52,9 @@ type Choices struct {
 	Wanted    int               `json:"wanted"`          // number of the training that is to continue; 0: none
 	Shown     int               `json:"shown,omitempty"` // number of the training whose student is in use; 0: the newest
 
-	Where string `json:"where,omitempty"` // the student must run: phone, browser, server or board; "": phone
+	Where   string      `json:"where,omitempty"`   // the student must run: phone, browser, server or board; "": phone
+	Matters matters.Set `json:"matters,omitempty"` // the properties that the labels depend on
+
 	Words *bool  `json:"words,omitempty"` // the classes' names help to sort; nil: the user has not been asked
 	About string `json:"about,omitempty"` // what kind of things the classes are
 	Task  string `json:"task,omitempty"`  // classes or boxes; "": classes, and the user has not been asked

@@ -19,6 +19,7 @@ import (
 	"pupil/coordinator/wire"
 	"pupil/internal/base/disk"
 	"pupil/internal/base/system"
+	"pupil/internal/data/matters"
 )
 
 // The names in a training's folder.
@@ -38,6 +39,7 @@ type request struct {
 	Minutes   float64        `json:"minutes"`
 	Known     bool           `json:"known"` // it starts from pretrained weights
 	Where     string         `json:"where,omitempty"`
+	Matters   matters.Set    `json:"matters,omitempty"`
 	Words     bool           `json:"words,omitempty"`
 	About     string         `json:"about,omitempty"`
 	From      int            `json:"from"`             // number of the training whose student it starts from; 0: none
@@ -94,7 +96,7 @@ func (s *Studio) launch(further, update bool) error {
 	if err != nil {
 		return err
 	}
-	w := request{Minutes: c.Minutes, Known: c.Known, Where: c.Where, Words: c.words(), About: c.About, Update: update}
+	w := request{Minutes: c.Minutes, Known: c.Known, Where: c.Where, Matters: c.Matters, Words: c.words(), About: c.About, Update: update}
 	for _, key := range slices.Sorted(maps.Keys(c.Overrides)) {
 		w.Overrides = append(w.Overrides, key+"="+c.Overrides[key])
 	}

@@ -15,7 +15,6 @@ import (
 
 	"pupil/internal/app/extract"
 	"pupil/internal/base/plain"
-	"pupil/internal/data/imagefile"
 )
 
 // The images of a round. The first rounds are short, so that there is soon something to show.
@@ -106,15 +105,12 @@ func (l *extractor) extract(ctx context.Context, n *network) (worked bool, err e
 			return false, err
 		}
 	}
-	if whole, known := l.whole(n); known && (n.features == nil || whole != n.Whole) {
-		if err := l.load(ctx, n, whole); err != nil {
+	if n.features == nil {
+		if err := l.load(ctx, n); err != nil {
 			return false, err
 		}
 	}
 	batch := l.prepare(ctx, l.batch(func(f File) bool { return l.lacks(n, f) }))
-	if n.features == nil { // the next round knows the images' shape
-		return len(batch) > 0, nil
-	}
 	worked, sent := len(batch) > 0, map[uint64]bool{}
 	batch = slices.DeleteFunc(batch, func(p prepared) bool {
 		known := p.data == nil || n.features[p.sum] != nil || sent[p.sum]
@@ -137,27 +133,6 @@ func (l *extractor) extract(ctx context.Context, n *network) (worked bool, err e
 		l.seen()
 	})
 	return true, cmp.Or(err, n.store.Flush(context.WithoutCancel(ctx)))
-}
-
-// whole reports whether a network should see images squashed, as init decides it: if many are far from square. A change of mind means extracting
-// all again, so it waits until all are known.
-func (l *extractor) whole(n *network) (whole, known bool) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	var shapes imagefile.Shapes
-	unread := 0
-	for _, f := range l.listing.Files {
-		if p := l.images[f.stamp]; p == nil {
-			unread++
-		} else if p.fault == "" {
-			shapes.Add(p.pixels.Aspect())
-		}
-	}
-	known = shapes != imagefile.Shapes{} && (n.features == nil || unread == 0)
-	for range min(unread, 2*firstRound) { // a small sample must show it clearly
-		shapes.Add(1)
-	}
-	return shapes.Whole(), known
 }
 
 // batch chooses among the files that need work, by a test that runs under a.mu: test images and labelled ones first, and otherwise at random, so that

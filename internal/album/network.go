@@ -111,7 +111,7 @@ func (a *Album) open(ctx context.Context, n *network) error {
 	if err != nil {
 		return err
 	}
-	how := extract.Choose(found, n.override, math.MaxInt, false)
+	how := extract.Choose(found, n.override, math.MaxInt)
 	if n == a.reader {
 		if _, how.Projected, err = embed(ctx, how.Address, nil); err != nil {
 			return err
@@ -123,35 +123,51 @@ func (a *Album) open(ctx context.Context, n *network) error {
 	return nil
 }
 
-// load reads the features that a network has computed, of images that are cropped or whole.
-func (a *Album) load(ctx context.Context, n *network, whole bool) (err error) {
+// load reads the features that a network has computed. It sees whole images, unless the project has more features of central crops from an earlier release.
+func (a *Album) load(ctx context.Context, n *network) (err error) {
 	spec := n.Spec
-	spec.Whole = whole
 	if n.model, err = extract.Open(ctx, spec); err != nil {
 		return err
 	}
-	folder, err := dir.New(a.config.Cache)
+	store, features, err := a.storedFeatures(ctx, n, true)
 	if err != nil {
 		return err
 	}
-	function := fmt.Sprint(n.digest, n.Int8, n.Projected, whole)
-	if n.store, err = feature.NewStore(folder, function, feature.Layout{Width: n.model.Width()}); err != nil {
-		return err
+	older, cropped, err := a.storedFeatures(ctx, n, false)
+	if spec.Whole = len(cropped) <= len(features); err == nil && !spec.Whole {
+		store, features = older, cropped
+		n.model, err = extract.Open(ctx, spec)
 	}
-	if err := cmp.Or(n.store.Refresh(ctx), n.store.Compact(ctx)); err != nil {
+	if err != nil {
 		return err
-	}
-	features := a.releasedFeatures(function)
-	for _, sum := range n.store.Keys() {
-		if features[sum], _, err = n.store.Append(ctx, nil, sum); err != nil {
-			return err
-		}
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	n.features, n.Whole = features, whole
+	n.store, n.features, n.Whole = store, features, spec.Whole
 	a.seen()
 	return nil
+}
+
+// storedFeatures opens the store of a network's features of whole or of cropped images, and reads them.
+func (a *Album) storedFeatures(ctx context.Context, n *network, whole bool) (store *feature.Store, features map[uint64][]float32, err error) {
+	folder, err := dir.New(a.config.Cache)
+	if err != nil {
+		return nil, nil, err
+	}
+	function := fmt.Sprint(n.digest, n.Int8, n.Projected, whole)
+	if store, err = feature.NewStore(folder, function, feature.Layout{Width: n.model.Width()}); err != nil {
+		return nil, nil, err
+	}
+	if err := cmp.Or(store.Refresh(ctx), store.Compact(ctx)); err != nil {
+		return nil, nil, err
+	}
+	features = a.releasedFeatures(function)
+	for _, sum := range store.Keys() {
+		if features[sum], _, err = store.Append(ctx, nil, sum); err != nil {
+			return nil, nil, err
+		}
+	}
+	return store, features, nil
 }
 
 // releasedFeatures reads those that 77ab16e has kept in a ledger, if there is one.

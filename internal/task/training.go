@@ -64,8 +64,7 @@ type Recipe struct {
 	Mixable   bool    // a long run may blend pairs of images
 	Jitter    float64 // the random change of brightness and contrast of images that are not Croppable
 
-	// The job file's comments on flips of images that are not Croppable, if these are on and if they are off; "": general ones.
-	FlipOn, FlipOff string
+	Flip string // the job file's comment on flips of images that are not Croppable; "": a general one
 
 	EndsEarly      bool // the held-out images rank the checkpoints, and end a run that has stopped gaining
 	LeastToHoldOut int  // labelled images, below which none is held out; 0: that depends on whether a teacher can cross-validate them

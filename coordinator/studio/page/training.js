@@ -65,9 +65,10 @@ export async function plan(start, minutes = state.choices.minutes) {
   fill(get("minutes"), (times.some(([value]) => value === minutes) ? times : [...times, [minutes, minutes + " min"]]).map(option));
   fill(get("start"), [["known", "pretrained"], ...shown ? [["further", `student ${shown}`]] : [], ["random", "random weights"]].map(option));
   get("minutes").value = minutes;
-  get("where").hidden = get("plan-fields").hidden = updating = start === "update";
+  get("where").hidden = get("matters").hidden = get("plan-fields").hidden = updating = start === "update";
   get("start").value = updating ? "further" : start ?? (choices.known ? "known" : "random");
   form.elements.where.value = choices.where || "phone";
+  for (const box of form.elements.matters) box.checked = (choices.matters ?? "").split(",").includes(box.value);
   get("where").disabled = get("start").value !== "known";
   const guesses = album.unsorted && !["off", "failed"].includes(album.teacher.stage) ? `, and from the teacher's guesses for ${count(album.unsorted, "unsorted image")}` : "";
   say(get("from"), `It ${updating ? "continues where it stopped, and " : ""}learns from ${part()?.learnsFrom(state) ?? count(labels, "label") + guesses}. ${cluster ? `The cluster at ${cluster} trains it.` : "You can keep labelling in the meantime."}`);
@@ -96,8 +97,9 @@ get("stop").addEventListener("click", () => act("/stop"));
 form.addEventListener("submit", async (event) => {
   event.preventDefault();
   const start = get("start").value, known = start === "further" ? state.choices.known : start === "known";
+  const matters = new FormData(form).getAll("matters").join();
   try {
-    await tell("/choices", { minutes: Number(get("minutes").value), known, where: form.elements.where.value, overrides: overrides ?? state.choices.overrides });
+    await tell("/choices", { minutes: Number(get("minutes").value), known, where: form.elements.where.value, matters, overrides: overrides ?? state.choices.overrides });
     await tell("/train", { further: start === "further", update: updating });
   } catch (error) {
     say(get("plan-error"), `${capital(error.message)}.`);

@@ -26,8 +26,8 @@ import (
 
 // Choose returns the spec with which init would run a model on images of a typical shorter side, so that other commands share its features. A model that
 // the user has named runs as it is, since the effect of int8 on it is not known.
-func Choose(found *weights.Model, named string, side int, whole bool) feature.Spec {
-	s := feature.Spec{Address: cmp.Or(found.Pinned(), named), Whole: whole}
+func Choose(found *weights.Model, named string, side int) feature.Spec {
+	s := feature.Spec{Address: cmp.Or(found.Pinned(), named), Whole: true}
 	if named == "" {
 		s.Int8, s.Size = transformer.QuantizingPays(), feature.InputSize(found.Config.Size, found.Config.Transformer.Patch, side)
 	}

@@ -18,9 +18,9 @@ type Findings struct {
 	// Mean and Std describe the values, on a scale from 0 to 1, after Tones is applied.
 	Mean, Std float64
 
-	Length   int     // median of the longer sides, in pixels
-	Aspect   float64 // median of width over height
-	Mirrored []int   // the labels of two classes that mirroring turns into each other; nil: there are none
+	Length int     // median of the longer sides, in pixels
+	Aspect float64 // median of width over height
+	Oblong bool    // some images are not square
 }
 
 // image holds the measurements of one image.
@@ -31,7 +31,6 @@ type image struct {
 	aspect  float64
 	hidden  []float64 // for each of the backgrounds, the share of what is drawn that has its colour; nil: it is opaque
 	moments [2]float64
-	shape   shape
 }
 
 // Survey looks at each image. The levels come first, since they decide which background hides what.
@@ -54,19 +53,17 @@ func (s Sample) Survey(ctx context.Context) (Findings, error) {
 			return Findings{}, err
 		}
 	}
-	return s.sumUp(images, tones), nil
+	return sumUp(images, tones), nil
 }
 
-func (s Sample) sumUp(images []image, tones augment.Tones) Findings {
+func sumUp(images []image, tones augment.Tones) Findings {
 	f := Findings{Tones: tones}
 	var lengths []int
 	var aspects []float64
 	var spans []augment.Span
-	shapes := map[int][]*shape{}
 	for i := range images {
-		if p, label := &images[i], s.labels[s.numbers[i]]; p.length > 0 {
+		if p := &images[i]; p.length > 0 {
 			lengths, aspects, spans = append(lengths, p.length), append(aspects, p.aspect), append(spans, p.span)
-			shapes[label] = append(shapes[label], &p.shape)
 			f.Mean, f.Std = f.Mean+p.moments[0], f.Std+p.moments[1]
 		}
 	}
@@ -75,10 +72,10 @@ func (s Sample) sumUp(images []image, tones augment.Tones) Findings {
 	}
 	slices.Sort(lengths)
 	slices.Sort(aspects)
-	f.Aspect = aspects[len(aspects)/2]
+	f.Aspect, f.Oblong = aspects[len(aspects)/2], aspects[0] != 1 || aspects[len(aspects)-1] != 1
 	n := float64(len(lengths))
 	f.Mean, f.Std = f.Mean/n, math.Sqrt(max(f.Std/n-f.Mean*f.Mean/n/n, 1.0/255/255))
-	f.Length, f.Mirrored = lengths[len(lengths)/2], mirrored(shapes)
+	f.Length = lengths[len(lengths)/2]
 	if all := union(spans); f.Tones == (augment.Tones{}) && !slices.ContainsFunc(spans, augment.Span.Deep) && all.Faint() && all.Low < all.High {
 		f.Faint = all
 	}
@@ -112,7 +109,7 @@ func (p *image) measure(data []byte, levels [2]float64) {
 	}
 }
 
-// analyse records the size, the moments and the shape.
+// analyse records the size and the moments.
 func (p *image) analyse(m *augment.Image) {
 	m, p.length, p.aspect = m.Convert(1), max(m.Width, m.Height), float64(m.Width)/float64(m.Height)
 	var sum, squares int64
@@ -120,5 +117,5 @@ func (p *image) analyse(m *augment.Image) {
 		sum, squares = sum+int64(v), squares+int64(v)*int64(v)
 	}
 	n := float64(len(m.Pix))
-	p.moments, p.shape = [2]float64{float64(sum) / n / 255, float64(squares) / n / 255 / 255}, shapeOf(m)
+	p.moments = [2]float64{float64(sum) / n / 255, float64(squares) / n / 255 / 255}
 }

@@ -22,16 +22,9 @@ type scene func(class, i int, inside bool) color.Color
 
 // The figures, around (0, 0).
 var (
-	disc  = func(x, y int) bool { return x*x+y*y < 50 }
-	ring  = func(x, y int) bool { return disc(x, y) && x*x+y*y > 20 }
-	b     = func(x, y int) bool { return ring(x, y) || x >= -7 && x < -4 && y > -15 && y < 7 }
-	d     = func(x, y int) bool { return b(-x, y) }
-	arrow = func(x, y int) bool { return x > -9 && x < 9 && (y*y < 4 || x > 0 && max(y, -y) < 9-x) }
+	disc = func(x, y int) bool { return x*x+y*y < 50 }
+	ring = func(x, y int) bool { return disc(x, y) && x*x+y*y > 20 }
 )
-
-func turned(figure func(x, y int) bool) func(x, y int) bool {
-	return func(x, y int) bool { return figure(y, x) }
-}
 
 // sampleOf packs 12 images of each figure, at random places.
 func sampleOf(t *testing.T, deep bool, paint scene, figures ...func(x, y int) bool) appearance.Sample {
@@ -98,7 +91,7 @@ func TestTones(t *testing.T) {
 	} {
 		s := sampleOf(t, c.deep, c.paint, disc, ring)
 		f, err := s.Survey(t.Context())
-		if err != nil || f.Tones != c.want || f.Faint != c.faint || f.Mirrored != nil {
+		if err != nil || f.Tones != c.want || f.Faint != c.faint {
 			t.Errorf("%s: %+v, %v", name, f, err)
 		}
 		view, _ := augment.New(augment.Config{Size: 32, Channels: 1, Tones: f.Tones})
@@ -112,31 +105,6 @@ func TestAlike(t *testing.T) {
 	view, _ := augment.New(augment.Config{Size: 32, Channels: 1, Tones: augment.Tones{Background: augment.Black}})
 	if alike, err := sampleOf(t, false, inks(color.Transparent, color.Black), disc, ring).Alike(t.Context(), view); !alike || err != nil {
 		t.Errorf("black on black: alike is %v, %v", alike, err)
-	}
-}
-
-func TestMirrored(t *testing.T) {
-	draw := random.New(random.PurposeTest, 1)
-	grainy := func(_, _ int, inside bool) color.Color {
-		if inside {
-			return color.Gray{uint8(draw.IntN(60))}
-		}
-		return color.Gray{uint8(130 + draw.IntN(60))}
-	}
-	back := func(x, y int) bool { return arrow(-x, y) }
-	for name, c := range map[string]struct {
-		figures []func(x, y int) bool
-		want    []int
-	}{
-		"b and d":        {[]func(x, y int) bool{b, ring, d}, []int{0, 2}},
-		"left and right": {[]func(x, y int) bool{arrow, back}, []int{0, 1}},
-		"up and down":    {[]func(x, y int) bool{turned(arrow), turned(back)}, nil},
-		"b and an arrow": {[]func(x, y int) bool{b, arrow}, nil},
-		"the same":       {[]func(x, y int) bool{b, b}, nil},
-	} {
-		if f, err := sampleOf(t, false, grainy, c.figures...).Survey(t.Context()); err != nil || !slices.Equal(f.Mirrored, c.want) {
-			t.Errorf("%s: %v, %v; want %v", name, f.Mirrored, err, c.want)
-		}
 	}
 }
 

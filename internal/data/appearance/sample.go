@@ -3,8 +3,10 @@ package appearance
 import (
 	"cmp"
 	"context"
+	"maps"
 	"runtime"
 	"slices"
+	"strings"
 
 	"golang.org/x/sync/errgroup"
 
@@ -19,20 +21,51 @@ import (
 // Sample is some images of a dataset. Those that cannot be decoded are ignored.
 type Sample struct {
 	data    *dataset.Dataset
-	labels  []int // of the whole dataset
+	labels  []int    // of the whole dataset
+	names   []string // of the labels
 	numbers []int
 }
 
 // Of takes a sample of at most some 2,000 images.
 func Of(ctx context.Context, d *dataset.Dataset) (Sample, error) {
-	labels, err := d.Labels(ctx)
-	if err == nil && target.KindOf(d.Manifest().Task).Numeric {
-		labels, err = extremes(ctx, d)
+	s := Sample{data: d, names: d.Manifest().Classes}
+	var err error
+	switch kind := target.KindOf(d.Manifest().Task); {
+	case kind.Numeric:
+		s.names = []string{"low values", "high values"}
+		s.labels, err = extremes(ctx, d)
+	case kind.MultiLabel:
+		s.labels, s.names, err = combinations(ctx, d)
+	default:
+		s.labels, err = d.Labels(ctx)
 	}
-	return Sample{d, labels, choose(labels)}, err
+	s.numbers = choose(s.labels)
+	return s, err
 }
 
-// extremes makes two classes of the images with the lowest and the highest third of the numbers. If the quantity is a position or an angle, mirroring
+// combinations makes a class of each set of tags that enough images have.
+func combinations(ctx context.Context, d *dataset.Dataset) (labels []int, names []string, err error) {
+	targets, err := d.Targets(ctx)
+	images := map[string][]int{}
+	for image, label := range targets {
+		if label != "" {
+			name := cmp.Or(strings.Join(target.Shown(label), " + "), "no tags")
+			images[name] = append(images[name], image)
+		}
+	}
+	labels = slices.Repeat([]int{-1}, d.Count())
+	for _, name := range slices.Sorted(maps.Keys(images)) {
+		if len(images[name]) >= fewest {
+			for _, image := range images[name] {
+				labels[image] = len(names)
+			}
+			names = append(names, name)
+		}
+	}
+	return labels, names, err
+}
+
+// extremes makes two classes of the images with the lowest and the highest third of the numbers. If the quantity is a position or an angle, a flip
 // turns one into the other.
 func extremes(ctx context.Context, d *dataset.Dataset) ([]int, error) {
 	targets, err := d.Targets(ctx)

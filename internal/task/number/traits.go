@@ -17,8 +17,7 @@ func (t Task) Traits() task.Traits {
 		},
 		Recipe: task.Recipe{
 			StudentFeatures: true,
-			FlipOn:          "use 0 if flipping changes the quantity; add crop or brightness only if they do not",
-			FlipOff:         "off, because flipping seems to change the quantity; crops and changes of colour might, too",
+			Flip:            "use 0 if flipping changes the quantity; add crop or brightness only if they do not",
 		},
 	}
 }

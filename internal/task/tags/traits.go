@@ -20,8 +20,7 @@ func (t Task) Traits() task.Traits {
 		},
 		Recipe: task.Recipe{
 			Jitter: 0.2, StudentFeatures: true,
-			FlipOn:  "use 0 if left and right matter; a crop could cut off what is tagged",
-			FlipOff: "off, because left and right seem to matter; a crop could cut off what is tagged",
+			Flip: "use 0 if left and right matter; a crop could cut off what is tagged",
 		},
 	}
 }

@@ -2,9 +2,13 @@ package verdict
 
 import (
 	"fmt"
+	"maps"
 	"math"
+	"slices"
 
+	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
+	"pupil/internal/base/system"
 )
 
 // fewest is how many training images a class needs before more epochs can do more than teach them by heart.
@@ -24,26 +28,57 @@ func atChance(f Figures, v *wire.Verdict) bool {
 
 // causes are the likely reasons for a student at chance, as far as the job leaves them possible. Each has its remedy.
 func causes(f Figures) []string {
-	s, view := f.Spec, "student"
-	if seesTeachers(s) {
-		view = "teacher"
-	}
-	out := []string{"Preview what the network sees; if you cannot distinguish the classes there, neither can it: " + wire.ViewsCommand}
+	s := f.Spec
+	out := append([]string{"Preview what the network sees; if you cannot distinguish the classes there, neither can it: " + wire.ViewsCommand}, hidden(s)...)
 	add := func(when bool, text string) {
 		if when {
 			out = append(out, text)
 		}
 	}
-	mirrors := s.Views.Student.Flip > 0 || s.Teacher != nil && s.Views.Teacher.Flip > 0
-	flags := fmt.Sprintf("--set views.%s.flip=0", view)
-	if view == "student" && s.Teacher != nil && s.Views.Teacher.Flip > 0 {
-		flags += " --set views.teacher.flip=0"
-	}
-	add(mirrors, "If left and right matter, turn off flips: "+flags)
-	add(!s.Views.Whole, "If the ends of wide or tall images are cropped, resize them instead: --set views.whole=true")
 	add(s.Views.Background == "", "If drawings on a transparent background vanish, put them on white, or light ones on black: --set views.background=white")
 	add(s.Views.Levels == [2]float64{}, "If 16-bit images look black or flat, set the range of their values: --set 'views.levels=[0, 4095]'")
 	add(true, "If the classes differ only in other pages or channels of a TIFF, or in tiny details, save that part as grey or RGB images.")
 	add(true, "If the images look right, look for wrong labels with coordinator check.")
+	return out
+}
+
+// hidden says how to turn off each of the job's augmentations, in case it hides what tells the classes apart.
+func hidden(s *job.Spec) (out []string) {
+	views := map[string]job.View{"student": s.Views.Student}
+	if seesTeachers(s) {
+		delete(views, "student")
+	}
+	if s.Teacher != nil && (s.Views.Stored || !s.Looks()) {
+		views["teacher"] = s.Views.Teacher
+	}
+	var flips, crops, colours string
+	for _, name := range slices.Sorted(maps.Keys(views)) {
+		v := views[name]
+		off := func(flags *string, on bool, key, value string) {
+			if on {
+				*flags += " --set " + system.Quote("views."+name+"."+key+"="+value)
+			}
+		}
+		off(&flips, v.Flip > 0, "flip", "0")
+		off(&crops, v.Crop.Scale[0] > 0 && v.Crop.Scale[0] < 1, "crop", "{}")
+		off(&colours, v.Brightness > 0, "brightness", "0")
+		off(&colours, v.Contrast > 0, "contrast", "0")
+		off(&colours, v.Saturation > 0, "saturation", "0")
+		off(&colours, v.Hue > 0, "hue", "0")
+	}
+	if crops != "" && s.Student.TrainSize > 0 {
+		crops += " --set student.train_size=0"
+	}
+	add := func(flags, text, matters string) {
+		if flags != "" {
+			out = append(out, fmt.Sprintf("%s with --matters %s, or in this job:%s", text, matters, flags))
+		}
+	}
+	add(flips, "If left and right matter, turn off flips", "orientation")
+	add(crops, "If size or the images' edges matter, turn off crops", "size,edges")
+	add(colours, "If the exact colour matters, turn off its changes", "colour")
+	if !s.Views.Whole {
+		out = append(out, "If the ends of wide or tall images are cropped, resize them instead: --set views.whole=true")
+	}
 	return out
 }

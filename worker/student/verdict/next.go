@@ -12,6 +12,9 @@ import (
 
 const pretrained = "Start from pretrained weights: set student.init, or create the job with coordinator init, which downloads them."
 
+// confused is the accuracy below which an augmentation may be hiding what tells the classes apart.
+const confused = 0.7
+
 // lacking is the advice that comes before any other: too few images, or images that do not show the classes.
 func lacking(f Figures, v *wire.Verdict) (out []string) {
 	text := moreOfRare(f.Classifier.ByClass)
@@ -78,6 +81,9 @@ func next(f Figures, v *wire.Verdict) []string {
 		room := *c.Accuracy < learnt && !caughtUp
 		offer(wire.ActionPictures, room && !f.scarce(), "Add images, especially of the classes that it confuses.")
 		add(room && s.Student.Width < 1, "Use a larger student: --set student.width=%g", min(1, 2*s.Student.Width))
+	}
+	if *c.Accuracy < confused && !atChance(f, v) && !f.scarce() {
+		out = append(out, hidden(s)...)
 	}
 	add(c.Margin > 0.05, "Hold out more images (dataset.test): with %d, the margin of error is ± %s.", c.Images,
 		plural.Count(Points(c.Margin), "point"))

@@ -1,0 +1,208 @@
+package appearance
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"math"
+	"slices"
+
+	"pupil/augment"
+	"pupil/internal/base/subset"
+	"pupil/internal/data/matters"
+)
+
+// Change is one of a job's augmentations.
+type Change struct {
+	Of   matters.Set    // the property that the augmentation changes
+	View augment.Config // only its operations count
+}
+
+// Confusion is a change that moves images into another class.
+type Confusion struct {
+	Of      matters.Set
+	Classes [2]string
+
+	// The shares of these classes' images that are taken for the other class, without the change and with it. Guessing gives 0.5.
+	Plain, Changed float64
+}
+
+// Network gives the features of a trained network. They tell apart what the descriptors cannot, but take ten times as long.
+type Network struct {
+	View     augment.Config                          // its input's size, channels and normalisation
+	Features func(view []float32) ([]float32, error) // is called from several goroutines
+}
+
+// The limits of the test; docs/views.md has the trials behind them.
+const (
+	harm         = 0.1 // by which a change must raise the error between two classes
+	fewest       = 4   // images of a class
+	firstRound   = 24  // images of each class, which double while the answer is in doubt
+	lastRound    = 96
+	fewClasses   = 3 // up to which all pairs are tested
+	mostSuspects = 3 // pairs of classes that are tested for each change
+)
+
+// Confusions tests whether each change moves labelled images into another class, and returns those that do. network may be nil.
+//
+// A linear classifier learns to tell two classes apart in plain views, and judges each image without having learned it. A change confuses the classes
+// if it clearly raises the errors with every kind of features. One kind that still tells them apart shows that the change does no harm.
+func (s Sample) Confusions(ctx context.Context, found Findings, changes []Change, network *Network) (all []Confusion, err error) {
+	classes := s.classes()
+	pairs := len(classes) * (len(classes) - 1) / 2
+	if pairs == 0 || !slices.ContainsFunc(classes, func(c class) bool { return trial{images: 2 * len(c.images)}.apart(pairs) }) {
+		return nil, nil
+	}
+	v, err := newViewer(s, found, changes, network)
+	if err != nil {
+		return nil, err
+	}
+	for change := range changes {
+		suspects, err := v.suspects(ctx, classes, change)
+		if err != nil {
+			return nil, err
+		}
+		for _, pair := range suspects {
+			t, err := v.judge(ctx, pair, change, len(classes) <= fewClasses)
+			if err != nil {
+				return nil, err
+			}
+			if t.harmful() && t.apart(pairs) {
+				all = append(all, Confusion{changes[change].Of, [2]string{pair[0].name, pair[1].name}, t.plain, t.changed})
+				break
+			}
+		}
+	}
+	return all, nil
+}
+
+// class has the numbers of images in the dataset.
+type class struct {
+	name            string
+	sampled, images []int // images begins with those that are sampled
+}
+
+// classes returns those of the sample that have enough images.
+func (s Sample) classes() (classes []class) {
+	sampled, others := map[int][]int{}, map[int][]int{}
+	for number, label := range s.labels {
+		if _, in := slices.BinarySearch(s.numbers, number); in {
+			sampled[label] = append(sampled[label], number)
+		} else {
+			others[label] = append(others[label], number)
+		}
+	}
+	for _, label := range slices.Sorted(maps.Keys(sampled)) {
+		if own := sampled[label]; label >= 0 && len(own) >= fewest {
+			first := subset.Spread(own, min(len(own), firstRound))
+			rest := slices.DeleteFunc(slices.Concat(own, others[label]), func(image int) bool { return slices.Contains(first, image) })
+			classes = append(classes, class{s.names[label], first, slices.Concat(first, subset.Spread(rest, min(len(rest), lastRound-len(first))))})
+		}
+	}
+	return classes
+}
+
+// suspects returns the pairs of classes that a change seems to confuse most, by the descriptors of the sample.
+func (v *viewer) suspects(ctx context.Context, classes []class, change int) (pairs [][2]class, err error) {
+	var groups [][]int
+	for _, c := range classes {
+		groups = append(groups, c.sampled)
+	}
+	var plain, changed [][]float64
+	if len(classes) > fewClasses {
+		if plain, err = v.pairErrors(ctx, groups, noChange); err != nil {
+			return nil, err
+		}
+		if changed, err = v.pairErrors(ctx, groups, change); err != nil {
+			return nil, err
+		}
+	}
+	type suspect struct {
+		pair [2]class
+		rise float64
+	}
+	var all []suspect
+	for a := range classes {
+		for b := a + 1; b < len(classes); b++ {
+			s := suspect{[2]class{classes[a], classes[b]}, harm}
+			if plain != nil { // a pair that is clear to begin with is the likelier one
+				s.rise = changed[a][b] - 2*plain[a][b]
+			}
+			if s.rise >= harm/2 {
+				all = append(all, s)
+			}
+		}
+	}
+	slices.SortStableFunc(all, func(a, b suspect) int { return cmp.Compare(b.rise, a.rise) })
+	for _, s := range all[:min(len(all), mostSuspects)] {
+		pairs = append(pairs, s.pair)
+	}
+	return pairs, nil
+}
+
+// trial is the errors between two classes.
+type trial struct {
+	images         int
+	plain, changed float64
+	deviation      float64 // the standard error of their difference
+}
+
+func (t trial) rise() float64 { return t.changed - t.plain }
+
+// settled reports whether more images would hardly give another answer.
+func (t trial) settled() bool { return math.Abs(t.rise()-harm) > 2*t.deviation }
+
+func (t trial) harmful() bool { return t.rise() > max(harm, 3*t.deviation) }
+
+// apart reports whether the plain views tell the classes apart more clearly than luck would for any of so many pairs, by Chernoff's bound.
+func (t trial) apart(pairs int) bool {
+	const luck = 0.02
+	p := max(t.plain, 1e-9)
+	information := math.Ln2 + p*math.Log(p) + (1-p)*math.Log(1-p) // nats for each image
+	return float64(t.images)*information > math.Log(float64(pairs*(descriptors+1))/luck)
+}
+
+// judge tests a pair by the descriptors. It asks the network too before it finds a change harmful, or if the descriptors cannot tell the classes apart
+// and the test is to be thorough.
+func (v *viewer) judge(ctx context.Context, pair [2]class, change int, thorough bool) (t trial, err error) {
+	if t, err = v.settle(ctx, pair, change, false); err != nil || v.network == nil {
+		return t, err
+	}
+	if t.harmful() || thorough && t.changed > harm {
+		return v.settle(ctx, pair, change, true)
+	}
+	return t, nil
+}
+
+// settle repeats a trial with more images until its answer is clear, or the classes have no more.
+func (v *viewer) settle(ctx context.Context, pair [2]class, change int, withNetwork bool) (trial, error) {
+	most := min(len(pair[0].images), len(pair[1].images))
+	for n := min(firstRound, most); ; n = min(2*n, most) {
+		groups := [][]int{pair[0].images[:n], pair[1].images[:n]}
+		plain, changed, err := v.leastErrors(ctx, groups, change, withNetwork)
+		if err != nil {
+			return trial{}, err
+		}
+		if t := compare(plain, changed); t.settled() || n == most {
+			return t, nil
+		}
+	}
+}
+
+// compare sums up the same images' errors in plain and in changed views.
+func compare(plain, changed []float64) trial {
+	t, n := trial{images: len(plain), plain: min(mean(plain), 0.5), changed: min(mean(changed), 0.5)}, float64(len(plain))
+	squares := 0.5 // so that a few images which happen to agree prove nothing
+	for i := range plain {
+		squares += math.Pow(changed[i]-plain[i]-t.rise(), 2)
+	}
+	t.deviation = math.Sqrt(squares) / n
+	return t
+}
+
+func mean(values []float64) (m float64) {
+	for _, v := range values {
+		m += v
+	}
+	return m / float64(max(1, len(values)))
+}
