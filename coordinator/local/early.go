@@ -11,6 +11,7 @@ import (
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
+	"pupil/internal/learn/learned"
 	"pupil/storage"
 	"pupil/storage/checkpoint"
 	"pupil/storage/safetensors"
@@ -85,10 +86,14 @@ func ExportStudent(ctx context.Context, run storage.Bucket, step int, to storage
 		return "", ErrUndescribed
 	}
 	var made struct {
+		learned.Provenance
 		Weights string `json:"weights_sha256"`
 	}
 	if err := json.Unmarshal([]byte(f.Metadata[wire.ProvenanceMetadata]), &made); err != nil {
 		return "", fmt.Errorf("provenance of the student at step %d: %w", step, err)
+	}
+	if err := learned.OfRun(ctx, run, made.Provenance).Write(ctx, to); err != nil {
+		return "", err
 	}
 	if prior := parts["prior"]; prior != nil {
 		if err := safetensors.Put(ctx, to, "prior.safetensors", prior); err != nil {

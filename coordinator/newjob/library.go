@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"math/bits"
@@ -18,6 +19,7 @@ import (
 	"pupil/coordinator/wire"
 	"pupil/internal/base/disk"
 	"pupil/internal/base/usage"
+	"pupil/internal/learn/learned"
 	"pupil/internal/models/hub"
 	"pupil/internal/models/hubref"
 	"pupil/internal/models/stock"
@@ -37,9 +39,10 @@ const None = "none"
 // library opens trained networks, and downloads them if need be.
 type library struct {
 	request
-	budget *budget
-	opened map[stock.Model]*recipe.Model
-	noHub  error // why the hub has not answered; nil: it has, or has not been asked
+	budget    *budget
+	opened    map[stock.Model]*recipe.Model
+	histories map[string]learned.History // of the opened models, by their locations
+	noHub     error                      // why the hub has not answered; nil: it has, or has not been asked
 }
 
 // fetch opens a stock model, and says so first if that takes a download. Once the hub has not answered, only cached models are tried.
@@ -132,12 +135,12 @@ func (l *library) open(ctx context.Context, flag, address, folder string) (*reci
 	if _, err := g.Stages(4); err == nil {
 		model.Deep = true
 	}
-	model.Student = bytes.Contains(found.Written, []byte(`"provenance"`))
-	if record, err := recordOf(ctx, address); err == nil && record != nil {
-		model.Tuned = record.Spec.Student.FreezeNorms
-	} else {
-		model.Tuned = model.Student
+	history, record, err := pastOf(ctx, found)
+	if err != nil {
+		return nil, usage.Mark(fmt.Errorf("%s: %w", flag, err))
 	}
+	model.Student = trainedByPupil(found)
+	model.Tuned = model.Student && (record == nil || record.Spec.Student.FreezeNorms)
 	if c.Normalize != nil {
 		model.Mean, model.Std = slices.Clone(c.Normalize.Mean), slices.Clone(c.Normalize.Std)
 	}
@@ -154,11 +157,27 @@ func (l *library) open(ctx context.Context, flag, address, folder string) (*reci
 			return nil, fmt.Errorf("%s: %w", flag, err)
 		}
 	} else if !weights.Name(address) && !strings.Contains(address, "://") {
-		if model.Location, err = l.keep(ctx, found, address, folder); err != nil {
+		if model.Location, err = l.keep(ctx, found, history, address, folder); err != nil {
 			return nil, fmt.Errorf("%s: copy the weights into the job folder: %w", flag, err)
 		}
 	}
+	l.histories[model.Location] = history
 	return model, nil
+}
+
+func trainedByPupil(m *weights.Model) bool { return bytes.Contains(m.Written, []byte(`"provenance"`)) }
+
+// pastOf returns what a model has learned, and the record of its run if it is still in that run's folder.
+func pastOf(ctx context.Context, m *weights.Model) (h learned.History, record *wire.Record, err error) {
+	if h, err = learned.Read(ctx, m.Folder); err != nil || !trainedByPupil(m) {
+		return h, nil, err
+	}
+	h.Incomplete = h.Incomplete || len(h.Images) == 0 // as for an exported file
+	var config struct{ Provenance learned.Provenance }
+	if json.Unmarshal(m.Written, &config) == nil {
+		_, record, err = learned.RunOf(ctx, m.Folder, config.Provenance)
+	}
+	return h, record, err
 }
 
 // costOf counts a network's weights, and its multiply-adds for one image.
@@ -170,32 +189,23 @@ func costOf(g *graph.Graph) (weights, multiplyAdds int64) {
 	return weights, multiplyAdds
 }
 
-// keep copies a model into the job's folder, so that the folder can be moved, and returns its path there. A run's student takes the run's record along, which
-// says what images it has seen.
-func (l *library) keep(ctx context.Context, found *weights.Model, address, folder string) (string, error) {
+// keep copies a model with its history into the job's folder, so that the folder can be moved, and returns its path there.
+func (l *library) keep(ctx context.Context, found *weights.Model, history learned.History, address, folder string) (string, error) {
 	info, err := os.Stat(address)
 	if err != nil {
 		return "", err
 	}
-	from, copies := address, map[string]string{} // by their places
+	from := address
 	if !info.IsDir() {
 		from = filepath.Dir(address)
-	} else if record, err := recordOf(ctx, address); err != nil {
-		return "", err
-	} else if record != nil {
-		copies[path.Join(folder, wire.RecordName)] = filepath.Join(address, "..", wire.RecordName)
-		folder = path.Join(folder, wire.StudentFolder)
 	}
 	names, err := found.AllFiles(ctx)
 	if err != nil {
 		return "", err
 	}
 	for _, name := range names {
-		copies[path.Join(folder, name)] = filepath.Join(from, name)
-	}
-	for to, source := range copies {
-		data, err := os.ReadFile(source)
-		to = l.work.path(to)
+		data, err := os.ReadFile(filepath.Join(from, name))
+		to := l.work.path(path.Join(folder, name))
 		if err == nil {
 			err = os.MkdirAll(filepath.Dir(to), 0o755)
 		}
@@ -206,8 +216,8 @@ func (l *library) keep(ctx context.Context, found *weights.Model, address, folde
 			return "", err
 		}
 	}
-	if !info.IsDir() {
-		return path.Join(folder, found.File), nil
+	if err := l.work.writeHistory(ctx, folder, history); err != nil || info.IsDir() {
+		return folder, err
 	}
-	return folder, nil
+	return path.Join(folder, found.File), nil
 }

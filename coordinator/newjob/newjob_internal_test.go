@@ -10,12 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/coordinator/job"
 	"pupil/coordinator/recipe"
-	"pupil/coordinator/wire"
-	"pupil/internal/base/system"
 	"pupil/internal/tools/testfile"
-	"pupil/storage/dataset"
 )
 
 func TestPack(t *testing.T) {
@@ -56,45 +52,6 @@ func TestExpert(t *testing.T) {
 		v.given.model = &recipe.Model{Classes: strings.Fields(classes)}
 		if err := v.readImages(t.Context()); err != nil || v.given.expert != want {
 			t.Errorf("with the classes %q: expert %t, error %v", classes, v.given.expert, err)
-		}
-	}
-}
-
-// TestSeen: images that a student was trained on are not held out when a job starts from it, also when their class is another one.
-func TestSeen(t *testing.T) {
-	root := t.TempDir()
-	for i := range 30 {
-		img(t, filepath.Join(root, "rose", fmt.Sprint(i, ".png")), color.RGBA{200, uint8(8 * i), 0, 255})
-		img(t, filepath.Join(root, "tulip", fmt.Sprint(i, ".png")), color.RGBA{0, uint8(8 * i), 200, 255})
-	}
-	first := packed(t, Config{Pictures: root})
-	spec, err := job.Decode([]byte("name: a\ndataset: {train: "+system.FileURL(string(first.work))+"/train}\nepochs: 1\n"), filepath.Join(root, "job.yaml"), nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	record := testfile.Marshal(t, wire.Record{Job: "a", Spec: spec})
-	testfile.Write(t, first.work.path(wire.RecordName), record)
-	for i := range 15 {
-		if err := os.Rename(filepath.Join(root, "rose", fmt.Sprint(i, ".png")), filepath.Join(root, "tulip", fmt.Sprint("was-a-rose-", i, ".png"))); err != nil {
-			t.Fatal(err)
-		}
-	}
-	start := testfile.Copy(t, first.work.path(wire.StudentFolder), "../../deploy/examples/fashion-teacher")
-	second := packed(t, Config{Pictures: root, Start: start})
-	w := second.d.requirements()
-	known, err := second.seen(t.Context(), start)
-	if err != nil || len(known) < 40 || w.Pictures.Held < 5 {
-		t.Fatalf("%d images were seen, and %d are held out: %v", len(known), w.Pictures.Held, err)
-	}
-	for _, sum := range second.sums(w.Test) {
-		if known[sum] {
-			t.Error("an image is held out that the student knows")
-		}
-	}
-	for split, want := range map[string]bool{w.Test: false, dataset.SplitTrain: true} {
-		second.warnings = nil
-		if err := second.warnSeen(t.Context(), "--teacher", second.d.survey.start, split); err != nil || (len(second.warnings) > 0) != want {
-			t.Errorf("with %s held out: warnings %q, error %v", split, second.warnings, err)
 		}
 	}
 }

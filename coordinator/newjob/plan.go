@@ -6,6 +6,7 @@ import (
 
 	"pupil/coordinator/recipe"
 	"pupil/internal/base/usage"
+	"pupil/internal/learn/learned"
 	"pupil/internal/models/stock"
 	"pupil/internal/ops/phases"
 )
@@ -32,7 +33,7 @@ func newPlanner(c Config, work workspace, here func(request) site) planner {
 	p := planner{request: request{c, newJournal(c), work}}
 	p.site = withCluster(p.request, here(p.request))
 	p.budget = newBudget(c, p.site.now)
-	p.models = &library{request: p.request, budget: p.budget, opened: map[stock.Model]*recipe.Model{}}
+	p.models = &library{request: p.request, budget: p.budget, opened: map[stock.Model]*recipe.Model{}, histories: map[string]learned.History{}}
 	return p
 }
 

@@ -2,8 +2,6 @@ package newjob
 
 import (
 	"context"
-	"encoding/json"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -11,140 +9,122 @@ import (
 
 	"pupil/coordinator/recipe"
 	"pupil/coordinator/wire"
+	"pupil/internal/base/plural"
 	"pupil/internal/data/refit"
-	"pupil/storage"
+	"pupil/internal/learn/learned"
 	"pupil/storage/dataset"
-	"pupil/storage/location"
-	"pupil/storage/weights"
 )
 
-// seen finds the images that a student or its ancestors were trained on, as far as their runs' folders reveal that. Holding these out would inflate
-// the accuracy.
-func (j *journal) seen(ctx context.Context, student string) (map[string]bool, error) {
-	const longest = 1000 // students that were started from each other; a loop ends
-	sums := map[string]bool{}
-	for range longest {
-		record, err := recordOf(ctx, student)
-		if record == nil || err != nil {
-			return sums, err
-		}
-		places := []string{record.Spec.Dataset.Train}
-		if refitted(ctx, student) {
-			places = append(places, record.Spec.Dataset.Test)
-		}
-		for _, place := range places {
-			trained, err := openDataset(ctx, place)
-			if err != nil {
-				j.warn("the training images of %s are no longer in %s, so it may have been trained on some held-out images", record.Job, location.Redact(place))
-				return sums, ctx.Err()
-			}
-			of, err := trained.Known(ctx)
-			if err != nil {
-				return sums, err
-			}
-			for _, sum := range of {
-				sums[sum] = true
-			}
-		}
-		student = record.Spec.Student.Init
+// This file keeps the images that the job's networks have already learned out of its scores.
+
+// history returns what a network that the library has opened has learned. The model may be nil.
+func (l *library) history(model *recipe.Model) learned.History {
+	if model == nil {
+		return learned.History{}
 	}
-	return sums, nil
+	return l.histories[model.Location]
 }
 
-// refitted reports whether the student in a folder has learned its job's held-out images too.
-func refitted(ctx context.Context, student string) bool {
-	url, err := location.FromPath(student)
-	if err != nil {
-		return false
+// among returns the checksums of the images that are in a set. An image that is packed smaller is also known by its file, and entries counts both.
+func among(ctx context.Context, set learned.Images, images []dataset.Image, sum func(i int) string) (found map[string]bool, entries int) {
+	found = map[string]bool{}
+	for i := 0; i < len(images) && len(set) > 0; i++ {
+		if sum(i) == "" || found[sum(i)] {
+			continue
+		}
+		if original, _ := images[i].Original(ctx); set.Has(original) { // the image has been read
+			found[sum(i)], entries = true, entries+2
+		} else if set.Has(sum(i)) {
+			found[sum(i)], entries = true, entries+1
+		}
 	}
-	folder, err := location.Open(ctx, url)
-	if err != nil {
-		return false
-	}
-	var config struct{ Provenance struct{ Refit string } }
-	data, err := storage.ReadAll(ctx, folder, weights.ConfigFile, 16<<20)
-	return err == nil && json.Unmarshal(data, &config) == nil && config.Provenance.Refit != ""
+	return found, entries
 }
 
-// startBeforeRefit replaces a student to start from by its state before the refit, if the new job has all the images that the refit added. They can
-// then be held out again, and the job's own refit learns them.
-func (v *surveyor) startBeforeRefit(ctx context.Context) error {
-	if v.holdOut < 0 || v.start == nil || v.start.SHA256 != "" || !refitted(ctx, v.Start) {
+// beforeRefit replaces a student by its state before the refit, if the new job has all the images that the refit added. They can then be held out again,
+// and the job's own refit learns them. Any other model is returned as it is.
+func (v *surveyor) beforeRefit(ctx context.Context, doing, flag, address, folder string, model *recipe.Model) (*recipe.Model, error) {
+	final, before := v.models.history(model), filepath.Join(address, "..", refit.Folder)
+	if _, missing := os.Stat(before); missing != nil || v.holdOut < 0 || len(final.Images) == 0 || filepath.Base(address) != wire.StudentFolder {
+		return model, nil
+	}
+	measured, err := learned.Open(ctx, before)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", flag, err)
+	}
+	added := final.Images.Without(measured.Images)
+	if _, entries := among(ctx, added, v.labelled.Images, v.inspection.Sum); len(added) == 0 || measured.Incomplete && !final.Incomplete || entries < len(added) {
+		return model, nil
+	}
+	v.explain(fmt.Sprintf("%s from %s, the same student before it learned its held-out images, so that these can measure the new one", doing, before))
+	if err := v.work.remove(folder); err != nil {
+		return nil, err
+	}
+	return v.models.open(ctx, flag, before, folder)
+}
+
+// markLearned finds the images that must not be held out, because the initial weights or the teacher know them.
+func (v *surveyor) markLearned(ctx context.Context) {
+	start, teacher := v.models.history(v.start), v.models.history(v.given.model)
+	if v.labelled == nil || len(v.labelled.Classes) == 0 { // the student is only compared with its teacher
+		teacher = learned.History{}
+	}
+	const unrecorded = "%s has no full record of the images that it has learned; if some are among these, the scores will be too high"
+	if start.Incomplete && v.HoldOut >= 0 {
+		v.warn(unrecorded, "the student to start from")
+	} else if teacher.Incomplete && v.HoldOut >= 0 {
+		v.warn(unrecorded, "the teacher")
+	}
+	all := start.Images.With(teacher.Images)
+	v.learned, _ = among(ctx, all, v.unlabelled, func(i int) string { return v.checksums[i] })
+	if v.inspection == nil {
+		return
+	}
+	labelled, _ := among(ctx, all, v.labelled.Images, v.inspection.Sum)
+	if v.replaces && 10*len(labelled) > 9*len(v.labelled.Images) { // held-out images still show how well the student stands in for its teacher
+		labelled, _ = among(ctx, start.Images, v.labelled.Images, v.inspection.Sum)
+	}
+	if v.inspection.Seen == nil {
+		v.inspection.Seen = map[string]bool{}
+	}
+	for sum := range labelled {
+		v.learned[sum], v.inspection.Seen[sum] = true, true
+	}
+}
+
+// warnSeen says if learned images leave fewer than usual to measure the student.
+func (p planner) warnSeen(ctx context.Context, d draft) error {
+	s, all := d.survey, p.models.history(d.survey.start).Images.With(p.models.history(d.teacher.model).Images)
+	who := "the network in --start-from"
+	if len(p.models.history(s.start).Images) == 0 {
+		who = "the teacher"
+	} else if len(p.models.history(d.teacher.model).Images) > 0 {
+		who += " or the teacher"
+	}
+	if d.split.test.place == "" {
+		if len(s.learned) > 0 && s.autoSplit && s.holdOut >= 0 && d.split.spare.place == "" {
+			p.warn("%s has learned %d of the images, and too few others are left to hold out, so the student cannot be scored; add new images", who, len(s.learned))
+		}
 		return nil
 	}
-	before := filepath.Join(v.Start, "..", refit.Folder)
-	record, err := recordOf(ctx, before)
-	if _, missing := os.Stat(before); missing != nil || record == nil {
+	test, err := p.work.dataset(ctx, d.split.test.place)
+	if err != nil || len(test.Manifest().Classes) == 0 {
 		return err
 	}
-	test, err := openDataset(ctx, record.Spec.Dataset.Test)
-	if err != nil {
-		return ctx.Err() // seen warns of it
+	known, err := all.Among(ctx, test)
+	if len(known) > 0 {
+		p.warn("%s has learned %d of the %s, which the score leaves out; put new images in a test folder next to train", who, len(known), plural.Count(test.Count(), "held-out image"))
 	}
-	held, err := test.Sums(ctx)
-	if err != nil {
-		return err
-	}
-	has := map[string]bool{}
-	for i := range v.labelled.Images {
-		has[v.inspection.Sum(i)] = true
-	}
-	if slices.ContainsFunc(held, func(sum string) bool { return !has[sum] }) {
-		return nil
-	}
-	v.explain(fmt.Sprintf("starting from %s, the same student before it learned its held-out images, so that these can measure the new one", before))
-	v.start, err = v.models.open(ctx, "--start-from", before, startFolder)
 	return err
 }
 
-// warnSeen warns of held-out images that a trained network, which may be nil, has learned.
-func (p planner) warnSeen(ctx context.Context, flag string, model *recipe.Model, test string) error {
-	if model == nil || test == "" {
-		return nil
+// unlearned returns checksums for partition.ByChecksum, which holds out no image without one.
+func (s *survey) unlearned(sums []string) []string {
+	sums = slices.Clone(sums)
+	for i, sum := range sums {
+		if s.learned[sum] {
+			sums[i] = ""
+		}
 	}
-	seen, err := p.seen(ctx, p.work.place(model))
-	if len(seen) == 0 || err != nil {
-		return err
-	}
-	sums, err := p.work.sums(ctx, test)
-	if err != nil {
-		return err
-	}
-	held := len(sums)
-	if known := slices.DeleteFunc(sums, func(sum string) bool { return !seen[sum] }); len(known) > 0 {
-		p.warn("the network in %s was trained on %d of the %d held-out images, which inflates the accuracy; put new images in a test folder next to train", flag, len(known), held)
-	}
-	return nil
-}
-
-func openDataset(ctx context.Context, url string) (*dataset.Dataset, error) {
-	b, err := location.Open(ctx, url)
-	if err != nil {
-		return nil, err
-	}
-	return dataset.Open(ctx, b)
-}
-
-// recordOf returns the record of the run in whose folder a student lies, or nil if the student is in no run's folder.
-func recordOf(ctx context.Context, student string) (*wire.Record, error) {
-	url, err := location.FromPath(student)
-	if err != nil {
-		return nil, nil
-	}
-	parent, name, err := location.Split(url)
-	if err != nil || name != wire.StudentFolder && name != refit.Folder {
-		return nil, nil
-	}
-	run, err := location.Open(ctx, parent)
-	if err != nil {
-		return nil, nil
-	}
-	data, err := storage.ReadAll(ctx, run, wire.RecordName, 16<<20)
-	if errors.Is(err, storage.ErrNotFound) {
-		return nil, nil
-	}
-	if err != nil {
-		return nil, err
-	}
-	return wire.DecodeRecord(data)
+	return sums
 }

@@ -3,7 +3,6 @@ package newjob
 import (
 	"cmp"
 	"context"
-	"slices"
 
 	"pupil/internal/data/partition"
 	"pupil/storage/dataset"
@@ -47,7 +46,7 @@ func (s *survey) holdOutQueries(ctx context.Context) (train, held *dataset.Sourc
 		return nil, nil, err
 	}
 	train, held = new(*all), &dataset.Source{Place: all.Place}
-	train.Images, held.Images = partition.ByChecksum(all.Images, sums, s.groups, int(cmp.Or(s.holdOut*float64(n), float64(partition.UsualQueries(n)))))
+	train.Images, held.Images = partition.ByChecksum(all.Images, s.unlearned(sums), s.groups, int(cmp.Or(s.holdOut*float64(n), float64(partition.UsualQueries(n)))))
 	return train, held, nil
 }
 
@@ -65,13 +64,7 @@ func (s *survey) holdOutUnlabelled(ctx context.Context, detects bool) (learned, 
 	if err := s.comparePixels(ctx); err != nil {
 		return nil, nil, err
 	}
-	sums := slices.Clone(s.checksums)
-	for i, sum := range sums {
-		if s.inspection != nil && s.inspection.Seen[sum] {
-			sums[i] = ""
-		}
-	}
-	if learned, spare = partition.ByChecksum(s.unlabelled, sums, s.groups, count); 2*len(spare) < count { // nearly all are in long series
+	if learned, spare = partition.ByChecksum(s.unlabelled, s.unlearned(s.checksums), s.groups, count); 2*len(spare) < count { // nearly all are in long series
 		return s.unlabelled, nil, nil
 	}
 	return learned, spare, nil

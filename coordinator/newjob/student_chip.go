@@ -47,6 +47,9 @@ func (p planner) cutToBudget(ctx context.Context, d draft) (*recipe.Model, error
 	if err == nil {
 		err = fitted.Save(ctx, folder)
 	}
+	if err == nil {
+		err = p.work.writeHistory(ctx, cutFolder, p.models.history(whole))
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -36,6 +36,7 @@ type survey struct {
 	inspection       *dataset.Survey // of labelled; nil if that has no images
 	unlabelled       []dataset.Image
 	checksums        []string        // of unlabelled
+	learned          map[string]bool // the checksums of the images that the initial weights or the teacher have learned
 	validation, test *dataset.Source // the user's own splits, or nil. A val split without a test split takes its place
 
 	holdOut   float64 // as in Config
@@ -105,7 +106,11 @@ type surveyor struct {
 // takeSurvey opens the networks that the user has named, and reads the images. The caller closes the survey, also after an error.
 func (p planner) takeSurvey(ctx context.Context) (*survey, error) {
 	v := &surveyor{planner: p, survey: &survey{holdOut: p.HoldOut}}
-	return v.survey, v.run(ctx)
+	if err := v.run(ctx); err != nil {
+		return v.survey, err
+	}
+	v.markLearned(ctx)
+	return v.survey, nil
 }
 
 func (v *surveyor) run(ctx context.Context) (err error) {
@@ -252,13 +257,13 @@ func (v *surveyor) inspect(ctx context.Context, folder string) (err error) {
 	return nil
 }
 
-// prepareHoldOut finds the images that must not be held out because the initial weights know them, and the series that must stay together.
+// prepareHoldOut frees the images that the job's networks have learned last, and finds the series that must stay together.
 func (v *surveyor) prepareHoldOut(ctx context.Context) (err error) {
-	if err := v.startBeforeRefit(ctx); err != nil {
+	if v.start, err = v.beforeRefit(ctx, "starting", "--start-from", v.Start, startFolder, v.start); err != nil {
 		return err
 	}
-	if v.start != nil {
-		if v.inspection.Seen, err = v.seen(ctx, v.work.place(v.start)); err != nil {
+	if !v.replaces { // a student that takes its teacher's place needs just that teacher
+		if v.given.model, err = v.beforeRefit(ctx, "learning", "--teacher", v.Teacher, "teacher", v.given.model); err != nil {
 			return err
 		}
 	}

@@ -3,7 +3,6 @@ package newjob
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"math"
 	"path/filepath"
@@ -123,8 +122,8 @@ func (s *selector) choose(ctx context.Context, d draft) (teaching, error) {
 func (s *selector) teach(ctx context.Context, d draft) (_ teaching, err error) {
 	t := &d.teacher
 	onlyAgrees := d.survey.replaces && !t.expert // so there is no accuracy to inflate
-	if test := d.split.test.place; !d.survey.sample && d.survey.update == nil && !onlyAgrees {
-		if err := errors.Join(s.warnSeen(ctx, "--teacher", t.model, test), s.warnSeen(ctx, "--start-from", cmp.Or(d.survey.start, d.student.start), test)); err != nil {
+	if !d.survey.sample && d.survey.update == nil && !onlyAgrees {
+		if err := s.warnSeen(ctx, d); err != nil {
 			return *t, err
 		}
 	}

@@ -170,9 +170,6 @@ func (v *surveyor) checkUpdate(old *lineage.Merge, fresh *dataset.Source) error 
 			v.notice(fmt.Sprintf("the student learns %d of these only after it is measured, so the comparison will understate its old classes", len(old.Test.Images)))
 		}
 	}
-	if p.Gone != nil && len(subset.Without(lineage.Unseen(fresh.Classes, fresh.Images), c.Added)) < len(fresh.Classes)-len(c.Added) {
-		v.warn("if the old student has learned some of the new images, the accuracies will be too high")
-	}
 	if n := len(old.Unmatched); n > 0 {
 		v.warn("%s, such as %s, count as new, though the old student has seen them; this may inflate the accuracies", plural.Count(n, "image"), plain.Text(old.Unmatched[0]))
 	}

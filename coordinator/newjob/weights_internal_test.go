@@ -4,26 +4,24 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"path/filepath"
 	"strings"
 	"testing"
 
 	"pupil/coordinator/job"
 	"pupil/coordinator/recipe"
-	"pupil/coordinator/wire"
+	"pupil/internal/learn/learned"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testhub"
 	"pupil/storage/weights"
 )
 
-// TestWeightsAreCopied: the job's folder has the same model under a relative path, and a student keeps its run's record.
+// TestWeightsAreCopied: the job's folder has the same model under a relative path, and a student takes its history along.
 func TestWeightsAreCopied(t *testing.T) {
 	const teacher = "../../deploy/examples/fashion-teacher"
 	run := t.TempDir()
-	testfile.Copy(t, filepath.Join(run, wire.StudentFolder), teacher)
-	testfile.Write(t, filepath.Join(run, wire.RecordName), testfile.Read(t, "../../internal/tools/testcluster/testdata/released/890fa17/run/"+wire.RecordName))
+	studentWith(t, run, learned.History{Images: learned.Images{1}})
 	for address, want := range map[string]string{
-		teacher: "t", teacher + "/model.safetensors": "t/model.safetensors", filepath.Join(run, wire.StudentFolder): "t/student",
+		teacher: "t", teacher + "/model.safetensors": "t/model.safetensors", run: "t",
 	} {
 		m := newStages(t, Config{})
 		model, err := m.models.open(t.Context(), "--teacher", address, "t")
@@ -38,8 +36,8 @@ func TestWeightsAreCopied(t *testing.T) {
 		if err != nil || copied.Digest != original.Digest || copied.Config.Size != 28 {
 			t.Errorf("%s: the copy is another model: %v", address, err)
 		}
-		if record, err := recordOf(t.Context(), m.work.place(model)); err != nil || (record != nil) != (want == "t/student") {
-			t.Errorf("%s: the record is %v: %v", address, record, err)
+		if h, err := learned.Open(t.Context(), m.work.place(model)); err != nil || (len(h.Images) == 1) != (address == run) {
+			t.Errorf("%s: the history is %v: %v", address, h, err)
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"pupil/coordinator/job"
 	"pupil/coordinator/recipe"
+	"pupil/internal/learn/learned"
 	"pupil/storage"
 	"pupil/storage/dataset"
 	"pupil/storage/dir"
@@ -59,6 +60,18 @@ func (w workspace) sums(ctx context.Context, folder string) ([]string, error) {
 		return nil, err
 	}
 	return d.Sums(ctx)
+}
+
+// writeHistory leaves a history beside the model in a folder, unless it is empty.
+func (w workspace) writeHistory(ctx context.Context, folder string, h learned.History) error {
+	if len(h.Images) == 0 && !h.Incomplete {
+		return nil
+	}
+	b, err := w.bucket(ctx, folder)
+	if err != nil {
+		return err
+	}
+	return h.Write(ctx, b)
 }
 
 // place is where a model is while the job's folder is being made.

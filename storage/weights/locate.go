@@ -32,6 +32,9 @@ var candidates = []string{
 // headFile is the classifier that worker fit-head leaves next to weights.
 const headFile = "head.safetensors"
 
+// learnedFile is the history that a run leaves next to its student.
+const learnedFile = "learned.json"
+
 // extensions are those of files of weights, also of some that Decode names and refuses.
 var extensions = []string{".pth", ".pt", ".th", ".safetensors", ".bin", ".ckpt", ".tar", ".zip", ".h5", ".keras", ".tflite", ".onnx"}
 

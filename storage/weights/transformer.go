@@ -96,13 +96,13 @@ func (m *Model) Text() (*arch.Text, []safetensors.Tensor, error) {
 	return m.text()
 }
 
-// AllFiles are the Files, and those of the tokenizer if the model has a text tower.
+// AllFiles are the Files, a student's history, and the files of the tokenizer if the model has a text tower.
 func (m *Model) AllFiles(ctx context.Context) ([]string, error) {
-	names := slices.Clone(m.Files)
-	if _, _, err := m.Text(); err != nil {
-		return names, nil
+	names, optional := slices.Clone(m.Files), []string{learnedFile}
+	if _, _, err := m.Text(); err == nil {
+		optional = append(optional, tokenizer.Files...)
 	}
-	for _, name := range tokenizer.Files {
+	for _, name := range optional {
 		if err := m.has(ctx, name); err == nil {
 			names = append(names, name)
 		} else if !errors.Is(err, storage.ErrNotFound) {

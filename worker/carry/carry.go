@@ -18,6 +18,7 @@ import (
 	"pupil/internal/base/warm"
 	"pupil/internal/data/refit"
 	"pupil/internal/featurecache"
+	"pupil/internal/learn/learned"
 	"pupil/internal/metrics"
 	"pupil/internal/tracing"
 	"pupil/storage"
@@ -242,6 +243,10 @@ func retry(ctx context.Context, within time.Duration, passes func(error) bool, l
 
 // writeStudent writes the student, config.json last: with it the folder is whole. After a refit it first writes the network to measure.
 func writeStudent(ctx context.Context, run storage.Bucket, j *setup.Job, state *train.State, digest string) error {
+	history, err := learned.OfJob(ctx, run, j.Spec, j.Data)
+	if err != nil {
+		return err
+	}
 	save := func(folder storage.Bucket, weights *nn.State, step int, digest string) error {
 		network, weights, err := train.Saved(j.Student, weights)
 		if err == nil && digest == "" { // the folder has no prior
@@ -253,6 +258,9 @@ func writeStudent(ctx context.Context, run storage.Bucket, j *setup.Job, state *
 		config := described(j, step, state.Average != nil, state.Measured != nil && step == state.Step, digest)
 		config.Projection = network.Config().Projection
 		m, err := metadata(config)
+		if err == nil {
+			err = history.Write(ctx, folder)
+		}
 		if err != nil {
 			return err
 		}
@@ -260,6 +268,9 @@ func writeStudent(ctx context.Context, run storage.Bucket, j *setup.Job, state *
 	}
 	if state.Measured != nil {
 		if err := save(storage.Prefix(run, refit.Folder), state.Measured, j.Refit.Start(state.Step), ""); err != nil {
+			return err
+		}
+		if history, err = history.With(ctx, j.Refit.Data); err != nil {
 			return err
 		}
 	}

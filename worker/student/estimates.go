@@ -75,7 +75,7 @@ func (e *evaluation) spared(ctx context.Context, m *Model) (Features, error) {
 		return Features{}, nil
 	}
 	if e.spareFeatures == nil {
-		sums, err := e.job.Data.Known(ctx)
+		trained, err := e.learnedAmong(ctx, m, e.spare)
 		if err != nil {
 			return Features{}, err
 		}
@@ -83,8 +83,7 @@ func (e *evaluation) spared(ctx context.Context, m *Model) (Features, error) {
 		if err != nil {
 			return f, err
 		}
-		trained := NewKnown(sums)
-		e.spareFeatures = new(f.Pick(subset.Where(len(f.Sums), func(i int) bool { return !trained.Has(f.Sums[i]) })))
+		e.spareFeatures = new(f.Pick(subset.Where(len(f.Sums), func(i int) bool { return !trained[f.Sums[i]] })))
 	}
 	return *e.spareFeatures, nil
 }
@@ -92,11 +91,16 @@ func (e *evaluation) spared(ctx context.Context, m *Model) (Features, error) {
 // crossValidate measures heads on the features of two networks that have not learned the labels: the teacher, and the student before its first step.
 func (e *evaluation) crossValidate(ctx context.Context) (*wire.CrossValidation, error) {
 	j := e.job
+	if known, err := e.knowsTraining(ctx, j.Spec.Teacher.Model); known || err != nil {
+		return nil, err
+	}
 	trial, err := Try(ctx, j, e.extraction(ctx))
 	if err != nil || trial.Tried == 0 {
 		return nil, err
 	}
-	if j.Spec.Student.Continues { // that student has learned them
+	if known, err := e.knowsTraining(ctx, j.Spec.Student.Init); err != nil {
+		return nil, err
+	} else if known || j.Spec.Student.Continues { // that student has learned them
 		return &wire.CrossValidation{Labels: trial.Tried, Teacher: trial.Accuracy}, nil
 	}
 	student, err := e.openUntrained(ctx)

@@ -267,7 +267,7 @@ type evaluation struct {
 	labels  []int            // of the held-out images, by their numbers; -1: the training images have no such class
 	missing []string         // classes of the held-out images that the training images lack
 	known   int              // held-out images that are training images, too
-	seen    map[string]bool  // sums of the training images
+	seen    map[string]bool  // sums of the held-out and validation images that the student has learned
 	numbers map[string]int   // of the held-out images that are none, by their sums
 	fitted  bool             // the classifier next to the student is one that this evaluation has fitted
 	cached  int              // results that came from the cache
@@ -361,8 +361,11 @@ func (e *evaluation) measure(ctx context.Context, model *Model, n job.Sample) (m
 	if m.training, err = e.features(ctx, model, e.job.Data, n.Training); err != nil || !e.measurable() {
 		return m, err
 	}
-	if m.test, err = e.features(ctx, model, e.test, n.Test); err != nil || model.file != nil && len(m.test.Labels) == 0 {
+	if m.test, err = e.features(ctx, model, e.test, n.Test); err != nil {
 		return m, err
+	}
+	if m.test = m.test.Pick(e.unknown(m.test)); len(m.test.Labels) == 0 && (model.file != nil || e.known > 0) {
+		return m, nil
 	}
 	if own, err := model.Classifier(nil); err == nil && own.Knows(e.presentClasses()) {
 		if m.top, err = e.accuracy(own, m.test); err != nil {

@@ -14,6 +14,7 @@ import (
 	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
 	"pupil/internal/base/random"
+	"pupil/internal/learn/learned"
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testfile"
 	"pupil/storage"
@@ -133,6 +134,20 @@ func jobIn(t *testing.T, folder string, test bool) (*setup.Job, storage.Bucket) 
 	return j, b
 }
 
+// The images in a student's history are left out of its scores, wherever it is.
+func TestEvaluateLeavesOutWhatAncestorsLearned(t *testing.T) {
+	j, folder := fruitJob(t, true)
+	wrong := dataset.Sum(fruit(t, "lime", 106))
+	if err := (learned.History{Images: learned.NewImages([]string{wrong})}).Write(t.Context(), folder); err != nil {
+		t.Fatal(err)
+	}
+	j.Spec.Evaluate.Baselines = false
+	r, err := student.EvaluateRun(t.Context(), j, folder, student.EvaluateConfig{Threads: 2})
+	if err != nil || r.Verdict.KnownImages != 2 || r.Classifier.Images != 18 || *r.Classifier.Accuracy != 1 || *r.KNN.Student != 1 {
+		t.Errorf("%+v, %v", r, err)
+	}
+}
+
 // Classes are compared by their names, a run leaves a classifier, and says what does not count.
 func TestEvaluateByName(t *testing.T) {
 	j, folder := fruitJob(t, true)
@@ -141,8 +156,8 @@ func TestEvaluateByName(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// 20 held-out images have classes of the training images, all but the lime among the grapes are told by their colour.
-	if r.KNN.Student == nil || *r.KNN.Student != 19.0/20 || *r.Probe.Student != 19.0/20 || r.Accuracy != nil {
+	// 19 held-out images are new and have classes of the training images, all but the lime among the grapes are told by their colour.
+	if r.KNN.Student == nil || *r.KNN.Student != 18.0/19 || *r.Probe.Student != 18.0/19 || r.Accuracy != nil {
 		t.Errorf("k-NN %v, probe %v, logits %v", r.KNN.Student, r.Probe.Student, r.Accuracy)
 	}
 	c, v := r.Classifier, r.Verdict

@@ -3,9 +3,11 @@ package student
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 
 	"pupil/internal/base/subset"
+	"pupil/internal/learn/learned"
 	"pupil/storage/dataset"
 	"pupil/worker/student/images"
 )
@@ -46,26 +48,21 @@ func Missing(ctx context.Context, test, training *dataset.Dataset) ([]string, er
 	return missing, nil
 }
 
-// compareImages finds held-out images that a student was trained on.
-func (e *evaluation) compareImages(ctx context.Context, m *Model) error {
-	training, err := e.job.Data.Known(ctx)
-	if err != nil {
+// compareImages finds held-out images that a student or its ancestors were trained on.
+func (e *evaluation) compareImages(ctx context.Context, m *Model) (err error) {
+	if e.seen, err = e.learnedAmong(ctx, m, e.test, e.validation); err != nil {
 		return err
 	}
 	test, err := e.test.Sums(ctx)
 	if err != nil {
 		return err
 	}
-	learned, err := e.learnedTest(ctx, m)
-	if err != nil {
+	if all, err := e.learnedTest(ctx, m); err != nil {
 		return err
-	}
-	if learned {
-		training = append(training, test...)
-	}
-	e.seen = make(map[string]bool, len(training))
-	for _, sum := range training {
-		e.seen[sum] = sum != "" // in datasets of older versions
+	} else if all {
+		for _, sum := range test {
+			e.seen[sum] = true
+		}
 	}
 	e.numbers = make(map[string]int, len(test))
 	for i, sum := range test {
@@ -76,6 +73,36 @@ func (e *evaluation) compareImages(ctx context.Context, m *Model) error {
 		}
 	}
 	return nil
+}
+
+// learnedAmong returns the checksums of the images of some datasets, which may be nil, that the job's student has learned.
+func (e *evaluation) learnedAmong(ctx context.Context, m *Model, datasets ...*dataset.Dataset) (map[string]bool, error) {
+	h, err := m.history(ctx)
+	if err == nil {
+		h, err = h.With(ctx, e.job.Data) // which a student of an earlier release may not find
+	}
+	if err != nil {
+		return nil, err
+	}
+	all := map[string]bool{}
+	for _, d := range datasets {
+		found, err := h.Images.Among(ctx, d)
+		if err != nil {
+			return nil, err
+		}
+		maps.Copy(all, found)
+	}
+	return all, nil
+}
+
+// knowsTraining reports whether a model of the job has learned some of its training images, so that these cannot cross-validate its features.
+func (e *evaluation) knowsTraining(ctx context.Context, address string) (bool, error) {
+	h, err := learned.Open(ctx, address)
+	if err != nil {
+		return false, err
+	}
+	known, err := h.Images.Among(ctx, e.job.Data)
+	return len(known) > 0, err
 }
 
 // measurable says whether any held-out image has a class of the training images.

@@ -8,15 +8,13 @@ import (
 	"maps"
 	"slices"
 
-	"pupil/coordinator/wire"
-	"pupil/storage"
+	"pupil/internal/learn/learned"
 	"pupil/storage/dataset"
-	"pupil/storage/location"
 	"pupil/storage/safetensors"
 )
 
-// Known is the set of images that a student or a head has learned from, by the first digits of their checksums (dataset.Sum). A set of a million
-// images falsely contains one new image in 4,000.
+// Known is the set of images that a student or a head has learned from, by the first digits of their checksums (dataset.Sum). A head's set of a
+// million images falsely contains one new image in 4,000. A student's keeps more digits.
 type Known map[string]bool
 
 // knownDigits are those of a sum that a Known keeps.
@@ -34,7 +32,9 @@ func NewKnown(sums []string) Known {
 }
 
 // Has says whether an image is in the set.
-func (k Known) Has(sum string) bool { return len(sum) >= knownDigits && k[sum[:knownDigits]] }
+func (k Known) Has(sum string) bool {
+	return len(sum) >= knownDigits && k[sum[:knownDigits]] || len(sum) >= learned.Digits && k[sum[:learned.Digits]]
+}
 
 // Count is how many of some images are in the set.
 func (k Known) Count(sums []string) (n int) {
@@ -72,73 +72,49 @@ func knownOf(t safetensors.Tensor) (Known, error) {
 
 // Training is what a student learned from.
 type Training struct {
-	Images  Known
-	Classes []string         // of the images
-	Train   *dataset.Dataset // the images themselves
-	Test    *dataset.Dataset // the held-out images of its job; nil: there are none, or it has learned them too
+	Images  Known            // with those of the students that it started from or was taught by
+	Classes []string         // of its own images
+	Train   *dataset.Dataset // these images themselves; nil: they are gone, or the student has left its run's folder
+	Test    *dataset.Dataset // the held-out images of its job; nil: likewise, or there are none, or it has learned them too
+
+	Incomplete bool // it has also learned images of which there is no record
 }
 
 // ErrNoTraining says that it is not known which images a student was trained on. Test for it with errors.Is.
 var ErrNoTraining = errors.New("the student's training images are unknown")
 
-// Training finds out which images a student was trained on. It returns ErrNoTraining if the student has left its run's folder, or the
-// training images have moved.
+// Training finds out which images a student was trained on. It returns ErrNoTraining if the student has no record of them, and they cannot be found
+// from its run's folder either.
 func (m *Model) Training(ctx context.Context) (*Training, error) {
-	unknown := func(format string, args ...any) (*Training, error) {
-		if ctx.Err() != nil {
-			return nil, context.Cause(ctx)
-		}
-		return nil, fmt.Errorf("%w: %w", ErrNoTraining, fmt.Errorf(format, args...))
-	}
 	if m.Folder == nil || m.Config.Provenance == nil {
-		return unknown("its config.json does not name them")
+		return nil, fmt.Errorf("%w: its config.json does not name them", ErrNoTraining)
 	}
-	run, err := m.run(ctx)
+	h, err := m.history(ctx)
 	if err != nil {
-		return unknown("%w", err)
+		return nil, err
 	}
-	data, err := storage.ReadAll(ctx, run, wire.RecordName, 16<<20)
-	if err != nil {
-		return unknown("it is not in its run's folder")
+	if len(h.Images) == 0 {
+		return nil, fmt.Errorf("%w: it has no record of them, and is not in a run's folder that leads to them", ErrNoTraining)
 	}
-	record, err := wire.DecodeRecord(data)
-	if err != nil || record.Digest != m.Config.Provenance.Job {
-		return unknown("it is in the folder of another run")
+	t := &Training{Images: make(Known, len(h.Images)), Classes: h.Classes, Incomplete: h.Incomplete}
+	for _, key := range h.Images {
+		t.Images[fmt.Sprintf("%0*x", learned.Digits, key)] = true
 	}
-	training, err := openData(ctx, record.Spec.Dataset.Train)
-	if err != nil || training.Digest() != m.Config.Provenance.Dataset {
-		return unknown("they are no longer in %s", location.Redact(record.Spec.Dataset.Train))
+	p := learned.Provenance{Job: m.Config.Provenance.Job, Dataset: m.Config.Provenance.Dataset}
+	_, record, err := learned.RunOf(ctx, m.Folder, p)
+	if record == nil {
+		return t, err
 	}
-	sums, err := training.Known(ctx)
-	if err != nil {
-		return unknown("%w", err)
-	}
-	t := &Training{Images: NewKnown(sums), Classes: training.Manifest().Classes, Train: training}
-	if len(t.Images) == 0 {
-		return unknown("their dataset was packed by an older version and has no image hashes")
-	}
-	if place := record.Spec.Dataset.Test; place != "" {
-		if t.Test, err = openData(ctx, place); err != nil {
-			t.Test = nil // what is not there any more measures nothing
-		}
-	}
-	if m.refitted() {
-		if t.Test == nil {
-			return unknown("they are no longer in %s", location.Redact(record.Spec.Dataset.Test))
-		}
-		if sums, err = t.Test.Known(ctx); err != nil {
-			return unknown("%w", err)
-		}
-		maps.Copy(t.Images, NewKnown(sums))
+	if t.Train, t.Test = learned.Datasets(ctx, record.Spec, p); m.refitted() || t.Train == nil {
 		t.Test = nil
 	}
 	return t, nil
 }
 
-func openData(ctx context.Context, url string) (*dataset.Dataset, error) {
-	b, err := location.Open(ctx, url)
-	if err != nil {
-		return nil, err
+// history returns what the model's folder says it has learned.
+func (m *Model) history(ctx context.Context) (learned.History, error) {
+	if m.Folder == nil {
+		return learned.History{}, nil
 	}
-	return dataset.Open(ctx, b)
+	return learned.Read(ctx, m.Folder)
 }

@@ -50,7 +50,8 @@ func (m *Model) run(ctx context.Context) (storage.Bucket, error) {
 	return location.Open(ctx, parent)
 }
 
-// learnedTest reports whether a refit has shown the held-out images to a student, or to the weights that it started from.
+// learnedTest reports whether a refit has shown the held-out images to a student, or to the weights that it started from. Unlike a history,
+// it also knows that of a student of an earlier release that has left its run.
 func (e *evaluation) learnedTest(ctx context.Context, m *Model) (bool, error) {
 	if start := e.job.Spec.Student.Init; !m.refitted() && start != "" && !hubref.Explicit(start) && !weights.Name(start) {
 		if initial, err := Open(ctx, start); err == nil { // weights that have moved reveal nothing

@@ -177,6 +177,9 @@ func (e *evaluation) teacherExamples(ctx context.Context, heldOut bool) ([]task.
 		return nil, nil
 	}
 	if !heldOut {
+		if known, err := e.knowsTraining(ctx, e.job.Spec.Teacher.Model); known || err != nil {
+			return nil, err
+		}
 		return leftOut(ctx, e.job, e.extraction(ctx))
 	}
 	head, test, err := e.teacherHead(ctx, e.test)

@@ -13,6 +13,7 @@ import (
 	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
 	"pupil/internal/data/refit"
+	"pupil/storage"
 	"pupil/storage/dataset"
 	"pupil/storage/location"
 	"pupil/storage/weights"
@@ -115,12 +116,16 @@ func readRecord(run string) (*wire.Record, error) {
 	return record, nil
 }
 
-func openDataset(ctx context.Context, place string) (*dataset.Dataset, error) {
+func openFolder(ctx context.Context, place string) (storage.Bucket, error) {
 	url, err := location.FromPath(place)
 	if err != nil {
 		return nil, err
 	}
-	b, err := location.Open(ctx, url)
+	return location.Open(ctx, url)
+}
+
+func openDataset(ctx context.Context, place string) (*dataset.Dataset, error) {
+	b, err := openFolder(ctx, place)
 	if err != nil {
 		return nil, err
 	}

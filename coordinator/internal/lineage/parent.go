@@ -13,6 +13,7 @@ import (
 	"pupil/coordinator/wire"
 	"pupil/internal/data/exemplar"
 	"pupil/internal/data/refit"
+	"pupil/internal/learn/learned"
 	"pupil/storage"
 	"pupil/storage/dataset"
 	"pupil/storage/location"
@@ -76,6 +77,9 @@ func openRun(ctx context.Context, run, jobFolder string) (*Parent, error) {
 	p.Spec = record.Spec
 	if p.Refitted() && has(run, refit.Folder, weights.ConfigFile) {
 		p.Measured = filepath.Join(run, refit.Folder)
+	}
+	if folder, err := openFolder(ctx, run); err == nil {
+		learned.Relocate(ctx, p.Spec, folder, p.Config.Provenance.Dataset)
 	}
 	p.relocate(ctx, filepath.Join(run, ".."))
 	p.relocate(ctx, jobFolder)

@@ -222,15 +222,11 @@ func (c *Comparer) examine(ctx context.Context, net contender, train, test *imag
 		}
 	}
 	r.Train, r.Test, r.Skipped = len(x.learn.Labels), len(x.judged.Labels), left+also
-	if net.role != "student" {
-		return x, nil
-	}
-	t, err := net.model.Training(ctx)
-	if errors.Is(err, student.ErrNoTraining) {
-		return x, nil
-	}
-	if err == nil {
-		x.seen, r.Seen = t.Images, t.Images.Count(x.judged.Sums)
+	seen, err := c.Learned(ctx, net.model)
+	if n := seen.Count(x.judged.Sums); net.role != "teacher" {
+		x.seen, r.Seen = seen, n
+	} else if n > r.Seen {
+		c.Note(fmt.Sprintf("the teacher was trained on %d of the %d test images, so its figures are too high", n, r.Test))
 	}
 	return x, err
 }

@@ -13,6 +13,7 @@ import (
 	"pupil/internal/base/disk"
 	"pupil/internal/base/usage"
 	"pupil/internal/featurecache"
+	"pupil/internal/learn/learned"
 	"pupil/internal/models/hubref"
 	"pupil/storage"
 	"pupil/worker/nn"
@@ -64,6 +65,9 @@ func Open(ctx context.Context, folder storage.Bucket, place, jobFile string) (*R
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s in %s: %w", nn.ConfigFile, place, err)
+	}
+	if trained.Provenance != nil {
+		learned.Relocate(ctx, record.Spec, folder, trained.Provenance.Dataset)
 	}
 	r.Job, err = openJob(ctx, folder, record.Spec, jobFile, &trained)
 	return r, err
@@ -123,10 +127,12 @@ func openJob(ctx context.Context, run storage.Bucket, spec *job.Spec, jobFile st
 		return nil, fmt.Errorf("%w; if it has moved, pass --job JOB.yaml with its new location", err)
 	case err != nil:
 		return nil, err
-	case jobFile != "" && p != nil && p.Dataset != "" && p.Dataset != j.Data.Digest():
+	case p == nil || p.Dataset == "" || p.Dataset == j.Data.Digest():
+		return j, nil
+	case jobFile != "":
 		return nil, usage.Errorf("--job: %s does not contain the images that the run was trained on", spec.Dataset.Train)
 	}
-	return j, nil
+	return nil, usage.Errorf("%s no longer contains the images that the run was trained on; pass --job JOB.yaml with their new location", spec.Dataset.Train)
 }
 
 // moved is where a model is now. One of the Hugging Face hub stays at the commit that the run recorded.

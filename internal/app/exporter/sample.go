@@ -65,7 +65,7 @@ func (e *Exporter) sample(ctx context.Context, m *student.Model, renamed, traine
 // sampleOfRun measures with the run's held-out images, and calibrates with its training images.
 func (e *Exporter) sampleOfRun(ctx context.Context, m *student.Model, calibrates bool) (s sample, err error) {
 	t, err := m.Training(ctx)
-	if errors.Is(err, student.ErrNoTraining) {
+	if errors.Is(err, student.ErrNoTraining) || err == nil && t.Train == nil {
 		return s, nil
 	}
 	if err != nil {

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 
 	"pupil/internal/app/inference"
@@ -131,10 +130,12 @@ func (p *run) printScore(ctx context.Context, s *student.Scoring) error {
 		for _, line := range append([]string{score.Text}, score.Notes...) {
 			p.Say(plain.Text(line))
 		}
-		if t, err := p.predictor.Model.Training(ctx); err != nil && !errors.Is(err, student.ErrNoTraining) {
+		t, err := p.Learned(ctx, p.predictor.Model)
+		if err != nil {
 			return err
-		} else if err == nil && t.Images.Count(s.Sums) > 0 {
-			p.Say(fmt.Sprintf("the student was trained on %d of them, so expect lower accuracy on new images", t.Images.Count(s.Sums)))
+		}
+		if n := t.Count(s.Sums); n > 0 {
+			p.Say(fmt.Sprintf("the student was trained on %d of them, so expect lower accuracy on new images", n))
 		}
 	}
 	switch h := p.predictor.Classifier.Head(); {

@@ -1,0 +1,75 @@
+package newjob
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"pupil/internal/data/refit"
+	"pupil/internal/learn/learned"
+	"pupil/internal/tools/testbucket"
+	"pupil/internal/tools/testfile"
+	"pupil/storage/dataset"
+)
+
+// studentWith writes a student with a history into a folder.
+func studentWith(t *testing.T, folder string, h learned.History) string {
+	t.Helper()
+	testfile.Copy(t, folder, "../../deploy/examples/fashion-teacher")
+	if err := h.Write(t.Context(), testbucket.Folder(t, folder)); err != nil {
+		t.Fatal(err)
+	}
+	return folder
+}
+
+func TestLearnedImagesAreNotHeldOut(t *testing.T) {
+	old := album(t, map[string][2]int{"rose": {0, 30}, "tulip": {30, 60}})
+	grown := album(t, map[string][2]int{"rose": {0, 20}, "tulip": {20, 60}, "iris": {60, 90}}) // and relabelled
+	first := packed(t, Config{Pictures: old})
+	measured := learned.NewImages(first.sums(dataset.SplitTrain))
+	final := measured.With(learned.NewImages(first.sums(dataset.SplitTest)))
+
+	run := t.TempDir()
+	studentWith(t, filepath.Join(run, refit.Folder), learned.History{Images: measured})
+	inRun := studentWith(t, filepath.Join(run, "student"), learned.History{Images: final})
+	alone := studentWith(t, filepath.Join(t.TempDir(), "copy"), learned.History{Images: final})
+	partly := studentWith(t, filepath.Join(t.TempDir(), "copy"), learned.History{Images: measured, Incomplete: true})
+	own := album(t, map[string][2]int{"train/rose": {60, 70}, "train/tulip": {70, 80}, "test/rose": {0, 3}, "test/tulip": {80, 84}})
+
+	for name, c := range map[string]struct {
+		images, student string
+		knows           learned.Images
+		held            bool
+		warning         string
+	}{
+		"in its run":          {old, inRun, measured, true, ""},
+		"alone, more images":  {grown, alone, final, true, ""},
+		"alone, same images":  {old, alone, final, false, "too few others are left"},
+		"an incomplete past":  {old, partly, measured, true, "no full record"},
+		"the user's own test": {own, alone, nil, true, "has learned 3 of the 7 held-out images"},
+	} {
+		for _, config := range []Config{{Pictures: c.images, Start: c.student}, {Pictures: c.images, Teacher: c.student}} {
+			m := packed(t, config)
+			if err := m.warnSeen(t.Context(), m.d); err != nil {
+				t.Fatal(err)
+			}
+			if held := m.d.split.test.images > 0; held != c.held || held && slices.ContainsFunc(m.sums(dataset.SplitTest), c.knows.Has) {
+				t.Errorf("%s, teacher %q: %d are held out, or learned ones among them", name, config.Teacher, m.d.split.test.images)
+			}
+			said := slices.DeleteFunc(m.warnings, func(w string) bool { return !strings.Contains(w, "has learned") })
+			if all := strings.Join(said, "\n"); !strings.Contains(all, c.warning) || c.warning == "" && all != "" {
+				t.Errorf("%s, teacher %q: warnings %q, want %q", name, config.Teacher, said, c.warning)
+			}
+		}
+	}
+
+	m := packed(t, Config{Pictures: grown, Start: alone})
+	if err := os.RemoveAll(alone); err != nil {
+		t.Fatal(err)
+	}
+	if h := must(learned.Open(t.Context(), m.work.place(m.d.survey.start))); !slices.Equal(h.Images, final) {
+		t.Errorf("the job's copy of the student knows %d of %d images", len(h.Images), len(final))
+	}
+}

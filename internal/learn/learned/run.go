@@ -1,0 +1,126 @@
+package learned
+
+import (
+	"context"
+	"net/url"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"pupil/coordinator/job"
+	"pupil/coordinator/wire"
+	"pupil/internal/base/system"
+	"pupil/internal/data/refit"
+	"pupil/internal/models/hubref"
+	"pupil/storage"
+	"pupil/storage/dataset"
+	"pupil/storage/location"
+	"pupil/storage/weights"
+)
+
+// RunOf returns the run in whose folder a student lies, with the present places of its job's files. The record is nil if the student has left its run.
+func RunOf(ctx context.Context, student storage.Bucket, p Provenance) (run storage.Bucket, record *wire.Record, err error) {
+	parent, _, err := location.Split(location.Of(student))
+	if err == nil {
+		run, err = location.Open(ctx, parent)
+	}
+	if err == nil {
+		record, err = wire.ReadRecord(ctx, run)
+	}
+	if err != nil || record.Digest != p.Job {
+		return nil, nil, transient(ctx, err)
+	}
+	Relocate(ctx, record.Spec, run, p.Dataset)
+	return run, record, nil
+}
+
+// Datasets opens the training and the held-out images of a student's job. Each is nil if it is gone, or is known to have other images now.
+func Datasets(ctx context.Context, spec *job.Spec, p Provenance) (train, test *dataset.Dataset) {
+	if train = openDataset(ctx, spec.Dataset.Train); train != nil && train.Digest() != p.Dataset {
+		train = nil
+	}
+	if spec.Dataset.Test != "" {
+		test = openDataset(ctx, spec.Dataset.Test)
+	}
+	if test != nil && p.Refit != "" {
+		if sum, err := refit.Checksum(ctx, test); err != nil || sum != p.Refit {
+			test = nil
+		}
+	}
+	return train, test
+}
+
+// Relocate corrects the paths in a run's job after the run has been moved or renamed, alone or with the folders around it. It looks for the training
+// images, which have a digest, inside the run's folder and then outside it, and assumes that the job's other files have moved with them.
+func Relocate(ctx context.Context, spec *job.Spec, run storage.Bucket, digest string) {
+	folder, train := localPath(run.URL()), localPath(spec.Dataset.Train)
+	if folder == "" || train == "" {
+		return
+	}
+	holds := func(path string) bool {
+		d := openDataset(ctx, system.FileURL(path))
+		return d != nil && d.Digest() == digest
+	}
+	for now := range upwards(folder) {
+		for was := range upwards(filepath.Dir(train)) {
+			if path, ok := rebase(train, was, now); ok && holds(path) {
+				move(spec, was, now)
+				return
+			}
+		}
+		if holds(train) { // only the run's own copy is better than the recorded one
+			return
+		}
+	}
+}
+
+// move gives each file of a job the place that it has now that a folder has moved. A lost file outside that folder may have moved with one around it.
+func move(spec *job.Spec, was, now string) {
+	places := []*string{&spec.Dataset.Train, &spec.Dataset.Test, &spec.Dataset.Validation, &spec.Student.Init}
+	if t := spec.Teacher; t != nil {
+		places = append(places, &t.Model, &t.Second.Model, &t.Store)
+	}
+	for _, place := range places {
+		old, to := localPath(*place), now
+		for from := range upwards(was) {
+			if path, ok := rebase(old, from, to); ok && (from == was || !exists(old)) {
+				*place = system.FileURL(path)
+				break
+			}
+			to = filepath.Dir(to)
+		}
+	}
+}
+
+// rebase returns the path that a file in one folder has in another, and whether it is there.
+func rebase(path, from, to string) (string, bool) {
+	below, err := filepath.Rel(from, path)
+	path = filepath.Join(to, below)
+	return path, err == nil && filepath.IsLocal(below) && exists(path)
+}
+
+func exists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
+}
+
+// upwards yields a folder and all that contain it.
+func upwards(folder string) func(yield func(string) bool) {
+	return func(yield func(string) bool) {
+		for at := folder; yield(at) && filepath.Dir(at) != at; {
+			at = filepath.Dir(at)
+		}
+	}
+}
+
+// localPath returns the path of a file:// URL, or else "".
+func localPath(address string) string {
+	if u, err := url.Parse(address); err == nil && location.Local(address) {
+		return filepath.Clean(system.FilePath(u.Path))
+	}
+	return ""
+}
+
+func published(address string) bool {
+	return hubref.Explicit(address) || strings.HasPrefix(address, weights.Scheme) || weights.Name(address)
+}
