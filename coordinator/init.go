@@ -150,6 +150,7 @@ func (f *jobFlags) config(cmd *cobra.Command, images, folder string) (c newjob.C
 	if c.Columns, err = f.labels.Columns(); err != nil {
 		return c, err
 	}
+	cmd.Flags().Visit(func(given *pflag.Flag) { c.Stated = append(c.Stated, given.Name) })
 	err = checkJobFlags(cmd, &c)
 	return c, err
 }
@@ -168,8 +169,8 @@ func checkJobFlags(cmd *cobra.Command, c *newjob.Config) error {
 	if err := errors.Join(checkLimit(cmd, "max-ms", c.MaxMilliseconds), checkLimit(cmd, "max-mb", c.MaxMegabytes)); err != nil {
 		return config.Usage(err)
 	}
-	if c.Small && c.Start != "" {
-		return config.Usagef("--small and --start-from both choose the initial weights; use only one of them")
+	if c.Small && c.Start == newjob.None {
+		return config.Usagef("--small and --start-from none both choose the initial weights; use only one of them")
 	}
 	if err := checkChip(cmd, c); err != nil {
 		return config.Usage(err)
@@ -214,7 +215,7 @@ func isDetector(ctx context.Context, teacher string) bool {
 }
 
 func checkLimit(cmd *cobra.Command, flag string, limit float64) error {
-	if limit > 0 || limit == 0 && !cmd.Flags().Changed(flag) {
+	if limit > 0 || limit == 0 && (!cmd.Flags().Changed(flag) || cmd.Flags().Changed("start-from")) { // which lifts the old student's limit
 		return nil
 	}
 	return fmt.Errorf("--%s is %g; it must be above 0, or left out for no limit", flag, limit)

@@ -29,7 +29,7 @@ func goingFurther(s *local.Summary, c newjob.Config, flags []string) string {
 		}
 	}
 	words = append(words, slices.DeleteFunc(slices.Clone(flags), func(flag string) bool {
-		return strings.HasPrefix(flag, "--minutes=") || strings.HasPrefix(flag, "--start-from=") || strings.HasPrefix(flag, "--small=")
+		return strings.HasPrefix(flag, "--minutes=") || strings.HasPrefix(flag, "--start-from=") || strings.HasPrefix(flag, "--matters=") // the student knows that, and what its images showed
 	})...)
 	cluster := " (add --for-cluster to use more machines)"
 	if slices.Contains(flags, "--for-cluster=true") {

@@ -12,11 +12,11 @@ import (
 func TestGoingFurther(t *testing.T) {
 	c := newjob.Config{Pictures: "photos", Folder: "cars/", Unlabelled: "more", Minutes: 30}
 	for student, want := range map[float64]string{
-		0.80: "  coordinator train photos cars-longer --start-from cars/student --minutes 120 --unlabelled more --about=cars\n",
+		0.80: "  coordinator train photos cars-longer --start-from cars/student --minutes 120 --unlabelled more --about=cars --small=true\n",
 		0.89: "",
 	} {
 		s := &local.Summary{Student: "cars/student", Classifier: &wire.Classifier{Teacher: new(0.91), Accuracy: &student}}
-		if _, got, _ := strings.Cut(goingFurther(s, c, []string{"--about=cars", "--minutes=30", "--start-from=old"}), "\n"); got != want {
+		if _, got, _ := strings.Cut(goingFurther(s, c, []string{"--about=cars", "--matters=size", "--minutes=30", "--small=true", "--start-from=old"}), "\n"); got != want {
 			t.Errorf("for a student at %g: %q, want %q", student, got, want)
 		}
 	}

@@ -167,6 +167,8 @@ type Submission struct {
 	Lease string `json:"lease,omitempty"` // makes it a short run, which is deleted when the Lease of this name ends
 
 	Planning *phases.Timeline `json:"planning,omitempty"` // the client's phases, with which the run's timeline begins
+
+	Settings []string `json:"settings,omitempty"` // for the run's record; see wire.Record
 }
 
 // Reason says why something is asked for.

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"math/bits"
@@ -173,10 +172,7 @@ func pastOf(ctx context.Context, m *weights.Model) (h learned.History, record *w
 		return h, nil, err
 	}
 	h.Incomplete = h.Incomplete || len(h.Images) == 0 // as for an exported file
-	var config struct{ Provenance learned.Provenance }
-	if json.Unmarshal(m.Written, &config) == nil {
-		_, record, err = learned.RunOf(ctx, m.Folder, config.Provenance)
-	}
+	_, record, err = learned.RunOf(ctx, m.Folder)
 	return h, record, err
 }
 

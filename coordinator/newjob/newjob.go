@@ -54,6 +54,10 @@ type Config struct {
 
 	Update *Update // nil: the student is a first one
 
+	// Stated names the flags that the user has given. A job that goes on from a student keeps that student's limits, Matters and Set, unless they have a
+	// value here or are among these.
+	Stated []string `json:"-"`
+
 	MaxMilliseconds float64 // that the student may take per image, on one thread of this machine; 0: any number
 	MaxMegabytes    float64 // of its model.safetensors; 0: any number
 
@@ -201,7 +205,7 @@ func makeOn(ctx context.Context, c Config, here func(request) site) (*Result, er
 	}
 	defer remove()
 	c.Name = jobName(cmp.Or(c.Name, filepath.Base(folder)))
-	result, err := newPlanner(c, workspace(work), here).plan(ctx)
+	result, err := planKeeping(ctx, c, workspace(work), here)
 	if err != nil {
 		return nil, renamed{err, filepath.Base(work), filepath.Base(folder)}
 	}

@@ -62,7 +62,7 @@ func TestHubModelsArePinned(t *testing.T) {
 	w.Start.Mean, w.Start.Std = nil, nil
 	r, err := recipe.Choose(w)
 	if err == nil {
-		err = m.write(m.count().d, r)
+		_, err = m.write(m.count().d, r)
 	}
 	if err != nil {
 		t.Fatal(err)

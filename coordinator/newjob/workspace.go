@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"pupil/coordinator/internal/settings"
 	"pupil/coordinator/job"
 	"pupil/coordinator/recipe"
 	"pupil/internal/learn/learned"
@@ -28,6 +29,23 @@ func (w workspace) remove(folders ...string) (err error) {
 		err = errors.Join(err, os.RemoveAll(w.path(folder)))
 	}
 	return err
+}
+
+// clear empties the workspace for another plan.
+func (w workspace) clear() error {
+	entries, err := os.ReadDir(string(w))
+	for _, e := range entries {
+		err = errors.Join(err, w.remove(e.Name()))
+	}
+	return err
+}
+
+func (w workspace) writeSettings(ctx context.Context, flags settings.Flags) error {
+	b, err := w.bucket(ctx, "")
+	if err != nil {
+		return err
+	}
+	return flags.Write(ctx, b)
 }
 
 // resolve points a job's relative paths into the workspace.

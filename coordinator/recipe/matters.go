@@ -50,6 +50,16 @@ func (f *file) preserve(what matters.Set) {
 	}
 }
 
+// Changes returns the properties that the augmentation of a job key changes.
+func Changes(key string) (changes matters.Set) {
+	for _, a := range augmentations {
+		if strings.HasPrefix(key, "views.") && strings.Contains(key+".", "."+a.key+".") {
+			changes |= a.changes
+		}
+	}
+	return changes
+}
+
 // withoutCrops returns a ladder for views that show all of an image. These enlarge nothing, so they must have the size of the student's input. Nor do
 // they differ enough for the teacher to see several.
 func (w brief) withoutCrops(ladder []rung) []rung {

@@ -11,6 +11,7 @@ import (
 	"pupil/coordinator/api"
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/internal/remote"
+	"pupil/coordinator/internal/settings"
 	"pupil/coordinator/local"
 	"pupil/coordinator/newjob"
 	"pupil/coordinator/wire"
@@ -74,7 +75,7 @@ func (s *Studio) trainOnCluster(ctx context.Context, there remote.Client, w *req
 	known, err := there.Find(ctx, name)
 	if known == nil && err == nil {
 		s.change(func(t *Training) { t.Stage = stagePreparing })
-		err = there.SubmitPlanned(ctx, name, c.Spec, w.Made)
+		err = there.SubmitPlanned(ctx, name, c.Spec, settings.OfRun(ctx, c.JobFile, c.Overrides, c.Spec, s.notice), w.Made)
 	}
 	if err != nil {
 		return err

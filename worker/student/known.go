@@ -100,8 +100,8 @@ func (m *Model) Training(ctx context.Context) (*Training, error) {
 	for _, key := range h.Images {
 		t.Images[fmt.Sprintf("%0*x", learned.Digits, key)] = true
 	}
-	p := learned.Provenance{Job: m.Config.Provenance.Job, Dataset: m.Config.Provenance.Dataset}
-	_, record, err := learned.RunOf(ctx, m.Folder, p)
+	p := learned.Provenance{Dataset: m.Config.Provenance.Dataset}
+	_, record, err := learned.RunOf(ctx, m.Folder)
 	if record == nil {
 		return t, err
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"pupil/coordinator/api"
+	"pupil/coordinator/internal/settings"
 	"pupil/coordinator/internal/upload"
 	"pupil/coordinator/job"
 	"pupil/coordinator/newjob"
@@ -29,10 +30,10 @@ func (c Client) Submit(ctx context.Context, in api.Submission) (*api.Run, error)
 }
 
 // SubmitPlanned submits a job for the workers that it was planned for, and ends the planning. made is nil if another machine has made the job.
-func (c Client) SubmitPlanned(ctx context.Context, name string, spec *job.Spec, made *newjob.Result) error {
+func (c Client) SubmitPlanned(ctx context.Context, name string, spec *job.Spec, flags settings.Flags, made *newjob.Result) error {
 	defer c.Release(ctx) // only now, so that the run takes over the short runs' models and features
 	c.watch.Enter(phases.Uploading)
-	in := api.Submission{Run: name, Spec: spec, Evaluate: true}
+	in := api.Submission{Run: name, Spec: spec, Evaluate: true, Settings: flags}
 	if made != nil {
 		in.MaxWorkers, in.ExtractOnAll = made.MaxWorkers, true
 	}
@@ -51,6 +52,9 @@ func (c Client) submit(ctx context.Context, in api.Submission, short bool) (*api
 	info, err := c.API.Files().Storage(ctx)
 	in.Priority = c.Priority
 	in.ExtractOnAll = in.ExtractOnAll && info != nil && info.Plans
+	if info == nil || !info.Settings {
+		in.Settings = nil
+	}
 	switch {
 	case errors.Is(err, served.ErrDenied):
 		return nil, usage.Mark(err)

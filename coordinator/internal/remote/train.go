@@ -13,6 +13,7 @@ import (
 	"pupil/coordinator/api"
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/internal/project"
+	"pupil/coordinator/internal/settings"
 	"pupil/coordinator/job"
 	"pupil/coordinator/local"
 	"pupil/coordinator/newjob"
@@ -244,7 +245,8 @@ func (t *Training) submit(ctx context.Context, spec *job.Spec, known *api.Detail
 		}
 		return nil
 	}
-	if err := t.client.SubmitPlanned(ctx, t.name, spec, t.project.Made); err != nil {
+	flags := settings.OfRun(ctx, t.project.JobFile(), t.options.Overrides, spec, t.client.Notice)
+	if err := t.client.SubmitPlanned(ctx, t.name, spec, flags, t.project.Made); err != nil {
 		return err
 	}
 	t.client.Notice(fmt.Sprintf("submitted as %s; it continues without this machine, and the same command fetches the student", t.name))

@@ -37,6 +37,7 @@ type Storage struct {
 	Views   bool `json:"views,omitempty"`    // likewise views.stored, views.interval, student.train_size and wide_statistics
 
 	Timelines bool `json:"timelines,omitempty"` // the leader takes the client's phases with a submission
+	Settings  bool `json:"settings,omitempty"`  // likewise the job's settings
 }
 
 // Object is an entry of a listing.

@@ -86,15 +86,15 @@ func read(ctx context.Context, folder storage.Bucket, generations int) (History,
 	} else if !errors.Is(err, storage.ErrNotFound) {
 		return History{}, transient(ctx, err) // a public bucket may deny what it lacks
 	}
-	var config struct{ Provenance *Provenance }
-	if data, err = storage.ReadAll(ctx, folder, weights.ConfigFile, 16<<20); err != nil || json.Unmarshal(data, &config) != nil || config.Provenance == nil {
-		return History{}, transient(ctx, err)
+	p, err := provenanceOf(ctx, folder)
+	if p == nil {
+		return History{}, err
 	}
-	run, record, err := RunOf(ctx, folder, *config.Provenance)
+	run, record, err := RunOf(ctx, folder)
 	if record == nil || generations == 0 {
 		return History{Incomplete: true}, err
 	}
-	return recall(ctx, run, record, *config.Provenance, generations-1)
+	return recall(ctx, run, record, *p, generations-1)
 }
 
 // transient returns an error only if another try may succeed.

@@ -2,6 +2,7 @@ package learned
 
 import (
 	"context"
+	"encoding/json"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -19,7 +20,11 @@ import (
 )
 
 // RunOf returns the run in whose folder a student lies, with the present places of its job's files. The record is nil if the student has left its run.
-func RunOf(ctx context.Context, student storage.Bucket, p Provenance) (run storage.Bucket, record *wire.Record, err error) {
+func RunOf(ctx context.Context, student storage.Bucket) (run storage.Bucket, record *wire.Record, err error) {
+	p, err := provenanceOf(ctx, student)
+	if p == nil {
+		return nil, nil, err
+	}
 	parent, _, err := location.Split(location.Of(student))
 	if err == nil {
 		run, err = location.Open(ctx, parent)
@@ -32,6 +37,16 @@ func RunOf(ctx context.Context, student storage.Bucket, p Provenance) (run stora
 	}
 	Relocate(ctx, record.Spec, run, p.Dataset)
 	return run, record, nil
+}
+
+// provenanceOf returns nil for a network that Pupil has not trained.
+func provenanceOf(ctx context.Context, folder storage.Bucket) (*Provenance, error) {
+	var config struct{ Provenance *Provenance }
+	data, err := storage.ReadAll(ctx, folder, weights.ConfigFile, 16<<20)
+	if err != nil || json.Unmarshal(data, &config) != nil {
+		return nil, transient(ctx, err)
+	}
+	return config.Provenance, nil
 }
 
 // Datasets opens the training and the held-out images of a student's job. Each is nil if it is gone, or is known to have other images now.
