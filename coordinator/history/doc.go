@@ -7,4 +7,6 @@
 //
 // Every coordinator listens to the workers, so a new leader has the curves too. The leader also writes them to the run's storage every few seconds, from
 // where they are read after a restart. What workers report while no coordinator is up is missing from the curves, but training is not affected.
+//
+// The file of a finished run also has its [cluster.Past], from which a new cluster on the storage restores its timeline and ledger.
 package history

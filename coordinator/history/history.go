@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -39,6 +40,10 @@ type Config struct {
 type History struct {
 	config Config
 	loads  sync.WaitGroup
+	began  time.Time
+	due    chan struct{} // receives when Run should write at once
+
+	writing sync.Mutex // held while a run's file is written
 
 	mu    sync.Mutex
 	runs  map[string]*track
@@ -51,12 +56,15 @@ type track struct {
 
 	series  Series
 	drawn   *wire.Distributions
+	last    *wire.Report
+	past    *cluster.Past
 	version uint64 // rises with each message
 	drew    uint64 // version of drawn
 	remade  uint64 // version at which points before the last one have changed
 	written uint64 // version that the storage has
 	loaded  bool   // what was in the storage is in the series
 	loading bool
+	dropped bool // the run is being deleted
 	touched time.Time
 }
 
@@ -64,6 +72,7 @@ type track struct {
 type file struct {
 	Series        *Series             `json:"series"`
 	Distributions *wire.Distributions `json:"distributions"`
+	Past          *cluster.Past       `json:"past,omitempty"`
 }
 
 // New returns an empty History.
@@ -74,7 +83,7 @@ func New(c Config) *History {
 	if c.Logger == nil {
 		c.Logger = slog.New(slog.DiscardHandler)
 	}
-	return &History{config: c, runs: map[string]*track{}}
+	return &History{config: c, began: time.Now(), due: make(chan struct{}, 1), runs: map[string]*track{}}
 }
 
 // Take takes a worker's message, if it is of the run's newest generation and its rank 0.
@@ -87,7 +96,7 @@ func (h *History) Take(m wire.Message) {
 		switch m := m.(type) {
 		case wire.Report:
 			h.take(m, m.Run, m.Worker, m.Generation, func(t *track) {
-				if t.series.Add(m, float64(time.Now().UnixMilli())/1000) {
+				if t.last = &m; t.series.Add(m, float64(time.Now().UnixMilli())/1000) {
 					t.remade = t.version
 				}
 			})
@@ -116,6 +125,7 @@ func (h *History) take(m wire.Message, run, worker string, generation uint64, ad
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	t.version++
+	t.dropped = t.dropped && r.Phase.Over() // the deletion has failed, and the run was resumed
 	add(t)
 }
 
@@ -158,7 +168,10 @@ func (h *History) load(t *track, url string) {
 		h.config.Logger.Debug("read the curves", "err", err)
 		return
 	}
-	t.loaded = true
+	if t.past != nil { // the run has finished meanwhile
+		h.Save()
+	}
+	t.loaded, t.past = true, cmp.Or(t.past, f.Past)
 	t.version++
 	if f.Series != nil {
 		t.series.Before(f.Series)
@@ -214,12 +227,22 @@ func (h *History) Run(ctx context.Context) {
 		case <-ticker.C:
 			h.write(ctx)
 			h.forget(time.Now())
+		case <-h.due:
+			h.write(ctx)
 		case <-ctx.Done():
 			last, cancel := context.WithTimeout(context.WithoutCancel(ctx), flushTimeout)
 			defer cancel()
 			h.write(last)
 			return
 		}
+	}
+}
+
+// Save makes Run write without its usual delay, as when a run has ended. Save does not wait.
+func (h *History) Save() {
+	select {
+	case h.due <- struct{}{}:
+	default:
 	}
 }
 
@@ -234,17 +257,40 @@ func (h *History) write(ctx context.Context) {
 	state := h.config.State()
 	for i := range state.Runs {
 		r := &state.Runs[i]
-		f, version := h.unwritten(r.Run)
-		if f == nil {
-			continue
-		}
-		if err := store(ctx, r.Storage, f); err != nil { // the next time again
+		if err := h.writeRun(ctx, r); err != nil { // the next time again
 			h.config.Logger.Warn("could not save the curves", "job", r.Run, "err", err)
-			continue
 		}
-		h.mu.Lock()
-		h.runs[r.Run].written = version
-		h.mu.Unlock()
+	}
+}
+
+func (h *History) writeRun(ctx context.Context, r *cluster.Run) error {
+	h.writing.Lock()
+	defer h.writing.Unlock()
+	h.conclude(r)
+	f, version := h.unwritten(r.Run)
+	if f == nil {
+		return nil
+	}
+	if err := store(ctx, r.Storage, f); err != nil {
+		return err
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.runs[r.Run].written = version
+	return nil
+}
+
+// conclude adds the past of a run that has just finished to its track.
+func (h *History) conclude(r *cluster.Run) {
+	if r.Phase != cluster.Finished || r.Found != nil || r.Lease != "" || r.Since.Before(h.began) || time.Since(r.Since) > idle {
+		return
+	}
+	t := h.track(r)
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if t.past == nil || !t.past.Ended.Equal(r.Since) {
+		t.past = &cluster.Past{Ended: r.Since, Weights: r.Weights, Timeline: r.Timeline, Spans: r.Spans, Checkpoints: r.Checkpoints, Need: r.Need, Report: t.last}
+		t.version++
 	}
 }
 
@@ -253,13 +299,15 @@ func (h *History) unwritten(run string) (*file, uint64) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	t := h.runs[run]
-	if t == nil || !t.loaded || t.version == t.written {
+	if t == nil || !t.loaded || t.dropped || t.version == t.written {
 		return nil, 0
 	}
-	return &file{t.series.clone(), t.drawn}, t.version
+	return &file{t.series.clone(), t.drawn, t.past}, t.version
 }
 
 func store(ctx context.Context, url string, f *file) error {
+	ctx, cancel := context.WithTimeout(ctx, 2*every)
+	defer cancel()
 	data, err := json.Marshal(f)
 	if err != nil {
 		return err
@@ -284,11 +332,15 @@ func (h *History) forget(now time.Time) {
 	}
 }
 
-// Drop clears the curves of a run that is deleted, so that they are not written again.
+// Drop clears the curves of a run that is deleted, so that they are not written again. Drop waits for a write that is under way.
 func (h *History) Drop(run string) {
+	r := h.config.State().Run(run)
+	if r == nil {
+		return
+	}
+	h.writing.Lock()
+	defer h.writing.Unlock()
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.runs[run] != nil {
-		h.runs[run] = &track{} // write expects an entry
-	}
+	h.runs[run] = &track{submitted: r.Submitted, loaded: true, dropped: true, touched: time.Now()}
 }

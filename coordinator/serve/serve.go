@@ -229,8 +229,12 @@ func (s *server) term(ctx context.Context, lost <-chan struct{}) error {
 	c := control.DefaultConfig()
 	c.Broker, c.Log, c.Version, c.Leader, c.Logger = s.config.Broker, s.log, s.config.Version, s.config.ID, s.config.Logger
 	c.Decide.KeepRuns, c.Decide.KeepFor, c.Decide.Backoff = s.config.KeepRuns, s.config.KeepFor, s.config.Backoff
-	c.Timeout, c.DataPlane, c.OnCommand = s.config.Timeout, s.config.DataPlane, s.metrics.Applied
-	c.Process = s.roster.process
+	c.Timeout, c.DataPlane, c.Process = s.config.Timeout, s.config.DataPlane, s.roster.process
+	c.OnCommand = func(kind string) {
+		if s.metrics.Applied(kind); kind == cluster.CommandKind(cluster.Concluded{}) {
+			s.site.History.Save()
+		}
+	}
 	if t := s.config.Tracing; t != nil {
 		c.OnCommitted = func(r *cluster.Run, m wire.Report, came time.Time) {
 			if t.Traces(m.Step - 1) {

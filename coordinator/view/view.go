@@ -77,6 +77,10 @@ func run(st control.Status, r *cluster.Run, workers []api.Worker) api.Run {
 	if r.Plan != nil {
 		v.Generation = r.Plan.Generation
 	}
+	report := st.Reports[r.Run]
+	if r.Found != nil && r.Found.Past != nil && len(r.Spans) > 0 {
+		v.Generation, report = r.Spans[len(r.Spans)-1].Generation, r.Found.Past.Report
+	}
 	if why := st.Waiting[r.Run]; why != "" {
 		v.Reason = why
 		if r.Reason != "" {
@@ -89,7 +93,7 @@ func run(st control.Status, r *cluster.Run, workers []api.Worker) api.Run {
 	if r.Phase == cluster.Finished || r.Phase == cluster.Stopped {
 		v.Step = max(v.Step, r.EndedStep)
 	}
-	if p := st.Reports[r.Run]; p != nil {
+	if p := report; p != nil {
 		v.Loss, v.MutualInformation, v.StepSeconds, v.Total = p.Loss, p.MutualInformation, p.Seconds, p.Total
 		if !r.Phase.Over() {
 			v.Step = max(v.Step, p.Step)

@@ -2,10 +2,13 @@ package catalogue
 
 import (
 	"context"
+	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 
 	"pupil/coordinator/cluster"
+	"pupil/coordinator/history"
 	"pupil/coordinator/internal/relocate"
 	"pupil/coordinator/wire"
 	"pupil/storage"
@@ -65,7 +68,7 @@ func (r *Run) Command(ctx context.Context) (cluster.Submit, error) {
 	}
 	if !c.Spec.Trains() {
 		found.Done = r.hasResults(files)
-		return c, nil
+		return c, r.addPast(ctx, found)
 	}
 	saved, err := checkpoint.List(ctx, r.bucket)
 	if err != nil {
@@ -78,10 +81,24 @@ func (r *Run) Command(ctx context.Context) (cluster.Submit, error) {
 		return c, nil
 	}
 	student, err := Verify(ctx, r.bucket)
-	if found.Fault = student.Fault; err == nil && found.Fault == "" {
-		found.Done, found.Step, found.Weights = true, student.Step, student.Weights
+	if found.Fault = student.Fault; err != nil || found.Fault != "" {
+		return c, err
 	}
-	return c, err
+	found.Done, found.Step, found.Weights = true, student.Step, student.Weights
+	return c, r.addPast(ctx, found)
+}
+
+// addPast adds what the coordinators have stored of a finished run. The run is whole without that, so a missing or damaged file is no error.
+func (r *Run) addPast(ctx context.Context, found *cluster.Found) error {
+	data, err := storage.ReadAll(ctx, r.bucket, history.Name, 8<<20)
+	if errors.Is(err, storage.ErrUnavailable) {
+		return err
+	}
+	var file struct{ Past *cluster.Past }
+	if found.Done && json.Unmarshal(data, &file) == nil && file.Past != nil && file.Past.Weights == found.Weights {
+		found.Past, found.Written = file.Past, file.Past.Ended // a copy's files are newer
+	}
+	return nil
 }
 
 // Ended reports whether the run has written its results, without reading them.

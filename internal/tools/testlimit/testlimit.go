@@ -26,6 +26,18 @@ func For(t testing.TB, what string) context.Context {
 	return ctx
 }
 
+// Until waits for a condition that no channel announces.
+func Until(t testing.TB, what string, ok func() bool) {
+	t.Helper()
+	for limit, ticks := For(t, what), time.Tick(10*time.Millisecond); !ok(); {
+		select {
+		case <-ticks:
+		case <-limit.Done():
+			t.Fatal(context.Cause(limit))
+		}
+	}
+}
+
 // Receive returns what comes over a channel, or fails the test. A channel that is closed gives its zero value.
 func Receive[T any](t testing.TB, from <-chan T, what string) (v T) {
 	t.Helper()
