@@ -6,13 +6,14 @@ import (
 	"slices"
 )
 
-// allot decides which run each worker should serve, if the runs differ in submitter or priority.
+// allot decides which run each worker should serve, if the runs differ in submitter or priority, or have differed.
 //
 // When workers are scarce, the shares are worked out as if all were free. Handing workers over thus never changes the shares, and cannot cause another
 // hand-over.
 func (p *pool) allot() {
 	queue := p.state.queue()
-	if len(queue) == 0 || !slices.ContainsFunc(queue, queue[0].differs) || !slices.ContainsFunc(queue, func(r *Run) bool { return r.Lease == "" }) {
+	contested := slices.ContainsFunc(queue, func(r *Run) bool { return r.Reprioritised && len(queue) > 1 || r.differs(queue[0]) })
+	if !contested || !slices.ContainsFunc(queue, func(r *Run) bool { return r.Lease == "" }) {
 		return
 	}
 	workers := p.strongestFirst(queue)

@@ -32,8 +32,8 @@
 //
 // # Sharing
 //
-// When runs differ in submitter or priority, each worker is allotted to one of them: to the highest priority first, and within a priority evenly to the
-// submitters. A [Turn] decides who gets what cannot be divided. A run hands workers over after a step, with a checkpoint.
+// When runs differ in submitter or priority, or a priority has changed, each worker is allotted to one of them: to the highest priority first, and within
+// a priority evenly to the submitters. A [Turn] decides who gets what cannot be divided. A run hands workers over after a step, with a checkpoint.
 //
 // # Generations
 //

@@ -33,7 +33,10 @@ func (c Noticed) apply(s *State, at time.Time) error {
 		s.event(at, c.Run, c.Worker, "%s", s.remedy(c, at))
 		s.Turn = cmp.Or(c.Turn, s.Turn)
 		if r := s.Run(c.Run); r != nil && c.Priority != nil {
-			r.Priority = *c.Priority
+			r.Priority, r.Reprioritised = *c.Priority, true
+			if !r.Phase.Over() { // the turns begin afresh, with a run that has had to wait
+				s.Turn = nil
+			}
 		}
 		return nil
 	}

@@ -293,3 +293,42 @@ func TestBlockedRunLetsGo(t *testing.T) {
 		}
 	}
 }
+
+// TestChangedPriorities: after each change, the workers go where the rules put them, and stay there.
+func TestChangedPriorities(t *testing.T) {
+	for _, x := range []struct {
+		submitter string // of the later run
+		workers   int
+		equal     [2]int // the workers of the older and of the later run, once the later one has lost its lead
+	}{{"anna", 1, [2]int{1, 0}}, {"anna", 3, [2]int{3, 0}}, {"anna", 10, [2]int{8, 2}}, {"bob", 1, [2]int{1, 0}}, {"bob", 4, [2]int{2, 2}}} {
+		m := newTeam(t, 0, x.workers)
+		expect := func(want [2]int) {
+			t.Helper()
+			m.work(time.Minute)
+			generation, got := m.state.Generation, map[string]int{}
+			m.work(2 * time.Minute)
+			for _, w := range m.state.Workers {
+				got[w.Run]++
+			}
+			if [2]int{got["older"], got["later"]} != want || m.state.Generation != generation {
+				t.Errorf("%+v: the runs have the workers %v in generation %d, want %v in %d", x, got, m.state.Generation, want, generation)
+			}
+		}
+		set := func(run string, priority int, want [2]int) {
+			t.Helper()
+			m.do(cluster.Noticed{Run: run, Text: "a new priority", Priority: &priority})
+			expect(want)
+		}
+		most := min(x.workers, 8)
+		olderFirst, laterFirst := [2]int{most, x.workers - most}, [2]int{x.workers - most, most}
+		m.submit("older", "anna", endless, 1, 0)
+		m.submit("later", x.submitter, endless, 1, 1)
+		expect(laterFirst)
+		set("later", 0, x.equal)
+		set("older", -1, laterFirst)
+		set("older", 0, x.equal)
+		set("later", 2, laterFirst)
+		set("older", 2, x.equal)
+		set("later", 1, olderFirst)
+	}
+}

@@ -116,6 +116,8 @@ type Run struct {
 	Blocked          time.Time `json:"blocked,omitzero"`            // since when the newest generation only waits for its storage
 	UnsavedHandovers int       `json:"unsaved_handovers,omitempty"` // how often the run has lost its workers in that state, since its last checkpoint
 
+	Reprioritised bool `json:"reprioritised,omitempty"` // its priority has changed, so the order of submission may not explain who has the workers
+
 	Timeline *phases.Timeline `json:"timeline,omitempty"` // where the run's time went
 
 	Found   *Found    `json:"found,omitempty"`  // of a run that was found in the storage, until it is resumed

@@ -56,13 +56,17 @@ func rivals(queue []*Run) (runs []*Run) {
 	return runs
 }
 
-// turn returns the current turn. A turn lapses with the runs that it was decided for. The first submitter then counts as having had the workers for
-// long, so that a newcomer starts at once.
+// turn returns the current turn. A turn lapses with the runs that it was decided for. The first submitter with workers then counts as having had
+// them for long, so that a newcomer starts at once.
 func (s *State) turn(queue []*Run, now time.Time) *Turn {
 	if t := s.Turn; t != nil && slices.ContainsFunc(queue, func(r *Run) bool { return !r.Submitted.After(t.Since) }) {
 		return t
 	}
-	return &Turn{Submitter: rivals(queue)[0].Submitter, Since: now.Add(-maxLead)}
+	line := rivals(queue)
+	holder := slices.IndexFunc(line, func(r *Run) bool {
+		return slices.ContainsFunc(s.Workers, func(w Worker) bool { return cmp.Or(w.Run, w.Task.Run) == r.Run })
+	})
+	return &Turn{Submitter: line[max(0, holder)].Submitter, Since: now.Add(-maxLead)}
 }
 
 // lead returns a submitter's lead and its index, which is -1 for a newcomer.
