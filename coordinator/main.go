@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"pupil/internal/base/pause"
 	"pupil/internal/cli/config"
 	"pupil/internal/cli/views"
 )
@@ -24,7 +25,10 @@ func main() {
 	cobra.EnableCommandSorting = false
 	addCommands(root)
 	config.KeepAwake(root, "train", "update", "check", "init", "run", "import")
-	os.Exit(config.Execute(context.Background(), root, nil))
+	stop := pause.Watch()
+	code := config.Execute(context.Background(), root, nil)
+	stop()
+	os.Exit(code)
 }
 
 func addCommands(root *cobra.Command) {

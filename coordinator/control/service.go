@@ -12,6 +12,7 @@ import (
 
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/wire"
+	"pupil/internal/base/pause"
 )
 
 // ErrClosed says that the service has ended.
@@ -205,7 +206,7 @@ func (s *Service) settle() {
 	for s.dirty && s.fatal == nil {
 		s.dirty = false
 		s.leaveOut()
-		d, why := cluster.Decide(s.state, time.Now(), s.config.Decide)
+		d, why := s.decide()
 		s.until = d.Until
 		if d.Command == nil {
 			break
@@ -230,6 +231,21 @@ func (s *Service) settle() {
 	s.publish()
 }
 
+// decide gives workers the whole of their time to join or to stop again after a pause.
+func (s *Service) decide() (cluster.Decision, string) {
+	const never = 365 * 24 * time.Hour
+	c, now := s.config.Decide, time.Now()
+	grace := max(c.JoinTimeout, c.StopTimeout) - pause.Ago()
+	if grace > 0 {
+		c.JoinTimeout, c.StopTimeout = never, never
+	}
+	d, why := cluster.Decide(s.state, now, c)
+	if grace > 0 && d.Until.After(now.Add(grace)) {
+		d.Until = now.Add(grace)
+	}
+	return d, why
+}
+
 // tick looks at what time alone brings about.
 func (s *Service) tick(now time.Time) {
 	paused := now.Sub(s.lastTick) > s.config.Timeout/2
@@ -241,10 +257,11 @@ func (s *Service) tick(now time.Time) {
 		s.fatal = errors.Join(s.fatal, fmt.Errorf("the broker at %s has been unreachable for %s", s.config.Broker.URL(),
 			patience*s.config.Timeout))
 	}
-	if paused || cut {
-		if paused { // this process or machine stood still; the workers' heartbeats may still wait to be read
+	if paused || cut || pause.ChildrenStopped() { // no other worker could take over from those
+		if paused && s.config.Leader != "" { // this process or machine stood still, which only a local run's user does on purpose
 			s.logger.Warn("the coordinator was stalled; restarting the workers' leases")
 		}
+		// The workers' heartbeats may still wait to be read.
 		s.renewAll(now)
 		for _, c := range s.courses { // steps were made, but not heard of
 			c.moved = now

@@ -21,6 +21,7 @@ import (
 	"pupil/coordinator/raftlog"
 	"pupil/coordinator/stage"
 	"pupil/coordinator/wire"
+	"pupil/internal/base/pause"
 	"pupil/internal/ops/phases"
 	"pupil/storage"
 	"pupil/storage/checkpoint"
@@ -198,7 +199,7 @@ func (e *execution) run(ctx context.Context, stop <-chan struct{}) (*Summary, er
 	c.Broker, c.Log, c.Version, c.Logger = broker, log, e.config.Version, e.config.Logger
 	c.DataPlane = e.dataPlane()
 	c.OnReport = func(r wire.Report) {
-		e.progress.add(time.Now(), r)
+		e.progress.add(pause.Now(), r)
 		e.pacer.observe(r)
 		e.config.Display.Progress(r)
 	}

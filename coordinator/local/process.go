@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"time"
 
+	"pupil/internal/base/pause"
 	"pupil/internal/base/system"
 	"pupil/internal/workercmd"
 )
@@ -23,6 +24,7 @@ type process struct {
 	life    io.Closer // the worker's standard input: it ends when this is closed, as it is when this process is killed
 	logPath string
 	log     *os.File
+	release func() // of pause.Include
 }
 
 // startProcess runs the worker binary with its messages in a log file. It stands in a process group of its own, so that
@@ -51,6 +53,7 @@ func startProcess(ctx context.Context, binary, id, logs string, env, args []stri
 		p.log.Close()
 		return nil, fmt.Errorf("start worker %s: %w; set its path with --worker-binary", id, err)
 	}
+	p.release = pause.Include(p.cmd.Process.Pid)
 	return p, nil
 }
 
@@ -62,6 +65,7 @@ func WorkerEnvironment() []string { return workercmd.Environment() }
 // one that was used in a wrong way: another one would be, too.
 func (p *process) wait() (how string, again bool) {
 	err := p.cmd.Wait() // closes life
+	p.release()
 	p.log.Close()
 	var exit *exec.ExitError
 	switch {

@@ -14,6 +14,7 @@ import (
 	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
 	"pupil/internal/base/disk"
+	"pupil/internal/base/pause"
 	"pupil/storage/checkpoint"
 )
 
@@ -24,7 +25,8 @@ type pacer struct {
 	mu    sync.Mutex
 	watch *deadline.Watch // nil: the run keeps its length
 	last  wire.Report
-	steps int // that the job is to have once the run has stopped; 0: no change is under way
+	heard time.Time // when last came
+	steps int       // that the job is to have once the run has stopped; 0: no change is under way
 }
 
 func newPacer(plan *deadline.Plan) *pacer {
@@ -38,10 +40,15 @@ func newPacer(plan *deadline.Plan) *pacer {
 func (p *pacer) observe(r wire.Report) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.last = r; p.watch == nil || p.steps > 0 {
+	const backlog = 2 * time.Second // in which the reports arrive of steps that workers have made while only the coordinator was paused
+	paused := pause.Ago()-backlog < time.Since(p.heard)
+	if p.last, p.heard = r, time.Now(); p.watch == nil || p.steps > 0 {
 		return
 	}
-	if p.steps = p.watch.Observe(time.Now(), r); p.steps > 0 {
+	if paused {
+		p.watch.Interrupt()
+	}
+	if p.steps = p.watch.Observe(pause.Now(), r); p.steps > 0 {
 		p.due <- struct{}{}
 	}
 }
@@ -73,7 +80,7 @@ func (e *execution) retime(ctx context.Context, step int) error {
 		if err := e.place.put(ctx, wire.RecordName, record); err != nil {
 			return err
 		}
-		e.config.Display.Notice(fmt.Sprintf("at the current speed, the time is enough for %d steps instead of %d; the job file records the change", to, from))
+		detail(e.config.Display, fmt.Sprintf("at the current speed, the time is enough for %d steps instead of %d; the job file records the change", to, from))
 	}
 	sub := e.submission()
 	newest, _, err := checkpoint.Latest(ctx, e.place.bucket)

@@ -92,7 +92,7 @@ func (c *supervisor) monitor(ctx context.Context, p *process) {
 			return
 		}
 		c.report(ctx, p, reason, true)
-		if !pause(ctx, died) {
+		if !backOff(ctx, died) {
 			return
 		}
 		next, err := c.start(ctx, p.id)
@@ -114,9 +114,9 @@ func (c *supervisor) report(ctx context.Context, p *process, reason string, foll
 	c.execution.config.Display.Notice(p.id + ": " + reason)
 }
 
-// pause waits before a process is started for the second time and later, so that one that dies at once does not keep
+// backOff waits before a process is started for the second time and later, so that one that dies at once does not keep
 // the machine busy.
-func pause(ctx context.Context, died int) bool {
+func backOff(ctx context.Context, died int) bool {
 	if died == 1 {
 		return ctx.Err() == nil
 	}

@@ -14,7 +14,7 @@ const (
 	probeShare     = 0.01 // for each timing of the steps, of which there are usually two
 )
 
-// budget keeps the user's minutes. Its clock stands still during downloads.
+// budget keeps the user's minutes. Its clock stands still during downloads and pauses.
 type budget struct {
 	minutes   float64
 	inclusive bool // the minutes cover planning too, and not only the run

@@ -13,6 +13,7 @@ import (
 	"pupil/coordinator/wire"
 	"pupil/internal/app/dryrun"
 	"pupil/internal/app/extract"
+	"pupil/internal/base/pause"
 	"pupil/internal/base/system"
 	"pupil/internal/kernel"
 	"pupil/internal/kernel/transformer"
@@ -33,7 +34,7 @@ func newLocalSite(r request) site {
 }
 
 func (l *localSite) speed() speed { return l.own }
-func (*localSite) now() time.Time { return time.Now() }
+func (*localSite) now() time.Time { return pause.Now() }
 
 func (*localSite) sample(context.Context) (string, error)           { return "", nil }
 func (*localSite) extend(_ context.Context, d draft) (split, error) { return d.split, nil }
@@ -84,7 +85,7 @@ func (l *localSite) timeSteps(ctx context.Context, p probe, overrides []string) 
 		return stepTime{}, err
 	}
 	threads := l.own.machines.measuring
-	watch := &stopwatch{bar: l.Progress("measuring", "steps"), until: time.Now().Add(p.duration()), stop: make(chan struct{})}
+	watch := &stopwatch{bar: l.Progress("measuring", "steps"), until: pause.Now().Add(p.duration()), stop: make(chan struct{})}
 	_, err = local.Run(ctx, local.Config{
 		Spec: spec, Program: os.Args[0], LogLevel: "warn", JobFile: l.jobFile(), Overrides: overrides, Storage: l.work.path(runFolder), Workers: 1, MinWorkers: 1,
 		Threads: threads, WorkerBinary: l.WorkerBinary, Version: l.Version, Display: watch, Logger: l.Logger,
@@ -118,14 +119,17 @@ func (s *stopwatch) Notice(string) {}
 func (s *stopwatch) Close()        {}
 
 func (s *stopwatch) Progress(r wire.Report) {
+	s.bar.Set(r.Step, r.Total)
+	if paused := pause.Ago().Seconds() < r.Seconds; paused && (len(s.seconds) > 0 || r.Step < r.Total) {
+		return
+	}
 	s.seconds, s.processor = append(s.seconds, r.Seconds), append(s.processor, r.Health[wire.ProcessorSeconds])
 	s.teacher = append(s.teacher, r.Health[wire.TeacherShare])
-	s.bar.Set(r.Step, r.Total)
 	least := 6
 	if r.Seconds > 2 { // as with a large teacher; so long a step hardly notices a cold start
 		least = 2
 	}
-	if !s.stopped && len(s.seconds) >= least && time.Now().After(s.until) {
+	if !s.stopped && len(s.seconds) >= least && pause.Now().After(s.until) {
 		s.stopped = true
 		close(s.stop)
 	}

@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strings"
 
+	"pupil/internal/base/pause"
 	"pupil/internal/base/system"
 	"pupil/internal/learn/feature"
 )
@@ -50,7 +51,7 @@ type Command struct {
 	Binary   string // as Find takes it
 	Args     []string
 	Env      []string  // added to Environment
-	Detached bool      // Ctrl-C in the terminal does not reach it
+	Detached bool      // Ctrl-C in the terminal does not reach it, but Ctrl-Z does
 	In       io.Reader // may be nil, like the fields below
 	Out      io.Writer
 	Note     func(text string) // gets the worker's notes
@@ -83,6 +84,9 @@ func (c Command) Run(ctx context.Context) error {
 	}
 	if err != nil {
 		return cmp.Or(context.Cause(ctx), fmt.Errorf("start %s: %w; set the worker's path with --worker-binary", binary, err))
+	}
+	if c.Detached {
+		defer pause.Include(cmd.Process.Pid)()
 	}
 	said := c.listen(messages)
 	err = cmd.Wait()

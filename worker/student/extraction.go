@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"pupil/coordinator/job"
+	"pupil/internal/base/pause"
 	"pupil/internal/base/random"
 	"pupil/internal/base/subset"
 	"pupil/internal/featurecache"
@@ -34,7 +35,7 @@ var errTimeIsUp = errors.New("the time limit was reached")
 
 // check returns errTimeIsUp once Until has passed.
 func (c ExtractConfig) check() error {
-	if !c.Until.IsZero() && time.Now().After(c.Until) {
+	if !c.Until.IsZero() && pause.Now().After(c.Until) {
 		return errTimeIsUp
 	}
 	return nil

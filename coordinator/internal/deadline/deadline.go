@@ -34,42 +34,77 @@ const (
 )
 
 // Watch follows one run. It is not safe for concurrent use.
+//
+// The speed of a shared machine comes and goes, and a Watch should not follow it. Each change therefore doubles the window, and the first one the
+// tolerance too. A change that goes back on the one before uses the mean of the window's speed and the whole run's.
 type Watch struct {
 	Plan
-	recent []mark // the steps of the last window
+	heard   time.Time // of the last report; zero: the time until the next one does not count
+	step    int       // of that report
+	all     mark      // the steps that have been timed
+	recent  []mark    // all, at each report of the last window
+	changes int
+	longer  bool // the last change has made the job longer
 }
 
+// mark is a number of steps, and their time.
 type mark struct {
-	at   time.Time
-	step int
+	time  time.Duration
+	steps int
 }
 
 func (p Plan) share(of float64) time.Duration {
 	return max(shortest, time.Duration(of*float64(p.Budget)))
 }
 
-// Observe takes the report of a step, and returns the length that the job should have instead, or 0. It then measures the speed afresh.
-func (w *Watch) Observe(now time.Time, r wire.Report) (steps int) {
-	w.recent = append(w.recent, mark{now, r.Step})
-	for len(w.recent) > 2 && now.Sub(w.recent[1].at) >= w.share(window) {
+// Interrupt says that the time since the last report is no measure of the speed.
+func (w *Watch) Interrupt() { w.heard = time.Time{} }
+
+// measure returns the seconds of a step in the last window, or 0 while the window is not full.
+func (w *Watch) measure(now time.Time, step int) float64 {
+	if !w.heard.IsZero() && step > w.step {
+		w.all = mark{w.all.time + now.Sub(w.heard), w.all.steps + step - w.step}
+	}
+	w.heard, w.step, w.recent = now, step, append(w.recent, w.all)
+	length := w.share(window) << w.changes
+	for len(w.recent) > 2 && w.all.time-w.recent[1].time >= length {
 		w.recent = w.recent[1:]
 	}
 	first := w.recent[0]
-	if now.Sub(first.at) < w.share(window) || r.Step <= first.step+stopping {
+	if w.all.time-first.time < length || w.all.steps <= first.steps+stopping {
 		return 0
 	}
-	each := now.Sub(first.at).Seconds() / float64(r.Step-first.step)
+	return (w.all.time - first.time).Seconds() / float64(w.all.steps-first.steps)
+}
+
+// Observe takes the report of a step, and returns the length that the job should have instead, or 0. It then measures the speed afresh.
+func (w *Watch) Observe(now time.Time, r wire.Report) (steps int) {
+	each := w.measure(now, r.Step)
+	if each == 0 {
+		return 0
+	}
+	if steps = w.length(now, r, each); steps > 0 && w.changes > 0 && w.longer != (steps > r.Total) {
+		steps = w.length(now, r, (each+w.all.time.Seconds()/float64(w.all.steps))/2)
+	}
+	if steps > 0 {
+		w.heard, w.recent, w.changes, w.longer = time.Time{}, nil, w.changes+1, steps > r.Total
+	}
+	return steps
+}
+
+// length returns the steps that end on time if each takes so many seconds, or 0 if the job should keep its own.
+func (w *Watch) length(now time.Time, r wire.Report, each float64) (steps int) {
 	fitting := (float64(r.Step) + (w.End.Sub(now)-restart).Seconds()/each - w.Evaluation) / (1 + w.Rounding)
 	wanted := min(int(fitting), max(w.Most, r.Total))
 	steps = max(wanted, w.least(r.Step+stopping), r.Total/4)                   // a late student is better than an untrained one
 	open := max(0, (1-w.Closing)*float64(min(steps, r.Total))-float64(r.Step)) // steps after which the length can still change
-	if (math.Abs(float64(steps-r.Total))-noise*open)*each*(1+w.Rounding) < w.share(tolerance).Seconds() || steps > max(r.Total, wanted) {
+	tolerated := w.share(tolerance) << min(1, w.changes)
+	if (math.Abs(float64(steps-r.Total))-noise*open)*each*(1+w.Rounding) < tolerated.Seconds() || steps > max(r.Total, wanted) {
 		return 0
 	}
 	if r.Step += stopping; !w.Allows(r, steps) {
 		return 0
 	}
-	w.recent = nil
 	return steps
 }
 

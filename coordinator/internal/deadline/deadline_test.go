@@ -2,6 +2,7 @@ package deadline_test
 
 import (
 	"math"
+	"slices"
 	"testing"
 	"time"
 
@@ -66,5 +67,46 @@ func TestTheLimitOfTheLengthHolds(t *testing.T) {
 func TestACoolingRunKeepsItsLength(t *testing.T) {
 	if (deadline.Plan{}).Allows(wire.Report{Step: 10, Total: 100, Health: map[string]float64{wire.PlannedSteps: 200}}, 300) {
 		t.Error("its length may change")
+	}
+}
+
+// TestAnUnsteadyMachine: the length of a five-minute run does not go up and down with a speed that halves and doubles.
+func TestAnUnsteadyMachine(t *testing.T) {
+	for period := 20.0; period <= 60; period += 5 {
+		for _, first := range []int{0, 1} {
+			began := time.Unix(0, 0)
+			w := deadline.Watch{Plan: deadline.Plan{End: began.Add(270 * time.Second), Budget: 5 * time.Minute, Most: 1000}}
+			seconds, lengths := 0.0, []int{185}
+			for r := (wire.Report{Step: 1, Total: 185}); r.Step <= r.Total; r.Step++ {
+				seconds += []float64{0.8, 1.6}[(first+int(seconds/period))%2]
+				if steps := w.Observe(began.Add(time.Duration(seconds*float64(time.Second))), r); steps > 0 {
+					r.Total, lengths, seconds = steps, append(lengths, steps), seconds+5
+				}
+			}
+			if peak := slices.Index(lengths, slices.Max(lengths)); peak > 1 || len(lengths) > 4 || !slices.IsSortedFunc(lengths[peak:], func(a, b int) int { return b - a }) ||
+				math.Abs(seconds-270) > 30 {
+				t.Errorf("with a change every %g seconds, the run has the lengths %v and takes %.0f seconds", period, lengths, seconds)
+			}
+		}
+	}
+}
+
+// TestInterruptionsDoNotCount: neither a long wait nor the burst of reports after it changes the length.
+func TestInterruptionsDoNotCount(t *testing.T) {
+	now := time.Unix(0, 0)
+	w := deadline.Watch{Plan: deadline.Plan{End: now.Add(5 * time.Minute), Budget: 5 * time.Minute, Most: 1000}}
+	for r := (wire.Report{Step: 1, Total: 295}); r.Step <= r.Total; r.Step++ {
+		switch at := r.Step % 100; {
+		case at == 50:
+			now = now.Add(20 * time.Second)
+			w.Interrupt()
+		case at > 50 && at < 70:
+			w.Interrupt()
+		default:
+			now = now.Add(time.Second)
+		}
+		if steps := w.Observe(now, r); steps > 0 {
+			t.Fatalf("the length changes to %d after step %d", steps, r.Step)
+		}
 	}
 }

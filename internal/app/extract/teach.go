@@ -11,6 +11,7 @@ import (
 	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
 	"pupil/internal/base/disk"
+	"pupil/internal/base/pause"
 	"pupil/internal/base/usage"
 	"pupil/storage"
 	"pupil/worker/setup"
@@ -49,7 +50,7 @@ func Teach(ctx context.Context, spec *job.Spec, t TeachConfig) (*Result, error) 
 func teach(ctx context.Context, open func(context.Context) (*setup.Job, error), t TeachConfig) (l *Result, err error) {
 	c := student.ExtractConfig{Threads: runtime.NumCPU(), Store: t.Store}
 	if t.Minutes > 0 {
-		c.Until = time.Now().Add(time.Duration(t.Minutes * float64(time.Minute)))
+		c.Until = pause.Now().Add(time.Duration(t.Minutes * float64(time.Minute)))
 	}
 	if c.Cache, err = userCache(); err != nil {
 		return nil, err
@@ -73,9 +74,10 @@ func teach(ctx context.Context, open func(context.Context) (*setup.Job, error), 
 		}
 		held = images.FromDataset(test, most)
 	}
-	first := sync.OnceValue(time.Now) // the pace leaves out loading, and the text tower
+	first := sync.OnceValue(pause.Now) // the pace leaves out loading, and the text tower
 	c.Progress = func(done, total int) {
-		l.Seconds = time.Since(first()).Seconds()
+		began := first()
+		l.Seconds = pause.Now().Sub(began).Seconds()
 		t.Progress(done, total+held.Count)
 	}
 	var sheet sheetWriter

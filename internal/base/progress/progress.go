@@ -12,6 +12,7 @@ import (
 	"github.com/vbauerster/mpb/v8"
 	"github.com/vbauerster/mpb/v8/decor"
 
+	"pupil/internal/base/pause"
 	"pupil/internal/base/plain"
 )
 
@@ -20,7 +21,7 @@ type Pace struct{ began, last time.Time }
 
 // Due reports whether it is time for a line, and if so counts one.
 func (p *Pace) Due() bool {
-	now := time.Now()
+	now := pause.Now()
 	if p.began.IsZero() {
 		p.began, p.last = now, now
 	}
@@ -70,7 +71,7 @@ func (m *Meter) Set(done, total int) {
 	if m.pace.began.IsZero() {
 		m.first = done
 	} else if m.first < done && done < total {
-		left := float64(time.Since(m.pace.began)) * float64(total-done) / float64(done-m.first)
+		left := float64(pause.Now().Sub(m.pace.began)) * float64(total-done) / float64(done-m.first)
 		text += "  ETA " + time.Duration(left).Round(time.Second).String()
 	}
 	m.show(done, total, text, false)
@@ -95,7 +96,7 @@ func (m *Meter) show(done, total int, text string, milestone bool) {
 		m.bar.SetTotal(int64(max(total, 0)), false)
 		m.bar.SetCurrent(int64(done))
 	case due || milestone:
-		m.pace.last = time.Now()
+		m.pace.last = pause.Now()
 		fmt.Fprintln(m.out, text)
 	}
 }
