@@ -18,7 +18,7 @@ views:
   levels: [0, 4100] # the values mapped to black and white in images with more than 8 bits
   student:
     shift: 0.0625 # small random shifts
-    flip: 0 # off, because a flipped image could belong to another class
+    flip: 0 # off, because orientation matters
     normalize:
       mean: [0.85745] # computed from your images
       std: [0.35]

@@ -25,7 +25,7 @@ epochs: 100 # passes over the images: about 13 min at 0.21 s per step
 views:
   whole: true # resize the images instead of cropping them, since any part may count
   student:
-    flip: 0 # off, because flipping seems to change the quantity; crops and changes of colour might, too
+    flip: 0 # off, because orientation matters
 loss:
   - name: prior_mutual_information # match the teacher's stored features
     start:

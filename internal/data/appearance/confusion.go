@@ -46,7 +46,7 @@ const (
 // Confusions tests whether each change moves labelled images into another class, and returns those that do. network may be nil.
 //
 // A linear classifier learns to tell two classes apart in plain views, and judges each image without having learned it. A change confuses the classes
-// if it clearly raises the errors with every kind of features. One kind that still tells them apart shows that the change does no harm.
+// if it clearly raises the errors.
 func (s Sample) Confusions(ctx context.Context, found Findings, changes []Change, network *Network) (all []Confusion, err error) {
 	classes := s.classes()
 	pairs := len(classes) * (len(classes) - 1) / 2
@@ -162,31 +162,47 @@ func (t trial) apart(pairs int) bool {
 	return float64(t.images)*information > math.Log(float64(pairs*(descriptors+1))/luck)
 }
 
-// judge tests a pair by the descriptors. It asks the network too before it finds a change harmful, or if the descriptors cannot tell the classes apart
-// and the test is to be thorough.
-func (v *viewer) judge(ctx context.Context, pair [2]class, change int, thorough bool) (t trial, err error) {
-	if t, err = v.settle(ctx, pair, change, false); err != nil || v.network == nil {
+// judge tests a pair. Without a network, a change is harmful if it confuses every descriptor. With one, it is enough that it confuses a descriptor that
+// tells the classes apart best, unless the network still does: the student starts from that network's features. Since these are slow, they are otherwise
+// computed only in a thorough test of classes that no descriptor tells apart.
+func (v *viewer) judge(ctx context.Context, pair [2]class, change int, thorough bool) (trial, error) {
+	if v.network == nil {
+		return v.settle(ctx, pair, change, descriptors, func(plain, changed [][]float64) trial { return compare(least(plain), least(changed)) })
+	}
+	t, err := v.settle(ctx, pair, change, descriptors, func(plain, changed [][]float64) (worst trial) {
+		worst = compare(least(plain), least(changed))
+		for kind := range plain {
+			if t := compare(plain[kind], changed[kind]); t.plain <= mean(least(plain))+harm/2 && t.rise() > worst.rise() {
+				worst = t
+			}
+		}
+		return worst
+	})
+	if err != nil || !t.harmful() && (!thorough || t.plain <= harm) {
 		return t, err
 	}
-	if t.harmful() || thorough && t.changed > harm {
-		return v.settle(ctx, pair, change, true)
-	}
-	return t, nil
+	return v.settle(ctx, pair, change, ofNetwork+1, func(plain, changed [][]float64) trial { return compare(least(plain), changed[ofNetwork]) })
 }
 
-// settle repeats a trial with more images until its answer is clear, or the classes have no more.
-func (v *viewer) settle(ctx context.Context, pair [2]class, change int, withNetwork bool) (trial, error) {
+// settle repeats a trial of the first kinds of features with more images, until its answer is clear or the classes have no more.
+func (v *viewer) settle(ctx context.Context, pair [2]class, change, kinds int, try func(plain, changed [][]float64) trial) (t trial, err error) {
 	most := min(len(pair[0].images), len(pair[1].images))
 	for n := min(firstRound, most); ; n = min(2*n, most) {
-		groups := [][]int{pair[0].images[:n], pair[1].images[:n]}
-		plain, changed, err := v.leastErrors(ctx, groups, change, withNetwork)
-		if err != nil {
-			return trial{}, err
+		images, plain, changed := slices.Concat(pair[0].images[:n], pair[1].images[:n]), make([][]float64, kinds), make([][]float64, kinds)
+		for kind := range kinds {
+			if plain[kind], changed[kind], err = v.imageErrors(ctx, images, change, kind); err != nil {
+				return t, err
+			}
 		}
-		if t := compare(plain, changed); t.settled() || n == most {
+		if t = try(plain, changed); t.settled() || n == most {
 			return t, nil
 		}
 	}
+}
+
+// least returns the errors of the kind of features that makes the fewest.
+func least(byKind [][]float64) []float64 {
+	return slices.MinFunc(byKind, func(a, b []float64) int { return cmp.Compare(mean(a), mean(b)) })
 }
 
 // compare sums up the same images' errors in plain and in changed views.

@@ -106,10 +106,6 @@ func TestConfusions(t *testing.T) {
 	}{
 		"left and right": {2, 12, arrows, matters.Orientation, 0},
 		"sizes":          {3, 24, sizes, matters.Size, matters.Colour},
-		"shades": {2, 30, func(p *part, class int, _ *random.Stream) {
-			shade := 1 - 0.1*float64(class)
-			p.colour = [3]float64{200 * shade, 150 * shade, 90 * shade}
-		}, matters.Colour, 0},
 		"a chip in a corner": {2, 30, func(p *part, class int, r *random.Stream) {
 			p.x, p.y, p.radius = 1.5+44*float64(r.IntN(2)), 1.5+44*float64(r.IntN(2)), 1e-9+3*float64(class)
 		}, matters.Edges | matters.Size, 0},
@@ -139,19 +135,32 @@ func TestConfusedTags(t *testing.T) {
 	}
 }
 
+// Against a constant belt, one descriptor tells shades apart in any light. That does not help a student whose own features cannot.
+func TestNetworkConvicts(t *testing.T) {
+	s := line(func(p *part, class int, _ *random.Stream) {
+		shade := 1 - 0.1*float64(class)
+		p.colour = [3]float64{200 * shade, 150 * shade, 90 * shade}
+	}).sample(t, classes(2), 30, 1)
+	if found, all := confusions(t, s, bluest); found != matters.Colour {
+		t.Errorf("%+v", all)
+	}
+}
+
+// bluest has one feature: the highest value of blue.
+var bluest = &appearance.Network{View: augment.Config{Size: 48, Channels: 3}, Features: func(view []float32) ([]float32, error) {
+	var blue float32
+	for pixel := range slices.Chunk(view, 3) {
+		blue = max(blue, pixel[2])
+	}
+	return []float32{blue}, nil
+}}
+
 // The classes differ by size, and by a shade of blue that is too faint for the descriptors. Features that see the shade show that crops do no harm.
 func TestNetworkAcquits(t *testing.T) {
 	s := line(func(p *part, class int, r *random.Stream) {
 		sizes(p, class, r)
 		p.colour[2] = float64(200 + class)
 	}).sample(t, classes(2), 24, 1)
-	bluest := &appearance.Network{View: augment.Config{Size: 48, Channels: 3}, Features: func(view []float32) ([]float32, error) {
-		var blue float32
-		for pixel := range slices.Chunk(view, 3) {
-			blue = max(blue, pixel[2])
-		}
-		return []float32{blue}, nil
-	}}
 	if found, _ := confusions(t, s, nil); !found.Any(matters.Size) {
 		t.Errorf("the descriptors find %q", found)
 	}

@@ -19,20 +19,20 @@ func (v *viewer) pairErrors(ctx context.Context, groups [][]int, change int) ([]
 	if err := v.compute(ctx, images, change, false); err != nil {
 		return nil, err
 	}
-	least := make([][]float64, len(groups))
-	for a := range least {
-		least[a] = slices.Repeat([]float64{0.5}, len(groups))
+	errors := make([][]float64, len(groups))
+	for a := range errors {
+		errors[a] = slices.Repeat([]float64{0.5}, len(groups))
 	}
 	for kind := range descriptors {
 		rows := v.rows(images, viewsOf{change, kind})
 		wrong := nearestMeans(standardiser(rows)(rows), groups)
 		for a := range groups {
 			for b := range groups {
-				least[a][b] = min(least[a][b], (wrong[a][b]+wrong[b][a])/2)
+				errors[a][b] = min(errors[a][b], (wrong[a][b]+wrong[b][a])/2)
 			}
 		}
 	}
-	return least, nil
+	return errors, nil
 }
 
 // nearestMeans returns the share of each group's rows that are nearer to the mean of each other group than to that of their own. The rows are those of
@@ -68,30 +68,16 @@ func nearestMeans(rows [][]float32, groups [][]int) (wrong [][]float64) {
 	return wrong
 }
 
-// leastErrors returns the share of each image's views that the best kind of features puts into the other of two equal groups, for the plain views and for
-// those of a change.
-func (v *viewer) leastErrors(ctx context.Context, groups [][]int, change int, withNetwork bool) (plain, changed []float64, err error) {
-	images, kinds := slices.Concat(groups...), descriptors
-	err = cmp.Or(v.compute(ctx, images, noChange, false), v.compute(ctx, images, change, false))
-	if err == nil && withNetwork {
-		kinds, err = kinds+1, cmp.Or(v.compute(ctx, images, noChange, true), v.compute(ctx, images, change, true))
-	}
-	if err != nil {
+// imageErrors returns the share of each image's views that a kind of features puts into the wrong class, for the plain views and for those of a change.
+// The first half of the images is of one class, and the second of another.
+func (v *viewer) imageErrors(ctx context.Context, images []int, change, kind int) (plain, changed []float64, err error) {
+	if err := cmp.Or(v.compute(ctx, images, noChange, kind == ofNetwork), v.compute(ctx, images, change, kind == ofNetwork)); err != nil {
 		return nil, nil, err
 	}
-	least := func(a, b []float64) []float64 {
-		if a != nil && mean(a) <= mean(b) {
-			return a
-		}
-		return b
-	}
-	for kind := range kinds {
-		rows := v.rows(images, viewsOf{noChange, kind})
-		standardise := standardiser(rows)
-		r := newRidge(standardise(rows))
-		plain, changed = least(plain, r.errors(r.rows)), least(changed, r.errors(standardise(v.rows(images, viewsOf{change, kind}))))
-	}
-	return plain, changed, nil
+	rows := v.rows(images, viewsOf{noChange, kind})
+	standardise := standardiser(rows)
+	r := newRidge(standardise(rows))
+	return r.errors(r.rows), r.errors(standardise(v.rows(images, viewsOf{change, kind}))), nil
 }
 
 // ridge is a ridge regression that gives the first half of its rows +1, and the second -1.
@@ -152,13 +138,13 @@ func standardiser(rows [][]float32) func([][]float32) [][]float32 {
 			variances[i] += float64((x-centre[i])*(x-centre[i])) / float64(len(rows))
 		}
 	}
-	least, total := floor*mean(variances)+1e-12, 1e-12
+	added, total := floor*mean(variances)+1e-12, 1e-12
 	for _, variance := range variances {
-		total += variance / (variance + least)
+		total += variance / (variance + added)
 	}
 	scales := make([]float32, len(centre))
 	for i, variance := range variances {
-		scales[i] = float32(1 / math.Sqrt((variance+least)*total))
+		scales[i] = float32(1 / math.Sqrt((variance+added)*total))
 	}
 	return func(rows [][]float32) [][]float32 {
 		out := make([][]float32, len(rows))
