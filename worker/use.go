@@ -120,7 +120,7 @@ func openStudent(cmd *cobra.Command, address string) (*student.Model, error) {
 		return m, err
 	}
 	size, _ := cmd.Flags().GetInt("size") // sizeFlag has made it
-	if err := m.Resize(size); err != nil {
+	if err := console(cmd).Resize(cmd.Context(), m, address, size); err != nil {
 		return nil, config.Usagef("--size: %w", err)
 	}
 	return m, nil

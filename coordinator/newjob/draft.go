@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"pupil/coordinator/check"
+	"pupil/coordinator/internal/intent"
 	"pupil/coordinator/recipe"
 	"pupil/internal/base/usage"
 	"pupil/internal/task"
@@ -17,7 +18,7 @@ type draft struct {
 	machines machines
 	outdated bool // see Config.OlderCluster
 
-	overrides recipe.Overrides
+	overrides intent.Overrides
 
 	survey   *survey
 	split    split

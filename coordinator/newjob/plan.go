@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 
+	"pupil/coordinator/internal/intent"
 	"pupil/coordinator/recipe"
 	"pupil/internal/base/usage"
 	"pupil/internal/learn/learned"
@@ -47,7 +48,7 @@ func (p planner) plan(ctx context.Context) (_ *Result, err error) {
 	preloaded := p.preload(ctx)
 	defer preloaded()
 	defer cancel()
-	overrides, err := recipe.ReadOverrides(p.Set)
+	overrides, err := intent.Read(p.Set)
 	if err != nil {
 		return nil, usage.Mark(err)
 	}
@@ -115,6 +116,6 @@ func (p planner) plan(ctx context.Context) (_ *Result, err error) {
 	if err != nil {
 		return nil, err
 	}
-	timed.summary, d.views.Matters = timed.recipe.Overridden(timed.summary, spec), p.checkMatters(d, spec)
+	timed.summary, d.views.Matters = d.overridden(timed.summary, spec), p.checkMatters(d, spec)
 	return p.result(d, timed), nil
 }

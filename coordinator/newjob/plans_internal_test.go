@@ -18,7 +18,7 @@ import (
 )
 
 // publishStock puts tiny networks into a hub and its cache, under the names of the default ones.
-func publishStock(t *testing.T, without ...stock.Model) {
+func publishStock(t *testing.T, without ...stock.Model) *testhub.Hub {
 	hub := testhub.Use(t)
 	for model, folder := range map[stock.Model]string{
 		stock.DINOv2: testmodel.Folder(t, "dinov2"), stock.SigLIP: testmodel.Folder(t, "siglip"), stock.OWLViT: testmodel.Folder(t, "owlvit"),
@@ -26,16 +26,21 @@ func publishStock(t *testing.T, without ...stock.Model) {
 		stock.MediumStudent: writeStudent(t, t.TempDir(), "resnet10", 96),
 		stock.LargeStudent:  writeStudent(t, t.TempDir(), "resnet10", 128), {Name: strings.TrimPrefix(face.SFace, "hf://")}: testface.Model(t, true),
 	} {
-		if slices.Contains(without, model) {
-			continue
+		if !slices.Contains(without, model) {
+			publish(t, hub, model, folder)
 		}
-		files := map[string][]byte{}
-		for _, entry := range must(os.ReadDir(folder)) {
-			files[entry.Name()] = testfile.Read(t, filepath.Join(folder, entry.Name()))
-		}
-		hub.Publish(model.Name, testhub.Model{Files: files})
-		must(stock.Open(t.Context(), model.Address(), model, nil))
 	}
+	return hub
+}
+
+// publish puts the files of a folder on the hub under a model's name, and downloads them.
+func publish(t *testing.T, hub *testhub.Hub, model stock.Model, folder string) {
+	files := map[string][]byte{}
+	for _, entry := range must(os.ReadDir(folder)) {
+		files[entry.Name()] = testfile.Read(t, filepath.Join(folder, entry.Name()))
+	}
+	hub.Publish(model.Name, testhub.Model{Files: files})
+	must(stock.Open(t.Context(), model.Address(), model, nil))
 }
 
 func writeStudent(t *testing.T, folder, architecture string, size int) string {

@@ -16,6 +16,7 @@ import (
 
 	"pupil/coordinator/wire"
 	"pupil/internal/base/random"
+	"pupil/internal/data/matters"
 	"pupil/internal/data/npy"
 	"pupil/internal/models/stock"
 	"pupil/internal/tools/testface"
@@ -30,6 +31,7 @@ type scenario struct {
 	Config
 	skills map[string]skill
 	where  func(*script, *Config) // nil: the scripted machine does all
+	real   bool                   // the default student has its real architecture, and so the default recipe
 }
 
 // train makes a Config that of `coordinator train`. Otherwise it is that of `init`.
@@ -99,6 +101,12 @@ func scenarios() map[string]scenario {
 		"cluster-boxes":           {Config: train(3, words), where: cluster, skills: slow},
 		"cluster-faces":           {Config: train(5, faces), where: cluster},
 		"real-student":            {Config: train(1, Config{Pictures: "classes", Start: "mobilenet"})},
+		"matters":                 {Config: train(10, Config{Pictures: "classes", Matters: matters.Orientation, Set: []string{"views.student.hue=0", "epochs=7"}})},
+		"default-student":         {Config: train(10, Config{Pictures: "photos"}), real: true},
+		"default-student-cluster": {Config: train(15, Config{Pictures: "photos", Network: 1e9}), real: true, where: func(s *script, c *Config) {
+			s.bucket(c, wire.Packed{Census: &wire.Census{Train: 1000, HeldOut: 200, Classes: []int{500, 500}}})
+			c.Workers, c.Joined = 8, 8 // whose pauses are long enough for views.interval
+		}},
 		"real-student-cluster": {
 			Config: train(3, Config{Pictures: "classes", Start: "mobilenet"}),
 			where: func(s *script, c *Config) {
@@ -120,6 +128,9 @@ func TestPlans(t *testing.T) {
 	t.Chdir(root)
 	for name, c := range scenarios() {
 		t.Run(name, func(t *testing.T) {
+			if c.real {
+				publish(t, publishStock(t, stock.LargeStudent), stock.LargeStudent, "mobilenet")
+			}
 			s := &script{t: t, skills: c.skills, cache: map[string]bool{}}
 			if c.Folder = filepath.Join("jobs", name); c.where != nil {
 				c.where(s, &c.Config)
@@ -148,13 +159,18 @@ func writeInputs(t *testing.T) string {
 	write := func(name string, data []byte) { testfile.Write(t, filepath.Join(root, name), data) }
 	for folder, count := range map[string]int{
 		"classes/cat": 25, "classes/dog": 25, "few/cat": 6, "few/dog": 6, "heap": 60, "large": 700, "boxes/images": 6,
+		"photos/cat": 25, "photos/dog": 25,
 		"mixed/cat": 6, "mixed/dog": 6, "mixed/unlabelled": 30,
 		"splits/train/cat": 6, "splits/train/dog": 6, "splits/val/cat": 3, "splits/val/dog": 3, "splits/test/cat": 2, "splits/test/dog": 2,
 	} {
 		r := random.New(random.PurposeTest, uint64(crc32.ChecksumIEEE([]byte(folder))))
+		side := 16
+		if strings.HasPrefix(folder, "photos") {
+			side = 224
+		}
 		for i := range count {
-			data := []byte("P5 16 16 255\n")
-			for range 16 * 16 {
+			data := fmt.Appendf(nil, "P5 %d %[1]d 255\n", side)
+			for range side * side {
 				data = append(data, byte(r.IntN(256)))
 			}
 			write(fmt.Sprintf("%s/%d.pgm", folder, i), data)

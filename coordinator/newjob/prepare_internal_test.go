@@ -25,7 +25,7 @@ func prepared(t *testing.T, count int, draw func(i int) image.Image) (m *stages,
 }
 
 func TestPrepareDrawings(t *testing.T) {
-	for tall, want := range map[int]string{1: "1 image is at least twice as long", 2: "resized to squares"} {
+	for tall := range 3 {
 		_, p, said, err := prepared(t, 60, func(i int) image.Image {
 			m := image.NewNRGBA(image.Rect(0, 0, 10, 10))
 			if i < tall {
@@ -34,7 +34,7 @@ func TestPrepareDrawings(t *testing.T) {
 			m.Pix[4*i+3] = 255
 			return m
 		})
-		if err != nil || p.Background != "white" || p.Mean < 0.9 || p.Long != (tall > 1) || !strings.Contains(said, want) {
+		if err != nil || p.Background != "white" || p.Mean < 0.9 || p.Long != (tall > 1) || !p.Whole {
 			t.Errorf("%d tall: %+v, %v\n%s", tall, p, err, said)
 		}
 	}

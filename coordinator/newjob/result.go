@@ -5,14 +5,17 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"path"
 	"path/filepath"
 	"slices"
 
+	"pupil/coordinator/internal/intent"
 	"pupil/coordinator/job"
 	"pupil/coordinator/recipe"
 	"pupil/internal/base/disk"
 	"pupil/internal/base/usage"
 	"pupil/storage/dataset"
+	"pupil/storage/location"
 )
 
 // jobFile is where the job file will be once the workspace has been moved to its place.
@@ -24,7 +27,7 @@ func (c Config) decode(r *recipe.Recipe, overrides []string) (*job.Spec, error) 
 	if err != nil {
 		return nil, err
 	}
-	spec, err := job.Decode(data, c.jobFile(), append(r.Student(), overrides...))
+	spec, err := job.Decode(data, c.jobFile(), append(intent.OfStudent(c.Set), overrides...))
 	if err != nil && c.Set != nil {
 		return nil, usage.Mark(err)
 	}
@@ -71,6 +74,20 @@ func packSection(p *job.Pack) ([]byte, error) {
 		text = fmt.Appendf(text, "  %s: %s\n", key, keys[key])
 	}
 	return text, err
+}
+
+// overridden returns a recipe's summary as that of the job which the user's overrides have made of it.
+func (d draft) overridden(s recipe.Summary, spec *job.Spec) recipe.Summary {
+	s.Architecture, s.Size, s.Batch, s.Lanes, s.GradientRank = spec.Student.Architecture, spec.Student.Size, spec.Batch, spec.Lanes, spec.GradientRank
+	if s.Views = 0; spec.Views.Stored {
+		s.Views = spec.Views.Repeat
+	}
+	if spec.Teacher == nil {
+		s.Teacher = ""
+	} else if planned := d.teacher.model; planned == nil || planned.Location != spec.Teacher.Model {
+		s.Teacher = path.Base(location.Redact(spec.Teacher.Model))
+	}
+	return s
 }
 
 // result describes the finished job to its user.

@@ -8,10 +8,10 @@ import (
 	"strconv"
 	"strings"
 
+	"pupil/coordinator/internal/intent"
 	"pupil/coordinator/internal/lineage"
 	"pupil/coordinator/internal/settings"
 	"pupil/coordinator/job"
-	"pupil/coordinator/recipe"
 	"pupil/internal/base/plain"
 	"pupil/internal/base/system"
 	"pupil/internal/base/usage"
@@ -78,7 +78,7 @@ func (c Config) compatible(old settings.Flags) settings.Flags {
 		case settings.Within(key, "teacher"):
 			return c.Teacher == None
 		}
-		changes := recipe.Changes(key)
+		changes, _ := intent.Augmentation(key)
 		return stated("matters") && changes != 0 && (c.Matters == 0 || c.Matters.Any(changes))
 	})
 	return old.Only(names...).With("set", set...)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 
+	"pupil/coordinator/internal/intent"
 	"pupil/coordinator/recipe"
 )
 
@@ -64,7 +65,7 @@ func (m machines) limit(s recipe.Summary) int {
 }
 
 // reportTiming says where the job does not suit its minutes or its machines.
-func (p planner) reportTiming(t timing, overrides recipe.Overrides) {
+func (p planner) reportTiming(t timing, overrides intent.Overrides) {
 	if t.recipe.Saturated() {
 		p.notice(fmt.Sprintf("the job ends early: it is limited to %g epochs, since longer runs tend to learn the images by heart; --set epochs=N lifts that limit", t.summary.Epochs))
 	}

@@ -71,7 +71,12 @@ func (p planner) newViews(ctx context.Context, d draft, train *dataset.Dataset) 
 	if v.Matters, err = p.findMatters(ctx, d, sample, found); err != nil {
 		return v, fmt.Errorf("analyse the images: %w", err)
 	}
-	p.fitShape(&v, found, d)
+	dense := d.traits().Dense
+	if dense { // whose student sees images in their own proportions
+		v.Frame.Aspect = found.Aspect
+	} else {
+		p.fitShape(&v, found, d)
+	}
 	if err := p.refuseIdentical(ctx, sample, v, v.Whole || !d.traits().Croppable); err != nil {
 		return v, err
 	}
@@ -81,7 +86,7 @@ func (p planner) newViews(ctx context.Context, d draft, train *dataset.Dataset) 
 			p.explain(fmt.Sprintf("the images are taken to be upright, since no network can analyse them: %v", err))
 		}
 	}
-	if d.traits().Dense && judge != nil && judge.Patch == 0 {
+	if dense && judge != nil && judge.Patch == 0 {
 		if v.Frame.Topless, err = dryrun.Topless(ctx, p.work.place(judge), train); err != nil {
 			return v, fmt.Errorf("analyse the images: %w", err)
 		}
@@ -104,7 +109,9 @@ func (p planner) keepViews(ctx context.Context, d draft, train *dataset.Dataset)
 	if v.Matters, err = p.findMatters(ctx, d, sample, found); err != nil {
 		return v, fmt.Errorf("analyse the images: %w", err)
 	}
-	v.Whole = v.Matters.Any(matters.Edges)
+	if v.Whole = p.Matters.Any(matters.Edges); !v.Whole && v.Matters.Any(matters.Edges) && old.Config.Crop != string(augment.CutSquash) {
+		p.noticeCropping(found, d)
+	}
 	if needed, has := min(s.objects.detail(s.task), s.side), old.Config.Resize; old.Config.Decoder > 0 && 4*needed > 5*has {
 		p.warn("the new annotations have objects that call for %d pixels, but the student sees %d; if it misses them, use --set student.resize=%d", needed, has, (needed+31)/32*32)
 	}
@@ -146,25 +153,28 @@ func (p planner) warnUnread(found *survey) {
 
 // fitShape decides whether the networks see whole images or their central squares, and gives strips enough pixels.
 func (p planner) fitShape(v *views, found appearance.Findings, d draft) {
-	if d.traits().Dense { // whose student sees images in their own proportions
-		v.Frame.Aspect = found.Aspect
-		return
-	}
 	v.Whole = !p.Faces // which are aligned squares
 	old := d.student.start
 	if d.survey.replaces {
 		old = d.teacher.model
 	}
 	if d.survey.replaces || old != nil && old.Student && d.traits().Croppable && !p.Faces {
-		v.Whole = old.Whole || v.Matters.Any(matters.Edges)
+		v.Whole = old.Whole || p.Matters.Any(matters.Edges)
 	}
 	if whole := d.overrides.Whole; whole != nil {
 		v.Whole = *whole
-	} else if !v.Whole && found.Oblong && d.traits().Croppable {
-		p.notice("like the network that it continues, the student sees only the central square of each image; to show it the rest, use --matters edges")
+	} else if !v.Whole {
+		p.noticeCropping(found, d)
 	}
 	if v.Long = v.Whole && d.survey.all.Long(); v.Long && !d.survey.replaces {
 		v.Side = max(v.Side, found.Length/4)
+	}
+}
+
+// noticeCropping says that a student keeps the central crop of an older network, if that loses anything.
+func (p planner) noticeCropping(found appearance.Findings, d draft) {
+	if found.Oblong && d.traits().Croppable {
+		p.notice("like the network that it continues, the student sees only the central square of each image; to show it the rest, use --matters edges")
 	}
 }
 

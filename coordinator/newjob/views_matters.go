@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"pupil/augment"
+	"pupil/coordinator/internal/intent"
 	"pupil/coordinator/job"
-	"pupil/coordinator/recipe"
 	"pupil/internal/app/dryrun"
 	"pupil/internal/base/plain"
 	"pupil/internal/data/appearance"
@@ -22,12 +22,13 @@ func (p planner) findMatters(ctx context.Context, d draft, sample appearance.Sam
 		known |= matters.Orientation
 	}
 	d.views.Matters, d.teacher = known, teaching{}
-	if d.traits().Dense || p.Faces || d.survey.replaces || !d.requirements().Supervised() {
+	if !sample.Labelled() || p.Faces || d.survey.replaces {
 		return known, nil
 	}
-	r, err := d.recipe()
-	if err != nil {
-		return known, nil // a later stage says what the job lacks
+	view, err := p.plannedView(d)
+	if err != nil { // a later stage says what the job lacks
+		p.explain(fmt.Sprintf("the augmentations cannot be tested: %v", err))
+		return known, nil
 	}
 	var network *appearance.Network
 	if start := d.student.start; start != nil {
@@ -38,7 +39,7 @@ func (p planner) findMatters(ctx context.Context, d draft, sample appearance.Sam
 			return known, err
 		}
 	}
-	confusions, err := sample.Confusions(ctx, found, changesOf(r.StudentView()), network)
+	confusions, err := sample.Confusions(ctx, found, changesOf(view), network)
 	for _, c := range confusions {
 		if c.Of == matters.Size && known.Any(matters.Edges) { // a crop also cuts off the edges
 			continue
@@ -48,6 +49,23 @@ func (p planner) findMatters(ctx context.Context, d draft, sample appearance.Sam
 			changeNames[c.Of], plain.Text(c.Classes[0]), plain.Text(c.Classes[1]), 100*c.Changed, 100*c.Plain, c.Of))
 	}
 	return known, err
+}
+
+// plannedView returns the student's augmentation in the job of a draft without a teacher.
+func (p planner) plannedView(d draft) (job.View, error) {
+	r, err := d.recipe()
+	if err != nil {
+		return job.View{}, err
+	}
+	data, err := r.Encode()
+	if err != nil {
+		return job.View{}, err
+	}
+	spec, err := job.Decode(data, p.jobFile(), []string{"name=views"})
+	if err != nil {
+		return job.View{}, err
+	}
+	return spec.Views.Student, nil
 }
 
 var changeNames = map[matters.Set]string{
@@ -66,13 +84,13 @@ func changesOf(v job.View) []appearance.Change {
 		{Of: matters.Size, View: augment.Config{Crop: augment.Crop{Scale: v.Crop.Scale, Ratio: v.Crop.Ratio}}},
 		{Of: matters.Colour, View: augment.Config{Brightness: v.Brightness, Contrast: v.Contrast, Saturation: v.Saturation, Hue: v.Hue}},
 	}
-	return slices.DeleteFunc(all, func(c appearance.Change) bool { return recipe.Preserved(v).Any(c.Of) })
+	return slices.DeleteFunc(all, func(c appearance.Change) bool { return intent.Preserved(v).Any(c.Of) })
 }
 
 // checkMatters returns the properties that matter and that the finished job preserves. It warns of those that --set has overruled.
 func (p planner) checkMatters(d draft, spec *job.Spec) matters.Set {
-	kept := recipe.Keeps(spec)
-	if lost := d.views.Matters &^ d.overrides.Matters &^ kept; lost != 0 {
+	kept := intent.Kept(spec)
+	if lost := d.views.Matters &^ d.overrides.Matters &^ kept; lost != 0 && p.Set != nil {
 		p.warn("%s, but the views that --set asks for change that", lost.Clause())
 	}
 	return d.views.Matters & kept

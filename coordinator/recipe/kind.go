@@ -1,6 +1,7 @@
 package recipe
 
 import (
+	"pupil/coordinator/internal/intent"
 	"pupil/coordinator/job"
 	"pupil/internal/data/matters"
 	"pupil/internal/net/arch"
@@ -92,10 +93,10 @@ func newBrief(w Requirements) brief {
 	if w.Previous != nil {
 		b.ladder = []rung{b.continued()}
 	}
-	if w.Pictures.Matters.Any(uncropped) {
+	if w.Pictures.Matters.Any(intent.Uncropped) {
 		b.ladder = b.withoutCrops(b.ladder)
 	}
-	b.ladder = w.Overrides.pinned(within(b.ladder, w.MaxSize))
+	b.ladder = b.pinned(within(b.ladder, w.MaxSize))
 	return b
 }
 

@@ -7,8 +7,8 @@ import (
 	"pupil/coordinator/recipe"
 )
 
-// climbed is the job for 1,200 labelled images, with the speeds of two slow cores and SigLIP.
-func climbed(t *testing.T, minutes float64, change func(*recipe.Requirements)) (*job.Spec, recipe.Summary) {
+// climb is the recipe for 1,200 labelled images, with the speeds of two slow cores and SigLIP.
+func climb(t *testing.T, minutes float64, change func(*recipe.Requirements)) *recipe.Recipe {
 	t.Helper()
 	w := examples["labelled"]
 	w.Name, w.Train, w.Minutes, w.Distils, w.TeacherSeconds = "t", "train", minutes, true, 0.18
@@ -18,6 +18,13 @@ func climbed(t *testing.T, minutes float64, change func(*recipe.Requirements)) (
 		t.Fatal(err)
 	}
 	r.Descend(0.8, 0)
+	return r
+}
+
+// climbed is the job of that recipe.
+func climbed(t *testing.T, minutes float64, change func(*recipe.Requirements)) (*job.Spec, recipe.Summary) {
+	t.Helper()
+	r := climb(t, minutes, change)
 	s := jobOf(t, r)
 	if warnings := s.Warnings(); warnings != nil {
 		t.Errorf("%g minutes: %q", minutes, warnings)
@@ -31,6 +38,19 @@ func TestMoreMinutesClimbTheLadder(t *testing.T) {
 		if s.Views.Repeat != want.views || s.Student.Size != want.size || summary.Minutes > minutes || summary.Minutes < 0.75*minutes {
 			t.Errorf("%g minutes: %+v", minutes, summary)
 		}
+	}
+}
+
+// Beyond the top of the ladder, minutes go unused. The job must then say so, and must not shrink.
+func TestSpareMinutesAreReported(t *testing.T) {
+	var before recipe.Summary
+	for minutes := 1.0; minutes < 5000; minutes *= 1.5 {
+		r := climb(t, minutes, func(*recipe.Requirements) {})
+		s := r.Summary()
+		if unused := s.Minutes < 0.6*minutes; s.Minutes > minutes || s.Minutes < before.Minutes || unused && !r.Saturated() || r.Saturated() && s.Minutes > 0.8*minutes {
+			t.Errorf("%.0f minutes: %+v after %+v; saturated: %t", minutes, s, before, r.Saturated())
+		}
+		before = s
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 
+	"pupil/coordinator/internal/intent"
 	"pupil/internal/base/plural"
 	"pupil/internal/data/matters"
 	"pupil/internal/data/npy"
@@ -119,7 +120,7 @@ type Requirements struct {
 
 	Outdated bool // the machines may lack recent job keys
 
-	Overrides Overrides // that the job file will get; see [job.Edit]
+	Overrides intent.Overrides // that the job file will get; see [job.Edit]
 
 	Previous *Previous // of Start, if the job continues it; else nil
 
@@ -215,7 +216,7 @@ func (r *Recipe) Fit(measured, teacher float64) (enough bool) {
 	slowdown := r.request.slowdown(teacher)
 	r.request.writeLength(r, seconds, r.cost.step*slowdown, teacher/slowdown)
 	enough = r.epochs >= r.rung.epochs || teacher/slowdown > dominant
-	if epochs := r.request.Overrides.epochs(r.plan.batch(), r.request.Pictures.Train); epochs > 0 {
+	if epochs := r.request.Overrides.Epochs(r.plan.batch(), r.request.Pictures.Train); epochs > 0 {
 		r.epochs, r.minutes = math.Ceil(100*epochs)/100, r.minutes*epochs/r.epochs
 		enough = enough && (r.rung.views == 0 || epochs >= r.rung.epochs) // a shorter job would not learn the views
 	}

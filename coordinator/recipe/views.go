@@ -4,12 +4,10 @@ import (
 	"cmp"
 	"slices"
 
+	"pupil/coordinator/internal/intent"
 	"pupil/coordinator/job"
 	"pupil/internal/data/matters"
 )
-
-// mildestCrop is the least share of an image's area that a view shows, in the job whose crops are the largest.
-const mildestCrop = 0.7
 
 func (r *Recipe) writeViews() {
 	w, f := r.request, &r.file
@@ -55,9 +53,9 @@ func (r *Recipe) writePooledViews(view string) {
 	}
 	if r.rung.views > 0 {
 		r.writeStoredViews()
-		least = mildestCrop
+		least = intent.MildestCrop
 	}
-	if r.rung.size <= small || w.Pictures.Matters&uncropped == matters.Size { // a part of a small image, made larger, would be blurred
+	if r.rung.size <= small || w.Pictures.Matters&intent.Uncropped == matters.Size { // a part of a small image, made larger, would be blurred
 		f.set(view+"shift", 0.0625, "small random shifts")
 	} else {
 		f.set(view+"crop.scale", [2]float64{least, 1}, "random crops")

@@ -4,15 +4,16 @@ import (
 	"fmt"
 	"math"
 
+	"pupil/coordinator/internal/intent"
 	"pupil/coordinator/job"
 	"pupil/internal/base/plural"
 )
 
 const (
-	small   = 48  // pixels: below, networks for ImageNet's images see next to nothing
-	least   = 28  // pixels: the smallest input of a network
-	largest = 512 // and the largest
-	ample   = 500 // images: the default recipe was tuned on more, and is cautious with fewer
+	small   = intent.SmallInput // pixels: below, networks for ImageNet's images see next to nothing
+	least   = 28                // pixels: the smallest input of a network
+	largest = 512               // and the largest
+	ample   = 500               // images: the default recipe was tuned on more, and is cautious with fewer
 	many    = 10000
 )
 

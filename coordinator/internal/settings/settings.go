@@ -11,8 +11,8 @@ import (
 	"slices"
 	"strings"
 
+	"pupil/coordinator/internal/intent"
 	"pupil/coordinator/job"
-	"pupil/coordinator/recipe"
 	"pupil/internal/learn/learned"
 	"pupil/storage"
 	"pupil/storage/location"
@@ -155,7 +155,7 @@ func (f Flags) withJob(spec *job.Spec, overrides []string) Flags {
 	if spec.Student.Integer > 0 {
 		f = f.With("integer", "true")
 	}
-	if matters := recipe.MattersOf(spec); matters != 0 {
+	if matters := intent.Matters(spec); matters != 0 {
 		f = f.With("matters", matters.String())
 	}
 	if slices.ContainsFunc(overrides, numbersTerm) {

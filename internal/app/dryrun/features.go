@@ -14,7 +14,7 @@ import (
 func Observer(ctx context.Context, network string) (_ *appearance.Network, release func(), err error) {
 	const side = 128
 	m, err := student.Open(ctx, network)
-	if err != nil || m.Dense() {
+	if err != nil || m.Config.Decoder > 0 {
 		return nil, func() {}, err
 	}
 	if m.Config.Size > side {

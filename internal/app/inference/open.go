@@ -5,8 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"strings"
 
 	"pupil/internal/base/usage"
+	"pupil/internal/data/matters"
+	"pupil/internal/learn/learned"
 	"pupil/internal/models/hubref"
 	"pupil/storage"
 	"pupil/storage/location"
@@ -35,6 +38,26 @@ func (c Console) OpenModel(ctx context.Context, address string) (*student.Model,
 	}
 	c.Note(m.Notes...)
 	return m, nil
+}
+
+// Resize gives the model from an address another input size. It warns if the model is a student that has learned things at only one size.
+func (c Console) Resize(ctx context.Context, m *student.Model, address string, size int) error {
+	own := m.Config.Size
+	if m.Config.Decoder > 0 {
+		own = m.Config.Resize
+	}
+	if err := m.Resize(size); err != nil || size == own {
+		return err
+	}
+	history, _ := learned.Open(ctx, address) // a command that needs the history reports a damaged one
+	for _, setting := range history.Settings {
+		var kept matters.Set
+		if list, ok := strings.CutPrefix(setting, "--matters="); ok && kept.Set(list) == nil && kept.Any(matters.Size) {
+			c.Note(fmt.Sprintf("size matters to this student, which has learned at %d pixels; at %d, things look as if they had another size, so its answers "+
+				"may be wrong. Leave out --size, or train it again with --set student.size=%[2]d", own, size))
+		}
+	}
+	return nil
 }
 
 // OpenFolder opens the folder of a run or a model, which may be one of the Hugging Face hub.

@@ -76,6 +76,9 @@ func (s Sample) Confusions(ctx context.Context, found Findings, changes []Change
 	return all, nil
 }
 
+// Labelled reports whether the sample has classes that a change could confuse.
+func (s Sample) Labelled() bool { return len(s.classes()) > 1 }
+
 // class has the numbers of images in the dataset.
 type class struct {
 	name            string

@@ -69,7 +69,7 @@ func next(f Figures, v *wire.Verdict) []string {
 		add(!atChance(f, v), "Preview what the network sees: %s", wire.ViewsCommand)
 	case wire.StateOverfitting:
 		offer(wire.ActionPictures, !f.scarce(), "Add images, especially of the classes that it confuses.")
-		add(!varied(s), "Use more augmentation: %s", moreViews(s))
+		add(!varied(s), "Unless orientation or size matters, use more augmentation: %s", moreViews(s))
 		offer(wire.ActionKnown, s.Student.Init == "", pretrained)
 		add(s.Teacher == nil, "Add a teacher that is good at such images: set teacher.model in the job file.")
 	case wire.StateLearning:

@@ -1,8 +1,7 @@
-package recipe
+package intent
 
 import (
 	"cmp"
-	"path"
 	"slices"
 	"strings"
 
@@ -10,10 +9,7 @@ import (
 
 	"pupil/coordinator/job"
 	"pupil/internal/data/matters"
-	"pupil/storage/location"
 )
-
-// This file holds what the user's --set means for the keys that it does not name.
 
 // Overrides are those of --set, from which a recipe derives its other keys. The zero value is none.
 type Overrides struct {
@@ -34,8 +30,8 @@ views:
   student: {crop: {scale: [0.5, 1]}, flip: 0.5, brightness: 0.1, hue: 0.1}
 `
 
-// ReadOverrides checks the keys and values of overrides, as far as that needs no job. Those in the list of loss terms wait for the job that has the list.
-func ReadOverrides(set []string) (Overrides, error) {
+// Read checks the keys and values of overrides, as far as that needs no job. Those in the list of loss terms wait for the job that has the list.
+func Read(set []string) (Overrides, error) {
 	o := Overrides{set: set}
 	data, err := job.Edit([]byte(augmented), "", slices.DeleteFunc(slices.Clone(set), func(text string) bool { return under(text, "loss") }))
 	if err != nil {
@@ -48,7 +44,7 @@ func ReadOverrides(set []string) (Overrides, error) {
 			o.Matters |= matters.Orientation
 		}
 		if !crops(view) {
-			o.Matters |= uncropped
+			o.Matters |= Uncropped
 		}
 		if view.Brightness == 0 || view.Hue == 0 {
 			o.Matters |= matters.Colour
@@ -74,46 +70,21 @@ func (o Overrides) OnlyViews() bool {
 	return !slices.ContainsFunc(o.set, func(text string) bool { return !under(text, "views") })
 }
 
-// Student returns the overrides that change the student, and so belong in a probe of its steps.
-func (r *Recipe) Student() []string {
-	return slices.DeleteFunc(slices.Clone(r.request.Overrides.set), func(text string) bool { return !under(text, "student") })
-}
-
-// Overridden returns a summary of the recipe as that of the job which the overrides have made of it.
-func (r *Recipe) Overridden(s Summary, spec *job.Spec) Summary {
-	s.Architecture, s.Size, s.Batch, s.Lanes, s.GradientRank = spec.Student.Architecture, spec.Student.Size, spec.Batch, spec.Lanes, spec.GradientRank
-	if s.Views = 0; spec.Views.Stored {
-		s.Views = spec.Views.Repeat
-	}
-	if spec.Teacher == nil {
-		s.Teacher = ""
-	} else if model := spec.Teacher.Model; model != get[string](&r.file, "teacher.model") {
-		s.Teacher = path.Base(location.Redact(model))
-	}
-	return s
+// OfStudent returns the overrides that change the student, and so belong in a probe of its steps.
+func OfStudent(set []string) []string {
+	return slices.DeleteFunc(slices.Clone(set), func(text string) bool { return !under(text, "student") })
 }
 
 // SetLength reports whether the overrides give the job its length.
 func (o Overrides) SetLength() bool { return o.spec.Epochs > 0 || o.spec.Steps > 0 }
 
-// epochs is the length that the overrides give a job with some batch and images; 0: they give it none.
-func (o Overrides) epochs(batch, images int) float64 {
+// Epochs is the length that the overrides give a job with some batch and images; 0: they give it none.
+func (o Overrides) Epochs(batch, images int) float64 {
 	batch = cmp.Or(o.spec.Batch, batch)
 	return cmp.Or(o.spec.Epochs, float64(o.spec.Steps)/float64(max(1, images/batch)))
 }
 
-// pinned returns a ladder whose students have the sizes that the overrides set.
-func (o Overrides) pinned(ladder []rung) []rung {
-	s := o.spec.Student
-	ladder = slices.Clone(ladder)
-	for i := range ladder {
-		n := &ladder[i]
-		if s.Size > 0 {
-			n.size, n.trainSize = s.Size, 0
-		}
-		if s.TrainSize > 0 {
-			n.size, n.trainSize = max(n.size, s.TrainSize), s.TrainSize
-		}
-	}
-	return within(ladder, 0)
+// Sizes returns student.size and student.train_size, each 0 if it is not set.
+func (o Overrides) Sizes() (size, trainSize int) {
+	return o.spec.Student.Size, o.spec.Student.TrainSize
 }
