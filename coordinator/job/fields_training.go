@@ -183,7 +183,8 @@ func optimizerFields() []Field {
 		{
 			Path: "optimizer.name", Type: TypeChoice, Values: []string{OptimizerAdamW, OptimizerLARS, OptimizerMuon, OptimizerSGD},
 			Default: OptimizerAdamW,
-			Meaning: "Muon suits short runs from random weights; LARS suits large batches.",
+			Meaning: "Muon learns sooner than AdamW, both from random weights and, with `relative`, from pretrained ones. AdamW is better on very few images, and " +
+				"LARS suits large batches.",
 		},
 		{
 			Path: "optimizer.learning_rate", Type: TypeNumber, Default: "0.001", Else: []Alternative{{sgd, "0.1"}, {lars, "1"}, {muon, "0.04"}},
