@@ -17,13 +17,13 @@ import (
 	"pupil/internal/task/prelabel"
 )
 
-// The numbers of annotated images that are used.
+// Limits on the number of annotated images.
 const (
-	mostFitted = 24 // by a fit, which then takes about a third of a second
-	mostTried  = 5  // that the detector sees only to find out whether words work
+	mostFitted = 24 // that a guesser is fitted to, which takes about a third of a second
+	mostTried  = 5  // that the detector sees only to test whether the classes' names find their objects
 )
 
-// fit is a guesser for one state of the folder, with what it has found so far.
+// fit is a model that guesses boxes, fitted to one state of the folder's annotations, with its guesses so far.
 type fit struct {
 	edits   int
 	classes []string
@@ -31,12 +31,13 @@ type fit struct {
 	refusal string
 	warning string
 	network *network
-	guesser prelabel.Guesser // nil: there is nothing to go by
-	ballot  *ballot          // nil: the guesser's classes are final
+	guesser prelabel.Guesser // nil: neither the classes' names nor the annotations give a model
+	ballot  *ballot          // reclassifies the guesser's boxes; nil: their classes are final
 	found   map[album.Sum][]prelabel.Found
 }
 
-// refit goes by the words unless the annotations show that these fail, and then by the boxes alone. It notes the error of a network in that network.
+// refit fits a guesser to the folder. It prompts the detector with the classes' names, unless the annotations show that the names fail; then it fits the
+// teacher's features to the annotated boxes. A network's error is stored in that network's field failure.
 func (a *Assistant) refit(ctx context.Context, folder Folder, edits int) *fit {
 	f := &fit{edits: edits, classes: folder.Classes, found: map[album.Sum][]prelabel.Found{}}
 	if len(folder.Classes) == 0 || !slices.ContainsFunc(folder.Images, func(m Image) bool { return m.Boxes == nil }) {
@@ -63,7 +64,8 @@ func (a *Assistant) refit(ctx context.Context, folder Folder, edits int) *fit {
 	return f
 }
 
-// fitWords leaves a fit without a guesser if the words fail, and no class depends on them.
+// fitWords sets f.guesser to the detector, prompted with the classes' names and fitted to the annotations. It leaves f.guesser nil if the names miss the
+// annotated objects, provided that the teacher can take over and no unannotated class depends on the names.
 func (a *Assistant) fitWords(ctx context.Context, f *fit, folder Folder, annotated []Image) error {
 	n := a.detector
 	if err := n.open(ctx, a.report); err != nil {
@@ -99,7 +101,8 @@ func (a *Assistant) fitWords(ctx context.Context, f *fit, folder Folder, annotat
 	return err
 }
 
-// addNamer gives a fit a ballot if it needs one, or else a warning if the namer fails.
+// addNamer makes the image-text model reclassify the detector's boxes, by setting f.ballot, if there are several classes and some have no annotations.
+// If that model fails, the boxes keep the detector's classes, and f.warning says so.
 func (a *Assistant) addNamer(ctx context.Context, f *fit, folder Folder, head *detector.Head) {
 	n := a.namer
 	if !n.needed(folder) {
@@ -119,7 +122,7 @@ func (a *Assistant) addNamer(ctx context.Context, f *fit, folder Folder, head *d
 	}
 }
 
-// needsWords reports whether the words find a class without annotations, in a sample of the images that the detector has seen.
+// needsWords reports whether the detector finds objects of a class that has no annotations, in a sample of the images that it has already processed.
 func (a *Assistant) needsWords(ctx context.Context, words prelabel.Words, folder Folder) (bool, error) {
 	const most = 64
 	var annotated []target.Box
@@ -160,7 +163,7 @@ func choose(f Folder) (chosen []Image) {
 	return chosen
 }
 
-// examples returns a network's values of annotated images, without those that cannot be read.
+// examples pairs the annotations of some images with a network's outputs for them. It leaves out the images that cannot be read.
 func (a *Assistant) examples(ctx context.Context, n *network, images []Image) (examples []prelabel.Example, err error) {
 	if err := n.open(ctx, a.report); err != nil {
 		return nil, err
@@ -185,7 +188,8 @@ func (a *Assistant) examples(ctx context.Context, n *network, images []Image) (e
 	return examples, nil
 }
 
-// guessSome takes the open image if that is due. Else it takes images that the network has seen, for a moment, or has it look at new ones.
+// guessSome guesses the boxes of a few more images, and reports whether any still lacked guesses. The image that is open in the studio comes first, and then
+// those whose outputs are cached, for up to a tenth of a second. Only when none of these is left does the network run on new images.
 func (f *fit) guessSome(ctx context.Context, images []Image, open album.Sum) (worked bool, err error) {
 	const moment = 100 * time.Millisecond
 	due := slices.DeleteFunc(slices.Clone(images), func(m Image) bool { _, done := f.found[m.Sum]; return done })

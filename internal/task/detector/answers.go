@@ -9,16 +9,16 @@ import (
 	"pupil/internal/task/scene"
 )
 
-// A job's answers are the rows of package boxes.
+// A job stores the teacher's boxes, its answers, in the rows that package boxes defines.
 const (
 	RowWidth   = boxes.RowWidth
 	MostImages = boxes.MostImages
 )
 
-// Task is that of a Head's predictions.
+// Task returns the task of a Head's predictions, which is boxes.
 func (*Head) Task() task.Task { return boxes.Task{} }
 
-// Finder turns what is kept of a network's outputs for an image into boxes of a job's classes. It is a Head or a Trained.
+// Finder decodes a detector's stored outputs for one image into boxes of a job's classes. [Head] and [Trained] implement it.
 type Finder interface {
 	Find(values []float32) []boxes.Found // the highest score first
 	Predict(m *task.Map, o task.Options) task.Prediction
@@ -36,23 +36,26 @@ func (*Head) judge(found []boxes.Found, thresholds []float64) []boxes.Found {
 	return Judge(found, thresholds)
 }
 
-// Heap collects what a finder finds in a job's images.
+// Heap collects a detector's candidate boxes over all images of a job, so that each class's score threshold can be chosen from the whole dataset.
+//
+// The caller adds each image with [Heap.Add], and calls [Heap.Settle] if Crops is not 0. [Heap.Survey] then gives the thresholds, with which [Heap.Answers] or
+// [Heap.Targets] turns the candidates into labels.
 type Heap struct {
 	Finder
-	Crops int // of an image that are named for a Head, at most; 0: the classes are final without Settle
+	Crops int // the most boxes of an image that an image-text model reclassifies for a Head; 0: the detector's classes are final
 
 	waiting []unsettled
 	images  []int
 	found   [][]boxes.Found
 }
 
-// Candidates are all that a Heap needs of an image.
+// Candidates are one image's boxes, before the classes' thresholds are applied.
 type Candidates struct {
 	Boxes   []boxes.Found
 	Ballots []Ballot // one for each box, if their classes are to be settled
 }
 
-// Candidates finds those of an image, given its values as in Find. It leaves the heap as it is.
+// Candidates decodes the detector's outputs for one image, as Find does. It does not change the heap; pass the result to [Heap.Take].
 func (p *Heap) Candidates(values []float32) Candidates {
 	h, reads := p.Finder.(*Head)
 	if !reads {
@@ -65,7 +68,7 @@ func (p *Heap) Candidates(values []float32) Candidates {
 	return Candidates{boxesOf(found), ballots(found, h.ambiguous(values, p.Crops))}
 }
 
-// Take adds the candidates of the image with some number.
+// Take adds an image's candidates to the heap. image is its index in the dataset.
 func (p *Heap) Take(image int, c Candidates) {
 	found := slices.Clone(c.Boxes)
 	p.images, p.found = append(p.images, image), append(p.found, found)
@@ -74,13 +77,13 @@ func (p *Heap) Take(image int, c Candidates) {
 	}
 }
 
-// Add takes an image's number, and its values as in Find.
+// Add decodes the detector's outputs for an image, and adds the candidates to the heap.
 func (p *Heap) Add(image int, values []float32) { p.Take(image, p.Candidates(values)) }
 
 // Survey finds each class's threshold.
 func (p *Heap) Survey() []Class { return p.survey(p.found) }
 
-// Answers labels the images that have no target. It also lists those with a sure object of each class.
+// Answers returns the pseudo-labels of the unannotated images, as rows of package boxes. showing lists, for each class, the images with a confident box of it.
 func (p *Heap) Answers(thresholds []float64, targets []string) (answers []float32, showing [][]int) {
 	showing = make([][]int, len(p.names()))
 	for i, image := range p.images {
@@ -116,7 +119,7 @@ func TargetOf(p task.Prediction) string {
 	return boxes.Target(found, p.(boxes.Prediction).Classes)
 }
 
-// SureTargets returns the sure boxes of some answers as labels, for a sample of the images.
+// SureTargets returns the confident boxes among a job's answers as labels, for a sample of the images.
 func SureTargets(answers []float32, images int, classes []string) (targets []string) {
 	const most = 200
 	taught := slices.DeleteFunc(boxes.FromRows(answers, images), func(found []boxes.Found) bool { return len(found) == 0 })
@@ -126,7 +129,7 @@ func SureTargets(answers []float32, images int, classes []string) (targets []str
 	return targets
 }
 
-// StandIn returns answers in which each of some images is one object, for those who want a job's views without running its teacher.
+// StandIn returns placeholder answers, with one box that covers each image, so that a job's views can be drawn without running its teacher.
 func StandIn(images []int) (answers []float32) {
 	for _, image := range images {
 		answers = boxes.AppendRows(answers, image, []boxes.Found{{Score: 1, Box: scene.Whole}})
