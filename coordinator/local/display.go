@@ -1,11 +1,13 @@
 package local
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"time"
 
 	"pupil/coordinator/wire"
+	"pupil/internal/base/pause"
 	"pupil/internal/base/progress"
 )
 
@@ -34,7 +36,15 @@ type Estimate struct {
 
 // Add takes a report, and returns the images of a second and the time to the last step.
 func (e *Estimate) Add(r wire.Report) (rate float64, left time.Duration) {
+	return e.add(r, pause.Ago())
+}
+
+// add also takes the time since the last pause. A worker times a step by the wall clock, so a step that spans the pause says nothing of the speed.
+func (e *Estimate) add(r wire.Report, sincePause time.Duration) (rate float64, left time.Duration) {
 	const memory = 0.9 // of the average
+	if since := sincePause.Seconds(); since < r.Seconds {
+		r.Seconds = cmp.Or(e.perStep, since)
+	}
 	if e.perStep == 0 {
 		e.perStep = r.Seconds
 	}
