@@ -7,7 +7,9 @@ import (
 	"cmp"
 	"flag"
 	"fmt"
+	"io/fs"
 	"math"
+	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -18,13 +20,14 @@ import (
 
 var update = flag.Bool("update", false, "write the tables and the plot of results")
 
-// TestPages: the tables and the plot say what the file of results does.
+// TestPages: the tables and the plot say what the file of results does, and mark each of Pupil's scores that lacks today's fingerprint.
 func TestPages(t *testing.T) {
 	const root, command = "../../../", "go test ./internal/tools/bench -run Pages -update"
 	all, err := readResults(root + resultsFile)
 	if err != nil {
 		t.Fatal(err)
 	}
+	all = marked(t, os.DirFS(root), all)
 	page := func(file, name, text string) { testfile.Generated(t, root+file, name, text, *update, command) }
 	for _, r := range all {
 		page("docs/results.md", r.Task, results(all).ofTask(r.Task))
@@ -37,6 +40,44 @@ func TestPages(t *testing.T) {
 		testfile.Write(t, file, plot)
 	} else if !bytes.Equal(testfile.Read(t, file), plot) {
 		t.Errorf("%s is stale; run: %s", file, command)
+	}
+}
+
+// The mark of a score from an earlier recipe, and the note that explains it.
+const (
+	earlier     = "†"
+	earlierNote = earlier + " Measured with an earlier recipe. Today's `train` chooses other settings, and may score differently."
+)
+
+// marked returns the results with the mark on each score that Pupil reached with another recipe than that of the tree.
+func marked(t *testing.T, tree fs.FS, all results) results {
+	all, today := slices.Clone(all), map[string]string{}
+	for i, r := range all {
+		if today[r.Task] == "" {
+			var err error
+			if today[r.Task], err = fingerprint(tree, r.Task); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if r.Peer == "" && r.Recipe != today[r.Task] {
+			all[i].Score += earlier
+		}
+	}
+	return all
+}
+
+func TestEarlierRecipesAreMarked(t *testing.T) {
+	tree := os.DirFS("../../..")
+	today, err := fingerprint(tree, "classes")
+	if err != nil {
+		t.Fatal(err)
+	}
+	cats, peer := subject{Task: "classes", Dataset: "cats"}, subject{Task: "classes", Dataset: "cats", Peer: "PyTorch"}
+	for recipe, want := range map[string]int{today: 0, "another": 2, "": 2} { // on the score, and on the note
+		text := marked(t, tree, results{{subject: cats, Score: "90", Recipe: recipe}, {subject: peer, Score: "80"}}).ofTask("classes")
+		if strings.Count(text, earlier) != want {
+			t.Errorf("recipe %q: want %d marks in\n%s", recipe, want, text)
+		}
 	}
 }
 
@@ -79,7 +120,7 @@ func (r result) teacher() string {
 	return name
 }
 
-// table writes Markdown, without the columns that have nothing but their heading.
+// table writes Markdown, without the columns that have nothing but their heading. A note follows if any score is marked.
 func table(rows [][]string) (text string) {
 	for i := len(rows[0]) - 1; i >= 0; i-- {
 		if !slices.ContainsFunc(rows[1:], func(row []string) bool { return row[i] != "" }) {
@@ -90,6 +131,9 @@ func table(rows [][]string) (text string) {
 	}
 	for _, row := range slices.Insert(rows, 1, slices.Repeat([]string{"---"}, len(rows[0]))) {
 		text += strings.ReplaceAll("| "+strings.Join(row, " | ")+" |\n", "  ", " ")
+	}
+	if strings.Contains(text, earlier) {
+		text += "\n" + earlierNote + "\n"
 	}
 	return text
 }
@@ -156,6 +200,7 @@ func (all results) plot(t *testing.T, dataset string) []byte {
 		c.text(x(minutes), bottom+19, "middle", minutes)
 	}
 	c.text(left+width/2, bottom+40, "middle", "minutes from the command to the student")
+	note := ""
 	for i, series := range []struct {
 		title, colour, shape string
 		has                  func(result) bool
@@ -167,11 +212,15 @@ func (all results) plot(t *testing.T, dataset string) []byte {
 		mark := func(x, y float64) { c.add(`<path d="M%.1f %.1f%s" fill="%s"/>`, x, y, series.shape, series.colour) }
 		legend := left + 8 + 190*float64(i)
 		mark(legend, 16)
-		c.text(legend+14, 20.5, "start", series.title)
 		runs, points := all.where(func(r result) bool { return r.Dataset == dataset && series.has(r) }), ""
+		title := series.title
+		if slices.ContainsFunc(runs, func(r result) bool { return strings.HasSuffix(r.Score, earlier) }) {
+			title, note = title+earlier, earlier+" earlier recipe"
+		}
+		c.text(legend+14, 20.5, "start", title)
 		slices.SortFunc(runs, func(a, b result) int { return cmp.Compare(a.Seconds, b.Seconds) })
 		for _, r := range runs {
-			score, _ := strconv.ParseFloat(r.Score, 64)
+			score, _ := strconv.ParseFloat(strings.TrimSuffix(r.Score, earlier), 64)
 			if score < low || score > high {
 				t.Errorf("the plot has no room for the score %q", r.Score)
 			}
@@ -184,6 +233,9 @@ func (all results) plot(t *testing.T, dataset string) []byte {
 			points += fmt.Sprintf("%.1f,%.1f ", x(r.Seconds/60), y(score))
 		}
 		c.add(`<polyline points="%s" fill="none" stroke="%s" stroke-width="2"/>`, points, series.colour)
+	}
+	if note != "" {
+		c.text(left+width, bottom+40, "end", note)
 	}
 	c.add("</svg>")
 	return c.Bytes()

@@ -2,7 +2,6 @@ package main
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -41,6 +40,7 @@ type result struct {
 	GB       float64 `json:"gb,omitempty"`       // of memory, at the peak; on a cluster, in one worker
 	Teacher  string  `json:"teacher,omitempty"`
 	Views    int     `json:"views,omitempty"`
+	Recipe   string  `json:"recipe,omitempty"` // the task's fingerprint when the run was made
 	Commit   string  `json:"commit,omitempty"`
 	Machine  string  `json:"machine,omitempty"`
 }
@@ -99,9 +99,9 @@ func (f *resultFlags) addTo(cmd *cobra.Command) {
 func (f resultFlags) describe(ctx context.Context, t training, folder string, minutes float64) (result, error) {
 	score, err := scoreOn(ctx, folder, f.test)
 	return result{
-		subject: subject{Task: cmp.Or(t.Init.Task, "classes"), Dataset: f.dataset, Given: f.given, Minutes: minutes},
+		subject: subject{Task: t.task(), Dataset: f.dataset, Given: f.given, Minutes: minutes},
 		Score:   score, Seconds: math.Round(t.Wall), GB: math.Round(float64(t.Memory)/1e8) / 10,
-		Teacher: t.Init.Teacher, Views: t.Init.Views, Commit: t.Version, Machine: f.machine,
+		Teacher: t.Init.Teacher, Views: t.Init.Views, Recipe: t.Recipe, Commit: t.Version, Machine: f.machine,
 	}, err
 }
 

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -23,6 +24,8 @@ import (
 type training struct {
 	local.Summary
 	Init newjob.Result `json:"init"`
+
+	Recipe string `json:"recipe"` // the fingerprint of its task
 
 	Wall   float64 `json:"wall_seconds"`
 	CPU    float64 `json:"cpu_seconds"`
@@ -49,7 +52,10 @@ func trainOnce(ctx context.Context, folder string, minutes float64, cold bool, a
 		if err := t.watch(cmd); err != nil {
 			return t, fmt.Errorf("%s: %w", cmd, err)
 		}
-		err = json.Unmarshal(out.Bytes(), &t)
+		if err := json.Unmarshal(out.Bytes(), &t); err != nil {
+			return t, err
+		}
+		t.Recipe, err = fingerprint(os.DirFS("."), t.task())
 		return t, err
 	})
 }
@@ -85,6 +91,8 @@ func resident(root int) (sum int) {
 	}
 	return sum
 }
+
+func (t training) task() string { return cmp.Or(t.Init.Task, "classes") }
 
 // epochs returns those that were made, which are fewer than planned after a cooldown.
 func (t training) epochs() float64 { return float64(t.Steps) / float64(t.Init.Train/t.Init.Batch) }

@@ -100,7 +100,7 @@ func (b *wholeJob) run(ctx context.Context) (err error) {
 func (b *wholeJob) compare(ctx context.Context, alone training) error {
 	header("machines", "seconds", "forecast", "times as soon", "score", "batch", "steps", "peak GB", "workers busy", "the client's share")
 	row := func(f recipe.Forecast, t training, folder, more string) error {
-		t.Init.Summary = alone.Init.Summary // whose teacher and views all jobs get
+		t.Init.Summary, t.Recipe = alone.Init.Summary, alone.Recipe // whose teacher and views all jobs get
 		r, err := b.describe(ctx, t, folder, b.minutes)
 		if err != nil {
 			return err
