@@ -45,7 +45,7 @@ func (r *Recipe) writeUsualOptimizer() {
 // muonCost is the pixels that the default student trains on in the time of one step of Muon.
 const muonCost = 9 * 224 * 224
 
-// leastForMuon is the fewest training images for Muon without a teacher. On fewer, AdamW generalises better; docs/recipe.md has the trials.
+// leastForMuon is the fewest training images for Muon without a teacher. On fewer, AdamW generalises better; docs/recipe.md has the reasons.
 const leastForMuon = 200
 
 // writeMuon takes Muon, which moves a pretrained network further than AdamW can without harming it. It was not tried on projected gradients.

@@ -16,7 +16,7 @@ func (w *brief) fromYOLOX() {
 	}
 }
 
-// yoloxLadder varies the pixels of the rung that suits the sizes of the objects. docs/boxes.md has the trials behind it.
+// yoloxLadder varies the pixels of the rung that suits the sizes of the objects. docs/boxes.md has the reasons behind it.
 func (w brief) yoloxLadder(usual rung) []rung {
 	const (
 		sharp      = 384   // pixels of the shorter side, up to which more were tried

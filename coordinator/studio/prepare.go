@@ -32,6 +32,7 @@ func (s *Studio) prepare(ctx context.Context, there *remote.Client, number int, 
 	defer disk.RemoveAll(linked)
 	c := newjob.Config{
 		Pictures: linked, Labels: dataset.LabelsFolders, Folder: folder, Minutes: w.Minutes, Matters: w.Matters, Set: w.Overrides,
+		Stated:  []string{"matters"}, // so that the page's choice replaces that of an old student
 		Version: s.config.Version, Logger: s.config.Logger, WorkerBinary: s.config.Worker,
 		Notice:   func(text string) { s.notice(strings.ReplaceAll(text, linked+string(filepath.Separator), "")) },
 		Progress: s.meter,
