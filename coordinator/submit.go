@@ -149,7 +149,7 @@ func submit(cmd *cobra.Command, file string, f submitFlags) error {
 		there.NoUploads, there.Priority = !f.upload, priorityOf(cmd)
 		return there.Submit(cmd.Context(), api.Submission{
 			Run: f.run, Spec: spec, Storage: f.storage, MinWorkers: f.minWorkers, Workers: f.workers,
-			MaxWorkers: f.maxWorkers, Resume: f.resume, Evaluate: f.evaluate, Settings: settings.OfRun(cmd.Context(), file, f.set, spec, there.Notice),
+			MaxWorkers: f.maxWorkers, Resume: f.resume, Evaluate: f.evaluate, Settings: settings.OfRun(cmd.Context(), file, f.set, spec, there.Notice).Recorded(),
 		})
 	})
 }

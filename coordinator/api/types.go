@@ -168,7 +168,7 @@ type Submission struct {
 
 	Planning *phases.Timeline `json:"planning,omitempty"` // the client's phases, with which the run's timeline begins
 
-	Settings []string `json:"settings,omitempty"` // for the run's record; see wire.Record
+	Settings *[]string `json:"settings,omitempty"` // for the run's record; see wire.Record
 }
 
 // Reason says why something is asked for.

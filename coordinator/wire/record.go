@@ -49,8 +49,9 @@ type Record struct {
 	Submitter string `json:"submitter,omitempty"` // name of the token with which the run came to a cluster
 	Queue     Queue  `json:"queue,omitzero"`
 
-	// Settings are the flags that a run which goes on from the student keeps, each as --NAME=VALUE. They do not affect this run.
-	Settings []string `json:"settings,omitempty"`
+	// Settings are the flags that a run which goes on from the student keeps, each as --NAME=VALUE. They do not affect this run. The pointer
+	// keeps records comparable.
+	Settings *[]string `json:"settings,omitempty"`
 }
 
 // Queue has the settings with which a run gets a cluster's workers, as in its submission. They do not affect the student.

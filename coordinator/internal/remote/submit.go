@@ -33,7 +33,7 @@ func (c Client) Submit(ctx context.Context, in api.Submission) (*api.Run, error)
 func (c Client) SubmitPlanned(ctx context.Context, name string, spec *job.Spec, flags settings.Flags, made *newjob.Result) error {
 	defer c.Release(ctx) // only now, so that the run takes over the short runs' models and features
 	c.watch.Enter(phases.Uploading)
-	in := api.Submission{Run: name, Spec: spec, Evaluate: true, Settings: flags}
+	in := api.Submission{Run: name, Spec: spec, Evaluate: true, Settings: flags.Recorded()}
 	if made != nil {
 		in.MaxWorkers, in.ExtractOnAll = made.MaxWorkers, true
 	}

@@ -62,6 +62,14 @@ func (f Flags) Only(names ...string) (only Flags) {
 	return only
 }
 
+// Recorded returns the flags as a run's record holds them.
+func (f Flags) Recorded() *[]string {
+	if len(f) == 0 {
+		return nil
+	}
+	return (*[]string)(&f)
+}
+
 // Key returns the job key of an override.
 func Key(override string) string {
 	key, _, _ := strings.Cut(override, "=")
@@ -198,7 +206,7 @@ func OfStudent(ctx context.Context, address string) Flags {
 	case record == nil:
 		return nil
 	case record.Settings != nil:
-		return record.Settings
+		return *record.Settings
 	}
 	made, _ := read(ctx, run, "job/"+File)
 	if made == nil {

@@ -183,7 +183,10 @@ func recall(ctx context.Context, run storage.Bucket, record *wire.Record, p Prov
 
 // inherit returns what a run's student has from its ancestors. A history that cannot be read never fails a run, but leaves the new one incomplete.
 func inherit(ctx context.Context, run storage.Bucket, record *wire.Record, generations int) (History, error) {
-	h, models := History{Settings: slices.Clone(record.Settings)}, map[string]string{wire.InitFolder: record.Spec.Student.Init}
+	h, models := History{}, map[string]string{wire.InitFolder: record.Spec.Student.Init}
+	if record.Settings != nil {
+		h.Settings = slices.Clone(*record.Settings)
+	}
 	if t := record.Spec.Teacher; t != nil {
 		models[wire.TeacherFolder], models[wire.SecondFolder] = t.Model, t.Second.Model
 	}
