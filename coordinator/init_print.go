@@ -204,7 +204,7 @@ func printPlan(w io.Writer, r *newjob.Result, where string) {
 		taught += fmt.Sprintf(" on %d views of each image", r.Views)
 	}
 	if r.Matters != 0 {
-		fmt.Fprintf(w, "\n%s, so training does not change %s", r.Matters.Clause(), plural.Word(len(r.Matters.Names()), "that", "them"))
+		fmt.Fprintf(w, "\ntraining preserves the images' %s", r.Matters.List())
 	}
 	fmt.Fprintf(w, "\n%s at %d x %d pixels%s, %g %s: about %s %s\n", networkName(r.Architecture, "the student"), r.Size, r.Size, taught, r.Epochs,
 		plural.Word(r.Epochs, "epoch", "epochs"), count(int(math.Ceil(r.Minutes)), "minute"), where)

@@ -40,8 +40,9 @@ func (p planner) findMatters(ctx context.Context, d draft, sample appearance.Sam
 		}
 	}
 	confusions, err := sample.Confusions(ctx, found, changesOf(view), network)
-	for _, c := range confusions {
-		if c.Of == matters.Size && known.Any(matters.Edges) { // a crop also cuts off the edges
+	for i, c := range confusions {
+		if c.Of == matters.Edges && i+1 < len(confusions) && confusions[i+1].Of == matters.Size { // a crop changes both, and the test cannot tell which counts
+			confusions[i+1].Of = intent.Uncropped
 			continue
 		}
 		known |= c.Of
@@ -69,7 +70,8 @@ func (p planner) plannedView(d draft) (job.View, error) {
 }
 
 var changeNames = map[matters.Set]string{
-	matters.Orientation: "flips", matters.Edges: "crops and shifts", matters.Size: "crops", matters.Colour: "changes of brightness and colour",
+	matters.Orientation: "flips", matters.Edges: "crops and shifts", matters.Size: "crops", intent.Uncropped: "crops",
+	matters.Colour: "changes of brightness and colour",
 }
 
 // changesOf takes a view apart into the augmentations that change each property.

@@ -28,8 +28,7 @@ const none = "none"
 // Any reports whether the set has one of some properties.
 func (s Set) Any(of Set) bool { return s&of != 0 }
 
-// Names lists the properties.
-func (s Set) Names() (list []string) {
+func (s Set) names() (list []string) {
 	for i, name := range names {
 		if s.Any(1 << i) {
 			list = append(list, name)
@@ -38,17 +37,23 @@ func (s Set) Names() (list []string) {
 	return list
 }
 
-func (s Set) String() string { return strings.Join(s.Names(), ",") }
+func (s Set) String() string { return strings.Join(s.names(), ",") }
 
-// Clause says that the properties matter, as in "size and colour matter". The set must not be empty.
-func (s Set) Clause() string {
-	list := s.Names()
+// List names the properties in a sentence, as in "size, edges and colour".
+func (s Set) List() string {
+	list := s.names()
 	if last := len(list) - 1; last > 0 {
-		return strings.Join(list[:last], ", ") + " and " + list[last] + " matter"
-	} else if s == Edges {
-		return "edges matter"
+		return strings.Join(list[:last], ", ") + " and " + list[last]
 	}
-	return list[0] + " matters"
+	return s.String()
+}
+
+// Clause says that the properties matter, as in "size and colour matter".
+func (s Set) Clause() string {
+	if len(s.names()) > 1 || s == Edges {
+		return s.List() + " matter"
+	}
+	return s.List() + " matters"
 }
 
 // Set adds the properties that a text names, so that a flag can be repeated.
