@@ -65,6 +65,7 @@ func evalCommand() *cobra.Command {
 	f.StringArrayVar(&j.test, "test", nil, "labelled images to evaluate on (repeatable)")
 	f.StringVar(&j.jobFile, "job", "", "job file with the current location of the RUN's images and teacher, if they have moved")
 	f.StringVar(&j.teacher, "teacher", "", "folder or URL of a teacher to compare with (default: the run's)")
+	teacherShareFlag(f)
 	return cmd
 }
 
@@ -74,6 +75,7 @@ func (j *evalRequest) run(cmd *cobra.Command, from string) error {
 		return err
 	}
 	comparer := evaluation.Comparer{Runner: runner, Teacher: j.teacher, HTML: j.html, JSON: j.json, Corruptions: given(cmd, "corruptions", cmd.Flags().GetBool)}
+	comparer.TeacherShare = given(cmd, "teacher-share", cmd.Flags().GetFloat64)
 	if j.html != "" && !inference.IsFolder(filepath.Dir(j.html)) {
 		return config.Usagef("--html is %q, but the folder %s does not exist; create it, or choose another", j.html, filepath.Dir(j.html))
 	}
@@ -99,6 +101,8 @@ func (j *evalRequest) run(cmd *cobra.Command, from string) error {
 	case len(j.train)+len(j.test) > 0 || cmd.Flags().Changed("size"):
 		return config.Usagef("%s is a run, whose job sets the images and their size; remove --train, --test and --size, or give the folder %s/%s",
 			from, from, wire.StudentFolder)
+	case comparer.TeacherShare != nil:
+		return config.Usagef("--teacher-share is for a cascade, but %s is a run; give the folder %[1]s/best, with --train and --test", from)
 	case runner.Faces.Wanted != nil:
 		runner.Note("--faces is ignored: a run is measured on its images as they were packed")
 	}

@@ -22,10 +22,15 @@ type Calibrator struct {
 // Add takes an image.
 func (x *Calibrator) Add(r Result, truth task.Truth) error {
 	p := Predictor{Model: x.Model, Classifier: x.Classifier}
+	answer := p.Predict(r)
 	if x.Images++; r.Dense == nil { // a map is too large to keep, and gets no temperature
-		x.all = append(x.all, labelledLogits{x.Classifier.rawLogits(r.Pooled, r.Logits), truth})
+		own := labelledLogits{logits: x.Classifier.rawLogits(r.Pooled, r.Logits), truth: truth}
+		if r.Teacher != nil {
+			own.passed = answer
+		}
+		x.all = append(x.all, own)
 	}
-	return recordAnswers(&x.Before, p.Predict(r), truth)
+	return recordAnswers(&x.Before, answer, truth)
 }
 
 // Save replaces the classifier's record in the folder. The Classifier is of no use afterwards.

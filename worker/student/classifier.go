@@ -50,6 +50,7 @@ type Classifier struct {
 	head        *Head
 	words       *described      // if head, words and finder are all nil, the classifier is the network's own
 	finder      detector.Finder // of a detector that was given words
+	cascade     *Cascade        // of the network's own classifier; nil: it answers alone
 }
 
 // ErrNoClassifier says that a student has neither a head nor names for its own outputs. Test for it with errors.Is.
@@ -96,7 +97,10 @@ func (m *Model) Present(ctx context.Context) (*Classifier, error) {
 	} else if err != nil {
 		return nil, err
 	}
-	return c, m.Calibrate(ctx, c)
+	if err := m.Calibrate(ctx, c); err != nil {
+		return nil, err
+	}
+	return c, m.openCascade(ctx, c)
 }
 
 // Head is the head, nil when the classifier is the network's own or one of words.

@@ -13,6 +13,7 @@ import (
 type labelledLogits struct {
 	logits []float64
 	truth  task.Truth
+	passed task.Prediction // of a cascade's teacher, which replaces the classifier's own; nil: none
 }
 
 // mostJudged bounds the images of a fit, and so its time and the size of its record.
@@ -22,7 +23,7 @@ func (c *Classifier) mostJudged() int { return min(5000, max(200, 2_000_000/len(
 func (c *Classifier) fitFeatures(f Features, classes []string) (*confidence.Record, error) {
 	var all []labelledLogits
 	for _, i := range subset.Spread(subset.All(len(f.Labels)), c.mostJudged()) {
-		all = append(all, labelledLogits{c.rawLogits(f.Row(i), f.Logits[i*f.Outputs:][:f.Outputs]), task.Truth{Class: classes[f.Labels[i]]}})
+		all = append(all, labelledLogits{logits: c.rawLogits(f.Row(i), f.Logits[i*f.Outputs:][:f.Outputs]), truth: task.Truth{Class: classes[f.Labels[i]]}})
 	}
 	return c.fitConfidence(all)
 }
@@ -31,7 +32,7 @@ func (c *Classifier) fitFeatures(f Features, classes []string) (*confidence.Reco
 func (c *Classifier) fitExamples(examples []task.Example) (*confidence.Record, error) {
 	var all []labelledLogits
 	for _, e := range examples {
-		all = append(all, labelledLogits{e.Logits, task.Truth{Target: e.Target}})
+		all = append(all, labelledLogits{logits: e.Logits, truth: task.Truth{Target: e.Target}})
 	}
 	return c.fitConfidence(all)
 }
@@ -53,7 +54,11 @@ func (c *Classifier) fitConfidence(all []labelledLogits) (*confidence.Record, er
 	for _, x := range all {
 		out := task.Outputs{Names: c.Classes, Logits: slices.Clone(x.logits), Calibration: fitted.Calibration()}
 		confidence.Divide(out.Logits, r)
-		if err := recordAnswers(r, c.Task().Predict(out, task.Options{Top: 1}), x.truth); err != nil {
+		answer := x.passed
+		if answer == nil {
+			answer = c.Task().Predict(out, task.Options{Top: 1})
+		}
+		if err := recordAnswers(r, answer, x.truth); err != nil {
 			return nil, err
 		}
 	}

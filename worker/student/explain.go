@@ -47,6 +47,9 @@ func (m *Model) Explainer(c *Classifier) (*Explainer, error) {
 	if m.Network.Graph().Fixed != nil {
 		return nil, ErrNoHeatMap
 	}
+	if c.cascade != nil {
+		return nil, errors.New("heat maps cannot explain the answers of a cascade's teacher; the student alone, in FOLDER/student, supports them")
+	}
 	if g := m.Network.Graph(); g.Name == arch.ONNX && !averages(g) {
 		return nil, errors.New("heat maps need features that are the mean of the last feature map, which this network's are not; a student trained from it supports them")
 	}

@@ -5,19 +5,21 @@ import (
 	"fmt"
 
 	"pupil/internal/base/usage"
+	"pupil/internal/learn/cascade"
 	"pupil/internal/task"
+	"pupil/internal/task/classes"
 	"pupil/worker/student/images"
 )
 
-// Predictor takes an image to its task's prediction. Whether the network is pooled or dense is its own matter.
+// Predictor takes images to their task's predictions. Whether its network is pooled, dense or a cascade is its own matter.
 type Predictor struct {
 	Model      *Model
 	Classifier *Classifier // with its head, calibration and novelty detector
 	Options    task.Options
 }
 
-// OpenPredictor returns the predictor with a head or, if h is nil, with the network's own classifier. It has the calibration and the novelty detector that
-// are stored with either.
+// OpenPredictor returns the predictor with a head or, if h is nil, with the network's own classifier. It has the calibration, the novelty detector
+// and the cascade that are stored with either.
 func (m *Model) OpenPredictor(ctx context.Context, h *Head) (*Predictor, error) {
 	c, err := m.Classifier(h)
 	if err != nil {
@@ -25,6 +27,9 @@ func (m *Model) OpenPredictor(ctx context.Context, h *Head) (*Predictor, error) 
 	}
 	if err = m.Calibrate(ctx, c); err == nil && c.Own() {
 		c.Detector, err = m.OwnDetector(ctx)
+	}
+	if err == nil {
+		err = usage.Mark(m.openCascade(ctx, c))
 	}
 	return &Predictor{Model: m, Classifier: c}, err
 }
@@ -55,10 +60,30 @@ func (p *Predictor) Task() task.Task { return p.Classifier.Task() }
 func (p *Predictor) Predict(r Result) task.Prediction {
 	o := p.Options
 	o.Top = max(1, o.Top)
-	if r.Dense != nil {
-		return p.Classifier.PredictMap(r.Dense, o)
+	c, by := p.Classifier, cascade.Student
+	switch {
+	case r.Dense != nil:
+		return c.PredictMap(r.Dense, o)
+	case c.cascade == nil:
+		return c.Predict(r.Pooled, r.Logits, o)
+	case r.Teacher != nil:
+		c, by, r = c.cascade.Teacher.Classifier, cascade.Teacher, *r.Teacher
 	}
-	return p.Classifier.Predict(r.Pooled, r.Logits, o)
+	prediction := c.Predict(r.Pooled, r.Logits, o).(classes.Prediction)
+	prediction.AnsweredBy = by
+	return prediction
+}
+
+// network takes a set of images to the outputs that Predict needs.
+type network interface {
+	Stream(ctx context.Context, set *images.Set, c StreamConfig, take func(Result) error) error
+}
+
+func (p *Predictor) network() network {
+	if c := p.Classifier.cascade; c != nil {
+		return cascaded{p.Model, c}
+	}
+	return p.Model
 }
 
 // Results are a network's outputs for some images, whether they are computed now, were stored, or come from an exported file.
@@ -71,7 +96,7 @@ type Results struct {
 func (p *Predictor) Results(ctx context.Context, set *images.Set, c StreamConfig) Results {
 	c.finder = p.Classifier.Finder()
 	c.Dense = p.Model.Dense() || c.finder != nil
-	return Results{Classes: set.Classes, Each: func(take func(Result) error) error { return p.Model.Stream(ctx, set, c, take) }}
+	return Results{Classes: set.Classes, Each: func(take func(Result) error) error { return p.network().Stream(ctx, set, c, take) }}
 }
 
 // ResultsOf are results that have been computed already, whose labels are indices of classes.
@@ -122,7 +147,7 @@ type Answer struct {
 func (p *Predictor) Grade(a Answer) (task.Grade, error) {
 	out := task.Outputs{Names: p.Classifier.Classes, Map: a.Dense}
 	if a.Dense == nil {
-		out.Logits = p.Classifier.rawLogits(a.Pooled, a.Logits)
+		out.Logits = p.Classifier.rawLogits(a.Pooled, p.Classifier.Settle(a.Result).Logits)
 	}
 	g, err := p.Task().Grade(a.Prediction, out, a.Given)
 	if err != nil {
@@ -137,6 +162,8 @@ type Scoring struct {
 	Sums    []string       // of the images that have a Truth
 	Unknown map[string]int // the other images, by a class that the predictor lacks; "": they have no label
 	Broken  int            // images that could not be decoded
+
+	Answered, ByTeacher int // images that were not broken, and those of them that a cascade's teacher has answered
 }
 
 // Score predicts each image, and scores the labelled ones. It is the only such loop: evaluation, validation in training, exports, heads and predict all use
@@ -149,6 +176,9 @@ func (p *Predictor) Score(results Results, each func(Answer) error) (*Scoring, e
 		if index++; r.Broken != nil {
 			s.Broken++
 			return nil
+		}
+		if s.Answered++; r.Teacher != nil {
+			s.ByTeacher++
 		}
 		a := Answer{Result: r, Prediction: p.Predict(r), Index: index}
 		switch {

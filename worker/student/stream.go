@@ -37,6 +37,8 @@ type StreamConfig struct {
 	sharing    int  // threads that share a batch; 0: one
 	cachedOnly bool // an image that is not in the cache counts as broken
 
+	fallback *fallback // nil: the model is no cascade's student
+
 	// Of a detector:
 	tiles  int            // along a side of each image of a job; 0: as the finder chooses
 	finder *detector.Head // nil: it chooses none
@@ -76,7 +78,9 @@ type Result struct {
 
 	Explanation *Explanation // see StreamConfig.Explain
 	Overlay     []byte       // the image with its heat map, as JPEG
-	Encoded     []byte       // see StreamConfig.Encoded
+	Encoded     []byte       // see StreamConfig.Encoded; an image that has a Teacher has it too
+
+	Teacher *Result // of an image that a Cascade has passed on
 }
 
 // work is a batch on its way.
@@ -147,6 +151,8 @@ func (c StreamConfig) lead() int {
 	const results = 128
 	if c.Maps || c.Dense || c.Encoded || c.Explain != nil { // whose results are large
 		return 1
+	} else if c.fallback != nil { // whose unsure images keep their bytes, and whose batches differ in their times
+		return 2
 	}
 	return max(1, results/c.Batch)
 }
@@ -182,14 +188,26 @@ type computer struct {
 	runner *Runner   // made at the first cache miss, since that freezes the network
 	values []float32 // likewise: the decoded images of a batch
 	mapper *Mapper   // in their place, for StreamConfig.Dense
+
+	teacher *computer // of a cascade, made at the first batch
 }
 
 // run computes batches until there are no more. It leaves a batch's error to deliver, so that errors are reported in the images' order.
 func (c *computer) run(ctx context.Context, p streamPass, jobs <-chan *work) {
+	defer c.close()
 	for w := range jobs {
-		w.err = p.do(c, ctx, w)
+		if w.err = p.do(c, ctx, w); w.err == nil && c.config.fallback != nil {
+			w.err = c.consult(ctx, w)
+		}
 		w.items = nil // those of a stream hold their bytes
 		close(w.done)
+	}
+}
+
+// close releases the networks' memory.
+func (c *computer) close() {
+	if c.teacher != nil {
+		c.teacher.close()
 	}
 	if c.runner != nil {
 		c.runner.Close()
@@ -243,7 +261,7 @@ func (c *computer) each(ctx context.Context, w *work, take func(i int, data []by
 		data, broken := item.Read(ctx)
 		if broken == nil {
 			to.Sum = dataset.Sum(data)
-			if c.config.Encoded {
+			if c.config.Encoded || c.config.fallback != nil {
 				to.Encoded = data
 			}
 			var err error

@@ -26,6 +26,8 @@ import (
 // Comparer measures how well the features of a student and its teacher separate classes, and prints the report.
 type Comparer struct {
 	*inference.Runner
+	inference.Choice // only its TeacherShare applies
+
 	Teacher     string // "": that of the run, or none
 	HTML        string // file for the report as a page; "": none
 	JSON        bool
@@ -201,8 +203,11 @@ func (c *Comparer) measureAll(ctx context.Context, r report.Report, all []conten
 // examine computes a network's features, and counts the images in the report.
 func (c *Comparer) examine(ctx context.Context, net contender, train, test *images.Set, r *report.Report) (x examined, err error) {
 	x.model = net.model
-	if r.Answers != nil && net.role != "teacher" {
+	if net.role != "teacher" {
 		if x.classifier, err = net.model.Present(ctx); err != nil { // first, since a head can change the preparation
+			return x, err
+		}
+		if err := c.MoveThreshold(x.classifier); err != nil {
 			return x, err
 		}
 	}
@@ -213,7 +218,7 @@ func (c *Comparer) examine(ctx context.Context, net contender, train, test *imag
 	if x.learn, left, err = c.Collect(ctx, net.model, train); err != nil {
 		return x, err
 	}
-	if x.judged, also, err = c.Collect(ctx, net.model, test); err != nil {
+	if x.judged, also, err = c.judge(ctx, x, test); err != nil {
 		return x, err
 	}
 	for _, f := range []student.Features{x.learn, x.judged} {
@@ -229,6 +234,20 @@ func (c *Comparer) examine(ctx context.Context, net contender, train, test *imag
 		c.Note(fmt.Sprintf("the teacher was trained on %d of the %d test images, so its figures are too high", n, r.Test))
 	}
 	return x, err
+}
+
+// judge is Collect for the test images, whose logits are those of the network that answers.
+func (c *Comparer) judge(ctx context.Context, x examined, test *images.Set) (f student.Features, skipped int, err error) {
+	if x.classifier == nil || x.classifier.Cascade() == nil {
+		return c.Collect(ctx, x.model, test)
+	}
+	f = student.Features{Width: x.model.Network.Features(), Outputs: x.model.Config.Outputs}
+	s, err := c.Score(ctx, &student.Predictor{Model: x.model, Classifier: x.classifier}, test, student.StreamConfig{}, func(a student.Answer) error {
+		f.Add(x.classifier.Settle(a.Result))
+		return nil
+	})
+	c.Note(fmt.Sprintf("the own classifier is the cascade, whose teacher answered %d of the %d test images; all other figures are of its student", s.ByTeacher, s.Answered))
+	return f, s.Broken, err
 }
 
 func (c *Comparer) measure(ctx context.Context, net contender, train, test *images.Set, r *report.Report) (*report.Network, error) {

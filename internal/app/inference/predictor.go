@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"pupil/internal/base/usage"
+	"pupil/internal/learn/cascade"
 	"pupil/internal/task/tasks"
 	"pupil/storage"
 	"pupil/worker/student"
@@ -23,6 +24,8 @@ const NoDetector = "this classifier has no novelty score; add one with worker ev
 type Choice struct {
 	Head  string        // a file, a URL or OwnHead; "": the head next to the model, or else the network's own classifier
 	Words student.Words // replace the head if they have classes
+
+	TeacherShare *float64 // moves a cascade's threshold; see student.Cascade.SetShare
 }
 
 // Check refuses a classifier for a model that has no features to classify.
@@ -46,8 +49,38 @@ func Inapplicable(flag, task string) error {
 	return usage.Errorf("--%s does not apply to the task %s; leave it out", flag, task)
 }
 
-// OpenPredictor opens the chosen classifier, with its calibration and its novelty detector.
-func (c Console) OpenPredictor(ctx context.Context, m *student.Model, choice Choice) (_ *student.Predictor, err error) {
+// OpenPredictor opens the chosen classifier, with its calibration, its novelty detector and its cascade.
+func (c Console) OpenPredictor(ctx context.Context, m *student.Model, choice Choice) (*student.Predictor, error) {
+	p, err := c.openClassifier(ctx, m, choice)
+	if err != nil {
+		return nil, err
+	}
+	if !p.Classifier.Own() && isCascade(ctx, m) {
+		c.Note("the cascade's teacher is not used, since another classifier replaces the student's own; use --head " + OwnHead + " for the cascade")
+	}
+	return p, choice.MoveThreshold(p.Classifier)
+}
+
+// MoveThreshold applies the TeacherShare to a classifier, which may be nil.
+func (c Choice) MoveThreshold(classifier *student.Classifier) error {
+	switch share := c.TeacherShare; {
+	case share == nil:
+	case !(*share >= 0 && *share <= 1):
+		return usage.Errorf("--teacher-share is %v; it must be 0 to 1", *share)
+	case classifier == nil || classifier.Cascade() == nil:
+		return usage.Errorf("--teacher-share is for a cascade, which this model is not; leave it out, or make one with worker eval RUN --best=cascade")
+	default:
+		classifier.Cascade().SetShare(*share)
+	}
+	return nil
+}
+
+func isCascade(ctx context.Context, m *student.Model) bool {
+	_, err := storage.ReadAll(ctx, m.Folder, cascade.File, 1<<20)
+	return err == nil
+}
+
+func (c Console) openClassifier(ctx context.Context, m *student.Model, choice Choice) (_ *student.Predictor, err error) {
 	b, key := m.Folder, student.HeadFile
 	switch {
 	case choice.Words.Classes != nil:

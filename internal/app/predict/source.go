@@ -3,6 +3,7 @@ package predict
 import (
 	"context"
 	"errors"
+	"fmt"
 
 	"pupil/internal/app/inference"
 	"pupil/internal/base/plural"
@@ -70,6 +71,9 @@ func (s predictorSource) Images(ctx context.Context, set *images.Set, c student.
 	scoring, err := p.Score(ctx, p.predictor, set, c, func(a student.Answer) error { return take(a.Result, a.Prediction) })
 	if err == nil {
 		err = p.printScore(ctx, scoring)
+	}
+	if err == nil && scoring.Answered > 1 && p.predictor.Classifier.Cascade() != nil {
+		p.Say(fmt.Sprintf("the teacher answered %d of %d images (%.0f%%)", scoring.ByTeacher, scoring.Answered, 100*float64(scoring.ByTeacher)/float64(scoring.Answered)))
 	}
 	if err == nil && scoring.Broken > 0 {
 		p.Say(plural.Count(scoring.Broken, "image") + " left out: decoding failed")

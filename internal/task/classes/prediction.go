@@ -23,6 +23,8 @@ type Prediction struct {
 	Classes []Guess  `json:"classes"`
 	None    bool     `json:"none,omitempty"` // the image may show none of the classes
 	Novelty *float64 `json:"novelty,omitempty"`
+
+	AnsweredBy string `json:"answered_by,omitempty"` // of a cascade: student or teacher
 }
 
 // Predict returns a Prediction.
