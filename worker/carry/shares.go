@@ -9,6 +9,7 @@ import (
 
 	"pupil/coordinator/wire"
 	"pupil/internal/base/sleep"
+	"pupil/internal/learn/stored"
 	"pupil/storage"
 	"pupil/worker/agent"
 	"pupil/worker/student"
@@ -90,11 +91,7 @@ func (t *Trainer) gatherShares(ctx context.Context, r *run, a agent.Assignment, 
 }
 
 func (t *Trainer) dropShares(ctx context.Context, r *run, a agent.Assignment) {
-	objects, err := r.bucket.List(ctx, sharesFolder+"/")
-	for ; err == nil && len(objects) > 0; objects = objects[1:] {
-		err = r.bucket.Delete(ctx, objects[0].Key)
-	}
-	if err != nil && ctx.Err() == nil {
+	if err := stored.Drop(ctx, r.bucket, sharesFolder+"/"); err != nil && ctx.Err() == nil {
 		t.Logger.Warn("the run's folder "+sharesFolder+" is no longer needed, but could not be deleted", "job", a.Run, "err", err)
 	}
 }

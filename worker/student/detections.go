@@ -43,7 +43,7 @@ func (x *Extractor) checkDetector() error {
 func (s *Extraction) examples(ctx context.Context) (examples []detector.Example, numbers []int, err error) {
 	x := s.from
 	numbers, _ = priority(x.labels, 0)
-	numbers = slices.DeleteFunc(numbers, func(image int) bool { return !x.has(image) })
+	numbers = x.seen(numbers)
 	numbers = numbers[:min(len(numbers), scene.HeadImages)]
 	err = x.each(ctx, numbers, func(image int, values []float32) error {
 		label, err := target.DecodeObjects(x.targets[image])
@@ -236,8 +236,7 @@ func (x *Extractor) collectFrom(ctx context.Context, d *dataset.Dataset, heap *d
 	if err != nil {
 		return nil, err
 	}
-	whole := slices.DeleteFunc(slices.Clone(numbers), func(image int) bool { return !other.has(image) })
-	return other.collect(ctx, heap, whole, map[uint64]detector.Candidates{})
+	return other.collect(ctx, heap, other.seen(numbers), map[uint64]detector.Candidates{})
 }
 
 func tilesOf(s *job.Spec) int { return max(1, s.Teacher.Head.Tiles) }

@@ -185,9 +185,9 @@ func (s *Extraction) problem(ctx context.Context) fewshot.Problem {
 	j := s.from.job
 	return fewshot.Problem{
 		Width: headWidth(j), Second: headWidth(j) - j.TeacherFeatures(),
-		Classes: len(j.Data.Manifest().Classes), Labels: pick(s.from.labels, s.numbers), Threads: s.from.threads,
+		Classes: len(j.Data.Manifest().Classes), Labels: subset.Pick(s.from.labels, s.numbers), Threads: s.from.threads,
 		Information: j.Spec.Teacher.Head.Information, Balance: j.Spec.Teacher.Head.Balance, Open: j.Spec.Teacher.Head.Open,
-		Read: func(some []int) ([]float32, error) { return s.from.headFeatures(ctx, pick(s.numbers, some)) },
+		Read: func(some []int) ([]float32, error) { return s.from.headFeatures(ctx, subset.Pick(s.numbers, some)) },
 	}
 }
 

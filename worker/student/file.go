@@ -51,7 +51,7 @@ func (x *Extractor) has(image int) bool {
 	if file := x.teacher.file; file != nil {
 		return file.Has(x.keys[image])
 	}
-	return x.store.Has(x.keys[image])
+	return x.store.Has(image)
 }
 
 // lookUp is compute for a file of features, whose images all count as cached.

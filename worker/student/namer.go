@@ -13,6 +13,7 @@ import (
 	"pupil/internal/featurecache"
 	"pupil/internal/kernel/vector"
 	"pupil/internal/learn/feature"
+	"pupil/internal/learn/stored"
 	"pupil/internal/task/detector"
 	"pupil/storage/dataset"
 	"pupil/worker/setup"
@@ -133,33 +134,15 @@ func (x *Extractor) openNames() (err error) {
 	function := []any{
 		x.teacher.function(), x.data.Decoding(), tilesOf(x.job.Spec), x.namer.model.function(), x.words.Classes, x.words.Prompts, x.words.Descriptions,
 	}
-	x.names, err = feature.NewStore(x.bucket, function, feature.Layout{Width: x.namer.width()})
+	x.names, err = x.openPass(function, feature.Layout{Width: x.namer.width()}, x.nameCrops)
 	return err
 }
 
 // named reports whether the namer has nothing left to do for an image.
-func (x *Extractor) named(image int) bool { return x.namer == nil || x.names.Has(x.keys[image]) }
+func (x *Extractor) named(image int) bool { return x.namer == nil || x.names.Has(image) }
 
-// ensureNames stores the logits that are missing for those of some images which the detector has seen.
-func (x *Extractor) ensureNames(ctx context.Context, numbers []int) error {
-	missing := slices.DeleteFunc(slices.Clone(numbers), func(image int) bool { return !x.has(image) || x.named(image) })
-	if len(missing) > 0 {
-		if err := x.names.Refresh(ctx); err != nil {
-			return fmt.Errorf("%w: %w", ErrUnstored, err)
-		}
-	}
-	if missing = slices.DeleteFunc(missing, x.named); len(missing) > 0 {
-		if err := x.addNames(ctx, missing); err != nil {
-			return err
-		}
-	}
-	if err := x.names.Flush(ctx); err != nil {
-		return fmt.Errorf("%w: %w", ErrUnstored, err)
-	}
-	return nil
-}
-
-func (x *Extractor) addNames(ctx context.Context, numbers []int) error {
+// nameCrops computes the namer's logits for the ambiguous boxes in some images.
+func (x *Extractor) nameCrops(ctx context.Context, numbers []int, add stored.Add[int]) error {
 	n, boxes := x.namer, map[int][]target.Rect{}
 	if err := n.read(ctx); err != nil {
 		return err
@@ -172,13 +155,11 @@ func (x *Extractor) addNames(ctx context.Context, numbers []int) error {
 		return err
 	}
 	logits, err := n.name(ctx, x.data, boxes)
-	if err != nil {
-		return err
+	for i := 0; err == nil && i < len(numbers); i++ {
+		row := logits[numbers[i]]
+		err = add(numbers[i], append(row, make([]float32, n.width()-len(row))...))
 	}
-	for _, image := range numbers {
-		x.names.Add(x.keys[image], append(logits[image], make([]float32, n.width()-len(logits[image]))...))
-	}
-	return nil
+	return err
 }
 
 // computeAndName is compute for a detector and its namer. They take turns, so that little is left to name when the time is up.
@@ -194,7 +175,7 @@ func (x *Extractor) computeAndName(ctx context.Context, numbers []int, done func
 			err = x.compute(ctx, slices.DeleteFunc(slices.Clone(some), x.has), done)
 		}
 		if err == nil || errors.Is(err, errTimeIsUp) {
-			err = cmp.Or(x.ensureNames(ctx, some), err)
+			err = cmp.Or(x.names.Ensure(ctx, x.seen(some)), err)
 		}
 		if err != nil {
 			return err
@@ -205,21 +186,10 @@ func (x *Extractor) computeAndName(ctx context.Context, numbers []int, done func
 
 // storedNames reads the logits of images that the detector has seen. Missing and damaged ones are computed.
 func (x *Extractor) storedNames(ctx context.Context, numbers []int) (map[int][]float32, error) {
+	rows, err := x.names.Read(ctx, nil, numbers...)
 	all := map[int][]float32{}
-	for i, image := range numbers {
-		for try, found := 0, false; !found; try++ {
-			var err error
-			switch all[image], found, err = x.names.Append(ctx, nil, x.keys[image]); {
-			case err != nil || found:
-			case try == 2:
-				err = fmt.Errorf("the store returned different logits for the crops of image %d than were written", image)
-			default:
-				err = x.ensureNames(ctx, numbers[i:])
-			}
-			if err != nil {
-				return nil, err
-			}
-		}
+	for _, image := range numbers {
+		all[image] = next(&rows, x.namer.width())
 	}
-	return all, nil
+	return all, err
 }

@@ -57,7 +57,7 @@ func checkAnswers(j *setup.Job) error {
 func (s *Extraction) patchProblem(ctx context.Context, t scene.Task) (*patches.Problem, error) {
 	x, classes := s.from, s.from.job.Data.Manifest().Classes
 	labelled, _ := priority(x.labels, 0)
-	labelled = slices.DeleteFunc(labelled, func(image int) bool { return !x.store.Has(x.keys[image]) })
+	labelled = x.seen(labelled)
 	labelled = labelled[:min(len(labelled), scene.HeadImages)]
 	grid, _, width := x.job.Teacher.FeatureMap()
 	p := &patches.Problem{Width: width, Kinds: t.Kinds(len(classes))}

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
@@ -14,6 +13,7 @@ import (
 	"pupil/internal/data/viewset"
 	"pupil/internal/featurecache"
 	"pupil/internal/learn/feature"
+	"pupil/internal/learn/stored"
 	"pupil/internal/task"
 	"pupil/internal/task/detector"
 	"pupil/storage"
@@ -24,7 +24,7 @@ import (
 )
 
 // ErrUnstored says that features could not be written to their store. They are kept for another try. Test for it with errors.Is.
-var ErrUnstored = errors.New("store the teacher's features")
+var ErrUnstored = stored.ErrUnstored
 
 // Extractor computes the teacher's features of a job's images, alone or as one of a cluster's workers. They go into a store, by the content of their
 // images, so it does not matter who computes them, or for which job.
@@ -36,13 +36,13 @@ type Extractor struct {
 	teacher *Model
 	data    *dataset.Dataset
 	bucket  storage.Bucket
-	store   *feature.Store
-	views   *viewStore // of a job with views.stored; else nil
-	words   Words      // of a job with a prompt
-	second  *Extractor // of teacher.second; nil: there is none
+	store   *stored.Pass[int] // by the images' numbers; nil if the teacher is a file
+	views   *viewPass         // of a job with views.stored; else nil
+	words   Words             // of a job with a prompt
+	second  *Extractor        // of teacher.second; nil: there is none
 
-	namer *namer         // in place of second, for a detector; nil: there is none
-	names *feature.Store // of the namer's logits
+	namer *namer            // in place of second, for a detector; nil: there is none
+	names *stored.Pass[int] // of the namer's logits
 
 	// Kept from shard to shard, once they are needed:
 	held       *Extractor     // of the held-out images
@@ -79,10 +79,10 @@ func newExtractor(ctx context.Context, j *setup.Job, threads int, cache *feature
 			return nil, err
 		}
 	}
-	if err := x.open(ctx, j.Data); err != nil {
-		return nil, err
+	if err = x.open(ctx, j.Data); err == nil && j.Stored != nil {
+		x.views, err = x.openViews()
 	}
-	return x, x.openViews()
+	return x, err
 }
 
 func (x *Extractor) open(ctx context.Context, d *dataset.Dataset) (err error) {
@@ -99,8 +99,20 @@ func (x *Extractor) open(ctx context.Context, d *dataset.Dataset) (err error) {
 	if x.keys, err = viewset.Checksums(ctx, d); err != nil || x.teacher.file != nil {
 		return err
 	}
-	x.store, err = feature.NewStore(x.bucket, []any{x.teacher.function(), d.Decoding()}, x.layout())
+	compute := x.teacher.computation(d, x.stream(), (*Result).stored, func(_ int, r Result) error {
+		if r.Broken == nil && !r.Cached && x.Computed != nil {
+			x.Computed()
+		}
+		return nil
+	})
+	x.store, err = x.openPass([]any{x.teacher.function(), d.Decoding()}, x.layout(), compute)
 	return cmp.Or(err, x.openNames())
+}
+
+// openPass returns a pass over the extractor's images. function is all that the vectors depend on besides their image.
+func (x *Extractor) openPass(function any, l feature.Layout, compute stored.Compute[int]) (*stored.Pass[int], error) {
+	store, err := feature.NewStore(x.bucket, function, l)
+	return &stored.Pass[int]{Store: store, Key: func(image int) uint64 { return x.keys[image] }, Compute: compute}, err
 }
 
 // layout is that of an image's features.
@@ -182,7 +194,7 @@ func (x *Extractor) Images() int {
 	if x.views == nil {
 		return len(x.distinct)
 	}
-	return len(x.distinct) + x.views.set.Initial()
+	return len(x.distinct) + x.job.Stored.Initial()
 }
 
 // Shard stores the features of a shard. One beyond the last is empty.
@@ -191,7 +203,7 @@ func (x *Extractor) Shard(ctx context.Context, shard int) error {
 	if err := x.ensureViews(ctx, shard*size-n, (shard+1)*size-n); err != nil {
 		return err
 	}
-	numbers := nthChunk(x.distinct, shard, size)
+	numbers := stored.Piece(x.distinct, shard, size)
 	err := x.ensureNamed(ctx, numbers)
 	if err == nil && x.second != nil {
 		err = x.second.ensure(ctx, numbers)
@@ -205,17 +217,12 @@ func (x *Extractor) Shard(ctx context.Context, shard int) error {
 	return x.heldOutShard(ctx, shard)
 }
 
-// nthChunk is empty beyond the last chunk.
-func nthChunk(all []int, n, size int) []int {
-	return all[min(len(all), n*size):min(len(all), (n+1)*size)]
-}
-
 // ensureNamed is ensure, followed by the work of a detector's namer.
 func (x *Extractor) ensureNamed(ctx context.Context, numbers []int) error {
 	if err := x.ensure(ctx, numbers); err != nil || x.namer == nil {
 		return err
 	}
-	return x.ensureNames(ctx, numbers)
+	return x.names.Ensure(ctx, x.seen(numbers))
 }
 
 // ensure stores the features of those images that the store lacks.
@@ -223,22 +230,7 @@ func (x *Extractor) ensure(ctx context.Context, numbers []int) error {
 	if x.teacher.file != nil {
 		return nil
 	}
-	missing := slices.DeleteFunc(slices.Clone(numbers), x.has)
-	if len(missing) > 0 {
-		if err := x.store.Refresh(ctx); err != nil {
-			return fmt.Errorf("%w: %w", ErrUnstored, err)
-		}
-		missing = slices.DeleteFunc(missing, x.has)
-	}
-	if len(missing) == 0 {
-		return x.flush(ctx)
-	}
-	return x.compute(ctx, missing, func(_ int, r Result) error {
-		if r.Broken == nil && !r.Cached && x.Computed != nil {
-			x.Computed()
-		}
-		return nil
-	})
+	return x.store.Ensure(ctx, numbers)
 }
 
 // compute stores the features of some images, and calls done after each. After an error, or when ctx ends, it still stores what it has.
@@ -246,23 +238,20 @@ func (x *Extractor) compute(ctx context.Context, numbers []int, done func(image 
 	if x.teacher.file != nil || len(numbers) == 0 {
 		return x.lookUp(numbers, done)
 	}
-	rest := numbers
-	err := x.teacher.Stream(ctx, images.FromNumbers(x.data, numbers), x.stream(), func(r Result) error {
-		image := rest[0]
-		rest = rest[1:]
-		full := r.Broken == nil && x.store.Add(x.keys[image], r.stored()) >= feature.PackBytes
-		if err := done(image, r); err != nil || !full {
-			return err
-		}
-		return x.flush(ctx)
-	})
-	if err != nil || ctx.Err() != nil {
-		const lastWrite = 5 * time.Second
-		late, cancel := context.WithTimeout(context.WithoutCancel(ctx), lastWrite)
-		defer cancel()
-		return errors.Join(cmp.Or(context.Cause(ctx), err), x.store.Flush(late))
+	return x.store.Fill(ctx, numbers, x.teacher.computation(x.data, x.stream(), (*Result).stored, done))
+}
+
+// computation streams a dataset's images through the network, and stores a row of each result. done is called after each image, also a broken one.
+func (m *Model) computation(d *dataset.Dataset, c StreamConfig, row func(*Result) []float32, done func(image int, r Result) error) stored.Compute[int] {
+	return func(ctx context.Context, numbers []int, add stored.Add[int]) error {
+		return m.Stream(ctx, images.FromNumbers(d, numbers), c, func(r Result) (err error) {
+			image := numbers[0]
+			if numbers = numbers[1:]; r.Broken == nil {
+				err = add(image, row(&r))
+			}
+			return cmp.Or(err, done(image, r))
+		})
 	}
-	return x.flush(ctx)
 }
 
 // stream says what the teacher computes.
@@ -276,13 +265,6 @@ func (x *Extractor) stream() StreamConfig {
 	return c
 }
 
-func (x *Extractor) flush(ctx context.Context) error {
-	if err := x.store.Flush(ctx); err != nil {
-		return fmt.Errorf("%w: %w", ErrUnstored, err)
-	}
-	return nil
-}
-
 // all completes the store, and returns the wanted images without the broken ones.
 func (x *Extractor) all(ctx context.Context) ([]int, error) {
 	for shard := range slices.Chunk(x.distinct, wire.ShardSize(x.Images())) {
@@ -290,7 +272,12 @@ func (x *Extractor) all(ctx context.Context) ([]int, error) {
 			return nil, err
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(x.wanted), func(image int) bool { return !x.has(image) }), nil
+	return x.seen(x.wanted), nil
+}
+
+// seen returns those of some images whose features can be read.
+func (x *Extractor) seen(numbers []int) []int {
+	return slices.DeleteFunc(slices.Clone(numbers), func(image int) bool { return !x.has(image) })
 }
 
 // features reads those of images that were seen, [images, width]. Damaged ones are computed again.
@@ -298,22 +285,7 @@ func (x *Extractor) features(ctx context.Context, numbers []int) ([]float32, err
 	if file := x.teacher.file; file != nil {
 		return file.Features(subset.Pick(x.keys, numbers)...)
 	}
-	rows := make([]float32, 0, len(numbers)*x.layout().Width)
-	for i, image := range numbers {
-		for try, found := 0, false; !found; try++ {
-			var err error
-			switch rows, found, err = x.store.Append(ctx, rows, x.keys[image]); {
-			case err == nil && !found && try == 2:
-				err = fmt.Errorf("the store returned different features for image %d than were written", image)
-			case err == nil && !found:
-				err = x.ensure(ctx, numbers[i:min(len(numbers), i+wire.ShardSize(x.Images()))])
-			}
-			if err != nil {
-				return nil, err
-			}
-		}
-	}
-	return rows, nil
+	return x.store.Read(ctx, make([]float32, 0, len(numbers)*x.layout().Width), numbers...)
 }
 
 // each visits the features of images that were seen, in their order.
@@ -350,16 +322,10 @@ func (x *Extractor) Answers(ctx context.Context) (*Answers, error) {
 		return nil, err
 	}
 	if err := a.Save(ctx, x.job); err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrUnstored, err)
+		return nil, stored.Unstored(err)
 	}
-	x.dropCandidates(ctx)
+	if x.sharesCandidates() {
+		_ = stored.Drop(ctx, x.job.Run(), candidatesFolder+"/") // any that are left go with the run
+	}
 	return a, nil
-}
-
-func pick(values, indices []int) []int {
-	picked := make([]int, len(indices))
-	for i, index := range indices {
-		picked[i] = values[index]
-	}
-	return picked
 }

@@ -1,14 +1,13 @@
 package student
 
 import (
-	"bytes"
 	"context"
-	"encoding/gob"
 	"fmt"
 	"maps"
 	"slices"
 
 	"pupil/internal/base/version"
+	"pupil/internal/learn/stored"
 	"pupil/internal/task/detector"
 	"pupil/storage"
 	"pupil/storage/dataset"
@@ -20,7 +19,7 @@ import (
 // candidatesFolder is in a run's storage until its answers are.
 const candidatesFolder = "candidates"
 
-// candidateStore holds the candidates of one fit of the words. A file's name is its checksum.
+// candidateStore holds the candidates of one fit of the words.
 func (x *Extractor) candidateStore(corrections []float32) storage.Bucket {
 	return storage.Prefix(x.job.Run(), candidatesFolder+"/"+dataset.Sum(fmt.Append(nil, answersIdentity(x.job), version.Numerics(), corrections)))
 }
@@ -35,13 +34,12 @@ func (x *Extractor) sharesCandidates() bool {
 // of those instead.
 func (x *Extractor) storeCandidates(ctx context.Context, shard int, numbers []int) error {
 	const each = 16 // annotated images of a shard
-	unseen := func(image int) bool { return !x.has(image) }
-	if numbers = slices.DeleteFunc(slices.Clone(numbers), unseen); len(numbers) == 0 {
+	if numbers = x.seen(numbers); len(numbers) == 0 {
 		return nil
 	}
 	if x.heap == nil {
 		annotated := slices.DeleteFunc(slices.Clone(x.distinct), func(image int) bool { return x.labels[image] < 0 })
-		if err := x.ensure(ctx, nthChunk(annotated, shard, each)); err != nil || slices.ContainsFunc(annotated, unseen) {
+		if err := x.ensure(ctx, stored.Piece(annotated, shard, each)); err != nil || len(x.seen(annotated)) < len(annotated) {
 			return err
 		}
 		s, err := x.newExtraction(ctx, 0)
@@ -58,11 +56,7 @@ func (x *Extractor) storeCandidates(ctx context.Context, shard int, numbers []in
 	if err := x.addCandidates(ctx, found, x.heap, numbers); err != nil {
 		return err
 	}
-	var file bytes.Buffer
-	if err := gob.NewEncoder(&file).Encode(found); err != nil {
-		return err
-	}
-	return storage.WriteAll(ctx, x.candidates, dataset.Sum(file.Bytes()), file.Bytes())
+	return stored.WriteTable(ctx, x.candidates, found)
 }
 
 // addCandidates finds those of some images in their patches, unless they are known. They go by the images' checksums.
@@ -79,32 +73,9 @@ func (x *Extractor) addCandidates(ctx context.Context, known map[uint64]detector
 
 // storedCandidates returns those that the shards have found, as far as memory allows. What cannot be read counts as missing.
 func (x *Extractor) storedCandidates(ctx context.Context, corrections []float32) map[uint64]detector.Candidates {
-	all, room := map[uint64]detector.Candidates{}, int64(512<<20)
+	const room = 512 << 20 // bytes
 	if !x.sharesCandidates() {
-		return all
+		return map[uint64]detector.Candidates{}
 	}
-	folder := x.candidateStore(corrections)
-	files, _ := folder.List(ctx, "")
-	for _, file := range files {
-		if room -= file.Size; room < 0 {
-			break
-		}
-		var some map[uint64]detector.Candidates
-		data, err := storage.ReadAll(ctx, folder, file.Key, file.Size)
-		if err == nil && dataset.Sum(data) == file.Key && gob.NewDecoder(bytes.NewReader(data)).Decode(&some) == nil {
-			maps.Copy(all, some)
-		}
-	}
-	return all
-}
-
-// dropCandidates deletes them. Any that are left go with the run.
-func (x *Extractor) dropCandidates(ctx context.Context) {
-	if !x.sharesCandidates() {
-		return
-	}
-	files, err := x.job.Run().List(ctx, candidatesFolder+"/")
-	for ; err == nil && len(files) > 0; files = files[1:] {
-		err = x.job.Run().Delete(ctx, files[0].Key)
-	}
+	return maps.Collect(stored.ReadTables[detector.Candidates](ctx, x.candidateStore(corrections), room))
 }

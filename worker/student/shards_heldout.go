@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"pupil/coordinator/wire"
+	"pupil/internal/learn/stored"
 	"pupil/storage/dataset"
 )
 
@@ -55,5 +56,5 @@ func (x *Extractor) heldOutShard(ctx context.Context, shard int) error {
 	}
 	all, shards := x.held.wanted, max(1, x.Images()/wire.ShardSize(x.Images()))
 	size := max(least, (len(all)+shards-1)/shards)
-	return x.held.ensureNamed(ctx, nthChunk(all, shard, size))
+	return x.held.ensureNamed(ctx, stored.Piece(all, shard, size))
 }

@@ -5,13 +5,13 @@ import (
 	"context"
 	"encoding/binary"
 	"encoding/csv"
-	"fmt"
 	"io"
 	"slices"
 	"strconv"
 	"sync"
 
 	"pupil/coordinator/wire"
+	"pupil/internal/learn/stored"
 	"pupil/worker/student/table"
 )
 
@@ -54,10 +54,7 @@ func (x *Extractor) writeFeatures(ctx context.Context, seen []int) error {
 }
 
 func (x *Extractor) put(ctx context.Context, name string, body io.Reader, size int) error {
-	if err := x.job.Run().Put(ctx, name, body, int64(size)); err != nil {
-		return fmt.Errorf("%w: %w", ErrUnstored, err)
-	}
-	return nil
+	return stored.Unstored(x.job.Run().Put(ctx, name, body, int64(size)))
 }
 
 // classTable is CSV with each image's most probable class. An image that seems to be of no class has none.

@@ -4,20 +4,21 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"strconv"
 	"sync"
 	"sync/atomic"
 
 	"pupil/augment"
 	"pupil/coordinator/job"
+	"pupil/internal/data/viewset"
 	"pupil/internal/learn/feature"
+	"pupil/internal/learn/featurefile"
+	"pupil/internal/learn/stored"
 	"pupil/internal/novelty"
 	"pupil/storage"
 	"pupil/storage/dataset"
 	"pupil/storage/safetensors"
 	"pupil/worker/nn"
 	"pupil/worker/setup"
-	"pupil/worker/student/images"
 )
 
 // Shares are the networks' outputs that a run's workers compute ahead of its evaluation. They are stored by weights and image, and the evaluation computes
@@ -144,22 +145,14 @@ func (e *evaluation) computePass(ctx context.Context, p pass, lanes []int) error
 	if err != nil {
 		return err
 	}
-	sums, err := p.data.Sums(ctx)
+	sums, err := viewset.Checksums(ctx, p.data)
 	if err != nil {
 		return err
 	}
-	own := slices.DeleteFunc(e.ofLanes(numbers, lanes), func(image int) bool { return store.Has(shareKey(sums[image], p.data.Decoding())) })
 	p.model.Cache = e.Cache
-	err = p.model.Stream(ctx, images.FromNumbers(p.data, own), StreamConfig{SkipBroken: true, Threads: e.Threads}, func(r Result) error {
-		if r.Broken == nil && store.Add(shareKey(r.Sum, p.data.Decoding()), r.row()) >= feature.PackBytes {
-			return store.Flush(ctx)
-		}
-		return nil
-	})
-	if err != nil {
-		return err
-	}
-	return store.Flush(ctx)
+	outputs := stored.Pass[int]{Store: store, Key: func(image int) uint64 { return sums[image] + uint64(p.data.Decoding()) }} // see shareKey
+	outputs.Compute = p.model.computation(p.data, StreamConfig{SkipBroken: true, Threads: e.Threads}, (*Result).row, func(int, Result) error { return nil })
+	return outputs.Ensure(ctx, e.ofLanes(numbers, lanes))
 }
 
 // ofLanes returns some lanes' part of a list of images.
@@ -197,10 +190,7 @@ func (s *Shares) open(ctx context.Context, m *Model) (store *feature.Store, err 
 }
 
 // shareKey names an image in a store.
-func shareKey(sum string, by augment.Decoding) uint64 {
-	key, _ := strconv.ParseUint(sum, 16, 64) // the index of an early build has no sums
-	return key + uint64(by)
-}
+func shareKey(sum string, by augment.Decoding) uint64 { return featurefile.Key(sum) + uint64(by) }
 
 // lookUp returns StreamConfig.stored for a network. What cannot be read counts as missing.
 func (s *Shares) lookUp(ctx context.Context, m *Model) func(sum string, by augment.Decoding) ([]float32, bool) {

@@ -1,13 +1,12 @@
 package student
 
 import (
-	"bytes"
 	"context"
-	"encoding/gob"
 	"errors"
 	"slices"
 	"sync"
 
+	"pupil/internal/learn/stored"
 	"pupil/internal/task"
 	"pupil/storage"
 	"pupil/storage/dataset"
@@ -60,7 +59,7 @@ func (c *mapCache) put(key uint64, m task.Map) bool {
 	return true
 }
 
-// mapsFolder holds a student's maps, in one file for each worker. A file's name is its checksum.
+// mapsFolder holds a student's maps, in one table for each worker.
 func (s *Shares) mapsFolder(network *nn.Network, weights *nn.State) (storage.Bucket, error) {
 	network, weights, err := train.Saved(network, weights)
 	if err != nil {
@@ -100,11 +99,7 @@ func (e *evaluation) computeMaps(ctx context.Context, weights *nn.State, lanes [
 	if err != nil {
 		return err
 	}
-	var file bytes.Buffer
-	if err := gob.NewEncoder(&file).Encode(own.maps); err != nil {
-		return err
-	}
-	return storage.WriteAll(ctx, folder, dataset.Sum(file.Bytes()), file.Bytes())
+	return stored.WriteTable(ctx, folder, own.maps)
 }
 
 // mapsOf returns a cache with the maps that the workers have computed for a student. s may be nil. What cannot be read counts as missing.
@@ -114,18 +109,8 @@ func (s *Shares) mapsOf(ctx context.Context, m *Model) *mapCache {
 	if s == nil {
 		return c
 	}
-	folder, err := s.mapsFolder(m.Network, m.State)
-	if err != nil {
-		return c
-	}
-	files, _ := folder.List(ctx, "")
-	for _, file := range files {
-		var some map[uint64]task.Map
-		data, err := storage.ReadAll(ctx, folder, file.Key, largest)
-		if err != nil || dataset.Sum(data) != file.Key || gob.NewDecoder(bytes.NewReader(data)).Decode(&some) != nil {
-			continue
-		}
-		for key, found := range some {
+	if folder, err := s.mapsFolder(m.Network, m.State); err == nil {
+		for key, found := range stored.ReadTables[task.Map](ctx, folder, largest) {
 			c.put(key, found)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"sync"
 
 	"pupil/coordinator/wire"
+	"pupil/internal/base/subset"
 	"pupil/internal/data/viewset"
 	"pupil/internal/kernel/vector"
 	"pupil/storage/diskcache"
@@ -13,31 +14,21 @@ import (
 // Targets returns the features that the student learns, [images, width]: of the training images, and then of those that a refit adds. It computes any that
 // the store lacks. Those of broken images are zeros.
 func (x *Extractor) Targets(ctx context.Context) ([]float32, error) {
-	width := x.job.TeacherFeatures()
-	targets := make([]float32, (x.data.Count()+x.job.Refit.Count)*width)
-	fill := func(from *Extractor, first int) error {
-		numbers, err := from.all(ctx)
-		if err != nil {
-			return err
-		}
-		return from.each(ctx, numbers, func(image int, features []float32) error {
-			copy(targets[(first+image)*width:], features)
-			return nil
-		})
-	}
-	if err := fill(x, 0); err != nil || x.job.Refit.Count == 0 {
-		return targets, err
-	}
-	held, err := x.over(ctx, x.job.Refit.Data)
+	read, err := x.targetReader(ctx, false, nil)
 	if err != nil {
 		return nil, err
 	}
-	return targets, fill(held, x.data.Count())
+	return read(ctx, subset.All(x.data.Count()+x.job.Refit.Count))
 }
 
 // TargetReader returns a function that reads rows of Targets as they are needed, for jobs with too many to hold. Goroutines may call it concurrently.
 // The features of a remote store are kept in a cache on disk, which may be nil.
 func (x *Extractor) TargetReader(ctx context.Context, disk *diskcache.Cache) (func(ctx context.Context, images []int) ([]float32, error), error) {
+	return x.targetReader(ctx, true, disk)
+}
+
+// targetReader is TargetReader for rows that are read in random order if scattered is set, and else in their own.
+func (x *Extractor) targetReader(ctx context.Context, scattered bool, disk *diskcache.Cache) (func(context.Context, []int) ([]float32, error), error) {
 	parts := []*Extractor{x}
 	if x.job.Refit.Count > 0 {
 		held, err := x.over(ctx, x.job.Refit.Data)
@@ -55,7 +46,7 @@ func (x *Extractor) TargetReader(ctx context.Context, disk *diskcache.Cache) (fu
 		for _, image := range numbers {
 			taught[k*x.data.Count()+image] = true
 		}
-		if part.store != nil {
+		if scattered && part.store != nil {
 			part.store.Scatter(disk)
 		}
 	}
@@ -94,12 +85,12 @@ func (x *Extractor) ViewReader(ctx context.Context, head *Head, disk *diskcache.
 		if err != nil {
 			return nil, err
 		}
-		from.views.store.Scatter(disk)
+		from.views.Scatter(disk)
 		teachers = append(teachers, func(ctx context.Context, v viewset.View) ([]float32, error) {
 			if v.Plain() {
 				return plain(ctx, []int{v.Image})
 			}
-			return from.views.features(ctx, v)
+			return from.views.Read(ctx, nil, v)
 		})
 	}
 	var mu sync.Mutex // a store is for one goroutine

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"slices"
 	"sync"
@@ -15,105 +14,94 @@ import (
 	"pupil/internal/data/viewset"
 	"pupil/internal/featurecache"
 	"pupil/internal/learn/feature"
+	"pupil/internal/learn/stored"
 )
 
-// viewStore holds one teacher's features of the augmented views of a job with views.stored. Those of the plain views are its Extractor's.
-type viewStore struct {
+// viewPass has one teacher's features of the augmented views of a job with views.stored. Those of the plain views are its Extractor's.
+type viewPass struct {
+	stored.Pass[viewset.View]
 	from     *Extractor
-	set      *viewset.Set
 	pipeline *augment.Pipeline
 	function any // all that the features depend on besides their view
-	store    *feature.Store
 }
 
-// openViews gives the extractor its viewStore, if the job stores views.
-func (x *Extractor) openViews() (err error) {
-	if x.job.Stored == nil {
-		return nil
-	}
-	s := &viewStore{from: x, set: x.job.Stored}
+func (x *Extractor) openViews() (s *viewPass, err error) {
+	s = &viewPass{from: x}
 	if s.pipeline, err = x.job.TeacherView(); err != nil {
-		return err
+		return nil, err
 	}
-	s.function = []any{x.teacher.function(), s.pipeline.Config(), x.data.Decoding()}
-	s.store, err = feature.NewStore(x.bucket, s.function, x.layout())
-	x.views = s
-	return err
+	s.function, s.Key, s.Compute = []any{x.teacher.function(), s.pipeline.Config(), x.data.Decoding()}, x.job.Stored.Key, s.recallOrSee
+	s.Store, err = feature.NewStore(x.bucket, s.function, x.layout())
+	return s, err
 }
 
 // ensureViews stores both teachers' features of a range of the views that come before the first step.
-func (x *Extractor) ensureViews(ctx context.Context, from, to int) error {
-	for ; x != nil && x.views != nil; x = x.second {
-		if err := x.views.ensure(ctx, x.views.set.Range(from, min(to, x.views.set.Initial()))); err != nil {
-			return err
-		}
+func (x *Extractor) ensureViews(ctx context.Context, from, to int) (err error) {
+	for ; err == nil && x != nil && x.views != nil; x = x.second {
+		err = x.views.Ensure(ctx, x.job.Stored.Range(from, min(to, x.job.Stored.Initial())))
 	}
-	return nil
+	return err
 }
 
-// ensure stores the features of those views that the store lacks. The views of broken images get none.
-func (s *viewStore) ensure(ctx context.Context, views []viewset.View) error {
-	stored := func(v viewset.View) bool { return s.store.Has(s.set.Key(v)) }
-	if missing := slices.DeleteFunc(slices.Clone(views), stored); len(missing) > 0 {
-		if err := s.store.Refresh(ctx); err != nil {
-			return fmt.Errorf("%w: %w", ErrUnstored, err)
+// ViewWriter returns what stores the teachers' features of the views that views.interval leaves for later. It may run beside a ViewReader.
+func (x *Extractor) ViewWriter() (viewset.Writer, error) {
+	var teachers stored.Group[viewset.View]
+	for ; x != nil; x = x.second {
+		s, err := x.openViews()
+		if err != nil {
+			return nil, err
 		}
-		if err := s.compute(ctx, slices.DeleteFunc(missing, stored)); err != nil {
-			return err
-		}
+		s.Compute = s.see // without the cache, which is too slow to open in each step
+		teachers = append(teachers, &s.Pass)
 	}
-	if err := s.store.Flush(ctx); err != nil {
-		return fmt.Errorf("%w: %w", ErrUnstored, err)
-	}
-	return nil
+	return teachers, nil
 }
 
-// compute adds the features of some views to the store, from the user's cache or else from the teacher.
-func (s *viewStore) compute(ctx context.Context, views []viewset.View) error {
-	x := s.from
+// recallOrSee takes the features of some views from the user's cache, or else from the teacher.
+func (s *viewPass) recallOrSee(ctx context.Context, views []viewset.View, add stored.Add[viewset.View]) error {
 	var cache *featurecache.Vectors
-	if x.teacher.worthCaching() {
-		cache = x.teacher.Cache.Open(ctx, s.function, x.layout())
+	if s.from.teacher.worthCaching() {
+		cache = s.from.teacher.Cache.Open(ctx, s.function, s.from.layout())
 		defer cache.Flush(ctx)
 	}
-	name := func(v viewset.View) []byte { return binary.BigEndian.AppendUint64(nil, s.set.Key(v)) }
-	views = slices.DeleteFunc(views, func(v viewset.View) bool {
-		features, hit := cache.Get(ctx, name(v))
-		if hit {
-			s.store.Add(s.set.Key(v), features)
+	name := func(v viewset.View) []byte { return binary.BigEndian.AppendUint64(nil, s.Key(v)) }
+	var misses []viewset.View
+	for _, v := range views {
+		if features, hit := cache.Get(ctx, name(v)); !hit {
+			misses = append(misses, v)
+		} else if err := add(v, features); err != nil {
+			return err
 		}
-		return hit
-	})
-	return s.see(ctx, views, func(v viewset.View, features []float32) {
+	}
+	return s.see(ctx, misses, func(v viewset.View, features []float32) error {
 		cache.Put(ctx, name(v), features)
-		s.store.Add(s.set.Key(v), features)
-		if x.Computed != nil {
-			x.Computed()
+		if s.from.Computed != nil {
+			s.from.Computed()
 		}
+		return add(v, features)
 	})
 }
 
-// see puts some views through the teacher, and hands over their features one at a time.
-func (s *viewStore) see(ctx context.Context, views []viewset.View, take func(viewset.View, []float32)) error {
-	var mu sync.Mutex
-	keep := func(v viewset.View, features []float32) {
-		mu.Lock()
-		defer mu.Unlock()
-		take(v, features)
-	}
+// see divides some views among the threads, which put them through the teacher.
+func (s *viewPass) see(ctx context.Context, views []viewset.View, add stored.Add[viewset.View]) error {
 	if len(views) == 0 {
 		return nil
 	}
+	var mu sync.Mutex
 	threads, each := teams(s.from.threads, len(views))
 	errs := make([]error, threads)
 	parallel.For(threads, threads, func(i int) {
-		errs[i] = s.run(ctx, views[i*len(views)/threads:(i+1)*len(views)/threads], each, keep)
+		errs[i] = s.run(ctx, views[i*len(views)/threads:(i+1)*len(views)/threads], each, func(v viewset.View, features []float32) error {
+			mu.Lock()
+			defer mu.Unlock()
+			return add(v, features)
+		})
 	})
 	return cmp.Or(errs...)
 }
 
-// run puts some views through the teacher, one batch after the other.
-func (s *viewStore) run(ctx context.Context, views []viewset.View, threads int, keep func(viewset.View, []float32)) error {
+// run puts some views through the teacher, one batch after the other. It leaves out the views of broken images that the job skips.
+func (s *viewPass) run(ctx context.Context, views []viewset.View, threads int, add stored.Add[viewset.View]) error {
 	runner, err := s.from.teacher.NewRunner(extractBatch)
 	if err != nil {
 		return err
@@ -132,18 +120,19 @@ func (s *viewStore) run(ctx context.Context, views []viewset.View, threads int, 
 			}
 		}
 		out, err := runner.Run(pixels[:len(drawn)*size])
-		if err = cmp.Or(err, checkFinite(out.Pooled), context.Cause(ctx)); err != nil {
-			return err
+		err = cmp.Or(err, checkFinite(out.Pooled), context.Cause(ctx))
+		for i := 0; err == nil && i < len(drawn); i++ {
+			err = add(drawn[i], next(&out.Pooled, s.from.layout().Width))
 		}
-		for _, v := range drawn {
-			keep(v, next(&out.Pooled, s.from.layout().Width))
+		if err != nil {
+			return err
 		}
 	}
 	return nil
 }
 
 // draw writes the teacher's input for a view, unless its image is skipped as broken.
-func (s *viewStore) draw(ctx context.Context, pixels []float32, v viewset.View) (ok bool, err error) {
+func (s *viewPass) draw(ctx context.Context, pixels []float32, v viewset.View) (ok bool, err error) {
 	img, err := s.decode(ctx, v.Image)
 	var partner *augment.Image
 	if img != nil && v.Share > 0 {
@@ -152,12 +141,12 @@ func (s *viewStore) draw(ctx context.Context, pixels []float32, v viewset.View) 
 	if img == nil || err != nil {
 		return false, err
 	}
-	s.set.Teacher(pixels, s.pipeline, v, img, partner)
+	s.from.job.Stored.Teacher(pixels, s.pipeline, v, img, partner)
 	return true, nil
 }
 
 // decode returns a training image or one of the refit. It returns nil for a broken image that the job skips.
-func (s *viewStore) decode(ctx context.Context, image int) (*augment.Image, error) {
+func (s *viewPass) decode(ctx context.Context, image int) (*augment.Image, error) {
 	j := s.from.job
 	d := j.Data
 	if image >= d.Count() {
@@ -175,18 +164,4 @@ func (s *viewStore) decode(ctx context.Context, image int) (*augment.Image, erro
 	default:
 		return nil, fmt.Errorf("%w: %s: %w", ErrBroken, d.Describe(sample), err)
 	}
-}
-
-// features reads those of a view. Damaged ones are computed again.
-func (s *viewStore) features(ctx context.Context, v viewset.View) ([]float32, error) {
-	for range 3 {
-		row, found, err := s.store.Append(ctx, nil, s.set.Key(v))
-		if found || err != nil {
-			return row, err
-		}
-		if err := s.ensure(ctx, []viewset.View{v}); err != nil {
-			return nil, err
-		}
-	}
-	return nil, errors.New("the store returned different features for a view than were written")
 }
