@@ -16,6 +16,7 @@ import (
 
 	"pupil/coordinator/api"
 	"pupil/coordinator/cluster"
+	"pupil/coordinator/history"
 	"pupil/coordinator/internal/catalogue"
 	"pupil/coordinator/wire"
 	"pupil/internal/base/disk"
@@ -227,9 +228,9 @@ func (p *Plan) Delete(ctx context.Context) error {
 		if err := f.remove(ctx, f.files); err != nil {
 			return err
 		}
-		late, err := f.bucket.List(ctx, "") // a worker stores its log as long as it finds the record
+		late, err := f.bucket.List(ctx, "") // a worker stores its log as long as it finds the record, and the leader stores the curves when the run ends
 		if err == nil {
-			err = f.remove(ctx, slices.DeleteFunc(late, func(o storage.Object) bool { return wire.LogWorker(o.Key) == "" }))
+			err = f.remove(ctx, slices.DeleteFunc(late, func(o storage.Object) bool { return wire.LogWorker(o.Key) == "" && o.Key != history.Name }))
 		}
 		if err != nil {
 			return err

@@ -234,3 +234,14 @@ func TestMovedStorageKeepsItsUploads(t *testing.T) {
 	s.delete("lost", "old/lost", used, other, "runs/forgotten/run.json")
 	collect(used, "runs/forgotten/run.json")
 }
+
+// TestLateFiles: a run that has just ended gets its curves, perhaps only after its deletion was planned.
+func TestLateFiles(t *testing.T) {
+	s := newSite(t)
+	s.run("a", "runs/a", cluster.Finished, s.reading("data"))
+	p, err := s.plan("a", "runs/a")
+	s.must(err)
+	s.write("runs/a/history.json")
+	s.must(p.Delete(s.Context()))
+	s.has()
+}
