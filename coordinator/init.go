@@ -140,6 +140,8 @@ func (f *jobFlags) addImages(flags *pflag.FlagSet) {
 	flags.StringVar(&c.Unlabelled, "unlabeled", "", "alias for --unlabelled")
 	flags.Var(&c.Matters, "matters", "what the labels depend on, so that training never changes it: any of orientation, size, edges and colour, separated\n"+
 		"by commas (in addition to those that the labelled images show to matter; docs/views.md)")
+	config.BestFlag(flags, &c.Best, "also leave FOLDER/best: the most accurate model within --max-ms and --max-mb, or else the cheapest within a\n"+
+		"point of the most accurate")
 	flags.StringVar(&c.WorkerBinary, "worker-binary", "", "path of the worker executable (default: worker, in the same folder as this program)")
 }
 

@@ -204,6 +204,9 @@ func (f *runFlags) conclude(w io.Writer, file string, s *local.Summary, failed e
 	if m := f.made; err == nil && !f.json && m != nil && m.Omitted > 0 {
 		_, err = fmt.Fprintf(w, "It learned %d of the %d images, since the teacher had no time for the others.\n", m.Train, m.Train+m.Omitted)
 	}
+	if now := s.Choice.Offer(job.BestCascade); err == nil && !f.json && now != nil && f.made != nil && f.made.OldTeacherShare != nil {
+		_, err = fmt.Fprintf(w, "The cascade's teacher gets %.0f%% of the held-out images; before the update it got %.0f%%.\n", 100*now.TeacherShare, 100**f.made.OldTeacherShare)
+	}
 	if err != nil {
 		return errors.Join(failed, fmt.Errorf("write the result: %w; %s prints it again", err, cmp.Or(f.hint, "--resume")))
 	}

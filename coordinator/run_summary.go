@@ -51,7 +51,7 @@ func printSummary(w io.Writer, s *local.Summary, file string, set []string) erro
 			text += "\n" + strings.ReplaceAll(strings.TrimLeft(advice, "\n"), wire.ViewsCommand, jobCommand("views", cmp.Or(file, "JOB.yaml"), set))
 		}
 		if s.Student != "" && s.Verdict.State != wire.StateFailed {
-			text += "\nUse it:\n  worker predict " + local.Quote(s.Student) + " IMAGES\n"
+			text += "\nUse it:\n  worker predict " + local.Quote(delivered(s)) + " IMAGES\n"
 			if !strings.Contains(s.Folder, "://") {
 				text += "Add images or classes:\n  coordinator update " + local.Quote(s.Folder) + " IMAGES\n"
 			}
@@ -69,7 +69,7 @@ func printSummary(w io.Writer, s *local.Summary, file string, set []string) erro
 		if s.Neighbours != nil {
 			text += "\n" + s.Neighbours.Text()
 		}
-		text += "\n" + sideBySide(s) + s.Fidelity.Text() + s.Comparison.Text()
+		text += "\n" + sideBySide(s) + s.Fidelity.Text() + s.Comparison.Text() + strings.TrimSuffix(choiceText(s), "\n")
 	} else if s.Neighbours != nil || s.Fidelity != nil {
 		text += extractorSummary(s)
 	} else if s.Score != nil {

@@ -30,6 +30,8 @@ func trainCommand() *cobra.Command {
 			"only --verbose prints. Your images are never modified.\n\n" +
 			"IMAGES can have one folder per class, a label file such as labelling tools export, or class names in the file\n" +
 			"names. If you have few labels or none, use --unlabelled or --classes.\n\n" +
+			"With --best, FOLDER/best is the student, its teacher, or a cascade in which the teacher answers where the student\n" +
+			"is unsure; see docs/best.md.\n\n" +
 			"To make a network that you already have smaller and faster, pass it to --teacher and add --shrink.\n" +
 			"For a microcontroller or an NPU, add --integer, or give its memory with --flash and --ram.\n\n" +
 			"--minutes covers everything but downloads, from reading the images to the final evaluation. If all images have\n" +
@@ -41,6 +43,7 @@ func trainCommand() *cobra.Command {
 			"Exit codes: 0 the student is finished, 1 training failed or was stopped, 2 usage error.",
 		Example: "  coordinator train photos/ flowers --minutes 5\n" +
 			"  worker predict flowers/student new/\n\n" +
+			"  coordinator train photos/ flowers --best --max-ms 100\n" +
 			"  coordinator train photos/ flowers --labels export.json\n" +
 			"  coordinator train s3://bucket/photos flowers --for-cluster\n" +
 			"  coordinator train photos/ parts --matters orientation,size\n" +

@@ -53,7 +53,7 @@ func briefSummary(s *local.Summary, log string) string {
 		return "\n" + details + "The student is in " + s.Student + "\n"
 	}
 
-	text := "\n" + briefScores(s) + s.Fidelity.Text() + s.Comparison.Text()
+	text := "\n" + briefScores(s) + s.Fidelity.Text() + s.Comparison.Text() + choiceText(s)
 	caveats := v.Caveats
 	if v.State == wire.StateFailed {
 		caveats = v.Brief
@@ -70,7 +70,23 @@ func briefSummary(s *local.Summary, log string) string {
 	if v.State == wire.StateFailed {
 		return text + details
 	}
-	return text + details + "Use it:\n  worker predict " + local.Quote(s.Student) + " IMAGES\n"
+	return text + details + "Use it:\n  worker predict " + local.Quote(delivered(s)) + " IMAGES\n"
+}
+
+// delivered is the folder of the model that a run has chosen, or else that of its student.
+func delivered(s *local.Summary) string {
+	if s.Choice != nil && s.Choice.Folder != "" {
+		return s.Choice.Folder
+	}
+	return s.Student
+}
+
+// choiceText is the paragraph about the models to choose from, if the run has one.
+func choiceText(s *local.Summary) string {
+	if s.Choice == nil {
+		return ""
+	}
+	return "\n" + s.Choice.Text(local.Quote(s.Folder)) + "\n"
 }
 
 // briefScores has a line for the teacher, if there was one, and one for the student.

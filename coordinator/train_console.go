@@ -107,6 +107,13 @@ func (c *console) asTyped(s local.Summary) *local.Summary {
 		v := *s.Verdict
 		v.Mistakes, s.Verdict = typed(v.Mistakes), &v
 	}
+	if s.Choice != nil {
+		choice := *s.Choice
+		choice.Folder, s.Choice = typed(choice.Folder), &choice
+	}
+	if c.path() != "" {
+		s.Folder = c.folder
+	}
 	return &s
 }
 

@@ -4,14 +4,17 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"math"
 	"path/filepath"
 	"slices"
 
 	"github.com/spf13/cobra"
 
+	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
 	"pupil/internal/app/evaluation"
 	"pupil/internal/app/inference"
+	"pupil/internal/base/system"
 	"pupil/internal/cli/config"
 	"pupil/worker/student"
 )
@@ -24,6 +27,7 @@ type evalRequest struct {
 	brief           bool
 	html, teacher   string
 	jobFile         string
+	best            job.Evaluate // only its Best and limits
 	train, test     []string
 	life            func(context.Context, *cobra.Command) context.Context
 }
@@ -46,6 +50,7 @@ func evalCommand() *cobra.Command {
 			"--train and --test take labelled images as paths or URLs. Of a dataset with splits, each takes its own.\n" + layoutsHelp + cacheHelp,
 		Example: "  worker eval runs/fashion-20260102-150405 --json\n" +
 			"  worker eval runs/fashion-20260102-150405 --html report.html\n" +
+			"  worker eval flowers --best --max-ms 100\n" +
 			"  worker eval runs/one/student --train photos/ --test held-out/ --teacher models/resnet50 --html report.html",
 		Args: config.Args(1, "the folder of a run or of a student"),
 		RunE: func(cmd *cobra.Command, args []string) error { return j.run(cmd, args[0]) },
@@ -65,6 +70,10 @@ func evalCommand() *cobra.Command {
 	f.StringArrayVar(&j.test, "test", nil, "labelled images to evaluate on (repeatable)")
 	f.StringVar(&j.jobFile, "job", "", "job file with the current location of the RUN's images and teacher, if they have moved")
 	f.StringVar(&j.teacher, "teacher", "", "folder or URL of a teacher to compare with (default: the run's)")
+	config.BestFlag(f, &j.best.Best, "as --write, and replace RUN/best by the most accurate model within --max-ms and --max-mb, or else the cheapest\n"+
+		"within a point of the most accurate")
+	f.Float64Var(&j.best.MaxMS, "max-ms", 0, "with --best, the mean milliseconds that the model may take per image, on one core of this machine")
+	f.Float64Var(&j.best.MaxMB, "max-mb", 0, "with --best, the megabytes that its weights may take")
 	teacherShareFlag(f)
 	return cmd
 }
@@ -78,6 +87,9 @@ func (j *evalRequest) run(cmd *cobra.Command, from string) error {
 	comparer.TeacherShare = given(cmd, "teacher-share", cmd.Flags().GetFloat64)
 	if j.html != "" && !inference.IsFolder(filepath.Dir(j.html)) {
 		return config.Usagef("--html is %q, but the folder %s does not exist; create it, or choose another", j.html, filepath.Dir(j.html))
+	}
+	if err := j.checkBest(); err != nil {
+		return err
 	}
 	cmd.SetContext(j.life(cmd.Context(), cmd))
 	folder, err := console(cmd).OpenFolder(cmd.Context(), from)
@@ -110,16 +122,31 @@ func (j *evalRequest) run(cmd *cobra.Command, from string) error {
 	if err != nil {
 		return err
 	}
+	if v := &run.Job.Spec.Evaluate; j.best.Best != "" {
+		v.Best, v.MaxMS, v.MaxMB, j.write, j.brief = j.best.Best, j.best.MaxMS, j.best.MaxMB, true, j.brief || v.Brief
+	}
 	switch t := run.Job.Task; {
 	case t.Traits().ByClass && (j.full || j.html != ""):
 		return comparer.Run(cmd.Context(), run)
 	case j.full:
 		return config.Usagef("--full compares classes, and the task of %s is %s; leave it out", from, t.Name())
 	}
-	return j.evaluate(cmd, run)
+	return j.evaluate(cmd, run, from)
 }
 
-func (j *evalRequest) evaluate(cmd *cobra.Command, run *evaluation.Run) error {
+func (j *evalRequest) checkBest() error {
+	switch v := j.best; {
+	case !(v.MaxMS >= 0 && v.MaxMB >= 0 && v.MaxMS+v.MaxMB < math.MaxFloat32):
+		return config.Usagef("--max-ms is %g and --max-mb is %g; each must be above 0, or 0 for no limit", v.MaxMS, v.MaxMB)
+	case v.Best == "" && v.MaxMS+v.MaxMB > 0:
+		return config.Usagef("--max-ms and --max-mb bound the model of --best; add that, or leave them out")
+	case v.Best != "" && (j.full || j.html != "" || len(j.train)+len(j.test) > 0):
+		return config.Usagef("--best chooses by a run's own held-out images; leave out --full, --html, --train and --test")
+	}
+	return nil
+}
+
+func (j *evalRequest) evaluate(cmd *cobra.Command, run *evaluation.Run, from string) error {
 	o, stop := evaluation.Options{Threads: j.runner.Threads, Cache: j.runner.Cache, Brief: j.brief, Write: j.write, HTML: j.html}, func() {}
 	if _, terminal := config.Terminal(cmd.ErrOrStderr()); terminal || j.progress {
 		show := func(status string) { j.runner.Note(status) }
@@ -138,6 +165,7 @@ func (j *evalRequest) evaluate(cmd *cobra.Command, run *evaluation.Run) error {
 		return json.NewEncoder(cmd.OutOrStdout()).Encode(report)
 	}
 	evaluation.Print(cmd.OutOrStdout(), report)
+	fmt.Fprint(cmd.OutOrStdout(), report.Choice.Text(system.Quote(from)))
 	if j.html != "" {
 		fmt.Fprintf(cmd.OutOrStdout(), "\nwrote the report to %s\n", j.html)
 	}

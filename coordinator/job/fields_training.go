@@ -416,5 +416,17 @@ func runFields() []Field {
 			Path: "evaluate.exemplars", Type: TypeInteger, Unit: "images", Default: "0", Bounds: atLeast(0),
 			Meaning: "Images per class to keep in the run's folder, for [updates](update.md#without-the-old-images).",
 		},
+		{
+			Path: "evaluate.best", Type: TypeChoice, Values: BestValues(), Default: `""`,
+			Meaning: "Leave this [model](best.md) in the run's folder `best`. `auto` chooses by the held-out images.",
+		},
+		{
+			Path: "evaluate.max_ms", Type: TypeNumber, Default: "0", Bounds: atLeast(0),
+			Meaning: "Mean milliseconds per image that this model may take, on one core of the worker that evaluates it. 0 means any.",
+		},
+		{
+			Path: "evaluate.max_mb", Type: TypeNumber, Default: "0", Bounds: atLeast(0),
+			Meaning: "Megabytes that its weights may take. 0 means any.",
+		},
 	}
 }

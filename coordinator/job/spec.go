@@ -365,7 +365,22 @@ type Evaluate struct {
 	Brief       bool    `yaml:"brief" json:"brief,omitempty"`   // a run measures only what it prints
 
 	Exemplars int `yaml:"exemplars" json:"exemplars,omitempty"` // images of each class that the run keeps for updates
+
+	Best  string  `yaml:"best" json:"best,omitempty"`     // the model to leave beside the student; "": none
+	MaxMS float64 `yaml:"max_ms" json:"max_ms,omitempty"` // that it may take for an image, on average; 0: any
+	MaxMB float64 `yaml:"max_mb" json:"max_mb,omitempty"` // of its weights; 0: any
 }
+
+// Values of evaluate.best.
+const (
+	BestAuto    = "auto"
+	BestStudent = "student"
+	BestCascade = "cascade"
+	BestTeacher = "teacher"
+)
+
+// BestValues lists the values of evaluate.best.
+func BestValues() []string { return []string{BestAuto, BestStudent, BestCascade, BestTeacher} }
 
 // NeedsTeacher reports whether the term compares the student with a teacher.
 func (t Term) NeedsTeacher() bool { return t.Name != TermCrossEntropy && t.Name != TermPseudoLabels }

@@ -43,6 +43,7 @@ type Summary struct {
 	Fidelity   *wire.Fidelity   `json:"fidelity,omitempty"`   // only for a student that takes its teacher's place
 
 	Comparison *comparison.Table `json:"comparison,omitempty"` // with the student that the job continues
+	Choice     *wire.Choice      `json:"choice,omitempty"`     // if the job has evaluate.best, or its teacher is clearly ahead
 
 	// These replace the accuracies if the task is not classes; see student.Report.
 	Task         string      `json:"task,omitempty"`

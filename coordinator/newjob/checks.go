@@ -35,7 +35,11 @@ func (v *surveyor) checkFlags() error {
 		return usage.Errorf("--start-from: a %s learns only boxes; leave the flag out, or give one of the networks in docs/networks.md", v.start.Architecture)
 	case yolox && (v.Integer || v.budgeted()):
 		return usage.Errorf("--start-from: a %s cannot be trained for integers or cut for a chip; leave the flag out", v.start.Architecture)
+	case v.Best != "" && (v.Faces || v.Shrink != 0 || v.Integer || v.budgeted()):
+		return usage.Errorf("--best does not apply to a student for faces, for integers or for a chip, nor with --shrink; leave it out")
 	case !v.traits().Dense:
+	case v.Best != "":
+		return usage.Errorf("--best does not apply to %s, whose only model is the student; leave it out", v.task)
 	case v.Classes != nil && !v.traits().Detected:
 		return usage.Mark(fmt.Errorf("%s cannot be learned from names; leave out --classes, and annotate a few images", v.task))
 	case v.start != nil && v.start.Architecture == arch.ONNX && v.start.Decoder == 0 && !v.budgeted():

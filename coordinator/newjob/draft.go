@@ -19,6 +19,7 @@ type draft struct {
 	outdated bool // see Config.OlderCluster
 
 	overrides intent.Overrides
+	best      recipe.Best
 
 	survey   *survey
 	split    split
@@ -30,7 +31,7 @@ type draft struct {
 }
 
 func (p planner) newDraft(s *survey) draft {
-	return draft{name: p.Name, budget: p.budget, machines: p.site.speed().machines, outdated: p.OlderCluster, survey: s, teacher: s.given}
+	return draft{name: p.Name, budget: p.budget, machines: p.site.speed().machines, outdated: p.OlderCluster, best: p.best(), survey: s, teacher: s.given}
 }
 
 func (d draft) traits() task.Traits { return d.survey.traits() }
@@ -64,7 +65,7 @@ func (d draft) requirements() recipe.Requirements {
 		Prompt: t.prompt, Descriptions: t.descriptions, Other: t.other, Calibrate: t.calibrate,
 
 		Workers: m.workers, Threads: m.threads, Cores: m.each, Measuring: m.measuring, Memory: m.memory, Network: m.network, Cache: m.cache,
-		Outdated: d.outdated, Overrides: d.overrides,
+		Outdated: d.outdated, Overrides: d.overrides, Best: d.best,
 	}
 	if u := d.survey.update; u != nil {
 		w.Previous = u.previous(t.inherited)

@@ -61,6 +61,11 @@ type Config struct {
 	MaxMilliseconds float64 // that the student may take per image, on one thread of this machine; 0: any number
 	MaxMegabytes    float64 // of its model.safetensors; 0: any number
 
+	// Best is the job's evaluate.best, whose model the two limits also bound. An update keeps that of the old student, with its limits.
+	Best string `json:",omitempty"`
+
+	keptMilliseconds, keptMegabytes float64 // an old student's limits, if only the Best model can still exceed them
+
 	Integer bool `json:",omitempty"` // the student is trained to run in integers; Flash and RAM imply that
 	Flash   int  `json:",omitempty"` // bytes that its model.tflite may have; 0: any number
 	RAM     int  `json:",omitempty"` // bytes of its arena in TFLite Micro; likewise
@@ -138,7 +143,8 @@ type Result struct {
 	Fallback string    `json:"fallback,omitempty"` // the warning that a default model is missing, if one is
 	Listing  string    `json:"listing"`            // see [Listing]
 
-	Update *Changes `json:"update,omitempty"`
+	Update          *Changes `json:"update,omitempty"`
+	OldTeacherShare *float64 `json:"old_teacher_share,omitempty"` // of the cascade whose student is updated
 
 	Unlabelled int        `json:"unlabelled,omitempty"` // of the images to train on, if a teacher sorts them
 	Look       *wire.Look `json:"look,omitempty"`       // how it does

@@ -109,7 +109,7 @@ func (p planner) result(d draft, timed timing) *Result {
 		r.Deadline = timed.recipe.Deadline(p.budget.end())
 	}
 	if u := d.survey.update; u != nil {
-		r.Update = &u.changes
+		r.Update, r.OldTeacherShare = &u.changes, u.parent.TeacherShare()
 	}
 	return r
 }

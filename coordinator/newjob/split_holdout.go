@@ -20,7 +20,7 @@ func holdOut(ctx context.Context, d draft) (c selection, err error) {
 		c.train, c.held, err = s.holdOutQueries(ctx)
 	}
 	if err == nil && len(c.held.Images) == 0 && s.holdOut == 0 && !s.ownSplit && s.update == nil {
-		c.learned, c.spare, err = s.holdOutUnlabelled(ctx, d.teacher.detects)
+		c.learned, c.spare, err = s.holdOutUnlabelled(ctx, d)
 	}
 	return c, err
 }
@@ -30,6 +30,9 @@ func labelsAreScarce(d draft) bool {
 	s := d.survey
 	if least := s.traits().LeastToHoldOut; least > 0 {
 		return len(s.labelled.Images) < least
+	}
+	if d.best.Model != "" && len(s.unlabelled) == 0 { // nothing else could choose the model
+		return false
 	}
 	imitates := d.teacher.head && (s.traits().ByClass || len(s.unlabelled) > 0) // only a student that imitates a head can take over its calibration
 	return imitates && partition.FewLabels(s.labelled)
@@ -52,10 +55,10 @@ func (s *survey) holdOutQueries(ctx context.Context) (train, held *dataset.Sourc
 
 // holdOutUnlabelled sets some unlabelled images aside where the labels are too few to hold any out. The teacher is then measured by cross-validation,
 // and the student by how often it agrees with the teacher on these.
-func (s *survey) holdOutUnlabelled(ctx context.Context, detects bool) (learned, spare []dataset.Image, err error) {
+func (s *survey) holdOutUnlabelled(ctx context.Context, d draft) (learned, spare []dataset.Image, err error) {
 	count := partition.UsualSpare(len(s.unlabelled))
-	validates := s.autoSplit && s.traits().ByClass && len(s.labelled.Images) > len(s.labelled.Classes)
-	if detects { // a detector needs no labels
+	validates := s.traits().ByClass && (s.autoSplit && len(s.labelled.Images) > len(s.labelled.Classes) || d.best.Model != "") // or they set a threshold
+	if d.teacher.detects {                                                                                                     // a detector needs no labels
 		count, validates = partition.UsualDetected(len(s.unlabelled)), true
 	}
 	if count == 0 || !validates {

@@ -39,6 +39,11 @@ const (
 
 func (c Config) limited() bool { return c.MaxMilliseconds > 0 || c.MaxMegabytes > 0 }
 
+// best says what the run is to leave beside its student.
+func (c Config) best() recipe.Best {
+	return recipe.Best{Model: c.Best, Milliseconds: cmp.Or(c.MaxMilliseconds, c.keptMilliseconds), Megabytes: cmp.Or(c.MaxMegabytes, c.keptMegabytes)}
+}
+
 // withinLimits finds the students that are small and fast enough, before any is downloaded, and refuses limits that none can meet. Without limits it returns nil.
 func (c Config) withinLimits(s *survey, classes int) ([]candidate, error) {
 	switch {

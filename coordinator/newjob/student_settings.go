@@ -33,7 +33,11 @@ func (c Config) oldSettings(ctx context.Context) settings.Flags {
 	if err != nil {
 		return nil
 	}
-	return settings.OfStudent(ctx, parent.Student)
+	old := settings.OfStudent(ctx, parent.Student)
+	if old.Values("best") == nil && parent.TeacherShare() != nil { // worker eval has made the cascade
+		old = old.With("best", job.BestAuto)
+	}
+	return old
 }
 
 // limitFlags returns the Config's limits.
@@ -50,6 +54,7 @@ func (c Config) limitFlags() (f settings.Flags) {
 	add("flash", c.Flash > 0, number(float64(c.Flash)/1000)+"kB")
 	add("ram", c.RAM > 0, number(float64(c.RAM)/1000)+"kB")
 	add("chip", c.Chip != "", c.Chip)
+	add("best", c.Best != "", c.Best)
 	return f
 }
 
@@ -65,7 +70,7 @@ func (c Config) compatible(old settings.Flags) settings.Flags {
 		forProcessor := !forChip && slices.Contains(settings.Limits, name)
 		return stated(name) || forChip && (float || c.Small || c.limited()) || forProcessor && c.budgeted()
 	})
-	resized := slices.ContainsFunc(own, func(flag string) bool { return !slices.Contains(old, flag) })
+	resized := slices.ContainsFunc(own, func(flag string) bool { return !slices.Contains(old, flag) && !strings.HasPrefix(flag, "--best=") })
 	set := slices.DeleteFunc(settings.Lasting(old.Values("set")), func(override string) bool {
 		key := settings.Key(override)
 		switch {
@@ -101,6 +106,12 @@ func (c Config) keeping(old settings.Flags, fixed bool) (_ Config, err error) {
 				_ = one.Set(word) // a later release may know more properties
 				c.Matters |= one
 			}
+		case name == "--best":
+			c.Best = value
+		case name == "--max-ms" && (fixed || c.Update != nil):
+			c.keptMilliseconds = number(value)
+		case name == "--max-mb" && (fixed || c.Update != nil):
+			c.keptMegabytes = number(value)
 		case c.Update != nil:
 		case name == "--integer":
 			c.Integer = true
@@ -112,7 +123,6 @@ func (c Config) keeping(old settings.Flags, fixed bool) (_ Config, err error) {
 			c.Chip = value
 		case name == "--small":
 			c.Small = true
-		case fixed:
 		case name == "--max-ms":
 			c.MaxMilliseconds = number(value)
 		case name == "--max-mb":

@@ -20,6 +20,7 @@ const (
 	enoughLabelled  = 2000 // labelled images that a teacher should have the time to see
 	leastUnlabelled = 300  // images that a teacher sees even if that takes it beyond its time
 	compared        = 1000 // held-out images that a teacher sees at the end of a run, at most
+	deliveryMinutes = 0.2  // to time a teacher, fit its last head and copy it into the run
 )
 
 // trialImages is the most labelled images that a trial takes.
@@ -35,7 +36,8 @@ func (s *selector) choosePooled(ctx context.Context, d draft) (_ teaching, err e
 	if pretrained && s.tooSlow(d, bestPace(d.views.Side, s.site.speed().cores)) { // so it is not even downloaded
 		return t.dismissed(), nil
 	}
-	if s.Teacher == "" && t.model == nil && (unlabelled || classless || pretrained) { // a head's answers for labelled images are of no use to a student from random weights
+	useful := pretrained || d.best.Admits(firstMegabytes) // a head's answers for labelled images are of no use to a student from random weights
+	if s.Teacher == "" && t.model == nil && (unlabelled || classless || useful) {
 		first := stock.DINOv2
 		if s.Classes != nil {
 			first = stock.SigLIP
@@ -52,7 +54,7 @@ func (s *selector) choosePooled(ctx context.Context, d draft) (_ teaching, err e
 			s.fallBack("training on the labels only, without a teacher: %v. To use a teacher, %s", err, advice)
 		}
 	}
-	t.head = unlabelled || t.model != nil && pretrained && d.survey.supervised() && !t.expert
+	t.head = unlabelled || t.model != nil && useful && d.survey.supervised() && !t.expert
 	if d.with(t).requirements().Extractor() && !s.Faces {
 		s.notice("the images have no classes, so the student will be a feature extractor for search, clustering and galleries, without a classifier; " +
 			"for a classifier, put each class in a folder named after it, or name the classes with --classes")
@@ -153,6 +155,9 @@ func (s *selector) extractAll(ctx context.Context, d draft) (teaching, error) {
 	t.viewSeconds = 60 * each / d.machines.power
 	if deferred || s.budget.spent() > s.until { // else the teacher has seen the held-out images too
 		_, t.after = s.left().afford(each, min(d.split.test.images+d.split.spare.images, compared))
+	}
+	if d.best.Admits(firstMegabytes) {
+		t.after += deliveryMinutes
 	}
 	if _, t.before = s.left().afford(each, look.Images-look.Seen); t.before >= 1 && !deferred {
 		s.warn("in %.3g minutes the teacher processed %d of the %s; the run will need about %.0f more minutes for the rest before it trains",

@@ -20,15 +20,18 @@ type rival struct {
 	stock.Model
 	cost   float64 // how many times as long it takes for an image
 	passes float64 // over the images, for which there must be time
+	size   float64 // megabytes of its network for images
 	sequel bool    // it is a larger DINOv2, which is tried only where the small one keeps up with the leader
 }
 
 var rivals = []rival{
-	{Model: stock.SigLIP, cost: slower, passes: 1},
-	{Model: stock.DINOv2Base, cost: 4, passes: 2, sequel: true},
+	{Model: stock.SigLIP, cost: slower, passes: 1, size: 372},
+	{Model: stock.DINOv2Base, cost: 4, passes: 2, size: 346, sequel: true},
 }
 
 const (
+	firstMegabytes = 88 // of DINOv2
+
 	slower  = 3    // how many times as long SigLIP takes as DINOv2
 	worthIt = 0.02 // the accuracy that a rival must gain, since the steps pay for its time
 
@@ -164,6 +167,8 @@ func (r *race) enter(ctx context.Context, entrant rival) (err error) {
 	switch {
 	case entrant.sequel && (first.accuracy() < leader.accuracy()-worthIt || leader.accuracy() > poor || first.pace == 0 && !entrant.Cached(ctx)):
 		return nil
+	case d.best.Admits(firstMegabytes) && !d.best.Admits(entrant.size):
+		return skip("it is larger than --max-mb")
 	case leader.accuracy() > 1-worthIt:
 		return skip("it could not do much better")
 	case forecast(1, pace, 0, d.split, left) <= r.forecast(leader)+worthIt, !left.covers(pace, 2*first.trial.Seen), // its trial gets half of the time

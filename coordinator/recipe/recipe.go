@@ -118,6 +118,8 @@ type Requirements struct {
 	Integer  bool // the student is to run in integers
 	Budgeted bool // Start was cut to fit a chip's memory, at its Size and with a decoder of its Pyramid
 
+	Best Best
+
 	Outdated bool // the machines may lack recent job keys
 
 	Overrides intent.Overrides // that the job file will get; see [job.Edit]

@@ -80,6 +80,7 @@ func (r *Recipe) write() {
 		}
 	}
 	f.set("evaluate.exemplars", 20, "images per class that the run keeps, so that coordinator update works without the others")
+	w.Best.write(f)
 	if w.Previous != nil {
 		r.writeUpdate()
 	}

@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"time"
 
-	"pupil/coordinator/wire"
+	"pupil/coordinator/job"
 	"pupil/internal/album"
 	"pupil/internal/data/heif"
 	"pupil/internal/data/imagefile"
@@ -184,7 +184,7 @@ func (s *Studio) try(_ http.ResponseWriter, r *http.Request) (any, error) {
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), time.Minute)
 	defer cancel()
-	answers, err := s.ask(ctx, s.project.training(n, runFolder, wire.StudentFolder), data)
+	answers, err := s.ask(ctx, n, data)
 	if err != nil {
 		return nil, err
 	}
@@ -198,10 +198,13 @@ func (s *Studio) try(_ http.ResponseWriter, r *http.Request) (any, error) {
 	}{names.rename(answers)[0], here}, err
 }
 
-// ask returns a student's answer for an image, or none if that cannot be read.
-func (s *Studio) ask(ctx context.Context, student string, data []byte) ([]Answer, error) {
+// ask returns the answer of a training's model for an image, or none if that cannot be read.
+func (s *Studio) ask(ctx context.Context, number int, data []byte) ([]Answer, error) {
+	model, student := s.project.modelInUse(number)
 	if s.project.located.Load() {
 		return tryBoxes(ctx, student, data)
+	} else if model != job.BestStudent { // a teacher has no heat maps
+		return s.classify(ctx, bytes.NewReader(data), student, "--top", "5", "-")
 	}
 	heat, err := os.MkdirTemp(s.project.path(uploadsFolder), "heat-*"+looseEnding) // the page draws its own from the numbers
 	if err != nil {

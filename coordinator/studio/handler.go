@@ -77,6 +77,7 @@ func (s *Studio) routes() map[string]route {
 		"POST /stop":                   func(http.ResponseWriter, *http.Request) (any, error) { return nil, s.Stop() },
 		"GET /students/{n}":            s.student,
 		"GET /students/{n}/about/{id}": s.aboutExport,
+		"POST /students/{n}/best":      s.chooseModel,
 		"POST /students/show":          s.show,
 		"POST /students/remove":        s.deciding(s.removeStudent),
 		"GET /mistakes/{n}":            s.mistakes,

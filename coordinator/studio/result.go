@@ -40,6 +40,8 @@ type Answer struct {
 	Guesses []Guess `json:"guesses"`        // the most probable first
 	None    bool    `json:"none,omitempty"` // it perhaps shows none of the classes
 
+	AnsweredBy string `json:"answered_by,omitempty"` // of a cascade
+
 	Explanation json.RawMessage `json:"explanation,omitempty"` // where it has looked, as worker classify --explain gives it
 
 	Right float64 `json:"right,omitempty"` // the share of it that is right, where that has been judged
@@ -71,6 +73,8 @@ type Result struct {
 	Costs      *wire.Costs `json:"costs"`      // null: an earlier build has trained it
 	Warnings   []string    `json:"warnings"`
 	Minutes    float64     `json:"minutes"` // that the user has given it
+
+	Choice *wire.Choice `json:"choice,omitempty"` // whose Chosen is the model in use, and whose Folder has that model
 
 	// Of a student for boxes:
 	Score     *task.Score `json:"score,omitempty"`     // on annotated images that the job has held out
@@ -108,12 +112,16 @@ func (s *Studio) classify(ctx context.Context, in io.Reader, student string, arg
 			Label       string
 			Classes     []Guess
 			None        bool
+			AnsweredBy  string `json:"answered_by"`
 			Explanation json.RawMessage
 		}
 		if err := json.Unmarshal(lines.Bytes(), &l); err != nil {
 			return nil, fmt.Errorf("read the output of worker classify: %w", err)
 		}
-		answers = append(answers, Answer{Picture: Picture{l.Label, strings.TrimPrefix(l.Name, l.Label+"/")}, Guesses: l.Classes, None: l.None, Explanation: l.Explanation})
+		answers = append(answers, Answer{
+			Picture: Picture{l.Label, strings.TrimPrefix(l.Name, l.Label+"/")}, Guesses: l.Classes, None: l.None,
+			AnsweredBy: l.AnsweredBy, Explanation: l.Explanation,
+		})
 	}
 	return answers, lines.Err()
 }
@@ -201,7 +209,10 @@ func (p *Project) Result(number int) (*Result, error) {
 	r := &Result{
 		Number: number, Ended: summary.Ended, Accuracy: summary.Classifier, Verdict: summary.Verdict, Classes: recalls(answers), Mistakes: len(wrong(answers)), Suspects: len(suspects),
 		LeftOut: []LeftOut{}, Place: p.training(number, runFolder, wire.StudentFolder), Costs: summary.Costs, Score: summary.Score, Agreement: summary.Agreement,
-		Minutes: w.Minutes,
+		Minutes: w.Minutes, Choice: summary.Choice,
+	}
+	if r.Choice != nil {
+		r.Choice.Chosen, r.Choice.Folder = p.modelInUse(number)
 	}
 	names, err := p.names(number)
 	if err != nil {

@@ -50,7 +50,7 @@ type Studio struct {
 	cancel    context.CancelFunc
 	unpacking []Unpacking
 
-	settling, ordering, scoring, reading sync.Mutex // held by settle, classOrder, the scores and refresh
+	settling, ordering, scoring, reading, choosing sync.Mutex // held by settle, classOrder, the scores, refresh and chooseModel
 
 	trying   chan struct{} // one at a time
 	thumbs   thumbnails

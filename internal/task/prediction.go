@@ -33,6 +33,7 @@ type Outputs struct {
 	Novelty *float64 // above 1, the image is unlike the training images; nil: unknown
 
 	Calibration Calibration // nil: the task's default
+	AnsweredBy  string      // which network of a cascade they are from; "": there is only one
 }
 
 // Options are the user's choices for predictions. A task ignores those that do not apply to it.

@@ -126,7 +126,11 @@ func (c *Classifier) Task() task.Task { return cmp.Or(c.task, tasks.Default) }
 
 // Predict returns the task's prediction for an image, given the network's outputs.
 func (c *Classifier) Predict(pooled, logits []float32, o task.Options) task.Prediction {
-	return c.Task().Predict(task.Outputs{Names: c.Classes, Logits: c.logits(pooled, logits), Novelty: c.Novelty(pooled), Calibration: c.Calibration()}, o)
+	return c.Task().Predict(c.outputs(pooled, logits), o)
+}
+
+func (c *Classifier) outputs(pooled, logits []float32) task.Outputs {
+	return task.Outputs{Names: c.Classes, Logits: c.logits(pooled, logits), Novelty: c.Novelty(pooled), Calibration: c.Calibration()}
 }
 
 // Probabilities are those of the classes.

@@ -44,6 +44,7 @@ type Report struct {
 	Fidelity   *wire.Fidelity   `json:"fidelity,omitempty"`   // only with student.replaces
 
 	Comparison *comparison.Table `json:"comparison,omitempty"` // with the student that the job continues
+	Choice     *wire.Choice      `json:"choice,omitempty"`     // only with EvaluateConfig.Run: if the job has evaluate.best, or its teacher is clearly ahead
 }
 
 // Accuracies are those of a job's networks; nil: not measured.
@@ -100,7 +101,7 @@ func (e *evaluation) measureAll(ctx context.Context, folder storage.Bucket) (*Re
 		r.Images = e.test.Count()
 	}
 	score := e.scoringStage()
-	if score == nil && !e.byTeacher() && !e.job.Spec.Student.Replaces {
+	if score == nil && !e.byTeacher() && !e.job.Spec.Student.Replaces && e.job.Spec.Evaluate.Best == "" {
 		return r, nil // nothing to compare with
 	}
 	final, m, err := e.load(ctx, folder)
@@ -118,6 +119,9 @@ func (e *evaluation) measureAll(ctx context.Context, folder storage.Bucket) (*Re
 	}
 	if e.job.Spec.Student.Replaces && err == nil {
 		r.Fidelity, err = e.compareWithTeacher(ctx, final, m)
+	}
+	if e.Run != nil && err == nil {
+		err = e.chooseBest(ctx, final, m, r)
 	}
 	if err != nil {
 		return nil, err
@@ -282,13 +286,15 @@ type evaluation struct {
 	detector      *novelty.Detector // that this evaluation has fitted to the measured student; nil: none
 	noveltyNote   string            // why that is missing or rough; "": it is neither
 
+	heldFeatures map[*dataset.Dataset]Features // the first teacher's, once they are computed
+
 	model              *Model   // of the teacher, once it is open
 	teacher, untrained *float64 // accuracies that the student's is compared with
 	taught             bool     // the teacher's is that of its logits
 }
 
 func newEvaluation(ctx context.Context, j *setup.Job, c EvaluateConfig) (e *evaluation, err error) {
-	e = &evaluation{EvaluateConfig: c, job: j, classes: j.Data.Manifest().Classes}
+	e = &evaluation{EvaluateConfig: c, job: j, classes: j.Data.Manifest().Classes, heldFeatures: map[*dataset.Dataset]Features{}}
 	e.plan = j.Spec.Evaluate.Plan(len(e.classes))
 	if e.validation, err = j.OpenValidation(ctx); err != nil {
 		return nil, err

@@ -7,7 +7,6 @@ import (
 	"pupil/internal/base/usage"
 	"pupil/internal/learn/cascade"
 	"pupil/internal/task"
-	"pupil/internal/task/classes"
 	"pupil/worker/student/images"
 )
 
@@ -69,9 +68,9 @@ func (p *Predictor) Predict(r Result) task.Prediction {
 	case r.Teacher != nil:
 		c, by, r = c.cascade.Teacher.Classifier, cascade.Teacher, *r.Teacher
 	}
-	prediction := c.Predict(r.Pooled, r.Logits, o).(classes.Prediction)
-	prediction.AnsweredBy = by
-	return prediction
+	out := c.outputs(r.Pooled, r.Logits)
+	out.AnsweredBy = by
+	return c.Task().Predict(out, o)
 }
 
 // network takes a set of images to the outputs that Predict needs.

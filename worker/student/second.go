@@ -66,14 +66,11 @@ func (x *Extractor) computeBoth(ctx context.Context, numbers []int, done func(im
 
 // headFeatures computes the head's input for the held-out images.
 func (e *evaluation) headFeatures(ctx context.Context, held *dataset.Dataset) (f Features, err error) {
-	teacher, err := e.openTeacher()
+	if f, err = e.firstFeatures(ctx, held); err != nil || e.job.Second == nil {
+		return f, err
+	}
+	teacher, err := extractingTeacher(e.job.Second, e.Cache)
 	if err != nil {
-		return f, err
-	}
-	if f, err = e.features(ctx, teacher, held, e.plan.Teacher.Test); err != nil || e.job.Second == nil {
-		return f, err
-	}
-	if teacher, err = extractingTeacher(e.job.Second, e.Cache); err != nil {
 		return f, err
 	}
 	second, err := e.features(ctx, teacher, held, e.plan.Teacher.Test)
@@ -82,6 +79,22 @@ func (e *evaluation) headFeatures(ctx context.Context, held *dataset.Dataset) (f
 	}
 	f.Width, f.Values = headWidth(e.job), sideBySide(f.Values, e.withRows(second).Values, len(f.Labels))
 	return f, nil
+}
+
+// firstFeatures computes the first teacher's features of the held-out images, once.
+func (e *evaluation) firstFeatures(ctx context.Context, held *dataset.Dataset) (Features, error) {
+	if f, known := e.heldFeatures[held]; known {
+		return f, nil
+	}
+	teacher, err := e.openTeacher()
+	if err != nil {
+		return Features{}, err
+	}
+	f, err := e.features(ctx, teacher, held, e.plan.Teacher.Test)
+	if err == nil {
+		e.heldFeatures[held] = f
+	}
+	return f, err
 }
 
 // addSecondCost adds the second teacher's cost to that of the first, since the head needs both.

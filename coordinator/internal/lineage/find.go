@@ -27,7 +27,7 @@ func Home(place string) string {
 	if info, err := os.Stat(place); err == nil && !info.IsDir() {
 		place = filepath.Dir(place)
 	}
-	if parent := filepath.Join(place, ".."); slices.Contains([]string{wire.StudentFolder, refit.Folder, "job"}, filepath.Base(place)) && has(parent, wire.RecordName) {
+	if parent := filepath.Join(place, ".."); slices.Contains([]string{wire.StudentFolder, refit.Folder, wire.BestFolder, "job"}, filepath.Base(place)) && has(parent, wire.RecordName) {
 		return parent
 	}
 	return place

@@ -13,6 +13,7 @@ import (
 	"pupil/coordinator/wire"
 	"pupil/internal/data/exemplar"
 	"pupil/internal/data/refit"
+	"pupil/internal/learn/cascade"
 	"pupil/internal/learn/learned"
 	"pupil/storage"
 	"pupil/storage/dataset"
@@ -43,6 +44,17 @@ type Config struct {
 
 // Refitted reports whether the student has learned its held-out images.
 func (p *Parent) Refitted() bool { return p.Config.Provenance.Refit != "" }
+
+// TeacherShare is that of the cascade beside the student. It is nil if there is none that can be read.
+func (p *Parent) TeacherShare() *float64 {
+	for _, folder := range []string{p.Student, filepath.Join(p.Student, "..", wire.BestFolder)} {
+		data, _ := os.ReadFile(filepath.Join(folder, cascade.File))
+		if r, err := cascade.Decode(data); err == nil {
+			return new(r.Gaps.Share(r.Threshold))
+		}
+	}
+	return nil
+}
 
 func (p *Parent) learned(d *dataset.Dataset) bool { return d.Digest() == p.Config.Provenance.Dataset }
 

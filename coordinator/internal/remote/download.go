@@ -46,7 +46,8 @@ func (c Client) DownloadAs(ctx context.Context, name, folder string, here *job.S
 		return nil, usage.Errorf("%s %w; choose another folder", location.Redact(folder), err)
 	}
 	for _, prefix := range wire.Results() {
-		unwritten := prefix == exemplar.Folder+"/" && record.Spec.Evaluate.Exemplars == 0 || prefix == wire.PackedName && record.Spec.Pack == nil
+		unwritten := prefix == exemplar.Folder+"/" && record.Spec.Evaluate.Exemplars == 0 || prefix == wire.PackedName && record.Spec.Pack == nil ||
+			prefix == wire.BestFolder+"/" && record.Spec.Evaluate.Best == ""
 		if prefix == wire.SummaryName || unwritten { // older coordinators refuse to serve such files
 			continue
 		}

@@ -25,8 +25,8 @@ const File = "settings.json"
 // Flags are settings, each as --NAME=VALUE.
 type Flags []string
 
-// Limits are the flags that bound the student. A job does not show them.
-var Limits = []string{"small", "max-ms", "max-mb", "flash", "ram", "chip"}
+// Limits are the flags that bound the student, and choose the model beside it. A job does not show them all.
+var Limits = []string{"small", "max-ms", "max-mb", "flash", "ram", "chip", "best"}
 
 // ownKeys are the job keys that belong to one run: its length, its identity and its inputs.
 var ownKeys = []string{

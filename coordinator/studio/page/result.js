@@ -4,6 +4,7 @@ import { fill, get, make, moment, say, whole } from "/dash/dom.js";
 import { ask } from "/studio/api.js";
 import { choice } from "/studio/ask.js";
 import { change, open } from "/studio/board.js";
+import { drawChoice } from "/studio/choice.js";
 import { ofStudent, ofTeacher, starred } from "/studio/figures.js";
 import { plainly } from "/studio/messages.js";
 import { act, state, watch } from "/studio/state.js";
@@ -13,12 +14,11 @@ import { labelTest, wanted } from "/studio/testset.js";
 import { thumb } from "/studio/thumbs.js";
 import { longer, plan, settings } from "/studio/training.js";
 import { bar, button, redraw } from "/studio/widgets.js";
-import { count, percent } from "/studio/words.js";
+import { amount, count, percent } from "/studio/words.js";
 
 const networks = {
   mobilenet_v3_large: "MobileNetV3-Large", mobilenet_v3_small: "MobileNetV3-Small", mobilenet_v2: "MobileNetV2", dinov2: "DINOv2", siglip: "SigLIP",
 };
-const amount = (v) => (v === undefined ? "–" : v.toFixed(v < 10 ? 1 : 0));
 
 function network(role, name, { figure = "–", basis, range = "", caveat = "" }, cost) {
   const term = (text, value, unit) => make("div", {}, make("dt", { text }), make("dd", {}, value, unit ? make("small", { text: unit }) : ""));
@@ -160,6 +160,7 @@ watchStudents((all, r) => {
   get("kept").hidden = !note;
   say(get("kept"), note);
   table(all, r);
+  drawChoice(r);
   inUse = r;
   drawPair();
   recall(part()?.byClass(r) ?? (r.classes ?? []).map((c) => ({ class: c.class, share: c.right / c.of, text: `${whole(c.right)} of ${whole(c.of)}` })));

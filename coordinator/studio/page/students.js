@@ -10,6 +10,9 @@ let known = "";
 // watchStudents calls f with all students, the newest first, and the one in use, whenever these change.
 export const watchStudents = (f) => watchers.push(f);
 
+// forgetStudents makes the next state fetch them again.
+export function forgetStudents() { known = ""; }
+
 watch(async ({ students, shown, classes, album }) => {
   const key = JSON.stringify([students, shown, classes.map((c) => c.name), album.test.key]);
   if (key === known || get("viewer").open) return;

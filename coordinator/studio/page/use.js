@@ -38,6 +38,7 @@ function answer(a) {
   fill(get("answer"), !a ? [] : [
     make("h3", { text: a.none ? "None of these" : a.guesses[0].class }),
     make("p", { className: "quiet", text: a.none ? "It is unlike the student's training images. The nearest classes:" : "" }),
+    make("p", { className: "quiet", text: a.answered_by ? `The ${a.answered_by} answered.` : "" }),
     ...a.guesses.map((g) => make("div", { className: "odds" }, make("span", { text: g.class }), bar(g.probability), make("span", { className: "n", text: percent(g.probability) }))),
   ]);
 }
@@ -153,10 +154,10 @@ get("show-heat").addEventListener("change", drawHeat);
 watchStudents((_, r) => {
   get("usable").hidden = !r?.exports;
   get("nothing-to-use").hidden = Boolean(r?.exports);
-  const key = JSON.stringify([r?.number, r?.names]);
+  const key = JSON.stringify([r?.number, r?.names, r?.choice?.chosen]);
   if (!r?.exports || key === student) return;
   student = key;
-  say(get("try-title"), `Try student ${r.number}`);
+  say(get("try-title"), `Try ${r.choice?.chosen ?? "student"} ${r.number}`);
   tryAll(tried);
 });
 

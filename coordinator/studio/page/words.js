@@ -11,3 +11,6 @@ export function percent(share) {
 export const capital = (text) => text[0].toUpperCase() + text.slice(1);
 
 export { count };
+
+// amount is a cost in megabytes or milliseconds, which may be unknown.
+export const amount = (v) => (v === undefined ? "–" : v.toFixed(v < 10 ? 1 : 0));

@@ -32,7 +32,7 @@ func (Task) Predict(out task.Outputs, o task.Options) task.Prediction {
 	vector.Softmax(out.Logits)
 	guesses := Top(out.Names, out.Logits, o.Top)
 	novel := out.Novelty != nil && o.MaxNovelty > 0 && *out.Novelty > o.MaxNovelty
-	return Prediction{Classes: guesses, None: novel || guesses[0].Probability < o.Threshold, Novelty: out.Novelty}
+	return Prediction{Classes: guesses, None: novel || guesses[0].Probability < o.Threshold, Novelty: out.Novelty, AnsweredBy: out.AnsweredBy}
 }
 
 // Top lists the k most probable classes. Ties go to the earlier class.

@@ -1,0 +1,27 @@
+package recipe
+
+import "pupil/coordinator/job"
+
+// Best is the model that a run leaves beside its student, and the limits on it.
+type Best struct {
+	Model                   string  // as in evaluate.best; "": none
+	Milliseconds, Megabytes float64 // 0: any number
+}
+
+// Admits reports whether the model may have a teacher of so many megabytes.
+func (b Best) Admits(megabytes float64) bool {
+	return b.Model != "" && b.Model != job.BestStudent && (b.Megabytes == 0 || megabytes <= b.Megabytes)
+}
+
+func (b Best) write(f *file) {
+	if b.Model == "" {
+		return
+	}
+	f.set("evaluate.best", b.Model, "leave the student, the teacher or a cascade of the two in the folder best")
+	if b.Milliseconds > 0 {
+		f.set("evaluate.max_ms", b.Milliseconds, "its mean time for an image, at most")
+	}
+	if b.Megabytes > 0 {
+		f.set("evaluate.max_mb", b.Megabytes, "its size, at most")
+	}
+}

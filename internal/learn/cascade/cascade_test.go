@@ -1,0 +1,130 @@
+package cascade_test
+
+import (
+	"encoding/json"
+	"math"
+	"testing"
+
+	"pupil/internal/base/random"
+	"pupil/internal/learn/cascade"
+)
+
+func TestGap(t *testing.T) {
+	for want, logits := range map[float64][]float32{0: {2, 1, 2}, 1: {-3, -2}, 2: {1, 5, 3, 0}, 4: {5, 1, 1}} {
+		if got := cascade.Gap(logits); got != want {
+			t.Errorf("%v: %v, want %v", logits, got, want)
+		}
+	}
+}
+
+func TestShareAndThreshold(t *testing.T) {
+	gaps := cascade.Gaps{0.5, 1, 2, 4}
+	for _, share := range []float64{0, 0.25, 0.5, 0.75, 1} {
+		if got := gaps.Share(gaps.Threshold(share)); got != share {
+			t.Errorf("the threshold for %v gives %v", share, got)
+		}
+	}
+	if none, all := gaps.Threshold(0), gaps.Threshold(1); none != 0 || all < 1e30 {
+		t.Errorf("new images could pass the thresholds %v and %v", none, all)
+	}
+}
+
+// trials draws images whose student is right more often the larger their gap, about 77% in all, and whose teacher is right for about 92%.
+func trials(seed uint64, n int) (all []cascade.Trial) {
+	r := random.New(random.PurposeTest, seed)
+	right := func(luck, logit float64) float64 { return max(0, math.Copysign(1, 1/(1+math.Exp(-logit))-luck)) }
+	for range n {
+		gap, luck := -3*math.Log(1-r.Float64()), r.Float64()
+		all = append(all, cascade.Trial{Gap: gap, Student: right(luck, gap-0.6), Teacher: right(luck, 1.5+gap/2)})
+	}
+	return all
+}
+
+// onNew returns what a threshold loses against the teacher, and the teacher's share.
+func onNew(images []cascade.Trial, threshold float64) (loss, share float64) {
+	for _, x := range images {
+		if x.Gap < threshold {
+			share++
+		} else {
+			loss += x.Teacher - x.Student
+		}
+	}
+	return loss / float64(len(images)), share / float64(len(images))
+}
+
+// TestThresholdsHoldOnNewImages: 200 held-out images usually suffice to stay within a point of the teacher, or within a limit on the time.
+func TestThresholdsHoldOnNewImages(t *testing.T) {
+	const runs = 100
+	images, accurate, quick, shares := trials(0, 50_000), 0, 0, 0.0
+	for seed := range uint64(runs) {
+		o := cascade.Options{Student: cascade.Cost{Milliseconds: 5}, Teacher: cascade.Cost{Milliseconds: 100}, Curve: new(cascade.NewCurve(trials(1+seed, 200)))}
+		loss, share := onNew(images, o.Threshold())
+		if shares += share / runs; loss <= cascade.Point {
+			accurate++
+		}
+		o.Limit.Milliseconds = 35
+		if _, share = onNew(images, o.Threshold()); o.Both(share).Milliseconds <= 35 && share > 0.15 {
+			quick++
+		}
+	}
+	if accurate < 80 || quick < 80 || shares > 0.65 {
+		t.Errorf("of %d, %d are within a point and %d within the time; the mean share is %.2f", runs, accurate, quick, shares)
+	}
+}
+
+// TestCurveOfOddTrials: no gain is NaN where all gaps are equal, or decide perfectly.
+func TestCurveOfOddTrials(t *testing.T) {
+	for want, odd := range map[float64][]cascade.Trial{
+		0:   {{Student: 1, Teacher: 1}},
+		1:   {{Teacher: 1}, {Teacher: 1}},
+		0.5: {{Gap: 1, Teacher: 1}, {Gap: 1e30, Student: 1, Teacher: 1}},
+	} {
+		c := cascade.NewCurve(odd)
+		if got := c.Gain(math.Inf(1)); !(math.Abs(got-want) < 0.05) {
+			t.Errorf("%v: the gain is %v, want %v", odd, got, want)
+		}
+	}
+}
+
+func TestChoose(t *testing.T) {
+	curve := new(cascade.NewCurve(trials(1, 1000)))
+	for name, c := range map[string]struct {
+		lead  *float64
+		curve *cascade.Curve
+		limit cascade.Cost
+		want  string
+	}{
+		"no limits":              {new(0.15), curve, cascade.Cost{}, cascade.Cascade},
+		"an equal student":       {new(0.01), curve, cascade.Cost{}, cascade.Student},
+		"generous limits":        {new(0.15), curve, cascade.Cost{Milliseconds: 200, Megabytes: 100}, cascade.Teacher},
+		"little time":            {new(0.15), curve, cascade.Cost{Milliseconds: 40}, cascade.Cascade},
+		"time for the student":   {new(0.15), curve, cascade.Cost{Milliseconds: 10.5}, cascade.Student},
+		"less time than that":    {new(0.15), curve, cascade.Cost{Milliseconds: 5}, cascade.Student},
+		"no room for a teacher":  {new(0.15), curve, cascade.Cost{Megabytes: 50}, cascade.Student},
+		"no room for both":       {new(0.15), curve, cascade.Cost{Milliseconds: 40, Megabytes: 100}, cascade.Student},
+		"tags":                   {new(0.15), nil, cascade.Cost{}, cascade.Teacher},
+		"tags with little time":  {new(0.15), nil, cascade.Cost{Milliseconds: 40}, cascade.Student},
+		"no held-out images":     {nil, nil, cascade.Cost{}, cascade.Teacher},
+		"none, and little space": {nil, nil, cascade.Cost{Megabytes: 50}, cascade.Student},
+	} {
+		o := cascade.Options{
+			Student: cascade.Cost{Milliseconds: 10, Megabytes: 20}, Teacher: cascade.Cost{Milliseconds: 100, Megabytes: 90}, Limit: c.limit, Lead: c.lead, Curve: c.curve,
+		}
+		if got, why := o.Choose(); got != c.want {
+			t.Errorf("%s: the %s, since %s; want the %s", name, got, why, c.want)
+		}
+	}
+}
+
+func FuzzDecode(f *testing.F) {
+	seed, _ := json.Marshal(cascade.Record{Version: cascade.Version, Student: "a", Teacher: "b", Threshold: 1, Gaps: cascade.Gaps{0, 2}})
+	f.Add(seed)
+	f.Add([]byte(`{"version":1,"student":"a","teacher":"b","gaps":[]}`))
+	f.Fuzz(func(t *testing.T, data []byte) {
+		if r, err := cascade.Decode(data); err == nil {
+			if share := r.Gaps.Share(r.Gaps.Threshold(0.5)); !(share >= 0 && share <= 1) {
+				t.Errorf("the share is %v", share)
+			}
+		}
+	})
+}

@@ -1,0 +1,70 @@
+package cascade
+
+import "fmt"
+
+// Cascade names the model that has both networks, beside Student and Teacher.
+const Cascade = "cascade"
+
+const (
+	// Point is the accuracy that a dearer model must add to be worth its cost.
+	Point = 0.01
+	// slack is the accuracy that a threshold without limits may give up. It is less than a Point, so that the cascade is within one on new images too.
+	slack = Point / 2
+)
+
+// Cost is what a model takes, or may take. In a limit, 0 means any.
+type Cost struct{ Milliseconds, Megabytes float64 }
+
+// Options are the models that a run has, and the limits that the chosen one must keep.
+type Options struct {
+	Student, Teacher, Limit Cost
+
+	Lead  *float64 // the teacher's, in accuracy or skill; nil: not measured
+	Curve *Curve   // nil: there can be no cascade
+}
+
+// Threshold is the cascade's: the most accurate one within a limit on the time, or else the cheapest that loses little. There must be a Curve.
+func (o Options) Threshold() float64 {
+	if o.Limit.Milliseconds == 0 {
+		return o.Curve.Threshold(1, slack)
+	}
+	return o.Curve.Threshold((o.Limit.Milliseconds-o.Student.Milliseconds)/o.Teacher.Milliseconds, slack/10)
+}
+
+// Both is the mean cost of a cascade whose teacher takes a share of the images.
+func (o Options) Both(share float64) Cost {
+	return Cost{o.Student.Milliseconds + share*o.Teacher.Milliseconds, o.Student.Megabytes + o.Teacher.Megabytes}
+}
+
+// exceeded names the limit that a cost is above, or returns "".
+func (o Options) exceeded(c Cost) string {
+	if limit := o.Limit.Megabytes; limit > 0 && c.Megabytes > limit {
+		return fmt.Sprintf("--max-mb %g", limit)
+	} else if limit := o.Limit.Milliseconds; limit > 0 && c.Milliseconds > limit {
+		return fmt.Sprintf("--max-ms %g", limit)
+	}
+	return ""
+}
+
+// Choose returns the most accurate model within the limits, or without any the cheapest that is within a Point of the most accurate. A student that is
+// within a Point of its teacher is always enough.
+func (o Options) Choose() (model, reason string) {
+	var both Cost
+	var gain float64
+	if o.Curve != nil {
+		both, gain = o.Both(o.Curve.Gaps.Share(o.Threshold())), o.Curve.Gain(o.Threshold())
+	}
+	switch over := o.exceeded(o.Teacher); {
+	case o.Lead != nil && *o.Lead <= Point:
+		return Student, "it is within a point of its teacher"
+	case over != "" && gain > Point && o.exceeded(both) == "":
+		return Cascade, "it is the most accurate model within " + over
+	case over != "":
+		return Student, "no model that is clearly more accurate is within " + over
+	case o.Lead == nil:
+		return Teacher, "too few images are held out to compare the models, and a teacher is usually the more accurate"
+	case o.Limit == Cost{} && gain > 0 && both.Milliseconds < o.Teacher.Milliseconds:
+		return Cascade, "it is the cheapest model that should be within a point of the most accurate"
+	}
+	return Teacher, "it is the most accurate model"
+}

@@ -1,0 +1,73 @@
+package cascade
+
+import (
+	"cmp"
+	"math"
+	"slices"
+)
+
+// Trial is how both networks do on an image that neither has learned.
+type Trial struct {
+	Gap              float64
+	Student, Teacher float64 // the probability that its answer is right: 0 or 1 if the image has a label
+}
+
+// Curve says how much accuracy the teacher adds at each threshold.
+type Curve struct {
+	Gaps  Gaps
+	gains []float64 // [k]: if the teacher takes the k images with the smallest gaps
+}
+
+// NewCurve fits a curve to some trials, of which there must be at least one. With a few hundred images, the raw counts would let a single image move the
+// threshold far. So the chances that the teacher corrects an answer, and that it spoils one, are each smoothed by a logistic function of the gap.
+func NewCurve(trials []Trial) Curve {
+	trials = slices.SortedFunc(slices.Values(trials), func(a, b Trial) int { return cmp.Compare(a.Gap, b.Gap) })
+	c := Curve{gains: []float64{0}}
+	var corrected, spoiled []float64
+	for _, t := range trials {
+		c.Gaps, corrected, spoiled = append(c.Gaps, t.Gap), append(corrected, max(0, t.Teacher-t.Student)), append(spoiled, max(0, t.Student-t.Teacher))
+	}
+	corrected, spoiled = smooth(c.Gaps, corrected), smooth(c.Gaps, spoiled)
+	for i := range trials {
+		c.gains = append(c.gains, c.gains[i]+(corrected[i]-spoiled[i])/float64(len(trials)))
+	}
+	return c
+}
+
+// Gain is the accuracy that the teacher adds at a threshold.
+func (c Curve) Gain(threshold float64) float64 {
+	return c.gains[int(math.Round(c.Gaps.Share(threshold)*float64(len(c.Gaps))))]
+}
+
+// Threshold returns the lowest one whose gain is within some slack of the best that a share of new images allows. It stays a standard error below that
+// share, since the trials are only a sample.
+func (c Curve) Threshold(share, slack float64) float64 {
+	n := float64(len(c.Gaps))
+	share = min(max(share, 0), 1)
+	allowed := c.gains[:1+int(n*max(0, share-math.Sqrt(share*(1-share)/n)))]
+	enough := slices.Max(allowed) - slack
+	return c.Gaps.Threshold(float64(slices.IndexFunc(allowed, func(gain float64) bool { return gain >= enough })) / n)
+}
+
+// smooth returns the values of the logistic function of x that fits some probabilities best, by Newton's method. A weak penalty keeps the function finite
+// where x separates them.
+func smooth(x, y []float64) []float64 {
+	const rounds, penalty = 50, 0.01
+	scale := cmp.Or(slices.Max(x), 1) / 10
+	fitted := make([]float64, len(x))
+	var bias, slope float64
+	for range rounds {
+		g0, g1, h00, h01, h11 := penalty*bias, penalty*slope, penalty, 0.0, penalty
+		for i := range x {
+			u := x[i] / scale
+			p := 1 / (1 + math.Exp(-bias-slope*u))
+			w := p * (1 - p)
+			fitted[i], g0, g1, h00, h01, h11 = p, g0+p-y[i], g1+(p-y[i])*u, h00+w, h01+w*u, h11+w*u*u
+		}
+		det := h00*h11 - h01*h01
+		byBias, bySlope := (h11*g0-h01*g1)/det, (h00*g1-h01*g0)/det
+		length := max(1, math.Hypot(byBias, bySlope)) // longer steps can overshoot
+		bias, slope = bias-byBias/length, slope-bySlope/length
+	}
+	return fitted
+}

@@ -1,0 +1,135 @@
+//go:build training
+
+package testcluster_test
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"pupil/coordinator/job"
+	"pupil/coordinator/local"
+	"pupil/coordinator/newjob"
+	"pupil/coordinator/wire"
+	"pupil/internal/tools/testcluster"
+	"pupil/internal/tools/testfile"
+	"pupil/internal/tools/testmodel"
+)
+
+// hasty are the flags of a student that stays far behind a good teacher.
+func hasty(teacher string) string {
+	return " --minutes 0.5 --start-from none --set steps=30 --set student.architecture=plain8 --set student.width=0.25 --teacher " + teacher
+}
+
+func fashionTeacher() string {
+	return filepath.Join(testcluster.Root(), "deploy", "examples", "fashion-teacher")
+}
+
+// rightOf returns the share of the images in a folder for each class that a model gets right, and the share that a cascade's teacher answers.
+func rightOf(t *testing.T, folder, args string) (right, byTeacher float64) {
+	t.Helper()
+	lines := strings.Split(strings.TrimSpace(string(runIn(t, folder, testcluster.Build(t).Worker, "predict --json "+args))), "\n")
+	for _, line := range lines {
+		var a struct {
+			Label      string
+			Classes    []struct{ Class string }
+			AnsweredBy string `json:"answered_by"`
+		}
+		if testfile.JSON(t, []byte(line), &a); a.Label == a.Classes[0].Class {
+			right++
+		}
+		if a.AnsweredBy == "teacher" {
+			byTeacher++
+		}
+	}
+	return right / float64(len(lines)), byTeacher / float64(len(lines))
+}
+
+// TestBest: each of a run's three models opens alone, and does on new images what the run has said. An update keeps the choice.
+func TestBest(t *testing.T) {
+	t.Parallel()
+	folder, programs := clothes(t, 40), testcluster.Build(t)
+	var s struct {
+		local.Summary
+		Init newjob.Result
+	}
+	testfile.JSON(t, runIn(t, folder, programs.Coordinator, "train few/train run --json --best=cascade"+hasty(fashionTeacher())), &s)
+	student, cascade, teacher := s.Choice.Offer(job.BestStudent), s.Choice.Offer(job.BestCascade), s.Choice.Offer(job.BestTeacher)
+	if cascade == nil || *cascade.Accuracy <= *student.Accuracy || *student.Accuracy != *s.Classifier.Accuracy || *teacher.Accuracy != *s.Classifier.Teacher {
+		t.Fatalf("%+v, %+v", s.Choice, s.Classifier)
+	}
+	testfile.Copy(t, filepath.Join(folder, "moved"), s.Choice.Folder)
+	alone, _ := rightOf(t, folder, "run/student few/test")
+	if right, share := rightOf(t, folder, "moved few/test"); right < 0.8 || right < alone+0.1 || share < cascade.TeacherShare-0.2 || share > cascade.TeacherShare+0.2 {
+		t.Errorf("the cascade has %v with a share of %v, and its student %v; the run says %+v", right, share, alone, cascade)
+	}
+	expect(t, string(runIn(t, folder, programs.Worker, "predict moved few/test/1 --min-precision 0.7 --sort sorted")), "\tsorted/1/")
+
+	before := cascade.TeacherShare
+	testfile.JSON(t, runIn(t, folder, programs.Coordinator, "update run/best few/test --json --set steps=10"), &s)
+	if s.Choice.Chosen != job.BestCascade || filepath.Base(filepath.Dir(s.Choice.Folder)) != "run-2" || *s.Init.OldTeacherShare != before {
+		t.Errorf("the update has %+v, after a share of %v", s.Choice, s.Init.OldTeacherShare)
+	}
+
+	expect(t, string(runIn(t, folder, programs.Worker, "eval run --best=teacher")), "run/best is the teacher", "To get the cascade")
+	if right, share := rightOf(t, folder, "run/best few/test"); right < 0.8 || share > 0 {
+		t.Errorf("the teacher has %v, and a share of %v", right, share)
+	}
+	expect(t, string(runIn(t, folder, programs.Worker, "eval run --best --max-mb 0.01")), "run/best is the student: .* --max-mb 0.01")
+	if right, _ := rightOf(t, folder, "run/best few/test"); right != alone {
+		t.Errorf("the student has %v in best, and %v in its own folder", right, alone)
+	}
+	if left, err := filepath.Glob(filepath.Join(folder, "run/best/teacher/*")); len(left) > 0 || err != nil {
+		t.Errorf("the earlier model has left %v: %v", left, err)
+	}
+}
+
+// TestBestOnACluster: with few labels, unlabelled images set the threshold. The cascade is downloaded, and deleted with its run.
+func TestBestOnACluster(t *testing.T) {
+	t.Parallel()
+	folder, c := clothes(t, 2), testcluster.StartCluster(t, 1)
+	c.StartWorker("w0")
+	c.StartWorker("w1")
+	awaitWorkers(c, 2)
+	var s local.Summary
+	out := filepath.Join(folder, "out")
+	c.JSON(&s, append([]string{"train", filepath.Join(folder, "few", "train"), out, "--unlabelled", filepath.Join(folder, "many"), "--for-cluster", "--run", "few", "--best=cascade"},
+		strings.Fields(hasty(fashionTeacher()))...)...)
+	if o := s.Choice.Offer(job.BestCascade); o == nil || o.Accuracy != nil || *o.Agreement < 0.9 || s.Choice.Folder != filepath.Join(out, wire.BestFolder) {
+		t.Fatalf("%+v", s.Choice)
+	}
+	if right, share := rightOf(t, folder, "out/best few/test"); right < 0.65 || share == 0 {
+		t.Errorf("the cascade has %v, with a share of %v", right, share)
+	}
+	if _, messages, code := c.Do("delete", "few"); code != 0 {
+		t.Fatal(messages)
+	}
+	if err := filepath.WalkDir(c.Folder, func(path string, _ os.DirEntry, err error) error {
+		if filepath.Base(path) == wire.BestFolder {
+			t.Errorf("%s is left", path)
+		}
+		return err
+	}); err != nil {
+		t.Error(err)
+	}
+}
+
+// TestBestOfOtherLabels: tags and numbers choose the teacher, and names alone can have a cascade.
+func TestBestOfOtherLabels(t *testing.T) {
+	t.Parallel()
+	folder, programs := clothes(t, 20), testcluster.Build(t)
+	labelClothes(t, filepath.Join(folder, "few", "train"))
+	reader := testmodel.Reader(t, "siglip", filepath.Join(testcluster.Root(), "internal/models/tokenizer/testdata/siglip"))
+	for name, c := range map[string]struct{ flags, chosen, answer string }{
+		"tags":   {"few/train tags --best --labels few/tags.csv" + hasty(fashionTeacher()), job.BestTeacher, `"scores":{"long":`},
+		"number": {"few/train number --best --labels few/height.csv --task number" + hasty(fashionTeacher()), job.BestTeacher, `"range":\[`},
+		"names":  {"many names --best=cascade --classes shoe,shirt" + hasty(reader), job.BestCascade, `"answered_by":`},
+	} {
+		var s local.Summary
+		if testfile.JSON(t, runIn(t, folder, programs.Coordinator, "train --json "+c.flags), &s); s.Choice.Chosen != c.chosen {
+			t.Errorf("%s: %+v", name, s.Choice)
+		}
+		expect(t, string(runIn(t, folder, programs.Worker, "predict --json "+name+"/best few/test/5")), c.answer, `"novelty":`)
+	}
+}

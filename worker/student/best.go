@@ -1,0 +1,193 @@
+package student
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	"pupil/coordinator/job"
+	"pupil/coordinator/wire"
+	"pupil/internal/base/usage"
+	"pupil/internal/kernel/vector"
+	"pupil/internal/learn/cascade"
+	"pupil/internal/task"
+	"pupil/worker/nn"
+)
+
+// This file compares the models that a run can deliver: its student, its teacher with a head, and a cascade of the two.
+
+// clearLead is the teacher's lead from which a run shows the choice unasked.
+const clearLead = 0.03
+
+// contest is that comparison.
+type contest struct {
+	*evaluation
+	final, measured *Model // see load
+	choice          wire.Choice
+	options         cascade.Options
+
+	teacher *Model      // nil: the run has none that can be delivered
+	head    *Classifier // on that teacher alone; it has learned no held-out image
+	held    []pair      // the held-out images, for classes
+}
+
+// pair is an image with the outputs of both networks. Its Teacher is set whatever the threshold.
+type pair struct {
+	Result
+	cascade.Trial
+}
+
+// chooseBest adds the choice to a report, if the job asks for it or the teacher is clearly ahead. It writes the chosen model if the job asks for that.
+func (e *evaluation) chooseBest(ctx context.Context, final, measured *Model, r *Report) error {
+	v := e.job.Spec.Evaluate
+	c := &contest{evaluation: e, final: final, measured: measured, options: cascade.Options{Limit: cascade.Cost{Milliseconds: v.MaxMS, Megabytes: v.MaxMB}}}
+	obstacle := e.undeliverable(measured)
+	if v.Best == "" && (obstacle != "" || !teacherLeads(r)) {
+		return nil
+	}
+	c.options.Student = cascade.Cost{Milliseconds: r.Costs.Student.Milliseconds, Megabytes: r.Costs.Student.Megabytes}
+	c.choice = wire.Choice{Models: []wire.Offer{offerOf(job.BestStudent, c.options.Student)}, Chosen: job.BestStudent, Reason: obstacle}
+	if obstacle == "" {
+		if err := c.compare(ctx, r); err != nil {
+			return fmt.Errorf("compare the student with its teacher: %w", err)
+		}
+		c.choice.Chosen, c.choice.Reason = c.options.Choose()
+	}
+	if r.Choice = &c.choice; v.Best == "" {
+		return nil
+	}
+	if v.Best != job.BestAuto && c.choice.Offer(v.Best) == nil {
+		return usage.Errorf("the run cannot deliver a %s: %s; choose with --best=%s", v.Best,
+			cmp.Or(obstacle, fmt.Sprintf("that takes classes, and %d held-out images to set its threshold", leastImages)), job.BestAuto)
+	} else if v.Best != job.BestAuto {
+		c.choice.Chosen, c.choice.Reason = v.Best, "it was asked for"
+	}
+	if err := c.deliver(ctx); err != nil {
+		return fmt.Errorf("write %s: %w", wire.BestFolder, err)
+	}
+	return nil
+}
+
+// undeliverable says why the job's teacher cannot be a model of its own, or returns "".
+func (e *evaluation) undeliverable(student *Model) string {
+	switch j := e.job; {
+	case j.TeacherFile != nil:
+		return "its teacher is a file of features"
+	case j.Teacher == nil:
+		return "the job has no teacher"
+	case student.CheckFeatures() != nil || !j.Spec.FitsHead() || len(student.Config.Classes) == 0:
+		return "the job fits no head to its teacher"
+	}
+	if _, err := nn.New(e.job.TeacherConfig.Config); err != nil {
+		return "its teacher's design is not one that a model's folder can hold"
+	}
+	return ""
+}
+
+// teacherLeads reports whether a report has the teacher clearly ahead.
+func teacherLeads(r *Report) bool {
+	switch c := r.Classifier; {
+	case c != nil && c.Teacher != nil && c.Accuracy != nil:
+		return *c.Teacher >= *c.Accuracy+clearLead
+	case c != nil && c.CrossValidated != nil && c.CrossValidated.Compared > 0:
+		return c.CrossValidated.Agreement <= 1-3*clearLead // the teacher is not right wherever they differ
+	}
+	return r.Score != nil && r.TeacherScore != nil && r.TeacherScore.Skill() >= r.Score.Skill()+clearLead
+}
+
+func offerOf(model string, c cascade.Cost) wire.Offer {
+	return wire.Offer{Model: model, Milliseconds: c.Milliseconds, Megabytes: c.Megabytes}
+}
+
+// compare measures the teacher as it would be delivered, and the cascade.
+func (c *contest) compare(ctx context.Context, r *Report) (err error) {
+	c.network = "the teacher"
+	if c.teacher, err = c.openTeacher(); err != nil {
+		return err
+	}
+	if c.head, err = c.soleHead(ctx); err != nil {
+		return err
+	}
+	c.report("its speed")
+	exact, err := NewModel(c.teacher.Network, c.teacher.State, c.teacher.Config) // in float32, as predict runs it
+	if err != nil {
+		return err
+	}
+	cost, err := exact.Cost()
+	if err != nil {
+		return err
+	}
+	c.options.Teacher = cascade.Cost{Milliseconds: cost.Milliseconds, Megabytes: cost.Megabytes}
+	c.choice.Models = append(c.choice.Models, offerOf(job.BestTeacher, c.options.Teacher))
+	if t, ok := c.job.Task.(task.Targeted); ok {
+		return c.compareScores(ctx, t, r.Score)
+	}
+	return c.compareAnswers(ctx)
+}
+
+// compareScores sets the teacher's score for tags or a number beside the student's, which may be nil.
+func (c *contest) compareScores(ctx context.Context, t task.Targeted, student *task.Score) error {
+	if student == nil {
+		return nil
+	}
+	held, err := c.teacherFeatures(ctx, c.test)
+	if err != nil {
+		return err
+	}
+	_, teacher, err := crossScore(t, c.classes, c.head.examples(held))
+	if teacher != nil {
+		c.choice.Models[0].Figure, c.choice.Models[1].Figure, c.choice.Images = student.Figure, teacher.Figure, teacher.Images
+		c.options.Lead = new(teacher.Skill() - student.Skill())
+	}
+	return err
+}
+
+// compareAnswers sets the cascade's threshold, and scores all three models for classes. The validation images choose, if there are any.
+func (c *contest) compareAnswers(ctx context.Context) (err error) {
+	if c.held, err = c.pairs(ctx, cmp.Or(c.test, c.spare)); err != nil {
+		return err
+	}
+	choosing := c.held
+	if c.validation != nil {
+		if choosing, err = c.pairs(ctx, c.validation); err != nil {
+			return err
+		}
+	}
+	if len(choosing) < leastImages || len(c.held) == 0 {
+		return nil
+	}
+	var trials []cascade.Trial
+	var lead float64
+	for _, p := range choosing {
+		trials, lead = append(trials, p.Trial), lead+p.Trial.Teacher-p.Student
+	}
+	c.options.Lead, c.options.Curve = new(lead/float64(len(trials))), new(cascade.NewCurve(trials))
+	gaps, threshold := c.options.Curve.Gaps, c.options.Threshold()
+	both := offerOf(job.BestCascade, c.options.Both(gaps.Share(threshold)))
+	both.TeacherShare, both.Worst = gaps.Share(threshold), c.options.Both(1).Milliseconds
+	c.choice.Images, c.choice.Models = len(c.held), []wire.Offer{
+		c.scored(c.choice.Models[0], 0), c.scored(both, threshold), c.scored(c.choice.Models[1], gaps.Threshold(1)),
+	}
+	return nil
+}
+
+// scored adds the figure that a threshold gives on the held-out images.
+func (c *contest) scored(o wire.Offer, threshold float64) wire.Offer {
+	right := 0
+	for _, p := range c.held {
+		theirs := vector.Argmax(c.head.rawLogits(p.Result.Teacher.Pooled, nil))
+		answer, wanted := vector.Argmax(p.Logits), p.Label
+		if p.Gap < threshold {
+			answer = theirs
+		}
+		if answer == wanted || wanted < 0 && answer == theirs {
+			right++
+		}
+	}
+	if share := new(float64(right) / float64(len(c.held))); c.test != nil {
+		o.Accuracy = share
+	} else {
+		o.Agreement = share
+	}
+	return o
+}

@@ -1,0 +1,133 @@
+package student
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"pupil/coordinator/job"
+	"pupil/coordinator/wire"
+	"pupil/internal/base/subset"
+	"pupil/internal/data/runfile"
+	"pupil/internal/learn/cascade"
+	"pupil/internal/learn/confidence"
+	"pupil/internal/task"
+	"pupil/storage"
+	"pupil/storage/location"
+	"pupil/worker/nn"
+)
+
+// deliver replaces the model in the run's wire.BestFolder. Its config.json goes first and comes last, so a cascade never opens as its student alone.
+func (c *contest) deliver(ctx context.Context) (err error) {
+	var h *Head
+	if c.choice.Chosen != job.BestStudent {
+		if h, err = c.finalHead(ctx); err != nil {
+			return err
+		}
+	}
+	to := storage.Prefix(c.Run, wire.BestFolder)
+	listed, err := c.final.Folder.List(ctx, "")
+	if err != nil {
+		return err
+	}
+	var files []string
+	for _, o := range listed {
+		if o.Key != nn.ConfigFile && runfile.Is(wire.StudentFolder+"/"+o.Key) {
+			files = append(files, o.Key)
+		}
+	}
+	behind := cascade.TeacherFolder + "/"
+	for _, name := range slices.Concat([]string{nn.ConfigFile, cascade.File, HeadFile, behind + nn.ConfigFile, behind + nn.WeightsFile, behind + HeadFile}, files) {
+		if err := to.Delete(ctx, name); err != nil && !errors.Is(err, storage.ErrNotFound) {
+			return err
+		}
+	}
+	if c.choice.Folder, err = location.Below(c.Place, wire.BestFolder); err != nil {
+		return err
+	}
+	if c.choice.Chosen == job.BestTeacher {
+		_, err := c.writeTeacher(ctx, to, h)
+		return err
+	}
+	student := &Copy{model: c.final, to: to}
+	for _, name := range files {
+		if err := student.file(ctx, name); err != nil {
+			return err
+		}
+	}
+	if c.choice.Chosen == job.BestCascade {
+		if err := c.writeCascade(ctx, to, h); err != nil {
+			return err
+		}
+	}
+	return student.file(ctx, nn.ConfigFile)
+}
+
+// writeTeacher saves the teacher's network as the job has prepared its images, and a head. It returns their digests in a cascade's record.
+func (c *contest) writeTeacher(ctx context.Context, to storage.Bucket, h *Head) (r cascade.Record, err error) {
+	var metadata map[string]string
+	if licence := c.job.TeacherLicence; licence != "" {
+		metadata = map[string]string{"license": licence}
+	}
+	if err := nn.SaveFolder(ctx, to, c.teacher.Network, c.teacher.State, c.teacher.Config, metadata); err != nil {
+		return r, err
+	}
+	saved, err := Load(ctx, to)
+	if err != nil {
+		return r, err
+	}
+	h.Student = saved.Digest
+	if err := h.Save(ctx, to, HeadFile); err != nil {
+		return r, err
+	}
+	if h, err = LoadHead(ctx, to, HeadFile, saved); err != nil {
+		return r, err
+	}
+	return cascade.Record{Teacher: saved.Digest, Head: h.Digest}, nil
+}
+
+// writeCascade adds the teacher to the copy of the student. The record of how far its answers can be trusted becomes that of the cascade's answers.
+func (c *contest) writeCascade(ctx context.Context, to storage.Bucket, h *Head) error {
+	const mostGaps = 1000
+	r, err := c.writeTeacher(ctx, storage.Prefix(to, cascade.TeacherFolder), h)
+	if err != nil {
+		return err
+	}
+	r.Version, r.Student, r.Source = cascade.Version, c.final.Digest, c.job.Spec.Teacher.SHA256
+	gaps := c.options.Curve.Gaps
+	r.Threshold, r.Gaps = c.options.Threshold(), subset.Pick(gaps, subset.Spread(subset.All(len(gaps)), mostGaps))
+	copied := &Model{Folder: to, Digest: c.final.Digest}
+	record, err := c.cascadeConfidence(ctx, r.Threshold)
+	if err == nil && record != nil {
+		err = copied.saveConfidence(ctx, record)
+	}
+	if err != nil {
+		return err
+	}
+	return copied.writeStored(ctx, cascade.File, r)
+}
+
+// cascadeConfidence records the cascade's answers for the held-out images. It returns nil if too few have labels.
+func (c *contest) cascadeConfidence(ctx context.Context, threshold float64) (*confidence.Record, error) {
+	if c.test == nil {
+		return nil, nil
+	}
+	held, err := c.teacherFeatures(ctx, c.test)
+	if err != nil {
+		return nil, err
+	}
+	teacher := *c.head
+	if teacher.confidence, err = teacher.fitFeatures(held, c.classes); err != nil {
+		return nil, err
+	}
+	student := &Classifier{Classes: c.classes}
+	var all []labelledLogits
+	for _, p := range c.held {
+		x := labelledLogits{logits: student.rawLogits(nil, p.Logits), truth: task.Truth{Class: c.classes[p.Label]}}
+		if p.Gap < threshold {
+			x.passed = teacher.Predict(p.Result.Teacher.Pooled, nil, task.Options{Top: 1})
+		}
+		all = append(all, x)
+	}
+	return student.fitConfidence(all)
+}

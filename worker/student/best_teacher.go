@@ -1,0 +1,203 @@
+package student
+
+import (
+	"context"
+	"slices"
+
+	"pupil/internal/base/subset"
+	"pupil/internal/kernel/vector"
+	"pupil/internal/learn/cascade"
+	"pupil/internal/learn/fewshot"
+	"pupil/internal/novelty"
+	"pupil/internal/task"
+	"pupil/storage/dataset"
+)
+
+// This file makes a model of a job's teacher: one network with a head.
+
+// teacherFeatures are the first teacher's, of the images of a held-out dataset that the student has not learned.
+func (e *evaluation) teacherFeatures(ctx context.Context, d *dataset.Dataset) (Features, error) {
+	f, err := e.firstFeatures(ctx, d)
+	return f.Pick(e.unknown(f)), err
+}
+
+// pairs returns the images of a held-out dataset, which may be nil, that both networks have seen. Where an image has no label, the teacher's
+// probabilities stand in for one.
+func (c *contest) pairs(ctx context.Context, d *dataset.Dataset) (all []pair, err error) {
+	if d == nil {
+		return nil, nil
+	}
+	theirs, err := c.teacherFeatures(ctx, d)
+	if err != nil {
+		return nil, err
+	}
+	var own Features
+	if c.network = "the student"; d == c.spare {
+		own, err = c.spared(ctx, c.measured)
+	} else {
+		own, err = c.features(ctx, c.measured, d, c.plan.Teacher.Test)
+	}
+	rows := map[string]int{}
+	for i, sum := range own.Sums {
+		rows[sum] = i
+	}
+	for i, sum := range theirs.Sums {
+		row, found := rows[sum]
+		if !found {
+			continue
+		}
+		p := pair{Result: own.result(row)}
+		p.Result.Teacher = new(theirs.result(i))
+		truth := c.head.Probabilities(theirs.Row(i), nil)
+		answer := vector.Argmax(truth)
+		if p.Label >= 0 {
+			clear(truth)
+			truth[p.Label] = 1
+		}
+		p.Trial = cascade.Trial{Gap: cascade.Gap(p.Logits), Student: truth[vector.Argmax(p.Logits)], Teacher: truth[answer]}
+		all = append(all, p)
+	}
+	return all, err
+}
+
+// lessons are the first teacher's features of some training images, with what the job knows about each.
+type lessons struct {
+	Features
+	answers []float64 // of the job's head, [images, logits]
+}
+
+// lessons samples the training images that the teacher has seen, without those of no class.
+func (e *evaluation) lessons(ctx context.Context, a *Answers) (l lessons, err error) {
+	const most = 10_000 // of the labelled images, and of the others
+	x, err := e.extraction(ctx).extractor(ctx, e.job)
+	if err != nil {
+		return l, err
+	}
+	seen, err := x.byPriority()
+	if err != nil {
+		return l, err
+	}
+	width, counts := len(a.Head.Classes), map[bool]int{}
+	answer := func(image int) []float32 { return a.Probabilities[image*width:][:width] }
+	seen = slices.DeleteFunc(seen, func(image int) bool {
+		unlabelled := x.labels[image] < 0
+		counts[unlabelled]++
+		return counts[unlabelled] > most || unlabelled && width > 1 && slices.Min(answer(image)) == slices.Max(answer(image))
+	})
+	s, err := x.extract(ctx, seen, e.extraction(ctx))
+	if err != nil {
+		return l, err
+	}
+	l.Width, l.Labels = e.job.TeacherFeatures(), subset.Pick(x.labels, s.numbers)
+	if x.targets != nil {
+		l.Targets = subset.Pick(x.targets, s.numbers)
+	}
+	for _, image := range s.numbers {
+		l.answers = append(l.answers, vector.Convert[float64](answer(image))...)
+	}
+	l.Values, err = x.features(ctx, s.numbers)
+	return l, err
+}
+
+// with adds some labelled images.
+func (l lessons) with(held Features, logits int) lessons {
+	l.Values, l.Labels = slices.Concat(l.Values, held.Values), slices.Concat(l.Labels, held.Labels)
+	l.answers = slices.Concat(l.answers, make([]float64, len(held.Labels)*logits))
+	if l.Targets != nil {
+		l.Targets = slices.Concat(l.Targets, held.Targets)
+	}
+	return l
+}
+
+// refitHead fits a head to the labels and, for classes, to the job's answers for the other images.
+func (e *evaluation) refitHead(ctx context.Context, l lessons, names []string) (*Head, error) {
+	spec := e.job.Spec.Teacher.Head
+	p := fewshot.Problem{Width: l.Width, Classes: len(names), Features: l.Values, Labels: l.Labels, Balance: spec.Balance, Open: spec.Open, Threads: e.Threads}
+	var fitted *fewshot.Head
+	if t, ok := e.job.Task.(task.Targeted); ok {
+		h, err := t.Fit(ctx, names, l.Targets, p)
+		if err != nil {
+			return nil, err
+		}
+		fitted = &h.Head
+	} else {
+		var err error
+		p.Hints, p.Information = l.answers, spec.Information
+		if fitted, err = fewshot.Fit(ctx, p); err != nil {
+			return nil, err
+		}
+	}
+	return &Head{Classes: names, Width: l.Width, Weights: fitted.Weights, Bias: fitted.Bias}, nil
+}
+
+// soleHead returns the job's head or, if that needs a second network too, one that does without.
+func (e *evaluation) soleHead(ctx context.Context) (*Classifier, error) {
+	a, err := AnswersOf(ctx, e.job, e.extraction(ctx))
+	if err != nil {
+		return nil, err
+	}
+	h := a.Head
+	if e.job.Second != nil {
+		l, err := e.lessons(ctx, a)
+		if err != nil {
+			return nil, err
+		}
+		if h, err = e.refitHead(ctx, l, h.Classes); err != nil {
+			return nil, err
+		}
+	}
+	return &Classifier{Classes: h.Classes, head: h, task: e.job.Task}, nil
+}
+
+// finalHead is the head to deliver, with its calibration and novelty detector. If the student has learned the held-out images in the end, so does the head.
+func (c *contest) finalHead(ctx context.Context) (*Head, error) {
+	c.network = "the teacher"
+	c.report("its head")
+	a, err := AnswersOf(ctx, c.job, c.extraction(ctx))
+	if err != nil {
+		return nil, err
+	}
+	l, err := c.lessons(ctx, a)
+	if err != nil {
+		return nil, err
+	}
+	var held Features
+	if c.test != nil {
+		if held, err = c.teacherFeatures(ctx, c.test); err != nil {
+			return nil, err
+		}
+	}
+	measured := c.head.head
+	h := &Head{Classes: measured.Classes, Width: measured.Width, Weights: slices.Clone(measured.Weights), Bias: slices.Clone(measured.Bias)}
+	if c.final.refitted() && len(held.Labels) > 0 {
+		l = l.with(held, len(h.Classes))
+		if h, err = c.refitHead(ctx, l, h.Classes); err != nil {
+			return nil, err
+		}
+	}
+	h.Detector = novelty.Fit(l.Pick(subset.Spread(subset.All(len(l.Labels)), novelty.MostImages)).Values, nil, l.Width)
+	return h, c.calibrateHead(ctx, h, held)
+}
+
+// calibrateHead gives the final head the calibration that held-out images give the measured one. Without any, tags and numbers are cross-validated.
+func (c *contest) calibrateHead(ctx context.Context, h *Head, held Features) (err error) {
+	t, targeted := c.job.Task.(task.Targeted)
+	if !targeted {
+		record, err := c.head.fitFeatures(held, c.classes)
+		h.temper(record)
+		return err
+	}
+	examples := c.head.examples(held)
+	if len(examples) == 0 {
+		if examples, err = c.teacherExamples(ctx, false); err != nil {
+			return err
+		}
+	}
+	if h.calibration, err = t.Calibrate(h.Classes, examples); err != nil {
+		return err
+	}
+	h.task = t
+	record, err := h.classifier().fitExamples(examples)
+	h.temper(record)
+	return err
+}
