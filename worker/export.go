@@ -43,9 +43,12 @@ func exportCommand() *cobra.Command {
 			"does, for programs that pad the image and suppress overlapping boxes themselves. It takes pixels from 0 to 1.\n\n" +
 			"--for micro writes a network for chips without floating point, and --precision integer writes the same one for\n" +
 			"tflite or onnxruntime. It takes the pixels less 128, and leaves the decoding of masks and boxes to the sample code.\n\n" +
+			"A cascade becomes one ONNX file in float32, plain or --for onnxruntime. It takes each image twice, as images and as\n" +
+			"teacher_images, and outputs probabilities and answered_by. The teacher runs only for the unsure images of a batch.\n\n" +
 			"Export prints the file's size, its accuracy on the run's held-out images or on --images, and sample code.\n\n" +
 			"STUDENT is the folder or URL of a student (config.json and model.safetensors).",
 		Example: "  worker export runs/one/student --out student.onnx\n" +
+			"  worker export runs/one/best --for onnxruntime --out best.onnx\n" +
 			"  worker export runs/one/student --out features.onnx --head none --fold=false\n" +
 			"  worker export runs/one/student --for opencv --out opencv.onnx\n" +
 			"  worker export runs/one/student --for android --out model.tflite\n" +
@@ -61,6 +64,7 @@ func exportCommand() *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			f := cmd.Flags()
 			o.Fold, o.Threshold = given(cmd, "fold", f.GetBool), given(cmd, "threshold", f.GetFloat64)
+			o.TeacherShare = given(cmd, "teacher-share", f.GetFloat64)
 			if !f.Changed("precision") {
 				o.Precision = ""
 			}
@@ -103,6 +107,7 @@ func exportCommand() *cobra.Command {
 	f.StringVar(&o.Name, "name", "", "with --for micro, the name of the files and the prefix in C, so that one program can have several networks (default: model)")
 	f.Float64("threshold", 0, "lowest score of the boxes that the model gives (default: each class's own)")
 	f.BoolVar(&asJSON, "json", false, "print JSON")
+	teacherShareFlag(f)
 	labels.Add(f)
 	sizeFlag(cmd)
 	return cmd

@@ -15,6 +15,7 @@ import (
 
 	"pupil/internal/base/system"
 	"pupil/internal/net/arch"
+	"pupil/internal/net/encode"
 	"pupil/internal/net/onnxfile"
 	"pupil/internal/net/onnxgraph"
 	"pupil/storage"
@@ -46,6 +47,9 @@ func (m *Model) openONNX(ctx context.Context, c content, b sidecars, o Options) 
 		return mark{err, ErrFormat}
 	} else if err != nil {
 		return err
+	}
+	if f.Metadata[encode.CascadeKey] != "" {
+		return mark{errors.New("it is an exported cascade, which only other programs can run; give the folder that it was exported from"), ErrUnknown}
 	}
 	b = b.preferNested()
 	m.Digest, m.Config = b.digest(m, c.sum), Config{Architecture: arch.ONNX, Width: 1}

@@ -7,5 +7,6 @@
 // the metadata say; its outputs are features [N, width] and, with a classifier, logits and probabilities [N, classes].
 // A student for masks or boxes takes the shape of [Config.Input]. It gives probabilities [N, classes, height, width] and mask, or for the K boxes
 // of all images boxes [K, 4], scores, classes and batch [K]; and then the logits of its decoder.
+// A [Cascade] has a second input for its teacher.
 // Everything that a program needs to prepare images is in the file's metadata.
 package export

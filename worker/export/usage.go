@@ -19,15 +19,23 @@ func Usage(file string, c Config) string {
 	if kept := c.kept(); kept != nil {
 		return c.keptUsage(kept, file)
 	}
-	mean, std := c.normalisation()
 	return lines(
 		"import json, numpy as np, onnxruntime",
 		c.readImage(),
-		fmt.Sprintf(`images = ((pixels / 255 - %s) / %s).transpose(0, 3, 1, 2).astype("float32")`, asJSON(mean), asJSON(std)),
+		"images = "+c.input(),
 		fmt.Sprintf("net = onnxruntime.InferenceSession(%q)", file),
 		c.runSession("images"),
 		c.printAnswer(fmt.Sprintf("json.loads(net.get_modelmeta().custom_metadata_map[%q])", c.exported().NamesKey)),
 	)
+}
+
+// input is a Python expression that makes an ONNX file's input of the pixels from readImage.
+func (c *Config) input() string {
+	if c.form.bytes {
+		return "pixels"
+	}
+	mean, std := c.normalisation()
+	return fmt.Sprintf(`((pixels / 255 - %s) / %s).transpose(0, 3, 1, 2).astype("float32")`, asJSON(mean), asJSON(std))
 }
 
 // Usage is a few lines that run what Files writes, in its folder: Python for image.jpg, HTML for a page, C++ for firmware, or YAML for PhotoPrism.
@@ -156,9 +164,11 @@ func (c *Config) fitImage(width, height int) (steps []string, input string) {
 		fmt.Sprintf("image.crop((left, top, left + %d, top + %[1]d))", width)
 }
 
+const importPillow = "from PIL import Image, ImageOps"
+
 // openImage is Python that reads image.jpg as image, upright and opaque, with 8 bits and the network's channels.
 func (c *Config) openImage() string {
-	code, mode := lines("from PIL import Image, ImageOps", `image = ImageOps.exif_transpose(Image.open("image.jpg"))`), "RGB"
+	code, mode := lines(importPillow, `image = ImageOps.exif_transpose(Image.open("image.jpg"))`), "RGB"
 	if c.Model.Channels == 1 {
 		mode = "L"
 	}

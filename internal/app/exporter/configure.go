@@ -122,13 +122,18 @@ func (e *Exporter) plainONNX() bool { return e.target == nil && e.ending != safe
 
 // addClassifier chooses the originalHead, or else as predict does. Classes without names are numbered. Without any classifier the file gives only features.
 func (e *Exporter) addClassifier(ctx context.Context, m *student.Model, c *export.Config) error {
-	head := cmp.Or(e.Head, e.originalHead(m, *c))
-	if e.task = tasks.Default; head == inference.NoHead {
-		return nil
+	choice := inference.Choice{Head: e.Head, TeacherShare: e.TeacherShare}
+	if e.Head == "" && !holdsCascade(ctx, m) {
+		choice.Head = e.originalHead(m, *c)
 	}
-	p, err := e.console.OpenPredictor(ctx, m, inference.Choice{Head: head})
+	if e.task, e.cascade = tasks.Default, nil; choice.Head == inference.NoHead {
+		return choice.MoveThreshold(nil)
+	}
+	p, err := e.console.OpenPredictor(ctx, m, choice)
 	c.Model, c.Student = m.Config, m.Digest // a head can change the preparation
 	switch outputs := m.Network.Width(nn.Logits); {
+	case errors.Is(err, student.ErrNoClassifier) && e.TeacherShare != nil:
+		return choice.MoveThreshold(nil)
 	case errors.Is(err, student.ErrNoClassifier) && outputs > 0 && e.ending != safetensors: // which has all tensors in any case
 		for i := range outputs {
 			c.Model.Classes = append(c.Model.Classes, strconv.Itoa(i))
@@ -143,11 +148,21 @@ func (e *Exporter) addClassifier(ctx context.Context, m *student.Model, c *expor
 	}
 	found := p.Classifier
 	e.task, c.Detector, c.Calibration, c.Confidence, c.Own = found.Task(), found.Detector, found.Calibration(), found.Confidence(), found.Own()
-	if h := found.Head(); h != nil {
-		c.Head = &export.Head{Classes: h.Classes, Weights: h.Weights, Bias: h.Bias, Task: tasks.Stored(e.task), Faces: h.Faces}
+	if c.Head = headOf(found); found.Cascade() != nil {
+		e.cascade = p
+		return e.checkCascade()
 	}
 	c.Threshold, err = p.StoredThreshold(ctx)
 	return err
+}
+
+// headOf is nil unless the classifier is a head.
+func headOf(c *student.Classifier) *export.Head {
+	h := c.Head()
+	if h == nil {
+		return nil
+	}
+	return &export.Head{Classes: h.Classes, Weights: h.Weights, Bias: h.Bias, Task: tasks.Stored(c.Task()), Faces: h.Faces}
 }
 
 func (e *Exporter) setThreshold(c *export.Config) error {

@@ -36,6 +36,8 @@ type Options struct {
 	Name      string   // of firmware's files, and the prefix of their C names; "": model
 	Threshold *float64 // the score below which the file drops answers; nil: the student's
 
+	TeacherShare *float64 // as inference.Choice has it
+
 	Images []string // to measure and calibrate with; nil: those of the student's run
 	Labels inference.Labels
 }
@@ -57,6 +59,8 @@ type Exporter struct {
 	phone   string         // Android or IOS, if that was the Target
 	task    task.Task      // of the exported classifier
 	input   image.Point    // of a dense file's network
+
+	cascade *student.Predictor // if the exported classifier is a cascade's; else nil
 }
 
 // New checks what can be checked without the student.
@@ -167,25 +171,12 @@ func (e *Exporter) Export(ctx context.Context, m *student.Model) (*Summary, erro
 	if s.Classifier, err = e.renameClasses(&c); err != nil {
 		return nil, err
 	}
-	if s.unusedDetector, err = e.setNovelty(&c); err != nil {
-		return nil, err
+	var files []export.File
+	if e.cascade != nil {
+		files, err = e.cascadeFiles(ctx, key, c, s)
+	} else {
+		files, err = e.studentFiles(ctx, key, m, &c, trained, s)
 	}
-	if s.describe(e.task, c); e.yolo() {
-		s.describeYOLO()
-	}
-	if e.plainONNX() && m.Network.Graph().Interface != nil {
-		s.describeInterface(c)
-	}
-	if s.Quality, err = e.measure(ctx, m, &c, trained); err != nil {
-		return nil, err
-	}
-	if s.Usage = export.Usage(key, c); e.target != nil {
-		s.Usage = e.target.Usage(key, c)
-	}
-	if e.target != nil && e.target.Name == phoneTarget && !e.integer() {
-		e.fitPhones(key, &c, s)
-	}
-	files, err := e.encode(key, m, c)
 	if err != nil {
 		return nil, err
 	}
@@ -213,6 +204,29 @@ func (e *Exporter) Export(ctx context.Context, m *student.Model) (*Summary, erro
 		}
 		return nil
 	})
+}
+
+// studentFiles measures and encodes a single network, and completes the summary. trained are the classes' names before any renaming.
+func (e *Exporter) studentFiles(ctx context.Context, key string, m *student.Model, c *export.Config, trained []string, s *Summary) (_ []export.File, err error) {
+	if s.unusedDetector, err = e.setNovelty(c); err != nil {
+		return nil, err
+	}
+	if s.describe(e.task, *c); e.yolo() {
+		s.describeYOLO()
+	}
+	if e.plainONNX() && m.Network.Graph().Interface != nil {
+		s.describeInterface(*c)
+	}
+	if s.Quality, err = e.measure(ctx, m, c, trained); err != nil {
+		return nil, err
+	}
+	if s.Usage = export.Usage(key, *c); e.target != nil {
+		s.Usage = e.target.Usage(key, *c)
+	}
+	if e.target != nil && e.target.Name == phoneTarget && !e.integer() {
+		e.fitPhones(key, c, s)
+	}
+	return e.encode(key, m, *c)
 }
 
 // Config describes a student's file with its classifier, before classes are renamed or added.

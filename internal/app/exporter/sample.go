@@ -43,23 +43,30 @@ func (e *Exporter) sample(ctx context.Context, m *student.Model, renamed, traine
 	}
 	defer set.Close() // temporary files only
 	s, err := e.read(ctx, m, set, mostImages)
-	s.names, s.classes = slices.Clone(trained), slices.Clone(set.Classes)
+	s.names = slices.Clone(trained)
 	for k, name := range renamed {
 		if slices.Contains(set.Classes, name) {
 			s.names[k] = name
 		}
 	}
-	for _, names := range [][]string{trained, renamed} { // the new names prevail
-		for i, k := range images.Match(set.Classes, names) {
-			if k >= 0 {
-				s.classes[i] = s.names[k]
-			}
-		}
-	}
+	s.classes = relabel(set.Classes, trained, renamed, s.names)
 	if calibrates {
 		s.calibration = s.pixels
 	}
 	return s, err
+}
+
+// relabel replaces each class of a set that has a trained or a new name by the corresponding one of some names.
+func relabel(classes, trained, renamed, names []string) []string {
+	relabelled := slices.Clone(classes)
+	for _, known := range [][]string{trained, renamed} { // the new names prevail
+		for i, k := range images.Match(classes, known) {
+			if k >= 0 {
+				relabelled[i] = names[k]
+			}
+		}
+	}
+	return relabelled
 }
 
 // sampleOfRun measures with the run's held-out images, and calibrates with its training images.

@@ -38,6 +38,8 @@ type Summary struct {
 	ScaledWidth  int `json:"scaled_width,omitempty"` // to which such a file resizes its input, if it does
 	ScaledHeight int `json:"scaled_height,omitempty"`
 
+	Cascade *CascadeSummary `json:"cascade,omitempty"` // the other fields then describe the student and its input
+
 	SameInterface bool `json:"same_interface,omitempty"` // the input and outputs are those of the ONNX file that the student was made from
 
 	Arena        int      `json:"arena,omitempty"`          // bytes that an integer file needs in TensorFlow Lite Micro
@@ -134,8 +136,12 @@ func (s *Summary) Print(w io.Writer) {
 	if s.Width > 0 {
 		gives, names = s.Task+" of "+plural.Count(len(s.Classes), "class"), "class"
 	}
+	if s.Cascade != nil {
+		gives = "a cascade for " + plural.Count(len(s.Classes), "class")
+	}
 	say(true, "%s: %.2f MB, %s", s.File, float64(s.Bytes)/1e6, gives)
 	s.Quality.print(w)
+	say(s.Cascade != nil, "%s", s.Cascade.text())
 	say(s.Side > 0 && s.Reduced != nil, "the precisions were compared on images resized to %d x %d pixels", s.Width, s.Height)
 	say(s.Side > 0, "it takes whole images in their own proportions, resized to %d pixels on the shorter side", s.Side)
 	shapes := "another --shape, or any"
@@ -149,7 +155,7 @@ func (s *Summary) Print(w io.Writer) {
 	say(s.makesGrey, "it takes colour images, as MediaPipe requires, and makes them grey itself; for one channel, use --for tflite")
 	say(s.page, "open index.html from that folder in a browser")
 	say(len(s.Landmarks) > 0, "align each face first: turn, scale and shift it so that its eyes, nose and corners of the mouth come closest to %.1f", s.Landmarks)
-	say(s.Whole && !s.page, "resize images to a square for this model; do not crop them")
+	say(s.Whole && !s.page && s.Cascade == nil, "resize images to a square for this model; do not crop them")
 	say(s.Background != "" && !s.page, "put transparent images on a %s background first", s.Background)
 	say(s.Levels != [2]float64{}, "rescale images with more than 8 bits first: %g becomes 0 and %g becomes 255", s.Levels[0], s.Levels[1])
 	say(s.Labels != "", "%s: %s names", s.Labels, names)

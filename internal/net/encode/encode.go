@@ -15,7 +15,14 @@ const (
 	Logits        = "logits"
 	Probabilities = "probabilities"
 	Scores        = "scores" // of tags
+
+	// Of a cascade:
+	TeacherImages = "teacher_images"
+	AnsweredBy    = "answered_by"
 )
+
+// CascadeKey is in the metadata of a cascade's file, with the teacher's digest and the threshold as JSON.
+const CascadeKey = "pupil.cascade"
 
 // Float32 writes values as they are.
 func Float32(values []float32) []byte { return safetensors.FromFloat32("", nil, values).Data }

@@ -89,10 +89,19 @@ func plain(operator string) func(*writer, graph.Op, []string, string) {
 
 // Check returns an error if a graph is too large, or the writer lacks one of its operations.
 func Check(g *graph.Graph) error {
-	if bytes := 4 * int64(graph.Len(g.Params)+graph.Len(g.Fixed)); bytes > maxBytes {
-		return fmt.Errorf("%s cannot be exported to ONNX: its weights have %.1f GB, but the format's limit is 2", g.Title(), float64(bytes)/1e9)
+	return cmp.Or(checkSize(g.Title(), g), operations.Check(g, "be exported to ONNX"))
+}
+
+// checkSize returns an error if the graphs of one file are too large.
+func checkSize(title string, graphs ...*graph.Graph) error {
+	var bytes int64
+	for _, g := range graphs {
+		bytes += 4 * int64(graph.Len(g.Params)+graph.Len(g.Fixed))
 	}
-	return operations.Check(g, "be exported to ONNX")
+	if bytes > maxBytes {
+		return fmt.Errorf("%s cannot be exported to ONNX: its weights have %.1f GB, but the format's limit is 2", title, float64(bytes)/1e9)
+	}
+	return nil
 }
 
 // maxBytes leaves some room below the limit of a protocol buffer.
@@ -100,10 +109,19 @@ const maxBytes = 2040 << 20
 
 // Write returns the file of a bound graph, with its pooled features and logits as far as it has them.
 func Write(g *graph.Graph, options Options) ([]byte, error) {
+	w, err := write(g, options, file{half: options.Half})
+	if err != nil {
+		return nil, err
+	}
+	return w.model(w.opset, w.Version, w.Metadata), nil
+}
+
+// write adds a graph to the start of a file.
+func write(g *graph.Graph, options Options, start file) (*writer, error) {
 	if err := Check(g); err != nil {
 		return nil, err
 	}
-	w := &writer{Options: options, file: file{half: options.Half}, net: g, names: map[int]string{}, flat: map[int]bool{}}
+	w := &writer{Options: options, file: start, net: g, names: map[int]string{}, flat: map[int]bool{}}
 	begin, end := w.images, w.outputs
 	switch w.opset = Opset; {
 	case w.Interface != nil:
@@ -134,10 +152,7 @@ func Write(g *graph.Graph, options Options) ([]byte, error) {
 			w.names[o.Out] = w.quantize(out, g.Roundings[o.Out])
 		}
 	}
-	if err := end(); err != nil {
-		return nil, err
-	}
-	return w.model(w.opset, w.Version, w.Metadata), nil
+	return w, end()
 }
 
 // clamps reports whether rounding an operation's output does the work of its activation. A range that is shared with other values can be too wide.
@@ -149,14 +164,20 @@ func clamps(g *graph.Graph, o graph.Op) bool {
 	return r.Zero == -128 && (o.Act != graph.ReLU6 || 254.5*r.Scale < 6)
 }
 
+// declare adds an input for images of a shape.
+func (w *writer) declare(name string, s graph.Shape) {
+	if w.Bytes {
+		w.input(name, elementUint8, batch, w.either(s.H, rows), w.either(s.W, columns), s.C)
+	} else {
+		w.input(name, elementFloat, w.planes(s.C, s, rows, columns)...)
+	}
+}
+
 // images declares the input, and returns the tensor that is value 0.
 func (w *writer) images() string {
 	scaling := encode.Scale(w.Frame, w.net)
 	s, in := scaling.From, encode.Images
-	if !w.Bytes {
-		w.input(in, elementFloat, w.planes(s.C, s, rows, columns)...)
-	} else {
-		w.input(in, elementUint8, batch, w.either(s.H, rows), w.either(s.W, columns), s.C)
+	if w.declare(in, s); w.Bytes {
 		if w.net.Rounded(0) && scaling.Block == 0 {
 			w.node("Transpose", []string{in}, "planes/quantized", integers("perm", 0, 3, 1, 2))
 			return w.dequantize("planes", w.net.Roundings[0])

@@ -12,17 +12,19 @@ import (
 
 // The numbers of fields and values are those of onnx.proto3, IR version 8, which opset 17 belongs to.
 const (
-	irVersion     = 8
-	elementFloat  = 1
-	elementUint8  = 2
-	elementInt8   = 3
-	elementInt32  = 6
-	elementInt64  = 7
-	elementHalf   = 10
-	attributeReal = 1
-	attributeInt  = 2
-	attributeWord = 3
-	attributeInts = 7
+	irVersion      = 8
+	elementFloat   = 1
+	elementUint8   = 2
+	elementInt8    = 3
+	elementInt32   = 6
+	elementInt64   = 7
+	elementBool    = 9
+	elementHalf    = 10
+	attributeReal  = 1
+	attributeInt   = 2
+	attributeWord  = 3
+	attributeGraph = 5
+	attributeInts  = 7
 )
 
 // message is a protobuf message that grows.
@@ -77,7 +79,8 @@ func integers(name string, values ...int) attribute {
 type file struct {
 	nodes, tensors, inputs, outputs message
 	known                           map[string]bool
-	half                            bool // filters are float16, which the file itself makes float32
+	half                            bool   // filters are float16, which the file itself makes float32
+	scope                           string // the prefix of all tensors' names, which keeps two networks apart
 }
 
 // node returns its output, whose name it has, too.
@@ -90,17 +93,34 @@ func (g *file) node(operator string, in []string, out string, attributes ...attr
 func (g *file) nodeOf(operator string, in, out []string, attributes ...attribute) {
 	var m message
 	for _, i := range in {
-		m.text(1, i)
+		m.text(1, g.scoped(i))
 	}
 	for _, o := range out {
-		m.text(2, o)
+		m.text(2, g.scoped(o))
 	}
-	m.text(3, out[0])
+	m.text(3, g.scoped(out[0]))
 	m.text(4, operator)
 	for _, a := range attributes {
 		m.bytes(5, a)
 	}
 	g.nodes.bytes(1, m)
+}
+
+// scoped is a tensor's name in the file. An optional input that is left out keeps its empty name.
+func (g *file) scoped(name string) string {
+	if name == "" {
+		return ""
+	}
+	return g.scope + name
+}
+
+// branch removes all nodes, and returns them as an attribute of If with one output. The weights stay in the main graph, where a branch can read them.
+func (g *file) branch(name, out string, shape ...int) attribute {
+	body := g.nodes
+	g.nodes = nil
+	body.text(2, name)
+	body.bytes(12, valueInfo(out, elementFloat, shape))
+	return attributeOf(name, attributeGraph, func(m *message) { m.bytes(6, body) })
 }
 
 // tensor returns its name.
@@ -127,7 +147,7 @@ func (g *file) raw(name string, element int, shape []int, data []byte) bool {
 		m.number(1, d)
 	}
 	m.number(2, element)
-	m.text(8, name)
+	m.text(8, g.scoped(name))
 	m.bytes(9, data)
 	g.tensors.bytes(5, m)
 	return true

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"pupil/internal/data/target"
+	"pupil/internal/tools/testcascade"
 	"pupil/internal/tools/testmaps"
 	"pupil/internal/tools/testmodel"
 	"pupil/worker/student"
@@ -64,6 +65,7 @@ func TestONNXFilesFollowTheStandard(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	export("cascade", testcascade.Write(t, folder, 1), "", "--fold=false", "--for onnxruntime")
 	detecting(t, m)
 	export("plain8", folder, "--head none", "--novelty output", opencv+" --head none --fold=false", opencv+" --novelty output", opencv+" --novelty class",
 		half+" --novelty output", int8+" --novelty class", "--for photoprism --novelty class", "--for photoprism --precision int8")

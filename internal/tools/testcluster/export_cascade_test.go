@@ -1,0 +1,103 @@
+//go:build exports
+
+package testcluster_test
+
+import (
+	"fmt"
+	"math"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"pupil/internal/app/exporter"
+	"pupil/internal/learn/cascade"
+	"pupil/internal/task/classes"
+	"pupil/internal/tools/testcascade"
+	"pupil/internal/tools/testcluster"
+	"pupil/internal/tools/testfile"
+	"pupil/worker/student"
+)
+
+// runCascade runs a cascade's sample code on each image, and then the file on all of them as one batch. It prints both sets of answers, and the rows that
+// the teacher's first layer has computed for that batch and for one of only the sure images.
+const runCascade = `
+import json, os, shutil, sys, numpy as np, onnxruntime
+task = json.load(sys.stdin)
+os.chdir(task["Folder"])
+runs = []
+for image in task["Images"]:
+    shutil.copy(image, "image.jpg")
+    runs.append({"print": lambda *_: None})
+    exec(task["Usage"], runs[-1])
+feed = {name: np.concatenate([run[name] for run in runs]) for name in ("images", "teacher_images")}
+options = onnxruntime.SessionOptions()
+options.enable_profiling = True
+net = onnxruntime.InferenceSession("best.onnx", options)
+probabilities, by = net.run(["probabilities", "answered_by"], feed)
+if not by.all():
+    net.run(None, {name: rows[by == 0] for name, rows in feed.items()})
+events = [e for e in json.load(open(net.end_profiling())) if e["name"].startswith("teacher/") and e["args"].get("op_name") == "Conv"]
+print(json.dumps({
+    "Probabilities": [run["probabilities"].tolist() for run in runs] + probabilities.tolist(),
+    "By": [int(run["answered_by"]) for run in runs] + by.tolist(),
+    "Computed": [e["args"]["input_type_shape"][0]["float"][0] for e in events],
+}))
+`
+
+// TestCascadeInONNXRuntime: alone or in a batch, each image gets the network and the probabilities that it gets from classify, and the teacher computes
+// no other images. The student is grey and has a temperature, and the teacher has colours and another size.
+func TestCascadeInONNXRuntime(t *testing.T) {
+	t.Parallel()
+	best := testcascade.Write(t, filepath.Join(testcluster.Root(), "deploy", "examples", "fashion-teacher"), 3)
+	m, err := student.Open(t.Context(), best)
+	if err != nil {
+		t.Fatal(err)
+	}
+	testfile.Write(t, filepath.Join(best, student.ConfidenceFile), fmt.Appendf(nil, `{"version": 1, "student": %q, "temperature": 2.5}`, m.Digest))
+	images, _ := filepath.Glob(filepath.Join(clothes(t, 2), "few", "train", "*", "*"))
+	for _, c := range []struct {
+		target      string
+		share       []string
+		least, most int // of the 20 images go to the teacher
+	}{
+		{"", nil, 2, 18},
+		{"onnxruntime", nil, 2, 18},
+		{"", []string{"--teacher-share=0"}, 0, 0},
+		{"onnxruntime", []string{"--teacher-share=1"}, 20, 20},
+	} {
+		folder := t.TempDir()
+		var file exporter.Summary
+		args := []string{"export", best, "--json", "--for", c.target, "--out", filepath.Join(folder, "best.onnx")}
+		testfile.JSON(t, []byte(worker(t, append(args, c.share...)...)), &file)
+		var got struct {
+			Probabilities [][]float64
+			By, Computed  []int
+		}
+		inSamples(t, runCascade, map[string]any{"Folder": folder, "Usage": file.Usage, "Images": images}, &got)
+		lines := slices.Collect(strings.Lines(worker(t, slices.Concat([]string{"classify", best, "--json", "--top", "10"}, c.share, images)...)))
+		if len(got.By) != 2*len(lines) {
+			t.Fatalf("%+v: %d answers for %d images", c, len(got.By), len(lines))
+		}
+		unsure, worst := 0, 0.0
+		for i, by := range got.By {
+			var want classes.Prediction
+			testfile.JSON(t, []byte(lines[i%len(lines)]), &want)
+			if name := []string{cascade.Student, cascade.Teacher}[by]; name != want.AnsweredBy || len(want.Classes) != len(file.Classes) {
+				t.Fatalf("%+v: answer %d is the %s's, want %+v", c, i, name, want)
+			}
+			for _, guess := range want.Classes {
+				worst = max(worst, math.Abs(got.Probabilities[i][slices.Index(file.Classes, guess.Class)]-guess.Probability))
+			}
+			if i < len(lines) {
+				unsure += by
+			}
+		}
+		if t.Logf("%+v: %d unsure images, difference %.2g", c, unsure, worst); !(worst < 1e-4) || unsure < c.least || unsure > c.most {
+			t.Errorf("%+v: %d images went to the teacher, and the probabilities differ by %.2g", c, unsure, worst)
+		}
+		if want := []int{unsure}[:min(1, unsure)]; !slices.Equal(got.Computed, want) {
+			t.Errorf("%+v: the teacher computed batches of %v images, want %v", c, got.Computed, want)
+		}
+	}
+}
