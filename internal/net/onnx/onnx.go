@@ -96,13 +96,15 @@ func Check(g *graph.Graph) error {
 func checkSize(title string, graphs ...*graph.Graph) error {
 	var bytes int64
 	for _, g := range graphs {
-		bytes += 4 * int64(graph.Len(g.Params)+graph.Len(g.Fixed))
+		bytes += weightBytes(g)
 	}
 	if bytes > maxBytes {
 		return fmt.Errorf("%s cannot be exported to ONNX: its weights have %.1f GB, but the format's limit is 2", title, float64(bytes)/1e9)
 	}
 	return nil
 }
+
+func weightBytes(g *graph.Graph) int64 { return 4 * int64(graph.Len(g.Params)+graph.Len(g.Fixed)) }
 
 // maxBytes leaves some room below the limit of a protocol buffer.
 const maxBytes = 2040 << 20
@@ -121,6 +123,7 @@ func write(g *graph.Graph, options Options, start file) (*writer, error) {
 	if err := Check(g); err != nil {
 		return nil, err
 	}
+	start.tensors = slices.Grow(start.tensors, int(weightBytes(g))+1<<20) // with room for names and constants
 	w := &writer{Options: options, file: start, net: g, names: map[int]string{}, flat: map[int]bool{}}
 	begin, end := w.images, w.outputs
 	switch w.opset = Opset; {

@@ -201,23 +201,21 @@ func valueInfo(name string, element int, shape []int) message {
 
 // model is the ModelProto around the graph, the same bytes for the same graph and metadata.
 func (g *file) model(operators int, version string, metadata map[string]string) []byte {
-	var body message
-	body = append(body, g.nodes...)
-	body.text(2, "student")
-	body = append(append(append(body, g.tensors...), g.inputs...), g.outputs...)
-	var opset, m message
+	var name, opset, m, end message
+	name.text(2, "student")
 	opset.text(1, "")
 	opset.number(2, operators)
 	m.number(1, irVersion)
 	m.text(2, "pupil")
 	m.text(3, version)
-	m.bytes(7, body)
-	m.bytes(8, opset)
+	size := len(g.nodes) + len(name) + len(g.tensors) + len(g.inputs) + len(g.outputs)
+	m = protowire.AppendVarint(protowire.AppendTag(m, 7, protowire.BytesType), uint64(size))
+	end.bytes(8, opset)
 	for _, key := range slices.Sorted(maps.Keys(metadata)) {
 		var entry message
 		entry.text(1, key)
 		entry.text(2, metadata[key])
-		m.bytes(14, entry)
+		end.bytes(14, entry)
 	}
-	return m
+	return slices.Concat(m, g.nodes, name, g.tensors, g.inputs, g.outputs, end) // the only copy of the weights, which can be large
 }
