@@ -105,6 +105,7 @@ func (p *prediction) command(cmd *cobra.Command) *cobra.Command {
 		"For boxes: the score from which a box counts, instead of each class's own threshold")
 	cmd.Flags().Float64("max-novelty", 1, "mark an image as none of the classes if its novelty is above this; higher values accept more images")
 	teacherShareFlag(cmd.Flags())
+	keepFlags(cmd.Flags())
 	cmd.Flags().StringVar(&p.options.Explain, "explain", "", "folder or URL to save a heat map of each image to, as NAME.heat.jpg")
 	cmd.Flags().Lookup("json").Usage = "print JSON, one object per line"
 	return cmd
@@ -113,6 +114,15 @@ func (p *prediction) command(cmd *cobra.Command) *cobra.Command {
 func teacherShareFlag(f *pflag.FlagSet) {
 	f.Float64("teacher-share", 0, "move a cascade's threshold so that its teacher gets this share of images like the held-out ones, 0 to 1\n"+
 		"(default: the share that training chose)")
+}
+
+func keepFlags(f *pflag.FlagSet) {
+	f.String("keep-unsure", "", "folder to keep the images in that go to a cascade's teacher, for coordinator update --unlabelled")
+	f.String("keep-size", inference.DefaultKeepSize, "size at which that folder takes no more images, e.g. 500MB")
+}
+
+func keeping(cmd *cobra.Command) inference.Keeping {
+	return inference.Keeping{Folder: given(cmd, "keep-unsure", cmd.Flags().GetString), Size: given(cmd, "keep-size", cmd.Flags().GetString)}
 }
 
 func labelFlags(f *pflag.FlagSet, l *predict.Saving) {
@@ -153,7 +163,7 @@ func (p *prediction) run(cmd *cobra.Command, from string, args []string) error {
 		return err
 	}
 	o.Name, o.Words, o.JSON = from, p.words.Words, p.json
-	o.TeacherShare = given(cmd, "teacher-share", f.GetFloat64)
+	o.TeacherShare, o.Keeping = given(cmd, "teacher-share", f.GetFloat64), keeping(cmd)
 	o.Top, o.Threshold, o.MaxNovelty = given(cmd, "top", f.GetInt), given(cmd, "threshold", f.GetFloat64), given(cmd, "max-novelty", f.GetFloat64)
 	o.Sorting.MinPrecision, o.Sorting.MinConfidence = given(cmd, "min-precision", f.GetFloat64), given(cmd, "min-confidence", f.GetFloat64)
 	if err := checkOutputs(cmd, r, &o, args); err != nil {

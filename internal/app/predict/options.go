@@ -29,6 +29,7 @@ type Options struct {
 	CSV           string // file for a table; "-": print it; "": none
 	Explain, Draw string // folders for heat maps and drawings; "": none
 
+	Keeping inference.Keeping
 	Saving  Saving
 	Sorting Sorting
 	Video   Video

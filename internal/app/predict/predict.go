@@ -9,6 +9,7 @@ import (
 	"pupil/internal/app/inference"
 	"pupil/internal/base/plain"
 	"pupil/internal/base/usage"
+	"pupil/internal/learn/unsure"
 	"pupil/internal/task"
 	"pupil/worker/student"
 	"pupil/worker/student/images"
@@ -24,6 +25,7 @@ type run struct {
 	extras    student.StreamConfig // what the outputs need besides the predictions
 	videos    videos
 	out       *output
+	keeper    *unsure.Keeper // nil: no image is kept
 }
 
 // Run predicts the images and videos that the inputs name. The options must be valid.
@@ -43,7 +45,7 @@ func Run(ctx context.Context, r *inference.Runner, m *student.Model, inputs []st
 	if err := o.checkTask(t, inputs); err != nil {
 		return err
 	}
-	if err := p.chooseLimits(ctx); err != nil {
+	if err := cmp.Or(p.chooseLimits(ctx), p.openKeeper()); err != nil {
 		return err
 	}
 	p.source = predictorSource{p}
@@ -56,7 +58,11 @@ func Run(ctx context.Context, r *inference.Runner, m *student.Model, inputs []st
 			return err
 		}
 	}
-	return p.answer(ctx, inputs, sorter, func(set *images.Set) error { return p.prepareClassifier(ctx, inputs, set) })
+	err = p.answer(ctx, inputs, sorter, func(set *images.Set) error { return p.prepareClassifier(ctx, inputs, set) })
+	if err == nil {
+		p.reportKept()
+	}
+	return err
 }
 
 // chooseLimits decides when an image shows none of the classes: by the options, or else by its novelty, or else by the classifier's threshold.

@@ -68,7 +68,10 @@ func (s predictorSource) Open(ctx context.Context, args []string) (*images.Set, 
 
 func (s predictorSource) Images(ctx context.Context, set *images.Set, c student.StreamConfig, take func(student.Result, task.Prediction) error) error {
 	p := s.run
-	scoring, err := p.Score(ctx, p.predictor, set, c, func(a student.Answer) error { return take(a.Result, a.Prediction) })
+	scoring, err := p.Score(ctx, p.predictor, set, c, func(a student.Answer) error {
+		p.keep(a.Result)
+		return take(a.Result, a.Prediction)
+	})
 	if err == nil {
 		err = p.printScore(ctx, scoring)
 	}
@@ -88,6 +91,7 @@ func (s predictorSource) Frames(ctx context.Context, frames *images.Set, c stude
 			s.run.videos.faceless++
 			return nil
 		}
+		s.run.keep(r)
 		return take(r, p.Predict(r))
 	})
 }
