@@ -36,10 +36,13 @@ func serveCommand() *cobra.Command {
 			"Transformers and students for masks or boxes have different defaults: --batch 1, --timeout 1m, and one thread per\n" +
 			"core, up to --max-images. Those students answer only /v1/predict, with a mask as a PNG in base64. A face network\n" +
 			"has the same defaults, and answers for each face of a photograph; /v1/predict takes the largest.\n\n" +
+			"A cascade's teacher has a queue and --threads of its own, so sure images never wait for it. If it has no room for\n" +
+			"an unsure image, or no time within --timeout, the student answers; answered_by says which of the two did.\n\n" +
 			"Unless you set tokens, anyone who can reach the address can send requests. Prefer --tokens-file for them.",
 		Example: "  worker serve runs/one/student\n" +
 			"  worker serve runs/one/student --gallery people.gallery --listen 0.0.0.0:8443 \\\n" +
 			"    --tls-cert cert.pem --tls-key key.pem --tokens-file tokens.txt\n" +
+			"  worker serve runs/one/best --keep-unsure unsure/\n" +
 			"  worker serve " + face.SFace + " --gallery people.gallery\n" +
 			"  curl --data-binary @cat.jpg -H 'Content-Type: image/jpeg' http://127.0.0.1:8088/v1/predict",
 		Args: config.Args(1, "a student's folder"),
@@ -65,6 +68,9 @@ func serveCommand() *cobra.Command {
 	f.Int64Var(&c.MaxBody, "max-bytes", c.MaxBody, "maximum bytes per request")
 	f.IntVar(&c.Pixels, "max-pixels", c.Pixels, "maximum pixels per image")
 	f.DurationVar(&c.Timeout, "timeout", c.Timeout, "time limit for a pause in an upload, and for the response; a whole upload may take 30 times as long")
+	teacherShareFlag(f)
+	f.IntVar(&c.TeacherQueue, "teacher-queue", c.TeacherQueue, "maximum images that wait for a cascade's teacher; the student answers for further ones")
+	keepFlags(f)
 	f.DurationVar(&c.Drain, "drain", c.Drain, "time allowed for requests in progress at shutdown")
 	return cmd
 }
@@ -81,6 +87,8 @@ func (s *service) run(cmd *cobra.Command, from string) error {
 	o.Config.Logger, o.Config.Version, o.Words, o.ReloadEvery = logger, version.String(), s.words.Words, followEvery
 	o.Chosen.Threads, o.Chosen.Batch, o.Chosen.Timeout = changed("threads"), changed("batch"), changed("timeout")
 	o.Faces.Wanted = given(cmd, "faces", cmd.Flags().GetBool)
+	o.TeacherShare, o.Keeping = given(cmd, "teacher-share", cmd.Flags().GetFloat64), keeping(cmd)
+	o.Chosen.TeacherQueue = changed("teacher-queue")
 	server, err := modelserver.New(console(cmd), o)
 	if err != nil {
 		return err

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"pupil/internal/app/inference"
+	"pupil/internal/learn/cascade"
 	"pupil/storage"
 	"pupil/worker/nn"
 	"pupil/worker/student"
@@ -47,8 +48,10 @@ func (s *Service) changes(ctx context.Context, m *student.Model) (all []*change,
 		if err != nil {
 			return err
 		}
-		s.present.classifier = next
-		return s.server.Replace(s.present.classifier, s.present.gallery)
+		if err = s.server.Replace(next, s.present.gallery); err == nil {
+			s.present.classifier = next
+		}
+		return err
 	}
 	if m.Folder != nil && m.Config.Provenance != nil { // a student's config.json has the checksum of its weights
 		all = append(all, &change{name: nn.ConfigFile, bucket: m.Folder, key: nn.ConfigFile, read: func() error { return checkUnchanged(ctx, m) }})
@@ -58,6 +61,9 @@ func (s *Service) changes(ctx context.Context, m *student.Model) (all []*change,
 			}
 			return classifier()
 		}})
+	}
+	if m.Folder != nil && s.Words.Classes == nil {
+		all = append(all, &change{name: cascade.File, bucket: m.Folder, key: cascade.File, read: classifier})
 	}
 	switch s.Head {
 	case inference.NoHead, inference.OwnHead:

@@ -19,6 +19,7 @@ import (
 	"pupil/internal/base/filekind"
 	"pupil/internal/base/usage"
 	"pupil/internal/charset"
+	"pupil/internal/learn/unsure"
 	"pupil/worker/student"
 	"pupil/worker/student/gallery"
 	"pupil/worker/student/serve"
@@ -32,12 +33,13 @@ type Options struct {
 	Listen           string // host:port
 	Gallery          string // file or URL; "": none
 	Faces            inference.FaceChoice
+	Keeping          inference.Keeping
 	Certificate, Key string        // files for TLS; "": plain HTTP
 	TokensFile       string        // "": anyone may ask
 	ReloadEvery      time.Duration // how often the files are checked for changes
 
 	// Chosen says which settings of Config stay as they are, whatever suits the model.
-	Chosen struct{ Threads, Batch, Timeout bool }
+	Chosen struct{ Threads, Batch, Timeout, TeacherQueue bool }
 }
 
 // Service is a server with the files that it follows.
@@ -91,6 +93,10 @@ func (s *Service) Run(ctx context.Context, m *student.Model, listening func(url 
 	if err := s.chooseFaces(ctx, m); err != nil {
 		return err
 	}
+	keeper, err := s.prepareCascade(m)
+	if err != nil {
+		return err
+	}
 	if s.server, err = serve.New(m, s.present.classifier, s.present.gallery, s.Config); err != nil {
 		return err
 	}
@@ -103,12 +109,28 @@ func (s *Service) Run(ctx context.Context, m *student.Model, listening func(url 
 		l, scheme = tls.NewListener(l, s.secure), "https"
 	}
 	listening(scheme + "://" + l.Addr().String())
-	following, end := context.WithCancel(ctx)
-	var watching sync.WaitGroup
-	watching.Go(func() { s.follow(following, changes) })
-	defer watching.Wait()
+	serving, end := context.WithCancel(context.WithoutCancel(ctx)) // images are still kept during the shutdown
+	var beside sync.WaitGroup
+	beside.Go(func() { s.follow(serving, changes) })
+	if keeper != nil {
+		beside.Go(func() { keeper.Run(serving) })
+	}
+	defer beside.Wait()
 	defer end()
 	return s.server.Run(ctx, l)
+}
+
+// prepareCascade refuses the choices for a cascade if the model is none. It returns the keeper of the unsure images, or nil.
+func (s *Service) prepareCascade(m *student.Model) (*unsure.Keeper, error) {
+	c := s.present.classifier
+	if s.Chosen.TeacherQueue && (c == nil || c.Cascade() == nil) {
+		return nil, usage.Errorf("--teacher-queue is for a cascade, which this model is not; leave it out")
+	}
+	keeper, err := s.Keeping.OpenKeeper(c, s.Faces.Expects(m, nil), func(text string) { s.Config.Logger.Warn(text) })
+	if keeper != nil {
+		s.Config.Keep = keeper.Offer
+	}
+	return keeper, cmp.Or(err, s.MoveThreshold(c))
 }
 
 // spread changes the defaults for a transformer, a dense network or a search for faces. These take long for an image and gain little from batches, so

@@ -9,6 +9,7 @@ import (
 	"math"
 	"net/http"
 	"path"
+	"sync"
 
 	"pupil/augment"
 	"pupil/internal/base/plural"
@@ -24,10 +25,16 @@ const gone = 499
 // responder makes the result of one image.
 type responder func(context.Context, img, answer) (any, error)
 
-// answering returns a handler that reads a request's images, has them computed, and responds with what prepare's responder makes of each. prepare
-// refuses a faulty request before its body is read. A request takes one of the limited slots only once its upload is complete. faces picks the route's
-// search for faces, which may be nil.
-func (s *Server) answering(prepare func(r *http.Request, served *served) (responder, error), faces func(*served) *face.Search) http.HandlerFunc {
+// route is what differs between the routes that take images.
+type route struct {
+	prepare  func(*http.Request, *served) (responder, error) // refuses a faulty request before its body is read
+	faces    func(*served) *face.Search                      // picks the search for faces, which may be nil
+	predicts bool                                            // a cascade's teacher takes part
+}
+
+// answering returns a handler that reads a request's images, has them computed, and responds with what the route's responder makes of each. A request
+// takes one of the limited slots only once its upload is complete, and gives the slot up before it waits for a teacher.
+func (s *Server) answering(route route) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if len(s.slots) == cap(s.slots) {
 			fail(w, s.busy())
@@ -36,11 +43,12 @@ func (s *Server) answering(prepare func(r *http.Request, served *served) (respon
 		s.metrics.active.Inc()
 		defer s.metrics.active.Dec()
 		served := s.served.Load()
-		result, err := prepare(r, served)
+		result, err := route.prepare(r, served)
 		if err != nil {
 			fail(w, err)
 			return
 		}
+		upload := r.Body.(*upload)
 		images, err := s.read(w, r)
 		if err != nil {
 			fail(w, err)
@@ -48,45 +56,79 @@ func (s *Server) answering(prepare func(r *http.Request, served *served) (respon
 		}
 		select {
 		case s.slots <- struct{}{}:
-			defer func() { <-s.slots }()
 		default:
 			fail(w, s.busy())
 			return
 		}
+		release := sync.OnceFunc(func() { <-s.slots })
+		defer release()
 		ctx, cancel := context.WithTimeout(r.Context(), s.config.Timeout)
 		defer cancel()
-		answers, err := s.ask(ctx, images, served.predictor, faces(served))
+		answers, err := s.ask(ctx, images, served.predictor, route.faces(served))
+		if err == nil && route.predicts && served.cascade() != nil {
+			err = s.consult(ctx, served, images, answers, func() { release(); upload.forget() })
+		}
 		if err != nil {
 			fail(w, err)
 			return
 		}
-		body := results{Student: s.model.Digest, Head: served.head()}
-		code := http.StatusOK
-		for i, a := range answers {
-			var one any
-			if err = a.err; err == nil {
-				one, err = result(ctx, images[i], a)
-			}
-			var refused *failure
-			if errors.As(err, &refused) {
-				one = failed{images[i].name, refused}
-				if body.Error == nil {
-					body.Error, code = refused, refused.code
-				}
-			} else if err != nil {
-				fail(w, err)
-				return
-			} else {
-				s.metrics.images.Inc()
-			}
-			body.Results = append(body.Results, one)
-		}
-		if len(images) == 1 && body.Error != nil {
-			fail(w, body.Error)
-			return
-		}
-		write(w, code, body)
+		s.respond(ctx, w, served, images, answers, result)
 	}
+}
+
+// consult has a cascade's teacher answer for the unsure images. If there are any, it first calls leave, since the teacher's queue then bounds
+// what the request holds.
+func (s *Server) consult(ctx context.Context, served *served, images []img, answers []answer, leave func()) error {
+	referrals := make([]*referral, len(answers))
+	for i, a := range answers {
+		if a.err != nil || !served.cascade().Unsure(a.Logits) {
+			continue
+		}
+		r := &referral{ctx: ctx, image: images[i].data, done: make(chan *student.Result, 1)}
+		if len(a.Faces) > 0 {
+			r.faces = served.predictorFaces
+		}
+		if leave(); s.teacher.refer(r) {
+			referrals[i] = r
+		}
+	}
+	s.teacher.await(ctx, referrals, answers)
+	if errors.Is(ctx.Err(), context.Canceled) {
+		return s.late(ctx)
+	}
+	s.teacher.metrics.count(answers)
+	return nil
+}
+
+// respond writes the result of each image.
+func (s *Server) respond(ctx context.Context, w http.ResponseWriter, served *served, images []img, answers []answer, result responder) {
+	body := results{Student: s.model.Digest, Head: served.head()}
+	code := http.StatusOK
+	for i, a := range answers {
+		var one any
+		err := a.err
+		if err == nil {
+			one, err = result(ctx, images[i], a)
+		}
+		var refused *failure
+		if errors.As(err, &refused) {
+			one = failed{images[i].name, refused}
+			if body.Error == nil {
+				body.Error, code = refused, refused.code
+			}
+		} else if err != nil {
+			fail(w, err)
+			return
+		} else {
+			s.metrics.images.Inc()
+		}
+		body.Results = append(body.Results, one)
+	}
+	if len(images) == 1 && body.Error != nil {
+		fail(w, body.Error)
+		return
+	}
+	write(w, code, body)
 }
 
 func (s *Server) busy() error {
@@ -126,13 +168,20 @@ func (s *Server) ask(ctx context.Context, images []img, predictor *student.Predi
 			return nil, fmt.Errorf("%s: %w", images[i].name, err)
 		}
 		answers[i].err = refusal(images[i], answers[i].Broken)
-		for _, v := range answers[i].Pooled {
-			if math.IsNaN(float64(v)) || math.IsInf(float64(v), 0) {
-				return nil, fmt.Errorf("%s: the network produced the value %v", images[i].name, v)
-			}
+		if err := checkFinite(answers[i].Pooled); err != nil {
+			return nil, fmt.Errorf("%s: %w", images[i].name, err)
 		}
 	}
 	return answers, nil
+}
+
+func checkFinite(values []float32) error {
+	for _, v := range values {
+		if math.IsNaN(float64(v)) || math.IsInf(float64(v), 0) {
+			return fmt.Errorf("the network produced the value %v", v)
+		}
+	}
+	return nil
 }
 
 // late returns the error for a request that has timed out, or whose client has left.

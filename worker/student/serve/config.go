@@ -28,6 +28,12 @@ type Config struct {
 	Version  string        // of the program
 	Logger   *slog.Logger  // nil: no logs
 
+	// TeacherQueue is the most images that wait for a cascade's teacher, which has Threads of its own. The student answers for any more.
+	TeacherQueue int
+
+	// Keep is given each encoded image that a cascade's teacher has computed, with the teacher's features. It must not block, and may be nil.
+	Keep func(image []byte, features []float32)
+
 	// FaceFinder is called for each gallery of faces; nil: such a gallery is refused.
 	FaceFinder func(*gallery.Faces) (*face.Finder, error)
 
@@ -40,7 +46,7 @@ type Config struct {
 func DefaultConfig() Config {
 	return Config{
 		Threads: 1, Batch: 16, Delay: 2 * time.Millisecond, Requests: 128, Images: 16, MaxBody: 16 << 20, Pixels: 25_000_000,
-		Timeout: 10 * time.Second, Drain: 10 * time.Second,
+		Timeout: 10 * time.Second, Drain: 10 * time.Second, TeacherQueue: 32,
 	}
 }
 
@@ -61,6 +67,7 @@ func (c Config) Validate() error {
 	fault(c.Pixels >= 1 && c.Pixels <= augment.MaxPhoto, "pixels is %d; it must be in 1..%d", c.Pixels, augment.MaxPhoto)
 	fault(c.Timeout > 0 && c.Timeout <= time.Hour, "timeout is %s; it must be above 0s and at most 1h", c.Timeout)
 	fault(c.Drain > 0 && c.Drain <= time.Hour, "drain is %s; it must be above 0s and at most 1h", c.Drain)
+	fault(c.TeacherQueue >= 0 && c.TeacherQueue <= 1<<16, "teacher queue is %d; it must be in 0..%d", c.TeacherQueue, 1<<16)
 	for _, origin := range c.Origins {
 		if err := checkOrigin(origin); err != nil {
 			faults = append(faults, err)

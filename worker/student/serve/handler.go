@@ -58,10 +58,10 @@ func (s *Server) routes() map[string]http.Handler {
 		"GET /openapi.json": http.HandlerFunc(describe),
 		"GET /metrics":      s.guarded(scrape.ServeHTTP),
 		"GET /v1/info":      s.guarded(s.info),
-		"POST /v1/features": s.guarded(s.answering(s.featuring, (*served).forFeatures)),
-		"POST /v1/predict":  s.guarded(s.answering(s.predicting, (*served).forPredictor)),
-		"POST /v1/classify": s.guarded(s.answering(s.classifying, (*served).forPredictor)),
-		"POST /v1/identify": s.guarded(s.answering(s.identifying, (*served).forGallery)),
+		"POST /v1/features": s.guarded(s.answering(route{prepare: s.featuring, faces: (*served).forFeatures})),
+		"POST /v1/predict":  s.guarded(s.answering(route{prepare: s.predicting, faces: (*served).forPredictor, predicts: true})),
+		"POST /v1/classify": s.guarded(s.answering(route{prepare: s.classifying, faces: (*served).forPredictor, predicts: true})),
+		"POST /v1/identify": s.guarded(s.answering(route{prepare: s.identifying, faces: (*served).forGallery})),
 	}
 }
 
@@ -192,6 +192,15 @@ type information struct {
 	MaxBytes     int64    `json:"max_bytes"`
 	MaxPixels    int      `json:"max_pixels"`
 	Version      string   `json:"version"`
+
+	Teacher *teacherInformation `json:"teacher,omitempty"` // of a cascade
+}
+
+type teacherInformation struct {
+	Architecture string  `json:"architecture"`
+	Threshold    float64 `json:"threshold"`
+	Share        float64 `json:"share"` // of the held-out images
+	MaxQueue     int     `json:"max_queue"`
 }
 
 func (s *Server) info(w http.ResponseWriter, _ *http.Request) {
@@ -211,6 +220,9 @@ func (s *Server) info(w http.ResponseWriter, _ *http.Request) {
 		case traits.MultiLabel:
 			i.Tags = names
 		}
+	}
+	if c := served.cascade(); c != nil {
+		i.Teacher = &teacherInformation{c.Teacher.Model.Config.Architecture, c.Threshold, c.Share(), s.config.TeacherQueue}
 	}
 	i.Identities, i.Faces = served.identities, served.faces != nil
 	write(w, http.StatusOK, i)

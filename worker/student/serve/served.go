@@ -30,12 +30,24 @@ func (s *served) head() string {
 	return s.predictor.Classifier.Head().Digest
 }
 
-// Replace has the server answer with another classifier and gallery from the next request on. Both may be nil; a gallery must be ready.
+// cascade is nil unless the classifier has a teacher.
+func (s *served) cascade() *student.Cascade {
+	if s.predictor == nil {
+		return nil
+	}
+	return s.predictor.Classifier.Cascade()
+}
+
+// Replace has the server answer with another classifier and gallery from the next request on. Both may be nil; a gallery must be ready, and a cascade must
+// have the teacher that the server started with.
 func (s *Server) Replace(classifier *student.Classifier, g *gallery.Gallery) error {
 	next := &served{gallery: g}
 	if classifier != nil {
 		next.predictor = &student.Predictor{Model: s.model, Classifier: classifier}
 		next.explainer, next.noHeatMaps = s.model.Explainer(classifier) // a request that asks for one is told why not
+	}
+	if err := s.teacher.adopt(next.cascade()); err != nil {
+		return err
 	}
 	if g != nil {
 		if err := g.Ready(); err != nil {

@@ -23,6 +23,7 @@ type Server struct {
 	served   atomic.Pointer[served]
 	engines  []*student.Engine // of the batch workers
 	batcher  batcher
+	teacher  *teacher      // nil: the model is no cascade
 	slots    chan struct{} // of requests
 	held     atomic.Int64  // bytes of requests that have come
 	decoders chan struct{} // of images that are decoded
@@ -43,6 +44,9 @@ func New(m *student.Model, classifier *student.Classifier, g *gallery.Gallery, c
 	s := &Server{
 		config: c, model: m, slots: make(chan struct{}, c.Requests), metrics: newMetrics(), decoders: make(chan struct{}, c.Threads),
 		logger: c.Logger, started: time.Now().UnixMilli(),
+	}
+	if err := s.openTeacher(classifier); err != nil {
+		return nil, fmt.Errorf("the cascade's teacher: %w", err)
 	}
 	if err := errors.Join(s.Replace(classifier, g), s.SetTokens(c.Tokens)); err != nil {
 		return nil, err
@@ -118,6 +122,11 @@ func (s *Server) Run(ctx context.Context, l net.Listener) error {
 	for i := range s.engines {
 		running.Go(func() { s.batcher.run(workers, i) })
 	}
+	if s.teacher != nil {
+		for _, e := range s.teacher.engines {
+			running.Go(func() { s.teach(workers, e) })
+		}
+	}
 	served := make(chan error, 1)
 	s.ready.Store(true)
 	go func() { served <- web.Serve(l) }()
@@ -134,6 +143,9 @@ func (s *Server) Run(ctx context.Context, l net.Listener) error {
 			}
 		}
 		s.logger.Info("shutting down: finishing the requests in progress", "for", s.config.Drain)
+		if s.teacher != nil { // the student's answer is better than none
+			defer time.AfterFunc(s.config.Drain/2, func() { close(s.teacher.closing) }).Stop()
+		}
 		drain, cancel := context.WithTimeout(context.WithoutCancel(ctx), s.config.Drain)
 		if err = web.Shutdown(drain); err != nil {
 			err = fmt.Errorf("some requests were not answered within %s: %w", s.config.Drain, errors.Join(err, web.Close()))
