@@ -27,6 +27,7 @@ func (d *decoder) check(s *Spec) {
 	d.checkMilestones(s)
 	d.checkTeacher(s.Teacher)
 	d.checkFileTeacher(s)
+	d.checkKept(s)
 	d.checkStudent(s.Student)
 	d.checkTrainSize(s)
 	d.checkOutputs(s)

@@ -165,7 +165,8 @@ func (s *Spec) otherSettings() []setting {
 	if t := s.Teacher; t != nil {
 		all = append(all, setting{"teacher.once", t.Once}, setting{"teacher.only", t.Only}, setting{"teacher.second.model", t.Second.Model != "" && !t.Head.Detect},
 			setting{"teacher.head.prompt", t.Head.Prompt != "" && !t.Head.Detect}, setting{"teacher.head.refine", t.Head.Refine},
-			setting{"teacher.head.information", t.Head.Information > 0}, setting{"teacher.head.balance", t.Head.Balance > 0}, setting{"teacher.head.open", t.Head.Open})
+			setting{"teacher.head.information", t.Head.Information > 0}, setting{"teacher.head.balance", t.Head.Balance > 0}, setting{"teacher.head.open", t.Head.Open},
+			setting{"teacher.kept", t.Kept != Kept{}})
 	}
 	for i, t := range s.Loss {
 		path := termPath(i)

@@ -17,7 +17,8 @@ import (
 //   - name, bucket, checkpoint.*, evaluate.* and teacher.store
 //   - health.*, unless collapse.effective_rank depends on it
 //   - views.strength, since the values derived from it are included
-//   - dataset.train, dataset.validation, dataset.test, teacher.model, teacher.second.model and student.init, whose contents have their own digests
+//   - dataset.train, dataset.validation, dataset.test, teacher.model, teacher.second.model, teacher.kept.features and student.init, whose contents
+//     have their own digests
 //
 // It does include whether there is a validation set, a teacher or an initial model, and the SHA-256 of the models if the job has it.
 func (s *Spec) Digest() string {
@@ -30,7 +31,7 @@ func (s *Spec) Digest() string {
 	}
 	if s.Teacher != nil {
 		t := *s.Teacher
-		t.Model, t.Store = "", ""
+		t.Model, t.Store, t.Kept.Features = "", "", ""
 		if t.Second.Model != "" {
 			t.Second.Model = "given"
 		}

@@ -240,6 +240,9 @@ func networkFields() []Field {
 			Path: "teacher.second.quantized", Type: TypeBoolean, Default: "false",
 			Meaning: "As teacher.quantized.",
 		},
+		{Path: "teacher.kept", Type: TypeSection, Meaning: "The teacher's features of [a cascade's unsure images](update.md#a-cascades-unsure-images), which are then not computed."},
+		{Path: "teacher.kept.features", Type: TypeLocation, Default: `""`, Meaning: "An `.npy` file whose rows are named by the packed images' checksums. Empty means none."},
+		{Path: "teacher.kept.sha256", Type: TypeText, Default: `""`, Meaning: "Checksum of that file and its names. Required with it."},
 		{
 			Path: "teacher.only", Type: TypeBoolean, Default: "false",
 			Meaning: "[Extract features](operations.md#feature-extraction) on a cluster without training a student.",

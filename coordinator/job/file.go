@@ -14,6 +14,23 @@ const boxesTeacher = "teacher.model=boxes"
 // taughtByFile reports whether the teacher is a file of features or boxes instead of a network.
 func (s *Spec) taughtByFile() bool { return s.Teacher != nil && npy.Named(s.Teacher.Model) }
 
+// checkKept refuses kept features that are not pinned, or that the job would not use.
+func (d *decoder) checkKept(s *Spec) {
+	if s.Teacher == nil || s.Teacher.Kept == (Kept{}) || !d.ok("teacher.kept.features", "teacher.kept.sha256") {
+		return
+	}
+	switch k := s.Teacher.Kept; {
+	case !npy.Named(k.Features):
+		d.fault("teacher.kept.features", "is %q; name an .npy file, or remove teacher.kept", k.Features)
+	case k.SHA256 == "":
+		d.fault("teacher.kept.sha256", "is missing; restore the value that coordinator update wrote, or remove teacher.kept")
+	case !s.Looks() || s.taughtByFile():
+		d.fault("teacher.kept", "has no effect unless a network's features are extracted before the first step; remove it")
+	default:
+		d.checkSHA256("teacher.kept.sha256", k.SHA256, "teacher.kept.features", k.Features)
+	}
+}
+
 // checkFileTeacher refuses what only a network can do.
 func (d *decoder) checkFileTeacher(s *Spec) {
 	const is = "teacher.model is a file of features"

@@ -153,7 +153,7 @@ func (s *Spec) locations() []location {
 	}
 	if s.Teacher != nil {
 		l = append(l, location{"teacher.model", &s.Teacher.Model, true}, location{"teacher.store", &s.Teacher.Store, false})
-		l = append(l, location{"teacher.second.model", &s.Teacher.Second.Model, true})
+		l = append(l, location{"teacher.second.model", &s.Teacher.Second.Model, true}, location{"teacher.kept.features", &s.Teacher.Kept.Features, false})
 	}
 	return l
 }

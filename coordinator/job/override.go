@@ -72,11 +72,14 @@ func dropOtherLength(root *yaml.Node, key string) {
 	dropWritten(root, "retime")
 }
 
-// dropSHA256 removes the file's hash of a model when that model is overridden.
+// dropSHA256 removes the file's hash of a model when that model is overridden, and the kept features of a teacher that has changed.
 func dropSHA256(root *yaml.Node, key string) {
 	hash, ok := map[string]string{"teacher.model": "teacher.sha256", "teacher.second.model": "teacher.second.sha256", "student.init": "student.init_sha256"}[key]
 	if ok {
 		dropBelow(root, hash)
+	}
+	if key == "teacher.model" || key == "teacher.size" {
+		dropBelow(root, "teacher.kept")
 	}
 }
 

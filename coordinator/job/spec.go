@@ -64,6 +64,7 @@ type Teacher struct {
 
 	Head   Head   `yaml:"head" json:"head,omitzero"`
 	Second Second `yaml:"second" json:"second,omitzero"`
+	Kept   Kept   `yaml:"kept" json:"kept,omitzero"`
 	Once   bool   `yaml:"once" json:"once,omitempty"`     // it sees each image once, and terms on pooled features compare the stored ones
 	Only   bool   `yaml:"only" json:"only,omitempty"`     // the run ends after feature extraction
 	Report string `yaml:"report" json:"report,omitempty"` // with Only: ReportTrial or ReportSample; "": none
@@ -84,6 +85,12 @@ type Second struct {
 	SHA256    string `yaml:"sha256" json:"sha256,omitempty"`
 	Size      int    `yaml:"size" json:"size,omitempty"`
 	Quantized bool   `yaml:"quantized" json:"quantized,omitempty"`
+}
+
+// Kept is a file with the teacher's features of some of the images, which are then not computed.
+type Kept struct {
+	Features string `yaml:"features" json:"features,omitempty"` // URL of an .npy whose names are checksums; "": there is none
+	SHA256   string `yaml:"sha256" json:"sha256,omitempty"`     // of that file and its names
 }
 
 // Head gives a teacher the dataset's classes. The teacher then sees each image once, before the first step, and the student learns the head's

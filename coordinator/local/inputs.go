@@ -65,6 +65,7 @@ func checkInputs(ctx context.Context, c Config, run storage.Bucket) error {
 	if t := s.Teacher; t != nil {
 		checkModel("teacher.model", t.Model, t.SHA256, wire.TeacherFolder)
 		checkModel("teacher.second.model", t.Second.Model, t.Second.SHA256, wire.SecondFolder)
+		checkModel("teacher.kept.features", t.Kept.Features, "", wire.TeacherFolder)
 	}
 	checkModel("student.init", s.Student.Init, s.Student.InitSHA256, wire.InitFolder)
 	if err := errors.Join(errs...); err != nil {

@@ -26,6 +26,7 @@ func (s *server) allowed(sub cluster.Submission) error {
 	if sub.Spec.Teacher != nil {
 		places = append(places, struct{ what, url string }{"teacher.model", sub.Spec.Teacher.Model})
 		places = append(places, struct{ what, url string }{"teacher.second.model", sub.Spec.Teacher.Second.Model})
+		places = append(places, struct{ what, url string }{"teacher.kept.features", sub.Spec.Teacher.Kept.Features})
 		places = append(places, struct{ what, url string }{"teacher.store", sub.Spec.Teacher.Store})
 	}
 	if p := sub.Spec.Pack; p != nil {

@@ -43,6 +43,18 @@ func (j *Job) openFile(ctx context.Context) error {
 	return nil
 }
 
+// openKept opens the features that the teacher need not compute.
+func (j *Job) openKept(ctx context.Context) (err error) {
+	t := j.Spec.Teacher
+	if t == nil || t.Kept.Features == "" {
+		return nil
+	}
+	if j.TeacherKept, err = featurefile.OpenPinned(ctx, t.Kept.Features, t.Kept.SHA256); err == nil && j.TeacherKept.Width != j.TeacherFeatures() {
+		return fmt.Errorf("%s has %d features for each image, but the teacher has %d", j.TeacherKept.Name, j.TeacherKept.Width, j.TeacherFeatures())
+	}
+	return err
+}
+
 // Taught reports whether the job has a teacher: a network or a file.
 func (j *Job) Taught() bool { return j.Teacher != nil || j.TeacherFile != nil }
 

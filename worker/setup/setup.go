@@ -57,6 +57,7 @@ type Job struct {
 	TeacherConfig nn.ModelConfig
 
 	TeacherFile *featurefile.Teacher // in place of Teacher, if teacher.model is a file of features
+	TeacherKept *featurefile.Teacher // of teacher.kept; nil: there is none
 
 	TeacherLicence string         // as the Hugging Face hub names it; "": not known
 	TeacherSource  *weights.Model // as it was found, without its tensors
@@ -116,6 +117,9 @@ func OpenWarm(ctx context.Context, spec *job.Spec, run storage.Bucket, kept *war
 	}
 	if err := j.openTeacher(ctx, "teacher", wire.TeacherFolder); err != nil {
 		return nil, err
+	}
+	if err := j.openKept(ctx); err != nil {
+		return nil, fmt.Errorf("teacher.kept: %w; restore the job's files, or remove the key to compute those features", err)
 	}
 	if err := j.openSecond(ctx); err != nil {
 		return nil, err

@@ -140,7 +140,7 @@ func (x *Extractor) extract(ctx context.Context, numbers []int, c ExtractConfig)
 	if len(missing) == 0 {
 		c.progress(s)
 	}
-	err = x.computeBoth(ctx, missing, func(image int, r Result) error {
+	err = x.computeUnkept(ctx, missing, func(image int, r Result) error {
 		if s.Seen++; r.Cached {
 			s.Cached++
 		}
@@ -155,6 +155,16 @@ func (x *Extractor) extract(ctx context.Context, numbers []int, c ExtractConfig)
 	}
 	slices.Sort(s.numbers)
 	return s, nil
+}
+
+// computeUnkept is computeBoth, but leaves the images whose features the job has kept to the second teacher alone.
+func (x *Extractor) computeUnkept(ctx context.Context, numbers []int, done func(image int, r Result) error) error {
+	isKept := func(image int) bool { return x.job.TeacherKept.Has(x.keys[image]) }
+	others := slices.DeleteFunc(slices.Clone(numbers), isKept)
+	if err := x.computeBoth(ctx, others, done); err != nil || len(others) == len(numbers) {
+		return err
+	}
+	return x.second.compute(ctx, slices.DeleteFunc(slices.Clone(numbers), func(image int) bool { return !isKept(image) }), done)
 }
 
 func (c ExtractConfig) progress(s *Extraction) {

@@ -106,6 +106,9 @@ func (x *Extractor) open(ctx context.Context, d *dataset.Dataset) (err error) {
 		return nil
 	})
 	x.store, err = x.openPass([]any{x.teacher.function(), d.Decoding()}, x.layout(), compute)
+	if d == x.job.Data {
+		x.store.Given = x.job.TeacherKept
+	}
 	return cmp.Or(err, x.openNames())
 }
 

@@ -122,6 +122,7 @@ func (p *Parent) relocate(ctx context.Context, folder string) {
 	if t := p.Spec.Teacher; t != nil && now.Teacher != nil {
 		move(&t.Model, now.Teacher.Model)
 		move(&t.Second.Model, now.Teacher.Second.Model)
+		move(&t.Kept.Features, now.Teacher.Kept.Features)
 	}
 }
 

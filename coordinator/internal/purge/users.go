@@ -122,6 +122,6 @@ func (u *user) add(s *job.Spec) {
 	u.datasets = append(u.datasets, s.Dataset.Train, s.Dataset.Validation, s.Dataset.Test)
 	u.places = append(u.places, s.Dataset.Train, s.Dataset.Validation, s.Dataset.Test, s.Student.Init)
 	if t := s.Teacher; t != nil {
-		u.places = append(u.places, t.Model, t.Second.Model, t.Store)
+		u.places = append(u.places, t.Model, t.Second.Model, t.Kept.Features, t.Store)
 	}
 }

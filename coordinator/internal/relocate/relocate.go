@@ -54,7 +54,7 @@ func (m Move) Spec(s *job.Spec) *job.Spec {
 func places(s *job.Spec) []*string {
 	all := []*string{&s.Dataset.Train, &s.Dataset.Validation, &s.Dataset.Test, &s.Student.Init}
 	if t := s.Teacher; t != nil {
-		all = append(all, &t.Model, &t.Second.Model, &t.Store)
+		all = append(all, &t.Model, &t.Second.Model, &t.Kept.Features, &t.Store)
 	}
 	return all
 }

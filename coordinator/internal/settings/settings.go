@@ -32,7 +32,7 @@ var Limits = []string{"small", "max-ms", "max-mb", "flash", "ram", "chip", "best
 var ownKeys = []string{
 	"steps", "epochs", "name", "task", "pack", "dataset.train", "dataset.test", "dataset.validation", "dataset.refit_sha256",
 	"student.init", "student.init_sha256", "student.continues",
-	"teacher.model", "teacher.sha256", "teacher.store", "teacher.second", "teacher.only", "teacher.report",
+	"teacher.model", "teacher.sha256", "teacher.store", "teacher.second", "teacher.kept", "teacher.only", "teacher.report",
 }
 
 // Values returns those of a flag, in their order.

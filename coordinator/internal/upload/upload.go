@@ -69,6 +69,7 @@ func (u *Uploader) Inputs(ctx context.Context, s *job.Spec, hubModels bool) (_ *
 		t := new(*s.Teacher)
 		moved.Teacher = t
 		inputs = append(inputs, input{"teacher.model", &t.Model, t.SHA256, &copies.Teacher}, input{"teacher.second.model", &t.Second.Model, t.Second.SHA256, &copies.Second})
+		inputs = append(inputs, input{"teacher.kept.features", &t.Kept.Features, "", new(string)})
 	}
 	for _, in := range inputs {
 		_, there := location.Relative(*in.at, u.Storage.URL)

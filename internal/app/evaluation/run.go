@@ -119,6 +119,7 @@ func openJob(ctx context.Context, run storage.Bucket, spec *job.Spec, jobFile st
 		if spec.Teacher != nil && now.Teacher != nil {
 			spec.Teacher.Model = moved(spec.Teacher.Model, now.Teacher.Model)
 			spec.Teacher.Second.Model = moved(spec.Teacher.Second.Model, now.Teacher.Second.Model)
+			spec.Teacher.Kept.Features = moved(spec.Teacher.Kept.Features, now.Teacher.Kept.Features)
 		}
 	}
 	j, err := setup.OpenRun(ctx, spec, run)

@@ -122,14 +122,38 @@ func (f *File) Teach(ctx context.Context, train, test *dataset.Dataset, places [
 	return t, err
 }
 
+// OpenPinned opens a file that Write has made, and checks its Digest. It may have rows for any part of a job's images.
+func OpenPinned(ctx context.Context, address, digest string) (*Teacher, error) {
+	f, err := Open(ctx, address)
+	if err != nil {
+		return nil, err
+	}
+	t := &Teacher{File: f, rows: make(map[uint64]int32, len(f.names))}
+	if f.Digest != digest {
+		return nil, fmt.Errorf("%s and its names have the checksum %s, not %s", f.Name, f.Digest, digest)
+	}
+	if !t.indexSums() {
+		return nil, fmt.Errorf("%s has names that are not checksums", NamesOf(f.Name))
+	}
+	return t, nil
+}
+
+// indexSums fills the rows if all names are checksums, and reports whether they are.
+func (t *Teacher) indexSums() bool {
+	if slices.ContainsFunc(t.names, func(name string) bool { return !strings.HasPrefix(name, sumPrefix) }) {
+		return false
+	}
+	for row, name := range t.names {
+		if t.faults[row] == none {
+			t.rows[Key(name[len(sumPrefix):])] = int32(row)
+		}
+	}
+	return true
+}
+
 // pair fills the rows, given the names and checksums of the n training images and of the held-out ones.
 func (t *Teacher) pair(names, sums []string, n int, places [2]string) (p *Pairing, err error) {
-	if !slices.ContainsFunc(t.names, func(name string) bool { return !strings.HasPrefix(name, sumPrefix) }) {
-		for row, name := range t.names {
-			if t.faults[row] == none {
-				t.rows[Key(name[len(sumPrefix):])] = int32(row)
-			}
-		}
+	if t.indexSums() {
 		return t.newPairing(names), nil
 	}
 	if p, err = t.Pair(inSplits(names, n, places)); err != nil {
@@ -166,8 +190,11 @@ func inSplits(names []string, n int, places [2]string) []string {
 	return paths
 }
 
-// Has reports whether the image with a key has features.
+// Has reports whether the image with a key has features. t may be nil.
 func (t *Teacher) Has(key uint64) bool {
+	if t == nil {
+		return false
+	}
 	_, ok := t.rows[key]
 	return ok
 }

@@ -93,7 +93,7 @@ func Relocate(ctx context.Context, spec *job.Spec, run storage.Bucket, digest st
 func move(spec *job.Spec, was, now string) {
 	places := []*string{&spec.Dataset.Train, &spec.Dataset.Test, &spec.Dataset.Validation, &spec.Student.Init}
 	if t := spec.Teacher; t != nil {
-		places = append(places, &t.Model, &t.Second.Model, &t.Store)
+		places = append(places, &t.Model, &t.Second.Model, &t.Kept.Features, &t.Store)
 	}
 	for _, place := range places {
 		old, to := localPath(*place), now

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"pupil/internal/learn/feature"
+	"pupil/internal/learn/featurefile"
 )
 
 // ErrUnstored says that the bucket has failed. The vectors are kept for another try.
@@ -37,6 +38,9 @@ type Pass[T any] struct {
 	*feature.Store                // whose name holds all that the vectors depend on besides their item
 	Key            func(T) uint64 // identifies an item by its content
 	Compute        Compute[T]
+
+	// Given has the vectors of some items, which are neither computed nor stored, and so never reach another job. It may be nil.
+	Given *featurefile.Teacher
 }
 
 // Piece returns the nth piece of a size. A piece beyond the last is empty.
@@ -44,8 +48,8 @@ func Piece[T any](items []T, n, size int) []T {
 	return items[min(len(items), n*size):min(len(items), (n+1)*size)]
 }
 
-// Has reports whether an item's vector was added, or was in the bucket at the last Refresh.
-func (p *Pass[T]) Has(item T) bool { return p.Store.Has(p.Key(item)) }
+// Has reports whether an item's vector is given, was added, or was in the bucket at the last Refresh.
+func (p *Pass[T]) Has(item T) bool { return p.Given.Has(p.Key(item)) || p.Store.Has(p.Key(item)) }
 
 // Missing returns the items that no worker has stored.
 func (p *Pass[T]) Missing(ctx context.Context, items []T) ([]T, error) {
@@ -94,7 +98,7 @@ func (p *Pass[T]) adder(ctx context.Context) Add[T] {
 func (p *Pass[T]) Read(ctx context.Context, rows []float32, items ...T) (_ []float32, err error) {
 	for i, item := range items {
 		for try, found := 0, false; !found; try++ {
-			switch rows, found, err = p.Append(ctx, rows, p.Key(item)); {
+			switch rows, found, err = p.append(ctx, rows, p.Key(item)); {
 			case err != nil || found:
 			case try == 2:
 				err = fmt.Errorf("%s returned different features for item %v than were written", p.Name(), item)
@@ -107,6 +111,15 @@ func (p *Pass[T]) Read(ctx context.Context, rows []float32, items ...T) (_ []flo
 		}
 	}
 	return rows, nil
+}
+
+// append appends a given vector, or else a stored one.
+func (p *Pass[T]) append(ctx context.Context, rows []float32, key uint64) (_ []float32, found bool, err error) {
+	if !p.Given.Has(key) {
+		return p.Append(ctx, rows, key)
+	}
+	row, err := p.Given.Features(key)
+	return append(rows, row...), true, err
 }
 
 // Group is several networks' passes over the same items, for a caller that adds a few at a time, and decides when to publish them.
