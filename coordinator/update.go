@@ -21,7 +21,7 @@ func updateCommand() *cobra.Command {
 	var update newjob.Update
 	f := newTrainFlags()
 	cmd := &cobra.Command{
-		Use:   "update JOB IMAGES [FOLDER]",
+		Use:   "update JOB [IMAGES [FOLDER]]",
 		Short: "Continue a student with more images, corrected labels or new classes",
 		Long: "Update makes a job that continues a finished student, trains it, and compares the old and the new student class by\n" +
 			"class. The student keeps its size, its preprocessing and the order of its classes. Nothing in JOB is changed.\n\n" +
@@ -30,20 +30,30 @@ func updateCommand() *cobra.Command {
 			"IMAGES are laid out as for `coordinator train`. They may be only the new ones, or the whole grown collection: old\n" +
 			"images are recognised by their content, and take the label that they have now. Held-out images stay held out.\n" +
 			"The old images come from the job's own copy or, if that is gone, from the few exemplars that its run has kept.\n\n" +
+			"With --unlabelled, IMAGES may be left out. A folder of --keep-unsure (see worker predict) has the teacher's features\n" +
+			"of its images, so they are not computed again. If you have sorted some of them into classes, give it as IMAGES.\n\n" +
 			"After Ctrl-C or a crash, the same command continues.\n\n" +
 			"Exit codes: 0 the student is finished, 1 training failed or was stopped, 2 usage error.",
 		Example: "  coordinator update flowers more-photos/\n" +
 			"  worker predict flowers-2/student new/\n\n" +
 			"  coordinator update flowers few/ spring --unlabelled many/ --minutes 10\n" +
+			"  coordinator update flowers --unlabelled unsure/ --minutes 10\n" +
 			"  coordinator update flowers photos/ --replace\n" +
 			"  coordinator update flowers more-photos/ --for-cluster\n" +
 			"  coordinator update flowers s3://bucket/more-photos --for-cluster",
 		Args: func(cmd *cobra.Command, args []string) error {
-			return config.Args(min(max(len(args), 2), 3), "a job's folder, a folder of images, and optionally a folder for the new student")(cmd, args)
+			if len(args) == 1 && f.job.given.Unlabelled != "" {
+				return nil
+			}
+			return config.Args(min(max(len(args), 2), 3), "a job's folder, a folder of images or --unlabelled, and optionally a folder for the new student")(cmd, args)
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			update.From, f.job.given.Update = args[0], &update
-			c, err := f.job.config(cmd, args[1], strings.Join(args[2:], ""))
+			images, folder := append(args, "")[1], strings.Join(args[min(2, len(args)):], "")
+			c, err := f.job.config(cmd, images, folder)
+			if err == nil && len(args) == 1 {
+				err = onlyUnlabelled(&c)
+			}
 			if err != nil {
 				return err
 			}
@@ -59,6 +69,15 @@ func updateCommand() *cobra.Command {
 	flags.BoolVar(&update.Replace, "replace", false, "IMAGES are the whole collection: drop the old images and classes that it lacks")
 	f.add(cmd)
 	return cmd
+}
+
+// onlyUnlabelled makes the images of --unlabelled those of an update that has no others.
+func onlyUnlabelled(c *newjob.Config) error {
+	if c.Update.Replace || c.Labels != "" {
+		return config.Usagef("--replace and --labels are about IMAGES, which are missing; give them after the job's folder")
+	}
+	c.Pictures, c.Unlabelled, c.Labels = c.Unlabelled, "", newjob.None
+	return nil
 }
 
 // update finds the student to continue, and trains its successor here or on a cluster.

@@ -62,7 +62,7 @@ func (d draft) requirements() recipe.Requirements {
 		Teacher: t.model, Int8: t.int8, Change: t.change, Second: t.second.model, SecondInt8: t.second.int8, Components: t.components,
 		Expert: t.expert, Head: t.head, Weak: t.weak, Detects: t.detects, Labelled: t.labelled, Unlabelled: t.unlabelled, Reserved: t.after,
 		Distils: t.distils, TeacherSeconds: t.viewSeconds,
-		Prompt: t.prompt, Descriptions: t.descriptions, Other: t.other, Calibrate: t.calibrate,
+		Prompt: t.prompt, Descriptions: t.descriptions, Other: t.other, Calibrate: t.calibrate, Kept: t.known,
 
 		Workers: m.workers, Threads: m.threads, Cores: m.each, Measuring: m.measuring, Memory: m.memory, Network: m.network, Cache: m.cache,
 		Outdated: d.outdated, Overrides: d.overrides, Best: d.best,

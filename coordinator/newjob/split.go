@@ -136,8 +136,9 @@ func (p *splitter) pack(ctx context.Context, d draft, c selection) (s split, err
 	train, held, parent := c.train, c.held, &lineage.Parent{}
 	if u := d.survey.update; u != nil {
 		held, parent = new(*u.old.Test), u.parent
-		train.Images, held.Images = slices.Concat(u.old.Train.Images, train.Images), slices.Concat(held.Images, c.held.Images)
-		s.unlabelled += len(slices.DeleteFunc(slices.Clone(u.old.Train.Images), lineage.Labelled))
+		old := u.trainImages(c.spare)
+		train.Images, held.Images = slices.Concat(old, train.Images), slices.Concat(held.Images, c.held.Images)
+		s.unlabelled += len(slices.DeleteFunc(old, lineage.Labelled))
 	}
 	if len(held.Images) > 0 {
 		if s.test, err = p.add(ctx, &s, held, dataset.SplitTest, parent.Test); err == nil && len(held.Classes) > 0 && !d.survey.ownSplit {

@@ -21,6 +21,8 @@ func holdOut(ctx context.Context, d draft) (c selection, err error) {
 	}
 	if err == nil && len(c.held.Images) == 0 && s.holdOut == 0 && !s.ownSplit && s.update == nil {
 		c.learned, c.spare, err = s.holdOutUnlabelled(ctx, d)
+	} else if err == nil && len(c.held.Images) == 0 && s.update != nil && d.best.Model != "" {
+		c.spare, err = s.update.spare(ctx)
 	}
 	return c, err
 }

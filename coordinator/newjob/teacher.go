@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"pupil/coordinator/job"
 	"pupil/coordinator/recipe"
 	"pupil/coordinator/wire"
 	"pupil/internal/app/extract"
@@ -36,6 +37,8 @@ type teaching struct {
 
 	head, expert, weak, distils, detects bool
 	inherited                            bool // the teacher is that of the job that an update continues
+
+	known job.Kept // features that need not be computed
 
 	// For masks and boxes:
 	size, tiles int

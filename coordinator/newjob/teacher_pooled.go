@@ -133,7 +133,10 @@ func (s *selector) limitLabelled(d draft, seen int) int {
 }
 
 // extractAll extracts features for the rest of the teachers' time, which fills the cache for the run. It then works out what is left for the run to do.
-func (s *selector) extractAll(ctx context.Context, d draft) (teaching, error) {
+func (s *selector) extractAll(ctx context.Context, d draft) (_ teaching, err error) {
+	if d.teacher.known, err = s.gatherKept(ctx, d); err != nil {
+		return d.teacher, fmt.Errorf("gather the features of the kept images: %w", err)
+	}
 	t, result, err := s.label(ctx, d, "extracting features")
 	if err != nil {
 		return t, err

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"pupil/augment"
 	"pupil/coordinator/internal/lineage"
@@ -14,6 +15,7 @@ import (
 	"pupil/internal/base/usage"
 	"pupil/internal/data/classname"
 	"pupil/internal/task/tasks"
+	"pupil/storage/dataset"
 )
 
 // Update asks for a job that continues a student. Config.Pictures then has the images to add, among which may be old ones with corrected labels.
@@ -63,6 +65,25 @@ func (c *continuation) teacher() *job.Teacher {
 		return nil
 	}
 	return c.parent.Spec.Teacher
+}
+
+// spare returns the unlabelled images that the old job has held out, unless the update has labelled ones for that. A cascade's threshold needs them:
+// the new images may be just those that the student is unsure of, which are no fair sample.
+func (c *continuation) spare(ctx context.Context) ([]dataset.Image, error) {
+	if c.parent.Test == nil || len(c.parent.Test.Manifest().Classes) > 0 || len(c.old.Test.Images) > 0 {
+		return nil, nil
+	}
+	sums, err := c.parent.Test.Sums(ctx)
+	return slices.DeleteFunc(slices.Clone(c.old.Train.Images), func(image dataset.Image) bool {
+		return lineage.Labelled(image) || !slices.Contains(sums, image.Stamp)
+	}), err
+}
+
+// trainImages returns the old images to train on, without those that stay spare.
+func (c *continuation) trainImages(spare []dataset.Image) []dataset.Image {
+	return slices.DeleteFunc(slices.Clone(c.old.Train.Images), func(image dataset.Image) bool {
+		return slices.ContainsFunc(spare, func(held dataset.Image) bool { return held.Stamp == image.Stamp })
+	})
 }
 
 // oldImages counts the images that an update adds to. If only exemplars are left, it estimates how many they stand for. Counting the exemplars would

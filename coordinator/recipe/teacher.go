@@ -24,6 +24,7 @@ func (r *Recipe) Teacher() (job.Teacher, job.Views) {
 			Rescale: get[bool](f, "teacher.head.rescale"), Crops: get[int](f, "teacher.head.crops"), Open: get[bool](f, "teacher.head.open"),
 			Trained: get[bool](f, "teacher.head.trained"),
 		},
+		Kept: job.Kept{Features: get[string](f, "teacher.kept.features"), SHA256: get[string](f, "teacher.kept.sha256")},
 		Second: job.Second{
 			Model: get[string](f, "teacher.second.model"), SHA256: get[string](f, "teacher.second.sha256"),
 			Size: get[int](f, "teacher.second.size"), Quantized: get[bool](f, "teacher.second.quantized"),
@@ -82,6 +83,10 @@ func (r *Recipe) writeTeacher() {
 	}
 	if w.Stored() && !w.Teacher.file() {
 		f.set("teacher.once", true, "extract its features before training, and store them for the student to learn")
+	}
+	if w.Kept.Features != "" {
+		f.set("teacher.kept.features", w.Kept.Features, "its features of the images that a cascade has kept, which are not computed again")
+		f.set("teacher.kept.sha256", w.Kept.SHA256, "their checksum; a mismatch is an error")
 	}
 	if w.Head {
 		f.set("teacher.head.fit", true, "fit a classifier on its features that labels the images")

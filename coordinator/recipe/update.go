@@ -44,6 +44,12 @@ func (w brief) continued() rung {
 	return n
 }
 
+// usesAllMinutes reports whether an update has been given its minutes to learn unlabelled images. The student starts so near its best that the held-out
+// images would end the run long before.
+func (w Requirements) usesAllMinutes() bool {
+	return w.Previous != nil && w.Previous.Length == 0 && w.Head && w.Pictures.labelled() < w.Pictures.Train
+}
+
 const asBefore = "as in the old job"
 
 // writeUpdate replaces the recipe's choices by those that the previous student was trained with.

@@ -2,6 +2,7 @@ package recipe_test
 
 import (
 	"reflect"
+	"strings"
 	"testing"
 
 	"pupil/coordinator/job"
@@ -35,5 +36,27 @@ func TestUpdateKeepsAnEditedJob(t *testing.T) {
 	s := fineTuning(t, &recipe.Previous{Job: old, Whole: true, Length: recipe.UpdateLength(20000, 10, 1000)})
 	if !reflect.DeepEqual(s.Views, old.Views) || s.Student.Size != 200 || s.Student.Freeze != 1 || s.Epochs != 3 {
 		t.Errorf("%v epochs of %+v with\n%+v, want\n%+v", s.Epochs, s.Student, s.Views, old.Views)
+	}
+}
+
+// An update of unlabelled images spends its minutes on steps, even if the old job had stored views.
+func TestUpdateOfUnlabelledImagesUsesItsMinutes(t *testing.T) {
+	const step = 0.4 // seconds
+	old := fineTuning(t, nil)
+	old.Views.Stored, old.Views.Repeat = true, 4
+	kept := job.Kept{Features: "kept/features.npy", SHA256: strings.Repeat("0", 64)}
+	r, err := recipe.Choose(recipe.Requirements{
+		Name: "more", Train: "train", Test: "test", Minutes: 10, Previous: &recipe.Previous{Job: old}, Head: true, Distils: true, Kept: kept,
+		Pictures: recipe.Pictures{Train: 1700, Held: 200, Classes: []int{500, 500}, Side: 400, Channels: 3},
+		Start:    &recipe.Model{Location: "start", Architecture: "mobilenet_v3_large", Width: 1, Size: 224, Channels: 3, Deep: true, Tuned: true},
+		Teacher:  &recipe.Model{Location: "teacher", Architecture: "dinov2", Size: 224, Patch: 14, Channels: 3, Features: 384},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	r.Fit(step, 0)
+	s := jobOf(t, r)
+	if steps, _ := s.TotalSteps(1700); float64(steps)*step < 7*60 || s.Cooldown.Patience > 0 || s.Views.Stored || s.Teacher.Kept != kept {
+		t.Errorf("%d steps with %+v, %+v and %+v", steps, s.Cooldown, s.Views, s.Teacher)
 	}
 }

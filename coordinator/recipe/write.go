@@ -102,7 +102,7 @@ func (r *Recipe) writeValidation() {
 	if w.validating() == 0 || !w.endsEarly {
 		return
 	}
-	cools := w.validating() >= enough && r.rung.views == 0 // with many views, the student gains too slowly for so few images to show
+	cools := w.validating() >= enough && r.rung.views == 0 && !w.usesAllMinutes() // with many views, the student gains too slowly for so few images to show
 	shared := r.plan.machines > 1 && (cools || r.rung.views > 0)
 	if !shared { // the others would wait for the worker that scores the checkpoints
 		f.set("checkpoint.metric", job.MetricHeldOut, "measured on the held-out images at each checkpoint")

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"pupil/coordinator/job"
+	"pupil/internal/learn/unsure"
 	"pupil/worker/setup"
 )
 
@@ -34,4 +35,18 @@ func (o Options) Open(ctx context.Context) (*setup.Job, error) {
 // Teach is the function [Teach] for these images.
 func (o Options) Teach(ctx context.Context, t TeachConfig) (*Result, error) {
 	return teach(ctx, o.Open, t)
+}
+
+// Identify returns the name under which a cascade keeps the features of this teacher.
+func (o Options) Identify(ctx context.Context) (unsure.Teacher, error) {
+	o.Teacher.Second = job.Second{}
+	j, err := o.Open(ctx)
+	if err != nil {
+		return "", err
+	}
+	view, err := setup.Plain(j.TeacherConfig)
+	if err != nil {
+		return "", err
+	}
+	return unsure.Identify(o.Teacher.SHA256, j.TeacherState.Params, view.Config()), nil
 }

@@ -1,0 +1,97 @@
+//go:build training
+
+package testcluster_test
+
+import (
+	"bytes"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"pupil/coordinator/job"
+	"pupil/internal/tools/testcluster"
+	"pupil/internal/tools/testfile"
+	"pupil/internal/tools/testmodel"
+)
+
+// keepUnsure has a run's cascade predict some images, and returns how many it has kept in the folder "unsure".
+func (u updater) keepUnsure(run, images string) int {
+	u.Helper()
+	runIn(u.T, u.folder, testcluster.Build(u).Worker, "predict "+run+"/best "+images+" --teacher-share 0.5 --keep-unsure unsure")
+	kept, err := filepath.Glob(u.path("unsure/*.png"))
+	if err != nil || len(kept) == 0 {
+		u.Fatalf("nothing was kept: %v", err)
+	}
+	return len(kept)
+}
+
+// learnsKept checks that an update has so many kept images, and has computed the features of none of them.
+func (u updater) learnsKept(s updated, kept int) {
+	u.Helper()
+	names := testfile.Read(u, filepath.Join(s.Folder, "job/kept/features.names.txt"))
+	if rows := bytes.Count(names, []byte("\n")); rows != kept || s.Init.Look.Cached < kept || s.Choice.Chosen != job.BestCascade {
+		u.Errorf("%d rows for %d kept images; %+v, %+v", rows, kept, s.Init.Look, s.Choice)
+	}
+}
+
+// TestUpdateFromUnsureImages: the kept features are an input of the job, wherever that runs, and of the updates after it.
+func TestUpdateFromUnsureImages(t *testing.T) {
+	t.Parallel()
+	const brief = " --set steps=10"
+	u := updater{t, clothes(t, 40)}
+	u.do("train few/train run --best=cascade" + hasty(fashionTeacher()))
+	kept := u.keepUnsure("run", "few/test")
+	u.refuse("update run", "a folder of images or --unlabelled")
+	u.refuse("update run --unlabelled unsure --replace", "about IMAGES, which are missing")
+	second := u.do("update run --unlabelled unsure" + brief)
+	if u.learnsKept(second, kept); second.Init.Update.New != kept || second.Init.Unlabelled != kept || second.Init.Look.Cached != kept {
+		t.Errorf("%+v, %+v", second.Init.Update, second.Init.Look)
+	}
+	if again := u.do("update run --unlabelled unsure" + brief); !again.Ended.Equal(second.Ended) {
+		t.Errorf("the same command has trained again, in %s", again.Folder)
+	}
+	if two := u.do("run run-2/job/job.yaml --storage two --workers 2"); two.WeightsSHA256 != second.WeightsSHA256 {
+		t.Errorf("two workers give %s, not %s", two.WeightsSHA256, second.WeightsSHA256)
+	}
+
+	cluster := testcluster.StartCluster(t, 1)
+	cluster.StartWorker("w")
+	var remote updated
+	cluster.JSON(&remote, "update", u.path("run"), u.path("unsure"), u.path("remote"), "--for-cluster", "--minutes", "0.5", "--set", "steps=10")
+	if job := testfile.Read(t, u.path("remote/job/job.yaml")); !bytes.Contains(job, []byte("kept/features.npy")) || remote.WeightsSHA256 == "" {
+		t.Errorf("on a cluster:\n%s", job)
+	}
+
+	if err := os.RemoveAll(u.path("unsure")); err != nil {
+		t.Fatal(err)
+	}
+	more := u.keepUnsure("run-2", "many")
+	u.learnsKept(u.do("update run --unlabelled unsure"+brief), kept+more)
+
+	u.do("update run unsure other --teacher " + testmodel.Folder(t, "dinov2") + " --set evaluate.best= --set steps=2")
+	expect(t, string(testfile.Read(t, u.path("other/train.log"))), "from another teacher, so the job computes its own")
+
+	file := u.path("run-2/job/kept/features.npy")
+	data := testfile.Read(t, file)
+	data[len(data)-4]++
+	testfile.Write(t, file, data)
+	u.refuse("run run-2/job/job.yaml --storage changed", "teacher.kept: features.npy and its names have the checksum")
+}
+
+// TestUpdateFromUnsureImagesWithoutLabels: the unlabelled images that have set the old threshold set the new one.
+func TestUpdateFromUnsureImagesWithoutLabels(t *testing.T) {
+	t.Parallel()
+	reader := testmodel.Reader(t, "siglip", filepath.Join(testcluster.Root(), "internal/models/tokenizer/testdata/siglip"))
+	for name, flags := range map[string]string{
+		"few labels": "few/train run --unlabelled many" + hasty(fashionTeacher()),
+		"names":      "many run --classes shoe,shirt" + hasty(reader),
+	} {
+		u := updater{t, clothes(t, 2)}
+		first := u.do("train --best=cascade " + flags)
+		kept := u.keepUnsure("run", "few/test")
+		second := u.do("update run --unlabelled unsure --set steps=10")
+		if u.learnsKept(second, kept); second.Init.HeldOutUnlabelled != first.Init.HeldOutUnlabelled || second.Init.Train != first.Init.Train+kept {
+			t.Errorf("%s: %+v, after %+v", name, second.Init, first.Init)
+		}
+	}
+}
