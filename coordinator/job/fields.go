@@ -159,6 +159,7 @@ func networkFields() []Field {
 			Path: "teacher.head.open", Type: TypeBoolean, Default: "false",
 			Meaning: "Look for [unlabelled images of other classes](few-labels.md#images-of-other-classes), and leave them out of the fit.",
 		},
+		{Path: "teacher.head.outliers", Type: TypeBoolean, Default: "false", Meaning: "Give no class to unlabelled images that are [far from all labelled ones](update.md#a-cascades-unsure-images)."},
 		{
 			Path: "teacher.head.prompt", Type: TypeText, Default: `""`,
 			Meaning: "Template such as `a photo of a {}.`, from which SigLIP or CLIP initialises the head.",

@@ -102,7 +102,8 @@ type Head struct {
 	Labelled    int     `yaml:"labelled" json:"labelled,omitempty"`       // limit on the labelled images that the teacher sees; 0: all
 	Balance     float64 `yaml:"balance" json:"balance,omitempty"`         // as Term.Balance, for the head and for kl on its logits
 
-	Open bool `yaml:"open" json:"open,omitempty"` // some unlabelled images may be of other classes
+	Open     bool `yaml:"open" json:"open,omitempty"`         // some unlabelled images may be of other classes
+	Outliers bool `yaml:"outliers" json:"outliers,omitempty"` // those that are far from all labelled images get no class
 
 	Descriptions string `yaml:"descriptions" json:"descriptions,omitempty"` // read in place of class names: "cat=tabby cat|kitten,dog=puppy"
 	Refine       bool   `yaml:"refine" json:"refine,omitempty"`             // make the zero-shot scores of similar images agree

@@ -22,7 +22,7 @@ func (r *Recipe) Teacher() (job.Teacher, job.Views) {
 			Refine: get[bool](f, "teacher.head.refine"), Calibrate: get[bool](f, "teacher.head.calibrate"), Other: get[string](f, "teacher.head.other"),
 			Detect: get[bool](f, "teacher.head.detect"), Tiles: get[int](f, "teacher.head.tiles"), Unlabelled: get[int](f, "teacher.head.unlabelled"),
 			Rescale: get[bool](f, "teacher.head.rescale"), Crops: get[int](f, "teacher.head.crops"), Open: get[bool](f, "teacher.head.open"),
-			Trained: get[bool](f, "teacher.head.trained"),
+			Trained: get[bool](f, "teacher.head.trained"), Outliers: get[bool](f, "teacher.head.outliers"),
 		},
 		Kept: job.Kept{Features: get[string](f, "teacher.kept.features"), SHA256: get[string](f, "teacher.kept.sha256")},
 		Second: job.Second{
@@ -95,6 +95,9 @@ func (r *Recipe) writeTeacher() {
 		f.set("teacher.head.information", 1, "also fit it to the unlabelled images, by prior mutual information")
 		if n := w.Pictures.labelled(); 0 < n && n < w.Pictures.Train && !w.Outdated {
 			f.set("teacher.head.open", true, "but not to those that seem to be of other classes")
+			if w.Kept.Features != "" || w.Previous != nil {
+				f.set("teacher.head.outliers", true, "and give no class to those that are far from all labelled images")
+			}
 		}
 	}
 	if w.Head && w.Pictures.balance() == 1 {

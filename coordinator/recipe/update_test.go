@@ -56,7 +56,7 @@ func TestUpdateOfUnlabelledImagesUsesItsMinutes(t *testing.T) {
 	}
 	r.Fit(step, 0)
 	s := jobOf(t, r)
-	if steps, _ := s.TotalSteps(1700); float64(steps)*step < 7*60 || s.Cooldown.Patience > 0 || s.Views.Stored || s.Teacher.Kept != kept {
+	if steps, _ := s.TotalSteps(1700); float64(steps)*step < 7*60 || s.Cooldown.Patience > 0 || s.Views.Stored || s.Teacher.Kept != kept || !s.Teacher.Head.Outliers {
 		t.Errorf("%d steps with %+v, %+v and %+v", steps, s.Cooldown, s.Views, s.Teacher)
 	}
 }

@@ -197,7 +197,8 @@ func (s *Extraction) problem(ctx context.Context) fewshot.Problem {
 		Width: headWidth(j), Second: headWidth(j) - j.TeacherFeatures(),
 		Classes: len(j.Data.Manifest().Classes), Labels: subset.Pick(s.from.labels, s.numbers), Threads: s.from.threads,
 		Information: j.Spec.Teacher.Head.Information, Balance: j.Spec.Teacher.Head.Balance, Open: j.Spec.Teacher.Head.Open,
-		Read: func(some []int) ([]float32, error) { return s.from.headFeatures(ctx, subset.Pick(s.numbers, some)) },
+		Outliers: j.Spec.Teacher.Head.Outliers,
+		Read:     func(some []int) ([]float32, error) { return s.from.headFeatures(ctx, subset.Pick(s.numbers, some)) },
 	}
 }
 

@@ -32,6 +32,7 @@ type Problem struct {
 	Information float64 // weight of the prior mutual information; 0: unlabelled images count only by their hints
 	Balance     float64 // the power of ClassWeights; 0: all labels count the same
 	Open        bool    // some unlabelled images may be of other classes; see foreign
+	Outliers    bool    // any share of them may be unrelated; see markOutliers
 	Sample      int     // limit on the labelled images in the fit, and separately on the unlabelled ones; 0: 20,000
 	Threads     int
 
@@ -75,6 +76,9 @@ func Fit(ctx context.Context, p Problem) (*Head, error) {
 	marks, err := strays(p)
 	if err == nil && p.Names != nil && slices.Contains(marks, true) {
 		err = confirmStrays(ctx, p, marks)
+	}
+	if err == nil && p.Outliers {
+		err = markOutliers(p, marks)
 	}
 	if err != nil {
 		return nil, err

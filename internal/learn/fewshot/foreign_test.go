@@ -34,3 +34,24 @@ func TestOtherClassesAreNotForcedIntoOne(t *testing.T) {
 		t.Error("the answers change although all classes have labels")
 	}
 }
+
+// The features share a large mean, as SigLIP's do, so unrelated images have a cosine of about a half.
+func TestOutliersGetNoClassHoweverManyTheyAre(t *testing.T) {
+	for _, others := range []int{0, 5, 400} {
+		p, truth := clusters(50, 50, 50, others)
+		p.Classes, p.Open, p.Outliers = 3, true, true
+		for i, class := range truth {
+			if p.Labels[i] = -1; class < 3 && i%50 < 20 {
+				p.Labels[i] = class
+			} else if class == 3 {
+				clear(p.Features[i*p.Width:][:p.Width*2/3])
+			}
+		}
+		h := fitted(t, p)
+		for i, class := range truth {
+			if answer := h.Answers[3*i:][:3]; (slices.Min(answer) == slices.Max(answer)) != (class == 3) {
+				t.Fatalf("with %d others, image %d of class %d has the answer %v", others, i, class, answer)
+			}
+		}
+	}
+}

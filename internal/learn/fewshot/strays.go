@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 
+	"pupil/internal/base/subset"
 	"pupil/internal/kernel/vector"
 	"pupil/internal/learn/neighbour"
 )
@@ -61,19 +62,56 @@ func confirmStrays(ctx context.Context, p Problem, marks []bool) error {
 	return nil
 }
 
-// nearestLabelled returns each image's highest cosine to a sample of the labelled images, excluding itself. It returns nil if there is nothing to compare.
-func nearestLabelled(p Problem) ([]float32, error) {
-	const references = 2000
-	known := slices.DeleteFunc(sample(p.Labels, p.Classes, min(references, cmp.Or(p.Sample, references))), func(image int) bool { return p.Labels[image] < 0 })
-	if len(known) < 2 || !slices.Contains(p.Labels, -1) {
-		return nil, nil
+// markOutliers adds the unlabelled images that are far from every labelled one, by cosine distance: twice as far as nine in ten labelled images are from
+// their nearest, and further than nine in ten are from another class. The second bound holds when the labelled images are near copies of each other.
+// Unlike strays, it depends neither on the other unlabelled images nor on unrelated ones having a cosine near 0, which SigLIP's have not.
+func markOutliers(p Problem, marks []bool) error {
+	nearest, err := nearestLabelled(p)
+	if err != nil || nearest == nil || p.Names != nil && p.Names.Other >= 0 {
+		return err
 	}
-	units, err := p.read(known)
-	if err != nil {
-		return nil, err
+	known, units, err := labelledUnits(p)
+	labels := subset.Pick(p.Labels, known)
+	if err != nil || slices.ContainsFunc(subset.ByClass(labels, p.Classes), func(members []int) bool { return len(members) == 0 }) {
+		return err
+	}
+	rivals := slices.Repeat([]float32{-1}, len(known)) // the highest cosine to another class
+	vector.Flat(units, p.Width).Products(units, p.Threads, func(i int, cosines []float32) {
+		for j, cosine := range cosines {
+			if labels[j] != labels[i] {
+				rivals[i] = max(rivals[i], cosine)
+			}
+		}
+	})
+	far := func(cosines []float32) float32 { return 1 - slices.Sorted(slices.Values(cosines))[len(cosines)/10] }
+	limit := max(2*far(subset.Pick(nearest, known)), far(rivals))
+	for image, cosine := range nearest {
+		marks[image] = marks[image] || p.Labels[image] < 0 && 1-cosine > limit
+	}
+	return nil
+}
+
+// labelledUnits returns a sample of the labelled images, and their features at unit length.
+func labelledUnits(p Problem) (known []int, units []float32, err error) {
+	const most = 2000
+	known = slices.DeleteFunc(sample(p.Labels, p.Classes, min(most, cmp.Or(p.Sample, most))), func(image int) bool { return p.Labels[image] < 0 })
+	if len(known) < 2 || !slices.Contains(p.Labels, -1) {
+		return nil, nil, nil
+	}
+	if units, err = p.read(known); err != nil {
+		return nil, nil, err
 	}
 	for row := range slices.Chunk(units, p.Width) {
 		vector.Normalise(row)
+	}
+	return known, units, nil
+}
+
+// nearestLabelled returns each image's highest cosine to a sample of the labelled images, excluding itself. It returns nil if there is nothing to compare.
+func nearestLabelled(p Problem) ([]float32, error) {
+	known, units, err := labelledUnits(p)
+	if known == nil {
+		return nil, err
 	}
 	nearest := make([]float32, len(p.Labels))
 	err = p.batches(func(first int, rows vector.Rows) {
