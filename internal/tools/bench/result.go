@@ -13,8 +13,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"pupil/coordinator/job"
 	"pupil/coordinator/newjob"
+	"pupil/coordinator/wire"
 	"pupil/internal/base/disk"
+	"pupil/internal/learn/cascade"
 )
 
 // resultsFile has a line for each result. The tables and the plot of the README and the manual are generated from it.
@@ -29,6 +32,8 @@ type subject struct {
 	Untaught bool    `json:"untaught,omitempty"` // by --teacher none
 	Machines int     `json:"machines,omitempty"` // of an emulated cluster
 	Peer     string  `json:"peer,omitempty"`     // the other program that has the score, in Markdown
+	Model    string  `json:"model,omitempty"`    // of a run with --best: student, cascade or teacher
+	Limited  bool    `json:"limited,omitempty"`  // that run also had a --max-ms
 }
 
 // result is one run.
@@ -38,6 +43,9 @@ type result struct {
 	Seconds  float64 `json:"seconds,omitempty"`
 	Forecast float64 `json:"forecast,omitempty"` // of the Seconds, by the single machine
 	GB       float64 `json:"gb,omitempty"`       // of memory, at the peak; on a cluster, in one worker
+	MaxMS    float64 `json:"max_ms,omitempty"`   // of a Limited run
+	MS       float64 `json:"ms,omitempty"`       // the processor time of worker predict for an image
+	Share    float64 `json:"share,omitempty"`    // of a cascade: the test images that went to the teacher
 	Teacher  string  `json:"teacher,omitempty"`
 	Views    int     `json:"views,omitempty"`
 	Recipe   string  `json:"recipe,omitempty"` // the task's fingerprint when the run was made
@@ -97,10 +105,10 @@ func (f *resultFlags) addTo(cmd *cobra.Command) {
 
 // describe scores the student of a training's folder.
 func (f resultFlags) describe(ctx context.Context, t training, folder string, minutes float64) (result, error) {
-	score, err := scoreOn(ctx, folder, f.test)
+	scored, err := scoreOn(ctx, filepath.Join(folder, wire.StudentFolder), f.test)
 	return result{
 		subject: subject{Task: t.task(), Dataset: f.dataset, Given: f.given, Minutes: minutes},
-		Score:   score, Seconds: math.Round(t.Wall), GB: math.Round(float64(t.Memory)/1e8) / 10,
+		Score:   scored.Score, MS: scored.MS, Seconds: math.Round(t.Wall), GB: math.Round(float64(t.Memory)/1e8) / 10,
 		Teacher: t.Init.Teacher, Views: t.Init.Views, Recipe: t.Recipe, Commit: t.Version, Machine: f.machine,
 	}, err
 }
@@ -111,6 +119,33 @@ func (f resultFlags) keep(r result) error {
 		return nil
 	}
 	return r.record(resultsFile)
+}
+
+// keepModels records the models of a run with --best, given its student's result. The teacher of a cascade takes long, and is measured only if the run
+// had no limit.
+func (f resultFlags) keepModels(ctx context.Context, student result, t training) error {
+	spec, err := job.Load(t.Init.Job)
+	if err != nil {
+		return err
+	}
+	student.Model, student.Limited, student.MaxMS = job.BestStudent, spec.Evaluate.MaxMS > 0, spec.Evaluate.MaxMS
+	folders := map[string]string{t.Choice.Chosen: t.Choice.Folder}
+	if t.Choice.Chosen == job.BestCascade && !student.Limited {
+		folders[job.BestTeacher] = filepath.Join(t.Choice.Folder, cascade.TeacherFolder)
+	}
+	err = f.keep(student)
+	for _, model := range []string{job.BestCascade, job.BestTeacher} {
+		if folders[model] == "" || err != nil {
+			continue
+		}
+		r, scored := student, result{}
+		if scored, err = scoreOn(ctx, folders[model], f.test); err == nil {
+			r.Model, r.Score, r.MS, r.Share = model, scored.Score, scored.MS, scored.Share
+			fmt.Printf("the %s: %s, in %g ms per image\n", model, r.Score, r.MS)
+			err = f.keep(r)
+		}
+	}
+	return err
 }
 
 func resultCommand() *cobra.Command {
@@ -137,7 +172,10 @@ func resultCommand() *cobra.Command {
 			}
 			r.Untaught = strings.Contains(strings.Join(args, "=")+"=", "--teacher="+newjob.None+"=")
 			fmt.Printf("%s after %.0f seconds; the run is in %s\n", r.Score, r.Seconds, folder)
-			return flags.keep(r)
+			if t.Choice == nil || t.Choice.Folder == "" {
+				return flags.keep(r)
+			}
+			return flags.keepModels(cmd.Context(), r, t)
 		},
 	}
 	cmd.Flags().Float64Var(&minutes, "minutes", 5, "time for coordinator train")
