@@ -9,8 +9,6 @@ import (
 	"pupil/internal/app/inference"
 	"pupil/internal/base/plural"
 	"pupil/internal/base/usage"
-	"pupil/internal/learn/cascade"
-	"pupil/storage"
 	"pupil/worker/export"
 	"pupil/worker/student"
 	"pupil/worker/student/images"
@@ -22,15 +20,6 @@ type CascadeSummary struct {
 	Threshold float64 `json:"threshold"`     // of the gap between the student's two largest logits
 	Share     float64 `json:"teacher_share"` // of the Images, or of the held-out images if that is 0
 	Images    int     `json:"images,omitempty"`
-}
-
-// holdsCascade reports whether a model's folder is that of a cascade, without reading its teacher.
-func holdsCascade(ctx context.Context, m *student.Model) bool {
-	if m.Folder == nil {
-		return false
-	}
-	_, err := storage.ReadAll(ctx, m.Folder, cascade.File, 1<<20)
-	return err == nil
 }
 
 // checkCascade refuses the options that a cascade's file cannot have.

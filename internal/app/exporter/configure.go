@@ -123,7 +123,7 @@ func (e *Exporter) plainONNX() bool { return e.target == nil && e.ending != safe
 // addClassifier chooses the originalHead, or else as predict does. Classes without names are numbered. Without any classifier the file gives only features.
 func (e *Exporter) addClassifier(ctx context.Context, m *student.Model, c *export.Config) error {
 	choice := inference.Choice{Head: e.Head, TeacherShare: e.TeacherShare}
-	if e.Head == "" && !holdsCascade(ctx, m) {
+	if e.Head == "" && !inference.HoldsCascade(ctx, m) {
 		choice.Head = e.originalHead(m, *c)
 	}
 	if e.task, e.cascade = tasks.Default, nil; choice.Head == inference.NoHead {

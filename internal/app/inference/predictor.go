@@ -55,7 +55,7 @@ func (c Console) OpenPredictor(ctx context.Context, m *student.Model, choice Cho
 	if err != nil {
 		return nil, err
 	}
-	if !p.Classifier.Own() && isCascade(ctx, m) {
+	if !p.Classifier.Own() && HoldsCascade(ctx, m) {
 		c.Note("the cascade's teacher is not used, since another classifier replaces the student's own; use --head " + OwnHead + " for the cascade")
 	}
 	return p, choice.MoveThreshold(p.Classifier)
@@ -75,7 +75,11 @@ func (c Choice) MoveThreshold(classifier *student.Classifier) error {
 	return nil
 }
 
-func isCascade(ctx context.Context, m *student.Model) bool {
+// HoldsCascade reports whether a model's folder is that of a cascade, without reading its teacher.
+func HoldsCascade(ctx context.Context, m *student.Model) bool {
+	if m.Folder == nil {
+		return false
+	}
 	_, err := storage.ReadAll(ctx, m.Folder, cascade.File, 1<<20)
 	return err == nil
 }
