@@ -48,5 +48,5 @@ func (o Options) Identify(ctx context.Context) (unsure.Teacher, error) {
 	if err != nil {
 		return "", err
 	}
-	return unsure.Identify(o.Teacher.SHA256, j.TeacherState.Params, view.Config()), nil
+	return unsure.Identify(o.Teacher.SHA256, view.Config(), append([][]float32{j.TeacherState.Params}, j.TeacherState.Fixed...)...), nil
 }

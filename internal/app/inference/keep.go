@@ -41,5 +41,6 @@ func (k Keeping) OpenKeeper(classifier *student.Classifier, faces bool, warn fun
 	if err != nil {
 		return nil, err
 	}
-	return unsure.Open(*k.Folder, limit, unsure.Identify(c.Source, c.Teacher.Model.State.Params, view.Config()), warn)
+	s := c.Teacher.Model.State
+	return unsure.Open(*k.Folder, limit, unsure.Identify(c.Source, view.Config(), append([][]float32{s.Params}, s.Fixed...)...), warn)
 }

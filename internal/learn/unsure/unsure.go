@@ -36,13 +36,13 @@ const featuresFolder = ".pupil-features"
 type Teacher string
 
 // Identify returns the Teacher that sees images in a plain view. Its weights are known by a job's teacher.sha256 or, if the job has none, by their values.
-func Identify(pin string, weights []float32, view augment.Config) Teacher {
+func Identify(pin string, view augment.Config, weights ...[]float32) Teacher {
 	const chunk = 1 << 16
 	hash := sha256.New()
 	_ = json.NewEncoder(hash).Encode([]any{pin, view}) // a valid view has only finite numbers
-	if pin == "" {
+	for i := 0; pin == "" && i < len(weights); i++ {
 		var data []byte
-		for some := range slices.Chunk(weights, chunk) {
+		for some := range slices.Chunk(weights[i], chunk) {
 			data = npy.Append(data[:0], some)
 			hash.Write(data)
 		}

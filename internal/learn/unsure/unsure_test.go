@@ -20,7 +20,7 @@ import (
 	"pupil/storage/dataset"
 )
 
-var teacher = unsure.Identify("pin", nil, augment.Config{Size: 224})
+var teacher = unsure.Identify("pin", augment.Config{Size: 224})
 
 func picture(t testing.TB, number int) []byte {
 	img := image.NewGray(image.Rect(0, 0, 8, 8))
@@ -95,10 +95,10 @@ func TestKeepsEachImageOnce(t *testing.T) {
 func TestFeaturesAreOnlyTheTeachersOwn(t *testing.T) {
 	folder, sum := t.TempDir(), dataset.Sum(picture(t, 1))
 	open(t, folder, 1e6).keep(1, 2)
-	if unsure.Features(folder, unsure.Identify("pin", nil, augment.Config{Size: 112}), sum, 2) != nil || unsure.Features(folder, teacher, sum, 3) != nil {
+	if unsure.Features(folder, unsure.Identify("pin", augment.Config{Size: 112}), sum, 2) != nil || unsure.Features(folder, teacher, sum, 3) != nil {
 		t.Error("the features count for another size or width")
 	}
-	if view := (augment.Config{}); unsure.Identify("", []float32{1}, view) == unsure.Identify("", []float32{2}, view) {
+	if view := (augment.Config{}); unsure.Identify("", view, []float32{1}) == unsure.Identify("", view, []float32{2}) {
 		t.Error("teachers without a pin are all the same")
 	}
 	file := filepath.Join(folder, ".pupil-features", string(teacher), sum+".npy")
