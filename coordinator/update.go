@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -14,6 +15,7 @@ import (
 	"pupil/coordinator/internal/project"
 	"pupil/coordinator/newjob"
 	"pupil/internal/cli/config"
+	"pupil/internal/learn/unsure"
 	"pupil/internal/task"
 )
 
@@ -31,7 +33,7 @@ func updateCommand() *cobra.Command {
 			"images are recognised by their content, and take the label that they have now. Held-out images stay held out.\n" +
 			"The old images come from the job's own copy or, if that is gone, from the few exemplars that its run has kept.\n\n" +
 			"With --unlabelled, IMAGES may be left out. A folder of --keep-unsure (see worker predict) has the teacher's features\n" +
-			"of its images, so they are not computed again. If you have sorted some of them into classes, give it as IMAGES.\n\n" +
+			"of its images, so they are not computed again. Without IMAGES, any labels that you gave them in the studio count.\n\n" +
 			"After Ctrl-C or a crash, the same command continues.\n\n" +
 			"Exit codes: 0 the student is finished, 1 training failed or was stopped, 2 usage error.",
 		Example: "  coordinator update flowers more-photos/\n" +
@@ -57,6 +59,7 @@ func updateCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
+			c.Pictures, c.Unlabelled = cmp.Or(unsure.Sorted(c.Pictures), c.Pictures), cmp.Or(unsure.Sorted(c.Unlabelled), c.Unlabelled)
 			return f.update(cmd, c)
 		},
 	}
@@ -71,12 +74,14 @@ func updateCommand() *cobra.Command {
 	return cmd
 }
 
-// onlyUnlabelled makes the images of --unlabelled those of an update that has no others.
+// onlyUnlabelled makes the images of --unlabelled those of an update that has no others. Only kept images that were labelled in the studio have labels.
 func onlyUnlabelled(c *newjob.Config) error {
 	if c.Update.Replace || c.Labels != "" {
 		return config.Usagef("--replace and --labels are about IMAGES, which are missing; give them after the job's folder")
 	}
-	c.Pictures, c.Unlabelled, c.Labels = c.Unlabelled, "", newjob.None
+	if c.Pictures, c.Unlabelled = c.Unlabelled, ""; unsure.Sorted(c.Pictures) == "" {
+		c.Labels = newjob.None
+	}
 	return nil
 }
 

@@ -23,7 +23,7 @@ const keptFile = "kept/features.npy"
 
 // gatherKept writes the keptFile, from the folders of the user's images and from the job that an update continues. Without features, it writes none.
 func (s *selector) gatherKept(ctx context.Context, d draft) (kept job.Kept, err error) {
-	folders := slices.DeleteFunc([]string{s.Unlabelled, s.Pictures}, func(folder string) bool { return !unsure.HasFeatures(folder) })
+	folders := slices.DeleteFunc([]string{unsure.Find(s.Unlabelled), unsure.Find(s.Pictures)}, func(folder string) bool { return folder == "" })
 	inherits := d.teacher.inherited && d.survey.update.teacher().Kept != job.Kept{}
 	if len(folders) == 0 && !inherits || d.survey.sample || d.survey.faces || s.OlderCluster || npy.Named(d.teacher.model.Location) {
 		return kept, nil
@@ -37,7 +37,7 @@ func (s *selector) gatherKept(ctx context.Context, d draft) (kept job.Kept, err 
 		return kept, err
 	}
 	rows := map[string][]float32{}
-	if folders != nil {
+	if len(folders) > 0 {
 		if rows, err = s.readKept(ctx, d, folders, train, sums); err != nil {
 			return kept, err
 		}

@@ -15,6 +15,7 @@ import (
 	"pupil/internal/base/filekind"
 	"pupil/internal/base/system"
 	"pupil/internal/data/matters"
+	"pupil/internal/learn/unsure"
 )
 
 // The names in a project's folder.
@@ -84,6 +85,9 @@ func OpenProject(folder string) (*Project, error) {
 		return nil, filekind.ExplainFile(err, folder, filekind.AsFolder)
 	}
 	p := &Project{Folder: folder, busy: map[string]bool{}}
+	if err := unsure.Arrange(folder); err != nil {
+		return nil, err
+	}
 	if _, err := os.Stat(p.path(imagesFolder)); err != nil && len(entries) > 0 {
 		return nil, fmt.Errorf("%s contains other files; choose a new folder, and add the images on the page that opens", folder)
 	}

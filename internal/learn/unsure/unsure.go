@@ -5,11 +5,12 @@
 //	features := unsure.Features("kept", teacher, sum, width) // later, in any process
 //
 // The folder is an ordinary one of unlabelled images, each named by its dataset.Sum. The teacher's features are hidden beside them, in
-// .pupil-features/TEACHER/SUM.npy, where they stay valid when an image is moved into a class's folder.
+// .pupil-features/TEACHER/SUM.npy, where they stay valid when an image is moved into a class's folder; see Arrange.
 package unsure
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/json"
@@ -52,12 +53,6 @@ func Identify(pin string, view augment.Config, weights ...[]float32) Teacher {
 
 func featuresPath(folder string, t Teacher, sum string) string {
 	return filepath.Join(folder, featuresFolder, string(t), sum+".npy")
-}
-
-// HasFeatures reports whether a Keeper has written to a folder.
-func HasFeatures(folder string) bool {
-	info, err := os.Stat(filepath.Join(folder, featuresFolder))
-	return folder != "" && err == nil && info.IsDir()
 }
 
 // Features returns a teacher's features of the image with a dataset.Sum. It returns nil if they are missing, damaged or of another width.
@@ -151,11 +146,11 @@ func (k *Keeper) write(sum string, image, row []byte) error {
 	if err != nil {
 		return err
 	}
-	features := featuresPath(k.folder, k.teacher, sum)
-	if err := disk.MkdirAll(filepath.Dir(features), 0o755); err != nil {
+	features, folder := featuresPath(k.folder, k.teacher, sum), k.destination()
+	if err := cmp.Or(disk.MkdirAll(filepath.Dir(features), 0o755), disk.MkdirAll(folder, 0o755)); err != nil {
 		return err
 	}
-	file := filepath.Join(k.folder, sum+"."+strings.Replace(strings.ToLower(format), "jpeg", "jpg", 1))
+	file := filepath.Join(folder, sum+"."+strings.Replace(strings.ToLower(format), "jpeg", "jpg", 1))
 	if err = disk.Write(features, 0o644, disk.Bytes(row)); err == nil {
 		err = disk.Create(file, 0o644, disk.Bytes(image))
 	}

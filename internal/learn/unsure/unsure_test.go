@@ -2,6 +2,7 @@ package unsure_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"image"
 	"io/fs"
@@ -105,6 +106,24 @@ func TestFeaturesAreOnlyTheTeachersOwn(t *testing.T) {
 	data := testfile.Read(t, file)
 	if testfile.Write(t, file, data[:len(data)-1]); unsure.Features(folder, teacher, sum, 2) != nil {
 		t.Error("a truncated file has features")
+	}
+}
+
+func TestKeeperFollowsTheStudio(t *testing.T) {
+	folder, other := t.TempDir(), t.TempDir()
+	k := open(t, folder, 1e6)
+	if k.keep(0, 2); unsure.Sorted(folder) != "" || unsure.Find(folder) != folder || unsure.Find(other) != "" {
+		t.Error("a folder is mistaken for another kind")
+	}
+	if err := errors.Join(unsure.Arrange(folder), unsure.Arrange(other)); err != nil {
+		t.Fatal(err)
+	}
+	k.keep(0, 3)
+	if files, _ := contents(filepath.Join(folder, "pictures", "unlabelled")); files != 3 || unsure.Find(unsure.Sorted(folder)) != folder {
+		t.Errorf("%d images are in %q", files, unsure.Sorted(folder))
+	}
+	if entries, err := os.ReadDir(other); len(entries) > 0 || err != nil {
+		t.Errorf("another folder now has %v: %v", entries, err)
 	}
 }
 

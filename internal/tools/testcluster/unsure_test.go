@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"pupil/coordinator/job"
+	"pupil/coordinator/studio"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testmodel"
@@ -23,6 +24,23 @@ func (u updater) keepUnsure(run, images string) int {
 		u.Fatalf("nothing was kept: %v", err)
 	}
 	return len(kept)
+}
+
+// correct opens a folder in the studio, and gives one of its images a class.
+func (u updater) correct(folder, class string) {
+	u.Helper()
+	p, err := studio.OpenProject(u.path(folder))
+	if err != nil {
+		u.Fatal(err)
+	}
+	defer p.Close()
+	names, err := p.Pictures("unlabelled")
+	if err == nil {
+		_, err = p.Move([]studio.Picture{{Class: "unlabelled", Name: names[0]}}, class)
+	}
+	if err != nil {
+		u.Fatal(err)
+	}
 }
 
 // learnsKept checks that an update has so many kept images, and has computed the features of none of them.
@@ -66,7 +84,11 @@ func TestUpdateFromUnsureImages(t *testing.T) {
 		t.Fatal(err)
 	}
 	more := u.keepUnsure("run-2", "many")
-	u.learnsKept(u.do("update run --unlabelled unsure"+brief), kept+more)
+	u.correct("unsure", "3")
+	third := u.do("update run --unlabelled unsure --hold-out 0" + brief)
+	if u.learnsKept(third, kept+more); third.Init.Unlabelled != kept+more-1 || len(third.Init.Classes) != 10 {
+		t.Errorf("after a correction: %+v", third.Init)
+	}
 
 	u.do("update run unsure other --teacher " + testmodel.Folder(t, "dinov2") + " --set evaluate.best= --set steps=2")
 	expect(t, string(testfile.Read(t, u.path("other/train.log"))), "from another teacher, so the job computes its own")
