@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"math"
 
 	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
@@ -137,7 +138,9 @@ func (c *contest) compareScores(ctx context.Context, t task.Targeted, student *t
 	_, teacher, err := crossScore(t, c.classes, c.head.examples(held))
 	if teacher != nil {
 		c.choice.Models[0].Figure, c.choice.Models[1].Figure, c.choice.Images = student.Figure, teacher.Figure, teacher.Images
-		c.options.Lead = new(teacher.Skill() - student.Skill())
+		doubted := *teacher
+		doubted.Value -= math.Copysign(teacher.Margin/2, teacher.Perfect-teacher.Guessing) // about a standard error
+		c.options.Lead = new(doubted.Skill() - student.Skill())
 	}
 	return err
 }
@@ -157,11 +160,10 @@ func (c *contest) compareAnswers(ctx context.Context) (err error) {
 		return nil
 	}
 	var trials []cascade.Trial
-	var lead float64
 	for _, p := range choosing {
-		trials, lead = append(trials, p.Trial), lead+p.Trial.Teacher-p.Student
+		trials = append(trials, p.Trial)
 	}
-	c.options.Lead, c.options.Curve = new(lead/float64(len(trials))), new(cascade.NewCurve(trials))
+	c.options.Lead, c.options.Curve = new(cascade.Lead(trials)), new(cascade.NewCurve(trials))
 	gaps, threshold := c.options.Curve.Gaps, c.options.Threshold()
 	both := offerOf(job.BestCascade, c.options.Both(gaps.Share(threshold)))
 	both.TeacherShare, both.Worst = gaps.Share(threshold), c.options.Both(1).Milliseconds

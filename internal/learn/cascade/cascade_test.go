@@ -86,6 +86,29 @@ func TestCurveOfOddTrials(t *testing.T) {
 	}
 }
 
+// TestLeadAllowsForChance: equal networks that differ on a tenth of 200 images seldom seem to be a point apart, but a real lead of six points shows.
+func TestLeadAllowsForChance(t *testing.T) {
+	for _, c := range []struct{ corrected, spoiled, least, most float64 }{{0.05, 0.05, 0, 15}, {0.065, 0.005, 90, 100}} {
+		r, ahead := random.New(random.PurposeTest, 1), 0.0
+		for range 100 {
+			all := make([]cascade.Trial, 200)
+			for i := range all {
+				if luck := r.Float64(); luck < c.corrected {
+					all[i].Teacher = 1
+				} else if luck > 1-c.spoiled {
+					all[i].Student = 1
+				}
+			}
+			if cascade.Lead(all) > cascade.Point {
+				ahead++
+			}
+		}
+		if ahead < c.least || ahead > c.most {
+			t.Errorf("%+v: the teacher is ahead in %v of 100", c, ahead)
+		}
+	}
+}
+
 func TestChoose(t *testing.T) {
 	curve := new(cascade.NewCurve(trials(1, 1000)))
 	for name, c := range map[string]struct {

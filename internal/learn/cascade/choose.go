@@ -1,6 +1,9 @@
 package cascade
 
-import "fmt"
+import (
+	"fmt"
+	"math"
+)
 
 // Cascade names the model that has both networks, beside Student and Teacher.
 const Cascade = "cascade"
@@ -19,8 +22,19 @@ type Cost struct{ Milliseconds, Megabytes float64 }
 type Options struct {
 	Student, Teacher, Limit Cost
 
-	Lead  *float64 // the teacher's, in accuracy or skill; nil: not measured
+	Lead  *float64 // the teacher's in accuracy or skill, less its standard error; nil: not measured
 	Curve *Curve   // nil: there can be no cascade
+}
+
+// Lead is that of Options for some trials, of which there must be at least one.
+func Lead(trials []Trial) float64 {
+	var mean, square float64
+	n := float64(len(trials))
+	for _, t := range trials {
+		gain := t.Teacher - t.Student
+		mean, square = mean+gain/n, square+gain*gain/n
+	}
+	return mean - math.Sqrt(max(0, square-mean*mean)/n)
 }
 
 // Threshold is the cascade's: the most accurate one within a limit on the time, or else the cheapest that loses little. There must be a Curve.
@@ -46,8 +60,8 @@ func (o Options) exceeded(c Cost) string {
 	return ""
 }
 
-// Choose returns the most accurate model within the limits, or without any the cheapest that is within a Point of the most accurate. A student that is
-// within a Point of its teacher is always enough.
+// Choose returns the most accurate model within the limits, or without any the cheapest that is within a Point of the most accurate. The student is enough
+// unless its teacher is clearly more than a Point ahead.
 func (o Options) Choose() (model, reason string) {
 	var both Cost
 	var gain float64
@@ -56,7 +70,7 @@ func (o Options) Choose() (model, reason string) {
 	}
 	switch over := o.exceeded(o.Teacher); {
 	case o.Lead != nil && *o.Lead <= Point:
-		return Student, "it is within a point of its teacher"
+		return Student, "the held-out images do not show that its teacher is more than a point better"
 	case over != "" && gain > Point && o.exceeded(both) == "":
 		return Cascade, "it is the most accurate model within " + over
 	case over != "":
