@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"runtime/debug"
 
 	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
@@ -114,6 +115,7 @@ func (c *contest) compare(ctx context.Context, r *Report) (err error) {
 	if err != nil {
 		return err
 	}
+	debug.FreeOSMemory() // of the teacher's file, before its weights are packed once more
 	cost, err := exact.Cost()
 	if err != nil {
 		return err

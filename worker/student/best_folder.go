@@ -3,6 +3,7 @@ package student
 import (
 	"context"
 	"errors"
+	"runtime/debug"
 	"slices"
 
 	"pupil/coordinator/job"
@@ -69,9 +70,11 @@ func (c *contest) writeTeacher(ctx context.Context, to storage.Bucket, h *Head) 
 	if licence := c.job.TeacherLicence; licence != "" {
 		metadata = map[string]string{"license": licence}
 	}
+	debug.FreeOSMemory() // saving and loading each take two copies of the weights
 	if err := nn.SaveFolder(ctx, to, c.teacher.Network, c.teacher.State, c.teacher.Config, metadata); err != nil {
 		return r, err
 	}
+	debug.FreeOSMemory()
 	saved, err := Load(ctx, to)
 	if err != nil {
 		return r, err

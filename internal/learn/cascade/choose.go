@@ -11,8 +11,8 @@ const Cascade = "cascade"
 const (
 	// Point is the accuracy that a dearer model must add to be worth its cost.
 	Point = 0.01
-	// slack is the accuracy that a threshold without limits may give up. It is less than a Point, so that the cascade is within one on new images too.
-	slack = Point / 2
+	// slack is the accuracy that a threshold without limits may give up. It is less than a Point, so that the cascade is usually within one on new images too.
+	slack = 0.75 * Point
 )
 
 // Cost is what a model takes, or may take. In a limit, 0 means any.
