@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"slices"
 
-	"pupil/coordinator/job"
 	"pupil/coordinator/recipe"
 	"pupil/coordinator/wire"
 	"pupil/internal/app/extract"
@@ -38,7 +37,7 @@ type teaching struct {
 	head, expert, weak, distils, detects bool
 	inherited                            bool // the teacher is that of the job that an update continues
 
-	known job.Kept // features that need not be computed
+	known recipe.Kept // features that need not be computed
 
 	// For masks and boxes:
 	size, tiles int

@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"pupil/coordinator/job"
+	"pupil/coordinator/recipe"
 	"pupil/internal/base/plural"
 	"pupil/internal/data/npy"
 	"pupil/internal/learn/featurefile"
@@ -22,7 +23,7 @@ import (
 const keptFile = "kept/features.npy"
 
 // gatherKept writes the keptFile, from the folders of the user's images and from the job that an update continues. Without features, it writes none.
-func (s *selector) gatherKept(ctx context.Context, d draft) (kept job.Kept, err error) {
+func (s *selector) gatherKept(ctx context.Context, d draft) (kept recipe.Kept, err error) {
 	folders := slices.DeleteFunc([]string{unsure.Find(s.Unlabelled), unsure.Find(s.Pictures)}, func(folder string) bool { return folder == "" })
 	inherits := d.teacher.inherited && d.survey.update.teacher().Kept != job.Kept{}
 	if len(folders) == 0 && !inherits || d.survey.sample || d.survey.faces || s.OlderCluster || npy.Named(d.teacher.model.Location) {
@@ -106,21 +107,21 @@ func inheritKept(ctx context.Context, old job.Kept, sums []string, rows map[stri
 	return nil
 }
 
-func (w workspace) writeKept(ctx context.Context, rows map[string][]float32, width int) (job.Kept, error) {
+func (w workspace) writeKept(ctx context.Context, rows map[string][]float32, width int) (recipe.Kept, error) {
 	file, sums := w.path(keptFile), slices.Sorted(maps.Keys(rows))
 	values := make([]float32, 0, len(sums)*width)
 	for _, sum := range sums {
 		values = append(values, rows[sum]...)
 	}
 	if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
-		return job.Kept{}, err
+		return recipe.Kept{}, err
 	}
 	if _, err := featurefile.Write(file, sums, width, values); err != nil {
-		return job.Kept{}, err
+		return recipe.Kept{}, err
 	}
 	written, err := featurefile.Open(ctx, file)
 	if err != nil {
-		return job.Kept{}, err
+		return recipe.Kept{}, err
 	}
-	return job.Kept{Features: keptFile, SHA256: written.Digest}, nil
+	return recipe.Kept{Kept: job.Kept{Features: keptFile, SHA256: written.Digest}, Images: len(sums)}, nil
 }

@@ -147,7 +147,7 @@ func (s *selector) extractAll(ctx context.Context, d draft) (_ teaching, err err
 		if t.labelled > 0 {
 			look.Images = max(look.Seen, t.labelled+d.split.unlabelled)
 		}
-	} else if look.Seen == look.Images {
+	} else if look.Seen == look.Images && s.Update == nil { // an update needs no new images of each class
 		s.warnEmptyClasses(look)
 	}
 	if t, err = s.limitUnlabelled(d.with(t), each); err != nil {

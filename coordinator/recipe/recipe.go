@@ -6,7 +6,6 @@ import (
 	"math"
 
 	"pupil/coordinator/internal/intent"
-	"pupil/coordinator/job"
 	"pupil/internal/base/plural"
 	"pupil/internal/data/matters"
 	"pupil/internal/data/npy"
@@ -136,7 +135,7 @@ type Requirements struct {
 	Second       *Model // whose features the head also takes; nil: none
 	SecondInt8   bool   // it is quantized
 
-	Kept job.Kept // the teacher's features of some images, which the job need not compute
+	Kept Kept
 
 	Detects    bool // the teacher finds the objects that the Prompt names, and the student learns its boxes
 	Unlabelled int  // images without a label that it has the time to see; 0: all

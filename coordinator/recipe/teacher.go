@@ -92,7 +92,9 @@ func (r *Recipe) writeTeacher() {
 		f.set("teacher.head.fit", true, "fit a classifier on its features that labels the images")
 	}
 	if w.Head && w.traits().SemiSupervised {
-		f.set("teacher.head.information", 1, "also fit it to the unlabelled images, by prior mutual information")
+		if !w.mostlyUnsure() {
+			f.set("teacher.head.information", 1, "also fit it to the unlabelled images, by prior mutual information")
+		}
 		if n := w.Pictures.labelled(); 0 < n && n < w.Pictures.Train && !w.Outdated {
 			f.set("teacher.head.open", true, "but not to those that seem to be of other classes")
 			if w.Kept.Features != "" || w.Previous != nil {

@@ -67,7 +67,7 @@ func TestThresholdsHoldOnNewImages(t *testing.T) {
 			quick++
 		}
 	}
-	if accurate < 60 || quick < 80 || shares > 0.65 {
+	if accurate < 70 || quick < 80 || shares > 0.65 {
 		t.Errorf("of %d, %d are within a point and %d within the time; the mean share is %.2f", runs, accurate, quick, shares)
 	}
 }

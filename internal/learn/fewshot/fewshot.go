@@ -95,7 +95,9 @@ func Fit(ctx context.Context, p Problem) (*Head, error) {
 		return nil, err
 	}
 	h := f.head()
-	h.Strays = skipped
+	if h.Strays = skipped; p.Outliers { // the others that the fit has skipped are mostly unusual images of the classes
+		h.Strays = marks
+	}
 	if err := h.answer(p, marks); err != nil {
 		return nil, err
 	}
