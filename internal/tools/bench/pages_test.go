@@ -11,10 +11,10 @@ import (
 	"math"
 	"os"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 
+	"pupil/coordinator/job"
 	"pupil/internal/tools/testfile"
 )
 
@@ -33,13 +33,15 @@ func TestPages(t *testing.T) {
 		page("docs/results.md", r.Task, results(all).ofTask(r.Task))
 	}
 	page("docs/benchmarks.md", "clusters", results(all).clusters())
+	page("docs/results.md", "best", results(all).models())
 	page("README.md", "results", results(all).headlines(t))
 
-	file, plot := root+"docs/accuracy.svg", results(all).plot(t, "cars")
-	if *update {
-		testfile.Write(t, file, plot)
-	} else if !bytes.Equal(testfile.Read(t, file), plot) {
-		t.Errorf("%s is stale; run: %s", file, command)
+	for file, plot := range map[string][]byte{"docs/accuracy.svg": results(all).plot(t, "cars"), "docs/cost.svg": results(all).plotCosts(t, "cars")} {
+		if *update {
+			testfile.Write(t, root+file, plot)
+		} else if !bytes.Equal(testfile.Read(t, root+file), plot) {
+			t.Errorf("%s is stale; run: %s", file, command)
+		}
 	}
 }
 
@@ -95,7 +97,7 @@ func (all results) of(s subject) result {
 }
 
 // usual reports whether a result is that of the default command on one machine.
-func (r result) usual() bool { return !r.Untaught && r.Machines == 0 && r.Peer == "" }
+func (r result) usual() bool { return !r.Untaught && r.Machines == 0 && r.Peer == "" && r.Model == "" }
 
 func (all results) untaught(s subject) string {
 	s.Untaught = true
@@ -150,23 +152,51 @@ func (all results) ofTask(task string) string {
 	return table(rows)
 }
 
+// models is the table of the runs with --best.
+func (all results) models() string {
+	rows := [][]string{{"dataset", "`--minutes`", "`--max-ms`", "taken", "teacher", "model", "accuracy", "ms per image", "the teacher's share"}}
+	for _, r := range all.where(func(r result) bool { return r.Model != "" }) {
+		row := []string{r.Dataset, fmt.Sprint(r.Minutes), figure("%g", r.MaxMS), tenths(r.Seconds / 60), r.teacher()}
+		if r.Model != job.BestStudent { // which begins each run's rows
+			clear(row)
+		}
+		rows = append(rows, append(row, r.Model, r.Score, figure("%.0f", r.MS), figure("%.0f%%", 100*r.Share)))
+	}
+	return table(rows)
+}
+
+// figure leaves out a 0, which was not measured.
+func figure(format string, v float64) string {
+	if v == 0 {
+		return ""
+	}
+	return fmt.Sprintf(format, v)
+}
+
 func (all results) headlines(t *testing.T) string {
-	rows := [][]string{{"task", "given", "minutes", "score", "without a teacher", "elsewhere"}}
+	rows := [][]string{{"task", "given", "minutes", "score", "ms per image", "without a teacher", "elsewhere"}}
+	labelled := func(task, dataset string, minutes float64, model string) subject {
+		return subject{Task: task, Dataset: dataset, Given: "all labels", Minutes: minutes, Model: model}
+	}
 	for _, h := range []struct {
-		title, task, dataset, given string
-		minutes                     float64
+		title string
+		subject
 	}{
-		{"12 breeds of cats", "classes", "cats", "10 labels per class", 5},
-		{"6 kinds of waste", "classes", "waste", "all labels", 5},
-		{"49 models of car", "classes", "cars", "all labels", 120},
-		{"boxes of sea animals", "boxes", "aquarium", "all labels", 20},
-		{"boxes of wild animals", "boxes", "wild animals", "four names", 20},
+		{"12 breeds of cats", subject{Task: "classes", Dataset: "cats", Given: "10 labels per class", Minutes: 5}},
+		{"6 kinds of waste", labelled("classes", "waste", 5, "")},
+		{"49 models of car: the student", labelled("classes", "cars", 10, job.BestStudent)},
+		{"the cascade of `--best`", labelled("classes", "cars", 10, job.BestCascade)},
+		{"the teacher", labelled("classes", "cars", 10, job.BestTeacher)},
+		{"102 flowers: the student", labelled("classes", "flowers", 10, job.BestStudent)},
+		{"the cascade of `--best`", labelled("classes", "flowers", 10, job.BestCascade)},
+		{"boxes of sea animals", labelled("boxes", "aquarium", 20, "")},
+		{"boxes of wild animals", subject{Task: "boxes", Dataset: "wild animals", Given: "four names", Minutes: 20}},
 	} {
-		r := all.of(subject{Task: h.task, Dataset: h.dataset, Given: h.given, Minutes: h.minutes})
+		r := all.of(h.subject)
 		if r.Score == "" {
 			t.Errorf("there is no result for %+v", h)
 		}
-		rows = append(rows, []string{h.title, r.Given, fmt.Sprint(math.Round(r.Seconds / 60)), r.Score, all.untaught(r.subject), all.elsewhere(r.subject)})
+		rows = append(rows, []string{h.title, r.Given, fmt.Sprint(math.Round(r.Seconds / 60)), r.Score, figure("%.0f", r.MS), all.untaught(r.subject), all.elsewhere(r.subject)})
 	}
 	return table(rows)
 }
@@ -182,61 +212,4 @@ func (all results) clusters() string {
 		})
 	}
 	return table(rows)
-}
-
-// plot draws the accuracy on a dataset against the time. A run without a time is a dashed line.
-func (all results) plot(t *testing.T, dataset string) []byte {
-	const left, width, bottom, height, low, high = 56.0, 560.0, 250.0, 205.0, 74.0, 84.0
-	x := func(minutes float64) float64 { return left + width*logPosition(minutes, 5, 140) }
-	y := func(score float64) float64 { return bottom - height*(score-low)/(high-low) }
-	var c canvas
-	c.add(`<svg xmlns="http://www.w3.org/2000/svg" width="640" viewBox="0 0 640 300" font-family="Helvetica, Arial, sans-serif" font-size="13" fill="%s">`, plotGrey)
-	c.add("<title>Accuracy on the %s against time</title>", dataset)
-	for score := low; score <= high; score += 2 {
-		c.line(left, y(score), left+width, y(score), `stroke="`+plotGrey+`" opacity="0.25"`)
-		c.text(left-8, y(score)+4.5, "end", fmt.Sprint(score, "%"))
-	}
-	for _, minutes := range logTicks(5, 100) {
-		c.text(x(minutes), bottom+19, "middle", minutes)
-	}
-	c.text(left+width/2, bottom+40, "middle", "minutes from the command to the student")
-	note := ""
-	for i, series := range []struct {
-		title, colour, shape string
-		has                  func(result) bool
-	}{
-		{"labels alone", "#b58900", "m-4-4h8v8h-8z", func(r result) bool { return r.Untaught }},
-		{"Pupil on one machine", "#2aa198", "m0-6l6 6-6 6-6-6z", result.usual},
-		{"on eight, emulated", "#2f81f7", "m0-7l7 12h-14z", func(r result) bool { return r.Machines == 8 }},
-	} {
-		mark := func(x, y float64) { c.add(`<path d="M%.1f %.1f%s" fill="%s"/>`, x, y, series.shape, series.colour) }
-		legend := left + 8 + 190*float64(i)
-		mark(legend, 16)
-		runs, points := all.where(func(r result) bool { return r.Dataset == dataset && series.has(r) }), ""
-		title := series.title
-		if slices.ContainsFunc(runs, func(r result) bool { return strings.HasSuffix(r.Score, earlier) }) {
-			title, note = title+earlier, earlier+" earlier recipe"
-		}
-		c.text(legend+14, 20.5, "start", title)
-		slices.SortFunc(runs, func(a, b result) int { return cmp.Compare(a.Seconds, b.Seconds) })
-		for _, r := range runs {
-			score, _ := strconv.ParseFloat(strings.TrimSuffix(r.Score, earlier), 64)
-			if score < low || score > high {
-				t.Errorf("the plot has no room for the score %q", r.Score)
-			}
-			if r.Seconds == 0 {
-				c.line(left, y(score), left+width, y(score), `stroke="`+series.colour+`" stroke-dasharray="5 4"`)
-				c.text(left+width, y(score)+16, "end", series.title+", longest run")
-				continue
-			}
-			mark(x(r.Seconds/60), y(score))
-			points += fmt.Sprintf("%.1f,%.1f ", x(r.Seconds/60), y(score))
-		}
-		c.add(`<polyline points="%s" fill="none" stroke="%s" stroke-width="2"/>`, points, series.colour)
-	}
-	if note != "" {
-		c.text(left+width, bottom+40, "end", note)
-	}
-	c.add("</svg>")
-	return c.Bytes()
 }

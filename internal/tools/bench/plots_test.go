@@ -1,0 +1,115 @@
+//go:build linux
+
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"pupil/coordinator/job"
+)
+
+// The area of a chart, in pixels.
+const chartLeft, chartWidth, chartBottom, chartHeight = 56.0, 560.0, 250.0, 205.0
+
+// chart has accuracies over a logarithmic axis.
+type chart struct {
+	canvas
+	t                      *testing.T
+	first, last, low, high float64
+}
+
+// newChart draws the axes: from the first tick to the last value, and from a low to a high accuracy.
+func newChart(t *testing.T, title, axis string, ticks []float64, last, low, high float64) *chart {
+	c := &chart{t: t, first: ticks[0], last: last, low: low, high: high}
+	c.add(`<svg xmlns="http://www.w3.org/2000/svg" width="640" viewBox="0 0 640 300" font-family="Helvetica, Arial, sans-serif" font-size="13" fill="%s">`, plotGrey)
+	c.add("<title>%s</title>", title)
+	for score := low; score <= high; score += (high - low) / 5 {
+		y := c.y(result{Score: fmt.Sprint(score)})
+		c.line(chartLeft, y, chartLeft+chartWidth, y, `stroke="`+plotGrey+`" opacity="0.25"`)
+		c.text(chartLeft-8, y+4.5, "end", fmt.Sprint(score, "%"))
+	}
+	for _, tick := range ticks {
+		c.text(c.x(tick), chartBottom+19, "middle", tick)
+	}
+	c.text(chartLeft+chartWidth/2, chartBottom+40, "middle", axis)
+	return c
+}
+
+func (c *chart) x(v float64) float64 { return chartLeft + chartWidth*logPosition(v, c.first, c.last) }
+
+func (c *chart) y(r result) float64 {
+	score, _ := strconv.ParseFloat(strings.TrimSuffix(r.Score, earlier), 64)
+	if score < c.low || score > c.high {
+		c.t.Errorf("the plot has no room for the score %q", r.Score)
+	}
+	return chartBottom - chartHeight*(score-c.low)/(c.high-c.low)
+}
+
+// plotCosts draws the accuracy of each model of the runs with --best on a dataset against its time for an image. A line joins the models of a run.
+func (all results) plotCosts(t *testing.T, dataset string) []byte {
+	c := newChart(t, "Accuracy on the "+dataset+" against the time for an image", "milliseconds per image, on one core", logTicks(10, 1000), 1000, 70, 95)
+	colours := []string{"#2aa198", "#2f81f7", "#b58900"}
+	for i, run := range all.where(func(r result) bool { return r.Dataset == dataset && r.Model == job.BestStudent }) {
+		flags, colour, points := fmt.Sprint("--best --minutes ", run.Minutes, figure(" --max-ms %g", run.MaxMS)), colours[i%len(colours)], ""
+		if strings.HasSuffix(run.Score, earlier) {
+			flags += " (earlier recipe)"
+		}
+		c.add(`<text x="%.1f" y="20.5" fill="%s">● %s</text>`, chartLeft+250*float64(i), colour, flags)
+		for _, run.Model = range []string{job.BestStudent, job.BestCascade, job.BestTeacher} {
+			if r := all.of(run.subject); r.Score != "" {
+				x, y := c.x(r.MS), c.y(r)
+				c.add(`<circle cx="%.1f" cy="%.1f" r="5" fill="%s"/>`, x, y, colour)
+				c.text(x, y+20-30*float64(i%2), "middle", r.Model)
+				points += fmt.Sprintf("%.1f,%.1f ", x, y)
+			}
+		}
+		c.add(`<polyline points="%s" fill="none" stroke="%s" stroke-dasharray="2 4"/>`, points, colour)
+	}
+	c.add("</svg>")
+	return c.Bytes()
+}
+
+// plot draws the accuracy on a dataset against the time. A run without a time is a dashed line.
+func (all results) plot(t *testing.T, dataset string) []byte {
+	c := newChart(t, "Accuracy on the "+dataset+" against time", "minutes from the command to the student", logTicks(5, 100), 140, 74, 84)
+	note := ""
+	for i, series := range []struct {
+		title, colour, shape string
+		has                  func(result) bool
+	}{
+		{"labels alone", "#b58900", "m-4-4h8v8h-8z", func(r result) bool { return r.Untaught }},
+		{"Pupil on one machine", "#2aa198", "m0-6l6 6-6 6-6-6z", result.usual},
+		{"on eight, emulated", "#2f81f7", "m0-7l7 12h-14z", func(r result) bool { return r.Machines == 8 }},
+	} {
+		mark := func(x, y float64) { c.add(`<path d="M%.1f %.1f%s" fill="%s"/>`, x, y, series.shape, series.colour) }
+		legend := chartLeft + 8 + 190*float64(i)
+		mark(legend, 16)
+		runs, points := all.where(func(r result) bool { return r.Dataset == dataset && series.has(r) }), ""
+		title := series.title
+		if slices.ContainsFunc(runs, func(r result) bool { return strings.HasSuffix(r.Score, earlier) }) {
+			title, note = title+earlier, earlier+" earlier recipe"
+		}
+		c.text(legend+14, 20.5, "start", title)
+		slices.SortFunc(runs, func(a, b result) int { return cmp.Compare(a.Seconds, b.Seconds) })
+		for _, r := range runs {
+			if r.Seconds == 0 {
+				c.line(chartLeft, c.y(r), chartLeft+chartWidth, c.y(r), `stroke="`+series.colour+`" stroke-dasharray="5 4"`)
+				c.text(chartLeft+chartWidth, c.y(r)+16, "end", series.title+", longest run")
+				continue
+			}
+			mark(c.x(r.Seconds/60), c.y(r))
+			points += fmt.Sprintf("%.1f,%.1f ", c.x(r.Seconds/60), c.y(r))
+		}
+		c.add(`<polyline points="%s" fill="none" stroke="%s" stroke-width="2"/>`, points, series.colour)
+	}
+	if note != "" {
+		c.text(chartLeft+chartWidth, chartBottom+40, "end", note)
+	}
+	c.add("</svg>")
+	return c.Bytes()
+}
