@@ -46,7 +46,8 @@ func TestUpdateOfUnlabelledImagesUsesItsMinutes(t *testing.T) {
 	old.Views.Stored, old.Views.Repeat = true, 4
 	kept := job.Kept{Features: "kept/features.npy", SHA256: strings.Repeat("0", 64)}
 	r, err := recipe.Choose(recipe.Requirements{
-		Name: "more", Train: "train", Test: "test", Minutes: 10, Previous: &recipe.Previous{Job: old}, Head: true, Distils: true, Kept: kept,
+		Name: "more", Train: "train", Test: "test", Minutes: 10, Previous: &recipe.Previous{Job: old}, Head: true, Distils: true,
+		Kept:     recipe.Kept{Kept: kept, Images: 700},
 		Pictures: recipe.Pictures{Train: 1700, Held: 200, Classes: []int{500, 500}, Side: 400, Channels: 3},
 		Start:    &recipe.Model{Location: "start", Architecture: "mobilenet_v3_large", Width: 1, Size: 224, Channels: 3, Deep: true, Tuned: true},
 		Teacher:  &recipe.Model{Location: "teacher", Architecture: "dinov2", Size: 224, Patch: 14, Channels: 3, Features: 384},
@@ -58,5 +59,8 @@ func TestUpdateOfUnlabelledImagesUsesItsMinutes(t *testing.T) {
 	s := jobOf(t, r)
 	if steps, _ := s.TotalSteps(1700); float64(steps)*step < 7*60 || s.Cooldown.Patience > 0 || s.Views.Stored || s.Teacher.Kept != kept || !s.Teacher.Head.Outliers {
 		t.Errorf("%d steps with %+v, %+v and %+v", steps, s.Cooldown, s.Views, s.Teacher)
+	}
+	if s.Teacher.Head.Information != 0 {
+		t.Error("the head is fitted to the unsure images")
 	}
 }
