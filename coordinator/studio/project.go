@@ -85,7 +85,7 @@ func OpenProject(folder string) (*Project, error) {
 		return nil, filekind.ExplainFile(err, folder, filekind.AsFolder)
 	}
 	p := &Project{Folder: folder, busy: map[string]bool{}}
-	if err := unsure.Arrange(folder); err != nil {
+	if err := p.adoptKept(); err != nil {
 		return nil, err
 	}
 	if _, err := os.Stat(p.path(imagesFolder)); err != nil && len(entries) > 0 {
@@ -111,6 +111,23 @@ func OpenProject(folder string) (*Project, error) {
 		return nil, errors.Join(err, p.lock.Close())
 	}
 	return p, nil
+}
+
+// adoptKept makes a project of a folder of --keep-unsure, with the classes of the model that kept the images. A class that the user removes stays away.
+func (p *Project) adoptKept() error {
+	opened := unsure.Sorted(p.Folder) != ""
+	if err := unsure.Arrange(p.Folder); err != nil || opened {
+		return err
+	}
+	for _, class := range unsure.Classes(p.Folder) {
+		if name, err := className(class); err != nil || name != class { // a folder of another name would be a new class
+			continue
+		}
+		if err := os.MkdirAll(p.path(imagesFolder, class), 0o755); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // Close lets others open the folder.

@@ -42,5 +42,9 @@ func (k Keeping) OpenKeeper(classifier *student.Classifier, faces bool, warn fun
 		return nil, err
 	}
 	s := c.Teacher.Model.State
-	return unsure.Open(*k.Folder, limit, unsure.Identify(c.Source, view.Config(), append([][]float32{s.Params}, s.Fixed...)...), warn)
+	keeper, err := unsure.Open(*k.Folder, limit, unsure.Identify(c.Source, view.Config(), append([][]float32{s.Params}, s.Fixed...)...), warn)
+	if err == nil {
+		keeper.Classes = classifier.Classes
+	}
+	return keeper, err
 }

@@ -1,6 +1,7 @@
 package unsure
 
 import (
+	"encoding/json"
 	"os"
 	"path/filepath"
 
@@ -36,6 +37,15 @@ func Sorted(folder string) string {
 		return ""
 	}
 	return filepath.Join(folder, sortedFolder)
+}
+
+// Classes returns those of the model that kept a folder's images, or nil if the folder does not list them.
+func Classes(folder string) (classes []string) {
+	list, err := os.ReadFile(filepath.Join(folder, featuresFolder, classesFile))
+	if err != nil || json.Unmarshal(list, &classes) != nil {
+		return nil
+	}
+	return classes
 }
 
 // Arrange moves a Keeper's images to where the studio looks for unlabelled ones. Keepers add to that place from then on. Any other folder stays as it is.

@@ -31,7 +31,10 @@ import (
 	"pupil/storage/location"
 )
 
-const featuresFolder = ".pupil-features"
+const (
+	featuresFolder = ".pupil-features"
+	classesFile    = "classes.json" // in featuresFolder
+)
 
 // Teacher identifies a teacher's features, apart from their precision.
 type Teacher string
@@ -74,6 +77,8 @@ func Features(folder string, t Teacher, sum string, width int) []float32 {
 
 // Keeper adds images to a folder, which other processes may add to as well. Only Offer is safe for concurrent use.
 type Keeper struct {
+	Classes []string // the model's, which are saved with the first image so that the studio can offer them
+
 	folder  string
 	limit   int64 // bytes
 	teacher Teacher
@@ -149,6 +154,10 @@ func (k *Keeper) write(sum string, image, row []byte) error {
 	features, folder := featuresPath(k.folder, k.teacher, sum), k.destination()
 	if err := cmp.Or(disk.MkdirAll(filepath.Dir(features), 0o755), disk.MkdirAll(folder, 0o755)); err != nil {
 		return err
+	}
+	if k.kept == 0 && k.Classes != nil {
+		list, _ := json.Marshal(k.Classes)
+		_ = disk.Write(filepath.Join(k.folder, featuresFolder, classesFile), 0o644, disk.Bytes(list)) // without the list, the user types the names
 	}
 	file := filepath.Join(folder, sum+"."+strings.Replace(strings.ToLower(format), "jpeg", "jpg", 1))
 	if err = disk.Write(features, 0o644, disk.Bytes(row)); err == nil {

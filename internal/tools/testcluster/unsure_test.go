@@ -26,7 +26,7 @@ func (u updater) keepUnsure(run, images string) int {
 	return len(kept)
 }
 
-// correct opens a folder in the studio, and gives one of its images a class.
+// correct opens a folder in the studio, and gives one of its images a class, which the studio must offer.
 func (u updater) correct(folder, class string) {
 	u.Helper()
 	p, err := studio.OpenProject(u.path(folder))
@@ -34,6 +34,9 @@ func (u updater) correct(folder, class string) {
 		u.Fatal(err)
 	}
 	defer p.Close()
+	if _, err := os.Stat(filepath.Join(p.Folder, "pictures", class)); err != nil {
+		u.Errorf("the studio does not offer the class: %v", err)
+	}
 	names, err := p.Pictures("unlabelled")
 	if err == nil {
 		_, err = p.Move([]studio.Picture{{Class: "unlabelled", Name: names[0]}}, class)
