@@ -18,6 +18,7 @@ import (
 	"testing"
 
 	"pupil/internal/task/timeline"
+	"pupil/internal/tools/testcascade"
 	"pupil/internal/tools/testdense"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testvideo"
@@ -59,6 +60,17 @@ func TestClipsOfEveryTask(t *testing.T) {
 			t.Errorf("%q, %v", rows, err)
 		}
 	}
+}
+
+// TestClipOfCascade: each frame says who answered, and the frames that went to the teacher are kept, each once.
+func TestClipOfCascade(t *testing.T) {
+	best, kept := testcascade.Write(t, teacher, 3), t.TempDir()
+	clip := visit(t, filepath.Join(t.TempDir(), "a.avi"))
+	lines := printed(t, predictCommand(), best, clip, "--json", "--video", "frames", "--fps", "0.5", "--teacher-share", "1", "--keep-unsure", kept)
+	if frames, _ := filepath.Glob(filepath.Join(kept, "[0-9a-f]*")); strings.Count(lines, `"answered_by":"teacher"`) < 5 || len(frames) != 2 {
+		t.Errorf("of five frames with two scenes, %q are kept:\n%s", frames, lines)
+	}
+	predictSays(t, "the teacher answered 2 of 2 images", best, kept, "--teacher-share", "1")
 }
 
 func TestCameraTrapCard(t *testing.T) {

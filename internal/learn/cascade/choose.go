@@ -70,7 +70,7 @@ func (o Options) Choose() (model, reason string) {
 	}
 	switch over := o.exceeded(o.Teacher); {
 	case o.Lead != nil && *o.Lead <= Point:
-		return Student, "the held-out images do not show that its teacher is more than a point better"
+		return Student, "the held-out images do not show that its teacher is clearly better"
 	case over != "" && gain > Point && o.exceeded(both) == "":
 		return Cascade, "it is the most accurate model within " + over
 	case over != "":

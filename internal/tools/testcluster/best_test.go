@@ -123,7 +123,7 @@ func TestBestOfOtherLabels(t *testing.T) {
 	reader := testmodel.Reader(t, "siglip", filepath.Join(testcluster.Root(), "internal/models/tokenizer/testdata/siglip"))
 	for name, c := range map[string]struct{ flags, chosen, answer string }{
 		"tags":   {"few/train tags --best --labels few/tags.csv" + hasty(fashionTeacher()), job.BestTeacher, `"scores":{"long":`},
-		"number": {"few/train number --best --labels few/height.csv --task number" + hasty(fashionTeacher()), job.BestTeacher, `"range":\[`},
+		"number": {"few/train number --best --labels few/height.csv --task number" + hasty(fashionTeacher()) + " --set steps=2", job.BestTeacher, `"range":\[`},
 		"names":  {"many names --best=cascade --classes shoe,shirt" + hasty(reader), job.BestCascade, `"answered_by":`},
 	} {
 		var s local.Summary

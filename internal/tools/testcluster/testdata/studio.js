@@ -440,6 +440,28 @@ const steps = {
     return null;
   },
 
+  // choose trains, and returns what the teacher and then the cascade say of an image.
+  async choose({ url, picture }) {
+    await open(url);
+    await train("random");
+    await page.waitForSelector("#models tr:has-text('Student') >> text=In use");
+    const says = [];
+    for (const [row, model] of [[3, "teacher"], [2, "cascade"]]) {
+      await page.click("#to-train");
+      await page.click(`#models tr:nth-child(${row}) button`);
+      await page.waitForSelector(`#models tr:nth-child(${row}) >> text=In use`);
+      await page.locator("#choice").scrollIntoViewIfNeeded();
+      await inspect(`choice-${model}`);
+      await page.click("#to-use");
+      await page.waitForSelector(`text=Try ${model} 1`);
+      await page.setInputFiles("#choose-try", picture);
+      says.push(await page.textContent("#answer h3"));
+    }
+    await page.waitForSelector("#answer >> text=/The (student|teacher) answered/");
+    await inspect("use-cascade");
+    return says;
+  },
+
   // scroll measures how long the page takes to show pictures, and then each frame while it scrolls by 3,000 pixels a second.
   async scroll({ url }) {
     await open(url);
