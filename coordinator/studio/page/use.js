@@ -158,6 +158,7 @@ watchStudents((_, r) => {
   if (!r?.exports || key === student) return;
   student = key;
   say(get("try-title"), `Try ${r.choice?.chosen ?? "student"} ${r.number}`);
+  get("show-heat").parentElement.hidden = (r.choice?.chosen ?? "student") !== "student"; // a teacher has no heat maps
   tryAll(tried);
 });
 
