@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"math"
 	"runtime/debug"
 
 	"pupil/coordinator/job"
@@ -140,9 +139,7 @@ func (c *contest) compareScores(ctx context.Context, t task.Targeted, student *t
 	_, teacher, err := crossScore(t, c.classes, c.head.examples(held))
 	if teacher != nil {
 		c.choice.Models[0].Figure, c.choice.Models[1].Figure, c.choice.Images = student.Figure, teacher.Figure, teacher.Images
-		doubted := *teacher
-		doubted.Value -= math.Copysign(teacher.Margin/2, teacher.Perfect-teacher.Guessing) // about a standard error
-		c.options.Lead = new(doubted.Skill() - student.Skill())
+		c.options.Lead = new(teacher.Skill() - student.Skill())
 	}
 	return err
 }
@@ -165,7 +162,7 @@ func (c *contest) compareAnswers(ctx context.Context) (err error) {
 	for _, p := range choosing {
 		trials = append(trials, p.Trial)
 	}
-	c.options.Lead, c.options.Curve = new(cascade.Lead(trials)), new(cascade.NewCurve(trials))
+	c.options.Lead, c.options.Curve = new(cascade.Lead(trials, c.untrained)), new(cascade.NewCurve(trials))
 	gaps, threshold := c.options.Curve.Gaps, c.options.Threshold()
 	both := offerOf(job.BestCascade, c.options.Both(gaps.Share(threshold)))
 	both.TeacherShare, both.Worst = gaps.Share(threshold), c.options.Both(1).Milliseconds

@@ -3,6 +3,7 @@ package cascade_test
 import (
 	"encoding/json"
 	"math"
+	"slices"
 	"testing"
 
 	"pupil/internal/base/random"
@@ -99,12 +100,26 @@ func TestLeadAllowsForChance(t *testing.T) {
 					all[i].Student = 1
 				}
 			}
-			if cascade.Lead(all) > cascade.Point {
+			if cascade.Lead(all, new(1.0)) > cascade.Point {
 				ahead++
 			}
 		}
 		if ahead < c.least || ahead > c.most {
 			t.Errorf("%+v: the teacher is ahead in %v of 100", c, ahead)
+		}
+	}
+}
+
+// TestLeadAfterALuckySample: of 100 images, the teacher gets 90 right and the student 87. That may be chance only if the student started near its teacher.
+func TestLeadAfterALuckySample(t *testing.T) {
+	all := slices.Concat(slices.Repeat([]cascade.Trial{{Student: 1, Teacher: 1}}, 82), slices.Repeat([]cascade.Trial{{Teacher: 1}}, 8),
+		slices.Repeat([]cascade.Trial{{Student: 1}}, 5), make([]cascade.Trial, 5))
+	for name, c := range map[string]struct {
+		untrained *float64
+		ahead     bool
+	}{"a near start": {new(0.86), false}, "a far start": {new(0.52), true}, "an unknown start": {nil, true}} {
+		if lead := cascade.Lead(all, c.untrained); lead > cascade.Point != c.ahead {
+			t.Errorf("%s: the lead is %v", name, lead)
 		}
 	}
 }

@@ -22,17 +22,23 @@ type Cost struct{ Milliseconds, Megabytes float64 }
 type Options struct {
 	Student, Teacher, Limit Cost
 
-	Lead  *float64 // the teacher's in accuracy or skill, less its standard error; nil: not measured
+	Lead  *float64 // the teacher's in accuracy or skill; nil: not measured
 	Curve *Curve   // nil: there can be no cascade
 }
 
-// Lead is that of Options for some trials, of which there must be at least one.
-func Lead(trials []Trial) float64 {
-	var mean, square float64
+// Lead is that of Options for some trials, of which there must be at least one. untrained is the accuracy of the student's starting weights with a head,
+// or nil. A student that starts near its teacher usually catches up, so its teacher's lead counts only beyond a standard error. Any other lead counts in
+// full: a hundred lucky images can make one of 11 points look like 3.
+func Lead(trials []Trial, untrained *float64) float64 {
+	const near = 15 * Point
+	var mean, square, teacher float64
 	n := float64(len(trials))
 	for _, t := range trials {
 		gain := t.Teacher - t.Student
-		mean, square = mean+gain/n, square+gain*gain/n
+		mean, square, teacher = mean+gain/n, square+gain*gain/n, teacher+t.Teacher/n
+	}
+	if untrained == nil || teacher-*untrained > near {
+		return mean
 	}
 	return mean - math.Sqrt(max(0, square-mean*mean)/n)
 }
@@ -61,7 +67,7 @@ func (o Options) exceeded(c Cost) string {
 }
 
 // Choose returns the most accurate model within the limits, or without any the cheapest that is within a Point of the most accurate. The student is enough
-// unless its teacher is clearly more than a Point ahead.
+// unless its teacher is more than a Point ahead.
 func (o Options) Choose() (model, reason string) {
 	var both Cost
 	var gain float64
