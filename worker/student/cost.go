@@ -13,7 +13,7 @@ import (
 
 // Cost measures the network: the size of its weights in float32, and the shortest of a few runs on one image with one thread.
 func (m *Model) Cost() (*wire.Cost, error) {
-	const runs, warmUp, patience = 10, 20 * time.Millisecond, 3 * time.Second // a single run of a large teacher can be a third too slow
+	const runs, warmUp, patience = 10, 20 * time.Millisecond, 3 * time.Second // enough for several runs of a large teacher
 	compute, release, err := m.trial()
 	if err != nil {
 		return nil, err
