@@ -165,8 +165,20 @@ func (v *Views) ApplyAfter(student []float32, img *Image, teacher, own Key) {
 // Locate returns where a point of img appears in the student's view, after its crop, flip, shift and rotation. Coordinates are fractions of the
 // width and height, from the top left. A result outside 0 to 1 is out of view.
 func (v *Views) Locate(img *Image, key Key, x, y float64) (float64, float64) {
-	c := &v.student.config
-	d, width, height := v.drawStudent(img, key, v.drawTeacher(img, key)), img.Width, img.Height
+	return v.student.config.locate(img, v.drawStudent(img, key, v.drawTeacher(img, key)), x, y)
+}
+
+// LocateAfter is Locate for ApplyAfter. It returns the point's x and y in both views.
+func (v *Views) LocateAfter(img *Image, teacher, own Key, x, y float64) (inTeacher, inStudent [2]float64) {
+	t := v.drawTeacher(img, teacher)
+	inTeacher[0], inTeacher[1] = v.teacher.config.locate(img, t, x, y)
+	inStudent[0], inStudent[1] = v.student.config.locate(img, v.drawStudent(img, own, t), x, y)
+	return inTeacher, inStudent
+}
+
+// locate returns where a point of img appears in the view that d describes.
+func (c *Config) locate(img *Image, d draws, x, y float64) (float64, float64) {
+	width, height := img.Width, img.Height
 	if c.Resize > 0 {
 		d = draws{degrees: d.degrees}
 		d.crop, width, height = c.Cut.square(c.Size, img, c.Resize)

@@ -83,7 +83,7 @@ func (f *machineFlags) fill(cmd *cobra.Command, c *newjob.Config) (err error) {
 			c.Workers = len(workers)
 		}
 		remote.SetWorkers(c, workers)
-		c.OlderCluster = !remoteOf(cmd, client).KnowsViews(cmd.Context())
+		remoteOf(cmd, client).NoteOlder(cmd.Context(), c)
 		return nil
 	})
 }

@@ -13,6 +13,7 @@ const (
 	L2                     = "l2"
 	Cosine                 = "cosine"
 	CrossEntropy           = "cross_entropy"
+	Contrastive            = "contrastive"
 )
 
 // Orders of channels before they are cut into feature groups.
@@ -51,7 +52,7 @@ const (
 // Config is one term of a loss. Its fields are those of the job file's term, but that Head stands for its features. A
 // zero is a zero, not a default: see [DefaultConfig].
 type Config struct {
-	Name               string      // PriorMutualInformation, KL, L2, Cosine or CrossEntropy
+	Name               string      // one of Names
 	Head               int         // the features that it compares: a position in New's heads
 	Weight             float64     // of the term in the sum, 0 or more
 	Ramp               Ramp        // a factor on Weight that changes during the job
@@ -59,7 +60,7 @@ type Config struct {
 	FeatureOrder       string      // of the channels before they are cut: OrderContiguous or OrderPermuted
 	Standardize        bool        // brings the teacher's features to mean 0 and deviation 1 first; not of cross_entropy
 	TeacherTemperature float64     // tau_t in softmax(f_T / tau_t), above 0; of prior_mutual_information and kl
-	StudentTemperature float64     // tau_s in softmax(f_S / tau_s), above 0; likewise, and of cross_entropy
+	StudentTemperature float64     // tau_s in softmax(f_S / tau_s), above 0; likewise, and of cross_entropy and contrastive
 	LabelSmoothing     float64     // of cross_entropy: share of the target spread over all classes, in [0, 1]
 	ClassWeights       []float64   // factors by label (cross_entropy) or by the teacher's top class (kl), each above 0; empty: all 1
 	Joint              string      // of prior_mutual_information: JointSymmetric or JointProduct
@@ -155,6 +156,8 @@ func (c Config) Validate() error {
 	case CrossEntropy:
 		f.positive("student_temperature", c.StudentTemperature)
 		f.between("label_smoothing", c.LabelSmoothing, 0, 1)
+	case Contrastive:
+		f.positive("student_temperature", c.StudentTemperature)
 	default:
 		f.oneOf("name", c.Name, Names()...)
 	}

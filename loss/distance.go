@@ -21,7 +21,7 @@ var distances = map[string]distance{
 
 // Names returns those of all terms.
 func Names() []string {
-	return slices.Concat([]string{PriorMutualInformation, KL}, slices.Sorted(maps.Keys(distances)), []string{CrossEntropy})
+	return slices.Concat([]string{PriorMutualInformation, KL}, slices.Sorted(maps.Keys(distances)), []string{CrossEntropy, Contrastive})
 }
 
 // minNorm bounds the norms that a cosine is divided by, as torch.nn.functional.cosine_similarity does.

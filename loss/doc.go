@@ -84,6 +84,11 @@
 //	cosine:        mean_n 1 - f_T.f_S / (|f_T| |f_S|)
 //	cross_entropy: mean over labelled samples of -w_label sum_j y_nj log s_nj, y = (1 - e) onehot + e / C
 //
+// contrastive compares the directions z of the labelled samples' features with each other, in float32. With a_nm the probability that n and m are of one
+// class, which is 0 or 1 unless they are blends, and A_n its sum over m:
+//
+//	contrastive:   mean over n, weighted by min(A_n, 1), of -sum_m a_nm / A_n log softmax_m(z_n.z_m / tau_s), m != n
+//
 // kl is not multiplied by a squared temperature: with tau_t = tau_s = T, Hinton's scaling ("Distilling the Knowledge in
 // a Neural Network", 2015) is a weight of T^2, and here it is the user who gives it.
 //

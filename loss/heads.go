@@ -8,7 +8,7 @@ import (
 
 // Head is a pair of features that terms compare, by its widths: logits, pooled features or feature maps, of teacher and student.
 type Head struct {
-	Teacher int // width of the teacher's features; 0: there are none, and only cross_entropy can use the head
+	Teacher int // width of the teacher's features; 0: there are none, and only cross_entropy and contrastive can use the head
 	Student int // width of the student's features
 
 	// Positions are the rows that a sample has, such as the pixels of a feature map; 0 is one. Terms treat each row as a sample of its own, so
@@ -28,7 +28,7 @@ type Pair struct {
 // Batch is one lane's part of the global batch.
 type Batch struct {
 	Heads  []Pair // in the order of New's heads; one that no term uses may be empty
-	Labels []int  // [n], 0..C-1 or -1 for none; looked at by cross_entropy only
+	Labels []int  // [n], 0..C-1 or -1 for none; looked at by cross_entropy and contrastive
 
 	// Of samples that are blends of two: the label of the other one, likewise, and its share, up to 0.5. Both nil: none are.
 	Others []int
@@ -95,7 +95,7 @@ func (l *Loss) source(c Config) int {
 		if c.FeatureOrder == OrderPermuted && s.groups > 1 {
 			s.order = random.New(random.PurposeChannels, l.seed, uint64(c.Head)).Perm(h.Student)
 		}
-	case CrossEntropy:
+	case CrossEntropy, Contrastive:
 		s.teacher, s.standardize = 0, false
 	}
 	s.shared = c.Shared && s.standardize && h.Teacher == h.Student

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 )
 
 // What Evaluate returns, in every lane of the global batch, when one lane's input is bad.
@@ -39,10 +40,11 @@ type Lane struct {
 	features  []features      // by source
 	softened  []probabilities // by softmax of the loss
 	sums      []int64
-	products  []*joint  // by feature group of the main softmax: the product joint; nil if it is not formed
-	mutuals   []*mutual // by feature group; nil without a mutual information
-	mixed     []int64   // what the mixture adds over lanes
-	surprises []float64 // by row: the mixture's -log q, summed over the feature groups
+	products  []*joint    // by feature group of the main softmax: the product joint; nil if it is not formed
+	mutuals   []*mutual   // by feature group; nil without a mutual information
+	mixed     []int64     // what the mixture adds over lanes
+	surprises []float64   // by row: the mixture's -log q, summed over the feature groups
+	contrasts []*contrast // by part; nil unless it is contrastive
 	result    Result
 
 	u, spare []float64 // scratch, each for the rows of any feature group, and for one at least
@@ -81,7 +83,12 @@ func (l *Loss) Lane(first, n int) *Lane {
 		}
 		lane.softened = append(lane.softened, p)
 	}
-	lane.result.Terms = make([]TermValue, len(l.parts))
+	lane.result.Terms, lane.contrasts = make([]TermValue, len(l.parts)), make([]*contrast, len(l.parts))
+	for i, p := range l.parts {
+		if p.kind == kindContrast {
+			lane.contrasts[i] = newContrast(n, l.samples, l.sources[p.source].student)
+		}
+	}
 	lane.addJoints()
 	return lane
 }
@@ -284,6 +291,9 @@ func (l *Lane) checkShapes(b Batch) error {
 	}
 	if width := l.loss.Targets(); width > 0 && len(b.Targets) != l.n*width {
 		return fmt.Errorf("%d targets for %d samples of %d classes: %w", len(b.Targets), l.n, width, ErrBatch)
+	}
+	if slices.Max(l.loss.layout.gathered) >= 0 && (l.first < 0 || l.first+l.n > l.loss.samples) {
+		return fmt.Errorf("the lane has samples %d to %d of %d: %w", l.first, l.first+l.n-1, l.loss.samples, ErrBatch)
 	}
 	if b.Others != nil && (len(b.Others) != l.n || len(b.Shares) != l.n) {
 		return fmt.Errorf("%d labels and %d shares of blended samples for %d samples: %w", len(b.Others), len(b.Shares), l.n, ErrBatch)

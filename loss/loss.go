@@ -74,6 +74,7 @@ const (
 	kindCross
 	kindTarget // see targets.go
 	kindGiven
+	kindContrast // see contrast.go
 )
 
 // maxHealthJoint bounds the joint that is formed for Health alone, in elements over all feature groups: a vector that
@@ -114,6 +115,9 @@ func New(terms []Config, heads []Head, samples int, seed uint64) (*Loss, error) 
 			c.TeacherTemperature = 0 // no teacher
 			l.add(c, kindCross)
 			l.labels = true
+		case Contrastive:
+			l.add(c, kindContrast)
+			l.labels = true
 		default:
 			l.add(c, kindDistance)
 		}
@@ -143,6 +147,9 @@ func check(terms []Config, heads []Head, samples int) error {
 		}
 		if c.Name == PriorMutualInformation {
 			mutual++
+		}
+		if c.Name == Contrastive && samples > maxContrasted {
+			f.add("loss term %d (%s): a global batch of %d samples: give at most %d", i+1, c.Name, samples, maxContrasted)
 		}
 	}
 	if mutual > 1 {
@@ -182,6 +189,11 @@ func (c Config) checkHead(heads []Head) error {
 			f.add("the head has %d positions, and a sample one label: give it logits", h.Positions)
 		}
 		return errors.Join(*f...)
+	case Contrastive:
+		if h.Student < 1 || h.Positions > 1 {
+			f.add("the head has %d channels at %d positions, and a sample one label: give it pooled features", h.Student, h.Positions)
+		}
+		return errors.Join(*f...)
 	default:
 		paired = true
 	}
@@ -206,7 +218,7 @@ func (c Config) checkHead(heads []Head) error {
 // add appends a part.
 func (l *Loss) add(c Config, k kind) {
 	p := part{Config: c, kind: k, source: l.source(c), softmax: -1}
-	if k != kindDistance && k != kindTarget {
+	if k != kindDistance && k != kindTarget && k != kindContrast {
 		p.softmax = l.softmax(softmax{p.source, c.TeacherTemperature, c.StudentTemperature})
 	}
 	l.parts = append(l.parts, p)
@@ -222,7 +234,7 @@ func (l *Loss) softmax(x softmax) int {
 }
 
 // chooseMain picks the softmax of Health: that of the mutual information, else of the first kl, else the plain one of the first
-// distance, else of the first cross_entropy.
+// distance, else of the first cross_entropy, else the plain one of contrastive.
 func (l *Loss) chooseMain() {
 	best := l.parts[0]
 	for _, p := range l.parts[1:] {
@@ -247,6 +259,8 @@ func (k kind) rank() int {
 		return 1
 	case kindDistance:
 		return 2
+	case kindContrast:
+		return 4
 	}
 	return 3
 }
@@ -290,6 +304,7 @@ type layout struct {
 	studentCounts, teacherCounts  int   // [F * C], samples of which a class is the largest of its group
 	marginal, joint, logPosterior int   // [F * Cs] of s without a joint; [F, Ct, Cs]; [F, Ct, Cs] of t log s
 	values                        int   // two words for each part
+	gathered                      []int // by part, [samples, contrastWords]
 	moments                       []int // by head, [C, momentWords]
 	momentsSize                   int   // of all heads, at the end of the vector
 }
@@ -313,6 +328,9 @@ func (l *Loss) plan() layout {
 	at.marginal = take(x.groups*x.student, !l.joint)
 	at.joint = take(x.groups*x.teacher*x.student, l.joint)
 	at.logPosterior = take(x.groups*x.teacher*x.student, l.posterior() == PosteriorSample)
+	for _, p := range l.parts {
+		at.gathered = append(at.gathered, take(l.samples*contrastWords(l.sources[p.source].student), p.kind == kindContrast))
+	}
 	begin := at.size
 	for i, h := range l.heads {
 		at.moments = append(at.moments, take(h.Teacher*momentWords, l.standardizes(i)))

@@ -89,6 +89,10 @@ func (l *Lane) countValues(part int, b Batch) {
 		l.loss.unit.addValue(sum, b.Given[p.number])
 		return
 	}
+	if p.kind == kindContrast {
+		l.contrasts[part].share(l.sums[at.gathered[part]+l.first*contrastWords(x.student):], f.student, b)
+		return
+	}
 	divergences := l.u[:l.rows(x)]
 	if p.kind == kindStart || p.kind == kindKL {
 		clear(divergences)
@@ -167,7 +171,9 @@ func (l *Lane) readTerms(progress float64) {
 	for i, p := range l.loss.parts {
 		t := p.term(progress)
 		sum := l.loss.unit.readValue(l.sums[l.loss.layout.values+2*i:][:2])
-		if p.kind != kindMutual {
+		if p.kind == kindContrast {
+			t.Value = l.contrasts[i].evaluate(l.sums[l.loss.layout.gathered[i]:], p.StudentTemperature)
+		} else if p.kind != kindMutual {
 			t.Value = sum / l.samples(&p)
 		}
 		l.result.Terms[i] = t
@@ -185,7 +191,11 @@ func (l *Lane) gradient(b Batch) {
 		}
 	}
 	for i, p := range l.loss.parts {
-		if weight := l.result.Terms[i].Weight; weight != 0 && !p.Given {
+		switch weight := l.result.Terms[i].Weight; {
+		case weight == 0 || p.Given:
+		case p.kind == kindContrast:
+			l.contrasts[i].addGradient(l.features[p.source].gradient, l.first, weight)
+		default:
 			l.addGradient(p, weight, b)
 		}
 	}

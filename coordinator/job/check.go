@@ -28,6 +28,7 @@ func (d *decoder) check(s *Spec) {
 	d.checkTeacher(s.Teacher)
 	d.checkFileTeacher(s)
 	d.checkKept(s)
+	d.checkPatches(s)
 	d.checkStudent(s.Student)
 	d.checkTrainSize(s)
 	d.checkOutputs(s)
@@ -263,8 +264,8 @@ func (d *decoder) checkTrainSize(s *Spec) {
 	case size == 0 || !d.ok(key, "student.size"):
 	case size < minSize || size > s.Student.Size:
 		d.fault(key, "is %d; use from %d pixels up to student.size (%d), or remove it", size, minSize, s.Student.Size)
-	case s.Student.Architecture == arch.ONNX || s.Student.Integer > 0 || s.Dataset.Faces || s.Uses(FeaturesMap):
-		d.fault(key, "cannot be combined with the architecture onnx, student.integer, dataset.faces or a loss on the map; remove it")
+	case s.Student.Architecture == arch.ONNX || s.Student.Integer > 0 || s.Dataset.Faces || s.Uses(FeaturesMap) && !s.LearnsStored():
+		d.fault(key, "cannot be combined with the architecture onnx, student.integer, dataset.faces or a loss on a live teacher's map; remove it")
 	}
 }
 

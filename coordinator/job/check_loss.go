@@ -70,7 +70,10 @@ func (d *decoder) checkTerm(path string, t Term, s *Spec) {
 		d.fault(path+".features", "is %s, but cross_entropy compares logits with labels; remove features, or use another "+
 			"term", t.Features)
 	}
-	if d.ok(path+".features", "teacher.once") && t.NeedsTeacher() && s.Teacher != nil && !tasks.Traits(s.Task).Dense {
+	if t.Name == TermContrastive {
+		d.checkContrastive(path, t, s)
+	}
+	if d.ok(path+".features", "teacher.once", "teacher.patches") && t.NeedsTeacher() && s.Teacher != nil && !tasks.Traits(s.Task).Dense {
 		d.checkStored(path+".features", t.Features, s.Teacher)
 	}
 	if d.ok(path+".features") && t.Features == FeaturesMap && t.NeedsTeacher() {
@@ -81,6 +84,36 @@ func (d *decoder) checkTerm(path string, t Term, s *Spec) {
 	}
 	if n := t.channels(s); d.ok(path+".feature_groups", path+".features") && d.ok("student.outputs") && n > 1 && t.soft() {
 		d.checkGroups(path+".feature_groups", t.FeatureGroups, n)
+	}
+}
+
+// maxContrasted is the largest batch of a job with a contrastive term, as in package loss.
+const maxContrasted = 2048
+
+func (d *decoder) checkContrastive(path string, t Term, s *Spec) {
+	switch {
+	case d.ok("task") && (!tasks.Traits(s.Task).ByClass || s.Dataset.Faces):
+		d.fault(path+".name", "contrastive needs one class for each image, which this job lacks; remove the term")
+	case d.ok(path+".features") && t.Features != FeaturesPooled:
+		d.fault(path+".features", "is %s, but contrastive compares the pooled features of images with each other; remove features", t.Features)
+	case d.ok("batch") && s.Batch > maxContrasted:
+		d.fault("batch", "is %d, but a contrastive term takes at most %d images; lower it, or remove the term", s.Batch, maxContrasted)
+	}
+}
+
+// checkPatches checks the keys of a teacher whose stored maps a student of whole images learns.
+func (d *decoder) checkPatches(s *Spec) {
+	const key = "teacher.patches"
+	switch t := s.Teacher; {
+	case s.Patches() == 0 || !d.ok(key, "task", "teacher.once", "teacher.only", "teacher.model"):
+	case tasks.Traits(s.Task).Dense:
+		d.fault(key, "does not apply to the task %s; use teacher.head.components", s.Task)
+	case s.taughtByFile():
+		d.fault(key, "needs a network, but teacher.model is a file of features; remove it")
+	case t.Kept != Kept{}:
+		d.fault(key, "cannot be used with teacher.kept, which has no maps; remove one of them")
+	case !t.Once && !t.Only:
+		d.fault(key, "requires teacher.once; set that to true")
 	}
 }
 
@@ -136,9 +169,10 @@ func (t Term) channels(s *Spec) int {
 // checkStored refuses features that a teacher which sees each image only once does not leave behind.
 func (d *decoder) checkStored(path, features string, t *Teacher) {
 	switch {
+	case features == FeaturesMap && t.Patches > 0:
 	case t.Head.Fit && (features == FeaturesMap || features == FeaturesPooled && !t.Once):
-		d.fault(path, "is %s, but with teacher.head the teacher sees no views; use logits, or pooled with teacher.once", features)
+		d.fault(path, "is %s, but with teacher.head the teacher sees no views; use logits, pooled with teacher.once, or map with teacher.patches", features)
 	case t.Once && !t.Head.Fit && features != FeaturesPooled:
-		d.fault(path, "is %s, but teacher.once stores only pooled features; use pooled, or logits with teacher.head.fit", features)
+		d.fault(path, "is %s, but teacher.once stores only pooled features; use pooled, logits with teacher.head.fit, or map with teacher.patches", features)
 	}
 }

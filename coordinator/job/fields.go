@@ -177,6 +177,10 @@ func networkFields() []Field {
 			Meaning: "The teacher sees the images before the first step, each once unless views.stored is set. Terms with `features: pooled` use [the stored features](loss.md#the-default).",
 		},
 		{
+			Path: "teacher.patches", Type: TypeInteger, Default: "0", Bounds: closed(0, 1024),
+			Meaning: "With once: also store a map of each view, of which terms with `features: map` learn this many [principal components](loss.md#patch-features).",
+		},
+		{
 			Path: "teacher.head.descriptions", Type: TypeText, Default: `""`,
 			Meaning: "[Descriptions](no-labels.md#better-names) that replace class names in the prompt, written as in `--classes`.",
 		},

@@ -5,6 +5,7 @@ import "slices"
 func lossFields() []Field {
 	mutual := &Condition{"loss.*.name", []string{TermPriorMutualInformation}}
 	guessed := &Condition{"loss.*.name", []string{TermPseudoLabels}}
+	contrastive := Condition{"loss.*.name", []string{TermContrastive}}
 	taught := []string{TermPriorMutualInformation, TermKL, TermL2, TermCosine}
 	soft := &Condition{"loss.*.name", taught[:2]}
 	pooled := Condition{"loss.*.features", []string{FeaturesPooled, FeaturesMap}}
@@ -16,14 +17,14 @@ func lossFields() []Field {
 		{Path: "loss.*", Type: TypeSection, Meaning: "One term."},
 		{
 			Path: "loss.*.name", Type: TypeChoice, Default: TermPriorMutualInformation,
-			Values:  append(slices.Clone(taught), TermCrossEntropy, TermPseudoLabels),
+			Values:  append(slices.Clone(taught), TermCrossEntropy, TermPseudoLabels, TermContrastive),
 			Else:    []Alternative{{Condition{"teacher", []string{"absent"}}, TermCrossEntropy}},
-			Meaning: "All but cross_entropy and [pseudo_labels](masks.md#how-it-learns) need a teacher. Only one term may be prior_mutual_information.",
+			Meaning: "All but cross_entropy, [contrastive](loss.md#the-contrastive-term) and [pseudo_labels](masks.md#how-it-learns) need a teacher. Only one term may be prior_mutual_information.",
 		},
 		{
 			Path: "loss.*.features", Type: TypeChoice, Values: []string{FeaturesLogits, FeaturesPooled, FeaturesMap},
-			Default: FeaturesLogits, Else: []Alternative{{*mutual, FeaturesPooled}},
-			Meaning: "What to compare. cross_entropy requires logits. A job cannot use both pooled and map.",
+			Default: FeaturesLogits, Else: []Alternative{{*mutual, FeaturesPooled}, {contrastive, FeaturesPooled}},
+			Meaning: "What to compare. cross_entropy requires logits, and contrastive pooled. A teacher cannot teach both pooled and map.",
 		},
 		{
 			Path: "loss.*.weight", Type: TypeNumber, Default: "1", Bounds: atLeast(0),
@@ -73,7 +74,8 @@ func lossFields() []Field {
 		},
 		{
 			Path: "loss.*.student_temperature", Type: TypeNumber, Default: "1", Bounds: above(0),
-			Only:    &Condition{"loss.*.name", append(slices.Clone(soft.Values), TermCrossEntropy)},
+			Only:    &Condition{"loss.*.name", append(slices.Clone(soft.Values), TermCrossEntropy, TermContrastive)},
+			Else:    []Alternative{{contrastive, "0.07"}},
 			Meaning: "Softmax temperature.",
 		},
 		{

@@ -35,6 +35,7 @@ const (
 	TermL2                     = "l2"
 	TermCosine                 = "cosine"
 	TermCrossEntropy           = "cross_entropy"
+	TermContrastive            = "contrastive"
 	TermPseudoLabels           = "pseudo_labels"
 )
 

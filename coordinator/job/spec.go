@@ -62,13 +62,14 @@ type Teacher struct {
 
 	Quantized bool `yaml:"quantized" json:"quantized,omitempty"` // it computes in int8 and int16
 
-	Head   Head   `yaml:"head" json:"head,omitzero"`
-	Second Second `yaml:"second" json:"second,omitzero"`
-	Kept   Kept   `yaml:"kept" json:"kept,omitzero"`
-	Once   bool   `yaml:"once" json:"once,omitempty"`     // it sees each image once, and terms on pooled features compare the stored ones
-	Only   bool   `yaml:"only" json:"only,omitempty"`     // the run ends after feature extraction
-	Report string `yaml:"report" json:"report,omitempty"` // with Only: ReportTrial or ReportSample; "": none
-	Store  string `yaml:"store" json:"store,omitempty"`   // URL of the extracted features; "": in the run's storage
+	Head    Head   `yaml:"head" json:"head,omitzero"`
+	Second  Second `yaml:"second" json:"second,omitzero"`
+	Kept    Kept   `yaml:"kept" json:"kept,omitzero"`
+	Once    bool   `yaml:"once" json:"once,omitempty"`       // it sees each image once, and terms on pooled features compare the stored ones
+	Patches int    `yaml:"patches" json:"patches,omitempty"` // with Once: principal components of its stored maps, which terms on the map compare; 0: none
+	Only    bool   `yaml:"only" json:"only,omitempty"`       // the run ends after feature extraction
+	Report  string `yaml:"report" json:"report,omitempty"`   // with Only: ReportTrial or ReportSample; "": none
+	Store   string `yaml:"store" json:"store,omitempty"`     // URL of the extracted features; "": in the run's storage
 
 	SHA256 string `yaml:"sha256" json:"sha256,omitempty"` // expected hash of the weights file; "": any
 }
@@ -125,7 +126,15 @@ func (s *Spec) FitsHead() bool { return s.Teacher != nil && s.Teacher.Head.Fit }
 
 // LearnsStored reports whether the student learns the teacher's stored features.
 func (s *Spec) LearnsStored() bool {
-	return s.Teacher != nil && s.Teacher.Once && s.Uses(FeaturesPooled)
+	return s.Teacher != nil && s.Teacher.Once && (s.Uses(FeaturesPooled) || s.Patches() > 0)
+}
+
+// Patches is teacher.patches, or 0 if the job's student has no use for the teacher's maps.
+func (s *Spec) Patches() int {
+	if s.Teacher == nil || !s.Teacher.Only && !s.Uses(FeaturesMap) {
+		return 0
+	}
+	return s.Teacher.Patches
 }
 
 // Trains reports whether the job has a student to train.
@@ -391,7 +400,9 @@ const (
 func BestValues() []string { return []string{BestAuto, BestStudent, BestCascade, BestTeacher} }
 
 // NeedsTeacher reports whether the term compares the student with a teacher.
-func (t Term) NeedsTeacher() bool { return t.Name != TermCrossEntropy && t.Name != TermPseudoLabels }
+func (t Term) NeedsTeacher() bool {
+	return t.Name != TermCrossEntropy && t.Name != TermContrastive && t.Name != TermPseudoLabels
+}
 
 // groups is the number of feature groups if the job file determines it, or 0 if it depends on the width of pooled features.
 func (t Term) groups() int {
@@ -419,7 +430,13 @@ func (t Term) GroupsOf(width int) int {
 // Learns reports whether the term's weight is above 0 at some step.
 func (t Term) Learns() bool { return t.Weight > 0 && (t.Ramp.From > 0 || t.Ramp.To > 0) }
 
-// Uses reports whether any term uses these features: FeaturesLogits, FeaturesPooled or FeaturesMap.
+// Uses reports whether any term uses these features: FeaturesLogits, FeaturesPooled or FeaturesMap. A contrastive term does not count, since it needs
+// neither the teacher's features nor a projection.
 func (s *Spec) Uses(features string) bool {
-	return slices.ContainsFunc(s.Loss, func(t Term) bool { return t.Features == features })
+	return slices.ContainsFunc(s.Loss, func(t Term) bool { return t.Features == features && t.Name != TermContrastive })
+}
+
+// Contrasts reports whether the loss has a contrastive term.
+func (s *Spec) Contrasts() bool {
+	return slices.ContainsFunc(s.Loss, func(t Term) bool { return t.Name == TermContrastive })
 }

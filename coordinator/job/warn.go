@@ -23,6 +23,9 @@ func (s *Spec) Warnings() []string {
 	for i, t := range s.Loss {
 		s.warnTerm(warn, termPath(i), t)
 	}
+	if s.Teacher != nil && s.Teacher.Patches != s.Patches() {
+		warn("teacher.patches: has no effect without a term that has features: map")
+	}
 	if s.Teacher != nil && !slices.ContainsFunc(s.Loss, func(t Term) bool { return t.NeedsTeacher() || t.Name == TermPseudoLabels }) {
 		warn("teacher: no loss term uses the teacher; remove it, or add a term such as kl")
 	}
@@ -54,7 +57,7 @@ func (s *Spec) warnTerm(warn func(string, ...any), path string, t Term) {
 	if t.soft() && t.groups() == 1 && t.FeatureOrder != OrderContiguous {
 		warn("%s.feature_order: is %s, but has an effect only when feature_groups is above 1", path, t.FeatureOrder)
 	}
-	if t.Features == FeaturesMap && !s.storesPatches() && !s.Views.aligned() {
+	if t.Features == FeaturesMap && !s.storesPatches() && !s.LearnsStored() && !s.Views.aligned() {
 		warn("%s.features: is map, but the student's view is cropped, shifted, flipped or rotated differently from the teacher's, so their "+
 			"cells show different things; use views.policy: same, or nested with only colour changes and occlusion", path)
 	}

@@ -2,21 +2,24 @@ package newjob
 
 import (
 	"cmp"
+	"os"
 
 	"pupil/coordinator/check"
 	"pupil/coordinator/internal/intent"
 	"pupil/coordinator/recipe"
 	"pupil/internal/base/usage"
+	"pupil/internal/featurecache"
 	"pupil/internal/task"
 	"pupil/storage/dataset"
 )
 
 // draft is a job as far as it has been planned. Stages get a copy, so they can try a choice without affecting the others.
 type draft struct {
-	name     string
-	budget   *budget
-	machines machines
-	outdated bool // see Config.OlderCluster
+	name                          string
+	budget                        *budget
+	machines                      machines
+	outdated, olderLoss, unmapped bool  // see Config.OlderCluster, OlderLoss and Unmapped
+	featureCache                  int64 // its limit in bytes
 
 	overrides intent.Overrides
 	best      recipe.Best
@@ -31,7 +34,11 @@ type draft struct {
 }
 
 func (p planner) newDraft(s *survey) draft {
-	return draft{name: p.Name, budget: p.budget, machines: p.site.speed().machines, outdated: p.OlderCluster, best: p.best(), survey: s, teacher: s.given}
+	cache, _ := featurecache.FromEnvironment(os.Getenv) // whoever uses the cache reports a wrong size
+	return draft{
+		name: p.Name, budget: p.budget, machines: p.site.speed().machines, best: p.best(), survey: s, teacher: s.given,
+		outdated: p.OlderCluster, olderLoss: p.OlderLoss, unmapped: p.Unmapped, featureCache: cache.Limit(),
+	}
 }
 
 func (d draft) traits() task.Traits { return d.survey.traits() }
@@ -65,7 +72,7 @@ func (d draft) requirements() recipe.Requirements {
 		Prompt: t.prompt, Descriptions: t.descriptions, Other: t.other, Calibrate: t.calibrate, Kept: t.known,
 
 		Workers: m.workers, Threads: m.threads, Cores: m.each, Measuring: m.measuring, Memory: m.memory, Network: m.network, Cache: m.cache,
-		Outdated: d.outdated, Overrides: d.overrides, Best: d.best,
+		Outdated: d.outdated, OlderLoss: d.olderLoss, Unmapped: d.unmapped || t.unmapped, FeatureCache: d.featureCache, Overrides: d.overrides, Best: d.best,
 	}
 	if u := d.survey.update; u != nil {
 		w.Previous = u.previous(t.inherited)

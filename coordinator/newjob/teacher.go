@@ -36,6 +36,7 @@ type teaching struct {
 
 	head, expert, weak, distils, detects bool
 	inherited                            bool // the teacher is that of the job that an update continues
+	unmapped                             bool // it has seen the images without keeping their maps
 
 	known recipe.Kept // features that need not be computed
 

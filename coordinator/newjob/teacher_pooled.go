@@ -105,6 +105,7 @@ func (s *selector) teachPooled(ctx context.Context, d draft) (_ teaching, err er
 	}
 	s.startClock(d)
 	if t.inherited || !t.head || d.split.labelled() == 0 { // there is nothing to choose, or nothing to choose by
+		t.distils = t.head && !t.inherited // a teacher that labels every image is all that the student has
 		return s.extractAll(ctx, d)
 	}
 	var trial *wire.Look
@@ -137,6 +138,11 @@ func (s *selector) extractAll(ctx context.Context, d draft) (_ teaching, err err
 	if d.teacher.known, err = s.gatherKept(ctx, d); err != nil {
 		return d.teacher, fmt.Errorf("gather the features of the kept images: %w", err)
 	}
+	o, err := s.options(d)
+	if err != nil {
+		return d.teacher, err
+	}
+	d.teacher.unmapped = o.Teacher.Patches == 0 // which must hold even if the job loses some of its images
 	t, result, err := s.label(ctx, d, "extracting features")
 	if err != nil {
 		return t, err

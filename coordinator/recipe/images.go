@@ -12,7 +12,7 @@ import (
 //
 // The first stages of a network for ImageNet suit most images as they are, and their time brings more when it goes into pixels. A crop enlarges what it
 // shows, so the student is best on whole images that are about a quarter larger than its views. At 320 pixels it takes twice as long as at 224, which is the limit.
-var classifier = []rung{
+var classifier = append(extrapolated(1000, 640, 400, 250, 160, 100, 64, 40, 25), []rung{
 	{views: 16, size: 320, trainSize: 256, freeze: 3, epochs: 180},
 	{views: 10, size: 320, trainSize: 256, freeze: 3, epochs: 110},
 	{views: 6, size: 320, trainSize: 256, freeze: 3, epochs: 70},
@@ -26,6 +26,17 @@ var classifier = []rung{
 	{size: 192, trainSize: 160, freeze: 3, epochs: 4},
 	{size: 160, trainSize: 128, freeze: 3, epochs: 3},
 	{size: 128, trainSize: 96, freeze: 3},
+}...)
+
+// measuredViews is the most views with which a job has been measured.
+const measuredViews = 16
+
+// extrapolated returns rungs with more views than that. Each view gets as many epochs as on the rungs below.
+func extrapolated(views ...int) (rungs []rung) {
+	for _, n := range views {
+		rungs = append(rungs, rung{views: n, size: 320, trainSize: 256, freeze: 3, epochs: 11 * float64(n)})
+	}
+	return rungs
 }
 
 // fineTuned is the ladder of other networks for ImageNet, and of students whose views must have the size of their input.
@@ -96,7 +107,7 @@ func (w brief) classifierLadder() []rung {
 
 // stores reports whether the teacher is to see so many views of each image, if there is time.
 func (w brief) stores(views int) bool {
-	if !w.Distils || !w.Stored() || w.Teacher.file() {
+	if !w.Distils || !w.Stored() || w.Teacher.file() || views > measuredViews && w.Pictures.Train < ample {
 		return false
 	}
 	return views*(w.Pictures.Train+w.Pictures.Held) <= viewset.Most && w.cached(float64(views))

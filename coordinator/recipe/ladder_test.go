@@ -33,7 +33,7 @@ func climbed(t *testing.T, minutes float64, change func(*recipe.Requirements)) (
 }
 
 func TestMoreMinutesClimbTheLadder(t *testing.T) {
-	for minutes, want := range map[float64]struct{ views, size int }{0.5: {0, 128}, 3: {0, 224}, 30: {3, 288}, 120: {10, 320}, 280: {16, 320}} {
+	for minutes, want := range map[float64]struct{ views, size int }{0.5: {0, 128}, 3: {0, 224}, 30: {3, 288}, 120: {10, 320}, 200: {16, 320}, 3000: {250, 320}} {
 		s, summary := climbed(t, minutes, func(*recipe.Requirements) {})
 		if s.Views.Repeat != want.views || s.Student.Size != want.size || summary.Minutes > minutes || summary.Minutes < 0.75*minutes {
 			t.Errorf("%g minutes: %+v", minutes, summary)
@@ -44,13 +44,55 @@ func TestMoreMinutesClimbTheLadder(t *testing.T) {
 // Beyond the top of the ladder, minutes go unused. The job must then say so, and must not shrink.
 func TestSpareMinutesAreReported(t *testing.T) {
 	var before recipe.Summary
-	for minutes := 1.0; minutes < 5000; minutes *= 1.5 {
+	for minutes := 1.0; minutes < 100_000; minutes *= 1.5 {
 		r := climb(t, minutes, func(*recipe.Requirements) {})
 		s := r.Summary()
 		if unused := s.Minutes < 0.6*minutes; s.Minutes > minutes || s.Minutes < before.Minutes || unused && !r.Saturated() || r.Saturated() && s.Minutes > 0.8*minutes {
 			t.Errorf("%.0f minutes: %+v after %+v; saturated: %t", minutes, s, before, r.Saturated())
 		}
 		before = s
+	}
+}
+
+// A night on many cores buys a longer job than an afternoon. Only beyond the measured rungs may the held-out images end a job that has views.
+func TestANightBuysMore(t *testing.T) {
+	desktop := func(w *recipe.Requirements) { w.Threads, w.Measuring, w.TeacherSeconds, w.Test = 16, 2, 0.025, "test" }
+	before, _ := climbed(t, 15, desktop)
+	if before.Views.Repeat > 16 || before.Cooldown.Patience > 0 {
+		t.Errorf("15 minutes: %d views, %+v", before.Views.Repeat, before.Cooldown)
+	}
+	for _, minutes := range []float64{150, 1500} {
+		s, summary := climbed(t, minutes, desktop)
+		earliest := float64(2*s.Cooldown.Patience*s.Cooldown.Every*s.Batch) / 1200 // epoch in which it can stall
+		if s.Views.Repeat < 4*before.Views.Repeat || summary.Minutes < 0.8*minutes || earliest < before.Epochs || earliest > s.Epochs/2 {
+			t.Errorf("%g minutes: %+v, %+v", minutes, summary, s.Cooldown)
+		}
+		before = s
+	}
+}
+
+func TestWhichJobsLearnPatches(t *testing.T) {
+	for name, c := range map[string]struct {
+		minutes                 float64
+		change                  func(*recipe.Requirements)
+		keeps, learns, contrast bool
+	}{
+		"one view":                 {10, func(*recipe.Requirements) {}, true, true, true},
+		"several":                  {120, func(*recipe.Requirements) {}, true, true, true},
+		"too many for the disk":    {3000, func(*recipe.Requirements) {}, true, false, true},
+		"a trial":                  {10, func(w *recipe.Requirements) { w.Labelled, w.Distils = 120, false }, true, false, true},
+		"few labels":               {10, func(w *recipe.Requirements) { w.Pictures.Train *= 2 }, true, true, false},
+		"too many for the cache":   {10, func(w *recipe.Requirements) { w.Pictures.Train *= 20 }, false, false, false},
+		"a small cache":            {10, func(w *recipe.Requirements) { w.FeatureCache = 100e6 }, false, false, true},
+		"no teacher":               {10, func(w *recipe.Requirements) { w.Teacher, w.Head = nil, false }, false, false, true},
+		"a weak teacher":           {10, func(w *recipe.Requirements) { w.Weak, w.Distils = true, false }, false, false, true},
+		"features without maps":    {10, func(w *recipe.Requirements) { w.Unmapped = true }, false, false, true},
+		"workers of release 0.7.0": {10, func(w *recipe.Requirements) { w.OlderLoss = true }, false, false, false},
+	} {
+		teacher, _ := climb(t, c.minutes, c.change).Teacher()
+		if s, _ := climbed(t, c.minutes, c.change); teacher.Patches > 0 != c.keeps || s.Patches() > 0 != c.learns || s.Contrasts() != c.contrast {
+			t.Errorf("%s: maps are kept with %d components and learned with %d; the loss is %+v", name, teacher.Patches, s.Patches(), s.Loss)
+		}
 	}
 }
 
@@ -61,7 +103,7 @@ func TestLimitsOfTheLadder(t *testing.T) {
 	}{
 		"a teacher without a lead": {func(w *recipe.Requirements) { w.Distils = false }, 0, 320},
 		"a small disk":             {func(w *recipe.Requirements) { w.Cache = 5 * 1200 * 384 * 4 }, 4, 288},
-		"a limit on the student":   {func(w *recipe.Requirements) { w.MaxSize = 192 }, 16, 192},
+		"a limit on the student":   {func(w *recipe.Requirements) { w.MaxSize = 192 }, 40, 192},
 		"older workers":            {func(w *recipe.Requirements) { w.Outdated = true }, 0, 224},
 		"integers":                 {func(w *recipe.Requirements) { w.Integer = true }, 0, 224},
 	} {
@@ -73,7 +115,7 @@ func TestLimitsOfTheLadder(t *testing.T) {
 
 func TestAWeakTeacherTeachesNoAnswers(t *testing.T) {
 	s, _ := climbed(t, 30, func(w *recipe.Requirements) { w.Distils, w.Weak = false, true })
-	if len(s.Loss) != 2 || s.Loss[0].Features != job.FeaturesPooled || s.Loss[1].Name != job.TermCrossEntropy {
+	if len(s.Loss) != 3 || s.Loss[0].Features != job.FeaturesPooled || s.Loss[1].Name != job.TermCrossEntropy {
 		t.Errorf("%+v", s.Loss)
 	}
 }

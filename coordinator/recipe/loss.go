@@ -70,9 +70,17 @@ func (l *lossWriter) pooled() {
 	case l.Supervised():
 		l.labels(0.1)
 	}
+	if l.contrasts() {
+		l.set(l.term(job.TermContrastive, "draw the features of one class together, for search and galleries")+"weight", 0.3, "")
+	}
 	if l.Head && len(l.Pictures.Classes) > job.ManyClasses {
 		l.set("collapse.used_classes", 0, "with this many classes, a student predicts only a few of them in its first few hundred steps")
 	}
+}
+
+// contrasts reports whether the loss has a contrastive term, which needs a label for each image.
+func (w brief) contrasts() bool {
+	return w.fineTuned && w.classifies() && !w.OlderLoss && w.Pictures.Train >= ample && w.Pictures.labelled() >= w.Pictures.Train
 }
 
 // storedFeatures is the default's main term; docs/loss.md says what it gains. A weight of 30 and a projection
@@ -82,6 +90,9 @@ func (l *lossWriter) storedFeatures() {
 	l.set(path+"start.kl", 1, "relative weight of the KL term that comes with it")
 	if l.Extractor() {
 		return
+	}
+	if l.learnsPatches(l.rung) {
+		l.cells(path)
 	}
 	weight, why := 10.0, ""
 	if l.Weak {
@@ -101,6 +112,9 @@ func (l *lossWriter) headAndLabels() {
 	case labelled && l.rung.views > 0: // a label says little about a small crop or a blend
 		l.soften(path, 2)
 		l.set(l.labels(0.2)+"weight", 0.1, "")
+	case labelled && l.learnsPatches(l.rung):
+		l.soften(path, 2)
+		l.set(l.labels(0.2)+"weight", 0.3, "")
 	case labelled:
 		l.set(path+"weight", 0.5, "")
 		l.set(l.labels(0.2)+"weight", 0.5, "")

@@ -2,6 +2,7 @@ package recipe
 
 import (
 	"fmt"
+	"math"
 
 	"pupil/coordinator/job"
 )
@@ -50,17 +51,28 @@ const leastForMuon = 200
 
 // writeMuon takes Muon, which moves a pretrained network further than AdamW can without harming it. It was not tried on projected gradients.
 func (r *Recipe) writeMuon() {
-	const rate, highest = 0.06, 0.12
+	const highest = 0.12
 	if r.plan.projected {
 		r.writeUsualOptimizer()
 		return
 	}
 	f := &r.file
 	f.set("optimizer.name", job.OptimizerMuon, "learns fine differences sooner than AdamW")
-	f.set("optimizer.learning_rate", min(short(rate*r.rateFactor()), highest), "the peak, between warm-up and decay")
+	f.set("optimizer.learning_rate", min(short(r.muonRate()*r.rateFactor()), highest), "the peak, between warm-up and decay")
 	f.set("optimizer.relative", true, "that rate is relative to the scale of each layer's weights")
 	f.set("optimizer.weight_decay", 0.05, "")
 	f.set("schedule.warmup", 0.1, "fraction of the steps in which the learning rate rises")
+}
+
+// muonRate is that of the smallest plan. A short job gains from a high rate, which the teacher's patch features keep from harming the pretrained network.
+func (r *Recipe) muonRate() float64 {
+	const usual, highest, long = 0.06, 0.11, 3000 // the last in steps
+	w := r.request
+	if !w.learnsPatches(r.rung) || w.Pictures.Train < ample {
+		return usual
+	}
+	steps := max(1, r.rung.epochs) * float64(w.Pictures.Train/w.smallest.batch())
+	return math.Round(100*min(max(usual*math.Cbrt(long/steps), usual), highest)) / 100
 }
 
 // fineTuningRate returns the learning rate of the last layers. How much a network tolerates depends on its weights, so only those that were tried

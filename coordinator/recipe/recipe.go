@@ -120,7 +120,10 @@ type Requirements struct {
 
 	Best Best
 
-	Outdated bool // the machines may lack recent job keys
+	Outdated     bool  // the machines may lack recent job keys
+	OlderLoss    bool  // they may lack teacher.patches and the contrastive term
+	Unmapped     bool  // the teacher has seen the images already, and has not kept their maps
+	FeatureCache int64 // bytes of the cache through which the planner's features reach the run; 0: the default
 
 	Overrides intent.Overrides // that the job file will get; see [job.Edit]
 
@@ -285,6 +288,9 @@ func (r *Recipe) StoredFeatures() int {
 	if !r.request.Stored() {
 		return 0
 	}
+	if r.request.learnsPatches(r.rung) {
+		return patchComponents
+	}
 	return r.request.Teacher.Features
 }
 
@@ -296,6 +302,8 @@ func (r *Recipe) fromProbe(seconds, teacher float64) (float64, float64) {
 		return seconds * patchCost, 0
 	case !w.Stored():
 		return seconds, teacher
+	case w.learnsPatches(r.rung):
+		return seconds * cellCost, 0
 	case w.Head:
 		return seconds * (1 + featureLoss/float64(r.rung.trained()*r.rung.trained())), 0
 	}

@@ -30,6 +30,9 @@ func (r *Recipe) Teacher() (job.Teacher, job.Views) {
 			Size: get[int](f, "teacher.second.size"), Quantized: get[bool](f, "teacher.second.quantized"),
 		},
 	}
+	if r.request.keepsMaps() {
+		t.Patches = patchComponents
+	}
 	v := job.Views{Whole: get[bool](f, "views.whole"), Background: get[string](f, "views.background"), Levels: get[[2]float64](f, "views.levels")}
 	if mean := get[[]float64](f, "views.teacher.normalize.mean"); mean != nil {
 		v.Teacher.Normalize = &job.Normalize{Mean: mean, Std: get[[]float64](f, "views.teacher.normalize.std")}

@@ -2,6 +2,7 @@ package recipe
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 
 	"pupil/coordinator/internal/intent"
@@ -102,8 +103,12 @@ func (r *Recipe) writeNormalisation(view string, m *Model, why string) {
 // writeStoredViews gives the teacher its views, of which the student's are parts.
 func (r *Recipe) writeStoredViews() {
 	f := &r.file
+	why := "so many; more of them teach more, and take the teacher longer"
+	if r.rung.views > measuredViews {
+		why += fmt.Sprintf("; the gain from more than %d is extrapolated", measuredViews)
+	}
 	f.set("views.stored", true, "the teacher's features of several views of each image are stored")
-	f.set("views.repeat", r.rung.views, "so many; more of them teach more, and take the teacher longer")
+	f.set("views.repeat", r.rung.views, why)
 	f.set("views.mix", 0.5, "every second one is a blend of two images")
 	f.set("views.policy", job.PolicyNested, "the student sees a part of the teacher's view, with further changes")
 	f.set("views.teacher.crop.scale", [2]float64{0.25, 1}, "random crops, which the student sees too")

@@ -102,7 +102,8 @@ func (r *Recipe) writeValidation() {
 	if w.validating() == 0 || !w.endsEarly {
 		return
 	}
-	cools := w.validating() >= enough && r.rung.views == 0 && !w.usesAllMinutes() // with many views, the student gains too slowly for so few images to show
+	slow := 0 < r.rung.views && r.rung.views <= measuredViews // its student is known to gain to the end, but too slowly for so few images to show
+	cools := w.validating() >= enough && !slow && !w.usesAllMinutes()
 	shared := r.plan.machines > 1 && (cools || r.rung.views > 0)
 	if !shared { // the others would wait for the worker that scores the checkpoints
 		f.set("checkpoint.metric", job.MetricHeldOut, "measured on the held-out images at each checkpoint")
@@ -110,6 +111,9 @@ func (r *Recipe) writeValidation() {
 	}
 	if cools {
 		f.set("cooldown.patience", 6, "decay the learning rate and end early once the held-out images show no more gain; 0 runs all epochs")
+	}
+	if cools && r.rung.views > 0 {
+		f.set("cooldown.every", max(30, int(r.rung.epochs)/30)*max(1, w.Pictures.Train/r.plan.batch()), "steps between their scores, far enough apart to show a slow gain")
 	}
 	if cools && shared {
 		f.set("cooldown.shared", true, "each worker scores a part of them")

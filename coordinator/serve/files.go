@@ -42,7 +42,7 @@ func (s *server) storageInfo(_ *http.Request, leader *control.Service) (any, err
 	return served.Storage{
 		URL: s.config.Storage, MaxUpload: s.config.maxUpload(), Served: s.servesWorkers(),
 		Older: someLack(currentKey), PackFor: !someLack("pack.for"), Plans: !someLack("teacher.report"), Faces: !someLack("pack.faces"),
-		Views: !someLack("wide_statistics"), Timelines: true, Settings: true,
+		Views: !someLack("wide_statistics"), Patches: !someLack("teacher.patches"), Timelines: true, Settings: true,
 	}, nil
 }
 

@@ -35,7 +35,7 @@ func (s *Studio) prepare(ctx context.Context, there *remote.Client, number int, 
 		Stated:  []string{"matters"}, // so that the page's choice replaces that of an old student
 		Version: s.config.Version, Logger: s.config.Logger, WorkerBinary: s.config.Worker,
 		Notice:   func(text string) { s.notice(strings.ReplaceAll(text, linked+string(filepath.Separator), "")) },
-		Progress: s.meter,
+		Progress: s.meter, Unmapped: true,
 	}
 	s.change(func(t *Training) { t.Doing = "waiting for the teacher" })
 	s.album.AwaitModels(ctx)

@@ -64,6 +64,14 @@ func FromEnvironment(getenv func(string) string) (*Cache, error) {
 	return New(folder, limit), nil
 }
 
+// Limit is the most bytes that the cache keeps.
+func (c *Cache) Limit() int64 {
+	if c == nil {
+		return 0
+	}
+	return c.limit
+}
+
 // Warning is a sentence for the user if a vector could not be stored, else "".
 func (c *Cache) Warning() string {
 	if c == nil || !c.failed.Load() {
@@ -164,6 +172,9 @@ func (v *Vectors) Get(ctx context.Context, input []byte) ([]float32, bool) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	vector, found, _ := v.store.Append(ctx, nil, key(input))
+	if cells := v.store.Cells(); found && cells != nil {
+		vector, found, _ = cells.Append(ctx, vector, key(input))
+	}
 	return vector, found
 }
 

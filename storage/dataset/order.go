@@ -34,6 +34,10 @@ type Order struct {
 	Seed        uint64 // of the job
 
 	Refit Refit // the last epochs, which also use held-out samples; zero: there are none
+
+	// Classes are the labels of the samples, followed by those of the Refit; -1: none. With them, an epoch is one permutation of all samples in which
+	// those of a class come in pairs, so a lane reads from all shards. nil: the order ignores labels.
+	Classes []int
 }
 
 // Validate returns every fault of the Order in one error.
@@ -56,6 +60,9 @@ func (o Order) Validate() error {
 	}
 	if o.Refit.Count < 0 || o.Refit.From < 0 {
 		errs = append(errs, fmt.Errorf("refit is %+v, want no negative number", o.Refit))
+	}
+	if n := o.Count + o.Refit.Count; o.Classes != nil && len(o.Classes) < n {
+		errs = append(errs, fmt.Errorf("classes has %d labels, want %d", len(o.Classes), n))
 	}
 	sum := 0
 	for i, n := range o.ShardCounts {
@@ -88,9 +95,12 @@ func (o Order) Lane(epoch, lane int) []int {
 	}
 	if o.refits(epoch) {
 		n := o.RefitSteps() * o.Batch / o.Lanes
-		return o.refitRow(epoch)[lane*n:][:n:n]
+		return o.paired(o.refitRow(epoch), epoch)[lane*n:][:n:n]
 	}
 	n := o.StepsPerEpoch() * o.Batch / o.Lanes
+	if o.Classes != nil {
+		return o.pairedRow(epoch)[lane*n:][:n:n]
+	}
 	samples := o.row(epoch, lane*n, n)
 	out := make([]int, n)
 	for i, j := range random.New(random.PurposeOrder, o.Seed, uint64(epoch), uint64(lane)+1).Perm(n) {
@@ -106,6 +116,9 @@ func (o Order) LeftOut(epoch int) []int {
 		return nil
 	}
 	used := o.StepsPerEpoch() * o.Batch
+	if o.Classes != nil {
+		return o.pairedRow(epoch)[used:]
+	}
 	return o.row(epoch, used, o.Count-used)
 }
 

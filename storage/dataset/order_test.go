@@ -243,3 +243,34 @@ func TestRefitUsesEachHeldOutSampleOnceAnEpoch(t *testing.T) {
 		}
 	}
 }
+
+// With Classes, an epoch still uses each sample once, and leaves at most one sample of each class without a neighbour of that class.
+func TestOrderPairsClasses(t *testing.T) {
+	const classes = 7
+	r := random.New(random.PurposeTest, 8)
+	for _, o := range orders(100) {
+		o.Refit = dataset.Refit{From: o.StepsPerEpoch(), Count: 1 + r.IntN(o.Count)}
+		for range o.Count + o.Refit.Count {
+			o.Classes = append(o.Classes, r.IntN(classes+1)-1)
+		}
+		for epoch := range 2 { // the second is one of the refit
+			var row []int
+			for lane := range o.Lanes {
+				row = append(row, o.Lane(epoch, lane)...)
+			}
+			row = append(row, o.LeftOut(epoch)...)
+			alone := 0
+			for pair := range slices.Chunk(row, 2) {
+				for _, sample := range pair {
+					if class := o.Classes[sample]; class >= 0 && o.Classes[pair[0]] != o.Classes[pair[len(pair)-1]] {
+						alone++
+					}
+				}
+			}
+			distinct := len(slices.Compact(slices.Sorted(slices.Values(row))))
+			if alone > classes || distinct != len(row) || epoch == 0 && distinct != o.Count {
+				t.Fatalf("%s, epoch %d: %d samples of which %d differ, and %d are alone", describe(o), epoch, len(row), distinct, alone)
+			}
+		}
+	}
+}

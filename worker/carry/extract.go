@@ -208,16 +208,20 @@ func (t *Trainer) addTargets(ctx context.Context, r *run, head *student.Head, c 
 			return 0, err
 		}
 	}
-	width = j.TeacherFeatures()
-	if bytes := 4 * int64(j.Data.Count()) * int64(width); j.Stored == nil && bytes <= most && (t.Memory == 0 || bytes <= t.Memory/share) {
+	width, mapped := j.TeacherFeatures(), j.Spec.Patches() > 0
+	if bytes := 4 * int64(j.Data.Count()) * int64(width); j.Stored == nil && !mapped && bytes <= most && (t.Memory == 0 || bytes <= t.Memory/share) {
 		c.Features, err = x.Targets(ctx)
 		return width, err
 	}
 	disk, err := diskcache.FromEnvironment(os.Getenv, t.Logger)
 	if err == nil && j.Stored != nil {
 		c.ReadStored, err = x.ViewReader(ctx, head, disk)
-	} else if err == nil {
+	} else if err == nil && !mapped {
 		c.ReadFeatures, err = x.TargetReader(ctx, disk)
+	}
+	if err == nil && mapped {
+		width = j.Spec.Patches()
+		c.Patches, err = x.PatchSource(ctx, disk)
 	}
 	return width, err
 }

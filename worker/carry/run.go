@@ -233,7 +233,7 @@ func (t *Trainer) openSource(r *run, a agent.Assignment, taught feed.Config) (tr
 	c := feed.Config{
 		Data: j.Data, Order: j.Order, Views: j.Views, Channels: j.Channels(), Mix: a.Spec.Views.Mix,
 		Answers: taught.Answers, Features: taught.Features, ReadFeatures: taught.ReadFeatures, Untaught: taught.Untaught, Scenes: taught.Scenes,
-		Stored: j.Stored, ReadStored: taught.ReadStored, HeldOut: j.Refit.Data, HeldOutLabels: j.Refit.Labels,
+		Stored: j.Stored, ReadStored: taught.ReadStored, Patches: taught.Patches, HeldOut: j.Refit.Data, HeldOutLabels: j.Refit.Labels,
 		Seed: a.Spec.Seed, SkipBroken: a.Spec.Dataset.Broken == job.BrokenSkip, Workers: t.Threads,
 	}
 	var err error

@@ -6,6 +6,7 @@ import (
 
 	"pupil/augment"
 	"pupil/internal/data/viewset"
+	"pupil/internal/task/patches"
 	"pupil/internal/task/scene"
 	"pupil/storage/dataset"
 )
@@ -27,11 +28,12 @@ type Batch struct {
 	Scenes []scene.Scene // [n], what the student's views show
 	Plain  []float32     // like Student: the plain views of those whose first piece has no label
 
-	cache    TeacherCache   // nil: none
-	images   ImageCache     // nil: none
-	taught   []taught       // [n], with images
-	stored   []viewset.View // [n], with Config.Stored
-	home     chan *Batch    // where Release puts it
+	cache    TeacherCache     // nil: none
+	images   ImageCache       // nil: none
+	taught   []taught         // [n], with images
+	stored   []viewset.View   // [n], with Config.Stored or Config.Patches
+	windows  []patches.Window // [n], with Config.Patches
+	home     chan *Batch      // where Release puts it
 	released atomic.Bool
 	pending  sync.WaitGroup // images that are still being made
 	results  []result       // [n]

@@ -8,6 +8,7 @@ import (
 
 	"pupil/augment"
 	"pupil/internal/data/viewset"
+	"pupil/internal/task/patches"
 	"pupil/internal/task/scene"
 	"pupil/storage/dataset"
 )
@@ -47,6 +48,8 @@ type Config struct {
 	// Features; nil: there are none.
 	Stored     *viewset.Set
 	ReadStored viewset.Reader
+
+	Patches *patches.Source // of the teacher's maps, whose cells take the place of its pooled features; nil: the loss needs none
 
 	Untaught []bool // the images that the teacher has nothing for, which are replaced by others; nil: there are none
 

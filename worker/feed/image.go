@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"pupil/augment"
+	"pupil/internal/data/viewset"
 	"pupil/internal/task"
 	"pupil/storage/dataset"
 )
@@ -91,8 +92,15 @@ func (f *Feed) makeImage(ctx context.Context, t slot) result {
 			return result{err: fmt.Errorf("the label of image %s: %w", s.Name, err)}
 		}
 		b.Samples[t.i], b.Labels[t.i] = seen, seen.Label
+		v := viewset.View{Image: number, Partner: number}
 		if f.config.Stored != nil {
-			return result{replaced: first != nil, err: f.storedView(ctx, t, number, img, key)}
+			v = f.config.Stored.At(number, t.epoch)
+		}
+		if f.config.Patches != nil {
+			b.stored[t.i], b.windows[t.i] = v, f.window(v, img, key)
+		}
+		if f.config.Stored != nil {
+			return result{replaced: first != nil, err: f.storedView(ctx, t, v, img, key)}
 		}
 		if b.images != nil && k == 0 {
 			known := &b.taught[t.i]

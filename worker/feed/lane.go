@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"pupil/internal/data/viewset"
+	"pupil/internal/task/patches"
 	"pupil/internal/task/scene"
 	"pupil/storage/dataset"
 )
@@ -91,6 +92,9 @@ func (l *lane) take(f *Feed, n int) *Batch {
 		if f.config.Stored != nil {
 			b.stored, b.Others, b.Shares = make([]viewset.View, n), make([]int, n), make([]float64, n)
 		}
+		if f.config.Patches != nil {
+			b.stored, b.windows = make([]viewset.View, n), make([]patches.Window, n)
+		}
 		if f.config.Scenes != nil {
 			b.Scenes, b.Plain = make([]scene.Scene, n), make([]float32, len(b.Student))
 		}
@@ -117,6 +121,14 @@ func (l *lane) fill(ctx context.Context, f *Feed, b *Batch, epoch int, order []i
 		}
 		return fmt.Errorf("lane %d, step %d: %w", l.number, b.Step, err)
 	}
+	if err := f.teach(ctx, b); err != nil || f.config.Patches == nil {
+		return err
+	}
+	return f.readPatches(ctx, b)
+}
+
+// teach blends a batch's images, and makes the teacher's stored outputs for them Known.
+func (f *Feed) teach(ctx context.Context, b *Batch) error {
 	if f.config.Stored != nil {
 		return f.readStored(ctx, b)
 	}
@@ -126,7 +138,7 @@ func (l *lane) fill(ctx context.Context, f *Feed, b *Batch, epoch int, order []i
 	}
 	rows, err := f.features(ctx, b.Samples)
 	if err != nil {
-		return fmt.Errorf("lane %d, step %d: read the teacher's features: %w", l.number, b.Step, err)
+		return fmt.Errorf("lane %d, step %d: read the teacher's features: %w", b.Lane, b.Step, err)
 	}
 	if rows != nil {
 		b.Known = cmp.Or(b.Known, &Outputs{})

@@ -7,12 +7,12 @@ import (
 	"slices"
 
 	"pupil/augment"
+	"pupil/internal/data/viewset"
 )
 
 // storedView makes the student's view of one that the teacher has seen before the first step.
-func (f *Feed) storedView(ctx context.Context, t slot, number int, img *augment.Image, key augment.Key) error {
+func (f *Feed) storedView(ctx context.Context, t slot, v viewset.View, img *augment.Image, key augment.Key) error {
 	b, set, n := t.batch, f.config.Stored, f.config.Views.Student().Len()
-	v := set.At(number, t.epoch)
 	b.stored[t.i], b.Others[t.i], b.Shares[t.i] = v, b.Labels[t.i], 0
 	var partner *augment.Image
 	if v.Share > 0 {

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 
+	"pupil/internal/net/graph"
+	"pupil/internal/net/train"
 	"pupil/worker/nn"
 	"pupil/worker/optim"
 )
@@ -127,9 +129,10 @@ func (r *Report) train(n *nn.Network, c Config) error {
 	if err != nil {
 		return err
 	}
-	if slices.Contains(c.Outputs, nn.ProjectedMap) { // of other outputs the loss keeps too little to count
+	if i := slices.IndexFunc(c.Outputs, func(o nn.Output) bool { return graph.Output(o).Mapped() }); i >= 0 { // of other outputs the loss keeps too little to count
 		const copies = 19 // the teacher's cells, and nine float64: features, probabilities and gradients
-		activations += floats(copies * c.Batch * n.Grid() * n.Grid() * n.Width(nn.ProjectedMap))
+		side := train.Side(n.Graph(), graph.Output(c.Outputs[i]))
+		activations += floats(copies * c.Batch * side * side * n.Width(nn.ProjectedMap))
 	}
 	moments, err := optimizerMoments(c.Optimizer)
 	if err != nil {

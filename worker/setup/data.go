@@ -34,6 +34,10 @@ func (j *Job) openData(ctx context.Context) (err error) {
 	if j.Refit.Skipped != "" {
 		j.Notes = append(j.Notes, "dataset.refit: the student is not trained on dataset.test, because "+j.Refit.Skipped)
 	}
+	if err == nil && s.Contrasts() {
+		j.Order.Classes, err = j.Data.Labels(ctx)
+		j.Order.Classes = slices.Concat(j.Order.Classes, j.Refit.Labels)
+	}
 	if err != nil {
 		return err
 	}

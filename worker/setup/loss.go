@@ -1,11 +1,13 @@
 package setup
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
 
 	"pupil/coordinator/job"
+	"pupil/internal/net/graph"
 	"pupil/internal/task"
 	"pupil/loss"
 	"pupil/worker/nn"
@@ -17,33 +19,27 @@ func (j *Job) buildLoss(ctx context.Context) error {
 	if j.dense() != nil {
 		return j.buildSceneLoss(ctx)
 	}
-	var heads []loss.Head
-	position := map[string]int{}
 	for _, features := range []string{job.FeaturesLogits, job.FeaturesPooled, job.FeaturesMap} {
-		if !j.Spec.Uses(features) {
-			continue
+		if j.Spec.Uses(features) {
+			j.Heads = append(j.Heads, j.head(features))
 		}
-		from := j.head(features)
-		h := loss.Head{Student: j.Student.Width(from.Student), Positions: from.Positions(j.Student)}
-		if from.Teacher == nn.Logits {
-			h.Teacher, _ = j.answers()
-		} else if j.Teacher != nil {
-			h.Teacher = j.Teacher.Width(from.Teacher)
-		} else if j.TeacherFile != nil {
-			h.Teacher = j.TeacherFile.Width
-		}
-		position[features] = len(heads)
-		heads, j.Heads = append(heads, h), append(j.Heads, from)
+	}
+	if j.Spec.Contrasts() && j.headOf(job.Term{Name: job.TermContrastive}) < 0 {
+		j.Heads = append(j.Heads, train.Head{Student: nn.Pooled}) // the term ignores the teacher's side
+	}
+	var heads []loss.Head
+	for _, from := range j.Heads {
+		heads = append(heads, loss.Head{Teacher: j.teacherWidth(from.Teacher), Student: j.Student.Width(from.Student), Positions: from.Positions(j.Trained)})
 	}
 	if err := j.checkClasses(); err != nil {
 		return err
 	}
 	var terms []loss.Config
 	for i, t := range j.Spec.Loss {
-		if err := j.checkTerm(t, heads[position[t.Features]]); err != nil {
+		head := j.headOf(t)
+		if err := j.checkTerm(t, heads[head]); err != nil {
 			return fmt.Errorf("loss.%d: %w", i, err)
 		}
-		head := position[t.Features]
 		c := lossConfig(t, head, t.GroupsOf(heads[head].Student))
 		c.Shared = j.Spec.Student.Replaces
 		if t.Name == job.TermKL && t.Features == job.FeaturesLogits && j.Spec.FitsHead() && t.FeatureOrder == job.OrderContiguous {
@@ -60,11 +56,34 @@ func (j *Job) buildLoss(ctx context.Context) error {
 	return err
 }
 
+// headOf returns the position of a term's head among the job's, or -1.
+func (j *Job) headOf(t job.Term) int {
+	if t.Name == job.TermContrastive { // which shapes the features that galleries use, not their projection
+		return slices.IndexFunc(j.Heads, func(h train.Head) bool { return h.Student == nn.Pooled })
+	}
+	return slices.Index(j.Heads, j.head(t.Features))
+}
+
+// teacherWidth is that of one of the teacher's outputs as the loss sees it, or 0 if there is none.
+func (j *Job) teacherWidth(o nn.Output) (width int) {
+	switch {
+	case o == nn.Logits:
+		width, _ = j.answers()
+	case j.Teacher != nil:
+		width = cmp.Or(j.Spec.Patches(), j.Teacher.Width(o))
+	case j.TeacherFile != nil:
+		width = j.TeacherFile.Width
+	}
+	return width
+}
+
 // head names the outputs of both networks that some features are.
 func (j *Job) head(features string) train.Head {
 	switch {
 	case features == job.FeaturesLogits:
 		return train.Head{Teacher: nn.Logits, Student: nn.Logits}
+	case features == job.FeaturesMap && j.Spec.Patches() > 0:
+		return train.Head{Teacher: nn.FeatureMap, Student: nn.Output(graph.ProjectedCells)}
 	case features == job.FeaturesMap:
 		return train.Head{Teacher: nn.FeatureMap, Student: nn.ProjectedMap}
 	case j.StudentConfig.Projection > 0:
@@ -124,9 +143,9 @@ func (j *Job) checkTerm(t job.Term, h loss.Head) error {
 	return nil
 }
 
-// labelled says whether a term looks at the dataset's labels.
+// labelled says whether a term compares the logits with the dataset's labels.
 func (j *Job) labelled() bool {
-	return slices.ContainsFunc(j.Spec.Loss, func(t job.Term) bool { return !t.NeedsTeacher() })
+	return slices.ContainsFunc(j.Spec.Loss, func(t job.Term) bool { return !t.NeedsTeacher() && t.Features == job.FeaturesLogits })
 }
 
 // imitates says whether a term compares the student's logits with the teacher's.

@@ -212,6 +212,9 @@ func (j *Job) openTeacher(ctx context.Context, section, folder string) error {
 	for _, note := range m.Notes {
 		j.Notes = append(j.Notes, section+".model: "+note)
 	}
+	if err := j.checkPatches(); err != nil {
+		return fmt.Errorf("teacher.patches: %w", err)
+	}
 	if t.Int8 && !t.Quantized {
 		j.Notes = append(j.Notes, "teacher.int8: can change the teacher's features by a quarter of their size; in new jobs use teacher.quantized")
 	}
@@ -273,7 +276,7 @@ func (j *Job) buildStudent(ctx context.Context) (err error) {
 		c.Projection = j.TeacherFeatures()
 	}
 	if j.Spec.Uses(job.FeaturesMap) {
-		c.Projection = cmp.Or(j.Spec.Teacher.Head.Components, j.Teacher.Width(nn.FeatureMap))
+		c.Projection = cmp.Or(j.Spec.Teacher.Head.Components, j.Spec.Patches(), j.Teacher.Width(nn.FeatureMap))
 	}
 	c.Embedding = j.Spec.Dataset.Faces && s.Projection
 	j.StudentConfig = nn.ModelConfig{Config: c, Task: j.Data.Manifest().Task, Classes: names}

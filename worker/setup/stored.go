@@ -6,6 +6,7 @@ import (
 
 	"pupil/augment"
 	"pupil/internal/data/viewset"
+	"pupil/internal/task/patches"
 )
 
 // TeacherView is the pipeline of views.teacher, at the teacher's size and with its normalisation.
@@ -15,6 +16,25 @@ func (j *Job) TeacherView() (*augment.Pipeline, error) {
 		return nil, fmt.Errorf("views.teacher: %w", err)
 	}
 	return p, nil
+}
+
+// checkPatches refuses a teacher whose maps cannot be stored.
+func (j *Job) checkPatches() error {
+	if j.Spec.Patches() == 0 {
+		return nil
+	}
+	rows, columns, channels := j.Teacher.FeatureMap()
+	if rows == 0 || rows != columns {
+		return fmt.Errorf("%s has no square map of features; use features: pooled", j.Spec.Teacher.Model)
+	}
+	views := j.Data.Count() + j.Refit.Count
+	if j.Spec.Views.Stored {
+		views *= j.Spec.Views.Repeat
+	}
+	if bytes := (patches.Grid{Side: rows, Channels: channels}).StoredBytes(views); bytes > patches.MostBytes {
+		return fmt.Errorf("the maps of %d views would take %.0f GB, and the limit is %g GB; lower views.repeat, or use features: pooled", views, bytes/1e9, patches.MostBytes/1e9)
+	}
+	return nil
 }
 
 // buildStored defines the views of a job with views.stored.

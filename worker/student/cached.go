@@ -12,6 +12,7 @@ import (
 	"pupil/internal/base/subset"
 	"pupil/internal/featurecache"
 	"pupil/internal/learn/feature"
+	"pupil/internal/task/patches"
 	"pupil/storage"
 	"pupil/storage/dataset"
 	"pupil/worker/nn"
@@ -63,7 +64,21 @@ func (m *Model) cached(ctx context.Context, c StreamConfig) *featurecache.Vector
 	case c.Maps:
 		return m.Cache.Open(ctx, m.function(), m.mapLayout())
 	}
-	return m.Cache.Open(ctx, m.function(), m.rowLayout())
+	return m.Cache.Open(ctx, m.function(), m.withCells(m.rowLayout(), c))
+}
+
+// withCells adds the map to a layout, if a stream has cells.
+func (m *Model) withCells(l feature.Layout, c StreamConfig) feature.Layout {
+	if c.cells {
+		l.Cells = m.grid().Coarse().Len()
+	}
+	return l
+}
+
+// grid is that of the network's last map.
+func (m *Model) grid() patches.Grid {
+	side, _, channels := m.Network.FeatureMap()
+	return patches.Grid{Side: side, Channels: channels}
 }
 
 func (m *Model) rowLayout() feature.Layout {
@@ -105,6 +120,7 @@ func (m *Model) fromRow(to *Result, row []float32) {
 		to.Logits = next(&row, m.Config.Outputs)
 	}
 	to.Projection = next(&row, m.Config.Projection)
+	to.Map = next(&row, len(row))
 }
 
 // errUncached takes the place of a result that a stream was told not to compute.

@@ -218,7 +218,7 @@ func ExtractOthers(ctx context.Context, j *setup.Job, set *images.Set, c Extract
 	if err != nil || c.check() != nil {
 		return err
 	}
-	stream := StreamConfig{Threads: c.Threads, SkipBroken: j.Spec.Dataset.Broken == job.BrokenSkip}
+	stream := StreamConfig{Threads: c.Threads, SkipBroken: j.Spec.Dataset.Broken == job.BrokenSkip, cells: j.Spec.Patches() > 0} // for a refit
 	if c.Progress != nil {
 		stream.Progress = func(done int) { c.Progress(done, set.Count) }
 	}

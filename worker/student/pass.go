@@ -44,6 +44,8 @@ func (c *computer) start(batch int) (err error) {
 	}
 	if c.runner.threads = c.config.sharing; c.config.Maps || c.config.Dense {
 		c.runner.also = []nn.Output{nn.FeatureMap}
+	} else if c.config.cells {
+		c.runner.addCells()
 	}
 	return nil
 }
@@ -59,4 +61,5 @@ func (m *Model) takeRow(to *Result, out *Outputs) {
 	to.Pooled = append(to.Pooled, next(&out.Pooled, m.Network.Features())...)
 	to.Logits = append(to.Logits, next(&out.Logits, m.Config.Outputs)...)
 	to.Projection = append(to.Projection, next(&out.Projection, m.Config.Projection)...)
+	to.Map = append(to.Map, next(&out.cells, m.grid().Coarse().Len())...)
 }

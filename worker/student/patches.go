@@ -160,7 +160,7 @@ func (t *Trial) scorePatches(ctx context.Context, dense scene.Task) error {
 func (r Result) stored() []float32 {
 	switch {
 	case r.Map != nil:
-		return r.Map
+		return slices.Concat(r.Pooled, r.Map)
 	case r.Dense != nil:
 		return r.Dense.Values
 	}

@@ -23,6 +23,7 @@ type Runner struct {
 	sizes   []int // descending, to 1
 	graphs  []*nn.Inference
 	also    []nn.Output // see nn.InferenceConfig
+	coarse  bool        // the Outputs have the maps on their coarse grid
 	threads int         // that share each batch; 0: one
 }
 
@@ -32,7 +33,7 @@ type Outputs struct {
 	Logits     []float32 // [n, Outputs]
 	Projection []float32 // [n, Projection]
 
-	maps []float32
+	maps, cells []float32 // feature maps, as they are or on their coarse grid
 }
 
 // NewRunner makes a Runner for batches of up to batch images.
@@ -59,6 +60,9 @@ func checkBatch(batch int) error {
 	}
 	return nil
 }
+
+// addCells has the runner give the cells of each image too.
+func (r *Runner) addCells() { r.also, r.coarse = []nn.Output{nn.FeatureMap}, true }
 
 // Warm makes all graphs now.
 func (r *Runner) Warm() error {
@@ -106,7 +110,9 @@ func (r *Runner) Run(images []float32) (Outputs, error) {
 		out.Pooled = append(out.Pooled, pooled...)
 		out.Logits = append(out.Logits, logits...)
 		out.Projection = append(out.Projection, g.Output(nn.Projection)...)
-		if r.also != nil {
+		if r.coarse {
+			out.cells = append(out.cells, r.model.grid().Pool(g.Output(nn.FeatureMap))...)
+		} else if r.also != nil {
 			out.maps = append(out.maps, g.Output(nn.FeatureMap)...)
 		}
 		images = images[n*each:]

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 
 	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
@@ -49,7 +50,8 @@ type Extractor struct {
 	heap       *detector.Heap // finds candidate boxes
 	candidates storage.Bucket
 
-	cachedOnly bool // it computes nothing
+	cachedOnly bool       // it computes nothing
+	reading    sync.Mutex // is held by the readers that lanes call, since a store is for one goroutine
 
 	labels   []int    // by the images' numbers
 	targets  []string // nil if the labels are classes; otherwise labels says only which images have one
@@ -127,7 +129,7 @@ func (x *Extractor) layout() feature.Layout {
 	case x.stream().Maps:
 		return x.teacher.mapLayout()
 	}
-	return feature.Layout{Width: x.job.TeacherFeatures()}
+	return x.teacher.withCells(feature.Layout{Width: x.job.TeacherFeatures()}, x.stream())
 }
 
 // NewExtractor returns a worker's extractor for a run. It refuses a head that could not be fitted, before any time is spent on it.
@@ -263,7 +265,7 @@ func (x *Extractor) stream() StreamConfig {
 	if x.detects() {
 		c.Dense, c.tiles = true, tilesOf(x.job.Spec)
 	} else {
-		c.Maps = x.job.Task.Traits().Dense
+		c.Maps, c.cells = x.job.Task.Traits().Dense, x.job.Spec.Patches() > 0
 	}
 	return c
 }

@@ -35,6 +35,7 @@ type StreamConfig struct {
 	Faces      *face.Search   // each Result has its Faces, and a row of each output for each; Batch and the cache do not apply
 
 	sharing    int  // threads that share a batch; 0: one
+	cells      bool // each Result also has a Map, on its coarse grid
 	cachedOnly bool // an image that is not in the cache counts as broken
 
 	fallback *fallback // nil: the model is no cascade's student
@@ -149,7 +150,7 @@ func (m *Model) Stream(ctx context.Context, set *images.Set, c StreamConfig, tak
 // images among many old ones would keep only one thread busy.
 func (c StreamConfig) lead() int {
 	const results = 128
-	if c.Maps || c.Dense || c.Encoded || c.Explain != nil { // whose results are large
+	if c.Maps || c.cells || c.Dense || c.Encoded || c.Explain != nil { // whose results are large
 		return 1
 	} else if c.fallback != nil { // whose unsure images keep their bytes, and whose batches differ in their times
 		return 2

@@ -29,13 +29,9 @@ func (x *Extractor) TargetReader(ctx context.Context, disk *diskcache.Cache) (fu
 
 // targetReader is TargetReader for rows that are read in random order if scattered is set, and else in their own.
 func (x *Extractor) targetReader(ctx context.Context, scattered bool, disk *diskcache.Cache) (func(context.Context, []int) ([]float32, error), error) {
-	parts := []*Extractor{x}
-	if x.job.Refit.Count > 0 {
-		held, err := x.over(ctx, x.job.Refit.Data)
-		if err != nil {
-			return nil, err
-		}
-		parts = append(parts, held)
+	parts, err := x.withRefit(ctx)
+	if err != nil {
+		return nil, err
 	}
 	taught := make([]bool, x.data.Count()+x.job.Refit.Count)
 	for k, part := range parts {
@@ -71,6 +67,15 @@ func (x *Extractor) targetReader(ctx context.Context, scattered bool, disk *disk
 	}, nil
 }
 
+// withRefit returns the extractor, followed by one for the images that a refit adds.
+func (x *Extractor) withRefit(ctx context.Context) ([]*Extractor, error) {
+	if x.job.Refit.Count == 0 {
+		return []*Extractor{x}, nil
+	}
+	held, err := x.over(ctx, x.job.Refit.Data)
+	return []*Extractor{x, held}, err
+}
+
 // ViewReader returns a function that reads the teacher's features of stored views, and gives them to its head, which may be nil. It first computes any
 // that the store lacks. It keeps none in memory, and is otherwise like TargetReader.
 func (x *Extractor) ViewReader(ctx context.Context, head *Head, disk *diskcache.Cache) (viewset.Reader, error) {
@@ -93,10 +98,9 @@ func (x *Extractor) ViewReader(ctx context.Context, head *Head, disk *diskcache.
 			return from.views.Read(ctx, nil, v)
 		})
 	}
-	var mu sync.Mutex // a store is for one goroutine
 	return func(ctx context.Context, views []viewset.View) (features, logits []float32, err error) {
-		mu.Lock()
-		defer mu.Unlock()
+		x.reading.Lock()
+		defer x.reading.Unlock()
 		for _, v := range views {
 			var both []float32
 			for _, read := range teachers {

@@ -107,7 +107,10 @@ func (s *viewPass) run(ctx context.Context, views []viewset.View, threads int, a
 		return err
 	}
 	defer runner.Close()
-	runner.threads = threads
+	layout := s.from.layout()
+	if runner.threads = threads; layout.Cells > 0 {
+		runner.addCells()
+	}
 	size := s.pipeline.Len()
 	pixels := make([]float32, extractBatch*size)
 	for batch := range slices.Chunk(views, extractBatch) {
@@ -120,9 +123,9 @@ func (s *viewPass) run(ctx context.Context, views []viewset.View, threads int, a
 			}
 		}
 		out, err := runner.Run(pixels[:len(drawn)*size])
-		err = cmp.Or(err, checkFinite(out.Pooled), context.Cause(ctx))
+		err = cmp.Or(err, checkFinite(out.Pooled, out.cells), context.Cause(ctx))
 		for i := 0; err == nil && i < len(drawn); i++ {
-			err = add(drawn[i], next(&out.Pooled, s.from.layout().Width))
+			err = add(drawn[i], slices.Concat(next(&out.Pooled, layout.Width), next(&out.cells, layout.Cells)))
 		}
 		if err != nil {
 			return err

@@ -67,7 +67,7 @@ func newLane(t *Trainer) (*lane, error) {
 		p := loss.Pair{Student: make([]float64, rows*c.Student.Width(h.Student))}
 		if c.Teacher != nil {
 			p.Teacher = make([]float64, rows*c.Teacher.Network().Width(h.Teacher))
-		} else if h.Teacher == nn.Pooled {
+		} else if h.Teacher != nn.Logits {
 			p.Teacher = make([]float64, rows*c.Features)
 		} else if c.Answers > 0 {
 			p.Teacher = make([]float64, rows*c.Answers)

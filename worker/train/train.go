@@ -20,6 +20,8 @@ import (
 	"context"
 	"errors"
 
+	"pupil/internal/net/graph"
+	nettrain "pupil/internal/net/train"
 	"pupil/loss"
 	"pupil/storage/safetensors"
 	"pupil/worker/feed"
@@ -144,7 +146,7 @@ type Config struct {
 	WideStatistics bool       // sum the norms' statistics with twice the bits, so that small variances survive
 	Teacher        *nn.Frozen // that all lanes share; nil: supervised training
 	Answers        int        // in place of a Teacher: the number of its logits, which each batch brings as Known
-	Features       int        // likewise, of its pooled features
+	Features       int        // likewise, of its pooled features, or of those under each of the student's cells
 	Loss           *loss.Loss
 	Heads          []Head  // where the loss's heads come from, in its order
 	Scenes         *Scenes // nil unless the student learns masks or boxes
@@ -189,10 +191,8 @@ type Head struct{ Teacher, Student nn.Output }
 
 // Positions is the head's loss.Head.Positions.
 func (h Head) Positions(student *nn.Network) int {
-	if h.Student != nn.ProjectedMap {
-		return 1
-	}
-	return student.Grid() * student.Grid()
+	side := nettrain.Side(student.Graph(), graph.Output(h.Student))
+	return side * side
 }
 
 // Outcome says how a run of the loop ended without an error.

@@ -29,7 +29,8 @@ func (c *Client) Plan(ctx context.Context, config *newjob.Config) {
 	}
 	config.Stopwatch = c.watch
 	c.PrepareFaces(config)
-	config.ForCluster, config.TimeWorkers, config.OlderCluster = true, c.TimeWorkers, !c.KnowsViews(ctx)
+	config.ForCluster, config.TimeWorkers = true, c.TimeWorkers
+	c.NoteOlder(ctx, config)
 	if err := c.checkPlans(ctx); err == nil {
 		config.Extract, config.Preload, config.FindFaces = c.extract, c.preload, c.findFaces
 	} else if ctx.Err() == nil {
@@ -62,18 +63,22 @@ func (c Client) checkPlans(ctx context.Context) error {
 	return nil
 }
 
-// KnowsViews reports whether all coordinators and workers know the job keys views.stored, views.interval, wide_statistics and student.train_size.
-func (c Client) KnowsViews(ctx context.Context) bool {
+// NoteOlder tells the planner which recent job keys some coordinator or worker lacks.
+func (c Client) NoteOlder(ctx context.Context, config *newjob.Config) {
+	config.OlderCluster, config.OlderLoss = true, true
 	info, err := c.currentStorage(ctx)
 	if err != nil || !info.Views {
-		return false
+		return
 	}
 	spec, err := anyTrial(info)
 	if err != nil {
-		return false
+		return
 	}
 	spec.Student.TrainSize, spec.WideStatistics = spec.Student.Size, true
-	return !c.refuses(ctx, RunName("trial"), spec)
+	if config.OlderCluster = c.refuses(ctx, RunName("trial"), spec); !config.OlderCluster && info.Patches {
+		spec.Teacher.Patches = 1
+		config.OlderLoss = c.refuses(ctx, RunName("trial"), spec)
+	}
 }
 
 // anyTrial returns a job with teacher.report, for a dry run.

@@ -35,6 +35,7 @@ type Storage struct {
 	Plans   bool `json:"plans,omitempty"`    // likewise teacher.report and pack.limit, and the workers take a model's image tower alone
 	Faces   bool `json:"faces,omitempty"`    // likewise pack.faces
 	Views   bool `json:"views,omitempty"`    // likewise views.stored, views.interval, student.train_size and wide_statistics
+	Patches bool `json:"patches,omitempty"`  // likewise teacher.patches and the contrastive term
 
 	Timelines bool `json:"timelines,omitempty"` // the leader takes the client's phases with a submission
 	Settings  bool `json:"settings,omitempty"`  // likewise the job's settings

@@ -18,8 +18,17 @@ func (s *Set) Student(dst []float32, key augment.Key, v View, img, partner *augm
 	})
 }
 
+// Locate returns where a point of the image appears in the teacher's and in the student's version of a view that is not Plain.
+func (s *Set) Locate(key augment.Key, v View, img *augment.Image, x, y float64) (inTeacher, inStudent [2]float64) {
+	return s.views.LocateAfter(img, s.teacherKey(v), key, x, y)
+}
+
+func (s *Set) teacherKey(v View) augment.Key {
+	return augment.Key{Epoch: uint64(v.Number), Sample: s.sums[v.Image], View: augment.TeacherView}
+}
+
 func (s *Set) render(dst []float32, v View, img, partner *augment.Image, apply func([]float32, *augment.Image, augment.Key)) {
-	key := augment.Key{Epoch: uint64(v.Number), Sample: s.sums[v.Image], View: augment.TeacherView}
+	key := s.teacherKey(v)
 	apply(dst, img, key)
 	if partner == nil {
 		return

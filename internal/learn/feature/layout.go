@@ -13,6 +13,10 @@ import (
 type Layout struct {
 	Width int
 	Half  bool // as float16, for patch maps
+
+	// Cells is the length of a map that follows the Width values of each vector. Maps are float16 and have packs of their own, so whoever needs
+	// only the first part shares it with stores that have no maps.
+	Cells int
 }
 
 // Round gives a vector the values that it has after being stored, so that no result depends on whether it was.

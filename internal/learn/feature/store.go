@@ -37,6 +37,8 @@ type Store struct {
 	folder string   // of a local bucket; else ""
 	inUse  *os.File // locks that folder against `coordinator cache --free`
 
+	cells *Store // of Layout.Cells; nil: there are none
+
 	scattered bool             // see Scatter
 	disk      *diskcache.Cache // likewise
 
@@ -81,17 +83,31 @@ func NewStore(b storage.Bucket, function any, l Layout) (*Store, error) {
 	if u, err := url.Parse(s.bucket.URL()); err == nil && u.Scheme == "file" {
 		s.folder = u.Path
 	}
-	return s, nil
+	if l.Cells > 0 {
+		s.cells, err = NewStore(b, []any{function, "cells"}, Layout{Width: l.Cells, Half: true})
+	}
+	return s, err
 }
 
+// Cells returns the part of the store that has the maps of Layout.Cells, for reading; nil if there are none.
+func (s *Store) Cells() *Store { return s.cells }
+
 // Name is the same for all stores of the same vectors in the same bucket.
-func (s *Store) Name() string { return s.bucket.URL() + s.layout.extension() }
+func (s *Store) Name() string {
+	if s.cells != nil {
+		return s.cells.Name()
+	}
+	return s.bucket.URL() + s.layout.extension()
+}
 
 // Scatter prepares for reads in random order, from more packs than memory holds. The packs of a remote bucket are then kept in a cache on disk. Where
 // that is nil or too small, each vector takes a request.
 func (s *Store) Scatter(disk *diskcache.Cache) {
 	if s.scattered = true; s.folder == "" {
 		s.disk = disk
+	}
+	if s.cells != nil {
+		s.cells.Scatter(disk)
 	}
 }
 
@@ -108,11 +124,11 @@ func (s *Store) Refresh(ctx context.Context) error {
 		return s.packs[o.Key] != nil || filepath.Ext(o.Key) != s.layout.extension() || o.Size%entry != 0 || o.Size > largestPack
 	})
 	keys := make([][]byte, len(objects))
-	group, ctx := errgroup.WithContext(ctx)
+	group, reading := errgroup.WithContext(ctx)
 	group.SetLimit(16)
 	for i, o := range objects {
 		group.Go(func() (err error) {
-			keys[i], err = s.readRange(ctx, o.Key, 0, int(o.Size/entry)*keyBytes)
+			keys[i], err = s.readRange(reading, o.Key, 0, int(o.Size/entry)*keyBytes)
 			return err
 		})
 	}
@@ -121,6 +137,9 @@ func (s *Store) Refresh(ctx context.Context) error {
 	}
 	for i, o := range objects {
 		s.index(o.Key, keys[i])
+	}
+	if s.cells != nil {
+		return s.cells.Refresh(ctx)
 	}
 	return nil
 }
@@ -156,7 +175,7 @@ func (s *Store) index(name string, keys []byte) {
 // Has reports whether a key was added, or was in the bucket at the last Refresh.
 func (s *Store) Has(key uint64) bool {
 	_, added := s.added[key]
-	return added || s.places[key].pack != nil
+	return (added || s.places[key].pack != nil) && (s.cells == nil || s.cells.Has(key))
 }
 
 // Keys lists those of all packs, in no order.
@@ -164,15 +183,23 @@ func (s *Store) Keys() []uint64 { return slices.Collect(maps.Keys(s.places)) }
 
 // Add puts a vector into the next pack, unless that has its key already. It returns the size of that pack in bytes.
 func (s *Store) Add(key uint64, vector []float32) (pending int) {
+	if s.cells != nil {
+		pending, vector = s.cells.Add(key, vector[s.layout.Width:]), vector[:s.layout.Width]
+	}
 	if _, again := s.added[key]; !again {
 		s.added[key] = len(s.added)
 		s.keys, s.values = binary.LittleEndian.AppendUint64(s.keys, key), s.layout.encode(s.values, vector)
 	}
-	return len(s.keys) + len(s.values)
+	return pending + len(s.keys) + len(s.values)
 }
 
 // Flush writes what was added as one pack. After an error it can be called again.
 func (s *Store) Flush(ctx context.Context) error {
+	if s.cells != nil {
+		if err := s.cells.Flush(ctx); err != nil {
+			return err
+		}
+	}
 	if len(s.keys) == 0 {
 		return nil
 	}
@@ -194,7 +221,7 @@ func (s *Store) packName(data []byte) string {
 	return fmt.Sprintf("%x%s", sha256.Sum256(data), s.layout.extension())
 }
 
-// Append appends the vector of a key, and reports whether there is one. It deletes a damaged pack, whose keys are missing from then on.
+// Append appends the vector of a key without its Cells, and reports whether there is one. It deletes a damaged pack, whose keys are missing from then on.
 func (s *Store) Append(ctx context.Context, to []float32, key uint64) (_ []float32, found bool, err error) {
 	if row, ok := s.added[key]; ok {
 		return s.layout.decode(to, s.values[row*s.layout.bytes():]), true, nil

@@ -126,3 +126,19 @@ func TestScatter(t *testing.T) {
 		}
 	}
 }
+
+// A store with maps shares the first part of its vectors with one that has none, but lacks a key until it has the map too.
+func TestStoreWithCells(t *testing.T) {
+	b := mem.New()
+	addPack(t, openStore(t, b, "f"), 1)
+	s, err := feature.NewStore(b, "f", feature.Layout{Width: 2, Cells: 3})
+	if err != nil || s.Refresh(t.Context()) != nil || s.Has(1) || !holds(t, s, 1) {
+		t.Fatalf("a vector without its map: %v", err)
+	}
+	if s.Add(2, []float32{2, -0.5, 0.25, 1, 1.0001}); s.Flush(t.Context()) != nil || !s.Has(2) || !holds(t, openStore(t, b, "f"), 2) {
+		t.Fatal("a vector with its map was not stored for both")
+	}
+	if cells, _, err := s.Cells().Append(t.Context(), nil, 2); err != nil || !slices.Equal(cells, []float32{0.25, 1, 1}) {
+		t.Errorf("the map is %v: %v", cells, err)
+	}
+}

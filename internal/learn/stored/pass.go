@@ -95,10 +95,22 @@ func (p *Pass[T]) adder(ctx context.Context) Add[T] {
 }
 
 // Read appends the vectors of items that are not broken, [items, width]. It computes those that are missing or damaged.
-func (p *Pass[T]) Read(ctx context.Context, rows []float32, items ...T) (_ []float32, err error) {
+func (p *Pass[T]) Read(ctx context.Context, rows []float32, items ...T) ([]float32, error) {
+	return p.read(ctx, p.append, rows, items)
+}
+
+// ReadCells is Read for the maps of a store that has [feature.Layout.Cells].
+func (p *Pass[T]) ReadCells(ctx context.Context, rows []float32, items ...T) ([]float32, error) {
+	return p.read(ctx, p.Cells().Append, rows, items)
+}
+
+// lookup appends the values of a key, and reports whether there are any.
+type lookup func(ctx context.Context, rows []float32, key uint64) (_ []float32, found bool, err error)
+
+func (p *Pass[T]) read(ctx context.Context, find lookup, rows []float32, items []T) (_ []float32, err error) {
 	for i, item := range items {
 		for try, found := 0, false; !found; try++ {
-			switch rows, found, err = p.append(ctx, rows, p.Key(item)); {
+			switch rows, found, err = find(ctx, rows, p.Key(item)); {
 			case err != nil || found:
 			case try == 2:
 				err = fmt.Errorf("%s returned different features for item %v than were written", p.Name(), item)

@@ -143,24 +143,28 @@ type Output uint8
 
 // The outputs.
 const (
-	Logits       Output = iota // [batch, outputs]: what the classifier gives; of a decoder [batch, height, width, outputs]
-	Pooled                     // [batch, features]
-	Projection                 // [batch, projection]: what a linear layer on the pooled features gives
-	FeatureMap                 // [batch, height, width, features]: the last one; only inference gives it
-	ProjectedMap               // [batch, grid, grid, projection]: the projection of the feature map's means over a grid; only training gives it
+	Logits         Output = iota // [batch, outputs]: what the classifier gives; of a decoder [batch, height, width, outputs]
+	Pooled                       // [batch, features]
+	Projection                   // [batch, projection]: what a linear layer on the pooled features gives
+	FeatureMap                   // [batch, height, width, features]: the last one; only inference gives it
+	ProjectedMap                 // [batch, grid, grid, projection]: the projection of the feature map's means over a grid; only training gives it
+	ProjectedCells               // [batch, height, width, projection]: likewise, of each of the feature map's cells
 )
+
+// Mapped reports whether an output is the projection of a map.
+func (o Output) Mapped() bool { return o == ProjectedMap || o == ProjectedCells }
 
 // String is the output's name.
 func (o Output) String() string {
-	if o > ProjectedMap {
+	if o > ProjectedCells {
 		return fmt.Sprintf("output %d", uint8(o))
 	}
-	return [...]string{"logits", "pooled", "projection", "feature map", "projected map"}[o]
+	return [...]string{"logits", "pooled", "projection", "feature map", "projected map", "projected cells"}[o]
 }
 
 // Value is that of an output, -1 if the network does not have it.
 func (g *Graph) Value(o Output) int {
-	if o == ProjectedMap {
+	if o.Mapped() {
 		o = Projection
 	}
 	if v, ok := g.Outputs[o]; ok {

@@ -13,16 +13,28 @@ const maxGrid = 4
 // Grid is the height and width of the ProjectedMap: that of the last feature map, 4 at most.
 func Grid(n *graph.Graph) int { return min(n.Shape(graph.FeatureMap).H, maxGrid) }
 
-// seenAs returns the network that gives some outputs: itself, or for the ProjectedMap a copy whose projection reads the feature map. The
+// Side is the height and width of an output that a criterion sees.
+func Side(n *graph.Graph, o graph.Output) int {
+	switch o {
+	case graph.ProjectedMap:
+		return Grid(n)
+	case graph.ProjectedCells:
+		return n.Shape(graph.FeatureMap).H
+	}
+	return 1
+}
+
+// seenAs returns the network that gives some outputs: itself, or for a projected map a copy whose projection reads the feature map. The
 // parameters are the same, so what a student has learnt on its map holds for its pooled features, which are the map's mean.
 func seenAs(n *graph.Graph, outputs []graph.Output) *graph.Graph {
-	if !slices.Contains(outputs, graph.ProjectedMap) {
+	mapped := slices.IndexFunc(outputs, graph.Output.Mapped)
+	if mapped < 0 {
 		return n
 	}
 	m, projection := *n, n.Value(graph.Projection)
 	m.Ops, m.Values = slices.Clone(n.Ops), slices.Clone(n.Values)
 	m.Ops[len(m.Ops)-1].In = []int{n.Value(graph.FeatureMap)} // the projection is the last operation
-	m.Values[projection].H, m.Values[projection].W = Grid(n), Grid(n)
+	m.Values[projection].H, m.Values[projection].W = Side(n, outputs[mapped]), Side(n, outputs[mapped])
 	return &m
 }
 

@@ -117,9 +117,9 @@ func checkOutputs(n *graph.Graph, outputs []graph.Output) error {
 		switch {
 		case o == graph.FeatureMap:
 			return fmt.Errorf("a criterion cannot see the feature map; name logits, pooled or projection")
-		case o > graph.ProjectedMap:
+		case o > graph.ProjectedCells:
 			return fmt.Errorf("%s is not known; there are logits, pooled, projection and projected map", o)
-		case o == graph.Projection && slices.Contains(outputs, graph.ProjectedMap):
+		case (o == graph.Projection || o.Mapped()) && slices.ContainsFunc(outputs, func(p graph.Output) bool { return p != o && p.Mapped() }):
 			return fmt.Errorf("outputs has the projection and the projected map; the layer can give only one of them")
 		case slices.Contains(outputs[:i], o):
 			return fmt.Errorf("outputs has %s twice; the criterion can use one for several terms", o)
@@ -127,7 +127,7 @@ func checkOutputs(n *graph.Graph, outputs []graph.Output) error {
 			return fmt.Errorf("the network has no classifier (outputs is 0): it has no logits")
 		case n.Value(o) < 0:
 			return fmt.Errorf("the network has no projection (projection is 0)")
-		case o == graph.ProjectedMap && n.Maker(unrounded(n, n.Value(graph.Pooled))).Type != graph.Mean:
+		case o.Mapped() && n.Maker(unrounded(n, n.Value(graph.Pooled))).Type != graph.Mean:
 			return fmt.Errorf("the pooled features of %s are not the mean of a map, so it has no projected map", n.Title())
 		}
 	}

@@ -13,11 +13,10 @@ import (
 // deviation 1 on the sample. If the sample spans fewer directions, the last outputs are always 0.
 //
 // The axes come from orthogonal iteration on the covariance, so those of nearly equal variance may stay mixed.
-func Components(sample []float32, width, n int) *Head {
-	const (
-		iterations = 50
-		noise      = 1e-6 // of the first component's variance
-	)
+func Components(sample []float32, width, n int) *Head { return components(sample, width, n, 50) }
+
+func components(sample []float32, width, n, iterations int) *Head {
+	const noise = 1e-6 // of the first component's variance
 	patches, mean, centred := len(sample)/width, vector.Flat(sample, width).Mean(), slices.Clone(sample)
 	for i := range centred {
 		centred[i] -= mean[i%width]

@@ -75,6 +75,29 @@ func TestStoredViews(t *testing.T) {
 	}
 }
 
+// TestPatches: a student that learns the teacher's maps and a contrastive term is the same with any workers, and after the stored maps are damaged.
+func TestPatches(t *testing.T) {
+	t.Parallel()
+	file := viewsJob(t)
+	at := func(name string) string { return filepath.Join(filepath.Dir(file), name) }
+	for name, views := range map[string]string{"stored": "views.stored=true", "plain": "views={mix: 0.2, student: {crop: {scale: [0.7, 1]}, flip: 0.5}}"} {
+		run := func(workers string) testcluster.Summary {
+			return testcluster.Run(t, file, "--storage", at(name+workers), "--workers", workers, "--set", views, "--set", "teacher.store="+at(name),
+				"--set", "teacher.patches=16", "--set", "loss=[{name: kl}, {features: map, ramp: {from: 0}}, {name: contrastive, weight: 0.1}]")
+		}
+		two := run("2")
+		packs, _ := filepath.Glob(at(name + "/*/*.f16"))
+		for i := 0; i < len(packs); i += 2 {
+			data := testfile.Read(t, packs[i])
+			data[len(data)-1]++
+			testfile.Write(t, packs[i], data)
+		}
+		if one := run("1"); len(packs) < 2 || one.WeightsSHA256 != two.WeightsSHA256 || one.Classifier.Accuracy < 0.4 {
+			t.Errorf("%s views in %d packs; with one worker %+v\nwith two %+v", name, len(packs), one, two)
+		}
+	}
+}
+
 // TestRetime: a run that goes on with another length gives the student of a job that had this change from the start.
 func TestRetime(t *testing.T) {
 	t.Parallel()
