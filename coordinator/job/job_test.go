@@ -376,8 +376,8 @@ func TestWarnings(t *testing.T) {
 				"loss.0.feature_groups: is 2, but has an effect only when name is prior_mutual_information or kl",
 				"loss.0.feature_order: is permuted, but has an effect only when name is prior_mutual_information or kl",
 				"loss.0.teacher_temperature: is 3, but has an effect only when name is prior_mutual_information or kl",
-				"loss.0.student_temperature: is 2, but has an effect only when name is prior_mutual_information, kl or " +
-					"cross_entropy",
+				"loss.0.student_temperature: is 2, but has an effect only when name is prior_mutual_information, kl, " +
+					"cross_entropy or contrastive",
 			},
 		},
 		{

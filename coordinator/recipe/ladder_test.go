@@ -77,17 +77,18 @@ func TestWhichJobsLearnPatches(t *testing.T) {
 		change                  func(*recipe.Requirements)
 		keeps, learns, contrast bool
 	}{
-		"one view":                 {10, func(*recipe.Requirements) {}, true, true, true},
-		"several":                  {120, func(*recipe.Requirements) {}, true, true, true},
-		"too many for the disk":    {3000, func(*recipe.Requirements) {}, true, false, true},
-		"a trial":                  {10, func(w *recipe.Requirements) { w.Labelled, w.Distils = 120, false }, true, false, true},
-		"few labels":               {10, func(w *recipe.Requirements) { w.Pictures.Train *= 2 }, true, true, false},
-		"too many for the cache":   {10, func(w *recipe.Requirements) { w.Pictures.Train *= 20 }, false, false, false},
-		"a small cache":            {10, func(w *recipe.Requirements) { w.FeatureCache = 100e6 }, false, false, true},
-		"no teacher":               {10, func(w *recipe.Requirements) { w.Teacher, w.Head = nil, false }, false, false, true},
-		"a weak teacher":           {10, func(w *recipe.Requirements) { w.Weak, w.Distils = true, false }, false, false, true},
-		"features without maps":    {10, func(w *recipe.Requirements) { w.Unmapped = true }, false, false, true},
-		"workers of release 0.7.0": {10, func(w *recipe.Requirements) { w.OlderLoss = true }, false, false, false},
+		"one view":                  {10, func(*recipe.Requirements) {}, true, true, false},
+		"several":                   {120, func(*recipe.Requirements) {}, true, true, false},
+		"too many for the disk":     {3000, func(*recipe.Requirements) {}, true, false, false},
+		"a trial":                   {10, func(w *recipe.Requirements) { w.Labelled, w.Distils = 120, false }, true, false, false},
+		"few labels":                {10, func(w *recipe.Requirements) { w.Pictures.Train *= 2 }, true, true, false},
+		"too many for the cache":    {10, func(w *recipe.Requirements) { w.Pictures.Train *= 20 }, false, false, false},
+		"a small cache":             {10, func(w *recipe.Requirements) { w.FeatureCache = 100e6 }, false, false, false},
+		"no teacher":                {10, func(w *recipe.Requirements) { w.Teacher, w.Head = nil, false }, false, false, true},
+		"a weak teacher":            {10, func(w *recipe.Requirements) { w.Weak, w.Distils = true, false }, false, false, false},
+		"features without maps":     {10, func(w *recipe.Requirements) { w.Unmapped = true }, false, false, false},
+		"older workers, no teacher": {10, func(w *recipe.Requirements) { w.Teacher, w.Head, w.OlderLoss = nil, false, true }, false, false, false},
+		"workers of release 0.7.0":  {10, func(w *recipe.Requirements) { w.OlderLoss = true }, false, false, false},
 	} {
 		teacher, _ := climb(t, c.minutes, c.change).Teacher()
 		if s, _ := climbed(t, c.minutes, c.change); teacher.Patches > 0 != c.keeps || s.Patches() > 0 != c.learns || s.Contrasts() != c.contrast {
@@ -115,7 +116,7 @@ func TestLimitsOfTheLadder(t *testing.T) {
 
 func TestAWeakTeacherTeachesNoAnswers(t *testing.T) {
 	s, _ := climbed(t, 30, func(w *recipe.Requirements) { w.Distils, w.Weak = false, true })
-	if len(s.Loss) != 3 || s.Loss[0].Features != job.FeaturesPooled || s.Loss[1].Name != job.TermCrossEntropy {
+	if len(s.Loss) != 2 || s.Loss[0].Features != job.FeaturesPooled || s.Loss[1].Name != job.TermCrossEntropy {
 		t.Errorf("%+v", s.Loss)
 	}
 }

@@ -78,21 +78,23 @@ func (l *lossWriter) pooled() {
 	}
 }
 
-// contrasts reports whether the loss has a contrastive term, which needs a label for each image.
+// contrasts reports whether the loss has a contrastive term. Beside a teacher, that term costs accuracy.
 func (w brief) contrasts() bool {
-	return w.fineTuned && w.classifies() && !w.OlderLoss && w.Pictures.Train >= ample && w.Pictures.labelled() >= w.Pictures.Train
+	return w.Teacher == nil && w.fineTuned && w.classifies() && !w.OlderLoss && w.Pictures.Train >= ample
 }
 
 // storedFeatures is the default's main term; docs/loss.md says what it gains. A weight of 30 and a projection
 // fitted beforehand add nothing. The projection must start at zero: a random one ruins MobileNetV3-Small.
 func (l *lossWriter) storedFeatures() {
-	path := l.term(job.TermPriorMutualInformation, "match the teacher's stored features")
-	l.set(path+"start.kl", 1, "relative weight of the KL term that comes with it")
+	var path string
+	if l.learnsPatches(l.rung) {
+		path = l.cells()
+	} else {
+		path = l.term(job.TermPriorMutualInformation, "match the teacher's stored features")
+		l.set(path+"start.kl", 1, "relative weight of the KL term that comes with it")
+	}
 	if l.Extractor() {
 		return
-	}
-	if l.learnsPatches(l.rung) {
-		l.cells(path)
 	}
 	weight, why := 10.0, ""
 	if l.Weak {

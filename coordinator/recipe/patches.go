@@ -25,9 +25,9 @@ func (l *lossWriter) patchFeatures() {
 // A student of classes learns the teacher's patch features too, from a map that is stored with each view.
 
 const (
-	patchComponents = 256 // teacher.patches
-	cellCost        = 1.1 // the factor by which they lengthen a step
-	mostMapBytes    = 4e9 // of a job
+	patchComponents = 256  // teacher.patches
+	cellCost        = 1.06 // the factor by which they lengthen a step
+	mostMapBytes    = 4e9  // of a job
 )
 
 // mapBytes is the disk that the teacher's maps take for so many views of each image.
@@ -56,11 +56,12 @@ func (w brief) learnsPatches(n rung) bool {
 	return bytes <= mostMapBytes && (w.Cache == 0 || 2*bytes <= float64(w.Cache))
 }
 
-// cells makes a term compare each cell of the student's last map with the teacher's patches under it.
-func (l *lossWriter) cells(path string) {
+// cells adds the term that compares each cell of the student's last map with the teacher's patches under it, and returns the prefix of its keys. The
+// cosine beat mutual information and KL there (docs/loss.md).
+func (l *lossWriter) cells() string {
 	l.set("teacher.patches", patchComponents, "also store its patch features, and teach so many of their principal components")
+	path := l.term(job.TermCosine, "match the teacher's patch features")
 	l.set(path+"features", job.FeaturesMap, "each cell of the student's last map learns the patches under it")
 	l.set(path+"standardize", false, "the components are scaled already")
-	l.set(path+"teacher_temperature", 0.5, "")
-	l.set(path+"student_temperature", 0.5, "")
+	return path
 }

@@ -26,7 +26,7 @@ student:
   freeze_norms: true # keep the pretrained batch norm statistics
 batch: 32 # images per step
 lanes: 2 # parts of each batch, which workers and threads compute in parallel
-epochs: 100 # passes over the images: about 14 min at 0.22 s per step
+epochs: 100 # passes over the images: about 14 min at 0.21 s per step
 views:
   student:
     crop:
@@ -36,13 +36,9 @@ views:
     brightness: 0.2 # random changes of brightness
     contrast: 0.2
 loss:
-  - name: prior_mutual_information # match the teacher's stored features
-    start:
-      kl: 1 # relative weight of the KL term that comes with it
+  - name: cosine # match the teacher's patch features
     features: map # each cell of the student's last map learns the patches under it
     standardize: false # the components are scaled already
-    teacher_temperature: 0.5
-    student_temperature: 0.5
     weight: 10
   - name: kl # match the teacher's predictions, which include the labels
     features: logits
