@@ -422,7 +422,7 @@ func TestWeightOfFeatures(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if term := jobOf(t, r).Loss[0]; term.Name != job.TermPriorMutualInformation || term.Weight != c.want {
+		if term := jobOf(t, r).Loss[0]; term.Features == job.FeaturesLogits || term.Weight != c.want {
 			t.Errorf("%+v: the first term is %s, of weight %g", c, term.Name, term.Weight)
 		}
 	}
