@@ -116,13 +116,17 @@ type Start struct {
 	Hold  bool    // fall stays 1
 }
 
-// DefaultConfig returns a term's defaults: weight and temperatures 1 for the whole job, head 0 as it is, in one group,
+// DefaultConfig returns a term's defaults: weight and temperatures 1 for the whole job (0.07 for contrastive), head 0 as it is, in one group,
 // product joint, conditional posterior, one
 // Gaussian group with m = 0 and d = 0.1, natural update with eta = 1, and a KL start of weight 1 over 0.3 of all steps.
 func DefaultConfig(name string) Config {
+	temperature := 1.0
+	if name == Contrastive {
+		temperature = 0.07 // of cosines, which lie close together
+	}
 	return Config{
 		Name: name, Weight: 1, Ramp: Ramp{From: 1, To: 1, End: 1},
-		FeatureGroups: 1, FeatureOrder: OrderContiguous, TeacherTemperature: 1, StudentTemperature: 1,
+		FeatureGroups: 1, FeatureOrder: OrderContiguous, TeacherTemperature: 1, StudentTemperature: temperature,
 		Joint: JointProduct, Posterior: PosteriorConditional,
 		Prior: PriorConfig{
 			Distribution: Gaussian, Groups: 1, Deviation: 0.1,

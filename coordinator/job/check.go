@@ -28,11 +28,11 @@ func (d *decoder) check(s *Spec) {
 	d.checkTeacher(s.Teacher)
 	d.checkFileTeacher(s)
 	d.checkKept(s)
-	d.checkPatches(s)
 	d.checkStudent(s.Student)
 	d.checkTrainSize(s)
 	d.checkOutputs(s)
 	d.checkDense(s)
+	d.checkPatches(s)
 	if s.Dataset.Faces && d.ok("teacher", "student.projection") && d.okTerms(s, "features") &&
 		(s.Teacher == nil || !s.Student.Projection && s.Student.Architecture != arch.ONNX || !s.Uses(FeaturesPooled) || s.Uses(FeaturesLogits)) {
 		d.fault("dataset.faces", "needs a student that learns only a teacher's pooled features, through its projection; remove the other terms, or this key")

@@ -22,7 +22,6 @@ func (d *decoder) checkDense(s *Spec) {
 	}
 	if s.Teacher != nil {
 		d.checkDetector(s)
-		d.checkComponents(s)
 	}
 	if arch.IsDetector(s.Student.Architecture) {
 		d.checkYOLOX(s)
@@ -36,6 +35,7 @@ func (d *decoder) checkDense(s *Spec) {
 	}
 	d.refuse(s.otherSettings(), "does not apply to the task "+s.Task+"; remove it")
 	d.checkDecoder(s.Student)
+	d.checkComponents(s)
 	if s.Teacher != nil && !s.Teacher.Head.Fit {
 		d.fault("teacher.head.fit", "is false, but a teacher of %s needs a head; set it to true", s.Task)
 	}
@@ -111,14 +111,12 @@ func (s *Spec) storesPatches() bool { return s.Teacher != nil && s.Teacher.Head.
 // checkComponents checks the keys of a teacher whose patch features the student learns.
 func (d *decoder) checkComponents(s *Spec) {
 	const key = "teacher.head.components"
-	switch h := s.Teacher.Head; {
-	case h.Components == 0 || !d.ok(key):
-	case !tasks.Traits(s.Task).Dense:
-		d.fault(key, "is only for the tasks masks and boxes; remove it")
+	switch t := s.Teacher; {
+	case !s.storesPatches() || !d.ok(key):
 	case d.okTerms(s, "features") && !s.Uses(FeaturesMap):
 		d.fault(key, "has no effect without a term that has features: map; add one to loss")
 	default:
-		d.refuse([]setting{{"teacher.head.detect", h.Detect}, {"teacher.head.labelled", h.Labelled > 0}},
+		d.refuse([]setting{{"teacher.head.detect", t.Head.Detect}, {"teacher.head.labelled", t.Head.Labelled > 0}},
 			"cannot be used with "+key+", which needs the patch features of every image; remove one of them")
 	}
 }
@@ -141,6 +139,7 @@ func (s *Spec) denseSettings() []setting {
 		{"views.zoom", s.Views.Zoom > 0},
 		{"views.turn", s.Views.Turn},
 		{"views.paste", s.Views.Paste > 0},
+		{"teacher.head.components", s.storesPatches()},
 	}
 	for i, t := range s.Loss {
 		all = append(all, setting{termPath(i) + ".name", t.Name == TermPseudoLabels})
@@ -154,6 +153,7 @@ func (s *Spec) otherSettings() []setting {
 	all := []setting{
 		{"student.outputs", s.Student.Outputs > 0},
 		{"student.train_size", s.Student.TrainSize > 0},
+		{"teacher.patches", s.Patches() > 0},
 		{"views.whole", s.Views.Whole},
 		{"views.mix", s.Views.Mix > 0},
 		{"views.student.crop.scale", v.Crop.Scale != one},

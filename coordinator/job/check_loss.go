@@ -105,9 +105,7 @@ func (d *decoder) checkContrastive(path string, t Term, s *Spec) {
 func (d *decoder) checkPatches(s *Spec) {
 	const key = "teacher.patches"
 	switch t := s.Teacher; {
-	case s.Patches() == 0 || !d.ok(key, "task", "teacher.once", "teacher.only", "teacher.model"):
-	case tasks.Traits(s.Task).Dense:
-		d.fault(key, "does not apply to the task %s; use teacher.head.components", s.Task)
+	case s.Patches() == 0 || !d.ok(key, "teacher.once", "teacher.only", "teacher.model"):
 	case s.taughtByFile():
 		d.fault(key, "needs a network, but teacher.model is a file of features; remove it")
 	case t.Kept != Kept{}:

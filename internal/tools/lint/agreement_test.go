@@ -87,7 +87,11 @@ func TestJobKnowsTheLosses(t *testing.T) {
 		t.Errorf("job has %q, loss has %q", got, want)
 	}
 	for _, name := range names {
-		got := termOf(minimal(t, "loss.0.name="+name, "loss.0.features=logits", "loss.0.feature_groups=1").Loss[0])
+		set := []string{"loss.0.name=" + name, "loss.0.features=logits", "loss.0.feature_groups=1"}
+		if name == job.TermContrastive { // which takes only pooled features
+			set = []string{"loss.0={name: contrastive, feature_groups: 1, standardize: false, posterior: conditional, start: {kl: 1, hold: false}}"}
+		}
+		got := termOf(minimal(t, set...).Loss[0])
 		if want := loss.DefaultConfig(name); !reflect.DeepEqual(got, want) {
 			t.Errorf("%s: the job's default is %+v, the loss's %+v", name, got, want)
 		}
