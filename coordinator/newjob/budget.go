@@ -10,7 +10,7 @@ import (
 // The shares of an inclusive budget. The steps get what is left.
 const (
 	helpfulTeacher = 0.3  // for a teacher of images that all have labels
-	neededTeacher  = 0.5  // for a teacher that the student cannot do without
+	neededTeacher  = 0.5  // for a teacher that the student cannot do without, or one of classes that are hard to tell apart
 	probeShare     = 0.01 // for each timing of the steps, of which there are usually two
 )
 

@@ -94,6 +94,7 @@ type selector struct {
 	planner
 	until   float64 // the spent minutes at which the teachers' time is over
 	checked bool    // a draft of the job has been found valid
+	hard    bool    // the default teacher gets many labels wrong, so a better one has much to teach
 }
 
 // choose settles what kind of teacher the job has, which the split depends on.
@@ -159,7 +160,7 @@ func (s *selector) optional(d draft) bool {
 // share returns all the time that the job has for trying teachers and extracting features.
 func (s *selector) share(d draft) allowance {
 	a := allowance{s.Minutes, s.site.speed().speedup}
-	if s.optional(d) {
+	if s.optional(d) && !s.hard {
 		a.minutes *= helpfulTeacher
 	} else if s.Inclusive {
 		a.minutes *= neededTeacher
@@ -168,6 +169,13 @@ func (s *selector) share(d draft) allowance {
 }
 
 func (s *selector) startClock(d draft) { s.until = s.budget.spent() + s.share(d).minutes }
+
+// noteHard gives an optional teacher as much time as one that the job needs.
+func (s *selector) noteHard(d draft) {
+	began := s.until - s.share(d).minutes
+	s.hard = true
+	s.until = began + s.share(d).minutes
+}
 
 // left returns what remains of the share. Its minutes are never 0, which would mean no limit to an extraction.
 func (s *selector) left() allowance {

@@ -32,8 +32,9 @@ var rivals = []rival{
 const (
 	firstMegabytes = 88 // of DINOv2
 
-	slower  = 3    // how many times as long SigLIP takes as DINOv2
-	worthIt = 0.02 // the accuracy that a rival must gain, since the steps pay for its time
+	slower    = 3    // how many times as long SigLIP takes as DINOv2
+	worthIt   = 0.02 // the accuracy that a rival must gain, since the steps pay for its time
+	hardBelow = 0.7  // DINOv2's accuracy in its first trial, on classes that count as hard
 
 	// Names added 5 points on waste and 2 on cats. Learning about 340 images instead of 1,200 cost 10.6 points on waste and 1.5 on cats, in single
 	// runs of 150 steps with DINOv2.
@@ -112,6 +113,9 @@ func (s *selector) holdRace(ctx context.Context, d draft) (_ teaching, _ *wire.L
 	if first.trial.Tried == 0 {
 		return first.teaching, first.trial, nil
 	}
+	if d.traits().Raced && first.accuracy() < hardBelow {
+		s.noteHard(d)
+	}
 	r, open := &race{selector: s, draft: d, field: []*contender{first}}, s.Teacher == "" && s.Classes == nil
 	for i := 0; open && err == nil && i < len(rivals); i++ {
 		err = r.enter(ctx, rivals[i])
@@ -161,7 +165,7 @@ func (r *race) enter(ctx context.Context, entrant rival) (err error) {
 		return ctx.Err()
 	}
 	pace, left := r.expect(ctx, entrant)
-	if r.optional(d) && d.traits().Raced { // one view from so slow a teacher gains less than the steps that it costs
+	if r.optional(d) && d.traits().Raced && !r.hard { // on easy classes, one view from so slow a teacher gains less than the steps that it costs
 		entrant.passes = 2
 	}
 	switch {
