@@ -13,12 +13,12 @@ import (
 // The first stages of a network for ImageNet suit most images as they are, and their time brings more when it goes into pixels. A crop enlarges what it
 // shows, so the student is best on whole images that are about a quarter larger than its views. At 320 pixels it takes twice as long as at 224, which is the limit.
 var classifier = append(extrapolated(1000, 640, 400, 250, 160, 100, 64, 40, 25), []rung{
-	{views: 16, size: 320, trainSize: 256, freeze: 3, epochs: 180},
-	{views: 10, size: 320, trainSize: 256, freeze: 3, epochs: 110},
-	{views: 6, size: 320, trainSize: 256, freeze: 3, epochs: 70},
-	{views: 4, size: 288, trainSize: 224, freeze: 3, epochs: 50},
-	{views: 3, size: 288, trainSize: 224, freeze: 3, epochs: 36},
-	{views: 2, size: 288, trainSize: 224, freeze: 3, epochs: 26},
+	{views: 16, size: 320, trainSize: 256, freeze: 3, epochs: 120},
+	{views: 10, size: 320, trainSize: 256, freeze: 3, epochs: 75},
+	{views: 8, size: 288, trainSize: 224, freeze: 3, epochs: 60},
+	{views: 6, size: 288, trainSize: 224, freeze: 3, epochs: 45},
+	{views: 4, size: 288, trainSize: 224, freeze: 3, epochs: 30},
+	{views: 2, size: 288, trainSize: 224, freeze: 3, epochs: 22},
 	{size: 320, trainSize: 256, freeze: 3, epochs: 40},
 	{size: 288, trainSize: 224, freeze: 3, epochs: 18},
 	{size: 256, trainSize: 192, freeze: 3, epochs: 12},
@@ -34,7 +34,7 @@ const measuredViews = 16
 // extrapolated returns rungs with more views than that. Each view gets as many epochs as on the rungs below.
 func extrapolated(views ...int) (rungs []rung) {
 	for _, n := range views {
-		rungs = append(rungs, rung{views: n, size: 320, trainSize: 256, freeze: 3, epochs: 11 * float64(n)})
+		rungs = append(rungs, rung{views: n, size: 320, trainSize: 256, freeze: 3, epochs: 7.5 * float64(n)})
 	}
 	return rungs
 }

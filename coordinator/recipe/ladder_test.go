@@ -33,7 +33,7 @@ func climbed(t *testing.T, minutes float64, change func(*recipe.Requirements)) (
 }
 
 func TestMoreMinutesClimbTheLadder(t *testing.T) {
-	for minutes, want := range map[float64]struct{ views, size int }{0.5: {0, 128}, 3: {0, 224}, 30: {3, 288}, 120: {10, 320}, 200: {16, 320}, 3000: {250, 320}} {
+	for minutes, want := range map[float64]struct{ views, size int }{0.5: {0, 128}, 3: {0, 224}, 30: {4, 288}, 120: {10, 320}, 200: {16, 320}, 3000: {250, 320}} {
 		s, summary := climbed(t, minutes, func(*recipe.Requirements) {})
 		if s.Views.Repeat != want.views || s.Student.Size != want.size || summary.Minutes > minutes || summary.Minutes < 0.75*minutes {
 			t.Errorf("%g minutes: %+v", minutes, summary)
@@ -104,7 +104,7 @@ func TestLimitsOfTheLadder(t *testing.T) {
 	}{
 		"a teacher without a lead": {func(w *recipe.Requirements) { w.Distils = false }, 0, 320},
 		"a small disk":             {func(w *recipe.Requirements) { w.Cache = 5 * 1200 * 384 * 4 }, 4, 288},
-		"a limit on the student":   {func(w *recipe.Requirements) { w.MaxSize = 192 }, 40, 192},
+		"a limit on the student":   {func(w *recipe.Requirements) { w.MaxSize = 192 }, 64, 192},
 		"older workers":            {func(w *recipe.Requirements) { w.Outdated = true }, 0, 224},
 		"integers":                 {func(w *recipe.Requirements) { w.Integer = true }, 0, 224},
 	} {
