@@ -59,6 +59,7 @@ func scenarios() map[string]scenario {
 		"classes-larger-teacher":  {Config: train(30, classes), skills: map[string]skill{"siglip": {0.15, 0.5, 0.1}}},
 		"classes-slow-rival":      {Config: train(15, classes), skills: map[string]skill{"dinov2": {1, 0.72, 0}, "siglip": {3, 0.9, 0.8}}},
 		"classes-hard":            {Config: train(10, classes), skills: map[string]skill{"dinov2": {1, 0.4, 0}, "siglip": {3, 0.9, 0.8}}},
+		"classes-easy":            {Config: train(30, Config{Pictures: "many"}), skills: map[string]skill{"dinov2": {0.05, 0.89, 0}}, where: func(s *script, _ *Config) { s.ample = 150 }},
 		"classes-in-a-hurry":      {Config: train(0.3, classes)},
 		"classes-slow-teacher":    {Config: train(1, Config{Pictures: "few"}), skills: slow},
 		"classes-partly-seen":     {Config: train(1, Config{Pictures: "classes", Teacher: stock.DINOv2.Address()}), skills: slow},
@@ -161,12 +162,16 @@ func TestPlans(t *testing.T) {
 func writeInputs(t *testing.T) string {
 	root := t.TempDir()
 	write := func(name string, data []byte) { testfile.Write(t, filepath.Join(root, name), data) }
-	for folder, count := range map[string]int{
+	folders := map[string]int{
 		"classes/cat": 25, "classes/dog": 25, "few/cat": 6, "few/dog": 6, "heap": 60, "large": 700, "boxes/images": 6,
 		"photos/cat": 25, "photos/dog": 25,
 		"mixed/cat": 6, "mixed/dog": 6, "mixed/unlabelled": 30,
 		"splits/train/cat": 6, "splits/train/dog": 6, "splits/val/cat": 3, "splits/val/dog": 3, "splits/test/cat": 2, "splits/test/dog": 2,
-	} {
+	}
+	for class := range 32 {
+		folders[fmt.Sprint("many/", class)] = 8
+	}
+	for folder, count := range folders {
 		r := random.New(random.PurposeTest, uint64(crc32.ChecksumIEEE([]byte(folder))))
 		side := 16
 		if strings.HasPrefix(folder, "photos") {

@@ -40,6 +40,7 @@ type script struct {
 	t       *testing.T
 	skills  map[string]skill // in place of the usual ones
 	objects float64          // the size of those that a detector finds; 0: it reports none
+	ample   int              // images from which a teacher's trial has no errors; 0: there is no such number
 	elapsed time.Duration
 	log     strings.Builder
 	cache   map[string]bool // the features that have been computed, by model and image
@@ -112,6 +113,9 @@ func (s *script) look(url string, teacher job.Teacher, c extract.TeachConfig, ma
 		}
 	}
 	name, does := s.skill(teacher.Model)
+	if 0 < s.ample && s.ample <= look.Seen && name != "a network" {
+		does.accuracy = 1
+	}
 	if look.Images = len(images); c.Trial {
 		look.Accuracy, look.Tried, look.Figure = does.accuracy, look.Seen, fmt.Sprintf("%.0f%%", 100*does.accuracy)
 	}

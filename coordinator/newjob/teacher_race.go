@@ -69,6 +69,9 @@ func (c *contender) accuracy() float64 {
 	return c.trial.Accuracy
 }
 
+// unbeatable reports whether no rival could gain enough to pay for its time.
+func (c *contender) unbeatable() bool { return c.accuracy() > 1-worthIt }
+
 // margin is about two standard errors of the difference between two contenders.
 func (c *contender) margin(other *contender) float64 {
 	variance := func(c *contender) float64 {
@@ -117,6 +120,10 @@ func (s *selector) holdRace(ctx context.Context, d draft) (_ teaching, _ *wire.L
 		s.noteHard(d)
 	}
 	r, open := &race{selector: s, draft: d, field: []*contender{first}}, s.Teacher == "" && s.Classes == nil
+	if open {
+		err = r.confirmFirst(ctx)
+		images = max(images, first.trial.Seen)
+	}
 	for i := 0; open && err == nil && i < len(rivals); i++ {
 		err = r.enter(ctx, rivals[i])
 	}
@@ -135,6 +142,22 @@ func (s *selector) holdRace(ctx context.Context, d draft) (_ teaching, _ *wire.L
 		r.report(winner)
 	}
 	return r.weigh(winner), winner.trial, nil
+}
+
+// confirmFirst tries the first teacher on the largest sample, if the first one had so few images of each class that it understates every teacher. The new
+// trial counts only if it leaves a rival nothing to gain.
+func (r *race) confirmFirst(ctx context.Context) error {
+	const ample = 4 // images of each class
+	d, first := r.draft, r.field[0]
+	most := min(trialImages(d), d.split.labelled())
+	if r.hard || first.unbeatable() || first.trial.Seen >= min(most, ample*len(d.split.classes)) || !r.affords(most) {
+		return nil
+	}
+	trial, err := r.try(ctx, d.with(first.teaching), most, 0)
+	if err == nil && (&contender{trial: trial}).unbeatable() {
+		first.trial = trial
+	}
+	return err
 }
 
 // images is how many the winner must see.
@@ -173,7 +196,7 @@ func (r *race) enter(ctx context.Context, entrant rival) (err error) {
 		return nil
 	case d.best.Admits(firstMegabytes) && !d.best.Admits(entrant.size):
 		return skip("it is larger than --max-mb")
-	case leader.accuracy() > 1-worthIt:
+	case leader.unbeatable():
 		return skip("it could not do much better")
 	case forecast(1, pace, 0, d.split, left) <= r.forecast(leader)+worthIt, !left.covers(pace, 2*first.trial.Seen), // its trial gets half of the time
 		entrant.passes > 1 && !left.covers(entrant.passes*pace, r.images()):
@@ -242,7 +265,7 @@ func (r *race) remaining() []*contender {
 // undecided reports whether a larger sample could change the winner, or whether that counts as weak.
 func (r *race) undecided() bool {
 	leader := r.leader()
-	return len(r.remaining()) > 1 && leader.accuracy() <= 1-worthIt || r.untrained != nil && math.Abs(leader.lead(r.untrained)) < leader.margin(r.untrained)/2
+	return len(r.remaining()) > 1 && !leader.unbeatable() || r.untrained != nil && math.Abs(leader.lead(r.untrained)) < leader.margin(r.untrained)/2
 }
 
 // affords reports whether a round on so many images leaves the winner enough time.

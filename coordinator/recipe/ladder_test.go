@@ -12,6 +12,7 @@ func climb(t *testing.T, minutes float64, change func(*recipe.Requirements)) *re
 	t.Helper()
 	w := examples["labelled"]
 	w.Name, w.Train, w.Minutes, w.Distils, w.TeacherSeconds = "t", "train", minutes, true, 0.18
+	w.Teacher = &recipe.Model{Location: "teacher", Architecture: "siglip", Size: 224, Channels: 3, Patch: 16, Features: 768}
 	change(&w)
 	r, err := recipe.Choose(w)
 	if err != nil {
@@ -85,6 +86,7 @@ func TestWhichJobsLearnPatches(t *testing.T) {
 		"too many for the cache":    {10, func(w *recipe.Requirements) { w.Pictures.Train *= 20 }, false, false, false},
 		"a small cache":             {10, func(w *recipe.Requirements) { w.FeatureCache = 100e6 }, false, false, false},
 		"no teacher":                {10, func(w *recipe.Requirements) { w.Teacher, w.Head = nil, false }, false, false, true},
+		"DINOv2":                    {10, func(w *recipe.Requirements) { w.Teacher = stockTeacher }, false, false, false},
 		"a weak teacher":            {10, func(w *recipe.Requirements) { w.Weak, w.Distils = true, false }, false, false, false},
 		"features without maps":     {10, func(w *recipe.Requirements) { w.Unmapped = true }, false, false, false},
 		"older workers, no teacher": {10, func(w *recipe.Requirements) { w.Teacher, w.Head, w.OlderLoss = nil, false, true }, false, false, false},
@@ -103,7 +105,7 @@ func TestLimitsOfTheLadder(t *testing.T) {
 		views, size int
 	}{
 		"a teacher without a lead": {func(w *recipe.Requirements) { w.Distils = false }, 0, 320},
-		"a small disk":             {func(w *recipe.Requirements) { w.Cache = 5 * 1200 * 384 * 4 }, 4, 288},
+		"a small disk":             {func(w *recipe.Requirements) { w.Cache = 5 * 1200 * 768 * 4 }, 4, 288},
 		"a limit on the student":   {func(w *recipe.Requirements) { w.MaxSize = 192 }, 64, 192},
 		"older workers":            {func(w *recipe.Requirements) { w.Outdated = true }, 0, 224},
 		"integers":                 {func(w *recipe.Requirements) { w.Integer = true }, 0, 224},

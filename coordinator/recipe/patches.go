@@ -22,13 +22,16 @@ func (l *lossWriter) patchFeatures() {
 	l.set(path+"weight", 5, "its gradient is small beside that of the annotations")
 }
 
-// A student of classes learns the teacher's patch features too, from a map that is stored with each view.
+// A student of classes can learn the teacher's patch features too, from a map that is stored with each view.
 
 const (
 	patchComponents = 256  // teacher.patches
 	cellCost        = 1.06 // the factor by which they lengthen a step
 	mostMapBytes    = 4e9  // of a job
 )
+
+// patchTeacher is the architecture whose patch features have taught more than its pooled ones. Those of DINOv2 have not (docs/loss.md).
+const patchTeacher = "siglip"
 
 // mapBytes is the disk that the teacher's maps take for so many views of each image.
 func (w brief) mapBytes(views int) float64 {
@@ -40,7 +43,7 @@ func (w brief) mapBytes(views int) float64 {
 // reach the run through the feature cache, of which they may take half.
 func (w brief) keepsMaps() bool {
 	t := w.Teacher
-	if t == nil || t.Patch == 0 || !w.Head || w.Weak || w.Unmapped || w.OlderLoss || w.Kept.Features != "" || !w.fineTuned {
+	if t == nil || t.Architecture != patchTeacher || !w.Head || w.Weak || w.Unmapped || w.OlderLoss || w.Kept.Features != "" || !w.fineTuned {
 		return false
 	}
 	w.Distils = true // unless the trials find it Weak

@@ -11,7 +11,6 @@ teacher:
   head:
     fit: true # fit a classifier on its features that labels the images
     information: 1 # also fit it to the unlabelled images, by prior mutual information
-  patches: 256 # also store its patch features, and teach so many of their principal components
 student:
   architecture: mobilenet_v3_large # small and fast
   width: 1 # channel multiplier; wider is more accurate but slower
@@ -23,7 +22,7 @@ student:
   freeze_norms: true # keep the pretrained batch norm statistics
 batch: 32 # images per step
 lanes: 2 # parts of each batch, which workers and threads compute in parallel
-epochs: 100 # passes over the images: about 14 min at 0.21 s per step
+epochs: 100 # passes over the images: about 13 min at 0.21 s per step
 views:
   student:
     crop:
@@ -33,21 +32,19 @@ views:
     brightness: 0.2 # random changes of brightness
     contrast: 0.2
 loss:
-  - name: cosine # match the teacher's patch features
-    features: map # each cell of the student's last map learns the patches under it
-    standardize: false # the components are scaled already
+  - name: prior_mutual_information # match the teacher's stored features
+    start:
+      kl: 1 # relative weight of the KL term that comes with it
     weight: 10
   - name: kl # match the teacher's predictions, which include the labels
     features: logits
-    teacher_temperature: 2 # gives the unlikely classes more weight
-    student_temperature: 2
-    weight: 4 # compensates for the temperature
+    weight: 0.5
   - name: cross_entropy # learn from the labels
     label_smoothing: 0.2 # allows for wrong labels
-    weight: 0.3
+    weight: 0.5
 optimizer:
   name: muon # learns fine differences sooner than AdamW
-  learning_rate: 0.08 # the peak, between warm-up and decay
+  learning_rate: 0.06 # the peak, between warm-up and decay
   relative: true # that rate is relative to the scale of each layer's weights
   weight_decay: 0.05
 schedule:

@@ -67,8 +67,10 @@ func referenceJobs(task string) (jobs [][]byte, err error) {
 		Pictures: recipe.Pictures{Train: 1000, Targets: 1000, Held: 200, Classes: make([]int, 10), Side: 400, Channels: 3, Whole: true},
 		Start:    &recipe.Model{Location: "start", Architecture: "mobilenet_v3_large", Width: 1, Outputs: 1000, Size: 224, Channels: 3, Deep: true, Stock: true},
 	}
+	teachers := []*recipe.Model{nil, {Location: "teacher", Architecture: "dinov2", Size: 224, Channels: 3, Patch: 14, Features: 384}}
 	switch task {
 	case "classes":
+		teachers = append(teachers, &recipe.Model{Location: "teacher", Architecture: "siglip", Size: 224, Channels: 3, Patch: 16, Features: 768})
 		w.Task, w.Pictures.Targets, w.Pictures.Classes = "", 0, slices.Repeat([]int{100}, 10)
 	case "boxes":
 		w.Start = &recipe.Model{Location: "start", Architecture: "yolox_nano", Width: 1, Channels: 3, Decoder: 32, Deep: true, Stock: true}
@@ -76,7 +78,7 @@ func referenceJobs(task string) (jobs [][]byte, err error) {
 	case "masks":
 		w.Pictures.Whole, w.Pictures.Frame = false, recipe.Frame{Aspect: 1.5, Small: 0.1, Large: 0.3, TeacherSize: 448}
 	}
-	for _, w.Teacher = range []*recipe.Model{nil, {Location: "teacher", Architecture: "dinov2", Size: 224, Channels: 3, Patch: 14, Features: 384}} {
+	for _, w.Teacher = range teachers {
 		w.Head, w.Distils = w.Teacher != nil, w.Teacher != nil
 		for _, w.Workers = range []int{1, 8} {
 			r, err := recipe.Choose(w)
