@@ -9,6 +9,7 @@ import (
 	"pupil/coordinator/recipe"
 	"pupil/internal/app/extract"
 	"pupil/internal/base/subset"
+	"pupil/internal/data/target"
 	"pupil/internal/task/detector"
 	"pupil/internal/task/tasks"
 	"pupil/storage/dataset"
@@ -26,6 +27,8 @@ type objectSizes struct{ small, large float64 }
 
 func sizesOf(task string, targets []string) (o objectSizes) {
 	const sample = 200
+	empty := target.Objects{}.Encode() // as most of a camera's frames may be
+	targets = slices.DeleteFunc(slices.Clone(targets), func(text string) bool { return text == "" || text == empty })
 	if measure := tasks.Traits(task).ObjectSizes; measure != nil && len(targets) > 0 {
 		o.small, o.large = measure(subset.Spread(targets, sample))
 	}
@@ -55,9 +58,11 @@ func (v *surveyor) measureTargets(task string, targets []string) {
 	}
 }
 
+// firstGlance is the number of images that a glance begins with.
+const firstGlance = 8
+
 // glance lets the detector see a few of a source's images before they are packed, if these are large and nothing else says how small their objects are.
 func (v *surveyor) glance(ctx context.Context, s *dataset.Source) error {
-	const most = 8
 	annotated := slices.ContainsFunc(s.Images, func(image dataset.Image) bool { return image.Target != "" })
 	if v.Detector && v.Classes == nil && tasks.Traits(s.Task).Detected && !annotated && !v.listsOnly && v.Update == nil {
 		return v.findClasses(ctx, s)
@@ -66,24 +71,46 @@ func (v *surveyor) glance(ctx context.Context, s *dataset.Source) error {
 		return nil
 	}
 	var large []dataset.Image
-	for _, image := range subset.Spread(s.Images, most) {
+	for _, image := range subset.Spread(s.Images, firstGlance) {
 		data, _ := image.Read(ctx) // packing reports what cannot be read
 		if _, width, height, err := augment.Describe(data); err == nil && min(width, height) > 3*usualSide/2 {
 			large = append(large, image)
 		}
 	}
-	if 2*len(large) < min(most, len(s.Images)) {
+	if 2*len(large) < min(firstGlance, len(s.Images)) {
 		return ctx.Err()
 	}
 	teacher, err := v.openDetector(ctx, v.given.model)
 	if err != nil || teacher == nil || !teacher.Detects && !teacher.Finds { // chooseDetector says so
 		return ctx.Err()
 	}
-	words, least := extract.Words{Classes: v.Classes, Prompts: []string{v.prompt()}, Descriptions: v.Descriptions}, detector.Visible
-	if teacher.Finds {
-		least = detector.TrainedThreshold
+	return v.seekObjects(ctx, s, teacher, large)
+}
+
+// seekObjects measures the objects in a sample, and in larger ones while some class does not show. If that class is too rare even for the last, the images
+// stay large enough for small objects, which the teacher's whole pass then measures.
+func (v *surveyor) seekObjects(ctx context.Context, s *dataset.Source, teacher *recipe.Model, sample []dataset.Image) error {
+	const growth, cautiousSide = 4, 1280
+	words := extract.Words{Classes: v.Classes, Prompts: []string{v.prompt()}, Descriptions: v.Descriptions}
+	least, most := detector.Visible, 32 // a score, and images
+	if teacher.Finds {                  // which is usually much faster
+		least, most = detector.TrainedThreshold, 128
 	}
-	targets, err := extract.Glance(ctx, v.work.place(teacher), words, least, large, nil)
+	var targets []string
+	for n := firstGlance; ; n *= growth {
+		more, err := extract.Glance(ctx, v.work.place(teacher), words, least, sample, nil)
+		if err != nil {
+			return err
+		}
+		if targets = append(targets, more...); len(target.Boxed(targets)) >= len(v.Classes) {
+			break
+		}
+		if n >= min(most, len(s.Images)) {
+			v.detail = max(v.detail, cautiousSide)
+			break
+		}
+		sample = subset.Spread(s.Images, growth*n)
+	}
 	v.measureTargets(s.Task, targets)
-	return err
+	return nil
 }
