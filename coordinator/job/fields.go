@@ -213,6 +213,10 @@ func networkFields() []Field {
 			Meaning: "With detect: the model is a detector with classes of its own, such as a YOLO in ONNX or a student. The classes' names or descriptions choose among those.",
 		},
 		{
+			Path: "teacher.head.native", Type: TypeBoolean, Default: "false",
+			Meaning: "With trained: run an ONNX file [as its makers do](boxes.md#from-another-detector). Otherwise images are resized and overlaps suppressed as for a student.",
+		},
+		{
 			Path: "teacher.head.rescale", Type: TypeBoolean, Default: "false",
 			Meaning: "With detect: correct the boxes for a teacher.size below the model's own, at which they come out too large.",
 		},

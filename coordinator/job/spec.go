@@ -115,6 +115,7 @@ type Head struct {
 	Tiles      int  `yaml:"tiles" json:"tiles,omitempty"`           // along a side, in which it also sees each image; 0: none
 	Unlabelled int  `yaml:"unlabelled" json:"unlabelled,omitempty"` // limit on the unlabelled images that it sees; 0: all
 	Trained    bool `yaml:"trained" json:"trained,omitempty"`       // it has classes of its own, which the names choose among
+	Native     bool `yaml:"native" json:"native,omitempty"`         // such a detector's ONNX file runs as in its makers' programs
 	Rescale    bool `yaml:"rescale" json:"rescale,omitempty"`       // correct its boxes for an input that is smaller than its own
 	Crops      int  `yaml:"crops" json:"crops,omitempty"`           // limit on an image's boxes that Teacher.Second names; 0: none
 

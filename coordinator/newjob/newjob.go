@@ -100,7 +100,7 @@ type Config struct {
 	Stopwatch *phases.Stopwatch `json:"-"` // times the stages of the planning; may be nil
 
 	OlderCluster bool `json:"-"` // some of its members lack YOLOX, and the job keys views.stored, views.interval, wide_statistics and student.train_size
-	OlderLoss    bool `json:"-"` // some lack teacher.patches and the contrastive term
+	OlderLoss    bool `json:"-"` // some lack the keys that came after release 0.7.0, such as teacher.patches
 	Unmapped     bool `json:"-"` // the teacher has seen the images already without keeping their maps, and is not to see them again
 
 	// CopyImages has the Workers copy the images of an Update to where this machine can read them. If it is nil or fails, they are read directly.

@@ -17,6 +17,9 @@ func (r *Recipe) writeDetector() {
 	if w.Teacher.Finds {
 		f.set("teacher.head.trained", true, "among its own classes")
 	}
+	if w.Teacher.Finds && !w.Teacher.Student && !w.OlderLoss && !w.Outdated {
+		f.set("teacher.head.native", true, "with its makers' letterbox and suppression of overlaps")
+	}
 	if w.Pictures.Frame.TeacherSize > 0 {
 		f.set("teacher.head.rescale", true, "correct its boxes for the smaller input")
 	}

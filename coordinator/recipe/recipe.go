@@ -121,7 +121,7 @@ type Requirements struct {
 	Best Best
 
 	Outdated     bool  // the machines may lack recent job keys
-	OlderLoss    bool  // they may lack teacher.patches and the contrastive term
+	OlderLoss    bool  // they may lack the keys that came after release 0.7.0, such as teacher.patches
 	Unmapped     bool  // the teacher has seen the images already, and has not kept their maps
 	FeatureCache int64 // bytes of the cache through which the planner's features reach the run; 0: the default
 

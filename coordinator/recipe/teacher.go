@@ -22,7 +22,7 @@ func (r *Recipe) Teacher() (job.Teacher, job.Views) {
 			Refine: get[bool](f, "teacher.head.refine"), Calibrate: get[bool](f, "teacher.head.calibrate"), Other: get[string](f, "teacher.head.other"),
 			Detect: get[bool](f, "teacher.head.detect"), Tiles: get[int](f, "teacher.head.tiles"), Unlabelled: get[int](f, "teacher.head.unlabelled"),
 			Rescale: get[bool](f, "teacher.head.rescale"), Crops: get[int](f, "teacher.head.crops"), Open: get[bool](f, "teacher.head.open"),
-			Trained: get[bool](f, "teacher.head.trained"), Outliers: get[bool](f, "teacher.head.outliers"),
+			Trained: get[bool](f, "teacher.head.trained"), Native: get[bool](f, "teacher.head.native"), Outliers: get[bool](f, "teacher.head.outliers"),
 		},
 		Kept: job.Kept{Features: get[string](f, "teacher.kept.features"), SHA256: get[string](f, "teacher.kept.sha256")},
 		Second: job.Second{

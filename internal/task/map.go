@@ -8,6 +8,7 @@ type Map struct {
 	Width, Height int // of the upright image, in its own pixels
 
 	Listed bool // its cells are not logits, but the objects that a network has found; see boxes.List
+	Most   int  // of those that are reported; 0: all
 }
 
 // Cell returns the logits of one cell.

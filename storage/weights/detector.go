@@ -1,6 +1,7 @@
 package weights
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strconv"
@@ -9,6 +10,7 @@ import (
 	"pupil/internal/data/target"
 	"pupil/internal/net/anchor"
 	"pupil/internal/net/onnxfile"
+	"pupil/internal/net/yolo"
 	"pupil/internal/net/yolox"
 )
 
@@ -19,37 +21,49 @@ const cocoNames = "person,bicycle,car,motorcycle,airplane,bus,train,truck,boat,t
 	"chair,couch,potted plant,bed,dining table,toilet,tv,laptop,mouse,remote,keyboard,cell phone,microwave,oven,toaster,sink,refrigerator,book,clock,vase," +
 	"scissors,teddy bear,hair drier,toothbrush"
 
-// openYOLOX takes a file's network as a student for boxes, and reports whether it is a YOLOX. A config.json next to it can name its classes.
+// openYOLOX takes a file's network as a student for boxes, and reports whether it is a YOLOX. A config.json next to it can give its classes, its size
+// and its normalisation.
 func (m *Model) openYOLOX(f *onnxfile.File, config []byte) (is bool, err error) {
-	net, tensors, err := yolox.Import(f)
-	if errors.Is(err, yolox.ErrOther) {
+	given, unreadable := detectorConfig(config) // another network's may have any keys
+	net, tensors, err := yolox.Import(f, given.Normalize != nil)
+	switch {
+	case errors.Is(err, yolox.ErrOther):
 		return false, nil
-	} else if err != nil {
+	case err != nil:
 		return true, mark{fmt.Errorf("%w\n%s", err, otherDetectors), ErrUnknown}
+	case unreadable != nil:
+		return true, unreadable
 	}
-	m.Tensors, m.Config = tensors, Config{
-		Architecture: net.Architecture, Width: net.Width, Outputs: net.Outputs, Size: net.Size, Channels: net.Channels, Decoder: net.Decoder,
-		Normalize: &Normalize{Mean: []float64{0, 0, 0}, Std: []float64{1, 1, 1}},
+	m.Convention, m.Tensors, m.Config = yolo.X, tensors, Config{
+		Architecture: net.Architecture, Width: net.Width, Outputs: net.Outputs, Size: cmp.Or(given.Size, net.Size), Channels: net.Channels, Decoder: net.Decoder,
+		Normalize: cmp.Or(given.Normalize, &Normalize{Mean: []float64{0, 0, 0}, Std: []float64{1, 1, 1}}), BGR: given.BGR && given.Normalize != nil,
 	}
-	names, err := classesIn(config)
-	if err != nil {
-		return true, err
+	if height, width := f.Inputs[0].Dims[2], f.Inputs[0].Dims[3]; min(height, width) > 0 && height != width {
+		m.Config.Aspect = float64(width) / float64(height)
+	} else if min(height, width) == 0 && given.Size == 0 {
+		m.noteSize()
 	}
-	return true, m.nameObjects(names, anchor.Pyramid.Classes(net.Outputs))
+	if warning := m.Config.normalisationWarning(); warning != "" {
+		m.Notes = append(m.Notes, warning)
+	}
+	return true, m.nameObjects(given.Classes, anchor.Pyramid.Classes(net.Outputs))
 }
 
-// classesIn returns the classes that a detector's config.json names, if it has one.
-func classesIn(config []byte) ([]string, error) {
-	var given Config
-	if config != nil {
-		if _, err := given.overlay(unmarked(config)); err != nil {
-			return nil, fmt.Errorf("%s: %w", ConfigFile, err)
-		}
+// detectorConfig reads a detector's config.json, if it has one.
+func detectorConfig(config []byte) (given Config, err error) {
+	if config == nil {
+		return given, nil
 	}
-	if given.Normalize != nil || given.BGR {
-		return nil, fmt.Errorf("%s says how images are prepared, but a detector's layout settles that; keep only its classes", ConfigFile)
+	if _, err := given.overlay(unmarked(config)); err != nil {
+		return given, fmt.Errorf("%s: %w", ConfigFile, err)
 	}
-	return given.Classes, nil
+	return given, nil
+}
+
+// noteSize says that a detector's size is only the usual one.
+func (m *Model) noteSize() {
+	m.Notes = append(m.Notes, fmt.Sprintf(`%s takes any size, and the default is %d pixels; if it was trained at another, give --size, or put it in a folder as %s, `+
+		`with {"size": N} in a %s`, m.File, m.Config.Size, onnxFile, ConfigFile))
 }
 
 // nameObjects gives a detector its task, and names its classes: as they are given, or else as in COCO, or else by their numbers.

@@ -58,7 +58,7 @@ func (m *Model) openONNX(ctx context.Context, c content, b sidecars, o Options) 
 	}
 	notes := m.Notes
 	err = m.describeONNX(f, c.sum, b, o.Earlier) // a config.json may take features from a detector
-	if err != nil && onnxgraph.SeemsToDetect(f) && f.Metadata["pupil.student"] == "" {
+	if err != nil && onnxgraph.SeemsToDetect(f) && (f.Metadata["pupil.student"] == "" || f.Metadata["task"] == "detect") {
 		m.Notes = notes
 		err = m.openUltralytics(f, b.config)
 	}

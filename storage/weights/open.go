@@ -13,6 +13,7 @@ import (
 	"pupil/internal/data/checksum"
 	"pupil/internal/net/arch"
 	"pupil/internal/net/onnxgraph"
+	"pupil/internal/net/yolo"
 	"pupil/storage"
 	"pupil/storage/diskcache"
 	"pupil/storage/pretrained"
@@ -57,7 +58,8 @@ type Model struct {
 	Epsilon float32              // that the batch norms were trained with, see TensorsFor
 	Licence string               // as the Hugging Face hub names it; "": not known
 
-	ONNX *onnxgraph.Model // the network of an ONNX file, which has no Tensors; else nil
+	ONNX       *onnxgraph.Model // the network of an ONNX file, which has no Tensors; else nil
+	Convention yolo.Convention  // how the makers of a detector's ONNX file run it; else zero
 
 	// Superseded is the Digest that an ONNX file had in release 0.5.0, if that took its scores for its features; else "". Options.Earlier does so again.
 	Superseded string

@@ -2,6 +2,7 @@ package weights
 
 import (
 	"cmp"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"regexp"
@@ -9,32 +10,50 @@ import (
 	"strconv"
 	"strings"
 
-	"pupil/internal/net/arch"
 	"pupil/internal/net/onnxfile"
 	"pupil/internal/net/onnxgraph"
+	"pupil/internal/net/yolo"
 )
 
 // otherDetectors says what to do with a detector that Pupil cannot run.
-const otherDetectors = "Pupil runs YOLOX, and the layouts of YOLOv5 and YOLOv8, which Ultralytics writes with nms=False and end2end=False. " +
+const otherDetectors = "Pupil runs YOLOX, and the layouts of YOLOv5, YOLOv8 and YOLOv10, which Ultralytics writes with nms=False. " +
 	"Any other detector teaches through a file of its results: run it on your images, and give --teacher RESULTS (docs/boxes.md)"
 
 // openUltralytics takes a detector with one of the layouts of Ultralytics. All take red, green and blue from 0 to 1.
 func (m *Model) openUltralytics(f *onnxfile.File, config []byte) error {
-	net, err := detectorOf(f)
+	given, err := detectorConfig(config)
+	if err != nil {
+		return err
+	}
+	if given.Normalize != nil || given.BGR {
+		return fmt.Errorf("%s says how images are prepared, but this detector's layout settles that; keep only its classes and size", ConfigFile)
+	}
+	net, err := detectorOf(f, given.Size)
 	if err != nil {
 		return fmt.Errorf("it seems to be a detector, but %w\n%s", err, otherDetectors)
 	}
 	c, image := net.Config, net.Graph.Values[0]
-	m.ONNX, m.Config = net, Config{
+	m.Convention, m.ONNX, m.Config = net.Convention, net, Config{
 		Architecture: c.Architecture, Width: c.Width, Outputs: c.Outputs, Size: c.Size, Channels: c.Channels, Decoder: c.Decoder,
 		Aspect:    float64(image.W) / float64(image.H),
 		Normalize: &Normalize{Mean: make([]float64, c.Channels), Std: slices.Repeat([]float64{1}, c.Channels)},
 	}
+	if given.Size > 0 && given.Size != image.W && given.Size != image.H {
+		m.Notes = append(m.Notes, fmt.Sprintf("the size in %s has no effect, since %s takes only %d x %d pixels", ConfigFile, m.File, image.W, image.H))
+	} else if !net.Fixed() && given.Size == 0 && f.Metadata["imgsz"] == "" {
+		m.noteSize()
+	}
+	if f.Metadata["pupil.student"] != "" {
+		m.Convention, m.Config.Background = yolo.Exported, f.Metadata["image.background"]
+		if json.Unmarshal([]byte(cmp.Or(f.Metadata["image.levels"], "null")), &m.Config.Levels) != nil {
+			return errors.New("its metadata image.levels is damaged")
+		}
+	}
 	if licence := f.Metadata["license"]; licence != "" {
 		m.Notes = append(m.Notes, fmt.Sprintf("%s states the licence %.100q", m.File, licence))
 	}
-	names, err := classesIn(config)
-	if text := f.Metadata["names"]; names == nil && err == nil && text != "" {
+	names := given.Classes
+	if text := f.Metadata["names"]; names == nil && text != "" {
 		names, err = pythonNames(text)
 	}
 	if err != nil {
@@ -43,17 +62,17 @@ func (m *Model) openUltralytics(f *onnxfile.File, config []byte) error {
 	return m.nameObjects(names, c.Outputs-4)
 }
 
-// detectorOf translates a file at the size that it declares, or else at the one that it was trained with.
-func detectorOf(f *onnxfile.File) (*onnxgraph.Model, error) {
+// detectorOf translates a file at the size that it declares, or else at a size that is not 0, or else at the one that it was trained with.
+func detectorOf(f *onnxfile.File, size int) (*onnxgraph.Model, error) {
 	in, err := onnxgraph.InputOf(f)
 	if err != nil {
 		return nil, err
 	}
 	height, width := 640, 640
 	_, _ = fmt.Sscanf(f.Metadata["imgsz"], "[%d, %d]", &height, &width) // the default is that of Ultralytics
-	height, width = cmp.Or(in.Height, height), cmp.Or(in.Width, width)
-	if min(height, width) < 1 || max(height, width) > arch.MaxSize || height%arch.Multiple != 0 || width%arch.Multiple != 0 {
-		return nil, fmt.Errorf("it takes %d x %d pixels, where the sides must be multiples of %d up to %d", width, height, arch.Multiple, arch.MaxSize)
+	height, width = cmp.Or(in.Height, size, height), cmp.Or(in.Width, size, width)
+	if err := onnxgraph.CheckDetectorInput(height, width); err != nil {
+		return nil, err
 	}
 	return onnxgraph.NewDetector(f, height, width)
 }

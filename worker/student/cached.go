@@ -12,6 +12,7 @@ import (
 	"pupil/internal/base/subset"
 	"pupil/internal/featurecache"
 	"pupil/internal/learn/feature"
+	"pupil/internal/net/yolo"
 	"pupil/internal/task/patches"
 	"pupil/storage"
 	"pupil/storage/dataset"
@@ -31,6 +32,12 @@ func Teacher(j *setup.Job) (*Model, error) {
 	if err == nil {
 		m.Digest, m.base, m.source = j.TeacherDigest, j.TeacherDigest, j.TeacherSource
 		m.rescales = m.detects() && j.Spec.Teacher.Head.Rescale
+		if m.source != nil {
+			m.convention = m.source.Convention
+		}
+		if m.letterboxes() && !j.Spec.Teacher.Head.Native {
+			m.convention = m.convention.Earlier()
+		}
 		unshared := m.frozen
 		m.frozen = sync.OnceValues(func() (*nn.Frozen, error) {
 			if m.settled.Store(true); m.Network != j.Teacher { // it was resized
@@ -92,14 +99,19 @@ func (m *Model) mapLayout() feature.Layout {
 
 // function is all that the model's results depend on besides the image and the kernels.
 func (m *Model) function() any {
+	native := m.convention
+	if native == yolo.V8.Earlier() { // whose stored boxes keep their name
+		native = yolo.Convention{}
+	}
 	return struct {
 		Digest    string
 		Network   nn.Config
 		View      augment.Config
 		Int8      bool
-		MaxPixels int  // a cache hit must not let an image pass that would be refused
-		Rescales  bool `json:",omitempty"`
-	}{cmp.Or(m.base, m.Digest), m.Config.Config, m.view.Config(), m.Int8, max(m.MaxPixels, augment.MaxPixels), m.rescales}
+		MaxPixels int             // a cache hit must not let an image pass that would be refused
+		Rescales  bool            `json:",omitempty"`
+		Detector  yolo.Convention `json:",omitzero"`
+	}{cmp.Or(m.base, m.Digest), m.Config.Config, m.view.Config(), m.Int8, max(m.MaxPixels, augment.MaxPixels), m.rescales, native}
 }
 
 // cacheKeys name an encoded image in the cache. Most images have the same pixels in every decoding, and are kept under the common key: so an image

@@ -63,7 +63,7 @@ func (m *Model) Classifier(h *Head) (*Classifier, error) {
 		return nil, m.CheckFeatures()
 	case h != nil:
 		return h.classifier(), nil
-	case m.decodesBoxes():
+	case m.letterboxes():
 		return &Classifier{Classes: m.Config.Classes, task: m.task, calibration: task.Calibration{detector.TrainedThreshold}}, nil
 	case len(m.Config.Classes) > 0 && m.Network.Width(nn.Logits) > 0:
 		return &Classifier{Classes: m.Config.Classes, task: m.task}, nil

@@ -11,6 +11,7 @@ import (
 
 	"pupil/augment"
 	"pupil/internal/net/arch"
+	"pupil/internal/net/yolo"
 	"pupil/internal/task"
 	"pupil/internal/task/scene"
 	"pupil/worker/nn"
@@ -59,7 +60,10 @@ func (m *Model) rescale(shorter int) (err error) {
 		return nil
 	}
 	if m.decodesBoxes() {
-		return fmt.Errorf("this detector was exported for %d pixels; export it again for another size", m.Config.Size)
+		return m.resizeDetector(shorter)
+	}
+	if width, height := arch.Frame(shorter, m.Config.Aspect); max(width, height) > nn.MaxSize { // a YOLOX then sees tiles, as a student does
+		m.convention = yolo.Convention{}
 	}
 	m.Config.Size, m.Config.Resize, m.Digest = min(m.Config.Size, shorter-shorter%arch.Multiple), shorter, digestAt(m.base, shorter)
 	m.Network, err = nn.New(m.Config.Config)
@@ -161,7 +165,7 @@ func uprightSize(data []byte, decoded *augment.Image) (width, height int) {
 // plan chooses the size and the tiles. It refuses a sliver that would be enlarged to a huge strip, and a map of more than a gigabyte.
 func (m *Model) plan(s *Scene) error {
 	const longest, mostValues = 64, 1 << 28
-	if m.decodesBoxes() {
+	if m.letterboxes() {
 		return nil
 	}
 	shorter := m.shorterSide()
@@ -188,7 +192,7 @@ func (r *Mapper) inference(shape image.Point, freeze func() (*nn.Frozen, error))
 
 // Map returns the logits of a whole image.
 func (r *Mapper) Map(ctx context.Context, s *Scene) (*task.Map, error) {
-	if r.model.decodesBoxes() {
+	if r.model.letterboxes() {
 		return r.letterboxed(s)
 	}
 	m, stride, shape := r.model, r.model.Config.Decoder, image.Pt(s.across.tile, s.down.tile)

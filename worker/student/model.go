@@ -13,6 +13,7 @@ import (
 	"pupil/internal/featurecache"
 	"pupil/internal/learn/featurefile"
 	"pupil/internal/net/graph"
+	"pupil/internal/net/yolo"
 	"pupil/internal/task"
 	"pupil/internal/task/tasks"
 	"pupil/storage"
@@ -46,7 +47,8 @@ type Model struct {
 	shapes *shapes                    // in its place, of a Dense model
 	maps   *mapCache                  // of a Dense model that is being evaluated
 
-	rescales bool // a detector corrects its boxes for a reduced input; see job.Head.Rescale
+	rescales   bool            // a detector corrects its boxes for a reduced input; see job.Head.Rescale
+	convention yolo.Convention // of a detector's ONNX file
 
 	file *featurefile.Teacher // in place of a network, of a teacher that is a file of features
 
@@ -79,7 +81,7 @@ func OpenWith(ctx context.Context, address string, o weights.Options) (*Model, e
 	if err != nil {
 		return nil, err
 	}
-	m.Digest, m.Notes, m.source = opened.Digest, opened.Notes, opened.Source
+	m.Digest, m.Notes, m.source, m.convention = opened.Digest, opened.Notes, opened.Source, opened.Source.Convention
 	if names := opened.Source.ImageNetClasses(); names != nil {
 		m.Config.Classes = names
 	}
@@ -146,6 +148,9 @@ func NewModel(n *nn.Network, s *nn.State, c nn.ModelConfig) (*Model, error) {
 		return nil, fmt.Errorf("%w: %s: %w", ErrModel, nn.ConfigFile, err)
 	}
 	m := &Model{Network: n, State: s, Config: c, task: t, view: view, settled: new(atomic.Bool), shapes: new(shapes)}
+	if m.decodesBoxes() { // until its file says otherwise
+		m.convention = yolo.V8
+	}
 	m.frozen = sync.OnceValues(func() (*nn.Frozen, error) {
 		m.settled.Store(true)
 		return m.Network.FreezeAsTrained(m.State, m.Config, nn.FreezeConfig{Quantized: m.Int8})

@@ -4,14 +4,13 @@ import (
 	"context"
 	"fmt"
 	"image"
-	"math"
-	"slices"
 
-	"pupil/internal/data/target"
 	"pupil/internal/net/arch"
+	"pupil/internal/net/yolo"
 	"pupil/internal/task"
 	"pupil/internal/task/detector"
 	"pupil/internal/task/tasks"
+	"pupil/worker/nn"
 )
 
 // This file holds how a detector with classes of its own runs and teaches. It is a student for boxes, or a network in ONNX.
@@ -34,38 +33,49 @@ func (m *Model) choose(ctx context.Context, w Words) (*Classifier, error) {
 	if err != nil {
 		return nil, err
 	}
-	t.Calibration = own.Classifier.Calibration()
+	t.Calibration, t.Most = own.Classifier.Calibration(), m.convention.Most
 	return &Classifier{Classes: w.Classes, task: m.task, finder: t}, nil
 }
 
-// letterboxed is Map for a network that decodes its boxes. The network has one shape, so the image is fitted into the middle of that, on grey.
+// letterboxes reports whether the model is a detector's ONNX file, whose images are fitted into one shape.
+func (m *Model) letterboxes() bool { return m.convention != yolo.Convention{} }
+
+// resizeDetector is Resize for a network that decodes its boxes.
+func (m *Model) resizeDetector(shorter int) error {
+	if m.source == nil || m.source.ONNX.Fixed() {
+		return fmt.Errorf("this detector was exported for %d pixels; export it again for another size", m.Config.Size)
+	}
+	resized, err := m.source.ONNX.DetectorAt(shorter)
+	if err != nil {
+		return err
+	}
+	m.Network, m.State = nn.FromONNX(resized)
+	m.Config.Size, m.Config.Aspect, m.Digest = shorter, 1, digestAt(m.base, shorter)
+	return nil
+}
+
+// letterboxed is Map for a model that letterboxes.
 func (r *Mapper) letterboxed(s *Scene) (*task.Map, error) {
-	const grey = 114.0 / 255
-	m, input := r.model, r.model.Network.Graph().Values[0]
-	inference, err := r.inference(image.Pt(input.W, input.H), m.frozen)
+	m, classes := r.model, len(r.model.Config.Classes)
+	l, freeze := m.convention.Fit(image.Pt(s.width, s.height), image.Pt(arch.Frame(m.shorterSide(), m.Config.Aspect))), m.frozen
+	if !m.decodesBoxes() {
+		freeze = func() (*nn.Frozen, error) { return m.frozenAt(l.Input) }
+	}
+	inference, err := r.inference(l.Input, freeze)
 	if err != nil {
 		return nil, err
 	}
-	scale := min(float64(input.W)/float64(s.width), float64(input.H)/float64(s.height))
-	width, height := max(1, int(math.Round(scale*float64(s.width)))), max(1, int(math.Round(scale*float64(s.height))))
-	left, top, row := (input.W-width)/2, (input.H-height)/2, width*input.C
-	fitted, padded := make([]float32, height*row), slices.Repeat([]float32{grey}, input.Len())
-	m.view.Stretch(fitted, s.pixels, width, height, image.Rect(0, 0, width, height))
-	for y := range height {
-		copy(padded[((top+y)*input.W+left)*input.C:], fitted[y*row:][:row])
-	}
-	_, table, err := inference.Run(padded)
+	_, output, err := inference.Run(detector.Letterboxed(m.convention, l, m.view, s.pixels))
 	if err == nil {
-		err = checkFinite(table)
+		err = checkFinite(output)
 	}
 	if err != nil {
 		return nil, err
 	}
-	out, err := detector.FromCandidates(table, len(m.Config.Classes), target.Rect{float64(left), float64(top), float64(left + width), float64(top + height)})
-	if err == nil {
-		out.Width, out.Height = s.width, s.height
+	if m.decodesBoxes() {
+		return detector.FromCandidates(m.convention, l, output, classes)
 	}
-	return out, err
+	return detector.FromLogits(m.convention, l, output, m.Config.Decoder, classes), nil
 }
 
 // listAll is the pass of a teacher. A map's Values are those of detector.Keep.
@@ -86,7 +96,7 @@ func (c *computer) listAll(ctx context.Context, w *work) error {
 		if broken != nil || err != nil {
 			return broken, err
 		}
-		if to.Dense.Values = detector.Keep(m, len(c.model.Config.Classes)); c.cache != nil {
+		if to.Dense.Values = detector.Keep(c.model.convention, m, len(c.model.Config.Classes)); c.cache != nil {
 			c.cache.Put(ctx, key, to.Dense.Values)
 		}
 		return nil, nil

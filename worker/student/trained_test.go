@@ -6,6 +6,7 @@ import (
 	"image/draw"
 	"math"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -49,7 +50,11 @@ func TestDetectorInONNX(t *testing.T) {
 			t.Fatal(err)
 		}
 		expect := func(class string) {
-			if got := spotted(t, p); len(got) != 1 || got[0].Class != class || got[0].Box != (target.Rect{110, 30, 154, 74}) || math.Abs(got[0].Score-score) > 0.01 {
+			count := 1
+			if version == 8 && class != "shape" { // the neighbouring anchors' boxes have an IoU of 0.69, and stay unless classes are merged
+				count = 5
+			}
+			if got := spotted(t, p); len(got) != count || got[0].Class != class || got[0].Box != (target.Rect{110, 30, 154, 74}) || math.Abs(got[0].Score-score) > 0.01 {
 				t.Errorf("the layout of YOLOv%d gives %v, want a %s", version, got, class)
 			}
 		}
@@ -91,6 +96,66 @@ func TestOtherDetectorsAreRefused(t *testing.T) {
 	} {
 		if _, err := openDetector(t, file); err == nil || !strings.Contains(err.Error(), "--teacher RESULTS") {
 			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
+// configured opens a detector that has a config.json, and returns its predictor.
+func configured(t *testing.T, data []byte, config string) *student.Predictor {
+	folder := t.TempDir()
+	testfile.Write(t, filepath.Join(folder, "model.onnx"), data)
+	testfile.Write(t, filepath.Join(folder, "config.json"), []byte(config))
+	m, err := student.Open(t.Context(), folder)
+	if err != nil {
+		t.Fatal(err)
+	}
+	p, err := m.OpenPredictor(t.Context(), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return p
+}
+
+// The neighbouring anchors' boxes stay, since such a network is trained to need no suppression.
+func TestEndToEndDetector(t *testing.T) {
+	got := spotted(t, configured(t, testonnx.Spotter(10), "{}"))
+	if len(got) != 5 || got[0].Class != "Square" || got[0].Box != (target.Rect{110, 30, 154, 74}) {
+		t.Errorf("%v, want a square and its four neighbours", got)
+	}
+}
+
+// Every anchor of this network has the box from 8 to 24 pixels, so the box in the image shows the input's size.
+func TestDetectorOfAnySize(t *testing.T) {
+	b := testonnx.New(1, 13, 1, 3, 0, 0)
+	cells := b.With("Conv", testonnx.A{"strides": []int{32, 32}}, testonnx.Input, b.Uniform(0, 0, 5, 3, 1, 1), b.Floats([]int{5}, 16, 16, 16, 500, 0.9))
+	file := testonnx.WithMetadata(b.File(b.Op("Reshape", cells, b.Ints(1, 5, -1))), "task", "detect")
+	usual, resized := configured(t, file, "{}"), configured(t, file, "{}")
+	if err := resized.Model.Resize(96); err != nil || resized.Model.Resize(100) == nil {
+		t.Fatalf("96 pixels give %v, or 100 are accepted", err)
+	}
+	for size, p := range map[float64]*student.Predictor{640: usual, 96: resized, 192: configured(t, file, `{"size": 192}`)} {
+		if got := spotted(t, p); len(got) != 1 || math.Abs(got[0].Box[2]-24*192/size) > 0.01 {
+			t.Errorf("at %g pixels: %v", size, got)
+		}
+	}
+	if notes := strings.Join(usual.Model.Notes, " "); !strings.Contains(notes, "the default is 640 pixels") {
+		t.Errorf("the size goes unsaid: %s", notes)
+	}
+}
+
+// A config.json that spells out the usual input of YOLOX changes nothing, and one with the other order of colours does.
+func TestYOLOXFollowsItsConfig(t *testing.T) {
+	const unscaled = `{"normalize": {"mean": [0, 0, 0], "std": [0.00392157, 0.00392157, 0.00392157]}`
+	file := testonnx.YOLOX(64, 96, 2)
+	usual := configured(t, file, "{}")
+	want := spotted(t, usual)
+	if len(want) == 0 || !slices.Equal(usual.Classifier.Calibration(), []float64{0.25}) {
+		t.Fatalf("%d boxes from a score of %v", len(want), usual.Classifier.Calibration())
+	}
+	near := func(a, b boxes.Detection) bool { return math.Abs(a.Score-b.Score) < 1e-6 }
+	for config, same := range map[string]bool{unscaled + `, "bgr": true}`: true, unscaled + "}": false} {
+		if slices.EqualFunc(spotted(t, configured(t, file, config)), want, near) != same {
+			t.Errorf("with %s, the same scores: %t", config, !same)
 		}
 	}
 }

@@ -16,7 +16,10 @@ type yolox struct {
 	separable bool
 }
 
-var detectors = map[string]yolox{"yolox_nano": {16, 1, true}, "yolox_tiny": {24, 1, false}, "yolox_s": {32, 1, false}, "yolox_m": {48, 2, false}}
+var detectors = map[string]yolox{
+	"yolox_nano": {16, 1, true}, "yolox_tiny": {24, 1, false},
+	"yolox_s": {32, 1, false}, "yolox_m": {48, 2, false}, "yolox_l": {64, 3, false}, "yolox_x": {80, 4, false},
+}
 
 // Detectors lists the architectures that have heads for boxes of their own, sorted. They are not among Names, and can learn nothing else.
 func Detectors() []string { return slices.Sorted(maps.Keys(detectors)) }

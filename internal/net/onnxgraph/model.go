@@ -9,6 +9,7 @@ import (
 	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
 	"pupil/internal/net/onnxfile"
+	"pupil/internal/net/yolo"
 )
 
 // Options say what a file does not.
@@ -35,6 +36,8 @@ type Model struct {
 	Sigmoid bool     // the file applies a sigmoid to its logits
 	Binary  bool     // the file has one logit, which is the second of the graph's two
 	Revised bool     // release 0.5.0 took the file's scores for its features, if it opened the file
+
+	Convention yolo.Convention // of a detector
 
 	file    *onnxfile.File
 	options Options

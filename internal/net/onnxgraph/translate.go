@@ -104,6 +104,9 @@ func translate(f *onnxfile.File, height, width int, bgr bool, outputs []string, 
 	}
 	t := &translator{Builder: graph.NewBuilder(height, in.Channels), file: f, batch: in.batch, operators: operators(), allowance: allowance(f)}
 	t.Values[0].W = width
+	if f.Metadata["task"] == "detect" {
+		t.operators["Exp"] = node.exponential
+	}
 	top := t.scope(&f.Graph, nil)
 	if err := top.checkOperators(outputs); err != nil {
 		return nil, nil, err

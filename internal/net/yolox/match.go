@@ -17,6 +17,8 @@ type matcher struct {
 	matched map[int]string // the file's tensor, by the graph's value
 	tensors []safetensors.Tensor
 	err     error
+
+	normalised bool // see Import
 }
 
 // expect records a difference between an operation and a node unless they are alike, and reports whether there has been none.

@@ -24,7 +24,7 @@ func TestUnfold(t *testing.T) {
 	}
 	f, err := onnxfile.Decode(testonnx.YOLOX(side, side, 2), nil)
 	must(err)
-	c, tensors, err := yolox.Import(f)
+	c, tensors, err := yolox.Import(f, false)
 	must(err)
 	n, err := nn.New(nn.Config(c))
 	must(err)

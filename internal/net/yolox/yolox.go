@@ -25,8 +25,9 @@ var ErrOther = errors.New("it is not a YOLOX")
 // usualSize is that of a file that takes any.
 const usualSize = 416
 
-// Import returns a file's architecture and its tensors.
-func Import(f *onnxfile.File) (arch.Config, []safetensors.Tensor, error) {
+// Import returns a file's architecture and its tensors. If the file's images are normalised in some other way, as for the legacy weights, the result
+// takes the same values as the file.
+func Import(f *onnxfile.File, normalised bool) (arch.Config, []safetensors.Tensor, error) {
 	file := newFile(f)
 	heads := file.heads()
 	if len(heads) != len(anchor.Splits) || len(f.Inputs) != 1 || len(f.Inputs[0].Dims) != 4 {
@@ -41,7 +42,7 @@ func Import(f *onnxfile.File) (arch.Config, []safetensors.Tensor, error) {
 		if err != nil {
 			return c, nil, fmt.Errorf("it has the heads of a YOLOX, but %w", err)
 		}
-		m := &matcher{file: file, net: g, matched: map[int]string{}}
+		m := &matcher{file: file, net: g, normalised: normalised, matched: map[int]string{}}
 		for i, ours := range arch.Heads(g) {
 			m.head(ours, heads[i])
 		}
@@ -98,7 +99,11 @@ func (m *matcher) stem(o graph.Op, n onnxfile.Node) {
 		}
 		for i := range o.Weight.Shape[0] * 27 {
 			k, colour, row, column := i/27, i/9%3, i/3%3, i%3
-			filters[((k*3+2-colour)*6+2*row+top)*6+2*column+left] += float32(255 * sliced[(k*4+part)*27+i%27])
+			weight := sliced[(k*4+part)*27+i%27]
+			if !m.normalised {
+				colour, weight = 2-colour, float32(255*weight)
+			}
+			filters[((k*3+colour)*6+2*row+top)*6+2*column+left] += weight
 		}
 	}
 	m.keep(o, filters, bias)

@@ -17,7 +17,7 @@ func TestImport(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if c, _, err := yolox.Import(f); err != nil || c.Architecture != "yolox_nano" || c.Size != 64 || c.Outputs != anchor.Pyramid.Channels(3) {
+	if c, _, err := yolox.Import(f, false); err != nil || c.Architecture != "yolox_nano" || c.Size != 64 || c.Outputs != anchor.Pyramid.Channels(3) {
 		t.Fatalf("%+v, %v", c, err)
 	}
 	var nodes []*onnxfile.Node
@@ -34,7 +34,7 @@ func TestImport(t *testing.T) {
 			"a cycle":          func() { n.In = slices.Concat(n.Out, n.In[1:]) },
 		} {
 			change()
-			if _, _, err := yolox.Import(f); err == nil {
+			if _, _, err := yolox.Import(f, false); err == nil {
 				t.Errorf("the %s that makes %s is taken with %s", was.Operator, was.Out, name)
 			}
 			*n = was

@@ -1,8 +1,6 @@
 package boxes
 
 import (
-	"slices"
-
 	"pupil/internal/base/random/elementary"
 	"pupil/internal/data/target"
 	"pupil/internal/net/anchor"
@@ -29,7 +27,7 @@ type Found struct {
 // Decode returns the objects that have at least some score in a map for so many classes, the highest first.
 func Decode(m *task.Map, classes int, least float64) []Found {
 	if m.Listed {
-		return Listed(m.Values, least)
+		return First(Listed(m.Values, least), m.Most)
 	}
 	layout, bound := anchor.ByChannels(m.Channels, classes), float32(elementary.Log(least/(1-least))-anchor.Prior)
 	width, points := layout.Width(classes), len(layout.Points)
@@ -65,31 +63,27 @@ func boxOf(v []float32, row, column int) target.Rect {
 	return target.Rect{x - w, y - h, x + w, y + h}
 }
 
-// Suppress drops each of some sorted boxes that overlaps a better one of any class.
-func Suppress(sorted []Found) []Found { return suppress(sorted, true) }
-
-// suppress is greedy non-maximum suppression of sorted boxes. Each is compared only with those that touch the same squares of a grid, so that
-// thousands of objects take no quadratic time.
-func suppress(sorted []Found, acrossClasses bool) (kept []Found) {
-	const side = 32
-	var grid [side * side][]int32
-	for _, f := range sorted {
-		x0, y0, x1, y1 := int(f.Box[0]*side), int(f.Box[1]*side), min(side-1, int(f.Box[2]*side)), min(side-1, int(f.Box[3]*side))
-		centre := min(side-1, int((f.Box[1]+f.Box[3])*side/2))*side + min(side-1, int((f.Box[0]+f.Box[2])*side/2))
-		// A box that overlaps this one by more than half contains its centre.
-		if slices.ContainsFunc(grid[centre], func(i int32) bool {
-			return (acrossClasses || kept[i].Class == f.Class) && kept[i].Box.IoU(f.Box) > Overlap
-		}) {
+// Candidates returns a row for each anchor of a map that may reach some score: its box's centre and size in the input's pixels, and its classes' scores.
+func Candidates(m *task.Map, stride, classes int, least float64) (table []float32) {
+	layout := anchor.ByChannels(m.Channels, classes)
+	width, points := layout.Width(classes), len(layout.Points)
+	for i := range m.Rows * m.Columns * points {
+		logits, point, objectness := m.Values[i*width:][:width], layout.Points[i%points], 1.0
+		if layout.Objectness {
+			objectness = sigmoid(float64(logits[width-1]))
+		}
+		if objectness < least {
 			continue
 		}
-		for y := y0; y <= y1; y++ {
-			for x := x0; x <= x1; x++ {
-				grid[y*side+x] = append(grid[y*side+x], int32(len(kept)))
-			}
+		row, column := point.In(i/points/m.Columns, i/points%m.Columns)
+		cell := float64(stride / point.Split)
+		r := boxOf(logits[classes:], row, column).Scaled(cell, cell)
+		table = append(table, float32(r[0]+r[2])/2, float32(r[1]+r[3])/2, float32(r.Width()), float32(r.Height()))
+		for _, z := range logits[:classes] {
+			table = append(table, float32(objectness*sigmoid(float64(z)+anchor.Prior)))
 		}
-		kept = append(kept, f)
 	}
-	return kept
+	return table
 }
 
 func sigmoid(z float64) float64 { return 1 / (1 + elementary.Exp(-max(z, -700))) }

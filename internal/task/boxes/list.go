@@ -1,7 +1,6 @@
 package boxes
 
 import (
-	"cmp"
 	"slices"
 
 	"pupil/internal/data/target"
@@ -29,10 +28,4 @@ func Listed(values []float32, least float64) (found []Found) {
 		}
 	}
 	return found
-}
-
-// Distinct sorts some boxes by their scores, and drops each that overlaps a better one of its class.
-func Distinct(all []Found) []Found {
-	slices.SortStableFunc(all, func(a, b Found) int { return cmp.Compare(b.Score, a.Score) })
-	return suppress(all, false)
 }

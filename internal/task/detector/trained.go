@@ -11,6 +11,7 @@ import (
 	"pupil/internal/base/subset"
 	"pupil/internal/data/classname"
 	"pupil/internal/kernel/vector"
+	"pupil/internal/net/yolo"
 	"pupil/internal/task"
 	"pupil/internal/task/boxes"
 )
@@ -18,6 +19,7 @@ import (
 // Trained is the Finder of a detector that was trained on classes of its own, such as a YOLO or a student. It chooses among those, and renames or merges them.
 type Trained struct {
 	Calibration task.Calibration // the detector's thresholds, one for all of its classes or one for each; nil: the task's default
+	Most        int              // boxes of the chosen classes in an image; 0: any number
 
 	classes, own []string
 	chosen       []int // for each of its own classes, one of classes; -1: none
@@ -26,14 +28,27 @@ type Trained struct {
 // TrainedThreshold is the score from which a box of a YOLO counts, as in Ultralytics.
 const TrainedThreshold = 0.25
 
-// TrainedWidth is the number of values that are kept of an image. It has room for as many boxes as Ultralytics gives.
-const TrainedWidth = 300 * boxes.ListWidth
+// TrainedWidth returns the number of values that are kept of an image. A detector that limits its boxes does so after the choice of classes, and so
+// needs room for those of other classes too.
+func TrainedWidth(c yolo.Convention) int {
+	const usual, ample = 300, 1000 // boxes
+	if c.Most > 0 {
+		return ample * boxes.ListWidth
+	}
+	return usual * boxes.ListWidth
+}
 
 // Keep returns those values, for a detector's map of so many classes.
-func Keep(m *task.Map, classes int) []float32 {
-	values := make([]float32, TrainedWidth)
-	copy(values, boxes.List(boxes.Decode(m, classes, doubtful*TrainedThreshold)))
+func Keep(c yolo.Convention, m *task.Map, classes int) []float32 {
+	values := make([]float32, TrainedWidth(c))
+	copy(values, boxes.List(unlimited(*m, classes, doubtful*TrainedThreshold)))
 	return values
+}
+
+// unlimited is boxes.Decode without the map's limit.
+func unlimited(m task.Map, classes int, least float64) []boxes.Found {
+	m.Most = 0
+	return boxes.Decode(&m, classes, least)
 }
 
 // NewTrained looks for each class among a detector's own: by its sources if it has any, and else by its name. A source may be a number.
@@ -87,13 +102,24 @@ func (t *Trained) Find(values []float32) []boxes.Found {
 	return t.choose(boxes.Listed(values, faintest))
 }
 
-func (t *Trained) choose(all []boxes.Found) (found []boxes.Found) {
-	for _, f := range all {
+// choose gives some ranked boxes their new classes. Merged classes may repeat an object, so only their boxes are suppressed again.
+func (t *Trained) choose(ranked []boxes.Found) (found []boxes.Found) {
+	sources, stays := map[int]int{}, map[boxes.Found]bool{}
+	for _, k := range t.chosen {
+		sources[k]++
+	}
+	for _, f := range ranked {
 		if f.Class = t.chosen[f.Class]; f.Class >= 0 {
 			found = append(found, f)
 		}
 	}
-	return boxes.Distinct(found) // merged classes may repeat an object
+	for _, f := range boxes.Distinct(found) {
+		stays[f] = true
+	}
+	return boxes.First(slices.DeleteFunc(found, func(f boxes.Found) bool {
+		defer delete(stays, f) // an exact copy goes too
+		return sources[f.Class] > 1 && !stays[f]
+	}), t.Most)
 }
 
 // Predict implements Finder, for the detector's own map. A merged class has the lowest threshold of its parts.
@@ -104,7 +130,7 @@ func (t *Trained) Predict(m *task.Map, o task.Options) task.Prediction {
 			thresholds[k] = min(thresholds[k], cmp.Or(o.Threshold, own))
 		}
 	}
-	return boxes.NewPrediction(t.choose(boxes.Decode(m, len(t.own), min(faintest, slices.Min(thresholds)))), t.classes, m.Width, m.Height, thresholds...)
+	return boxes.NewPrediction(t.choose(unlimited(*m, len(t.own), min(faintest, slices.Min(thresholds)))), t.classes, m.Width, m.Height, thresholds...)
 }
 
 func (t *Trained) names() []string { return t.classes }

@@ -90,7 +90,7 @@ func TestBoxesFromONNX(t *testing.T) {
 	t.Parallel()
 	programs, folder := testcluster.Build(t), t.TempDir()
 	writeShapes(t, folder, "boxes", 8, 72)
-	testfile.Write(t, filepath.Join(folder, "best.onnx"), testonnx.Spotter(8))
+	testfile.Write(t, filepath.Join(folder, "best.onnx"), testonnx.Spotter(5))
 	plan := func(args string) string {
 		return string(runIn(t, folder, programs.Coordinator, "init "+args+" --minutes 0.1 --start-from none"))
 	}
@@ -108,7 +108,7 @@ func TestBoxesFromONNX(t *testing.T) {
 	expect(t, plan("many second --task boxes --classes disc --teacher one/student"), `the teacher labelled \d+ unlabelled images`)
 	writeShapes(t, filepath.Join(folder, "more"), "boxes", 0, 85)
 	runIn(t, folder, programs.Coordinator, "update one more/many next --set steps=2 --set batch=4")
-	expect(t, string(testfile.Read(t, filepath.Join(folder, "next", "job", "job.yaml"))), `trained: true`)
+	expect(t, string(testfile.Read(t, filepath.Join(folder, "next", "job", "job.yaml"))), `(?s)trained: true.*native: true`)
 }
 
 // TestBoxesFromWords: a detector's boxes give a student the same weights from one worker, or from two with a resume. The detector has random weights, so the
