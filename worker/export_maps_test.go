@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/task"
+	"pupil/internal/task/boxes"
 	"pupil/internal/tools/testmaps"
 )
 
@@ -72,5 +74,31 @@ func TestExportMapsRefuses(t *testing.T) {
 	}
 	if _, _, err := perform(exportCommand(), nil, teacher, "--shape", "64x64", "--out", file); err == nil || !strings.Contains(err.Error(), "only for masks and boxes") {
 		t.Errorf("a classifier: %v", err)
+	}
+}
+
+// The student's own boxes are the labels. A file of its shape finds them all, both in export and in predict, and a tiny file does not.
+func TestExportScoresTheFileForYOLO(t *testing.T) {
+	s, file := testmaps.New(t, "boxes", "mobilenet_v3_small"), filepath.Join(t.TempDir(), "model.onnx")
+	own := boxes.Task{}.Predict(task.Outputs{Names: testmaps.Classes, Map: s.Map}, task.Options{}).(boxes.Prediction)
+	images := album(t, map[string][]byte{"images/a.png": s.PNG, "labels/a.txt": own.YOLO(), "classes.txt": []byte(strings.Join(testmaps.Classes, "\n"))})
+	score := func(shape string) float64 {
+		return exportOf(t, s.Folder, "--for", "yolo", "--shape", shape, "--images", images, "--out", file).Score.Value
+	}
+	if tiny, fitting := score("32x32"), score("96x64"); fitting < 0.99 || tiny > 0.5 {
+		t.Errorf("the tiny file has %v, and the fitting one %v", tiny, fitting)
+	}
+	counts, _ := own.Text()
+	hasAll(t, output(t, predictCommand(), file, filepath.Join(images, "images", "a.png")), strings.Join(counts, "\t")+"\n")
+}
+
+func TestSettingsForFrigate(t *testing.T) {
+	s, file := testmaps.New(t, "boxes", "mobilenet_v3_small"), filepath.Join(t.TempDir(), "model.onnx")
+	for flag, want := range map[string]string{
+		"--rename=stem=2 euro": `labelmap_path: "/config/model_cache/model.txt"`,
+		"--rename=leaf=1 euro": `labelmap: {0: "1 euro", 1: "stem", 2: "weed"}`,
+		"--shape=96x64":        "Frigate would stretch",
+	} {
+		hasAll(t, exportOf(t, s.Folder, "--for", "yolo", flag, "--out", file).Usage, want)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"regexp"
 	"strings"
 
 	"pupil/internal/base/plain"
@@ -57,24 +58,35 @@ func (c *Config) yoloUsage(file, names string) string {
 		"        print(name, scores[i], *boxes[i])",
 		"",
 		fmt.Sprintf(`# In Ultralytics: YOLO(%q).predict("image.jpg", iou=%g)`, file, overlap),
-		"# In Frigate's config.yml, with both files in /config/model_cache:",
-		"#   "+strings.Join(c.frigate(file), "\n#   "),
+		"# "+strings.Join(c.frigate(file), "\n#   "),
 	)
 }
 
-// frigate returns the lines of its settings. Frigate reports only the classes that it tracks, and by default only from a score of 0.7.
+// numbered matches the first line of a file of names that Frigate would read as pairs of an index and a name.
+var numbered = regexp.MustCompile(`^\pN+ `)
+
+// frigate returns a heading, and the lines of Frigate's settings. Frigate reports only the classes that it tracks, and by default only from a score of 0.7.
 func (c *Config) frigate(file string) []string {
 	const folder = "/config/model_cache/"
 	width, height := c.Input()
-	var classes, filters []string
-	for _, class := range c.Classes() {
+	if width != height {
+		return []string{"Frigate would stretch its square regions to this shape; for Frigate, export without --shape."}
+	}
+	var classes, filters, indexed []string
+	for i, class := range c.Classes() {
 		name := asJSON(plain.Text(class))
 		classes, filters = append(classes, name), append(filters, name+": {threshold: 0.5}")
+		indexed = append(indexed, fmt.Sprint(i, ": ", name))
+	}
+	files, labels := "both files", "labelmap_path: "+asJSON(folder+strings.TrimSuffix(file, ".onnx")+".txt")
+	if numbered.Match(names(c.Classes())) {
+		files, labels = "the model", "labelmap: {"+strings.Join(indexed, ", ")+"}"
 	}
 	return []string{
+		"In Frigate's config.yml, with " + files + " in /config/model_cache:",
 		"model:",
 		"  path: " + asJSON(folder+file),
-		"  labelmap_path: " + asJSON(folder+strings.TrimSuffix(file, ".onnx")+".txt"),
+		"  " + labels,
 		"  model_type: yolo-generic",
 		fmt.Sprint("  width: ", width),
 		fmt.Sprint("  height: ", height),

@@ -12,7 +12,9 @@ import (
 	"pupil/internal/base/progress"
 	"pupil/internal/base/usage"
 	"pupil/internal/kernel/vector"
+	"pupil/internal/net/yolo"
 	"pupil/internal/task"
+	"pupil/internal/task/detector"
 	"pupil/worker/export"
 	"pupil/worker/student"
 )
@@ -132,8 +134,6 @@ func (t *trial) run() (q Quality, err error) {
 		}
 		if q.Predict = brief(own); c.Shorter() > 0 && q.Reduced == nil { // such a file computes what predict does
 			q.Score = q.Predict
-		} else if t.yolo() { // the sample was squashed, but the file's programs keep the proportions, each in its own way
-			q.Score = nil
 		}
 	}
 	return q, nil
@@ -151,11 +151,7 @@ func (t *trial) compute(c export.Config) (p pass, err error) {
 	results := slices.Clone(t.sample.results)
 	for i, r := range results {
 		if results[i].Logits = p.outputs[i]; t.model.Dense() {
-			whole := cmp.Or(r.Dense, &task.Map{Width: t.input.X, Height: t.input.Y}) // labels are in the pixels of the image
-			results[i].Dense = &task.Map{
-				Rows: t.input.Y / c.Model.Decoder, Columns: t.input.X / c.Model.Decoder, Channels: c.Model.Outputs, Values: p.outputs[i],
-				Width: whole.Width, Height: whole.Height,
-			}
+			results[i].Dense = t.mapOf(p.outputs[i], r.Dense)
 		}
 	}
 	p.scoring, err = t.predictor.Score(t.results(results), func(a student.Answer) error {
@@ -163,6 +159,15 @@ func (t *trial) compute(c export.Config) (p pass, err error) {
 		return nil
 	})
 	return p, err
+}
+
+// mapOf returns the file's logits as the map of an image. Its size is that of predict's map, which an image without labels lacks.
+func (t *trial) mapOf(logits []float32, predicted *task.Map) *task.Map {
+	m, whole := t.config.Model, cmp.Or(predicted, &task.Map{Width: t.input.X, Height: t.input.Y})
+	if t.yolo() {
+		return detector.FromLogits(yolo.Exported, t.letterbox(whole.Width, whole.Height), logits, m.Decoder, len(m.Classes))
+	}
+	return &task.Map{Rows: t.input.Y / m.Decoder, Columns: t.input.X / m.Decoder, Channels: m.Outputs, Values: logits, Width: whole.Width, Height: whole.Height}
 }
 
 // accuracy is the share of the labelled images that get their class. An image that the file gives the class none counts as wrong.
