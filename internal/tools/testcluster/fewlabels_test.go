@@ -87,7 +87,7 @@ func TestDefaultRecipe(t *testing.T) {
 	if said := do("init", "few", "job"); !regexp.MustCompile(`(?s)starts from timm/mobilenetv2.*on 100 images.*siglip\S+ reaches \d+%; it is the best teacher`).MatchString(said) {
 		t.Error(said)
 	}
-	ending := regexp.MustCompile(`(?s)SHA-256 of the weights +(\w+).*\nteacher +[89]\d\.\d% right [^\n]* MB [^\n]* ms [^\n]*\nstudent [^\n]*% right [^\n]* ms [^\n]*\n$`)
+	ending := regexp.MustCompile(`(?s)SHA-256 of the weights +(\w+).*\nteacher +[89]\d\.\d% right [^\n]* MB [^\n]* ms [^\n]*\nstudent [^\n]*% right [^\n]* ms [^\n]*\n\nModels to choose`)
 	one, two := do("run", "job/job.yaml", "--set", "epochs=2", "--storage", "one"), do("run", "job/job.yaml", "--set", "epochs=2", "--workers", "2", "--storage", "two")
 	if a, b := ending.FindStringSubmatch(one), ending.FindStringSubmatch(two); a == nil || b == nil || a[1] != b[1] {
 		t.Fatalf("%s\n%s", one, two)

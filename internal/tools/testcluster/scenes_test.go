@@ -69,7 +69,8 @@ func TestBoxesFromYOLOX(t *testing.T) {
 		return strings.ToLower(string(regexp.MustCompile(class + `","score":0\.\d{4}`).Find(found)))
 	}
 	untrained := run("untrained", "--set steps=1 --set optimizer.learning_rate=1e-12 --set student.freeze_norms=true")
-	if got, want := best(untrained.Student, "disc"), best("start", "Disc"); got != want || want == "" {
+	runIn(t, folder, programs.Worker, "export start --out start.safetensors") // which is not letterboxed, unlike the ONNX file
+	if got, want := best(untrained.Student, "disc"), best("start.safetensors", "Disc"); got != want || want == "" {
 		t.Errorf("the best box has %s, and in the file %s", got, want)
 	}
 	one := run("one", "--workers 1")
