@@ -20,6 +20,9 @@ import (
 
 var update = flag.Bool("update", false, "write the tables and the plot of results")
 
+// shownMachine has measured the plots, and the tables that name no machine.
+const shownMachine = "Xeon"
+
 // TestPages: the tables and the plot say what the file of results does, and mark each of Pupil's scores that lacks today's fingerprint.
 func TestPages(t *testing.T) {
 	const root, command = "../../../", "go test ./internal/tools/bench -run Pages -update"
@@ -32,11 +35,12 @@ func TestPages(t *testing.T) {
 	for _, r := range all {
 		page("docs/results.md", r.Task, results(all).ofTask(r.Task))
 	}
-	page("docs/benchmarks.md", "clusters", results(all).clusters())
-	page("docs/results.md", "best", results(all).models())
+	xeon := results(all).on(shownMachine)
+	page("docs/benchmarks.md", "clusters", xeon.clusters())
+	page("docs/results.md", "best", xeon.models())
 	page("README.md", "results", results(all).headlines(t))
 
-	for file, plot := range map[string][]byte{"docs/accuracy.svg": results(all).plot(t, "cars"), "docs/cost.svg": results(all).plotCosts(t, "cars")} {
+	for file, plot := range map[string][]byte{"docs/accuracy.svg": xeon.plot(t, "cars"), "docs/cost.svg": xeon.plotCosts(t, "cars")} {
 		if *update {
 			testfile.Write(t, root+file, plot)
 		} else if !bytes.Equal(testfile.Read(t, root+file), plot) {
@@ -99,9 +103,24 @@ func (all results) of(s subject) result {
 // usual reports whether a result is that of the default command on one machine.
 func (r result) usual() bool { return !r.Untaught && r.Machines == 0 && r.Peer == "" && r.Model == "" }
 
-func (all results) untaught(s subject) string {
+// on returns the results of one machine, whose times can be compared.
+func (all results) on(machine string) results {
+	return all.where(func(r result) bool { return r.Machine == machine })
+}
+
+// untaught returns the score without a teacher on a run's machine, and on any other that has no row of its own.
+func (all results) untaught(run result) string {
+	var scores []string
+	s := run.subject
 	s.Untaught = true
-	return all.of(s).Score
+	for _, r := range all.where(func(r result) bool { return r.subject == s }) {
+		if r.Machine == run.Machine {
+			scores = append(scores, r.Score)
+		} else if all.on(r.Machine).of(run.subject).Score == "" {
+			scores = append(scores, r.Score+" on the "+r.Machine)
+		}
+	}
+	return strings.Join(scores, "; ")
 }
 
 func (all results) elsewhere(s subject) string {
@@ -143,10 +162,10 @@ func table(rows [][]string) (text string) {
 func tenths(v float64) string { return fmt.Sprintf("%.1f", v) }
 
 func (all results) ofTask(task string) string {
-	rows := [][]string{{"dataset", "given", "`--minutes`", "taken", "chosen teacher", scoreNames[task], "with `--teacher none`", "elsewhere"}}
+	rows := [][]string{{"dataset", "given", "machine", "`--minutes`", "taken", "chosen teacher", scoreNames[task], "with `--teacher none`", "elsewhere"}}
 	for _, r := range all.where(func(r result) bool { return r.Task == task && r.usual() }) {
 		rows = append(rows, []string{
-			r.Dataset, r.Given, fmt.Sprint(r.Minutes), tenths(r.Seconds / 60), r.teacher(), r.Score, all.untaught(r.subject), all.elsewhere(r.subject),
+			r.Dataset, r.Given, r.Machine, fmt.Sprint(r.Minutes), tenths(r.Seconds / 60), r.teacher(), r.Score, all.untaught(r), all.elsewhere(r.subject),
 		})
 	}
 	return table(rows)
@@ -192,11 +211,11 @@ func (all results) headlines(t *testing.T) string {
 		{"boxes of sea animals", labelled("boxes", "aquarium", 20, "")},
 		{"boxes of wild animals", subject{Task: "boxes", Dataset: "wild animals", Given: "four names", Minutes: 20}},
 	} {
-		r := all.of(h.subject)
+		r := all.on(shownMachine).of(h.subject)
 		if r.Score == "" {
 			t.Errorf("there is no result for %+v", h)
 		}
-		rows = append(rows, []string{h.title, r.Given, fmt.Sprint(math.Round(r.Seconds / 60)), r.Score, figure("%.0f", r.MS), all.untaught(r.subject), all.elsewhere(r.subject)})
+		rows = append(rows, []string{h.title, r.Given, fmt.Sprint(math.Round(r.Seconds / 60)), r.Score, figure("%.0f", r.MS), all.untaught(r), all.elsewhere(r.subject)})
 	}
 	return table(rows)
 }

@@ -23,7 +23,7 @@ import (
 // resultsFile has a line for each result. The tables and the plot of the README and the manual are generated from it.
 const resultsFile = "docs/results.jsonl"
 
-// subject says what was measured. A new result replaces the one with the same subject.
+// subject says what was measured. A new result replaces the one with the same subject and machine.
 type subject struct {
 	Task     string  `json:"task"`
 	Dataset  string  `json:"dataset"`
@@ -75,7 +75,7 @@ func (r result) record(file string) error {
 	if err != nil {
 		return err
 	}
-	if i := slices.IndexFunc(all, func(old result) bool { return old.subject == r.subject }); i >= 0 {
+	if i := slices.IndexFunc(all, func(old result) bool { return old.subject == r.subject && old.Machine == r.Machine }); i >= 0 {
 		all[i] = r
 	} else {
 		all = append(all, r)

@@ -12,13 +12,13 @@ func TestAResultReplacesItsPredecessor(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "results.jsonl")
 	testfile.Write(t, file, nil)
 	taught, untaught := subject{Dataset: "cats", Minutes: 5}, subject{Dataset: "cats", Minutes: 5, Untaught: true}
-	runs := []result{{subject: taught, Score: "90"}, {subject: untaught, Score: "80"}, {subject: taught, Score: "89"}}
+	runs := []result{{subject: taught, Score: "90"}, {subject: untaught, Score: "80"}, {subject: taught, Score: "89"}, {subject: taught, Machine: "faster"}}
 	for _, r := range runs {
 		if err := r.record(file); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if got, err := readResults(file); !slices.Equal(got, []result{runs[2], runs[1]}) {
+	if got, err := readResults(file); !slices.Equal(got, []result{runs[2], runs[1], runs[3]}) {
 		t.Errorf("got %+v, error %v", got, err)
 	}
 }
