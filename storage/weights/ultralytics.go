@@ -43,6 +43,9 @@ func (m *Model) openUltralytics(f *onnxfile.File, config []byte) error {
 	} else if !net.Fixed() && given.Size == 0 && f.Metadata["imgsz"] == "" {
 		m.noteSize()
 	}
+	if m.Convention == yolo.V8 && f.Metadata["author"] != "Ultralytics" && f.Metadata["imgsz"] == "" {
+		m.Convention = yolo.Generic
+	}
 	if f.Metadata["pupil.student"] != "" {
 		m.Convention, m.Config.Background = yolo.Exported, f.Metadata["image.background"]
 		if json.Unmarshal([]byte(cmp.Or(f.Metadata["image.levels"], "null")), &m.Config.Levels) != nil {

@@ -100,7 +100,7 @@ func (m *Model) mapLayout() feature.Layout {
 // function is all that the model's results depend on besides the image and the kernels.
 func (m *Model) function() any {
 	native := m.convention
-	if native == yolo.V8.Earlier() { // whose stored boxes keep their name
+	if native == yolo.Generic { // whose stored boxes keep their name
 		native = yolo.Convention{}
 	}
 	return struct {

@@ -149,7 +149,7 @@ func NewModel(n *nn.Network, s *nn.State, c nn.ModelConfig) (*Model, error) {
 	}
 	m := &Model{Network: n, State: s, Config: c, task: t, view: view, settled: new(atomic.Bool), shapes: new(shapes)}
 	if m.decodesBoxes() { // until its file says otherwise
-		m.convention = yolo.V8
+		m.convention = yolo.Generic
 	}
 	m.frozen = sync.OnceValues(func() (*nn.Frozen, error) {
 		m.settled.Store(true)

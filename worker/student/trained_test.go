@@ -50,11 +50,7 @@ func TestDetectorInONNX(t *testing.T) {
 			t.Fatal(err)
 		}
 		expect := func(class string) {
-			count := 1
-			if version == 8 && class != "shape" { // the neighbouring anchors' boxes have an IoU of 0.69, and stay unless classes are merged
-				count = 5
-			}
-			if got := spotted(t, p); len(got) != count || got[0].Class != class || got[0].Box != (target.Rect{110, 30, 154, 74}) || math.Abs(got[0].Score-score) > 0.01 {
+			if got := spotted(t, p); len(got) != 1 || got[0].Class != class || got[0].Box != (target.Rect{110, 30, 154, 74}) || math.Abs(got[0].Score-score) > 0.01 {
 				t.Errorf("the layout of YOLOv%d gives %v, want a %s", version, got, class)
 			}
 		}
@@ -116,11 +112,12 @@ func configured(t *testing.T, data []byte, config string) *student.Predictor {
 	return p
 }
 
-// The neighbouring anchors' boxes stay, since such a network is trained to need no suppression.
-func TestEndToEndDetector(t *testing.T) {
-	got := spotted(t, configured(t, testonnx.Spotter(10), "{}"))
-	if len(got) != 5 || got[0].Class != "Square" || got[0].Box != (target.Rect{110, 30, 154, 74}) {
-		t.Errorf("%v, want a square and its four neighbours", got)
+// The neighbouring anchors' boxes have an IoU of 0.69, so they stay both in Ultralytics and without suppression.
+func TestMakersKeepNeighbours(t *testing.T) {
+	for name, file := range map[string][]byte{"YOLOv8": testonnx.WithMetadata(testonnx.Spotter(8), "author", "Ultralytics"), "YOLOv10": testonnx.Spotter(10)} {
+		if got := spotted(t, configured(t, file, "{}")); len(got) != 5 || got[0].Class != "Square" || got[0].Box != (target.Rect{110, 30, 154, 74}) {
+			t.Errorf("%s: %v, want a square and its four neighbours", name, got)
+		}
 	}
 }
 

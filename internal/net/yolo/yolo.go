@@ -33,11 +33,14 @@ var (
 	Exported = Convention{EveryClass: true, Overlap: 0.5, ClipsFirst: true}                   // a student's file for yolo: V8's letterbox, and the student's rules
 )
 
+// Generic is for a file that has the layout of V8, but does not say who made it.
+var Generic = Convention{Antialiased: true, Overlap: 0.5, ClipsFirst: true}
+
 // Earlier returns how release 0.7.0 ran the same file, as jobs without teacher.head.native still do.
 func (c Convention) Earlier() Convention {
 	switch c {
 	case V5, V8:
-		return Convention{Antialiased: true, Overlap: 0.5, ClipsFirst: true}
+		return Generic
 	case X:
 		return Convention{}
 	}

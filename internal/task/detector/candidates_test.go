@@ -24,7 +24,7 @@ func listed(t *testing.T, c yolo.Convention, table ...float32) *task.Map {
 }
 
 func TestEachFamilySuppressesInItsOwnWay(t *testing.T) {
-	families := []yolo.Convention{yolo.V5, yolo.V8, yolo.X, yolo.Exported, yolo.V8.Earlier()}
+	families := []yolo.Convention{yolo.V5, yolo.V8, yolo.X, yolo.Exported, yolo.Generic}
 	for name, c := range map[string]struct {
 		table []float32
 		want  []int // boxes, by family

@@ -91,7 +91,7 @@ func TestBoxesFromONNX(t *testing.T) {
 	t.Parallel()
 	programs, folder := testcluster.Build(t), t.TempDir()
 	writeShapes(t, folder, "boxes", 8, 72)
-	testfile.Write(t, filepath.Join(folder, "best.onnx"), testonnx.Spotter(5))
+	testfile.Write(t, filepath.Join(folder, "best.onnx"), testonnx.Spotter(8))
 	plan := func(args string) string {
 		return string(runIn(t, folder, programs.Coordinator, "init "+args+" --minutes 0.1 --start-from none"))
 	}
