@@ -124,6 +124,7 @@ func (f *jobFlags) add(flags *pflag.FlagSet, minutes string) {
 	flags.Float64Var(&c.MaxMilliseconds, "max-ms", 0, "choose a student and input size that take at most this many milliseconds per image, on one core of this machine")
 	flags.Float64Var(&c.MaxMegabytes, "max-mb", 0, "choose a student whose weights take at most this many megabytes, in float32")
 	addChipFlags(flags, c)
+	flags.StringVar(&c.For, "for", "", "the program that will run a detector: frigate also trains on close-ups, since that program cuts regions around motion")
 	flags.StringSliceVar(&c.Classes, "classes", nil, "comma-separated class names in English, from which the teacher labels IMAGES or finds their objects;\n"+
 		"docs/no-labels.md shows how to describe a class, and docs/boxes.md how to choose among a detector's")
 	flags.BoolVar(&c.Faces, "faces", false, "find and align the faces in IMAGES, and train a student that tells people apart; it needs no names\n"+
@@ -182,6 +183,9 @@ func checkJobFlags(cmd *cobra.Command, c *newjob.Config) error {
 	}
 	if err := checkShrink(cmd, c); err != nil {
 		return config.Usage(err)
+	}
+	if c.For != "" && c.For != newjob.Frigate {
+		return config.Usagef("--for is %.80q; only %s needs training of its own, and worker export --for chooses among the other programs", c.For, newjob.Frigate)
 	}
 	if c.FaceFinder != "" && !c.Faces {
 		return config.Usagef("--face-finder has no effect without --faces; add that, or leave it out")

@@ -40,7 +40,8 @@ func exportCommand() *cobra.Command {
 			"Images of other proportions get squashed, and so get other answers than from predict. That does not happen\n" +
 			"in a web page, or with --shape any, which OpenCV and TensorFlow Lite lack.\n" +
 			"Masks are each pixel's probabilities. Boxes are decoded, with scores and classes. --for yolo gives them as YOLOv8\n" +
-			"does, for programs that pad the image and suppress overlapping boxes themselves. It takes pixels from 0 to 1.\n\n" +
+			"does, for programs that pad the image and suppress overlapping boxes themselves. It takes pixels from 0 to 1.\n" +
+			"--for frigate is the same.\n\n" +
 			"--for micro writes a network for chips without floating point, and --precision integer writes the same one for\n" +
 			"tflite or onnxruntime. It takes the pixels less 128, and leaves the decoding of masks and boxes to the sample code.\n\n" +
 			"A cascade becomes one ONNX file in float32, plain or --for onnxruntime. It takes each image twice, as images and as\n" +

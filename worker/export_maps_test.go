@@ -3,7 +3,9 @@
 package main
 
 import (
+	"fmt"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -87,6 +89,12 @@ func TestExportScoresTheFileForYOLO(t *testing.T) {
 	}
 	if tiny, fitting := score("32x32"), score("96x64"); fitting < 0.99 || tiny > 0.5 {
 		t.Errorf("the tiny file has %v, and the fitting one %v", tiny, fitting)
+	}
+	twice := filepath.Join(t.TempDir(), "twice.onnx")
+	halving := exportOf(t, s.Folder, "--for", "frigate", "--shape", "192x128", "--images", images, "--out", twice)
+	scored := regexp.MustCompile(`AP50: [\d.]+`).FindString(output(t, predictCommand(), twice, images))
+	if halving.Width != 192 || halving.ScaledWidth != 96 || scored != fmt.Sprintf("AP50: %.1f", 100*halving.Score.Value) || halving.Score.Value < 0.5 {
+		t.Errorf("the file with twice the pixels has %s in predict, and in export %+v, %+v", scored, halving.Score, halving)
 	}
 	counts, _ := own.Text()
 	hasAll(t, output(t, predictCommand(), file, filepath.Join(images, "images", "a.png")), strings.Join(counts, "\t")+"\n")

@@ -25,9 +25,13 @@ func (d *decoder) checkDense(s *Spec) {
 	}
 	if arch.IsDetector(s.Student.Architecture) {
 		d.checkYOLOX(s)
+	} else {
+		d.refuse([]setting{{"student.compare_start", s.Student.CompareStart != ""}}, "is only for a YOLOX, whose start finds objects already; remove it")
 	}
+	d.checkMosaics(s.Views)
 	if !tasks.Traits(s.Task).Detected {
-		d.refuse([]setting{{"student.aligned", s.Student.Aligned}, {"views.mosaic", s.Views.Mosaic > 0}}, "is only for the task boxes; remove it")
+		d.refuse([]setting{{"student.aligned", s.Student.Aligned}, {"views.mosaic", s.Views.Mosaic > 0}, {"views.close_up", s.Views.CloseUp > 0}},
+			"is only for the task boxes; remove it")
 	}
 	if !tasks.Traits(s.Task).Dense {
 		d.refuse(s.denseSettings(), "is only for the tasks masks and boxes; remove it")
@@ -53,6 +57,12 @@ func (d *decoder) checkDense(s *Spec) {
 		case !t.NeedsTeacher() && slices.ContainsFunc(s.Loss[:i], func(u Term) bool { return u.Name == t.Name }):
 			d.fault(path+".name", "is a second %s; remove one", t.Name)
 		}
+	}
+}
+
+func (d *decoder) checkMosaics(v Views) {
+	if v.Mosaic+v.CloseUp > 1 && d.ok("views.mosaic", "views.close_up") {
+		d.fault("views.close_up", "is %v, and views.mosaic is %v; lower one, so that they add up to 1 at most", v.CloseUp, v.Mosaic)
 	}
 }
 
@@ -137,6 +147,7 @@ func (s *Spec) denseSettings() []setting {
 		{"student.pyramid", s.Student.Pyramid > 0},
 		{"student.resize", s.Student.Resize > 0},
 		{"student.aspect", s.Student.Aspect > 0},
+		{"student.letterbox", s.Student.Letterbox > 0},
 		{"views.zoom", s.Views.Zoom > 0},
 		{"views.turn", s.Views.Turn},
 		{"views.paste", s.Views.Paste > 0},

@@ -336,6 +336,14 @@ func networkFields() []Field {
 			Meaning: "`init` is an earlier student: match its classes by name, and [compare the two](update.md) at the end.",
 		},
 		{
+			Path: "student.letterbox", Type: TypeNumber, Unit: "factor", Default: "0", Bounds: closed(0, 128),
+			Meaning: "For boxes: the side of [a file for YOLO](phone.md#programs-for-yolo), as a multiple of resize. 0 means the square that holds a usual image.",
+		},
+		{
+			Path: "student.compare_start", Type: TypeChoice, Default: `""`, Values: []string{"train", "validation", "test"},
+			Meaning: "For a YOLOX: score `init` on this split at the end, and [keep it as the student](boxes.md#classes-that-the-start-knows) if training has made it worse.",
+		},
+		{
 			Path: "student.replaces", Type: TypeBoolean, Default: "false",
 			Meaning: "The student [takes the teacher's place](shrink.md#how-it-learns): its features stay in the teacher's space, and the run compares the two. " +
 				"Requires `projection: false`.",

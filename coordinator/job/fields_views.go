@@ -45,6 +45,14 @@ func viewsFields() []Field {
 			Meaning: "For boxes: replace a labelled view by four pieces, each around an object. Objects of rare classes are drawn more often.",
 		},
 		{
+			Path: "views.mosaic_stop", Type: TypeNumber, Unit: "fraction", Default: "0", Bounds: closed(0, 1),
+			Meaning: "With mosaic: use none in this last fraction of the steps, nor in the refit that follows them.",
+		},
+		{
+			Path: "views.close_up", Type: TypeNumber, Unit: "probability", Default: "0", Bounds: closed(0, 1),
+			Meaning: "For boxes: replace a labelled view by one that a single object fills in large part, as in [Frigate's regions](phone.md#frigate).",
+		},
+		{
 			Path: "views.repeat", Type: TypeInteger, Unit: "epochs", Default: "0", Bounds: closed(0, 1<<20), Only: taught,
 			Meaning: "Repeat the teacher's views with this period and cache its outputs, which [can cost accuracy](loss.md#views). With mix, it needs stored.",
 		},

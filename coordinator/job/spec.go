@@ -176,6 +176,9 @@ type Student struct {
 	Resize  int     `yaml:"resize" json:"resize,omitempty"`   // pixels of an image's shorter side, of which Size is a crop; 0: Size
 	Aspect  float64 `yaml:"aspect" json:"aspect,omitempty"`   // the images' usual width / height, for exports; 0: 1
 
+	Letterbox    float64 `yaml:"letterbox" json:"letterbox,omitempty"`         // side of a file for yolo, over Resize; 0: that of a usual image
+	CompareStart string  `yaml:"compare_start" json:"compare_start,omitempty"` // the split on which Init must not beat the trained detector; "": none
+
 	InitSHA256 string `yaml:"init_sha256" json:"init_sha256,omitempty"` // expected hash of Init's weights file; "": any
 }
 
@@ -197,6 +200,9 @@ type Views struct {
 	Turn   bool    `yaml:"turn" json:"turn,omitempty"`     // by right angles
 	Paste  float64 `yaml:"paste" json:"paste,omitempty"`   // probability that a piece of a labelled image covers a part of the view
 	Mosaic float64 `yaml:"mosaic" json:"mosaic,omitempty"` // probability that a view is four pieces, each around an object
+
+	MosaicStop float64 `yaml:"mosaic_stop" json:"mosaic_stop,omitempty"` // the last share of the schedule, which has no mosaics; nor has a refit
+	CloseUp    float64 `yaml:"close_up" json:"close_up,omitempty"`       // probability that one object fills much of a view
 
 	Background string     `yaml:"background" json:"background,omitempty"` // under transparent pixels; "": the mean colour
 	Levels     [2]float64 `yaml:"levels" json:"levels,omitzero"`          // black and white points of 16-bit and float images; zeros: the defaults

@@ -49,6 +49,7 @@ type Summary struct {
 	Task         string      `json:"task,omitempty"`
 	Score        *task.Score `json:"score,omitempty"`
 	TeacherScore *task.Score `json:"teacher_score,omitempty"`
+	StartScore   *task.Score `json:"start_score,omitempty"`
 	Agreement    *task.Score `json:"agreement,omitempty"`
 
 	Communication *Communication `json:"communication,omitempty"` // nil: there was one worker

@@ -64,7 +64,7 @@ func (d draft) requirements() recipe.Requirements {
 		Train: s.train.place, Validation: s.validation.place, Test: s.test.place, Spare: s.spare.place, Partial: s.partial, Refit: s.refit, Sealed: s.sealed,
 
 		Start: d.student.start, Small: d.student.small, MaxSize: d.student.maxSize, Replaces: d.survey.replaces,
-		Integer: d.student.integer, Budgeted: d.student.budgeted,
+		Integer: d.student.integer, Budgeted: d.student.budgeted, Knows: d.student.knows, Gentle: d.student.gentle,
 
 		Teacher: t.model, Int8: t.int8, Change: t.change, Second: t.second.model, SecondInt8: t.second.int8, Components: t.components,
 		Expert: t.expert, Head: t.head, Weak: t.weak, Detects: t.detects, Labelled: t.labelled, Unlabelled: t.unlabelled, Reserved: t.after,
@@ -87,7 +87,7 @@ func (d draft) pictures() recipe.Pictures {
 	p, s, t := d.views.Pictures, d.split, d.teacher
 	p.Train, p.Validation, p.Held, p.Spare = s.train.images, s.validation.images, s.test.images, s.spare.images
 	p.Classes, p.Targets, p.Channels = s.byClass, s.targets, s.channels
-	objects := cmp.Or(t.objects, d.survey.objects)
+	objects := cmp.Or(t.objects, d.survey.objects).in(d.survey.task, p.Frame.Aspect)
 	p.Frame.Small, p.Frame.Large, p.Frame.TeacherSize, p.Frame.Tiles, p.Frame.Uniform = objects.small, objects.large, t.size, t.tiles, t.uniform
 	return p
 }

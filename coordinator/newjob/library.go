@@ -126,7 +126,7 @@ func (l *library) open(ctx context.Context, flag, address, folder string) (*reci
 	}
 	model.Weights, model.MultiplyAdds = costOf(g)
 	model.Whole = c.Crop == string(augment.CutSquash) && c.Resize == c.Size
-	model.Decoder, model.Pyramid = c.Decoder, c.Pyramid
+	model.Decoder, model.Pyramid, model.Resize, model.CloseUps = c.Decoder, c.Pyramid, c.Resize, c.CloseUps
 	model.Integer = slices.ContainsFunc(found.Tensors, func(t safetensors.Tensor) bool { return t.Name == qat.RangesTensor })
 	if found.ONNX == nil && model.Patch == 0 {
 		model.Stride = 1 << bits.Len(uint(g.Values[0].H/g.Shape(graph.FeatureMap).H-1)) // the sides of maps are rounded up

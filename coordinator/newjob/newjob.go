@@ -72,6 +72,8 @@ type Config struct {
 
 	Chip string `json:",omitempty"` // whose kernels that arena is for: esp32-s3, or "" for the reference kernels
 
+	For string `json:",omitempty"` // the program that will call a detector: Frigate, or "" for one that shows it whole images
+
 	Name      string // of the job; "": that of the Folder
 	Inclusive bool   // the run follows at once on this machine, and Minutes also cover Make, downloads aside
 

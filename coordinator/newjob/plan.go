@@ -76,6 +76,9 @@ func (p planner) plan(ctx context.Context) (_ *Result, err error) {
 	if d.student, err = p.limitDetector(d); err != nil {
 		return nil, err
 	}
+	if d.student, err = p.tryStart(ctx, d); err != nil {
+		return nil, err
+	}
 	if d.student, err = p.suitChip(ctx, d); err != nil {
 		return nil, err
 	}
@@ -116,6 +119,7 @@ func (p planner) plan(ctx context.Context) (_ *Result, err error) {
 	if err != nil {
 		return nil, err
 	}
+	p.noticeScale(d, spec)
 	timed.summary, d.views.Matters = d.overridden(timed.summary, spec), p.checkMatters(d, spec)
 	return p.result(d, timed), nil
 }

@@ -16,7 +16,7 @@ type student struct {
 	small   bool          // speed is worth some accuracy
 	maxSize int           // pixels of its input; 0: any number
 
-	integer, budgeted bool // as in recipe.Requirements
+	integer, budgeted, knows, gentle bool // as in recipe.Requirements
 }
 
 // chooseStudent takes the cut teacher or the user's student, or else the first stock student that is available. If none is, a job without limits starts from random weights.

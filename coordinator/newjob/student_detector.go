@@ -4,14 +4,19 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"slices"
 	"time"
 
+	"pupil/coordinator/job"
 	"pupil/coordinator/recipe"
 	"pupil/internal/app/dryrun"
+	"pupil/internal/base/plural"
 	"pupil/internal/base/usage"
+	"pupil/internal/data/classname"
 	"pupil/internal/models/stock"
 	"pupil/internal/net/anchor"
 	"pupil/internal/net/arch"
+	"pupil/storage/dataset"
 )
 
 // This file holds the choice of a student for boxes.
@@ -37,6 +42,43 @@ func (l *library) fetchDetector(ctx context.Context) (*recipe.Model, error) {
 			"https://github.com/Megvii-BaseDetection/YOLOX/releases, and pass it to --start-from", s.Name, err)
 	}
 	return nil, ctx.Err()
+}
+
+// tryStart finds out whether a detector's start knows all the classes, and how well. Without annotations to say otherwise, it is taken to be good.
+// An update is compared with its start in another way.
+func (p planner) tryStart(ctx context.Context, d draft) (student, error) {
+	const good = 0.5 // AP50
+	s := d.student
+	unknown := func(class string) bool { return classname.Index(s.start.Classes, class) < 0 }
+	if !s.yolox() || d.survey.update != nil || slices.ContainsFunc(d.split.classes, unknown) {
+		return s, nil
+	}
+	train, err := p.work.dataset(ctx, dataset.SplitTrain)
+	if err != nil {
+		return s, err
+	}
+	score, err := dryrun.ScoreDetector(ctx, p.work.place(s.start), train)
+	if err != nil {
+		return s, fmt.Errorf("score the student's start: %w", err)
+	}
+	s.knows, s.gentle = true, score.Images == 0 || score.Value >= good
+	found := "the student's start knows these classes"
+	if score.Images > 0 {
+		found += fmt.Sprintf(", and has %s on %s", score.Figure, plural.Count(score.Images, "annotated image"))
+	}
+	if s.gentle {
+		found += ", so training is gentle"
+	}
+	p.explain(found)
+	return s, nil
+}
+
+// noticeScale says if a job goes on from a student for masks or boxes at another scale than that has learned.
+func (p planner) noticeScale(d draft, spec *job.Spec) {
+	if old, now := d.student.start, spec.Student.Resize; old != nil && old.Student && old.Decoder > 0 && old.Resize > 0 && now > 0 && now != old.Resize {
+		p.notice(fmt.Sprintf("the student will see images at %d pixels on the shorter side, where its start has learned %d; to keep that, use --set student.resize=%[2]d",
+			now, old.Resize))
+	}
 }
 
 // limitDetector holds a student for boxes to --max-ms and --max-mb. Its time depends on the proportions of the images.

@@ -2,6 +2,7 @@ package newjob
 
 import (
 	"context"
+	"math"
 	"slices"
 
 	"pupil/augment"
@@ -22,7 +23,7 @@ const usualSide = check.Side
 // packedSide is the shorter side of this job's packed images, which small objects may raise.
 func (v *surveyor) packedSide() int { return max(usualSide, v.detail) }
 
-// objectSizes are the sizes of small and of large objects, as shares of an image's shorter side. They are 0 if no label marks objects.
+// objectSizes are the sizes of small and of large objects, as target.Sizes gives them. They are 0 if no label marks objects.
 type objectSizes struct{ small, large float64 }
 
 func sizesOf(task string, targets []string) (o objectSizes) {
@@ -33,6 +34,15 @@ func sizesOf(task string, targets []string) (o objectSizes) {
 		o.small, o.large = measure(subset.Spread(targets, sample))
 	}
 	return o
+}
+
+// in returns the sizes as shares of the shorter side, in images of some width over height. Those of masks are that already.
+func (o objectSizes) in(task string, aspect float64) objectSizes {
+	if aspect == 0 || !tasks.Traits(task).Detected {
+		return o
+	}
+	factor := math.Sqrt(max(aspect, 1/aspect))
+	return objectSizes{factor * o.small, factor * o.large}
 }
 
 // detail is the shorter side at which the small objects can be told apart.
@@ -52,7 +62,10 @@ func targetsOf(s *dataset.Source) (targets []string) {
 }
 
 func (v *surveyor) measureTargets(task string, targets []string) {
-	const zoomed = 1.25
+	zoomed := 1.25
+	if m := v.site.speed().machines; tasks.Traits(task).Detected && v.Minutes*float64(m.workers*m.threads) >= recipe.LavishMinutes {
+		zoomed = 2
+	}
 	if sizes := sizesOf(task, targets); sizes != (objectSizes{}) {
 		v.objects, v.detail = sizes, max(v.detail, int(zoomed*float64(sizes.detail(task))))
 	}

@@ -42,3 +42,13 @@ func TestEmptyFramesDoNotHideObjects(t *testing.T) {
 		t.Errorf("%+v, want an eighth", got)
 	}
 }
+
+// A square of 90 pixels in 1920 x 1080 is a twelfth of the shorter side.
+func TestSizesOfBoxesInWideImages(t *testing.T) {
+	label := target.Objects{Boxes: []target.Box{{Class: "drone", Box: target.Rect{0, 0, 90.0 / 1920, 90.0 / 1080}}}}.Encode()
+	for _, aspect := range []float64{16.0 / 9, 9.0 / 16} {
+		if o := sizesOf(target.Boxes, []string{label}).in(target.Boxes, aspect); math.Abs(12*o.small-1) > 0.01 || o.large != o.small {
+			t.Errorf("at %v, the sizes are %+v", aspect, o)
+		}
+	}
+}

@@ -71,14 +71,23 @@ func (p planner) newViews(ctx context.Context, d draft, train *dataset.Dataset) 
 	if v.Matters, err = p.findMatters(ctx, d, sample, found); err != nil {
 		return v, fmt.Errorf("analyse the images: %w", err)
 	}
+	if p.For != "" && !d.traits().Detected {
+		return v, usage.Errorf("--for %s trains a detector, but the task is not boxes; give annotated images or --task boxes, or leave it out", p.For)
+	}
 	dense := d.traits().Dense
 	if dense { // whose student sees images in their own proportions
 		v.Frame.Aspect = found.Aspect
+		if v.Frame, err = p.frameBoxes(ctx, d, v); err != nil {
+			return v, err
+		}
 	} else {
 		p.fitShape(&v, found, d)
 	}
 	if err := p.refuseIdentical(ctx, sample, v, v.Whole || !d.traits().Croppable); err != nil {
 		return v, err
+	}
+	if d.views = v; !d.requirements().AffordsTurns() {
+		return v, nil
 	}
 	judge := d.student.start
 	if d.student.yolox() { // which has no features of a whole image
@@ -112,7 +121,7 @@ func (p planner) keepViews(ctx context.Context, d draft, train *dataset.Dataset)
 	if v.Whole = p.Matters.Any(matters.Edges); !v.Whole && v.Matters.Any(matters.Edges) && old.Config.Crop != string(augment.CutSquash) {
 		p.noticeCropping(found, d)
 	}
-	if needed, has := min(s.objects.detail(s.task), s.side), old.Config.Resize; old.Config.Decoder > 0 && 4*needed > 5*has {
+	if needed, has := min(s.objects.in(s.task, old.Config.Aspect).detail(s.task), s.side), old.Config.Resize; old.Config.Decoder > 0 && 4*needed > 5*has {
 		p.warn("the new annotations have objects that call for %d pixels, but the student sees %d; if it misses them, use --set student.resize=%d", needed, has, (needed+31)/32*32)
 	}
 	return v, nil

@@ -17,7 +17,7 @@ func (r *Recipe) writeDetector() {
 	if w.Teacher.Finds {
 		f.set("teacher.head.trained", true, "among its own classes")
 	}
-	if w.Teacher.Finds && !w.Teacher.Student && !w.OlderLoss && !w.Outdated {
+	if w.Teacher.Finds && !w.Teacher.Student && !w.olderKeys() {
 		f.set("teacher.head.native", true, "with its makers' letterbox and suppression of overlaps")
 	}
 	if w.Pictures.Frame.TeacherSize > 0 {

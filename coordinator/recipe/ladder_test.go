@@ -136,6 +136,20 @@ func TestALowerRungKeepsTheFixedWork(t *testing.T) {
 	}
 }
 
+// yoloxJob is that for 500 annotated images on one core, with some changes.
+func yoloxJob(t *testing.T, minutes float64, change func(*recipe.Requirements)) *job.Spec {
+	t.Helper()
+	s, _ := climbed(t, minutes, func(w *recipe.Requirements) {
+		*w = recipe.Requirements{
+			Name: w.Name, Train: w.Train, Task: "boxes", Minutes: minutes,
+			Pictures: recipe.Pictures{Train: 500, Targets: 500, Classes: []int{0}, Side: 512, Channels: 3, Frame: recipe.Frame{Small: 0.1, Large: 0.3}},
+			Start:    &recipe.Model{Location: "start", Architecture: "yolox_nano", Width: 1, Size: 416, Channels: 3, Decoder: 32, Deep: true},
+		}
+		change(w)
+	})
+	return s
+}
+
 func TestLadderOfYOLOX(t *testing.T) {
 	for name, c := range map[string]struct {
 		minutes            float64
@@ -145,18 +159,53 @@ func TestLadderOfYOLOX(t *testing.T) {
 		"a short job":  {minutes: 5, resize: 256, crop: 256},
 		"a longer one": {minutes: 30, resize: 352, crop: 256},
 		"a long one":   {minutes: 240, resize: 352, crop: 352},
+		"a night":      {minutes: 3000, resize: 480, crop: 480},
 		"--small":      {minutes: 30, small: true, resize: 192, crop: 192},
 		"--max-ms":     {minutes: 5, most: 128, resize: 128, crop: 128},
 	} {
-		s, _ := climbed(t, c.minutes, func(w *recipe.Requirements) {
-			*w = recipe.Requirements{
-				Name: w.Name, Train: w.Train, Task: "boxes", Minutes: c.minutes, Small: c.small, MaxSize: c.most,
-				Pictures: recipe.Pictures{Train: 500, Targets: 500, Classes: []int{0}, Side: 384, Channels: 3, Frame: recipe.Frame{Small: 0.1, Large: 0.3}},
-				Start:    &recipe.Model{Location: "start", Architecture: "yolox_nano", Width: 1, Channels: 3, Decoder: 32, Deep: true},
-			}
-		})
+		s := yoloxJob(t, c.minutes, func(w *recipe.Requirements) { w.Small, w.MaxSize = c.small, c.most })
 		if s.Student.Resize != c.resize || s.Student.Size != c.crop {
 			t.Errorf("%s: %+v", name, s.Student)
+		}
+	}
+}
+
+func TestNormsOfYOLOXSeeEightViews(t *testing.T) {
+	for _, workers := range []int{1, 2, 8} {
+		if s := yoloxJob(t, 20, func(w *recipe.Requirements) { w.Workers, w.Threads = workers, 2 }); s.Batch != 8*s.Lanes || s.Lanes < workers {
+			t.Errorf("%d workers get %d views in %d lanes", workers, s.Batch, s.Lanes)
+		}
+	}
+}
+
+// A start that knows the classes keeps its pixels, and is compared on images that are neither the user's test set nor, if there are others, learned.
+func TestStartThatKnowsTheClasses(t *testing.T) {
+	for want, change := range map[string]func(*recipe.Requirements){
+		"train":      func(w *recipe.Requirements) { w.Test, w.Sealed = "test", true },
+		"validation": func(w *recipe.Requirements) { w.Test, w.Sealed, w.Validation = "test", true, "val" },
+		"test":       func(w *recipe.Requirements) { w.Spare = "spare" },
+		"":           func(w *recipe.Requirements) { w.OlderLoss = true },
+	} {
+		s := yoloxJob(t, 5, func(w *recipe.Requirements) {
+			w.Knows, w.Gentle, w.Pictures.Frame.Length = true, true, 4.0/3
+			change(w)
+		})
+		if s.Student.CompareStart != want || s.Student.Resize != 320 || s.Optimizer.LearningRate != 0.0002 {
+			t.Errorf("want %q: %+v at a rate of %v", want, s.Student, s.Optimizer.LearningRate)
+		}
+	}
+}
+
+func TestLetterboxFollowsTheImages(t *testing.T) {
+	for want, f := range map[float64]recipe.Frame{
+		0:    {Length: 4.0 / 3, Longer: 640},
+		1.5:  {Length: 1.55, Longer: 640},
+		2.75: {Length: 4.0 / 3, Longer: 1920},
+		1.75: {Length: 16.0 / 9, Longer: 1920, CloseUps: true},
+	} {
+		f.Aspect, f.Small, f.Large = 4.0/3, 0.1, 0.3
+		if s := yoloxJob(t, 5, func(w *recipe.Requirements) { w.Pictures.Frame = f }); s.Student.Letterbox != want {
+			t.Errorf("%+v gets %v, want %v", f, s.Student.Letterbox, want)
 		}
 	}
 }

@@ -49,7 +49,9 @@ type Model struct {
 	Classes      []string  // their names; empty: not known
 	Mean, Std    []float64 // of its normalisation; empty: not known
 
-	Decoder, Pyramid int // of a student for masks or boxes; see arch.Config
+	Decoder, Pyramid int  // of a student for masks or boxes; see arch.Config
+	Resize           int  // likewise: the shorter side of its images
+	CloseUps         bool // see nn.ModelConfig
 
 	Weights, MultiplyAdds int64 // the latter for one image; 0: not known
 
@@ -117,6 +119,9 @@ type Requirements struct {
 
 	Integer  bool // the student is to run in integers
 	Budgeted bool // Start was cut to fit a chip's memory, at its Size and with a decoder of its Pyramid
+
+	Knows  bool // Start is a detector that has all the classes
+	Gentle bool // and finds them so well that training should change it little
 
 	Best Best
 
@@ -197,7 +202,7 @@ func (r *Recipe) mostEpochs() float64 {
 	if p := w.Previous; p != nil && p.Length > 0 {
 		return float64(p.Length) / float64(w.epoch())
 	}
-	if w.Start != nil {
+	if w.Start != nil && !(w.stride > 0 && r.rung.varied) {
 		return max(100, uses*float64(r.rung.views))
 	}
 	return 300

@@ -47,6 +47,11 @@ type Frame struct {
 	Uniform      bool    // they are so alike that the unlabelled ones would add only the student's own mistakes
 	TeacherSize  int     // the teacher's input, in pixels
 	Tiles        int     // along a side, in which a detector sees them
+
+	// Of images with boxes:
+	Length   float64 // the mean of their longer sides over their shorter ones; 0: not known
+	Longer   int     // pixels of the longer side that a quarter of them reach before they are packed
+	CloseUps bool    // the student will see regions around objects, not only whole images
 }
 
 // The student's sizes, in pixels.
@@ -119,6 +124,9 @@ func (r *Recipe) writeDecoder() {
 	f.set("student.size", r.rung.size, "side of the square crops that it is trained on, in pixels")
 	f.set("student.resize", cmp.Or(r.rung.resize, resize), "images are resized to this shorter side; raise it if small objects are missed")
 	f.set("student.aspect", w.aspect(), "their usual width / height, which exports take")
+	if side := w.letterbox(cmp.Or(r.rung.resize, resize)); side > 0 {
+		f.set("student.letterbox", side, "the square of a file for yolo, as a multiple of that side")
+	}
 	f.set("student.decoder", cmp.Or(w.stride, decoder), "stride of its output map")
 	if channels := w.pyramid; channels > 0 {
 		f.set("student.pyramid", channels, "channels of its decoder")
@@ -127,6 +135,27 @@ func (r *Recipe) writeDecoder() {
 		f.set("student.aligned", true, "a box's score learns how well the box fits")
 	}
 }
+
+// letterbox returns student.letterbox for some shorter side, or 0 if the square around a usual image will do. Programs for YOLO fit the longer side, so
+// images of mixed proportions need a compromise. They also reduce images without antialiasing, so large ones get twice the pixels, which the file halves.
+func (w brief) letterbox(resize int) float64 {
+	const aliased, largest = 2.5, 1280 // the reduction from which that is worth the time, and the pixels up to which it is
+	f := w.Pictures.Frame
+	if f.Length == 0 || w.Integer || w.olderKeys() {
+		return 0
+	}
+	side := rounded(int(f.Length * float64(resize)))
+	if float64(f.Longer) >= aliased*float64(side) && 2*side <= largest && !f.CloseUps {
+		side *= 2
+	}
+	if side == max(arch.Frame(resize, w.aspect())) {
+		return 0
+	}
+	return math.Round(100*float64(side)/float64(resize)) / 100
+}
+
+// olderKeys reports whether the machines may lack the job keys that came after release 0.7.0.
+func (w Requirements) olderKeys() bool { return w.OlderLoss || w.Outdated }
 
 func (r *Recipe) writeSceneViews(view string) {
 	w, f := r.request, &r.file
@@ -144,6 +173,12 @@ func (r *Recipe) writeSceneViews(view string) {
 	if w.aligns {
 		f.set("views.mosaic", r.mosaics(), "probability that a view is four pieces, each around an object")
 	}
+	if w.stride > 0 && !w.olderKeys() {
+		f.set("views.mosaic_stop", 0.15, "the last steps, as a fraction of all, have none")
+	}
+	if w.Pictures.Frame.CloseUps {
+		f.set("views.close_up", 0.15, "probability that one object fills much of a view, as in Frigate's regions")
+	}
 	if r.writeFlipAndJitter(view) && w.Pictures.Channels == 3 {
 		f.set(view+"saturation", 0.4, "")
 		f.set(view+"hue", 0.03, "slight colour changes; use 0 if the exact colour matters")
@@ -153,6 +188,9 @@ func (r *Recipe) writeSceneViews(view string) {
 // mosaics returns their share of the views. Objects that fill much of an image must be reduced to fit in a piece, so they need more views of their own.
 // In short jobs, YOLOX gained nothing from more.
 func (r *Recipe) mosaics() float64 {
+	if r.gentle() {
+		return 0.25
+	}
 	if small := r.request.Pictures.Frame.Small; small == 0 || small > 1.0/8 || r.request.stride > 0 && !r.rung.varied {
 		return 0.5
 	}

@@ -79,6 +79,9 @@ func (r *Recipe) keepDecoder() {
 	f.set("student.resize", p.Resize, asBefore)
 	f.set("student.aspect", p.Aspect, "")
 	f.set("student.decoder", p.Decoder, "")
+	if p.Job != nil && p.Job.Student.Letterbox > 0 {
+		f.set("student.letterbox", p.Job.Student.Letterbox, "")
+	}
 	if p.Job != nil && p.Job.Optimizer.Name == job.OptimizerAdamW {
 		f.set("optimizer.learning_rate", p.Job.Optimizer.LearningRate, asBefore)
 	}
@@ -115,6 +118,8 @@ func (r *Recipe) keepAugmentation(old job.Views) {
 	keep("views.turn", old.Turn, false)
 	keep("views.paste", old.Paste, 0.0)
 	keep("views.mosaic", old.Mosaic, 0.0)
+	keep("views.mosaic_stop", old.MosaicStop, 0.0)
+	keep("views.close_up", old.CloseUp, 0.0)
 }
 
 // keepTeacher lets the teacher see images as it did, so that its cached features hold, and gives it the same say.

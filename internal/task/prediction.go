@@ -41,6 +41,7 @@ type Options struct {
 	Top        int     // most answers per image; at least 1
 	Threshold  float64 // least probability of an accepted answer
 	MaxNovelty float64 // highest novelty of an accepted image; 0: any
+	Scored     bool    // labels will score the prediction, which may need more than its accepted answers
 }
 
 // Prediction is the answer for one image. It must marshal to a JSON object.

@@ -24,6 +24,7 @@ type Config struct {
 	Decoder      int        `json:"decoder,omitempty"`
 	Pyramid      int        `json:"pyramid,omitempty"`
 	Aspect       float64    `json:"aspect,omitempty"`
+	CloseUps     bool       `json:"close_ups,omitempty"`
 	Normalize    *Normalize `json:"normalize,omitempty"`
 	Resize       int        `json:"resize,omitempty"`
 	Rounded      bool       `json:"rounded,omitempty"`

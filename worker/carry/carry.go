@@ -132,7 +132,12 @@ func (t *Trainer) train(ctx context.Context, a agent.Assignment, s agent.Session
 	if err := r.keeper.Flush(ctx, a.Rank); err != nil {
 		return agent.Outcome{}, err
 	}
-	out, err := finish(ctx, s.Notice, r.bucket, r.job, r.state, a.Rank, outcome)
+	if r.product = (product{State: r.state}); outcome == train.Finished {
+		if r.product, err = r.chooseProduct(ctx, t.evaluation(r, a)); err != nil {
+			return agent.Outcome{}, err
+		}
+	}
+	out, err := finish(ctx, s.Notice, r.bucket, r.job, r.product, a.Rank, outcome)
 	if err != nil || out.Kind != wire.Finished || !r.evaluates {
 		return out, err
 	}
@@ -199,7 +204,7 @@ func (t *Trainer) Prepare(m wire.Prepare, done func(error)) {
 }
 
 // finish reports how training ended; rank 0 also writes the finished student.
-func finish(ctx context.Context, notice func(string), run storage.Bucket, j *setup.Job, state *train.State, rank int, o train.Outcome,
+func finish(ctx context.Context, notice func(string), run storage.Bucket, j *setup.Job, state product, rank int, o train.Outcome,
 ) (agent.Outcome, error) {
 	digest, err := state.Digest()
 	if err != nil {
@@ -242,7 +247,7 @@ func retry(ctx context.Context, within time.Duration, passes func(error) bool, l
 }
 
 // writeStudent writes the student, config.json last: with it the folder is whole. After a refit it first writes the network to measure.
-func writeStudent(ctx context.Context, run storage.Bucket, j *setup.Job, state *train.State, digest string) error {
+func writeStudent(ctx context.Context, run storage.Bucket, j *setup.Job, state product, digest string) error {
 	history, err := learned.OfJob(ctx, run, j.Spec, j.Data)
 	if err != nil {
 		return err
@@ -256,7 +261,7 @@ func writeStudent(ctx context.Context, run storage.Bucket, j *setup.Job, state *
 			return err
 		}
 		config := described(j, step, state.Average != nil, state.Measured != nil && step == state.Step, digest)
-		config.Projection = network.Config().Projection
+		config.Projection, config.Provenance.Lost = network.Config().Projection, state.lost
 		m, err := metadata(config)
 		if err == nil {
 			err = history.Write(ctx, folder)

@@ -95,6 +95,7 @@ type run struct {
 	identity checkpoint.Manifest
 	keeper   *Keeper
 	state    *train.State
+	product  product // once the steps have ended
 	source   *feed.Carrier
 	cache    *teachercache.Cache // of the teacher's outputs; nil: none
 	record   *recorder           // nil: none

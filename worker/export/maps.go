@@ -61,8 +61,10 @@ func (c *Config) checkMap() error {
 	switch {
 	case c.form.yolo && c.exported().Map.Detector == nil:
 		return errNoYOLO
-	case c.Frame != image.Point{} && (min(c.Frame.X, c.Frame.Y) < 1 || !c.dense() || c.AnyShape || c.form.page || c.form.yolo || c.Precision == Integer):
+	case c.Frame != image.Point{} && (min(c.Frame.X, c.Frame.Y) < 1 || !c.dense() || c.AnyShape || c.form.page || c.Precision == Integer):
 		return errors.New("export: a frame needs a width and a height, and an ONNX or TFLite file for masks or boxes that has one shape and floating point")
+	case c.form.yolo && c.Frame != image.Point{} && c.Frame != image.Pt(c.Input()).Mul(2):
+		return errors.New("export: a file for yolo can only halve its frame")
 	case !c.dense():
 		if c.Width != 0 || c.Height != 0 || c.AnyShape {
 			return errors.New("export: only students for masks and boxes take another shape than a square")

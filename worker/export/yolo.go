@@ -22,7 +22,7 @@ func (c *Config) describeYOLO(m map[string]string) {
 	for i, name := range c.Classes() {
 		names = append(names, fmt.Sprintf("%d: %q", i, name))
 	}
-	width, height := c.Input()
+	width, height := c.taken()
 	for _, key := range []string{"threshold", "thresholds", "output.scores"} {
 		delete(m, key)
 	}
@@ -37,7 +37,7 @@ func (c *Config) describeYOLO(m map[string]string) {
 }
 
 func (c *Config) yoloUsage(file, names string) string {
-	width, height := c.Input()
+	width, height := c.taken()
 	detector := c.exported().Map.Detector
 	if detector == nil { // Files says so
 		return ""
@@ -68,7 +68,7 @@ var numbered = regexp.MustCompile(`^\pN+ `)
 // frigate returns a heading, and the lines of Frigate's settings. Frigate reports only the classes that it tracks, and by default only from a score of 0.7.
 func (c *Config) frigate(file string) []string {
 	const folder = "/config/model_cache/"
-	width, height := c.Input()
+	width, height := c.taken()
 	if width != height {
 		return []string{"Frigate would stretch its square regions to this shape; for Frigate, export without --shape."}
 	}
@@ -82,8 +82,12 @@ func (c *Config) frigate(file string) []string {
 	if numbered.Match(names(c.Classes())) {
 		files, labels = "the model", "labelmap: {"+strings.Join(indexed, ", ")+"}"
 	}
+	heading := "In Frigate's config.yml, with " + files + " in /config/model_cache:"
+	if c.Model.Provenance != nil && !c.Model.CloseUps {
+		heading = "Frigate shows objects larger than this student has learned them, so it will miss some; train it with --for frigate.\n# " + heading
+	}
 	return []string{
-		"In Frigate's config.yml, with " + files + " in /config/model_cache:",
+		heading,
 		"model:",
 		"  path: " + asJSON(folder+file),
 		"  " + labels,

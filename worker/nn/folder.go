@@ -39,6 +39,9 @@ type ModelConfig struct {
 	// A network with a decoder was trained on crops of Size, and sees whole images whose shorter side is Resize.
 	Aspect float64 `json:"aspect,omitempty"` // their usual width over height, for files with a fixed input; 0: 1
 
+	Letterbox float64 `json:"letterbox,omitempty"` // the side of a file for yolo, over Resize; 0: it just holds an image of that Aspect
+	CloseUps  bool    `json:"close_ups,omitempty"` // a detector has also learned objects that fill much of its input
+
 	Interpolation string `json:"interpolation,omitempty"` // of the resize: "bicubic", or "" for bilinear
 	Crop          string `json:"crop,omitempty"`          // how the square is cut after Resize: "", "floor" or "squash"; see augment.Cut
 
@@ -68,6 +71,9 @@ type Provenance struct {
 	CodeVersion string `json:"code_version"` // build that wrote them
 
 	Refit string `json:"refit,omitempty"` // checksum of the held-out images, if the weights have learned them too
+
+	// Lost is the score that training has cost on the split of student.compare_start. If there is any, these are the weights before the first step.
+	Lost float64 `json:"lost,omitempty"`
 
 	// Weights is the SHA-256, in hex, of model.safetensors and of prior.safetensors, where there is one, without their metadata
 	// (safetensors.Digest); "" in folders of older versions.

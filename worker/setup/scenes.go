@@ -33,6 +33,7 @@ func (j *Job) prepareScenes() {
 		teacher.Resize, teacher.Crop = teacher.Size, string(augment.CutSquash)
 	}
 	j.StudentConfig.Resize, j.StudentConfig.Aspect = cmp.Or(s.Resize, s.Size), s.Aspect
+	j.StudentConfig.Letterbox, j.StudentConfig.CloseUps = s.Letterbox, j.Spec.Views.CloseUp > 0
 }
 
 // buildSceneLoss makes a loss whose heads are a sample of the cells: their logits, and their projections if the student learns patch features. The task's
@@ -106,7 +107,10 @@ func (j *Job) Composer(ctx context.Context, answers []float32) (*scene.Composer,
 	v, strong := j.Spec.Views, j.Views.Student().Config()
 	c := scene.Config{
 		Task: j.dense(), Classes: j.logits(), Answers: answers, Alone: j.alone(),
-		Resize: j.StudentConfig.Resize, Zoom: v.Zoom, Flip: strong.Flip, Turn: v.Turn, Paste: v.Paste, Mosaic: v.Mosaic,
+		Resize: j.StudentConfig.Resize, Zoom: v.Zoom, Flip: strong.Flip, Turn: v.Turn, Paste: v.Paste, Mosaic: v.Mosaic, CloseUp: v.CloseUp,
+	}
+	if length := j.Schedule().Steps; v.MosaicStop > 0 {
+		c.MosaicSteps = max(1, j.Retiming.Reaching(length-int(v.MosaicStop*float64(length)), length))
 	}
 	if j.detects() {
 		c.Answers, c.Taught = nil, j.taughtLabels(answers)

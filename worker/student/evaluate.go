@@ -33,6 +33,7 @@ type Report struct {
 	Score        *task.Score `json:"score,omitempty"`
 	TeacherScore *task.Score `json:"teacher_score,omitempty"` // of its head; by cross-validation if there is no Score
 	Agreement    *task.Score `json:"agreement,omitempty"`     // in place of Score: against a detector's boxes in unlabelled images that the student has not seen
+	StartScore   *task.Score `json:"start_score,omitempty"`   // of the student before its first step, with student.compare_start
 
 	Cached int `json:"cached,omitempty"` // results of any of the networks that came from the feature cache
 

@@ -58,7 +58,7 @@ func (p *Predictor) Task() task.Task { return p.Classifier.Task() }
 // Predict returns the prediction for a network's outputs.
 func (p *Predictor) Predict(r Result) task.Prediction {
 	o := p.Options
-	o.Top = max(1, o.Top)
+	o.Top, o.Scored = max(1, o.Top), r.Target != ""
 	c, by := p.Classifier, cascade.Student
 	switch {
 	case r.Dense != nil:

@@ -53,6 +53,10 @@ func (e *evaluation) scoreDense(ctx context.Context, final, m *Model, r *Report)
 			return err
 		}
 	}
+	if r.StartScore, err = e.scoreStart(ctx, m, held); err != nil {
+		return fmt.Errorf("evaluate the start: %w", err)
+	}
+	f.Start, f.Lost = r.StartScore, lost(m)
 	f.Student, f.Held, f.Classes, f.Calibration, f.Mistakes = r.Score, len(held), c.Classes, c.calibration, mistakes
 	r.Verdict = verdict.OfMaps(f)
 	return nil
@@ -91,12 +95,7 @@ func (e *evaluation) agreeDense(ctx context.Context, final *Model, p *Predictor)
 		return nil, fmt.Errorf("evaluate the teacher: %w", err)
 	}
 	e.network = "the student"
-	results := Results{Each: func(take func(Result) error) error {
-		return e.heldOut(ctx, p, numbers).Each(func(r Result) error {
-			r.Target = targets[r.Sum]
-			return take(r)
-		})
-	}}
+	results := withTargets(e.heldOut(ctx, p, numbers), targets)
 	if err := e.calibrateDense(ctx, final, p, results); err != nil {
 		return nil, err
 	}
@@ -108,6 +107,19 @@ func (e *evaluation) agreeDense(ctx context.Context, final *Model, p *Predictor)
 		return &score, nil
 	}
 	return nil, nil
+}
+
+// withTargets gives some results a teacher's targets, by the images' sums. With nil they keep their own.
+func withTargets(results Results, targets map[string]string) Results {
+	if targets == nil {
+		return results
+	}
+	return Results{Each: func(take func(Result) error) error {
+		return results.Each(func(r Result) error {
+			r.Target = targets[r.Sum]
+			return take(r)
+		})
+	}}
 }
 
 // calibrateByCount is calibrateDense for want of held-out images, by the annotated and the unlabelled ones that the student has learned.

@@ -1,5 +1,7 @@
 package train
 
+import "sort"
+
 // Retiming is the history of a job whose length has changed. Each change stretches the rest of the first schedule, so the steps before it stay as they were.
 type Retiming struct {
 	Steps   int // that the job had at first, for which Config.Schedule is; 0: the length has never changed
@@ -18,6 +20,15 @@ func (r Retiming) scheduled(step, length int) int {
 		}
 	}
 	return step
+}
+
+// Reaching returns the first step that is at or past a step of a first schedule of some length.
+func (r Retiming) Reaching(scheduled, length int) int {
+	end := length
+	for _, c := range r.Changes {
+		end = max(end, c.End)
+	}
+	return sort.Search(end, func(step int) bool { return r.scheduled(step, length) >= scheduled })
 }
 
 // last returns the step of the last change, or 0.

@@ -9,4 +9,7 @@ func TestRetimingStretchesTheRestOfTheSchedule(t *testing.T) {
 			t.Errorf("step %d stands for %d, want %d", step, got, want)
 		}
 	}
+	if before, after, never := r.Reaching(10, 100), r.Reaching(80, 100), (Retiming{}).Reaching(80, 100); before != 10 || after != 110 || never != 80 {
+		t.Errorf("the schedule's steps are reached at %d, %d and %d, want 10, 110 and 80", before, after, never)
+	}
 }

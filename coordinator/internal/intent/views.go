@@ -35,6 +35,7 @@ var augmentations = []struct {
 	{"crop.ratio", Uncropped, [2]float64{1, 1}},
 	{"zoom", matters.Size, 1},
 	{"mosaic", matters.Size, 0},
+	{"close_up", matters.Size, 0},
 	{"shift", matters.Edges, 0},
 	{"occlude", matters.Edges, map[string]int{"probability": 0}},
 	{"brightness", matters.Colour, 0},
@@ -84,7 +85,7 @@ func Kept(s *job.Spec) matters.Set {
 	if s.Views.Turn {
 		kept &^= matters.Orientation
 	}
-	if s.Views.Zoom > 1 || s.Student.TrainSize > 0 && s.Student.TrainSize < s.Student.Size {
+	if s.Views.Zoom > 1 || s.Views.CloseUp > 0 || s.Student.TrainSize > 0 && s.Student.TrainSize < s.Student.Size {
 		kept &^= matters.Size
 	}
 	if !s.Views.Whole && tasks.Traits(s.Task).Croppable && !s.Dataset.Faces {

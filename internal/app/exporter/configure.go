@@ -42,6 +42,8 @@ func (e *Exporter) shapeInput(m *student.Model, c *export.Config) error {
 		if err := e.fixShape(c); err != nil {
 			return err
 		}
+	case e.yolo() && c.Model.Letterbox > 0:
+		e.padTo(square(c.Model), c)
 	}
 	if width, height := c.Input(); e.ending == safetensors && !c.AnyShape { // which takes any shape, and is only measured at one
 		c.Width, c.Height = min(width, nn.MaxSize), min(height, nn.MaxSize)
@@ -70,7 +72,11 @@ func (e *Exporter) fixShape(c *export.Config) error {
 		return usage.Errorf("--shape is %q; give WIDTHxHEIGHT with sides from %d up to %d, such as 640x480", e.Shape, arch.Multiple, most)
 	}
 	if e.yolo() {
-		return e.padTo(frame, c)
+		if frame.X%arch.Multiple != 0 || frame.Y%arch.Multiple != 0 || max(frame.X, frame.Y) > nn.MaxSize {
+			return usage.Errorf("--shape is %q; with --for %s, its sides must be multiples of %d up to %d", e.Shape, e.Target, arch.Multiple, nn.MaxSize)
+		}
+		e.padTo(frame, c)
+		return nil
 	}
 	own := image.Pt(arch.Frame(cmp.Or(c.Model.Resize, c.Model.Size), float64(frame.X)/float64(frame.Y)))
 	c.Width, c.Height = min(own.X, nn.MaxSize), min(own.Y, nn.MaxSize)
@@ -85,21 +91,6 @@ func (e *Exporter) fixShape(c *export.Config) error {
 			"give --shape %dx%d instead, and scale your images to that", float64(min(frame.X, frame.Y))/float64(min(own.X, own.Y)), c.Width, c.Height))
 		c.Width, c.Height = frame.X, frame.Y
 	}
-	return nil
-}
-
-// padTo applies a Shape for the programs that fit an image into the input, and pad the rest.
-func (e *Exporter) padTo(frame image.Point, c *export.Config) error {
-	const noticed = 1.25
-	if frame.X%arch.Multiple != 0 || frame.Y%arch.Multiple != 0 || max(frame.X, frame.Y) > nn.MaxSize {
-		return usage.Errorf("--shape is %q; with --for %s, its sides must be multiples of %d up to %d", e.Shape, e.Target, arch.Multiple, nn.MaxSize)
-	}
-	width, height := arch.Frame(cmp.Or(c.Model.Resize, c.Model.Size), c.Model.Aspect)
-	if scale := min(float64(frame.X)/float64(width), float64(frame.Y)/float64(height)); max(scale, 1/scale) > noticed {
-		e.console.Note(fmt.Sprintf("objects in whole images will be %.1f times as large as the student has learned them, which costs accuracy; its own shape is %dx%d",
-			scale, width, height))
-	}
-	c.Width, c.Height = frame.X, frame.Y
 	return nil
 }
 

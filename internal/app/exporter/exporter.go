@@ -59,6 +59,7 @@ type Exporter struct {
 	phone   string         // Android or IOS, if that was the Target
 	task    task.Task      // of the exported classifier
 	input   image.Point    // of a dense file's network
+	frame   image.Point    // of a file for yolo that halves it; else zero
 
 	cascade *student.Predictor // if the exported classifier is a cascade's; else nil
 }
@@ -68,6 +69,8 @@ func New(c inference.Console, o Options) (*Exporter, error) {
 	e := &Exporter{Options: o, console: c, ending: endingOf(o.Out)}
 	if o.Target == Android || o.Target == IOS {
 		e.phone = o.Target
+	} else if o.Target == "frigate" {
+		e.Target = target.YOLO
 	}
 	if err := e.chooseTarget(); err != nil {
 		return nil, err

@@ -165,7 +165,8 @@ func (t *trial) compute(c export.Config) (p pass, err error) {
 func (t *trial) mapOf(logits []float32, predicted *task.Map) *task.Map {
 	m, whole := t.config.Model, cmp.Or(predicted, &task.Map{Width: t.input.X, Height: t.input.Y})
 	if t.yolo() {
-		return detector.FromLogits(yolo.Exported, t.letterbox(whole.Width, whole.Height), logits, m.Decoder, len(m.Classes))
+		l := t.letterbox(whole.Width, whole.Height)
+		return detector.FromLogits(yolo.Exported, l, logits, m.Decoder*l.Input.X/t.input.X, len(m.Classes))
 	}
 	return &task.Map{Rows: t.input.Y / m.Decoder, Columns: t.input.X / m.Decoder, Channels: m.Outputs, Values: logits, Width: whole.Width, Height: whole.Height}
 }

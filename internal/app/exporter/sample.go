@@ -9,8 +9,6 @@ import (
 
 	"pupil/augment"
 	"pupil/internal/base/plain"
-	"pupil/internal/net/yolo"
-	"pupil/internal/task/detector"
 	"pupil/internal/task/tasks"
 	"pupil/worker/export"
 	"pupil/worker/student"
@@ -157,11 +155,6 @@ func (e *Exporter) read(ctx context.Context, m *student.Model, set *images.Set, 
 	return s, nil
 }
 
-// letterbox is where the programs for yolo put an image.
-func (e *Exporter) letterbox(width, height int) yolo.Letterbox {
-	return yolo.Exported.Fit(image.Pt(width, height), e.input)
-}
-
 // prepare returns an image as the file takes it. Its errors are the image's.
 func (e *Exporter) prepare(m *student.Model, data []byte, by augment.Decoding, number int) ([]byte, error) {
 	img, _, err := m.View().Decode(by, data, m.Config.Channels, augment.MaxPixels)
@@ -169,7 +162,7 @@ func (e *Exporter) prepare(m *student.Model, data []byte, by augment.Decoding, n
 		return nil, err
 	}
 	if e.yolo() {
-		return export.Pixels(detector.Letterboxed(yolo.Exported, e.letterbox(img.Width, img.Height), m.View(), img), m.Config), nil
+		return export.Pixels(e.letterboxed(m.View(), img), m.Config), nil
 	}
 	if m.Dense() {
 		values := make([]float32, e.input.X*e.input.Y*m.Config.Channels)

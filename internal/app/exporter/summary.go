@@ -150,7 +150,8 @@ func (s *Summary) Print(w io.Writer) {
 	}
 	say(s.padded, "it takes whole images, fitted into %d x %d pixels and padded; --shape changes that", s.Width, s.Height)
 	say(s.Side == 0 && s.Width > 0 && !s.padded, "it takes whole images, resized to %d x %d pixels; for images of other proportions, choose %s", s.Width, s.Height, shapes)
-	say(s.ScaledWidth > 0, "the file scales them to %d x %d pixels for the student; --size changes that scale", s.ScaledWidth, s.ScaledHeight)
+	say(s.ScaledWidth > 0 && !s.padded, "the file scales them to %d x %d pixels for the student; --size changes that scale", s.ScaledWidth, s.ScaledHeight)
+	say(s.ScaledWidth > 0 && s.padded, "the file halves them to %d x %d pixels for the student, since programs for YOLO reduce large images poorly", s.ScaledWidth, s.ScaledHeight)
 	say(s.outputs != "", "%s", s.outputs)
 	say(s.makesGrey, "it takes colour images, as MediaPipe requires, and makes them grey itself; for one channel, use --for tflite")
 	say(s.page, "open index.html from that folder in a browser")

@@ -6,8 +6,9 @@ import (
 	"slices"
 )
 
-// Sizes returns how large the small and the large objects of some masks or boxes are, as shares of an image's side. Small is a typical size of the
-// class with the smallest ones. Both are 0 if there are none. Damaged targets are left out.
+// Sizes returns how large the small and the large objects of some masks or boxes are. For masks, these are shares of an image's shorter side. Boxes do
+// not know their image's proportions, so theirs are shares of the geometric mean of its sides. Small is a typical size of the class with the smallest ones.
+// Both are 0 if there are none. Damaged targets are left out.
 func Sizes(task string, targets []string) (small, large float64) {
 	byClass, perPixel := map[string][]float64{}, KindOf(task).PerPixel
 	for _, text := range targets {

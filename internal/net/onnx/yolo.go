@@ -30,22 +30,28 @@ func levels(g *graph.Graph, d *encode.Detector) []int {
 	return maps
 }
 
-// yoloInput takes one image with red, green and blue from 0 to 1, also for a network that takes grey ones.
+// yoloInput takes one image with red, green and blue from 0 to 1, also for a network that takes grey ones. It reduces a Frame, which must be a
+// multiple of the network's input, by the means of its squares.
 func (w *writer) yoloInput() string {
-	s, by := w.net.Values[0], w.net.Input
-	w.input(encode.Images, elementFloat, 1, 3, s.H, s.W)
+	s, by, n, pixels := w.net.Values[0], w.net.Input, w.reduction(), encode.Images
+	if w.input(pixels, elementFloat, 1, 3, n*s.H, n*s.W); n > 1 {
+		pixels = w.node("AveragePool", []string{pixels}, "reduced", integers("kernel_shape", n, n), integers("strides", n, n))
+	}
 	weights, bias := []float32{1, 0, 0, 0, 1, 0, 0, 0, 1}, make([]float32, s.C)
 	if s.C == 1 {
 		weights = []float32{0.299, 0.587, 0.114}
 	} else if slices.Equal(by.Mean, []float64{0, 0, 0}) && slices.Equal(by.Std, []float64{1, 1, 1}) {
-		return encode.Images
+		return pixels
 	}
 	for i := range weights {
 		weights[i], bias[i/3] = weights[i]/float32(by.Std[i/3]), float32(-by.Mean[i/3]/by.Std[i/3])
 	}
 	w.tensor("pixels.weight", []int{s.C, 3, 1, 1}, weights)
-	return w.node("Conv", []string{encode.Images, "pixels.weight", w.vector("pixels.bias", bias)}, "normalised", integers("kernel_shape", 1, 1))
+	return w.node("Conv", []string{pixels, "pixels.weight", w.vector("pixels.bias", bias)}, "normalised", integers("kernel_shape", 1, 1))
 }
+
+// reduction is the number of the file's pixels along one of the network's.
+func (w *writer) reduction() int { return max(1, w.Frame.X/w.net.Values[0].W) }
 
 // yoloOutput gives [1, 4 + classes, anchors]: each box's centre and size in the input's pixels, with x first, and then its scores.
 func (w *writer) yoloOutput() error {
@@ -68,7 +74,7 @@ type level struct {
 	graph.Shape
 }
 
-func (l level) stride() float32 { return float32(l.net.Values[0].H / l.H) }
+func (l level) stride() float32 { return float32(l.reduction() * l.net.Values[0].H / l.H) }
 
 func (l level) centres() string {
 	cells, name := l.H*l.W, l.name()

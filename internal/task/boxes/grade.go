@@ -17,7 +17,7 @@ func (Task) Grade(p task.Prediction, _ task.Outputs, truth task.Truth) (task.Gra
 	for _, r := range s.records {
 		objects += float64(r.objects[0])
 		for _, o := range r.outcomes {
-			if o.ignored&1 == 0 {
+			if o.ignored&1 == 0 && (o.score >= faintest || o.printed) {
 				miss := o.score - float64(o.hit&1)
 				boxed, squares = boxed+float64(o.hit&1), squares+float64(miss*miss)
 			}

@@ -12,8 +12,8 @@ import (
 	"pupil/internal/task/overlay"
 )
 
-// faintest is the lowest score of the boxes that average precision ranks.
-const faintest = 0.02
+// The lowest scores of the boxes that a prediction ranks: usually, and in an image whose labels will score it. The latter is that of Ultralytics.
+const faintest, faintestScored = 0.02, 0.001
 
 // Prediction lists the objects that reach their classes' thresholds, the most certain first.
 type Prediction struct {
@@ -40,7 +40,15 @@ func (Task) Predict(out task.Outputs, o task.Options) task.Prediction {
 	if o.Threshold != 0 {
 		thresholds = []float64{o.Threshold}
 	}
-	return NewPrediction(Decode(out.Map, len(out.Names), min(faintest, slices.Min(thresholds))), out.Names, out.Map.Width, out.Map.Height, thresholds...)
+	return NewPrediction(Decode(out.Map, len(out.Names), Least(o, thresholds)), out.Names, out.Map.Width, out.Map.Height, thresholds...)
+}
+
+// Least returns the score from which boxes must be decoded for a prediction with some thresholds.
+func Least(o task.Options, thresholds []float64) float64 {
+	if o.Scored {
+		return min(faintestScored, slices.Min(thresholds))
+	}
+	return min(faintest, slices.Min(thresholds))
 }
 
 // NewPrediction keeps the objects that reach a threshold, of which there is one for all classes or one for each. The objects must be sorted, the highest

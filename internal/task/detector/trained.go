@@ -130,7 +130,7 @@ func (t *Trained) Predict(m *task.Map, o task.Options) task.Prediction {
 			thresholds[k] = min(thresholds[k], cmp.Or(o.Threshold, own))
 		}
 	}
-	return boxes.NewPrediction(t.choose(unlimited(*m, len(t.own), min(faintest, slices.Min(thresholds)))), t.classes, m.Width, m.Height, thresholds...)
+	return boxes.NewPrediction(t.choose(unlimited(*m, len(t.own), min(faintest, boxes.Least(o, thresholds)))), t.classes, m.Width, m.Height, thresholds...)
 }
 
 func (t *Trained) names() []string { return t.classes }

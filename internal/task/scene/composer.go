@@ -28,6 +28,8 @@ type Config struct {
 	Turn          bool              // images have no top: they are also turned by right angles
 	Paste         float64           // probability that a piece is pasted
 	Mosaic        float64           // probability that a mosaic takes the place of a labelled image
+	MosaicSteps   int               // the first steps, which alone have mosaics; 0: all
+	CloseUp       float64           // probability that a close-up takes its place
 }
 
 // Load returns an image by its number in the job's order.
@@ -39,7 +41,7 @@ type Composer struct {
 	labelled []int  // of the training images
 	taught   []int  // those that have a detector's label
 	showing  []int  // those that are labelled, or in which it is sure of an object
-	motifs   motifs // of mosaics
+	motifs   motifs // of mosaics and close-ups
 	kept     album
 }
 
@@ -59,7 +61,7 @@ func New(c Config) (*Composer, error) {
 	if len(composer.showing) == 0 {
 		return nil, fmt.Errorf("no image has %s; annotate a few", c.Task.Name())
 	}
-	if c.Mosaic > 0 {
+	if c.Mosaic+c.CloseUp > 0 {
 		if err := composer.listMotifs(); err != nil {
 			return nil, err
 		}
@@ -79,8 +81,13 @@ type Slot struct {
 func (c *Composer) Compose(ctx context.Context, load Load, slot Slot, view, plain []float32) (Scene, dataset.Sample, error) {
 	r := random.New(random.PurposeScene, slot.Key.Seed, slot.Key.Epoch, slot.Key.Sample)
 	first, second := c.choose(slot, r)
-	if c.givesWay(first) && r.Float64() < c.Mosaic {
-		return c.mosaic(ctx, load, slot, r, view)
+	if c.givesWay(first) {
+		switch kind := r.Float64(); {
+		case kind < c.Mosaic && (c.MosaicSteps == 0 || slot.Step < c.MosaicSteps):
+			return c.mosaic(ctx, load, slot, r, view)
+		case kind >= 1-c.CloseUp:
+			return c.closeUp(ctx, load, slot, r, view)
+		}
 	}
 	back, err := c.picture(ctx, load, first, false)
 	if err != nil {

@@ -48,6 +48,18 @@ func (t Transform) Inverse() Transform {
 	return Transform{false, scale, shift}
 }
 
+// scaled returns a map that shows some times as much along each side.
+func (t Transform) scaled(factor float64) Transform {
+	t.Scale = Point{factor * t.Scale.X, factor * t.Scale.Y}
+	return t
+}
+
+// filling returns the share of an area's width or height that a box in the image would take, whichever is larger.
+func (t Transform) filling(box, area target.Rect) float64 {
+	shown := t.Rect(area)
+	return max(box.Width()/shown.Width(), box.Height()/shown.Height())
+}
+
 // then returns t followed by a map that swaps nothing.
 func (t Transform) then(u Transform) Transform {
 	return Transform{t.Swap, Point{t.Scale.X * u.Scale.X, t.Scale.Y * u.Scale.Y}, u.Apply(t.Shift)}

@@ -63,7 +63,7 @@ func (c *Composer) labelOf(image int) (Label, error) {
 	return c.Task.Label(c.Targets[image], c.Classes)
 }
 
-// givesWay reports whether a mosaic may take the place of an image. Held-out and unlabelled images are in no mosaic, so they keep their places.
+// givesWay reports whether a mosaic or a close-up may take the place of an image. Held-out and unlabelled images are in no mosaic, so they keep their places.
 func (c *Composer) givesWay(image int) bool {
 	return c.motifs.all != nil && image < len(c.Targets) && (c.Targets[image] != "" || c.taught != nil)
 }
@@ -109,10 +109,12 @@ func (c *Composer) mosaic(ctx context.Context, load Load, slot Slot, r *random.S
 // frame draws a map from an area of the view to the surroundings of a box. A box that is too large for the area is reduced, at most by half.
 func (c *Composer) frame(p *picture, box, area target.Rect, r *random.Stream) Transform {
 	t := c.pose(p, r)
+	return around(box, area, t.scaled(min(max(1, t.filling(box, area)), 2)), r)
+}
+
+// around shifts a map at random, so that an area of the view shows a box, and as little beyond the image as it can.
+func around(box, area target.Rect, t Transform, r *random.Stream) Transform {
 	shown := t.Rect(area)
-	factor := min(max(1, box.Width()/shown.Width(), box.Height()/shown.Height()), 2)
-	t.Scale = Point{factor * t.Scale.X, factor * t.Scale.Y}
-	shown = t.Rect(area)
 	start := func(from, to, length float64) float64 {
 		at := r.Uniform(min(from, to-length), max(from, to-length))
 		return min(max(at, min(0, 1-length)), max(0, 1-length))

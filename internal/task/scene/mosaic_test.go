@@ -14,7 +14,7 @@ import (
 )
 
 // mosaics composes 200 views, eight in a step, of images with one object each. Only the first image has the second class. It returns how many images it loaded.
-func mosaics(t *testing.T, images, resize int, visit func(s scene.Scene, view []float32)) (loaded int) {
+func mosaics(t *testing.T, images int, c scene.Config, visit func(s scene.Scene, view []float32)) (loaded int) {
 	t.Helper()
 	pipeline, err := augment.New(augment.Config{Size: size, Channels: 3, Mean: []float64{0, 0, 0}, Std: []float64{1, 1, 1}})
 	if err != nil {
@@ -25,9 +25,8 @@ func mosaics(t *testing.T, images, resize int, visit func(s scene.Scene, view []
 	}
 	all := slices.Repeat([]string{label(classes[0])}, images)
 	all[0] = label(classes[1])
-	composer, err := scene.New(scene.Config{
-		Task: boxes.Task{}, Classes: classes, Targets: all, Strong: pipeline, Plain: pipeline, Resize: resize, Zoom: 1.5, Flip: 0.5, Turn: true, Mosaic: 1,
-	})
+	c.Task, c.Classes, c.Targets, c.Strong, c.Plain, c.Zoom, c.Flip, c.Turn = boxes.Task{}, classes, all, pipeline, pipeline, 1.5, 0.5, true
+	composer, err := scene.New(c)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -49,7 +48,7 @@ func mosaics(t *testing.T, images, resize int, visit func(s scene.Scene, view []
 // Each piece shows its object whole, where its label says. A class with an 81st of another's objects gets a ninth as many pieces.
 func TestMosaics(t *testing.T) {
 	var pieces [2]int
-	mosaics(t, 82, size, func(s scene.Scene, view []float32) {
+	mosaics(t, 82, scene.Config{Resize: size, Mosaic: 1}, func(s scene.Scene, view []float32) {
 		for _, p := range s {
 			for class, box := range p.Label.(scene.Boxed).Boxes() {
 				pieces[class]++
@@ -72,7 +71,36 @@ func TestMosaics(t *testing.T) {
 }
 
 func TestMosaicsOfManyImagesDecodeFew(t *testing.T) {
-	if loaded := mosaics(t, 5000, 1024, func(scene.Scene, []float32) {}); loaded < 100 || loaded > 200 {
+	if loaded := mosaics(t, 5000, scene.Config{Resize: 1024, Mosaic: 1}, func(scene.Scene, []float32) {}); loaded < 100 || loaded > 200 {
 		t.Errorf("800 pieces came from %d images, want fewer than one for each view", loaded)
+	}
+}
+
+func TestMosaicsStop(t *testing.T) {
+	view := 0
+	mosaics(t, 10, scene.Config{Resize: size, Mosaic: 1, MosaicSteps: 20}, func(s scene.Scene, _ []float32) {
+		if early := view < 20*8; (len(s) == 4) != early {
+			t.Errorf("view %d has %d pieces", view, len(s))
+		}
+		view++
+	})
+}
+
+// A close-up shows its object whole, at any size from a quarter of the view to nearly all of it.
+func TestCloseUps(t *testing.T) {
+	var shares []float64
+	mosaics(t, 10, scene.Config{Resize: size, CloseUp: 1}, func(s scene.Scene, view []float32) {
+		for _, box := range s[0].Label.(scene.Boxed).Boxes() {
+			shown, centre := s[0].ToImage.Inverse().Rect(box), s[0].ToImage.Apply(scene.Centre(size/2, size/2, size, size))
+			if shares = append(shares, max(shown.Width(), shown.Height())); len(s) != 1 || shown.Within(scene.Whole).Area() < 0.999*shown.Area() {
+				t.Fatalf("%d pieces show the object at %v", len(s), shown)
+			}
+			if rgb := view[3*(size/2*size+size/2):][:3]; math.Hypot(float64(rgb[0])-centre.X, float64(rgb[1])-centre.Y) > 0.012 {
+				t.Fatalf("the view's centre shows %v, want %v", rgb, centre)
+			}
+		}
+	})
+	if least, most := slices.Min(shares), slices.Max(shares); least < 0.25 || least > 0.3 || most < 0.8 || most > 0.9 {
+		t.Errorf("the objects take from %v to %v of their views", least, most)
 	}
 }

@@ -1,6 +1,6 @@
 // Package scene makes the views from which a student learns masks or boxes, and says what a task must provide to learn from them.
 //
-// A scene is a square crop of an image, with a piece of a labelled image pasted over it, or a mosaic. Labels stay in their image's coordinates, and each piece has the
+// A scene is a square crop of an image, with a piece of a labelled image pasted over it, a mosaic or a close-up. Labels stay in their image's coordinates, and each piece has the
 // map that leads there. An image without a label gets a guess instead, from two teachers: the student's own averaged weights, which see a plain view of
 // the same place and know where edges lie, and a head on a large network's patches, which knows what things are. A teacher that
 // detects objects replaces both, and labels the image before the first step.

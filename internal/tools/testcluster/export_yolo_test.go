@@ -21,8 +21,11 @@ import (
 const yoloInOpenCV = `
 import cv2, sys
 net = cv2.dnn.readNetFromONNX(sys.argv[1])
-net.setInput(cv2.dnn.blobFromImage(cv2.imread(sys.argv[2]), 1 / 255, swapRB=True))
-print(net.forward().flatten().tolist())
+n = int(sys.argv[3])
+net.setInput(cv2.dnn.blobFromImage(cv2.imread(sys.argv[2]).repeat(n, 0).repeat(n, 1), 1 / 255, swapRB=True))
+output = net.forward()
+output[:, :4] /= n
+print(output.flatten().tolist())
 `
 
 // TestBoxesForYOLO: at each program's fixed threshold, the file has just the boxes that worker predict keeps at the classes' own.
@@ -32,15 +35,19 @@ func TestBoxesForYOLO(t *testing.T) {
 	for name, s := range map[string]testmaps.Student{"one stride": testmaps.New(t, target.Boxes, "mobilenet_v3_small"), "YOLOX": testmaps.YOLOX(t)} {
 		e := newExportedMaps(t, s)
 		want := boxes.Task{}.Predict(task.Outputs{Names: testmaps.Classes, Map: e.Map, Calibration: e.Calibrate(t, 0.4, 0.15, 0.6)}, task.Options{}).(boxes.Prediction).Found()
-		file := e.export("yolo", "float32", "s.onnx", "--shape", fmt.Sprint(width, "x", height))
-		out, err := exec.CommandContext(t.Context(), script(t, "opencv"), "-c", yoloInOpenCV, file, filepath.Join(e.images, "a.png")).CombinedOutput()
-		if err != nil {
-			t.Fatalf("%s: OpenCV: %v\n%s", name, err, out)
+		openCV := func(times int) (file string, output []float32) {
+			file = e.export("yolo", "float32", fmt.Sprint(times, ".onnx"), "--shape", fmt.Sprint(times*width, "x", times*height))
+			out, err := exec.CommandContext(t.Context(), script(t, "opencv"), "-c", yoloInOpenCV, file, filepath.Join(e.images, "a.png"), fmt.Sprint(times)).CombinedOutput()
+			if err != nil {
+				t.Fatalf("%s: OpenCV: %v\n%s", name, err, out)
+			}
+			testfile.JSON(t, out, &output)
+			return file, output
 		}
-		var inOpenCV []float32
-		testfile.JSON(t, out, &inOpenCV)
+		file, inOpenCV := openCV(1)
+		_, halving := openCV(2)
 		inRuntime := e.withPlanes(file, func(pixel []byte, plane int) float32 { return float32(pixel[plane]) / 255 })
-		for runtime, output := range map[string][]float32{"OpenCV": inOpenCV, "ONNX Runtime": inRuntime} {
+		for runtime, output := range map[string][]float32{"OpenCV": inOpenCV, "OpenCV, with twice the pixels": halving, "ONNX Runtime": inRuntime} {
 			for _, threshold := range []float64{0.25, 0.4, 0.5} {
 				got := readYOLO(output, threshold)
 				missed := func(w boxes.Found) bool {

@@ -58,7 +58,7 @@ func TestBoxesFromYOLOX(t *testing.T) {
 	writeShapes(t, folder, "boxes", 16, 12)
 	testfile.Write(t, filepath.Join(folder, "start", "model.onnx"), testonnx.YOLOX(64, 64, 3))
 	testfile.Write(t, filepath.Join(folder, "start", "config.json"), []byte(`{"classes": ["cat", "dog", "Disc"]}`))
-	runIn(t, folder, programs.Coordinator, "init few job --minutes 0.1 --unlabelled many --hold-out 0.25 --start-from start --teacher none")
+	runIn(t, folder, programs.Coordinator, "init few job --minutes 0.1 --unlabelled many --hold-out 0.25 --start-from start --teacher none --for frigate --set lanes=2")
 	run := func(storage, flags string) (s local.Summary) {
 		const args = "run job/job.yaml --json --set steps=80 --set checkpoint.every=70 --set student.size=64 --set student.resize=64 --set student.freeze=1"
 		testfile.JSON(t, runIn(t, folder, programs.Coordinator, args+" --set optimizer.learning_rate=0.005 --storage "+storage+" "+flags), &s)
@@ -83,7 +83,25 @@ func TestBoxesFromYOLOX(t *testing.T) {
 	sameWithTwoWorkers(t, one, run)
 	writeShapes(t, filepath.Join(folder, "more"), "boxes", 24, 0)
 	runIn(t, folder, programs.Coordinator, "update one more/few next --teacher none --set steps=2")
-	expect(t, string(testfile.Read(t, filepath.Join(folder, "next", "job", "job.yaml"))), `(?s)yolox_nano.*resize: 64.*continues: true`)
+	expect(t, string(testfile.Read(t, filepath.Join(folder, "next", "job", "job.yaml"))), `(?s)yolox_nano.*resize: 64.*continues: true.*close_up: 0.15`)
+
+	// Training that ruins a start which knows the classes leaves that start, with any workers.
+	planned := runIn(t, folder, programs.Coordinator, "init more/few further --minutes 0.1 --hold-out 0.25 --start-from one/student --teacher none --set student.resize=64")
+	expect(t, string(planned), `knows these classes, and has AP50`)
+	ruin := func(storage, flags string) (s local.Summary) {
+		const args = "run further/job.yaml --json --set steps=80 --set checkpoint.every=70 --set lanes=2 --set student.size=64 --set optimizer.weight_decay=400"
+		testfile.JSON(t, runIn(t, folder, programs.Coordinator, args+" --set optimizer.learning_rate=0.001 --storage kept-"+storage+" "+flags), &s)
+		return s
+	}
+	kept := ruin("one", "--workers 1")
+	expect(t, strings.Join(kept.Verdict.Caveats, " "), `Training lowered the score by \d+`)
+	if got, want := best(kept.Student, "disc"), best(one.Student, "disc"); got != want {
+		t.Errorf("the best box has %s, and in the start %s", got, want)
+	}
+	runIn(t, folder, programs.Worker, "verify kept-one")
+	if two := ruin("two", "--workers 2"); two.WeightsSHA256 != kept.WeightsSHA256 {
+		t.Errorf("two workers give %s, and one gives %s", two.WeightsSHA256, kept.WeightsSHA256)
+	}
 }
 
 // TestBoxesFromONNX: a detector in ONNX chooses the classes, and teaches them alike on any workers. Its student can be updated, and can teach in turn.

@@ -1,6 +1,7 @@
 package verdict
 
 import (
+	"fmt"
 	"slices"
 
 	"pupil/coordinator/wire"
@@ -13,6 +14,8 @@ type Maps struct {
 	Task         string
 	Student      *task.Score      // nil: not measured
 	Agreement    *task.Score      // in its place: against the teacher's answers for held-out images
+	Start        *task.Score      // of the network that it started from, on the same images; nil: not measured
+	Lost         float64          // see nn.Provenance
 	Calibration  task.Calibration // nil: the default
 	ByCount      bool             // it is that of a task.Counter
 	Validated    bool             // the calibration was left to a validation set
@@ -43,7 +46,11 @@ func (f Maps) judge(v *wire.Verdict) (d draft) {
 	default:
 		d.findings, v.Next = []string{"The student was not measured: no annotated image was held out from training."}, []string{measure}
 	}
-	d.findings = slices.Concat(d.findings, f.threshold(), f.sheet(), shows(f.Mistakes, "its worst mistakes"))
+	start, harmed := f.start(v)
+	if harmed {
+		d.caveats = append(d.caveats, start...)
+	}
+	d.findings = slices.Concat(d.findings, start, f.threshold(), f.sheet(), shows(f.Mistakes, "its worst mistakes"))
 	d.closing = refitted(f.MeasuredStep, false)
 	return d
 }
@@ -63,6 +70,22 @@ func (f Maps) compare(v *wire.Verdict) (findings []string) {
 		findings = append(findings, "So few images give only a rough figure.")
 	}
 	return findings
+}
+
+// start sets the student beside the network that it started from, and reports whether training has done harm.
+func (f Maps) start(v *wire.Verdict) (findings []string, harmed bool) {
+	const advice = "To beat that start, annotate images on which it fails, and train on those too."
+	switch {
+	case f.Lost > 0:
+		v.Next = append(v.Next, advice)
+		return []string{fmt.Sprintf("Training lowered the score by %.1f points, so the student is the network that it started from, with only your classes.", 100*f.Lost)}, true
+	case f.Start == nil || f.Student == nil:
+		return nil, false
+	case f.Start.Value > f.Student.Value:
+		v.Next = append(v.Next, advice)
+		return []string{"The network that it started from is better on these images, with " + f.Start.Figure + "."}, true
+	}
+	return []string{"Before training it had " + f.Start.Figure + "."}, false
 }
 
 // traits are those of the task, or none if it is unknown.

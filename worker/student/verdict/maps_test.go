@@ -19,6 +19,9 @@ func TestMaps(t *testing.T) {
 	}{
 		{verdict.Maps{Task: "boxes", Student: score(0.9, 20), Calibration: task.Calibration{0.31}}, wire.StateSettled, "from a score of 0.31"},
 		{verdict.Maps{Task: "boxes", Student: score(0.4, 20)}, wire.StateSettled, "saves with --yolo"},
+		{verdict.Maps{Task: "boxes", Student: score(0.7, 20), Lost: 0.15}, wire.StateSettled, "lowered the score by 15.0 points"},
+		{verdict.Maps{Task: "boxes", Student: score(0.6, 20), Start: score(0.7, 20)}, wire.StateSettled, "started from is better"},
+		{verdict.Maps{Task: "boxes", Student: score(0.8, 20), Start: score(0.7, 20)}, wire.StateSettled, "Before training it had"},
 		{verdict.Maps{Task: "masks", Student: score(0.9, 3)}, wire.StateSettled, "only a rough figure"},
 		{verdict.Maps{Task: "masks", Student: score(0.22, 20)}, wire.StateUnknown, "do not show that the student beats guessing"},
 		{verdict.Maps{Task: "masks", Student: score(0.1, 20)}, wire.StateFailed, "worse than guessing"},

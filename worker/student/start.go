@@ -1,0 +1,85 @@
+package student
+
+import (
+	"context"
+	"fmt"
+
+	"pupil/internal/base/subset"
+	"pupil/internal/task"
+	"pupil/storage/dataset"
+	"pupil/worker/nn"
+	"pupil/worker/setup"
+)
+
+// This file compares a detector with the network that it started from, where that knows its classes.
+
+// CompareStart returns a job's weights before its first step, and by how much they beat some trained ones on the split of student.compare_start.
+// The lead is 0 if those images show no object.
+func CompareStart(ctx context.Context, j *setup.Job, trained *nn.State, c EvaluateConfig) (start *nn.State, lead float64, err error) {
+	e, err := newEvaluation(ctx, j, c)
+	if err != nil {
+		return nil, 0, err
+	}
+	split := j.Spec.Student.CompareStart
+	if e.test = map[string]*dataset.Dataset{"train": j.Data, "validation": e.validation, "test": e.test}[split]; e.test == nil {
+		return nil, 0, fmt.Errorf("the job has no dataset.%s; choose another split", split)
+	}
+	numbers, err := e.annotated(ctx, e.test)
+	numbers = subset.Spread(numbers, calibrating)
+	var targets map[string]string
+	if t := j.Spec.Teacher; err == nil && len(numbers) == 0 && t != nil && t.Head.Detect {
+		numbers, targets, err = e.labelHeldOut(ctx)
+	}
+	if err != nil {
+		return nil, 0, err
+	}
+	first, err := j.State(ctx)
+	if err != nil {
+		return nil, 0, err
+	}
+	before, err := e.scoreWeights(ctx, first.Model, numbers, targets)
+	if err != nil {
+		return nil, 0, err
+	}
+	after, err := e.scoreWeights(ctx, trained, numbers, targets)
+	return first.Model, before.Value - after.Value, err
+}
+
+// scoreStart returns the score of the start on some annotated held-out images. It is nil unless the job compares them, and the student is another.
+func (e *evaluation) scoreStart(ctx context.Context, m *Model, numbers []int) (*task.Score, error) {
+	if e.job.Spec.Student.CompareStart == "" || len(numbers) == 0 || lost(m) > 0 {
+		return nil, nil
+	}
+	e.network = "the start"
+	first, err := e.job.State(ctx)
+	if err != nil {
+		return nil, err
+	}
+	score, err := e.scoreWeights(ctx, first.Model, numbers, nil)
+	return &score, err
+}
+
+// lost is nn.Provenance.Lost.
+func lost(m *Model) float64 {
+	if p := m.Config.Provenance; p != nil {
+		return p.Lost
+	}
+	return 0
+}
+
+// scoreWeights scores the job's student with some weights on some held-out images. See withTargets for targets.
+func (e *evaluation) scoreWeights(ctx context.Context, weights *nn.State, numbers []int, targets map[string]string) (task.Score, error) {
+	m, err := NewModel(e.job.Student, weights, e.job.StudentConfig)
+	if err != nil {
+		return task.Score{}, err
+	}
+	p := &Predictor{Model: m}
+	if p.Classifier, err = m.Classifier(nil); err != nil {
+		return task.Score{}, err
+	}
+	scoring, err := p.Score(withTargets(e.heldOut(ctx, p, numbers), targets), nil)
+	if err != nil {
+		return task.Score{}, err
+	}
+	return scoring.Score(), nil
+}
