@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 
-	"pupil/augment"
 	"pupil/coordinator/recipe"
 	"pupil/internal/base/subset"
 	"pupil/internal/base/usage"
@@ -28,8 +27,7 @@ func (p planner) frameBoxes(ctx context.Context, d draft, v views) (recipe.Frame
 	var lengths []int
 	var sum float64
 	for _, image := range subset.Spread(d.survey.all.Images, sample) {
-		data, _ := image.Read(ctx) // packing has reported what cannot be read
-		if _, width, height, err := augment.Describe(data); err == nil {
+		if width, height, err := image.FileSize(ctx); err == nil { // packing has reported what cannot be read
 			lengths, sum = append(lengths, max(width, height)), sum+float64(max(width, height))/float64(min(width, height))
 		}
 	}

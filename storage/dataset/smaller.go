@@ -23,6 +23,7 @@ type original struct {
 
 	taken time.Time // which the smaller image does not say
 
+	width, height   int // of the file; 0: its image is packed as it is
 	pages, channels int // of the file that are not read
 }
 
@@ -75,6 +76,7 @@ func (s *Source) Smaller(side int) {
 			if !bytes.Equal(small, data) {
 				from.sum, from.small, from.taken = Sum(data), Sum(small), augment.Taken(data)
 				from.at, from.size = k.put(small)
+				_, from.width, from.height, _ = augment.Describe(data) // it has been decoded
 			}
 			return small, nil
 		}
@@ -95,6 +97,19 @@ func (m Image) Unread() (pages, channels int) {
 		return 0, 0
 	}
 	return m.original.pages, m.original.channels
+}
+
+// FileSize returns the pixels of the image's file, even if Smaller reduces it.
+func (m Image) FileSize(ctx context.Context) (width, height int, err error) {
+	data, err := m.Read(ctx)
+	if err != nil {
+		return 0, 0, err
+	}
+	if o := m.original; o != nil && o.width > 0 {
+		return o.width, o.height, nil
+	}
+	_, width, height, err = augment.Describe(data)
+	return width, height, err
 }
 
 // Larger is how many of the images that were read so far are packed smaller.

@@ -38,6 +38,9 @@ func TestSmaller(t *testing.T) {
 		if want := len(s.Images); side == 100 && s.Larger() != want || side != 100 && s.Larger() != 0 {
 			t.Errorf("with %d pixels %d are larger", side, s.Larger())
 		}
+		if width, height, err := s.Images[0].FileSize(t.Context()); err != nil || width != 600 || height != 400 {
+			t.Errorf("with %d pixels the file has %d x %d, %v", side, width, height, err)
+		}
 		b := mem.New()
 		if _, _, err := dataset.Import(t.Context(), b, s, dataset.ImportOptions{}); err != nil {
 			t.Fatal(err)
