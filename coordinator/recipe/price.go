@@ -101,12 +101,16 @@ func (w Requirements) hurried() bool { return w.Left != nil && w.Minutes < 5 }
 // baselines is the job's evaluate.baselines. A teacher is always worth comparing with.
 func (w Requirements) baselines() bool { return !w.hurried() || w.Teacher != nil }
 
-// evaluatedScenes counts each whole image as the crops that it holds. A dense student has no baselines, and sees its training images only for a calibration.
+// evaluatedScenes counts each whole image as the crops that it holds. A dense student's only baseline is a start that knows its classes.
 func (r *Recipe) evaluatedScenes() (between, after int) {
-	const calibrating = 200
+	const calibrating, compared = 200, 500 // images, at most
 	p := r.request.Pictures
 	scale, aspect := float64(get[int](&r.file, "student.resize"))/float64(r.rung.size), cmp.Or(p.Frame.Aspect, 1)
-	return 0, int(scale * scale * max(aspect, 1/aspect) * float64(p.Held+p.Spare+p.Validation+min(p.Train, calibrating)))
+	images := p.Held + p.Spare + p.Validation + min(p.Train, calibrating)
+	if r.file.has("student.compare_start") {
+		images += p.Held + 2*min(cmp.Or(p.Validation, p.Held+p.Spare, p.Train), compared)
+	}
+	return 0, int(scale * scale * max(aspect, 1/aspect) * float64(images))
 }
 
 func (r *Recipe) evaluatedPooled() (between, after int) {

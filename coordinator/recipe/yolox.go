@@ -40,7 +40,7 @@ func (w Requirements) AffordsTurns() bool {
 // yoloxLadder varies the pixels of the rung that suits the sizes of the objects.
 func (w brief) yoloxLadder(usual rung) []rung {
 	const (
-		sharp      = 384   // pixels of the shorter side, up to which more were tried
+		sharp      = 512   // pixels of the shorter side, up to which more were tried
 		sharpViews = 10000 // in a job that can afford them
 	)
 	usual.freeze = 3

@@ -47,7 +47,7 @@ func CompareStart(ctx context.Context, j *setup.Job, trained *nn.State, c Evalua
 
 // scoreStart returns the score of the start on some annotated held-out images. It is nil unless the job compares them, and the student is another.
 func (e *evaluation) scoreStart(ctx context.Context, m *Model, numbers []int) (*task.Score, error) {
-	if e.job.Spec.Student.CompareStart == "" || len(numbers) == 0 || lost(m) > 0 {
+	if s := e.job.Spec; s.Student.CompareStart == "" || !s.Evaluate.Baselines || len(numbers) == 0 || lost(m) > 0 {
 		return nil, nil
 	}
 	e.network = "the start"
