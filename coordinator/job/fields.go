@@ -341,7 +341,8 @@ func networkFields() []Field {
 		},
 		{
 			Path: "student.compare_start", Type: TypeChoice, Default: `""`, Values: []string{"train", "validation", "test"},
-			Meaning: "For a YOLOX: score `init` on this split at the end, and [keep it as the student](boxes.md#classes-that-the-start-knows) if training has made it worse.",
+			Meaning: "For a YOLOX: score `init` on this split at the end, and [keep it as the student](boxes.md#classes-that-the-start-knows) if training has made it worse. " +
+				"If the job lacks that split, train takes its place.",
 		},
 		{
 			Path: "student.replaces", Type: TypeBoolean, Default: "false",

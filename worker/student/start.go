@@ -2,9 +2,9 @@ package student
 
 import (
 	"context"
-	"fmt"
 
 	"pupil/internal/base/subset"
+	"pupil/internal/data/refit"
 	"pupil/internal/task"
 	"pupil/storage/dataset"
 	"pupil/worker/nn"
@@ -20,9 +20,8 @@ func CompareStart(ctx context.Context, j *setup.Job, trained *nn.State, c Evalua
 	if err != nil {
 		return nil, 0, err
 	}
-	split := j.Spec.Student.CompareStart
-	if e.test = map[string]*dataset.Dataset{"train": j.Data, "validation": e.validation, "test": e.test}[split]; e.test == nil {
-		return nil, 0, fmt.Errorf("the job has no dataset.%s; choose another split", split)
+	if e.test, err = e.comparedSplit(ctx); err != nil {
+		return nil, 0, err
 	}
 	numbers, err := e.annotated(ctx, e.test)
 	numbers = subset.Spread(numbers, calibrating)
@@ -43,6 +42,20 @@ func CompareStart(ctx context.Context, j *setup.Job, trained *nn.State, c Evalua
 	}
 	after, err := e.scoreWeights(ctx, trained, numbers, targets)
 	return first.Model, before.Value - after.Value, err
+}
+
+// comparedSplit returns the images of student.compare_start. The training images take their place if the job lacks them, or if the user's own test set has
+// replaced the held-out ones.
+func (e *evaluation) comparedSplit(ctx context.Context) (*dataset.Dataset, error) {
+	switch split := e.job.Spec.Student.CompareStart; {
+	case split == "validation" && e.validation != nil:
+		return e.validation, nil
+	case split == "test" && e.test != nil:
+		if checksum, err := refit.Checksum(ctx, e.test); err != nil || !refit.Foreign(e.job.Spec, checksum) {
+			return e.test, err
+		}
+	}
+	return e.job.Data, nil
 }
 
 // scoreStart returns the score of the start on some annotated held-out images. It is nil unless the job compares them, and the student is another.

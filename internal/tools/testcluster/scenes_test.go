@@ -98,6 +98,9 @@ func TestBoxesFromYOLOX(t *testing.T) {
 		t.Errorf("the best box has %s, and in the start %s", got, want)
 	}
 	runIn(t, folder, programs.Worker, "verify kept-one")
+	if unheld := ruin("unheld", "--set dataset.test= --set student.freeze=0"); !strings.Contains(unheld.Verdict.Text(), "Training lowered") {
+		t.Errorf("without held-out images: %s", unheld.Verdict.Text())
+	}
 	if two := ruin("two", "--workers 2"); two.WeightsSHA256 != kept.WeightsSHA256 {
 		t.Errorf("two workers give %s, and one gives %s", two.WeightsSHA256, kept.WeightsSHA256)
 	}
