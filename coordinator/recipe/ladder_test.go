@@ -170,6 +170,15 @@ func TestLadderOfYOLOX(t *testing.T) {
 	}
 }
 
+func TestYOLOXTurnsOnlyFewImages(t *testing.T) {
+	w := recipe.Requirements{Minutes: 1000, Pictures: recipe.Pictures{Train: 360}, Start: &recipe.Model{Architecture: "yolox_nano"}}
+	for annotated, want := range map[int]bool{0: false, 5: true, 360: false} {
+		if w.Pictures.Targets = annotated; w.AffordsTurns() != want {
+			t.Errorf("with %d annotated images, turns are %v", annotated, !want)
+		}
+	}
+}
+
 func TestNormsOfYOLOXSeeEightViews(t *testing.T) {
 	for _, workers := range []int{1, 2, 8} {
 		if s := yoloxJob(t, 20, func(w *recipe.Requirements) { w.Workers, w.Threads = workers, 2 }); s.Batch != 8*s.Lanes || s.Lanes < workers {

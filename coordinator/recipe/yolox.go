@@ -30,11 +30,11 @@ func (w Requirements) coreMinutes() float64 {
 	return w.Minutes * float64(max(1, w.Workers)*max(1, w.Threads))
 }
 
-// AffordsTurns reports whether a job may rotate images that seem to have no top. A YOLOX has learned upright ones, so it needs the time to see each of
-// these about a hundred times.
+// AffordsTurns reports whether a job may rotate images that seem to have no top. That guess can be wrong, and a YOLOX has learned upright images, so it
+// is worth the risk only where these are few.
 func (w Requirements) AffordsTurns() bool {
-	const imagesInMinute = 12
-	return w.Start == nil || !arch.IsDetector(w.Start.Architecture) || float64(cmp.Or(w.Pictures.Targets, w.Pictures.Train)) <= imagesInMinute*w.coreMinutes()
+	const few = 100
+	return w.Start == nil || !arch.IsDetector(w.Start.Architecture) || cmp.Or(w.Pictures.Targets, w.Pictures.Train) < few
 }
 
 // yoloxLadder varies the pixels of the rung that suits the sizes of the objects.
