@@ -161,7 +161,7 @@ func (t *Trainer) openRun(ctx context.Context, a agent.Assignment) (*run, error)
 	if err != nil {
 		return nil, err
 	}
-	var taught feed.Config
+	taught := feed.Config{Places: make(chan struct{}, t.Threads)}
 	features, err := t.addTargets(ctx, r, head, &taught)
 	if err != nil {
 		return nil, fmt.Errorf("teacher.once: %w", err)
@@ -190,7 +190,7 @@ func (t *Trainer) openRun(ctx context.Context, a agent.Assignment) (*run, error)
 	}
 	images := j.Data.Count() + j.Refit.Count
 	r.trainer, err = train.New(train.Config{
-		Batch: a.Spec.Batch, Lanes: a.Spec.Lanes, Threads: t.Threads, Steps: j.Steps,
+		Batch: a.Spec.Batch, Lanes: a.Spec.Lanes, Threads: t.Threads, Places: taught.Places, Steps: j.Steps,
 		Epoch:   func(step int) int { return step / j.Order.StepsPerEpoch() },
 		Student: j.Trained, Freeze: a.Spec.Student.Freeze, FreezeNorms: a.Spec.Student.FreezeNorms, WideStatistics: a.Spec.WideStatistics,
 		Teacher: teacher, Answers: len(answers) / images, Features: features, Loss: j.Loss, Heads: j.Heads, Scenes: j.Scenes,
@@ -235,7 +235,7 @@ func (t *Trainer) openSource(r *run, a agent.Assignment, taught feed.Config) (tr
 		Data: j.Data, Order: j.Order, Views: j.Views, Channels: j.Channels(), Mix: a.Spec.Views.Mix,
 		Answers: taught.Answers, Features: taught.Features, ReadFeatures: taught.ReadFeatures, Untaught: taught.Untaught, Scenes: taught.Scenes,
 		Stored: j.Stored, ReadStored: taught.ReadStored, Patches: taught.Patches, HeldOut: j.Refit.Data, HeldOutLabels: j.Refit.Labels,
-		Seed: a.Spec.Seed, SkipBroken: a.Spec.Dataset.Broken == job.BrokenSkip, Workers: t.Threads,
+		Seed: a.Spec.Seed, SkipBroken: a.Spec.Dataset.Broken == job.BrokenSkip, Workers: t.Threads, Places: taught.Places,
 	}
 	var err error
 	if r.cache, err = j.TeacherCache(t.TeacherCache); err != nil {

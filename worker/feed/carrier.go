@@ -35,7 +35,7 @@ func NewCarrier(c Config, lastStep int) (*Carrier, error) {
 	if err := c.validate(nil, 0, lastStep); err != nil {
 		return nil, fmt.Errorf("feed: %w", err)
 	}
-	c.places = make(chan struct{}, c.Workers)
+	c.making = make(chan struct{}, c.Workers)
 	r := &Carrier{config: c, last: lastStep, lanes: map[int]*carried{}}
 	r.living, r.end = context.WithCancel(context.Background())
 	return r, nil

@@ -58,7 +58,11 @@ type Config struct {
 	Ahead      int  // batches ahead of the one that is made whose images are fetched; 0: DefaultAhead
 	Workers    int  // goroutines that decode, for all lanes together; 0: as many as Go uses threads
 
-	places chan struct{} // bounds the images that are made at a time by several feeds; nil: no bound
+	// Places bounds the threads that compute: making an image puts a value into it, except while the image is fetched. With the trainer's places, images are
+	// made when a core is free, and do not interrupt threads that wait for each other. Nil means no bound.
+	Places chan struct{}
+
+	making chan struct{} // bounds the images that are made at a time by several feeds; nil: no bound
 }
 
 func (c Config) withDefaults() Config {

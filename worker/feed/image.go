@@ -14,13 +14,30 @@ import (
 // ErrBroken is the reason for an error about an image that cannot be decoded. The error names the image and its shard.
 var ErrBroken = errors.New("broken image")
 
-// load reads one sample and decodes it for a pipeline.
-func load(ctx context.Context, d *dataset.Dataset, number, channels int, p *augment.Pipeline) (dataset.Sample, *augment.Image, error) {
+// take waits for one of some places, if there are any.
+func take(places chan struct{}) {
+	if places != nil {
+		places <- struct{}{}
+	}
+}
+
+// free undoes take.
+func free(places chan struct{}) {
+	if places != nil {
+		<-places
+	}
+}
+
+// decode reads one sample and decodes it for the student. The caller has one of the Places.
+func (f *Feed) decode(ctx context.Context, d *dataset.Dataset, number int) (dataset.Sample, *augment.Image, error) {
+	c := &f.config
+	free(c.Places) // a store may be slow to answer
 	s, data, err := d.Sample(ctx, number)
+	take(c.Places)
 	if err != nil {
 		return s, nil, err
 	}
-	img, _, err := p.Decode(d.Decoding(), data, channels, 0)
+	img, _, err := c.Views.Student().Decode(d.Decoding(), data, c.Channels, 0)
 	if err != nil {
 		return s, nil, fmt.Errorf("%w: %s: %w; pack the dataset again without it, or let broken images be skipped",
 			ErrBroken, d.Describe(s), err)
@@ -33,9 +50,9 @@ func (f *Feed) load(ctx context.Context, number int) (dataset.Sample, *augment.I
 	c := &f.config
 	held := number - c.Data.Count()
 	if held < 0 {
-		return load(ctx, c.Data, number, c.Channels, c.Views.Student())
+		return f.decode(ctx, c.Data, number)
 	}
-	s, img, err := load(ctx, c.HeldOut, held, c.Channels, c.Views.Student())
+	s, img, err := f.decode(ctx, c.HeldOut, held)
 	s.Index, s.Label = number, c.HeldOutLabels[held]
 	return s, img, err
 }
@@ -53,10 +70,10 @@ type slot struct {
 // lane's epoch that can, cyclically. The views of the replacement are drawn with the number of the sample whose place
 // it takes, so that they differ from its own views in the same epoch.
 func (f *Feed) makeImage(ctx context.Context, t slot) result {
-	if f.config.places != nil {
-		f.config.places <- struct{}{}
-		defer func() { <-f.config.places }()
-	}
+	take(f.config.making)
+	defer free(f.config.making)
+	take(f.config.Places)
+	defer free(f.config.Places)
 	if f.config.Scenes != nil {
 		return f.makeScene(ctx, t)
 	}

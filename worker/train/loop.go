@@ -50,7 +50,10 @@ func New(c Config, state *State) (*Trainer, error) {
 	}
 	t := &Trainer{
 		config: c, state: state, layout: newLayout(c.Student, c.BucketBytes, state.compressor, c.FreezeNorms), lanes: map[int]*lane{},
-		places: make(chan struct{}, c.Threads),
+		places: c.Places,
+	}
+	if t.places == nil {
+		t.places = make(chan struct{}, c.Threads)
 	}
 	if c.WideStatistics && !c.FreezeNorms {
 		t.layout.addRemainders()

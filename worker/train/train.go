@@ -140,6 +140,9 @@ type Config struct {
 	Steps   int // of the whole job
 	Epoch   func(step int) int
 
+	// Places has room for Threads values, one for each thread that computes. The Source may share it. Nil: the trainer has its own.
+	Places chan struct{}
+
 	Student        *nn.Network
 	Freeze         int        // of its stages; see nn.TrainingConfig
 	FreezeNorms    bool       // likewise

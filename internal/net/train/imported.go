@@ -84,23 +84,23 @@ func (g *tape) concat(l *graph.Op) error {
 		parts[i], starts[i+1] = g.operand(v), starts[i]+g.net.Values[v].C
 		children[i], o.wrt = parts[i].node, append(o.wrt, parts[i].route == direct)
 	}
-	part := func(i int, values []float32) channels {
-		return channels{values, starts[i], starts[i+1] - starts[i], all}
+	pixels := product(g.shape(l.Out)) / all
+	part := func(i int, values []float32, from, to int) channels {
+		count := starts[i+1] - starts[i]
+		return channels{values[from*count : to*count], starts[i], count, all}
 	}
-	o.run = func(in [][]float32) error {
+	o.run = backend.OverRows(g.ws, pixels, all, func(in [][]float32, from, to int) {
 		for i := range parts {
-			part(i, in[i]).into(y.Data)
+			part(i, in[i], from, to).into(y.Data[from*all:])
 		}
-		return nil
-	}
+	})
 	o.diff = func(_ symbols, grad symbol) (gradients symbols, _ error) {
 		for i, v := range l.In {
 			dx := g.output(v)
 			o := g.newOp("concatenation gradient", dx, g.shape(v)...)
-			o.run = func(in [][]float32) error {
-				part(i, dx.Data).from(in[0])
-				return nil
-			}
+			o.run = backend.OverRows(g.ws, pixels, g.net.Values[v].C, func(in [][]float32, from, to int) {
+				part(i, dx.Data, from, to).from(in[0][from*all:])
+			})
 			node, err := g.apply(o, grad)
 			if err != nil {
 				return nil, err
