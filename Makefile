@@ -305,6 +305,12 @@ bench-cores: ## CPU time and serial share of a job's steps, by number of workers
 	$(GO) build -tags profile -o $(BIN)/profile/ ./coordinator ./worker
 	$(MEASURE) cores $(ARGS) '$(JOB)'
 
+.PHONY: bench-trace
+bench-trace: build ## where a step's time goes, on one machine and on eight emulated ones (needs root; JOB=FILE; ARGS='--machines 1,2')
+	@.ci/apt iproute2
+	$(GO) build -tags profile -o $(BIN)/profile/ ./worker
+	$(MEASURE) trace $(ARGS) '$(JOB)'
+
 .PHONY: bench-scale-out
 bench-scale-out: build ## compare 1 to 16 emulated machines with PyTorch's DDP (needs root; installs PyTorch; JOB=FILE; ARGS='--workers 1,2')
 	@.ci/apt iproute2

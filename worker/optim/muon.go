@@ -7,8 +7,20 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"pupil/internal/kernel"
+	"pupil/internal/learn/polar"
 )
+
+// Directed is an Optimizer that moves each matrix along an orthogonalised direction. Finding the directions is most of its work, and changes no state, so a
+// trainer may find them while it waits for other gradients.
+type Directed interface {
+	Optimizer
+	// Matrices are the groups that need a direction, the largest first.
+	Matrices() []Group
+	// Lookahead replaces a matrix's gradient by the matrix that is to be orthogonalised. Calls may run at the same time.
+	Lookahead(matrix Group, gradient []float32)
+	// StepAlong is Step with known directions, which are laid out like the parameters.
+	StepAlong(threads Threads, params, gradients, directions []float32, step int, rate float64)
+}
 
 // muon is Muon (Jordan et al., "Muon: An optimizer for hidden layers in neural networks", 2024). It gives each matrix of
 // weights an update whose singular values are all near 1, so that also directions in which the gradient is small are learned:
@@ -22,7 +34,7 @@ type muon struct {
 	adamw
 	momentum float32
 	matrices []Group      // largest first
-	scratch  []orthogonal // one for each goroutine
+	scratch  []turner     // one for each goroutine
 	next     atomic.Int64 // the matrix that comes next
 	others   sync.WaitGroup
 }
@@ -39,7 +51,7 @@ func newMuon(c Config, size int, groups []Group) *muon {
 		matrices: slices.DeleteFunc(slices.Clone(groups), func(g Group) bool { return !matrix(g) }),
 	}
 	slices.SortStableFunc(m.matrices, func(a, b Group) int { return cmp.Compare(b.Len, a.Len) })
-	m.scratch = make([]orthogonal, max(1, min(c.Threads, len(m.matrices))))
+	m.scratch = make([]turner, max(1, min(c.Threads, len(m.matrices))))
 	return m
 }
 
@@ -53,88 +65,57 @@ func (m *muon) Step(params, gradients []float32, step int, rate float64) {
 	m.others.Wait()
 }
 
+// turner is the memory of a goroutine that makes the steps of matrices.
+type turner struct {
+	polar.Workspace
+	direction, factor []float32
+}
+
 // turnAll makes the steps of matrices that no other goroutine has begun.
-func (m *muon) turnAll(o *orthogonal, params, gradients []float32, rate float64) {
+func (m *muon) turnAll(t *turner, params, gradients []float32, rate float64) {
 	for i := int(m.next.Add(1)) - 1; i < len(m.matrices); i = int(m.next.Add(1)) - 1 {
 		g := m.matrices[i]
-		m.turn(o, params[g.Offset:][:g.Len], gradients[g.Offset:][:g.Len], m.first[g.Offset:][:g.Len], g.Columns, g.rate(rate))
+		t.direction = append(t.direction[:0], gradients[g.Offset:][:g.Len]...)
+		m.Lookahead(g, t.direction)
+		x := polar.Matrix{Values: t.direction, Columns: g.Columns}
+		t.factor = slices.Grow(t.factor[:0], x.Side()*x.Side())[:x.Side()*x.Side()]
+		t.Factor(x, t.factor)
+		t.Apply(x, t.factor)
+		m.turn(g, g.Offset, params, gradients, t.direction, rate)
 	}
 }
 
-// turn is a matrix's step.
-func (m *muon) turn(o *orthogonal, params, gradient, velocity []float32, columns int, rate float64) {
-	x := grow(&o.x, len(gradient))
+func (m *muon) Matrices() []Group { return m.matrices }
+
+func (m *muon) Lookahead(matrix Group, gradient []float32) {
+	velocity := m.first[matrix.Offset:][:len(gradient)]
 	for i, g := range gradient {
-		velocity[i] = float32(m.momentum*velocity[i]) + g
-		x[i] = g + float32(m.momentum*velocity[i])
+		gradient[i] = g + float32(m.momentum*(float32(m.momentum*velocity[i])+g))
 	}
-	rows := len(x) / columns
-	x = o.of(rows, columns)
+	scale := float32(1 / (Norm(gradient) + 1e-30))
+	for i := range gradient {
+		gradient[i] *= scale
+	}
+}
+
+func (m *muon) StepAlong(threads Threads, params, gradients, directions []float32, step int, rate float64) {
+	threads(len(params), elementWork, func(from, to int) {
+		for _, g := range m.matrices {
+			part := g.within(from, to)
+			m.turn(g, part.Offset, params, gradients, directions[part.Offset:][:part.Len], rate)
+		}
+		m.stepRange(params, gradients, step, vectorRate*rate, from, to)
+	})
+}
+
+// turn makes the step of a matrix's elements from an offset on, as far as their direction is given.
+func (m *muon) turn(matrix Group, offset int, params, gradients, direction []float32, rate float64) {
+	n, rate := len(direction), matrix.rate(rate)
+	params, gradients, velocity := params[offset:][:n], gradients[offset:][:n], m.first[offset:][:n]
 	keep := float32(1 - float64(rate*m.decay))
-	scale := float32(rate * math.Sqrt(float64(max(rows, columns))))
-	for i, u := range x {
+	scale := float32(rate * math.Sqrt(float64(max(matrix.Len/matrix.Columns, matrix.Columns))))
+	for i, u := range direction {
+		velocity[i] = float32(m.momentum*velocity[i]) + gradients[i]
 		params[i] = float32(keep*params[i]) - float32(scale*u)
 	}
-}
-
-// orthogonal has the memory to bring a matrix's singular values near 1.
-type orthogonal struct {
-	x, y                       []float32 // a matrix, and the result
-	gram, factor, total, other []float32 // squares of its shorter side
-	ws                         kernel.Workspace
-}
-
-// of returns x with its singular values between 0.7 and 1.2, but for those that are next to 0, and its singular vectors as they are.
-//
-// Five steps x = (a + b x x' + c (x x')^2) x do that (Jordan et al. 2024). The factors are polynomials of the first x x', so they are multiplied
-// with each other, as small squares, and only their product with x.
-func (o *orthogonal) of(rows, columns int) []float32 {
-	x, n := o.x, min(rows, columns)
-	scale := float32(1 / (Norm(x) + 1e-30))
-	for i := range x {
-		x[i] *= scale
-	}
-	wide := rows <= columns
-	gram := grow(&o.gram, n*n)
-	kernel.Gemm(!wide, wide, n, n, max(rows, columns), x, columns, x, columns, false, gram, n, &o.ws)
-	const steps, a, b, c = 5, 3.4445, -4.7750, 2.0315
-	square := func(left, right, out []float32) {
-		kernel.Gemm(false, false, n, n, n, left, n, right, n, false, out, n, &o.ws)
-	}
-	for step := range steps {
-		factor, other := grow(&o.factor, n*n), grow(&o.other, n*n)
-		square(o.gram, o.gram, factor)
-		for i, g := range o.gram {
-			factor[i] = float32(b*g) + float32(c*factor[i])
-		}
-		for i := 0; i < n*n; i += n + 1 {
-			factor[i] += a
-		}
-		if step == 0 {
-			copy(grow(&o.total, n*n), factor)
-		} else {
-			square(factor, o.total, other)
-			o.total, o.other = other, o.total
-		}
-		if step < steps-1 {
-			square(factor, o.gram, o.other)
-			square(o.other, factor, o.gram)
-		}
-	}
-	y := grow(&o.y, len(x))
-	if wide {
-		kernel.Gemm(false, false, rows, columns, n, o.total, n, x, columns, false, y, columns, &o.ws)
-	} else {
-		kernel.Gemm(false, false, rows, columns, n, x, columns, o.total, n, false, y, columns, &o.ws)
-	}
-	return y
-}
-
-// grow gives memory a length, and returns it.
-func grow(memory *[]float32, n int) []float32 {
-	if cap(*memory) < n {
-		*memory = make([]float32, n)
-	}
-	*memory = (*memory)[:n]
-	return *memory
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"pupil/internal/base/random"
+	"pupil/internal/learn/polar"
 )
 
 // TestOrthogonal: the result is that of the plain iteration in float64, and turns x as its polar factor would.
@@ -20,9 +21,8 @@ func TestOrthogonal(t *testing.T) {
 				x[i] = float32(r.Uniform(-1, 1) * 1e-3)
 				plain[i] = float64(x[i])
 			}
-			var o orthogonal
-			copy(grow(&o.x, len(x)), x)
-			got := o.of(rows, columns)
+			g := Group{Len: len(x), Decay: true, Columns: columns}
+			got := direction(newMuon(Config{}, len(x), []Group{g}), g, x)
 			want := plainOrthogonal(plain, rows, columns)
 			worst := 0.0
 			for i := range want {
@@ -33,6 +33,17 @@ func TestOrthogonal(t *testing.T) {
 			}
 		})
 	}
+}
+
+// direction finds a matrix's direction as a trainer does.
+func direction(d Directed, matrix Group, gradients []float32) []float32 {
+	x := polar.Matrix{Values: slices.Clone(gradients[matrix.Offset:][:matrix.Len]), Columns: matrix.Columns}
+	d.Lookahead(matrix, x.Values)
+	var w polar.Workspace
+	factor := make([]float32, x.Side()*x.Side())
+	w.Factor(x, factor)
+	w.Apply(x, factor)
+	return x.Values
 }
 
 // plainOrthogonal is the iteration as its authors write it.

@@ -27,7 +27,8 @@ func (a *ahead) release() {
 // stop returns when those that have started are done. It must come before the update, and may be called twice.
 func (t *Trainer) workAhead(ctx context.Context, part Part, p *pending) (stop func()) {
 	next := t.state.Step + 1
-	if part.Size == 1 || t.config.Freeze == 0 || !t.config.FreezeNorms || next >= t.steps() {
+	steady := t.config.FreezeNorms || t.computed.graph.SteadyStages
+	if part.Size == 1 || t.config.Freeze == 0 || !steady || next >= t.steps() {
 		return nothing
 	}
 	ctx, cancel := context.WithCancel(ctx)

@@ -25,6 +25,7 @@ const (
 	inJoint       phase = "in joint"
 	inBucket      phase = "in bucket"
 	inVotes       phase = "in votes"
+	inFactors     phase = "in factors" // of Muon, on three workers or more
 	beforeCommit  phase = "before commit"
 	afterCommit   phase = "after commit"
 	inCheckpoint  phase = "in checkpoint"
@@ -52,10 +53,11 @@ type scene struct {
 	abort   func(err error) // ends the generation for all
 	saved   *train.Snapshot // the newest checkpoint
 	origins []train.Origin
-	flip    func(m *member, step int) // at a batch; may be nil
-	asking  func()                    // before a worker asks for a state that it lacks; may be nil
-	named   []int                     // workers that have found themselves different
-	retold  int                       // micro-batches that were computed
+	flip    func(m *member, step int)        // at a batch; may be nil
+	asking  func()                           // before a worker asks for a state that it lacks; may be nil
+	named   []int                            // workers that have found themselves different
+	publish func(m *member, factors []int32) // before a worker adds its factors to the others'; may be nil
+	retold  int                              // micro-batches that were computed
 }
 
 // death says where in which step which rank dies.
@@ -74,6 +76,7 @@ type member struct {
 	state   *train.State
 	trainer *train.Trainer
 	yield   bool
+	older   bool // its build cannot share the optimiser's work
 	die     context.CancelCauseFunc
 }
 
@@ -275,7 +278,13 @@ type mortal struct {
 }
 
 func (r *mortal) ReduceInt32(ctx context.Context, step uint64, bucket uint32, v []int32) error {
-	r.member.reached(inBucket, int(step)-firstStep)
+	p := inBucket
+	if publish := r.member.scene.publish; bucket == 1<<21 {
+		if p = inFactors; publish != nil {
+			publish(r.member, v)
+		}
+	}
+	r.member.reached(p, int(step)-firstStep)
 	return r.Ring.ReduceInt32(ctx, step, bucket, v)
 }
 
@@ -292,6 +301,9 @@ func (r *mortal) ReduceInt64(ctx context.Context, step uint64, bucket uint32, v 
 		r.member.reached(inJoint, int(step)-firstStep)
 	default:
 		r.member.reached(inVotes, int(step)-firstStep)
+		if r.member.older {
+			v[2] = 0
+		}
 	}
 	return r.Ring.ReduceInt64(ctx, step, bucket, v)
 }
@@ -369,17 +381,17 @@ func TestDeathInEachPhase(t *testing.T) {
 }
 
 // Any sequence of deaths, joins and yields: the same bits. With sums of 16 bits too, where the error feedback of a dead
-// worker's lanes is only in the newest checkpoint, and with compressed gradients and frozen stages, which are computed ahead.
+// worker's lanes is only in the newest checkpoint, and with compressed gradients and frozen stages, which are computed ahead, and with Muon.
 func TestAnySequence(t *testing.T) {
-	worlds := []*world{elasticWorld(t), elasticWorld(t), elasticWorld(t)}
+	worlds := []*world{elasticWorld(t), elasticWorld(t), elasticWorld(t), muonWorld(t)}
 	worlds[1].wire = allreduce.Fixed16
 	worlds[2].rank, worlds[2].freeze = 2, 2
 	var wants []string
 	for _, w := range worlds {
 		wants = append(wants, w.quiet(t))
 	}
-	for seed := range testsweep.Choose[uint64](3, 12) {
-		w, want := worlds[seed%3], wants[seed%3]
+	for seed := range testsweep.Choose[uint64](4, 16) {
+		w, want := worlds[seed%4], wants[seed%4]
 		t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) {
 			r := random.New(random.PurposeTest, seed)
 			s := newScene(t, w, 1+r.IntN(3), 1+r.IntN(2))

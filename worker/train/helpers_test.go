@@ -145,7 +145,11 @@ func (w *world) loss(t testing.TB) *loss.Loss {
 
 func (w *world) groups() (groups []optim.Group) {
 	for _, p := range w.student.Params() {
-		groups = append(groups, optim.Group{Offset: p.Offset, Len: p.Len, Decay: p.Kind == nn.Weight})
+		g := optim.Group{Offset: p.Offset, Len: p.Len, Decay: p.Kind == nn.Weight}
+		if len(p.Shape) == 4 && p.Shape[1] > 1 {
+			g.Columns = p.Shape[0]
+		}
+		groups = append(groups, g)
 	}
 	return groups
 }

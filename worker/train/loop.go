@@ -28,6 +28,8 @@ type Trainer struct {
 	places     chan struct{}
 	averaged   averaged
 	computed   computed
+	directions *directions // nil: the update finds any that it needs
+	sharing    sharing
 	saver      saver
 	pending    *pending // nil between two steps
 	position   int      // the pending step's place in the job's plan, for the lanes
@@ -65,6 +67,7 @@ func New(c Config, state *State) (*Trainer, error) {
 	t.largest = make([]float64, len(t.layout.tensors))
 	t.saturated = make([]int, len(t.layout.tensors))
 	t.exchange = newExchange(t.layout, state.Scales)
+	t.directions = newDirections(c, state, t.layout)
 	t.workspace.Share(t.places)
 	return t, t.computed.follow(state, &c)
 }
@@ -103,7 +106,7 @@ func (t *Trainer) Run(ctx context.Context, part Part) (Outcome, error) {
 	if err := t.carry(part.Carried); err != nil {
 		return 0, err
 	}
-	t.saver = saver{to: part.Saver, saved: max(0, part.Saved)}
+	t.saver, t.sharing = saver{to: part.Saver, saved: max(0, part.Saved)}, sharing{}
 	t.config.Control.Began(t.state.Step, from)
 	for t.state.Step < t.steps() {
 		if over, err := t.config.Plateau.watch(ctx, t.state); err != nil {
@@ -118,6 +121,8 @@ func (t *Trainer) Run(ctx context.Context, part Part) (Outcome, error) {
 		if err != nil {
 			return 0, err
 		}
+		t.sharing.agreed = agreed.share
+		t.sharing.stepped(time.Now())
 		done := t.state.Step
 		stop := agreed.stop && done < t.steps()
 		if t.saves(done, agreed) {
@@ -253,6 +258,9 @@ func (t *Trainer) step(ctx context.Context, part Part) (agreed votes, err error)
 	}
 	p, group := t.pending, newTaskGroup(ctx)
 	t.exchange.enter(&attempt{reducer: part.Reducer, step: ring, lanes: max(1, len(part.Carried)), alone: part.Size == 1, group: group})
+	if t.directions != nil {
+		group.run(func(ctx context.Context) error { return t.findDirections(ctx, part, ring, t.sharing.agreed) })
+	}
 	if err := p.wait(group.ctx); err != nil { // some lanes may still compute
 		group.cancel(err)
 		_ = t.exchange.leave() // err again

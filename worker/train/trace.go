@@ -26,6 +26,7 @@ const (
 	spanAhead    = "ahead"      // the frozen stages of the next step's batch
 	spanReduce   = "all-reduce" // of a bucket
 	spanSum      = "sum"        // of the loss's vectors
+	spanFactors  = "factors"    // the sum in which the owners of the optimiser's matrices publish them
 	spanCommit   = "commit"
 	spanUpdate   = "update"
 	spanCopy     = "checkpoint copy"

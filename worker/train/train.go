@@ -212,6 +212,7 @@ const (
 const (
 	bucketLoss     uint32 = 1 << 16 // and the following: the vectors of the loss, in the order of its calls
 	bucketControl  uint32 = 1 << 20 // votes and counts
+	bucketFactors  uint32 = 1 << 21 // of the optimiser's matrices
 	bucketScores   uint32 = 1 << 22 // of Cooldown.Shared
 	bucketFeedback uint32 = 1 << 24 // who knows the lanes' error feedback, and the following: that of each lane
 )

@@ -24,7 +24,11 @@ func (t *Trainer) update(result *loss.Result, rate float64) (norm float64, satur
 		t.statistics[i] = float32(float64(t.statistics[i]) / float64(t.config.Lanes))
 	}
 	norm = threads.ClipNorm(t.gradients, t.config.ClipNorm)
-	threads.Step(s.Optimizer, s.Model.Params, t.gradients, s.Step, rate)
+	if d := t.directions; d != nil {
+		d.optimizer.StepAlong(threads, s.Model.Params, t.gradients, d.values, s.Step, rate)
+	} else {
+		threads.Step(s.Optimizer, s.Model.Params, t.gradients, s.Step, rate)
+	}
 	if !t.config.FreezeNorms {
 		t.updateRunning()
 	}

@@ -21,14 +21,15 @@ var (
 // votes are what all workers must agree on after a step.
 type votes struct {
 	stop, yield bool
+	share       bool // the optimiser's work, in the next step
 	skipped     int
 	digests     []int64 // by rank: of the weights that the step was computed with; empty: not compared in this step
 }
 
 // vote tells all workers what this one has to say about a step.
 func (t *Trainer) vote(ctx context.Context, v *votes, part Part, ring uint64) error {
-	const fields = 4 // the third is 0: older builds have a vote there that never passes
-	sums := []int64{0, 0, 0, int64(v.skipped)}
+	const fields = 4
+	sums := []int64{0, 0, t.voteToShare(part), int64(v.skipped)}
 	switch t.config.Control.Requested() {
 	case Stop:
 		sums[0] = 1
@@ -43,7 +44,16 @@ func (t *Trainer) vote(ctx context.Context, v *votes, part Part, ring uint64) er
 		return fmt.Errorf("all-reduce of the votes: %w", err)
 	}
 	v.stop, v.yield, v.skipped, v.digests = sums[0] > 0, sums[1] > 0, int(sums[3]), sums[fields:]
+	v.share = sums[2] == -int64(part.Size)
 	return nil
+}
+
+// voteToShare is -1 for sharing the optimiser's work, which needs every worker's vote. Older builds cannot share. They vote 0, and ignore a negative sum.
+func (t *Trainer) voteToShare(part Part) int64 {
+	if t.directions == nil || part.Size < leastOwners || part.Rank == 0 && !t.sharing.wanted() {
+		return 0
+	}
+	return -1
 }
 
 // compare says whether all replicas have computed the step with the same weights. If not, the step's sums are wrong, and

@@ -101,15 +101,11 @@ func (b *coreBench) measure(ctx context.Context, job string, workers, threads in
 	if err != nil {
 		return profile{}, err
 	}
-	profiles, err := await(filepath.Join(folder, "*.prof"), workers)
+	stacks, err := readStacks(folder, workers)
 	if err != nil {
 		return profile{}, err
 	}
-	traces, err := exec.Command("go", append([]string{"tool", "pprof", "-traces"}, profiles...)...).Output()
-	if err != nil {
-		return profile{}, fmt.Errorf("go tool pprof: %w", err)
-	}
-	return profile{(last.seconds - first.seconds) / float64(last.step-first.step), classify(string(traces))}, nil
+	return profile{(last.seconds - first.seconds) / float64(last.step-first.step), classify(stacks)}, nil
 }
 
 // moment is a step, and the CPU time until then.

@@ -1,6 +1,9 @@
 package main
 
 import (
+	"fmt"
+	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -31,11 +34,23 @@ var markers = [kinds][]string{
 // shares add up to 1.
 type shares [kinds]float64
 
-// classify reads the output of go tool pprof -traces: a header, and then, between rules, a duration and its stack.
-func classify(traces string) (s shares) {
+// classify divides the time of a profile's stacks among the kinds.
+func classify(stacks string) (s shares) {
 	total := 0.0
-	for _, trace := range strings.Split(traces, "\n-----------+")[1:] {
-		fields := strings.Fields(trace)
+	for k, seconds := range secondsBy(stacks, markers[:serial]) {
+		s[k], total = seconds, total+seconds
+	}
+	for k := range s {
+		s[k] /= total
+	}
+	return s
+}
+
+// secondsBy adds the time of each stack to the first list of markers that it contains one of. One more element has the time of all other stacks.
+func secondsBy(stacks string, markers [][]string) []float64 {
+	seconds := make([]float64, len(markers)+1)
+	for _, stack := range strings.Split(stacks, "\n-----------+")[1:] {
+		fields := strings.Fields(stack)
 		if len(fields) < 2 {
 			continue
 		}
@@ -43,16 +58,27 @@ func classify(traces string) (s shares) {
 		if err != nil {
 			continue
 		}
-		k := divided
-		for k < serial && !slices.ContainsFunc(markers[k], func(m string) bool { return strings.Contains(trace, m) }) {
+		k := 0
+		for k < len(markers) && !slices.ContainsFunc(markers[k], func(m string) bool { return strings.Contains(stack, m) }) {
 			k++
 		}
-		s[k], total = s[k]+d.Seconds(), total+d.Seconds()
+		seconds[k] += d.Seconds()
 	}
-	for k := range s {
-		s[k] /= total
+	return seconds
+}
+
+// readStacks waits for some workers' profiles in a folder. It returns the output of go tool pprof -traces: a header, and then, between rules, a duration
+// and its stack.
+func readStacks(folder string, workers int) (string, error) {
+	profiles, err := await(filepath.Join(folder, "*.prof"), workers)
+	if err != nil {
+		return "", err
 	}
-	return s
+	stacks, err := exec.Command("go", append([]string{"tool", "pprof", "-traces"}, profiles...)...).Output()
+	if err != nil {
+		return "", fmt.Errorf("go tool pprof: %w", err)
+	}
+	return string(stacks), nil
 }
 
 // speedup is Amdahl's law for one worker: a lane's own work needs a core, and the rest is divided down to one image for each core. It assumes that

@@ -54,7 +54,7 @@ JOB.yaml is a job from coordinator init. Its batch and lanes grow with the numbe
 with cross-entropy, on images that are already decoded. It needs root, iproute2 and the cpu controller of cgroups.`
 
 func clusterCommands() []*cobra.Command {
-	return []*cobra.Command{wholeJobCommand(), scaleOutCommand(), heapCommand()}
+	return []*cobra.Command{wholeJobCommand(), traceCommand(), scaleOutCommand(), heapCommand()}
 }
 
 func scaleOutCommand() *cobra.Command {

@@ -19,39 +19,55 @@ const workerTimeout = 3 * time.Second
 // pupilRun is a job on a cluster of its own.
 type pupilRun struct {
 	*ownCluster
-	poll time.Duration
-	step int
+	workers []*os.Process
+	poll    time.Duration
+	step    int
 }
 
 func (b *scaleOut) startPupil(ctx context.Context, workers, rank int) (trainingRun, error) {
-	folder, err := os.MkdirTemp(b.folder, "")
+	projection := rank * recipe.ProjectionRank / recipe.GradientRank
+	sets := append(b.overrides(workers), fmt.Sprint("gradient_rank=", rank), fmt.Sprint("projection_rank=", projection))
+	r, err := b.machines.start(ctx, b.folder, "bin/worker", workers)
+	if r == nil {
+		return nil, err
+	}
+	if err == nil {
+		err = r.submit(b.file, sets)
+	}
+	return r, err
+}
+
+// start starts a cluster on the first machines, in a new folder below another. The result may need closing even after an error.
+func (e *emulation) start(ctx context.Context, below, program string, workers int, environment ...string) (*pupilRun, error) {
+	folder, err := os.MkdirTemp(below, "")
 	if err != nil {
 		return nil, err
 	}
-	host := b.machines.coordinator
-	listen, r := host.Address+":7070", &pupilRun{poll: b.machines.slowed(workers, time.Millisecond)}
-	if r.ownCluster, err = newCluster(ctx, folder, listen); err != nil {
+	listen, r := e.coordinator.Address+":7070", &pupilRun{poll: e.slowed(workers, time.Millisecond)}
+	if r.ownCluster, err = newCluster(ctx, folder, listen, environment...); err != nil {
 		return nil, err
 	}
-	if _, err := r.launch(host.Command(r.serve(listen, b.machines.slowed(workers, workerTimeout)))); err != nil {
+	if _, err := r.launch(e.coordinator.Command(r.serve(listen, e.slowed(workers, workerTimeout)))); err != nil {
 		return r, err
 	}
-	for i, m := range b.machines.machines[:workers] {
-		p, err := r.launch(m.Command([]string{"bin/worker", "join", "--threads", "1", "--id", fmt.Sprint("worker-", i)}))
-		if err == nil {
-			err = m.cpu.add(p.Pid)
-		}
+	for i, m := range e.machines[:workers] {
+		p, err := r.launch(m.cpu.command(m.Command([]string{program, "join", "--threads", fmt.Sprint(e.threads), "--id", fmt.Sprint("worker-", i)})))
 		if err != nil {
 			return r, err
 		}
+		r.workers = append(r.workers, p)
 	}
-	submit := []string{"bin/coordinator", "submit", b.file, "--upload=false", "--evaluate=false", "--patience=1m", fmt.Sprint("--min-workers=", workers)}
-	projection := rank * recipe.ProjectionRank / recipe.GradientRank
-	for _, o := range append(b.overrides(workers), fmt.Sprint("gradient_rank=", rank), fmt.Sprint("projection_rank=", projection)) {
-		submit = append(submit, "--set", o)
+	return r, nil
+}
+
+// submit starts a job on all workers, with some overrides.
+func (r *pupilRun) submit(file string, sets []string) error {
+	argv := []string{"bin/coordinator", "submit", file, "--upload=false", "--evaluate=false", "--patience=1m", fmt.Sprint("--min-workers=", len(r.workers))}
+	for _, set := range sets {
+		argv = append(argv, "--set", set)
 	}
-	_, err = r.launch(submit)
-	return r, err
+	_, err := r.launch(argv)
+	return err
 }
 
 func (r *pupilRun) advance(ctx context.Context) (int, error) {
