@@ -64,6 +64,9 @@ const (
 // is longer than the crops of its training.
 const room = 1.5
 
+// smallObjects reports whether some class is known to have small ones.
+func (f Frame) smallObjects() bool { return f.Small > 0 && f.Small <= 1.0/8 }
+
 // Detail returns the shorter side at which the small objects of a task can be told apart.
 func (f Frame) Detail(task string) int {
 	if f.Small == 0 {
@@ -162,6 +165,8 @@ func (r *Recipe) writeSceneViews(view string) {
 	zoom := 1.5
 	if r.rung.varied {
 		zoom = 1.8
+	} else if r.mild() {
+		zoom = 1.25
 	}
 	f.set("views.zoom", zoom, "the most that an image is enlarged or reduced")
 	if w.Pictures.Frame.Topless {
@@ -179,8 +184,16 @@ func (r *Recipe) writeSceneViews(view string) {
 	if w.Pictures.Frame.CloseUps {
 		f.set("views.close_up", 0.15, "probability that one object fills much of a view, as in Frigate's regions")
 	}
-	if r.writeFlipAndJitter(view) && w.Pictures.Channels == 3 {
-		f.set(view+"saturation", 0.4, "")
+	if !r.writeFlipAndJitter(view) {
+		return
+	}
+	saturation := 0.4
+	if r.mild() {
+		saturation = 0.1
+		f.set(view+"contrast", 0.1, "")
+	}
+	if w.Pictures.Channels == 3 {
+		f.set(view+"saturation", saturation, "")
 		f.set(view+"hue", 0.03, "slight colour changes; use 0 if the exact colour matters")
 	}
 }
@@ -188,10 +201,10 @@ func (r *Recipe) writeSceneViews(view string) {
 // mosaics returns their share of the views. Objects that fill much of an image must be reduced to fit in a piece, so they need more views of their own.
 // In short jobs, YOLOX gained nothing from more.
 func (r *Recipe) mosaics() float64 {
-	if r.gentle() {
+	if r.gentle() || r.mild() {
 		return 0.25
 	}
-	if small := r.request.Pictures.Frame.Small; small == 0 || small > 1.0/8 || r.request.stride > 0 && !r.rung.varied {
+	if !r.request.Pictures.Frame.smallObjects() || r.request.stride > 0 && !r.rung.varied {
 		return 0.5
 	}
 	return 0.75

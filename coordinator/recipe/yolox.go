@@ -91,6 +91,13 @@ func (w brief) lavish(n rung) rung {
 // gentle reports whether the job is to change its start little. A long one has the time to learn afresh.
 func (r *Recipe) gentle() bool { return r.request.Gentle && !r.rung.varied }
 
+// mild reports whether a YOLOX's views should vary little, which a short job learns sooner. Few images, large objects and a long job need more variety.
+func (r *Recipe) mild() bool {
+	const enough = 200 // annotated images
+	w, p := r.request, r.request.Pictures
+	return w.stride > 0 && !r.rung.varied && !r.gentle() && p.Frame.smallObjects() && !p.Frame.CloseUps && p.Targets >= max(enough, p.Train)
+}
+
 func (r *Recipe) writeYOLOXOptimizer() {
 	f, rate, why := &r.file, r.request.rate, "the peak, between warm-up and decay"
 	if r.gentle() {
