@@ -179,6 +179,25 @@ func TestYOLOXTurnsOnlyFewImages(t *testing.T) {
 	}
 }
 
+func TestYOLOXViewsAreMildForManySmallObjects(t *testing.T) {
+	for name, c := range map[string]struct {
+		minutes float64
+		change  func(*recipe.Requirements)
+		zoom    float64
+	}{
+		"many images":   {20, func(*recipe.Requirements) {}, 1.25},
+		"few images":    {20, func(w *recipe.Requirements) { w.Pictures.Train, w.Pictures.Targets = 100, 100 }, 1.5},
+		"unlabelled":    {20, func(w *recipe.Requirements) { w.Pictures.Targets = 300 }, 1.5},
+		"large objects": {20, func(w *recipe.Requirements) { w.Pictures.Frame.Small = 0.25 }, 1.5},
+		"close-ups":     {20, func(w *recipe.Requirements) { w.Pictures.Frame.CloseUps = true }, 1.5},
+		"a long job":    {240, func(*recipe.Requirements) {}, 1.8},
+	} {
+		if v := yoloxJob(t, c.minutes, c.change).Views; v.Zoom != c.zoom || v.Mosaic < 0.5 != (c.zoom < 1.5) {
+			t.Errorf("%s: a zoom of %v, and %v of mosaics; want a zoom of %v", name, v.Zoom, v.Mosaic, c.zoom)
+		}
+	}
+}
+
 func TestNormsOfYOLOXSeeEightViews(t *testing.T) {
 	for _, workers := range []int{1, 2, 8} {
 		if s := yoloxJob(t, 20, func(w *recipe.Requirements) { w.Workers, w.Threads = workers, 2 }); s.Batch != 8*s.Lanes || s.Lanes < workers {

@@ -21,6 +21,7 @@ type emulation struct {
 	cores   int // of each machine
 	threads int // of each worker
 	latency time.Duration
+	period  time.Duration // of the CPU quotas
 
 	network     *netns.Network
 	coordinator *netns.Host // never slowed
@@ -37,7 +38,7 @@ func newEmulation(machines, cores int, latency time.Duration) (_ *emulation, err
 	if os.Geteuid() != 0 {
 		return nil, errors.New("network namespaces and cgroups need root")
 	}
-	e := &emulation{cores: cores, threads: 1, latency: latency, machines: make([]machine, machines)}
+	e := &emulation{cores: cores, threads: 1, latency: latency, period: 10 * time.Millisecond, machines: make([]machine, machines)}
 	if e.network, err = netns.Open("pupil-scale-"); err != nil {
 		return nil, err
 	}
@@ -57,6 +58,10 @@ func newEmulation(machines, cores int, latency time.Duration) (_ *emulation, err
 	}
 	return e, nil
 }
+
+// likeThisMachine makes each worker use all cores. Its quota then comes in long slices: in those of a millisecond, workers evict each other from the caches
+// before they can use them, which costs a fifth more CPU time or worse.
+func (e *emulation) likeThisMachine() { e.threads, e.period = e.cores, 100*time.Millisecond }
 
 // close deletes the machines. Their processes must have ended.
 func (e *emulation) close() {
@@ -87,7 +92,7 @@ func (e *emulation) reset(workers int) error {
 		if m.line != nil {
 			m.line.Set(0)
 		}
-		return errors.Join(m.cpu.limit(0), m.Limit(tokenBucket(100e9)...), m.SetMinRTO(e.slowed(workers, 200*time.Millisecond)))
+		return errors.Join(m.cpu.limit(0, e.period), m.Limit(tokenBucket(100e9)...), m.SetMinRTO(e.slowed(workers, 200*time.Millisecond)))
 	})
 }
 
@@ -97,7 +102,7 @@ func (e *emulation) slow(workers, link int) error {
 		if m.line != nil {
 			m.line.Set(e.slowed(workers, e.latency))
 		}
-		if err := m.cpu.limit(e.share(workers)); err != nil {
+		if err := m.cpu.limit(e.share(workers), e.period); err != nil {
 			return err
 		}
 	}
@@ -154,16 +159,16 @@ func (g cgroup) command(argv []string) []string {
 
 func (g cgroup) add(pid int) error { return g.write("cgroup.procs", pid) }
 
-// limit allows the group a share of one core; 0 lifts the limit. A throttled process waits for the next period, so that is short:
-// 10 ms, which spans two ticks of most kernels, unless the quota would fall below Linux's least of 1 ms.
-func (g cgroup) limit(share float64) error {
+// limit allows the group a share of one core; 0 lifts the limit. A throttled process waits for the next period, which is lengthened
+// if the quota would fall below Linux's least of 1 ms.
+func (g cgroup) limit(share float64, least time.Duration) error {
 	switch {
 	case share == 0 && g.unified:
 		return g.write("cpu.max", "max")
 	case share == 0:
 		return g.write("cpu.cfs_quota_us", -1)
 	}
-	quota := max(1000, int(10000*share))
+	quota := max(1000, int(float64(least.Microseconds())*share))
 	period := int(float64(quota) / share)
 	if g.unified {
 		return g.write("cpu.max", fmt.Sprint(quota, period))

@@ -131,7 +131,7 @@ func (b *stepTrace) measure(ctx context.Context, file string, workers int, sets 
 		return t, err
 	}
 	defer e.close()
-	e.threads = e.cores
+	e.likeThisMachine()
 	if err := e.reset(workers); err != nil {
 		return t, err
 	}
@@ -141,6 +141,7 @@ func (b *stepTrace) measure(ctx context.Context, file string, workers int, sets 
 		defer r.close()
 	}
 	if err == nil {
+		r.poll *= 25 // asking takes the workers' cores
 		err = r.submit(file, sets)
 	}
 	if err != nil {
@@ -149,7 +150,7 @@ func (b *stepTrace) measure(ctx context.Context, file string, workers int, sets 
 	steps, slowdown := b.steps, e.slowdown(workers)
 	if workers == 1 {
 		steps, slowdown = 5*steps, 1
-		_, err = r.pass(ctx, steps)
+		_, err = r.pass(ctx, 2*warmUp)
 	} else if _, err = r.pass(ctx, warmUp); err == nil {
 		err = e.slow(workers, b.link)
 	}

@@ -152,7 +152,7 @@ func (b *wholeJob) train(ctx context.Context, folder string, alone training, f r
 		return t, err
 	}
 	defer e.close()
-	e.threads = e.cores
+	e.likeThisMachine()
 	listen := e.coordinator.Address + ":7070"
 	c, err := newCluster(ctx, filepath.Join(folder, "cluster"), listen)
 	if err != nil {
@@ -168,7 +168,7 @@ func (b *wholeJob) train(ctx context.Context, folder string, alone training, f r
 	}
 	client, slowdown := e.machines[workers], e.slowdown(workers)
 	link := tokenBucket(1e6 * float64(b.link) / slowdown)
-	if err := errors.Join(e.slow(workers, b.link), e.coordinator.Limit(link...), client.Limit(link...), client.cpu.limit(e.share(workers))); err != nil {
+	if err := errors.Join(e.slow(workers, b.link), e.coordinator.Limit(link...), client.Limit(link...), client.cpu.limit(e.share(workers), e.period)); err != nil {
 		return t, err
 	}
 	var out bytes.Buffer
