@@ -24,6 +24,7 @@ type directions struct {
 	values    []float32 // laid out like the parameters
 	published []int32   // for each matrix the bits of its factor, and then a checksum
 	spare     chan *polar.Workspace
+	working   overlap // the time in which some matrix is computed
 }
 
 // matrix is one of the optimiser's, with its values in directions.
@@ -119,8 +120,9 @@ func (t *Trainer) eachMatrix(ctx context.Context, f func(i int, m *matrix, w *po
 			case <-ctx.Done():
 				return
 			}
-			w := <-d.spare
+			w, end := <-d.spare, d.working.begin()
 			f(i, m, w)
+			end()
 			d.spare <- w
 			<-t.places
 		})

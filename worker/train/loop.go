@@ -337,6 +337,10 @@ func (t *Trainer) finish() error {
 			Step: time.Since(p.begun).Seconds(), Reduce: reduced.Sub(p.computed).Seconds(), Update: time.Since(reduced).Seconds(),
 		},
 	}
+	if t.directions != nil { // finding them is a part of the update, and no wait for the network
+		_, after := t.directions.working.take(p.computed)
+		progress.Times.Reduce, progress.Times.Update = progress.Times.Reduce-after.Seconds(), progress.Times.Update+after.Seconds()
+	}
 	under, exposed := t.exchange.overlap.take(p.computed)
 	progress.Times.Exchange, progress.Times.Exposed = under.Seconds(), exposed.Seconds()
 	for _, l := range t.lanes {
