@@ -58,7 +58,7 @@ type Config struct {
 	// so that ranks which begin buckets in different orders do not wait for each other for ever.
 	Window int
 
-	// Wide leaves all sums of int32 in 4 bytes an element, and tells the other ranks so, as builds that do not know 24 bits. It may
+	// Wide leaves all sums of int32 in 4 bytes an element, and tells the other ranks so, as builds that cannot pack them. It may
 	// differ from rank to rank, and changes no sum: it is there to be compared with.
 	Wide bool
 }

@@ -31,33 +31,6 @@ func fromFixed16(dst []float32, src []int16, scale float64) {
 	fromFixed16Generic(dst[n:], src[n:], scale)
 }
 
-func packFixed24(dst []byte, src []int32) (fits bool) {
-	n, beyond := 0, uint64(0)
-	if chosen != generic {
-		n = len(src) &^ 7
-		beyond = packFixed24SIMD(dst[:3*n], src[:n])
-	}
-	return packFixed24Generic(dst[3*n:], src[n:]) == 0 && beyond == 0
-}
-
-func addFixed24(dst []byte, src []int32) (fits bool) {
-	n, beyond := 0, uint64(0)
-	if chosen != generic {
-		n = len(src) &^ 7
-		beyond = addFixed24SIMD(dst[:3*n], src[:n])
-	}
-	return addFixed24Generic(dst[3*n:], src[n:]) == 0 && beyond == 0
-}
-
-func unpackFixed24(dst []int32, src []byte) {
-	n := 0
-	if chosen != generic {
-		n = len(dst) &^ 7
-		unpackFixed24SIMD(dst[:n], src[:3*n])
-	}
-	unpackFixed24Generic(dst[n:], src[3*n:])
-}
-
 func countProducts(rows int, a []float64, lda int, weights, b []float64, ldb int, scale float64, sums []int64) {
 	n := 0
 	if chosen != generic {

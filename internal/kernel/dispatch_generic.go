@@ -158,12 +158,6 @@ func fromFixed16(dst []float32, src []int16, scale float64) {
 	fromFixed16Generic(dst, src, scale)
 }
 
-func packFixed24(dst []byte, src []int32) (fits bool) { return packFixed24Generic(dst, src) == 0 }
-
-func addFixed24(dst []byte, src []int32) (fits bool) { return addFixed24Generic(dst, src) == 0 }
-
-func unpackFixed24(dst []int32, src []byte) { unpackFixed24Generic(dst, src) }
-
 func countProducts(rows int, a []float64, lda int, weights, b []float64, ldb int, scale float64, sums []int64) {
 	countProductsGeneric(rows, a, lda, weights, b, ldb, scale, sums)
 }

@@ -479,21 +479,6 @@ func addFixed16SIMD(dst []int16, src []int16) (overflow uint64)
 //go:noescape
 func fromFixed16SIMD(dst []float32, src []int16, scale float64)
 
-// packFixed24SIMD is packFixed24Generic for a multiple of eight values.
-//
-//go:noescape
-func packFixed24SIMD(dst []byte, src []int32) (beyond uint64)
-
-// addFixed24SIMD is addFixed24Generic for a multiple of eight values.
-//
-//go:noescape
-func addFixed24SIMD(dst []byte, src []int32) (beyond uint64)
-
-// unpackFixed24SIMD is unpackFixed24Generic for a multiple of eight values.
-//
-//go:noescape
-func unpackFixed24SIMD(dst []int32, src []byte)
-
 // countProductsSIMD is countProductsGeneric for a row or more, and a multiple of four sums.
 //
 //go:noescape

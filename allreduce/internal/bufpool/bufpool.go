@@ -26,16 +26,19 @@ func (s *Pool) Take(n int) []byte {
 			return m[:n]
 		}
 	}
-	return make([]byte, n)
+	return make([]byte, n, n+n/8) // packed messages vary in length
 }
 
-// Put takes back what Take has given.
+// Put takes back what Take has given. A full pool lets go of its oldest slice, whose size may no longer be needed.
 func (s *Pool) Put(m []byte) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.inUse--
-	if !s.closed && len(s.free)+max(s.inUse, 0) < s.most {
-		s.free = append(s.free, m)
+	if s.closed {
+		return
+	}
+	if s.free = append(s.free, m); len(s.free)+max(s.inUse, 0) > s.most {
+		s.free = slices.Delete(s.free, 0, 1)
 	}
 }
 

@@ -28,9 +28,10 @@ func TestShelf(t *testing.T) {
 	}
 	s = &bufpool.Pool{}
 	m := s.Take(64)
+	oldest := make([]byte, 64) // never taken
+	s.Put(oldest)
 	s.Put(m)
-	s.Put(make([]byte, 64)) // never taken
-	if x, y := s.Take(64), s.Take(64); unsafe.SliceData(x) != unsafe.SliceData(m) || unsafe.SliceData(y) == unsafe.SliceData(m) {
+	if x, y := s.Take(64), s.Take(64); unsafe.SliceData(x) != unsafe.SliceData(m) || unsafe.SliceData(y) == unsafe.SliceData(oldest) {
 		t.Error("the pool holds more than was in use")
 	}
 	s.Close()

@@ -6,8 +6,8 @@
 //	     0     4  magic "PUPR"
 //	     4     1  version, 3
 //	     5     1  kind: 1 data, 2 need, 3 done, 4 query, 5 abort, 6 part, 7 alive
-//	     6     1  dtype: 1 int32, 2 int64, 3 int16, 4 byte, 5 int24, 0 for what carries no elements; in done: 5 or 0, whether
-//	              the sender takes data of int24
+//	     6     1  dtype: 1 int32, 2 int64, 3 int16, 4 byte, 6 packed int32, 0 for what carries no elements; in done: 6 if
+//	              the sender takes packed data. Releases up to 0.7.0 say 5 there, for a packing that nobody else sends
 //	     7     1  attempt: 0, or that of the need that asked for the message, at most 255
 //	     8     8  generation
 //	    16     8  step
@@ -63,11 +63,12 @@ const (
 	Int32 DType = iota + 1
 	Int64
 	Int16
-	Byte  // of a state, which is not summed
-	Int24 // of messages alone: sums of Int32 that all have 24 bits, in 3 bytes each
+	Byte // of a state, which is not summed
+	_
+	Packed // of messages alone: sums of Int32 as Pack writes them
 )
 
-// Size is the number of bytes of an element; 0 for an unknown type.
+// Size is the number of bytes of an element; 0 for Packed and for an unknown type.
 func (t DType) Size() int {
 	switch t {
 	case Int32:
@@ -78,8 +79,6 @@ func (t DType) Size() int {
 		return 2
 	case Byte:
 		return 1
-	case Int24:
-		return 3
 	}
 	return 0
 }
@@ -94,8 +93,8 @@ func (t DType) String() string {
 		return "int16"
 	case Byte:
 		return "byte"
-	case Int24:
-		return "int24"
+	case Packed:
+		return "packed int32"
 	}
 	return fmt.Sprintf("dtype %d", uint8(t))
 }
@@ -221,14 +220,16 @@ func Decode(msg []byte) (Frame, error) {
 
 // check reports whether the fields agree with each other and with the payload's length.
 func (f Frame) check() error {
-	unit := 1
+	bytes := uint64(f.Count)
 	switch f.Kind {
 	case Data:
-		if unit = f.DType.Size(); unit == 0 || f.DType == Byte {
+		if f.DType == Packed {
+			bytes = packedSize(f.Payload(), f.Count)
+		} else if bytes *= uint64(f.DType.Size()); f.DType.Size() == 0 || f.DType == Byte {
 			return fmt.Errorf("unknown or not summable: %s", f.DType)
 		}
 	case Need:
-		unit = 4
+		bytes *= 4
 	case Part:
 		if f.DType != Byte {
 			return fmt.Errorf("a piece of a state in %s", f.DType)
@@ -237,8 +238,8 @@ func (f Frame) check() error {
 	default:
 		return fmt.Errorf("unknown kind %d", f.Kind)
 	}
-	if n := uint64(f.Count) * uint64(unit); n != uint64(len(f.Payload())) {
-		return fmt.Errorf("the payload has %d bytes, the header says %d", len(f.Payload()), n)
+	if bytes != uint64(len(f.Payload())) {
+		return fmt.Errorf("the payload has %d bytes, the header says %d", len(f.Payload()), bytes)
 	}
 	if f.Size < 1 || f.Size > MaxRanks {
 		return fmt.Errorf("%d ranks; there may be 1 to %d", f.Size, MaxRanks)

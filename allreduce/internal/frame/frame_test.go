@@ -81,8 +81,8 @@ func TestFields(t *testing.T) {
 		{func(f *frame.Frame) { f.DType = frame.Byte }, "not summable: byte"},
 		{func(f *frame.Frame) { f.Kind = frame.Part }, "a piece of a state in int64"},
 		{func(f *frame.Frame) { f.Kind, f.DType = frame.Part, frame.Byte }, "the header says 3"},
-		{func(f *frame.Frame) { f.DType = 6 }, "not summable: dtype 6"},
-		{func(f *frame.Frame) { f.DType = frame.Int24 }, "the payload has 24 bytes, the header says 9"},
+		{func(f *frame.Frame) { f.DType = 7 }, "not summable: dtype 7"},
+		{func(f *frame.Frame) { f.DType = 5 }, "unknown or not summable"},
 		{func(f *frame.Frame) { f.Count = 2 }, "the payload has 24 bytes, the header says 16"},
 		{func(f *frame.Frame) { f.Count = 1<<29 + 3 }, "the header says 4294967320"},
 		{func(f *frame.Frame) { f.Kind = frame.Need }, "the header says 12"},
@@ -117,9 +117,7 @@ func FuzzDecode(f *testing.F) {
 	part := frame.New(frame.Header{Kind: frame.Part, DType: frame.Byte, Size: 2, Total: 9, Count: 41}, 41)
 	part.Seal()
 	f.Add(part.Encode())
-	narrow := frame.New(frame.Header{Kind: frame.Data, DType: frame.Int24, Size: 2, Total: 2, Count: 2}, 6)
-	narrow.Seal()
-	f.Add(narrow.Encode())
+	f.Add(packed(f, []int32{1, -1, 0, 1}, 0))
 	f.Add(frame.New(frame.Header{Kind: frame.Alive, Size: 2, Total: 9}, 0).Encode())
 	f.Fuzz(func(t *testing.T, data []byte) {
 		// The checksums are put right, so that the checks behind them are reached.
@@ -130,6 +128,9 @@ func FuzzDecode(f *testing.F) {
 		d, err := frame.Decode(data)
 		if err != nil {
 			return
+		}
+		if d.Kind == frame.Data && d.DType == frame.Packed {
+			frame.AddPacked(make([]byte, 4*d.Count), d.Payload())
 		}
 		again := frame.Frame{Header: d.Header, Buffer: slices.Clone(d.Buffer)}
 		clear(again.Buffer[:frame.HeaderSize])
@@ -234,9 +235,9 @@ func guarded(n, offset int) []byte {
 	return b[offset : offset+n : offset+n+16]
 }
 
-func checkGuard(t *testing.T, b []byte) {
+func checkGuard(t testing.TB, b []byte) {
 	t.Helper()
 	if !bytes.Equal(b[len(b):cap(b)], bytes.Repeat([]byte{0xaa}, 16)) {
-		t.Fatal("Add wrote behind its slice")
+		t.Fatal("something was written behind the slice")
 	}
 }

@@ -26,7 +26,7 @@ const (
 type bucket struct {
 	id      uint32
 	dtype   frame.DType
-	data    []byte        // this rank's input; by chunk replaced by the total; of a sum nil once that is complete
+	data    []byte        // this rank's input; by chunk replaced by sums, at last the total; of a sum nil once that is complete
 	memory  *frame.Buffer // that of data
 	bytes   int           // of data
 	elems   int           // of a chunk, but for a shorter last one

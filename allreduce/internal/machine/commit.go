@@ -116,8 +116,8 @@ func (m *Machine) receiveDone(f frame.Frame) {
 		m.mismatch("rank %d says that step %d is done in %d bytes; there must be %d", f.Sender, f.Step, f.Count, doneSize)
 		return
 	}
-	if f.DType == frame.Int24 {
-		m.narrow.learn(int(f.Sender))
+	if f.DType == frame.Packed {
+		m.packing.learn(int(f.Sender))
 	}
 	d := digest(f.Payload()[:sha256.Size])
 	from := &m.done[f.Sender]

@@ -64,8 +64,8 @@ func TestForged(t *testing.T) {
 		}, "rank 0 sent chunk 1"},
 		{"beyond the vector", func(f *frame.Frame) { f.Chunk = 3 }, "a different chunk size"},
 		{"of another length", func(f *frame.Frame) { f.Total = 5 }, "rank 0 sums 5 elements of int32, this rank 4 of int32"},
-		{"of 24 bits, one too few", func(f *frame.Frame) {
-			f.DType, f.Count, f.Buffer = frame.Int24, 1, f.Buffer[:frame.HeaderSize+3]
+		{"packed, one too few", func(f *frame.Frame) {
+			f.DType, f.Count, f.Buffer = frame.Packed, 1, append(f.Buffer[:frame.HeaderSize], 0)
 		}, "a different chunk size"},
 		{"of another type", func(f *frame.Frame) { f.DType, f.Count = frame.Int64, 1 }, "4 elements of int64"},
 		{"of another chunk size", func(f *frame.Frame) {
@@ -116,16 +116,16 @@ func TestForged(t *testing.T) {
 	}
 }
 
-// A sum of 24 bits is none of int64, nor one for a rank that does not know it.
-func TestForgedNarrow(t *testing.T) {
+// A packed sum is none of int64, nor one for a rank that does not know it.
+func TestForgedPacked(t *testing.T) {
 	for _, test := range []struct {
 		dtype frame.DType
 		wide  bool
 		want  string
 	}{
-		{frame.Int64, false, "rank 0 sums 4 elements of int24, this rank 4 of int64"},
+		{frame.Int64, false, "rank 0 sums 4 elements of packed int32, this rank 4 of int64"},
 		{frame.Int16, false, "this rank 4 of int16"},
-		{frame.Int32, true, "rank 0 sums 4 elements of int24, this rank 4 of int32"},
+		{frame.Int32, true, "rank 0 sums 4 elements of packed int32, this rank 4 of int32"},
 		{frame.Int32, false, ""},
 	} {
 		m := machine.New(machine.Config{
@@ -134,8 +134,8 @@ func TestForgedNarrow(t *testing.T) {
 		if err := m.Start(0, 7, 0, test.dtype, &frame.Buffer{Bytes: make([]byte, 4*test.dtype.Size())}); err != nil {
 			t.Fatal(err)
 		}
-		f := frame.New(chunk0().Header, 12)
-		f.DType, f.Count = frame.Int24, 4
+		f := frame.New(chunk0().Header, 1)
+		f.DType, f.Count = frame.Packed, 4
 		f.Seal()
 		m.Receive(1, f)
 		switch err := m.Err(); {

@@ -41,7 +41,7 @@ func (f faults) cuts(now time.Duration, from, to, size int) bool {
 }
 
 type counts struct {
-	sent, dropped, repeated, delayed, corrupted, truncated, replayed, cut, narrow int
+	sent, dropped, repeated, delayed, corrupted, truncated, replayed, cut, packed int
 }
 
 func (c *counts) add(d counts) {
@@ -53,7 +53,7 @@ func (c *counts) add(d counts) {
 	c.truncated += d.truncated
 	c.replayed += d.replayed
 	c.cut += d.cut
-	c.narrow += d.narrow
+	c.packed += d.packed
 }
 
 // hit draws whether something of probability p happens.
@@ -86,8 +86,8 @@ func (s *sim) remember(from, to int, message []byte) {
 func (s *sim) transfer(from, to int, message []byte) {
 	f := &s.faults
 	s.counts.sent++
-	if frame.DType(message[6]) == frame.Int24 && frame.Kind(message[5]) == frame.Data {
-		s.counts.narrow++
+	if frame.DType(message[6]) == frame.Packed && frame.Kind(message[5]) == frame.Data {
+		s.counts.packed++
 	}
 	if f.cuts(s.now, from, to, s.config.Size) {
 		s.counts.cut++

@@ -22,7 +22,7 @@ type plan struct {
 	config machine.Config // of rank 0
 	steps  [][]vector
 	faults faults
-	wide   int // a rank that knows no int24, if there is such a rank
+	wide   int // a rank that takes no packed sums, if there is such a rank
 }
 
 // newPlan draws sizes, types and values.
@@ -49,7 +49,7 @@ func newPlan(rng *random.Stream, size int) plan {
 func newVector(rng *random.Stream, size, n int) vector {
 	v := vector{dtype: []frame.DType{frame.Int16, frame.Int32, frame.Int64}[rng.IntN(3)]}
 	width := v.dtype.Size()
-	zeros := rng.IntN(16) // before the bits of an int32, so that sums have 24 bits, or not, or no more from some rank on
+	zeros := rng.IntN(32) // before the bits of an int32, so that packing pays, or not, or no more from some rank on
 	sums := make([]uint64, n)
 	for range size {
 		in := make([]byte, 0, n*width)

@@ -103,8 +103,8 @@ func TestSchedules(t *testing.T) {
 				}
 				total.add(s.counts)
 			}
-			if *seed < 0 && total.narrow == 0 {
-				t.Error("no sum was sent in 24 bits")
+			if *seed < 0 && total.packed == 0 {
+				t.Error("no sum was packed")
 			}
 			t.Logf("seeds %d to %d by %d: %d schedules ended with errors; %+v", first, f.schedules-1, every, failed, total)
 		})

@@ -22,7 +22,7 @@ var update = flag.Bool("update", false, "rewrite testdata with what the scripts 
 
 // The scripts in testdata are commands, each followed by what it printed, indented. Commands:
 //
-//	ring N [chunk=BYTES] [window=N] [deadline=D] [early=BYTES] [wide=RANK]    wide: a rank that knows no int24
+//	ring N [chunk=BYTES] [window=N] [deadline=D] [early=BYTES] [wide=RANK]    wide: a rank that takes no packed sums
 //	start RANK STEP BUCKET int32|int64 ELEMENT...
 //	share RANK STEP BUCKET TEXT           a state; without TEXT: the rank lacks it, and accepts 100 bytes
 //	commit RANK STEP
@@ -226,8 +226,6 @@ func elements(v vector) (x []int) {
 		switch v.dtype {
 		case frame.Int32:
 			x = append(x, int(int32(binary.LittleEndian.Uint32(b))))
-		case frame.Int24:
-			x = append(x, int(int32(uint32(b[0])<<8|uint32(b[1])<<16|uint32(b[2])<<24)>>8))
 		default:
 			x = append(x, int(binary.LittleEndian.Uint64(b)))
 		}
@@ -263,10 +261,12 @@ func (q queued) String() string {
 		for _, r := range ranksOf(f) {
 			text += fmt.Sprintf(" %d", r)
 		}
-		text += fmt.Sprint(" = ", elements(vector{dtype: f.DType, sum: f.Payload()}))
-		if f.DType == frame.Int24 {
-			text += " in 24 bits"
+		v, how := vector{dtype: f.DType, sum: f.Payload()}, ""
+		if f.DType == frame.Packed {
+			v, how = vector{dtype: frame.Int32, sum: make([]byte, 4*f.Count)}, fmt.Sprintf(" in %d bytes", len(v.sum))
+			frame.Unpack(v.sum, f.Payload())
 		}
+		text += fmt.Sprint(" = ", elements(v), how)
 	case frame.Need:
 		text += fmt.Sprintf(" bucket %d at most %d of:", f.Bucket, f.Total)
 		for p := f.Payload(); len(p) > 0; p = p[4:] {
