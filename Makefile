@@ -219,17 +219,27 @@ sbom: $(CYCLONEDX) ## write CycloneDX bills of materials into dist/
 licences: ## regenerate docs/licences.md
 	$(GO) run ./internal/tools/licences
 
-# Some faults may find no process to hit, so slightly more than 200 are scheduled.
-.PHONY: soak
-soak: build ## train through 300 random faults (ARGS='--random SEED'), then test all ring schedules, and upgrades from all releases in all orders
-	$(BIN)/coordinator chaos deploy/examples/fashion.yaml --workers 3 --coordinators 3 --count 203 --every 10s --fit-steps --report $(SOAK) \
-		--set student.width=0.25 --set dataset.test= --set checkpoint.every=100 --set collapse.used_classes=0 $(ARGS)
-	$(BIN)/coordinator chaos deploy/examples/fashion.yaml --workers 3 --coordinators 3 --count 50 --every 10s --fit-steps --set gradient_rank=4 \
-		--set student.width=0.25 --set dataset.test= --set checkpoint.every=100 --set collapse.used_classes=0 $(ARGS)
-	$(BIN)/coordinator chaos deploy/examples/fashion.yaml --workers 4 --coordinators 3 --count 40 --every 15s --fit-steps --faults block,throttle,flap,starve \
-		--set student.width=0.25 --set dataset.test= --set checkpoint.every=100 --set collapse.used_classes=0 $(ARGS)
+SOAKS   := soak-faults soak-compressed soak-grey soak-stored soak-protocols
+FASHION := $(BIN)/coordinator chaos deploy/examples/fashion.yaml --coordinators 3 --fit-steps --set dataset.test= --set checkpoint.every=100 --set collapse.used_classes=0
+.PHONY: soak $(SOAKS)
+soak: $(SOAKS) ## train through 300 random faults (ARGS='--random SEED'), then test all ring schedules, and upgrades from all releases in all orders
+
+# Some faults may find no process to hit, so slightly more than 200 are scheduled. Four workers share Muon's work, even while one is away.
+soak-faults: build
+	$(FASHION) --workers 4 --count 203 --every 10s --set optimizer.name=muon --set gradient_bits=12 --report $(SOAK) $(ARGS)
+
+soak-compressed: build
+	$(FASHION) --workers 3 --count 50 --every 10s --set gradient_rank=4 $(ARGS)
+
+soak-grey: build
+	$(FASHION) --workers 4 --count 40 --every 15s --faults block,throttle,flap,starve $(ARGS)
+
+soak-stored: build
 	$(BIN)/coordinator chaos deploy/examples/demo.yaml --count 12 --every 5s --faults kill --evaluate --set lanes=4 --set wide_statistics=true \
-		--set teacher.once=true --set teacher.head.fit=true --set views.stored=true --set views.repeat=6 --set views.interval=3 $(ARGS)
+		--set teacher.once=true --set teacher.head.fit=true --set views.stored=true --set views.repeat=6 --set views.interval=3 --set teacher.patches=16 \
+		--set 'loss=[{name: kl}, {name: cosine, features: map}, {name: contrastive, weight: 0.1}]' $(ARGS)
+
+soak-protocols:
 	PUPIL_SOAK=1 $(GO) test -run Schedules ./allreduce/internal/machine
 	@PUPIL_SOAK=1 $(MAKE) upgrades
 

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"math"
+	"math/bits"
 	"slices"
 )
 
@@ -145,6 +146,9 @@ func (s *Scaler) Expect(tensor int, largest float64) {
 // Limit is the largest magnitude of a lane's integer.
 func (s *Scaler) Limit() int32 { return s.format.largest() / int32(max(s.lanes, 1)) }
 
+// Bits is the most bits, without the sign, that the largest of a tensor's recent sums has under its exponent.
+func (s *Scaler) Bits() int { return bits.Len32(uint32(s.Limit())) - s.format.headroom() }
+
 // Exponents are those of the next step, by tensor. The slice is the caller's.
 func (s *Scaler) Exponents() []int { return slices.Clone(s.exponents) }
 
@@ -182,8 +186,8 @@ func (s *Scaler) Update(largest []float64, saturated []int) error {
 	return nil
 }
 
-// exponentFor is the smallest exponent e within the bounds for which |largest| 2^bits <= limit 2^e.
-func exponentFor(largest float64, bits int, limit int32) int {
+// exponentFor is the smallest exponent e within the bounds for which |largest| 2^spare <= limit 2^e.
+func exponentFor(largest float64, spare int, limit int32) int {
 	largest = math.Abs(largest)
 	if math.IsNaN(largest) || math.IsInf(largest, 0) {
 		return MaxExponent
@@ -198,7 +202,7 @@ func exponentFor(largest float64, bits int, limit int32) int {
 	if g == 0.5 {
 		d--
 	}
-	return min(max(d+e+bits, MinExponent), MaxExponent)
+	return min(max(d+e+spare, MinExponent), MaxExponent)
 }
 
 // scalerState is the JSON form. Integers only, so it is exact.

@@ -156,12 +156,17 @@ func (d *decoder) checkBatch(s *Spec) {
 // MaxLanesInt16 is the largest number of lanes whose sums fit in 16 bits, with 7 bits and a sign for each lane.
 const MaxLanesInt16 = 258
 
+const leastGradientBits = 8
+
 func (d *decoder) checkWire(s *Spec) {
 	if d.ok("wire", "lanes") && s.Wire == WireInt16 && s.Lanes > MaxLanesInt16 {
 		d.fault("wire", "sums of %d lanes do not fit in 16 bits; use %d lanes or fewer, or int32", s.Lanes, MaxLanesInt16)
 	}
 	if d.ok("wire", "gradient_rank") && s.Wire == WireInt16 && s.GradientRank > 0 {
 		d.fault("wire", "int16 cannot be combined with gradient_rank, which saves more traffic; use int32")
+	}
+	if d.ok("gradient_bits") && s.GradientBits > 0 && s.GradientBits < leastGradientBits {
+		d.fault("gradient_bits", "%d bits would round most gradients to 0; use %d or more, or 0 to keep all", s.GradientBits, leastGradientBits)
 	}
 	if d.ok("gradient_rank", "projection_rank") && s.ProjectionRank > 0 && s.GradientRank == 0 {
 		d.fault("projection_rank", "needs gradient_rank; set both, or neither")

@@ -33,8 +33,13 @@ func jobFields() []Field {
 		},
 		{
 			Path: "wire", Type: TypeChoice, Values: []string{WireInt32, WireInt16}, Default: WireInt32,
-			Meaning: "Type of the gradient sums. int16 saves a third of the traffic, but needs 4 more bytes per weight, allows at most 258 lanes, and " +
-				"rolls back to a checkpoint when a worker dies.",
+			Meaning: "Type of the gradient sums. int16 needs 4 more bytes per weight, allows at most 258 lanes, and " +
+				"rolls back to a checkpoint when a worker dies. gradient_bits saves more traffic.",
+		},
+		{
+			Path: "gradient_bits", Type: TypeInteger, Default: "0", Bounds: closed(0, 23),
+			Meaning: "Round the gradients of each large tensor so that the largest has this many bits, at least 8, which [saves traffic](operations.md#slow-networks). " +
+				"0 keeps as many bits as fit into the sums.",
 		},
 		{
 			Path: "gradient_rank", Type: TypeInteger, Default: "0", Bounds: closed(0, 256),

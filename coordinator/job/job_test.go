@@ -171,7 +171,7 @@ func TestDigest(t *testing.T) {
 		}
 	}
 	for _, other := range []string{
-		"seed=2", "batch=128", "lanes=4", "wire=int16", "epochs=21", "steps=20", "dataset.chunk=8", "dataset.broken=skip", "teacher=null",
+		"seed=2", "batch=128", "lanes=4", "wire=int16", "gradient_bits=12", "epochs=21", "steps=20", "dataset.chunk=8", "dataset.broken=skip", "teacher=null",
 		"loss.0.features=logits", "student.projection=false", "views.policy=nested", "loss.0.ramp.to=0",
 		"loss.0.feature_groups=2", "collapse.effective_rank=1", "collapse.information=0.1", "student.width=0.5",
 		"student.init=somewhere", "views.teacher.flip=0.5", "loss.0.weight=2", "teacher.winograd=false", "teacher.int8=true",

@@ -18,6 +18,7 @@ type Spec struct {
 	Batch          int        `yaml:"batch" json:"batch"`                               // images per step, across all lanes
 	Lanes          int        `yaml:"lanes" json:"lanes"`                               // divides Batch
 	Wire           string     `yaml:"wire" json:"wire"`                                 // WireInt32 or WireInt16: of the gradients' sums
+	GradientBits   int        `yaml:"gradient_bits" json:"gradient_bits,omitempty"`     // to which the largest gradient of a large tensor is rounded; 0: all that fit
 	GradientRank   int        `yaml:"gradient_rank" json:"gradient_rank,omitempty"`     // of the projections that are summed in place of weight gradients; 0: none
 	ProjectionRank int        `yaml:"projection_rank" json:"projection_rank,omitempty"` // the same for Student.Projection, with a GradientRank
 	WideStatistics bool       `yaml:"wide_statistics" json:"wide_statistics,omitempty"` // the batch norms' statistics are summed with 64 bits

@@ -12,6 +12,7 @@ type Forecast struct {
 	Lanes        int     `json:"lanes"`
 	LearningRate float64 `json:"learning_rate"`
 	Interval     int     `json:"interval,omitempty"` // of the views
+	GradientBits int     `json:"gradient_bits,omitempty"`
 }
 
 // Forecasts are those of the fitted job for 1, 2, 4 and 8 machines, and for further doublings while these Pay. The other arguments are those of Sooner.
@@ -52,6 +53,6 @@ func (r *Recipe) forecast(machines int) Forecast {
 	}
 	return Forecast{
 		Machines: machines, Minutes: other.minutes + other.cost.views/60, Batch: other.plan.batch(), Lanes: other.plan.lanes,
-		LearningRate: get[float64](&other.file, "optimizer.learning_rate"), Interval: other.interval(),
+		LearningRate: get[float64](&other.file, "optimizer.learning_rate"), Interval: other.interval(), GradientBits: other.bits(other.plan),
 	}
 }

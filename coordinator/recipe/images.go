@@ -72,7 +72,7 @@ func (w *brief) forImages() {
 	case w.fineTuned && w.classifies():
 		w.ladder = w.classifierLadder()
 		if s.Architecture == triedArchitecture && (w.Teacher != nil || w.Pictures.Train >= leastForMuon) {
-			w.writeOptimizer, w.update = (*Recipe).writeMuon, muonCost
+			w.writeOptimizer, w.update, w.rounds = (*Recipe).writeMuon, muonCost, !w.olderKeys()
 		}
 	case w.fineTuned:
 		w.ladder = w.fineTunedLadder()

@@ -39,6 +39,7 @@ type kind struct {
 	leastSteps    float64 // of a job whose batch has grown
 	criticalBatch float64 // at which an image teaches half as much as in a tiny one
 	update        float64 // pixels that take as long as the optimiser, which every machine runs for all weights; 0: few
+	rounds        bool    // the optimiser was tried with gradientBits
 	projects      bool    // workers may exchange projections of the gradients
 
 	withoutHead []string // overrides that let a job with teacher.head run without its teacher

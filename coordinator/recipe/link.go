@@ -11,26 +11,46 @@ const (
 	ProjectionRank = 48
 )
 
+// gradientBits are those of a job for several machines.
+const gradientBits = 14
+
 // The model of the exchange between machines. docs/benchmarks.md has the measurements behind it.
 const (
-	usualNetwork = 1e9     // bits a second, if nothing is known
-	payload      = 0.9     // share of a link's bits that are sums; the rest is headers and pauses
-	onWire       = 3.0 / 4 // of a number's bytes in memory
-	sumRate      = 3e9 / 8 // bytes a second that one core sends and adds
-	backward     = 0.4     // share of a lane's time in which its gradients are already under way
-	lastBuckets  = 0.1     // share of the exchange that no computing hides
-	roundTrips   = 4       // of the ring, one after the other in each step
-	hopSeconds   = 2e-4    // from a worker to the next, on a local network
-	projecting   = 0.05    // of the computing, on top of it, for gradient_rank
-	worthRank    = 1.1     // times as fast, from which on a very short job gets gradient_rank
-	worthLean    = 1.25    // and projection_rank, which costs more accuracy
+	usualNetwork  = 1e9     // bits a second, if nothing is known
+	payload       = 0.9     // share of a link's bits that are sums; the rest is headers and pauses
+	onWire        = 0.5     // of a number's bytes in memory
+	onWireRounded = 0.25    // the same with gradientBits
+	sumRate       = 3e9 / 8 // bytes a second that one core sends and adds
+	backward      = 0.4     // share of a lane's time in which its gradients are already under way
+	lastBuckets   = 0.1     // share of the exchange that no computing hides
+	roundTrips    = 4       // of the ring, one after the other in each step
+	hopSeconds    = 2e-4    // from a worker to the next, on a local network
+	projecting    = 0.05    // of the computing, on top of it, for gradient_rank
+	worthRank     = 1.1     // times as fast, from which on a very short job gets gradient_rank
+	worthLean     = 1.25    // and projection_rank, which costs more accuracy
 )
 
 // network is the bits a second that a machine can send while it receives as many.
 func (r *Recipe) network() float64 { return cmp.Or(r.request.Network, r.measuredNetwork, usualNetwork) }
 
+// bits is the gradient_bits of the job under a plan.
+func (r *Recipe) bits(p plan) int {
+	if r.request.rounds && p.machines > 1 && !p.projected {
+		return gradientBits
+	}
+	return 0
+}
+
 // sent is the bytes that each machine of a ring sends in a step.
 func (r *Recipe) sent(p plan) float64 {
+	if r.bits(p) > 0 {
+		return onWireRounded / onWire * r.sentUnrounded(p)
+	}
+	return r.sentUnrounded(p)
+}
+
+// sentUnrounded is the same without gradient_bits. It also stands for the computing that the exchange needs, since rounding leaves as many numbers to add.
+func (r *Recipe) sentUnrounded(p plan) float64 {
 	bytes := r.Needs.Gradients
 	if p.lean {
 		bytes = r.Needs.Lean
@@ -42,7 +62,7 @@ func (r *Recipe) sent(p plan) float64 {
 
 // adding is the seconds that a machine computes for the exchange, in a step in which it computes so many otherwise.
 func (r *Recipe) adding(p plan, computing float64) float64 {
-	seconds := r.sent(p) / sumRate / float64(r.request.Threads)
+	seconds := r.sentUnrounded(p) / sumRate / float64(r.request.Threads)
 	if p.projected {
 		seconds += projecting * computing
 	}
@@ -51,7 +71,7 @@ func (r *Recipe) adding(p plan, computing float64) float64 {
 
 // pause is the seconds that a machine waits for the exchange in such a step.
 func (r *Recipe) pause(p plan, computing float64) float64 {
-	underWay := r.sent(p) / min(payload*r.network()/8, sumRate)
+	underWay := max(r.sent(p)/(payload*r.network()/8), r.sentUnrounded(p)/sumRate)
 	busy := r.hidden(computing, p.each, p.images, r.request.Threads) + r.adding(p, computing)
 	return max(underWay-busy, lastBuckets*underWay) + roundTrips*2*float64(p.machines-1)*hopSeconds
 }

@@ -125,7 +125,7 @@ func (r *Recipe) Calibrate(measured float64, workers []Timing) {
 		speeds = []float64{slowest}
 	}
 	if r.speeds = speeds; len(workers) > 1 {
-		r.measuredNetwork = 8 * r.sent(plan{machines: len(workers)}) / exchange / payload
+		r.measuredNetwork = 8 * r.sentUnrounded(plan{machines: len(workers)}) / exchange / payload
 	}
 }
 
@@ -134,6 +134,8 @@ func (r *Recipe) overrides(p plan) []string {
 	all := []string{fmt.Sprint("batch=", p.batch()), fmt.Sprint("lanes=", p.lanes)}
 	if r.plan.projected {
 		all = append(all, "gradient_rank=0", "projection_rank=0")
+	} else if r.bits(r.plan) > 0 {
+		all = append(all, "gradient_bits=0")
 	}
 	return append(all, r.WithoutTeacher()...)
 }

@@ -49,13 +49,33 @@ func TestNetworks(t *testing.T) {
 	}
 }
 
+// TestGradientBits: only jobs for several machines round their gradients, if Muon trains them and no worker is too old. Their probes send all bits.
+func TestGradientBits(t *testing.T) {
+	for _, c := range []struct {
+		example      string
+		workers      int
+		older, round bool
+	}{{"labelled", 1, false, false}, {"labelled", 8, false, true}, {"labelled", 8, true, false}, {"start", 2, false, false}} {
+		w := onMachines(c.example, c.workers, 2)
+		w.OlderLoss = c.older
+		r := fitted(t, w, mobileNet)
+		probe, _ := r.Probe()
+		if bits := jobOf(t, r).GradientBits; bits > 0 != c.round || slices.Contains(probe, "gradient_bits=0") != c.round {
+			t.Errorf("%+v: %d bits, and the probe %q", c, bits, probe)
+		}
+		if eight := r.Forecasts(0, 0)[3]; eight.GradientBits > 0 != (c.example == "labelled" && !c.older) {
+			t.Errorf("%+v: the forecast is %+v", c, eight)
+		}
+	}
+}
+
 // TestLaterViews: the teacher's views wait for the steps only where all machines train, and have pauses to fill.
 func TestLaterViews(t *testing.T) {
 	for _, c := range []struct {
 		workers int
 		network float64
 		later   bool
-	}{{1, 1e9, false}, {8, 1e9, true}, {2, 100e9, false}, {64, 1e9, false}} {
+	}{{1, 1e9, false}, {8, 300e6, true}, {2, 100e9, false}, {64, 1e9, false}} {
 		w := onMachines("labelled", c.workers, 2)
 		w.Pictures.Train, w.Pictures.Side, w.Network, w.Minutes = 880, 384, c.network, max(8, 45/float64(c.workers))
 		w.Distils, w.TeacherSeconds = true, 0.17/float64(c.workers)
@@ -74,7 +94,7 @@ func TestLaterViews(t *testing.T) {
 
 // TestProjectionRank: only a short job on a very slow network is worth its loss of accuracy.
 func TestProjectionRank(t *testing.T) {
-	for network, want := range map[float64]int{1e9: 0, 50e6: recipe.ProjectionRank} {
+	for network, want := range map[float64]int{1e9: 0, 30e6: recipe.ProjectionRank} {
 		w, needs := onMachines("default", 4, 8), mobileNet
 		w.Minutes, w.Network, needs.Lean = 5, network, needs.Projections/2
 		if got := jobOf(t, fitted(t, w, needs)).ProjectionRank; got != want {
@@ -107,7 +127,7 @@ func TestCalibrate(t *testing.T) {
 		r.Fit(step, 0)
 		return r.Summary()
 	}
-	const link = 8 * 17e6 * 0.75 / 0.5 / 0.9
+	const link = 8 * 17e6 * 0.5 / 0.5 / 0.9
 	if s := calibrated(0, 1.1); math.Abs(s.Network-link) > 1 || s.GradientRank == 0 || s.Lanes%2 != 0 || s.Speedup < 1.7 {
 		t.Errorf("alike: %+v", s)
 	}

@@ -55,6 +55,9 @@ func (r *Recipe) write() {
 	if !get[bool](f, "student.freeze_norms") && !w.imported && !w.Outdated {
 		f.set("wide_statistics", true, "keeps the batch norms' small variances accurate with many lanes")
 	}
+	if bits := r.bits(r.plan); bits > 0 {
+		f.set("gradient_bits", bits, "rounds the gradients, which saves traffic between the machines")
+	}
 	if r.plan.projected {
 		f.set("gradient_rank", GradientRank, "workers exchange projections of the gradients, since whole ones are slow at "+Rate(r.network()))
 		if r.plan.lean {

@@ -195,7 +195,7 @@ func (t *Trainer) openRun(ctx context.Context, a agent.Assignment) (*run, error)
 		Student: j.Trained, Freeze: a.Spec.Student.Freeze, FreezeNorms: a.Spec.Student.FreezeNorms, WideStatistics: a.Spec.WideStatistics,
 		Teacher: teacher, Answers: len(answers) / images, Features: features, Loss: j.Loss, Heads: j.Heads, Scenes: j.Scenes,
 		Schedule: j.Schedule(), Refit: j.RefitSchedule(), Retiming: j.Retiming, Rounding: rounding,
-		ClipNorm: a.Spec.Optimizer.ClipNorm, Collapse: train.Collapse(a.Spec.Collapse), Plateau: r.plateau(judge), Cooldown: r.cooldown(judge),
+		GradientBits: a.Spec.GradientBits, ClipNorm: a.Spec.Optimizer.ClipNorm, Collapse: train.Collapse(a.Spec.Collapse), Plateau: r.plateau(judge), Cooldown: r.cooldown(judge),
 		RankEvery: a.Spec.Health.RankEvery, CheckpointStep: a.Spec.Checkpoint.Every, BucketBytes: a.Spec.Bucket, CompareEvery: compareEvery, Source: source, Control: r.control,
 		Trace: r.control.traces(t.Tracing, tracing.Run{Name: a.Run, Digest: a.Digest, Storage: a.Storage}),
 	}, r.state)

@@ -42,6 +42,7 @@ type world struct {
 	clip             float64
 	wire             allreduce.Format
 	wide             bool // statistics
+	bits             int  // of gradients; 0: all
 	rank             int  // of compressed gradients; 0: whole ones
 	freeze           int  // stages, and if there are any, the norms
 	bucket           int  // bytes; 0: by the number of gradients
@@ -50,6 +51,8 @@ type world struct {
 	rounding         *train.Rounding
 	refit            optim.Schedule
 	trace            func(step int) train.Trace
+
+	sent int64 // bytes, by rank 0 of the last cluster
 }
 
 func newWorld(t testing.TB, steps int) *world {
@@ -233,7 +236,7 @@ func (w *world) config(t testing.TB, threads int, c train.Control) train.Config 
 		Batch: images, Lanes: lanes, Threads: threads, Steps: w.steps,
 		Epoch: func(int) int { return 0 }, Student: w.student, Freeze: w.freeze, FreezeNorms: w.freeze > 0, WideStatistics: w.wide,
 		Teacher: teacher, Loss: w.loss(t), Heads: w.heads, Schedule: w.schedule, ClipNorm: w.clip,
-		BucketBytes: w.bucket, Plateau: w.plateau, Cooldown: w.cooldown, Refit: w.refit, Rounding: w.rounding,
+		GradientBits: w.bits, BucketBytes: w.bucket, Plateau: w.plateau, Cooldown: w.cooldown, Refit: w.refit, Rounding: w.rounding,
 		Source: &source{world: w}, Control: c, Trace: w.trace,
 	}
 }
@@ -282,6 +285,7 @@ func (w *world) cluster(t testing.TB, plan [][]int, threads, stopAfter int, from
 		})
 	}
 	workers.Wait()
+	w.sent = rings[0].Stats().SentBytes
 	return states, saved
 }
 

@@ -237,7 +237,7 @@ func (t *Trainer) begin(carried []int) error {
 		}
 		t.pending = newPending(t.living, t.state.Step)
 		t.position = t.planned(t.state.Step)
-		t.exchange.begin(t.state.Scales.exponents())
+		t.exchange.begin(t.exponents())
 		t.tracing(t.state.Step)
 	}
 	for _, n := range carried {

@@ -37,6 +37,23 @@ func (s Scales) exponents() []int {
 	return append(s.Gradients.Exponents(), s.Statistics.Exponents()...)
 }
 
+// exponents are those of the state's scales, but coarser for Config.GradientBits. The ring sends small integers in fewer bits.
+// Small tensors would save nothing, and the first step's range is only a guess.
+func (t *Trainer) exponents() []int {
+	const large = 4096 // elements
+	all, bits := t.state.Scales.exponents(), t.config.GradientBits
+	if bits == 0 || t.state.Step == 0 {
+		return all
+	}
+	spare := max(0, t.state.Scales.Gradients.Bits()-bits)
+	for i, tensor := range t.layout.tensors[:t.layout.params] {
+		if tensor.length >= large {
+			all[i] = min(all[i]+spare, allreduce.MaxExponent)
+		}
+	}
+	return all
+}
+
 // update takes what a step has reduced, by tensor of the layout.
 func (s Scales) update(largest []float64, saturated []int, params int) error {
 	if err := s.Gradients.Update(largest[:params], saturated[:params]); err != nil {

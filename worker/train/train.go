@@ -147,6 +147,7 @@ type Config struct {
 	Freeze         int        // of its stages; see nn.TrainingConfig
 	FreezeNorms    bool       // likewise
 	WideStatistics bool       // sum the norms' statistics with twice the bits, so that small variances survive
+	GradientBits   int        // to which the largest sum of a large tensor is rounded; 0: as many as fit
 	Teacher        *nn.Frozen // that all lanes share; nil: supervised training
 	Answers        int        // in place of a Teacher: the number of its logits, which each batch brings as Known
 	Features       int        // likewise, of its pooled features, or of those under each of the student's cells

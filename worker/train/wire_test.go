@@ -71,6 +71,37 @@ func TestWire16(t *testing.T) {
 	}
 }
 
+// Rounded gradients give the same bits for any plan, and after a resume. The fewer bits they have, the further the weights are from the exact ones.
+func TestGradientBits(t *testing.T) {
+	w := newWorld(t, 3)
+	exact, _ := w.cluster(t, [][]int{{0}, {1, 2}}, 1, 0, nil)
+	unrounded := w.sent
+	distance := func(s *train.State) (sum float64) {
+		for i, x := range exact[0].Model.Params {
+			sum += math.Abs(float64(x - s.Model.Params[i]))
+		}
+		return sum
+	}
+	w.bits = 23
+	if all, _ := w.cluster(t, [][]int{{0, 1, 2}}, 1, 0, nil); distance(all[0]) != 0 {
+		t.Error("more bits than the sums hold change the weights")
+	}
+	w.bits = 16
+	fine, _ := w.cluster(t, [][]int{{0, 1, 2}}, 1, 0, nil)
+	w.bits = 10
+	alone, _ := w.cluster(t, [][]int{{0, 1, 2}}, 1, 0, nil)
+	if near, far := distance(fine[0]), distance(alone[0]); near == 0 || far < 2*near {
+		t.Errorf("the weights are off by %g with 16 bits, and by %g with 10", near, far)
+	}
+	if two, _ := w.cluster(t, [][]int{{0}, {1, 2}}, 1, 0, nil); digest(t, two[1]) != digest(t, alone[0]) || 10*w.sent > 9*unrounded {
+		t.Errorf("two workers must give the same student, and send less than %d bytes; they sent %d", unrounded, w.sent)
+	}
+	_, saved := w.cluster(t, [][]int{{0}, {1, 2}}, 2, 2, nil)
+	if resumed, _ := w.cluster(t, [][]int{{2}, {1}, {0}}, 1, 0, saved.last); digest(t, resumed[1]) != digest(t, alone[0]) {
+		t.Error("other workers and a resume change the student")
+	}
+}
+
 // Wide statistics give the same bits for any plan, and after a resume. They change only the running statistics, and these only a little.
 func TestWideStatisticsInARun(t *testing.T) {
 	w := newWorld(t, 4)

@@ -23,7 +23,8 @@ func sameWork(folder string, alone training, f recipe.Forecast) ([]string, error
 	spec.Views.Interval, spec.Optimizer.LearningRate = f.Interval, f.LearningRate
 	sections := map[string]any{
 		"teacher": spec.Teacher, "student": spec.Student, "views": spec.Views, "loss": spec.Loss, "optimizer": spec.Optimizer,
-		"batch": f.Batch, "lanes": f.Lanes, "steps": alone.Steps * spec.Batch / f.Batch, "epochs": 0, "gradient_rank": 0, "projection_rank": 0,
+		"batch": f.Batch, "lanes": f.Lanes, "steps": alone.Steps * spec.Batch / f.Batch, "epochs": 0,
+		"gradient_bits": f.GradientBits, "gradient_rank": 0, "projection_rank": 0,
 	}
 	var flags []string
 	for key, section := range sections {

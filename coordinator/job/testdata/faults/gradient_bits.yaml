@@ -1,0 +1,4 @@
+name: faces
+dataset: { train: faces }
+epochs: 1
+gradient_bits: 4
