@@ -145,7 +145,9 @@ func order(ctx context.Context, spec *job.Spec) (o dataset.Order, plan refit.Pla
 	plan, err = refit.New(ctx, spec, d, o, steps, func(ctx context.Context) (*dataset.Dataset, error) {
 		return open(ctx, "dataset.test", spec.Dataset.Test)
 	})
-	o.Refit = plan.Refit
+	if err == nil {
+		o, err = plan.Complete(ctx, spec, d, o)
+	}
 	return o, plan, err
 }
 

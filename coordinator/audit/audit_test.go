@@ -208,3 +208,26 @@ func TestRecordsOfScenes(t *testing.T) {
 		}
 	}
 }
+
+// A contrastive term pairs the images of a class, so its workers feed them in another order.
+func TestRecordsOfPairs(t *testing.T) {
+	spec, paired := packed(t, "")
+	paired.Classes = make([]int, images)
+	var lines []byte
+	for lane := range lanes {
+		samples := paired.Lane(0, lane)
+		lines = fmt.Appendf(lines, `{"run": "r", "lane": %d, "samples": [%d, %d]}`+"\n", lane, samples[0], samples[1])
+	}
+	folder := t.TempDir()
+	testfile.Write(t, filepath.Join(folder, "worker.jsonl"), lines)
+	for term, agrees := range map[string]bool{job.TermContrastive: true, job.TermCrossEntropy: false} {
+		spec.Loss[0].Name = term
+		r, err := audit.Run(t.Context(), spec, audit.Ledger{Run: "r", Committed: 1})
+		if err == nil {
+			err = r.Compare(t.Context(), spec, folder)
+		}
+		if err != nil || r.ExactlyOnce != agrees {
+			t.Errorf("%s: %v, %+v", term, err, r)
+		}
+	}
+}

@@ -231,8 +231,10 @@ func (r *Report) conclude() error {
 	if r.Evaluated != "" && r.Evaluated != r.Evaluation {
 		errs = append(errs, errors.New("the evaluation left other files next to the student than in the quiet run"))
 	}
-	if !r.ExactlyOnce || r.SamplesLost+r.SamplesRepeated > 0 {
+	if r.SamplesLost+r.SamplesRepeated > 0 {
 		errs = append(errs, fmt.Errorf("samples: %d lost, %d repeated", r.SamplesLost, r.SamplesRepeated))
+	} else if !r.ExactlyOnce {
+		errs = append(errs, errors.New("the committed steps have gaps, or had other samples than the job's order"))
 	}
 	if r.StepsLost > 0 && !r.AllWorkersGone { // without any worker left the newest checkpoint is all there is
 		errs = append(errs, fmt.Errorf("%s %s repeated", plural.Count(r.StepsLost, "committed step"), plural.Word(r.StepsLost, "was", "were")))

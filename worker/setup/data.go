@@ -30,13 +30,11 @@ func (j *Job) openData(ctx context.Context) (err error) {
 		return err
 	}
 	j.Refit, err = refit.New(ctx, s, j.Data, j.Order, j.Steps, j.OpenTest)
-	j.Order.Refit = j.Refit.Refit
 	if j.Refit.Skipped != "" {
 		j.Notes = append(j.Notes, "dataset.refit: the student is not trained on dataset.test, because "+j.Refit.Skipped)
 	}
-	if err == nil && s.Contrasts() {
-		j.Order.Classes, err = j.Data.Labels(ctx)
-		j.Order.Classes = slices.Concat(j.Order.Classes, j.Refit.Labels)
+	if err == nil {
+		j.Order, err = j.Refit.Complete(ctx, s, j.Data, j.Order)
 	}
 	if err != nil {
 		return err

@@ -137,6 +137,16 @@ func (p Plan) Digest(train string) string {
 	return fmt.Sprintf("%x", sha256.Sum256([]byte(train+p.Data.Digest())))
 }
 
+// Complete adds the refit to an Order, and for a contrastive term the classes by which images are paired.
+func (p Plan) Complete(ctx context.Context, s *job.Spec, train *dataset.Dataset, o dataset.Order) (dataset.Order, error) {
+	if o.Refit = p.Refit; !s.Contrasts() {
+		return o, nil
+	}
+	labels, err := train.Labels(ctx)
+	o.Classes = slices.Concat(labels, p.Labels)
+	return o, err
+}
+
 // Repeats reports whether an epoch of a job may show an image several times, and another not at all.
 func Repeats(s *job.Spec) bool { return target.KindOf(s.Task).Located }
 
