@@ -121,7 +121,7 @@ func printTraces(all []traced) {
 
 // measure starts a job at full speed, slows it, and profiles some steps.
 func (b *stepTrace) measure(ctx context.Context, file string, workers int, sets []string) (t traced, err error) {
-	const warmUp = 3 // steps at full speed
+	const warmUp = 8 // steps at full speed, in which the teacher gets its lead with the later views
 	folder, err := filepath.Abs(filepath.Join(b.work, fmt.Sprint(workers)))
 	if err := errors.Join(err, os.RemoveAll(folder), os.MkdirAll(folder, 0o755)); err != nil {
 		return t, err
@@ -150,7 +150,7 @@ func (b *stepTrace) measure(ctx context.Context, file string, workers int, sets 
 	steps, slowdown := b.steps, e.slowdown(workers)
 	if workers == 1 {
 		steps, slowdown = 5*steps, 1
-		_, err = r.pass(ctx, 2*warmUp)
+		_, err = r.pass(ctx, warmUp)
 	} else if _, err = r.pass(ctx, warmUp); err == nil {
 		err = e.slow(workers, b.link)
 	}
