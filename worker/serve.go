@@ -38,6 +38,8 @@ func serveCommand() *cobra.Command {
 			"has the same defaults, and answers for each face of a photograph; /v1/predict takes the largest.\n\n" +
 			"A cascade's teacher has a queue and --threads of its own, so sure images never wait for it. If it has no room for\n" +
 			"an unsure image, or no time within --timeout, the student answers; answered_by says which of the two did.\n\n" +
+			"A detector also answers DeepStack's requests, at /v1/vision/detection. With --label-studio, the server is a backend\n" +
+			"for Label Studio, at /label-studio. See docs/integrations.md for both.\n\n" +
 			"Unless you set tokens, anyone who can reach the address can send requests. Prefer --tokens-file for them.",
 		Example: "  worker serve runs/one/student\n" +
 			"  worker serve runs/one/student --gallery people.gallery --listen 0.0.0.0:8443 \\\n" +
@@ -59,6 +61,10 @@ func serveCommand() *cobra.Command {
 	f.StringVar(&s.options.Key, "tls-key", "", "PEM private key of the certificate")
 	f.StringVar(&s.options.TokensFile, "tokens-file", "", "file of bearer tokens, one per line; every request must present one of them")
 	f.StringSliceVar(&c.Origins, "origins", nil, "origins allowed to make cross-origin requests, e.g. http://localhost:3000, or * for all")
+	f.StringVar(&c.LabelStudio, "label-studio", "", "URL of a Label Studio to predict for; images are fetched from no other address")
+	f.StringVar(&c.LabelStudioToken, "label-studio-token", "", "access token of a user there; prefer PUPIL_LABEL_STUDIO_TOKEN, since other users can see flags")
+	f.BoolVar(&c.Private, "private", false, "listen on a Unix socket that only this user can reach, for the Python package")
+	f.Lookup("private").Hidden = true
 	f.IntVar(&c.Threads, "threads", c.Threads, "number of batches to compute in parallel")
 	f.IntVar(&c.Batch, "batch", c.Batch, "maximum images per batch")
 	f.BoolVar(&s.int8, "int8", false, int8Help)
@@ -98,5 +104,9 @@ func (s *service) run(cmd *cobra.Command, from string) error {
 		return err
 	}
 	m.Int8 = s.int8
-	return server.Run(cmd.Context(), m, func(url string) { fmt.Fprintf(cmd.OutOrStdout(), "serving %s on %s\n", from, url) })
+	out := cmd.OutOrStdout()
+	if o.Config.Private { // its parent reads only one stream
+		out = cmd.ErrOrStderr()
+	}
+	return server.Run(cmd.Context(), m, func(url string) { fmt.Fprintf(out, "serving %s on %s\n", from, url) })
 }

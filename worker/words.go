@@ -16,7 +16,7 @@ type wording struct{ student.Words }
 func (w *wording) flags(cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.StringSliceVar(&w.Classes, "classes", nil, "comma-separated class names, for zero-shot classification with an image-text model (SigLIP, CLIP),\n"+
-		"or the objects for predict to find with a detector (OWL-ViT);\n"+
+		"or the objects to find with a detector (OWL-ViT);\n"+
 		"a class may have descriptions, as in 'cat=tabby cat|kitten'")
 	f.StringArrayVar(&w.Prompts, "prompt", nil, "prompt template for --classes, with {} for the class name; several are averaged\n"+
 		"(default: "+strings.Join(student.DefaultPrompts, " and ")+")")
@@ -34,7 +34,7 @@ func (w *wording) check(cmd *cobra.Command, head string) (err error) {
 		return nil
 	case head != "":
 		return config.Usagef("--classes and --head both choose a classifier; use only one of them")
-	case len(w.Classes) == 1 && cmd.Name() == "predict": // enough for a detector, and only the model shows whether it is one
+	case len(w.Classes) == 1 && (cmd.Name() == "predict" || cmd.Name() == "serve"): // enough for a detector, and only the model shows whether it is one
 		return nil
 	}
 	if err := w.Validate(); err != nil {

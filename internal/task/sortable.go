@@ -1,5 +1,7 @@
 package task
 
+import "pupil/internal/data/target"
+
 // Sortable is a Prediction by which images can be sorted into folders or given keywords.
 type Sortable interface {
 	// Labels says what the image shows.
@@ -19,4 +21,16 @@ type Findings struct {
 type Label struct {
 	Name       string
 	Confidence float64 // from 0 to 1; higher ones are right more often
+}
+
+// Locator is a Prediction that says where its objects are.
+type Locator interface {
+	// Objects lists them, the most certain first, with the size of the upright image.
+	Objects() (objects []Object, width, height int)
+}
+
+// Object is a label with a place.
+type Object struct {
+	Label
+	Box target.Rect // as fractions of the image
 }

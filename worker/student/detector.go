@@ -41,27 +41,31 @@ func (m *Model) patchLayout(tiles int) feature.Layout {
 // detectAll is the pass for StreamConfig.Dense with a detector. A map's Values are the patches of all views of its image.
 func (c *computer) detectAll(ctx context.Context, w *work) error {
 	return c.each(ctx, w, func(i int, data []byte) (broken, err error) {
-		to, by := &w.results[i], w.items[i].Decoding
-		img, shared, broken := c.model.decodeImage(data, by)
-		if broken != nil {
-			return broken, nil
-		}
-		common, key := cacheKeys(data, by)
-		if shared {
-			key = common
-		}
-		to.Dense, to.Cached = &task.Map{}, true
-		to.Dense.Width, to.Dense.Height = uprightSize(data, img)
-		for next, views := 0, detector.Views(c.config.tiles); next < len(views) && to.Broken == nil; next++ {
-			if err := c.look(ctx, to, img, views[next], append(slices.Clip(key), byte(min(next, 1)*len(views)), byte(next))); err != nil {
-				return nil, err
-			}
-			if h := c.config.finder; next == 0 && c.config.tiles == 0 && h != nil && to.Broken == nil {
-				views = detector.Views(h.TilesFor(to.Dense.Values, max(img.Width, img.Height)))
-			}
-		}
-		return nil, nil
+		return c.detect(ctx, &w.results[i], data, w.items[i].Decoding)
 	})
+}
+
+// detect fills in the patches of one image. It returns a fault of the image as broken, and any other as err.
+func (c *computer) detect(ctx context.Context, to *Result, data []byte, by augment.Decoding) (broken, err error) {
+	img, shared, broken := c.model.decodeImage(data, by)
+	if broken != nil {
+		return broken, nil
+	}
+	common, key := cacheKeys(data, by)
+	if shared {
+		key = common
+	}
+	to.Dense, to.Cached = &task.Map{}, true
+	to.Dense.Width, to.Dense.Height = uprightSize(data, img)
+	for next, views := 0, detector.Views(c.config.tiles); next < len(views) && to.Broken == nil; next++ {
+		if err := c.look(ctx, to, img, views[next], append(slices.Clip(key), byte(min(next, 1)*len(views)), byte(next))); err != nil {
+			return nil, err
+		}
+		if h := c.config.finder; next == 0 && c.config.tiles == 0 && h != nil && to.Broken == nil {
+			views = detector.Views(h.TilesFor(to.Dense.Values, max(img.Width, img.Height)))
+		}
+	}
+	return nil, nil
 }
 
 // look appends the patches of one view to a result.

@@ -6,20 +6,23 @@ import (
 
 	"pupil/augment"
 	"pupil/internal/learn/face"
+	"pupil/internal/task/detector"
 )
 
 // Engine computes the Results of images as they arrive, whether the network is pooled or dense. It is not safe for concurrent use.
 type Engine struct {
-	model  *Model
-	runner *Runner
-	mapper *Mapper // in place of the runner
+	model   *Model
+	runner  *Runner
+	mapper  *Mapper   // in place of the runner
+	patches *computer // of a detector that finds objects by words; made for the first such image
 }
 
 // Input is an image that is ready for an Engine.
 type Input struct {
 	values  []float32
-	encoded []byte       // in place of the values for a Dense model, whose decoded images are too large to wait in a queue
-	faces   *face.Search // see PrepareFaces
+	encoded []byte         // in place of the values for a Dense model, whose decoded images are too large to wait in a queue
+	faces   *face.Search   // see PrepareFaces
+	finder  *detector.Head // see Predictor.Prepare
 }
 
 // Prepare makes an Input of an encoded image. Its errors are the image's, and Engine.Run may find others.
@@ -31,10 +34,21 @@ func (m *Model) Prepare(data []byte) (Input, error) {
 	return in, m.Decode(in.values, data, augment.Key{})
 }
 
+// Prepare is Model.Prepare for an image that is to be predicted.
+func (p *Predictor) Prepare(data []byte) (Input, error) {
+	if finder := p.Classifier.Finder(); finder != nil {
+		return Input{encoded: data, finder: finder}, nil
+	}
+	return p.Model.Prepare(data)
+}
+
 // NewEngine returns an Engine for batches of up to so many images. It must be closed.
 func (m *Model) NewEngine(batch int) (*Engine, error) {
 	if m.Dense() {
 		return &Engine{model: m, mapper: m.NewMapper()}, nil
+	}
+	if m.detects() {
+		batch = 1
 	}
 	r, err := m.NewRunner(batch)
 	if err != nil {
@@ -61,6 +75,12 @@ func (e *Engine) Run(ctx context.Context, inputs []Input) (results []Result, err
 		}
 		return results, err
 	}
+	if finder := inputs[0].finder; finder != nil {
+		e.patches = cmp.Or(e.patches, &computer{model: m, config: StreamConfig{Batch: 1, Dense: true}})
+		e.patches.config.finder = finder
+		results[0].Broken, err = e.patches.detect(ctx, &results[0], inputs[0].encoded, augment.Interpolated)
+		return results, err
+	}
 	if len(inputs) == 1 && inputs[0].faces != nil {
 		broken, err := e.runner.faces(ctx, &results[0], inputs[0].encoded, augment.Interpolated, augment.Key{}, StreamConfig{Faces: inputs[0].faces})
 		results[0].Broken = cmp.Or(broken, results[0].Broken)
@@ -79,6 +99,9 @@ func (e *Engine) Run(ctx context.Context, inputs []Input) (results []Result, err
 
 // Close releases the networks' memory.
 func (e *Engine) Close() {
+	if e.patches != nil {
+		e.patches.close()
+	}
 	if e.mapper != nil {
 		e.mapper.Close()
 	} else {

@@ -59,7 +59,10 @@ type Service struct {
 // New checks the options and reads the tokens and the certificate, which is quicker than opening a model.
 func New(console inference.Console, o Options) (s *Service, err error) {
 	s = &Service{Options: o, console: console}
-	if s.Config.Tokens, err = readTokens(o.TokensFile); err == nil {
+	if o.Config.Private {
+		s.liftLimits()
+	}
+	if s.Config.Tokens, err = readTokens(s.TokensFile); err == nil {
 		err = s.Config.Validate()
 	}
 	if err == nil {
@@ -72,9 +75,6 @@ func New(console inference.Console, o Options) (s *Service, err error) {
 func (s *Service) Run(ctx context.Context, m *student.Model, listening func(url string)) error {
 	if err := cmp.Or(s.Check(m), inference.NeedsFeatures(m, "gallery", s.Gallery != "")); err != nil {
 		return err
-	}
-	if m.Config.Transformer.Query > 0 && s.Words.Classes != nil {
-		return usage.Errorf("a detector cannot be served; use worker predict, or serve its student (coordinator train --task boxes --classes)")
 	}
 	if m.Config.Transformer.Depth > 0 || m.Dense() {
 		s.spread()
@@ -100,15 +100,11 @@ func (s *Service) Run(ctx context.Context, m *student.Model, listening func(url 
 	if s.server, err = serve.New(m, s.present.classifier, s.present.gallery, s.Config); err != nil {
 		return err
 	}
-	l, err := net.Listen("tcp", s.Listen)
+	l, url, err := s.listen()
 	if err != nil {
 		return usage.Mark(err)
 	}
-	scheme := "http"
-	if s.secure != nil {
-		l, scheme = tls.NewListener(l, s.secure), "https"
-	}
-	listening(scheme + "://" + l.Addr().String())
+	listening(url)
 	serving, end := context.WithCancel(context.WithoutCancel(ctx)) // images are still kept during the shutdown
 	var beside sync.WaitGroup
 	beside.Go(func() { s.follow(serving, changes) })
@@ -118,6 +114,19 @@ func (s *Service) Run(ctx context.Context, m *student.Model, listening func(url 
 	defer beside.Wait()
 	defer end()
 	return s.server.Run(ctx, l)
+}
+
+func (s *Service) listen() (l net.Listener, url string, err error) {
+	if s.Config.Private {
+		return listenPrivately()
+	}
+	if l, err = net.Listen("tcp", s.Listen); err != nil {
+		return nil, "", err
+	}
+	if s.secure != nil {
+		return tls.NewListener(l, s.secure), "https://" + l.Addr().String(), nil
+	}
+	return l, "http://" + l.Addr().String(), nil
 }
 
 // prepareCascade refuses the choices for a cascade if the model is none. It returns the keeper of the unsure images, or nil.

@@ -16,6 +16,14 @@ func (p Prediction) Labels() (f task.Findings) {
 	return f
 }
 
+// Objects implements task.Locator.
+func (p Prediction) Objects() (objects []task.Object, width, height int) {
+	for _, f := range p.Found() {
+		objects = append(objects, task.Object{Label: task.Label{Name: p.Classes[f.Class], Confidence: f.Score}, Box: f.Box})
+	}
+	return objects, p.Width, p.Height
+}
+
 // Expected implements task.Sortable.
 func (Prediction) Expected(t task.Truth) (right, unknown []string, err error) {
 	label, err := target.DecodeObjects(t.Target)

@@ -8,7 +8,6 @@ import (
 	"image/jpeg"
 	"math"
 	"net/http"
-	"path"
 	"sync"
 
 	"pupil/augment"
@@ -16,7 +15,6 @@ import (
 	"pupil/internal/learn/face"
 	"pupil/internal/task"
 	"pupil/worker/student"
-	"pupil/worker/student/gallery"
 )
 
 // gone is the status of a request whose client has left, as nginx counts them: nobody reads it, and it is not an error of the server.
@@ -25,55 +23,90 @@ const gone = 499
 // responder makes the result of one image.
 type responder func(context.Context, img, answer) (any, error)
 
-// route is what differs between the routes that take images.
-type route struct {
-	prepare  func(*http.Request, *served) (responder, error) // refuses a faulty request before its body is read
-	faces    func(*served) *face.Search                      // picks the search for faces, which may be nil
-	predicts bool                                            // a cascade's teacher takes part
+// question is what a request asks about each of its images.
+type question struct {
+	served    *served
+	predictor *student.Predictor // with the request's options; nil: only features are wanted
+	faces     *face.Search       // nil: images count as a whole
+	respond   responder
 }
 
-// answering returns a handler that reads a request's images, has them computed, and responds with what the route's responder makes of each. A request
-// takes one of the limited slots only once its upload is complete, and gives the slot up before it waits for a teacher.
-func (s *Server) answering(route route) http.HandlerFunc {
+// predict returns the question for predictions.
+func (s *served) predict(o task.Options) question {
+	predictor := *s.predictor
+	predictor.Options = o
+	return question{served: s, predictor: &predictor, faces: s.predictorFaces}
+}
+
+// handler answers a request, or returns the error that is its answer.
+type handler func(http.ResponseWriter, *http.Request, *served) error
+
+// admitted returns the handler of a route that takes images, whose errors refuse writes. While the server is busy, it reads no request.
+func (s *Server) admitted(next handler, refuse func(http.ResponseWriter, error)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if len(s.slots) == cap(s.slots) {
-			fail(w, s.busy())
+			refuse(w, s.busy())
 			return
 		}
 		s.metrics.active.Inc()
 		defer s.metrics.active.Dec()
-		served := s.served.Load()
-		result, err := route.prepare(r, served)
+		if err := next(w, r, s.served.Load()); err != nil {
+			refuse(w, err)
+		}
+	}
+}
+
+// answering returns the handler of one of Pupil's own routes. prepare refuses a faulty request before its body is read.
+func (s *Server) answering(prepare func(*http.Request, *served) (question, error)) http.HandlerFunc {
+	return s.admitted(func(w http.ResponseWriter, r *http.Request, served *served) error {
+		q, err := prepare(r, served)
 		if err != nil {
-			fail(w, err)
-			return
+			return err
 		}
 		upload := r.Body.(*upload)
+		if from := r.URL.Query().Get("from"); from != "" && s.config.Private {
+			return s.stream(r.Context(), w, q, from)
+		}
 		images, err := s.read(w, r)
 		if err != nil {
-			fail(w, err)
-			return
+			return err
 		}
-		select {
-		case s.slots <- struct{}{}:
-		default:
-			fail(w, s.busy())
-			return
-		}
-		release := sync.OnceFunc(func() { <-s.slots })
-		defer release()
-		ctx, cancel := context.WithTimeout(r.Context(), s.config.Timeout)
-		defer cancel()
-		answers, err := s.ask(ctx, images, served.predictor, route.faces(served))
-		if err == nil && route.predicts && served.cascade() != nil {
-			err = s.consult(ctx, served, images, answers, func() { release(); upload.forget() })
-		}
-		if err != nil {
-			fail(w, err)
-			return
-		}
-		s.respond(ctx, w, served, images, answers, result)
+		return s.work(r.Context(), upload, q, images, func(ctx context.Context, answers []answer) { s.respond(ctx, w, q, images, answers) })
+	}, fail)
+}
+
+// work has some images computed, and hands use their answers. A request takes one of the limited slots only now that its upload is complete, and gives
+// the slot up before it waits for a teacher.
+func (s *Server) work(ctx context.Context, upload *upload, q question, images []img, use func(context.Context, []answer)) error {
+	select {
+	case s.slots <- struct{}{}:
+	default:
+		return s.busy()
 	}
+	release := sync.OnceFunc(func() { <-s.slots })
+	defer release()
+	ctx, cancel := context.WithTimeout(ctx, s.config.Timeout)
+	defer cancel()
+	answers, err := s.ask(ctx, images, q)
+	if err == nil && q.predictor != nil && q.served.cascade() != nil {
+		err = s.consult(ctx, q.served, images, answers, func() { release(); upload.forget() })
+	}
+	if err == nil {
+		use(ctx, answers)
+	}
+	return err
+}
+
+// predictOne is work for a single image, as the routes of other programs have it.
+func (s *Server) predictOne(ctx context.Context, upload *upload, q question, image img) (p task.Prediction, err error) {
+	var refused error
+	err = s.work(ctx, upload, q, []img{image}, func(_ context.Context, answers []answer) {
+		if refused = answers[0].err; refused == nil {
+			p = answers[0].predicted(q.predictor)
+			s.metrics.images.Inc()
+		}
+	})
+	return p, cmp.Or(err, refused)
 }
 
 // consult has a cascade's teacher answer for the unsure images. If there are any, it first calls leave, since the teacher's queue then bounds
@@ -101,14 +134,14 @@ func (s *Server) consult(ctx context.Context, served *served, images []img, answ
 }
 
 // respond writes the result of each image.
-func (s *Server) respond(ctx context.Context, w http.ResponseWriter, served *served, images []img, answers []answer, result responder) {
-	body := results{Student: s.model.Digest, Head: served.head()}
+func (s *Server) respond(ctx context.Context, w http.ResponseWriter, q question, images []img, answers []answer) {
+	body := results{Student: s.model.Digest, Head: q.served.head()}
 	code := http.StatusOK
 	for i, a := range answers {
 		var one any
 		err := a.err
 		if err == nil {
-			one, err = result(ctx, images[i], a)
+			one, err = q.respond(ctx, images[i], a)
 		}
 		var refused *failure
 		if errors.As(err, &refused) {
@@ -136,11 +169,11 @@ func (s *Server) busy() error {
 }
 
 // ask queues the images and waits for their answers, until ctx ends. A faulty image gets an answer with an error.
-func (s *Server) ask(ctx context.Context, images []img, predictor *student.Predictor, faces *face.Search) ([]answer, error) {
+func (s *Server) ask(ctx context.Context, images []img, q question) ([]answer, error) {
 	s.batcher.coming.Add(int64(len(images)))
 	tickets, answers := make([]*ticket, len(images)), make([]answer, len(images))
 	for i, p := range images {
-		t := &ticket{ctx: ctx, predictor: predictor, faces: faces, done: make(chan answer, 1)}
+		t := &ticket{ctx: ctx, predictor: q.predictor, faces: q.faces, done: make(chan answer, 1)}
 		answers[i].err = s.decode(ctx, t, p)
 		if ctx.Err() != nil {
 			s.batcher.coming.Add(int64(i - len(images))) // those that are queued already are taken by their batch
@@ -209,9 +242,13 @@ func (s *Server) decode(ctx context.Context, to *ticket, p img) error {
 	if to.faces != nil && width == to.faces.Aligned && height == width {
 		to.faces = nil
 	}
-	if err == nil && to.faces != nil {
+	switch {
+	case err != nil:
+	case to.faces != nil:
 		to.input = s.model.PrepareFaces(p.data, to.faces)
-	} else if err == nil {
+	case to.predictor != nil:
+		to.input, err = to.predictor.Prepare(p.data)
+	default:
 		to.input, err = s.model.Prepare(p.data)
 	}
 	return refusal(p, err)
@@ -232,25 +269,7 @@ func refusal(p img, err error) error {
 	return nil
 }
 
-// Answers to images.
 type (
-	featured struct {
-		Name     string         `json:"name"`
-		Features []float32      `json:"features"` // of the largest face, if there are Faces
-		Faces    []featuredFace `json:"faces,omitempty"`
-	}
-	featuredFace struct {
-		Box      [4]float64 `json:"box"`
-		Features []float32  `json:"features"`
-	}
-	identified struct {
-		Name string `json:"name"`
-		gallery.Answer
-	}
-	identifiedFaces struct {
-		Name string `json:"name"`
-		gallery.FacesAnswer
-	}
 	failed struct {
 		Name  string   `json:"name"`
 		Error *failure `json:"error"`
@@ -264,122 +283,3 @@ type (
 		Results []any    `json:"results"`
 	}
 )
-
-// asked reads a boolean parameter of the query.
-func asked(r *http.Request, name string) (bool, error) {
-	text := r.URL.Query().Get(name)
-	if text != "" && text != "true" && text != "false" {
-		return false, bad("%s is %q; give true or false", name, text)
-	}
-	return text == "true", nil
-}
-
-// noFeatures refuses to describe an image by one vector, if the student cannot.
-func (s *Server) noFeatures() error {
-	if s.model.CheckFeatures() != nil {
-		return &failure{http.StatusNotFound, "no_features", fmt.Sprintf("this model's task is %s; use /v1/predict", s.model.Config.Task)}
-	}
-	return nil
-}
-
-func (s *Server) featuring(r *http.Request, _ *served) (responder, error) {
-	normalize, err := asked(r, "normalize")
-	if err = cmp.Or(s.noFeatures(), err); err != nil {
-		return nil, err
-	}
-	return func(_ context.Context, p img, a answer) (any, error) {
-		if len(a.Pooled) == 0 {
-			return nil, refusal(p, face.ErrNone)
-		}
-		width := s.model.Network.Features()
-		if normalize {
-			a.Pooled = student.Unit(a.Pooled, width)
-		}
-		result := featured{Name: p.name, Features: a.Pooled[:width]}
-		for i, f := range a.Faces {
-			result.Faces = append(result.Faces, featuredFace{f.RoundedBox(), a.Pooled[i*width:][:width]})
-		}
-		return result, nil
-	}, nil
-}
-
-// classifying is predicting for clients that expect classes.
-func (s *Server) classifying(r *http.Request, served *served) (responder, error) {
-	if c := served.predictor; c != nil && !c.Task().Traits().ByClass {
-		return nil, &failure{http.StatusNotFound, "no_classifier", fmt.Sprintf("this model's task is %s; use /v1/predict", c.Task().Name())}
-	}
-	return s.predicting(r, served)
-}
-
-func (s *Server) predicting(r *http.Request, served *served) (responder, error) {
-	if served.predictor == nil {
-		return nil, &failure{http.StatusNotFound, "no_classifier", "this model has no classifier; fit one with worker fit-head"}
-	}
-	explain, err := asked(r, "explain")
-	if err != nil {
-		return nil, err
-	}
-	if explain && served.explainer == nil {
-		return nil, bad("explain: %v", served.noHeatMaps)
-	}
-	k, err := top(r, 5)
-	predictor := *served.predictor
-	predictor.Options = task.Options{Top: k, MaxNovelty: 1}
-	return func(ctx context.Context, p img, a answer) (_ any, err error) {
-		result := task.Record{Name: p.name, Prediction: a.prediction}
-		if a.prediction == nil {
-			result.Prediction = predictor.Predict(a.Result)
-		}
-		if inliner, ok := result.Prediction.(task.Inliner); ok {
-			result.Prediction, err = inliner.Inline()
-		}
-		if explain && len(a.Faces) > 0 {
-			return nil, bad("explain: the server has no heat maps of the faces in a photograph; use worker predict --explain")
-		}
-		if explain && err == nil {
-			result.Explanation, err = s.explain(ctx, served.explainer, p)
-		}
-		return result, err
-	}, err
-}
-
-// explain computes an image once more, outside the batches. It takes a decoder's place, which bounds its memory and threads.
-func (s *Server) explain(ctx context.Context, e *student.Explainer, p img) (*student.Explanation, error) {
-	select {
-	case s.decoders <- struct{}{}:
-		defer func() { <-s.decoders }()
-	case <-ctx.Done():
-		return nil, s.late(ctx)
-	}
-	return e.Explain(p.data)
-}
-
-func (s *Server) identifying(r *http.Request, served *served) (responder, error) {
-	if err := s.noFeatures(); err != nil {
-		return nil, err
-	}
-	if served.gallery == nil {
-		return nil, &failure{http.StatusNotFound, "no_gallery", "this server has no gallery; start it with --gallery"}
-	}
-	k, err := top(r, 3)
-	return func(_ context.Context, p img, a answer) (any, error) {
-		if served.faces == nil {
-			found, err := served.gallery.Identify(a.Pooled, k)
-			hidePaths(found)
-			return identified{p.name, found}, err
-		}
-		found, err := served.gallery.IdentifyFaces(a.Result, k)
-		hidePaths(found.Answer)
-		for _, f := range found.Faces {
-			hidePaths(f.Answer)
-		}
-		return identifiedFaces{p.name, found}, err
-	}, err
-}
-
-// hidePaths keeps the server's folders from its clients.
-func hidePaths(a gallery.Answer) {
-	for i, c := range a.Candidates {
-		a.Candidates[i].Image = path.Base(c.Image)
-	}
-}

@@ -26,6 +26,14 @@ type answer struct {
 	err        error
 }
 
+// predicted returns the answer's prediction, which p makes if there is none yet.
+func (a answer) predicted(p *student.Predictor) task.Prediction {
+	if a.prediction != nil {
+		return a.prediction
+	}
+	return p.Predict(a.Result)
+}
+
 // batcher collects tickets that are there at about the same time. A batch ends when it is full, when its first ticket has waited
 // for delay, or when no other image is on its way: a client alone waits for nobody.
 type batcher struct {

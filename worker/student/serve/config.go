@@ -8,6 +8,7 @@ import (
 
 	"pupil/augment"
 	"pupil/internal/learn/face"
+	"pupil/internal/task/labelstudio"
 	"pupil/worker/student"
 	"pupil/worker/student/gallery"
 )
@@ -27,6 +28,12 @@ type Config struct {
 	Origins  []string      // of other pages that may ask, as http://localhost:3000; "*": all
 	Version  string        // of the program
 	Logger   *slog.Logger  // nil: no logs
+
+	// Private says that only the server's own user can reach it. A request may then name any of that user's files and folders.
+	Private bool
+
+	// LabelStudio is the URL of the one Label Studio whose images the server may fetch, and LabelStudioToken that of a user there. "": the server is no backend.
+	LabelStudio, LabelStudioToken string
 
 	// TeacherQueue is the most images that wait for a cascade's teacher, which has Threads of its own. The student answers for any more.
 	TeacherQueue int
@@ -72,6 +79,10 @@ func (c Config) Validate() error {
 		if err := checkOrigin(origin); err != nil {
 			faults = append(faults, err)
 		}
+	}
+	if c.LabelStudio != "" {
+		_, err := labelstudio.NewClient(c.LabelStudio, c.LabelStudioToken)
+		faults = append(faults, err)
 	}
 	for i, t := range c.Tokens {
 		fault(len(t) >= minToken, "token %d has %d characters; it must have at least %d", i+1, len(t), minToken)

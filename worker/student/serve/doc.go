@@ -8,6 +8,8 @@
 //
 // A cascade's unsure images go on to a queue of their own (see teacher). If that has no room or no time for one, the student's answer stands.
 //
+// The server also speaks the protocols of DeepStack (deepstack.go) and of Label Studio's backends (labelstudio.go), within the same bounds.
+//
 // Goroutines: Run owns the batch workers, those of a teacher and the HTTP server, and returns after all have ended. The server owns one for
 // each connection; they decode, and wait for their batch.
 package serve

@@ -58,10 +58,18 @@ func (s *Server) routes() map[string]http.Handler {
 		"GET /openapi.json": http.HandlerFunc(describe),
 		"GET /metrics":      s.guarded(scrape.ServeHTTP),
 		"GET /v1/info":      s.guarded(s.info),
-		"POST /v1/features": s.guarded(s.answering(route{prepare: s.featuring, faces: (*served).forFeatures})),
-		"POST /v1/predict":  s.guarded(s.answering(route{prepare: s.predicting, faces: (*served).forPredictor, predicts: true})),
-		"POST /v1/classify": s.guarded(s.answering(route{prepare: s.classifying, faces: (*served).forPredictor, predicts: true})),
-		"POST /v1/identify": s.guarded(s.answering(route{prepare: s.identifying, faces: (*served).forGallery})),
+		"POST /v1/features": s.guarded(s.answering(s.featuring)),
+		"POST /v1/predict":  s.guarded(s.answering(s.predicting)),
+		"POST /v1/classify": s.guarded(s.answering(s.classifying)),
+		"POST /v1/identify": s.guarded(s.answering(s.identifying)),
+
+		"POST /v1/vision/detection":      s.admitted(s.detect, failDeepStack),
+		"POST /v1/vision/custom/{model}": s.admitted(s.detect, failDeepStack),
+
+		"GET /label-studio/health":   s.forLabelStudio(healthy),
+		"POST /label-studio/setup":   s.forLabelStudio(s.setUpProject),
+		"POST /label-studio/predict": s.forLabelStudio(s.predictTasks),
+		"POST /label-studio/webhook": http.HandlerFunc(healthz), // events come without a token, and are ignored
 	}
 }
 
@@ -149,18 +157,31 @@ func (r *recorder) Unwrap() http.ResponseWriter { return r.ResponseWriter }
 // guarded asks for a token, where there are some.
 func (s *Server) guarded(next http.HandlerFunc) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if tokens := *s.tokens.Load(); len(tokens) > 0 {
-			scheme, token, ok := strings.Cut(r.Header.Get("Authorization"), " ")
-			ok = ok && strings.EqualFold(scheme, "Bearer") // RFC 9110: in any case
-			// Digests are looked up, so that the time reveals nothing of the tokens.
-			if !ok || !tokens[sha256.Sum256([]byte(token))] {
-				w.Header().Set("WWW-Authenticate", `Bearer realm="pupil"`)
-				fail(w, &failure{http.StatusUnauthorized, "unauthorized", "send a valid token: Authorization: Bearer TOKEN"})
-				return
-			}
+		if !s.accepts(bearer(r)) {
+			w.Header().Set("WWW-Authenticate", `Bearer realm="pupil"`)
+			fail(w, unauthorized("Authorization: Bearer TOKEN"))
+			return
 		}
 		next(w, r)
 	})
+}
+
+// bearer returns the token of a request's header, or "".
+func bearer(r *http.Request) string {
+	if scheme, token, _ := strings.Cut(r.Header.Get("Authorization"), " "); strings.EqualFold(scheme, "Bearer") { // RFC 9110: in any case
+		return token
+	}
+	return ""
+}
+
+// accepts reports whether a token is valid, or none is needed. Digests are looked up, so that the time reveals nothing of the tokens.
+func (s *Server) accepts(token string) bool {
+	tokens := *s.tokens.Load()
+	return len(tokens) == 0 || tokens[sha256.Sum256([]byte(token))]
+}
+
+func unauthorized(how string) error {
+	return &failure{http.StatusUnauthorized, "unauthorized", "send a valid token: " + how}
 }
 
 // top is the query's number of answers an image.
@@ -252,21 +273,26 @@ type failure struct {
 
 func (f *failure) Error() string { return f.Message }
 
+// asFailure returns an error as a client gets it.
+func asFailure(err error) *failure {
+	if f, ok := errors.AsType[*failure](err); ok {
+		return &failure{f.code, f.Code, plain.Short(f.Message)}
+	}
+	return &failure{http.StatusInternalServerError, "internal", plain.Short(err.Error())}
+}
+
 func fail(w http.ResponseWriter, err error) {
-	var f *failure
-	if !errors.As(err, &f) {
-		f = &failure{http.StatusInternalServerError, "internal", err.Error()}
-	}
-	if f.code == http.StatusTooManyRequests {
-		w.Header().Set("Retry-After", "1")
-	}
-	write(w, f.code, map[string]*failure{"error": {f.code, f.Code, plain.Short(f.Message)}})
+	f := asFailure(err)
+	write(w, f.code, map[string]*failure{"error": f})
 }
 
 func write(w http.ResponseWriter, code int, body any) {
 	data, err := json.Marshal(body)
 	if err != nil {
 		code, data = http.StatusInternalServerError, []byte(`{"error":{"code":"internal","message":"the response cannot be written"}}`)
+	}
+	if code == http.StatusTooManyRequests {
+		w.Header().Set("Retry-After", "1")
 	}
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(code)

@@ -23,17 +23,16 @@ type img struct {
 
 // read takes the images of a request: a body of one image, a form with files, or JSON with base64.
 func (s *Server) read(w http.ResponseWriter, r *http.Request) ([]img, error) {
-	if r.ContentLength > s.config.MaxBody {
-		return nil, s.tooLarge()
+	if err := s.limit(w, r); err != nil {
+		return nil, err
 	}
-	r.Body = http.MaxBytesReader(w, r.Body, s.config.MaxBody)
 	kind, parameters, err := mime.ParseMediaType(r.Header.Get("Content-Type"))
 	var images []img
 	switch {
 	case err != nil && r.Header.Get("Content-Type") != "":
 		return nil, bad("the Content-Type cannot be read: %v", err)
 	case kind == "multipart/form-data":
-		images, err = s.form(multipart.NewReader(r.Body, parameters["boundary"]))
+		images, err = s.form(multipart.NewReader(r.Body, parameters["boundary"]), func(string, string) error { return nil })
 	case kind == "application/json":
 		images, err = s.json(r.Body)
 	case kind == "" || kind == "application/octet-stream" || strings.HasPrefix(kind, "image/"):
@@ -51,6 +50,15 @@ func (s *Server) read(w http.ResponseWriter, r *http.Request) ([]img, error) {
 		return nil, bad("there is no image in the request")
 	}
 	return images, nil
+}
+
+// limit bounds the body of a request.
+func (s *Server) limit(w http.ResponseWriter, r *http.Request) error {
+	if r.ContentLength > s.config.MaxBody {
+		return s.tooLarge()
+	}
+	r.Body = http.MaxBytesReader(w, r.Body, s.config.MaxBody)
+	return nil
 }
 
 func bad(format string, args ...any) error {
@@ -88,8 +96,8 @@ func (s *Server) add(images []img, name string, data []byte) ([]img, error) {
 	return append(images, img{name, data}), nil
 }
 
-// form takes the files of a form, whatever their fields are called.
-func (s *Server) form(r *multipart.Reader) (images []img, err error) {
+// form takes the files of a form, whatever their fields are called. It hands the other fields to field.
+func (s *Server) form(r *multipart.Reader, field func(name, value string) error) (images []img, err error) {
 	for {
 		part, err := r.NextPart()
 		if err == io.EOF {
@@ -103,9 +111,11 @@ func (s *Server) form(r *multipart.Reader) (images []img, err error) {
 			return nil, err
 		}
 		if part.FileName() == "" {
-			continue
+			err = field(part.FormName(), string(data))
+		} else {
+			images, err = s.add(images, part.FileName(), data)
 		}
-		if images, err = s.add(images, part.FileName(), data); err != nil {
+		if err != nil {
 			return nil, err
 		}
 	}

@@ -46,6 +46,9 @@ func (s *Server) Replace(classifier *student.Classifier, g *gallery.Gallery) err
 		next.predictor = &student.Predictor{Model: s.model, Classifier: classifier}
 		next.explainer, next.noHeatMaps = s.model.Explainer(classifier) // a request that asks for one is told why not
 	}
+	if err := s.checkBackend(classifier); err != nil {
+		return err
+	}
 	if err := s.teacher.adopt(next.cascade()); err != nil {
 		return err
 	}
@@ -87,10 +90,6 @@ func (s *served) chooseFaces(c Config) (err error) {
 	}
 	return err
 }
-
-func (s *served) forFeatures() *face.Search  { return s.featureFaces }
-func (s *served) forPredictor() *face.Search { return s.predictorFaces }
-func (s *served) forGallery() *face.Search   { return s.faces }
 
 // SetTokens has the server ask for others than Config.Tokens from the next request on.
 func (s *Server) SetTokens(tokens []string) error {

@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"pupil/internal/task/labelstudio"
 	"pupil/worker/student"
 	"pupil/worker/student/gallery"
 )
@@ -28,10 +29,12 @@ type Server struct {
 	held     atomic.Int64  // bytes of requests that have come
 	decoders chan struct{} // of images that are decoded
 	tokens   atomic.Pointer[map[[sha256.Size]byte]bool]
+	studio   *labelstudio.Client // nil: the server is no backend
 	metrics  *metrics
 	logger   *slog.Logger
 	ready    atomic.Bool
 	watched  atomic.Bool  // somebody has asked whether it is ready
+	warned   atomic.Bool  // of classes that Label Studio lacks
 	started  int64        // begins the names of requests
 	numbers  atomic.Int64 // ends them
 }
@@ -44,6 +47,9 @@ func New(m *student.Model, classifier *student.Classifier, g *gallery.Gallery, c
 	s := &Server{
 		config: c, model: m, slots: make(chan struct{}, c.Requests), metrics: newMetrics(), decoders: make(chan struct{}, c.Threads),
 		logger: c.Logger, started: time.Now().UnixMilli(),
+	}
+	if c.LabelStudio != "" {
+		s.studio, _ = labelstudio.NewClient(c.LabelStudio, c.LabelStudioToken) // Validate has tried
 	}
 	if err := s.openTeacher(classifier); err != nil {
 		return nil, fmt.Errorf("the cascade's teacher: %w", err)

@@ -44,16 +44,27 @@ func (u *upload) Read(p []byte) (int, error) {
 	if err == io.EOF {
 		_ = u.control.SetReadDeadline(time.Time{}) // the server reads on, to see whether the client hangs up, and would take the deadline's end for that
 	}
-	_ = u.control.SetWriteDeadline(time.Now().Add(2*u.timeout + time.Second))
-	u.held += int64(n)
-	if most := int64(u.server.config.Requests) * u.server.config.MaxBody; u.server.held.Add(int64(n)) > most && n > 0 {
-		return n, u.server.busy()
+	u.prolong()
+	if _, err := u.Write(p[:n]); err != nil {
+		return n, err
 	}
 	var broken *net.OpError
 	if err == io.ErrUnexpectedEOF || errors.As(err, &broken) && !broken.Timeout() {
 		return n, &failure{gone, "gone", "the connection closed before the request was complete"}
 	}
 	return n, err
+}
+
+// prolong starts the time for the response afresh.
+func (u *upload) prolong() { _ = u.control.SetWriteDeadline(time.Now().Add(2*u.timeout + time.Second)) }
+
+// Write counts bytes that the request now holds against the limit of all requests.
+func (u *upload) Write(p []byte) (int, error) {
+	u.held += int64(len(p))
+	if most := int64(u.server.config.Requests) * u.server.config.MaxBody; u.server.held.Add(int64(len(p))) > most && len(p) > 0 {
+		return 0, u.server.busy()
+	}
+	return len(p), nil
 }
 
 // forget takes the bytes for no longer kept.
