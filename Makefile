@@ -47,9 +47,9 @@ TEST  := '$(CURDIR)/.ci/test'
 SUITE := '$(CURDIR)/.ci/suite'
 
 # The tiers: make test, the checks of .ci/run, and the further suites of make test-all. The last ones need hours or large installations.
-CHECKS     := test lint api race test-slow test-integration
+CHECKS     := test lint api race test-slow test-integration test-python
 SUITES     := test-sweeps test-layouts test-media test-cluster test-training test-guides test-browser test-exports test-hub test-metrics test-packaging \
-	test-noasm test-neon test-races chart upgrades partitions
+	test-callers test-noasm test-neon test-races chart upgrades partitions
 ON_REQUEST := test-arm64 test-torch test-runtimes e2e-k8s e2e-slurm
 .PHONY: $(CHECKS) $(SUITES) $(ON_REQUEST) check test-all e2e
 
@@ -68,6 +68,9 @@ test-slow: ## run the packages' tests that take seconds each
 
 test-integration: ## test the releases' files, kills and resumes, a leader's death, real S3 and each task (installs MinIO and versitygw)
 	@$(SUITE) integration
+
+test-python: ## lint the Python package, and test its installed wheel and DeepStack's client (installs Python, pytest, mypy and ruff)
+	@$(SUITE) python
 
 test-sweeps: ## try all the shapes, networks and seeds of which make test takes a sample
 	@$(TEST) -tags sweeps,slow $$(git grep -l '"pupil/internal/tools/testsweep"' -- '*_test.go' | sed 's|\(.*\)/.*|./\1|' | sort -u)
@@ -103,6 +106,9 @@ test-metrics: ## scrape a cluster, and check the alert rules and the Grafana das
 
 test-packaging: build ## install the programs in each way, and run the example
 	@$(SUITE) packaging
+
+test-callers: ## run the notebook, supervision and Label Studio with the wheel (installs them; downloads the default models)
+	@$(SUITE) callers
 
 test-noasm: ## test the plain Go kernels, without any assembly
 	@$(TEST) -tags noasm,sweeps,slow ./internal/kernel/... ./internal/net/... ./worker/nn/...
@@ -199,6 +205,12 @@ install: build ## install the programs, example, manual and completions into PRE
 .PHONY: dist
 dist: ## build archives, Debian packages, a Homebrew formula and container images into dist/ (ARCH=amd64 or windows-amd64 for one platform, without images)
 	deploy/make-dist dist '$(VERSION)' $(ARCH)
+
+DIST    := dist
+TRIMMED := -trimpath
+.PHONY: wheel
+wheel: ## build the Python package with both programs inside into dist/ (GOOS and GOARCH choose another platform)
+	GOFLAGS='$(TRIMMED)' "$$(.ci/pinned python)/bin/pip" wheel --quiet --no-deps --no-build-isolation --wheel-dir '$(DIST)' ./deploy/python
 
 .PHONY: release
 release: ## prepare a release (VERSION=v1.2.3): update the changelog, tag the commit and fill dist/

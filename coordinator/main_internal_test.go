@@ -23,10 +23,18 @@ func TestCommandsAreListed(t *testing.T) {
 	}
 }
 
-var updatePage = flag.Bool("update", false, "regenerate docs/commands.md")
+var updatePage = flag.Bool("update", false, "regenerate docs/commands.md and the keywords of the Python package")
 
 func TestCommandsPage(t *testing.T) {
 	root := &cobra.Command{Use: "coordinator"}
 	addCommands(root)
 	testfile.Generated(t, "../docs/commands.md", root.Name(), helppage.Markdown(root), *updatePage, "go test ./coordinator -run CommandsPage -update")
+}
+
+// TestKeywords keeps the Python package in step with the flags.
+func TestKeywords(t *testing.T) {
+	train, update := trainCommand(), updateCommand()
+	new(cobra.Command{Use: "coordinator"}).AddCommand(train, update)
+	text := helppage.KeywordsHeader + helppage.Keywords("Train", train, "json") + helppage.Keywords("Update", update, "json")
+	testfile.Golden(t, "../deploy/python/pupil_vision/_coordinator.py", text, *updatePage, "go test ./coordinator -run Keywords -update")
 }

@@ -63,10 +63,19 @@ func TestWrongFiles(t *testing.T) {
 	}
 }
 
-var updatePage = flag.Bool("update", false, "regenerate docs/commands.md")
+var updatePage = flag.Bool("update", false, "regenerate docs/commands.md and the keywords of the Python package")
 
 func TestCommandsPage(t *testing.T) {
 	root := &cobra.Command{Use: "worker"}
 	addCommands(root)
 	testfile.Generated(t, "../docs/commands.md", root.Name(), helppage.Markdown(root), *updatePage, "go test ./worker -run CommandsPage -update")
+}
+
+// TestKeywords keeps the Python package in step with the flags. Its server has no other clients, and so needs no address, guards or limits.
+func TestKeywords(t *testing.T) {
+	serve, export := serveCommand(), exportCommand()
+	new(cobra.Command{Use: "worker"}).AddCommand(serve, export)
+	public := strings.Fields("listen tls-cert tls-key tokens-file origins label-studio label-studio-token max-requests max-images max-bytes max-pixels timeout teacher-queue drain")
+	text := helppage.KeywordsHeader + helppage.Keywords("Load", serve, public...) + helppage.Keywords("Export", export, "json", "out")
+	testfile.Golden(t, "../deploy/python/pupil_vision/_worker.py", text, *updatePage, "go test ./worker -run Keywords -update")
 }

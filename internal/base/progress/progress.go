@@ -85,8 +85,11 @@ func (m *Meter) Show(done, total int, text string, milestone bool) {
 }
 
 func (m *Meter) show(done, total int, text string, milestone bool) {
+	gauge, forwarded := m.out.(gauge)
 	switch due := m.pace.Due(); {
 	case m.closed:
+	case forwarded:
+		gauge.Gauge(done, total, text, due || milestone)
 	case m.terminal:
 		m.text.Store(text)
 		if m.bars == nil {
@@ -99,6 +102,11 @@ func (m *Meter) show(done, total int, text string, milestone bool) {
 		m.pace.last = pause.Now()
 		fmt.Fprintln(m.out, text)
 	}
+}
+
+// gauge is a writer for a program that draws the bar itself. logged says whether a log would get this line.
+type gauge interface {
+	Gauge(done, total int, text string, logged bool)
 }
 
 // Notice writes a line, above the bar if there is one.

@@ -90,6 +90,7 @@ func Execute(ctx context.Context, root *cobra.Command, ready func() error) int {
 		root.AddCommand(manCommand(root))
 	}
 	refuseUnknown(root)
+	serveParent(root)
 	guard(root)
 	var helpErr error
 	setHelp(root, &helpErr)

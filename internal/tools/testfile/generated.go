@@ -30,3 +30,13 @@ var longItem = regexp.MustCompile(`(?m)^- .{159,}$`)
 func wrap(item string) string {
 	return strings.TrimRight(regexp.MustCompile(`(.{1,158})(?: |$)`).ReplaceAllString(item, "$1\n  "), "\n ")
 }
+
+// Golden is Generated for a whole file.
+func Golden(t testing.TB, file, text string, update bool, command string) {
+	t.Helper()
+	if update {
+		Write(t, file, []byte(text))
+	} else if string(Read(t, file)) != text {
+		t.Errorf("%s is stale; run: %s", file, command)
+	}
+}

@@ -1,0 +1,34 @@
+"""Train a small, fast image model from your own images, on a CPU.
+
+    import pupil_vision as pupil
+
+    run = pupil.train("photos", "breeds", minutes=10)
+    with pupil.load(run.student) as model:
+        print(model.predict("new.jpg")[0].label)
+
+This package runs Pupil's two programs, and its keywords are their flags: max_ms=20 is --max-ms 20, and for_ is --for.
+"""
+
+from ._command import Cancelled, Error, ImageError, UsageError
+from ._model import Model, load
+from ._results import Boxes, Classes, Identity, Mask, Number, Prediction, Tags
+from ._training import Run, train, update
+
+__all__ = [
+    "Boxes",
+    "Cancelled",
+    "Classes",
+    "Error",
+    "Identity",
+    "ImageError",
+    "Mask",
+    "Model",
+    "Number",
+    "Prediction",
+    "Run",
+    "Tags",
+    "UsageError",
+    "load",
+    "train",
+    "update",
+]

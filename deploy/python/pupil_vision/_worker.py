@@ -1,0 +1,77 @@
+# Code generated from the commands' flags by their TestKeywords. DO NOT EDIT.
+
+from typing import TypedDict
+
+from ._command import Items, Names, Text
+
+
+class Load(TypedDict, total=False):
+    """The flags of worker serve."""
+
+    batch: int
+    "maximum images per batch"
+    classes: Names
+    "comma-separated class names, for zero-shot classification with an image-text model (SigLIP, CLIP), or the objects to find with a detector (OWL-ViT); a class may have descriptions, as in 'cat=tabby cat|kitten'"
+    delay: str
+    "how long an image waits for others to fill its batch"
+    face_finder: Text
+    "ONNX file or URL of YuNet, which finds the faces"
+    faces: bool
+    "find and align the faces in each photograph; --faces=false takes images as they are (default: as the gallery or head was made, or else if the model has landmarks)"
+    gallery: Text
+    "file or URL of a gallery, for /v1/identify"
+    head: Text
+    "classifier to include: file or URL of a head, own, or none"
+    int8: bool
+    "compute in int8 and int16, which is faster on most Intel and AMD CPUs, and meant only for transformers on ARM; the features of ResNets and vision transformers change by 2 to 3%"
+    keep_size: Text
+    "size at which that folder takes no more images, e.g. 500MB"
+    keep_unsure: Text
+    "folder to keep the images in that go to a cascade's teacher, for coordinator update --unlabelled"
+    prompt: Items
+    "prompt template for --classes, with {} for the class name; several are averaged (default: a photo of a {}.)"
+    size: int
+    "input size in pixels; for a transformer, a multiple of its patch size; for masks and boxes, the shorter side (default: the model's own, or the size that its head or gallery was created with)"
+    teacher_share: float
+    "move a cascade's threshold so that its teacher gets this share of images like the held-out ones, 0 to 1 (default: the share that training chose)"
+    threads: int
+    "number of batches to compute in parallel"
+
+
+class Export(TypedDict, total=False):
+    """The flags of worker export."""
+
+    assume: Names
+    "what missing annotations mean: empty or unlabelled for images, background or strokes for unpainted pixels; no-crowds learns crowds as objects, and intended accepts implausible labels"
+    fold: bool
+    "fold batch norms into the convolutions; for safetensors, only if this flag is given"
+    for_: Text
+    "target runtime: opencv, yolo, photoprism, onnxruntime, micro, tflite, browser, android, ios"
+    head: Text
+    "classifier to include: file or URL of a head, own, or none"
+    images: Items
+    "images for measuring accuracy and calibrating int8 or integer (repeatable; default: those of the student's run)"
+    label_columns: Names
+    "image and label columns of --labels, by header or position, e.g. id,breed, or file,sea,trees for a column per tag"
+    label_encoding: Text
+    "text encoding of --labels, e.g. windows-1250, shift_jis or gbk"
+    labels: Text
+    "label file (CSV, JSON, XML, Parquet, a list, IDX), folder of masks or boxes, or where the classes come from: folders, subfolders, names (file names) or none"
+    name: Text
+    "with --for micro, the name of the files and the prefix in C, so that one program can have several networks"
+    novelty: Text
+    "detect images of none of the classes, with an extra output or an extra class: output or class"
+    pictures: Items
+    "alias of --images"
+    precision: Text
+    "float32, or with --for also float16 (half the size), int8 (under a third of the size, and usually faster) or integer (no floating point at all, as --for micro always has it)"
+    rename: Items
+    'rename a class in the exported file: OLD=NEW, or JSON {"OLD": "NEW", ...} (repeatable)'
+    shape: Text
+    "input of a model for masks or boxes, as WIDTHxHEIGHT, or for ONNX also any (default: that of the student's usual images; for browser, any)"
+    size: int
+    "input size in pixels; for a transformer, a multiple of its patch size; for masks and boxes, the shorter side (default: the model's own, or the size that its head or gallery was created with)"
+    teacher_share: float
+    "move a cascade's threshold so that its teacher gets this share of images like the held-out ones, 0 to 1 (default: the share that training chose)"
+    threshold: float
+    "lowest score of the boxes that the model gives"

@@ -1,0 +1,245 @@
+import gc
+import io
+import os
+import shutil
+import signal
+import stat
+import subprocess
+import sys
+import time
+import tracemalloc
+from concurrent.futures import ThreadPoolExecutor
+from itertools import islice, repeat
+from pathlib import Path
+
+import numpy as np
+import PIL.Image
+import pytest
+from conftest import GIVEN, worker
+
+import pupil_vision as pupil
+
+NOISE = np.random.default_rng(1).integers(0, 256, (70, 90, 3), np.uint8)
+
+
+@pytest.fixture(scope="module")
+def model():
+    with pupil.load(GIVEN / "classes") as model:
+        yield model
+
+
+@pytest.fixture
+def noise(tmp_path):
+    PIL.Image.fromarray(NOISE).save(tmp_path / "noise.png")
+    return tmp_path / "noise.png"
+
+
+def test_classes_are_those_of_predict(model, photos):
+    want = worker("predict", GIVEN / "classes", photos, "--top=2")
+    files = [line["name"] for line in want]
+    for images in (photos, files, map(Path, files), [files[0], *(Path(file).read_bytes() for file in files[1:])]):
+        got = model.predict(images, top=2)
+        assert [p.top for p in got] == [{c["class"]: c["probability"] for c in line["classes"]} for line in want]
+        assert got[0].name == files[0] and got[0].label == want[0]["classes"][0]["class"]
+    assert model.predict([]) == [] and model.task == "classes" and "Bag" in model.classes
+
+
+def test_inputs_of_all_kinds_keep_their_order(model, photos):
+    first = sorted((photos / "Bag").iterdir())[0]
+    names = [p.name for p in model.predict([NOISE, photos / "Trouser", first, str(photos / "Sneaker" / "*.png"), NOISE])]
+    assert len(names) == 43 and (names[0], names[21], names[42]) == ("image 0", str(first), "image 4")
+    assert "Trouser" in names[20] and "Sneaker" in names[22]
+    assert len(model.predict(GIVEN / "clothes.tar")) > 100
+
+
+def test_features_are_those_of_extract(model, photos):
+    want = np.array([line["features"] for line in worker("extract", GIVEN / "classes", photos, "--normalize")], np.float32)
+    got = model.embed(photos, normalize=True)
+    assert got.dtype == np.float32 and np.array_equal(got, want)
+    assert model.embed([]).shape == (0, model.features)
+
+
+@pytest.mark.parametrize("mode", ["RGB", "L", "1", "P", "RGBA", "LA", "I;16", "turned"])
+def test_a_pillow_image_is_as_its_file(mode, tmp_path):
+    image, file, exif = PIL.Image.fromarray(NOISE), tmp_path / "image.png", PIL.Image.Exif()
+    if mode == "turned":
+        exif[0x112], file = 6, tmp_path / "image.webp"
+    elif mode == "I;16":
+        image = PIL.Image.fromarray(NOISE[..., 0].astype(np.uint16) * 257)
+    else:
+        image = image.convert(mode)
+    if "A" in mode:
+        image.putalpha(PIL.Image.fromarray(NOISE[..., 1]))
+    image.save(file, exif=exif, lossless=True)
+    with pupil.load(GIVEN / "masks") as model, PIL.Image.open(file) as opened:
+        from_file, from_pillow = model.predict([file, opened])
+    assert np.array_equal(from_file.mask, from_pillow.mask) and from_file.mask.shape == ((90, 70) if mode == "turned" else (70, 90))
+
+
+def test_arrays(model, noise):
+    want = model.embed(noise)
+    assert np.array_equal(model.embed(NOISE), want)
+    assert np.array_equal(model.embed(np.stack([NOISE] * 3)), np.repeat(want, 3, 0))
+    assert np.array_equal(model.embed(NOISE[..., ::-1].copy()[..., ::-1]), want)
+    assert np.array_equal(model.embed(NOISE[..., 0]), model.embed(NOISE[..., :1]))
+
+
+@pytest.mark.parametrize(
+    ("image", "message"),
+    [
+        (NOISE / 255, "float64.*uint8"),
+        (NOISE.transpose(2, 0, 1), "channels may come first"),
+        (NOISE[:3], "channels may come first"),
+        (np.zeros((9, 9, 4), np.uint8), "in RGB"),
+        (np.zeros((9, 28, 28), np.uint8), "a list of such arrays"),
+        (np.zeros((0, 9), np.uint8), "shape"),
+        (PIL.Image.new("F", (9, 9)), "mode F"),
+        (None, "NoneType"),
+        (b"no image", "^image 0: "),
+        ([NOISE, b""], "^image 1: "),
+    ],
+)
+def test_a_wrong_image_is_named(model, image, message):
+    with pytest.raises(pupil.ImageError, match=message):
+        model.predict(image)
+
+
+def test_broken_images_can_be_skipped(model, noise):
+    broken = noise.with_name("broken.png")
+    broken.write_bytes(noise.read_bytes()[:200])
+    for images in (noise.parent, [broken, noise]):
+        with pytest.raises(pupil.ImageError, match=r"broken\.png"):
+            model.predict(images)
+        with pytest.warns(match=r"left out.*broken\.png"):
+            assert [p.name for p in model.predict(images, broken="skip")] == [str(noise)]
+
+
+def test_errors_have_pupils_message(model):
+    with pytest.raises(pupil.UsageError, match="nowhere"):
+        pupil.load("nowhere/student")
+    with pytest.raises(pupil.UsageError, match=r"nowhere\.jpg"):
+        model.predict("nowhere.jpg")
+    with pytest.raises(pupil.UsageError, match="give 1 to 1000"):
+        model.predict(NOISE, top=0)
+    with pytest.raises(pupil.UsageError, match="does not apply"):
+        model.predict(NOISE, threshold=0.5)
+    with pytest.raises(pupil.UsageError, match="no gallery"):
+        model.identify(NOISE)
+    with pytest.raises(TypeError, match="did you mean 'threads'"):
+        pupil.load(GIVEN / "classes", thread=1)
+
+
+@pytest.mark.parametrize(("name", "classes"), [("boxes", None), ("owlvit", ["cat"])])
+def test_boxes(name, classes, noise):
+    [want] = worker("predict", GIVEN / name, noise, *(["--classes=cat"] if classes else []))
+    with pupil.load(GIVEN / name, classes=classes) as model:
+        for p in model.predict([NOISE, noise.parent]):
+            assert len(p.xyxy) > 0 and np.array_equal(p.xyxy, np.float32([b["box"] for b in want["boxes"]]))
+            assert [model.classes[k] for k in p.class_id] == p.class_name == [b["class"] for b in want["boxes"]]
+            assert "<img" in p._repr_html_()
+        assert model.predict(NOISE, threshold=1)[0].xyxy.shape == (0, 4)
+
+
+def test_masks(noise, tmp_path):
+    worker("predict", GIVEN / "masks", noise, "--masks", tmp_path / "masks")
+    with pupil.load(GIVEN / "masks") as model:
+        [p] = model.predict(noise)
+        with pytest.raises(pupil.UsageError, match="task is masks"):
+            model.embed(noise)
+    assert np.array_equal(p.mask, PIL.Image.open(io.BytesIO((tmp_path / "masks/noise.png").read_bytes())))
+    assert "<img" in p._repr_html_()
+
+
+@pytest.mark.parametrize("task", ["tags", "number"])
+def test_heads(task, photos, tmp_path):
+    labels = {"Bag": ("carried", 1), "Sneaker": ("worn;laced", 5), "Trouser": ("worn", 9)}
+    rows = [f"{file.relative_to(photos)},{labels[file.parent.name][task == 'number']}\n" for file in photos.glob("*/*")]
+    (tmp_path / "labels.csv").write_text("file,label\n" + "".join(rows))
+    student = shutil.copytree(GIVEN / "classes", tmp_path / "student")
+    worker("fit-head", student, photos, "--labels", tmp_path / "labels.csv", "--task", task)
+    want = worker("predict", student, photos / "Sneaker")[0]
+    with pupil.load(student) as model:
+        [p] = model.predict(want["name"])
+    if task == "tags":
+        assert (p.tags, p.scores) == (want["tags"], want["scores"]) and "laced" in p.tags
+    else:
+        assert (p.value, list(p.range)) == (want["value"], want["range"])
+
+
+def test_identify(photos, tmp_path):
+    worker("enroll", GIVEN / "classes", photos, "--gallery", tmp_path / "gallery")
+    with pupil.load(GIVEN / "classes", gallery=tmp_path / "gallery") as model:
+        assert {p.label for p in model.identify(photos / "Bag")} == {"Bag"}
+
+
+def test_names_stay_text():
+    names = ["<b>", 'a, "b"', "--c"]
+    with pupil.load(GIVEN / "siglip", classes=names) as model:
+        assert model.classes == names
+        [p] = model.predict(NOISE)
+    p.label = names[0]
+    assert "&lt;b&gt;" in p._repr_html_()
+
+
+def test_export(model, tmp_path):
+    summary = model.export(tmp_path / "model.onnx", for_="opencv", rename={"Bag": "Tasche"})
+    assert summary["bytes"] == (tmp_path / "model.onnx").stat().st_size and "Tasche" in summary["classes"]
+
+
+def test_threads_share_a_model(model, photos):
+    files = sorted(photos.glob("*/*"))
+    with ThreadPoolExecutor(8) as pool:
+        assert np.array_equal(np.concatenate(list(pool.map(model.embed, files))), model.embed(files))
+
+
+def test_a_stream_takes_constant_memory(model):
+    def peak(count):
+        tracemalloc.start()
+        assert sum(1 for _ in islice(model.stream(repeat(NOISE)), count)) == count
+        most = tracemalloc.get_traced_memory()[1]
+        tracemalloc.stop()
+        return most
+
+    assert peak(3000) < 2 * peak(300)
+
+
+def wait_until_gone(path):
+    for _ in range(600):
+        if not os.path.exists(path):
+            return
+        time.sleep(0.05)
+    pytest.fail(f"{path} is still there")
+
+
+def test_the_process_is_private_and_ends():
+    model = pupil.load(GIVEN / "classes")
+    folder = os.path.dirname(model._socket)
+    assert stat.S_IMODE(os.stat(folder).st_mode) == 0o700
+    model.close()
+    assert not os.path.exists(folder)
+    with pytest.raises(pupil.UsageError, match="closed"):
+        model.predict(NOISE)
+    forgotten = pupil.load(GIVEN / "classes")._socket
+    gc.collect()
+    wait_until_gone(forgotten)
+
+
+def test_a_dead_process_is_an_error():
+    with pupil.load(GIVEN / "classes") as model:
+        unfinished = model.stream(GIVEN / "clothes.tar", top=10)
+        next(unfinished)
+        model._server.process.kill()
+        with pytest.raises(pupil.Error, match="has ended"):
+            list(unfinished)
+        with pytest.raises(pupil.Error, match="has ended"):
+            model.predict(NOISE)
+        shutil.rmtree(os.path.dirname(model._socket))
+
+
+def test_the_process_ends_when_python_is_killed():
+    script = "import sys, pupil_vision; m = pupil_vision.load(sys.argv[1]); print(m._socket, flush=True); sys.stdin.read()"
+    with subprocess.Popen([sys.executable, "-c", script, GIVEN / "classes"], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as python:
+        socket = python.stdout.readline().strip()
+        assert os.path.exists(socket)
+        python.send_signal(signal.SIGKILL)
+    wait_until_gone(os.path.dirname(socket))
