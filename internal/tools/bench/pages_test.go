@@ -36,7 +36,7 @@ func TestPages(t *testing.T) {
 		page("docs/results.md", r.Task, results(all).ofTask(r.Task))
 	}
 	xeon := results(all).on(shownMachine)
-	page("docs/benchmarks.md", "clusters", xeon.clusters())
+	page("docs/benchmarks.md", "clusters", results(all).clusters())
 	page("docs/results.md", "best", xeon.models())
 	page("README.md", "results", results(all).headlines(t))
 
@@ -221,13 +221,13 @@ func (all results) headlines(t *testing.T) string {
 }
 
 func (all results) clusters() string {
-	rows := [][]string{{"job", "machines", "minutes", "forecast", "times as soon", "score", "peak GB on a machine"}}
+	rows := [][]string{{"job", "like the", "machines", "minutes", "forecast", "times as soon", "score", "peak GB on a machine"}}
 	for _, r := range all.where(func(r result) bool { return r.Forecast > 0 }) {
 		alone := r.subject
 		alone.Machines = 0
 		rows = append(rows, []string{
-			r.Dataset + ", from " + r.Given, fmt.Sprint(max(1, r.Machines)), tenths(r.Seconds / 60), tenths(r.Forecast / 60),
-			tenths(all.of(alone).Seconds / r.Seconds), r.Score, tenths(r.GB),
+			r.Dataset + ", from " + r.Given, r.Machine, fmt.Sprint(max(1, r.Machines)), tenths(r.Seconds / 60), tenths(r.Forecast / 60),
+			tenths(all.on(r.Machine).of(alone).Seconds / r.Seconds), r.Score, tenths(r.GB),
 		})
 	}
 	return table(rows)
