@@ -360,7 +360,7 @@ func networkFields() []Field {
 		},
 		{
 			Path: "student.identity_init", Type: TypeBoolean, Default: "false",
-			Meaning: "Initialise residual blocks and depthwise filters near the identity. [MobileNets learn faster](loss.md#a-mobilenet-from-random-weights).",
+			Meaning: "Initialise residual blocks and depthwise filters near the identity. [MobileNets learn faster](loss.md#students-from-random-weights).",
 		},
 	}
 }

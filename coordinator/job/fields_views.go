@@ -54,7 +54,7 @@ func viewsFields() []Field {
 		},
 		{
 			Path: "views.repeat", Type: TypeInteger, Unit: "epochs", Default: "0", Bounds: closed(0, 1<<20), Only: taught,
-			Meaning: "Repeat the teacher's views with this period and cache its outputs, which [can cost accuracy](loss.md#views). With mix, it needs stored.",
+			Meaning: "Repeat the teacher's views with this period and cache its outputs, which [can cost accuracy](loss.md#students-from-random-weights). With mix, it needs stored.",
 		},
 		{
 			Path: "views.stored", Type: TypeBoolean, Default: "false", Only: taught,

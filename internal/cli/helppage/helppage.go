@@ -2,6 +2,7 @@
 package helppage
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"os"
@@ -15,7 +16,7 @@ import (
 
 const flagHeader = "| flag | meaning |\n| --- | --- |\n"
 
-// Markdown returns an index of a program's commands, a section for each, and a table of the flags that they share.
+// Markdown returns an index of a program's commands, the summary and flags of each, and a table of the flags that they share.
 func Markdown(root *cobra.Command) string {
 	defer func(sorted bool) { cobra.EnableCommandSorting = sorted }(cobra.EnableCommandSorting)
 	cobra.EnableCommandSorting = false // as in the programs
@@ -72,20 +73,11 @@ func writeCommand(b *strings.Builder, c *cobra.Command, shared map[string]string
 	if c.Runnable() {
 		fmt.Fprintf(b, "\n    %s %s\n", c.Parent().CommandPath(), c.Use)
 	}
-	description := c.Long
-	if description == "" {
-		description = c.Short + "."
+	summary, _, _ := strings.Cut(cmp.Or(c.Long, c.Short+"."), "\n\n")
+	if strings.Contains(summary, "  ") || strings.HasSuffix(summary, ":") { // it has columns, or introduces them
+		summary = c.Short + "."
 	}
-	for paragraph := range strings.SplitSeq(strings.TrimSpace(description), "\n\n") {
-		if strings.Contains(paragraph, "  ") { // It has columns or indented lines.
-			fmt.Fprintf(b, "\n```\n%s\n```\n", paragraph)
-		} else {
-			fmt.Fprintf(b, "\n%s\n", escape(paragraph))
-		}
-	}
-	if c.Example != "" {
-		fmt.Fprintf(b, "\n```\n%s\n```\n", strings.TrimSpace(strings.ReplaceAll(c.Example, "\n  ", "\n")))
-	}
+	fmt.Fprintf(b, "\n%s\n", escape(summary))
 	var own, others []string
 	rows := flagRows(c)
 	for _, name := range slices.Sorted(maps.Keys(rows)) {
