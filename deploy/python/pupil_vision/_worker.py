@@ -66,7 +66,7 @@ class Export(TypedDict, total=False):
     precision: Text
     "float32, or with --for also float16 (half the size), int8 (under a third of the size, and usually faster) or integer (no floating point at all, as --for micro always has it)"
     rename: Items
-    'rename a class in the exported file: OLD=NEW, or JSON {"OLD": "NEW", ...} (repeatable)'
+    "rename a class in the exported file: OLD=NEW, or JSON {\"OLD\": \"NEW\", ...} (repeatable)"
     shape: Text
     "input of a model for masks or boxes, as WIDTHxHEIGHT, or for ONNX also any (default: that of the student's usual images; for browser, any)"
     size: int
