@@ -76,6 +76,8 @@ class Command:
     """A running program. It stops when Python ends, even by a kill, because its standard input then closes."""
 
     def __init__(self, program: str, arguments: Sequence[Text], output: IO[bytes] | None = None, token: Text | None = None):
+        if not PROGRAMS.is_dir():
+            raise Error(f"{PROGRAMS.parent} is the package's source, which lacks the programs; install it with pip, and start Python in another folder")
         environment = os.environ | {"PUPIL_INTERNAL_PARENT": "python"} | ({"PUPIL_TOKEN": str(token)} if token else {})
         environment.pop("PUPIL_CONFIG", None)  # a file suits only one of the two programs
         self.process = subprocess.Popen(  # in a session of its own, which Ctrl-C does not reach
