@@ -17,6 +17,12 @@ const (
 	mostWindow  = 15.0
 )
 
+// windowOver reports whether some steps make a window. A verdict that lasts longer than usual needs more evidence, so a longer backoff stretches the window.
+func (c Config) windowOver(steps int, seconds float64) bool {
+	seconds /= max(1, c.Decide.Backoff.Seconds()/cluster.DefaultConfig().Backoff.Seconds())
+	return steps >= windowSteps && seconds >= leastWindow || steps > 0 && seconds >= mostWindow
+}
+
 // mark is where a window began.
 type mark struct {
 	generation uint64
@@ -95,7 +101,7 @@ func (s *Service) window(r *cluster.Run, now time.Time) (w window, over bool) {
 	}
 	step := s.course(r, now).mean(steps)
 	w.step, seconds = step-input, max(seconds, float64(steps)*step)
-	if steps < 1 || len(w.paces) < 2 || seconds < leastWindow || steps < windowSteps && seconds < mostWindow {
+	if len(w.paces) < 2 || !s.config.windowOver(steps, seconds) {
 		return w, false
 	}
 	for _, m := range r.Plan.Members {

@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -90,6 +91,18 @@ func (c *ownCluster) awaitWorkers(n int) error {
 			return err
 		}
 	}
+}
+
+// printSetAside prints why workers were set aside, which spoils a measurement of equal machines, and returns how often.
+func (c *ownCluster) printSetAside() (n int, err error) {
+	err = c.client.Events(c.living, 0, false, func(e *api.Event) error {
+		if strings.HasPrefix(e.Text, "is set aside") {
+			n++
+			fmt.Fprintln(os.Stderr, "warning:", e.Worker, e.Text)
+		}
+		return nil
+	})
+	return n, err
 }
 
 func (c *ownCluster) close() {

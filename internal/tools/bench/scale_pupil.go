@@ -16,6 +16,12 @@ import (
 // workerTimeout is the usual one. It is slowed too, since heartbeats may wait long behind gradients on a slowed link.
 const workerTimeout = 3 * time.Second
 
+// serve returns the command line of the emulation's coordinator. Its backoff is slowed too, or it would judge the workers by a few steps.
+func (e *emulation) serve(c *ownCluster, listen string, workers int) []string {
+	backoff := e.slowed(workers, cluster.DefaultConfig().Backoff)
+	return e.coordinator.Command(append(c.serve(listen, e.slowed(workers, workerTimeout)), "--worker-backoff", backoff.String()))
+}
+
 // pupilRun is a job on a cluster of its own.
 type pupilRun struct {
 	*ownCluster
@@ -47,7 +53,7 @@ func (e *emulation) start(ctx context.Context, below, program string, workers in
 	if r.ownCluster, err = newCluster(ctx, folder, listen, environment...); err != nil {
 		return nil, err
 	}
-	if _, err := r.launch(e.coordinator.Command(r.serve(listen, e.slowed(workers, workerTimeout)))); err != nil {
+	if _, err := r.launch(e.serve(r.ownCluster, listen, workers)); err != nil {
 		return r, err
 	}
 	for i, m := range e.machines[:workers] {

@@ -160,6 +160,9 @@ func (b *stepTrace) measure(ctx context.Context, file string, workers int, sets 
 	if t, steps, err = r.profile(ctx, e, steps); err != nil {
 		return t, err
 	}
+	if _, err := r.printSetAside(); err != nil {
+		return t, err
+	}
 	stacks, err := readStacks(folder, workers)
 	var lists [][]string
 	for _, p := range stepParts {

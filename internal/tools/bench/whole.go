@@ -46,6 +46,7 @@ type clusterTraining struct {
 	Busy     float64 `json:"busy"`      // share of the time in which the workers computed
 	Client   float64 `json:"client"`    // its share of all computing
 	PeakGB   float64 `json:"worker_gb"` // resident in the largest worker
+	SetAside int     `json:"set_aside"` // how often the run took one of its equal workers for a weak one
 	Slowdown float64 `json:"slowdown"`  // by which the Timeline's seconds are still to be divided
 }
 
@@ -57,8 +58,9 @@ has forecast for it.
 
 The workers and the client stand for machines like this one, as in scale-out: their CPU and all links are slowed by the same
 factor, and times are divided by it. No features are cached, but the workers have the models. They read everything else over the
-coordinator's link. The programs' own timers are not slowed, and a slowed thread can use its whole machine, which both flatter
-the cluster a little. It needs root, iproute2 and the cpu controller of cgroups.`
+coordinator's link. The coordinator's patience with workers is slowed too. The programs' other timers are not, and a slowed
+thread can use its whole machine, which both flatter the cluster a little. It needs root, iproute2 and the cpu controller
+of cgroups.`
 
 func wholeJobCommand() *cobra.Command {
 	var b wholeJob
@@ -98,7 +100,7 @@ func (b *wholeJob) run(ctx context.Context) (err error) {
 
 // compare trains on each cluster, and prints the results beside those of one machine.
 func (b *wholeJob) compare(ctx context.Context, alone training) error {
-	header("machines", "seconds", "forecast", "times as soon", "score", "batch", "steps", "peak GB", "workers busy", "the client's share")
+	header("machines", "seconds", "forecast", "times as soon", "score", "batch", "steps", "peak GB", "workers busy", "the client's share", "set aside")
 	row := func(f recipe.Forecast, t training, folder, more string) error {
 		t.Init.Summary, t.Recipe = alone.Init.Summary, alone.Recipe // whose teacher and views all jobs get
 		r, err := b.describe(ctx, t, folder, b.minutes)
@@ -111,7 +113,7 @@ func (b *wholeJob) compare(ctx context.Context, alone training) error {
 		fmt.Printf("| %d | %.0f | %.0f | %.2f | %s | %d | %d | %.1f | %s |\n", f.Machines, t.Wall, r.Forecast, alone.Wall/t.Wall, r.Score, f.Batch, t.Steps, r.GB, more)
 		return b.keep(r)
 	}
-	if err := row(alone.Init.Forecasts[0], alone, filepath.Join(b.work, "alone"), "|"); err != nil {
+	if err := row(alone.Init.Forecasts[0], alone, filepath.Join(b.work, "alone"), "| |"); err != nil {
 		return err
 	}
 	defer printBound(alone)
@@ -127,7 +129,7 @@ func (b *wholeJob) compare(ctx context.Context, alone training) error {
 			return fmt.Errorf("%d workers: %w", workers, cmp.Or(ctx.Err(), err))
 		}
 		t.Memory = int(1e9 * t.PeakGB)
-		load := fmt.Sprintf("%.0f%% | %.1f%%", 100*t.Busy, 100*t.Client)
+		load := fmt.Sprintf("%.0f%% | %.1f%% | %d", 100*t.Busy, 100*t.Client, t.SetAside)
 		if err := row(f, t.training, filepath.Join(folder, "student"), load); err != nil {
 			return err
 		}
@@ -159,7 +161,7 @@ func (b *wholeJob) train(ctx context.Context, folder string, alone training, f r
 		return t, err
 	}
 	defer c.close()
-	if _, err := c.launch(e.coordinator.Command(c.serve(listen, e.slowed(workers, workerTimeout)))); err != nil {
+	if _, err := c.launch(e.serve(c, listen, workers)); err != nil {
 		return t, err
 	}
 	processes, err := b.startWorkers(c, e, workers)
@@ -185,7 +187,8 @@ func (b *wholeJob) train(ctx context.Context, folder string, alone training, f r
 	for _, p := range processes {
 		t.PeakGB = max(t.PeakGB, peakGB(p))
 	}
-	return t, json.Unmarshal(out.Bytes(), &t)
+	t.SetAside, err = c.printSetAside()
+	return t, errors.Join(err, json.Unmarshal(out.Bytes(), &t))
 }
 
 // startWorkers starts them at full speed, with the models in their caches.
