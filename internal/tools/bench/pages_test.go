@@ -20,7 +20,7 @@ import (
 
 var update = flag.Bool("update", false, "write the tables and the plot of results")
 
-// shownMachine has measured the plots, and the tables that name no machine.
+// shownMachine has measured the plot, and the tables that name no machine.
 const shownMachine = "Xeon"
 
 // TestPages: the tables and the plot say what the file of results does, and mark each of Pupil's scores that lacks today's fingerprint.
@@ -40,12 +40,11 @@ func TestPages(t *testing.T) {
 	page("docs/results.md", "best", xeon.models())
 	page("README.md", "results", results(all).headlines(t))
 
-	for file, plot := range map[string][]byte{"docs/accuracy.svg": xeon.plot(t, "cars"), "docs/cost.svg": xeon.plotCosts(t, "cars")} {
-		if *update {
-			testfile.Write(t, root+file, plot)
-		} else if !bytes.Equal(testfile.Read(t, root+file), plot) {
-			t.Errorf("%s is stale; run: %s", file, command)
-		}
+	const file = "docs/cost.svg"
+	if plot := xeon.plotCosts(t, "cars"); *update {
+		testfile.Write(t, root+file, plot)
+	} else if !bytes.Equal(testfile.Read(t, root+file), plot) {
+		t.Errorf("%s is stale; run: %s", file, command)
 	}
 }
 

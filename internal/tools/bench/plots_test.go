@@ -3,9 +3,7 @@
 package main
 
 import (
-	"cmp"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -69,46 +67,6 @@ func (all results) plotCosts(t *testing.T, dataset string) []byte {
 			}
 		}
 		c.add(`<polyline points="%s" fill="none" stroke="%s" stroke-dasharray="2 4"/>`, points, colour)
-	}
-	c.add("</svg>")
-	return c.Bytes()
-}
-
-// plot draws the accuracy on a dataset against the time. A run without a time is a dashed line.
-func (all results) plot(t *testing.T, dataset string) []byte {
-	c := newChart(t, "Accuracy on the "+dataset+" against time", "minutes from the command to the student", logTicks(5, 100), 140, 74, 84)
-	note := ""
-	for i, series := range []struct {
-		title, colour, shape string
-		has                  func(result) bool
-	}{
-		{"labels alone", "#b58900", "m-4-4h8v8h-8z", func(r result) bool { return r.Untaught }},
-		{"Pupil on one machine", "#2aa198", "m0-6l6 6-6 6-6-6z", result.usual},
-		{"on eight, emulated", "#2f81f7", "m0-7l7 12h-14z", func(r result) bool { return r.Machines == 8 }},
-	} {
-		mark := func(x, y float64) { c.add(`<path d="M%.1f %.1f%s" fill="%s"/>`, x, y, series.shape, series.colour) }
-		legend := chartLeft + 8 + 190*float64(i)
-		mark(legend, 16)
-		runs, points := all.where(func(r result) bool { return r.Dataset == dataset && series.has(r) }), ""
-		title := series.title
-		if slices.ContainsFunc(runs, func(r result) bool { return strings.HasSuffix(r.Score, earlier) }) {
-			title, note = title+earlier, earlier+" earlier recipe"
-		}
-		c.text(legend+14, 20.5, "start", title)
-		slices.SortFunc(runs, func(a, b result) int { return cmp.Compare(a.Seconds, b.Seconds) })
-		for _, r := range runs {
-			if r.Seconds == 0 {
-				c.line(chartLeft, c.y(r), chartLeft+chartWidth, c.y(r), `stroke="`+series.colour+`" stroke-dasharray="5 4"`)
-				c.text(chartLeft+chartWidth, c.y(r)+16, "end", series.title+", longest run")
-				continue
-			}
-			mark(c.x(r.Seconds/60), c.y(r))
-			points += fmt.Sprintf("%.1f,%.1f ", c.x(r.Seconds/60), c.y(r))
-		}
-		c.add(`<polyline points="%s" fill="none" stroke="%s" stroke-width="2"/>`, points, series.colour)
-	}
-	if note != "" {
-		c.text(chartLeft+chartWidth, chartBottom+40, "end", note)
 	}
 	c.add("</svg>")
 	return c.Bytes()
