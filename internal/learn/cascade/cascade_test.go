@@ -53,12 +53,12 @@ func onNew(images []cascade.Trial, threshold float64) (loss, share float64) {
 	return loss / float64(len(images)), share / float64(len(images))
 }
 
-// TestThresholdsHoldOnNewImages: 200 held-out images usually suffice to stay within a point of the teacher, or within a limit on the time.
+// TestThresholdsHoldOnNewImages: 100 held-out images usually suffice to stay within a point of the teacher, or within a limit on the time.
 func TestThresholdsHoldOnNewImages(t *testing.T) {
 	const runs = 100
 	images, accurate, quick, shares := trials(0, 50_000), 0, 0, 0.0
 	for seed := range uint64(runs) {
-		o := cascade.Options{Student: cascade.Cost{Milliseconds: 5}, Teacher: cascade.Cost{Milliseconds: 100}, Curve: new(cascade.NewCurve(trials(1+seed, 200)))}
+		o := cascade.Options{Student: cascade.Cost{Milliseconds: 5}, Teacher: cascade.Cost{Milliseconds: 100}, Curve: new(cascade.NewCurve(trials(1+seed, 100)))}
 		loss, share := onNew(images, o.Threshold())
 		if shares += share / runs; loss <= cascade.Point {
 			accurate++
@@ -68,7 +68,7 @@ func TestThresholdsHoldOnNewImages(t *testing.T) {
 			quick++
 		}
 	}
-	if accurate < 70 || quick < 80 || shares > 0.65 {
+	if accurate < 85 || quick < 80 || shares > 0.65 {
 		t.Errorf("of %d, %d are within a point and %d within the time; the mean share is %.2f", runs, accurate, quick, shares)
 	}
 }

@@ -8,12 +8,8 @@ import (
 // Cascade names the model that has both networks, beside Student and Teacher.
 const Cascade = "cascade"
 
-const (
-	// Point is the accuracy that a dearer model must add to be worth its cost.
-	Point = 0.01
-	// slack is the accuracy that a threshold without limits may give up. It is less than a Point, so that the cascade is usually within one on new images too.
-	slack = 0.75 * Point
-)
+// Point is the accuracy that a dearer model must add to be worth its cost.
+const Point = 0.01
 
 // Cost is what a model takes, or may take. In a limit, 0 means any.
 type Cost struct{ Milliseconds, Megabytes float64 }
@@ -46,9 +42,9 @@ func Lead(trials []Trial, untrained *float64) float64 {
 // Threshold is the cascade's: the most accurate one within a limit on the time, or else the cheapest that loses little. There must be a Curve.
 func (o Options) Threshold() float64 {
 	if o.Limit.Milliseconds == 0 {
-		return o.Curve.Threshold(1, slack)
+		return o.Curve.cheapest()
 	}
-	return o.Curve.Threshold((o.Limit.Milliseconds-o.Student.Milliseconds)/o.Teacher.Milliseconds, slack/10)
+	return o.Curve.within((o.Limit.Milliseconds - o.Student.Milliseconds) / o.Teacher.Milliseconds)
 }
 
 // Both is the mean cost of a cascade whose teacher takes a share of the images.

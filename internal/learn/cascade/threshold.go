@@ -14,22 +14,24 @@ type Trial struct {
 
 // Curve says how much accuracy the teacher adds at each threshold.
 type Curve struct {
-	Gaps  Gaps
-	gains []float64 // [k]: if the teacher takes the k images with the smallest gaps
+	Gaps      Gaps
+	gains     []float64 // [k]: if the teacher takes the k images with the smallest gaps
+	variances []float64 // of the gains, from one sample of images to another
 }
 
 // NewCurve fits a curve to some trials, of which there must be at least one. With a few hundred images, the raw counts would let a single image move the
 // threshold far. So the chances that the teacher corrects an answer, and that it spoils one, are each smoothed by a logistic function of the gap.
 func NewCurve(trials []Trial) Curve {
 	trials = slices.SortedFunc(slices.Values(trials), func(a, b Trial) int { return cmp.Compare(a.Gap, b.Gap) })
-	c := Curve{gains: []float64{0}}
+	c, n := Curve{gains: []float64{0}, variances: []float64{0}}, float64(len(trials))
 	var corrected, spoiled []float64
 	for _, t := range trials {
 		c.Gaps, corrected, spoiled = append(c.Gaps, t.Gap), append(corrected, max(0, t.Teacher-t.Student)), append(spoiled, max(0, t.Student-t.Teacher))
 	}
 	corrected, spoiled = smooth(c.Gaps, corrected), smooth(c.Gaps, spoiled)
 	for i := range trials {
-		c.gains = append(c.gains, c.gains[i]+(corrected[i]-spoiled[i])/float64(len(trials)))
+		c.gains = append(c.gains, c.gains[i]+(corrected[i]-spoiled[i])/n)
+		c.variances = append(c.variances, c.variances[i]+(corrected[i]+spoiled[i])/(n*n))
 	}
 	return c
 }
@@ -39,13 +41,24 @@ func (c Curve) Gain(threshold float64) float64 {
 	return c.gains[int(math.Round(c.Gaps.Share(threshold)*float64(len(c.Gaps))))]
 }
 
-// Threshold returns the lowest one whose gain is within some slack of the best that a share of new images allows. It stays a standard error below that
-// share, since the trials are only a sample.
-func (c Curve) Threshold(share, slack float64) float64 {
+// cheapest returns the lowest threshold that loses at most a Point against the best one. A standard error is added to that loss, since a hundred trials
+// can miss most of the teacher's corrections.
+func (c Curve) cheapest() float64 {
+	best, k := slices.Index(c.gains, slices.Max(c.gains)), 0
+	for c.gains[best]-c.gains[k]+math.Sqrt(c.variances[best]-c.variances[k]) > Point {
+		k++
+	}
+	return c.Gaps.Threshold(float64(k) / float64(len(c.Gaps)))
+}
+
+// within returns the lowest threshold that gains nearly as much as any that a share of new images allows. It stays a standard error below that share,
+// since the trials are only a sample.
+func (c Curve) within(share float64) float64 {
+	const negligible = 0.075 * Point
 	n := float64(len(c.Gaps))
 	share = min(max(share, 0), 1)
 	allowed := c.gains[:1+int(n*max(0, share-math.Sqrt(share*(1-share)/n)))]
-	enough := slices.Max(allowed) - slack
+	enough := slices.Max(allowed) - negligible
 	return c.Gaps.Threshold(float64(slices.IndexFunc(allowed, func(gain float64) bool { return gain >= enough })) / n)
 }
 
