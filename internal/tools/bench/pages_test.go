@@ -21,7 +21,7 @@ import (
 var update = flag.Bool("update", false, "write the tables and the plot of results")
 
 // shownMachine has measured the plot, and the tables that name no machine.
-const shownMachine = "Xeon"
+const shownMachine = "Zen 2"
 
 // TestPages: the tables and the plot say what the file of results does, and mark each of Pupil's scores that lacks today's fingerprint.
 func TestPages(t *testing.T) {
@@ -35,13 +35,13 @@ func TestPages(t *testing.T) {
 	for _, r := range all {
 		page("docs/results.md", r.Task, results(all).ofTask(r.Task))
 	}
-	xeon := results(all).on(shownMachine)
+	shown := results(all).on(shownMachine)
 	page("docs/benchmarks.md", "clusters", results(all).clusters())
-	page("docs/results.md", "best", xeon.models())
+	page("docs/results.md", "best", shown.models())
 	page("README.md", "results", results(all).headlines(t))
 
 	const file = "docs/cost.svg"
-	if plot := xeon.plotCosts(t, "cars"); *update {
+	if plot := shown.plotCosts(t, "cars"); *update {
 		testfile.Write(t, root+file, plot)
 	} else if !bytes.Equal(testfile.Read(t, root+file), plot) {
 		t.Errorf("%s is stale; run: %s", file, command)
@@ -122,10 +122,11 @@ func (all results) untaught(run result) string {
 	return strings.Join(scores, "; ")
 }
 
-func (all results) elsewhere(s subject) string {
+// elsewhere returns the scores of other programs: those that were published, and those that had as long on a run's machine.
+func (all results) elsewhere(run result) string {
 	var peers []string
 	for _, r := range all {
-		if s.Peer = r.Peer; r.Peer != "" && r.subject == s {
+		if run.Peer = r.Peer; r.Peer != "" && r.subject == run.subject && (r.Machine == "" || r.Machine == run.Machine) {
 			peers = append(peers, r.Score+" by "+r.Peer)
 		}
 	}
@@ -164,7 +165,7 @@ func (all results) ofTask(task string) string {
 	rows := [][]string{{"dataset", "given", "machine", "`--minutes`", "taken", "chosen teacher", scoreNames[task], "with `--teacher none`", "elsewhere"}}
 	for _, r := range all.where(func(r result) bool { return r.Task == task && r.usual() }) {
 		rows = append(rows, []string{
-			r.Dataset, r.Given, r.Machine, fmt.Sprint(r.Minutes), tenths(r.Seconds / 60), r.teacher(), r.Score, all.untaught(r), all.elsewhere(r.subject),
+			r.Dataset, r.Given, r.Machine, fmt.Sprint(r.Minutes), tenths(r.Seconds / 60), r.teacher(), r.Score, all.untaught(r), all.elsewhere(r),
 		})
 	}
 	return table(rows)
@@ -214,7 +215,7 @@ func (all results) headlines(t *testing.T) string {
 		if r.Score == "" {
 			t.Errorf("there is no result for %+v", h)
 		}
-		rows = append(rows, []string{h.title, r.Given, fmt.Sprint(math.Round(r.Seconds / 60)), r.Score, figure("%.0f", r.MS), all.untaught(r), all.elsewhere(r.subject)})
+		rows = append(rows, []string{h.title, r.Given, fmt.Sprint(math.Round(r.Seconds / 60)), r.Score, figure("%.0f", r.MS), all.untaught(r), all.elsewhere(r)})
 	}
 	return table(rows)
 }

@@ -51,7 +51,7 @@ func (c *chart) y(r result) float64 {
 // plotCosts draws the accuracy of each model of the runs with --best on a dataset against its time for an image. A line joins the models of a run.
 func (all results) plotCosts(t *testing.T, dataset string) []byte {
 	c := newChart(t, "Accuracy on the "+dataset+" against the time for an image", "milliseconds per image, on one core", logTicks(10, 1000), 1000, 70, 95)
-	colours := []string{"#2aa198", "#2f81f7", "#b58900"}
+	colours, drawn := []string{"#2aa198", "#2f81f7", "#b58900"}, map[[2]float64]bool{}
 	for i, run := range all.where(func(r result) bool { return r.Dataset == dataset && r.Model == job.BestStudent }) {
 		flags, colour, points := fmt.Sprint("--best --minutes ", run.Minutes, figure(" --max-ms %g", run.MaxMS)), colours[i%len(colours)], ""
 		if strings.HasSuffix(run.Score, earlier) {
@@ -61,8 +61,11 @@ func (all results) plotCosts(t *testing.T, dataset string) []byte {
 		for _, run.Model = range []string{job.BestStudent, job.BestCascade, job.BestTeacher} {
 			if r := all.of(run.subject); r.Score != "" {
 				x, y := c.x(r.MS), c.y(r)
-				c.add(`<circle cx="%.1f" cy="%.1f" r="5" fill="%s"/>`, x, y, colour)
-				c.text(x, y+20-30*float64(i%2), "middle", r.Model)
+				if !drawn[[2]float64{x, y}] { // choices for one run share their student
+					c.add(`<circle cx="%.1f" cy="%.1f" r="5" fill="%s"/>`, x, y, colour)
+					c.text(x, y+20, "middle", r.Model)
+				}
+				drawn[[2]float64{x, y}] = true
 				points += fmt.Sprintf("%.1f,%.1f ", x, y)
 			}
 		}

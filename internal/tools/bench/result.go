@@ -155,7 +155,8 @@ func resultCommand() *cobra.Command {
 	)
 	cmd := &cobra.Command{
 		Use: "result -- IMAGES [FLAG]...", Short: "Run coordinator train with an empty cache, and score its student for the manual", Args: cobra.MinimumNArgs(1),
-		Example: "  bench result --dataset cats --machine Xeon --minutes 5 --test cats/test -- cats/train --teacher none",
+		Example: "  bench result --dataset cats --machine 'Zen 2' --minutes 5 --test cats/test -- cats/train --teacher none\n" +
+			"  bench result --dataset cats --machine 'Zen 2' --given '10 labels per class' --test cats/test -- few --unlabelled others",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			work, err := os.MkdirTemp("", "pupil-result-")
 			if err != nil {
