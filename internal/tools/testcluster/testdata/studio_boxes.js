@@ -272,7 +272,7 @@ module.exports = (page, { open, inspect, until, state, finished, share, saveExpo
     async trainBoxes({ pictures }) {
       await click("#go");
       await click("#start-training");
-      await page().waitForSelector("#curve circle:nth-of-type(3), #so-far.error", { state: "attached" });
+      await page().waitForSelector("#curve circle, #so-far.error", { state: "attached" }); // a fast machine ends before the curve has more points
       assert.equal((await state()).training?.error ?? "", "");
       await page().waitForSelector("#samples .mark", { state: "attached" });
       await inspect("boxes-training");
