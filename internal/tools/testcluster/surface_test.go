@@ -1,7 +1,6 @@
 package testcluster_test
 
 import (
-	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -29,29 +28,14 @@ func TestSurface(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	now := map[string]bool{}
-	for _, line := range slices.Concat(tree.Surface(), commandLines(t), metricNames()) {
-		now[line] = true
-	}
+	lines := slices.Concat(tree.Surface(), commandLines(t), metricNames())
 	for _, f := range job.Fields() {
-		now["job "+f.Path+": "+string(f.Type)] = true
+		lines = append(lines, "job "+f.Path+": "+string(f.Type))
 		for _, value := range f.Values {
-			now["job "+f.Path+"="+value] = true
+			lines = append(lines, "job "+f.Path+"="+value)
 		}
 	}
-	data, err := os.ReadFile(surface)
-	if err != nil && !*update {
-		t.Fatal(err)
-	}
-	for line := range strings.Lines(string(data)) {
-		if line = strings.TrimSuffix(line, "\n"); !now[line] {
-			t.Errorf("%q has gone; docs/guarantees.md promises that it stays", line)
-			now[line] = true
-		}
-	}
-	if *update {
-		testfile.Write(t, surface, []byte(strings.Join(slices.Sorted(maps.Keys(now)), "\n")+"\n"))
-	}
+	testfile.Promised(t, surface, lines, *update)
 }
 
 // commandLines are all commands with their flags, as --help shows them.
