@@ -2,7 +2,15 @@
 
 package python_test
 
-import "testing"
+import (
+	"flag"
+	"strings"
+	"testing"
+
+	"pupil/internal/tools/testfile"
+)
+
+var update = flag.Bool("update", false, "add the current names to testdata/surface.txt")
 
 func TestLinters(t *testing.T) {
 	t.Parallel()
@@ -15,4 +23,11 @@ func TestLinters(t *testing.T) {
 func TestWheel(t *testing.T) {
 	t.Parallel()
 	install(t).pytest(t, []string{pinned(t, "python", "python")}, "test_model.py", "test_training.py", "test_deepstack.py")
+}
+
+// TestSurface checks that the package keeps the names, fields, arguments and keywords of the releases.
+func TestSurface(t *testing.T) {
+	t.Parallel()
+	lines := run(t, ".", []string{"PYTHONPATH=."}, pinned(t, "python", "python"), "-B", "tests/surface.py")
+	testfile.Promised(t, "testdata/surface.txt", strings.Split(lines, "\n"), *update)
 }
