@@ -101,7 +101,7 @@ func formatsOf(release string) []format {
 // refuses a newer version as that.
 func TestFormats(t *testing.T) {
 	all := append(slices.Concat(formatsOf("890fa17"), formatsOf("b87f006"), formatsOf("77ab16e"), formatsOf("5ac5353"), formatsOf("4115c1d"), formatsOf("0e08a69"),
-		formatsOf("836ba2b")),
+		formatsOf("836ba2b"), formatsOf("da100cd")),
 		format{"../../../../../coordinator/cluster/testdata/snapshot.json", true, func(_ *testing.T, data []byte) (any, error) { return cluster.Decode(data) }})
 	for line := range bytes.Lines(read(t, "890fa17/messages.jsonl")) {
 		all = append(all, format{string(line), true, func(_ *testing.T, data []byte) (any, error) { return wire.Decode(data) }})

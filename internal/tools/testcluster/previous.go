@@ -21,6 +21,7 @@ var Released = []string{
 	"4115c1dccb47f138f23a60459bf703dfe4a28dd7",
 	"0e08a69fff94750d92826f217119ff73a3705c21",
 	"836ba2b7d723008988c12018829b21097504b9e4",
+	"da100cdfdcab9a57b1adfc227fe33ec2f9bd1513",
 }
 
 // EachPrevious runs a subtest with the binaries of the oldest and of the newest release, with PUPIL_SOAK set of each release, or of the

@@ -12,7 +12,8 @@ import (
 )
 
 // specimens has a folder for each of testcluster.Released: a file of each format that users store, written by that release's programs, and in
-// answers what these said of them. Where answers is missing, -update adds all but the folder "more", which has what takes long to make.
+// answers what these said of them. Where answers is missing, -update adds them. The folder "more" has the formats that one small job
+// does not write; -update makes it only for the releases in writeMore.
 const specimens = "testdata/released"
 
 // releases are what is special about each one's specimens.
@@ -132,6 +133,20 @@ var releases = map[string]struct {
 			"detector.json":       {"worker", "predict", "more/yolox/spotter.onnx", "more/new", "--json"},
 			"yolox.json":          {"worker", "predict", "more/yolox/run/student", "more/new", "--threshold", "0.02", "--json"},
 			"yolox-exported.json": {"worker", "predict", "more/yolox/exported.safetensors", "more/new", "--threshold", "0.02", "--json"},
+		},
+	},
+	"da100cd": {
+		job: "student: { architecture: resnet20, width: 0.125, size: 28, channels: 1 }\ngradient_bits: 8\n" +
+			"teacher: { model: teacher, once: true, patches: 2, store: features, head: { fit: true, outliers: true } }\n" +
+			"views: { stored: true, repeat: 2, teacher: { crop: { scale: [0.5, 1] }, flip: 0.5 } }\n" +
+			"loss: [{ name: cosine, features: map }, { name: contrastive, weight: 0.3 }, { name: kl, features: logits }]\n" +
+			"optimizer: { name: muon, learning_rate: 0.01 }\nevaluate: { quick: true, brief: true }\ncheckpoint: { every: 4, keep: 2 }\n",
+		questions: map[string][]string{
+			"cascade.json":  {"worker", "predict", "more/cascade/best", "dataset", "--json"},
+			"share.json":    {"worker", "predict", "more/cascade/best", "dataset", "--teacher-share", "0.5", "--json"},
+			"updated.json":  {"worker", "predict", "more/updated/best", "more/new", "--json"},
+			"detector.json": {"worker", "predict", "more/detector/run/student", "more/new", "--threshold", "0.02", "--json"},
+			"yolo.json":     {"worker", "predict", "more/detector/yolo.onnx", "more/new", "--threshold", "0.02", "--json"},
 		},
 	},
 }

@@ -150,6 +150,9 @@ func curves(t *testing.T, folder string) {
 	}
 }
 
+// writeMore has the functions that fill a release's folder "more". They may use the specimens' teacher, which is beside it.
+var writeMore = map[string]func(t *testing.T, b testcluster.Binaries, more string){"da100cd": writeMoreOfDa100cd}
+
 // writeSpecimens lets the release's programs make the specimens from drawings.
 func writeSpecimens(t *testing.T, release string) {
 	b := testcluster.Previous(t, release).With(genericKernels)
@@ -170,6 +173,10 @@ func writeSpecimens(t *testing.T, release string) {
 	in(t, b, folder, "coordinator", "run", "teacher.yaml", "--storage", "taught")
 	if err := os.Rename(filepath.Join(folder, "taught", "student"), filepath.Join(folder, "teacher")); err != nil {
 		t.Fatal(err)
+	}
+	if write := writeMore[release]; write != nil {
+		write(t, b, filepath.Join(folder, "more"))
+		testfile.Copy(t, filepath.Join(specimens, release, "more"), filepath.Join(folder, "more"))
 	}
 	in(t, b, folder, "coordinator", "run", "job.yaml", "--storage", "run")
 	in(t, b, folder, "worker", "fit-head", "run/student", "dataset")

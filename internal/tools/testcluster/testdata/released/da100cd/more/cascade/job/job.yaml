@@ -1,0 +1,49 @@
+# Written by coordinator init. Edit it as you like; docs/job.md describes every key.
+# To preview the augmentations: coordinator views job.yaml
+name: cascade
+dataset:
+  train: train # 24 images of 3 classes
+  test: val # 24 more, held out from training to measure accuracy
+teacher:
+  model: teacher # the trained network to learn from
+  size: 32 # input size in pixels; it works best at the size that it was trained with
+  head:
+    fit: true # fit a classifier on its features that labels the images
+    information: 1 # also fit it to the unlabelled images, by prior mutual information
+student:
+  architecture: resnet10_cifar # small and fast
+  width: 0.03125 # channel multiplier; wider is more accurate but slower
+  size: 28 # input size in pixels; images are resized to it
+  channels: 1 # the initial weights expect grey images
+  init: start # initial weights
+batch: 8 # from --set
+lanes: 1 # from --set
+wide_statistics: true # keeps the batch norms' small variances accurate with many lanes
+views:
+  student:
+    shift: 0.0625 # small random shifts
+    flip: 0 # off, because orientation matters
+    brightness: 0 # off, because colour matters
+    contrast: 0 # off, because colour matters
+    normalize:
+      mean: [0.24062291583299986] # the normalisation that the initial weights were trained with
+      std: [0.34812139976245676]
+loss:
+  - name: kl # match the teacher's predictions, which include the labels
+    features: logits
+optimizer:
+  name: adamw
+  learning_rate: 0.001 # the peak, between warm-up and decay
+  weight_decay: 0.05
+checkpoint:
+  every: 28 # from --set
+  metric: held_out_accuracy # measured on the held-out images at each checkpoint
+  keep_best: 1 # also keep the best checkpoint; the student is always that of the last step
+  keep: 2 # from --set
+evaluate:
+  quick: true # evaluate on a sample at the end, which takes a minute instead of many
+  brief: true # and leave further metrics to worker eval
+  exemplars: 0 # from --set
+  best: cascade # leave the student, the teacher or a cascade of the two in the folder best
+  max_mb: 5 # its size, at most
+steps: 30 # from --set
