@@ -15,12 +15,9 @@ import (
 
 // draft is a job as far as it has been planned. Stages get a copy, so they can try a choice without affecting the others.
 type draft struct {
-	name                          string
-	budget                        *budget
-	machines                      machines
-	outdated, olderLoss, unmapped bool  // see Config.OlderCluster, OlderLoss and Unmapped
-	featureCache                  int64 // its limit in bytes
-
+	asked     recipe.Requirements // those that no stage changes
+	budget    *budget
+	machines  machines
 	overrides intent.Overrides
 	best      recipe.Best
 
@@ -35,10 +32,10 @@ type draft struct {
 
 func (p planner) newDraft(s *survey) draft {
 	cache, _ := featurecache.FromEnvironment(os.Getenv) // whoever uses the cache reports a wrong size
-	return draft{
-		name: p.Name, budget: p.budget, machines: p.site.speed().machines, best: p.best(), survey: s, teacher: s.given,
-		outdated: p.OlderCluster, olderLoss: p.OlderLoss, unmapped: p.Unmapped, featureCache: cache.Limit(),
-	}
+	m := p.site.speed().machines
+	return draft{budget: p.budget, machines: m, best: p.best(), survey: s, teacher: s.given, asked: recipe.Requirements{
+		Name: p.Name, Minutes: p.Minutes, Lacking: p.Lacking, Unmapped: p.Unmapped, FeatureCache: cache.Limit(),
+	}}
 }
 
 func (d draft) traits() task.Traits { return d.survey.traits() }
@@ -59,7 +56,7 @@ func (d draft) withLikelyTeacher() draft {
 func (d draft) requirements() recipe.Requirements {
 	s, t, m := d.split, d.teacher, d.machines
 	w := recipe.Requirements{
-		Name: d.name, Task: d.survey.task, Faces: d.survey.faces, Pictures: d.pictures(), Minutes: d.budget.minutes,
+		Name: d.asked.Name, Task: d.survey.task, Faces: d.survey.faces, Pictures: d.pictures(), Minutes: d.budget.minutes,
 
 		Train: s.train.place, Validation: s.validation.place, Test: s.test.place, Spare: s.spare.place, Partial: s.partial, Refit: s.refit, Sealed: s.sealed,
 
@@ -72,7 +69,7 @@ func (d draft) requirements() recipe.Requirements {
 		Prompt: t.prompt, Descriptions: t.descriptions, Other: t.other, Calibrate: t.calibrate, Kept: t.known,
 
 		Workers: m.workers, Threads: m.threads, Cores: m.each, Measuring: m.measuring, Memory: m.memory, Network: m.network, Cache: m.cache,
-		Outdated: d.outdated, OlderLoss: d.olderLoss, Unmapped: d.unmapped || t.unmapped, FeatureCache: d.featureCache, Overrides: d.overrides, Best: d.best,
+		Lacking: d.asked.Lacking, Unmapped: d.asked.Unmapped || t.unmapped, FeatureCache: d.asked.FeatureCache, Overrides: d.overrides, Best: d.best,
 	}
 	if u := d.survey.update; u != nil {
 		w.Previous = u.previous(t.inherited)

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"unicode"
 
@@ -101,9 +102,11 @@ type Config struct {
 
 	Stopwatch *phases.Stopwatch `json:"-"` // times the stages of the planning; may be nil
 
-	OlderCluster bool `json:"-"` // some of its members lack YOLOX, and the job keys views.stored, views.interval, wide_statistics and student.train_size
-	OlderLoss    bool `json:"-"` // some lack the keys that came after release 0.7.0, such as teacher.patches
-	Unmapped     bool `json:"-"` // the teacher has seen the images already without keeping their maps, and is not to see them again
+	Lacking  []string `json:"-"` // the entries of job.Added that some member of the cluster does not know
+	Unmapped bool     `json:"-"` // the teacher has seen the images already without keeping their maps, and is not to see them again
+
+	// Deprecated: Use Lacking. These stand for all that came after release 0.6.0, and after 0.7.0.
+	OlderCluster, OlderLoss bool `json:"-"`
 
 	// CopyImages has the Workers copy the images of an Update to where this machine can read them. If it is nil or fails, they are read directly.
 	CopyImages func(context.Context, Config) (*Packed, error)
@@ -130,6 +133,9 @@ type Config struct {
 	Progress     func(what, unit string) Progress
 	Logger       *slog.Logger
 }
+
+// knows reports whether the job's machines all know a job key, or a value, as job.Added names it.
+func (c Config) knows(key string) bool { return !slices.Contains(c.Lacking, key) }
 
 // Progress shows how far something has come. Its calls come one after the other.
 type Progress task.Progress

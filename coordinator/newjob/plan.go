@@ -3,9 +3,12 @@ package newjob
 import (
 	"cmp"
 	"context"
+	"slices"
 
 	"pupil/coordinator/internal/intent"
+	"pupil/coordinator/job"
 	"pupil/coordinator/recipe"
+	"pupil/internal/base/released"
 	"pupil/internal/base/usage"
 	"pupil/internal/learn/learned"
 	"pupil/internal/models/stock"
@@ -31,6 +34,7 @@ func newPlanner(c Config, work workspace, here func(request) site) planner {
 	if c.Update != nil {
 		c.Minutes = cmp.Or(c.Minutes, unlimited)
 	}
+	c.Lacking = slices.Concat(c.Lacking, released.Flagged(job.Added(), c.OlderCluster, c.OlderLoss))
 	p := planner{request: request{c, newJournal(c), work}}
 	p.site = withCluster(p.request, here(p.request))
 	p.budget = newBudget(c, p.site.now)

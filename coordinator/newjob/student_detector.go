@@ -26,7 +26,7 @@ func (s student) yolox() bool { return s.start != nil && arch.IsDetector(s.start
 // suitsDetector reports whether a job can start from stock.Detector, which cannot learn a teacher's patch features, and runs neither in integers nor on old workers.
 func (p planner) suitsDetector(d draft) bool {
 	patches := d.split.unlabelled == 0 && p.learnsPatches(d) && !p.Detections && !p.Detector
-	return d.traits().Detected && !patches && !p.Integer && !p.budgeted() && !p.OlderCluster
+	return d.traits().Detected && !patches && !p.Integer && !p.budgeted() && p.knows("student.architecture="+stock.Detector.Name)
 }
 
 // fetchDetector opens stock.Detector. If that cannot be downloaded, it says what the job loses, and returns nil.

@@ -53,6 +53,6 @@ func (r *Recipe) forecast(machines int) Forecast {
 	}
 	return Forecast{
 		Machines: machines, Minutes: other.minutes + other.cost.views/60, Batch: other.plan.batch(), Lanes: other.plan.lanes,
-		LearningRate: get[float64](&other.file, "optimizer.learning_rate"), Interval: other.interval(), GradientBits: other.bits(other.plan),
+		LearningRate: get[float64](other.file, "optimizer.learning_rate"), Interval: other.interval(), GradientBits: other.bits(other.plan),
 	}
 }

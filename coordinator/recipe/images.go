@@ -3,10 +3,13 @@ package recipe
 import (
 	"slices"
 
+	"pupil/coordinator/internal/intent"
+	"pupil/coordinator/internal/threshold"
 	"pupil/internal/data/viewset"
+	"pupil/internal/net/arch"
 )
 
-// This file holds the kinds of job that give one answer for each image: a class, tags, a number or features.
+// This file holds the ladders of students that give one answer for each image.
 
 // classifier is the ladder of the default student, for classes. docs/recipe.md has the reasons behind it.
 //
@@ -28,10 +31,7 @@ var classifier = append(extrapolated(1000, 640, 400, 250, 160, 100, 64, 40, 25),
 	{size: 128, trainSize: 96, freeze: 3},
 }...)
 
-// measuredViews is the most views with which a job has been measured.
-const measuredViews = 16
-
-// extrapolated returns rungs with more views than that. Each view gets as many epochs as on the rungs below.
+// extrapolated returns rungs with more views than have been measured. Each view gets as many epochs as on the rungs below.
 func extrapolated(views ...int) (rungs []rung) {
 	for _, n := range views {
 		rungs = append(rungs, rung{views: n, size: 320, trainSize: 256, freeze: 3, epochs: 7.5 * float64(n)})
@@ -56,40 +56,25 @@ var untrained = []rung{
 	{architecture: "resnet10", width: 0.25, size: 96},
 }
 
-func (w *brief) forImages() {
-	w.leastImages, w.length, w.rate, w.withoutHead = 2, key{path: "epochs", value: 1.0}, w.usualRate(0.04), labelsOnly()
-	w.squashes, w.samples, w.projects = true, true, w.fineTuned
-	w.teacherSize, w.writeInput, w.writeViews, w.labelTerms = pooledTeacherSize, (*Recipe).writeSize, (*Recipe).writePooledViews, (*lossWriter).pooled
-	w.writeLength, w.keepInput, w.evaluated = (*Recipe).writeEpochs, (*Recipe).keepCrop, (*Recipe).evaluatedPooled
-
-	if w.smallest = w.smallestPlan(64); (w.steady || w.Faces) && w.Pictures.Train < many { // more steps bring more than larger ones
-		w.smallest = w.smallestPlan(32)
-	}
-	if w.steady {
-		w.laneSizes, w.largestBatch = []int{8, 16, 32}, w.batchWithin(largestBatch)
-	}
+func (w brief) imageLadder() []rung {
+	const faceSize = 112 // the input of the usual face networks, which an aligned face fills
 	switch s, side := w.Start, w.Pictures.Side; {
+	case w.imported && s.Deep && !w.Replaces && !w.Budgeted: // a cut network must repair all its layers, but another can save time on its first stages
+		return []rung{{architecture: arch.ONNX, width: 1, size: s.Size, epochs: 12}, {architecture: arch.ONNX, width: 1, size: s.Size, freeze: 3}}
+	case w.imported:
+		return []rung{{architecture: arch.ONNX, width: 1, size: s.Size}}
+	case w.Faces: // no stage is frozen, since ImageNet says little about who a face belongs to
+		return startingFrom(s, rung{architecture: "resnet10", width: 0.5, size: faceSize})
 	case w.fineTuned && w.classifies():
-		w.ladder = w.classifierLadder()
-		if s.Architecture == triedArchitecture && (w.Teacher != nil || w.Pictures.Train >= leastForMuon) {
-			w.writeOptimizer, w.update, w.rounds = (*Recipe).writeMuon, muonCost, !w.olderKeys()
-		}
+		return w.classifierLadder()
 	case w.fineTuned:
-		w.ladder = w.fineTunedLadder()
+		return w.fineTunedLadder()
 	case s != nil:
-		w.ladder = w.pretrainedLadder()
-	case side <= small:
-		w.ladder = []rung{{architecture: "plain8", width: 1, size: max(least, side), epochs: 4}, {architecture: "plain8", width: 0.5, size: max(least, side)}}
-	default:
-		w.ladder = untrained
+		return w.pretrainedLadder()
+	case side <= intent.SmallInput:
+		return []rung{{architecture: "plain8", width: 1, size: max(least, side), epochs: 4}, {architecture: "plain8", width: 0.5, size: max(least, side)}}
 	}
-}
-
-// classifies reports whether the classifier's ladder suits the job: a default student, or one that goes on from a shorter run, learns classes in float32.
-func (w brief) classifies() bool {
-	s := w.Start
-	known := s.Size >= 128 && (s.Stock || w.Distils && s.Tuned) && !w.imported && w.Previous == nil
-	return known && w.traits().Croppable && w.Supervised() && !w.Integer && !w.Outdated
+	return untrained
 }
 
 // classifierLadder leaves out the views that the teacher cannot give, and the pixels that the images or the flags have no use for.
@@ -99,7 +84,7 @@ func (w brief) classifierLadder() []rung {
 	most := max(160, p.Side*3/2/32*32)
 	if w.Small {
 		most = 160
-	} else if p.Train < ample {
+	} else if p.Train < threshold.AmpleImages {
 		most = min(most, 256)
 	}
 	return within(ladder, most)
@@ -107,7 +92,7 @@ func (w brief) classifierLadder() []rung {
 
 // stores reports whether the teacher is to see so many views of each image, if there is time.
 func (w brief) stores(views int) bool {
-	if !w.Distils || !w.Stored() || w.Teacher.file() || views > measuredViews && w.Pictures.Train < ample {
+	if !w.Distils || !w.Stored() || w.Teacher.file() || views > threshold.MeasuredViews && w.Pictures.Train < threshold.AmpleImages {
 		return false
 	}
 	return views*(w.Pictures.Train+w.Pictures.Held) <= viewset.Most && w.cached(float64(views))
@@ -117,7 +102,7 @@ func (w brief) fineTunedLadder() []rung {
 	s, p := w.Start, w.Pictures
 	ladder := slices.DeleteFunc(startingFrom(s, fineTuned...), func(n rung) bool {
 		if n.size > 224 { // spare time goes into detail, if there is any
-			return !s.Stock || w.Small || p.Train < ample || p.Side < 224 || p.Side < n.size && !p.Long
+			return !s.Stock || w.Small || p.Train < threshold.AmpleImages || p.Side < 224 || p.Side < n.size && !p.Long
 		}
 		return n.size > s.Size || n.size > 128 && 4*n.size > 5*p.Side || n.size > 160 && w.Small
 	})
@@ -140,4 +125,16 @@ func (w brief) pretrainedLadder() []rung {
 		ladder = ladder[1:] // larger ones show nothing more of small images
 	}
 	return startingFrom(s, ladder...)
+}
+
+// LargestInput returns the shorter side beyond which more pixels are not worth a chip's memory, and the input's width over its height. Start must be set.
+func (w Requirements) LargestInput() (side int, aspect float64) {
+	switch b := newBrief(w); {
+	case b.dense:
+		side, _ = b.scale()
+		return side, w.aspect()
+	case !w.Start.Deep:
+		return w.Start.Size, 1
+	}
+	return min(w.Start.Size, 224, max(128, w.Pictures.Side)), 1
 }

@@ -2,35 +2,25 @@ package recipe
 
 import (
 	"pupil/coordinator/internal/intent"
-	"pupil/coordinator/job"
+	"pupil/coordinator/internal/threshold"
 	"pupil/internal/data/matters"
 	"pupil/internal/net/arch"
-	"pupil/internal/task"
-	"pupil/internal/task/tasks"
 )
 
-// kind is all that differs between the kinds of job. It is decided once, by newBrief.
-type kind struct {
+// brief is some requirements, with what follows from them whatever the time allows.
+type brief struct {
+	Requirements
 	ladder []rung // the candidates, the best one first
 
-	live         bool // the teacher computes in the steps
-	fineTuned    bool // a network for ImageNet learns labels or stored features: the default recipe
-	imported     bool // the student's layers are from ONNX or from the cut teacher, so its batch norms are folded into its weights
-	steady       bool // the student trains no batch norms, so small lanes cost it nothing
-	squashes     bool // the student sees a whole image only if that is resized to a square
-	samples      bool // the final evaluation can make do with a sample of the images
-	endsEarly    bool // the held-out images rank the checkpoints, and end a run that has stopped gaining
-	comparesMaps bool // the loss compares the networks' feature maps
-	pyramid      int  // channels of a detector's decoder; 0: the plain decoder
-	stride       int  // of a detector that has heads of its own; else 0
-	aligns       bool // the job has mosaics and task-aligned targets
-
-	leastImages int     // to train on
-	leastEpoch  int     // views that count as a pass over the images, however few these are
-	length      key     // that says how long the job trains, until Fit sets it
-	rate        float64 // the learning rate of the smallest plan
-	policy      key     // views.policy, if the teacher is live
-	slowInteger float64 // how many times as long the student takes for an image in integers, with the image's decoding
+	dense     bool // the student answers with a map: masks or boxes
+	live      bool // the teacher computes in the steps
+	fineTuned bool // a network for ImageNet learns labels or stored features: the default recipe
+	imported  bool // the student's layers are from ONNX or from the cut teacher, so its batch norms are folded into its weights
+	steady    bool // the student trains no batch norms, so small lanes cost it nothing
+	muon      bool // the default network learns classes on the classifier's ladder
+	yolox     bool // the student is a detector with heads of its own
+	aligns    bool // the job has mosaics and task-aligned targets
+	pyramid   int  // channels of a detector's decoder; 0: the plain decoder
 
 	// How a step may be shared:
 	smallest      plan    // for one small machine
@@ -39,57 +29,24 @@ type kind struct {
 	leastSteps    float64 // of a job whose batch has grown
 	criticalBatch float64 // at which an image teaches half as much as in a tiny one
 	update        float64 // pixels that take as long as the optimiser, which every machine runs for all weights; 0: few
-	rounds        bool    // the optimiser was tried with gradientBits
-	projects      bool    // workers may exchange projections of the gradients
-
-	withoutHead []string // overrides that let a job with teacher.head run without its teacher
-
-	teacherSize    func(brief) (pixels int, why string)            // of the teacher's input
-	writeInput     func(*Recipe)                                   // of the student
-	writeViews     func(r *Recipe, view string)                    // given the prefix of the augmented view's keys
-	teacherTerms   func(*lossWriter)                               // that learn the teacher's outputs
-	labelTerms     func(*lossWriter)                               // that learn the labels, and a head's answers
-	writeOptimizer func(*Recipe)                                   // and its schedule
-	writeLength    func(r *Recipe, seconds, step, teacher float64) // given the seconds for all steps and for one, and the teacher's share
-	writeRest      func(*Recipe)                                   // keys that no other kind has
-	keepInput      func(*Recipe)                                   // of the student that an update continues
-	evaluated      func(*Recipe) (between, after int)              // about how many inputs pass through the student between the steps, and after the last
 }
 
-// brief is some requirements, with the kind of job that meets them.
-type brief struct {
-	Requirements
-	kind
-}
-
-// newBrief decides the kind of job: first by what the student answers, and then by where its layers come from. Each case is in a file of its own.
+// newBrief chooses the ladder and the ways to share a step: first by what the student answers, and then by where its layers come from.
+//
+// Two epochs of CIFAR-10 reach 86% in 390 steps or more, but 84% in 96 and 80% in 48 (single runs), to which the critical batch is a rough fit.
 func newBrief(w Requirements) brief {
 	if w.Pictures.Matters |= w.Overrides.Matters; w.Pictures.Sided {
 		w.Pictures.Matters |= matters.Orientation
 	}
-	b, s, dense := brief{Requirements: w}, w.Start, w.traits().Dense
+	b, s := brief{Requirements: w, dense: w.traits().Dense, laneSizes: []int{16, 32}, leastSteps: 400, criticalBatch: 64}, w.Start
 	b.live = w.Teacher != nil && !w.Head && !w.Stored()
-	b.fineTuned = s != nil && s.Deep && !w.Faces && !b.live && (w.Teacher != nil || s.Stock || s.Tuned || dense)
+	b.fineTuned = s != nil && s.Deep && !w.Faces && !b.live && (w.Teacher != nil || s.Stock || s.Tuned || b.dense)
 	b.imported = s != nil && s.Architecture == arch.ONNX
 	b.steady = b.fineTuned || b.imported
-	b.setDefaults()
-
-	switch {
-	case dense:
+	if b.dense {
 		b.forScenes()
-	case w.Faces:
-		b.forFaces()
-	default:
+	} else {
 		b.forImages()
-	}
-	if b.imported {
-		b.fromONNX()
-	}
-	if w.Replaces {
-		b.fromTeacher()
-	}
-	if b.cutForChip() {
-		b.forChip()
 	}
 	if w.Previous != nil {
 		b.ladder = []rung{b.continued()}
@@ -101,18 +58,40 @@ func newBrief(w Requirements) brief {
 	return b
 }
 
-// setDefaults sets what most kinds share. Two epochs of CIFAR-10 reach 86% in 390 steps or more, but 84% in 96 and 80% in 48 (single runs), to which the
-// critical batch is a rough fit.
-func (w *brief) setDefaults() {
-	w.laneSizes, w.leastSteps, w.criticalBatch = []int{16, 32}, 400, 64
-	w.endsEarly, w.comparesMaps, w.slowInteger = w.traits().EndsEarly, w.Expert, 4
-	w.policy = key{"views.policy", job.PolicySame, "the student sees the same view as the teacher"}
-	w.teacherTerms, w.writeOptimizer, w.writeRest = (*lossWriter).features, (*Recipe).writeUsualOptimizer, func(*Recipe) {}
+// forImages is for a student that gives one answer for each image: a class, tags, a number or features.
+func (w *brief) forImages() {
+	const muonCost = 9 * 224 * 224 // pixels that the default student trains on in the time of one step of Muon
+	w.ladder, w.smallest = w.imageLadder(), w.smallestPlan(64)
+	if (w.steady || w.Faces) && w.Pictures.Train < threshold.ManyImages || w.Replaces { // more steps bring more than larger ones
+		w.smallest = w.smallestPlan(32)
+	}
+	switch {
+	case w.Faces && w.Start.tried(): // whose lanes stay large enough for batch norms
+		w.largestBatch, w.leastSteps, w.criticalBatch = w.batchWithin(128), 200, 512
+	case w.Faces && w.steady:
+		w.largestBatch = w.batchWithin(128)
+	case w.steady:
+		w.laneSizes, w.largestBatch = []int{8, 16, 32}, w.batchWithin(largestBatch)
+	}
+	if w.fineTuned && w.classifies() && w.Start.Architecture == triedArchitecture && (w.Teacher != nil || w.Pictures.Train >= threshold.MuonImages) {
+		w.muon, w.update = true, muonCost
+	}
 }
 
-func (w Requirements) traits() task.Traits { return tasks.Traits(w.Task) }
-
-// labelsOnly returns the overrides that take a job's teacher and its terms away.
-func labelsOnly() []string {
-	return []string{"teacher=null", "loss=[{name: " + job.TermCrossEntropy + "}]"}
+// classifies reports whether the classifier's ladder suits the job: a default student, or one that goes on from a shorter run, learns classes in float32.
+func (w brief) classifies() bool {
+	s := w.Start
+	known := s.Size >= 128 && (s.Stock || w.Distils && s.Tuned) && !w.imported && w.Previous == nil
+	return known && w.traits().Croppable && w.Supervised() && !w.Integer && w.knows("student.train_size")
 }
+
+// cutForChip reports whether the student, or the one that it continues, was cut to a budget.
+func (w brief) cutForChip() bool {
+	if p := w.Previous; p != nil && p.Job != nil {
+		return w.imported && p.Job.Optimizer.Relative && !p.Job.Student.Replaces
+	}
+	return w.Budgeted || w.imported && w.Start.Decoder > 0
+}
+
+// comparesMaps reports whether the loss compares a live teacher's feature maps with the student's.
+func (w brief) comparesMaps() bool { return w.Expert && !w.Replaces }

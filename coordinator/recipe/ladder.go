@@ -36,10 +36,10 @@ func (n rung) resized(side int) rung {
 	return n
 }
 
-// startingFrom returns a copy of a ladder whose students are all one network.
+// startingFrom returns a copy of a ladder whose students are all one network, unless that is nil.
 func startingFrom(s *Model, ladder ...rung) []rung {
 	ladder = slices.Clone(ladder)
-	for i := range ladder {
+	for i := 0; s != nil && i < len(ladder); i++ {
 		ladder[i].architecture, ladder[i].width = s.Architecture, s.Width
 	}
 	return ladder
@@ -58,6 +58,36 @@ func within(ladder []rung, most int) (kept []rung) {
 		}
 	}
 	return kept
+}
+
+// withoutCrops returns a ladder for views that show all of an image. These enlarge nothing, so they must have the size of the student's input. Nor do
+// they differ enough for the teacher to see several.
+func (w brief) withoutCrops(ladder []rung) []rung {
+	ladder = slices.DeleteFunc(slices.Clone(ladder), func(n rung) bool { return n.views > 0 })
+	for i, n := range ladder {
+		if n.trainSize > 0 && w.Previous == nil {
+			ladder[i].size = n.trainSize
+		} else if n.trainSize > 0 {
+			ladder[i].trainSize = n.size
+		}
+	}
+	return ladder
+}
+
+// pinned returns a ladder whose students have the sizes that the overrides set.
+func (w brief) pinned(ladder []rung) []rung {
+	size, trainSize := w.Overrides.Sizes()
+	ladder = slices.Clone(ladder)
+	for i := range ladder {
+		n := &ladder[i]
+		if size > 0 {
+			n.size, n.trainSize = size, 0
+		}
+		if trainSize > 0 {
+			n.size, n.trainSize = max(n.size, trainSize), trainSize
+		}
+	}
+	return within(ladder, 0)
 }
 
 // Faster moves on to the next cheaper candidate, if there is one.

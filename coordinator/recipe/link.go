@@ -33,9 +33,9 @@ const (
 // network is the bits a second that a machine can send while it receives as many.
 func (r *Recipe) network() float64 { return cmp.Or(r.request.Network, r.measuredNetwork, usualNetwork) }
 
-// bits is the gradient_bits of the job under a plan.
+// bits is the gradient_bits of the job under a plan. They were tried only with Muon.
 func (r *Recipe) bits(p plan) int {
-	if r.request.rounds && p.machines > 1 && !p.projected {
+	if r.request.muon && p.machines > 1 && !p.projected && r.request.knows("gradient_bits") {
 		return gradientBits
 	}
 	return 0
@@ -88,4 +88,28 @@ func Rate(bits float64) string {
 		return fmt.Sprintf("%.3g Mbit/s", bits/1e6)
 	}
 	return fmt.Sprintf("%.3g Gbit/s", bits/1e9)
+}
+
+// overlap is for views.interval, with which the teacher computes its later views while the machines wait for their gradients.
+// It returns how many of the seconds for the teacher's views vanish in the pauses of a plan. It is 0 if the job had better do without views.interval.
+func (r *Recipe) overlap(p plan, measured, views float64) float64 {
+	const worth = 0.1 // of those seconds
+	n := float64(r.rung.views)
+	if n <= 2 || p.machines == 1 || p.machines < r.request.Workers { // machines without lanes help only before the first step
+		return 0
+	}
+	later := views * (n - 2) / (n - 1)
+	steps := r.rung.epochs * float64(r.request.Pictures.Train/p.batch()) * (n - 2) / n // while views are still to come
+	if saved := min(later, steps*r.pause(p, r.slowest(p, measured))); saved > worth*views {
+		return saved
+	}
+	return 0
+}
+
+// interval is the fitted job's views.interval. It leaves the last epochs to all views alike.
+func (r *Recipe) interval() int {
+	if r.cost.overlap == 0 {
+		return 0
+	}
+	return max(1, int(r.epochs)/r.rung.views)
 }

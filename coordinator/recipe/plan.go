@@ -3,7 +3,6 @@ package recipe
 import (
 	"cmp"
 	"fmt"
-	"math"
 	"slices"
 )
 
@@ -87,7 +86,12 @@ func (r *Recipe) plans() []plan {
 }
 
 // epoch is the number of views that count as a pass over the images. A few images have many different scenes.
-func (w brief) epoch() int { return max(w.Pictures.Train, w.leastEpoch) }
+func (w brief) epoch() int {
+	if w.dense {
+		return max(w.Pictures.Train, 2000)
+	}
+	return w.Pictures.Train
+}
 
 // work is how long some threads take for a machine's lanes and its update, in the time that one takes for a pixel. Threads share about 0.9 of a lane (docs/benchmarks.md).
 func (r *Recipe) work(lanes, images, threads int) float64 {
@@ -131,7 +135,7 @@ func (r *Recipe) fits(p plan) bool {
 func (r *Recipe) choose(measured float64) {
 	const few = 10 // epochs
 	all := r.plans()
-	if r.plan = r.best(slices.Clone(all), measured); !r.request.projects || r.Needs.Projections == 0 {
+	if r.plan = r.best(slices.Clone(all), measured); !r.request.fineTuned || r.request.dense || r.Needs.Projections == 0 {
 		return
 	}
 	epochs := func(p plan) float64 {
@@ -202,11 +206,6 @@ func (r *Recipe) Probe() (overrides []string, fresh bool) {
 	before := r.probe
 	r.probe = alone(min(r.plan.each, max(2, r.request.Measuring)), r.plan.images)
 	return r.overrides(r.probe), r.probe != before
-}
-
-// rateFactor is what the learning rate is multiplied by: the square root of the batch's growth, as is usual for Adam.
-func (r *Recipe) rateFactor() float64 {
-	return math.Sqrt(max(1, float64(r.plan.batch())/float64(r.request.smallest.batch())))
 }
 
 // Warnings say where the job and the machines do not suit each other.

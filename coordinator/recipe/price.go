@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"pupil/coordinator/internal/deadline"
+	"pupil/coordinator/internal/threshold"
 	"pupil/coordinator/job"
 )
 
@@ -43,11 +44,13 @@ func (r *Recipe) price(measured float64) price {
 		p.closing += 60 * r.evaluationMinutes(step)
 		return p
 	}
-	if w.rounding() > 0 {
-		step *= w.slowInteger
+	if w.rounding() > 0 { // in integers, with the images' decoding
+		if step *= 4; w.cutForChip() {
+			step /= 2
+		}
 	}
 	each := forward * step / float64(w.smallest.batch())
-	between, after := w.evaluated(r)
+	between, after := r.evaluated()
 	p.validation = each * float64(between)
 	if p.closing += fixed + each*float64(between+after); w.baselines() {
 		p.closing += fixed
@@ -96,25 +99,31 @@ func (r *Recipe) Deadline(end time.Time) *deadline.Plan {
 }
 
 // hurried reports whether the deadline is so near that checkpoints and baselines would cost accuracy.
-func (w Requirements) hurried() bool { return w.Left != nil && w.Minutes < 5 }
+func (w Requirements) hurried() bool { return w.Left != nil && w.Minutes < threshold.HurriedMinutes }
 
 // baselines is the job's evaluate.baselines. A teacher is always worth comparing with.
 func (w Requirements) baselines() bool { return !w.hurried() || w.Teacher != nil }
 
 // evaluatedScenes counts each whole image as the crops that it holds. A dense student's only baseline is a start that knows its classes.
-func (r *Recipe) evaluatedScenes() (between, after int) {
+func (r *Recipe) evaluatedScenes() int {
 	const calibrating, compared = 200, 500 // images, at most
 	p := r.request.Pictures
-	scale, aspect := float64(get[int](&r.file, "student.resize"))/float64(r.rung.size), cmp.Or(p.Frame.Aspect, 1)
+	scale, aspect := float64(get[int](r.file, "student.resize"))/float64(r.rung.size), cmp.Or(p.Frame.Aspect, 1)
 	images := p.Held + p.Spare + p.Validation + min(p.Train, calibrating)
-	if r.file.has("student.compare_start") {
+	if r.file.index("student.compare_start") >= 0 {
 		images += p.Held + 2*min(cmp.Or(p.Validation, p.Held+p.Spare, p.Train), compared)
 	}
-	return 0, int(scale * scale * max(aspect, 1/aspect) * float64(images))
+	return int(scale * scale * max(aspect, 1/aspect) * float64(images))
 }
 
-func (r *Recipe) evaluatedPooled() (between, after int) {
+// evaluated is about how many inputs pass through the student between the steps, and after the last.
+func (r *Recipe) evaluated() (between, after int) {
 	w, p := r.request, r.request.Pictures
+	if w.dense {
+		return 0, r.evaluatedScenes()
+	} else if w.Replaces && w.Teacher != nil && w.answers() { // both networks see only the held-out images, and the teacher takes twice as long
+		return 0, 3 * p.Held
+	}
 	plan := job.Evaluate{Quick: true, Bank: w.bank()}.Plan(len(p.Classes))
 	bank, sample := min(p.Train, plan.Student.Training), min(p.Held, plan.Untrained.Test)
 	if w.Extractor() { // which has no classifier to fit, only neighbours to find
@@ -128,4 +137,70 @@ func (r *Recipe) evaluatedPooled() (between, after int) {
 		images += bank + sample
 	}
 	return r.checkpoints() * min(w.validating(), plan.Untrained.Test), images
+}
+
+// bank is the job's evaluate.bank.
+func (w brief) bank() int {
+	if w.fineTuned {
+		return 2000
+	}
+	return 0
+}
+
+// HeadMinutes is about how long the teacher's head takes to fit; 0 unless there are many classes.
+func (w Requirements) HeadMinutes() float64 {
+	const (
+		sample = 20000  // labelled images that the fit uses at most, and unlabelled ones
+		pass   = 1.3e-6 // seconds for an image and a class, with DINOv2's 384 features on a core of a Zen 5
+	)
+	classes, labelled := len(w.Pictures.Classes), w.Pictures.labelled()
+	if !w.Head || classes <= job.ManyClasses {
+		return 0
+	}
+	images := min(cmp.Or(w.Labelled, labelled), sample)
+	if unlabelled := w.Pictures.Train - labelled; unlabelled > 0 {
+		images = 3 * (images + min(unlabelled, sample)) // they take three passes
+	}
+	return pass * float64(images) * float64(classes) / 60
+}
+
+// evaluationMinutes is about how long the student is measured, at checkpoints and at the end, if a step of the smallest plan takes so many seconds; 0 unless
+// there are many classes.
+func (r *Recipe) evaluationMinutes(step float64) float64 {
+	const (
+		forward = 1.0 / 3 // of a step
+		judged  = 1000    // images at each checkpoint
+	)
+	p, classes := r.request.Pictures, len(r.request.Pictures.Classes)
+	if classes <= job.ManyClasses {
+		return 0
+	}
+	plan := job.Evaluate{Quick: true, Bank: r.request.bank()}.Plan(classes)
+	size := func(s job.Sample) int { return min(s.Training, p.Train) + min(s.Test, p.Held) }
+	images := r.checkpoints()*min(judged, p.Held) + size(plan.Student)
+	if plan.Covers(plan.Untrained, classes) {
+		images += size(plan.Untrained)
+	}
+	return forward * step * float64(images) / float64(r.request.smallest.batch()) / 60
+}
+
+// rounding returns the job's student.integer. An update keeps an integer student so, even without the old job.
+func (w Requirements) rounding() float64 {
+	switch {
+	case w.Previous != nil && w.Previous.Job != nil:
+		return w.Previous.Job.Student.Integer
+	case w.Integer, w.Previous != nil && w.Start != nil && w.Start.Integer:
+		return 0.15
+	}
+	return 0
+}
+
+// slowdown returns how much longer the job's mean step takes than one that does not round, in which the teacher has some share.
+func (w Requirements) slowdown(teacher float64) float64 {
+	const extra = 1 // of the student's time, in a step that rounds
+	share := w.rounding()
+	if p := w.Pictures; share > 0 && w.Refit != "" {
+		share += (1 - share) * float64(p.Held) / float64(p.Train+p.Held)
+	}
+	return 1 + extra*share*(1-teacher)
 }

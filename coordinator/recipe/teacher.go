@@ -3,6 +3,8 @@ package recipe
 import (
 	"fmt"
 
+	"go.yaml.in/yaml/v3"
+
 	"pupil/coordinator/job"
 	"pupil/internal/learn/feature"
 	"pupil/internal/task/detector"
@@ -11,155 +13,122 @@ import (
 // Teacher returns the job's teacher as far as it decides the features and the head, and the settings of that teacher's plain view. The values are
 // those of the job file, so its run will find the same features in the cache.
 func (r *Recipe) Teacher() (job.Teacher, job.Views) {
-	f := &r.file
-	t := job.Teacher{
-		Model: get[string](f, "teacher.model"), SHA256: get[string](f, "teacher.sha256"),
-		Size: get[int](f, "teacher.size"), Quantized: get[bool](f, "teacher.quantized"),
-		Head: job.Head{
-			Fit: get[bool](f, "teacher.head.fit"), Labelled: get[int](f, "teacher.head.labelled"), Components: get[int](f, "teacher.head.components"),
-			Information: float64(get[int](f, "teacher.head.information")), Balance: float64(get[int](f, "teacher.head.balance")),
-			Prompt: get[string](f, "teacher.head.prompt"), Descriptions: get[string](f, "teacher.head.descriptions"),
-			Refine: get[bool](f, "teacher.head.refine"), Calibrate: get[bool](f, "teacher.head.calibrate"), Other: get[string](f, "teacher.head.other"),
-			Detect: get[bool](f, "teacher.head.detect"), Tiles: get[int](f, "teacher.head.tiles"), Unlabelled: get[int](f, "teacher.head.unlabelled"),
-			Rescale: get[bool](f, "teacher.head.rescale"), Crops: get[int](f, "teacher.head.crops"), Open: get[bool](f, "teacher.head.open"),
-			Trained: get[bool](f, "teacher.head.trained"), Native: get[bool](f, "teacher.head.native"), Outliers: get[bool](f, "teacher.head.outliers"),
-		},
-		Kept: job.Kept{Features: get[string](f, "teacher.kept.features"), SHA256: get[string](f, "teacher.kept.sha256")},
-		Second: job.Second{
-			Model: get[string](f, "teacher.second.model"), SHA256: get[string](f, "teacher.second.sha256"),
-			Size: get[int](f, "teacher.second.size"), Quantized: get[bool](f, "teacher.second.quantized"),
-		},
+	var s struct {
+		Teacher job.Teacher
+		Views   job.Views
 	}
-	if r.request.keepsMaps() {
-		t.Patches = patchComponents
+	data, _ := r.Encode()        // whoever writes the file reports its errors
+	_ = yaml.Unmarshal(data, &s) // likewise
+	if s.Teacher.Once = false; r.request.keepsMaps() {
+		s.Teacher.Patches = patchComponents
 	}
-	v := job.Views{Whole: get[bool](f, "views.whole"), Background: get[string](f, "views.background"), Levels: get[[2]float64](f, "views.levels")}
-	if mean := get[[]float64](f, "views.teacher.normalize.mean"); mean != nil {
-		v.Teacher.Normalize = &job.Normalize{Mean: mean, Std: get[[]float64](f, "views.teacher.normalize.std")}
-	}
-	return t, v
+	return s.Teacher, job.Views{Whole: s.Views.Whole, Background: s.Views.Background, Levels: s.Views.Levels, Teacher: job.View{Normalize: s.Views.Teacher.Normalize}}
 }
 
-// get returns a key's value, or zero if the file lacks the key.
-func get[T any](f *file, path string) (value T) {
-	for _, k := range f.keys {
-		if k.path == path {
-			return k.value.(T)
-		}
-	}
-	return value
-}
-
-// writeBoxesFile writes a teacher that is a file of another detector's boxes.
-func (r *Recipe) writeBoxesFile() {
-	m, f := r.request.Teacher, &r.file
-	f.set("teacher.model", m.Location, "the boxes to learn from, taken from "+m.Architecture)
-	f.set("teacher.sha256", m.SHA256, "their checksum; a mismatch is an error")
-	f.set("teacher.head.fit", true, "they label the images that have no annotations")
-	f.set("teacher.head.detect", true, "")
-}
+const checksumNote = "their checksum; a mismatch is an error"
 
 func (r *Recipe) writeTeacher() {
-	w, f := r.request, &r.file
-	if w.Teacher.file() && w.Detects {
-		r.writeBoxesFile()
+	w, t, f := r.request, r.request.Teacher, &r.file
+	switch {
+	case t.file() && w.Detects:
+		f.set("teacher.model", t.Location, "the boxes to learn from, taken from "+t.Architecture)
+		f.set("teacher.sha256", t.SHA256, checksumNote)
+		f.set("teacher.head.fit", true, "they label the images that have no annotations")
+		f.set("teacher.head.detect", true, "")
 		return
+	case t.file() && t.SHA256 == "":
+		f.set("teacher.model", t.Location, "the features to learn from")
+	case t.file():
+		f.set("teacher.model", t.Location, "the features to learn from, copied from "+t.Architecture)
+		f.set("teacher.sha256", t.SHA256, checksumNote)
+	default:
+		r.writeModel("teacher.model", "teacher.sha256", t, "the trained network to learn from")
 	}
-	if w.Teacher.file() && w.Teacher.SHA256 == "" {
-		f.set("teacher.model", w.Teacher.Location, "the features to learn from")
-	} else if w.Teacher.file() {
-		f.set("teacher.model", w.Teacher.Location, "the features to learn from, copied from "+w.Teacher.Architecture)
-		f.set("teacher.sha256", w.Teacher.SHA256, "their checksum; a mismatch is an error")
-	} else {
-		r.writeModel("teacher.model", "teacher.sha256", w.Teacher, "the trained network to learn from")
-	}
-	size, why := w.teacherSize(w)
-	if size >= least && size <= largest { // without the key, a bare file of weights would see the student's size
+	if size, why := w.teacherSize(); size >= least && size <= largest { // without the key, a bare file of weights would see the student's size
 		f.set("teacher.size", size, why)
 	}
-	if w.Int8 {
-		why = "runs in int8 and int16, which is faster"
-		if w.Change > 0 {
-			why += fmt.Sprintf("; this changes its features on your images by %.1f%%", 100*w.Change)
-		}
-		f.set("teacher.quantized", true, why)
+	why := "runs in int8 and int16, which is faster"
+	if w.Change > 0 {
+		why += fmt.Sprintf("; this changes its features on your images by %.1f%%", 100*w.Change)
 	}
-	if w.Stored() && !w.Teacher.file() {
-		f.set("teacher.once", true, "extract its features before training, and store them for the student to learn")
-	}
-	if w.Kept.Features != "" {
-		f.set("teacher.kept.features", w.Kept.Features, "its features of the images that a cascade has kept, which are not computed again")
-		f.set("teacher.kept.sha256", w.Kept.SHA256, "their checksum; a mismatch is an error")
-	}
+	f.add("teacher.quantized", w.Int8, why)
+	f.add("teacher.once", w.Stored() && !t.file(), "extract its features before training, and store them for the student to learn")
+	f.add("teacher.kept.features", w.Kept.Features, "its features of the images that a cascade has kept, which are not computed again")
+	f.add("teacher.kept.sha256", w.Kept.SHA256, checksumNote)
 	if w.Head {
-		f.set("teacher.head.fit", true, "fit a classifier on its features that labels the images")
+		r.writeHead()
 	}
-	if w.Head && w.traits().SemiSupervised {
+	if w.Second != nil {
+		size, why := feature.InputSize(w.Second.Size, w.Second.Patch, w.Pictures.Side), "the head also takes this network's features"
+		if w.Detects {
+			size, why = min(detector.CropSize, w.Second.Size), "names the boxes whose class is in doubt"
+		}
+		r.writeModel("teacher.second.model", "teacher.second.sha256", w.Second, why)
+		f.set("teacher.second.size", size, "")
+		f.add("teacher.second.quantized", w.SecondInt8, "")
+	}
+}
+
+// teacherSize returns the pixels of the teacher's input.
+func (w brief) teacherSize() (size int, why string) {
+	t := w.Teacher
+	general := (t.Outputs == 0 || t.Outputs == 1000) && !t.Fixed && !w.answers() && !w.Replaces
+	switch reduced := feature.InputSize(t.Size, t.Patch, w.Pictures.Side); {
+	case w.Detects:
+		return w.Pictures.Frame.TeacherSize, "input size in pixels; less than its own, which is faster and enough for large objects"
+	case w.dense:
+		return w.Pictures.Frame.TeacherSize, "input size in pixels; more give it more patches, and take longer"
+	case w.Faces:
+		return t.Size, "input size in pixels, at which the faces were aligned"
+	case general && reduced < t.Size:
+		return reduced, fmt.Sprintf("input size in pixels; its native %d would be slower and add no detail", t.Size)
+	}
+	return t.Size, "input size in pixels; it works best at the size that it was trained with"
+}
+
+func (r *Recipe) writeHead() {
+	w, p, f := r.request, r.request.Pictures, &r.file
+	f.set("teacher.head.fit", true, "fit a classifier on its features that labels the images")
+	if w.traits().SemiSupervised {
 		if !w.mostlyUnsure() {
 			f.set("teacher.head.information", 1, "also fit it to the unlabelled images, by prior mutual information")
 		}
-		if n := w.Pictures.labelled(); 0 < n && n < w.Pictures.Train && !w.Outdated {
-			f.set("teacher.head.open", true, "but not to those that seem to be of other classes")
-			if w.Kept.Features != "" || w.Previous != nil {
-				f.set("teacher.head.outliers", true, "and give no class to those that are far from all labelled images")
-			}
-		}
+		open := p.labelled() > 0 && !p.allLabelled()
+		f.add("teacher.head.open", open, "but not to those that seem to be of other classes")
+		f.add("teacher.head.outliers", open && w.knows("teacher.head.open") && (w.Kept.Features != "" || w.Previous != nil), "and give no class to those that are far from all labelled images")
 	}
-	if w.Head && w.Pictures.balance() == 1 {
-		f.set("teacher.head.balance", 1, "images of rare classes count more")
+	f.add("teacher.head.balance", int(p.balance()), "images of rare classes count more")
+	f.add("teacher.head.labelled", w.Labelled, "labelled images that it has time to process")
+	if w.Components > 0 {
+		f.set("teacher.head.fit", true, "the teacher sees each image once, before the first step")
+		f.set("teacher.head.components", w.Components, "principal components of its patch features, which the student learns")
 	}
-	if w.Labelled > 0 {
-		f.set("teacher.head.labelled", w.Labelled, "labelled images that it has time to process")
+	if w.Prompt == "" {
+		return
 	}
-	if w.Prompt != "" {
-		r.writeNames()
-	}
-	if w.Second != nil {
-		r.writeSecond()
-	}
-}
-
-func pooledTeacherSize(w brief) (size int, why string) {
-	reduced := feature.InputSize(w.Teacher.Size, w.Teacher.Patch, w.Pictures.Side)
-	size, why = nativeTeacherSize(w)
-	if general := w.Teacher.Outputs == 0 || w.Teacher.Outputs == 1000; general && !w.Teacher.Fixed && !w.answers() && size > reduced {
-		size, why = reduced, fmt.Sprintf("input size in pixels; its native %d would be slower and add no detail", size)
-	}
-	return size, why
-}
-
-func (r *Recipe) writeNames() {
-	w, f := r.request, &r.file
 	f.set("teacher.head.prompt", w.Prompt, "prompt for the class names; try others with worker preview")
-	if w.Descriptions != "" {
-		f.set("teacher.head.descriptions", w.Descriptions, "read in place of these classes' names")
-	}
+	f.add("teacher.head.descriptions", w.Descriptions, "read in place of these classes' names")
 	if w.Detects {
 		r.writeDetector()
 		return
 	}
 	f.set("teacher.head.refine", true, "make the scores of similar images agree")
-	if w.Calibrate {
-		f.set("teacher.head.calibrate", true, "correct the names' scores by the labels")
-	}
-	if w.Other != "" {
-		f.set("teacher.head.other", w.Other, "the class of the images that no name fits")
-	}
+	f.add("teacher.head.calibrate", w.Calibrate, "correct the names' scores by the labels")
+	f.add("teacher.head.other", w.Other, "the class of the images that no name fits")
 }
 
-func (r *Recipe) writeSecond() {
+// writeDetector writes the head of a teacher that finds objects by their names.
+func (r *Recipe) writeDetector() {
 	w, f := r.request, &r.file
-	size, why := feature.InputSize(w.Second.Size, w.Second.Patch, w.Pictures.Side), "the head also takes this network's features"
-	if w.Detects {
-		size, why = min(detector.CropSize, w.Second.Size), "names the boxes whose class is in doubt"
+	f.set("teacher.head.detect", true, "the teacher finds the objects that the prompt names")
+	f.add("teacher.head.trained", w.Teacher.Finds, "among its own classes")
+	f.add("teacher.head.native", w.Teacher.Finds && !w.Teacher.Student, "with its makers' letterbox and suppression of overlaps")
+	f.add("teacher.head.rescale", w.Pictures.Frame.TeacherSize > 0, "correct its boxes for the smaller input")
+	if w.Second != nil {
+		f.set("teacher.head.crops", detector.UsualCrops, "the most boxes in an image that the second teacher names")
 	}
-	r.writeModel("teacher.second.model", "teacher.second.sha256", w.Second, why)
-	f.set("teacher.second.size", size, "")
-	if w.SecondInt8 {
-		f.set("teacher.second.quantized", true, "")
+	if tiles := w.Pictures.Frame.Tiles; tiles > 1 {
+		f.set("teacher.head.tiles", tiles, "it also sees each image in so many tiles along each side, since the objects are small")
 	}
-}
-
-func nativeTeacherSize(w brief) (size int, why string) {
-	return w.Teacher.Size, "input size in pixels; it works best at the size that it was trained with"
+	f.add("teacher.head.unlabelled", w.Unlabelled, "unlabelled images that it has time to process; the student learns only these")
 }

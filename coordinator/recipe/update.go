@@ -35,7 +35,7 @@ func UpdateLength(first, changed, all int) int {
 func (w brief) continued() rung {
 	n := rung{architecture: w.Start.Architecture, width: w.Start.Width, size: w.Start.Size}
 	if s := w.Previous.Job; s != nil {
-		if n.freeze = s.Student.Freeze; !w.Outdated && !w.comparesMaps {
+		if n.freeze = s.Student.Freeze; w.knows("student.train_size") && !w.comparesMaps() {
 			n.trainSize = s.Student.TrainSize
 		}
 	} else {
@@ -47,7 +47,7 @@ func (w brief) continued() rung {
 // usesAllMinutes reports whether an update has been given its minutes to learn unlabelled images. The student starts so near its best that the held-out
 // images would end the run long before.
 func (w Requirements) usesAllMinutes() bool {
-	return w.Previous != nil && w.Previous.Length == 0 && w.Head && w.Pictures.labelled() < w.Pictures.Train
+	return w.Previous != nil && w.Previous.Length == 0 && w.Head && !w.Pictures.allLabelled()
 }
 
 const asBefore = "as in the old job"
@@ -56,7 +56,11 @@ const asBefore = "as in the old job"
 func (r *Recipe) writeUpdate() {
 	w, p, f := r.request, r.request.Previous, &r.file
 	f.set("student.continues", true, "its classes keep their weights, and the run ends by comparing the two")
-	w.keepInput(r)
+	if w.dense {
+		r.keepDecoder()
+	} else if p.Whole || !w.Pictures.Whole { // else the edges have come to matter
+		f.set("views.whole", p.Whole, asBefore)
+	}
 	if p.Job == nil {
 		return
 	}
@@ -66,41 +70,31 @@ func (r *Recipe) writeUpdate() {
 	}
 }
 
-func (r *Recipe) keepCrop() {
-	w := r.request
-	if w.Previous.Whole || !w.Pictures.Whole { // else the edges have come to matter
-		r.file.set("views.whole", w.Previous.Whole, asBefore)
-	}
-}
-
 // keepDecoder keeps the old scale, and the old learning rate too: a decoder learns a new class too slowly at a gentler one.
 func (r *Recipe) keepDecoder() {
 	p, f := r.request.Previous, &r.file
 	f.set("student.resize", p.Resize, asBefore)
 	f.set("student.aspect", p.Aspect, "")
 	f.set("student.decoder", p.Decoder, "")
-	if p.Job != nil && p.Job.Student.Letterbox > 0 {
-		f.set("student.letterbox", p.Job.Student.Letterbox, "")
+	if p.Job == nil {
+		return
 	}
-	if p.Job != nil && p.Job.Optimizer.Name == job.OptimizerAdamW {
+	if f.add("student.letterbox", p.Job.Student.Letterbox, ""); p.Job.Optimizer.Name == job.OptimizerAdamW {
 		f.set("optimizer.learning_rate", p.Job.Optimizer.LearningRate, asBefore)
 	}
 }
 
 // keepAugmentation repeats an old job's, which its owner may have edited.
 func (r *Recipe) keepAugmentation(old job.Views) {
-	w, f, v, view := r.request, &r.file, old.Student, "views.student."
+	w, f, v, view := r.request, &r.file, old.Student, r.request.augmented()
 	if old.Policy == job.PolicySame && w.Previous.Job.Teacher != nil && !w.Previous.Job.Looks() {
 		v = old.Teacher
 	}
 	if old.Stored { // the student's crops were parts of the teacher's
 		v.Crop.Scale[0] = min(v.Crop.Scale[0], 0.5)
 	}
-	if w.live {
-		view = "views.teacher."
-	}
 	keep := func(path string, value, neutral any) {
-		if value != neutral || f.has(path) {
+		if value != neutral || f.index(path) >= 0 {
 			f.set(path, value, asBefore)
 		}
 	}
@@ -135,6 +129,6 @@ func (r *Recipe) keepTeacher(old *job.Spec) {
 	}
 	at := slices.IndexFunc(old.Loss, func(t job.Term) bool { return t.Name == job.TermPriorMutualInformation })
 	if w.Stored() && old.LearnsStored() && at >= 0 {
-		f.set("loss.0.weight", old.Loss[at].Weight, asBefore)
+		f.set("loss.prior_mutual_information.weight", old.Loss[at].Weight, asBefore)
 	}
 }

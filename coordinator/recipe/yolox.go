@@ -4,17 +4,15 @@ import (
 	"cmp"
 	"slices"
 
-	"pupil/coordinator/job"
-	"pupil/internal/net/anchor"
+	"pupil/coordinator/internal/threshold"
 	"pupil/internal/net/arch"
 )
 
 // fromYOLOX makes a job for boxes go on from a detector's trained heads. Its batch norms train, except in the frozen stages, which reach the stride 8.
 // They see one lane, so every plan has lanes of eight views. docs/boxes.md has the reasons behind this file.
 func (w *brief) fromYOLOX() {
-	w.stride, w.rate, w.writeOptimizer, w.writeRest = anchor.PyramidStride, 0.001, (*Recipe).writeYOLOXOptimizer, (*Recipe).writeComparison
 	w.smallest, w.laneSizes, w.ladder = alone(1, 8), []int{8}, w.yoloxLadder(w.ladder[0])
-	if w.coreMinutes() >= thoroughMinutes && w.Previous == nil {
+	if w.coreMinutes() >= threshold.ThoroughMinutes && w.Previous == nil {
 		w.ladder = slices.Insert(w.ladder, 0, w.thorough(w.ladder[0]))
 	}
 	if w.coreMinutes() >= LavishMinutes && w.Previous == nil && !w.Small {
@@ -22,9 +20,8 @@ func (w *brief) fromYOLOX() {
 	}
 }
 
-// The minutes of all cores together from which a detector's higher rungs are worth a probe. From LavishMinutes on, its images should be packed with
-// twice the pixels that their objects call for.
-const thoroughMinutes, LavishMinutes = 60, 600
+// LavishMinutes are those of all cores together from which a detector's images should be packed with twice the pixels that their objects call for.
+const LavishMinutes = threshold.LavishMinutes
 
 func (w Requirements) coreMinutes() float64 {
 	return w.Minutes * float64(max(1, w.Workers)*max(1, w.Threads))
@@ -33,8 +30,7 @@ func (w Requirements) coreMinutes() float64 {
 // AffordsTurns reports whether a job may rotate images that seem to have no top. That guess can be wrong, and a YOLOX has learned upright images, so it
 // is worth the risk only where these are few.
 func (w Requirements) AffordsTurns() bool {
-	const few = 100
-	return w.Start == nil || !arch.IsDetector(w.Start.Architecture) || cmp.Or(w.Pictures.Targets, w.Pictures.Train) < few
+	return w.Start == nil || !arch.IsDetector(w.Start.Architecture) || cmp.Or(w.Pictures.Targets, w.Pictures.Train) < threshold.TurnImages
 }
 
 // yoloxLadder varies the pixels of the rung that suits the sizes of the objects.
@@ -93,27 +89,15 @@ func (r *Recipe) gentle() bool { return r.request.Gentle && !r.rung.varied }
 
 // mild reports whether a YOLOX's views should vary little, which a short job learns sooner. Few images, large objects and a long job need more variety.
 func (r *Recipe) mild() bool {
-	const enough = 200 // annotated images
 	w, p := r.request, r.request.Pictures
-	return w.stride > 0 && !r.rung.varied && !r.gentle() && p.Frame.smallObjects() && !p.Frame.CloseUps && p.Targets >= max(enough, p.Train)
-}
-
-func (r *Recipe) writeYOLOXOptimizer() {
-	f, rate, why := &r.file, r.request.rate, "the peak, between warm-up and decay"
-	if r.gentle() {
-		rate, why = rate/5, why+"; it is low, since the start knows the classes"
-	}
-	f.set("optimizer.name", job.OptimizerAdamW, "")
-	f.set("optimizer.learning_rate", short(rate*r.rateFactor()), why)
-	f.set("optimizer.weight_decay", 0.05, "")
-	f.set("schedule.warmup", 0.1, "fraction of the steps in which the learning rate rises")
+	return w.yolox && !r.rung.varied && !r.gentle() && p.Frame.smallObjects() && !p.Frame.CloseUps && p.Targets >= max(threshold.MildImages, p.Train)
 }
 
 // writeComparison lets a start that knows the classes compete with the trained student, on the best images that may decide anything.
 func (r *Recipe) writeComparison() {
 	w, split := r.request, "train"
 	switch {
-	case !w.Knows || w.olderKeys():
+	case !w.Knows || !w.yolox:
 		return
 	case w.Validation != "":
 		split = "validation"

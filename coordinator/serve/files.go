@@ -31,7 +31,7 @@ const fileUser cluster.Role = "submitter, worker"
 const currentKey = "pack.images"
 
 // storageInfo describes the coordinators' storage.
-func (s *server) storageInfo(_ *http.Request, leader *control.Service) (any, error) {
+func (s *server) storageInfo(r *http.Request, leader *control.Service) (any, error) {
 	state := leader.Status().State
 	if state == nil {
 		return nil, errNoLeader
@@ -39,10 +39,17 @@ func (s *server) storageInfo(_ *http.Request, leader *control.Service) (any, err
 	someLack := func(key string) bool {
 		return slices.ContainsFunc(state.Workers, func(w cluster.Worker) bool { return !slices.Contains(strings.Fields(w.JobKeys), key) })
 	}
+	var known []string
+	if r.URL.Query().Get("job_keys") == "true" {
+		var err error
+		if known, err = s.knownToAll(r.Context(), state.Workers); err != nil {
+			return nil, err
+		}
+	}
 	return served.Storage{
 		URL: s.config.Storage, MaxUpload: s.config.maxUpload(), Served: s.servesWorkers(),
 		Older: someLack(currentKey), PackFor: !someLack("pack.for"), Plans: !someLack("teacher.report"), Faces: !someLack("pack.faces"),
-		Views: !someLack("wide_statistics"), Patches: !someLack("teacher.patches"), Timelines: true, Settings: true,
+		Views: !someLack("wide_statistics"), Patches: !someLack("teacher.patches"), JobKeys: known, Timelines: true, Settings: true,
 	}, nil
 }
 

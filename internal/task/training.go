@@ -60,11 +60,9 @@ func AllEmpty(targets []string) string {
 // Recipe is the part of Traits from which `coordinator init` chooses a job's settings. The zero value is cautious: the student sees whole images,
 // which are at most flipped, for all of its epochs.
 type Recipe struct {
-	Croppable bool    // a random crop keeps the image's label, so the student gets the usual crops and changes of colour
-	Mixable   bool    // a long run may blend pairs of images
-	Jitter    float64 // the random change of brightness and contrast of images that are not Croppable
-
-	Flip string // the job file's comment on flips of images that are not Croppable; "": a general one
+	Croppable bool // a random crop keeps the image's label, so the student gets the usual crops and changes of colour
+	Mixable   bool // a long run may blend pairs of images
+	Jittered  bool // the images are not Croppable, but their method changes their brightness and contrast
 
 	EndsEarly      bool // the held-out images rank the checkpoints, and end a run that has stopped gaining
 	LeastToHoldOut int  // labelled images, below which none is held out; 0: that depends on whether a teacher can cross-validate them
@@ -76,8 +74,5 @@ type Recipe struct {
 	// For a Dense student:
 	SmallestObject int     // pixels that an object needs to be learned
 	CoarseStride   bool    // a decoder of stride 8 will do for objects of that size
-	Balance        float64 // of the cross-entropy, from 0 to 1
-	Confidence     float64 // below which a pseudo-label is left out
-	EarlyGuesses   bool    // with a teacher, pseudo-labels count from the first step
 	Uniform        float64 // a teacher's cross-validated mIoU from which the annotations alone teach better than pseudo-labels; 0: they never do
 }

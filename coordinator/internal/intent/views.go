@@ -65,7 +65,7 @@ func Matters(s *job.Spec) matters.Set {
 	if crops := t.Croppable && !s.Dataset.Faces && s.Student.Size > SmallInput; !crops && s.Views.Zoom != 1 {
 		kept &^= matters.Size
 	}
-	if !t.Croppable && t.Jitter == 0 || s.Views.Levels != [2]float64{} {
+	if !t.Croppable && !t.Jittered || s.Views.Levels != [2]float64{} {
 		kept &^= matters.Colour
 	}
 	return kept

@@ -14,6 +14,7 @@ import (
 	"pupil/coordinator/newjob"
 	"pupil/coordinator/recipe"
 	"pupil/internal/app/extract"
+	"pupil/internal/base/released"
 	"pupil/internal/data/served"
 	"pupil/internal/ops/phases"
 	"pupil/storage"
@@ -63,22 +64,31 @@ func (c Client) checkPlans(ctx context.Context) error {
 	return nil
 }
 
-// NoteOlder tells the planner which recent job keys some coordinator or worker lacks.
+// NoteOlder tells the planner which job keys some coordinator or worker lacks.
 func (c Client) NoteOlder(ctx context.Context, config *newjob.Config) {
-	config.OlderCluster, config.OlderLoss = true, true
+	known, _ := c.API.Files().JobKeys(ctx) // a cluster that does not answer counts as old
+	if config.Lacking = released.Unknown(job.Added(), "", known); known == nil {
+		config.Lacking = released.After(c.oldestRelease(ctx), job.Added())
+	}
+}
+
+// oldestRelease finds that of a cluster whose leader cannot list its job keys, as far as planning tells releases apart.
+func (c Client) oldestRelease(ctx context.Context) string {
 	info, err := c.currentStorage(ctx)
 	if err != nil || !info.Views {
-		return
+		return "0.6.0"
 	}
 	spec, err := anyTrial(info)
 	if err != nil {
-		return
+		return "0.6.0"
 	}
-	spec.Student.TrainSize, spec.WideStatistics = spec.Student.Size, true
-	if config.OlderCluster = c.refuses(ctx, RunName("trial"), spec); !config.OlderCluster && info.Patches {
-		spec.Teacher.Patches = 1
-		config.OlderLoss = c.refuses(ctx, RunName("trial"), spec)
+	if spec.Student.TrainSize, spec.WideStatistics = spec.Student.Size, true; c.refuses(ctx, RunName("trial"), spec) {
+		return "0.6.0"
 	}
+	if spec.Teacher.Patches = 1; !info.Patches || c.refuses(ctx, RunName("trial"), spec) {
+		return "0.7.0"
+	}
+	return "0.8.0"
 }
 
 // anyTrial returns a job with teacher.report, for a dry run.

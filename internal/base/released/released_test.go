@@ -2,9 +2,11 @@ package released_test
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"pupil/internal/base/released"
+	"pupil/internal/base/version"
 )
 
 func TestUnknown(t *testing.T) {
@@ -22,5 +24,17 @@ func TestUnknown(t *testing.T) {
 		if got := released.Unknown(keys, c.build, c.announced); !slices.Equal(got, c.want) {
 			t.Errorf("%s does not know %q, want %q", name, got, c.want)
 		}
+	}
+}
+
+func TestAfter(t *testing.T) {
+	keys := []string{"epochs", "views.mix", "views.whole", "teacher.once", "dataset.faces", "views.mosaic", "views.stored", "teacher.patches", "a later key"}
+	for i, release := range released.Releases[:len(keys)-1] {
+		if got := released.After(release, keys); !slices.Equal(got, keys[i+1:]) {
+			t.Errorf("release %s lacks %q, want %q", release, got, keys[i+1:])
+		}
+	}
+	if last := released.Releases[len(released.Releases)-1]; last != strings.TrimPrefix(version.Release, "v") {
+		t.Errorf("the job keys of release %s are not recorded", version.Release)
 	}
 }

@@ -38,6 +38,13 @@ func (c *Client) Storage(ctx context.Context) (*Storage, error) {
 	return &s, err
 }
 
+// JobKeys returns Storage.JobKeys, which is nil if the leader is too old to list them.
+func (c *Client) JobKeys(ctx context.Context) ([]string, error) {
+	var s Storage
+	err := c.do(ctx, request{method: http.MethodGet, path: InfoPath + "?job_keys=true"}, decodeInto(&s))
+	return s.JobKeys, err
+}
+
 // Bucket returns the bucket that is served below a path.
 func (c *Client) Bucket(path string) *Bucket { return &Bucket{client: c, path: path} }
 

@@ -37,6 +37,9 @@ type Storage struct {
 	Views   bool `json:"views,omitempty"`    // likewise views.stored, views.interval, student.train_size and wide_statistics
 	Patches bool `json:"patches,omitempty"`  // likewise teacher.patches and the contrastive term
 
+	// JobKeys are the entries of job.Added that all coordinators and workers know. They are listed only with the query job_keys=true, and not up to release 0.8.0.
+	JobKeys []string `json:"job_keys,omitzero"`
+
 	Timelines bool `json:"timelines,omitempty"` // the leader takes the client's phases with a submission
 	Settings  bool `json:"settings,omitempty"`  // likewise the job's settings
 }

@@ -18,6 +18,6 @@ func (t Task) Traits() task.Traits {
 			Noun: "class", Phrase: task.PhraseOf("with boxes of", "class"), Uninformative: task.AllEmpty, Partial: true,
 			ObjectSizes: func(targets []string) (small, large float64) { return target.Sizes(target.Boxes, targets) },
 		},
-		Recipe: task.Recipe{Jitter: 0.4, LeastToHoldOut: 40, SmallestObject: 20, CoarseStride: true, Confidence: 0.5, EarlyGuesses: true},
+		Recipe: task.Recipe{Jittered: true, LeastToHoldOut: 40, SmallestObject: 20, CoarseStride: true},
 	}
 }

@@ -20,7 +20,7 @@ func (t Task) Traits() task.Traits {
 			Noun: "class", Phrase: task.PhraseOf("with masks of", "class"), Uninformative: uninformative, Partial: true,
 			ObjectSizes: func(targets []string) (small, large float64) { return target.Sizes(target.Masks, targets) },
 		},
-		Recipe: task.Recipe{Jitter: 0.4, LeastToHoldOut: 40, SmallestObject: 12, Balance: 0.3, Confidence: 0.6, Uniform: 0.7},
+		Recipe: task.Recipe{Jittered: true, LeastToHoldOut: 40, SmallestObject: 12, Uniform: 0.7},
 	}
 }
 

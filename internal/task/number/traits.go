@@ -15,9 +15,6 @@ func (t Task) Traits() task.Traits {
 			Phrase:         func([]string) string { return "with numbers" },
 			TrainingPhrase: func(bins []string) string { return "with a number from " + bins[0] + " to " + bins[len(bins)-1] },
 		},
-		Recipe: task.Recipe{
-			StudentFeatures: true,
-			Flip:            "use 0 if flipping changes the quantity; add crop or brightness only if they do not",
-		},
+		Recipe: task.Recipe{StudentFeatures: true},
 	}
 }

@@ -18,9 +18,6 @@ func (t Task) Traits() task.Traits {
 			Noun: "tag", Phrase: task.PhraseOf("with", "tag"),
 			Uninformative: func(targets []string) string { return cmp.Or(task.AllEmpty(targets), task.AllSame(targets)) },
 		},
-		Recipe: task.Recipe{
-			Jitter: 0.2, StudentFeatures: true,
-			Flip: "use 0 if left and right matter; a crop could cut off what is tagged",
-		},
+		Recipe: task.Recipe{Jittered: true, StudentFeatures: true},
 	}
 }
