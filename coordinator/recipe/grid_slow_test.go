@@ -1,4 +1,4 @@
-//go:build slow
+//go:build slow && !race
 
 package recipe_test
 
@@ -22,6 +22,7 @@ import (
 	"pupil/coordinator/job"
 	"pupil/coordinator/recipe"
 	"pupil/internal/base/random"
+	"pupil/internal/base/released"
 	"pupil/internal/data/matters"
 	"pupil/internal/tools/testfile"
 )
@@ -54,6 +55,38 @@ func TestGrid(t *testing.T) {
 			t.Errorf("plans for %s have changed; compare those that -plans FOLDER writes before and after, and accept them with -update", strings.Fields(line)[0])
 		}
 	}
+}
+
+// TestGridOnOlderClusters plans the grid for each release whose clusters the planner provides for. A plan uses no key that the release lacks, unless the
+// user has asked for just that, which the planner then warns of.
+func TestGridOnOlderClusters(t *testing.T) {
+	for _, release := range released.Releases[slices.Index(released.Releases, "0.6.0"):] {
+		lacking := released.After(release, job.Added())
+		for name := range situations {
+			for i := 0; i < drawsEach && len(lacking) > 0; i++ {
+				d := newDraw(name, i)
+				d.Outdated, d.OlderLoss, d.Lacking = false, false, lacking
+				if used := slices.DeleteFunc(released.After(release, jobOf(t, d.plan(t)).UsesAdded()), d.asksFor); len(used) > 0 {
+					t.Errorf("%s %d uses %q, which release %s lacks", name, i, used, release)
+				}
+			}
+		}
+	}
+}
+
+// asksFor reports whether a key follows from a flag, or from a network that the job is given.
+func (d *draw) asksFor(key string) bool {
+	for prefix, asked := range map[string]bool{
+		"evaluate.":                    d.Best.Model != "",
+		"views.close_up":               d.Pictures.Frame.CloseUps,
+		"teacher.head.trained":         d.Teacher != nil && d.Teacher.Finds,
+		"student.architecture=yolox_n": d.Start != nil && d.Start.Finds,
+	} {
+		if asked && strings.HasPrefix(key, prefix) {
+			return true
+		}
+	}
+	return false
 }
 
 // draw is one point of the grid: some requirements, and what would be measured for them.
@@ -237,7 +270,7 @@ func (d *draw) update() {
 	}
 	r.Descend(d.step, 0)
 	file, _ := r.Encode()
-	old, err := job.Decode(file, "old.yaml", []string{fmt.Sprint("student.size=", min(512, r.Summary().Size)), "views.teacher.normalize=null"})
+	old, err := job.Decode(file, "old.yaml", nil)
 	if err != nil {
 		panic(err)
 	}
@@ -293,7 +326,11 @@ var situations = map[string]func(*draw){
 			d.Start, d.Teacher = nil, network(one(d, "dinov2", "resnet18"))
 		}
 	},
-	"targets": func(d *draw) { d.targets(one(d, "tags", "number"), one(d, 1, 1, 0.1, 0)); d.anyStart(); d.head("dinov2", "siglip") },
+	"targets": func(d *draw) {
+		d.targets(one(d, "tags", "number"), one(d, 1, 1, 0.1, 0))
+		d.anyStart()
+		d.head("dinov2", "siglip")
+	},
 	"targets-alone": func(d *draw) {
 		d.targets(one(d, "tags", "number"), 1)
 		if d.anyStart(); d.sometimes(4) {
@@ -412,7 +449,7 @@ func (d *draw) describe(t *testing.T) string {
 		t.Fatal(err)
 	}
 	if _, err := job.Decode(file, "job.yaml", nil); err != nil {
-		file = fmt.Appendf(file, "invalid: %v\n", err)
+		t.Errorf("%v\n%s", err, file)
 	}
 	probe, _ := r.Probe()
 	cluster, _ := r.ClusterProbe(d.Workers)

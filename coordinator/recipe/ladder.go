@@ -32,7 +32,7 @@ func (n rung) work() float64 {
 
 // resized returns a detector's rung for another shorter side. Its crops show as much of an image as before.
 func (n rung) resized(side int) rung {
-	n.size, n.resize = rounded(n.size*side/n.resize), rounded(side)
+	n.size, n.resize = min(rounded(n.size*side/n.resize), largest), rounded(side)
 	return n
 }
 

@@ -95,7 +95,7 @@ func (r *Recipe) writeHead() {
 		}
 		open := p.labelled() > 0 && !p.allLabelled()
 		f.add("teacher.head.open", open, "but not to those that seem to be of other classes")
-		f.add("teacher.head.outliers", open && w.knows("teacher.head.open") && (w.Kept.Features != "" || w.Previous != nil), "and give no class to those that are far from all labelled images")
+		f.add("teacher.head.outliers", open && (w.Kept.Features != "" || w.Previous != nil), "and give no class to those that are far from all labelled images")
 	}
 	f.add("teacher.head.balance", int(p.balance()), "images of rare classes count more")
 	f.add("teacher.head.labelled", w.Labelled, "labelled images that it has time to process")

@@ -14,7 +14,10 @@ import (
 const least, largest = 28, 512
 
 // dispensable are the keys that a job does without if some machine lacks them.
-var dispensable = []string{"wide_statistics", "teacher.head.open", "teacher.head.native", "student.letterbox", "student.compare_start", "views.mosaic_stop"}
+var dispensable = []string{
+	"wide_statistics", "teacher.head.open", "teacher.head.outliers", "teacher.head.native", "teacher.kept.features", "teacher.kept.sha256", "student.letterbox",
+	"student.compare_start", "views.mosaic_stop",
+}
 
 // write begins the file afresh, with all that does not depend on the job's length.
 func (r *Recipe) write() {
@@ -87,7 +90,7 @@ func (r *Recipe) writeStudent() {
 		f.set("student.train_size", n.trained(), "of its views in training, which are crops and so need fewer")
 	}
 	channels, why := 3, "colour"
-	if w.Pictures.Channels == 1 && w.Start == nil {
+	if w.Pictures.Channels == 1 && w.Start == nil && (w.Teacher == nil || w.Pictures.Std == 0) { // a teacher's normalisation needs the student's channels
 		channels, why = 1, "all images are grey"
 	} else if w.Start != nil && w.Start.Channels == 1 {
 		channels, why = 1, "the initial weights expect grey images"
@@ -139,7 +142,10 @@ func (r *Recipe) writeViews() {
 
 // writeNormalisation sets that of a view whose network has these weights (nil: random ones), with a reason for keeping theirs ("": that needs no key).
 func (r *Recipe) writeNormalisation(view string, m *Model, why string) {
-	p := r.request.Pictures
+	p, channels := r.request.Pictures, get[int](r.file, "student.channels")
+	if m != nil && cmp.Or(m.Channels, 3) != channels { // a job cannot say that
+		return
+	}
 	set := func(mean, std []float64, why string) {
 		r.file.set("views."+view+".normalize.mean", mean, why)
 		r.file.set("views."+view+".normalize.std", std, "")
@@ -156,10 +162,6 @@ func (r *Recipe) writeNormalisation(view string, m *Model, why string) {
 	case known && why != "":
 		set(m.Mean, m.Std, why)
 	case !known && !inherits && p.Std > 0:
-		channels := p.Channels
-		if m != nil {
-			channels = cmp.Or(m.Channels, 3)
-		}
 		set(slices.Repeat([]float64{short(p.Mean)}, channels), slices.Repeat([]float64{short(p.Std)}, channels), "computed from your images")
 	}
 }
