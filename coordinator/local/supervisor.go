@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -181,6 +182,8 @@ func (e *execution) evaluate(ctx context.Context, s *Summary) error {
 	} else if err != nil && e.config.Spec.Dataset.Test == "" {
 		e.config.Display.Notice("no classifier was fitted: " + err.Error())
 		return nil // nobody has asked for an evaluation
+	} else if refusal, ok := errors.AsType[*workercmd.Refusal](err); ok && refusal.WrongUse { // which the same command would meet again
+		return fmt.Errorf("training finished, but %w", err)
 	} else if err != nil {
 		return fmt.Errorf("training finished, but the evaluation failed: %w\nretry it with: %s", err, e.hint())
 	}

@@ -7,12 +7,8 @@ import (
 	"pupil/internal/learn/feature"
 )
 
-// The shares of an inclusive budget. The steps get what is left.
-const (
-	helpfulTeacher = 0.3  // for a teacher of images that all have labels
-	neededTeacher  = 0.5  // for a teacher that the student cannot do without, or one of classes that are hard to tell apart
-	probeShare     = 0.01 // for each timing of the steps, of which there are usually two
-)
+// probeShare is the share of an inclusive budget for each timing of the steps, of which there are usually two.
+const probeShare = 0.01
 
 // budget keeps the user's minutes. Its clock stands still during downloads and pauses.
 type budget struct {

@@ -3,6 +3,8 @@ package newjob
 import (
 	"math"
 	"testing"
+
+	"pupil/coordinator/internal/threshold"
 )
 
 func TestAfford(t *testing.T) {
@@ -26,7 +28,7 @@ func TestAfford(t *testing.T) {
 
 func TestForecast(t *testing.T) {
 	images := split{train: part{images: 2500}, unlabelled: 2400}
-	for affordable, want := range map[float64]float64{5000: 0.856, 1500: 0.845, 300: 0.79, leastUnlabelled - 1: math.Inf(-1)} {
+	for affordable, want := range map[float64]float64{5000: 0.856, 1500: 0.845, 300: 0.79, threshold.LeastUnlabelled - 1: math.Inf(-1)} {
 		if got := forecast(0.9, 1, 100, images, allowance{affordable, 1}); got != want && math.Abs(got-want) > 1e-9 {
 			t.Errorf("with time for %g more images: %g, want %g", affordable, got, want)
 		}

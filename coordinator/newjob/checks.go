@@ -21,7 +21,7 @@ func checkClasses(images, classes int, sorts bool) error {
 			classes, job.MaxInitClasses))
 	}
 	if err := job.CheckHeadSize(images, classes); err != nil && sorts {
-		return usage.Mark(fmt.Errorf("%w; omit the unlabelled images, or some classes", err))
+		return usage.Errorf("%w; omit the unlabelled images, or some classes", err)
 	}
 	return nil
 }
@@ -41,11 +41,11 @@ func (v *surveyor) checkFlags() error {
 	case v.Best != "":
 		return usage.Errorf("--best does not apply to %s, whose only model is the student; leave it out", v.task)
 	case v.Classes != nil && !v.traits().Detected:
-		return usage.Mark(fmt.Errorf("%s cannot be learned from names; leave out --classes, and annotate a few images", v.task))
+		return usage.Errorf("%s cannot be learned from names; leave out --classes, and annotate a few images", v.task)
 	case v.start != nil && v.start.Architecture == arch.ONNX && v.start.Decoder == 0 && !v.budgeted():
 		return usage.Errorf("--start-from: a network from ONNX cannot learn %s; leave the flag out, or give one of the networks in docs/networks.md", v.task)
 	case v.limited() && !v.traits().Detected:
-		return usage.Mark(fmt.Errorf("--max-ms and --max-mb do not apply to %s; for a smaller student use --small", v.task))
+		return usage.Errorf("--max-ms and --max-mb do not apply to %s; for a smaller student use --small", v.task)
 	}
 	return nil
 }

@@ -14,7 +14,6 @@ import (
 	"pupil/internal/task/boxfile"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testscene"
-	"pupil/storage/dataset"
 )
 
 // detectedFarm has four images, and among them a detector's results for three: a cow that is also taken for a horse, a dog, and a faint kite.
@@ -53,12 +52,7 @@ func TestDetectionsBesideAnnotations(t *testing.T) {
 	testfile.Write(t, filepath.Join(c.Pictures, "0.txt"), []byte("0 0.5 0.5 0.2 0.2\n1 0.2 0.2 0.2 0.2\n"))
 	testfile.Write(t, filepath.Join(c.Pictures, "classes.txt"), []byte("hen\ncow\nfox\n"))
 	m := packed(t, c)
-	train, err := m.work.dataset(t.Context(), dataset.SplitTrain)
-	file, other := featurefile.Open(t.Context(), m.work.path(boxesFile))
-	if err := errors.Join(err, other); err != nil {
-		t.Fatal(err)
-	}
-	teacher, err := file.Teach(t.Context(), train, nil, [2]string{})
+	teacher, err := must(featurefile.Open(t.Context(), m.work.path(boxesFile))).Teach(t.Context(), m.d.split.train.data, nil, [2]string{})
 	if err != nil || !slices.Equal(m.d.split.classes, []string{"hen", "cow", "fox"}) || m.d.split.targets != 1 {
 		t.Fatalf("%+v, %v", m.d.split, err)
 	}

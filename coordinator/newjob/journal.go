@@ -4,6 +4,12 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"pupil/internal/base/plural"
+	"pupil/internal/base/subset"
+	"pupil/internal/data/video"
+	"pupil/internal/task"
+	"pupil/storage/dataset"
 )
 
 // journal tells the user what planning finds, and keeps what the Result repeats.
@@ -45,10 +51,84 @@ func (j *journal) leaveOut(image, reason string) {
 }
 
 // some lists the first of many names.
-func some(names []string) string {
-	const most = 8
-	if len(names) <= most {
-		return strings.Join(names, ", ")
+func some(names []string) string { return task.Some(names, 8) }
+
+// areThere is the subject of a sentence about some images.
+func areThere(images int) string {
+	return plural.Count(images, "image") + plural.Word(images, " appears", " appear")
+}
+
+// warnOtherFiles warns of files that are no images.
+func (j *journal) warnOtherFiles(s *dataset.Source) {
+	for _, text := range s.Unread() {
+		j.warn("%s", text)
 	}
-	return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
+}
+
+// reportDuplicates reports images that appear several times, and names those whose labels differ.
+func (j *journal) reportDuplicates(all []dataset.Twins) {
+	const most = 5 // that are named
+	conflicts := slices.DeleteFunc(slices.Clone(all), func(t dataset.Twins) bool { return !t.Torn })
+	if len(all) > len(conflicts) {
+		j.explain(fmt.Sprintf("%s more than once; copies are kept in the same split", areThere(len(all)-len(conflicts))))
+	}
+	for _, t := range conflicts[:min(most, len(conflicts))] {
+		j.warn("the same image appears with different labels: %s", strings.Join(t.Origins, " and "))
+	}
+	if len(conflicts) > most {
+		j.warn("%s with different labels too", areThere(len(conflicts)-most))
+	}
+}
+
+// reportNearDuplicates reports images that only look like others.
+func (j *journal) reportNearDuplicates(survey *dataset.Survey) {
+	if survey.Copies > 0 {
+		j.explain(fmt.Sprintf("%s again in another size or quality; these copies are kept in the same split", areThere(survey.Copies)))
+	}
+	if len(survey.Scenes) > 0 {
+		j.warn("most images in %s look almost the same, like frames of one series, so expect lower accuracy on other images; "+
+			"take some in other places and at other times, and put them in a test folder next to train", strings.Join(survey.Scenes, ", "))
+	}
+}
+
+// compareClasses reports classes that only one of two splits has.
+func (j *journal) compareClasses(split string, train, other []string) {
+	if missing := subset.Without(other, train); missing != nil {
+		j.warn("%s has classes that are not in train and can never be predicted: %s", split, some(missing))
+	}
+	if missing := subset.Without(train, other); missing != nil && len(other) > 0 {
+		j.warn("%s has no images of %s", split, some(missing))
+	}
+}
+
+// warnFewClips warns of classes whose many images are only the frames of one or two clips.
+func (j *journal) warnFewClips(s *dataset.Source) {
+	const fewest, listed = 3, 5 // clips, so that one can be held out; classes
+	files := map[int]int{}
+	for i, anchor := range video.Anchors(len(s.Images), func(i int) (string, int) { return s.Images[i].Name, s.Images[i].Label }) {
+		if i == anchor {
+			files[s.Images[i].Label]++
+		}
+	}
+	var classes []string
+	for label, images := range byClass(s) {
+		if files[label] < min(fewest, images) {
+			classes = append(classes, s.Classes[label])
+		}
+	}
+	if len(classes) > 0 {
+		j.warn("there are fewer than %d clips of %s, so an accuracy measured on them says little about new ones; film more, in other places",
+			fewest, task.Some(classes, listed))
+	}
+}
+
+// byClass counts the images of each class.
+func byClass(s *dataset.Source) []int {
+	counts := make([]int, len(s.Classes))
+	for _, image := range s.Images {
+		if image.Label >= 0 {
+			counts[image.Label]++
+		}
+	}
+	return counts
 }

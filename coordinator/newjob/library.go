@@ -90,12 +90,12 @@ func (l *library) open(ctx context.Context, flag, address, folder string) (*reci
 	switch {
 	case errors.Is(err, storage.ErrNotFound) && hubref.Names(address, ""), errors.Is(err, hubref.ErrName), errors.Is(err, hub.ErrNoModel),
 		errors.Is(err, hub.ErrNoRevision):
-		return nil, usage.Mark(fmt.Errorf("%s: there are no weights in %s: %w", flag, address, err))
+		return nil, usage.Errorf("%s: there are no weights in %s: %w", flag, address, err)
 	case errors.Is(err, storage.ErrNotFound):
 		return nil, usage.Mark(fmt.Errorf("%s: there are no weights in %s; give a file, a folder, hf://OWNER/NAME, or one of the names %s", flag, address,
 			strings.Join(pretrained.Names(), ", ")))
 	case errors.Is(err, weights.ErrFormat), errors.Is(err, weights.ErrUnknown):
-		return nil, usage.Mark(fmt.Errorf("%s: %w", flag, err))
+		return nil, usage.Errorf("%s: %w", flag, err)
 	case err != nil:
 		return nil, fmt.Errorf("%s: %w", flag, err)
 	}
@@ -118,7 +118,7 @@ func (l *library) open(ctx context.Context, flag, address, folder string) (*reci
 	} else if g, err = arch.New(arch.Config{
 		Architecture: c.Architecture, Width: c.Width, Size: c.Size, Channels: c.Channels, Transformer: c.Transformer, Listing: c.Listing,
 	}); err != nil {
-		return nil, usage.Mark(fmt.Errorf("%s: %w", flag, err))
+		return nil, usage.Errorf("%s: %w", flag, err)
 	}
 	model.Features, model.Patch = g.Shape(graph.Pooled).C, c.Transformer.Patch
 	if c.Embedding {
@@ -136,7 +136,7 @@ func (l *library) open(ctx context.Context, flag, address, folder string) (*reci
 	}
 	history, record, err := pastOf(ctx, found)
 	if err != nil {
-		return nil, usage.Mark(fmt.Errorf("%s: %w", flag, err))
+		return nil, usage.Errorf("%s: %w", flag, err)
 	}
 	model.Student = trainedByPupil(found)
 	model.Tuned = model.Student && (record == nil || record.Spec.Student.FreezeNorms)
@@ -201,12 +201,8 @@ func (l *library) keep(ctx context.Context, found *weights.Model, history learne
 	}
 	for _, name := range names {
 		data, err := os.ReadFile(filepath.Join(from, name))
-		to := l.work.path(path.Join(folder, name))
 		if err == nil {
-			err = os.MkdirAll(filepath.Dir(to), 0o755)
-		}
-		if err == nil {
-			err = disk.Write(to, 0o644, disk.Bytes(data))
+			err = disk.Write(l.work.create(path.Join(folder, name)), 0o644, disk.Bytes(data))
 		}
 		if err != nil {
 			return "", err

@@ -203,30 +203,24 @@ var ErrUsage = usage.Err
 var ErrNoWorkers = errors.New("no worker is free")
 
 // Make makes the folder, whole or not at all.
-func Make(ctx context.Context, c Config) (*Result, error) { return makeOn(ctx, c, newLocalSite) }
+func Make(ctx context.Context, c Config) (*Result, error) { return makeOn(ctx, c, newLocalMachine) }
 
-// makeOn is Make with a site for the work that no cluster takes.
-func makeOn(ctx context.Context, c Config, here func(request) site) (*Result, error) {
+// makeOn is Make with a machine for the work that no cluster takes.
+func makeOn(ctx context.Context, c Config, here func(request) (machine, speed)) (*Result, error) {
 	if err := c.free(); err != nil {
 		return nil, usage.Mark(err)
 	}
 	folder := filepath.Clean(c.Folder)
-	parent := filepath.Dir(folder)
-	if err := os.MkdirAll(parent, 0o755); err != nil {
-		return nil, fmt.Errorf("make %s: %w", c.Folder, err)
-	}
-	work, remove, err := disk.WorkFolder(parent) // next to the folder, so that it can be moved there
+	unmade := os.MkdirAll(filepath.Dir(folder), 0o755)
+	work, remove, err := disk.WorkFolder(filepath.Dir(folder)) // next to the folder, so that it can be moved there
 	if err != nil {
-		return nil, fmt.Errorf("make %s: %w", c.Folder, err)
+		return nil, fmt.Errorf("make %s: %w", c.Folder, cmp.Or(unmade, err))
 	}
 	defer remove()
 	c.Name = jobName(cmp.Or(c.Name, filepath.Base(folder)))
 	result, err := planKeeping(ctx, c, workspace(work), here)
 	if err != nil {
 		return nil, renamed{err, filepath.Base(work), filepath.Base(folder)}
-	}
-	if err := os.Chmod(work, 0o755); err != nil { // it was private
-		return nil, fmt.Errorf("make %s: %w", c.Folder, err)
 	}
 	if err := move(work, folder); err != nil {
 		return nil, fmt.Errorf("make %s: %w", c.Folder, err)
@@ -243,8 +237,11 @@ type renamed struct {
 func (r renamed) Error() string { return strings.ReplaceAll(r.error.Error(), r.work, r.folder) }
 func (r renamed) Unwrap() error { return r.error }
 
-// move gives a folder its place, where an empty one may be.
+// move gives a private folder its place, where an empty one may be.
 func move(from, to string) error {
+	if err := os.Chmod(from, 0o755); err != nil {
+		return err
+	}
 	_ = os.Remove(filepath.Join(to, system.FinderSettings))
 	if err := os.Remove(to); err != nil && !errors.Is(err, os.ErrNotExist) { // which removes no folder that has something in it
 		return err

@@ -25,18 +25,18 @@ type request struct {
 // planner has what every stage needs. What the stages find out is not here, but in a draft.
 type planner struct {
 	request
-	site   site
+	site   *site
 	budget *budget
 	models *library
 }
 
-func newPlanner(c Config, work workspace, here func(request) site) planner {
+func newPlanner(c Config, work workspace, here func(request) (machine, speed)) planner {
 	if c.Update != nil {
 		c.Minutes = cmp.Or(c.Minutes, unlimited)
 	}
 	c.Lacking = slices.Concat(c.Lacking, released.Flagged(job.Added(), c.OlderCluster, c.OlderLoss))
 	p := planner{request: request{c, newJournal(c), work}}
-	p.site = withCluster(p.request, here(p.request))
+	p.site = newSite(p.request, here)
 	p.budget = newBudget(c, p.site.now)
 	p.models = &library{request: p.request, budget: p.budget, opened: map[stock.Model]*recipe.Model{}, histories: map[string]learned.History{}}
 	return p
@@ -63,67 +63,40 @@ func (p planner) plan(ctx context.Context) (_ *Result, err error) {
 	}
 	d, packer, teachers := p.newDraft(found), &splitter{planner: p}, &selector{planner: p}
 	d.overrides = overrides
-	p.Stopwatch.Enter(phases.Packing)
-	if d.split, err = packer.split(ctx, d.withLikelyTeacher()); err != nil {
-		return nil, err
+	var timed timing
+	var spec *job.Spec
+	run := func(phase string, stages ...func()) { // until one of them fails
+		if err == nil {
+			p.Stopwatch.Enter(phase)
+		}
+		for i := 0; i < len(stages) && err == nil; i++ {
+			stages[i]()
+		}
 	}
-	p.Stopwatch.Enter(phases.Choosing)
-	if err := p.checkLearnable(d); err != nil {
-		return nil, usage.Mark(err)
-	}
-	if d.student, err = p.chooseStudent(ctx, d); err != nil {
-		return nil, err
-	}
-	if d.views, err = p.chooseViews(ctx, d); err != nil {
-		return nil, err
-	}
-	if d.student, err = p.limitDetector(d); err != nil {
-		return nil, err
-	}
-	if d.student, err = p.tryStart(ctx, d); err != nil {
-		return nil, err
-	}
-	if d.student, err = p.suitChip(ctx, d); err != nil {
-		return nil, err
-	}
-
-	p.Stopwatch.Enter(phases.Trials)
-	preloaded()
-	if d.teacher, err = teachers.choose(ctx, d); err != nil {
-		return nil, err
-	}
-	if d.split, err = packer.split(ctx, d); err != nil { // with a teacher, few labels need no hold-out
-		return nil, err
-	}
-	if d.teacher, err = teachers.teach(ctx, d); err != nil {
-		return nil, err
-	}
-
-	p.Stopwatch.Enter(phases.Checking)
-	if d.findings, err = p.review(ctx, d); err != nil {
-		return nil, err
-	}
-	d.teacher.features = nil                             // which keeps the teacher's weights in memory
-	if d.split, err = packer.split(ctx, d); err != nil { // series stay together, and images that the teacher has no time for are left out
-		return nil, err
-	}
-	if d.leaks, err = p.recordLeaks(ctx, d); err != nil {
-		return nil, err
-	}
-
-	p.Stopwatch.Enter(phases.Timing)
-	timed, err := p.time(ctx, d)
-	if err == nil {
-		err = p.warnLarger(d, timed.recipe)
-	}
+	run(phases.Packing, func() { d.split, err = packer.split(ctx, d.withLikelyTeacher()) })
+	run(phases.Choosing,
+		func() { err = usage.Mark(p.checkLearnable(d)) },
+		func() { d.student, err = p.chooseStudent(ctx, d) },
+		func() { d.views, err = p.chooseViews(ctx, d) },
+		func() { d.student, err = p.limitDetector(d) },
+		func() { d.student, err = p.tryStart(ctx, d) },
+		func() { d.student, err = p.suitChip(ctx, d) })
+	run(phases.Trials, preloaded,
+		func() { d.teacher, err = teachers.choose(ctx, d) },
+		func() { d.split, err = packer.split(ctx, d) }, // with a teacher, few labels need no hold-out
+		func() { d.teacher, err = teachers.teach(ctx, d) })
+	run(phases.Checking,
+		func() { d.findings, err = p.review(ctx, d) },
+		func() { d.teacher.features = nil },            // which keeps the teacher's weights in memory
+		func() { d.split, err = packer.split(ctx, d) }, // series stay together, and images that the teacher has no time for are left out
+		func() { d.leaks, err = p.recordLeaks(ctx, d) })
+	run(phases.Timing,
+		func() { timed, err = p.time(ctx, d) },
+		func() { spec, err = p.write(d, timed.recipe) },
+		func() { d = d.overridden(spec) },
+		func() { err = finished{p, d, spec}.check(ctx) })
 	if err != nil {
 		return nil, err
 	}
-	spec, err := p.write(d, timed.recipe)
-	if err != nil {
-		return nil, err
-	}
-	p.noticeScale(d, spec)
-	timed.summary, d.views.Matters = d.overridden(timed.summary, spec), p.checkMatters(d, spec)
-	return p.result(d, timed), nil
+	return p.result(d, timed, spec), nil
 }

@@ -75,7 +75,7 @@ func (p planner) downloaded(ctx context.Context, teacher stock.Model) (model *re
 
 func (p planner) packBlank(ctx context.Context) error {
 	var blank bytes.Buffer
-	to, err := p.work.bucket(ctx, preloadFolder)
+	to, err := p.work.bucket(preloadFolder)
 	if err := errors.Join(err, png.Encode(&blank, image.NewRGBA(image.Rect(0, 0, 64, 64)))); err != nil {
 		return err
 	}

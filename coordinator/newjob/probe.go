@@ -10,6 +10,7 @@ import (
 	"pupil/coordinator/job"
 	"pupil/coordinator/recipe"
 	"pupil/internal/app/dryrun"
+	"pupil/internal/base/subset"
 	"pupil/internal/data/target"
 	"pupil/internal/learn/featurefile"
 	"pupil/internal/learn/lowrank"
@@ -82,10 +83,7 @@ func (p probe) smallJob(ctx context.Context, overrides []string) (*job.Spec, err
 	if err != nil {
 		return nil, err
 	}
-	from, err := p.work.dataset(ctx, dataset.SplitTrain)
-	if err != nil {
-		return nil, err
-	}
+	from := p.draft.split.train.data
 	images := make([]int, spec.Batch)
 	for i := range images {
 		images[i] = i * from.Count() / spec.Batch
@@ -98,8 +96,8 @@ func (p probe) smallJob(ctx context.Context, overrides []string) (*job.Spec, err
 	})
 	if err == nil && p.madeUp() {
 		var sums []string
-		if sums, err = p.work.sums(ctx, probeFolder); err == nil {
-			err = featurefile.MakeUp(p.work.path(features), sums, p.recipe.StoredFeatures())
+		if sums, err = from.Sums(ctx); err == nil {
+			err = featurefile.MakeUp(p.work.path(features), subset.Pick(sums, images), p.recipe.StoredFeatures())
 		}
 	}
 	if err != nil {

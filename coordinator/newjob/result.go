@@ -76,28 +76,35 @@ func packSection(p *job.Pack) ([]byte, error) {
 	return text, err
 }
 
-// overridden returns a recipe's summary as that of the job which the user's overrides have made of it.
-func (d draft) overridden(s recipe.Summary, spec *job.Spec) recipe.Summary {
-	s.Architecture, s.Size, s.Batch, s.Lanes, s.GradientRank = spec.Student.Architecture, spec.Student.Size, spec.Batch, spec.Lanes, spec.GradientRank
-	if s.Views = 0; spec.Views.Stored {
-		s.Views = spec.Views.Repeat
+// overridden returns the draft without the held-out images that the user's overrides have taken out of its job.
+func (d draft) overridden(spec *job.Spec) draft {
+	if spec.Dataset.Test == "" {
+		d.split.test, d.split.spare = part{}, part{}
 	}
-	if spec.Teacher == nil {
-		s.Teacher = ""
-	} else if planned := d.teacher.model; planned == nil || planned.Location != spec.Teacher.Model {
-		s.Teacher = path.Base(location.Redact(spec.Teacher.Model))
+	if spec.Dataset.Validation == "" {
+		d.split.validation = part{}
 	}
-	return s
+	return d
 }
 
-// result describes the finished job to its user.
-func (p planner) result(d draft, timed timing) *Result {
+// result describes the finished job to its user, with the overrides.
+func (p planner) result(d draft, timed timing, spec *job.Spec) *Result {
 	s, t := d.split, d.teacher
 	r := &Result{
 		Job: p.jobFile(), Task: d.survey.task, Listing: d.survey.listing, Warnings: p.warnings, Fallback: p.fallback, LeftOut: append(p.leftOut, s.leftOut...),
-		Train: s.train.images, HeldOut: s.test.images, HeldOutUnlabelled: s.spare.images, Unlabelled: s.unlabelled, Classes: s.classes, Refit: s.refit != "",
+		Train: s.train.images, HeldOut: s.test.images, HeldOutUnlabelled: s.spare.images, Unlabelled: s.unlabelled, Classes: s.classes, Refit: spec.Dataset.Refit,
 		Validation: s.validation.images, Look: t.look, Trials: t.trials, Omitted: t.omitted, Advice: t.advice, InSeries: d.leaks.InSeries, Leaked: d.leaks.Leaked,
-		Matters: d.views.Matters, Summary: timed.summary, MaxWorkers: timed.maxWorkers, Sooner: timed.sooner, Forecasts: timed.forecasts, Measured: p.site.speed().measured,
+		Matters: d.views.Matters & intent.Kept(spec), Summary: timed.summary, MaxWorkers: timed.maxWorkers, Sooner: timed.sooner, Forecasts: timed.forecasts,
+		Measured: p.site.speed().measured,
+	}
+	r.Architecture, r.Size, r.Batch, r.Lanes, r.GradientRank = spec.Student.Architecture, spec.Student.Size, spec.Batch, spec.Lanes, spec.GradientRank
+	if r.Views = 0; spec.Views.Stored {
+		r.Views = spec.Views.Repeat
+	}
+	if spec.Teacher == nil {
+		r.Teacher = ""
+	} else if t.model == nil || t.model.Location != spec.Teacher.Model {
+		r.Teacher = path.Base(location.Redact(spec.Teacher.Model))
 	}
 	if r.Sheet = cmp.Or(d.views.sheet, t.sheet); t.detects {
 		r.Sheet, r.Caught = d.views.sheet, t.sheet

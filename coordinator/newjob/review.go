@@ -77,31 +77,23 @@ func (p planner) recordLeaks(ctx context.Context, d draft) (known dataset.Review
 	}
 	known.ChoseTeacher = len(d.teacher.trials) > 1 && (!tested || d.split.changed)
 	if tested && !d.survey.sample {
-		if known.Test, known.Leaked, err = p.leaks(ctx, d); err != nil {
+		if known.Test, known.Leaked, err = d.countLeaks(ctx); err != nil {
 			return known, err
 		}
 	}
-	train, err := p.work.bucket(ctx, dataset.SplitTrain)
-	if err != nil {
-		return known, err
-	}
-	return known, known.Write(ctx, train)
+	return known, p.work.write(ctx, dataset.SplitTrain, known.Write)
 }
 
-// leaks returns the digest of the held-out images, and how many of them have a copy or the same scene among those to train on.
-func (p planner) leaks(ctx context.Context, d draft) (digest string, leaked int, err error) {
-	test, err := p.work.dataset(ctx, d.split.test.place)
+// countLeaks returns the digest of the held-out images, and how many of them have a copy or the same scene among those to train on.
+func (d draft) countLeaks(ctx context.Context) (digest string, leaked int, err error) {
+	held, err := d.split.test.data.Sums(ctx)
 	if err != nil {
 		return "", 0, err
 	}
-	held, err := test.Sums(ctx)
-	if err != nil {
-		return "", 0, err
-	}
-	train, err := p.work.sums(ctx, dataset.SplitTrain)
+	train, err := d.split.train.data.Sums(ctx)
 	leaked = d.findings.Leaks(train, held)
 	if d.survey.pixels != nil {
 		leaked = max(leaked, d.survey.pixels.Leaks(train, held))
 	}
-	return test.Digest(), leaked, err
+	return d.split.test.data.Digest(), leaked, err
 }

@@ -33,15 +33,7 @@ func torn(t *testing.T, m *stages, groups map[string]int) int {
 // stored is the review that a run would find.
 func stored(t *testing.T, m *stages) dataset.Review {
 	t.Helper()
-	train, err := m.work.dataset(t.Context(), dataset.SplitTrain)
-	if err != nil {
-		t.Fatal(err)
-	}
-	test, err := m.work.dataset(t.Context(), dataset.SplitTest)
-	if err != nil {
-		t.Fatal(err)
-	}
-	r, err := train.Review(t.Context(), test)
+	r, err := m.open(dataset.SplitTrain).Review(t.Context(), m.open(dataset.SplitTest))
 	if err != nil {
 		t.Fatal(err)
 	}

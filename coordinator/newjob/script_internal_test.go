@@ -36,7 +36,7 @@ var usualSkills = map[string]skill{"dinov2": {0.05, 0.8, 0}, "siglip": {0.15, 0.
 
 // script is a site with two cores, which can also play a cluster's workers. It runs no network, and keeps a clock and a log.
 type script struct {
-	localSite
+	localMachine
 	t       *testing.T
 	skills  map[string]skill // in place of the usual ones
 	objects float64          // the size of those that a detector finds; 0: it reports none
@@ -57,9 +57,9 @@ func (s *script) note(format string, args ...any) {
 func (s *script) plan(c Config) (*Result, error) {
 	c.Notice, c.Detail = func(text string) { s.note("%s", text) }, func(text string) { s.note("(%s)", text) }
 	c.Progress = func(string, string) Progress { return noProgress{} }
-	return makeOn(s.t.Context(), c, func(r request) site {
-		s.localSite = localSite{r, speedOf(r.Config, 2, 16<<30, 10<<30)}
-		return s
+	return makeOn(s.t.Context(), c, func(r request) (machine, speed) {
+		s.localMachine = localMachine{r, 2}
+		return s, speedOf(r.Config, 2, 16<<30, 10<<30)
 	})
 }
 

@@ -9,7 +9,6 @@ import (
 
 	"pupil/coordinator/recipe"
 	"pupil/coordinator/wire"
-	"pupil/internal/base/plural"
 	"pupil/internal/data/refit"
 	"pupil/internal/learn/learned"
 	"pupil/storage/dataset"
@@ -90,32 +89,6 @@ func (v *surveyor) markLearned(ctx context.Context) {
 	for sum := range labelled {
 		v.learned[sum], v.inspection.Seen[sum] = true, true
 	}
-}
-
-// warnSeen says if learned images leave fewer than usual to measure the student.
-func (p planner) warnSeen(ctx context.Context, d draft) error {
-	s, all := d.survey, p.models.history(d.survey.start).Images.With(p.models.history(d.teacher.model).Images)
-	who := "the network in --start-from"
-	if len(p.models.history(s.start).Images) == 0 {
-		who = "the teacher"
-	} else if len(p.models.history(d.teacher.model).Images) > 0 {
-		who += " or the teacher"
-	}
-	if d.split.test.place == "" {
-		if len(s.learned) > 0 && s.autoSplit && s.holdOut >= 0 && d.split.spare.place == "" {
-			p.warn("%s has learned %d of the images, and too few others are left to hold out, so the student cannot be scored; add new images", who, len(s.learned))
-		}
-		return nil
-	}
-	test, err := p.work.dataset(ctx, d.split.test.place)
-	if err != nil || len(test.Manifest().Classes) == 0 {
-		return err
-	}
-	known, err := all.Among(ctx, test)
-	if len(known) > 0 {
-		p.warn("%s has learned %d of the %s, which the score leaves out; put new images in a test folder next to train", who, len(known), plural.Count(test.Count(), "held-out image"))
-	}
-	return err
 }
 
 // unlearned returns checksums for partition.ByChecksum, which holds out no image without one.

@@ -52,7 +52,7 @@ func TestLearnedImagesAreNotHeldOut(t *testing.T) {
 	} {
 		for _, config := range []Config{{Pictures: c.images, Start: c.student}, {Pictures: c.images, Teacher: c.student}} {
 			m := packed(t, config)
-			if err := m.warnSeen(t.Context(), m.d); err != nil {
+			if _, err := (finished{planner: m.planner, draft: m.d}).countLearned(t.Context()); err != nil {
 				t.Fatal(err)
 			}
 			if held := m.d.split.test.images > 0; held != c.held || held && slices.ContainsFunc(m.sums(dataset.SplitTest), c.knows.Has) {

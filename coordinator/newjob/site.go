@@ -7,36 +7,10 @@ import (
 
 	"pupil/coordinator/recipe"
 	"pupil/internal/app/extract"
-	"pupil/internal/learn/facecrop"
-	"pupil/storage/dataset"
 )
 
-// site is where the long computations of planning run. No stage knows whether that is this machine or a cluster.
-type site interface {
-	packingSite
-	teachingSite
-	timingSite
-	speed() speed
-	now() time.Time
-}
-
-// packingSite may read the user's images in this machine's place.
-type packingSite interface {
-	// sample returns a folder with a sample of the images, if the site packs the job's datasets itself. Otherwise it returns "".
-	sample(ctx context.Context) (folder string, err error)
-
-	// extend turns the split of that sample into the split of all images. Without a sample, it returns the draft's split as it is.
-	extend(ctx context.Context, d draft) (split, error)
-
-	// copyImages returns the site's copies of the images, or with a cropper of their faces. It returns nil if the images are to be read directly.
-	copyImages(ctx context.Context, images Config, faces *facecrop.Cropper) (dataset.Parts, error)
-
-	// findFaces gives each image of the crops its faces, or a reason why it has none.
-	findFaces(ctx context.Context, c *crops) error
-}
-
-// teachingSite runs teachers.
-type teachingSite interface {
+// machine is where the long computations of planning run, unless a cluster takes them.
+type machine interface {
 	// extract runs the draft's teacher on the training images in the workspace, or on a sample of them.
 	extract(ctx context.Context, d draft, o extract.Options, c extract.TeachConfig) (pass, error)
 
@@ -45,18 +19,11 @@ type teachingSite interface {
 
 	// int8Change returns by what share of their length int8 changes a teacher's features, or 0 if that is known to be little.
 	int8Change(ctx context.Context, o extract.Options) (float64, error)
-}
-
-// timingSite times a job's steps.
-type timingSite interface {
-	// guessStep returns the seconds that a step is likely to take, if timing is so costly that the lanes should be chosen first. Otherwise it returns 0.
-	guessStep(s recipe.Summary) float64
 
 	// timeSteps trains the probe's job for a short while, with some overrides.
 	timeSteps(ctx context.Context, p probe, overrides []string) (stepTime, error)
 
-	// calibrate tells the probe's recipe how fast the run's machines and links are, if timeSteps has not.
-	calibrate(ctx context.Context, p probe, step stepTime)
+	now() time.Time
 }
 
 // pass is the result of a teacher's pass over images.

@@ -22,10 +22,11 @@ import (
 // trialFolder holds the sample on which the workers try teachers, until the review.
 const trialFolder = "trial"
 
-// clusterSite has a cluster's workers do what they can, and leaves the rest to this machine. Only its methods and preload use the fields of Config that reach a cluster.
-// It sets such a function to nil in its own copy once the cluster has let it down.
-type clusterSite struct {
-	site // this machine
+// site has a cluster's workers do what they can, and leaves the rest to this machine. No stage knows which of them computes. Only its methods use the fields
+// of Config that reach a cluster. It sets such a function to nil in its own copy once the cluster has let it down.
+type site struct {
+	machine
+	own speed // that of the machine
 	request
 
 	outdated, measured bool // as in speed
@@ -35,13 +36,14 @@ type clusterSite struct {
 	packed  string // identifies the images in the trialFolder
 }
 
-// withCluster returns the site of a request. If that has no cluster, all work falls through to this machine.
-func withCluster(r request, here site) site {
-	return &clusterSite{site: here, request: r, outdated: (r.ForCluster || r.Packed != nil) && r.Extract == nil}
+func newSite(r request, here func(request) (machine, speed)) *site {
+	c := &site{request: r, outdated: (r.ForCluster || r.Packed != nil) && r.Extract == nil}
+	c.machine, c.own = here(r)
+	return c
 }
 
-func (c *clusterSite) speed() speed {
-	s := c.site.speed()
+func (c *site) speed() speed {
+	s := c.own
 	s.uploads, s.outdated, s.measured = c.Extract != nil, c.outdated, c.measured
 	if s.deferred = c.Packed != nil || c.ForCluster && (c.Inclusive || !c.outdated); s.deferred {
 		s.speedup = s.machines.power
@@ -49,7 +51,7 @@ func (c *clusterSite) speed() speed {
 	return s
 }
 
-func (c *clusterSite) extract(ctx context.Context, d draft, o extract.Options, t extract.TeachConfig) (pass, error) {
+func (c *site) extract(ctx context.Context, d draft, o extract.Options, t extract.TeachConfig) (pass, error) {
 	if c.Extract != nil && !npy.Named(o.Teacher.Model) {
 		result, err := c.extractSample(ctx, d, o, t)
 		if !errors.Is(err, ErrNoWorkers) {
@@ -62,16 +64,13 @@ func (c *clusterSite) extract(ctx context.Context, d draft, o extract.Options, t
 	if c.speed().deferred && !t.Trial {
 		t.Minutes = min(t.Minutes, max(share*c.Minutes, least))
 	}
-	return c.site.extract(ctx, d, o, t)
+	return c.machine.extract(ctx, d, o, t)
 }
 
 // extractSample has the workers run a teacher on a sample. They store its features, so the job's run does not compute them again.
-func (c *clusterSite) extractSample(ctx context.Context, d draft, o extract.Options, t extract.TeachConfig) (*extract.Result, error) {
-	from, err := c.work.dataset(ctx, dataset.SplitTrain)
-	if err != nil {
-		return nil, err
-	}
-	images, err := c.chooseSample(ctx, from, d, t)
+func (c *site) extractSample(ctx context.Context, d draft, o extract.Options, t extract.TeachConfig) (*extract.Result, error) {
+	from := d.split.train.data
+	images, err := c.chooseSample(ctx, d, t)
 	if err != nil {
 		return nil, err
 	}
@@ -95,7 +94,7 @@ func (c *clusterSite) extractSample(ctx context.Context, d draft, o extract.Opti
 }
 
 // packSample copies some images into the trialFolder, unless the last trial had the same ones.
-func (c *clusterSite) packSample(ctx context.Context, from *dataset.Dataset, images []int) error {
+func (c *site) packSample(ctx context.Context, from *dataset.Dataset, images []int) error {
 	wanted := fmt.Sprint(from.Digest(), images)
 	if c.packed == wanted {
 		return nil
@@ -113,12 +112,12 @@ func (c *clusterSite) packSample(ctx context.Context, from *dataset.Dataset, ima
 
 // chooseSample chooses the labelled images that a trial needs, and enough unlabelled ones to give each worker as much to do. The unlabelled ones are a random
 // choice that is the same for all teachers. If their features are all stored already, so are most likely those of the other images.
-func (c *clusterSite) chooseSample(ctx context.Context, from *dataset.Dataset, d draft, t extract.TeachConfig) ([]int, error) {
+func (c *site) chooseSample(ctx context.Context, d draft, t extract.TeachConfig) ([]int, error) {
 	const shown = 48 // unlabelled images that a sheet needs
-	labels, err := from.Labels(ctx)
+	labels, err := d.split.train.data.Labels(ctx)
 	if err == nil && d.split.targets > 0 {
 		var targets []string
-		targets, err = from.Targets(ctx)
+		targets, err = d.split.train.data.Targets(ctx)
 		labels = task.Labelled(targets)
 	}
 	if err != nil {
@@ -144,14 +143,15 @@ func (c *clusterSite) chooseSample(ctx context.Context, from *dataset.Dataset, d
 }
 
 // int8Change spares this machine the default teachers, whose features int8 changes by about 2%.
-func (c *clusterSite) int8Change(ctx context.Context, o extract.Options) (float64, error) {
+func (c *site) int8Change(ctx context.Context, o extract.Options) (float64, error) {
 	if c.Extract != nil && (stock.DINOv2.Is(o.Teacher.Model) || stock.SigLIP.Is(o.Teacher.Model)) {
 		return 0, nil
 	}
-	return c.site.int8Change(ctx, o)
+	return c.machine.int8Change(ctx, o)
 }
 
-func (c *clusterSite) guessStep(s recipe.Summary) float64 {
+// guessStep returns the seconds that a step is likely to take, if timing is so costly that the lanes should be chosen first. Otherwise it returns 0.
+func (c *site) guessStep(s recipe.Summary) float64 {
 	const pixel, images = 2e-7, 32 // seconds on one core; of a step
 	if c.Extract == nil {
 		return 0
@@ -159,7 +159,7 @@ func (c *clusterSite) guessStep(s recipe.Summary) float64 {
 	return pixel * images * float64(s.Size*s.Size) / float64(c.speed().machines.measuring)
 }
 
-func (c *clusterSite) timeSteps(ctx context.Context, p probe, overrides []string) (stepTime, error) {
+func (c *site) timeSteps(ctx context.Context, p probe, overrides []string) (stepTime, error) {
 	const shortStep = 0.05                                            // seconds
 	if c.Extract != nil && c.TimeWorkers != nil && !p.runsTeacher() { // workers do not report a teacher's share
 		if timings := c.timeWorkers(ctx, p, shortStep); timings != nil {
@@ -168,10 +168,11 @@ func (c *clusterSite) timeSteps(ctx context.Context, p probe, overrides []string
 			return stepTime{seconds: seconds}, nil
 		}
 	}
-	return c.site.timeSteps(ctx, p, overrides)
+	return c.machine.timeSteps(ctx, p, overrides)
 }
 
-func (c *clusterSite) calibrate(ctx context.Context, p probe, step stepTime) {
+// calibrate tells the probe's recipe how fast the run's machines and links are, if timeSteps has not.
+func (c *site) calibrate(ctx context.Context, p probe, step stepTime) {
 	const leastMinutes = 2 // of an inclusive budget
 	_, workers := p.recipe.ClusterProbe(c.Joined)
 	if c.TimeWorkers == nil || workers < 2 || c.measured {
@@ -187,7 +188,7 @@ func (c *clusterSite) calibrate(ctx context.Context, p probe, step stepTime) {
 }
 
 // timeWorkers runs the recipe's ClusterProbe, whose steps take about so many seconds. It returns nil if that fails.
-func (c *clusterSite) timeWorkers(ctx context.Context, p probe, step float64) (timings []recipe.Timing) {
+func (c *site) timeWorkers(ctx context.Context, p probe, step float64) (timings []recipe.Timing) {
 	const seconds = 60 // after which the run ends by itself, should this process be killed
 	overrides, workers := p.recipe.ClusterProbe(c.Joined)
 	defer c.work.remove(probeFolder)
@@ -209,7 +210,7 @@ func (c *clusterSite) timeWorkers(ctx context.Context, p probe, step float64) (t
 }
 
 // assumeCluster gives up measuring the cluster, which is no error.
-func (c *clusterSite) assumeCluster(ctx context.Context, why error) {
+func (c *site) assumeCluster(ctx context.Context, why error) {
 	if c.TimeWorkers = nil; ctx.Err() == nil {
 		c.notice(fmt.Sprintf("the cluster was not measured, so its speed is assumed: %v", why))
 	}

@@ -16,7 +16,6 @@ import (
 	"pupil/internal/learn/facecrop"
 	"pupil/storage"
 	"pupil/storage/dataset"
-	"pupil/storage/dir"
 	"pupil/storage/location"
 )
 
@@ -44,12 +43,13 @@ type FaceRound struct {
 // sampleFolder holds the sample of Packed images while their job is made.
 const sampleFolder = "sample"
 
-func (c *clusterSite) sample(ctx context.Context) (string, error) {
+// sample returns a folder with a sample of the images, if the workers pack the job's datasets. Otherwise it returns "".
+func (c *site) sample(ctx context.Context) (string, error) {
 	if c.Packed == nil {
 		return "", nil
 	}
 	c.passOn(c.Packed.Report)
-	to, err := dir.New(c.work.path(sampleFolder))
+	to, err := c.work.bucket(sampleFolder)
 	if err != nil {
 		return "", err
 	}
@@ -59,7 +59,7 @@ func (c *clusterSite) sample(ctx context.Context) (string, error) {
 }
 
 // passOn tells the user what the workers have found while they packed.
-func (c *clusterSite) passOn(report wire.Packed) {
+func (c *site) passOn(report wire.Packed) {
 	for _, note := range report.Notes {
 		c.notice(note)
 	}
@@ -68,7 +68,8 @@ func (c *clusterSite) passOn(report wire.Packed) {
 	}
 }
 
-func (c *clusterSite) extend(ctx context.Context, d draft) (split, error) {
+// extend turns the split of that sample into the split of all images. Without a sample, it returns the draft's split as it is.
+func (c *site) extend(ctx context.Context, d draft) (split, error) {
 	p, s := c.Packed, d.split
 	if !d.survey.sample {
 		return s, nil
@@ -88,7 +89,7 @@ func (c *clusterSite) extend(ctx context.Context, d draft) (split, error) {
 		c.counted = true
 		c.explain(fmt.Sprintf("planning on a sample of %d of the %s", s.train.images, plural.Count(all.Train, "image")))
 	}
-	s.sampled, s.train, s.final = s.train.images, part{p.Train, all.Train - d.teacher.omitted}, p.Rest == nil || c.outdated
+	s.sampled, s.train, s.final = s.train.images, part{p.Train, all.Train - d.teacher.omitted, s.train.data}, p.Rest == nil || c.outdated
 	s.partial, s.channels, s.byClass, s.targets, s.unlabelled = all.Partial, train.Manifest().Channels, all.Classes, all.Targets, 0
 	if d.survey.given.head {
 		s.unlabelled = s.train.images - all.Targets
@@ -97,12 +98,12 @@ func (c *clusterSite) extend(ctx context.Context, d draft) (split, error) {
 		}
 	}
 	if all.HeldOut > 0 {
-		s.test, s.sealed, s.refit = part{p.Test, all.HeldOut}, p.Report.Split == dataset.SplitTest, checksum
+		s.test, s.sealed, s.refit = part{place: p.Test, images: all.HeldOut}, p.Report.Split == dataset.SplitTest, checksum
 	}
 	if n := p.Report.Validation; n > 0 && len(s.classes) > 0 {
 		folder, _, _ := location.Split(p.Test) // the workers have opened these URLs
 		place, _ := location.Join(folder, dataset.SplitValidation)
-		s.validation = part{place, n}
+		s.validation = part{place: place, images: n}
 	}
 	if p.Rest != nil {
 		s.pack = new(*p.Rest)
@@ -135,8 +136,8 @@ func (p *Packed) census(ctx context.Context, train *dataset.Dataset) (all *wire.
 	return all, checksum, err
 }
 
-// copyImages returns the images in the order of their names, whichever worker has copied them.
-func (c *clusterSite) copyImages(ctx context.Context, images Config, faces *facecrop.Cropper) (parts dataset.Parts, err error) {
+// copyImages returns the workers' copies of the images, or with a cropper of their faces, in the order of their names. It returns nil if they make none.
+func (c *site) copyImages(ctx context.Context, images Config, faces *facecrop.Cropper) (parts dataset.Parts, err error) {
 	var p *Packed
 	if faces == nil && c.CopyImages != nil {
 		p, err = c.CopyImages(ctx, images)
@@ -177,7 +178,7 @@ func (c *clusterSite) copyImages(ctx context.Context, images Config, faces *face
 
 // findFaces sends the photographs in rounds, which bound the space that they take on the cluster. It goes on for as long as that is quicker than this
 // machine. Behind a slow link it may not be, so the first round is small.
-func (c *clusterSite) findFaces(ctx context.Context, all *crops) error {
+func (c *site) findFaces(ctx context.Context, all *crops) error {
 	const firstRound, laterRounds = 256 << 20, 2 << 30 // bytes
 	var here time.Duration                             // for an image
 	for next, bytes := 0, int64(firstRound); c.FindFaces != nil && next < len(all.images); bytes = laterRounds {
@@ -205,5 +206,5 @@ func (c *clusterSite) findFaces(ctx context.Context, all *crops) error {
 			break
 		}
 	}
-	return c.site.findFaces(ctx, all)
+	return all.find(ctx, len(all.images))
 }

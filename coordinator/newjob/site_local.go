@@ -17,50 +17,38 @@ import (
 	"pupil/internal/base/system"
 	"pupil/internal/kernel"
 	"pupil/internal/kernel/transformer"
-	"pupil/internal/learn/facecrop"
-	"pupil/storage/dataset"
-	"pupil/storage/dir"
 	"pupil/storage/diskcache"
 )
 
-// localSite is this machine.
-type localSite struct {
+// localMachine is this machine.
+type localMachine struct {
 	request
-	own speed
+	threads int // with which steps are measured
 }
 
-func newLocalSite(r request) site {
-	return &localSite{r, speedOf(r.Config, system.Cores(), system.Memory(), diskcache.New("", diskcache.DefaultSize, nil).Capacity())}
+func newLocalMachine(r request) (machine, speed) {
+	s := speedOf(r.Config, system.Cores(), system.Memory(), diskcache.New("", diskcache.DefaultSize, nil).Capacity())
+	return &localMachine{r, s.machines.measuring}, s
 }
 
-func (l *localSite) speed() speed { return l.own }
-func (*localSite) now() time.Time { return pause.Now() }
+func (*localMachine) now() time.Time { return pause.Now() }
 
-func (*localSite) sample(context.Context) (string, error)           { return "", nil }
-func (*localSite) extend(_ context.Context, d draft) (split, error) { return d.split, nil }
-
-func (*localSite) copyImages(context.Context, Config, *facecrop.Cropper) (dataset.Parts, error) {
-	return nil, nil
-}
-
-func (*localSite) findFaces(ctx context.Context, c *crops) error { return c.find(ctx, len(c.images)) }
-
-func (l *localSite) extract(ctx context.Context, d draft, o extract.Options, c extract.TeachConfig) (_ pass, err error) {
-	if c.Store, err = dir.New(l.work.path(wire.FeaturesFolder)); err != nil {
+func (l *localMachine) extract(ctx context.Context, d draft, o extract.Options, c extract.TeachConfig) (_ pass, err error) {
+	if c.Store, err = l.work.bucket(wire.FeaturesFolder); err != nil {
 		return pass{}, err
 	}
 	result, err := o.Teach(ctx, c)
 	return pass{result, d.survey.sample}, err
 }
 
-func (*localSite) quantizes(model *recipe.Model) bool {
+func (*localMachine) quantizes(model *recipe.Model) bool {
 	if model.Patch > 0 {
 		return transformer.QuantizingPays()
 	}
 	return kernel.QuantizingPays()
 }
 
-func (*localSite) int8Change(ctx context.Context, o extract.Options) (float64, error) {
+func (*localMachine) int8Change(ctx context.Context, o extract.Options) (float64, error) {
 	j, err := o.Open(ctx)
 	if err != nil {
 		return 0, err
@@ -72,11 +60,8 @@ func (*localSite) int8Change(ctx context.Context, o extract.Options) (float64, e
 	return change.Median, nil
 }
 
-func (*localSite) guessStep(recipe.Summary) float64           { return 0 }
-func (*localSite) calibrate(context.Context, probe, stepTime) {}
-
 // timeSteps starts a worker, as `coordinator run` would.
-func (l *localSite) timeSteps(ctx context.Context, p probe, overrides []string) (stepTime, error) {
+func (l *localMachine) timeSteps(ctx context.Context, p probe, overrides []string) (stepTime, error) {
 	const steps, runFolder = 60, "measured"
 	overrides = append(withoutSaving(steps), overrides...)
 	defer l.work.remove(probeFolder, runFolder)
@@ -84,11 +69,10 @@ func (l *localSite) timeSteps(ctx context.Context, p probe, overrides []string) 
 	if err != nil {
 		return stepTime{}, err
 	}
-	threads := l.own.machines.measuring
 	watch := &stopwatch{bar: l.Progress("measuring", "steps"), until: pause.Now().Add(p.duration()), stop: make(chan struct{})}
 	_, err = local.Run(ctx, local.Config{
 		Spec: spec, Program: os.Args[0], LogLevel: "warn", JobFile: l.jobFile(), Overrides: overrides, Storage: l.work.path(runFolder), Workers: 1, MinWorkers: 1,
-		Threads: threads, WorkerBinary: l.WorkerBinary, Version: l.Version, Display: watch, Logger: l.Logger,
+		Threads: l.threads, WorkerBinary: l.WorkerBinary, Version: l.Version, Display: watch, Logger: l.Logger,
 	}, watch.stop)
 	watch.bar.Close()
 	if failure, ok := errors.AsType[*local.Failure](err); ok {
@@ -97,7 +81,7 @@ func (l *localSite) timeSteps(ctx context.Context, p probe, overrides []string) 
 	if err != nil && (!watch.stopped || ctx.Err() != nil) { // a run that ends with its last step says that its evaluation was interrupted
 		return stepTime{}, err
 	}
-	seconds, busy := watch.step(threads)
+	seconds, busy := watch.step(l.threads)
 	if busy {
 		l.warn("this machine is busy with other work; the time estimate assumes that it is idle")
 	}

@@ -1,6 +1,7 @@
 package newjob
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -21,6 +22,7 @@ const spareFolder = "held-out"
 type part struct {
 	place  string // as the job file names it
 	images int
+	data   *dataset.Dataset // in the workspace, which may have only a sample of the images
 }
 
 // split is a job's packed datasets.
@@ -142,7 +144,7 @@ func (p *splitter) pack(ctx context.Context, d draft, c selection) (s split, err
 	}
 	if len(held.Images) > 0 {
 		if s.test, err = p.add(ctx, &s, held, dataset.SplitTest, parent.Test); err == nil && len(held.Classes) > 0 && !d.survey.ownSplit {
-			s.refit, err = p.refitChecksum(ctx)
+			s.refit, err = refit.Checksum(ctx, s.test.data)
 		}
 		if err != nil {
 			return s, err
@@ -156,18 +158,14 @@ func (p *splitter) pack(ctx context.Context, d draft, c selection) (s split, err
 	if s.train, err = p.add(ctx, &s, train, dataset.SplitTrain, parent.Train); err != nil {
 		return s, err
 	}
-	packed, err := p.work.dataset(ctx, dataset.SplitTrain)
-	if err != nil {
-		return s, err
-	}
-	s.classes, s.channels = packed.Manifest().Classes, packed.Manifest().Channels
+	s.classes, s.channels = s.train.data.Manifest().Classes, s.train.data.Manifest().Channels
 	s.byClass, s.targets, s.unlabelled = byClass(train), partition.Targets(train), min(s.unlabelled, s.train.images)
 	return s, nil
 }
 
 // add packs a source into a folder of the workspace, and notes in the split what it left out. It reuses the shards of base, which may be nil.
 func (p *splitter) add(ctx context.Context, s *split, from *dataset.Source, folder string, base *dataset.Dataset) (part, error) {
-	to, err := p.work.bucket(ctx, folder)
+	to, err := p.work.bucket(folder)
 	if err != nil {
 		return part{}, err
 	}
@@ -178,13 +176,88 @@ func (p *splitter) add(ctx context.Context, s *split, from *dataset.Source, fold
 		s.leftOut = append(s.leftOut, LeftOut{r.Origin, r.Reason})
 	}
 	s.partial = s.partial || slices.ContainsFunc(from.Images, func(image dataset.Image) bool { return target.Partial(image.Target) })
-	return part{folder, manifest.Count}, err
+	if err != nil {
+		return part{}, err
+	}
+	data, err := dataset.Open(ctx, to)
+	return part{folder, manifest.Count, data}, err
 }
 
-func (p *splitter) refitChecksum(ctx context.Context) (string, error) {
-	test, err := p.work.dataset(ctx, dataset.SplitTest)
-	if err != nil {
-		return "", err
+// holdOut decides which images are held out from the training.
+func holdOut(ctx context.Context, d draft) (c selection, err error) {
+	s := d.survey
+	c = selection{train: new(*s.labelled), held: &dataset.Source{}, learned: s.unlabelled}
+	switch {
+	case s.holdOut < 0:
+	case s.autoSplit && (s.holdOut > 0 || !labelsAreScarce(d)):
+		c.train, c.held = c.train.HoldOut(s.inspection, cmp.Or(s.holdOut, partition.Share(c.train)))
+	case len(c.train.Classes) == 0 && len(c.train.Images) > 0 && !s.ownSplit && (s.replaces || d.requirements().Extractor()):
+		c.train, c.held, err = s.holdOutQueries(ctx)
 	}
-	return refit.Checksum(ctx, test)
+	if err == nil && len(c.held.Images) == 0 && s.holdOut == 0 && !s.ownSplit && s.update == nil {
+		c.learned, c.spare, err = s.holdOutUnlabelled(ctx, d)
+	} else if err == nil && len(c.held.Images) == 0 && s.update != nil && d.best.Model != "" {
+		c.spare, err = s.update.spare(ctx)
+	}
+	return c, err
+}
+
+// labelsAreScarce reports whether each label is worth more to the student than to its measurement.
+func labelsAreScarce(d draft) bool {
+	s := d.survey
+	if least := s.traits().LeastToHoldOut; least > 0 {
+		return len(s.labelled.Images) < least
+	}
+	if d.best.Model != "" && len(s.unlabelled) == 0 { // nothing else could choose the model
+		return false
+	}
+	imitates := d.teacher.head && (s.traits().ByClass || len(s.unlabelled) > 0) // only a student that imitates a head can take over its calibration
+	return imitates && partition.FewLabels(s.labelled)
+}
+
+// holdOutQueries holds out some unlabelled images, on which the student is compared with its teacher.
+func (s *survey) holdOutQueries(ctx context.Context) (train, held *dataset.Source, err error) {
+	all, n := s.labelled, len(s.labelled.Images)
+	sums := make([]string, n)
+	for i := range sums {
+		sums[i] = s.inspection.Sum(i)
+	}
+	if err := s.comparePixels(ctx); err != nil {
+		return nil, nil, err
+	}
+	train, held = new(*all), &dataset.Source{Place: all.Place}
+	train.Images, held.Images = partition.ByChecksum(all.Images, s.unlearned(sums), s.groups, int(cmp.Or(s.holdOut*float64(n), float64(partition.UsualQueries(n)))))
+	return train, held, nil
+}
+
+// holdOutUnlabelled sets some unlabelled images aside where the labels are too few to hold any out. The teacher is then measured by cross-validation,
+// and the student by how often it agrees with the teacher on these.
+func (s *survey) holdOutUnlabelled(ctx context.Context, d draft) (learned, spare []dataset.Image, err error) {
+	count := partition.UsualSpare(len(s.unlabelled))
+	validates := s.traits().ByClass && (s.autoSplit && len(s.labelled.Images) > len(s.labelled.Classes) || d.best.Model != "") // or they set a threshold
+	if d.teacher.detects {                                                                                                     // a detector needs no labels
+		count, validates = partition.UsualDetected(len(s.unlabelled)), true
+	}
+	if count == 0 || !validates {
+		return s.unlabelled, nil, nil
+	}
+	if err := s.comparePixels(ctx); err != nil {
+		return nil, nil, err
+	}
+	if learned, spare = partition.ByChecksum(s.unlabelled, s.unlearned(s.checksums), s.groups, count); 2*len(spare) < count { // nearly all are in long series
+		return s.unlabelled, nil, nil
+	}
+	return learned, spare, nil
+}
+
+// thin leaves out the unlabelled images for which the teacher has no time. It keeps those that the teacher has seen already, which are a random sample.
+func thin(d draft, images []dataset.Image) []dataset.Image {
+	type identity struct{ origin, name string }
+	all, seen := &d.survey.all, map[identity]bool{}
+	for i, image := range all.Images {
+		if d.teacher.seen[all.Pictures[i].Sum] {
+			seen[identity{image.Origin, image.Name}] = true
+		}
+	}
+	return partition.Thin(images, d.teacher.kept, func(image dataset.Image) bool { return seen[identity{image.Origin, image.Name}] })
 }

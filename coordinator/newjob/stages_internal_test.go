@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"pupil/coordinator/check"
+	"pupil/coordinator/job"
 	"pupil/internal/tools/testfile"
 	"pupil/storage/dataset"
 )
@@ -60,7 +61,7 @@ type stages struct {
 func newStages(t *testing.T, c Config) *stages {
 	m := &stages{t: t}
 	c.Notice, c.Progress = func(text string) { m.notices = append(m.notices, text) }, func(string, string) Progress { return noProgress{} }
-	m.planner = newPlanner(c, workspace(t.TempDir()), newLocalSite)
+	m.planner = newPlanner(c, workspace(t.TempDir()), newLocalMachine)
 	m.packer = &splitter{planner: m.planner}
 	return m
 }
@@ -109,9 +110,13 @@ func (m *stages) reviewed() *Result {
 // made is the result as far as the stages have come.
 func (m *stages) made() *Result {
 	m.d.findings = cmp.Or(m.d.findings, &check.Result{})
-	return m.result(m.d, timing{})
+	return m.result(m.d, timing{}, &job.Spec{Dataset: job.Dataset{Refit: m.d.split.refit != ""}})
 }
 
 func (m *stages) selector() *selector         { return &selector{planner: m.planner} }
 func (m *stages) said() string                { return strings.Join(m.notices, "\n") }
-func (m *stages) sums(folder string) []string { return must(m.work.sums(m.t.Context(), folder)) }
+func (m *stages) sums(folder string) []string { return must(m.open(folder).Sums(m.t.Context())) }
+
+func (m *stages) open(folder string) *dataset.Dataset {
+	return must(dataset.Open(m.t.Context(), must(m.work.bucket(folder))))
+}

@@ -7,7 +7,6 @@ import (
 
 	"pupil/coordinator/recipe"
 	"pupil/internal/models/stock"
-	"pupil/internal/net/arch"
 )
 
 // student is the network to train.
@@ -23,7 +22,7 @@ type student struct {
 func (p planner) chooseStudent(ctx context.Context, d draft) (_ student, err error) {
 	s := d.survey
 	if s.uncut != nil {
-		if cut, err := p.shrinkTeacher(ctx, s); cut.start != nil || err != nil {
+		if cut, err := p.shrinkTeacher(ctx, d); cut.start != nil || err != nil {
 			return cut, err
 		}
 	}
@@ -79,36 +78,4 @@ func (c Config) students(shortlist []candidate) (all []stock.Model) {
 		return append([]stock.Model{stock.SmallStudent}, stock.Students...)
 	}
 	return stock.Students
-}
-
-// warnLarger warns of a student that costs more than the specialist it learns from, since its user most likely wants a smaller network.
-func (p planner) warnLarger(d draft, r *recipe.Recipe) error {
-	w := d.requirements()
-	t := w.Teacher
-	if t == nil || w.Replaces || w.Budgeted || p.Teacher == "" || t.MultiplyAdds == 0 || w.Supervised() && !w.Expert {
-		return nil
-	}
-	spec, err := p.decode(r, nil)
-	if err != nil {
-		return err
-	}
-	own := w.Start
-	if s := spec.Student; s.Architecture != arch.ONNX {
-		g, err := arch.New(arch.Config{Architecture: s.Architecture, Width: s.Width, Size: s.Size, Channels: s.Channels, Outputs: t.Outputs})
-		if err != nil {
-			return err
-		}
-		own = new(recipe.Model)
-		own.Weights, own.MultiplyAdds = costOf(g)
-	}
-	const clearly = 1.05
-	weights, work := float64(own.Weights)/float64(t.Weights), float64(own.MultiplyAdds)/float64(t.MultiplyAdds)
-	advice := "--small or --max-mb"
-	if t.Patch == 0 && !p.Faces { // a job for faces has considered that already
-		advice = "--shrink 0.5, which cuts the teacher itself"
-	}
-	if max(weights, work) > clearly {
-		p.warn("the student is larger than its teacher, with %.1f times its weights and %.1f times its multiply-adds; for a smaller one, use %s", weights, work, advice)
-	}
-	return nil
 }

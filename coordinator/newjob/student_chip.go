@@ -2,11 +2,11 @@ package newjob
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"pupil/coordinator/recipe"
 	"pupil/internal/app/shrinker"
-	"pupil/storage/dataset"
 )
 
 // cutFolder is in the job's folder, and has the initial weights of a student that was cut to a budget.
@@ -29,28 +29,17 @@ func (p planner) suitChip(ctx context.Context, d draft) (_ student, err error) {
 
 // cutToBudget saves the cut student in the workspace, and describes it.
 func (p planner) cutToBudget(ctx context.Context, d draft) (*recipe.Model, error) {
-	train, err := p.work.dataset(ctx, dataset.SplitTrain)
-	if err != nil {
-		return nil, err
-	}
 	w, whole := d.requirements(), d.student.start
 	chip := shrinker.Chip{Name: p.Chip, Flash: p.Flash, RAM: p.RAM, Task: d.survey.task, Logits: d.split.classes, Stride: recipe.BudgetStride}
 	if chip.Side, chip.Aspect = w.LargestInput(); !w.Supervised() && w.Teacher != nil { // the student learns the teacher's classes, if there are any
 		chip.Logits = make([]string, w.Teacher.Outputs)
 	}
 	bar := p.Progress("cutting the student", "steps")
-	fitted, err := shrinker.Fit(ctx, p.work.place(whole), chip, train, bar.Set)
+	fitted, err := shrinker.Fit(ctx, p.work.place(whole), chip, d.split.train.data, bar.Set)
 	if bar.Close(); err != nil {
 		return nil, err
 	}
-	folder, err := p.work.bucket(ctx, cutFolder)
-	if err == nil {
-		err = fitted.Save(ctx, folder)
-	}
-	if err == nil {
-		err = p.work.writeHistory(ctx, cutFolder, p.models.history(whole))
-	}
-	if err != nil {
+	if err := errors.Join(p.work.write(ctx, cutFolder, fitted.Save), p.work.writeHistory(ctx, cutFolder, p.models.history(whole))); err != nil {
 		return nil, err
 	}
 	start, err := p.models.open(ctx, "the cut student", p.work.path(cutFolder), cutFolder)

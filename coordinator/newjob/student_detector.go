@@ -3,11 +3,10 @@ package newjob
 import (
 	"context"
 	"fmt"
-	"math"
 	"slices"
 	"time"
 
-	"pupil/coordinator/job"
+	"pupil/coordinator/internal/threshold"
 	"pupil/coordinator/recipe"
 	"pupil/internal/app/dryrun"
 	"pupil/internal/base/plural"
@@ -16,7 +15,6 @@ import (
 	"pupil/internal/models/stock"
 	"pupil/internal/net/anchor"
 	"pupil/internal/net/arch"
-	"pupil/storage/dataset"
 )
 
 // This file holds the choice of a student for boxes.
@@ -47,21 +45,16 @@ func (l *library) fetchDetector(ctx context.Context) (*recipe.Model, error) {
 // tryStart finds out whether a detector's start knows all the classes, and how well. Without annotations to say otherwise, it is taken to be good.
 // An update is compared with its start in another way.
 func (p planner) tryStart(ctx context.Context, d draft) (student, error) {
-	const good = 0.5 // AP50
 	s := d.student
 	unknown := func(class string) bool { return classname.Index(s.start.Classes, class) < 0 }
 	if !s.yolox() || d.survey.update != nil || slices.ContainsFunc(d.split.classes, unknown) {
 		return s, nil
 	}
-	train, err := p.work.dataset(ctx, dataset.SplitTrain)
-	if err != nil {
-		return s, err
-	}
-	score, err := dryrun.ScoreDetector(ctx, p.work.place(s.start), train)
+	score, err := dryrun.ScoreDetector(ctx, p.work.place(s.start), d.split.train.data)
 	if err != nil {
 		return s, fmt.Errorf("score the student's start: %w", err)
 	}
-	s.knows, s.gentle = true, score.Images == 0 || score.Value >= good
+	s.knows, s.gentle = true, score.Images == 0 || score.Value >= threshold.GoodStart
 	found := "the student's start knows these classes"
 	if score.Images > 0 {
 		found += fmt.Sprintf(", and has %s on %s", score.Figure, plural.Count(score.Images, "annotated image"))
@@ -71,14 +64,6 @@ func (p planner) tryStart(ctx context.Context, d draft) (student, error) {
 	}
 	p.explain(found)
 	return s, nil
-}
-
-// noticeScale says if a job goes on from a student for masks or boxes at another scale than that has learned.
-func (p planner) noticeScale(d draft, spec *job.Spec) {
-	if old, now := d.student.start, spec.Student.Resize; old != nil && old.Student && old.Decoder > 0 && old.Resize > 0 && now > 0 && now != old.Resize {
-		p.notice(fmt.Sprintf("the student will see images at %d pixels on the shorter side, where its start has learned %d; to keep that, use --set student.resize=%[2]d",
-			now, old.Resize))
-	}
 }
 
 // limitDetector holds a student for boxes to --max-ms and --max-mb. Its time depends on the proportions of the images.
@@ -94,29 +79,14 @@ func (p planner) limitDetector(d draft) (student, error) {
 	l := limits{p.MaxMilliseconds, p.MaxMegabytes, func(n dryrun.Student) (float64, error) {
 		return n.SceneMilliseconds(d.survey.task, classes, d.views.Frame.Aspect)
 	}}
-	c, err := l.descend(candidate{network: dryrun.Student{
-		Architecture: s.start.Architecture, Width: s.start.Width, Channels: s.start.Channels, Size: min(max(d.views.Side, mostInput), arch.MaxSize) / inputStep * inputStep,
+	c, err := l.resized(dryrun.Student{
+		Architecture: s.start.Architecture, Width: s.start.Width, Channels: s.start.Channels, Size: leastInput,
 		Decoder: anchor.PyramidStride, Outputs: anchor.Pyramid.Channels(len(classes)),
-	}})
-	if err == nil {
+	}, min(max(d.views.Side, mostInput), arch.MaxSize))
+	if err == nil && !l.allow(c) {
+		return s, usage.Mark(l.refusal(c))
+	} else if err == nil {
 		s.maxSize = p.adopt(c)
 	}
 	return s, err
-}
-
-// descend reduces a candidate's input until it is within the limits, or refuses these.
-func (l limits) descend(c candidate) (_ candidate, err error) {
-	for {
-		if c, err = l.cost(c); err != nil {
-			return c, fmt.Errorf("measure %s: %w", c.network.Architecture, err)
-		}
-		size := c.network.Size
-		if l.allow(c) {
-			return c, nil
-		} else if size <= leastInput || !exceeds(c.milliseconds, l.milliseconds) {
-			return c, usage.Mark(l.refusal(c))
-		}
-		steps := math.Ceil(float64(size) * math.Sqrt(l.milliseconds/c.milliseconds) / inputStep)
-		c.network.Size = max(leastInput, min(int(steps)*inputStep, size-inputStep))
-	}
 }

@@ -56,10 +56,10 @@ func TestStudentForBoxes(t *testing.T) {
 }
 
 func TestPixelsOfADetectorFollowItsTime(t *testing.T) {
-	nano := dryrun.Student{Architecture: "yolox_nano", Width: 0.125, Size: 640, Channels: 3, Decoder: anchor.PyramidStride, Outputs: anchor.Pyramid.Channels(1)}
+	nano := dryrun.Student{Architecture: "yolox_nano", Width: 0.125, Size: 96, Channels: 3, Decoder: anchor.PyramidStride, Outputs: anchor.Pyramid.Channels(1)}
 	for limit, want := range map[float64]int{500: 640, 105: 320, 104: 288, 14: 96, 13: 0} {
 		l := limits{milliseconds: limit, time: func(s dryrun.Student) (float64, error) { return float64(5 + s.Size*s.Size/1024), nil }}
-		if c, err := l.descend(candidate{network: nano}); (err != nil) != (want == 0) || err == nil && c.network.Size != want {
+		if c, err := l.resized(nano, 640); err != nil || l.allow(c) == (want == 0) || c.network.Size != max(want, 96) {
 			t.Errorf("%g ms: %d pixels, %v; want %d", limit, c.network.Size, err, want)
 		}
 	}

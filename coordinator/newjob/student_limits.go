@@ -102,11 +102,11 @@ func (p planner) adopt(c candidate) (maxSize int) {
 // shortlist measures the candidates, and returns those within the limits, the most promising first. The last one given must be the cheapest.
 func (l limits) shortlist(all []candidate) (within []candidate, err error) {
 	var c candidate
-	for _, c = range all {
-		if c, err = l.measure(c); err != nil {
-			return nil, fmt.Errorf("measure %s: %w", c.network.Architecture, err)
+	for _, next := range all {
+		if c, err = l.resized(next.network, mostInput); err != nil {
+			return nil, err
 		}
-		if l.allow(c) {
+		if c.weights = next.weights; l.allow(c) {
 			within = append(within, c)
 		}
 	}
@@ -123,25 +123,35 @@ func (l limits) allow(c candidate) bool {
 	return !exceeds(c.megabytes, l.megabytes) && !exceeds(c.milliseconds, l.milliseconds)
 }
 
-// cost fills in a candidate's size, and its time if that is limited.
-func (l limits) cost(c candidate) (_ candidate, err error) {
-	if c.megabytes, err = c.network.Megabytes(); err == nil && l.milliseconds > 0 {
-		c.milliseconds, err = l.time(c.network)
-	}
-	return c, err
-}
-
-// measure fills in a candidate's costs. Under a time limit, it enlarges the input for as long as the limit holds.
-func (l limits) measure(c candidate) (_ candidate, err error) {
-	if c, err = l.cost(c); err != nil || l.milliseconds == 0 {
-		return c, err
-	}
-	for next := c; c.network.Size < mostInput; c = next {
-		next.network.Size += inputStep
-		if next.milliseconds, err = l.time(next.network); err != nil || next.milliseconds > l.milliseconds {
-			break
+// largest finds by bisection the largest whole number in a range whose network is within the limits. If there is none, it returns the least, with its costs.
+func (l limits) largest(least, most int, network func(int) (dryrun.Student, error)) (found int, c candidate, err error) {
+	for low, at := least, most; low <= most; at = (low + most) / 2 {
+		var next candidate
+		if next.network, err = network(at); err == nil {
+			next.megabytes, err = next.network.Megabytes()
+		}
+		if err == nil && l.milliseconds > 0 {
+			next.milliseconds, err = l.time(next.network)
+		}
+		if err != nil {
+			return 0, c, fmt.Errorf("measure %s: %w", next.network.Architecture, err)
+		}
+		if l.allow(next) || at == least {
+			found, c, low = at, next, at+1
+		} else {
+			most = at - 1
 		}
 	}
+	return found, c, nil
+}
+
+// resized returns a network at the largest input within the limits, from its own up to so many pixels.
+func (l limits) resized(n dryrun.Student, most int) (candidate, error) {
+	first := n.Size
+	_, c, err := l.largest(0, max(0, most-first)/inputStep, func(steps int) (dryrun.Student, error) {
+		n.Size = first + steps*inputStep
+		return n, nil
+	})
 	return c, err
 }
 

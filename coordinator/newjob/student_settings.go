@@ -144,7 +144,7 @@ func (c Config) startIsFixed(ctx context.Context) bool {
 
 // planKeeping plans the job with the settings that it keeps, and leaves all of its settings in the workspace. It does without old overrides that the new job
 // refuses, such as those of a loss term that it lacks.
-func planKeeping(ctx context.Context, own Config, work workspace, here func(request) site) (*Result, error) {
+func planKeeping(ctx context.Context, own Config, work workspace, here func(request) (machine, speed)) (*Result, error) {
 	old := own.oldSettings(ctx)
 	kept := own.compatible(old)
 	if len(kept) > 0 {
@@ -167,7 +167,7 @@ func planKeeping(ctx context.Context, own Config, work workspace, here func(requ
 		if len(refused) == 0 && err != nil {
 			return nil, explainKept(kept, err)
 		} else if len(refused) == 0 {
-			return result, work.writeSettings(ctx, slices.Concat(kept, own.limitFlags()).Only(settings.Limits...).With("set", settings.Lasting(c.Set)...))
+			return result, work.write(ctx, "", slices.Concat(kept, own.limitFlags()).Only(settings.Limits...).With("set", settings.Lasting(c.Set)...).Write)
 		}
 		own.Notice("warning: planning again without " + describe(refused) + ", which does not fit this job")
 		kept = slices.DeleteFunc(kept, func(flag string) bool { return slices.Contains(refused, flag) })

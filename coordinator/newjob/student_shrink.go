@@ -11,6 +11,7 @@ import (
 	"pupil/internal/app/dryrun"
 	"pupil/internal/app/shrinker"
 	"pupil/internal/base/usage"
+	"pupil/storage"
 	"pupil/storage/dataset"
 )
 
@@ -28,8 +29,9 @@ const startFolder = "start"
 
 // shrinkTeacher returns the cut teacher as the student. If the user has not asked for that and it fails, the student has no start, and the survey is ready
 // for another choice.
-func (p planner) shrinkTeacher(ctx context.Context, s *survey) (student, error) {
-	start, err := p.cut(ctx, s.uncut, *s.given.model)
+func (p planner) shrinkTeacher(ctx context.Context, d draft) (student, error) {
+	s := d.survey
+	start, err := p.cut(ctx, s.uncut, *s.given.model, d.split.train.data)
 	s.uncut = nil // which holds a sample of the images
 	switch {
 	case err == nil:
@@ -52,13 +54,9 @@ func (p planner) reportUnshrunk(why error) {
 }
 
 // cut saves the cut teacher in the workspace, and describes it.
-func (p planner) cut(ctx context.Context, n *shrinker.Network, teacher recipe.Model) (*recipe.Model, error) {
-	train, err := p.work.dataset(ctx, dataset.SplitTrain)
-	if err != nil {
-		return nil, err
-	}
+func (p planner) cut(ctx context.Context, n *shrinker.Network, teacher recipe.Model, train *dataset.Dataset) (*recipe.Model, error) {
 	bar := p.Progress("measuring the teacher's layers", "steps")
-	least, err := n.Measure(ctx, train, func(done, total int) { bar.Set(done, total) })
+	least, err := n.Measure(ctx, train, bar.Set)
 	if bar.Close(); err != nil {
 		return nil, usage.Mark(err)
 	}
@@ -67,12 +65,8 @@ func (p planner) cut(ctx context.Context, n *shrinker.Network, teacher recipe.Mo
 	if err != nil {
 		return nil, usage.Mark(err)
 	}
-	folder, err := p.work.bucket(ctx, startFolder)
-	if err != nil {
-		return nil, err
-	}
 	bar = p.Progress("cutting the teacher", "steps")
-	err = n.Save(ctx, share, folder)
+	err = p.work.write(ctx, startFolder, func(ctx context.Context, to storage.Bucket) error { return n.Save(ctx, share, to) })
 	if bar.Close(); err != nil {
 		return nil, err
 	}
@@ -107,29 +101,13 @@ func (p planner) chooseShare(n *shrinker.Network, least float64) (float64, error
 	return limits{p.MaxMilliseconds, p.MaxMegabytes, dryrun.Student.Milliseconds}.largestShare(n.Sketch, least, share)
 }
 
-// largestShare finds by bisection, to a hundredth, the largest share in a range whose network is within the limits.
+// largestShare finds, to a hundredth, the largest share in a range whose network is within the limits.
 func (l limits) largestShare(sketch func(share float64) (dryrun.Student, error), least, most float64) (float64, error) {
-	var c candidate
-	hundredths := func(share float64) int { return int(math.Round(100 * share)) }
-	found, low, high := 0.0, hundredths(least), hundredths(most)
-	for at := high; low <= high; at = (low + high) / 2 {
-		share := min(float64(at)/100, most)
-		network, err := sketch(share)
-		if err == nil {
-			c, err = l.cost(candidate{network: network})
-		}
-		if err != nil {
-			return 0, err
-		}
-		if l.allow(c) {
-			found, low = share, at+1
-		} else {
-			high = at - 1
-		}
-	}
+	share := func(hundredths int) float64 { return min(float64(hundredths)/100, most) }
+	found, c, err := l.largest(int(math.Round(100*least)), int(math.Round(100*most)), func(at int) (dryrun.Student, error) { return sketch(share(at)) })
 	switch {
-	case found > 0:
-		return found, nil
+	case err != nil || l.allow(c):
+		return share(found), err
 	case exceeds(c.megabytes, l.megabytes):
 		return 0, fmt.Errorf("--max-mb %g is too low: the deepest cut, to %g, needs --max-mb %g", l.megabytes, least, roundUp(c.megabytes))
 	}

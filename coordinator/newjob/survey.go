@@ -217,9 +217,6 @@ func (v *surveyor) readAll(ctx context.Context, parts dataset.Parts, unlabelled 
 			}
 		}
 	}
-	if v.ownSplit && v.holdOut != 0 {
-		v.warn("--hold-out has no effect, because the images come with their own %s split", parts[len(parts)-1].Split)
-	}
 	for i, s := range parts[1:] { // test comes after val
 		v.validation, v.test, v.sealed = v.test, s, s.Split == dataset.SplitTest
 		if v.traits().ByClass && !v.Faces {

@@ -4,8 +4,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"fmt"
-	"os"
-	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -62,10 +60,7 @@ func (v *surveyor) readDetected(ctx context.Context) error {
 		}
 	}
 	m := &recipe.Model{Location: boxesFile, Architecture: plain.Text(filepath.Base(location.Redact(v.Teacher)))}
-	if err = os.Mkdir(v.work.path(path.Dir(boxesFile)), 0o755); err == nil {
-		m.SHA256, err = l.Save(v.work.path(boxesFile), sums, numbers)
-	}
-	if err != nil {
+	if m.SHA256, err = l.Save(v.work.create(boxesFile), sums, numbers); err != nil {
 		return fmt.Errorf("--teacher: copy the boxes into the job folder: %w", err)
 	}
 	v.given.model, v.given.head, v.given.detects = m, true, true

@@ -5,8 +5,6 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"os"
-	"path"
 	"slices"
 
 	"pupil/coordinator/recipe"
@@ -162,10 +160,7 @@ func (v *surveyor) keepRows(ctx context.Context) (err error) {
 			known[sum], rows, sums = true, append(rows, row), append(sums, sum)
 		}
 	}
-	if err = os.Mkdir(v.work.path(path.Dir(featuresFile)), 0o755); err == nil {
-		v.given.model.SHA256, err = v.file.Save(ctx, v.work.path(featuresFile), rows, sums)
-	}
-	if err != nil {
+	if v.given.model.SHA256, err = v.file.Save(ctx, v.work.create(featuresFile), rows, sums); err != nil {
 		return fmt.Errorf("--teacher: copy the features into the job folder: %w", err)
 	}
 	return nil

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"pupil/coordinator/internal/threshold"
 	"pupil/internal/app/shrinker"
 	"pupil/internal/base/system"
 	"pupil/internal/base/usage"
@@ -36,7 +37,6 @@ func (v *surveyor) checkStart(ctx context.Context) error {
 
 // considerShrinking decides whether the student is to take its teacher's place. A job for faces does that unless the flags choose another student.
 func (v *surveyor) considerShrinking(ctx context.Context) (err error) {
-	const heavy = 2e9 // multiply-adds, half of which are still too many for a small student
 	switch teacher := v.given.model; {
 	case v.Shrink != 0:
 		if err := v.openUncut(ctx); err != nil {
@@ -46,7 +46,7 @@ func (v *surveyor) considerShrinking(ctx context.Context) (err error) {
 	case v.start != nil && v.start.Architecture == arch.ONNX:
 		v.replaces, err = shrinker.SameSpace(ctx, v.Start, v.work.place(teacher))
 	case v.start != nil:
-	case teacher.MultiplyAdds > heavy:
+	case teacher.MultiplyAdds > threshold.HeavyTeacher:
 		v.reportUnshrunk(fmt.Errorf("half of it would still take %.1f billion multiply-adds; --shrink 0.5 cuts it anyway", float64(teacher.MultiplyAdds)/2e9))
 	default:
 		if err := v.openUncut(ctx); err != nil && ctx.Err() == nil {

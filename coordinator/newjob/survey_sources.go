@@ -149,7 +149,7 @@ func (v *surveyor) prompt() string {
 // Listing returns a digest of the names, labels and stamps of the images that Make would read, and of a file of their features or boxes. It decodes no image.
 func Listing(ctx context.Context, c Config) (string, error) {
 	c.Notice, c.Detail = func(string) {}, nil
-	v := &surveyor{planner: newPlanner(c, "", newLocalSite), survey: &survey{}, listsOnly: true}
+	v := &surveyor{planner: newPlanner(c, "", newLocalMachine), survey: &survey{}, listsOnly: true}
 	defer v.close()
 	if c.Update != nil {
 		err := v.findParent(ctx)

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"pupil/coordinator/internal/threshold"
 	"pupil/coordinator/recipe"
 	"pupil/coordinator/wire"
 	"pupil/internal/app/extract"
@@ -125,12 +126,6 @@ func (s *selector) choose(ctx context.Context, d draft) (teaching, error) {
 // teach lets the chosen teacher see the images, for as long as there is time. On the way, a rival may take its place.
 func (s *selector) teach(ctx context.Context, d draft) (_ teaching, err error) {
 	t := &d.teacher
-	onlyAgrees := d.survey.replaces && !t.expert // so there is no accuracy to inflate
-	if !d.survey.sample && d.survey.update == nil && !onlyAgrees {
-		if err := s.warnSeen(ctx, d); err != nil {
-			return *t, err
-		}
-	}
 	switch {
 	case s.Detections:
 		*t, _, err = s.label(ctx, d, "reading boxes")
@@ -161,9 +156,9 @@ func (s *selector) optional(d draft) bool {
 func (s *selector) share(d draft) allowance {
 	a := allowance{s.Minutes, s.site.speed().speedup}
 	if s.optional(d) && !s.hard {
-		a.minutes *= helpfulTeacher
+		a.minutes *= threshold.HelpfulTeacher
 	} else if s.Inclusive {
-		a.minutes *= neededTeacher
+		a.minutes *= threshold.NeededTeacher
 	}
 	return a
 }
@@ -266,9 +261,9 @@ func (s *selector) options(d draft) (o extract.Options, err error) {
 
 // quantize returns the draft's teacher in int8 where that is faster, unless int8 changes its features too much on the user's images.
 func (s *selector) quantize(ctx context.Context, d draft) (network, error) {
-	n, most := network{model: d.teacher.model}, 0.03
+	n, most := network{model: d.teacher.model}, threshold.LiveChange
 	if d.teacher.head || d.requirements().Stored() { // whatever learns from the teacher then sees only the changed features
-		most = 0.05
+		most = threshold.StoredChange
 	}
 	if npy.Named(n.model.Location) || !s.site.quantizes(n.model) {
 		return n, nil

@@ -5,8 +5,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"os"
-	"path/filepath"
 	"slices"
 
 	"pupil/coordinator/job"
@@ -15,7 +13,6 @@ import (
 	"pupil/internal/data/npy"
 	"pupil/internal/learn/featurefile"
 	"pupil/internal/learn/unsure"
-	"pupil/storage/dataset"
 )
 
 // keptFile is the job's own copy of the features that a cascade has kept, which names them by the packed images' checksums. They cannot go into a cache,
@@ -29,17 +26,13 @@ func (s *selector) gatherKept(ctx context.Context, d draft) (kept recipe.Kept, e
 	if len(folders) == 0 && !inherits || d.survey.sample || d.survey.faces || !s.knows("teacher.kept.features") || npy.Named(d.teacher.model.Location) {
 		return kept, nil
 	}
-	train, err := s.work.dataset(ctx, dataset.SplitTrain)
-	if err != nil {
-		return kept, err
-	}
-	sums, err := train.Sums(ctx)
+	sums, err := d.split.train.data.Sums(ctx)
 	if err != nil {
 		return kept, err
 	}
 	rows := map[string][]float32{}
 	if len(folders) > 0 {
-		if rows, err = s.readKept(ctx, d, folders, train, sums); err != nil {
+		if rows, err = s.readKept(ctx, d, folders, sums); err != nil {
 			return kept, err
 		}
 	}
@@ -55,7 +48,7 @@ func (s *selector) gatherKept(ctx context.Context, d draft) (kept recipe.Kept, e
 }
 
 // readKept returns the features that some folders have from the draft's teacher, by the checksums of the packed images.
-func (s *selector) readKept(ctx context.Context, d draft, folders []string, train *dataset.Dataset, sums []string) (map[string][]float32, error) {
+func (s *selector) readKept(ctx context.Context, d draft, folders []string, sums []string) (map[string][]float32, error) {
 	o, err := s.options(d)
 	if err != nil {
 		return nil, err
@@ -64,7 +57,7 @@ func (s *selector) readKept(ctx context.Context, d draft, folders []string, trai
 	if err != nil {
 		return nil, err
 	}
-	originals, err := train.Originals(ctx)
+	originals, err := d.split.train.data.Originals(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -108,13 +101,10 @@ func inheritKept(ctx context.Context, old job.Kept, sums []string, rows map[stri
 }
 
 func (w workspace) writeKept(ctx context.Context, rows map[string][]float32, width int) (recipe.Kept, error) {
-	file, sums := w.path(keptFile), slices.Sorted(maps.Keys(rows))
+	file, sums := w.create(keptFile), slices.Sorted(maps.Keys(rows))
 	values := make([]float32, 0, len(sums)*width)
 	for _, sum := range sums {
 		values = append(values, rows[sum]...)
-	}
-	if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
-		return recipe.Kept{}, err
 	}
 	if _, err := featurefile.Write(file, sums, width, values); err != nil {
 		return recipe.Kept{}, err

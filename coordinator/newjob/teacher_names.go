@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 
+	"pupil/coordinator/internal/threshold"
 	"pupil/coordinator/wire"
 	"pupil/internal/app/extract"
 	"pupil/internal/data/classname"
@@ -38,9 +39,9 @@ func (s *selector) tryWithNames(ctx context.Context, d draft, images int, minute
 // namesMayHelp reports whether the draft's teacher can read, and the names of the folders are worth reading. They label unlabelled images better
 // where labels are few, and they show a teacher's skill where a sample has only a few images of each class.
 func (s *selector) namesMayHelp(d draft) bool {
-	const few, sampled = 20, 5 // labels of a class
+	const sampled = 5 // labels of a class
 	classes, reads := d.split.classes, slices.Contains([]string{"siglip", "clip"}, d.teacher.model.Architecture)
-	worth := d.split.labelled() <= min(d.split.unlabelled, few*len(classes)) || s.Teacher == "" && firstSample(d) < sampled*len(classes) || s.About != ""
+	worth := d.split.labelled() <= min(d.split.unlabelled, threshold.FewLabels*len(classes)) || s.Teacher == "" && firstSample(d) < sampled*len(classes) || s.About != ""
 	return reads && s.Classes == nil && s.Update == nil && !s.site.speed().outdated &&
 		d.traits().ByClass && worth && classname.Readable(classes)
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 
+	"pupil/coordinator/internal/threshold"
 	"pupil/coordinator/recipe"
 	"pupil/internal/base/plural"
 	"pupil/internal/models/stock"
@@ -15,11 +16,7 @@ import (
 // choosePatches gives the unlabelled images of a job for masks or boxes a teacher with a head on its patches. A default teacher must have the time for them, and
 // be of use on the annotated images. If all images are annotated, a teacher has only its patch features to give.
 func (s *selector) choosePatches(ctx context.Context, d draft) (_ teaching, err error) {
-	const (
-		share  = 0.25 // of the minutes
-		tried  = 20   // labelled images
-		useful = 0.2  // mIoU
-	)
+	const share, tried = 0.25, 20 // of the minutes, and labelled images
 	t := teaching{network: d.teacher.network, trials: d.teacher.trials, head: true, inRun: true}
 	annotated, instead := d.split.unlabelled == 0, "labels the other images by itself"
 	if annotated {
@@ -30,9 +27,6 @@ func (s *selector) choosePatches(ctx context.Context, d draft) (_ teaching, err 
 		return t.dismissed(), ctx.Err()
 	}
 	if annotated && (!s.learnsPatches(d) || d.student.yolox()) || s.Teacher == None {
-		if t.model != nil {
-			s.warn("--teacher has no effect, because all images are annotated")
-		}
 		return t.dismissed(), nil
 	}
 	if s.Teacher == "" {
@@ -56,7 +50,7 @@ func (s *selector) choosePatches(ctx context.Context, d draft) (_ teaching, err 
 	switch {
 	case err != nil:
 		return t, err
-	case trial.Tried > 0 && trial.Accuracy < useful && s.Teacher == "":
+	case trial.Tried > 0 && trial.Accuracy < threshold.UsefulPatches && s.Teacher == "":
 		return without("cross-validated on the annotated images, %s reaches only %s", t.model.Architecture, trial.Figure)
 	case d.traits().Uniform > 0 && trial.Accuracy >= d.traits().Uniform && s.Teacher == "":
 		s.notice(fmt.Sprintf("cross-validated on the annotated images, %s already reaches %s; with images so alike, the student does better without the "+

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 
+	"pupil/coordinator/internal/threshold"
 	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
 	"pupil/internal/base/plural"
@@ -17,8 +18,6 @@ import (
 
 const (
 	trialShare      = 0.15 // of the teachers' minutes, for the first trial
-	enoughLabelled  = 2000 // labelled images that a teacher should have the time to see
-	leastUnlabelled = 300  // images that a teacher sees even if that takes it beyond its time
 	compared        = 1000 // held-out images that a teacher sees at the end of a run, at most
 	deliveryMinutes = 0.2  // to time a teacher, fit its last head and copy it into the run
 )
@@ -70,7 +69,7 @@ func (s *selector) tooSlow(d draft, pace float64) bool {
 		return false
 	}
 	s.notice(fmt.Sprintf("training on the labels only: a teacher would take %.0f seconds or more, too much of --minutes %.3g; it needs at least --minutes %g",
-		60*minutes, s.Minutes, math.Ceil(minutes/helpfulTeacher)))
+		60*minutes, s.Minutes, math.Ceil(minutes/threshold.HelpfulTeacher)))
 	return true
 }
 
@@ -83,7 +82,7 @@ func (s *selector) affordHead(d draft) (teaching, error) {
 	tooLarge := job.CheckHeadSize(d.split.train.images, len(d.split.byClass))
 	switch minutes := d.requirements().HeadMinutes(); {
 	case s.Teacher != "" && tooLarge != nil:
-		return d.teacher, usage.Mark(fmt.Errorf("--teacher: %w; use --teacher none", tooLarge))
+		return d.teacher, usage.Errorf("--teacher: %w; use --teacher none", tooLarge)
 	case tooLarge != nil:
 		s.notice(fmt.Sprintf("training on the labels only: %v", tooLarge))
 	case s.Teacher == "" && minutes > share*s.Minutes:
@@ -112,9 +111,6 @@ func (s *selector) teachPooled(ctx context.Context, d draft) (_ teaching, err er
 	if *t, trial, err = s.holdRace(ctx, d); err != nil || t.model == nil {
 		return *t, err
 	}
-	if s.About != "" && s.Classes == nil && trial.Named == 0 {
-		s.warn("--about has no effect, since the teacher, %s, does not read the names of these classes", t.model.Architecture)
-	}
 	t.labelled = s.limitLabelled(d, trial.Seen)
 	return s.extractAll(ctx, d)
 }
@@ -122,9 +118,9 @@ func (s *selector) teachPooled(ctx context.Context, d draft) (_ teaching, err er
 // limitLabelled returns how many labelled images the teacher has time for, or 0 if it has time for all. It has seen some in its trial.
 func (s *selector) limitLabelled(d draft, seen int) int {
 	affordable, _ := s.left().afford(d.teacher.pace, d.split.train.images)
-	limit := max(seen, affordable-min(d.split.unlabelled, leastUnlabelled))
+	limit := max(seen, affordable-min(d.split.unlabelled, threshold.LeastUnlabelled))
 	if d.split.unlabelled > 0 { // whose labels are only as good as the head
-		limit = max(limit, enoughLabelled)
+		limit = max(limit, threshold.EnoughLabelled)
 	}
 	if limit >= d.split.labelled() {
 		return 0
@@ -195,10 +191,10 @@ func (s *selector) limitUnlabelled(d draft, pace float64) (teaching, error) {
 		unlabelled = d.split.train.images
 	}
 	if !s.Inclusive { // the run has minutes of its own
-		left = allowance{neededTeacher * s.Minutes, d.machines.power}
+		left = allowance{threshold.NeededTeacher * s.Minutes, d.machines.power}
 	}
 	more, minutes := left.afford(pace, look.Images-look.Seen)
-	kept := max(leastUnlabelled, look.Seen+more-(look.Images-unlabelled))
+	kept := max(threshold.LeastUnlabelled, look.Seen+more-(look.Images-unlabelled))
 	if minutes <= left.minutes+tolerated*s.Minutes || kept >= unlabelled || s.Update != nil || d.split.final {
 		return t, nil
 	}

@@ -7,6 +7,7 @@ import (
 	"math"
 	"slices"
 
+	"pupil/coordinator/internal/threshold"
 	"pupil/coordinator/wire"
 	"pupil/internal/base/plural"
 	"pupil/internal/models/stock"
@@ -32,9 +33,7 @@ var rivals = []rival{
 const (
 	firstMegabytes = 88 // of DINOv2
 
-	slower    = 3    // how many times as long SigLIP takes as DINOv2
-	worthIt   = 0.02 // the accuracy that a rival must gain, since the steps pay for its time
-	hardBelow = 0.7  // DINOv2's accuracy in its first trial, on classes that count as hard
+	slower = 3 // how many times as long SigLIP takes as DINOv2
 
 	// Names added 5 points on waste and 2 on cats. Learning about 340 images instead of 1,200 cost 10.6 points on waste and 1.5 on cats, in single
 	// runs of 150 steps with DINOv2.
@@ -45,9 +44,9 @@ const (
 // forecast estimates a student's accuracy from that of its teacher, if the teacher has some pace and has seen some labelled images already. Only the difference
 // of two forecasts means anything. The forecast is -Inf if the time does not suffice for the labels and a fair number of unlabelled images.
 func forecast(accuracy, pace float64, seen int, s split, left allowance) float64 {
-	labelled := min(s.labelled(), enoughLabelled)
+	labelled := min(s.labelled(), threshold.EnoughLabelled)
 	more, _ := left.afford(pace, labelled+s.unlabelled-seen)
-	if seen+more < labelled+min(s.unlabelled, leastUnlabelled) {
+	if seen+more < labelled+min(s.unlabelled, threshold.LeastUnlabelled) {
 		return math.Inf(-1)
 	}
 	return accuracy - scarcity/math.Sqrt(float64(seen+more))
@@ -70,7 +69,7 @@ func (c *contender) accuracy() float64 {
 }
 
 // unbeatable reports whether no rival could gain enough to pay for its time.
-func (c *contender) unbeatable() bool { return c.accuracy() > 1-worthIt }
+func (c *contender) unbeatable() bool { return c.accuracy() > 1-threshold.RivalGain }
 
 // margin is about two standard errors of the difference between two contenders.
 func (c *contender) margin(other *contender) float64 {
@@ -84,8 +83,7 @@ func (c *contender) margin(other *contender) float64 {
 // lead is how far a teacher is from being weak, in accuracy. Fine-tuning will improve on the untrained student, so a teacher that is not clearly ahead of it
 // would hold the student back.
 func (c *contender) lead(untrained *contender) float64 {
-	const clearly = 0.75 // of the student's errors
-	return clearly*(1-untrained.accuracy()) - (1 - c.accuracy())
+	return threshold.WeakErrors*(1-untrained.accuracy()) - (1 - c.accuracy())
 }
 
 // race is one under way.
@@ -116,7 +114,7 @@ func (s *selector) holdRace(ctx context.Context, d draft) (_ teaching, _ *wire.L
 	if first.trial.Tried == 0 {
 		return first.teaching, first.trial, nil
 	}
-	if d.traits().Raced && first.accuracy() < hardBelow {
+	if d.traits().Raced && first.accuracy() < threshold.HardAccuracy {
 		s.noteHard(d)
 	}
 	r, open := &race{selector: s, draft: d, field: []*contender{first}}, s.Teacher == "" && s.Classes == nil
@@ -162,7 +160,7 @@ func (r *race) confirmFirst(ctx context.Context) error {
 
 // images is how many the winner must see.
 func (r *race) images() int {
-	return r.draft.split.unlabelled + min(r.draft.split.labelled(), enoughLabelled)
+	return r.draft.split.unlabelled + min(r.draft.split.labelled(), threshold.EnoughLabelled)
 }
 
 func (r *race) forecast(c *contender) float64 {
@@ -172,7 +170,7 @@ func (r *race) forecast(c *contender) float64 {
 // leader is the teacher whose student should be best. A slower one may have to win with only a part of the unlabelled images.
 func (r *race) leader() (best *contender) {
 	for _, c := range r.field {
-		if !c.out && (best == nil || r.forecast(c) > r.forecast(best)+worthIt) {
+		if !c.out && (best == nil || r.forecast(c) > r.forecast(best)+threshold.RivalGain) {
 			best = c
 		}
 	}
@@ -192,13 +190,13 @@ func (r *race) enter(ctx context.Context, entrant rival) (err error) {
 		entrant.passes = 2
 	}
 	switch {
-	case entrant.sequel && (first.accuracy() < leader.accuracy()-worthIt || leader.accuracy() > poor || first.pace == 0 && !entrant.Cached(ctx)):
+	case entrant.sequel && (first.accuracy() < leader.accuracy()-threshold.RivalGain || leader.accuracy() > poor || first.pace == 0 && !entrant.Cached(ctx)):
 		return nil
 	case d.best.Admits(firstMegabytes) && !d.best.Admits(entrant.size):
 		return skip("it is larger than --max-mb")
 	case leader.unbeatable():
 		return skip("it could not do much better")
-	case forecast(1, pace, 0, d.split, left) <= r.forecast(leader)+worthIt, !left.covers(pace, 2*first.trial.Seen), // its trial gets half of the time
+	case forecast(1, pace, 0, d.split, left) <= r.forecast(leader)+threshold.RivalGain, !left.covers(pace, 2*first.trial.Seen), // its trial gets half of the time
 		entrant.passes > 1 && !left.covers(entrant.passes*pace, r.images()):
 		if leader.accuracy() < poor && !entrant.sequel {
 			r.advice = r.adviseMinutes(d, entrant.passes*pace, r.images(), "SigLIP, which is often the better teacher, could be tried on all images")
@@ -307,7 +305,7 @@ func (r *race) winner() *contender {
 			best, next = next, best
 		}
 		best.second = next.network
-	} else if next.accuracy() >= best.accuracy()+2*worthIt {
+	} else if next.accuracy() >= best.accuracy()+2*threshold.RivalGain {
 		r.advice = r.adviseMinutes(r.draft, next.pace, r.images(), next.name+", which did better on your labels, could be the teacher")
 	}
 	return best

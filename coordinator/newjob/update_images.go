@@ -72,7 +72,7 @@ func (v *surveyor) merge(ctx context.Context, parts dataset.Parts, more *dataset
 	}
 	if v.traits().MultiLabel && !replace {
 		if assumed := old.AlignTags(had, parts[0].Classes, parts); len(assumed) > 0 {
-			v.warn("the old images count as not having the tag %s, since hardly a new one lacks it; if some have it, give them again with it", plain.Text(some(assumed)))
+			v.warn("the old images count as not having the tag %s, since hardly a new one lacks it; if some have it, give them again with it", some(assumed))
 		}
 	}
 	if err := v.alignAnnotations(had, old, parts); err != nil {
@@ -138,7 +138,7 @@ func (v *surveyor) alignAnnotations(had []string, old *lineage.Merge, parts data
 	for _, s := range parts {
 		annotated += len(subset.Where(len(s.Images), func(i int) bool { return s.Images[i].Target != "" }))
 	}
-	switch what := fmt.Sprintf("the labels of %s never name %s", plural.Count(annotated, "given image"), plain.Text(some(unnamed))); {
+	switch what := fmt.Sprintf("the labels of %s never name %s", plural.Count(annotated, "given image"), some(unnamed)); {
 	case len(unnamed) == 0:
 	case len(added) > 0 || assumed.Unlabelled:
 		mark(unnamed, parts...)
@@ -161,7 +161,7 @@ func (v *surveyor) checkUpdate(old *lineage.Merge, fresh *dataset.Source) error 
 	if p.Gone != nil && p.Train == nil && v.traits().Noun != "" && v.given.prompt == "" {
 		if lost := subset.Without(lineage.Unseen(fresh.Classes, fresh.Images), c.Added); lost != nil {
 			return fmt.Errorf("the student would forget %s, because its old images are missing (%w); add about 20 images of each, or drop them with --replace",
-				plain.Text(some(lost)), p.Gone)
+				some(lost), p.Gone)
 		}
 	}
 	if p.Gone != nil && !v.Update.Replace {
@@ -174,7 +174,7 @@ func (v *surveyor) checkUpdate(old *lineage.Merge, fresh *dataset.Source) error 
 		v.warn("%s, such as %s, count as new, though the old student has seen them; this may inflate the accuracies", plural.Count(n, "image"), plain.Text(old.Unmatched[0]))
 	}
 	if assumed, _ := assume.Parse(v.Assume); v.traits().Partial && len(c.Added) > 0 && c.Old > c.Known+c.Relabelled && !assumed.Unlabelled && !assumed.Empty {
-		v.warn("the old annotations count as showing no %s; if some of their images do, pass --assume unlabelled", plain.Text(some(c.Added)))
+		v.warn("the old annotations count as showing no %s; if some of their images do, pass --assume unlabelled", some(c.Added))
 	}
 	if v.traits().Noun != "" {
 		for _, note := range subset.Without(source.Lookalikes(fresh.Classes), source.Lookalikes(p.Classes())) {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
+	"slices"
 
 	"pupil/augment"
 	"pupil/augment/sheet"
@@ -14,12 +15,12 @@ import (
 	"pupil/internal/base/disk"
 	"pupil/internal/base/plain"
 	"pupil/internal/base/plural"
+	"pupil/internal/base/subset"
 	"pupil/internal/base/usage"
 	"pupil/internal/data/appearance"
 	"pupil/internal/data/matters"
 	"pupil/internal/models/stock"
 	"pupil/internal/task/overlay"
-	"pupil/storage/dataset"
 )
 
 // labelsFile is in the job's folder, and shows some images with their masks or boxes.
@@ -37,40 +38,40 @@ func (v views) tones() augment.Tones {
 
 // chooseViews looks at the images to train on, and reports what their preparation changes or drops.
 func (p planner) chooseViews(ctx context.Context, d draft) (v views, err error) {
-	train, err := p.work.dataset(ctx, dataset.SplitTrain)
+	p.warnUnread(d.survey)
+	sample, err := appearance.Of(ctx, d.split.train.data)
 	if err != nil {
 		return v, err
 	}
-	p.warnUnread(d.survey)
-	if d.survey.update != nil {
-		v, err = p.keepViews(ctx, d, train)
+	found, err := sample.Survey(ctx)
+	if err != nil {
+		return v, fmt.Errorf("analyse the images: %w", err)
+	}
+	if d.views.Side = d.survey.side; d.survey.update != nil {
+		d.views.Background, d.views.Levels = d.survey.update.parent.Config.Background, d.survey.update.parent.Config.Levels
 	} else {
-		v, err = p.newViews(ctx, d, train)
+		p.chooseTones(&d, found)
+	}
+	found.Tones = d.views.tones()
+	if d.views.Matters, err = p.findMatters(ctx, d, sample, found); err != nil {
+		return v, fmt.Errorf("analyse the images: %w", err)
+	}
+	if d.survey.update != nil {
+		v = p.keepViews(d, found)
+	} else {
+		v, err = p.newViews(ctx, d, sample, found)
 	}
 	if err != nil || !d.traits().Located || d.split.targets == 0 {
 		return v, err
 	}
 	const shown = 12
 	v.sheet = filepath.Join(p.Folder, labelsFile)
-	return v, disk.Write(p.work.path(labelsFile), 0o644, func(w io.Writer) error { return overlay.WriteSheet(ctx, w, train, shown) })
+	return v, disk.Write(p.work.path(labelsFile), 0o644, func(w io.Writer) error { return overlay.WriteSheet(ctx, w, d.split.train.data, shown) })
 }
 
 // newViews chooses the views of a first student. It refuses images that all give the same view.
-func (p planner) newViews(ctx context.Context, d draft, train *dataset.Dataset) (v views, err error) {
-	sample, found, err := analyse(ctx, train)
-	if err != nil {
-		return v, err
-	}
-	v.Side = d.survey.side
-	if !d.survey.replaces {
-		p.chooseTones(&v, found)
-	}
-	v.Background, v.Levels = cmp.Or(d.overrides.Background, v.Background), cmp.Or(d.overrides.Levels, v.Levels)
-	found.Tones = v.tones()
-	d.views = v
-	if v.Matters, err = p.findMatters(ctx, d, sample, found); err != nil {
-		return v, fmt.Errorf("analyse the images: %w", err)
-	}
+func (p planner) newViews(ctx context.Context, d draft, sample appearance.Sample, found appearance.Findings) (v views, err error) {
+	v = d.views
 	if p.For != "" && !d.traits().Detected {
 		return v, usage.Errorf("--for %s trains a detector, but the task is not boxes; give annotated images or --task boxes, or leave it out", p.For)
 	}
@@ -96,7 +97,7 @@ func (p planner) newViews(ctx context.Context, d draft, train *dataset.Dataset) 
 		}
 	}
 	if dense && judge != nil && judge.Patch == 0 {
-		if v.Frame.Topless, err = dryrun.Topless(ctx, p.work.place(judge), train); err != nil {
+		if v.Frame.Topless, err = dryrun.Topless(ctx, p.work.place(judge), d.split.train.data); err != nil {
 			return v, fmt.Errorf("analyse the images: %w", err)
 		}
 	}
@@ -107,34 +108,15 @@ func (p planner) newViews(ctx context.Context, d draft, train *dataset.Dataset) 
 }
 
 // keepViews gives an update the old student's views. Its new images and classes may show that more matters than before.
-func (p planner) keepViews(ctx context.Context, d draft, train *dataset.Dataset) (v views, err error) {
-	s, old := d.survey, d.survey.update.parent
-	v.Side, v.Background, v.Levels = s.side, old.Config.Background, old.Config.Levels
-	sample, found, err := analyse(ctx, train)
-	if err != nil {
-		return v, err
-	}
-	d.views, found.Tones = v, v.tones()
-	if v.Matters, err = p.findMatters(ctx, d, sample, found); err != nil {
-		return v, fmt.Errorf("analyse the images: %w", err)
-	}
+func (p planner) keepViews(d draft, found appearance.Findings) views {
+	v, s, old := d.views, d.survey, d.survey.update.parent
 	if v.Whole = p.Matters.Any(matters.Edges); !v.Whole && v.Matters.Any(matters.Edges) && old.Config.Crop != string(augment.CutSquash) {
 		p.noticeCropping(found, d)
 	}
 	if needed, has := min(s.objects.in(s.task, old.Config.Aspect).detail(s.task), s.side), old.Config.Resize; old.Config.Decoder > 0 && 4*needed > 5*has {
 		p.warn("the new annotations have objects that call for %d pixels, but the student sees %d; if it misses them, use --set student.resize=%d", needed, has, (needed+31)/32*32)
 	}
-	return v, nil
-}
-
-func analyse(ctx context.Context, d *dataset.Dataset) (sample appearance.Sample, found appearance.Findings, err error) {
-	if sample, err = appearance.Of(ctx, d); err != nil {
-		return sample, found, err
-	}
-	if found, err = sample.Survey(ctx); err != nil {
-		err = fmt.Errorf("analyse the images: %w", err)
-	}
-	return sample, found, err
+	return v
 }
 
 // warnUnread warns of pages and channels that no network will see.
@@ -187,15 +169,20 @@ func (p planner) noticeCropping(found appearance.Findings, d draft) {
 	}
 }
 
-func (p planner) chooseTones(v *views, found appearance.Findings) {
-	v.Background, v.Levels = found.Tones.Background, found.Tones.Levels
+// chooseTones decides how the values of a first student's images are read.
+func (p planner) chooseTones(d *draft, found appearance.Findings) {
+	v := &d.views
+	if d.survey.replaces {
+		found = appearance.Findings{}
+	}
+	v.Background, v.Levels = cmp.Or(d.overrides.Background, found.Tones.Background), cmp.Or(d.overrides.Levels, found.Tones.Levels)
 	if found.Tones != (augment.Tones{}) || found.Faint != (augment.Span{}) {
 		v.Mean, v.Std = found.Mean, found.Std
 	}
-	if v.Background != "" {
+	if found.Tones.Background != "" && d.overrides.Background == "" {
 		p.explain(fmt.Sprintf("the alpha channel is read as transparency, on a %s background, which gives the best contrast (views.background)", v.Background))
 	}
-	if v.Levels != [2]float64{} {
+	if v.Levels != d.overrides.Levels {
 		p.explain(fmt.Sprintf("images with more than 8 bits have values from about %g to %g, which are stretched to full contrast (views.levels)", v.Levels[0], v.Levels[1]))
 	}
 	if s := found.Faint; s != (augment.Span{}) {
@@ -224,4 +211,31 @@ func (p planner) refuseIdentical(ctx context.Context, sample appearance.Sample, 
 	}
 	return usage.Mark(fmt.Errorf("all images look the same to the network, so there is nothing to learn; %s shows some. If they look different in your viewer, "+
 		"they differ at the edges, or in pages or channels that Pupil does not read: save that part as grey or RGB images", file))
+}
+
+// Frigate is the value of Config.For for that program.
+const Frigate = "frigate"
+
+// frameBoxes adds to the views' frame how other programs will show images to a detector. For that it reads a sample's sizes from before the packing.
+func (p planner) frameBoxes(ctx context.Context, d draft, v views) (recipe.Frame, error) {
+	const sample = 64
+	f := v.Frame
+	if !d.traits().Detected {
+		return f, nil
+	}
+	if p.For == Frigate && v.Matters.Any(matters.Size) {
+		return f, usage.Errorf("--for %s trains on objects of all sizes, but their size matters here; leave out one of --for and --matters size", Frigate)
+	}
+	f.CloseUps = p.For == Frigate || d.student.start != nil && d.student.start.CloseUps
+	var lengths []int
+	var sum float64
+	for _, image := range subset.Spread(d.survey.all.Images, sample) {
+		if width, height, err := image.FileSize(ctx); err == nil { // packing has reported what cannot be read
+			lengths, sum = append(lengths, max(width, height)), sum+float64(max(width, height))/float64(min(width, height))
+		}
+	}
+	if slices.Sort(lengths); len(lengths) > 0 {
+		f.Length, f.Longer = sum/float64(len(lengths)), lengths[len(lengths)*3/4]
+	}
+	return f, ctx.Err()
 }

@@ -88,12 +88,3 @@ func changesOf(v job.View) []appearance.Change {
 	}
 	return slices.DeleteFunc(all, func(c appearance.Change) bool { return intent.Preserved(v).Any(c.Of) })
 }
-
-// checkMatters returns the properties that matter and that the finished job preserves. It warns of those that --set has overruled.
-func (p planner) checkMatters(d draft, spec *job.Spec) matters.Set {
-	kept := intent.Kept(spec)
-	if lost := d.views.Matters &^ d.overrides.Matters &^ kept; lost != 0 && p.Set != nil {
-		p.warn("%s, but the views that --set asks for change that", lost.Clause())
-	}
-	return d.views.Matters & kept
-}

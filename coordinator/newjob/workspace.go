@@ -7,14 +7,12 @@ import (
 	"path/filepath"
 	"strings"
 
-	"pupil/coordinator/internal/settings"
 	"pupil/coordinator/job"
 	"pupil/coordinator/recipe"
 	"pupil/internal/learn/learned"
 	"pupil/storage"
 	"pupil/storage/dataset"
 	"pupil/storage/dir"
-	"pupil/storage/location"
 	"pupil/storage/weights"
 )
 
@@ -40,14 +38,6 @@ func (w workspace) clear() error {
 	return err
 }
 
-func (w workspace) writeSettings(ctx context.Context, flags settings.Flags) error {
-	b, err := w.bucket(ctx, "")
-	if err != nil {
-		return err
-	}
-	return flags.Write(ctx, b)
-}
-
 // resolve points a job's relative paths into the workspace.
 func (w workspace) resolve(spec *job.Spec) error {
 	folder, err := filepath.Abs(string(w))
@@ -55,29 +45,21 @@ func (w workspace) resolve(spec *job.Spec) error {
 	return err
 }
 
-func (w workspace) bucket(ctx context.Context, folder string) (storage.Bucket, error) {
-	url, err := location.FromPath(w.path(folder))
+func (w workspace) bucket(folder string) (storage.Bucket, error) { return dir.New(w.path(folder)) }
+
+// write has a function fill a folder of the workspace.
+func (w workspace) write(ctx context.Context, folder string, fill func(context.Context, storage.Bucket) error) error {
+	b, err := w.bucket(folder)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	return location.Open(ctx, url)
+	return fill(ctx, b)
 }
 
-func (w workspace) dataset(ctx context.Context, folder string) (*dataset.Dataset, error) {
-	b, err := w.bucket(ctx, folder)
-	if err != nil {
-		return nil, err
-	}
-	return dataset.Open(ctx, b)
-}
-
-// sums returns the checksums of a dataset's images.
-func (w workspace) sums(ctx context.Context, folder string) ([]string, error) {
-	d, err := w.dataset(ctx, folder)
-	if err != nil {
-		return nil, err
-	}
-	return d.Sums(ctx)
+// create returns the path of a new file, after making its folder. An error shows when the file is written.
+func (w workspace) create(name string) string {
+	_ = os.MkdirAll(filepath.Dir(w.path(name)), 0o755)
+	return w.path(name)
 }
 
 // writeHistory leaves a history beside the model in a folder, unless it is empty.
@@ -85,11 +67,7 @@ func (w workspace) writeHistory(ctx context.Context, folder string, h learned.Hi
 	if len(h.Images) == 0 && !h.Incomplete {
 		return nil
 	}
-	b, err := w.bucket(ctx, folder)
-	if err != nil {
-		return err
-	}
-	return h.Write(ctx, b)
+	return w.write(ctx, folder, h.Write)
 }
 
 // place is where a model is while the job's folder is being made.
@@ -102,7 +80,7 @@ func (w workspace) place(model *recipe.Model) string {
 
 // copyImages packs some images of a dataset into a folder of the workspace. edit may change each sample.
 func (w workspace) copyImages(ctx context.Context, from *dataset.Dataset, folder string, images []int, edit func(i int, s *dataset.Sample)) error {
-	to, err := dir.New(w.path(folder))
+	to, err := w.bucket(folder)
 	if err != nil {
 		return err
 	}

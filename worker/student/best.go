@@ -58,8 +58,8 @@ func (e *evaluation) chooseBest(ctx context.Context, final, measured *Model, r *
 		return nil
 	}
 	if v.Best != job.BestAuto && c.choice.Offer(v.Best) == nil {
-		return usage.Errorf("the run cannot deliver a %s: %s; choose with --best=%s", v.Best,
-			cmp.Or(obstacle, fmt.Sprintf("that takes classes, and %d held-out images to set its threshold", leastImages)), job.BestAuto)
+		return usage.Errorf("the run cannot deliver a %s: %s; to choose among its other models, use `worker eval RUN --best`", v.Best,
+			cmp.Or(obstacle, fmt.Sprintf("that takes classes, and %d held-out images to set its threshold", cascade.LeastImages)))
 	} else if v.Best != job.BestAuto {
 		c.choice.Chosen, c.choice.Reason = v.Best, "it was asked for"
 	}
@@ -155,7 +155,7 @@ func (c *contest) compareAnswers(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	if len(choosing) < leastImages || len(c.held) == 0 {
+	if len(choosing) < cascade.LeastImages || len(c.held) == 0 {
 		return nil
 	}
 	var trials []cascade.Trial

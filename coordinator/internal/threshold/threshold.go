@@ -1,22 +1,65 @@
 // Package threshold is the table of the numbers at which the planner chooses differently. The comment above each says what it decides, and the one beside it
-// gives the evidence. docs/recipe.md has both, generated from this file.
+// gives the evidence. A number without such a comment is a judgement. The table in docs/recipe.md is generated from this file.
 package threshold
 
-// The method and the ladder.
+// The teacher
 const (
-	// With fewer training images, a job stays at 256 pixels and 16 views, and lowers the weight of the teacher's features.
-	AmpleImages     = 500 // The defaults were tuned on more.
-	ManyImages      = 10000
-	MuonImages      = 200
-	MeasuredViews   = 16
-	SomeSkew        = 3
-	GreatSkew       = 5
-	MapBytes        = 4e9
-	TrendImages     = 100
-	HurriedMinutes  = 5
-	SmallObject     = 1.0 / 8
-	MildImages      = 200
-	TurnImages      = 100
-	ThoroughMinutes = 60
-	LavishMinutes   = 600
+	// The share of the minutes for a teacher that nobody has named, if all images have labels and the classes are not hard.
+	HelpfulTeacher = 0.3
+	// The share of the minutes for any other teacher of classes, tags or numbers.
+	NeededTeacher = 0.5 // A teacher was worth half of the steps on the cars.
+	// The accuracy of DINOv2-small below which the classes are hard.
+	HardAccuracy = 0.7
+	// The accuracy that a slower teacher must add.
+	RivalGain = 0.02
+	// A teacher is weak if it makes more than this share of the untrained student's errors.
+	WeakErrors = 0.75
+	// The labels of each class up to which SigLIP also reads the folders' names.
+	FewLabels = 20 // Names added 5 points on the waste and 2 on the cats.
+	// The labelled images that a teacher sees before it turns to unlabelled ones.
+	EnoughLabelled = 2000
+	// The unlabelled images that a teacher sees even if that exceeds its time.
+	LeastUnlabelled = 300 // Learning 340 images in place of 1,200 cost 10.6 points on the waste and 1.5 on the cats.
+	// The share by which int8 may change a teacher's stored features, and those of one that runs in every step.
+	StoredChange, LiveChange = 0.05, 0.03 // The default teachers' change by about 0.02.
+	// The bytes of patch features that a job may store.
+	MapBytes = 4e9
+)
+
+// The student
+const (
+	// The training images below which a job stays within 256 pixels and 16 views, and lowers the weight of the teacher's features.
+	AmpleImages = 500 // The defaults were tuned on more.
+	// The training images from which the batch is 64 in place of 32, and small images keep their colours.
+	ManyImages = 10000 // On CIFAR-10, changes of colour cost 1.8 points.
+	// The training images below which a job without a teacher gets AdamW.
+	MuonImages = 200
+	// The most stored views that have been measured. Rungs with more are extrapolated.
+	MeasuredViews = 16
+	// The ratios of the largest class to the smallest beyond which rare classes count more, and from which all classes count alike.
+	SomeSkew, GreatSkew = 3, 5 // Equal weights changed the mean recall by -2, +8 and +12 points on three sets.
+	// The held-out images from which a run may end early.
+	TrendImages = 100
+	// The minutes below which a run saves only three checkpoints.
+	HurriedMinutes = 5
+	// The multiply-adds of a teacher for faces beyond which it is not shrunk by default.
+	HeavyTeacher = 2e9
+)
+
+// Masks and boxes
+const (
+	// The AP50 that OWL-ViT needs on the annotated images to label the others.
+	UsefulDetector = 0.75 // It has 0.92 on the raccoons, and at most 0.55 on the blood cells.
+	// The mIoU that a head on DINOv2's patches needs to help label the images.
+	UsefulPatches = 0.2
+	// The AP50 from which a start that knows the classes is trained gently.
+	GoodStart = 0.5 // The usual rate cost 2 points of AP on elephants and zebras.
+	// The share of an image's shorter side up to which an object is small.
+	SmallObject = 0.125
+	// The annotated images of small objects from which a short job has mild views.
+	MildImages = 200 // These gained 2 to 4 points of AP50 on three sets.
+	// The annotated images below which YOLOX may see quarter turns.
+	TurnImages = 100 // Turns cost the 919 cables 5 points of AP50.
+	// The minutes of all cores together from which a detector's job may be long, and from which it may train all layers.
+	ThoroughMinutes, LavishMinutes = 60, 600
 )

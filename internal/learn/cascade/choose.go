@@ -11,6 +11,9 @@ const Cascade = "cascade"
 // Point is the accuracy that a dearer model must add to be worth its cost.
 const Point = 0.01
 
+// LeastImages is the fewest held-out images that can set a cascade's threshold.
+const LeastImages = 20
+
 // Cost is what a model takes, or may take. In a limit, 0 means any.
 type Cost struct{ Milliseconds, Megabytes float64 }
 
