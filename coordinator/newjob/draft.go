@@ -5,7 +5,6 @@ import (
 	"os"
 
 	"pupil/coordinator/check"
-	"pupil/coordinator/internal/intent"
 	"pupil/coordinator/recipe"
 	"pupil/internal/base/usage"
 	"pupil/internal/featurecache"
@@ -15,11 +14,8 @@ import (
 
 // draft is a job as far as it has been planned. Stages get a copy, so they can try a choice without affecting the others.
 type draft struct {
-	asked     recipe.Requirements // those that no stage changes
-	budget    *budget
-	machines  machines
-	overrides intent.Overrides
-	best      recipe.Best
+	asked  recipe.Requirements // the machines, and what the flags have settled
+	budget *budget
 
 	survey   *survey
 	split    split
@@ -32,10 +28,9 @@ type draft struct {
 
 func (p planner) newDraft(s *survey) draft {
 	cache, _ := featurecache.FromEnvironment(os.Getenv) // whoever uses the cache reports a wrong size
-	m := p.site.speed().machines
-	return draft{budget: p.budget, machines: m, best: p.best(), survey: s, teacher: s.given, asked: recipe.Requirements{
-		Name: p.Name, Minutes: p.Minutes, Lacking: p.Lacking, Unmapped: p.Unmapped, FeatureCache: cache.Limit(),
-	}}
+	w := p.site.speed().machines
+	w.Name, w.Minutes, w.Best, w.Lacking, w.Unmapped, w.FeatureCache = p.Name, p.Minutes, p.best(), p.Lacking, p.Unmapped, cache.Limit()
+	return draft{asked: w, budget: p.budget, survey: s, teacher: s.given}
 }
 
 func (d draft) traits() task.Traits { return d.survey.traits() }
@@ -54,23 +49,14 @@ func (d draft) withLikelyTeacher() draft {
 
 // requirements says what the job must do, by all that is known so far.
 func (d draft) requirements() recipe.Requirements {
-	s, t, m := d.split, d.teacher, d.machines
-	w := recipe.Requirements{
-		Name: d.asked.Name, Task: d.survey.task, Faces: d.survey.faces, Pictures: d.pictures(), Minutes: d.budget.minutes,
-
-		Train: s.train.place, Validation: s.validation.place, Test: s.test.place, Spare: s.spare.place, Partial: s.partial, Refit: s.refit, Sealed: s.sealed,
-
-		Start: d.student.start, Small: d.student.small, MaxSize: d.student.maxSize, Replaces: d.survey.replaces,
-		Integer: d.student.integer, Budgeted: d.student.budgeted, Knows: d.student.knows, Gentle: d.student.gentle,
-
-		Teacher: t.model, Int8: t.int8, Change: t.change, Second: t.second.model, SecondInt8: t.second.int8, Components: t.components,
-		Expert: t.expert, Head: t.head, Weak: t.weak, Detects: t.detects, Labelled: t.labelled, Unlabelled: t.unlabelled, Reserved: t.after,
-		Distils: t.distils, TeacherSeconds: t.viewSeconds,
-		Prompt: t.prompt, Descriptions: t.descriptions, Other: t.other, Calibrate: t.calibrate, Kept: t.known,
-
-		Workers: m.workers, Threads: m.threads, Cores: m.each, Measuring: m.measuring, Memory: m.memory, Network: m.network, Cache: m.cache,
-		Lacking: d.asked.Lacking, Unmapped: d.asked.Unmapped || t.unmapped, FeatureCache: d.asked.FeatureCache, Overrides: d.overrides, Best: d.best,
-	}
+	w, s, t, own := d.asked, d.split, d.teacher, d.student
+	w.Task, w.Faces, w.Replaces, w.Pictures = d.survey.task, d.survey.faces, d.survey.replaces, d.pictures()
+	w.Train, w.Validation, w.Test, w.Spare, w.Partial, w.Refit, w.Sealed = s.train.place, s.validation.place, s.test.place, s.spare.place, s.partial, s.refit, s.sealed
+	w.Start, w.Small, w.MaxSize, w.Integer, w.Budgeted, w.Knows, w.Gentle = own.start, own.small, own.maxSize, own.integer, own.budgeted, own.knows, own.gentle
+	w.Teacher, w.Int8, w.Change, w.Second, w.SecondInt8 = t.model, t.int8, t.change, t.second.model, t.second.int8
+	w.Head, w.Expert, w.Weak, w.Distils, w.Detects, w.Components = t.head, t.expert, t.weak, t.distils, t.detects, t.components
+	w.Prompt, w.Descriptions, w.Other, w.Calibrate, w.Kept, w.Unmapped = t.prompt, t.descriptions, t.other, t.calibrate, t.known, w.Unmapped || t.unmapped
+	w.Labelled, w.Unlabelled, w.Reserved, w.TeacherSeconds = t.labelled, t.unlabelled, t.after, t.viewSeconds
 	if u := d.survey.update; u != nil {
 		w.Previous = u.previous(t.inherited)
 	}

@@ -168,7 +168,7 @@ func (f finished) checkTeacher() {
 
 // checkViews warns of views that differ from what the flags, the images or the student's start call for.
 func (f finished) checkViews() {
-	if lost := f.views.Matters &^ f.overrides.Matters &^ intent.Kept(f.spec); lost != 0 && f.Set != nil {
+	if lost := f.views.Matters &^ f.asked.Overrides.Matters &^ intent.Kept(f.spec); lost != 0 && f.Set != nil {
 		f.warn("%s, but the views that --set asks for change that", lost.Clause())
 	}
 	if f.For == Frigate && f.spec.Views.CloseUp == 0 {

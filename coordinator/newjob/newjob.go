@@ -67,13 +67,11 @@ type Config struct {
 
 	keptMilliseconds, keptMegabytes float64 // an old student's limits, if only the Best model can still exceed them
 
-	Integer bool `json:",omitempty"` // the student is trained to run in integers; Flash and RAM imply that
-	Flash   int  `json:",omitempty"` // bytes that its model.tflite may have; 0: any number
-	RAM     int  `json:",omitempty"` // bytes of its arena in TFLite Micro; likewise
-
-	Chip string `json:",omitempty"` // whose kernels that arena is for: esp32-s3, or "" for the reference kernels
-
-	For string `json:",omitempty"` // the program that will call a detector: Frigate, or "" for one that shows it whole images
+	Integer bool   `json:",omitempty"` // the student is trained to run in integers; Flash and RAM imply that
+	Flash   int    `json:",omitempty"` // bytes that its model.tflite may have; 0: any number
+	RAM     int    `json:",omitempty"` // bytes of its arena in TFLite Micro; likewise
+	Chip    string `json:",omitempty"` // whose kernels that arena is for: esp32-s3, or "" for the reference kernels
+	For     string `json:",omitempty"` // the program that will call a detector: Frigate, or "" for one that shows it whole images
 
 	Name      string // of the job; "": that of the Folder
 	Inclusive bool   // the run follows at once on this machine, and Minutes also cover Make, downloads aside
@@ -162,15 +160,11 @@ type Result struct {
 	Caught     string     `json:"caught,omitempty"`     // path of the SheetFile of a detector
 	Trials     []Trial    `json:"trials,omitempty"`     // of the teachers that were candidates
 
-	Omitted int `json:"omitted,omitempty"` // unlabelled images that are not learned, because the teacher has no time for them
-
-	Matters matters.Set `json:"matters,omitempty"` // the properties that the views preserve, because the user or the images said so
-
-	Advice string `json:"advice,omitempty"` // what more minutes would gain, if that is clear
-
-	Validation int `json:"validation,omitempty"` // images that choose the thresholds, so that those HeldOut only measure
-
-	HeldOutUnlabelled int `json:"held_out_unlabelled,omitempty"` // images on which the student is compared with its teacher, in place of HeldOut
+	Omitted           int         `json:"omitted,omitempty"`             // unlabelled images that are not learned, because the teacher has no time for them
+	Matters           matters.Set `json:"matters,omitempty"`             // the properties that the views preserve, because the user or the images said so
+	Advice            string      `json:"advice,omitempty"`              // what more minutes would gain, if that is clear
+	Validation        int         `json:"validation,omitempty"`          // images that choose the thresholds, so that those HeldOut only measure
+	HeldOutUnlabelled int         `json:"held_out_unlabelled,omitempty"` // images on which the student is compared with its teacher, in place of HeldOut
 
 	Checked  int      `json:"checked"`             // images that were reviewed: all, or those that the teacher had the time to see
 	Findings []string `json:"findings,omitempty"`  // the gist of that
@@ -178,14 +172,11 @@ type Result struct {
 	InSeries bool     `json:"in_series,omitempty"` // so many are in series that a random split would flatter
 	Leaked   int      `json:"leaked,omitempty"`    // held-out images with a near copy, or an image of their series, among those to train on
 
-	Sooner float64 `json:"sooner,omitempty"` // how many times as soon as one of them the machines are expected to have as good a student
-
-	Forecasts []recipe.Forecast `json:"forecasts,omitempty"` // from the command to the student, with the planning
-
-	Measured   bool `json:"measured,omitempty"`    // the plan goes by a run on the cluster
-	MaxWorkers int  `json:"max_workers,omitempty"` // that the run should take, if it would take more than can help
-
-	Deadline *deadline.Plan `json:"-"` // keeps a run on time that follows at once; nil: there is no such run
+	Sooner     float64           `json:"sooner,omitempty"`      // how many times as soon as one of them the machines are expected to have as good a student
+	Forecasts  []recipe.Forecast `json:"forecasts,omitempty"`   // from the command to the student, with the planning
+	Measured   bool              `json:"measured,omitempty"`    // the plan goes by a run on the cluster
+	MaxWorkers int               `json:"max_workers,omitempty"` // that the run should take, if it would take more than can help
+	Deadline   *deadline.Plan    `json:"-"`                     // keeps a run on time that follows at once; nil: there is no such run
 
 	recipe.Summary
 }

@@ -62,7 +62,7 @@ func (p planner) plan(ctx context.Context) (_ *Result, err error) {
 		return nil, err
 	}
 	d, packer, teachers := p.newDraft(found), &splitter{planner: p}, &selector{planner: p}
-	d.overrides = overrides
+	d.asked.Overrides = overrides
 	var timed timing
 	var spec *job.Spec
 	run := func(phase string, stages ...func()) { // until one of them fails

@@ -14,8 +14,10 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
 	"pupil/internal/base/random"
+	"pupil/internal/base/released"
 	"pupil/internal/data/matters"
 	"pupil/internal/data/npy"
 	"pupil/internal/models/stock"
@@ -101,7 +103,7 @@ func scenarios() map[string]scenario {
 		"update-three-splits":     {Config: train(0, Config{Pictures: "splits", Update: &Update{From: "old/trained"}})},
 		"update-boxes":            {Config: train(0, Config{Pictures: "boxes", Assume: "intended", Update: &Update{From: "old/boxes/run"}})},
 		"cluster":                 {Config: train(5, few), where: cluster},
-		"cluster-of-old-workers":  {Config: train(5, few), where: (*script).oldCluster, skills: slow},
+		"cluster-of-old-workers":  {Config: train(5, Config{Pictures: "few", Unlabelled: "heap", Lacking: released.After("0.4.0", job.Added())}), where: (*script).oldCluster, skills: slow},
 		"cluster-init":            {Config: Config{Pictures: "classes", Minutes: 10}, where: (*script).oldCluster},
 		"cluster-boxes":           {Config: train(3, words), where: cluster, skills: slow},
 		"cluster-faces":           {Config: train(5, faces), where: cluster},

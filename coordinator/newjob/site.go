@@ -34,35 +34,24 @@ type pass struct {
 
 // speed is what a plan must know of its site.
 type speed struct {
-	machines machines // that will run the job
-	cores    int      // of this machine, in whose minutes all paces are given
-	speedup  float64  // how many times as fast as this machine a teacher runs
+	machines recipe.Requirements // with only the fields that describe those that will run the job
+	power    float64             // the threads of all of them, over this machine's cores
+	others   bool                // they are not just this machine, so they lack its cached features
+
+	cores   int     // of this machine, in whose minutes all paces are given
+	speedup float64 // how many times as fast as this machine a teacher runs
 
 	deferred bool // planning extracts features only from a sample, and leaves the rest to the run
 	uploads  bool // a model must be sent to the site before it can be tried
-	outdated bool // the run's workers may lack recent job keys, and only those that train extract features
+	outdated bool // the cluster takes no part in the trials, and only the workers that train extract features
 	measured bool // the run's own machines have been timed
-}
-
-// machines describes those that will run the job.
-type machines struct {
-	workers   int
-	threads   int     // of a typical worker
-	each      []int   // the threads of each worker, if they differ
-	measuring int     // threads with which this machine times the steps
-	power     float64 // the threads of all workers, over this machine's cores
-	others    bool    // they are not just this machine, so they lack its cached features
-	network   float64 // bits a second between them; 0: not known
-
-	memory, cache int64 // bytes of each worker's memory, and of its disk for cached features; 0: enough
 }
 
 // speedOf is the speed of a machine with some cores and some bytes of memory and cache, which plans for the machines of a Config.
 func speedOf(c Config, cores int, memory, cache int64) speed {
-	m := machines{workers: max(1, c.Workers), threads: cmp.Or(c.Cores, cores), each: c.Threads, network: c.Network, memory: c.Memory, cache: cache}
-	m.measuring, m.power, m.others = min(m.threads, cores), float64(m.workers*m.threads)/float64(cores), m.workers > 1 || c.Cores > 0
-	if c.Cores == 0 {
-		m.memory = cmp.Or(c.Memory, memory)
+	m := recipe.Requirements{Workers: max(1, c.Workers), Threads: cmp.Or(c.Cores, cores), Cores: c.Threads, Network: c.Network, Memory: c.Memory, Cache: cache}
+	if m.Measuring = min(m.Threads, cores); c.Cores == 0 {
+		m.Memory = cmp.Or(c.Memory, memory)
 	}
-	return speed{machines: m, cores: cores, speedup: 1}
+	return speed{machines: m, power: float64(m.Workers*m.Threads) / float64(cores), others: m.Workers > 1 || c.Cores > 0, cores: cores, speedup: 1}
 }

@@ -46,7 +46,7 @@ func (c *site) speed() speed {
 	s := c.own
 	s.uploads, s.outdated, s.measured = c.Extract != nil, c.outdated, c.measured
 	if s.deferred = c.Packed != nil || c.ForCluster && (c.Inclusive || !c.outdated); s.deferred {
-		s.speedup = s.machines.power
+		s.speedup = s.power
 	}
 	return s
 }
@@ -88,7 +88,7 @@ func (c *site) extractSample(ctx context.Context, d draft, o extract.Options, t 
 	}
 	result, err := extract.ReadReport(ctx, run, t)
 	if s := c.speed(); err == nil {
-		result.Seconds *= float64(s.machines.threads) / float64(s.cores) // from a worker's seconds to this machine's
+		result.Seconds *= float64(s.machines.Threads) / float64(s.cores) // from a worker's seconds to this machine's
 	}
 	return result, err
 }
@@ -124,7 +124,7 @@ func (c *site) chooseSample(ctx context.Context, d draft, t extract.TeachConfig)
 		return nil, err
 	}
 	s := c.speed()
-	round, usual := s.machines.workers*wire.ShardSize(0), trialImages(d)
+	round, usual := s.machines.Workers*wire.ShardSize(0), trialImages(d)
 	if t.Trial && t.Minutes > 0 {
 		const slowest = 4 // times the best pace
 		affordable, _ := allowance{t.Minutes, s.speedup}.afford(slowest*bestPace(d.views.Side, s.cores), usual)
@@ -156,7 +156,7 @@ func (c *site) guessStep(s recipe.Summary) float64 {
 	if c.Extract == nil {
 		return 0
 	}
-	return pixel * images * float64(s.Size*s.Size) / float64(c.speed().machines.measuring)
+	return pixel * images * float64(s.Size*s.Size) / float64(c.speed().machines.Measuring)
 }
 
 func (c *site) timeSteps(ctx context.Context, p probe, overrides []string) (stepTime, error) {

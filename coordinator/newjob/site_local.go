@@ -28,7 +28,7 @@ type localMachine struct {
 
 func newLocalMachine(r request) (machine, speed) {
 	s := speedOf(r.Config, system.Cores(), system.Memory(), diskcache.New("", diskcache.DefaultSize, nil).Capacity())
-	return &localMachine{r, s.machines.measuring}, s
+	return &localMachine{r, s.machines.Measuring}, s
 }
 
 func (*localMachine) now() time.Time { return pause.Now() }

@@ -196,7 +196,7 @@ func holdOut(ctx context.Context, d draft) (c selection, err error) {
 	}
 	if err == nil && len(c.held.Images) == 0 && s.holdOut == 0 && !s.ownSplit && s.update == nil {
 		c.learned, c.spare, err = s.holdOutUnlabelled(ctx, d)
-	} else if err == nil && len(c.held.Images) == 0 && s.update != nil && d.best.Model != "" {
+	} else if err == nil && len(c.held.Images) == 0 && s.update != nil && d.asked.Best.Model != "" {
 		c.spare, err = s.update.spare(ctx)
 	}
 	return c, err
@@ -208,7 +208,7 @@ func labelsAreScarce(d draft) bool {
 	if least := s.traits().LeastToHoldOut; least > 0 {
 		return len(s.labelled.Images) < least
 	}
-	if d.best.Model != "" && len(s.unlabelled) == 0 { // nothing else could choose the model
+	if d.asked.Best.Model != "" && len(s.unlabelled) == 0 { // nothing else could choose the model
 		return false
 	}
 	imitates := d.teacher.head && (s.traits().ByClass || len(s.unlabelled) > 0) // only a student that imitates a head can take over its calibration
@@ -234,8 +234,8 @@ func (s *survey) holdOutQueries(ctx context.Context) (train, held *dataset.Sourc
 // and the student by how often it agrees with the teacher on these.
 func (s *survey) holdOutUnlabelled(ctx context.Context, d draft) (learned, spare []dataset.Image, err error) {
 	count := partition.UsualSpare(len(s.unlabelled))
-	validates := s.traits().ByClass && (s.autoSplit && len(s.labelled.Images) > len(s.labelled.Classes) || d.best.Model != "") // or they set a threshold
-	if d.teacher.detects {                                                                                                     // a detector needs no labels
+	validates := s.traits().ByClass && (s.autoSplit && len(s.labelled.Images) > len(s.labelled.Classes) || d.asked.Best.Model != "") // or they set a threshold
+	if d.teacher.detects {                                                                                                           // a detector needs no labels
 		count, validates = partition.UsualDetected(len(s.unlabelled)), true
 	}
 	if count == 0 || !validates {

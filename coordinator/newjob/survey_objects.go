@@ -63,7 +63,7 @@ func targetsOf(s *dataset.Source) (targets []string) {
 
 func (v *surveyor) measureTargets(task string, targets []string) {
 	zoomed := 1.25
-	if m := v.site.speed().machines; tasks.Traits(task).Detected && v.Minutes*float64(m.workers*m.threads) >= recipe.LavishMinutes {
+	if m := v.site.speed().machines; tasks.Traits(task).Detected && v.Minutes*float64(m.Workers*m.Threads) >= recipe.LavishMinutes {
 		zoomed = 2
 	}
 	if sizes := sizesOf(task, targets); sizes != (objectSizes{}) {

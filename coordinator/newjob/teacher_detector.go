@@ -121,7 +121,7 @@ func (s *selector) tryDetector(ctx context.Context, d draft, needed bool) (teach
 
 // tunes reports whether a detector may get a namer and a reduced input. Both were measured only with the default one's design, and need recent workers.
 func (s *selector) tunes(m *recipe.Model) bool {
-	return (stock.OWLViT.Is(m.Location) || m.Architecture == "owlvit" && m.Patch == 32) && !s.site.speed().outdated
+	return (stock.OWLViT.Is(m.Location) || m.Architecture == "owlvit" && m.Patch == 32) && s.knows("teacher.head.crops")
 }
 
 // chooseNamer returns the network that settles the classes of the detector's boxes, if there are several and annotations do not teach them all.
@@ -154,7 +154,7 @@ func (s *selector) reduceInput(ctx context.Context, d draft) (size int, minutes 
 		perClass  = 8        // images of the sample
 	)
 	t, small := &d.teacher, d.survey.objects.small
-	ample := allowance{brief * s.Minutes, d.machines.power}.covers(usualPace/float64(s.site.speed().cores), t.labelled+d.split.unlabelled)
+	ample := allowance{brief * s.Minutes, s.site.speed().power}.covers(usualPace/float64(s.site.speed().cores), t.labelled+d.split.unlabelled)
 	if ample || !s.tunes(t.model) || 0 < small && small < detector.Large {
 		return 0, 0, nil
 	}
@@ -193,7 +193,7 @@ func (s *selector) findObjects(ctx context.Context, d draft) (_ teaching, err er
 		return t, err
 	}
 	var run allowance // none if this machine has used the teacher's time
-	if run.speedup = d.machines.power; s.site.speed().deferred || !s.Inclusive && d.machines.others {
+	if run.speedup = s.site.speed().power; s.site.speed().deferred || !s.Inclusive && s.site.speed().others {
 		run.minutes = s.share(d).minutes
 	}
 	each, seen, all := cmp.Or(pace(t.look), t.pace), t.look.Seen, t.labelled+d.split.unlabelled

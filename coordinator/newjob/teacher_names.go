@@ -42,7 +42,7 @@ func (s *selector) namesMayHelp(d draft) bool {
 	const sampled = 5 // labels of a class
 	classes, reads := d.split.classes, slices.Contains([]string{"siglip", "clip"}, d.teacher.model.Architecture)
 	worth := d.split.labelled() <= min(d.split.unlabelled, threshold.FewLabels*len(classes)) || s.Teacher == "" && firstSample(d) < sampled*len(classes) || s.About != ""
-	return reads && s.Classes == nil && s.Update == nil && !s.site.speed().outdated &&
+	return reads && s.Classes == nil && s.Update == nil && s.knows("teacher.head.calibrate") &&
 		d.traits().ByClass && worth && classname.Readable(classes)
 }
 

@@ -97,10 +97,6 @@ func (s *selector) chooseComponents(ctx context.Context, d draft) (_ teaching, e
 	}
 	each := cmp.Or(pace(trial), slowest*bestPace(t.size, speed.cores))
 	if !t.fitSize(sizes, each, images, allowance{share * s.Minutes, speed.speedup}) {
-		if s.Teacher == "" {
-			s.explain(fmt.Sprintf("no teacher: %s would need --minutes %.0f or more", t.model.Architecture, math.Ceil(t.before/share)))
-			return t.dismissed(), nil
-		}
 		s.warn("the teacher takes %.2g of the %.3g minutes; give --minutes %.0f or more, or --teacher none", t.before, s.Minutes, math.Ceil(t.before/share))
 	}
 	s.explain(fmt.Sprintf("the student also learns the patch features of %s, which sees each image once at %d pixels", t.model.Architecture, t.size))

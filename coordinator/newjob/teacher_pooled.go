@@ -35,7 +35,7 @@ func (s *selector) choosePooled(ctx context.Context, d draft) (_ teaching, err e
 	if pretrained && s.tooSlow(d, bestPace(d.views.Side, s.site.speed().cores)) { // so it is not even downloaded
 		return t.dismissed(), nil
 	}
-	useful := pretrained || d.best.Admits(firstMegabytes) // a head's answers for labelled images are of no use to a student from random weights
+	useful := pretrained || d.asked.Best.Admits(firstMegabytes) // a head's answers for labelled images are of no use to a student from random weights
 	if s.Teacher == "" && t.model == nil && (unlabelled || classless || useful) {
 		first := stock.DINOv2
 		if s.Classes != nil {
@@ -157,11 +157,11 @@ func (s *selector) extractAll(ctx context.Context, d draft) (_ teaching, err err
 	}
 	deferred := s.site.speed().deferred
 	t.distils = t.distils && t.omitted == 0
-	t.viewSeconds = 60 * each / d.machines.power
+	t.viewSeconds = 60 * each / s.site.speed().power
 	if deferred || s.budget.spent() > s.until { // else the teacher has seen the held-out images too
 		_, t.after = s.left().afford(each, min(d.split.test.images+d.split.spare.images, compared))
 	}
-	if d.best.Admits(firstMegabytes) {
+	if d.asked.Best.Admits(firstMegabytes) {
 		t.after += deliveryMinutes
 	}
 	if _, t.before = s.left().afford(each, look.Images-look.Seen); t.before >= 1 && !deferred {
@@ -191,7 +191,7 @@ func (s *selector) limitUnlabelled(d draft, pace float64) (teaching, error) {
 		unlabelled = d.split.train.images
 	}
 	if !s.Inclusive { // the run has minutes of its own
-		left = allowance{threshold.NeededTeacher * s.Minutes, d.machines.power}
+		left = allowance{threshold.NeededTeacher * s.Minutes, s.site.speed().power}
 	}
 	more, minutes := left.afford(pace, look.Images-look.Seen)
 	kept := max(threshold.LeastUnlabelled, look.Seen+more-(look.Images-unlabelled))

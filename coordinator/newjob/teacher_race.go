@@ -192,7 +192,7 @@ func (r *race) enter(ctx context.Context, entrant rival) (err error) {
 	switch {
 	case entrant.sequel && (first.accuracy() < leader.accuracy()-threshold.RivalGain || leader.accuracy() > poor || first.pace == 0 && !entrant.Cached(ctx)):
 		return nil
-	case d.best.Admits(firstMegabytes) && !d.best.Admits(entrant.size):
+	case d.asked.Best.Admits(firstMegabytes) && !d.asked.Best.Admits(entrant.size):
 		return skip("it is larger than --max-mb")
 	case leader.unbeatable():
 		return skip("it could not do much better")

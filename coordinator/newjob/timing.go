@@ -36,29 +36,29 @@ func (p planner) time(ctx context.Context, d draft) (timing, error) {
 		return timing{}, err
 	}
 	speed := p.site.speed()
-	if most := d.machines.limit(r.Summary()); most > 0 && speed.deferred && speed.outdated {
-		d.teacher.before *= float64(d.machines.workers) / float64(most)
+	if most := workerLimit(d.asked.Workers, r.Summary()); most > 0 && speed.deferred && speed.outdated {
+		d.teacher.before *= float64(d.asked.Workers) / float64(most)
 		r.Fit(step.seconds, step.teacher)
 	}
-	t := timing{recipe: r, summary: r.Summary(), maxWorkers: d.machines.limit(r.Summary())}
+	t := timing{recipe: r, summary: r.Summary(), maxWorkers: workerLimit(d.asked.Workers, r.Summary())}
 	before, head := d.teacher.before, d.requirements().HeadMinutes()
 	fixed := ending + head // minutes that more machines do not shorten
 	if look := d.teacher.look; p.Inclusive {
 		fixed += p.budget.spent()
-	} else if look != nil && !speed.deferred && d.machines.others { // which compute all features again
+	} else if look != nil && !speed.deferred && speed.others { // which compute all features again
 		before = max(before, pace(look)*float64(look.Images)) * float64(speed.cores) / float64(t.summary.Machines*t.summary.Cores)
 	}
 	t.summary.Minutes += before + head
 	t.sooner = r.Sooner(fixed, before)
 	own := p.budget.extracted
-	t.forecasts = r.Forecasts(ending+head+p.budget.spent()-own, own/d.machines.power+d.teacher.before+d.teacher.after)
-	p.reportTiming(t, d.overrides)
+	t.forecasts = r.Forecasts(ending+head+p.budget.spent()-own, own/speed.power+d.teacher.before+d.teacher.after)
+	p.reportTiming(t, d.asked.Overrides)
 	return t, nil
 }
 
-// limit is the number of workers that a job's run should take. It is 0 if the run may take one for each lane, as it does by default.
-func (m machines) limit(s recipe.Summary) int {
-	if s.Machines < min(m.workers, s.Lanes) {
+// workerLimit is the number of some workers that a job's run should take. It is 0 if the run may take one for each lane, as it does by default.
+func workerLimit(workers int, s recipe.Summary) int {
+	if s.Machines < min(workers, s.Lanes) {
 		return s.Machines
 	}
 	return 0

@@ -152,7 +152,7 @@ func (p planner) fitShape(v *views, found appearance.Findings, d draft) {
 	if d.survey.replaces || old != nil && old.Student && d.traits().Croppable && !p.Faces {
 		v.Whole = old.Whole || p.Matters.Any(matters.Edges)
 	}
-	if whole := d.overrides.Whole; whole != nil {
+	if whole := d.asked.Overrides.Whole; whole != nil {
 		v.Whole = *whole
 	} else if !v.Whole {
 		p.noticeCropping(found, d)
@@ -175,14 +175,14 @@ func (p planner) chooseTones(d *draft, found appearance.Findings) {
 	if d.survey.replaces {
 		found = appearance.Findings{}
 	}
-	v.Background, v.Levels = cmp.Or(d.overrides.Background, found.Tones.Background), cmp.Or(d.overrides.Levels, found.Tones.Levels)
+	v.Background, v.Levels = cmp.Or(d.asked.Overrides.Background, found.Tones.Background), cmp.Or(d.asked.Overrides.Levels, found.Tones.Levels)
 	if found.Tones != (augment.Tones{}) || found.Faint != (augment.Span{}) {
 		v.Mean, v.Std = found.Mean, found.Std
 	}
-	if found.Tones.Background != "" && d.overrides.Background == "" {
+	if found.Tones.Background != "" && d.asked.Overrides.Background == "" {
 		p.explain(fmt.Sprintf("the alpha channel is read as transparency, on a %s background, which gives the best contrast (views.background)", v.Background))
 	}
-	if v.Levels != d.overrides.Levels {
+	if v.Levels != d.asked.Overrides.Levels {
 		p.explain(fmt.Sprintf("images with more than 8 bits have values from about %g to %g, which are stretched to full contrast (views.levels)", v.Levels[0], v.Levels[1]))
 	}
 	if s := found.Faint; s != (augment.Span{}) {

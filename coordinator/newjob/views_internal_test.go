@@ -53,7 +53,7 @@ func TestWhoSeesWholeImages(t *testing.T) {
 		"an old one, if edges matter": {start: recipe.Model{Student: true}, matters: matters.Edges, whole: true},
 	} {
 		m := packed(t, Config{Pictures: images, Minutes: 1, Matters: c.matters})
-		m.d.student.start, m.d.overrides = &c.start, must(intent.Read(c.set))
+		m.d.student.start, m.d.asked.Overrides = &c.start, must(intent.Read(c.set))
 		if v := must(m.chooseViews(t.Context(), m.d)); v.Whole != c.whole || strings.Contains(m.said(), "central square") != c.noticed {
 			t.Errorf("%s: %+v\n%s", name, v, m.said())
 		}

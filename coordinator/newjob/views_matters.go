@@ -16,7 +16,7 @@ import (
 
 // findMatters returns the properties that the labels depend on: those that the user has named, and those that the classes' names or images show.
 func (p planner) findMatters(ctx context.Context, d draft, sample appearance.Sample, found appearance.Findings) (matters.Set, error) {
-	known := p.Matters | d.overrides.Matters
+	known := p.Matters | d.asked.Overrides.Matters
 	if !known.Any(matters.Orientation) && d.traits().Noun != "" && appearance.Sided(d.split.classes) {
 		p.explain("the class names suggest that left and right matter, so flip augmentation is off")
 		known |= matters.Orientation

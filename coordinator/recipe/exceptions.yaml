@@ -1,4 +1,9 @@
 # These exceptions follow those of every method.
+#
+# Crops from a quarter of the area, with changes of colour, gave a student from random weights 76.2 against 74.5. Small images do better with shifts than
+# with crops (86.3 against 84.2). From random weights, Muon is 2 to 5 points ahead of AdamW. Layer decay gains about 1.6 points over a uniform rate of 0.0003,
+# but how high a rate a network tolerates depends on its weights. A network from ONNX gets the lowest, since no norm undoes what a step does to the scale of
+# a layer. For a chip, a relative rate of 0.1 costs 7 points, and 0.3 diverges. These are single runs, good to about a point.
 when: [the views are crops]
 unless: [the student is fine-tuned, the teacher runs in every step]
 views.student.crop.scale: [0.25, 1] # random crops
@@ -32,6 +37,12 @@ views.student.brightness: null
 views.student.contrast: null
 views.student.saturation: null
 views.student.hue: null
+---
+when: [the teacher has a head, there are very many classes]
+collapse.used_classes: 0 # with this many classes, a student predicts only a few of them in its first few hundred steps
+---
+when: [the teacher has a head, the task is masks or boxes]
+collapse.used_classes: 0 # off, since one class may rightly fill a batch
 ---
 when: [the method was tuned on another student]
 optimizer.name: adamw

@@ -5,6 +5,7 @@ import (
 
 	"pupil/coordinator/internal/intent"
 	"pupil/coordinator/internal/threshold"
+	"pupil/coordinator/job"
 	"pupil/internal/data/matters"
 )
 
@@ -52,18 +53,19 @@ func (r *Recipe) facts() facts {
 		"the task is boxes":          t.Detected,
 		"the task is masks or boxes": t.Dense,
 		"the task is tags":           t.MultiLabel,
-		"the task is a number":       t.Numeric,
 		"the task is not classes":    !t.ByClass,
 
 		"the images have classes":        len(p.Classes) > 1,
 		"some images have labels":        p.labelled() > 0,
 		"all images have labels":         w.Supervised() && p.allLabelled(),
+		"there are very many classes":    len(p.Classes) > job.ManyClasses,
 		"there are many images":          p.Train >= threshold.ManyImages,
 		"the images are faces":           w.Faces,
 		"the images are grey":            p.Channels != 3,
 		"the images seem to have no top": p.Frame.Topless,
 		"some objects are small":         p.Frame.smallObjects(),
 
+		"the job has a teacher":                    w.Teacher != nil,
 		"the teacher has a head":                   w.Head,
 		"the teacher is weak":                      w.Weak,
 		"the teacher is a classifier":              w.Teacher != nil && w.Teacher.Outputs > 1,

@@ -97,6 +97,7 @@ const otherStudent = "the method was tuned on another student"
 func (r *Recipe) writeMethod() {
 	known, view := r.facts(), r.request.augmented()
 	m := chooseMethod(known)
+	r.method = m
 	files, _ := readMethods() // Choose has checked them
 	if known[otherStudent] = !known[m.tunedIf]; get[string](files[m.name][0].keys, "views.policy") == job.PolicyNested {
 		view = studentView // the file has both views
@@ -115,7 +116,6 @@ func (r *Recipe) writeMethod() {
 	}
 	r.file = slices.DeleteFunc(r.file, func(k key) bool { return k.value == nil })
 	r.weighTerms()
-	r.allowCollapse(m)
 	r.scaleRate()
 }
 
@@ -141,42 +141,21 @@ func (r *Recipe) weighTerms() {
 	}
 }
 
-// allowCollapse lets a student go on that predicts only a few classes in a batch, where that is no fault.
-func (r *Recipe) allowCollapse(m method) {
-	const path = "collapse.used_classes"
-	switch w, f := r.request, &r.file; {
-	case w.dense && w.Head:
-		f.setBefore("average", key{path, 0, "off, since one class may rightly fill a batch"})
-	case m.name == "targets" && w.Teacher != nil:
-		next := "loss"
-		if w.live || w.Stored() {
-			next = "optimizer"
-		}
-		f.setBefore(next, key{path, 0, "off, since a few frequent labels may rightly fill a batch"})
-	case w.Head && len(w.Pictures.Classes) > job.ManyClasses:
-		f.setBefore("optimizer", key{path, 0, "with this many classes, a student predicts only a few of them in its first few hundred steps"})
-	}
-}
-
 // scaleRate multiplies the method's learning rate by the square root of the batch's growth, as is usual for Adam, up to the highest rates that were tried.
 func (r *Recipe) scaleRate() {
 	const path, highestMuon, highestAdam = "optimizer.learning_rate", 0.12, 0.004
 	w, k := r.request, &r.file[r.file.index(path)]
 	rate, relative := k.value.(float64), get[bool](r.file, "optimizer.relative")
-	if relative && w.learnsPatches(r.rung) && w.Pictures.Train >= threshold.AmpleImages {
-		const highest, long = 0.11, 3000
-		steps := max(1, r.rung.epochs) * float64(w.Pictures.Train/w.smallest.batch())
-		rate = math.Round(100*min(max(rate*math.Cbrt(long/steps), rate), highest)) / 100
-	}
-	factor := math.Sqrt(max(1, float64(r.plan.batch())/float64(w.smallest.batch())))
-	switch k.value = short(rate * factor); {
-	case relative && w.muon:
-		k.value = min(short(rate*factor), highestMuon)
-	case !relative && !w.yolox && factor > 1:
+	if factor := math.Sqrt(float64(r.plan.batch()) / float64(w.smallest.batch())); factor > 1 {
 		k.why += fmt.Sprintf("; %g for a batch of %d, scaled by the square root of the batch size", rate, w.smallest.batch())
-		if w.fineTuned && short(rate*factor) > highestAdam {
-			k.value, k.why = highestAdam, k.why+", up to the highest rate that was tried"
-		}
+		rate = short(rate * factor)
+	}
+	highest := highestAdam
+	if relative {
+		highest = highestMuon
+	}
+	if k.value = rate; w.steady && rate > highest {
+		k.value, k.why = highest, k.why+", up to the highest rate that was tried"
 	}
 }
 

@@ -40,8 +40,7 @@ func (r *Recipe) price(measured float64) price {
 	if n.trainSize > 0 {
 		step *= float64(n.size*n.size) / n.work()
 	}
-	if w.Left == nil { // seconds leaves a share of the time for a usual evaluation
-		p.closing += 60 * r.evaluationMinutes(step)
+	if w.Left == nil && len(w.Pictures.Classes) <= job.ManyClasses { // seconds leaves a share of the time for a usual evaluation
 		return p
 	}
 	if w.rounding() > 0 { // in integers, with the images' decoding
@@ -162,26 +161,6 @@ func (w Requirements) HeadMinutes() float64 {
 		images = 3 * (images + min(unlabelled, sample)) // they take three passes
 	}
 	return pass * float64(images) * float64(classes) / 60
-}
-
-// evaluationMinutes is about how long the student is measured, at checkpoints and at the end, if a step of the smallest plan takes so many seconds; 0 unless
-// there are many classes.
-func (r *Recipe) evaluationMinutes(step float64) float64 {
-	const (
-		forward = 1.0 / 3 // of a step
-		judged  = 1000    // images at each checkpoint
-	)
-	p, classes := r.request.Pictures, len(r.request.Pictures.Classes)
-	if classes <= job.ManyClasses {
-		return 0
-	}
-	plan := job.Evaluate{Quick: true, Bank: r.request.bank()}.Plan(classes)
-	size := func(s job.Sample) int { return min(s.Training, p.Train) + min(s.Test, p.Held) }
-	images := r.checkpoints()*min(judged, p.Held) + size(plan.Student)
-	if plan.Covers(plan.Untrained, classes) {
-		images += size(plan.Untrained)
-	}
-	return forward * step * float64(images) / float64(r.request.smallest.batch()) / 60
 }
 
 // rounding returns the job's student.integer. An update keeps an integer student so, even without the old job.

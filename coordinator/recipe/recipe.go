@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 
 	"pupil/coordinator/job"
 	"pupil/internal/base/plural"
@@ -17,6 +18,7 @@ type Recipe struct {
 
 	request brief
 	rung    rung
+	method  method
 	file    file
 
 	plan, probe plan // of the job, and of the steps that are measured
@@ -89,11 +91,8 @@ func (r *Recipe) WithoutTeacher() []string {
 		return labelsOnly[:1]
 	case w.Head:
 		return labelsOnly
-	case w.Stored() && w.Teacher.Fixed:
+	case w.Stored() && !w.Teacher.file(): // there are no labels to learn instead, so the teacher runs in the steps
 		return []string{"teacher.once=false"}
-	case w.Stored() && !w.Teacher.file(): // there are no labels to learn instead, so the teacher runs in the steps, on next to no pixels
-		patch := max(1, w.Teacher.Patch)
-		return []string{"teacher.once=false", fmt.Sprint("teacher.size=", (least+patch-1)/patch*patch)}
 	}
 	return nil
 }
@@ -126,9 +125,12 @@ func (r *Recipe) fromProbe(seconds, teacher float64) (float64, float64) {
 }
 
 // Encode writes the job file.
-func (r *Recipe) Encode() ([]byte, error) { return r.file.encode(heading) }
+func (r *Recipe) Encode() ([]byte, error) {
+	return r.file.encode(fmt.Sprintf(heading, r.method.name, strings.Join(r.method.reason, " and ")))
+}
 
 const heading = `# Written by coordinator init. Edit it as you like; docs/job.md describes every key.
+# The method is %s, since %s; see docs/recipe.md.
 # To preview the augmentations: coordinator views job.yaml
 `
 

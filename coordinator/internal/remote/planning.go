@@ -32,7 +32,7 @@ func (c *Client) Plan(ctx context.Context, config *newjob.Config) {
 	c.PrepareFaces(config)
 	config.ForCluster, config.TimeWorkers = true, c.TimeWorkers
 	c.NoteOlder(ctx, config)
-	if err := c.checkPlans(ctx); err == nil {
+	if _, _, err := c.checkPlans(ctx); err == nil {
 		config.Extract, config.Preload, config.FindFaces = c.extract, c.preload, c.findFaces
 	} else if ctx.Err() == nil {
 		c.Notice(fmt.Sprintf("this machine plans the job without the cluster: %v", err))
@@ -48,20 +48,17 @@ func (c Client) currentStorage(ctx context.Context) (*served.Storage, error) {
 	return info, err
 }
 
-// checkPlans says why a cluster cannot run jobs with teacher.report.
-func (c Client) checkPlans(ctx context.Context) error {
+// checkPlans says why a cluster cannot run jobs with teacher.report. If it can, it returns the cluster's storage and such a job, for dry runs.
+func (c Client) checkPlans(ctx context.Context) (*served.Storage, *job.Spec, error) {
 	info, err := c.currentStorage(ctx)
 	if err != nil {
-		return err
+		return nil, nil, err
 	}
-	spec, err := anyTrial(info)
-	if err != nil {
-		return err
+	spec, err := extract.Options{Train: info.URL, Teacher: job.Teacher{Model: info.URL}, DefaultSize: 224}.Job(extract.TeachConfig{})
+	if err == nil && (!info.Plans || c.refuses(ctx, RunName("trial"), spec)) {
+		err = errOlder
 	}
-	if !info.Plans || c.refuses(ctx, RunName("trial"), spec) {
-		return errOlder
-	}
-	return nil
+	return info, spec, err
 }
 
 // NoteOlder tells the planner which job keys some coordinator or worker lacks.
@@ -74,26 +71,17 @@ func (c Client) NoteOlder(ctx context.Context, config *newjob.Config) {
 
 // oldestRelease finds that of a cluster whose leader cannot list its job keys, as far as planning tells releases apart.
 func (c Client) oldestRelease(ctx context.Context) string {
-	info, err := c.currentStorage(ctx)
-	if err != nil || !info.Views {
-		return "0.6.0"
-	}
-	spec, err := anyTrial(info)
+	info, spec, err := c.checkPlans(ctx)
 	if err != nil {
-		return "0.6.0"
+		return "0.4.0"
 	}
-	if spec.Student.TrainSize, spec.WideStatistics = spec.Student.Size, true; c.refuses(ctx, RunName("trial"), spec) {
+	if spec.Student.TrainSize, spec.WideStatistics = spec.Student.Size, true; !info.Views || c.refuses(ctx, RunName("trial"), spec) {
 		return "0.6.0"
 	}
 	if spec.Teacher.Patches = 1; !info.Patches || c.refuses(ctx, RunName("trial"), spec) {
 		return "0.7.0"
 	}
 	return "0.8.0"
-}
-
-// anyTrial returns a job with teacher.report, for a dry run.
-func anyTrial(info *served.Storage) (*job.Spec, error) {
-	return extract.Options{Train: info.URL, Teacher: job.Teacher{Model: info.URL}, DefaultSize: 224}.Job(extract.TeachConfig{})
 }
 
 // refuses reports whether a coordinator could not read a job. The leader then refuses even a dry run.

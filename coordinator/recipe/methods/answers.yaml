@@ -1,4 +1,5 @@
 # The student learns only the answers of the teacher's head.
+# For example: classes, if the teacher has no time for all labelled images; `--start-from none --unlabelled DIR`
 views:
   student:
     crop:
@@ -21,5 +22,5 @@ schedule:
 when: [all images have labels, the student is fine-tuned]
 loss.kl.weight: 0.5
 loss.cross_entropy.name: cross_entropy # learn from the labels
-loss.cross_entropy.label_smoothing: 0.2 # allows for wrong labels
+loss.cross_entropy.label_smoothing: 0.1 # allows for wrong labels
 loss.cross_entropy.weight: 0.5

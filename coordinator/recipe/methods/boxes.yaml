@@ -1,4 +1,5 @@
 # YOLOX goes on from its trained heads. docs/boxes.md has the reasons.
+# For example: `--task boxes`, also from `--classes` or from another detector
 views:
   zoom: 1.5 # the most that an image is enlarged or reduced
   turn: null

@@ -1,4 +1,5 @@
 # The student has no classifier, and learns only the teacher's stored features.
+# For example: images without labels or `--classes`
 views:
   student:
     crop:

@@ -1,4 +1,5 @@
 # A plain fine-tune.
+# For example: `--teacher none`; all labels and a teacher that is weak or too slow
 views:
   student:
     crop:

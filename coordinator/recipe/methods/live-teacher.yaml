@@ -1,4 +1,5 @@
 # The teacher sees every view that the student sees.
+# For example: your own classifier as `--teacher`
 views:
   policy: same # the student sees the same view as the teacher
   teacher:

@@ -1,4 +1,5 @@
 # A decoder learns the masks. docs/masks.md has the reasons.
+# For example: `--task masks`
 views:
   zoom: 1.5 # the most that an image is enlarged or reduced
   turn: null

@@ -1,4 +1,5 @@
 # Each cell of the student's last map learns the teacher's patches under it. The student also learns the answers of the teacher's head.
+# For example: classes, if SigLIP wins the race; `--classes`
 teacher:
   patches: 256 # also store its patch features, and teach so many of their principal components
 views:
@@ -29,8 +30,5 @@ loss.kl.teacher_temperature: 2 # gives the unlikely classes more weight
 loss.kl.student_temperature: 2
 loss.kl.weight: 4 # compensates for the temperature
 loss.cross_entropy.name: cross_entropy # learn from the labels
-loss.cross_entropy.label_smoothing: 0.2 # allows for wrong labels
+loss.cross_entropy.label_smoothing: 0.1 # allows for wrong labels
 loss.cross_entropy.weight: 0.3
----
-when: [all images have labels, the teacher sees several views]
-loss.cross_entropy.weight: 0.1

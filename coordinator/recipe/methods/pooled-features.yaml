@@ -1,4 +1,5 @@
 # The student learns the teacher's pooled features by prior mutual information, and the answers of its head.
+# For example: classes, if DINOv2 wins; updates, the studio and `--integer` with either teacher
 views:
   student:
     crop:
@@ -23,16 +24,12 @@ schedule:
   warmup: 0.1 # fraction of the steps in which the learning rate rises
 ---
 when: [all images have labels, the student is fine-tuned]
-loss.kl.weight: 0.5
-loss.cross_entropy.name: cross_entropy # learn from the labels
-loss.cross_entropy.label_smoothing: 0.2 # allows for wrong labels
-loss.cross_entropy.weight: 0.5
----
-when: [all images have labels, the teacher sees several views]
 loss.kl.teacher_temperature: 2 # gives the unlikely classes more weight
 loss.kl.student_temperature: 2
 loss.kl.weight: 4 # compensates for the temperature
-loss.cross_entropy.weight: 0.1
+loss.cross_entropy.name: cross_entropy # learn from the labels
+loss.cross_entropy.label_smoothing: 0.1 # allows for wrong labels
+loss.cross_entropy.weight: 0.3
 ---
 when: [the teacher is weak]
 loss.prior_mutual_information.weight: 2 # low, because they predict your labels little better than the student's own

@@ -1,4 +1,5 @@
 # The cut teacher learns to take the whole one's place, also on poor photographs of faces.
+# For example: `--faces`
 #
 # In short runs of MobileFaceNet, backdrops raised the cosine with the teacher from 0.859 to 0.868. Degrading cost 0.004 on clean faces, and gained 0.01 to
 # 0.03 on poor ones. Backdrops for the student alone do great harm, because a teacher's features depend on a face's surroundings.

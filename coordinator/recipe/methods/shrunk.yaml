@@ -1,4 +1,5 @@
 # The cut teacher learns to take the whole one's place.
+# For example: `--teacher MODEL --shrink 0.5`
 #
 # Signed codes and their KL term fix each channel's sign and offset. Mutual information also rewards confident codes, which would make normally distributed
 # features 1.29 times as long as the teacher's. The student's temperature and L2 together keep the length within 1%. Folding leaves layers whose scales

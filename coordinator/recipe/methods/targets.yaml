@@ -1,7 +1,8 @@
 # For tags and numbers. The views show the whole image, since any part may count.
+# For example: `--task tags`, `--task number`
 views:
   student:
-    flip: 0.5 # use 0 if left and right matter
+    flip: 0.5 # use 0 if left and right matter; a crop could cut off what is labelled
 loss:
   - name: prior_mutual_information # match the teacher's stored features
     start:
@@ -19,12 +20,11 @@ schedule:
   warmup: 0.1 # fraction of the steps in which the learning rate rises
 ---
 when: [the task is tags]
-views.student.flip: 0.5 # use 0 if left and right matter; a crop could cut off what is tagged
 views.student.brightness: 0.2 # random changes of brightness
 views.student.contrast: 0.2
 ---
-when: [the task is a number]
-views.student.flip: 0.5 # use 0 if flipping changes the quantity; add crop or brightness only if they do not
+when: [the job has a teacher]
+collapse.used_classes: 0 # off, since a few frequent labels may rightly fill a batch
 ---
 when: [the teacher is weak]
 loss.prior_mutual_information.weight: 2 # low, because they predict your labels little better than the student's own

@@ -1,4 +1,5 @@
 # Written by coordinator init. Edit it as you like; docs/job.md describes every key.
+# The method is pooled-features, since the teacher's features are stored; see docs/recipe.md.
 # To preview the augmentations: coordinator views job.yaml
 name: faint
 dataset:
@@ -42,10 +43,12 @@ loss:
     weight: 10
   - name: kl # match the teacher's predictions, which include the labels
     features: logits
-    weight: 0.5
+    teacher_temperature: 2 # gives the unlikely classes more weight
+    student_temperature: 2
+    weight: 4 # compensates for the temperature
   - name: cross_entropy # learn from the labels
-    label_smoothing: 0.2 # allows for wrong labels
-    weight: 0.5
+    label_smoothing: 0.1 # allows for wrong labels
+    weight: 0.3
 optimizer:
   name: adamw
   learning_rate: 0.0006 # the peak, between warm-up and decay

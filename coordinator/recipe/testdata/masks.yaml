@@ -1,4 +1,5 @@
 # Written by coordinator init. Edit it as you like; docs/job.md describes every key.
+# The method is masks, since the task is masks or boxes; see docs/recipe.md.
 # To preview the augmentations: coordinator views job.yaml
 name: masks
 task: masks
@@ -32,8 +33,6 @@ views:
     contrast: 0.4
     saturation: 0.4
     hue: 0.03 # slight colour changes; use 0 if the exact colour matters
-collapse:
-  used_classes: 0 # off, since one class may rightly fill a batch
 average:
   decay: 0.9999 # the student is a moving average of the weights
   warmup: true # over the last ninth of the steps so far, so that guesses drift no further in a long job
@@ -53,6 +52,8 @@ loss:
       from: 0 # the first guesses are poor
       begin: 0.4 # so the student first learns from the annotations alone
       end: 0.5
+collapse:
+  used_classes: 0 # off, since one class may rightly fill a batch
 schedule:
   warmup: 0.1 # fraction of the steps in which the learning rate rises
 checkpoint:

@@ -1,4 +1,5 @@
 # Written by coordinator init. Edit it as you like; docs/job.md describes every key.
+# The method is targets, since the task is not classes; see docs/recipe.md.
 # To preview the augmentations: coordinator views job.yaml
 name: number
 task: number
@@ -35,13 +36,13 @@ loss:
   - name: kl # match the teacher's predictions, which include the labels
     features: logits
     weight: 0.2 # low, because they are little better than the untrained student's
-collapse:
-  used_classes: 0 # off, since a few frequent labels may rightly fill a batch
 optimizer:
   name: adamw
   learning_rate: 0.002 # the peak, between warm-up and decay
   weight_decay: 0.05
   layer_decay: 0.1 # the first trained layer's share of that rate; early layers need less change
+collapse:
+  used_classes: 0 # off, since a few frequent labels may rightly fill a batch
 schedule:
   warmup: 0.1 # fraction of the steps in which the learning rate rises
 checkpoint:

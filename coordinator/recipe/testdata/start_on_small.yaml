@@ -1,4 +1,5 @@
 # Written by coordinator init. Edit it as you like; docs/job.md describes every key.
+# The method is labels, since the images have classes; see docs/recipe.md.
 # To preview the augmentations: coordinator views job.yaml
 name: start_on_small
 dataset:

@@ -1,4 +1,5 @@
 # Written by coordinator init. Edit it as you like; docs/job.md describes every key.
+# The method is targets, since the task is not classes; see docs/recipe.md.
 # To preview the augmentations: coordinator views job.yaml
 name: tags
 task: tags
@@ -24,7 +25,7 @@ epochs: 100 # passes over the images: about 13 min at 0.21 s per step
 views:
   whole: true # resize the images instead of cropping them, since any part may count
   student:
-    flip: 0.5 # use 0 if left and right matter; a crop could cut off what is tagged
+    flip: 0.5 # use 0 if left and right matter; a crop could cut off what is labelled
     brightness: 0.2 # random changes of brightness
     contrast: 0.2
 loss:
@@ -35,13 +36,13 @@ loss:
   - name: cross_entropy # learn from the labels
   - name: kl # match the teacher's predictions, which include the labels
     features: logits
-collapse:
-  used_classes: 0 # off, since a few frequent labels may rightly fill a batch
 optimizer:
   name: adamw
   learning_rate: 0.002 # the peak, between warm-up and decay
   weight_decay: 0.05
   layer_decay: 0.1 # the first trained layer's share of that rate; early layers need less change
+collapse:
+  used_classes: 0 # off, since a few frequent labels may rightly fill a batch
 schedule:
   warmup: 0.1 # fraction of the steps in which the learning rate rises
 checkpoint:

@@ -1,4 +1,5 @@
 # Written by coordinator init. Edit it as you like; docs/job.md describes every key.
+# The method is live-teacher, since the teacher runs in every step; see docs/recipe.md.
 # To preview the augmentations: coordinator views job.yaml
 name: teacher
 dataset:

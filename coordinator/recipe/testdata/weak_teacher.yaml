@@ -1,4 +1,5 @@
 # Written by coordinator init. Edit it as you like; docs/job.md describes every key.
+# The method is pooled-features, since the teacher's features are stored; see docs/recipe.md.
 # To preview the augmentations: coordinator views job.yaml
 name: weak_teacher
 dataset:
