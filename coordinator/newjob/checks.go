@@ -1,18 +1,28 @@
 package newjob
 
 import (
+	"cmp"
+	"context"
+	"errors"
 	"fmt"
+	"math"
+	"slices"
 
+	"pupil/coordinator/internal/intent"
 	"pupil/coordinator/job"
+	"pupil/coordinator/recipe"
+	"pupil/internal/base/plural"
 	"pupil/internal/base/system"
 	"pupil/internal/base/usage"
+	"pupil/internal/data/npy"
+	"pupil/internal/learn/cascade"
 	"pupil/internal/models/stock"
 	"pupil/internal/net/arch"
 	"pupil/internal/novelty"
 	"pupil/storage/location"
 )
 
-// This file holds the refusals of jobs that could teach a student nothing.
+// This file holds each flag against the job: at once where the images show enough, and in full once the plan is finished.
 
 // checkClasses refuses more classes than a job can take, before any image is read. sorts says that a teacher has to sort unlabelled images.
 func checkClasses(images, classes int, sorts bool) error {
@@ -77,4 +87,166 @@ func (p planner) checkSingleClass(d draft) error {
 	}
 	p.warn("the images have one class, %.80q, so the student cannot classify them, and learns only the teacher's outputs. %s", d.split.classes[0], advice)
 	return nil
+}
+
+// finished is a job as it will run, after the user's overrides. Here it is held against each flag, so that nothing that the plan knows waits for the run's end.
+type finished struct {
+	planner
+	draft
+	spec *job.Spec
+}
+
+// check refuses a job that cannot give what a flag asks for, and warns of one that gives less.
+func (f finished) check(ctx context.Context) error {
+	known, err := f.countLearned(ctx)
+	if err == nil {
+		err = errors.Join(f.checkBest(known), f.checkCost())
+	}
+	f.checkHoldOut()
+	f.checkTeacher()
+	f.checkViews()
+	if lacking := slices.DeleteFunc(f.spec.UsesAdded(), f.knows); len(lacking) > 0 {
+		f.warn("some of the cluster's members are too old for %s; such a worker stays idle and such a coordinator refuses the job, so upgrade them", some(lacking))
+	}
+	return err
+}
+
+// countLearned returns how many held-out images the job's networks have learned, and warns if that leaves fewer than usual to measure the student.
+func (f finished) countLearned(ctx context.Context) (int, error) {
+	s, test := f.survey, f.split.test.data
+	start, teacher, who := f.models.history(s.start).Images, f.models.history(f.teacher.model).Images, "the network in --start-from"
+	if len(start) == 0 {
+		who = "the teacher"
+	} else if len(teacher) > 0 {
+		who += " or the teacher"
+	}
+	switch {
+	case s.sample || s.update != nil || s.replaces && !f.teacher.expert: // such a student only agrees with its teacher
+	case test == nil && len(s.learned) > 0 && s.autoSplit && s.holdOut >= 0 && f.split.spare.images == 0:
+		f.warn("%s has learned %d of the images, and too few others are left to hold out, so the student cannot be scored; add new images", who, len(s.learned))
+	case test != nil && len(test.Manifest().Classes) > 0:
+		known, err := start.With(teacher).Among(ctx, test)
+		if len(known) > 0 {
+			f.warn("%s has learned %d of the %s, which the score leaves out; put new images in a test folder next to train", who, len(known), plural.Count(test.Count(), "held-out image"))
+		}
+		return len(known), err
+	}
+	return 0, nil
+}
+
+// checkBest says what keeps the run from choosing among all models, if so many of its held-out images do not count. That is an error if the user has named the model.
+func (f finished) checkBest(known int) error {
+	s, t, best := f.split, f.teacher.model, f.spec.Evaluate.Best
+	choosing, lost, why := cmp.Or(s.validation.images, s.test.images+s.spare.images-known), "the teacher or a cascade", ""
+	switch {
+	case best == "" || best == job.BestStudent:
+		return nil
+	case f.spec.Teacher == nil && f.Teacher == "" && exceeds(firstMegabytes, f.spec.Evaluate.MaxMB):
+		why = "no default teacher is within --max-mb"
+	case f.spec.Teacher == nil || !f.spec.FitsHead() || len(s.classes) == 0:
+		why = "the job fits no head to a teacher, for which it needs labels or --classes, and a teacher that does not have these classes already"
+	case npy.Named(f.spec.Teacher.Model) || t != nil && t.Architecture == arch.ONNX && t.Stride == 0:
+		why = "its teacher is a file of features or a network in ONNX, which a model's folder cannot hold"
+	case best == job.BestTeacher || best == job.BestAuto && !f.traits().Raced:
+		return nil
+	case !f.traits().Raced:
+		lost, why = "a cascade", "only classes have one; use --best or --best=teacher"
+	case choosing < cascade.LeastImages:
+		lost, why = "a cascade", fmt.Sprintf("its threshold takes %d held-out images, and there are %d; %s", cascade.LeastImages, choosing, f.adviseHoldOut())
+	default:
+		return nil
+	}
+	if best != job.BestAuto {
+		return usage.Errorf("--best=%s: the run could not deliver that, since %s", best, why)
+	}
+	f.warn("--best cannot choose %s, since %s", lost, why)
+	return nil
+}
+
+// adviseHoldOut says how to get the held-out images for a cascade. It names a share only if that gives enough, and leaves as many to train on.
+func (f finished) adviseHoldOut() string {
+	for tenths := 2; f.survey.autoSplit && f.Update == nil && tenths <= 5; tenths++ {
+		if _, held := f.survey.labelled.HoldOut(f.survey.inspection, float64(tenths)/10); len(held.Images) >= cascade.LeastImages {
+			return fmt.Sprintf("use --hold-out 0.%d (the last steps still learn those images), or --best=teacher", tenths)
+		}
+	}
+	return "add images, or use --best=teacher"
+}
+
+// checkCost warns of models that cost more than the limits allow, or than the specialist that the student learns from.
+func (f finished) checkCost() error {
+	s, t, e, w := f.spec.Student, f.teacher.model, f.spec.Evaluate, f.requirements()
+	if f.student.budgeted {
+		w.MaxSize = w.Start.Size
+	}
+	if side := cmp.Or(s.Resize, s.Size); 0 < w.MaxSize && w.MaxSize < side {
+		f.warn("--set gives the student %d pixels, but its limits allow only %d", side, w.MaxSize)
+	}
+	if f.student.integer && s.Integer == 0 {
+		f.warn("--set student.integer=0 leaves a student that is not trained for integers")
+	}
+	if t != nil && (e.Best == job.BestTeacher || e.Best == job.BestCascade) && exceeds(4e-6*float64(t.Weights), e.MaxMB) {
+		f.warn("--best=%s goes beyond --max-mb %g, since the teacher has %.0f MB; to keep to that limit, use --best", e.Best, e.MaxMB, 4e-6*float64(t.Weights))
+	}
+	if t == nil || w.Replaces || w.Budgeted || f.Teacher == "" || t.MultiplyAdds == 0 || w.Supervised() && !w.Expert {
+		return nil
+	}
+	own := w.Start
+	if s.Architecture != arch.ONNX {
+		g, err := arch.New(arch.Config{Architecture: s.Architecture, Width: s.Width, Size: s.Size, Channels: s.Channels, Outputs: t.Outputs})
+		if err != nil {
+			return err
+		}
+		own = new(recipe.Model)
+		own.Weights, own.MultiplyAdds = costOf(g)
+	}
+	const clearly = 1.05
+	advice := "--small or --max-mb"
+	if t.Patch == 0 && !f.Faces { // a job for faces has considered that already
+		advice = "--shrink 0.5, which cuts the teacher itself"
+	}
+	if weights, work := float64(own.Weights)/float64(t.Weights), float64(own.MultiplyAdds)/float64(t.MultiplyAdds); max(weights, work) > clearly {
+		f.warn("the student is larger than its teacher, with %.1f times its weights and %.1f times its multiply-adds; for a smaller one, use %s", weights, work, advice)
+	}
+	return nil
+}
+
+// checkHoldOut says why the job holds out clearly more or fewer images than --hold-out asks for.
+func (f finished) checkHoldOut() {
+	held, all := f.split.test.images, f.split.labelled()+f.split.test.images
+	switch wanted := f.HoldOut * float64(all); {
+	case f.HoldOut != 0 && (f.survey.ownSplit || f.Packed != nil && f.Packed.Report.Split != ""):
+		f.warn("--hold-out has no effect, because the images come with their own split")
+	case f.HoldOut <= 0 || held > 0 && math.Abs(float64(held)-wanted) <= max(1, wanted/4):
+	case held == 0:
+		f.warn("--hold-out %g holds out no image; it takes only labelled ones, and leaves each class and each series something to train on", f.HoldOut)
+	default:
+		f.warn("--hold-out %g holds out %d of %s, not %.0f: each class gives up at least one and keeps at least one, copies and series stay whole, "+
+			"and images that a network has learned stay in training", f.HoldOut, held, plural.Count(all, "image"), wanted)
+	}
+}
+
+// checkTeacher warns of flags for a teacher that the job has no use for.
+func (f finished) checkTeacher() {
+	t := f.spec.Teacher
+	if t == nil && f.Teacher != "" && f.Teacher != None {
+		f.warn("--teacher has no effect, because the student learns from the labels alone")
+	}
+	if f.About != "" && (t == nil || t.Head.Prompt == "") {
+		f.warn("--about has no effect on the student, because no teacher labels images by the names of these classes")
+	}
+}
+
+// checkViews warns of views that differ from what the flags, the images or the student's start call for.
+func (f finished) checkViews() {
+	if lost := f.views.Matters &^ f.asked.Overrides.Matters &^ intent.Kept(f.spec); lost != 0 && f.Set != nil {
+		f.warn("%s, but the views that --set asks for change that", lost.Clause())
+	}
+	if f.For == Frigate && f.spec.Views.CloseUp == 0 {
+		f.warn("--for %s has no effect, because --set turns off the close-ups or the zoom", Frigate)
+	}
+	if old, now := f.student.start, f.spec.Student.Resize; old != nil && old.Student && old.Decoder > 0 && old.Resize > 0 && now > 0 && now != old.Resize {
+		f.notice(fmt.Sprintf("the student will see images at %d pixels on the shorter side, where its start has learned %d; to keep that, use --set student.resize=%[2]d",
+			now, old.Resize))
+	}
 }

@@ -93,7 +93,7 @@ func TestNoDownloadWithoutTime(t *testing.T) {
 		hub := testhub.Use(t)
 		m := newStages(t, Config{}).count(30, 30)
 		r := race{selector: &selector{planner: m.planner, until: c.left.Minutes()}, draft: m.d, field: []*contender{{trial: &c.first}}}
-		err := r.enter(t.Context(), rivals[0])
+		err := r.enterRival(t.Context())
 		if asked := len(hub.Requests()) > 0; err != nil || asked != c.asked {
 			t.Errorf("%s: the hub was asked: %t, error %v", name, asked, err)
 		}

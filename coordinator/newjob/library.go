@@ -213,3 +213,6 @@ func (l *library) keep(ctx context.Context, found *weights.Model, history learne
 	}
 	return path.Join(folder, found.File), nil
 }
+
+// localPath turns the URL of a file on this machine into its path, so that a new job gets its own copy.
+func localPath(address string) string { return cmp.Or(learned.LocalPath(address), address) }

@@ -86,7 +86,7 @@ type Config struct {
 	// Extract runs a job with teacher.report on the cluster, and returns its run's storage. If it is set, this machine runs no network that the workers can.
 	Extract func(ctx context.Context, spec *job.Spec, progress func(done, total int)) (storage.Bucket, error)
 
-	// Preload starts such a job in the background, so that the Workers load its teachers. wait may be called more than once. nil: they load them in the trials.
+	// Deprecated: Preload is never called. The workers load their teachers in the trials.
 	Preload func(context.Context, *job.Spec) (wait func()) `json:"-"`
 
 	// FindFaces has the Workers find the faces in the first images of a round, and returns how many images that was. nil: this machine finds them.

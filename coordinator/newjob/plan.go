@@ -3,16 +3,21 @@ package newjob
 import (
 	"cmp"
 	"context"
+	"os"
 	"slices"
 
+	"pupil/coordinator/check"
 	"pupil/coordinator/internal/intent"
 	"pupil/coordinator/job"
 	"pupil/coordinator/recipe"
 	"pupil/internal/base/released"
 	"pupil/internal/base/usage"
+	"pupil/internal/featurecache"
 	"pupil/internal/learn/learned"
 	"pupil/internal/models/stock"
 	"pupil/internal/ops/phases"
+	"pupil/internal/task"
+	"pupil/storage/dataset"
 )
 
 // request is what the user has asked for, with the means to answer. Stages and sites share it.
@@ -48,10 +53,6 @@ func newPlanner(c Config, work workspace, here func(request) (machine, speed)) p
 // that choice has changed.
 func (p planner) plan(ctx context.Context) (_ *Result, err error) {
 	p.Stopwatch.Enter(phases.Reading)
-	ctx, cancel := context.WithCancel(ctx)
-	preloaded := p.preload(ctx)
-	defer preloaded()
-	defer cancel()
 	overrides, err := intent.Read(p.Set)
 	if err != nil {
 		return nil, usage.Mark(err)
@@ -81,7 +82,7 @@ func (p planner) plan(ctx context.Context) (_ *Result, err error) {
 		func() { d.student, err = p.limitDetector(d) },
 		func() { d.student, err = p.tryStart(ctx, d) },
 		func() { d.student, err = p.suitChip(ctx, d) })
-	run(phases.Trials, preloaded,
+	run(phases.Trials,
 		func() { d.teacher, err = teachers.choose(ctx, d) },
 		func() { d.split, err = packer.split(ctx, d) }, // with a teacher, few labels need no hold-out
 		func() { d.teacher, err = teachers.teach(ctx, d) })
@@ -99,4 +100,77 @@ func (p planner) plan(ctx context.Context) (_ *Result, err error) {
 		return nil, err
 	}
 	return p.result(d, timed, spec), nil
+}
+
+// draft is a job as far as it has been planned. Stages get a copy, so they can try a choice without affecting the others.
+type draft struct {
+	asked  recipe.Requirements // the machines, and what the flags have settled
+	budget *budget
+
+	survey   *survey
+	split    split
+	student  student
+	views    views
+	teacher  teaching
+	findings *check.Result
+	leaks    dataset.Review
+}
+
+func (p planner) newDraft(s *survey) draft {
+	cache, _ := featurecache.FromEnvironment(os.Getenv) // whoever uses the cache reports a wrong size
+	w := p.site.speed().machines
+	w.Name, w.Minutes, w.Best, w.Lacking, w.Unmapped, w.FeatureCache = p.Name, p.Minutes, p.best(), p.Lacking, p.Unmapped, cache.Limit()
+	return draft{asked: w, budget: p.budget, survey: s, teacher: s.given}
+}
+
+func (d draft) traits() task.Traits { return d.survey.traits() }
+
+// with returns the draft with another teacher.
+func (d draft) with(t teaching) draft {
+	d.teacher = t
+	return d
+}
+
+// withLikelyTeacher anticipates that words for boxes will get a detector, which changes the hold-out. The images are then packed only once.
+func (d draft) withLikelyTeacher() draft {
+	d.teacher.detects = d.teacher.detects || d.traits().Detected && d.teacher.prompt != "" && d.survey.update == nil
+	return d
+}
+
+// requirements says what the job must do, by all that is known so far.
+func (d draft) requirements() recipe.Requirements {
+	w, s, t, own := d.asked, d.split, d.teacher, d.student
+	w.Task, w.Faces, w.Replaces, w.Pictures = d.survey.task, d.survey.faces, d.survey.replaces, d.pictures()
+	w.Train, w.Validation, w.Test, w.Spare, w.Partial, w.Refit, w.Sealed = s.train.place, s.validation.place, s.test.place, s.spare.place, s.partial, s.refit, s.sealed
+	w.Start, w.Small, w.MaxSize, w.Integer, w.Budgeted, w.Knows, w.Gentle = own.start, own.small, own.maxSize, own.integer, own.budgeted, own.knows, own.gentle
+	w.Teacher, w.Int8, w.Change, w.Second, w.SecondInt8 = t.model, t.int8, t.change, t.second.model, t.second.int8
+	w.Head, w.Expert, w.Weak, w.Distils, w.Detects, w.Components = t.head, t.expert, t.weak, t.distils, t.detects, t.components
+	w.Prompt, w.Descriptions, w.Other, w.Calibrate, w.Kept, w.Unmapped = t.prompt, t.descriptions, t.other, t.calibrate, t.known, w.Unmapped || t.unmapped
+	w.Labelled, w.Unlabelled, w.Reserved, w.TeacherSeconds = t.labelled, t.unlabelled, t.after, t.viewSeconds
+	if u := d.survey.update; u != nil {
+		w.Previous = u.previous(t.inherited)
+	}
+	if !d.budget.inclusive && t.inRun {
+		w.Reserved += t.before
+	}
+	return w
+}
+
+func (d draft) pictures() recipe.Pictures {
+	p, s, t := d.views.Pictures, d.split, d.teacher
+	p.Train, p.Validation, p.Held, p.Spare = s.train.images, s.validation.images, s.test.images, s.spare.images
+	p.Classes, p.Targets, p.Channels = s.byClass, s.targets, s.channels
+	objects := cmp.Or(t.objects, d.survey.objects).in(d.survey.task, p.Frame.Aspect)
+	p.Frame.Small, p.Frame.Large, p.Frame.TeacherSize, p.Frame.Tiles, p.Frame.Uniform = objects.small, objects.large, t.size, t.tiles, t.uniform
+	return p
+}
+
+// recipe returns the job for the draft, as yet without its length. Each time the recipe is fitted, it asks the draft how much time is left.
+func (d *draft) recipe() (*recipe.Recipe, error) {
+	w := d.requirements()
+	if d.budget.inclusive {
+		w.Left = func() float64 { return d.budget.remaining() - d.teacher.before }
+	}
+	r, err := recipe.Choose(w)
+	return r, usage.Mark(err)
 }

@@ -22,7 +22,6 @@ func publishStock(t *testing.T, without ...stock.Model) *testhub.Hub {
 	hub := testhub.Use(t)
 	for model, folder := range map[stock.Model]string{
 		stock.DINOv2: testmodel.Folder(t, "dinov2"), stock.SigLIP: testmodel.Folder(t, "siglip"), stock.OWLViT: testmodel.Folder(t, "owlvit"),
-		stock.DINOv2Base:    testmodel.Folder(t, "dinov2"),
 		stock.MediumStudent: writeStudent(t, t.TempDir(), "resnet10", 96),
 		stock.LargeStudent:  writeStudent(t, t.TempDir(), "resnet10", 128), {Name: strings.TrimPrefix(face.SFace, "hf://")}: testface.Model(t, true),
 	} {

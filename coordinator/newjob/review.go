@@ -29,7 +29,7 @@ func (p planner) review(ctx context.Context, d draft) (*check.Result, error) {
 	if s.autoSplit && t.look != nil && t.look.Seen == t.look.Images && t.labelled == 0 && t.omitted == 0 {
 		s.join(found.Groups())
 	}
-	return found, p.work.remove(wire.FeaturesFolder, trialFolder, preloadFolder)
+	return found, p.work.remove(wire.FeaturesFolder, trialFolder)
 }
 
 // check reviews the images that have features, or else all images by their pixels. features may be nil.

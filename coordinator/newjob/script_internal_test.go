@@ -17,7 +17,6 @@ import (
 	"pupil/internal/base/system"
 	"pupil/internal/data/partition"
 	"pupil/internal/data/target"
-	"pupil/internal/models/stock"
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testfile"
 	"pupil/storage"
@@ -83,9 +82,6 @@ func (s *script) skill(model string) (name string, _ skill) {
 		if word != "" && strings.HasPrefix(model, "hf:") && strings.Contains(model, word) {
 			name = word
 		}
-	}
-	if stock.DINOv2Base.Is(model) {
-		return "dinov2-base", skill{4 * cmp.Or(s.skills[name], usualSkills[name]).seconds, 0.86, 0}
 	}
 	return cmp.Or(name, "a network"), cmp.Or(s.skills[name], usualSkills[name])
 }
@@ -172,10 +168,6 @@ func (s *script) cluster(c *Config) {
 	c.Extract = func(ctx context.Context, spec *job.Spec, _ func(int, int)) (storage.Bucket, error) {
 		run, look := mem.New(), s.look(spec.Dataset.Train, *spec.Teacher, extract.TeachConfig{Trial: spec.Teacher.Report == job.ReportTrial}, c.Workers)
 		return run, storage.WriteAll(ctx, run, "report.json", testfile.Marshal(s.t, look))
-	}
-	c.Preload = func(_ context.Context, spec *job.Spec) func() {
-		s.note("> the workers load a teacher that reads %q", spec.Teacher.Head.Prompt)
-		return func() {}
 	}
 	c.FindFaces = func(ctx context.Context, r FaceRound) (int, error) {
 		s.note("> the workers find the faces of %d images", len(r.Images))

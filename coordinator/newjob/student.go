@@ -3,10 +3,19 @@ package newjob
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
+	"time"
 
+	"pupil/coordinator/internal/threshold"
 	"pupil/coordinator/recipe"
+	"pupil/internal/app/dryrun"
+	"pupil/internal/base/plural"
+	"pupil/internal/base/usage"
+	"pupil/internal/data/classname"
 	"pupil/internal/models/stock"
+	"pupil/internal/net/anchor"
+	"pupil/internal/net/arch"
 )
 
 // student is the network to train.
@@ -78,4 +87,76 @@ func (c Config) students(shortlist []candidate) (all []stock.Model) {
 		return append([]stock.Model{stock.SmallStudent}, stock.Students...)
 	}
 	return stock.Students
+}
+
+func (s student) yolox() bool { return s.start != nil && arch.IsDetector(s.start.Architecture) }
+
+// suitsDetector reports whether a job can start from stock.Detector, which cannot learn a teacher's patch features, and runs neither in integers nor on old workers.
+func (p planner) suitsDetector(d draft) bool {
+	patches := d.split.unlabelled == 0 && p.learnsPatches(d) && !p.Detections && !p.Detector
+	return d.traits().Detected && !patches && !p.Integer && !p.budgeted() && p.knows("student.architecture="+stock.Detector.Name)
+}
+
+// fetchDetector opens stock.Detector. If that cannot be downloaded, it says what the job loses, and returns nil.
+func (l *library) fetchDetector(ctx context.Context) (*recipe.Model, error) {
+	const role, patience = "the student's weights", 5 * time.Second
+	s, resume := stock.Detector, l.budget.pause()
+	err := stock.FetchDetector(ctx, patience, func() { l.announce(role, s.Name, s) })
+	if resume(); err == nil {
+		return l.open(ctx, role, s.Name, startFolder)
+	}
+	if ctx.Err() == nil {
+		l.fallBack("the student will be larger and its boxes looser, since %s cannot be downloaded: %v. To start from it, get %[1]s.onnx from "+
+			"https://github.com/Megvii-BaseDetection/YOLOX/releases, and pass it to --start-from", s.Name, err)
+	}
+	return nil, ctx.Err()
+}
+
+// tryStart finds out whether a detector's start knows all the classes, and how well. Without annotations to say otherwise, it is taken to be good.
+// An update is compared with its start in another way.
+func (p planner) tryStart(ctx context.Context, d draft) (student, error) {
+	s := d.student
+	unknown := func(class string) bool { return classname.Index(s.start.Classes, class) < 0 }
+	if !s.yolox() || d.survey.update != nil || slices.ContainsFunc(d.split.classes, unknown) {
+		return s, nil
+	}
+	score, err := dryrun.ScoreDetector(ctx, p.work.place(s.start), d.split.train.data)
+	if err != nil {
+		return s, fmt.Errorf("score the student's start: %w", err)
+	}
+	s.knows, s.gentle = true, score.Images == 0 || score.Value >= threshold.GoodStart
+	found := "the student's start knows these classes"
+	if score.Images > 0 {
+		found += fmt.Sprintf(", and has %s on %s", score.Figure, plural.Count(score.Images, "annotated image"))
+	}
+	if s.gentle {
+		found += ", so training is gentle"
+	}
+	p.explain(found)
+	return s, nil
+}
+
+// limitDetector holds a student for boxes to --max-ms and --max-mb. Its time depends on the proportions of the images.
+func (p planner) limitDetector(d draft) (student, error) {
+	s := d.student
+	if !p.limited() || !d.traits().Detected {
+		return s, nil
+	}
+	if !s.yolox() {
+		return s, usage.Errorf("--max-ms and --max-mb apply to %s only if the student starts from YOLOX, and this one does not; use --small instead", d.survey.task)
+	}
+	classes := d.split.classes
+	l := limits{p.MaxMilliseconds, p.MaxMegabytes, func(n dryrun.Student) (float64, error) {
+		return n.SceneMilliseconds(d.survey.task, classes, d.views.Frame.Aspect)
+	}}
+	c, err := l.resized(dryrun.Student{
+		Architecture: s.start.Architecture, Width: s.start.Width, Channels: s.start.Channels, Size: leastInput,
+		Decoder: anchor.PyramidStride, Outputs: anchor.Pyramid.Channels(len(classes)),
+	}, min(max(d.views.Side, mostInput), arch.MaxSize))
+	if err == nil && !l.allow(c) {
+		return s, usage.Mark(l.refusal(c))
+	} else if err == nil {
+		s.maxSize = p.adopt(c)
+	}
+	return s, err
 }

@@ -46,13 +46,10 @@ func (c Config) best() recipe.Best {
 
 // withinLimits finds the students that are small and fast enough, before any is downloaded, and refuses limits that none can meet. Without limits it returns nil.
 func (c Config) withinLimits(s *survey, classes int) ([]candidate, error) {
-	switch {
-	case !c.limited() || s.replaces || s.start != nil && s.start.Patch > 0: // the recipe will refuse a transformer
+	if !c.limited() || s.replaces || s.traits().Detected || s.start != nil && s.start.Patch > 0 { // see limitDetector; the recipe refuses a transformer
 		return nil, nil
-	case s.traits().Detected: // see limitDetector
-		return nil, nil
-	case c.Start == None:
-		return nil, usage.Mark(errors.New("--max-ms and --max-mb choose among pretrained networks; remove either them or --start-from none"))
+	} else if c.Start == None {
+		return nil, usage.Errorf("--max-ms and --max-mb choose among pretrained networks; remove either them or --start-from none")
 	}
 	return limits{c.MaxMilliseconds, c.MaxMegabytes, dryrun.Student.Milliseconds}.shortlist(c.candidates(s.given.model, s.start, classes))
 }
@@ -60,17 +57,13 @@ func (c Config) withinLimits(s *survey, classes int) ([]candidate, error) {
 // candidates lists the networks that the flags leave open, the most accurate first, each at its smallest input size.
 func (c Config) candidates(teacher, start *recipe.Model, classes int) (all []candidate) {
 	n := dryrun.Student{Width: 1, Size: leastInput, Channels: 3}
-	switch {
-	case classes > 1:
-		n.Outputs = classes
-	case teacher != nil:
-		n.Outputs = teacher.Outputs
-	}
-	switch {
-	case teacher != nil:
-		n.Projection = teacher.Features
-	case c.Teacher != None: // it is chosen later
+	if teacher != nil {
+		n.Outputs, n.Projection = teacher.Outputs, teacher.Features
+	} else if c.Teacher != None { // it is chosen later
 		n.Projection = stock.TeacherFeatures
+	}
+	if classes > 1 {
+		n.Outputs = classes
 	}
 	if s := start; s != nil {
 		n.Architecture, n.Width, n.Size, n.Channels = s.Architecture, s.Width, min(s.Size, leastInput), s.Channels

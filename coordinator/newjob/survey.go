@@ -106,11 +106,11 @@ type surveyor struct {
 // takeSurvey opens the networks that the user has named, and reads the images. The caller closes the survey, also after an error.
 func (p planner) takeSurvey(ctx context.Context) (*survey, error) {
 	v := &surveyor{planner: p, survey: &survey{holdOut: p.HoldOut}}
-	if err := v.run(ctx); err != nil {
-		return v.survey, err
+	err := v.run(ctx)
+	if err == nil {
+		v.markLearned(ctx)
 	}
-	v.markLearned(ctx)
-	return v.survey, nil
+	return v.survey, err
 }
 
 func (v *surveyor) run(ctx context.Context) (err error) {

@@ -57,11 +57,8 @@ func (v *surveyor) openTeacher(ctx context.Context) (*recipe.Model, error) {
 
 func (v *surveyor) openFile(ctx context.Context) error {
 	f, err := featurefile.Open(ctx, v.Teacher)
-	if err := fileError(ctx, err); err != nil {
-		return err
-	}
 	v.file = &fileTeacher{File: f}
-	return nil
+	return fileError(ctx, err)
 }
 
 // fileError marks what is the fault of the user's file.

@@ -48,9 +48,6 @@ func (o objectSizes) in(task string, aspect float64) objectSizes {
 // detail is the shorter side at which the small objects can be told apart.
 func (o objectSizes) detail(task string) int { return recipe.Frame{Small: o.small}.Detail(task) }
 
-// measureObjects finds out how large the objects of a source are, if its labels mark any, and so how large its images must stay.
-func (v *surveyor) measureObjects(s *dataset.Source) { v.measureTargets(s.Task, targetsOf(s)) }
-
 // targetsOf returns the targets of the images that have one.
 func targetsOf(s *dataset.Source) (targets []string) {
 	for _, image := range s.Images {
@@ -61,6 +58,7 @@ func targetsOf(s *dataset.Source) (targets []string) {
 	return targets
 }
 
+// measureTargets finds out how large the objects are, if the labels mark any, and so how large the images must stay.
 func (v *surveyor) measureTargets(task string, targets []string) {
 	zoomed := 1.25
 	if m := v.site.speed().machines; tasks.Traits(task).Detected && v.Minutes*float64(m.Workers*m.Threads) >= recipe.LavishMinutes {

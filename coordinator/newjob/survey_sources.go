@@ -115,7 +115,7 @@ func (v *surveyor) openImages(ctx context.Context, place string, o dataset.Sourc
 
 // admit makes some sources part of the job's input.
 func (v *surveyor) admit(parts dataset.Parts) {
-	v.measureObjects(parts[0])
+	v.measureTargets(parts[0].Task, targetsOf(parts[0]))
 	for _, s := range parts {
 		v.list(s)
 		if v.Update == nil && !v.Faces && !v.Detections { // an update first looks for the files that it knows, and faces and results need all pixels

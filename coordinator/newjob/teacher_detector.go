@@ -277,7 +277,8 @@ func (s *selector) chooseTrained(d draft, named []string) (teaching, error) {
 		err = finder.Require(named)
 	}
 	if d.split.unlabelled == 0 {
-		err = errAllAnnotated
+		err = errors.New("all images to train on are annotated, so a detector has none to label; add images with --unlabelled, " +
+			"ignore the annotations with --labels none, or leave out --teacher")
 	}
 	if err != nil && (len(named) > 0 || m.Architecture == arch.ONNX && m.Stride == 0) {
 		return t, usage.Errorf("--teacher: %w", err)
@@ -292,6 +293,3 @@ func (s *selector) chooseTrained(d draft, named []string) (teaching, error) {
 	s.startClock(d)
 	return t, nil
 }
-
-var errAllAnnotated = errors.New("all images to train on are annotated, so a detector has none to label; add images with --unlabelled, " +
-	"ignore the annotations with --labels none, or leave out --teacher")

@@ -1,7 +1,6 @@
 package newjob
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"math"
@@ -16,22 +15,8 @@ import (
 // This file holds the race that chooses a teacher. The candidates are cross-validated on growing samples of the labelled images, and those that are clearly
 // behind drop out. The untrained student runs too, and stands for having no teacher.
 
-// rival is a default teacher that may take the place of the first one, DINOv2.
-type rival struct {
-	stock.Model
-	cost   float64 // how many times as long it takes for an image
-	passes float64 // over the images, for which there must be time
-	size   float64 // megabytes of its network for images
-	sequel bool    // it is a larger DINOv2, which is tried only where the small one keeps up with the leader
-}
-
-var rivals = []rival{
-	{Model: stock.SigLIP, cost: slower, passes: 1, size: 372},
-	{Model: stock.DINOv2Base, cost: 4, passes: 2, size: 346, sequel: true},
-}
-
 const (
-	firstMegabytes = 88 // of DINOv2
+	firstMegabytes, rivalMegabytes = 88, 372 // of DINOv2, and of SigLIP's network for images
 
 	slower = 3 // how many times as long SigLIP takes as DINOv2
 
@@ -98,7 +83,7 @@ type race struct {
 // firstSample is the number of labelled images with which a race begins. Cross-validation needs two of each class.
 func firstSample(d draft) int { return max(120, 2*len(d.split.classes)) }
 
-// holdRace tries the draft's teacher, and its rivals unless the user has chosen it. It returns the winner's teaching and last trial.
+// holdRace tries the draft's teacher, and its rival unless the user has chosen it. It returns the winner's teaching and last trial.
 func (s *selector) holdRace(ctx context.Context, d draft) (_ teaching, _ *wire.Look, err error) {
 	first := &contender{name: stock.DINOv2.Name}
 	images := firstSample(d)
@@ -119,11 +104,9 @@ func (s *selector) holdRace(ctx context.Context, d draft) (_ teaching, _ *wire.L
 	}
 	r, open := &race{selector: s, draft: d, field: []*contender{first}}, s.Teacher == "" && s.Classes == nil
 	if open {
-		err = r.confirmFirst(ctx)
-		images = max(images, first.trial.Seen)
-	}
-	for i := 0; open && err == nil && i < len(rivals); i++ {
-		err = r.enter(ctx, rivals[i])
+		if err = r.confirmFirst(ctx); err == nil {
+			images, err = max(images, first.trial.Seen), r.enterRival(ctx)
+		}
 	}
 	if err == nil {
 		err = r.enterUntrained(ctx)
@@ -135,7 +118,7 @@ func (s *selector) holdRace(ctx context.Context, d draft) (_ teaching, _ *wire.L
 	if err != nil {
 		return first.teaching, nil, err
 	}
-	winner := r.winner()
+	winner := r.leader()
 	if open {
 		r.report(winner)
 	}
@@ -177,34 +160,32 @@ func (r *race) leader() (best *contender) {
 	return best
 }
 
-// enter tries a rival on the images of the first trial, if it could win in the time that is left.
-func (r *race) enter(ctx context.Context, entrant rival) (err error) {
+// enterRival tries SigLIP on the images of the first trial, if it could win in the time that is left.
+func (r *race) enterRival(ctx context.Context) (err error) {
 	const poor = 0.9
-	d, first, leader := r.draft, r.field[0], r.leader()
+	d, first, c := r.draft, r.field[0], &contender{name: stock.SigLIP.Name, teaching: r.draft.teacher}
 	skip := func(why string, args ...any) error {
-		r.explain(entrant.Name + " is not tried: " + fmt.Sprintf(why, args...))
+		r.explain(c.name + " is not tried: " + fmt.Sprintf(why, args...))
 		return ctx.Err()
 	}
-	pace, left := r.expect(ctx, entrant)
+	pace, left := r.expect(ctx)
+	passes := 1.0
 	if r.optional(d) && d.traits().Raced && !r.hard { // on easy classes, one view from so slow a teacher gains less than the steps that it costs
-		entrant.passes = 2
+		passes = 2
 	}
 	switch {
-	case entrant.sequel && (first.accuracy() < leader.accuracy()-threshold.RivalGain || leader.accuracy() > poor || first.pace == 0 && !entrant.Cached(ctx)):
-		return nil
-	case d.asked.Best.Admits(firstMegabytes) && !d.asked.Best.Admits(entrant.size):
+	case d.asked.Best.Admits(firstMegabytes) && !d.asked.Best.Admits(rivalMegabytes):
 		return skip("it is larger than --max-mb")
-	case leader.unbeatable():
+	case first.unbeatable():
 		return skip("it could not do much better")
-	case forecast(1, pace, 0, d.split, left) <= r.forecast(leader)+threshold.RivalGain, !left.covers(pace, 2*first.trial.Seen), // its trial gets half of the time
-		entrant.passes > 1 && !left.covers(entrant.passes*pace, r.images()):
-		if leader.accuracy() < poor && !entrant.sequel {
-			r.advice = r.adviseMinutes(d, entrant.passes*pace, r.images(), "SigLIP, which is often the better teacher, could be tried on all images")
+	case forecast(1, pace, 0, d.split, left) <= r.forecast(first)+threshold.RivalGain, !left.covers(pace, 2*first.trial.Seen), // its trial gets half of the time
+		passes > 1 && !left.covers(passes*pace, r.images()):
+		if first.accuracy() < poor {
+			r.advice = r.adviseMinutes(d, passes*pace, r.images(), "SigLIP, which is often the better teacher, could be tried on all images")
 		}
 		return skip("it would take too much of the time (raise --minutes to try it)")
 	}
-	c := &contender{name: entrant.Name, teaching: d.teacher}
-	if c.model, err = r.models.fetch(ctx, "another teacher to try", entrant.Model); err != nil {
+	if c.model, err = r.models.fetch(ctx, "another teacher to try", stock.SigLIP); err != nil {
 		return skip("%v", err)
 	}
 	if c.network, err = r.quantize(ctx, d.with(c.teaching)); err != nil {
@@ -220,9 +201,9 @@ func (r *race) enter(ctx context.Context, entrant rival) (err error) {
 	return nil
 }
 
-// expect estimates a rival's pace from the first trial, and the time that will be left once the rival is loaded. Before a download or an upload, it
+// expect estimates the rival's pace from the first trial, and the time that will be left once the rival is loaded. Before a download or an upload, it
 // errs on the slow side.
-func (r *race) expect(ctx context.Context, entrant rival) (each float64, left allowance) {
+func (r *race) expect(ctx context.Context) (each float64, left allowance) {
 	const (
 		loading   = 0.25      // minutes to read the weights and try int8
 		usualPace = 0.16 / 60 // minutes that DINOv2 takes for an image on one core; see docs/benchmarks.md
@@ -230,12 +211,12 @@ func (r *race) expect(ctx context.Context, entrant rival) (each float64, left al
 	)
 	first := r.field[0].trial
 	each, left = pace(first), r.left()
-	if speed := r.site.speed(); !entrant.Cached(ctx) || speed.uploads {
+	if speed := r.site.speed(); !stock.SigLIP.Cached(ctx) || speed.uploads {
 		if left.minutes -= loading / speed.speedup; each == 0 || first.Seen-first.Cached < timed {
 			each = max(each, usualPace/float64(speed.cores))
 		}
 	}
-	return entrant.cost * each, left
+	return slower * each, left
 }
 
 // enterUntrained tries the student's initial weights, unless they have learned these classes already.
@@ -291,34 +272,14 @@ func (r *race) round(ctx context.Context, images int) error {
 	return nil
 }
 
-// winner ends the race. If most images are unlabelled and there is time for two teachers, the head takes the runner-up's features too.
-func (r *race) winner() *contender {
-	const far = 0.25 // of accuracy; a teacher that is so far behind has nothing to add
-	best, s := r.leader(), r.draft.split
-	others := slices.DeleteFunc(slices.Clone(r.field), func(c *contender) bool { return c == best })
-	if len(others) == 0 {
-		return best
-	}
-	next := slices.MaxFunc(others, func(a, b *contender) int { return cmp.Compare(a.accuracy(), b.accuracy()) })
-	if s.unlabelled >= s.labelled() && next.accuracy() > best.accuracy()-far && r.left().covers(best.pace+next.pace, r.images()-next.trial.Seen) {
-		if next.calibrate { // only the first teacher can read the names
-			best, next = next, best
-		}
-		best.second = next.network
-	} else if next.accuracy() >= best.accuracy()+2*threshold.RivalGain {
-		r.advice = r.adviseMinutes(r.draft, next.pace, r.images(), next.name+", which did better on your labels, could be the teacher")
-	}
-	return best
-}
-
 func (r *race) report(winner *contender) {
 	for _, c := range r.field {
 		winner.trials = append(winner.trials, Trial{c.name, c.trial.Accuracy, c.trial.Tried, c == winner})
 		text := fmt.Sprintf("cross-validated on %s, %s reaches %s", plural.Count(c.trial.Tried, "image"), c.name, figure(c.trial))
 		if c == winner {
 			text += "; it is the best teacher in the time"
-		} else if c.model == winner.second.model {
-			text += "; it helps to label the images"
+		} else if c.accuracy() >= winner.accuracy()+2*threshold.RivalGain {
+			r.advice = r.adviseMinutes(r.draft, c.pace, r.images(), c.name+", which did better on your labels, could be the teacher")
 		}
 		r.explain(text)
 	}
@@ -347,7 +308,7 @@ func (r *race) weigh(winner *contender) teaching {
 		found += ", so they get a low weight in the loss"
 	}
 	r.explain(found)
-	if d.traits().StudentFeatures && t.second.model == nil && d.split.unlabelled > 0 { // they cost little, and gain a point or two
+	if d.traits().StudentFeatures && d.split.unlabelled > 0 { // they cost little, and gain a point or two
 		t.second = r.untrained.network
 		r.explain("the features of the teacher and of the untrained student label the images together")
 	}

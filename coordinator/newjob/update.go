@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/url"
 	"os"
 	"path/filepath"
 	"slices"
@@ -14,13 +13,11 @@ import (
 	"pupil/coordinator/internal/lineage"
 	"pupil/coordinator/job"
 	"pupil/coordinator/recipe"
-	"pupil/internal/base/system"
 	"pupil/internal/base/usage"
 	"pupil/internal/data/classname"
 	"pupil/internal/data/npy"
 	"pupil/internal/task/tasks"
 	"pupil/storage/dataset"
-	"pupil/storage/location"
 )
 
 // Update asks for a job that continues a student. Config.Pictures then has the images to add, among which may be old ones with corrected labels.
@@ -225,12 +222,4 @@ func (s *selector) inherit(ctx context.Context, d draft) (t teaching, settled bo
 // keepsCalibration reports whether an old teacher can go on reading the names of the folders. All must be words, and have labels to correct them.
 func keepsCalibration(old job.Head, s split) bool {
 	return old.Calibrate && classname.Readable(s.classes) && !slices.Contains(s.byClass, 0)
-}
-
-// localPath turns the URL of a file on this machine into its path, so that a new job gets its own copy.
-func localPath(address string) string {
-	if u, err := url.Parse(address); err == nil && location.Local(address) {
-		return system.FilePath(u.Path)
-	}
-	return address
 }

@@ -14,7 +14,7 @@ views.student.hue: 0.05 # slight colour changes; use 0 if the exact colour matte
 ---
 when: [the teacher sees several views]
 views.stored: true # the teacher's features of several views of each image are stored
-views.repeat: null
+views.repeat: 2 # or more, as the ladder says
 views.mix: 0.5 # every second one is a blend of two images
 views.policy: nested # the student sees a part of the teacher's view, with further changes
 views.teacher.crop.scale: [0.25, 1] # random crops, which the student sees too
@@ -31,7 +31,7 @@ unless: [the images are faces]
 views.student.saturation: null
 views.student.hue: null
 ---
-when: [the colours are to stay as they are]
+when: [the images' exact values may matter]
 unless: [the images are faces]
 views.student.brightness: null
 views.student.contrast: null

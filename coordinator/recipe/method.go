@@ -50,20 +50,21 @@ func chooseMethod(f facts) method {
 func (r *Recipe) facts() facts {
 	w, p, t, n := r.request, r.request.Pictures, r.request.traits(), r.rung
 	return facts{
-		"the task is boxes":          t.Detected,
-		"the task is masks or boxes": t.Dense,
-		"the task is tags":           t.MultiLabel,
-		"the task is not classes":    !t.ByClass,
+		"the task is boxes":                 t.Detected,
+		"the task is masks or boxes":        t.Dense,
+		"the labels do not depend on light": t.Jittered,
+		"the task is not classes":           !t.ByClass,
 
-		"the images have classes":        len(p.Classes) > 1,
-		"some images have labels":        p.labelled() > 0,
-		"all images have labels":         w.Supervised() && p.allLabelled(),
-		"there are very many classes":    len(p.Classes) > job.ManyClasses,
-		"there are many images":          p.Train >= threshold.ManyImages,
-		"the images are faces":           w.Faces,
-		"the images are grey":            p.Channels != 3,
-		"the images seem to have no top": p.Frame.Topless,
-		"some objects are small":         p.Frame.smallObjects(),
+		"the images have classes":             len(p.Classes) > 1,
+		"some images have labels":             p.labelled() > 0,
+		"all images have labels":              w.Supervised() && p.allLabelled(),
+		"there are very many classes":         len(p.Classes) > job.ManyClasses,
+		"there are many images":               p.Train >= threshold.ManyImages,
+		"the images are faces":                w.Faces,
+		"the images' exact values may matter": p.measured(),
+		"the images are grey":                 p.Channels != 3,
+		"the images seem to have no top":      p.Frame.Topless,
+		"some objects are small":              p.Frame.smallObjects(),
 
 		"the job has a teacher":                    w.Teacher != nil,
 		"the teacher has a head":                   w.Head,
@@ -92,14 +93,13 @@ func (r *Recipe) facts() facts {
 		"the student will see close-ups":         p.Frame.CloseUps,
 		"the start finds these classes well":     r.gentle(),
 
-		"the job suits Muon":               w.muon && !r.plan.projected, // on which Muon was not tried
-		"the job suits a contrastive term": w.fineTuned && w.classifies() && w.knows("loss.*.name=contrastive") && p.Train >= threshold.AmpleImages,
-		"the job is long":                  n.varied,
-		"the batch is large":               r.plan.batch() > 64,
-		"the views are crops":              t.Croppable && !w.Faces,
+		"the job suits Muon":                   w.muon && !r.plan.projected, // on which Muon was not tried
+		"the default student has ample images": w.fineTuned && w.classifies() && w.knows("loss.*.name=contrastive") && p.Train >= threshold.AmpleImages,
+		"the job is long":                      n.varied,
+		"the batch is large":                   r.plan.batch() > 64,
+		"the views are crops":                  t.Croppable && !w.Faces,
 
 		"a short job has many annotated images of small objects": r.mild(),
 		"a crop would blur the images or hide their size":        n.size <= intent.SmallInput || p.Matters&intent.Uncropped == matters.Size,
-		"the colours are to stay as they are":                    p.measured() || t.Croppable && n.size <= intent.SmallInput && p.Train >= threshold.ManyImages,
 	}
 }

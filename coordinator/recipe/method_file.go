@@ -125,11 +125,6 @@ func (r *Recipe) weighTerms() {
 	if balance := p.balance(); balance > 0 && f.index("loss.cross_entropy") >= 0 {
 		f.setBefore("loss.cross_entropy.weight", key{"loss.cross_entropy.balance", balance, "images of rare classes count more"})
 	}
-	for _, path := range []string{"loss.prior_mutual_information.weight", "loss.cosine.weight"} {
-		if weight := get[int](*f, path); weight > 0 && w.Stored() && p.Train < threshold.AmpleImages {
-			f.set(path, short(float64(weight)*float64(p.Train)/threshold.AmpleImages), "lowered, because the student would learn the features of so few images by heart")
-		}
-	}
 	// Each of a detector's terms is a mean over its own objects. A class may be in only one of them, so neither goes below a quarter.
 	share := func(images, others int) float64 {
 		return max(0.25, math.Round(100*float64(images)/float64(others))/100)

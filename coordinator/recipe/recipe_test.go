@@ -1,7 +1,6 @@
 package recipe_test
 
 import (
-	"flag"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -14,7 +13,7 @@ import (
 	"pupil/internal/task/tasktest"
 )
 
-var update = flag.Bool("update", false, "write the job files of testdata anew")
+var update = recipe.Update
 
 var (
 	stockStudent = &recipe.Model{Location: "start", Architecture: "mobilenet_v3_large", Width: 1, Outputs: 1000, Size: 224, Channels: 3, Deep: true, Stock: true}
@@ -343,7 +342,7 @@ func TestStartFromGreyWeights(t *testing.T) {
 }
 
 func TestManyClassesLeaveTimeToEvaluate(t *testing.T) {
-	for classes, want := range map[int]float64{250: 8, 2000: 7} {
+	for classes, want := range map[int]float64{250: 8, 2000: 6} {
 		r, err := recipe.Choose(recipe.Requirements{Minutes: 1, Pictures: recipe.Pictures{Train: 10000, Held: 2000, Classes: alike(10000/classes, classes), Side: 16, Channels: 3}})
 		if err != nil {
 			t.Fatal(err)
@@ -415,7 +414,7 @@ func TestWeightOfFeatures(t *testing.T) {
 		images int
 		weak   bool
 		want   float64
-	}{{5000, false, 10}, {5000, true, 2}, {250, false, 5}, {75, true, 0.3}} {
+	}{{5000, false, 10}, {5000, true, 2}, {75, false, 10}} {
 		w := examples["labelled"]
 		w.Name, w.Train, w.Pictures.Train, w.Weak = "job", "train", c.images, c.weak
 		r, err := recipe.Choose(w)

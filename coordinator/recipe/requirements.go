@@ -146,8 +146,7 @@ type Requirements struct {
 
 	Distils        bool    // the teacher is so far ahead of the student that it is worth showing it more views
 	TeacherSeconds float64 // that all machines together take for one of them; 0: not measured
-
-	Components int // of the teacher's patch features, which the student learns beside the annotations of all images; 0: none
+	Components     int     // of the teacher's patch features, which the student learns beside the annotations of all images; 0: none
 
 	Integer  bool // the student is to run in integers
 	Budgeted bool // Start was cut to fit a chip's memory, at its Size and with a decoder of its Pyramid
@@ -155,8 +154,7 @@ type Requirements struct {
 	Knows  bool // Start is a detector that has all the classes
 	Gentle bool // and finds them so well that training should change it little
 
-	Best Best
-
+	Best    Best
 	Lacking []string // the entries of job.Added that some of the machines do not know
 
 	// Deprecated: Use Lacking. These stand for all that came after release 0.6.0, and after 0.7.0.
@@ -176,8 +174,7 @@ type Requirements struct {
 	Other        string // the class of the images that no name fits; "": none
 	Second       *Model // whose features the head also takes; nil: none
 	SecondInt8   bool   // it is quantized
-
-	Kept Kept
+	Kept         Kept
 
 	Detects    bool // the teacher finds the objects that the Prompt names, and the student learns its boxes
 	Unlabelled int  // images without a label that it has the time to see; 0: all
@@ -197,14 +194,7 @@ func (b Best) Admits(megabytes float64) bool {
 // Kept is the teacher's features of the images that a cascade has kept, which a job need not compute.
 type Kept struct {
 	job.Kept
-	Images int
-}
-
-// mostlyUnsure reports whether most unlabelled images are those that a cascade's student was unsure of. They are no fair sample of the classes, so a head
-// that has labels does better without them: 100% against 97% on the flowers' held-out images.
-func (w Requirements) mostlyUnsure() bool {
-	labelled := w.Pictures.labelled()
-	return labelled > 0 && 2*w.Kept.Images > w.Pictures.Train-labelled
+	Images int // how many; no plan depends on it
 }
 
 func (w Requirements) traits() task.Traits { return tasks.Traits(w.Task) }

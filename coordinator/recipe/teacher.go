@@ -94,9 +94,7 @@ func (r *Recipe) writeHead() {
 	w, p, f := r.request, r.request.Pictures, &r.file
 	f.set("teacher.head.fit", true, "fit a classifier on its features that labels the images")
 	if w.traits().SemiSupervised {
-		if !w.mostlyUnsure() {
-			f.set("teacher.head.information", 1, "also fit it to the unlabelled images, by prior mutual information")
-		}
+		f.set("teacher.head.information", 1, "also fit it to the unlabelled images, by prior mutual information")
 		open := p.labelled() > 0 && !p.allLabelled()
 		f.add("teacher.head.open", open, "but not to those that seem to be of other classes")
 		f.add("teacher.head.outliers", open && (w.Kept.Features != "" || w.Previous != nil), "and give no class to those that are far from all labelled images")

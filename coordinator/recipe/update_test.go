@@ -60,7 +60,4 @@ func TestUpdateOfUnlabelledImagesUsesItsMinutes(t *testing.T) {
 	if steps, _ := s.TotalSteps(1700); float64(steps)*step < 7*60 || s.Cooldown.Patience > 0 || s.Views.Stored || s.Teacher.Kept != kept || !s.Teacher.Head.Outliers {
 		t.Errorf("%d steps with %+v, %+v and %+v", steps, s.Cooldown, s.Views, s.Teacher)
 	}
-	if s.Teacher.Head.Information != 0 {
-		t.Error("the head is fitted to the unsure images")
-	}
 }

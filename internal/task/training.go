@@ -62,7 +62,7 @@ func AllEmpty(targets []string) string {
 type Recipe struct {
 	Croppable bool // a random crop keeps the image's label, so the student gets the usual crops and changes of colour
 	Mixable   bool // a long run may blend pairs of images
-	Jittered  bool // the images are not Croppable, but their method changes their brightness and contrast
+	Jittered  bool // an image that is not Croppable keeps its label through changes of brightness and contrast
 
 	EndsEarly      bool // the held-out images rank the checkpoints, and end a run that has stopped gaining
 	LeastToHoldOut int  // labelled images, below which none is held out; 0: that depends on whether a teacher can cross-validate them

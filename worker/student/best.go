@@ -162,7 +162,7 @@ func (c *contest) compareAnswers(ctx context.Context) (err error) {
 	for _, p := range choosing {
 		trials = append(trials, p.Trial)
 	}
-	c.options.Lead, c.options.Curve = new(cascade.Lead(trials, c.untrained)), new(cascade.NewCurve(trials))
+	c.options.Lead, c.options.Curve = new(cascade.Lead(trials)), new(cascade.NewCurve(trials))
 	gaps, threshold := c.options.Curve.Gaps, c.options.Threshold()
 	both := offerOf(job.BestCascade, c.options.Both(gaps.Share(threshold)))
 	both.TeacherShare, both.Worst = gaps.Share(threshold), c.options.Both(1).Milliseconds

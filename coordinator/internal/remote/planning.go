@@ -33,7 +33,7 @@ func (c *Client) Plan(ctx context.Context, config *newjob.Config) {
 	config.ForCluster, config.TimeWorkers = true, c.TimeWorkers
 	c.NoteOlder(ctx, config)
 	if _, _, err := c.checkPlans(ctx); err == nil {
-		config.Extract, config.Preload, config.FindFaces = c.extract, c.preload, c.findFaces
+		config.Extract, config.FindFaces = c.extract, c.findFaces
 	} else if ctx.Err() == nil {
 		c.Notice(fmt.Sprintf("this machine plans the job without the cluster: %v", err))
 	}

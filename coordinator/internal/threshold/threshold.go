@@ -21,19 +21,19 @@ const (
 	// The unlabelled images that a teacher sees even if that exceeds its time.
 	LeastUnlabelled = 300 // Learning 340 images in place of 1,200 cost 10.6 points on the waste and 1.5 on the cats.
 	// The share by which int8 may change a teacher's stored features, and those of one that runs in every step.
-	StoredChange, LiveChange = 0.05, 0.03 // The default teachers' change by about 0.02.
+	StoredChange, LiveChange = 0.05, 0.03 // It changes those of the default teachers by about 0.02.
 	// The bytes of patch features that a job may store.
 	MapBytes = 4e9
 )
 
 // The student
 const (
-	// The training images below which a job stays within 256 pixels and 16 views, and lowers the weight of the teacher's features.
+	// The training images that are ample. With fewer, a job stays within 256 pixels and 16 views, and has no contrastive term.
 	AmpleImages = 500 // The defaults were tuned on more.
-	// The training images from which the batch is 64 in place of 32, and small images keep their colours.
-	ManyImages = 10000 // On CIFAR-10, changes of colour cost 1.8 points.
-	// The training images below which a job without a teacher gets AdamW.
-	MuonImages = 200
+	// The training images that are many. With these, the batch is 64 in place of 32.
+	ManyImages = 10000
+	// The training images below which a job without a teacher gets AdamW in place of Muon.
+	MuonImages = 200 // AdamW gained 5 points with ten labels per class. A few hundred images were not tried.
 	// The most stored views that have been measured. Rungs with more are extrapolated.
 	MeasuredViews = 16
 	// The ratios of the largest class to the smallest beyond which rare classes count more, and from which all classes count alike.

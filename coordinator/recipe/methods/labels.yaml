@@ -19,6 +19,6 @@ optimizer:
 schedule:
   warmup: 0.1 # fraction of the steps in which the learning rate rises
 ---
-when: [the job suits a contrastive term]
+when: [the default student has ample images]
 loss.contrastive.name: contrastive # draw the features of one class together, for search and galleries
 loss.contrastive.weight: 0.3

@@ -19,7 +19,7 @@ optimizer:
 schedule:
   warmup: 0.1 # fraction of the steps in which the learning rate rises
 ---
-when: [the task is tags]
+when: [the labels do not depend on light]
 views.student.brightness: 0.2 # random changes of brightness
 views.student.contrast: 0.2
 ---
@@ -28,9 +28,6 @@ collapse.used_classes: 0 # off, since a few frequent labels may rightly fill a b
 ---
 when: [the teacher is weak]
 loss.prior_mutual_information.weight: 2 # low, because they predict your labels little better than the student's own
----
-when: [the teacher is weak, all images have labels]
-loss.kl.weight: 0.2 # low, because they are little better than the untrained student's
 ---
 unless: [the teacher's features are stored]
 loss.prior_mutual_information: null

@@ -22,6 +22,10 @@ views:
   teacher:
     shift: 0.0625 # small random shifts
     flip: 0.5 # probability of a horizontal flip; use 0 if left and right matter
+    brightness: 0.4 # random changes of brightness
+    contrast: 0.4
+    saturation: 0.4
+    hue: 0.05 # slight colour changes; use 0 if the exact colour matters
   repeat: 10 # distinct teacher views per image; later epochs reuse its cached outputs, which is faster
 loss:
   - name: prior_mutual_information # match the teacher's features

@@ -35,7 +35,6 @@ loss:
   - name: cross_entropy # learn from the labels
   - name: kl # match the teacher's predictions, which include the labels
     features: logits
-    weight: 0.2 # low, because they are little better than the untrained student's
 optimizer:
   name: adamw
   learning_rate: 0.002 # the peak, between warm-up and decay

@@ -87,40 +87,12 @@ func TestCurveOfOddTrials(t *testing.T) {
 	}
 }
 
-// TestLeadAllowsForChance: equal networks that differ on a tenth of 200 images seldom seem to be a point apart, but a real lead of six points shows.
-func TestLeadAllowsForChance(t *testing.T) {
-	for _, c := range []struct{ corrected, spoiled, least, most float64 }{{0.05, 0.05, 0, 15}, {0.065, 0.005, 90, 100}} {
-		r, ahead := random.New(random.PurposeTest, 1), 0.0
-		for range 100 {
-			all := make([]cascade.Trial, 200)
-			for i := range all {
-				if luck := r.Float64(); luck < c.corrected {
-					all[i].Teacher = 1
-				} else if luck > 1-c.spoiled {
-					all[i].Student = 1
-				}
-			}
-			if cascade.Lead(all, new(1.0)) > cascade.Point {
-				ahead++
-			}
-		}
-		if ahead < c.least || ahead > c.most {
-			t.Errorf("%+v: the teacher is ahead in %v of 100", c, ahead)
-		}
-	}
-}
-
-// TestLeadAfterALuckySample: of 100 images, the teacher gets 90 right and the student 87. That may be chance only if the student started near its teacher.
-func TestLeadAfterALuckySample(t *testing.T) {
+// TestLead: of 100 images, the teacher gets 90 right and the student 87.
+func TestLead(t *testing.T) {
 	all := slices.Concat(slices.Repeat([]cascade.Trial{{Student: 1, Teacher: 1}}, 82), slices.Repeat([]cascade.Trial{{Teacher: 1}}, 8),
 		slices.Repeat([]cascade.Trial{{Student: 1}}, 5), make([]cascade.Trial, 5))
-	for name, c := range map[string]struct {
-		untrained *float64
-		ahead     bool
-	}{"a near start": {new(0.86), false}, "a far start": {new(0.52), true}, "an unknown start": {nil, true}} {
-		if lead := cascade.Lead(all, c.untrained); lead > cascade.Point != c.ahead {
-			t.Errorf("%s: the lead is %v", name, lead)
-		}
+	if lead := cascade.Lead(all); math.Abs(lead-0.03) > 1e-9 {
+		t.Errorf("the lead is %v", lead)
 	}
 }
 

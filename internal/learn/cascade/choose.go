@@ -2,7 +2,6 @@ package cascade
 
 import (
 	"fmt"
-	"math"
 )
 
 // Cascade names the model that has both networks, beside Student and Teacher.
@@ -25,21 +24,12 @@ type Options struct {
 	Curve *Curve   // nil: there can be no cascade
 }
 
-// Lead is that of Options for some trials, of which there must be at least one. untrained is the accuracy of the student's starting weights with a head,
-// or nil. A student that starts near its teacher usually catches up, so its teacher's lead counts only beyond a standard error. Any other lead counts in
-// full: a hundred lucky images can make one of 11 points look like 3.
-func Lead(trials []Trial, untrained *float64) float64 {
-	const near = 15 * Point
-	var mean, square, teacher float64
-	n := float64(len(trials))
+// Lead is that of Options for some trials, of which there must be at least one.
+func Lead(trials []Trial) (mean float64) {
 	for _, t := range trials {
-		gain := t.Teacher - t.Student
-		mean, square, teacher = mean+gain/n, square+gain*gain/n, teacher+t.Teacher/n
+		mean += (t.Teacher - t.Student) / float64(len(trials))
 	}
-	if untrained == nil || teacher-*untrained > near {
-		return mean
-	}
-	return mean - math.Sqrt(max(0, square-mean*mean)/n)
+	return mean
 }
 
 // Threshold is the cascade's: the most accurate one within a limit on the time, or else the cheapest that loses little. There must be a Curve.

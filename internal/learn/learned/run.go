@@ -68,7 +68,7 @@ func Datasets(ctx context.Context, spec *job.Spec, p Provenance) (train, test *d
 // Relocate corrects the paths in a run's job after the run has been moved or renamed, alone or with the folders around it. It looks for the training
 // images, which have a digest, inside the run's folder and then outside it, and assumes that the job's other files have moved with them.
 func Relocate(ctx context.Context, spec *job.Spec, run storage.Bucket, digest string) {
-	folder, train := localPath(run.URL()), localPath(spec.Dataset.Train)
+	folder, train := LocalPath(run.URL()), LocalPath(spec.Dataset.Train)
 	if folder == "" || train == "" {
 		return
 	}
@@ -96,7 +96,7 @@ func move(spec *job.Spec, was, now string) {
 		places = append(places, &t.Model, &t.Second.Model, &t.Kept.Features, &t.Store)
 	}
 	for _, place := range places {
-		old, to := localPath(*place), now
+		old, to := LocalPath(*place), now
 		for from := range upwards(was) {
 			if path, ok := rebase(old, from, to); ok && (from == was || !exists(old)) {
 				*place = system.FileURL(path)
@@ -128,8 +128,8 @@ func upwards(folder string) func(yield func(string) bool) {
 	}
 }
 
-// localPath returns the path of a file:// URL, or else "".
-func localPath(address string) string {
+// LocalPath returns the path of a file:// URL, or else "".
+func LocalPath(address string) string {
 	if u, err := url.Parse(address); err == nil && location.Local(address) {
 		return filepath.Clean(system.FilePath(u.Path))
 	}

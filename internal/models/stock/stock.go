@@ -27,7 +27,7 @@ var (
 	SigLIP = Model{"google/siglip-base-patch16-224", 813, "Apache-2.0"} // which also reads
 	OWLViT = Model{"google/owlvit-base-patch32", 613, "Apache-2.0"}     // which finds the objects that words name
 
-	DINOv2Base = Model{"facebook/dinov2-base", 346, "Apache-2.0"}
+	DINOv2Base = Model{"facebook/dinov2-base", 346, "Apache-2.0"} // which teaches only if the user names it
 )
 
 // TeacherFeatures is the most features that any teacher has.
