@@ -99,7 +99,8 @@ func (s *selector) chooseComponents(ctx context.Context, d draft) (_ teaching, e
 	if !t.fitSize(sizes, each, images, allowance{share * s.Minutes, speed.speedup}) {
 		s.warn("the teacher takes %.2g of the %.3g minutes; give --minutes %.0f or more, or --teacher none", t.before, s.Minutes, math.Ceil(t.before/share))
 	}
-	s.explain(fmt.Sprintf("the student also learns the patch features of %s, which sees each image once at %d pixels", t.model.Architecture, t.size))
+	s.warn("the student also learns the patch features of %s at %d pixels, which has not improved a detector so far; leave out --teacher for tighter boxes",
+		t.model.Architecture, t.size)
 	return t, nil
 }
 

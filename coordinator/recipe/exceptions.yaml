@@ -1,17 +1,8 @@
 # These exceptions follow those of every method.
 #
-# Crops from a quarter of the area, with changes of colour, gave a student from random weights 76.2 against 74.5. Small images do better with shifts than
-# with crops (86.3 against 84.2). From random weights, Muon is 2 to 5 points ahead of AdamW. Layer decay gains about 1.6 points over a uniform rate of 0.0003,
-# but how high a rate a network tolerates depends on its weights. A network from ONNX gets the lowest, since no norm undoes what a step does to the scale of
-# a layer. For a chip, a relative rate of 0.1 costs 7 points, and 0.3 diverges. These are single runs, good to about a point.
-when: [the views are crops]
-unless: [the student is fine-tuned, the teacher runs in every step]
-views.student.crop.scale: [0.25, 1] # random crops
-views.student.brightness: 0.4 # random changes of brightness
-views.student.contrast: 0.4
-views.student.saturation: 0.4
-views.student.hue: 0.05 # slight colour changes; use 0 if the exact colour matters
----
+# Small images do better with shifts than with crops (86.3 against 84.2). From random weights, Muon is 2 to 5 points ahead of AdamW. Layer decay gains about
+# 1.6 points over a uniform rate of 0.0003, but how high a rate a network tolerates depends on its weights. A network from ONNX gets the lowest, since no norm
+# undoes what a step does to the scale of a layer. For a chip, a relative rate of 0.1 costs 7 points, and 0.3 diverges. These are single runs.
 when: [the teacher sees several views]
 views.stored: true # the teacher's features of several views of each image are stored
 views.repeat: 2 # or more, as the ladder says

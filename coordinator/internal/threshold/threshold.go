@@ -33,7 +33,7 @@ const (
 	// The training images that are many. With these, the batch is 64 in place of 32.
 	ManyImages = 10000
 	// The training images below which a job without a teacher gets AdamW in place of Muon.
-	MuonImages = 200 // AdamW gained 5 points with ten labels per class. A few hundred images were not tried.
+	MuonImages = 200 // AdamW is ahead with 60 and 120 images. A few hundred were not tried.
 	// The most stored views that have been measured. Rungs with more are extrapolated.
 	MeasuredViews = 16
 	// The ratios of the largest class to the smallest beyond which rare classes count more, and from which all classes count alike.

@@ -1,4 +1,4 @@
-# YOLOX goes on from its trained heads. docs/boxes.md has the reasons.
+# YOLOX goes on from its trained heads. Large objects must be reduced to fit into a mosaic, so they get fewer. docs/boxes.md has the other reasons.
 # For example: `--task boxes`, also from `--classes` or from another detector
 views:
   zoom: 1.5 # the most that an image is enlarged or reduced

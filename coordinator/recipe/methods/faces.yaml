@@ -2,7 +2,8 @@
 # For example: `--faces --small`
 #
 # In single runs of 4 epochs at 64 pixels, the nearest person was right for 71.9% of nine actors' faces with a batch of 32, 68.7% with 128 and 47.4% with 256.
-# Half the rate with Adam's usual betas cost 2 to 3 points, and a teacher that saw each view cost 4. Muon broke down, and a weight average gained nothing.
+# Half the rate with Adam's usual betas cost 2 to 3 points, and a teacher that saw each view cost 4. Projected gradients cost 7, Muon broke down,
+# and a weight average gained nothing.
 views:
   student:
     flip: 0.5 # probability of a horizontal flip

@@ -1,5 +1,7 @@
 # The student learns the teacher's pooled features by prior mutual information, and the answers of its head.
 # For example: classes, if DINOv2 wins; updates, the studio and `--integer` with either teacher
+#
+# A weight of 30 and a projection that is fitted beforehand add nothing. The projection starts at zero, since a random one ruins MobileNetV3-Small.
 views:
   student:
     crop:

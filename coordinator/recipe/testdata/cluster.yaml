@@ -18,10 +18,8 @@ views:
   student:
     shift: 0.0625 # small random shifts
     flip: 0.5 # probability of a horizontal flip; use 0 if left and right matter
-    brightness: 0.4 # random changes of brightness
-    contrast: 0.4
-    saturation: 0.4
-    hue: 0.05 # slight colour changes; use 0 if the exact colour matters
+    brightness: 0.2 # random changes of brightness
+    contrast: 0.2
 loss:
   - name: cross_entropy # learn from the labels
     label_smoothing: 0.1 # allows for wrong labels

@@ -17,13 +17,11 @@ epochs: 168 # passes over the images: about 27 min at 0.2 s per step
 views:
   student:
     crop:
-      scale: [0.25, 1] # random crops
+      scale: [0.5, 1] # random crops
       ratio: [0.75, 1.33]
     flip: 0.5 # probability of a horizontal flip; use 0 if left and right matter
-    brightness: 0.4 # random changes of brightness
-    contrast: 0.4
-    saturation: 0.4
-    hue: 0.05 # slight colour changes; use 0 if the exact colour matters
+    brightness: 0.2 # random changes of brightness
+    contrast: 0.2
 loss:
   - name: cross_entropy # learn from the labels
     label_smoothing: 0.1 # allows for wrong labels

@@ -18,11 +18,11 @@ epochs: 100 # passes over the images: about 3 min at 0.2 s per step
 views:
   student:
     crop:
-      scale: [0.25, 1] # random crops
+      scale: [0.5, 1] # random crops
       ratio: [0.75, 1.33]
     flip: 0.5 # probability of a horizontal flip; use 0 if left and right matter
-    brightness: 0.4 # random changes of brightness
-    contrast: 0.4
+    brightness: 0.2 # random changes of brightness
+    contrast: 0.2
     normalize:
       mean: [0.485, 0.456, 0.406] # the normalisation that the initial weights were trained with
       std: [0.229, 0.224, 0.225]

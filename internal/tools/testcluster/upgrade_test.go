@@ -5,11 +5,13 @@ package testcluster_test
 import (
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
 	"pupil/internal/tools/testcluster"
+	"pupil/internal/tools/testfile"
 )
 
 func startUpgrade(t *testing.T, b testcluster.Binaries) *upgrade {
@@ -128,5 +130,45 @@ func TestUpgradeWithNewJobValue(t *testing.T) {
 	events, _, _ := c.Do("events")
 	if s.Runs[0].Phase != "finished" || !strings.Contains(events, "its build, 890fa17, does not support student.architecture=resnet20 in the job") {
 		t.Errorf("the run is %s: %s\n%s", s.Runs[0].Phase, s.Runs[0].Reason, events)
+	}
+}
+
+// TestPlanForOlderMembers: the planner does without a key that some worker or coordinator lacks, and warns of one that the user has asked for.
+func TestPlanForOlderMembers(t *testing.T) {
+	t.Parallel()
+	first, newest, next := testcluster.Previous(t, testcluster.Released[0]), testcluster.Previous(t, testcluster.Released[len(testcluster.Released)-1]), testcluster.Build(t)
+	for name, members := range map[string]struct {
+		coordinators, follower, worker testcluster.Binaries
+		knows                          bool
+	}{
+		"all new":             {next, next, next, true},
+		"an old worker":       {next, next, first, false},
+		"an old follower":     {next, first, next, false},
+		"the last release":    {newest, newest, next, true},
+		"that, an old worker": {newest, newest, first, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := testcluster.StartClusterOf(t, members.coordinators, 3)
+			var s status
+			c.JSON(&s, "status")
+			follower := slices.IndexFunc(c.Nodes, func(n *testcluster.Process) bool { return n.Name != s.Leader })
+			terminate(t, c.Nodes[follower])
+			c.Use(members.follower)
+			c.StartNode(follower)
+			c.Use(members.worker)
+			c.StartWorker("only")
+			c.Use(next)
+			until(t, c, func(s status) bool { return len(s.Workers) == 1 })
+			folder := filepath.Join(t.TempDir(), "job")
+			_, messages, code := c.Do("init", "deploy/examples/fashion-mnist/test", folder, "--for-cluster", "--minutes", "0.1", "--teacher", "none",
+				"--start-from", "none", "--set", "gradient_bits=14")
+			if code != 0 {
+				t.Fatalf("exit code %d\n%s", code, messages)
+			}
+			wide := strings.Contains(string(testfile.Read(t, filepath.Join(folder, "job.yaml"))), "wide_statistics")
+			if warned := regexp.MustCompile(`too old for .*gradient_bits`).MatchString(messages); wide != members.knows || warned == members.knows {
+				t.Errorf("the job has wide_statistics: %t\n%s", wide, messages)
+			}
+		})
 	}
 }
