@@ -20,8 +20,8 @@ import (
 
 var update = flag.Bool("update", false, "write the tables and the plot of results")
 
-// shownMachine has measured the plot, and the tables that name no machine.
-const shownMachine = "Zen 2"
+// shownMachines have measured each task for the plot, and for the tables that name no machine.
+var shownMachines = map[string]string{"classes": "Zen 5", "boxes": "Zen 2"}
 
 // TestPages: the tables and the plot say what the file of results does, and mark each of Pupil's scores that lacks today's fingerprint.
 func TestPages(t *testing.T) {
@@ -35,7 +35,7 @@ func TestPages(t *testing.T) {
 	for _, r := range all {
 		page("docs/results.md", r.Task, results(all).ofTask(r.Task))
 	}
-	shown := results(all).on(shownMachine)
+	shown := results(all).on(shownMachines["classes"])
 	page("docs/benchmarks.md", "clusters", results(all).clusters())
 	page("docs/results.md", "best", shown.models())
 	page("README.md", "results", results(all).headlines(t))
@@ -211,7 +211,7 @@ func (all results) headlines(t *testing.T) string {
 		{"boxes of sea animals", labelled("boxes", "aquarium", 20, "")},
 		{"boxes of wild animals", subject{Task: "boxes", Dataset: "wild animals", Given: "four names", Minutes: 20}},
 	} {
-		r := all.on(shownMachine).of(h.subject)
+		r := all.on(shownMachines[h.Task]).of(h.subject)
 		if r.Score == "" {
 			t.Errorf("there is no result for %+v", h)
 		}

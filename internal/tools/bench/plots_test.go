@@ -50,7 +50,7 @@ func (c *chart) y(r result) float64 {
 
 // plotCosts draws the accuracy of each model of the runs with --best on a dataset against its time for an image. A line joins the models of a run.
 func (all results) plotCosts(t *testing.T, dataset string) []byte {
-	c := newChart(t, "Accuracy on the "+dataset+" against the time for an image", "milliseconds per image, on one core", logTicks(10, 1000), 1000, 70, 95)
+	c := newChart(t, "Accuracy on the "+dataset+" against the time for an image", "milliseconds per image, on one core", logTicks(2, 200), 200, 70, 95)
 	colours, drawn := []string{"#2aa198", "#2f81f7", "#b58900"}, map[[2]float64]bool{}
 	for i, run := range all.where(func(r result) bool { return r.Dataset == dataset && r.Model == job.BestStudent }) {
 		flags, colour, points := fmt.Sprint("--best --minutes ", run.Minutes, figure(" --max-ms %g", run.MaxMS)), colours[i%len(colours)], ""
