@@ -18,7 +18,7 @@ faults:
   - {at: 12s, do: part, whom: hosts, for: 2s}
   - {at: 16s, do: lose, whom: broker, for: 2s}
   - {at: 19s, do: slow, whom: broker, for: 2s}
-`+bucketFaults("17s"), "--netns", "--workers", "2", "--set", "steps=100")
+`+bucketFaults("17s"), "--netns", "--workers", "2", "--set", "steps=250")
 	if r.Faults < 3 {
 		t.Errorf("%+v", r)
 	}
