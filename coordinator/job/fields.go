@@ -105,6 +105,10 @@ func datasetFields() []Field {
 			Meaning: "The images are [faces](faces.md), aligned to the teacher's landmarks. The student keeps these landmarks, and its features have the teacher's width.",
 		},
 		{
+			Path: "dataset.sites", Type: TypeText, Default: `""`,
+			Meaning: "The [sites](sites.md) of the images that `--site` has added, separated by slashes. The teacher's head adapts to each, and each is measured apart.",
+		},
+		{
 			Path: "dataset.broken", Type: TypeChoice, Values: []string{BrokenFail, BrokenSkip}, Default: BrokenFail,
 			Meaning: "Whether an undecodable image fails the job or is replaced by the next one.",
 		},

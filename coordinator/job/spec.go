@@ -1,6 +1,9 @@
 package job
 
-import "slices"
+import (
+	"slices"
+	"strings"
+)
 
 // Spec is a whole job. Types, units, defaults and bounds of every key are in [Fields], and from there in docs/job.md;
 // the comments here are reminders for readers of the code.
@@ -52,6 +55,13 @@ type Dataset struct {
 
 	Partial bool `yaml:"partial" json:"partial,omitempty"` // some masks or boxes leave classes unknown, which earlier workers would learn as absent
 	Faces   bool `yaml:"faces" json:"faces,omitempty"`     // the images are faces, aligned to the teacher's landmarks
+
+	Sites string `yaml:"sites" json:"sites,omitempty"` // where some of the images were taken, with slashes between the names; "": all are from home
+}
+
+// SiteNames returns the names in Sites.
+func (d Dataset) SiteNames() []string {
+	return strings.FieldsFunc(d.Sites, func(r rune) bool { return r == '/' })
 }
 
 // Teacher is a trained network: a folder with model.safetensors and config.json.

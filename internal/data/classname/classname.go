@@ -93,8 +93,16 @@ func MeansEmpty(name string) bool { return emptyName.MatchString(name) }
 // Added starts the names of the images of --unlabelled in a dataset, so that no other image can have them.
 const Added = "--unlabelled/"
 
+// AtSite starts those of the images of --site. The site's name and a slash follow.
+const AtSite = "--site="
+
 // OwnName returns an image's name in a dataset as its owner knows it.
-func OwnName(name string) string { return strings.TrimPrefix(name, Added) }
+func OwnName(name string) string {
+	if strings.HasPrefix(name, AtSite) {
+		_, name, _ = strings.Cut(name, "/")
+	}
+	return strings.TrimPrefix(name, Added)
+}
 
 // Index returns the index of a name, or else of one that differs only in case or in what separates its words, or else -1.
 func Index(names []string, name string) int {
