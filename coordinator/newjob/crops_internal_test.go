@@ -54,7 +54,7 @@ func TestFaceRounds(t *testing.T) {
 				return 3, errors.Join(r.Cropper.Crop(ctx, r.Images[:2], 1, r.Take), c.fails) // the third is left to this machine
 			}})
 			all := newCrops(&facecrop.Cropper{Finder: finder, Size: 32, Landmarks: points[:]}, s.Images, file, func(n, _ int) { done = n })
-			err = m.site.findFaces(t.Context(), all)
+			err = m.executor.findFaces(t.Context(), all)
 			if said := m.said(); err != nil || rounds != c.rounds || done != images || !strings.Contains(said, c.notice) || c.notice == "" && said != "" {
 				t.Errorf("%s: %d rounds, %d done, %q, %v", name, rounds, done, said, err)
 			}

@@ -9,6 +9,6 @@
 //	timing   measures some steps, and fits the job into its minutes
 //	checks   holds each flag against the finished job
 //
-// The draft gives the requirements from which package recipe chooses the method and writes the job file. The stages leave their long computations to a site,
+// The draft gives the requirements from which package recipe chooses the method and writes the job file. The stages leave their long computations to an executor,
 // which is this machine or a cluster. The tests use a machine with scripted speeds, and testdata has their plans.
 package newjob

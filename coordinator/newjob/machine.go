@@ -44,7 +44,7 @@ type pass struct {
 	sample bool // the teacher was given only a sample of the job's images
 }
 
-// speed is what a plan must know of its site.
+// speed is what a plan must know of its executor.
 type speed struct {
 	machines recipe.Requirements // with only the fields that describe those that will run the job
 	power    float64             // the threads of all of them, over this machine's cores
@@ -54,7 +54,7 @@ type speed struct {
 	speedup float64 // how many times as fast as this machine a teacher runs
 
 	deferred bool // planning extracts features only from a sample, and leaves the rest to the run
-	uploads  bool // a model must be sent to the site before it can be tried
+	uploads  bool // a model must be sent to the executor before it can be tried
 	measured bool // the run's own machines have been timed
 }
 

@@ -20,7 +20,7 @@ import (
 	"pupil/storage/dataset"
 )
 
-// request is what the user has asked for, with the means to answer. Stages and sites share it.
+// request is what the user has asked for, with the means to answer. Stages and executors share it.
 type request struct {
 	Config
 	*journal
@@ -30,9 +30,9 @@ type request struct {
 // planner has what every stage needs. What the stages find out is not here, but in a draft.
 type planner struct {
 	request
-	site   *site
-	budget *budget
-	models *library
+	executor *executor
+	budget   *budget
+	models   *library
 }
 
 func newPlanner(c Config, work workspace, here func(request) (machine, speed)) planner {
@@ -41,8 +41,8 @@ func newPlanner(c Config, work workspace, here func(request) (machine, speed)) p
 	}
 	c.Lacking = slices.Concat(c.Lacking, released.Flagged(job.Added(), c.OlderCluster, c.OlderLoss))
 	p := planner{request: request{c, newJournal(c), work}}
-	p.site = newSite(p.request, here)
-	p.budget = newBudget(c, p.site.now)
+	p.executor = newExecutor(p.request, here)
+	p.budget = newBudget(c, p.executor.now)
 	p.models = &library{request: p.request, budget: p.budget, opened: map[stock.Model]*recipe.Model{}, histories: map[string]learned.History{}}
 	return p
 }
@@ -118,7 +118,7 @@ type draft struct {
 
 func (p planner) newDraft(s *survey) draft {
 	cache, _ := featurecache.FromEnvironment(os.Getenv) // whoever uses the cache reports a wrong size
-	w := p.site.speed().machines
+	w := p.executor.speed().machines
 	w.Name, w.Minutes, w.Best, w.Lacking, w.Unmapped, w.FeatureCache = p.Name, p.Minutes, p.best(), p.Lacking, p.Unmapped, cache.Limit()
 	return draft{asked: w, budget: p.budget, survey: s, teacher: s.given}
 }

@@ -33,7 +33,7 @@ type skill struct {
 // usualSkills are by a word in the model's address. Under "" is any other network.
 var usualSkills = map[string]skill{"dinov2": {0.05, 0.8, 0}, "siglip": {0.15, 0.88, 0.85}, "owlvit": {0.4, 0.9, 0}, "": {0.005, 0.6, 0}}
 
-// script is a site with two cores, which can also play a cluster's workers. It runs no network, and keeps a clock and a log.
+// script is an executor with two cores, which can also play a cluster's workers. It runs no network, and keeps a clock and a log.
 type script struct {
 	localMachine
 	t       *testing.T

@@ -43,7 +43,7 @@ type split struct {
 	changed bool   // other images were held out at first
 	leftOut []LeftOut
 
-	// If the site packs the datasets:
+	// If the executor packs the datasets:
 	sampled int       // images to train on that the workspace has
 	pack    *job.Pack // how the job's own run packs them; nil: they are packed already
 	final   bool      // no image can be left out any more
@@ -90,7 +90,7 @@ func (p *splitter) split(ctx context.Context, d draft) (_ split, err error) {
 		return split{}, err
 	}
 	p.held, d.split.changed = held, changed
-	s, err := p.site.extend(ctx, d)
+	s, err := p.executor.extend(ctx, d)
 	if n := s.validation.images; first && n > 0 {
 		p.reportValidation(d, n)
 	}

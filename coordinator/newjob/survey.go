@@ -22,7 +22,7 @@ type survey struct {
 	task    string
 	listing string // as in Result
 	faces   bool   // the images are faces, aligned for the teacher
-	sample  bool   // the images are only a sample of those that the site packs
+	sample  bool   // the images are only a sample of those that the executor packs
 
 	given     teaching      // what the flags and the labels say about the teacher
 	start     *recipe.Model // of --start-from, or the student that an update continues
@@ -117,7 +117,7 @@ func (v *surveyor) run(ctx context.Context) (err error) {
 	if v.Update != nil {
 		return v.readUpdate(ctx)
 	}
-	sample, err := v.site.sample(ctx)
+	sample, err := v.executor.sample(ctx)
 	if err != nil {
 		return fmt.Errorf("fetch a sample of the images: %w", err)
 	}

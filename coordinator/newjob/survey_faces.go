@@ -126,7 +126,7 @@ func (v *surveyor) cutFaces(ctx context.Context, cropper *facecrop.Cropper, part
 	}
 	bar := v.Progress("finding faces", "images")
 	c := newCrops(cropper, photographs, v.crops, bar.Set)
-	err = v.site.findFaces(ctx, c)
+	err = v.executor.findFaces(ctx, c)
 	if bar.Close(); err != nil {
 		return nil, err
 	}

@@ -36,7 +36,7 @@ func (v *surveyor) openLabelled(ctx context.Context) (dataset.Parts, error) {
 	if err != nil {
 		return nil, err
 	}
-	if !v.sample { // else the site has described all the images
+	if !v.sample { // else the executor has described all the images
 		for _, line := range parts.Describe() {
 			v.explain(line)
 		}
@@ -72,9 +72,9 @@ func (v *surveyor) openUnlabelled(ctx context.Context) (*dataset.Source, error) 
 	return s, nil
 }
 
-// openCopies returns the site's copies of the images, or of their faces. If the site makes none, it returns nil and calls direct to open the images themselves.
+// openCopies returns the executor's copies of the images, or of their faces. If the executor makes none, it returns nil and calls direct to open the images themselves.
 func (v *surveyor) openCopies(ctx context.Context, faces *facecrop.Cropper, direct func() error) (dataset.Parts, error) {
-	parts, uncopied := v.site.copyImages(ctx, v.Config, faces)
+	parts, uncopied := v.executor.copyImages(ctx, v.Config, faces)
 	if parts != nil {
 		v.admit(parts)
 		return parts, nil

@@ -154,7 +154,7 @@ func (s *selector) optional(d draft) bool {
 
 // share returns all the time that the job has for trying teachers and extracting features.
 func (s *selector) share(d draft) allowance {
-	a := allowance{s.Minutes, s.site.speed().speedup}
+	a := allowance{s.Minutes, s.executor.speed().speedup}
 	if s.optional(d) && !s.hard {
 		a.minutes *= threshold.HelpfulTeacher
 	} else if s.Inclusive {
@@ -174,7 +174,7 @@ func (s *selector) noteHard(d draft) {
 
 // left returns what remains of the share. Its minutes are never 0, which would mean no limit to an extraction.
 func (s *selector) left() allowance {
-	return allowance{max(s.until-s.budget.spent(), 0.001), s.site.speed().speedup}
+	return allowance{max(s.until-s.budget.spent(), 0.001), s.executor.speed().speedup}
 }
 
 // try cross-validates the draft's teacher on so many labelled images, or on as many as some minutes allow. 0 minutes are no limit.
@@ -219,7 +219,7 @@ func (s *selector) reportPartlySeen(d draft, pace float64, seen, unlabelled int)
 	return s.adviseMinutes(d, pace, d.split.train.images, fmt.Sprintf("it would learn from all %d unlabelled images instead of %d", unlabelled, seen))
 }
 
-// extract has the site run the draft's teacher.
+// extract has the executor run the draft's teacher.
 func (s *selector) extract(ctx context.Context, d draft, doing string, c extract.TeachConfig) (pass, error) {
 	o, err := s.options(d)
 	if err != nil {
@@ -229,7 +229,7 @@ func (s *selector) extract(ctx context.Context, d draft, doing string, c extract
 	defer bar.Close()
 	c.Progress = bar.Set
 	began := s.budget.spent()
-	result, err := s.site.extract(ctx, d, o, c)
+	result, err := s.executor.extract(ctx, d, o, c)
 	if !result.sample {
 		s.budget.extracted += s.budget.spent() - began
 	}
@@ -265,13 +265,13 @@ func (s *selector) quantize(ctx context.Context, d draft) (network, error) {
 	if d.teacher.head || d.requirements().Stored() { // whatever learns from the teacher then sees only the changed features
 		most = threshold.StoredChange
 	}
-	if npy.Named(n.model.Location) || !s.site.quantizes(n.model) {
+	if npy.Named(n.model.Location) || !s.executor.quantizes(n.model) {
 		return n, nil
 	}
 	d.teacher.network = n
 	o, err := s.options(d)
 	if err == nil {
-		n.change, err = s.site.int8Change(ctx, o)
+		n.change, err = s.executor.int8Change(ctx, o)
 	}
 	if n.int8 = n.change <= most; !n.int8 {
 		s.explain(fmt.Sprintf("%s runs in float32, because int8 would change its features on your images by %.1f%%", n.model.Architecture, 100*n.change))

@@ -67,7 +67,7 @@ func (s *selector) chooseDetector(ctx context.Context, d draft) (teaching, error
 	longerSide := int(float64(d.views.Side) * max(aspect, 1/aspect))
 	t.tiles = shapeOf(t.model).Tiles(d.survey.objects.small, longerSide)
 	s.startClock(d)
-	if t.int8 = s.site.quantizes(t.model); s.Teacher != "" { // the default detector is known to bear int8
+	if t.int8 = s.executor.quantizes(t.model); s.Teacher != "" { // the default detector is known to bear int8
 		t.network, err = s.quantize(ctx, d.with(t))
 	}
 	if err != nil || d.split.targets == 0 {
@@ -137,7 +137,7 @@ func (s *selector) chooseNamer(ctx context.Context, d draft) (network, error) {
 		return s.withoutNamer(err), nil
 	}
 	s.explain(model.Architecture + " names the boxes whose class is in doubt (teacher.second)")
-	return network{model: model, int8: s.site.quantizes(model)}, nil
+	return network{model: model, int8: s.executor.quantizes(model)}, nil
 }
 
 func (s *selector) withoutNamer(why error) network {
@@ -154,7 +154,7 @@ func (s *selector) reduceInput(ctx context.Context, d draft) (size int, minutes 
 		perClass  = 8        // images of the sample
 	)
 	t, small := &d.teacher, d.survey.objects.small
-	ample := allowance{brief * s.Minutes, s.site.speed().power}.covers(usualPace/float64(s.site.speed().cores), t.labelled+d.split.unlabelled)
+	ample := allowance{brief * s.Minutes, s.executor.speed().power}.covers(usualPace/float64(s.executor.speed().cores), t.labelled+d.split.unlabelled)
 	if ample || !s.tunes(t.model) || 0 < small && small < detector.Large {
 		return 0, 0, nil
 	}
@@ -193,7 +193,7 @@ func (s *selector) findObjects(ctx context.Context, d draft) (_ teaching, err er
 		return t, err
 	}
 	var run allowance // none if this machine has used the teacher's time
-	if run.speedup = s.site.speed().power; s.site.speed().deferred || !s.Inclusive && s.site.speed().others {
+	if run.speedup = s.executor.speed().power; s.executor.speed().deferred || !s.Inclusive && s.executor.speed().others {
 		run.minutes = s.share(d).minutes
 	}
 	each, seen, all := cmp.Or(pace(t.look), t.pace), t.look.Seen, t.labelled+d.split.unlabelled

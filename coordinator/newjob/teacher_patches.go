@@ -59,7 +59,7 @@ func (s *selector) choosePatches(ctx context.Context, d draft) (_ teaching, err 
 	case trial.Tried > 0:
 		s.explain(fmt.Sprintf("cross-validated on %s, the teacher reaches %s", plural.Count(trial.Tried, "image"), trial.Figure))
 	}
-	run, images := allowance{share * s.Minutes, s.site.speed().speedup}, d.split.unlabelled+min(d.split.targets, scene.HeadImages)
+	run, images := allowance{share * s.Minutes, s.executor.speed().speedup}, d.split.unlabelled+min(d.split.targets, scene.HeadImages)
 	if t.fitSize(sizes, pace(trial), images, run) || s.Teacher != "" {
 		return t, nil
 	}
@@ -81,7 +81,7 @@ func (s *selector) chooseComponents(ctx context.Context, d draft) (_ teaching, e
 		timed      = 64 // images
 		slowest    = 4  // times the best pace, for a teacher that the cache keeps from being timed
 	)
-	t, images, speed := d.teacher, d.split.train.images, s.site.speed()
+	t, images, speed := d.teacher, d.split.train.images, s.executor.speed()
 	sizes := teacherSizes(t.model, images, components)
 	if len(sizes) == 0 {
 		s.warn("the job has no teacher, because the patch features of %d images would not fit in memory", images)

@@ -36,7 +36,7 @@ func (s *selector) choosePooled(ctx context.Context, d draft) (_ teaching, err e
 	if unlabelled && s.Teacher == None {
 		return t, usage.Errorf("unlabelled images need a teacher to label them; remove either --teacher none or the unlabelled images")
 	}
-	if pretrained && s.tooSlow(d, bestPace(d.views.Side, s.site.speed().cores)) { // so it is not even downloaded
+	if pretrained && s.tooSlow(d, bestPace(d.views.Side, s.executor.speed().cores)) { // so it is not even downloaded
 		return t.dismissed(), nil
 	}
 	useful := pretrained || d.asked.Best.Admits(firstMegabytes) // a head's answers for labelled images are of no use to a student from random weights
@@ -159,9 +159,9 @@ func (s *selector) extractAll(ctx context.Context, d draft) (_ teaching, err err
 	if t, err = s.limitUnlabelled(d.with(t), each); err != nil {
 		return t, err
 	}
-	deferred := s.site.speed().deferred
+	deferred := s.executor.speed().deferred
 	t.distils = t.distils && t.omitted == 0
-	t.viewSeconds = 60 * each / s.site.speed().power
+	t.viewSeconds = 60 * each / s.executor.speed().power
 	if deferred || s.budget.spent() > s.until { // else the teacher has seen the held-out images too
 		_, t.after = s.left().afford(each, min(d.split.test.images+d.split.spare.images, compared))
 	}
@@ -195,7 +195,7 @@ func (s *selector) limitUnlabelled(d draft, pace float64) (teaching, error) {
 		unlabelled = d.split.train.images
 	}
 	if !s.Inclusive { // the run has minutes of its own
-		left = allowance{threshold.NeededTeacher * s.Minutes, s.site.speed().power}
+		left = allowance{threshold.NeededTeacher * s.Minutes, s.executor.speed().power}
 	}
 	more, minutes := left.afford(pace, look.Images-look.Seen)
 	kept := max(threshold.LeastUnlabelled, look.Seen+more-(look.Images-unlabelled))
@@ -245,7 +245,7 @@ func (s *selector) namesMayHelp(d draft) bool {
 // secondForNames returns DINOv2 as a second teacher beside SigLIP, if the minutes are enough for both on cores half as fast as the best.
 func (s *selector) secondForNames(ctx context.Context, d draft) (_ network, err error) {
 	const margin = 2
-	both := margin * (1 + slower) * bestPace(d.views.Side, s.site.speed().cores)
+	both := margin * (1 + slower) * bestPace(d.views.Side, s.executor.speed().cores)
 	if s.Teacher != "" || d.split.unlabelled == 0 || !s.share(d).covers(both, d.split.train.images) {
 		return network{}, nil
 	}

@@ -87,7 +87,7 @@ func firstSample(d draft) int { return max(120, 2*len(d.split.classes)) }
 func (s *selector) holdRace(ctx context.Context, d draft) (_ teaching, _ *wire.Look, err error) {
 	first := &contender{name: stock.DINOv2.Name}
 	images := firstSample(d)
-	if s.site.speed().uploads || !d.traits().Raced { // each of a cluster's trials has an overhead
+	if s.executor.speed().uploads || !d.traits().Raced { // each of a cluster's trials has an overhead
 		images = trialImages(d)
 	}
 	if first.teaching, first.trial, err = s.tryWithNames(ctx, d, images, trialShare*s.share(d).minutes, 0); err != nil {
@@ -211,7 +211,7 @@ func (r *race) expect(ctx context.Context) (each float64, left allowance) {
 	)
 	first := r.field[0].trial
 	each, left = pace(first), r.left()
-	if speed := r.site.speed(); !stock.SigLIP.Cached(ctx) || speed.uploads {
+	if speed := r.executor.speed(); !stock.SigLIP.Cached(ctx) || speed.uploads {
 		if left.minutes -= loading / speed.speedup; each == 0 || first.Seen-first.Cached < timed {
 			each = max(each, usualPace/float64(speed.cores))
 		}

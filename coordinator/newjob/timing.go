@@ -113,7 +113,7 @@ func (p planner) time(ctx context.Context, d draft) (timing, error) {
 	if err := p.fit(ctx, probe{p.request, r, d}); err != nil {
 		return timing{}, err
 	}
-	speed := p.site.speed()
+	speed := p.executor.speed()
 	t := timing{recipe: r, summary: r.Summary()}
 	if t.summary.Machines < min(d.asked.Workers, t.summary.Lanes) { // else the run may take a worker for each lane, as it does by default
 		t.maxWorkers = t.summary.Machines
@@ -163,7 +163,7 @@ func (p planner) fit(ctx context.Context, trial probe) (err error) {
 			}
 		}
 		if first {
-			p.site.calibrate(ctx, trial, step)
+			p.executor.calibrate(ctx, trial, step)
 		}
 		step.seconds, retime = r.Descend(step.seconds, step.teacher)
 	}
@@ -173,7 +173,7 @@ func (p planner) fit(ctx context.Context, trial probe) (err error) {
 // measure times the recipe's network and fits the job to it. If that changes the lanes, it times the new ones too, unless it is hurried.
 func (p planner) measure(ctx context.Context, trial probe, hurried func() bool) (step stepTime, err error) {
 	r := trial.recipe
-	if guess := p.site.guessStep(r.Summary()); guess > 0 {
+	if guess := p.executor.guessStep(r.Summary()); guess > 0 {
 		r.Fit(guess, 0)
 	}
 	for round := 0; round == 0 || round == 1 && !hurried(); round++ {
@@ -181,7 +181,7 @@ func (p planner) measure(ctx context.Context, trial probe, hurried func() bool) 
 		if round > 0 && !fresh {
 			break
 		}
-		if step, err = p.site.timeSteps(ctx, trial, overrides); err != nil {
+		if step, err = p.executor.timeSteps(ctx, trial, overrides); err != nil {
 			return step, err
 		}
 		r.Fit(step.seconds, step.teacher)

@@ -22,9 +22,9 @@ import (
 // trialFolder holds the sample on which the workers try teachers, until the review.
 const trialFolder = "trial"
 
-// site has a cluster's workers do what they can, and leaves the rest to this machine. No stage knows which of them computes. Only its methods use the fields
+// executor has a cluster's workers do what they can, and leaves the rest to this machine. No stage knows which of them computes. Only its methods use the fields
 // of Config that reach a cluster. It sets such a function to nil in its own copy once the cluster has let it down.
-type site struct {
+type executor struct {
 	machine
 	own speed // that of the machine
 	request
@@ -37,13 +37,13 @@ type site struct {
 	packed  string // identifies the images in the trialFolder
 }
 
-func newSite(r request, here func(request) (machine, speed)) *site {
-	c := &site{request: r, outdated: (r.ForCluster || r.Packed != nil) && r.Extract == nil}
+func newExecutor(r request, here func(request) (machine, speed)) *executor {
+	c := &executor{request: r, outdated: (r.ForCluster || r.Packed != nil) && r.Extract == nil}
 	c.machine, c.own = here(r)
 	return c
 }
 
-func (c *site) speed() speed {
+func (c *executor) speed() speed {
 	s := c.own
 	s.uploads, s.measured = c.Extract != nil, c.measured
 	if s.deferred = c.Packed != nil || c.ForCluster && (c.Inclusive || !c.outdated); s.deferred {
@@ -52,7 +52,7 @@ func (c *site) speed() speed {
 	return s
 }
 
-func (c *site) extract(ctx context.Context, d draft, o extract.Options, t extract.TeachConfig) (pass, error) {
+func (c *executor) extract(ctx context.Context, d draft, o extract.Options, t extract.TeachConfig) (pass, error) {
 	if c.Extract != nil && !npy.Named(o.Teacher.Model) {
 		result, err := c.extractSample(ctx, d, o, t)
 		if !errors.Is(err, ErrNoWorkers) {
@@ -69,7 +69,7 @@ func (c *site) extract(ctx context.Context, d draft, o extract.Options, t extrac
 }
 
 // extractSample has the workers run a teacher on a sample. They store its features, so the job's run does not compute them again.
-func (c *site) extractSample(ctx context.Context, d draft, o extract.Options, t extract.TeachConfig) (*extract.Result, error) {
+func (c *executor) extractSample(ctx context.Context, d draft, o extract.Options, t extract.TeachConfig) (*extract.Result, error) {
 	from := d.split.train.data
 	images, err := c.chooseSample(ctx, d, t)
 	if err != nil {
@@ -95,7 +95,7 @@ func (c *site) extractSample(ctx context.Context, d draft, o extract.Options, t 
 }
 
 // packSample copies some images into the trialFolder, unless the last trial had the same ones.
-func (c *site) packSample(ctx context.Context, from *dataset.Dataset, images []int) error {
+func (c *executor) packSample(ctx context.Context, from *dataset.Dataset, images []int) error {
 	wanted := fmt.Sprint(from.Digest(), images)
 	if c.packed == wanted {
 		return nil
@@ -113,7 +113,7 @@ func (c *site) packSample(ctx context.Context, from *dataset.Dataset, images []i
 
 // chooseSample chooses the labelled images that a trial needs, and enough unlabelled ones to give each worker as much to do. The unlabelled ones are a random
 // choice that is the same for all teachers. If their features are all stored already, so are most likely those of the other images.
-func (c *site) chooseSample(ctx context.Context, d draft, t extract.TeachConfig) ([]int, error) {
+func (c *executor) chooseSample(ctx context.Context, d draft, t extract.TeachConfig) ([]int, error) {
 	const shown = 48 // unlabelled images that a sheet needs
 	labels, err := d.split.train.data.Labels(ctx)
 	if err == nil && d.split.targets > 0 {
@@ -144,7 +144,7 @@ func (c *site) chooseSample(ctx context.Context, d draft, t extract.TeachConfig)
 }
 
 // int8Change spares this machine the default teachers, whose features int8 changes by about 2%.
-func (c *site) int8Change(ctx context.Context, o extract.Options) (float64, error) {
+func (c *executor) int8Change(ctx context.Context, o extract.Options) (float64, error) {
 	if c.Extract != nil && (stock.DINOv2.Is(o.Teacher.Model) || stock.SigLIP.Is(o.Teacher.Model)) {
 		return 0, nil
 	}
@@ -152,7 +152,7 @@ func (c *site) int8Change(ctx context.Context, o extract.Options) (float64, erro
 }
 
 // guessStep returns the seconds that a step is likely to take, if timing is so costly that the lanes should be chosen first. Otherwise it returns 0.
-func (c *site) guessStep(s recipe.Summary) float64 {
+func (c *executor) guessStep(s recipe.Summary) float64 {
 	const pixel, images = 2e-7, 32 // seconds on one core; of a step
 	if c.Extract == nil {
 		return 0
@@ -160,7 +160,7 @@ func (c *site) guessStep(s recipe.Summary) float64 {
 	return pixel * images * float64(s.Size*s.Size) / float64(c.speed().machines.Measuring)
 }
 
-func (c *site) timeSteps(ctx context.Context, p probe, overrides []string) (stepTime, error) {
+func (c *executor) timeSteps(ctx context.Context, p probe, overrides []string) (stepTime, error) {
 	const shortStep = 0.05                                            // seconds
 	if c.Extract != nil && c.TimeWorkers != nil && !p.runsTeacher() { // workers do not report a teacher's share
 		if timings := c.timeWorkers(ctx, p, shortStep); timings != nil {
@@ -173,7 +173,7 @@ func (c *site) timeSteps(ctx context.Context, p probe, overrides []string) (step
 }
 
 // calibrate tells the probe's recipe how fast the run's machines and links are, if timeSteps has not.
-func (c *site) calibrate(ctx context.Context, p probe, step stepTime) {
+func (c *executor) calibrate(ctx context.Context, p probe, step stepTime) {
 	const leastMinutes = 2 // of an inclusive budget
 	_, workers := p.recipe.ClusterProbe(c.Joined)
 	if c.TimeWorkers == nil || workers < 2 || c.measured {
@@ -189,7 +189,7 @@ func (c *site) calibrate(ctx context.Context, p probe, step stepTime) {
 }
 
 // timeWorkers runs the recipe's ClusterProbe, whose steps take about so many seconds. It returns nil if that fails.
-func (c *site) timeWorkers(ctx context.Context, p probe, step float64) (timings []recipe.Timing) {
+func (c *executor) timeWorkers(ctx context.Context, p probe, step float64) (timings []recipe.Timing) {
 	const seconds = 60 // after which the run ends by itself, should this process be killed
 	overrides, workers := p.recipe.ClusterProbe(c.Joined)
 	defer c.work.remove(probeFolder)
@@ -211,7 +211,7 @@ func (c *site) timeWorkers(ctx context.Context, p probe, step float64) (timings 
 }
 
 // assumeCluster gives up measuring the cluster, which is no error.
-func (c *site) assumeCluster(ctx context.Context, why error) {
+func (c *executor) assumeCluster(ctx context.Context, why error) {
 	if c.TimeWorkers = nil; ctx.Err() == nil {
 		c.notice(fmt.Sprintf("the cluster was not measured, so its speed is assumed: %v", why))
 	}

@@ -44,7 +44,7 @@ type FaceRound struct {
 const sampleFolder = "sample"
 
 // sample returns a folder with a sample of the images, if the workers pack the job's datasets. Otherwise it returns "".
-func (c *site) sample(ctx context.Context) (string, error) {
+func (c *executor) sample(ctx context.Context) (string, error) {
 	if c.Packed == nil {
 		return "", nil
 	}
@@ -59,7 +59,7 @@ func (c *site) sample(ctx context.Context) (string, error) {
 }
 
 // passOn tells the user what the workers have found while they packed.
-func (c *site) passOn(report wire.Packed) {
+func (c *executor) passOn(report wire.Packed) {
 	for _, note := range report.Notes {
 		c.notice(note)
 	}
@@ -69,7 +69,7 @@ func (c *site) passOn(report wire.Packed) {
 }
 
 // extend turns the split of that sample into the split of all images. Without a sample, it returns the draft's split as it is.
-func (c *site) extend(ctx context.Context, d draft) (split, error) {
+func (c *executor) extend(ctx context.Context, d draft) (split, error) {
 	p, s := c.Packed, d.split
 	if !d.survey.sample {
 		return s, nil
@@ -137,7 +137,7 @@ func (p *Packed) census(ctx context.Context, train *dataset.Dataset) (all *wire.
 }
 
 // copyImages returns the workers' copies of the images, or with a cropper of their faces, in the order of their names. It returns nil if they make none.
-func (c *site) copyImages(ctx context.Context, images Config, faces *facecrop.Cropper) (parts dataset.Parts, err error) {
+func (c *executor) copyImages(ctx context.Context, images Config, faces *facecrop.Cropper) (parts dataset.Parts, err error) {
 	var p *Packed
 	if faces == nil && c.CopyImages != nil {
 		p, err = c.CopyImages(ctx, images)
@@ -178,7 +178,7 @@ func (c *site) copyImages(ctx context.Context, images Config, faces *facecrop.Cr
 
 // findFaces sends the photographs in rounds, which bound the space that they take on the cluster. It goes on for as long as that is quicker than this
 // machine. Behind a slow link it may not be, so the first round is small.
-func (c *site) findFaces(ctx context.Context, all *crops) error {
+func (c *executor) findFaces(ctx context.Context, all *crops) error {
 	const firstRound, laterRounds = 256 << 20, 2 << 30 // bytes
 	var here time.Duration                             // for an image
 	for next, bytes := 0, int64(firstRound); c.FindFaces != nil && next < len(all.images); bytes = laterRounds {
