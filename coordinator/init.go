@@ -139,6 +139,8 @@ func (f *jobFlags) addImages(flags *pflag.FlagSet) {
 	f.labels.Add(flags)
 	flags.StringVar(&c.Unlabelled, "unlabelled", "", "additional images without labels; the teacher labels them for the student")
 	flags.StringVar(&c.Unlabelled, "unlabeled", "", "alias for --unlabelled")
+	flags.StringArrayVar(&c.Sites, "site", nil, "images from a camera or place where the student will be used; they need no labels, and any in folders named after\n"+
+		"the classes measure the student there (repeatable, once for each site; docs/sites.md)")
 	flags.Var(&c.Matters, "matters", "what the labels depend on, so that training never changes it: any of orientation, size, edges and colour, separated\n"+
 		"by commas (in addition to those that the labelled images show to matter; docs/views.md)")
 	config.BestFlag(flags, &c.Best, "also leave FOLDER/best: the most accurate model within --max-ms and --max-mb, or else the cheapest within a\n"+
@@ -186,6 +188,9 @@ func checkJobFlags(cmd *cobra.Command, c *newjob.Config) error {
 	}
 	if c.For != "" && c.For != newjob.Frigate {
 		return config.Usagef("--for is %.80q; only %s needs training of its own, and worker export --for chooses among the other programs", c.For, newjob.Frigate)
+	}
+	if slices.Contains(c.Sites, "") {
+		return config.Usagef("--site is empty; give the folder with the site's images")
 	}
 	if c.FaceFinder != "" && !c.Faces {
 		return config.Usagef("--face-finder has no effect without --faces; add that, or leave it out")

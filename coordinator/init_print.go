@@ -195,6 +195,9 @@ func printPlan(w io.Writer, r *newjob.Result, where string) {
 	printChanges(w, r.Update)
 	fmt.Fprintf(w, "%s for training, ", count(r.Train, "image"))
 	printLabels(w, r)
+	for _, s := range r.Sites {
+		fmt.Fprintf(w, "\nfrom %s: %d of the images for training, and %d of those held out", plain.Text(s.Name), s.Train, s.HeldOut)
+	}
 	printLook(w, r)
 	taught := ""
 	if r.Teacher != "" {

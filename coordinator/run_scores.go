@@ -12,7 +12,7 @@ func scoreSummary(s *local.Summary) string {
 	if s.Score.Images > 0 {
 		score = s.Score.Text + "  (on " + count(s.Score.Images, "new image") + ")"
 	}
-	return "\nUse it:\n  worker predict " + local.Quote(s.Student) + " IMAGES\n\nstudent  " + score + "\n"
+	return "\nUse it:\n  worker predict " + local.Quote(s.Student) + " IMAGES\n\nstudent  " + score + "\n" + s.Sites.Text()
 }
 
 // scoresSideBySide is sideBySide for a student whose task is not classes.
@@ -27,7 +27,7 @@ func scoresSideBySide(s *local.Summary) (text string) {
 		}
 		return score.Figure + " " + how + costText(cost) + "\n"
 	}
-	how := "on new images"
+	how := "on new images" + fromHome(s)
 	if s.Score == nil {
 		how = "by cross-validation"
 	}

@@ -69,7 +69,7 @@ func printSummary(w io.Writer, s *local.Summary, file string, set []string) erro
 		if s.Neighbours != nil {
 			text += "\n" + s.Neighbours.Text()
 		}
-		text += "\n" + sideBySide(s) + s.Fidelity.Text() + s.Comparison.Text() + strings.TrimSuffix(choiceText(s), "\n")
+		text += "\n" + sideBySide(s) + s.Sites.Text() + s.Fidelity.Text() + s.Comparison.Text() + strings.TrimSuffix(choiceText(s), "\n")
 	} else if s.Neighbours != nil || s.Fidelity != nil {
 		text += extractorSummary(s)
 	} else if s.Score != nil {
@@ -132,7 +132,7 @@ func sideBySide(s *local.Summary) (text string) {
 	}
 	text += "student  " + summaryLine(c.Accuracy, images, costs.Student)
 	if _, margin, known := strings.Cut(c.Text(), " "); known {
-		text += fmt.Sprintf("  (%s, on %s)", margin, count(c.Images, "image"))
+		text += fmt.Sprintf("  (%s, on %s)", margin, count(c.Images, "image")+fromHome(s))
 	}
 	if b := c.ByClass; b != nil && b.Mean != nil {
 		text += fmt.Sprintf("  %.0f%% ± %.0f as a mean over classes", 100**b.Mean, math.Ceil(100*b.Margin))

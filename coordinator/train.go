@@ -29,7 +29,8 @@ func trainCommand() *cobra.Command {
 			"and FOLDER/summary.json. FOLDER/job/job.yaml explains each choice, and FOLDER/train.log has the details that\n" +
 			"only --verbose prints. Your images are never modified.\n\n" +
 			"IMAGES can have one folder per class, a label file such as labelling tools export, or class names in the file\n" +
-			"names. If you have few labels or none, use --unlabelled or --classes.\n\n" +
+			"names. If you have few labels or none, use --unlabelled or --classes. If the student will be used with another\n" +
+			"camera or at another place, give --site some images from there; see docs/sites.md.\n\n" +
 			"With --best, FOLDER/best is the student, its teacher, or a cascade in which the teacher answers where the student\n" +
 			"is unsure; see docs/best.md.\n\n" +
 			"To make a network that you already have smaller and faster, pass it to --teacher and add --shrink.\n" +
@@ -48,6 +49,7 @@ func trainCommand() *cobra.Command {
 			"  coordinator train s3://bucket/photos flowers --for-cluster\n" +
 			"  coordinator train photos/ parts --matters orientation,size\n" +
 			"  coordinator train few/ flowers --unlabelled many/\n" +
+			"  coordinator train photos/ flowers --site greenhouse/ --site field/\n" +
 			"  coordinator train photos/ smaller --teacher model/ --shrink 0.5\n" +
 			"  coordinator train photos/ camera --flash 500kB --ram 256kB\n" +
 			"  coordinator train photos/ finder --task boxes --classes 'raccoon,cat'\n" +
@@ -168,7 +170,7 @@ func choices(cmd *cobra.Command) (words []string) {
 	others := []string{
 		"json", "verbose", "page", "workers", "worker-binary",
 		"run", "priority", "keep-cancelled", "coordinator", "token", "token-file", "tls-cert", "tls-key", "tls-ca", "patience",
-		"labels", "unlabelled", "unlabeled", // compared by the images that they give
+		"labels", "unlabelled", "unlabeled", "site", // compared by the images that they give
 		"set", // compared by the run
 	}
 	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {

@@ -53,7 +53,7 @@ func briefSummary(s *local.Summary, log string) string {
 		return "\n" + details + "The student is in " + s.Student + "\n"
 	}
 
-	text := "\n" + briefScores(s) + s.Fidelity.Text() + s.Comparison.Text() + choiceText(s)
+	text := "\n" + briefScores(s) + s.Sites.Text() + s.Fidelity.Text() + s.Comparison.Text() + choiceText(s)
 	caveats := v.Caveats
 	if v.State == wire.StateFailed {
 		caveats = v.Brief
@@ -96,7 +96,7 @@ func briefScores(s *local.Summary) (text string) {
 		costs = *s.Costs
 	}
 	if !tasks.Traits(s.Task).ByClass {
-		return strings.TrimSuffix(scoresSideBySide(s), "\n") + scoreMargin(s.Score) + "\n"
+		return strings.TrimSuffix(scoresSideBySide(s), "\n") + scoreMargin(s.Score, fromHome(s)) + "\n"
 	}
 	var c wire.Classifier
 	if s.Classifier != nil {
@@ -115,7 +115,7 @@ func briefScores(s *local.Summary) (text string) {
 
 	var parts []string
 	if c.Accuracy != nil {
-		parts = append(parts, "on "+count(c.Images, "held-out image"))
+		parts = append(parts, "on "+count(c.Images, "held-out image")+fromHome(s))
 	}
 	if b := c.ByClass; b != nil && b.Mean != nil {
 		parts = append(parts, fmt.Sprintf("%.0f%% as a mean over classes", 100**b.Mean))
@@ -131,14 +131,18 @@ func briefScores(s *local.Summary) (text string) {
 	return text + "         " + strings.Join(parts, "; ") + "\n"
 }
 
-// scoreMargin is the line below a score, which may be nil.
-func scoreMargin(s *task.Score) string {
+// scoreMargin is the line below a score, which may be nil. origin follows the number of its images.
+func scoreMargin(s *task.Score, origin string) string {
 	if s == nil || s.Images < 2 {
 		return ""
 	}
-	margin := fmt.Sprintf("%.2g", s.Margin)
-	if strings.HasSuffix(s.Figure, "%") {
-		margin = fmt.Sprintf("%.0f points", math.Ceil(100*s.Margin))
+	return "\n         on " + count(s.Images, "held-out image") + origin + "; ± " + s.MarginText()
+}
+
+// fromHome says where the images of the main figures are from, if the job has sites too.
+func fromHome(s *local.Summary) string {
+	if s.Sites == nil {
+		return ""
 	}
-	return "\n         on " + count(s.Images, "held-out image") + "; ± " + margin
+	return " from home"
 }

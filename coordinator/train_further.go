@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"pupil/coordinator/internal/project"
 	"pupil/coordinator/local"
 	"pupil/coordinator/newjob"
 )
@@ -23,10 +24,8 @@ func goingFurther(s *local.Summary, c newjob.Config, flags []string) string {
 		"coordinator train", shellWord(c.Pictures), shellWord(filepath.Clean(c.Folder) + "-longer"),
 		"--start-from", shellWord(s.Student), fmt.Sprint("--minutes ", math.Ceil(longer*c.Minutes)),
 	}
-	for _, flag := range [][2]string{{"--labels", c.Labels}, {"--unlabelled", c.Unlabelled}} {
-		if flag[1] != "" {
-			words = append(words, flag[0], shellWord(flag[1]))
-		}
+	for _, flag := range project.ImageFlags(c) {
+		words = append(words, flag[0], shellWord(flag[1]))
 	}
 	words = append(words, slices.DeleteFunc(slices.Clone(flags), func(flag string) bool {
 		return strings.HasPrefix(flag, "--minutes=") || strings.HasPrefix(flag, "--start-from=") || strings.HasPrefix(flag, "--matters=") // the student knows that, and what its images showed

@@ -32,22 +32,24 @@ func updateCommand() *cobra.Command {
 			"IMAGES are laid out as for `coordinator train`. They may be only the new ones, or the whole grown collection: old\n" +
 			"images are recognised by their content, and take the label that they have now. Held-out images stay held out.\n" +
 			"The old images come from the job's own copy or, if that is gone, from the few exemplars that its run has kept.\n\n" +
-			"With --unlabelled, IMAGES may be left out. A folder of --keep-unsure (see worker predict) has the teacher's features\n" +
-			"of its images, so they are not computed again. Without IMAGES, any labels that you gave them in the studio count.\n\n" +
+			"With --unlabelled or --site, IMAGES may be left out. A cascade's folder of --keep-unsure (see worker predict) has the\n" +
+			"teacher's features of its images, so they are not computed again. Without IMAGES, any labels that you gave them in\n" +
+			"the studio count.\n\n" +
 			"After Ctrl-C or a crash, the same command continues.\n\n" +
 			"Exit codes: 0 the student is finished, 1 training failed or was stopped, 2 usage error.",
 		Example: "  coordinator update flowers more-photos/\n" +
 			"  worker predict flowers-2/student new/\n\n" +
 			"  coordinator update flowers few/ spring --unlabelled many/ --minutes 10\n" +
 			"  coordinator update flowers --unlabelled unsure/ --minutes 10\n" +
+			"  coordinator update flowers --site greenhouse/\n" +
 			"  coordinator update flowers photos/ --replace\n" +
 			"  coordinator update flowers more-photos/ --for-cluster\n" +
 			"  coordinator update flowers s3://bucket/more-photos --for-cluster",
 		Args: func(cmd *cobra.Command, args []string) error {
-			if len(args) == 1 && f.job.given.Unlabelled != "" {
+			if len(args) == 1 && (f.job.given.Unlabelled != "" || len(f.job.given.Sites) > 0) {
 				return nil
 			}
-			return config.Args(min(max(len(args), 2), 3), "a job's folder, a folder of images or --unlabelled, and optionally a folder for the new student")(cmd, args)
+			return config.Args(min(max(len(args), 2), 3), "a job's folder, a folder of images, --unlabelled or --site, and optionally a folder for the new student")(cmd, args)
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			update.From, f.job.given.Update = args[0], &update

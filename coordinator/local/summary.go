@@ -42,6 +42,8 @@ type Summary struct {
 	People     *wire.People     `json:"people,omitempty"`     // only for a student for faces whose test split names people
 	Fidelity   *wire.Fidelity   `json:"fidelity,omitempty"`   // only for a student that takes its teacher's place
 
+	Sites task.Sites `json:"sites,omitempty"` // of a job with dataset.sites; all other figures are then from home
+
 	Comparison *comparison.Table `json:"comparison,omitempty"` // with the student that the job continues
 	Choice     *wire.Choice      `json:"choice,omitempty"`     // if the job has evaluate.best, or its teacher is clearly ahead
 

@@ -213,7 +213,8 @@ func (f finished) checkCost() error {
 
 // checkHoldOut says why the job holds out clearly more or fewer images than --hold-out asks for.
 func (f finished) checkHoldOut() {
-	held, all := f.split.test.images, f.split.labelled()+f.split.test.images
+	held := f.split.test.images - f.split.heldAtSites()
+	all := f.split.labelled() + held
 	switch wanted := f.HoldOut * float64(all); {
 	case f.HoldOut != 0 && (f.survey.ownSplit || f.Packed != nil && f.Packed.Report.Split != ""):
 		f.warn("--hold-out has no effect, because the images come with their own split")

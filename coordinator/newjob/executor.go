@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 
+	"pupil/coordinator/job"
 	"pupil/coordinator/recipe"
 	"pupil/coordinator/wire"
 	"pupil/internal/app/extract"
@@ -14,6 +15,7 @@ import (
 	"pupil/internal/base/random"
 	"pupil/internal/base/subset"
 	"pupil/internal/data/npy"
+	"pupil/internal/data/site"
 	"pupil/internal/models/stock"
 	"pupil/internal/task"
 	"pupil/storage/dataset"
@@ -111,7 +113,7 @@ func (c *executor) packSample(ctx context.Context, from *dataset.Dataset, images
 	return nil
 }
 
-// chooseSample chooses the labelled images that a trial needs, and enough unlabelled ones to give each worker as much to do. The unlabelled ones are a random
+// chooseSample chooses the labelled images that a trial needs, some from each site, and enough unlabelled ones to give each worker as much to do. The unlabelled ones are a random
 // choice that is the same for all teachers. If their features are all stored already, so are most likely those of the other images.
 func (c *executor) chooseSample(ctx context.Context, d draft, t extract.TeachConfig) ([]int, error) {
 	const shown = 48 // unlabelled images that a sheet needs
@@ -137,6 +139,12 @@ func (c *executor) chooseSample(ctx context.Context, d draft, t extract.TeachCon
 		return images, nil
 	}
 	others := slices.DeleteFunc(random.New(random.PurposeLook, 1).Perm(len(labels)), func(i int) bool { return labels[i] >= 0 })
+	sites, err := site.Numbers(ctx, d.split.train.data, job.Dataset{Sites: d.split.siteList()}.SiteNames())
+	if err != nil {
+		return nil, err
+	}
+	images = append(images, site.Sample(others, sites, site.TrialImages(len(d.split.classes), len(d.split.sites)))...)
+	others = slices.DeleteFunc(others, func(i int) bool { return sites[i] != site.Home })
 	total := (len(images) + shown + round - 1) / round * round
 	images = append(images, others[:min(len(others), total-len(images))]...)
 	slices.Sort(images)

@@ -119,6 +119,8 @@ type Config struct {
 	Classes    []string // names that the teacher reads; folders with these names give labels
 	About      string   // what kind of things the Classes are, or a prompt with {}
 
+	Sites []string `json:",omitempty"` // paths or URLs, each with images from a place where the student will be used
+
 	Detections bool // Teacher is not a network, but a file or folder with a detector's results
 	Detector   bool // Teacher is a detector in ONNX, which needs no Classes
 
@@ -160,6 +162,9 @@ type Result struct {
 	Caught     string     `json:"caught,omitempty"`     // path of the SheetFile of a detector
 	Trials     []Trial    `json:"trials,omitempty"`     // of the teachers that were candidates
 
+	Sites   []Site `json:"sites,omitempty"`
+	ToLabel string `json:"to_label,omitempty"` // path of the LabelFile, if the teacher does not label some images
+
 	Omitted           int         `json:"omitted,omitempty"`             // unlabelled images that are not learned, because the teacher has no time for them
 	Matters           matters.Set `json:"matters,omitempty"`             // the properties that the views preserve, because the user or the images said so
 	Advice            string      `json:"advice,omitempty"`              // what more minutes would gain, if that is clear
@@ -179,6 +184,13 @@ type Result struct {
 	Deadline   *deadline.Plan    `json:"-"`                     // keeps a run on time that follows at once; nil: there is no such run
 
 	recipe.Summary
+}
+
+// Site counts a job's images from one site.
+type Site struct {
+	Name    string `json:"name"`
+	Train   int    `json:"train"`
+	HeldOut int    `json:"held_out"`
 }
 
 // LeftOut is an image that is not used.
@@ -251,7 +263,7 @@ func (c Config) CheckPlace() error {
 	if strings.Contains(c.Folder, "://") {
 		return fmt.Errorf("%s is a URL, but a run on this machine needs a local folder; use --for-cluster, or `coordinator init` and `run`", c.Folder)
 	}
-	for _, images := range []string{c.Pictures, c.Unlabelled} {
+	for _, images := range append([]string{c.Pictures, c.Unlabelled}, c.Sites...) {
 		if images == "" || strings.Contains(images, "://") {
 			continue
 		}

@@ -82,10 +82,19 @@ func (p planner) plan(ctx context.Context) (_ *Result, err error) {
 		func() { d.student, err = p.limitDetector(d) },
 		func() { d.student, err = p.tryStart(ctx, d) },
 		func() { d.student, err = p.suitChip(ctx, d) })
-	run(phases.Trials,
-		func() { d.teacher, err = teachers.choose(ctx, d) },
-		func() { d.split, err = packer.split(ctx, d) }, // with a teacher, few labels need no hold-out
-		func() { d.teacher, err = teachers.teach(ctx, d) })
+	for err == nil {
+		run(phases.Trials,
+			func() { d.teacher, err = teachers.choose(ctx, d) },
+			func() { d.split, err = packer.split(ctx, d) }, // with a teacher, few labels need no hold-out
+			func() { d.teacher, err = teachers.teach(ctx, d) })
+		if len(d.teacher.refusals) == 0 {
+			break
+		}
+		run(phases.Trials, // the job is planned as if it had never had the images that its teacher must not label
+			func() { err = p.withhold(d) },
+			func() { d.teacher, teachers = found.given, &selector{planner: p} },
+			func() { d.split, err = packer.split(ctx, d) })
+	}
 	run(phases.Checking,
 		func() { d.findings, err = p.review(ctx, d) },
 		func() { d.teacher.features = nil },            // which keeps the teacher's weights in memory
@@ -142,6 +151,7 @@ func (d draft) requirements() recipe.Requirements {
 	w, s, t, own := d.asked, d.split, d.teacher, d.student
 	w.Task, w.Faces, w.Replaces, w.Pictures = d.survey.task, d.survey.faces, d.survey.replaces, d.pictures()
 	w.Train, w.Validation, w.Test, w.Spare, w.Partial, w.Refit, w.Sealed = s.train.place, s.validation.place, s.test.place, s.spare.place, s.partial, s.refit, s.sealed
+	w.Sites, w.Adapts = s.siteList(), s.adapts()
 	w.Start, w.Small, w.MaxSize, w.Integer, w.Budgeted, w.Knows, w.Gentle = own.start, own.small, own.maxSize, own.integer, own.budgeted, own.knows, own.gentle
 	w.Teacher, w.Int8, w.Change, w.Second, w.SecondInt8 = t.model, t.int8, t.change, t.second.model, t.second.int8
 	w.Head, w.Expert, w.Weak, w.Distils, w.Detects, w.Components = t.head, t.expert, t.weak, t.distils, t.detects, t.components
@@ -159,7 +169,7 @@ func (d draft) requirements() recipe.Requirements {
 func (d draft) pictures() recipe.Pictures {
 	p, s, t := d.views.Pictures, d.split, d.teacher
 	p.Train, p.Validation, p.Held, p.Spare = s.train.images, s.validation.images, s.test.images, s.spare.images
-	p.Classes, p.Targets, p.Channels = s.byClass, s.targets, s.channels
+	p.Classes, p.Targets, p.Channels, p.HeldAtSites = s.byClass, s.targets, s.channels, s.heldAtSites()
 	objects := cmp.Or(t.objects, d.survey.objects).in(d.survey.task, p.Frame.Aspect)
 	p.Frame.Small, p.Frame.Large, p.Frame.TeacherSize, p.Frame.Tiles, p.Frame.Uniform = objects.small, objects.large, t.size, t.tiles, t.uniform
 	return p

@@ -95,7 +95,10 @@ func (p planner) result(d draft, timed timing, spec *job.Spec) *Result {
 		Train: s.train.images, HeldOut: s.test.images, HeldOutUnlabelled: s.spare.images, Unlabelled: s.unlabelled, Classes: s.classes, Refit: spec.Dataset.Refit,
 		Validation: s.validation.images, Look: t.look, Trials: t.trials, Omitted: t.omitted, Advice: t.advice, InSeries: d.leaks.InSeries, Leaked: d.leaks.Leaked,
 		Matters: d.views.Matters & intent.Kept(spec), Summary: timed.summary, MaxWorkers: timed.maxWorkers, Sooner: timed.sooner, Forecasts: timed.forecasts,
-		Measured: p.executor.speed().measured,
+		Measured: p.executor.speed().measured, Sites: s.sites,
+	}
+	if len(d.survey.toLabel) > 0 {
+		r.ToLabel = filepath.Join(p.Folder, LabelFile)
 	}
 	r.Architecture, r.Size, r.Batch, r.Lanes, r.GradientRank = spec.Student.Architecture, spec.Student.Size, spec.Batch, spec.Lanes, spec.GradientRank
 	if r.Views = 0; spec.Views.Stored {

@@ -9,6 +9,7 @@ import (
 	"pupil/coordinator/internal/lineage"
 	"pupil/coordinator/job"
 	"pupil/internal/base/plural"
+	"pupil/internal/base/subset"
 	"pupil/internal/data/partition"
 	"pupil/internal/data/refit"
 	"pupil/internal/data/target"
@@ -37,6 +38,8 @@ type split struct {
 	unlabelled int // that the teacher must label
 	channels   int
 
+	sites []Site // of the images, and those that the user has given
+
 	partial bool   // some annotations leave classes unknown
 	sealed  bool   // test must not decide when training ends
 	refit   string // the checksum of test, if the last steps are to learn it too
@@ -55,6 +58,7 @@ func (s split) labelled() int { return s.train.images - s.unlabelled }
 type selection struct {
 	train, held    *dataset.Source // the labelled images
 	learned, spare []dataset.Image // the unlabelled images
+	atSites        []dataset.Image // that are held out, with labels or without
 }
 
 // splitter packs a job's datasets.
@@ -62,6 +66,8 @@ type splitter struct {
 	planner
 	own  *split          // the user's own splits, once they are packed
 	held []dataset.Image // that the last split has held out
+
+	withheld int // as many as the survey had then
 }
 
 // split returns the split that suits the draft's teacher. It keeps the draft's own if that has the same images.
@@ -70,14 +76,14 @@ func (p *splitter) split(ctx context.Context, d draft) (_ split, err error) {
 	if err != nil {
 		return split{}, err
 	}
-	first, held := p.own == nil, slices.Concat(chosen.held.Images, chosen.spare)
+	first, held := p.own == nil, slices.Concat(chosen.held.Images, chosen.spare, chosen.atSites)
 	same := slices.EqualFunc(held, p.held, func(a, b dataset.Image) bool { return a.Label == b.Label && a.Name == b.Name })
 	switch {
 	case first:
 		p.own, err = p.packOwn(ctx, d.survey)
-	case same && d.teacher.omitted == 0:
+	case same && d.teacher.omitted == 0 && len(d.survey.withheld) == p.withheld:
 		return d.split, nil
-	case d.survey.test != nil:
+	case d.survey.test != nil: // which pack replaces, if it has to
 		err = p.work.remove(dataset.SplitTrain)
 	default:
 		err = p.work.remove(dataset.SplitTrain, dataset.SplitTest, spareFolder)
@@ -89,7 +95,7 @@ func (p *splitter) split(ctx context.Context, d draft) (_ split, err error) {
 	if d.split, err = p.pack(ctx, d, chosen); err != nil {
 		return split{}, err
 	}
-	p.held, d.split.changed = held, changed
+	p.held, p.withheld, d.split.changed = held, len(d.survey.withheld), changed
 	s, err := p.executor.extend(ctx, d)
 	if n := s.validation.images; first && n > 0 {
 		p.reportValidation(d, n)
@@ -116,7 +122,7 @@ func (p *splitter) packOwn(ctx context.Context, from *survey) (s *split, err err
 	} else if from.validation != nil {
 		s.validation, err = p.add(ctx, s, from.validation, dataset.SplitValidation, nil)
 	}
-	if from.test != nil && err == nil {
+	if from.test != nil && len(from.sites) == 0 && err == nil { // else the sites' images join it
 		s.test, err = p.add(ctx, s, from.test, from.test.Split, nil)
 	}
 	return s, err
@@ -142,8 +148,17 @@ func (p *splitter) pack(ctx context.Context, d draft, c selection) (s split, err
 		train.Images, held.Images = slices.Concat(old, train.Images), slices.Concat(held.Images, c.held.Images)
 		s.unlabelled += len(slices.DeleteFunc(old, lineage.Labelled))
 	}
-	if len(held.Images) > 0 {
-		if s.test, err = p.add(ctx, &s, held, dataset.SplitTest, parent.Test); err == nil && len(held.Classes) > 0 && !d.survey.ownSplit {
+	folder := dataset.SplitTest
+	if own := d.survey.test; own != nil && len(d.survey.sites) > 0 {
+		held, folder = new(*own), own.Split
+		held.Images = slices.Clone(own.Images)
+		partition.Relabel(held, slices.Concat(train.Classes, subset.Without(own.Classes, train.Classes)))
+		if err := p.work.remove(folder); err != nil {
+			return s, err
+		}
+	}
+	if held.Images = append(slices.Clip(held.Images), c.atSites...); len(held.Images) > 0 {
+		if s.test, err = p.add(ctx, &s, held, folder, parent.Test); err == nil && len(held.Classes) > 0 && !d.survey.ownSplit {
 			s.refit, err = refit.Checksum(ctx, s.test.data)
 		}
 		if err != nil {
@@ -158,6 +173,7 @@ func (p *splitter) pack(ctx context.Context, d draft, c selection) (s split, err
 	if s.train, err = p.add(ctx, &s, train, dataset.SplitTrain, parent.Train); err != nil {
 		return s, err
 	}
+	s.sites = countSites(d.survey.sites, train.Images, held.Images)
 	s.classes, s.channels = s.train.data.Manifest().Classes, s.train.data.Manifest().Channels
 	s.byClass, s.targets, s.unlabelled = byClass(train), partition.Targets(train), min(s.unlabelled, s.train.images)
 	return s, nil
@@ -194,9 +210,14 @@ func holdOut(ctx context.Context, d draft) (c selection, err error) {
 	case len(c.train.Classes) == 0 && len(c.train.Images) > 0 && !s.ownSplit && (s.replaces || d.requirements().Extractor()):
 		c.train, c.held, err = s.holdOutQueries(ctx)
 	}
-	if err == nil && len(c.held.Images) == 0 && s.holdOut == 0 && !s.ownSplit && s.update == nil {
+	if err == nil {
+		err = c.holdOutAtSites(ctx, d)
+	}
+	switch {
+	case err != nil || len(c.held.Images)+len(c.atSites) > 0:
+	case s.holdOut == 0 && !s.ownSplit && s.update == nil:
 		c.learned, c.spare, err = s.holdOutUnlabelled(ctx, d)
-	} else if err == nil && len(c.held.Images) == 0 && s.update != nil && d.asked.Best.Model != "" {
+	case s.update != nil && d.asked.Best.Model != "":
 		c.spare, err = s.update.spare(ctx)
 	}
 	return c, err

@@ -7,10 +7,12 @@ import (
 	"slices"
 
 	"pupil/coordinator/check"
+	"pupil/coordinator/internal/lineage"
 	"pupil/coordinator/recipe"
 	"pupil/internal/app/shrinker"
 	"pupil/internal/base/plural"
 	"pupil/internal/data/partition"
+	"pupil/internal/data/site"
 	"pupil/internal/task"
 	"pupil/internal/task/tasks"
 	"pupil/storage/dataset"
@@ -37,6 +39,11 @@ type survey struct {
 	unlabelled       []dataset.Image
 	checksums        []string        // of unlabelled
 	learned          map[string]bool // the checksums of the images that the initial weights or the teacher have learned
+	sites            []string        // the names of those that the user has given
+	atSites          []dataset.Image // their labelled images; the others are among the unlabelled
+	siteSums         []string        // of atSites
+	withheld         []string        // the sites whose images the teacher must not label; "" stands for home
+	toLabel          []string        // where some of those images lie
 	validation, test *dataset.Source // the user's own splits, or nil. A val split without a test split takes its place
 
 	holdOut   float64 // as in Config
@@ -114,6 +121,9 @@ func (p planner) takeSurvey(ctx context.Context) (*survey, error) {
 }
 
 func (v *surveyor) run(ctx context.Context) (err error) {
+	if len(v.Sites) > 0 && (v.Faces || v.Shrink != 0) {
+		return errSiteNeedsLabels
+	}
 	if v.Update != nil {
 		return v.readUpdate(ctx)
 	}
@@ -175,12 +185,18 @@ func (v *surveyor) readImages(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	more := new(dataset.Source)
 	if v.Unlabelled != "" {
-		more, err := v.openUnlabelled(ctx)
-		if err != nil {
+		if more, err = v.openUnlabelled(ctx); err != nil {
 			return err
 		}
-		unlabelled, train.Refused = append(unlabelled, more.Images...), append(train.Refused, more.Refused...)
+	}
+	if err := v.addSites(ctx, train, more); err != nil {
+		return err
+	}
+	unlabelled, train.Refused = append(unlabelled, v.takeLabelled(more)...), append(train.Refused, more.Refused...)
+	if len(unlabelled) == 0 && v.Unlabelled == "" && len(v.Sites) > 0 {
+		unlabelled = nil // which needs no teacher
 	}
 	if v.replaces && !v.given.expert {
 		train.Images, unlabelled = append(train.Images, unlabelled...), nil
@@ -268,32 +284,51 @@ func (v *surveyor) prepareHoldOut(ctx context.Context) (err error) {
 	return v.comparePixels(ctx)
 }
 
-// addUnlabelled reads the unlabelled images, and leaves out those that are copies of any other image.
-func (v *surveyor) addUnlabelled(ctx context.Context, unlabelled []dataset.Image, folder string) error {
-	if len(unlabelled) == 0 {
-		return nil
+// addUnlabelled reads the labelled images of the sites, and the unlabelled ones from anywhere.
+func (v *surveyor) addUnlabelled(ctx context.Context, unlabelled []dataset.Image, folder string) (err error) {
+	if v.atSites, v.siteSums, err = v.readDistinct(ctx, v.atSites, folder, "labelled images of the sites"); err == nil {
+		v.unlabelled, v.checksums, err = v.readDistinct(ctx, unlabelled, folder, "unlabelled images")
 	}
-	known := map[string]bool{}
+	return err
+}
+
+// readDistinct reads some images, and returns them with their checksums. It leaves out copies of any other image, and the blank frames of sites.
+func (v *surveyor) readDistinct(ctx context.Context, images []dataset.Image, folder, kind string) (kept []dataset.Image, sums []string, err error) {
+	if len(images) == 0 {
+		return nil, nil, nil
+	}
+	known, blank := map[string]bool{}, map[string]bool{}
 	for _, img := range v.all.Pictures {
 		known[img.Sum] = true
 	}
-	survey, err := v.read(ctx, &dataset.Source{Place: v.labelled.Place, Images: unlabelled}, folder, false, "unlabelled images")
+	from := &dataset.Source{Place: v.labelled.Place, Images: images}
+	if lineage.Labelled(images[0]) {
+		from.Task, from.Classes = v.labelled.Task, v.labelled.Classes
+	}
+	survey, err := v.read(ctx, from, folder, false, kind)
 	if err != nil {
-		return err
+		return nil, nil, err
+	}
+	for _, img := range v.all.Pictures {
+		blank[img.Sum] = site.Of(img.Name) != "" && !img.Labelled() && img.Pixels.Blank()
 	}
 	v.side = survey.Side
-	copies := 0
-	for i, image := range unlabelled {
-		sum := survey.Sum(i)
-		if known[sum] && sum != "" {
+	copies, blanks := 0, 0
+	for i, image := range images {
+		switch sum := survey.Sum(i); {
+		case blank[sum]:
+			blanks++
+		case known[sum] && sum != "":
 			copies++
-			continue
+		default:
+			known[sum], kept, sums = true, append(kept, image), append(sums, sum)
 		}
-		known[sum], v.unlabelled = true, append(v.unlabelled, image)
-		v.checksums = append(v.checksums, sum)
 	}
 	if copies > 0 {
-		v.notice(fmt.Sprintf("left out of the unlabelled images: %s of other images", plural.Count(copies, "duplicate")))
+		v.notice(fmt.Sprintf("left out of the %s: %s of other images", kind, plural.Count(copies, "duplicate")))
 	}
-	return nil
+	if blanks > 0 {
+		v.notice(fmt.Sprintf("left out of the sites' images: %s", plural.Count(blanks, "blank frame")))
+	}
+	return kept, sums, nil
 }

@@ -78,6 +78,10 @@ func (v *surveyor) openDetected(ctx context.Context) (parts dataset.Parts, unlab
 		more, err = v.openUnlabelled(ctx)
 	}
 	if err == nil {
+		err = v.addSites(ctx, train, more)
+	}
+	if err == nil {
+		more.Images = v.takeLabelled(more)
 		l, err = v.readLesson(ctx, parts, more)
 	}
 	if err != nil {

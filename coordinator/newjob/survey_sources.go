@@ -127,7 +127,7 @@ func (v *surveyor) admit(parts dataset.Parts) {
 
 // separate takes the images without a label out of a source; see partition.Separate.
 func (v *surveyor) separate(s *dataset.Source) ([]dataset.Image, error) {
-	unlabelled, dropped, err := partition.Separate(s, v.Classes, v.Unlabelled != "" && !v.replaces)
+	unlabelled, dropped, err := partition.Separate(s, v.Classes, (v.Unlabelled != "" || len(v.Sites) > 0) && !v.replaces)
 	if len(dropped) > 0 && v.traits().MultiLabel {
 		v.warn("tags that are not in --classes are not learned: %s", some(dropped))
 	} else if len(dropped) > 0 && v.traits().Located {
@@ -166,9 +166,12 @@ func Listing(ctx context.Context, c Config) (string, error) {
 		_, err := v.openPhotographs(ctx)
 		return v.listing, err
 	}
-	_, err := v.openLabelled(ctx)
+	parts, err := v.openLabelled(ctx)
 	if err == nil && c.Unlabelled != "" {
 		_, err = v.openUnlabelled(ctx)
+	}
+	if err == nil {
+		err = v.addSites(ctx, parts[0], new(dataset.Source))
 	}
 	if err == nil && npy.Named(c.Teacher) {
 		if err = v.openFile(ctx); err == nil {

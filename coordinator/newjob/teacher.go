@@ -57,6 +57,7 @@ type teaching struct {
 	inRun         bool    // the teacher's pass counts against the run's own minutes, because the job was sized for that
 
 	// What planning has seen of the teacher:
+	refusals []refusal // the job cannot go on with these images
 	trials   []Trial
 	advice   string // as in Result
 	look     *wire.Look
@@ -250,7 +251,7 @@ func (s *selector) options(d draft) (o extract.Options, err error) {
 	if err != nil {
 		return o, err
 	}
-	o = extract.Options{Task: d.survey.task, Train: dataset.SplitTrain, Partial: d.split.partial, DefaultSize: r.Summary().Size}
+	o = extract.Options{Task: d.survey.task, Train: dataset.SplitTrain, Partial: d.split.partial, Sites: d.split.siteList(), DefaultSize: r.Summary().Size}
 	if !d.survey.sample {
 		o.Test = cmp.Or(d.split.test.place, d.split.spare.place)
 	}

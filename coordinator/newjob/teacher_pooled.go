@@ -112,10 +112,10 @@ func (s *selector) teachPooled(ctx context.Context, d draft) (_ teaching, err er
 		return s.extractAll(ctx, d)
 	}
 	var trial *wire.Look
-	if *t, trial, err = s.holdRace(ctx, d); err != nil || t.model == nil {
+	if *t, trial, err = s.holdRace(ctx, d); err != nil || t.model == nil || len(t.refusals) > 0 {
 		return *t, err
 	}
-	t.labelled = s.limitLabelled(d, trial.Seen)
+	t.labelled = s.limitLabelled(d, labelledIn(trial))
 	return s.extractAll(ctx, d)
 }
 
@@ -123,8 +123,11 @@ func (s *selector) teachPooled(ctx context.Context, d draft) (_ teaching, err er
 func (s *selector) limitLabelled(d draft, seen int) int {
 	affordable, _ := s.left().afford(d.teacher.pace, d.split.train.images)
 	limit := max(seen, affordable-min(d.split.unlabelled, threshold.LeastUnlabelled))
+	if d.split.adapts() { // the student needs the teacher for these images, and has labels for the others
+		limit = max(seen, affordable-d.split.unlabelled)
+	}
 	if d.split.unlabelled > 0 { // whose labels are only as good as the head
-		limit = max(limit, threshold.EnoughLabelled)
+		limit = max(limit, d.split.enoughLabelled())
 	}
 	if limit >= d.split.labelled() {
 		return 0
@@ -146,6 +149,9 @@ func (s *selector) extractAll(ctx context.Context, d draft) (_ teaching, err err
 	t, result, err := s.label(ctx, d, "extracting features")
 	if err != nil {
 		return t, err
+	}
+	if t.refusals = s.judgeLook(d, t.look); len(t.refusals) > 0 {
+		return t, nil
 	}
 	look, each := t.look, cmp.Or(pace(t.look), t.pace+t.second.pace)
 	if t.features = result.Features; result.sample { // which has few images that the trials had not
@@ -215,7 +221,10 @@ func (s *selector) limitUnlabelled(d draft, pace float64) (teaching, error) {
 // tryWithNames is try, and returns the teaching with its pace. A teacher that can read also tries the names of the classes. It keeps
 // them if they alone come near the accuracy that the labels give it or another teacher.
 func (s *selector) tryWithNames(ctx context.Context, d draft, images int, minutes, other float64) (teaching, *wire.Look, error) {
-	const near = 0.2 // of accuracy
+	near := 0.2                                   // of accuracy
+	if d.split.adapts() && !d.split.fewLabels() { // at a site, the names outweigh the labels
+		near = 0.05
+	}
 	t, named := d.teacher, d.teacher
 	if s.namesMayHelp(d) {
 		named.prompt, named.calibrate = stock.Prompt(s.About), true
@@ -225,6 +234,9 @@ func (s *selector) tryWithNames(ctx context.Context, d draft, images int, minute
 		trial, err = s.try(ctx, d, images, minutes)
 	} else if err == nil && trial.Tried > 0 && trial.Named >= max(other, trial.Accuracy)-near {
 		t = named
+	} else if err == nil && named.calibrate && len(trial.Sites) > 0 { // whose coherence was measured with the names
+		t.pace = cmp.Or(pace(trial), t.pace)
+		trial, err = s.try(ctx, d, images, minutes)
 	}
 	if err == nil {
 		t.pace = cmp.Or(pace(trial), t.pace)
@@ -233,13 +245,13 @@ func (s *selector) tryWithNames(ctx context.Context, d draft, images int, minute
 }
 
 // namesMayHelp reports whether the draft's teacher can read, and the names of the folders are worth reading. They label unlabelled images better
-// where labels are few, and they show a teacher's skill where a sample has only a few images of each class.
+// where labels are few, they hold at any site, and they show a teacher's skill where a sample has only a few images of each class.
 func (s *selector) namesMayHelp(d draft) bool {
 	const sampled = 5 // labels of a class
 	classes, reads := d.split.classes, slices.Contains([]string{"siglip", "clip"}, d.teacher.model.Architecture)
 	worth := d.split.labelled() <= min(d.split.unlabelled, threshold.FewLabels*len(classes)) || s.Teacher == "" && firstSample(d) < sampled*len(classes) || s.About != ""
-	return reads && s.Classes == nil && s.Update == nil && s.knows("teacher.head.calibrate") &&
-		d.traits().ByClass && worth && classname.Readable(classes)
+	return reads && s.Classes == nil && (s.Update == nil && worth || d.split.adapts()) && s.knows("teacher.head.calibrate") &&
+		d.traits().ByClass && classname.Readable(classes)
 }
 
 // secondForNames returns DINOv2 as a second teacher beside SigLIP, if the minutes are enough for both on cores half as fast as the best.

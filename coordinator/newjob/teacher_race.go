@@ -29,7 +29,7 @@ const (
 // forecast estimates a student's accuracy from that of its teacher, if the teacher has some pace and has seen some labelled images already. Only the difference
 // of two forecasts means anything. The forecast is -Inf if the time does not suffice for the labels and a fair number of unlabelled images.
 func forecast(accuracy, pace float64, seen int, s split, left allowance) float64 {
-	labelled := min(s.labelled(), threshold.EnoughLabelled)
+	labelled := s.enoughLabelled()
 	more, _ := left.afford(pace, labelled+s.unlabelled-seen)
 	if seen+more < labelled+min(s.unlabelled, threshold.LeastUnlabelled) {
 		return math.Inf(-1)
@@ -45,8 +45,22 @@ type contender struct {
 	out   bool       // it has dropped out
 }
 
-// accuracy is what the contender's head should reach.
+// accuracy is what the contender's head should reach at home or at the sites, whichever is less. There its coherence stands in for the accuracy.
 func (c *contender) accuracy() float64 {
+	sum, sites := 0.0, 0.0
+	for _, s := range c.trial.Sites {
+		if s.Coherence > 0 {
+			sum, sites = sum+s.Coherence, sites+1
+		}
+	}
+	if sites == 0 {
+		return c.atHome()
+	}
+	return min(c.atHome(), sum/sites)
+}
+
+// atHome is what its head should reach on images like the labelled ones.
+func (c *contender) atHome() float64 {
 	if c.calibrate {
 		return min(1, max(c.trial.Accuracy, c.trial.Named)+namesGain)
 	}
@@ -69,6 +83,15 @@ func (c *contender) margin(other *contender) float64 {
 // would hold the student back.
 func (c *contender) lead(untrained *contender) float64 {
 	return threshold.WeakErrors*(1-untrained.accuracy()) - (1 - c.accuracy())
+}
+
+// labelledIn counts the labelled images that a trial has seen.
+func labelledIn(trial *wire.Look) int {
+	seen := trial.Seen
+	for _, s := range trial.Sites {
+		seen -= s.Images
+	}
+	return seen
 }
 
 // race is one under way.
@@ -105,7 +128,7 @@ func (s *selector) holdRace(ctx context.Context, d draft) (_ teaching, _ *wire.L
 	r, open := &race{selector: s, draft: d, field: []*contender{first}}, s.Teacher == "" && s.Classes == nil
 	if open {
 		if err = r.confirmFirst(ctx); err == nil {
-			images, err = max(images, first.trial.Seen), r.enterRival(ctx)
+			images, err = max(images, labelledIn(first.trial)), r.enterRival(ctx)
 		}
 	}
 	if err == nil {
@@ -122,6 +145,9 @@ func (s *selector) holdRace(ctx context.Context, d draft) (_ teaching, _ *wire.L
 	if open {
 		r.report(winner)
 	}
+	if winner.refusals = r.judge(winner); len(winner.refusals) > 0 {
+		return winner.teaching, winner.trial, nil
+	}
 	return r.weigh(winner), winner.trial, nil
 }
 
@@ -131,7 +157,7 @@ func (r *race) confirmFirst(ctx context.Context) error {
 	const ample = 4 // images of each class
 	d, first := r.draft, r.field[0]
 	most := min(trialImages(d), d.split.labelled())
-	if r.hard || first.unbeatable() || first.trial.Seen >= min(most, ample*len(d.split.classes)) || !r.affords(most) {
+	if r.hard || first.unbeatable() || labelledIn(first.trial) >= min(most, ample*len(d.split.classes)) || !r.affords(most) {
 		return nil
 	}
 	trial, err := r.try(ctx, d.with(first.teaching), most, 0)
@@ -143,7 +169,7 @@ func (r *race) confirmFirst(ctx context.Context) error {
 
 // images is how many the winner must see.
 func (r *race) images() int {
-	return r.draft.split.unlabelled + min(r.draft.split.labelled(), threshold.EnoughLabelled)
+	return r.draft.split.unlabelled + r.draft.split.enoughLabelled()
 }
 
 func (r *race) forecast(c *contender) float64 {
@@ -191,7 +217,7 @@ func (r *race) enterRival(ctx context.Context) (err error) {
 	if c.network, err = r.quantize(ctx, d.with(c.teaching)); err != nil {
 		return err
 	}
-	if c.teaching, c.trial, err = r.tryWithNames(ctx, d.with(c.teaching), first.trial.Seen, r.left().minutes/2, first.trial.Accuracy); err != nil {
+	if c.teaching, c.trial, err = r.tryWithNames(ctx, d.with(c.teaching), labelledIn(first.trial), r.left().minutes/2, first.trial.Accuracy); err != nil {
 		return err
 	} else if c.trial.Seen < first.trial.Seen {
 		return skip("it is too slow for the time budget (raise --minutes to try it)")
@@ -226,7 +252,7 @@ func (r *race) enterUntrained(ctx context.Context) (err error) {
 		return nil
 	}
 	r.untrained = &contender{teaching: teaching{network: network{model: start}, head: true}}
-	r.untrained.trial, err = r.try(ctx, d.with(r.untrained.teaching), r.field[0].trial.Seen, 0)
+	r.untrained.trial, err = r.try(ctx, d.with(r.untrained.teaching), labelledIn(r.field[0].trial), 0)
 	return err
 }
 
@@ -254,7 +280,7 @@ func (r *race) affords(images int) bool {
 	for _, c := range r.remaining() {
 		pace += c.pace
 	}
-	return r.left().covers(pace/share, images-r.leader().trial.Seen)
+	return r.left().covers(pace/share, images-labelledIn(r.leader().trial))
 }
 
 func (r *race) round(ctx context.Context, images int) error {
@@ -276,6 +302,11 @@ func (r *race) report(winner *contender) {
 	for _, c := range r.field {
 		winner.trials = append(winner.trials, Trial{c.name, c.trial.Accuracy, c.trial.Tried, c == winner})
 		text := fmt.Sprintf("cross-validated on %s, %s reaches %s", plural.Count(c.trial.Tried, "image"), c.name, figure(c.trial))
+		for _, s := range c.trial.Sites {
+			if s.Coherence > 0 {
+				text += fmt.Sprintf(", and a coherence of %.0f%% at %s", 100*s.Coherence, s.Site)
+			}
+		}
 		if c == winner {
 			text += "; it is the best teacher in the time"
 		} else if c.accuracy() >= winner.accuracy()+2*threshold.RivalGain {

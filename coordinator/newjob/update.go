@@ -11,6 +11,7 @@ import (
 
 	"pupil/augment"
 	"pupil/coordinator/internal/lineage"
+	"pupil/coordinator/internal/threshold"
 	"pupil/coordinator/job"
 	"pupil/coordinator/recipe"
 	"pupil/internal/base/usage"
@@ -134,6 +135,9 @@ func (v *surveyor) readUpdate(ctx context.Context) (err error) {
 		if p.Config.Decoder > 0 && len(c.Added) > 0 { // a decoder's new class cannot be fitted in advance
 			u.length = max(u.length, c.Views)
 		}
+		if v.newAtSites() > 0 { // however soon the first run was done at home
+			u.length = max(u.length, threshold.SiteEpochs*min(c.New+c.Old, threshold.ManyImages))
+		}
 	}
 	v.start, err = v.models.open(ctx, "the old student", v.Start, "start")
 	return err
@@ -188,11 +192,14 @@ func (v *surveyor) inheritNames() error {
 	return nil
 }
 
-// inherit keeps the old job's teacher, whose features of the old images are cached. It settles nothing if the user names a teacher, or if the old one is lost.
+// inherit keeps the old job's teacher, whose features of the old images are cached. It settles nothing if the user names a teacher, if the old one is lost,
+// or if the teachers must race at a site.
 func (s *selector) inherit(ctx context.Context, d draft) (t teaching, settled bool, err error) {
 	t, old := d.teacher, d.survey.update.teacher()
 	switch {
 	case old == nil || s.Teacher != "" || npy.Named(old.Model):
+		return t, false, nil
+	case d.traits().Raced && d.split.labelled() > 0 && d.split.adapts() && len(s.Sites) > 0 && t.prompt == "": // the best teacher at home may be poor there
 		return t, false, nil
 	case d.traits().Dense && !t.head: // all images are annotated by now
 		return t.dismissed(), true, nil

@@ -20,6 +20,7 @@ import (
 	"pupil/internal/task"
 	"pupil/internal/task/tasks"
 	"pupil/storage/dataset"
+	"pupil/storage/location"
 )
 
 // readNewImages surveys the images that join those of the old student.
@@ -45,16 +46,24 @@ func (v *surveyor) readNewImages(ctx context.Context) error {
 	return v.holdOutUpdate(ctx, old)
 }
 
-// openUpdate finds the images that an update is given: their splits, and more without labels.
+// openUpdate finds the images that an update is given: their splits, and more without labels or from sites.
 func (v *surveyor) openUpdate(ctx context.Context) (parts dataset.Parts, more *dataset.Source, err error) {
 	more = new(dataset.Source)
 	copies, err := v.openCopies(ctx, nil, func() (err error) {
-		if parts, err = v.openLabelled(ctx); err == nil && v.Unlabelled != "" {
+		if v.Pictures == "" { // there are only sites
+			parts = dataset.Parts{{Place: location.Redact(v.Sites[0]), Task: v.task}}
+		} else if parts, err = v.openLabelled(ctx); err != nil {
+			return err
+		}
+		if v.Unlabelled != "" {
 			more, err = v.openUnlabelled(ctx)
 		}
 		return err
 	})
-	return append(parts, copies...), more, err
+	if parts = append(parts, copies...); err == nil && len(v.Sites) > 0 {
+		err = v.addSites(ctx, &dataset.Source{Task: v.task, Classes: lineage.Extend(v.update.parent.Classes(), parts[0].Classes, false)}, more)
+	}
+	return parts, more, err
 }
 
 // merge removes the images that the old student has already from the given ones, and gives old and new images the same classes.
@@ -188,7 +197,7 @@ func (v *surveyor) checkUpdate(old *lineage.Merge, fresh *dataset.Source) error 
 func (v *surveyor) readOldAndNew(ctx context.Context, old *lineage.Merge, parts dataset.Parts, more *dataset.Source) error {
 	const sample = 5000 // of each old split
 	fresh, folder := parts[0], check.Folder(parts, 0)
-	unlabelled := slices.DeleteFunc(slices.Concat(fresh.Images, more.Images), lineage.Labelled)
+	unlabelled := append(slices.DeleteFunc(slices.Clone(fresh.Images), lineage.Labelled), v.takeLabelled(more)...)
 	fresh.Images = slices.DeleteFunc(fresh.Images, func(image dataset.Image) bool { return !lineage.Labelled(image) })
 	v.labelled, v.ownSplit, fresh.Refused = fresh, len(parts) > 1, append(fresh.Refused, more.Refused...)
 	if len(fresh.Images) > 0 {

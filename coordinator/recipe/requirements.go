@@ -29,7 +29,8 @@ type Pictures struct {
 	Whole   bool        // the networks see all of each image, resized to a square, however near to square it is
 	Matters matters.Set // the properties that the labels depend on
 
-	Validation int // images that make the run's choices, so that the Held ones only measure; 0: none
+	HeldAtSites int // of the Held images
+	Validation  int // images that make the run's choices, so that the Held ones only measure; 0: none
 
 	Background string     // for views.background; "": they are opaque
 	Levels     [2]float64 // for views.levels; zeros: they need none
@@ -116,6 +117,8 @@ type Requirements struct {
 	Task        string // "": classes
 	Train, Test string // where the packed images are, as the job file names them; Test "": nowhere
 	Partial     bool   // some annotations leave classes unknown
+	Sites       string // as in job.Dataset
+	Adapts      bool   // the student learns unlabelled images from these
 	Faces       bool   // the images are faces, aligned to the teacher's landmarks
 	Spare       string // where Pictures.Spare are
 	Validation  string // where Pictures.Validation are

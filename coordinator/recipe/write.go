@@ -59,6 +59,7 @@ func (r *Recipe) writeDataset() {
 	f.add("dataset.test", w.Test, fmt.Sprintf("%d more, held out from training to measure accuracy", p.Held))
 	f.add("dataset.validation", w.Validation, fmt.Sprintf("%d more, which choose the thresholds, so that the test images only measure", p.Validation))
 	f.add("dataset.partial", w.Partial, "some annotations leave classes unknown")
+	f.add("dataset.sites", w.Sites, "where the student will be used; some of the images are from there")
 	f.add("dataset.faces", w.Faces, "they are faces, aligned for the teacher; the student remembers how")
 	f.add("dataset.refit", w.Refit != "", "once they have measured the student, its last steps learn them too")
 	f.add("dataset.refit_sha256", w.Refit, "their checksum: no other test set is trained on")
@@ -184,12 +185,15 @@ func (r *Recipe) writeEvaluation() {
 	}
 }
 
-// validating is the number of held-out images that may steer the training.
+// validating is the number of held-out images that may steer the training. Those from home cannot tell how far the student has come at a site.
 func (w Requirements) validating() int {
+	if w.Adapts {
+		return 0
+	}
 	if w.Sealed || w.Validation != "" {
 		return w.Pictures.Validation
 	}
-	return w.Pictures.Held
+	return w.Pictures.Held - w.Pictures.HeldAtSites
 }
 
 // writeValidation lets the held-out images rank the checkpoints and, if there are enough to show a trend, end the run.

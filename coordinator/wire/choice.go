@@ -14,11 +14,12 @@ const BestFolder = "best"
 
 // Choice sets the models that a run can deliver side by side.
 type Choice struct {
-	Models []Offer `json:"models"`           // the cheapest first
-	Images int     `json:"images"`           // held-out ones, which measure the models
-	Chosen string  `json:"chosen"`           // the model that evaluate.best chooses, or would choose
-	Reason string  `json:"reason"`           // why
-	Folder string  `json:"folder,omitempty"` // of the chosen model; "": it was not written
+	Models  []Offer `json:"models"`             // the cheapest first
+	Images  int     `json:"images"`             // held-out ones, which measure the models
+	AtSites bool    `json:"at_sites,omitempty"` // these are from the job's sites, and not from home
+	Chosen  string  `json:"chosen"`             // the model that evaluate.best chooses, or would choose
+	Reason  string  `json:"reason"`             // why
+	Folder  string  `json:"folder,omitempty"`   // of the chosen model; "": it was not written
 }
 
 // Offer is one of those models. Its costs are those of a Cost in float32.
@@ -80,6 +81,9 @@ func (c *Choice) Text(run string) string {
 		text = "Models to choose from, in float32 on one core"
 		if c.Images > 0 {
 			text += ", on " + plural.Count(c.Images, "held-out image")
+		}
+		if c.AtSites {
+			text += " from the sites"
 		}
 		text += ":\n" + c.Table()
 	}

@@ -54,16 +54,20 @@ type Recall struct {
 type Range struct {
 	Low      float64 `json:"low"`
 	High     float64 `json:"high"`
-	InSeries bool    `json:"in_series"` // the images come in series: Low is for new scenes, and High for images like these
+	InSeries bool    `json:"in_series"`         // the images come in series: Low is for new scenes, and High for images like these
+	AtHome   bool    `json:"at_home,omitempty"` // the job has sites too, of which the range says nothing
 }
 
 // Text is the range for a reader.
 func (r *Range) Text() string {
-	low, high := 100*r.Low, 100*r.High
-	if r.InSeries {
-		return fmt.Sprintf("expect from %.0f%% on new scenes to %.0f%% on images like these", low, high)
+	low, high, where := 100*r.Low, 100*r.High, "like these"
+	if r.AtHome {
+		where = "from home"
 	}
-	return fmt.Sprintf("expect %.0f%% to %.0f%% on new images like these", low, high)
+	if r.InSeries {
+		return fmt.Sprintf("expect from %.0f%% on new scenes to %.0f%% on images %s", low, high, where)
+	}
+	return fmt.Sprintf("expect %.0f%% to %.0f%% on new images %s", low, high, where)
 }
 
 // CrossValidation has the accuracies of heads on the features of networks that have not learned the labels.

@@ -37,7 +37,7 @@ func (s *space) turned(ctx context.Context) ([]link, error) {
 	const width = len(duplicate.Spectrum{})
 	spectra := make([]float32, len(s.images)*width)
 	err := parallel.ForContext(ctx, len(s.images), s.threads, func(i int) {
-		if p := s.images[i].Pixels; p != nil && !p.blank() {
+		if p := s.images[i].Pixels; p != nil && !p.Blank() {
 			*(*duplicate.Spectrum)(spectra[i*width:]) = new(p.thumbnail()).Spectrum()
 		}
 	})

@@ -140,7 +140,7 @@ func (s *space) edits(ctx context.Context, files subset.Partition) ([]link, erro
 	err := parallel.ForContext(ctx, len(pairs), s.threads, func(i int) {
 		crowded := s.inCrowd(pairs[i]) // whose pixels are alike too
 		pairs[i].strength = 0
-		if a, b := s.images[pairs[i].a].Pixels, s.images[pairs[i].b].Pixels; a != nil && b != nil && !a.blank() && !b.blank() {
+		if a, b := s.images[pairs[i].a].Pixels, s.images[pairs[i].b].Pixels; a != nil && b != nil && !a.Blank() && !b.Blank() {
 			pairs[i].strength = min(duplicate.Likeness(new(a.thumbnail()), new(b.thumbnail()), i < crops), 0.999)
 		}
 		if crowded && pairs[i].strength < duplicate.Exact {

@@ -119,7 +119,8 @@ func bends(pix []uint8, first, n, distance int, grain int64) (sum int64) {
 	return sum
 }
 
-func (p *Pixels) blank() bool { return p.light-p.dark <= 8 }
+// Blank reports whether the image has one shade all over.
+func (p *Pixels) Blank() bool { return p.light-p.dark <= 8 }
 
 // poorQuality finds blank, dark, faint, tiny and blurred images. The limits adapt to the collection, since night skies are dark and icons are small.
 func poorQuality(images []Picture) (found []Finding) {
@@ -142,9 +143,9 @@ func poorQuality(images []Picture) (found []Finding) {
 		}
 		switch p := image.Pixels; {
 		case p == nil:
-		case p.blank() && p.light <= 16:
+		case p.Blank() && p.light <= 16:
 			report("black", 0, 1)
-		case p.blank():
+		case p.Blank():
 			report("blank", 0, 1)
 		case float64(p.light) < dark:
 			report("very dark", float64(p.light), dark)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 
 	"pupil/coordinator/wire"
 	"pupil/internal/base/system"
@@ -171,25 +172,36 @@ func (t *Trainer) answers(ctx context.Context, j *setup.Job) (*student.Head, []f
 	if err != nil {
 		return nil, nil, fmt.Errorf("teacher.head: %w", err)
 	}
-	all, err := withHeldOut(ctx, j, a)
+	all, err := t.withHeldOut(ctx, j, a)
 	return a.Head, all, err
 }
 
-// withHeldOut returns the answers for the training images, followed by the labels of those that a refit adds.
-func withHeldOut(ctx context.Context, j *setup.Job, a *student.Answers) ([]float32, error) {
+// withHeldOut returns the answers for the training images, followed by the labels of those that a refit adds. The head answers for those of
+// a site that have none.
+func (t *Trainer) withHeldOut(ctx context.Context, j *setup.Job, a *student.Answers) ([]float32, error) {
 	if j.Scenes != nil { // whose held-out images need none
 		return a.Probabilities, nil
 	}
-	if t, targeted := j.Task.(task.Targeted); targeted && j.Refit.Data != nil {
+	if kind, targeted := j.Task.(task.Targeted); targeted && j.Refit.Data != nil {
 		targets, err := j.Refit.Data.Targets(ctx)
 		if err != nil {
 			return nil, err
 		}
-		held, err := task.Answers(t, a.Head.Classes, targets, a.Probabilities, nil)
+		held, err := task.Answers(kind, a.Head.Classes, targets, a.Probabilities, nil)
 		return append(a.Probabilities, held...), err
 	}
 	const smoothing = 0.02 // about that of the head's answers for labelled images
-	return append(a.Probabilities, fewshot.Smoothed(j.Refit.Labels, len(a.Head.Classes), smoothing)...), nil
+	held := fewshot.Smoothed(j.Refit.Labels, len(a.Head.Classes), smoothing)
+	if slices.Contains(j.Refit.Labels, -1) {
+		x, err := student.NewExtractor(ctx, j, t.Threads, t.FeatureCache)
+		if err == nil {
+			err = x.AnswerHeldOut(ctx, a.Head, held)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("teacher.head: %w", err)
+		}
+	}
+	return append(a.Probabilities, held...), nil
 }
 
 // addTargets gives a feed the teacher's stored features, if the student learns them. They stay in memory only if they take little of it.

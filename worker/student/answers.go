@@ -32,6 +32,9 @@ type Answers struct {
 	Assigned [][]int  // for each class the unlabelled images that it gets, the most confident first unless the teacher is a detector
 	Strays   []int    // unlabelled images that seem to be of no class
 	Unseen   []string // classes that a detector does not find
+
+	Far       int     // as in wire.Look
+	Coherence float64 // likewise
 }
 
 // AnswersOf reads the answers from the job's run if they are there, and else computes them in this process.
@@ -70,6 +73,7 @@ func (s *Extraction) answers(ctx context.Context) (*Answers, error) {
 	}
 	classes := j.Task.Logits(j.Data.Manifest())
 	a := &Answers{Extraction: s, Probabilities: fit.Answers, Assigned: fit.Assigned, Strays: subset.Where(len(fit.Strays), func(i int) bool { return fit.Strays[i] })}
+	a.Far, a.Coherence = fit.Far, fit.Coherence
 	a.Head = &Head{Classes: classes, Width: problem.Width, Weights: fit.Weights, Bias: fit.Bias, Student: j.TeacherDigest}
 	return a, nil
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"runtime/debug"
+	"slices"
 
 	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
@@ -88,6 +89,8 @@ func (e *evaluation) undeliverable(student *Model) string {
 // teacherLeads reports whether a report has the teacher clearly ahead.
 func teacherLeads(r *Report) bool {
 	switch c := r.Classifier; {
+	case slices.ContainsFunc(r.Sites, func(s task.Site) bool { return s.Teacher != nil && *s.Teacher >= s.Score.Value+clearLead }):
+		return true
 	case c != nil && c.Teacher != nil && c.Accuracy != nil:
 		return *c.Teacher >= *c.Accuracy+clearLead
 	case c != nil && c.CrossValidated != nil && c.CrossValidated.Compared > 0:
@@ -145,18 +148,23 @@ func (c *contest) compareScores(ctx context.Context, t task.Targeted, student *t
 }
 
 // compareAnswers sets the cascade's threshold, and scores all three models for classes. The validation images choose, if there are any.
+// Images from the sites take the place of both, since the model will be used there.
 func (c *contest) compareAnswers(ctx context.Context) (err error) {
 	if c.held, err = c.pairs(ctx, cmp.Or(c.test, c.spare)); err != nil {
 		return err
 	}
-	choosing := c.held
+	choosing, scoring := c.held, c.held
 	if c.validation != nil {
 		if choosing, err = c.pairs(ctx, c.validation); err != nil {
 			return err
 		}
 	}
-	if len(choosing) < cascade.LeastImages || len(c.held) == 0 {
-		return nil
+	away, err := c.pairsAtSites(ctx)
+	if c.choice.AtSites = len(away) >= cascade.LeastImages; c.choice.AtSites {
+		choosing, scoring = away, away
+	}
+	if len(choosing) < cascade.LeastImages || len(scoring) == 0 || err != nil {
+		return err
 	}
 	var trials []cascade.Trial
 	for _, p := range choosing {
@@ -166,26 +174,26 @@ func (c *contest) compareAnswers(ctx context.Context) (err error) {
 	gaps, threshold := c.options.Curve.Gaps, c.options.Threshold()
 	both := offerOf(job.BestCascade, c.options.Both(gaps.Share(threshold)))
 	both.TeacherShare, both.Worst = gaps.Share(threshold), c.options.Both(1).Milliseconds
-	c.choice.Images, c.choice.Models = len(c.held), []wire.Offer{
-		c.scored(c.choice.Models[0], 0), c.scored(both, threshold), c.scored(c.choice.Models[1], gaps.Threshold(1)),
+	c.choice.Images, c.choice.Models = len(scoring), []wire.Offer{
+		c.scored(c.choice.Models[0], scoring, 0), c.scored(both, scoring, threshold), c.scored(c.choice.Models[1], scoring, gaps.Threshold(1)),
 	}
 	return nil
 }
 
-// scored adds the figure that a threshold gives on the held-out images.
-func (c *contest) scored(o wire.Offer, threshold float64) wire.Offer {
-	right := 0
-	for _, p := range c.held {
+// scored adds the figure that a threshold gives on some held-out images. It is an accuracy if all have labels, and otherwise the agreement with the teacher.
+func (c *contest) scored(o wire.Offer, held []pair, threshold float64) wire.Offer {
+	right, labelled := 0, !slices.ContainsFunc(held, func(p pair) bool { return p.Label < 0 })
+	for _, p := range held {
 		theirs := vector.Argmax(c.head.rawLogits(p.Result.Teacher.Pooled, nil))
 		answer, wanted := vector.Argmax(p.Logits), p.Label
 		if p.Gap < threshold {
 			answer = theirs
 		}
-		if answer == wanted || wanted < 0 && answer == theirs {
+		if labelled && answer == wanted || !labelled && answer == theirs {
 			right++
 		}
 	}
-	if share := new(float64(right) / float64(len(c.held))); c.test != nil {
+	if share := new(float64(right) / float64(len(held))); labelled {
 		o.Accuracy = share
 	} else {
 		o.Agreement = share

@@ -23,7 +23,7 @@ func (e *evaluation) teacherFeatures(ctx context.Context, d *dataset.Dataset) (F
 
 // pairs returns the images of a held-out dataset, which may be nil, that both networks have seen. Where an image has no label, the teacher's
 // probabilities stand in for one.
-func (c *contest) pairs(ctx context.Context, d *dataset.Dataset) (all []pair, err error) {
+func (c *contest) pairs(ctx context.Context, d *dataset.Dataset) ([]pair, error) {
 	if d == nil {
 		return nil, nil
 	}
@@ -37,6 +37,21 @@ func (c *contest) pairs(ctx context.Context, d *dataset.Dataset) (all []pair, er
 	} else {
 		own, err = c.features(ctx, c.measured, d, c.plan.Teacher.Test)
 	}
+	return c.pair(theirs, own), err
+}
+
+// pairsAtSites is pairs for the held-out images of the job's sites.
+func (c *contest) pairsAtSites(ctx context.Context) ([]pair, error) {
+	theirs, err := c.awayFeatures(ctx, c.teacher)
+	if err != nil {
+		return nil, err
+	}
+	own, err := c.awayFeatures(ctx, c.measured)
+	return c.pair(theirs, own), err
+}
+
+// pair joins the teacher's features with the student's outputs of the same images.
+func (c *contest) pair(theirs, own Features) (all []pair) {
 	rows := map[string]int{}
 	for i, sum := range own.Sums {
 		rows[sum] = i
@@ -57,7 +72,7 @@ func (c *contest) pairs(ctx context.Context, d *dataset.Dataset) (all []pair, er
 		p.Trial = cascade.Trial{Gap: cascade.Gap(p.Logits), Student: truth[vector.Argmax(p.Logits)], Teacher: truth[answer]}
 		all = append(all, p)
 	}
-	return all, err
+	return all
 }
 
 // lessons are the first teacher's features of some training images, with what the job knows about each.
@@ -123,7 +138,12 @@ func (e *evaluation) refitHead(ctx context.Context, l lessons, names []string) (
 	} else {
 		var err error
 		p.Hints, p.Information = l.answers, spec.Information
-		if fitted, err = fewshot.Fit(ctx, p); err != nil {
+		if e.job.Spec.Dataset.Sites != "" {
+			fitted, err = fewshot.Imitate(ctx, p, nil)
+		} else {
+			fitted, err = fewshot.Fit(ctx, p)
+		}
+		if err != nil {
 			return nil, err
 		}
 	}

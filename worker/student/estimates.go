@@ -14,7 +14,7 @@ import (
 // addEstimates adds to the figures what the run knows of new images besides the held-out ones.
 func (e *evaluation) addEstimates(ctx context.Context, m *Model, c *Classifier, f *verdict.Figures) error {
 	const most = 1000 // labels that are cross-validated; with more, some should be held out
-	if e.test != nil || !e.job.Spec.FitsHead() {
+	if e.homeImages() > 0 || !e.job.Spec.FitsHead() {
 		return nil
 	}
 	labels, err := e.job.Data.Labels(ctx)

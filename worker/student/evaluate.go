@@ -1,12 +1,14 @@
 package student
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 
 	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
+	"pupil/internal/base/subset"
 	"pupil/internal/data/exemplar"
 	"pupil/internal/featurecache"
 	"pupil/internal/novelty"
@@ -43,6 +45,8 @@ type Report struct {
 	Neighbours *wire.Neighbours `json:"neighbours,omitempty"` // only for a student that has a teacher and no logits
 	People     *wire.People     `json:"people,omitempty"`     // only for a student for faces whose test split names people
 	Fidelity   *wire.Fidelity   `json:"fidelity,omitempty"`   // only with student.replaces
+
+	Sites task.Sites `json:"sites,omitempty"` // of a job with dataset.sites; all other figures are then from home
 
 	Comparison *comparison.Table `json:"comparison,omitempty"` // with the student that the job continues
 	Choice     *wire.Choice      `json:"choice,omitempty"`     // only with EvaluateConfig.Run: if the job has evaluate.best, or its teacher is clearly ahead
@@ -97,10 +101,7 @@ func EvaluateRun(ctx context.Context, j *setup.Job, folder storage.Bucket, c Eva
 
 // measureAll measures the student in a folder against the labels of its task. A student without logits is also measured against its teacher's features.
 func (e *evaluation) measureAll(ctx context.Context, folder storage.Bucket) (*Report, error) {
-	r := &Report{Task: tasks.Stored(e.job.Task)}
-	if e.test != nil {
-		r.Images = e.test.Count()
-	}
+	r := &Report{Task: tasks.Stored(e.job.Task), Images: e.homeImages()}
 	score := e.scoringStage()
 	if score == nil && !e.byTeacher() && !e.job.Spec.Student.Replaces && e.job.Spec.Evaluate.Best == "" {
 		return r, nil // nothing to compare with
@@ -111,6 +112,9 @@ func (e *evaluation) measureAll(ctx context.Context, folder storage.Bucket) (*Re
 	}
 	if score != nil && err == nil {
 		err = e.scoreLabels(ctx, score, final, m, r)
+	}
+	if err == nil {
+		r.Sites, err = e.scoreSites(ctx, m)
 	}
 	if e.byTeacher() && err == nil {
 		r.Neighbours, err = e.compareNeighbours(ctx, m)
@@ -270,6 +274,7 @@ type evaluation struct {
 	test    *dataset.Dataset // nil: there is none
 	spare   *dataset.Dataset // in place of test, if the held-out images have no labels but the teacher's answers
 	labels  []int            // of the held-out images, by their numbers; -1: the training images have no such class
+	sites   []int            // likewise, as package site numbers them; nil: the job has none
 	missing []string         // classes of the held-out images that the training images lack
 	known   int              // held-out images that are training images, too
 	seen    map[string]bool  // sums of the held-out and validation images that the student has learned
@@ -303,7 +308,7 @@ func newEvaluation(ctx context.Context, j *setup.Job, c EvaluateConfig) (e *eval
 	if e.test, err = j.OpenTest(ctx); e.test != nil && len(e.test.Manifest().Classes) == 0 && j.Spec.FitsHead() && j.Task.Traits().ByClass {
 		e.test, e.spare = nil, e.test
 	}
-	return e, err
+	return e, cmp.Or(err, e.findSites(ctx))
 }
 
 // measuresUntrained reports whether the student before its first step is a baseline. That of an update is compared by its own classifier instead.
@@ -338,6 +343,9 @@ func (e *evaluation) collect(ctx context.Context, m *Model, set *images.Set, pro
 // features are those of a dataset's images with labels that are indices of the training images' classes, up to a limit; 0: all.
 func (e *evaluation) features(ctx context.Context, m *Model, d *dataset.Dataset, limit int) (Features, error) {
 	set := images.FromDataset(d, limit).As(e.classes)
+	if d == e.test && e.sites != nil {
+		set = images.FromNumbers(d, subset.Spread(subset.Where(d.Count(), e.atHome), cmp.Or(limit, d.Count()))).As(e.classes)
+	}
 	if e.job.Spec.FitsHead() && d != e.spare { // whose images may nearly all be without a label
 		set = set.Labelled()
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"pupil/coordinator/job"
+	"pupil/coordinator/wire"
 	"pupil/internal/base/pause"
 	"pupil/internal/base/random"
 	"pupil/internal/base/subset"
@@ -89,6 +90,8 @@ func (x *Extractor) byPriority() ([]int, error) {
 		head.Labelled = 0
 	}
 	labelled, others := priority(x.labels, head.Labelled)
+	atHome := func(image int) int { return 1 - min(x.sites[image], 1) }
+	slices.SortStableFunc(others, func(a, b int) int { return atHome(a) - atHome(b) }) // the sites come first
 	if head.Unlabelled > 0 {
 		others = others[:min(len(others), head.Unlabelled)]
 	}
@@ -197,8 +200,8 @@ func (s *Extraction) problem(ctx context.Context) fewshot.Problem {
 		Width: headWidth(j), Second: headWidth(j) - j.TeacherFeatures(),
 		Classes: len(j.Data.Manifest().Classes), Labels: subset.Pick(s.from.labels, s.numbers), Threads: s.from.threads,
 		Information: j.Spec.Teacher.Head.Information, Balance: j.Spec.Teacher.Head.Balance, Open: j.Spec.Teacher.Head.Open,
-		Outliers: j.Spec.Teacher.Head.Outliers,
-		Read:     func(some []int) ([]float32, error) { return s.from.headFeatures(ctx, subset.Pick(s.numbers, some)) },
+		Outliers: j.Spec.Teacher.Head.Outliers, Sites: subset.Pick(s.from.sites, s.numbers),
+		Read: func(some []int) ([]float32, error) { return s.from.headFeatures(ctx, subset.Pick(s.numbers, some)) },
 	}
 }
 
@@ -254,6 +257,8 @@ type Trial struct {
 	Named    float64 // accuracy of the classes' names alone, if the job has a prompt
 	Figure   string  // of tags or a number, for people
 	Tried    int     // images; 0: no class has two, or the task cannot be cross-validated
+
+	Sites []wire.SiteLook // for classes
 }
 
 // Try cross-validates a head on the teacher's features of a job's labelled images.
@@ -265,11 +270,11 @@ func Try(ctx context.Context, j *setup.Job, c ExtractConfig) (t Trial, err error
 	if x.detects() && j.TeacherFile != nil || j.Spec.Teacher.Head.Trained {
 		return t, errors.New("the teacher is a file of boxes or a trained detector, which has no head to try")
 	}
-	labelled, _ := priority(x.labels, j.Spec.Teacher.Head.Labelled)
+	labelled, others := priority(x.labels, j.Spec.Teacher.Head.Labelled)
 	if len(labelled) == 0 {
 		return t, fmt.Errorf("%s has no labelled image to try the teacher on", j.Spec.Dataset.Train)
 	}
-	if t.Extraction, err = x.extract(ctx, labelled, c); err != nil {
+	if t.Extraction, err = x.extract(ctx, append(labelled, x.trialSample(others)...), c); err != nil {
 		return t, err
 	}
 	if x.detects() {
@@ -282,6 +287,9 @@ func Try(ctx context.Context, j *setup.Job, c ExtractConfig) (t Trial, err error
 	}
 	if x.targets != nil {
 		err = t.scoreTargets(ctx)
+		return t, err
+	}
+	if err := t.trySites(ctx); err != nil {
 		return t, err
 	}
 	names, err := j.Data.Names(ctx)

@@ -23,7 +23,7 @@ func (e *evaluation) matchClasses(ctx context.Context) error {
 	}
 	places := images.Match(e.test.Manifest().Classes, e.classes)
 	for i, label := range e.labels {
-		if label >= 0 {
+		if e.labels[i] = -1; label >= 0 && e.atHome(i) {
 			e.labels[i] = places[label]
 		}
 	}
@@ -66,10 +66,10 @@ func (e *evaluation) compareImages(ctx context.Context, m *Model) (err error) {
 	}
 	e.numbers = make(map[string]int, len(test))
 	for i, sum := range test {
-		if e.seen[sum] {
-			e.known++
-		} else {
+		if !e.seen[sum] {
 			e.numbers[sum] = i
+		} else if e.atHome(i) {
+			e.known++
 		}
 	}
 	return nil
@@ -148,5 +148,5 @@ func (e *evaluation) annotated(ctx context.Context, d *dataset.Dataset) ([]int, 
 	if err != nil {
 		return nil, err
 	}
-	return subset.Where(len(targets), func(i int) bool { return targets[i] != "" && !e.seen[sums[i]] }), nil
+	return subset.Where(len(targets), func(i int) bool { return targets[i] != "" && !e.seen[sums[i]] && (d != e.test || e.atHome(i)) }), nil
 }

@@ -47,9 +47,11 @@ func (e *evaluation) compareWithPrevious(ctx context.Context, folder storage.Buc
 func (e *evaluation) commonImages(ctx context.Context) (*dataset.Dataset, []int, error) {
 	const sample = 500
 	byClass := e.job.Task.Traits().ByClass
-	if e.test != nil {
+	if e.homeImages() > 0 {
 		sums, err := e.test.Sums(ctx)
-		return e.test, subset.Where(len(sums), func(i int) bool { return !e.seen[sums[i]] && (!byClass || e.labels == nil || e.labels[i] >= 0) }), err
+		return e.test, subset.Where(len(sums), func(i int) bool {
+			return !e.seen[sums[i]] && e.atHome(i) && (!byClass || e.labels == nil || e.labels[i] >= 0)
+		}), err
 	} else if !byClass {
 		return nil, nil, nil
 	}

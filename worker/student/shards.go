@@ -11,6 +11,7 @@ import (
 	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
 	"pupil/internal/base/subset"
+	"pupil/internal/data/site"
 	"pupil/internal/data/viewset"
 	"pupil/internal/featurecache"
 	"pupil/internal/learn/feature"
@@ -55,6 +56,7 @@ type Extractor struct {
 
 	labels   []int    // by the images' numbers
 	targets  []string // nil if the labels are classes; otherwise labels says only which images have one
+	sites    []int    // likewise, as package site numbers them
 	keys     []uint64 // likewise: their sums
 	wanted   []int    // images that the teacher is to see, ascending
 	distinct []int    // the same without copies; shards are consecutive ones
@@ -97,6 +99,9 @@ func (x *Extractor) open(ctx context.Context, d *dataset.Dataset) (err error) {
 			return err
 		}
 		x.labels = task.Labelled(x.targets)
+	}
+	if x.sites, err = site.Numbers(ctx, d, x.job.Spec.Dataset.SiteNames()); err != nil {
+		return err
 	}
 	if x.keys, err = viewset.Checksums(ctx, d); err != nil || x.teacher.file != nil {
 		return err

@@ -14,6 +14,7 @@ import (
 	"pupil/internal/base/parallel"
 	"pupil/internal/data/imagefile"
 	"pupil/internal/data/partition"
+	"pupil/internal/data/site"
 	"pupil/internal/data/target"
 	"pupil/storage/dataset"
 )
@@ -154,7 +155,8 @@ func sameMask(a, b string) bool {
 	return errX == nil && errY == nil && x.Width == y.Width && slices.Equal(x.Unsought, y.Unsought) && slices.Equal(x.As(y.Classes).Pixels, y.Pixels) && slices.Equal(y.As(x.Classes).Pixels, x.Pixels)
 }
 
-// adopt gives the parent's copies of an image its label. Without one they keep theirs, unless the images are being replaced.
+// adopt gives the parent's copies of an image its label. Without one they keep theirs, unless the images are being replaced. An unlabelled
+// copy also moves to the image's site, and no copy leaves its own.
 func (m *Merge) adopt(image dataset.Image, copies []*dataset.Image) {
 	keeps := !Labelled(image) && (!m.replace || m.given[copies[0]])
 	if !m.replace {
@@ -164,13 +166,17 @@ func (m *Merge) adopt(image dataset.Image, copies []*dataset.Image) {
 	for _, old := range copies {
 		m.given[old], keeps = true, keeps || sameLabel(*old, image)
 	}
-	if keeps {
+	at, was := site.Of(image.Name), site.Of(copies[0].Name)
+	moves := at != "" && at != was && !Labelled(*copies[0])
+	if keeps && !moves {
 		m.Known++
 		return
 	}
-	m.Relabelled++
+	if m.Relabelled++; at == "" && was != "" {
+		image.Name = site.Mark(was, image.Name)
+	}
 	for _, old := range copies {
-		if old.Target = image.Target; old.Label != image.Label {
+		if old.Target = image.Target; old.Label != image.Label || moves {
 			old.Label, old.Name = image.Label, image.Name
 			m.claimName(old)
 		}
@@ -206,7 +212,7 @@ func (m *Merge) Finish() (removed int) {
 	for _, s := range []*dataset.Source{m.Train, m.Test} {
 		var kept []dataset.Image
 		for i, image := range s.Images {
-			useless := s == m.Test && len(s.Classes) > 0 && !Labelled(image)
+			useless := s == m.Test && len(s.Classes) > 0 && !Labelled(image) && site.Of(image.Name) == ""
 			if !useless && (!m.replace || m.given[&s.Images[i]]) {
 				kept = append(kept, image)
 			}

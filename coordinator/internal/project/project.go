@@ -200,10 +200,17 @@ func (p *Project) Close() {
 func (p *Project) updateCommand() string {
 	c := p.config
 	words := []string{"coordinator update", local.Quote(c.Folder), local.Quote(location.Redact(c.Pictures))}
-	for _, flag := range [][2]string{{"--labels", c.Labels}, {"--unlabelled", c.Unlabelled}} {
-		if flag[1] != "" {
-			words = append(words, flag[0], local.Quote(location.Redact(flag[1])))
-		}
+	for _, flag := range ImageFlags(c) {
+		words = append(words, flag[0], local.Quote(location.Redact(flag[1])))
 	}
 	return strings.Join(words, " ")
+}
+
+// ImageFlags returns the flags that have given a job labels or more images, each with its value.
+func ImageFlags(c newjob.Config) [][2]string {
+	flags := [][2]string{{"--labels", c.Labels}, {"--unlabelled", c.Unlabelled}}
+	for _, place := range c.Sites {
+		flags = append(flags, [2]string{"--site", place})
+	}
+	return slices.DeleteFunc(flags, func(flag [2]string) bool { return flag[1] == "" })
 }

@@ -31,7 +31,7 @@ func WorkersPack(c newjob.Config) bool { return workersRead(c) && !c.Faces }
 func workersRead(c newjob.Config) bool {
 	labels := c.Labels == "" || InBucket(c.Labels) || job.IsLabelKeyword(c.Labels)
 	teacher := !c.Detections && (!npy.Named(c.Teacher) || InBucket(c.Teacher))
-	return InBucket(c.Pictures) && (c.Unlabelled == "" || InBucket(c.Unlabelled)) && labels && teacher
+	return InBucket(c.Pictures) && (c.Unlabelled == "" || InBucket(c.Unlabelled)) && labels && teacher && len(c.Sites) == 0
 }
 
 // packSection says how to read a job's images, for a purpose that is a value of job.Pack.For.

@@ -20,6 +20,12 @@ const (
 	EnoughLabelled = 2000
 	// The unlabelled images that a teacher sees even if that exceeds its time.
 	LeastUnlabelled = 300 // Learning 340 images in place of 1,200 cost 10.6 points on the waste and 1.5 on the cats.
+	// The labelled images that a teacher sees before it turns to those of a site.
+	LabelledForSites = 400
+	// The coherence below which a teacher does not label a site's images, or those of `--unlabelled` beside many labels.
+	Coherent = 0.7 // It is 0.78 to 1 on cartoons, sketches and a webcam, and at most 0.54 at another clinic.
+	// The accuracy below which a weak teacher labels no images either, if the labels are many.
+	Trusty = 0.9
 	// The share by which int8 may change a teacher's stored features, and those of one that runs in every step.
 	StoredChange, LiveChange = 0.05, 0.03 // It changes those of the default teachers by about 0.02.
 	// The bytes of patch features that a job may store.
@@ -40,6 +46,10 @@ const (
 	SomeSkew, GreatSkew = 3, 5 // Equal weights changed the mean recall by -2, +8 and +12 points on three sets.
 	// The held-out images from which a run may end early.
 	TrendImages = 100
+	// The labelled images of a site that are held out, at most.
+	SiteImages = 200
+	// The epochs of an update that adds a site, at least, unless it is given its minutes.
+	SiteEpochs = 15
 	// The minutes below which a run saves only three checkpoints.
 	HurriedMinutes = 5
 	// The multiply-adds of a teacher for faces beyond which it is not shrunk by default.

@@ -35,7 +35,7 @@ func Print(w io.Writer, r *Report) {
 	if r.Neighbours != nil {
 		fmt.Fprintln(w, r.Neighbours.Text())
 	}
-	fmt.Fprint(w, r.Fidelity.Text(), r.People.Text())
+	fmt.Fprint(w, r.Sites.Text(), r.Fidelity.Text(), r.People.Text())
 	if v := r.Verdict; v != nil {
 		fmt.Fprint(w, "\n", v.Text())
 	}

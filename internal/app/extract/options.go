@@ -14,6 +14,7 @@ type Options struct {
 	Folder      string // absolute; the other paths are relative to it
 	Train, Test string // the packed images; Test may be empty
 	Partial     bool   // some annotations leave classes unknown
+	Sites       string // as in job.Dataset
 
 	Teacher     job.Teacher
 	Views       job.Views // of which only the teacher's plain view matters
@@ -25,7 +26,7 @@ func (o Options) Open(ctx context.Context) (*setup.Job, error) {
 	const chunk = 64 // images that are read together
 	o.Teacher.Only = true
 	spec := &job.Spec{
-		Task: o.Task, Dataset: job.Dataset{Train: o.Train, Test: o.Test, Partial: o.Partial, Broken: job.BrokenFail, Chunk: chunk},
+		Task: o.Task, Dataset: job.Dataset{Train: o.Train, Test: o.Test, Partial: o.Partial, Sites: o.Sites, Broken: job.BrokenFail, Chunk: chunk},
 		Teacher: &o.Teacher, Views: o.Views, Student: job.Student{Size: o.DefaultSize}, Steps: 1, Batch: 1, Lanes: 1,
 	}
 	spec.Resolve(o.Folder)

@@ -47,7 +47,7 @@ func (o Options) Job(t TeachConfig) (*job.Spec, error) {
 	if n := o.Views.Teacher.Normalize; n != nil {
 		views["teacher"], student["channels"] = keys{"normalize": n}, len(n.Mean)
 	}
-	all := keys{"name": "trial", "dataset": keys{"train": o.Train, "partial": o.Partial}, "teacher": o.Teacher, "views": views, "student": student}
+	all := keys{"name": "trial", "dataset": keys{"train": o.Train, "partial": o.Partial, "sites": o.Sites}, "teacher": o.Teacher, "views": views, "student": student}
 	if o.Task != "" {
 		all["task"] = o.Task
 	}

@@ -119,13 +119,14 @@ func (l *Result) fit(ctx context.Context, j *setup.Job, c student.ExtractConfig,
 	if isTrial {
 		trial, err := student.Try(ctx, j, c)
 		l.train, l.Accuracy, l.Named, l.Figure, l.Tried = trial.Extraction, trial.Accuracy, trial.Named, trial.Figure, trial.Tried
+		l.Sites = trial.Sites
 		return err
 	}
 	a, err := student.AnswersOf(ctx, j, c)
 	if err != nil {
 		return err
 	}
-	l.train, l.Strays = a.Extraction, len(a.Strays)
+	l.train, l.Strays, l.Far, l.Coherence = a.Extraction, len(a.Strays), a.Far, a.Coherence
 	for class, assigned := range a.Assigned {
 		l.Classes = append(l.Classes, wire.ClassCount{Class: a.Head.Classes[class], Images: len(assigned)})
 	}

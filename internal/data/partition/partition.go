@@ -136,6 +136,15 @@ func UsualSpare(unlabelled int) int {
 	return min(unlabelled/part, most)
 }
 
+// UsualAtSite is UsualSpare for the images of a site, which the last steps learn too.
+func UsualAtSite(unlabelled int) int {
+	const part, least, most = 8, 20, 100
+	if unlabelled < 4*least {
+		return 0
+	}
+	return min(max(unlabelled/part, least), most)
+}
+
 // UsualDetected is UsualSpare beside a detector. Each image takes it long, and may have several objects.
 func UsualDetected(unlabelled int) int {
 	const part, least, most = 8, 8, 60

@@ -58,7 +58,7 @@ func New(ctx context.Context, s *job.Spec, train *dataset.Dataset, o dataset.Ord
 	if Foreign(s, p.Checksum) {
 		return Plan{Skipped: "its images are not those of dataset.refit_sha256"}, nil
 	}
-	if p.Labels, err = labels(ctx, test, train.Manifest().Classes); err != nil {
+	if p.Labels, err = labels(ctx, test, train.Manifest().Classes, s.Dataset.Sites != ""); err != nil {
 		return Plan{}, err
 	}
 	o.Refit.Count = test.Count()
@@ -93,8 +93,8 @@ func (p Plan) Start(shortened int) int {
 	return shortened - p.Length(shortened)
 }
 
-// labels returns the held-out images' labels, as indices into the training classes.
-func labels(ctx context.Context, test *dataset.Dataset, classes []string) ([]int, error) {
+// labels returns the held-out images' labels, as indices into the training classes. With sites, some may have none.
+func labels(ctx context.Context, test *dataset.Dataset, classes []string, sites bool) ([]int, error) {
 	labels, err := test.Labels(ctx)
 	if err != nil || !target.KindOf(test.Manifest().Task).ByClass { // targets go by name or value
 		return labels, err
@@ -104,7 +104,9 @@ func labels(ctx context.Context, test *dataset.Dataset, classes []string) ([]int
 		index[class] = i
 	}
 	for i, label := range labels {
-		if label < 0 {
+		if label < 0 && sites {
+			continue
+		} else if label < 0 {
 			return nil, errors.New("dataset.refit: dataset.test has images without a label; label them, or set it to false")
 		}
 		at, known := index[own[label]]

@@ -42,3 +42,20 @@ func Numbers(ctx context.Context, d *dataset.Dataset, sites []string) ([]int, er
 	}
 	return numbers, err
 }
+
+// TrialImages is how many unlabelled images of each site a teacher is tried on.
+func TrialImages(classes, sites int) int {
+	const least, perClass, most = 200, 12, 1000
+	return max(least/2, min(max(least, perClass*classes), most/max(1, sites)))
+}
+
+// Sample returns the first of some images from each site, up to a limit for each. numbers are those of [Numbers].
+func Sample(images, numbers []int, limit int) (sample []int) {
+	counts := map[int]int{}
+	for _, image := range images {
+		if counts[numbers[image]]++; numbers[image] != Home && counts[numbers[image]] <= limit {
+			sample = append(sample, image)
+		}
+	}
+	return sample
+}

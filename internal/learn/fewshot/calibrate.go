@@ -10,6 +10,7 @@ import (
 
 // Calibrate corrects the scores of a problem's Names by its labels, so that a name which the model misreads does little harm. Each name gets the offset
 // that fits the labelled images best, and the logits of a head on the labels alone are added. docs/few-labels.md has the trials.
+// An image from a site gets only the offsets, since [Adapt] adds a head that suits the site.
 //
 // Every class must have a label.
 func Calibrate(ctx context.Context, p Problem) (*Names, error) {
@@ -23,6 +24,9 @@ func Calibrate(ctx context.Context, p Problem) (*Names, error) {
 	return names, p.batches(func(first int, rows vector.Rows) {
 		head.Logits(rows, p.Threads, func(i int, logits []float32) {
 			scores := names.Scores[(first+i)*p.Classes:]
+			if p.away(first + i) {
+				clear(logits)
+			}
 			for k, logit := range logits {
 				scores[k] += offsets[k] + logit
 			}

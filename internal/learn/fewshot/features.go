@@ -29,6 +29,25 @@ func (p *Problem) read(images []int) ([]float32, error) {
 	return p.rows().Pick(images).Copy(nil), nil
 }
 
+// only returns the problem of some images, which must be in ascending order.
+func (p Problem) only(images []int) Problem {
+	part := p
+	part.Labels, part.Hints, part.Likeness, part.Sites = subset.Pick(p.Labels, images), pickRows(p.Hints, p.Classes, images), pickRows(p.Likeness, 1, images), pickRows(p.Sites, 1, images)
+	part.Read = func(some []int) ([]float32, error) { return p.read(subset.Pick(images, some)) }
+	if p.Names != nil {
+		part.Names = &Names{Scores: pickRows(p.Names.Scores, p.Classes, images), Other: p.Names.Other}
+	}
+	return part
+}
+
+// pickRows copies some rows of a matrix, or returns nil for nil.
+func pickRows[T any](matrix []T, width int, rows []int) (picked []T) {
+	for i := 0; matrix != nil && i < len(rows); i++ {
+		picked = append(picked, matrix[rows[i]*width:][:width]...)
+	}
+	return picked
+}
+
 // batches visits the features of all images in order: at once if they are in memory, otherwise in batches.
 func (p *Problem) batches(visit func(first int, rows vector.Rows)) error {
 	if p.Read == nil {

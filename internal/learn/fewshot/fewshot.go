@@ -2,7 +2,7 @@
 //
 // The classifier is fitted to the labels, and then also to the prior mutual information of the unlabelled images: its predictions should be confident,
 // with class frequencies that match a prior (TIM, Boudiaf et al. 2020). A wrong prior does harm, so it is learned from the predictions; see
-// [learnPrior]. Zero-shot scores can take the place of labels, after a [refinement].
+// [learnPrior]. Zero-shot scores can take the place of labels, after a [refinement]. Images from another site get a head of their own; see [Adapt].
 //
 // The result has the same bits for any number of threads, on all machines of a kernel class.
 package fewshot
@@ -28,6 +28,7 @@ type Problem struct {
 	Hints          []float64 // probabilities from another source, such as words, [images, Classes]; nil: none
 	Names          *Names    // replaces Hints by scores that are refined first; nil: none
 	Likeness       []float32 // each image's similarity to its best class by that source, 0 if unrelated; nil: compare with the labelled images
+	Sites          []int     // where each image was taken, as package site numbers them; nil: at home
 
 	Information float64 // weight of the prior mutual information; 0: unlabelled images count only by their hints
 	Balance     float64 // the power of ClassWeights; 0: all labels count the same
@@ -47,6 +48,11 @@ type Head struct {
 	Weights, Bias []float32
 	Answers       []float32 // probabilities of the Problem's images, [images, Classes]; a label is the most probable class of its image
 	Strays        []bool    // unlabelled images that seem to belong to no class; the fit skips them, and the answers of unrelated ones are uniform
+	Far           int       // with Open: the unlabelled images that are further from every class than nine in ten labelled ones
+
+	// Coherence, with Open, is how often the nearest neighbours of an unlabelled image get its answer. It needs no labels, and is near the accuracy. It is 0
+	// if there are too few images for so many classes.
+	Coherence float64
 }
 
 // The settings of a fit, chosen on four sets of photographs (docs/few-labels.md). With five labels per class, the rounds on unlabelled
@@ -73,6 +79,9 @@ var errNoImages = errors.New("there are no images to fit a head to")
 // Fit fits a head and classifies every image. A class with neither labels nor hints is never predicted if Information is 0; otherwise it takes a leftover
 // cluster.
 func Fit(ctx context.Context, p Problem) (*Head, error) {
+	if len(p.Adaptable()) > 0 {
+		return fitSites(ctx, p)
+	}
 	marks, err := strays(p)
 	if err == nil && p.Names != nil && slices.Contains(marks, true) {
 		err = confirmStrays(ctx, p, marks)
@@ -83,7 +92,7 @@ func Fit(ctx context.Context, p Problem) (*Head, error) {
 	if err != nil {
 		return nil, err
 	}
-	skipped, err := foreign(p)
+	skipped, far, err := foreign(p)
 	if err != nil {
 		return nil, err
 	}
@@ -95,10 +104,14 @@ func Fit(ctx context.Context, p Problem) (*Head, error) {
 		return nil, err
 	}
 	h := f.head()
+	h.Far = far
 	if h.Strays = skipped; p.Outliers { // the others that the fit has skipped are mostly unusual images of the classes
 		h.Strays = marks
 	}
-	if err := h.answer(p, marks); err != nil {
+	if err = h.answer(p, marks); err == nil && p.Open {
+		err = h.measureCoherence(ctx, p, skipped)
+	}
+	if err != nil {
 		return nil, err
 	}
 	return h, nil
@@ -156,6 +169,7 @@ type fit struct {
 	mean, scale []float64 // of each feature
 	x           []float32 // the sample's centred and scaled features
 	refined     []float32 // the sample's class probabilities by Names
+	hinted      float64   // the weight of the hints, or of those probabilities
 
 	weights, bias parameter
 	logits        []float32
@@ -163,7 +177,7 @@ type fit struct {
 }
 
 func newFit(p Problem, without []bool) (f *fit, err error) {
-	f = &fit{Problem: p}
+	f = &fit{Problem: p, hinted: hinted}
 	f.sample = slices.DeleteFunc(sample(p.Labels, p.Classes, cmp.Or(p.Sample, enough)), func(image int) bool { return without != nil && without[image] })
 	if f.x, err = p.read(f.sample); err != nil {
 		return nil, err
@@ -195,10 +209,10 @@ func (f *fit) target(i int, shares []float64) (weight float64) {
 		for k := range shares {
 			shares[k] = float64(f.refined[i*f.Classes+k])
 		}
-		return hinted / float64(f.unlabelled)
+		return f.hinted / float64(f.unlabelled)
 	case f.Hints != nil:
 		copy(shares, f.Hints[image*f.Classes:])
-		return hinted / float64(f.unlabelled)
+		return f.hinted / float64(f.unlabelled)
 	}
 	return 0
 }
@@ -316,6 +330,11 @@ func (f *fit) descend(prior prior) {
 			gradient[i*f.Classes+k], biases[k] = float32(g), biases[k]+g
 		}
 	}
+	f.update(gradient, biases)
+}
+
+// update takes a step, given the gradients of the sample's logits and their sums by class.
+func (f *fit) update(gradient []float32, biases []float64) {
 	for k, w := range f.weights.values {
 		f.weights.gradient[k] = decay * w
 	}

@@ -10,16 +10,17 @@ import (
 
 // foreign marks the unlabelled images that seem to be of related classes which the labels lack, such as other models of car. They are further from every
 // class's centroid than nine in ten labelled images are. A tenth of the classes' own images are that far too, so it marks none unless clearly more are.
-func foreign(p Problem) ([]bool, error) {
+// It also returns how many are that far.
+func foreign(p Problem) (_ []bool, far int, err error) {
 	const references, fewest, tail = 4000, 3, 0.1
 	known := slices.DeleteFunc(sample(p.Labels, p.Classes, references), func(image int) bool { return p.Labels[image] < 0 })
 	labels, marks := subset.Pick(p.Labels, known), make([]bool, len(p.Labels))
 	if !p.Open || !slices.Contains(p.Labels, -1) || slices.ContainsFunc(subset.ByClass(labels, p.Classes), func(m []int) bool { return len(m) < fewest }) {
-		return marks, nil
+		return marks, 0, nil
 	}
 	rows, err := p.read(known)
 	if err != nil {
-		return nil, err
+		return nil, 0, err
 	}
 	mean, scale := standardise(rows, p.Width, p.Second)
 	centroids, own := centroidsOf(rows, labels, p.Classes)
@@ -36,13 +37,13 @@ func foreign(p Problem) ([]bool, error) {
 			marks[first+i] = p.Labels[first+i] < 0 && slices.Max(cosines) < least
 		})
 	})
-	count := func(is func(int) bool) float64 { return float64(len(subset.Where(len(marks), is))) }
-	far, unlabelled := count(func(i int) bool { return marks[i] }), count(func(i int) bool { return p.Labels[i] < 0 })
+	count := func(is func(int) bool) int { return len(subset.Where(len(marks), is)) }
+	far, unlabelled := count(func(i int) bool { return marks[i] }), float64(count(func(i int) bool { return p.Labels[i] < 0 }))
 	deviation := math.Sqrt(tail * (1 - tail) * (1/float64(len(own)) + 1/unlabelled))
-	if far/unlabelled < tail+max(tail, 4*deviation) {
+	if float64(far)/unlabelled < tail+max(tail, 4*deviation) {
 		clear(marks)
 	}
-	return marks, err
+	return marks, far, err
 }
 
 // centroidsOf returns the direction of each class, and each row's highest cosine to one of these when the row itself is left out. It normalises the rows.

@@ -47,7 +47,7 @@ func leaks(leaked, images int, figure string) []string {
 // For images in series it is widened by what the teacher's features show: the student is taken to lose as large a share of its right answers on new
 // scenes, and of its mistakes on images like these.
 func Range(f Figures) *wire.Range {
-	c, r := f.Classifier, &wire.Range{}
+	c, r := f.Classifier, &wire.Range{AtHome: f.Spec != nil && f.Spec.Dataset.Sites != ""}
 	teacher := f.Review.Alike // its accuracy on the images that the interval is from
 	switch v := c.CrossValidated; {
 	case c.Accuracy != nil:

@@ -1,0 +1,108 @@
+package newjob
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"pupil/coordinator/internal/lineage"
+	"pupil/coordinator/internal/threshold"
+	"pupil/coordinator/wire"
+	"pupil/internal/base/disk"
+	"pupil/internal/base/plain"
+	"pupil/internal/base/plural"
+	"pupil/internal/base/random"
+	"pupil/internal/base/subset"
+	"pupil/internal/data/site"
+	"pupil/storage/dataset"
+)
+
+// This file keeps unlabelled images from making a student worse.
+
+// LabelFile is in the folder of a job whose teacher does not label some images, and lists some for the user to label.
+const LabelFile = "label-these.txt"
+
+// refusal says why a teacher must not label the new unlabelled images of a site, or with "" those from home.
+type refusal struct{ site, reason string }
+
+// fewLabels reports whether a student of the labels alone would be so poor that even a poor teacher helps.
+func (s split) fewLabels() bool { return s.labelled() <= threshold.FewLabels*len(s.classes) }
+
+func incoherent(coherence float64) string {
+	if coherence == 0 || coherence >= threshold.Coherent {
+		return ""
+	}
+	return fmt.Sprintf("its features form no clusters there (similar images get the same class in only %.0f%% of cases)", 100*coherence)
+}
+
+// judge returns the places whose images the winner of a race must not label.
+func (r *race) judge(winner *contender) (all []refusal) {
+	d, weak := r.draft, ""
+	if u := r.untrained; u != nil && d.traits().Raced && !d.split.fewLabels() && winner.atHome() < threshold.Trusty && 1-winner.atHome() > threshold.WeakErrors*(1-u.atHome()) {
+		weak = fmt.Sprintf("it is no better than the student will be (on your labels it reaches %s, and the untrained student %s)", figure(winner.trial), figure(u.trial))
+	}
+	for _, name := range append([]string{""}, d.survey.sites...) {
+		reason := weak
+		if at := slices.IndexFunc(winner.trial.Sites, func(s wire.SiteLook) bool { return s.Site == name }); at >= 0 && reason == "" {
+			reason = incoherent(winner.trial.Sites[at].Coherence)
+		}
+		all = d.survey.refuse(all, name, reason)
+	}
+	return all
+}
+
+// judgeLook does the same for the unlabelled images from home, once the teacher has seen them. It also warns if most of them seem to be from a site.
+func (s *selector) judgeLook(d draft, look *wire.Look) (all []refusal) {
+	if !d.split.fewLabels() {
+		all = d.survey.refuse(all, "", incoherent(look.Coherence))
+	}
+	sorted := look.Strays
+	for _, c := range look.Classes {
+		sorted += c.Images
+	}
+	for _, site := range d.split.sites {
+		sorted -= site.Train
+	}
+	if all == nil && 2*look.Far > sorted && look.Far > 0 {
+		s.warn("most of the unlabelled images are unlike the labelled ones, so the teacher takes them for other classes; " +
+			"if they show your classes at another place or from another camera, give them to --site instead")
+	}
+	return all
+}
+
+// refuse adds a refusal to a list, if there is a reason and the user has given unlabelled images from that place. Images that a cluster has packed stay.
+func (s *survey) refuse(all []refusal, name, reason string) []refusal {
+	if images, _ := fromSite(name, s.unlabelled, s.checksums); reason == "" || len(images) == 0 || s.sample {
+		return all
+	}
+	return append(all, refusal{name, reason})
+}
+
+// withhold takes the images that the draft's teacher has refused out of the survey, tells the user, and lists some to label. These are a random
+// sample: features without clusters cannot tell which are typical, and only such a sample measures the student fairly.
+func (p planner) withhold(d draft) error {
+	const listed, named = 100, 3
+	s := d.survey
+	for _, r := range d.teacher.refusals {
+		images, _ := fromSite(r.site, s.unlabelled, s.checksums)
+		var next []string
+		for _, i := range random.New(random.PurposeLook).Perm(len(images))[:min(listed, len(images))] {
+			next = append(next, images[i].Origin)
+		}
+		what, where := plural.Count(len(images), "unlabelled image"), "add them to the labelled ones"
+		if r.site != "" {
+			what, where = what+" from "+r.site, "put each in a subfolder of the site that is named after its class"
+		}
+		p.warn("the student does not learn from the %s, since their teacher would make it worse: %s. Label some, such as %s, and %s; %s lists %d",
+			what, r.reason, plain.Text(strings.Join(next[:min(named, len(next))], ", ")), where, filepath.Join(p.Folder, LabelFile), len(next))
+		rest := subset.Where(len(s.unlabelled), func(i int) bool { return site.Of(s.unlabelled[i].Name) != r.site })
+		s.unlabelled, s.checksums = subset.Pick(s.unlabelled, rest), subset.Pick(s.checksums, rest)
+		s.withheld, s.toLabel = append(s.withheld, r.site), append(s.toLabel, next...)
+		if s.update != nil {
+			s.update.changes.New -= len(images)
+		}
+	}
+	s.given.head = len(s.unlabelled) > 0 || s.update != nil && slices.ContainsFunc(s.update.old.Train.Images, func(image dataset.Image) bool { return !lineage.Labelled(image) })
+	return disk.Write(p.work.path(LabelFile), 0o644, disk.Bytes([]byte(strings.Join(s.toLabel, "\n")+"\n")))
+}

@@ -1,0 +1,69 @@
+package student
+
+import (
+	"context"
+	"slices"
+
+	"pupil/coordinator/wire"
+	"pupil/internal/data/site"
+	"pupil/internal/kernel/vector"
+	"pupil/internal/learn/fewshot"
+)
+
+// This file holds what the teacher does differently for a job with dataset.sites.
+
+// trialSample returns those of some unlabelled images that a trial needs. Only a head for classes adapts to a site.
+func (x *Extractor) trialSample(unlabelled []int) []int {
+	if x.targets != nil {
+		return nil
+	}
+	return site.Sample(unlabelled, x.sites, site.TrialImages(len(x.data.Manifest().Classes), len(x.job.Spec.Dataset.SiteNames())))
+}
+
+// trySites adapts a head to each site's sample, and then leaves the trial only its labelled images.
+func (t *Trial) trySites(ctx context.Context) error {
+	p := t.problem(ctx)
+	sites := p.Adaptable()
+	if len(sites) > 0 {
+		if err := t.hint(ctx, &p); err != nil {
+			return err
+		}
+		if err := t.calibrate(ctx, &p); err != nil {
+			return err
+		}
+	}
+	for _, number := range sites {
+		a, err := fewshot.Adapt(ctx, p, number, fewshot.NoTerm)
+		if err != nil {
+			return err
+		}
+		t.Sites = append(t.Sites, wire.SiteLook{Site: t.from.job.Spec.Dataset.SiteNames()[number-1], Images: len(a.Images), Coherence: a.Coherence})
+	}
+	t.numbers = slices.DeleteFunc(t.numbers, func(image int) bool { return t.from.labels[image] < 0 })
+	return nil
+}
+
+// AnswerHeldOut writes a head's probabilities for the images of the job's refit that have no label into answers [images, classes].
+func (x *Extractor) AnswerHeldOut(ctx context.Context, head *Head, answers []float32) error {
+	var numbers []int
+	var features []float32
+	for from := x; from != nil; from = from.second {
+		held, err := from.over(ctx, x.job.Refit.Data)
+		if err != nil {
+			return err
+		}
+		if numbers, err = held.all(ctx); err != nil {
+			return err
+		}
+		numbers = slices.DeleteFunc(slices.Clone(numbers), func(image int) bool { return held.labels[image] >= 0 })
+		rows, err := held.features(ctx, numbers)
+		if err != nil {
+			return err
+		}
+		features = sideBySide(features, rows, len(numbers))
+	}
+	for i, image := range numbers {
+		copy(answers[image*len(head.Classes):], vector.Convert[float32](portableSoftmax(head.logits(features[i*head.Width:][:head.Width]))))
+	}
+	return nil
+}
