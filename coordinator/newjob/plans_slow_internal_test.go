@@ -32,6 +32,7 @@ var update = flag.Bool("update", false, "rewrite the recordings in testdata")
 type scenario struct {
 	Config
 	skills map[string]skill
+	away   map[string]float64     // as in script
 	where  func(*script, *Config) // nil: the scripted machine does all
 	real   bool                   // the default student has its real architecture, and so the default recipe
 }
@@ -44,13 +45,17 @@ func train(minutes float64, c Config) Config {
 
 func scenarios() map[string]scenario {
 	var (
-		classes = Config{Pictures: "classes"}
-		few     = Config{Pictures: "few", Unlabelled: "heap"}
-		large   = Config{Pictures: "few", Unlabelled: "large"}
-		words   = Config{Pictures: "heap", Task: "boxes", Classes: []string{"cat"}}
-		faces   = Config{Pictures: "faces", Faces: true, Teacher: "face-model", FaceFinder: "finder.onnx"}
-		slow    = map[string]skill{"dinov2": {1, 0.8, 0}, "siglip": {3, 0.88, 0.85}, "owlvit": {3, 0.9, 0}}
-		cluster = (*script).cluster
+		classes  = Config{Pictures: "classes"}
+		few      = Config{Pictures: "few", Unlabelled: "heap"}
+		large    = Config{Pictures: "few", Unlabelled: "large"}
+		words    = Config{Pictures: "heap", Task: "boxes", Classes: []string{"cat"}}
+		faces    = Config{Pictures: "faces", Faces: true, Teacher: "face-model", FaceFinder: "finder.onnx"}
+		slow     = map[string]skill{"dinov2": {1, 0.8, 0}, "siglip": {3, 0.88, 0.85}, "owlvit": {3, 0.9, 0}}
+		cluster  = (*script).cluster
+		atSite   = Config{Pictures: "classes", Sites: []string{"large"}}
+		easy     = map[string]skill{"dinov2": {0.05, 1, 0}, "siglip": {0.15, 1, 1}}
+		styled   = map[string]float64{"dinov2": 0.8, "siglip": 0.95, "": 0.6}
+		hopeless = map[string]float64{"dinov2": 0.5, "siglip": 0.55, "": 0.5}
 	)
 	inBucket := func(report wire.Packed) func(*script, *Config) {
 		return func(s *script, c *Config) { s.bucket(c, report) }
@@ -79,6 +84,14 @@ func scenarios() map[string]scenario {
 		"few-labels-slow-teacher": {Config: train(6, large), skills: slow},
 		"few-labels-own-test":     {Config: train(2, Config{Pictures: "splits", Unlabelled: "large", Teacher: stock.SigLIP.Address()})},
 		"faces-default-teacher":   {Config: train(5, Config{Pictures: "faces", Faces: true, FaceFinder: "finder.onnx"})},
+		"site":                    {Config: train(10, atSite), skills: easy, away: styled},
+		"site-in-a-hurry":         {Config: train(3, Config{Pictures: "ample", Sites: []string{"heap"}, Teacher: stock.SigLIP.Address()}), skills: map[string]skill{"siglip": {0.2, 1, 1}}, away: styled},
+		"site-hopeless":           {Config: train(10, atSite), skills: easy, away: hopeless},
+		"site-cluster":            {Config: train(10, atSite), skills: easy, away: styled, where: cluster},
+		"site-update":             {Config: train(0, Config{Sites: []string{"large"}, Update: &Update{From: "old/trained"}}), skills: easy, away: styled},
+		"site-boxes":              {Config: train(10, Config{Pictures: "boxes", Sites: []string{"heap"}})},
+		"unlabelled-weak-teacher": {Config: train(10, Config{Pictures: "ample", Unlabelled: "heap"}), skills: map[string]skill{"": {0.005, 0.87, 0}, "siglip": {0.15, 0.8, 0}}},
+		"unlabelled-incoherent":   {Config: train(10, Config{Pictures: "ample", Unlabelled: "heap"}), away: hopeless},
 		"cluster-busy":            {Config: train(5, few), where: (*script).busyCluster},
 		"extractor":               {Config: train(5, Config{Pictures: "heap"})},
 		"tags":                    {Config: train(5, Config{Pictures: "heap", Labels: "tags.csv", Task: "tags"})},
@@ -138,7 +151,7 @@ func TestPlans(t *testing.T) {
 			if c.real {
 				publish(t, publishStock(t, stock.LargeStudent), stock.LargeStudent, "mobilenet")
 			}
-			s := &script{t: t, skills: c.skills, cache: map[string]bool{}}
+			s := &script{t: t, skills: c.skills, away: c.away, cache: map[string]bool{}}
 			if c.Folder = filepath.Join("jobs", name); c.where != nil {
 				c.where(s, &c.Config)
 			}
@@ -166,7 +179,7 @@ func writeInputs(t *testing.T) string {
 	write := func(name string, data []byte) { testfile.Write(t, filepath.Join(root, name), data) }
 	folders := map[string]int{
 		"classes/cat": 25, "classes/dog": 25, "few/cat": 6, "few/dog": 6, "heap": 60, "large": 700, "boxes/images": 6,
-		"photos/cat": 25, "photos/dog": 25,
+		"photos/cat": 25, "photos/dog": 25, "ample/cat": 350, "ample/dog": 350,
 		"mixed/cat": 6, "mixed/dog": 6, "mixed/unlabelled": 30,
 		"splits/train/cat": 6, "splits/train/dog": 6, "splits/val/cat": 3, "splits/val/dog": 3, "splits/test/cat": 2, "splits/test/dog": 2,
 	}

@@ -14,8 +14,10 @@ import (
 	"pupil/coordinator/recipe"
 	"pupil/coordinator/wire"
 	"pupil/internal/app/extract"
+	"pupil/internal/base/subset"
 	"pupil/internal/base/system"
 	"pupil/internal/data/partition"
+	"pupil/internal/data/site"
 	"pupil/internal/data/target"
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testfile"
@@ -37,9 +39,10 @@ var usualSkills = map[string]skill{"dinov2": {0.05, 0.8, 0}, "siglip": {0.15, 0.
 type script struct {
 	localMachine
 	t       *testing.T
-	skills  map[string]skill // in place of the usual ones
-	objects float64          // the size of those that a detector finds; 0: it reports none
-	ample   int              // images from which a teacher's trial has no errors; 0: there is no such number
+	skills  map[string]skill   // in place of the usual ones
+	away    map[string]float64 // the coherence of unlabelled images, by the words of the skills; 0: it is not measured
+	objects float64            // the size of those that a detector finds; 0: it reports none
+	ample   int                // images from which a teacher's trial has no errors; 0: there is no such number
 	elapsed time.Duration
 	log     strings.Builder
 	cache   map[string]bool // the features that have been computed, by model and image
@@ -70,7 +73,7 @@ func (s *script) int8Change(context.Context, extract.Options) (float64, error) {
 }
 
 func (s *script) extract(_ context.Context, d draft, o extract.Options, c extract.TeachConfig) (pass, error) {
-	result := &extract.Result{Look: s.look(system.FileURL(filepath.Join(o.Folder, o.Train)), o.Teacher, c, 1)}
+	result := &extract.Result{Look: s.look(job.Dataset{Train: system.FileURL(filepath.Join(o.Folder, o.Train)), Sites: o.Sites}, o.Teacher, c, 1)}
 	if s.objects > 0 {
 		result.Targets = []string{target.Objects{Boxes: []target.Box{{Class: "cat", Box: target.Rect{0, 0, s.objects, s.objects}}}}.Encode()}
 	}
@@ -87,14 +90,16 @@ func (s *script) skill(model string) (name string, _ skill) {
 }
 
 // look plays a teacher's pass over a packed dataset, on some machines.
-func (s *script) look(url string, teacher job.Teacher, c extract.TeachConfig, machines int) (look wire.Look) {
-	d := must(dataset.Open(s.t.Context(), testbucket.Open(s.t, url)))
+func (s *script) look(data job.Dataset, teacher job.Teacher, c extract.TeachConfig, machines int) (look wire.Look) {
+	d := must(dataset.Open(s.t.Context(), testbucket.Open(s.t, data.Train)))
 	labels, targets := must(d.Labels(s.t.Context())), must(d.Targets(s.t.Context()))
+	sites := must(site.Numbers(s.t.Context(), d, data.SiteNames()))
+	tried := site.Sample(subset.Where(len(labels), func(i int) bool { return labels[i] < 0 && len(targets[i]) == 0 }), sites, site.TrialImages(2, 1))
 	var images, others []string
 	for i, sum := range must(d.Sums(s.t.Context())) {
 		if labels[i] >= 0 || len(targets) > 0 && targets[i] != "" {
 			images = append(images, sum)
-		} else if !c.Trial {
+		} else if !c.Trial || slices.Contains(tried, i) && d.Manifest().Task == "" {
 			others = append(others, sum)
 		}
 	}
@@ -114,6 +119,12 @@ func (s *script) look(url string, teacher job.Teacher, c extract.TeachConfig, ma
 	}
 	if look.Images = len(images); c.Trial {
 		look.Accuracy, look.Tried, look.Figure = does.accuracy, look.Seen, fmt.Sprintf("%.0f%%", 100*does.accuracy)
+	}
+	if coherence := s.away[strings.TrimPrefix(name, "a network")]; c.Trial && len(others) > 0 {
+		seen := len(others) * look.Seen / look.Images
+		look.Tried, look.Sites = look.Tried-seen, []wire.SiteLook{{Site: data.Sites, Images: seen, Coherence: coherence}}
+	} else if data.Sites == "" {
+		look.Coherence = coherence
 	}
 	if c.Trial && teacher.Head.Prompt != "" {
 		look.Named = does.named
@@ -166,7 +177,7 @@ func (s *script) oldCluster(c *Config) {
 func (s *script) cluster(c *Config) {
 	s.oldCluster(c)
 	c.Extract = func(ctx context.Context, spec *job.Spec, _ func(int, int)) (storage.Bucket, error) {
-		run, look := mem.New(), s.look(spec.Dataset.Train, *spec.Teacher, extract.TeachConfig{Trial: spec.Teacher.Report == job.ReportTrial}, c.Workers)
+		run, look := mem.New(), s.look(spec.Dataset, *spec.Teacher, extract.TeachConfig{Trial: spec.Teacher.Report == job.ReportTrial}, c.Workers)
 		return run, storage.WriteAll(ctx, run, "report.json", testfile.Marshal(s.t, look))
 	}
 	c.FindFaces = func(ctx context.Context, r FaceRound) (int, error) {

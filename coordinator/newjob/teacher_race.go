@@ -113,7 +113,11 @@ func (s *selector) holdRace(ctx context.Context, d draft) (_ teaching, _ *wire.L
 	if s.executor.speed().uploads || !d.traits().Raced { // each of a cluster's trials has an overhead
 		images = trialImages(d)
 	}
-	if first.teaching, first.trial, err = s.tryWithNames(ctx, d, images, trialShare*s.share(d).minutes, 0); err != nil {
+	minutes := trialShare * s.share(d).minutes
+	if d.split.adapts() { // whose images it sees too
+		minutes *= 2
+	}
+	if first.teaching, first.trial, err = s.tryWithNames(ctx, d, images, minutes, 0); err != nil {
 		return first.teaching, nil, err
 	}
 	if s.tooSlow(d, first.pace) {

@@ -42,18 +42,26 @@ func (r *race) judge(winner *contender) (all []refusal) {
 	if u := r.untrained; u != nil && d.traits().Raced && !d.split.fewLabels() && winner.atHome() < threshold.Trusty && 1-winner.atHome() > threshold.WeakErrors*(1-u.atHome()) {
 		weak = fmt.Sprintf("it is no better than the student will be (on your labels it reaches %s, and the untrained student %s)", figure(winner.trial), figure(u.trial))
 	}
+	if weak == "" {
+		return d.survey.refuseSites(winner.trial)
+	}
 	for _, name := range append([]string{""}, d.survey.sites...) {
-		reason := weak
-		if at := slices.IndexFunc(winner.trial.Sites, func(s wire.SiteLook) bool { return s.Site == name }); at >= 0 && reason == "" {
-			reason = incoherent(winner.trial.Sites[at].Coherence)
-		}
-		all = d.survey.refuse(all, name, reason)
+		all = d.survey.refuse(all, name, weak)
 	}
 	return all
 }
 
-// judgeLook does the same for the unlabelled images from home, once the teacher has seen them. It also warns if most of them seem to be from a site.
-func (s *selector) judgeLook(d draft, look *wire.Look) (all []refusal) {
+// refuseSites returns the sites at which a teacher's features form no clusters.
+func (s *survey) refuseSites(look *wire.Look) (all []refusal) {
+	for _, site := range look.Sites {
+		all = s.refuse(all, site.Site, incoherent(site.Coherence))
+	}
+	return all
+}
+
+// judgeLook does the same once the teacher has seen the images. It also warns if most of those from home seem to be from a site.
+func (s *selector) judgeLook(d draft, look *wire.Look) []refusal {
+	all := d.survey.refuseSites(look)
 	if !d.split.fewLabels() {
 		all = d.survey.refuse(all, "", incoherent(look.Coherence))
 	}
@@ -61,10 +69,10 @@ func (s *selector) judgeLook(d draft, look *wire.Look) (all []refusal) {
 	for _, c := range look.Classes {
 		sorted += c.Images
 	}
-	for _, site := range d.split.sites {
-		sorted -= site.Train
+	for _, site := range look.Sites {
+		sorted -= site.Images
 	}
-	if all == nil && 2*look.Far > sorted && look.Far > 0 {
+	if all == nil && 2*look.Far > sorted {
 		s.warn("most of the unlabelled images are unlike the labelled ones, so the teacher takes them for other classes; " +
 			"if they show your classes at another place or from another camera, give them to --site instead")
 	}
@@ -82,7 +90,7 @@ func (s *survey) refuse(all []refusal, name, reason string) []refusal {
 // withhold takes the images that the draft's teacher has refused out of the survey, tells the user, and lists some to label. These are a random
 // sample: features without clusters cannot tell which are typical, and only such a sample measures the student fairly.
 func (p planner) withhold(d draft) error {
-	const listed, named = 100, 3
+	const listed = 100
 	s := d.survey
 	for _, r := range d.teacher.refusals {
 		images, _ := fromSite(r.site, s.unlabelled, s.checksums)
@@ -90,12 +98,12 @@ func (p planner) withhold(d draft) error {
 		for _, i := range random.New(random.PurposeLook).Perm(len(images))[:min(listed, len(images))] {
 			next = append(next, images[i].Origin)
 		}
-		what, where := plural.Count(len(images), "unlabelled image"), "add them to the labelled ones"
+		what := plural.Count(len(images), "unlabelled image")
 		if r.site != "" {
-			what, where = what+" from "+r.site, "put each in a subfolder of the site that is named after its class"
+			what += " from " + r.site
 		}
-		p.warn("the student does not learn from the %s, since their teacher would make it worse: %s. Label some, such as %s, and %s; %s lists %d",
-			what, r.reason, plain.Text(strings.Join(next[:min(named, len(next))], ", ")), where, filepath.Join(p.Folder, LabelFile), len(next))
+		p.warn("the student does not learn from the %s, since their teacher would make it worse: %s. Label some of them, and add them to the labelled images; "+
+			"%s lists %d, such as %s", what, r.reason, filepath.Join(p.Folder, LabelFile), len(next), plain.Text(next[0]))
 		rest := subset.Where(len(s.unlabelled), func(i int) bool { return site.Of(s.unlabelled[i].Name) != r.site })
 		s.unlabelled, s.checksums = subset.Pick(s.unlabelled, rest), subset.Pick(s.checksums, rest)
 		s.withheld, s.toLabel = append(s.withheld, r.site), append(s.toLabel, next...)

@@ -17,6 +17,7 @@ import (
 	"pupil/internal/base/usage"
 	"pupil/internal/data/classname"
 	"pupil/internal/data/npy"
+	"pupil/internal/models/stock"
 	"pupil/internal/task/tasks"
 	"pupil/storage/dataset"
 )
@@ -193,13 +194,13 @@ func (v *surveyor) inheritNames() error {
 }
 
 // inherit keeps the old job's teacher, whose features of the old images are cached. It settles nothing if the user names a teacher, if the old one is lost,
-// or if the teachers must race at a site.
+// or if the default teachers must race at a site.
 func (s *selector) inherit(ctx context.Context, d draft) (t teaching, settled bool, err error) {
 	t, old := d.teacher, d.survey.update.teacher()
 	switch {
 	case old == nil || s.Teacher != "" || npy.Named(old.Model):
 		return t, false, nil
-	case d.traits().Raced && d.split.labelled() > 0 && d.split.adapts() && len(s.Sites) > 0 && t.prompt == "": // the best teacher at home may be poor there
+	case d.traits().Raced && d.split.labelled() > 0 && d.survey.newAtSites() > 0 && t.prompt == "" && stock.Has(old.Model): // the best at home may be poor there
 		return t, false, nil
 	case d.traits().Dense && !t.head: // all images are annotated by now
 		return t.dismissed(), true, nil

@@ -15,16 +15,16 @@ type Look struct {
 	Far       int     `json:"far,omitempty"`       // those that are unlike the labelled images
 	Coherence float64 `json:"coherence,omitempty"` // how often their nearest neighbours get their answer; 0: they are too few
 
+	Sites []SiteLook `json:"sites,omitempty"` // whose images count among those Seen
+
 	// Of a trial, which sorts nothing:
 	Accuracy float64 `json:"accuracy,omitempty"` // on the labelled images, by cross-validation; for tags or a number, from 0 for guessing to 1
 	Named    float64 `json:"named,omitempty"`    // the accuracy of the classes' names alone, if the teacher reads them
 	Figure   string  `json:"figure,omitempty"`   // the score of tags or a number, for people
 	Tried    int     `json:"tried,omitempty"`    // images that it was measured on
-
-	Sites []SiteLook `json:"sites,omitempty"` // whose images count among those Seen
 }
 
-// SiteLook is how a teacher's head does on a sample of a site's unlabelled images.
+// SiteLook is how a teacher's head does on a site's unlabelled images.
 type SiteLook struct {
 	Site      string  `json:"site"`
 	Images    int     `json:"images"`

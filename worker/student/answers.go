@@ -35,6 +35,7 @@ type Answers struct {
 
 	Far       int     // as in wire.Look
 	Coherence float64 // likewise
+	Sites     []wire.SiteLook
 }
 
 // AnswersOf reads the answers from the job's run if they are there, and else computes them in this process.
@@ -74,6 +75,9 @@ func (s *Extraction) answers(ctx context.Context) (*Answers, error) {
 	classes := j.Task.Logits(j.Data.Manifest())
 	a := &Answers{Extraction: s, Probabilities: fit.Answers, Assigned: fit.Assigned, Strays: subset.Where(len(fit.Strays), func(i int) bool { return fit.Strays[i] })}
 	a.Far, a.Coherence = fit.Far, fit.Coherence
+	for _, adapted := range fit.Sites {
+		a.Sites = append(a.Sites, s.from.siteLook(adapted))
+	}
 	a.Head = &Head{Classes: classes, Width: problem.Width, Weights: fit.Weights, Bias: fit.Bias, Student: j.TeacherDigest}
 	return a, nil
 }

@@ -274,7 +274,7 @@ func Try(ctx context.Context, j *setup.Job, c ExtractConfig) (t Trial, err error
 	if len(labelled) == 0 {
 		return t, fmt.Errorf("%s has no labelled image to try the teacher on", j.Spec.Dataset.Train)
 	}
-	if t.Extraction, err = x.extract(ctx, append(labelled, x.trialSample(others)...), c); err != nil {
+	if t.Extraction, err = x.extract(ctx, x.trialImages(labelled, others), c); err != nil {
 		return t, err
 	}
 	if x.detects() {

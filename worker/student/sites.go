@@ -12,12 +12,17 @@ import (
 
 // This file holds what the teacher does differently for a job with dataset.sites.
 
-// trialSample returns those of some unlabelled images that a trial needs. Only a head for classes adapts to a site.
-func (x *Extractor) trialSample(unlabelled []int) []int {
+// trialImages adds a sample of each site's unlabelled images to the labelled ones, in turns, so that a trial which runs out of time has seen both. Only a
+// head for classes adapts to a site.
+func (x *Extractor) trialImages(labelled, unlabelled []int) (images []int) {
 	if x.targets != nil {
-		return nil
+		return labelled
 	}
-	return site.Sample(unlabelled, x.sites, site.TrialImages(len(x.data.Manifest().Classes), len(x.job.Spec.Dataset.SiteNames())))
+	sample := site.Sample(unlabelled, x.sites, site.TrialImages(len(x.data.Manifest().Classes), len(x.job.Spec.Dataset.SiteNames())))
+	for i, image := range labelled {
+		images = append(append(images, image), sample[i*len(sample)/len(labelled):(i+1)*len(sample)/len(labelled)]...)
+	}
+	return images
 }
 
 // trySites adapts a head to each site's sample, and then leaves the trial only its labelled images.
@@ -37,10 +42,14 @@ func (t *Trial) trySites(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		t.Sites = append(t.Sites, wire.SiteLook{Site: t.from.job.Spec.Dataset.SiteNames()[number-1], Images: len(a.Images), Coherence: a.Coherence})
+		t.Sites = append(t.Sites, t.from.siteLook(a))
 	}
 	t.numbers = slices.DeleteFunc(t.numbers, func(image int) bool { return t.from.labels[image] < 0 })
 	return nil
+}
+
+func (x *Extractor) siteLook(a *fewshot.Adapted) wire.SiteLook {
+	return wire.SiteLook{Site: x.job.Spec.Dataset.SiteNames()[a.Site-1], Images: len(a.Images), Coherence: a.Coherence}
 }
 
 // AnswerHeldOut writes a head's probabilities for the images of the job's refit that have no label into answers [images, classes].

@@ -9,6 +9,7 @@ import (
 	"pupil/coordinator/internal/lineage"
 	"pupil/internal/data/imagefile"
 	"pupil/internal/data/partition"
+	"pupil/internal/data/site"
 	"pupil/internal/task/number"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testscene"
@@ -122,6 +123,24 @@ func TestUnlabelledHeldOutImagesAreKept(t *testing.T) {
 	}
 	p.Config.Classes = []string{"a", "b"}
 	if got := merge(t, p, open(t, map[string]int{"a/x.png": 3, "b/5.png": 5}, ""), false); got != "[/y.png a/1.png a/x.png b/2.png] [] [b/5.png]" {
+		t.Error(got)
+	}
+}
+
+// An unlabelled image moves to the site at which it is given again. An image keeps its site when it gets a label, and stays held out without one.
+func TestMergeKeepsSites(t *testing.T) {
+	p := &lineage.Parent{
+		Train: pack(t, open(t, map[string]int{"a/1.png": 1, "b/2.png": 2, "3.png": 3, "unlabelled/--site=yard/4.png": 4}, ""), imagefile.Side),
+		Test:  pack(t, open(t, map[string]int{"a/5.png": 5, "b/6.png": 6, "unlabelled/--site=yard/7.png": 7}, ""), imagefile.Side),
+	}
+	given := open(t, map[string]int{"a/x.png": 4, "b/2.png": 2, "y.png": 3, "z.png": 1}, "")
+	for i, image := range given.Images {
+		if image.Label < 0 {
+			given.Images[i].Name = site.Mark("field", image.Name)
+		}
+	}
+	const want = "[/--site=field/y.png a/--site=yard/x.png a/1.png b/2.png] [/unlabelled/--site=yard/7.png a/5.png b/6.png] []"
+	if got := merge(t, p, given, false); got != want {
 		t.Error(got)
 	}
 }

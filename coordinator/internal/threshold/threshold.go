@@ -23,7 +23,7 @@ const (
 	// The labelled images that a teacher sees before it turns to those of a site.
 	LabelledForSites = 400
 	// The coherence below which a teacher does not label a site's images, or those of `--unlabelled` beside many labels.
-	Coherent = 0.7 // It is 0.78 to 1 on cartoons, sketches and a webcam, and at most 0.54 at another clinic.
+	Coherent = 0.65 // It is 0.78 to 1 on cartoons, sketches and a webcam, and at most 0.54 at another clinic.
 	// The accuracy below which a weak teacher labels no images either, if the labels are many.
 	Trusty = 0.9
 	// The share by which int8 may change a teacher's stored features, and those of one that runs in every step.

@@ -126,7 +126,7 @@ func (l *Result) fit(ctx context.Context, j *setup.Job, c student.ExtractConfig,
 	if err != nil {
 		return err
 	}
-	l.train, l.Strays, l.Far, l.Coherence = a.Extraction, len(a.Strays), a.Far, a.Coherence
+	l.train, l.Strays, l.Far, l.Coherence, l.Sites = a.Extraction, len(a.Strays), a.Far, a.Coherence, a.Sites
 	for class, assigned := range a.Assigned {
 		l.Classes = append(l.Classes, wire.ClassCount{Class: a.Head.Classes[class], Images: len(assigned)})
 	}

@@ -37,6 +37,7 @@ const (
 // before it has learned from them.
 type Adapted struct {
 	Head
+	Site   int   // its number
 	Images []int // the site's unlabelled ones
 
 	Frequencies []float64 // of the classes, as the prior has learned them; nil: the fit had no prior
@@ -63,7 +64,7 @@ func Adapt(ctx context.Context, p Problem, site int, term Term) (*Adapted, error
 			f = plain
 		}
 	}
-	a := &Adapted{}
+	a := &Adapted{Site: site}
 	if a.Frequencies, err = f.learn(ctx, term); err != nil {
 		return nil, err
 	}

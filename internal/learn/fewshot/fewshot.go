@@ -53,6 +53,8 @@ type Head struct {
 	// Coherence, with Open, is how often the nearest neighbours of an unlabelled image get its answer. It needs no labels, and is near the accuracy. It is 0
 	// if there are too few images for so many classes.
 	Coherence float64
+
+	Sites []*Adapted // the heads that have given the answers at the problem's sites
 }
 
 // The settings of a fit, chosen on four sets of photographs (docs/few-labels.md). With five labels per class, the rounds on unlabelled

@@ -43,17 +43,19 @@ func fitSites(ctx context.Context, p Problem) (*Head, error) {
 		return nil, err
 	}
 	take(home, images)
+	var sites []*Adapted
 	for _, number := range p.Adaptable() {
 		a, err := Adapt(ctx, p, number, LearntPrior)
 		if err != nil {
 			return nil, err
 		}
 		take(&a.Head, a.Images)
+		sites = append(sites, a)
 	}
 	p.Hints = vector.Convert[float64](answers)
 	h, err := Imitate(ctx, p, strays)
 	if err == nil {
-		h.Answers, h.Strays, h.Far, h.Coherence = answers, strays, home.Far, home.Coherence
+		h.Answers, h.Strays, h.Far, h.Coherence, h.Sites = answers, strays, home.Far, home.Coherence, sites
 	}
 	return h, err
 }
