@@ -201,7 +201,7 @@ func renameClasses(ctx context.Context, folder string, n names) error {
 	if err != nil {
 		return err
 	}
-	for _, name := range []string{"novelty.safetensors", "threshold.json", "confidence.json", "calibration.json"} {
+	for _, name := range []string{"novelty.safetensors", "sites.safetensors", "threshold.json", "confidence.json", "calibration.json"} {
 		data, err := os.ReadFile(filepath.Join(folder, name))
 		if err == nil {
 			err = os.WriteFile(filepath.Join(folder, name), bytes.Replace(data, []byte(before.Digest), []byte(after.Digest), 1), 0o644)

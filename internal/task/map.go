@@ -7,6 +7,8 @@ type Map struct {
 
 	Width, Height int // of the upright image, in its own pixels
 
+	Pooled []float32 // the mean of the backbone's last map; nil: the network does not give it
+
 	Listed bool // its cells are not logits, but the objects that a network has found; see boxes.List
 	Most   int  // of those that are reported; 0: all
 }

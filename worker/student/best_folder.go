@@ -12,6 +12,7 @@ import (
 	"pupil/internal/data/runfile"
 	"pupil/internal/learn/cascade"
 	"pupil/internal/learn/confidence"
+	"pupil/internal/learn/drift"
 	"pupil/internal/task"
 	"pupil/storage"
 	"pupil/storage/location"
@@ -38,7 +39,7 @@ func (c *contest) deliver(ctx context.Context) (err error) {
 		}
 	}
 	behind := cascade.TeacherFolder + "/"
-	for _, name := range slices.Concat([]string{nn.ConfigFile, cascade.File, HeadFile, behind + nn.ConfigFile, behind + nn.WeightsFile, behind + HeadFile}, files) {
+	for _, name := range slices.Concat([]string{nn.ConfigFile, cascade.File, drift.File, HeadFile, behind + nn.ConfigFile, behind + nn.WeightsFile, behind + HeadFile}, files) {
 		if err := to.Delete(ctx, name); err != nil && !errors.Is(err, storage.ErrNotFound) {
 			return err
 		}
@@ -47,8 +48,11 @@ func (c *contest) deliver(ctx context.Context) (err error) {
 		return err
 	}
 	if c.choice.Chosen == job.BestTeacher {
-		_, err := c.writeTeacher(ctx, to, h)
-		return err
+		r, err := c.writeTeacher(ctx, to, h)
+		if err != nil {
+			return err
+		}
+		return c.keepTeacherSites(ctx, &Model{Folder: to, Digest: r.Teacher}, h)
 	}
 	student := &Copy{model: c.final, to: to}
 	for _, name := range files {

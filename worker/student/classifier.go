@@ -9,6 +9,7 @@ import (
 
 	"pupil/internal/kernel/vector"
 	"pupil/internal/learn/confidence"
+	"pupil/internal/learn/drift"
 	"pupil/internal/novelty"
 	"pupil/internal/task"
 	"pupil/internal/task/classes"
@@ -43,6 +44,9 @@ type Classifier struct {
 
 	// Detector finds images that are unlike the training images; nil: there is none. A head includes its detector; see also Model.OwnDetector.
 	Detector *novelty.Detector
+
+	// Sites tells whether a set of images is from another site than the training images; nil: there is no reference.
+	Sites *drift.Reference
 
 	task        task.Task // nil: classes
 	calibration task.Calibration

@@ -13,6 +13,7 @@ import (
 
 	"pupil/internal/base/disk"
 	"pupil/internal/base/system"
+	"pupil/internal/learn/drift"
 	"pupil/internal/learn/learned"
 	"pupil/internal/learn/standin"
 	"pupil/internal/models/hub"
@@ -69,7 +70,7 @@ func (m *Model) PlanCopy(ctx context.Context, to storage.Bucket) (*Copy, error) 
 // allFiles are those that the model was read from, and those next to them that other commands read. The weights are last.
 func (m *Model) allFiles(ctx context.Context) ([]string, error) {
 	names := slices.DeleteFunc(slices.Clone(m.source.Files), func(name string) bool { return name == m.source.File })
-	for _, name := range slices.Concat(tokenizer.Files, []string{nn.PriorFile, ThresholdFile, NoveltyFile, calibrationFile, ConfidenceFile, standin.File, learned.File}) {
+	for _, name := range slices.Concat(tokenizer.Files, []string{nn.PriorFile, ThresholdFile, NoveltyFile, drift.File, calibrationFile, ConfidenceFile, standin.File, learned.File}) {
 		r, err := m.Folder.Get(ctx, name, 0, 0)
 		if errors.Is(err, storage.ErrNotFound) {
 			continue

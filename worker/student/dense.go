@@ -209,9 +209,13 @@ func (r *Mapper) Map(ctx context.Context, s *Scene) (*task.Map, error) {
 				return nil, context.Cause(ctx)
 			}
 			m.view.Stretch(r.values, s.pixels, s.across.length, s.down.length, image.Rectangle{Max: shape}.Add(image.Pt(x.start, y.start)))
-			_, logits, err := inference.Run(r.values)
+			pooled, logits, err := inference.Run(r.values)
 			if err != nil {
 				return nil, err
+			}
+			out.Pooled = append(out.Pooled, make([]float32, len(pooled)-len(out.Pooled))...)
+			for i, v := range pooled {
+				out.Pooled[i] += v / float32(len(s.down.spans)*len(s.across.spans))
 			}
 			stitch(out, logits, shape.X/stride, x.in(stride), y.in(stride))
 		}
@@ -224,9 +228,11 @@ func (c *computer) mapAll(ctx context.Context, w *work) error {
 	return c.each(ctx, w, func(i int, data []byte) (broken, err error) {
 		to, key := &w.results[i], shareKey(w.results[i].Sum, w.items[i].Decoding)
 		if to.Dense = c.model.maps.get(key); to.Dense != nil {
+			to.Pooled = to.Dense.Pooled
 			return nil, nil
 		}
 		if to.Dense, broken, err = c.mapOf(ctx, data, w.items[i].Decoding); broken == nil && err == nil {
+			to.Pooled = to.Dense.Pooled
 			c.model.maps.put(key, *to.Dense)
 		}
 		return broken, err

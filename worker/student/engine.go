@@ -71,7 +71,9 @@ func (e *Engine) Run(ctx context.Context, inputs []Input) (results []Result, err
 	if e.mapper != nil {
 		var scene *Scene
 		if scene, results[0].Broken = m.DecodeScene(inputs[0].encoded, augment.Interpolated); results[0].Broken == nil {
-			results[0].Dense, err = e.mapper.Map(ctx, scene)
+			if results[0].Dense, err = e.mapper.Map(ctx, scene); err == nil {
+				results[0].Pooled = results[0].Dense.Pooled
+			}
 		}
 		return results, err
 	}

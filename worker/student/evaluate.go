@@ -288,9 +288,10 @@ type evaluation struct {
 	mistakes     []Mistake // of the student, as they are graded
 	measuredStep int       // see wire.Classifier
 
-	spareFeatures *Features         // the student's, once they are computed
-	detector      *novelty.Detector // that this evaluation has fitted to the measured student; nil: none
-	noveltyNote   string            // why that is missing or rough; "": it is neither
+	spareFeatures *Features           // the student's, once they are computed
+	detector      *novelty.Detector   // that this evaluation has fitted to the measured student; nil: none
+	familiarTo    map[*Model]Features // the training images that the last detector was fitted to
+	noveltyNote   string              // why that is missing or rough; "": it is neither
 
 	heldFeatures map[*dataset.Dataset]Features // the first teacher's, once they are computed
 

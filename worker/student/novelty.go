@@ -55,6 +55,7 @@ func (e *evaluation) keepDetector(ctx context.Context, m *Model, c *Classifier, 
 			return err
 		}
 	}
+	e.familiarTo = map[*Model]Features{m: training}
 	evidence, err := e.evidence(ctx, m, training, test)
 	if err != nil {
 		return err

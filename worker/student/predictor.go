@@ -17,8 +17,8 @@ type Predictor struct {
 	Options    task.Options
 }
 
-// OpenPredictor returns the predictor with a head or, if h is nil, with the network's own classifier. It has the calibration, the novelty detector
-// and the cascade that are stored with either.
+// OpenPredictor returns the predictor with a head or, if h is nil, with the network's own classifier. It has the calibration, the novelty detector,
+// the sites and the cascade that are stored with either.
 func (m *Model) OpenPredictor(ctx context.Context, h *Head) (*Predictor, error) {
 	c, err := m.Classifier(h)
 	if err != nil {
@@ -26,6 +26,9 @@ func (m *Model) OpenPredictor(ctx context.Context, h *Head) (*Predictor, error) 
 	}
 	if err = m.Calibrate(ctx, c); err == nil && c.Own() {
 		c.Detector, err = m.OwnDetector(ctx)
+	}
+	if err == nil {
+		err = m.openSites(ctx, c)
 	}
 	if err == nil {
 		err = usage.Mark(m.openCascade(ctx, c))

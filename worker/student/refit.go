@@ -86,6 +86,7 @@ func (e *evaluation) calibrateFinal(ctx context.Context, final, measured *Model)
 	if err != nil {
 		return err
 	}
+	e.familiarTo = map[*Model]Features{final: training}
 	held, err := e.features(ctx, final, e.test, e.heldOutFor(len(training.Labels)))
 	if err != nil {
 		return err

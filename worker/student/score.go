@@ -41,7 +41,10 @@ func (e *evaluation) scoreLabels(ctx context.Context, score scoringStage, final,
 	if err = score(ctx, final, measured, r); err == nil && r.Verdict != nil {
 		e.noteNovelty(r.Verdict)
 	}
-	return err
+	if err != nil {
+		return err
+	}
+	return e.keepSites(ctx, final)
 }
 
 // score measures a predictor of any task on held-out images, and draws its worst mistakes; see drawMistakes for sheet. each gets every answer, and may be nil.

@@ -31,7 +31,7 @@ type StreamConfig struct {
 	Explain    *Explainer     // gives each Result an Explanation and an Overlay, without the cache; nil: none
 	Encoded    bool           // each Result has its Encoded image
 	Maps       bool           // each Result has the Map in place of the other outputs
-	Dense      bool           // each Result has only the logits of the whole image, of a Dense model, or a detector's patches; Batch does not apply
+	Dense      bool           // each Result has only the logits of the whole image and Pooled, of a Dense model, or a detector's patches; Batch does not apply
 	Faces      *face.Search   // each Result has its Faces, and a row of each output for each; Batch and the cache do not apply
 
 	sharing    int  // threads that share a batch; 0: one

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"image"
+	"slices"
 
 	"pupil/internal/net/arch"
 	"pupil/internal/net/yolo"
@@ -65,7 +66,7 @@ func (r *Mapper) letterboxed(s *Scene) (*task.Map, error) {
 	if err != nil {
 		return nil, err
 	}
-	_, output, err := inference.Run(detector.Letterboxed(m.convention, l, m.view, s.pixels))
+	pooled, output, err := inference.Run(detector.Letterboxed(m.convention, l, m.view, s.pixels))
 	if err == nil {
 		err = checkFinite(output)
 	}
@@ -75,7 +76,9 @@ func (r *Mapper) letterboxed(s *Scene) (*task.Map, error) {
 	if m.decodesBoxes() {
 		return detector.FromCandidates(m.convention, l, output, classes)
 	}
-	return detector.FromLogits(m.convention, l, output, m.Config.Decoder, classes), nil
+	out := detector.FromLogits(m.convention, l, output, m.Config.Decoder, classes)
+	out.Pooled = slices.Clone(pooled)
+	return out, nil
 }
 
 // listAll is the pass of a teacher. A map's Values are those of detector.Keep.

@@ -41,6 +41,7 @@ func TestRefit(t *testing.T) {
 	expect(t, do(programs.Worker, "classify one/student job/test"), "trained on 61")
 	expect(t, do(programs.Worker, "export one/student --out one.onnx"), "of 61 held-out images", "after step 32")
 	testfile.Read(t, at("one/student/novelty.safetensors"))
+	testfile.Read(t, at("one/student/sites.safetensors"))
 	expect(t, do(programs.Worker, "predict one/student few/test --min-precision 0.1"), "of 61 answers were that sure")
 
 	do(programs.Coordinator, run+"plain --set dataset.refit=false --set steps=32")
