@@ -51,6 +51,8 @@ func predictCommand() *cobra.Command {
 			"A line ends with \"none of these?\" if the image is unlike the training images, that is, if its novelty score (see\n" +
 			"--json) is above 1. This also happens to about 5% of new images of the known classes. Classifiers from older\n" +
 			"versions use a probability threshold instead.\n\n" +
+			"A warning at the end says if the images as a whole are from another site than the training images, such as another\n" +
+			"camera. That takes 30 different images. --keep-unsure then keeps a sample of them for coordinator update --site.\n\n" +
 			"--explain saves each image with a heat map of the evidence for its top class or tag. It does not support\n" +
 			"numbers, masks, boxes or vision transformers.\n\n" +
 			sortHelp + videoHelp + imagesHelp,
@@ -117,7 +119,8 @@ func teacherShareFlag(f *pflag.FlagSet) {
 }
 
 func keepFlags(f *pflag.FlagSet) {
-	f.String("keep-unsure", "", "folder to keep the images in that go to a cascade's teacher, for coordinator update --unlabelled")
+	f.String("keep-unsure", "", "folder to keep a sample of the images in if they are from another site, and those that go to a cascade's\n"+
+		"teacher, for coordinator update")
 	f.String("keep-size", inference.DefaultKeepSize, "size at which that folder takes no more images, e.g. 500MB")
 }
 

@@ -94,7 +94,7 @@ func (s *service) run(cmd *cobra.Command, from string) error {
 	o.Chosen.Threads, o.Chosen.Batch, o.Chosen.Timeout = changed("threads"), changed("batch"), changed("timeout")
 	o.Faces.Wanted = given(cmd, "faces", cmd.Flags().GetBool)
 	o.TeacherShare, o.Keeping = given(cmd, "teacher-share", cmd.Flags().GetFloat64), keeping(cmd)
-	o.Chosen.TeacherQueue = changed("teacher-queue")
+	o.Name, o.Chosen.TeacherQueue = from, changed("teacher-queue")
 	server, err := modelserver.New(console(cmd), o)
 	if err != nil {
 		return err

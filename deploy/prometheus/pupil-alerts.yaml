@@ -85,6 +85,13 @@ groups:
         annotations:
           summary: The network of {{ $labels.instance }} loses or damages messages
           description: They are resent, so sums stay correct, but steps take longer.
+      - alert: PupilAnotherSite
+        expr: pupil_serve_site_shift > 1
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: The images that {{ $labels.instance }} gets are from another site than its training images
+          description: Many answers may be wrong, even confident ones. Collect some images with --keep-unsure, and adapt the student with coordinator update --site.
       - alert: PupilCertificateEnds
         expr: pupil_certificate_expiry_timestamp_seconds - time() < 14 * 86400
         labels: { severity: warning }

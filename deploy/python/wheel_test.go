@@ -12,6 +12,7 @@ import (
 	"pupil/internal/tools/testdense"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testmodel"
+	"pupil/internal/tools/testsite"
 )
 
 // run returns the output of a command in a folder, and fails the test if the command does.
@@ -54,13 +55,15 @@ func install(t *testing.T) installed {
 	testfile.Write(t, filepath.Join(folder, "clothes.tar"), testfile.Read(t, "../examples/fashion-mnist/test/shard-00000.tar"))
 	for to, from := range map[string]string{
 		"tests": "tests", "classes": "../examples/fashion-teacher", "boxes": testdense.Folder(t, "boxes"), "masks": testdense.Folder(t, "masks"),
-		"owlvit": testmodel.Reader(t, "owlvit", "../../internal/models/tokenizer/testdata/clip"),
-		"siglip": testmodel.Reader(t, "siglip", "../../internal/models/tokenizer/testdata/siglip"),
+		"settled": "../examples/fashion-teacher",
+		"owlvit":  testmodel.Reader(t, "owlvit", "../../internal/models/tokenizer/testdata/clip"),
+		"siglip":  testmodel.Reader(t, "siglip", "../../internal/models/tokenizer/testdata/siglip"),
 	} {
 		if err := os.CopyFS(filepath.Join(folder, to), os.DirFS(from)); err != nil {
 			t.Fatal(err)
 		}
 	}
+	testsite.Settle(t, filepath.Join(folder, "settled"), filepath.Join(folder, "clothes.tar"))
 	return installed{folder, env}
 }
 

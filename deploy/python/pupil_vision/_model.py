@@ -141,6 +141,8 @@ class Model:
             answer = json.load(response)
         if "results" not in answer and (len(batch) > 1 or response.status not in (413, 422)):
             raise refusal(response.status, answer)
+        if "note" in answer:
+            warnings.warn(answer["note"], stacklevel=2)
         results = zip(answer.get("results", [answer]), batch, strict=True)
         return [({"error": r["error"]["message"].replace(NAME, name, 1)} if "error" in r else r, name, image) for r, (_, name, image) in results]
 

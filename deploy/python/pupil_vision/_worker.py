@@ -27,7 +27,7 @@ class Load(TypedDict, total=False):
     keep_size: Text
     "size at which that folder takes no more images, e.g. 500MB"
     keep_unsure: Text
-    "folder to keep the images in that go to a cascade's teacher, for coordinator update --unlabelled"
+    "folder to keep a sample of the images in if they are from another site, and those that go to a cascade's teacher, for coordinator update"
     prompt: Items
     "prompt template for --classes, with {} for the class name; several are averaged (default: a photo of a {}.)"
     size: int

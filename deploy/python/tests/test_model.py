@@ -34,6 +34,21 @@ def noise(tmp_path):
     return tmp_path / "noise.png"
 
 
+def test_another_site(photos, tmp_path):
+    negatives = [255 - np.asarray(PIL.Image.open(file)) for file in sorted(photos.glob("*/*"))]
+    kept = tmp_path / "kept"
+    with pupil.load(GIVEN / "settled", keep_unsure=kept) as model, pytest.warns(UserWarning, match=f"--site {kept}") as warned:
+        model.predict(photos)
+        assert not warned
+        model.predict(negatives)
+        assert len(warned) == 1
+    assert len(list(kept.iterdir())) > 10
+    for number, negative in enumerate(negatives):
+        PIL.Image.fromarray(negative).save(tmp_path / f"{number}.png")
+    with pupil.load(GIVEN / "settled") as model, pytest.warns(UserWarning, match="another site"):
+        model.predict(tmp_path)
+
+
 def test_classes_are_those_of_predict(model, photos):
     want = worker("predict", GIVEN / "classes", photos, "--top=2")
     files = [line["name"] for line in want]

@@ -8,6 +8,7 @@ import (
 
 	"pupil/internal/app/inference"
 	"pupil/internal/learn/cascade"
+	"pupil/internal/learn/drift"
 	"pupil/storage"
 	"pupil/worker/nn"
 	"pupil/worker/student"
@@ -55,12 +56,14 @@ func (s *Service) changes(ctx context.Context, m *student.Model) (all []*change,
 	}
 	if m.Folder != nil && m.Config.Provenance != nil { // a student's config.json has the checksum of its weights
 		all = append(all, &change{name: nn.ConfigFile, bucket: m.Folder, key: nn.ConfigFile, read: func() error { return checkUnchanged(ctx, m) }})
-		all = append(all, &change{name: student.ConfidenceFile, bucket: m.Folder, key: student.ConfidenceFile, read: func() error {
-			if err := checkUnchanged(ctx, m); err != nil { // the file is then another student's
-				return err
-			}
-			return classifier()
-		}})
+		for _, file := range []string{student.ConfidenceFile, drift.File} {
+			all = append(all, &change{name: file, bucket: m.Folder, key: file, read: func() error {
+				if err := checkUnchanged(ctx, m); err != nil { // the file is then another student's
+					return err
+				}
+				return classifier()
+			}})
+		}
 	}
 	if m.Folder != nil && s.Words.Classes == nil {
 		all = append(all, &change{name: cascade.File, bucket: m.Folder, key: cascade.File, read: classifier})

@@ -29,6 +29,7 @@ import (
 type Options struct {
 	inference.Choice // its Head may also be inference.NoHead
 
+	Name             string // of the model, for messages
 	Config           serve.Config
 	Listen           string // host:port
 	Gallery          string // file or URL; "": none
@@ -93,7 +94,7 @@ func (s *Service) Run(ctx context.Context, m *student.Model, listening func(url 
 	if err := s.chooseFaces(ctx, m); err != nil {
 		return err
 	}
-	keeper, err := s.prepareCascade(m)
+	keepers, err := s.prepareKeeping(m)
 	if err != nil {
 		return err
 	}
@@ -108,8 +109,10 @@ func (s *Service) Run(ctx context.Context, m *student.Model, listening func(url 
 	serving, end := context.WithCancel(context.WithoutCancel(ctx)) // images are still kept during the shutdown
 	var beside sync.WaitGroup
 	beside.Go(func() { s.follow(serving, changes) })
-	if keeper != nil {
-		beside.Go(func() { keeper.Run(serving) })
+	for _, keeper := range []*unsure.Keeper{keepers.Unsure, keepers.Site} {
+		if keeper != nil {
+			beside.Go(func() { keeper.Run(serving) })
+		}
 	}
 	defer beside.Wait()
 	defer end()
@@ -129,17 +132,22 @@ func (s *Service) listen() (l net.Listener, url string, err error) {
 	return l, "http://" + l.Addr().String(), nil
 }
 
-// prepareCascade refuses the choices for a cascade if the model is none. It returns the keeper of the unsure images, or nil.
-func (s *Service) prepareCascade(m *student.Model) (*unsure.Keeper, error) {
+// prepareKeeping tells the server where to keep images, and returns those keepers. It refuses the choices for a cascade if the model is none.
+func (s *Service) prepareKeeping(m *student.Model) (inference.Keepers, error) {
 	c := s.present.classifier
 	if s.Chosen.TeacherQueue && (c == nil || c.Cascade() == nil) {
-		return nil, usage.Errorf("--teacher-queue is for a cascade, which this model is not; leave it out")
+		return inference.Keepers{}, usage.Errorf("--teacher-queue is for a cascade, which this model is not; leave it out")
 	}
-	keeper, err := s.Keeping.OpenKeeper(c, s.Faces.Expects(m, nil), func(text string) { s.Config.Logger.Warn(text) })
-	if keeper != nil {
-		s.Config.Keep = keeper.Offer
+	keepers, err := s.Keeping.Open(c, s.Faces.Expects(m, nil), func(text string) { s.Config.Logger.Warn(text) })
+	if keepers.Unsure != nil {
+		s.Config.Keep = keepers.Unsure.Offer
 	}
-	return keeper, cmp.Or(err, s.MoveThreshold(c))
+	folder := ""
+	if keepers.Site != nil {
+		folder = keepers.Site.Folder()
+	}
+	s.Config.SiteKeeper, s.Config.SiteWarning = keepers.Site, inference.SiteWarning(s.Name, folder)
+	return keepers, cmp.Or(err, s.MoveThreshold(c))
 }
 
 // spread changes the defaults for a transformer, a dense network or a search for faces. These take long for an image and gain little from batches, so

@@ -2,50 +2,52 @@ package predict
 
 import (
 	"fmt"
-	"path/filepath"
 
-	"pupil/coordinator/wire"
 	"pupil/internal/app/inference"
 	"pupil/internal/base/plural"
-	"pupil/internal/base/system"
+	"pupil/internal/learn/drift"
+	"pupil/internal/learn/unsure"
 	"pupil/worker/student"
 )
 
-// openKeeper gives the run a keeper, if the user wants the unsure images.
-func (p *run) openKeeper() (err error) {
+// openKeepers gives the run its keepers, if the user wants images kept.
+func (p *run) openKeepers() (err error) {
 	warn := func(text string) { p.Say("warning: " + text) }
-	p.keeper, err = p.Keeping.OpenKeeper(p.predictor.Classifier, p.Faces.Expects(p.model, nil), warn)
-	p.extras.Encoded = p.extras.Encoded || p.keeper != nil
+	p.keepers, err = p.Keeping.Open(p.predictor.Classifier, p.Faces.Expects(p.model, nil), warn)
+	p.extras.Encoded = p.extras.Encoded || p.keepers != inference.Keepers{}
 	return err
 }
 
 // keep saves an image or a frame, if that has gone to the teacher.
 func (p *run) keep(r student.Result) {
-	if p.keeper != nil && r.Teacher != nil {
-		p.keeper.Keep(r.Encoded, r.Teacher.Pooled)
+	if p.keepers.Unsure != nil && r.Teacher != nil {
+		p.keepers.Unsure.Keep(r.Encoded, r.Teacher.Pooled)
 	}
 }
 
-// reportKept says how many images were kept, and how to learn from them.
-func (p *run) reportKept() {
-	if p.keeper == nil {
-		return
+// reportKept says how many images a keeper has added, and which flag of update learns from them unless that is "". It returns how many its folder has.
+// The keeper may be nil.
+func (p *run) reportKept(k *unsure.Keeper, flag string) int {
+	if k == nil {
+		return 0
 	}
-	added, all := p.keeper.Counts()
-	line := fmt.Sprintf("kept %s in %s", plural.Count(added, "new image"), *p.Keeping.Folder)
+	added, all := k.Counts()
+	line := fmt.Sprintf("kept %s in %s", plural.Count(added, "new image"), k.Folder())
 	if all > added {
 		line += fmt.Sprintf(", which has %d", all)
 	}
-	if all > 0 {
-		line += fmt.Sprintf("; to teach the student: coordinator update %s --unlabelled %s", jobOf(p.Name), system.Quote(*p.Keeping.Folder))
+	if all > 0 && flag != "" {
+		line += "; to teach the student: " + inference.UpdateCommand(p.Name, flag, k.Folder())
 	}
 	p.Say(line)
+	return all
 }
 
-// jobOf returns the folder of the run that a cascade lies in, or a placeholder if the cascade has been copied elsewhere.
-func jobOf(model string) string {
-	if run := filepath.Join(model, ".."); inference.IsFolder(filepath.Join(run, wire.StudentFolder)) {
-		return system.Quote(run)
+// reportNothingKept says why a model that is no cascade has kept no image.
+func (p *run) reportNothingKept() {
+	if n := p.site.Count(); n < drift.LeastImages {
+		p.Say(fmt.Sprintf("kept no images: it takes %d different ones to notice another site, but there were only %d", drift.LeastImages, n))
+	} else {
+		p.Say("kept no images, since these are like the training images")
 	}
-	return "JOB"
 }

@@ -25,7 +25,8 @@ type run struct {
 	extras    student.StreamConfig // what the outputs need besides the predictions
 	videos    videos
 	out       *output
-	keeper    *unsure.Keeper // nil: no image is kept
+	keepers   inference.Keepers
+	site      *unsure.SiteCheck // nil: the classifier has no reference
 }
 
 // Run predicts the images and videos that the inputs name. The options must be valid.
@@ -45,10 +46,10 @@ func Run(ctx context.Context, r *inference.Runner, m *student.Model, inputs []st
 	if err := o.checkTask(t, inputs); err != nil {
 		return err
 	}
-	if err := cmp.Or(p.chooseLimits(ctx), p.openKeeper()); err != nil {
+	if err := cmp.Or(p.chooseLimits(ctx), p.openKeepers()); err != nil {
 		return err
 	}
-	p.source = predictorSource{p}
+	p.source, p.site = predictorSource{p}, unsure.NewSiteCheck(p.predictor.Classifier.Sites, p.keepers.Site)
 	sorter := p.newSorter()
 	if err := p.tune(sorter); err != nil {
 		return err
@@ -60,7 +61,7 @@ func Run(ctx context.Context, r *inference.Runner, m *student.Model, inputs []st
 	}
 	err = p.answer(ctx, inputs, sorter, func(set *images.Set) error { return p.prepareClassifier(ctx, inputs, set) })
 	if err == nil {
-		p.reportKept()
+		p.conclude(inputs)
 	}
 	return err
 }

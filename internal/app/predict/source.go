@@ -7,6 +7,7 @@ import (
 
 	"pupil/internal/app/inference"
 	"pupil/internal/base/plural"
+	"pupil/internal/data/video"
 	"pupil/internal/learn/face"
 	"pupil/internal/task"
 	"pupil/worker/student"
@@ -70,6 +71,7 @@ func (s predictorSource) Images(ctx context.Context, set *images.Set, c student.
 	p := s.run
 	scoring, err := p.Score(ctx, p.predictor, set, c, func(a student.Answer) error {
 		p.keep(a.Result)
+		p.site.Add(a.Pooled, a.Encoded)
 		return take(a.Result, a.Prediction)
 	})
 	if err == nil {
@@ -85,13 +87,17 @@ func (s predictorSource) Images(ctx context.Context, set *images.Set, c student.
 }
 
 func (s predictorSource) Frames(ctx context.Context, frames *images.Set, c student.StreamConfig, take func(student.Result, task.Prediction) error) error {
-	p := s.run.predictor
+	p, due := s.run.predictor, 0.0
 	return p.Results(ctx, frames, c).Each(func(r student.Result) error {
 		if errors.Is(r.Broken, face.ErrNone) {
 			s.run.videos.faceless++
 			return nil
 		}
 		s.run.keep(r)
+		if time := video.FrameTime(r.Name); time >= due {
+			due = time + frameGap
+			s.run.site.Add(r.Pooled, r.Encoded)
+		}
 		return take(r, p.Predict(r))
 	})
 }

@@ -1,4 +1,5 @@
-// Package unsure keeps the images that a cascade has sent to its teacher, so that an update can teach them to the student.
+// Package unsure keeps the images that a cascade has sent to its teacher, or a sample of those from another site, so that an update can
+// teach them to the student.
 //
 //	k, err := unsure.Open("kept", 1e9, teacher, warn)
 //	k.Keep(image, features)
@@ -21,6 +22,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"pupil/augment"
@@ -75,15 +77,18 @@ func Features(folder string, t Teacher, sum string, width int) []float32 {
 	return row
 }
 
-// Keeper adds images to a folder, which other processes may add to as well. Only Offer is safe for concurrent use.
+// Keeper adds images to a folder, which other processes may add to as well. It is safe for concurrent use.
 type Keeper struct {
 	Classes []string // the model's, which are saved with the first image so that the studio can offer them
 
 	folder  string
-	limit   int64 // bytes
-	teacher Teacher
+	limit   int64   // bytes
+	teacher Teacher // "": the images have no features
+	split   bool    // another Keeper has the siteFolder
 	warn    func(text string)
 	offered chan offer
+
+	mu sync.Mutex // guards the fields below
 
 	// Of the folder, as it was last measured and has been added to since:
 	sums     map[string]bool
@@ -103,22 +108,38 @@ type offer struct {
 // Open returns a Keeper that lets a folder grow to so many bytes. It refuses only a name that cannot be a local folder. Any later trouble goes to warn,
 // once for each kind.
 func Open(folder string, limit int64, t Teacher, warn func(text string)) (*Keeper, error) {
-	const waiting = 16 // images, which may be large
 	if info, err := os.Stat(folder); folder == "" || strings.Contains(folder, "://") || err == nil && !info.IsDir() {
 		return nil, usage.Errorf("--keep-unsure is %q, which is no local folder; give one, such as unsure/", location.Redact(folder))
 	}
-	return &Keeper{folder: folder, limit: limit, teacher: t, warn: warn, offered: make(chan offer, waiting)}, nil
+	return newKeeper(folder, limit, t, warn), nil
 }
 
+func newKeeper(folder string, limit int64, t Teacher, warn func(text string)) *Keeper {
+	const waiting = 16 // images, which may be large
+	return &Keeper{folder: folder, limit: limit, teacher: t, warn: warn, offered: make(chan offer, waiting)}
+}
+
+// Folder is where the images are kept.
+func (k *Keeper) Folder() string { return k.folder }
+
 // Counts returns how many images the Keeper has added, and how many the folder has. The latter is 0 before the first Keep.
-func (k *Keeper) Counts() (added, all int) { return k.kept, len(k.sums) }
+func (k *Keeper) Counts() (added, all int) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return k.kept, len(k.sums)
+}
 
 // Keep adds an encoded image with the teacher's features, unless the folder has it already or is full.
 func (k *Keeper) Keep(image []byte, features []float32) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
 	if k.size >= k.stale || time.Since(k.measured) > time.Minute {
 		k.measure()
 	}
-	sum, row := dataset.Sum(image), npy.Append(npy.Encode(1, len(features)), features)
+	sum, row := dataset.Sum(image), []byte(nil)
+	if k.teacher != "" {
+		row = npy.Append(npy.Encode(1, len(features)), features)
+	}
 	size := int64(len(image) + len(row))
 	if k.sums[sum] {
 		return
@@ -152,6 +173,13 @@ func (k *Keeper) write(sum string, image, row []byte) error {
 		return err
 	}
 	features, folder := featuresPath(k.folder, k.teacher, sum), k.destination()
+	file := filepath.Join(folder, sum+"."+strings.Replace(strings.ToLower(format), "jpeg", "jpg", 1))
+	if row == nil {
+		if err := disk.MkdirAll(folder, 0o755); err != nil {
+			return err
+		}
+		return disk.Create(file, 0o644, disk.Bytes(image))
+	}
 	if err := cmp.Or(disk.MkdirAll(filepath.Dir(features), 0o755), disk.MkdirAll(folder, 0o755)); err != nil {
 		return err
 	}
@@ -159,7 +187,6 @@ func (k *Keeper) write(sum string, image, row []byte) error {
 		list, _ := json.Marshal(k.Classes)
 		_ = disk.Write(filepath.Join(k.folder, featuresFolder, classesFile), 0o644, disk.Bytes(list)) // without the list, the user types the names
 	}
-	file := filepath.Join(folder, sum+"."+strings.Replace(strings.ToLower(format), "jpeg", "jpg", 1))
 	if err = disk.Write(features, 0o644, disk.Bytes(row)); err == nil {
 		err = disk.Create(file, 0o644, disk.Bytes(image))
 	}
@@ -177,6 +204,9 @@ func (k *Keeper) measure() {
 	const share = 16
 	k.sums, k.size, k.measured = map[string]bool{}, 0, time.Now()
 	_ = fs.WalkDir(os.DirFS(k.folder), ".", func(path string, entry fs.DirEntry, err error) error {
+		if err == nil && k.split && path == siteFolder && entry.IsDir() {
+			return fs.SkipDir
+		}
 		if err != nil || entry.IsDir() { // what cannot be read counts as empty
 			return nil
 		}

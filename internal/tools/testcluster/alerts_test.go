@@ -16,8 +16,8 @@ import (
 	"pupil/internal/tools/testfile"
 )
 
-// conditional are metrics that a quiet cluster on loopback has no reason to report.
-var conditional = []string{"pupil_certificate_expiry_timestamp_seconds", "pupil_run_slow_worker"}
+// conditional are metrics that a quiet cluster on loopback has no reason to report, and one of worker serve.
+var conditional = []string{"pupil_certificate_expiry_timestamp_seconds", "pupil_run_slow_worker", "pupil_serve_site_shift"}
 
 var (
 	metricName = regexp.MustCompile(`\b(pupil|process|go)_[a-z0-9_]+`)

@@ -92,6 +92,7 @@ func (s *Server) work(ctx context.Context, upload *upload, q question, images []
 		err = s.consult(ctx, q.served, images, answers, func() { release(); upload.forget() })
 	}
 	if err == nil {
+		s.watchSite(q, images, answers)
 		use(ctx, answers)
 	}
 	return err
@@ -161,6 +162,7 @@ func (s *Server) respond(ctx context.Context, w http.ResponseWriter, q question,
 		fail(w, body.Error)
 		return
 	}
+	body.Note = s.siteNote(q)
 	write(w, code, body)
 }
 
@@ -281,5 +283,6 @@ type (
 		Student string   `json:"student"`        // digest
 		Head    string   `json:"head,omitempty"` // digest of the classifier's file
 		Results []any    `json:"results"`
+		Note    string   `json:"note,omitempty"` // for the user of a Private server
 	}
 )

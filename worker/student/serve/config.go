@@ -8,6 +8,7 @@ import (
 
 	"pupil/augment"
 	"pupil/internal/learn/face"
+	"pupil/internal/learn/unsure"
 	"pupil/internal/task/labelstudio"
 	"pupil/worker/student"
 	"pupil/worker/student/gallery"
@@ -40,6 +41,10 @@ type Config struct {
 
 	// Keep is given each encoded image that a cascade's teacher has computed, with the teacher's features. It must not block, and may be nil.
 	Keep func(image []byte, features []float32)
+
+	// SiteKeeper is offered the images while they are from another site, and may be nil. SiteWarning then goes to the log, or to a Private server's client.
+	SiteKeeper  *unsure.Keeper
+	SiteWarning string
 
 	// FaceFinder is called for each gallery of faces; nil: such a gallery is refused.
 	FaceFinder func(*gallery.Faces) (*face.Finder, error)

@@ -44,6 +44,13 @@ func newMetrics() *metrics {
 	return m
 }
 
+// addSiteShift registers the gauge that tells another site.
+func (m *metrics) addSiteShift(shift func() float64) {
+	m.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+		Name: "pupil_serve_site_shift", Help: "How far the latest images are from the training images: above 1, they are from another site. 0 if that cannot be judged.",
+	}, shift))
+}
+
 // teacherMetrics are what /metrics adds for a cascade.
 type teacherMetrics struct {
 	byStudent, byTeacher atomic.Int64 // answers

@@ -18,6 +18,7 @@ type served struct {
 	gallery    *gallery.Gallery   // nil: none
 	faces      *face.Search       // nil: the gallery is of whole images
 	identities int
+	site       *siteWatch // nil: the classifier cannot notice another site
 
 	featureFaces, predictorFaces *face.Search // see Config.Faces
 }
@@ -41,7 +42,10 @@ func (s *served) cascade() *student.Cascade {
 // Replace has the server answer with another classifier and gallery from the next request on. Both may be nil; a gallery must be ready, and a cascade must
 // have the teacher that the server started with.
 func (s *Server) Replace(classifier *student.Classifier, g *gallery.Gallery) error {
-	next := &served{gallery: g}
+	next := &served{gallery: g, site: newSiteWatch(classifier)}
+	if old := s.served.Load(); old != nil && old.predictor != nil && old.predictor.Classifier == classifier {
+		next.site = old.site
+	}
 	if classifier != nil {
 		next.predictor = &student.Predictor{Model: s.model, Classifier: classifier}
 		next.explainer, next.noHeatMaps = s.model.Explainer(classifier) // a request that asks for one is told why not

@@ -57,6 +57,7 @@ func New(m *student.Model, classifier *student.Classifier, g *gallery.Gallery, c
 	if err := errors.Join(s.Replace(classifier, g), s.SetTokens(c.Tokens)); err != nil {
 		return nil, err
 	}
+	s.metrics.addSiteShift(func() float64 { return s.served.Load().site.shift() })
 	if s.logger == nil {
 		s.logger = slog.New(slog.DiscardHandler)
 	}
@@ -105,7 +106,7 @@ func (s *Server) together(worker int, batch []*ticket) {
 	for i, t := range batch {
 		a := answer{Result: results[i], err: err}
 		if err == nil && a.Dense != nil && t.predictor != nil { // a map is too large to wait for the other images of its request
-			a = answer{prediction: t.predictor.Predict(a.Result)}
+			a = answer{Result: student.Result{Pooled: a.Pooled}, prediction: t.predictor.Predict(a.Result)}
 		}
 		t.done <- a
 	}

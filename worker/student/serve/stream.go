@@ -26,23 +26,29 @@ func (s *Server) stream(ctx context.Context, w http.ResponseWriter, q question, 
 	_ = http.NewResponseController(w).SetWriteDeadline(time.Time{}) // the client reads at its own pace
 	w.Header().Set("Content-Type", "application/jsonl")
 	lines := json.NewEncoder(w)
+	site := s.newSiteCheck(q)
 	take := func(r student.Result) error {
 		if r.Broken != nil {
 			return lines.Encode(failed{r.Name, &failure{Code: "broken_image", Message: plain.Short(r.Broken.Error())}})
 		}
+		site.Add(r.Pooled, r.Encoded)
 		one, err := q.respond(ctx, img{name: r.Name}, answer{Result: r})
 		if err != nil {
 			one = failed{r.Name, asFailure(err)}
 		}
 		return lines.Encode(one)
 	}
-	c := student.StreamConfig{Threads: s.config.Threads, SkipBroken: true, Faces: q.faces}
+	c := student.StreamConfig{Threads: s.config.Threads, SkipBroken: true, Faces: q.faces, Encoded: site.Keeps()}
 	if q.predictor != nil {
 		err = q.predictor.Results(ctx, set, c).Each(take)
 	} else {
 		err = s.model.Stream(ctx, set, c, take)
 	}
-	for _, note := range dataset.Unread(set.Others) {
+	notes := dataset.Unread(set.Others)
+	if err == nil && site.Conclude() {
+		notes = append(notes, s.siteWarning())
+	}
+	for _, note := range notes {
 		_ = lines.Encode(map[string]string{"note": note}) // if the client is gone, there is nobody to tell
 	}
 	if err != nil {

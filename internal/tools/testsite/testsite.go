@@ -1,0 +1,34 @@
+// Package testsite lets a model of a test notice images from another site, without a run.
+package testsite
+
+import (
+	"testing"
+
+	"pupil/internal/kernel/vector"
+	"pupil/internal/learn/drift"
+	"pupil/storage/safetensors"
+	"pupil/worker/student"
+	"pupil/worker/student/images"
+)
+
+// Settle makes the images of a folder or an archive the home of the model in a folder.
+func Settle(t testing.TB, model, home string) {
+	t.Helper()
+	m, err := student.Open(t.Context(), model)
+	if err != nil {
+		t.Fatal(err)
+	}
+	set, err := images.Open(t.Context(), []string{home}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer set.Close()
+	f, err := m.Collect(t.Context(), set, student.StreamConfig{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	file := &safetensors.File{Metadata: map[string]string{"student": m.Digest}, Tensors: drift.Fit(vector.Flat(f.Values, f.Width)).Tensors()}
+	if err := safetensors.Put(t.Context(), m.Folder, drift.File, file); err != nil {
+		t.Fatal(err)
+	}
+}
