@@ -62,24 +62,22 @@ func (v *surveyor) takeLabelled(s *dataset.Source) (unlabelled []dataset.Image) 
 // openSite finds the images of one site. Classes come from the names of its folders, and other labels from its annotations, if it has any.
 func (v *surveyor) openSite(ctx context.Context, place string, home *dataset.Source) (*dataset.Source, error) {
 	defer func(home objectSizes) { v.objects = home }(v.objects)
-	var unannotated error
-	if home.Task != "" {
-		parts, err := v.openImages(ctx, place, dataset.SourceOptions{Task: home.Task, Assume: v.Assume})
-		if unannotated = err; err == nil {
-			return v.joinAnnotated(parts, home), nil
-		}
-	}
-	parts, err := v.openImages(ctx, place, dataset.SourceOptions{Labels: dataset.LabelsNone})
-	if err != nil {
-		return nil, err
-	}
-	s := parts[0]
 	if home.Task == "" {
-		v.labelByFolders(s, home.Classes)
-	} else if len(s.Others) > 0 {
+		s, err := v.openPlain(ctx, place)
+		if err == nil {
+			v.labelByFolders(s, home.Classes)
+		}
+		return s, err
+	}
+	parts, unannotated := v.openImages(ctx, place, dataset.SourceOptions{Task: home.Task, Assume: v.Assume})
+	if unannotated == nil {
+		return v.joinAnnotated(parts, home), nil
+	}
+	s, err := v.openPlain(ctx, place)
+	if err == nil && len(s.Others) > 0 {
 		v.warn("%s has other files beside its images, but they give no labels, so all its images count as unlabelled: %v", s.Place, unannotated)
 	}
-	return s, nil
+	return s, err
 }
 
 // joinAnnotated makes one source of a site's splits, and warns of the classes that the images from home lack.

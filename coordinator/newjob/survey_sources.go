@@ -59,17 +59,25 @@ func (v *surveyor) openLabelled(ctx context.Context) (dataset.Parts, error) {
 
 // openUnlabelled finds the images of --unlabelled, whatever folders they are in.
 func (v *surveyor) openUnlabelled(ctx context.Context) (*dataset.Source, error) {
-	parts, err := v.openImages(ctx, v.Unlabelled, dataset.SourceOptions{Labels: dataset.LabelsNone})
+	s, err := v.openPlain(ctx, v.Unlabelled)
 	if err != nil {
 		return nil, fmt.Errorf("--unlabelled: %w", err)
 	}
-	s := parts[0]
 	partition.Added(s)
 	v.warnOtherFiles(s)
-	for _, text := range s.Notes {
+	return s, nil
+}
+
+// openPlain finds the images of a place, and reads no labels.
+func (v *surveyor) openPlain(ctx context.Context, place string) (*dataset.Source, error) {
+	parts, err := v.openImages(ctx, place, dataset.SourceOptions{Labels: dataset.LabelsNone})
+	if err != nil {
+		return nil, err
+	}
+	for _, text := range parts[0].Notes {
 		v.notice("note: " + text)
 	}
-	return s, nil
+	return parts[0], nil
 }
 
 // openCopies returns the executor's copies of the images, or of their faces. If the executor makes none, it returns nil and calls direct to open the images themselves.

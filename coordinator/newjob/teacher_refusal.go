@@ -40,7 +40,7 @@ func incoherent(coherence float64) string {
 func (r *race) judge(winner *contender) (all []refusal) {
 	d, weak := r.draft, ""
 	if u := r.untrained; u != nil && d.traits().Raced && !d.split.fewLabels() && winner.atHome() < threshold.Trusty && 1-winner.atHome() > threshold.WeakErrors*(1-u.atHome()) {
-		weak = fmt.Sprintf("it is no better than the student will be (on your labels it reaches %s, and the untrained student %s)", figure(winner.trial), figure(u.trial))
+		weak = fmt.Sprintf("on your labels it reaches only %s, and the student has %s even before training", figure(winner.trial), figure(u.trial))
 	}
 	if weak == "" {
 		return d.survey.refuseSites(winner.trial)

@@ -8,7 +8,6 @@ import (
 	"pupil/internal/base/subset"
 	"pupil/internal/data/site"
 	"pupil/internal/task"
-	"pupil/internal/task/classes"
 	"pupil/worker/student/images"
 )
 
@@ -70,9 +69,9 @@ func (e *evaluation) scoreSites(ctx context.Context, m *Model) (all task.Sites, 
 	return all, err
 }
 
-// teacherAtSites returns the classes that the teacher gives the sites' held-out images, by their checksums. It is empty if the teacher gives no classes.
+// teacherAtSites returns the classes that the teacher gives the sites' held-out images, by their checksums. It is empty unless the teacher's head adapts to sites.
 func (e *evaluation) teacherAtSites(ctx context.Context) (map[string]string, error) {
-	if _, sorts := e.job.Task.(classes.Task); !sorts || !e.job.Spec.FitsHead() || e.sites == nil {
+	if !e.job.Task.Traits().SemiSupervised || !e.job.Spec.FitsHead() || e.sites == nil {
 		return nil, nil
 	}
 	e.network = "the teacher"
