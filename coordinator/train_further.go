@@ -10,6 +10,8 @@ import (
 	"pupil/coordinator/internal/project"
 	"pupil/coordinator/local"
 	"pupil/coordinator/newjob"
+	"pupil/coordinator/wire"
+	"pupil/internal/data/refit"
 )
 
 // goingFurther returns the command that goes on from a finished student whose teacher is well ahead, or else "". flags are the job's choices.
@@ -20,9 +22,13 @@ func goingFurther(s *local.Summary, c newjob.Config, flags []string) string {
 	if !plain || s.Student == "" || scores == nil || scores.Teacher == nil || scores.Accuracy == nil || *scores.Teacher < *scores.Accuracy+ahead {
 		return ""
 	}
+	start := s.Student
+	if s.Sites != nil && scores.MeasuredStep > 0 { // train goes back to that student by itself only if all held-out images are from home
+		start = strings.TrimSuffix(start, wire.StudentFolder) + refit.Folder
+	}
 	words := []string{
 		"coordinator train", shellWord(c.Pictures), shellWord(filepath.Clean(c.Folder) + "-longer"),
-		"--start-from", shellWord(s.Student), fmt.Sprint("--minutes ", math.Ceil(longer*c.Minutes)),
+		"--start-from", shellWord(start), fmt.Sprint("--minutes ", math.Ceil(longer*c.Minutes)),
 	}
 	for _, flag := range project.ImageFlags(c) {
 		words = append(words, flag[0], shellWord(flag[1]))

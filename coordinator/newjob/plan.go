@@ -8,6 +8,7 @@ import (
 
 	"pupil/coordinator/check"
 	"pupil/coordinator/internal/intent"
+	"pupil/coordinator/internal/threshold"
 	"pupil/coordinator/job"
 	"pupil/coordinator/recipe"
 	"pupil/internal/base/released"
@@ -159,6 +160,9 @@ func (d draft) requirements() recipe.Requirements {
 	w.Labelled, w.Unlabelled, w.Reserved, w.TeacherSeconds = t.labelled, t.unlabelled, t.after, t.viewSeconds
 	if u := d.survey.update; u != nil {
 		w.Previous = u.previous(t.inherited)
+		if u.length > 0 && d.survey.newAtSites() > 0 { // however soon the first run was done at home
+			w.Previous.Length = max(u.length, threshold.SiteEpochs*min(s.train.images, threshold.ManyImages))
+		}
 	}
 	if !d.budget.inclusive && t.inRun {
 		w.Reserved += t.before

@@ -251,7 +251,7 @@ func (s *selector) namesMayHelp(d draft) bool {
 	classes, reads := d.split.classes, slices.Contains([]string{"siglip", "clip"}, d.teacher.model.Architecture)
 	worth := d.split.labelled() <= min(d.split.unlabelled, threshold.FewLabels*len(classes)) || s.Teacher == "" && firstSample(d) < sampled*len(classes) || s.About != ""
 	return reads && s.Classes == nil && (s.Update == nil && worth || d.split.adapts()) && s.knows("teacher.head.calibrate") &&
-		d.traits().ByClass && classname.Readable(classes)
+		d.traits().Raced && classname.Readable(classes)
 }
 
 // secondForNames returns DINOv2 as a second teacher beside SigLIP, if the minutes are enough for both on cores half as fast as the best.

@@ -36,19 +36,29 @@ func incoherent(coherence float64) string {
 	return fmt.Sprintf("its features form no clusters there (similar images get the same class in only %.0f%% of cases)", 100*coherence)
 }
 
-// judge returns the places whose images the winner of a race must not label.
-func (r *race) judge(winner *contender) (all []refusal) {
-	d, weak := r.draft, ""
-	if u := r.untrained; u != nil && d.traits().Raced && !d.split.fewLabels() && winner.atHome() < threshold.Trusty && 1-winner.atHome() > threshold.WeakErrors*(1-u.atHome()) {
-		weak = fmt.Sprintf("on your labels it reaches only %s, and the student has %s even before training", figure(winner.trial), figure(u.trial))
+// judge returns the places whose images the winner of a race must not label. A teacher that is weak at home may still be well ahead of the student at a site.
+func (r *race) judge(winner *contender) []refusal {
+	d, u := r.draft, r.untrained
+	all := d.survey.refuseSites(winner.trial)
+	if u == nil || !d.traits().Raced || d.split.fewLabels() || winner.atHome() >= threshold.Trusty || 1-winner.atHome() <= threshold.WeakErrors*(1-u.atHome()) {
+		return all
 	}
-	if weak == "" {
-		return d.survey.refuseSites(winner.trial)
-	}
+	weak := fmt.Sprintf("on your labels it reaches only %s, and the student has %s even before training", figure(winner.trial), figure(u.trial))
 	for _, name := range append([]string{""}, d.survey.sites...) {
-		all = d.survey.refuse(all, name, weak)
+		ahead := winner.coherence(name) > u.coherence(name)+threshold.RivalGain
+		if !ahead && !slices.ContainsFunc(all, func(r refusal) bool { return r.site == name }) {
+			all = d.survey.refuse(all, name, weak)
+		}
 	}
 	return all
+}
+
+// coherence is that of the contender's head at a site, or 0 if it was not measured.
+func (c *contender) coherence(site string) float64 {
+	if at := slices.IndexFunc(c.trial.Sites, func(s wire.SiteLook) bool { return s.Site == site }); at >= 0 {
+		return c.trial.Sites[at].Coherence
+	}
+	return 0
 }
 
 // refuseSites returns the sites at which a teacher's features form no clusters.
@@ -98,12 +108,12 @@ func (p planner) withhold(d draft) error {
 		for _, i := range random.New(random.PurposeLook).Perm(len(images))[:min(listed, len(images))] {
 			next = append(next, images[i].Origin)
 		}
-		what := plural.Count(len(images), "unlabelled image")
+		what, hint := plural.Count(len(images), "unlabelled image"), ". If they are from another camera or place, try --site first"
 		if r.site != "" {
-			what += " from " + r.site
+			what, hint = what+" from "+r.site, ""
 		}
 		p.warn("the student does not learn from the %s, since their teacher would make it worse: %s. Label some of them, and add them to the labelled images; "+
-			"%s lists %d, such as %s", what, r.reason, filepath.Join(p.Folder, LabelFile), len(next), plain.Text(next[0]))
+			"%s lists %d, such as %s%s", what, r.reason, filepath.Join(p.Folder, LabelFile), len(next), plain.Text(next[0]), hint)
 		rest := subset.Where(len(s.unlabelled), func(i int) bool { return site.Of(s.unlabelled[i].Name) != r.site })
 		s.unlabelled, s.checksums = subset.Pick(s.unlabelled, rest), subset.Pick(s.checksums, rest)
 		s.withheld, s.toLabel = append(s.withheld, r.site), append(s.toLabel, next...)

@@ -11,7 +11,6 @@ import (
 
 	"pupil/augment"
 	"pupil/coordinator/internal/lineage"
-	"pupil/coordinator/internal/threshold"
 	"pupil/coordinator/job"
 	"pupil/coordinator/recipe"
 	"pupil/internal/base/usage"
@@ -135,9 +134,6 @@ func (v *surveyor) readUpdate(ctx context.Context) (err error) {
 		u.length = recipe.UpdateLength(c.Views, c.New+c.Relabelled, c.New+u.oldImages(v.Update.Replace))
 		if p.Config.Decoder > 0 && len(c.Added) > 0 { // a decoder's new class cannot be fitted in advance
 			u.length = max(u.length, c.Views)
-		}
-		if v.newAtSites() > 0 { // however soon the first run was done at home
-			u.length = max(u.length, threshold.SiteEpochs*min(c.New+c.Old, threshold.ManyImages))
 		}
 	}
 	v.start, err = v.models.open(ctx, "the old student", v.Start, "start")

@@ -34,6 +34,8 @@ type Evidence struct {
 	HeldOut  []float32 // of new images of the known kind
 	Unsorted []float32 // of new images, most of which are of that kind
 	Initial  []float32 // of the known images, from the pretrained network that the training started from
+
+	Sites [][]float32 // of new images from each of the other places that some known ones are from
 }
 
 // Fit is [FitWith] for held-out images alone.
@@ -56,8 +58,10 @@ func FitWith(known []float32, width int, e Evidence) *Detector {
 	}
 	scores, own := d.Scores(e.HeldOut), outOfFold(rows, width)
 	limit := rounding * math.Sqrt(math.Sqrt(squares(known)/float64(n)))
-	if len(scores) >= LeastImages {
-		limit = max(limit, quantile(scores))
+	for _, held := range append([][]float32{e.HeldOut}, e.Sites...) {
+		if len(held) >= LeastImages*width {
+			limit = max(limit, quantile(d.Scores(held)))
+		}
 	}
 	if d.typical = vector.Median(own); len(scores) < manyHeldOut {
 		estimate := quantile(own) * d.correction(e)

@@ -34,6 +34,15 @@ func (all Sites) Text() string {
 	return out.String()
 }
 
+// Findings are the same as sentences, for a verdict whose figures are from home.
+func (all Sites) Findings() []string {
+	findings := []string{"These figures are for images from home."}
+	for _, s := range all {
+		findings = append(findings, fmt.Sprintf("At %s: %s.", plain.Text(s.Name), s.finding()))
+	}
+	return findings
+}
+
 func (s Site) finding() string {
 	const measure = "to measure it, label 50 images from there"
 	switch {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
@@ -115,6 +116,9 @@ func (e *evaluation) measureAll(ctx context.Context, folder storage.Bucket) (*Re
 	}
 	if err == nil {
 		r.Sites, err = e.scoreSites(ctx, m)
+	}
+	if v := r.Verdict; v != nil && r.Sites != nil {
+		v.Findings = slices.Concat(v.Findings, r.Sites.Findings())
 	}
 	if e.byTeacher() && err == nil {
 		r.Neighbours, err = e.compareNeighbours(ctx, m)

@@ -78,12 +78,12 @@ const fewFamiliar = 200
 
 // evidence gathers what says how new images score. It runs the initial network only where nothing else does.
 func (e *evaluation) evidence(ctx context.Context, m *Model, training, test Features) (novelty.Evidence, error) {
-	away, err := e.awayFeatures(ctx, m)
+	sites, err := e.featuresBySite(ctx, m)
 	if err != nil {
 		return novelty.Evidence{}, err
 	}
 	spare, err := e.spared(ctx, m)
-	found, s := novelty.Evidence{HeldOut: slices.Concat(test.Values, away.Values), Unsorted: spare.Values}, e.job.Spec.Student
+	found, s := novelty.Evidence{HeldOut: test.Values, Sites: sites, Unsorted: spare.Values}, e.job.Spec.Student
 	if err != nil || len(test.Labels)+len(spare.Labels) >= novelty.FewestNew || len(training.Labels) > fewFamiliar || s.Init == "" || s.Continues {
 		return found, err
 	}

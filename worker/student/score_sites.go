@@ -42,6 +42,18 @@ func (e *evaluation) awayFeatures(ctx context.Context, m *Model) (Features, erro
 	return f.Pick(e.unknown(f)), err
 }
 
+// featuresBySite divides awayFeatures among the sites.
+func (e *evaluation) featuresBySite(ctx context.Context, m *Model) ([][]float32, error) {
+	f, err := e.awayFeatures(ctx, m)
+	sites := make([][]float32, len(e.job.Spec.Dataset.SiteNames()))
+	for i, sum := range f.Sums {
+		if number := e.sites[e.numbers[sum]]; number != site.Home {
+			sites[number-1] = append(sites[number-1], f.Row(i)...)
+		}
+	}
+	return sites, err
+}
+
 // scoreSites measures a student at each site.
 func (e *evaluation) scoreSites(ctx context.Context, m *Model) (all task.Sites, err error) {
 	names := e.job.Spec.Dataset.SiteNames()

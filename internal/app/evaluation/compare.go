@@ -13,7 +13,9 @@ import (
 	"pupil/internal/app/inference"
 	"pupil/internal/base/disk"
 	"pupil/internal/base/plural"
+	"pupil/internal/base/subset"
 	"pupil/internal/base/usage"
+	"pupil/internal/data/site"
 	"pupil/storage"
 	"pupil/storage/dataset"
 	"pupil/worker/setup"
@@ -80,6 +82,18 @@ func (c *Comparer) Run(ctx context.Context, run *Run) error {
 	}
 	c.SkipBroken = c.SkipBroken || opened.Spec.Dataset.Broken == job.BrokenSkip
 	train, judged := images.FromDataset(opened.Data, opened.Spec.Evaluate.Bank), images.FromDataset(test, 0)
+	if names := opened.Spec.Dataset.SiteNames(); len(names) > 0 {
+		sites, err := site.Numbers(ctx, test, names)
+		if err != nil {
+			return err
+		}
+		home := subset.Where(len(sites), func(i int) bool { return sites[i] == site.Home })
+		if len(home) == 0 {
+			return usage.Errorf("the run's held-out images are all from its sites; give the run's student folder instead, with --train and --test")
+		}
+		c.Note("these figures are for images from home; plain worker eval has a line for each site")
+		judged = images.FromNumbers(test, home)
+	}
 	if opened.Spec.FitsHead() {
 		labels, err := opened.Data.Labels(ctx)
 		if err != nil {

@@ -8,7 +8,7 @@ import (
 // Print writes a report for people.
 func Print(w io.Writer, r *Report) {
 	if r.Score != nil && r.Verdict == nil {
-		fmt.Fprintln(w, r.Score.Text)
+		fmt.Fprint(w, r.Score.Text, "\n", r.Sites.Text())
 	}
 	if r.Score != nil && r.TeacherScore != nil {
 		fmt.Fprintf(w, "student: %s; teacher: %s\n", r.Score.Figure, r.TeacherScore.Figure)
@@ -35,7 +35,7 @@ func Print(w io.Writer, r *Report) {
 	if r.Neighbours != nil {
 		fmt.Fprintln(w, r.Neighbours.Text())
 	}
-	fmt.Fprint(w, r.Sites.Text(), r.Fidelity.Text(), r.People.Text())
+	fmt.Fprint(w, r.Fidelity.Text(), r.People.Text())
 	if v := r.Verdict; v != nil {
 		fmt.Fprint(w, "\n", v.Text())
 	}

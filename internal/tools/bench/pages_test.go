@@ -202,6 +202,7 @@ func (all results) headlines(t *testing.T) string {
 		subject
 	}{
 		{"12 breeds of cats", subject{Task: "classes", Dataset: "cats", Given: "10 labels per class", Minutes: 5}},
+		{"cartoons of 7 things", subject{Task: "classes", Dataset: "cartoons", Given: "labelled photographs, and `--site`", Minutes: 10}},
 		{"6 kinds of waste", labelled("classes", "waste", 5, "")},
 		{"49 models of car: the student", labelled("classes", "cars", 10, job.BestStudent)},
 		{"the cascade of `--best`", labelled("classes", "cars", 10, job.BestCascade)},
