@@ -200,3 +200,12 @@ func TestInherit(t *testing.T) {
 		t.Errorf("the limit %v became %v and %v", measured.Limit, same.Limit, wider.Limit)
 	}
 }
+
+// The images of a site may vary more than those from home, and are known all the same.
+func TestTheLimitHoldsAtEachSite(t *testing.T) {
+	known := slices.Concat(cloud(1, 1, 600, 0.2), cloud(1, 2, 100, 0.3))
+	d := novelty.FitWith(known, width, novelty.Evidence{HeldOut: cloud(1, 3, 400, 0.2), Sites: [][]float32{nil, cloud(1, 4, 80, 0.3)}})
+	if site, other := passing(d, cloud(1, 5, 1000, 0.3)), passing(d, cloud(2, 6, 1000, 0.2)); site < 0.9 || other > 0.02 {
+		t.Errorf("%v of the site's images pass, and %v of another kind", site, other)
+	}
+}

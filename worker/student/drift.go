@@ -1,12 +1,15 @@
 package student
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
+	"image/jpeg"
 	"maps"
 	"slices"
 
+	"pupil/augment"
 	"pupil/internal/base/subset"
 	"pupil/internal/data/site"
 	"pupil/internal/kernel/vector"
@@ -69,10 +72,55 @@ func (e *evaluation) keepSites(ctx context.Context, final *Model) error {
 		}
 		sites = append(sites, rows)
 	}
+	reference, err := e.tolerateReduction(ctx, &Predictor{Model: final, Classifier: c}, drift.Fit(sites...))
+	if err != nil {
+		return fmt.Errorf("compute the training images' features: %w", err)
+	}
 	if len(final.Config.Classes) > 0 && !e.fitted { // any head is then the user's
 		c.head = nil
 	}
-	return final.saveSites(ctx, drift.Fit(sites...), c.head)
+	return final.saveSites(ctx, reference, c.head)
+}
+
+// tolerateReduction keeps large photographs from counting as another site than their own packed copies, which are a little softer. It learns the
+// direction of that change by softening some of the copies once more. The reference may be nil.
+func (e *evaluation) tolerateReduction(ctx context.Context, p *Predictor, r *drift.Reference) (*drift.Reference, error) {
+	const sample = 32
+	originals, err := e.job.Data.Originals(ctx)
+	if r == nil || len(originals) == 0 || err != nil {
+		return r, err
+	}
+	numbers, both := subset.Spread(subset.All(e.job.Data.Count()), sample), [2]Features{}
+	set := images.FromFunc(2*len(numbers), func(i int) ([]byte, error) {
+		_, data, err := e.job.Data.Sample(ctx, numbers[i/2])
+		if i%2 == 1 && err == nil {
+			data = soften(data)
+		}
+		return data, err
+	})
+	c, seen := e.counting(set.Count, "training images"), 0
+	c.SkipBroken = true
+	err = p.Results(ctx, set, c).Each(func(result Result) error {
+		if seen++; result.Broken == nil {
+			both[(seen-1)%2].Width = len(result.Pooled)
+			both[(seen-1)%2].Add(result)
+		}
+		return nil
+	})
+	if err != nil || len(both[0].Labels) == 0 || len(both[1].Labels) != len(both[0].Labels) {
+		return r, err
+	}
+	return r.Tolerating(both[0].rows(), both[1].rows()), nil
+}
+
+// soften enlarges an image and reduces it again as packing does. One that it cannot decode stays as it is.
+func soften(data []byte) []byte {
+	m, err := augment.Decode(data, 3)
+	var large bytes.Buffer
+	if err != nil || jpeg.Encode(&large, m.Drawn(2*m.Width, 2*m.Height), &jpeg.Options{Quality: 100}) != nil {
+		return data
+	}
+	return augment.Smaller(large.Bytes(), min(m.Width, m.Height))
 }
 
 // siteFeatures returns a student's features of a sample of some training images. It takes those of the novelty detector where they suffice.

@@ -70,6 +70,8 @@ class Train(TypedDict, total=False):
     "override a job key, e.g. --set steps=40 (repeatable)"
     shrink: float | str
     "make the student by cutting --teacher to this share of its multiply-adds, e.g. 0.5, or auto to let --max-ms and --max-mb choose; it needs no labels, and keeps the teacher's inputs, outputs and feature space"
+    site: Items
+    "images from a camera or place where the student will be used; they need no labels, and any in folders named after the classes measure the student there (repeatable, once for each site; docs/sites.md)"
     small: bool
     "train a smaller, faster and less accurate student: MobileNetV3-Small at up to 160 pixels, or for boxes fewer pixels"
     start_from: Text
@@ -145,6 +147,8 @@ class Update(TypedDict, total=False):
     "with --for-cluster, the name of the run"
     set: Items
     "override a job key, e.g. --set steps=40 (repeatable)"
+    site: Items
+    "images from a camera or place where the student will be used; they need no labels, and any in folders named after the classes measure the student there (repeatable, once for each site; docs/sites.md)"
     teacher: Text
     "trained network to learn from, as for coordinator train but not a file of features, or none"
     tls_ca: Text

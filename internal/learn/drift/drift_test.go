@@ -131,3 +131,10 @@ func FuzzGet(f *testing.F) {
 		}
 	})
 }
+
+func TestAToleratedChangeIsNoOtherSite(t *testing.T) {
+	r := fit(0).Tolerating(vector.List(draw(20, 32, 0, allClasses...)), vector.List(draw(20, 32, 1, allClasses...)))
+	if same, other := shift(r.NewSet(), draw(21, 100, 1, allClasses...)), shift(r.NewSet(), draw(21, 100, 2, allClasses...)); same > 1 || other < 1 {
+		t.Errorf("the shift is %.2f for that change, and %.2f for another", same, other)
+	}
+}

@@ -60,6 +60,17 @@ func Fit(sites ...vector.Rows) *Reference {
 	return r
 }
 
+// Tolerating returns a Reference that ignores one more direction: that in which some harmless change has moved the features of the same images.
+func (r *Reference) Tolerating(before, after vector.Rows) *Reference {
+	direction := after.Mean()
+	for j, v := range before.Mean() {
+		direction[j] = (direction[j] - v) * r.scale[j]
+	}
+	tolerant := *r
+	tolerant.components = vector.Orthonormal(slices.Concat(r.components, direction), len(direction))
+	return &tolerant
+}
+
 // scales returns the inverse deviation of each feature, or nil if none varies. A floor keeps the features that hardly vary from dominating.
 func scales(all vector.Rows, mean []float32) []float32 {
 	const floor = 0.1 // of the mean variance
