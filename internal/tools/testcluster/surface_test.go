@@ -42,7 +42,7 @@ func TestSurface(t *testing.T) {
 func commandLines(t *testing.T) (lines []string) {
 	t.Helper()
 	b := testcluster.Build(t)
-	flags := regexp.MustCompile(`(?m)^ +(?:-\w, )?--([a-z0-9-]+)`)
+	flags := regexp.MustCompile(`(?m)^  (?:-\w, |    )--([a-z0-9-]+)`) // a flag's help may begin a later line with another flag
 	commands := regexp.MustCompile(`(?m)^  ([a-z0-9-]+) `)
 	var mu sync.Mutex
 	var all sync.WaitGroup
