@@ -194,6 +194,8 @@ func (e *execution) evaluate(ctx context.Context, s *Summary) error {
 	s.KNN, s.Probe, s.Accuracy, s.Neighbours, s.People = Scores(v.KNN), Scores(v.Probe), v.Accuracy, v.Neighbours, v.People
 	s.Task, s.Score, s.TeacherScore, s.StartScore, s.Agreement = v.Task, v.Score, v.TeacherScore, v.StartScore, v.Agreement
 	s.Classifier, s.Verdict, s.Costs, s.Comparison, s.Fidelity = v.Classifier, v.Verdict, v.Costs, v.Comparison, v.Fidelity
-	s.Choice, s.Sites = v.Choice, v.Sites
+	if s.Choice = v.Choice; v.Sites != nil {
+		s.Sites = *v.Sites
+	}
 	return nil
 }

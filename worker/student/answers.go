@@ -35,7 +35,6 @@ type Answers struct {
 
 	Far       int     // as in wire.Look
 	Coherence float64 // likewise
-	Sites     []wire.SiteLook
 }
 
 // AnswersOf reads the answers from the job's run if they are there, and else computes them in this process.

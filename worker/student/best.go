@@ -89,7 +89,7 @@ func (e *evaluation) undeliverable(student *Model) string {
 // teacherLeads reports whether a report has the teacher clearly ahead.
 func teacherLeads(r *Report) bool {
 	switch c := r.Classifier; {
-	case slices.ContainsFunc(r.Sites, func(s task.Site) bool { return s.Teacher != nil && *s.Teacher >= s.Score.Value+clearLead }):
+	case r.Sites != nil && slices.ContainsFunc(*r.Sites, func(s task.Site) bool { return s.Teacher != nil && *s.Teacher >= s.Score.Value+clearLead }):
 		return true
 	case c != nil && c.Teacher != nil && c.Accuracy != nil:
 		return *c.Teacher >= *c.Accuracy+clearLead

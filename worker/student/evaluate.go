@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 
 	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
@@ -47,7 +46,7 @@ type Report struct {
 	People     *wire.People     `json:"people,omitempty"`     // only for a student for faces whose test split names people
 	Fidelity   *wire.Fidelity   `json:"fidelity,omitempty"`   // only with student.replaces
 
-	Sites task.Sites `json:"sites,omitempty"` // of a job with dataset.sites; all other figures are then from home
+	Sites *task.Sites `json:"sites,omitempty"` // of a job with dataset.sites; all other figures are then from home
 
 	Comparison *comparison.Table `json:"comparison,omitempty"` // with the student that the job continues
 	Choice     *wire.Choice      `json:"choice,omitempty"`     // only with EvaluateConfig.Run: if the job has evaluate.best, or its teacher is clearly ahead
@@ -115,10 +114,7 @@ func (e *evaluation) measureAll(ctx context.Context, folder storage.Bucket) (*Re
 		err = e.scoreLabels(ctx, score, final, m, r)
 	}
 	if err == nil {
-		r.Sites, err = e.scoreSites(ctx, m)
-	}
-	if v := r.Verdict; v != nil && r.Sites != nil {
-		v.Findings = slices.Concat(v.Findings, r.Sites.Findings())
+		err = e.scoreSites(ctx, m, r)
 	}
 	if e.byTeacher() && err == nil {
 		r.Neighbours, err = e.compareNeighbours(ctx, m)

@@ -56,6 +56,8 @@ type Extraction struct {
 	Cached int      // of these, from the feature cache
 	Notes  []string // for the user
 
+	Sites []wire.SiteLook // once a head for classes has been adapted to them
+
 	from    *Extractor
 	words   *Classifier // by the names of the classes; nil without a prompt
 	numbers []int       // of the images that have features, in the dataset
@@ -257,8 +259,6 @@ type Trial struct {
 	Named    float64 // accuracy of the classes' names alone, if the job has a prompt
 	Figure   string  // of tags or a number, for people
 	Tried    int     // images; 0: no class has two, or the task cannot be cross-validated
-
-	Sites []wire.SiteLook // for classes
 }
 
 // Try cross-validates a head on the teacher's features of a job's labelled images.

@@ -54,31 +54,35 @@ func (e *evaluation) featuresBySite(ctx context.Context, m *Model) ([][]float32,
 	return sites, err
 }
 
-// scoreSites measures a student at each site.
-func (e *evaluation) scoreSites(ctx context.Context, m *Model) (all task.Sites, err error) {
+// scoreSites measures a student at each site, and adds the figures to a report and its verdict.
+func (e *evaluation) scoreSites(ctx context.Context, m *Model, r *Report) error {
 	names := e.job.Spec.Dataset.SiteNames()
 	if len(names) == 0 || len(m.Config.Classes) == 0 {
-		return nil, nil
+		return nil
 	}
 	trained, err := site.Numbers(ctx, e.job.Data, names)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	taught, err := e.teacherAtSites(ctx)
 	if err != nil {
-		return nil, fmt.Errorf("evaluate the teacher: %w", err)
+		return fmt.Errorf("evaluate the teacher: %w", err)
 	}
 	e.network = "the student"
 	p := &Predictor{Model: m}
 	if p.Classifier, err = m.Classifier(nil); err == nil {
 		err = m.Calibrate(ctx, p.Classifier)
 	}
+	var all task.Sites
 	for i := 0; err == nil && i < len(names); i++ {
 		s := task.Site{Name: names[i], Trained: len(slices.DeleteFunc(slices.Clone(trained), func(number int) bool { return number != i+1 }))}
 		err = e.scoreSite(ctx, p, i+1, taught, &s)
 		all = append(all, s)
 	}
-	return all, err
+	if r.Sites = &all; r.Verdict != nil {
+		r.Verdict.Findings = slices.Concat(r.Verdict.Findings, all.Findings())
+	}
+	return err
 }
 
 // teacherAtSites returns the classes that the teacher gives the sites' held-out images, by their checksums. It is empty unless the teacher's head adapts to sites.

@@ -8,7 +8,10 @@ import (
 // Print writes a report for people.
 func Print(w io.Writer, r *Report) {
 	if r.Score != nil && r.Verdict == nil {
-		fmt.Fprint(w, r.Score.Text, "\n", r.Sites.Text())
+		fmt.Fprintln(w, r.Score.Text)
+	}
+	if r.Sites != nil && r.Verdict == nil {
+		fmt.Fprint(w, r.Sites.Text())
 	}
 	if r.Score != nil && r.TeacherScore != nil {
 		fmt.Fprintf(w, "student: %s; teacher: %s\n", r.Score.Figure, r.TeacherScore.Figure)
