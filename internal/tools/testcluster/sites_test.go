@@ -60,7 +60,7 @@ func TestSites(t *testing.T) {
 		t.Errorf("the choice of a model is not by agreement at the site: %+v", one.Choice)
 	}
 	expect(t, worker(t, "eval", one.Folder), `At cellar: agrees with the teacher on \d+% of 81 held-out images`)
-	expect(t, worker(t, "eval", one.Folder, "--full", "--corruptions=false"), fmt.Sprintf(`\b%d images`, one.Classifier.Images))
+	expect(t, worker(t, "eval", one.Folder, "--full", "--corruptions=false"), fmt.Sprintf(`^%d test images`, one.Classifier.Images))
 	said, err := testcluster.Build(t).Command(t.Context(), testcluster.Build(t).Worker, "predict", u.path("run1/best"), u.path("attic")).CombinedOutput()
 	if err != nil {
 		t.Fatal(err)
