@@ -16,7 +16,7 @@ const MaxNext = 2000
 const poolSize = 5000
 
 // next chooses images to label by greedy facility location: each choice brings the remaining images closest to a labelled one. Without labels this picks
-// cluster centres. With labels, images are weighted by a head's uncertainty.
+// cluster centres. With labels, images are weighted by a head's uncertainty. The likely members of rare classes come before all these.
 func (s *space) next(ctx context.Context, n int, unfit []bool, copies subset.Partition) ([]Finding, error) {
 	if n == 0 {
 		return nil, nil
@@ -31,6 +31,15 @@ func (s *space) next(ctx context.Context, n int, unfit []bool, copies subset.Par
 	if n == 0 {
 		return nil, nil
 	}
+	found, err := s.rare(ctx, pool, n-n/4) // the rest may show what the head cannot know
+	if n -= len(found); n == 0 || err != nil {
+		return found, err
+	}
+	var picked []int
+	for _, f := range found {
+		picked = append(picked, f.Images[0])
+	}
+	pool = slices.DeleteFunc(pool, func(i int) bool { return slices.Contains(picked, i) })
 	pool = subset.Pick(pool, random.New(random.PurposeReview).Perm(len(pool))[:min(len(pool), poolSize)])
 	uncertainty, guesses, err := s.uncertainty(ctx, pool)
 	if err != nil {
@@ -40,13 +49,44 @@ func (s *space) next(ctx context.Context, n int, unfit []bool, copies subset.Par
 	c := coverage{cosines: make([]float32, len(pool)*len(pool)), weights: uncertainty, covered: make([]float32, len(pool))}
 	s.vectors.Pick(pool).Products(rows, s.threads, func(i int, cosines []float32) { copy(c.row(i), cosines) })
 	labelled := subset.Where(len(s.images), func(i int) bool { return s.images[i].Labelled() && !s.images[i].Test })
-	s.vectors.Pick(subset.Spread(labelled, 4*poolSize)).Products(rows, 1, func(_ int, cosines []float32) { c.cover(cosines) })
-	found := make([]Finding, n)
+	s.vectors.Pick(append(subset.Spread(labelled, 4*poolSize), picked...)).Products(rows, 1, func(_ int, cosines []float32) { c.cover(cosines) })
 	chosen, gains := c.choose(n)
 	for k, at := range chosen {
-		found[k] = Finding{Kind: Next, Images: []int{pool[at]}, Suggested: guesses[at], Score: gains[k] / max(gains[0], 1e-9), Reason: "typical of many unlabelled images"}
+		score := gains[k] / max(gains[0], 1e-9)
+		found = append(found, Finding{Kind: Next, Images: []int{pool[at]}, Suggested: guesses[at], Score: score, Reason: "typical of many unlabelled images"})
 	}
 	return found, ctx.Err()
+}
+
+// rare returns up to n images of a pool that seem to be of rare classes. Each goes to the class that has the fewest images so far.
+func (s *space) rare(ctx context.Context, pool []int, n int) (found []Finding, err error) {
+	const skew = 3 // a class is rare if another has so many times its images
+	counts, largest := make([]int, s.classes), 0
+	for class, members := range s.members {
+		counts[class], largest = len(members), max(largest, len(members))
+	}
+	isRare := func(class int) bool { return counts[class] > 0 && skew*counts[class] <= largest }
+	classes := subset.Where(s.classes, isRare)
+	if len(classes) == 0 || !s.semantic || s.judged != nil {
+		return nil, nil
+	}
+	doubts, guesses, err := s.uncertainty(ctx, pool)
+	if err != nil {
+		return nil, err
+	}
+	likely := make([][]int, s.classes) // the surest first
+	for _, at := range subset.Order(doubts) {
+		likely[guesses[at]] = append(likely[guesses[at]], pool[at])
+	}
+	for len(found) < n {
+		if classes = slices.DeleteFunc(classes, func(class int) bool { return len(likely[class]) == 0 || !isRare(class) }); len(classes) == 0 {
+			break
+		}
+		class := slices.MinFunc(classes, func(a, b int) int { return counts[a] - counts[b] })
+		found = append(found, Finding{Kind: Next, Images: likely[class][:1:1], Suggested: class, Score: 1, Reason: "probably of a rare class"})
+		likely[class], counts[class] = likely[class][1:], counts[class]+1
+	}
+	return found, nil
 }
 
 // uncertainty returns a head's uncertainty about each image, from 0 to 1, and its predicted class. If no head can be fitted, these are 1 and -1.

@@ -277,3 +277,20 @@ func TestCrowdsAreNoSeries(t *testing.T) {
 		t.Errorf("in series: %v; their lengths by first image: %v", r.InSeries, sizes)
 	}
 }
+
+func TestNextFindsRareClassesFirst(t *testing.T) {
+	s := clouds(6, 30)
+	for i := range s.Images { // the classes 4 and 5 have four and two labels, and the others twenty
+		if i >= 120 || i%6 == 4 && i >= 24 || i%6 == 5 && i >= 12 {
+			s.Images[i].Label = -1
+		}
+	}
+	var classes []int
+	chosen := map[int]bool{}
+	for _, f := range run(t, s, review.Options{Next: 8}).Of(review.Next) {
+		classes, chosen[f.Images[0]] = append(classes, f.Images[0]%6), true
+	}
+	if len(chosen) != 8 || !slices.Equal(classes[:6], []int{5, 5, 4, 5, 4, 5}) {
+		t.Errorf("%d different images, of the classes %v", len(chosen), classes)
+	}
+}
