@@ -80,7 +80,7 @@ func (c *Collection) Add(ctx context.Context, s *dataset.Source, folder string, 
 		}
 		p := images[i]
 		c.shapes.Add(p.Pixels.Aspect())
-		p.Name, p.Label, p.Target, p.Test, p.Sum = m.Name, labels[m.Label+1], m.Target, test, survey.Sum(i)
+		p.Name, p.Label, p.Target, p.Group, p.Test, p.Sum = m.Name, labels[m.Label+1], m.Target, m.Group, test, survey.Sum(i)
 		c.Images, c.Pictures, c.paths = append(c.Images, m), append(c.Pictures, p), append(c.paths, below(m.Origin))
 	}
 	return survey, nil

@@ -20,6 +20,7 @@ type Pack struct {
 	LabelColumn string `yaml:"label_column" json:"label_column,omitempty"`
 	Encoding    string `yaml:"encoding" json:"encoding,omitempty"`
 	Assume      string `yaml:"assume" json:"assume,omitempty"`
+	Groups      string `yaml:"groups" json:"groups,omitempty"`
 
 	Limit int `yaml:"limit" json:"limit,omitempty"` // on the training images without a label; 0: none
 
@@ -74,6 +75,7 @@ func packFields() []Field {
 		text("label_column", "Its column of labels, or several with commas."),
 		text("encoding", "Its text encoding."),
 		text("assume", "As `--assume`."),
+		text("groups", "As `--groups`."),
 		{
 			Path: "pack.faces", Type: TypeLocation, Default: `""`,
 			Meaning: "Pack the images' aligned faces instead. This folder has YuNet as finder.onnx, and a config.json with the faces' size and landmarks.",

@@ -100,7 +100,7 @@ type finished struct {
 func (f finished) check(ctx context.Context) error {
 	known, err := f.countLearned(ctx)
 	if err == nil {
-		err = errors.Join(f.checkBest(known), f.checkCost())
+		err = errors.Join(f.checkBest(known), f.checkCost(), f.checkGroups(ctx))
 	}
 	f.checkHoldOut()
 	f.checkTeacher()
@@ -222,7 +222,7 @@ func (f finished) checkHoldOut() {
 	case held == 0:
 		f.warn("--hold-out %g holds out no image; it takes only labelled ones, and leaves each class and each series something to train on", f.HoldOut)
 	default:
-		f.warn("--hold-out %g holds out %d of %s, not %.0f: each class gives up at least one and keeps at least one, copies and series stay whole, "+
+		f.warn("--hold-out %g holds out %d of %s, not %.0f: each class but the rarest gives up at least one and keeps at least one, copies, series and groups stay whole, "+
 			"and images that a network has learned stay in training", f.HoldOut, held, plural.Count(all, "image"), wanted)
 	}
 }

@@ -113,6 +113,7 @@ type Config struct {
 	Labels  string         // as in dataset.SourceOptions
 	Columns labels.Columns // of that file
 	Assume  string         `json:",omitempty"` // as in dataset.SourceOptions
+	Groups  string         `json:",omitempty"` // the rule of dataset.Parts.FindGroups, or None; "": that of an old job, if any
 
 	// With one of the first two, or a folder named unlabelled among the classes, the teacher sorts the images that have no label.
 	Unlabelled string   // path or URL of more images

@@ -44,6 +44,7 @@ type split struct {
 	sealed  bool   // test must not decide when training ends
 	refit   string // the checksum of test, if the last steps are to learn it too
 	changed bool   // other images were held out at first
+	unused  int    // as in selection
 	leftOut []LeftOut
 
 	// If the executor packs the datasets:
@@ -59,6 +60,7 @@ type selection struct {
 	train, held    *dataset.Source // the labelled images
 	learned, spare []dataset.Image // the unlabelled images
 	atSites        []dataset.Image // that are held out, with labels or without
+	unused         int             // unlabelled images that are left out, because their groups are held out
 }
 
 // splitter packs a job's datasets.
@@ -67,7 +69,8 @@ type splitter struct {
 	own  *split          // the user's own splits, once they are packed
 	held []dataset.Image // that the last split has held out
 
-	withheld int // as many as the survey had then
+	grouping string // as in survey
+	withheld int    // as many as the survey had then
 }
 
 // split returns the split that suits the draft's teacher. It keeps the draft's own if that has the same images.
@@ -76,6 +79,7 @@ func (p *splitter) split(ctx context.Context, d draft) (_ split, err error) {
 	if err != nil {
 		return split{}, err
 	}
+	p.grouping = d.survey.grouping
 	first, held := p.own == nil, slices.Concat(chosen.held.Images, chosen.spare, chosen.atSites)
 	same := slices.EqualFunc(held, p.held, func(a, b dataset.Image) bool { return a.Label == b.Label && a.Name == b.Name })
 	switch {
@@ -131,7 +135,7 @@ func (p *splitter) packOwn(ctx context.Context, from *survey) (s *split, err err
 // pack packs a selection, together with the old images of an update.
 func (p *splitter) pack(ctx context.Context, d draft, c selection) (s split, err error) {
 	s = *p.own
-	s.unlabelled, s.leftOut = len(c.learned), slices.Clone(s.leftOut)
+	s.unlabelled, s.unused, s.leftOut = len(c.learned), c.unused, slices.Clone(s.leftOut)
 	if len(c.spare) > 0 {
 		spare := &dataset.Source{Place: c.train.Place, Images: c.spare}
 		if d.teacher.detects {
@@ -187,6 +191,7 @@ func (p *splitter) add(ctx context.Context, s *split, from *dataset.Source, fold
 	}
 	bar := p.Progress("packing "+folder, "images")
 	defer bar.Close()
+	from.Groups = p.grouping
 	manifest, refused, err := dataset.Import(ctx, to, from, dataset.ImportOptions{KeepGoing: true, Progress: bar.Set, Base: base})
 	for _, r := range refused {
 		s.leftOut = append(s.leftOut, LeftOut{r.Origin, r.Reason})
@@ -220,6 +225,7 @@ func holdOut(ctx context.Context, d draft) (c selection, err error) {
 	case s.update != nil && d.asked.Best.Model != "":
 		c.spare, err = s.update.spare(ctx)
 	}
+	c.follow(s)
 	return c, err
 }
 
@@ -246,6 +252,8 @@ func (s *survey) holdOutQueries(ctx context.Context) (train, held *dataset.Sourc
 	if err := s.comparePixels(ctx); err != nil {
 		return nil, nil, err
 	}
+	old, _ := s.takenOver()
+	sums = outside(partition.GroupsOf(old, s.unlabelled), all.Images, sums)
 	train, held = new(*all), &dataset.Source{Place: all.Place}
 	train.Images, held.Images = partition.ByChecksum(all.Images, s.unlearned(sums), s.groups, int(cmp.Or(s.holdOut*float64(n), float64(partition.UsualQueries(n)))))
 	return train, held, nil
@@ -265,7 +273,8 @@ func (s *survey) holdOutUnlabelled(ctx context.Context, d draft) (learned, spare
 	if err := s.comparePixels(ctx); err != nil {
 		return nil, nil, err
 	}
-	if learned, spare = partition.ByChecksum(s.unlabelled, s.unlearned(s.checksums), s.groups, count); 2*len(spare) < count { // nearly all are in long series
+	sums := outside(partition.GroupsOf(s.labelled.Images, s.atSites), s.unlabelled, s.unlearned(s.checksums))
+	if learned, spare = partition.ByChecksum(s.unlabelled, sums, s.groups, count); 2*len(spare) < count { // nearly all are in long series
 		return s.unlabelled, nil, nil
 	}
 	return learned, spare, nil

@@ -23,6 +23,7 @@ func (c *selection) holdOutAtSites(ctx context.Context, d draft) error {
 	if err := s.comparePixels(ctx); err != nil {
 		return err
 	}
+	old, _ := s.takenOver()
 	for _, name := range s.sites {
 		images, sums := fromSite(name, s.atSites, s.siteSums)
 		count := min(len(images), threshold.SiteImages)
@@ -31,13 +32,15 @@ func (c *selection) holdOutAtSites(ctx context.Context, d draft) error {
 		} else if s.ownSplit { // whose test images are never learned
 			count = min(count, (len(images)+1)/2)
 		}
-		learned, held := partition.ByChecksum(images, s.unlearned(sums), nil, count)
+		trained := partition.GroupsOf(old, c.train.Images, c.learned) // the site's unlabelled images are worth more than its measurement
+		learned, held := partition.ByChecksum(images, outside(trained, images, s.unlearned(sums)), nil, count)
 		c.train.Images, c.atSites = slices.Concat(c.train.Images, learned), append(c.atSites, held...)
 		if len(held) >= enough || s.holdOut < 0 || !d.traits().SemiSupervised {
 			continue
 		}
 		images, sums = fromSite(name, s.unlabelled, s.checksums)
-		_, held = partition.ByChecksum(images, s.unlearned(sums), s.groups, partition.UsualAtSite(len(images)))
+		trained = partition.GroupsOf(old, c.train.Images)
+		_, held = partition.ByChecksum(images, outside(trained, images, s.unlearned(sums)), s.groups, partition.UsualAtSite(len(images)))
 		c.atSites = append(c.atSites, held...)
 		c.learned = slices.DeleteFunc(slices.Clone(c.learned), func(image dataset.Image) bool {
 			return slices.ContainsFunc(held, func(other dataset.Image) bool { return other.Name == image.Name })

@@ -58,6 +58,8 @@ type survey struct {
 	pixels *check.Result    // the review of all by their pixels; nil until one is needed
 	groups [][]string       // the checksums of images that belong in one split
 
+	grouping string // the rule by which images have their Group; "": none has one
+
 	sources []*dataset.Source
 	crops   *os.File // has the faces that were cut out of the images; nil: there are none
 }
@@ -132,7 +134,7 @@ func (v *surveyor) run(ctx context.Context) (err error) {
 		return fmt.Errorf("fetch a sample of the images: %w", err)
 	}
 	if v.sample = sample != ""; v.sample { // which is a packed dataset
-		v.Pictures, v.Unlabelled, v.Labels, v.Columns, v.holdOut = sample, "", "", labels.Columns{}, -1
+		v.Pictures, v.Unlabelled, v.Labels, v.Columns, v.Groups, v.holdOut = sample, "", "", labels.Columns{}, "", -1
 	}
 	if v.given.model, err = v.openTeacher(ctx); err != nil {
 		return err

@@ -45,6 +45,7 @@ func (v *surveyor) openLabelled(ctx context.Context) (dataset.Parts, error) {
 		v.explain(fmt.Sprintf("  %s is not a class: its images are unlabelled", parts[0].Classes[at]))
 	}
 	v.warnOtherFiles(parts[0])
+	v.reportGroups(ctx, parts)
 	useful := dataset.Parts{parts[0]}
 	for _, s := range parts[1:] {
 		v.warnOtherFiles(s)
@@ -85,7 +86,7 @@ func (v *surveyor) openCopies(ctx context.Context, faces *facecrop.Cropper, dire
 	parts, uncopied := v.executor.copyImages(ctx, v.Config, faces)
 	if parts != nil {
 		v.admit(parts)
-		return parts, nil
+		return parts, v.checkCopiedGroups(parts)
 	} else if ctx.Err() != nil {
 		return nil, cmp.Or(uncopied, ctx.Err())
 	}
@@ -116,7 +117,9 @@ func (v *surveyor) openImages(ctx context.Context, place string, o dataset.Sourc
 	if err != nil {
 		return nil, usage.Mark(err)
 	}
-	err = v.glance(ctx, parts[0])
+	if err = v.findGroups(ctx, parts, place == v.Pictures); err == nil {
+		err = v.glance(ctx, parts[0])
+	}
 	v.admit(parts)
 	return parts, err
 }
@@ -197,7 +200,7 @@ func (v *surveyor) list(s *dataset.Source) {
 	h := sha256.New()
 	fmt.Fprintf(h, "%s %q %q\n", v.listing, s.Split, s.Classes)
 	for _, image := range s.Images {
-		fmt.Fprintf(h, "%q %d %q %q\n", image.Name, image.Label, image.Target, image.Stamp)
+		fmt.Fprintf(h, "%q %d %q %q%s\n", image.Name, image.Label, image.Target, image.Stamp, image.Group)
 	}
 	v.listing = fmt.Sprintf("%x", h.Sum(nil))
 }

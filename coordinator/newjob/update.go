@@ -51,7 +51,8 @@ type continuation struct {
 	parent  *lineage.Parent
 	old     *lineage.Merge // the images that are taken over
 	changes Changes
-	length  int // as in recipe.Previous
+	length  int  // as in recipe.Previous
+	grouped bool // Config.Groups is that of the old job
 }
 
 // previous says what the job must keep of the old one. taught says that it has the same teacher.
@@ -158,6 +159,7 @@ func (v *surveyor) findParent(ctx context.Context) (err error) {
 	if v.update.parent.Extractor() {
 		v.Labels = None
 	}
+	v.inheritGroups()
 	v.listing = v.update.parent.Config.Provenance.Weights
 	return nil
 }

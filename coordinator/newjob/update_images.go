@@ -79,6 +79,9 @@ func (v *surveyor) merge(ctx context.Context, parts dataset.Parts, more *dataset
 	if err != nil {
 		return nil, fmt.Errorf("read the old images: %w", err)
 	}
+	if v.Groups == None {
+		ungroup(old.Train, old.Test)
+	}
 	if v.traits().MultiLabel && !replace {
 		if assumed := old.AlignTags(had, parts[0].Classes, parts); len(assumed) > 0 {
 			v.warn("the old images count as not having the tag %s, since hardly a new one lacks it; if some have it, give them again with it", some(assumed))
@@ -300,6 +303,12 @@ func (v *surveyor) holdOutUpdate(ctx context.Context, old *lineage.Merge) error 
 	v.inspection.Seen = map[string]bool{}
 	for _, image := range old.Train.Images {
 		v.inspection.Seen[image.Stamp] = true
+	}
+	learned := partition.GroupsOf(old.Train.Images)
+	for i, image := range fresh.Images {
+		if learned.Has(image) {
+			v.inspection.Seen[v.inspection.Sum(i)] = true
+		}
 	}
 	v.autoSplit = true
 	return v.comparePixels(ctx)

@@ -7,6 +7,7 @@ import (
 
 	"pupil/internal/base/random"
 	"pupil/internal/base/subset"
+	"pupil/internal/data/grouping"
 	"pupil/internal/kernel/vector"
 	"pupil/internal/learn/fewshot"
 )
@@ -103,6 +104,8 @@ func (s *space) sliced(groups subset.Partition) []int {
 
 // folds returns each image's fold. assign chooses the folds for the groups of one class. A class is never held out entirely.
 func (s *space) folds(groups subset.Partition, assign func(parts [][]int) []int) []int {
+	groups = slices.Clone(groups)
+	grouping.Join(groups, func(i int) string { return s.images[i].Group })
 	folds, decided := slices.Repeat([]int{subset.Never}, len(s.images)), map[int]int{}
 	for _, members := range s.members {
 		parts := groups.Parts(members)

@@ -19,6 +19,7 @@ type Picture struct {
 	Name   string    // slash-separated path within its class folder
 	Label  int       // -1: none
 	Target string    // the label for another task than classes; "": none
+	Group  string    // the user's, such as a patient; "": none
 	Test   bool      // it belongs to the user's test set
 	Sum    string    // checksum of the file; "": not known
 	Taken  time.Time // zero: not known

@@ -37,6 +37,7 @@ type Sample struct {
 	Index int    // the image's number in the dataset, 0..Count-1
 
 	Target string // the label for Manifest.Task, as JSON that this task defines; "": none
+	Group  string // the patient, part or day whose images stay on one side of a split; "": none
 }
 
 // Dataset reads a packed dataset. It is safe for concurrent use.
@@ -152,7 +153,7 @@ func (d *Dataset) Sample(ctx context.Context, number int) (Sample, []byte, error
 	}
 	i := number - (d.ends[shard] - len(l.entries))
 	e := l.entries[i]
-	s := Sample{Name: e.Name, Label: e.Label, Shard: shard, Index: number, Target: string(e.Target)}
+	s := Sample{Name: e.Name, Label: e.Label, Shard: shard, Index: number, Target: string(e.Target), Group: e.Group}
 	key := d.blockOf(l, i)
 	spent := d.blockSize == 1 // an epoch uses an image once
 	c, err := d.blocks.get(ctx, key, spent)

@@ -47,6 +47,7 @@ func (p *Packing) writer() (*Writer, error) {
 	w, err := NewWriter(p.to, WriterOptions{ShardSize: len(p.images) + 1, Classes: p.source.Classes})
 	if err == nil {
 		w.manifest.Task, w.manifest.Version, w.begun = p.source.Task, schema.ForTask(version, p.source.Task), true
+		w.manifest.Groups = p.source.Groups
 	}
 	return w, err
 }

@@ -26,14 +26,14 @@ func (d *Dataset) Source(ctx context.Context) (*Source, error) {
 // reuse starts an empty Writer with those shards of a dataset whose entries are all among some images, and returns the other images.
 func (w *Writer) reuse(ctx context.Context, base *Dataset, images []Image) ([]Image, error) {
 	type key struct {
-		name, sum, target string
-		label             int
+		name, sum, target, group string
+		label                    int
 	}
-	keyOf := func(e entry) key { return key{e.Name, e.Sum, string(e.Target), e.Label} }
+	keyOf := func(e entry) key { return key{e.Name, e.Sum, string(e.Target), e.Group, e.Label} }
 	numbers := make(map[key]int, len(images))
 	for i, m := range images {
 		if name, err := w.entryName(m.Name, m.Label); err == nil {
-			numbers[key{name, m.Stamp, m.Target, m.Label}] = i
+			numbers[key{name, m.Stamp, m.Target, m.Group, m.Label}] = i
 		}
 	}
 	changed := func(e entry) bool { _, same := numbers[keyOf(e)]; return !same }

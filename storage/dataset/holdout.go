@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"pupil/internal/base/subset"
+	"pupil/internal/data/grouping"
 	"pupil/internal/data/video"
 )
 
@@ -49,10 +50,13 @@ func (v *Survey) Join(groups [][]string) {
 // HoldOut splits the images in two: a share of each class is held out, but of a class whose images do not all look the same one at least,
 // and one at least stays. Images with the same bytes stay together, and so do copies of one class in another size or quality and the groups of Join, so none
 // that is held out is in the other part. A series is only held out if one like it stays. The frames of a video clip are one series.
+// The images of one Group stay together whatever their classes. A class of fewer than five images keeps them all, if another has three times as many.
 // Which ones are held out is a function of the images' bytes and of these groups, not of their names or order.
 func (s *Source) HoldOut(v *Survey, share float64) (train, held *Source) {
-	out := v.held(share, 3)
-	if float64(2*len(out)) < share*float64(len(s.Images)) { // few long series: better half of a class than no accuracy
+	var out map[[32]byte]bool
+	if s.Grouped() {
+		out = s.heldGroups(v, share)
+	} else if out = v.held(share, 3); float64(2*len(out)) < share*float64(len(s.Images)) { // few long series: better half of a class than no accuracy
 		out = v.held(share, 2)
 	}
 	train, held = s.part(), s.part()
@@ -72,8 +76,13 @@ func (s *Source) HoldOut(v *Survey, share float64) (train, held *Source) {
 // held chooses whole groups of each class, up to about a share of it. Where these fall far short, it adds the smallest other one, up to 1/parts of the class.
 func (v *Survey) held(share float64, parts int) map[[32]byte]bool {
 	out := map[[32]byte]bool{}
-	for _, groups := range v.groups {
-		images := len(slices.Concat(groups...))
+	sizes := mapped(v.groups, func(groups [][]int) int { return len(slices.Concat(groups...)) })
+	largest := slices.Max(append(slices.Clone(sizes[1:]), 0)) // the first are the unlabelled images
+	for class, groups := range v.groups {
+		images := sizes[class]
+		if class > 0 && !v.stratified && grouping.Scarce(images, largest) {
+			continue
+		}
 		wanted := max(int(float64(share*float64(images))+0.5), 1)
 		most := min(wanted+max(wanted/4, 1), images-1)
 		var taken, smallest []int

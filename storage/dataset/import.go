@@ -60,6 +60,7 @@ func pack(ctx context.Context, dst storage.Bucket, s *Source, o ImportOptions) (
 	if err != nil {
 		return Manifest{}, nil, err
 	}
+	w.manifest.Groups = s.Groups
 	if err := w.usable(ctx); err != nil {
 		return Manifest{}, nil, err
 	}

@@ -35,6 +35,7 @@ type entry struct {
 	Sum    string `json:"sum,omitempty"` // Sum of the encoded image
 
 	Target json.RawMessage `json:"target,omitempty"` // see Sample.Target
+	Group  string          `json:"group,omitempty"`  // see Sample.Group
 }
 
 // sumBytes are those of an image's hash that an index holds.

@@ -36,6 +36,7 @@ type Manifest struct {
 	Mean     []float64   `json:"mean"`               // by channel, over all pixels / 255
 	Std      []float64   `json:"std"`                // by channel, of all pixels / 255; at least 1/255
 	Decoding string      `json:"decoding,omitempty"` // "interpolated": augment.Interpolated; left out where augment.Repeated gives the same pixels
+	Groups   string      `json:"groups,omitempty"`   // the column or expression of --groups, which has given the images theirs
 	Shards   []ShardInfo `json:"shards"`             // in the order of the images' numbers
 }
 

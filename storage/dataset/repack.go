@@ -24,7 +24,7 @@ func (p packedSources) open(ctx context.Context, b storage.Bucket) (*source.Sour
 }
 
 func (d *Dataset) list(ctx context.Context) (*source.Source, error) {
-	s := &source.Source{Task: d.manifest.Task, Classes: d.Manifest().Classes}
+	s := &source.Source{Task: d.manifest.Task, Classes: d.Manifest().Classes, Groups: d.manifest.Groups}
 	folder := strings.TrimSuffix(d.bucket.URL(), "/") + "/"
 	return s, d.each(ctx, func(e entry) {
 		number, name := len(s.Images), e.Name
@@ -32,7 +32,7 @@ func (d *Dataset) list(ctx context.Context) (*source.Source, error) {
 			name = strings.TrimPrefix(name, s.Classes[e.Label]+"/")
 		}
 		s.Images = append(s.Images, source.Image{
-			Name: name, Label: e.Label, Target: string(e.Target), Origin: folder + e.Name, Stamp: e.Sum,
+			Name: name, Label: e.Label, Target: string(e.Target), Origin: folder + e.Name, Stamp: e.Sum, Group: e.Group,
 			Read: func(ctx context.Context) ([]byte, error) {
 				_, data, err := d.Sample(ctx, number)
 				return data, err

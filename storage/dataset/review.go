@@ -24,6 +24,10 @@ type Review struct {
 	Test         string `json:"test,omitempty"`
 	Leaked       int    `json:"leaked,omitempty"`        // of them have a near copy, or an image of their series, among the training images
 	ChoseTeacher bool   `json:"chose_teacher,omitempty"` // images that measure the teacher have helped to choose it
+
+	// These are not stored, but read off the datasets.
+	Grouped bool `json:"-"` // both sides were packed with groups
+	Shared  int  `json:"-"` // held-out images of groups that have training images too
 }
 
 // Write stores the review in a dataset's bucket.
@@ -37,6 +41,15 @@ func (r Review) Write(ctx context.Context, b storage.Bucket) error {
 
 // Review returns what is known of the dataset when it is measured with some held-out images, which may be nil.
 func (d *Dataset) Review(ctx context.Context, test *Dataset) (r Review, err error) {
+	r, err = d.storedReview(ctx, test)
+	if r.Grouped = d.manifest.Groups != ""; r.Grouped && test != nil && err == nil {
+		r.Grouped = test.manifest.Groups != ""
+		r.Shared, err = d.Shared(ctx, test)
+	}
+	return r, err
+}
+
+func (d *Dataset) storedReview(ctx context.Context, test *Dataset) (r Review, err error) {
 	data, err := storage.ReadAll(ctx, d.bucket, reviewKey, 1<<16)
 	if errors.Is(err, storage.ErrNotFound) {
 		return r, nil

@@ -23,7 +23,9 @@ type Source struct {
 	Refused []Refusal      // what looks like an image and cannot be one: links that lead nowhere, and such
 	Others  map[string]int // how many files are no images, by their ending in lower case; see Unread
 	Notes   []string       // what people may want to look into: classes whose names look the same, and such
+	Groups  string         // see Manifest.Groups
 
+	tables    source.Tables
 	ordered   bool        // the images stay in their order; else the classes are mixed evenly
 	temporary []io.Closer // files with what was unpacked, or made smaller
 	packed    *Dataset    // that the images are from; else nil
@@ -46,7 +48,9 @@ type Image struct {
 	Target string // see Sample.Target
 	Origin string // where it lies, for people
 	Stamp  string // changes when the content does
+	Group  string // see Sample.Group
 
+	path     string // of its file below the place; "": it is none
 	read     func(ctx context.Context) ([]byte, error)
 	original *original // of an image that may be packed smaller; else nil
 }
@@ -119,12 +123,13 @@ func (o SourceOptions) inner(packed packedSources) source.Options {
 
 func (p packedSources) fromSource(found *source.Source) *Source {
 	images := mapped(found.Images, func(m source.Image) Image {
-		return Image{Name: m.Name, Label: m.Label, Target: m.Target, Origin: m.Origin, Stamp: m.Stamp, read: m.Read}
+		return Image{Name: m.Name, Label: m.Label, Target: m.Target, Origin: m.Origin, Stamp: m.Stamp, Group: m.Group, path: m.Path(), read: m.Read}
 	})
 	found.Images = nil // found stays in memory until it is closed
 	return &Source{
 		Place: found.Place, Classes: found.Classes, Images: images, Refused: mapped(found.Refused, refusal), Others: found.Others, Notes: found.Notes,
 		Task: found.Task, Split: found.Split, Layout: found.Layout, ordered: found.Ordered, temporary: []io.Closer{found}, packed: p[found],
+		Groups: found.Groups, tables: found.Tables,
 	}
 }
 

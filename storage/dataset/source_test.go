@@ -162,8 +162,8 @@ func TestHoldOut(t *testing.T) {
 	for _, m := range held.Images {
 		byClass[s.Classes[m.Label]]++
 	}
-	// The cat that lies among the foxes, too, is held out in both places.
-	if byClass["cat"] != 4 || byClass["dog"] != 2 || byClass["fox"] != 1 {
+	// The foxes are too few to spare one.
+	if byClass["cat"] != 4 || byClass["dog"] != 2 || byClass["fox"] != 0 {
 		t.Errorf("held out of each class: %v", byClass)
 	}
 

@@ -186,5 +186,5 @@ func (s *Source) nameAndLabel(i int) (string, int) { return s.Images[i].Name, s.
 
 // part is the source without its images.
 func (s *Source) part() *Source {
-	return &Source{Place: s.Place, Task: s.Task, Classes: s.Classes, ordered: s.ordered}
+	return &Source{Place: s.Place, Task: s.Task, Classes: s.Classes, Groups: s.Groups, ordered: s.ordered}
 }

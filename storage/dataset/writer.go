@@ -80,7 +80,7 @@ func (w *Writer) Add(ctx context.Context, name string, label int, encoded []byte
 	return w.AddSample(ctx, Sample{Name: name, Label: label}, encoded)
 }
 
-// AddSample is Add for an image with the name, label and target of a sample.
+// AddSample is Add for an image with the name, label, target and group of a sample.
 func (w *Writer) AddSample(ctx context.Context, sample Sample, encoded []byte) error {
 	if err := w.usable(ctx); err != nil {
 		return err
@@ -89,7 +89,7 @@ func (w *Writer) AddSample(ctx context.Context, sample Sample, encoded []byte) e
 	if err := s.addEncoded(encoded); err != nil {
 		return fmt.Errorf("%w %s: %w", ErrImage, sample.Name, err)
 	}
-	return w.add(ctx, Image{Name: sample.Name, Label: sample.Label, Target: sample.Target}, encoded, s, func() error { return nil })
+	return w.add(ctx, Image{Name: sample.Name, Label: sample.Label, Target: sample.Target, Group: sample.Group}, encoded, s, func() error { return nil })
 }
 
 // add appends an image that was decoded, with its own statistics. stored is called after a shard was.
@@ -186,7 +186,7 @@ func (w *Writer) append(name string, m Image, encoded []byte) error {
 		return fmt.Errorf("pack dataset: %s: %w", name, err)
 	}
 	w.index.Entries = append(w.index.Entries, entry{
-		Name: name, Offset: int64(w.tar.Len()), Size: size, Label: m.Label, Sum: Sum(encoded), Target: json.RawMessage(m.Target),
+		Name: name, Offset: int64(w.tar.Len()), Size: size, Label: m.Label, Sum: Sum(encoded), Target: json.RawMessage(m.Target), Group: m.Group,
 	})
 	w.names[name] = true
 	if _, err := w.writer.Write(encoded); err != nil {

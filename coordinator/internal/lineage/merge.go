@@ -155,7 +155,7 @@ func sameMask(a, b string) bool {
 	return errX == nil && errY == nil && x.Width == y.Width && slices.Equal(x.Unsought, y.Unsought) && slices.Equal(x.As(y.Classes).Pixels, y.Pixels) && slices.Equal(y.As(x.Classes).Pixels, x.Pixels)
 }
 
-// adopt gives the parent's copies of an image its label. Without one they keep theirs, unless the images are being replaced. An unlabelled
+// adopt gives the parent's copies of an image its group and its label. Without one they keep theirs, unless the images are being replaced. An unlabelled
 // copy also moves to the image's site, and no copy leaves its own.
 func (m *Merge) adopt(image dataset.Image, copies []*dataset.Image) {
 	keeps := !Labelled(image) && (!m.replace || m.given[copies[0]])
@@ -164,6 +164,7 @@ func (m *Merge) adopt(image dataset.Image, copies []*dataset.Image) {
 	}
 	image.Target = target.Complete(image.Target, copies[0].Target)
 	for _, old := range copies {
+		old.Group = cmp.Or(image.Group, old.Group)
 		m.given[old], keeps = true, keeps || sameLabel(*old, image)
 	}
 	at, was := site.Of(image.Name), site.Of(copies[0].Name)

@@ -36,9 +36,12 @@ func workersRead(c newjob.Config) bool {
 
 // packSection says how to read a job's images, for a purpose that is a value of job.Pack.For.
 func packSection(c newjob.Config, purpose string) *job.Pack {
+	if c.Groups == newjob.None { // which older workers need not know
+		c.Groups = ""
+	}
 	return &job.Pack{
 		Images: c.Pictures, Unlabelled: c.Unlabelled, Classes: strings.Join(c.Classes, "/"), HoldOut: c.HoldOut, Task: c.Task, Labels: c.Labels,
-		ImageColumn: c.Columns.Image, LabelColumn: c.Columns.Label, Encoding: c.Columns.Encoding, Assume: c.Assume, For: purpose,
+		ImageColumn: c.Columns.Image, LabelColumn: c.Columns.Label, Encoding: c.Columns.Encoding, Assume: c.Assume, Groups: c.Groups, For: purpose,
 	}
 }
 

@@ -32,6 +32,8 @@ class Train(TypedDict, total=False):
     "the program that will run a detector: frigate also trains on close-ups, since that program cuts regions around motion"
     for_cluster: bool
     "train on the cluster at --coordinator, and download the student"
+    groups: Text
+    "keep the images of one patient, part or day on one side of the hold-out: a column of a table, or a regular expression on the path with the group in parentheses, or none (an update keeps it; docs/accuracy.md)"
     hold_out: float
     "fraction of the images to hold out, e.g. 0.2, or 0 for none"
     integer: bool
@@ -117,6 +119,8 @@ class Update(TypedDict, total=False):
     "cores for the training steps"
     for_cluster: bool
     "train on the cluster at --coordinator, and download the student"
+    groups: Text
+    "keep the images of one patient, part or day on one side of the hold-out: a column of a table, or a regular expression on the path with the group in parentheses, or none (an update keeps it; docs/accuracy.md)"
     hold_out: float
     "fraction of the new images to hold out, or 0 for none"
     keep_cancelled: bool

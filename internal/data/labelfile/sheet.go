@@ -38,6 +38,9 @@ func readSheet(all rows, line *int, images *Index, c Columns) (*reading, error) 
 		}
 	}
 	s.survey()
+	if c.groups != nil {
+		return s.readGroups(*c.groups)
+	}
 	r := &reading{index: s.index, errBoxes: ErrBoxes, complete: s.predicted()}
 	if s.header != nil && c.Label == "" {
 		r.errBoxes = fmt.Errorf("%w; if a column has the class of the whole image, pass --label-columns %s,COLUMN", ErrBoxes, cell(s.header, s.image))

@@ -24,6 +24,8 @@ type Columns struct {
 	Encoding string // a WHATWG name such as windows-1250; "": detect it
 
 	Task string // target.Tags or target.Number; "": classes. For tags, Label may list several columns with commas.
+
+	groups *groupColumn // is read in place of the labels; nil: these are
 }
 
 // Table is what a file says about images. Its slices are indexed by the images' numbers.
@@ -80,6 +82,7 @@ type reading struct {
 	index    *Index
 	format   string
 	column   string // the header of the classes, as Fold has it
+	groups   string // the column of ReadGroups, if that was read
 	explicit bool
 	declared bool
 	guess    bool

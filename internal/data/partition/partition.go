@@ -3,6 +3,7 @@ package partition
 
 import (
 	"errors"
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -11,6 +12,7 @@ import (
 	"pupil/internal/base/usage"
 	"pupil/internal/data/classname"
 	"pupil/internal/data/duplicate"
+	"pupil/internal/data/grouping"
 	"pupil/internal/data/source"
 	"pupil/internal/data/target"
 	"pupil/internal/data/video"
@@ -167,14 +169,15 @@ func Anchors(images []dataset.Image) []int {
 }
 
 // ByName holds out a share of each class without reading an image. It takes up to four runs of consecutive names, since a series usually has those.
-// A clip counts as one image, and so do the named copies of a photo.
+// A clip counts as one image, and so do the named copies of a photo. Images with groups are held out by those instead.
 func ByName(s *dataset.Source, share float64) (train, held []dataset.Image) {
 	counts, seen := map[int]int{}, map[int]int{}
 	labels, targets := make([]int, len(s.Images)), make([]string, len(s.Images))
 	for i, image := range s.Images {
 		labels[i], targets[i] = image.Label, image.Target
 	}
-	if !target.KindOf(s.Task).ByClass {
+	byClass := target.KindOf(s.Task).ByClass
+	if !byClass {
 		labels = target.Strata(targets)
 	}
 	anchors, out := Anchors(s.Images), make([]bool, len(s.Images))
@@ -182,8 +185,12 @@ func ByName(s *dataset.Source, share float64) (train, held []dataset.Image) {
 	for _, i := range units {
 		counts[labels[i]]++
 	}
+	largest := slices.Max(append(slices.Collect(maps.Values(counts)), 0))
 	for _, i := range units {
 		n, at := counts[labels[i]], seen[labels[i]]
+		if byClass && grouping.Scarce(n, largest) {
+			continue
+		}
 		seen[labels[i]]++
 		wanted := min(max(int(float64(share*float64(n))+0.5), 1), n-1)
 		runs := max(1, min(4, wanted))
@@ -191,6 +198,9 @@ func ByName(s *dataset.Source, share float64) (train, held []dataset.Image) {
 		end := ((run+1)*n + runs - 1) / runs
 		length := wanted*(run+1)/runs - wanted*run/runs
 		out[i] = at >= end-length && at > 0
+	}
+	if s.Grouped() {
+		out = byGroup(s, labels, share, byClass)
 	}
 	train = slices.Grow(train, len(s.Images))
 	for i, image := range s.Images {
@@ -203,12 +213,11 @@ func ByName(s *dataset.Source, share float64) (train, held []dataset.Image) {
 	return train, held
 }
 
-// ByChecksum holds out up to count images, those with the lowest checksums first. It keeps clips, named copies and the given groups of checksums whole,
-// and never holds out a group that has other images too. An image with the checksum "" stays.
+// ByChecksum holds out up to count images, those with the lowest checksums first. It keeps clips, named copies, the images' own groups and the given
+// groups of checksums whole, and never holds out one of the latter that has other images too. An image with the checksum "" stays.
 func ByChecksum(images []dataset.Image, sums []string, groups [][]string, count int) (train, held []dataset.Image) {
-	units, first, tied := subset.Partition(subset.All(len(images))), map[string]int{}, make([]bool, len(images))
-	for i, anchor := range Anchors(images) {
-		units.Join(i, anchor)
+	units, first, tied := joined(images), map[string]int{}, make([]bool, len(images))
+	for i := range images {
 		if j, known := first[sums[i]]; known && sums[i] != "" {
 			units.Join(i, j)
 		} else {

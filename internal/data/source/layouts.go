@@ -76,7 +76,7 @@ func fromPlace(ctx context.Context, place string, o Options) ([]*Source, error) 
 	return parts, nil
 }
 
-func fromTree(ctx context.Context, t tree, place string, o Options) ([]*Source, error) {
+func fromTree(ctx context.Context, t tree, place string, o Options) (found []*Source, err error) {
 	if z, ok := t.(*archiveTree); ok && o.divide && slices.ContainsFunc(slices.Collect(maps.Keys(z.files)), isImage) {
 		t = z.widened()
 	}
@@ -85,6 +85,11 @@ func fromTree(ctx context.Context, t tree, place string, o Options) ([]*Source, 
 		return nil, err
 	}
 	c.shown = o.Shown
+	defer func() {
+		if err == nil {
+			found[0].Tables = Tables{root: t.origin(""), inside: c.tables()}
+		}
+	}()
 	if parts, err := fromPacked(ctx, c, o); parts != nil || err != nil {
 		return parts, err
 	}

@@ -43,6 +43,7 @@ func openPlace(ctx context.Context, place string, o Options) (_ []*Source, err e
 		err = filekind.ExplainFile(fmt.Errorf("import %s: %w", location.Redact(place), err), o.Labels, filekind.AsLabels)
 		return nil, filekind.ExplainFile(err, place, filekind.AsDataset)
 	}
+	parts[0].Tables.place = place
 	if len(parts) == 1 && o.divide && o.from != None {
 		parts[0].dropOtherSplits(o)
 		parts = parts[0].divided(o.Named && parts[0].kind().Located)

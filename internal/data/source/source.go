@@ -26,6 +26,8 @@ type Source struct {
 	Others  map[string]int // counts of non-image files, by lower-case extension; see Unread
 	Notes   []string       // warnings, such as class names that look the same
 	Ordered bool           // the images keep their original order
+	Tables  Tables         // of the first part
+	Groups  string         // the rule by which packed images have their groups
 
 	columns  []string // the tags, if each has a column
 	typed    bool     // the tags are free text, whose spelling may vary
@@ -53,6 +55,7 @@ type Image struct {
 	Target string // the label for another task than classes, as JSON; "": none
 	Origin string // where it lies, for people
 	Stamp  string // changes when the content does
+	Group  string // of a packed image
 
 	// Read returns the encoded image. An ErrImage affects only this image.
 	Read func(ctx context.Context) ([]byte, error)
@@ -64,6 +67,9 @@ type Image struct {
 	size  int64    // of that file; 0: unknown
 	clip  *Clip    // if that file is a video, whose frames are still to be extracted
 }
+
+// Path returns the path of the image's file below the place, or "" if it is not a file there.
+func (m Image) Path() string { return m.path }
 
 // Refusal says why an image is not packed.
 type Refusal struct{ Origin, Reason string }

@@ -23,6 +23,14 @@ func FrameTime(name string) float64 {
 
 var frameEnding = regexp.MustCompile(`^@\d{5,}\.\d{3}s\.jpg$`)
 
+// Clip returns the clip in a FrameName, and any other name as it is.
+func Clip(name string) string {
+	if at := strings.LastIndexByte(name, '@'); at >= 0 && frameEnding.MatchString(name[at:]) {
+		return name[:at]
+	}
+	return name
+}
+
 // Clips groups those of n images that have a FrameName by their clips. image also returns the scope in which a name is unique, such as its class.
 func Clips[Scope comparable](n int, image func(i int) (name string, in Scope)) (clips [][]int) {
 	type key struct {
@@ -32,11 +40,10 @@ func Clips[Scope comparable](n int, image func(i int) (name string, in Scope)) (
 	place := map[key]int{}
 	for i := range n {
 		name, in := image(i)
-		at := strings.LastIndexByte(name, '@')
-		if at < 0 || !frameEnding.MatchString(name[at:]) {
+		k := key{Clip(name), in}
+		if k.clip == name {
 			continue
 		}
-		k := key{name[:at], in}
 		if _, known := place[k]; !known {
 			place[k], clips = len(clips), append(clips, nil)
 		}

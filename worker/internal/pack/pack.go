@@ -26,6 +26,7 @@ import (
 type Packer struct {
 	run     storage.Bucket
 	purpose string            // job.Pack.For
+	groups  string            // job.Pack.Groups
 	cropper *facecrop.Cropper // nil: the images are packed whole
 	threads int
 	sources dataset.Parts
@@ -70,7 +71,7 @@ func exists(ctx context.Context, url string) (bool, error) {
 
 // Open lists a job's images, and decides which are held out.
 func Open(ctx context.Context, spec *job.Spec, run storage.Bucket, threads int) (_ *Packer, err error) {
-	p := &Packer{run: run, purpose: spec.Pack.For, threads: threads}
+	p := &Packer{run: run, purpose: spec.Pack.For, groups: spec.Pack.Groups, threads: threads}
 	if spec.Pack.Faces != "" {
 		if p.cropper, err = facecrop.Open(ctx, spec.Pack.Faces); err != nil {
 			return nil, fmt.Errorf("pack.faces: %w", err)
@@ -116,6 +117,7 @@ func (p *Packer) add(ctx context.Context, url string, s *dataset.Source) error {
 			return err
 		}
 	}
+	s.Groups = p.groups
 	packing, err := dataset.NewPacking(to, s, side)
 	if p.cropper != nil {
 		packing.Cut = p.cutFaces
@@ -175,6 +177,9 @@ func (p *Packer) list(ctx context.Context, c *job.Pack) (train, test *dataset.So
 		return nil, nil, fmt.Errorf("pack.images: %w", err)
 	}
 	p.report.Notes = append(parts.Describe(), p.report.Notes...)
+	if err := p.findGroups(ctx, parts, o, c.HoldOut); err != nil {
+		return nil, nil, fmt.Errorf("pack.groups: %w", err)
+	}
 	train = parts[0]
 	unlabelled, err := p.separate(train, named, c.Unlabelled != "")
 	if err != nil {
@@ -182,14 +187,17 @@ func (p *Packer) list(ctx context.Context, c *job.Pack) (train, test *dataset.So
 	}
 	if c.Unlabelled != "" {
 		more, err := p.read(ctx, c.Unlabelled, dataset.SourceOptions{Labels: dataset.LabelsNone})
-		if err != nil {
+		if err == nil && p.groups != "" {
+			err = more.FindGroups(ctx, p.groups, o)
+		}
+		if err != nil && !errors.Is(err, dataset.ErrNoGroups) {
 			return nil, nil, fmt.Errorf("pack.unlabelled: %w", err)
 		}
 		partition.Added(more[0])
 		unlabelled = append(unlabelled, more[0].Images...)
 	}
 	test = p.holdOut(parts, c.HoldOut, unlabelled != nil)
-	train.Images = append(train.Images, unlabelled...)
+	train.Images = append(train.Images, p.keepApart(train, test, unlabelled)...)
 	if c.Limit > 0 {
 		train.Images = partition.Thin(train.Images, c.Limit, nil)
 	}
@@ -230,7 +238,9 @@ func (p *Packer) holdOut(parts dataset.Parts, share float64, taught bool) (test 
 	}
 	if share = cmp.Or(share, usual); share > 0 && !(share == usual && taught && partition.FewLabels(train)) {
 		train.Images, test.Images = partition.ByName(train, share)
-		p.note("runs of consecutive names are held out; near copies and series are not looked for, so any that there are will inflate the accuracy")
+		if p.groups == "" {
+			p.note("runs of consecutive names are held out; near copies and series are not looked for, so any that there are will inflate the accuracy")
+		}
 	}
 	return test
 }

@@ -147,6 +147,24 @@ func TestWhatIsHeldOut(t *testing.T) {
 	}
 }
 
+func TestGroups(t *testing.T) {
+	images := t.TempDir()
+	writeImages(t, images, map[string]int{"cat": 50, "dog": 50, "unlabelled": 50})
+	p := newPacking(t, images)
+	p.spec.Pack.Groups = `(\d)\.png`
+	if _, err := p.work(t, append(subset.All(10), wire.Gather)...); err != nil {
+		t.Fatal(err)
+	}
+	train, test := p.open(t, "train"), p.open(t, "test")
+	if r, err := train.Review(t.Context(), test); err != nil || !r.Grouped || r.Shared > 0 || train.Count() != 120 || test.Count() != 20 {
+		t.Errorf("%d and %d images: %+v, %v", train.Count(), test.Count(), r, err)
+	}
+	p.spec.Pack.Groups = "patient"
+	if _, err := p.work(t); !errors.Is(err, dataset.ErrNoGroups) {
+		t.Errorf("without a table: %v", err)
+	}
+}
+
 func TestValidationSplit(t *testing.T) {
 	images := t.TempDir()
 	writeImages(t, images, map[string]int{"train/cat": 5, "train/dog": 5, "val/cat": 3, "test/dog": 4})

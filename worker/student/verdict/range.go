@@ -92,6 +92,7 @@ func caveats(f Figures) (out []string) {
 	if c.Accuracy != nil {
 		out = append(out, leaks(f.Review.Leaked, c.Images, "accuracy")...)
 	}
+	out = append(out, groups(f)...)
 	if f.Review.ChoseTeacher && c.Range != nil {
 		out = append(out, "The images that measure the teacher were also used to choose it, which may inflate its accuracy slightly.")
 	}

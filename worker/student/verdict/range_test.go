@@ -25,6 +25,8 @@ func TestRange(t *testing.T) {
 		"series":            {verdict.Figures{Classifier: measured, Review: series}, "48% on new scenes to 97% on images like these", "come in series"},
 		"series by pixels":  {verdict.Figures{Classifier: measured, Review: dataset.Review{InSeries: true}}, "72% on new scenes to 99%", "come in series"},
 		"a leak":            {verdict.Figures{Classifier: measured, Review: dataset.Review{InSeries: true, Leaked: 150}}, "72% to 86%", "150 of the held-out images have"},
+		"groups":            {verdict.Figures{Classifier: measured, Review: dataset.Review{Grouped: true}}, "72% to 86%", "for images of new groups"},
+		"shared groups":     {verdict.Figures{Classifier: measured, Review: dataset.Review{Grouped: true, Shared: 9}}, "72% to 86%", "too high for new groups"},
 		"few labels":        {verdict.Figures{Classifier: few}, "59% to 98%", "Cross-validated on the 100 labels"},
 		"few, half learned": {verdict.Figures{Classifier: half}, "30% to 98%", "gets 50% of them"},
 		"few, agreeing":     {verdict.Figures{Classifier: agreeing(0.94)}, "80% to 98%", "answer for 94% of 150 unlabelled"},

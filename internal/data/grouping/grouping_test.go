@@ -1,0 +1,64 @@
+package grouping_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"pupil/internal/base/subset"
+	"pupil/internal/data/grouping"
+)
+
+// units makes a unit of each word, whose digits are its images' strata. One that ends with ! stays.
+func units(words string) (all []grouping.Unit) {
+	for i, word := range strings.Fields(words) {
+		digits, stays := strings.CutSuffix(word, "!")
+		u := grouping.Unit{Key: fmt.Sprint(i), Stays: stays}
+		for _, digit := range digits {
+			u.Strata = append(u.Strata, int(digit-'0'))
+		}
+		all = append(all, u)
+	}
+	return all
+}
+
+func TestHoldOut(t *testing.T) {
+	for name, c := range map[string]struct {
+		units string
+		want  [2]int // held-out images by stratum
+	}{
+		"pairs":                    {strings.Repeat("00 11 ", 10), [2]int{4, 4}},
+		"mixed groups":             {strings.Repeat("01 ", 20), [2]int{4, 4}},
+		"a class of one group":     {strings.Repeat("00 ", 10) + "11111111", [2]int{4, 0}},
+		"only large groups":        {"0000000 00000000 1111111111 111111111", [2]int{7, 9}},
+		"a scarce class":           {strings.Repeat("0 ", 16) + "01 01 01 01", [2]int{4, 0}},
+		"five are not scarce":      {strings.Repeat("0 ", 20) + "1 1 1 1 1", [2]int{4, 1}},
+		"all classes are small":    {"0 0 0 1 1 1", [2]int{1, 1}},
+		"groups that were learned": {strings.Repeat("00! 11 ", 10), [2]int{0, 4}},
+	} {
+		all, got := units(c.units), [2]int{}
+		for u, held := range grouping.HoldOut(all, 0.2, true) {
+			for _, stratum := range all[u].Strata {
+				if held {
+					got[stratum]++
+				}
+			}
+		}
+		if got != c.want {
+			t.Errorf("%s: %v are held out, want %v", name, got, c.want)
+		}
+	}
+}
+
+func TestFolds(t *testing.T) {
+	groups := []string{"a", "b", "", "a", "b", "", "only", "only", "only", "a"}
+	labels := []int{0, 0, 0, 1, 1, 1, 2, 2, 0, -1}
+	want := []int{0, 1, 2, 0, 1, 2, subset.Never, subset.Never, subset.Never, subset.Never}
+	if got := grouping.Folds(groups, labels, 3); !slices.Equal(got, want) {
+		t.Errorf("%v, want %v", got, want)
+	}
+	if got := grouping.Folds([]string{"a", "", "a", ""}, nil, 2); !slices.Equal(got, []int{0, 1, 0, 1}) {
+		t.Errorf("without labels: %v", got)
+	}
+}

@@ -1,0 +1,49 @@
+package pack
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"pupil/coordinator/job"
+	"pupil/internal/base/plural"
+	"pupil/internal/base/subset"
+	"pupil/internal/data/partition"
+	"pupil/storage/dataset"
+)
+
+// findGroups gives the images their groups, or suggests some.
+func (p *Packer) findGroups(ctx context.Context, parts dataset.Parts, o dataset.SourceOptions, holdOut float64) error {
+	if p.groups == "" {
+		if advice := parts.SuggestGroups(ctx, o.Labels, o.Columns); advice != "" {
+			p.note("%s", advice)
+		}
+		return nil
+	}
+	err := parts.FindGroups(ctx, p.groups, o)
+	if errors.Is(err, dataset.ErrNoGroups) && p.purpose == job.PackForUpdate { // the planner knows whether the user has asked for them
+		p.note("new images cannot follow their groups: %v", err)
+		return nil
+	} else if err != nil {
+		return err
+	}
+	found, doubts := partition.DescribeGroups(parts, holdOut >= 0)
+	p.report.Notes = append(append(p.report.Notes, found), doubts...)
+	return nil
+}
+
+// keepApart returns the unlabelled images whose groups are not held out. Of the user's own splits, it only notes the groups that are in both.
+func (p *Packer) keepApart(train, test *dataset.Source, unlabelled []dataset.Image) []dataset.Image {
+	if p.report.Split != "" {
+		learned := partition.GroupsOf(train.Images, unlabelled)
+		if n := len(subset.Where(len(test.Images), func(i int) bool { return learned.Has(test.Images[i]) })); n > 0 {
+			p.note("%s", partition.SharedGroups(n, len(test.Images), p.report.Split, dataset.SplitTrain))
+		}
+		return unlabelled
+	}
+	all := len(unlabelled)
+	if unlabelled = slices.DeleteFunc(unlabelled, partition.GroupsOf(test.Images).Has); len(unlabelled) < all {
+		p.note("left out: %s of the held-out groups", plural.Count(all-len(unlabelled), "unlabelled image"))
+	}
+	return unlabelled
+}

@@ -1,0 +1,19 @@
+package verdict
+
+import (
+	"fmt"
+
+	"pupil/internal/base/plural"
+)
+
+// groups says whether the range is for new groups, if the images have any.
+func groups(f Figures) []string {
+	switch n := f.Review.Shared; {
+	case !f.Review.Grouped || f.Classifier.Range == nil:
+		return nil
+	case n > 0:
+		return []string{fmt.Sprintf("The range is too high for new groups, because %d of the held-out images %s of groups that the student has learned.",
+			n, plural.Word(n, "is", "are"))}
+	}
+	return []string{"The range is for images of new groups, since no group was both learned and used to measure."}
+}
