@@ -222,7 +222,7 @@ func (f finished) checkHoldOut() {
 	case held == 0:
 		f.warn("--hold-out %g holds out no image; it takes only labelled ones, and leaves each class and each series something to train on", f.HoldOut)
 	default:
-		f.warn("--hold-out %g holds out %d of %s, not %.0f: each class but the rarest gives up at least one and keeps at least one, copies, series and groups stay whole, "+
+		f.warn("--hold-out %g holds out %d of %s, not %.0f: each class keeps at least one and usually gives up one, copies, series and groups stay whole, "+
 			"and images that a network has learned stay in training", f.HoldOut, held, plural.Count(all, "image"), wanted)
 	}
 }
