@@ -3,7 +3,9 @@ package newjob
 import (
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -48,7 +50,10 @@ func (m *stages) checked() string {
 func TestGroupsStayOnOneSide(t *testing.T) {
 	photos := clinic(t, 0, 10, map[string]int{"cat": 20, "dog": 20})
 	table := filepath.Join(photos, "..", "visits.csv")
+	alone := filepath.Join(t.TempDir(), "patients.csv")
+	testfile.Write(t, alone, regexp.MustCompile(`,(age|\d+),`).ReplaceAll(must(os.ReadFile(table)), []byte(",")))
 	for name, c := range map[string]Config{
+		"a table without labels":     {Groups: "patient id", Labels: alone},
 		"a table beside the folders": {Groups: "patient id"},
 		"an expression":              {Groups: byPatient},
 		"a number":                   {Groups: "Patient ID", Task: "number", Labels: table, Columns: labels.Columns{Image: "file", Label: "age"}},

@@ -111,6 +111,10 @@ func (v *surveyor) openImages(ctx context.Context, place string, o dataset.Sourc
 		}
 	}
 	parts, err := tasks.Read(ctx, place, o)
+	if err == nil && o.Columns.Label == "" && partition.LabelledByGroups(parts, v.Groups) {
+		v.sources, o.Labels = append(v.sources, parts...), dataset.LabelsFolders
+		parts, err = tasks.Read(ctx, place, o)
+	}
 	if bar != nil {
 		bar.Close()
 	}

@@ -31,6 +31,11 @@ func GroupsOf(lists ...[]dataset.Image) Groups {
 // Has reports whether an image is in one of the groups.
 func (g Groups) Has(image dataset.Image) bool { return g[image.Group] }
 
+// LabelledByGroups reports whether the column of the groups was taken for the classes, as it is if a table has no other. Its user means the folders.
+func LabelledByGroups(parts dataset.Parts, rule string) bool {
+	return rule != "" && strings.HasSuffix(strings.ToLower(parts[0].Layout), fmt.Sprintf("column %.40q)", strings.ToLower(rule)))
+}
+
 // DescribeGroups says how many groups the images are in, and what may be wrong with them. divided says that some are to be held out.
 func DescribeGroups(parts dataset.Parts, divided bool) (found string, doubts []string) {
 	var all []dataset.Image

@@ -146,6 +146,10 @@ func (p *Packer) addValidation(ctx context.Context, url string) error {
 
 func (p *Packer) read(ctx context.Context, place string, o dataset.SourceOptions) (dataset.Parts, error) {
 	parts, err := tasks.Read(ctx, place, o)
+	if err == nil && o.Columns.Label == "" && partition.LabelledByGroups(parts, p.groups) {
+		p.sources, o.Labels = append(p.sources, parts...), dataset.LabelsFolders
+		parts, err = tasks.Read(ctx, place, o)
+	}
 	p.sources = append(p.sources, parts...)
 	for _, s := range parts {
 		p.leaveOut(s.Refused)
