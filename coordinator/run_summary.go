@@ -118,7 +118,7 @@ func sideBySide(s *local.Summary) (text string) {
 	var c wire.Classifier
 	var costs wire.Costs // the summaries of older runs have none
 	if s.Classifier != nil {
-		c = *s.Classifier
+		c = *s.Classifier.Leading()
 	}
 	if s.Costs != nil {
 		costs = *s.Costs
@@ -127,6 +127,7 @@ func sideBySide(s *local.Summary) (text string) {
 	if c.Range != nil && c.Range.InSeries {
 		images = "held-out"
 	}
+	images = scoreName(c) + " on " + images
 	if c.Teacher != nil || costs.Teacher != nil {
 		text = "teacher  " + summaryLine(c.Teacher, images, costs.Teacher) + "\n"
 	}
@@ -134,7 +135,7 @@ func sideBySide(s *local.Summary) (text string) {
 	if _, margin, known := strings.Cut(c.Text(), " "); known {
 		text += fmt.Sprintf("  (%s, on %s)", margin, count(c.Images, "image")+fromHome(s))
 	}
-	if b := c.ByClass; b != nil && b.Mean != nil {
+	if b := c.ByClass; b != nil && b.Mean != nil && !b.Leads {
 		text += fmt.Sprintf("  %.0f%% ± %.0f as a mean over classes", 100**b.Mean, math.Ceil(100*b.Margin))
 	}
 	if c.Range != nil {
@@ -143,10 +144,18 @@ func sideBySide(s *local.Summary) (text string) {
 	return text + "\n"
 }
 
+// scoreName follows the leading figure of a classifier.
+func scoreName(c wire.Classifier) string {
+	if c.MeanLeads() {
+		return "mean recall"
+	}
+	return "right"
+}
+
 func summaryLine(accuracy *float64, images string, cost *wire.Cost) string {
 	text := "accuracy not known"
 	if accuracy != nil {
-		text = fmt.Sprintf("%5.1f%% right on %s images", 100**accuracy, images)
+		text = fmt.Sprintf("%5.1f%% %s images", 100**accuracy, images)
 	}
 	return text + costText(cost)
 }

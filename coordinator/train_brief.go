@@ -100,13 +100,13 @@ func briefScores(s *local.Summary) (text string) {
 	}
 	var c wire.Classifier
 	if s.Classifier != nil {
-		c = *s.Classifier
+		c = *s.Classifier.Leading()
 	}
 	line := func(accuracy *float64, cost *wire.Cost) string {
 		if accuracy == nil {
 			return "not measured" + costText(cost)
 		}
-		return fmt.Sprintf("%5.1f%% right", 100**accuracy) + costText(cost)
+		return fmt.Sprintf("%5.1f%% %s", 100**accuracy, scoreName(c)) + costText(cost)
 	}
 	if c.Teacher != nil || costs.Teacher != nil {
 		text = "teacher  " + line(c.Teacher, costs.Teacher) + "\n"
@@ -117,7 +117,7 @@ func briefScores(s *local.Summary) (text string) {
 	if c.Accuracy != nil {
 		parts = append(parts, "on "+count(c.Images, "held-out image")+fromHome(s))
 	}
-	if b := c.ByClass; b != nil && b.Mean != nil {
+	if b := c.ByClass; b != nil && b.Mean != nil && !b.Leads {
 		parts = append(parts, fmt.Sprintf("%.0f%% as a mean over classes", 100**b.Mean))
 	}
 	if c.Range != nil {

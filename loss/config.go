@@ -51,6 +51,9 @@ const (
 
 // Config is one term of a loss. Its fields are those of the job file's term, but that Head stands for its features. A
 // zero is a zero, not a default: see [DefaultConfig].
+//
+// The logarithms of a LabelPrior are added to the logits before the softmax, so that the logits themselves learn only the evidence for each class
+// (Menon et al. 2021). Label smoothing then follows that prior, since an even share would count as strong evidence for every rare class.
 type Config struct {
 	Name               string      // one of Names
 	Head               int         // the features that it compares: a position in New's heads
@@ -63,6 +66,7 @@ type Config struct {
 	StudentTemperature float64     // tau_s in softmax(f_S / tau_s), above 0; likewise, and of cross_entropy and contrastive
 	LabelSmoothing     float64     // of cross_entropy: share of the target spread over all classes, in [0, 1]
 	ClassWeights       []float64   // factors by label (cross_entropy) or by the teacher's top class (kl), each above 0; empty: all 1
+	LabelPrior         []float64   // of cross_entropy and kl: each class's share of the labels, above 0; see below; empty: none
 	Joint              string      // of prior_mutual_information: JointSymmetric or JointProduct
 	Posterior          string      // of prior_mutual_information: conditional, sample or mixture
 	Prior              PriorConfig // of prior_mutual_information
@@ -143,6 +147,9 @@ func (c Config) Validate() error {
 	c.Ramp.check(f)
 	for _, w := range c.ClassWeights {
 		f.positive("class_weights", w)
+	}
+	for _, share := range c.LabelPrior {
+		f.positive("label_prior", share)
 	}
 	if c.Given {
 		return errors.Join(*f...)

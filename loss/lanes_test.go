@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"pupil/internal/base/random"
+	"pupil/internal/learn/frequency"
 	"pupil/loss"
 	"pupil/loss/plain"
 )
@@ -42,6 +43,14 @@ func drawWith(seed uint64, positions int) scenario {
 		}
 		if kl.Head == 0 && kl.FeatureGroups == 1 && !kl.Standardize && kl.FeatureOrder == labels.FeatureOrder {
 			kl.ClassWeights = labels.ClassWeights
+		}
+	}
+	if seed%3 == 0 {
+		for class := range sc.job.Heads[0].Student {
+			labels.LabelPrior = append(labels.LabelPrior, 1/float64(1+class))
+		}
+		if frequency.Shares(labels.LabelPrior); kl.Head == 0 && kl.FeatureGroups == 1 && !kl.Signed {
+			kl.LabelPrior = labels.LabelPrior
 		}
 	}
 	distances := loss.Distances()

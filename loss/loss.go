@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+
+	"pupil/internal/kernel"
 )
 
 // Reduce adds sums over all lanes of the global batch, in place: it blocks until every lane has called it. Sums belong
@@ -53,6 +55,8 @@ type Loss struct {
 type softmax struct {
 	source           int
 	teacher, student float64 // temperatures; a teacher's of 0 stands for no teacher
+
+	logPrior *[]float64 // is added to the features; nil: none
 }
 
 // part is one entry of Result.Terms.
@@ -168,6 +172,9 @@ func (c Config) checkHead(heads []Head) error {
 		return nil
 	}
 	h := heads[c.Head]
+	if n := len(c.LabelPrior); n > 0 && (n != h.Student || c.Name != CrossEntropy && c.Name != KL || c.targeted() || c.Signed || c.FeatureGroups > 1) {
+		f.add("label_prior has %d values: it needs one for each of the %d classes, and a plain cross_entropy or kl", n, h.Student)
+	}
 	groups := 1
 	paired := false // classes are compared one by one
 	switch c.Name {
@@ -219,7 +226,12 @@ func (c Config) checkHead(heads []Head) error {
 func (l *Loss) add(c Config, k kind) {
 	p := part{Config: c, kind: k, source: l.source(c), softmax: -1}
 	if k != kindDistance && k != kindTarget && k != kindContrast {
-		p.softmax = l.softmax(softmax{p.source, c.TeacherTemperature, c.StudentTemperature})
+		x := softmax{source: p.source, teacher: c.TeacherTemperature, student: c.StudentTemperature}
+		if len(c.LabelPrior) > 0 {
+			x.logPrior = new(make([]float64, len(c.LabelPrior)))
+			kernel.Logs(*x.logPrior, c.LabelPrior, floor, logFloor)
+		}
+		p.softmax = l.softmax(x)
 	}
 	l.parts = append(l.parts, p)
 }
@@ -244,7 +256,7 @@ func (l *Loss) chooseMain() {
 	}
 	l.main = best.softmax
 	if best.softmax < 0 {
-		l.main = l.softmax(softmax{best.source, 1, 1})
+		l.main = l.softmax(softmax{source: best.source, teacher: 1, student: 1})
 	}
 	x := l.mainSource()
 	l.joint = l.mutual != nil || x.teacher > 0 && x.groups*x.teacher*x.student <= maxHealthJoint

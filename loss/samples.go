@@ -19,12 +19,21 @@ func (l *Lane) distributions(b Batch, moments []*Moments) {
 		for g := range x.groups {
 			p := v.group(x, g)
 			x.columns(p.logS, f.student, g, x.student)
+			spec.addPrior(p.logS)
 			softmaxes(p.s, p.logS, x.student, spec.student)
 			if x.teacher > 0 {
 				x.columns(p.logT, f.teacher, g, x.teacher)
+				spec.addPrior(p.logT)
 				softmaxes(p.t, p.logT, x.teacher, spec.teacher)
 			}
 		}
+	}
+}
+
+// addPrior adds the softmax's log prior, if it has one, to each row of logits.
+func (x softmax) addPrior(logits []float64) {
+	for i := 0; x.logPrior != nil && i < len(logits); i++ {
+		logits[i] += (*x.logPrior)[i%len(*x.logPrior)]
 	}
 }
 
@@ -110,7 +119,7 @@ func (l *Lane) countValues(part int, b Batch) {
 			logS := x.group(l.softened[p.softmax].logS, n, 0, x.student)
 			answers, count := b.answers(n)
 			for _, a := range answers[:count] {
-				l.loss.unit.addValue(sum, a.share*p.classWeight(a.label)*crossEntropy(logS, a.label, p.LabelSmoothing))
+				l.loss.unit.addValue(sum, a.share*p.classWeight(a.label)*crossEntropy(logS, a.label, p.LabelSmoothing, p.LabelPrior))
 			}
 		}
 	}
@@ -153,10 +162,13 @@ func addDivergences(sums []float64, p probabilities, width int) {
 	}
 }
 
-// crossEntropy is -sum_j y_j log s_j with y = (1 - smoothing) onehot(label) + smoothing / C.
-func crossEntropy(logS []float64, label int, smoothing float64) float64 {
+// crossEntropy is -sum_j y_j log s_j with y = (1 - smoothing) onehot(label) + smoothing prior. An empty prior is uniform.
+func crossEntropy(logS []float64, label int, smoothing float64, prior []float64) float64 {
 	v := -float64((1 - smoothing) * logS[label])
-	if smoothing > 0 {
+	for j, share := range prior {
+		v -= float64(float64(smoothing*share) * logS[j])
+	}
+	if smoothing > 0 && len(prior) == 0 {
 		sum := 0.0
 		for _, p := range logS {
 			sum += p
@@ -238,7 +250,7 @@ func (l *Lane) addGradient(p part, weight float64, b Batch) {
 			case kindCross:
 				answers, count := b.answers(n)
 				for _, a := range answers[:count] {
-					addCrossEntropyGradient(g, s, a.label, p.LabelSmoothing, a.share*p.classWeight(a.label)*weight/samples)
+					addCrossEntropyGradient(g, s, a.label, p.LabelSmoothing, p.LabelPrior, a.share*p.classWeight(a.label)*weight/samples)
 				}
 			}
 		}
@@ -282,10 +294,13 @@ func addDivergenceGradient(g, s, t []float64, weight float64) {
 }
 
 // addCrossEntropyGradient adds weight * (s - y).
-func addCrossEntropyGradient(g, s []float64, label int, smoothing, weight float64) {
+func addCrossEntropyGradient(g, s []float64, label int, smoothing float64, prior []float64, weight float64) {
 	spread := smoothing / float64(len(s))
 	for j, p := range s {
 		y := spread
+		if len(prior) > 0 {
+			y = float64(smoothing * prior[j])
+		}
 		if j == label {
 			y += 1 - smoothing
 		}

@@ -108,6 +108,7 @@ func exportCommand() *cobra.Command {
 	f.StringVar(&o.Name, "name", "", "with --for micro, the name of the files and the prefix in C, so that one program can have several networks (default: model)")
 	f.Float64("threshold", 0, "lowest score of the boxes that the model gives (default: each class's own)")
 	f.BoolVar(&asJSON, "json", false, "print JSON")
+	priorFlag(f, &o.Prior)
 	teacherShareFlag(f)
 	labels.Add(f)
 	sizeFlag(cmd)

@@ -106,11 +106,17 @@ func (p *prediction) command(cmd *cobra.Command) *cobra.Command {
 		"For tags: the score at which a tag applies, instead of each tag's own threshold.\n"+
 		"For boxes: the score from which a box counts, instead of each class's own threshold")
 	cmd.Flags().Float64("max-novelty", 1, "mark an image as none of the classes if its novelty is above this; higher values accept more images")
+	priorFlag(cmd.Flags(), &p.options.Prior)
 	teacherShareFlag(cmd.Flags())
 	keepFlags(cmd.Flags())
 	cmd.Flags().StringVar(&p.options.Explain, "explain", "", "folder or URL to save a heat map of each image to, as NAME.heat.jpg")
 	cmd.Flags().Lookup("json").Usage = "print JSON, one object per line"
 	return cmd
+}
+
+func priorFlag(f *pflag.FlagSet, name *string) {
+	f.StringVar(name, "prior", "", "expect the classes to be as frequent as in the training images (labels), or as at the site of this name\n"+
+		"(default: as the student has learned; that of uneven classes finds all equally well)")
 }
 
 func teacherShareFlag(f *pflag.FlagSet) {

@@ -14,6 +14,9 @@ func (d *decoder) checkLoss(s *Spec) {
 	if !d.ok("loss") {
 		return
 	}
+	if s.Teacher != nil && s.Teacher.Head.LabelPrior {
+		d.checkLabelPrior("teacher.head", s.Teacher.Head.Balance, s)
+	}
 	first, learns := "", false
 	for i, t := range s.Loss {
 		path := termPath(i)
@@ -70,6 +73,9 @@ func (d *decoder) checkTerm(path string, t Term, s *Spec) {
 		d.fault(path+".features", "is %s, but cross_entropy compares logits with labels; remove features, or use another "+
 			"term", t.Features)
 	}
+	if t.LabelPrior {
+		d.checkLabelPrior(path, t.Balance, s)
+	}
 	if t.Name == TermContrastive {
 		d.checkContrastive(path, t, s)
 	}
@@ -84,6 +90,15 @@ func (d *decoder) checkTerm(path string, t Term, s *Spec) {
 	}
 	if n := t.channels(s); d.ok(path+".feature_groups", path+".features") && d.ok("student.outputs") && n > 1 && t.soft() {
 		d.checkGroups(path+".feature_groups", t.FeatureGroups, n)
+	}
+}
+
+// checkLabelPrior checks that key of a section, which also has a balance.
+func (d *decoder) checkLabelPrior(section string, balance float64, s *Spec) {
+	if key := section + ".label_prior"; d.ok("task") && !tasks.Traits(s.Task).Skewable {
+		d.fault(key, "needs one class for each image, which this job lacks; remove it")
+	} else if balance > 0 {
+		d.fault(key, "makes up for rare classes, and %s.balance would do so a second time; remove one of them", section)
 	}
 }
 

@@ -182,6 +182,10 @@ func networkFields() []Field {
 			Meaning: "Weights each image by its class's label count^-balance, in the head's fit and in kl on logits.",
 		},
 		{
+			Path: "teacher.head.label_prior", Type: TypeBoolean, Default: "false",
+			Meaning: "Adds the labels' log frequencies to the logits in the head's fit and in kl. The run then aims at [the mean recall](accuracy.md#rare-classes).",
+		},
+		{
 			Path: "teacher.once", Type: TypeBoolean, Default: "false",
 			Meaning: "The teacher sees the images before the first step, each once unless views.stored is set. Terms with `features: pooled` use [the stored features](loss.md#the-default).",
 		},

@@ -89,6 +89,11 @@ func lossFields() []Field {
 			Meaning: "Weights each image by class frequency^-balance, so 1 weights all classes equally.",
 		},
 		{
+			Path: "loss.*.label_prior", Type: TypeBoolean, Default: "false",
+			Only:    &Condition{"loss.*.name", []string{TermCrossEntropy}},
+			Meaning: "Adds the labels' log frequencies to the logits in training. The run then aims at [the mean recall](accuracy.md#rare-classes).",
+		},
+		{
 			Path: "loss.*.confidence", Type: TypeNumber, Default: "0", Bounds: closed(0, 1), Only: guessed,
 			Meaning: "Guesses are left out below this score of a box, or this probability of a pixel's best class against the second.",
 		},

@@ -113,6 +113,7 @@ type Head struct {
 	Prompt      string  `yaml:"prompt" json:"prompt,omitempty"`           // template for class names, for a teacher with a text tower; "": none
 	Labelled    int     `yaml:"labelled" json:"labelled,omitempty"`       // limit on the labelled images that the teacher sees; 0: all
 	Balance     float64 `yaml:"balance" json:"balance,omitempty"`         // as Term.Balance, for the head and for kl on its logits
+	LabelPrior  bool    `yaml:"label_prior" json:"label_prior,omitempty"` // as Term.LabelPrior, for the head and for kl on its logits
 
 	Open     bool `yaml:"open" json:"open,omitempty"`         // some unlabelled images may be of other classes
 	Outliers bool `yaml:"outliers" json:"outliers,omitempty"` // those that are far from all labelled images get no class
@@ -135,6 +136,24 @@ type Head struct {
 
 // FitsHead reports whether the teacher's logits come from a Head.
 func (s *Spec) FitsHead() bool { return s.Teacher != nil && s.Teacher.Head.Fit }
+
+// AimsAtRecall reports whether the job's student is to find all classes equally well. Its decisions then go by the mean recall, and not by the accuracy.
+func (s *Spec) AimsAtRecall() bool {
+	return s.FitsHead() && s.Teacher.Head.LabelPrior || slices.ContainsFunc(s.Loss, func(t Term) bool { return t.LabelPrior })
+}
+
+// Balance is how far the job makes its classes count alike, from 0 to 1.
+func (s *Spec) Balance() (balance float64) {
+	if s.AimsAtRecall() {
+		return 1
+	} else if s.FitsHead() {
+		balance = s.Teacher.Head.Balance
+	}
+	for _, t := range s.Loss {
+		balance = max(balance, t.Balance)
+	}
+	return balance
+}
 
 // LearnsStored reports whether the student learns the teacher's stored features.
 func (s *Spec) LearnsStored() bool {
@@ -279,6 +298,7 @@ type Term struct {
 	StudentTemperature float64 `yaml:"student_temperature" json:"student_temperature"` // T in softmax(f / T)
 	LabelSmoothing     float64 `yaml:"label_smoothing" json:"label_smoothing"`         // cross_entropy
 	Balance            float64 `yaml:"balance" json:"balance,omitempty"`               // cross_entropy: how much more images of rare classes count
+	LabelPrior         bool    `yaml:"label_prior" json:"label_prior,omitempty"`       // cross_entropy: the labels' log frequencies are added to the logits
 	Joint              string  `yaml:"joint" json:"joint"`                             // mutual information: product, ...
 	Posterior          string  `yaml:"posterior" json:"posterior"`                     // likewise: conditional, ...
 	Prior              Prior   `yaml:"prior" json:"prior"`                             // likewise

@@ -122,7 +122,10 @@ func (r *Recipe) writeMethod() {
 // weighTerms sets the weights that follow from the numbers of images.
 func (r *Recipe) weighTerms() {
 	w, p, f := r.request, r.request.Pictures, &r.file
-	if balance := p.balance(); balance > 0 && f.index("loss.cross_entropy") >= 0 {
+	if w.keepsPrior() && f.index("loss.cross_entropy") >= 0 {
+		f.setBefore("loss.cross_entropy.weight", key{"loss.cross_entropy.label_prior", true, rareNote})
+	}
+	if balance := w.balance(); balance > 0 && f.index("loss.cross_entropy") >= 0 {
 		f.setBefore("loss.cross_entropy.weight", key{"loss.cross_entropy.balance", balance, "images of rare classes count more"})
 	}
 	// Each of a detector's terms is a mean over its own objects. A class may be in only one of them, so neither goes below a quarter.

@@ -48,10 +48,20 @@ func (p Pictures) labelled() (n int) {
 
 func (p Pictures) allLabelled() bool { return p.labelled() >= p.Train }
 
-// balance is how far classes should be weighted equally, from 0 to 1, given how many times larger the largest is than the smallest.
-func (p Pictures) balance() float64 {
-	switch {
-	case len(p.Classes) < 2 || slices.Max(p.Classes) <= threshold.SomeSkew*slices.Min(p.Classes):
+// skewed reports whether some classes have far fewer labels than others.
+func (p Pictures) skewed() bool {
+	return len(p.Classes) > 1 && slices.Max(p.Classes) > threshold.SomeSkew*slices.Min(p.Classes)
+}
+
+// keepsPrior reports whether the labels' frequencies are kept apart from the evidence, so that the student finds all classes equally well.
+func (w Requirements) keepsPrior() bool {
+	return w.traits().Skewable && w.Pictures.skewed() && w.knows("loss.*.label_prior")
+}
+
+// balance is how far classes are weighted equally instead, from 0 to 1, on a cluster that cannot keep the prior apart.
+func (w Requirements) balance() float64 {
+	switch p := w.Pictures; {
+	case !p.skewed() || w.keepsPrior():
 		return 0
 	case slices.Max(p.Classes) < threshold.GreatSkew*slices.Min(p.Classes):
 		return 0.5

@@ -29,7 +29,10 @@ func (r *Recipe) Teacher() (job.Teacher, job.Views) {
 	return s.Teacher, job.Views{Whole: s.Views.Whole, Background: s.Views.Background, Levels: s.Views.Levels, Teacher: job.View{Normalize: s.Views.Teacher.Normalize}}
 }
 
-const checksumNote = "their checksum; a mismatch is an error"
+const (
+	checksumNote = "their checksum; a mismatch is an error"
+	rareNote     = "keep the classes' frequencies apart from the evidence, so that rare classes are found too"
+)
 
 func (r *Recipe) writeTeacher() {
 	w, t, f := r.request, r.request.Teacher, &r.file
@@ -99,7 +102,8 @@ func (r *Recipe) writeHead() {
 		f.add("teacher.head.open", open, "but not to those that seem to be of other classes")
 		f.add("teacher.head.outliers", open && (w.Kept.Features != "" || w.Previous != nil), "and give no class to those that are far from all labelled images")
 	}
-	f.add("teacher.head.balance", int(p.balance()), "images of rare classes count more")
+	f.add("teacher.head.label_prior", w.keepsPrior(), rareNote)
+	f.add("teacher.head.balance", int(w.balance()), "images of rare classes count more")
 	f.add("teacher.head.labelled", w.Labelled, "labelled images that it has time to process")
 	if w.Components > 0 {
 		f.set("teacher.head.fit", true, "the teacher sees each image once, before the first step")

@@ -24,10 +24,11 @@ type Choice struct {
 
 // Offer is one of those models. Its costs are those of a Cost in float32.
 type Offer struct {
-	Model     string   `json:"model"`               // job.BestStudent, job.BestCascade or job.BestTeacher
-	Accuracy  *float64 `json:"accuracy,omitempty"`  // nil: the held-out images have no classes
-	Agreement *float64 `json:"agreement,omitempty"` // with the teacher, if they have no labels
-	Figure    string   `json:"figure,omitempty"`    // the score for tags or a number
+	Model      string   `json:"model"`                 // job.BestStudent, job.BestCascade or job.BestTeacher
+	Accuracy   *float64 `json:"accuracy,omitempty"`    // nil: the held-out images have no classes
+	Agreement  *float64 `json:"agreement,omitempty"`   // with the teacher, if they have no labels
+	MeanRecall *float64 `json:"mean_recall,omitempty"` // beside the accuracy, if the job aims at it
+	Figure     string   `json:"figure,omitempty"`      // the score for tags or a number
 
 	Megabytes    float64 `json:"megabytes"`
 	Milliseconds float64 `json:"milliseconds"`                 // the mean
@@ -61,6 +62,8 @@ func (c *Choice) Table() string {
 
 func (o Offer) score() string {
 	switch {
+	case o.MeanRecall != nil:
+		return fmt.Sprintf("%5.1f%% mean recall", 100**o.MeanRecall)
 	case o.Accuracy != nil:
 		return fmt.Sprintf("%5.1f%% right", 100**o.Accuracy)
 	case o.Agreement != nil:

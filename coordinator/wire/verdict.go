@@ -41,6 +41,26 @@ type ByClass struct {
 	Margin  float64  `json:"margin"`  // to the far end of its 95% interval
 	Classes int      `json:"classes"` // in the mean
 	Rare    []Recall `json:"rare"`    // the rare classes, and those without held-out images; the weakest first
+
+	// Low and High bound the mean over all classes with 95%, those without held-out images included.
+	Low  float64 `json:"low,omitempty"`
+	High float64 `json:"high,omitempty"`
+
+	Leads   bool     `json:"leads,omitempty"`   // the job aims at the mean, so the classifier's Range and the verdict are about it
+	Teacher *float64 `json:"teacher,omitempty"` // the mean of the teacher's head, if it Leads
+}
+
+// MeanLeads reports whether a classifier, which may be nil, is judged by its mean recall.
+func (c *Classifier) MeanLeads() bool { return c != nil && c.ByClass != nil && c.ByClass.Leads }
+
+// Leading returns the classifier with the figures that it is judged by. If MeanLeads, its accuracies are mean recalls, or nil where these are not known.
+func (c *Classifier) Leading() *Classifier {
+	if !c.MeanLeads() {
+		return c
+	}
+	l, b := *c, c.ByClass
+	l.Accuracy, l.Margin, l.Teacher, l.Untrained, l.Guessing = b.Mean, b.Margin, b.Teacher, nil, new(1/float64(b.Classes))
+	return &l
 }
 
 // Recall counts the held-out images of a class, and those of them that are classified correctly.
@@ -56,6 +76,8 @@ type Range struct {
 	High     float64 `json:"high"`
 	InSeries bool    `json:"in_series"`         // the images come in series: Low is for new scenes, and High for images like these
 	AtHome   bool    `json:"at_home,omitempty"` // the job has sites too, of which the range says nothing
+
+	MeanRecall bool `json:"mean_recall,omitempty"` // the range is that of the mean over the classes, and not of the accuracy
 }
 
 // Text is the range for a reader.
@@ -64,10 +86,14 @@ func (r *Range) Text() string {
 	if r.AtHome {
 		where = "from home"
 	}
-	if r.InSeries {
-		return fmt.Sprintf("expect from %.0f%% on new scenes to %.0f%% on images %s", low, high, where)
+	expect, from := "expect ", "expect from "
+	if r.MeanRecall {
+		expect, from = "expect a mean recall of ", "expect a mean recall from "
 	}
-	return fmt.Sprintf("expect %.0f%% to %.0f%% on new images %s", low, high, where)
+	if r.InSeries {
+		return from + fmt.Sprintf("%.0f%% on new scenes to %.0f%% on images %s", low, high, where)
+	}
+	return expect + fmt.Sprintf("%.0f%% to %.0f%% on new images %s", low, high, where)
 }
 
 // CrossValidation has the accuracies of heads on the features of networks that have not learned the labels.
@@ -75,6 +101,8 @@ type CrossValidation struct {
 	Labels    int     `json:"labels"`
 	Teacher   float64 `json:"teacher"`
 	Untrained float64 `json:"untrained"` // the student before its first step
+
+	MeanRecall bool `json:"mean_recall,omitempty"` // those two are means over the classes
 
 	Learned float64 `json:"learned"` // share of the labels that the trained student gets right, which is not accuracy
 

@@ -84,6 +84,8 @@ type Term struct {
 	Logits  bool    // it applies to the logits, not to features
 	Width   int     // of the student's output that it applies to
 	Balance float64 // how much more rare labels count, from 0 to 1
+
+	Adjusted bool // the term gets the labels' frequencies as its LabelPrior
 }
 
 // Progress receives the reports of a piece of work. It stays here because the released check.Config names it.

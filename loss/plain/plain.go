@@ -221,8 +221,8 @@ func (e *evaluation) run(groups []channels, state *loss.State) {
 	c := e.config
 	weight := c.Weight * ramp(c.Ramp, e.progress)
 	kl := func(g int) (float64, matrix) {
-		t, logT := softmax(e.teacher.columns(groups[g].teacher), c.TeacherTemperature)
-		s, logS := softmax(e.student.columns(groups[g].student), c.StudentTemperature)
+		t, logT := softmax(withPrior(e.teacher.columns(groups[g].teacher), c.LabelPrior), c.TeacherTemperature)
+		s, logS := softmax(withPrior(e.student.columns(groups[g].student), c.LabelPrior), c.StudentTemperature)
 		weights := slices.Repeat([]float64{1}, len(t))
 		if c.Name == loss.KL && len(c.ClassWeights) > 0 {
 			for n, row := range e.teacher {
@@ -239,8 +239,8 @@ func (e *evaluation) run(groups []channels, state *loss.State) {
 		values, gradients = each(groups, kl)
 	case loss.CrossEntropy:
 		values, gradients = each(groups, func(int) (float64, matrix) {
-			s, logS := softmax(e.student, c.StudentTemperature)
-			v, m := crossEntropy(s, logS, e.batch, c.LabelSmoothing, c.ClassWeights)
+			s, logS := softmax(withPrior(e.student, c.LabelPrior), c.StudentTemperature)
+			v, m := crossEntropy(s, logS, e.batch, c)
 			return v, scale(m, 1/c.StudentTemperature)
 		})
 	case loss.L2:

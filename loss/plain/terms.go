@@ -67,9 +67,21 @@ func divergence(t, logT, s, logS matrix, weights []float64) (value float64, g ma
 	return value, g
 }
 
+// withPrior returns logits plus the logarithms of a prior, which may be empty.
+func withPrior(logits matrix, prior []float64) matrix {
+	out := newMatrix(len(logits), len(logits[0]))
+	for n := range out {
+		copy(out[n], logits[n])
+		for j, share := range prior {
+			out[n][j] += math.Log(share)
+		}
+	}
+	return out
+}
+
 // crossEntropy returns the mean of -sum_j y_j log s_j over labelled samples and its gradient with respect to
 // f_S / temperature.
-func crossEntropy(s, logS matrix, b loss.Batch, smoothing float64, classWeights []float64) (value float64, g matrix) {
+func crossEntropy(s, logS matrix, b loss.Batch, c loss.Config) (value float64, g matrix) {
 	g = newMatrix(len(s), len(s[0]))
 	labelled := 0.0
 	for n, label := range b.Labels {
@@ -83,13 +95,16 @@ func crossEntropy(s, logS matrix, b loss.Batch, smoothing float64, classWeights 
 		}
 		labelled++
 		for target, share := range targets {
-			if len(classWeights) > 0 {
-				share *= classWeights[target]
+			if len(c.ClassWeights) > 0 {
+				share *= c.ClassWeights[target]
 			}
 			for j := range s[n] {
-				y := smoothing / float64(len(s[n]))
+				y := c.LabelSmoothing / float64(len(s[n]))
+				if len(c.LabelPrior) > 0 {
+					y = c.LabelSmoothing * c.LabelPrior[j]
+				}
 				if j == target {
-					y += 1 - smoothing
+					y += 1 - c.LabelSmoothing
 				}
 				value -= share * y * logS[n][j]
 				g[n][j] += share * (s[n][j] - y)

@@ -9,7 +9,9 @@ import (
 	"slices"
 
 	"pupil/coordinator/job"
+	"pupil/internal/base/subset"
 	"pupil/internal/data/refit"
+	"pupil/internal/learn/frequency"
 	"pupil/internal/task"
 	"pupil/storage/dataset"
 	"pupil/worker/nn"
@@ -24,6 +26,7 @@ type validator struct {
 	job     *setup.Job
 	data    *dataset.Dataset
 	numbers []int // of the images that are looked at
+	labels  []int // of those images, if the job aims at the mean recall; else nil
 	foreign bool  // see refit.Foreign
 }
 
@@ -54,6 +57,13 @@ func newValidator(ctx context.Context, j *setup.Job) (*validator, error) {
 	if v.numbers, err = d.Spread(ctx, validationImages); err != nil {
 		return nil, err
 	}
+	if j.Spec.AimsAtRecall() {
+		labels, err := d.Labels(ctx)
+		if err != nil {
+			return nil, err
+		}
+		v.labels = subset.Pick(labels, v.numbers)
+	}
 	if j.Spec.Cooldown.Patience > 0 && !separate {
 		checksum, err := refit.Checksum(ctx, d)
 		if err != nil {
@@ -64,7 +74,7 @@ func newValidator(ctx context.Context, j *setup.Job) (*validator, error) {
 	return v, nil
 }
 
-// score is how a student does on the held-out images.
+// score is how a student does on the held-out images. If the job aims at the mean recall, they are weighted so that all classes count alike.
 type score struct {
 	of    int     // images
 	right float64 // the sum of their task.Grade.Right
@@ -107,9 +117,10 @@ func (j *validator) scoreShared(ctx context.Context, weights *nn.State, lanes []
 // An image has three marks: 1 if it counts, its grade in units, and the bits of its loss. All are 0 on the workers that did not measure it.
 const marksPerImage = 3
 
-// unit is the mark of an image that is all right. That of a class is 1, as workers of all releases count it; other answers can be right in part.
+// unit is the mark of an image that is all right. That of a class is 1, as workers of all releases count it; other answers can be right in
+// part, and weighted images count in part.
 func (j *validator) unit() float64 {
-	if j.job.Task.Traits().ByClass {
+	if j.job.Task.Traits().ByClass && j.labels == nil {
 		return 1
 	}
 	return 1000
@@ -142,14 +153,18 @@ func (j *validator) mark(ctx context.Context, weights *nn.State, numbers []int, 
 
 // total adds up the marks of all images, in their order.
 func (j *validator) total(marks []int64) (s score, err error) {
-	for m := range slices.Chunk(marks, marksPerImage) {
-		s.of, s.right = s.of+int(m[0]), s.right+float64(m[1])/j.unit()
-	}
-	if s.of == 0 {
+	counted := subset.Where(len(j.numbers), func(i int) bool { return marks[marksPerImage*i] != 0 })
+	if s.of = len(counted); s.of == 0 {
 		return s, errors.New("the held-out images have no labels")
 	}
-	for m := range slices.Chunk(marks, marksPerImage) {
-		s.loss += math.Float64frombits(uint64(m[2])) / float64(s.of)
+	weights := slices.Repeat([]float64{1}, s.of)
+	if j.labels != nil {
+		weights = frequency.Weights(subset.Pick(j.labels, counted))
+	}
+	for at, i := range counted {
+		m := marks[marksPerImage*i:]
+		s.right += float64(weights[at]*float64(m[1])) / j.unit()
+		s.loss += float64(weights[at]*math.Float64frombits(uint64(m[2]))) / float64(s.of)
 	}
 	return s, nil
 }
@@ -240,7 +255,9 @@ func (r *run) report(step int, s score) float64 {
 	accuracy := s.accuracy()
 	r.control.heldOut.Store(&accuracy)
 	what := "the answers for the held-out images are %.1f%% right"
-	if r.job.Task.Traits().ByClass {
+	if r.job.Spec.AimsAtRecall() {
+		what = "the mean recall on the held-out images is %.1f%%"
+	} else if r.job.Task.Traits().ByClass {
 		what = "%.1f%% of the held-out images are classified correctly"
 	}
 	r.control.now.Load().session.Notice(fmt.Sprintf("after step %d: "+what, step, 100*accuracy))

@@ -36,7 +36,7 @@ type Config struct {
 
 	Calibration []float64 // of a classifier for tags, boxes or a number; nil: the task's default
 
-	Confidence *confidence.Record // its temperature goes into the own classifier's weights, and its answers into a safetensors file; may be nil
+	Confidence *confidence.Record // its bias and temperature go into the own classifier's weights, and its answers into a safetensors file; may be nil
 
 	StandIn string // the JSON that lets the file use its teacher's galleries; "": there is none
 

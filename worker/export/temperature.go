@@ -8,9 +8,9 @@ import (
 	"pupil/worker/nn"
 )
 
-// tempered returns weights whose last layer is divided by the temperature of the network's own classifier, so that no runtime needs to know of it.
+// tempered returns weights whose last layer has taken in the bias and the temperature of the network's own classifier, so that no runtime needs to know of them.
 func (c *Config) tempered(n *nn.Network, s *nn.State) *nn.State {
-	if !c.Own || c.Confidence == nil || c.Confidence.Temperature == 0 {
+	if !c.Own || c.Confidence == nil || c.Confidence.Temperature == 0 && c.Confidence.Bias == nil {
 		return s
 	}
 	g, out := n.Graph(), *s
@@ -19,6 +19,9 @@ func (c *Config) tempered(n *nn.Network, s *nn.State) *nn.State {
 		last = g.Maker(last.In[0])
 	}
 	out.Params = slices.Clone(s.Params)
+	if bias := g.LogitBias(); bias != nil { // no other network is given one
+		confidence.Shift(bias.Of(out.Params), c.Confidence)
+	}
 	for _, p := range last.Tensors() {
 		confidence.Divide(p.Of(out.Params), c.Confidence)
 	}

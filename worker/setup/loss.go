@@ -43,9 +43,11 @@ func (j *Job) buildLoss(ctx context.Context) error {
 		c := lossConfig(t, head, t.GroupsOf(heads[head].Student))
 		c.Shared = j.Spec.Student.Replaces
 		if t.Name == job.TermKL && t.Features == job.FeaturesLogits && j.Spec.FitsHead() && t.FeatureOrder == job.OrderContiguous {
-			t.Balance = j.Spec.Teacher.Head.Balance
+			t.Balance, t.LabelPrior = j.Spec.Teacher.Head.Balance, j.Spec.Teacher.Head.LabelPrior && c.FeatureGroups == 1
 		}
-		c, err := j.Task.Term(ctx, j.Data, task.Term{Config: c, Logits: t.Features == job.FeaturesLogits, Width: heads[head].Student, Balance: t.Balance})
+		c, err := j.Task.Term(ctx, j.Data, task.Term{
+			Config: c, Logits: t.Features == job.FeaturesLogits, Width: heads[head].Student, Balance: t.Balance, Adjusted: t.LabelPrior,
+		})
 		if err != nil {
 			return fmt.Errorf("loss.%d: %w", i, err)
 		}

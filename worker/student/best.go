@@ -10,8 +10,9 @@ import (
 	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
 	"pupil/internal/base/usage"
-	"pupil/internal/kernel/vector"
 	"pupil/internal/learn/cascade"
+	"pupil/internal/learn/confidence"
+	"pupil/internal/learn/frequency"
 	"pupil/internal/task"
 	"pupil/worker/nn"
 )
@@ -28,15 +29,28 @@ type contest struct {
 	choice          wire.Choice
 	options         cascade.Options
 
-	teacher *Model      // nil: the run has none that can be delivered
-	head    *Classifier // on that teacher alone; it has learned no held-out image
-	held    []pair      // the held-out images, for classes
+	own     *confidence.Record // of the student's own classifier; may be nil
+	teacher *Model             // nil: the run has none that can be delivered
+	head    *Classifier        // on that teacher alone; it has learned no held-out image
+	held    []pair             // the held-out images, for classes
 }
 
 // pair is an image with the outputs of both networks. Its Teacher is set whatever the threshold.
 type pair struct {
 	Result
 	cascade.Trial
+
+	student, teacher int // their answers
+}
+
+// truths returns the class of each image: its label, or else its teacher's answer.
+func truths(pairs []pair) (classes []int) {
+	for _, p := range pairs {
+		if classes = append(classes, p.Label); p.Label < 0 {
+			classes[len(classes)-1] = p.teacher
+		}
+	}
+	return classes
 }
 
 // chooseBest adds the choice to a report, if the job asks for it or the teacher is clearly ahead. It writes the chosen model if the job asks for that.
@@ -88,7 +102,7 @@ func (e *evaluation) undeliverable(student *Model) string {
 
 // teacherLeads reports whether a report has the teacher clearly ahead.
 func teacherLeads(r *Report) bool {
-	switch c := r.Classifier; {
+	switch c := r.Classifier.Leading(); {
 	case r.Sites != nil && slices.ContainsFunc(*r.Sites, func(s task.Site) bool { return s.Teacher != nil && *s.Teacher >= s.Score.Value+clearLead }):
 		return true
 	case c != nil && c.Teacher != nil && c.Accuracy != nil:
@@ -126,6 +140,12 @@ func (c *contest) compare(ctx context.Context, r *Report) (err error) {
 	c.choice.Models = append(c.choice.Models, offerOf(job.BestTeacher, c.options.Teacher))
 	if t, ok := c.job.Task.(task.Targeted); ok {
 		return c.compareScores(ctx, t, r.Score)
+	}
+	if c.own, err = c.measured.ownConfidence(ctx); err != nil {
+		return err
+	}
+	if c.head.confidence, _, err = c.priors(ctx); err != nil {
+		return err
 	}
 	return c.compareAnswers(ctx)
 }
@@ -167,8 +187,10 @@ func (c *contest) compareAnswers(ctx context.Context) (err error) {
 		return err
 	}
 	var trials []cascade.Trial
-	for _, p := range choosing {
-		trials = append(trials, p.Trial)
+	for i, weight := range frequency.Weights(truths(choosing)) {
+		if trials = append(trials, choosing[i].Trial); c.job.Spec.AimsAtRecall() {
+			trials[i].Weight = weight
+		}
 	}
 	c.options.Lead, c.options.Curve = new(cascade.Lead(trials)), new(cascade.NewCurve(trials))
 	gaps, threshold := c.options.Curve.Gaps, c.options.Threshold()
@@ -182,18 +204,20 @@ func (c *contest) compareAnswers(ctx context.Context) (err error) {
 
 // scored adds the figure that a threshold gives on some held-out images. It is an accuracy if all have labels, and otherwise the agreement with the teacher.
 func (c *contest) scored(o wire.Offer, held []pair, threshold float64) wire.Offer {
-	right, labelled := 0, !slices.ContainsFunc(held, func(p pair) bool { return p.Label < 0 })
-	for _, p := range held {
-		theirs := vector.Argmax(c.head.rawLogits(p.Result.Teacher.Pooled, nil))
-		answer, wanted := vector.Argmax(p.Logits), p.Label
+	right, labelled := make([]float64, len(held)), !slices.ContainsFunc(held, func(p pair) bool { return p.Label < 0 })
+	for i, p := range held {
+		answer := p.student
 		if p.Gap < threshold {
-			answer = theirs
+			answer = p.teacher
 		}
-		if labelled && answer == wanted || !labelled && answer == theirs {
-			right++
+		if labelled && answer == p.Label || !labelled && answer == p.teacher {
+			right[i] = 1
 		}
 	}
-	if share := new(float64(right) / float64(len(held))); labelled {
+	if labelled && c.job.Spec.AimsAtRecall() {
+		o.MeanRecall = new(frequency.Mean(right, truths(held), true))
+	}
+	if share := new(frequency.Mean(right, truths(held), false)); labelled {
 		o.Accuracy = share
 	} else {
 		o.Agreement = share

@@ -103,7 +103,7 @@ func (c *contest) writeCascade(ctx context.Context, to storage.Bucket, h *Head) 
 	r.Version, r.Student, r.Source = cascade.Version, c.final.Digest, c.job.Spec.Teacher.SHA256
 	gaps := c.options.Curve.Gaps
 	r.Threshold, r.Gaps = c.options.Threshold(), subset.Pick(gaps, subset.Spread(subset.All(len(gaps)), mostGaps))
-	copied := &Model{Folder: to, Digest: c.final.Digest}
+	copied := &Model{Folder: to, Digest: c.final.Digest, base: c.final.base}
 	record, err := c.cascadeConfidence(ctx, r.Threshold)
 	if err == nil && record != nil {
 		err = copied.saveConfidence(ctx, record)
@@ -127,12 +127,12 @@ func (c *contest) cascadeConfidence(ctx context.Context, threshold float64) (*co
 	if teacher.confidence, err = teacher.fitFeatures(held, c.classes); err != nil {
 		return nil, err
 	}
-	student := &Classifier{Classes: c.classes}
+	student := &Classifier{Classes: c.classes, confidence: c.own}
 	var all []labelledLogits
 	for _, p := range c.held {
 		x := labelledLogits{logits: student.rawLogits(nil, p.Logits), truth: task.Truth{Class: c.classes[p.Label]}}
 		if p.Gap < threshold {
-			x.passed = teacher.Predict(p.Result.Teacher.Pooled, nil, task.Options{Top: 1})
+			x.passed = teacher.logits(p.Result.Teacher.Pooled, nil)
 		}
 		all = append(all, x)
 	}

@@ -64,12 +64,13 @@ func (c *contest) pair(theirs, own Features) (all []pair) {
 		p := pair{Result: own.result(row)}
 		p.Result.Teacher = new(theirs.result(i))
 		truth := c.head.Probabilities(theirs.Row(i), nil)
-		answer := vector.Argmax(truth)
+		logits := shifted(p.Logits, c.own)
+		p.student, p.teacher = vector.Argmax(logits), vector.Argmax(truth)
 		if p.Label >= 0 {
 			clear(truth)
 			truth[p.Label] = 1
 		}
-		p.Trial = cascade.Trial{Gap: cascade.Gap(p.Logits), Student: truth[vector.Argmax(p.Logits)], Teacher: truth[answer]}
+		p.Trial = cascade.Trial{Gap: cascade.Gap(logits), Student: truth[p.student], Teacher: truth[p.teacher]}
 		all = append(all, p)
 	}
 	return all
@@ -128,6 +129,7 @@ func (l lessons) with(held Features, logits int) lessons {
 func (e *evaluation) refitHead(ctx context.Context, l lessons, names []string) (*Head, error) {
 	spec := e.job.Spec.Teacher.Head
 	p := fewshot.Problem{Width: l.Width, Classes: len(names), Features: l.Values, Labels: l.Labels, Balance: spec.Balance, Open: spec.Open, Threads: e.Threads}
+	p.LabelPrior = spec.LabelPrior
 	var fitted *fewshot.Head
 	if t, ok := e.job.Task.(task.Targeted); ok {
 		h, err := t.Fit(ctx, names, l.Targets, p)
@@ -204,6 +206,7 @@ func (c *contest) calibrateHead(ctx context.Context, h *Head, held Features) (er
 	t, targeted := c.job.Task.(task.Targeted)
 	if !targeted {
 		record, err := c.head.fitFeatures(held, c.classes)
+		h.confidence = c.head.confidence // which has the priors, even if the images are too few
 		h.temper(record)
 		return err
 	}

@@ -31,6 +31,9 @@ func (m *Model) Calibrate(ctx context.Context, c *Classifier) (err error) {
 	if c.confidence, err = m.ownConfidence(ctx); err != nil {
 		return err
 	}
+	if err := c.confidence.Fits(len(c.Classes)); err != nil {
+		return fmt.Errorf("%s/%s: %w; %s", m.Folder.URL(), ConfidenceFile, err, calibrateAgain)
+	}
 	t, calibrated := m.task.(task.Checker)
 	if !calibrated {
 		return nil

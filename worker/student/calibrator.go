@@ -26,7 +26,7 @@ func (x *Calibrator) Add(r Result, truth task.Truth) error {
 	if x.Images++; r.Dense == nil { // a map is too large to keep, and gets no temperature
 		own := labelledLogits{logits: x.Classifier.rawLogits(r.Pooled, r.Logits), truth: truth}
 		if r.Teacher != nil {
-			own.passed = answer
+			own.passed = x.Classifier.cascade.Teacher.Classifier.logits(r.Teacher.Pooled, nil)
 		}
 		x.all = append(x.all, own)
 	}

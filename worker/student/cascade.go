@@ -22,14 +22,24 @@ type Cascade struct {
 	Threshold float64 // an image goes to the teacher if the student's two best logits are closer than this
 	Source    string  // teacher.sha256 of the student's job
 
-	gaps cascade.Gaps
+	gaps    cascade.Gaps
+	student *confidence.Record // whose bias counts for the gap; may be nil
 }
 
 // Cascade is nil unless the classifier is the own one of a cascade's student.
 func (c *Classifier) Cascade() *Cascade { return c.cascade }
 
 // Unsure reports whether an image with these logits of the student goes to the teacher.
-func (c *Cascade) Unsure(logits []float32) bool { return cascade.Gap(logits) < c.Threshold }
+func (c *Cascade) Unsure(logits []float32) bool {
+	return cascade.Gap(shifted(logits, c.student)) < c.Threshold
+}
+
+// shifted returns a network's logits with the bias of a record, which may be nil.
+func shifted(logits []float32, r *confidence.Record) []float32 {
+	logits = slices.Clone(logits)
+	confidence.Shift(logits, r)
+	return logits
+}
 
 // Share is the part of the held-out images that goes to the teacher.
 func (c *Cascade) Share() float64 { return c.gaps.Share(c.Threshold) }
@@ -43,6 +53,9 @@ func (c *Classifier) Settle(r Result) Result {
 		logits := c.cascade.Teacher.Classifier.logits(r.Teacher.Pooled, nil)
 		if c.confidence != nil {
 			confidence.Divide(logits, &confidence.Record{Temperature: 1 / cmp.Or(c.confidence.Temperature, 1)})
+			for k, bias := range c.confidence.Bias {
+				logits[k] -= bias
+			}
 		}
 		r.Logits = vector.Convert[float32](logits)
 	}
@@ -65,7 +78,7 @@ func (m *Model) openCascade(ctx context.Context, c *Classifier) error {
 		}
 		teacher, err := openFallback(ctx, storage.Prefix(m.Folder, cascade.TeacherFolder), r, c.Classes)
 		if err == nil {
-			c.cascade = &Cascade{Teacher: teacher, Threshold: r.Threshold, Source: r.Source, gaps: r.Gaps}
+			c.cascade = &Cascade{Teacher: teacher, Threshold: r.Threshold, Source: r.Source, gaps: r.Gaps, student: c.confidence}
 		}
 		return err
 	})

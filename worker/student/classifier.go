@@ -148,7 +148,7 @@ func (c *Classifier) logits(pooled, logits []float32) []float64 {
 	return z
 }
 
-// rawLogits are those before the temperature.
+// rawLogits are those before the temperature, with any bias.
 func (c *Classifier) rawLogits(pooled, logits []float32) []float64 {
 	if c.head != nil {
 		return c.head.logits(pooled)
@@ -160,6 +160,7 @@ func (c *Classifier) rawLogits(pooled, logits []float32) []float64 {
 	for i, v := range logits {
 		z[i] = float64(v)
 	}
+	confidence.Shift(z, c.confidence)
 	return z
 }
 

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"pupil/coordinator/wire"
+	"pupil/internal/learn/frequency"
 	"pupil/worker/student/verdict"
 )
 
@@ -14,14 +15,11 @@ import (
 func (e *evaluation) conclude(ctx context.Context, m *Model, present *Classifier, trained measured, r *Report) error {
 	e.network = "the student"
 	e.report("its classifier")
-	c, training, err := e.classifier(ctx, m, present, trained.training)
+	c, err := e.classifier(ctx, m, present, trained.training)
 	if err != nil || c == nil {
 		return err
 	}
-	if e.job.Spec.FitsHead() && len(trained.training.Labels) < e.job.Data.Count()/2 { // so few say nothing of how well it knows what it was taught
-		training = nil
-	}
-	w := &wire.Classifier{Source: wire.HeadClassifier, Training: training, MeasuredStep: e.measuredStep}
+	w := &wire.Classifier{Source: wire.HeadClassifier, MeasuredStep: e.measuredStep}
 	if c.Own() {
 		w.Source = wire.OwnClassifier
 	}
@@ -36,6 +34,9 @@ func (e *evaluation) conclude(ctx context.Context, m *Model, present *Classifier
 		return err
 	}
 	if err := e.calibrateClasses(ctx, m, c, validation); err != nil {
+		return err
+	}
+	if w.Training, err = e.onTraining(c, trained.training); err != nil {
 		return err
 	}
 	var guesses []Guess
@@ -57,41 +58,57 @@ func (e *evaluation) conclude(ctx context.Context, m *Model, present *Classifier
 		w.Untrained, w.Teacher = e.untrained, e.teacher
 		f.Fitted = r.Probe.Student
 		f.Confused = confused(test.Labels, guesses, e.classes)
+		if c.Own() && r.Accuracy != nil { // which was measured without the bias
+			r.Accuracy = w.Accuracy
+		}
+		if b := w.ByClass; b != nil && b.Leads {
+			b.Teacher, f.Worth = e.teacherRecall, frequency.Worth(test.Labels)
+		}
 	}
 	f.Classifier, f.Mistakes, f.Review = *w, mistakes, e.review
 	if err := e.addEstimates(ctx, m, c, &f); err != nil {
 		return err
+	}
+	if e.Run != nil && c.Own() { // with too few images, calibrateClasses has stored nothing
+		if err := offerConfidence(ctx, c.confidence, m); err != nil {
+			return err
+		}
 	}
 	f.Classifier.Range = verdict.Range(f)
 	r.Classifier, r.Verdict = new(f.Classifier), verdict.Of(f)
 	return nil
 }
 
-// classifier returns the classifier that the run leaves, and its accuracy on the training images if that is known. The present classifier stays if it names
-// all their classes. Otherwise a head is fitted to their features, unless they have a single class, for which the classifier is nil.
-func (e *evaluation) classifier(ctx context.Context, m *Model, present *Classifier, training Features) (*Classifier, *float64, error) {
+// classifier returns the classifier that the run leaves. The present one stays if it names all classes of the training images. Otherwise a head is fitted
+// to their features, unless they have a single class, for which the classifier is nil.
+func (e *evaluation) classifier(ctx context.Context, m *Model, present *Classifier, training Features) (*Classifier, error) {
 	switch {
-	case present != nil && present.Knows(e.classes) && len(training.Labels) == 0:
-		return present, nil, nil
-	case present != nil && present.Knows(e.classes) && present.Own():
-		accuracy, err := e.accuracy(present, training)
-		return present, accuracy, err
 	case present != nil && present.Knows(e.classes):
-		return present, present.head.Validated, nil
+		return present, nil
 	case len(slices.Compact(slices.Sorted(slices.Values(training.Labels)))) < 2:
-		return nil, nil, nil
+		return nil, nil
 	}
 	h, err := e.fitHead(m, training)
 	if err != nil {
-		return nil, nil, fmt.Errorf("fit a classifier: %w", err)
+		return nil, fmt.Errorf("fit a classifier: %w", err)
 	}
 	if e.fitted = present == nil || present.Own(); e.fitted && e.Run != nil {
 		if err := h.Save(ctx, m.Folder, HeadFile); err != nil {
-			return nil, nil, fmt.Errorf("save the classifier: %w", err)
+			return nil, fmt.Errorf("save the classifier: %w", err)
 		}
 	}
-	c, err := m.Classifier(h)
-	return c, h.Validated, err
+	return m.Classifier(h)
+}
+
+// onTraining returns a classifier's accuracy on a sample of the training images, or nil if that is not known.
+func (e *evaluation) onTraining(c *Classifier, training Features) (*float64, error) {
+	switch n := len(training.Labels); {
+	case n == 0, e.job.Spec.FitsHead() && n < e.job.Data.Count()/2: // so few say nothing of how well it knows what it was taught
+		return nil, nil
+	case c.Own():
+		return e.accuracy(c, training)
+	}
+	return c.head.Validated, nil
 }
 
 // fitHead fits a probe whose penalty is chosen by cross-validation, or takes the means of the classes where the plan has no probes.
@@ -148,7 +165,11 @@ func (e *evaluation) byClass(ctx context.Context, labels []int, guesses []Guess)
 			recalls[label].Right++
 		}
 	}
-	return verdict.ByClass(recalls, counts), nil
+	b := verdict.ByClass(recalls, counts)
+	if b != nil && b.Mean != nil {
+		b.Leads = e.job.Spec.AimsAtRecall()
+	}
+	return b, nil
 }
 
 // mostFrequent is the share of the label that most images have.

@@ -1,6 +1,7 @@
 package student
 
 import (
+	"cmp"
 	"context"
 	"errors"
 
@@ -11,43 +12,59 @@ import (
 	"pupil/worker/student/images"
 )
 
-// ConfidenceFile is in a student's folder, and has the temperature and the held-out answers of its own classifier. The other files there do not depend
+// ConfidenceFile is in a student's folder, and has the bias, the temperature, the priors and the held-out answers of its own classifier. The other files there do not depend
 // on it, so builds that ignore it stay consistent.
 const ConfidenceFile = "confidence.json"
 
-const confidenceVersion = 1
+const (
+	confidenceVersion = 1
+	calibrateAgain    = "remove it, and run worker eval RUN --write or worker calibrate"
+)
 
 type storedConfidence struct {
 	Version int    `json:"version"`
-	Student string `json:"student"` // digest
+	Student string `json:"student"`           // digest
+	Weights string `json:"weights,omitempty"` // the digest at the student's own size, if that is another
 	confidence.Record
 }
 
-// ownConfidence reads the record of the network's own classifier; nil: there is none for this student at this size.
+// ownConfidence reads the record of the network's own classifier; nil: there is none for this student. At another size, only its bias and priors hold.
 func (m *Model) ownConfidence(ctx context.Context) (*confidence.Record, error) {
 	if f, head := m.attached(); f != nil && !head && m.Digest == m.base {
 		return confidence.Get(f.Metadata)
 	}
 	var stored storedConfidence
-	err := m.readStored(ctx, ConfidenceFile, 64<<20, "remove it, and run worker eval RUN --write or worker calibrate", func(data []byte) error {
+	err := m.readStored(ctx, ConfidenceFile, 64<<20, calibrateAgain, func(data []byte) error {
 		return errors.Join(schema.Decode(data, confidenceVersion, &stored), stored.Check())
 	})
-	if err != nil || stored.Student == "" || stored.Student != m.Digest {
-		return nil, err
+	switch {
+	case err != nil || stored.Student == "":
+	case stored.Student == m.Digest:
+		return &stored.Record, nil
+	case stored.Priors != nil && cmp.Or(stored.Weights, stored.Student) == m.base:
+		return stored.Unmeasured(), nil
 	}
-	return &stored.Record, nil
+	return nil, err
 }
 
 func (m *Model) saveConfidence(ctx context.Context, r *confidence.Record) error {
-	return m.writeStored(ctx, ConfidenceFile, storedConfidence{confidenceVersion, m.Digest, *r})
+	stored := storedConfidence{Version: confidenceVersion, Student: m.Digest, Record: *r}
+	if m.base != m.Digest {
+		stored.Weights = m.base
+	}
+	return m.writeStored(ctx, ConfidenceFile, stored)
 }
 
-// offerConfidence stores a record, which may be nil, with the students that have none. One that is there may be from the user's own images.
+// offerConfidence stores a record, which may be nil, with the students that have none. One that is there may be from the user's own images, so it
+// only gains the priors that it lacks.
 func offerConfidence(ctx context.Context, r *confidence.Record, students ...*Model) error {
 	for _, m := range students {
 		present, err := m.ownConfidence(ctx)
 		if err == nil && present == nil && r != nil {
 			err = m.saveConfidence(ctx, r)
+		} else if err == nil && r != nil && r.Priors != nil && present.Priors == nil {
+			present.Priors = r.Unmeasured().Priors
+			err = m.saveConfidence(ctx, present)
 		}
 		if err != nil {
 			return err
@@ -57,9 +74,14 @@ func offerConfidence(ctx context.Context, r *confidence.Record, students ...*Mod
 }
 
 // calibrateClasses fits and stores the threshold and the confidence of the student's own classifier, or of a head that was fitted now.
-func (e *evaluation) calibrateClasses(ctx context.Context, m *Model, c *Classifier, test Features) error {
+func (e *evaluation) calibrateClasses(ctx context.Context, m *Model, c *Classifier, test Features) (err error) {
 	if e.Run == nil || !c.Own() && !e.fitted {
 		return nil
+	}
+	if c.Own() {
+		if c.confidence, err = e.ownPriors(ctx, m, test); err != nil {
+			return err
+		}
 	}
 	r, err := c.fitFeatures(test, e.classes)
 	if r == nil {
@@ -95,5 +117,7 @@ func (e *evaluation) estimateConfidence(ctx context.Context, m *Model, c *Classi
 	if err != nil {
 		return err
 	}
-	return offerConfidence(ctx, &confidence.Record{Temperature: confidence.Soften(logits, (1+v.Teacher)/2)}, m)
+	c.confidence = c.confidence.Unmeasured()
+	c.confidence.Temperature = confidence.Soften(logits, (1+v.Teacher)/2)
+	return nil
 }

@@ -6,6 +6,7 @@ import (
 
 	"pupil/internal/base/subset"
 	"pupil/internal/learn/confidence"
+	"pupil/internal/learn/frequency"
 	"pupil/internal/task"
 )
 
@@ -13,7 +14,7 @@ import (
 type labelledLogits struct {
 	logits []float64
 	truth  task.Truth
-	passed task.Prediction // of a cascade's teacher, which replaces the classifier's own; nil: none
+	passed []float64 // the tempered logits of a cascade's teacher, which answers in the classifier's place; nil: none
 }
 
 // mostJudged bounds the images of a fit, and so its time and the size of its record.
@@ -37,32 +38,56 @@ func (c *Classifier) fitExamples(examples []task.Example) (*confidence.Record, e
 	return c.fitConfidence(all)
 }
 
-// fitConfidence chooses a temperature, and records the answers at it. It returns nil for too few images.
-func (c *Classifier) fitConfidence(all []labelledLogits) (*confidence.Record, error) {
+// fitConfidence chooses a temperature, and records the answers at it. The classifier's bias and priors stay. It returns nil for too few images.
+func (c *Classifier) fitConfidence(all []labelledLogits) (r *confidence.Record, err error) {
 	if len(all) < leastImages {
 		return nil, nil
 	}
-	all = subset.Spread(all, c.mostJudged())
-	guesses, err := c.judgeLogits(all)
-	if err != nil {
+	all, r = subset.Spread(all, c.mostJudged()), c.confidence.Unmeasured()
+	if r.Temperature, err = c.fitTemperature(all); err != nil {
 		return nil, err
 	}
-	r, fitted := &confidence.Record{}, *c
-	if fitted.confidence = r; len(guesses) > 0 {
-		r.Temperature = confidence.Fit(guesses)
+	if r.Right, r.Wrong, err = c.answersAt(all, r, nil); err != nil {
+		return nil, err
 	}
+	for i := range r.Priors {
+		if p := &r.Priors[i]; p.Name == confidence.LabelPrior && p.Offsets != nil { // images from home say nothing about the answers at a site
+			p.Right, p.Wrong, err = c.answersAt(all, r, p.Offsets)
+		}
+	}
+	return r, err
+}
+
+// fitTemperature returns 0 if the task has none.
+func (c *Classifier) fitTemperature(all []labelledLogits) (float64, error) {
+	if c.confidence != nil && c.confidence.Evidence {
+		var sample frequency.Sample
+		for _, x := range all {
+			sample.Logits, sample.Labels = append(sample.Logits, x.logits), append(sample.Labels, slices.Index(c.Classes, x.truth.Class))
+		}
+		return confidence.Storable(sample.Temperature()), nil
+	}
+	guesses, err := c.judgeLogits(all)
+	if err != nil || len(guesses) == 0 {
+		return 0, err
+	}
+	return confidence.Fit(guesses), nil
+}
+
+// answersAt returns the confidences of the right and the wrong answers at a record's temperature, and under the offsets of a prior, which may be nil.
+func (c *Classifier) answersAt(all []labelledLogits, r *confidence.Record, offsets []float64) (right, wrong []float64, err error) {
+	var found confidence.Record
+	calibration := tempered(c.task, c.calibration, r)
 	for _, x := range all {
-		out := task.Outputs{Names: c.Classes, Logits: slices.Clone(x.logits), Calibration: fitted.Calibration()}
+		out := task.Outputs{Names: c.Classes, Logits: slices.Clone(x.logits), Calibration: calibration}
 		confidence.Divide(out.Logits, r)
-		answer := x.passed
-		if answer == nil {
-			answer = c.Task().Predict(out, task.Options{Top: 1})
-		}
-		if err := recordAnswers(r, answer, x.truth); err != nil {
-			return nil, err
+		copy(out.Logits, x.passed)
+		confidence.Shift(out.Logits, &confidence.Record{Bias: offsets})
+		if err := recordAnswers(&found, c.Task().Predict(out, task.Options{Top: 1}), x.truth); err != nil {
+			return nil, nil, err
 		}
 	}
-	return r, nil
+	return found.Right, found.Wrong, nil
 }
 
 // judgeLogits returns the guesses that a temperature is fitted to. There are none if a temperature would change the task's answers.

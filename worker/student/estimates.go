@@ -7,7 +7,9 @@ import (
 
 	"pupil/coordinator/wire"
 	"pupil/internal/base/subset"
+	"pupil/internal/kernel/vector"
 	"pupil/internal/learn/fewshot"
+	"pupil/internal/learn/frequency"
 	"pupil/worker/student/verdict"
 )
 
@@ -39,7 +41,9 @@ func (e *evaluation) addEstimates(ctx context.Context, m *Model, c *Classifier, 
 	if err != nil {
 		return err
 	}
-	v.Learned, f.Classifier.CrossValidated = *learned, v
+	if v.Learned, f.Classifier.CrossValidated = *learned, v; e.job.Spec.AimsAtRecall() {
+		v.MeanRecall, f.Worth = true, frequency.Worth(own.Labels)
+	}
 	if err := e.addAgreement(ctx, m, c, v); err != nil {
 		return fmt.Errorf("compare the student with its teacher: %w", err)
 	}
@@ -48,25 +52,36 @@ func (e *evaluation) addEstimates(ctx context.Context, m *Model, c *Classifier, 
 
 // addAgreement counts how often the student gives its teacher's answer for the unlabelled images that were held out.
 func (e *evaluation) addAgreement(ctx context.Context, m *Model, c *Classifier, v *wire.CrossValidation) error {
-	own, err := e.spared(ctx, m)
+	own, err := e.taughtSpare(ctx, m)
 	if err != nil || len(own.Labels) == 0 {
 		return err
 	}
+	agreement, err := e.accuracy(c, own)
+	if err == nil {
+		v.Compared, v.Agreement = len(own.Labels), *agreement
+	}
+	return err
+}
+
+// taughtSpare is spared, with the teacher's answers for labels.
+func (e *evaluation) taughtSpare(ctx context.Context, m *Model) (Features, error) {
+	own, err := e.spared(ctx, m)
+	if err != nil || len(own.Labels) == 0 {
+		return own, err
+	}
 	head, theirs, err := e.teacherHead(ctx, e.spare)
 	if err != nil {
-		return err
+		return own, err
 	}
-	answers, same := map[string]string{}, 0
-	for i, guess := range head.Guesses(theirs) {
-		answers[theirs.Sums[i]] = guess.Class
+	answers := map[string]int{}
+	for i, sum := range theirs.Sums {
+		answers[sum] = 1 + vector.Argmax(head.rawLogits(theirs.Row(i), nil))
 	}
-	for i, guess := range c.Guesses(own) {
-		if answers[own.Sums[i]] == guess.Class {
-			same++
-		}
+	own.Labels = make([]int, len(own.Sums))
+	for i, sum := range own.Sums {
+		own.Labels[i] = answers[sum] - 1
 	}
-	v.Compared, v.Agreement = len(own.Labels), float64(same)/float64(len(own.Labels))
-	return nil
+	return own.Labelled(), nil
 }
 
 // spared returns the trained student's features of the unlabelled held-out images that are no training images too.
@@ -111,6 +126,8 @@ func (e *evaluation) crossValidate(ctx context.Context) (*wire.CrossValidation, 
 	if err != nil {
 		return nil, err
 	}
-	untrained, _, err := fewshot.Validate(ctx, fewshot.Problem{Width: f.Width, Classes: len(e.classes), Features: f.Values, Labels: f.Labels, Threads: e.Threads})
+	untrained, _, err := fewshot.Validate(ctx, fewshot.Problem{
+		Width: f.Width, Classes: len(e.classes), Features: f.Values, Labels: f.Labels, LabelPrior: j.Spec.Teacher.Head.LabelPrior, Threads: e.Threads,
+	})
 	return &wire.CrossValidation{Labels: trial.Tried, Teacher: trial.Accuracy, Untrained: untrained}, err
 }

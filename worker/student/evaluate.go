@@ -297,6 +297,7 @@ type evaluation struct {
 
 	model              *Model   // of the teacher, once it is open
 	teacher, untrained *float64 // accuracies that the student's is compared with
+	teacherRecall      *float64 // the mean one, of a teacher with a head
 	taught             bool     // the teacher's is that of its logits
 }
 
@@ -417,7 +418,7 @@ func (e *evaluation) teacherWithHead(ctx context.Context) error {
 	if err != nil || len(test.Labels) == 0 {
 		return err
 	}
-	e.taught = true
+	e.taught, e.teacherRecall = true, e.meanRecall(head, test)
 	e.teacher, err = e.accuracy(head, test)
 	return err
 }

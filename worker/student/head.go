@@ -95,6 +95,9 @@ func (h *Head) check() error {
 		return fmt.Errorf("%w: it has %d classes, %d weights of %d features and %d biases", ErrHead, k, len(h.Weights), h.Width,
 			len(h.Bias))
 	}
+	if err := h.confidence.Fits(k); err != nil {
+		return fmt.Errorf("%w: %w", ErrHead, err)
+	}
 	names := slices.Sorted(slices.Values(h.Classes))
 	if len(slices.Compact(names)) < k {
 		return fmt.Errorf("%w: a class name appears twice", ErrHead)

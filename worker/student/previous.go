@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"pupil/internal/base/subset"
+	"pupil/internal/learn/confidence"
 	"pupil/internal/task"
 	"pupil/internal/task/comparison"
 	"pupil/storage"
@@ -30,13 +31,21 @@ func (e *evaluation) compareWithPrevious(ctx context.Context, folder storage.Buc
 	if err != nil || len(numbers) == 0 {
 		return nil, err
 	}
+	var oldRecord *confidence.Record
+	if folder, err := Open(ctx, e.job.Spec.Student.Init); err == nil { // a cluster may have only its weights
+		oldRecord, _ = folder.ownConfidence(ctx)
+	}
+	record, err := updated.ownConfidence(ctx)
+	if err != nil {
+		return nil, err
+	}
 	e.network = "the old student"
-	before, err := e.side(ctx, old, d, numbers)
+	before, err := e.side(ctx, old, oldRecord, d, numbers)
 	if err != nil {
 		return nil, err
 	}
 	e.network = "the student"
-	after, err := e.side(ctx, updated, d, numbers)
+	after, err := e.side(ctx, updated, record, d, numbers)
 	if err != nil {
 		return nil, err
 	}
@@ -59,10 +68,14 @@ func (e *evaluation) commonImages(ctx context.Context) (*dataset.Dataset, []int,
 	return e.job.Data, numbers, err
 }
 
-func (e *evaluation) side(ctx context.Context, m *Model, d *dataset.Dataset, numbers []int) (*comparison.Side, error) {
+// side has the answers of a student with the bias of a record, which may be nil.
+func (e *evaluation) side(ctx context.Context, m *Model, r *confidence.Record, d *dataset.Dataset, numbers []int) (*comparison.Side, error) {
 	c, err := m.Classifier(nil)
 	if err != nil {
 		return nil, err
+	}
+	if r != nil && r.Fits(len(c.Classes)) == nil {
+		c.confidence = &confidence.Record{Bias: r.Bias}
 	}
 	p, side := &Predictor{Model: m, Classifier: c}, comparison.NewSide(c.Task(), c.Classes)
 	_, err = p.Score(p.Results(ctx, images.FromNumbers(d, numbers), e.counting(len(numbers), "images")), func(a Answer) error {

@@ -74,7 +74,7 @@ func (m *Model) OwnThreshold(ctx context.Context) (*Threshold, error) {
 		return nil, err
 	}
 	t, err := m.rawThreshold(ctx)
-	if t != nil && r != nil {
+	if t != nil && r.Calibrated() {
 		t = thresholdOf(slices.Concat(r.Right, r.Wrong))
 	}
 	return t, err

@@ -24,7 +24,8 @@ function ofClassifier({ test, accuracy: a, unlabelled }) {
   if (a?.accuracy == null) {
     return a?.range ? { figure: span(a.range), basis: "An estimate: there were too few labels to hold some out." } : { figure: "–", basis: "Label a test set to measure it." };
   }
-  const held = { figure: percent(a.accuracy), basis: `On ${count(a.images, "held-out image")}.` };
+  const images = count(a.images, "held-out image");
+  const held = a.by_class?.leads ? { figure: percent(a.by_class.mean), basis: `The mean over the classes, on ${images}.` } : { figure: percent(a.accuracy), basis: `On ${images}.` };
   if (unlabelled) return { ...held, caveat: chosenImages };
   return { ...held, range: a.range && (a.range.in_series ? `New scenes may get only ${percent(a.range.low)}.` : `Expect ${span(a.range)} on new images.`) };
 }

@@ -16,6 +16,7 @@ import (
 	"pupil/internal/base/subset"
 	"pupil/internal/base/usage"
 	"pupil/internal/data/site"
+	"pupil/internal/learn/confidence"
 	"pupil/storage"
 	"pupil/storage/dataset"
 	"pupil/worker/setup"
@@ -221,7 +222,7 @@ func (c *Comparer) examine(ctx context.Context, net contender, train, test *imag
 		if x.classifier, err = net.model.Present(ctx); err != nil { // first, since a head can change the preparation
 			return x, err
 		}
-		if err := c.MoveThreshold(x.classifier); err != nil {
+		if err := c.Adjust(x.classifier); err != nil {
 			return x, err
 		}
 	}
@@ -252,6 +253,9 @@ func (c *Comparer) examine(ctx context.Context, net contender, train, test *imag
 
 // judge is Collect for the test images, whose logits are those of the network that answers.
 func (c *Comparer) judge(ctx context.Context, x examined, test *images.Set) (f student.Features, skipped int, err error) {
+	if x.classifier != nil {
+		defer func() { confidence.Shift(f.Logits, x.classifier.Confidence()) }()
+	}
 	if x.classifier == nil || x.classifier.Cascade() == nil {
 		return c.Collect(ctx, x.model, test)
 	}

@@ -16,6 +16,9 @@ func Print(w io.Writer, r *Report) {
 	if r.Score != nil && r.TeacherScore != nil {
 		fmt.Fprintf(w, "student: %s; teacher: %s\n", r.Score.Figure, r.TeacherScore.Figure)
 	}
+	if r.Classifier.MeanLeads() {
+		fmt.Fprintf(w, "%-34s  %s\n", "mean recall on new images", r.Classifier.Leading().Text())
+	}
 	if text := r.Classifier.Text(); text != "" {
 		fmt.Fprintf(w, "%-34s  %s\n", "accuracy on new images", text)
 	}

@@ -113,18 +113,18 @@ func (e *Exporter) plainONNX() bool { return e.target == nil && e.ending != safe
 
 // addClassifier chooses the originalHead, or else as predict does. Classes without names are numbered. Without any classifier the file gives only features.
 func (e *Exporter) addClassifier(ctx context.Context, m *student.Model, c *export.Config) error {
-	choice := inference.Choice{Head: e.Head, TeacherShare: e.TeacherShare}
+	choice := inference.Choice{Head: e.Head, TeacherShare: e.TeacherShare, Prior: e.Prior}
 	if e.Head == "" && !inference.HoldsCascade(ctx, m) {
 		choice.Head = e.originalHead(m, *c)
 	}
 	if e.task, e.cascade = tasks.Default, nil; choice.Head == inference.NoHead {
-		return choice.MoveThreshold(nil)
+		return choice.Adjust(nil)
 	}
 	p, err := e.console.OpenPredictor(ctx, m, choice)
 	c.Model, c.Student = m.Config, m.Digest // a head can change the preparation
 	switch outputs := m.Network.Width(nn.Logits); {
-	case errors.Is(err, student.ErrNoClassifier) && e.TeacherShare != nil:
-		return choice.MoveThreshold(nil)
+	case errors.Is(err, student.ErrNoClassifier) && (e.TeacherShare != nil || e.Prior != ""):
+		return choice.Adjust(nil)
 	case errors.Is(err, student.ErrNoClassifier) && outputs > 0 && e.ending != safetensors: // which has all tensors in any case
 		for i := range outputs {
 			c.Model.Classes = append(c.Model.Classes, strconv.Itoa(i))

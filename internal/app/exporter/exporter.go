@@ -37,6 +37,7 @@ type Options struct {
 	Threshold *float64 // the score below which the file drops answers; nil: the student's
 
 	TeacherShare *float64 // as inference.Choice has it
+	Prior        string   // likewise
 
 	Images []string // to measure and calibrate with; nil: those of the student's run
 	Labels inference.Labels

@@ -26,6 +26,7 @@ type Choice struct {
 	Words student.Words // replace the head if they have classes
 
 	TeacherShare *float64 // moves a cascade's threshold; see student.Cascade.SetShare
+	Prior        string   // see student.Classifier.UsePrior; "": the classifier's own
 }
 
 // Check refuses a classifier for a model that has no features to classify.
@@ -58,11 +59,18 @@ func (c Console) OpenPredictor(ctx context.Context, m *student.Model, choice Cho
 	if !p.Classifier.Own() && HoldsCascade(ctx, m) {
 		c.Note("the cascade's teacher is not used, since another classifier replaces the student's own; use --head " + OwnHead + " for the cascade")
 	}
-	return p, choice.MoveThreshold(p.Classifier)
+	return p, choice.Adjust(p.Classifier)
 }
 
-// MoveThreshold applies the TeacherShare to a classifier, which may be nil.
-func (c Choice) MoveThreshold(classifier *student.Classifier) error {
+// Adjust applies the Prior and the TeacherShare to a classifier, which may be nil.
+func (c Choice) Adjust(classifier *student.Classifier) error {
+	if c.Prior != "" && classifier == nil {
+		return usage.Errorf("--prior needs a classifier, and there is none; leave it out")
+	} else if c.Prior != "" {
+		if err := classifier.UsePrior(c.Prior); err != nil {
+			return usage.Errorf("--prior: %w", err)
+		}
+	}
 	switch share := c.TeacherShare; {
 	case share == nil:
 	case !(*share >= 0 && *share <= 1):

@@ -147,7 +147,10 @@ func (s *Service) prepareKeeping(m *student.Model) (inference.Keepers, error) {
 		folder = keepers.Site.Folder()
 	}
 	s.Config.SiteKeeper, s.Config.SiteWarning = keepers.Site, inference.SiteWarning(s.Name, folder)
-	return keepers, cmp.Or(err, s.MoveThreshold(c))
+	if c == nil { // any other was adjusted as it was opened
+		err = cmp.Or(err, s.Adjust(nil))
+	}
+	return keepers, err
 }
 
 // spread changes the defaults for a transformer, a dense network or a search for faces. These take long for an image and gain little from batches, so

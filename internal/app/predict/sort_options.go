@@ -82,7 +82,7 @@ func (p *run) leastConfidence() (least float64, evidence string, err error) {
 		return reachPrecision(record, *s.MinPrecision)
 	case s.MinConfidence != nil || t.Traits().Dense:
 		return valueOr(s.MinConfidence, 0), evidence, nil
-	case tempered && record != nil:
+	case tempered && record.Calibrated():
 		return 0.8, evidence, nil
 	}
 	return 0.5, evidence, nil

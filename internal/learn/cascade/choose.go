@@ -27,7 +27,7 @@ type Options struct {
 // Lead is that of Options for some trials, of which there must be at least one.
 func Lead(trials []Trial) (mean float64) {
 	for _, t := range trials {
-		mean += (t.Teacher - t.Student) / float64(len(trials))
+		mean += t.weight() * (t.Teacher - t.Student) / float64(len(trials))
 	}
 	return mean
 }

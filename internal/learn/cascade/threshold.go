@@ -10,7 +10,10 @@ import (
 type Trial struct {
 	Gap              float64
 	Student, Teacher float64 // the probability that its answer is right: 0 or 1 if the image has a label
+	Weight           float64 // in the score, with a mean of 1 over all trials; 0: 1
 }
+
+func (t Trial) weight() float64 { return cmp.Or(t.Weight, 1) }
 
 // Curve says how much accuracy the teacher adds at each threshold.
 type Curve struct {
@@ -24,14 +27,15 @@ type Curve struct {
 func NewCurve(trials []Trial) Curve {
 	trials = slices.SortedFunc(slices.Values(trials), func(a, b Trial) int { return cmp.Compare(a.Gap, b.Gap) })
 	c, n := Curve{gains: []float64{0}, variances: []float64{0}}, float64(len(trials))
-	var corrected, spoiled []float64
+	var corrected, spoiled, weights []float64
 	for _, t := range trials {
+		weights = append(weights, t.weight())
 		c.Gaps, corrected, spoiled = append(c.Gaps, t.Gap), append(corrected, max(0, t.Teacher-t.Student)), append(spoiled, max(0, t.Student-t.Teacher))
 	}
-	corrected, spoiled = smooth(c.Gaps, corrected), smooth(c.Gaps, spoiled)
-	for i := range trials {
-		c.gains = append(c.gains, c.gains[i]+(corrected[i]-spoiled[i])/n)
-		c.variances = append(c.variances, c.variances[i]+(corrected[i]+spoiled[i])/(n*n))
+	corrected, spoiled = smooth(c.Gaps, corrected, weights), smooth(c.Gaps, spoiled, weights)
+	for i, w := range weights {
+		c.gains = append(c.gains, c.gains[i]+w*(corrected[i]-spoiled[i])/n)
+		c.variances = append(c.variances, c.variances[i]+w*w*(corrected[i]+spoiled[i])/(n*n))
 	}
 	return c
 }
@@ -62,9 +66,9 @@ func (c Curve) within(share float64) float64 {
 	return c.Gaps.Threshold(float64(slices.IndexFunc(allowed, func(gain float64) bool { return gain >= enough })) / n)
 }
 
-// smooth returns the values of the logistic function of x that fits some probabilities best, by Newton's method. A weak penalty keeps the function finite
+// smooth returns the values of the logistic function of x that fits some weighted probabilities best, by Newton's method. A weak penalty keeps the function finite
 // where x separates them.
-func smooth(x, y []float64) []float64 {
+func smooth(x, y, weights []float64) []float64 {
 	const rounds, penalty = 50, 0.01
 	scale := cmp.Or(slices.Max(x), 1) / 10
 	fitted := make([]float64, len(x))
@@ -74,8 +78,8 @@ func smooth(x, y []float64) []float64 {
 		for i := range x {
 			u := x[i] / scale
 			p := 1 / (1 + math.Exp(-bias-slope*u))
-			w := p * (1 - p)
-			fitted[i], g0, g1, h00, h01, h11 = p, g0+p-y[i], g1+(p-y[i])*u, h00+w, h01+w*u, h11+w*u*u
+			w, excess := weights[i]*p*(1-p), weights[i]*(p-y[i])
+			fitted[i], g0, g1, h00, h01, h11 = p, g0+excess, g1+excess*u, h00+w, h01+w*u, h11+w*u*u
 		}
 		det := h00*h11 - h01*h01
 		byBias, bySlope := (h11*g0-h01*g1)/det, (h00*g1-h01*g0)/det

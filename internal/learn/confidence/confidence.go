@@ -13,6 +13,11 @@ type Record struct {
 	// The confidences of the right and the wrong answers, at that temperature. There are none if it is only an estimate.
 	Right []float64 `json:"right,omitempty"`
 	Wrong []float64 `json:"wrong,omitempty"`
+
+	// Of a classifier for classes:
+	Evidence bool      `json:"evidence,omitempty"` // its logits hold only the evidence, as if all classes were equally frequent
+	Bias     []float64 `json:"bias,omitempty"`     // is added to them before the temperature
+	Priors   []Prior   `json:"priors,omitempty"`   // that a user can choose
 }
 
 // Add records an answer.
@@ -30,6 +35,11 @@ func (r *Record) Answers() int {
 		return 0
 	}
 	return len(r.Right) + len(r.Wrong)
+}
+
+// Calibrated reports whether a record, which may be nil, is from a fit of the probabilities, and holds more than priors.
+func (r *Record) Calibrated() bool {
+	return r != nil && (r.Priors == nil || r.Temperature != 0 || r.Answers() > 0)
 }
 
 // Cut is a least confidence, with the counts of the recorded answers that reach it.

@@ -15,14 +15,37 @@ func (r *Record) Check() error {
 	if r.Temperature != 0 && (r.Temperature < coldest || r.Temperature > hottest) {
 		return fmt.Errorf("the temperature is %v; it must be %v to %v", r.Temperature, coldest, hottest)
 	}
-	if slices.ContainsFunc(slices.Concat(r.Right, r.Wrong), func(c float64) bool { return c < 0 || c > 1 }) {
+	confidences, shifts := slices.Concat(r.Right, r.Wrong), slices.Clone(r.Bias)
+	for _, p := range r.Priors {
+		confidences, shifts = slices.Concat(confidences, p.Right, p.Wrong), append(shifts, p.Offsets...)
+	}
+	if slices.ContainsFunc(confidences, func(c float64) bool { return c < 0 || c > 1 }) {
 		return errors.New("a confidence is not between 0 and 1")
+	}
+	if slices.ContainsFunc(shifts, func(v float64) bool { return max(v, -v) > farthest }) {
+		return fmt.Errorf("a bias or a prior moves a logit by more than %d", farthest)
 	}
 	return nil
 }
 
-// Folded is the record of weights that have been divided by its temperature.
-func (r *Record) Folded() *Record { return &Record{Right: r.Right, Wrong: r.Wrong} }
+// farthest bounds what a record adds to a logit.
+const farthest = 1000
+
+// Fits refuses a record, which may be nil, whose bias or priors are for another number of classes.
+func (r *Record) Fits(classes int) error {
+	bare := r.Unmeasured()
+	for _, p := range append(bare.Priors, Prior{Offsets: bare.Bias}) {
+		if n := len(p.Offsets); n > 0 && n != classes {
+			return fmt.Errorf("its bias or one of its priors has %d values, for %d classes", n, classes)
+		}
+	}
+	return nil
+}
+
+// Folded is the record of weights that have taken in its bias and its temperature.
+func (r *Record) Folded() *Record {
+	return &Record{Right: r.Right, Wrong: r.Wrong, Evidence: r.Evidence, Priors: r.Priors}
+}
 
 // Put adds a record, unless it is nil, to the metadata of such weights.
 func (r *Record) Put(metadata map[string]string) {

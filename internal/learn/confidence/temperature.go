@@ -41,6 +41,11 @@ func Fit(guesses []Guess) float64 {
 	})
 }
 
+// Storable rounds a temperature as Fit does, and keeps it within the bounds.
+func Storable(temperature float64) float64 {
+	return min(max(math.Round(100*temperature)/100, coldest), hottest)
+}
+
 // Soften returns the temperature, from 1 up, at which the mean top probability of some logits falls to a target.
 func Soften(logits [][]float64, target float64) float64 {
 	return minimise(1, func(temperature float64) float64 {
@@ -62,7 +67,7 @@ func minimise(lowest float64, f func(temperature float64) float64) float64 {
 			low += third
 		}
 	}
-	return math.Round(100*elementary.Exp((low+high)/2)) / 100
+	return Storable(elementary.Exp((low + high) / 2))
 }
 
 // Divide applies a record's temperature to logits, or to the weights that make them. The record may be nil.

@@ -17,6 +17,7 @@ import (
 	"pupil/internal/base/random/elementary"
 	"pupil/internal/kernel"
 	"pupil/internal/kernel/vector"
+	"pupil/internal/learn/frequency"
 )
 
 // Problem holds the features of images and what is known about their classes.
@@ -32,6 +33,7 @@ type Problem struct {
 
 	Information float64 // weight of the prior mutual information; 0: unlabelled images count only by their hints
 	Balance     float64 // the power of ClassWeights; 0: all labels count the same
+	LabelPrior  bool    // the logits of labelled images get the labels' log frequencies in the fit, so that the head finds all classes equally well
 	Open        bool    // some unlabelled images may be of other classes; see foreign
 	Outliers    bool    // any share of them may be unrelated; see markOutliers
 	Sample      int     // limit on the labelled images in the fit, and separately on the unlabelled ones; 0: 20,000
@@ -70,7 +72,7 @@ const (
 	enough = 20000 // labelled and unlabelled images, each; more would cost time and change little
 
 	certainty = 0.3 // weight of the answers' entropy
-	frequency = 0.5 // weight of their frequencies' divergence from the prior
+	diversity = 0.5 // weight of their frequencies' divergence from the prior
 	counted   = 0.1 // factor on that weight for an estimated prior, which may be wrong
 	hinted    = 0.3 // weight of the hints
 	trust     = 0.7 // share of a label in its image's answer
@@ -168,6 +170,7 @@ type fit struct {
 	sample      []int
 	unlabelled  int       // in the sample
 	balance     []float64 // weights of the classes' labels
+	logPrior    []float32 // the labels' log frequencies, with LabelPrior
 	mean, scale []float64 // of each feature
 	x           []float32 // the sample's centred and scaled features
 	refined     []float32 // the sample's class probabilities by Names
@@ -193,6 +196,9 @@ func newFit(p Problem, without []bool) (f *fit, err error) {
 		}
 	}
 	f.balance = ClassWeights(labels, p.Classes, p.Balance)
+	if p.LabelPrior {
+		f.logPrior = vector.Convert[float32](frequency.Logs(frequency.OfLabels(labels, p.Classes)))
+	}
 	f.mean, f.scale = standardise(f.x, p.Width, p.Second)
 	cells := len(f.sample) * p.Classes
 	f.logits, f.logP, f.p = make([]float32, cells), make([]float64, cells), make([]float64, cells)
@@ -240,7 +246,11 @@ func (f *fit) startAtCentroids() {
 
 func (f *fit) predict() {
 	kernel.Gemm(false, true, len(f.sample), f.Classes, f.Width, f.x, f.Width, f.weights.values, f.Width, false, f.logits, f.Classes, &f.ws)
-	for at := 0; at < len(f.logits); at += f.Classes {
+	for i, image := range f.sample {
+		at := i * f.Classes
+		for k := 0; k < len(f.logPrior) && f.Labels[image] >= 0; k++ {
+			f.logits[at+k] += f.logPrior[k]
+		}
 		softmax(f.logits[at:][:f.Classes], f.bias.values, f.logP[at:][:f.Classes], f.p[at:][:f.Classes])
 	}
 }
@@ -306,7 +316,7 @@ func learnPrior(frequencies []float64) prior {
 	for k := range a {
 		a[k] = m + float64(d*a[k])
 	}
-	return prior{a, frequency * (1 - float64(d*(1-counted)))}
+	return prior{a, diversity * (1 - float64(d*(1-counted)))}
 }
 
 // descend takes a gradient step from the last prediction. Without a prior it omits the mutual information.

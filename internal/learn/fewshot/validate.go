@@ -6,9 +6,11 @@ import (
 
 	"pupil/internal/base/subset"
 	"pupil/internal/kernel/vector"
+	"pupil/internal/learn/frequency"
 )
 
 // Validate returns a head's cross-validated accuracy and the number of labelled images that it tested. It skips classes with a single image.
+// With LabelPrior, the figure is the mean recall.
 //
 // Each fold takes consecutive images of each class, so a series mostly stays together if the images are sorted by name.
 func Validate(ctx context.Context, p Problem) (share float64, tried int, err error) {
@@ -24,7 +26,8 @@ func Validate(ctx context.Context, p Problem) (share float64, tried int, err err
 			}
 		}
 	}
-	right := 0
+	var labels []int
+	var right []float64
 	for _, held := range subset.Folds(assigned) {
 		without := p
 		without.Labels, without.Hints, without.Names, without.Information, without.Sample = slices.Clone(p.Labels), nil, nil, 0, 0
@@ -42,14 +45,14 @@ func Validate(ctx context.Context, p Problem) (share float64, tried int, err err
 				return 0, 0, err
 			}
 			head.Logits(vector.Flat(rows, p.Width), 1, func(i int, logits []float32) {
+				labels, right = append(labels, p.Labels[images[i]]), append(right, 0)
 				if vector.Argmax(logits) == p.Labels[images[i]] {
-					right++
+					right[len(right)-1] = 1
 				}
 			})
 		}
-		tried += len(held)
 	}
-	return float64(right) / float64(max(1, tried)), tried, nil
+	return frequency.Mean(right, labels, p.LabelPrior), len(labels), nil
 }
 
 // fitFold uses the class means if there are many classes, where five full fits would take minutes.

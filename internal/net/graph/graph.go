@@ -304,3 +304,18 @@ func (g *Graph) Outline(o Op) Layer {
 	}
 	return l
 }
+
+// LogitBias returns the bias that adds to each logit exactly what is added to it, or nil if the network ends in another way.
+func (g *Graph) LogitBias() *Param {
+	if g.Value(Logits) < 0 {
+		return nil
+	}
+	last := g.Maker(g.Value(Logits))
+	for last.Type == Mean || last.Type == Crop {
+		last = g.Maker(last.In[0])
+	}
+	if !last.Filters() || last.Act != "" || last.Norm != nil {
+		return nil
+	}
+	return last.Bias
+}

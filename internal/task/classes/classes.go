@@ -9,6 +9,7 @@ import (
 	"pupil/internal/base/plural"
 	"pupil/internal/data/target"
 	"pupil/internal/learn/fewshot"
+	"pupil/internal/learn/frequency"
 	"pupil/internal/net/encode"
 	"pupil/internal/net/graph"
 	"pupil/internal/task"
@@ -43,18 +44,24 @@ func (Task) Follow(s dataset.Sample, _ task.View) (dataset.Sample, error) { retu
 // Logits gives each class one logit.
 func (Task) Logits(m dataset.Manifest) []string { return m.Classes }
 
-// Term checks that cross-entropy has a logit for each class, and weighs the classes by how rare they are.
+// Term checks that cross-entropy has a logit for each class, and tells the term how rare each class is.
 func (Task) Term(ctx context.Context, d *dataset.Dataset, t task.Term) (loss.Config, error) {
 	if n := len(d.Manifest().Classes); t.Name == loss.CrossEntropy && (n == 0 || n > t.Width) {
 		return loss.Config{}, fmt.Errorf("cross_entropy needs a label for each image and an output for each class; the dataset has %s, the student %s",
 			plural.Count(n, "class"), plural.Count(t.Width, "output"))
 	}
+	if t.Balance == 0 && !t.Adjusted {
+		return t.Config, nil
+	}
+	labels, err := d.Labels(ctx)
+	if err != nil {
+		return loss.Config{}, fmt.Errorf("count the labels: %w", err)
+	}
 	if t.Balance > 0 {
-		labels, err := d.Labels(ctx)
-		if err != nil {
-			return loss.Config{}, fmt.Errorf("balance: %w", err)
-		}
 		t.ClassWeights = fewshot.ClassWeights(labels, t.Width, t.Balance)
+	}
+	if t.Adjusted {
+		t.LabelPrior = frequency.OfLabels(labels, t.Width)
 	}
 	return t.Config, nil
 }

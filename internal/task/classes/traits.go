@@ -12,6 +12,6 @@ func (t Task) Traits() task.Traits {
 		Compared: "class",
 
 		Labelling: task.Labelling{Noun: "class", Phrase: task.PhraseOf("of", "class"), TrainingPhrase: task.PhraseOf("in", "class")},
-		Recipe:    task.Recipe{Croppable: true, Mixable: true, EndsEarly: true, Raced: true, SemiSupervised: true},
+		Recipe:    task.Recipe{Croppable: true, Mixable: true, EndsEarly: true, Raced: true, SemiSupervised: true, Skewable: true},
 	}
 }

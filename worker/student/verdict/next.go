@@ -18,7 +18,7 @@ const confused = 0.7
 // lacking is the advice that comes before any other: too few images, or images that do not show the classes.
 func lacking(f Figures, v *wire.Verdict) (out []string) {
 	text := moreOfRare(f.Classifier.ByClass)
-	if f.scarce() {
+	if f.scarce() && (text == "" || !f.Spec.AimsAtRecall()) {
 		text = fmt.Sprintf("Add images: %s for %s are too few. Aim for 30 or more per class.", plural.Count(f.Trained, "training image"), plural.Count(f.Classes, "class"))
 	}
 	if text != "" {
@@ -85,7 +85,7 @@ func next(f Figures, v *wire.Verdict) []string {
 	if *c.Accuracy < confused && !atChance(f, v) && !f.scarce() {
 		out = append(out, hidden(s)...)
 	}
-	add(c.Margin > 0.05, "Hold out more images (dataset.test): with %d, the margin of error is ± %s.", c.Images,
+	add(c.Margin > 0.05 && !c.MeanLeads(), "Hold out more images (dataset.test): with %d, the margin of error is ± %s.", c.Images,
 		plural.Count(Points(c.Margin), "point"))
 	return out
 }

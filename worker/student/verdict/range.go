@@ -1,6 +1,7 @@
 package verdict
 
 import (
+	"cmp"
 	"fmt"
 
 	"pupil/coordinator/wire"
@@ -9,10 +10,12 @@ import (
 	"pupil/internal/learn/confidence"
 )
 
+// fresh is the number of new images that a range is for.
+const fresh = 400
+
 // interval is where the accuracy on a few hundred new images falls in 95% of cases, if it was a share of n others. It is Wilson's interval (1927) for
 // the noise of both samples.
 func interval(share float64, n int) (low, high float64) {
-	const fresh = 400
 	return confidence.Interval(share, max(1, n*fresh/(n+fresh)))
 }
 
@@ -41,7 +44,7 @@ func leaks(leaked, images int, figure string) []string {
 		leaked, plural.Word(leaked, "has", "have"), figure)}
 }
 
-// Range is the accuracy to expect on new images; nil: nothing says.
+// Range is the accuracy to expect on new images, or the mean recall if that leads; nil: nothing says.
 //
 // It is the interval of the held-out accuracy, or else spans those of the cross-validated heads, narrowed by the student's agreement with its teacher.
 // For images in series it is widened by what the teacher's features show: the student is taken to lose as large a share of its right answers on new
@@ -51,11 +54,15 @@ func Range(f Figures) *wire.Range {
 	teacher := f.Review.Alike // its accuracy on the images that the interval is from
 	switch v := c.CrossValidated; {
 	case c.Accuracy != nil:
-		r.Low, r.High = interval(*c.Accuracy, c.Images)
+		if r.Low, r.High = interval(*c.Accuracy, c.Images); c.MeanLeads() {
+			r.Low, r.High, r.MeanRecall = c.ByClass.Low, c.ByClass.High, true
+		}
 		if c.Teacher != nil {
 			teacher = *c.Teacher
 		}
 	case v != nil && v.Untrained > 0:
+		v = new(*v)
+		v.Labels, r.MeanRecall = cmp.Or(f.Worth, v.Labels), v.MeanRecall
 		r.Low, _ = interval(min(v.Untrained, v.Teacher), v.Labels)
 		_, r.High = interval(max(v.Untrained, v.Teacher), v.Labels)
 		r.High = min(1, r.High+fineTuning)
@@ -105,20 +112,24 @@ func caveats(f Figures) (out []string) {
 // unmeasured judges a student without held-out images.
 func unmeasured(f Figures) (finding, next string) {
 	const measure = "put them in one folder per class, and run worker predict STUDENT FOLDER."
+	reach := percent
+	if v := f.Classifier.CrossValidated; v != nil && v.MeanRecall {
+		reach = func(share float64) string { return "a mean recall of " + percent(share) }
+	}
 	switch v := f.Classifier.CrossValidated; {
 	case v != nil && f.Spec.Student.Continues:
 		return fmt.Sprintf("No labels were held out, so the student itself was not measured. Cross-validated on the %s, a head on the teacher's features reaches %s.",
-			plural.Count(v.Labels, "label"), percent(v.Teacher)), "To measure it, label 50 new random images: " + measure
+			plural.Count(v.Labels, "label"), reach(v.Teacher)), "To measure it, label 50 new random images: " + measure
 	case v != nil && v.Compared > 0:
 		return fmt.Sprintf("No labels were held out, so the student's accuracy is an estimate. Cross-validated on the %s, a head on the teacher's features reaches %s. "+
 				"The student gives the teacher's answer for %s of %d unlabelled images that it was not trained on.",
-				plural.Count(v.Labels, "label"), percent(v.Teacher), percent(v.Agreement), v.Compared),
+				plural.Count(v.Labels, "label"), reach(v.Teacher), percent(v.Agreement), v.Compared),
 			"For a better estimate, label 50 more random images: " + measure
 	case v != nil:
 		return fmt.Sprintf("No labels were held out, so the student itself was not measured. Cross-validated on the %s, "+
 				"a head on the teacher's features reaches %s, and one on the student's initial weights %s. "+
 				"A student that has learned its labels usually lands between the two; this one gets %s of them right.",
-				plural.Count(v.Labels, "label"), percent(v.Teacher), percent(v.Untrained), percent(v.Learned)),
+				plural.Count(v.Labels, "label"), reach(v.Teacher), percent(v.Untrained), percent(v.Learned)),
 			"For a better estimate, label 50 more random images: " + measure
 	case f.Known > 0 && f.Spec.Dataset.Refit:
 		return "Accuracy on new images is unknown, because the student or its initial weights have learned the held-out images.",

@@ -39,8 +39,29 @@ func ByClass(recalls []wire.Recall, labels []int) *wire.ByClass {
 	slices.SortStableFunc(b.Rare, func(a, b wire.Recall) int { return cmp.Compare(recall(a), recall(b)) })
 	if b.Classes > 1 {
 		b.Mean, b.Margin = new(sum/float64(b.Classes)), max(below, above)/float64(b.Classes)
+		b.Low, b.High = meanInterval(recalls, b.Rare)
 	}
 	return b
+}
+
+// meanInterval is where the mean recall of all classes falls on a few hundred new images. The distances to the ends of each class's interval add in
+// quadrature (Newcombe 1998). A class without held-out images may have any recall, and most likely has that of the rare classes.
+func meanInterval(recalls, rare []wire.Recall) (low, high float64) {
+	usual := wire.Recall{Right: 1, Of: 2}
+	for _, r := range rare {
+		usual.Right, usual.Of = usual.Right+r.Right, usual.Of+r.Of
+	}
+	var sum, below, above float64
+	each := max(1, fresh/len(recalls))
+	for _, r := range recalls {
+		share, least, most := recall(usual), 0.0, 1.0
+		if r.Of > 0 {
+			share = recall(r)
+			least, most = confidence.Interval(share, max(1, (r.Of*each+(r.Of+each)/2)/(r.Of+each)))
+		}
+		sum, below, above = sum+share, math.Hypot(below, share-least), math.Hypot(above, most-share)
+	}
+	return (sum - below) / float64(len(recalls)), (sum + above) / float64(len(recalls))
 }
 
 func recall(r wire.Recall) float64 { return float64(r.Right) / float64(max(1, r.Of)) }
@@ -68,7 +89,10 @@ func rareClasses(b *wire.ByClass) (out []string) {
 	if b == nil {
 		return nil
 	}
-	if b.Mean != nil {
+	if b.Leads {
+		out = append(out, "The classes are uneven, and the student has learned to find all equally well. Where they are as frequent as in training, "+
+			"--prior labels gives more right answers.")
+	} else if b.Mean != nil {
 		out = append(out, fmt.Sprintf("The classes are uneven, so go by the mean over classes: %s (± %s), where guessing gets %s.",
 			percent(*b.Mean), plural.Count(Points(b.Margin), "point"), percent(1/float64(b.Classes))))
 	}
@@ -103,7 +127,7 @@ func moreOfRare(b *wire.ByClass) string {
 	if names == nil {
 		return ""
 	}
-	return "Add images of " + shortList(names) + "."
+	return "Add images of " + shortList(names) + ", which would help most."
 }
 
 // shortList is list for the first few of many parts.

@@ -1,6 +1,7 @@
 package verdict
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -32,6 +33,8 @@ type Figures struct {
 	Unrefitted bool             // the job has a refit, but the student is from before it
 
 	Trained, Classes int // training images, and their classes; zeros: not known
+
+	Worth int // if the figures are mean recalls, the number of images with even classes that would measure them as closely; else 0
 }
 
 // Margin is half the 95% interval (Wilson 1927) of a share that was measured on n images.
@@ -53,6 +56,10 @@ func compare(a float64, n int, b float64, m int) string {
 func Of(f Figures) *wire.Verdict { return build(f.Missing, f.Known, f.Mistakes, f.judge) }
 
 func (f Figures) judge(v *wire.Verdict) (d draft) {
+	plain := f.Classifier
+	if f.Classifier = *plain.Leading(); plain.MeanLeads() {
+		f.Fitted = nil // which is an accuracy
+	}
 	c := f.Classifier
 	rare := rareClasses(c.ByClass)
 	v.Confused = f.Confused[:min(3, len(f.Confused))]
@@ -61,24 +68,26 @@ func (f Figures) judge(v *wire.Verdict) (d draft) {
 		v.Next = append(lacking(f, v), next)
 		return draft{findings: slices.Concat([]string{finding}, rare, caveats(f)), caveats: caveats(f)}
 	}
-	judged := c.Images
-	if c.PeerImages > 0 {
-		judged = c.PeerImages
-	}
+	images := cmp.Or(f.Worth, c.Images)
+	judged := min(images, cmp.Or(c.PeerImages, images))
 	decisive := true
 	if c.Guessing != nil {
-		v.Compared["guessing"], decisive = beatsGuessing(c)
+		v.Compared["guessing"], decisive = beatsGuessing(plain)
 	}
 	for name, peer := range map[string]*float64{"untrained": c.Untrained, "teacher": c.Teacher} {
 		if peer != nil {
-			v.Compared[name] = compare(*c.Accuracy, c.Images, *peer, judged)
+			v.Compared[name] = compare(*c.Accuracy, images, *peer, judged)
 		}
 	}
 	if decisive {
 		v.State = state(c, v.Compared)
 	}
-	d.figures = append(d.figures, fmt.Sprintf("On %s that it was not trained on, the student's accuracy is %s (± %s).",
-		plural.Count(c.Images, "image"), percent(*c.Accuracy), plural.Count(Points(c.Margin), "point")))
+	name, aside := "accuracy", ""
+	if c.MeanLeads() {
+		name, aside = "mean recall", fmt.Sprintf(" Its plain accuracy there is %s.", percent(*plain.Accuracy))
+	}
+	d.figures = append(d.figures, fmt.Sprintf("On %s that it was not trained on, the student's %s is %s (± %s).%s",
+		plural.Count(c.Images, "image"), name, percent(*c.Accuracy), plural.Count(Points(c.Margin), "point"), aside))
 	d.figures = append(d.figures, peers(c, v.Compared)...)
 	if f.NoProbes {
 		d.figures = append(d.figures, withoutProbes(f))
@@ -132,7 +141,7 @@ func peers(c wire.Classifier, compared map[string]string) []string {
 	}{
 		{"guessing", "guessing", c.Guessing}, {"untrained", "the same network before training", c.Untrained}, {"teacher", "its teacher", c.Teacher},
 	} {
-		if p.value != nil && (p.name != "guessing" || c.ByClass == nil) { // else rareClasses compares with guessing
+		if p.value != nil && (p.name != "guessing" || c.ByClass == nil || c.MeanLeads()) { // else rareClasses compares with guessing
 			parts = append(parts, fmt.Sprintf("%s %s (%s)", words[compared[p.name]], p.text, percent(*p.value)))
 		}
 	}
