@@ -11,6 +11,7 @@ import (
 	"pupil/coordinator/job"
 	"pupil/internal/base/plural"
 	"pupil/internal/base/subset"
+	"pupil/internal/data/grouping"
 	"pupil/internal/data/target"
 	"pupil/internal/task/detector"
 	"pupil/internal/task/patches"
@@ -160,7 +161,7 @@ func (t *Trial) scoreDetector(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	score, err := t.words.Finder().Validate(ctx, examples, func(i int) ([]float32, string, error) {
+	score, err := t.words.Finder().Validate(ctx, examples, grouping.Pick(t.from.groups, numbers), func(i int) ([]float32, string, error) {
 		values, err := t.from.features(ctx, numbers[i:i+1])
 		return values, t.from.targets[numbers[i]], err
 	})

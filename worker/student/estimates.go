@@ -126,8 +126,23 @@ func (e *evaluation) crossValidate(ctx context.Context) (*wire.CrossValidation, 
 	if err != nil {
 		return nil, err
 	}
-	untrained, _, err := fewshot.Validate(ctx, fewshot.Problem{
-		Width: f.Width, Classes: len(e.classes), Features: f.Values, Labels: f.Labels, LabelPrior: j.Spec.Teacher.Head.LabelPrior, Threads: e.Threads,
-	})
+	p := fewshot.Problem{Width: f.Width, Classes: len(e.classes), Features: f.Values, Labels: f.Labels, Threads: e.Threads}
+	p.Groups, p.LabelPrior = trial.from.groupsOf(f.Sums), j.Spec.Teacher.Head.LabelPrior
+	untrained, _, err := fewshot.Validate(ctx, p)
 	return &wire.CrossValidation{Labels: trial.Tried, Teacher: trial.Accuracy, Untrained: untrained}, err
+}
+
+// groupsOf returns the groups of some of the job's images, given by their checksums. It returns nil if no image has one.
+func (x *Extractor) groupsOf(sums []string) (groups []string) {
+	if x.groups == nil {
+		return nil
+	}
+	bySum := map[string]string{}
+	for image, group := range x.groups {
+		bySum[fmt.Sprintf("%016x", x.keys[image])] = group
+	}
+	for _, sum := range sums {
+		groups = append(groups, bySum[sum])
+	}
+	return groups
 }

@@ -7,6 +7,7 @@ import (
 
 	"pupil/internal/base/random"
 	"pupil/internal/base/subset"
+	"pupil/internal/data/grouping"
 	"pupil/internal/kernel"
 	"pupil/internal/task/detector"
 	"pupil/internal/task/patches"
@@ -60,7 +61,7 @@ func (s *Extraction) patchProblem(ctx context.Context, t scene.Task) (*patches.P
 	labelled = x.seen(labelled)
 	labelled = labelled[:min(len(labelled), scene.HeadImages)]
 	grid, _, width := x.job.Teacher.FeatureMap()
-	p := &patches.Problem{Width: width, Kinds: t.Kinds(len(classes))}
+	p := &patches.Problem{Width: width, Kinds: t.Kinds(len(classes)), Groups: grouping.Pick(x.groups, labelled)}
 	return p, x.each(ctx, labelled, func(image int, features []float32) error {
 		label, err := t.Label(x.targets[image], classes)
 		if err != nil {

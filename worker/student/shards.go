@@ -57,6 +57,7 @@ type Extractor struct {
 	labels   []int    // by the images' numbers
 	targets  []string // nil if the labels are classes; otherwise labels says only which images have one
 	sites    []int    // likewise, as package site numbers them
+	groups   []string // likewise; nil: no image has one
 	keys     []uint64 // likewise: their sums
 	wanted   []int    // images that the teacher is to see, ascending
 	distinct []int    // the same without copies; shards are consecutive ones
@@ -101,6 +102,9 @@ func (x *Extractor) open(ctx context.Context, d *dataset.Dataset) (err error) {
 		x.labels = task.Labelled(x.targets)
 	}
 	if x.sites, err = site.Numbers(ctx, d, x.job.Spec.Dataset.SiteNames()); err != nil {
+		return err
+	}
+	if x.groups, err = d.Groups(ctx); err != nil {
 		return err
 	}
 	if x.keys, err = viewset.Checksums(ctx, d); err != nil || x.teacher.file != nil {

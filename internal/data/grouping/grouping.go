@@ -120,11 +120,8 @@ func (t *tally) take(unit int) {
 }
 
 // Folds gives each image one of so many folds, the same to all of a group, so that each fold has about as many images of each label. An image with a
-// negative label gets subset.Never. So does a group that has all images of a label, which nothing else could teach. With nil for labels, all have the same.
+// negative label gets subset.Never. So does a group that has all images of a label, which nothing else could teach.
 func Folds(groups []string, labels []int, folds int) []int {
-	if labels == nil {
-		labels = make([]int, len(groups))
-	}
 	joined, sizes := subset.Partition(subset.All(len(groups))), map[int]int{}
 	Join(joined, func(i int) string { return groups[i] })
 	for _, label := range labels {
@@ -152,4 +149,24 @@ func Folds(groups []string, labels []int, folds int) []int {
 		totals[fold] += len(part)
 	}
 	return assigned
+}
+
+// Turns is Folds for n images without classes. They take the folds in turn if groups is nil, or if all are in one.
+func Turns(groups []string, n, folds int) []int {
+	assigned := Folds(groups, make([]int, len(groups)), folds)
+	if len(assigned) == 0 || assigned[0] == subset.Never {
+		assigned = subset.All(n)
+		for i := range assigned {
+			assigned[i] %= folds
+		}
+	}
+	return assigned
+}
+
+// Pick returns the groups of some images, or nil if groups is.
+func Pick(groups []string, images []int) []string {
+	if groups == nil {
+		return nil
+	}
+	return subset.Pick(groups, images)
 }

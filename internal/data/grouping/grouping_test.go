@@ -58,7 +58,15 @@ func TestFolds(t *testing.T) {
 	if got := grouping.Folds(groups, labels, 3); !slices.Equal(got, want) {
 		t.Errorf("%v, want %v", got, want)
 	}
-	if got := grouping.Folds([]string{"a", "", "a", ""}, nil, 2); !slices.Equal(got, []int{0, 1, 0, 1}) {
-		t.Errorf("without labels: %v", got)
+}
+
+func TestTurns(t *testing.T) {
+	for want, groups := range map[string][]string{"[0 0 1 1]": {"a", "a", "", ""}, "[0 1 0 1]": nil} {
+		if got := fmt.Sprint(grouping.Turns(groups, 4, 2)); got != want {
+			t.Errorf("%q: %s, want %s", groups, got, want)
+		}
+	}
+	if got := grouping.Turns([]string{"a", "a"}, 2, 2); !slices.Equal(got, []int{0, 1}) {
+		t.Errorf("one group: %v", got)
 	}
 }

@@ -30,6 +30,7 @@ type Problem struct {
 	Names          *Names    // replaces Hints by scores that are refined first; nil: none
 	Likeness       []float32 // each image's similarity to its best class by that source, 0 if unrelated; nil: compare with the labelled images
 	Sites          []int     // where each image was taken, as package site numbers them; nil: at home
+	Groups         []string  // of the images, each of which stays in one fold of a cross-validation; nil: none
 
 	Information float64 // weight of the prior mutual information; 0: unlabelled images count only by their hints
 	Balance     float64 // the power of ClassWeights; 0: all labels count the same

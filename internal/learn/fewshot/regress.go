@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"pupil/internal/base/subset"
+	"pupil/internal/data/grouping"
 	"pupil/internal/kernel"
 	"pupil/internal/kernel/vector"
 )
@@ -46,7 +47,7 @@ func NewRegression(ctx context.Context, p Problem, heap bool) (*Regression, erro
 	return r, ctx.Err()
 }
 
-// LeaveOneOut returns each image's prediction from the other images' targets.
+// LeaveOneOut returns each image's prediction from the other images' targets. With Groups, those of its own group are left out too.
 func (r *Regression) LeaveOneOut(targets []float32, columns int) []float32 {
 	predictions := make([]float32, len(targets))
 	r.ridge.leaveOneOut(predictions, r.complete(targets, columns), columns)
@@ -58,7 +59,29 @@ func (r *Regression) LeaveOneOut(targets []float32, columns int) []float32 {
 			predictions[i*columns+k] = s.leftOut[at]
 		}
 	}
+	if r.problem.Groups != nil {
+		r.leaveGroupsOut(predictions, targets, columns)
+	}
 	return predictions
+}
+
+// leaveGroupsOut predicts the labelled images anew, from the other folds' targets.
+func (r *Regression) leaveGroupsOut(predictions, targets []float32, columns int) {
+	const folds = 5
+	rows := vector.Flat(r.rows, r.problem.Width)
+	for _, held := range subset.Folds(grouping.Folds(subset.Pick(r.problem.Groups, r.Images), subset.Pick(r.problem.Labels, r.Images), folds)) {
+		others := slices.Clone(targets)
+		for _, i := range held {
+			for k := range columns {
+				others[i*columns+k] = float32(math.NaN())
+			}
+		}
+		for k, s := range r.sparse(others, columns) {
+			for at, row := range rows.Pick(held).All {
+				predictions[held[at]*columns+k] = float32(vector.Dot(row, s.weights) + s.bias)
+			}
+		}
+	}
 }
 
 // columnFit is the fit of one column to the rows where it is known.

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"pupil/internal/base/subset"
+	"pupil/internal/data/grouping"
 	"pupil/internal/kernel/vector"
 	"pupil/internal/learn/frequency"
 )
@@ -12,7 +13,7 @@ import (
 // Validate returns a head's cross-validated accuracy and the number of labelled images that it tested. It skips classes with a single image.
 // With LabelPrior, the figure is the mean recall.
 //
-// Each fold takes consecutive images of each class, so a series mostly stays together if the images are sorted by name.
+// Each fold takes consecutive images of each class, so a series mostly stays together if the images are sorted by name. With Groups, it takes whole ones.
 func Validate(ctx context.Context, p Problem) (share float64, tried int, err error) {
 	const folds = 5
 	if len(p.Labels) == 0 {
@@ -25,6 +26,9 @@ func Validate(ctx context.Context, p Problem) (share float64, tried int, err err
 				assigned[image] = (at*folds/len(members) + class) % folds // the offset spreads small classes over all folds
 			}
 		}
+	}
+	if p.Groups != nil {
+		assigned = grouping.Folds(p.Groups, p.Labels, folds)
 	}
 	var labels []int
 	var right []float64

@@ -130,7 +130,7 @@ func TestFit(t *testing.T) {
 	if best := fitted.Find(values[0])[0]; best.Box != object || best.Score < 0.5 || slices.ContainsFunc(fitted.Corrections[4:], func(v float32) bool { return v != 0 }) {
 		t.Errorf("%v, with the corrections %v", best, fitted.Corrections)
 	}
-	score, err := head.Validate(t.Context(), examples, func(i int) ([]float32, string, error) { return values[i], label.Encode(), nil })
+	score, err := head.Validate(t.Context(), examples, nil, func(i int) ([]float32, string, error) { return values[i], label.Encode(), nil })
 	if err != nil || score.Value != 1 || score.Images != 6 {
 		t.Errorf("%+v, %v", score, err)
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"pupil/internal/base/subset"
+	"pupil/internal/data/grouping"
 	"pupil/internal/data/target"
 	"pupil/internal/kernel"
 	"pupil/internal/kernel/vector"
@@ -199,14 +200,11 @@ func centred(rows []float32, width int) (out, mean []float32, scale float32) {
 	return out, mean, scale
 }
 
-// Validate cross-validates Fit. read returns the values and the target of the image that an example was made of.
-func (h *Head) Validate(ctx context.Context, examples []Example, read func(example int) (values []float32, target string, err error)) (task.Score, error) {
+// Validate cross-validates Fit. read returns the values and the target of the image that an example was made of. groups may be nil.
+func (h *Head) Validate(ctx context.Context, examples []Example, groups []string, read func(example int) (values []float32, target string, err error)) (task.Score, error) {
 	const most = 5
-	scorer, folds := boxes.Task{}.NewScorer(), make([]int, len(examples))
-	for i := range folds {
-		folds[i] = i % most
-	}
-	for fitted, held := range subset.Folds(folds) {
+	scorer := boxes.Task{}.NewScorer()
+	for fitted, held := range subset.Folds(grouping.Turns(groups, len(examples), most)) {
 		head, err := h.Fit(ctx, subset.Pick(examples, fitted))
 		if err != nil {
 			return task.Score{}, err

@@ -22,6 +22,7 @@ const Enough = 20_000
 // Problem collects labelled patches.
 type Problem struct {
 	Width, Kinds int
+	Groups       []string // of the images, for Validate; nil: none
 
 	features []float32 // [patches, Width]
 	shares   []float32 // [patches, Kinds]

@@ -3,20 +3,21 @@ package patches
 import (
 	"context"
 
+	"pupil/internal/base/subset"
+	"pupil/internal/data/grouping"
 	"pupil/internal/kernel/vector"
 )
 
 // Validate returns the IoU that a head reaches for each kind on images that it was not fitted to, by cross-validation over them. It is -1 for a kind
 // that fewer than two images have.
 func (p *Problem) Validate(ctx context.Context) ([]float64, error) {
-	folds := min(len(p.images), 5)
+	const folds = 5
 	both, either, images := make([]float64, p.Kinds), make([]float64, p.Kinds), make([]int, p.Kinds)
-	for fold := range folds {
+	for others, held := range subset.Folds(grouping.Turns(p.Groups, len(p.images), folds)) {
 		rest := Problem{Width: p.Width, Kinds: p.Kinds}
-		for image := range p.images {
-			if features, shares := p.image(image); image%folds != fold {
-				rest.features, rest.shares = append(rest.features, features...), append(rest.shares, shares...)
-			}
+		for _, image := range others {
+			features, shares := p.image(image)
+			rest.features, rest.shares = append(rest.features, features...), append(rest.shares, shares...)
 		}
 		if len(rest.shares) == 0 {
 			continue
@@ -25,7 +26,7 @@ func (p *Problem) Validate(ctx context.Context) ([]float64, error) {
 		if err != nil {
 			return nil, err
 		}
-		for image := fold; image < len(p.images); image += folds {
+		for _, image := range held {
 			features, shares := p.image(image)
 			answers, has := make([]float32, len(shares)), make([]int, p.Kinds)
 			h.Answer(answers, features)
