@@ -111,7 +111,8 @@ func rareClasses(b *wire.ByClass) (out []string) {
 		out = append(out, "Rare: "+shortList(measured)+".")
 	}
 	if unmeasured != nil {
-		out = append(out, fmt.Sprintf("Too rare to measure: %s. That takes at least %d held-out images of a class.", shortList(unmeasured), measurable))
+		out = append(out, fmt.Sprintf("Too rare to measure: %s. That takes at least %d held-out images of a class, so more images of these would help most.",
+			shortList(unmeasured), measurable))
 	}
 	return out
 }
@@ -127,7 +128,7 @@ func moreOfRare(b *wire.ByClass) string {
 	if names == nil {
 		return ""
 	}
-	return "Add images of " + shortList(names) + ", which would help most."
+	return "Add images of " + shortList(names) + "."
 }
 
 // shortList is list for the first few of many parts.

@@ -61,12 +61,15 @@ func (f Figures) judge(v *wire.Verdict) (d draft) {
 		f.Fitted = nil // which is an accuracy
 	}
 	c := f.Classifier
-	rare := rareClasses(c.ByClass)
+	rare, warned := rareClasses(c.ByClass), []string(nil)
+	if f.Spec.AimsAtRecall() { // the score then depends on the rare classes
+		warned = rare
+	}
 	v.Confused = f.Confused[:min(3, len(f.Confused))]
 	if c.Accuracy == nil {
 		finding, next := unmeasured(f)
 		v.Next = append(lacking(f, v), next)
-		return draft{findings: slices.Concat([]string{finding}, rare, caveats(f)), caveats: caveats(f)}
+		return draft{findings: slices.Concat([]string{finding}, rare, caveats(f)), caveats: slices.Concat(warned, caveats(f))}
 	}
 	images := cmp.Or(f.Worth, c.Images)
 	judged := min(images, cmp.Or(c.PeerImages, images))
@@ -94,7 +97,7 @@ func (f Figures) judge(v *wire.Verdict) (d draft) {
 	}
 	d.caveats = slices.Concat(caveats(f), progress(f, v))
 	d.findings, d.closing = slices.Concat(rare, d.caveats), append(confusions(v), refitted(c.MeasuredStep, f.Unrefitted)...)
-	v.Next = next(f, v)
+	v.Next, d.caveats = next(f, v), slices.Concat(warned, d.caveats)
 	return d
 }
 
