@@ -1,21 +1,27 @@
 package appearance
 
 import (
+	"math"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 )
 
 // sides are parts of names, in lower case, that mirroring exchanges.
-var sides = strings.Fields(`left/right l/r lh/rh west/east w/e clockwise/counterclockwise clockwise/anticlockwise cw/ccw ←/→ ⬅/➡ ↖/↗ ↙/↘
+var sides = strings.Fields(`left/right l/r lh/rh west/east w/e nw/ne sw/se clockwise/counterclockwise clockwise/anticlockwise cw/ccw ←/→ ⬅/➡ ↖/↗ ↙/↘
 	link/recht gauche/droite gauche/droit izquierd/derech esquerd/direit sinistr/destr vänster/höger venstre/højre venstre/høyre vasen/oikea lew/praw lev/prav
 	bal/jobb sol/sağ stâng/dreapt kiri/kanan trái/phải лев/прав лів/прав αριστερ/δεξι 左/右 왼/오른 좌/우 hidari/migi ซ้าย/ขวา يسار/يمين چپ/راست שמאל/ימין बा/दा`)
 
-// Sided reports whether the names of classes suggest that a mirrored image can belong to another class: all are single letters or digits, or two differ
-// only by words for left and right.
+// Sided reports whether the names of classes suggest that a mirrored image can belong to another class: all are single letters or digits, two differ
+// only by words for left and right, or they are angles.
 func Sided(classes []string) bool {
 	if len(classes) > 1 && !slices.ContainsFunc(classes, func(name string) bool { return utf8.RuneCountInString(name) != 1 }) {
+		return true
+	}
+	if turned(classes) {
 		return true
 	}
 	names := map[string]bool{} // as words between spaces, without numbers such as those of 0_left and 1_right
@@ -35,4 +41,29 @@ func Sided(classes []string) bool {
 		}
 	}
 	return false
+}
+
+// angle matches a name around its last number.
+var angle = regexp.MustCompile(`^(.*?)(-?\d+(?:\.\d+)?)(\D*)$`)
+
+// turned reports whether all numbers in some names are round angles, of which mirroring exchanges two. It makes 270 or -90 degrees of a turn by 90, and
+// 135 degrees of a line's slope of 45.
+func turned(classes []string) (exchanged bool) {
+	angles := map[[2]string][]float64{} // by the words around them
+	for _, name := range classes {
+		parts := angle.FindStringSubmatch(name)
+		if parts == nil {
+			continue
+		}
+		degrees, _ := strconv.ParseFloat(parts[2], 64) // an overflow gives infinity
+		if math.Abs(degrees) > 360 || math.Mod(degrees, 5) != 0 && math.Mod(degrees, 22.5) != 0 {
+			return false
+		}
+		words := [2]string{strings.TrimLeft(parts[1], "0123456789"), parts[3]} // without the 1 of 1_90
+		exchanged = exchanged || slices.ContainsFunc(angles[words], func(other float64) bool {
+			return other != degrees && other*degrees != 0 && math.Mod(other+degrees, 180) == 0
+		})
+		angles[words] = append(angles[words], degrees)
+	}
+	return exchanged
 }
