@@ -38,12 +38,11 @@ func CheckDetectorInput(height, width int) error {
 // NewDetector translates a file with the output of YOLOv8, [1, 4 + classes, anchors], that of YOLOv5, [1, anchors, 5 + classes], or that of YOLOv10,
 // [1, boxes, 6]. The graph's logits have a pixel for each anchor: its box in the input's pixels, with x first, and then the classes' scores.
 func NewDetector(f *onnxfile.File, height, width int) (*Model, error) {
-	const levelRank = 5 // of the further outputs of an old YOLOv5
-	if len(f.Outputs) == 0 || cmp.Or(f.Metadata["task"], "detect") != "detect" ||
-		slices.ContainsFunc(f.Outputs[1:], func(p onnxfile.Port) bool { return len(p.Dims) != levelRank }) {
+	output, ok := tableOf(f.Outputs)
+	if !ok || cmp.Or(f.Metadata["task"], "detect") != "detect" {
 		return nil, errors.New("it gives something other than one table of boxes")
 	}
-	name, convention := beforeSelection(f)
+	name, convention := beforeSelection(f, output)
 	g, values, err := translate(f, height, width, false, []string{name}, func(n node, name string) (value int) {
 		value, convention = n.candidates(name, convention)
 		return value
@@ -58,6 +57,28 @@ func NewDetector(f *onnxfile.File, height, width int) (*Model, error) {
 	return &Model{Graph: g, State: bind(g), Config: c, Convention: convention, file: f, options: Options{Size: c.Size}}, nil
 }
 
+// tableOf returns the output that has a detector's answers, unless the others mean more than boxes. A file that was exported as it was trained also has
+// the undecoded levels. That of a YOLOv9 has the tables of its auxiliary branches too, before the main one.
+func tableOf(outputs []onnxfile.Port) (table onnxfile.Port, ok bool) {
+	const edges = 4 * 16 // the channels of YOLOv8's level that are not classes: 16 bins for each edge of a box
+	if len(outputs) == 0 {
+		return table, false
+	}
+	table = outputs[0]
+	alike := func(a, b int) bool { return a == b || a <= 0 || b <= 0 } // a length may be left open
+	for _, p := range outputs[1:] {
+		switch rank := len(p.Dims); {
+		case rank == 3 && slices.EqualFunc(p.Dims, outputs[0].Dims, alike):
+			table = p
+		case rank == 4 && len(table.Dims) == 3 && p.Dims[1] == edges+table.Dims[1]-4:
+		case rank == 5: // a level of YOLOv5
+		default:
+			return table, false
+		}
+	}
+	return table, true
+}
+
 // DetectorAt translates a detector that is not Fixed for a square of another side. The result has a State of its own, since its anchors differ.
 func (m *Model) DetectorAt(side int) (*Model, error) {
 	if err := CheckDetectorInput(side, side); err != nil {
@@ -69,9 +90,9 @@ func (m *Model) DetectorAt(side int) (*Model, error) {
 // beforeSelection names the table from which an end-to-end detector takes its best boxes, and says how it does so. The file splits the scores off that
 // table, and ranks the anchors by their highest ones. It then ranks those anchors' classes too, unless it was exported with agnostic_nms.
 // For any other file, the table is the output, and the convention is zero.
-func beforeSelection(f *onnxfile.File) (table string, c yolo.Convention) {
+func beforeSelection(f *onnxfile.File, output onnxfile.Port) (table string, c yolo.Convention) {
 	const boxWidth = 6
-	output, inputs := f.Outputs[0], map[[2]string]string{} // a node's first input, by its operator and any of its outputs
+	inputs := map[[2]string]string{} // a node's first input, by its operator and any of its outputs
 	var ranked []string
 	for _, n := range f.Nodes {
 		if n.Operator == "NonMaxSuppression" {

@@ -48,3 +48,32 @@ func TestDetectorMultipliesMatrices(t *testing.T) {
 		}
 	}
 }
+
+// Each table of this network has its own number of classes, so the graph shows which one was taken.
+func TestDetectorAmongOtherOutputs(t *testing.T) {
+	b := testonnx.New(1, 13, 1, 3, 32, 32)
+	table := func(classes int) string {
+		return b.Op("Reshape", b.Conv(testonnx.Input, 3, 4+classes, 1, 8, 1), b.Ints(1, 4+classes, 16))
+	}
+	data, shape := b.File(table(2), table(3)), []int{1, 6, 16}
+	for name, c := range map[string]struct {
+		second  []int
+		classes int // 0: the file is refused
+	}{
+		"the main branch of YOLOv9": {shape, 3},
+		"the same, of any size":     {[]int{0, 0, 0}, 3},
+		"a level of YOLOv8":         {[]int{1, 66, 4, 4}, 2},
+		"a level of YOLOv5":         {[]int{1, 3, 4, 4, 7}, 2},
+		"prototypes of masks":       {[]int{1, 32, 8, 8}, 0},
+		"keypoints":                 {[]int{1, 51, 16}, 0},
+	} {
+		f, err := onnxfile.Decode(data, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		f.Outputs[0].Dims, f.Outputs[1].Dims = shape, c.second
+		if m, err := onnxgraph.NewDetector(f, 32, 32); (err != nil) != (c.classes == 0) || err == nil && m.Config.Outputs != 4+c.classes {
+			t.Errorf("%s: %v, or the wrong table", name, err)
+		}
+	}
+}
