@@ -3,11 +3,15 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"path/filepath"
+	"reflect"
 	"regexp"
 	"strings"
 	"testing"
+
+	"go.yaml.in/yaml/v3"
 
 	"pupil/internal/task"
 	"pupil/internal/task/boxes"
@@ -108,5 +112,21 @@ func TestSettingsForFrigate(t *testing.T) {
 		"--shape=96x64":        "Frigate would stretch",
 	} {
 		hasAll(t, exportOf(t, s.Folder, "--for", "yolo", flag, "--out", file).Usage, want)
+	}
+}
+
+// Both forms of the settings are YAML, and describe the same model.
+func TestFrigateHasADetectorInEachVersion(t *testing.T) {
+	s, file := testmaps.New(t, "boxes", "mobilenet_v3_small"), filepath.Join(t.TempDir(), "model.onnx")
+	_, text, _ := strings.Cut(exportOf(t, s.Folder, "--for", "frigate", "--shape", "96x96", "--out", file).Usage, "Frigate 0.16 to 0.18")
+	var got, want map[string]any
+	settings := regexp.MustCompile(`(?m)^#   (.*)$|^.*$`).ReplaceAllString(text, "$1")
+	const model = "path: /config/model_cache/model.onnx, labelmap_path: /config/model_cache/model.txt, model_type: yolo-generic, width: 96, height: 96, " +
+		"input_tensor: nchw, input_dtype: float"
+	err := errors.Join(yaml.Unmarshal([]byte(settings), &got), yaml.Unmarshal([]byte(`{detectors: {onnx: {type: onnx}}, model: {`+model+`},
+		models: [{devices: [onnx], `+model+`}], detect: {enabled: true},
+		objects: {track: [leaf, stem, weed], filters: {leaf: {threshold: 0.5}, stem: {threshold: 0.5}, weed: {threshold: 0.5}}}}`), &want))
+	if err != nil || !reflect.DeepEqual(got, want) {
+		t.Errorf("%v\n%s", err, text)
 	}
 }

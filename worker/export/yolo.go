@@ -58,14 +58,15 @@ func (c *Config) yoloUsage(file, names string) string {
 		"        print(name, scores[i], *boxes[i])",
 		"",
 		fmt.Sprintf(`# In Ultralytics: YOLO(%q).predict("image.jpg", iou=%g)`, file, overlap),
-		"# "+strings.Join(c.frigate(file), "\n#   "),
+		"# "+strings.Join(c.frigate(file), "\n# "),
 	)
 }
 
 // numbered matches the first line of a file of names that Frigate would read as pairs of an index and a name.
 var numbered = regexp.MustCompile(`^\pN+ `)
 
-// frigate returns a heading, and the lines of Frigate's settings. Frigate reports only the classes that it tracks, and by default only from a score of 0.7.
+// frigate returns Frigate's settings, indented below their headings. Its default detector cannot run ONNX, and its detection is off by default. It reports
+// only the classes that it tracks, and by default only from a score of 0.7.
 func (c *Config) frigate(file string) []string {
 	const folder = "/config/model_cache/"
 	width, height := c.taken()
@@ -82,22 +83,22 @@ func (c *Config) frigate(file string) []string {
 	if numbered.Match(names(c.Classes())) {
 		files, labels = "the model", "labelmap: {"+strings.Join(indexed, ", ")+"}"
 	}
-	heading := "In Frigate's config.yml, with " + files + " in /config/model_cache:"
+	model := []string{
+		"path: " + asJSON(folder+file), labels, "model_type: yolo-generic", fmt.Sprint("width: ", width), fmt.Sprint("height: ", height),
+		"input_tensor: nchw", "input_dtype: float",
+	}
+	var all []string
 	if c.Model.Provenance != nil && !c.Model.CloseUps {
-		heading = "Frigate shows objects larger than this student has learned them, so it will miss some; train it with --for frigate.\n# " + heading
+		all = []string{"Frigate shows objects larger than this student has learned them, so it will miss some; train it with --for frigate."}
 	}
-	return []string{
-		heading,
-		"model:",
-		"  path: " + asJSON(folder+file),
-		"  " + labels,
-		"  model_type: yolo-generic",
-		fmt.Sprint("  width: ", width),
-		fmt.Sprint("  height: ", height),
-		"  input_tensor: nchw",
-		"  input_dtype: float",
-		"objects:",
-		"  track: [" + strings.Join(classes, ", ") + "]",
-		"  filters: {" + strings.Join(filters, ", ") + "}",
+	all = append(all, "In the config.yml of Frigate 0.16 to 0.18, with "+files+" in /config/model_cache:", "  detectors:", "    onnx: {type: onnx}", "  model:")
+	for _, line := range model {
+		all = append(all, "    "+line)
 	}
+	all = append(all, "  detect: {enabled: true}", "  objects:", "    track: ["+strings.Join(classes, ", ")+"]", "    filters: {"+strings.Join(filters, ", ")+"}",
+		"In Frigate 0.19, this takes the place of detectors and model:", "  models:", "    - devices: [onnx]")
+	for _, line := range model {
+		all = append(all, "      "+line)
+	}
+	return all
 }

@@ -48,9 +48,12 @@ func (e *Exporter) shapeInput(m *student.Model, c *export.Config) error {
 	if width, height := c.Input(); e.ending == safetensors && !c.AnyShape { // which takes any shape, and is only measured at one
 		c.Width, c.Height = min(width, nn.MaxSize), min(height, nn.MaxSize)
 	}
-	if e.input = image.Pt(c.Input()); max(e.input.X, e.input.Y) > nn.MaxSize {
+	if e.input = image.Pt(c.Input()); exceeds(e.input) {
 		return usage.Errorf("this student sees images of %d x %d pixels, but a file takes at most %d on a side; choose its input with --shape",
 			e.input.X, e.input.Y, nn.MaxSize)
+	}
+	if c.Shorter() == 0 && e.ending != safetensors {
+		e.noteTiles(c.Model)
 	}
 	return nil
 }

@@ -20,10 +20,32 @@ import (
 // halved is the scale, relative to the student's own, from which a file does that.
 const halved = 1.75
 
+// noticed is the factor between the sizes of objects from which export warns.
+const noticed = 1.25
+
+// ownShape is that of a usual image as a student sees it.
+func ownShape(c nn.ModelConfig) image.Point {
+	return image.Pt(arch.Frame(cmp.Or(c.Resize, c.Size), c.Aspect))
+}
+
+// exceeds reports whether no file can take a shape.
+func exceeds(shape image.Point) bool { return max(shape.X, shape.Y) > nn.MaxSize }
+
 // scaleIn returns how large the objects of a usual image are in some input, relative to the size that a student has learned.
 func scaleIn(input image.Point, c nn.ModelConfig) float64 {
-	width, height := arch.Frame(cmp.Or(c.Resize, c.Size), c.Aspect)
-	return min(float64(input.X)/float64(width), float64(input.Y)/float64(height))
+	own := ownShape(c)
+	return min(float64(input.X)/float64(own.X), float64(input.Y)/float64(own.Y))
+}
+
+// noteTiles says if a student's images are too large for any file, and how to keep their objects' size.
+func (e *Exporter) noteTiles(c nn.ModelConfig) {
+	const shrunk = 0.9
+	own := ownShape(c)
+	if scale := scaleIn(e.input, c); exceeds(own) && scale < shrunk {
+		e.console.Note(fmt.Sprintf("the student sees images at %d x %d pixels, but a file computes at most %d on a side, so objects in whole images will be %.1f times "+
+			"as large as it has learned them, which costs accuracy; give the file tiles of %.0f%% of an image's width and %.0f%% of its height, or use worker predict or serve",
+			own.X, own.Y, nn.MaxSize, scale, min(100, 100*float64(e.input.X)/float64(own.X)), min(100, 100*float64(e.input.Y)/float64(own.Y))))
+	}
 }
 
 // square returns the input that a student's Letterbox asks for.
@@ -44,14 +66,13 @@ func square(c nn.ModelConfig) image.Point {
 
 // padTo gives the file some input, and says if that does not suit the student.
 func (e *Exporter) padTo(input image.Point, c *export.Config) {
-	const noticed = 1.25
 	if half := input.Div(2); scaleIn(input, c.Model) >= halved && half.X%arch.Multiple == 0 && half.Y%arch.Multiple == 0 {
 		c.Frame, input = input, half
 	}
-	if scale := scaleIn(input, c.Model); max(scale, 1/scale) > noticed && e.Shape != "" {
-		width, height := arch.Frame(cmp.Or(c.Model.Resize, c.Model.Size), c.Model.Aspect)
+	if scale := scaleIn(input, c.Model); max(scale, 1/scale) > noticed && e.Shape != "" && !exceeds(ownShape(c.Model)) {
+		own := ownShape(c.Model)
 		e.console.Note(fmt.Sprintf("objects in whole images will be %.1f times as large as the student has learned them, which costs accuracy; its own shape is %dx%d",
-			scale, width, height))
+			scale, own.X, own.Y))
 	}
 	c.Width, c.Height, e.frame = input.X, input.Y, c.Frame
 }

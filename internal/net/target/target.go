@@ -18,6 +18,6 @@ var All = []Target{
 	{"photoprism", "PhotoPrism's labels", ".onnx"},
 	{"onnxruntime", "ONNX Runtime in apps and web pages: uint8 [N, size, size, channels]", ".onnx"},
 	{"micro", "TensorFlow Lite Micro and NPUs: an integer network, its C array and an example", ""},
-	{"tflite", "TensorFlow Lite (LiteRT): Android, iOS, Frigate", ".tflite"},
+	{"tflite", "TensorFlow Lite (LiteRT): Android, iOS, Frigate's classifiers", ".tflite"},
 	{"browser", "a web page that classifies images or the camera's view, without a server", ""},
 }

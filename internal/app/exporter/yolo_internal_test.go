@@ -1,0 +1,26 @@
+package exporter
+
+import (
+	"image"
+	"strings"
+	"testing"
+
+	"pupil/internal/app/inference"
+	"pupil/worker/nn"
+)
+
+func TestFilesForLargeImagesAskForTiles(t *testing.T) {
+	for resize, want := range map[int]string{
+		2048: "0.6 times as large as it has learned them, which costs accuracy; give the file tiles of 56% of an image's width and 100% of its height",
+		1216: "", // whose objects lose only a twentieth
+		640:  "",
+	} {
+		var said strings.Builder
+		e := Exporter{console: inference.Console{Err: &said}, input: image.Pt(nn.MaxSize, nn.MaxSize)}
+		var c nn.ModelConfig
+		c.Resize, c.Aspect = resize, 16.0/9
+		if e.noteTiles(c); !strings.Contains(said.String(), want) || want == "" && said.Len() > 0 {
+			t.Errorf("a student of %d rows: %q", resize, said.String())
+		}
+	}
+}
