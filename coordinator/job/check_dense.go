@@ -73,7 +73,8 @@ func (d *decoder) checkDetector(s *Spec) {
 		d.refuse([]setting{{"teacher.size", s.Teacher.Size > 0}, {"teacher.head.tiles", h.Tiles > 0}, {"teacher.head.rescale", h.Rescale}, {"teacher.head.crops", h.Crops > 0}},
 			"does not apply with teacher.head.trained; remove it")
 	}
-	d.refuse([]setting{{"teacher.head.native", h.Native && !h.Trained}}, "has no effect without teacher.head.trained; remove it")
+	d.refuse([]setting{{"teacher.head.native", h.Native && !h.Trained}, {"teacher.head.crowds", h.Crowds && !h.Trained}},
+		"has no effect without teacher.head.trained; remove it")
 	switch {
 	case !d.ok("teacher.head.detect", "teacher.head.prompt"):
 	case !h.Detect:

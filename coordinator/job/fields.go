@@ -230,6 +230,10 @@ func networkFields() []Field {
 			Meaning: "With trained: run an ONNX file [as its makers do](boxes.md#from-another-detector). Otherwise images are resized and overlaps suppressed as for a student.",
 		},
 		{
+			Path: "teacher.head.crowds", Type: TypeBoolean, Default: "false",
+			Meaning: "With trained: keep an image's best 1,000 boxes of the job's classes. Otherwise the best 300 or 1,000 of all classes are kept, and the choice follows.",
+		},
+		{
 			Path: "teacher.head.rescale", Type: TypeBoolean, Default: "false",
 			Meaning: "With detect: correct the boxes for a teacher.size below the model's own, at which they come out too large.",
 		},

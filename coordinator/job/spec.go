@@ -128,6 +128,7 @@ type Head struct {
 	Unlabelled int  `yaml:"unlabelled" json:"unlabelled,omitempty"` // limit on the unlabelled images that it sees; 0: all
 	Trained    bool `yaml:"trained" json:"trained,omitempty"`       // it has classes of its own, which the names choose among
 	Native     bool `yaml:"native" json:"native,omitempty"`         // such a detector's ONNX file runs as in its makers' programs
+	Crowds     bool `yaml:"crowds" json:"crowds,omitempty"`         // up to 1,000 of its boxes are kept, after the choice of classes
 	Rescale    bool `yaml:"rescale" json:"rescale,omitempty"`       // correct its boxes for an input that is smaller than its own
 	Crops      int  `yaml:"crops" json:"crops,omitempty"`           // limit on an image's boxes that Teacher.Second names; 0: none
 

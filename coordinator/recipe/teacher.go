@@ -129,6 +129,7 @@ func (r *Recipe) writeDetector() {
 	f.set("teacher.head.detect", true, "the teacher finds the objects that the prompt names")
 	f.add("teacher.head.trained", w.Teacher.Finds, "among its own classes")
 	f.add("teacher.head.native", w.Teacher.Finds && !w.Teacher.Student, "with its makers' letterbox and suppression of overlaps")
+	f.add("teacher.head.crowds", w.Teacher.Finds, "objects of other classes cannot crowd out those of the job")
 	f.add("teacher.head.rescale", w.Pictures.Frame.TeacherSize > 0, "correct its boxes for the smaller input")
 	if w.Second != nil {
 		f.set("teacher.head.crops", detector.UsualCrops, "the most boxes in an image that the second teacher names")

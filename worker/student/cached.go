@@ -38,6 +38,9 @@ func Teacher(j *setup.Job) (*Model, error) {
 		if m.letterboxes() && !j.Spec.Teacher.Head.Native {
 			m.convention = m.convention.Earlier()
 		}
+		if j.Spec.Teacher.Head.Crowds && m.findsOwn() {
+			err = m.expectCrowds(j)
+		}
 		unshared := m.frozen
 		m.frozen = sync.OnceValues(func() (*nn.Frozen, error) {
 			if m.settled.Store(true); m.Network != j.Teacher { // it was resized

@@ -33,7 +33,7 @@ func (c *Classifier) Finder() *detector.Head {
 // patchLayout is that of an image that a detector has seen in some tiles along a side.
 func (m *Model) patchLayout(tiles int) feature.Layout {
 	if m.findsOwn() {
-		return feature.Layout{Width: detector.TrainedWidth(m.convention)}
+		return feature.Layout{Width: m.keeper().Width()}
 	}
 	return feature.Layout{Width: len(detector.Views(tiles)) * m.detector().Width(), Half: true}
 }

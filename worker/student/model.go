@@ -15,6 +15,7 @@ import (
 	"pupil/internal/net/graph"
 	"pupil/internal/net/yolo"
 	"pupil/internal/task"
+	"pupil/internal/task/detector"
 	"pupil/internal/task/tasks"
 	"pupil/storage"
 	"pupil/storage/weights"
@@ -49,6 +50,7 @@ type Model struct {
 
 	rescales   bool            // a detector corrects its boxes for a reduced input; see job.Head.Rescale
 	convention yolo.Convention // of a detector's ONNX file
+	crowds     detector.Keeper // of a job with teacher.head.crowds
 
 	file *featurefile.Teacher // in place of a network, of a teacher that is a file of features
 

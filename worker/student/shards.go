@@ -116,7 +116,11 @@ func (x *Extractor) open(ctx context.Context, d *dataset.Dataset) (err error) {
 		}
 		return nil
 	})
-	x.store, err = x.openPass([]any{x.teacher.function(), d.Decoding()}, x.layout(), compute)
+	function := []any{x.teacher.function(), d.Decoding()}
+	if wanted := x.teacher.crowds.Wanted; wanted != nil {
+		function = append(function, wanted)
+	}
+	x.store, err = x.openPass(function, x.layout(), compute)
 	if d == x.job.Data {
 		x.store.Given = x.job.TeacherKept
 	}

@@ -12,6 +12,7 @@ import (
 	"pupil/internal/task/detector"
 	"pupil/internal/task/tasks"
 	"pupil/worker/nn"
+	"pupil/worker/setup"
 )
 
 // This file holds how a detector with classes of its own runs and teaches. It is a student for boxes, or a network in ONNX.
@@ -81,27 +82,57 @@ func (r *Mapper) letterboxed(s *Scene) (*task.Map, error) {
 	return out, nil
 }
 
-// listAll is the pass of a teacher. A map's Values are those of detector.Keep.
+// expectCrowds makes a job's detector keep the boxes of the job's classes first.
+func (m *Model) expectCrowds(j *setup.Job) error {
+	w, err := wordsOf(j)
+	if err != nil {
+		return err
+	}
+	t, err := detector.NewTrained(m.Config.Classes, w.Classes, w.Descriptions)
+	if err != nil {
+		return fmt.Errorf("%w: %w", ErrWords, err)
+	}
+	m.crowds = t.Keeper()
+	return nil
+}
+
+func (m *Model) keeper() detector.Keeper {
+	if m.crowds.Ample {
+		return m.crowds
+	}
+	return detector.NewKeeper(m.convention)
+}
+
+// listAll is the pass of a teacher. A map's Values are those of its keeper. The choice of classes matters only to a crowded image, so the cache has the
+// others for any choice.
 func (c *computer) listAll(ctx context.Context, w *work) error {
+	chosen := c.model.keeper()
 	return c.each(ctx, w, func(i int, data []byte) (broken, err error) {
 		to, by := &w.results[i], w.items[i].Decoding
+		var m *task.Map
+		list := func(k detector.Keeper, key []byte) {
+			if to.Dense = new(task.Map); c.cache != nil && m == nil {
+				to.Dense.Values, to.Cached = c.cache.Get(ctx, key)
+			}
+			if !to.Cached && c.config.cachedOnly {
+				to.Broken = errUncached
+			}
+			if to.Cached || to.Broken != nil {
+				return
+			}
+			if m == nil {
+				if m, broken, err = c.mapOf(ctx, data, by); broken != nil || err != nil {
+					return
+				}
+			}
+			if to.Dense.Values = k.Keep(m, len(c.model.Config.Classes)); c.cache != nil {
+				c.cache.Put(ctx, key, to.Dense.Values)
+			}
+		}
 		_, key := cacheKeys(data, by)
-		if to.Dense = new(task.Map); c.cache != nil {
-			to.Dense.Values, to.Cached = c.cache.Get(ctx, key)
+		if list(detector.Keeper{Ample: chosen.Ample}, key); chosen.Wanted != nil && detector.Full(to.Dense.Values) {
+			list(chosen, fmt.Append(key, chosen.Wanted))
 		}
-		if !to.Cached && c.config.cachedOnly {
-			to.Broken = errUncached
-		}
-		if to.Cached || to.Broken != nil {
-			return nil, nil
-		}
-		m, broken, err := c.mapOf(ctx, data, by)
-		if broken != nil || err != nil {
-			return broken, err
-		}
-		if to.Dense.Values = detector.Keep(c.model.convention, m, len(c.model.Config.Classes)); c.cache != nil {
-			c.cache.Put(ctx, key, to.Dense.Values)
-		}
-		return nil, nil
+		return broken, err
 	})
 }

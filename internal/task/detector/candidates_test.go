@@ -60,9 +60,31 @@ func TestClassesAreChosenBeforeTheLimit(t *testing.T) {
 			t.Fatal(err)
 		}
 		finder.Most = m.Most
-		predicted, taught := finder.Predict(m, task.Options{Threshold: 0.25}).(boxes.Prediction), finder.Find(detector.Keep(yolo.V8, m, 2))
+		predicted, taught := finder.Predict(m, task.Options{Threshold: 0.25}).(boxes.Prediction), finder.Find(detector.NewKeeper(yolo.V8).Keep(m, 2))
 		if len(predicted.Boxes) != want || len(taught) != want {
 			t.Errorf("%s: %d boxes are predicted and %d taught, want %d", class, len(predicted.Boxes), len(taught), want)
+		}
+	}
+}
+
+func TestNoCrowdHidesTheChosenClass(t *testing.T) {
+	for crowd, want := range map[int][2]int{400: {400, 2}, 1600: {1000, 2}} {
+		table := []float32{40, 50, 4, 4, 0, 0.5, 50, 50, 4, 4, 0, 0.4}
+		for i := range crowd {
+			table = append(table, float32(2+i%40*2), float32(2+i/40*2), 2, 2, 0.9, 0)
+		}
+		m := listed(t, yolo.Generic, table...)
+		for i, class := range []string{"person", "dog"} {
+			finder, err := detector.NewTrained([]string{"person", "dog"}, []string{class}, nil)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got := len(finder.Find(finder.Keeper().Keep(m, 2))); got != want[i] {
+				t.Errorf("%d boxes of %s among %d people, want %d", got, class, crowd, want[i])
+			}
+		}
+		if full := detector.Full(detector.Keeper{Ample: true}.Keep(m, 2)); full != (crowd > 1000) {
+			t.Errorf("%d people fill the list: %t", crowd, full)
 		}
 	}
 }

@@ -28,21 +28,49 @@ type Trained struct {
 // TrainedThreshold is the score from which a box of a YOLO counts, as in Ultralytics.
 const TrainedThreshold = 0.25
 
-// TrainedWidth returns the number of values that are kept of an image. A detector that limits its boxes does so after the choice of classes, and so
-// needs room for those of other classes too.
-func TrainedWidth(c yolo.Convention) int {
+// Keeper says which boxes of an image a job keeps of a trained detector. It has room for a fixed number, and keeps the best.
+type Keeper struct {
+	Ample  bool   // there is room for a crowd
+	Wanted []bool // the detector's classes that are kept where not all boxes fit; nil: all
+}
+
+// NewKeeper returns the one for a detector's convention. A detector that limits its boxes does so after the choice of classes, and so needs room for
+// those of other classes too.
+func NewKeeper(c yolo.Convention) Keeper { return Keeper{Ample: c.Most > 0} }
+
+// Keeper returns the one with which no crowd of other classes can hide the chosen ones.
+func (t *Trained) Keeper() Keeper {
+	k := Keeper{Ample: true}
+	if slices.Contains(t.chosen, -1) {
+		for _, class := range t.chosen {
+			k.Wanted = append(k.Wanted, class >= 0)
+		}
+	}
+	return k
+}
+
+// Width returns the number of values that are kept of an image.
+func (k Keeper) Width() int {
 	const usual, ample = 300, 1000 // boxes
-	if c.Most > 0 {
+	if k.Ample {
 		return ample * boxes.ListWidth
 	}
 	return usual * boxes.ListWidth
 }
 
 // Keep returns those values, for a detector's map of so many classes.
-func Keep(c yolo.Convention, m *task.Map, classes int) []float32 {
-	values := make([]float32, TrainedWidth(c))
-	copy(values, boxes.List(unlimited(*m, classes, doubtful*TrainedThreshold)))
+func (k Keeper) Keep(m *task.Map, classes int) []float32 {
+	values, found := make([]float32, k.Width()), unlimited(*m, classes, doubtful*TrainedThreshold)
+	if k.Wanted != nil && len(found)*boxes.ListWidth >= len(values) {
+		found = slices.DeleteFunc(found, func(f boxes.Found) bool { return !k.Wanted[f.Class] })
+	}
+	copy(values, boxes.List(found))
 	return values
+}
+
+// Full reports whether some kept values have no room left.
+func Full(values []float32) bool {
+	return len(values) > 0 && len(boxes.Listed(values, faintest))*boxes.ListWidth == len(values)
 }
 
 // unlimited is boxes.Decode without the map's limit.
@@ -97,7 +125,7 @@ func (t *Trained) unknown() []int {
 	return subset.Where(len(t.classes), func(k int) bool { return !slices.Contains(t.chosen, k) })
 }
 
-// Find implements Finder, for the values of Keep.
+// Find implements Finder, for the values of a Keeper.
 func (t *Trained) Find(values []float32) []boxes.Found {
 	return t.choose(boxes.Listed(values, faintest))
 }

@@ -129,7 +129,7 @@ func TestBoxesFromONNX(t *testing.T) {
 	expect(t, plan("many second --task boxes --classes disc --teacher one/student"), `the teacher labelled \d+ unlabelled images`)
 	writeShapes(t, filepath.Join(folder, "more"), "boxes", 0, 85)
 	runIn(t, folder, programs.Coordinator, "update one more/many next --set steps=2 --set batch=4")
-	expect(t, string(testfile.Read(t, filepath.Join(folder, "next", "job", "job.yaml"))), `(?s)trained: true.*native: true`)
+	expect(t, string(testfile.Read(t, filepath.Join(folder, "next", "job", "job.yaml"))), `(?s)trained: true.*native: true.*crowds: true`)
 }
 
 // TestBoxesFromWords: a detector's boxes give a student the same weights from one worker, or from two with a resume. The detector has random weights, so the
