@@ -71,6 +71,7 @@ func updateCommand() *cobra.Command {
 	flags.Float64Var(&c.HoldOut, "hold-out", 0, "fraction of the new images to hold out, or 0 for none (default: as of the old ones)")
 	flags.StringVar(&c.Teacher, "teacher", "", "trained network to learn from, as for coordinator train but not a file of features, or none (default: the old job's)")
 	flags.StringSliceVar(&c.Classes, "classes", nil, "comma-separated names of new classes, for a student that was trained from class names")
+	flags.StringSliceVar(&c.Rename, "rename", nil, "read a label of IMAGES as another class: LABEL=CLASS, comma-separated (default: capitals and Label Studio's aliases are recognised)")
 	flags.BoolVar(&update.Replace, "replace", false, "IMAGES are the whole collection: drop the old images and classes that it lacks")
 	f.add(cmd)
 	return cmd

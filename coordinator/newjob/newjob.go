@@ -53,7 +53,8 @@ type Config struct {
 	Faces      bool   `json:",omitempty"` // the student learns the teacher's features of the faces in the images
 	FaceFinder string `json:",omitempty"` // YuNet's file; "": that of the Hugging Face hub
 
-	Update *Update // nil: the student is a first one
+	Update *Update  // nil: the student is a first one
+	Rename []string `json:",omitempty"` // LABEL=CLASS, for the labels of an Update that are to have another name
 
 	// Stated names the flags that the user has given. A job that goes on from a student keeps that student's limits, Matters and Set, unless they have a
 	// value here or are among these.

@@ -14,6 +14,7 @@ import (
 	"pupil/internal/base/subset"
 	"pupil/internal/base/usage"
 	"pupil/internal/data/classname"
+	"pupil/internal/data/partition"
 	"pupil/internal/data/site"
 	"pupil/internal/data/target"
 	"pupil/storage/dataset"
@@ -84,6 +85,7 @@ func (v *surveyor) openSite(ctx context.Context, place string, home *dataset.Sou
 func (v *surveyor) joinAnnotated(parts dataset.Parts, home *dataset.Source) *dataset.Source {
 	all := &dataset.Source{Place: parts[0].Place, Others: parts[0].Others}
 	for _, s := range parts {
+		partition.Respell(s, home.Classes)
 		for _, image := range s.Images {
 			image.Name = path.Join(s.Split, image.Name)
 			all.Images = append(all.Images, image)

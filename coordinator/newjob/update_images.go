@@ -60,7 +60,10 @@ func (v *surveyor) openUpdate(ctx context.Context) (parts dataset.Parts, more *d
 		}
 		return err
 	})
-	if parts = append(parts, copies...); err == nil && len(v.Sites) > 0 {
+	if parts = append(parts, copies...); err == nil {
+		err = v.recogniseClasses(parts)
+	}
+	if err == nil && len(v.Sites) > 0 {
 		err = v.addSites(ctx, &dataset.Source{Task: v.task, Classes: lineage.Extend(v.update.parent.Classes(), parts[0].Classes, false)}, more)
 	}
 	return parts, more, err

@@ -8,6 +8,7 @@ import (
 	"io"
 	"slices"
 
+	"pupil/internal/data/classname"
 	"pupil/internal/data/source"
 	"pupil/storage/labels"
 )
@@ -24,6 +25,8 @@ type Source struct {
 	Others  map[string]int // how many files are no images, by their ending in lower case; see Unread
 	Notes   []string       // what people may want to look into: classes whose names look the same, and such
 	Groups  string         // see Manifest.Groups
+
+	Aliases []classname.Alias // the classes of a model that some labels stand for, if their file says so
 
 	tables    source.Tables
 	ordered   bool        // the images stay in their order; else the classes are mixed evenly
@@ -129,7 +132,7 @@ func (p packedSources) fromSource(found *source.Source) *Source {
 	return &Source{
 		Place: found.Place, Classes: found.Classes, Images: images, Refused: mapped(found.Refused, refusal), Others: found.Others, Notes: found.Notes,
 		Task: found.Task, Split: found.Split, Layout: found.Layout, ordered: found.Ordered, temporary: []io.Closer{found}, packed: p[found],
-		Groups: found.Groups, tables: found.Tables,
+		Groups: found.Groups, tables: found.Tables, Aliases: found.Aliases,
 	}
 }
 

@@ -145,6 +145,8 @@ class Update(TypedDict, total=False):
     "how long to wait for a cluster that is unreachable, starting or electing a leader"
     priority: int
     "with --for-cluster, take workers from runs with a lower priority than `N`, which may be negative"
+    rename: Names
+    "read a label of IMAGES as another class: LABEL=CLASS, comma-separated"
     replace: bool
     "IMAGES are the whole collection: drop the old images and classes that it lacks"
     run: Text

@@ -28,6 +28,8 @@ class Load(TypedDict, total=False):
     "size at which that folder takes no more images, e.g. 500MB"
     keep_unsure: Text
     "folder to keep a sample of the images in if they are from another site, and those that go to a cascade's teacher, for coordinator update"
+    prior: Text
+    "expect the classes to be as frequent as in the training images (labels), or as at the site of this name (default: as the student has learned; that of uneven classes finds all equally well)"
     prompt: Items
     "prompt template for --classes, with {} for the class name; several are averaged (default: a photo of a {}.)"
     size: int
@@ -65,6 +67,8 @@ class Export(TypedDict, total=False):
     "alias of --images"
     precision: Text
     "float32, or with --for also float16 (half the size), int8 (under a third of the size, and usually faster) or integer (no floating point at all, as --for micro always has it)"
+    prior: Text
+    "expect the classes to be as frequent as in the training images (labels), or as at the site of this name (default: as the student has learned; that of uneven classes finds all equally well)"
     rename: Items
     "rename a class in the exported file: OLD=NEW, or JSON {\"OLD\": \"NEW\", ...} (repeatable)"
     shape: Text

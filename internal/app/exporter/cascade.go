@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"runtime"
+	"slices"
 
 	"pupil/internal/app/inference"
 	"pupil/internal/base/plural"
@@ -71,7 +72,7 @@ func (e *Exporter) cascadeFiles(ctx context.Context, key string, c export.Config
 
 // measureCascade scores a sample of the Images as predict answers them, which the file does too. Their labels may be the classes' new names.
 func (e *Exporter) measureCascade(ctx context.Context, renamed []string, s *Summary) error {
-	set, err := e.console.OpenFor(ctx, e.task, e.Images, e.Labels)
+	set, err := e.console.OpenFor(ctx, e.task, slices.Concat(renamed, e.cascade.Classifier.Classes), e.Images, e.Labels)
 	if err != nil {
 		return err
 	}

@@ -37,7 +37,7 @@ func (e *Exporter) sample(ctx context.Context, m *student.Model, renamed, traine
 		s.names = trained
 		return s, err
 	}
-	set, err := e.console.OpenFor(ctx, e.task, e.Images, e.Labels)
+	set, err := e.console.OpenFor(ctx, e.task, slices.Concat(renamed, trained), e.Images, e.Labels)
 	if err != nil {
 		return sample{}, err
 	}

@@ -19,7 +19,7 @@ func Calibrate(ctx context.Context, r *inference.Runner, m *student.Model, input
 	if err != nil {
 		return nil, nil, err
 	}
-	set, err := r.OpenFor(ctx, p.Task(), inputs, r.Labels)
+	set, err := r.OpenFor(ctx, p.Task(), p.Classifier.Classes, inputs, r.Labels)
 	if err != nil {
 		return nil, nil, err
 	}

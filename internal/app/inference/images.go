@@ -26,10 +26,11 @@ type Labels struct {
 	Columns struct{ Image, Label, Encoding string }
 }
 
-// OpenFor finds every image, and reads the labels for a task where there are any.
-func (c Console) OpenFor(ctx context.Context, t task.Task, args []string, l Labels) (*images.Set, error) {
-	l.Task = t.Name()
-	return c.OpenImages(ctx, args, l, EveryImage(t.Traits().ByClass))
+// OpenFor finds every image, and reads the labels for a task where there are any. Those that stand for a model's classes get their names.
+func (c Console) OpenFor(ctx context.Context, t task.Task, classes, args []string, l Labels) (*images.Set, error) {
+	o := EveryImage(t.Traits().ByClass)
+	l.Task, o.Known = t.Name(), classes
+	return c.OpenImages(ctx, args, l, o)
 }
 
 // EveryImage returns the options of commands that answer for each image, whether it has a label or not.

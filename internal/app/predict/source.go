@@ -64,7 +64,7 @@ func RunWith(ctx context.Context, r *inference.Runner, m *student.Model, inputs 
 type predictorSource struct{ run *run }
 
 func (s predictorSource) Open(ctx context.Context, args []string) (*images.Set, error) {
-	return s.run.OpenFor(ctx, s.run.predictor.Task(), args, s.run.Labels)
+	return s.run.OpenFor(ctx, s.run.predictor.Task(), s.run.predictor.Classifier.Classes, args, s.run.Labels)
 }
 
 func (s predictorSource) Images(ctx context.Context, set *images.Set, c student.StreamConfig, take func(student.Result, task.Prediction) error) error {

@@ -17,6 +17,7 @@ import (
 	"pupil/internal/base/parallel"
 	"pupil/internal/base/plural"
 	"pupil/internal/data/assume"
+	"pupil/internal/data/classname"
 	"pupil/internal/data/labelfile"
 	"pupil/internal/data/target"
 	"pupil/storage"
@@ -71,6 +72,7 @@ type Set struct {
 	formats  []string         // of the drawings
 	splits   []string         // of the images, by their label files
 	used     []File
+	aliases  []classname.Alias
 	doubts   []error // why tables with boxes cannot be read
 	remarks  *remarks
 	results  *results // nil unless the labels are a detector's
@@ -128,6 +130,7 @@ type Labels struct {
 	Images  []Label  // in the order of Files.Images
 	Used    []File   // those of Files.Others that were read
 	Notes   []string
+	Aliases []classname.Alias
 	Findings
 }
 
@@ -182,7 +185,7 @@ func (s *Set) Read(ctx context.Context, task string, given []string) (*Labels, e
 		out.Images[i].Split = split
 	}
 	out.Tiny, out.Outside, out.Clipped = s.remarks.tally(tiny), s.remarks.tally(outside), s.remarks.tally(clipped)
-	out.Used, out.Notes = s.used, s.remarks.notes()
+	out.Used, out.Notes, out.Aliases = s.used, s.remarks.notes(), s.aliases
 	return out, cmp.Or(out.mostlyFaulty(), checkClasses(task, out.Classes))
 }
 

@@ -15,6 +15,7 @@ import (
 
 	"pupil/augment/filetype"
 	"pupil/internal/charset"
+	"pupil/internal/data/classname"
 )
 
 // drawing is the shapes on one image.
@@ -41,6 +42,7 @@ type document struct {
 	format   string
 	single   bool // it is about the image that it is named after
 	classes  []string
+	aliases  []classname.Alias
 	drawings []*drawing
 }
 

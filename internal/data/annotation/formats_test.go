@@ -159,3 +159,21 @@ func FuzzLabels(f *testing.F) {
 		read(t, root, asBoxes)
 	})
 }
+
+func TestLabelStudioTasksWithSeveralImages(t *testing.T) {
+	p := photo(t, 5, 4)
+	export := func(data string, places ...string) files {
+		var regions []string
+		for i, place := range places {
+			regions = append(regions, fmt.Sprintf(`{%s,"original_width":5,"original_height":4,"type":"rectanglelabels",`+
+				`"value":{"rectanglelabels":["%c"],"x":20,"y":25,"width":60,"height":50}}`, place, 'a'+i))
+		}
+		return files{"1.png": p, "2.png": p, "a.json": `[{"id":1,"data":` + data + `,"annotations":[{"result":[` + strings.Join(regions, ",") + `]}]}]`}
+	}
+	const want = "boxes a,b; 1.png b[20 25 80 75]; 2.png a[20 25 80 75]"
+	check(t, map[string]example{
+		"pages":      {export(`{"pages":["1.png","2.png"]}`, `"item_index":1`, `"item_index":0`), asBoxes, want, ""},
+		"two fields": {export(`{"left_url":"1.png","right_url":"2.png"}`, `"to_name":"right"`, `"to_name":"left"`), asBoxes, want, ""},
+		"unrelated":  {export(`{"one":"1.png","two":"2.png"}`, `"to_name":"right"`, `"to_name":"left"`), asBoxes, "error", "name each field like its <Image>"},
+	})
+}

@@ -4,11 +4,12 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
-	"pupil/augment/filetype"
+	"pupil/internal/base/subset"
+	"pupil/internal/data/classname"
+	"pupil/internal/data/labelfile"
 	"pupil/internal/data/target"
 )
 
@@ -27,6 +28,8 @@ type studioTask struct {
 type studioResult struct {
 	ID     string
 	Type   string
+	To     string  `json:"to_name"`
+	Page   int     `json:"item_index"`
 	Width  float64 `json:"original_width"`
 	Height float64 `json:"original_height"`
 	Value  struct {
@@ -54,13 +57,25 @@ func parseLabelStudio(data []byte, where string) (*document, error) {
 	if err := decodeJSON(data, &tasks); err != nil {
 		return nil, err
 	}
-	doc := &document{format: "Label Studio"}
+	doc := &document{format: labelfile.LabelStudio, aliases: classname.Aliases(data)}
+	var tags []string // the names of the images that have regions in any task
 	for _, t := range tasks {
-		if results, ok := t.results(); ok {
-			d := &drawing{image: t.image(), where: fmt.Sprintf("%s, task %.40s", where, t.ID)}
-			addRegions(d, results)
-			doc.drawings = append(doc.drawings, d)
+		results, _ := t.results()
+		for _, r := range results {
+			if r.kind() != "" && !slices.Contains(tags, r.To) {
+				tags = append(tags, r.To)
+			}
 		}
+	}
+	if len(tags) == 0 {
+		tags = []string{""}
+	}
+	for _, t := range tasks {
+		drawings, err := t.drawings(tags, fmt.Sprintf("%s, task %.40s", where, t.ID))
+		if err != nil {
+			return nil, err
+		}
+		doc.drawings = append(doc.drawings, drawings...)
 	}
 	if !slices.ContainsFunc(doc.drawings, func(d *drawing) bool { return !d.empty() }) {
 		return nil, nil
@@ -80,17 +95,36 @@ func (t studioTask) results() (results []studioResult, ok bool) {
 	return results, ok
 }
 
-func (t studioTask) image() string {
-	if name, ok := t.Data["image"].(string); ok {
-		return name
+// drawings returns one for each image that some tags show of a task.
+func (t studioTask) drawings(tags []string, where string) (all []*drawing, _ error) {
+	results, ok := t.results()
+	if !ok {
+		return nil, nil
 	}
-	for _, key := range slices.Sorted(maps.Keys(t.Data)) {
-		name, _ := t.Data[key].(string)
-		if address, _, _ := strings.Cut(name, "?"); filetype.Picture(name) || filetype.Picture(address) {
-			return name
+	var images []string
+	regions := map[string][]studioResult{}
+	for _, tag := range tags {
+		urls, sure := labelfile.StudioImages(t.Data, tag)
+		if !sure && len(tags) > 1 {
+			return nil, fmt.Errorf("task %.40s has regions on several images, and does not say which field is that of %.40q; name each field like its <Image>", t.ID, tag)
 		}
+		if len(urls) == 0 {
+			urls = []string{""}
+		}
+		for page, url := range urls {
+			for _, r := range results {
+				if (r.To == tag || len(tags) == 1) && r.Page == page {
+					regions[url] = append(regions[url], r)
+				}
+			}
+		}
+		images = append(images, urls...)
 	}
-	return ""
+	for _, url := range subset.Without(images, nil) {
+		all = append(all, &drawing{image: url, where: where})
+		addRegions(all[len(all)-1], regions[url])
+	}
+	return all, nil
 }
 
 func addRegions(d *drawing, results []studioResult) {

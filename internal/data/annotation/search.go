@@ -189,6 +189,7 @@ func (s *Set) takeGroup(group []*candidate) (entries []entry, _ error) {
 		if s.use(c.File); c.list != nil && c.list.fault == nil && c.single {
 			c.list.listed = true
 		}
+		s.aliases = append(s.aliases, c.aliases...)
 		if s.declared = append(s.declared, c.classes...); !slices.Contains(s.formats, c.format) {
 			s.formats = append(s.formats, c.format)
 		}

@@ -32,13 +32,14 @@ type export struct {
 	typed   bool                      // the answers may be free text
 	skipped func(record any) bool     // whether nobody has labelled it, as opposed to finding no tag; may be nil
 	join    func(document any)        // completes the records; may be nil
+	divide  func(document any) []any  // replaces records; may be nil
 }
 
 // exports lists the known formats. The first whose mark is in a file's first documents reads it; other JSON is read as a table.
 var exports = []export{
 	{
-		tool: "Label Studio", mark: "annotations.result.from_name annotations.result.value completions.result",
-		image: "data.image data.* file_upload", answers: labelStudioAnswers,
+		tool: LabelStudio, mark: "annotations.result.from_name annotations.result.value completions.result",
+		image: "data.image data.* file_upload", answers: labelStudioAnswers, divide: labelStudioRecords,
 		skipped: func(task any) bool { return len(labelStudioAnnotations(task)) == 0 },
 		boxes:   "annotations.result.value.x annotations.result.value.points annotations.result.value.rle",
 	},
@@ -231,6 +232,8 @@ func (x export) each(document any) func(yield func(string, any) bool) {
 		records := []any{document}
 		if x.records != "" {
 			records = at(document, x.records)
+		} else if x.divide != nil {
+			records = x.divide(document)
 		}
 		for _, record := range records {
 			object, _ := record.(map[string]any)

@@ -102,7 +102,7 @@ func (x *Index) spell(name string) (_ string, ambiguous bool) {
 	}
 	known := func(name string) bool { return name != "" && x.paths.Namesakes(pairing.Label{Path: name}) > 0 }
 	name = strings.ReplaceAll(name, `\`, "/")
-	if strings.Contains(name, "?d=") || strings.Contains(name, "://") {
+	if _, query, _ := strings.Cut(name, "?"); servedFile(query) != "" || strings.Contains(name, "://") {
 		if plain := fromURL(name); known(plain) {
 			return plain, false
 		}
@@ -173,12 +173,10 @@ func (r *reading) paired(t *Table) iter.Seq2[entry, error] {
 	}
 }
 
-// fromURL is the path in a URL, without escapes and a signature. Label Studio names local files as /data/local-files/?d=PATH.
+// fromURL is the path in a URL, without escapes and a signature. Label Studio may have it in the query.
 func fromURL(name string) string {
 	name, query, _ := strings.Cut(name, "?")
-	if local, ok := strings.CutPrefix(query, "d="); ok {
-		name = local
-	}
+	name = cmp.Or(servedFile(query), name)
 	if plain, err := url.PathUnescape(name); err == nil && plain != name {
 		return strings.ReplaceAll(plain, `\`, "/")
 	}

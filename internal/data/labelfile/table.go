@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
+	"pupil/internal/data/classname"
 	"pupil/internal/data/parquet"
 	"pupil/internal/data/target"
 )
@@ -44,6 +45,8 @@ type Table struct {
 	Declared bool             // they were picked from a list, not typed
 	Guess    bool             // the header suggests that a model chose them
 	Notes    []string         // what the file has besides, for people
+
+	Aliases []classname.Alias
 }
 
 // ErrUnrelated means that a file names none of the images.
@@ -104,7 +107,11 @@ func Read(data []byte, images *Index, c Columns) (*Table, error) {
 		return nil, err
 	}
 	r.encoding = encoding
-	return r.table(c.Task)
+	t, err := r.table(c.Task)
+	if err == nil && strings.HasPrefix(r.format, LabelStudio) {
+		t.Aliases = classname.Aliases(data)
+	}
+	return t, err
 }
 
 // recognise identifies a file's format by its content.

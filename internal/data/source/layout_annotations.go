@@ -258,7 +258,7 @@ func (c *contents) readAnnotations(ctx context.Context, masks []annotation.File,
 	}
 	s := c.source
 	s.Task, s.Layout, s.Classes, s.findings = o.Task, cmp.Or(labels.Format, "images without labels"), labels.Classes, labels.Findings
-	s.Notes = slices.Concat(s.Notes, labels.Notes, Lookalikes(s.Classes))
+	s.Notes, s.Aliases = slices.Concat(s.Notes, labels.Notes, Lookalikes(s.Classes)), labels.Aliases
 	c.usedFiles(labels.Used)
 	free, splits := spellings{}, annotation.FolderSplits(c.paths)
 	for i, l := range labels.Images {

@@ -46,7 +46,7 @@ func fromTable(_ context.Context, c *contents, o Options) (*Source, error) {
 	case len(tops) > 1:
 		c.note("the classes come from %s, not from the folders %s; to use the folders, pass --labels folders", some(t.files), some(namesOf(tops)))
 	}
-	c.tabled, t.taken = true, true
+	c.tabled, t.taken, c.source.Aliases = true, true, t.Aliases
 	c.source.Layout = fmt.Sprintf("%s in %s (%s)", o.kind().Plural, some(t.files), t.Format)
 	if !o.kind().ByClass {
 		c.tableTargets()

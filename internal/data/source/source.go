@@ -9,6 +9,7 @@ import (
 	"pupil/internal/base/bounded"
 	"pupil/internal/data/annotation"
 	"pupil/internal/data/assume"
+	"pupil/internal/data/classname"
 	"pupil/internal/data/target"
 	"pupil/storage"
 	"pupil/storage/labels"
@@ -28,6 +29,8 @@ type Source struct {
 	Ordered bool           // the images keep their original order
 	Tables  Tables         // of the first part
 	Groups  string         // the rule by which packed images have their groups
+
+	Aliases []classname.Alias // what the labels' file says about the classes of a model
 
 	columns  []string // the tags, if each has a column
 	typed    bool     // the tags are free text, whose spelling may vary

@@ -304,7 +304,7 @@ func (s *search) merge(f finding) {
 			t.Tags[at] = tags
 		}
 	}
-	t.files, s.read = append(t.files, f.String()), append(s.read, f.file)
+	t.files, t.Aliases, s.read = append(t.files, f.String()), append(t.Aliases, f.Aliases...), append(s.read, f.file)
 	for _, note := range f.Notes {
 		if !slices.ContainsFunc(t.notes, func(said string) bool { return strings.HasSuffix(said, note) }) { // of another split
 			t.notes = append(t.notes, fmt.Sprintf("%s: %s", f.file, note))

@@ -7,6 +7,8 @@ import (
 	"math"
 	"slices"
 	"strconv"
+
+	"pupil/internal/base/subset"
 )
 
 // Tagging is the label of an image with tags. A tag of the dataset that is in neither list does not apply.
@@ -58,3 +60,28 @@ type OtherError struct {
 
 func (e *OtherError) Error() string { return e.Err.Error() }
 func (e *OtherError) Unwrap() error { return e.Err }
+
+// Renamed returns tags, masks or boxes with other names for their classes, several of which may get the same. Other targets stay as they are.
+func Renamed(label string, rename func(class string) string) string {
+	all := func(classes []string) (renamed []string) {
+		for _, class := range classes {
+			renamed = append(renamed, rename(class))
+		}
+		return renamed
+	}
+	if t, err := DecodeTags(label); err == nil {
+		return Tagging{all(t.Yes), subset.Without(all(t.Unknown), all(t.Yes))}.Encode()
+	}
+	if o, err := DecodeObjects(label); err == nil {
+		for i, b := range o.Boxes {
+			o.Boxes[i].Class = rename(b.Class)
+		}
+		o.Unsought = all(o.Unsought)
+		return o.Encode()
+	}
+	if m, err := DecodeMask(label); err == nil {
+		m.Classes, m.Unsought = all(m.Classes), all(m.Unsought)
+		return m.As(subset.Without(m.Classes, nil)).Encode()
+	}
+	return label
+}

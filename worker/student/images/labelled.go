@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"pupil/augment/filetype"
+	"pupil/internal/data/partition"
 	"pupil/internal/data/source"
 	"pupil/internal/data/target"
 	"pupil/storage/dataset"
@@ -25,6 +26,7 @@ type Options struct {
 	GuessNames bool              // the names of files may be their classes, even if Labels does not say so
 	Say        func(line string) // gets what was understood
 	Test       bool              // of several splits, take the one to measure with
+	Known      []string          // a model's classes, whose spelling replaces that of the labels
 }
 
 // OpenLabelled is Open with the classes that dataset.OpenParts finds in folders and archives. Unless the options ask for all images, only one
@@ -68,6 +70,9 @@ func (r *reader) open(ctx context.Context, arg string) (part, error) {
 	r.opened = append(r.opened, parts...)
 	if r.Labels == "" && !r.GuessNames && strings.HasPrefix(parts[0].Layout, source.LayoutNames) {
 		return open(ctx, arg, r.stdin)
+	}
+	for _, s := range parts {
+		partition.Respell(s, r.Known)
 	}
 	lines := parts.Describe()
 	targeted := slices.ContainsFunc(parts[0].Images, func(m dataset.Image) bool { return m.Target != "" })
