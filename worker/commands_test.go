@@ -75,7 +75,7 @@ func TestCommandsPage(t *testing.T) {
 func TestKeywords(t *testing.T) {
 	serve, export := serveCommand(), exportCommand()
 	new(cobra.Command{Use: "worker"}).AddCommand(serve, export)
-	public := strings.Fields("listen tls-cert tls-key tokens-file origins label-studio label-studio-token max-requests max-images max-bytes max-pixels timeout teacher-queue drain")
+	public := strings.Fields("listen tls-cert tls-key tokens-file origins label-studio label-studio-images label-studio-token max-requests max-images max-bytes max-pixels timeout teacher-queue drain")
 	text := helppage.KeywordsHeader + helppage.Keywords("Load", serve, public...) + helppage.Keywords("Export", export, "json", "out")
 	testfile.Golden(t, "../deploy/python/pupil_vision/_worker.py", text, *updatePage, "go test ./worker -run Keywords -update")
 }

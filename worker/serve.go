@@ -61,7 +61,8 @@ func serveCommand() *cobra.Command {
 	f.StringVar(&s.options.Key, "tls-key", "", "PEM private key of the certificate")
 	f.StringVar(&s.options.TokensFile, "tokens-file", "", "file of bearer tokens, one per line; every request must present one of them")
 	f.StringSliceVar(&c.Origins, "origins", nil, "origins allowed to make cross-origin requests, e.g. http://localhost:3000, or * for all")
-	f.StringVar(&c.LabelStudio, "label-studio", "", "URL of a Label Studio to predict for; images are fetched from no other address")
+	f.StringVar(&c.LabelStudio, "label-studio", "", "URL of a Label Studio to predict for; images are fetched only from it and from --label-studio-images")
+	f.StringSliceVar(&c.LabelStudioImages, "label-studio-images", nil, "other URLs below which its images lie, such as that of a bucket with pre-signed URLs; they get no token")
 	f.StringVar(&c.LabelStudioToken, "label-studio-token", "", "access token of a user there; prefer PUPIL_LABEL_STUDIO_TOKEN, since other users can see flags")
 	f.BoolVar(&c.Private, "private", false, "listen on a Unix socket that only this user can reach, for the Python package")
 	f.Lookup("private").Hidden = true

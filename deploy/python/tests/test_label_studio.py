@@ -1,10 +1,13 @@
 """The round trip with a real Label Studio: predictions appear, are accepted and exported, and an update learns them."""
 
+import base64
+import http.server
 import json
 import os
 import random
 import socket
 import subprocess
+import threading
 import time
 
 import PIL.Image
@@ -41,6 +44,8 @@ def personal_token(tmp_path_factory):
         "COLLECT_ANALYTICS": "false",
         "LATEST_VERSION_CHECK": "false",
         "SENTRY_DSN": "",
+        "LOCAL_FILES_SERVING_ENABLED": "true",
+        "LOCAL_FILES_DOCUMENT_ROOT": str(tmp_path_factory.getbasetemp()),
     }
     with subprocess.Popen(command, env=os.environ | settings) as server:
         try:
@@ -123,3 +128,124 @@ def test_a_teacher_and_words(task, teacher, personal_token, tmp_path):
     with pupil.load(GIVEN / teacher, classes=COLOURS) as model:
         want = sorted(name for p in model.predict(tmp_path / "new") for name in (p.class_name if task == "boxes" else [p.label]))
     assert want and sorted(region["value"][region["type"]][0] for item in export for region in item["annotations"][0]["result"]) == want
+
+
+@pytest.fixture(scope="module")
+def finder(tmp_path_factory):
+    return first_student(tmp_path_factory.mktemp("finder"), "boxes")
+
+
+def control(tag, name, *labels, to="picture"):
+    return f'<{tag} name="{name}" toName="{to}">' + "".join(f"<Label {label}/>" for label in labels) + f"</{tag}>"
+
+
+PICTURE, BOXES = '<Image name="picture" value="$url"/>', control("RectangleLabels", "kind", 'value="blue"', 'value="red"')
+
+
+def new_project(interface, tasks=()):
+    project = api("POST", "projects", json={"title": "a project", "label_config": f"<View>{interface}</View>"})["id"]
+    if tasks:
+        api("POST", f"projects/{project}/import", json=tasks)
+    return project
+
+
+def retrieve(project, backend):
+    """Connects a backend, and returns its ID and the project's export with all predictions accepted."""
+    connected = api("POST", "ml", json={"project": project, "title": "Pupil", "url": backend + "/label-studio", "is_interactive": True})
+    for action in ("retrieve_tasks_predictions", "predictions_to_annotations"):
+        selection = {"selectedItems": {"all": True, "excluded": []}, "model_version": connected["model_version"]}
+        api("POST", f"dm/actions?id={action}&project={project}", json=selection)
+    return connected["id"], api("GET", f"projects/{project}/export?exportType=JSON")
+
+
+def inline(file):
+    return "data:image/png;base64," + base64.b64encode(file.read_bytes()).decode()
+
+
+def test_storages(finder, personal_token, tmp_path, capfd):
+    paint(tmp_path / "new", "boxes", 1)
+    file, asked = tmp_path / "new/new 0.png", []
+
+    class Bucket(http.server.BaseHTTPRequestHandler):
+        def do_GET(self):
+            asked.append(self.headers.get("Authorization", ""))
+            body = file.read_bytes() if ".png" in self.path else b"<ListBucketResult><KeyCount>1</KeyCount></ListBucketResult>"
+            self.send_response(200)
+            self.send_header("Content-Length", str(len(body)))
+            self.end_headers()
+            self.wfile.write(body * (self.command == "GET"))
+
+        do_HEAD = do_GET
+
+        def log_message(self, *_):  # which would have the signature
+            pass
+
+    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Bucket) as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        bucket = f"http://127.0.0.1:{server.server_port}"
+        local = f"/data/local-files/?d={tmp_path.name}/new/new 0.png"
+        own = {"s3://proxied/a.png", local, "http://localhost:8080" + local, inline(file)}
+        others = {"s3://signed/a.png", bucket + "/a.png"}
+        for flags, want in ([], own), (["--label-studio-images", bucket], own | others):
+            project = new_project(PICTURE + BOXES)
+            api("POST", "storages/localfiles", json={"project": project, "path": str(file.parent)})
+            for name in ("signed", "proxied"):
+                keys = {"aws_access_key_id": "id", "aws_secret_access_key": "secret", "region_name": "us-east-1", "s3_endpoint": bucket}
+                api("POST", "storages/s3", json={"project": project, "bucket": name, "presign": name == "signed", **keys})
+            api("POST", f"projects/{project}/import", json=[{"url": url} for url in own | others])
+            with serving(finder.student, "--label-studio", URL, *flags, PUPIL_LABEL_STUDIO_TOKEN=personal_token) as backend:
+                assert {item["data"]["url"] for item in retrieve(project, backend)[1]} == want
+        server.shutdown()
+    log = capfd.readouterr().err
+    assert "pre-signed" in log and "Signature" not in log
+    assert all(header == "" or header.startswith("AWS") for header in asked)
+
+
+def test_a_large_project_and_the_editor(finder, personal_token, tmp_path):
+    paint(tmp_path / "new", "boxes", 1)
+    project = new_project(PICTURE + BOXES, [{"url": inline(tmp_path / "new/new 0.png"), "notes": "x" * 2**21}] * 10)
+    with serving(finder.student, "--label-studio", URL) as backend:
+        connected, export = retrieve(project, backend)
+        assert len(export) == 10
+        for context in {"context": {"result": []}}, {}:
+            suggested = api("POST", f"ml/{connected}/interactive-annotating", json={"task": export[0]["id"], **context})["data"]["result"]
+            assert suggested and suggested == export[0]["annotations"][0]["result"]
+
+
+@pytest.mark.parametrize(
+    "interface",
+    [
+        PICTURE + control("RectangleLabels", "cold", 'value="Blue"') + control("RectangleLabels", "warm", 'value="Red"'),
+        PICTURE + control("RectangleLabels", "kind", 'value="Cold" predicted_values="blue"', 'value="red" alias="2"'),
+        PICTURE + control("Rectangle", "box") + control("Labels", "kind", 'value="blue"', 'value="red"'),
+        PICTURE + '<RectangleLabels name="kind" toName="picture" value="$labels"/>',
+        '<Image name="picture" valueList="$pages"/>' + BOXES,
+        '<Image name="picture" value="$shot.url"/>' + BOXES,
+    ],
+    ids=["two controls", "aliases", "labels apart", "labels from the task", "pages", "a nested field"],
+)
+def test_other_interfaces(interface, finder, personal_token, tmp_path):
+    truth = paint(tmp_path / "new", "boxes", 12)
+    urls = [f"/data/local-files/?d={tmp_path.name}/new/{name}" for name in truth]
+    tasks = [{"shot": {"url": url}} if "$shot" in interface else {"url": url, "labels": [{"value": colour} for colour in COLOURS]} for url in urls]
+    project = new_project(interface, [{"pages": urls[:6]}, {"pages": urls[6:]}] if "$pages" in interface else tasks)
+    api("POST", "storages/localfiles", json={"project": project, "path": str(tmp_path / "new")})
+    with serving(finder.student, "--label-studio", URL, PUPIL_LABEL_STUDIO_TOKEN=LEGACY_TOKEN) as backend:
+        (tmp_path / "export.json").write_text(json.dumps(retrieve(project, backend)[1]))
+    small = {"hold_out": 0, "minutes": 0.2, "set": {"epochs": 0, "steps": 2}}
+    newer = pupil.update(finder, tmp_path / "new", tmp_path / "second", labels=tmp_path / "export.json", **small)
+    old, new = (json.loads((tmp_path / run.folder / "job/train/manifest.json").read_text()) for run in (finder, newer))
+    assert (new["classes"], new["count"]) == (old["classes"], old["count"] + len(truth))
+
+
+def test_a_taxonomy_with_aliases(personal_token, tmp_path):
+    first, truth = first_student(tmp_path, "classes"), paint(tmp_path / "new", "classes", 12)
+    colours = '<Choice value="Colours" alias="c"><Choice value="Blue" alias="1"/><Choice value="Red" alias="2"/></Choice>'
+    tasks = [{"url": f"/data/local-files/?d={tmp_path.name}/new/{name}"} for name in truth]
+    project = new_project(f'{PICTURE}<Taxonomy name="kind" toName="picture">{colours}</Taxonomy>', tasks)
+    api("POST", "storages/localfiles", json={"project": project, "path": str(tmp_path / "new")})
+    with serving(first.student, "--label-studio", URL, PUPIL_LABEL_STUDIO_TOKEN=LEGACY_TOKEN) as backend:
+        (tmp_path / "export.json").write_text(json.dumps(retrieve(project, backend)[1]))
+    newer = pupil.update(first, tmp_path / "new", labels=tmp_path / "export.json", hold_out=0, minutes=0.2, set={"epochs": 0, "steps": 2})
+    old, new = (json.loads((tmp_path / run.folder / "job/train/manifest.json").read_text()) for run in (first, newer))
+    assert (new["classes"], new["count"]) == (COLOURS, old["count"] + len(truth))

@@ -17,7 +17,7 @@ import (
 // liftLimits leaves only the limits that worker predict has.
 func (s *Service) liftLimits() {
 	c := &s.Config
-	s.TokensFile, c.LabelStudio, c.Images = "", "", serve.DefaultConfig().Images // whatever the environment has for public servers
+	s.TokensFile, c.LabelStudio, c.LabelStudioImages, c.Images = "", "", nil, serve.DefaultConfig().Images // whatever the environment has for public servers
 	if !s.Chosen.Threads {
 		c.Threads = min(runtime.GOMAXPROCS(0), c.Images)
 	}

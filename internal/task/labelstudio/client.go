@@ -2,112 +2,120 @@ package labelstudio
 
 import (
 	"bytes"
+	"cmp"
 	"context"
-	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"net/url"
-	"slices"
 	"strings"
 	"sync/atomic"
 )
 
-// Client gets images from one Label Studio, and from no other address. It is safe for concurrent use.
+// Client gets images from one Label Studio and from some other addresses, and from nowhere else. It is safe for concurrent use.
+//
+// It follows redirects itself, since an http.Client would pass the token on to other ports of a host, and put signed URLs into its errors.
 type Client struct {
 	base   *url.URL
+	others []*url.URL
 	token  string
 	access atomic.Pointer[string] // what a personal access token was last exchanged for, which lasts a few minutes
-	http   http.Client
 }
 
-// NewClient takes the address of Label Studio, and a personal access token, a legacy token or "".
-func NewClient(address, token string) (*Client, error) {
-	base, err := url.Parse(address)
-	if err != nil || base.Scheme != "http" && base.Scheme != "https" || base.Hostname() == "" || base.User != nil || base.RawQuery != "" {
+// NewClient takes the address of Label Studio, a personal access token, a legacy token or "", and the other addresses below which images may be fetched.
+func NewClient(address, token string, others []string) (*Client, error) {
+	base, ok := parseAddress(address)
+	if !ok {
 		return nil, errors.New("the address of Label Studio must be a URL without a user or a query, such as http://localhost:8080")
 	}
-	base.Path = strings.TrimSuffix(base.Path, "/") + "/"
 	c := &Client{base: base, token: strings.TrimSpace(token)}
-	c.http.CheckRedirect = func(r *http.Request, before []*http.Request) error {
-		if len(before) > 5 {
-			return errors.New("too many redirects")
+	for _, address := range others {
+		u, ok := parseAddress(address)
+		if !ok {
+			return nil, errors.New("each address of Label Studio's images must be an HTTP URL without a user or a query, such as https://photos.s3.amazonaws.com")
 		}
-		return c.check(r.URL)
+		c.others = append(c.others, u)
 	}
 	return c, nil
 }
 
-// check refuses any other server.
-func (c *Client) check(u *url.URL) error {
-	if origin(u) != origin(c.base) {
-		return fmt.Errorf("it is at %.100q, but images are fetched only from %s", origin(u), origin(c.base))
+// Open returns the image that a task has at some address.
+func (c *Client) Open(ctx context.Context, task int64, address string) (io.ReadCloser, error) {
+	if address = strings.TrimSpace(address); strings.HasPrefix(address, "data:") {
+		data, err := inline(address)
+		return io.NopCloser(bytes.NewReader(data)), err
 	}
-	return nil
-}
-
-func origin(u *url.URL) string {
-	usual := map[string]string{"http": ":80", "https": ":443"}
-	return u.Scheme + "://" + strings.TrimSuffix(strings.ToLower(u.Host), usual[u.Scheme])
-}
-
-// Open returns the image of a task.
-func (c *Client) Open(ctx context.Context, p *Project, t Task) (io.ReadCloser, error) {
-	u, err := c.locate(p, t)
-	if err != nil {
-		return nil, err
-	}
-	response, err := c.get(ctx, u)
-	if err == nil && response.StatusCode == http.StatusUnauthorized && c.personal() {
+	urls, err := c.locate(task, address)
+	for _, u := range urls {
+		if !c.named(u) {
+			return nil, c.unnamed(u, false)
+		}
+		response, failed := c.follow(ctx, u)
+		if failed != nil {
+			return nil, failed
+		} else if response.StatusCode == http.StatusOK {
+			return response.Body, nil
+		}
 		response.Body.Close()
-		if err = c.refresh(ctx); err == nil {
-			response, err = c.get(ctx, u)
+		if err = cmp.Or(err, c.refusal(response)); response.StatusCode == http.StatusUnauthorized {
+			break
 		}
 	}
-	if err != nil {
-		return nil, err
-	}
-	if response.StatusCode != http.StatusOK {
-		response.Body.Close()
-		return nil, refusal(response)
-	}
-	return response.Body, nil
+	return nil, err
 }
 
-// locate returns the URL of a task's image. Label Studio itself serves those of its cloud storages.
-func (c *Client) locate(p *Project, t Task) (*url.URL, error) {
-	var data map[string]json.RawMessage
-	var address string
-	if json.Unmarshal(t.Data, &data) != nil || json.Unmarshal(data[p.field], &address) != nil || address == "" {
-		return nil, fmt.Errorf("the task has no URL in its field %.100q", p.field)
+// follow gets a URL, through redirects to the addresses that are named.
+func (c *Client) follow(ctx context.Context, u *url.URL) (*http.Response, error) {
+	const most = 6
+	for range most {
+		response, err := c.get(ctx, u)
+		if err == nil && c.own(u) && c.personal() && needsLogin(response) {
+			response.Body.Close()
+			if err = c.refresh(ctx); err == nil {
+				response, err = c.get(ctx, u)
+			}
+		}
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", origin(u), err)
+		}
+		if response.StatusCode/100 != 3 || c.own(u) && needsLogin(response) {
+			return response, nil
+		}
+		response.Body.Close()
+		next, err := response.Location()
+		if err != nil {
+			return nil, fmt.Errorf("%s redirects to something that is not a URL", origin(u))
+		}
+		if u = next; !c.named(u) {
+			return nil, c.unnamed(u, true)
+		}
 	}
-	if scheme, _, _ := strings.Cut(address, "://"); slices.Contains([]string{"s3", "gs", "azure-blob"}, scheme) {
-		address = fmt.Sprintf("tasks/%d/resolve/?fileuri=%s", t.ID, url.QueryEscape(base64.URLEncoding.EncodeToString([]byte(address))))
-	}
-	u, err := c.base.Parse(address)
-	if err != nil {
-		return nil, fmt.Errorf("%.100q is not a URL", address)
-	}
-	u.User, u.RawQuery = nil, strings.ReplaceAll(u.RawQuery, " ", "%20") // as a browser does
-	return u, c.check(u)
+	return nil, errors.New("too many redirects")
+}
+
+// needsLogin reports whether Label Studio has answered as it does without a valid token.
+func needsLogin(r *http.Response) bool {
+	return r.StatusCode == http.StatusUnauthorized || r.StatusCode == http.StatusForbidden || strings.Contains(r.Header.Get("Location"), "/user/login")
 }
 
 // personal reports whether the token is a JSON web token, and not one of the legacy kind.
 func (c *Client) personal() bool { return strings.Count(c.token, ".") == 2 }
 
 func (c *Client) get(ctx context.Context, u *url.URL) (*http.Response, error) {
-	r, err := http.NewRequestWithContext(ctx, http.MethodGet, u.String(), nil)
-	if err != nil {
-		return nil, err
-	}
-	if access := c.access.Load(); access != nil {
+	r := (&http.Request{Method: http.MethodGet, URL: u, Header: http.Header{}}).WithContext(ctx)
+	switch access := c.access.Load(); {
+	case !c.own(u):
+		if password, ok := u.User.Password(); ok {
+			r.SetBasicAuth(u.User.Username(), password)
+		}
+	case access != nil:
 		r.Header.Set("Authorization", "Bearer "+*access)
-	} else if c.token != "" && !c.personal() {
+	case c.token != "" && !c.personal():
 		r.Header.Set("Authorization", "Token "+c.token)
 	}
-	return c.http.Do(r)
+	return http.DefaultTransport.RoundTrip(r)
 }
 
 // refresh exchanges a personal access token for a short-lived one.
@@ -121,14 +129,14 @@ func (c *Client) refresh(ctx context.Context) error {
 		return err
 	}
 	r.Header.Set("Content-Type", "application/json")
-	response, err := c.http.Do(r)
+	response, err := http.DefaultTransport.RoundTrip(r)
 	if err != nil {
 		return err
 	}
 	defer response.Body.Close()
 	var answer struct{ Access string }
 	if response.StatusCode != http.StatusOK {
-		return refusal(response)
+		return c.refusal(response)
 	} else if err := json.NewDecoder(io.LimitReader(response.Body, 1<<16)).Decode(&answer); err != nil {
 		return fmt.Errorf("read the access token: %w", err)
 	}
@@ -136,9 +144,10 @@ func (c *Client) refresh(ctx context.Context) error {
 	return nil
 }
 
-func refusal(r *http.Response) error {
-	if r.StatusCode == http.StatusUnauthorized || r.StatusCode == http.StatusForbidden {
+func (c *Client) refusal(r *http.Response) error {
+	u := r.Request.URL
+	if c.own(u) && needsLogin(r) {
 		return fmt.Errorf("the server answered %d; set PUPIL_LABEL_STUDIO_TOKEN to a token from Account & Settings in Label Studio", r.StatusCode)
 	}
-	return fmt.Errorf("the server answered %d for %.200s", r.StatusCode, r.Request.URL.Path)
+	return fmt.Errorf("%s answered %d for %.200s", origin(u), r.StatusCode, u.Path)
 }

@@ -1,5 +1,5 @@
 // Package labelstudio is the part of a backend for Label Studio that knows its formats: requests, labelling interfaces, predictions, and how to get a
-// task's image. It follows label_studio/ml/api_connector.py and models.py of version 1.23.
+// task's images. It follows label_studio/ml/api_connector.py and models.py of version 1.23.
 package labelstudio
 
 import (
@@ -9,9 +9,9 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"slices"
-
-	"pupil/internal/task"
+	"regexp"
+	"strconv"
+	"strings"
 )
 
 // Request is the body of setup or predict.
@@ -19,22 +19,25 @@ type Request struct {
 	Schema      string `json:"schema"`       // in setup
 	LabelConfig string `json:"label_config"` // in predict
 	Tasks       Tasks  `json:"tasks"`
+	Params      struct {
+		Context *struct{} `json:"context"` // what the user has just drawn
+	} `json:"params"`
 }
 
 // Interface returns the project's labelling interface, which is XML.
 func (r Request) Interface() string { return cmp.Or(r.LabelConfig, r.Schema) }
+
+// Interactive reports whether the request comes from the editor, which takes one prediction in place of a list. It may lack a context, but only its
+// task comes with drafts.
+func (r Request) Interactive() bool {
+	return len(r.Tasks.First) == 1 && (r.Params.Context != nil || r.Tasks.First[0].Drafts != nil)
+}
 
 // Tasks are those of a request, up to a limit.
 type Tasks struct {
 	Most  int // to be set before decoding
 	First []Task
 	More  bool // the request has more than Most
-}
-
-// Task is what Label Studio calls an item to label.
-type Task struct {
-	ID   int64           `json:"id"`
-	Data json.RawMessage `json:"data"` // an object with the image's URL, and whatever else the user has imported
 }
 
 // UnmarshalJSON implements json.Unmarshaler.
@@ -54,56 +57,76 @@ func (t *Tasks) UnmarshalJSON(data []byte) error {
 	return nil
 }
 
+// ShowsSeveral reports whether the start of a request shows that it has more than one task.
+func ShowsSeveral(start []byte) bool {
+	d := json.NewDecoder(bytes.NewReader(start))
+	for _, err := d.Token(); err == nil; err = d.Decode(new(json.RawMessage)) {
+		if key, _ := d.Token(); key == "tasks" {
+			first, _ := d.Token()
+			return first == json.Delim('[') && d.Decode(new(struct{})) == nil && d.More()
+		}
+	}
+	return false
+}
+
+// Task is what Label Studio calls an item to label.
+type Task struct {
+	ID     int64           `json:"id"`
+	Data   json.RawMessage `json:"data"` // an object with the images' URLs, and whatever else the user has imported
+	Drafts []struct{}      `json:"drafts"`
+}
+
+// variable is how an attribute refers to a task's data, as in $image, $camera.frame or $pages[0].
+var variable = regexp.MustCompile(`\$[\w.\[\]]+`)
+
+// value returns what an attribute stands for in a task: the value of a variable, or a text with its variables filled in. It is nil if one is missing.
+func (t Task) value(attribute string) json.RawMessage {
+	if v := member(t.Data, strings.TrimPrefix(attribute, "$")); v != nil {
+		return v
+	}
+	if variable.FindString(attribute) == attribute {
+		if v := t.at(attribute); v != nil {
+			return v
+		}
+		return member(t.Data, "$undefined$") // a file that was imported before the project had an interface
+	}
+	complete := true
+	text, _ := json.Marshal(variable.ReplaceAllStringFunc(attribute, func(name string) (text string) { // a string cannot fail
+		v := t.at(name)
+		if complete = complete && v != nil; json.Unmarshal(v, &text) != nil {
+			return string(v)
+		}
+		return text
+	}))
+	if !complete {
+		return nil
+	}
+	return text
+}
+
+// at returns the value of a variable, or nil.
+func (t Task) at(name string) json.RawMessage {
+	v := t.Data
+	for key := range strings.FieldsFuncSeq(name, func(r rune) bool { return strings.ContainsRune("$.[]", r) }) {
+		v = member(v, key)
+	}
+	return v
+}
+
+// member returns a member of an object or an element of a list, or nil.
+func member(v json.RawMessage, key string) json.RawMessage {
+	var object map[string]json.RawMessage
+	var list []json.RawMessage
+	if json.Unmarshal(v, &object) == nil {
+		return object[key]
+	}
+	if i, err := strconv.Atoi(key); err == nil && json.Unmarshal(v, &list) == nil && 0 <= i && i < len(list) {
+		return list[i]
+	}
+	return nil
+}
+
 // Version names a model by all that its predictions depend on.
 func Version(parts []string) string {
 	return fmt.Sprintf("pupil-%.4x", sha256.Sum256(fmt.Appendf(nil, "%q", parts)))
-}
-
-// Prediction is the answer for one task.
-type Prediction struct {
-	Result  []Region `json:"result"`
-	Score   float64  `json:"score"` // of the least certain region, so that sorting by it brings up the doubtful images; 0: there is none
-	Version string   `json:"model_version"`
-}
-
-// Region is a box, or the choices for the whole image.
-type Region struct {
-	ID     string         `json:"id"`
-	Type   string         `json:"type"`
-	From   string         `json:"from_name"`
-	To     string         `json:"to_name"`
-	Value  map[string]any `json:"value"`
-	Score  float64        `json:"score"`
-	Width  int            `json:"original_width,omitempty"`
-	Height int            `json:"original_height,omitempty"`
-}
-
-// Convert returns a prediction in the project's terms, without the classes that it lacks.
-func (p *Project) Convert(prediction task.Prediction, version string) Prediction {
-	out := Prediction{Result: []Region{}, Version: version}
-	add := func(r Region) {
-		r.ID, r.Type, r.From, r.To = fmt.Sprint("pupil-", len(out.Result)), p.kind, p.control, p.image
-		out.Result, out.Score = append(out.Result, r), min(cmp.Or(out.Score, 1), r.Score)
-	}
-	if located, ok := prediction.(task.Locator); ok {
-		objects, width, height := located.Objects()
-		for _, o := range objects {
-			if label, known := p.labels[o.Name]; known {
-				b := o.Box.Scaled(100, 100)
-				value := map[string]any{"x": b[0], "y": b[1], "width": b.Width(), "height": b.Height(), "rotation": 0, p.kind: []string{label}}
-				add(Region{Value: value, Score: o.Confidence, Width: width, Height: height})
-			}
-		}
-		return out
-	}
-	choices, score := []string{}, 1.0
-	for _, l := range prediction.(task.Sortable).Labels().Labels {
-		if label, known := p.labels[l.Name]; known && (p.multiple || len(choices) == 0) && !slices.Contains(choices, label) {
-			choices, score = append(choices, label), min(score, l.Confidence)
-		}
-	}
-	if len(choices) > 0 {
-		add(Region{Value: map[string]any{p.kind: choices}, Score: score})
-	}
-	return out
 }

@@ -2,19 +2,32 @@ package labelstudio
 
 import (
 	"cmp"
+	"encoding/json"
 	"encoding/xml"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 
+	"pupil/internal/data/classname"
 	"pupil/internal/task"
 )
 
 // maxInterface is far more than an interface with 20,000 choices takes.
 const maxInterface = 4 << 20
 
-// ControlFor returns the tag of a labelling interface that takes a task's predictions, or "" if there is none.
+// The tags of a labelling interface, in lower case. A control's tag is also the type of its regions.
+const (
+	imageTag           = "image"
+	choicesTag         = "choices"
+	taxonomyTag        = "taxonomy"
+	rectangleLabelsTag = "rectanglelabels"
+	rectangleTag       = "rectangle" // which leaves the labels to a labelsTag
+	labelsTag          = "labels"
+)
+
+// ControlFor returns the usual tag of a labelling interface that takes a task's predictions, or "" if there is none.
 func ControlFor(t task.Task) string {
 	switch traits := t.Traits(); {
 	case traits.Detected:
@@ -29,80 +42,200 @@ func ControlFor(t task.Task) string {
 type Project struct {
 	Missing []string // the model's classes that the interface lacks
 
-	kind           string            // of the regions
-	control, image string            // the names of the two tags
-	field          string            // of a task's data, which has the image's URL
-	multiple       bool              // several choices may be made
-	labels         map[string]string // by the model's class
+	classes []string
+	images  []image // those that take predictions
 }
 
-// control is a tag that labels an image.
-type control struct {
-	attributes map[string]string
-	labels     map[string]string // by each name that a class may have for it, also in lower case
+// tag is an image or a control.
+type tag struct {
+	kind       string
+	attributes map[string]string // by their names in lower case
+	labels     labels
 }
 
-// NewProject finds the control of an interface that has the most of a model's classes. A class goes to the label with its name, whatever the case, or
-// to one that lists it in predicted_values.
+func (t tag) name() string { return t.attributes["name"] }
+
+// dynamic reports whether a control takes labels from each task's data.
+func (t tag) dynamic() bool { return strings.HasPrefix(t.attributes["value"], "$") }
+
+// image is an <Image> with the controls that can take its predictions.
+type image struct {
+	name      string
+	value     string // the attribute that gives its URL
+	pages     bool   // that gives a list of URLs
+	controls  []tag
+	rectangle string // the name of its <Rectangle>, if it has one
+}
+
+// NewProject finds the images of an interface whose controls have some of a model's classes.
 func NewProject(config string, t task.Task, classes []string) (*Project, error) {
-	tag := ControlFor(t)
-	controls, fields, err := parse(config, tag)
+	tags, err := parse(config)
 	if err != nil {
 		return nil, fmt.Errorf("the labelling interface cannot be read: %w", err)
 	}
-	var best *Project
-	for _, c := range controls {
-		a := c.attributes
-		p := &Project{kind: strings.ToLower(tag), control: a["name"], image: a["toname"], field: fields[a["toname"]], multiple: a["choice"] == "multiple", labels: map[string]string{}}
-		if p.field == "" || a["perregion"] == "true" || len(c.labels) == 0 {
+	p, usual := &Project{classes: classes, Missing: slices.Clone(classes)}, ControlFor(t)
+	for _, shown := range tags {
+		a := shown.attributes
+		m := image{name: shown.name(), value: cmp.Or(a["valuelist"], a["value"]), pages: a["valuelist"] != ""}
+		if shown.kind != imageTag || !strings.Contains(m.value, "$") {
 			continue
 		}
-		for _, class := range classes {
-			if label := cmp.Or(c.labels[class], c.labels[strings.ToLower(class)]); label != "" {
-				p.labels[class] = label
-			}
-		}
-		if best == nil || len(p.labels) > len(best.labels) {
-			best = p
+		m.takeControls(tags, strings.EqualFold(usual, rectangleLabelsTag), classes)
+		places, dynamic := m.places(Task{}, classes), slices.ContainsFunc(m.controls, tag.dynamic)
+		if len(places) > 0 || dynamic {
+			p.images = append(p.images, m)
+			p.Missing = slices.DeleteFunc(p.Missing, func(class string) bool { return dynamic || places[class].control != nil })
 		}
 	}
-	if best == nil || len(best.labels) == 0 {
-		return nil, fmt.Errorf("the labelling interface needs an <Image> with one URL, and <%s> for it with some of the model's classes: %s", tag, task.Some(classes, 10))
+	if len(p.images) == 0 {
+		return nil, fmt.Errorf("the labelling interface needs an <Image> with a URL from the task, and <%s> for it with some of the model's classes: %s",
+			usual, task.Some(classes, 10))
 	}
-	best.Missing = slices.DeleteFunc(slices.Clone(classes), func(class string) bool { return best.labels[class] != "" })
-	return best, nil
+	return p, nil
 }
 
-// parse returns the controls with some tag, and the field of each image by its name.
-func parse(config, tag string) (controls []control, fields map[string]string, err error) {
-	const most = 100 // controls
-	if len(config) > maxInterface {
-		return nil, nil, fmt.Errorf("it has %d bytes; the limit is %d", len(config), maxInterface)
+// takeControls finds the controls that put boxes on the image, or else those that classify all of it.
+func (m *image) takeControls(tags []tag, boxes bool, classes []string) {
+	own := slices.DeleteFunc(slices.Clone(tags), func(t tag) bool {
+		return !slices.Contains(names(t.attributes["toname"]), m.name) || t.attributes["perregion"] == "true"
+	})
+	rectangle := slices.IndexFunc(own, func(t tag) bool { return t.kind == rectangleTag })
+	if rectangle >= 0 {
+		m.rectangle = own[rectangle].name()
 	}
-	fields, inside := map[string]string{}, false
+	for _, t := range own {
+		classifies := (t.kind == choicesTag || t.kind == taxonomyTag) && (!m.pages || t.attributes["peritem"] == "true")
+		locates := t.kind == rectangleLabelsTag || t.kind == labelsTag && rectangle >= 0
+		if boxes && locates || !boxes && classifies {
+			m.controls = append(m.controls, t)
+		}
+	}
+	if boxes && len(m.controls) == 0 && rectangle >= 0 && len(classes) == 1 { // whose boxes need no label
+		own[rectangle].labels.add(option{Value: classes[0]}, nil)
+		m.controls = own[rectangle : rectangle+1]
+	}
+}
+
+// place is where a class goes.
+type place struct {
+	control *tag
+	path    []string // its label, after those that the label is nested in
+}
+
+func (p place) label() string { return p.path[len(p.path)-1] }
+
+// places gives each class to the control that has a label for it. If several have, it takes the one with most of the classes.
+func (m image) places(t Task, classes []string) map[string]place {
+	var each []map[string]place
+	for i, c := range m.controls {
+		known, found := c.labels, map[string]place{}
+		if c.dynamic() {
+			var options []option
+			_ = json.Unmarshal(t.value(c.attributes["value"]), &options) // what is no label gets no predictions
+			known = maps.Clone(known)
+			for _, o := range options {
+				known.add(o, nil)
+			}
+		}
+		for _, class := range classes {
+			if path := known.find(class); path != nil {
+				found[class] = place{&m.controls[i], path}
+			}
+		}
+		each = append(each, found)
+	}
+	slices.SortStableFunc(each, func(a, b map[string]place) int { return cmp.Compare(len(b), len(a)) })
+	all := map[string]place{}
+	for _, found := range slices.Backward(each) {
+		maps.Copy(all, found)
+	}
+	return all
+}
+
+// option is a <Label> or a <Choice>, or the same in a task's data.
+type option struct {
+	Value, Alias string
+	Predicted    string `json:"predicted_values"`
+	Children     []option
+}
+
+// labels has the path of each label of a control, by each name that a class may have for it, and by that name's loose form.
+type labels map[string][]string
+
+// loose is a name without regard to capitals, or to what separates its words. No name starts with its space.
+func loose(name string) string { return " " + strings.ToLower(classname.Spaced(name)) }
+
+func (l labels) find(class string) []string {
+	if path := l[class]; path != nil {
+		return path
+	}
+	return l[loose(class)]
+}
+
+// add takes a label that is nested in some others, and returns its path. Annotations have a label's alias, if there is one.
+func (l labels) add(o option, above []string) (path []string) {
+	path = append(slices.Clip(above), cmp.Or(o.Alias, o.Value))
+	for _, name := range append(names(o.Predicted), o.Value, o.Alias) {
+		if name = strings.TrimSpace(name); name == "" {
+			continue
+		}
+		if l[name] = path; l[loose(name)] == nil {
+			l[loose(name)] = path
+		}
+	}
+	for _, child := range o.Children {
+		l.add(child, path)
+	}
+	return path
+}
+
+// names splits a list with commas.
+func names(list string) []string {
+	all := strings.Split(list, ",")
+	for i := range all {
+		all[i] = strings.TrimSpace(all[i])
+	}
+	return all
+}
+
+// parse returns the images and the controls of an interface.
+func parse(config string) (tags []tag, err error) {
+	const most, deepest = 1000, 100
+	if len(config) > maxInterface {
+		return nil, fmt.Errorf("it has %d bytes; the limit is %d", len(config), maxInterface)
+	}
+	type level struct {
+		labels labels // of the control that an element is in; nil: there is none
+		path   []string
+	}
+	open := []level{{}}
 	d := xml.NewDecoder(strings.NewReader(config))
 	d.CharsetReader = func(_ string, r io.Reader) (io.Reader, error) { return r, nil } // it came as text, whatever it declares
-	for len(controls) <= most {
+	for len(tags) <= most && len(open) <= deepest {
 		token, err := d.Token()
 		if err == io.EOF {
-			return controls, fields, nil
+			return tags, nil
 		} else if err != nil {
-			return nil, nil, err
+			return nil, err
 		}
-		if end, ok := token.(xml.EndElement); ok && strings.EqualFold(end.Name.Local, tag) {
-			inside = false
-		}
-		start, _ := token.(xml.StartElement)
-		switch name, a := strings.ToLower(start.Name.Local), attributes(start); {
-		case name == "image" && strings.HasPrefix(a["value"], "$"):
-			fields[a["name"]] = a["value"][1:]
-		case name == strings.ToLower(tag):
-			controls, inside = append(controls, control{a, map[string]string{}}), true
-		case inside && (name == "label" || name == "choice"):
-			controls[len(controls)-1].add(a)
+		switch element := token.(type) {
+		case xml.EndElement:
+			open = open[:len(open)-1]
+		case xml.StartElement:
+			in := open[len(open)-1]
+			switch kind, a := strings.ToLower(element.Name.Local), attributes(element); kind {
+			case imageTag, choicesTag, taxonomyTag, rectangleLabelsTag, rectangleTag, labelsTag:
+				in = level{labels: labels{}}
+				tags = append(tags, tag{kind, a, in.labels})
+			case "label", "choice":
+				if in.labels != nil {
+					in.path = in.labels.add(option{Value: a["value"], Alias: a["alias"], Predicted: a["predicted_values"]}, in.path)
+				}
+			}
+			open = append(open, in)
 		}
 	}
-	return nil, nil, fmt.Errorf("it has more than %d <%s>", most, tag)
+	return nil, fmt.Errorf("it has more than %d images and controls, or is nested more than %d deep", most, deepest)
 }
 
 func attributes(tag xml.StartElement) map[string]string {
@@ -111,15 +244,4 @@ func attributes(tag xml.StartElement) map[string]string {
 		all[strings.ToLower(a.Name.Local)] = a.Value
 	}
 	return all
-}
-
-// add takes the attributes of a label. Annotations have its alias, if there is one.
-func (c control) add(a map[string]string) {
-	label := cmp.Or(a["alias"], a["value"])
-	for _, name := range append(strings.Split(a["predicted_values"], ","), a["value"], a["alias"]) {
-		if name = strings.TrimSpace(name); name != "" {
-			c.labels[name] = label
-			c.labels[strings.ToLower(name)] = cmp.Or(c.labels[strings.ToLower(name)], label)
-		}
-	}
 }

@@ -36,6 +36,9 @@ type Config struct {
 	// LabelStudio is the URL of the one Label Studio whose images the server may fetch, and LabelStudioToken that of a user there. "": the server is no backend.
 	LabelStudio, LabelStudioToken string
 
+	// LabelStudioImages are other URLs below which its tasks' images may be fetched, such as that of a bucket. They never get the token.
+	LabelStudioImages []string
+
 	// TeacherQueue is the most images that wait for a cascade's teacher, which has Threads of its own. The student answers for any more.
 	TeacherQueue int
 
@@ -85,8 +88,8 @@ func (c Config) Validate() error {
 			faults = append(faults, err)
 		}
 	}
-	if c.LabelStudio != "" {
-		_, err := labelstudio.NewClient(c.LabelStudio, c.LabelStudioToken)
+	if c.LabelStudio != "" || len(c.LabelStudioImages) > 0 {
+		_, err := labelstudio.NewClient(c.LabelStudio, c.LabelStudioToken, c.LabelStudioImages)
 		faults = append(faults, err)
 	}
 	for i, t := range c.Tokens {

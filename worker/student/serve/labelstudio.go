@@ -1,6 +1,7 @@
 package serve
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -59,13 +60,10 @@ func (s *Server) version(served *served) string {
 	return labelstudio.Version(append([]string{s.model.Digest, served.head()}, served.predictor.Classifier.Classes...))
 }
 
-// readProject reads a request, and matches the model's classes with the labelling interface that it has.
-func (s *Server) readProject(w http.ResponseWriter, r *http.Request, served *served) (request labelstudio.Request, _ *labelstudio.Project, err error) {
-	if err := s.limit(w, r); err != nil {
-		return request, nil, err
-	}
+// readProject decodes a request, and matches the model's classes with the labelling interface that it has.
+func (s *Server) readProject(body io.Reader, served *served) (request labelstudio.Request, _ *labelstudio.Project, err error) {
 	request.Tasks.Most = s.config.Images
-	if err := json.NewDecoder(r.Body).Decode(&request); err != nil {
+	if err := json.NewDecoder(body).Decode(&request); err != nil {
 		return request, nil, s.readError(err)
 	}
 	project, err := labelstudio.NewProject(request.Interface(), served.predictor.Task(), served.predictor.Classifier.Classes)
@@ -76,7 +74,10 @@ func (s *Server) readProject(w http.ResponseWriter, r *http.Request, served *ser
 }
 
 func (s *Server) setUpProject(w http.ResponseWriter, r *http.Request, served *served) error {
-	_, project, err := s.readProject(w, r, served)
+	if err := s.limit(w, r); err != nil {
+		return err
+	}
+	_, project, err := s.readProject(r.Body, served)
 	if err != nil {
 		return err
 	}
@@ -87,30 +88,39 @@ func (s *Server) setUpProject(w http.ResponseWriter, r *http.Request, served *se
 	return nil
 }
 
+// oneByOne is a single empty result. Given for several tasks, it makes Label Studio ask for them one by one.
+var oneByOne = map[string]any{"results": [][]labelstudio.Prediction{{}}}
+
 // predictTasks answers with a list of predictions for each task. It is empty for a task whose image is faulty, unless that is the only task.
 func (s *Server) predictTasks(w http.ResponseWriter, r *http.Request, served *served) error {
 	s.metrics.active.Inc()
 	defer s.metrics.active.Dec()
 	upload := r.Body.(*upload)
-	request, project, err := s.readProject(w, r, served)
+	body, err := io.ReadAll(io.LimitReader(upload, s.config.MaxBody+1))
+	if err != nil {
+		return s.readError(err)
+	} else if int64(len(body)) > s.config.MaxBody {
+		return s.divide(w, upload, labelstudio.ShowsSeveral(body))
+	}
+	request, project, err := s.readProject(bytes.NewReader(body), served)
 	if err != nil {
 		return err
-	}
-	results := make([][]labelstudio.Prediction, len(request.Tasks.First))
-	if request.Tasks.More { // a single result for several tasks makes Label Studio ask for them one by one
-		write(w, http.StatusOK, map[string]any{"results": [][]labelstudio.Prediction{{}}})
+	} else if request.Tasks.More {
+		write(w, http.StatusOK, oneByOne)
 		return nil
 	}
-	q, version := served.predict(task.Options{Top: 1}), s.version(served)
+	results := make([]any, len(request.Tasks.First))
 	for i, t := range request.Tasks.First {
-		p, err := s.predictTask(r.Context(), upload, q, project, t)
+		p, err := s.predictTask(r.Context(), upload, served, project, t)
 		switch {
+		case err == nil && request.Interactive():
+			results[i] = p
 		case err == nil:
-			results[i] = []labelstudio.Prediction{project.Convert(p, version)}
+			results[i] = []any{p}
 		case len(results) == 1 || r.Context().Err() != nil:
 			return err
 		default:
-			results[i] = []labelstudio.Prediction{}
+			results[i] = []any{}
 			s.logger.Warn("a task gets no prediction", "task", t.ID, "err", asFailure(err))
 		}
 	}
@@ -118,13 +128,48 @@ func (s *Server) predictTasks(w http.ResponseWriter, r *http.Request, served *se
 	return nil
 }
 
-// predictTask fetches a task's image, within the limits of an upload, and predicts it.
-func (s *Server) predictTask(ctx context.Context, upload *upload, q question, project *labelstudio.Project, t labelstudio.Task) (task.Prediction, error) {
+// divide answers a request that is too large to keep. Label Studio sends all selected tasks at once, each with its annotations and earlier predictions.
+func (s *Server) divide(w http.ResponseWriter, upload *upload, several bool) error {
+	const chunk = 1 << 16
+	for err := error(nil); err != io.EOF; { // it reads no answer before it has sent everything
+		upload.forget()
+		if _, err = io.CopyN(io.Discard, upload, chunk); err != nil && err != io.EOF {
+			return s.readError(err)
+		}
+	}
+	if !several { // others may still follow
+		s.logger.Warn("a task gets no prediction", "err", fmt.Sprintf("with its annotations, it has more than %d bytes; see --max-bytes", s.config.MaxBody))
+	}
+	write(w, http.StatusOK, oneByOne)
+	return nil
+}
+
+// predictTask predicts each image of a task.
+func (s *Server) predictTask(ctx context.Context, upload *upload, served *served, project *labelstudio.Project, t labelstudio.Task) (*labelstudio.Prediction, error) {
+	pictures, err := project.Pictures(t)
+	if err != nil {
+		return nil, &failure{http.StatusUnprocessableEntity, "not_fetched", fmt.Sprintf("the image of task %d: %v", t.ID, err)}
+	} else if len(pictures) > s.config.Images {
+		return nil, &failure{http.StatusRequestEntityTooLarge, "too_many_images", fmt.Sprintf("task %d has %d images; raise --max-images", t.ID, len(pictures))}
+	}
+	q, all := served.predict(task.Options{Top: 1}), labelstudio.NewPrediction(s.version(served))
+	for _, picture := range pictures {
+		p, err := s.predictPicture(ctx, upload, q, t.ID, picture.Address)
+		if err != nil {
+			return nil, err
+		}
+		all.Add(picture, p)
+	}
+	return all, nil
+}
+
+// predictPicture fetches an image of a task, within the limits of an upload, and predicts it.
+func (s *Server) predictPicture(ctx context.Context, upload *upload, q question, id int64, address string) (task.Prediction, error) {
 	defer upload.forget()
 	fetching, cancel := context.WithTimeout(ctx, s.config.Timeout)
 	defer cancel()
-	image := img{name: fmt.Sprint("the image of task ", t.ID)}
-	body, err := s.studio.Open(fetching, project, t)
+	image := img{name: fmt.Sprint("the image of task ", id)}
+	body, err := s.studio.Open(fetching, id, address)
 	if err == nil {
 		defer body.Close()
 		image.data, err = io.ReadAll(io.TeeReader(io.LimitReader(body, s.config.MaxBody+1), upload))

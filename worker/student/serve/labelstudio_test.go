@@ -2,6 +2,7 @@ package serve_test
 
 import (
 	"bytes"
+	"encoding/base64"
 	"net/http"
 	"net/http/httptest"
 	"slices"
@@ -47,7 +48,7 @@ func TestLabelStudioFetchesFromOneAddress(t *testing.T) {
 	host := strings.TrimPrefix(other.URL, "http://")
 	for url, want := range map[string]string{
 		"/good": found, studio.URL + "/good?d=a b.png": found, "s3://b/a.png": found,
-		other.URL: elsewhere, "//" + host: elsewhere, studio.URL + "@" + host: elsewhere, "/away": elsewhere, "file:///image.png": elsewhere,
+		other.URL: elsewhere, "//" + host: elsewhere, studio.URL + "@" + host: elsewhere, "/away": elsewhere, "file:///image.png": "only from web servers",
 		"/loop": "too many redirects", "/large": "more than 20000 bytes", "/locked": "PUPIL_LABEL_STUDIO_TOKEN", "/gone": "404", "": "no URL",
 	} {
 		if body := ask(url); !bytes.Contains(body, []byte(want)) {
@@ -77,5 +78,38 @@ func TestLabelStudioSendsItsTokenAsAPassword(t *testing.T) {
 	}
 	if code, body := detector(t, nil).post("/label-studio/setup", "", nil); code != http.StatusNotFound || !bytes.Contains(body, []byte("--label-studio")) {
 		t.Errorf("without the flag: %d, %s", code, body)
+	}
+}
+
+func TestLabelStudioShapesOfRequests(t *testing.T) {
+	inline := map[string]string{"url": "data:image/png;base64," + base64.StdEncoding.EncodeToString(testdense.Picture(t, 90, 70))}
+	unasked := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("an inline image was fetched") }))
+	defer unasked.Close()
+	r := detector(t, func(c *serve.Config) { c.LabelStudio, c.MaxBody, c.Requests = unasked.URL, 100_000, 2 })
+	plain := map[string]any{"id": 1, "data": inline}
+	annotated := map[string]any{"id": 1, "data": inline, "annotations": strings.Repeat("x", 30_000)}
+	const list, object, oneByOne = `{"results":[[{"result":[{`, `{"results":[{"result":[{`, `{"results":[[]]}`
+	for name, c := range map[string]struct {
+		tasks   []any
+		context any
+		want    string
+	}{
+		"one task":                    {[]any{plain}, nil, list},
+		"no task":                     {[]any{}, nil, `{"results":[]}`},
+		"interactive":                 {[]any{plain}, map[string]any{"result": []any{}}, object},
+		"interactive without context": {[]any{map[string]any{"id": 1, "data": inline, "drafts": []any{}}}, nil, object},
+		"a large task":                {[]any{annotated}, nil, list},
+		"a few of them":               {slices.Repeat([]any{annotated}, 4), nil, oneByOne},
+		"more than the server holds":  {slices.Repeat([]any{annotated}, 100), nil, oneByOne},
+	} {
+		request := map[string]any{"tasks": c.tasks, "label_config": boxesInterface, "params": map[string]any{"context": c.context}}
+		if code, body := r.post("/label-studio/predict", "application/json", testfile.Marshal(t, request)); code != http.StatusOK || !bytes.HasPrefix(body, []byte(c.want)) {
+			t.Errorf("%s: %d, %.200s", name, code, body)
+		}
+	}
+	for start, want := range map[string]bool{`{"project": "1", "tasks": [{"id": 1}, {"i`: true, `{"tasks": [{"id": 1}], "lab`: false, `{"tasks": [{"id": 1, "d`: false, `{"`: false} {
+		if labelstudio.ShowsSeveral([]byte(start)) != want {
+			t.Errorf("%s shows several tasks: %t", start, !want)
+		}
 	}
 }

@@ -49,7 +49,7 @@ func New(m *student.Model, classifier *student.Classifier, g *gallery.Gallery, c
 		logger: c.Logger, started: time.Now().UnixMilli(),
 	}
 	if c.LabelStudio != "" {
-		s.studio, _ = labelstudio.NewClient(c.LabelStudio, c.LabelStudioToken) // Validate has tried
+		s.studio, _ = labelstudio.NewClient(c.LabelStudio, c.LabelStudioToken, c.LabelStudioImages) // Validate has tried
 	}
 	if err := s.openTeacher(classifier); err != nil {
 		return nil, fmt.Errorf("the cascade's teacher: %w", err)
