@@ -1,6 +1,10 @@
 package wire
 
-import "fmt"
+import (
+	"fmt"
+
+	"pupil/internal/base/plural"
+)
 
 // Need is the memory that a worker needs at least to train a job, in bytes. The zero value is unknown.
 type Need struct {
@@ -26,9 +30,4 @@ func (n Need) validate() error {
 }
 
 // Bytes is an amount of memory, for people.
-func Bytes(n int64) string {
-	if n >= 1e9 {
-		return fmt.Sprintf("%.1f GB", float64(n)/1e9)
-	}
-	return fmt.Sprintf("%d MB", (n+1e6-1)/1e6)
-}
+func Bytes(n int64) string { return plural.Bytes(n) }

@@ -27,3 +27,11 @@ func Word[N ~int | ~int64 | ~float64](n N, one, more string) string {
 	}
 	return more
 }
+
+// Bytes writes an amount of memory or disk, such as 88 MB or 2.1 GB.
+func Bytes(n int64) string {
+	if n >= 1e9 {
+		return fmt.Sprintf("%.1f GB", float64(n)/1e9)
+	}
+	return fmt.Sprintf("%d MB", (n+1e6-1)/1e6)
+}

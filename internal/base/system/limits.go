@@ -3,26 +3,43 @@ package system
 import (
 	"fmt"
 	"io/fs"
+	"math"
 	"os"
 	"path"
 	"runtime"
 	"slices"
+	"strconv"
 	"strings"
 )
 
 // Cores is how many cores this process can keep busy: the machine's, or fewer where a container or GOMAXPROCS limits it. Go's own count also follows a
 // container's limit, but never goes below 2 for it.
-func Cores() int { return cores(os.DirFS("/"), min(runtime.NumCPU(), runtime.GOMAXPROCS(0))) }
+func Cores() int { return int(math.Ceil(Power())) }
 
-func cores(root fs.FS, most int) int {
+// Power is Cores without the rounding: a container may have 0.25 or 1.5 cores.
+func Power() float64 { return power(os.DirFS("/"), min(runtime.NumCPU(), runtime.GOMAXPROCS(0))) }
+
+func power(root fs.FS, cores int) float64 {
+	most := float64(cores)
 	for _, group := range cgroups(root, "cpu") {
-		var quota, period int
+		var quota, period float64
 		text := read(root, group, "cpu.max") + read(root, group, "cpu.cfs_quota_us") + read(root, group, "cpu.cfs_period_us")
 		if _, err := fmt.Sscan(text, &quota, &period); err == nil && quota > 0 && period > 0 { // "max" and -1 mean no limit
-			most = min(most, (quota+period-1)/period)
+			most = min(most, quota/period)
 		}
 	}
 	return most
+}
+
+// Threads is how many images to work on at once, unless the user says otherwise: one for each core, as far as the memory allows.
+func Threads() int { return threads(Cores(), UsableMemory()) }
+
+func threads(cores int, memory int64) int {
+	const each = 250e6 // bytes for a large photograph and a network's activations
+	if memory == 0 {
+		return cores
+	}
+	return max(1, min(cores, int(memory/each)))
 }
 
 // UsableMemory is Memory, or on Linux the process's own limit on its data (ulimit -d) if that is less.
@@ -43,12 +60,21 @@ func memory(root fs.FS) (bytes int64) {
 	}
 	bytes *= 1024
 	for _, group := range cgroups(root, "memory") {
-		var limit int64
-		if _, err := fmt.Sscan(read(root, group, "memory.max")+read(root, group, "memory.limit_in_bytes"), &limit); err == nil && limit > 0 {
+		if limit := memoryLimit(root, group); limit > 0 {
 			bytes = min(bytes, limit)
 		}
 	}
 	return bytes
+}
+
+// memoryLimit is that of a control group, or 0 if it has none.
+func memoryLimit(root fs.FS, group string) int64 {
+	const none = 1 << 62 // version 1 has no word for it
+	limit, _ := strconv.ParseInt(strings.TrimSpace(read(root, group, "memory.max")+read(root, group, "memory.limit_in_bytes")), 10, 64)
+	if limit >= none {
+		return 0
+	}
+	return limit
 }
 
 // cgroups lists the folders whose limits bind this process: those of its control group and of all groups above it, in version 2 and in version 1 of a

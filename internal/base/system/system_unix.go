@@ -153,3 +153,12 @@ func FileNumber(info fs.FileInfo) uint64 {
 func DiskFull(err error) bool {
 	return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)
 }
+
+func spaceAt(path string) (Space, error) {
+	var s syscall.Statfs_t
+	if err := syscall.Statfs(path, &s); err != nil {
+		return Space{}, err
+	}
+	block := int64(s.Bsize)
+	return Space{Free: int64(s.Bavail) * block, Size: int64(s.Blocks) * block}, nil
+}

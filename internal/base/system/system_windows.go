@@ -219,3 +219,12 @@ func FileNumber(fs.FileInfo) uint64 { return 0 }
 func DiskFull(err error) bool {
 	return errors.Is(err, windows.ERROR_DISK_FULL) || errors.Is(err, windows.ERROR_HANDLE_DISK_FULL) || errors.Is(err, syscall.ENOSPC)
 }
+
+func spaceAt(path string) (Space, error) {
+	var free, size uint64
+	name, err := windows.UTF16PtrFromString(path)
+	if err == nil {
+		err = windows.GetDiskFreeSpaceEx(name, &free, &size, nil)
+	}
+	return Space{Free: int64(free), Size: int64(size)}, err
+}
