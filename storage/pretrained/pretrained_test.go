@@ -14,9 +14,11 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 
+	"pupil/internal/base/disk"
 	"pupil/internal/tools/testdisk"
 	"pupil/internal/tools/testfile"
 	"pupil/storage/pretrained"
@@ -215,4 +217,18 @@ func TestFaults(t *testing.T) {
 			t.Errorf("the file is not whole, error %v", err)
 		}
 	})
+}
+
+// A full disk is noticed before the download or during it, and keeps no part of the file.
+func TestFullDisk(t *testing.T) {
+	for _, full := range []string{"room", "write"} {
+		s := start(t, &server{})
+		testfile.Write(t, filepath.Join(s.Folder, name()+".part"), content[:10])
+		end := disk.Inject(s.Folder, func(op, _ string) error { return map[string]error{full: syscall.ENOSPC}[op] })
+		_, err := s.Find(t.Context(), name(), nil)
+		end()
+		if left := testdisk.Files(s.Folder); !errors.Is(err, syscall.ENOSPC) || !strings.Contains(err.Error(), "has room") || !slices.Equal(left, []string{name() + ".lock"}) {
+			t.Errorf("%s: error %v, and the folder has %q", full, err, left)
+		}
+	}
 }

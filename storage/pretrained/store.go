@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"time"
 
@@ -54,24 +55,33 @@ func (s *Store) Find(ctx context.Context, file string, progress Progress) (strin
 		return path, nil
 	}
 	if err := disk.MkdirAll(s.Folder, 0o755); err != nil {
-		return "", err
+		return "", unwritable(err)
 	}
 	path := filepath.Join(s.Folder, file)
 	unlock, err := lock(ctx, path+".lock")
 	if err != nil {
-		return "", err
+		return "", cmp.Or(ctx.Err(), unwritable(err))
 	}
 	defer unlock()
 	if _, err := os.Stat(path); err == nil { // another process has fetched it meanwhile
 		return path, nil
 	}
-	if err := s.fetch(ctx, file, path+".part", progress); err != nil {
+	if err := s.fetch(ctx, file, path+".part", progress); system.DiskFull(err) {
+		_ = disk.Remove(path + ".part") // it cannot be finished, and must not keep the disk full
+		return "", unwritable(err)
+	} else if err != nil {
 		return "", fmt.Errorf("download %s: %w (set %s to use a mirror, or put the file in %s by hand)", s.url(file), err, Mirror, s.Folder)
 	}
 	if err := disk.Rename(path+".part", path); err != nil {
 		return "", err
 	}
 	return path, nil
+}
+
+// unwritable explains why the folder takes no file. The advice is for the user's folder of caches, which each system finds by another variable.
+func unwritable(err error) error {
+	variable := cmp.Or(map[string]string{"windows": "LocalAppData", "darwin": "HOME"}[runtime.GOOS], "XDG_CACHE_HOME")
+	return fmt.Errorf("the cache cannot take them: %w; set %s to a folder that you can write to and that has room", err, variable)
 }
 
 func (s *Store) url(file string) string { return strings.TrimSuffix(s.Address, "/") + "/" + file }
@@ -172,6 +182,9 @@ func (s *Store) attempt(ctx context.Context, file string, f disk.File, have int6
 		}
 	default:
 		return response.StatusCode >= 500, fmt.Errorf("the server answered %s", response.Status)
+	}
+	if err := disk.CheckRoom(s.Folder, response.ContentLength); err != nil {
+		return false, err
 	}
 	w := &counter{file: f, done: have, progress: progress, seen: func() { silent.Reset(patience) }}
 	if response.ContentLength > 0 {

@@ -251,16 +251,30 @@ func copyFile(ctx context.Context, from *hub.Snapshot, to storage.Bucket, name s
 	if err != nil {
 		return err
 	}
+	if folder := localFolder(to); folder != "" && isFile(name) {
+		if err := disk.CheckSpare(folder, info.Size()); err != nil {
+			return err
+		}
+	}
 	return to.Put(ctx, name, f, info.Size())
 }
 
 // link gives a file a second name in a folder of the same disk, where it takes no room, and reports whether it could.
 func link(path string, to storage.Bucket, name string) bool {
-	u, err := url.Parse(to.URL())
-	if err != nil || !location.Local(to.URL()) {
+	folder := localFolder(to)
+	if folder == "" {
 		return false
 	}
-	target := filepath.Join(system.FilePath(u.Path), filepath.FromSlash(name))
-	path, err = system.RealPath(path)
+	target := filepath.Join(folder, filepath.FromSlash(name))
+	path, err := system.RealPath(path)
 	return err == nil && disk.MkdirAll(filepath.Dir(target), 0o755) == nil && disk.Link(path, target) == nil
+}
+
+// localFolder returns a bucket's path, or "" if it is not on this machine.
+func localFolder(b storage.Bucket) string {
+	u, err := url.Parse(b.URL())
+	if err != nil || !location.Local(b.URL()) {
+		return ""
+	}
+	return system.FilePath(u.Path)
 }

@@ -50,7 +50,9 @@ func locateOnHub(ctx context.Context, address string, o Options) (*Model, error)
 	if !s.Cached(m.File) && m.Licence != "" {
 		m.Notes = append(m.Notes, m.LicenceNote())
 	}
-	if s.Uncertain(ConfigFile) || s.Uncertain(preprocessorFile) && !strings.HasPrefix(ref.Repo, "timm/") {
+	if s.Outdated() {
+		m.Notes = append(m.Notes, fmt.Sprintf("%s has a newer revision, but the cache cannot be written, so the cached one is used", ref.Repo))
+	} else if s.Uncertain(ConfigFile) || s.Uncertain(preprocessorFile) && !strings.HasPrefix(ref.Repo, "timm/") {
 		m.Notes = append(m.Notes, fmt.Sprintf("the hub was not contacted for %s, so only its cached files are used: %s", ref.Repo,
 			strings.Join(s.Files(), ", ")))
 	}

@@ -50,6 +50,12 @@ func (c cache) readRef(branch string) string {
 	return ""
 }
 
+// writable reports whether files can be added.
+func (c cache) writable() bool {
+	path, err := disk.Temporary(filepath.Join(c.shared, disk.TemporaryPrefix), 0o666, false, disk.Bytes([]byte{0}))
+	return err == nil && disk.Remove(path) == nil
+}
+
 // link makes a blob a file of a snapshot. Without symbolic links, as on most of Windows, the blob is moved there.
 func (c cache) link(etag, pointer string) error {
 	folder := filepath.Dir(pointer)

@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"pupil/internal/base/disk"
+	"pupil/internal/base/plural"
+	"pupil/internal/base/system"
 )
 
 // maxFile bounds a download.
@@ -68,15 +70,30 @@ func (s *Snapshot) describe(ctx context.Context, file string, timeout time.Durat
 	return m, nil
 }
 
-// fetch puts a file into the snapshot, and returns its SHA-256. It downloads the blob unless the cache has it whole.
-func (s *Snapshot) fetch(ctx context.Context, file string) (sha256 string, err error) {
+// fetch returns the path and the SHA-256 of a file that the snapshot lacks. A cache that cannot be written may have it as the blob of another commit.
+func (s *Snapshot) fetch(ctx context.Context, file string) (path, sha256 string, err error) {
 	m, err := s.metadata(ctx, file)
 	if err != nil {
-		return "", err
+		return "", "", err
 	}
 	if m.size > maxFile {
-		return "", fmt.Errorf("it has %d bytes, but the limit for a model file is %d", m.size, int64(maxFile))
+		return "", "", fmt.Errorf("it has %d bytes, but the limit for a model file is %d", m.size, int64(maxFile))
 	}
+	sha256, err = s.add(ctx, file, m)
+	if blob := s.cache.blob(m.etag); errors.Is(err, ErrUnwritable) && hashForm.MatchString(m.etag) {
+		if v, unchanged := s.cache.recall(blob); unchanged {
+			return blob, v.SHA256, nil
+		}
+		if v, damage := verify(ctx, blob, m.etag); damage == nil {
+			s.cache.remember(blob, v)
+			return blob, v.SHA256, nil
+		}
+	}
+	return s.cache.pointer(s.commit, file), sha256, err
+}
+
+// add puts a file into the snapshot, and returns its SHA-256. It downloads the blob unless the cache has it whole.
+func (s *Snapshot) add(ctx context.Context, file string, m metadata) (sha256 string, err error) {
 	blob, pointer := s.cache.blob(m.etag), s.cache.pointer(s.commit, file)
 	unlock, err := s.lock(ctx, m)
 	if err != nil {
@@ -93,13 +110,13 @@ func (s *Snapshot) fetch(ctx context.Context, file string) (sha256 string, err e
 	if errors.Is(err, os.ErrNotExist) && exists(blob) { // locks do not work here, and a quicker process has tidied up
 		v, err = verify(ctx, blob, m.etag)
 	}
-	if err != nil {
-		return "", err
-	}
-	for _, p := range s.cache.partials(m.etag) {
-		if p.ours {
+	if err == nil || system.DiskFull(err) { // a download that cannot be finished must not keep the disk full
+		for _, p := range s.cache.ownPartials(m.etag) {
 			_ = disk.Remove(p.path)
 		}
+	}
+	if err != nil {
+		return "", err
 	}
 	if err := s.cache.link(m.etag, pointer); err != nil {
 		return "", unwritable(err)
@@ -109,8 +126,37 @@ func (s *Snapshot) fetch(ctx context.Context, file string) (sha256 string, err e
 	return v.SHA256, nil
 }
 
-func unwritable(err error) error {
-	return fmt.Errorf("the cache cannot be written: %w; set HF_HOME or HF_HUB_CACHE to use another folder", err)
+// Space is that of the cache's disk.
+func (s *Snapshot) Space() system.Space { return system.SpaceAt(s.cache.shared) }
+
+// CheckRoom returns an error if a file must be downloaded, and would then leave fewer than spare bytes on the cache's disk.
+func (s *Snapshot) CheckRoom(ctx context.Context, key string, spare int64) error {
+	if s.Cached(key) || s.Has(key) != nil {
+		return nil
+	}
+	m, err := s.metadata(ctx, s.file(key))
+	if err == nil && !exists(s.cache.blob(m.etag)) {
+		if err = s.cache.checkRoom(m, spare); err != nil {
+			_ = disk.Remove(s.cache.blob(m.etag + stopped)) // the job needs the room
+		}
+	}
+	return s.wrap(key, err)
+}
+
+// checkRoom returns an error unless the rest of a blob fits with some bytes to spare.
+func (c cache) checkRoom(m metadata, spare int64) error {
+	rest := max(m.size, 0)
+	if all := c.ownPartials(m.etag); len(all) > 0 {
+		rest -= all[0].Size()
+	}
+	err := disk.CheckRoom(c.shared, rest+spare)
+	if err == nil {
+		return nil
+	}
+	if spare > 0 {
+		err = fmt.Errorf("with %s for the job, %w", plural.Bytes(spare), err)
+	}
+	return unwritable(err)
 }
 
 // download makes a blob. It resumes what an earlier attempt has left, and starts over once if the hash is wrong.
@@ -119,13 +165,16 @@ func (s *Snapshot) download(ctx context.Context, file string, m metadata) (v ver
 	if err := disk.MkdirAll(filepath.Dir(blob), 0o777); err != nil {
 		return v, unwritable(err)
 	}
-	part, err := s.resume(m.etag)
+	if err := s.cache.checkRoom(m, 0); err != nil {
+		return v, err
+	}
+	part, err := s.resume(m)
 	if err != nil {
 		return v, unwritable(err)
 	}
 	for range 2 {
 		if err := s.complete(ctx, file, part, m); err != nil {
-			_ = disk.Rename(part, blob+ownMark+"stopped"+incomplete) // so failed attempts leave one file between them
+			_ = disk.Rename(part, blob+stopped) // so failed attempts leave one file between them
 			return v, err
 		}
 		if v, err = verify(ctx, part, m.etag); err == nil && m.size >= 0 && v.Size != m.size {
@@ -166,7 +215,10 @@ func (s *Snapshot) complete(ctx context.Context, file, part string, m metadata) 
 	if err != nil {
 		return err
 	}
-	return f.Sync()
+	if err := f.Sync(); err != nil {
+		return unwritable(err)
+	}
+	return nil
 }
 
 // transfer is a download into a partial file.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"pupil/internal/base/plain"
+	"pupil/internal/base/system"
 	"pupil/internal/models/hubref"
 	"pupil/storage"
 )
@@ -25,6 +26,7 @@ var (
 	ErrOffline     = errors.New("offline")
 	ErrUnreachable = errors.New("hub unreachable")
 	ErrDamaged     = errors.New("wrong hash")
+	ErrUnwritable  = errors.New("cache not writable")
 	ErrReadOnly    = errors.New("models on the Hugging Face hub are read-only")
 )
 
@@ -35,6 +37,11 @@ func Unknown(err error) bool {
 
 // Absent reports whether an error means that the hub could not be asked.
 func Absent(err error) bool { return errors.Is(err, ErrOffline) || errors.Is(err, ErrUnreachable) }
+
+// Failed reports whether an error is that of a download, and not of a file that the model lacks.
+func Failed(err error) bool {
+	return errors.As(err, new(*Error)) && !errors.Is(err, storage.ErrNotFound)
+}
 
 // Error is a failure with a message for the user.
 type Error struct {
@@ -129,4 +136,18 @@ func (c *Client) rateLimited(h http.Header) error {
 
 func offline() error {
 	return failure(ErrOffline, "it is not in the cache, and HF_HUB_OFFLINE forbids a download; unset that, or copy the cache of a machine that has it")
+}
+
+// unwritable explains why the cache takes no file. Its advice names the variable that is in force.
+func unwritable(err error) error {
+	variable, advice := "HF_HOME", "set %s to a folder that you can write to"
+	if folder("HF_HUB_CACHE") != "" || folder("HUGGINGFACE_HUB_CACHE") != "" {
+		variable = "HF_HUB_CACHE"
+	}
+	if system.DiskFull(err) {
+		advice = "make room, or set %s to a folder on a larger disk"
+	}
+	e := failure(ErrUnwritable, "the cache cannot take it: %v; "+advice, err, variable)
+	e.kinds = append(e.kinds, err)
+	return e
 }

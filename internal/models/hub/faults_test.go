@@ -199,16 +199,84 @@ func TestHugeFile(t *testing.T) {
 	}
 }
 
-func TestFullDisk(t *testing.T) {
-	w := newWorld(t)
-	end := disk.Inject(w.Cache, func(op, _ string) error {
-		if op == "write" {
-			return syscall.ENOSPC
+// failing makes some kinds of operation on the cache fail, until end is called.
+func (w *world) failing(err error, ops ...string) (end func()) {
+	return disk.Inject(w.Cache, func(op, _ string) error {
+		if len(ops) == 0 || slices.Contains(ops, op) {
+			return err
 		}
 		return nil
 	})
-	want(t, w.fetch(repo), syscall.ENOSPC, "HF_HOME")
-	end()
+}
+
+// A full disk is noticed before the download or during it. Neither that download nor an earlier one stays behind.
+func TestFullDisk(t *testing.T) {
+	for op, downloads := range map[string]int{"room": 0, "write": 1, "sync": 1} {
+		w := newWorld(t)
+		testfile.Write(t, w.blob()+".pupil-stopped.incomplete", files[big][:10])
+		end := w.failing(syscall.ENOSPC, op)
+		want(t, w.fetch(repo), syscall.ENOSPC, "hf://acme/net", "make room")
+		end()
+		if left, got := testdisk.Files(w.path("blobs")), w.downloads(); len(left) > 0 || len(got) != downloads {
+			t.Errorf("%s: the downloads %q have left %q", op, got, left)
+		}
+		w.mustFetch()
+	}
+}
+
+func TestRoomToSpare(t *testing.T) {
+	const much = 1 << 60
+	w := newWorld(t)
+	want(t, w.open(repo).CheckRoom(t.Context(), big, much), syscall.ENOSPC, "for the job")
+	if err := w.open(repo).CheckRoom(t.Context(), big, 1); err != nil || len(w.downloads()) > 0 {
+		t.Errorf("with room: %v", err)
+	}
+	w.mustFetch()
+	next := w.Publish(repo, testhub.Model{Files: files})
+	if err := w.open(repo+"@"+next).CheckRoom(t.Context(), big, much); err != nil {
+		t.Errorf("a blob that is there needs room: %v", err)
+	}
+}
+
+// HF_HOME has no effect while HF_HUB_CACHE is set.
+func TestAdviceNamesTheVariableInForce(t *testing.T) {
+	w := newWorld(t)
+	defer w.failing(syscall.EROFS, "mkdir")()
+	t.Setenv("HUGGINGFACE_HUB_CACHE", "")
+	for value, variable := range map[string]string{"": "HF_HOME", w.Cache: "HF_HUB_CACHE"} {
+		t.Setenv("HF_HUB_CACHE", value)
+		want(t, w.fetch(repo), hub.ErrUnwritable, "set "+variable+" to a folder that you can write to")
+	}
+}
+
+func TestReadOnlyCacheAfterACommit(t *testing.T) {
+	w := newWorld(t)
+	w.mustFetch()
+	same := w.Publish(repo, testhub.Model{Files: files})
+	w.Publish(repo, testhub.Model{Files: map[string][]byte{big: []byte("other weights")}})
+	defer w.failing(syscall.EROFS)()
+	w.client.State = t.TempDir() // as for another user
+	if s := w.open(repo); s.Ref().Revision != w.commit || !s.Outdated() {
+		t.Errorf("opened %s", s.URL())
+	}
+	if err := errors.Join(w.fetch(repo), w.fetch(repo+"@"+same)); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestFailedUpdateKeepsTheCachedCommit(t *testing.T) {
+	w := newWorld(t)
+	w.mustFetch()
+	w.Publish(repo, testhub.Model{Files: map[string][]byte{big: []byte("other weights"), small: files[small]}})
+	w.client.Fresh = 0
+	s := w.open(repo)
+	if _, _, err := s.LocalFile(t.Context(), small); err != nil {
+		t.Fatal(err)
+	}
+	w.Inject(answer(500))
+	_, _, err := s.LocalFile(t.Context(), big)
+	want(t, err, hub.ErrUnreachable)
+	w.client.Offline = true
 	w.mustFetch()
 }
 

@@ -19,6 +19,9 @@ import (
 // Each download has its own file, ETAG.pupil-RANDOM.incomplete, because locks do not exclude other machines on Lustre, GPFS and some NFS mounts.
 const ownMark, incomplete = ".pupil-", ".incomplete"
 
+// stopped ends the name of a download that nobody writes to any more.
+const stopped = ownMark + "stopped" + incomplete
+
 // partial is an unfinished download of a blob.
 type partial struct {
 	fs.FileInfo
@@ -42,14 +45,18 @@ func (c cache) partials(etag string) (all []partial) {
 	return all
 }
 
-// resume returns the path of a new download that continues the longest earlier one. It copies that file, unless its writer has certainly stopped.
-func (s *Snapshot) resume(etag string) (string, error) {
-	path := s.cache.blob(etag + ownMark + rand.Text()[:8] + incomplete)
-	for _, p := range s.cache.partials(etag) {
-		if !p.ours {
-			continue
-		}
-		if time.Since(p.ModTime()) > time.Hour && disk.Rename(p.path, path) == nil {
+// ownPartials returns those that Pupil may continue or remove.
+func (c cache) ownPartials(etag string) []partial {
+	return slices.DeleteFunc(c.partials(etag), func(p partial) bool { return !p.ours })
+}
+
+// resume returns the path of a new download that continues the longest earlier one. It copies that file, unless its writer has certainly stopped or the disk
+// has no room for both.
+func (s *Snapshot) resume(m metadata) (string, error) {
+	path := s.cache.blob(m.etag + ownMark + rand.Text()[:8] + incomplete)
+	for _, p := range s.cache.ownPartials(m.etag) {
+		take := strings.HasSuffix(p.path, stopped) || time.Since(p.ModTime()) > time.Hour || disk.CheckRoom(p.path, max(m.size, p.Size())) != nil
+		if take && disk.Rename(p.path, path) == nil {
 			break
 		}
 		if from, err := system.Open(p.path); err == nil {

@@ -7,9 +7,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"net/http"
 	"net/url"
-	"slices"
 	"strings"
 	"time"
 
@@ -31,27 +31,28 @@ func branch(ref hubref.Ref) string { return cmp.Or(ref.Revision, "main") }
 // Open resolves a name to a commit, and returns the folder ref.Path of that. It downloads no file.
 //
 // If the cached commit has a wanted file, Open checks a branch at most once per Client.Fresh, and waits no longer than Client.Brief. It never asks twice
-// about a commit.
+// about a commit. A cache that cannot be written stays at such a commit when the branch moves on.
 func (c *Client) Open(ctx context.Context, ref hubref.Ref, wanted func(key string) bool) (*Snapshot, error) {
-	s := &Snapshot{client: c, ref: ref, cache: newCache(c, ref.Repo), commit: ref.Revision}
+	s := &Snapshot{client: c, ref: ref, cache: newCache(c, ref.Repo), commit: ref.Revision, wanted: wanted}
 	if !ref.Pinned() {
 		s.commit = s.cache.readRef(branch(ref))
 	}
-	usable := false
 	if s.commit != "" {
 		s.listing = s.cache.readListing(s.commit)
-		usable = slices.ContainsFunc(s.Files(), func(key string) bool { return wanted(key) && s.Cached(key) })
+		s.usable = s.hasWanted()
 	}
-	if s.listing != nil && (ref.Pinned() || usable && s.cache.sinceAsked(branch(ref)) < c.Fresh) {
+	if s.listing != nil && (ref.Pinned() || s.usable && s.cache.sinceAsked(branch(ref)) < c.Fresh) {
 		return s, nil
 	}
-	l, err := c.resolve(ctx, ref, usable)
+	l, err := c.resolve(ctx, ref, s.usable)
 	switch {
+	case err == nil && s.usable && l.Commit != s.commit && !s.cache.writable():
+		s.outdated, s.hubErr = true, unwritable(fs.ErrPermission)
 	case err == nil:
 		s.commit, s.listing = l.Commit, l
 		s.cache.writeListing(l)
 		s.keepRef()
-	case !usable || ctx.Err() != nil || errors.Is(err, ErrNoRevision) && !ref.Pinned():
+	case !s.usable || ctx.Err() != nil || errors.Is(err, ErrNoRevision) && !ref.Pinned():
 		return nil, fmt.Errorf("%s: %w", ref, err)
 	default:
 		s.hubErr = err

@@ -25,6 +25,10 @@ type Snapshot struct {
 	commit  string
 	listing *listing // nil: only the cache knows which files there are
 	hubErr  error    // why the hub could not be asked, if that was tried
+
+	wanted   func(key string) bool // as in Open
+	usable   bool                  // the cache had a wanted file of the branch when it was opened
+	outdated bool                  // the branch has moved on, but the cache cannot be written
 }
 
 var _ storage.Bucket = (*Snapshot)(nil)
@@ -82,9 +86,17 @@ func (s *Snapshot) started() bool {
 	return err == nil
 }
 
-// keepRef notes the branch's commit, by which it is found offline.
+// hasWanted reports whether a wanted file has been downloaded.
+func (s *Snapshot) hasWanted() bool {
+	return slices.ContainsFunc(s.Files(), func(key string) bool { return s.wanted(key) && s.Cached(key) })
+}
+
+// Outdated reports whether the branch has a newer commit, which the cache cannot take because it is read-only or full.
+func (s *Snapshot) Outdated() bool { return s.outdated }
+
+// keepRef notes the branch's commit, by which it is found offline. A commit that can be used gives way only to another that can.
 func (s *Snapshot) keepRef() {
-	if b := branch(s.ref); !s.ref.Pinned() && s.started() && s.cache.readRef(b) != s.commit {
+	if b := branch(s.ref); !s.ref.Pinned() && s.started() && s.cache.readRef(b) != s.commit && (!s.usable || s.hasWanted()) {
 		writeSmall(s.cache.ref(b), []byte(s.commit))
 	}
 }
@@ -124,7 +136,7 @@ func (s *Snapshot) LocalFile(ctx context.Context, key string) (path, sha256 stri
 		}
 	}
 	damage := err
-	if sha256, err = s.fetch(ctx, file); err != nil {
+	if path, sha256, err = s.fetch(ctx, file); err != nil {
 		if damage != nil {
 			err = fmt.Errorf("%s is damaged (%w), and cannot be replaced: %w", path, damage, err)
 		}

@@ -60,6 +60,12 @@ var ByCost = []struct {
 // Weights is the large file of each Model.
 const Weights = "model.safetensors"
 
+// Memory is about how many bytes a machine needs to plan and run a job with the model as its teacher.
+func (m Model) Memory() int64 {
+	const program = 250e6
+	return program + 1e6*int64(m.Megabytes)
+}
+
 // Address is the model's name as weights.Open takes it.
 func (m Model) Address() string { return "hf://" + m.Name }
 
@@ -68,13 +74,18 @@ func (m Model) Is(address string) bool { return strings.HasPrefix(address, m.Add
 
 // Find reports whether the model has been downloaded, or why it cannot be. A silent hub gets one attempt, of HF_HUB_ETAG_TIMEOUT.
 func (m Model) Find(ctx context.Context, offline bool) (cached bool, err error) {
+	found, err := m.Snapshot(ctx, offline)
+	return err == nil && found.Cached(Weights), err
+}
+
+// Snapshot is Find, and returns the model's commit.
+func (m Model) Snapshot(ctx context.Context, offline bool) (*hub.Snapshot, error) {
 	client, err := hub.FromEnvironment()
 	if err != nil {
-		return false, err
+		return nil, err
 	}
 	client.Offline, client.Need = client.Offline || offline, hub.Optional
-	found, err := client.Open(ctx, hubref.Ref{Repo: m.Name}, func(file string) bool { return file == Weights })
-	return err == nil && found.Cached(Weights), err
+	return client.Open(ctx, hubref.Ref{Repo: m.Name}, func(file string) bool { return file == Weights })
 }
 
 // Cached reports whether the model has been downloaded. It asks no hub.
