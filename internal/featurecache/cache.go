@@ -72,6 +72,14 @@ func (c *Cache) Limit() int64 {
 	return c.limit
 }
 
+// Room is Limit, or less if the disk has less to spare. It is 0 only for a nil Cache.
+func (c *Cache) Room() int64 {
+	if c == nil {
+		return 0
+	}
+	return system.SpaceAt(c.folder).Bound(c.limit)
+}
+
 // Warning is a sentence for the user if a vector could not be stored, else "".
 func (c *Cache) Warning() string {
 	if c == nil || !c.failed.Load() {
@@ -209,7 +217,8 @@ func (v *Vectors) flush(ctx context.Context) {
 		return
 	}
 	const block = 4096 // the least that a file takes
-	if int64(max(v.pending, block)) > v.cache.limit || v.store.Flush(context.WithoutCancel(ctx)) != nil {
+	if int64(max(v.pending, block)) > v.cache.limit || disk.CheckSpare(v.cache.folder, int64(v.pending)) != nil ||
+		v.store.Flush(context.WithoutCancel(ctx)) != nil {
 		v.cache.failed.Store(true)
 	}
 	v.pending = 0

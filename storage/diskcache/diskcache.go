@@ -161,6 +161,10 @@ func (c *Cache) store(ctx context.Context, data []byte, write func() error) bool
 		return false
 	}
 	if err == nil {
+		if err := disk.CheckSpare(c.folder, n); err != nil {
+			c.warn(err)
+			return false
+		}
 		err = write()
 	}
 	if err != nil {

@@ -10,9 +10,11 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 
+	"pupil/internal/base/disk"
 	"pupil/internal/tools/testdisk"
 	"pupil/internal/tools/testfile"
 	"pupil/storage/diskcache"
@@ -238,4 +240,15 @@ func TestFaults(t *testing.T) {
 			t.Errorf("the pieces are %q, or one is not whole", names)
 		}
 	})
+}
+
+func TestLeavesRoomOnTheDisk(t *testing.T) {
+	folder := t.TempDir()
+	c := diskcache.New(folder, 1000, nil)
+	c.Add(t.Context(), "old", []byte("hello"))
+	defer disk.Inject(folder, func(op, _ string) error { return map[string]error{"room": syscall.ENOSPC}[op] })()
+	c.Add(t.Context(), "new", []byte("hello"))
+	if _, names := size(t, folder); !slices.Equal(names, []string{"old"}) {
+		t.Errorf("a nearly full disk has %q", names)
+	}
 }

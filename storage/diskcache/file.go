@@ -36,6 +36,10 @@ func (c *Cache) AddFile(size int64, content func(io.Writer) (name string, err er
 		return "", errors.Join(ErrNoRoom, err)
 	}
 	c.shrink(c.Capacity()-size, c.limit)
+	if err := disk.CheckSpare(c.folder, size); err != nil {
+		c.warn(err)
+		return "", errors.Join(ErrNoRoom, err)
+	}
 	var name string
 	var failed error // content's, other than that of a write
 	file, err := disk.Temporary(filepath.Join(c.folder, temporary), 0o600, false, func(w io.Writer) (err error) {
