@@ -25,6 +25,9 @@ type Input struct {
 	finder  *detector.Head // see Predictor.Prepare
 }
 
+// Encoded returns the image if it is left to Engine.Run to decode it, and otherwise nil.
+func (in Input) Encoded() []byte { return in.encoded }
+
 // Prepare makes an Input of an encoded image. Its errors are the image's, and Engine.Run may find others.
 func (m *Model) Prepare(data []byte) (Input, error) {
 	if m.Dense() {

@@ -17,6 +17,7 @@ import (
 
 	"pupil/internal/app/inference"
 	"pupil/internal/base/filekind"
+	"pupil/internal/base/system"
 	"pupil/internal/base/usage"
 	"pupil/internal/charset"
 	"pupil/internal/learn/unsure"
@@ -98,8 +99,13 @@ func (s *Service) Run(ctx context.Context, m *student.Model, listening func(url 
 	if err != nil {
 		return err
 	}
+	memory := system.UsableMemory()
+	s.limitPixels(memory)
 	if s.server, err = serve.New(m, s.present.classifier, s.present.gallery, s.Config); err != nil {
 		return err
+	}
+	if memory > 0 {
+		s.server.LimitMemory(spare(memory))
 	}
 	l, url, err := s.listen()
 	if err != nil {
@@ -117,6 +123,24 @@ func (s *Service) Run(ctx context.Context, m *student.Model, listening func(url 
 	defer beside.Wait()
 	defer end()
 	return s.server.Run(ctx, l)
+}
+
+// limitPixels lowers the default limit of an image to what fits into some bytes of memory.
+func (s *Service) limitPixels(memory int64) {
+	const each = 10 // bytes: a usual pixel takes 6, and the program needs the rest
+	if most := int(memory / each); memory > 0 && most < s.Config.Pixels && s.Config.Pixels == serve.DefaultConfig().Pixels {
+		s.Config.Pixels = most
+		s.Config.Logger.Warn("there is too little memory for the largest images, so --max-pixels is lower than usual", "pixels", most)
+	}
+}
+
+// spare returns how many of some bytes of memory the networks leave for requests. A quarter is kept back for garbage and for the program's code.
+func spare(memory int64) int64 {
+	const least = 32 << 20
+	var m runtime.MemStats
+	runtime.GC()
+	runtime.ReadMemStats(&m)
+	return max(least, memory/4*3-int64(m.HeapInuse))
 }
 
 func (s *Service) listen() (l net.Listener, url string, err error) {
@@ -157,7 +181,7 @@ func (s *Service) prepareKeeping(m *student.Model) (inference.Keepers, error) {
 // images are spread over all cores.
 func (s *Service) spread() {
 	if !s.Chosen.Threads {
-		s.Config.Threads = min(runtime.GOMAXPROCS(0), s.Config.Images)
+		s.Config.Threads = min(system.Threads(), s.Config.Images)
 	}
 	if !s.Chosen.Batch {
 		s.Config.Batch = 1

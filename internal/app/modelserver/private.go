@@ -5,10 +5,10 @@ import (
 	"net"
 	"os"
 	"path/filepath"
-	"runtime"
 	"time"
 
 	"pupil/augment"
+	"pupil/internal/base/system"
 	"pupil/worker/student/serve"
 )
 
@@ -19,7 +19,7 @@ func (s *Service) liftLimits() {
 	c := &s.Config
 	s.TokensFile, c.LabelStudio, c.LabelStudioImages, c.Images = "", "", nil, serve.DefaultConfig().Images // whatever the environment has for public servers
 	if !s.Chosen.Threads {
-		c.Threads = min(runtime.GOMAXPROCS(0), c.Images)
+		c.Threads = min(system.Threads(), c.Images)
 	}
 	c.Requests, c.MaxBody, c.Pixels, c.Timeout, c.Drain, c.TeacherQueue = 4096, 1<<30, augment.MaxPhoto, time.Hour, time.Second, 1<<16
 	s.Chosen.Timeout = true

@@ -85,11 +85,16 @@ func (s *Server) work(ctx context.Context, upload *upload, q question, images []
 	}
 	release := sync.OnceFunc(func() { <-s.slots })
 	defer release()
+	if c := s.model.Config; !s.model.Dense() { // the images wait as the network's inputs too
+		if err := upload.take(4 * int64(len(images)*c.Size*c.Size*c.Channels)); err != nil {
+			return err
+		}
+	}
 	ctx, cancel := context.WithTimeout(ctx, s.config.Timeout)
 	defer cancel()
 	answers, err := s.ask(ctx, images, q)
 	if err == nil && q.predictor != nil && q.served.cascade() != nil {
-		err = s.consult(ctx, q.served, images, answers, func() { release(); upload.forget() })
+		err = s.consult(ctx, q.served, images, answers, func() { release(); upload.exempt() })
 	}
 	if err == nil {
 		s.watchSite(q, images, answers)
@@ -244,6 +249,11 @@ func (s *Server) decode(ctx context.Context, to *ticket, p img) error {
 	if to.faces != nil && width == to.faces.Aligned && height == width {
 		to.faces = nil
 	}
+	done, late := s.memory.decoding(ctx, p.data)
+	if late != nil {
+		return s.late(ctx)
+	}
+	defer done()
 	switch {
 	case err != nil:
 	case to.faces != nil:

@@ -28,6 +28,7 @@ type Server struct {
 	slots    chan struct{} // of requests
 	held     atomic.Int64  // bytes of requests that have come
 	decoders chan struct{} // of images that are decoded
+	memory   memory
 	tokens   atomic.Pointer[map[[sha256.Size]byte]bool]
 	studio   *labelstudio.Client // nil: the server is no backend
 	metrics  *metrics
@@ -95,10 +96,12 @@ func (s *Server) compute(worker int, batch []*ticket) {
 
 // together answers tickets in one run of an engine.
 func (s *Server) together(worker int, batch []*ticket) {
-	inputs := make([]student.Input, len(batch))
+	inputs, encoded := make([]student.Input, len(batch)), make([][]byte, len(batch))
 	for i, t := range batch {
-		inputs[i] = t.input
+		inputs[i], encoded[i] = t.input, t.input.Encoded()
 	}
+	done, _ := s.memory.decoding(context.WithoutCancel(batch[0].ctx), encoded...) // which only a context's end fails
+	defer done()
 	results, err := s.engines[worker].Run(batch[0].ctx, inputs)
 	if err != nil && batch[0].ctx.Err() == nil {
 		s.logger.Error("a batch failed", "images", len(batch), "err", err)

@@ -126,7 +126,7 @@ func (s *Server) teach(ctx context.Context, e *student.Engine) {
 		case <-ctx.Done():
 			return
 		case r := <-t.queue:
-			result, err := t.compute(e, r)
+			result, err := t.compute(e, r, &s.memory)
 			if err != nil && r.ctx.Err() == nil {
 				s.logger.Error("the teacher failed, so the student answers", "err", err)
 			}
@@ -139,15 +139,24 @@ func (s *Server) teach(ctx context.Context, e *student.Engine) {
 	}
 }
 
-func (t *teacher) compute(e *student.Engine, r *referral) (_ *student.Result, err error) {
+func (t *teacher) compute(e *student.Engine, r *referral, m *memory) (_ *student.Result, err error) {
 	if err := r.ctx.Err(); err != nil {
 		return nil, err
 	}
 	var input student.Input
 	began := time.Now()
+	done, err := m.decoding(r.ctx, r.image)
+	if err != nil {
+		return nil, err
+	}
 	if r.faces != nil {
 		input = t.model.PrepareFaces(r.image, r.faces)
-	} else if input, err = t.model.Prepare(r.image); err != nil {
+		defer done()
+	} else {
+		input, err = t.model.Prepare(r.image)
+		done()
+	}
+	if err != nil {
 		return nil, err
 	}
 	results, err := e.Run(r.ctx, []student.Input{input})

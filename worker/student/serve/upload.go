@@ -18,8 +18,10 @@ type upload struct {
 	timeout time.Duration
 	end     time.Time
 	over    bool // nothing more comes
+	refused bool // what comes is dropped
 	server  *Server
 	held    int64 // bytes that have come and are kept
+	taken   int64 // of the server's memory
 }
 
 // receive lets a request's body arrive, whatever becomes of the request.
@@ -45,6 +47,9 @@ func (u *upload) Read(p []byte) (int, error) {
 		_ = u.control.SetReadDeadline(time.Time{}) // the server reads on, to see whether the client hangs up, and would take the deadline's end for that
 	}
 	u.prolong()
+	if u.refused {
+		return n, err
+	}
 	if _, err := u.Write(p[:n]); err != nil {
 		return n, err
 	}
@@ -64,11 +69,21 @@ func (u *upload) Write(p []byte) (int, error) {
 	if most := int64(u.server.config.Requests) * u.server.config.MaxBody; u.server.held.Add(int64(len(p))) > most && len(p) > 0 {
 		return 0, u.server.busy()
 	}
+	if err := u.take(uploadCost * int64(len(p))); err != nil {
+		return 0, err
+	}
 	return len(p), nil
 }
 
 // forget takes the bytes for no longer kept.
 func (u *upload) forget() {
+	u.server.memory.waiting.Add(-u.taken)
+	u.taken = 0
+	u.exempt()
+}
+
+// exempt stops counting the bytes against the limit of all uploads. They still take memory.
+func (u *upload) exempt() {
 	u.server.held.Add(-u.held)
 	u.held = 0
 }
@@ -79,5 +94,6 @@ func (u *upload) rest(r *http.Request, most int64) {
 		return
 	}
 	u.forget()
+	u.refused = true
 	_, _ = io.CopyN(io.Discard, u, most)
 }
