@@ -26,7 +26,8 @@ func printFallback(w io.Writer, r *newjob.Result) {
 		fmt.Fprintln(w, r.Advice)
 	}
 	if r.Fallback != "" {
-		fmt.Fprintf(w, "\nwarning: %s\n", r.Fallback)
+		fmt.Fprintf(w, "\nwarning: %s\n", strings.ReplaceAll(r.Fallback, "\n", "\nwarning: "))
+		fmt.Fprintln(w, "Once the cause is mended, choose a new folder to start afresh with what was missing.")
 	}
 }
 

@@ -92,7 +92,7 @@ func (f *trainFlags) add(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	f.run.addShared(flags)
 	flags.IntVar(&f.machine.cores, "cores", 0, "cores for the training steps (default: this machine's, or its container's limit)")
-	flags.StringVar(&f.machine.memory, "memory", "", "memory to plan for, e.g. 16GB (default: this machine's; unlimited with --cores)")
+	flags.StringVar(&f.machine.memory, "memory", "", "memory to plan for, e.g. 16GB (default: this machine's, or its container's limit)")
 	flags.BoolVar(&f.machine.cluster, "for-cluster", false, "train on the cluster at --coordinator, and download the student")
 	flags.StringVar(&f.machine.network, "network", "", "with --for-cluster, the speed of each worker's link, e.g. 100Mbit or 10Gbit (default: measured, or else 1Gbit)")
 	flags.StringVar(&f.name, "run", "", "with --for-cluster, the name of the run (default: FOLDER-DATE-TIME)")
@@ -142,6 +142,14 @@ func train(cmd *cobra.Command, c newjob.Config, run runFlags) error {
 	}
 	defer p.Close()
 	messages := cmd.ErrOrStderr()
+	if p.Made != nil {
+		if err := p.Check(cmd.Context()); err != nil {
+			return config.Usage(err)
+		}
+		if err := p.Repair(cmd.Context(), run.console.notice); err != nil {
+			return err
+		}
+	}
 	if p.Made == nil {
 		plan := p.Config()
 		plan.Stopwatch = new(phases.Stopwatch)
@@ -155,8 +163,6 @@ func train(cmd *cobra.Command, c newjob.Config, run runFlags) error {
 		run.console.save()
 		debug.FreeOSMemory() // the workers need it
 		run.planning = plan.Stopwatch.Read()
-	} else if err := p.Check(cmd.Context()); err != nil {
-		return config.Usage(err)
 	}
 	defer run.console.save()
 	defer printFallback(messages, p.Made)

@@ -22,8 +22,10 @@ import (
 	"pupil/coordinator/wire"
 	"pupil/internal/base/disk"
 	"pupil/internal/base/system"
+	"pupil/internal/data/runfile"
 	"pupil/storage"
 	"pupil/storage/checkpoint"
+	"pupil/storage/dir"
 	"pupil/storage/location"
 	"pupil/storage/weights"
 )
@@ -296,4 +298,30 @@ func flatten(s *job.Spec) (map[string]string, error) {
 	}
 	walk("", tree)
 	return out, nil
+}
+
+// Discard removes a run from a folder, and leaves all other files. Its record goes last, so that what an interruption leaves can be resumed.
+func Discard(ctx context.Context, folder string) error {
+	for _, name := range []string{raftFolder, logFolder, trainedName} {
+		if err := disk.Discard(filepath.Join(folder, name)); err != nil {
+			return err
+		}
+	}
+	b, err := dir.New(folder)
+	if err != nil {
+		return err
+	}
+	objects, err := b.List(ctx, "")
+	if err != nil {
+		return err
+	}
+	for _, o := range objects {
+		if !runfile.Is(o.Key) || o.Key == wire.RecordName {
+			continue
+		}
+		if err := b.Delete(ctx, o.Key); err != nil {
+			return err
+		}
+	}
+	return b.Delete(ctx, wire.RecordName)
 }

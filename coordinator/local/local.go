@@ -22,6 +22,7 @@ import (
 	"pupil/coordinator/stage"
 	"pupil/coordinator/wire"
 	"pupil/internal/base/pause"
+	"pupil/internal/base/system"
 	"pupil/internal/ops/phases"
 	"pupil/storage"
 	"pupil/storage/checkpoint"
@@ -117,7 +118,9 @@ func Run(ctx context.Context, c Config, stop <-chan struct{}) (*Summary, error) 
 			return nil, err
 		}
 	}
-	if err := stage.Copy(ctx, c.Spec, place.bucket, c.notice); err != nil {
+	if err := stage.Copy(ctx, c.Spec, place.bucket, c.notice); system.DiskFull(err) {
+		detail(c.Display, fmt.Sprintf("the run keeps no copy of its pretrained models, and reads them from the cache: %v", err))
+	} else if err != nil {
 		return nil, err
 	}
 	if place.where == place.folder {

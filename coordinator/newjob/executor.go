@@ -14,6 +14,7 @@ import (
 	"pupil/internal/base/plural"
 	"pupil/internal/base/random"
 	"pupil/internal/base/subset"
+	"pupil/internal/base/system"
 	"pupil/internal/data/npy"
 	"pupil/internal/data/site"
 	"pupil/internal/models/stock"
@@ -52,6 +53,15 @@ func (c *executor) speed() speed {
 		s.speedup = s.power
 	}
 	return s
+}
+
+// disk returns how many bytes are free for the run, or 0 if that is not known.
+func (c *executor) disk() int64 {
+	space := system.SpaceAt(string(c.work))
+	if !c.own.here || space.Size == 0 {
+		return 0
+	}
+	return max(1, space.Free)
 }
 
 func (c *executor) extract(ctx context.Context, d draft, o extract.Options, t extract.TeachConfig) (pass, error) {
@@ -130,7 +140,7 @@ func (c *executor) chooseSample(ctx context.Context, d draft, t extract.TeachCon
 	round, usual := s.machines.Workers*wire.ShardSize(0), trialImages(d)
 	if t.Trial && t.Minutes > 0 {
 		const slowest = 4 // times the best pace
-		affordable, _ := allowance{t.Minutes, s.speedup}.afford(slowest*bestPace(d.views.Side, s.cores), usual)
+		affordable, _ := allowance{t.Minutes, s.speedup}.afford(slowest*bestPace(d.views.Side, s.whole()), usual)
 		c.tried = cmp.Or(c.tried, max(3*len(d.split.classes), round, affordable))
 	}
 	labelled := subset.Where(len(labels), func(i int) bool { return labels[i] >= 0 })

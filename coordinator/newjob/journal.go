@@ -19,6 +19,7 @@ type journal struct {
 
 	warnings []string
 	fallback string
+	missing  []string // as in Result
 	leftOut  []LeftOut
 }
 
@@ -40,10 +41,12 @@ func (j *journal) warn(format string, args ...any) {
 	j.notice("warning: " + text)
 }
 
-// fallBack warns that the job has to do without a default model.
+// fallBack warns that the job has to do without a default model. Each such warning is repeated after the run.
 func (j *journal) fallBack(format string, args ...any) {
-	j.fallback = fmt.Sprintf(format, args...)
-	j.warn("%s", j.fallback)
+	if text := fmt.Sprintf(format, args...); !slices.Contains(j.warnings, text) {
+		j.fallback = strings.TrimPrefix(j.fallback+"\n"+text, "\n")
+		j.warn("%s", text)
+	}
 }
 
 func (j *journal) leaveOut(image, reason string) {

@@ -17,6 +17,8 @@ import (
 	"pupil/coordinator/recipe"
 	"pupil/coordinator/wire"
 	"pupil/internal/base/disk"
+	"pupil/internal/base/plural"
+	"pupil/internal/base/system"
 	"pupil/internal/base/usage"
 	"pupil/internal/learn/learned"
 	"pupil/internal/models/hub"
@@ -46,25 +48,61 @@ type library struct {
 
 // fetch opens a stock model, and says so first if that takes a download. Once the hub has not answered, only cached models are tried.
 func (l *library) fetch(ctx context.Context, role string, s stock.Model) (*recipe.Model, error) {
-	if model := l.opened[s]; model != nil {
+	return l.fetchLeaving(ctx, role, s, 0)
+}
+
+// fetchLeaving is fetch, unless the download would leave fewer than spare bytes on the job's disk. If a newer revision cannot be downloaded, it takes the
+// cached one.
+func (l *library) fetchLeaving(ctx context.Context, role string, s stock.Model, spare int64) (model *recipe.Model, err error) {
+	if model = l.opened[s]; model != nil {
 		return model, nil
 	}
-	cached, err := s.Find(ctx, l.noHub != nil)
+	model, err = l.download(ctx, role, s, spare)
 	if hub.Absent(err) {
-		l.noHub = cmp.Or(l.noHub, err)
-		return nil, l.noHub
-	} else if err != nil {
-		return nil, err
+		if e, ok := errors.AsType[*hub.Error](err); ok && l.noHub == nil {
+			l.noHub = e
+		} else if ok {
+			err = fmt.Errorf("%s: %w", s.Address(), l.noHub)
+		}
 	}
-	if !cached {
-		l.announce(role, s.Address(), s)
+	if hub.Failed(err) && ctx.Err() == nil {
+		if old, absent := s.Snapshot(ctx, true); absent == nil && old.Cached(stock.Weights) {
+			if model, _ = l.open(ctx, role, old.URL(), ""); model != nil {
+				l.warn("the cached revision of %s is used, since the newest cannot be downloaded: %v", s.Name, err)
+				err = nil
+			}
+		}
 	}
-	model, err := l.open(ctx, role, s.Address(), "")
-	if errors.Is(err, hub.ErrUnreachable) {
-		l.noHub = err
+	if hub.Failed(err) {
+		l.missing = append(l.missing, s.Name)
 	}
 	l.opened[s] = model
 	return model, err
+}
+
+func (l *library) download(ctx context.Context, role string, s stock.Model, spare int64) (*recipe.Model, error) {
+	found, err := s.Snapshot(ctx, l.noHub != nil)
+	if err != nil {
+		return nil, err
+	}
+	if !found.Cached(stock.Weights) {
+		if !found.Space().Shares(system.SpaceAt(string(l.work))) {
+			spare = 0
+		}
+		if err := found.CheckRoom(ctx, stock.Weights, spare); err != nil {
+			return nil, err
+		}
+		l.announce(role, s.Address(), s)
+	}
+	return l.open(ctx, role, s.Address(), "")
+}
+
+// fetchOptional is fetch for a teacher that the job can do without. That must fit into the memory, and leave room on the disk for the run.
+func (p planner) fetchOptional(ctx context.Context, d draft, role string, s stock.Model) (*recipe.Model, error) {
+	if memory := d.asked.Memory; memory > 0 && memory < s.Memory() {
+		return nil, fmt.Errorf("%s needs about %s of memory, but the job has %s", s.Name, plural.Bytes(s.Memory()), plural.Bytes(memory))
+	}
+	return p.models.fetchLeaving(ctx, role, s, d.requirements().RunBytes())
 }
 
 func (l *library) announce(role, address string, s stock.Model) {
@@ -74,6 +112,14 @@ func (l *library) announce(role, address string, s stock.Model) {
 // offlineAdvice says how to get a model onto a machine without the hub.
 func offlineAdvice(flag string, s stock.Model) string {
 	return fmt.Sprintf("copy the files of https://huggingface.co/%s into a folder, and pass it to %s", s.Name, flag)
+}
+
+// orCopy returns offlineAdvice as a further sentence, unless a copy would be of no help against some error.
+func orCopy(err error, flag string, s stock.Model) string {
+	if !errors.As(err, new(*hub.Error)) || system.DiskFull(err) {
+		return ""
+	}
+	return ". You can also " + offlineAdvice(flag, s)
 }
 
 // open describes the trained network that a flag names, or returns nil if the flag names none. It copies a local model into a folder of the workspace.

@@ -48,9 +48,11 @@ type pass struct {
 type speed struct {
 	machines recipe.Requirements // with only the fields that describe those that will run the job
 	power    float64             // the threads of all of them, over this machine's cores
+	here     bool                // the job runs on this machine, within its container's limits and on its disk
 	others   bool                // they are not just this machine, so they lack its cached features
 
 	cores   int     // of this machine, in whose minutes all paces are given
+	quota   float64 // the share of their time that its container may use
 	speedup float64 // how many times as fast as this machine a teacher runs
 
 	deferred bool // planning extracts features only from a sample, and leaves the rest to the run
@@ -64,18 +66,29 @@ func speedOf(c Config, cores int, memory, cache int64) speed {
 	if m.Measuring = min(m.Threads, cores); c.Cores == 0 {
 		m.Memory = cmp.Or(c.Memory, memory)
 	}
-	return speed{machines: m, power: float64(m.Workers*m.Threads) / float64(cores), others: m.Workers > 1 || c.Cores > 0, cores: cores, speedup: 1}
+	return speed{machines: m, power: float64(m.Workers*m.Threads) / float64(cores), others: m.Workers > 1 || c.Cores > 0, cores: cores, quota: 1, speedup: 1}
 }
+
+// whole is how many cores this machine amounts to.
+func (s speed) whole() float64 { return s.quota * float64(s.cores) }
 
 // localMachine is this machine.
 type localMachine struct {
 	request
-	threads int // with which steps are measured
+	threads int     // with which steps are measured
+	power   float64 // the cores that these get, by their container's quota
 }
 
 func newLocalMachine(r request) (machine, speed) {
-	s := speedOf(r.Config, system.Cores(), system.Memory(), diskcache.New("", diskcache.DefaultSize, nil).Capacity())
-	return &localMachine{r, s.machines.Measuring}, s
+	s := speedOf(r.Config, system.Cores(), system.UsableMemory(), diskcache.New("", diskcache.DefaultSize, nil).Capacity())
+	s.quota = system.Power() / float64(s.cores)
+	power := float64(s.machines.Measuring)
+	if s.here = !r.ForCluster && (r.Inclusive || !s.others); s.here {
+		power = min(power, system.Power())
+		s.machines.Memory = cmp.Or(r.Memory, system.UsableMemory())
+		s.machines.Cache = system.SpaceAt(cmp.Or(os.Getenv("PUPIL_CACHE_DIR"), diskcache.DefaultFolder(""))).Bound(s.machines.Cache)
+	}
+	return &localMachine{r, s.machines.Measuring, power}, s
 }
 
 func (*localMachine) now() time.Time { return pause.Now() }
@@ -128,7 +141,7 @@ func (l *localMachine) timeSteps(ctx context.Context, p probe, overrides []strin
 	if err != nil && (!watch.stopped || ctx.Err() != nil) { // a run that ends with its last step says that its evaluation was interrupted
 		return stepTime{}, err
 	}
-	seconds, busy := watch.step(l.threads)
+	seconds, busy := watch.step(l.power)
 	if busy {
 		l.warn("this machine is busy with other work; the time estimate assumes that it is idle")
 	}
@@ -166,13 +179,15 @@ func (s *stopwatch) Progress(r wire.Report) {
 	}
 }
 
-// step returns how long a step takes on an idle machine. The machine is busy if the steps took longer than their processor time explains.
-func (s *stopwatch) step(threads int) (seconds float64, busy bool) {
+// step returns how long a step takes on so many idle cores. The machine is busy if the steps took longer than their processor time explains.
+// A quota stops a process only now and then, so most short steps are quicker than it allows in the long run.
+func (s *stopwatch) step(cores float64) (seconds float64, busy bool) {
 	const (
 		parallel = 0.85 // of the threads' time is used while a step has work for all
 		slower   = 1.5
 	)
-	wall, alone := median(s.seconds), median(s.processor)/float64(threads)/parallel
+	least := median(s.processor) / cores
+	wall, alone := max(least, median(s.seconds)), least/parallel
 	if alone == 0 || wall <= slower*alone {
 		return wall, false
 	}

@@ -152,7 +152,8 @@ type Result struct {
 	Classes  []string  `json:"classes"`         // or the tags, or the bins of a number
 	LeftOut  []LeftOut `json:"left_out"`
 	Warnings []string  `json:"warnings"`
-	Fallback string    `json:"fallback,omitempty"` // the warning that a default model is missing, if one is
+	Fallback string    `json:"fallback,omitempty"` // a line with a warning for each default model that is missing
+	Missing  []string  `json:"missing,omitempty"`  // the default models whose download has failed; see [Obtain]
 	Listing  string    `json:"listing"`            // see [Listing]
 
 	Update          *Changes `json:"update,omitempty"`

@@ -138,4 +138,10 @@ func TestStep(t *testing.T) {
 	if step, busy := idle.step(2); step < 0.5 || step > 0.55 || !busy {
 		t.Errorf("busy: a step takes %v s, busy %v", step, busy)
 	}
+	for wall, want := range map[float64]float64{3.7: 3.7, 0.9: 3.6} { // the second median has missed the quota's pauses
+		idle.seconds = []float64{wall}
+		if step, busy := idle.step(0.25); step != want || busy {
+			t.Errorf("on a quarter of a core: a step takes %v s, want %v; busy %v", step, want, busy)
+		}
+	}
 }

@@ -129,7 +129,7 @@ type draft struct {
 func (p planner) newDraft(s *survey) draft {
 	cache, _ := featurecache.FromEnvironment(os.Getenv) // whoever uses the cache reports a wrong size
 	w := p.executor.speed().machines
-	w.Name, w.Minutes, w.Best, w.Lacking, w.Unmapped, w.FeatureCache = p.Name, p.Minutes, p.best(), p.Lacking, p.Unmapped, cache.Limit()
+	w.Name, w.Minutes, w.Best, w.Lacking, w.Unmapped, w.FeatureCache = p.Name, p.Minutes, p.best(), p.Lacking, p.Unmapped, cache.Room()
 	return draft{asked: w, budget: p.budget, survey: s, teacher: s.given}
 }
 

@@ -60,7 +60,7 @@ func (s *script) plan(c Config) (*Result, error) {
 	c.Notice, c.Detail = func(text string) { s.note("%s", text) }, func(text string) { s.note("(%s)", text) }
 	c.Progress = func(string, string) Progress { return noProgress{} }
 	return makeOn(s.t.Context(), c, func(r request) (machine, speed) {
-		s.localMachine = localMachine{r, 2}
+		s.localMachine = localMachine{r, 2, 2}
 		return s, speedOf(r.Config, 2, 16<<30, 10<<30)
 	})
 }

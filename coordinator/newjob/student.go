@@ -1,10 +1,10 @@
 package newjob
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"pupil/coordinator/internal/threshold"
@@ -49,27 +49,32 @@ func (p planner) chooseStudent(ctx context.Context, d draft) (_ student, err err
 		return chosen, err
 	}
 	all := p.students(s.shortlist)
-	var missing []string
+	const usual = 450e6 // bytes that the smallest job for stock.LargeStudent takes, with the coordinator
+	if memory := d.asked.Memory; memory > 0 && memory < usual && !p.Small && !p.limited() && !p.budgeted() {
+		p.warn("to fit into %s of memory, the student is that of --small", plural.Bytes(memory))
+		chosen.small, all = true, Config{Small: true}.students(nil)
+	}
+	var first error // why the best student is missing
 	for i, weights := range all {
 		if chosen.start, err = p.models.fetch(ctx, "the student's weights", weights); ctx.Err() != nil {
 			return chosen, ctx.Err()
 		} else if err != nil {
-			missing = append(missing, weights.Name)
+			first = cmp.Or(first, err)
 			continue
 		}
 		if chosen.start.Stock = true; p.limited() {
 			chosen.maxSize = p.adopt(s.shortlist[i])
 		}
-		if len(missing) > 0 {
-			p.warn("the student starts from %s, since %s cannot be downloaded from the hub", weights.Name, strings.Join(missing, " and "))
+		if first != nil {
+			p.fallBack("the student starts from %s, since %s cannot be downloaded: %v", weights.Name, all[0].Name, first)
 		}
 		return chosen, nil
 	}
 	if p.limited() || p.budgeted() {
-		return chosen, fmt.Errorf("no student within the limits can be downloaded: %w; %s", err, offlineAdvice("--start-from", all[0]))
+		return chosen, fmt.Errorf("no student within the limits can be downloaded: %w; %s", first, offlineAdvice("--start-from", all[0]))
 	}
-	p.fallBack("the student starts from random weights: %v. With a few thousand photographs or fewer, that costs 10 points of accuracy or more. For pretrained "+
-		"weights, %s", err, offlineAdvice("--start-from", all[0]))
+	p.fallBack("the student starts from random weights: %v. With a few thousand photographs or fewer, that costs 10 points of accuracy or more%s",
+		first, orCopy(first, "--start-from", all[0]))
 	return chosen, nil
 }
 
@@ -97,15 +102,19 @@ func (p planner) suitsDetector(d draft) bool {
 	return d.traits().Detected && !patches && !p.Integer && !p.budgeted() && p.knows("student.architecture="+stock.Detector.Name)
 }
 
+// detectorPatience is how long the download of stock.Detector may stall.
+const detectorPatience = 5 * time.Second
+
 // fetchDetector opens stock.Detector. If that cannot be downloaded, it says what the job loses, and returns nil.
 func (l *library) fetchDetector(ctx context.Context) (*recipe.Model, error) {
-	const role, patience = "the student's weights", 5 * time.Second
+	const role = "the student's weights"
 	s, resume := stock.Detector, l.budget.pause()
-	err := stock.FetchDetector(ctx, patience, func() { l.announce(role, s.Name, s) })
+	err := stock.FetchDetector(ctx, detectorPatience, func() { l.announce(role, s.Name, s) })
 	if resume(); err == nil {
 		return l.open(ctx, role, s.Name, startFolder)
 	}
 	if ctx.Err() == nil {
+		l.missing = append(l.missing, s.Name)
 		l.fallBack("the student will be larger and its boxes looser, since %s cannot be downloaded: %v. To start from it, get %[1]s.onnx from "+
 			"https://github.com/Megvii-BaseDetection/YOLOX/releases, and pass it to --start-from", s.Name, err)
 	}

@@ -179,7 +179,7 @@ func (c *crops) find(ctx context.Context, end int) error {
 		}
 	}
 	c.report(end - len(images))
-	return c.cropper.Crop(ctx, images, system.Cores(), func(i int, r facecrop.Result) error {
+	return c.cropper.Crop(ctx, images, system.Threads(), func(i int, r facecrop.Result) error {
 		defer c.advance()
 		return c.keep(numbers[i], r)
 	})

@@ -130,7 +130,7 @@ func (s *selector) chooseNamer(ctx context.Context, d draft) (network, error) {
 	if err != nil || len(named) == 0 || len(d.split.classes) < 2 || !s.tunes(d.teacher.model) {
 		return network{}, err
 	}
-	model, err := s.models.fetch(ctx, "a second teacher", stock.SigLIP)
+	model, err := s.fetchOptional(ctx, d, "a second teacher", stock.SigLIP)
 	if ctx.Err() != nil {
 		return network{}, ctx.Err()
 	} else if err != nil {
@@ -141,7 +141,7 @@ func (s *selector) chooseNamer(ctx context.Context, d draft) (network, error) {
 }
 
 func (s *selector) withoutNamer(why error) network {
-	s.notice(fmt.Sprintf("the detector may confuse similar classes, since %s is not available to tell them apart: %v", stock.SigLIP.Address(), why))
+	s.fallBack("the detector may confuse similar classes, since %s is not available to tell them apart: %v", stock.SigLIP.Address(), why)
 	return network{}
 }
 
@@ -154,7 +154,7 @@ func (s *selector) reduceInput(ctx context.Context, d draft) (size int, minutes 
 		perClass  = 8        // images of the sample
 	)
 	t, small := &d.teacher, d.survey.objects.small
-	ample := allowance{brief * s.Minutes, s.executor.speed().power}.covers(usualPace/float64(s.executor.speed().cores), t.labelled+d.split.unlabelled)
+	ample := allowance{brief * s.Minutes, s.executor.speed().power}.covers(usualPace/s.executor.speed().whole(), t.labelled+d.split.unlabelled)
 	if ample || !s.tunes(t.model) || 0 < small && small < detector.Large {
 		return 0, 0, nil
 	}

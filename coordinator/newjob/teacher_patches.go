@@ -30,8 +30,11 @@ func (s *selector) choosePatches(ctx context.Context, d draft) (_ teaching, err 
 		return t.dismissed(), nil
 	}
 	if s.Teacher == "" {
-		if t.model, err = s.models.fetch(ctx, "the teacher", stock.DINOv2); err != nil {
-			return without("%v; to use one, %s", err, offlineAdvice("--teacher", stock.DINOv2))
+		if t.model, err = s.fetchOptional(ctx, d, "the teacher", stock.DINOv2); ctx.Err() != nil {
+			return t, ctx.Err()
+		} else if err != nil {
+			s.fallBack("no teacher, so the student %s: %v%s", instead, err, orCopy(err, "--teacher", stock.DINOv2))
+			return t.dismissed(), nil
 		}
 	}
 	if annotated {
@@ -95,7 +98,7 @@ func (s *selector) chooseComponents(ctx context.Context, d draft) (_ teaching, e
 	if err != nil {
 		return t, err
 	}
-	each := cmp.Or(pace(trial), slowest*bestPace(t.size, speed.cores))
+	each := cmp.Or(pace(trial), slowest*bestPace(t.size, speed.whole()))
 	if !t.fitSize(sizes, each, images, allowance{share * s.Minutes, speed.speedup}) {
 		s.warn("the teacher takes %.2g of the %.3g minutes; give --minutes %.0f or more, or --teacher none", t.before, s.Minutes, math.Ceil(t.before/share))
 	}

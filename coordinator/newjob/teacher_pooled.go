@@ -15,6 +15,7 @@ import (
 	"pupil/internal/base/plural"
 	"pupil/internal/base/usage"
 	"pupil/internal/data/classname"
+	"pupil/internal/models/hub"
 	"pupil/internal/models/stock"
 )
 
@@ -36,7 +37,7 @@ func (s *selector) choosePooled(ctx context.Context, d draft) (_ teaching, err e
 	if unlabelled && s.Teacher == None {
 		return t, usage.Errorf("unlabelled images need a teacher to label them; remove either --teacher none or the unlabelled images")
 	}
-	if pretrained && s.tooSlow(d, bestPace(d.views.Side, s.executor.speed().cores)) { // so it is not even downloaded
+	if pretrained && s.tooSlow(d, bestPace(d.views.Side, s.executor.speed().whole())) { // so it is not even downloaded
 		return t.dismissed(), nil
 	}
 	useful := pretrained || d.asked.Best.Admits(firstMegabytes) // a head's answers for labelled images are of no use to a student from random weights
@@ -46,7 +47,12 @@ func (s *selector) choosePooled(ctx context.Context, d draft) (_ teaching, err e
 			first = stock.SigLIP
 		}
 		advice := offlineAdvice("--teacher", first)
-		switch t.model, err = s.models.fetch(ctx, "the teacher", first); {
+		if unlabelled || classless {
+			t.model, err = s.models.fetch(ctx, "the teacher", first)
+		} else {
+			t.model, err = s.fetchOptional(ctx, d, "the teacher", first)
+		}
+		switch {
 		case ctx.Err() != nil:
 			return t, ctx.Err()
 		case err != nil && unlabelled:
@@ -54,7 +60,7 @@ func (s *selector) choosePooled(ctx context.Context, d draft) (_ teaching, err e
 		case err != nil && classless:
 			return t, usage.Errorf("the images have no classes, so they need a teacher: %w; put each class in a folder named after it, or %s", err, advice)
 		case err != nil:
-			s.fallBack("training on the labels only, without a teacher: %v. To use a teacher, %s", err, advice)
+			s.fallBack("training on the labels only, without a teacher: %v%s", err, orCopy(err, "--teacher", first))
 		}
 	}
 	t.head = unlabelled || t.model != nil && useful && d.survey.supervised() && !t.expert
@@ -231,6 +237,9 @@ func (s *selector) tryWithNames(ctx context.Context, d draft, images int, minute
 	}
 	trial, err := s.try(ctx, d.with(named), images, minutes)
 	if named.calibrate && errors.Is(err, extract.ErrWords) {
+		if hub.Failed(err) {
+			s.warn("the teacher does not read the names of the classes: %v", err)
+		}
 		trial, err = s.try(ctx, d, images, minutes)
 	} else if err == nil && trial.Tried > 0 && trial.Named >= max(other, trial.Accuracy)-near {
 		t = named
@@ -257,13 +266,15 @@ func (s *selector) namesMayHelp(d draft) bool {
 // secondForNames returns DINOv2 as a second teacher beside SigLIP, if the minutes are enough for both on cores half as fast as the best.
 func (s *selector) secondForNames(ctx context.Context, d draft) (_ network, err error) {
 	const margin = 2
-	both := margin * (1 + slower) * bestPace(d.views.Side, s.executor.speed().cores)
+	both := margin * (1 + slower) * bestPace(d.views.Side, s.executor.speed().whole())
 	if s.Teacher != "" || d.split.unlabelled == 0 || !s.share(d).covers(both, d.split.train.images) {
 		return network{}, nil
 	}
-	if d.teacher.model, err = s.models.fetch(ctx, "a second teacher", stock.DINOv2); err != nil {
-		s.explain(fmt.Sprintf("using one teacher only: %v", err))
+	if d.teacher.model, err = s.fetchOptional(ctx, d, "a second teacher", stock.DINOv2); ctx.Err() != nil {
 		return network{}, ctx.Err()
+	} else if err != nil {
+		s.fallBack("using one teacher only: %v", err)
+		return network{}, nil
 	}
 	return s.quantize(ctx, d)
 }

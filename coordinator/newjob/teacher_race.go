@@ -215,8 +215,11 @@ func (r *race) enterRival(ctx context.Context) (err error) {
 		}
 		return skip("it would take too much of the time (raise --minutes to try it)")
 	}
-	if c.model, err = r.models.fetch(ctx, "another teacher to try", stock.SigLIP); err != nil {
-		return skip("%v", err)
+	if c.model, err = r.fetchOptional(ctx, d, "another teacher to try", stock.SigLIP); ctx.Err() != nil {
+		return ctx.Err()
+	} else if err != nil {
+		r.fallBack("%s teaches, and the larger %s is not tried: %v", first.name, c.name, err)
+		return nil
 	}
 	if c.network, err = r.quantize(ctx, d.with(c.teaching)); err != nil {
 		return err
@@ -243,7 +246,7 @@ func (r *race) expect(ctx context.Context) (each float64, left allowance) {
 	each, left = pace(first), r.left()
 	if speed := r.executor.speed(); !stock.SigLIP.Cached(ctx) || speed.uploads {
 		if left.minutes -= loading / speed.speedup; each == 0 || first.Seen-first.Cached < timed {
-			each = max(each, usualPace/float64(speed.cores))
+			each = max(each, usualPace/speed.whole())
 		}
 	}
 	return slower * each, left

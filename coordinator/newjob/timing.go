@@ -82,10 +82,10 @@ func pace(look *wire.Look) float64 {
 }
 
 // bestPace is the pace of the default teacher on so many fast cores, for images with a shorter side of so many pixels.
-func bestPace(side, cores int) float64 {
+func bestPace(side int, cores float64) float64 {
 	const size, patch, seconds = 224, 14, 0.03 // DINOv2 in int8 on one core
 	scale := float64(feature.InputSize(size, patch, side)) / size
-	return seconds / 60 * scale * scale / float64(cores)
+	return seconds / 60 * scale * scale / cores
 }
 
 // stepTime is how long a training step takes.
@@ -106,6 +106,7 @@ type timing struct {
 // time measures the job's steps, and gives it as many as its minutes allow.
 func (p planner) time(ctx context.Context, d draft) (timing, error) {
 	const ending = 0.15 // minutes to start the run, and to evaluate the student
+	d.asked.Disk = p.executor.disk()
 	r, err := d.recipe()
 	if err != nil {
 		return timing{}, err
@@ -154,8 +155,13 @@ func (p planner) fit(ctx context.Context, trial probe) (err error) {
 		return p.Inclusive && step.teacher == 0 && p.budget.spent()-began > 2*probeShare*p.Minutes
 	}
 	for first, retime := true, true; retime && ctx.Err() == nil; first = false {
-		if r.Needs, err = trial.needs(ctx); err != nil {
-			return fmt.Errorf("estimate the job's memory use: %w", err)
+		for smaller := true; smaller; {
+			if r.Needs, err = trial.needs(ctx); err != nil {
+				return fmt.Errorf("estimate the job's memory use: %w", err)
+			}
+			if smaller = r.Economise(); smaller {
+				step.seconds = 0
+			}
 		}
 		if step.seconds == 0 || !hurried() {
 			if step, err = p.measure(ctx, trial, hurried); err != nil {
@@ -294,6 +300,11 @@ func (p probe) needs(ctx context.Context) (needs recipe.Needs, err error) {
 	if err != nil {
 		return needs, err
 	}
+	spared, err := j.Spared()
+	if err != nil {
+		return needs, err
+	}
+	needs.Picture = -spared / int64(spec.Batch/spec.Lanes)
 	for _, n := range networks {
 		activations, gradients := n.Inference.Activations, int64(0)
 		if t := n.Training; t != nil {

@@ -94,8 +94,10 @@ func (p planner) newViews(ctx context.Context, d draft, sample appearance.Sample
 	}
 	judge := d.student.start
 	if d.student.yolox() { // which has no features of a whole image
-		if judge, err = p.models.fetch(ctx, "a network to analyse the images", stock.LargeStudent); err != nil {
-			p.explain(fmt.Sprintf("the images are taken to be upright, since no network can analyse them: %v", err))
+		if judge, err = p.models.fetch(ctx, "a network to analyse the images", stock.LargeStudent); ctx.Err() != nil {
+			return v, ctx.Err()
+		} else if err != nil {
+			p.fallBack("the images are taken to be upright, since no network can analyse them: %v", err)
 		}
 	}
 	if dense && judge != nil && judge.Patch == 0 {

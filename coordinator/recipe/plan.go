@@ -210,11 +210,7 @@ func (r *Recipe) Probe() (overrides []string, fresh bool) {
 
 // Warnings say where the job and the machines do not suit each other.
 func (r *Recipe) Warnings() (all []string) {
-	if !r.fits(r.plan) {
-		all = append(all, fmt.Sprintf("a worker needs up to %.1f GB for this job, but the machine has %.1f GB; if it runs out of memory, "+
-			"lower batch or student.size in the job file",
-			float64(r.memory(r.plan))/usable/1e9, float64(r.request.Memory)/1e9))
-	}
+	all = r.roomWarnings()
 	if w := r.request; r.plan.machines < w.Workers {
 		why := "more would need a larger batch, which leaves too few steps to learn well"
 		if w.largestBatch == 0 {

@@ -1,6 +1,7 @@
 package recipe_test
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"strings"
@@ -118,5 +119,39 @@ func TestForecasts(t *testing.T) {
 	}
 	if many := planned(t, 100000, 1, 2, 0, 120).Forecasts(0, 0); many[3].Minutes > many[0].Minutes/4 || many[3].Minutes < many[0].Minutes/8 {
 		t.Errorf("with many images: %v", many)
+	}
+}
+
+// A picture takes 24 MB at 224 pixels, and memory in proportion to its area.
+func TestEconomise(t *testing.T) {
+	for memory, want := range map[int64]string{
+		4e9: "", 1e9: "batches of 16 at 224 pixels", 7e8: "batches of 16 at 128 pixels", 5e8: "batches of 4 at 96 pixels", 1e8: "needs up to 490 MB",
+	} {
+		w := examples["default"]
+		w.Name, w.Train, w.Pictures.Train, w.Threads, w.Memory = "t", "train", 1500, 2, memory
+		r := fitted(t, w, mobileNet)
+		for smaller := true; smaller; smaller = r.Economise() {
+			spec := jobOf(t, r)
+			side := int64(cmp.Or(spec.Student.TrainSize, spec.Student.Size))
+			r.Needs.Picture = mobileNet.Picture * side * side / (224 * 224)
+		}
+		if said := strings.Join(r.Warnings(), "\n"); !strings.Contains(said, want) || want == "" && said != "" {
+			t.Errorf("with %d bytes: %q, want %q", memory, said, want)
+		}
+	}
+}
+
+func TestLittleDisk(t *testing.T) {
+	for disk, want := range map[int64]struct {
+		keep int
+		said string
+	}{0: {3, ""}, 1e9: {3, ""}, 2e8: {1, "one recent checkpoint"}, 5e7: {1, "needs about 196 MB, but its disk has only 50 MB free"}} {
+		w := examples["default"]
+		w.Name, w.Train, w.Disk, w.Start = "t", "train", disk, new(*w.Start)
+		w.Start.Weights = 4e6
+		r := fitted(t, w, mobileNet)
+		if said, keep := strings.Join(r.Warnings(), "\n"), jobOf(t, r).Checkpoint.Keep; keep != want.keep || !strings.Contains(said, want.said) || want.said == "" && said != "" {
+			t.Errorf("with %d bytes: %d checkpoints, and %q", disk, keep, said)
+		}
 	}
 }

@@ -22,6 +22,7 @@ type Recipe struct {
 	file    file
 
 	plan, probe plan // of the job, and of the steps that are measured
+	economised  bool // the job was made smaller to fit into the memory
 
 	speeds          []float64 // of the machines' threads, as Calibrate has found them; nil: they are all 1
 	measuredNetwork float64   // likewise, in bits a second
@@ -251,6 +252,9 @@ func (r *Recipe) writeSteps(budget, step float64) {
 
 func (r *Recipe) spaceCheckpoints(steps int) {
 	r.file.set("checkpoint.every", min(max(steps/r.checkpoints(), 50), 1000), "steps between checkpoints; --resume continues from the last one")
+	if r.request.cramped() {
+		r.file.set("checkpoint.keep", 1, "checkpoints; the disk has no room for more")
+	}
 }
 
 // checkpoints is how many a job has.

@@ -175,6 +175,7 @@ type Requirements struct {
 
 	Unmapped     bool  // the teacher has seen the images already, and has not kept their maps
 	FeatureCache int64 // bytes of the cache through which the planner's features reach the run; 0: the default
+	Disk         int64 // bytes that are free for the run; 0: enough
 
 	Overrides intent.Overrides // that the job file will get; see [job.Edit]
 	Previous  *Previous        // of Start, if the job continues it; else nil

@@ -88,3 +88,9 @@ func (o Overrides) Epochs(batch, images int) float64 {
 func (o Overrides) Sizes() (size, trainSize int) {
 	return o.spec.Student.Size, o.spec.Student.TrainSize
 }
+
+// SetBatch reports whether they set the batch or the lanes.
+func (o Overrides) SetBatch() bool { return o.spec.Batch > 0 || o.spec.Lanes > 0 }
+
+// SetCheckpoints reports whether they say how many checkpoints are kept.
+func (o Overrides) SetCheckpoints() bool { return o.spec.Checkpoint.Keep > 0 }

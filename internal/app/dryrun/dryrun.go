@@ -7,13 +7,15 @@ import (
 	"fmt"
 	"math"
 	"os"
-	"runtime"
 	"slices"
 
 	"pupil/coordinator/job"
+	"pupil/internal/base/system"
 	"pupil/internal/base/usage"
 	"pupil/internal/featurecache"
 	"pupil/internal/learn/lowrank"
+	"pupil/internal/net/graph"
+	"pupil/internal/net/train"
 	"pupil/worker/inspect"
 	"pupil/worker/nn"
 	"pupil/worker/setup"
@@ -52,6 +54,22 @@ func (j Job) Networks(batch int, optimizer string) ([]*inspect.Report, error) {
 	return []*inspect.Report{student, teacher}, nil
 }
 
+// Spared returns how many bytes of a lane's activations in Networks the student does without, because it has frozen stages or norms.
+func (j Job) Spared() (int64, error) {
+	s := j.Spec
+	lane := train.Config{Batch: s.Batch / s.Lanes}
+	for _, h := range j.Heads {
+		lane.Outputs = append(lane.Outputs, graph.Output(h.Student))
+	}
+	whole, err := train.Bytes(j.Trained.Graph(), lane)
+	if err != nil || s.Student.Integer > 0 { // whose last steps need more
+		return 0, err
+	}
+	lane.Freeze, lane.FreezeNorms = s.Student.Freeze, s.Student.FreezeNorms
+	frozen, err := train.Bytes(j.Trained.Graph(), lane)
+	return whole - frozen, err
+}
+
 // Sketch returns the bytes, in float32, that workers sum in each step at some ranks, if the student also predicts so many features of a teacher.
 func (j Job) Sketch(ranks lowrank.Ranks, features int) (int64, error) {
 	c := j.Student.Config()
@@ -78,7 +96,7 @@ func (j Job) QuantizedChange(ctx context.Context) (*inspect.Change, error) {
 			return nil, err
 		}
 		m.Int8, m.Cache = k == 1, cache
-		c := student.StreamConfig{Batch: 4, Threads: runtime.NumCPU(), SkipBroken: true}
+		c := student.StreamConfig{Batch: 4, Threads: system.Threads(), SkipBroken: true}
 		if both[k], err = m.Collect(ctx, images.FromDataset(j.Data, sample), c); err != nil {
 			return nil, err
 		}

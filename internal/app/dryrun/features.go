@@ -2,10 +2,10 @@ package dryrun
 
 import (
 	"context"
-	"runtime"
 	"slices"
 
 	"pupil/augment"
+	"pupil/internal/base/system"
 	"pupil/internal/data/appearance"
 	"pupil/worker/student"
 )
@@ -20,7 +20,7 @@ func Observer(ctx context.Context, network string) (_ *appearance.Network, relea
 	if m.Config.Size > side {
 		_ = m.Resize(side) // a network of a fixed size keeps its own
 	}
-	runners := make(chan *student.Runner, runtime.NumCPU())
+	runners := make(chan *student.Runner, system.Threads())
 	release = func() {
 		for range len(runners) {
 			(<-runners).Close()

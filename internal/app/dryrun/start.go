@@ -2,9 +2,9 @@ package dryrun
 
 import (
 	"context"
-	"runtime"
 
 	"pupil/internal/base/subset"
+	"pupil/internal/base/system"
 	"pupil/internal/task"
 	"pupil/storage/dataset"
 	"pupil/worker/student"
@@ -19,7 +19,7 @@ func ScoreDetector(ctx context.Context, address string, d *dataset.Dataset) (sco
 	if err != nil || len(numbers) == 0 {
 		return score, err
 	}
-	p, threads := &student.Predictor{}, runtime.NumCPU()
+	p, threads := &student.Predictor{}, system.Threads()
 	if p.Model, err = student.Open(ctx, address); err != nil {
 		return score, err
 	}

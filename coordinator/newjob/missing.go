@@ -1,0 +1,35 @@
+package newjob
+
+import (
+	"context"
+	"slices"
+
+	"pupil/internal/models/hub"
+	"pupil/internal/models/stock"
+	"pupil/storage/pretrained"
+)
+
+// Obtain tries again to download the student's weights and the first teacher, if a job was planned without them. It returns the name of one that is now
+// in the cache, or "". A second teacher gains too little to be worth a new plan.
+func Obtain(ctx context.Context, made *Result, notice func(string)) string {
+	if slices.Contains(made.Missing, stock.Detector.Name) && stock.FetchDetector(ctx, detectorPatience, func() {}) == nil {
+		return stock.Detector.Name
+	}
+	offline := false
+	for _, s := range slices.Concat(stock.Students, []stock.Model{stock.SmallStudent, stock.DINOv2}, stock.ForChips) {
+		if !slices.Contains(made.Missing, s.Name) {
+			continue
+		}
+		found, err := s.Snapshot(ctx, offline)
+		if err == nil {
+			err = found.CheckRoom(ctx, stock.Weights, found.Space().Reserve())
+		}
+		if err == nil {
+			_, err = stock.Open(ctx, found.URL(), s, pretrained.Lines(notice))
+		}
+		if offline = offline || hub.Absent(err); err == nil {
+			return s.Name
+		}
+	}
+	return ""
+}
