@@ -25,6 +25,9 @@ type process struct {
 	logPath string
 	log     *os.File
 	release func() // of pause.Include
+
+	kills  system.Kills // before it started
+	logged int64        // bytes of the log that are from earlier processes
 }
 
 // startProcess runs the worker binary with its messages in a log file. It stands in a process group of its own, so that
@@ -39,6 +42,8 @@ func startProcess(ctx context.Context, binary, id, logs string, env, args []stri
 	if p.log, err = os.OpenFile(p.logPath, os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644); err != nil {
 		return nil, err
 	}
+	p.logged, _ = p.log.Seek(0, io.SeekEnd) // with 0, their last words may be taken for this one's
+	p.kills = system.CountKills()
 	p.cmd = exec.CommandContext(ctx, binary, args...)
 	p.cmd.Env = append(WorkerEnvironment(), env...)
 	p.cmd.Stdout, p.cmd.Stderr = p.log, p.log
@@ -72,6 +77,9 @@ func (p *process) wait() (how string, again bool) {
 	case err == nil:
 		return "ended", false
 	case errors.As(err, &exit):
+		if how = p.kills.Explain(exit, tail(p.logPath, p.logged, 1<<20)); how != "" {
+			return how + "; " + memoryAdvice, true
+		}
 		if status, is := exit.Sys().(syscall.WaitStatus); is && status.Signaled() {
 			return fmt.Sprintf("was killed by signal %d (%s)", status.Signal(), status.Signal()), true
 		}
@@ -87,9 +95,16 @@ func (p *process) wait() (how string, again bool) {
 // wrongUse is the exit code of a program whose flags, environment or files are not what it takes.
 const wrongUse = 2
 
+const memoryAdvice = "give it more memory, or plan a smaller job in another folder, with --small or a lower --memory"
+
 // lastLine is the last line of a file, or what can be read of it.
 func lastLine(path string) string {
-	const most = 1000 // bytes
+	text := strings.TrimSpace(tail(path, 0, 1000))
+	return strings.ToValidUTF8(text[strings.LastIndex(text, "\n")+1:], "?")
+}
+
+// tail returns at most so many of the last bytes of a file, and none before an offset.
+func tail(path string, offset, most int64) string {
 	f, err := os.Open(path)
 	if err != nil {
 		return ""
@@ -99,11 +114,7 @@ func lastLine(path string) string {
 	if err != nil {
 		return ""
 	}
-	begin := max(0, end-most)
-	data, err := io.ReadAll(io.NewSectionReader(f, begin, end-begin))
-	if err != nil {
-		return ""
-	}
-	text := strings.TrimSpace(string(data))
-	return strings.ToValidUTF8(text[strings.LastIndex(text, "\n")+1:], "?")
+	begin := max(offset, end-most)
+	data, _ := io.ReadAll(io.NewSectionReader(f, begin, end-begin))
+	return string(data)
 }

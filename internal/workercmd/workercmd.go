@@ -78,6 +78,7 @@ func (c Command) Run(ctx context.Context) error {
 	if c.Detached {
 		cmd.SysProcAttr = system.OwnGroup()
 	}
+	kills := system.CountKills()
 	messages, err := cmd.StderrPipe()
 	if err == nil {
 		err = cmd.Start()
@@ -90,8 +91,12 @@ func (c Command) Run(ctx context.Context) error {
 	}
 	said := c.listen(messages)
 	err = cmd.Wait()
-	if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.Exited() && ctx.Err() == nil {
-		return &Refusal{cmp.Or(said, err.Error()), exit.ExitCode() == wrongUse}
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok && ctx.Err() == nil {
+		if how := kills.Explain(exit, said); how != "" {
+			return fmt.Errorf("the worker %s; give it more, or set GOMAXPROCS=1 so that it works on fewer images at once", how)
+		} else if exit.Exited() {
+			return &Refusal{cmp.Or(said, err.Error()), exit.ExitCode() == wrongUse}
+		}
 	}
 	return cmp.Or(context.Cause(ctx), err)
 }

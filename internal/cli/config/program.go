@@ -94,7 +94,9 @@ func Execute(ctx context.Context, root *cobra.Command, ready func() error) int {
 	guard(root)
 	var helpErr error
 	setHelp(root, &helpErr)
+	stop := mindMemory(ctx, root.ErrOrStderr())
 	err := root.ExecuteContext(ctx)
+	stop()
 	err = cmp.Or(err, helpErr)
 	if err == nil {
 		return ExitDone
