@@ -2,7 +2,6 @@ package main
 
 import (
 	"os"
-	"runtime"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -11,6 +10,7 @@ import (
 	"pupil/coordinator/job"
 	"pupil/internal/app/inference"
 	"pupil/internal/base/progress"
+	"pupil/internal/base/system"
 	"pupil/internal/cli/config"
 	"pupil/internal/featurecache"
 	"pupil/internal/learn/face"
@@ -40,7 +40,7 @@ type use struct {
 func (u *use) flags(cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.IntVar(&u.runner.Batch, "batch", student.DefaultBatch, "images per batch; the default is smaller for a transformer")
-	f.IntVar(&u.runner.Threads, "threads", runtime.NumCPU(), "number of batches to compute in parallel")
+	f.IntVar(&u.runner.Threads, "threads", system.Threads(), "number of batches to compute in parallel")
 	f.IntVar(&u.runner.MaxPixels, "max-pixels", augment.MaxPixels, "maximum pixels per image; JPEGs from phones may always have up to 268 million")
 	f.StringVar(&u.broken, "broken", job.BrokenFail, "what to do with images that cannot be decoded: "+job.BrokenFail+", or "+job.BrokenSkip+" and report them")
 	f.BoolVar(&u.runner.Int8, "int8", false, int8Help)

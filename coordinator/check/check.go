@@ -8,12 +8,12 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"runtime"
 	"slices"
 	"strings"
 
 	"pupil/internal/base/plain"
 	"pupil/internal/base/subset"
+	"pupil/internal/base/system"
 	"pupil/internal/base/usage"
 	"pupil/internal/data/npy"
 	"pupil/internal/data/target"
@@ -219,7 +219,7 @@ func (c *Collection) Review(ctx context.Context, features []float32, next int) (
 	if c.task != nil {
 		set.Judge = j.run
 	}
-	report, err := review.Run(ctx, set, review.Options{Next: next, Threads: runtime.NumCPU()})
+	report, err := review.Run(ctx, set, review.Options{Next: next, Threads: system.Threads()})
 	if err := cmp.Or(err, c.spill.Err()); err != nil {
 		return nil, err
 	}

@@ -9,7 +9,6 @@ import (
 	"html/template"
 	"image/jpeg"
 	"io"
-	"runtime"
 	"slices"
 
 	"golang.org/x/sync/errgroup"
@@ -17,6 +16,7 @@ import (
 	"pupil/augment"
 	"pupil/augment/sheet"
 	"pupil/internal/base/plain"
+	"pupil/internal/base/system"
 	"pupil/internal/data/target"
 	"pupil/internal/review"
 	"pupil/storage/location"
@@ -180,7 +180,7 @@ func (r *Result) cards(images []int, n int) (cards []*card) {
 // draw gives the cards their thumbnails. An image that is gone by now keeps an empty frame.
 func (r *Result) draw(ctx context.Context, sections []section) error {
 	var drawing errgroup.Group
-	drawing.SetLimit(runtime.NumCPU())
+	drawing.SetLimit(system.Threads())
 	for _, s := range sections {
 		cards := slices.Clone(s.Cards)
 		for _, g := range s.Groups {

@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"runtime"
 	"slices"
 
 	"pupil/internal/base/subset"
+	"pupil/internal/base/system"
 	"pupil/internal/kernel/vector"
 	"pupil/internal/learn/fewshot"
 	"pupil/internal/review"
@@ -87,7 +87,7 @@ func (j *judge) run(ctx context.Context, images []int) (uncertainty []float32, e
 	for _, i := range images {
 		targets[i] = j.Pictures[i].Target
 	}
-	p := fewshot.Problem{Width: len(j.features) / len(targets), Features: j.features, Threads: runtime.NumCPU()}
+	p := fewshot.Problem{Width: len(j.features) / len(targets), Features: j.features, Threads: system.Threads()}
 	if j.head, err = j.task.Fit(ctx, j.names, targets, p); err != nil {
 		return nil, err
 	}

@@ -6,12 +6,12 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"runtime"
 	"sync"
 
 	"pupil/augment"
 	"pupil/augment/sheet"
 	"pupil/internal/base/bounded"
+	"pupil/internal/base/system"
 	"pupil/internal/data/heif"
 	"pupil/internal/data/imagefile"
 )
@@ -50,7 +50,7 @@ func (t *thumbnails) of(ctx context.Context, file string, side int) (data []byte
 	if data := t.get(key); data != nil {
 		return data, tag, nil
 	}
-	t.once.Do(func() { t.slots = make(chan struct{}, runtime.NumCPU()) })
+	t.once.Do(func() { t.slots = make(chan struct{}, system.Threads()) })
 	t.slots <- struct{}{}
 	defer func() { <-t.slots }()
 	encoded, err := imagefile.ReadFile(file, imagefile.Packed)

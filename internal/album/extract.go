@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"runtime"
 	"runtime/debug"
 	"slices"
 
@@ -15,6 +14,7 @@ import (
 
 	"pupil/internal/app/extract"
 	"pupil/internal/base/plain"
+	"pupil/internal/base/system"
 )
 
 // The images of a round. The first rounds are short, so that there is soon something to show.
@@ -174,7 +174,7 @@ type prepared struct {
 func (l *extractor) prepare(ctx context.Context, files []File) []prepared {
 	out := make([]prepared, len(files))
 	var group errgroup.Group
-	group.SetLimit(runtime.NumCPU())
+	group.SetLimit(system.Threads())
 	for i, f := range files {
 		group.Go(func() error {
 			if ctx.Err() != nil {

@@ -2,10 +2,10 @@ package album
 
 import (
 	"context"
-	"runtime"
 	"time"
 
 	"pupil/internal/base/sleep"
+	"pupil/internal/base/system"
 	"pupil/internal/review"
 )
 
@@ -65,7 +65,7 @@ func (a *Album) review(ctx context.Context, outdate context.CancelFunc) (*review
 	if len(files) == 0 {
 		return r, nil
 	}
-	o := review.Options{Threads: runtime.NumCPU()}
+	o := review.Options{Threads: system.Threads()}
 	if len(r.findings) == 0 && set.Rows != nil {
 		o.Next = nextAtOnce
 	}

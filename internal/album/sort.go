@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"context"
 	"maps"
-	"runtime"
 	"slices"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
+	"pupil/internal/base/system"
 	"pupil/internal/learn/sorter"
 )
 
@@ -129,7 +129,7 @@ func (a *Album) sort(ctx context.Context) (*sorted, error) {
 	if named.Words, err = a.wordLogits(ctx, listing, seen.sums); err != nil {
 		s.wordsError = err.Error()
 	}
-	named.Threads = max(1, runtime.NumCPU()-1)
+	named.Threads = max(1, system.Threads()-1)
 	guesses, err = named.Guess(ctx)
 	if err := cmp.Or(work.Wait(), err); err != nil {
 		return nil, err

@@ -3,12 +3,12 @@ package album
 import (
 	"context"
 	"math"
-	"runtime"
 	"runtime/debug"
 	"slices"
 	"strings"
 
 	"pupil/internal/app/extract"
+	"pupil/internal/base/system"
 	"pupil/internal/learn/feature"
 	"pupil/internal/learn/sorter"
 	"pupil/internal/models/stock"
@@ -84,7 +84,7 @@ func embed(ctx context.Context, model string, texts []string) (vectors [][]float
 	if err != nil {
 		return nil, false, err
 	}
-	return x.Embed(ctx, texts, runtime.NumCPU())
+	return x.Embed(ctx, texts, system.Threads())
 }
 
 // score returns the logit of each text for an image.

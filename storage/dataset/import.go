@@ -4,9 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"runtime"
 	"sync"
 
+	"pupil/internal/base/system"
 	"pupil/storage"
 )
 
@@ -101,7 +101,7 @@ type prepared struct {
 func fill(ctx context.Context, w *Writer, j *journal, images []Image, o ImportOptions) error {
 	workers := o.Workers
 	if workers < 1 {
-		workers = runtime.NumCPU()
+		workers = system.Threads()
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	var wg sync.WaitGroup

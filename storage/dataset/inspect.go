@@ -8,10 +8,10 @@ import (
 	"fmt"
 	"io"
 	"math/bits"
-	"runtime"
 	"sync"
 
 	"pupil/augment"
+	"pupil/internal/base/system"
 	"pupil/internal/data/source"
 	"pupil/internal/data/target"
 )
@@ -60,7 +60,7 @@ type finding struct {
 func (d *Dataset) Inspect(ctx context.Context, o InspectOptions) (*Summary, error) {
 	workers := max(o.Workers, 1)
 	if o.Workers == 0 {
-		workers = min(2, runtime.NumCPU())
+		workers = min(2, system.Threads())
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	numbers, found := make(chan int), make([]*finding, len(d.manifest.Shards))

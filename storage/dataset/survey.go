@@ -7,7 +7,6 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"runtime"
 	"slices"
 	"sync"
 	"time"
@@ -15,6 +14,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"pupil/augment"
+	"pupil/internal/base/system"
 	"pupil/internal/data/duplicate"
 	"pupil/internal/data/source"
 	"pupil/internal/data/target"
@@ -60,7 +60,7 @@ func (s *Source) SurveyWith(ctx context.Context, progress func(done, total int),
 	done := 0
 	var first error // what is wrong with the first image
 	group, within := errgroup.WithContext(ctx)
-	group.SetLimit(runtime.NumCPU())
+	group.SetLimit(system.Threads())
 	for i, m := range s.Images {
 		if within.Err() != nil {
 			break

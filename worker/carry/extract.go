@@ -1,6 +1,7 @@
 package carry
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -221,7 +222,8 @@ func (t *Trainer) addTargets(ctx context.Context, r *run, head *student.Head, c 
 		}
 	}
 	width, mapped := j.TeacherFeatures(), j.Spec.Patches() > 0
-	if bytes := 4 * int64(j.Data.Count()) * int64(width); j.Stored == nil && !mapped && bytes <= most && (t.Memory == 0 || bytes <= t.Memory/share) {
+	bytes, memory := 4*int64(j.Data.Count())*int64(width), cmp.Or(t.Memory, system.UsableMemory())
+	if j.Stored == nil && !mapped && bytes <= most && (memory == 0 || bytes <= memory/share) {
 		c.Features, err = x.Targets(ctx)
 		return width, err
 	}

@@ -7,6 +7,7 @@ import (
 	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
 	"pupil/internal/base/plural"
+	"pupil/internal/base/system"
 	"pupil/internal/net/graph"
 	"pupil/internal/net/qat"
 	nettrain "pupil/internal/net/train"
@@ -71,7 +72,7 @@ func (t *Trainer) checkMemory(lanes int) error {
 // keepTeachers lets teachers stay loaded, in half of the memory that some bytes for training leave.
 func (t *Trainer) keepTeachers(training int64) (release func()) {
 	const usual = 4 << 30
-	return t.teachers.Hold((cmp.Or(t.Memory, usual) - training) / 2)
+	return t.teachers.Hold((cmp.Or(t.Memory, min(usual, system.UsableMemory()), usual) - training) / 2)
 }
 
 // tooLarge is an agent.ErrInterrupted: another plan may fit.

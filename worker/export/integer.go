@@ -4,12 +4,12 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"runtime"
 	"slices"
 	"strings"
 	"sync"
 
 	"pupil/internal/base/plain"
+	"pupil/internal/base/system"
 	"pupil/internal/net/encode"
 	"pupil/internal/net/graph"
 	"pupil/internal/net/integer"
@@ -84,7 +84,7 @@ func (c *Config) computeInteger(images [][]byte, width int) (outputs [][]float32
 	}
 	outputs, features = make([][]float32, len(images)), make([]float32, len(images)*width)
 	var group sync.WaitGroup
-	for first, workers := 0, min(runtime.GOMAXPROCS(0), len(images)); first < workers; first++ {
+	for first, workers := 0, min(system.Threads(), len(images)); first < workers; first++ {
 		group.Go(func() {
 			interpreter := net.NewInterpreter()
 			for i := first; i < len(images); i += workers {

@@ -3,12 +3,12 @@ package export
 import (
 	"errors"
 	"fmt"
-	"runtime"
 	"slices"
 	"sync"
 
 	"golang.org/x/sync/errgroup"
 
+	"pupil/internal/base/system"
 	"pupil/internal/net/encode"
 	"pupil/internal/net/graph"
 	"pupil/internal/net/infer"
@@ -191,7 +191,7 @@ func (c *Config) each(g *graph.Graph, images [][]byte, values []int, take func(i
 		return err
 	}
 	var group errgroup.Group
-	for first, workers := 0, runtime.GOMAXPROCS(0); first < workers; first++ {
+	for first, workers := 0, system.Threads(); first < workers; first++ {
 		group.Go(func() error {
 			inference, err := infer.New(frozen, infer.Config{Batch: 1, Values: values})
 			for i := first; i < len(images) && err == nil; i += workers {

@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"maps"
 	"path"
-	"runtime"
 	"slices"
 	"strings"
 
 	"pupil/augment"
 	"pupil/internal/base/parallel"
+	"pupil/internal/base/system"
 	"pupil/internal/data/imagefile"
 	"pupil/internal/data/partition"
 	"pupil/internal/data/site"
@@ -93,7 +93,7 @@ func (m *Merge) Absorb(ctx context.Context, s *dataset.Source, progress func(don
 	for done := 0; done < len(s.Images); done += batch {
 		images := s.Images[done:min(done+batch, len(s.Images))]
 		copies, lost := make([][]*dataset.Image, len(images)), make([]bool, len(images))
-		if err := parallel.ForContext(ctx, len(images), runtime.NumCPU(), func(i int) { copies[i], lost[i] = m.match(ctx, images[i]) }); err != nil {
+		if err := parallel.ForContext(ctx, len(images), system.Threads(), func(i int) { copies[i], lost[i] = m.match(ctx, images[i]) }); err != nil {
 			return err
 		}
 		for i, image := range images {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"runtime"
 	"slices"
 	"time"
 
@@ -12,6 +11,7 @@ import (
 	"pupil/internal/app/extract"
 	"pupil/internal/base/plain"
 	"pupil/internal/base/subset"
+	"pupil/internal/base/system"
 	"pupil/internal/data/target"
 	"pupil/internal/task/detector"
 	"pupil/internal/task/prelabel"
@@ -169,7 +169,7 @@ func (a *Assistant) examples(ctx context.Context, n *network, images []Image) (e
 		return nil, err
 	}
 	unseen, done := slices.DeleteFunc(slices.Clone(images), n.has), 0
-	for some := range slices.Chunk(unseen, runtime.NumCPU()) {
+	for some := range slices.Chunk(unseen, system.Threads()) {
 		a.report(album.Progress{Name: n.name(), Stage: album.Looking, Done: done, Total: len(unseen)})
 		if err := n.look(ctx, some); err != nil {
 			return nil, err
@@ -198,7 +198,7 @@ func (f *fit) guessSome(ctx context.Context, images []Image, open album.Sum) (wo
 	}
 	ready := slices.DeleteFunc(slices.Clone(due), func(m Image) bool { return !f.network.has(m) })
 	if len(ready) == 0 || due[0].Sum == open && !f.network.has(due[0]) {
-		ready = due[:min(len(due), runtime.NumCPU())]
+		ready = due[:min(len(due), system.Threads())]
 		if err := f.network.look(ctx, slices.DeleteFunc(slices.Clone(ready), f.network.has)); err != nil {
 			return true, err
 		}

@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"runtime"
 	"runtime/debug"
 	"slices"
 	"time"
 
 	"pupil/internal/album"
 	"pupil/internal/app/extract"
+	"pupil/internal/base/system"
 	"pupil/internal/data/heif"
 	"pupil/internal/kernel/transformer"
 	"pupil/internal/learn/feature"
@@ -125,7 +125,7 @@ func (n *network) read(ctx context.Context, classes []string) (*detector.Head, e
 	if err := n.load(ctx); err != nil {
 		return nil, err
 	}
-	c, _, err := n.model.Describe(ctx, student.Words{Classes: classes, Threads: runtime.NumCPU()})
+	c, _, err := n.model.Describe(ctx, student.Words{Classes: classes, Threads: system.Threads()})
 	if err != nil {
 		return nil, err
 	}
@@ -147,7 +147,7 @@ func (n *network) look(ctx context.Context, some []Image) error {
 		return err
 	}
 	set := images.FromFunc(len(some), func(i int) ([]byte, error) { return some[i].encoded(ctx), nil })
-	next, c := 0, student.StreamConfig{Batch: 1, Threads: runtime.NumCPU(), SkipBroken: true, Dense: n.detects, Maps: !n.detects}
+	next, c := 0, student.StreamConfig{Batch: 1, Threads: system.Threads(), SkipBroken: true, Dense: n.detects, Maps: !n.detects}
 	err := n.model.Stream(ctx, set, c, func(r student.Result) error {
 		if values := r.Map; r.Broken == nil {
 			if n.detects {

@@ -4,11 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"runtime"
 	"slices"
 
 	"pupil/internal/app/inference"
 	"pupil/internal/base/plural"
+	"pupil/internal/base/system"
 	"pupil/internal/base/usage"
 	"pupil/worker/export"
 	"pupil/worker/student"
@@ -92,7 +92,7 @@ func (e *Exporter) measureCascade(ctx context.Context, renamed []string, s *Summ
 	}
 	meter := e.console.Meter("measuring the cascade", "images")
 	defer meter.Close()
-	stream := student.StreamConfig{SkipBroken: true, Threads: runtime.GOMAXPROCS(0), Progress: func(done int) { meter.Set(done, some.Count) }}
+	stream := student.StreamConfig{SkipBroken: true, Threads: system.Threads(), Progress: func(done int) { meter.Set(done, some.Count) }}
 	results, trained := e.cascade.Results(ctx, some, stream), e.cascade.Classifier.Classes
 	results.Classes = relabel(set.Classes, trained, renamed, trained)
 	scoring, err := e.cascade.Score(results, nil)

@@ -11,9 +11,9 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"runtime"
 
 	"pupil/coordinator/job"
+	"pupil/internal/base/system"
 	"pupil/internal/base/usage"
 	"pupil/internal/featurecache"
 	"pupil/internal/kernel/transformer"
@@ -109,7 +109,7 @@ func (x *Extractor) Of(r student.Result) []float32 {
 // Each computes the features of n images, and visits them in order. It calls read from several goroutines. An image that cannot be decoded is an error.
 func (x *Extractor) Each(ctx context.Context, n int, read func(i int) ([]byte, error), visit func(i int, features []float32)) error {
 	next := 0
-	return x.Stream(ctx, images.FromFunc(n, read), student.StreamConfig{Threads: runtime.NumCPU(), Maps: x.spec.Map}, func(r student.Result) error {
+	return x.Stream(ctx, images.FromFunc(n, read), student.StreamConfig{Threads: system.Threads(), Maps: x.spec.Map}, func(r student.Result) error {
 		visit(next, x.Of(r))
 		next++
 		return nil

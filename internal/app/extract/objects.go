@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 	"io"
-	"runtime"
 
+	"pupil/internal/base/system"
 	"pupil/internal/base/usage"
 	"pupil/internal/kernel/transformer"
 	"pupil/internal/learn/feature"
@@ -32,7 +32,7 @@ func Glance(ctx context.Context, address string, w Words, least float64, sample 
 	if err != nil {
 		return nil, err
 	}
-	w.Threads, x.Model.Int8 = runtime.NumCPU(), x.Model.Int8 && x.Config.Transformer.Depth > 0 // only a transformer is known to bear it
+	w.Threads, x.Model.Int8 = system.Threads(), x.Model.Int8 && x.Config.Transformer.Depth > 0 // only a transformer is known to bear it
 	p := &student.Predictor{Model: x.Model, Options: task.Options{Threshold: least}}
 	if p.Classifier, _, err = x.Describe(ctx, w); errors.Is(err, student.ErrWords) {
 		return nil, usage.Mark(err)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"io"
-	"runtime"
 	"sync"
 	"time"
 
@@ -12,6 +11,7 @@ import (
 	"pupil/coordinator/wire"
 	"pupil/internal/base/disk"
 	"pupil/internal/base/pause"
+	"pupil/internal/base/system"
 	"pupil/internal/base/usage"
 	"pupil/storage"
 	"pupil/worker/setup"
@@ -48,7 +48,7 @@ func Teach(ctx context.Context, spec *job.Spec, t TeachConfig) (*Result, error) 
 }
 
 func teach(ctx context.Context, open func(context.Context) (*setup.Job, error), t TeachConfig) (l *Result, err error) {
-	c := student.ExtractConfig{Threads: runtime.NumCPU(), Store: t.Store}
+	c := student.ExtractConfig{Threads: system.Threads(), Store: t.Store}
 	if t.Minutes > 0 {
 		c.Until = pause.Now().Add(time.Duration(t.Minutes * float64(time.Minute)))
 	}

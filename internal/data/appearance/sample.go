@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"maps"
-	"runtime"
 	"slices"
 	"strings"
 
@@ -13,6 +12,7 @@ import (
 	"pupil/augment"
 	"pupil/augment/sheet"
 	"pupil/internal/base/subset"
+	"pupil/internal/base/system"
 	"pupil/internal/data/classname"
 	"pupil/internal/data/target"
 	"pupil/storage/dataset"
@@ -108,7 +108,7 @@ func choose(labels []int) (chosen []int) {
 // each reads all images, several at a time.
 func (s Sample) each(ctx context.Context, visit func(i int, data []byte)) error {
 	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(runtime.NumCPU())
+	group.SetLimit(system.Threads())
 	for i, number := range s.numbers {
 		group.Go(func() error {
 			_, data, err := s.data.Sample(ctx, number)

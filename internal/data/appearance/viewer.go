@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"context"
 	"hash/crc32"
-	"runtime"
 	"slices"
 
 	"golang.org/x/sync/errgroup"
 
 	"pupil/augment"
+	"pupil/internal/base/system"
 )
 
 const (
@@ -90,7 +90,7 @@ func (v *viewer) compute(ctx context.Context, images []int, change int, byNetwor
 		return err
 	}
 	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(runtime.NumCPU())
+	group.SetLimit(system.Threads())
 	for _, number := range images {
 		m := cmp.Or(v.seen[number], &seenImage{features: map[viewsOf][][]float32{}})
 		if v.seen[number] = m; m.features[viewsOf{change, first}] != nil {

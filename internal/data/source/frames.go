@@ -67,7 +67,7 @@ func (f *footage) run(ctx context.Context, clips []Image, progress func(done, to
 	}
 	progress(0, len(clips))
 	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(system.Cores())
+	group.SetLimit(system.Threads())
 	for _, m := range clips {
 		group.Go(func() error {
 			var stills []video.Still

@@ -7,9 +7,9 @@ import (
 	"maps"
 	"math"
 	"math/bits"
-	"runtime"
 	"slices"
 
+	"pupil/internal/base/system"
 	"pupil/internal/net/graph"
 	"pupil/internal/net/infer"
 )
@@ -57,7 +57,7 @@ func Measure(ctx context.Context, g *graph.Graph, images []float32, c Config) (*
 		return nil, err
 	}
 	s := outline(g, c)
-	s.images, s.slots, s.progress = interleaved(images, g.Values[0].Len()), make(chan struct{}, cmp.Or(c.Threads, runtime.GOMAXPROCS(0))), c.Progress
+	s.images, s.slots, s.progress = interleaved(images, g.Values[0].Len()), make(chan struct{}, cmp.Or(c.Threads, system.Threads())), c.Progress
 	s.slots <- struct{}{} // the calling goroutine's
 	if s.progress == nil {
 		s.progress = func(int, int) {}

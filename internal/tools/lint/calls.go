@@ -199,6 +199,24 @@ func checkPanic(t *Tree) []Finding {
 	return except(t, panicFiles, found)
 }
 
+var wholeMachineFiles = []exception{
+	{"internal/base/system/limits.go", "applies the limits"},
+	{"internal/diagnose/diagnose.go", "reports the machine"},
+	{"worker/join.go", "bounds the threads that the user has asked for"},
+}
+
+func checkCores(t *Tree) []Finding {
+	var found []Finding
+	for _, f := range t.Files {
+		f.uses(func(n ast.Node, path, name string) {
+			if path == "runtime" && name == "NumCPU" && !f.Test() && !within(f.Package, "internal/tools/...") {
+				found = append(found, f.at(n, "%s calls runtime.NumCPU; take system.Threads or system.Cores", f.Package))
+			}
+		})
+	}
+	return except(t, wholeMachineFiles, found)
+}
+
 // checkSleep lets tests sleep inside of synctest.Test, where the clock is not the real one.
 func checkSleep(t *Tree) []Finding {
 	var found []Finding

@@ -57,6 +57,7 @@ func Rules() []Rule {
 		{"random", "internal/base/random is the only randomness.", checkRandom},
 		{"print", "Only mains print, and only mains exit.", checkPrint},
 		{"panic", "Only broken invariants inside kernels panic.", checkPanic},
+		{"cores", "Defaults follow a container's limits, which runtime.NumCPU ignores.", checkCores},
 		{"sleep", "Tests do not sleep.", checkSleep},
 		{"skip", "Tests do not skip.", checkSkip},
 		{"tasks", "Only a limited number of lines outside internal/task ask which task it is, by its name or its kind of label.", checkTasks},
