@@ -85,10 +85,9 @@ func (s *Server) work(ctx context.Context, upload *upload, q question, images []
 	}
 	release := sync.OnceFunc(func() { <-s.slots })
 	defer release()
-	if c := s.model.Config; !s.model.Dense() { // the images wait as the network's inputs too
-		if err := upload.take(4 * int64(len(images)*c.Size*c.Size*c.Channels)); err != nil {
-			return err
-		}
+	in := s.model.Config
+	if err := upload.take(4 * int64(len(images)*in.Size*in.Size*in.Channels)); err != nil { // the images wait as the network's inputs too
+		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.config.Timeout)
 	defer cancel()
