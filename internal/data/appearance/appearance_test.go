@@ -112,6 +112,8 @@ func TestSided(t *testing.T) {
 		"a b 7": true, "é ü": true, "arrow-left arrow-right cat": true, "main-gauche main-droite": true, "Left RIGHT": true, "0_turnLeft 1_turnRight": true,
 		"Links Rechts": true, "hand_L hand_R": true, "Левый Правый": true, "左手 右手": true, "izquierdo derecho": true, "CW CCW": true,
 		"0 90 180 270": true, "upright rot90 rot180 rot270": true, "0_0deg 1_90deg 3_270deg": true, "-30° 0° 30°": true, "turn-90 turn-270": true, "45 135": true,
+		"rot0 rot1 rot2 rot3": true, "Rotated_plus90 Rotated_minus90": true, "3_oclock 9_oclock": true, "original mirrored": true, "90_clockwise 90_anti-clockwise": true,
+		"carrot1 carrot2 rotten3": false, "rot0 rot180": false, "mirror window": false,
 		"22.5 337.5": true, "NE NW": true, "0 180": false, "0 90": false, "89 90 270": false, "90 270 500": false, "cat90 dog270": false,
 		"left cat": false, "right wrong": false, "cat dog": false, "x": false, "lamp ramp": false, "10 20": false,
 	} {

@@ -43,27 +43,38 @@ func Sided(classes []string) bool {
 	return false
 }
 
-// angle matches a name around its last number.
-var angle = regexp.MustCompile(`^(.*?)(-?\d+(?:\.\d+)?)(\D*)$`)
+var (
+	// angle matches a name around its last number, and turn the words that make any number an angle.
+	angle = regexp.MustCompile(`^(.*?)(-?\d+(?:\.\d+)?)(\D*)$`)
+	turn  = regexp.MustCompile(`(^|\PL)(rot|rotat\pL+|turn|turned|angle|orientation|yaw|o.?clock)(\PL|$)|°$`)
 
-// turned reports whether all numbers in some names are round angles, of which mirroring exchanges two. It makes 270 or -90 degrees of a turn by 90, and
-// 135 degrees of a line's slope of 45.
-func turned(classes []string) (exchanged bool) {
+	// mirrored matches the name of a class that is another's mirror image.
+	mirrored = regexp.MustCompile(`(^|\PL)(mirrored|flipped|hflip|(counter|anti)\PL?clockwise)(\PL|$)`)
+)
+
+// turned reports whether some names are of turned or mirrored images. Without words that say so, all their numbers must be round angles, of which
+// mirroring exchanges two. It makes 270 or -90 degrees of a turn by 90, and 135 degrees of a line's slope of 45.
+func turned(classes []string) bool {
 	angles := map[[2]string][]float64{} // by the words around them
+	turns, round, exchanged := 0, true, false
 	for _, name := range classes {
+		if name = strings.ToLower(name); mirrored.MatchString(name) {
+			return true
+		}
 		parts := angle.FindStringSubmatch(name)
 		if parts == nil {
 			continue
 		}
 		degrees, _ := strconv.ParseFloat(parts[2], 64) // an overflow gives infinity
-		if math.Abs(degrees) > 360 || math.Mod(degrees, 5) != 0 && math.Mod(degrees, 22.5) != 0 {
-			return false
+		if turn.MatchString(name) && math.Mod(degrees, 180) != 0 {
+			turns++
 		}
+		round = round && math.Abs(degrees) <= 360 && (math.Mod(degrees, 5) == 0 || math.Mod(degrees, 22.5) == 0)
 		words := [2]string{strings.TrimLeft(parts[1], "0123456789"), parts[3]} // without the 1 of 1_90
-		exchanged = exchanged || slices.ContainsFunc(angles[words], func(other float64) bool {
+		exchanged = exchanged || round && slices.ContainsFunc(angles[words], func(other float64) bool {
 			return other != degrees && other*degrees != 0 && math.Mod(other+degrees, 180) == 0
 		})
 		angles[words] = append(angles[words], degrees)
 	}
-	return exchanged
+	return turns > 1 || round && exchanged
 }
