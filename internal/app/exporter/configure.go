@@ -52,8 +52,8 @@ func (e *Exporter) shapeInput(m *student.Model, c *export.Config) error {
 		return usage.Errorf("this student sees images of %d x %d pixels, but a file takes at most %d on a side; choose its input with --shape",
 			e.input.X, e.input.Y, nn.MaxSize)
 	}
-	if c.Shorter() == 0 && e.ending != safetensors {
-		e.noteTiles(c.Model)
+	if e.yolo() {
+		e.noteTiles(e.input, ownShape(c.Model))
 	}
 	return nil
 }
@@ -83,6 +83,9 @@ func (e *Exporter) fixShape(c *export.Config) error {
 	}
 	own := image.Pt(arch.Frame(cmp.Or(c.Model.Resize, c.Model.Size), float64(frame.X)/float64(frame.Y)))
 	c.Width, c.Height = min(own.X, nn.MaxSize), min(own.Y, nn.MaxSize)
+	if e.ending != safetensors {
+		e.noteTiles(image.Pt(c.Width, c.Height), own)
+	}
 	switch {
 	case frame == image.Pt(c.Width, c.Height), e.page(), e.ending == safetensors: // a page resizes any image, and weights have no input
 	case !e.integer():

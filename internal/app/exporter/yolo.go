@@ -37,14 +37,14 @@ func scaleIn(input image.Point, c nn.ModelConfig) float64 {
 	return min(float64(input.X)/float64(own.X), float64(input.Y)/float64(own.Y))
 }
 
-// noteTiles says if a student's images are too large for any file, and how to keep their objects' size.
-func (e *Exporter) noteTiles(c nn.ModelConfig) {
+// noteTiles says if the shape at which a student sees some images is too large for a file's input, and how to keep their objects' size.
+func (e *Exporter) noteTiles(input, own image.Point) {
 	const shrunk = 0.9
-	own := ownShape(c)
-	if scale := scaleIn(e.input, c); exceeds(own) && scale < shrunk {
+	across, down := min(1, float64(input.X)/float64(own.X)), min(1, float64(input.Y)/float64(own.Y))
+	if scale := min(across, down); exceeds(own) && scale < shrunk {
 		e.console.Note(fmt.Sprintf("the student sees images at %d x %d pixels, but a file computes at most %d on a side, so objects in whole images will be %.1f times "+
 			"as large as it has learned them, which costs accuracy; give the file tiles of %.0f%% of an image's width and %.0f%% of its height, or use worker predict or serve",
-			own.X, own.Y, nn.MaxSize, scale, min(100, 100*float64(e.input.X)/float64(own.X)), min(100, 100*float64(e.input.Y)/float64(own.Y))))
+			own.X, own.Y, nn.MaxSize, scale, 100*across, 100*down))
 	}
 }
 

@@ -16,10 +16,10 @@ func TestFilesForLargeImagesAskForTiles(t *testing.T) {
 		640:  "",
 	} {
 		var said strings.Builder
-		e := Exporter{console: inference.Console{Err: &said}, input: image.Pt(nn.MaxSize, nn.MaxSize)}
+		e := Exporter{console: inference.Console{Err: &said}}
 		var c nn.ModelConfig
 		c.Resize, c.Aspect = resize, 16.0/9
-		if e.noteTiles(c); !strings.Contains(said.String(), want) || want == "" && said.Len() > 0 {
+		if e.noteTiles(image.Pt(nn.MaxSize, nn.MaxSize), ownShape(c)); !strings.Contains(said.String(), want) || want == "" && said.Len() > 0 {
 			t.Errorf("a student of %d rows: %q", resize, said.String())
 		}
 	}
