@@ -231,7 +231,7 @@ func networkFields() []Field {
 		},
 		{
 			Path: "teacher.head.crowds", Type: TypeBoolean, Default: "false",
-			Meaning: "With trained: keep an image's best 1,000 boxes of the job's classes. Otherwise the best 300 or 1,000 of all classes are kept, and the choice follows.",
+			Meaning: "With trained: keep up to 1,000 boxes of an image, shared among the job's classes. Otherwise the best 300 or 1,000 of all classes are kept, and the choice follows.",
 		},
 		{
 			Path: "teacher.head.rescale", Type: TypeBoolean, Default: "false",

@@ -1,6 +1,7 @@
 package detector_test
 
 import (
+	"fmt"
 	"image"
 	"math"
 	"slices"
@@ -68,19 +69,23 @@ func TestClassesAreChosenBeforeTheLimit(t *testing.T) {
 }
 
 func TestNoCrowdHidesTheChosenClass(t *testing.T) {
-	for crowd, want := range map[int][2]int{400: {400, 2}, 1600: {1000, 2}} {
+	for crowd, want := range map[int][3]string{400: {"400 0", "2 0", "400 2"}, 1600: {"1000 0", "2 0", "998 2"}} {
 		table := []float32{40, 50, 4, 4, 0, 0.5, 50, 50, 4, 4, 0, 0.4}
 		for i := range crowd {
 			table = append(table, float32(2+i%40*2), float32(2+i/40*2), 2, 2, 0.9, 0)
 		}
 		m := listed(t, yolo.Generic, table...)
-		for i, class := range []string{"person", "dog"} {
-			finder, err := detector.NewTrained([]string{"person", "dog"}, []string{class}, nil)
+		for i, classes := range [][]string{{"person"}, {"dog"}, {"person", "dog"}} {
+			finder, err := detector.NewTrained([]string{"person", "dog"}, classes, nil)
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got := len(finder.Find(finder.Keeper().Keep(m, 2))); got != want[i] {
-				t.Errorf("%d boxes of %s among %d people, want %d", got, class, crowd, want[i])
+			var counts [2]int
+			for _, f := range finder.Find(finder.Keeper().Keep(m, 2)) {
+				counts[f.Class]++
+			}
+			if got := fmt.Sprint(counts[0], counts[1]); got != want[i] {
+				t.Errorf("%s boxes of %v among %d people, want %s", got, classes, crowd, want[i])
 			}
 		}
 		if full := detector.Full(detector.Keeper{Ample: true}.Keep(m, 2)); full != (crowd > 1000) {

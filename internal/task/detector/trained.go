@@ -28,10 +28,10 @@ type Trained struct {
 // TrainedThreshold is the score from which a box of a YOLO counts, as in Ultralytics.
 const TrainedThreshold = 0.25
 
-// Keeper says which boxes of an image a job keeps of a trained detector. It has room for a fixed number, and keeps the best.
+// Keeper says which boxes of an image a job keeps of a trained detector. It has room for a fixed number.
 type Keeper struct {
 	Ample  bool   // there is room for a crowd
-	Wanted []bool // the detector's classes that are kept where not all boxes fit; nil: all
+	Wanted []bool // the detector's classes that share the room where not all boxes fit; nil: the best boxes get it
 }
 
 // NewKeeper returns the one for a detector's convention. A detector that limits its boxes does so after the choice of classes, and so needs room for
@@ -41,10 +41,8 @@ func NewKeeper(c yolo.Convention) Keeper { return Keeper{Ample: c.Most > 0} }
 // Keeper returns the one with which no crowd of other classes can hide the chosen ones.
 func (t *Trained) Keeper() Keeper {
 	k := Keeper{Ample: true}
-	if slices.Contains(t.chosen, -1) {
-		for _, class := range t.chosen {
-			k.Wanted = append(k.Wanted, class >= 0)
-		}
+	for _, class := range t.chosen {
+		k.Wanted = append(k.Wanted, class >= 0)
 	}
 	return k
 }
@@ -61,11 +59,28 @@ func (k Keeper) Width() int {
 // Keep returns those values, for a detector's map of so many classes.
 func (k Keeper) Keep(m *task.Map, classes int) []float32 {
 	values, found := make([]float32, k.Width()), unlimited(*m, classes, doubtful*TrainedThreshold)
-	if k.Wanted != nil && len(found)*boxes.ListWidth >= len(values) {
-		found = slices.DeleteFunc(found, func(f boxes.Found) bool { return !k.Wanted[f.Class] })
+	if room := len(values) / boxes.ListWidth; k.Wanted != nil && len(found) >= room {
+		found = shareRoom(slices.DeleteFunc(found, func(f boxes.Found) bool { return !k.Wanted[f.Class] }), room)
 	}
 	copy(values, boxes.List(found))
 	return values
+}
+
+// shareRoom keeps so many of some ranked boxes. The best get half of the room, and for the rest the classes take turns, so that a rare one stays.
+func shareRoom(ranked []boxes.Found, room int) []boxes.Found {
+	if len(ranked) <= room {
+		return ranked
+	}
+	order, turns, taken := make([]int, len(ranked)), make([]int, len(ranked)), map[int]int{}
+	for i, f := range ranked {
+		if order[i] = i; i >= room/2 {
+			taken[f.Class]++
+			turns[i] = taken[f.Class]
+		}
+	}
+	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(turns[a], turns[b]) })
+	slices.Sort(order[:room])
+	return subset.Pick(ranked, order[:room])
 }
 
 // Full reports whether some kept values have no room left.
