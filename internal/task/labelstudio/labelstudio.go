@@ -12,6 +12,7 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"time"
 )
 
 // Request is the body of setup or predict.
@@ -67,6 +68,12 @@ func ShowsSeveral(start []byte) bool {
 		}
 	}
 	return false
+}
+
+// Late reports whether Label Studio would give up before the answer, if the rest of some tasks take as long as those that are done.
+func Late(elapsed time.Duration, done, total int) bool {
+	const patience = 80 * time.Second // with a margin to its default of 100
+	return done < total && elapsed*time.Duration(total) > patience*time.Duration(done)
 }
 
 // Task is what Label Studio calls an item to label.

@@ -54,7 +54,7 @@ func (p *Project) someAliases(places map[string]place, turn int64) []classname.A
 	const most = 8 // which keeps an ID short
 	var all []classname.Alias
 	for _, class := range p.classes {
-		if to, ok := places[class]; ok && to.control.kind != rectangleTag && to.label() != class {
+		if to, ok := places[class]; ok && to.label() != class {
 			all = append(all, classname.Alias{Label: to.label(), Class: class})
 		}
 	}

@@ -110,8 +110,8 @@ func (m *image) takeControls(tags []tag, boxes bool, classes []string) {
 			m.controls = append(m.controls, t)
 		}
 	}
-	if boxes && len(m.controls) == 0 && rectangle >= 0 && len(classes) == 1 { // whose boxes need no label
-		own[rectangle].labels.add(option{Value: classes[0]}, nil)
+	if boxes && len(m.controls) == 0 && rectangle >= 0 && len(classes) == 1 {
+		own[rectangle].labels.add(option{Value: classes[0], Alias: "object"}, nil) // which is what boxes without a label are read as
 		m.controls = own[rectangle : rectangle+1]
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"time"
 
 	"pupil/internal/base/usage"
 	"pupil/internal/task"
@@ -109,10 +110,13 @@ func (s *Server) predictTasks(w http.ResponseWriter, r *http.Request, served *se
 		write(w, http.StatusOK, oneByOne)
 		return nil
 	}
-	results := make([]any, len(request.Tasks.First))
+	results, start := make([]any, len(request.Tasks.First)), time.Now()
 	for i, t := range request.Tasks.First {
 		p, err := s.predictTask(r.Context(), upload, served, project, t)
 		switch {
+		case labelstudio.Late(time.Since(start), i+1, len(results)):
+			write(w, http.StatusOK, oneByOne)
+			return nil
 		case err == nil && request.Interactive():
 			results[i] = p
 		case err == nil:

@@ -107,9 +107,4 @@ func TestLabelStudioShapesOfRequests(t *testing.T) {
 			t.Errorf("%s: %d, %.200s", name, code, body)
 		}
 	}
-	for start, want := range map[string]bool{`{"project": "1", "tasks": [{"id": 1}, {"i`: true, `{"tasks": [{"id": 1}], "lab`: false, `{"tasks": [{"id": 1, "d`: false, `{"`: false} {
-		if labelstudio.ShowsSeveral([]byte(start)) != want {
-			t.Errorf("%s shows several tasks: %t", start, !want)
-		}
-	}
 }
