@@ -127,7 +127,7 @@ func (s *Service) Run(ctx context.Context, m *student.Model, listening func(url 
 
 // limitPixels lowers the default limit of an image to what fits into some bytes of memory.
 func (s *Service) limitPixels(memory int64) {
-	const each = 10 // bytes: a usual pixel takes 6, and the program needs the rest
+	const each = 12 // bytes: a pixel with transparency takes 7, and the program needs the rest
 	if most := int(memory / each); memory > 0 && most < s.Config.Pixels && s.Config.Pixels == serve.DefaultConfig().Pixels {
 		s.Config.Pixels = most
 		s.Config.Logger.Warn("there is too little memory for the largest images, so --max-pixels is lower than usual", "pixels", most)

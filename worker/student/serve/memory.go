@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"runtime/debug"
 	"sync/atomic"
 
 	"golang.org/x/sync/semaphore"
@@ -57,6 +58,9 @@ func (m *memory) decoding(ctx context.Context, images ...[]byte) (done func(), e
 	}
 	if err := m.pixels.Acquire(ctx, bytes); err != nil {
 		return nil, fmt.Errorf("wait for memory: %w", err)
+	}
+	if bytes == m.half { // it may need more than that, so the garbage of the last one must go first
+		debug.FreeOSMemory()
 	}
 	return func() { m.pixels.Release(bytes) }, nil
 }
