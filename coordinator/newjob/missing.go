@@ -2,8 +2,11 @@ package newjob
 
 import (
 	"context"
+	"fmt"
 	"slices"
 
+	"pupil/internal/base/plural"
+	"pupil/internal/base/system"
 	"pupil/internal/models/hub"
 	"pupil/internal/models/stock"
 	"pupil/storage/pretrained"
@@ -32,4 +35,16 @@ func Obtain(ctx context.Context, made *Result, notice func(string)) string {
 		}
 	}
 	return ""
+}
+
+// makeRoom removes unfinished downloads if they are on the job's disk and that is nearly full.
+func (c Config) makeRoom() {
+	space := system.SpaceAt(c.Folder)
+	client, err := hub.FromEnvironment()
+	if err != nil || !space.Lacks(space.Reserve()) || !space.Shares(system.SpaceAt(client.Cache)) {
+		return
+	}
+	if bytes := client.RemoveStopped(); bytes > 0 {
+		c.Notice(fmt.Sprintf("the disk is nearly full, so %s of unfinished downloads were removed from %s", plural.Bytes(bytes), client.Cache))
+	}
 }

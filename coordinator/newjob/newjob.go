@@ -216,6 +216,7 @@ func makeOn(ctx context.Context, c Config, here func(request) (machine, speed)) 
 	if err := c.free(); err != nil {
 		return nil, usage.Mark(err)
 	}
+	c.makeRoom()
 	folder := filepath.Clean(c.Folder)
 	unmade := os.MkdirAll(filepath.Dir(folder), 0o755)
 	work, remove, err := disk.WorkFolder(filepath.Dir(folder)) // next to the folder, so that it can be moved there

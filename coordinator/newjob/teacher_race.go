@@ -218,7 +218,7 @@ func (r *race) enterRival(ctx context.Context) (err error) {
 	if c.model, err = r.fetchOptional(ctx, d, "another teacher to try", stock.SigLIP); ctx.Err() != nil {
 		return ctx.Err()
 	} else if err != nil {
-		r.fallBack("%s teaches, and the larger %s is not tried: %v", first.name, c.name, err)
+		r.fallBack("the larger teacher %s is not tried: %v", c.name, err)
 		return nil
 	}
 	if c.network, err = r.quantize(ctx, d.with(c.teaching)); err != nil {

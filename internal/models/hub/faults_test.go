@@ -224,6 +224,17 @@ func TestFullDisk(t *testing.T) {
 	}
 }
 
+func TestRemoveStopped(t *testing.T) {
+	w := newWorld(t)
+	w.mustFetch()
+	for _, ending := range []string{".pupil-stopped.incomplete", ".pupil-RUNNING.incomplete", ".python.incomplete"} {
+		testfile.Write(t, w.blob()+ending, files[big][:10])
+	}
+	if bytes, left := w.client.RemoveStopped(), testdisk.Files(w.path("blobs")); bytes != 10 || len(left) != 3 || strings.Contains(fmt.Sprint(left), "stopped") {
+		t.Errorf("%d bytes were removed, and %q are left", bytes, left)
+	}
+}
+
 func TestRoomToSpare(t *testing.T) {
 	const much = 1 << 60
 	w := newWorld(t)

@@ -93,3 +93,15 @@ func (c *Client) Stored() (all []Stored) {
 	}
 	return all
 }
+
+// RemoveStopped removes the downloads that have failed or were interrupted, and returns how many bytes they had.
+func (c *Client) RemoveStopped() (bytes int64) {
+	for _, s := range c.Stored() {
+		for _, path := range s.Unfinished {
+			if size, _ := disk.Measure(path); (!s.Busy || strings.HasSuffix(path, stopped)) && disk.Remove(path) == nil {
+				bytes += size
+			}
+		}
+	}
+	return bytes
+}
