@@ -99,12 +99,10 @@ func (s *Service) Run(ctx context.Context, m *student.Model, listening func(url 
 	if err != nil {
 		return err
 	}
-	memory := system.UsableMemory()
-	s.limitPixels(memory)
 	if s.server, err = serve.New(m, s.present.classifier, s.present.gallery, s.Config); err != nil {
 		return err
 	}
-	if memory > 0 {
+	if memory := system.UsableMemory(); memory > 0 {
 		s.server.LimitMemory(spare(memory))
 	}
 	l, url, err := s.listen()
@@ -123,15 +121,6 @@ func (s *Service) Run(ctx context.Context, m *student.Model, listening func(url 
 	defer beside.Wait()
 	defer end()
 	return s.server.Run(ctx, l)
-}
-
-// limitPixels lowers the default limit of an image to what fits into some bytes of memory.
-func (s *Service) limitPixels(memory int64) {
-	const each = 12 // bytes: a pixel with transparency takes 7, and the program needs the rest
-	if most := int(memory / each); memory > 0 && most < s.Config.Pixels && s.Config.Pixels == serve.DefaultConfig().Pixels {
-		s.Config.Pixels = most
-		s.Config.Logger.Warn("there is too little memory for the largest images, so --max-pixels is lower than usual", "pixels", most)
-	}
 }
 
 // spare returns how many of some bytes of memory the networks leave for requests. A quarter is kept back for garbage and for the program's code.

@@ -240,10 +240,13 @@ func (s *Server) decode(ctx context.Context, to *ticket, p img) error {
 	case <-ctx.Done():
 		return s.late(ctx)
 	}
-	_, width, height, err := augment.Describe(p.data)
+	format, width, height, err := augment.Describe(p.data)
 	if err == nil && width > s.config.Pixels/height {
 		return &failure{http.StatusRequestEntityTooLarge, "image_too_large", fmt.Sprintf("%s has %d x %d pixels; the limit is %d",
 			p.name, width, height, s.config.Pixels)}
+	}
+	if err := s.memory.check(p.name, format, width, height); err != nil && !s.config.Private {
+		return err
 	}
 	if to.faces != nil && width == to.faces.Aligned && height == width {
 		to.faces = nil

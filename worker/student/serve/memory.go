@@ -43,6 +43,19 @@ func (u *upload) take(bytes int64) error {
 	return nil
 }
 
+// check refuses an image of some format that would not fit even if it were the only one.
+func (m *memory) check(name, format string, width, height int) error {
+	each := int64(7) // bytes of a pixel with transparency, and of its copy without
+	if format == "JPEG" {
+		each = 5
+	}
+	if most := 2 * m.half / each; m.half > 0 && int64(width)*int64(height) > most {
+		return &failure{http.StatusRequestEntityTooLarge, "image_too_large", fmt.Sprintf("%s has %d x %d pixels, but the server has memory for only %d; "+
+			"send a smaller image, or give the server more memory or fewer --threads", name, width, height, most)}
+	}
+	return nil
+}
+
 // decoding waits until there is room for the pixels of the largest of some images, which keep it until done is called.
 func (m *memory) decoding(ctx context.Context, images ...[]byte) (done func(), err error) {
 	if m.pixels == nil {

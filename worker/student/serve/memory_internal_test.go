@@ -57,3 +57,18 @@ func TestLargeImagesTakeTurns(t *testing.T) {
 		done()
 	}
 }
+
+func TestImageThatCannotFit(t *testing.T) {
+	s := &Server{}
+	s.LimitMemory(700)
+	for _, c := range []struct {
+		format  string
+		height  int
+		refused bool
+	}{{"PNG", 10, false}, {"PNG", 11, true}, {"JPEG", 14, false}, {"JPEG", 15, true}} {
+		err := s.memory.check("a", c.format, 10, c.height)
+		if (err != nil) != c.refused || err != nil && asFailure(err).code != http.StatusRequestEntityTooLarge {
+			t.Errorf("%+v: %v", c, err)
+		}
+	}
+}

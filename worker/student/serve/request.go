@@ -131,7 +131,9 @@ func (s *Server) json(r io.Reader) (images []img, err error) {
 	if err := d.Decode(&body); err != nil {
 		return nil, err
 	}
-	if _, err := d.Token(); err != io.EOF {
+	if _, err := d.Token(); errors.As(err, new(*failure)) {
+		return nil, err
+	} else if err != io.EOF {
 		return nil, bad("there is more than one JSON value")
 	}
 	d = json.NewDecoder(bytes.NewReader(body.Images))
