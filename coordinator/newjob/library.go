@@ -102,7 +102,11 @@ func (p planner) fetchOptional(ctx context.Context, d draft, role string, s stoc
 	if memory := d.asked.Memory; memory > 0 && memory < s.Memory() {
 		return nil, fmt.Errorf("%s needs about %s of memory, but the job has %s", s.Name, plural.Bytes(s.Memory()), plural.Bytes(memory))
 	}
-	return p.models.fetchLeaving(ctx, role, s, d.requirements().RunBytes())
+	spare := d.requirements().RunBytes()
+	if s.Megabytes > firstMegabytes { // it must not take the room of the caches either
+		spare += system.SpaceAt(string(p.work)).Reserve()
+	}
+	return p.models.fetchLeaving(ctx, role, s, spare)
 }
 
 func (l *library) announce(role, address string, s stock.Model) {

@@ -145,7 +145,7 @@ func TestLittleDisk(t *testing.T) {
 	for disk, want := range map[int64]struct {
 		keep int
 		said string
-	}{0: {3, ""}, 1e9: {3, ""}, 2e8: {1, "one recent checkpoint"}, 5e7: {1, "needs about 196 MB, but its disk has only 50 MB free"}} {
+	}{0: {3, ""}, 1e9: {3, ""}, 3e8: {1, "one recent checkpoint"}, 5e7: {1, "needs about 260 MB, but its disk has only 50 MB free"}} {
 		w := examples["default"]
 		w.Name, w.Train, w.Disk, w.Start = "t", "train", disk, new(*w.Start)
 		w.Start.Weights = 4e6

@@ -42,8 +42,8 @@ func (w Requirements) RunBytes() int64 { return w.runBytes(1) }
 // runBytes is the disk that a run takes if it keeps so many recent checkpoints, besides the best one and the one that is being written.
 func (w Requirements) runBytes(checkpoints int64) int64 {
 	const (
-		saved    = 12   // bytes of a weight in a checkpoint, with the optimiser's state
-		students = 8    // and in the measured and the finished student
+		saved    = 16   // bytes of a weight in a checkpoint, with the optimiser's state and the new head
+		students = 12   // and in the measured and the finished student
 		rest     = 20e6 // for logs, features and the evaluation
 	)
 	if w.Start == nil {
