@@ -169,7 +169,7 @@ func (f format) size(data []byte) (image.Config, error) {
 
 // checkScans refuses a JPEG of so many scans that nobody meant an image.
 func checkScans(data []byte) error {
-	if n, _ := outline(data); n > fast.MaxScans {
+	if n, _, _ := outline(data); n > fast.MaxScans {
 		return fmt.Errorf("it has %d scans, far more than the usual ten or so; save it again", n)
 	}
 	return nil

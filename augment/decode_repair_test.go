@@ -3,6 +3,7 @@ package augment_test
 import (
 	"bytes"
 	"encoding/binary"
+	"image/jpeg"
 	"path/filepath"
 	"slices"
 	"testing"
@@ -16,7 +17,7 @@ func fixture(t testing.TB, name string) []byte {
 	return testfile.Read(t, "testdata/"+name)
 }
 
-// TestMendedJPEG: without its last marker, or without Adobe's, a file has the pixels that it has with them.
+// TestMendedJPEG: without its last marker, its Huffman tables or Adobe's marker, a file has the pixels that it has with them.
 func TestMendedJPEG(t *testing.T) {
 	cmyk := fixture(t, "cmyk.jpg")
 	at := bytes.Index(cmyk, []byte("\xff\xee"))
@@ -24,7 +25,17 @@ func TestMendedJPEG(t *testing.T) {
 		t.Fatal("the file has no segment of Adobe's")
 	}
 	unmarked := append(bytes.Clone(cmyk[:at]), cmyk[at+2+int(binary.BigEndian.Uint16(cmyk[at+2:])):]...)
+	photo, err := augment.Decode(fixture(t, "chroma-420.jpg"), 3)
+	var usual bytes.Buffer // which has the standard's tables
+	if err != nil || jpeg.Encode(&usual, photo.Drawn(photo.Width, photo.Height), nil) != nil {
+		t.Fatal(err)
+	}
+	tables, scan := bytes.Index(usual.Bytes(), []byte("\xff\xc4")), bytes.Index(usual.Bytes(), []byte("\xff\xda"))
+	webcam := slices.Concat(usual.Bytes()[:tables], usual.Bytes()[scan:])
 	for name, tt := range map[string]struct{ whole, torn []byte }{
+		"no tables":             {usual.Bytes(), webcam},
+		"no tables, and padded": {usual.Bytes(), append(bytes.Clone(webcam), make([]byte, 100)...)},
+		"no tables and no end":  {usual.Bytes(), webcam[:len(webcam)-2]},
 		"no end":                {fixture(t, "chroma-420.jpg"), bytes.TrimSuffix(fixture(t, "chroma-420.jpg"), []byte("\xff\xd9"))},
 		"no end, progressive":   {fixture(t, "progressive.jpg"), bytes.TrimSuffix(fixture(t, "progressive.jpg"), []byte("\xff\xd9"))},
 		"CMYK without a marker": {cmyk, unmarked},

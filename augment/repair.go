@@ -3,22 +3,29 @@ package augment
 import (
 	"bytes"
 	"encoding/binary"
+	"image"
+	"image/jpeg"
+	"sync"
 )
 
 // Some files are whole to every browser, and lack what the decoders ask for. They are rewritten before they are decoded, or, where a file
 // may be in order as it is, after the decoder has refused it: so no image changes that was read before.
 
-// repairJPEG gives a JPEG that was refused what it may lack: the marker at its end, and Adobe's, without which the colours of four
-// components are not known (they are then CMYK, inverted, as libjpeg's users take them). nil when it lacks neither.
+// repairJPEG gives a JPEG that was refused what it may lack: the marker at its end, the standard's Huffman tables, which many webcams leave out,
+// and Adobe's marker, without which the colours of four components are not known (they are then CMYK, inverted, as libjpeg's users take them).
+// It returns nil if the file lacks none of them.
 func repairJPEG(data []byte) []byte {
-	scans, ends := outline(data)
+	scans, tables, ends := outline(data)
 	marked := !fourComponents(data)
-	if ends && marked || scans == 0 {
+	if ends && tables && marked || scans == 0 {
 		return nil
 	}
-	out := append(make([]byte, 0, len(data)+32), data[:2]...)
+	out := append(make([]byte, 0, len(data)+512), data[:2]...)
 	if !marked {
 		out = append(out, adobe(0)...)
+	}
+	if !tables {
+		out = append(out, standardTables()...)
 	}
 	out = append(out, data[2:]...)
 	if !ends {
@@ -27,23 +34,31 @@ func repairJPEG(data []byte) []byte {
 	return out
 }
 
-// outline counts the scans of a JPEG, and says whether it has the marker at its end. What segments hold, such as a thumbnail, and what
+// standardTables is the segment with the Huffman tables of T.81, K.3, which Go's encoder writes too.
+var standardTables = sync.OnceValue(func() []byte {
+	var file bytes.Buffer
+	_ = jpeg.Encode(&file, image.NewRGBA(image.Rect(0, 0, 1, 1)), nil) // a Buffer does not fail
+	segment := file.Bytes()[bytes.Index(file.Bytes(), []byte("\xff\xc4")):]
+	return segment[:2+binary.BigEndian.Uint16(segment[2:])]
+})
+
+// outline counts the scans of a JPEG, and says whether it has Huffman tables and the marker at its end. What segments hold, such as a thumbnail, and what
 // follows the end, such as the video of a motion photo, does not count. Bytes between segments are passed over, as decoders do (T.81, B.1.1).
-func outline(data []byte) (scans int, ends bool) {
+func outline(data []byte) (scans int, tables, ends bool) {
 	for {
 		at := bytes.IndexByte(data, 0xff)
 		if at < 0 || at+1 == len(data) {
-			return scans, false
+			return scans, tables, false
 		}
 		marker := data[at+1]
 		switch data = data[at+1:]; {
 		case marker == 0xd9:
-			return scans, true
+			return scans, tables, true
 		case marker <= 1 || marker == 0xff || marker >= 0xd0 && marker <= 0xd8: // data of a scan, a fill byte, or a marker without a segment
 		case len(data) < 3:
-			return scans, false
+			return scans, tables, false
 		default:
-			if marker == 0xda {
+			if tables = tables || marker == 0xc4; marker == 0xda {
 				scans++
 			}
 			data = data[min(1+int(binary.BigEndian.Uint16(data[1:])), len(data)):]
