@@ -77,32 +77,43 @@ func List(folder string) (*Listing, error) {
 	return l, nil
 }
 
-// Walk visits the images of a class's folder, with their names below it.
+// Walk visits the images of a class's folder, with their names below it. Like train, it follows links, unless they lead back to a folder above.
 func Walk(folder string, visit func(name string, info fs.FileInfo)) error {
-	root, err := system.RealPath(folder)
+	info, err := os.Stat(folder)
 	if err != nil {
 		return err
 	}
-	return filepath.WalkDir(root, func(at string, e fs.DirEntry, err error) error {
+	return walk(folder, "", []fs.FileInfo{info}, visit)
+}
+
+// walk is Walk for a subfolder. above holds its ancestors, and lastly the subfolder itself.
+func walk(folder, prefix string, above []fs.FileInfo, visit func(name string, info fs.FileInfo)) error {
+	entries, err := os.ReadDir(folder)
+	if err != nil {
+		return err
+	}
+	for _, e := range entries {
+		if filetype.Leftover(e.Name()) || e.Type().IsRegular() && !IsImage(e.Name()) {
+			continue
+		}
+		at := filepath.Join(folder, e.Name())
+		info, err := os.Stat(at)
+		if err != nil { // a link that leads nowhere is listed, and reported as unreadable
+			info, err = e.Info()
+		}
 		switch {
-		case at == root:
-			return err
-		case errors.Is(err, fs.ErrNotExist):
 		case err != nil:
-			return err
-		case filetype.Leftover(e.Name()) && e.IsDir():
-			return fs.SkipDir
-		case !e.IsDir() && !filetype.Leftover(e.Name()) && IsImage(e.Name()):
-			info, err := os.Stat(at)
-			if err != nil { // a link that leads nowhere is listed, and reported as unreadable
-				info, err = e.Info()
+		case !info.IsDir():
+			if IsImage(e.Name()) && info.Mode().Type()&^fs.ModeSymlink == 0 { // reading a pipe would never end
+				visit(prefix+e.Name(), info)
 			}
-			if err == nil && info.Mode().Type()&^fs.ModeSymlink == 0 { // reading a pipe would never end
-				visit(filepath.ToSlash(at[len(root)+1:]), info)
+		case !slices.ContainsFunc(above, func(a fs.FileInfo) bool { return os.SameFile(a, info) }):
+			if err := walk(at, prefix+e.Name()+"/", append(slices.Clip(above), info), visit); err != nil && !errors.Is(err, fs.ErrNotExist) {
+				return err
 			}
 		}
-		return nil
-	})
+	}
+	return nil
 }
 
 // stampOf identifies a file's content without reading it. Where the system does not number files, a moved one gets a new stamp, and is read once more.
