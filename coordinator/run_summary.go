@@ -135,7 +135,7 @@ func sideBySide(s *local.Summary) (text string) {
 	if _, margin, known := strings.Cut(c.Text(), " "); known {
 		text += fmt.Sprintf("  (%s, on %s)", margin, count(c.Images, "image")+fromHome(s))
 	}
-	if b := c.ByClass; b != nil && b.Mean != nil && !b.Leads {
+	if b := c.SideMean(); b != nil {
 		text += fmt.Sprintf("  %.0f%% ± %.0f as a mean over classes", 100**b.Mean, math.Ceil(100*b.Margin))
 	}
 	if c.Range != nil {

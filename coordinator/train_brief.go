@@ -117,7 +117,7 @@ func briefScores(s *local.Summary) (text string) {
 	if c.Accuracy != nil {
 		parts = append(parts, "on "+count(c.Images, "held-out image")+fromHome(s))
 	}
-	if b := c.ByClass; b != nil && b.Mean != nil && !b.Leads {
+	if b := c.SideMean(); b != nil {
 		parts = append(parts, fmt.Sprintf("%.0f%% as a mean over classes", 100**b.Mean))
 	}
 	if c.Range != nil {

@@ -17,7 +17,7 @@ import (
 // goingFurther returns the command that goes on from a finished student whose teacher is well ahead, or else "". flags are the job's choices.
 func goingFurther(s *local.Summary, c newjob.Config, flags []string) string {
 	const ahead, longer = 0.04, 4
-	scores := s.Classifier
+	scores := s.Classifier.Leading()
 	plain := c.Update == nil && c.Shrink == 0 && !c.Integer && c.Flash == 0 && c.RAM == 0 && c.Start != newjob.None && !strings.Contains(c.Folder, "://")
 	if !plain || s.Student == "" || scores == nil || scores.Teacher == nil || scores.Accuracy == nil || *scores.Teacher < *scores.Accuracy+ahead {
 		return ""

@@ -121,7 +121,7 @@ func (r *Recipe) Descend(measured, teacher float64) (estimate float64, retime bo
 	return estimate, r.rung.trained() != timed.trained()
 }
 
-// classifier is the ladder of the default student, for classes. docs/recipe.md has the reasons behind it.
+// classifier is the ladder of the default student, for classes. docs/results.md has the reasons behind it.
 //
 // The first stages of a network for ImageNet suit most images as they are, and their time brings more when it goes into pixels. A crop enlarges what it
 // shows, so the student is best on whole images that are about a quarter larger than its views. At 320 pixels it takes twice as long as at 224, which is the limit.

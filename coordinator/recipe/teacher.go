@@ -150,7 +150,7 @@ const (
 	cellCost        = 1.06 // the factor by which they lengthen a step
 )
 
-// patchTeacher is the architecture whose patch features have taught more than its pooled ones. Those of DINOv2 have not (docs/loss.md).
+// patchTeacher is the architecture whose patch features have taught more than its pooled ones. Those of DINOv2 have not (docs/results.md).
 const patchTeacher = "siglip"
 
 // mapBytes is the disk that the teacher's maps take for so many views of each image.

@@ -93,6 +93,9 @@ func (c *Choice) Text(run string) string {
 	if c.Folder != "" {
 		text += fmt.Sprintf("%s is the %s: %s.\n", c.Folder, c.Chosen, c.Reason)
 	}
+	if o := c.Offer(c.Chosen); c.Folder != "" && o != nil && o.Model == job.BestCascade && o.TeacherShare == 0 {
+		text += "warning: this cascade never asks its teacher, so it is no better than its student; --teacher-share 0.2 would make it ask.\n"
+	}
 	for _, o := range c.Models {
 		if o.Model != job.BestStudent && (c.Folder == "" || o.Model != c.Chosen) {
 			text += fmt.Sprintf("To get the %s:  worker eval %s --best=%[1]s\n", o.Model, run)

@@ -53,6 +53,14 @@ type ByClass struct {
 // MeanLeads reports whether a classifier, which may be nil, is judged by its mean recall.
 func (c *Classifier) MeanLeads() bool { return c != nil && c.ByClass != nil && c.ByClass.Leads }
 
+// SideMean returns the figures by class if their mean is known, but stands only beside the accuracy. Otherwise it returns nil.
+func (c *Classifier) SideMean() *ByClass {
+	if b := c.ByClass; b != nil && b.Mean != nil && !b.Leads {
+		return b
+	}
+	return nil
+}
+
 // Leading returns the classifier with the figures that it is judged by. If MeanLeads, its accuracies are mean recalls, or nil where these are not known.
 func (c *Classifier) Leading() *Classifier {
 	if !c.MeanLeads() {

@@ -7,7 +7,7 @@ const (
 	// The share of the minutes for a teacher that nobody has named, if all images have labels and the classes are not hard.
 	HelpfulTeacher = 0.3
 	// The share of the minutes for any other teacher of classes, tags or numbers.
-	NeededTeacher = 0.5 // A teacher was worth half of the steps on the cars.
+	NeededTeacher = 0.5 // On the cars, a teacher made up for the steps that it cost.
 	// The accuracy of DINOv2-small below which the classes are hard.
 	HardAccuracy = 0.7
 	// The accuracy that a slower teacher must add.
@@ -42,8 +42,8 @@ const (
 	MuonImages = 200 // AdamW is ahead with 60 and 120 images. A few hundred were not tried.
 	// The most stored views that have been measured. Rungs with more are extrapolated.
 	MeasuredViews = 16
-	// The ratios of the largest class to the smallest beyond which rare classes count more, and from which all classes count alike.
-	SomeSkew, GreatSkew = 3, 5 // Equal weights changed the mean recall by -2, +8 and +12 points on three sets.
+	// The ratios of the largest class to the smallest beyond which a job aims at the mean recall, and from which an older cluster weights all classes alike.
+	SomeSkew, GreatSkew = 3, 5 // The labels' prior gained three to four points of mean recall over weights, on three sets.
 	// The held-out images from which a run may end early.
 	TrendImages = 100
 	// The labelled images of a site that are held out, at most.

@@ -25,7 +25,7 @@ views:
 loss:
   - name: cross_entropy # learn from the labels
     label_smoothing: 0.1 # allows for wrong labels
-    balance: 1 # images of rare classes count more
+    label_prior: true # keep the classes' frequencies apart from the evidence, so that rare classes are found too
 optimizer:
   name: muon # works best from random weights
   learning_rate: 0.04 # the peak, between warm-up and decay

@@ -138,3 +138,17 @@ func FuzzDecode(f *testing.F) {
 		}
 	})
 }
+
+// TestWeights: a teacher that corrects only a rare class is not worth asking for the accuracy, but it is for the mean recall.
+func TestWeights(t *testing.T) {
+	threshold := func(rare, frequent float64) float64 {
+		all := []cascade.Trial{{Gap: 1, Teacher: 1, Weight: rare}, {Gap: 1.1, Teacher: 1, Weight: rare}}
+		for i := range 998 {
+			all = append(all, cascade.Trial{Gap: 2 + float64(i)/100, Student: 1, Teacher: 1, Weight: frequent})
+		}
+		return cascade.Options{Student: cascade.Cost{Milliseconds: 5}, Teacher: cascade.Cost{Milliseconds: 100}, Curve: new(cascade.NewCurve(all))}.Threshold()
+	}
+	if plain, mean := threshold(1, 1), threshold(500./2, 500./998); plain > 1 || mean <= 1.1 {
+		t.Errorf("the thresholds are %v for the accuracy, and %v for the mean recall", plain, mean)
+	}
+}

@@ -107,7 +107,7 @@ func (f *Finder) search(levels []level, quarters int) (found []sighting, err err
 	return found, nil
 }
 
-// merge makes one face of all sightings of it. The best one decides that there is a face, and the finest one that agrees says where.
+// merge joins the sightings of each face. The most confident sighting decides that there is a face, and the finest one that agrees with it gives the position.
 func merge(found []sighting) ([]Face, error) {
 	const (
 		same   = 0.6  // overlap of boxes that agree

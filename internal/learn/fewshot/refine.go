@@ -17,7 +17,7 @@ type Names struct {
 	uneven bool // nothing pulls the classes towards equal sizes
 }
 
-// The settings of the refinement, chosen on three sets of photographs with even, uneven and absent classes (docs/no-labels.md).
+// The settings of the refinement, chosen on three sets of photographs with even, uneven and absent classes (docs/few-labels.md).
 const (
 	refinements = 8
 	nameWeight  = 1.5  // of the zero-shot logits

@@ -17,7 +17,7 @@ type Sample struct {
 // Bias returns what to add to the logits of a student that was trained to keep the prior apart, given its classes' shares of the training images.
 //
 // Such a student still favours the frequent classes, because it learns the few images of a rare one by heart. What it keeps is a prior m + d a of package
-// loss, where a holds the log frequencies. Only d is fitted, since a free m gains nothing (docs/loss.md). Without any images, d has its usual value.
+// loss, where a holds the log frequencies. Only d is fitted, since a free m gains nothing (docs/results.md). Without any images, d has its usual value.
 func (s Sample) Bias(shares []float64) []float64 {
 	kept := loss.Prior{Groups: 1, Classes: len(shares), W: []float64{1}, M: make([]float64, len(shares)), A: Logs(shares)}
 	scale, slope := s.fit(kept.A)

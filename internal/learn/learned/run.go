@@ -89,7 +89,7 @@ func Relocate(ctx context.Context, spec *job.Spec, run storage.Bucket, digest st
 	}
 }
 
-// move gives each file of a job the place that it has now that a folder has moved. A lost file outside that folder may have moved with one around it.
+// move corrects the paths in a job after its folder has moved. If a file outside that folder is missing, an enclosing folder may have moved too.
 func move(spec *job.Spec, was, now string) {
 	places := []*string{&spec.Dataset.Train, &spec.Dataset.Test, &spec.Dataset.Validation, &spec.Student.Init}
 	if t := spec.Teacher; t != nil {

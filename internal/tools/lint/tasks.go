@@ -33,7 +33,7 @@ func (t *Tree) TaskLines() (found []Finding) {
 			if namesTask(n, imported) || comparesTasks(n) || asksDense(n) || asksKind(n, imported) {
 				found = append(found, f.at(n, "the line depends on the task"))
 			}
-			return true
+			return !asksNil(n)
 		})
 	}
 	return slices.Compact(found)
@@ -112,6 +112,16 @@ func asksKind(n ast.Node, imported map[string]string) bool {
 	}
 	x, named := s.X.(*ast.Ident)
 	return !named || imported[x.Name] == ""
+}
+
+// asksNil recognises a comparison of a field with nil. Such a field is no trait, whatever its name.
+func asksNil(n ast.Node) bool {
+	b, ok := n.(*ast.BinaryExpr)
+	if !ok {
+		return false
+	}
+	_, field := b.X.(*ast.SelectorExpr)
+	return field && lastName(b.Y) == "nil"
 }
 
 // lastName is the name of a variable, a field, or the function that is called.

@@ -66,6 +66,7 @@ func TestSites(t *testing.T) {
 		t.Fatal(err)
 	}
 	expect(t, string(said), `right: [789]\d of 100`) // the delivered teacher has the site's head
+	expect(t, worker(t, "predict", u.path("run1/student"), u.path("attic"), "--prior=cellar"), `\t\d \d`)
 
 	next := u.do("update run1 --site attic --minutes 0.2")
 	if len(next.Sites) != 2 || next.Sites[0].Score == nil || next.Sites[0].Score.Images != 100 || next.Sites[0].Teacher == nil || next.Sites[1].Compared != 81 {

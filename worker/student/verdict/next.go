@@ -141,7 +141,7 @@ func moreViews(s *job.Spec) string {
 	return fmt.Sprintf("--set views.%[1]s.flip=0.5 --set 'views.%[1]s.crop.scale=[0.5, 1]'", view)
 }
 
-// varied says whether the student sees an image in another way each time: by its own view, or by the teacher's where it sees that or a part of it.
+// varied reports whether the student sees an image differently each time. That may be through its own view, or through a teacher's view that it shares.
 func varied(s *job.Spec) bool {
 	drawn := func(v job.View) bool {
 		return v.Shift > 0 || v.Flip > 0 || v.Rotate > 0 || v.Brightness > 0 || v.Occlude.Probability > 0 || v.Crop.Scale[0] < v.Crop.Scale[1]

@@ -85,13 +85,15 @@ func beatsGuessing(c wire.Classifier) (word string, decisive bool) {
 }
 
 // rareClasses reports the mean over classes, and the rare ones by name.
-func rareClasses(b *wire.ByClass) (out []string) {
+func rareClasses(c wire.Classifier) (out []string) {
+	b := c.ByClass
 	if b == nil {
 		return nil
 	}
 	if b.Leads {
-		out = append(out, "The classes are uneven, and the student has learned to find all equally well. Where they are as frequent as in training, "+
-			"--prior labels gives more right answers.")
+		low, high := interval(deref(c.Accuracy), c.Images)
+		out = append(out, fmt.Sprintf("The classes are uneven, and the student has learned to find all equally well. Where they are as frequent as in training, "+
+			"expect an accuracy of %s to %s, and more with --prior labels.", percent(low), percent(high)))
 	} else if b.Mean != nil {
 		out = append(out, fmt.Sprintf("The classes are uneven, so go by the mean over classes: %s (± %s), where guessing gets %s.",
 			percent(*b.Mean), plural.Count(Points(b.Margin), "point"), percent(1/float64(b.Classes))))

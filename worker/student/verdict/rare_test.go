@@ -32,3 +32,20 @@ func TestRareClasses(t *testing.T) {
 		t.Errorf("even classes have %+v", b)
 	}
 }
+
+// TestRangeOfMeanRecall: where the mean recall leads, the range is about it, and allows for any recall of a class that was not measured.
+func TestRangeOfMeanRecall(t *testing.T) {
+	rangeOf := func(rare wire.Recall) *wire.Range {
+		b := verdict.ByClass([]wire.Recall{{Right: 190, Of: 200}, {Right: 180, Of: 200}, rare}, []int{1000, 1000, 100})
+		b.Leads = true
+		n := 400 + rare.Of
+		return verdict.Range(verdict.Figures{Spec: spec(t), Classifier: wire.Classifier{Images: n, Accuracy: share(float64(370+rare.Right) / float64(n)), ByClass: b}})
+	}
+	measured, unmeasured := rangeOf(wire.Recall{Right: 8, Of: 20}), rangeOf(wire.Recall{})
+	if mean := (0.95 + 0.9 + 0.4) / 3; measured.Low > mean-0.05 || measured.High < mean+0.05 || measured.High > 0.87 || !strings.Contains(measured.Text(), "mean recall") {
+		t.Errorf("around %.2f, with an accuracy of 0.90: %s", mean, measured.Text())
+	}
+	if never, always := (0.95+0.9)/3, (0.95+0.9+1)/3; unmeasured.Low > never || unmeasured.High < always {
+		t.Errorf("from %.2f to %.2f: %s", never, always, unmeasured.Text())
+	}
+}

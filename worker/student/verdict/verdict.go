@@ -61,7 +61,7 @@ func (f Figures) judge(v *wire.Verdict) (d draft) {
 		f.Fitted = nil // which is an accuracy
 	}
 	c := f.Classifier
-	rare, warned := rareClasses(c.ByClass), []string(nil)
+	rare, warned := rareClasses(plain), []string(nil)
 	if f.Spec.AimsAtRecall() { // the score then depends on the rare classes
 		warned = rare
 	}
