@@ -118,8 +118,9 @@ func (l *Result) fit(ctx context.Context, j *setup.Job, c student.ExtractConfig,
 	}
 	if isTrial {
 		trial, err := student.Try(ctx, j, c)
-		l.train, l.Accuracy, l.Named, l.Figure, l.Tried = trial.Extraction, trial.Accuracy, trial.Named, trial.Figure, trial.Tried
-		l.Sites = trial.Sites
+		if err == nil {
+			l.train, l.Accuracy, l.Named, l.Figure, l.Tried, l.Sites = trial.Extraction, trial.Accuracy, trial.Named, trial.Figure, trial.Tried, trial.Sites
+		}
 		return err
 	}
 	a, err := student.AnswersOf(ctx, j, c)
