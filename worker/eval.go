@@ -11,7 +11,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"pupil/coordinator/job"
-	"pupil/coordinator/wire"
 	"pupil/internal/app/evaluation"
 	"pupil/internal/app/inference"
 	"pupil/internal/base/system"
@@ -97,7 +96,7 @@ func (j *evalRequest) run(cmd *cobra.Command, from string) error {
 		return err
 	}
 	switch isRun, err := evaluation.IsRun(cmd.Context(), folder); {
-	case !isRun && len(j.train)+len(j.test) > 0:
+	case len(j.train)+len(j.test) > 0:
 		if len(j.train) == 0 || len(j.test) == 0 || slices.Contains(j.test, "-") {
 			return config.Usagef("--train and --test are both required, and neither can be standard input")
 		}
@@ -110,9 +109,8 @@ func (j *evalRequest) run(cmd *cobra.Command, from string) error {
 		return config.Usagef("%s is not a run: %w; to evaluate a model, give images with --train and --test", from, err)
 	case err != nil:
 		return err
-	case len(j.train)+len(j.test) > 0 || cmd.Flags().Changed("size"):
-		return config.Usagef("%s is a run, whose job sets the images and their size; remove --train, --test and --size, or give the folder %s/%s",
-			from, from, wire.StudentFolder)
+	case cmd.Flags().Changed("size"):
+		return config.Usagef("%s is a run, whose job sets the images and their size; remove --size, or give other images with --train and --test", from)
 	case comparer.TeacherShare != nil:
 		return config.Usagef("--teacher-share is for a cascade, but %s is a run; give the folder %[1]s/best, with --train and --test", from)
 	case runner.Faces.Wanted != nil:

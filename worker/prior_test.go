@@ -13,9 +13,7 @@ import (
 func TestPrior(t *testing.T) {
 	t.Parallel()
 	photos, folder := clothes(t, 0, 2, "Coat", "Shirt"), t.TempDir()
-	for _, name := range []string{"config.json", "model.safetensors"} {
-		testfile.Write(t, filepath.Join(folder, name), testfile.Read(t, filepath.Join(teacher, name)))
-	}
+	copyTeacher(t, folder, "", "")
 	m, err := student.Open(t.Context(), folder)
 	succeeds(t, err)
 	store := func(bias string) {

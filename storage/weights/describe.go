@@ -5,10 +5,12 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"regexp"
 	"slices"
 
+	"pupil/internal/base/schema"
 	"pupil/internal/net/arch"
 	"pupil/storage/safetensors"
 )
@@ -30,6 +32,19 @@ func (b sidecars) or(metadata map[string]string) sidecars {
 		b.config = []byte(text)
 	}
 	return b
+}
+
+// checkVersion refuses a config.json of Pupil's that a newer build has written. Its weights may then match no network that this build knows.
+func (b sidecars) checkVersion() error {
+	config := unmarked(b.config)
+	if f, err := decodeForeign(config); f != nil || err != nil {
+		return nil
+	}
+	var ours struct{ Architecture string }
+	if err := schema.DecodeWithTask(config, 0, &struct{}{}); errors.Is(err, schema.ErrNewer) && json.Unmarshal(config, &ours) == nil && ours.Architecture != "" {
+		return fmt.Errorf("%s: %w", ConfigFile, err)
+	}
+	return nil
 }
 
 // preferNested follows the processorFile where that describes the images, as transformers does.

@@ -87,6 +87,11 @@ func locateInStorage(ctx context.Context, address string, o Options) (*Model, er
 	if !m.folder {
 		return m, m.has(ctx, m.File)
 	}
+	if inner, err := m.enterRun(ctx, place); err != nil {
+		return nil, err
+	} else if inner != "" {
+		return locateInStorage(ctx, inner, o)
+	}
 	for _, name := range candidates {
 		if err = m.has(ctx, name); err == nil || !errors.Is(err, storage.ErrNotFound) {
 			m.File = name
@@ -101,6 +106,23 @@ func locateInStorage(ctx context.Context, address string, o Options) (*Model, er
 		return m, nil
 	}
 	return nil, fmt.Errorf("%s contains no weights, such as %s: %w", m.Folder.URL(), candidates[0], storage.ErrNotFound)
+}
+
+// enterRun returns the folder of the best model, if the model's Folder is that of a run; else "".
+func (m *Model) enterRun(ctx context.Context, place string) (string, error) {
+	has := func(key string) bool { return m.has(ctx, key) == nil }
+	if has(ConfigFile) || !slices.ContainsFunc([]string{"run.json", "train.json", "summary.json"}, has) {
+		return "", nil
+	}
+	for _, folder := range []string{"best", "student"} { // each gets its config.json last
+		if has(folder + "/" + ConfigFile) {
+			return location.Join(place, folder)
+		}
+	}
+	if has("train.lock") || has("answers.safetensors") || has("logs/worker-0.log") {
+		return "", fmt.Errorf("%s is a run that has no student yet; let it finish, or repeat its command to continue it: %w", m.Folder.URL(), storage.ErrNotFound)
+	}
+	return "", nil
 }
 
 // has is nil if an object is there.

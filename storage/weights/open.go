@@ -78,7 +78,7 @@ type Model struct {
 
 // Open finds and reads what a user has named: a path or URL of a file or a folder, or, where there is no such file, one of
 // pretrained.Names, which may also be written as torchvision://NAME, or a model of the Hugging Face hub (see package hubref).
-// It is the only way to a download.
+// A run's folder stands for its best model. Open is the only way to a download.
 //
 // The digest of a single file is its SHA-256; of a folder with a config.json what "sha256sum config.json FILE | sha256sum"
 // prints, and so on with other files that say something.
@@ -97,6 +97,9 @@ func Open(ctx context.Context, address string, o Options) (*Model, error) {
 	if err := m.checkUpload(ctx, c.sum); err != nil {
 		return nil, err
 	}
+	if err := b.checkVersion(); err != nil {
+		return nil, fmt.Errorf("%s/%w", m.Folder.URL(), err)
+	}
 	where := m.Folder.URL() + "/" + m.File
 	if isONNX(c.data) {
 		if err := m.openONNX(ctx, c, b, o); err != nil {
@@ -114,6 +117,9 @@ func Open(ctx context.Context, address string, o Options) (*Model, error) {
 	f, err := m.decode(ctx, c.data, &b)
 	if err != nil && m.File != exportFile && m.has(ctx, exportFile) == nil {
 		err = fmt.Errorf("%w; if it belongs to the %s next to it, give that file instead", err, exportFile)
+	}
+	if err == nil {
+		err = b.or(f.Metadata).checkVersion()
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", where, err)

@@ -65,7 +65,7 @@ func (m *Model) openUltralytics(f *onnxfile.File, config []byte) error {
 	return m.nameObjects(names, c.Outputs-4)
 }
 
-// detectorOf translates a file at the size that it declares, or else at a size that is not 0, or else at the one that it was trained with.
+// detectorOf translates a detector's file. A file with a fixed input size keeps that. Any other runs at size, or at its training size if size is 0.
 func detectorOf(f *onnxfile.File, size int) (*onnxgraph.Model, error) {
 	in, err := onnxgraph.InputOf(f)
 	if err != nil {

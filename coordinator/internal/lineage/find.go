@@ -33,6 +33,14 @@ func Home(place string) string {
 	return place
 }
 
+// Start returns the weights that a job starts from if the user names a place. For a run, those are its student's, since its best model may be a teacher.
+func Start(place string) string {
+	if has(place, wire.StudentFolder, weights.ConfigFile) && !has(place, weights.ConfigFile) && place != "" {
+		return filepath.Join(place, wire.StudentFolder)
+	}
+	return place
+}
+
 // Find opens the student of a run's folder, of a job's last run, or of a folder of its own.
 func Find(ctx context.Context, place string) (*Parent, error) {
 	if strings.Contains(place, "://") {

@@ -13,8 +13,10 @@ import (
 // that has left its run.
 func UpdateCommand(model, flag, folder string) string {
 	job := "JOB"
-	if run := filepath.Join(model, ".."); IsFolder(model) && IsFolder(filepath.Join(run, wire.StudentFolder)) {
-		job = system.Quote(run)
+	for _, run := range []string{filepath.Join(model, ".."), model} {
+		if IsFolder(model) && IsFolder(filepath.Join(run, wire.StudentFolder)) {
+			job = system.Quote(run)
+		}
 	}
 	return fmt.Sprintf("coordinator update %s %s %s", job, flag, system.Quote(cmp.Or(folder, "DIR")))
 }

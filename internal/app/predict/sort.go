@@ -21,6 +21,7 @@ import (
 	"pupil/internal/base/plural"
 	"pupil/internal/base/usage"
 	"pupil/internal/data/classname"
+	"pupil/internal/data/glob"
 	"pupil/internal/data/xmp"
 	"pupil/internal/task"
 	"pupil/worker/student/images"
@@ -118,7 +119,7 @@ func (s *sorter) holds(file string) bool { return s.Folder != "" && filing.Insid
 func filesOf(inputs []string) func(name string) bool {
 	given := map[string]bool{}
 	for _, input := range inputs {
-		matches, _ := filepath.Glob(input)
+		matches, _ := glob.Expand(input)
 		for _, name := range append(matches, input) {
 			given[filepath.Clean(name)] = true
 		}

@@ -12,6 +12,7 @@ import (
 	"pupil/internal/base/plain"
 	"pupil/internal/base/plural"
 	"pupil/internal/base/usage"
+	"pupil/internal/data/glob"
 	"pupil/internal/data/source"
 	"pupil/internal/data/video"
 	"pupil/internal/task"
@@ -149,8 +150,8 @@ func expandClips(args []string) (expanded []string) {
 	for _, arg := range args {
 		files := []string{arg}
 		if _, err := os.Stat(arg); err != nil {
-			if matches, _ := filepath.Glob(arg); slices.ContainsFunc(matches, video.Named) {
-				files = slices.DeleteFunc(matches, inference.IsFolder)
+			if matches, _ := glob.Expand(arg); slices.ContainsFunc(matches, video.Named) {
+				files = matches
 			}
 		}
 		expanded = append(expanded, files...)

@@ -1,6 +1,7 @@
 package source
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,9 +11,11 @@ import (
 	"path"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"pupil/augment/filetype"
 	"pupil/internal/base/bounded"
+	"pupil/internal/data/glob"
 	"pupil/internal/data/imagefile"
 )
 
@@ -21,7 +24,9 @@ type folder struct{ root, file string } // file is set when the tree is one file
 
 func newFolder(root string) (*folder, error) {
 	info, err := os.Stat(root)
-	if err != nil {
+	if folder, _ := glob.Split(filepath.ToSlash(root)); err != nil && strings.Contains(root, "*") {
+		return nil, fmt.Errorf("%s is a pattern, which only the commands that use a model take; give the folder %s", root, cmp.Or(folder, "."))
+	} else if err != nil {
 		return nil, err
 	}
 	if info.IsDir() {

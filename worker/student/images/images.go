@@ -88,7 +88,7 @@ func openEach(args []string, open func(arg string) (part, error)) (*Set, error) 
 		return nil, errors.New("standard input (-) is given twice")
 	}
 	s := &Set{}
-	for _, arg := range args {
+	for _, arg := range expandContainers(args) {
 		p, err := open(arg)
 		if err != nil {
 			return nil, err

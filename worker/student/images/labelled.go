@@ -14,6 +14,7 @@ import (
 
 	"pupil/augment/filetype"
 	"pupil/internal/data/partition"
+	"pupil/internal/data/glob"
 	"pupil/internal/data/source"
 	"pupil/internal/data/target"
 	"pupil/storage/dataset"
@@ -121,13 +122,13 @@ func (r *reader) withoutLayout(ctx context.Context, arg string, refusal error) (
 
 // hasLayout reports whether an argument may be a folder or a file of many images. A packed dataset is read directly, without listing its images.
 func hasLayout(ctx context.Context, arg string) bool {
-	if base := path.Base(below(arg)); arg == "-" || isURL(arg) && (IsImage(base) || hasMeta(base)) {
+	if base := path.Base(below(arg)); arg == "-" || isURL(arg) && (IsImage(base) || glob.Is(base)) {
 		return false
 	}
 	if !isURL(arg) {
 		info, err := os.Stat(arg)
 		if err != nil {
-			return source.InArchive(arg) && !hasMeta(arg)
+			return source.InArchive(arg) && !glob.Is(arg)
 		}
 		if !info.IsDir() {
 			return info.Mode().IsRegular() && !IsImage(arg)

@@ -15,6 +15,7 @@ import (
 
 	"pupil/augment/filetype"
 	"pupil/internal/base/filekind"
+	"pupil/internal/data/glob"
 	"pupil/internal/data/heif"
 	"pupil/internal/data/imagefile"
 	"pupil/storage"
@@ -30,11 +31,10 @@ func open(ctx context.Context, arg string, stdin io.Reader) (part, error) {
 		return openStdin(stdin)
 	case isURL(arg):
 		return openURL(ctx, arg)
-	}
-	info, err := os.Stat(arg)
-	if missing := errors.Is(err, fs.ErrNotExist) || err != nil && runtime.GOOS == "windows"; missing && hasMeta(arg) { // no name there has an asterisk
+	case isPattern(arg):
 		return openGlob(arg)
 	}
+	info, err := os.Stat(arg)
 	switch {
 	case err != nil:
 		return part{}, fmt.Errorf("images: %w", err)
@@ -56,29 +56,60 @@ func isURL(arg string) bool {
 	return ok && !strings.ContainsAny(scheme, "/.")
 }
 
-func hasMeta(arg string) bool { return strings.ContainsAny(arg, "*?[") }
+// isPattern reports whether an argument is a pattern for this machine's files, and not the name of one.
+func isPattern(arg string) bool {
+	if isURL(arg) || !glob.Is(arg) {
+		return false
+	}
+	_, err := os.Stat(arg)
+	return errors.Is(err, fs.ErrNotExist) || err != nil && runtime.GOOS == "windows" // no name there has an asterisk
+}
+
+// expandContainers replaces each pattern that matches a folder or an archive by its matches, as a shell would.
+func expandContainers(args []string) (expanded []string) {
+	isContainer := func(name string) bool {
+		info, err := os.Stat(name)
+		return isTar(name) || filetype.Ending(name) == ".zip" || err == nil && info.IsDir()
+	}
+	for _, arg := range args {
+		var names []string
+		if isPattern(arg) {
+			names, _ = glob.Expand(arg) // openGlob reports the error
+		}
+		if !slices.ContainsFunc(names, isContainer) {
+			names = []string{arg}
+		}
+		expanded = append(expanded, slices.DeleteFunc(names, func(name string) bool { return name != arg && !isContainer(name) && !mayBeImage(name) })...)
+	}
+	return expanded
+}
+
+func mayBeImage(name string) bool { return IsImage(name) || filetype.Opaque(name) }
 
 // file is an image of the file system.
 func file(name, path string, label int) Item {
 	return Item{Name: name, Label: label, read: func(context.Context) ([]byte, error) { return imagefile.ReadFile(path, imagefile.Shown) }}
 }
 
-// openGlob takes the files that match, and of a folder that matches its images.
+// openGlob takes the files that match. As in a folder, it only counts those whose names show that they are no images.
 func openGlob(pattern string) (part, error) {
-	names, err := filepath.Glob(pattern)
+	names, err := glob.Expand(pattern)
 	if err != nil {
 		return part{}, fmt.Errorf("%s: %w", pattern, err)
 	}
 	var items []Item
+	others := map[string]int{}
 	for _, name := range names {
-		if info, err := os.Stat(name); err == nil && info.Mode().IsRegular() {
+		if !mayBeImage(name) {
+			others[filetype.Ending(name)]++
+		} else if info, err := os.Stat(name); err == nil && info.Mode().IsRegular() {
 			items = append(items, file(name, name, -1))
 		}
 	}
 	if len(items) == 0 {
-		return part{}, fmt.Errorf("%w: no file matches %s", ErrNone, pattern)
+		return part{}, fmt.Errorf("%w: %s", ErrNone, strings.Join(append([]string{"no file matches " + pattern}, dataset.Unread(others)...), "; "))
 	}
-	return part{name: pattern, folder: folderOf(pattern), count: len(items), all: list(items)}, nil
+	return part{name: pattern, folder: folderOf(pattern), count: len(items), others: others, all: list(items)}, nil
 }
 
 // openFolder takes a packed dataset, or the images below a folder.
@@ -107,7 +138,7 @@ func openFolder(ctx context.Context, folder string) (part, error) {
 	})
 }
 
-// openURL takes an object, those that match the last element, a packed dataset, or the images below a prefix.
+// openURL takes an object, those that match a pattern, a packed dataset, or the images below a prefix.
 func openURL(ctx context.Context, address string) (part, error) {
 	parent, base, err := location.Split(address)
 	if err != nil {
@@ -116,8 +147,18 @@ func openURL(ctx context.Context, address string) (part, error) {
 	if strings.EqualFold(path.Ext(base), ".zip") {
 		return openZip(ctx, address)
 	}
-	single, glob := IsImage(base) || isTar(base), hasMeta(base) && !strings.HasPrefix(address, "file:")
-	if !single && !glob {
+	pattern := ""
+	for at, rest := parent, base; !strings.HasPrefix(address, "file:"); { // the bucket is the folder before the first wildcard
+		if first, _, inFolder := strings.Cut(rest, "/"); strings.Contains(first, "*") || !inFolder && glob.Is(first) { // a folder's name may have brackets
+			parent, pattern = at, rest
+		}
+		above, name, err := location.Split(at)
+		if err != nil || name == "" {
+			break
+		}
+		at, rest = above, name+"/"+rest
+	}
+	if !IsImage(base) && !isTar(base) && pattern == "" {
 		b, err := location.Open(ctx, address)
 		if err != nil {
 			return part{}, err
@@ -130,8 +171,8 @@ func openURL(ctx context.Context, address string) (part, error) {
 	}
 	name := below(address)
 	switch {
-	case glob:
-		return openMatches(ctx, name, b, base)
+	case pattern != "":
+		return openMatches(ctx, name, b, pattern)
 	case isTar(base):
 		return tarPart(name, func(ctx context.Context) (io.ReadCloser, error) { return b.Get(ctx, base, 0, -1) }), nil
 	}
@@ -187,25 +228,30 @@ func isZip(name string) bool {
 }
 
 func openMatches(ctx context.Context, address string, b storage.Bucket, pattern string) (part, error) {
-	prefix, _, _ := strings.Cut(pattern, pattern[strings.IndexAny(pattern, "*?["):])
-	objects, err := b.List(ctx, prefix)
+	if err := glob.Check(pattern); err != nil {
+		return part{}, fmt.Errorf("%s: %w", address, err)
+	}
+	objects, err := b.List(ctx, pattern[:strings.IndexAny(pattern, "*?[")])
 	if err != nil {
 		return part{}, fmt.Errorf("images: %w", err)
 	}
 	var items []Item
+	others := map[string]int{}
 	for _, o := range objects {
-		ok, err := path.Match(pattern, o.Key)
-		if err != nil {
-			return part{}, fmt.Errorf("%s: %w", address, err)
-		}
-		if ok {
+		if ok := glob.Match(pattern, o.Key); ok && !mayBeImage(o.Key) {
+			others[filetype.Ending(o.Key)]++
+		} else if ok {
 			items = append(items, object(b, b.URL()+"/"+o.Key, o.Key, o.Size))
 		}
 	}
 	if len(items) == 0 {
 		return part{}, fmt.Errorf("%w: no object matches %s", ErrNone, address)
 	}
-	return part{name: address, folder: path.Base(b.URL()), count: len(items), all: list(items)}, nil
+	p := part{name: address, count: len(items), others: others, all: list(items)}
+	if !strings.Contains(pattern, "/") && !strings.Contains(pattern, "**") {
+		p.folder = path.Base(b.URL())
+	}
+	return p, nil
 }
 
 // object is an image of a bucket, without a label. size is -1 where it is not known.
@@ -223,7 +269,7 @@ func object(b storage.Bucket, name, key string, size int64) Item {
 // folderOf is the name of the folder that files are in; "": a pattern may stand for several.
 func folderOf(files string) string {
 	folder := filepath.Base(filepath.Dir(absolute(files)))
-	if hasMeta(filepath.Dir(files)) || folder == string(filepath.Separator) {
+	if glob.Is(filepath.Dir(files)) || strings.Contains(files, "**") || folder == string(filepath.Separator) {
 		return ""
 	}
 	return folder
