@@ -1,16 +1,13 @@
 package main
 
 import (
-	"os"
-	"os/signal"
-	"syscall"
-
 	"github.com/spf13/cobra"
 
 	"pupil/coordinator/control"
 	"pupil/coordinator/internal/certdir"
 	"pupil/coordinator/internal/profile"
 	"pupil/coordinator/internal/startup"
+	"pupil/internal/base/interrupt"
 	"pupil/internal/certificate"
 	"pupil/internal/cli/config"
 )
@@ -48,7 +45,7 @@ func brokerCommand() *cobra.Command {
 				return config.Usage(err)
 			}
 			config.OutlivePipes()
-			ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM)
+			ctx, stop := interrupt.Context(cmd.Context())
 			defer stop()
 			b, err := control.StartBroker(control.BrokerOptions{Host: host, Port: port, Credentials: &users, TLS: tls, Logger: logger, Open: open})
 			if err != nil {

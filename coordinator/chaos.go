@@ -8,11 +8,9 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/signal"
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/jedib0t/go-pretty/v6/table"
@@ -23,6 +21,7 @@ import (
 	"pupil/coordinator/local"
 	"pupil/coordinator/stage"
 	"pupil/internal/base/disk"
+	"pupil/internal/base/interrupt"
 	"pupil/internal/cli/config"
 )
 
@@ -190,7 +189,7 @@ func runChaos(cmd *cobra.Command, file string, c chaos.Config, f chaosFlags) err
 		}
 	}
 	config.OutlivePipes()
-	ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM)
+	ctx, stop := interrupt.Context(cmd.Context())
 	defer stop()
 	r, err := chaos.Run(ctx, c)
 	if r == nil {

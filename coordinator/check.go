@@ -5,17 +5,16 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/signal"
 	"path/filepath"
 	"runtime/debug"
 	"slices"
 	"strings"
-	"syscall"
 
 	"github.com/spf13/cobra"
 
 	"pupil/coordinator/check"
 	"pupil/internal/base/disk"
+	"pupil/internal/base/interrupt"
 	"pupil/internal/base/plain"
 	"pupil/internal/base/usage"
 	"pupil/internal/cli/config"
@@ -97,7 +96,7 @@ func (c *checking) run(cmd *cobra.Command) error {
 		return err
 	}
 	debug.SetGCPercent(25) // most of the heap is features, which stay, and which the collector need not scan
-	ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM)
+	ctx, stop := interrupt.Context(cmd.Context())
 	defer stop()
 	messages := cmd.ErrOrStderr()
 	c.Notice = func(text string) { fmt.Fprintln(messages, plain.Line(text)) }

@@ -3,10 +3,7 @@ package main
 import (
 	"cmp"
 	"fmt"
-	"os"
-	"os/signal"
 	"strings"
-	"syscall"
 
 	"github.com/spf13/cobra"
 
@@ -14,6 +11,7 @@ import (
 	"pupil/coordinator/check"
 	"pupil/coordinator/internal/remote"
 	"pupil/coordinator/wire"
+	"pupil/internal/base/interrupt"
 	"pupil/internal/cli/config"
 	"pupil/internal/data/classname"
 	"pupil/storage/location"
@@ -117,7 +115,7 @@ func (l *extractRequest) run(cmd *cobra.Command, images string) error {
 
 // results runs the extraction, and says where the results are.
 func (l *extractRequest) results(images string) error {
-	ctx, stop := signal.NotifyContext(l.cmd.Context(), os.Interrupt, syscall.SIGTERM)
+	ctx, stop := interrupt.Context(l.cmd.Context())
 	defer stop()
 	model, files := check.DefaultModel, []string{wire.FeaturesName, wire.NamesName}
 	if l.Classes != nil {

@@ -6,20 +6,20 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/signal"
 	"path/filepath"
 	"runtime"
 	"runtime/debug"
 	"slices"
 	"strings"
-	"syscall"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"pupil/coordinator/api"
+	"pupil/coordinator/internal/lineage"
 	"pupil/coordinator/internal/remote"
 	"pupil/coordinator/newjob"
+	"pupil/internal/base/interrupt"
 	"pupil/internal/base/version"
 	"pupil/internal/cli/config"
 	"pupil/internal/data/classname"
@@ -126,7 +126,7 @@ func (f *jobFlags) add(flags *pflag.FlagSet, minutes string) {
 	addChipFlags(flags, c)
 	flags.StringVar(&c.For, "for", "", "the program that will run a detector: frigate also trains on close-ups, since that program cuts regions around motion")
 	flags.StringSliceVar(&c.Classes, "classes", nil, "comma-separated class names in English, from which the teacher labels IMAGES or finds their objects;\n"+
-		"docs/no-labels.md shows how to describe a class, and docs/boxes.md how to choose among a detector's")
+		"docs/few-labels.md shows how to describe a class, and docs/boxes.md how to choose among a detector's")
 	flags.BoolVar(&c.Faces, "faces", false, "find and align the faces in IMAGES, and train a student that tells people apart; it needs no names\n"+
 		"(default: the teacher is SFace, and the student is that teacher with --shrink 0.5)")
 	flags.StringVar(&c.FaceFinder, "face-finder", "", face.FinderHelp)
@@ -176,7 +176,7 @@ func checkJobFlags(cmd *cobra.Command, c *newjob.Config) error {
 	if err := errors.Join(checkLimit(cmd, "max-ms", c.MaxMilliseconds), checkLimit(cmd, "max-mb", c.MaxMegabytes)); err != nil {
 		return config.Usage(err)
 	}
-	if c.Small && c.Start == newjob.None {
+	if c.Start = lineage.Start(c.Start); c.Small && c.Start == newjob.None {
 		return config.Usagef("--small and --start-from none both choose the initial weights; use only one of them")
 	}
 	if err := checkChip(cmd, c); err != nil {
@@ -287,7 +287,7 @@ func makeJob(cmd *cobra.Command, c newjob.Config) (made *newjob.Result, err erro
 	if c.Logger, err = quietLogger(cmd); err != nil {
 		return nil, err
 	}
-	ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM)
+	ctx, stop := interrupt.Context(cmd.Context())
 	defer stop()
 	messages := cmd.ErrOrStderr()
 	c.Version = version.String()

@@ -4,14 +4,12 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"os"
-	"os/signal"
 	"slices"
-	"syscall"
 
 	"github.com/spf13/cobra"
 
 	"pupil/coordinator/api"
+	"pupil/internal/base/interrupt"
 	"pupil/internal/base/plain"
 	"pupil/internal/cli/config"
 )
@@ -29,7 +27,7 @@ func logsCommand() *cobra.Command {
 		Args:    config.Args(1, "the name of a run"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return f.use(func(c *api.Client) error {
-				ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM)
+				ctx, stop := interrupt.Context(cmd.Context())
 				defer stop()
 				out, found := cmd.OutOrStdout(), false
 				err := c.Logs(ctx, args[0], worker, more, func(r *api.LogRecord) error {

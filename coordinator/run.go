@@ -2,16 +2,13 @@ package main
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"io"
 	"log/slog"
 	"os"
-	"os/signal"
 	"path/filepath"
 	"strings"
-	"syscall"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -22,6 +19,7 @@ import (
 	"pupil/coordinator/local"
 	"pupil/coordinator/newjob"
 	"pupil/coordinator/wire"
+	"pupil/internal/base/interrupt"
 	"pupil/internal/base/system"
 	"pupil/internal/base/version"
 	"pupil/internal/cli/config"
@@ -145,7 +143,7 @@ func runJob(cmd *cobra.Command, file string, f runFlags) error {
 		display.Notice("warning: " + text)
 	}
 	config.OutlivePipes()
-	ctx, stop := interrupts(cmd.Context())
+	ctx, stop, _ := interrupt.Gently(cmd.Context()) // until the process ends
 	summary, err := local.Run(ctx, local.Config{
 		Spec: spec, Program: os.Args[0], LogLevel: cmd.Flag("log-level").Value.String(), JobFile: file, Hint: f.hint,
 		Overrides: f.set, Storage: f.storage, Resume: f.resume, Workers: f.workers,
@@ -193,19 +191,11 @@ func (f *runFlags) conclude(w io.Writer, file string, s *local.Summary, failed e
 			*local.Summary
 			Init *newjob.Result `json:"init,omitempty"`
 		}{s, f.made})
-	} else if c := f.console; c != nil {
-		var long strings.Builder
-		_ = printSummary(&long, s, file, f.set) // a Builder does not fail
-		further := f.further(c.asTyped(*s))
-		err = c.either(w, long.String()+further, briefSummary(c.asTyped(*s), c.path())+further)
-	} else {
-		err = printSummary(w, s, file, f.set)
 	}
-	if m := f.made; err == nil && !f.json && m != nil && m.Omitted > 0 {
-		_, err = fmt.Fprintf(w, "It learned %d of the %d images, since the teacher had no time for the others.\n", m.Train, m.Train+m.Omitted)
-	}
-	if now := s.Choice.Offer(job.BestCascade); err == nil && !f.json && now != nil && f.made != nil && f.made.OldTeacherShare != nil {
-		_, err = fmt.Fprintf(w, "The cascade's teacher gets %.0f%% of the held-out images; before the update it got %.0f%%.\n", 100*now.TeacherShare, 100**f.made.OldTeacherShare)
+	if !f.json {
+		err = f.printResult(w, file, s)
+	} else if f.console != nil {
+		_ = f.printResult(f.console.messages, file, s) // like any other message
 	}
 	if err != nil {
 		return errors.Join(failed, fmt.Errorf("write the result: %w; %s prints it again", err, cmp.Or(f.hint, "--resume")))
@@ -214,6 +204,25 @@ func (f *runFlags) conclude(w io.Writer, file string, s *local.Summary, failed e
 		return fmt.Errorf("stopped and saved after step %d of %d; resume with: %s", s.Steps, s.TotalSteps, s.Resume)
 	}
 	return failed
+}
+
+// printResult writes what a run has reached, for people.
+func (f *runFlags) printResult(w io.Writer, file string, s *local.Summary) error {
+	notes := ""
+	if m := f.made; m != nil && m.Omitted > 0 {
+		notes += fmt.Sprintf("It learned %d of the %d images, since the teacher had no time for the others.\n", m.Train, m.Train+m.Omitted)
+	}
+	if now := s.Choice.Offer(job.BestCascade); now != nil && f.made != nil && f.made.OldTeacherShare != nil {
+		notes += fmt.Sprintf("The cascade's teacher gets %.0f%% of the held-out images; before the update it got %.0f%%.\n", 100*now.TeacherShare, 100**f.made.OldTeacherShare)
+	}
+	var long strings.Builder
+	_ = printSummary(&long, s, file, f.set) // a Builder does not fail
+	if c := f.console; c != nil {
+		notes = f.further(c.asTyped(*s)) + notes
+		return c.either(w, long.String()+notes, briefSummary(c.asTyped(*s), c.path())+notes)
+	}
+	_, err := io.WriteString(w, long.String()+notes)
+	return err
 }
 
 // check says what is wrong with the flags.
@@ -258,25 +267,6 @@ func (f *runFlags) checkCache() (err error) {
 		return fmt.Errorf("--teacher-cache: %w; choose a writable folder", err)
 	}
 	return nil
-}
-
-// interrupts closes stop at the first SIGINT, SIGTERM or SIGHUP (the terminal is gone), and ends the context at the second.
-func interrupts(parent context.Context) (ctx context.Context, stop <-chan struct{}) {
-	signals := make(chan os.Signal, 2)
-	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
-	if !signal.Ignored(syscall.SIGHUP) { // as it is by nohup
-		signal.Notify(signals, syscall.SIGHUP)
-	}
-	ctx, cancel := context.WithCancel(parent)
-	first := make(chan struct{})
-	go func() {
-		<-signals
-		close(first)
-		<-signals
-		signal.Stop(signals) // a third one ends the program, whatever holds it up
-		cancel()
-	}()
-	return ctx, first
 }
 
 // newDisplay shows a run's progress: one live line on a terminal, else plain lines.

@@ -3,15 +3,14 @@ package main
 import (
 	"fmt"
 	"os"
-	"os/signal"
 	"strings"
-	"syscall"
 
 	"github.com/spf13/cobra"
 
 	"pupil/coordinator/internal/profile"
 	"pupil/coordinator/internal/startup"
 	"pupil/coordinator/serve"
+	"pupil/internal/base/interrupt"
 	"pupil/internal/base/version"
 	"pupil/internal/cli/config"
 )
@@ -121,7 +120,7 @@ func runServe(cmd *cobra.Command, c serve.Config, f serveFlags) error {
 			"  coordinator invite --member  to add a coordinator\n", address)
 	}
 	config.OutlivePipes()
-	ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM)
+	ctx, stop := interrupt.Context(cmd.Context())
 	defer stop()
 	return f.Serve(ctx, c)
 }

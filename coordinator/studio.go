@@ -10,9 +10,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"pupil/coordinator/internal/lineage"
 	"pupil/coordinator/local"
 	"pupil/coordinator/newjob"
 	"pupil/coordinator/studio"
+	"pupil/internal/base/interrupt"
 	"pupil/internal/base/system"
 	"pupil/internal/base/version"
 	"pupil/internal/cli/config"
@@ -149,13 +151,13 @@ func runStudio(cmd *cobra.Command, folder string, f studioFlags) error {
 	}
 	defer project.Close()
 	s, err := studio.New(project, studio.Config{
-		Version: version.String(), Worker: worker, Cluster: there, Logger: logger, Teacher: f.teacher, Reader: f.reader, Start: f.start,
+		Version: version.String(), Worker: worker, Cluster: there, Logger: logger, Teacher: f.teacher, Reader: f.reader, Start: lineage.Start(f.start),
 		Detector: f.detector,
 	})
 	if err != nil {
 		return err
 	}
-	now, stop := interrupts(cmd.Context())
+	now, stop, _ := interrupt.Gently(cmd.Context()) // until the process ends
 	ctx, end := context.WithCancel(now)
 	go func() {
 		<-stop

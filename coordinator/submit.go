@@ -3,11 +3,8 @@ package main
 import (
 	"errors"
 	"fmt"
-	"os"
-	"os/signal"
 	"slices"
 	"strings"
-	"syscall"
 
 	"github.com/spf13/cobra"
 
@@ -18,6 +15,7 @@ import (
 	"pupil/coordinator/internal/settings"
 	"pupil/coordinator/job"
 	"pupil/coordinator/preflight"
+	"pupil/internal/base/interrupt"
 	"pupil/internal/cli/config"
 	"pupil/storage/location"
 )
@@ -184,7 +182,7 @@ var errOver = errors.New("the run is over")
 
 // follow shows a run's progress until it is over. Interrupted, it leaves the run alone.
 func follow(cmd *cobra.Command, c *api.Client, name string, asJSON bool) error {
-	ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM)
+	ctx, stop := interrupt.Context(cmd.Context())
 	defer stop()
 	messages := cmd.ErrOrStderr()
 	last, err := remoteOf(cmd, c).Follow(ctx, name)

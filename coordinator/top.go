@@ -6,9 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/signal"
 	"strings"
-	"syscall"
 	"time"
 	"unicode"
 
@@ -18,6 +16,7 @@ import (
 	"pupil/coordinator/api"
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/internal/remote"
+	"pupil/internal/base/interrupt"
 	"pupil/internal/cli/config"
 )
 
@@ -90,7 +89,7 @@ const (
 )
 
 func (t *top) follow(cmd *cobra.Command) error {
-	ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM)
+	ctx, stop := interrupt.Context(cmd.Context())
 	defer stop()
 	if t.run != "" {
 		if _, err := t.client.Run(ctx, t.run); err != nil {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"os"
 	"runtime/debug"
 	"slices"
@@ -40,7 +41,8 @@ func trainCommand() *cobra.Command {
 			"gaining on its validation images ends early. More minutes buy more pixels, a better teacher and more views for it.\n\n" +
 			"With --for-cluster, a cluster's workers extract, train and evaluate, and this machine may leave once the job is\n" +
 			"submitted. The same run first packs IMAGES that are in a bucket, and FOLDER may then be in one too.\n\n" +
-			"After Ctrl-C or a crash, the same command continues. Once the student is finished, it prints the result again.\n\n" +
+			"After Ctrl-C or a crash, the same command continues, with other --cores or --workers if you like. Once the student\n" +
+			"is finished, it prints the result again.\n\n" +
 			"Exit codes: 0 the student is finished, 1 training failed or was stopped, 2 usage error.",
 		Example: "  coordinator train photos/ flowers --minutes 5\n" +
 			"  worker predict flowers/student new/\n\n" +
@@ -122,9 +124,6 @@ func (f *trainFlags) start(cmd *cobra.Command, c newjob.Config) error {
 	if cmd.Flags().Changed("network") {
 		return config.Usagef("--network describes a cluster's links, so it needs --for-cluster")
 	}
-	if f.machine.cores > system.Cores() {
-		return config.Usagef("--cores is %d, but this machine has %d; to plan for other machines, use coordinator init", f.machine.cores, system.Cores())
-	}
 	if err := f.machine.fill(cmd, &c); err != nil {
 		return err
 	}
@@ -142,6 +141,12 @@ func train(cmd *cobra.Command, c newjob.Config, run runFlags) error {
 	}
 	defer p.Close()
 	messages := cmd.ErrOrStderr()
+	if here := system.Cores(); c.Cores > here && p.Made == nil {
+		return config.Usagef("--cores is %d, but this machine has %d; to plan for other machines, use coordinator init", c.Cores, here)
+	} else if c.Cores > here {
+		run.console.notice(fmt.Sprintf("--cores is %d, but this machine has %d, on which the run continues", c.Cores, here))
+		c.Cores = here
+	}
 	if p.Made != nil {
 		if err := p.Check(cmd.Context()); err != nil {
 			return config.Usage(err)

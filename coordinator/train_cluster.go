@@ -1,16 +1,13 @@
 package main
 
 import (
-	"os"
-	"os/signal"
-	"syscall"
-
 	"github.com/spf13/cobra"
 
 	"pupil/coordinator/api"
 	"pupil/coordinator/internal/remote"
 	"pupil/coordinator/local"
 	"pupil/coordinator/newjob"
+	"pupil/internal/base/interrupt"
 	"pupil/internal/base/plain"
 	"pupil/internal/cli/config"
 )
@@ -20,7 +17,7 @@ func (f *trainFlags) trainOnCluster(cmd *cobra.Command, c newjob.Config) error {
 	if f.run.page != "" {
 		return config.Usagef("--page is for runs on this machine; a cluster has its own dashboard, at the coordinator's address")
 	}
-	ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM)
+	ctx, stop := interrupt.Context(cmd.Context())
 	defer stop()
 	t, err := remote.OpenTraining(remote.TrainingOptions{Job: c, Flags: choices(cmd), Overrides: f.run.set, Run: f.name, Make: func(c newjob.Config) (*newjob.Result, error) {
 		defer f.planned()

@@ -5,15 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
-	"os/signal"
 	"strings"
-	"syscall"
 
 	"github.com/spf13/cobra"
 
 	"pupil/coordinator/internal/project"
 	"pupil/coordinator/newjob"
+	"pupil/internal/base/interrupt"
 	"pupil/internal/cli/config"
 	"pupil/internal/learn/unsure"
 	"pupil/internal/task"
@@ -90,7 +88,7 @@ func onlyUnlabelled(c *newjob.Config) error {
 
 // update finds the student to continue, and trains its successor here or on a cluster.
 func (f *trainFlags) update(cmd *cobra.Command, c newjob.Config) error {
-	ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM)
+	ctx, stop := interrupt.Context(cmd.Context())
 	defer stop()
 	if f.machine.cluster {
 		client, err := f.machine.client.open()

@@ -3,15 +3,13 @@ package main
 import (
 	"encoding/json"
 	"fmt"
-	"os"
-	"os/signal"
-	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"pupil/coordinator/api"
 	"pupil/coordinator/internal/remote"
+	"pupil/internal/base/interrupt"
 	"pupil/internal/base/plain"
 	"pupil/internal/cli/config"
 )
@@ -45,7 +43,7 @@ func watchCommand() *cobra.Command {
 
 // watchJSON prints each status on a line; with a run, until that is over.
 func watchJSON(cmd *cobra.Command, c *api.Client, args []string) error {
-	ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM)
+	ctx, stop := interrupt.Context(cmd.Context())
 	defer stop()
 	e := json.NewEncoder(cmd.OutOrStdout())
 	var last *api.Run
@@ -69,7 +67,7 @@ func watchJSON(cmd *cobra.Command, c *api.Client, args []string) error {
 // watchAll reports changes, and each run's progress every few seconds.
 func watchAll(cmd *cobra.Command, c *api.Client) error {
 	const often = 5 * time.Second
-	ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM)
+	ctx, stop := interrupt.Context(cmd.Context())
 	defer stop()
 	out := cmd.OutOrStdout()
 	said, shown := map[string]string{}, map[string]time.Time{}
@@ -130,7 +128,7 @@ func eventsCommand() *cobra.Command {
 		Args:    config.Args(0, "no arguments"),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return f.use(func(c *api.Client) error {
-				ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM)
+				ctx, stop := interrupt.Context(cmd.Context())
 				defer stop()
 				e := json.NewEncoder(cmd.OutOrStdout())
 				if run != "" {

@@ -77,5 +77,11 @@ func TestKeywords(t *testing.T) {
 	new(cobra.Command{Use: "worker"}).AddCommand(serve, export)
 	public := strings.Fields("listen tls-cert tls-key tokens-file origins label-studio label-studio-images label-studio-token max-requests max-images max-bytes max-pixels timeout teacher-queue drain")
 	text := helppage.KeywordsHeader + helppage.Keywords("Load", serve, public...) + helppage.Keywords("Export", export, "json", "out")
+	predict := &cobra.Command{Use: "predict"}
+	serve.Parent().AddCommand(predict)
+	for _, name := range strings.Fields("assume broken label-columns label-encoding labels threshold") {
+		predict.Flags().AddFlag(predictCommand().Flag(name))
+	}
+	text += helppage.Keywords("Scoring", predict)
 	testfile.Golden(t, "../deploy/python/pupil_vision/_worker.py", text, *updatePage, "go test ./worker -run Keywords -update")
 }

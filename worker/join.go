@@ -7,16 +7,15 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/signal"
 	"runtime"
 	"runtime/debug"
-	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"pupil/coordinator/wire"
 	"pupil/internal/app/extract"
+	"pupil/internal/base/interrupt"
 	"pupil/internal/base/system"
 	"pupil/internal/base/version"
 	"pupil/internal/cli/config"
@@ -142,7 +141,7 @@ func (j *joining) run(cmd *cobra.Command) error {
 		// While lanes occupy all of Go's processors, a message of the ring waits 10 ms or more at each worker. With a spare one, the kernel wakes it at once.
 		runtime.GOMAXPROCS(max(runtime.GOMAXPROCS(0), min(c.Threads, runtime.NumCPU())+1))
 	}
-	ctx, drain, stop := drainOnSignal(cmd.Context())
+	ctx, drain, stop := interrupt.Gently(context.WithoutCancel(cmd.Context())) // which ends at the first signal
 	defer stop()
 	c.Drain = drain
 	m := metrics.NewWorker(c.Kernel)
@@ -180,28 +179,6 @@ func (j *joining) run(cmd *cobra.Command) error {
 // garbage is how much of the memory in use a worker may have besides it that is not, in percent. Weights and activations hold no pointers,
 // so that looking for it costs next to nothing.
 const garbage = 20
-
-// drainOnSignal closes drain at the first SIGINT or SIGTERM, and ends the context at the second.
-func drainOnSignal(parent context.Context) (ctx context.Context, drain <-chan struct{}, stop func()) {
-	ctx, cancel := context.WithCancelCause(context.WithoutCancel(parent)) // which ends at the first
-	signals := make(chan os.Signal, 2)
-	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
-	first := make(chan struct{})
-	go func() {
-		select {
-		case <-signals:
-			close(first)
-		case <-ctx.Done():
-			return
-		}
-		select {
-		case <-signals:
-			cancel(errors.New("interrupted by a second signal"))
-		case <-ctx.Done():
-		}
-	}()
-	return ctx, first, func() { signal.Stop(signals); cancel(nil) }
-}
 
 // defaultID names the process.
 func defaultID() string {

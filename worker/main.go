@@ -5,11 +5,10 @@ package main
 import (
 	"context"
 	"os"
-	"os/signal"
-	"syscall"
 
 	"github.com/spf13/cobra"
 
+	"pupil/internal/base/interrupt"
 	"pupil/internal/cli/config"
 	"pupil/internal/cli/views"
 	"pupil/internal/kernel"
@@ -31,7 +30,7 @@ func main() {
 	addCommands(root)
 	config.KeepAwake(root, "predict", "eval", "classify", "extract", "fit-head", "calibrate", "enroll", "identify")
 	root.SetErr(workercmd.Stderr())
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	ctx, stop := interrupt.Context(context.Background())
 	code := config.Execute(ctx, root, func() error { return config.Usage(kernel.Select(kernels)) })
 	stop()
 	os.Exit(code)

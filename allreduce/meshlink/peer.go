@@ -252,7 +252,7 @@ func (p *peer) close() {
 	}
 }
 
-// closer is a connection that can end one of its directions: then its server ends the other one, when it has read all.
+// closer returns a client's connection if its sending direction can be closed alone. The server then reads to the end, and closes the other direction.
 func closer(c *client) (half interface{ CloseWrite() error }, ok bool) {
 	if c == nil {
 		return nil, false

@@ -53,7 +53,7 @@ func (r *Run) strike(w *Worker, strikes int, reason string, at time.Time) {
 	r.Backoffs = r.Backoffs[max(0, len(r.Backoffs)-maxBackoffs):]
 }
 
-// strikeGone holds a worker's going against its machine. Workers of one machine that go together count once, and one that has stayed long is forgiven.
+// strikeGone counts the loss of a worker against its machine. Workers that leave one machine together count once, and a long stay clears earlier losses.
 func (r *Run) strikeGone(w *Worker, how string, at time.Time) {
 	if at.Sub(w.Joined) > steadyStay {
 		r.Backoffs = slices.DeleteFunc(r.Backoffs, func(b Backoff) bool { return b.Machine == w.machine() && b.Since.Before(w.Joined) })

@@ -54,7 +54,7 @@ func (s *State) pool(now time.Time, c Config) *pool {
 	return p
 }
 
-// candidates are the workers that run a run, and those without one that could. Those that it has set aside count only if it cannot train otherwise.
+// candidates returns a run's own workers, and the free workers that could join it. Workers that the run has set aside count only if it cannot train without them.
 func (p *pool) candidates(r *Run) (own, free []string) {
 	own, free = p.suited(r)
 	if len(r.Backoffs) == 0 {

@@ -91,7 +91,7 @@ func (s *Service) wrongSender(msg *nats.Msg, m wire.Message) string {
 	return ""
 }
 
-// senderOf is the worker that a message says it is of, and its session where it says that; "" for what workers do not say.
+// senderOf returns the worker that a message claims to be from, and the session if the message has one. Both are "" for messages that workers do not send.
 func senderOf(m wire.Message) (worker, session string) {
 	switch m := m.(type) {
 	case wire.Register:

@@ -195,11 +195,11 @@ func networkFields() []Field {
 		},
 		{
 			Path: "teacher.head.descriptions", Type: TypeText, Default: `""`,
-			Meaning: "[Descriptions](no-labels.md#better-names) that replace class names in the prompt, written as in `--classes`.",
+			Meaning: "[Descriptions](few-labels.md#better-names) that replace class names in the prompt, written as in `--classes`.",
 		},
 		{
 			Path: "teacher.head.refine", Type: TypeBoolean, Default: "false",
-			Meaning: "[Refine the prompt's scores](no-labels.md#how-it-works), so that similar images agree.",
+			Meaning: "[Refine the prompt's scores](few-labels.md#how-it-works), so that similar images agree.",
 		},
 		{
 			Path: "teacher.head.calibrate", Type: TypeBoolean, Default: "false",
@@ -358,7 +358,7 @@ func networkFields() []Field {
 		},
 		{
 			Path: "student.compare_start", Type: TypeChoice, Default: `""`, Values: []string{"train", "validation", "test"},
-			Meaning: "For a YOLOX: score `init` on this split at the end, and [keep it as the student](boxes.md#classes-that-the-start-knows) if training has made it worse. " +
+			Meaning: "For a YOLOX: score `init` on this split at the end, and [keep it as the student](boxes.md#classes-that-yolox-knows-already) if training has made it worse. " +
 				"If the job lacks that split, train takes its place.",
 		},
 		{

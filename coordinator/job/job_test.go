@@ -346,7 +346,7 @@ func TestWarnings(t *testing.T) {
 			[]string{"loss.0.prior.mean=[0, -0.1]", "loss.0.features=logits"},
 			[]string{
 				"loss.0.prior.mean: when the KL term fades out, an offset of more than about 0.1 can empty a frequent class; keep the KL term " +
-					"with start.hold (docs/loss.md, Rare classes)",
+					"with start.hold (docs/loss.md)",
 			},
 		},
 		{

@@ -112,7 +112,7 @@ func (s *Spec) warnMutual(warn func(string, ...any), path string, t Term) {
 	}
 	if len(t.Prior.Mean) > 0 && t.Prior.Update == UpdateNatural && !t.Start.Hold {
 		warn("%s.prior.mean: when the KL term fades out, an offset of more than about 0.1 can empty a frequent class; keep the KL "+
-			"term with start.hold (docs/loss.md, Rare classes)", path)
+			"term with start.hold (docs/loss.md)", path)
 	}
 	switch update := t.Prior.Update; {
 	case update == UpdateMinimize:

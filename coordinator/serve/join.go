@@ -123,7 +123,7 @@ func (s *server) join(ctx context.Context) error {
 
 var errUnanswered = errors.New("the other coordinators do not answer")
 
-// standing asks the others whether this coordinator is a member that they can reach. If not, it asks to become one if it wants to, or corrects its address.
+// standing asks the other coordinators whether this one is a member at its present address. If not, it corrects the address, or asks to join if wants is set.
 func (s *server) standing(ctx context.Context, wants bool) error {
 	peers, err := s.ask(time.Nanosecond)
 	if err != nil { // it knows nobody

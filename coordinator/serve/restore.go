@@ -24,7 +24,7 @@ import (
 // applier puts a command into the log.
 type applier func(context.Context, cluster.Command) error
 
-// knownUntil returns the time up to which a state has seen all runs, so that it lacks only those that it has dropped. The time is zero for a new cluster.
+// knownUntil returns the time up to which a state knows of all runs. An older run that the state lacks was dropped on purpose. The time is zero for a new cluster.
 func knownUntil(state *cluster.State) time.Time {
 	if state.Generation == 0 || len(state.Events) == 0 {
 		return time.Time{}

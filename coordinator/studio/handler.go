@@ -11,6 +11,7 @@ import (
 	"pupil/coordinator/api"
 	"pupil/coordinator/dash"
 	"pupil/internal/album"
+	"pupil/internal/base/front"
 )
 
 //go:embed page
@@ -146,7 +147,9 @@ func answer(w http.ResponseWriter, v any, err error) {
 	default:
 		said = &api.Error{Code: api.Internal, Text: err.Error()}
 	}
-	said.Write(w)
+	shown := *said
+	shown.Text = front.Words(said.Text)
+	shown.Write(w)
 }
 
 // read takes the JSON of a request.

@@ -124,7 +124,7 @@ func markOf(r io.ReaderAt, size int64) (string, error) {
 	return hex.EncodeToString(h.Sum(nil)), nil
 }
 
-// place finds the name for an image that comes into a folder: one that has its content has come before. taken rules out paths that no file has.
+// place chooses a name for an image in a folder. If a file there has the same content, the image has arrived before. taken rules out further paths.
 func place(folder, name string, size int64, mark string, taken func(path string) bool) (free string, there bool, err error) {
 	ending := path.Ext(name)
 	for n, next := 2, name; ; n++ {

@@ -294,7 +294,7 @@ func (e *sharedTask) drain(queue int, ws *Workspace) {
 	}
 }
 
-// follow does the sequels that can be done, unless another goroutine does: that one then meets them all.
+// follow runs the sequels that are ready. If another goroutine is running sequels already, that goroutine runs these too.
 func (e *sharedTask) follow(s some) {
 	c := &e.chains[s.k]
 	for {

@@ -57,7 +57,7 @@ func (a *agent) user() (user, password string) {
 	return c.user, c.password
 }
 
-// ringConnection opens a connection for a ring, as a user that has its subjects alone. What it returns next to it closes it.
+// ringConnection connects as a user that may use only the ring's subjects. It also returns the function that closes the connection.
 func (a *agent) ringConnection(ctx context.Context, as wire.Access) (*nats.Conn, func(), error) {
 	for {
 		// Of several brokers the one that the worker was told of may be gone. The session has heard of the others.

@@ -66,7 +66,7 @@ func (o *ownServer) close(logger *slog.Logger) {
 	}
 }
 
-// follow closes a server that listens on another address than the one from which the broker is now reached, unless that is loopback.
+// follow closes the server if this machine's address towards the broker has changed. A server on loopback stays open.
 func (o *ownServer) follow(local string, logger *slog.Logger) {
 	if o.Server != nil && o.name == "" && ipOf(o.Addr()) != ipOf(local) && !hostport.Loopback(local) {
 		o.close(logger)

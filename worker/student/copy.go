@@ -67,7 +67,7 @@ func (m *Model) PlanCopy(ctx context.Context, to storage.Bucket) (*Copy, error) 
 	return c, err
 }
 
-// allFiles are those that the model was read from, and those next to them that other commands read. The weights are last.
+// allFiles lists the files that the model was read from, and the files next to them that other commands read. The weights come last.
 func (m *Model) allFiles(ctx context.Context) ([]string, error) {
 	names := slices.DeleteFunc(slices.Clone(m.source.Files), func(name string) bool { return name == m.source.File })
 	for _, name := range slices.Concat(tokenizer.Files, []string{nn.PriorFile, ThresholdFile, NoveltyFile, drift.File, calibrationFile, ConfidenceFile, standin.File, learned.File}) {

@@ -134,7 +134,7 @@ func (e *evaluation) measureAll(ctx context.Context, folder storage.Bucket) (*Re
 	return r, nil
 }
 
-// load returns the final student, and the one to measure: the final one as it was before its refit, if it had one.
+// load returns the final student, and the student to measure. If the run ended by learning the held-out images, the second is the student from before that.
 func (e *evaluation) load(ctx context.Context, folder storage.Bucket) (final, measured *Model, err error) {
 	if final, err = Load(ctx, folder); err != nil {
 		return nil, nil, fmt.Errorf("load the student: %w", err)

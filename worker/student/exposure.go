@@ -45,7 +45,7 @@ func (e *Exposure) Saw(identity, sum string) bool {
 	return e.classes[strings.ToLower(identity)] || e.Training != nil && e.Training.Images.Has(sum)
 }
 
-// Unseen are the images that the model did not see, without all those of an identity of which it saw one. names are those of the labels.
+// Unseen returns the images of the identities that the model has never seen. A single seen image rules out its whole identity. names has the name of each label.
 func (e *Exposure) Unseen(f Features, names []string) Features {
 	seen := map[int]bool{}
 	saw := func(i int) bool {

@@ -58,7 +58,8 @@ func (e *evaluation) comparedSplit(ctx context.Context) (*dataset.Dataset, error
 	return e.job.Data, nil
 }
 
-// scoreStart returns the score of the start on some annotated held-out images. It is nil unless the job compares them, and the student is another.
+// scoreStart returns the score of the start on some annotated held-out images. It returns nil if the job does not compare the two networks, or if
+// the start has won and is already the student.
 func (e *evaluation) scoreStart(ctx context.Context, m *Model, numbers []int) (*task.Score, error) {
 	if s := e.job.Spec; s.Student.CompareStart == "" || !s.Evaluate.Baselines || len(numbers) == 0 || lost(m) > 0 {
 		return nil, nil

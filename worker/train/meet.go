@@ -176,7 +176,7 @@ func (t *Trainer) load(ctx context.Context, part Part) error {
 	return t.state.Restore(s)
 }
 
-// share hands the state, as snapshot copies it, to the workers that lack it, which this one does unless it has it.
+// share sends the training state to the workers that lack it. If this worker has the state, snapshot copies it; otherwise this worker receives it.
 func (t *Trainer) share(ctx context.Context, r Reducer, step uint64, have bool, snapshot func() (Snapshot, error)) error {
 	var data []byte
 	if have {

@@ -15,7 +15,7 @@ type overlap struct {
 	last  time.Time     // when the last one had come
 }
 
-// begin says that a bucket leaves; the function that it returns says that its sum has come.
+// begin records that a bucket has been sent, and returns the function to call when its sum arrives.
 func (o *overlap) begin() (end func()) {
 	o.mu.Lock()
 	defer o.mu.Unlock()

@@ -59,7 +59,7 @@ func (t *Trainer) span(name string, bytes int, begun time.Time) {
 // nothing is the end of what is not traced.
 func nothing() {}
 
-// span says that a sum over the workers begins; the function that it returns, that it has ended.
+// span records the start of a sum over the workers, and returns the function that records its end.
 func (e *exchange) span(name string, bucket, bytes int) (end func()) {
 	t := e.trace
 	if t == nil {

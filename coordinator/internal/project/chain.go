@@ -53,7 +53,7 @@ func Continue(ctx context.Context, c newjob.Config, flags []string) (newjob.Conf
 }
 
 func (r *record) repeats(ctx context.Context, c newjob.Config, flags []string, folder string) bool {
-	if !slices.Equal(r.Flags, flags) {
+	if !sameJob(r.Flags, flags) {
 		return false
 	}
 	if r.attaches(c, folder) {

@@ -129,7 +129,7 @@ func (p *Project) Commit(made *newjob.Result) error {
 // Check returns an error unless the flags and images are those that the job was made from.
 func (p *Project) Check(ctx context.Context) error {
 	folder := p.config.Folder
-	if !slices.Equal(p.Flags, p.flags) {
+	if !sameJob(p.Flags, p.flags) {
 		list := func(flags []string) string { return cmp.Or(strings.Join(flags, " "), "the default flags") }
 		return fmt.Errorf("%s was started with %s, not with %s; repeat the first flags to continue, or choose another folder to start afresh",
 			folder, list(p.Flags), list(p.flags))
@@ -157,6 +157,17 @@ func (p *Project) Check(ctx context.Context) error {
 		return fmt.Errorf("%w\nto continue with the job's own copy of the images: %s", err, p.runCommand())
 	}
 	return nil
+}
+
+// sameJob compares the flags of two starts, apart from those that describe the machines. A job that has been made gives the same student on any.
+func sameJob(a, b []string) bool {
+	shaping := func(flags []string) []string {
+		return slices.DeleteFunc(slices.Clone(flags), func(flag string) bool {
+			name, _, _ := strings.Cut(flag, "=")
+			return slices.Contains([]string{"--cores", "--memory", "--network"}, name)
+		})
+	}
+	return slices.Equal(shaping(a), shaping(b))
 }
 
 // Run returns the name of the folder's run on a cluster. The first call settles it: the wanted name, or else one that is made from the folder's.

@@ -73,3 +73,27 @@ func TestFolderOfRelease(t *testing.T) {
 		t.Errorf("the run is %q, error %v", name, err)
 	}
 }
+
+// TestOtherResources: a run continues on other machines, but not as another job.
+func TestOtherResources(t *testing.T) {
+	t.Chdir(t.TempDir())
+	start := func(flags ...string) error {
+		p, err := project.Open(newjob.Config{Pictures: "photos", Folder: "run"}, flags)
+		if err != nil {
+			return err
+		}
+		defer p.Close()
+		if p.Made == nil {
+			return p.Commit(&newjob.Result{})
+		}
+		return p.Check(t.Context())
+	}
+	for _, flags := range [][]string{{"--cores=8", "--minutes=3"}, {"--minutes=3"}, {"--cores=1", "--memory=2GB", "--minutes=3", "--network=1Gbit"}} {
+		if err := start(flags...); err != nil {
+			t.Errorf("%v: %v", flags, err)
+		}
+	}
+	if err := start("--cores=8", "--minutes=4"); err == nil {
+		t.Error("the run continues with other minutes")
+	}
+}

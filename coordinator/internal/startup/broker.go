@@ -121,7 +121,7 @@ func hostOf(address string) string {
 	return host
 }
 
-// addRoutes lets a broker connect to those of the coordinators that its own remembers, and of those that will join.
+// addRoutes lets a broker connect to the brokers of the known coordinators, and to those of any that join later.
 func addRoutes(r *control.Routes, others []roster.Member) {
 	if r == nil {
 		return

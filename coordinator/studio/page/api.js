@@ -18,7 +18,7 @@ export async function sha256(blob) {
 // send derives a new token if the studio has been restarted; see guard.go.
 async function send(path, options) {
   const attempt = () => fetch(path, { cache: "no-store", ...options, headers: bearer(localStorage.getItem(key)) }).catch((error) => {
-    throw error instanceof TypeError ? new Error("Pupil is not responding. Start coordinator studio again, and repeat that") : error;
+    throw error instanceof TypeError ? new Error("Pupil is not responding. Start the studio again, and repeat that") : error;
   });
   let answer = await attempt();
   const nonce = answer.headers.get("Pupil-Nonce"), secret = localStorage.getItem(secretKey);

@@ -23,7 +23,7 @@ whenLost((error) => {
   if (error) outdate();
   if (error?.status === 401) get("studio").hidden = true;
   say(get("lost"), !error ? "" : error.status === 401 ? `Nothing is shown: ${error.message}.` : error.status ? error.message :
-    "Pupil is not responding. If it has stopped, start coordinator studio again: this page then continues by itself.");
+    "Pupil is not responding. If it has stopped, start the studio again: this page then continues by itself.");
 });
 
 watch(({ folder, limits, cluster, album, unpacking: archives }) => {

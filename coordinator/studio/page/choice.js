@@ -25,5 +25,5 @@ export function drawChoice({ number, choice }) {
       make("td", {}, m.model === choice.chosen ? make("span", { className: "in-use", text: "In use" }) : button("Use", () => use(number, m.model), { className: "small" })));
   }));
   const basis = choice.images ? `On ${count(choice.images, "held-out image")}; the times are for one core. ` : "";
-  say(get("choice-note"), `${basis}The ${choice.chosen} is in ${choice.folder}, for worker predict and worker serve. The exports on this page are always the student.`);
+  say(get("choice-note"), `${basis}The ${choice.chosen} is in ${choice.folder}, for pupil predict and pupil serve. The exports on this page are always the student.`);
 }

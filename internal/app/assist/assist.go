@@ -241,7 +241,7 @@ func waiting(f Folder, open []album.Sum) []Image {
 	return append(first, others...)
 }
 
-// publish shows the guesses of a fit. Images that it has not reached keep those of the one before, if that had the same classes.
+// publish shows the guesses of a fit. Images that the fit has not reached keep their earlier guesses, unless the classes have changed.
 func (a *Assistant) publish(f *fit, wanted []Image, finished bool) {
 	guesses, current := map[album.Sum]prelabel.Guess{}, map[album.Sum]bool{}
 	progress, seen := album.Progress{Stage: album.Idle}, []string{}

@@ -112,7 +112,7 @@ func (s *Sorter) Add(ctx context.Context, file string, folders []string) (r Resu
 	return r, nil
 }
 
-// lookUp returns a file's entry, which has no name if it is new, and its copies. An equal image of another name has copies of its own.
+// lookUp returns a file's entry and its sorted copies. The entry of a new file has no name. The same image under another name counts as another file.
 func (s *Sorter) lookUp(ctx context.Context, file string) (e entry, copies []string, err error) {
 	info, err := os.Stat(file)
 	if err != nil {

@@ -62,7 +62,7 @@ func (e *enrolment) compareGroups(g *gallery.Gallery, identities []string) {
 	}
 }
 
-// takeNearest stands in for the threshold that a gallery of one photograph lacks. That person's face is the one that is plainly nearer to it than the rest.
+// takeNearest chooses a face where a gallery of one photograph has no threshold yet. It takes the face that is clearly nearer to that photograph than the others.
 func (p *group) takeNearest() {
 	order := subset.All(len(p.Faces))
 	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(p.likeness[b].Other, p.likeness[a].Other) })

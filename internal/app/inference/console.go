@@ -19,6 +19,13 @@ type Console struct {
 // Say writes a line to Err.
 func (c Console) Say(line string) { fmt.Fprintln(c.Err, line) }
 
+// Report hands a result to the program that has started this one, if that reads Err.
+func (c Console) Report(name string, value any) {
+	if parent, ok := c.Err.(interface{ Report(name string, value any) }); ok {
+		parent.Report(name, value)
+	}
+}
+
 // Note writes each note to Err, marked as one.
 func (c Console) Note(notes ...string) {
 	for _, note := range notes {

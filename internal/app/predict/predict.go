@@ -134,6 +134,7 @@ func (p *run) predict(ctx context.Context, set *images.Set) error {
 func (p *run) printScore(ctx context.Context, s *student.Scoring) error {
 	score := s.Score()
 	if score.Images > 0 {
+		p.Report("score", score)
 		for _, line := range append([]string{score.Text}, score.Notes...) {
 			p.Say(plain.Text(line))
 		}

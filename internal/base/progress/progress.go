@@ -12,6 +12,7 @@ import (
 	"github.com/vbauerster/mpb/v8"
 	"github.com/vbauerster/mpb/v8/decor"
 
+	"pupil/internal/base/front"
 	"pupil/internal/base/pause"
 	"pupil/internal/base/plain"
 )
@@ -113,7 +114,7 @@ type gauge interface {
 func (m *Meter) Notice(text string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	text = strings.TrimSuffix(text, "\n")
+	text = front.Words(strings.TrimSuffix(text, "\n"))
 	if m.terminal {
 		text = plain.Line(text)
 	}

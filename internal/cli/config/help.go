@@ -2,9 +2,12 @@ package config
 
 import (
 	"fmt"
+	"os"
 	"strings"
 
 	"github.com/spf13/cobra"
+
+	"pupil/internal/base/front"
 )
 
 // AddGroup adds commands that --help lists under a title.
@@ -60,6 +63,9 @@ func unknownCommand(parent *cobra.Command, name string) error {
 // setHelp installs the grouped help. Asking for the help of an unknown command sets *failure, because cobra's help cannot return an error.
 func setHelp(root *cobra.Command, failure *error) {
 	root.SetUsageTemplate(groupedUsage.Replace(root.UsageTemplate()))
+	if front.Active {
+		setFrontHelp(root, os.Args[1:])
+	}
 	help := root.HelpFunc()
 	root.SetHelpFunc(func(cmd *cobra.Command, args []string) {
 		name := cmd.Flags().Arg(0)

@@ -6,6 +6,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/cobra/doc"
+
+	"pupil/internal/base/front"
 )
 
 // manCommand writes the program's manual pages, for packages. Their date is SOURCE_DATE_EPOCH, or today.
@@ -17,7 +19,7 @@ func manCommand(root *cobra.Command) *cobra.Command {
 		Args:   Args(1, "a folder"),
 		RunE: func(_ *cobra.Command, args []string) error {
 			for _, c := range root.Commands() {
-				if c.Name() == "completion" { // for shells, not for people
+				if c.Name() == "completion" || front.Active { // the first is for shells, and pupil has only one page
 					root.RemoveCommand(c)
 				}
 			}

@@ -57,6 +57,11 @@ func (p *parent) Write(text []byte) (int, error) {
 // Fail takes the error that ends the command.
 func (p *parent) Fail(message string) { p.send(map[string]any{"error": message}) }
 
+// Report takes a result that the command otherwise gives only as text.
+func (p *parent) Report(name string, value any) {
+	p.send(map[string]any{"report": map[string]any{name: value}})
+}
+
 // Gauge takes what a progress.Meter shows, and passes it on up to five times a second.
 func (p *parent) Gauge(done, total int, text string, logged bool) {
 	p.mu.Lock()

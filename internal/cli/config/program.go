@@ -15,6 +15,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"pupil/internal/base/front"
 	"pupil/internal/base/plain"
 	"pupil/internal/base/system"
 	"pupil/internal/base/usage"
@@ -67,12 +68,18 @@ func KeepAwake(parent *cobra.Command, names ...string) {
 // environment and file to a command's flags, then calls ready, which may be nil, and then the command.
 func Execute(ctx context.Context, root *cobra.Command, ready func() error) int {
 	system.Prepare()
+	if front.Active {
+		asFront(root)
+	}
 	root.Version = version.Line()
 	root.SetVersionTemplate("{{.Name}} {{.Version}}\n")
 	root.SilenceUsage, root.SilenceErrors = true, true
 	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error {
 		if err := Apply(cmd); err != nil {
 			return Usage(err)
+		}
+		if front.Active {
+			renameOutput(cmd)
 		}
 		if ready != nil {
 			return ready()
@@ -101,7 +108,7 @@ func Execute(ctx context.Context, root *cobra.Command, ready func() error) int {
 	if err == nil {
 		return ExitDone
 	}
-	message := plain.Short(paths(err.Error()))
+	message := plain.Short(paths(front.Words(err.Error())))
 	if caller, ok := root.ErrOrStderr().(interface{ Fail(message string) }); ok { // another program, which takes the error apart from other text
 		caller.Fail(message)
 	} else {

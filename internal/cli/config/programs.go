@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+
+	"pupil/internal/base/front"
 )
 
 // Commands lists the commands of both programs, so that each can point to the other. The programs' tests keep it complete.
@@ -15,13 +17,15 @@ var Commands = map[string][]string{
 	"worker": strings.Fields(`predict export serve eval classify extract fit-head calibrate enroll identify gallery inspect verify views preview join bench look`),
 }
 
-// elsewhere returns the name of the other program if that has a command, or else "".
+// elsewhere returns the name of another program that has a command which this one lacks, or else "".
 func elsewhere(root *cobra.Command, command string) string {
-	other := map[string]string{"coordinator": "worker", "worker": "coordinator"}[root.CommandPath()]
-	if !slices.Contains(Commands[other], command) {
-		return ""
+	for _, other := range []string{front.Coordinator, front.Worker} {
+		known := Commands[root.CommandPath()] != nil || root.CommandPath() == front.Name
+		if known && other != root.Name() && child(root, command) == nil && slices.Contains(Commands[other], command) {
+			return other
+		}
 	}
-	return other
+	return ""
 }
 
 // namesakes describe the other program's command of the same name.
@@ -30,6 +34,7 @@ var namesakes = map[string]string{
 	"coordinator extract": "to extract features on this machine, run worker extract",
 	"worker serve":        "to start a cluster, run coordinator serve",
 	"worker extract":      "to extract features on a cluster, run coordinator extract",
+	"pupil serve":         "to start a cluster, run coordinator serve",
 }
 
 // withNamesake adds to an error about flags or arguments that they may be meant for the other program.

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
+	"pupil/internal/base/front"
 	"pupil/internal/base/plain"
 	"pupil/internal/base/progress"
 	"pupil/internal/base/system"
@@ -30,6 +31,9 @@ func guard(root *cobra.Command) {
 
 // Terminal returns the terminal behind a command's output, if there is one.
 func Terminal(w io.Writer) (*os.File, bool) {
+	if renamed, ok := w.(front.Writer); ok {
+		w = renamed.To
+	}
 	if s, ok := w.(shown); ok {
 		return s.terminal, true
 	}

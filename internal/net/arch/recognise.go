@@ -199,7 +199,7 @@ func (m *Match) findClassifier(local Shapes, v variant, n naming) bool {
 	return true
 }
 
-// compare counts the weights that a variant and a file have alike. If that is all, it sets Modules; else the error names one that is not.
+// compare counts the tensors that a variant and a file have in common. If all match, it sets Modules. Otherwise the error names a tensor that differs.
 func (m *Match) compare(local Shapes, v variant, n naming) (same int, err error) {
 	theirs, _ := v.graph(m.Config, n) // findClassifier has built it
 	module := func(p *graph.Param) string { return cmp.Or(m.Modules[moduleOf(p.Name)], moduleOf(p.Name)) }

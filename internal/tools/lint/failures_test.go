@@ -35,7 +35,7 @@ var failures = map[string][]string{
 	"Most coordinators' folders are lost.":                {"coordinator/raftlog TestRecover"},
 	"A separate broker is down.":                          {"coordinator/control TestBrokerRestart"},
 	"Everything loses power.":                             {"coordinator/raftlog TestTornRecord", "storage/checkpoint TestRandomCrashes"},
-	"`coordinator run` is interrupted.":                   {"internal/tools/testcluster TestResumeGivesTheSameWeights"},
+	"A run on one machine is interrupted.":                {"internal/tools/testcluster TestResumeGivesTheSameWeights"},
 	"The storage does not answer.":                        {"worker/internal/observe TestOutage", "coordinator/control TestPulse", "coordinator/serve TestOutage"},
 	"The storage rejects writes.":                         {"worker/carry TestTooManyUnsavedSteps", "worker/carry TestStoreFailsForAWhile", "worker/carry TestRetryOnAFullDisk"},
 	"A second cluster starts on the storage.":             {"coordinator/serve TestSecondClusterIsRefused", "coordinator/internal/owner TestSuccession"},

@@ -25,7 +25,7 @@ func TestPlatforms(t *testing.T) {
 				Dir:       "../../..",
 				ParseFile: parseWithoutFonts,
 				Env:       append(append(os.Environ(), "CGO_ENABLED=0"), platform...),
-			}, "./coordinator", "./worker")
+			}, "./deploy/pupil", "./coordinator", "./worker")
 			if err != nil || len(programs) != 2 {
 				t.Fatalf("loaded %d of 2 programs: %v", len(programs), err)
 			}

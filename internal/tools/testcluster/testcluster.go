@@ -34,6 +34,9 @@ type Binaries struct {
 	environment []string // beyond that of the test's process
 }
 
+// Pupil is the path of the program for one machine.
+func (b Binaries) Pupil() string { return filepath.Join(filepath.Dir(b.Worker), "pupil") }
+
 // With returns the same programs with more environment variables, each NAME=value. Unlike t.Setenv, it works in parallel tests.
 func (b Binaries) With(variables ...string) Binaries {
 	b.environment = slices.Concat(b.environment, variables)
@@ -93,6 +96,9 @@ func buildFrom(tree, dir, version string) error {
 		flags += " -X pupil/internal/version.version=" + version // where the releases up to 77ab16e have it
 	}
 	cmd := exec.Command("go", "build", "-o", dir+string(filepath.Separator), "-ldflags", flags, "./coordinator", "./worker")
+	if tree == Root() { // the releases lack it
+		cmd.Args = append(cmd.Args, "./deploy/pupil")
+	}
 	cmd.Dir = tree
 	cmd.Env = append(os.Environ(), "GOGC=400") // the compiler is faster with more memory
 	if out, err := cmd.CombinedOutput(); err != nil {

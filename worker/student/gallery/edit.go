@@ -43,7 +43,7 @@ func without(list []string, places []int) []string {
 	return append(out, list[from:]...)
 }
 
-// forget drops the probes among entries that go, and those that one of these was the nearest to: they will be compared afresh.
+// forget drops the probes that removing some entries makes stale: the entries themselves, and any probe whose nearest entry is among them.
 func (c *calibration) forget(g *Gallery, entries []int) {
 	const near = 1e-5 // products in float32 differ by less
 	going := &Gallery{Width: g.Width, Values: g.Features(entries)}

@@ -20,7 +20,7 @@ func (s *Server) stream(ctx context.Context, w http.ResponseWriter, q question, 
 	o := images.Options{SourceOptions: dataset.SourceOptions{All: true, Loose: true, Labels: "none"}, Say: func(string) {}}
 	set, err := images.OpenLabelled(ctx, []string{from}, strings.NewReader(""), o)
 	if err != nil {
-		return bad("%v", err)
+		return &failure{http.StatusBadRequest, "no_images", err.Error()}
 	}
 	defer set.Close()
 	_ = http.NewResponseController(w).SetWriteDeadline(time.Time{}) // the client reads at its own pace
