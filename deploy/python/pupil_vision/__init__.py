@@ -3,15 +3,15 @@
     import pupil_vision as pupil
 
     run = pupil.train("photos", "breeds", minutes=10)
-    with pupil.load(run.student) as model:
-        print(model.predict("new.jpg")[0].label)
+    model = pupil.load(run)
+    print(model("new.jpg")[0].label)
 
-This package runs Pupil's two programs, and its keywords are their flags: max_ms=20 is --max-ms 20, and for_ is --for.
+This package runs Pupil's programs, and its keywords are their flags: max_ms=20 is --max-ms 20, and for_ is --for.
 """
 
-from ._command import Cancelled, Error, ImageError, UsageError
+from ._errors import Cancelled, Error, ImageError, UsageError
 from ._model import Model, load
-from ._results import Boxes, Classes, Identity, Mask, Number, Prediction, Tags
+from ._results import Boxes, Classes, Identity, Mask, Number, Prediction, Score, Tags
 from ._training import Run, train, update
 
 __all__ = [
@@ -26,6 +26,7 @@ __all__ = [
     "Number",
     "Prediction",
     "Run",
+    "Score",
     "Tags",
     "UsageError",
     "load",

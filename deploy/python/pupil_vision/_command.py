@@ -1,7 +1,7 @@
 """Runs one of the programs. internal/cli/config/parent.go is the other end."""
 
+import contextlib
 import csv
-import difflib
 import io
 import json
 import os
@@ -12,7 +12,9 @@ from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import IO, Any
 
+from ._errors import Cancelled, Error, UsageError
 from ._progress import Progress
+from ._wording import translate, unknown
 
 Text = str | os.PathLike[str]
 Names = str | Sequence[str]
@@ -21,22 +23,6 @@ Items = Text | Sequence[Text] | Mapping[str, Any]
 """The values of a repeatable flag. A mapping gives KEY=VALUE for each item."""
 
 PROGRAMS = Path(__file__).parent / "bin"
-
-
-class Error(Exception):
-    """Pupil has failed."""
-
-
-class UsageError(Error, ValueError):
-    """An argument, or what it names, is wrong."""
-
-
-class ImageError(UsageError):
-    """An image cannot be used."""
-
-
-class Cancelled(Error):
-    """The run was cancelled on its cluster, and keep_cancelled leaves it so."""
 
 
 def become() -> None:
@@ -49,8 +35,7 @@ def flags(known: type, keywords: Mapping[str, Any]) -> Iterator[str]:
     """Turns keywords into flags. None stands for the default."""
     for keyword, value in keywords.items():
         if keyword not in known.__annotations__:
-            nearest = difflib.get_close_matches(keyword, known.__annotations__, 1)
-            raise TypeError(f"there is no keyword {keyword!r}" + "".join(f"; did you mean {name!r}?" for name in nearest))
+            raise unknown(keyword, known.__annotations__)
         kind, flag = known.__annotations__[keyword], "--" + keyword.rstrip("_").replace("_", "-")
         if isinstance(value, Mapping) and kind == Items:
             yield from (f"{flag}={key}={written(item)}" for key, item in value.items())
@@ -75,7 +60,7 @@ def written(value: object) -> str:
 class Command:
     """A running program. It stops when Python ends, even by a kill, because its standard input then closes."""
 
-    def __init__(self, program: str, arguments: Sequence[Text], output: IO[bytes] | None = None, token: Text | None = None):
+    def __init__(self, program: str, arguments: Sequence[Text], output: IO[bytes] | None = None, token: Text | None = None, folder: str | None = None):
         if not PROGRAMS.is_dir():
             raise Error(f"{PROGRAMS.parent} is the package's source, which lacks the programs; install it with pip, and start Python in another folder")
         environment = os.environ | {"PUPIL_INTERNAL_PARENT": "python"} | ({"PUPIL_TOKEN": str(token)} if token else {})
@@ -84,6 +69,7 @@ class Command:
             [program, *arguments],
             executable=PROGRAMS / program,
             env=environment,
+            cwd=folder,
             stdin=subprocess.PIPE,
             stdout=output or subprocess.DEVNULL,
             stderr=subprocess.PIPE,
@@ -91,6 +77,7 @@ class Command:
         )
         self.owner = os.getpid()
         self.failure = ""
+        self.reported: dict[str, Any] = {}  # figures that the program has sent beside its output
 
     def follow(self, until: str | None = None) -> str | None:
         """Shows what the program says, up to its end or up to a text that contains until. Returns the rest of that text."""
@@ -104,16 +91,18 @@ class Command:
                 text = str(message.get("text", ""))
                 if until and until in text:
                     return text.rpartition(until)[2].removesuffix("\n")
-                self.failure = (self.failure + message.get("error", ""))[:20_000]
+                self.failure = (self.failure + translate(message.get("error", "")))[:20_000]
+                self.reported |= message.get("report", {})
                 if "progress" in message:
                     progress.show(message["progress"], message["done"], message["total"], message["logged"])
-                progress.say(text)
+                progress.say(translate(text))
         return None
 
     def stop(self) -> None:
         """Asks the program to save its work and end. A forked copy of Python leaves it alone."""
         if os.getpid() == self.owner:
-            self.process.terminate()
+            with contextlib.suppress(PermissionError):  # after a change of user; the program then ends with Python
+                self.process.terminate()
 
     def end(self) -> Error | None:
         """Waits for the program, and returns its error."""
@@ -123,6 +112,18 @@ class Command:
         self.process.stderr.close()
         killed = f"Pupil's process ended by signal {-code}; it may have run out of memory" if code < 0 else f"Pupil's process ended with code {code}"
         return {2: UsageError, 3: Cancelled}.get(code, Error)(self.failure.strip() or killed) if code else None
+
+    def finish(self) -> dict[str, Any]:
+        """Follows the program to its end, and returns what it has reported."""
+        try:
+            self.follow()
+            error = self.end()
+        except BaseException:
+            self.interrupt()
+            raise
+        if error:
+            raise error
+        return self.reported
 
     def interrupt(self) -> None:
         """Stops the program and waits while it saves. Another Ctrl-C cuts that short."""
@@ -140,14 +141,6 @@ def run(program: str, command: str, known: type, keywords: Mapping[str, Any], *a
     """Runs a command to its end, and returns its JSON."""
     words = [word for word in flags(known, keywords) if not word.startswith("--token=")]  # other users can see flags
     with tempfile.TemporaryFile() as output:
-        running = Command(program, [command, "--json", *words, *more, "--", *arguments], output, keywords.get("token"))
-        try:
-            running.follow()
-            error = running.end()
-        except BaseException:
-            running.interrupt()
-            raise
-        if error:
-            raise error
+        Command(program, [command, "--json", *words, *more, "--", *arguments], output, keywords.get("token")).finish()
         output.seek(0)
         return json.load(output)

@@ -17,7 +17,7 @@ class Train(TypedDict, total=False):
     chip: Text
     "count the memory of a chip's optimised kernels against --ram: esp32-s3"
     classes: Names
-    "comma-separated class names in English, from which the teacher labels IMAGES or finds their objects; docs/no-labels.md shows how to describe a class, and docs/boxes.md how to choose among a detector's"
+    "comma-separated class names in English, from which the teacher labels IMAGES or finds their objects; docs/few-labels.md shows how to describe a class, and docs/boxes.md how to choose among a detector's"
     coordinator: Names
     "coordinator address, http(s)://host:port; a comma-separated list is tried in order. Unless a coordinator responds at the default, the cluster of coordinator login or serve --public-host is used, with its token and CA"
     cores: int

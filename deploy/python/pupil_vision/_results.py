@@ -5,16 +5,19 @@ import html
 import io
 import os
 from collections import Counter
-from dataclasses import dataclass, field
-from typing import Any
+from dataclasses import asdict, dataclass
+from typing import Any, Self
 
 import numpy as np
 import PIL.Image
 import PIL.ImageDraw
+import PIL.ImageFont
 import PIL.ImageOps
 from numpy.typing import NDArray
 
-from ._images import encode
+from ._command import Text
+from ._errors import Error
+from ._images import Image, encode
 
 Legend = dict[str, str]  # the colour of each class, in the order of their numbers
 
@@ -29,29 +32,91 @@ def figure(image: PIL.Image.Image | None, caption: str) -> str:
     return f'<figure>{picture}<figcaption style="white-space: pre-line">{html.escape(caption)}</figcaption></figure>'
 
 
+def mark(image: PIL.Image.Image, box: list[float], text: str, colour: str | None) -> None:
+    """Draws a box, if it has a colour, with a text in its corner."""
+    pen, side = PIL.ImageDraw.Draw(image), max(image.size)
+    if colour:
+        pen.rectangle(box, outline=colour, width=max(2, side // 300))
+    pen.text((max(0, box[0]) + 4, max(0, box[1]) + 2), text, "white", PIL.ImageFont.load_default(max(10, side // 40)), stroke_width=1, stroke_fill="black")
+
+
+def plain(value: Any) -> Any:
+    """Returns a value with only the types of JSON."""
+    if isinstance(value, dict):
+        return {key: plain(item) for key, item in value.items()}
+    if isinstance(value, list | tuple):
+        return [plain(item) for item in value]
+    return value.tolist() if isinstance(value, np.ndarray) else value
+
+
+@dataclass
+class Score:
+    """How well a model does on labelled images."""
+
+    measure: str
+    """Such as accuracy or AP50."""
+    value: float
+    margin: float
+    """Half the width of the 95% interval."""
+    images: int
+    details: dict[str, Any]
+    """Further figures, such as the mean recall of uneven classes."""
+
+
+class _Drawable:
+    """What an answer needs in order to draw itself. These are no fields, so that web frameworks do not try to send them."""
+
+    _image: object = None
+    _legend: Legend
+    _png: bytes
+
+
 @dataclass(eq=False)
-class Prediction:
+class Prediction(_Drawable):
     """What all answers have. A notebook shows it on its image."""
 
     name: str
-    """The image's path, or its place in the call."""
+    """The image's path or file name, or else its place in the call."""
     label: str
     """The class or the identity. For other tasks, it is the answer in a few words."""
-    _image: object = field(repr=False)
+
+    def to_dict(self) -> dict[str, Any]:
+        """Returns the fields in a form that json.dumps takes."""
+        return dict(plain(asdict(self)))
+
+    def plot(self, image: Image | None = None) -> PIL.Image.Image:
+        """Returns the upright image with the answer drawn on it. Give the image if it was in an archive or a bucket."""
+        return self._draw(self._open(self._image if image is None else image), 1)
+
+    def save(self, file: Text) -> None:
+        """Writes the image of plot, in the format of the file's ending."""
+        if isinstance(self._image, str) and os.path.exists(file) and os.path.exists(self._image) and os.path.samefile(file, self._image):
+            raise Error(f"{os.fspath(file)} is the image itself; choose another file")
+        self.plot().save(file)
+
+    def _of(self, image: object) -> Self:
+        self._image = image
+        return self
+
+    def _open(self, source: object) -> PIL.Image.Image:
+        try:
+            with PIL.Image.open(source if isinstance(source, str | os.PathLike) else io.BytesIO(encode(source, self.name) or b"")) as opened:
+                image = PIL.ImageOps.exif_transpose(opened)
+                return (PIL.Image.fromarray((np.asarray(image) >> 8).astype(np.uint8)) if image.mode.startswith("I") else image).convert("RGB")
+        except OSError as error:
+            raise Error(f"Pillow cannot open {self.name} to draw on it; give the image to plot") from error
 
     def _draw(self, image: PIL.Image.Image, scale: float) -> PIL.Image.Image:
+        mark(image, [0, 0], self.label, None)
         return image
 
     def _repr_html_(self) -> str:
         try:
-            source = self._image if isinstance(self._image, str | os.PathLike) else io.BytesIO(encode(self._image, self.name) or b"")
-            with PIL.Image.open(source) as opened:
-                image = PIL.ImageOps.exif_transpose(opened).convert("RGB")
-        except OSError:  # such as a file in an archive
+            image = self._open(self._image)
+        except Error:
             return figure(None, f"{self.name}: {self.label}")
-        width = image.width
-        image = PIL.ImageOps.contain(image, (512, 512))
-        return figure(self._draw(image, image.width / width), f"{self.name}: {self.label}")
+        small = PIL.ImageOps.contain(image, (512, 512))
+        return figure(self._draw(small, small.width / image.width), f"{self.name}: {self.label}")
 
 
 @dataclass(eq=False)
@@ -93,6 +158,11 @@ class Identity(Prediction):
     faces: list["Identity"]
     """Each face in the photograph, the largest first. That one is also the answer for the whole."""
 
+    def _draw(self, image: PIL.Image.Image, scale: float) -> PIL.Image.Image:
+        for face in self.faces or [self]:
+            mark(image, [scale * edge for edge in face.box or (0, 0)], face.label, "lime" if face.box else None)
+        return image
+
 
 @dataclass(eq=False)
 class Boxes(Prediction):
@@ -101,7 +171,6 @@ class Boxes(Prediction):
     confidence: NDArray[np.float32]
     class_id: NDArray[np.int64]
     class_name: list[str]
-    _legend: Legend = field(repr=False)
 
     @property
     def detections(self) -> dict[str, Any]:
@@ -109,10 +178,8 @@ class Boxes(Prediction):
         return {"xyxy": self.xyxy, "confidence": self.confidence, "class_id": self.class_id, "data": {"class_name": np.array(self.class_name, str)}}
 
     def _draw(self, image: PIL.Image.Image, scale: float) -> PIL.Image.Image:
-        pen = PIL.ImageDraw.Draw(image)
         for box, name, score in zip((scale * self.xyxy).tolist(), self.class_name, self.confidence, strict=True):
-            pen.rectangle(box, outline=self._legend[name], width=2)
-            pen.text((box[0] + 4, box[1] + 2), f"{name} {score:.0%}", "white", stroke_width=1, stroke_fill="black")
+            mark(image, box, f"{name} {score:.0%}", self._legend[name])
         return image
 
 
@@ -121,7 +188,10 @@ class Mask(Prediction):
     areas: dict[str, float]
     """Each class's share of the image."""
     classes: list[str]
-    _png: bytes = field(repr=False)
+
+    def to_dict(self) -> dict[str, Any]:
+        """The mask is a PNG in base64, as in the HTTP API."""
+        return super().to_dict() | {"mask": base64.b64encode(self._png).decode()}
 
     @property
     def mask(self) -> NDArray[np.uint8]:
@@ -142,29 +212,32 @@ class Mask(Prediction):
         return PIL.Image.blend(image, PIL.Image.open(io.BytesIO(self._png)).resize(image.size).convert("RGB"), 0.5)
 
 
-def parse(r: dict[str, Any], name: str, image: object, legend: Legend) -> Prediction:
+def parse(r: dict[str, Any], name: str, legend: Legend) -> Prediction:
     """Takes a result of worker serve."""
     none = r.get("none", False)
     if "classes" in r:
         top = {guess["class"]: guess["probability"] for guess in r["classes"]}
-        return Classes(name, next(iter(top)), image, max(top.values()), top, none, r.get("novelty"), r.get("answered_by"))
+        return Classes(name, next(iter(top)), max(top.values()), top, none, r.get("novelty"), r.get("answered_by"))
     if "tags" in r:
-        return Tags(name, ", ".join(r["tags"]), image, r["tags"], r["scores"], none)
+        return Tags(name, ", ".join(r["tags"]), r["tags"], r["scores"], none)
     if "value" in r:
-        return Number(name, f"{r['value']:.4g}", image, r["value"], (r["range"][0], r["range"][1]), none)
+        return Number(name, f"{r['value']:.4g}", r["value"], (r["range"][0], r["range"][1]), none)
     if "areas" in r:
-        label = ", ".join(f"{kind} {share:.0%}" for kind, share in r["areas"].items() if share)
-        return Mask(name, label, image, r["areas"], list(legend), base64.b64decode(r["mask"]))
+        mask = Mask(name, ", ".join(f"{kind} {share:.0%}" for kind, share in r["areas"].items() if share), r["areas"], list(legend))
+        mask._png = base64.b64decode(r["mask"])
+        return mask
     if "boxes" in r:
         names, numbers = [b["class"] for b in r["boxes"]], {kind: k for k, kind in enumerate(legend)}
         xyxy, scores = (np.array([b[key] for b in r["boxes"]], np.float32) for key in ("box", "score"))
         label = ", ".join(f"{kind} {count}" for kind, count in Counter(names).items())
-        return Boxes(name, label, image, xyxy.reshape(-1, 4), scores, np.array([numbers[n] for n in names], np.int64), names, legend)
-    return identity(r, name, image)
+        boxes = Boxes(name, label, xyxy.reshape(-1, 4), scores, np.array([numbers[n] for n in names], np.int64), names)
+        boxes._legend = legend
+        return boxes
+    return identity(r, name)
 
 
-def identity(r: dict[str, Any], name: str, image: object) -> Identity:
+def identity(r: dict[str, Any], name: str) -> Identity:
     candidates = {c["identity"]: c["cosine"] for c in r["candidates"] or []}
-    faces = [identity(face, name, image) for face in r.get("faces") or []]
+    faces = [identity(face, name) for face in r.get("faces") or []]
     box = faces[0].box if faces else tuple(r.get("box", ())) or None
-    return Identity(name, r["identity"] or "unknown", image, r["known"], candidates, box, faces)
+    return Identity(name, r["identity"] or "unknown", r["known"], candidates, box, faces)

@@ -44,12 +44,12 @@ def finished(summary: dict[str, Any]) -> Run:
 
 
 def train(images: Text, folder: Text, **keywords: Unpack[Train]) -> Run:
-    """Trains a student on a folder, an archive or a bucket of images, as coordinator train does. An interrupt saves, and the same call continues."""
+    """Trains a student on a folder, an archive or a bucket of images, as pupil train does. An interrupt saves, and the same call continues."""
     return finished(run("coordinator", "train", Train, keywords, images, folder))
 
 
 def update(job: Text | Run, images: Text | None = None, folder: Text | None = None, **keywords: Unpack[Update]) -> Run:
-    """Teaches a finished student more images or classes, as coordinator update does. The old one stays as it is."""
+    """Teaches a finished student more images or classes, as pupil update does. The old one stays as it is."""
     if folder is not None and images is None:
         raise TypeError("a folder can only be given with images")
     paths = [path for path in (job.folder if isinstance(job, Run) else job, images, folder) if path is not None]

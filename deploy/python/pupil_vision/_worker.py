@@ -79,3 +79,20 @@ class Export(TypedDict, total=False):
     "move a cascade's threshold so that its teacher gets this share of images like the held-out ones, 0 to 1 (default: the share that training chose)"
     threshold: float
     "lowest score of the boxes that the model gives"
+
+
+class Scoring(TypedDict, total=False):
+    """The flags of worker predict."""
+
+    assume: Names
+    "what missing annotations mean: empty or unlabelled for images, background or strokes for unpainted pixels; no-crowds learns crowds as objects, and intended accepts implausible labels"
+    broken: Text
+    "what to do with images that cannot be decoded: fail, or skip and report them"
+    label_columns: Names
+    "image and label columns of --labels, by header or position, e.g. id,breed, or file,sea,trees for a column per tag"
+    label_encoding: Text
+    "text encoding of --labels, e.g. windows-1250, shift_jis or gbk"
+    labels: Text
+    "label file (CSV, JSON, XML, Parquet, a list, IDX), folder of masks or boxes, or where the classes come from: folders, subfolders, names (file names) or none"
+    threshold: float
+    "mark an image as none of the classes if its top probability is below this; 0: never. It replaces the novelty score, unless --max-novelty is given too (default: use the novelty score, or else the classifier's threshold). For tags: the score at which a tag applies, instead of each tag's own threshold. For boxes: the score from which a box counts, instead of each class's own threshold"

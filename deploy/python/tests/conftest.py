@@ -8,9 +8,26 @@ from collections import Counter
 from contextlib import contextmanager
 from pathlib import Path
 
+import numpy as np
+import PIL.Image
 import pytest
 
+import pupil_vision as pupil
+
 GIVEN = Path(__file__).resolve().parents[1]
+NOISE = np.random.default_rng(1).integers(0, 256, (70, 90, 3), np.uint8)
+
+
+@pytest.fixture(scope="module")
+def model():
+    with pupil.load(GIVEN / "classes") as model:
+        yield model
+
+
+@pytest.fixture
+def noise(tmp_path):
+    PIL.Image.fromarray(NOISE).save(tmp_path / "noise.png")
+    return tmp_path / "noise.png"
 
 
 @pytest.fixture(scope="session")

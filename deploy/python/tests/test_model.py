@@ -1,5 +1,8 @@
+import base64
+import dataclasses
 import gc
 import io
+import json
 import os
 import shutil
 import signal
@@ -15,29 +18,15 @@ from pathlib import Path
 import numpy as np
 import PIL.Image
 import pytest
-from conftest import GIVEN, worker
+from conftest import GIVEN, NOISE, worker
 
 import pupil_vision as pupil
-
-NOISE = np.random.default_rng(1).integers(0, 256, (70, 90, 3), np.uint8)
-
-
-@pytest.fixture(scope="module")
-def model():
-    with pupil.load(GIVEN / "classes") as model:
-        yield model
-
-
-@pytest.fixture
-def noise(tmp_path):
-    PIL.Image.fromarray(NOISE).save(tmp_path / "noise.png")
-    return tmp_path / "noise.png"
 
 
 def test_another_site(photos, tmp_path):
     negatives = [255 - np.asarray(PIL.Image.open(file)) for file in sorted(photos.glob("*/*"))]
     kept = tmp_path / "kept"
-    with pupil.load(GIVEN / "settled", keep_unsure=kept) as model, pytest.warns(UserWarning, match=f"--site {kept}") as warned:
+    with pupil.load(GIVEN / "settled", keep_unsure=kept) as model, pytest.warns(UserWarning, match=f"pupil.update.*site='{kept}'") as warned:
         model.predict(photos)
         assert not warned
         model.predict(negatives)
@@ -138,10 +127,14 @@ def test_errors_have_pupils_message(model):
         model.predict(NOISE, top=0)
     with pytest.raises(pupil.UsageError, match="does not apply"):
         model.predict(NOISE, threshold=0.5)
-    with pytest.raises(pupil.UsageError, match="no gallery"):
+    with pytest.raises(pupil.UsageError, match="no gallery; load it with gallery="):
         model.identify(NOISE)
     with pytest.raises(TypeError, match="did you mean 'threads'"):
         pupil.load(GIVEN / "classes", thread=1)
+    with pytest.raises(TypeError, match="give threshold="):
+        model(NOISE, conf=0.5)
+    with pytest.raises(pupil.UsageError, match="^keep_size= has no effect without keep_unsure="):
+        pupil.load(GIVEN / "classes", keep_size="1GB")
 
 
 @pytest.mark.parametrize(("name", "classes"), [("boxes", None), ("owlvit", ["cat"])])
@@ -151,7 +144,7 @@ def test_boxes(name, classes, noise):
         for p in model.predict([NOISE, noise.parent]):
             assert len(p.xyxy) > 0 and np.array_equal(p.xyxy, np.float32([b["box"] for b in want["boxes"]]))
             assert [model.classes[k] for k in p.class_id] == p.class_name == [b["class"] for b in want["boxes"]]
-            assert "<img" in p._repr_html_()
+            assert "<img" in p._repr_html_() and json.loads(json.dumps(p.to_dict()))["xyxy"] == p.xyxy.tolist()
         assert model.predict(NOISE, threshold=1)[0].xyxy.shape == (0, 4)
 
 
@@ -159,10 +152,10 @@ def test_masks(noise, tmp_path):
     worker("predict", GIVEN / "masks", noise, "--masks", tmp_path / "masks")
     with pupil.load(GIVEN / "masks") as model:
         [p] = model.predict(noise)
-        with pytest.raises(pupil.UsageError, match="task is masks"):
+        with pytest.raises(pupil.UsageError, match="task is masks; use predict$"):
             model.embed(noise)
     assert np.array_equal(p.mask, PIL.Image.open(io.BytesIO((tmp_path / "masks/noise.png").read_bytes())))
-    assert "<img" in p._repr_html_()
+    assert "<img" in p._repr_html_() and np.array_equal(p.mask, PIL.Image.open(io.BytesIO(base64.b64decode(p.to_dict()["mask"]))))
 
 
 @pytest.mark.parametrize("task", ["tags", "number"])
@@ -185,6 +178,27 @@ def test_identify(photos, tmp_path):
     worker("enroll", GIVEN / "classes", photos, "--gallery", tmp_path / "gallery")
     with pupil.load(GIVEN / "classes", gallery=tmp_path / "gallery") as model:
         assert {p.label for p in model.identify(photos / "Bag")} == {"Bag"}
+
+
+def test_an_answer_is_drawn_and_sent(model, noise):
+    for image in (noise, noise.read_bytes(), NOISE, [NOISE]):
+        [p] = model(image)
+        assert json.loads(json.dumps(dataclasses.asdict(p))) == p.to_dict() and p.to_dict()["label"] == p.label
+        p.save(drawn := noise.with_name("drawn.png"))
+        assert np.array_equal(np.asarray(PIL.Image.open(drawn))[30:], NOISE[30:]) and not np.array_equal(p.plot(), NOISE)
+    assert np.array_equal(model(NOISE[..., ::-1], bgr=True)[0].plot(), p.plot())
+    with pytest.raises(pupil.Error, match="is the image itself"):
+        model(noise)[0].save(noise)
+    with pytest.raises(pupil.Error, match="give the image to plot"):
+        next(model.stream(GIVEN / "clothes.tar")).plot()
+
+
+def test_score(model, photos):
+    right = [p.label == Path(p.name).parent.name for p in model(photos)]
+    score = model.score(photos)
+    assert (score.measure, score.images, score.value) == ("accuracy", 60, sum(right) / 60) and 0 < score.margin < 0.2
+    with pytest.raises(pupil.UsageError, match="has no labels"):
+        model.score(photos, labels="none")
 
 
 def test_names_stay_text():
@@ -210,7 +224,7 @@ def test_threads_share_a_model(model, photos):
 def test_a_stream_takes_constant_memory(model):
     def peak(count):
         tracemalloc.start()
-        assert sum(1 for _ in islice(model.stream(repeat(NOISE)), count)) == count
+        assert sum(1 for _ in islice(model.stream(repeat(NOISE), ahead=True), count)) == count
         most = tracemalloc.get_traced_memory()[1]
         tracemalloc.stop()
         return most
@@ -228,13 +242,13 @@ def wait_until_gone(path):
 
 def test_the_process_is_private_and_ends():
     model = pupil.load(GIVEN / "classes")
-    folder = os.path.dirname(model._socket)
+    folder = os.path.dirname(model._server.address)
     assert stat.S_IMODE(os.stat(folder).st_mode) == 0o700
     model.close()
     assert not os.path.exists(folder)
     with pytest.raises(pupil.UsageError, match="closed"):
         model.predict(NOISE)
-    forgotten = pupil.load(GIVEN / "classes")._socket
+    forgotten = pupil.load(GIVEN / "classes")._server.address
     gc.collect()
     wait_until_gone(forgotten)
 
@@ -243,16 +257,16 @@ def test_a_dead_process_is_an_error():
     with pupil.load(GIVEN / "classes") as model:
         unfinished = model.stream(GIVEN / "clothes.tar", top=10)
         next(unfinished)
-        model._server.process.kill()
+        model._server.command.process.kill()
         with pytest.raises(pupil.Error, match="has ended"):
             list(unfinished)
         with pytest.raises(pupil.Error, match="has ended"):
             model.predict(NOISE)
-        shutil.rmtree(os.path.dirname(model._socket))
+        shutil.rmtree(os.path.dirname(model._server.address))
 
 
 def test_the_process_ends_when_python_is_killed():
-    script = "import sys, pupil_vision; m = pupil_vision.load(sys.argv[1]); print(m._socket, flush=True); sys.stdin.read()"
+    script = "import sys, pupil_vision; m = pupil_vision.load(sys.argv[1]); print(m._server.address, flush=True); sys.stdin.read()"
     with subprocess.Popen([sys.executable, "-c", script, GIVEN / "classes"], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as python:
         socket = python.stdout.readline().strip()
         assert os.path.exists(socket)

@@ -9,6 +9,7 @@ import pytest
 import pupil_vision as pupil
 from pupil_vision._command import flags
 from pupil_vision._coordinator import Train
+from pupil_vision._wording import translate
 
 SMALL = {"teacher": "none", "start_from": "none", "minutes": 1, "set": {"epochs": 0, "steps": 150}}
 
@@ -21,8 +22,27 @@ def test_keywords_become_flags():
         list(flags(Train, {"minutes": [1]}))
 
 
+@pytest.mark.parametrize(
+    ("message", "want"),
+    [
+        ("--minutes is 0; see coordinator train --help", "minutes= is 0"),
+        ("pass --task boxes, --max-ms 2.5 or --small=false", "pass task='boxes', max_ms=2.5 or small=False"),
+        ("try --set optimizer.learning_rate=0.001.", "try set={'optimizer.learning_rate': '0.001'}."),
+        ("Use it:\n  worker predict 'my run/best' IMAGES\n", "Use it:\n  pupil.load('my run/best').predict(IMAGES)\n"),
+        ("go on: coordinator train a b --small --start-from c --best", "go on: pupil.train('a', 'b', small=True, start_from='c', best=True)"),
+        ("use coordinator train --integer", "use pupil.train integer=True"),
+        ("To get the teacher:  worker eval run --best=teacher", "To get the teacher:  pupil eval run --best=teacher"),
+        ("photos/--best.jpg and a--site are broken", "photos/--best.jpg and a--site are broken"),
+    ],
+)
+def test_messages_are_in_pythons_terms(message, want):
+    assert translate(message) == want
+
+
 def test_errors_have_pupils_message(photos, tmp_path):
-    with pytest.raises(pupil.UsageError, match="needs --for-cluster"):
+    with pytest.raises(TypeError, match="fit minutes="):
+        pupil.train(photos, tmp_path / "run", epochs=3)
+    with pytest.raises(pupil.UsageError, match="needs for_cluster=True"):
         pupil.train(photos, tmp_path / "run", run="name")
     with pytest.raises(pupil.UsageError, match="-nowhere"):
         pupil.train("-nowhere", tmp_path / "run", **SMALL)
@@ -41,10 +61,11 @@ def test_an_interrupt_saves_and_the_same_call_continues(photos, tmp_path, capsys
     assert python.returncode == -signal.SIGINT and not (folder / "student").exists()
 
     run = pupil.train(photos, folder, **SMALL)
-    assert "step" in capsys.readouterr().err and "resum" in (folder / "train.log").read_text()
+    said = capsys.readouterr().err
+    assert "step" in said and "% right" in said and ").predict(IMAGES)" in said and "resum" in (folder / "train.log").read_text()
     assert (run.student, run.measure, run.summary["steps"]) == (str(folder / "student"), "accuracy", 150) and run.score > 0.6
     assert run.findings[0][:20] in run._repr_html_()
 
     newer = pupil.update(run, photos, tmp_path / "newer", teacher="none", minutes=0.1, set={"epochs": 0, "steps": 5})
-    with pupil.load(newer.student) as model:
+    with pupil.load(newer) as model:
         assert model.classes == ["Bag", "Sneaker", "Trouser"]
