@@ -9,6 +9,7 @@ CACHE    ?= $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/pupil
 TOOLS    := $(CACHE)/tools
 GOFUMPT     := $(TOOLS)/gofumpt-v0.12.0
 STATICCHECK := $(TOOLS)/staticcheck-v0.8.2
+ACTIONLINT  := $(TOOLS)/actionlint-v1.7.12
 CYCLONEDX   := $(TOOLS)/cyclonedx-gomod-v1.10.0
 BENCHSTAT   := $(TOOLS)/benchstat-v0.0.0-20260929162123-406019bb8b68
 APIDIFF     := $(TOOLS)/apidiff-v0.0.0-20261211212107-2c960c75c82f
@@ -30,12 +31,12 @@ help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  make %-17s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 .PHONY: build
-build: ## build both programs into bin/
-	$(ROOMY) $(GO) build -ldflags '$(LDFLAGS)' -o $(BIN)/ ./coordinator ./worker
+build: ## build pupil, coordinator and worker into bin/
+	$(ROOMY) $(GO) build -ldflags '$(LDFLAGS)' -o $(BIN)/ ./deploy/pupil ./coordinator ./worker
 
 .PHONY: demo
 demo: build ## train a student on the example images with two workers
-	$(BIN)/coordinator run deploy/examples/demo.yaml --workers 2
+	$(BIN)/pupil run deploy/examples/demo.yaml --workers 2
 
 .PHONY: demo-cluster
 demo-cluster: build ## train on three coordinators, three workers and MinIO, kill the leader and a worker, and compare the weights
@@ -104,7 +105,7 @@ test-metrics: ## scrape a cluster, and check the alert rules and the Grafana das
 	@PUPIL_SCRAPES='$(CURDIR)/$(BIN)/scrapes' $(SUITE) metrics
 	cd deploy/prometheus/_check && $(ROOMY) $(GO) run $(QUICK) . ../pupil-alerts.yaml ../../grafana/pupil.json ../../../$(BIN)/scrapes
 
-test-packaging: build ## install the programs in each way, and run the example
+test-packaging: build ## publish a release to a stand-in for GitHub, and install the programs in each way (installs gh and uv)
 	@$(SUITE) packaging
 
 test-callers: ## run the notebook, supervision and Label Studio with the wheel (installs them; downloads the default models)
@@ -155,9 +156,10 @@ fuzz: ## run each fuzzer for 30 s (FUZZTIME=5m for longer)
 # The linters see the files of every suite.
 TAGS = profile,given,$(shell sed -n 's/.*[$$](SUITE) \([a-z0-9]*\).*/\1/p' Makefile | paste -sd , -)
 
-lint: $(GOFUMPT) $(STATICCHECK) ## check formatting, static analysis, generated files, licences and other platforms
+lint: $(GOFUMPT) $(STATICCHECK) $(ACTIONLINT) ## check formatting, static analysis, generated files, licences and other platforms
 	@found=$$(git ls-files '*.go' | xargs $(GOFUMPT) -l); test -z "$$found" || { echo "not formatted: $$found; run make format"; exit 1; }
 	.ci/scripts
+	$(ACTIONLINT)
 	$(ROOMY) $(GO) vet -tags $(TAGS) ./...
 	$(ROOMY) $(STATICCHECK) -tags $(TAGS) ./...
 	GOARCH=arm64 $(ROOMY) $(GO) vet ./internal/kernel/...
@@ -209,12 +211,18 @@ dist: ## build archives, Debian packages, a Homebrew formula and container image
 DIST    := dist
 TRIMMED := -trimpath
 .PHONY: wheel
-wheel: ## build the Python package with both programs inside into dist/ (GOOS and GOARCH choose another platform)
+wheel: ## build the Python package with the programs inside into dist/ (GOOS and GOARCH choose another platform)
 	GOFLAGS='$(TRIMMED)' "$$(.ci/pinned python)/bin/pip" wheel --quiet --no-deps --no-build-isolation --wheel-dir '$(DIST)' ./deploy/python
 
-.PHONY: release
-release: ## prepare a release (VERSION=v1.2.3): update the changelog, tag the commit and fill dist/
+.PHONY: release assets publish
+release: ## prepare a release (VERSION=v1.2.3): update the changelog and tag the commit; pushing the tag publishes it
 	deploy/make-release '$(VERSION)'
+
+assets: sbom ## build all files of a release into dist/: those of dist and sbom, the wheels, the sdist and their checksums
+	deploy/make-assets '$(DIST)' '$(VERSION)' $(ARCH)
+
+publish: ## attach those files to the GitHub release of the tag VERSION (needs gh)
+	deploy/publish '$(DIST)' '$(VERSION)'
 
 .PHONY: dist-check
 dist-check: ## check that dist is reproducible (needs a clean tree)
@@ -222,9 +230,9 @@ dist-check: ## check that dist is reproducible (needs a clean tree)
 
 .PHONY: sbom
 sbom: $(CYCLONEDX) ## write CycloneDX bills of materials into dist/
-	mkdir -p dist
+	mkdir -p '$(DIST)'
 	for program in coordinator worker; do \
-		$(CYCLONEDX) app -json -licenses -std -noserial -notimestamp -main ./$$program -output dist/$$program.cdx.json . || exit 1; \
+		$(CYCLONEDX) app -json -licenses -std -noserial -notimestamp -main ./$$program -output '$(DIST)'/$$program.cdx.json . || exit 1; \
 	done
 
 .PHONY: licences
@@ -377,6 +385,9 @@ $(GOFUMPT):
 
 $(STATICCHECK):
 	mkdir -p $(TOOLS) && GOBIN=$(TOOLS) $(ROOMY) $(GO) install honnef.co/go/tools/cmd/staticcheck@v0.8.2 && mv $(TOOLS)/staticcheck $@
+
+$(ACTIONLINT):
+	mkdir -p $(TOOLS) && GOBIN=$(TOOLS) $(ROOMY) $(GO) install github.com/rhysd/actionlint/cmd/actionlint@v1.7.12 && mv $(TOOLS)/actionlint $@
 
 $(CYCLONEDX):
 	mkdir -p $(TOOLS) && GOBIN=$(TOOLS) $(ROOMY) $(GO) install github.com/CycloneDX/cyclonedx-gomod/cmd/cyclonedx-gomod@v1.10.0 && mv $(TOOLS)/cyclonedx-gomod $@

@@ -32,7 +32,7 @@ jobs:
         with:
           go-version-file: go.mod
       - name: Build
-        run: go build -o bin/ ./coordinator ./worker
+        run: go build -o bin/ ./deploy/pupil ./coordinator ./worker
       - name: Check the kernels' bits and speed
         run: bin/worker bench | sed 's/^/    /' | tee -a "$GITHUB_STEP_SUMMARY"
       - name: Train, sort, update and export

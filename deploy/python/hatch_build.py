@@ -1,17 +1,23 @@
-"""Builds both programs into the wheel. This needs Go and a whole clone; installing the wheel needs neither."""
+"""Builds the programs into the wheel, from a clone or from the sdist. This needs Go; installing the wheel does not."""
 
+import contextlib
 import os
 import re
 import shutil
 import subprocess
 import tempfile
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
 from hatchling.builders.hooks.plugin.interface import BuildHookInterface
 from hatchling.metadata.plugin.interface import MetadataHookInterface
 
-CLONE = Path(__file__).resolve().parents[2]
+HERE = Path(__file__).resolve().parent
+
+# An sdist has the Go module in a folder of this name, with the version that it was made from.
+PACKED = "go-source"
+MODULE = HERE / PACKED if (HERE / PACKED).is_dir() else HERE.parent.parent
 
 # The programs are static, so one wheel suits every C library.
 PLATFORMS = {
@@ -23,43 +29,74 @@ PLATFORMS = {
 
 
 def output(*command: str, **environment: str) -> str:
-    return subprocess.run(command, cwd=CLONE, env=os.environ | environment, check=True, stdout=subprocess.PIPE, text=True).stdout.strip()
+    return subprocess.run(command, cwd=MODULE, env=os.environ | environment, check=True, stdout=subprocess.PIPE, text=True).stdout.strip()
 
 
 def described() -> str:
     """Returns the version that the programs print."""
-    try:
-        return output("git", "describe", "--tags", "--always", "--dirty")
-    except (OSError, subprocess.CalledProcessError):
-        return "unknown"
+    if (MODULE / "VERSION").exists():
+        return (MODULE / "VERSION").read_text()
+    if given := os.environ.get("PUPIL_BUILD_VERSION"):
+        return given
+    with contextlib.suppress(OSError, subprocess.CalledProcessError):
+        if (MODULE / ".git").exists():  # or git would describe the project that a copy is in
+            return output("git", "describe", "--tags", "--always", "--dirty")
+    return "unknown"
+
+
+def sources() -> Iterator[Path]:
+    """Lists the files that building the programs and collecting their licences need."""
+    yield from (MODULE / name for name in ("go.mod", "go.sum", "LICENSE"))
+    for folder in ("allreduce", "augment", "coordinator", "deploy/pupil", "internal", "loss", "storage", "worker"):
+        for path in sorted((MODULE / folder).rglob("*")):
+            if path.is_file() and not re.search(r"_test\.go$|/testdata/|/[._]|^internal/tools/(?!licences/)", path.relative_to(MODULE).as_posix()):
+                yield path
+
+
+def tell(text: str) -> None:
+    """Writes to the terminal, if there is one. Installers hide the output of a build."""
+    with contextlib.suppress(OSError), open("/dev/tty", "w") as terminal:
+        print("\n" + text, file=terminal)
+
+
+def build(into: Path) -> str:
+    """Writes the programs and their licences to a folder, and returns the wheel's platform."""
+    if not shutil.which("go"):
+        raise RuntimeError("building pupil-vision needs Go; install that, or use a wheel that make wheel has built elsewhere")
+    platform = " ".join(output("go", "env", "GOOS", "GOARCH").split())
+    if platform not in PLATFORMS:
+        raise RuntimeError(f"pupil-vision runs on Linux and macOS, not on {platform}; on Windows, use WSL")
+    tell("Compiling Pupil with Go, which takes a few minutes the first time.")
+    linker = f"-s -w -X pupil/internal/base/version.version={described()}"
+    output("go", "build", "-buildvcs=false", "-trimpath", "-ldflags", linker, "-o", f"{into}/bin/", "./deploy/pupil", "./coordinator", "./worker", CGO_ENABLED="0")
+    output("go", "run", "./internal/tools/licences", "--texts", f"{into}/licences", GOOS="", GOARCH="")
+    return PLATFORMS[platform]
 
 
 class Version(MetadataHookInterface):
     def update(self, metadata: dict[str, Any]) -> None:
-        source = CLONE / "internal/base/version/version.go"
+        source = MODULE / "internal/base/version/version.go"
         found = source.exists() and re.search(r'const Release = "(.+)"', source.read_text())
         if not found:
             raise RuntimeError("pupil-vision is built from a whole clone of Pupil; run pip install ./deploy/python there")
-        build = re.sub(r"\W+", ".", described())
-        metadata["version"] = found[1] if build == "v" + found[1] else f"{found[1]}+{build}"
+        label = re.sub(r"\W+", ".", described())
+        metadata["version"] = found[1] if label == "v" + found[1] else f"{found[1]}+{label}"
 
 
 class Programs(BuildHookInterface[Any]):
     def initialize(self, version: str, build_data: dict[str, Any]) -> None:
-        if version == "editable":
-            raise RuntimeError("pupil-vision cannot be installed as editable, since it holds compiled programs; leave out -e")
-        if not shutil.which("go"):
-            raise RuntimeError("building pupil-vision needs Go; install that, or use a wheel that make wheel has built elsewhere")
-        platform = " ".join(output("go", "env", "GOOS", "GOARCH").split())
-        if platform not in PLATFORMS:
-            raise RuntimeError(f"pupil-vision runs on Linux and macOS, not on {platform}; on Windows, use WSL")
         self.work = tempfile.TemporaryDirectory()
-        programs, licences = f"{self.work.name}/bin/", f"{self.work.name}/licences"
-        linker = f"-s -w -X pupil/internal/base/version.version={described()}"
-        output("go", "build", "-buildvcs=false", "-trimpath", "-ldflags", linker, "-o", programs, "./coordinator", "./worker", CGO_ENABLED="0")
-        output("go", "run", "./internal/tools/licences", "--texts", licences, GOOS="", GOARCH="")
-        build_data["force_include"] = {programs: "pupil_vision/bin", licences: "pupil_vision/licences", str(CLONE / "LICENSE"): "pupil_vision/LICENSE"}
-        build_data["tag"], build_data["pure_python"] = "py3-none-" + PLATFORMS[platform], False
+        work = Path(self.work.name)
+        if self.target_name == "sdist":
+            (work / "VERSION").write_text(described())
+            build_data["force_include"] |= {str(path): f"{PACKED}/{path.relative_to(MODULE).as_posix()}" for path in sources()}
+            build_data["force_include"][str(work / "VERSION")] = f"{PACKED}/VERSION"
+        elif version == "editable":  # which uv add chooses for a clone inside the project
+            build(HERE / "pupil_vision")
+        else:
+            build_data["tag"], build_data["pure_python"] = "py3-none-" + build(work), False
+            shutil.copy(MODULE / "LICENSE", work)
+            build_data["force_include"] = {str(work): "pupil_vision"}
 
     def finalize(self, version: str, build_data: dict[str, Any], artifact_path: str) -> None:
         self.work.cleanup()

@@ -17,28 +17,16 @@ import (
 func TestInstalled(t *testing.T) {
 	t.Parallel()
 	work := t.TempDir()
-	command := func(name string, args ...string) {
-		t.Helper()
-		cmd := exec.CommandContext(t.Context(), name, args...)
-		cmd.Dir = testcluster.Root()
-		cmd.Env = append(cmd.Environ(), "DPKG_DEB_COMPRESSOR_TYPE=none", "GZIP_LEVEL=1") // the usual ones take over a minute
-		if out, err := cmd.CombinedOutput(); err != nil {
-			t.Fatalf("%s %v: %v\n%s", name, args, err, out)
-		}
-	}
-	command("make", "install", "PREFIX="+filepath.Join(work, "prefix"))
-	command("deploy/make-dist", work, "v1", "amd64")
-	command("tar", "-C", work, "-xzf", filepath.Join(work, "pupil-v1-linux-amd64.tar.gz"))
-	command("grep", "-q", "run --example", filepath.Join(work, "pupil-v1-linux-amd64", "README.md"))
+	shell(t, `make install PREFIX="$work/prefix"; deploy/make-dist "$work" v1 amd64; cd "$work"; tar -xzf pupil-v1-linux-amd64.tar.gz
+		grep -q 'run --example' pupil-v1-linux-amd64/README.md; grep "sha256 \"$(sha256sum <pupil-v1-linux-amd64.tar.gz | cut -c -64)" pupil.rb`, "work="+work)
 	installPackage(t, filepath.Join(work, "pupil-v1-amd64.deb"), filepath.Join(work, "package"))
-	command("sh", "-c", `grep "sha256 \"$(sha256sum <"$0/pupil-v1-linux-amd64.tar.gz" | cut -c -64)" "$0/pupil.rb"`, work)
 	weights := map[string]string{}
 	for _, folder := range []string{"prefix", "pupil-v1-linux-amd64", "package/usr"} {
 		settings := shortened(6)
 		if folder == "prefix" {
 			settings = []string{"--workers", "2", "--set", "epochs=2", "--set", "evaluate.baselines=false", "--set", "evaluate.bank=500"}
 		}
-		cmd := exec.CommandContext(t.Context(), filepath.Join(work, folder, "bin", "coordinator"), append([]string{"run", "--example", "--json"}, settings...)...)
+		cmd := exec.CommandContext(t.Context(), filepath.Join(work, folder, "bin", "pupil"), append([]string{"run", "--example", "--json"}, settings...)...)
 		cmd.Dir = t.TempDir()
 		cmd.Env = []string{"HOME=" + cmd.Dir, "PATH=/usr/bin:/bin", "PUPIL_S3_CREDENTIALS=env"}
 		cmd.Stderr = t.Output()
@@ -62,7 +50,7 @@ func TestInstalled(t *testing.T) {
 	if len(weights) != 1 {
 		t.Errorf("the example gives %d different students", len(weights))
 	}
-	for _, page := range []string{"coordinator-run.1", "worker-classify.1"} {
+	for _, page := range []string{"pupil.1", "coordinator-run.1", "worker-classify.1"} {
 		if _, err := os.Stat(filepath.Join(work, "prefix", "share", "man", "man1", page)); err != nil {
 			t.Error(err)
 		}
