@@ -83,8 +83,8 @@ func (r *reader) adapt(commands string) string {
 		{`photos && (tar .*) photos\nmv photos(.*) new`, "all && $1 all\nmv all$2 other"}, // the reader has images already
 		{`Bengal,Birman,Persian --about '.*'`, "Bag,Sneaker,Trouser --about clothes"},
 		{`garden/(.*)'raccoon,cat'`, "drawn/many${1}'raccoon=red circle'"},
-		{`--minutes [\d.]+`, "--minutes 10"},                 // so that a slow machine makes the same choices
-		{`job\.yaml|coordinator train`, "$0 --set epochs=2"}, // and yet is done soon
+		{`--minutes [\d.]+`, "--minutes 10"},           // so that a slow machine makes the same choices
+		{`job\.yaml|pupil train`, "$0 --set epochs=2"}, // and yet is done soon
 	} {
 		commands = regexp.MustCompile(change[0]).ReplaceAllString(commands, change[1])
 	}

@@ -14,7 +14,7 @@ import (
 
 // guides are the pages that TestGuides runs, in order. They share a folder, so a page can use the results of an earlier one.
 var guides = []string{
-	"docs/quickstart.md", "README.md", "docs/phone.md", "docs/few-labels.md", "docs/no-labels.md", "docs/install.md", "docs/check.md",
+	"docs/quickstart.md", "README.md", "docs/phone.md", "docs/few-labels.md", "docs/install.md", "docs/check.md",
 	"docs/tags.md", "docs/masks.md", "docs/boxes.md", "docs/chips.md",
 }
 
@@ -59,7 +59,6 @@ var figures = []string{
 	"expect 68% to 94%", "expect 40~90% to 85~100%",
 	"350 of 386 images whose class is known, 90.7%", "19~21 of 21 images whose class is known, 90~100%",
 	"395 unlabelled images: Persian 133, Birman 132, Bengal 130", "42 unlabelled images: Persian 14~20, Birman 11~17, Bengal 8~14",
-	"99 of 99 images whose class is known, 100.0%", "19~21 of 21 images whose class is known, 90~100%",
 
 	"16 labels may be wrong", "2~4 labels may be wrong", // plantFaults adds three of each fault, and one series
 	"19 images have duplicates", "3~6 images have duplicates", // and some trousers pass for copies
