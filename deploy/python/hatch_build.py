@@ -68,7 +68,9 @@ def build(into: Path) -> str:
         raise RuntimeError(f"pupil-vision runs on Linux and macOS, not on {platform}; on Windows, use WSL")
     tell("Compiling Pupil with Go, which takes a few minutes the first time.")
     linker = f"-s -w -X pupil/internal/base/version.version={described()}"
-    output("go", "build", "-buildvcs=false", "-trimpath", "-ldflags", linker, "-o", f"{into}/bin/", "./deploy/pupil", "./coordinator", "./worker", CGO_ENABLED="0")
+    output(
+        "go", "build", "-buildvcs=false", "-trimpath", "-ldflags", linker, "-o", f"{into}/bin/", "./deploy/pupil", "./coordinator", "./worker", CGO_ENABLED="0"
+    )
     output("go", "run", "./internal/tools/licences", "--texts", f"{into}/licences", GOOS="", GOARCH="")
     return PLATFORMS[platform]
 

@@ -84,7 +84,9 @@ class Model:
     @overload
     def embed(self, images: Images, *, normalize: bool = ..., broken: Broken = ..., bgr: bool | None = ..., names: Literal[False] = ...) -> Features: ...
     @overload
-    def embed(self, images: Images, *, normalize: bool = ..., broken: Broken = ..., bgr: bool | None = ..., names: Literal[True]) -> tuple[Features, list[str]]: ...
+    def embed(
+        self, images: Images, *, normalize: bool = ..., broken: Broken = ..., bgr: bool | None = ..., names: Literal[True]
+    ) -> tuple[Features, list[str]]: ...
     @hinted
     def embed(
         self, images: Images, *, normalize: bool = False, broken: Broken = "fail", bgr: bool | None = None, names: bool = False

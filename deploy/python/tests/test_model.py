@@ -133,7 +133,7 @@ def test_errors_have_pupils_message(model):
         pupil.load(GIVEN / "classes", thread=1)
     with pytest.raises(TypeError, match="give threshold="):
         model(NOISE, conf=0.5)
-    with pytest.raises(pupil.UsageError, match="^keep_size= has no effect without keep_unsure="):
+    with pytest.raises(pupil.UsageError, match=r"^keep_size= has no effect without keep_unsure="):
         pupil.load(GIVEN / "classes", keep_size="1GB")
 
 
@@ -152,7 +152,7 @@ def test_masks(noise, tmp_path):
     worker("predict", GIVEN / "masks", noise, "--masks", tmp_path / "masks")
     with pupil.load(GIVEN / "masks") as model:
         [p] = model.predict(noise)
-        with pytest.raises(pupil.UsageError, match="task is masks; use predict$"):
+        with pytest.raises(pupil.UsageError, match=r"task is masks; use predict$"):
             model.embed(noise)
     assert np.array_equal(p.mask, PIL.Image.open(io.BytesIO((tmp_path / "masks/noise.png").read_bytes())))
     assert "<img" in p._repr_html_() and np.array_equal(p.mask, PIL.Image.open(io.BytesIO(base64.b64decode(p.to_dict()["mask"]))))

@@ -13,8 +13,8 @@ import (
 	"strings"
 
 	"pupil/augment/filetype"
-	"pupil/internal/data/partition"
 	"pupil/internal/data/glob"
+	"pupil/internal/data/partition"
 	"pupil/internal/data/source"
 	"pupil/internal/data/target"
 	"pupil/storage/dataset"
