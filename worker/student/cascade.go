@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"slices"
 
-	"pupil/internal/featurecache"
 	"pupil/internal/kernel/vector"
 	"pupil/internal/learn/cascade"
 	"pupil/internal/learn/confidence"
@@ -114,59 +113,43 @@ type cascaded struct {
 }
 
 // Stream is Model.Stream, and gives each unsure image the Result of the teacher too. The teacher runs on the student's threads, and with its settings.
-func (n cascaded) Stream(ctx context.Context, set *images.Set, c StreamConfig, take func(Result) error) (err error) {
-	teacher := n.Teacher.Model
-	teacher.MaxPixels, teacher.Int8, teacher.Cache = n.student.MaxPixels, n.student.Int8, n.student.Cache
-	f := &fallback{Cascade: n.Cascade, config: StreamConfig{SkipBroken: c.SkipBroken, Faces: c.Faces}}
-	if f.pass, err = teacher.passFor(f.config); err != nil {
+func (n cascaded) Stream(ctx context.Context, set *images.Set, c StreamConfig, take func(Result) error) error {
+	f := n.fallback(n.student, StreamConfig{SkipBroken: c.SkipBroken, Faces: c.Faces, Keep: c.Keep})
+	p, err := f.Teacher.Model.passFor(f.config)
+	if err != nil {
 		return err
 	}
-	if f.config.Batch = f.pass.batch; set.Count == 1 {
+	if f.config.Batch = p.batch; set.Count == 1 {
 		f.config.sharing = c.Threads
 	}
-	if f.pass.cached {
-		f.cache = teacher.cached(ctx, f.config)
+	if p.cached {
+		f.cache = f.Teacher.Model.cached(ctx, f.config)
 		defer f.cache.Flush(ctx)
 	}
 	c.fallback = f
 	return n.student.Stream(ctx, set, c, take)
 }
 
-// fallback is the teacher's part in a stream.
-type fallback struct {
-	*Cascade
-	config StreamConfig
-	pass   streamPass
-	cache  *featurecache.Vectors
-}
-
 // consult has the teacher compute the unsure images of a batch whose results are the student's.
 func (c *computer) consult(ctx context.Context, w *work) error {
 	f := c.config.fallback
 	if c.teacher == nil {
-		c.teacher = &computer{model: f.Teacher.Model, config: f.config, cache: f.cache}
+		c.teacher = f.newConsultant()
 	}
-	var unsure []int
-	for i, r := range w.results {
-		if r.Broken == nil && f.Unsure(r.Logits) {
-			unsure = append(unsure, i)
-		} else if !c.config.Encoded {
-			w.results[i].Encoded = nil
-		}
-	}
-	for some := range slices.Chunk(unsure, f.pass.batch) {
-		var asked work
-		for _, i := range some {
-			item := images.Of(w.results[i].Name, w.results[i].Label, w.results[i].Encoded)
+	var unsure []*Result
+	var items []images.Item
+	for i := range w.results {
+		if r := &w.results[i]; r.Broken == nil && f.Unsure(r.Logits) {
+			item := images.Of(r.Name, r.Label, r.Encoded)
 			item.Decoding = w.items[i].Decoding
-			asked.items = append(asked.items, item)
-		}
-		if err := errors.Join(ctx.Err(), f.pass.do(c.teacher, ctx, &asked)); err != nil {
-			return err
-		}
-		for k, i := range some {
-			w.results[i].Teacher, w.results[i].Broken = &asked.results[k], asked.results[k].Broken
+			unsure, items = append(unsure, r), append(items, item)
+		} else if !c.config.Encoded {
+			r.Encoded = nil
 		}
 	}
-	return nil
+	answers, err := c.teacher.Answer(ctx, items, c.config.Faces)
+	for i := range answers {
+		unsure[i].Teacher, unsure[i].Broken = &answers[i], answers[i].Broken
+	}
+	return err
 }

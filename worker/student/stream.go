@@ -34,6 +34,9 @@ type StreamConfig struct {
 	Dense      bool           // each Result has only the logits of the whole image and Pooled, of a Dense model, or a detector's patches; Batch does not apply
 	Faces      *face.Search   // each Result has its Faces, and a row of each output for each; Batch and the cache do not apply
 
+	// Keep is given each encoded image that a cascade's teacher has computed, with the teacher's features. Several threads may call it. It may be nil.
+	Keep func(image []byte, features []float32)
+
 	sharing    int  // threads that share a batch; 0: one
 	cells      bool // each Result also has a Map, on its coarse grid
 	cachedOnly bool // an image that is not in the cache counts as broken
@@ -190,7 +193,7 @@ type computer struct {
 	values []float32 // likewise: the decoded images of a batch
 	mapper *Mapper   // in their place, for StreamConfig.Dense
 
-	teacher *computer // of a cascade, made at the first batch
+	teacher *Consultant // of a cascade, made at the first batch
 }
 
 // run computes batches until there are no more. It leaves a batch's error to deliver, so that errors are reported in the images' order.
@@ -208,7 +211,7 @@ func (c *computer) run(ctx context.Context, p streamPass, jobs <-chan *work) {
 // close releases the networks' memory.
 func (c *computer) close() {
 	if c.teacher != nil {
-		c.teacher.close()
+		c.teacher.Close()
 	}
 	if c.runner != nil {
 		c.runner.Close()

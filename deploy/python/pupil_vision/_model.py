@@ -102,7 +102,7 @@ class Model:
                 found.append(result.name)
                 yield result.json["features"]
 
-        features = np.fromiter(rows(), np.dtype((np.float32, (max(1, self.features),))))
+        features: Features = np.fromiter(rows(), np.dtype((np.float32, (max(1, self.features),))))
         return (features, found) if names else features
 
     def score(self, images: Text, **keywords: Unpack[Scoring]) -> Score:

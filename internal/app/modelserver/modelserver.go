@@ -153,7 +153,7 @@ func (s *Service) prepareKeeping(m *student.Model) (inference.Keepers, error) {
 	}
 	keepers, err := s.Keeping.Open(c, s.Faces.Expects(m, nil), func(text string) { s.Config.Logger.Warn(text) })
 	if keepers.Unsure != nil {
-		s.Config.Keep = keepers.Unsure.Offer
+		s.Config.Keep = keepers.Unsure.Sink(s.Config.Private) // Python expects the files when its call returns
 	}
 	folder := ""
 	if keepers.Site != nil {

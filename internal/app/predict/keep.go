@@ -7,7 +7,6 @@ import (
 	"pupil/internal/base/plural"
 	"pupil/internal/learn/drift"
 	"pupil/internal/learn/unsure"
-	"pupil/worker/student"
 )
 
 // openKeepers gives the run its keepers, if the user wants images kept.
@@ -15,14 +14,10 @@ func (p *run) openKeepers() (err error) {
 	warn := func(text string) { p.Say("warning: " + text) }
 	p.keepers, err = p.Keeping.Open(p.predictor.Classifier, p.Faces.Expects(p.model, nil), warn)
 	p.extras.Encoded = p.extras.Encoded || p.keepers != inference.Keepers{}
-	return err
-}
-
-// keep saves an image or a frame, if that has gone to the teacher.
-func (p *run) keep(r student.Result) {
-	if p.keepers.Unsure != nil && r.Teacher != nil {
-		p.keepers.Unsure.Keep(r.Encoded, r.Teacher.Pooled)
+	if p.keepers.Unsure != nil {
+		p.extras.Keep = p.keepers.Unsure.Keep
 	}
+	return err
 }
 
 // reportKept says how many images a keeper has added, and which flag of update learns from them unless that is "". It returns how many its folder has.

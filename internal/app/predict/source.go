@@ -70,7 +70,6 @@ func (s predictorSource) Open(ctx context.Context, args []string) (*images.Set, 
 func (s predictorSource) Images(ctx context.Context, set *images.Set, c student.StreamConfig, take func(student.Result, task.Prediction) error) error {
 	p := s.run
 	scoring, err := p.Score(ctx, p.predictor, set, c, func(a student.Answer) error {
-		p.keep(a.Result)
 		p.site.Add(a.Pooled, a.Encoded)
 		return take(a.Result, a.Prediction)
 	})
@@ -93,7 +92,6 @@ func (s predictorSource) Frames(ctx context.Context, frames *images.Set, c stude
 			s.run.videos.faceless++
 			return nil
 		}
-		s.run.keep(r)
 		if time := video.FrameTime(r.Name); time >= due {
 			due = time + frameGap
 			s.run.site.Add(r.Pooled, r.Encoded)

@@ -231,6 +231,14 @@ func (k *Keeper) Offer(image []byte, features []float32) {
 	}
 }
 
+// Sink returns Keep for a caller that can wait for the disk, and Offer for any other.
+func (k *Keeper) Sink(waits bool) func(image []byte, features []float32) {
+	if waits {
+		return k.Keep
+	}
+	return k.Offer
+}
+
 // Run keeps the offered images until ctx ends, and then those that are still waiting.
 func (k *Keeper) Run(ctx context.Context) {
 	for ctx.Err() == nil || len(k.offered) > 0 {

@@ -33,7 +33,7 @@ func (t *Tree) TaskLines() (found []Finding) {
 			if namesTask(n, imported) || comparesTasks(n) || asksDense(n) || asksKind(n, imported) {
 				found = append(found, f.at(n, "the line depends on the task"))
 			}
-			return !asksNil(n)
+			return !onlyLooksLikeTrait(n)
 		})
 	}
 	return slices.Compact(found)
@@ -104,7 +104,7 @@ func asksDense(n ast.Node) bool {
 	return false
 }
 
-// asksKind recognises a field with the name of one of the kindTraits. The linter knows no types, so a report's ByClass counts too.
+// asksKind recognises a field with the name of one of the kindTraits. The linter knows no types, so a report's ByClass may count too.
 func asksKind(n ast.Node, imported map[string]string) bool {
 	s, ok := n.(*ast.SelectorExpr)
 	if !ok || !slices.Contains(kindTraits, s.Sel.Name) {
@@ -114,14 +114,15 @@ func asksKind(n ast.Node, imported map[string]string) bool {
 	return !named || imported[x.Name] == ""
 }
 
-// asksNil recognises a comparison of a field with nil. Such a field is no trait, whatever its name.
-func asksNil(n ast.Node) bool {
-	b, ok := n.(*ast.BinaryExpr)
-	if !ok {
-		return false
+// onlyLooksLikeTrait recognises a field with a trait's name that is compared with nil, or has fields itself. A trait is a bool.
+func onlyLooksLikeTrait(n ast.Node) bool {
+	switch n := n.(type) {
+	case *ast.BinaryExpr:
+		return slices.Contains(kindTraits, lastName(n.X)) && lastName(n.Y) == "nil"
+	case *ast.SelectorExpr:
+		return slices.Contains(kindTraits, lastName(n.X))
 	}
-	_, field := b.X.(*ast.SelectorExpr)
-	return field && lastName(b.Y) == "nil"
+	return false
 }
 
 // lastName is the name of a variable, a field, or the function that is called.

@@ -42,7 +42,7 @@ type Config struct {
 	// TeacherQueue is the most images that wait for a cascade's teacher, which has Threads of its own. The student answers for any more.
 	TeacherQueue int
 
-	// Keep is given each encoded image that a cascade's teacher has computed, with the teacher's features. It must not block, and may be nil.
+	// Keep is given each encoded image that a cascade's teacher has computed, with the teacher's features. It holds up the teacher, and may be nil.
 	Keep func(image []byte, features []float32)
 
 	// SiteKeeper is offered the images while they are from another site, and may be nil. SiteWarning then goes to the log, or to a Private server's client.

@@ -59,8 +59,8 @@ func (s *Server) watchSite(q question, images []img, answers []answer) {
 			w.another = false
 			s.logger.Info("the images are like the training images again", "images", w.recent.Count())
 		}
-		if w.another && s.config.SiteKeeper != nil && q.faces == nil {
-			s.config.SiteKeeper.Offer(images[i].data, nil)
+		if k := s.config.SiteKeeper; w.another && k != nil && q.faces == nil {
+			k.Sink(s.config.Private)(images[i].data, nil)
 		}
 	}
 }

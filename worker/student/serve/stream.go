@@ -38,7 +38,7 @@ func (s *Server) stream(ctx context.Context, w http.ResponseWriter, q question, 
 		}
 		return lines.Encode(one)
 	}
-	c := student.StreamConfig{Threads: s.config.Threads, SkipBroken: true, Faces: q.faces, Encoded: site.Keeps()}
+	c := student.StreamConfig{Threads: s.config.Threads, SkipBroken: true, Faces: q.faces, Encoded: site.Keeps(), Keep: s.config.Keep}
 	if q.predictor != nil {
 		err = q.predictor.Results(ctx, set, c).Each(take)
 	} else {

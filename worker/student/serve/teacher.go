@@ -9,6 +9,7 @@ import (
 
 	"pupil/internal/learn/face"
 	"pupil/worker/student"
+	"pupil/worker/student/images"
 )
 
 // Why the student answers for an image that it is unsure of.
@@ -21,7 +22,7 @@ const (
 // teacher computes the images that a cascade's student is unsure of. It shares no queue, engine or decoder with the student, so sure images never wait for it.
 type teacher struct {
 	model   *student.Model
-	engines []*student.Engine // of its workers
+	engines []*student.Consultant // of its workers
 	queue   chan *referral    // has room for all that are pending
 	pending atomic.Int64      // images that wait or are being computed
 	pace    atomic.Int64      // the nanoseconds that a worker has recently taken for an image
@@ -43,9 +44,8 @@ func (s *Server) openTeacher(classifier *student.Classifier) error {
 		return nil
 	}
 	t := &teacher{model: classifier.Cascade().Teacher.Model, queue: make(chan *referral, s.config.Threads+s.config.TeacherQueue), closing: make(chan struct{})}
-	t.model.Int8, t.model.MaxPixels = s.model.Int8, s.model.MaxPixels
 	for range s.config.Threads {
-		e, err := t.model.NewEngine(1) // a large network gains little from batches
+		e, err := classifier.Cascade().NewConsultant(s.model, s.config.Keep)
 		if err != nil {
 			return err
 		}
@@ -119,7 +119,7 @@ func (t *teacher) await(ctx context.Context, referrals []*referral, answers []an
 }
 
 // teach computes referrals with one of the teacher's engines, until ctx ends. It then closes the engine.
-func (s *Server) teach(ctx context.Context, e *student.Engine) {
+func (s *Server) teach(ctx context.Context, e *student.Consultant) {
 	defer e.Close()
 	for t := s.teacher; ; {
 		select {
@@ -130,37 +130,26 @@ func (s *Server) teach(ctx context.Context, e *student.Engine) {
 			if err != nil && r.ctx.Err() == nil {
 				s.logger.Error("the teacher failed, so the student answers", "err", err)
 			}
-			if result != nil && s.config.Keep != nil && r.faces == nil {
-				s.config.Keep(r.image, result.Pooled)
-			}
 			t.pending.Add(-1)
 			r.done <- result
 		}
 	}
 }
 
-func (t *teacher) compute(e *student.Engine, r *referral, m *memory) (_ *student.Result, err error) {
+func (t *teacher) compute(e *student.Consultant, r *referral, m *memory) (_ *student.Result, err error) {
 	if err := r.ctx.Err(); err != nil {
 		return nil, err
 	}
-	var input student.Input
 	began := time.Now()
 	done, err := m.decoding(r.ctx, r.image)
 	if err != nil {
 		return nil, err
 	}
-	if r.faces != nil {
-		input = t.model.PrepareFaces(r.image, r.faces)
-		defer done()
-	} else {
-		input, err = t.model.Prepare(r.image)
-		done()
-	}
+	defer done()
+	results, err := e.Answer(r.ctx, []images.Item{images.Of("an unsure image", -1, r.image)}, r.faces)
 	if err != nil {
 		return nil, err
-	}
-	results, err := e.Run(r.ctx, []student.Input{input})
-	if err = cmp.Or(err, results[0].Broken, checkFinite(results[0].Pooled)); err != nil {
+	} else if err := cmp.Or(results[0].Broken, checkFinite(results[0].Pooled)); err != nil {
 		return nil, err
 	}
 	took := int64(time.Since(began))
