@@ -16,7 +16,11 @@ import (
 // TestWithoutHeldOutImages: few labels are cross-validated, and with none the verdict asks for some.
 func TestWithoutHeldOutImages(t *testing.T) {
 	for labels, want := range map[int]string{4: "Cross-validated on the 8 labels", 0: "agreement is not accuracy"} {
-		spec, err := job.LoadWith(headJob(t, copied(t), labels), nil)
+		teacher, overrides := copied(t), []string(nil)
+		if labels == 0 {
+			teacher, overrides = reader(t, "siglip"), []string{`teacher.head.prompt="a {}"`}
+		}
+		spec, err := job.LoadWith(headJob(t, teacher, labels), overrides)
 		if err != nil {
 			t.Fatal(err)
 		}

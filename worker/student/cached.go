@@ -38,7 +38,7 @@ func Teacher(j *setup.Job) (*Model, error) {
 		if m.letterboxes() && !j.Spec.Teacher.Head.Native {
 			m.convention = m.convention.Earlier()
 		}
-		if j.Spec.Teacher.Head.Crowds && m.findsOwn() {
+		if m.findsOwn() && j.Spec.Teacher.Head.Crowds {
 			err = m.expectCrowds(j)
 		}
 		unshared := m.frozen

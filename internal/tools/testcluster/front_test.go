@@ -58,7 +58,7 @@ func TestHelpOfPupil(t *testing.T) {
 	for args, want := range map[string]string{
 		"--version":               `^pupil \S+ \(numerics`,
 		"completion bash":         `complete .* pupil\n`,
-		"__complete pre":          `^predict\t.*\npreview\t`,
+		"__complete pre":          `^predict\t.*\npreview\b`,
 		"__complete predict --so": `^--sort\t`,
 		"__complete train --minu": `^--minutes\t`,
 	} {
@@ -69,11 +69,11 @@ func TestHelpOfPupil(t *testing.T) {
 // TestPupil trains and predicts with one configuration file, which has sections for both programs.
 func TestPupil(t *testing.T) {
 	t.Parallel()
-	folder := clothes(t, 6)
-	testfile.Write(t, filepath.Join(folder, "pupil.yaml"), []byte("train: {minutes: 0.2, teacher: none, start-from: none, set: [steps=4]}\npredict: {top: 2}\n"))
+	folder := clothes(t, 25)
+	testfile.Write(t, filepath.Join(folder, "pupil.yaml"), []byte("train: {minutes: 0.2, teacher: none, start-from: none, set: [steps=60, student.width=0.25]}\npredict: {top: 2}\n"))
 	expect(t, callPupil(t, folder, "--config pupil.yaml train few/train run", 0), `Use it:\n  pupil predict run\b`)
 	expect(t, callPupil(t, folder, "predict --config pupil.yaml run few/test/0", 0), `(?m)^\S+\t\d [\d.]+%\t\d [\d.]+%(\t\D.*)?$`)
 	expect(t, callPupil(t, folder, "export run --out model.onnx", 0), `model\.onnx`)
-	testfile.Write(t, filepath.Join(folder, "pupil.yaml"), []byte("minutes: 3\n"))
+	testfile.Write(t, filepath.Join(folder, "pupil.yaml"), []byte("hold-out: 0.2\n"))
 	expect(t, callPupil(t, folder, "predict --config pupil.yaml run few/test/0", 2), `put a flag below the name of its command`)
 }

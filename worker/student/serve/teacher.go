@@ -23,10 +23,10 @@ const (
 type teacher struct {
 	model   *student.Model
 	engines []*student.Consultant // of its workers
-	queue   chan *referral    // has room for all that are pending
-	pending atomic.Int64      // images that wait or are being computed
-	pace    atomic.Int64      // the nanoseconds that a worker has recently taken for an image
-	closing chan struct{}     // closed when a shutdown has no more time to wait for the teacher
+	queue   chan *referral        // has room for all that are pending
+	pending atomic.Int64          // images that wait or are being computed
+	pace    atomic.Int64          // the nanoseconds that a worker has recently taken for an image
+	closing chan struct{}         // closed when a shutdown has no more time to wait for the teacher
 	metrics *teacherMetrics
 }
 
