@@ -241,10 +241,7 @@ func (l *library) keep(ctx context.Context, found *weights.Model, history learne
 	if err != nil {
 		return "", err
 	}
-	from := address
-	if !info.IsDir() {
-		from = filepath.Dir(address)
-	}
+	from := localPath(found.Folder.URL()) // which is below the address if that is a run
 	names, err := found.AllFiles(ctx)
 	if err != nil {
 		return "", err

@@ -73,6 +73,7 @@ func TestPupil(t *testing.T) {
 	testfile.Write(t, filepath.Join(folder, "pupil.yaml"), []byte("train: {minutes: 0.2, teacher: none, start-from: none, set: [steps=60, student.width=0.25]}\npredict: {top: 2}\n"))
 	expect(t, callPupil(t, folder, "--config pupil.yaml train few/train run", 0), `Use it:\n  pupil predict run\b`)
 	expect(t, callPupil(t, folder, "predict --config pupil.yaml run few/test/0", 0), `(?m)^\S+\t\d [\d.]+%\t\d [\d.]+%(\t\D.*)?$`)
+	expect(t, callPupil(t, folder, "init few/train job --teacher run --start-from run --minutes 1", 0), `pupil run job/job\.yaml`)
 	expect(t, callPupil(t, folder, "export run --out model.onnx", 0), `model\.onnx`)
 	testfile.Write(t, filepath.Join(folder, "pupil.yaml"), []byte("hold-out: 0.2\n"))
 	expect(t, callPupil(t, folder, "predict --config pupil.yaml run few/test/0", 2), `put a flag below the name of its command`)
