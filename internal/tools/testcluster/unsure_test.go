@@ -62,7 +62,7 @@ func TestUpdateFromUnsureImages(t *testing.T) {
 	u := updater{t, clothes(t, 40)}
 	u.do("train few/train run --best=cascade" + hasty(fashionTeacher()))
 	kept := u.keepUnsure("run", "few/test")
-	u.refuse("update run", "a folder of images or --unlabelled")
+	u.refuse("update run", "a folder of images, --unlabelled or --site")
 	u.refuse("update run --unlabelled unsure --replace", "about IMAGES, which are missing")
 	second := u.do("update run --unlabelled unsure" + brief)
 	if u.learnsKept(second, kept); second.Init.Update.New != kept || second.Init.Unlabelled != kept || second.Init.Look.Cached != kept {
