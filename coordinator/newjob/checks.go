@@ -18,6 +18,7 @@ import (
 	"pupil/internal/learn/cascade"
 	"pupil/internal/models/stock"
 	"pupil/internal/net/arch"
+	"pupil/internal/net/blockwise"
 	"pupil/internal/novelty"
 	"pupil/storage/location"
 )
@@ -141,7 +142,7 @@ func (f finished) checkBest(known int) error {
 	switch {
 	case best == "" || best == job.BestStudent:
 		return nil
-	case f.spec.Teacher == nil && f.Teacher == "" && exceeds(firstMegabytes, f.spec.Evaluate.MaxMB):
+	case f.spec.Teacher == nil && f.Teacher == "" && exceeds(firstDelivered, f.spec.Evaluate.MaxMB):
 		why = "no default teacher is within --max-mb"
 	case f.spec.Teacher == nil || !f.spec.FitsHead() || len(s.classes) == 0:
 		why = "the job fits no head to a teacher, for which it needs labels or --classes, and a teacher that does not have these classes already"
@@ -161,6 +162,18 @@ func (f finished) checkBest(known int) error {
 	}
 	f.warn("--best cannot choose %s, since %s", lost, why)
 	return nil
+}
+
+// teacherMegabytes is about the size of the teacher as the run would deliver it, or 0 if there is none.
+func (f finished) teacherMegabytes() float64 {
+	switch t := f.teacher.model; {
+	case t == nil:
+		return 0
+	case t.Patch > 0 && f.spec.Teacher != nil && f.spec.Teacher.Quantized:
+		return blockwise.Share * 4e-6 * float64(t.Weights)
+	default:
+		return 4e-6 * float64(t.Weights)
+	}
 }
 
 // adviseHoldOut says how to get the held-out images for a cascade. It names a share only if that gives enough, and leaves as many to train on.
@@ -185,8 +198,8 @@ func (f finished) checkCost() error {
 	if f.student.integer && s.Integer == 0 {
 		f.warn("--set student.integer=0 leaves a student that is not trained for integers")
 	}
-	if t != nil && (e.Best == job.BestTeacher || e.Best == job.BestCascade) && exceeds(4e-6*float64(t.Weights), e.MaxMB) {
-		f.warn("--best=%s goes beyond --max-mb %g, since the teacher has %.0f MB; to keep to that limit, use --best", e.Best, e.MaxMB, 4e-6*float64(t.Weights))
+	if megabytes := f.teacherMegabytes(); (e.Best == job.BestTeacher || e.Best == job.BestCascade) && exceeds(megabytes, e.MaxMB) {
+		f.warn("--best=%s goes beyond --max-mb %g, since the teacher has %.0f MB; to keep to that limit, use --best", e.Best, e.MaxMB, megabytes)
 	}
 	if t == nil || w.Replaces || w.Budgeted || f.Teacher == "" || t.MultiplyAdds == 0 || w.Supervised() && !w.Expert {
 		return nil

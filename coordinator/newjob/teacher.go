@@ -108,7 +108,7 @@ func (s *selector) choose(ctx context.Context, d draft) (teaching, error) {
 		if t, settled, err := s.inherit(ctx, d); settled || err != nil {
 			return t, err
 		}
-		if s.Teacher == "" && !d.teacher.head && d.survey.supervised() && !d.asked.Best.Admits(firstMegabytes) { // an update takes a new teacher only if it needs one
+		if s.Teacher == "" && !d.teacher.head && d.survey.supervised() && !d.asked.Best.Admits(firstDelivered) { // an update takes a new teacher only if it needs one
 			s.Teacher = None
 		}
 	}
@@ -150,7 +150,7 @@ func (s *selector) teach(ctx context.Context, d draft) (_ teaching, err error) {
 // optional reports whether the job may go without its teacher to save time: nobody named one, all images have labels, and only the student is wanted.
 func (s *selector) optional(d draft) bool {
 	return s.Inclusive && s.Update == nil && s.Teacher == "" && s.Classes == nil && len(d.survey.unlabelled) == 0 && d.survey.supervised() &&
-		!d.asked.Best.Admits(firstMegabytes)
+		!d.asked.Best.Admits(firstDelivered)
 }
 
 // share returns all the time that the job has for trying teachers and extracting features.

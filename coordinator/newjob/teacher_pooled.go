@@ -40,7 +40,7 @@ func (s *selector) choosePooled(ctx context.Context, d draft) (_ teaching, err e
 	if pretrained && s.tooSlow(d, bestPace(d.views.Side, s.executor.speed().whole())) { // so it is not even downloaded
 		return t.dismissed(), nil
 	}
-	useful := pretrained || d.asked.Best.Admits(firstMegabytes) // a head's answers for labelled images are of no use to a student from random weights
+	useful := pretrained || d.asked.Best.Admits(firstDelivered) // a head's answers for labelled images are of no use to a student from random weights
 	if s.Teacher == "" && t.model == nil && (unlabelled || classless || useful) {
 		first := stock.DINOv2
 		if s.Classes != nil {
@@ -177,7 +177,7 @@ func (s *selector) extractAll(ctx context.Context, d draft) (_ teaching, err err
 	if deferred || s.budget.spent() > s.until { // else the teacher has seen the held-out images too
 		_, t.after = s.left().afford(each, min(d.split.test.images+d.split.spare.images, compared))
 	}
-	if d.asked.Best.Admits(firstMegabytes) {
+	if d.asked.Best.Admits(firstDelivered) {
 		t.after += deliveryMinutes
 	}
 	if _, t.before = s.left().afford(each, look.Images-look.Seen); t.before >= 1 && !deferred {

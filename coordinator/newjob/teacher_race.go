@@ -10,13 +10,15 @@ import (
 	"pupil/coordinator/wire"
 	"pupil/internal/base/plural"
 	"pupil/internal/models/stock"
+	"pupil/internal/net/blockwise"
 )
 
 // This file holds the race that chooses a teacher. The candidates are cross-validated on growing samples of the labelled images, and those that are clearly
 // behind drop out. The untrained student runs too, and stands for having no teacher.
 
 const (
-	firstMegabytes, rivalMegabytes = 88, 372 // of DINOv2, and of SigLIP's network for images
+	firstMegabytes, rivalMegabytes = 88, 372                                                            // of DINOv2, and of SigLIP's network for images
+	firstDelivered, rivalDelivered = blockwise.Share * firstMegabytes, blockwise.Share * rivalMegabytes // in int8
 
 	slower = 3 // how many times as long SigLIP takes as DINOv2
 
@@ -204,7 +206,7 @@ func (r *race) enterRival(ctx context.Context) (err error) {
 		passes = 2
 	}
 	switch {
-	case d.asked.Best.Admits(firstMegabytes) && !d.asked.Best.Admits(rivalMegabytes):
+	case d.asked.Best.Admits(firstDelivered) && !d.asked.Best.Admits(rivalDelivered):
 		return skip("it is larger than --max-mb")
 	case first.unbeatable():
 		return skip("it could not do much better")

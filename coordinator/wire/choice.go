@@ -17,12 +17,13 @@ type Choice struct {
 	Models  []Offer `json:"models"`             // the cheapest first
 	Images  int     `json:"images"`             // held-out ones, which measure the models
 	AtSites bool    `json:"at_sites,omitempty"` // these are from the job's sites, and not from home
+	Int8    bool    `json:"int8,omitempty"`     // the teacher is stored and runs in int8
 	Chosen  string  `json:"chosen"`             // the model that evaluate.best chooses, or would choose
 	Reason  string  `json:"reason"`             // why
 	Folder  string  `json:"folder,omitempty"`   // of the chosen model; "": it was not written
 }
 
-// Offer is one of those models. Its costs are those of a Cost in float32.
+// Offer is one of those models. Its costs are those of the form in which it is delivered.
 type Offer struct {
 	Model      string   `json:"model"`                 // job.BestStudent, job.BestCascade or job.BestTeacher
 	Accuracy   *float64 `json:"accuracy,omitempty"`    // nil: the held-out images have no classes
@@ -82,6 +83,9 @@ func (c *Choice) Text(run string) string {
 	text := ""
 	if len(c.Models) > 1 {
 		text = "Models to choose from, in float32 on one core"
+		if c.Int8 {
+			text = "Models to choose from, with the teacher in int8, on one core"
+		}
 		if c.Images > 0 {
 			text += ", on " + plural.Count(c.Images, "held-out image")
 		}

@@ -227,7 +227,7 @@ type Costs struct {
 
 // Cost is what a network takes where it is used.
 type Cost struct {
-	Megabytes    float64 `json:"megabytes"`      // of its weights in float32
+	Megabytes    float64 `json:"megabytes"`      // of its weights, as they are stored
 	Milliseconds float64 `json:"milliseconds"`   // for one image with one thread, on the machine of the evaluation, without decoding
 	Int8         bool    `json:"int8,omitempty"` // it was timed with quantized weights
 

@@ -12,6 +12,7 @@ import (
 	"pupil/internal/base/filekind"
 	"pupil/internal/data/checksum"
 	"pupil/internal/net/arch"
+	"pupil/internal/net/blockwise"
 	"pupil/internal/net/onnxgraph"
 	"pupil/internal/net/yolo"
 	"pupil/storage"
@@ -55,6 +56,7 @@ type Model struct {
 	File    string               // the file of the weights in it
 	Files   []string             // all that was read of the folder
 	Torch   bool                 // it is a file of PyTorch's, whatever it is called
+	Int8    bool                 // it is stored in int8, and meant to run that way; the Tensors are in float32 all the same
 	Epsilon float32              // that the batch norms were trained with, see TensorsFor
 	Licence string               // as the Hugging Face hub names it; "": not known
 
@@ -120,6 +122,9 @@ func Open(ctx context.Context, address string, o Options) (*Model, error) {
 	}
 	if err == nil {
 		err = b.or(f.Metadata).checkVersion()
+	}
+	if err == nil {
+		m.Int8, err = blockwise.Unpack(f)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", where, err)

@@ -42,7 +42,7 @@ func Open(ctx context.Context, address string, o weights.Options) (*Model, error
 		return nil, fmt.Errorf("%s%w", where, err)
 	}
 	n.TakeRGB(s, &c)
-	found.Tensors = nil
+	c.Int8, found.Tensors = found.Int8, nil
 	return &Model{
 		Network: n, State: s, Config: c, Digest: found.Digest, Revised: found.Revised, Notes: found.Notes, Folder: found.Folder, File: found.File,
 		Licence: found.Licence, Source: found,

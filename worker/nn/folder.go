@@ -10,6 +10,7 @@ import (
 
 	"pupil/internal/base/schema"
 	"pupil/internal/net/arch"
+	"pupil/internal/net/blockwise"
 	"pupil/storage"
 	"pupil/storage/safetensors"
 )
@@ -55,6 +56,9 @@ type ModelConfig struct {
 	// Landmarks are where a face network wants five points [x, y] of a face, in pixels of its input: the eye on the image's left, the other eye,
 	// the nose, and the left and right corners of the mouth. Empty: it is not a face network.
 	Landmarks [][2]float64 `json:"landmarks,omitempty"`
+
+	// Int8 says that a transformer is stored in int8, and runs that way. The file of the weights records that, and config.json does not.
+	Int8 bool `json:"-"`
 
 	Provenance *Provenance `json:"provenance,omitempty"` // where the weights come from; nil: not known
 }
@@ -183,7 +187,10 @@ func LoadFolder(ctx context.Context, b storage.Bucket) (*Network, *State, ModelC
 		return fail(fmt.Errorf("%s/%s: %w", b.URL(), ConfigFile, err))
 	}
 	s := n.NewState()
-	weights, err := importFolder(ctx, b, func(f *safetensors.File) error { return n.Import(s, f) })
+	weights, err := importFolder(ctx, b, func(f *safetensors.File) error {
+		c.Int8 = f.Metadata[blockwise.Metadata] != ""
+		return n.Import(s, f)
+	})
 	if err != nil {
 		return fail(err)
 	}
@@ -209,6 +216,9 @@ func importFolder(ctx context.Context, b storage.Bucket, take func(*safetensors.
 	}
 	f, err := safetensors.Decode(data)
 	if err == nil {
+		_, err = blockwise.Unpack(f)
+	}
+	if err == nil {
 		err = take(f)
 	}
 	if err != nil {
@@ -228,7 +238,11 @@ func SaveFolder(ctx context.Context, b storage.Bucket, n *Network, s *State, c M
 		return fmt.Errorf("save %s: %w", b.URL(), err)
 	}
 	weights := n.Export(s)
-	weights.Metadata = metadata
+	if weights.Metadata = metadata; c.Int8 {
+		if err := blockwise.Pack(weights); err != nil {
+			return fmt.Errorf("save %s: %w", b.URL(), err)
+		}
+	}
 	if err := safetensors.Put(ctx, b, WeightsFile, weights); err != nil {
 		return err
 	}

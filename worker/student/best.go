@@ -127,16 +127,16 @@ func (c *contest) compare(ctx context.Context, r *Report) (err error) {
 		return err
 	}
 	c.report("its speed")
-	exact, err := NewModel(c.teacher.Network, c.teacher.State, c.teacher.Config) // in float32, as predict runs it
+	delivered, err := NewModel(c.teacher.Network, c.teacher.State, c.deliveredConfig())
 	if err != nil {
 		return err
 	}
 	debug.FreeOSMemory() // of the teacher's file, before its weights are packed once more
-	cost, err := exact.Cost()
+	cost, err := delivered.Cost()
 	if err != nil {
 		return err
 	}
-	c.options.Teacher = cascade.Cost{Milliseconds: cost.Milliseconds, Megabytes: cost.Megabytes}
+	c.options.Teacher, c.choice.Int8 = cascade.Cost{Milliseconds: cost.Milliseconds, Megabytes: cost.Megabytes}, cost.Int8
 	c.choice.Models = append(c.choice.Models, offerOf(job.BestTeacher, c.options.Teacher))
 	if t, ok := c.job.Task.(task.Targeted); ok {
 		return c.compareScores(ctx, t, r.Score)

@@ -68,6 +68,14 @@ func (c *contest) deliver(ctx context.Context) (err error) {
 	return student.file(ctx, nn.ConfigFile)
 }
 
+// deliveredConfig is that of the teacher as a run delivers it. A transformer stays in int8 if the job has run it that way, since the planner has then found
+// that int8 hardly changes its features, and the head was fitted to those.
+func (c *contest) deliveredConfig() nn.ModelConfig {
+	config := c.teacher.Config
+	config.Int8 = c.teacher.Int8 && config.Transformer.Depth > 0
+	return config
+}
+
 // writeTeacher saves the teacher's network as the job has prepared its images, and a head. It returns their digests in a cascade's record.
 func (c *contest) writeTeacher(ctx context.Context, to storage.Bucket, h *Head) (r cascade.Record, err error) {
 	var metadata map[string]string
@@ -75,7 +83,7 @@ func (c *contest) writeTeacher(ctx context.Context, to storage.Bucket, h *Head) 
 		metadata = map[string]string{"license": licence}
 	}
 	debug.FreeOSMemory() // saving and loading each take two copies of the weights
-	if err := nn.SaveFolder(ctx, to, c.teacher.Network, c.teacher.State, c.teacher.Config, metadata); err != nil {
+	if err := nn.SaveFolder(ctx, to, c.teacher.Network, c.teacher.State, c.deliveredConfig(), metadata); err != nil {
 		return r, err
 	}
 	debug.FreeOSMemory()
@@ -101,6 +109,11 @@ func (c *contest) writeCascade(ctx context.Context, to storage.Bucket, h *Head) 
 		return err
 	}
 	r.Version, r.Student, r.Source = cascade.Version, c.final.Digest, c.job.Spec.Teacher.SHA256
+	if c.deliveredConfig().Int8 { // whose stored weights are no longer those by which an update knows its teacher
+		if r.Original, err = originOf(r.Source, c.teacher); err != nil {
+			return err
+		}
+	}
 	gaps := c.options.Curve.Gaps
 	r.Threshold, r.Gaps = c.options.Threshold(), subset.Pick(gaps, subset.Spread(subset.All(len(gaps)), mostGaps))
 	copied := &Model{Folder: to, Digest: c.final.Digest, base: c.final.base}

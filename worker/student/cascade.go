@@ -10,8 +10,10 @@ import (
 	"pupil/internal/kernel/vector"
 	"pupil/internal/learn/cascade"
 	"pupil/internal/learn/confidence"
+	"pupil/internal/learn/unsure"
 	"pupil/storage"
 	"pupil/worker/nn"
+	"pupil/worker/setup"
 	"pupil/worker/student/images"
 )
 
@@ -21,8 +23,9 @@ type Cascade struct {
 	Threshold float64 // an image goes to the teacher if the student's two best logits are closer than this
 	Source    string  // teacher.sha256 of the student's job
 
-	gaps    cascade.Gaps
-	student *confidence.Record // whose bias counts for the gap; may be nil
+	original string // see cascade.Record
+	gaps     cascade.Gaps
+	student  *confidence.Record // whose bias counts for the gap; may be nil
 }
 
 // Cascade is nil unless the classifier is the own one of a cascade's student.
@@ -38,6 +41,23 @@ func shifted(logits []float32, r *confidence.Record) []float32 {
 	logits = slices.Clone(logits)
 	confidence.Shift(logits, r)
 	return logits
+}
+
+// Origin names the teacher whose features are kept with the unsure images, as an update knows it.
+func (c *Cascade) Origin() (string, error) {
+	if c.original != "" {
+		return c.original, nil
+	}
+	return originOf(c.Source, c.Teacher.Model)
+}
+
+// originOf is unsure.Identify for a model.
+func originOf(pin string, m *Model) (string, error) {
+	view, err := setup.Plain(m.Config)
+	if err != nil {
+		return "", err
+	}
+	return string(unsure.Identify(pin, view.Config(), append([][]float32{m.State.Params}, m.State.Fixed...)...)), nil
 }
 
 // Share is the part of the held-out images that goes to the teacher.
@@ -77,7 +97,7 @@ func (m *Model) openCascade(ctx context.Context, c *Classifier) error {
 		}
 		teacher, err := openFallback(ctx, storage.Prefix(m.Folder, cascade.TeacherFolder), r, c.Classes)
 		if err == nil {
-			c.cascade = &Cascade{Teacher: teacher, Threshold: r.Threshold, Source: r.Source, gaps: r.Gaps, student: c.confidence}
+			c.cascade = &Cascade{Teacher: teacher, Threshold: r.Threshold, Source: r.Source, original: r.Original, gaps: r.Gaps, student: c.confidence}
 		}
 		return err
 	})

@@ -9,6 +9,7 @@ import (
 	"pupil/augment"
 	"pupil/coordinator/wire"
 	"pupil/internal/base/system"
+	"pupil/internal/net/blockwise"
 )
 
 // Cost measures the network: the size of its weights in float32, and the shortest of a few runs on one image with one thread.
@@ -19,9 +20,14 @@ func (m *Model) Cost() (*wire.Cost, error) {
 		return nil, err
 	}
 	defer release()
-	c := &wire.Cost{Milliseconds: math.Inf(1), Int8: m.Int8}
+	c := &wire.Cost{Milliseconds: math.Inf(1), Int8: m.Int8 || m.Config.Int8}
 	for _, l := range m.Network.Layers() {
 		c.Megabytes += 4 * float64(l.Parameters) / 1e6
+	}
+	if m.Config.Int8 {
+		for _, p := range m.Network.Graph().Fixed {
+			c.Megabytes -= float64(blockwise.Saved(p.Name, p.Shape)) / 1e6
+		}
 	}
 	if m.State.Ranges != nil {
 		if c.Flash, c.RAM, err = Footprint(m.Config); err != nil {

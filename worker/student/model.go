@@ -36,7 +36,8 @@ type Model struct {
 	// MaxPixels lets images be larger than augment.Decode takes them; see augment.DecodeWithin. It is set before the model is used.
 	MaxPixels int
 
-	// Int8 computes in int8 and int16; see nn.FreezeConfig.Quantized. It is set before the model is used.
+	// Int8 computes in int8 and int16; see nn.FreezeConfig.Quantized. It is set before the model is used. A network that is stored in int8
+	// runs that way regardless.
 	Int8 bool
 
 	// Cache keeps what Stream computes, if the network is costly and has a Digest; nil: nothing is kept. It is set before the model is used.
@@ -155,7 +156,7 @@ func NewModel(n *nn.Network, s *nn.State, c nn.ModelConfig) (*Model, error) {
 	}
 	m.frozen = sync.OnceValues(func() (*nn.Frozen, error) {
 		m.settled.Store(true)
-		return m.Network.FreezeAsTrained(m.State, m.Config, nn.FreezeConfig{Quantized: m.Int8})
+		return m.Network.FreezeAsTrained(m.State, m.Config, nn.FreezeConfig{Quantized: m.Int8 || m.Config.Int8})
 	})
 	return m, nil
 }

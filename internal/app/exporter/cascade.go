@@ -57,6 +57,9 @@ func (e *Exporter) cascadeFiles(ctx context.Context, key string, c export.Config
 	}
 	s.describe(e.task, c)
 	s.Features, s.Usage, s.Cascade = 0, both.Usage(key), &CascadeSummary{Teacher: teacher.Digest, Threshold: rule.Threshold, Share: rule.Share()}
+	if teacher.Config.Int8 {
+		e.console.Note("the file has the teacher in float32, so it is larger than the cascade's folder, and a close call may go the other way than in predict")
+	}
 	if len(e.Images) > 0 { // the run's held-out images have set the threshold, and a refit may have learned them
 		if err := e.measureCascade(ctx, c.Classes(), s); err != nil {
 			return nil, err

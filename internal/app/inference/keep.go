@@ -6,7 +6,6 @@ import (
 	"pupil/internal/base/usage"
 	"pupil/internal/learn/unsure"
 	"pupil/storage/diskcache"
-	"pupil/worker/setup"
 	"pupil/worker/student"
 )
 
@@ -45,13 +44,11 @@ func (k Keeping) Open(classifier *student.Classifier, faces bool, warn func(text
 		keepers.Site, err = unsure.Open(*k.Folder, limit, "", warn)
 		return keepers, err
 	}
-	c := classifier.Cascade()
-	view, err := setup.Plain(c.Teacher.Model.Config)
+	teacher, err := classifier.Cascade().Origin()
 	if err != nil {
 		return keepers, err
 	}
-	s := c.Teacher.Model.State
-	if keepers.Unsure, err = unsure.Open(*k.Folder, limit, unsure.Identify(c.Source, view.Config(), append([][]float32{s.Params}, s.Fixed...)...), warn); err != nil {
+	if keepers.Unsure, err = unsure.Open(*k.Folder, limit, unsure.Teacher(teacher), warn); err != nil {
 		return keepers, err
 	}
 	if keepers.Unsure.Classes = classifier.Classes; classifier.Sites != nil {

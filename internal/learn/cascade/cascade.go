@@ -35,6 +35,8 @@ type Record struct {
 	Head    string `json:"head"`             // SHA-256 of its head's file
 	Source  string `json:"source,omitempty"` // teacher.sha256 of the job that it was copied from
 
+	Original string `json:"original,omitempty"` // the unsure.Teacher that it was rounded from; "": it is in float32
+
 	Threshold float64 `json:"threshold"` // an image with a smaller Gap goes to the teacher
 	Gaps      Gaps    `json:"gaps"`
 }

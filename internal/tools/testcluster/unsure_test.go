@@ -10,6 +10,7 @@ import (
 
 	"pupil/coordinator/job"
 	"pupil/coordinator/studio"
+	"pupil/internal/net/blockwise"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testmodel"
@@ -119,4 +120,23 @@ func TestUpdateFromUnsureImagesWithoutLabels(t *testing.T) {
 			t.Errorf("%s: %+v, after %+v", name, second.Init, first.Init)
 		}
 	}
+}
+
+// TestCascadeInInt8: a transformer that has taught in int8 is delivered that way. It answers alike in a cascade and alone, and an update takes its features.
+func TestCascadeInInt8(t *testing.T) {
+	t.Parallel()
+	u := updater{t, clothes(t, 40)}
+	first := u.do("train few/train run --best=cascade --set teacher.quantized=true" + hasty(testmodel.Folder(t, "dinov2")))
+	weights := testfile.Read(t, u.path("run/best/teacher/model.safetensors"))
+	if stored := first.Choice.Offer("teacher").Megabytes; !first.Choice.Int8 || !bytes.Contains(weights, []byte(blockwise.Metadata)) || 1e6*stored > float64(len(weights)) {
+		t.Errorf("the teacher has %d bytes; %+v", len(weights), first.Choice)
+	}
+	predict := func(model string, flags ...string) string {
+		return worker(t, append([]string{"predict", u.path(model), u.path("few/test/0")}, flags...)...)
+	}
+	if alone := predict("run/best/teacher"); alone != predict("run/best/teacher", "--int8") || alone != predict("run", "--teacher-share=1") {
+		t.Errorf("alone, it answers\n%sand in the cascade\n%s", alone, predict("run", "--teacher-share=1"))
+	}
+	kept := u.keepUnsure("run", "few/test")
+	u.learnsKept(u.do("update run --unlabelled unsure --set steps=10"), kept)
 }
