@@ -76,7 +76,7 @@ func scenarios() map[string]scenario {
 		"classes-from-a-file":     {Config: train(5, Config{Pictures: "few", Teacher: "few.npy"})},
 		"classes-from-words":      {Config: train(5, Config{Pictures: "heap", Classes: []string{"cat", "dog", "other"}})},
 		"best-slow-teacher":       {Config: train(1, Config{Pictures: "few", Best: "auto"}), skills: slow},
-		"best-within-limits":      {Config: train(10, Config{Pictures: "classes", Best: "auto", MaxMegabytes: 150})},
+		"best-within-limits":      {Config: train(10, Config{Pictures: "classes", Best: "auto", MaxMegabytes: 100})},
 		"best-from-words":         {Config: train(5, Config{Pictures: "heap", Classes: []string{"cat", "dog"}, Best: "auto"})},
 		"few-labels":              {Config: train(10, few)},
 		"few-labels-poor-rival":   {Config: train(3, large), skills: map[string]skill{"siglip": {0.15, 0.7, 0.3}}},
