@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"golang.org/x/sys/cpu"
 
 	"pupil/internal/base/system"
 	"pupil/internal/cli/config"
@@ -69,6 +70,9 @@ func (c *contest) findPython(ctx context.Context) error {
 	return nil
 }
 
+// hasBfloat16 reports whether the processor multiplies in bfloat16, which the peers can use.
+func hasBfloat16() bool { return cpu.X86.HasAVX512BF16 || cpu.X86.HasAMXBF16 }
+
 // eachCase measures the cases whose names match a regular expression.
 func eachCase[T any](only string, cases []T, measure func(T) error) error {
 	pattern, err := regexp.Compile(only)
@@ -92,13 +96,13 @@ type cost struct{ Wall, CPU float64 }
 
 // timed repeats work, and returns its mean cost.
 func timed(times int, work func() error) (cost, error) {
-	start, cpu := time.Now(), system.ProcessorSeconds()
+	start, before := time.Now(), system.ProcessorSeconds()
 	for range times {
 		if err := work(); err != nil {
 			return cost{}, err
 		}
 	}
-	return cost{time.Since(start).Seconds() / float64(times), (system.ProcessorSeconds() - cpu) / float64(times)}, nil
+	return cost{time.Since(start).Seconds() / float64(times), (system.ProcessorSeconds() - before) / float64(times)}, nil
 }
 
 // entrant is one program in a contest.

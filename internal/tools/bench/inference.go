@@ -45,7 +45,11 @@ func teacherCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return c.infer(ctx, m, address, images, size, "transformers", "onnxruntime", "onnxruntime_int8", "openvino")
+			runtimes := []string{"transformers", "onnxruntime", "onnxruntime_int8", "openvino", "openvino_int8"}
+			if hasBfloat16() {
+				runtimes = append(runtimes, "transformers_bfloat16", "openvino_bfloat16")
+			}
+			return c.infer(ctx, m, address, images, size, runtimes...)
 		})
 	})
 	f := cmd.Flags()
@@ -146,10 +150,10 @@ func (c *contest) infer(ctx context.Context, m *student.Model, name, pattern str
 	if err := c.takeTurns(ctx, all...); err != nil {
 		return err
 	}
-	header(fmt.Sprint(name, ", ", size), "ms", "images/s", "ratio", "error")
+	header(fmt.Sprint(name, ", ", size), "ms", "images/s", "ratio", "ratio for Pupil's int8", "error")
 	for _, e := range all {
-		fmt.Printf("| %s | %.1f | %.1f | %s | %s |\n", e.name, 1e3*median(e.wall), float64(size.batch)/median(e.wall), ratio(e.wall, all[0].wall),
-			relativeError(features[e.name], features["transformers"], size.batch))
+		fmt.Printf("| %s | %.1f | %.1f | %s | %s | %s |\n", e.name, 1e3*median(e.wall), float64(size.batch)/median(e.wall), ratio(e.wall, all[0].wall),
+			ratio(e.wall, all[1].wall), relativeError(features[e.name], features["transformers"], size.batch))
 	}
 	return nil
 }

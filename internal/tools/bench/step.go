@@ -115,7 +115,7 @@ func (c *contest) step(ctx context.Context, s stepCase, compile bool) error {
 	if err := agree(ctx, m, ours, torch); err != nil {
 		return err
 	}
-	if err := torch.call("optimise", object{"compile": compile}, nil); err != nil {
+	if err := torch.call("optimise", object{"compile": compile, "bfloat16": hasBfloat16()}, nil); err != nil {
 		return err
 	}
 	run := func() (cost, error) {

@@ -6,7 +6,7 @@ import numpy
 
 import harness
 
-os.environ.update(OPENVINO_TELEMETRY_OPTOUT="1", ORT_DISABLE_TELEMETRY="1", HF_HUB_DISABLE_TELEMETRY="1")
+os.environ.update(OPENVINO_TELEMETRY_OPTOUT="1", NNCF_CI="1", ORT_DISABLE_TELEMETRY="1", HF_HUB_DISABLE_TELEMETRY="1")
 
 
 class Inference(harness.Peer):
@@ -28,9 +28,7 @@ class Inference(harness.Peer):
         batch = torch.from_numpy(self.images).contiguous(memory_format=torch.channels_last)
         return torch.inference_mode()(lambda: model(batch))
 
-    def transformers(self):
-        """Also exports the model for the other runtimes, in the ways that made them fastest."""
-        import openvino
+    def hub_network(self):
         import torch
         import transformers
 
@@ -57,12 +55,24 @@ class Inference(harness.Peer):
         name, _, revision = self.model.removeprefix("hf://").partition("@")
         detects = transformers.AutoConfig.from_pretrained(name, revision=revision or None).model_type.startswith("owl")
         part, kind = (Heads, transformers.AutoModelForZeroShotObjectDetection) if detects else (Pooled, transformers.AutoModel)
-        network = part(kind.from_pretrained(name, revision=revision or None)).eval().requires_grad_(False)
-        batch = torch.from_numpy(self.images)
+        return part(kind.from_pretrained(name, revision=revision or None)).eval().requires_grad_(False)
+
+    def transformers(self):
+        """Also exports the model for the other runtimes, in the ways that made them fastest."""
+        import openvino
+        import torch
+
+        network, batch = self.hub_network(), torch.from_numpy(self.images)
         torch.onnx.export(network, (batch,), self.stem + ".onnx", input_names=["images"], opset_version=20, dynamo=False)
         converted = openvino.convert_model(torch.export.export(network, (batch,)), input=list(batch.shape))
         openvino.save_model(converted, self.stem + ".xml", compress_to_fp16=False)
         return torch.inference_mode()(lambda: network(batch))
+
+    def transformers_bfloat16(self):
+        import torch
+
+        network, batch = self.hub_network().bfloat16(), torch.from_numpy(self.images)
+        return torch.inference_mode()(lambda: network(batch.bfloat16()).float())
 
     def onnxruntime(self, ending=".onnx"):
         import onnxruntime
@@ -103,12 +113,25 @@ class Inference(harness.Peer):
         quantization.quantize_dynamic(self.stem + ".onnx", self.stem + ".int8.onnx", op_types_to_quantize=["MatMul"], per_channel=True)
         return self.onnxruntime(".int8.onnx")
 
-    def openvino(self):
+    def compile(self, model, **options):
         import openvino
 
-        options = {"INFERENCE_NUM_THREADS": self.threads, "INFERENCE_PRECISION_HINT": "f32", "PERFORMANCE_HINT": "LATENCY"}
-        compiled = openvino.compile_model(self.stem + ".xml", "CPU", options)
+        compiled = openvino.compile_model(model, "CPU", {"INFERENCE_NUM_THREADS": self.threads, "PERFORMANCE_HINT": "LATENCY", **options})
         return lambda: compiled(self.images)[0]
+
+    def openvino(self):
+        return self.compile(self.stem + ".xml", INFERENCE_PRECISION_HINT="f32")
+
+    def openvino_bfloat16(self):
+        return self.compile(self.stem + ".xml", INFERENCE_PRECISION_HINT="bf16")
+
+    def openvino_int8(self):
+        """Calibrates on the very images that it is then given, which flatters its error. What stays in floats gets OpenVINO's own choice of precision."""
+        import nncf
+        import openvino
+
+        model = openvino.Core().read_model(self.stem + ".xml")
+        return self.compile(nncf.quantize(model, nncf.Dataset([self.images]), model_type=nncf.ModelType.TRANSFORMER, subset_size=1))
 
 
 Inference().serve()

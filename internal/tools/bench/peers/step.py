@@ -19,7 +19,7 @@ MARGINAL_FLOOR = 1e-6  # of the target of a natural update
 
 
 class Network:
-    """A network and its images, in one of the two memory layouts."""
+    """A network and its images, in one of the two memory layouts, and in float32 or mixed precision."""
 
     def __init__(self, config, folder, name):
         self.model = networks.build(config, os.path.join(folder, name + ".safetensors"))
@@ -27,7 +27,12 @@ class Network:
         self.moments = {}  # the optimiser's, by parameter
         self.use("contiguous")
 
-    def use(self, layout):
+    def forward(self, images):
+        with torch.autocast("cpu", torch.bfloat16, enabled=self.mixed):
+            return self.model(images).float()
+
+    def use(self, layout, mixed=False):
+        self.mixed = mixed
         self.model.to(memory_format=LAYOUTS[layout])
         self.images = self.images.contiguous(memory_format=LAYOUTS[layout])
         for parameter, state in self.moments.items():  # the fused update takes them to lie as their parameter does
@@ -88,11 +93,11 @@ class Step:
 
     def teach(self):
         with torch.no_grad():
-            return self.teacher.model(self.teacher.images)
+            return self.teacher.forward(self.teacher.images)
 
     def learn(self, teacher, lanes=1):
         self.optimizer.zero_grad(set_to_none=True)
-        parts = [self.student.model(x) for x in self.student.images.chunk(lanes)]
+        parts = [self.student.forward(x) for x in self.student.images.chunk(lanes)]
         loss = self.prior.loss(teacher, parts[0] if lanes == 1 else torch.cat(parts))
         loss.backward()
         self.optimizer.step()
@@ -110,13 +115,13 @@ class Step:
             losses.append(self.learn(self.teach(), lanes))
         return losses
 
-    def use(self, layout):
+    def use(self, *form):
         for n in self.networks.values():
-            n.use(layout)
+            n.use(*form)
 
-    def parts(self, layout):
-        """The two parts of a step that have a layout of their own."""
-        self.use(layout)
+    def parts(self, form):
+        """The two parts of a step that have a layout and a precision of their own."""
+        self.use(*form)
         teacher = self.teach()
         return {"teacher": self.teach, "student": lambda: self.learn(teacher)}
 
@@ -164,8 +169,8 @@ class Tuning(Step):
     def teach(self):
         return self.answers
 
-    def parts(self, layout):
-        self.use(layout)
+    def parts(self, form):
+        self.use(*form)
         return {"student": self.run}
 
 
@@ -177,14 +182,16 @@ class Trainer(harness.Peer):
         self.run = self.step.run
         return self.step.check(lanes)
 
-    def optimise(self, compile):
-        """Gives each network the layout that takes less CPU time, which other programs disturb less than the wall clock."""
+    def optimise(self, compile, bfloat16):
+        """Gives each network the layout and precision that take the least CPU time, which other programs disturb less than the wall clock."""
+        forms = [(layout, mixed) for layout in LAYOUTS for mixed in {False, bfloat16}]
         spent = {name: {} for name in self.step.networks}
-        for layout in LAYOUTS:
-            for name, part in self.step.parts(layout).items():
-                spent[name][layout] = min(timeit.repeat(part, timer=time.process_time, repeat=2, number=1))
+        for form in forms:
+            for name, part in self.step.parts(form).items():
+                spent[name][form] = min(timeit.repeat(part, timer=time.process_time, repeat=2, number=1))
         for name, network in self.step.networks.items():
-            network.use(min(LAYOUTS, key=spent[name].get))
+            network.use(*min(forms, key=spent[name].get))
+            print(name, "in bfloat16" if network.mixed else "in float32", file=sys.stderr)
             if compile:
                 from torch._inductor import config
 
