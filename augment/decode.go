@@ -84,25 +84,6 @@ func DecodeWithin(data []byte, channels int, background [3]uint8, most int) (*Im
 	return m, err
 }
 
-// DecodeAtLeast is Decode for small images of large ones: a JPEG is made smaller by 2, 4 or 8 while it is read, as long as its shorter side keeps
-// so many pixels. Deep values that would be hard to see are stretched from black to white.
-func DecodeAtLeast(data []byte, channels, side int) (*Image, error) {
-	if f, err := sniff(data); err == nil && f.name == "JPEG" {
-		if _, width, height, err := Describe(data); err == nil {
-			for factor := 8; factor > 1; factor /= 2 {
-				if min(width, height) >= factor*side {
-					if m, ok := fast.DecodeReduced(data, factor); ok {
-						return (*Image)(m).Convert(channels).upright(f.orientation(data)), nil
-					}
-					break
-				}
-			}
-		}
-	}
-	m, _, err := Interpolated.decode(data, channels, toneMap{Tones: Tones{Background: Grey}, under: midGrey, own: true}, 0)
-	return m, err
-}
-
 func (f format) read(data []byte, channels int, t toneMap, most int, by Decoding) (m *Image, shared bool, err error) {
 	c, err := f.size(data)
 	if err != nil {

@@ -49,17 +49,28 @@ const kept = 1 << 24
 // image/jpeg then reads it or says what is wrong. The caller has checked the size. data is not kept. It is safe for
 // concurrent use.
 func Decode(data []byte) (*Image, bool) {
-	if len(data) < 4 || data[0] != 0xff || data[1] != markerSOI {
-		return nil, false
-	}
-	d := decoders.Get().(*decoder)
-	defer decoders.Put(d)
-	d.reset(data)
-	defer d.reset(nil)
-	if !d.header() || !d.decode() {
+	d := newDecoder(data)
+	defer d.release()
+	if !d.open() || !d.decode() {
 		return nil, false
 	}
 	return d.image(), true
+}
+
+func newDecoder(data []byte) *decoder {
+	d := decoders.Get().(*decoder)
+	d.reset(data)
+	return d
+}
+
+func (d *decoder) release() {
+	d.reset(nil)
+	decoders.Put(d)
+}
+
+// open reads the file up to its first scan.
+func (d *decoder) open() bool {
+	return len(d.data) >= 4 && d.data[0] == 0xff && d.data[1] == markerSOI && d.header()
 }
 
 func (d *decoder) reset(data []byte) {
@@ -158,26 +169,38 @@ func (c *component) write(x, y, last int, coefficients *[64]int32) {
 func (d *decoder) image() *Image {
 	n := min(len(d.components), 3)
 	m := &Image{d.width, d.height, n, make([]uint8, d.width*d.height*n)}
+	for y := range d.height {
+		d.pixels(m.Pix[y*d.width*n:][:d.width*n], y)
+	}
+	return m
+}
+
+// pixels writes row y of the image. A grey image gets as many channels as dst has room for.
+func (d *decoder) pixels(dst []uint8, y int) {
+	var rows [4][]uint8
+	spare := d.spareRows()
+	for i := range d.components {
+		rows[i] = d.row(&d.components[i], y, spare[i*d.width:][:d.width])
+	}
+	switch {
+	case len(dst) == d.width:
+		copy(dst, rows[0])
+	case len(d.components) == 1:
+		join(dst, rows[0], rows[0], rows[0])
+	case d.plain:
+		join(dst, rows[0], rows[1], rows[2])
+	default:
+		kernel.FromYCbCr(dst, rows[0], rows[1], rows[2])
+	}
+	if len(d.components) == 4 {
+		ink(dst, rows[3], !d.plain)
+	}
+}
+
+// spareRows has room for a row of each component.
+func (d *decoder) spareRows() []uint8 {
 	if len(d.rows) < 4*d.width {
 		d.rows = make([]uint8, 4*d.width)
 	}
-	var rows [4][]uint8
-	for y := range d.height {
-		for i := range d.components {
-			rows[i] = d.row(&d.components[i], y, d.rows[i*d.width:][:d.width])
-		}
-		dst := m.Pix[y*d.width*n:][:d.width*n]
-		switch {
-		case n == 1:
-			copy(dst, rows[0])
-		case d.plain:
-			join(dst, rows[0], rows[1], rows[2])
-		default:
-			kernel.FromYCbCr(dst, rows[0], rows[1], rows[2])
-		}
-		if len(d.components) == 4 {
-			ink(dst, rows[3], !d.plain)
-		}
-	}
-	return m
+	return d.rows
 }

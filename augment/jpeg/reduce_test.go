@@ -5,9 +5,11 @@ import (
 	"image"
 	"image/color"
 	stdjpeg "image/jpeg"
+	"reflect"
 	"strings"
 	"testing"
 
+	"pupil/augment"
 	"pupil/augment/jpeg"
 )
 
@@ -44,6 +46,11 @@ func compareReduced(t *testing.T, name string, data []byte) {
 		if !ok || m.Width != (whole.Width+factor-1)/factor || m.Height != (whole.Height+factor-1)/factor || m.Channels != whole.Channels {
 			t.Fatalf("%s / %d: read %v, %+v", name, factor, ok, m)
 		}
+		var rows []uint8
+		all, ok := jpeg.DecodeSizes(data, func(rgb []uint8) { rows = append(rows, rgb...) }, factor, 1)
+		if !ok || !reflect.DeepEqual(all, []*jpeg.Image{m, whole}) || !bytes.Equal(rows, (*augment.Image)(whole).Convert(3).Pix) {
+			t.Errorf("%s / %d: DecodeSizes gives other pixels", name, factor)
+		}
 		total := 0
 		for i, v := range m.Pix {
 			x, y, c := i/m.Channels%m.Width, i/m.Channels/m.Width, i%m.Channels
@@ -78,6 +85,9 @@ func FuzzDecodeReduced(f *testing.F) {
 		m, reduced := jpeg.DecodeReduced(data, factor)
 		if known := factor == 2 || factor == 4 || factor == 8; reduced != (ok && known) {
 			t.Fatalf("whole it is read %v, reduced by %d %v", ok, factor, reduced)
+		}
+		if all, ok := jpeg.DecodeSizes(data, func([]uint8) {}, factor); reduced && (!ok || !reflect.DeepEqual(all[0], m)) {
+			t.Fatalf("DecodeSizes differs at 1/%d", factor)
 		}
 		if reduced && (m.Width != (whole.Width+factor-1)/factor || len(m.Pix) != m.Width*m.Height*m.Channels) {
 			t.Fatalf("%d x %d became %d x %d with %d values", whole.Width, whole.Height, m.Width, m.Height, len(m.Pix))

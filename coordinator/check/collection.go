@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"pupil/augment"
 	"pupil/internal/data/imagefile"
 	"pupil/internal/data/source"
 	"pupil/internal/review"
@@ -44,10 +45,10 @@ func (c *Collection) Add(ctx context.Context, s *dataset.Source, folder string, 
 		c.spill = review.NewSpill()
 	}
 	images, faults := make([]review.Picture, len(s.Images)), make([]error, len(s.Images))
-	survey, err := s.SurveyWith(ctx, progress, func(i int, data []byte, taken time.Time, err error) {
+	survey, err := s.SurveyPixels(ctx, progress, review.MeasuredSide, func(i int, grey *augment.Image, taken time.Time, err error) {
 		images[i].Taken, faults[i] = taken, err
 		if err == nil {
-			images[i].Pixels, faults[i] = review.Measure(data)
+			images[i].Pixels = review.Summarise(grey)
 			c.spill.Take(images[i].Pixels)
 		}
 	})

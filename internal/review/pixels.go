@@ -9,10 +9,10 @@ import (
 	"pupil/internal/kernel/vector"
 )
 
-const (
-	blurredBelow = 0.12 // sharpness
-	measuredSide = 192  // sharpness is judged at about the size at which networks see an image
-)
+const blurredBelow = 0.12 // sharpness
+
+// MeasuredSide is the shorter side at which sharpness is judged. It is about the size at which networks see an image.
+const MeasuredSide = 192
 
 // Pixels summarises an image's grey pixels for a review.
 type Pixels struct {
@@ -28,18 +28,23 @@ type Pixels struct {
 
 // Measure decodes an image and summarises it.
 func Measure(data []byte) (*Pixels, error) {
-	m, err := augment.DecodeAtLeast(data, 1, measuredSide)
+	m, err := augment.DecodeAtLeast(data, 1, MeasuredSide)
 	if err != nil {
 		return nil, err
 	}
+	return Summarise(m), nil
+}
+
+// Summarise is Measure for an image that is decoded in grey.
+func Summarise(m *augment.Image) *Pixels {
 	p := &Pixels{aspect: float32(m.Width) / float32(m.Height), side: min(m.Width, m.Height)}
-	if factor := p.side / measuredSide; factor > 1 {
+	if factor := p.side / MeasuredSide; factor > 1 {
 		m = shrink(m, m.Width/factor, m.Height/factor)
 	}
 	p.thumb = (*[duplicate.Side * duplicate.Side]uint8)(shrink(m, duplicate.Side, duplicate.Side).Pix)
 	p.dark, p.light = levels(m.Pix)
 	p.sharpness = sharpness(m)
-	return p, nil
+	return p
 }
 
 // shrink resizes a grey image, by the mean of the area that each new pixel covers.
@@ -88,14 +93,14 @@ func levels(pix []uint8) (dark, light uint8) {
 // sharpness compares the second differences of pixels 1 and 4 apart, along rows and along columns, and returns the smaller ratio: 1 for noise,
 // 0.5 for crisp edges, and under 1/16 for what is smooth. Fourth powers let the strongest edges decide, so that a blurred background does not count.
 func sharpness(m *augment.Image) float64 {
-	const far, grain = 4, 3 // differences up to grain come from rounding and compression
+	const far = 4
 	least := 1.0
 	for _, step := range []int{1, m.Width} {
 		var fine, coarse int64
 		for y := far; y < m.Height-far; y++ {
 			at := y*m.Width + far
-			fine += bends(m.Pix, at, m.Width-2*far, step, grain)
-			coarse += bends(m.Pix, at, m.Width-2*far, far*step, 0)
+			fine += bends(m.Pix, at, m.Width-2*far, step, &finePowers)
+			coarse += bends(m.Pix, at, m.Width-2*far, far*step, &coarsePowers)
 		}
 		if coarse > 0 {
 			least = min(least, math.Sqrt(math.Sqrt(float64(fine)/float64(coarse))))
@@ -104,17 +109,25 @@ func sharpness(m *augment.Image) float64 {
 	return least
 }
 
-// bends sums the fourth powers of the second differences around n pixels, each less the grain.
-func bends(pix []uint8, first, n, distance int, grain int64) (sum int64) {
+// fourthPowers lists those of all second differences, each less the grain. The negative differences come last.
+func fourthPowers(grain int64) (powers [1024]int64) {
+	for i := range powers {
+		d := max(int64(min(i, len(powers)-i))-grain, 0)
+		powers[i] = d * d * d * d
+	}
+	return powers
+}
+
+var finePowers, coarsePowers = fourthPowers(3), fourthPowers(0) // differences up to 3 come from rounding and compression
+
+// bends sums the powers of the second differences around n pixels.
+func bends(pix []uint8, first, n, distance int, powers *[1024]int64) (sum int64) {
 	if n <= 0 {
 		return 0
 	}
 	before, after := pix[first-distance:][:n], pix[first+distance:][:n]
 	for i, v := range pix[first:][:n] {
-		d := int64(before[i]) + int64(after[i]) - 2*int64(v)
-		d = max(d, -d, grain) - grain
-		d *= d
-		sum += d * d
+		sum += powers[uint(int(before[i])+int(after[i])-2*int(v))%uint(len(powers))]
 	}
 	return sum
 }

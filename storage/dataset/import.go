@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"sync"
 
 	"pupil/internal/base/system"
@@ -140,7 +141,7 @@ func fill(ctx context.Context, w *Writer, j *journal, images []Image, o ImportOp
 	return ctx.Err()
 }
 
-// prepare reads and decodes an image.
+// prepare reads an image, and decodes it unless a survey has.
 func prepare(ctx context.Context, m Image) (p prepared) {
 	if p.err = ctx.Err(); p.err != nil {
 		return p
@@ -148,7 +149,9 @@ func prepare(ctx context.Context, m Image) (p prepared) {
 	if p.data, p.err = m.Read(ctx); p.err != nil {
 		return p
 	}
-	if err := p.stats.addEncoded(p.data); err != nil {
+	if c := m.counted; c != nil && c.checksum == crc32.ChecksumIEEE(p.data) {
+		p.stats = c.statistics
+	} else if err := p.stats.addEncoded(p.data); err != nil {
 		p.err = fmt.Errorf("%w: %w", ErrImage, err)
 	}
 	return p

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"image"
 	"image/png"
+	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -98,4 +99,38 @@ func exampleImage(value uint8) []byte {
 		fmt.Println(err)
 	}
 	return b.Bytes()
+}
+
+// An import takes the statistics that a survey has left, and packs the same bytes as without them. A file that has changed since is decoded again.
+func TestImportAfterSurvey(t *testing.T) {
+	root := t.TempDir()
+	write := func(name, from string) {
+		testfile.Write(t, filepath.Join(root, name), testfile.Read(t, "../../augment/testdata/"+from))
+	}
+	for _, name := range []string{"photo.jpg", "grey.jpg", "orientation-6.jpg", "progressive-420.jpg", "transparent.png"} {
+		write(name, name)
+	}
+	write("changed.jpg", "chroma-444.jpg")
+	var sources [2]*dataset.Source
+	for i := range sources {
+		var err error
+		if sources[i], err = dataset.OpenSource(t.Context(), root, "", nil); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if _, err := sources[0].Survey(t.Context(), nil); err != nil {
+		t.Fatal(err)
+	}
+	write("changed.jpg", "noise-q100.jpg")
+	var packs [2]map[string][]byte
+	for i, s := range sources {
+		b := mem.New()
+		if _, _, err := dataset.Import(t.Context(), b, s, dataset.ImportOptions{}); err != nil {
+			t.Fatal(err)
+		}
+		packs[i] = content(t, b)
+	}
+	if !maps.EqualFunc(packs[0], packs[1], bytes.Equal) {
+		t.Errorf("after a survey the manifest is %s, and without one %s", packs[0]["manifest.json"], packs[1]["manifest.json"])
+	}
 }

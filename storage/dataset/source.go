@@ -55,7 +55,8 @@ type Image struct {
 
 	path     string // of its file below the place; "": it is none
 	read     func(ctx context.Context) ([]byte, error)
-	original *original // of an image that may be packed smaller; else nil
+	original *original    // of an image that may be packed smaller; else nil
+	counted  *countedFile // nil: Import must decode the image
 }
 
 // Read returns the encoded image. An ErrImage is about this one alone.
@@ -63,7 +64,7 @@ func (m Image) Read(ctx context.Context) ([]byte, error) { return m.read(ctx) }
 
 // WithContent returns the image with other bytes, such as those of a part of it.
 func (m Image) WithContent(read func(context.Context) ([]byte, error)) Image {
-	m.read, m.original = read, nil
+	m.read, m.original, m.counted = read, nil, nil
 	return m
 }
 

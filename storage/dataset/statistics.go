@@ -3,6 +3,7 @@ package dataset
 import (
 	"fmt"
 	"math"
+	"slices"
 
 	"pupil/augment"
 )
@@ -27,17 +28,41 @@ func (s *statistics) addEncoded(encoded []byte) error {
 	if len(m.Pix) != 3*m.Width*m.Height {
 		return fmt.Errorf("%d x %d pixels have %d values", m.Width, m.Height, len(m.Pix))
 	}
-	var colour, red, green, blue, red2, green2, blue2 uint64 // not arrays, so that they stay in registers
-	for p := m.Pix; len(p) >= 3; p = p[3:] {
-		r, g, b := uint64(p[0]), uint64(p[1]), uint64(p[2])
-		colour |= (r ^ g) | (g ^ b)
-		red, green, blue = red+r, green+g, blue+b
-		red2, green2, blue2 = red2+r*r, green2+g*g, blue2+b*b
-	}
-	s.merge(statistics{
-		Coloured: colour != 0, Pixels: uint64(m.Width) * uint64(m.Height), Sum: [3]uint64{red, green, blue}, Squares: [3]uint64{red2, green2, blue2},
-	})
+	s.add(m.Pix)
 	return nil
+}
+
+// countedFile is the statistics of one image, with the checksum that its file had.
+type countedFile struct {
+	checksum uint32
+	statistics
+}
+
+// moments has each value's square in the upper half, and the value in the lower.
+var moments = func() (all [256]uint64) {
+	for v := range all {
+		all[v] = uint64(v*v)<<32 | uint64(v)
+	}
+	return all
+}()
+
+// add adds pixels in RGB.
+func (s *statistics) add(pix []uint8) {
+	const most = 1 << 16 // pixels whose squares fit into 32 bits
+	for p := pix; len(p) >= 3 && !s.Coloured; p = p[3:] {
+		s.Coloured = p[0] != p[1] || p[1] != p[2]
+	}
+	for p := range slices.Chunk(pix, 3*most) {
+		var red, green, blue uint64 // not an array, so that they stay in registers
+		for i := 2; i < len(p); i += 3 {
+			red, green, blue = red+moments[p[i-2]], green+moments[p[i-1]], blue+moments[p[i]]
+		}
+		for i, both := range [3]uint64{red, green, blue} {
+			s.Sum[i] += both & math.MaxUint32
+			s.Squares[i] += both >> 32
+		}
+	}
+	s.Pixels += uint64(len(pix) / 3)
 }
 
 // merge adds the sums of other images.

@@ -7,6 +7,7 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"slices"
 	"sync"
 	"time"
@@ -48,12 +49,43 @@ type Twins struct {
 // Survey reads each image of the source once. One that cannot be read or recognised counts for nothing: Import names it.
 // progress is called by one goroutine at a time; it may be nil.
 func (s *Source) Survey(ctx context.Context, progress func(done, total int)) (*Survey, error) {
-	return s.SurveyWith(ctx, progress, func(int, []byte, time.Time, error) {})
+	return s.survey(ctx, progress, duplicate.SignedSide, func(int, sight) {})
 }
 
 // SurveyWith is Survey that also hands each image to visit, from several goroutines: its bytes and when it was taken (zero: not known), or why it
 // cannot be read.
 func (s *Source) SurveyWith(ctx context.Context, progress func(done, total int), visit func(image int, data []byte, taken time.Time, err error)) (*Survey, error) {
+	return s.survey(ctx, progress, duplicate.SignedSide, func(i int, seen sight) { visit(i, seen.data, seen.taken, seen.unread) })
+}
+
+// SurveyPixels is SurveyWith for a visitor who would decode each image. It gets what augment.DecodeAtLeast gives in grey for a side, and must not change that.
+func (s *Source) SurveyPixels(ctx context.Context, progress func(done, total int), side int, visit func(image int, grey *augment.Image, taken time.Time, err error)) (*Survey, error) {
+	return s.survey(ctx, progress, side, func(i int, seen sight) { visit(i, seen.grey, seen.taken, cmp.Or(seen.unread, seen.undecoded)) })
+}
+
+// sight is what a survey has of one image.
+type sight struct {
+	data              []byte
+	grey              *augment.Image
+	taken             time.Time
+	unread, undecoded error
+}
+
+// decode signs an image, and returns it in grey with at least so many pixels. It leaves Import the image's statistics, if it has come by them.
+func (v *Survey) decode(i int, m *Image, data []byte, side int) (*augment.Image, error) {
+	var stats statistics
+	grey, counted, err := augment.Thumbnails(data, stats.add, duplicate.SignedSide, side)
+	if err != nil {
+		return nil, err // what cannot be decoded is like no other
+	}
+	if counted {
+		m.counted = &countedFile{crc32.ChecksumIEEE(data), stats}
+	}
+	v.signatures[i], v.brightness[i] = duplicate.Sign(grey[0])
+	return grey[1], nil
+}
+
+func (s *Source) survey(ctx context.Context, progress func(done, total int), side int, visit func(image int, seen sight)) (*Survey, error) {
 	v := &Survey{sums: make([][32]byte, len(s.Images)), signatures: make([]duplicate.Signature, len(s.Images)), brightness: make([]uint8, len(s.Images))}
 	sides := make([]int, len(s.Images)) // 0: not known
 	var mu sync.Mutex
@@ -67,20 +99,21 @@ func (s *Source) SurveyWith(ctx context.Context, progress func(done, total int),
 		}
 		group.Go(func() error {
 			data, err := m.read(within)
+			seen := sight{data: data, taken: m.taken(data), unread: source.Reason(err)}
 			switch {
 			case err == nil:
 				v.sums[i] = sha256.Sum256(data)
 				var width, height int
-				if _, width, height, err = augment.Describe(data); err == nil {
-					sides[i] = min(width, height)
-					v.signatures[i], v.brightness[i], _ = duplicate.Sign(data) // what cannot be decoded is like no other
+				_, width, height, err = augment.Describe(data)
+				if sides[i], seen.unread = min(width, height), source.Reason(err); err == nil {
+					seen.grey, seen.undecoded = v.decode(i, &s.Images[i], data, side)
 				}
 			case !errors.Is(err, ErrImage):
 				return fmt.Errorf("inspect %s: %w", m.Origin, err)
 			}
-			visit(i, data, m.taken(data), source.Reason(err))
+			visit(i, seen)
 			if i == 0 {
-				first = source.Reason(err)
+				first = seen.unread
 			}
 			mu.Lock()
 			defer mu.Unlock()

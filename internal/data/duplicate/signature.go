@@ -19,19 +19,17 @@ type Signature [signatureWaves*signatureWaves - 1]int8
 const (
 	signatureWaves  = 8
 	signatureLength = 127
-	signatureSide   = 64 // pixels of the shorter side that are enough
 
 	// The largest squared distance between copies. Two sizes of a photograph are 0 to 40 apart. Of 3,457 photographs of flowers, about 40 have
 	// another within 1,000. Of 4,000 CIFAR-10 aeroplanes, whose skies are all similar, 10 have another within this limit.
 	sameSignature = 160
 )
 
-// Sign decodes an image and returns its signature and mean brightness.
-func Sign(data []byte) (v Signature, brightness uint8, err error) {
-	m, err := augment.DecodeAtLeast(data, 1, signatureSide)
-	if err != nil {
-		return v, 0, err
-	}
+// SignedSide is how many pixels the shorter side of an image needs for Sign.
+const SignedSide = 64
+
+// Sign returns the signature and the mean brightness of a grey image.
+func Sign(m *augment.Image) (v Signature, brightness uint8) {
 	across, down := waves(m.Width), waves(m.Height)
 	var sums [signatureWaves * signatureWaves]float64
 	for y := range m.Height {
@@ -53,12 +51,12 @@ func Sign(data []byte) (v Signature, brightness uint8, err error) {
 	}
 	const contrast = 1 // grey levels of deviation below which an image is a single tone
 	if length = math.Sqrt(length); length < contrast*float64(m.Width*m.Height) {
-		return v, brightness, nil
+		return v, brightness
 	}
 	for i, k := range slowest {
 		v[i] = int8(math.RoundToEven(signatureLength * sums[k] / length))
 	}
-	return v, brightness, nil
+	return v, brightness
 }
 
 // slowest lists the frequencies in ascending order, each as down * signatureWaves + across.
