@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 
+	"golang.org/x/sync/errgroup"
+
 	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
 	"pupil/internal/base/subset"
@@ -89,14 +91,17 @@ func EvaluateRun(ctx context.Context, j *setup.Job, folder storage.Bucket, c Eva
 	if err != nil {
 		return nil, err
 	}
+	var keeping errgroup.Group // beside the evaluation, much of which has work for one core only
+	if each := j.Spec.Evaluate.Exemplars; c.Run != nil {
+		keeping.Go(func() error {
+			return errors.Join(exemplar.Keep(ctx, c.Run, dataset.SplitTest, e.test, each), exemplar.Keep(ctx, c.Run, dataset.SplitTrain, j.Data, each))
+		})
+	}
 	r, err := e.measureAll(ctx, folder)
 	if err == nil && j.Spec.Student.Continues {
 		r.Comparison, err = e.compareWithPrevious(ctx, folder)
 	}
-	if each := j.Spec.Evaluate.Exemplars; err == nil && c.Run != nil {
-		err = errors.Join(exemplar.Keep(ctx, c.Run, dataset.SplitTest, e.test, each), exemplar.Keep(ctx, c.Run, dataset.SplitTrain, j.Data, each))
-	}
-	return r, err
+	return r, cmp.Or(err, keeping.Wait())
 }
 
 // measureAll measures the student in a folder against the labels of its task. A student without logits is also measured against its teacher's features.

@@ -53,8 +53,8 @@ type StreamConfig struct {
 // DefaultBatch keeps a batch's activations in a core's cache for small images, and is enough for large ones.
 const DefaultBatch = 16
 
-// transformerBatch has hundreds of tokens, which is enough for its products. More would only keep threads idle at the end, and Ctrl-C waiting.
-const transformerBatch = 4
+// transformerBatch is enough to hide the reading of the float32 weights, which DINOv2's class token needs in int8 too. More would only keep Ctrl-C waiting.
+const transformerBatch = 8
 
 // Batch is how many images go through the network at once unless the user says otherwise.
 func (m *Model) Batch() int {
