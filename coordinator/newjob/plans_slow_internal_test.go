@@ -74,7 +74,7 @@ func scenarios() map[string]scenario {
 		"classes-three-splits":    {Config: train(5, Config{Pictures: "splits", Teacher: None})},
 		"classes-other-machines":  {Config: Config{Pictures: "classes", Minutes: 10, Workers: 4, Cores: 8}},
 		"classes-from-a-file":     {Config: train(5, Config{Pictures: "few", Teacher: "few.npy"})},
-		"classes-from-words":      {Config: train(5, Config{Pictures: "heap", Classes: []string{"cat", "dog", "other"}})},
+		"classes-from-words":      {Config: train(5.25, Config{Pictures: "heap", Classes: []string{"cat", "dog", "other"}})},
 		"best-slow-teacher":       {Config: train(1, Config{Pictures: "few", Best: "auto"}), skills: slow},
 		"best-within-limits":      {Config: train(10, Config{Pictures: "classes", Best: "auto", MaxMegabytes: 100})},
 		"best-from-words":         {Config: train(5, Config{Pictures: "heap", Classes: []string{"cat", "dog"}, Best: "auto"})},

@@ -129,7 +129,7 @@ func (p planner) time(ctx context.Context, d draft) (timing, error) {
 	t.summary.Minutes += before + head
 	t.sooner = r.Sooner(fixed, before)
 	own := p.budget.extracted
-	t.forecasts = r.Forecasts(ending+head+p.budget.spent()-own, own/speed.power+d.teacher.before+d.teacher.after)
+	t.forecasts = r.Forecasts(head+p.budget.spent()-own, own/speed.power+d.teacher.before+d.teacher.after)
 	p.reportTiming(t, d.asked.Overrides)
 	return t, nil
 }

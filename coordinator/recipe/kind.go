@@ -28,7 +28,7 @@ type brief struct {
 	largestBatch  int     // 0: that of the smallest plan, since larger ones were not tried
 	leastSteps    float64 // of a job whose batch has grown
 	criticalBatch float64 // at which an image teaches half as much as in a tiny one
-	update        float64 // pixels that take as long as the optimiser, which every machine runs for all weights; 0: few
+	update        float64 // pixels that take as long as the optimiser, on one machine; 0: few
 }
 
 // newBrief chooses the ladder and the ways to share a step: first by what the student answers, and then by where its layers come from.
@@ -60,7 +60,7 @@ func newBrief(w Requirements) brief {
 
 // forImages is for a student that gives one answer for each image: a class, tags, a number or features.
 func (w *brief) forImages() {
-	const muonCost = 9 * 224 * 224 // pixels that the default student trains on in the time of one step of Muon
+	const muonCost = 5 * 224 * 224 // pixels that the default student trains on in the time of one step of Muon
 	w.ladder, w.smallest = w.imageLadder(), w.smallestPlan(64)
 	if (w.steady || w.Faces) && w.Pictures.Train < threshold.ManyImages || w.Replaces { // more steps bring more than larger ones
 		w.smallest = w.smallestPlan(32)

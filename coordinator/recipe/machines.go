@@ -54,15 +54,15 @@ func (r *Recipe) shared(machines, each, images int) plan {
 	return p
 }
 
-// computing is the seconds that a machine takes for some lanes, if those of a step of the probe were measured.
-func (r *Recipe) computing(m machine, lanes, images int, measured float64) float64 {
-	return measured * (r.work(lanes, images, m.threads) / r.work(r.probe.lanes, r.probe.images, r.request.Measuring)) / m.speed
+// computing is the seconds that a machine takes for some lanes of a plan, if those of a step of the probe were measured.
+func (r *Recipe) computing(m machine, p plan, lanes int, measured float64) float64 {
+	return measured * (r.work(p, lanes, m.threads) / r.work(r.probe, r.probe.lanes, r.request.Measuring)) / m.speed
 }
 
 // speedup is how many times as fast the job's steps are as on the strongest of its machines alone.
 func (r *Recipe) speedup(measured float64) float64 {
 	strongest := slices.MaxFunc(r.kinds(r.plan.machines), byPower)
-	return r.computing(strongest, r.plan.lanes, r.plan.images, measured) / r.step(r.plan, measured)
+	return r.computing(strongest, alone(r.plan.lanes, r.plan.images), r.plan.lanes, measured) / r.step(r.plan, measured)
 }
 
 // Sooner returns how many times as soon as the strongest of its machines the job should have as good a student, or 0 if it is for one machine. Besides
@@ -100,11 +100,16 @@ func (r *Recipe) ClusterProbe(workers int) (overrides []string, machines int) {
 	return r.overrides(p), machines
 }
 
+// timed is the plan of a ClusterProbe, but for its lanes.
+func (r *Recipe) timed(workers []Timing) plan {
+	return plan{machines: len(workers), images: r.plan.images}
+}
+
 // Measured returns the seconds that a step of the Probe would take on a typical worker, given what the ClusterProbe took on each.
 func (r *Recipe) Measured(workers []Timing) float64 {
 	var all []float64
 	for _, t := range workers {
-		all = append(all, t.Computing/r.computing(machine{t.Threads, 1}, t.Lanes, r.plan.images, 1))
+		all = append(all, t.Computing/r.computing(machine{t.Threads, 1}, r.timed(workers), t.Lanes, 1))
 	}
 	slices.Sort(all)
 	return all[len(all)/2]
@@ -115,17 +120,17 @@ func (r *Recipe) Calibrate(measured float64, workers []Timing) {
 	const alike = 0.8 // the coordinator moves no lanes for less than a fifth of a step
 	exchange, speeds := math.Inf(1), make([]float64, len(workers))
 	for i, t := range workers {
-		speeds[i] = r.computing(machine{t.Threads, 1}, t.Lanes, r.plan.images, measured) / t.Computing
+		speeds[i] = r.computing(machine{t.Threads, 1}, r.timed(workers), t.Lanes, measured) / t.Computing
 		exchange = min(exchange, t.Exchange) // the others have also waited for this worker
 		if t.Exposed > 0 {                   // then the rest may have been the wait for later gradients, and no sign of a slow link
-			exchange = min(exchange, t.Exposed+r.hidden(t.Computing, t.Lanes, r.plan.images, t.Threads))
+			exchange = min(exchange, t.Exposed+r.hidden(t.Computing, r.timed(workers), t.Lanes, t.Threads))
 		}
 	}
 	if slowest := slices.Min(speeds); slowest > alike*slices.Max(speeds) {
 		speeds = []float64{slowest}
 	}
 	if r.speeds = speeds; len(workers) > 1 {
-		r.measuredNetwork = 8 * r.sentUnrounded(plan{machines: len(workers)}) / exchange / payload
+		r.measuredNetwork = 8 * r.sentUnrounded(r.timed(workers)) / exchange / payload
 	}
 }
 
@@ -176,7 +181,7 @@ func Pays(all []Forecast) (machines int) {
 	return machines
 }
 
-// forecast covers the job's steps and its teacher's views, under the best plan for some machines. It adds no projection of the gradients.
+// forecast covers the job's steps, its teacher's views and its evaluation, under the best plan for some machines. It adds no projection of the gradients.
 func (r *Recipe) forecast(machines int) Forecast {
 	other, views := *r, 60*r.minutes/r.cost.step*float64(r.plan.batch())
 	if machines != r.request.Workers {
@@ -189,8 +194,9 @@ func (r *Recipe) forecast(machines int) Forecast {
 		other.cost.views = teacher - other.cost.overlap
 		other.write()
 	}
+	between, after := other.evaluating(r.measured)
 	return Forecast{
-		Machines: machines, Minutes: other.minutes + other.cost.views/60, Batch: other.plan.batch(), Lanes: other.plan.lanes,
+		Machines: machines, Minutes: (other.minutes+other.cost.views/60)/stepping + (between+after)/60, Batch: other.plan.batch(), Lanes: other.plan.lanes,
 		LearningRate: get[float64](other.file, "optimizer.learning_rate"), Interval: other.interval(), GradientBits: other.bits(other.plan),
 	}
 }
@@ -223,9 +229,9 @@ const (
 // network is the bits a second that a machine can send while it receives as many.
 func (r *Recipe) network() float64 { return cmp.Or(r.request.Network, r.measuredNetwork, usualNetwork) }
 
-// bits is the gradient_bits of the job under a plan. They were tried only with Muon.
+// bits is the gradient_bits of the job under a plan. They have cost nothing where batch norms are frozen, but about a point where these train.
 func (r *Recipe) bits(p plan) int {
-	if r.request.muon && p.machines > 1 && !p.projected && r.request.knows("gradient_bits") {
+	if w := r.request; w.fineTuned && !w.yolox && p.machines > 1 && !p.projected && w.knows("gradient_bits") {
 		return gradientBits
 	}
 	return 0
@@ -262,13 +268,13 @@ func (r *Recipe) adding(p plan, computing float64) float64 {
 // pause is the seconds that a machine waits for the exchange in such a step.
 func (r *Recipe) pause(p plan, computing float64) float64 {
 	underWay := max(r.sent(p)/(payload*r.network()/8), r.sentUnrounded(p)/sumRate)
-	busy := r.hidden(computing, p.each, p.images, r.request.Threads) + r.adding(p, computing)
+	busy := r.hidden(computing, p, p.each, r.request.Threads) + r.adding(p, computing)
 	return max(underWay-busy, lastBuckets*underWay) + roundTrips*2*float64(p.machines-1)*hopSeconds
 }
 
 // hidden is the part of a machine's computing in which its gradients are already under way. Each leaves when the last lane has it.
-func (r *Recipe) hidden(computing float64, lanes, images, threads int) float64 {
-	computing *= 1 - r.updating(threads)/r.work(lanes, images, threads)
+func (r *Recipe) hidden(computing float64, p plan, lanes, threads int) float64 {
+	computing *= 1 - r.updating(p, threads)/r.work(p, lanes, threads)
 	return backward * computing * min(1, float64(threads)/float64(lanes))
 }
 

@@ -49,13 +49,13 @@ func TestNetworks(t *testing.T) {
 	}
 }
 
-// TestGradientBits: only jobs for several machines round their gradients, if Muon trains them and no worker is too old. Their probes send all bits.
+// TestGradientBits: only jobs for several machines round their gradients, if their batch norms are frozen and no worker is too old. Their probes send all bits.
 func TestGradientBits(t *testing.T) {
 	for _, c := range []struct {
 		example      string
 		workers      int
 		older, round bool
-	}{{"labelled", 1, false, false}, {"labelled", 8, false, true}, {"labelled", 8, true, false}, {"start", 2, false, false}} {
+	}{{"labelled", 1, false, false}, {"labelled", 8, false, true}, {"labelled", 8, true, false}, {"start", 2, false, false}, {"masks", 8, false, true}} {
 		w := onMachines(c.example, c.workers, 2)
 		w.OlderLoss = c.older
 		r := fitted(t, w, mobileNet)
@@ -63,7 +63,7 @@ func TestGradientBits(t *testing.T) {
 		if bits := jobOf(t, r).GradientBits; bits > 0 != c.round || slices.Contains(probe, "gradient_bits=0") != c.round {
 			t.Errorf("%+v: %d bits, and the probe %q", c, bits, probe)
 		}
-		if eight := r.Forecasts(0, 0)[3]; eight.GradientBits > 0 != (c.example == "labelled" && !c.older) {
+		if eight := r.Forecasts(0, 0)[3]; eight.GradientBits > 0 != (c.example != "start" && !c.older) {
 			t.Errorf("%+v: the forecast is %+v", c, eight)
 		}
 	}
@@ -123,11 +123,11 @@ func TestCalibrate(t *testing.T) {
 		}
 		r.Probe()
 		const step = 0.2 // of 2 lanes
-		r.Calibrate(step, []recipe.Timing{{Threads: 2, Lanes: 2, Computing: step, Exchange: 0.9}, {Threads: 2, Lanes: 2, Computing: second * step, Exchange: 0.5}})
+		r.Calibrate(step, []recipe.Timing{{Threads: 2, Lanes: 2, Computing: step, Exchange: 1.8}, {Threads: 2, Lanes: 2, Computing: second * step, Exchange: 1.5}})
 		r.Fit(step, 0)
 		return r.Summary()
 	}
-	const link = 8 * 17e6 * 0.5 / 0.5 / 0.9
+	const link = 8 * 17e6 * 0.5 / 1.5 / 0.9
 	if s := calibrated(0, 1.1); math.Abs(s.Network-link) > 1 || s.GradientRank == 0 || s.Lanes%2 != 0 || s.Speedup < 1.7 {
 		t.Errorf("alike: %+v", s)
 	}
@@ -171,6 +171,45 @@ func TestNoCompressionWithMinutesToSpare(t *testing.T) {
 		w.Pictures.Train, w.Network = 1500, network
 		if s := fitted(t, w, mobileNet).Summary(); s.GradientRank > 0 || s.Epochs != 100 {
 			t.Errorf("at %s: %+v", recipe.Rate(network), s)
+		}
+	}
+}
+
+// due is a job with some images that must end in so many minutes. A step of its first rung takes so many seconds.
+func due(t *testing.T, example string, images, workers int, minutes, step float64) *recipe.Recipe {
+	t.Helper()
+	w := onMachines(example, workers, 2)
+	w.Pictures.Train, w.Pictures.Held, w.Minutes, w.Left = images, images/9, minutes, func() float64 { return minutes }
+	r, err := recipe.Choose(w)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r.Needs = mobileNet
+	r.Descend(step, 0)
+	return r
+}
+
+// A cluster that is given the minutes that one machine has forecast for it plans the same work, with the forecast's batch.
+func TestClustersKeepTheForecast(t *testing.T) {
+	const images, step = 6600, 0.4
+	one := due(t, "labelled", images, 1, 30, step)
+	alone, forecasts := one.Summary(), one.Forecasts(0, 0)
+	if own := forecasts[0].Minutes; math.Abs(own-30) > 0.3 {
+		t.Errorf("a job of 30 minutes is forecast to take %g", own)
+	}
+	for _, f := range forecasts[1:4] {
+		s := due(t, "labelled", images, f.Machines, f.Minutes, step).Summary()
+		if s.Machines != f.Machines || s.Batch != f.Batch || s.Size != alone.Size || math.Abs(s.Epochs/alone.Epochs-1) > 0.05 {
+			t.Errorf("%+v: got %+v, and alone %+v", f, s, alone)
+		}
+	}
+}
+
+// A job that is too short for enough steps of any batch uses all machines, since that costs it hardly any steps.
+func TestShortJobsUseAllMachines(t *testing.T) {
+	for _, example := range []string{"labelled", "masks"} {
+		if s := due(t, example, 1000, 8, 1, 0.4).Summary(); s.Machines != 8 {
+			t.Errorf("%s: %+v", example, s)
 		}
 	}
 }

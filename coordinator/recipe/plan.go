@@ -93,17 +93,26 @@ func (w brief) epoch() int {
 	return w.Pictures.Train
 }
 
-// work is how long some threads take for a machine's lanes and its update, in the time that one takes for a pixel. Threads share about 0.9 of a lane (docs/benchmarks.md).
-func (r *Recipe) work(lanes, images, threads int) float64 {
-	lane := float64(images*r.rung.trained()*r.rung.trained()) + laneCost*float64(r.Needs.Gradients)
+// work is how long some threads take for a machine's lanes and its update under a plan, in the time that one takes for a pixel. Threads share about 0.9 of a
+// lane (docs/benchmarks.md).
+func (r *Recipe) work(p plan, lanes, threads int) float64 {
+	lane := float64(p.images*r.rung.trained()*r.rung.trained()) + laneCost*float64(r.Needs.Gradients)
 	if lanes < threads {
-		return lane*(0.1+0.9*float64(lanes)/float64(threads)) + r.updating(threads)
+		return lane*(0.1+0.9*float64(lanes)/float64(threads)) + r.updating(p, threads)
 	}
-	return lane*(float64(lanes)/float64(threads)) + r.updating(threads)
+	return lane*(float64(lanes)/float64(threads)) + r.updating(p, threads)
 }
 
-// updating is the optimiser's part of the work. Each matrix has one thread, and the largest is about an eighth of all.
-func (r *Recipe) updating(threads int) float64 { return r.request.update / float64(min(threads, 8)) }
+// updating is the optimiser's part of the work. Each matrix has one thread, and the largest is about an eighth of all. Only two machines find a matrix's
+// factor, unless the gradients are projected.
+func (r *Recipe) updating(p plan, threads int) float64 {
+	const factors, owners = 2.0 / 3, 2 // share of the update; machines for each matrix
+	own, divided := 1.0, float64(min(threads, 8))
+	if !p.projected {
+		own = min(1, owners/float64(p.machines))
+	}
+	return r.request.update * ((1-factors)/divided + factors*max(own/divided, 1.0/8))
+}
 
 // step is the seconds of a step under a plan, if those of the probe were measured.
 func (r *Recipe) step(p plan, measured float64) float64 {
@@ -116,7 +125,7 @@ func (r *Recipe) slowest(p plan, measured float64) float64 {
 	kinds, slowest := r.kinds(p.machines), 0.0
 	strongest := slices.MaxFunc(kinds, byPower)
 	for _, m := range kinds {
-		slowest = max(slowest, r.computing(m, m.share(strongest, p.each), p.images, measured))
+		slowest = max(slowest, r.computing(m, p, m.share(strongest, p.each), measured))
 	}
 	return slowest
 }
@@ -170,12 +179,13 @@ func (r *Recipe) bestWith(all []plan, measured float64, steps func(plan) float64
 	lanes := *r
 	lanes.request.update = 0 // a larger batch saves updates, which is no gain, since the student learns by them
 	speed := func(p plan) float64 { return float64(p.batch()) / lanes.step(p, measured) }
-	all = slices.DeleteFunc(all, func(p plan) bool {
-		return !r.fits(p) || p.batch() > first.batch() && steps(p) < w.leastSteps
-	})
-	if len(all) == 0 {
+	if all = slices.DeleteFunc(all, func(p plan) bool { return !r.fits(p) }); len(all) == 0 {
 		return first
 	}
+	// A batch may grow as long as the job keeps enough steps. A job that never has so many still gains from it, while the steps get hardly fewer.
+	learning := func(p plan) float64 { return steps(p) * float64(p.batch()) / (w.criticalBatch + float64(p.batch())) }
+	allowed := max(first.batch(), slices.MaxFunc(all, func(a, b plan) int { return cmp.Compare(learning(a), learning(b)) }).batch())
+	all = slices.DeleteFunc(all, func(p plan) bool { return p.batch() > allowed && steps(p) < w.leastSteps })
 	fastest := slices.MaxFunc(all, func(a, b plan) int {
 		return cmp.Or(cmp.Compare(speed(a), speed(b)), cmp.Compare(b.machines, a.machines))
 	})

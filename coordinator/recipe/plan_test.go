@@ -48,10 +48,10 @@ func TestPlans(t *testing.T) {
 		{1500, 1, 64, 0, 30, 1, 17, 136},
 		{1500, 1, 64, 4e9, 30, 1, 8, 64},
 		{1500, 3, 2, 0, 30, 3, 6, 96},
-		{1500, 16, 2, 0, 30, 11, 22, 352},
-		{1500, 16, 2, 0, 1, 16, 32, 256},
+		{1500, 16, 2, 0, 30, 16, 32, 256},
+		{1500, 16, 2, 0, 1, 16, 16, 128},
 		{100, 16, 2, 0, 30, 3, 3, 24},
-		{100000, 4, 2, 0, 30, 4, 8, 256},
+		{100000, 4, 2, 0, 30, 4, 8, 128},
 		{100000, 16, 16, 0, 30, 16, 128, 1024},
 	} {
 		r := planned(t, c.images, c.workers, c.cores, c.memory, c.minutes)
@@ -109,8 +109,8 @@ func TestSaturated(t *testing.T) {
 func TestForecasts(t *testing.T) {
 	r := planned(t, 100, 1, 2, 0, 30)
 	all := r.Forecasts(1, 64)
-	for _, f := range all {
-		if want := 1 + 64/float64(f.Machines) + r.Summary().Minutes; math.Abs(f.Minutes-want) > 0.1 {
+	for _, f := range all[1:] {
+		if want := all[1].Minutes - 32 + 64/float64(f.Machines); math.Abs(f.Minutes-want) > 0.1 || want < 1+r.Summary().Minutes {
 			t.Errorf("got %+v, want %.2f minutes", f, want)
 		}
 	}

@@ -20,12 +20,11 @@ type price struct {
 	overlap    float64 // the teacher's time that is not part of views, since it fills pauses of the steps
 }
 
+// stepping is the share of the time to a deadline that the steps get. The rest is for a cooldown's scores, for checkpoints and for the probe's error.
+const stepping = 0.95
+
 // price returns that of the present rung, if a step of the probe takes so many seconds.
 func (r *Recipe) price(measured float64) price {
-	const (
-		fixed   = 4   // seconds to start, save and fit classifiers, and as many again for the baselines
-		forward = 0.5 // of a training step's time, for evaluating as many pixels
-	)
 	w, n := r.request, r.rung
 	step := r.step(w.smallest, measured)
 	p := price{head: 60 * w.HeadMinutes(), step: r.step(r.plan, measured), closing: 60 * w.Reserved}
@@ -37,24 +36,35 @@ func (r *Recipe) price(measured float64) price {
 		p.overlap = r.overlap(r.plan, measured, p.views)
 		p.views -= p.overlap
 	}
+	if w.Left != nil || len(w.Pictures.Classes) > job.ManyClasses { // else seconds leaves a share of the time for a usual evaluation
+		between, after := r.evaluating(measured)
+		p.validation, p.closing = between, p.closing+between+after
+	}
+	return p
+}
+
+// evaluating returns the seconds for which the student is measured between the steps, and those that the run takes after the last. All its machines share the images.
+func (r *Recipe) evaluating(measured float64) (between, after float64) {
+	const (
+		fixed   = 4   // seconds to start, save and fit classifiers, and as many again for the baselines
+		forward = 0.5 // of a training step's time, for evaluating as many pixels
+	)
+	w, n := r.request, r.rung
+	step := r.step(w.smallest, measured)
 	if n.trainSize > 0 {
 		step *= float64(n.size*n.size) / n.work()
-	}
-	if w.Left == nil && len(w.Pictures.Classes) <= job.ManyClasses { // seconds leaves a share of the time for a usual evaluation
-		return p
 	}
 	if w.rounding() > 0 { // in integers, with the images' decoding
 		if step *= 4; w.cutForChip() {
 			step /= 2
 		}
 	}
-	each := forward * step / float64(w.smallest.batch())
-	between, after := r.evaluated()
-	p.validation = each * float64(between)
-	if p.closing += fixed + each*float64(between+after); w.baselines() {
-		p.closing += fixed
+	each := forward * step / float64(w.smallest.batch()) / float64(r.plan.machines)
+	during, last := r.evaluated()
+	if after = fixed + each*float64(last); w.baselines() {
+		after += fixed
 	}
-	return p
+	return each * float64(during), after
 }
 
 // guessTeacher estimates Requirements.TeacherSeconds from a step of the smallest plan, for teachers whose features were all in the cache.
@@ -71,14 +81,11 @@ func (r *Recipe) guessTeacher(step float64) float64 {
 // seconds returns the time that a price leaves for the steps. A budget that is already spent still gives them a part, since a late student is better than
 // an untrained one. The teacher's views have no such excuse.
 func (r *Recipe) seconds(p price) float64 {
-	const (
-		training = 0.9  // share of a run's own minutes; the rest is for start, checkpoints and evaluation
-		usable   = 0.95 // of the time to a deadline; the rest is for validation, and for the probe's error
-	)
+	const training = 0.9 // share of a run's own minutes; the rest is for start, checkpoints and evaluation
 	w := r.request
 	left := max(60*training*w.Minutes-p.head-p.closing, 60*w.Minutes/2)
 	if w.Left != nil {
-		left = max(usable*(60*w.Left()-p.head-p.closing), 60*w.Minutes/4)
+		left = max(stepping*(60*w.Left()-p.head-p.closing), 60*w.Minutes/4)
 	}
 	return max(0, left-p.views)
 }

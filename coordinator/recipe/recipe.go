@@ -112,6 +112,10 @@ func (r *Recipe) StoredFeatures() int {
 // fromProbe turns the seconds of a step WithoutTeacher, and a teacher's share in them, into those of the job.
 func (r *Recipe) fromProbe(seconds, teacher float64) (float64, float64) {
 	const featureLoss = 2500 // pixels of an image that take as long as its projection and mutual information
+	const mixing = 1.05      // the factor for stored views, half of which blend two images
+	if r.rung.views > 0 {
+		seconds *= mixing
+	}
 	switch w := r.request; {
 	case w.Components > 0:
 		return seconds * patchCost, 0

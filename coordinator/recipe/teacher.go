@@ -147,7 +147,7 @@ const patchCost = 1.03
 
 const (
 	patchComponents = 256  // teacher.patches, as in methods/patch-features.yaml
-	cellCost        = 1.06 // the factor by which they lengthen a step
+	cellCost        = 1.16 // the factor by which they lengthen a step
 )
 
 // patchTeacher is the architecture whose patch features have taught more than its pooled ones. Those of DINOv2 have not (docs/results.md).
