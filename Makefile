@@ -347,7 +347,7 @@ bench-scale-out: build ## compare 1 to 16 emulated machines with PyTorch's DDP (
 	$(MEASURE) scale-out $(ARGS) '$(JOB)'
 
 .PHONY: bench-whole-job
-bench-whole-job: build ## time coordinator train on emulated clusters, for the same work (needs root; ARGS='--test FOLDER -- IMAGES')
+bench-whole-job: build ## time coordinator train on one machine and on emulated clusters (needs root; ARGS='--test FOLDER -- IMAGES')
 	@.ci/apt iproute2
 	$(MEASURE) whole-job $(ARGS)
 

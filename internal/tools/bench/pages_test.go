@@ -222,13 +222,13 @@ func (all results) headlines(t *testing.T) string {
 }
 
 func (all results) clusters() string {
-	rows := [][]string{{"job", "like the", "machines", "minutes", "forecast", "times as soon", "score", "peak GB on a machine"}}
+	rows := [][]string{{"job", "like the", "machines", "minutes", "forecast", "times as soon", "epochs", "score", "peak GB on a machine"}}
 	for _, r := range all.where(func(r result) bool { return r.Forecast > 0 }) {
 		alone := r.subject
 		alone.Machines = 0
 		rows = append(rows, []string{
 			r.Dataset + ", from " + r.Given, r.Machine, fmt.Sprint(max(1, r.Machines)), tenths(r.Seconds / 60), tenths(r.Forecast / 60),
-			tenths(all.on(r.Machine).of(alone).Seconds / r.Seconds), r.Score, tenths(r.GB),
+			tenths(all.on(r.Machine).of(alone).Seconds / r.Seconds), figure("%.0f", r.Epochs), r.Score, tenths(r.GB),
 		})
 	}
 	return table(rows)

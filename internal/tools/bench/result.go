@@ -42,6 +42,7 @@ type result struct {
 	Score    string  `json:"score"`
 	Seconds  float64 `json:"seconds,omitempty"`
 	Forecast float64 `json:"forecast,omitempty"` // of the Seconds, by the single machine
+	Epochs   float64 `json:"epochs,omitempty"`   // of a run with a Forecast
 	GB       float64 `json:"gb,omitempty"`       // of memory, at the peak; on a cluster, in one worker
 	MaxMS    float64 `json:"max_ms,omitempty"`   // of a Limited run
 	MS       float64 `json:"ms,omitempty"`       // the processor time of worker predict for an image

@@ -53,8 +53,8 @@ type clusterTraining struct {
 const wholeJobHelp = `.
 
 The arguments are those of coordinator train, without its folder. This machine first trains alone for --minutes. Each
-cluster then plans the job again, but gets the same teachers, pixels and number of views, with the batch that the first plan
-has forecast for it.
+cluster then gets the same command with --for-cluster, and the minutes that the first plan has forecast for it. It chooses
+everything else itself, so the table says how much it has learned: its teacher, pixels, views and epochs.
 
 The workers and the client stand for machines like this one, as in scale-out: their CPU and all links are slowed by the same
 factor, and times are divided by it. No features are cached, but the workers have the models. They read everything else over the
@@ -65,7 +65,7 @@ of cgroups.`
 func wholeJobCommand() *cobra.Command {
 	var b wholeJob
 	cmd := &cobra.Command{
-		Use: "whole-job -- IMAGES [FLAG]...", Short: "Time coordinator train on emulated clusters, for the same work (resumable)", Args: cobra.MinimumNArgs(1),
+		Use: "whole-job -- IMAGES [FLAG]...", Short: "Time coordinator train on one machine and on emulated clusters (resumable)", Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			b.args = args
 			return b.run(cmd.Context())
@@ -100,17 +100,18 @@ func (b *wholeJob) run(ctx context.Context) (err error) {
 
 // compare trains on each cluster, and prints the results beside those of one machine.
 func (b *wholeJob) compare(ctx context.Context, alone training) error {
-	header("machines", "seconds", "forecast", "times as soon", "score", "batch", "steps", "peak GB", "workers busy", "the client's share", "set aside")
+	header("machines", "seconds", "forecast", "times as soon", "score", "teacher", "pixels", "views", "epochs", "batch", "peak GB", "workers busy", "the client's share", "set aside")
 	row := func(f recipe.Forecast, t training, folder, more string) error {
-		t.Init.Summary, t.Recipe = alone.Init.Summary, alone.Recipe // whose teacher and views all jobs get
+		t.Recipe = alone.Recipe
 		r, err := b.describe(ctx, t, folder, b.minutes)
 		if err != nil {
 			return err
 		}
-		if r.Forecast = math.Round(60 * f.Minutes); f.Machines > 1 {
+		if r.Forecast, r.Epochs = math.Round(60*f.Minutes), math.Round(10*t.epochs())/10; f.Machines > 1 {
 			r.Machines = f.Machines
 		}
-		fmt.Printf("| %d | %.0f | %.0f | %.2f | %s | %d | %d | %.1f | %s |\n", f.Machines, t.Wall, r.Forecast, alone.Wall/t.Wall, r.Score, f.Batch, t.Steps, r.GB, more)
+		fmt.Printf("| %d | %.0f | %.0f | %.2f | %s | %s | %d | %d | %g | %d | %.1f | %s |\n",
+			f.Machines, t.Wall, r.Forecast, alone.Wall/t.Wall, r.Score, r.Teacher, t.Init.Size, r.Views, r.Epochs, t.Init.Batch, r.GB, more)
 		return b.keep(r)
 	}
 	if err := row(alone.Init.Forecasts[0], alone, filepath.Join(b.work, "alone"), "| |"); err != nil {
@@ -124,7 +125,7 @@ func (b *wholeJob) compare(ctx context.Context, alone training) error {
 			continue
 		}
 		folder := filepath.Join(b.work, fmt.Sprintf("%d-workers-%08x", workers, crc32.ChecksumIEEE(fmt.Append(nil, b.sets))))
-		t, err := remember(folder+".json", func() (clusterTraining, error) { return b.train(ctx, folder, alone, f) })
+		t, err := remember(folder+".json", func() (clusterTraining, error) { return b.train(ctx, folder, f) })
 		if err != nil {
 			return fmt.Errorf("%d workers: %w", workers, cmp.Or(ctx.Err(), err))
 		}
@@ -138,14 +139,10 @@ func (b *wholeJob) compare(ctx context.Context, alone training) error {
 	return nil
 }
 
-// train repeats the single machine's work on a new cluster.
-func (b *wholeJob) train(ctx context.Context, folder string, alone training, f recipe.Forecast) (t clusterTraining, err error) {
+// train runs the command on a new cluster, for the minutes of a forecast.
+func (b *wholeJob) train(ctx context.Context, folder string, f recipe.Forecast) (t clusterTraining, err error) {
 	workers := f.Machines
-	same, err := sameWork(filepath.Join(b.work, "alone"), alone, f)
-	for _, set := range b.sets {
-		same = append(same, "--set="+set)
-	}
-	if err := errors.Join(err, os.RemoveAll(folder), os.MkdirAll(folder, 0o755)); err != nil {
+	if err := errors.Join(os.RemoveAll(folder), os.MkdirAll(folder, 0o755)); err != nil {
 		return t, err
 	}
 	defer os.RemoveAll(filepath.Join(folder, "cluster"))
@@ -174,7 +171,10 @@ func (b *wholeJob) train(ctx context.Context, folder string, alone training, f r
 		return t, err
 	}
 	var out bytes.Buffer
-	argv := slices.Concat([]string{"bin/coordinator", "train"}, b.args, same, []string{filepath.Join(folder, "student"), "--json", "--for-cluster", fmt.Sprint("--minutes=", f.Minutes*slowdown)})
+	argv := slices.Concat([]string{"bin/coordinator", "train"}, b.args, []string{filepath.Join(folder, "student"), "--json", "--for-cluster", fmt.Sprint("--minutes=", f.Minutes*slowdown)})
+	for _, set := range b.sets {
+		argv = append(argv, "--set="+set)
+	}
 	cmd := c.command(client.cpu.command(client.Command(argv)), caches(filepath.Join(folder, "cluster", "client"))...)
 	cmd.Stdout, cmd.Stderr = &out, os.Stderr
 	before := processorSeconds(processes)
