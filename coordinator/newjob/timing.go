@@ -151,8 +151,12 @@ func (p planner) reportTiming(t timing, overrides intent.Overrides) {
 // speed is estimated instead of measured.
 func (p planner) fit(ctx context.Context, trial probe) (err error) {
 	r, began, step := trial.recipe, p.budget.spent(), stepTime{}
+	allowed := 2 * probeShare * p.Minutes
+	if p.ForCluster { // whose run keeps its length, however wrong the estimate
+		allowed *= 2
+	}
 	hurried := func() bool {
-		return p.Inclusive && step.teacher == 0 && p.budget.spent()-began > 2*probeShare*p.Minutes
+		return p.Inclusive && step.teacher == 0 && p.budget.spent()-began > allowed
 	}
 	for first, retime := true, true; retime && ctx.Err() == nil; first = false {
 		for smaller := true; smaller; {
@@ -179,7 +183,8 @@ func (p planner) fit(ctx context.Context, trial probe) (err error) {
 // measure times the recipe's network and fits the job to it. If that changes the lanes, it times the new ones too, unless it is hurried.
 func (p planner) measure(ctx context.Context, trial probe, hurried func() bool) (step stepTime, err error) {
 	r := trial.recipe
-	if guess := p.executor.guessStep(r.Summary()); guess > 0 {
+	guess := p.executor.guessStep(r.Summary())
+	if guess > 0 {
 		r.Fit(guess, 0)
 	}
 	for round := 0; round == 0 || round == 1 && !hurried(); round++ {
@@ -190,7 +195,9 @@ func (p planner) measure(ctx context.Context, trial probe, hurried func() bool) 
 		if step, err = p.executor.timeSteps(ctx, trial, overrides); err != nil {
 			return step, err
 		}
-		r.Fit(step.seconds, step.teacher)
+		if enough := r.Fit(step.seconds, step.teacher); !enough && guess > 0 { // so costly a timing is better spent on the next rung
+			break
+		}
 	}
 	return step, nil
 }

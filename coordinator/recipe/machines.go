@@ -82,7 +82,7 @@ func (r *Recipe) Sooner(fixed, extraction float64) float64 {
 // Timing is a step of the ClusterProbe on one worker.
 type Timing struct {
 	Threads, Lanes int
-	Computing      float64 // seconds of all but the exchange, and the wait for other workers
+	Computing      float64 // seconds of all but the wait for the network and for other workers
 	Exchange       float64 // seconds in which gradients were under way
 	Exposed        float64 // those of them in which it did not compute; 0: not known
 }
@@ -221,7 +221,6 @@ const (
 	lastBuckets   = 0.1     // share of the exchange that no computing hides
 	roundTrips    = 4       // of the ring, one after the other in each step
 	hopSeconds    = 2e-4    // from a worker to the next, on a local network
-	projecting    = 0.05    // of the computing, on top of it, for gradient_rank
 	worthRank     = 1.1     // times as fast, from which on a very short job gets gradient_rank
 	worthLean     = 1.25    // and projection_rank, which costs more accuracy
 )
@@ -256,26 +255,26 @@ func (r *Recipe) sentUnrounded(p plan) float64 {
 	return 2 * onWire * float64(bytes) * float64(p.machines-1) / float64(p.machines)
 }
 
-// adding is the seconds that a machine computes for the exchange, in a step in which it computes so many otherwise.
-func (r *Recipe) adding(p plan, computing float64) float64 {
-	seconds := r.sentUnrounded(p) / sumRate / float64(r.request.Threads)
+// projecting is the seconds that gradient_rank adds to a step in which a machine computes so many otherwise.
+func (p plan) projecting(computing float64) float64 {
+	const share = 0.05
 	if p.projected {
-		seconds += projecting * computing
+		return share * computing
 	}
-	return seconds
+	return 0
 }
 
 // pause is the seconds that a machine waits for the exchange in such a step.
 func (r *Recipe) pause(p plan, computing float64) float64 {
 	underWay := max(r.sent(p)/(payload*r.network()/8), r.sentUnrounded(p)/sumRate)
-	busy := r.hidden(computing, p, p.each, r.request.Threads) + r.adding(p, computing)
+	busy := r.hidden(computing, p, p.each, r.request.Threads) + p.projecting(computing)
 	return max(underWay-busy, lastBuckets*underWay) + roundTrips*2*float64(p.machines-1)*hopSeconds
 }
 
 // hidden is the part of a machine's computing in which its gradients are already under way. Each leaves when the last lane has it.
 func (r *Recipe) hidden(computing float64, p plan, lanes, threads int) float64 {
-	computing *= 1 - r.updating(p, threads)/r.work(p, lanes, threads)
-	return backward * computing * min(1, float64(threads)/float64(lanes))
+	beside := backward*r.training(p, lanes, threads)*min(1, float64(threads)/float64(lanes)) + r.adding(p, threads)
+	return computing * beside / r.work(p, lanes, threads)
 }
 
 // Rate writes bits a second, as in 2.5 Gbit/s.

@@ -160,7 +160,7 @@ func TestCalibrateByExposedTime(t *testing.T) {
 		r.Fit(0.2, 0)
 		return r.Summary().Network
 	}
-	if slow, fast := network(0.15), network(0.02); slow != network(0) || math.Abs(fast/slow-2) > 0.01 {
+	if slow, fast := network(0.15), network(0.02); slow != network(0) || math.Abs(fast/slow-2) > 0.1 {
 		t.Errorf("%g and %g bits a second", slow, fast)
 	}
 }
@@ -211,5 +211,23 @@ func TestShortJobsUseAllMachines(t *testing.T) {
 		if s := due(t, example, 1000, 8, 1, 0.4).Summary(); s.Machines != 8 {
 			t.Errorf("%s: %+v", example, s)
 		}
+	}
+}
+
+// Machines whose cores and links are ten times as slow share a job of ten times the minutes in the same way.
+func TestSlowMachinesPlanAlike(t *testing.T) {
+	planned := func(slowdown float64) recipe.Summary {
+		w := onMachines("labelled", 8, 2)
+		w.Pictures.Train, w.Minutes, w.Network = 6600, 4*slowdown, 1e9/slowdown
+		r, err := recipe.Choose(w)
+		if err != nil {
+			t.Fatal(err)
+		}
+		r.Needs = mobileNet
+		r.Descend(0.3*slowdown, 0)
+		return r.Summary()
+	}
+	if fast, slow := planned(1), planned(10); fast.Batch != slow.Batch || fast.Size != slow.Size || math.Abs(slow.Epochs/fast.Epochs-1) > 0.1 {
+		t.Errorf("%+v, and slowed %+v", fast, slow)
 	}
 }

@@ -37,6 +37,7 @@ const (
 	leastInEpoch = 4 // steps
 
 	laneCost = 224 * 224 / 17e6 // pixels that take as long as a lane takes to sum a byte of gradients: one image for MobileNetV3-Large
+	ringCost = 2 * laneCost     // and as a machine takes to send and add a byte
 	usable   = 0.8              // share of a machine's memory; the rest is for images, kernels and the system
 )
 
@@ -93,14 +94,20 @@ func (w brief) epoch() int {
 	return w.Pictures.Train
 }
 
-// work is how long some threads take for a machine's lanes and its update under a plan, in the time that one takes for a pixel. Threads share about 0.9 of a
-// lane (docs/benchmarks.md).
+// work is how long some threads take for a machine's part of a step under a plan, in the time that one takes for a pixel.
 func (r *Recipe) work(p plan, lanes, threads int) float64 {
-	lane := float64(p.images*r.rung.trained()*r.rung.trained()) + laneCost*float64(r.Needs.Gradients)
-	if lanes < threads {
-		return lane*(0.1+0.9*float64(lanes)/float64(threads)) + r.updating(p, threads)
-	}
-	return lane*(float64(lanes)/float64(threads)) + r.updating(p, threads)
+	return r.training(p, lanes, threads) + r.adding(p, threads) + r.updating(p, threads)
+}
+
+// training is the lanes' part of the work. Threads share about 0.9 of a lane (docs/benchmarks.md).
+func (r *Recipe) training(p plan, lanes, threads int) float64 {
+	lane, each := float64(p.images*r.rung.trained()*r.rung.trained())+laneCost*float64(r.Needs.Gradients), float64(lanes)/float64(threads)
+	return lane * max(each, 0.1+0.9*each)
+}
+
+// adding is the ring's part of the work.
+func (r *Recipe) adding(p plan, threads int) float64 {
+	return ringCost * r.sentUnrounded(p) / float64(threads)
 }
 
 // updating is the optimiser's part of the work. Each matrix has one thread, and the largest is about an eighth of all. Only two machines find a matrix's
@@ -117,7 +124,7 @@ func (r *Recipe) updating(p plan, threads int) float64 {
 // step is the seconds of a step under a plan, if those of the probe were measured.
 func (r *Recipe) step(p plan, measured float64) float64 {
 	computing := r.slowest(p, measured)
-	return computing + r.adding(p, computing) + r.pause(p, computing)
+	return computing + p.projecting(computing) + r.pause(p, computing)
 }
 
 // slowest is the seconds for which the slowest machine computes in such a step.

@@ -51,17 +51,25 @@ func (s *Stopwatch) Add(r *api.Run) (timed, needed int) {
 	return s.timed, enough
 }
 
-// Timings returns each worker's median step, in the order in which runs get workers. Add must have timed all that it needs.
+// Timings returns each worker's step, in the order in which runs get workers. Add must have timed all that it needs.
+//
+// So few steps are noisy, and one worker that seems slow would shape the whole plan. A worker's lanes therefore count as typical of the cluster as far as
+// any of its steps allows, but for one that has stalled.
 //
 // Workers report only the time of their lanes. The rest of a step, such as the update, is what the slowest one leaves unexplained, and the others are
 // taken to spend the same share on it.
 func (s *Stopwatch) Timings() (all []recipe.Timing) {
+	lane := func(w api.Worker) float64 { return w.Compute / float64(len(w.Lanes)) }
+	byLane := func(a, b api.Worker) int { return cmp.Compare(lane(a), lane(b)) }
+	typical := median(slices.Collect(maps.Values(s.workers)), func(seen []api.Worker) float64 { return median(seen, lane) })
 	slowest, exposed := 0.0, math.Inf(1)
 	for _, id := range slices.Sorted(maps.Keys(s.workers)) {
 		seen := s.workers[id]
 		t := recipe.Timing{Threads: seen[0].Threads, Lanes: len(seen[0].Lanes)}
 		t.Exchange = slices.MinFunc(seen, func(a, b api.Worker) int { return cmp.Compare(a.Under, b.Under) }).Under // noise only ever slows a link
-		t.Computing = median(seen, func(w api.Worker) float64 { return w.Compute }) / float64(min(t.Lanes, t.Threads))
+		usual := slices.DeleteFunc(slices.Clone(seen), func(w api.Worker) bool { return lane(w) > 2*median(seen, lane) })
+		own := min(max(typical, lane(slices.MinFunc(usual, byLane))), lane(slices.MaxFunc(usual, byLane)))
+		t.Computing = own * float64(t.Lanes) / float64(min(t.Lanes, t.Threads))
 		t.Exposed = median(seen, func(w api.Worker) float64 { return w.Exposed })
 		slowest, exposed = max(slowest, t.Computing), min(exposed, t.Exposed)
 		all = append(all, t)

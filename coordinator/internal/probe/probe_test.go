@@ -1,6 +1,7 @@
 package probe_test
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 
@@ -33,5 +34,27 @@ func TestStopwatch(t *testing.T) {
 		if got := watch.Timings(); !slices.Equal(got, want) {
 			t.Errorf("%s: %+v", name, got)
 		}
+	}
+}
+
+// A worker counts as slow only if all its steps are.
+func TestNoiseMakesNoWorkerSlow(t *testing.T) {
+	var watch probe.Stopwatch
+	for step := range 7 {
+		r := &api.Run{}
+		r.Generation, r.Step, r.StepSeconds = 1, step, 2
+		for i, seconds := range [][3]float64{{1, 1, 1}, {1, 0.9, 1}, {1, 1, 1.1}, {1.7, 1, 1.6}, {2, 2.5, 2.2}} {
+			w := api.Worker{}
+			w.ID, w.Threads, w.Lanes, w.Step, w.Compute, w.Under = fmt.Sprint(i), 1, []int{i}, step, seconds[step%3], 1
+			r.Workers = append(r.Workers, w)
+		}
+		watch.Add(r)
+	}
+	var got []float64
+	for _, timing := range watch.Timings() {
+		got = append(got, timing.Computing)
+	}
+	if want := []float64{1, 1, 1, 1, 2}; !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
 	}
 }
