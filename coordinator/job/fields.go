@@ -168,6 +168,10 @@ func networkFields() []Field {
 			Path: "teacher.head.open", Type: TypeBoolean, Default: "false",
 			Meaning: "Look for [unlabelled images of other classes](few-labels.md#images-of-other-classes), and leave them out of the fit.",
 		},
+		{
+			Path: "teacher.head.clusters", Type: TypeBoolean, Default: "false",
+			Meaning: "At a site, let the prior keep up with the joint, and [check the classes against the clusters](sites.md#how-it-works).",
+		},
 		{Path: "teacher.head.outliers", Type: TypeBoolean, Default: "false", Meaning: "Give no class to unlabelled images that are [far from all labelled ones](update.md#a-cascades-unsure-images)."},
 		{
 			Path: "teacher.head.prompt", Type: TypeText, Default: `""`,

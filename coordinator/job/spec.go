@@ -116,6 +116,7 @@ type Head struct {
 	LabelPrior  bool    `yaml:"label_prior" json:"label_prior,omitempty"` // as Term.LabelPrior, for the head and for kl on its logits
 
 	Open     bool `yaml:"open" json:"open,omitempty"`         // some unlabelled images may be of other classes
+	Clusters bool `yaml:"clusters" json:"clusters,omitempty"` // at a site, the prior keeps up with the joint, and the classes are checked against the clusters
 	Outliers bool `yaml:"outliers" json:"outliers,omitempty"` // those that are far from all labelled images get no class
 
 	Descriptions string `yaml:"descriptions" json:"descriptions,omitempty"` // read in place of class names: "cat=tabby cat|kitten,dog=puppy"

@@ -56,7 +56,11 @@ func scenarios() map[string]scenario {
 		easy     = map[string]skill{"dinov2": {0.05, 1, 0}, "siglip": {0.15, 1, 1}}
 		styled   = map[string]float64{"dinov2": 0.8, "siglip": 0.95, "": 0.6}
 		hopeless = map[string]float64{"dinov2": 0.5, "siglip": 0.55, "": 0.5}
+		merged   = map[string]float64{"dinov2": 0.99, "siglip": 0.95, "": 0.6}
 	)
+	finding := func(rival []int) func(*script, *Config) { // while DINOv2 finds only one class at the site
+		return func(s *script, _ *Config) { s.found = map[string][]int{"dinov2": {200, 0}, "siglip": rival} }
+	}
 	inBucket := func(report wire.Packed) func(*script, *Config) {
 		return func(s *script, c *Config) { s.bucket(c, report) }
 	}
@@ -85,6 +89,8 @@ func scenarios() map[string]scenario {
 		"few-labels-own-test":     {Config: train(2, Config{Pictures: "splits", Unlabelled: "large", Teacher: stock.SigLIP.Address()})},
 		"faces-default-teacher":   {Config: train(5, Config{Pictures: "faces", Faces: true, FaceFinder: "finder.onnx"})},
 		"site":                    {Config: train(10, atSite), skills: easy, away: styled},
+		"site-swallowed-class":    {Config: train(10, atSite), skills: easy, away: merged, where: finding([]int{100, 100})},
+		"site-absent-class":       {Config: train(10, atSite), skills: easy, away: merged, where: finding([]int{198, 2})},
 		"site-in-a-hurry":         {Config: train(3, Config{Pictures: "ample", Sites: []string{"heap"}, Teacher: stock.SigLIP.Address()}), skills: map[string]skill{"siglip": {0.2, 1, 1}}, away: styled},
 		"site-hopeless":           {Config: train(10, atSite), skills: easy, away: hopeless},
 		"site-cluster":            {Config: train(10, atSite), skills: easy, away: styled, where: cluster},

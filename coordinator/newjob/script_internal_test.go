@@ -41,6 +41,7 @@ type script struct {
 	t       *testing.T
 	skills  map[string]skill   // in place of the usual ones
 	away    map[string]float64 // the coherence of unlabelled images, by the words of the skills; 0: it is not measured
+	found   map[string][]int   // the images of each class at a site, likewise
 	objects float64            // the size of those that a detector finds; 0: it reports none
 	ample   int                // images from which a teacher's trial has no errors; 0: there is no such number
 	elapsed time.Duration
@@ -122,7 +123,7 @@ func (s *script) look(data job.Dataset, teacher job.Teacher, c extract.TeachConf
 	}
 	if coherence := s.away[strings.TrimPrefix(name, "a network")]; c.Trial && len(others) > 0 {
 		seen := len(others) * look.Seen / look.Images
-		look.Tried, look.Sites = look.Tried-seen, []wire.SiteLook{{Site: data.Sites, Images: seen, Coherence: coherence}}
+		look.Tried, look.Sites = look.Tried-seen, []wire.SiteLook{{Site: data.Sites, Images: seen, Coherence: coherence, Classes: s.found[name]}}
 	} else if data.Sites == "" {
 		look.Coherence = coherence
 	}

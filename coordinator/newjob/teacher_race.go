@@ -9,6 +9,7 @@ import (
 	"pupil/coordinator/internal/threshold"
 	"pupil/coordinator/wire"
 	"pupil/internal/base/plural"
+	"pupil/internal/data/site"
 	"pupil/internal/models/stock"
 	"pupil/internal/net/blockwise"
 )
@@ -45,9 +46,12 @@ type contender struct {
 	teaching
 	trial *wire.Look // the latest
 	out   bool       // it has dropped out
+
+	swallowed float64 // the share of the sites' images that a rival gives to classes which this one has lost there
 }
 
-// accuracy is what the contender's head should reach at home or at the sites, whichever is less. There its coherence stands in for the accuracy.
+// accuracy is what the contender's head should reach at home or at the sites, whichever is less. There its coherence stands in for the accuracy, less the
+// images of swallowed classes, since merging two classes only raises the coherence.
 func (c *contender) accuracy() float64 {
 	sum, sites := 0.0, 0.0
 	for _, s := range c.trial.Sites {
@@ -58,7 +62,26 @@ func (c *contender) accuracy() float64 {
 	if sites == 0 {
 		return c.atHome()
 	}
-	return min(c.atHome(), sum/sites)
+	return min(c.atHome(), sum/sites-c.swallowed)
+}
+
+// losesClasses reports whether its head gives some class next to nothing at a site. Only another teacher can tell whether the class is absent or swallowed.
+func (c *contender) losesClasses() bool {
+	return slices.ContainsFunc(c.trial.Sites, func(s wire.SiteLook) bool { return site.Lost(s.Classes) > 0 })
+}
+
+// compareSites finds what each teacher has swallowed, by the classes that the others have found on the same images.
+func (r *race) compareSites() {
+	for _, c := range r.field {
+		c.swallowed = 0
+		for _, other := range r.field {
+			share := 0.0
+			for i, s := range c.trial.Sites[:min(len(c.trial.Sites), len(other.trial.Sites))] {
+				share += site.Swallowed(s.Classes, other.trial.Sites[i].Classes) / float64(len(c.trial.Sites))
+			}
+			c.swallowed = max(c.swallowed, share)
+		}
+	}
 }
 
 // atHome is what its head should reach on images like the labelled ones.
@@ -70,7 +93,9 @@ func (c *contender) atHome() float64 {
 }
 
 // unbeatable reports whether no rival could gain enough to pay for its time.
-func (c *contender) unbeatable() bool { return c.accuracy() > 1-threshold.RivalGain }
+func (c *contender) unbeatable() bool {
+	return c.accuracy() > 1-threshold.RivalGain && !c.losesClasses()
+}
 
 // margin is about two standard errors of the difference between two contenders.
 func (c *contender) margin(other *contender) float64 {
@@ -182,6 +207,15 @@ func (r *race) forecast(c *contender) float64 {
 	return forecast(c.accuracy(), c.pace, c.trial.Seen, r.draft.split, r.left())
 }
 
+// doubted is the forecast for a teacher if each class that it has lost at a site is swallowed, and is of average size there.
+func (r *race) doubted(c *contender) float64 {
+	forecast := r.forecast(c)
+	for _, s := range c.trial.Sites {
+		forecast -= site.Lost(s.Classes) / float64(len(c.trial.Sites))
+	}
+	return forecast
+}
+
 // leader is the teacher whose student should be best. A slower one may have to win with only a part of the unlabelled images.
 func (r *race) leader() (best *contender) {
 	for _, c := range r.field {
@@ -210,7 +244,7 @@ func (r *race) enterRival(ctx context.Context) (err error) {
 		return skip("it is larger than --max-mb")
 	case first.unbeatable():
 		return skip("it could not do much better")
-	case forecast(1, pace, 0, d.split, left) <= r.forecast(first)+threshold.RivalGain, !left.covers(pace, 2*first.trial.Seen), // its trial gets half of the time
+	case forecast(1, pace, 0, d.split, left) <= r.doubted(first)+threshold.RivalGain, !left.covers(pace, 2*first.trial.Seen), // its trial gets half of the time
 		passes > 1 && !left.covers(passes*pace, r.images()):
 		if first.accuracy() < poor {
 			r.advice = r.adviseMinutes(d, passes*pace, r.images(), "SigLIP, which is often the better teacher, could be tried on all images")
@@ -266,6 +300,7 @@ func (r *race) enterUntrained(ctx context.Context) (err error) {
 }
 
 func (r *race) eliminate() {
+	r.compareSites()
 	leader := r.leader()
 	for _, c := range r.field {
 		c.out = c.out || r.forecast(c) < r.forecast(leader)-c.margin(leader)

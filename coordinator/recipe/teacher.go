@@ -100,6 +100,7 @@ func (r *Recipe) writeHead() {
 		f.set("teacher.head.information", 1, "also fit it to the unlabelled images, by prior mutual information")
 		open := p.labelled() > 0 && !p.allLabelled()
 		f.add("teacher.head.open", open, "but not to those that seem to be of other classes")
+		f.add("teacher.head.clusters", w.Adapts, "at a site, check the classes against the images' clusters")
 		f.add("teacher.head.outliers", open && (w.Kept.Features != "" || w.Previous != nil), "and give no class to those that are far from all labelled images")
 	}
 	f.add("teacher.head.label_prior", w.keepsPrior(), rareNote)

@@ -28,7 +28,8 @@ type Look struct {
 type SiteLook struct {
 	Site      string  `json:"site"`
 	Images    int     `json:"images"`
-	Coherence float64 `json:"coherence"` // as in Look
+	Coherence float64 `json:"coherence"`         // as in Look
+	Classes   []int   `json:"classes,omitempty"` // the images that the head gives each class
 }
 
 // Pace is how long workers took for the images that a teacher computed. Images that were stored or cached do not count.

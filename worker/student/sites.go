@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
 	"pupil/internal/data/site"
 	"pupil/internal/kernel/vector"
@@ -11,6 +12,14 @@ import (
 )
 
 // This file holds what the teacher does differently for a job with dataset.sites.
+
+// siteTerm returns the term by which a job's head learns from the images of a site.
+func siteTerm(head job.Head) fewshot.Term {
+	if head.Clusters {
+		return fewshot.LearntPrior
+	}
+	return fewshot.LaggingPrior
+}
 
 // trialImages adds a sample of each site's unlabelled images to the labelled ones, in turns, so that a trial which runs out of time has seen both. Only a
 // head for classes adapts to a site.
@@ -38,7 +47,7 @@ func (t *Trial) trySites(ctx context.Context) error {
 		}
 	}
 	for _, number := range sites {
-		a, err := fewshot.Adapt(ctx, p, number, fewshot.NoTerm)
+		a, err := fewshot.Adapt(ctx, p, number)
 		if err != nil {
 			return err
 		}
@@ -49,7 +58,7 @@ func (t *Trial) trySites(ctx context.Context) error {
 }
 
 func (x *Extractor) siteLook(a *fewshot.Adapted) wire.SiteLook {
-	return wire.SiteLook{Site: x.job.Spec.Dataset.SiteNames()[a.Site-1], Images: len(a.Images), Coherence: a.Coherence}
+	return wire.SiteLook{Site: x.job.Spec.Dataset.SiteNames()[a.Site-1], Images: len(a.Images), Coherence: a.Coherence, Classes: a.Counts}
 }
 
 // AnswerHeldOut writes a head's probabilities for the images of the job's refit that have no label into answers [images, classes].

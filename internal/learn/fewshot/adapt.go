@@ -6,6 +6,7 @@ import (
 
 	"pupil/internal/base/random/elementary"
 	"pupil/internal/base/subset"
+	"pupil/internal/data/site"
 	"pupil/internal/kernel"
 	"pupil/internal/kernel/vector"
 	"pupil/internal/learn/neighbour"
@@ -17,21 +18,24 @@ const (
 	adapting   = 180  // steps with the site's images, after the opening
 	siteSample = 4096 // limit on its images in the fit, and on the labelled ones
 	lopsided   = 0.1  // of coherence that centring may cost; it tears the clusters apart where a site has only a few of the classes
-
-	strayDistance = 3   // times the median image's distance from its class; under 1% of a site's own images are further
-	nearEnough    = 0.2 // a distance that makes no stray, even where most images are near copies of each other
+	few        = 0.5  // the share of the classes from whose loss a site has only a few
 )
 
-// Term is what a head learns from a site's unlabelled images. Jobs use LearntPrior, and the others are for comparison.
+// Term is what a head learns from a site's unlabelled images. New jobs use LearntPrior, and those without teacher.head.clusters
+// LaggingPrior. The others are for comparison.
 type Term int
 
 // The terms.
 const (
-	LearntPrior  Term = iota // the prior mutual information of neighbours, whose prior learns the site's frequencies
+	LaggingPrior Term = iota // the prior mutual information of neighbours, whose prior follows the joint slowly
+	LearntPrior              // the same with a prior that keeps up, after which the classes are checked against the clusters
 	UniformPrior             // the same with a prior that stays uniform
 	TIM                      // as for the unlabelled images from home
 	NoTerm
 )
+
+// current reports whether the term's classes learn at their own pace, and are checked against the clusters.
+func (t Term) current() bool { return t == LearntPrior || t == UniformPrior }
 
 // Adapted is the head of one site, for the features as they are there. Its Answers and Strays are those of the Images, and its Coherence is that from
 // before it has learned from them.
@@ -40,41 +44,93 @@ type Adapted struct {
 	Site   int   // its number
 	Images []int // the site's unlabelled ones
 
+	Counts      []int     // of the Images that have got each class
 	Frequencies []float64 // of the classes, as the prior has learned them; nil: the fit had no prior
 }
 
 // Adapt fits a head for one of the problem's Adaptable sites. The site's features are moved so that their centre is that of the labelled images. The head
-// then learns the labels, the names of the classes if there are any, and a term.
-func Adapt(ctx context.Context, p Problem, site int, term Term) (*Adapted, error) {
+// then learns the labels, the names of the classes if there are any, and the problem's Term.
+func Adapt(ctx context.Context, p Problem, site int) (*Adapted, error) {
 	images := subset.Where(len(p.Labels), func(image int) bool { return p.Labels[image] >= 0 || p.Sites[image] == site })
 	part := p.only(images)
 	part.Sample, part.Balance = siteSample, 0
-	f, err := openSite(ctx, part, site, true)
+	f, err := fitSite(ctx, part, site)
 	if err != nil {
 		return nil, err
 	}
-	defer f.ws.Join()
-	if f.coherence < 1-lopsided {
-		plain, err := openSite(ctx, part, site, false)
-		if err != nil {
-			return nil, err
-		}
-		defer plain.ws.Join()
-		if f.near == nil || plain.coherence > f.coherence+lopsided {
-			f = plain
-		}
-	}
-	a := &Adapted{Site: site}
-	if a.Frequencies, err = f.learn(ctx, term); err != nil {
-		return nil, err
-	}
+	a := &Adapted{Site: site, Frequencies: f.frequenciesThere}
 	a.Head, a.Images = *f.siteHead(), slices.DeleteFunc(images, func(image int) bool { return p.Labels[image] >= 0 })
 	a.Coherence, a.Strays, part = f.coherence, make([]bool, len(a.Images)), p.only(a.Images)
 	if err := a.answer(part, a.Strays); err != nil {
 		return nil, err
 	}
-	return a, a.markStrays(part)
+	if err := a.markStrays(part, f.doubtful); err != nil {
+		return nil, err
+	}
+	a.Counts = make([]int, p.Classes)
+	for image, stray := range a.Strays {
+		if !stray {
+			a.Counts[max(0, vector.Argmax(a.Answers[image*p.Classes:][:p.Classes]))]++
+		}
+	}
+	return a, nil
 }
+
+// fitSite fits a head with the site's features centred, unless the site turns out to have only a few of the classes. Centring would spread those over all.
+func fitSite(ctx context.Context, p Problem, number int) (*siteFit, error) {
+	f, err := openSite(ctx, p, number, true)
+	if err != nil {
+		return nil, err
+	}
+	defer f.ws.Join()
+	var plain *siteFit
+	if f.coherence < 1-lopsided {
+		if plain, err = openSite(ctx, p, number, false); err != nil {
+			return nil, err
+		}
+		defer plain.ws.Join()
+		if f.near == nil || plain.coherence > f.coherence+lopsided {
+			return plain, plain.settle(ctx)
+		}
+	}
+	if err := f.settle(ctx); err != nil || !p.Term.current() || site.Lost(f.counts()) < few {
+		return f, err
+	}
+	if plain == nil {
+		if plain, err = openSite(ctx, p, number, false); err != nil {
+			return nil, err
+		}
+		defer plain.ws.Join()
+	}
+	if err := plain.settle(ctx); err != nil || plain.clustering().agreement() < f.clustering().agreement() {
+		return f, err
+	}
+	return plain, nil
+}
+
+// settle learns the term, and learns again if the classes that it has found contradict the clusters.
+func (f *siteFit) settle(ctx context.Context) error {
+	if err := f.learn(ctx); err != nil || f.frequenciesThere == nil || !f.Term.current() {
+		return err
+	}
+	c := f.clustering()
+	if !c.mend() {
+		return nil
+	}
+	f.follow(c.classes)
+	f.doubtful = c.doubtful
+	return f.learn(ctx)
+}
+
+// classes returns the likeliest class of each of the site's images, by the last prediction.
+func (f *siteFit) classes() (classes []int) {
+	for _, i := range f.rows {
+		classes = append(classes, max(0, vector.Argmax(f.p[i*f.Classes:][:f.Classes])))
+	}
+	return classes
+}
+
+func (f *siteFit) counts() []int { return sizes(subset.ByClass(f.classes(), f.Classes)) }
 
 // siteFit is a fit to labelled images, and to the unlabelled ones of one site.
 type siteFit struct {
@@ -84,11 +140,18 @@ type siteFit struct {
 	near      []neighbour.List // of each of those, among them; nil: they are too few
 	coherence float64
 
+	frequenciesThere []float64 // as the prior has learned them; nil: the fit has no prior
+	doubtful         []int     // as in a clustering
+
 	labelPrior, sitePrior []float64 // log frequencies, which are added to the logits so that the weights hold only the evidence
 }
 
-// openSite fits a head to the labels, with the site's features centred or as they are.
+// openSite fits a head to the labels, with the site's features centred or as they are. The second is for a site with only a few of the classes. There the
+// prior lags, so that these swallow the others.
 func openSite(ctx context.Context, p Problem, site int, centred bool) (f *siteFit, err error) {
+	if !centred && p.Term == LearntPrior {
+		p.Term = LaggingPrior
+	}
 	f = &siteFit{shift: make([]float32, p.Width), sitePrior: make([]float64, p.Classes)}
 	if centred {
 		if f.shift, err = offset(p, site); err != nil {
@@ -113,6 +176,9 @@ func openSite(ctx context.Context, p Problem, site int, centred bool) (f *siteFi
 	f.rows = subset.Where(len(labels), func(i int) bool { return labels[i] < 0 })
 	for _, members := range subset.ByClass(labels, p.Classes) {
 		f.labelPrior = append(f.labelPrior, elementary.Log(float64(len(members))))
+	}
+	if p.Term.current() { // a class with few images has small gradients, and would otherwise fall behind its neighbours
+		f.weights.squares, f.bias.squares = make([]float64, p.Classes), make([]float64, p.Classes)
 	}
 	f.startAtCentroids()
 	for range opening {
@@ -180,6 +246,14 @@ func (f *siteFit) readNames() {
 	}
 }
 
+// follow gives the site's images classes as their targets.
+func (f *siteFit) follow(classes []int) {
+	f.refined, f.hinted = make([]float32, len(f.p)), 1
+	for at, class := range classes {
+		f.refined[f.rows[at]*f.Classes+class] = 1
+	}
+}
+
 // guess returns the likeliest class of one of the site's images.
 func (f *siteFit) guess(at int) int {
 	if f.refined != nil {
@@ -188,18 +262,19 @@ func (f *siteFit) guess(at int) int {
 	return vector.Argmax(f.p[f.rows[at]*f.Classes:][:f.Classes])
 }
 
-// learn takes the steps with the site's images, and returns the frequencies of the classes there, if the term has a prior.
-func (f *siteFit) learn(ctx context.Context, term Term) (frequencies []float64, err error) {
+// learn takes the steps with the site's images.
+func (f *siteFit) learn(ctx context.Context) (err error) {
+	term := f.Term
 	var mutual *neighbourTerm
 	if term <= UniformPrior && f.near != nil && f.Information > 0 && f.Classes <= mostJointClasses {
-		if mutual, err = newNeighbourTerm(f, term == LearntPrior); err != nil {
-			return nil, err
+		if mutual, err = newNeighbourTerm(f); err != nil {
+			return err
 		}
 	}
 	var tim prior
 	for step := 0; step < adapting && (term == TIM || mutual != nil || f.refined != nil); step++ {
 		if err := ctx.Err(); err != nil {
-			return nil, err
+			return err
 		}
 		if f.predict(); term == TIM && step%steps == 0 {
 			tim = learnPrior(f.frequencies())
@@ -207,13 +282,14 @@ func (f *siteFit) learn(ctx context.Context, term Term) (frequencies []float64, 
 		if mutual == nil {
 			f.descend(tim)
 		} else if err := mutual.descend(); err != nil {
-			return nil, err
+			return err
 		}
 	}
+	f.frequenciesThere = nil
 	for k := 0; mutual != nil && k < f.Classes; k++ {
-		frequencies = append(frequencies, elementary.Exp(f.sitePrior[k]))
+		f.frequenciesThere = append(f.frequenciesThere, elementary.Exp(f.sitePrior[k]))
 	}
-	return frequencies, nil
+	return nil
 }
 
 // siteHead folds the site's centre and prior into the bias.
@@ -223,34 +299,4 @@ func (f *siteFit) siteHead() *Head {
 		h.Bias[k] += float32(log + vector.Dot(f.shift, h.Weights[k*f.Width:][:f.Width]))
 	}
 	return h
-}
-
-// markStrays finds the images that are much further from every class than most, by cosine distance to the site's own centroids, and evens out their answers.
-func (a *Adapted) markStrays(p Problem) error {
-	centroids, distances := make([]float32, p.Classes*p.Width), make([]float32, len(p.Labels))
-	answer := func(image int) []float32 { return a.Answers[image*p.Classes:][:p.Classes] }
-	err := p.batches(func(first int, rows vector.Rows) {
-		for i, row := range rows.Map(vector.Normalise).All {
-			centroid := centroids[max(0, vector.Argmax(answer(first+i)))*p.Width:]
-			for j, v := range row {
-				centroid[j] += v
-			}
-		}
-	})
-	if err != nil {
-		return err
-	}
-	for centroid := range slices.Chunk(centroids, p.Width) {
-		vector.Normalise(centroid)
-	}
-	err = p.batches(func(first int, rows vector.Rows) {
-		rows.Map(vector.Normalise).Products(centroids, p.Threads, func(i int, cosines []float32) { distances[first+i] = 1 - slices.Max(cosines) })
-	})
-	limit := max(strayDistance*vector.Median(distances), nearEnough)
-	for image, distance := range distances {
-		if a.Strays[image] = distance > limit; a.Strays[image] {
-			copy(answer(image), slices.Repeat([]float32{1 / float32(p.Classes)}, p.Classes))
-		}
-	}
-	return err
 }

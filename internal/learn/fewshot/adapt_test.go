@@ -55,7 +55,9 @@ func (w *world) accuracy(h *Head, site int) (share float64) {
 
 func (w *world) adapt(t *testing.T, term Term) *Adapted {
 	t.Helper()
-	a, err := Adapt(t.Context(), w.Problem, 1, term)
+	p := w.Problem
+	p.Term = term
+	a, err := Adapt(t.Context(), p, 1)
 	if err != nil {
 		t.Fatal(err)
 	}

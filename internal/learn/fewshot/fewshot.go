@@ -33,6 +33,7 @@ type Problem struct {
 	Groups         []string  // of the images, each of which stays in one fold of a cross-validation; nil: none
 
 	Information float64 // weight of the prior mutual information; 0: unlabelled images count only by their hints
+	Term        Term    // by which a head learns from the unlabelled images of a site
 	Balance     float64 // the power of ClassWeights; 0: all labels count the same
 	LabelPrior  bool    // the logits of labelled images get the labels' log frequencies in the fit, so that the head finds all classes equally well
 	Open        bool    // some unlabelled images may be of other classes; see foreign

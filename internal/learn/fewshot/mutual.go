@@ -1,6 +1,7 @@
 package fewshot
 
 import (
+	"pupil/internal/base/random/elementary"
 	"pupil/internal/kernel"
 	"pupil/loss"
 )
@@ -17,11 +18,18 @@ type neighbourTerm struct {
 	pair  loss.Pair
 }
 
-func newNeighbourTerm(f *siteFit, learnt bool) (*neighbourTerm, error) {
-	const priorRate = 0.05 // the share of the way to the joint's marginal that the prior goes in a step
+// slowly is the share of the way to the prior that the offsets of the site's logits go in a step. If they kept up, the first answers would fix the classes' sizes.
+const slowly = 0.05
+
+// newNeighbourTerm returns a term whose prior goes all the way to the joint's marginal in each step. One that lags rewards a class for being larger than
+// expected, so a large class swallows its neighbour.
+func newNeighbourTerm(f *siteFit) (*neighbourTerm, error) {
 	c := loss.DefaultConfig(loss.PriorMutualInformation)
-	c.Weight, c.Joint, c.Start, c.Prior.Rate = f.Information, loss.JointSymmetric, loss.Start{}, priorRate
-	if !learnt {
+	c.Weight, c.Joint, c.Start, c.Prior.Rate = f.Information, loss.JointSymmetric, loss.Start{}, 1
+	switch f.Term {
+	case LaggingPrior:
+		c.Prior.Rate = slowly
+	case UniformPrior:
 		c.Prior.Update, c.Prior.Deviation = loss.UpdateNone, 0
 	}
 	l, err := loss.New([]loss.Config{c}, []loss.Head{{Teacher: f.Classes, Student: f.Classes}}, len(f.rows), 0)
@@ -65,6 +73,20 @@ func (t *neighbourTerm) descend() error {
 	}
 	t.update(gradient, biases)
 	t.state = r.State
-	t.state.Priors[0].LogProbabilities(t.sitePrior)
+	t.followPrior()
 	return nil
+}
+
+// followPrior moves the offsets of the site's logits towards the prior's logarithms. Each class counts one image more, so that an empty one can come back.
+func (t *neighbourTerm) followPrior() {
+	if t.Term == LaggingPrior {
+		t.state.Priors[0].LogProbabilities(t.sitePrior)
+		return
+	}
+	logs, images := make([]float64, t.Classes), float64(len(t.rows))
+	t.state.Priors[0].LogProbabilities(logs)
+	for k, log := range logs {
+		share := (float64(images*elementary.Exp(log)) + 1) / (images + float64(t.Classes))
+		t.sitePrior[k] += float64(slowly * (elementary.Log(share) - t.sitePrior[k]))
+	}
 }

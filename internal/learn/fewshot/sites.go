@@ -45,7 +45,7 @@ func fitSites(ctx context.Context, p Problem) (*Head, error) {
 	take(home, images)
 	var sites []*Adapted
 	for _, number := range p.Adaptable() {
-		a, err := Adapt(ctx, p, number, LearntPrior)
+		a, err := Adapt(ctx, p, number)
 		if err != nil {
 			return nil, err
 		}
