@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
-	"strings"
 	"syscall"
 
 	"github.com/spf13/cobra"
@@ -20,7 +19,7 @@ func main() {
 	root := &cobra.Command{Use: "bench", Short: "Measure Pupil's speed and accuracy"}
 	config.AddGroup(root, "Speed", stepCommand(), studentCommand(), teacherCommand(), onnxCommand(), foldedCommand(), ringCommand(), rankCommand(), coresCommand())
 	config.AddGroup(root, "Clusters", clusterCommands()...)
-	config.AddGroup(root, "Accuracy of students", resultCommand(), labelsCommand(), sitesCommand(), raceCommand(), sweepCommand(), regionsCommand())
+	config.AddGroup(root, "Accuracy of students", groundCommand(), resultCommand(), raceCommand(), sweepCommand(), regionsCommand())
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	code := config.Execute(ctx, root, func() error { return config.Usage(kernel.Select(os.Getenv("PUPIL_KERNEL"))) })
 	stop()
@@ -40,11 +39,6 @@ func forEach(use, short string, measure func(ctx context.Context, arg string) er
 			return nil
 		},
 	}
-}
-
-// header starts a Markdown table.
-func header(columns ...string) {
-	fmt.Printf("\n| %s |\n%s|\n", strings.Join(columns, " | "), strings.Repeat("| --- ", len(columns)))
 }
 
 func sweepCommand() *cobra.Command {

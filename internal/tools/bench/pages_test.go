@@ -26,7 +26,7 @@ var shownMachines = map[string]string{"classes": "Zen 5", "boxes": "Zen 2"}
 // TestPages: the tables and the plot say what the file of results does, and mark each of Pupil's scores that lacks today's fingerprint.
 func TestPages(t *testing.T) {
 	const root, command = "../../../", "go test ./internal/tools/bench -run Pages -update"
-	all, err := readResults(root + resultsFile)
+	all, err := readLines[result](root + resultsFile)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -47,12 +47,6 @@ func TestPages(t *testing.T) {
 		t.Errorf("%s is stale; run: %s", file, command)
 	}
 }
-
-// The mark of a score from an earlier recipe, and the note that explains it.
-const (
-	earlier     = "†"
-	earlierNote = earlier + " Measured with an earlier recipe. Today's `train` chooses other settings, and may score differently."
-)
 
 // marked returns the results with the mark on each score that Pupil reached with another recipe than that of the tree.
 func marked(t *testing.T, tree fs.FS, all results) results {
@@ -134,32 +128,12 @@ func (all results) elsewhere(run result) string {
 }
 
 func (r result) teacher() string {
-	name := cmp.Or(map[string]string{"": "none", "dinov2": "DINOv2", "siglip": "SigLIP", "owlvit": "OWL-ViT"}[r.Teacher], r.Teacher)
+	name := teacherName(r.Teacher)
 	if r.Views > 0 {
 		name += fmt.Sprintf(", %d views", r.Views)
 	}
 	return name
 }
-
-// table writes Markdown, without the columns that have nothing but their heading. A note follows if any score is marked.
-func table(rows [][]string) (text string) {
-	for i := len(rows[0]) - 1; i >= 0; i-- {
-		if !slices.ContainsFunc(rows[1:], func(row []string) bool { return row[i] != "" }) {
-			for k := range rows {
-				rows[k] = slices.Delete(rows[k], i, i+1)
-			}
-		}
-	}
-	for _, row := range slices.Insert(rows, 1, slices.Repeat([]string{"---"}, len(rows[0]))) {
-		text += strings.ReplaceAll("| "+strings.Join(row, " | ")+" |\n", "  ", " ")
-	}
-	if strings.Contains(text, earlier) {
-		text += "\n" + earlierNote + "\n"
-	}
-	return text
-}
-
-func tenths(v float64) string { return fmt.Sprintf("%.1f", v) }
 
 func (all results) ofTask(task string) string {
 	rows := [][]string{{"dataset", "given", "machine", "`--minutes`", "taken", "chosen teacher", scoreNames[task], "with `--teacher none`", "elsewhere"}}

@@ -56,7 +56,7 @@ func (b *race) measure(ctx context.Context, images string) error {
 	}
 	name := filepath.Base(images)
 	folder := filepath.Join(b.work, name, fmt.Sprintf("pupil-%gmin", b.minutes))
-	t, err := trainOnce(ctx, folder, b.minutes/3, true, images)
+	t, err := trainOnce(ctx, folder, b.minutes/3, images)
 	if err != nil {
 		return err
 	}

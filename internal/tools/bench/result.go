@@ -1,14 +1,11 @@
 package main
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"fmt"
 	"math"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -16,7 +13,6 @@ import (
 	"pupil/coordinator/job"
 	"pupil/coordinator/newjob"
 	"pupil/coordinator/wire"
-	"pupil/internal/base/disk"
 	"pupil/internal/learn/cascade"
 )
 
@@ -54,40 +50,10 @@ type result struct {
 	Machine  string  `json:"machine,omitempty"`
 }
 
-func readResults(file string) (all []result, err error) {
-	data, err := os.ReadFile(file)
-	if err != nil {
-		return nil, err
-	}
-	lines := json.NewDecoder(bytes.NewReader(data))
-	for lines.DisallowUnknownFields(); lines.More(); {
-		var r result
-		if err := lines.Decode(&r); err != nil {
-			return nil, fmt.Errorf("%s, line %d: %w", file, len(all)+1, err)
-		}
-		all = append(all, r)
-	}
-	return all, nil
-}
-
 // record puts a result into a file, in place of an earlier one or else at the end.
 func (r result) record(file string) error {
-	all, err := readResults(file)
-	if err != nil {
-		return err
-	}
-	if i := slices.IndexFunc(all, func(old result) bool { return old.subject == r.subject && old.Machine == r.Machine }); i >= 0 {
-		all[i] = r
-	} else {
-		all = append(all, r)
-	}
-	var text bytes.Buffer
-	for _, r := range all {
-		if err := json.NewEncoder(&text).Encode(r); err != nil {
-			return err
-		}
-	}
-	return disk.Write(file, 0o644, disk.Bytes(text.Bytes()))
+	_, err := recordLines(file, func(r, old result) bool { return old.subject == r.subject && old.Machine == r.Machine }, r)
+	return err
 }
 
 // resultFlags say how a command scores its students, and under which names it records them.
@@ -164,7 +130,7 @@ func resultCommand() *cobra.Command {
 				return err
 			}
 			folder := filepath.Join(work, "run")
-			t, err := trainOnce(cmd.Context(), folder, minutes, true, args...)
+			t, err := trainOnce(cmd.Context(), folder, minutes, args...)
 			if err != nil {
 				return err
 			}

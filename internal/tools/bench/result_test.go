@@ -18,7 +18,7 @@ func TestAResultReplacesItsPredecessor(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if got, err := readResults(file); !slices.Equal(got, []result{runs[2], runs[1], runs[3]}) {
+	if got, err := readLines[result](file); !slices.Equal(got, []result{runs[2], runs[1], runs[3]}) {
 		t.Errorf("got %+v, error %v", got, err)
 	}
 }

@@ -32,23 +32,27 @@ type training struct {
 	Memory int     `json:"peak_bytes"` // resident in the coordinator and its workers together
 }
 
-// trainOnce runs `coordinator train` into a folder, unless FOLDER.json has the result. An interrupted training starts again, so that its time is whole.
-func trainOnce(ctx context.Context, folder string, minutes float64, cold bool, args ...string) (training, error) {
+// trainOnce is runOnce for `coordinator train`.
+func trainOnce(ctx context.Context, folder string, minutes float64, args ...string) (training, error) {
+	return runOnce(ctx, folder, slices.Concat([]string{"train", fmt.Sprint("--minutes=", minutes)}, args))
+}
+
+// runOnce runs a command of the coordinator that trains into a folder, with an empty feature cache, unless FOLDER.json has the result. An interrupted
+// training starts again, so that its time is whole.
+func runOnce(ctx context.Context, folder string, args []string) (training, error) {
 	return remember(folder+".json", func() (t training, err error) {
 		if err := os.RemoveAll(folder); err != nil {
 			return t, err
 		}
 		var out bytes.Buffer
-		cmd := exec.CommandContext(ctx, "bin/coordinator", slices.Concat([]string{"train"}, args, []string{folder, "--json", fmt.Sprint("--minutes=", minutes)})...)
+		cmd := exec.CommandContext(ctx, "bin/coordinator", append(args, folder, "--json")...)
 		cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = &out, os.Stderr, system.OwnGroup()
-		if cold {
-			cache, err := os.MkdirTemp("", "pupil-bench-")
-			if err != nil {
-				return t, err
-			}
-			defer os.RemoveAll(cache)
-			cmd.Env = append(os.Environ(), featurecache.FolderVariable+"="+cache)
+		cache, err := os.MkdirTemp("", "pupil-bench-")
+		if err != nil {
+			return t, err
 		}
+		defer os.RemoveAll(cache)
+		cmd.Env = append(os.Environ(), featurecache.FolderVariable+"="+cache)
 		if err := t.watch(cmd); err != nil {
 			return t, fmt.Errorf("%s: %w", cmd, err)
 		}

@@ -90,7 +90,7 @@ func (b *wholeJob) run(ctx context.Context) (err error) {
 	if b.work, err = filepath.Abs(filepath.Join(b.work, name)); err != nil {
 		return err
 	}
-	alone, err := trainOnce(ctx, filepath.Join(b.work, "alone"), b.minutes, true, b.args...)
+	alone, err := trainOnce(ctx, filepath.Join(b.work, "alone"), b.minutes, b.args...)
 	if err != nil {
 		return err
 	}
