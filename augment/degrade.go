@@ -66,7 +66,7 @@ func (d damage) after(e damage) damage {
 // coarsen returns a part of an image as a small square.
 func coarsen(img *Image, part rectangle, side int, s *scratch) *Image {
 	s.still = grow(s.still, side*side*img.Channels)
-	resize(s.still, side, img, part, false, finish{factor: 1}, s)
+	resize(s.still, side, img, part, course{}, course{}, finish{factor: 1}, s)
 	small := &Image{Width: side, Height: side, Channels: img.Channels, Pix: make([]uint8, len(s.still))}
 	for i, v := range s.still {
 		small.Pix[i] = uint8(roundToInt(255 * float64(min(max(v, 0), 1))))

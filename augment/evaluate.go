@@ -11,8 +11,8 @@ func resizeAndCut(dst []float32, size int, img *Image, shorter int, cut Cut, las
 
 // resizeWindow writes part r of img, as it is after a resize to width and height, to dst [r.height, r.width, img.Channels].
 func resizeWindow(dst []float32, img *Image, width, height int, r rectangle, last finish, s *scratch) {
-	s.columns.window(img.Width, width, r.x, r.width, false)
-	s.rows.window(img.Height, height, r.y, r.height, false)
+	s.columns.window(img.Width, width, r.x, r.width, course{})
+	s.rows.window(img.Height, height, r.y, r.height, course{})
 	c := img.Channels
 	row := r.width * c
 	_, start := s.rows.of(0)

@@ -31,7 +31,7 @@ func Recolour(v []float32, channels int, contrast, saturation, hue float32) {
 
 // Resize changes part r of img to [size, size].
 func Resize(dst []float32, size int, img *Image, r Rectangle) {
-	resize(dst, size, img, rectangle{r.X, r.Y, r.Width, r.Height}, false, finish{factor: 1}, new(scratch))
+	resize(dst, size, img, rectangle{r.X, r.Y, r.Width, r.Height}, course{}, course{}, finish{factor: 1}, new(scratch))
 }
 
 // DrawCropIn is the part of an image that a student's view shows when the teacher's shows outer.

@@ -35,6 +35,8 @@ const (
 	opHue
 	opShift
 	opDegrade
+	opFlipVertical
+	opWarp
 )
 
 // stream returns the randomness of one operation of one view.
@@ -91,16 +93,16 @@ func (p *Pipeline) Apply(dst []float32, img *Image, key Key) {
 
 // draws are the random choices of one view.
 type draws struct {
-	crop     rectangle // of the image
-	flip     bool
-	shift    movement
-	degrees  float64 // counterclockwise; 0: no rotation
-	factor   float32 // of the brightness; 1: no change
-	colours  colours
-	damage   damage
-	occluded bool
-	hidden   rectangle  // of the view
-	value    [3]float32 // what the rectangle is filled with, a value for each channel
+	crop          rectangle // of the image
+	columns, rows course
+	shift         movement
+	degrees       float64 // counterclockwise; 0: no rotation
+	factor        float32 // of the brightness; 1: no change
+	colours       colours
+	damage        damage
+	occluded      bool
+	hidden        rectangle  // of the view
+	value         [3]float32 // what the rectangle is filled with, a value for each channel
 }
 
 // draw makes the choices for an image. Operations that are off draw nothing.
@@ -115,7 +117,13 @@ func (c *Config) drawIn(crop rectangle, key Key) draws {
 		d.shift = drawShift(c.Shift, c.Size, key)
 	}
 	if c.Flip > 0 {
-		d.flip = drawFlip(c.Flip, key)
+		d.columns.mirror = drawFlip(c.Flip, key)
+	}
+	if c.FlipVertical > 0 {
+		d.rows.mirror = key.stream(opFlipVertical).Float64() < c.FlipVertical
+	}
+	if c.Warp > 0 {
+		d.columns.warp, d.rows.warp = drawWarps(c.Warp, key)
 	}
 	if c.Rotate > 0 {
 		d.degrees = drawAngle(c.Rotate, key)
@@ -185,11 +193,11 @@ func (p *Pipeline) shrink(dst []float32, img *Image, d draws, last finish, s *sc
 		return
 	}
 	if d.shift == (movement{}) {
-		resize(dst, c.Size, img, d.crop, d.flip, last, s)
+		resize(dst, c.Size, img, d.crop, d.columns, d.rows, last, s)
 		return
 	}
 	s.still = grow(s.still, len(dst))
-	resize(s.still, c.Size, img, d.crop, d.flip, last, s)
+	resize(s.still, c.Size, img, d.crop, d.columns, d.rows, last, s)
 	shift(dst, s.still, c.Size, c.Channels, d.shift)
 }
 

@@ -14,7 +14,7 @@ var unit = func() (u [256]float32) {
 	return u
 }()
 
-// resize writes part r of img, changed to [size, size] and with mirror flipped horizontally, to dst [size, size,
+// resize writes part r of img, changed to [size, size] along the courses of its columns and rows, to dst [size, size,
 // img.Channels], with values in [0, 1] that go through last.
 //
 // It is PIL's bilinear resize: two passes, columns and then rows, each with a triangle filter that is widened by the
@@ -24,27 +24,27 @@ var unit = func() (u [256]float32) {
 // within 1 of 255 of PIL's, and on average within 0.04 in the worst of the tests' cases.
 //
 // The columns of a row are made when the first row of the view asks for them, so that they are still in the cache.
-func resize(dst []float32, size int, img *Image, r rectangle, mirror bool, last finish, s *scratch) {
+func resize(dst []float32, size int, img *Image, r rectangle, columns, rows course, last finish, s *scratch) {
 	c := img.Channels
 	row := size * c
-	if r.width != size {
-		s.columns.compute(r.width, size, mirror)
+	if r.width != size || columns.warp != (warp{}) {
+		s.columns.compute(r.width, size, columns)
 	}
-	if r.height == size {
+	if r.height == size && rows == (course{}) {
 		for y := range size {
 			out := dst[y*row:][:row]
-			s.squeeze(out, img, r, y, mirror)
+			s.squeeze(out, img, r, y, columns)
 			last.apply(out)
 		}
 		return
 	}
-	s.rows.compute(r.height, size, false)
+	s.rows.compute(r.height, size, rows)
 	s.narrow = grow(s.narrow, r.height*row)
 	done := 0
 	for y := range size {
 		weights, first := s.rows.of(y)
 		for ; done < first+len(weights); done++ {
-			s.squeeze(s.narrow[done*row:][:row], img, r, done, mirror)
+			s.squeeze(s.narrow[done*row:][:row], img, r, done, columns)
 		}
 		out := dst[y*row:][:row]
 		s.combine(out, s.narrow[first*row:], y, last.rounded)
@@ -53,11 +53,11 @@ func resize(dst []float32, size int, img *Image, r rectangle, mirror bool, last 
 }
 
 // squeeze writes row y of part r of img to out [size, channels], with the width changed to size.
-func (s *scratch) squeeze(out []float32, img *Image, r rectangle, y int, mirror bool) {
+func (s *scratch) squeeze(out []float32, img *Image, r rectangle, y int, columns course) {
 	c := img.Channels
 	src := img.Pix[((r.y+y)*img.Width+r.x)*c:][:r.width*c]
-	if len(src) == len(out) {
-		if mirror {
+	if len(src) == len(out) && columns.warp == (warp{}) {
+		if columns.mirror {
 			mirrored(out, src, c)
 			return
 		}
@@ -87,8 +87,8 @@ func mirrored(out []float32, src []uint8, channels int) {
 type taps struct {
 	cubic    bool // Keys' cubic with a = -1/2, not the triangle
 	from, to int
-	start, n int  // there are taps of n outputs from number start on
-	mirror   bool // the outputs are in reverse
+	start, n int // there are taps of n outputs from number start on
+	course   course
 	stride   int
 	first    []int32
 	weights  []float32
@@ -106,14 +106,15 @@ func (t *taps) of(i int) (weights []float32, first int) {
 
 // compute fills in the taps. With scale = from/to and width = max(scale, 1), output i has its centre at (i+1/2) scale,
 // and the input j, whose centre is j+1/2, has the weight max(0, 1 - |j + 1/2 - centre| / width), over the sum of all.
-func (t *taps) compute(from, to int, mirror bool) { t.window(from, to, 0, to, mirror) }
+// A warp moves the centres.
+func (t *taps) compute(from, to int, c course) { t.window(from, to, 0, to, c) }
 
 // window fills in the taps of n outputs from number start on.
-func (t *taps) window(from, to, start, n int, mirror bool) {
-	if t.from == from && t.to == to && t.start == start && t.n == n && t.mirror == mirror {
+func (t *taps) window(from, to, start, n int, c course) {
+	if t.from == from && t.to == to && t.start == start && t.n == n && t.course == c {
 		return
 	}
-	t.from, t.to, t.start, t.n, t.mirror = from, to, start, n, mirror
+	t.from, t.to, t.start, t.n, t.course = from, to, start, n, c
 	scale := float64(from) / float64(to)
 	width := max(scale, 1)
 	reach, filter := width, triangle
@@ -125,6 +126,9 @@ func (t *taps) window(from, to, start, n int, mirror bool) {
 	t.weights, t.integers = grow(t.weights, n*t.stride), grow(t.integers, n*t.stride)
 	for i := range n {
 		centre := float64((float64(start+i) + 0.5) * scale)
+		if c.warp != (warp{}) {
+			centre = float64(c.warp.source(centre/float64(from)) * float64(from))
+		}
 		first := max(int(centre-reach+0.5), 0)
 		last := min(int(centre+reach+0.5), from) // one past the end
 		first = max(0, min(first, from-t.stride))
@@ -138,7 +142,7 @@ func (t *taps) window(from, to, start, n int, mirror bool) {
 			sum += w
 		}
 		at := i
-		if mirror {
+		if c.mirror {
 			at = n - 1 - i
 		}
 		t.first[at] = int32(first)

@@ -162,7 +162,7 @@ func (v *Views) ApplyAfter(student []float32, img *Image, teacher, own Key) {
 	v.student.render(student, img, v.drawStudent(img, own, v.drawTeacher(img, teacher)))
 }
 
-// Locate returns where a point of img appears in the student's view, after its crop, flip, shift and rotation. Coordinates are fractions of the
+// Locate returns where a point of img appears in the student's view, after its crop, warp, flips, shift and rotation. Coordinates are fractions of the
 // width and height, from the top left. A result outside 0 to 1 is out of view.
 func (v *Views) Locate(img *Image, key Key, x, y float64) (float64, float64) {
 	return v.student.config.locate(img, v.drawStudent(img, key, v.drawTeacher(img, key)), x, y)
@@ -185,9 +185,7 @@ func (c *Config) locate(img *Image, d draws, x, y float64) (float64, float64) {
 	}
 	x = (float64(x*float64(width))-float64(d.crop.x))/float64(d.crop.width) - 0.5 // from the view's centre
 	y = (float64(y*float64(height))-float64(d.crop.y))/float64(d.crop.height) - 0.5
-	if d.flip {
-		x = -x
-	}
+	x, y = d.columns.locate(x), d.rows.locate(y)
 	x -= float64(d.shift.right) / float64(c.Size)
 	y -= float64(d.shift.down) / float64(c.Size)
 	sin, cos := elementary.SinCos(float64(d.degrees * (math.Pi / 180)))
@@ -224,9 +222,9 @@ func (v *Views) drawStudent(img *Image, key Key, t draws) draws {
 	}
 }
 
-// after returns d with the flip, shift, rotation, brightness, colours and damage of t before it, for a view of some size.
+// after returns d with the flips, warps, shift, rotation, brightness, colours and damage of t before it, for a view of some size.
 func (d draws) after(t draws, size int) draws {
-	d.flip = d.flip != t.flip
+	d.columns, d.rows = d.columns.after(t.columns), d.rows.after(t.rows)
 	d.shift = d.shift.after(t.shift, size)
 	d.degrees += t.degrees
 	d.factor *= t.factor

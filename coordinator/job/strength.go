@@ -14,6 +14,7 @@ const (
 	maxRotation        = 180
 	maxBrightness      = 100 // and contrast and saturation
 	maxHue             = 0.5
+	maxWarp            = 0.45
 	maxShift           = 0.5
 )
 
@@ -29,6 +30,8 @@ func (d *decoder) derive(v *Views) {
 		{"crop.ratio", func() { s.Crop.Ratio = strongerRatio(t.Crop.Ratio, strength) }},
 		{"shift", func() { s.Shift = min(maxShift, strength*t.Shift) }},
 		{"flip", func() { s.Flip = t.Flip }},
+		{"flip_vertical", func() { s.FlipVertical = t.FlipVertical }},
+		{"warp", func() { s.Warp = min(maxWarp, strength*t.Warp) }},
 		{"rotate", func() { s.Rotate = min(maxRotation, strength*t.Rotate) }},
 		{"brightness", func() { s.Brightness = min(maxBrightness, strength*t.Brightness) }},
 		{"contrast", func() { s.Contrast = min(maxBrightness, strength*t.Contrast) }},
@@ -103,6 +106,7 @@ func (s *Spec) weakerView() []string {
 		{"crop.scale", slices.Compare(u.Crop.Scale[:], t.Crop.Scale[:]) > 0},
 		{"crop.ratio", float64(u.Crop.Ratio[1]*t.Crop.Ratio[0]) < float64(t.Crop.Ratio[1]*u.Crop.Ratio[0])},
 		{"shift", u.Shift < t.Shift},
+		{"warp", u.Warp < t.Warp},
 		{"rotate", u.Rotate < t.Rotate},
 		{"brightness", u.Brightness < t.Brightness},
 		{"contrast", u.Contrast < t.Contrast},

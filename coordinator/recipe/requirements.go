@@ -48,20 +48,20 @@ func (p Pictures) labelled() (n int) {
 
 func (p Pictures) allLabelled() bool { return p.labelled() >= p.Train }
 
-// skewed reports whether some classes have far fewer labels than others.
-func (p Pictures) skewed() bool {
-	return len(p.Classes) > 1 && slices.Max(p.Classes) > threshold.SomeSkew*slices.Min(p.Classes)
+// skewed reports whether one class has more than so many times the labels of another.
+func (p Pictures) skewed(ratio float64) bool {
+	return len(p.Classes) > 1 && float64(slices.Max(p.Classes)) > ratio*float64(slices.Min(p.Classes))
 }
 
 // keepsPrior reports whether the labels' frequencies are kept apart from the evidence, so that the student finds all classes equally well.
 func (w Requirements) keepsPrior() bool {
-	return w.traits().Skewable && w.Pictures.skewed() && w.knows("loss.*.label_prior")
+	return w.traits().Skewable && w.Pictures.skewed(threshold.Uneven) && w.knows("loss.*.label_prior")
 }
 
 // balance is how far classes are weighted equally instead, from 0 to 1, on a cluster that cannot keep the prior apart.
 func (w Requirements) balance() float64 {
 	switch p := w.Pictures; {
-	case !p.skewed() || w.keepsPrior():
+	case !p.skewed(threshold.SomeSkew) || w.keepsPrior():
 		return 0
 	case slices.Max(p.Classes) < threshold.GreatSkew*slices.Min(p.Classes):
 		return 0.5

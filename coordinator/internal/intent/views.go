@@ -29,6 +29,8 @@ var augmentations = []struct {
 	off     any
 }{
 	{"flip", matters.Orientation, 0},
+	{"flip_vertical", matters.Orientation, 0},
+	{"warp", matters.Size, 0},
 	{"rotate", matters.Orientation | matters.Edges, 0},
 	{"turn", matters.Orientation, false},
 	{"crop.scale", Uncropped, [2]float64{1, 1}},
@@ -96,13 +98,14 @@ func Kept(s *job.Spec) matters.Set {
 
 // Preserved returns the properties that a view leaves as they are.
 func Preserved(v job.View) (kept matters.Set) {
-	if v.Flip == 0 && v.Rotate == 0 {
+	if v.Flip == 0 && v.FlipVertical == 0 && v.Rotate == 0 {
 		kept |= matters.Orientation
 	}
-	if !crops(v) {
-		if kept |= matters.Size; v.Shift == 0 && v.Rotate == 0 && v.Occlude.Probability == 0 {
-			kept |= matters.Edges
-		}
+	if !crops(v) && v.Warp == 0 {
+		kept |= matters.Size
+	}
+	if !crops(v) && v.Shift == 0 && v.Rotate == 0 && v.Occlude.Probability == 0 {
+		kept |= matters.Edges
 	}
 	if v.Brightness == 0 && v.Contrast == 0 && v.Saturation == 0 && v.Hue == 0 {
 		kept |= matters.Colour

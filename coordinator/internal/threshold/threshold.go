@@ -42,8 +42,10 @@ const (
 	MuonImages = 200 // AdamW is ahead with 60 and 120 images. A few hundred were not tried.
 	// The most stored views that have been measured. Rungs with more are extrapolated.
 	MeasuredViews = 16
-	// The ratios of the largest class to the smallest beyond which a job aims at the mean recall, and from which an older cluster weights all classes alike.
-	SomeSkew, GreatSkew = 3, 5 // The labels' prior gained three to four points of mean recall over weights, on three sets.
+	// The ratio of the largest class to the smallest beyond which a job learns with the labels' prior. Its effect grows with the ratio's logarithm.
+	Uneven = 1.5 // The prior gained three to four points of mean recall over weights, on three skewed sets.
+	// The ratios beyond which an older cluster weights rare classes more, and from which it weights all classes alike.
+	SomeSkew, GreatSkew = 3, 5
 	// The held-out images from which a run may end early.
 	TrendImages = 100
 	// The labelled images of a site that are held out, at most.

@@ -21,7 +21,7 @@ type Sample struct {
 func (s Sample) Bias(shares []float64) []float64 {
 	kept := loss.Prior{Groups: 1, Classes: len(shares), W: []float64{1}, M: make([]float64, len(shares)), A: Logs(shares)}
 	scale, slope := s.fit(kept.A)
-	kept.D = slices.Repeat([]float64{min(max(slope/scale, 0), 1)}, len(shares))
+	kept.D = slices.Repeat([]float64{min(max(slope/scale, 0), mostKept)}, len(shares))
 	bias := make([]float64, len(shares))
 	kept.LogProbabilities(bias)
 	for k, log := range bias {
@@ -42,6 +42,7 @@ func round(v float64) float64 { return math.Round(1000*v) / 1000 }
 // What is expected before any image is seen. On skewed subsets of the waste, the groceries and the cars, d was from 0.2 to 0.5.
 const (
 	usualKept   = 0.4 // d
+	mostKept    = 2   // and its limit. A student that has learned its few defective parts by heart takes any new one for good
 	slopeSpread = 0.4 // the deviation of scale x d
 	scaleSpread = 1.0 // the deviation of the scale, from 1
 )

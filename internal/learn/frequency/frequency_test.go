@@ -64,7 +64,7 @@ func TestBias(t *testing.T) {
 	prior := []float64{0.7, 0.2, 0.08, 0.02}
 	span := func(bias []float64) float64 { return (bias[3] - bias[0]) / math.Log(prior[0]/prior[3]) }
 	for _, counts := range [][]int{{1400, 400, 160, 40}, {500, 500, 500, 500}, {1400, 400, 160, 0}} {
-		for _, kept := range []float64{0, 0.8} {
+		for _, kept := range []float64{0, 0.8, 1.3} {
 			if got := span(simulate(counts, prior, kept, 1).Bias(prior)); math.Abs(got-kept) > 0.1 {
 				t.Errorf("%v images: %.2f of the prior is taken off, and %v was kept", counts, got, kept)
 			}

@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	rarer      = 3  // times fewer labels than the largest class make a class rare
-	measurable = 10 // held-out images of a class give its recall to about 25 points
+	rarer, scarcer = 2, 3 // times fewer labels, or held-out images, than the largest class make a class rare
+	measurable     = 10   // held-out images of a class give its recall to about 25 points
 )
 
 // ByClass summarises the recalls of classes with so many training labels each. It returns nil if the plain accuracy hides nothing.
@@ -23,7 +23,7 @@ func ByClass(recalls []wire.Recall, labels []int) *wire.ByClass {
 	mostLabels := slices.Max(labels)
 	mostHeld := slices.MaxFunc(recalls, func(a, b wire.Recall) int { return a.Of - b.Of }).Of
 	for class, r := range recalls {
-		if rarer*labels[class] < mostLabels || rarer*r.Of < mostHeld {
+		if rarer*labels[class] < mostLabels || scarcer*r.Of < mostHeld {
 			b.Rare = append(b.Rare, r)
 		}
 		if r.Of > 0 {
