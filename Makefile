@@ -308,6 +308,11 @@ bench-onnx: ## compare networks from ONNX files with ONNX Runtime (installs it a
 bench-torch: ## compare all training steps with PyTorch's (installs it; ARGS='--only REGEXP')
 	$(MEASURE) step $(ARGS)
 
+.PHONY: ground
+ground: build ## try the default in many situations against simpler ways, and rewrite the tables (SETS=FOLDER; ARGS=heads for the quick tier; resumable)
+	$(MEASURE) ground --sets '$(SETS)' $(ARGS)
+	$(GO) test ./internal/tools/bench -run Pages -update
+
 .PHONY: bench-result
 bench-result: build ## measure a row of docs/results.md again, and rewrite the tables (ARGS='--dataset NAME --machine NAME --test FOLDER -- IMAGES')
 	$(MEASURE) result $(ARGS)

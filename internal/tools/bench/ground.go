@@ -50,6 +50,15 @@ func readSituations() (s situations, err error) {
 	return s, decoder.Decode(&s)
 }
 
+// sort puts the attempts at whole runs into the order of their situations.
+func (s situations) sort(all attempts) attempts {
+	place := func(a attempt) int {
+		return slices.IndexFunc(s.Runs, func(r runSituation) bool { return r.situation() == a.situation })
+	}
+	slices.SortStableFunc(all, func(a, b attempt) int { return place(a) - place(b) })
+	return all
+}
+
 // situation is a row of the ground.
 type situation struct {
 	Kind  string `json:"kind"`
@@ -159,7 +168,7 @@ func (g *ground) run(ctx context.Context, heads, runs bool) (err error) {
 
 // shown returns the results of the situations that were asked for.
 func (g *ground) shown() attempts {
-	return g.kept.where(func(a attempt) bool { return g.only.MatchString(a.String()) })
+	return g.sort(g.kept.where(func(a attempt) bool { return g.only.MatchString(a.String()) }))
 }
 
 // keep records some attempts.

@@ -40,6 +40,13 @@ func TestPages(t *testing.T) {
 	page("docs/results.md", "best", shown.models())
 	page("README.md", "results", results(all).headlines(t))
 
+	ground := groundResults(t, root)
+	page("docs/results.md", "ground", ground.runs().runTable()+"\n"+ground.runs().regrets())
+	page("docs/results.md", "heads", ground.heads().regrets())
+	page("docs/loss.md", "terms", ground.heads().headTable())
+	styles := ground.where(func(a attempt) bool { return a.Kind == headKind+"DINOv2 at a site, "+siteMixes[0].name })
+	page("docs/loss.md", "pairs", styles.compare("home and site", func(a attempt) string { return a.Name }))
+
 	const file = "docs/cost.svg"
 	if plot := shown.plotCosts(t, "cars"); *update {
 		testfile.Write(t, root+file, plot)
@@ -63,6 +70,32 @@ func marked(t *testing.T, tree fs.FS, all results) results {
 		}
 	}
 	return all
+}
+
+// groundResults returns the ground's attempts in the order of ground.yaml, and marks those from another recipe than that of the tree.
+func groundResults(t *testing.T, root string) attempts {
+	all, err := readLines[attempt](root + groundFile)
+	if err != nil {
+		t.Fatal(err)
+	}
+	today := []string{""}
+	for task := range recordedPlans {
+		recipe, err := fingerprint(os.DirFS(root), task)
+		if err != nil {
+			t.Fatal(err)
+		}
+		today = append(today, recipe)
+	}
+	for i, a := range all {
+		if !slices.Contains(today, a.Recipe) {
+			all[i].Recipe = outdated
+		}
+	}
+	listed, err := readSituations()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return listed.sort(all)
 }
 
 func TestEarlierRecipesAreMarked(t *testing.T) {
