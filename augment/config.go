@@ -24,18 +24,17 @@ type Config struct {
 
 	Tones // for Pipeline.Decode
 
-	Crop         Crop
-	Shift        float64 // share of the view's side, 0..0.5: up to so much, in whole pixels, it is moved each way; mirror images fill the gap
-	Flip         float64 // probability of a horizontal flip; 0..1
-	FlipVertical float64 `json:",omitzero"` // likewise, of a vertical one
-	Warp         float64 `json:",omitzero"` // 0..MaxWarp: along each axis, parts of the view are stretched and others squeezed, typically by this share
-	Rotate       float64 // degrees, 0..180: the angle is uniform in [-Rotate, Rotate]
-	Brightness   float64 // b of 0 or more: the factor is uniform in [max(0, 1-b), 1+b]
-	Contrast     float64 // likewise, of the distance from the view's mean grey
-	Saturation   float64 // likewise, of the distance from grey; colour only
-	Hue          float64 // turns of the colour circle, 0..0.5: the angle is uniform in [-Hue, Hue]; colour only
-	Occlude      Occlude
-	Degrade      Degrade `json:",omitzero"`
+	Crop       Crop
+	Shift      float64 // share of the view's side, 0..0.5: up to so much, in whole pixels, it is moved each way; mirror images fill the gap
+	Flip       float64 // probability of a horizontal flip; 0..1
+	Warp       float64 `json:",omitzero"` // 0..MaxWarp: along each axis, parts of the view are stretched and others squeezed, typically by this share
+	Rotate     float64 // degrees, 0..180: the angle is uniform in [-Rotate, Rotate]
+	Brightness float64 // b of 0 or more: the factor is uniform in [max(0, 1-b), 1+b]
+	Contrast   float64 // likewise, of the distance from the view's mean grey
+	Saturation float64 // likewise, of the distance from grey; colour only
+	Hue        float64 // turns of the colour circle, 0..0.5: the angle is uniform in [-Hue, Hue]; colour only
+	Occlude    Occlude
+	Degrade    Degrade `json:",omitzero"`
 
 	// (x - Mean) / Std for x in [0, 1], a value for each channel; both nil leave x as it is.
 	Mean, Std []float64
@@ -85,7 +84,7 @@ func (c Config) Validate() error {
 		"resize is %d; it must be 0, or at least the size %d and at most %d pixels", c.Resize, c.Size, maxSize)
 	fault(c.Cut == CutEven || c.Resize > 0 && (c.Cut == CutFloor || c.Cut == CutSquash), "cut is %q; it must be floor or squash, and requires resize", c.Cut)
 	crop := c.Crop.withDefaults()
-	fault(c.Resize == 0 || crop.whole() && c.Shift == 0 && c.Flip == 0 && c.FlipVertical == 0 && c.Warp == 0,
+	fault(c.Resize == 0 || crop.whole() && c.Shift == 0 && c.Flip == 0 && c.Warp == 0,
 		"resize is %d, which cannot be combined with a random crop, shift, flip or warp; remove one",
 		c.Resize)
 	fault(isRange(crop.Scale, 1), "crop.scale is %v; it must be [low, high] with 0 < low <= high <= 1", crop.Scale)
@@ -93,7 +92,6 @@ func (c Config) Validate() error {
 		crop.Ratio, maxRatio)
 	fault(c.Shift >= 0 && c.Shift <= 0.5, "shift is %g; it must be a fraction of the side, 0..0.5", c.Shift)
 	fault(isProbability(c.Flip), "flip is %g; it must be a probability, 0..1", c.Flip)
-	fault(isProbability(c.FlipVertical), "flip_vertical is %g; it must be a probability, 0..1", c.FlipVertical)
 	fault(c.Warp >= 0 && c.Warp <= MaxWarp, "warp is %g; it must be 0..%g", c.Warp, MaxWarp)
 	fault(c.Rotate >= 0 && c.Rotate <= 180, "rotate is %g; it must be 0..180 degrees", c.Rotate)
 	fault(c.Brightness >= 0 && c.Brightness <= math.MaxFloat32, "brightness is %g; it must be finite and 0 or more",

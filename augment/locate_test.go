@@ -16,7 +16,7 @@ func TestLocate(t *testing.T) {
 	for _, c := range []augment.Config{
 		{Size: size, Channels: 1, Resize: 80},
 		{Size: size, Channels: 1, Flip: 0.5, Rotate: 40, Shift: 0.05, Crop: augment.Crop{Scale: [2]float64{0.8, 1}, Ratio: [2]float64{0.8, 1.3}}},
-		{Size: size, Channels: 1, Flip: 0.5, FlipVertical: 0.5, Warp: augment.MaxWarp, Crop: augment.Crop{Squash: true}},
+		{Size: size, Channels: 1, Flip: 0.5, Warp: augment.MaxWarp, Crop: augment.Crop{Squash: true}},
 	} {
 		p, err := augment.New(c)
 		if err != nil {

@@ -35,7 +35,6 @@ const (
 	opHue
 	opShift
 	opDegrade
-	opFlipVertical
 	opWarp
 )
 
@@ -118,9 +117,6 @@ func (c *Config) drawIn(crop rectangle, key Key) draws {
 	}
 	if c.Flip > 0 {
 		d.columns.mirror = drawFlip(c.Flip, key)
-	}
-	if c.FlipVertical > 0 {
-		d.rows.mirror = key.stream(opFlipVertical).Float64() < c.FlipVertical
 	}
 	if c.Warp > 0 {
 		d.columns.warp, d.rows.warp = drawWarps(c.Warp, key)

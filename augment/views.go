@@ -162,7 +162,7 @@ func (v *Views) ApplyAfter(student []float32, img *Image, teacher, own Key) {
 	v.student.render(student, img, v.drawStudent(img, own, v.drawTeacher(img, teacher)))
 }
 
-// Locate returns where a point of img appears in the student's view, after its crop, warp, flips, shift and rotation. Coordinates are fractions of the
+// Locate returns where a point of img appears in the student's view, after its crop, warp, flip, shift and rotation. Coordinates are fractions of the
 // width and height, from the top left. A result outside 0 to 1 is out of view.
 func (v *Views) Locate(img *Image, key Key, x, y float64) (float64, float64) {
 	return v.student.config.locate(img, v.drawStudent(img, key, v.drawTeacher(img, key)), x, y)
@@ -222,7 +222,7 @@ func (v *Views) drawStudent(img *Image, key Key, t draws) draws {
 	}
 }
 
-// after returns d with the flips, warps, shift, rotation, brightness, colours and damage of t before it, for a view of some size.
+// after returns d with the flip, warps, shift, rotation, brightness, colours and damage of t before it, for a view of some size.
 func (d draws) after(t draws, size int) draws {
 	d.columns, d.rows = d.columns.after(t.columns), d.rows.after(t.rows)
 	d.shift = d.shift.after(t.shift, size)

@@ -41,15 +41,3 @@ func TestAWarpHidesNothingAndFoldsNothing(t *testing.T) {
 		}
 	}
 }
-
-func TestAVerticalFlipReversesTheRows(t *testing.T) {
-	const size = 16
-	for _, img := range []*augment.Image{ramps(size, size), ramps(40, 50)} {
-		c := plain(size, 3)
-		want := slices.Collect(slices.Chunk(apply(t, c, img, augment.Key{}), 3*size))
-		slices.Reverse(want)
-		if c.FlipVertical = 1; !slices.Equal(apply(t, c, img, augment.Key{}), slices.Concat(want...)) {
-			t.Errorf("%d x %d pixels are not reversed", img.Width, img.Height)
-		}
-	}
-}

@@ -172,7 +172,6 @@ func (s *Spec) otherSettings() []setting {
 		{"views.student.crop.scale", v.Crop.Scale != one},
 		{"views.student.crop.ratio", v.Crop.Ratio != one},
 		{"views.student.shift", v.Shift > 0},
-		{"views.student.flip_vertical", v.FlipVertical > 0},
 		{"views.student.warp", v.Warp > 0},
 		{"views.student.rotate", v.Rotate > 0},
 		{"views.student.degrade", v.Degrade != Degrade{}},

@@ -101,10 +101,6 @@ func viewFields(path, of string) []Field {
 			Meaning: "Horizontal flip.",
 		},
 		{
-			Path: path + ".flip_vertical", Type: TypeNumber, Unit: "probability", Default: "0", Bounds: closed(0, 1),
-			Meaning: "Vertical flip.",
-		},
-		{
 			Path: path + ".warp", Type: TypeNumber, Default: "0", Bounds: closed(0, 0.45),
 			Meaning: "Stretches some parts of the view and squeezes others, typically by this share. It hides nothing.",
 		},

@@ -243,19 +243,18 @@ type Views struct {
 // View is one augmentation. Its operations run in the order of the fields, except that normalisation comes before
 // occlusion. Parameters have torchvision's meanings.
 type View struct {
-	Crop         Crop       `yaml:"crop" json:"crop"`                             // RandomResizedCrop: crop, then resize
-	Shift        float64    `yaml:"shift" json:"shift,omitempty"`                 // share of the side: the most that the view is moved, either way
-	Flip         float64    `yaml:"flip" json:"flip"`                             // probability of a horizontal flip
-	FlipVertical float64    `yaml:"flip_vertical" json:"flip_vertical,omitempty"` // probability of a vertical flip
-	Warp         float64    `yaml:"warp" json:"warp,omitempty"`                   // share by which parts of the view are stretched or squeezed
-	Rotate       float64    `yaml:"rotate" json:"rotate"`                         // degrees: the angle is uniform in [-Rotate, Rotate]
-	Brightness   float64    `yaml:"brightness" json:"brightness"`                 // b: the factor is uniform in [max(0, 1-b), 1+b]
-	Contrast     float64    `yaml:"contrast" json:"contrast,omitempty"`           // as Brightness, of the distance from the mean grey
-	Saturation   float64    `yaml:"saturation" json:"saturation,omitempty"`       // as Brightness, of the distance from grey
-	Hue          float64    `yaml:"hue" json:"hue,omitempty"`                     // turns: the angle is uniform in [-Hue, Hue]
-	Degrade      Degrade    `yaml:"degrade" json:"degrade,omitzero"`              // imitations of poor photographs
-	Occlude      Occlude    `yaml:"occlude" json:"occlude"`                       // RandomErasing
-	Normalize    *Normalize `yaml:"normalize" json:"normalize"`                   // nil: the teacher's, else the dataset's
+	Crop       Crop       `yaml:"crop" json:"crop"`                       // RandomResizedCrop: crop, then resize
+	Shift      float64    `yaml:"shift" json:"shift,omitempty"`           // share of the side: the most that the view is moved, either way
+	Flip       float64    `yaml:"flip" json:"flip"`                       // probability of a horizontal flip
+	Warp       float64    `yaml:"warp" json:"warp,omitempty"`             // share by which parts of the view are stretched or squeezed
+	Rotate     float64    `yaml:"rotate" json:"rotate"`                   // degrees: the angle is uniform in [-Rotate, Rotate]
+	Brightness float64    `yaml:"brightness" json:"brightness"`           // b: the factor is uniform in [max(0, 1-b), 1+b]
+	Contrast   float64    `yaml:"contrast" json:"contrast,omitempty"`     // as Brightness, of the distance from the mean grey
+	Saturation float64    `yaml:"saturation" json:"saturation,omitempty"` // as Brightness, of the distance from grey
+	Hue        float64    `yaml:"hue" json:"hue,omitempty"`               // turns: the angle is uniform in [-Hue, Hue]
+	Degrade    Degrade    `yaml:"degrade" json:"degrade,omitzero"`        // imitations of poor photographs
+	Occlude    Occlude    `yaml:"occlude" json:"occlude"`                 // RandomErasing
+	Normalize  *Normalize `yaml:"normalize" json:"normalize"`             // nil: the teacher's, else the dataset's
 }
 
 // Crop is a random part of the image, resized to the network's input. Scale and Ratio [1, 1] take the largest centred

@@ -30,7 +30,6 @@ func (d *decoder) derive(v *Views) {
 		{"crop.ratio", func() { s.Crop.Ratio = strongerRatio(t.Crop.Ratio, strength) }},
 		{"shift", func() { s.Shift = min(maxShift, strength*t.Shift) }},
 		{"flip", func() { s.Flip = t.Flip }},
-		{"flip_vertical", func() { s.FlipVertical = t.FlipVertical }},
 		{"warp", func() { s.Warp = min(maxWarp, strength*t.Warp) }},
 		{"rotate", func() { s.Rotate = min(maxRotation, strength*t.Rotate) }},
 		{"brightness", func() { s.Brightness = min(maxBrightness, strength*t.Brightness) }},

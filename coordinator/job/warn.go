@@ -90,7 +90,7 @@ func (s *Spec) warnViews(warn func(string, ...any)) {
 // aligned reports whether each pixel of the student's view shows the same place as that of the teacher's.
 func (v Views) aligned() bool {
 	still := func(v View) bool {
-		return v.Crop == Crop{Scale: [2]float64{1, 1}, Ratio: [2]float64{1, 1}} && v.Shift == 0 && v.Flip == 0 && v.FlipVertical == 0 && v.Warp == 0 && v.Rotate == 0
+		return v.Crop == Crop{Scale: [2]float64{1, 1}, Ratio: [2]float64{1, 1}} && v.Shift == 0 && v.Flip == 0 && v.Warp == 0 && v.Rotate == 0
 	}
 	return v.Policy == PolicySame || still(v.Student) && (v.Policy == PolicyNested || still(v.Teacher))
 }

@@ -421,13 +421,12 @@ func choose(n *job.Normalize, fallback *nn.Normalize, channels int) *nn.Normaliz
 func view(v job.View, whole bool, c nn.ModelConfig) (*augment.Pipeline, error) {
 	return augment.New(augment.Config{
 		Size: c.Size, Channels: c.Channels, Tones: tones(c),
-		Crop:         augment.Crop{Scale: v.Crop.Scale, Ratio: v.Crop.Ratio, Squash: whole},
-		Shift:        v.Shift,
-		Flip:         v.Flip,
-		FlipVertical: v.FlipVertical,
-		Warp:         v.Warp,
-		Rotate:       v.Rotate,
-		Brightness:   v.Brightness, Contrast: v.Contrast, Saturation: v.Saturation, Hue: v.Hue, Degrade: augment.Degrade(v.Degrade),
+		Crop:       augment.Crop{Scale: v.Crop.Scale, Ratio: v.Crop.Ratio, Squash: whole},
+		Shift:      v.Shift,
+		Flip:       v.Flip,
+		Warp:       v.Warp,
+		Rotate:     v.Rotate,
+		Brightness: v.Brightness, Contrast: v.Contrast, Saturation: v.Saturation, Hue: v.Hue, Degrade: augment.Degrade(v.Degrade),
 		Occlude: augment.Occlude{
 			Probability: v.Occlude.Probability, Scale: v.Occlude.Scale, Ratio: v.Occlude.Ratio, Value: v.Occlude.Value,
 		},

@@ -29,7 +29,6 @@ var augmentations = []struct {
 	off     any
 }{
 	{"flip", matters.Orientation, 0},
-	{"flip_vertical", matters.Orientation, 0},
 	{"warp", matters.Size, 0},
 	{"rotate", matters.Orientation | matters.Edges, 0},
 	{"turn", matters.Orientation, false},
@@ -98,7 +97,7 @@ func Kept(s *job.Spec) matters.Set {
 
 // Preserved returns the properties that a view leaves as they are.
 func Preserved(v job.View) (kept matters.Set) {
-	if v.Flip == 0 && v.FlipVertical == 0 && v.Rotate == 0 {
+	if v.Flip == 0 && v.Rotate == 0 {
 		kept |= matters.Orientation
 	}
 	if !crops(v) && v.Warp == 0 {

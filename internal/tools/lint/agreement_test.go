@@ -151,7 +151,7 @@ func TestJobKnowsThePolicies(t *testing.T) {
 func TestJobKnowsTheViews(t *testing.T) {
 	for _, view := range []string{
 		"{}",
-		"{crop: {scale: [1e-9, 1], ratio: [0.01, 100]}, flip: 1, flip_vertical: 1, warp: 0.45, rotate: 180, brightness: 100, contrast: 100, saturation: 100, hue: 0.5}",
+		"{crop: {scale: [1e-9, 1], ratio: [0.01, 100]}, flip: 1, warp: 0.45, rotate: 180, brightness: 100, contrast: 100, saturation: 100, hue: 0.5}",
 		"{occlude: {probability: 1, scale: [1e-9, 1], ratio: [0.01, 100], value: -1e30}}",
 		"{normalize: {mean: [-1e30, 0, 1e30], std: [1e-6, 1, 1e30]}}",
 	} {
@@ -159,7 +159,7 @@ func TestJobKnowsTheViews(t *testing.T) {
 		v := s.Views.Student
 		c := augment.Config{
 			Size: s.Student.Size, Channels: s.Student.Channels, Crop: augment.Crop{Scale: v.Crop.Scale, Ratio: v.Crop.Ratio}, Flip: v.Flip, Rotate: v.Rotate,
-			FlipVertical: v.FlipVertical, Warp: v.Warp,
+			Warp:       v.Warp,
 			Brightness: v.Brightness, Contrast: v.Contrast, Saturation: v.Saturation, Hue: v.Hue, Occlude: augment.Occlude(v.Occlude),
 		}
 		if v.Normalize != nil {

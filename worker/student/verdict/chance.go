@@ -60,7 +60,6 @@ func hidden(s *job.Spec) (out []string) {
 			}
 		}
 		off(&flips, v.Flip > 0, "flip", "0")
-		off(&flips, v.FlipVertical > 0, "flip_vertical", "0")
 		off(&crops, v.Warp > 0, "warp", "0")
 		off(&crops, v.Crop.Scale[0] > 0 && v.Crop.Scale[0] < 1, "crop", "{}")
 		off(&colours, v.Brightness > 0, "brightness", "0")

@@ -144,7 +144,7 @@ func moreViews(s *job.Spec) string {
 // varied reports whether the student sees an image differently each time. That may be through its own view, or through a teacher's view that it shares.
 func varied(s *job.Spec) bool {
 	drawn := func(v job.View) bool {
-		return v.Shift > 0 || v.Flip > 0 || v.FlipVertical > 0 || v.Warp > 0 || v.Rotate > 0 || v.Brightness > 0 || v.Occlude.Probability > 0 || v.Crop.Scale[0] < v.Crop.Scale[1]
+		return v.Shift > 0 || v.Flip > 0 || v.Warp > 0 || v.Rotate > 0 || v.Brightness > 0 || v.Occlude.Probability > 0 || v.Crop.Scale[0] < v.Crop.Scale[1]
 	}
 	if seesTeachers(s) {
 		return drawn(s.Views.Teacher)
