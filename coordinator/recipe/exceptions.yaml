@@ -17,6 +17,9 @@ when: [the views are crops, a crop would blur the images or hide their size]
 views.student.shift: 0.0625 # small random shifts
 views.student.crop: null
 ---
+when: [the views are crops, edges matter and size does not]
+views.student.warp: 0.4 # stretches parts of each view, so that the student cannot learn the images by heart
+---
 when: [the images are grey]
 unless: [the images are faces]
 views.student.saturation: null

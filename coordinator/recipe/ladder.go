@@ -6,6 +6,7 @@ import (
 
 	"pupil/coordinator/internal/intent"
 	"pupil/coordinator/internal/threshold"
+	"pupil/internal/data/matters"
 	"pupil/internal/data/viewset"
 	"pupil/internal/net/arch"
 )
@@ -141,6 +142,17 @@ var classifier = append(extrapolated(1000, 640, 400, 250, 160, 100, 64, 40, 25),
 	{size: 128, trainSize: 96, freeze: 3},
 }...)
 
+// detailed is the default student's ladder where a crop would hide what matters. The evidence is then in a small part of the image, so pixels gain more
+// than epochs do (docs/results.md).
+var detailed = []rung{
+	{size: 384, trainSize: 384, freeze: 3, epochs: 18},
+	{size: 320, trainSize: 320, freeze: 3, epochs: 9},
+	{size: 256, trainSize: 256, freeze: 3, epochs: 7},
+	{size: 192, trainSize: 192, freeze: 3, epochs: 4},
+	{size: 128, trainSize: 128, freeze: 3, epochs: 3},
+	{size: 96, trainSize: 96, freeze: 3},
+}
+
 // extrapolated returns rungs with more views than have been measured. Each view gets as many epochs as on the rungs below.
 func extrapolated(views ...int) (rungs []rung) {
 	for _, n := range views {
@@ -193,10 +205,13 @@ func (w brief) classifierLadder() []rung {
 	p := w.Pictures
 	ladder := slices.DeleteFunc(startingFrom(w.Start, classifier...), func(n rung) bool { return n.views > 0 && !w.stores(n.views) })
 	most := max(160, p.Side*3/2/32*32)
-	if w.Small {
-		most = 160
+	if p.Matters.Any(matters.Edges) {
+		ladder = startingFrom(w.Start, detailed...)
 	} else if p.Train < threshold.AmpleImages {
 		most = min(most, 256)
+	}
+	if w.Small {
+		most = 160
 	}
 	return within(ladder, most)
 }

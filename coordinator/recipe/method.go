@@ -100,6 +100,7 @@ func (r *Recipe) facts() facts {
 		"the views are crops":                  t.Croppable && !w.Faces,
 
 		"a short job has many annotated images of small objects": r.mild(),
+		"edges matter and size does not":                         p.Matters&intent.Uncropped == matters.Edges,
 		"a crop would blur the images or hide their size":        n.size <= intent.SmallInput || p.Matters&intent.Uncropped == matters.Size,
 	}
 }
