@@ -245,13 +245,19 @@ func (p planner) frameBoxes(ctx context.Context, d draft, v views) (recipe.Frame
 }
 
 // findMatters returns the properties that the labels depend on: those that the user has named, and those that the classes' names or images show.
-func (p planner) findMatters(ctx context.Context, d draft, sample appearance.Sample, found appearance.Findings) (matters.Set, error) {
+func (p planner) findMatters(ctx context.Context, d draft, sample appearance.Sample, found appearance.Findings) (_ matters.Set, err error) {
 	known := p.Matters | d.asked.Overrides.Matters
 	if !known.Any(matters.Orientation) && d.traits().Noun != "" && appearance.Sided(d.split.classes) {
 		p.explain("the class names suggest that left and right matter, so flip augmentation is off")
 		known |= matters.Orientation
 	}
 	d.views.Matters, d.teacher = known, teaching{}
+	located := d.traits().Located
+	if located && !known.Any(matters.Orientation) {
+		if sample, err = sample.Objects(ctx); err != nil {
+			return known, err
+		}
+	}
 	if !sample.Labelled() || p.Faces || d.survey.replaces {
 		return known, nil
 	}
@@ -259,6 +265,9 @@ func (p planner) findMatters(ctx context.Context, d draft, sample appearance.Sam
 	if err != nil { // a later stage says what the job lacks
 		p.explain(fmt.Sprintf("the augmentations cannot be tested: %v", err))
 		return known, nil
+	}
+	if located { // an object that is cut out cannot show what a crop or a change of the whole image's light does
+		view = job.View{Flip: view.Flip}
 	}
 	var network *appearance.Network
 	if start := d.student.start; start != nil {

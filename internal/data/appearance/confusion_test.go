@@ -14,6 +14,7 @@ import (
 	"pupil/internal/data/matters"
 	"pupil/internal/data/target"
 	"pupil/internal/tools/testsweep"
+	"pupil/storage"
 	"pupil/storage/dataset"
 	"pupil/storage/mem"
 )
@@ -61,6 +62,12 @@ func (l line) sample(t *testing.T, o dataset.WriterOptions, images int, seed uin
 			err = w.AddSample(t.Context(), dataset.Sample{Name: fmt.Sprint(i, ".ppm"), Label: -1, Target: target.Tagging{Yes: o.Classes[class : class+1]}.Encode()}, p.draw(r))
 		}
 	}
+	return finished(t, w, bucket, err)
+}
+
+// finished finishes a dataset, unless writing it has failed, and takes its sample.
+func finished(t *testing.T, w *dataset.Writer, bucket storage.Bucket, err error) appearance.Sample {
+	t.Helper()
 	if err = errors.Join(err, w.Close(t.Context())); err != nil {
 		t.Fatal(err)
 	}
@@ -133,6 +140,52 @@ func TestConfusedTags(t *testing.T) {
 	if len(all) != 1 || all[0].Of != matters.Orientation || all[0].Classes != [2]string{"in", "out"} {
 		t.Errorf("%+v", all)
 	}
+}
+
+// The objects lie anywhere in the images and beside each other, so only their annotations tell the classes apart.
+func TestConfusedObjects(t *testing.T) {
+	colours := func(p *part, class int, _ *random.Stream) { p.wedge, p.colour[class] = 1, 30 }
+	for name, c := range map[string]struct {
+		task string
+		line line
+		want int
+	}{
+		"boxes of arrows": {target.Boxes, arrows, 1}, "masks of arrows": {target.Masks, arrows, 1},
+		"boxes of colours": {target.Boxes, colours, 0}, "masks of colours": {target.Masks, colours, 0},
+	} {
+		objects, err := c.line.scenes(t, c.task).Objects(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		if all, err := objects.Confusions(t.Context(), appearance.Findings{Length: 48}, changes[:1], nil); err != nil || len(all) != c.want || !objects.Labelled() {
+			t.Errorf("%s: %+v, %v", name, all, err)
+		}
+	}
+}
+
+// scenes makes images that have a part of each of two classes, one above the other, with their masks or boxes.
+func (l line) scenes(t *testing.T, task string) appearance.Sample {
+	t.Helper()
+	r, bucket, names := random.New(random.PurposeTest), mem.New(), []string{"next", "previous", "background"}
+	w, err := dataset.NewWriter(bucket, dataset.WriterOptions{Task: task, Classes: names})
+	for i := 0; err == nil && i < 12; i++ {
+		file, boxes, mask := []byte("P6 48 96 255\n"), target.Objects{}, target.Mask{Width: 48, Height: 96, Classes: names}
+		for half, class := range r.Perm(2) {
+			p := part{x: r.Uniform(12, 36), y: r.Uniform(12, 36), radius: r.Uniform(7, 12), colour: [3]float64{r.Uniform(150, 250), r.Uniform(150, 250), 40}}
+			l(&p, class, r)
+			pixels, y := p.draw(r)[len("P6 48 48 255\n"):], p.y+48*float64(half)
+			for rgb := range slices.Chunk(pixels, 3) {
+				if mask.Pixels = append(mask.Pixels, 2); rgb[2] == 40 {
+					mask.Pixels[len(mask.Pixels)-1] = uint8(class)
+				}
+			}
+			box := target.Rect{p.x - p.radius, y - p.radius, p.x + p.radius, y + p.radius}.Scaled(1.0/48, 1.0/96)
+			file, boxes.Boxes = append(file, pixels...), append(boxes.Boxes, target.Box{Class: names[class], Box: box})
+		}
+		label := map[string]string{target.Boxes: boxes.Encode(), target.Masks: mask.Encode()}[task]
+		err = w.AddSample(t.Context(), dataset.Sample{Name: fmt.Sprint(i, ".ppm"), Label: -1, Target: label}, file)
+	}
+	return finished(t, w, bucket, err)
 }
 
 // Against a constant belt, one descriptor tells shades apart in any light. That does not help a student whose own features cannot.

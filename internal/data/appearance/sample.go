@@ -24,6 +24,8 @@ type Sample struct {
 	labels  []int    // of the whole dataset
 	names   []string // of the labels
 	numbers []int
+
+	objects []object // which take the place of the dataset's images, if there are any
 }
 
 // Of takes a sample of at most some 2,000 images.

@@ -123,12 +123,19 @@ func (v *viewer) load(ctx context.Context, number int, m *seenImage) error {
 	if m.pixels != nil {
 		return nil
 	}
-	_, data, err := v.data.Sample(ctx, number)
+	o := object{image: number}
+	if v.objects != nil {
+		o = v.objects[number]
+	}
+	_, data, err := v.data.Sample(ctx, o.image)
 	if err != nil {
 		return err
 	}
-	view := make([]float32, v.thumbnail.Len())
-	if decoded := decode(data, v.tones); decoded != nil {
+	view, decoded := make([]float32, v.thumbnail.Len()), decode(data, v.tones)
+	if decoded != nil && v.objects != nil {
+		decoded = o.cutFrom(decoded)
+	}
+	if decoded != nil {
 		v.thumbnail.Apply(view, decoded, augment.Key{})
 	}
 	m.pixels, m.checksum = v.stretched.Picture(view), crc32.ChecksumIEEE(data)
