@@ -129,7 +129,7 @@ func sideBySide(s *local.Summary) (text string) {
 	}
 	images = scoreName(c) + " on " + images
 	if c.Teacher != nil || costs.Teacher != nil {
-		text = "teacher  " + summaryLine(c.Teacher, images, costs.Teacher) + "\n"
+		text = "teacher  " + summaryLine(c.Teacher, images, costs.Teacher) + ownScore(c) + "\n"
 	}
 	text += "student  " + summaryLine(c.Accuracy, images, costs.Student)
 	if _, margin, known := strings.Cut(c.Text(), " "); known {
@@ -150,6 +150,14 @@ func scoreName(c wire.Classifier) string {
 		return "mean recall"
 	}
 	return "right"
+}
+
+// ownScore ends the line of a teacher that has the classes, but has taught through a fitted head.
+func ownScore(c wire.Classifier) string {
+	if c.TeacherOwn == nil {
+		return ""
+	}
+	return fmt.Sprintf("  (with a new last layer; %.1f%% with its own)", 100**c.TeacherOwn)
 }
 
 func summaryLine(accuracy *float64, images string, cost *wire.Cost) string {

@@ -109,7 +109,7 @@ func briefScores(s *local.Summary) (text string) {
 		return fmt.Sprintf("%5.1f%% %s", 100**accuracy, scoreName(c)) + costText(cost)
 	}
 	if c.Teacher != nil || costs.Teacher != nil {
-		text = "teacher  " + line(c.Teacher, costs.Teacher) + "\n"
+		text = "teacher  " + line(c.Teacher, costs.Teacher) + ownScore(c) + "\n"
 	}
 	text += "student  " + line(c.Accuracy, costs.Student) + "\n"
 

@@ -26,6 +26,7 @@ func (d *decoder) check(s *Spec) {
 	d.checkLoss(s)
 	d.checkMilestones(s)
 	d.checkTeacher(s.Teacher)
+	d.checkOwn(s)
 	d.checkFileTeacher(s)
 	d.checkKept(s)
 	d.checkStudent(s.Student)
@@ -216,6 +217,13 @@ func (d *decoder) checkSecond(t *Teacher) {
 		d.fault("teacher.second", "has no effect without teacher.head.fit; remove it")
 	default:
 		d.checkModel("teacher.second", s.Model, s.SHA256, s.Size)
+	}
+}
+
+// checkOwn checks that a teacher's last layer can take the place of the job's head.
+func (d *decoder) checkOwn(s *Spec) {
+	if t := s.Teacher; t != nil && t.Head.Own && (!tasks.Traits(s.Task).Raced || t.Head.Prompt != "" || t.Second.Model != "") {
+		d.fault("teacher.head.own", "is only for the task classes, without a prompt or a second teacher; remove it")
 	}
 }
 

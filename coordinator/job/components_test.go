@@ -22,6 +22,7 @@ func TestComponents(t *testing.T) {
 		"loss.1.features=pooled":       "or map with teacher.head.components",
 		"loss=[{name: cross_entropy}]": "has no effect without a term",
 		"teacher.head.labelled=5":      "patch features of every image",
+		"teacher.head.own=true":        "only for the task classes",
 		"task=classes":                 "components: is only for the tasks masks and boxes",
 	} {
 		if _, err := job.Decode([]byte(file), "job.yaml", []string{override}); err == nil || !strings.Contains(err.Error(), want) {

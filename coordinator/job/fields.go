@@ -186,6 +186,10 @@ func networkFields() []Field {
 			Meaning: "Weights each image by its class's label count^-balance, in the head's fit and in kl on logits.",
 		},
 		{
+			Path: "teacher.head.own", Type: TypeBoolean, Default: "false",
+			Meaning: "The head is [the teacher's own last layer](teachers.md#your-own-classifier), which must be linear and name all the classes.",
+		},
+		{
 			Path: "teacher.head.label_prior", Type: TypeBoolean, Default: "false",
 			Meaning: "Adds the labels' log frequencies to the logits in the head's fit and in kl. The run then aims at [the mean recall](accuracy.md#rare-classes).",
 		},

@@ -115,6 +115,8 @@ type Head struct {
 	Balance     float64 `yaml:"balance" json:"balance,omitempty"`         // as Term.Balance, for the head and for kl on its logits
 	LabelPrior  bool    `yaml:"label_prior" json:"label_prior,omitempty"` // as Term.LabelPrior, for the head and for kl on its logits
 
+	Own bool `yaml:"own" json:"own,omitempty"` // the teacher's last layer takes the place of the fitted one
+
 	Open     bool `yaml:"open" json:"open,omitempty"`         // some unlabelled images may be of other classes
 	Clusters bool `yaml:"clusters" json:"clusters,omitempty"` // at a site, the prior keeps up with the joint, and the classes are checked against the clusters
 	Outliers bool `yaml:"outliers" json:"outliers,omitempty"` // those that are far from all labelled images get no class

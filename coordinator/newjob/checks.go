@@ -145,7 +145,7 @@ func (f finished) checkBest(known int) error {
 	case f.spec.Teacher == nil && f.Teacher == "" && exceeds(firstDelivered, f.spec.Evaluate.MaxMB):
 		why = "no default teacher is within --max-mb"
 	case f.spec.Teacher == nil || !f.spec.FitsHead() || len(s.classes) == 0:
-		why = "the job fits no head to a teacher, for which it needs labels or --classes, and a teacher that does not have these classes already"
+		why = "the job fits no head to a teacher, for which it needs labels or --classes"
 	case npy.Named(f.spec.Teacher.Model) || t != nil && t.Architecture == arch.ONNX && t.Stride == 0:
 		why = "its teacher is a file of features or a network in ONNX, which a model's folder cannot hold"
 	case best == job.BestTeacher || best == job.BestAuto && !f.traits().Raced:
@@ -201,7 +201,7 @@ func (f finished) checkCost() error {
 	if megabytes := f.teacherMegabytes(); (e.Best == job.BestTeacher || e.Best == job.BestCascade) && exceeds(megabytes, e.MaxMB) {
 		f.warn("--best=%s goes beyond --max-mb %g, since the teacher has %.0f MB; to keep to that limit, use --best", e.Best, e.MaxMB, megabytes)
 	}
-	if t == nil || w.Replaces || w.Budgeted || f.Teacher == "" || t.MultiplyAdds == 0 || w.Supervised() && !w.Expert {
+	if t == nil || w.Replaces || w.Budgeted || f.Teacher == "" || t.MultiplyAdds == 0 || w.Supervised() && !f.survey.given.expert {
 		return nil
 	}
 	own := w.Start

@@ -155,9 +155,9 @@ func (d draft) requirements() recipe.Requirements {
 	w.Sites, w.Adapts = s.siteList(), s.adapts()
 	w.Start, w.Small, w.MaxSize, w.Integer, w.Budgeted, w.Knows, w.Gentle = own.start, own.small, own.maxSize, own.integer, own.budgeted, own.knows, own.gentle
 	w.Teacher, w.Int8, w.Change, w.Second, w.SecondInt8 = t.model, t.int8, t.change, t.second.model, t.second.int8
-	w.Head, w.Expert, w.Weak, w.Distils, w.Detects, w.Components = t.head, t.expert, t.weak, t.distils, t.detects, t.components
+	w.Head, w.Expert, w.Weak, w.Distils, w.Detects = t.head, t.expert, t.weak, t.distils, t.detects
 	w.Prompt, w.Descriptions, w.Other, w.Calibrate, w.Kept, w.Unmapped = t.prompt, t.descriptions, t.other, t.calibrate, t.known, w.Unmapped || t.unmapped
-	w.Labelled, w.Unlabelled, w.Reserved, w.TeacherSeconds = t.labelled, t.unlabelled, t.after, t.viewSeconds
+	w.Labelled, w.Unlabelled, w.Reserved, w.TeacherSeconds, w.OwnHead = t.labelled, t.unlabelled, t.after, t.viewSeconds, t.ownHead
 	if u := d.survey.update; u != nil {
 		w.Previous = u.previous(t.inherited)
 		if u.length > 0 && d.survey.newAtSites() > 0 { // however soon the first run was done at home

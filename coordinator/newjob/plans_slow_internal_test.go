@@ -103,7 +103,7 @@ func scenarios() map[string]scenario {
 		"tags":                    {Config: train(5, Config{Pictures: "heap", Labels: "tags.csv", Task: "tags"})},
 		"number":                  {Config: train(5, Config{Pictures: "heap", Labels: "number.csv", Task: "number", Unlabelled: "few"})},
 		"masks":                   {Config: train(10, Config{Pictures: "old/masks/test", Unlabelled: "heap"}), skills: map[string]skill{"dinov2": {4, 0.5, 0}}},
-		"boxes-patch-features":    {Config: train(5, Config{Pictures: "boxes", Teacher: stock.DINOv2.Address()}), skills: map[string]skill{"dinov2": {2, 0, 0}}},
+		"boxes-idle-teacher":      {Config: train(5, Config{Pictures: "boxes", Teacher: stock.DINOv2.Address()}), skills: map[string]skill{"dinov2": {2, 0, 0}}},
 		"boxes-shallow-student":   {Config: train(5, Config{Pictures: "boxes", Start: "resnet20"})},
 		"boxes-older-cluster":     {Config: train(5, Config{Pictures: "boxes", OlderCluster: true})},
 		"boxes-detector":          {Config: train(10, Config{Pictures: "boxes", Unlabelled: "heap"})},

@@ -96,10 +96,9 @@ func (c Config) students(shortlist []candidate) (all []stock.Model) {
 
 func (s student) yolox() bool { return s.start != nil && arch.IsDetector(s.start.Architecture) }
 
-// suitsDetector reports whether a job can start from stock.Detector, which cannot learn a teacher's patch features, and runs neither in integers nor on old workers.
+// suitsDetector reports whether a job can start from stock.Detector, which runs neither in integers nor on old workers.
 func (p planner) suitsDetector(d draft) bool {
-	patches := d.split.unlabelled == 0 && p.learnsPatches(d) && !p.Detections && !p.Detector
-	return d.traits().Detected && !patches && !p.Integer && !p.budgeted() && p.knows("student.architecture="+stock.Detector.Name)
+	return d.traits().Detected && !p.Integer && !p.budgeted() && p.knows("student.architecture="+stock.Detector.Name)
 }
 
 // detectorPatience is how long the download of stock.Detector may stall.

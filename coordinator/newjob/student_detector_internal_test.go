@@ -31,7 +31,7 @@ func TestStudentForBoxes(t *testing.T) {
 		"from results":     {Config: Config{Teacher: "results.json", Detections: true}, yolox: true},
 		"in time":          {Config: Config{MaxMilliseconds: 1e6, MaxMegabytes: 4}, yolox: true, said: "yolox_nano, at most 3.7"},
 		"too large":        {Config: Config{MaxMegabytes: 3}, yolox: true, said: "--max-mb 3 is too low"},
-		"patch features":   {Config: Config{Teacher: "dinov2"}},
+		"a named teacher":  {Config: Config{Teacher: "dinov2"}, yolox: true},
 		"integers":         {Config: Config{Integer: true}},
 		"older workers":    {Config: Config{OlderCluster: true}},
 		"unreachable":      {missing: true, said: "its boxes looser, since yolox_nano cannot be downloaded"},

@@ -37,13 +37,13 @@ type teaching struct {
 
 	head, expert, weak, distils, detects bool
 	inherited                            bool // the teacher is that of the job that an update continues
+	ownHead                              bool // its last layer takes the place of a fitted head
 	unmapped                             bool // it has seen the images without keeping their maps
 
 	known recipe.Kept // features that need not be computed
 
 	// For masks and boxes:
 	size, tiles int
-	components  int
 	uniform     bool
 	objects     objectSizes // as a detector sees them, if no annotation does
 
@@ -57,12 +57,14 @@ type teaching struct {
 	inRun         bool    // the teacher's pass counts against the run's own minutes, because the job was sized for that
 
 	// What planning has seen of the teacher:
-	refusals []refusal // the job cannot go on with these images
-	trials   []Trial
-	advice   string // as in Result
-	look     *wire.Look
-	sheet    string        // the path of the SheetFile; "": there is none
-	features featureStream // nil: none were extracted
+	refusals  []refusal // the job cannot go on with these images
+	trials    []Trial
+	exam      *exam    // nil: no held-out image has scored it
+	lastLayer *float64 // the score of that layer; nil: it cannot be the head
+	advice    string   // as in Result
+	look      *wire.Look
+	sheet     string        // the path of the SheetFile; "": there is none
+	features  featureStream // nil: none were extracted
 }
 
 // network is a teacher, and how it computes.
@@ -141,6 +143,9 @@ func (s *selector) teach(ctx context.Context, d draft) (_ teaching, err error) {
 	case !t.inherited:
 		t.network, err = s.quantize(ctx, d)
 	}
+	if err == nil && s.specialist(d) {
+		*t, err = s.examine(ctx, d)
+	}
 	if err != nil || !t.head && !d.requirements().Stored() { // such a teacher runs in the steps
 		return *t, err
 	}
@@ -149,8 +154,12 @@ func (s *selector) teach(ctx context.Context, d draft) (_ teaching, err error) {
 
 // optional reports whether the job may go without its teacher to save time: nobody named one, all images have labels, and only the student is wanted.
 func (s *selector) optional(d draft) bool {
-	return s.Inclusive && s.Update == nil && s.Teacher == "" && s.Classes == nil && len(d.survey.unlabelled) == 0 && d.survey.supervised() &&
-		!d.asked.Best.Admits(firstDelivered)
+	return s.Teacher == "" && s.dispensable(d)
+}
+
+// dispensable is optional, whether or not the user has named the teacher.
+func (s *selector) dispensable(d draft) bool {
+	return s.Inclusive && s.Update == nil && s.Classes == nil && len(d.survey.unlabelled) == 0 && d.survey.supervised() && !d.asked.Best.Admits(firstDelivered)
 }
 
 // share returns all the time that the job has for trying teachers and extracting features.

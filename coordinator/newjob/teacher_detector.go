@@ -263,7 +263,7 @@ func (v *surveyor) findClasses(ctx context.Context, s *dataset.Source) error {
 }
 
 // chooseTrained has the user's detector label the unlabelled images. It must have the classes that no annotation shows, which are named. A detector that is of
-// no use for that may still lend its patch features, unless it gives nothing but boxes.
+// no use for that may still get a head on its patches, unless it gives nothing but boxes.
 func (s *selector) chooseTrained(d draft, named []string) (teaching, error) {
 	m := d.teacher.model
 	t := teaching{network: network{model: m}, head: true, detects: true, inRun: true}
@@ -283,7 +283,7 @@ func (s *selector) chooseTrained(d draft, named []string) (teaching, error) {
 	if err != nil && (len(named) > 0 || m.Architecture == arch.ONNX && m.Stride == 0) {
 		return t, usage.Errorf("--teacher: %w", err)
 	} else if err != nil {
-		s.notice(fmt.Sprintf("--teacher gives features, but no boxes: %v", err))
+		s.notice(fmt.Sprintf("--teacher gives no boxes: %v", err))
 		return teaching{}, nil
 	}
 	if err := finder.Require(d.split.classes); err != nil {

@@ -14,31 +14,24 @@ import (
 )
 
 // choosePatches gives the unlabelled images of a job for masks or boxes a teacher with a head on its patches. A default teacher must have the time for them, and
-// be of use on the annotated images. If all images are annotated, a teacher has only its patch features to give.
+// be of use on the annotated images. If all images are annotated, a teacher has nothing to give.
 func (s *selector) choosePatches(ctx context.Context, d draft) (_ teaching, err error) {
 	const share, tried = 0.25, 20 // of the minutes, and labelled images
 	t := teaching{network: d.teacher.network, trials: d.teacher.trials, head: true, inRun: true}
-	annotated, instead := d.split.unlabelled == 0, "labels the other images by itself"
-	if annotated {
-		instead = "learns from the annotations alone"
-	}
 	without := func(format string, args ...any) (teaching, error) {
-		s.explain("no teacher, so the student " + instead + ": " + fmt.Sprintf(format, args...))
+		s.explain("no teacher, so the student labels the other images by itself: " + fmt.Sprintf(format, args...))
 		return t.dismissed(), ctx.Err()
 	}
-	if annotated && (!s.learnsPatches(d) || d.student.yolox()) || s.Teacher == None {
+	if d.split.unlabelled == 0 || s.Teacher == None {
 		return t.dismissed(), nil
 	}
 	if s.Teacher == "" {
 		if t.model, err = s.fetchOptional(ctx, d, "the teacher", stock.DINOv2); ctx.Err() != nil {
 			return t, ctx.Err()
 		} else if err != nil {
-			s.fallBack("no teacher, so the student %s: %v%s", instead, err, orCopy(err, "--teacher", stock.DINOv2))
+			s.fallBack("no teacher, so the student labels the other images by itself: %v%s", err, orCopy(err, "--teacher", stock.DINOv2))
 			return t.dismissed(), nil
 		}
-	}
-	if annotated {
-		return s.chooseComponents(ctx, d.with(t))
 	}
 	sizes := teacherSizes(t.model, d.split.train.images, len(d.split.classes)+1)
 	if len(sizes) == 0 {
@@ -67,44 +60,6 @@ func (s *selector) choosePatches(ctx context.Context, d draft) (_ teaching, err 
 		return t, nil
 	}
 	return without("%s would need --minutes %.0f or more", t.model.Architecture, math.Ceil(t.before/share))
-}
-
-// learnsPatches reports whether a job whose images are all annotated should learn a teacher's patch features too.
-func (c Config) learnsPatches(d draft) bool {
-	m := d.teacher.model
-	wanted := c.Teacher != "" && c.Teacher != None
-	return wanted && d.traits().Detected && (m == nil || m.Stride+m.Patch > 0 && !m.Detects)
-}
-
-// chooseComponents has the student learn the patch features of the draft's teacher, at the largest size for which there is time.
-func (s *selector) chooseComponents(ctx context.Context, d draft) (_ teaching, err error) {
-	const (
-		share      = 0.15 // of the minutes
-		components = 32
-		timed      = 64 // images
-		slowest    = 4  // times the best pace, for a teacher that the cache keeps from being timed
-	)
-	t, images, speed := d.teacher, d.split.train.images, s.executor.speed()
-	sizes := teacherSizes(t.model, images, components)
-	if len(sizes) == 0 {
-		s.warn("the job has no teacher, because the patch features of %d images would not fit in memory", images)
-		return t.dismissed(), nil
-	}
-	t.components, t.size = components, sizes[len(sizes)-1]
-	if t.network, err = s.quantize(ctx, d.with(t)); err != nil {
-		return t, err
-	}
-	trial, err := s.try(ctx, d.with(t), timed, 0)
-	if err != nil {
-		return t, err
-	}
-	each := cmp.Or(pace(trial), slowest*bestPace(t.size, speed.whole()))
-	if !t.fitSize(sizes, each, images, allowance{share * s.Minutes, speed.speedup}) {
-		s.warn("the teacher takes %.2g of the %.3g minutes; give --minutes %.0f or more, or --teacher none", t.before, s.Minutes, math.Ceil(t.before/share))
-	}
-	s.warn("the student also learns the patch features of %s at %d pixels, which has not improved a detector so far; leave out --teacher for tighter boxes",
-		t.model.Architecture, t.size)
-	return t, nil
 }
 
 // fitSize gives the teacher the first of some sizes at which it has time for the images, given its pace at its present size. If there is none, the teacher

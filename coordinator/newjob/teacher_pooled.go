@@ -63,7 +63,10 @@ func (s *selector) choosePooled(ctx context.Context, d draft) (_ teaching, err e
 			s.fallBack("training on the labels only, without a teacher: %v%s", err, orCopy(err, "--teacher", first))
 		}
 	}
-	t.head = unlabelled || t.model != nil && useful && d.survey.supervised() && !t.expert
+	t.head = unlabelled || t.model != nil && useful && d.survey.supervised()
+	if t.expert && !unlabelled && !d.with(t).requirements().Stored() && !d.asked.Best.Admits(firstDelivered) { // its features then teach in every step
+		t.head = false
+	}
 	if d.with(t).requirements().Extractor() && !s.Faces {
 		s.notice("the images have no classes, so the student will be a feature extractor for search, clustering and galleries, without a classifier; " +
 			"for a classifier, put each class in a folder named after it, or name the classes with --classes")

@@ -151,6 +151,7 @@ func (s *selector) holdRace(ctx context.Context, d draft) (_ teaching, _ *wire.L
 		return first.dismissed(), nil, nil
 	}
 	if first.trial.Tried == 0 {
+		first.chooseHead()
 		return first.teaching, first.trial, nil
 	}
 	if d.traits().Raced && first.accuracy() < threshold.HardAccuracy {
@@ -173,6 +174,7 @@ func (s *selector) holdRace(ctx context.Context, d draft) (_ teaching, _ *wire.L
 		return first.teaching, nil, err
 	}
 	winner := r.leader()
+	winner.chooseHead()
 	if open {
 		r.report(winner)
 	}
@@ -291,7 +293,7 @@ func (r *race) expect(ctx context.Context) (each float64, left allowance) {
 // enterUntrained tries the student's initial weights, unless they have learned these classes already.
 func (r *race) enterUntrained(ctx context.Context) (err error) {
 	d, start := r.draft, r.draft.student.start
-	if start == nil || !d.requirements().Stored() || d.survey.knowsClasses(start, d.split.classes) {
+	if start == nil || !d.requirements().Stored() || d.survey.knowsClasses(start, d.split.classes) || r.takeExam() {
 		return nil
 	}
 	r.untrained = &contender{teaching: teaching{network: network{model: start}, head: true}}
@@ -314,7 +316,7 @@ func (r *race) remaining() []*contender {
 // undecided reports whether a larger sample could change the winner, or whether that counts as weak.
 func (r *race) undecided() bool {
 	leader := r.leader()
-	return len(r.remaining()) > 1 && !leader.unbeatable() || r.untrained != nil && math.Abs(leader.lead(r.untrained)) < leader.margin(r.untrained)/2
+	return len(r.remaining()) > 1 && !leader.unbeatable() || r.untrained != nil && leader.exam == nil && math.Abs(leader.lead(r.untrained)) < leader.margin(r.untrained)/2
 }
 
 // affords reports whether a round on so many images leaves the winner enough time.
@@ -376,14 +378,14 @@ func (r *race) weigh(winner *contender) teaching {
 	t.distils = !t.weak
 	found := fmt.Sprintf("the teacher's features reach %s and the untrained student's %s", figure(winner.trial), figure(r.untrained.trial))
 	switch {
-	case t.weak && r.optional(d) && d.traits().Raced:
+	case t.weak && (r.optional(d) || t.exam != nil && r.dispensable(d)) && d.traits().Raced:
 		r.notice("training on the labels only, which is a better use of the time: on a sample, " + found)
 		return t.dismissed()
 	case t.weak:
 		found += ", so they get a low weight in the loss"
 	}
 	r.explain(found)
-	if d.traits().StudentFeatures && d.split.unlabelled > 0 { // they cost little, and gain a point or two
+	if d.traits().StudentFeatures && d.split.unlabelled > 0 && !t.ownHead { // they cost little, and gain a point or two
 		t.second = r.untrained.network
 		r.explain("the features of the teacher and of the untrained student label the images together")
 	}

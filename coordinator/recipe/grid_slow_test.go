@@ -367,8 +367,6 @@ var situations = map[string]func(*draw){
 	"boxes-from-a-classifier": func(d *draw) {
 		if d.scenes("boxes", 1, "default", "default", "tuned", "resnet20", "random"); d.sometimes(4) {
 			d.chip(32)
-		} else if d.sometimes(3) {
-			d.Teacher, d.Head, d.Components, d.Pictures.Frame.TeacherSize = network("dinov2"), true, 32, 336
 		}
 	},
 	"few-boxes": func(d *draw) {

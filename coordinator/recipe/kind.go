@@ -94,4 +94,4 @@ func (w brief) cutForChip() bool {
 }
 
 // comparesMaps reports whether the loss compares a live teacher's feature maps with the student's.
-func (w brief) comparesMaps() bool { return w.Expert && !w.Replaces }
+func (w brief) comparesMaps() bool { return w.Expert && w.live && !w.Replaces }

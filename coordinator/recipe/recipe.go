@@ -88,7 +88,7 @@ func (r *Recipe) WithoutTeacher() []string {
 	switch w, labelsOnly := r.request, []string{"teacher=null", "loss=[{name: " + job.TermCrossEntropy + "}]"}; {
 	case r.rung.views > 0:
 		return append(labelsOnly, "views.stored=false", "views.mix=0", "views.interval=0")
-	case w.Head && w.dense && w.Components == 0:
+	case w.Head && w.dense:
 		return labelsOnly[:1]
 	case w.Head:
 		return labelsOnly
@@ -117,8 +117,6 @@ func (r *Recipe) fromProbe(seconds, teacher float64) (float64, float64) {
 		seconds *= mixing
 	}
 	switch w := r.request; {
-	case w.Components > 0:
-		return seconds * patchCost, 0
 	case !w.Stored():
 		return seconds, teacher
 	case w.learnsPatches(r.rung):

@@ -58,6 +58,9 @@ func (w Requirements) keepsPrior() bool {
 	return w.traits().Skewable && w.Pictures.skewed(threshold.Uneven) && w.knows("loss.*.label_prior")
 }
 
+// AimsAtRecall reports whether the job is judged by its mean recall.
+func (w Requirements) AimsAtRecall() bool { return w.keepsPrior() }
+
 // balance is how far classes are weighted equally instead, from 0 to 1, on a cluster that cannot keep the prior apart.
 func (w Requirements) balance() float64 {
 	switch p := w.Pictures; {
@@ -136,8 +139,9 @@ type Requirements struct {
 	Sealed      bool   // Test is the user's own test split, which must decide nothing
 	Pictures    Pictures
 	Teacher     *Model  // nil: none
-	Expert      bool    // the teacher was trained on the images' classes
+	Expert      bool    // the teacher was trained on the images' classes, and is good at them
 	Head        bool    // the teacher sorts the images once, through a head, and the student learns these answers
+	OwnHead     bool    // that head is the teacher's own last layer
 	Weak        bool    // its features separate the classes little better than those of Start
 	Prompt      string  // with which it reads the classes' names; "": it does not
 	Labelled    int     // images with a label that it has the time to see; 0: all
@@ -159,7 +163,6 @@ type Requirements struct {
 
 	Distils        bool    // the teacher is so far ahead of the student that it is worth showing it more views
 	TeacherSeconds float64 // that all machines together take for one of them; 0: not measured
-	Components     int     // of the teacher's patch features, which the student learns beside the annotations of all images; 0: none
 
 	Integer  bool // the student is to run in integers
 	Budgeted bool // Start was cut to fit a chip's memory, at its Size and with a decoder of its Pyramid
@@ -172,6 +175,9 @@ type Requirements struct {
 
 	// Deprecated: Use Lacking. These stand for all that came after release 0.6.0, and after 0.7.0.
 	Outdated, OlderLoss bool
+
+	// Deprecated: It has no effect, since patch features make a detector worse.
+	Components int
 
 	Unmapped     bool  // the teacher has seen the images already, and has not kept their maps
 	FeatureCache int64 // bytes of the cache through which the planner's features reach the run; 0: the default

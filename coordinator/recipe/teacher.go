@@ -96,6 +96,7 @@ func (w brief) teacherSize() (size int, why string) {
 func (r *Recipe) writeHead() {
 	w, p, f := r.request, r.request.Pictures, &r.file
 	f.set("teacher.head.fit", true, "fit a classifier on its features that labels the images")
+	f.add("teacher.head.own", w.OwnHead, "but answer by the teacher's own last layer, which did as well or better")
 	if w.traits().SemiSupervised {
 		f.set("teacher.head.information", 1, "also fit it to the unlabelled images, by prior mutual information")
 		open := p.labelled() > 0 && !p.allLabelled()
@@ -106,10 +107,6 @@ func (r *Recipe) writeHead() {
 	f.add("teacher.head.label_prior", w.keepsPrior(), rareNote)
 	f.add("teacher.head.balance", int(w.balance()), "images of rare classes count more")
 	f.add("teacher.head.labelled", w.Labelled, "labelled images that it has time to process")
-	if w.Components > 0 {
-		f.set("teacher.head.fit", true, "the teacher sees each image once, before the first step")
-		f.set("teacher.head.components", w.Components, "principal components of its patch features, which the student learns")
-	}
 	if w.Prompt == "" {
 		return
 	}
@@ -140,9 +137,6 @@ func (r *Recipe) writeDetector() {
 	}
 	f.add("teacher.head.unlabelled", w.Unlabelled, "unlabelled images that it has time to process; the student learns only these")
 }
-
-// patchCost is the factor by which learning a teacher's patch features lengthens a step.
-const patchCost = 1.03
 
 // A student of classes can learn the teacher's patch features too, from a map that is stored with each view.
 

@@ -23,6 +23,9 @@ type Classifier struct {
 	Untrained *float64 `json:"untrained"` // of a classifier fitted to the features of the student before its first step
 	Teacher   *float64 `json:"teacher"`   // of the teacher's own classifier, or of one fitted to its features
 
+	// TeacherOwn is the score of the teacher's own classifier, where Teacher is that of a fitted one. It is the mean recall if the job aims at that.
+	TeacherOwn *float64 `json:"teacher_own,omitempty"`
+
 	// PeerImages are the held-out images by which Untrained and Teacher were judged, when they are a sample (evaluate.quick); else 0.
 	PeerImages int `json:"peer_images,omitempty"`
 

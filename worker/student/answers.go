@@ -68,6 +68,9 @@ func (s *Extraction) answers(ctx context.Context) (*Answers, error) {
 		return nil, err
 	}
 	fit, err := j.Task.(task.Pooled).FitHead(ctx, j.Data, s.numbers, problem)
+	if err == nil && j.Spec.Teacher.Head.Own {
+		err = s.useLastLayer(ctx, fit)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -191,7 +191,7 @@ func (c *contest) finalHead(ctx context.Context) (*Head, error) {
 	}
 	measured := c.head.head
 	h := &Head{Classes: measured.Classes, Width: measured.Width, Weights: slices.Clone(measured.Weights), Bias: slices.Clone(measured.Bias)}
-	if c.final.refitted() && len(held.Labels) > 0 {
+	if c.final.refitted() && len(held.Labels) > 0 && !c.job.Spec.Teacher.Head.Own {
 		l = l.with(held, len(h.Classes))
 		if h, err = c.refitHead(ctx, l, h.Classes); err != nil {
 			return nil, err

@@ -55,7 +55,7 @@ func (e *evaluation) conclude(ctx context.Context, m *Model, present *Classifier
 		if n := e.plan.Teacher.Test; n > 0 && n < e.test.Count() && (e.untrained != nil || e.teacher != nil) {
 			w.PeerImages = n
 		}
-		w.Untrained, w.Teacher = e.untrained, e.teacher
+		w.Untrained, w.Teacher, w.TeacherOwn = e.untrained, e.teacher, e.teacherOwn
 		f.Fitted = r.Probe.Student
 		f.Confused = confused(test.Labels, guesses, e.classes)
 		if c.Own() && r.Accuracy != nil { // which was measured without the bias

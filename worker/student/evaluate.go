@@ -243,7 +243,7 @@ func (e *evaluation) baselines(ctx context.Context, r *Report) error {
 		if err != nil {
 			return fmt.Errorf("evaluate the teacher: %w", err)
 		}
-		r.KNN.Teacher, r.Probe.Teacher, e.teacher = m.knn, m.probe, m.top
+		r.KNN.Teacher, r.Probe.Teacher, e.teacher, e.teacherRecall = m.knn, m.probe, m.top, m.recall
 		if e.taught = m.top != nil; !e.taught {
 			if e.teacher, err = e.withHead(m, true); err != nil {
 				return fmt.Errorf("evaluate the teacher: %w", err)
@@ -302,7 +302,8 @@ type evaluation struct {
 
 	model              *Model   // of the teacher, once it is open
 	teacher, untrained *float64 // accuracies that the student's is compared with
-	teacherRecall      *float64 // the mean one, of a teacher with a head
+	teacherRecall      *float64 // the mean one, of a teacher with a head or with these classes
+	teacherOwn         *float64 // see wire.Classifier
 	taught             bool     // the teacher's is that of its logits
 }
 
@@ -374,6 +375,7 @@ func (e *evaluation) features(ctx context.Context, m *Model, d *dataset.Dataset,
 type measured struct {
 	knn, probe *float64 // nil: no training image has a label, or the plan leaves it out
 	top        *float64 // accuracy of the logits; nil unless they stand for the dataset's classes
+	recall     *float64 // their mean recall, likewise
 
 	training, test Features
 	covered        bool // the training images suffice to fit a classifier, and there are held-out ones to judge it
@@ -390,6 +392,7 @@ func (e *evaluation) measure(ctx context.Context, model *Model, n job.Sample) (m
 		return m, nil
 	}
 	if own, err := model.Classifier(nil); err == nil && own.Knows(e.presentClasses()) {
+		m.recall = e.meanRecall(own, m.test)
 		if m.top, err = e.accuracy(own, m.test); err != nil {
 			return m, err
 		}
@@ -424,7 +427,31 @@ func (e *evaluation) teacherWithHead(ctx context.Context) error {
 		return err
 	}
 	e.taught, e.teacherRecall = true, e.meanRecall(head, test)
-	e.teacher, err = e.accuracy(head, test)
+	if e.teacher, err = e.accuracy(head, test); err != nil || e.job.Spec.Teacher.Head.Own {
+		return err
+	}
+	return e.teacherWithoutHead(ctx)
+}
+
+// teacherWithoutHead measures the teacher's own classifier, if that has the classes.
+func (e *evaluation) teacherWithoutHead(ctx context.Context) error {
+	teacher, err := e.openTeacher()
+	if err != nil || teacher.file != nil {
+		return err
+	}
+	own, err := teacher.Classifier(nil)
+	if err != nil || !own.Knows(e.classes) {
+		return nil
+	}
+	test, err := e.firstFeatures(ctx, e.test)
+	if test = test.Pick(e.unknown(test)); err != nil || test.Outputs == 0 {
+		return err
+	}
+	if e.job.Spec.AimsAtRecall() {
+		e.teacherOwn = e.meanRecall(own, test)
+		return nil
+	}
+	e.teacherOwn, err = e.accuracy(own, test)
 	return err
 }
 

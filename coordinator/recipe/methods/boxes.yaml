@@ -81,10 +81,3 @@ loss.pseudo_labels.confidence: 0.5 # less certain boxes are left out; 0.5 is at 
 when: [a detector labels the images]
 unless: [some images have labels]
 loss.cross_entropy: null
----
-when: [a named teacher lends its patch features]
-loss.prior_mutual_information.name: prior_mutual_information # match the teacher's patch features
-loss.prior_mutual_information.features: map
-loss.prior_mutual_information.standardize: false # the components are standardised already
-loss.prior_mutual_information.start.kl: 1 # relative weight of the KL term that comes with it
-loss.prior_mutual_information.weight: 5 # its gradient is small beside that of the annotations

@@ -1,5 +1,5 @@
 # The teacher sees every view that the student sees.
-# For example: your own classifier as `--teacher`
+# For example: `--teacher MODEL --start-from none`; your own classifier as `--teacher`, without labels
 views:
   policy: same # the student sees the same view as the teacher
   teacher:
@@ -24,7 +24,7 @@ loss.cross_entropy.label_smoothing: 0.1 # allows for wrong labels
 ---
 when: [the teacher has learned these classes]
 loss.prior_mutual_information.features: map # at each position of the feature map, not only pooled
-loss.prior_mutual_information.weight: 10 # the teacher knows your classes, so it counts more than the labels; use 1 if it is not good at them
+loss.prior_mutual_information.weight: 10 # the teacher has proved good at your classes, so it counts more than the labels
 ---
 when: [the teacher is a classifier]
 unless: [the images have classes]

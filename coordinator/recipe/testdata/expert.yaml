@@ -30,7 +30,7 @@ views:
 loss:
   - name: prior_mutual_information # match the teacher's features
     features: map # at each position of the feature map, not only pooled
-    weight: 10 # the teacher knows your classes, so it counts more than the labels; use 1 if it is not good at them
+    weight: 10 # the teacher has proved good at your classes, so it counts more than the labels
   - name: cross_entropy # learn from the labels
     label_smoothing: 0.1 # allows for wrong labels
 optimizer:

@@ -23,20 +23,28 @@ func (Task) FitHead(ctx context.Context, d *dataset.Dataset, images []int, p few
 		return nil, err
 	}
 	n := p.Classes
-	h := &task.Head{Head: *fit, Assigned: make([][]int, n)}
+	h := &task.Head{Head: *fit}
 	h.Answers, h.Strays = fewshot.Smoothed(labels, n, 0.1), make([]bool, len(labels))
 	for i, image := range images {
-		row := fit.Answers[i*n:][:n]
-		copy(h.Answers[image*n:], row)
-		class := vector.Argmax(row)
-		if h.Strays[image] = fit.Strays[i]; !h.Strays[image] && labels[image] < 0 && class >= 0 {
+		copy(h.Answers[image*n:], fit.Answers[i*n:][:n])
+		h.Strays[image] = fit.Strays[i]
+	}
+	Assign(h, labels, images)
+	return h, nil
+}
+
+// Assign lists under each class those of some images that a head's answers give it, unless they have a label or are strays.
+func Assign(h *task.Head, labels, images []int) {
+	n := len(h.Bias)
+	h.Assigned = make([][]int, n)
+	for _, image := range images {
+		if class := vector.Argmax(h.Answers[image*n:][:n]); !h.Strays[image] && labels[image] < 0 && class >= 0 {
 			h.Assigned[class] = append(h.Assigned[class], image)
 		}
 	}
 	for class, assigned := range h.Assigned {
 		slices.SortStableFunc(assigned, func(x, y int) int { return cmp.Compare(h.Answers[y*n+class], h.Answers[x*n+class]) })
 	}
-	return h, nil
 }
 
 // Blend writes the logarithms of the mixed probabilities.

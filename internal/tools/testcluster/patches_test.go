@@ -10,7 +10,6 @@ import (
 	"pupil/coordinator/local"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
-	"pupil/internal/tools/testmodel"
 )
 
 // TestPatchFeatures: with all images annotated, a student of boxes learns its teacher's patch features through a layer that it does not keep. It has the same
@@ -19,10 +18,12 @@ func TestPatchFeatures(t *testing.T) {
 	t.Parallel()
 	programs, folder := testcluster.Build(t), t.TempDir()
 	writeShapes(t, folder, "boxes", 12, 0)
-	runIn(t, folder, programs.Coordinator, "init few job --minutes 0.1 --hold-out 0.25 --start-from none --teacher "+testmodel.Folder(t, "dinov2"))
+	runIn(t, folder, programs.Coordinator, "init few job --minutes 0.1 --hold-out 0.25 --start-from none")
 	run := func(storage, flags string) (s local.Summary) {
 		args := "run job/job.yaml --json --set steps=80 --set checkpoint.every=70 --set batch=4 --set lanes=2 --set student.width=0.125 --set student.size=64" +
-			" --set student.resize=64 --set teacher.head.components=8 --set teacher.size=32 --set teacher.quantized=false --set teacher.model=" +
+			" --set student.resize=64 --set teacher.head.fit=true --set teacher.head.components=8 --set teacher.size=32 --set collapse.used_classes=0" +
+			` --set loss=[{"name":"cross_entropy"},{"name":"prior_mutual_information","features":"map","standardize":false,"start":{"kl":1},"weight":5}]` +
+			" --set teacher.model=" +
 			filepath.Join(testcluster.Root(), "deploy", "examples", "fashion-teacher")
 		testfile.JSON(t, runIn(t, folder, programs.Coordinator, args+" --storage "+storage+" "+flags), &s)
 		return s
