@@ -38,6 +38,7 @@ func (s *selector) examine(ctx context.Context, d draft) (teaching, error) {
 	}
 	baseline, of := 1/float64(len(d.split.classes)), "guessing"
 	if start := d.student.start; start != nil && teacher.Held && !d.survey.knowsClasses(start, d.split.classes) {
+		e.Fitted *= 5 // the student will learn all labels, and is quick
 		untrained, err := s.grade(ctx, d.with(teaching{network: network{model: start}, head: true}), e)
 		if err != nil {
 			return t, err
@@ -73,7 +74,8 @@ func (s *selector) examine(ctx context.Context, d draft) (teaching, error) {
 // chooseExam takes the held-out images that may decide something, if there are any.
 func (s *selector) chooseExam(ctx context.Context, d draft) (e extract.Exam, err error) {
 	const usual = 200 // images
-	e = extract.Exam{Held: d.split.validation.data, Most: max(usual, 2*len(d.split.classes))}
+	most := max(usual, 2*len(d.split.classes))
+	e = extract.Exam{Held: d.split.validation.data, Fitted: most, Scored: most}
 	if e.Held == nil && !d.split.sealed {
 		e.Held = d.split.test.data
 	}

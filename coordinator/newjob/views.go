@@ -252,11 +252,8 @@ func (p planner) findMatters(ctx context.Context, d draft, sample appearance.Sam
 		known |= matters.Orientation
 	}
 	d.views.Matters, d.teacher = known, teaching{}
-	located := d.traits().Located
-	if located && !known.Any(matters.Orientation) {
-		if sample, err = sample.Objects(ctx); err != nil {
-			return known, err
-		}
+	if sample, err = sample.Objects(ctx); err != nil {
+		return known, err
 	}
 	if !sample.Labelled() || p.Faces || d.survey.replaces {
 		return known, nil
@@ -265,9 +262,6 @@ func (p planner) findMatters(ctx context.Context, d draft, sample appearance.Sam
 	if err != nil { // a later stage says what the job lacks
 		p.explain(fmt.Sprintf("the augmentations cannot be tested: %v", err))
 		return known, nil
-	}
-	if located { // an object that is cut out cannot show what a crop or a change of the whole image's light does
-		view = job.View{Flip: view.Flip}
 	}
 	var network *appearance.Network
 	if start := d.student.start; start != nil {

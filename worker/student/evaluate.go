@@ -433,28 +433,6 @@ func (e *evaluation) teacherWithHead(ctx context.Context) error {
 	return e.teacherWithoutHead(ctx)
 }
 
-// teacherWithoutHead measures the teacher's own classifier, if that has the classes.
-func (e *evaluation) teacherWithoutHead(ctx context.Context) error {
-	teacher, err := e.openTeacher()
-	if err != nil || teacher.file != nil {
-		return err
-	}
-	own, err := teacher.Classifier(nil)
-	if err != nil || !own.Knows(e.classes) {
-		return nil
-	}
-	test, err := e.firstFeatures(ctx, e.test)
-	if test = test.Pick(e.unknown(test)); err != nil || test.Outputs == 0 {
-		return err
-	}
-	if e.job.Spec.AimsAtRecall() {
-		e.teacherOwn = e.meanRecall(own, test)
-		return nil
-	}
-	e.teacherOwn, err = e.accuracy(own, test)
-	return err
-}
-
 // teacherHead returns the head that the job has fitted to its teacher, and the head's inputs for a held-out dataset. Images that compareImages has found
 // among the training images are left out.
 func (e *evaluation) teacherHead(ctx context.Context, d *dataset.Dataset) (*Classifier, Features, error) {

@@ -8,7 +8,6 @@ import (
 	"pupil/internal/kernel/vector"
 	"pupil/internal/net/graph"
 	"pupil/internal/task"
-	"pupil/internal/task/classes"
 	"pupil/worker/student/images"
 )
 
@@ -48,6 +47,28 @@ func (s *Extraction) useLastLayer(ctx context.Context, fit *task.Head) error {
 		}
 		return nil
 	})
-	classes.Assign(fit, s.from.labels, s.numbers)
+	fit.Assign(s.from.labels, s.numbers)
+	return err
+}
+
+// teacherWithoutHead measures the teacher's own classifier, if that has the classes.
+func (e *evaluation) teacherWithoutHead(ctx context.Context) error {
+	teacher, err := e.openTeacher()
+	if err != nil || teacher.file != nil {
+		return err
+	}
+	own, err := teacher.Classifier(nil)
+	if err != nil || !own.Knows(e.classes) {
+		return nil
+	}
+	test, err := e.firstFeatures(ctx, e.test)
+	if test = test.Pick(e.unknown(test)); err != nil || test.Outputs == 0 {
+		return err
+	}
+	if e.job.Spec.AimsAtRecall() {
+		e.teacherOwn = e.meanRecall(own, test)
+		return nil
+	}
+	e.teacherOwn, err = e.accuracy(own, test)
 	return err
 }

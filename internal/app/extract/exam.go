@@ -16,9 +16,9 @@ import (
 
 // Exam names the images on which a teacher of classes is scored.
 type Exam struct {
-	Held    *dataset.Dataset // nil: the training images must do
-	Learned map[string]bool  // the checksums of the held-out images that the teacher has learned, which do not count
-	Most    int              // images of either kind
+	Held           *dataset.Dataset // nil: the training images must do
+	Learned        map[string]bool  // the checksums of the held-out images that the teacher has learned, which do not count
+	Fitted, Scored int              // the most training images that a head is fitted to, and the most held-out ones
 }
 
 // Grades are the results of an Exam. They are mean recalls if the teacher's head keeps the labels' prior apart, and otherwise accuracies.
@@ -46,11 +46,11 @@ func (o Options) Examine(ctx context.Context, e Exam) (g Grades, err error) {
 		return g, err
 	}
 	classes := j.Data.Manifest().Classes
-	train, err := e.features(ctx, m, j.Data, classes, nil)
+	train, err := sampleFeatures(ctx, m, j.Data, classes, e.Fitted, nil)
 	if err != nil || len(train.Labels) == 0 {
 		return g, err
 	}
-	scored, err := e.features(ctx, m, e.Held, classes, e.Learned)
+	scored, err := sampleFeatures(ctx, m, e.Held, classes, e.Scored, e.Learned)
 	if err != nil {
 		return g, err
 	}
@@ -84,8 +84,8 @@ func (o Options) Examine(ctx context.Context, e Exam) (g Grades, err error) {
 	return g, nil
 }
 
-// features computes those of a sample of a dataset, which may be nil. It takes only images of some classes, and none whose checksum is in a set.
-func (e Exam) features(ctx context.Context, m *student.Model, d *dataset.Dataset, classes []string, without map[string]bool) (f student.Features, err error) {
+// sampleFeatures computes those of at most so many images of a dataset, which may be nil. It takes only images of some classes, and none whose checksum is in a set.
+func sampleFeatures(ctx context.Context, m *student.Model, d *dataset.Dataset, classes []string, most int, without map[string]bool) (f student.Features, err error) {
 	if d == nil {
 		return f, nil
 	}
@@ -102,6 +102,6 @@ func (e Exam) features(ctx context.Context, m *student.Model, d *dataset.Dataset
 	if len(numbers) == 0 {
 		return f, nil
 	}
-	numbers = subset.Pick(numbers, dataset.SpreadLabels(subset.Pick(labels, numbers), e.Most))
+	numbers = subset.Pick(numbers, dataset.SpreadLabels(subset.Pick(labels, numbers), most))
 	return m.Collect(ctx, images.FromNumbers(d, numbers).As(classes), student.StreamConfig{Threads: system.Threads(), SkipBroken: true})
 }

@@ -53,6 +53,9 @@ func (s Sample) Confusions(ctx context.Context, found Findings, changes []Change
 	if pairs == 0 || !slices.ContainsFunc(classes, func(c class) bool { return trial{images: 2 * len(c.images)}.apart(pairs) }) {
 		return nil, nil
 	}
+	if s.objects != nil { // a part that is cut out cannot show what a crop or a change of light does to the whole image
+		changes = slices.DeleteFunc(slices.Clone(changes), func(c Change) bool { return c.Of != matters.Orientation })
+	}
 	v, err := newViewer(s, found, changes, network)
 	if err != nil {
 		return nil, err

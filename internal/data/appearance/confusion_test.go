@@ -157,7 +157,7 @@ func TestConfusedObjects(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if all, err := objects.Confusions(t.Context(), appearance.Findings{Length: 48}, changes[:1], nil); err != nil || len(all) != c.want || !objects.Labelled() {
+		if all, err := objects.Confusions(t.Context(), appearance.Findings{Length: 48}, changes, nil); err != nil || len(all) != c.want || !objects.Labelled() {
 			t.Errorf("%s: %+v, %v", name, all, err)
 		}
 	}

@@ -19,12 +19,18 @@ type object struct {
 	box   target.Rect
 }
 
-// Objects returns a sample of the annotated objects of a dataset for masks or boxes. It serves only Labelled and Confusions.
+// Objects returns a sample of the annotated objects of a dataset for masks or boxes, which serves only Labelled and Confusions. Any other sample is returned
+// as it is.
 func (s Sample) Objects(ctx context.Context) (Sample, error) {
 	const mostMasks = 500 // each of which must be decoded
+	kind := target.KindOf(s.data.Manifest().Task)
+	located, perPixel := kind.Located, kind.PerPixel
+	if !located {
+		return s, nil
+	}
 	cut := Sample{data: s.data, names: s.names}
 	targets, err := s.data.Targets(ctx)
-	annotated, perPixel := subset.Where(len(targets), func(i int) bool { return targets[i] != "" }), target.KindOf(s.data.Manifest().Task).PerPixel
+	annotated := subset.Where(len(targets), func(i int) bool { return targets[i] != "" })
 	if perPixel {
 		annotated = subset.Spread(annotated, mostMasks)
 	}

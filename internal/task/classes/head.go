@@ -1,12 +1,9 @@
 package classes
 
 import (
-	"cmp"
 	"context"
-	"slices"
 
 	"pupil/internal/base/random/elementary"
-	"pupil/internal/kernel/vector"
 	"pupil/internal/learn/fewshot"
 	"pupil/internal/task"
 	"pupil/storage/dataset"
@@ -29,22 +26,8 @@ func (Task) FitHead(ctx context.Context, d *dataset.Dataset, images []int, p few
 		copy(h.Answers[image*n:], fit.Answers[i*n:][:n])
 		h.Strays[image] = fit.Strays[i]
 	}
-	Assign(h, labels, images)
+	h.Assign(labels, images)
 	return h, nil
-}
-
-// Assign lists under each class those of some images that a head's answers give it, unless they have a label or are strays.
-func Assign(h *task.Head, labels, images []int) {
-	n := len(h.Bias)
-	h.Assigned = make([][]int, n)
-	for _, image := range images {
-		if class := vector.Argmax(h.Answers[image*n:][:n]); !h.Strays[image] && labels[image] < 0 && class >= 0 {
-			h.Assigned[class] = append(h.Assigned[class], image)
-		}
-	}
-	for class, assigned := range h.Assigned {
-		slices.SortStableFunc(assigned, func(x, y int) int { return cmp.Compare(h.Answers[y*n+class], h.Answers[x*n+class]) })
-	}
 }
 
 // Blend writes the logarithms of the mixed probabilities.
