@@ -38,6 +38,34 @@ func TestCropsThatConfuseAreNoticed(t *testing.T) {
 	}
 }
 
+// A chip at the rim leaves a crop, but no warp.
+func TestAWarpTakesThePlaceOfCrops(t *testing.T) {
+	root, r := t.TempDir(), random.New(random.PurposeTest)
+	for i := range 80 {
+		file, left, top := []byte("P5 96 96 255\n"), 88*r.IntN(2), 88*r.IntN(2)
+		for k := range 96 * 96 {
+			value := 40 + r.IntN(20)
+			if x, y := k%96-left, k/96-top; i%2 == 1 && 0 <= min(x, y) && max(x, y) < 8 {
+				value = 220
+			}
+			file = append(file, byte(value))
+		}
+		testfile.Write(t, filepath.Join(root, []string{"whole", "chipped"}[i%2], fmt.Sprint(i, ".pgm")), file)
+	}
+	m := packed(t, Config{Pictures: root, Minutes: 1})
+	m.d.views = must(m.chooseViews(t.Context(), m.d))
+	if view := must(m.plannedView(m.d)); m.d.views.Matters != matters.Edges || view.Warp == 0 || view.Crop.Scale[0] < 1 || view.Shift > 0 {
+		t.Errorf("%v matter, and the view is %+v\n%s", m.d.views.Matters, view, m.said())
+	}
+}
+
+func TestAWarpThatConfusesIsNoticed(t *testing.T) {
+	m := packed(t, Config{Pictures: parts(t), Minutes: 1, Matters: matters.Colour | matters.Edges})
+	if v := must(m.chooseViews(t.Context(), m.d)); !v.Matters.Any(matters.Size) || !strings.Contains(m.said(), "warps would confuse large with small") {
+		t.Errorf("%+v\n%s", v, m.said())
+	}
+}
+
 func TestWhoSeesWholeImages(t *testing.T) {
 	images := album(t, map[string][2]int{"p": {0, 3}, "pq": {3, 6}})
 	for name, c := range map[string]struct {

@@ -176,9 +176,6 @@ type Requirements struct {
 	// Deprecated: Use Lacking. These stand for all that came after release 0.6.0, and after 0.7.0.
 	Outdated, OlderLoss bool
 
-	// Deprecated: It has no effect, since patch features make a detector worse.
-	Components int
-
 	Unmapped     bool  // the teacher has seen the images already, and has not kept their maps
 	FeatureCache int64 // bytes of the cache through which the planner's features reach the run; 0: the default
 	Disk         int64 // bytes that are free for the run; 0: enough
