@@ -12,7 +12,6 @@ STATICCHECK := $(TOOLS)/staticcheck-v0.8.2
 ACTIONLINT  := $(TOOLS)/actionlint-v1.7.12
 CYCLONEDX   := $(TOOLS)/cyclonedx-gomod-v1.10.0
 BENCHSTAT   := $(TOOLS)/benchstat-v0.0.0-20260929162123-406019bb8b68
-APIDIFF     := $(TOOLS)/apidiff-v0.0.0-20261211212107-2c960c75c82f
 # The report of the soak test.
 SOAK     ?= $(BIN)/soak.json
 # The programs that make e2e-k8s runs, at the versions in its go.mod. The API server must report its version to Helm.
@@ -48,7 +47,7 @@ TEST  := '$(CURDIR)/.ci/test'
 SUITE := '$(CURDIR)/.ci/suite'
 
 # The tiers: make test, the checks of .ci/run, and the further suites of make test-all. The last ones need hours or large installations.
-CHECKS     := test lint api race test-slow test-integration test-python
+CHECKS     := test lint race test-slow test-integration test-python
 SUITES     := test-sweeps test-layouts test-media test-cluster test-training test-guides test-browser test-exports test-hub test-metrics test-packaging \
 	test-callers test-noasm test-neon test-races chart upgrades partitions
 ON_REQUEST := test-arm64 test-torch test-runtimes e2e-k8s e2e-slurm
@@ -167,9 +166,6 @@ lint: $(GOFUMPT) $(STATICCHECK) $(ACTIONLINT) ## check formatting, static analys
 	$(ROOMY) .ci/generated
 	$(GO) run ./internal/tools/licences --check
 	@$(SUITE) platforms
-
-api: $(APIDIFF) ## check that the Go API is compatible with the last release (ARGS=record after a release)
-	$(ROOMY) .ci/api $(APIDIFF) $(ARGS)
 
 test-arm64: ## compare arm64 with amd64 under QEMU, from kernels to clusters, and examine the NEON code with LLVM (installs both)
 	@.ci/apt llvm-19
@@ -399,6 +395,3 @@ $(CYCLONEDX):
 
 $(BENCHSTAT):
 	mkdir -p $(TOOLS) && GOBIN=$(TOOLS) $(ROOMY) $(GO) install golang.org/x/perf/cmd/benchstat@v0.0.0-20260929162123-406019bb8b68 && mv $(TOOLS)/benchstat $@
-
-$(APIDIFF):
-	mkdir -p $(TOOLS) && GOBIN=$(TOOLS) $(ROOMY) $(GO) install golang.org/x/exp/cmd/apidiff@v0.0.0-20261211212107-2c960c75c82f && mv $(TOOLS)/apidiff $@

@@ -145,8 +145,8 @@ var classifier = append(extrapolated(1000, 640, 400, 250, 160, 100, 64, 40, 25),
 // detailed is the default student's ladder where a crop would hide what matters. The evidence is then in a small part of the image, so pixels gain more
 // than epochs do (docs/results.md).
 var detailed = []rung{
-	{size: 384, trainSize: 384, freeze: 3, epochs: 18},
-	{size: 320, trainSize: 320, freeze: 3, epochs: 9},
+	{size: 384, trainSize: 384, freeze: 3, epochs: 12},
+	{size: 320, trainSize: 320, freeze: 3, epochs: 8},
 	{size: 256, trainSize: 256, freeze: 3, epochs: 7},
 	{size: 192, trainSize: 192, freeze: 3, epochs: 4},
 	{size: 128, trainSize: 128, freeze: 3, epochs: 3},
@@ -206,7 +206,7 @@ func (w brief) classifierLadder() []rung {
 	ladder := slices.DeleteFunc(startingFrom(w.Start, classifier...), func(n rung) bool { return n.views > 0 && !w.stores(n.views) })
 	most := max(160, p.Side*3/2/32*32)
 	if p.Matters.Any(matters.Edges) {
-		ladder = startingFrom(w.Start, detailed...)
+		ladder, most = startingFrom(w.Start, detailed...), max(160, 2*p.Side/32*32)
 	} else if p.Train < threshold.AmpleImages {
 		most = min(most, 256)
 	}
