@@ -128,7 +128,7 @@ var dependencies = []struct {
 	{"github.com/minio", []string{"storage/s3", "internal/tools/teststore"}},
 	{"github.com/vbauerster/mpb", []string{"internal/base/progress"}},
 	{"github.com/jedib0t/go-pretty", []string{"coordinator/...", "worker"}},
-	{"go.yaml.in/yaml", []string{"internal/cli/config", "internal/data/source", "internal/data/annotation", "coordinator/job", "coordinator/recipe", "coordinator/internal/intent", "coordinator/chaos", "internal/tools/sweep"}},
+	{"go.yaml.in/yaml", []string{"internal/cli/config", "internal/data/source", "internal/data/annotation", "coordinator/job", "coordinator/recipe", "coordinator/internal/intent", "coordinator/chaos", "internal/tools/sweep", "internal/tools/bench"}},
 	{"golang.org/x/image", []string{"augment/...", "internal/task/overlay"}},
 	{"golang.org/x/term", []string{"internal/cli/config", "coordinator/...", "worker"}},
 	{"golang.org/x/tools", []string{"internal/tools/lint"}},
