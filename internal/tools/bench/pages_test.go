@@ -32,8 +32,9 @@ func TestPages(t *testing.T) {
 	}
 	all = marked(t, os.DirFS(root), all)
 	page := func(file, name, text string) { testfile.Generated(t, root+file, name, text, *update, command) }
-	for _, r := range all {
-		page("docs/results.md", r.Task, results(all).ofTask(r.Task))
+	own := results(all).where(func(r result) bool { return r.Forecast == 0 || !strings.HasSuffix(r.Score, earlier) }) // the others only time clusters
+	for _, r := range own {
+		page("docs/results.md", r.Task, own.ofTask(r.Task))
 	}
 	shown := results(all).on(shownMachines["classes"])
 	page("docs/benchmarks.md", "clusters", results(all).clusters())
@@ -209,7 +210,6 @@ func (all results) headlines(t *testing.T) string {
 		subject
 	}{
 		{"12 breeds of cats", subject{Task: "classes", Dataset: "cats", Given: "10 labels per class", Minutes: 5}},
-		{"cartoons of 7 things", subject{Task: "classes", Dataset: "cartoons", Given: "labelled photographs, and `--site`", Minutes: 10}},
 		{"6 kinds of waste", labelled("classes", "waste", 5, "")},
 		{"49 models of car: the student", labelled("classes", "cars", 10, job.BestStudent)},
 		{"the cascade of `--best`", labelled("classes", "cars", 10, job.BestCascade)},
