@@ -38,6 +38,7 @@ type Problem struct {
 	LabelPrior  bool    // the logits of labelled images get the labels' log frequencies in the fit, so that the head finds all classes equally well
 	Open        bool    // some unlabelled images may be of other classes; see foreign
 	Outliers    bool    // any share of them may be unrelated; see markOutliers
+	CheckClaims bool    // a class gives back the unlabelled images that the labels show to be another's; see fitChecked
 	Sample      int     // limit on the labelled images in the fit, and separately on the unlabelled ones; 0: 20,000
 	Threads     int
 
@@ -87,6 +88,9 @@ var errNoImages = errors.New("there are no images to fit a head to")
 func Fit(ctx context.Context, p Problem) (*Head, error) {
 	if len(p.Adaptable()) > 0 {
 		return fitSites(ctx, p)
+	}
+	if p.CheckClaims {
+		return fitChecked(ctx, p)
 	}
 	marks, err := strays(p)
 	if err == nil && p.Names != nil && slices.Contains(marks, true) {

@@ -23,17 +23,11 @@ func foreign(p Problem) (_ []bool, far int, err error) {
 		return nil, 0, err
 	}
 	mean, scale := standardise(rows, p.Width, p.Second)
-	centroids, own := centroidsOf(rows, labels, p.Classes)
+	centroids, _, own := centroidsOf(rows, labels, p.Classes)
 	slices.Sort(own)
 	least := own[int(tail*float64(len(own)))]
-	direction := func(row []float32) {
-		for j, v := range row {
-			row[j] = float32((float64(v) - mean[j]) * scale[j])
-		}
-		vector.Normalise(row)
-	}
 	err = p.batches(func(first int, rows vector.Rows) {
-		rows.Map(direction).Products(centroids, p.Threads, func(i int, cosines []float32) {
+		rows.Map(direction(mean, scale)).Products(centroids, p.Threads, func(i int, cosines []float32) {
 			marks[first+i] = p.Labels[first+i] < 0 && slices.Max(cosines) < least
 		})
 	})
@@ -46,8 +40,19 @@ func foreign(p Problem) (_ []bool, far int, err error) {
 	return marks, far, err
 }
 
-// centroidsOf returns the direction of each class, and each row's highest cosine to one of these when the row itself is left out. It normalises the rows.
-func centroidsOf(rows []float32, labels []int, classes int) (centroids, nearest []float32) {
+// direction returns a function that centres and scales a row of features, and gives it unit length.
+func direction(mean, scale []float64) func(row []float32) {
+	return func(row []float32) {
+		for j, v := range row {
+			row[j] = float32((float64(v) - mean[j]) * scale[j])
+		}
+		vector.Normalise(row)
+	}
+}
+
+// centroidsOf returns the direction of each class. It also returns each row's cosine to that of its own class, and its highest cosine to any, when the row
+// itself is left out. It normalises the rows.
+func centroidsOf(rows []float32, labels []int, classes int) (centroids, own, nearest []float32) {
 	width := len(rows) / len(labels)
 	sums := make([]float32, classes*width)
 	for i, label := range labels {
@@ -56,7 +61,7 @@ func centroidsOf(rows []float32, labels []int, classes int) (centroids, nearest 
 			sums[label*width+j] += v
 		}
 	}
-	centroids, nearest = slices.Clone(sums), make([]float32, len(labels))
+	centroids, own, nearest = slices.Clone(sums), make([]float32, len(labels)), make([]float32, len(labels))
 	for centroid := range slices.Chunk(centroids, width) {
 		vector.Normalise(centroid)
 	}
@@ -67,7 +72,7 @@ func centroidsOf(rows []float32, labels []int, classes int) (centroids, nearest 
 		}
 		vector.Normalise(rest)
 		cosines[labels[i]] = float32(vector.Dot(row, rest))
-		nearest[i] = slices.Max(cosines)
+		own[i], nearest[i] = cosines[labels[i]], slices.Max(cosines)
 	})
-	return centroids, nearest
+	return centroids, own, nearest
 }

@@ -73,7 +73,7 @@ func (s Set) guess(ctx context.Context, words bool) ([]Guess, error) {
 		}
 	}
 	p := s.problem(fitted)
-	p.Information = 1
+	p.Information, p.CheckClaims = 1, true
 	if words {
 		s.addWords(&p, fitted)
 	}
