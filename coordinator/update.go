@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -24,7 +26,8 @@ func updateCommand() *cobra.Command {
 		Use:   "update JOB [IMAGES [FOLDER]]",
 		Short: "Continue a student with more images, corrected labels or new classes",
 		Long: "Update makes a job that continues a finished student, trains it, and compares the old and the new student class by\n" +
-			"class. The student keeps its size, its preprocessing and the order of its classes. Nothing in JOB is changed.\n\n" +
+			"class. The student keeps its size, its preprocessing and the order of its classes. Nothing in JOB is changed.\n" +
+			"For a new class, it trains the student afresh, with the teacher's features that it has already.\n\n" +
 			"JOB is a folder of `coordinator train`, `init` or `run`, or a student. The new student goes into FOLDER. Without\n" +
 			"FOLDER, updates go into JOB-2, JOB-3 and so on, and each continues the one before it.\n\n" +
 			"IMAGES are laid out as for `coordinator train`. They may be only the new ones, or the whole grown collection: old\n" +
@@ -65,7 +68,7 @@ func updateCommand() *cobra.Command {
 	}
 	flags, c := cmd.Flags(), &f.job.given
 	f.job.addImages(flags)
-	flags.Float64Var(&c.Minutes, "minutes", 0, "time budget for everything but downloads, in minutes (default: a share of the first run's steps, by how much is new)")
+	flags.Float64Var(&c.Minutes, "minutes", 0, "time budget for everything but downloads, in minutes (default: a share of the first run's steps, or all of them for a new class)")
 	flags.Float64Var(&c.HoldOut, "hold-out", 0, "fraction of the new images to hold out, or 0 for none (default: as of the old ones)")
 	flags.StringVar(&c.Teacher, "teacher", "", "trained network to learn from, as for coordinator train but not a file of features, or none (default: the old job's)")
 	flags.StringSliceVar(&c.Classes, "classes", nil, "comma-separated names of new classes, for a student that was trained from class names")
@@ -125,6 +128,11 @@ func printChanges(w io.Writer, c *newjob.Changes) {
 	add(c.Removed, fmt.Sprint(c.Removed, " removed"))
 	add(c.Old-c.Relabelled, fmt.Sprint(c.Old-c.Relabelled, " as before"))
 	add(len(c.Added), fmt.Sprintf("%s (%s)", count(len(c.Added), "new class"), task.Some(c.Added, listed)))
+	var renamed []string
+	for _, class := range slices.Sorted(maps.Keys(c.Renamed)) {
+		renamed = append(renamed, class+" to "+c.Renamed[class])
+	}
+	add(len(renamed), fmt.Sprintf("%s (%s)", count(len(renamed), "renamed class"), task.Some(renamed, listed)))
 	add(len(c.Dropped), fmt.Sprintf("%s (%s)", count(len(c.Dropped), "dropped class"), task.Some(c.Dropped, listed)))
 	fmt.Fprintln(w, strings.Join(parts, ", "))
 }

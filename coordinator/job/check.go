@@ -246,6 +246,7 @@ func (d *decoder) checkNames(h Head) {
 // checkStudent builds the student's graph to find out whether the architecture supports the width.
 func (d *decoder) checkStudent(s Student) {
 	d.checkSHA256("student.init_sha256", s.InitSHA256, "student.init", s.Init)
+	d.checkSHA256("student.origin", s.Origin, "student.init", s.Init)
 	if !d.ok("student.architecture", "student.width", "student.size", "student.channels") {
 		return
 	}

@@ -180,7 +180,8 @@ func (s *Spec) otherSettings() []setting {
 		all = append(all, setting{"teacher.once", t.Once}, setting{"teacher.only", t.Only}, setting{"teacher.second.model", t.Second.Model != "" && !t.Head.Detect},
 			setting{"teacher.head.prompt", t.Head.Prompt != "" && !t.Head.Detect}, setting{"teacher.head.refine", t.Head.Refine},
 			setting{"teacher.head.information", t.Head.Information > 0}, setting{"teacher.head.balance", t.Head.Balance > 0}, setting{"teacher.head.open", t.Head.Open},
-			setting{"teacher.head.outliers", t.Head.Outliers}, setting{"teacher.head.clusters", t.Head.Clusters}, setting{"teacher.kept", t.Kept != Kept{}})
+			setting{"teacher.head.outliers", t.Head.Outliers}, setting{"teacher.head.clusters", t.Head.Clusters}, setting{"teacher.kept", t.Kept != Kept{}},
+			setting{"teacher.head.check_claims", t.Head.CheckClaims})
 	}
 	for i, t := range s.Loss {
 		path := termPath(i)

@@ -174,6 +174,10 @@ func networkFields() []Field {
 		},
 		{Path: "teacher.head.outliers", Type: TypeBoolean, Default: "false", Meaning: "Give no class to unlabelled images that are [far from all labelled ones](update.md#a-cascades-unsure-images)."},
 		{
+			Path: "teacher.head.check_claims", Type: TypeBoolean, Default: "false",
+			Meaning: "Keep a class with many labels from [claiming the unlabelled images](update.md#a-new-class-beside-unlabelled-images) of one with few.",
+		},
+		{
 			Path: "teacher.head.prompt", Type: TypeText, Default: `""`,
 			Meaning: "Template such as `a photo of a {}.`, from which SigLIP or CLIP initialises the head.",
 		},
@@ -359,6 +363,10 @@ func networkFields() []Field {
 		{
 			Path: "student.continues", Type: TypeBoolean, Default: "false",
 			Meaning: "`init` is an earlier student: match its classes by name, and [compare the two](update.md) at the end.",
+		},
+		{
+			Path: "student.origin", Type: TypeText, Default: `""`,
+			Meaning: "Checksum of `origin.safetensors` in the folder `init`. The student then [starts afresh](update.md#continuing-or-afresh) from those weights.",
 		},
 		{
 			Path: "student.letterbox", Type: TypeNumber, Unit: "factor", Default: "0", Bounds: closed(0, 128),

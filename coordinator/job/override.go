@@ -78,6 +78,9 @@ func dropSHA256(root *yaml.Node, key string) {
 	if ok {
 		dropBelow(root, hash)
 	}
+	if key == "student.init" {
+		dropBelow(root, "student.origin")
+	}
 	if key == "teacher.model" || key == "teacher.size" {
 		dropBelow(root, "teacher.kept")
 	}

@@ -121,6 +121,8 @@ type Head struct {
 	Clusters bool `yaml:"clusters" json:"clusters,omitempty"` // at a site, the prior keeps up with the joint, and the classes are checked against the clusters
 	Outliers bool `yaml:"outliers" json:"outliers,omitempty"` // those that are far from all labelled images get no class
 
+	CheckClaims bool `yaml:"check_claims" json:"check_claims,omitempty"` // a class gives back the unlabelled images of one with fewer labels
+
 	Descriptions string `yaml:"descriptions" json:"descriptions,omitempty"` // read in place of class names: "cat=tabby cat|kitten,dog=puppy"
 	Refine       bool   `yaml:"refine" json:"refine,omitempty"`             // make the zero-shot scores of similar images agree
 	Calibrate    bool   `yaml:"calibrate" json:"calibrate,omitempty"`       // correct those scores by the labels first
@@ -214,6 +216,7 @@ type Student struct {
 	CompareStart string  `yaml:"compare_start" json:"compare_start,omitempty"` // the split on which Init must not beat the trained detector; "": none
 
 	InitSHA256 string `yaml:"init_sha256" json:"init_sha256,omitempty"` // expected hash of Init's weights file; "": any
+	Origin     string `yaml:"origin" json:"origin,omitempty"`           // checksum of the weights beside Init that the student starts from; "": Init's own
 }
 
 // Views are the two augmentations of one image. Without a teacher only the student's is used, whatever the policy.

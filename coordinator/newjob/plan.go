@@ -102,7 +102,7 @@ func (p planner) plan(ctx context.Context) (_ *Result, err error) {
 		func() { d.split, err = packer.split(ctx, d) }, // series stay together, and images that the teacher has no time for are left out
 		func() { d.leaks, err = p.recordLeaks(ctx, d) })
 	run(phases.Timing,
-		func() { timed, err = p.time(ctx, d) },
+		func() { timed, err = p.timeUpdate(ctx, d) },
 		func() { spec, err = p.write(d, timed.recipe) },
 		func() { d = d.overridden(spec) },
 		func() { err = finished{p, d, spec}.check(ctx) })
@@ -161,7 +161,7 @@ func (d draft) requirements() recipe.Requirements {
 	if u := d.survey.update; u != nil {
 		w.Previous = u.previous(t.inherited)
 		if u.length > 0 && d.survey.newAtSites() > 0 { // however soon the first run was done at home
-			w.Previous.Length = max(u.length, threshold.SiteEpochs*min(s.train.images, threshold.ManyImages))
+			w.Previous.Length = max(w.Previous.Length, threshold.SiteEpochs*min(s.train.images, threshold.ManyImages))
 		}
 	}
 	if !d.budget.inclusive && t.inRun {

@@ -117,7 +117,7 @@ func (s *selector) teachPooled(ctx context.Context, d draft) (_ teaching, err er
 	}
 	s.startClock(d)
 	if t.inherited || !t.head || d.split.labelled() == 0 { // there is nothing to choose, or nothing to choose by
-		t.distils = t.head && !t.inherited // a teacher that labels every image is all that the student has
+		t.distils = t.head && !t.weak // a teacher that labels every image is all that the student has
 		return s.extractAll(ctx, d)
 	}
 	var trial *wire.Look

@@ -27,6 +27,8 @@ type Update struct {
 	From    string // the folder of a job, a run or a student
 	Replace bool   // Config.Pictures has all images: other old ones are dropped, and so are their classes
 	Views   int    // Changes.Views, if From is itself an update
+
+	Renamed map[string]string // the new names of old classes; nil: they are found from the images
 }
 
 // Changes is what an update changes.
@@ -41,6 +43,9 @@ type Changes struct {
 	Added      []string `json:"added_classes"`
 	Dropped    []string `json:"dropped_classes,omitempty"`
 	Views      int      `json:"views"` // images that the steps of the first run took, the yardstick for each update's length
+
+	Renamed map[string]string `json:"renamed_classes,omitempty"` // the new names of old classes
+	Afresh  bool              `json:"afresh,omitempty"`          // the student starts from the weights that the first run started from
 }
 
 // unlimited is the minutes of an update whose length is set by its images.
@@ -53,13 +58,20 @@ type continuation struct {
 	changes Changes
 	length  int  // as in recipe.Previous
 	grouped bool // Config.Groups is that of the old job
+
+	grown  []string       // the classes whose labels are mostly new
+	origin *recipe.Origin // nil: the update starts from the old student
 }
 
 // previous says what the job must keep of the old one. taught says that it has the same teacher.
 func (c *continuation) previous(taught bool) *recipe.Previous {
-	old := c.parent.Config
+	old, length := c.parent.Config, c.length
+	if c.origin != nil && length > 0 {
+		length = max(length, c.changes.Views)
+	}
 	return &recipe.Previous{
-		Job: c.parent.Spec, Taught: taught, Length: c.length, Whole: old.Crop == string(augment.CutSquash), Resize: old.Resize, Decoder: old.Decoder, Aspect: old.Aspect,
+		Job: c.parent.Spec, Taught: taught, Length: length, Origin: c.origin,
+		Whole: old.Crop == string(augment.CutSquash), Resize: old.Resize, Decoder: old.Decoder, Aspect: old.Aspect,
 	}
 }
 
@@ -137,8 +149,13 @@ func (v *surveyor) readUpdate(ctx context.Context) (err error) {
 			u.length = max(u.length, c.Views)
 		}
 	}
-	v.start, err = v.models.open(ctx, "the old student", v.Start, "start")
-	return err
+	if v.start, err = v.models.open(ctx, "the old student", v.Start, startFolder); err != nil {
+		return err
+	}
+	if err := v.renameInStart(); err != nil {
+		return err
+	}
+	return v.keepOrigin(ctx)
 }
 
 // findParent opens the student to continue, and sets what follows from it for reading the images.
@@ -147,6 +164,7 @@ func (v *surveyor) findParent(ctx context.Context) (err error) {
 	if v.update.parent, err = lineage.Find(ctx, v.Update.From); err != nil {
 		return usage.Mark(err)
 	}
+	v.update.parent.Renamed = v.Update.Renamed
 	t, err := tasks.Find(v.update.parent.Config.Task)
 	if err != nil {
 		return usage.Mark(err)
@@ -182,7 +200,7 @@ func (v *surveyor) inheritNames() error {
 		}
 		return nil
 	}
-	n.prompt, n.other, n.descriptions = t.Head.Prompt, t.Head.Other, t.Head.Descriptions
+	n.prompt, n.other, n.descriptions = t.Head.Prompt, cmp.Or(v.Update.Renamed[t.Head.Other], t.Head.Other), t.Head.Descriptions
 	if more := classname.Descriptions(v.Descriptions).String(); more != "" && n.descriptions != "" {
 		n.descriptions += "," + more
 	} else if more != "" {
@@ -215,6 +233,7 @@ func (s *selector) inherit(ctx context.Context, d draft) (t teaching, settled bo
 	t.expert = !old.Head.Fit && !t.head && d.survey.supervised() && d.survey.knowsClasses(t.model, d.split.classes)
 	t.head = t.head || d.survey.supervised() && !t.expert
 	t.inherited, t.int8, t.second.int8 = true, old.Quantized, old.Second.Quantized
+	t.weak, t.unmapped = recipe.HadWeakTeacher(d.survey.update.parent.Spec), old.Patches == 0
 	t.detects, t.tiles, t.labelled, t.unlabelled = old.Head.Detect, old.Head.Tiles, old.Head.Labelled, old.Head.Unlabelled
 	if old.Head.Rescale {
 		t.size = old.Size

@@ -29,6 +29,9 @@ func (v *surveyor) readNewImages(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := v.followRenames(ctx, parts); err != nil {
+		return err
+	}
 	parts, validation := v.takeValidation(parts)
 	old, err := v.merge(ctx, parts, more)
 	if err != nil {
@@ -82,6 +85,7 @@ func (v *surveyor) merge(ctx context.Context, parts dataset.Parts, more *dataset
 	if err != nil {
 		return nil, fmt.Errorf("read the old images: %w", err)
 	}
+	before := labelsByClass(old.Train, old.Test)
 	if v.Groups == None {
 		ungroup(old.Train, old.Test)
 	}
@@ -115,6 +119,7 @@ func (v *surveyor) merge(ctx context.Context, parts dataset.Parts, more *dataset
 		c.Removed = old.Finish()
 	}
 	c.Removed, c.Relabelled, c.Known, c.Old = max(0, c.Removed), old.Relabelled, old.Known, len(old.Train.Images)+len(old.Test.Images)
+	v.update.grown = mostlyNew(classes, c.Added, before, labelsByClass(append(dataset.Parts{old.Train, old.Test}, parts...)...))
 	t, _ := tasks.Find(v.Task) // findParent has checked the name
 	if scale, ok := t.(task.Binned); ok {
 		bins := lineage.Bins(scale, had, slices.Concat(old.Train.Images, parts[0].Images))
@@ -125,8 +130,8 @@ func (v *surveyor) merge(ctx context.Context, parts dataset.Parts, more *dataset
 	return old, nil
 }
 
-// alignAnnotations says what old and new labels mean for each other's classes. Whoever adds a class of masks or boxes without naming the old ones has
-// not looked for them.
+// alignAnnotations says what old and new labels mean for each other's classes. Whoever gives masks or boxes without naming an old class has not
+// looked for it.
 func (v *surveyor) alignAnnotations(had []string, old *lineage.Merge, parts dataset.Parts) error {
 	assumed, _ := assume.Parse(v.Assume) // reading the images has checked it
 	given, added := parts[0].Classes, v.update.changes.Added
@@ -153,13 +158,10 @@ func (v *surveyor) alignAnnotations(had []string, old *lineage.Merge, parts data
 	for _, s := range parts {
 		annotated += len(subset.Where(len(s.Images), func(i int) bool { return s.Images[i].Target != "" }))
 	}
-	switch what := fmt.Sprintf("the labels of %s never name %s", plural.Count(annotated, "given image"), some(unnamed)); {
-	case len(unnamed) == 0:
-	case len(added) > 0 || assumed.Unlabelled:
+	if len(unnamed) > 0 {
 		mark(unnamed, parts...)
-		v.notice(fmt.Sprintf("note: %s, which %s unknown there; to learn that they show none, pass --assume empty", what, plural.Word(len(unnamed), "is", "are")))
-	default:
-		v.warn("%s, so they count as showing none; if that was not annotated, pass --assume unlabelled", what)
+		v.notice(fmt.Sprintf("note: the labels of %s never name %s, which %s unknown there; to learn that they show none, pass --assume empty",
+			plural.Count(annotated, "given image"), some(unnamed), plural.Word(len(unnamed), "is", "are")))
 	}
 	return nil
 }
@@ -167,7 +169,7 @@ func (v *surveyor) alignAnnotations(had []string, old *lineage.Merge, parts data
 // checkUpdate refuses an update that changes nothing or would forget a class, and warns of what it cannot know.
 func (v *surveyor) checkUpdate(old *lineage.Merge, fresh *dataset.Source) error {
 	p, c := v.update.parent, &v.update.changes
-	if c.New+c.Relabelled+c.Removed+len(c.Added) == 0 && v.Minutes == unlimited {
+	if c.New+c.Relabelled+c.Removed+len(c.Added)+len(c.Renamed) == 0 && v.Minutes == unlimited {
 		return fmt.Errorf("nothing is new: %s already has these %s and their labels; to train it further anyway, give --minutes", p.Student, plural.Count(c.Known, "image"))
 	}
 	if len(fresh.Classes) == 0 && len(c.Dropped) > 0 {

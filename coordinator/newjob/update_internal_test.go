@@ -2,10 +2,13 @@ package newjob
 
 import (
 	"os"
+	"slices"
 	"testing"
 
 	"pupil/coordinator/internal/lineage"
 	"pupil/coordinator/job"
+	"pupil/internal/data/target"
+	"pupil/storage/dataset"
 )
 
 func TestExemplarsStandForTheOldImages(t *testing.T) {
@@ -46,6 +49,29 @@ func TestUpdateOfCalibratedNames(t *testing.T) {
 	}{{"fox", 5, true}, {"x7", 5, false}, {"fox", 0, false}} {
 		if got := keepsCalibration(old, split{classes: []string{"cat", c.added}, byClass: []int{5, c.labels}}); got != c.reads {
 			t.Errorf("%+v: the names are read: %t", c, got)
+		}
+	}
+}
+
+func TestClassesThatAreMostlyNew(t *testing.T) {
+	before, after := map[string]int{"cat": 10, "dog": 10}, map[string]int{"cat": 20, "dog": 21}
+	if got := mostlyNew([]string{"cat", "dog", "fox", "owl"}, []string{"fox"}, before, after); !slices.Equal(got, []string{"dog", "fox"}) {
+		t.Errorf("%v", got)
+	}
+}
+
+// New annotations say nothing of an old class that they do not name, whether or not they add one.
+func TestUnnamedClassesAreUnknown(t *testing.T) {
+	for task, label := range map[string]string{
+		target.Boxes: target.Objects{Boxes: []target.Box{{Class: "wasp", Box: target.Rect{0, 0, 1, 1}}}}.Encode(),
+		target.Masks: target.Mask{Width: 2, Height: 1, Classes: []string{"background", "wasp"}, Pixels: []uint8{0, 1}}.Encode(),
+	} {
+		for assumed, want := range map[string]string{"": target.Unsought(label, []string{"bee"}), "empty": label} {
+			v := &surveyor{planner: newStages(t, Config{Assume: assumed, Update: &Update{}}).planner, survey: &survey{task: task, update: &continuation{}}}
+			given := &dataset.Source{Task: task, Classes: []string{"wasp"}, Images: []dataset.Image{{Label: -1, Target: label}}}
+			if err := v.alignAnnotations([]string{"bee", "wasp"}, nil, dataset.Parts{given}); err != nil || given.Images[0].Target != want {
+				t.Errorf("%s with --assume %q: %s, %v; want %s", task, assumed, given.Images[0].Target, err, want)
+			}
 		}
 	}
 }

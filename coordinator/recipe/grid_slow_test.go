@@ -282,6 +282,9 @@ func (d *draw) update() {
 	d.Previous = &recipe.Previous{Length: one(d, 0, 3000), Whole: old.Views.Whole, Resize: s.Resize, Decoder: s.Decoder, Aspect: s.Aspect}
 	if !d.sometimes(6) {
 		d.Previous.Job, d.Previous.Taught = old, d.Teacher != nil && !d.sometimes(4)
+		if s.Decoder == 0 && s.Architecture != "onnx" && d.Supervised() && d.sometimes(3) {
+			d.Previous.Origin = &recipe.Origin{SHA256: strings.Repeat("0", 64), Random: s.Init == "", Stock: s.FreezeNorms}
+		}
 	}
 }
 

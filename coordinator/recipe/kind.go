@@ -38,9 +38,12 @@ func newBrief(w Requirements) brief {
 	if w.Pictures.Matters |= w.Overrides.Matters; w.Pictures.Sided {
 		w.Pictures.Matters |= matters.Orientation
 	}
+	if w.afresh() {
+		w.Start = w.fromOrigin()
+	}
 	b, s := brief{Requirements: w, dense: w.traits().Dense, laneSizes: []int{16, 32}, leastSteps: 400, criticalBatch: 64}, w.Start
 	b.live = w.Teacher != nil && !w.Head && !w.Stored()
-	b.fineTuned = s != nil && s.Deep && !w.Faces && !b.live && (w.Teacher != nil || s.Stock || s.Tuned || b.dense)
+	b.fineTuned = !w.untrained() && s.Deep && !w.Faces && !b.live && (w.Teacher != nil || s.Stock || s.Tuned || b.dense)
 	b.imported = s != nil && s.Architecture == arch.ONNX
 	b.steady = b.fineTuned || b.imported
 	if b.dense {
@@ -49,7 +52,7 @@ func newBrief(w Requirements) brief {
 		b.forImages()
 	}
 	if w.Previous != nil {
-		b.ladder = []rung{b.continued()}
+		b.ladder = b.updateLadder()
 	}
 	if w.Pictures.Matters.Any(intent.Uncropped) {
 		b.ladder = b.withoutCrops(b.ladder)
@@ -81,7 +84,7 @@ func (w *brief) forImages() {
 // classifies reports whether the classifier's ladder suits the job: a default student, or one that goes on from a shorter run, learns classes in float32.
 func (w brief) classifies() bool {
 	s := w.Start
-	known := s.Size >= 128 && (s.Stock || w.Distils && s.Tuned) && !w.imported && w.Previous == nil
+	known := s.Size >= 128 && (s.Stock || w.Distils && s.Tuned) && !w.imported && (w.Previous == nil || w.afresh())
 	return known && w.traits().Croppable && w.Supervised() && !w.Integer && w.knows("student.train_size")
 }
 

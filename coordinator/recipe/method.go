@@ -84,7 +84,7 @@ func (r *Recipe) facts() facts {
 		"the student is the cut teacher":         w.Replaces,
 		"the student is a network from ONNX":     w.imported,
 		"the student was cut for a chip":         w.cutForChip(),
-		"the student starts from random weights": w.Start == nil,
+		"the student starts from random weights": w.untrained(),
 		"the student trains no batch norms":      w.steady,
 		"the student has no classifier":          w.Extractor(),
 		"the student has the plain decoder":      !w.aligns,

@@ -13,11 +13,42 @@ type Previous struct {
 	Job    *job.Spec // that trained it; nil: not known
 	Taught bool      // the teacher is that of the Job
 	Length int       // images that the update's steps take; 0: as many as there is time for
+	Origin *Origin   // nil: the job starts from the student's own weights
 
 	// How it sees images, as in a job:
 	Whole           bool
 	Resize, Decoder int
 	Aspect          float64
+}
+
+// Origin describes the weights that a student's first run started from, for an update that starts from them again.
+type Origin struct {
+	SHA256 string // as in student.origin
+	Random bool
+	Stock  bool // as in Model
+}
+
+// afresh reports whether an update starts from its Origin, and so gets the recipe of a first run.
+func (w Requirements) afresh() bool {
+	return w.Previous != nil && w.Previous.Origin != nil && w.knows("student.origin")
+}
+
+// untrained reports whether the student starts from random weights.
+func (w Requirements) untrained() bool {
+	return w.Start == nil || w.afresh() && w.Previous.Origin.Random
+}
+
+// fromOrigin returns the start of an update that trains afresh: the old student's network and input, with weights that are no student's.
+func (w Requirements) fromOrigin() *Model {
+	start := *w.Start
+	start.Stock, start.Tuned = w.Previous.Origin.Stock, false
+	return &start
+}
+
+// HadWeakTeacher reports whether a job has given its teacher's features the weight of a weak one.
+func HadWeakTeacher(old *job.Spec) bool {
+	const weak = 2 // as in the methods' files
+	return old.LearnsStored() && slices.ContainsFunc(old.Loss, func(t job.Term) bool { return t.Name == job.TermPriorMutualInformation && t.Weight <= weak })
 }
 
 // UpdateLength returns how many images the steps of an update take, given those of the first run and how many of all images have changed.
@@ -29,6 +60,19 @@ func UpdateLength(first, changed, all int) int {
 	)
 	share := min(max(float64(changed)/float64(all), least), most)
 	return max(int(share*float64(first)), epochs*changed, min(first, shortest))
+}
+
+// updateLadder has the old student alone. If that is trained afresh, it gets the old job's stored views, as long as there is time to learn them.
+func (w brief) updateLadder() []rung {
+	const uses = 4 // epochs for each view
+	plain := w.continued()
+	if !w.afresh() || !w.classifies() || !w.Previous.Job.Views.Stored || !w.stores(w.Previous.Job.Views.Repeat) {
+		return []rung{plain}
+	}
+	viewed := plain
+	viewed.views = w.Previous.Job.Views.Repeat
+	viewed.epochs = float64(uses * viewed.views)
+	return []rung{viewed, plain}
 }
 
 // continued is the only student of an update.
@@ -47,7 +91,7 @@ func (w brief) continued() rung {
 // usesAllMinutes reports whether an update has been given its minutes to learn unlabelled images. The student starts so near its best that the held-out
 // images would end the run long before.
 func (w Requirements) usesAllMinutes() bool {
-	return w.Previous != nil && w.Previous.Length == 0 && w.Head && !w.Pictures.allLabelled()
+	return w.Previous != nil && w.Previous.Length == 0 && !w.afresh() && w.Head && !w.Pictures.allLabelled()
 }
 
 const asBefore = "as in the old job"
@@ -55,7 +99,12 @@ const asBefore = "as in the old job"
 // writeUpdate replaces the recipe's choices by those that the previous student was trained with.
 func (r *Recipe) writeUpdate() {
 	w, p, f := r.request, r.request.Previous, &r.file
-	f.set("student.continues", true, "its classes keep their weights, and the run ends by comparing the two")
+	if w.afresh() {
+		f.set("student.continues", true, "the run ends by comparing the two")
+		f.set("student.origin", p.Origin.SHA256, "start afresh, from the weights that the first run started from; they are in the same folder")
+	} else {
+		f.set("student.continues", true, "its classes keep their weights, and the run ends by comparing the two")
+	}
 	if w.dense {
 		r.keepDecoder()
 	} else if p.Whole || !w.Pictures.Whole { // else the edges have come to matter
@@ -90,7 +139,12 @@ func (r *Recipe) keepAugmentation(old job.Views) {
 	if old.Policy == job.PolicySame && w.Previous.Job.Teacher != nil && !w.Previous.Job.Looks() {
 		v = old.Teacher
 	}
-	if old.Stored { // the student's crops were parts of the teacher's
+	if r.rung.views > 0 {
+		f.set(teacherView+"crop.scale", old.Teacher.Crop.Scale, asBefore)
+		f.set(teacherView+"crop.ratio", old.Teacher.Crop.Ratio, "")
+		f.set(teacherView+"flip", old.Teacher.Flip, "")
+		f.set("views.mix", old.Mix, asBefore)
+	} else if old.Stored { // the student's crops were parts of the teacher's
 		v.Crop.Scale[0] = min(v.Crop.Scale[0], 0.5)
 	}
 	keep := func(path string, value, neutral any) {
@@ -107,6 +161,7 @@ func (r *Recipe) keepAugmentation(old job.Views) {
 	if v.Occlude.Probability > 0 {
 		f.set(view+"occlude", v.Occlude, asBefore)
 	}
+	keep(view+"warp", v.Warp, 0.0)
 	keep(view+"degrade", v.Degrade, job.Degrade{})
 	keep("views.zoom", old.Zoom, 0.0)
 	keep("views.turn", old.Turn, false)
@@ -128,7 +183,7 @@ func (r *Recipe) keepTeacher(old *job.Spec) {
 		f.set("views.teacher.normalize.std", n.Std, "")
 	}
 	at := slices.IndexFunc(old.Loss, func(t job.Term) bool { return t.Name == job.TermPriorMutualInformation })
-	if w.Stored() && old.LearnsStored() && at >= 0 {
+	if w.Stored() && old.LearnsStored() && at >= 0 && !w.learnsPatches(r.rung) {
 		f.set("loss.prior_mutual_information.weight", old.Loss[at].Weight, asBefore)
 	}
 }

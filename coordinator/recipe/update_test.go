@@ -61,3 +61,43 @@ func TestUpdateOfUnlabelledImagesUsesItsMinutes(t *testing.T) {
 		t.Errorf("%d steps with %+v, %+v and %+v", steps, s.Cooldown, s.Views, s.Teacher)
 	}
 }
+
+// An update that trains afresh has the job of the first run, in all that decides what the student learns.
+func TestUpdateAfreshRepeatsTheFirstRecipe(t *testing.T) {
+	dino := &recipe.Model{Location: "teacher", Architecture: "dinov2", Size: 224, Patch: 14, Channels: 3, Features: 384}
+	siglip := &recipe.Model{Location: "teacher", Architecture: "siglip", Size: 224, Patch: 16, Channels: 3, Features: 768}
+	stock := &recipe.Model{Location: "start", Architecture: "mobilenet_v3_large", Width: 1, Size: 224, Channels: 3, Deep: true, Stock: true}
+	for name, w := range map[string]recipe.Requirements{
+		"labels":         {Minutes: 5, Start: stock},
+		"random weights": {Minutes: 5},
+		"a weak teacher": {Minutes: 5, Start: stock, Teacher: dino, Head: true, Weak: true},
+		"stored views":   {Minutes: 20, Start: stock, Teacher: dino, Head: true, Distils: true, TeacherSeconds: 0.03},
+		"patch features": {Minutes: 5, Start: stock, Teacher: siglip, Head: true, Distils: true, TeacherSeconds: 1},
+	} {
+		plan := func() *job.Spec {
+			r, err := recipe.Choose(w)
+			if err != nil {
+				t.Fatal(err)
+			}
+			r.Descend(0.4, 0)
+			return jobOf(t, r)
+		}
+		w.Name, w.Train, w.Pictures = "cats", "train", recipe.Pictures{Train: 1000, Classes: []int{500, 500}, Side: 400, Channels: 3}
+		first := plan()
+		s, random := first.Student, w.Start == nil
+		w.Start = &recipe.Model{Location: "start", Architecture: s.Architecture, Width: s.Width, Size: s.Size, Channels: 3, Deep: true, Student: true, Tuned: s.FreezeNorms}
+		w.Previous = &recipe.Previous{Job: first, Taught: w.Teacher != nil, Origin: &recipe.Origin{SHA256: strings.Repeat("0", 64), Random: random, Stock: !random}}
+		w.Weak = recipe.HadWeakTeacher(first)
+		again := plan()
+		s.Init, s.Continues, s.Origin = "start", true, w.Previous.Origin.SHA256
+		again.Student.Init = s.Init
+		for _, pair := range [][2]any{{again.Student, s}, {again.Views, first.Views}, {again.Loss, first.Loss}, {again.Optimizer, first.Optimizer}} {
+			if !reflect.DeepEqual(pair[0], pair[1]) {
+				t.Errorf("%s: %+v, want %+v", name, pair[0], pair[1])
+			}
+		}
+		if first.Views.Stored != (name == "stored views") {
+			t.Errorf("%s: the first job has the views %+v", name, first.Views)
+		}
+	}
+}

@@ -96,9 +96,9 @@ func (m *Model) Text() (*arch.Text, []safetensors.Tensor, error) {
 	return m.text()
 }
 
-// AllFiles are the Files, a student's history, and the files of the tokenizer if the model has a text tower.
+// AllFiles are the Files, a student's history and origin, and the files of the tokenizer if the model has a text tower.
 func (m *Model) AllFiles(ctx context.Context) ([]string, error) {
-	names, optional := slices.Clone(m.Files), []string{learnedFile}
+	names, optional := slices.Clone(m.Files), []string{learnedFile, OriginFile}
 	if _, _, err := m.Text(); err == nil {
 		optional = append(optional, tokenizer.Files...)
 	}

@@ -23,10 +23,13 @@ func (j *Job) initialise(ctx context.Context, s *nn.State) error {
 	if j.Spec.Student.Init == "" {
 		return nil
 	}
-	if g := j.Student.Graph(); (j.Spec.LearnsStored() || j.Spec.Dataset.Faces) && j.StudentConfig.Projection > 0 {
-		// A random projection predicts noise, and the quickest way to lower that loss is to silence the pretrained features.
-		clear(g.Maker(g.Value(graph.Projection)).Weight.Of(s.Params))
+	if j.Spec.Student.Origin != "" {
+		if err := j.startAfresh(ctx, s); err != nil {
+			return fmt.Errorf("student.origin: %w", err)
+		}
+		return nil
 	}
+	j.silenceProjection(s)
 	normalize, notes, err := j.start(ctx, s)
 	if err != nil {
 		return fmt.Errorf("student.init: %w", err)
@@ -50,6 +53,14 @@ func (j *Job) initialise(ctx context.Context, s *nn.State) error {
 		}
 	}
 	return nil
+}
+
+// silenceProjection prepares a state for pretrained weights. A random projection predicts noise, and the quickest way to lower that loss is to silence the
+// pretrained features.
+func (j *Job) silenceProjection(s *nn.State) {
+	if g := j.Student.Graph(); (j.Spec.LearnsStored() || j.Spec.Dataset.Faces) && j.StudentConfig.Projection > 0 {
+		clear(g.Maker(g.Value(graph.Projection)).Weight.Of(s.Params))
+	}
 }
 
 // start copies the weights of student.init into a state. Its results are those of model.Start.

@@ -203,7 +203,7 @@ func (s *Extraction) problem(ctx context.Context) fewshot.Problem {
 		Width: headWidth(j), Second: headWidth(j) - j.TeacherFeatures(),
 		Classes: len(j.Data.Manifest().Classes), Labels: subset.Pick(s.from.labels, s.numbers), Threads: s.from.threads,
 		Information: j.Spec.Teacher.Head.Information, Balance: j.Spec.Teacher.Head.Balance, Open: j.Spec.Teacher.Head.Open,
-		LabelPrior: j.Spec.Teacher.Head.LabelPrior, Outliers: j.Spec.Teacher.Head.Outliers, Term: siteTerm(j.Spec.Teacher.Head),
+		LabelPrior: j.Spec.Teacher.Head.LabelPrior, Outliers: j.Spec.Teacher.Head.Outliers, CheckClaims: j.Spec.Teacher.Head.CheckClaims, Term: siteTerm(j.Spec.Teacher.Head),
 		Sites: subset.Pick(s.from.sites, s.numbers), Groups: grouping.Pick(s.from.groups, s.numbers),
 		Read: func(some []int) ([]float32, error) { return s.from.headFeatures(ctx, subset.Pick(s.numbers, some)) },
 	}

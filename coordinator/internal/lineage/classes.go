@@ -11,12 +11,12 @@ import (
 	"pupil/storage/dataset"
 )
 
-// Classes returns the parent's, or its tags or bins.
+// Classes returns the parent's, or its tags or bins, by their names in the update.
 func (p *Parent) Classes() []string {
 	if p.Train != nil {
-		return p.Train.Manifest().Classes
+		return p.Names(p.Train.Manifest().Classes)
 	}
-	return p.Config.Classes
+	return p.Names(p.Config.Classes)
 }
 
 // Extractor reports whether the parent has features only, and gives no answers.

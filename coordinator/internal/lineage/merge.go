@@ -46,10 +46,10 @@ func NewMerge(ctx context.Context, p *Parent, classes []string, replace bool) (m
 		replace: replace, bySum: map[string][]*dataset.Image{}, byName: map[string][]*dataset.Image{},
 		originals: map[string]string{}, given: map[*dataset.Image]bool{}, names: map[entry]bool{},
 	}
-	if m.Train, err = m.list(ctx, p.Train, p.Config.Task, classes); err != nil {
+	if m.Train, err = m.list(ctx, p, p.Train, classes); err != nil {
 		return nil, err
 	}
-	if m.Test, err = m.list(ctx, p.Test, p.Config.Task, classes); err != nil {
+	if m.Test, err = m.list(ctx, p, p.Test, classes); err != nil {
 		return nil, err
 	}
 	detected := p.Spec != nil && p.Spec.Teacher != nil && p.Spec.Teacher.Head.Detect && !slices.ContainsFunc(m.Test.Images, Labelled)
@@ -60,11 +60,11 @@ func NewMerge(ctx context.Context, p *Parent, classes []string, replace bool) (m
 	return m, nil
 }
 
-func (m *Merge) list(ctx context.Context, d *dataset.Dataset, task string, classes []string) (*dataset.Source, error) {
+func (m *Merge) list(ctx context.Context, p *Parent, d *dataset.Dataset, classes []string) (*dataset.Source, error) {
 	if d == nil {
-		return &dataset.Source{Task: task, Classes: classes}, nil
+		return &dataset.Source{Task: p.Config.Task, Classes: classes}, nil
 	}
-	s, err := d.Source(ctx)
+	s, err := p.source(ctx, d)
 	if err != nil {
 		return nil, err
 	}

@@ -144,3 +144,20 @@ func TestMergeKeepsSites(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestRenamedClassesAreFoundByTheirImages(t *testing.T) {
+	p := &lineage.Parent{Train: pack(t, open(t, map[string]int{"cat/1.png": 1, "cat/2.png": 2, "dog/3.png": 3, "dog/4.png": 4}, ""), imagefile.Side)}
+	for name, c := range map[string]struct {
+		given map[string]int
+		want  string
+	}{
+		"renamed, with more": {map[string]int{"puss/1.png": 1, "puss/2.png": 2, "puss/5.png": 5, "fox/6.png": 6}, "map[cat:puss]"},
+		"split":              {map[string]int{"lynx/1.png": 1, "fox/6.png": 6}, "map[]"},
+		"merged":             {map[string]int{"pet/1.png": 1, "pet/2.png": 2, "pet/3.png": 3, "pet/4.png": 4, "fox/6.png": 6}, "map[]"},
+		"still there":        {map[string]int{"lynx/1.png": 1, "lynx/2.png": 2, "cat/5.png": 5}, "map[]"},
+	} {
+		if got := fmt.Sprint(must(p.FindRenamed(t.Context(), dataset.Parts{open(t, c.given, "")}))); got != c.want {
+			t.Errorf("%s: %s, want %s", name, got, c.want)
+		}
+	}
+}

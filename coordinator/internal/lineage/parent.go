@@ -12,6 +12,7 @@ import (
 	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
 	"pupil/internal/data/exemplar"
+	"pupil/internal/data/partition"
 	"pupil/internal/data/refit"
 	"pupil/internal/learn/cascade"
 	"pupil/internal/learn/learned"
@@ -30,6 +31,8 @@ type Parent struct {
 
 	Train, Test *dataset.Dataset // nil: there is none
 	Gone        error            // why they are not the job's, but at best the run's exemplars
+
+	Renamed partition.Renames // the names that its classes have in the update, where they differ
 }
 
 // Config is a student's config.json.
@@ -102,7 +105,7 @@ func openRun(ctx context.Context, run, jobFolder string) (*Parent, error) {
 	return p, ctx.Err()
 }
 
-// relocate takes the places of images and teachers from the job in a folder, if that has the student's images.
+// relocate takes the places of images and networks from the job in a folder, if that has the student's images.
 func (p *Parent) relocate(ctx context.Context, folder string) {
 	now, err := job.LoadWith(filepath.Join(folder, jobFile), nil)
 	if err != nil || now.Dataset.Train == p.Spec.Dataset.Train {
@@ -119,6 +122,7 @@ func (p *Parent) relocate(ctx context.Context, folder string) {
 	move(&p.Spec.Dataset.Train, now.Dataset.Train)
 	move(&p.Spec.Dataset.Test, now.Dataset.Test)
 	move(&p.Spec.Dataset.Validation, now.Dataset.Validation)
+	move(&p.Spec.Student.Init, now.Student.Init)
 	if t := p.Spec.Teacher; t != nil && now.Teacher != nil {
 		move(&t.Model, now.Teacher.Model)
 		move(&t.Second.Model, now.Teacher.Second.Model)
@@ -148,7 +152,16 @@ func (p *Parent) Validation(ctx context.Context) (*dataset.Source, error) {
 	if err != nil {
 		return nil, err
 	}
-	return d.Source(ctx)
+	return p.source(ctx, d)
+}
+
+// source lists one of the parent's datasets, with the update's names for the classes.
+func (p *Parent) source(ctx context.Context, d *dataset.Dataset) (*dataset.Source, error) {
+	s, err := d.Source(ctx)
+	if err == nil {
+		p.Renamed.Apply(s)
+	}
+	return s, err
 }
 
 // openWhole opens a dataset unless its shards are gone.

@@ -31,7 +31,7 @@ var Limits = []string{"small", "max-ms", "max-mb", "flash", "ram", "chip", "best
 // ownKeys are the job keys that belong to one run: its length, its identity and its inputs.
 var ownKeys = []string{
 	"steps", "epochs", "name", "task", "pack", "dataset.train", "dataset.test", "dataset.validation", "dataset.refit_sha256",
-	"student.init", "student.init_sha256", "student.continues",
+	"student.init", "student.init_sha256", "student.continues", "student.origin",
 	"teacher.model", "teacher.sha256", "teacher.store", "teacher.second", "teacher.kept", "teacher.only", "teacher.report",
 }
 

@@ -3,6 +3,7 @@
 package testcluster_test
 
 import (
+	"cmp"
 	"math"
 	"os"
 	"path/filepath"
@@ -68,6 +69,73 @@ func TestUpdate(t *testing.T) {
 	if fewer := u.do("update alone few/train --replace --set steps=2"); !slices.Equal(fewer.Init.Classes, first.Init.Classes) {
 		t.Errorf("--replace leaves the classes %v", fewer.Init.Classes)
 	}
+}
+
+// TestUpdateKeepsEachOldClass adds shirts, which resemble four of the old classes, and compares the update with the old student and with a fresh one.
+// The update follows one that has renamed a class, so it needs the weights that the first run started from to be handed on.
+func TestUpdateKeepsEachOldClass(t *testing.T) {
+	t.Parallel()
+	const flags = " --teacher none --hold-out 0 --minutes 0.1 --start-from none --set steps=200 --set student.width=0.25"
+	u := updater{t, clothes(t, 40)}
+	u.move("few/train/6", "few/train/shirt")
+	u.move("few/train/9", "few/train/boot")
+	u.do("train few/train fresh" + flags)
+	u.move("few/train/shirt", "more/shirt")
+	u.move("few/train/boot", "few/train/9")
+	u.do("train few/train old" + flags)
+
+	u.move("few/train/9", "renamed/boot")
+	renamed := u.do("update old renamed --set steps=2 --set optimizer.learning_rate=1e-9 --set student.freeze_norms=true")
+	c, boots := renamed.Init.Update, renamed.Comparison.Classes[8]
+	if c.Renamed["9"] != "boot" || c.New+c.Relabelled+len(c.Added) > 0 || c.Afresh || boots.Class != "boot" || boots.Added || renamed.Comparison.Changed > 0 {
+		t.Errorf("after a renaming: %+v%s", c, renamed.Comparison.Text())
+	}
+	const own = " --set optimizer.learning_rate=0.04 --set student.freeze_norms=false" // in place of those that it would inherit
+	second := u.do("update old more" + own)
+	if !second.Init.Update.Afresh {
+		t.Errorf("the update has continued: %+v", second.Init.Update)
+	}
+	cluster := testcluster.StartCluster(t, 1)
+	cluster.StartWorker("w")
+	var remote updated
+	cluster.JSON(&remote, append([]string{"update", u.path("old-2"), u.path("more"), u.path("remote"), "--for-cluster"}, strings.Fields(own)...)...)
+	if !remote.Init.Update.Afresh || remote.Comparison == nil {
+		t.Errorf("on a cluster: %+v", remote.Init.Update)
+	}
+
+	old, fresh, now := u.recalls("old"), u.recalls("fresh"), u.recalls("old-3")
+	regret := 0.0
+	for class, recall := range now {
+		if regret += (fresh[class] - recall) / float64(len(now)); recall < min(old[class], fresh[class])-0.05 {
+			t.Errorf("class %s has %.2f, where the old student has %.2f and a fresh one %.2f", class, recall, old[class], fresh[class])
+		}
+	}
+	if len(now) != 10 || regret > 0.01 {
+		t.Errorf("the update has the recalls %v, and a fresh run %v", now, fresh)
+	}
+}
+
+// recalls returns the share of each class that a run's student finds among other example images than those of clothes. Classes 6 and 9 may be
+// called shirt and boot.
+func (u updater) recalls(run string) map[string]float64 {
+	u.Helper()
+	all, right := map[string]float64{}, map[string]float64{}
+	for line := range strings.Lines(worker(u.T, "classify", u.path(run+"/student"), filepath.Join(testcluster.Root(), "deploy/examples/fashion-mnist/train"), "--json")) {
+		var answer struct {
+			Label   string
+			Classes []struct{ Class string }
+		}
+		testfile.JSON(u, []byte(line), &answer)
+		class := cmp.Or(map[string]string{"6": "shirt", "9": "boot"}[answer.Label], answer.Label)
+		if given := answer.Classes[0].Class; given == class || given == answer.Label {
+			right[class]++
+		}
+		all[class]++
+	}
+	for class, n := range all {
+		right[class] /= n
+	}
+	return right
 }
 
 // TestUpdateOfFewLabels: images that get their label later are not added twice.
