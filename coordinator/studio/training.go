@@ -43,7 +43,7 @@ type request struct {
 	Words     bool           `json:"words,omitempty"`
 	About     string         `json:"about,omitempty"`
 	From      int            `json:"from"`             // number of the training whose student it starts from; 0: none
-	Update    bool           `json:"update,omitempty"` // it takes only as long as the changes since From need
+	Update    bool           `json:"update,omitempty"` // it keeps the network, the input and the order of the classes of From
 	Overrides []string       `json:"overrides"`
 	Made      *newjob.Result `json:"made"`          // nil: it was not made yet
 	Run       string         `json:"run,omitempty"` // its name on the cluster; "": it runs on this machine

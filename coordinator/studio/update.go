@@ -8,14 +8,15 @@ import (
 	"pupil/coordinator/newjob"
 )
 
-// makeJob makes an update, as coordinator update does, if one is wanted and possible. Otherwise it makes a whole job, which starts from the same student.
+// makeJob makes an update, as coordinator update does, if one is wanted and possible. Otherwise it makes a whole job, which starts from the
+// same student unless there are new classes.
 func (s *Studio) makeJob(ctx context.Context, c newjob.Config, w *request) (*newjob.Result, error) {
 	if !w.Update {
 		return newjob.Make(ctx, c)
 	}
 	short := c
 	update, byNames := s.project.updateOf(w.From)
-	short.Minutes, short.Update, short.Inclusive = 0, update, false
+	short.Update = update
 	located := s.project.located.Load()
 	if located && c.Teacher != newjob.None { // the old teacher stays, whichever the page shows now
 		short.Teacher = ""
@@ -30,7 +31,10 @@ func (s *Studio) makeJob(ctx context.Context, c newjob.Config, w *request) (*new
 		}
 		s.config.Logger.Info("make an update", "err", err)
 	}
-	s.notice("A short update is not possible, so the student trains further for the usual time.")
+	s.notice("An update is not possible, so the student gets a whole training.")
+	if news := s.news(w.From); !located && news != nil && len(news.Classes) > 0 { // which would take images from the old ones
+		s.chooseStudent(&c, &request{Known: w.Known, Where: w.Where})
+	}
 	return newjob.Make(ctx, c)
 }
 
@@ -41,7 +45,12 @@ func (p *Project) updateOf(number int) (u *newjob.Update, byNames bool) {
 	if err != nil || readJSON(p.training(number, requestFile), &old) != nil {
 		return nil, false
 	}
-	u = &newjob.Update{From: p.training(number, jobFolder), Replace: true} // which drops the images that have joined the test set since
+	called, err := p.names(number)
+	if err != nil {
+		return nil, false
+	}
+	u = &newjob.Update{From: p.training(number, jobFolder), Renamed: called.changes()}
+	u.Replace = true // which drops the images that have joined the test set since
 	if old.Made != nil && old.Made.Update != nil {
 		u.Views = old.Made.Update.Views
 	}

@@ -16,7 +16,7 @@ import { capital, count, percent } from "/studio/words.js";
 const times = [[2, "2 minutes"], [5, "5 minutes"], [15, "15 minutes"], [30, "half an hour"], [60, "an hour"], [180, "3 hours"], [480, "overnight"]];
 const form = get("begin");
 let overrides = null; // keys of the job, with the user's values
-let updating = false; // the open dialog is for an update, which has no choices
+let updating = false; // the open dialog is for an update, whose only choice is its time
 let drafts = []; // the images that had one when the dialog was opened
 let before = null; // the training at the last refresh
 
@@ -65,13 +65,13 @@ export async function plan(start, minutes = state.choices.minutes) {
   fill(get("minutes"), (times.some(([value]) => value === minutes) ? times : [...times, [minutes, minutes + " min"]]).map(option));
   fill(get("start"), [["known", "pretrained"], ...shown ? [["further", `student ${shown}`]] : [], ["random", "random weights"]].map(option));
   get("minutes").value = minutes;
-  get("where").hidden = get("matters").hidden = get("plan-fields").hidden = updating = start === "update";
+  get("where").hidden = get("matters").hidden = get("start").hidden = get("start-label").hidden = updating = start === "update";
   get("start").value = updating ? "further" : start ?? (choices.known ? "known" : "random");
   form.elements.where.value = choices.where || "phone";
   for (const box of form.elements.matters) box.checked = (choices.matters ?? "").split(",").includes(box.value);
   get("where").disabled = get("start").value !== "known";
   const guesses = album.unsorted && !["off", "failed"].includes(album.teacher.stage) ? `, and from the teacher's guesses for ${count(album.unsorted, "unsorted image")}` : "";
-  say(get("from"), `It ${updating ? "continues where it stopped, and " : ""}learns from ${part()?.learnsFrom(state) ?? count(labels, "label") + guesses}. ${cluster ? `The cluster at ${cluster} trains it.` : "You can keep labelling in the meantime."}`);
+  say(get("from"), `It ${updating ? "keeps its size and settings, and " : ""}learns from ${part()?.learnsFrom(state) ?? count(labels, "label") + guesses}. ${cluster ? `The cluster at ${cluster} trains it.` : "You can keep labelling in the meantime."}`);
   say(get("plan-error"), "");
   drawChecks();
   const need = wanted(state);

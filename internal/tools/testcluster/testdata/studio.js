@@ -415,6 +415,7 @@ const steps = {
     await page.click("#update");
     await page.click("#plan-test button");
     await page.waitForSelector("#toast >> text=moved to the test set, with their labels");
+    assert(await page.isVisible("#minutes") && !await page.isVisible("#start"));
     await page.click("#start-training");
     await page.waitForSelector("#pair >> text=Student 2");
     await page.waitForSelector("#students-notes >> text=Student 1 does not know scene");
