@@ -154,8 +154,8 @@ func (r *Recipe) keepAugmentation(old job.Views) {
 	}
 	keep(view+"crop.scale", v.Crop.Scale, [2]float64{1, 1})
 	keep(view+"crop.ratio", v.Crop.Ratio, [2]float64{1, 1})
-	names := []string{"shift", "flip", "rotate", "brightness", "contrast", "saturation", "hue"}
-	for i, value := range []float64{v.Shift, v.Flip, v.Rotate, v.Brightness, v.Contrast, v.Saturation, v.Hue} {
+	names := []string{"shift", "warp", "flip", "rotate", "brightness", "contrast", "saturation", "hue"}
+	for i, value := range []float64{v.Shift, v.Warp, v.Flip, v.Rotate, v.Brightness, v.Contrast, v.Saturation, v.Hue} {
 		keep(view+names[i], value, 0.0)
 	}
 	if v.Occlude.Probability > 0 {

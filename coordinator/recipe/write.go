@@ -16,7 +16,7 @@ const least, largest = 28, 512
 // dispensable are the keys that a job does without if some machine lacks them.
 var dispensable = []string{
 	"wide_statistics", "teacher.head.open", "teacher.head.outliers", "teacher.head.native", "teacher.kept.features", "teacher.kept.sha256", "student.letterbox",
-	"student.compare_start", "views.mosaic_stop", "teacher.head.crowds", "teacher.head.check_claims",
+	"student.compare_start", "views.mosaic_stop", "teacher.head.crowds", "teacher.head.clusters", "views.student.warp", "views.teacher.warp", "teacher.head.check_claims",
 }
 
 // write begins the file afresh, with all that does not depend on the job's length.

@@ -83,30 +83,34 @@ func fitSite(ctx context.Context, p Problem, number int) (*siteFit, error) {
 		return nil, err
 	}
 	defer f.ws.Join()
-	var plain *siteFit
-	if f.coherence < 1-lopsided {
-		if plain, err = openSite(ctx, p, number, false); err != nil {
-			return nil, err
-		}
-		defer plain.ws.Join()
-		if f.near == nil || plain.coherence > f.coherence+lopsided {
-			return plain, plain.settle(ctx)
+	plain, err := openSite(ctx, p, number, false)
+	if err != nil {
+		return nil, err
+	}
+	defer plain.ws.Join()
+	torn := f.coherence < 1-lopsided && (f.near == nil || plain.coherence > f.coherence+lopsided)
+	if torn {
+		// Merging two classes raises the coherence too, so that alone does not show that the site has few.
+		if err := plain.settle(ctx); err != nil || !p.Term.current() || f.near == nil || plain.sparse() {
+			return plain, err
 		}
 	}
-	if err := f.settle(ctx); err != nil || !p.Term.current() || site.Lost(f.counts()) < few {
+	if err := f.settle(ctx); err != nil || !p.Term.current() || !torn && !f.sparse() {
 		return f, err
 	}
-	if plain == nil {
-		if plain, err = openSite(ctx, p, number, false); err != nil {
+	if !torn {
+		if err := plain.settle(ctx); err != nil {
 			return nil, err
 		}
-		defer plain.ws.Join()
 	}
-	if err := plain.settle(ctx); err != nil || plain.clustering().agreement() < f.clustering().agreement() {
-		return f, err
+	if plain.clustering().agreement() > f.clustering().agreement() {
+		return plain, nil
 	}
-	return plain, nil
+	return f, nil
 }
+
+// sparse reports whether the last prediction gives the site only a few of the classes.
+func (f *siteFit) sparse() bool { return site.Lost(f.counts()) >= few }
 
 // settle learns the term, and learns again if the classes that it has found contradict the clusters.
 func (f *siteFit) settle(ctx context.Context) error {

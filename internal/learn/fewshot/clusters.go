@@ -19,6 +19,7 @@ import (
 const (
 	linked   = 0.2  // the share of a group's neighbours in another group from which the two are one cluster
 	faint    = 0.25 // the share of two classes' difference at home below which two linked groups are one class
+	lacking  = 0.25 // the share of the classes that a site must lack for any to be joined; a single class that looks absent is more often a hard one
 	evident  = 0.1  // the lead in likeness by which a group keeps its own class all the same
 	stranger = 0.5  // the share of the other cluster's evidence for their class below which a cluster is not of that class
 )
@@ -52,6 +53,9 @@ func (f *siteFit) clustering() *clustering {
 func (c *clustering) mend() bool {
 	before := slices.Clone(c.classes)
 	for c.join() {
+	}
+	if site.Lost(sizes(c.members())) < lacking {
+		copy(c.classes, before)
 	}
 	for class := range c.home {
 		c.divide(class, before)

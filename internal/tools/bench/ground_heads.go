@@ -138,7 +138,8 @@ type mix struct {
 	choose func(byClass [][]int) []int
 }
 
-const withForeign = "with foreign images"
+// These mixes also add other images to the site, or take labels away from home.
+const withForeign, fromFew = "with foreign images", "300 images, from 20 labels per class"
 
 var siteMixes = []mix{
 	{"as they are", concat},
@@ -146,9 +147,18 @@ var siteMixes = []mix{
 	{"without two classes", func(byClass [][]int) []int { return concat(byClass[2:]) }},
 	{"with two classes", func(byClass [][]int) []int { return concat(byClass[:2]) }},
 	{withForeign, concat},
+	{fromFew, func(byClass [][]int) []int { return subset.Spread(concat(byClass), 300) }},
 }
 
 func concat(byClass [][]int) []int { return slices.Concat(byClass...) }
+
+// some takes up to so many images of each class.
+func some(byClass [][]int, each int) (images []int) {
+	for _, members := range byClass {
+		images = append(images, subset.Spread(members, each)...)
+	}
+	return images
+}
 
 func thinned(byClass [][]int) (images []int) {
 	most := 1.5 * float64(len(concat(byClass))) / float64(len(byClass))
@@ -186,6 +196,9 @@ func (t headTrial) trySite(ctx context.Context, home, site labelledSet) error {
 			if there, err = t.addForeign(ctx, there); err != nil {
 				return err
 			}
+		}
+		if m.name == fromFew {
+			labelled = labelled.Pick(some(shuffledClasses(labelled.Labels, s.Name), 20))
 		}
 		if err := t.try(ctx, s, siteWays, labelled, there); err != nil {
 			return err
