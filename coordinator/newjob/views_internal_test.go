@@ -13,11 +13,11 @@ import (
 	"pupil/internal/tools/testfile"
 )
 
-// parts writes images of 96 x 64 pixels, whose classes are discs of two sizes.
-func parts(t *testing.T) string {
+// parts writes images of 96 x 64 pixels, whose classes are discs whose radii differ by some pixels.
+func parts(t *testing.T, gap int) string {
 	root, r := t.TempDir(), random.New(random.PurposeTest)
 	for i := range 40 {
-		file, x, y, radius := []byte("P5 96 64 255\n"), 40+r.IntN(16), 28+r.IntN(8), 13+3*(i%2)
+		file, x, y, radius := []byte("P5 96 64 255\n"), 40+r.IntN(16), 28+r.IntN(8), 13+gap*(i%2)
 		for k := range 96 * 64 {
 			value := 40 + r.IntN(20)
 			if dx, dy := k%96-x, k/96-y; dx*dx+dy*dy < radius*radius {
@@ -31,7 +31,7 @@ func parts(t *testing.T) string {
 }
 
 func TestCropsThatConfuseAreNoticed(t *testing.T) {
-	m := packed(t, Config{Pictures: parts(t), Minutes: 1, Matters: matters.Colour})
+	m := packed(t, Config{Pictures: parts(t, 3), Minutes: 1, Matters: matters.Colour})
 	v := must(m.chooseViews(t.Context(), m.d))
 	if !v.Whole || v.Matters != matters.Size|matters.Colour || !strings.Contains(m.said(), "crops would confuse large with small") {
 		t.Errorf("%+v\n%s", v, m.said())
@@ -60,7 +60,7 @@ func TestAWarpTakesThePlaceOfCrops(t *testing.T) {
 }
 
 func TestAWarpThatConfusesIsNoticed(t *testing.T) {
-	m := packed(t, Config{Pictures: parts(t), Minutes: 1, Matters: matters.Colour | matters.Edges})
+	m := packed(t, Config{Pictures: parts(t, 1), Minutes: 1, Matters: matters.Colour | matters.Edges})
 	if v := must(m.chooseViews(t.Context(), m.d)); !v.Matters.Any(matters.Size) || !strings.Contains(m.said(), "warps would confuse large with small") {
 		t.Errorf("%+v\n%s", v, m.said())
 	}
