@@ -3,7 +3,7 @@
 // Decode turns an encoded image into pixels. A Pipeline turns pixels into what a network takes: float32 in the layout
 // [size, size, channels], normalised. Its operations run in a fixed order:
 //
-//	crop and change of size, horizontal flip, rotation, brightness, normalisation, occlusion
+//	crop and change of size with a warp, horizontal flip, rotation, brightness, normalisation, occlusion
 //
 // Their parameters mean what they mean in torchvision (RandomResizedCrop, RandomHorizontalFlip, RandomRotation,
 // ColorJitter, Normalize, RandomErasing). Where torchvision rounds to 8 bits after each operation on a PIL image,
