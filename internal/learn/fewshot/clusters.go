@@ -20,7 +20,7 @@ const (
 	linked   = 0.2  // the share of a group's neighbours in another group from which the two are one cluster
 	faint    = 0.25 // the share of two classes' difference at home below which two linked groups are one class
 	lacking  = 0.25 // the share of the classes that a site must lack for any to be joined; a single class that looks absent is more often a hard one
-	evident  = 0.1  // the lead in likeness by which a group keeps its own class all the same
+	evident  = 0.1  // a lead in likeness that decides between two classes
 	stranger = 0.5  // the share of the other cluster's evidence for their class below which a cluster is not of that class
 )
 
@@ -32,13 +32,14 @@ type clustering struct {
 	home    [][]float32 // the mean of each class's labelled images, less the mean of these means
 	centre  []float32   // that mean
 
+	named    bool  // the classes' names have had a say, and know better than a likeness to the images at home
 	doubtful []int // classes that only stand for a cluster which resembles none, and whose images are to be withheld
 }
 
 // clustering returns the classes of the last prediction.
 func (f *siteFit) clustering() *clustering {
 	all := vector.Flat(f.x, f.Width)
-	c := &clustering{rows: all.Pick(f.rows), near: f.near, classes: f.classes()}
+	c := &clustering{rows: all.Pick(f.rows), near: f.near, classes: f.classes(), named: f.Names != nil}
 	for _, members := range subset.ByClass(subset.Pick(f.Labels, f.sample), f.Classes) {
 		c.home = append(c.home, all.Pick(members).Mean())
 	}
@@ -52,7 +53,7 @@ func (f *siteFit) clustering() *clustering {
 // mend changes the classes where they contradict the clusters, and reports whether it has.
 func (c *clustering) mend() bool {
 	before := slices.Clone(c.classes)
-	for c.join() {
+	for !c.named && c.join() {
 	}
 	if site.Lost(sizes(c.members())) < lacking {
 		copy(c.classes, before)
@@ -86,22 +87,41 @@ func (c *clustering) links(classes []int, group, count int) []float64 {
 	return links
 }
 
-// join gives the images of one class to a larger class, if the two are one cluster and do not differ as they do at home. It reports whether it found any.
+// join gives the images of one class to another, and reports whether it has found any that belong there.
 func (c *clustering) join() bool {
 	members := c.members()
 	for _, class := range subset.Order(sizes(members)) {
-		links := c.links(c.classes, class, len(members))
-		other := vector.Argmax(links)
-		if links[other] <= linked || len(members[other]) < len(members[class]) {
-			continue
-		}
-		here, home := difference(c.mean(members[class]), c.mean(members[other])), difference(c.home[class], c.home[other])
-		if vector.Dot(here, home) < faint*vector.Dot(home, home) && c.likeness(members[class], class) < c.likeness(members[class], other)+evident {
+		if other := c.owner(members, class); other != class {
 			c.give(members[class], other)
 			return true
 		}
 	}
 	return false
+}
+
+// owner returns the class to which the images of a class belong. That is another one if they evidently resemble it more. It is also a larger one with
+// which they form one cluster, if the two do not differ as they do at home.
+func (c *clustering) owner(members [][]int, class int) int {
+	if len(members[class]) == 0 {
+		return class
+	}
+	mean, likeness := c.mean(members[class]), make([]float64, len(members))
+	for k, home := range c.home {
+		likeness[k] = cosine(mean, home)
+	}
+	if best := vector.Argmax(likeness); best >= 0 && len(members[best]) > 0 && likeness[best] > likeness[class]+evident {
+		return best
+	}
+	links := c.links(c.classes, class, len(members))
+	other := vector.Argmax(links)
+	if links[other] <= linked || len(members[other]) < len(members[class]) || likeness[class] >= likeness[other]+evident {
+		return class
+	}
+	here, home := difference(mean, c.mean(members[other])), difference(c.home[class], c.home[other])
+	if vector.Dot(here, home) >= faint*vector.Dot(home, home) {
+		return class
+	}
+	return other
 }
 
 // divide looks for a class that has vanished among the images of another. These must form two clusters that lie further apart than neighbouring classes
