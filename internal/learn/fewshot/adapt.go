@@ -18,6 +18,7 @@ const (
 	adapting   = 180  // steps with the site's images, after the opening
 	siteSample = 4096 // limit on its images in the fit, and on the labelled ones
 	lopsided   = 0.1  // of coherence that centring may cost; it tears the clusters apart where a site has only a few of the classes
+	healed     = 0.02 // and what it may still cost once the term has been learned
 	few        = 0.5  // the share of the classes from whose loss a site has only a few
 )
 
@@ -102,11 +103,19 @@ func fitSite(ctx context.Context, p Problem, number int) (*siteFit, error) {
 		if err := plain.settle(ctx); err != nil {
 			return nil, err
 		}
+	} else if !f.sparse() && f.settled() > plain.settled()-healed {
+		return f, nil
 	}
 	if plain.clustering().agreement() > f.clustering().agreement() {
 		return plain, nil
 	}
 	return f, nil
+}
+
+// settled is the coherence of the last prediction.
+func (f *siteFit) settled() float64 {
+	classes := f.classes()
+	return coherence(f.near, func(at int) int { return classes[at] })
 }
 
 // sparse reports whether the last prediction gives the site only a few of the classes.

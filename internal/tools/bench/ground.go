@@ -81,6 +81,7 @@ type attempt struct {
 	Range   []float64          `json:"range,omitempty"`   // that the run has printed for such images
 	Held    bool               `json:"held,omitempty"`    // the figure that the Range is about lies within it
 
+	Task    string  `json:"task,omitempty"` // "": classes
 	Teacher string  `json:"teacher,omitempty"`
 	Seconds float64 `json:"seconds,omitempty"`
 	GB      float64 `json:"gb,omitempty"`

@@ -157,7 +157,7 @@ func (g *ground) expand(words []string) (args []string, err error) {
 
 // score measures a student on the test images, and compares the result with the range that its run has printed.
 func (r runSituation) score(ctx context.Context, a *attempt, t training, model, test string) error {
-	if t.Init.Task != "" {
+	if a.Task = t.Init.Task; a.Task != "" {
 		scored, err := scoreOn(ctx, model, test)
 		if err != nil {
 			return err

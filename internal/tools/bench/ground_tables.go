@@ -115,8 +115,8 @@ func (all attempts) cells() []string {
 	if own[0].Recipe == outdated {
 		cells[2] += earlier
 	}
-	if worst := own.mean(func(a attempt) float64 { return a.Worst }); worst > 0 || own[0].Range != nil {
-		cells[3] = fmt.Sprintf("%.0f", worst)
+	if own[0].Task == "" {
+		cells[3] = fmt.Sprintf("%.0f", own.mean(func(a attempt) float64 { return a.Worst }))
 	}
 	if lost := all.lost(); lost > 0 {
 		cells[3] += fmt.Sprintf("; an old one loses %.0f", lost)
