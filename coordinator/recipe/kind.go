@@ -68,9 +68,6 @@ func (w *brief) forImages() {
 	if (w.steady || w.Faces) && w.Pictures.Train < threshold.ManyImages || w.Replaces { // more steps bring more than larger ones
 		w.smallest = w.smallestPlan(32)
 	}
-	if w.fineTuned && w.classifies() && w.Pictures.Matters.Any(matters.Edges) && w.Pictures.Train < threshold.ManyImages { // whose large views leave few steps
-		w.smallest = w.smallestPlan(16)
-	}
 	switch {
 	case w.Faces && w.Start.tried(): // whose lanes stay large enough for batch norms
 		w.largestBatch, w.leastSteps, w.criticalBatch = w.batchWithin(128), 200, 512

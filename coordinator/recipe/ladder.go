@@ -145,9 +145,9 @@ var classifier = append(extrapolated(1000, 640, 400, 250, 160, 100, 64, 40, 25),
 // detailed is the default student's ladder where a crop would hide what matters. The evidence is then in a small part of the image, so pixels gain more
 // than epochs do, and so does training the early stages, which see the finest details (docs/results.md).
 var detailed = []rung{
-	{size: 384, trainSize: 384, freeze: 1, epochs: 8},
-	{size: 320, trainSize: 320, freeze: 1, epochs: 7},
-	{size: 256, trainSize: 256, freeze: 1, epochs: 6},
+	{size: 384, trainSize: 384, freeze: 1, epochs: 12},
+	{size: 320, trainSize: 320, freeze: 1, epochs: 8},
+	{size: 256, trainSize: 256, freeze: 1, epochs: 7},
 	{size: 192, trainSize: 192, freeze: 1, epochs: 4},
 	{size: 128, trainSize: 128, freeze: 3, epochs: 3},
 	{size: 96, trainSize: 96, freeze: 3},
