@@ -13,6 +13,7 @@ import (
 	"pupil/coordinator/wire"
 	"pupil/internal/base/plain"
 	"pupil/internal/base/plural"
+	"pupil/internal/data/grouping"
 	"pupil/internal/data/npy"
 	"pupil/internal/net/arch"
 	"pupil/internal/task/tasks"
@@ -126,6 +127,8 @@ func printMeasure(w io.Writer, r *newjob.Result) {
 		fmt.Fprint(w, "; none are held out, so accuracy will not be measured")
 	}
 	switch {
+	case r.Leaked > 0 && r.HeldOut-r.Leaked >= grouping.LeastMeasured:
+		fmt.Fprintf(w, "\nthe score leaves out %s of the same scenes as some in training", count(r.Leaked, "held-out image"))
 	case r.InSeries && r.Leaked > 0:
 		fmt.Fprintf(w, "\nthe images come in series, and the series of at least %s also appear in training: expect lower accuracy on new scenes", count(r.Leaked, "held-out image"))
 	case r.Leaked > 0:

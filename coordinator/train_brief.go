@@ -115,7 +115,7 @@ func briefScores(s *local.Summary) (text string) {
 
 	var parts []string
 	if c.Accuracy != nil {
-		parts = append(parts, "on "+count(c.Images, "held-out image")+fromHome(s))
+		parts = append(parts, "on "+count(c.Images, "held-out image")+inGroups(c.Groups)+fromHome(s))
 	}
 	if b := c.SideMean(); b != nil {
 		parts = append(parts, fmt.Sprintf("%.0f%% as a mean over classes", 100**b.Mean))
@@ -136,7 +136,15 @@ func scoreMargin(s *task.Score, origin string) string {
 	if s == nil || s.Images < 2 {
 		return ""
 	}
-	return "\n         on " + count(s.Images, "held-out image") + origin + "; ± " + s.MarginText()
+	return "\n         on " + count(s.Images, "held-out image") + inGroups(s.Groups) + origin + "; ± " + s.MarginText()
+}
+
+// inGroups follows the number of some images that are in so many groups or series; 0: each is on its own.
+func inGroups(groups int) string {
+	if groups == 0 {
+		return ""
+	}
+	return " in " + count(groups, "group")
 }
 
 // fromHome says where the images of the main figures are from, if the job has sites too.

@@ -21,3 +21,10 @@ func TestGoingFurther(t *testing.T) {
 		}
 	}
 }
+
+func TestACutRunSaysHowToFinishIt(t *testing.T) {
+	got := goingFurther(&local.Summary{Folder: "tiles", Student: "tiles/student", CutFrom: 343, TotalSteps: 51}, newjob.Config{Minutes: 5}, nil)
+	if !strings.Contains(got, "from 343 steps to 51") || !strings.HasSuffix(got, "  coordinator update tiles tiles/job/train --minutes 5\n") {
+		t.Error(got)
+	}
+}

@@ -279,9 +279,9 @@ func (r *Result) Groups() [][]string {
 	return groups
 }
 
-// Leaks counts the held-out images that have a near copy, or an image of their series, among those to train on. Both are given by their sums. The very
+// Leaks returns the held-out images that have a near copy, or an image of their series, among those to train on. Both are given by their sums. The very
 // same files do not count, since runs leave them out.
-func (r *Result) Leaks(train, held []string) int {
+func (r *Result) Leaks(train, held []string) []string {
 	trained, leaked := map[string]bool{}, map[string]bool{}
 	for _, sum := range train {
 		trained[sum] = true
@@ -293,7 +293,20 @@ func (r *Result) Leaks(train, held []string) int {
 			}
 		}
 	}
-	return len(slices.DeleteFunc(slices.Clone(held), func(sum string) bool { return !leaked[sum] || trained[sum] }))
+	return slices.DeleteFunc(slices.Clone(held), func(sum string) bool { return !leaked[sum] || trained[sum] })
+}
+
+// Serial returns the sums of the images that seem to be in a series, and have no copy. It returns none unless the set is InSeries.
+func (r *Result) Serial() map[string]bool {
+	serial := map[string]bool{}
+	for _, kind := range []review.Kind{review.Series, review.Duplicate} {
+		for _, f := range r.Of(kind) {
+			for _, i := range f.images {
+				serial[r.from.Pictures[i].Sum] = r.InSeries && kind == review.Series
+			}
+		}
+	}
+	return serial
 }
 
 func (c *Collection) finding(f review.Finding) Finding {

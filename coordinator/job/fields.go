@@ -90,11 +90,11 @@ func datasetFields() []Field {
 		},
 		{
 			Path: "dataset.refit", Type: TypeBoolean, Default: "false",
-			Meaning: "Measure the student on test, then [train on those images too](accuracy.md#held-out-images) in the last steps. Skipped with plateau.",
+			Meaning: "[Train on test too](accuracy.md#held-out-images) in the last steps. Figures and thresholds are then those of the student before these. Skipped with plateau.",
 		},
 		{
 			Path: "dataset.refit_sha256", Type: TypeText, Default: `""`,
-			Meaning: "Checksum of the images that init held out. Any other test set is never trained on.",
+			Meaning: "Checksum of the images that init held out. Any other test set is never trained on, and never ends a run.",
 		},
 		{
 			Path: "dataset.partial", Type: TypeBoolean, Default: "false",

@@ -3,6 +3,7 @@
 package local
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -362,6 +363,7 @@ func (e *execution) conclude(s control.Status) (*Summary, error) {
 	if out.TotalSteps == 0 { // no worker has reported
 		out.TotalSteps = c.Spec.Steps
 	}
+	out.CutFrom = e.pacer.cutFrom(cmp.Or(out.PlannedSteps, out.TotalSteps))
 	if r := s.State.Run(e.place.name); r != nil {
 		out.Kernel, out.Timeline = r.Kernel, r.Timeline
 	}

@@ -2,6 +2,7 @@ package local
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -27,6 +28,7 @@ type pacer struct {
 	last  wire.Report
 	heard time.Time // when last came
 	steps int       // that the job is to have once the run has stopped; 0: no change is under way
+	first int       // the length before any change; 0: there was none
 }
 
 func newPacer(plan *deadline.Plan) *pacer {
@@ -61,7 +63,18 @@ func (p *pacer) change(step int) (from, to int) {
 	if p.last.Step != step || !p.watch.Allows(p.last, to) {
 		return from, from
 	}
+	p.first = cmp.Or(p.first, from)
 	return from, to
+}
+
+// cutFrom returns the steps that were planned at first, if a run of some length has lost over a third of them. Otherwise it returns 0.
+func (p *pacer) cutFrom(steps int) int {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if 3*steps >= 2*p.first {
+		return 0
+	}
+	return p.first
 }
 
 // retime resumes a run that the pacer has stopped after a step. The job file changes first, since a run can be resumed with a job that is ahead of its record.
@@ -80,7 +93,12 @@ func (e *execution) retime(ctx context.Context, step int) error {
 		if err := e.place.put(ctx, wire.RecordName, record); err != nil {
 			return err
 		}
-		detail(e.config.Display, fmt.Sprintf("at the current speed, the time is enough for %d steps instead of %d; the job file records the change", to, from))
+		text := fmt.Sprintf("at the current speed, the time is enough for %d steps instead of %d; the job file records the change", to, from)
+		if e.pacer.cutFrom(to) > 0 {
+			e.config.Display.Notice(text)
+		} else {
+			detail(e.config.Display, text)
+		}
 	}
 	sub := e.submission()
 	newest, _, err := checkpoint.Latest(ctx, e.place.bucket)

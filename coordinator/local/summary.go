@@ -19,7 +19,8 @@ type Summary struct {
 	Outcome           string   `json:"outcome"` // finished or stopped
 	Steps             int      `json:"steps"`   // committed
 	TotalSteps        int      `json:"total_steps"`
-	PlannedSteps      int      `json:"planned_steps,omitempty"` // if the job's cooldown has shortened the run
+	PlannedSteps      int      `json:"planned_steps,omitempty"`  // if the job's cooldown has shortened the run
+	CutFrom           int      `json:"cut_from_steps,omitempty"` // the steps that were planned, if a slow machine has cost the run over a third of them
 	Workers           int      `json:"workers"`
 	Threads           int      `json:"threads"`           // of each worker
 	Seconds           float64  `json:"seconds"`           // of training, in this start

@@ -180,7 +180,7 @@ func (f finished) teacherMegabytes() float64 {
 func (f finished) adviseHoldOut() string {
 	for tenths := 2; f.survey.autoSplit && f.Update == nil && tenths <= 5; tenths++ {
 		if _, held := f.survey.labelled.HoldOut(f.survey.inspection, float64(tenths)/10); len(held.Images) >= cascade.LeastImages {
-			return fmt.Sprintf("use --hold-out 0.%d (the last steps still learn those images), or --best=teacher", tenths)
+			return fmt.Sprintf("use --hold-out 0.%d, or --best=teacher", tenths)
 		}
 	}
 	return "add images, or use --best=teacher"

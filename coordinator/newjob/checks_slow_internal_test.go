@@ -79,8 +79,8 @@ func TestFlagsAgainstTheFinishedPlan(t *testing.T) {
 
 	t.Run("the result has the overrides", func(t *testing.T) {
 		s := &script{t: t, cache: map[string]bool{}}
-		if made := must(s.plan(train(10, Config{Pictures: "classes", Folder: "jobs/a", Set: []string{"dataset.refit=false"}}))); made.Refit || made.HeldOut != 10 {
-			t.Errorf("without a refit: %+v", made)
+		if made := must(s.plan(train(10, Config{Pictures: "classes", Folder: "jobs/a", Set: []string{"dataset.refit=true"}}))); !made.Refit || made.HeldOut != 10 {
+			t.Errorf("with a refit: %+v", made)
 		}
 		if made := must(s.plan(train(10, Config{Pictures: "splits", Folder: "jobs/b", Set: []string{"dataset.validation="}}))); made.Validation != 0 {
 			t.Errorf("without a validation set: %+v", made)

@@ -98,7 +98,7 @@ func (c *executor) extend(ctx context.Context, d draft) (split, error) {
 		}
 	}
 	if all.HeldOut > 0 {
-		s.test, s.sealed, s.refit = part{place: p.Test, images: all.HeldOut}, p.Report.Split == dataset.SplitTest, checksum
+		s.test, s.sealed, s.drawn = part{place: p.Test, images: all.HeldOut}, p.Report.Split == dataset.SplitTest, checksum
 	}
 	if n := p.Report.Validation; n > 0 && len(s.classes) > 0 {
 		folder, _, _ := location.Split(p.Test) // the workers have opened these URLs
@@ -112,7 +112,7 @@ func (c *executor) extend(ctx context.Context, d draft) (split, error) {
 	return s, nil
 }
 
-// census counts all images. It also returns the checksum of the held-out ones, if the run's last steps are to learn them.
+// census counts all images. It also returns the checksum of the held-out ones, unless they are the user's own split.
 func (p *Packed) census(ctx context.Context, train *dataset.Dataset) (all *wire.Census, checksum string, err error) {
 	classes := len(train.Manifest().Classes)
 	if all = p.Report.Census; all == nil {

@@ -1,6 +1,7 @@
 package newjob
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -8,6 +9,7 @@ import (
 	"pupil/coordinator/check"
 	"pupil/coordinator/wire"
 	"pupil/internal/base/plural"
+	"pupil/internal/base/subset"
 	"pupil/internal/review"
 	"pupil/storage/dataset"
 )
@@ -27,7 +29,7 @@ func (p planner) review(ctx context.Context, d draft) (*check.Result, error) {
 		found.Findings = slices.DeleteFunc(found.Findings, func(f check.Finding) bool { return f.Kind == review.Label })
 	}
 	if s.autoSplit && t.look != nil && t.look.Seen == t.look.Images && t.labelled == 0 && t.omitted == 0 {
-		s.join(found.Groups())
+		s.join(found)
 	}
 	return found, p.work.remove(wire.FeaturesFolder, trialFolder)
 }
@@ -77,23 +79,36 @@ func (p planner) recordLeaks(ctx context.Context, d draft) (known dataset.Review
 	}
 	known.ChoseTeacher = len(d.teacher.trials) > 1 && (!tested || d.split.changed)
 	if tested && !d.survey.sample {
-		if known.Test, known.Leaked, err = d.countLeaks(ctx); err != nil {
+		if err := d.relateHeldOut(ctx, &known); err != nil {
 			return known, err
 		}
 	}
 	return known, p.work.write(ctx, dataset.SplitTrain, known.Write)
 }
 
-// countLeaks returns the digest of the held-out images, and how many of them have a copy or the same scene among those to train on.
-func (d draft) countLeaks(ctx context.Context) (digest string, leaked int, err error) {
+// relateHeldOut notes which held-out images have a copy or the same scene among those to train on, and which belong together.
+func (d draft) relateHeldOut(ctx context.Context, known *dataset.Review) error {
 	held, err := d.split.test.data.Sums(ctx)
 	if err != nil {
-		return "", 0, err
+		return err
 	}
 	train, err := d.split.train.data.Sums(ctx)
-	leaked = d.findings.Leaks(train, held)
-	if d.survey.pixels != nil {
-		leaked = max(leaked, d.survey.pixels.Leaks(train, held))
+	if err != nil {
+		return err
 	}
-	return d.split.test.data.Digest(), leaked, err
+	isHeld := map[string]bool{}
+	for _, sum := range held {
+		isHeld[sum] = true
+	}
+	for _, found := range slices.Compact([]*check.Result{d.findings, cmp.Or(d.survey.pixels, d.findings)}) {
+		known.Familiar = append(known.Familiar, found.Leaks(train, held)...)
+		for _, series := range found.Groups() {
+			if series = slices.DeleteFunc(series, func(sum string) bool { return !isHeld[sum] }); len(series) > 1 {
+				known.Series = append(known.Series, series)
+			}
+		}
+	}
+	known.Familiar = subset.Without(known.Familiar, nil)
+	known.Test, known.Leaked = d.split.test.data.Digest(), len(known.Familiar)
+	return nil
 }

@@ -101,7 +101,7 @@ func TestFewLabelsAreAllLearned(t *testing.T) {
 		}
 		m.d.teacher.head = true
 		m.split()
-		if s := m.d.split; s.test.images != held || s.train.images != 20-held || (s.test.place == "") != (held == 0) || (s.refit == "") != (held == 0) {
+		if s := m.d.split; s.test.images != held || s.train.images != 20-held || (s.test.place == "") != (held == 0) || (s.drawn == "") != (held == 0) {
 			t.Errorf("--hold-out %v: %+v", share, s)
 		}
 	}

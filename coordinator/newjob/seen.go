@@ -40,8 +40,8 @@ func among(ctx context.Context, set learned.Images, images []dataset.Image, sum 
 	return found, entries
 }
 
-// beforeRefit replaces a student by its state before the refit, if the new job has all the images that the refit added. They can then be held out again,
-// and the job's own refit learns them. Any other model is returned as it is.
+// beforeRefit replaces a student by its state before the refit, if the new job has all the images that the refit added. They can then be held out again.
+// Any other model is returned as it is.
 func (v *surveyor) beforeRefit(ctx context.Context, doing, flag, address, folder string, model *recipe.Model) (*recipe.Model, error) {
 	final, before := v.models.history(model), filepath.Join(address, "..", refit.Folder)
 	if _, missing := os.Stat(before); missing != nil || v.holdOut < 0 || len(final.Images) == 0 || filepath.Base(address) != wire.StudentFolder {

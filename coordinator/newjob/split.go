@@ -42,7 +42,7 @@ type split struct {
 
 	partial bool   // some annotations leave classes unknown
 	sealed  bool   // test must not decide when training ends
-	refit   string // the checksum of test, if the last steps are to learn it too
+	drawn   string // the checksum of test, if Pupil has held it out; "": it is the user's own
 	changed bool   // other images were held out at first
 	unused  int    // as in selection
 	leftOut []LeftOut
@@ -163,7 +163,7 @@ func (p *splitter) pack(ctx context.Context, d draft, c selection) (s split, err
 	}
 	if held.Images = append(slices.Clip(held.Images), c.atSites...); len(held.Images) > 0 {
 		if s.test, err = p.add(ctx, &s, held, folder, parent.Test); err == nil && len(held.Classes) > 0 && !d.survey.ownSplit {
-			s.refit, err = refit.Checksum(ctx, s.test.data)
+			s.drawn, err = refit.Checksum(ctx, s.test.data)
 		}
 		if err != nil {
 			return s, err
@@ -212,6 +212,7 @@ func holdOut(ctx context.Context, d draft) (c selection, err error) {
 	case s.holdOut < 0:
 	case s.autoSplit && (s.holdOut > 0 || !labelsAreScarce(d)):
 		c.train, c.held = c.train.HoldOut(s.inspection, cmp.Or(s.holdOut, partition.Share(c.train)))
+		c.holdOutFamiliar(s)
 	case len(c.train.Classes) == 0 && len(c.train.Images) > 0 && !s.ownSplit && (s.replaces || d.requirements().Extractor()):
 		c.train, c.held, err = s.holdOutQueries(ctx)
 	}

@@ -26,11 +26,9 @@ func (c *selection) holdOutAtSites(ctx context.Context, d draft) error {
 	old, _ := s.takenOver()
 	for _, name := range s.sites {
 		images, sums := fromSite(name, s.atSites, s.siteSums)
-		count := min(len(images), threshold.SiteImages)
+		count := min((len(images)+1)/2, threshold.SiteImages)
 		if s.holdOut < 0 {
 			count = 0
-		} else if s.ownSplit { // whose test images are never learned
-			count = min(count, (len(images)+1)/2)
 		}
 		trained := partition.GroupsOf(old, c.train.Images, c.learned) // the site's unlabelled images are worth more than its measurement
 		learned, held := partition.ByChecksum(images, outside(trained, images, s.unlearned(sums)), nil, count)

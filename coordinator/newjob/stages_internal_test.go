@@ -110,7 +110,7 @@ func (m *stages) reviewed() *Result {
 // made is the result as far as the stages have come.
 func (m *stages) made() *Result {
 	m.d.findings = cmp.Or(m.d.findings, &check.Result{})
-	return m.result(m.d, timing{}, &job.Spec{Dataset: job.Dataset{Refit: m.d.split.refit != ""}})
+	return m.result(m.d, timing{}, &job.Spec{})
 }
 
 func (m *stages) selector() *selector         { return &selector{planner: m.planner} }

@@ -57,6 +57,7 @@ type survey struct {
 	all    check.Collection // every image that has been read
 	pixels *check.Result    // the review of all by their pixels; nil until one is needed
 	groups [][]string       // the checksums of images that belong in one split
+	serial map[string]bool  // those of the images that seem to be in a series
 
 	grouping string // the rule by which images have their Group; "": none has one
 
@@ -76,8 +77,10 @@ func (s *survey) close() {
 	}
 }
 
-// join keeps the images of each group in one split. In an update, a group with an old training image is trained on.
-func (s *survey) join(groups [][]string) {
+// join keeps the copies and series that a review has found in one split. In an update, a group with an old training image is trained on.
+func (s *survey) join(found *check.Result) {
+	groups := found.Groups()
+	s.serial = found.Serial()
 	if s.groups = append(s.groups, groups...); s.inspection == nil {
 		return
 	}
@@ -97,7 +100,7 @@ func (s *survey) comparePixels(ctx context.Context) (err error) {
 		return nil
 	}
 	if s.pixels, err = s.all.Review(ctx, nil, 0); err == nil {
-		s.join(s.pixels.Groups())
+		s.join(s.pixels)
 	}
 	return err
 }

@@ -43,7 +43,7 @@ func TestASitesFoldersGiveLabels(t *testing.T) {
 	yard := scenes(t, "yard", map[string][2]int{".": {10, 13}, "Cat": {13, 15}, "may/big dog": {15, 16}, "cat/unlabelled": {16, 17}, "zebra": {17, 19}, "june": {0, 1}})
 	img(t, filepath.Join(yard, "lens cap.png"), color.Black)
 	m := packed(t, Config{Pictures: home, Sites: []string{yard}})
-	if train, test := fmt.Sprint(m.atSite("train", "yard")), fmt.Sprint(m.atSite("test", "yard")); train != "map[:6]" || test != "map[big_dog:1 cat:2]" {
+	if train, test := fmt.Sprint(m.atSite("train", "yard")), fmt.Sprint(m.atSite("test", "yard")); train != "map[:6 cat:1]" || test != "map[big_dog:1 cat:1]" {
 		t.Errorf("train has %s, and test %s", train, test)
 	}
 	for _, want := range []string{"1 blank frame", "1 duplicate", "unlabelled ones of your classes: june, zebra"} {
@@ -51,7 +51,7 @@ func TestASitesFoldersGiveLabels(t *testing.T) {
 			t.Errorf("%q is not in:\n%s", want, m.said())
 		}
 	}
-	if s := m.d.split; s.refit == "" || s.siteList() != "yard" || !s.adapts() {
+	if s := m.d.split; s.drawn == "" || s.siteList() != "yard" || !s.adapts() {
 		t.Errorf("%+v", s)
 	}
 }
@@ -67,7 +67,7 @@ func TestASitesImagesAreHeldOut(t *testing.T) {
 		want    Site
 	}{
 		"to compare with the teacher": {usual, unlabelled, 0, Site{"yard", 70, 20}},
-		"all labelled ones":           {usual, labelled, 0, Site{"yard", 0, 20}},
+		"half of the labelled ones":   {usual, labelled, 0, Site{"yard", 10, 10}},
 		"half, beside a test folder":  {split, labelled, 0, Site{"yard", 10, 10}},
 		"none on request":             {usual, labelled, -1, Site{"yard", 20, 0}},
 	} {

@@ -121,7 +121,7 @@ func (v *surveyor) readUpdate(ctx context.Context) (err error) {
 		return err
 	}
 	u, p := v.update, v.update.parent
-	v.notice("continuing " + p.Student)
+	v.notice("updating " + p.Student)
 	if err := v.checkOldFile(); err != nil {
 		return err
 	}
@@ -148,6 +148,9 @@ func (v *surveyor) readUpdate(ctx context.Context) (err error) {
 		if p.Config.Decoder > 0 && len(c.Added) > 0 { // a decoder's new class cannot be fitted in advance
 			u.length = max(u.length, c.Views)
 		}
+	}
+	if v.Start != p.Student {
+		v.notice(fmt.Sprintf("the old student is taken from %s, which has not learned the held-out images", v.Start))
 	}
 	if v.start, err = v.models.open(ctx, "the old student", v.Start, startFolder); err != nil {
 		return err

@@ -9,6 +9,7 @@ import (
 
 	"pupil/coordinator/check"
 	"pupil/coordinator/internal/lineage"
+	"pupil/coordinator/internal/threshold"
 	"pupil/internal/base/plain"
 	"pupil/internal/base/plural"
 	"pupil/internal/base/subset"
@@ -183,9 +184,6 @@ func (v *surveyor) checkUpdate(old *lineage.Merge, fresh *dataset.Source) error 
 	}
 	if p.Gone != nil && !v.Update.Replace {
 		v.warn("the old images are missing (%v), so the update has %s of them to rehearse", p.Gone, plural.Count(c.Old, "exemplar"))
-		if p.Refitted() && len(old.Test.Images) > 0 {
-			v.notice(fmt.Sprintf("the student learns %d of these only after it is measured, so the comparison will understate its old classes", len(old.Test.Images)))
-		}
 	}
 	if n := len(old.Unmatched); n > 0 {
 		v.warn("%s, such as %s, count as new, though the old student has seen them; this may inflate the accuracies", plural.Count(n, "image"), plain.Text(old.Unmatched[0]))
@@ -219,7 +217,7 @@ func (v *surveyor) readOldAndNew(ctx context.Context, old *lineage.Merge, parts 
 	}
 	if len(old.Test.Images) == 0 {
 		v.Start = v.update.parent.Student
-	} else if s := v.update.parent.Spec; !s.Dataset.Refit {
+	} else if s := v.update.parent.Spec; !s.Dataset.Refit && s.Dataset.RefitSHA256 == "" {
 		v.ownSplit, v.sealed = true, s.Cooldown.Patience == 0 || s.Dataset.Validation != ""
 	}
 	if len(parts) > 1 {
@@ -299,7 +297,8 @@ func (v *surveyor) holdOutUpdate(ctx context.Context, old *lineage.Merge) error 
 	v.given.head = len(v.labelled.Classes) > 0 && len(v.unlabelled)+len(old.Train.Images) > trained
 	held, fresh := len(old.Test.Images), v.labelled
 	partial := held == 0 && v.traits().Noun != "" && lineage.Unseen(fresh.Classes, fresh.Images) != nil // would measure only some classes
-	if v.inspection == nil || partial && v.holdOut == 0 {
+	precious := held > 0 && len(fresh.Images) < threshold.UpdateImages && len(v.update.grown) == 0
+	if v.inspection == nil || (partial || precious) && v.holdOut == 0 {
 		return nil
 	}
 	if held > 0 && v.holdOut == 0 {

@@ -122,8 +122,8 @@ func (d *draw) drawImages() {
 	p.Whole, p.Long = !d.sometimes(6), d.sometimes(8)
 	if !d.sometimes(4) {
 		d.Test, p.Held = "test", min(p.Train/5, 2000)
-		d.Refit = one(d, checksum, checksum, "")
-		if d.Sealed = d.Refit == "" && d.sometimes(2); d.Sealed && d.sometimes(2) {
+		d.Drawn = one(d, checksum, checksum, "")
+		if d.Sealed = d.Drawn == "" && d.sometimes(2); d.Sealed && d.sometimes(2) {
 			d.Validation, p.Validation = "val", p.Held
 		}
 	}

@@ -29,7 +29,7 @@ func (r *Recipe) price(measured float64) price {
 	step := r.step(w.smallest, measured)
 	p := price{head: 60 * w.HeadMinutes(), step: r.step(r.plan, measured), closing: 60 * w.Reserved}
 	if images := w.Pictures.Train; n.views > 0 {
-		if w.Refit != "" {
+		if w.refits() {
 			images += w.Pictures.Held
 		}
 		p.views = float64((n.views-1)*images) * cmp.Or(w.TeacherSeconds, r.guessTeacher(step))
@@ -97,12 +97,16 @@ func (r *Recipe) Deadline(end time.Time) *deadline.Plan {
 		End: end, Evaluation: (r.cost.closing - r.cost.validation) / r.cost.step, Budget: time.Duration(w.Minutes * float64(time.Minute)),
 		Most: int(r.mostEpochs() * float64(w.epoch()/batch)), Closing: w.rounding(), Rounding: w.slowdown(0) - 1,
 	}
-	if w.Refit != "" {
+	if w.refits() {
 		d.Closing += (1 - d.Closing) * float64(p.Held) / float64(p.Train+p.Held)
 		d.ClosingSteps = 2*p.Held/batch + 1 // an epoch of the refit
 	}
 	return d
 }
+
+// refits reports whether the last steps learn the held-out images. No job does that unasked, since its figures and thresholds would be those of other
+// weights than it delivers.
+func (w Requirements) refits() bool { return w.Drawn != "" && w.Overrides.Refits() }
 
 // hurried reports whether the deadline is so near that checkpoints and baselines would cost accuracy.
 func (w Requirements) hurried() bool { return w.Left != nil && w.Minutes < threshold.HurriedMinutes }
@@ -139,7 +143,7 @@ func (r *Recipe) evaluated() (between, after int) {
 	if w.baselines() && p.Held > 0 {
 		images += bank + sample
 	}
-	if w.Refit != "" { // the finished student gets a novelty detector of its own
+	if w.refits() { // the finished student gets a novelty detector of its own
 		images += bank + sample
 	}
 	return r.checkpoints() * min(w.validating(), plan.Untrained.Test), images
@@ -185,7 +189,7 @@ func (w Requirements) rounding() float64 {
 func (w Requirements) slowdown(teacher float64) float64 {
 	const extra = 1 // of the student's time, in a step that rounds
 	share := w.rounding()
-	if p := w.Pictures; share > 0 && w.Refit != "" {
+	if p := w.Pictures; share > 0 && w.refits() {
 		share += (1 - share) * float64(p.Held) / float64(p.Train+p.Held)
 	}
 	return 1 + extra*share*(1-teacher)

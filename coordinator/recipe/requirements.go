@@ -135,7 +135,7 @@ type Requirements struct {
 	Faces       bool   // the images are faces, aligned to the teacher's landmarks
 	Spare       string // where Pictures.Spare are
 	Validation  string // where Pictures.Validation are
-	Refit       string // checksum of Test, if the last steps are to train on it too
+	Drawn       string // checksum of Test, unless that is the user's own split
 	Sealed      bool   // Test is the user's own test split, which must decide nothing
 	Pictures    Pictures
 	Teacher     *Model  // nil: none

@@ -61,8 +61,7 @@ func (r *Recipe) writeDataset() {
 	f.add("dataset.partial", w.Partial, "some annotations leave classes unknown")
 	f.add("dataset.sites", w.Sites, "where the student will be used; some of the images are from there")
 	f.add("dataset.faces", w.Faces, "they are faces, aligned for the teacher; the student remembers how")
-	f.add("dataset.refit", w.Refit != "", "once they have measured the student, its last steps learn them too")
-	f.add("dataset.refit_sha256", w.Refit, "their checksum: no other test set is trained on")
+	f.add("dataset.refit_sha256", w.Drawn, "their checksum: any other test set has no part in the training")
 }
 
 // writeModel names a model under a key, and its hash under another.

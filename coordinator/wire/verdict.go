@@ -15,6 +15,10 @@ type Classifier struct {
 	Accuracy *float64 `json:"accuracy"` // share of them that it classifies correctly; null: there are none
 	Margin   float64  `json:"margin"`   // of the accuracy: half its 95% interval
 
+	Groups   int       `json:"groups,omitempty"`   // or series that those images are in; 0: each is on its own
+	Worst    *Recall   `json:"worst,omitempty"`    // the weakest class, if it is far under the others
+	Familiar *Familiar `json:"familiar,omitempty"` // nil: no images of learned series were measured
+
 	// Training is the share of the training images that it classifies correctly; of a head by cross-validation, so that only the features
 	// have seen them. null: not known.
 	Training *float64 `json:"training"`
@@ -36,6 +40,14 @@ type Classifier struct {
 	MeasuredStep int `json:"measured_step,omitempty"`
 
 	ByClass *ByClass `json:"by_class,omitempty"` // nil: the classes are about equally frequent, and all were measured
+}
+
+// Familiar is a classifier's score on further images of the series that it has learned. These count for none of its other figures.
+type Familiar struct {
+	Images int     `json:"images"`
+	Score  float64 `json:"score"` // the accuracy, or the mean recall if that leads
+	Low    float64 `json:"low"`   // the range to expect on more such images
+	High   float64 `json:"high"`
 }
 
 // ByClass is what a plain accuracy hides when some classes are rare.
@@ -88,6 +100,7 @@ type Range struct {
 	InSeries bool    `json:"in_series"`         // the images come in series: Low is for new scenes, and High for images like these
 	AtHome   bool    `json:"at_home,omitempty"` // the job has sites too, of which the range says nothing
 
+	SameScenes bool `json:"same_scenes,omitempty"` // the held-out images are of scenes that were learned, and nothing says how new ones fare
 	MeanRecall bool `json:"mean_recall,omitempty"` // the range is that of the mean over the classes, and not of the accuracy
 }
 
@@ -100,6 +113,9 @@ func (r *Range) Text() string {
 	expect, from := "expect ", "expect from "
 	if r.MeanRecall {
 		expect, from = "expect a mean recall of ", "expect a mean recall from "
+	}
+	if r.SameScenes {
+		return expect + fmt.Sprintf("%.0f%% to %.0f%% on more images of the same scenes", low, high)
 	}
 	if r.InSeries {
 		return from + fmt.Sprintf("%.0f%% on new scenes to %.0f%% on images %s", low, high, where)

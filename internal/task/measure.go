@@ -7,6 +7,7 @@ import (
 
 	"pupil/internal/base/plain"
 	"pupil/internal/base/random"
+	"pupil/internal/learn/confidence"
 )
 
 // Bootstrap estimates half the 95% interval of a measure of some images, by drawing them with replacement. The measure is given how often each was
@@ -30,6 +31,12 @@ func Bootstrap(images int, measure func(times []int) float64) float64 {
 	}
 	few := float64(images) / float64(images-1) // few images vary less among themselves than from new ones
 	return 1.96 * few * math.Sqrt(max(0, (squares-sum*sum/n)/(n-1)))
+}
+
+// SetMargin takes the margin that independent images would have, and widens it for the groups that they are in.
+func (s *Score) SetMargin(margin float64, g *confidence.Groups) {
+	s.Groups, s.Effect = g.Count(), g.Effect()
+	s.Margin = margin * math.Sqrt(s.Effect)
 }
 
 // Percent writes a share with its margin. One image has none.

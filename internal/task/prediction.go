@@ -64,7 +64,10 @@ type Scorer interface {
 }
 
 // Truth is an image's label. The class is given by name, since datasets number their classes differently.
-type Truth struct{ Class, Target string }
+type Truth struct {
+	Class, Target string
+	Group         string // of the images that tend to be right or wrong together, such as a patient's; "": the image is on its own
+}
 
 // Score is a task's main measure of quality.
 type Score struct {
@@ -73,6 +76,9 @@ type Score struct {
 	Margin float64 `json:"margin"` // half the width of the 95% interval
 	Images int     `json:"images"` // 0: nothing was measured
 	Text   string  `json:"text"`   // one line for people
+
+	Groups int     `json:"groups,omitempty"` // that the images are in, which widens the margin; 0: each is on its own
+	Effect float64 `json:"-"`                // see confidence.Groups
 
 	// Of a Targeted task:
 	Guessing float64  `json:"guessing,omitempty"` // the value of the best answer that ignores the image

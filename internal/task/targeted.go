@@ -39,6 +39,7 @@ type Example struct {
 	Image  int // its number
 	Logits []float64
 	Target string
+	Group  string // as in Truth
 }
 
 // Validate scores examples by cross-validation, so that none is predicted with a calibration that it has a part in.
@@ -65,7 +66,7 @@ func ScoreCalibrated(t Targeted, scorer Scorer, names []string, validation, test
 	}
 	for _, e := range test {
 		p := t.Predict(Outputs{Names: names, Logits: slices.Clone(e.Logits), Calibration: c}, Options{Top: 1})
-		if err := scorer.Add(p, Truth{Target: e.Target}); err != nil {
+		if err := scorer.Add(p, Truth{Target: e.Target, Group: e.Group}); err != nil {
 			return err
 		}
 	}

@@ -86,6 +86,8 @@ func (v *Survey) held(share float64, parts int) map[[32]byte]bool {
 		wanted := max(int(float64(share*float64(images))+0.5), 1)
 		most := min(wanted+max(wanted/4, 1), images-1)
 		var taken, smallest []int
+		groups = slices.Clone(groups)
+		grouping.LargeLast(groups, func(group []int) int { return len(group) }, share)
 		needed := v.needed(groups)
 		for g, group := range groups {
 			switch {

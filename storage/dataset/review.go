@@ -12,6 +12,9 @@ import (
 // reviewKey is the object with a dataset's Review. Only `coordinator init` writes one, and older builds do not look for it.
 const reviewKey = "review.json"
 
+// mostReview is a Review's size in bytes, at most. That lists over a million held-out images twice.
+const mostReview = 64 << 20
+
 // Review is what is known of a training set that bears on the accuracies of its students. The zero value knows nothing.
 type Review struct {
 	InSeries bool `json:"in_series,omitempty"` // so many images are in series that a random split flatters
@@ -24,6 +27,10 @@ type Review struct {
 	Test         string `json:"test,omitempty"`
 	Leaked       int    `json:"leaked,omitempty"`        // of them have a near copy, or an image of their series, among the training images
 	ChoseTeacher bool   `json:"chose_teacher,omitempty"` // images that measure the teacher have helped to choose it
+
+	// These list held-out images by their sums.
+	Series   [][]string `json:"series,omitempty"`   // those that are copies of each other, or of one series
+	Familiar []string   `json:"familiar,omitempty"` // those that are Leaked
 
 	// These are not stored, but read off the datasets.
 	Grouped bool `json:"-"` // both sides were packed with groups
@@ -50,7 +57,7 @@ func (d *Dataset) Review(ctx context.Context, test *Dataset) (r Review, err erro
 }
 
 func (d *Dataset) storedReview(ctx context.Context, test *Dataset) (r Review, err error) {
-	data, err := storage.ReadAll(ctx, d.bucket, reviewKey, 1<<16)
+	data, err := storage.ReadAll(ctx, d.bucket, reviewKey, mostReview)
 	if errors.Is(err, storage.ErrNotFound) {
 		return r, nil
 	}
@@ -64,7 +71,7 @@ func (d *Dataset) storedReview(ctx context.Context, test *Dataset) (r Review, er
 		return Review{}, fmt.Errorf("%s in %s: %w; it can be removed", reviewKey, d.bucket.URL(), err)
 	}
 	if test == nil && r.Test != "" || test != nil && r.Test != test.Digest() {
-		r.Leaked, r.ChoseTeacher = 0, false
+		r.Leaked, r.ChoseTeacher, r.Series, r.Familiar = 0, false, nil, nil
 	}
 	return r, nil
 }

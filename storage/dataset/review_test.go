@@ -2,6 +2,7 @@ package dataset_test
 
 import (
 	"errors"
+	"reflect"
 	"strings"
 	"testing"
 
@@ -24,17 +25,17 @@ func TestReview(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got, err := d.Review(t.Context(), d); got != (dataset.Review{}) || err != nil {
+	if got, err := d.Review(t.Context(), d); !reflect.DeepEqual(got, dataset.Review{}) || err != nil {
 		t.Errorf("without one: %+v, %v", got, err)
 	}
-	want := dataset.Review{InSeries: true, Alike: 0.9, Scenes: 0.5, Test: d.Digest(), Leaked: 3, ChoseTeacher: true}
+	want := dataset.Review{InSeries: true, Alike: 0.9, Scenes: 0.5, Test: d.Digest(), Leaked: 3, ChoseTeacher: true, Series: [][]string{{"a", "b"}}, Familiar: []string{"c"}}
 	if err := want.Write(t.Context(), b); err != nil {
 		t.Fatal(err)
 	}
-	if got, err := d.Review(t.Context(), d); got != want || err != nil {
+	if got, err := d.Review(t.Context(), d); !reflect.DeepEqual(got, want) || err != nil {
 		t.Errorf("%+v, %v", got, err)
 	}
-	if got, err := d.Review(t.Context(), nil); got.Leaked != 0 || got.ChoseTeacher || got.Scenes != 0.5 || err != nil {
+	if got, err := d.Review(t.Context(), nil); got.Leaked != 0 || got.Series != nil || got.Familiar != nil || got.ChoseTeacher || got.Scenes != 0.5 || err != nil {
 		t.Errorf("with other held-out images: %+v, %v", got, err)
 	}
 	for _, text := range []string{"{", `{"alike": 7}`, `{"alike": 0.5, "scenes": 0.6}`} {

@@ -47,11 +47,13 @@ func (e *evaluation) conclude(ctx context.Context, m *Model, present *Classifier
 	if err != nil {
 		return err
 	}
-	if w.ByClass, err = e.byClass(ctx, test.Labels, guesses); err != nil {
+	recalls := e.recalls(test.Labels, guesses)
+	if w.ByClass, err = e.byClass(ctx, recalls, score.Effect); err != nil {
 		return err
 	}
 	if w.Images = len(test.Labels); w.Images > 0 {
 		w.Accuracy, w.Margin, w.Guessing = &score.Value, score.Margin, new(mostFrequent(test.Labels))
+		w.Groups, w.Worst, f.Effect = score.Groups, verdict.Worst(recalls), score.Effect
 		if n := e.plan.Teacher.Test; n > 0 && n < e.test.Count() && (e.untrained != nil || e.teacher != nil) {
 			w.PeerImages = n
 		}
@@ -64,6 +66,9 @@ func (e *evaluation) conclude(ctx context.Context, m *Model, present *Classifier
 		if b := w.ByClass; b != nil && b.Leads {
 			b.Teacher, f.Worth = e.teacherRecall, frequency.Worth(test.Labels)
 		}
+	}
+	if w.Familiar, err = e.scoreFamiliar(ctx, m, c, w.MeanLeads()); err != nil {
+		return err
 	}
 	f.Classifier, f.Mistakes, f.Review = *w, mistakes, e.review
 	if err := e.addEstimates(ctx, m, c, &f); err != nil {
@@ -144,20 +149,11 @@ func (e *evaluation) unknown(test Features) (indices []int) {
 	return indices
 }
 
-// byClass scores the guesses for held-out images class by class.
-func (e *evaluation) byClass(ctx context.Context, labels []int, guesses []Guess) (*wire.ByClass, error) {
-	training, err := e.job.Data.Labels(ctx)
-	if err != nil {
-		return nil, err
-	}
-	recalls, counts := make([]wire.Recall, len(e.classes)), make([]int, len(e.classes))
+// recalls scores the guesses for held-out images class by class.
+func (e *evaluation) recalls(labels []int, guesses []Guess) []wire.Recall {
+	recalls := make([]wire.Recall, len(e.classes))
 	for label, class := range e.classes {
 		recalls[label].Class = class
-	}
-	for _, label := range training {
-		if label >= 0 {
-			counts[label]++
-		}
 	}
 	for i, label := range labels {
 		recalls[label].Of++
@@ -165,7 +161,22 @@ func (e *evaluation) byClass(ctx context.Context, labels []int, guesses []Guess)
 			recalls[label].Right++
 		}
 	}
-	b := verdict.ByClass(recalls, counts)
+	return recalls
+}
+
+// byClass summarises the recalls, whose images have a design effect.
+func (e *evaluation) byClass(ctx context.Context, recalls []wire.Recall, effect float64) (*wire.ByClass, error) {
+	training, err := e.job.Data.Labels(ctx)
+	if err != nil {
+		return nil, err
+	}
+	counts := make([]int, len(e.classes))
+	for _, label := range training {
+		if label >= 0 {
+			counts[label]++
+		}
+	}
+	b := verdict.ByClass(recalls, counts, effect)
 	if b != nil && b.Mean != nil {
 		b.Leads = e.job.Spec.AimsAtRecall()
 	}

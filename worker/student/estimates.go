@@ -8,6 +8,7 @@ import (
 	"pupil/coordinator/wire"
 	"pupil/internal/base/subset"
 	"pupil/internal/kernel/vector"
+	"pupil/internal/learn/confidence"
 	"pupil/internal/learn/fewshot"
 	"pupil/internal/learn/frequency"
 	"pupil/worker/student/verdict"
@@ -44,10 +45,25 @@ func (e *evaluation) addEstimates(ctx context.Context, m *Model, c *Classifier, 
 	if v.Learned, f.Classifier.CrossValidated = *learned, v; e.job.Spec.AimsAtRecall() {
 		v.MeanRecall, f.Worth = true, frequency.Worth(own.Labels)
 	}
+	if f.Effect, err = e.effectOfLabels(ctx, labels); err != nil {
+		return err
+	}
 	if err := e.addAgreement(ctx, m, c, v); err != nil {
 		return fmt.Errorf("compare the student with its teacher: %w", err)
 	}
 	return e.estimateConfidence(ctx, m, c, v)
+}
+
+// effectOfLabels returns the design effect of the labelled training images. It goes by the sizes of their groups alone.
+func (e *evaluation) effectOfLabels(ctx context.Context, labels []int) (float64, error) {
+	groups, err := e.job.Data.Groups(ctx)
+	var g confidence.Groups
+	for i, group := range groups {
+		if labels[i] >= 0 {
+			g.Add(group, 0)
+		}
+	}
+	return g.Effect(), err
 }
 
 // addAgreement counts how often the student gives its teacher's answer for the unlabelled images that were held out.

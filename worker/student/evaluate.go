@@ -282,13 +282,16 @@ type evaluation struct {
 	sites   []int            // likewise, as package site numbers them; nil: the job has none
 	missing []string         // classes of the held-out images that the training images lack
 	known   int              // held-out images that are training images, too
-	seen    map[string]bool  // sums of the held-out and validation images that the student has learned
+	seen    map[string]bool  // sums of the held-out and validation images that the student has learned, and of the familiar ones
 	numbers map[string]int   // of the held-out images that are none, by their sums
 	fitted  bool             // the classifier next to the student is one that this evaluation has fitted
 	cached  int              // results that came from the cache
 
 	validation *dataset.Dataset // chooses thresholds and temperatures; nil: test does
 	review     dataset.Review   // of the training images, compared with the held-out ones
+
+	groups   map[string]string // of the held-out images, by their sums
+	setAside []int             // held-out images of series that the student has learned
 
 	mistakes     []Mistake // of the student, as they are graded
 	measuredStep int       // see wire.Classifier

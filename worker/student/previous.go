@@ -82,6 +82,7 @@ func (e *evaluation) side(ctx context.Context, m *Model, r *confidence.Record, d
 		if d != e.test { // the students have learned these labels
 			return side.Add(a.Prediction, task.Truth{})
 		}
+		a.Given.Group = e.groups[a.Sum]
 		return side.Add(a.Prediction, a.Given)
 	})
 	if err != nil {

@@ -38,6 +38,9 @@ func (e *evaluation) scoreLabels(ctx context.Context, score scoringStage, final,
 	if e.review, err = e.job.Data.Review(ctx, e.test); err != nil {
 		return err
 	}
+	if err := e.findGroups(ctx); err != nil {
+		return err
+	}
 	if err = score(ctx, final, measured, r); err == nil && r.Verdict != nil {
 		e.noteNovelty(r.Verdict)
 	}
@@ -49,7 +52,7 @@ func (e *evaluation) scoreLabels(ctx context.Context, score scoringStage, final,
 
 // score measures a predictor of any task on held-out images, and draws its worst mistakes; see drawMistakes for sheet. each gets every answer, and may be nil.
 func (e *evaluation) score(ctx context.Context, p *Predictor, results Results, each func(Answer) error) (_ task.Score, sheet string, err error) {
-	e.mistakes = nil
+	e.mistakes, results.Groups = nil, e.groups
 	scoring, err := p.Score(results, func(a Answer) error {
 		if err := e.grade(p, a); err != nil || each == nil {
 			return err
@@ -92,7 +95,11 @@ func (e *evaluation) scorePooled(ctx context.Context, final, m *Model, r *Report
 	}
 	t, calibrated := p.Task().(task.Targeted)
 	if calibrated {
-		examples, err := e.judge(ctx, t, c.examples(test), c.examples(validation), &f)
+		tested := c.examples(test)
+		for i := range tested {
+			tested[i].Group = e.groups[test.Sums[i]]
+		}
+		examples, err := e.judge(ctx, t, tested, c.examples(validation), &f)
 		if err == nil && (e.Run != nil || e.Mistakes != nil) {
 			c.calibration, err = t.Calibrate(e.classes, examples)
 		}

@@ -121,7 +121,9 @@ func (e *evaluation) scoreSite(ctx context.Context, p *Predictor, number int, ta
 	}
 	var agreed, judged, teacherRight float64
 	held := subset.Where(len(sums), func(i int) bool { return e.sites[i] == number && !e.seen[sums[i]] })
-	scoring, err := p.Score(e.heldOut(ctx, p, held), func(a Answer) error {
+	results := e.heldOut(ctx, p, held)
+	results.Groups = e.groups
+	scoring, err := p.Score(results, func(a Answer) error {
 		switch theirs, known := taught[a.Sum]; {
 		case known && a.Truth.Class == "":
 			if s.Compared++; guessOf(a.Prediction).Class == theirs {

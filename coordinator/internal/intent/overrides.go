@@ -92,5 +92,8 @@ func (o Overrides) Sizes() (size, trainSize int) {
 // SetBatch reports whether they set the batch or the lanes.
 func (o Overrides) SetBatch() bool { return o.spec.Batch > 0 || o.spec.Lanes > 0 }
 
+// Refits reports whether they turn on dataset.refit.
+func (o Overrides) Refits() bool { return o.spec.Dataset.Refit }
+
 // SetCheckpoints reports whether they say how many checkpoints are kept.
 func (o Overrides) SetCheckpoints() bool { return o.spec.Checkpoint.Keep > 0 }

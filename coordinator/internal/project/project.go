@@ -32,7 +32,7 @@ import (
 const (
 	lockFile   = "train.lock"
 	recordFile = "train.json"
-	jobFolder  = "job"
+	JobFolder  = "job"
 	runFile    = "cluster-run"
 )
 
@@ -101,7 +101,7 @@ func (p *Project) claim() error {
 func (p *Project) read() error {
 	data, err := os.ReadFile(p.path(recordFile))
 	if errors.Is(err, fs.ErrNotExist) && (!p.Started() || p.has(runFile)) {
-		return os.RemoveAll(p.path(jobFolder))
+		return os.RemoveAll(p.path(JobFolder))
 	}
 	if err != nil || json.Unmarshal(data, &p.record) != nil || p.Made == nil {
 		return fmt.Errorf("%s is missing or unreadable; choose another folder, or continue with: %s", p.path(recordFile), p.runCommand())
@@ -112,7 +112,7 @@ func (p *Project) read() error {
 // Config says how to make the project's job.
 func (p *Project) Config() newjob.Config {
 	c := p.config
-	c.Name, c.Folder, c.Inclusive = filepath.Base(c.Folder), p.path(jobFolder), true
+	c.Name, c.Folder, c.Inclusive = filepath.Base(c.Folder), p.path(JobFolder), true
 	return c
 }
 
@@ -185,7 +185,7 @@ func (p *Project) Run(wanted string, newName func(job string) string) (string, e
 }
 
 // JobFile returns the path of the job.
-func (p *Project) JobFile() string { return filepath.Join(p.path(jobFolder), newjob.File) }
+func (p *Project) JobFile() string { return filepath.Join(p.path(JobFolder), newjob.File) }
 
 // Started reports whether there is a run to resume.
 func (p *Project) Started() bool { return p.has(wire.RecordName) }

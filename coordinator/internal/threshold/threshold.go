@@ -48,8 +48,10 @@ const (
 	SomeSkew, GreatSkew = 3, 5
 	// The held-out images from which a run may end early.
 	TrendImages = 100
-	// The labelled images of a site that are held out, at most.
+	// The labelled images of a site that are held out, at most. At least half of them are learned.
 	SiteImages = 200
+	// The labelled images below which an update of old classes learns them all, and is measured on the old held-out ones.
+	UpdateImages = 50
 	// The epochs of an update that adds a site, at least, unless it is given its minutes.
 	SiteEpochs = 15
 	// The minutes below which a run saves only three checkpoints.

@@ -22,6 +22,9 @@ func Join(p subset.Partition, group func(image int) string) {
 	}
 }
 
+// LeastMeasured is the fewest images of one kind that get a score of their own.
+const LeastMeasured = 20
+
 // Scarce reports whether a class has too few images to spare one, beside a largest class of so many. Where all classes are small, each has to.
 func Scarce(images, largest int) bool {
 	const fewest, skew = 5, 3
@@ -82,6 +85,9 @@ func newTally(units []Unit, share float64, classes bool) *tally {
 			t.sizes[stratum]++
 		}
 	}
+	for stratum, having := range t.having {
+		LargeLast(having, func(u int) int { return t.counts[u][stratum] }, share)
+	}
 	largest := slices.Max(t.sizes)
 	for stratum, n := range t.sizes {
 		if n > 1 && (!classes || !Scarce(n, largest)) {
@@ -89,6 +95,22 @@ func newTally(units []Unit, share float64, classes bool) *tally {
 		}
 	}
 	return t
+}
+
+// LargeLast moves to the end the groups that would make up too much of a held-out share of all their images, the largest last. A score is only as sure as
+// its groups are many. The other groups keep their order, and the smaller half always do, so that the score is not just that of the smallest.
+func LargeLast[Group any](groups []Group, size func(Group) int, share float64) {
+	const parts = 10
+	sizes, all := make([]int, len(groups)), 0
+	for i, g := range groups {
+		sizes[i] = size(g)
+		all += sizes[i]
+	}
+	if slices.Sort(sizes); all == 0 {
+		return
+	}
+	usual := max(sizes[(len(sizes)-1)/2], int(share*float64(all)/parts))
+	slices.SortStableFunc(groups, func(a, b Group) int { return max(size(a), usual) - max(size(b), usual) })
 }
 
 // near and half are limits on a stratum's held-out images.

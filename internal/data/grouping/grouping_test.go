@@ -51,6 +51,20 @@ func TestHoldOut(t *testing.T) {
 	}
 }
 
+func TestHoldOutTakesManyGroups(t *testing.T) {
+	all, groups := units(strings.Repeat(strings.Repeat("0", 90)+" 00 00 00 000 000 000 000 0000 0000 0000 ", 10)), 0
+	for u, held := range grouping.HoldOut(all, 0.2, true) {
+		if held && len(all[u].Strata) == 90 {
+			t.Errorf("group %d is over a third of the held-out images", u)
+		} else if held {
+			groups++
+		}
+	}
+	if groups < 60 {
+		t.Errorf("only %d groups are held out", groups)
+	}
+}
+
 func TestFolds(t *testing.T) {
 	groups := []string{"a", "b", "", "a", "b", "", "only", "only", "only", "a"}
 	labels := []int{0, 0, 0, 1, 1, 1, 2, 2, 0, -1}

@@ -138,7 +138,7 @@ func UsualSpare(unlabelled int) int {
 	return min(unlabelled/part, most)
 }
 
-// UsualAtSite is UsualSpare for the images of a site, which the last steps learn too.
+// UsualAtSite is UsualSpare for the images of a site.
 func UsualAtSite(unlabelled int) int {
 	const part, least, most = 8, 20, 100
 	if unlabelled < 4*least {

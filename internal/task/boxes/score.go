@@ -43,6 +43,7 @@ type ClassScore struct {
 type scorer struct {
 	records []record // by class
 	images  int
+	groups  confidence.Groups
 	others  map[string]bool // classes of the labels that have no logit
 	packed  bool            // an image has more objects than usualDetections
 }
@@ -76,14 +77,17 @@ func (s *scorer) Add(prediction task.Prediction, truth task.Truth) error {
 		f.Box = f.Box.Scaled(float64(p.Width), float64(p.Height))
 		found[f.Class] = append(found[f.Class], f)
 	}
+	var matched, boxes int
 	for k, name := range p.Classes {
 		if s.records[k].name = name; slices.Contains(label.Unsought, name) {
 			s.records[k].objects = append(s.records[k].objects, 0)
 			continue
 		}
-		s.add(&s.records[k], found[k], p.Counts[name], labels[name])
+		matched += s.add(&s.records[k], found[k], p.Counts[name], labels[name])
+		boxes += p.Counts[name] + len(labels[name])
 		delete(labels, name)
 	}
+	s.groups.Add(truth.Group, float64(boxes-2*matched)/float64(max(1, boxes)))
 	for name := range labels {
 		s.others[name] = true
 	}
@@ -91,8 +95,8 @@ func (s *scorer) Add(prediction task.Prediction, truth task.Truth) error {
 	return nil
 }
 
-// add takes an image's detections of a class, of which the first count reach the threshold.
-func (s *scorer) add(r *record, ranked []Found, count int, labels []target.Box) {
+// add takes an image's detections of a class, of which the first count reach the threshold. It returns how many of those are right.
+func (s *scorer) add(r *record, ranked []Found, count int, labels []target.Box) (matched int) {
 	objects, most := 0, usualDetections
 	for _, b := range labels {
 		if !b.Crowd {
@@ -104,11 +108,14 @@ func (s *scorer) add(r *record, ranked []Found, count int, labels []target.Box) 
 	}
 	for rank, o := range match(ranked[:min(most, len(ranked))], labels) {
 		o.image, o.printed = int32(s.images), rank < count
-		r.outcomes = append(r.outcomes, o)
+		if r.outcomes = append(r.outcomes, o); o.printed {
+			matched += int(o.hit & 1)
+		}
 	}
 	if r.objects = append(r.objects, objects); objects == len(labels) {
 		r.counted, r.miscount = r.counted+1, r.miscount+max(count-objects, objects-count)
 	}
+	return matched
 }
 
 // total counts the objects, with each image some number of times.
@@ -180,7 +187,7 @@ func (s *scorer) Score() task.Score {
 		return score
 	}
 	score.Value, score.Images, score.Details = s.ap50(s.once()), s.images, d
-	score.Margin = max(task.Bootstrap(s.images, s.ap50), confidence.Margin(score.Value, objects)) // the former is 0 without mistakes
+	score.SetMargin(max(task.Bootstrap(s.images, s.ap50), confidence.Margin(score.Value, objects)), &s.groups) // the former is 0 without mistakes
 	score.Figure = fmt.Sprintf("AP50 %.1f%%", 100*score.Value)
 	score.Text = fmt.Sprintf("AP50: %s on %s with %s; AP at IoU 0.5 to 0.95: %.1f%%",
 		task.Percent(score), plural.Count(s.images, "image"), plural.Count(objects, "object"), 100*d.AP)

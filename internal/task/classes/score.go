@@ -18,6 +18,7 @@ type accuracy struct {
 	right, images int
 	classes       []count // in the order of their first images
 	index         map[string]int
+	groups        confidence.Groups
 }
 
 func (a *accuracy) Add(p task.Prediction, t task.Truth) error {
@@ -30,19 +31,22 @@ func (a *accuracy) Add(p task.Prediction, t task.Truth) error {
 	class := &a.classes[a.index[t.Class]]
 	a.images++
 	class.images++
+	right := 0
 	if p.(Prediction).Classes[0].Class == t.Class {
-		a.right++
-		class.right++
+		right = 1
 	}
+	a.right, class.right = a.right+right, class.right+right
+	a.groups.Add(t.Group, float64(right))
 	return nil
 }
 
 func (a *accuracy) Score() task.Score {
 	right, images := float64(a.right), float64(max(1, a.images))
 	s := task.Score{
-		Name: "accuracy", Value: right / images, Margin: confidence.Margin(right/images, a.images), Images: a.images,
+		Name: "accuracy", Value: right / images, Images: a.images, Groups: a.groups.Count(), Effect: a.groups.Effect(),
 		Text: fmt.Sprintf("right: %d of %s whose class is known, %.1f%%", a.right, plural.Count(a.images, "image"), 100*right/images),
 	}
+	s.Margin = confidence.Margin(s.Value, confidence.Worth(s.Images, s.Effect))
 	if mean, uneven := a.meanRecall(); uneven {
 		s.Notes, s.Details = []string{fmt.Sprintf("the classes are uneven; their mean recall is %.1f%%", 100*mean)}, map[string]float64{"mean_recall": mean}
 	}

@@ -8,6 +8,7 @@ import (
 
 	"pupil/internal/base/plural"
 	"pupil/internal/data/target"
+	"pupil/internal/learn/confidence"
 	"pupil/internal/task"
 )
 
@@ -26,7 +27,8 @@ type ClassScore struct {
 
 type scorer struct {
 	names  []string
-	images [][]tally       // by class
+	images [][]tally // by class
+	groups confidence.Groups
 	others map[string]bool // classes of the labels that have no logit
 }
 
@@ -68,6 +70,7 @@ func (s *scorer) Add(prediction task.Prediction, truth task.Truth) error {
 	}
 	if slices.ContainsFunc(tallies, func(t tally) bool { return t.labelled > 0 }) {
 		s.names, s.images = p.Classes, append(s.images, tallies)
+		s.groups.Add(truth.Group, meanIoU(tallies))
 	}
 	return nil
 }
@@ -116,7 +119,7 @@ func (s *scorer) Score() task.Score {
 		}
 	}
 	score.Value, score.Guessing, score.Details = meanIoU(total), float64(commonest)/float64(pixels*present), classes
-	score.Margin = task.Bootstrap(score.Images, func(times []int) float64 { return meanIoU(s.total(times)) })
+	score.SetMargin(task.Bootstrap(score.Images, func(times []int) float64 { return meanIoU(s.total(times)) }), &s.groups)
 	score.Figure = fmt.Sprintf("mIoU %.1f%%", 100*score.Value)
 	score.Text = fmt.Sprintf("mIoU: %s on %s with %s; guessing gets %.1f%%",
 		task.Percent(score), plural.Count(score.Images, "image"), plural.Count(len(classes), "class"), 100*score.Guessing)

@@ -9,6 +9,7 @@ import (
 	"pupil/internal/base/subset"
 	"pupil/internal/data/target"
 	"pupil/internal/kernel/vector"
+	"pupil/internal/learn/confidence"
 	"pupil/internal/task"
 )
 
@@ -27,6 +28,7 @@ type Details struct {
 type scorer struct {
 	truths      []float64
 	predictions []Prediction
+	groups      confidence.Groups
 }
 
 func (s *scorer) Add(p task.Prediction, t task.Truth) error {
@@ -36,6 +38,7 @@ func (s *scorer) Add(p task.Prediction, t task.Truth) error {
 	value, err := target.DecodeNumber(t.Target)
 	if err == nil {
 		s.truths, s.predictions = append(s.truths, value), append(s.predictions, p.(Prediction))
+		s.groups.Add(t.Group, math.Abs(p.(Prediction).Value-value))
 	}
 	return err
 }
@@ -57,7 +60,7 @@ func (s *scorer) Score() task.Score {
 	}
 	d.Coverage, d.Width = d.Coverage/float64(n), vector.Median(widths)
 	score.Value, score.Guessing = mean(misses), mean(distances)
-	score.Margin = max(margin(misses), 1.5*score.Guessing/float64(n)) // no miss in n images still allows for three
+	score.SetMargin(max(margin(misses), 1.5*score.Guessing/float64(n)), &s.groups) // no miss in n images still allows for three
 	text := func(v float64) string { return rounded(v, score.Guessing) }
 	score.Figure = "mean error " + text(score.Value)
 	score.Text = fmt.Sprintf("mean error: %s (± %s) on %s; always answering the median, %s, gets %s",

@@ -30,6 +30,7 @@ type scorer struct {
 	names  []string
 	seen   [][]observation // by tag
 	images int
+	groups confidence.Groups
 	others map[string]bool // tags of the labels that have no logit
 }
 
@@ -53,11 +54,17 @@ func (s *scorer) Add(prediction task.Prediction, truth task.Truth) error {
 		s.names, s.seen, s.others = p.names, make([][]observation, len(p.names)), map[string]bool{}
 	}
 	yes, unknown, given := set(t.Yes), set(t.Unknown), set(p.Tags)
+	wrong := 0.0
 	for k, name := range s.names {
-		if !unknown[name] {
-			s.seen[k] = append(s.seen[k], observation{p.Scores[name], int32(s.images), yes[name], given[name]})
+		if unknown[name] {
+			continue
+		}
+		s.seen[k] = append(s.seen[k], observation{p.Scores[name], int32(s.images), yes[name], given[name]})
+		if yes[name] != given[name] {
+			wrong++
 		}
 	}
+	s.groups.Add(truth.Group, wrong)
 	for _, tag := range t.Yes {
 		if _, known := p.Scores[tag]; !known {
 			s.others[tag] = true
@@ -98,7 +105,7 @@ func (s *scorer) Score() task.Score {
 	}
 	score.Value, score.Guessing = score.Value/float64(len(scores)), score.Guessing/float64(len(scores))
 	score.Images, score.Details = s.images, scores
-	score.Margin = max(jackknife(ranked, s.images), confidence.Margin(score.Value, positives)) // the former is 0 without mistakes
+	score.SetMargin(max(jackknife(ranked, s.images), confidence.Margin(score.Value, positives)), &s.groups) // the former is 0 without mistakes
 	score.Figure = fmt.Sprintf("mAP %.1f%%", 100*score.Value)
 	score.Text = fmt.Sprintf("mAP: %.1f%% (± %.1f) on %s with %s; guessing gets %.1f%%",
 		100*score.Value, 100*score.Margin, plural.Count(s.images, "image"), plural.Count(len(scores), "tag"), 100*score.Guessing)

@@ -16,6 +16,11 @@ func TestRange(t *testing.T) {
 	agreeing := func(share float64) wire.Classifier { // the teacher's own interval starts at 0.815
 		return wire.Classifier{CrossValidated: &wire.CrossValidation{Labels: 100, Teacher: 0.9, Untrained: 0.7, Learned: 1, Agreement: share, Compared: 150}}
 	}
+	familiar := func(score float64) wire.Classifier {
+		c := measured
+		c.Familiar = verdict.Familiar(score, 80, 80)
+		return c
+	}
 	series := dataset.Review{InSeries: true, Alike: 0.98, Scenes: 0.6}
 	for name, c := range map[string]struct {
 		figures      verdict.Figures
@@ -24,7 +29,10 @@ func TestRange(t *testing.T) {
 		"held out":          {verdict.Figures{Classifier: measured}, "72% to 86% on new images", "accuracy is 80%"},
 		"series":            {verdict.Figures{Classifier: measured, Review: series}, "48% on new scenes to 97% on images like these", "come in series"},
 		"series by pixels":  {verdict.Figures{Classifier: measured, Review: dataset.Review{InSeries: true}}, "72% on new scenes to 99%", "come in series"},
-		"a leak":            {verdict.Figures{Classifier: measured, Review: dataset.Review{InSeries: true, Leaked: 150}}, "72% to 86%", "150 of the held-out images have"},
+		"a leak":            {verdict.Figures{Classifier: measured, Review: dataset.Review{InSeries: true, Leaked: 150}}, "72% to 86% on more images of the same scenes", "on new scenes is unknown"},
+		"learned series":    {verdict.Figures{Classifier: familiar(0.95), Review: series}, "72% on new scenes to 98%", "80% on series that are new to it, and 95% on 80 further"},
+		"series alike":      {verdict.Figures{Classifier: familiar(0.8), Review: series}, "72% to 88% on new images", "accuracy is 80%"},
+		"few groups":        {verdict.Figures{Classifier: measured, Effect: 10}, "53% to 93%", "accuracy is 80%"},
 		"groups":            {verdict.Figures{Classifier: measured, Review: dataset.Review{Grouped: true}}, "72% to 86%", "for images of new groups"},
 		"shared groups":     {verdict.Figures{Classifier: measured, Review: dataset.Review{Grouped: true, Shared: 9}}, "72% to 86%", "too high for new groups"},
 		"few labels":        {verdict.Figures{Classifier: few}, "59% to 98%", "Cross-validated on the 100 labels"},

@@ -16,8 +16,9 @@ const (
 	measurable     = 10   // held-out images of a class give its recall to about 25 points
 )
 
-// ByClass summarises the recalls of classes with so many training labels each. It returns nil if the plain accuracy hides nothing.
-func ByClass(recalls []wire.Recall, labels []int) *wire.ByClass {
+// ByClass summarises the recalls of classes with so many training labels each, whose held-out images have a design effect. It returns nil if the
+// classes are about equally frequent.
+func ByClass(recalls []wire.Recall, labels []int, effect float64) *wire.ByClass {
 	b := &wire.ByClass{}
 	var sum, below, above float64 // the distances to the ends of each interval add in quadrature
 	mostLabels := slices.Max(labels)
@@ -29,7 +30,7 @@ func ByClass(recalls []wire.Recall, labels []int) *wire.ByClass {
 		if r.Of > 0 {
 			b.Classes++
 			sum += recall(r)
-			low, high := confidence.Interval(recall(r), r.Of)
+			low, high := confidence.Interval(recall(r), confidence.Worth(r.Of, effect))
 			below, above = math.Hypot(below, recall(r)-low), math.Hypot(above, high-recall(r))
 		}
 	}
@@ -39,14 +40,14 @@ func ByClass(recalls []wire.Recall, labels []int) *wire.ByClass {
 	slices.SortStableFunc(b.Rare, func(a, b wire.Recall) int { return cmp.Compare(recall(a), recall(b)) })
 	if b.Classes > 1 {
 		b.Mean, b.Margin = new(sum/float64(b.Classes)), max(below, above)/float64(b.Classes)
-		b.Low, b.High = meanInterval(recalls, b.Rare)
+		b.Low, b.High = meanInterval(recalls, b.Rare, effect)
 	}
 	return b
 }
 
 // meanInterval is where the mean recall of all classes falls on a few hundred new images. The distances to the ends of each class's interval add in
 // quadrature (Newcombe 1998). A class without held-out images may have any recall, and most likely has that of the rare classes.
-func meanInterval(recalls, rare []wire.Recall) (low, high float64) {
+func meanInterval(recalls, rare []wire.Recall, effect float64) (low, high float64) {
 	usual := wire.Recall{Right: 1, Of: 2}
 	for _, r := range rare {
 		usual.Right, usual.Of = usual.Right+r.Right, usual.Of+r.Of
@@ -57,7 +58,7 @@ func meanInterval(recalls, rare []wire.Recall) (low, high float64) {
 		share, least, most := recall(usual), 0.0, 1.0
 		if r.Of > 0 {
 			share = recall(r)
-			least, most = confidence.Interval(share, max(1, (r.Of*each+(r.Of+each)/2)/(r.Of+each)))
+			least, most = confidence.Interval(share, max(1, confidence.Worth((r.Of*each+(r.Of+each)/2)/(r.Of+each), effect)))
 		}
 		sum, below, above = sum+share, math.Hypot(below, share-least), math.Hypot(above, most-share)
 	}
@@ -68,7 +69,7 @@ func recall(r wire.Recall) float64 { return float64(r.Right) / float64(max(1, r.
 
 // beatsGuessing compares a classifier with one that ignores the image. Where classes are uneven it goes by their mean, since always naming the largest
 // class has a high accuracy. decisive is false if the held-out images are too few to tell.
-func beatsGuessing(c wire.Classifier) (word string, decisive bool) {
+func beatsGuessing(c wire.Classifier, effect float64) (word string, decisive bool) {
 	word = compare(*c.Accuracy, c.Images, *c.Guessing, math.MaxInt) // which is known exactly
 	b := c.ByClass
 	switch {
@@ -81,17 +82,17 @@ func beatsGuessing(c wire.Classifier) (word string, decisive bool) {
 	case *b.Mean-b.Margin > 1/float64(b.Classes):
 		return better, true
 	}
-	return alike, true
+	return alike, *b.Mean-b.Margin/math.Sqrt(max(1, effect)) <= 1/float64(b.Classes) // else only the groups are too few
 }
 
 // rareClasses reports the mean over classes, and the rare ones by name.
-func rareClasses(c wire.Classifier) (out []string) {
+func rareClasses(c wire.Classifier, effect float64) (out []string) {
 	b := c.ByClass
 	if b == nil {
 		return nil
 	}
 	if b.Leads {
-		low, high := interval(deref(c.Accuracy), c.Images)
+		low, high := interval(deref(c.Accuracy), c.Images, effect)
 		out = append(out, fmt.Sprintf("The classes are uneven, and the student has learned to find all equally well. Where they are as frequent as in training, "+
 			"expect an accuracy of %s to %s, and more with --prior labels.", percent(low), percent(high)))
 	} else if b.Mean != nil {

@@ -22,13 +22,13 @@ func TestRareClasses(t *testing.T) {
 		recalls := []wire.Recall{{Class: "good", Right: c.good[0], Of: c.good[1]}, {Class: "defective", Right: c.defective[0], Of: c.defective[1]}}
 		v := verdict.Of(verdict.Figures{Spec: spec(t), Classifier: wire.Classifier{
 			Images: n, Accuracy: share(float64(c.good[0]+c.defective[0]) / float64(n)), Guessing: share(float64(c.good[1]) / float64(n)),
-			ByClass: verdict.ByClass(recalls, []int{100, 5}),
+			ByClass: verdict.ByClass(recalls, []int{100, 5}, 1),
 		}})
 		if v.State != c.state || !strings.Contains(v.Text(), c.says) || strings.Contains(v.Text(), "16-bit") != (c.state == wire.StateFailed) {
 			t.Errorf("%+v: %s\n%s", c, v.State, v.Text())
 		}
 	}
-	if b := verdict.ByClass([]wire.Recall{{Right: 9, Of: 10}, {Right: 5, Of: 20}}, []int{50, 100}); b != nil {
+	if b := verdict.ByClass([]wire.Recall{{Right: 9, Of: 10}, {Right: 5, Of: 20}}, []int{50, 100}, 1); b != nil {
 		t.Errorf("even classes have %+v", b)
 	}
 }
@@ -36,7 +36,7 @@ func TestRareClasses(t *testing.T) {
 // TestRangeOfMeanRecall: where the mean recall leads, the range is about it, and allows for any recall of a class that was not measured.
 func TestRangeOfMeanRecall(t *testing.T) {
 	rangeOf := func(rare wire.Recall) *wire.Range {
-		b := verdict.ByClass([]wire.Recall{{Right: 190, Of: 200}, {Right: 180, Of: 200}, rare}, []int{1000, 1000, 100})
+		b := verdict.ByClass([]wire.Recall{{Right: 190, Of: 200}, {Right: 180, Of: 200}, rare}, []int{1000, 1000, 100}, 1)
 		b.Leads = true
 		n := 400 + rare.Of
 		return verdict.Range(verdict.Figures{Spec: spec(t), Classifier: wire.Classifier{Images: n, Accuracy: share(float64(370+rare.Right) / float64(n)), ByClass: b}})

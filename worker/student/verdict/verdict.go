@@ -35,6 +35,8 @@ type Figures struct {
 	Trained, Classes int // training images, and their classes; zeros: not known
 
 	Worth int // if the figures are mean recalls, the number of images with even classes that would measure them as closely; else 0
+
+	Effect float64 // of the groups that the measured images are in, as in confidence.Groups; 0: there are none
 }
 
 // Margin is half the 95% interval (Wilson 1927) of a share that was measured on n images.
@@ -61,7 +63,7 @@ func (f Figures) judge(v *wire.Verdict) (d draft) {
 		f.Fitted = nil // which is an accuracy
 	}
 	c := f.Classifier
-	rare, warned := rareClasses(plain), []string(nil)
+	rare, warned := rareClasses(plain, f.Effect), []string(nil)
 	if f.Spec.AimsAtRecall() { // the score then depends on the rare classes
 		warned = rare
 	}
@@ -71,11 +73,11 @@ func (f Figures) judge(v *wire.Verdict) (d draft) {
 		v.Next = append(lacking(f, v), next)
 		return draft{findings: slices.Concat([]string{finding}, rare, caveats(f)), caveats: slices.Concat(warned, caveats(f))}
 	}
-	images := cmp.Or(f.Worth, c.Images)
+	images := confidence.Worth(cmp.Or(f.Worth, c.Images), f.Effect)
 	judged := min(images, cmp.Or(c.PeerImages, images))
 	decisive := true
 	if c.Guessing != nil {
-		v.Compared["guessing"], decisive = beatsGuessing(plain)
+		v.Compared["guessing"], decisive = beatsGuessing(plain, f.Effect)
 	}
 	for name, peer := range map[string]*float64{"untrained": c.Untrained, "teacher": c.Teacher} {
 		if peer != nil {
@@ -96,8 +98,9 @@ func (f Figures) judge(v *wire.Verdict) (d draft) {
 		d.figures = append(d.figures, withoutProbes(f))
 	}
 	d.caveats = slices.Concat(caveats(f), progress(f, v))
-	d.findings, d.closing = slices.Concat(rare, d.caveats), append(confusions(v), refitted(c.MeasuredStep, f.Unrefitted)...)
-	v.Next, d.caveats = next(f, v), slices.Concat(warned, d.caveats)
+	worst := worstClass(c.Worst, v.Confused)
+	d.findings, d.closing = slices.Concat(worst, rare, d.caveats), append(confusions(v), refitted(c.MeasuredStep, f.Unrefitted)...)
+	v.Next, d.caveats = next(f, v), slices.Concat(worst, warned, d.caveats)
 	return d
 }
 
@@ -168,7 +171,7 @@ func progress(f Figures, v *wire.Verdict) []string {
 	case wire.StateUnknown:
 		return []string{"The held-out images are too few to show whether the student beats guessing."}
 	case wire.StateFailed:
-		if f.Review.InSeries && deref(c.Training) >= learnt {
+		if known := c.Familiar; known != nil && known.Low > max(*c.Accuracy, deref(c.Guessing)) || f.Review.InSeries && deref(c.Training) >= learnt {
 			return []string{"It has learned its training scenes, but fails on the held-out ones: do not use this student on new scenes."}
 		}
 		return []string{"Training made no measurable improvement: do not use this student."}

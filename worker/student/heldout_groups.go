@@ -1,0 +1,85 @@
+package student
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"pupil/coordinator/wire"
+	"pupil/internal/base/subset"
+	"pupil/internal/data/grouping"
+	"pupil/internal/learn/frequency"
+	"pupil/worker/student/images"
+	"pupil/worker/student/verdict"
+)
+
+// This file tells the evaluation which held-out images belong together, and which are of series that the student has learned.
+
+// findGroups joins the user's groups with the series that the planner has found, and sets the familiar images aside if enough others remain.
+func (e *evaluation) findGroups(ctx context.Context) error {
+	if e.test == nil {
+		return nil
+	}
+	sums, err := e.test.Sums(ctx)
+	if err != nil {
+		return err
+	}
+	given, err := e.test.Groups(ctx)
+	if err != nil {
+		return err
+	}
+	joined := subset.Partition(subset.All(len(sums)))
+	if given != nil {
+		grouping.Join(joined, func(i int) string { return given[i] })
+	}
+	for _, series := range e.review.Series {
+		members := e.numbered(series)
+		for _, i := range members {
+			joined.Join(i, members[0])
+		}
+	}
+	familiar := slices.DeleteFunc(e.numbered(e.review.Familiar), func(i int) bool { return !e.atHome(i) })
+	if e.homeImages()-e.known-len(familiar) >= grouping.LeastMeasured {
+		for _, i := range familiar {
+			e.seen[sums[i]] = true
+		}
+		e.setAside, e.review.Leaked = familiar, 0
+	}
+	e.groups = map[string]string{}
+	for _, members := range joined.Groups() {
+		for _, i := range members {
+			e.groups[sums[i]] = sums[members[0]]
+		}
+	}
+	return nil
+}
+
+// numbered returns the numbers of those of some held-out images that the student has not learned.
+func (e *evaluation) numbered(sums []string) (numbers []int) {
+	for _, sum := range sums {
+		if i, known := e.numbers[sum]; known {
+			numbers = append(numbers, i)
+		}
+	}
+	return numbers
+}
+
+// scoreFamiliar measures a classifier on the images that findGroups has set aside. It returns nil if they are too few.
+func (e *evaluation) scoreFamiliar(ctx context.Context, m *Model, c *Classifier, meanRecall bool) (*wire.Familiar, error) {
+	if len(e.setAside) < grouping.LeastMeasured {
+		return nil, nil
+	}
+	f, err := e.collect(ctx, m, images.FromNumbers(e.test, e.setAside).As(e.classes), func(done int) { e.report("%d images of learned series", done) })
+	if f = f.Labelled(); err != nil || len(f.Labels) == 0 {
+		return nil, err
+	}
+	score, err := e.accuracy(c, f)
+	if err != nil {
+		return nil, fmt.Errorf("dataset.test: %w", err)
+	}
+	worth := len(f.Labels)
+	if meanRecall {
+		score, worth = e.meanRecall(c, f), frequency.Worth(f.Labels)
+	}
+	return verdict.Familiar(*score, len(f.Labels), worth), nil
+}
