@@ -70,6 +70,7 @@ func scenarios() map[string]scenario {
 		"classes-poor-rival":      {Config: train(30, classes), skills: map[string]skill{"siglip": {0.15, 0.5, 0.1}}},
 		"classes-slow-rival":      {Config: train(15, classes), skills: map[string]skill{"dinov2": {1, 0.72, 0}, "siglip": {3, 0.9, 0.8}}},
 		"classes-hard":            {Config: train(10, classes), skills: map[string]skill{"dinov2": {1, 0.4, 0}, "siglip": {3, 0.9, 0.8}}},
+		"classes-hard-and-short":  {Config: train(6, classes), skills: map[string]skill{"dinov2": {1, 0.4, 0}, "siglip": {3, 0.9, 0.8}}},
 		"classes-easy":            {Config: train(30, Config{Pictures: "many"}), skills: map[string]skill{"dinov2": {0.05, 0.89, 0}}, where: func(s *script, _ *Config) { s.ample = 150 }},
 		"classes-in-a-hurry":      {Config: train(0.3, classes)},
 		"classes-slow-teacher":    {Config: train(1, Config{Pictures: "few"}), skills: slow},

@@ -175,8 +175,13 @@ func (s *selector) share(d draft) allowance {
 
 func (s *selector) startClock(d draft) { s.until = s.budget.spent() + s.share(d).minutes }
 
-// noteHard gives an optional teacher as much time as one that the job needs.
-func (s *selector) noteHard(d draft) {
+// noteHard gives an optional teacher as much time as one that the job needs, unless the student could then not learn what it teaches. pace is the first
+// teacher's.
+func (s *selector) noteHard(d draft, pace float64) {
+	rest := allowance{(1 - threshold.NeededTeacher) * s.Minutes, s.executor.speed().speedup}
+	if s.optional(d) && !rest.covers(threshold.HardPasses*pace, d.split.train.images) {
+		return
+	}
 	began := s.until - s.share(d).minutes
 	s.hard = true
 	s.until = began + s.share(d).minutes

@@ -155,7 +155,7 @@ func (s *selector) holdRace(ctx context.Context, d draft) (_ teaching, _ *wire.L
 		return first.teaching, first.trial, nil
 	}
 	if d.traits().Raced && first.accuracy() < threshold.HardAccuracy {
-		s.noteHard(d)
+		s.noteHard(d, first.pace)
 	}
 	r, open := &race{selector: s, draft: d, field: []*contender{first}}, s.Teacher == "" && s.Classes == nil
 	if open {

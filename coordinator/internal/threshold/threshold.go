@@ -10,6 +10,8 @@ const (
 	NeededTeacher = 0.5 // On the cars, a teacher made up for the steps that it cost.
 	// The accuracy of DINOv2-small below which the classes are hard.
 	HardAccuracy = 0.7
+	// The passes of DINOv2-small over the images that must fit into the student's share, or else hard classes give the teacher no more time.
+	HardPasses = 6 // A pass takes as long as about four epochs. With 11 epochs left, SigLIP cost the cars 4 points.
 	// The accuracy that a slower teacher must add.
 	RivalGain = 0.02
 	// A teacher is weak if it makes more than this share of the untrained student's errors.
