@@ -79,7 +79,7 @@ type attempt struct {
 	Worst   float64            `json:"worst,omitempty"`   // the lowest recall of a class
 	Recalls map[string]float64 `json:"recalls,omitempty"` // of a whole run
 	Range   []float64          `json:"range,omitempty"`   // that the run has printed for such images
-	Held    bool               `json:"held,omitempty"`    // the figure that the Range is about lies within it
+	Missed  float64            `json:"missed,omitempty"`  // by how much the figure that the Range is about lies outside it
 
 	Task    string  `json:"task,omitempty"` // "": classes
 	Teacher string  `json:"teacher,omitempty"`

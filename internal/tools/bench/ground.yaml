@@ -75,9 +75,12 @@ runs:
   - {kind: rare classes, name: cats, train: "@rare/cats/train", test: rare/cats/test, recall: true, ways: *alone}
   - {kind: rare classes, name: skin, train: "@skewed-skin", test: rare/skin/test, recall: true, ways: *alone, apart: true}
 
-  - {kind: few labels, name: cats, train: "@few-cats --unlabelled @other-cats", test: cats/test, ways: {labels alone: "@few-cats --teacher none"}}
-  - {kind: few labels, name: waste, train: "@few-waste --unlabelled @other-waste", test: trash/test, ways: {labels alone: "@few-waste --teacher none"}}
-  - {kind: few labels, name: coffee leaves, train: "@few-coffee --unlabelled @other-coffee", test: coffee/test, ways: {labels alone: "@few-coffee --teacher none"}, apart: true}
+  - {kind: few labels, name: cats, train: "@few-cats --unlabelled @other-cats", test: cats/test,
+     ways: {labels alone: "@few-cats --teacher none", teacher's head: "hf://facebook/dinov2-small @few-cats"}}
+  - {kind: few labels, name: waste, train: "@few-waste --unlabelled @other-waste", test: trash/test,
+     ways: {labels alone: "@few-waste --teacher none", teacher's head: "hf://facebook/dinov2-small @few-waste"}}
+  - {kind: few labels, name: coffee leaves, train: "@few-coffee --unlabelled @other-coffee", test: coffee/test,
+     ways: {labels alone: "@few-coffee --teacher none", teacher's head: "hf://facebook/dinov2-small @few-coffee"}, apart: true}
   - {kind: only names, name: waste, train: "@other-waste --classes cardboard,glass,metal,paper,plastic,trash", test: trash/test}
 
   - {kind: another site, name: photographs to paintings, train: "@photographs --site @at-paintings", test: pacs/art_painting/test,
@@ -97,6 +100,8 @@ runs:
   - {kind: update, name: a class under another name, first: "@cats", train: "@more-cats --rename leopard=Bengal", test: cats/test}
 
   - {kind: own teacher, name: good, train: "@some-waste --teacher @teachers/waste", test: trash/test,
+     ways: {labels alone: "@some-waste --teacher none", kl alone: '... --set loss=[{"name":"kl"}]'}}
+  - {kind: own teacher, name: strong, train: "@some-waste --teacher @teachers/waste-strong", test: trash/test,
      ways: {labels alone: "@some-waste --teacher none", kl alone: '... --set loss=[{"name":"kl"}]'}}
   - {kind: own teacher, name: random last layer, train: "@some-waste --teacher @teachers/waste-random", test: trash/test, ways: {labels alone: "@some-waste --teacher none"}}
 

@@ -21,8 +21,10 @@ import (
 
 // This file holds the ground's tier of whole runs.
 
-// oldStudent is the way of an update that does nothing.
-const oldStudent = "old student"
+const (
+	oldStudent   = "old student"    // the way of an update that does nothing
+	teachersHead = "teacher's head" // the way without a student, whose words are the arguments of fit-head
+)
 
 // runSituation is an entry of runs in ground.yaml.
 type runSituation struct {
@@ -100,6 +102,9 @@ func (g *ground) tryRun(ctx context.Context, r runSituation, a *attempt, build u
 	if err != nil {
 		return err
 	}
+	if a.Way == teachersHead {
+		return g.tryHead(ctx, r, a, test)
+	}
 	train := func(words []string) (string, training, error) {
 		folder := filepath.Join(g.work, checksum(g.setup(words, ""), build))
 		args, err := g.expand(words)
@@ -121,6 +126,22 @@ func (g *ground) tryRun(ctx context.Context, r runSituation, a *attempt, build u
 	}
 	a.Teacher, a.Seconds, a.GB, a.Recipe = t.Init.Teacher, math.Round(t.Wall), math.Round(float64(t.Memory)/1e8)/10, t.Recipe
 	return r.score(ctx, a, t, filepath.Join(folder, wire.StudentFolder), test)
+}
+
+// tryHead fits a head to a teacher's features of the labels, and fills in the attempt.
+func (g *ground) tryHead(ctx context.Context, r runSituation, a *attempt, test string) error {
+	args, err := g.expand(r.words(a.Way))
+	if err != nil {
+		return err
+	}
+	args = slices.DeleteFunc(args, func(arg string) bool { return strings.HasPrefix(arg, "--set") }) // a head has no seed
+	model := filepath.Join(g.work, a.Setup) + "/"
+	defer os.RemoveAll(model)
+	cmd := exec.CommandContext(ctx, "bin/worker", append([]string{"fit-head", "--out", model}, args...)...)
+	if out, err := cmd.CombinedOutput(); err != nil {
+		return fmt.Errorf("%s: %w\n%s", cmd, err, out)
+	}
+	return r.score(ctx, a, training{}, model, test)
 }
 
 // update continues a copy of a run, so that other situations still find the run as it was.
@@ -164,6 +185,8 @@ func (r runSituation) score(ctx context.Context, a *attempt, t training, model, 
 		}
 		if a.Score, err = strconv.ParseFloat(strings.Fields(scored.Score)[0], 64); r.Span > 0 {
 			a.Score = points(1 - a.Score/r.Span)
+		} else if s := t.Score; s != nil {
+			a.checkRange(s.Value-s.Margin, s.Value+s.Margin, a.Score)
 		}
 		return err
 	}
@@ -176,10 +199,15 @@ func (r runSituation) score(ctx context.Context, a *attempt, t training, model, 
 		a.Recalls = marks.recalls()
 	}
 	if c := t.Classifier; c != nil && c.Range != nil && !c.Range.AtHome && !strings.Contains(r.Train, "--site") {
-		a.Range = []float64{math.Round(100 * c.Range.Low), math.Round(100 * c.Range.High)}
-		a.Held = a.Range[0] <= math.Round(figure[c.Range.MeanRecall]) && math.Round(figure[c.Range.MeanRecall]) <= a.Range[1]
+		a.checkRange(c.Range.Low, c.Range.High, figure[c.Range.MeanRecall])
 	}
 	return nil
+}
+
+// checkRange notes a printed range of shares, and how far the points of a figure lie outside it.
+func (a *attempt) checkRange(low, high, figure float64) {
+	a.Range = []float64{math.Round(100 * max(0, low)), math.Round(100 * min(1, high))}
+	a.Missed = max(0, a.Range[0]-math.Round(figure), math.Round(figure)-a.Range[1])
 }
 
 // markAnswers has a model answer the images of a folder with a subfolder for each class.

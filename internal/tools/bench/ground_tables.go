@@ -92,6 +92,17 @@ func (all attempts) regrets() string {
 	return table(rows)
 }
 
+// ranges says how often the ranges that the default has printed have held.
+func (all attempts) ranges() string {
+	printed := all.by(byDefault).where(func(a attempt) bool { return a.Range != nil })
+	held := printed.where(func(a attempt) bool { return a.Missed == 0 })
+	worst := slices.MaxFunc(printed, func(a, b attempt) int { return cmp.Compare(a.Missed, b.Missed) })
+	return table([][]string{{"printed ranges", "held", "mean width", "worst miss"}, {
+		fmt.Sprint(len(printed)), fmt.Sprint(len(held)), fmt.Sprintf("%.0f", printed.mean(func(a attempt) float64 { return a.Range[1] - a.Range[0] })),
+		fmt.Sprintf("%g (%v)", worst.Missed, worst.situation),
+	}})
+}
+
 // runTable has a row for each situation, with those that were kept apart at the end.
 func (all attempts) runTable() string {
 	rows := [][]string{{"situation", "teacher", "score", "worst class", "printed range", "best simpler way", "regret"}}
@@ -122,7 +133,9 @@ func (all attempts) cells() []string {
 		cells[3] += fmt.Sprintf("; an old one loses %.0f", lost)
 	}
 	if r := own[0].Range; r != nil {
-		cells[4] = fmt.Sprintf("%g to %g, %s", r[0], r[1], map[bool]string{true: "held", false: "**missed**"}[own[0].Held])
+		if cells[4] = fmt.Sprintf("%g to %g", r[0], r[1]); own[0].Missed > 0 {
+			cells[4] += fmt.Sprintf(", **missed by %g**", own[0].Missed)
+		}
 	}
 	if rival := all.rival(); rival != nil {
 		cells[5], cells[6] = tenths(rival.score())+", "+rival[0].Way, tenths(all.regret())

@@ -42,7 +42,7 @@ func TestPages(t *testing.T) {
 	page("README.md", "results", results(all).headlines(t))
 
 	ground := groundResults(t, root)
-	page("docs/results.md", "ground", ground.runs().runTable()+"\n"+ground.runs().regrets())
+	page("docs/results.md", "ground", ground.runs().runTable()+"\n"+ground.runs().regrets()+"\n"+ground.runs().ranges())
 	page("docs/results.md", "heads", ground.heads().regrets())
 	page("docs/loss.md", "terms", ground.heads().headTable())
 	styles := ground.where(func(a attempt) bool { return a.Kind == headKind+"DINOv2 at a site, "+siteMixes[0].name })
