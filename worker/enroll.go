@@ -162,6 +162,9 @@ func (s *enrolled) warn(w io.Writer) {
 		return
 	}
 	why := "the student may have been trained on the gallery's identities"
+	if t.Measured > 0 {
+		why = "there are too few identities and images to measure it"
+	}
 	if s.Trained {
 		why = "the student was trained on identities in this gallery, and distinguishes them better than it does strangers"
 	}
@@ -181,6 +184,9 @@ func measurement(t *gallery.Threshold) string {
 	text := fmt.Sprintf("reached by %d of %s of identities that the student never saw", t.Passed, plural.Count(t.Measured, "image"))
 	if needed := gallery.Needed(t.FalseAccept); t.Measured < needed {
 		return fmt.Sprintf("%s; measuring the rate requires %d, which you can add with --strangers", text, needed)
+	}
+	if t.Cautious {
+		return text + "; measuring the rate requires more identities, which you can add with --strangers"
 	}
 	return fmt.Sprintf("%s (%.2g%%)", text, 100*float64(t.Passed)/float64(t.Measured))
 }

@@ -32,6 +32,18 @@ var folderChanges = map[string]struct {
 		func(h household) { h.remove("people/anna/0.png"); h.remove("people/bert") },
 		"people", "anna 2 carla 3", "people/bert/2.png, which was deleted",
 	},
+	"most are deleted": {
+		func(h household) { h.remove("people/bert"); h.remove("people/carla") },
+		"people", "anna 3", "people/bert/2.png, which was deleted",
+	},
+	"most of one person are deleted": {
+		func(h household) { h.remove("people/anna/0.png"); h.remove("people/anna/1.png") },
+		"people/anna", "anna 1 bert 3 carla 3", "people/anna/1.png, which was deleted",
+	},
+	"deleted, and all others are named": {
+		func(h household) { h.remove("people/bert") },
+		"people/anna people/carla", "anna 3 carla 3", "people/bert/2.png, which was deleted",
+	},
 	"deleted, but kept": {
 		func(h household) { h.remove("people/anna/0.png") },
 		"people --keep-missing", "anna 3 bert 3 carla 3", "no longer in the folders: people/anna/0.png",

@@ -146,9 +146,9 @@ func TestWhatTheStudentSaw(t *testing.T) {
 	testfile.Copy(t, moved, model)
 	bag, dress := []string{filepath.Join(fresh, "Bag")}, []string{filepath.Join(fresh, "Dress")}
 	for name, c := range map[string]struct {
-		model    string
-		steps    [][]string
-		cautious bool
+		model string
+		steps [][]string
+		seen  bool
 	}{
 		"others":             {model, [][]string{bag, dress}, false},
 		"the same name":      {model, [][]string{bag, append(dress, "--name", "trouser")}, true},
@@ -162,7 +162,7 @@ func TestWhatTheStudentSaw(t *testing.T) {
 		for _, step := range c.steps {
 			text, got = enrolledBy(t, slices.Concat([]string{c.model}, step, []string{"--gallery", file})...)
 		}
-		if got.Cautious != c.cautious || (got.Measured == 0) != c.cautious || strings.HasPrefix(text, "warning") != c.cautious {
+		if !got.Cautious || (got.Measured == 0) != c.seen || strings.Contains(text, "too few identities") == c.seen {
 			t.Errorf("%s: %s%+v", name, text, got)
 		}
 	}

@@ -86,7 +86,7 @@ func (o EditOptions) change(g *gallery.Gallery) error {
 	for _, name := range o.Remove {
 		n := g.Remove(func(identity, _ string) bool { return identity == name })
 		if n == 0 {
-			n = g.Remove(func(_, image string) bool { return image == name })
+			n = g.Remove(func(_, image string) bool { return image == name || image == name+kept })
 		}
 		if n == 0 {
 			return usage.Errorf("--remove %s: the gallery has no such identity or image", name)

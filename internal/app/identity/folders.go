@@ -124,9 +124,9 @@ func (f *folders) missing(place string) bool {
 	return place == "-" || errors.Is(err, fs.ErrNotExist)
 }
 
-// recognised returns the inputs and the entries' folders that this enrolment has read again: at least as many of their earlier images have turned up as
-// are missing. Any other folder may merely have the same name, or be one that is emptied after each enrolment.
-func (f *folders) recognised(g *gallery.Gallery, added map[entry]bool) map[string]bool {
+// recognised returns the entries' folders and the inputs that this enrolment has read again. A folder is recognised by any of its earlier images, and an
+// input by a folder that has kept most of them. Any other may merely have the same name, or be one that is emptied after each enrolment.
+func (f *folders) recognised(g *gallery.Gallery, added map[entry]bool, covered map[string]bool) map[string]bool {
 	found, lost := map[string]int{}, map[string]int{}
 	var unseen []string
 	for i, image := range g.Images {
@@ -135,19 +135,35 @@ func (f *folders) recognised(g *gallery.Gallery, added map[entry]bool) map[strin
 			unseen = append(unseen, place)
 		} else if !added[key] && again[0].identity != "" && f.rootOf(f.place(again[0].image)) != "" {
 			found[parent(place)]++
-			found[f.rootOf(place)]++
 		}
 	}
-	delete(found, "")
 	for _, place := range unseen {
-		if folder, root := parent(place), f.rootOf(place); found[folder]+found[root] > 0 && f.missing(place) {
-			lost[folder]++
-			lost[root]++
+		if found[parent(place)] > 0 && f.missing(place) {
+			lost[parent(place)]++
 		}
 	}
 	same := map[string]bool{}
 	for folder, n := range found {
-		same[folder] = n >= lost[folder]
+		if same[folder] = true; n >= lost[folder] {
+			same[f.rootOf(folder)] = true
+			same[parent(folder)] = same[parent(folder)] || covered[parent(folder)]
+		}
 	}
+	delete(same, "")
 	return same
+}
+
+// covered returns the folders in which every subfolder has been read, as with people/*. An identity's folder that has left one of them counts as an input.
+func (f *folders) covered() map[string]bool {
+	read, covered := map[string]bool{}, map[string]bool{}
+	for place := range f.read {
+		read[parent(place)], covered[parent(parent(place))] = true, false
+	}
+	for folder := range covered {
+		entries, err := os.ReadDir(folder)
+		covered[folder] = err == nil && !slices.ContainsFunc(entries, func(e fs.DirEntry) bool {
+			return e.IsDir() && !strings.HasPrefix(e.Name(), ".") && !read[folder+"/"+e.Name()]
+		})
+	}
+	return covered
 }

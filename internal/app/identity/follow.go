@@ -9,18 +9,26 @@ import (
 	"pupil/worker/student/gallery"
 )
 
+// kept ends the image of an entry whose folder was emptied for the next batch. It no longer depends on that folder.
+const kept = " (kept)"
+
 // follow brings the gallery's earlier entries into line with the folders. It also takes out the faces of groups that were read again, since addGroups may
 // know better now.
 func (e *enrolment) follow(g *gallery.Gallery, s *Enrolled) {
 	f := e.folders
-	recognised := f.recognised(g, e.added)
+	covered := f.covered()
+	recognised := f.recognised(g, e.added, covered)
 	var gone []int
 	for i, image := range g.Images {
 		key, place := entryOf(g, i), f.place(image)
 		again := f.found[key.features]
 		r := Removal{Image: image, Identity: key.identity}
 		own := slices.IndexFunc(again, func(seen *sighting) bool { return seen.identity == key.identity })
-		same := recognised[f.rootOf(place)] || recognised[parent(place)]
+		root := f.rootOf(place)
+		if outer := parent(parent(place)); root == "" && covered[outer] && path.Base(parent(place)) == key.identity {
+			root = outer
+		}
+		same := recognised[root] || recognised[parent(place)]
 		switch {
 		case e.added[key]:
 		case own >= 0 && again[own].group:
@@ -33,17 +41,19 @@ func (e *enrolment) follow(g *gallery.Gallery, s *Enrolled) {
 			if to := e.movedTo(place, again, s.Faces); to != nil {
 				r.Reason, r.To = Moved, to.identity
 			}
-		case !e.follows(key.identity, place):
+		case !e.follows(key.identity, place), strings.HasSuffix(image, kept):
 		case f.read[place] != nil:
 			if (same || f.read[place].identity == key.identity) && !f.missing(place) { // a name in a tar file says nothing about its image
 				r.Reason = Overwritten
 			}
-		case !same && f.rootOf(place) == "" || !f.missing(place):
+		case !same && root == "" || !f.missing(place):
 		case isURL(place) && e.runner.Labels.From != "": // a table may list only some of a bucket's images
 		case same && !e.KeepMissing:
 			r.Reason = Deleted
 		default:
-			s.Missing = append(s.Missing, image)
+			if s.Missing = append(s.Missing, image); !same {
+				g.Images[i] += kept
+			}
 		}
 		if r.Reason != "" {
 			gone, s.Removed = append(gone, i), append(s.Removed, r)

@@ -83,8 +83,8 @@ func (g *Gallery) probesOf(others student.Features, names []string) ([]float32, 
 // calibrate takes what strangers ask for from a threshold of before, which may be nil, if there are none.
 func (g *Gallery) calibrate(falseAccept float64, by evidence) {
 	g.Threshold = nil
-	several := slices.ContainsFunc(g.Identities, func(name string) bool { return name != g.Identities[0] })
-	if g.Len() == 0 || !several && g.Faces == nil && !(by.unseen && len(by.names) >= Needed(falseAccept)) {
+	mixed := slices.ContainsFunc(g.Identities, func(name string) bool { return name != g.Identities[0] })
+	if g.Len() == 0 || !mixed && g.Faces == nil && !(by.unseen && len(by.names) >= Needed(falseAccept)) {
 		return
 	}
 	g.pack()
@@ -100,12 +100,12 @@ func (g *Gallery) calibrate(falseAccept float64, by evidence) {
 		g.calibrateFaces(t, by.unseen)
 		return
 	}
-	if !several && len(impostors) < Needed(falseAccept) {
+	if !mixed && len(impostors) < Needed(falseAccept) {
 		return
 	}
 	var unlike []float64
 	for _, p := range c.sampled {
-		if several {
+		if mixed {
 			unlike = append(unlike, p.other)
 		}
 	}
@@ -119,7 +119,7 @@ func (g *Gallery) calibrate(falseAccept float64, by evidence) {
 		t.Cosine = max(t.Cosine, t.StrangersCosine)
 	}
 	if by.judged {
-		t.calibrate(c.sampled, unlike, impostors, g.Unseen)
+		t.calibrate(c.sampled, unlike, impostors, g.Unseen, len(g.People()))
 	}
 	t.recognise(c.sampled)
 	g.Threshold = t

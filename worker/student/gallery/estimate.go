@@ -8,10 +8,12 @@ import (
 	"pupil/internal/base/subset"
 )
 
+// several is the number of identities whose nearest pairs are no longer a matter of luck.
+const several = 30
+
 // calibrateFaces sets the threshold of a gallery of faces. Enough strangers decide it, or else the entries of enough people, since a face network is not
 // trained on its users' names. Failing both, it is estimated.
 func (g *Gallery) calibrateFaces(t *Threshold, unseen bool) {
-	const several = 30 // people, whose nearest pairs are no longer a matter of luck
 	c := &g.calibration
 	sampled, outside := g.meanProbes(c.features, c.names)
 	people, needed := len(g.People()), Needed(t.FalseAccept)

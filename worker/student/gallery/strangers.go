@@ -21,7 +21,7 @@ type Others struct {
 }
 
 // Choose is CalibrateBy that knows what its figures are worth. Training pushes apart the identities that it sees, so only others show how many strangers pass:
-// the entries of an Unseen gallery, and unseen Others. Without enough of these the threshold is cautious. The gallery keeps unseen Others, and measures
+// the entries of an Unseen gallery of several identities, and unseen Others. Without enough of these the threshold is cautious. The gallery keeps unseen Others, and measures
 // with them again until it gets new ones. There may be no Others.
 func (g *Gallery) Choose(falseAccept float64, o Others) error {
 	by := evidence{judged: true, unseen: o.Unseen && len(o.Features.Labels) > 0}
@@ -64,7 +64,7 @@ func Needed(falseAccept float64) int {
 
 // calibrate says what the threshold was measured on, and raises it where that is too little. It takes the largest cosines with other identities, of the
 // sampled entries and of the images besides them.
-func (t *Threshold) calibrate(sampled []probe, entries, impostors []float64, entriesUnseen bool) {
+func (t *Threshold) calibrate(sampled []probe, entries, impostors []float64, entriesUnseen bool, identities int) {
 	var measured []float64
 	if t.StrangersUnseen {
 		measured = append(measured, impostors...)
@@ -72,7 +72,9 @@ func (t *Threshold) calibrate(sampled []probe, entries, impostors []float64, ent
 	if entriesUnseen {
 		measured = append(measured, entries...)
 	}
-	if t.Cautious = !entriesUnseen && len(measured) < Needed(t.FalseAccept); t.Cautious {
+	needed := Needed(t.FalseAccept)
+	byStrangers, byEntries := t.StrangersUnseen && len(impostors) >= needed, entriesUnseen && identities >= several && len(measured) >= needed
+	if t.Cautious = !byStrangers && !byEntries; t.Cautious {
 		seen := t.Cosine
 		if t.StrangersUnseen {
 			seen = above(entries, t.FalseAccept)

@@ -79,3 +79,17 @@ func TestDamagedStrangers(t *testing.T) {
 		data[at] ^= 1
 	}
 }
+
+// The entries measure the rate only if the student never saw them, and they are many, and of many identities.
+func TestFewEntriesAreCautious(t *testing.T) {
+	for _, c := range []struct {
+		people, each int
+		cautious     bool
+	}{{5, 3, true}, {40, 2, true}, {4, 30, true}, {40, 3, false}} {
+		g := filled(t, c.people, c.each, 0.1)
+		g.Unseen = true
+		if err := g.Choose(0.01, gallery.Others{}); err != nil || g.Threshold.Cautious != c.cautious {
+			t.Errorf("%+v: %+v, %v", c, g.Threshold, err)
+		}
+	}
+}
