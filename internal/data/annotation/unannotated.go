@@ -24,6 +24,8 @@ func (s *Set) settleUnlocated(given []string) (whole []string) {
 			located[shape.class] = located[shape.class] || !shape.ignored
 		}
 	}
+	sought := slices.Collect(maps.Keys(located))
+	empty := func(class string) bool { return classname.MeansEmpty(class) || classname.Negates(class, sought) }
 	for _, d := range s.drawings {
 		named := slices.Concat(d.present, d.tags)
 		for _, shape := range d.shapes {
@@ -34,7 +36,7 @@ func (s *Set) settleUnlocated(given []string) (whole []string) {
 		for _, class := range distinct(named) {
 			present := slices.Contains(d.present, class)
 			switch {
-			case target.IsBackground(class), !located[class] && classname.MeansEmpty(class):
+			case target.IsBackground(class), !located[class] && empty(class):
 				d.vacant = true
 			case len(given) > 0 && !slices.Contains(given, class):
 			case slices.ContainsFunc(d.shapes, func(s shape) bool { return s.class == class && !s.ignored }):
@@ -47,7 +49,7 @@ func (s *Set) settleUnlocated(given []string) (whole []string) {
 		}
 	}
 	whole = slices.Compact(slices.Sorted(slices.Values(whole)))
-	if lost := slices.DeleteFunc(slices.Clone(whole), classname.MeansEmpty); len(lost) > 0 {
+	if lost := slices.DeleteFunc(slices.Clone(whole), empty); len(lost) > 0 {
 		s.remarks.say("%s not learned for having no box or outline in any image (%.80q is the first)", count(len(lost), "class", "is", "are"), lost[0])
 	}
 	return whole

@@ -85,7 +85,17 @@ func MeansOther(name string) bool {
 	return false
 }
 
-var emptyName = regexp.MustCompile(`(?i)^_*(empty|blank|background|nothing|none|negative|false[ _-]?trigger|not?[ _-]\pL.*)_*$`)
+// emptyName takes no_ and not_ only before what a camera waits for. Before other words they often name the very thing to report, as in no_helmet and not_ok.
+var emptyName = regexp.MustCompile(`(?i)^_*(empty|blank|background|nothing|nobody|none|negative|false[ _-]?trigger|not?[ _-](an?[ _-])?` +
+	`(one|animal|wildlife|bird|cat|dog|fish|insect|pet|person|people|human|face|hand|visitor|vehicle|car|object|item|parcel|package|` +
+	`motion|movement|activity|action|gesture|event|detection|fire|smoke|leak|defect|damage|crack)s?)_*$`)
+
+var negation = regexp.MustCompile(`(?i)^not?[ _-]`)
+
+// Negates reports whether a name is one of some classes with "no" or "not" before it.
+func Negates(name string, classes []string) bool {
+	return negation.MatchString(name) && Index(classes, negation.ReplaceAllString(name, "")) >= 0
+}
 
 // MeansEmpty reports whether a name says that there is nothing to see.
 func MeansEmpty(name string) bool { return emptyName.MatchString(name) }

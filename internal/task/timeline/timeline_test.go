@@ -40,3 +40,10 @@ func TestClock(t *testing.T) {
 		}
 	}
 }
+
+func TestBackground(t *testing.T) {
+	classes := []string{"Empty", "helmet", "no_helmet", "no_animal", "no mask", "not_ok", "No-Fire", "not_a_cat", "no_seatbelt", "notebook"}
+	if got := strings.Join(timeline.Background(classes), " "); got != "Empty no_animal No-Fire not_a_cat" {
+		t.Errorf("the background classes are %s", got)
+	}
+}
