@@ -101,6 +101,10 @@ func datasetFields() []Field {
 			Meaning: "Required if some masks or boxes [leave classes unknown](update.md#tags-masks-and-boxes). It excludes older workers, which would treat those classes as absent.",
 		},
 		{
+			Path: "dataset.assisted", Type: TypeBoolean, Default: "false",
+			Meaning: "Some labels of `dataset.train` are guesses that were accepted in the [studio](studio.md#test-set), so no accuracy is estimated by cross-validation.",
+		},
+		{
 			Path: "dataset.faces", Type: TypeBoolean, Default: "false",
 			Meaning: "The images are [faces](faces.md), aligned to the teacher's landmarks. The student keeps these landmarks, and its features have the teacher's width.",
 		},

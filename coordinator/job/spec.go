@@ -56,6 +56,8 @@ type Dataset struct {
 	Partial bool `yaml:"partial" json:"partial,omitempty"` // some masks or boxes leave classes unknown, which earlier workers would learn as absent
 	Faces   bool `yaml:"faces" json:"faces,omitempty"`     // the images are faces, aligned to the teacher's landmarks
 
+	Assisted bool `yaml:"assisted" json:"assisted,omitempty"` // some labels of Train are a model's guesses, so no accuracy is estimated from them
+
 	Sites string `yaml:"sites" json:"sites,omitempty"` // where some of the images were taken, with slashes between the names; "": all are from home
 }
 

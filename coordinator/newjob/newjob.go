@@ -144,12 +144,13 @@ type Progress task.Progress
 
 // Result is what was made.
 type Result struct {
-	Job      string    `json:"job"`             // path of the job file
-	Train    int       `json:"train"`           // images to train on
-	HeldOut  int       `json:"held_out"`        // images to measure accuracies with
-	Refit    bool      `json:"refit,omitempty"` // the last steps learn them too
-	Task     string    `json:"task,omitempty"`  // "": classes
-	Classes  []string  `json:"classes"`         // or the tags, or the bins of a number
+	Job      string    `json:"job"`                // path of the job file
+	Train    int       `json:"train"`              // images to train on
+	HeldOut  int       `json:"held_out"`           // images to measure accuracies with
+	Refit    bool      `json:"refit,omitempty"`    // the last steps learn them too
+	Assisted bool      `json:"assisted,omitempty"` // some labels were given beside a model's guess
+	Task     string    `json:"task,omitempty"`     // "": classes
+	Classes  []string  `json:"classes"`            // or the tags, or the bins of a number
 	LeftOut  []LeftOut `json:"left_out"`
 	Warnings []string  `json:"warnings"`
 	Fallback string    `json:"fallback,omitempty"` // a line with a warning for each default model that is missing

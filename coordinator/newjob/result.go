@@ -91,7 +91,7 @@ func (d draft) overridden(spec *job.Spec) draft {
 func (p planner) result(d draft, timed timing, spec *job.Spec) *Result {
 	s, t := d.split, d.teacher
 	r := &Result{
-		Job: p.jobFile(), Task: d.survey.task, Listing: d.survey.listing, Warnings: p.warnings, Fallback: p.fallback, Missing: p.missing,
+		Job: p.jobFile(), Task: d.survey.task, Listing: d.survey.listing, Warnings: p.warnings, Fallback: p.fallback, Missing: p.missing, Assisted: d.survey.assisted,
 		LeftOut: append(p.leftOut, s.leftOut...),
 		Train:   s.train.images, HeldOut: s.test.images, HeldOutUnlabelled: s.spare.images, Unlabelled: s.unlabelled, Classes: s.classes, Refit: spec.Dataset.Refit,
 		Validation: s.validation.images, Look: t.look, Trials: t.trials, Omitted: t.omitted, Advice: t.advice, InSeries: d.leaks.InSeries, Leaked: d.leaks.Leaked,

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/base/subset"
+	"pupil/internal/data/assisted"
 	"pupil/internal/data/refit"
 	"pupil/internal/learn/learned"
 	"pupil/internal/tools/testbucket"
@@ -71,5 +73,24 @@ func TestLearnedImagesAreNotHeldOut(t *testing.T) {
 	}
 	if h := must(learned.Open(t.Context(), m.work.place(m.d.survey.start))); !slices.Equal(h.Images, final) {
 		t.Errorf("the job's copy of the student knows %d of %d images", len(h.Images), len(final))
+	}
+}
+
+func TestAcceptedGuessesAreNotHeldOut(t *testing.T) {
+	for guessed, held := range map[int]bool{20: true, 50: false} {
+		studio := t.TempDir()
+		images, record := filepath.Join(studio, assisted.Images), assisted.Record{}
+		testfile.Copy(t, images, album(t, map[string][2]int{"rose": {0, 30}, "tulip": {30, 60}}))
+		first := packed(t, Config{Pictures: images})
+		for _, sum := range slices.Concat(first.sums(dataset.SplitTest), subset.Spread(first.sums(dataset.SplitTrain), guessed-first.d.split.test.images)) {
+			record[sum] = assisted.Accepted
+		}
+		if err := record.Add(studio); err != nil {
+			t.Fatal(err)
+		}
+		m := packed(t, Config{Pictures: images})
+		if n := m.d.split.test.images; (n > 0) != held || held && slices.ContainsFunc(m.sums(dataset.SplitTest), record.Has) || !m.d.survey.assisted {
+			t.Errorf("with %d guesses, %d images are held out, or guesses among them", guessed, n)
+		}
 	}
 }

@@ -39,6 +39,7 @@ type survey struct {
 	unlabelled       []dataset.Image
 	checksums        []string        // of unlabelled
 	learned          map[string]bool // the checksums of the images that the initial weights or the teacher have learned
+	assisted         bool            // some labels were given beside a model's guess
 	sites            []string        // the names of those that the user has given
 	atSites          []dataset.Image // their labelled images; the others are among the unlabelled
 	siteSums         []string        // of atSites
@@ -121,6 +122,7 @@ func (p planner) takeSurvey(ctx context.Context) (*survey, error) {
 	err := v.run(ctx)
 	if err == nil {
 		v.markLearned(ctx)
+		err = v.markAssisted(ctx)
 	}
 	return v.survey, err
 }

@@ -130,6 +130,7 @@ type Requirements struct {
 	Task        string // "": classes
 	Train, Test string // where the packed images are, as the job file names them; Test "": nowhere
 	Partial     bool   // some annotations leave classes unknown
+	Assisted    bool   // some labels were given beside a model's guess
 	Sites       string // as in job.Dataset
 	Adapts      bool   // the student learns unlabelled images from these
 	Faces       bool   // the images are faces, aligned to the teacher's landmarks

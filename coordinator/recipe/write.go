@@ -17,6 +17,7 @@ const least, largest = 28, 512
 var dispensable = []string{
 	"wide_statistics", "teacher.head.open", "teacher.head.outliers", "teacher.head.native", "teacher.kept.features", "teacher.kept.sha256", "student.letterbox",
 	"student.compare_start", "views.mosaic_stop", "teacher.head.crowds", "teacher.head.clusters", "views.student.warp", "views.teacher.warp", "teacher.head.check_claims",
+	"dataset.assisted",
 }
 
 // write begins the file afresh, with all that does not depend on the job's length.
@@ -59,6 +60,7 @@ func (r *Recipe) writeDataset() {
 	f.add("dataset.test", w.Test, fmt.Sprintf("%d more, held out from training to measure accuracy", p.Held))
 	f.add("dataset.validation", w.Validation, fmt.Sprintf("%d more, which choose the thresholds, so that the test images only measure", p.Validation))
 	f.add("dataset.partial", w.Partial, "some annotations leave classes unknown")
+	f.add("dataset.assisted", w.Assisted, "some labels are accepted guesses, so the labels are not cross-validated")
 	f.add("dataset.sites", w.Sites, "where the student will be used; some of the images are from there")
 	f.add("dataset.faces", w.Faces, "they are faces, aligned for the teacher; the student remembers how")
 	f.add("dataset.refit_sha256", w.Drawn, "their checksum: any other test set has no part in the training")

@@ -14,6 +14,7 @@ import (
 	"pupil/internal/base/plain"
 	"pupil/internal/base/subset"
 	"pupil/internal/data/annotation"
+	"pupil/internal/data/assisted"
 	"pupil/internal/data/imagefile"
 	"pupil/internal/data/target"
 )
@@ -53,12 +54,16 @@ func (s *Studio) refresh() error {
 	}
 	s.reading.Lock()
 	defer s.reading.Unlock()
-	assisted, err := s.project.assisted()
+	record, err := assisted.Read(s.project.Folder)
 	if err != nil {
 		return err
 	}
+	inPage := func(sum album.Sum) bool {
+		_, recorded := record.Kind(sum.String())
+		return recorded
+	}
 	if !s.project.located.Load() {
-		s.album.Reserve(assisted)
+		s.album.Reserve(inPage)
 		return nil
 	}
 	choices, err := s.project.Choices()
@@ -68,7 +73,7 @@ func (s *Studio) refresh() error {
 	now, err := s.readAnnotations(s.annotations.Load())
 	if err == nil {
 		s.annotations.Store(now)
-		s.album.Reserve(now.reserved(assisted))
+		s.album.Reserve(now.reserved(inPage))
 		s.assistant.Set(now.folder(choices.words()))
 	}
 	return err
@@ -145,7 +150,7 @@ func mixed(images []annotated) []annotated {
 func (a *annotations) probes() []annotated { return subset.Spread(a.where(measures), album.TestBatch) }
 
 // reserved says which images the test set must leave: those that the user has annotated in the page, and a few of each class.
-func (a *annotations) reserved(assisted func(album.Sum) bool) func(album.Sum) bool {
+func (a *annotations) reserved(inPage func(album.Sum) bool) func(album.Sum) bool {
 	reserved, examples := map[album.Sum]bool{}, map[string]int{}
 	for _, m := range mixed(a.where(learned)) {
 		classes := map[string]bool{}
@@ -157,7 +162,7 @@ func (a *annotations) reserved(assisted func(album.Sum) bool) func(album.Sum) bo
 			examples[class]++
 			needed = needed || examples[class] <= album.FewLabels
 		}
-		reserved[m.sum] = reserved[m.sum] || needed || assisted(m.sum)
+		reserved[m.sum] = reserved[m.sum] || needed || inPage(m.sum)
 	}
 	return func(sum album.Sum) bool { return reserved[sum] }
 }

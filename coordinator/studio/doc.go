@@ -9,7 +9,7 @@
 //	studio.json                   what the user has chosen
 //	dismissed.json                findings that the user has rejected
 //	test.json                     the test set, by checksum; see album.TestSet
-//	assisted.txt                  the checksums of images that were labelled with a guess in sight
+//	assisted.txt                  the checksums of images that were labelled with a guess in sight; see package assisted
 //	classes.json                  the classes in the order of their digits
 //	history.jsonl                 the edits that can be undone
 //	address.json                  the page's port and secret

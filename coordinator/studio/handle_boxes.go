@@ -12,6 +12,7 @@ import (
 	"pupil/internal/album"
 	"pupil/internal/app/assist"
 	"pupil/internal/base/plural"
+	"pupil/internal/data/assisted"
 	"pupil/internal/data/target"
 	"pupil/internal/task/prelabel"
 )
@@ -205,7 +206,13 @@ func (s *Studio) annotate(ctx context.Context, e *edit, l labelling) (version st
 	}
 	text, err := readText(labelFile(m.path))
 	if err != nil || !m.test {
-		return versionOf(text), cmp.Or(err, p.noteAssisted(sums))
+		kind := assisted.Own
+		if guesses, _ := s.assistant.Guesses(); open(m) {
+			if _, shown := guesses[sums[0]]; shown {
+				kind = assisted.Accepted // even a corrected image keeps the edges and the omissions of the guess
+			}
+		}
+		return versionOf(text), cmp.Or(err, assisted.Record{sums[0].String(): kind}.Add(p.Folder))
 	}
 	return versionOf(text), p.markTest(e, sums, true)
 }

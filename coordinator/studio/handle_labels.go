@@ -1,6 +1,7 @@
 package studio
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 	"time"
 
 	"pupil/internal/album"
+	"pupil/internal/data/assisted"
 )
 
 // editing wraps a route that changes the images' folders: the album reads them again before the page gets its answer.
@@ -51,24 +53,49 @@ func (s *Studio) board(w http.ResponseWriter, r *http.Request) (any, error) {
 	return map[string]any{"revision": revision, "sections": append([]album.Section{}, sections...)}, err
 }
 
+// guessedMove is a move with the guess that the page has shown: "" for none, and nil if the request does not say.
+type guessedMove struct {
+	move
+	Guess *string `json:"guess"`
+}
+
 // label moves images, each to its own class, as one edit.
 func (s *Studio) label(w http.ResponseWriter, r *http.Request) (any, error) {
-	var moves []move
-	if err := read(w, r, &moves); err != nil {
+	var given []guessedMove
+	if err := read(w, r, &given); err != nil {
 		return nil, err
+	}
+	moves := make([]move, len(given))
+	for i, m := range given {
+		moves[i] = m.move
 	}
 	if err := s.project.findFolders(moves); err != nil {
 		return nil, err
 	}
-	var paths []album.Path
-	for _, m := range moves {
-		paths = append(paths, album.Path(m.Picture))
-	}
-	if err := s.project.noteAssisted(s.album.Guessed(paths)); err != nil {
+	if err := cmp.Or(s.noteAssisted(given), s.settle()); err != nil {
 		return nil, err
 	}
 	names, err := s.project.move(moves)
 	return places(moves, names), err
+}
+
+// noteAssisted records the labels that are given with a guess in sight.
+func (s *Studio) noteAssisted(moves []guessedMove) error {
+	paths, record := make([]album.Path, len(moves)), assisted.Record{}
+	for i, m := range moves {
+		paths[i] = album.Path(m.Picture)
+	}
+	sums, guesses := s.album.Guesses(paths)
+	for i, m := range moves {
+		switch guess := *cmp.Or(m.Guess, new(guesses[paths[i]])); guess {
+		case "":
+		case m.To:
+			record[sums[paths[i]].String()] = assisted.Accepted
+		default:
+			record[sums[paths[i]].String()] = assisted.Corrected
+		}
+	}
+	return record.Add(s.project.Folder)
 }
 
 // places returns where moved images are now.

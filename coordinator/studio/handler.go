@@ -36,7 +36,7 @@ type State struct {
 	Redo  string       `json:"redo"`
 
 	Order []string    `json:"order"` // the classes by their digits; "": a free one
-	News  *album.News `json:"news"`  // since the newest student; null: there is none
+	News  *album.News `json:"news"`  // since the student in use was trained; null: there is none
 }
 
 // route answers a request with a value for JSON.
@@ -79,7 +79,7 @@ func (s *Studio) routes() map[string]route {
 		"GET /students/{n}":            s.student,
 		"GET /students/{n}/about/{id}": s.aboutExport,
 		"POST /students/{n}/best":      s.chooseModel,
-		"POST /students/show":          s.show,
+		"POST /students/show":          s.deciding(s.show),
 		"POST /students/remove":        s.deciding(s.removeStudent),
 		"GET /mistakes/{n}":            s.mistakes,
 		"POST /try":                    s.try,
@@ -193,11 +193,11 @@ func (s *Studio) state(http.ResponseWriter, *http.Request) (any, error) {
 	if st.Students, err = p.students(); err != nil {
 		return nil, err
 	}
-	if len(st.Students) > 0 {
-		st.News = s.news(st.Students[0])
-	}
 	if st.Shown, err = p.shown(); err != nil {
 		return nil, err
+	}
+	if st.Shown > 0 {
+		st.News = s.news(st.Shown)
 	}
 	if s.config.Cluster != nil {
 		st.Cluster = s.config.Cluster.Name

@@ -14,6 +14,7 @@ import (
 	"pupil/internal/album"
 	"pupil/internal/base/plural"
 	"pupil/internal/charset"
+	"pupil/internal/data/assisted"
 )
 
 // AddClass makes a class, and returns its name as it is written.
@@ -241,12 +242,15 @@ func (p *Project) settings(ctx context.Context) (s album.Settings, err error) {
 	if s.Test, err = p.testSet(); err != nil {
 		return s, err
 	}
-	students, err := p.students()
+	if s.Assisted, err = assisted.Read(p.Folder); err != nil {
+		return s, err
+	}
+	shown, err := p.shown()
 	if err != nil {
 		return s, err
 	}
-	if len(students) > 0 {
-		if then, err := p.snapshot(ctx, students[0]); err == nil { // else no image is marked as new
+	if shown > 0 {
+		if then, err := p.snapshot(ctx, shown); err == nil { // else no image is marked as new
 			s.Known = then.Classes
 		}
 	}

@@ -19,6 +19,7 @@ import (
 	"pupil/internal/base/disk"
 	"pupil/internal/base/plural"
 	"pupil/internal/base/system"
+	"pupil/internal/data/assisted"
 	"pupil/storage/dataset"
 )
 
@@ -51,6 +52,11 @@ func (s *Studio) prepare(ctx context.Context, there *remote.Client, number int, 
 	}
 	if err != nil {
 		return err
+	}
+	if record := p.training(number, assisted.File); isThere(p.path(assisted.File)) && !isThere(record) { // where the planner looks for it
+		if err := linkOrCopy(p.path(assisted.File), record); err != nil {
+			return err
+		}
 	}
 	if s.config.Cluster != nil {
 		if err := planOnCluster(ctx, there, &c); err != nil {

@@ -122,8 +122,9 @@ func (s *Studio) soFar(ctx context.Context, number int, run storage.Bucket, step
 
 // watch chooses the best images that there are.
 func (s *Studio) watch(ctx context.Context, number int) (w watched) {
+	then, _ := s.project.snapshot(ctx, number) // the result reports a damaged one
 	if !s.project.located.Load() {
-		return s.watchClasses(ctx, number)
+		return s.watchClasses(ctx, number, then.Used)
 	}
 	a := s.annotations.Load()
 	guesses, _ := s.assistant.Guesses()
@@ -133,7 +134,7 @@ func (s *Studio) watch(ctx context.Context, number int) (w watched) {
 			guessed[i].boxes = append(guessed[i].boxes, target.Box{Class: b.Class, Box: b.Box})
 		}
 	}
-	switch w = (watched{measure: onTest, images: a.where(measures)}); {
+	switch w = (watched{measure: onTest, images: a.where(func(m annotated) bool { return measures(m) && !then.Used[m.sum] })}); {
 	case len(w.images) >= album.LeastTest:
 	case len(guessed) > 0:
 		w.measure, w.images = onGuesses, guessed
@@ -145,10 +146,10 @@ func (s *Studio) watch(ctx context.Context, number int) (w watched) {
 }
 
 // watchClasses also links the images, so that they stay put while the user labels.
-func (s *Studio) watchClasses(ctx context.Context, number int) (w watched) {
+func (s *Studio) watchClasses(ctx context.Context, number int, used map[album.Sum]bool) (w watched) {
 	var tiles []album.Tile // whose Guess is their label
 	for _, m := range s.album.TestImages() {
-		if m.Label != "" {
+		if m.Label != "" && !used[m.Sum] {
 			tiles = append(tiles, album.Tile{Path: m.Files[0].Path, Guess: m.Label})
 		}
 	}

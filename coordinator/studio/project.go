@@ -14,19 +14,19 @@ import (
 	"pupil/internal/base/disk"
 	"pupil/internal/base/filekind"
 	"pupil/internal/base/system"
+	"pupil/internal/data/assisted"
 	"pupil/internal/data/matters"
 	"pupil/internal/learn/unsure"
 )
 
 // The names in a project's folder.
 const (
-	imagesFolder  = "pictures"
+	imagesFolder  = assisted.Images
 	removedFolder = "removed"
 	uploadsFolder = "uploads"
 	choicesFile   = "studio.json"
 	dismissedFile = "dismissed.json"
 	testFile      = "test.json"
-	assistedFile  = "assisted.txt"
 	orderFile     = "classes.json"
 	historyFile   = "history.jsonl"
 	addressFile   = "address.json"

@@ -10,24 +10,35 @@ import (
 
 	"pupil/coordinator/wire"
 	"pupil/internal/album"
+	"pupil/internal/base/subset"
 	"pupil/internal/learn/confidence"
 )
 
 // score is how a student does on the test set.
 type score struct {
 	album.Score
-	Seen    int      `json:"seen"`    // test images that were drawn only after it had trained on them
+	Seen    int      `json:"seen"`    // test images that are left out, since they were drawn only after it had trained on them
 	Changed int      `json:"changed"` // test labels that were changed after it had been measured on them
 	Lacks   []string `json:"lacks"`   // classes of the test set that it does not know; their images count as wrong
 
 	answers []Answer
 }
 
-// score returns nil while the test set has too few labels.
+// score returns nil while the test set has too few labels. If too few of these are new to the student, only Seen is set.
 func (s *Studio) score(ctx context.Context, r *Result) (*score, error) {
 	images, err := s.testImages(ctx)
-	if err != nil || len(images) == 0 {
+	if images = slices.DeleteFunc(images, func(m album.TestImage) bool { return m.Label == "" }); err != nil || len(images) < album.LeastTest {
 		return nil, err
+	}
+	then, err := s.project.snapshot(ctx, r.Number)
+	if err != nil {
+		return nil, err
+	}
+	all := len(images)
+	images = slices.DeleteFunc(images, func(m album.TestImage) bool { return then.Used[m.Sum] })
+	out, labels := &score{Seen: all - len(images), Lacks: []string{}}, map[album.Sum]string{}
+	if len(images) < album.LeastTest {
+		return out, nil
 	}
 	guesses, err := s.predictions(ctx, r.Number, images)
 	if err != nil {
@@ -37,22 +48,9 @@ func (s *Studio) score(ctx context.Context, r *Result) (*score, error) {
 	if err != nil {
 		return nil, err
 	}
-	total := album.ScoreOf(images, func(sum album.Sum) string { return names.now(guesses[sum].Class) })
-	if total == nil {
-		return nil, nil
-	}
-	then, err := s.project.snapshot(ctx, r.Number)
-	if err != nil {
-		return nil, err
-	}
-	out, labels := &score{Score: *total, Lacks: []string{}}, map[album.Sum]string{}
+	out.Score = *album.ScoreOf(images, func(sum album.Sum) string { return names.now(guesses[sum].Class) })
 	for _, m := range images {
-		if m.Label == "" {
-			continue
-		}
-		if labels[m.Sum] = m.Label; then.Used[m.Sum] {
-			out.Seen++
-		}
+		labels[m.Sum] = m.Label
 		if !slices.Contains(r.Names, m.Label) && !slices.Contains(out.Lacks, m.Label) {
 			out.Lacks = append(out.Lacks, m.Label)
 		}
@@ -132,6 +130,7 @@ type tested struct {
 	*Result
 	Test    *score            `json:"test"`
 	Found   *boxScore         `json:"found"`   // in place of Test
+	Learned bool              `json:"learned"` // it has trained on so many test images that the others cannot measure it
 	Renamed map[string]string `json:"renamed"` // its own names of the classes, with those that they have now
 }
 
@@ -143,22 +142,29 @@ func (s *Studio) tested(ctx context.Context, number int) (t tested, err error) {
 		return t, err
 	}
 	if s.project.located.Load() {
-		t.Found, err = s.testBoxes(ctx, number)
+		if t.Found, err = s.testBoxes(ctx, number); t.Found != nil && t.Found.Images == 0 {
+			t.Found, t.Learned = nil, true
+		}
 		t.Mistakes = len(boxMistakes(t.Found))
-	} else if t.Test, err = s.score(ctx, t.Result); t.Test != nil {
+	} else if t.Test, err = s.score(ctx, t.Result); t.Test != nil && t.Test.Of == 0 {
+		t.Test, t.Learned = nil, true
+	} else if t.Test != nil {
 		t.Classes, t.Mistakes = recalls(t.Test.answers), len(wrong(t.Test.answers))
 	}
 	return t, err
 }
 
-// beats reports whether a student is better than another, without the advantage of having seen more test images. On the test set, a class that a student
-// lacks counts against it.
+// beats reports whether a student is better than another on the same images. On the test set, a class that a student lacks counts against it, so a test set
+// without that class cannot speak for it.
 func (t tested) beats(other tested) bool {
+	fair := func(lacks []string) bool { return len(subset.Without(other.Names, slices.Concat(t.Names, lacks))) == 0 }
 	switch {
+	case t.Learned != other.Learned:
+		return false
 	case t.Found != nil && other.Found != nil:
-		return t.Found.Seen <= other.Found.Seen && t.Found.Value > other.Found.Value
+		return fair(t.Found.Lacks) && t.Found.Seen == other.Found.Seen && t.Found.Value > other.Found.Value
 	case t.Test != nil && other.Test != nil:
-		return t.Test.Seen <= other.Test.Seen && t.Test.Right > other.Test.Right
+		return fair(t.Test.Lacks) && t.Test.Seen == other.Test.Seen && t.Test.Right > other.Test.Right
 	case !slices.Equal(t.Names, other.Names): // each has its own held-out images, so only a clear lead in the shared classes counts
 		low, _ := t.recallOf(other.Names)
 		_, high := other.recallOf(t.Names)

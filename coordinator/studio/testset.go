@@ -1,20 +1,17 @@
 package studio
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io/fs"
 	"net/http"
-	"os"
 	"slices"
 	"strings"
 
 	"pupil/internal/album"
-	"pupil/internal/base/disk"
 	"pupil/internal/base/plural"
+	"pupil/internal/data/assisted"
 )
 
 func (p *Project) testSet() (album.TestSet, error) { return readMap[album.Sum, bool](p.path(testFile)) }
@@ -57,47 +54,14 @@ func (s *Studio) blind() map[Picture]bool {
 	return waiting
 }
 
-// noteAssisted records images that the user has labelled while seeing a guess. Such labels would flatter every score, so they stay in training.
-func (p *Project) noteAssisted(sums []album.Sum) error {
-	var lines []byte
-	for _, sum := range sums {
-		lines = fmt.Appendln(lines, sum)
-	}
-	f, err := disk.OpenFile(p.path(assistedFile), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644)
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(lines)
-	return errors.Join(err, f.Close())
-}
-
-// allAssisted starts the assistedFile of a project that an earlier build has labelled images in, without recording which.
-const allAssisted = "any\n"
-
-// markEarlierLabels writes that file, if the history calls for it.
+// markEarlierLabels marks all labels as assisted if an earlier build has labelled images without recording which.
 func (p *Project) markEarlierLabels() error {
 	for _, e := range p.history.done {
-		if strings.HasPrefix(e.Title, "labelled ") && !isThere(p.path(assistedFile)) {
-			return disk.Write(p.path(assistedFile), 0o644, disk.Bytes([]byte(allAssisted)))
+		if strings.HasPrefix(e.Title, "labelled ") && !isThere(p.path(assisted.File)) {
+			return assisted.Record{assisted.Any: assisted.Accepted}.Add(p.Folder)
 		}
 	}
 	return nil
-}
-
-// assisted returns a function that says whether noteAssisted has recorded an image.
-func (p *Project) assisted() (func(album.Sum) bool, error) {
-	data, err := os.ReadFile(p.path(assistedFile))
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, err
-	}
-	all, noted := bytes.HasPrefix(data, []byte(allAssisted)), map[album.Sum]bool{}
-	for text := range bytes.FieldsSeq(data) {
-		var sum album.Sum
-		if sum.UnmarshalText(text) == nil { // a kill may have cut a line short
-			noted[sum] = true
-		}
-	}
-	return func(sum album.Sum) bool { return all || noted[sum] }, nil
 }
 
 // hasLabel reports whether an image, or a copy of it, has a class or boxes.

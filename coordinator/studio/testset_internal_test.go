@@ -3,6 +3,8 @@ package studio
 import (
 	"bytes"
 	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -12,6 +14,7 @@ import (
 
 	"pupil/coordinator/newjob"
 	"pupil/internal/album"
+	"pupil/internal/data/assisted"
 	"pupil/internal/data/target"
 	"pupil/internal/ops/freeport"
 	"pupil/internal/tools/testdisk"
@@ -78,7 +81,11 @@ func TestDraw(t *testing.T) {
 
 	post(t, s, "/undo", nil)
 	sums, _ := s.album.Identify(t.Context(), s.album.Listing().Files)
-	if err := s.project.noteAssisted(sums); err != nil {
+	record := assisted.Record{}
+	for _, sum := range sums {
+		record[sum.String()] = assisted.Accepted
+	}
+	if err := record.Add(s.project.Folder); err != nil {
 		t.Fatal(err)
 	}
 	if got := draw(t, s, 30); got[album.Unsorted] != 30 {
@@ -187,16 +194,52 @@ func TestScores(t *testing.T) {
 	trainConstant(t, s, 2, 1, "rosa", "tulip", "aster")
 	trainConstant(t, s, 3, 0, "rosa", "tulip", "aster")
 	trainConstant(t, s, 4, 0, "tulip", "rosa", "aster")
-	for number, want := range map[int]string{1: "20 [aster]", 2: "20 []", 3: "0 []"} {
+	if got, err := s.tested(t.Context(), 3); err != nil || got.Test.Right != roses || got.Test.Of != 20+due || got.Test.Seen > 0 || len(got.Test.Lacks) > 0 {
+		t.Errorf("student 3: %+v, error %v", got.Test, err)
+	}
+	for number, lacks := range map[int]int{1: 1, 2: 0} { // only the asters are new to these
 		got, err := s.tested(t.Context(), number)
-		if err != nil || got.Test.Right != roses || got.Test.Of != 20+due || fmt.Sprint(got.Test.Seen, got.Test.Lacks) != want {
-			t.Errorf("student %d: %+v, error %v", number, got.Test, err)
+		if err != nil || got.Learned != (due < album.LeastTest) || !got.Learned && (got.Test.Of != due || got.Test.Seen != 20 || len(got.Test.Lacks) != lacks) {
+			t.Errorf("student %d, with %d new test images: %+v, error %v", number, due, got.Test, err)
 		}
 	}
 	for before, want := range map[int]int{1: 4, 2: 4, 3: 3} {
 		if got := s.better(t.Context(), 4, before); got != want {
 			t.Errorf("of the students %d and 4, %d is in use", before, got)
 		}
+	}
+}
+
+// A test set without the new class cannot keep the old student in use. If the user goes back to it, the update is offered again.
+func TestNewClassOutsideTestSet(t *testing.T) {
+	s := start(t, openTest(t))
+	fill(t, s, "rose", 0, 60)
+	fill(t, s, "tulip", 60, 70)
+	draw(t, s, 20)
+	trainConstant(t, s, 1, 0, "rose", "tulip")
+	fill(t, s, "aster", 70, 80)
+	trainConstant(t, s, 2, 1, "aster", "rose", "tulip")
+	if got := s.better(t.Context(), 2, 1); got != 2 {
+		t.Errorf("student %d is in use", got)
+	}
+	post(t, s, "/students/show", 1)
+	st, err := s.routes()["GET /state"](nil, httptest.NewRequest(http.MethodGet, "/state", nil))
+	if err != nil || !reflect.DeepEqual(st.(State).News, &album.News{Images: 10, Classes: []string{"aster"}}) {
+		t.Errorf("the state is %+v, error %v", st, err)
+	}
+}
+
+func TestLabelsBesideGuessesAreRecorded(t *testing.T) {
+	s := start(t, openTest(t))
+	fill(t, s, album.Unsorted, 0, 3)
+	var moves []guessedMove
+	for n, guess := range []string{"", "rose", "tulip"} {
+		moves = append(moves, guessedMove{move{Picture{album.Unsorted, fmt.Sprint(n, ".png")}, "rose"}, &guess})
+	}
+	post(t, s, "/label", moves)
+	want := assisted.Record{album.SumOf(drawn(t, 1)).String(): assisted.Accepted, album.SumOf(drawn(t, 2)).String(): assisted.Corrected}
+	if got, err := assisted.Of(s.project.path(imagesFolder)); err != nil || !reflect.DeepEqual(got, want) {
+		t.Errorf("the record is %v, error %v", got, err)
 	}
 }
 

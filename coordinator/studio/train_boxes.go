@@ -194,6 +194,14 @@ func (s *Studio) testBoxes(ctx context.Context, number int) (*boxScore, error) {
 	if err != nil || len(images) < album.LeastTest {
 		return nil, missing(err)
 	}
+	then, err := p.snapshot(ctx, number)
+	if err != nil {
+		return nil, err
+	}
+	all := len(images)
+	if images = slices.DeleteFunc(images, func(m annotated) bool { return then.Used[m.sum] }); len(images) < album.LeastTest {
+		return &boxScore{Seen: all - len(images)}, nil
+	}
 	s.scoring.Lock()
 	defer s.scoring.Unlock()
 	key := func(m annotated) string { return fmt.Sprint(number, made.ModTime(), m.sum) }
@@ -209,25 +217,22 @@ func (s *Studio) testBoxes(ctx context.Context, number int) (*boxScore, error) {
 	}
 
 	names, err := p.names(number)
-	then, unread := p.snapshot(ctx, number)
-	if err := cmp.Or(err, unread); err != nil {
+	if err != nil {
 		return nil, err
 	}
-	predictions, marks, seen := []task.Prediction{}, map[album.Sum]string{}, 0
+	predictions, marks := []task.Prediction{}, map[album.Sum]string{}
 	for _, m := range images {
 		var places []target.Rect
 		for _, b := range m.boxes {
 			places = append(places, b.Box)
 		}
-		if predictions, marks[m.sum] = append(predictions, s.detected[key(m)]), versionOf(fmt.Sprint(places)); then.Used[m.sum] {
-			seen++
-		}
+		predictions, marks[m.sum] = append(predictions, s.detected[key(m)]), versionOf(fmt.Sprint(places))
 	}
 	out, err := scoreBoxes(images, predictions, names)
 	if err != nil || out.Images == 0 {
 		return nil, err
 	}
-	out.Seen = seen
+	out.Seen = all - len(images)
 	out.Changed, err = p.relabelled(number, marks, func(then, now string) bool { return then != now })
 	return out, err
 }

@@ -157,8 +157,8 @@ func (s *Studio) begin(number int) {
 			err = s.execute(ctx, number, stop)
 		}
 		if err == nil && s.project.finished(number) {
-			err = s.settle()
 			shown = s.better(ctx, number, shown)
+			err = cmp.Or(s.project.choose(func(c *Choices) { c.Shown = shown }), s.settle())
 		}
 		s.mu.Lock()
 		defer s.mu.Unlock()
@@ -166,12 +166,7 @@ func (s *Studio) begin(number int) {
 		case s.closing(): // it continues when the studio is opened again
 		case err == nil, ctx.Err() != nil:
 			s.now = nil
-			err = s.project.choose(func(c *Choices) {
-				c.Wanted = 0
-				if s.project.finished(number) {
-					c.Shown = shown
-				}
-			})
+			err = s.project.choose(func(c *Choices) { c.Wanted = 0 })
 		default:
 			s.now.Stage, s.now.Error = stageFailed, err.Error()
 			s.config.Logger.Error("the training", "number", number, "err", err) // the page shortens the message

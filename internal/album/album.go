@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"pupil/internal/data/assisted"
 	"pupil/internal/learn/sorter"
 	"pupil/internal/models/stock"
 )
@@ -32,7 +33,8 @@ type Settings struct {
 	Dismissed map[string][]string // the sums of images that are fine, by the kind of finding that is not to be shown for them
 	Off       bool                // neither network runs, because the labels are not classes
 	Test      TestSet
-	Known     map[Sum]string // the images when the last student was trained, with their folders if known; nil: there is no student
+	Assisted  assisted.Record
+	Known     map[Sum]string // the images when the student in use was trained, with their folders if known; nil: there is no student
 }
 
 // Album is safe for concurrent use.
@@ -252,7 +254,7 @@ type Status struct {
 	WordsError string           `json:"words_error"` // why they cannot
 	OpenGroups int              `json:"open_groups"` // groups without any label, if so many images are in them that classes may be missing
 	Estimate   *sorter.Estimate `json:"estimate"`    // nil: too few labels
-	NewScenes  float64          `json:"new_scenes"`  // the accuracy to expect there, if the images come in series; else 0
+	InSeries   bool             `json:"in_series"`   // the images come in series, so new scenes are harder
 
 	Findings map[string]int `json:"findings"` // by the name of their board
 	Twins    [][2]string    `json:"twins"`    // classes that may be one
@@ -268,7 +270,7 @@ func (a *Album) Status() Status {
 	s := Status{
 		Revision: a.revision, Settled: a.finished(), Pictures: len(pool.Files), Teacher: a.progress(a.teacher, true), Reader: a.progress(a.reader, a.settings.Words),
 		Guesses: map[string]int{}, ByWords: a.sorted.byWords, WordsError: a.sorted.wordsError, OpenGroups: a.sorted.openGroups, Estimate: a.sorted.estimate,
-		NewScenes: a.reviewed.newScenes, Findings: map[string]int{}, Twins: a.reviewed.twins, Test: v.testStatus(),
+		InSeries: a.reviewed.inSeries, Findings: map[string]int{}, Twins: a.reviewed.twins, Test: v.testStatus(),
 	}
 	for _, f := range pool.Files {
 		if f.label < 0 {

@@ -20,7 +20,7 @@ type reviewed struct {
 	findings           []finding
 	begun              bool // the images to label next are the rest of an earlier list
 	twins              [][2]string
-	newScenes          float64
+	inSeries           bool
 }
 
 // finding is a [review.Finding] by paths. It holds for the files that are still there.
@@ -87,9 +87,7 @@ func (a *Album) review(ctx context.Context, outdate context.CancelFunc) (*review
 	for _, t := range report.Twins {
 		r.twins = append(r.twins, [2]string{classes[t.Classes[0]], classes[t.Classes[1]]})
 	}
-	if report.InSeries && report.Accuracy != nil {
-		r.newScenes = report.Accuracy.Scenes
-	}
+	r.inSeries = report.InSeries && report.Accuracy != nil
 	return r, nil
 }
 

@@ -108,6 +108,10 @@ func (a *Album) sort(ctx context.Context) (*sorted, error) {
 		return s, nil
 	}
 	set := sorter.Set{Classes: len(listing.Classes), Features: seen.features, Labels: seen.labels, Test: test.features}
+	for _, sum := range seen.sums {
+		kind, _ := settings.Assisted.Kind(Sum(sum).String())
+		set.Assisted = append(set.Assisted, kind)
+	}
 	var novel []float32
 	var batches []sorter.Member
 	var guesses []sorter.Guess

@@ -76,16 +76,20 @@ func (a *Album) SumsSoFar(files []File) []Sum {
 	return sums
 }
 
-// Guessed returns the sums of those among some images that the teacher has a guess for.
-func (a *Album) Guessed(paths []Path) (sums []Sum) {
+// Guesses returns the sums of some images, as SumsSoFar does, and the teacher's guesses for them.
+func (a *Album) Guesses(paths []Path) (sums map[Path]Sum, guesses map[Path]string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	for _, p := range a.known(paths) {
-		if a.sorted.verdicts[p.sum].guess != "" {
-			sums = append(sums, Sum(p.sum))
+	sums, guesses = map[Path]Sum{}, map[Path]string{}
+	for _, path := range paths {
+		sums[path] = 0
+	}
+	for _, f := range a.listing.Files {
+		if _, wanted := sums[f.Path]; wanted {
+			sums[f.Path], guesses[f.Path] = a.sumOf(f), a.view().verdict(f).guess
 		}
 	}
-	return sums
+	return sums, guesses
 }
 
 // Find returns the files with a content, among those that have been read.

@@ -122,7 +122,7 @@ func (e *evaluation) spared(ctx context.Context, m *Model) (Features, error) {
 // crossValidate measures heads on the features of two networks that have not learned the labels: the teacher, and the student before its first step.
 func (e *evaluation) crossValidate(ctx context.Context) (*wire.CrossValidation, error) {
 	j := e.job
-	if known, err := e.knowsTraining(ctx, j.Spec.Teacher.Model); known || err != nil {
+	if known, err := e.knowsTraining(ctx, j.Spec.Teacher.Model); known || j.Spec.Dataset.Assisted || err != nil {
 		return nil, err
 	}
 	trial, err := Try(ctx, j, e.extraction(ctx))

@@ -24,7 +24,7 @@ export const boards = {
   wrong: { title: "Wrong labels?", large: true, hint: "The teacher disagrees with these labels. You decide.", none: "No label looks wrong." },
   duplicates: { title: "Duplicates", hint: "The same image several times, perhaps resized or cropped.", none: "There are no duplicates." },
   odd: { title: "Odd images", large: true, hint: "These may not belong here.", none: "No image looks odd." },
-  new: { title: "New images", rows: 2, hint: "These were added after the last student was trained.", none: "There are no new images." },
+  new: { title: "New images", rows: 2, hint: "These were added after the student in use was trained.", none: "There are no new images." },
   novel: { title: "A new class?", rows: 2, hint: "These resemble each other more than any of your classes. Label a few, with a new name or an old one.", none: "Every group fits a class." },
   test: {
     title: "Test set", hint: "Random images that you label without seeing a guess. They stay out of training, and measure the teacher and every student.",
@@ -212,7 +212,7 @@ function heading(section, shown) {
     parts.push(button(`✓ Accept ${whole(shown.length)}`, () => actions.accept(shown), small));
   } else if (section.key.startsWith("group")) {
     const all = section.pictures.length, folded = shown.length < all, name = (images) => { grid.clear(); actions.name(images); };
-    if (section.class) parts.push(button(`✓ ${folded ? `These ${shown.length}: ` : ""}${section.class}`, () => label(shown, () => section.class), small));
+    if (section.class) parts.push(button(`✓ ${folded ? `These ${shown.length}: ` : ""}${section.class}`, () => label(shown.map((p) => ({ ...p, guess: section.class })), () => section.class), small));
     parts.push(button(`Label all ${whole(all)} …`, () => { if (folded) actions.fold(section); name(section.pictures); }, { ...small, "data-label": folded ? "all" : "shown" }));
     if (folded) parts.push(button(`Only these ${shown.length} …`, () => name(shown), { className: "small wide", "data-label": "shown" }));
     if (query.show === "novel") parts.push(button(dismissible.novel, () => actions.keep(section.pictures), small));

@@ -19,7 +19,6 @@ export function ofStudent(r) {
 
 /** @returns {{ figure: string, basis: string, range?: string, caveat?: string }} */
 function ofClassifier({ test, accuracy: a, unlabelled }) {
-  if (test?.seen) return { ...tested(test), range: "", caveat: `It saw ${whole(test.seen)} of the test images in training, so this figure may be too high.` };
   if (test) return tested(test);
   if (a?.accuracy == null) {
     return a?.range ? { figure: span(a.range), basis: "An estimate: there were too few labels to hold some out." } : { figure: "–", basis: "Label a test set to measure it." };
@@ -37,7 +36,7 @@ export const starred = (r) => ofStudent(r).figure + (ofStudent(r).caveat ? "*" :
 
 /** @returns {{ figure?: string, basis: string, range?: string }} */
 export function ofTeacher({ album, classes }) {
-  const { estimate: e, teacher, test } = album, series = album.new_scenes ? " Your images come in series, so expect less on new scenes." : "";
+  const { estimate: e, teacher, test } = album, series = album.in_series ? " Your images come in series, so expect less on new scenes." : "";
   if (teacher.stage === "off") return { basis: "There is no teacher: the student learns only from your labels." };
   if (!album.pictures || teacher.stage === "failed") return { basis: "" };
   if (classes.length > 300) return { basis: "The teacher guesses for up to 300 classes." }; // sorter.MaxClasses
@@ -45,5 +44,5 @@ export function ofTeacher({ album, classes }) {
   if (e) return { figure: percent(e.accuracy), basis: `${e.labels < 100 ? "A rough estimate" : "An estimate"}${album.unsorted ? ", if no class is missing" : ""}.${series}` };
   if (album.by_words) return { basis: "Guesses from class names have no estimate. Label three images of each class, or a test set." };
   if (album.open_groups) return { basis: `The accuracy is estimated once most groups have a label; ${count(album.open_groups, "has", "have")} none.` };
-  return { basis: classes.length < 2 ? "Label images of at least two classes." : "Label a few images of each class to see the accuracy." };
+  return { basis: classes.length < 2 ? "Label images of at least two classes." : "To see the accuracy, label a test set. Labels that you gave beside a guess cannot show it." };
 }

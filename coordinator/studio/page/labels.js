@@ -22,5 +22,5 @@ export async function meant(name) {
 /** labelling returns the request that gives each image the class that to() returns. @returns {[path: string, body: any]} */
 export function labelling(images, to) {
   if (images.every((p) => p.test)) return ["/test/label", Object.fromEntries(images.map((p) => [p.test, to(p)]))];
-  return ["/label", images.map((p) => ({ class: p.class, name: p.name, to: to(p) }))];
+  return ["/label", images.map((p) => ({ class: p.class, name: p.name, to: to(p), guess: p.guess ?? "" }))];
 }

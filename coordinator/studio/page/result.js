@@ -50,7 +50,6 @@ function onTestSet({ test, verdict }) {
     verdict?.state === "failed" && "Training made no measurable improvement.",
     gap !== null && (gap ? `It gets ${whole(Math.abs(gap))} ${gap > 0 ? "more" : "fewer"} of the test images right than the teacher.` : "It gets as many test images right as the teacher."),
     test.lacks.length && `It does not know ${test.lacks.join(", ")}, so those images count as wrong.`,
-    test.seen && "A student that starts afresh, and not from this one, will have seen no test image.",
     `With ${count(test.of, "test image")}, a difference of a few can be chance. Add more to the test set to tell close students apart.`,
   ].filter(Boolean);
 }
@@ -58,6 +57,9 @@ function onTestSet({ test, verdict }) {
 function findings(r) {
   const verdict = (r.verdict?.brief ?? r.verdict?.findings ?? []).filter((f) => !f.includes(r.verdict.mistakes || "\n"));
   const all = part()?.findings(r) ?? (r.test ? onTestSet(r) : verdict), left = r.left_out ?? [];
+  const seen = (r.found ?? r.test)?.seen, afresh = "All of them can measure a student that starts afresh, and not from this one.";
+  if (r.learned) all.push(`It trained on the test images before they were set aside, so they cannot measure it. ${afresh}`);
+  if (seen) all.push(`Its score leaves out ${count(seen, "test image")} that it trained on. ${afresh}`);
   if (left.length) all.push(`${count(left.length, "image was", "images were")} left out: ${left.slice(0, 3).map((l) => `${l.picture} (${l.reason})`).join(", ")}${left.length > 3 ? ", …" : "."}`);
   return all;
 }
@@ -120,7 +122,7 @@ function mistake(m, tested) {
     item.append(button("Change my label …", async () => {
       const detail = tested ? "This changes the test set, and so every score. Do it only if you would have said so without seeing the student's answer." : "The next training learns the new label.";
       if (!await choice(`Is this ${guess.class}, and not ${m.class}?`, detail, { no: `Keep ${m.class}`, yes: `Relabel as ${guess.class}` }).then((answer) => answer === "yes")) return;
-      if (await change("/label", [{ class: m.class, name: m.name, to: guess.class }])) item.remove();
+      if (await change("/label", [{ class: m.class, name: m.name, to: guess.class, guess: guess.class }])) item.remove();
     }, { className: "relabel" }));
   }
   return item;
@@ -134,8 +136,9 @@ function table(all, used) {
   const notes = all.flatMap((r) => [
     ofStudent(r).caveat && `* Student ${r.number}: ${ofStudent(r).caveat}`, r.test?.lacks.length && `Student ${r.number} does not know ${r.test.lacks.join(", ")}: those images count as wrong.`,
   ]);
-  const images = used.found?.images ?? used.test?.of;
-  const basis = images ? `All are measured on the same ${count(images, "test image")}.` : "Each is measured on its own held-out images. To compare them, label a test set.";
+  const imagesOf = (r) => r.found?.images ?? r.test?.of, images = imagesOf(used);
+  const basis = !all.some((r) => imagesOf(r) || r.learned) ? "Each is measured on its own held-out images. To compare them, label a test set." :
+    images && all.every((r) => imagesOf(r) === images) ? `All are measured on the same ${count(images, "test image")}.` : "Each is measured only on images that it has not trained on, so these differ.";
   fill(get("students-notes"), [all.length > 1 && basis, ...notes].filter(Boolean).map((text) => make("li", { text })));
   fill(get("students"), all.map((r) => make("tr", {},
     make("th", { scope: "row" }, `${r.number} `, make("small", { text: r.error ?? networks[r.student] ?? r.student })), make("td", { text: r.ended ? moment(r.ended, true).slice(0, -3) : "" }),
@@ -146,8 +149,11 @@ function table(all, used) {
 
 // comparison says how the newest student stands to the others, where that may surprise.
 function comparison([newest, ...earlier], used) {
-  if (newest !== used) return `Student ${used.number} (${starred(used)}) is in use, not the newest one, student ${newest.number} (${starred(newest)}).`;
-  const beats = ({ test, names }) => test && used.test && used.names.every((name) => names.includes(name)) && test.seen <= used.test.seen && test.right > used.test.right;
+  if (newest !== used) {
+    const lacks = (newest.names ?? []).filter((name) => !used.names.includes(name)), lacking = lacks.length ? ` Student ${used.number} does not know ${lacks.join(", ")}.` : "";
+    return `Student ${used.number} (${starred(used)}) is in use, not the newest one, student ${newest.number} (${starred(newest)}).${lacking}`;
+  }
+  const beats = ({ test, names }) => test && used.test && used.names.every((name) => names.includes(name)) && test.seen === used.test.seen && test.right > used.test.right;
   const [better] = earlier.filter(beats).sort((a, b) => b.test.right - a.test.right);
   return better ? `Student ${better.number} gets more test images right: ${starred(better)}. You can go back to it below.` : "";
 }

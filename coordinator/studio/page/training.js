@@ -169,7 +169,7 @@ watch((s) => {
   if (t) drawTraining(t);
   if (get("plan").open) drawChecks();
   if (before && get("train").hidden) {
-    if (!t && s.students.includes(before.number)) toast(`Student ${before.number} is ready.`);
+    if (!t && s.students.includes(before.number)) toast(`Student ${before.number} is ready${s.shown === before.number ? "" : `, but student ${s.shown} is better and stays in use`}.`);
     if (t?.stage === "failed" && before.stage !== "failed") toast("Training failed. Click Results to see why.", { failed: true });
   }
   before = t;

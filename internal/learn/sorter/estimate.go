@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"pupil/internal/base/subset"
+	"pupil/internal/data/assisted"
 	"pupil/internal/kernel/vector"
 	"pupil/internal/learn/fewshot"
 )
@@ -26,9 +27,16 @@ const (
 //
 // People do not label at random: they take the typical images, or the doubtful ones. Cross-validation on those alone would be far off. So it only
 // calibrates the head's probabilities, and an unlabelled image counts as right with the calibrated probability of the head's answer.
+//
+// An accepted guess says nothing about the head, and counts as no label. A corrected one is learned, but never held out.
 func (s Set) Estimate(ctx context.Context) (*Estimate, error) {
 	s, _ = s.labelled()
-	if s.Classes < 2 || s.Classes > MaxClasses {
+	for i, kind := range s.Assisted {
+		if kind == assisted.Accepted {
+			s.Labels[i] = -1
+		}
+	}
+	if _, own := s.labelled(); len(own) < s.Classes || s.Classes < 2 || s.Classes > MaxClasses {
 		return nil, nil
 	}
 	unlabelled := subset.Where(len(s.Labels), func(i int) bool { return s.Labels[i] < 0 })
@@ -62,7 +70,7 @@ func (s Set) assignFolds() (sample, assigned []int) {
 	for class, members := range subset.ByClass(s.Labels, s.Classes) {
 		for at, i := range subset.Spread(members, max(folds, s.sampleSize()/s.Classes/2)) {
 			fold := (at + class) % folds
-			if len(members) == 1 {
+			if len(members) == 1 || s.Assisted != nil && s.Assisted[i] != assisted.Own {
 				fold = subset.Never
 			}
 			sample, assigned = append(sample, i), append(assigned, fold)

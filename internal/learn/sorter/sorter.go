@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"pupil/internal/base/subset"
+	"pupil/internal/data/assisted"
 	"pupil/internal/kernel/vector"
 	"pupil/internal/learn/fewshot"
 )
@@ -21,6 +22,8 @@ type Set struct {
 	Words    [][]float64 // zero-shot logits from the class names; nil if unknown, for one image or for all
 	Test     [][]float32 // features of more images to guess, which have no part in any fit
 	Threads  int
+
+	Assisted []assisted.Kind // how each label came about; nil: all are the user's own
 }
 
 // Guess is the likeliest class of an image.

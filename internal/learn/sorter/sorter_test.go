@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"pupil/internal/base/random"
+	"pupil/internal/data/assisted"
 	"pupil/internal/learn/sorter"
 )
 
@@ -180,6 +181,31 @@ func TestEstimate(t *testing.T) {
 		if want := accuracy(t, set); err != nil || math.Abs(e.Accuracy-want) > 0.08 {
 			t.Errorf("noise %v: %+v, %v; the accuracy is %v", noise, e, err, want)
 		}
+	}
+}
+
+// Accepting all guesses leaves the estimate as it was. Without labels of the user's own there is none.
+func TestAcceptedGuessesDoNotCount(t *testing.T) {
+	const own = 40
+	set := blobs(400, 4, 32, 2.5)
+	label(set, own)
+	before, _ := set.Estimate(t.Context())
+	guesses, err := set.Guess(t.Context())
+	if err != nil || before == nil {
+		t.Fatal(before, err)
+	}
+	set.Assisted = slices.Repeat([]assisted.Kind{assisted.Own}, len(guesses))
+	for i := own; i < len(guesses); i++ {
+		set.Labels[i], set.Assisted[i] = guesses[i].Class, assisted.Accepted
+	}
+	if after, err := set.Estimate(t.Context()); err != nil || after == nil || *after != *before {
+		t.Errorf("%+v becomes %+v, %v", before, after, err)
+	}
+	for i := range own {
+		set.Assisted[i] = assisted.Corrected
+	}
+	if e, err := set.Estimate(t.Context()); e != nil || err != nil {
+		t.Errorf("from corrections alone: %+v, %v", e, err)
 	}
 }
 
