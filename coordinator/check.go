@@ -60,6 +60,7 @@ func checkCommand() *cobra.Command {
 	flags := cmd.Flags()
 	c.labels.Add(flags)
 	c.labels.AddTask(flags)
+	config.AddGroups(flags, &c.Groups)
 	flags.StringVar(&c.page, "html", "", "write a self-contained HTML report with the images to this file")
 	flags.BoolVar(&c.asJSON, "json", false, "print all findings as JSON on standard output")
 	flags.IntVar(&c.Next, "next", 0, "suggest this many unlabelled images to label next")

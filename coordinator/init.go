@@ -141,8 +141,7 @@ func (f *jobFlags) addImages(flags *pflag.FlagSet) {
 	flags.StringVar(&c.Unlabelled, "unlabeled", "", "alias for --unlabelled")
 	flags.StringArrayVar(&c.Sites, "site", nil, "images from a camera or place where the student will be used; they need no labels, and any in folders named after\n"+
 		"the classes measure the student there (repeatable, once for each site; docs/sites.md)")
-	flags.StringVar(&c.Groups, "groups", "", "keep the images of one patient, part or day on one side of the hold-out: a column of a table, or a regular expression\n"+
-		"on the path with the group in parentheses, or none (an update keeps it; docs/accuracy.md)")
+	config.AddGroups(flags, &c.Groups)
 	flags.Var(&c.Matters, "matters", "what the labels depend on, so that training never changes it: any of orientation, size, edges and colour, separated\n"+
 		"by commas (in addition to those that the labelled images show to matter; docs/views.md)")
 	config.BestFlag(flags, &c.Best, "also leave FOLDER/best: the most accurate model within --max-ms and --max-mb, or else the cheapest within a\n"+

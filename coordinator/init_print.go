@@ -128,13 +128,16 @@ func printMeasure(w io.Writer, r *newjob.Result) {
 	case len(r.Classes) > 1 || tasks.Traits(r.Task).LeastToHoldOut > 0:
 		fmt.Fprint(w, "; none are held out, so accuracy will not be measured")
 	}
+	if r.Copies > 0 {
+		fmt.Fprintf(w, "\nleft out of the scores: %s with a copy among the learned images", count(r.Copies, "held-out image"))
+	}
 	switch {
 	case r.Leaked > 0 && r.HeldOut-r.Leaked >= grouping.LeastMeasured:
 		fmt.Fprintf(w, "\nthe score leaves out %s of the same scenes as some in training", count(r.Leaked, "held-out image"))
 	case r.InSeries && r.Leaked > 0:
 		fmt.Fprintf(w, "\nthe images come in series, and the series of at least %s also appear in training: expect lower accuracy on new scenes", count(r.Leaked, "held-out image"))
 	case r.Leaked > 0:
-		fmt.Fprintf(w, "\nat least %s a copy or the same scene among the training images, which inflates the score; coordinator check lists them",
+		fmt.Fprintf(w, "\nat least %s the same scene among the training images, which inflates the score; coordinator check lists them",
 			count(r.Leaked, "held-out image")+plural.Word(r.Leaked, " has", " have"))
 	case r.InSeries && r.HeldOut > 0:
 		fmt.Fprint(w, "\nthe images come in series, so whole series are held out: expect lower accuracy on new scenes than on images like these")

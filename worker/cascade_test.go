@@ -79,7 +79,7 @@ func TestEvalScoresTheCascade(t *testing.T) {
 	}
 	accuracy := func(flags ...string) float64 {
 		var r report.Report
-		testfile.JSON(t, []byte(printed(t, evalCommand(), append(flags, best, "--train", photos, "--test", photos, "--json", "--corruptions=false")...)), &r)
+		testfile.JSON(t, []byte(printed(t, evalCommand(), append(flags, best, "--train", clothes(t, 3, 3, config.Classes...), "--test", photos, "--json", "--corruptions=false")...)), &r)
 		return r.Networks[0].Measures.Own.Top1
 	}
 	if got, alone := accuracy(), accuracy("--teacher-share=0"); got != float64(right)/30 || alone <= got {

@@ -32,10 +32,13 @@ func copied(t testing.TB) string {
 }
 
 // corners are images of two classes: a square at the top left, or at the bottom right.
-func corners(t testing.TB) string {
+func corners(t testing.TB) string { return squaresAt(t, 0, 1, 2, 3, 4, 5, 6, 7) }
+
+// squaresAt is corners for the squares at some distances from each corner.
+func squaresAt(t testing.TB, distances ...int) string {
 	t.Helper()
 	files := map[string][]byte{}
-	for i := range 8 {
+	for _, i := range distances {
 		files[fmt.Sprintf("near/%d.png", i)] = square(t, i)
 		files[fmt.Sprintf("far/%d.png", i)] = square(t, 17-i)
 	}
@@ -66,7 +69,7 @@ func TestFitHeadAndClassify(t *testing.T) {
 			right++
 		}
 	}
-	if want := fmt.Sprintf("right: %d of 16", right); right < 14 || !strings.Contains(messages, want) {
+	if right < 14 || !strings.Contains(messages, "no score, because the model has learned 16 images") {
 		t.Errorf("%d right; messages %q", right, messages)
 	}
 

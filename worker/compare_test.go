@@ -13,23 +13,23 @@ import (
 )
 
 func TestEvalOfStudent(t *testing.T) {
-	images, page := corners(t), filepath.Join(t.TempDir(), "r.html")
-	text, _, err := perform(evalCommand(), nil, teacher, "--train", images, "--test", images, "--teacher", copied(t), "--html", page, "--json")
+	train, images, page := squaresAt(t, 0, 2, 4, 6), squaresAt(t, 1, 3, 5, 7), filepath.Join(t.TempDir(), "r.html")
+	text, _, err := perform(evalCommand(), nil, teacher, "--train", train, "--test", images, "--teacher", copied(t), "--html", page, "--json")
 	if err != nil {
 		t.Fatal(err)
 	}
 	var r report.Report
 	testfile.JSON(t, []byte(text), &r)
-	if len(r.Networks) != 2 || r.Networks[0].Role != "student" || r.Train != 16 || r.Test != 16 || len(r.Networks[1].Measures.Robustness) != 15 {
+	if len(r.Networks) != 2 || r.Networks[0].Role != "student" || r.Train != 8 || r.Test != 8 || len(r.Networks[1].Measures.Robustness) != 15 {
 		t.Errorf("report %.400s", text)
 	}
 	if p := r.Networks[0].Measures.Probe; p.Top1 < 0.9 || p.Top5 != 1 {
 		t.Errorf("probe %+v", p)
 	}
-	if text := string(read(t, page)); !strings.Contains(text, "<svg") || !strings.Contains(text, "one was fitted to the 16 training images") {
+	if text := string(read(t, page)); !strings.Contains(text, "<svg") || !strings.Contains(text, "one was fitted to the 8 training images") {
 		t.Error("the page has no plots, or does not say whose answers it shows")
 	}
-	text, _, err = perform(evalCommand(), nil, teacher, "--train", images, "--test", images, "--corruptions=false")
+	text, _, err = perform(evalCommand(), nil, teacher, "--train", train, "--test", images, "--corruptions=false")
 	if err != nil || !strings.Contains(text, "clusters that match") || strings.Contains(text, "rotation") || strings.Contains(text, "teacher") {
 		t.Errorf("%s, %v", text, err)
 	}
@@ -44,7 +44,7 @@ func TestEvalPageShowsOwnAnswers(t *testing.T) {
 	if _, unread := fmt.Sscanf(score, "%d", &right); err != nil || unread != nil || right == 20 {
 		t.Fatal(messages, err)
 	}
-	if err := fails(evalCommand(), teacher, "--train", images, "--test", images, "--corruptions=false", "--html", page); err != nil {
+	if err := fails(evalCommand(), teacher, "--train", clothes(t, 10, 4, "Shirt", "Coat"), "--test", images, "--corruptions=false", "--html", page); err != nil {
 		t.Fatal(err)
 	}
 	if text := string(read(t, page)); !strings.Contains(text, fmt.Sprint(right, " of 20 test images")) || strings.Count(text, "<img") != 20-right {
@@ -65,7 +65,8 @@ func TestEvalRefuses(t *testing.T) {
 		"have 0 classes":                       {teacher, "--train", flat, "--test", images},
 		`the class "else"`:                     {teacher, "--train", images, "--test", more},
 		"1.png has no class":                   {teacher, "--train", images, "--test", flat},
-		"does not exist":                       {teacher, "--train", images, "--test", images, "--html", flat + "/no/r.html"},
+		"does not exist":                       {teacher, "--train", squaresAt(t, 0, 2), "--test", squaresAt(t, 5), "--html", flat + "/no/r.html"},
+		"no test image is left":                {teacher, "--train", images, "--test", images},
 		"no usable model":                      {flat, "--train", images, "--test", images},
 		"--broken skip to leave such":          {teacher, "--train", images, "--test", broken},
 		"--threads is 0":                       {teacher, "--threads", "0"},

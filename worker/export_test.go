@@ -193,13 +193,13 @@ func TestExportReports(t *testing.T) {
 }
 
 func TestExportMeasuresTransformer(t *testing.T) {
-	model, images := filepath.Join(t.TempDir(), "m"), corners(t)
-	if err := fails(fitHeadCommand(), testmodel.Folder(t, "dinov2"), images, "--out", model); err != nil {
+	model, images := filepath.Join(t.TempDir(), "m"), squaresAt(t, 1, 3, 5, 7)
+	if err := fails(fitHeadCommand(), testmodel.Folder(t, "dinov2"), squaresAt(t, 0, 2, 4, 6), "--out", model); err != nil {
 		t.Fatal(err)
 	}
 	_, messages, err := perform(classifyCommand(), nil, model, images)
 	s := exportOf(t, model, "--out", filepath.Join(t.TempDir(), "s.onnx"), "--images", images, "--rename", "far=fern")
-	if err != nil || !strings.Contains(messages, fmt.Sprintf("right: %.0f of 16", 16**s.Accuracy)) || s.Classifier != "head of fern, near" {
+	if err != nil || !strings.Contains(messages, fmt.Sprintf("right: %.0f of 8", 8**s.Accuracy)) || s.Classifier != "head of fern, near" {
 		t.Errorf("%+v, accuracy %v; classify says %s, %v", s, *s.Accuracy, messages, err)
 	}
 }

@@ -70,7 +70,7 @@ func TestCommandsShareTheFeatureCache(t *testing.T) {
 		{classifyCommand(), []string{photos}, 0},
 		{enrollCommand(), []string{photos, "--gallery", gallery}, 4},
 		{identifyCommand(), []string{photos, "--gallery", gallery}, 0},
-		{evalCommand(), []string{"--train", photos, "--test", photos, "--corruptions=false"}, 8},
+		{evalCommand(), []string{"--train", photos, "--test", newUpsAndDowns(t), "--corruptions=false"}, 4},
 	} {
 		out, said, err := perform(c.command, nil, append([]string{model, "--json"}, c.args...)...)
 		if err != nil {

@@ -47,6 +47,7 @@ func fitHeadCommand() *cobra.Command {
 	f.labels.AddTask(flags)
 	flags.StringVar(&f.options.Out, "out", "", "folder for the model with its head, or file for the head alone; may be a URL\n"+
 		"(default: "+student.HeadFile+" in the student's folder)")
+	config.AddGroups(flags, &f.options.Groups)
 	flags.Float64Var(&f.options.Holdout, "holdout", 0.1, "fraction of each class to hold out for measuring accuracy (0: none)")
 	flags.Float64Var(&f.options.Probe.C, "c", f.options.Probe.C, "inverse regularisation strength (default: chosen by cross-validation)")
 	flags.BoolVar(&f.options.Replace, "replace", false, "replace the existing classifier even if it is better")

@@ -2,8 +2,11 @@ package main
 
 import (
 	"errors"
+	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -13,12 +16,18 @@ import (
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testhub"
 	"pupil/internal/tools/testmodel"
+	"pupil/internal/tools/testscene"
 	"pupil/worker/student"
 )
 
 func upsAndDowns(t *testing.T) string {
 	t.Helper()
 	return album(t, map[string][]byte{"up/1.png": square(t, 1), "up/2.png": square(t, 2), "down/1.png": square(t, 15), "down/2.png": square(t, 16)})
+}
+
+func newUpsAndDowns(t *testing.T) string {
+	t.Helper()
+	return album(t, map[string][]byte{"up/3.png": square(t, 5), "down/3.png": square(t, 12)})
 }
 
 // fitInto fits a head, and returns the digest that it belongs to.
@@ -35,8 +44,59 @@ func fitInto(t *testing.T, model, photos, out string, more ...string) string {
 
 func classifiesAll(t *testing.T, model, photos string) {
 	t.Helper()
-	if _, said, err := perform(classifyCommand(), nil, model, photos); err != nil || !strings.Contains(said, "right: 4 of 4") {
-		t.Errorf("classify %s: %q, %v", model, said, err)
+	out, _, err := perform(classifyCommand(), nil, model, photos, "--top", "1")
+	if right := regexp.MustCompile(`up.\d\.png\s+up |down.\d\.png\s+down `); err != nil || len(right.FindAllString(out, -1)) != 4 {
+		t.Errorf("classify %s: %q, %v", model, out, err)
+	}
+}
+
+// scenes writes images of some scenes into the classes even and odd, and adds other files.
+func scenes(t *testing.T, first, end, side int, more map[string][]byte) string {
+	files := map[string][]byte{}
+	for i := first; i < end; i++ {
+		files[fmt.Sprintf("%s/%d.png", []string{"even", "odd"}[i%2], i)] = testscene.View{Scene: i, Side: side}.PNG(t)
+	}
+	maps.Copy(files, more)
+	return album(t, files)
+}
+
+func TestScoresCountOnlyNewImages(t *testing.T) {
+	old, grown, fresh, work := scenes(t, 0, 8, 32, nil), scenes(t, 0, 14, 32, nil), scenes(t, 8, 14, 32, nil), t.TempDir()
+	model, table, sorted := filepath.Join(work, "model")+"/", filepath.Join(work, "answers.csv"), filepath.Join(work, "sorted")
+	fitInto(t, teacher, old, model)
+	for _, c := range []struct {
+		command *cobra.Command
+		args    []string
+		want    string
+		scores  bool
+	}{
+		{predictCommand(), []string{grown}, "of 6 images whose", true},
+		{predictCommand(), []string{old}, "no score, because the model has learned 8 images", false},
+		{predictCommand(), []string{fresh, "--csv", table, "--sort", sorted}, "sorted", false},
+		{predictCommand(), []string{fresh, "--labels", table}, "6 images with predicted labels", false},
+		{predictCommand(), []string{fresh, "--labels", table, "--assume", "checked"}, "right: 6 of 6", true},
+		{predictCommand(), []string{sorted}, "with predicted labels", false},
+		{exportCommand(), []string{"--images", grown, "--out", filepath.Join(work, "model.onnx"), "--json"}, `"measured":6`, false},
+		{evalCommand(), []string{"--train", scenes(t, 8, 12, 64, nil), "--test", grown, "--corruptions=false", "--json"}, `"train":4,"test":2,`, false},
+	} {
+		out, said, err := perform(c.command, nil, append([]string{model}, c.args...)...)
+		if scores := strings.Contains(said, "right: "); err != nil || !strings.Contains(out+said, c.want) || scores != c.scores && c.want != "sorted" {
+			t.Errorf("%s %v: %v\n%s%s", c.command.Name(), c.args, err, out, said)
+		}
+	}
+}
+
+func TestFitHeadHoldsOutWholeGroups(t *testing.T) {
+	table := "file,patient\n"
+	for i := range 40 {
+		table += fmt.Sprintf("%d.png,P%d\n", i, i%8)
+	}
+	photos := scenes(t, 0, 40, 32, map[string][]byte{"patients.csv": []byte(table)})
+	for groups, want := range map[string]string{"": `"held_out":10,`, "none": `"held_out":4,`} {
+		out, said, err := perform(fitHeadCommand(), nil, teacher, photos, "--json", "--groups", groups, "--out", filepath.Join(t.TempDir(), "head"))
+		if err != nil || !strings.Contains(out, want+`"accuracy"`) {
+			t.Errorf("--groups %q: %v\n%s%s", groups, err, out, said)
+		}
 	}
 }
 
@@ -130,7 +190,7 @@ func TestTeacherOfTheHubByItself(t *testing.T) {
 		want    string
 	}{
 		{identifyCommand(), []string{photos, "--gallery", gallery}, "right: 4 of 4"},
-		{evalCommand(), []string{"--train", photos, "--test", photos}, "the model was not evaluated under corruptions"},
+		{evalCommand(), []string{"--train", photos, "--test", newUpsAndDowns(t)}, "the model was not evaluated under corruptions"},
 		{inspectCommand(), nil, "dinov2"},
 		{exportCommand(), []string{"--out", filepath.Join(work, "model.onnx")}, "head of down, up"},
 		{verifyCommand(), nil, "as said by " + student.HeadFile},
@@ -161,8 +221,8 @@ func TestCommandsTakeTheSizeOfTheHead(t *testing.T) {
 		{fitHeadCommand(), []string{photos, "--json"}, digest},
 		{enrollCommand(), []string{photos, "--gallery", gallery}, "4 images added"},
 		{identifyCommand(), []string{photos, "--gallery", gallery, "--size", "48"}, "up"},
-		{evalCommand(), []string{"--train", photos, "--test", photos}, "48 x 48"},
-		{evalCommand(), []string{"--train", photos, "--test", photos, "--size", "32"}, "32 x 32"},
+		{evalCommand(), []string{"--train", photos, "--test", newUpsAndDowns(t)}, "48 x 48"},
+		{evalCommand(), []string{"--train", photos, "--test", newUpsAndDowns(t), "--size", "32"}, "32 x 32"},
 		{inspectCommand(), nil, "48 x 48"},
 	} {
 		if out, _, err := perform(c.command, nil, append([]string{model}, c.args...)...); err != nil || !strings.Contains(out, c.want) {

@@ -7,6 +7,7 @@ import (
 	"text/tabwriter"
 
 	"pupil/internal/app/heads"
+	"pupil/internal/app/inference"
 	"pupil/internal/base/plain"
 	"pupil/internal/base/plural"
 	"pupil/internal/novelty"
@@ -36,7 +37,8 @@ type fitted struct {
 	Kept    bool     `json:"kept"`              // the classifier that was there is better, and stays
 	Why     string   `json:"unknown,omitempty"` // why seen is not known
 
-	Lost []string `json:"lost,omitempty"` // classes that only the previous classifier has
+	Lost      []string `json:"lost,omitempty"`      // classes that only the previous classifier has
+	Predicted int      `json:"predicted,omitempty"` // images that were not scored, because their labels are a model's answers
 
 	Novelty bool `json:"novelty"` // the head marks images of something else
 }
@@ -57,13 +59,17 @@ type headSummary interface {
 func summarise(f *heads.Fitted) headSummary {
 	features, classes := f.Features, f.Names
 	if !f.Task.Traits().ByClass {
+		var score *task.Score
+		if f.Score.Images > 0 {
+			score = &f.Score
+		}
 		return &fittedTargets{
 			File: f.File, Student: f.Head.Student, Task: f.Task.Name(), Images: len(features.Labels), Skipped: f.Skipped, Cached: features.Cached,
-			Score: f.Score, Seen: f.Seen, Present: f.Present, New: f.New, Kept: f.Kept, Lost: f.Lost,
+			Score: score, Seen: f.Seen, Predicted: f.Predicted, Present: f.Present, New: f.New, Kept: f.Kept, Lost: f.Lost,
 		}
 	}
 	s := &fitted{
-		File: f.File, Student: f.Head.Student, Skipped: f.Skipped, Kept: f.Kept, Lost: f.Lost,
+		File: f.File, Student: f.Head.Student, Skipped: f.Skipped, Kept: f.Kept, Lost: f.Lost, Predicted: f.Predicted,
 		Images: len(features.Labels), Cached: features.Cached, Loss: f.Loss, Converged: f.Converged, C: f.C, From: f.From, Seen: f.Seen,
 		HeldOut: len(f.Held.Labels), Classes: make([]fittedClass, len(classes)), Novelty: f.Head.Detector != nil,
 	}
@@ -138,6 +144,7 @@ func (s *fitted) sentences(published bool) (out []string) {
 	case s.Seen != nil && *s.Seen > 0:
 		add("the student was trained on %d of the images, so those cannot measure its accuracy on new ones", *s.Seen)
 	}
+	inference.SayExcluded(func(line string) { add("%s", line) }, nil, student.Excluded{Predicted: s.Predicted}, s.HeldOut)
 	if len(s.Classes) == 1 {
 		add("with one class, the head only marks images that are unlike these as \"none of these\", and about 5%% of ordinary ones too. " +
 			"It misses many small defects: try it on some, and train with a class for them once you have a few")
@@ -169,27 +176,33 @@ type fittedTargets struct {
 	Images  int         `json:"images"`
 	Skipped int         `json:"skipped"`
 	Cached  int         `json:"cached"`
-	Score   task.Score  `json:"score"`   // by cross-validation
+	Score   *task.Score `json:"score"`   // by cross-validation, on the images that are new to the student; null: there are none
 	Seen    *int        `json:"seen"`    // images that the student was trained on; null: not known
 	Present *task.Score `json:"present"` // of the classifier that was there; null: it cannot be compared, or there was none
 	New     *task.Score `json:"new"`     // of the new one, on the same images
 	Kept    bool        `json:"kept"`    // the classifier that was there is better, and stays
 
-	Lost []string `json:"lost,omitempty"` // tags that only the previous classifier has
+	Lost      []string `json:"lost,omitempty"`      // tags that only the previous classifier has
+	Predicted int      `json:"predicted,omitempty"` // images that were not scored, because their labels are a model's answers
 }
 
 func (s *fittedTargets) print(w io.Writer, published bool) error {
 	var lines []string
 	add := func(format string, args ...any) { lines = append(lines, plain.Text(fmt.Sprintf(format, args...))) }
-	add("cross-validated %s", s.Score.Text)
-	for _, note := range s.Score.Notes {
-		add("%s", note)
+	if s.Score != nil {
+		add("cross-validated %s", s.Score.Text)
+		for _, note := range s.Score.Notes {
+			add("%s", note)
+		}
+	} else {
+		add("the score on new images is unknown; to measure it, label new ones")
 	}
+	inference.SayExcluded(func(line string) { add("%s", line) }, nil, student.Excluded{Predicted: s.Predicted}, 0)
 	switch {
-	case s.Seen == nil && !published:
+	case s.Seen == nil && s.Score != nil && !published:
 		add("if the student was trained on these images, expect worse results on new ones")
 	case s.Seen != nil && *s.Seen > 0:
-		add("the student was trained on %d of the images, so expect worse results on new ones", *s.Seen)
+		add("the student was trained on %d of the images, so those cannot measure the head", *s.Seen)
 	}
 	if s.Present != nil {
 		add("on %s new to both, the existing classifier reaches %s and this one %s", plural.Count(s.New.Images, "image"), s.Present.Figure, s.New.Figure)

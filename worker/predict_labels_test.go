@@ -79,7 +79,10 @@ func TestLabelsReadBack(t *testing.T) {
 	} {
 		model, out := testdense.Folder(t, tt.task), filepath.Join(t.TempDir(), tt.name)
 		succeeds(t, fails(predictCommand(), model, photos, tt.flag, out))
-		_, notes, err := perform(predictCommand(), nil, model, photos, "--labels", out)
+		if tt.flag != "--yolo" { // whose files have no mark
+			predictSays(t, "4 images with predicted labels", model, photos, "--labels", out)
+		}
+		_, notes, err := perform(predictCommand(), nil, model, photos, "--labels", out, "--assume", "checked")
 		if err != nil || !strings.Contains(notes, ": 100.0%") || !strings.Contains(notes, "on 4 images") {
 			t.Errorf("%s %s: %s%v", tt.task, tt.flag, notes, err)
 		}
@@ -93,7 +96,8 @@ func TestAnswersReadBack(t *testing.T) {
 		succeeds(t, err)
 		file := filepath.Join(t.TempDir(), map[string]string{"--csv=-": "a.csv", "--json": "a.jsonl"}[args[1]])
 		testfile.Write(t, file, []byte(answers))
-		if _, notes, err := perform(predictCommand(), nil, args[0], photos, "--labels", file); err != nil || !strings.Contains(notes, "100.0") {
+		predictSays(t, "2 images with predicted labels", args[0], photos, "--labels", file)
+		if _, notes, err := perform(predictCommand(), nil, args[0], photos, "--labels", file, "--assume", "checked"); err != nil || !strings.Contains(notes, "100.0") {
 			t.Errorf("%s: %s%v", answers, notes, err)
 		}
 	}

@@ -55,7 +55,7 @@ func TestSortInsideTheInput(t *testing.T) {
 	predictSays(t, `(?s)2 images already in.*2 left under an earlier answer`, teacher, card, "--sort", sorted, "--threshold", "1")
 	predictSays(t, `(?s)_none-of-these/a.png.*2 moved to.*removed 2 originals`, teacher, card, "--sort", sorted, "--threshold", "1", "--resort", "--move")
 	testfile.Write(t, filepath.Join(sorted, "Bag", "c.png"), square(t, 3))
-	predictSays(t, `2 images without a label`, teacher, sorted)
+	predictSays(t, `2 images without a label`, teacher, sorted, "--assume", "checked")
 	predictSays(t, `3 images already in`, teacher, card, "--sort", sorted, "--move")
 	if files := testdisk.Files(card); len(files) != 6 || files[0] != "2/b.nef" {
 		t.Error(files)
@@ -99,5 +99,6 @@ func TestKeywordsInPlace(t *testing.T) {
 		t.Error(messages)
 	}
 	succeeds(t, os.Remove(card+"/a.xmp"))
-	predictSays(t, "inflate any score", tagger, card)
+	testfile.Write(t, card+"/b.png", append(square(t, 2), 0)) // which the head has not learned
+	predictSays(t, "1 image with predicted labels", tagger, card)
 }

@@ -10,12 +10,14 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/tools/testfile"
 	"pupil/storage/safetensors"
 	"pupil/worker/student"
 )
 
 func TestTargetsTags(t *testing.T) {
 	model, photos := headFor(t, "tags")
+	disguise(t, photos)
 	want := answerOf(t, square(t, 2), model)
 	if !slices.Equal(want.Tags, []string{"high"}) || len(want.Scores) != 2 {
 		t.Errorf("%+v", want)
@@ -50,7 +52,11 @@ func TestTargetsNumber(t *testing.T) {
 	}
 	out := t.TempDir()
 	_, notes, err := perform(predictCommand(), nil, model, photos, "--draw", out)
-	if err != nil || !strings.Contains(notes, "the head was fitted to 19 of them") || !bytes.Contains(read(t, filepath.Join(out, "predicted.svg")), []byte("<circle")) {
+	if err != nil || !strings.Contains(notes, "no score, because the model has learned 19 images") {
+		t.Errorf("%s%v", notes, err)
+	}
+	disguise(t, photos)
+	if _, notes, err = perform(predictCommand(), nil, model, photos, "--draw", out); err != nil || !bytes.Contains(read(t, filepath.Join(out, "predicted.svg")), []byte("<circle")) {
 		t.Errorf("%s%v", notes, err)
 	}
 	servesAndExports(t, model, `"task":"number","classes":[]`, want)
@@ -63,5 +69,14 @@ func TestTargetsNumber(t *testing.T) {
 	failsWith(t, fails(predictCommand(), model, other, "--labels", filepath.Join(other, "labels.csv")), "labels.csv")
 	if s := exportOf(t, model, "--for", "onnxruntime", "--images", photos, "--out", filepath.Join(out, "s.onnx")); s.Labels != "" || s.Score.Value > 2000 {
 		t.Errorf("%+v, %+v", s, s.Score)
+	}
+}
+
+// disguise changes the checksums of a folder's images, by which a head knows them.
+func disguise(t *testing.T, folder string) {
+	names, err := filepath.Glob(filepath.Join(folder, "*.png"))
+	succeeds(t, err)
+	for _, name := range names {
+		testfile.Write(t, name, append(read(t, name), 0))
 	}
 }

@@ -38,6 +38,7 @@ type Config struct {
 	Labels  string         // as in dataset.SourceOptions
 	Columns labels.Columns // of that file
 	Assume  string         // as in dataset.SourceOptions
+	Groups  string         // see dataset.Parts.UseGroups
 	Task    string         // what the labels are: a task's name; "": it is detected
 
 	WorkerBinary string // not used
@@ -279,14 +280,14 @@ func (r *Result) Groups() [][]string {
 	return groups
 }
 
-// Leaks returns the held-out images that have a near copy, or an image of their series, among those to train on. Both are given by their sums. The very
-// same files do not count, since runs leave them out.
-func (r *Result) Leaks(train, held []string) []string {
+// Leaks returns the held-out images that share a finding of a kind with an image to train on. All are given by their sums. The very same files do not
+// count, since runs leave them out anyway.
+func (r *Result) Leaks(kind review.Kind, train, held []string) []string {
 	trained, leaked := map[string]bool{}, map[string]bool{}
 	for _, sum := range train {
 		trained[sum] = true
 	}
-	for _, f := range r.Findings {
+	for _, f := range r.Of(kind) {
 		if slices.ContainsFunc(f.images, func(i int) bool { return trained[r.from.Pictures[i].Sum] }) {
 			for _, i := range f.images {
 				leaked[r.from.Pictures[i].Sum] = true

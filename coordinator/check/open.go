@@ -32,7 +32,8 @@ func Folder(all dataset.Parts, i int) string {
 // open finds the images to check, says what it understood, and adds the unlabelled ones. The parts must be closed, also after an error.
 func (c Config) open(ctx context.Context) (all parts, err error) {
 	bar := c.Progress("decoding", "clips")
-	found, err := tasks.Read(ctx, c.Pictures, dataset.SourceOptions{Labels: c.Labels, Columns: c.Columns, Task: c.Task, Assume: c.Assume, Loose: true, Progress: bar.Set})
+	o := dataset.SourceOptions{Labels: c.Labels, Columns: c.Columns, Task: c.Task, Assume: c.Assume, Loose: true, Progress: bar.Set}
+	found, err := tasks.Read(ctx, c.Pictures, o)
 	bar.Close()
 	if err != nil {
 		return nil, usage.Mark(err)
@@ -43,6 +44,9 @@ func (c Config) open(ctx context.Context) (all parts, err error) {
 	}
 	for _, line := range found.Describe()[:1+len(found)] { // the notes follow with the others
 		c.Notice(line)
+	}
+	if err := found.UseGroups(ctx, c.Groups, o, c.Notice); err != nil {
+		return all, usage.Mark(err)
 	}
 	if c.Unlabelled == "" {
 		return all, nil

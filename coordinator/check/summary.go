@@ -70,7 +70,7 @@ func (r *Result) highlights(scenes bool) (lines []string) {
 		add("%d images are in %d series of the same scene or object", files(found), len(found))
 	}
 	if scenes && r.Leaked > 0 {
-		add("%s a duplicate or the same scene in train, which inflates the accuracy", plural.Count(r.Leaked, "test image")+plural.Word(r.Leaked, " has", " have"))
+		add("%s a duplicate or the same scene in train; scores leave out duplicates, but a shared scene inflates them", plural.Count(r.Leaked, "test image")+plural.Word(r.Leaked, " has", " have"))
 	}
 	if found := r.Of(review.Outlier); len(found) > 0 {
 		add("%s: %s%s", plural.Count(len(found), "outlier"), found[0].Files[0], etc(found))

@@ -21,6 +21,7 @@ type Pack struct {
 	Encoding    string `yaml:"encoding" json:"encoding,omitempty"`
 	Assume      string `yaml:"assume" json:"assume,omitempty"`
 	Groups      string `yaml:"groups" json:"groups,omitempty"`
+	FindGroups  bool   `yaml:"find_groups" json:"find_groups,omitempty"`
 
 	Limit int `yaml:"limit" json:"limit,omitempty"` // on the training images without a label; 0: none
 
@@ -76,6 +77,7 @@ func packFields() []Field {
 		text("encoding", "Its text encoding."),
 		text("assume", "As `--assume`."),
 		text("groups", "As `--groups`."),
+		{Path: "pack.find_groups", Type: TypeBoolean, Default: "false", Meaning: "Without pack.groups, use the [groups](accuracy.md#groups) that a table or the paths plainly name."},
 		{
 			Path: "pack.faces", Type: TypeLocation, Default: `""`,
 			Meaning: "Pack the images' aligned faces instead. This folder has YuNet as finder.onnx, and a config.json with the faces' size and landmarks.",

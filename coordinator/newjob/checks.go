@@ -121,8 +121,14 @@ func (f finished) countLearned(ctx context.Context) (int, error) {
 	} else if len(teacher) > 0 {
 		who += " or the teacher"
 	}
+	if s.sample && len(start)+len(teacher) > 0 {
+		var err error
+		if test, err = f.Packed.heldOut(ctx); err != nil {
+			return 0, err
+		}
+	}
 	switch {
-	case s.sample || s.update != nil || s.replaces && !f.teacher.expert: // such a student only agrees with its teacher
+	case s.sample && test == nil || s.update != nil || s.replaces && !f.teacher.expert: // such a student only agrees with its teacher
 	case test == nil && len(s.learned) > 0 && s.autoSplit && s.holdOut >= 0 && f.split.spare.images == 0:
 		f.warn("%s has learned %d of the images, and too few others are left to hold out, so the student cannot be scored; add new images", who, len(s.learned))
 	case test != nil && len(test.Manifest().Classes) > 0:

@@ -44,7 +44,7 @@ func TestCopiesInTheUsersSplit(t *testing.T) {
 	write("val/a/turned", augmented(t, 0, 5))
 	write(fmt.Sprintf("train/a/x_jpg.rf.%032x", 1), augmented(t, 60, 0))
 	write(fmt.Sprintf("val/a/x_jpg.rf.%032x", 2), augmented(t, 61, 0))
-	if r := packed(t, Config{Pictures: root}).reviewed(); r.Leaked != 2 {
+	if r := packed(t, Config{Pictures: root}).reviewed(); r.Copies != 2 || r.Leaked != 0 {
 		t.Errorf("%+v", r)
 	}
 }

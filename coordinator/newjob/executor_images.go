@@ -112,6 +112,14 @@ func (c *executor) extend(ctx context.Context, d draft) (split, error) {
 	return s, nil
 }
 
+// heldOut opens the held-out images, or returns nil if none are packed.
+func (p *Packed) heldOut(ctx context.Context) (*dataset.Dataset, error) {
+	if !p.Report.HeldOut {
+		return nil, nil
+	}
+	return dataset.Open(ctx, p.Open(p.Test))
+}
+
 // census counts all images. It also returns the checksum of the held-out ones, unless they are the user's own split.
 func (p *Packed) census(ctx context.Context, train *dataset.Dataset) (all *wire.Census, checksum string, err error) {
 	classes := len(train.Manifest().Classes)
@@ -123,12 +131,9 @@ func (p *Packed) census(ctx context.Context, train *dataset.Dataset) (all *wire.
 		}
 		all = wire.NewCensus(classes, labels, targets)
 	}
-	if !p.Report.HeldOut {
-		return all, "", nil
-	}
-	test, err := dataset.Open(ctx, p.Open(p.Test))
-	if err != nil {
-		return nil, "", err
+	test, err := p.heldOut(ctx)
+	if test == nil {
+		return all, "", err
 	}
 	if all.HeldOut = test.Count(); p.Report.Split == "" && classes > 0 {
 		checksum, err = refit.Checksum(ctx, test)

@@ -13,22 +13,27 @@ import (
 	"pupil/storage/dataset"
 )
 
-// This file keeps each group of --groups on one side of the split.
+// This file keeps each group on one side of the split.
 
 // findGroups gives the images of a place their groups. Only the main images need have any, and only if the user has asked for that in this command.
 func (v *surveyor) findGroups(ctx context.Context, parts dataset.Parts, main bool) error {
+	o := dataset.SourceOptions{Labels: v.Labels, Columns: v.Columns}
 	if main && v.Groups == "" { // a packed dataset may have some
-		v.grouping = parts[0].Groups
+		if v.grouping = parts[0].Groups; v.grouping == "" && !v.sample && !v.Faces {
+			v.Groups = parts.DetectGroups(ctx, o, v.notice)
+			v.detected = v.Groups != ""
+		}
 	}
 	rule := v.Groups
 	if rule == None {
-		ungroup(parts...)
+		v.noGroups = true
+		parts.Ungroup()
 	}
 	if rule == "" || rule == None {
 		return nil
 	}
 	v.grouping = rule
-	err := parts.FindGroups(ctx, rule, dataset.SourceOptions{Labels: v.Labels, Columns: v.Columns})
+	err := parts.FindGroups(ctx, rule, o)
 	switch lacks := errors.Is(err, dataset.ErrNoGroups); {
 	case lacks && !main:
 		v.explain(fmt.Sprintf("--groups finds no groups in %s", parts[0].Place))
@@ -40,39 +45,30 @@ func (v *surveyor) findGroups(ctx context.Context, parts dataset.Parts, main boo
 	return nil
 }
 
-func ungroup(sources ...*dataset.Source) {
-	for _, s := range sources {
-		for i := range s.Images {
-			s.Images[i].Group = ""
-		}
-	}
-}
-
-// reportGroups says what --groups has found among the main images, or suggests the flag.
-func (v *surveyor) reportGroups(ctx context.Context, parts dataset.Parts) {
-	if v.sample || v.listsOnly {
+// reportGroups says what --groups has found among the main images, and what may be wrong with their groups.
+func (v *surveyor) reportGroups(parts dataset.Parts) {
+	if v.sample || v.listsOnly || !parts[0].Grouped() {
 		return
 	}
-	if v.Groups == "" && v.grouping == "" {
-		if advice := parts.SuggestGroups(ctx, v.Labels, v.Columns); advice != "" {
-			v.warn("%s", advice)
-		}
-	} else if parts[0].Grouped() {
-		found, doubts := partition.DescribeGroups(parts, v.Update == nil && v.HoldOut >= 0)
+	found, doubts := partition.DescribeGroups(parts, v.Update == nil && v.HoldOut >= 0)
+	if !v.detected {
 		v.notice(found)
-		for _, text := range doubts {
-			v.warn("%s", text)
-		}
+	}
+	for _, text := range doubts {
+		v.warn("%s", text)
 	}
 }
 
 // inheritGroups gives an update the rule of the old job, unless the user names another.
-func (v *surveyor) inheritGroups() {
+func (v *surveyor) inheritGroups(ctx context.Context) {
 	if old := v.update.parent.Train; old != nil && v.Groups == "" {
 		v.Groups = old.Manifest().Groups
 		v.update.grouped = v.Groups != ""
+		if r, _ := old.Review(ctx, nil); r.NoGroups { // a damaged review says nothing
+			v.Groups = None
+		}
 	}
-	if v.Groups != None {
+	if v.noGroups = v.Groups == None; !v.noGroups {
 		v.grouping = v.Groups
 	}
 }
@@ -150,6 +146,9 @@ func (f finished) checkGroups(ctx context.Context) error {
 
 // checkCopiedGroups is findGroups for the executor's copies, which come with their groups.
 func (v *surveyor) checkCopiedGroups(copies dataset.Parts) error {
+	if v.Groups == "" { // the workers may have found some
+		v.grouping = copies[0].Groups
+	}
 	if v.Groups == "" || v.Groups == None {
 		return nil
 	}

@@ -55,6 +55,7 @@ func TestGroupsStayOnOneSide(t *testing.T) {
 	for name, c := range map[string]Config{
 		"a table without labels":     {Groups: "patient id", Labels: alone},
 		"a table beside the folders": {Groups: "patient id"},
+		"no flag":                    {},
 		"an expression":              {Groups: byPatient},
 		"a number":                   {Groups: "Patient ID", Task: "number", Labels: table, Columns: labels.Columns{Image: "file", Label: "age"}},
 	} {
@@ -66,6 +67,34 @@ func TestGroupsStayOnOneSide(t *testing.T) {
 		}
 		if r := must(m.open("train").Review(t.Context(), m.open("test"))); !r.Grouped || r.Shared > 0 {
 			t.Errorf("%s: %+v", name, r)
+		}
+	}
+}
+
+func TestGroupsAreDetected(t *testing.T) {
+	spelled := func(i int) string { return fmt.Sprintf([]string{"P%d", "p-%03d", " P_%d.", "Ｐ%d"}[i/6], i%6) }
+	for name, c := range map[string]struct {
+		file, header string
+		cells        func(i int) string
+		groups       int
+	}{
+		"in many spellings":    {"%[2]d.png", "patient_id", spelled, 6},
+		"the best column":      {"%[2]d.png", "date,Subject", func(i int) string { return fmt.Sprintf("May %d,S%d", i%12, i%4) }, 4},
+		"past a useless one":   {"%[2]d.png", "patient,session", func(i int) string { return fmt.Sprintf("%d,%d", i, i%6) }, 6},
+		"in the names":         {"Patient%d_%d.png", "age", func(i int) string { return "40" }, 6},
+		"kinds of things":      {"%[2]d.png", "lesion", func(i int) string { return string(rune('a' + i%6)) }, 0},
+		"unknown for everyone": {"%[2]d.png", "patient", func(i int) string { return []string{"unknown", "N/A", "-", "none"}[i%4] }, 0},
+	} {
+		root, table := t.TempDir(), "file,label,"+c.header+"\n"
+		for i := range 24 {
+			file := fmt.Sprintf(c.file, i%6, i)
+			testfile.Write(t, filepath.Join(root, file), testscene.View{Scene: i, Side: 32}.PNG(t))
+			table += fmt.Sprintf("%s,%s,%s\n", file, []string{"cat", "dog"}[i/12], c.cells(i))
+		}
+		testfile.Write(t, filepath.Join(root, "labels.csv"), []byte(table))
+		m := packed(t, Config{Pictures: root})
+		if train, test := m.groupsIn("train"), m.groupsIn("test"); len(train)+len(test) != c.groups {
+			t.Errorf("%s: train has %v and test %v\n%s", name, train, test, m.said())
 		}
 	}
 }
@@ -97,7 +126,7 @@ func TestWhatIsSaidAboutGroups(t *testing.T) {
 		photos, groups, want string
 		fails                bool
 	}{
-		{photos, "", `pass --groups "Patient ID"`, false},
+		{photos, "", `the column "Patient ID"`, false},
 		{photos, "doctor", `no column "doctor", but only ["file" "age" "Patient ID"]`, true},
 		{photos, "visits.csv", "give the name of its column", true},
 		{photos, `(p\d+`, "missing closing )", true},
@@ -131,7 +160,7 @@ func TestAnUpdateKeepsGroups(t *testing.T) {
 	m := newStages(t, Config{Pictures: clinic(t, 100, 20, map[string]int{"cat": 20, "dog": 20}), Update: &Update{}})
 	v := &surveyor{planner: m.planner, survey: &survey{update: &continuation{parent: parent}}}
 	t.Cleanup(v.close)
-	v.inheritGroups()
+	v.inheritGroups(t.Context())
 	must(0, v.readNewImages(t.Context()))
 	m.d = m.newDraft(v.survey)
 	m.split()
@@ -150,6 +179,25 @@ func TestScarceClassesKeepTheirImages(t *testing.T) {
 		byName, _ := partition.ByName(m.d.survey.labelled, 0.2)
 		if n := len(slices.DeleteFunc(byName, func(image dataset.Image) bool { return image.Label == 0 })); m.d.split.byClass[1] != c.kept || n != c.kept {
 			t.Errorf("%+v: %d are kept, and by name %d", c, m.d.split.byClass[1], n)
+		}
+	}
+}
+
+func TestAnUpdateOfAJobWithoutGroups(t *testing.T) {
+	first := packed(t, Config{Pictures: clinic(t, 0, 10, map[string]int{"cat": 20, "dog": 20}), Groups: None})
+	first.reviewed()
+	parent := &lineage.Parent{Train: first.open("train"), Test: first.open("test"), Measured: "measured", Spec: &job.Spec{Dataset: job.Dataset{Refit: true}}}
+	parent.Config.Classes = first.d.split.classes
+	for _, groups := range []string{"", byPatient} {
+		m := newStages(t, Config{Pictures: clinic(t, 100, 10, map[string]int{"cat": 20, "dog": 20}), Update: &Update{}, Groups: groups})
+		v := &surveyor{planner: m.planner, survey: &survey{update: &continuation{parent: parent}}}
+		t.Cleanup(v.close)
+		v.inheritGroups(t.Context())
+		must(0, v.readNewImages(t.Context()))
+		m.d = m.newDraft(v.survey)
+		m.split()
+		if r := must(m.open("train").Review(t.Context(), m.open("test"))); r.Grouped != (groups != "") || r.Grouped && !r.Partly {
+			t.Errorf("--groups %q: %+v", groups, r)
 		}
 	}
 }

@@ -20,6 +20,7 @@ import (
 	"pupil/internal/base/plural"
 	"pupil/internal/base/system"
 	"pupil/internal/base/usage"
+	"pupil/internal/data/duplicate"
 	"pupil/internal/learn/learned"
 	"pupil/internal/models/hub"
 	"pupil/internal/models/hubref"
@@ -43,6 +44,7 @@ type library struct {
 	budget    *budget
 	opened    map[stock.Model]*recipe.Model
 	histories map[string]learned.History // of the opened models, by their locations
+	copies    map[string]*duplicate.Set  // of their images, likewise
 	noHub     error                      // why the hub has not answered; nil: it has, or has not been asked
 }
 
@@ -211,6 +213,11 @@ func (l *library) open(ctx context.Context, flag, address, folder string) (*reci
 		}
 	}
 	l.histories[model.Location] = history
+	if record != nil {
+		if l.copies[model.Location], err = learned.Copies(ctx, found.Folder); err != nil {
+			return nil, fmt.Errorf("%s: %w", flag, err)
+		}
+	}
 	return model, nil
 }
 

@@ -179,7 +179,8 @@ type Result struct {
 	Findings []string `json:"findings,omitempty"`  // the gist of that
 	Faults   []string `json:"-"`                   // the Findings that are not about series or leaks
 	InSeries bool     `json:"in_series,omitempty"` // so many are in series that a random split would flatter
-	Leaked   int      `json:"leaked,omitempty"`    // held-out images with a near copy, or an image of their series, among those to train on
+	Leaked   int      `json:"leaked,omitempty"`    // held-out images with an image of their series among those to train on
+	Copies   int      `json:"copies,omitempty"`    // other held-out images that are copies of learned ones, and do not count
 
 	Sooner     float64           `json:"sooner,omitempty"`      // how many times as soon as one of them the machines are expected to have as good a student
 	Forecasts  []recipe.Forecast `json:"forecasts,omitempty"`   // from the command to the student, with the planning

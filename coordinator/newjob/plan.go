@@ -13,6 +13,7 @@ import (
 	"pupil/coordinator/recipe"
 	"pupil/internal/base/released"
 	"pupil/internal/base/usage"
+	"pupil/internal/data/duplicate"
 	"pupil/internal/featurecache"
 	"pupil/internal/learn/learned"
 	"pupil/internal/models/stock"
@@ -44,7 +45,9 @@ func newPlanner(c Config, work workspace, here func(request) (machine, speed)) p
 	p := planner{request: request{c, newJournal(c), work}}
 	p.executor = newExecutor(p.request, here)
 	p.budget = newBudget(c, p.executor.now)
-	p.models = &library{request: p.request, budget: p.budget, opened: map[stock.Model]*recipe.Model{}, histories: map[string]learned.History{}}
+	p.models = &library{
+		request: p.request, budget: p.budget, opened: map[stock.Model]*recipe.Model{}, histories: map[string]learned.History{}, copies: map[string]*duplicate.Set{},
+	}
 	return p
 }
 

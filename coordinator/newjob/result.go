@@ -94,7 +94,7 @@ func (p planner) result(d draft, timed timing, spec *job.Spec) *Result {
 		Job: p.jobFile(), Task: d.survey.task, Listing: d.survey.listing, Warnings: p.warnings, Fallback: p.fallback, Missing: p.missing, Assisted: d.survey.assisted,
 		LeftOut: append(p.leftOut, s.leftOut...),
 		Train:   s.train.images, HeldOut: s.test.images, HeldOutUnlabelled: s.spare.images, Unlabelled: s.unlabelled, Classes: s.classes, Refit: spec.Dataset.Refit,
-		Validation: s.validation.images, Look: t.look, Trials: t.trials, Omitted: t.omitted, Advice: t.advice, InSeries: d.leaks.InSeries, Leaked: d.leaks.Leaked,
+		Validation: s.validation.images, Look: t.look, Trials: t.trials, Omitted: t.omitted, Advice: t.advice, InSeries: d.leaks.InSeries, Leaked: d.leaks.Leaked, Copies: d.leaks.Copies,
 		Matters: d.views.Matters & intent.Kept(spec), Summary: timed.summary, MaxWorkers: timed.maxWorkers, Sooner: timed.sooner, Forecasts: timed.forecasts,
 		Measured: p.executor.speed().measured, Sites: s.sites,
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 
 	"pupil/coordinator/check"
@@ -11,6 +12,7 @@ import (
 	"pupil/internal/base/plural"
 	"pupil/internal/base/subset"
 	"pupil/internal/review"
+	"pupil/storage"
 	"pupil/storage/dataset"
 )
 
@@ -78,16 +80,21 @@ func (p planner) recordLeaks(ctx context.Context, d draft) (known dataset.Review
 		known.Alike, known.Scenes = r.Accuracy.Alike, r.Accuracy.Scenes
 	}
 	known.ChoseTeacher = len(d.teacher.trials) > 1 && (!tested || d.split.changed)
+	known.NoGroups = d.survey.noGroups
 	if tested && !d.survey.sample {
-		if err := d.relateHeldOut(ctx, &known); err != nil {
+		copies, err := p.recordCopies(ctx, d)
+		if err == nil {
+			err = d.relateHeldOut(ctx, copies, &known)
+		}
+		if err != nil {
 			return known, err
 		}
 	}
 	return known, p.work.write(ctx, dataset.SplitTrain, known.Write)
 }
 
-// relateHeldOut notes which held-out images have a copy or the same scene among those to train on, and which belong together.
-func (d draft) relateHeldOut(ctx context.Context, known *dataset.Review) error {
+// relateHeldOut notes which held-out images are copies, which others have the same scene among those to train on, and which belong together.
+func (d draft) relateHeldOut(ctx context.Context, copies map[string]bool, known *dataset.Review) error {
 	held, err := d.split.test.data.Sums(ctx)
 	if err != nil {
 		return err
@@ -96,12 +103,13 @@ func (d draft) relateHeldOut(ctx context.Context, known *dataset.Review) error {
 	if err != nil {
 		return err
 	}
-	isHeld := map[string]bool{}
+	all, isHeld := len(held), map[string]bool{}
+	held = slices.DeleteFunc(held, func(sum string) bool { return copies[sum] })
 	for _, sum := range held {
 		isHeld[sum] = true
 	}
-	for _, found := range slices.Compact([]*check.Result{d.findings, cmp.Or(d.survey.pixels, d.findings)}) {
-		known.Familiar = append(known.Familiar, found.Leaks(train, held)...)
+	for _, found := range d.reviews() {
+		known.Familiar = append(known.Familiar, found.Leaks(review.Series, train, held)...)
 		for _, series := range found.Groups() {
 			if series = slices.DeleteFunc(series, func(sum string) bool { return !isHeld[sum] }); len(series) > 1 {
 				known.Series = append(known.Series, series)
@@ -109,6 +117,45 @@ func (d draft) relateHeldOut(ctx context.Context, known *dataset.Review) error {
 		}
 	}
 	known.Familiar = subset.Without(known.Familiar, nil)
-	known.Test, known.Leaked = d.split.test.data.Digest(), len(known.Familiar)
+	known.Test, known.Leaked, known.Copies = d.split.test.data.Digest(), len(known.Familiar), all-len(held)
 	return nil
+}
+
+// recordCopies finds the held-out images that are copies of learned ones, and stores their checksums so that no score counts them.
+func (p planner) recordCopies(ctx context.Context, d draft) (map[string]bool, error) {
+	train, err := d.split.train.data.Sums(ctx)
+	if err != nil {
+		return nil, err
+	}
+	copies := map[string]bool{}
+	for _, data := range []*dataset.Dataset{d.split.validation.data, d.split.test.data} {
+		if data == nil {
+			continue
+		}
+		held, err := data.Sums(ctx)
+		originals, unread := data.Originals(ctx)
+		if err := cmp.Or(err, unread); err != nil {
+			return nil, err
+		}
+		found := slices.DeleteFunc(slices.Clone(held), func(sum string) bool { return !d.survey.copies[sum] })
+		for _, r := range d.reviews() {
+			found = append(found, r.Leaks(review.Duplicate, train, held)...)
+		}
+		for _, sum := range found {
+			copies[sum] = true
+		}
+		for original, sum := range originals {
+			if copies[sum] {
+				copies[original] = true
+			}
+		}
+	}
+	return copies, p.work.write(ctx, dataset.SplitTrain, func(ctx context.Context, b storage.Bucket) error {
+		return dataset.WriteCopies(ctx, b, slices.Collect(maps.Keys(copies)))
+	})
+}
+
+// reviews returns the findings, and those by the pixels alone if they are others.
+func (d draft) reviews() []*check.Result {
+	return slices.Compact([]*check.Result{d.findings, cmp.Or(d.survey.pixels, d.findings)})
 }

@@ -1,6 +1,7 @@
 package newjob
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -10,9 +11,11 @@ import (
 	"pupil/internal/base/subset"
 	"pupil/internal/data/assisted"
 	"pupil/internal/data/refit"
+	"pupil/internal/data/source"
 	"pupil/internal/learn/learned"
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testfile"
+	"pupil/internal/tools/testscene"
 	"pupil/storage/dataset"
 )
 
@@ -91,6 +94,40 @@ func TestAcceptedGuessesAreNotHeldOut(t *testing.T) {
 		m := packed(t, Config{Pictures: images})
 		if n := m.d.split.test.images; (n > 0) != held || held && slices.ContainsFunc(m.sums(dataset.SplitTest), record.Has) || !m.d.survey.assisted {
 			t.Errorf("with %d guesses, %d images are held out, or guesses among them", guessed, n)
+		}
+	}
+}
+
+func TestCopiesCountAsLearned(t *testing.T) {
+	root := t.TempDir()
+	for i := range 16 {
+		name := fmt.Sprintf("%s/%d.png", []string{"even", "odd"}[i%2], i*37%101)
+		if i < 10 {
+			testfile.Write(t, filepath.Join(root, "train", name), testscene.View{Scene: i}.PNG(t))
+		}
+		if i >= 6 {
+			testfile.Write(t, filepath.Join(root, "test", name), testscene.View{Scene: i, Side: 96}.PNG(t))
+		}
+	}
+	m := packed(t, Config{Pictures: root})
+	r := m.reviewed()
+	h := must(learned.History{}.With(t.Context(), m.open("train")))
+	if known := must(h.Images.Among(t.Context(), m.open("test"))); len(known) != 4 || r.Copies != 4 || r.Leaked != 0 {
+		t.Errorf("%d held-out images count as learned; %d copies and %d leaks are reported", len(known), r.Copies, r.Leaked)
+	}
+	if n := len(must(m.open("train").Signatures(t.Context()))); n != 10 {
+		t.Errorf("%d signatures are stored", n)
+	}
+}
+
+func TestPredictedLabelsAreNotHeldOut(t *testing.T) {
+	sorted := album(t, map[string][2]int{"rose": {0, 30}, "tulip": {30, 60}})
+	testfile.Write(t, filepath.Join(sorted, source.SortedJournal), nil)
+	teacher := studentWith(t, filepath.Join(t.TempDir(), "student"), learned.History{Images: learned.Images{1}})
+	for _, c := range []Config{{Teacher: teacher}, {Teacher: teacher, Assume: "checked"}, {}} {
+		c.Pictures = sorted
+		if m := packed(t, c); (m.d.split.test.images == 0) != (c.Teacher != "" && c.Assume == "") {
+			t.Errorf("teacher %q, --assume %q: %d are held out\n%s", c.Teacher, c.Assume, m.d.split.test.images, m.said())
 		}
 	}
 }

@@ -27,7 +27,7 @@ func (c *selection) holdOutFamiliar(s *survey) {
 	sum := func(image dataset.Image) string { return sums[identity{image.Label, image.Name}] }
 	byClass, serial := make([][]dataset.Image, len(c.train.Classes)), 0
 	for _, image := range c.train.Images {
-		if s.serial[sum(image)] && !s.learned[sum(image)] && video.Clip(image.Name) == image.Name {
+		if s.serial[sum(image)] && !s.learned[sum(image)] && !s.inspection.Seen[sum(image)] && video.Clip(image.Name) == image.Name {
 			byClass[image.Label], serial = append(byClass[image.Label], image), serial+1
 		}
 	}

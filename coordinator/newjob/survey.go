@@ -40,6 +40,7 @@ type survey struct {
 	checksums        []string        // of unlabelled
 	learned          map[string]bool // the checksums of the images that the initial weights or the teacher have learned
 	assisted         bool            // some labels were given beside a model's guess
+	copies           map[string]bool // those of them that are only copies of such
 	sites            []string        // the names of those that the user has given
 	atSites          []dataset.Image // their labelled images; the others are among the unlabelled
 	siteSums         []string        // of atSites
@@ -61,6 +62,8 @@ type survey struct {
 	serial map[string]bool  // those of the images that seem to be in a series
 
 	grouping string // the rule by which images have their Group; "": none has one
+	detected bool   // Pupil has found that rule
+	noGroups bool   // the user has declined groups
 
 	sources []*dataset.Source
 	crops   *os.File // has the faces that were cut out of the images; nil: there are none

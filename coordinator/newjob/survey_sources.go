@@ -45,10 +45,17 @@ func (v *surveyor) openLabelled(ctx context.Context) (dataset.Parts, error) {
 		v.explain(fmt.Sprintf("  %s is not a class: its images are unlabelled", parts[0].Classes[at]))
 	}
 	v.warnOtherFiles(parts[0])
-	v.reportGroups(ctx, parts)
+	v.reportGroups(parts)
 	useful := dataset.Parts{parts[0]}
 	for _, s := range parts[1:] {
 		v.warnOtherFiles(s)
+		all := len(s.Images)
+		if s.Images = slices.DeleteFunc(s.Images, v.ownAnswer); len(s.Images) < all {
+			v.warn("left out of %s: %s", s.Split, predictedLabels(all-len(s.Images)))
+		}
+		if len(s.Images) == 0 && all > 0 {
+			continue
+		}
 		if partition.Measures(s, parts[0]) {
 			useful = append(useful, s)
 		} else {
@@ -204,6 +211,9 @@ func (v *surveyor) list(s *dataset.Source) {
 	h := sha256.New()
 	fmt.Fprintf(h, "%s %q %q\n", v.listing, s.Split, s.Classes)
 	for _, image := range s.Images {
+		if v.detected { // which a job of an earlier release has not
+			image.Group = ""
+		}
 		fmt.Fprintf(h, "%q %d %q %q%s\n", image.Name, image.Label, image.Target, image.Stamp, image.Group)
 	}
 	v.listing = fmt.Sprintf("%x", h.Sum(nil))

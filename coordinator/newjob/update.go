@@ -180,7 +180,7 @@ func (v *surveyor) findParent(ctx context.Context) (err error) {
 	if v.update.parent.Extractor() {
 		v.Labels = None
 	}
-	v.inheritGroups()
+	v.inheritGroups(ctx)
 	v.listing = v.update.parent.Config.Provenance.Weights
 	return nil
 }

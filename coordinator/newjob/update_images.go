@@ -88,7 +88,7 @@ func (v *surveyor) merge(ctx context.Context, parts dataset.Parts, more *dataset
 	}
 	before := labelsByClass(old.Train, old.Test)
 	if v.Groups == None {
-		ungroup(old.Train, old.Test)
+		dataset.Parts{old.Train, old.Test}.Ungroup()
 	}
 	if v.traits().MultiLabel && !replace {
 		if assumed := old.AlignTags(had, parts[0].Classes, parts); len(assumed) > 0 {

@@ -14,10 +14,10 @@ import (
 )
 
 const (
-	mostCrops   = 40_000 // only this many of the most similar pairs are searched for crops
-	mostEdits   = 6      // different files of one image; a longer chain of near copies is a clip
-	mostTurned  = 32     // likewise, if some of them are turned or mirrored
-	seriesShare = 0.25   // share of the images in series above which a random split overestimates accuracy
+	mostCrops   = 40_000                 // only this many of the most similar pairs are searched for crops
+	mostEdits   = duplicate.MostVersions // different files of one image; a longer chain of near copies is a clip
+	mostTurned  = 32                     // likewise, if some of them are turned or mirrored
+	seriesShare = 0.25                   // share of the images in series above which a random split overestimates accuracy
 )
 
 // link joins two images.

@@ -195,7 +195,7 @@ func (d *Dataset) Files(ctx context.Context) (names []string, err error) {
 	for _, s := range d.Manifest().Shards {
 		names = append(names, s.Name, s.Index())
 	}
-	for _, name := range []string{originalsKey, reducedKey, reviewKey} {
+	for _, name := range records {
 		found, err := d.bucket.List(ctx, name)
 		if err != nil {
 			return nil, err

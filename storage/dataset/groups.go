@@ -6,13 +6,13 @@ import (
 	"fmt"
 	"path"
 	"slices"
+	"strings"
 
 	"pupil/internal/base/plural"
 	"pupil/internal/base/subset"
 	"pupil/internal/data/grouping"
 	"pupil/internal/data/source"
 	"pupil/internal/data/video"
-	"pupil/storage/labels"
 )
 
 // ErrNoGroups says that a rule gives no image a group. Test for it with errors.Is.
@@ -29,28 +29,85 @@ func (p Parts) FindGroups(ctx context.Context, rule string, o SourceOptions) err
 	if err != nil {
 		return err
 	}
-	for _, s := range p {
-		for i := range s.Images {
-			s.Images[i].Group = groups[files[i]]
+	p.setGroups(rule, subset.Pick(groups, files))
+	return nil
+}
+
+// NoGroups is the rule that declines groups.
+const NoGroups = "none"
+
+// UseGroups gives the images their groups by a rule of FindGroups, or none with NoGroups, or with "" those of DetectGroups.
+func (p Parts) UseGroups(ctx context.Context, rule string, o SourceOptions, say func(string)) error {
+	switch rule {
+	case NoGroups:
+		p.Ungroup()
+	case "":
+		p.DetectGroups(ctx, o, say)
+	default:
+		if err := p.FindGroups(ctx, rule, o); err != nil {
+			return fmt.Errorf("--groups: %w", err)
 		}
-		s.Groups, files = rule, files[len(s.Images):]
 	}
 	return nil
 }
 
-// SuggestGroups advises --groups if a table has a column that seems to name patients, days or the like, many of which have several images. Otherwise it
-// returns "".
-func (p Parts) SuggestGroups(ctx context.Context, table string, c labels.Columns) string {
-	const fewest = 5 // groups
-	paths, _ := p.files()
-	column, table, groups := p[0].tables.LikelyGroups(ctx, paths, table, c)
-	named := slices.DeleteFunc(groups, func(group string) bool { return group == "" })
-	n := len(subset.Without(named, nil))
-	if n < fewest || 10*n > 9*len(named) || n == len(p[0].Classes) { // then they are the labels
-		return ""
+// Ungroup takes their groups from the images.
+func (p Parts) Ungroup() {
+	for _, s := range p {
+		for i := range s.Images {
+			s.Images[i].Group = ""
+		}
 	}
-	return fmt.Sprintf("the column %.40q of %s puts %s in %d groups, and the scores will be too high if a group is both learned and held out; "+
-		"to prevent that, pass --groups %[1]q (--groups none silences this)", column, table, plural.Count(len(named), "image"), n)
+}
+
+// DetectGroups is FindGroups for a column or a part of the paths that plainly names patients, days or the like. It says what it has found, and returns the
+// rule, or "" if there is none. Packed images keep theirs.
+func (p Parts) DetectGroups(ctx context.Context, o SourceOptions, say func(string)) string {
+	if p[0].Groups != "" {
+		return p[0].Groups
+	}
+	paths, files := p.files()
+	for found, err := range p[0].tables.LikelyGroups(ctx, paths, o.Labels, o.Columns) {
+		if err != nil {
+			say(fmt.Sprintf("note: groups are not looked for in %v", err))
+			continue
+		}
+		if groups := subset.Pick(found.Groups, files); !p[0].labelledBy(found.Rule, groups) {
+			p.setGroups(found.Rule, groups)
+			named := slices.DeleteFunc(groups, func(group string) bool { return group == "" })
+			say(fmt.Sprintf("note: by %s, %s are in %d groups, each of which is either learned or held out (--groups none declines)",
+				found.Where, plural.Count(len(named), "image"), len(subset.Without(named, nil))))
+			return found.Rule
+		}
+	}
+	return ""
+}
+
+// labelledBy reports whether some groups, which begin with those of the source's images, are its labels or coarser than these. None could then be held out.
+func (s *Source) labelledBy(column string, groups []string) bool {
+	if strings.Contains(s.Layout, fmt.Sprintf("%.40q", column)) {
+		return true
+	}
+	single, classes := 0, 0
+	for _, members := range subset.ByClass(mapped(s.Images, func(m Image) int { return m.Label }), len(s.Classes)) {
+		if len(members) < 2 {
+			continue
+		}
+		if classes++; groups[members[0]] != "" && len(subset.Without(subset.Pick(groups, members), nil)) == 1 {
+			single++
+		}
+	}
+	return 2*single > classes
+}
+
+// setGroups gives the images of all parts their groups, in their order.
+func (p Parts) setGroups(rule string, groups []string) {
+	for _, s := range p {
+		for i := range s.Images {
+			s.Images[i].Group = groups[i]
+		}
+		s.Groups, groups = rule, groups[len(s.Images):]
+	}
 }
 
 // files returns the paths of the images' files, and the index of each image's. The frames of a clip share one.

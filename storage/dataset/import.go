@@ -85,6 +85,9 @@ func pack(ctx context.Context, dst storage.Bucket, s *Source, o ImportOptions) (
 	if err := writeOriginals(ctx, dst, images, o.Base); err != nil {
 		return Manifest{}, j.refused, err
 	}
+	if err := writeSignatures(ctx, dst, images, o.Base); err != nil {
+		return Manifest{}, j.refused, err
+	}
 	if err := w.Close(ctx); err != nil {
 		return Manifest{}, j.refused, err
 	}

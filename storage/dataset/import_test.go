@@ -129,6 +129,7 @@ func TestImportAfterSurvey(t *testing.T) {
 			t.Fatal(err)
 		}
 		packs[i] = content(t, b)
+		delete(packs[i], "signatures.bin") // which only a survey gives
 	}
 	if !maps.EqualFunc(packs[0], packs[1], bytes.Equal) {
 		t.Errorf("after a survey the manifest is %s, and without one %s", packs[0]["manifest.json"], packs[1]["manifest.json"])

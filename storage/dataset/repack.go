@@ -5,6 +5,7 @@ import (
 	"errors"
 	"strings"
 
+	"pupil/internal/data/labelfile"
 	"pupil/internal/data/source"
 	"pupil/storage"
 )
@@ -32,7 +33,7 @@ func (d *Dataset) list(ctx context.Context) (*source.Source, error) {
 			name = strings.TrimPrefix(name, s.Classes[e.Label]+"/")
 		}
 		s.Images = append(s.Images, source.Image{
-			Name: name, Label: e.Label, Target: string(e.Target), Origin: folder + e.Name, Stamp: e.Sum, Group: e.Group,
+			Name: name, Label: e.Label, Target: string(e.Target), Origin: folder + e.Name, Stamp: e.Sum, Group: labelfile.GroupName(e.Group),
 			Read: func(ctx context.Context) ([]byte, error) {
 				_, data, err := d.Sample(ctx, number)
 				return data, err
@@ -43,7 +44,7 @@ func (d *Dataset) list(ctx context.Context) (*source.Source, error) {
 
 // copyRecords gives a new copy of the dataset's images what is known about them.
 func (d *Dataset) copyRecords(ctx context.Context, dst storage.Bucket) error {
-	for _, key := range []string{originalsKey, reducedKey, reviewKey} {
+	for _, key := range records {
 		data, err := storage.ReadAll(ctx, d.bucket, key, maxIndex)
 		if errors.Is(err, storage.ErrNotFound) {
 			continue

@@ -23,9 +23,12 @@ type Review struct {
 	Alike  float64 `json:"alike,omitempty"`  // on images like these
 	Scenes float64 `json:"scenes,omitempty"` // on new scenes
 
+	NoGroups bool `json:"no_groups,omitempty"` // the user has declined groups
+
 	// The rest holds for the held-out images with this digest; "": for a job without any.
 	Test         string `json:"test,omitempty"`
-	Leaked       int    `json:"leaked,omitempty"`        // of them have a near copy, or an image of their series, among the training images
+	Leaked       int    `json:"leaked,omitempty"`        // of them count in the scores, but have an image of their series among the training images
+	Copies       int    `json:"copies,omitempty"`        // of them do not count; see Dataset.Copies
 	ChoseTeacher bool   `json:"chose_teacher,omitempty"` // images that measure the teacher have helped to choose it
 
 	// These list held-out images by their sums.
@@ -33,7 +36,8 @@ type Review struct {
 	Familiar []string   `json:"familiar,omitempty"` // those that are Leaked
 
 	// These are not stored, but read off the datasets.
-	Grouped bool `json:"-"` // both sides were packed with groups
+	Grouped bool `json:"-"` // some images have groups
+	Partly  bool `json:"-"` // others, which the student has learned or is measured on, have none
 	Shared  int  `json:"-"` // held-out images of groups that have training images too
 }
 
@@ -49,8 +53,12 @@ func (r Review) Write(ctx context.Context, b storage.Bucket) error {
 // Review returns what is known of the dataset when it is measured with some held-out images, which may be nil.
 func (d *Dataset) Review(ctx context.Context, test *Dataset) (r Review, err error) {
 	r, err = d.storedReview(ctx, test)
-	if r.Grouped = d.manifest.Groups != ""; r.Grouped && test != nil && err == nil {
-		r.Grouped = test.manifest.Groups != ""
+	for _, side := range []*Dataset{d, test} {
+		if side != nil && err == nil && d.manifest.Groups != "" {
+			err = side.each(ctx, func(e entry) { r.Grouped, r.Partly = r.Grouped || e.Group != "", r.Partly || e.Group == "" })
+		}
+	}
+	if r.Grouped && test != nil && err == nil {
 		r.Shared, err = d.Shared(ctx, test)
 	}
 	return r, err
@@ -71,7 +79,7 @@ func (d *Dataset) storedReview(ctx context.Context, test *Dataset) (r Review, er
 		return Review{}, fmt.Errorf("%s in %s: %w; it can be removed", reviewKey, d.bucket.URL(), err)
 	}
 	if test == nil && r.Test != "" || test != nil && r.Test != test.Digest() {
-		r.Leaked, r.ChoseTeacher, r.Series, r.Familiar = 0, false, nil, nil
+		r.Leaked, r.Copies, r.ChoseTeacher, r.Series, r.Familiar = 0, 0, false, nil, nil
 	}
 	return r, nil
 }

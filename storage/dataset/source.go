@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"pupil/internal/data/classname"
+	"pupil/internal/data/duplicate"
 	"pupil/internal/data/source"
 	"pupil/storage/labels"
 )
@@ -53,10 +54,13 @@ type Image struct {
 	Stamp  string // changes when the content does
 	Group  string // see Sample.Group
 
-	path     string // of its file below the place; "": it is none
-	read     func(ctx context.Context) ([]byte, error)
-	original *original    // of an image that may be packed smaller; else nil
-	counted  *countedFile // nil: Import must decode the image
+	Predicted bool // its label is a model's answer, which nobody is known to have checked
+
+	path      string // of its file below the place; "": it is none
+	read      func(ctx context.Context) ([]byte, error)
+	original  *original            // of an image that may be packed smaller; else nil
+	counted   *countedFile         // nil: Import must decode the image
+	signature *duplicate.Signature // nil: it has not been surveyed
 }
 
 // Read returns the encoded image. An ErrImage is about this one alone.
@@ -127,7 +131,7 @@ func (o SourceOptions) inner(packed packedSources) source.Options {
 
 func (p packedSources) fromSource(found *source.Source) *Source {
 	images := mapped(found.Images, func(m source.Image) Image {
-		return Image{Name: m.Name, Label: m.Label, Target: m.Target, Origin: m.Origin, Stamp: m.Stamp, Group: m.Group, path: m.Path(), read: m.Read}
+		return Image{Name: m.Name, Label: m.Label, Target: m.Target, Origin: m.Origin, Stamp: m.Stamp, Group: m.Group, Predicted: m.Predicted, path: m.Path(), read: m.Read}
 	})
 	found.Images = nil // found stays in memory until it is closed
 	return &Source{

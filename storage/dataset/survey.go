@@ -82,6 +82,7 @@ func (v *Survey) decode(i int, m *Image, data []byte, side int) (*augment.Image,
 		m.counted = &countedFile{crc32.ChecksumIEEE(data), stats}
 	}
 	v.signatures[i], v.brightness[i] = duplicate.Sign(grey[0])
+	m.signature = &v.signatures[i]
 	return grey[1], nil
 }
 

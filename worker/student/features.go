@@ -17,6 +17,7 @@ type Features struct {
 	Targets []string  // see dataset.Sample; nil: not known
 	Names   []string  // of the images; nil: not known
 	Sums    []string  // of the encoded images, see dataset.Sum; nil: not known
+	Origins []Origin  // nil: not known
 
 	Outputs int       // of the network; 0: it has no logits
 	Logits  []float32 // [len(Labels), Outputs]
@@ -47,10 +48,17 @@ func (m *Model) Collect(ctx context.Context, set *images.Set, c StreamConfig) (F
 func (f *Features) Add(r Result) {
 	f.Values, f.Logits = append(f.Values, r.Pooled...), append(f.Logits, r.Logits...)
 	f.Labels, f.Names, f.Sums = append(f.Labels, r.Label), append(f.Names, r.Name), append(f.Sums, r.Sum)
-	f.Targets = append(f.Targets, r.Target)
+	f.Targets, f.Origins = append(f.Targets, r.Target), append(f.Origins, r.Origin)
 	if r.Cached {
 		f.Cached++
 	}
+}
+
+func (f Features) origin(i int) Origin {
+	if i >= len(f.Origins) {
+		return Origin{}
+	}
+	return f.Origins[i]
 }
 
 // Row is the features of image i.
@@ -110,6 +118,9 @@ func (f Features) Pick(indices []int) Features {
 		}
 		if f.Sums != nil {
 			p.Sums = append(p.Sums, f.Sums[i])
+		}
+		if f.Origins != nil {
+			p.Origins = append(p.Origins, f.origin(i))
 		}
 		if f.Outputs > 0 {
 			p.Logits = append(p.Logits, f.Logits[i*f.Outputs:][:f.Outputs]...)

@@ -33,8 +33,10 @@ const (
 type Fit struct {
 	Head *Head // fitted to all images
 
-	Seen *int  // how many of the images the student was trained on; nil: not known
+	Seen *int  // how many of the images the student was trained on, with copies of such; nil: not known
 	Why  error // why Seen is nil
+
+	Predicted int // how many of the others have predicted labels, and so cannot judge the head either
 
 	Held         Features    // the images that the head was judged by; the student has not learned from them
 	Rival        *Comparison // with the student's present classifier; nil: there is none that can be compared
@@ -48,8 +50,10 @@ type Fit struct {
 	Guesses   []Guess // for Held, by a head that was fitted without them
 
 	// For a Targeted task:
-	Score task.Score // by cross-validation
+	Score task.Score // by cross-validation, on Held
 
+	memory   *Memory                               // of the student
+	fresh    []int                                 // the images that can judge the head
 	validate func(held []int) (task.Scorer, error) // scores some images of Held, each by a head that was fitted without it
 	merit    func(task.Score) float64              // higher is better
 }
@@ -76,8 +80,13 @@ func (m *Model) Fit(ctx context.Context, f Features, names []string, c FitConfig
 		return nil, err
 	}
 	out := &Fit{C: c.Probe.C, Why: err}
-	if training != nil {
-		out.Seen = new(training.Images.Count(f.Sums))
+	if out.memory, err = m.Memory(ctx, nil); err != nil {
+		return nil, err
+	}
+	var excluded Excluded
+	out.fresh = excluded.Admitted(out.memory, f)
+	if out.Predicted = excluded.Predicted; training != nil {
+		out.Seen = &excluded.Learned
 	}
 	switch {
 	case c.Task != nil:
@@ -136,16 +145,12 @@ func (o *Fit) classify(ctx context.Context, m *Model, f Features, classes []stri
 // regress fits and calibrates the head of a Targeted task, whose own solver also cross-validates it. All images must have targets.
 func (o *Fit) regress(ctx context.Context, m *Model, f Features, names []string, c FitConfig, training *Training) error {
 	t := c.Task
-	fitted, err := t.Fit(ctx, names, f.Targets, fewshot.Problem{Width: f.Width, Features: f.Values, Threads: c.Threads})
+	fitted, err := t.Fit(ctx, names, f.Targets, fewshot.Problem{Width: f.Width, Features: f.Values, Groups: f.kinNames(), Threads: c.Threads})
 	if err != nil {
 		return err
 	}
 	h := &Head{Classes: names, Width: f.Width, Weights: fitted.Weights, Bias: fitted.Bias, Student: m.Digest, Fitted: NewKnown(f.Sums), task: t}
 	if h.calibration, err = t.Calibrate(names, fitted.Validated); err != nil {
-		return err
-	}
-	scorer, err := task.Validate(t, names, fitted.Validated)
-	if err != nil {
 		return err
 	}
 	var fresh Features
@@ -155,7 +160,14 @@ func (o *Fit) regress(ctx context.Context, m *Model, f Features, names []string,
 		}
 	}
 	h.Detector = novelty.Fit(f.Values, fresh.Pick(subset.Where(len(fresh.Sums), func(i int) bool { return !h.Fitted.Has(fresh.Sums[i]) })).Values, f.Width)
-	unseen := slices.DeleteFunc(fitted.Validated, func(e task.Example) bool { return training != nil && training.Images.Has(f.Sums[e.Image]) })
+	unseen := slices.DeleteFunc(fitted.Validated, func(e task.Example) bool {
+		_, fresh := slices.BinarySearch(o.fresh, e.Image)
+		return !fresh
+	})
+	scorer, err := task.Validate(t, names, unseen)
+	if err != nil {
+		return err
+	}
 	record, err := h.classifier().fitExamples(unseen)
 	if err != nil {
 		return err
@@ -191,19 +203,18 @@ func (o *Fit) fitSingle(m *Model, f Features, class string) error {
 // hold fills Held, and returns the other images. Held is a share of the given images that are new to the student or, if none are new, the held-out
 // images of the student's job.
 func (o *Fit) hold(ctx context.Context, m *Model, f Features, classes []string, c FitConfig, t *Training) (fit Features, err error) {
-	fresh := subset.Where(len(f.Sums), func(i int) bool { return t == nil || !t.Images.Has(f.Sums[i]) }) // not known to have been trained on
 	if c.Holdout == 0 {
 		return f, nil
 	}
-	if _, test := Holdout(subset.Pick(f.Labels, fresh), c.Holdout); len(test) > 0 {
+	if test := f.holdOut(o.fresh, c.Holdout); len(test) > 0 {
 		held := make([]bool, len(f.Labels))
 		for _, i := range test {
-			held[fresh[i]] = true
+			held[i] = true
 		}
-		o.From, o.Held = HeldFromImages, f.Pick(subset.Pick(fresh, test))
+		o.From, o.Held = HeldFromImages, f.Pick(test)
 		return f.Pick(subset.Where(len(held), func(i int) bool { return !held[i] })), nil
 	}
-	if t == nil || t.Test == nil || len(fresh) > 0 {
+	if t == nil || t.Test == nil || len(o.fresh) > 0 {
 		return f, nil
 	}
 	held, err := m.Collect(ctx, images.FromDataset(t.Test, 0).As(classes), c.Stream)
@@ -211,7 +222,9 @@ func (o *Fit) hold(ctx context.Context, m *Model, f Features, classes []string, 
 		return f, fmt.Errorf("the held-out images of the student's job: %w", err)
 	}
 	given := NewKnown(f.Sums)
-	judge := subset.Where(len(held.Labels), func(i int) bool { return held.Labels[i] >= 0 && !given.Has(held.Sums[i]) })
+	judge := subset.Where(len(held.Labels), func(i int) bool {
+		return held.Labels[i] >= 0 && !given.Has(held.Sums[i]) && !o.memory.Has(held.Sums[i], Origin{})
+	})
 	if len(judge) > 0 {
 		o.From, o.Held = HeldFromRun, held.Pick(judge)
 	}

@@ -95,6 +95,18 @@ func (e *evaluation) learnedAmong(ctx context.Context, m *Model, datasets ...*da
 	return all, nil
 }
 
+// learnedElsewhere reports whether a student's ancestors have learned images that are not the job's.
+func (e *evaluation) learnedElsewhere(ctx context.Context, m *Model) (bool, error) {
+	var own learned.History
+	h, err := m.history(ctx)
+	for _, d := range []*dataset.Dataset{e.job.Data, e.test, e.validation} {
+		if d != nil && err == nil {
+			own, err = own.With(ctx, d)
+		}
+	}
+	return h.Incomplete || len(h.Images.Without(own.Images)) > 0, err
+}
+
 // knowsTraining reports whether a model of the job has learned some of its training images, so that these cannot cross-validate its features.
 func (e *evaluation) knowsTraining(ctx context.Context, address string) (bool, error) {
 	h, err := learned.Open(ctx, address)

@@ -15,6 +15,7 @@ type Predictor struct {
 	Model      *Model
 	Classifier *Classifier // with its head, calibration and novelty detector
 	Options    task.Options
+	Memory     *Memory // Score leaves out its images; nil: the caller gives only new ones
 }
 
 // OpenPredictor returns the predictor with a head or, if h is nil, with the network's own classifier. It has the calibration, the novelty detector,
@@ -97,7 +98,7 @@ type Results struct {
 
 // Results computes what Predict needs of a set of images, when Each is called.
 func (p *Predictor) Results(ctx context.Context, set *images.Set, c StreamConfig) Results {
-	c.finder = p.Classifier.Finder()
+	c.finder, c.Sign = p.Classifier.Finder(), c.Sign || p.Memory.Signs()
 	c.Dense = p.Model.Dense() || c.finder != nil
 	return Results{Classes: set.Classes, Each: func(take func(Result) error) error { return p.network().Stream(ctx, set, c, take) }}
 }
@@ -134,14 +135,14 @@ func (f Features) result(i int) Result {
 		}
 		return texts[i]
 	}
-	return Result{Name: at(f.Names), Label: f.Labels[i], Target: at(f.Targets), Sum: at(f.Sums), Pooled: f.Row(i), Logits: f.Logits[i*f.Outputs:][:f.Outputs]}
+	return Result{Name: at(f.Names), Label: f.Labels[i], Target: at(f.Targets), Sum: at(f.Sums), Origin: f.origin(i), Pooled: f.Row(i), Logits: f.Logits[i*f.Outputs:][:f.Outputs]}
 }
 
 // Answer is the prediction for one image, beside the image's label.
 type Answer struct {
 	Result
 	Prediction task.Prediction
-	Truth      task.Truth // zero: the image has no label that the predictor could give
+	Truth      task.Truth // zero: the image has no label that the predictor could give, or cannot measure it
 	Given      task.Truth // the label also if the predictor lacks its class
 	Index      int        // among the results, the broken ones included
 }
@@ -165,11 +166,12 @@ type Scoring struct {
 	Sums    []string       // of the images that have a Truth
 	Unknown map[string]int // the other images, by a class that the predictor lacks; "": they have no label
 	Broken  int            // images that could not be decoded
+	Excluded
 
 	Answered, ByTeacher int // images that were not broken, and those of them that a cascade's teacher has answered
 }
 
-// Score predicts each image, and scores the labelled ones. It is the only such loop: evaluation, validation in training, exports, heads and predict all use
+// Score predicts each image, and scores the labelled ones that are new. It is the only such loop: evaluation, validation in training, exports, heads and predict all use
 // it. each is called for every image that is not broken, before that is scored, and may be nil.
 func (p *Predictor) Score(results Results, each func(Answer) error) (*Scoring, error) {
 	s := &Scoring{Scorer: p.Task().NewScorer(), Unknown: map[string]int{}}
@@ -195,6 +197,9 @@ func (p *Predictor) Score(results Results, each func(Answer) error) (*Scoring, e
 		default:
 			a.Truth.Class = p.Classifier.Classes[places[r.Label]]
 			a.Given = a.Truth
+		}
+		if a.Truth != (task.Truth{}) && !s.Admits(p.Memory, r.Sum, r.Origin) {
+			a.Truth = task.Truth{}
 		}
 		if each != nil {
 			if err := each(a); err != nil {

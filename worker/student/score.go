@@ -41,6 +41,11 @@ func (e *evaluation) scoreLabels(ctx context.Context, score scoringStage, final,
 	if err := e.findGroups(ctx); err != nil {
 		return err
 	}
+	if e.review.Grouped && !e.review.Partly {
+		if e.review.Partly, err = e.learnedElsewhere(ctx, measured); err != nil {
+			return err
+		}
+	}
 	if err = score(ctx, final, measured, r); err == nil && r.Verdict != nil {
 		e.noteNovelty(r.Verdict)
 	}

@@ -30,6 +30,7 @@ type StreamConfig struct {
 	Progress   func(done int) // called after each batch; may be nil
 	Explain    *Explainer     // gives each Result an Explanation and an Overlay, without the cache; nil: none
 	Encoded    bool           // each Result has its Encoded image
+	Sign       bool           // the Origin of each labelled image has its Signature
 	Maps       bool           // each Result has the Map in place of the other outputs
 	Dense      bool           // each Result has only the logits of the whole image and Pooled, of a Dense model, or a detector's patches; Batch does not apply
 	Faces      *face.Search   // each Result has its Faces, and a row of each output for each; Batch and the cache do not apply
@@ -70,8 +71,9 @@ type Result struct {
 	Label      int    // an index of the set's classes; -1: none
 	Target     string // see dataset.Sample
 	Sum        string // of the encoded image, see dataset.Sum
-	Broken     error  // why the image has no outputs; see StreamConfig.SkipBroken
-	Cached     bool   // it came from Model.Cache
+	Origin     Origin
+	Broken     error // why the image has no outputs; see StreamConfig.SkipBroken
+	Cached     bool  // it came from Model.Cache
 	Pooled     []float32
 	Logits     []float32 // nil without a classifier
 	Projection []float32 // nil without one
@@ -264,7 +266,7 @@ func (c *computer) each(ctx context.Context, w *work, take func(i int, data []by
 		to.Name, to.Label, to.Target = item.Name, item.Label, item.Target
 		data, broken := item.Read(ctx)
 		if broken == nil {
-			to.Sum = dataset.Sum(data)
+			to.Sum, to.Origin = dataset.Sum(data), OriginOf(item, data, c.config.Sign)
 			if c.config.Encoded || c.config.fallback != nil {
 				to.Encoded = data
 			}

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"pupil/coordinator/api"
@@ -43,6 +44,14 @@ func packSection(c newjob.Config, purpose string) *job.Pack {
 		Images: c.Pictures, Unlabelled: c.Unlabelled, Classes: strings.Join(c.Classes, "/"), HoldOut: c.HoldOut, Task: c.Task, Labels: c.Labels,
 		ImageColumn: c.Columns.Image, LabelColumn: c.Columns.Label, Encoding: c.Columns.Encoding, Assume: c.Assume, Groups: c.Groups, For: purpose,
 	}
+}
+
+// groupedSection is packSection for workers that look for groups, if the user has not decided about them and the cluster knows how.
+func (c Client) groupedSection(ctx context.Context, images newjob.Config, purpose string) *job.Pack {
+	section := packSection(images, purpose)
+	known, _ := c.API.Files().JobKeys(ctx) // a cluster that does not answer counts as old
+	section.FindGroups = images.Groups == "" && slices.Contains(known, "pack.find_groups")
+	return section
 }
 
 // Pack has the workers pack a job's images in a run of a name, or continues that run.
@@ -152,7 +161,8 @@ func packingJob(section *job.Pack, root string) (*job.Spec, error) {
 
 // sample has the workers count a job's images and pack a sample. The job that is made of the result packs all images itself.
 func (c Client) sample(ctx context.Context, images newjob.Config) (*newjob.Packed, error) {
-	p, err := c.readBucket(ctx, "sample", packSection(images, job.PackForPlan))
+	section := c.groupedSection(ctx, images, job.PackForPlan)
+	p, err := c.readBucket(ctx, "sample", section)
 	if err != nil {
 		return nil, err
 	}
@@ -164,7 +174,8 @@ func (c Client) sample(ctx context.Context, images newjob.Config) (*newjob.Packe
 	if rest.Train, rest.Test, err = newDatasets(info.URL); err != nil {
 		return nil, err
 	}
-	rest.Rest = packSection(images, job.PackForTrain)
+	rest.Rest = new(*section)
+	rest.Rest.For = job.PackForTrain
 	rest.Open = func(url string) storage.Bucket { // the samples stand in for the datasets that are yet to be packed
 		return p.Open(map[string]string{rest.Train: p.Train, rest.Test: p.Test}[url])
 	}

@@ -196,7 +196,7 @@ func (t *Training) checkImages(ctx context.Context, spec *job.Spec) error {
 	}
 	if spec.Pack != nil {
 		want := packSection(t.options.Job, job.PackForTrain)
-		if want.Limit = spec.Pack.Limit; *spec.Pack != *want {
+		if want.Limit, want.FindGroups = spec.Pack.Limit, spec.Pack.FindGroups && t.options.Job.Groups == ""; *spec.Pack != *want {
 			return usage.Errorf("run %s has packed other images, or with other flags; choose another --run or folder", t.name)
 		}
 		return nil

@@ -27,7 +27,7 @@ func (c Client) PrepareUpdate(ctx context.Context, images *newjob.Config) (relea
 	images.CopyImages = func(ctx context.Context, images newjob.Config) (*newjob.Packed, error) {
 		if copied == nil && failed == nil {
 			images.Classes, images.HoldOut = nil, -1
-			copied, failed = c.readBucket(ctx, "copy", packSection(images, job.PackForUpdate))
+			copied, failed = c.readBucket(ctx, "copy", c.groupedSection(ctx, images, job.PackForUpdate))
 		}
 		return copied, failed
 	}

@@ -11,7 +11,7 @@ class Train(TypedDict, total=False):
     about: Text
     "what the names of --classes or of the folders are, e.g. 'breeds of cats', or a full prompt with {} for the class name"
     assume: Names
-    "what missing annotations mean: empty or unlabelled for images, background or strokes for unpainted pixels; no-crowds learns crowds as objects, and intended accepts implausible labels"
+    "what missing annotations mean: empty or unlabelled for images, background or strokes for unpainted pixels; no-crowds learns crowds as objects, intended accepts implausible labels, and checked lets predicted labels count in a score"
     best: bool | str
     "also leave FOLDER/best: the most accurate model within --max-ms and --max-mb, or else the cheapest within a point of the most accurate. --best=student, --best=cascade or --best=teacher takes that one"
     chip: Text
@@ -33,7 +33,7 @@ class Train(TypedDict, total=False):
     for_cluster: bool
     "train on the cluster at --coordinator, and download the student"
     groups: Text
-    "keep the images of one patient, part or day on one side of the hold-out: a column of a table, or a regular expression on the path with the group in parentheses, or none (an update keeps it; docs/accuracy.md)"
+    "keep the images of one patient, part or day on one side of the hold-out: a column of a table, or a regular expression on the path with the group in parentheses, or none"
     hold_out: float
     "fraction of the images to hold out, e.g. 0.2, or 0 for none"
     integer: bool
@@ -108,7 +108,7 @@ class Update(TypedDict, total=False):
     """The flags of coordinator update."""
 
     assume: Names
-    "what missing annotations mean: empty or unlabelled for images, background or strokes for unpainted pixels; no-crowds learns crowds as objects, and intended accepts implausible labels"
+    "what missing annotations mean: empty or unlabelled for images, background or strokes for unpainted pixels; no-crowds learns crowds as objects, intended accepts implausible labels, and checked lets predicted labels count in a score"
     best: bool | str
     "also leave FOLDER/best: the most accurate model within --max-ms and --max-mb, or else the cheapest within a point of the most accurate. --best=student, --best=cascade or --best=teacher takes that one"
     classes: Names
@@ -120,7 +120,7 @@ class Update(TypedDict, total=False):
     for_cluster: bool
     "train on the cluster at --coordinator, and download the student"
     groups: Text
-    "keep the images of one patient, part or day on one side of the hold-out: a column of a table, or a regular expression on the path with the group in parentheses, or none (an update keeps it; docs/accuracy.md)"
+    "keep the images of one patient, part or day on one side of the hold-out: a column of a table, or a regular expression on the path with the group in parentheses, or none"
     hold_out: float
     "fraction of the new images to hold out, or 0 for none"
     keep_cancelled: bool

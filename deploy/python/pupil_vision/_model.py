@@ -106,11 +106,14 @@ class Model:
         return (features, found) if names else features
 
     def score(self, images: Text, **keywords: Unpack[Scoring]) -> Score:
-        """Measures the model on a labelled folder, archive or bucket, in any layout that train reads."""
+        """Measures the model on a labelled folder, archive or bucket, in any layout that train reads. Images that it has learned do not count."""
         loaded = {key: value for key, value in self._keywords.items() if key not in ("delay", "gallery", "keep_size", "keep_unsure")}
         command = Command("worker", ["predict", *flags(Load, loaded), *flags(Scoring, keywords), "--", self._student, images])
         if not (score := command.finish().get("score")):
-            raise UsageError(f"{os.fspath(images)} has no labels that the model knows; put each class in a folder of its name, or give labels=")
+            raise UsageError(
+                f"{os.fspath(images)} has no labels that the model knows, or only on images that it has learned or labelled itself; "
+                "put new images in a folder for each class, or give labels="
+            )
         return Score(score["name"], score["value"], score["margin"], score["images"], score.get("details") or {})
 
     def export(self, out: Text, **keywords: Unpack[Export]) -> dict[str, Any]:

@@ -44,7 +44,7 @@ class Export(TypedDict, total=False):
     """The flags of worker export."""
 
     assume: Names
-    "what missing annotations mean: empty or unlabelled for images, background or strokes for unpainted pixels; no-crowds learns crowds as objects, and intended accepts implausible labels"
+    "what missing annotations mean: empty or unlabelled for images, background or strokes for unpainted pixels; no-crowds learns crowds as objects, intended accepts implausible labels, and checked lets predicted labels count in a score"
     fold: bool
     "fold batch norms into the convolutions; for safetensors, only if this flag is given"
     for_: Text
@@ -85,7 +85,7 @@ class Scoring(TypedDict, total=False):
     """The flags of worker predict."""
 
     assume: Names
-    "what missing annotations mean: empty or unlabelled for images, background or strokes for unpainted pixels; no-crowds learns crowds as objects, and intended accepts implausible labels"
+    "what missing annotations mean: empty or unlabelled for images, background or strokes for unpainted pixels; no-crowds learns crowds as objects, intended accepts implausible labels, and checked lets predicted labels count in a score"
     broken: Text
     "what to do with images that cannot be decoded: fail, or skip and report them"
     label_columns: Names

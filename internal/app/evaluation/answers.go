@@ -19,7 +19,6 @@ type examined struct {
 	model         *student.Model
 	classifier    *student.Classifier // that classify would use; nil: there is none
 	learn, judged student.Features
-	seen          student.Known // the images that it was trained on; nil: not known
 }
 
 // answer fills in what the page opens with. A network without a classifier for the test images' classes gets a head for the purpose.
@@ -38,15 +37,7 @@ func (c *Comparer) answer(ctx context.Context, x examined, test *images.Set, r *
 		note("The network has no classifier for these classes, so one was fitted to the %s for this report. To save one, use worker fit-head.", plural.Count(r.Train, "training image"))
 	}
 	for i, guess := range x.classifier.Guesses(x.judged) {
-		if r.Seen == r.Test || x.seen.Count(x.judged.Sums[i:i+1]) == 0 {
-			a.All = append(a.All, report.Answer{Name: x.judged.Names[i], Class: r.Classes[x.judged.Labels[i]], Guess: guess})
-		}
-	}
-	switch {
-	case r.Seen == r.Test:
-		note("The student was trained on all of these images, so it will do worse on new ones.")
-	case r.Seen > 0 && a.Range == nil: // else the run's verdict says so
-		note("Left out: %s that the student was trained on.", plural.Count(r.Seen, "test image"))
+		a.All = append(a.All, report.Answer{Name: x.judged.Names[i], Class: r.Classes[x.judged.Labels[i]], Guess: guess})
 	}
 	if r.Skipped > 0 {
 		note("Left out: %s that could not be decoded.", plural.Count(r.Skipped, "image"))

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 
 	"pupil/coordinator/job"
 	"pupil/internal/app/inference"
@@ -35,6 +36,9 @@ type Comparer struct {
 	HTML        string // file for the report as a page; "": none
 	JSON        bool
 	Corruptions *bool // whether robustness is measured; nil: for all but transformers
+
+	memory *student.Memory // of all networks that are compared
+	unfit  map[string]bool // the names of the test images that cannot measure them; nil until the first network has seen them
 }
 
 // contender is a network that is measured.
@@ -190,6 +194,12 @@ func (c *Comparer) measureAll(ctx context.Context, r report.Report, all []conten
 		}
 	}
 	test = test.As(train.Classes)
+	c.Sign, c.memory, c.unfit = true, &student.Memory{}, nil
+	for _, net := range all {
+		if err := c.memory.AddModel(ctx, net.model); err != nil {
+			return fmt.Errorf("%s: %w", net.role, err)
+		}
+	}
 	for _, net := range all {
 		n, err := c.measure(ctx, net, train, test, &r)
 		if err != nil {
@@ -241,14 +251,35 @@ func (c *Comparer) examine(ctx context.Context, net contender, train, test *imag
 			return x, usage.Errorf("%s has no class; put each class into a folder of its own", f.Names[i])
 		}
 	}
-	r.Train, r.Test, r.Skipped = len(x.learn.Labels), len(x.judged.Labels), left+also
-	seen, err := c.Learned(ctx, net.model)
-	if n := seen.Count(x.judged.Sums); net.role != "teacher" {
-		x.seen, r.Seen = seen, n
-	} else if n > r.Seen {
-		c.Note(fmt.Sprintf("the teacher was trained on %d of the %d test images, so its figures are too high", n, r.Test))
+	if c.unfit == nil {
+		if err := c.findUnfit(x, r); err != nil {
+			return x, err
+		}
 	}
-	return x, err
+	x.judged = x.judged.Pick(subset.Where(len(x.judged.Names), func(i int) bool { return !c.unfit[x.judged.Names[i]] }))
+	r.Train, r.Test, r.Skipped = len(x.learn.Labels), len(x.judged.Labels), left+also
+	return x, nil
+}
+
+// findUnfit finds the test images that a network, its head or the classifiers of the report have learned, and those with predicted labels.
+func (c *Comparer) findUnfit(x examined, r *report.Report) error {
+	if c.memory.AddImages(x.learn); x.classifier != nil {
+		c.memory.AddHead(x.classifier.Head())
+	}
+	var excluded student.Excluded
+	c.unfit = map[string]bool{}
+	for i, name := range x.judged.Names {
+		if !excluded.Admits(c.memory, x.judged.Sums[i], x.judged.Origins[i]) {
+			c.unfit[name] = true
+		}
+	}
+	scored := len(x.judged.Names) - excluded.Learned - excluded.Predicted
+	r.Seen, r.Predicted = excluded.Learned, excluded.Predicted
+	if scored == 0 && len(c.unfit) > 0 {
+		return usage.Errorf("no test image is left to measure with; give new images to --test. %s", strings.Join(r.Notes(), " "))
+	}
+	inference.SayExcluded(c.Say, c.memory, student.Excluded{}, scored) // the report has the counts
+	return nil
 }
 
 // judge is Collect for the test images, whose logits are those of the network that answers.
@@ -294,6 +325,9 @@ func (c *Comparer) measure(ctx context.Context, net contender, train, test *imag
 		c.Note(fmt.Sprintf("the %s was not evaluated under corruptions, which takes %d more passes over the test images; use --corruptions to include them",
 			net.role, len(measure.Corruptions())))
 		return &n, nil
+	}
+	if len(c.unfit) > 0 {
+		test = test.Without(c.unfit)
 	}
 	return &n, n.Measures.Robust(ctx, net.model, test, student.StreamConfig{
 		Batch: cmp.Or(c.Batch, net.model.Batch()), Threads: c.Threads, SkipBroken: c.SkipBroken, Faces: c.Search,

@@ -80,6 +80,9 @@ func (e *Exporter) measureCascade(ctx context.Context, renamed []string, s *Summ
 		return err
 	}
 	defer set.Close() // temporary files only
+	if e.cascade.Memory, err = e.cascade.Model.Memory(ctx, e.head); err != nil {
+		return err
+	}
 	stride, number := max(1, (set.Count+mostImages-1)/mostImages), 0
 	var unread error
 	some := images.FromSeq(func(ctx context.Context, yield func(images.Item) bool) {
@@ -111,6 +114,7 @@ func (e *Exporter) measureCascade(ctx context.Context, renamed []string, s *Summ
 			meter.Note(fmt.Sprintf("the %s is measured on a sample of %d of the %d images", score.Name, scoring.Answered, set.Count))
 		}
 	}
+	inference.SayExcluded(meter.Notice, e.cascade.Memory, scoring.Excluded, s.Measured)
 	inference.Unmeasured(scoring.Unknown).Print(meter.Notice, s.Measured, inference.UnknownClass)
 	if scoring.Answered > 0 {
 		s.Cascade.Images, s.Cascade.Share = scoring.Answered, float64(scoring.ByTeacher)/float64(scoring.Answered)

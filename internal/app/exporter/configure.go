@@ -123,7 +123,7 @@ func (e *Exporter) addClassifier(ctx context.Context, m *student.Model, c *expor
 	if e.Head == "" && !inference.HoldsCascade(ctx, m) {
 		choice.Head = e.originalHead(m, *c)
 	}
-	if e.task, e.cascade = tasks.Default, nil; choice.Head == inference.NoHead {
+	if e.task, e.head, e.cascade = tasks.Default, nil, nil; choice.Head == inference.NoHead {
 		return choice.Adjust(nil)
 	}
 	p, err := e.console.OpenPredictor(ctx, m, choice)
@@ -145,7 +145,7 @@ func (e *Exporter) addClassifier(ctx context.Context, m *student.Model, c *expor
 	}
 	found := p.Classifier
 	e.task, c.Detector, c.Calibration, c.Confidence, c.Own = found.Task(), found.Detector, found.Calibration(), found.Confidence(), found.Own()
-	if c.Head = headOf(found); found.Cascade() != nil {
+	if c.Head, e.head = headOf(found), found.Head(); found.Cascade() != nil {
 		e.cascade = p
 		return e.checkCascade()
 	}

@@ -62,6 +62,7 @@ type Exporter struct {
 	input   image.Point    // of a dense file's network
 	frame   image.Point    // of a file for yolo that halves it; else zero
 
+	head    *student.Head      // nil: the exported classifier is none
 	cascade *student.Predictor // if the exported classifier is a cascade's; else nil
 }
 

@@ -83,6 +83,7 @@ func (e *Exporter) measureNetwork(ctx context.Context, m *student.Model, c *expo
 	var done atomic.Int64
 	c.Progress = func() { meter.Set(int(done.Add(1)), work) }
 	t := trial{sample: s, Exporter: e, model: m, config: c, meter: meter, predictor: student.PredictorOf(e.task, s.names, c.Calibration)}
+	t.predictor.Memory = s.memory
 	return t.run()
 }
 
@@ -122,6 +123,7 @@ func (t *trial) run() (q Quality, err error) {
 			t.meter.Note(fmt.Sprintf("the %s is measured on a sample of %d of the %d images", score.Name, len(s.pixels), s.total))
 		}
 	}
+	inference.SayExcluded(t.meter.Notice, s.memory, written.scoring.Excluded, q.Measured)
 	if t.task.Traits().ByClass {
 		inference.Unmeasured(written.scoring.Unknown).Print(t.meter.Notice, q.Measured, inference.UnknownClass)
 		q.Accuracy, err = t.accuracy(written)

@@ -10,6 +10,7 @@ import (
 	"pupil/augment"
 	"pupil/internal/base/plain"
 	"pupil/internal/task/tasks"
+	"pupil/storage/dataset"
 	"pupil/worker/export"
 	"pupil/worker/student"
 	"pupil/worker/student/images"
@@ -24,6 +25,7 @@ type sample struct {
 	results []student.Result // their labels; for a labelled image of a dense task, also the map that predict computes at the image's own proportions
 	classes []string         // that a result's Label is an index of
 	names   []string         // that the labels use for the logits
+	memory  *student.Memory  // of the network that is measured
 	heldOut bool
 	total   int // of which the images are a part; 0: they are all
 
@@ -120,6 +122,11 @@ func (e *Exporter) read(ctx context.Context, m *student.Model, set *images.Set, 
 	if s.classes = set.Classes; stride > 1 {
 		s.total = set.Count
 	}
+	if set.MayHaveLabels() {
+		if s.memory, err = m.Memory(ctx, e.head); err != nil {
+			return s, err
+		}
+	}
 	mapper := m.NewMapper()
 	defer mapper.Close()
 	for item, err := range set.All(ctx) {
@@ -138,7 +145,7 @@ func (e *Exporter) read(ctx context.Context, m *student.Model, set *images.Set, 
 			fmt.Fprintf(e.console.Err, "left out: %v: %s: %v\n", student.ErrBroken, plain.Text(item.Name), err)
 			continue
 		}
-		r := student.Result{Name: item.Name, Label: item.Label, Target: item.Target}
+		r := student.Result{Name: item.Name, Label: item.Label, Target: item.Target, Sum: dataset.Sum(data), Origin: student.OriginOf(item, data, s.memory.Signs())}
 		if m.Dense() && item.Target != "" {
 			scene, err := m.DecodeScene(data, item.Decoding)
 			if err == nil {

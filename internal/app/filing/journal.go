@@ -12,9 +12,10 @@ import (
 
 	"pupil/internal/base/disk"
 	"pupil/internal/base/system"
+	"pupil/internal/data/source"
 )
 
-const journalFile = ".pupil-sorted.jsonl"
+const journalFile = source.SortedJournal
 
 // entry says where a file was put. Without it, nobody could tell a person's correction from an earlier answer.
 type entry struct {

@@ -2,7 +2,6 @@ package heads
 
 import (
 	"context"
-	"errors"
 	"strings"
 
 	"pupil/internal/app/inference"
@@ -37,20 +36,16 @@ func Calibrate(ctx context.Context, r *inference.Runner, m *student.Model, input
 
 // feed adds each image that can judge the predictor, once, and says what it leaves out.
 func feed(ctx context.Context, r *inference.Runner, p *student.Predictor, set *images.Set, x *student.Calibrator) error {
-	training, err := p.Model.Training(ctx)
-	if errors.Is(err, student.ErrNoTraining) {
-		r.Note(err.Error() + "; make sure that none of them is among these")
-	} else if err != nil {
+	var err error
+	if p.Memory, err = p.Model.Memory(ctx, p.Classifier.Head()); err != nil {
 		return err
+	} else if p.Memory.Incomplete {
+		r.Note("the student has no full record of the images that it has learned; make sure that none of them is among these")
 	}
-	var unlabelled, learned, copies int
-	seen, head := map[string]bool{}, p.Classifier.Head()
-	_, err = r.Score(ctx, p, set, student.StreamConfig{}, func(a student.Answer) error {
+	copies, seen := 0, map[string]bool{}
+	s, err := r.Score(ctx, p, set, student.StreamConfig{}, func(a student.Answer) error {
 		switch {
 		case a.Truth == task.Truth{}:
-			unlabelled++
-		case training != nil && training.Images.Has(a.Sum) || head != nil && head.Fitted.Has(a.Sum):
-			learned++
 		case seen[a.Sum]:
 			copies++
 		default:
@@ -59,9 +54,11 @@ func feed(ctx context.Context, r *inference.Runner, p *student.Predictor, set *i
 		}
 		return nil
 	})
+	unlabelled := s.Answered - len(s.Sums) - s.Learned - s.Predicted
 	var left inference.Remarks
 	left.Add(unlabelled, "%s without a label that the classifier knows", plural.Count(unlabelled, "image"))
-	left.Add(learned, "%s that the classifier has learned from", plural.Count(learned, "image"))
+	left.Add(s.Learned, "%s that the classifier has learned from", plural.Count(s.Learned, "image"))
+	left.Add(s.Predicted, "%s with predicted labels (if you have checked them all, pass --assume checked)", plural.Count(s.Predicted, "image"))
 	left.Add(copies, "%s", plural.Count(copies, "duplicate"))
 	if left != nil {
 		r.Say("left out: " + strings.Join(left, "; "))

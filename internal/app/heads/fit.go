@@ -25,6 +25,7 @@ import (
 type FitOptions struct {
 	Out     string // a folder for the model with its head, or a file for the head alone; "": next to the model
 	Replace bool   // even if the present classifier is better
+	Groups  string // see dataset.Parts.UseGroups
 
 	// For classes only:
 	Holdout    float64             // see student.FitConfig
@@ -53,6 +54,7 @@ type fitting struct {
 // Fit fits a head to the labelled images that the inputs name, and saves it unless the model has a better classifier.
 func Fit(ctx context.Context, r *inference.Runner, m *student.Model, inputs []string, o FitOptions) (*Fitted, error) {
 	f := &fitting{o, r}
+	r.Sign = true
 	place, err := f.place(ctx, m)
 	if err != nil {
 		return nil, err
@@ -93,7 +95,7 @@ func Fit(ctx context.Context, r *inference.Runner, m *student.Model, inputs []st
 
 // open finds the images with their labels. Unless the user has named a task it reads classes, or else the labels that are plainly for another task.
 func (f *fitting) open(ctx context.Context, inputs []string) (set *images.Set, printed bool, err error) {
-	o, labels := images.Options{GuessNames: true}, f.runner.Labels
+	o, labels := images.Options{GuessNames: true, Groups: &f.Groups}, f.runner.Labels
 	set, printed, err = f.runner.OpenLabelled(ctx, inputs, labels, o)
 	if other, ok := errors.AsType[*target.OtherError](err); ok && labels.Task == "" {
 		o.Task = other.Task

@@ -1,22 +1,21 @@
 package inference
 
 import (
-	"context"
-	"errors"
-
+	"pupil/internal/base/plural"
 	"pupil/worker/student"
 )
 
-// Learned returns the images that a model which is being scored has learned. It says so if the model is a student that may have learned others too.
-func (r *Runner) Learned(ctx context.Context, m *student.Model) (student.Known, error) {
-	t, err := m.Training(ctx)
-	if errors.Is(err, student.ErrNoTraining) {
-		t = &student.Training{Incomplete: m.Config.Provenance != nil}
-	} else if err != nil {
-		return nil, err
+// SayExcluded says which labelled images a score of so many others leaves out, and how to get a score if there is none. The memory may be nil.
+func SayExcluded(say func(string), memory *student.Memory, x student.Excluded, scored int) {
+	if n := x.Learned; n > 0 && scored > 0 {
+		say("left out of the score: " + plural.Count(n, "image") + " that the model has learned, or copies of such")
+	} else if n > 0 {
+		say("there is no score, because the model has learned " + plural.Count(n, "image") + " of these, or their originals; to measure it, label new ones")
 	}
-	if t.Incomplete {
-		r.Note("the student has no full record of the images that it has learned; if some are among these, the score is too high")
+	if n := x.Predicted; n > 0 {
+		say("left out of the score: " + plural.Count(n, "image") + " with predicted labels; if you have checked them all, pass --assume checked")
 	}
-	return t.Images, nil
+	if scored > 0 && memory != nil && memory.Incomplete {
+		say("note: the student has no full record of the images that it has learned; if some are among these, the score is too high")
+	}
 }

@@ -29,6 +29,7 @@ type Runner struct {
 	MaxPixels  int
 	SkipBroken bool
 	Int8       bool
+	Sign       bool                // see student.StreamConfig
 	Cache      *featurecache.Cache // nil: there is none
 
 	Cached int // images that have come from the cache so far
@@ -85,7 +86,7 @@ func (r *Runner) watch(m *student.Model, set *images.Set, c student.StreamConfig
 	meter, hits := r.Meter("running the model", "images"), 0
 	defer meter.Close()
 	c.Batch, c.Threads, c.SkipBroken, c.Progress = r.Batch, r.Threads, r.SkipBroken, func(done int) { meter.Set(done, set.Count) }
-	c.Faces = r.Search
+	c.Faces, c.Sign = r.Search, c.Sign || r.Sign
 	var crowded []string
 	err := stream(c, func(result student.Result) error {
 		if errors.Is(result.Broken, face.ErrNone) {

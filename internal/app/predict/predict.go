@@ -130,7 +130,7 @@ func (p *run) predict(ctx context.Context, set *images.Set) error {
 	return p.predictClips(ctx)
 }
 
-// printScore prints the score, with what limits its worth.
+// printScore prints the score, and what it leaves out.
 func (p *run) printScore(ctx context.Context, s *student.Scoring) error {
 	score := s.Score()
 	if score.Images > 0 {
@@ -138,21 +138,12 @@ func (p *run) printScore(ctx context.Context, s *student.Scoring) error {
 		for _, line := range append([]string{score.Text}, score.Notes...) {
 			p.Say(plain.Text(line))
 		}
-		t, err := p.Learned(ctx, p.predictor.Model)
-		if err != nil {
-			return err
-		}
-		if n := t.Count(s.Sums); n > 0 {
-			p.Say(fmt.Sprintf("the student was trained on %d of them, so expect lower accuracy on new images", n))
-		}
 	}
-	switch h := p.predictor.Classifier.Head(); {
-	case p.predictor.Task().Traits().ByClass:
+	inference.SayExcluded(p.Say, p.predictor.Memory, s.Excluded, len(s.Sums))
+	if p.predictor.Task().Traits().ByClass {
 		inference.Unmeasured(s.Unknown).Print(p.Say, len(s.Sums), inference.UnknownClass)
-	case score.Images == 0 && len(s.Sums) > 0:
+	} else if score.Images == 0 && len(s.Sums) > 0 {
 		p.Note(plain.Text(score.Text))
-	case h != nil && h.Fitted.Count(s.Sums) > 0:
-		p.Say(fmt.Sprintf("the head was fitted to %d of them, so expect worse results on new images", h.Fitted.Count(s.Sums)))
 	}
 	if plotter, ok := s.Scorer.(task.Plotter); ok && score.Images > 0 && p.out.drawings != nil {
 		return p.plot(ctx, plotter)

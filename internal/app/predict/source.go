@@ -69,6 +69,12 @@ func (s predictorSource) Open(ctx context.Context, args []string) (*images.Set, 
 
 func (s predictorSource) Images(ctx context.Context, set *images.Set, c student.StreamConfig, take func(student.Result, task.Prediction) error) error {
 	p := s.run
+	if set.MayHaveLabels() {
+		var err error
+		if p.predictor.Memory, err = p.model.Memory(ctx, p.predictor.Classifier.Head()); err != nil {
+			return err
+		}
+	}
 	scoring, err := p.Score(ctx, p.predictor, set, c, func(a student.Answer) error {
 		p.site.Add(a.Pooled, a.Encoded)
 		return take(a.Result, a.Prediction)

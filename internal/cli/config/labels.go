@@ -33,7 +33,8 @@ func (l *Labels) Add(flags *pflag.FlagSet) {
 		"column per tag (default: auto-detect)")
 	flags.StringVar(&l.encoding, "label-encoding", "", "text encoding of --labels, e.g. windows-1250, shift_jis or gbk (default: auto-detect)")
 	flags.Var((*assumptions)(&l.Assume), "assume", "what missing annotations mean: empty or unlabelled for images, background or strokes for unpainted pixels;\n"+
-		"no-crowds learns crowds as objects, and intended accepts implausible labels (default: see docs/annotations.md)")
+		"no-crowds learns crowds as objects, intended accepts implausible labels, and checked lets predicted labels\n"+
+		"count in a score (default: see docs/annotations.md)")
 }
 
 // assumptions is the value of --assume, which may be repeated.
@@ -89,4 +90,10 @@ func (l *Labels) Columns() (c struct{ Image, Label, Encoding string }, err error
 		}
 	}
 	return c, nil
+}
+
+// AddGroups declares --groups.
+func AddGroups(flags *pflag.FlagSet, rule *string) {
+	flags.StringVar(rule, "groups", "", "keep the images of one patient, part or day on one side of the hold-out: a column of a table, or a regular expression\n"+
+		"on the path with the group in parentheses, or none (default: a column or name such as patient_id; docs/accuracy.md)")
 }

@@ -154,6 +154,8 @@ type Label struct {
 	Target string // "": it is unlabelled
 	Split  string // by its label file; "": none
 	Fault  error  // why its label cannot be used
+
+	Predicted bool // it is as worker predict has written it
 }
 
 // ErrOtherTask means that the labels cannot serve the task that was asked for.
@@ -162,6 +164,9 @@ var ErrOtherTask = errors.New("use --task")
 // Read returns the targets for target.Masks or target.Boxes. The given classes name labels that have only numbers, and otherwise select among them.
 func (s *Set) Read(ctx context.Context, task string, given []string) (*Labels, error) {
 	out := &Labels{Images: make([]Label, len(s.images)), Classes: given}
+	for i, d := range s.drawings {
+		out.Images[i].Predicted = d.predicted
+	}
 	var err error
 	switch {
 	case !s.Labelled():

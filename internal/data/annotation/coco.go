@@ -133,7 +133,8 @@ func decodeCOCO(data []byte, where string, detected bool) (*document, error) {
 		}
 		d := &drawing{image: m.Name, where: fmt.Sprintf("%s, image %.200q", where, m.Name)}
 		d.setSize(float64(m.Width), float64(m.Height))
-		d.listed = !opens(data, PredictedCOCO)
+		d.predicted = opens(data, PredictedCOCO)
+		d.listed = !d.predicted
 		byID[m.ID], doc.drawings = d, append(doc.drawings, d)
 	}
 	names, parents, drawn := map[scalar]string{}, map[scalar]bool{}, map[scalar]bool{}

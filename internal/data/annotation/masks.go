@@ -16,6 +16,7 @@ type survey struct {
 	values      []value // that stand for classes
 	meant       []value // the same as all masks have them, which differs if this one is soft
 	soft, lossy bool
+	predicted   bool
 	legend      *legend
 	black       float64 // its share of pixels that are 0
 }
@@ -45,6 +46,7 @@ func (s *Set) readMasks(ctx context.Context, out *Labels, given []string) error 
 	}
 	return each(ctx, s.masks, func(i int) {
 		if surveys[i] != nil {
+			out.Images[i].Predicted = surveys[i].predicted
 			out.Images[i].Target, out.Images[i].Fault = s.readMask(ctx, s.images[i], surveys[i], out.Classes)
 		}
 	})
@@ -66,7 +68,7 @@ func surveyMask(ctx context.Context, f File, list *classList) (*survey, error) {
 	case r.lossy && len(values) == 1 && values[0].colour.distance(colour{}) <= tolerance && slices.ContainsFunc(r.values, func(v value) bool { return v != values[0] }):
 		return nil, errLossyIndices(f)
 	}
-	m := &survey{file: f, values: values, meant: slices.Clone(values), soft: soft, lossy: r.lossy}
+	m := &survey{file: f, values: values, meant: slices.Clone(values), soft: soft, lossy: r.lossy, predicted: r.predicted}
 	for _, v := range r.values {
 		if v.index == 0 {
 			m.black++

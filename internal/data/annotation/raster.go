@@ -57,6 +57,8 @@ type raster struct {
 	columns int
 	values  []value
 	lossy   bool
+
+	predicted bool // see IsPredicted
 }
 
 // exactDecoders keep indices, 16 bits and transparency, which augment.Decode turns into colours.
@@ -71,6 +73,7 @@ func readRaster(ctx context.Context, f File) (*raster, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", f, err)
 	}
+	r.predicted = IsPredicted(data)
 	return r, nil
 }
 

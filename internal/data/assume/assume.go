@@ -13,17 +13,18 @@ type Set struct {
 	Background, Strokes bool // unpainted pixels are background, or unknown
 	NoCrowds            bool // boxes that are marked as crowds or as difficult are ordinary objects
 	Intended            bool // labels are used even if they are implausible
+	Checked             bool // a person has checked the labels that a model has made
 }
 
 // Parse reads words that are separated by commas.
 func Parse(text string) (s Set, err error) {
 	words := map[string]*bool{
 		"empty": &s.Empty, "unlabelled": &s.Unlabelled, "unlabeled": &s.Unlabelled, "background": &s.Background, "strokes": &s.Strokes,
-		"no-crowds": &s.NoCrowds, "intended": &s.Intended,
+		"no-crowds": &s.NoCrowds, "intended": &s.Intended, "checked": &s.Checked,
 	}
 	for word := range strings.FieldsFuncSeq(text, func(r rune) bool { return r == ',' || r == ' ' }) {
 		if words[word] == nil {
-			return Set{}, fmt.Errorf("%.40q is not empty, unlabelled, background, strokes, no-crowds or intended", word)
+			return Set{}, fmt.Errorf("%.40q is not empty, unlabelled, background, strokes, no-crowds, intended or checked", word)
 		}
 		*words[word] = true
 	}

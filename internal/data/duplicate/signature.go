@@ -81,15 +81,17 @@ func waves(n int) [][signatureWaves]float64 {
 	return all
 }
 
-func (a *Signature) near(b *Signature) bool {
-	sum := 0
+func (a *Signature) near(b *Signature) bool { return a.distance(b, sameSignature) <= sameSignature }
+
+// distance returns the squared distance, or any larger number than a limit that it exceeds.
+func (a *Signature) distance(b *Signature, limit int) (sum int) {
 	for i, x := range a {
 		d := int(x) - int(b[i])
-		if sum += d * d; sum > sameSignature {
-			return false
+		if sum += d * d; sum > limit {
+			break
 		}
 	}
-	return true
+	return sum
 }
 
 // signatureIndex finds near signatures by locality-sensitive hashing. The lowest frequencies select a cell in each of four offset grids, and all but one in

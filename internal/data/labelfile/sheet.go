@@ -42,6 +42,9 @@ func readSheet(all rows, line *int, images *Index, c Columns) (*reading, error) 
 		return s.readGroups(*c.groups)
 	}
 	r := &reading{index: s.index, errBoxes: ErrBoxes, complete: s.predicted()}
+	if r.complete || slices.Contains(s.header, "novelty") {
+		r.answers = Fold(cell(s.header, 1))
+	}
 	if s.header != nil && c.Label == "" {
 		r.errBoxes = fmt.Errorf("%w; if a column has the class of the whole image, pass --label-columns %s,COLUMN", ErrBoxes, cell(s.header, s.image))
 	}

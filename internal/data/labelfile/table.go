@@ -46,6 +46,8 @@ type Table struct {
 	Guess    bool             // the header suggests that a model chose them
 	Notes    []string         // what the file has besides, for people
 
+	Predicted bool // they are a model's answers, even if the user has named their column
+
 	Aliases []classname.Alias
 }
 
@@ -84,8 +86,9 @@ type reading struct {
 	entries  iter.Seq2[entry, error]
 	index    *Index
 	format   string
-	column   string // the header of the classes, as Fold has it
-	groups   string // the column of ReadGroups, if that was read
+	column   string   // the header of the classes, as Fold has it
+	groups   []string // the columns of GroupColumns, or that of ReadGroups
+	answers  string   // the column that has a model's, if worker predict has written the file
 	explicit bool
 	declared bool
 	guess    bool
@@ -108,6 +111,9 @@ func Read(data []byte, images *Index, c Columns) (*Table, error) {
 	}
 	r.encoding = encoding
 	t, err := r.table(c.Task)
+	if err == nil {
+		t.Predicted = r.guess || guessName.MatchString(r.format) || r.answers != "" && r.column == r.answers
+	}
 	if err == nil && strings.HasPrefix(r.format, LabelStudio) {
 		t.Aliases = classname.Aliases(data)
 	}

@@ -12,7 +12,7 @@ import (
 	"pupil/storage/dataset"
 )
 
-// Groups is a set of the groups of --groups.
+// Groups is a set of groups.
 type Groups map[string]bool
 
 // GroupsOf returns the groups that some images are in.
@@ -46,7 +46,7 @@ func DescribeGroups(parts dataset.Parts, divided bool) (found string, doubts []s
 	grouped := len(all) - len(alone)
 	found = fmt.Sprintf("--groups puts %s in %s", plural.Count(grouped, "image"), plural.Count(len(groups), "group"))
 	if len(alone) > 0 {
-		doubts = append(doubts, fmt.Sprintf("--groups finds no group for %s, such as %s; each counts as a group of its own",
+		doubts = append(doubts, fmt.Sprintf("there is no group for %s, such as %s; each counts as a group of its own",
 			plural.Count(len(alone), "image"), plain.Text(all[alone[0]].Origin)))
 	}
 	if !divided {

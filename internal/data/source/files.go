@@ -187,6 +187,7 @@ func (c *contents) add(i int, name string, label int) {
 		read = shown(t, raw)
 	}
 	m := Image{Name: name, Label: label, Origin: c.origin(i), Stamp: c.stamps[c.at[i]], Read: read, split: c.splitOf(i), path: c.full[c.at[i]]}
+	m.Predicted = c.tabled && c.table != nil && c.table.predicted[c.at[i]]
 	if c.sizes != nil {
 		m.size = c.sizes[c.at[i]]
 	}

@@ -5,12 +5,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"os"
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"pupil/augment/filetype"
+	"pupil/internal/base/bounded"
+	"pupil/internal/base/subset"
 	"pupil/internal/data/labelfile"
 	"pupil/storage/labels"
 	"pupil/storage/location"
@@ -71,10 +75,10 @@ func (t Tables) Groups(ctx context.Context, paths []string, rule, named string, 
 	var from string
 	var refused error
 	for _, f := range t.files(ctx, named) {
-		found, _, err := f.groups(ctx, index, c, rule)
+		found, err := f.groups(ctx, index, c, rule)
 		if err == nil {
 			from = cmp.Or(from, f.String())
-		} else if errors.Is(err, labelfile.ErrNoColumn) || errors.Is(err, labelfile.ErrAmbiguous) || f.String() == location.Redact(named) && isSheet(f.name) {
+		} else if errors.Is(err, labelfile.ErrNoColumn) || errors.Is(err, labelfile.ErrAmbiguous) || errors.Is(err, bounded.ErrTooLarge) || f.String() == location.Redact(named) && isSheet(f.name) {
 			refused = cmp.Or(refused, fmt.Errorf("%s: %w", f, err))
 		}
 		for i, group := range found { // each split may have a table
@@ -103,19 +107,24 @@ func (t Tables) Groups(ctx context.Context, paths []string, rule, named string, 
 		ErrNoGroups, location.Redact(t.place), rule, expression)
 }
 
-// groups is labelfile.ReadGroups. The user's column of images may be that of another table.
-func (f file) groups(ctx context.Context, index *labelfile.Index, c labels.Columns, wanted string) (groups []string, header string, err error) {
-	data, err := f.tree.read(ctx, f.name, tableLimit)
+// groups is labelfile.ReadGroups.
+func (f file) groups(ctx context.Context, index *labelfile.Index, c labels.Columns, wanted string) ([]string, error) {
+	return readTable(ctx, f, c, func(data []byte, c labelfile.Columns) ([]string, error) {
+		return labelfile.ReadGroups(data, index, c, wanted)
+	})
+}
+
+// readTable reads a table with the user's column of images, or else with one that is detected, since the user's may be that of another table.
+func readTable(ctx context.Context, f file, c labels.Columns, read func([]byte, labelfile.Columns) ([]string, error)) ([]string, error) {
+	data, err := f.tree.read(ctx, f.name, groupsLimit)
 	if err != nil {
-		return nil, "", Reason(err)
-	} else if wanted == "" && !labelfile.MayHaveGroups(data) {
-		return nil, "", labelfile.ErrNoColumn
+		return nil, Reason(err)
 	}
-	groups, header, err = labelfile.ReadGroups(data, index, labelfile.Columns{Image: c.Image, Label: c.Label, Encoding: c.Encoding}, wanted)
+	found, err := read(data, labelfile.Columns{Image: c.Image, Label: c.Label, Encoding: c.Encoding})
 	if err != nil && c.Image != "" && !errors.Is(err, labelfile.ErrNoColumn) {
-		return labelfile.ReadGroups(data, index, labelfile.Columns{Label: c.Label, Encoding: c.Encoding}, wanted)
+		return read(data, labelfile.Columns{Label: c.Label, Encoding: c.Encoding})
 	}
-	return groups, header, err
+	return found, err
 }
 
 func matchGroups(paths []string, rule string) ([]string, error) {
@@ -128,7 +137,7 @@ func matchGroups(paths []string, rule string) ([]string, error) {
 	groups, some := make([]string, len(paths)), false
 	for i, p := range paths {
 		if match := pattern.FindStringSubmatch(p); match != nil {
-			groups[i] = cmp.Or(match[1:]...) // of alternatives, the one that has matched
+			groups[i] = labelfile.GroupName(cmp.Or(match[1:]...)) // of alternatives, the one that has matched
 		}
 		some = some || groups[i] != ""
 	}
@@ -138,20 +147,52 @@ func matchGroups(paths []string, rule string) ([]string, error) {
 	return groups, nil
 }
 
-// LikelyGroups returns a column whose header suggests groups, with its table and each image's cell. column is "" if there is none.
-func (t Tables) LikelyGroups(ctx context.Context, paths []string, named string, c labels.Columns) (column, table string, groups []string) {
-	const slack, row = 4 << 20, 1 << 10 // bytes; a larger table is about something else
-	var index *labelfile.Index
-	for _, f := range t.files(ctx, named) {
-		if size, err := f.tree.size(ctx, f.name); err != nil || size > slack+row*int64(len(paths)) || !isSheet(f.name) && filetype.Ending(f.name) != ".parquet" {
-			continue
+// Likely is a rule that seems to give images their groups.
+type Likely struct {
+	Rule   string
+	Where  string   // for people
+	Groups []string // by path
+}
+
+// LikelyGroups yields the columns whose headers and cells suggest groups, the likeliest first, and then the words in most paths that do. An error is about a
+// table that is too large to tell.
+func (t Tables) LikelyGroups(ctx context.Context, paths []string, named string, c labels.Columns) iter.Seq2[Likely, error] {
+	index := sync.OnceValue(func() *labelfile.Index { return labelfile.NewIndexBelow(t.root, paths) })
+	return func(yield func(Likely, error) bool) {
+		for _, f := range t.files(ctx, named) {
+			if !f.mayHaveGroups(ctx, len(paths)) {
+				continue
+			}
+			columns, err := readTable(ctx, f, c, func(data []byte, c labelfile.Columns) ([]string, error) {
+				return labelfile.GroupColumns(data, index(), c)
+			})
+			if errors.Is(err, bounded.ErrTooLarge) && !yield(Likely{}, fmt.Errorf("%s: %w", f, err)) {
+				return
+			}
+			for _, column := range columns {
+				groups, err := t.Groups(ctx, paths, column, named, c)
+				if err == nil && labelfile.LookLikeGroups(column, groups) && !yield(Likely{column, fmt.Sprintf("the column %.40q of %s", column, f), groups}, nil) {
+					return
+				}
+			}
 		}
-		if index == nil {
-			index = labelfile.NewIndexBelow(t.root, paths)
-		}
-		if groups, column, err := f.groups(ctx, index, c, ""); err == nil {
-			return column, f.String(), groups
+		for _, word := range labelfile.NumberedIn(subset.Spread(paths, 100)) {
+			rule := labelfile.Numbered(word)
+			groups, err := matchGroups(paths, rule)
+			if err == nil && labelfile.LookLikeGroups(word, groups) && !yield(Likely{rule, fmt.Sprintf("the number after %q in their paths", word), groups}, nil) {
+				return
+			}
 		}
 	}
-	return "", "", nil
+}
+
+// mayHaveGroups rules out most files that are no table of the groups of so many images, by their names and beginnings.
+func (f file) mayHaveGroups(ctx context.Context, images int) bool {
+	const slack, row, begin = 4 << 20, 1 << 10, 4096 // bytes
+	size, err := f.tree.size(ctx, f.name)
+	if err != nil || !isSheet(f.name) && filetype.Ending(f.name) != ".parquet" {
+		return false
+	}
+	head, err := annotated{f.tree}.Head(ctx, f.name, min(size, begin))
+	return err == nil && labelfile.MayHaveGroups(head, size > slack+row*int64(images))
 }

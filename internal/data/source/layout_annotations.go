@@ -268,7 +268,7 @@ func (c *contents) readAnnotations(ctx context.Context, masks []annotation.File,
 		}
 		c.add(i, free.take(-1, path.Clean(c.paths[i]), c.raw[i]), -1)
 		m := &s.Images[len(s.Images)-1]
-		m.Target, m.split = l.Target, splits[i]
+		m.Target, m.Predicted, m.split = l.Target, l.Predicted, splits[i]
 		m.addSplit(l.Split)
 	}
 	if o.All && labels.Format == "" { // nobody expects labels

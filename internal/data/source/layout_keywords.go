@@ -89,9 +89,6 @@ func fromKeywords(ctx context.Context, c *contents, o Options) (*Source, error) 
 	if tops, _ := c.tops(); len(tops) > 1 {
 		c.note("the tags come from XMP sidecars, not from the folders %s; to use the folders, pass --labels folders", some(namesOf(tops)))
 	}
-	if slices.ContainsFunc(sidecars, func(s sidecar) bool { return s.predicted }) {
-		c.note("keywords from worker predict --xmp count as labels; unless you have checked them, they inflate any score")
-	}
 	c.used(".xmp", len(present))
 	c.tabled, c.whole.typed, c.source.Layout = true, true, layoutKeywords
 	c.addTargets(target.Tags, func(i int) string {
@@ -112,7 +109,7 @@ func fromKeywords(ctx context.Context, c *contents, o Options) (*Source, error) 
 	}
 	for i, s := range sidecars {
 		m := &c.source.Images[i]
-		m.blank = files[i] != "" && !s.tagged() && !s.predicted
+		m.blank, m.Predicted = files[i] != "" && !s.tagged() && !s.predicted, s.predicted
 		for _, tag := range s.tags {
 			m.above = slices.Concat(m.above, s.above[tag], above[tag])
 		}

@@ -1,7 +1,9 @@
 package source
 
 import (
+	"os"
 	"path"
+	"path/filepath"
 	"regexp"
 	"strings"
 )
@@ -24,3 +26,16 @@ func isDrawn(name string, leaves []leaf) bool {
 
 // guessed matches a class with its probability, as worker classify prints it.
 var guessed = regexp.MustCompile(`. \d+\.\d%$`)
+
+// SortedJournal is in each folder that worker predict has sorted images into.
+const SortedJournal = ".pupil-sorted.jsonl"
+
+// settlePredicted marks the images of a folder that worker predict has sorted, or none at all if the user has checked the labels. Those that a person has moved
+// since stay marked, because they are just the model's mistakes.
+func (s *Source) settlePredicted(o Options) {
+	_, missing := os.Stat(filepath.Join(s.Place, SortedJournal))
+	sorted := missing == nil && strings.HasPrefix(s.Layout, layoutFolders)
+	for i, m := range s.Images {
+		s.Images[i].Predicted = (m.Predicted || sorted) && (m.Label >= 0 || m.Target != "") && !o.assume.Checked
+	}
+}

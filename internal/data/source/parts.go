@@ -64,6 +64,9 @@ func openPlace(ctx context.Context, place string, o Options) (_ []*Source, err e
 	if err := checkPlausible(ctx, parts, o); err != nil {
 		return nil, closeAll(parts, fmt.Errorf("import %s: %w", location.Redact(place), err))
 	}
+	for _, s := range parts {
+		s.settlePredicted(o)
+	}
 	if o.All {
 		s := joined(parts)
 		if s.files != nil {

@@ -60,6 +60,8 @@ type Image struct {
 	Stamp  string // changes when the content does
 	Group  string // of a packed image
 
+	Predicted bool // its label is a model's answer, which nobody is known to have checked
+
 	// Read returns the encoded image. An ErrImage affects only this image.
 	Read func(ctx context.Context) ([]byte, error)
 
@@ -107,6 +109,7 @@ func Reason(err error) error {
 // Limits for files other than images that are read whole.
 var (
 	tableLimit       = bounded.Limit{Bytes: labels.MaxBytes, Kind: "a table of labels", Advice: "keep only the image and class columns"}
+	groupsLimit      = bounded.Limit{Bytes: 512 << 20, Kind: "a table of groups", Advice: "keep only the image and group columns"}
 	annotationsLimit = bounded.Limit{Bytes: 1 << 30, Kind: "a file of masks or boxes", Advice: "export fewer images at a time"}
 	namesLimit       = bounded.Limit{Bytes: 4 << 20, Kind: "a list of names", Advice: "remove it, and name the classes with --classes"}
 	setLimit         = bounded.Limit{Bytes: 512 << 20, Kind: "a CIFAR batch", Advice: "save its images as files"}

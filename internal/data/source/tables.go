@@ -25,6 +25,8 @@ type classTable struct {
 	files []string // for people
 	notes []string // for when it is taken
 
+	predicted map[int]bool // the images whose labels are a model's answers
+
 	taken, agrees bool   // by a split; with its folders
 	unused        string // why a split has not taken it
 }
@@ -281,7 +283,7 @@ func (s *search) overlap(f finding) (n int) {
 func (s *search) merge(f finding) {
 	if s.merged == nil {
 		n := len(s.full)
-		s.merged = &classTable{Table: &labelfile.Table{
+		s.merged = &classTable{predicted: map[int]bool{}, Table: &labelfile.Table{
 			Classes: make([]string, n), Splits: make([]string, n), Tags: map[int][]string{}, Blank: map[int]bool{}, Format: f.Format, Declared: f.Declared,
 			Task: f.Task, Columns: f.Columns,
 			Explicit: f.Explicit || labelName.MatchString(path.Base(f.name)),
@@ -296,6 +298,9 @@ func (s *search) merge(f finding) {
 		t.Classes[at], t.Splits[at] = class, cmp.Or(t.Splits[at], f.Splits[i])
 		if class != "" {
 			t.Splits[at] = cmp.Or(f.Splits[i], split)
+		}
+		if f.Predicted && class != "" {
+			t.predicted[at] = true
 		}
 		if f.Blank[i] {
 			t.Blank[at] = true

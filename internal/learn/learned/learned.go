@@ -34,7 +34,7 @@ type History struct {
 	Settings   []string `json:"settings,omitempty"`   // as in wire.Record
 	Classes    []string `json:"classes,omitempty"`    // of its own training images
 	Incomplete bool     `json:"incomplete,omitempty"` // it has also learned images of which there is no record
-	Images     Images   `json:"images"`               // as they were packed, and the larger files that some were made from
+	Images     Images   `json:"images"`               // as they were packed, the larger files that some were made from, and known copies
 }
 
 type stored struct {
@@ -63,10 +63,14 @@ func (h History) Write(ctx context.Context, folder storage.Bucket) error {
 	return storage.WriteAll(ctx, folder, File, append(data, '\n'))
 }
 
-// With returns the history after the student has also learned a dataset.
+// With returns the history after the student has also learned a dataset, and so the known copies of its images.
 func (h History) With(ctx context.Context, d *dataset.Dataset) (History, error) {
 	sums, err := d.Known(ctx)
-	h.Images = h.Images.With(NewImages(sums))
+	if err != nil {
+		return h, err
+	}
+	copies, err := d.Copies(ctx)
+	h.Images = h.Images.With(NewImages(append(sums, copies...)))
 	return h, err
 }
 

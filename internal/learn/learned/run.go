@@ -11,6 +11,7 @@ import (
 	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
 	"pupil/internal/base/system"
+	"pupil/internal/data/duplicate"
 	"pupil/internal/data/refit"
 	"pupil/internal/models/hubref"
 	"pupil/storage"
@@ -63,6 +64,31 @@ func Datasets(ctx context.Context, spec *job.Spec, p Provenance) (train, test *d
 		}
 	}
 	return train, test
+}
+
+// Copies returns the set that recognises copies of a student's own training images. Signatures show too much of an image to be in the student's folder, so
+// the set is nil unless the student lies in its run, whose datasets are on this machine.
+func Copies(ctx context.Context, student storage.Bucket) (*duplicate.Set, error) {
+	_, record, err := RunOf(ctx, student)
+	if record == nil || LocalPath(record.Spec.Dataset.Train) == "" {
+		return nil, err
+	}
+	p, err := provenanceOf(ctx, student)
+	if p == nil {
+		return nil, err
+	}
+	train, test := Datasets(ctx, record.Spec, *p)
+	var all []duplicate.Signature
+	for _, d := range []*dataset.Dataset{train, test} {
+		if d != nil && (d == train || p.Refit != "") {
+			own, err := d.Signatures(ctx)
+			if err != nil {
+				return nil, err
+			}
+			all = append(all, own...)
+		}
+	}
+	return duplicate.NewSet(all), nil
 }
 
 // Relocate corrects the paths in a run's job after the run has been moved or renamed, alone or with the folders around it. It looks for the training

@@ -81,10 +81,7 @@ func TestLayouts(t *testing.T) {
 				t.Helper()
 				says(t, root, want, append(command, images[1:]...)...)
 			}
-			place, labelled, tested := images[0], 8+c.test, 8
-			if c.test > 0 {
-				tested = c.test
-			}
+			place, labelled := images[0], 8+c.test
 			try(fmt.Sprint(8+c.unlabelled, " images of 2 classes"), b.Coordinator, "data", "import", place, out+"packed")
 			try(fmt.Sprintf(`"images":%d,`, labelled+c.unlabelled), b.Worker, "extract", model, place, "--out", out+"features.csv", "--json")
 			if n := bytes.Count(testfile.Read(t, out+"features.csv"), []byte(",Coat,")); n != labelled/2 {
@@ -99,7 +96,9 @@ func TestLayouts(t *testing.T) {
 			try(fmt.Sprint("of ", labelled, " images whose identity"), b.Worker, "identify", model, place, "--gallery", out+"gallery")
 			try(fmt.Sprint("of ", labelled, " images whose class"), b.Worker, "classify", model, place)
 			try(fmt.Sprintf(`"measured":%d`, labelled), b.Worker, "export", model, "--images", place, "--out", out+"model.onnx", "--json")
-			try(fmt.Sprintf(`"train":8,"test":%d`, tested), b.Worker, "eval", model, "--train", place, "--test", place, "--corruptions=false", "--json")
+			if place != "bare" { // whose labels are not those of the test images
+				try(`"train":8,"test":2`, b.Worker, "eval", model, "--train", place, "--test", "splits", "--corruptions=false", "--json")
+			}
 			if place == "packed" || place == "table" { // init takes seconds to time its student
 				try("labelled 2 unlabelled images", b.Coordinator, "init", place, out+"job", "--teacher", model, "--start-from", "none", "--minutes", "0.1")
 			}

@@ -38,7 +38,7 @@ func TestRefit(t *testing.T) {
 	expect(t, do(programs.Coordinator, initJob+"job --start-from none"), "239 images for training", "61 held out for validation\n")
 	expect(t, do(programs.Coordinator, run+"one --workers 1"), "the student after step 32", "on 61 images")
 	expect(t, do(programs.Coordinator, "audit --folder one --json"), `"exactly_once": true`, `"epochs": 4,`, `"refit_epochs": 2,`, `"held_out": 61,`)
-	expect(t, do(programs.Worker, "classify one/student job/test"), "trained on 61")
+	expect(t, do(programs.Worker, "classify one/student job/test"), "no score, because the model has learned 61 images")
 	expect(t, do(programs.Worker, "export one/student --out one.onnx"), "of 61 held-out images", "after step 32")
 	testfile.Read(t, at("one/student/novelty.safetensors"))
 	testfile.Read(t, at("one/student/sites.safetensors"))
@@ -67,7 +67,7 @@ func TestRefit(t *testing.T) {
 		" --set optimizer.learning_rate=1e-9 --set student.freeze_norms=true --set schedule.warmup=0 --set cooldown.patience=2 --set cooldown.every=2"
 	expect(t, do(programs.Coordinator, run+"early --workers 2 --set cooldown.shared=true"+stalling), "the run ends after step 14 instead of 40", "step 14 of 14", "40 steps were planned", "the student after step 10")
 	expect(t, do(programs.Coordinator, "audit --folder early --json"), `"exactly_once": true`, `"total_steps": 14`)
-	expect(t, do(programs.Worker, "classify early/student job/test"), "trained on 61")
+	expect(t, do(programs.Worker, "classify early/student job/test"), "no score, because the model has learned 61 images")
 
 	do(programs.Coordinator, "data import few/test own")
 	expect(t, do(programs.Coordinator, run+"other --set steps=32 --set cooldown.patience=1 --set cooldown.every=1 --set dataset.test="+at("own")), "not trained on dataset.test")

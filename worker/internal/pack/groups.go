@@ -12,12 +12,12 @@ import (
 	"pupil/storage/dataset"
 )
 
-// findGroups gives the images their groups, or suggests some.
-func (p *Packer) findGroups(ctx context.Context, parts dataset.Parts, o dataset.SourceOptions, holdOut float64) error {
+// findGroups gives the images their groups.
+func (p *Packer) findGroups(ctx context.Context, parts dataset.Parts, o dataset.SourceOptions, c *job.Pack) error {
+	if p.groups == "" && c.FindGroups {
+		p.groups = parts.DetectGroups(ctx, o, func(text string) { p.note("%s", text) })
+	}
 	if p.groups == "" {
-		if advice := parts.SuggestGroups(ctx, o.Labels, o.Columns); advice != "" {
-			p.note("%s", advice)
-		}
 		return nil
 	}
 	err := parts.FindGroups(ctx, p.groups, o)
@@ -27,8 +27,11 @@ func (p *Packer) findGroups(ctx context.Context, parts dataset.Parts, o dataset.
 	} else if err != nil {
 		return err
 	}
-	found, doubts := partition.DescribeGroups(parts, holdOut >= 0)
-	p.report.Notes = append(append(p.report.Notes, found), doubts...)
+	found, doubts := partition.DescribeGroups(parts, c.HoldOut >= 0)
+	if c.Groups != "" {
+		p.note("%s", found)
+	}
+	p.report.Notes = append(p.report.Notes, doubts...)
 	return nil
 }
 

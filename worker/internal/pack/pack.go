@@ -26,7 +26,7 @@ import (
 type Packer struct {
 	run     storage.Bucket
 	purpose string            // job.Pack.For
-	groups  string            // job.Pack.Groups
+	groups  string            // job.Pack.Groups, or the rule that was found
 	cropper *facecrop.Cropper // nil: the images are packed whole
 	threads int
 	sources dataset.Parts
@@ -181,7 +181,7 @@ func (p *Packer) list(ctx context.Context, c *job.Pack) (train, test *dataset.So
 		return nil, nil, fmt.Errorf("pack.images: %w", err)
 	}
 	p.report.Notes = append(parts.Describe(), p.report.Notes...)
-	if err := p.findGroups(ctx, parts, o, c.HoldOut); err != nil {
+	if err := p.findGroups(ctx, parts, o, c); err != nil {
 		return nil, nil, fmt.Errorf("pack.groups: %w", err)
 	}
 	train = parts[0]
@@ -242,9 +242,11 @@ func (p *Packer) holdOut(parts dataset.Parts, share float64, taught bool) (test 
 	}
 	if share = cmp.Or(share, usual); share > 0 && !(share == usual && taught && partition.FewLabels(train)) {
 		train.Images, test.Images = partition.ByName(train, share)
-		if p.groups == "" {
-			p.note("runs of consecutive names are held out; near copies and series are not looked for, so any that there are will inflate the accuracy")
+		held := "whole groups"
+		if !train.Grouped() {
+			held = "runs of consecutive names"
 		}
+		p.note("%s are held out; near copies and series are not looked for, so any that there are will inflate the accuracy", held)
 	}
 	return test
 }

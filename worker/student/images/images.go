@@ -32,6 +32,9 @@ type Item struct {
 	Label  int    // an index of Set.Classes; -1 for none
 	Target string // see dataset.Sample
 
+	Group     string // as in dataset.Image, if Options.Groups asks for it
+	Predicted bool   // as in dataset.Image
+
 	Decoding augment.Decoding // that of the packed dataset in which it lies
 
 	read func(ctx context.Context) ([]byte, error)
@@ -214,6 +217,14 @@ func (s *Set) ByFolder() (*Set, error) {
 func (s *Set) Labelled() *Set {
 	return s.where(func(i Item) bool { return i.Label >= 0 || i.Target != "" })
 }
+
+// Without is the set without the images of some names.
+func (s *Set) Without(names map[string]bool) *Set {
+	return s.where(func(i Item) bool { return !names[i.Name] })
+}
+
+// MayHaveLabels is false if no image has a label.
+func (s *Set) MayHaveLabels() bool { return len(s.Classes) > 0 || s.Task != "" || s.Count < 0 }
 
 // All gives the images in order. An error is the last that it gives. A set with a tar file on standard input can be read once.
 func (s *Set) All(ctx context.Context) iter.Seq2[Item, error] {

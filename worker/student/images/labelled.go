@@ -28,6 +28,7 @@ type Options struct {
 	Say        func(line string) // gets what was understood
 	Test       bool              // of several splits, take the one to measure with
 	Known      []string          // a model's classes, whose spelling replaces that of the labels
+	Groups     *string           // the rule of dataset.Parts.UseGroups; nil: groups do not matter
 }
 
 // OpenLabelled is Open with the classes that dataset.OpenParts finds in folders and archives. Unless the options ask for all images, only one
@@ -82,6 +83,11 @@ func (r *reader) open(ctx context.Context, arg string) (part, error) {
 	}
 	for _, line := range lines {
 		r.Say(line)
+	}
+	if r.Groups != nil {
+		if err := parts.UseGroups(ctx, *r.Groups, r.SourceOptions, r.Say); err != nil {
+			return part{}, err
+		}
 	}
 	return sourcePart(arg, r.choose(parts), r.Say)
 }
@@ -161,7 +167,7 @@ func sourcePart(arg string, s *dataset.Source, say func(string)) (part, error) {
 	paths := pathsBelow(arg, s)
 	items := make([]Item, len(s.Images))
 	for i, m := range s.Images {
-		items[i] = Item{Name: m.Origin, Label: m.Label, Target: m.Target, read: func(ctx context.Context) ([]byte, error) {
+		items[i] = Item{Name: m.Origin, Label: m.Label, Target: m.Target, Group: m.Group, Predicted: m.Predicted, read: func(ctx context.Context) ([]byte, error) {
 			data, err := m.Read(ctx)
 			return data, source.Reason(err)
 		}}

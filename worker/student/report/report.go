@@ -28,8 +28,10 @@ type Report struct {
 	Networks []Network `json:"networks"`
 
 	Cached  int      `json:"cached,omitempty"`  // results of any of the networks that came from the feature cache
-	Seen    int      `json:"seen,omitempty"`    // test images that the student was trained on: they promise too much
+	Seen    int      `json:"seen,omitempty"`    // more test images, which are left out because they were learned, or are copies of such
 	Missing []string `json:"missing,omitempty"` // classes of test images that are left out, since the training images lack them
+
+	Predicted int `json:"predicted,omitempty"` // more test images, which are left out because their labels are a model's answers
 
 	Answers *Answers `json:"-"` // for the page; nil: it has only the table and the plots
 }
@@ -37,7 +39,10 @@ type Report struct {
 // Notes say how far the figures can be trusted.
 func (r *Report) Notes() (notes []string) {
 	if r.Seen > 0 {
-		notes = append(notes, fmt.Sprintf("The student was trained on %d of the %d test images, so it will do worse on new images than these figures suggest.", r.Seen, r.Test))
+		notes = append(notes, fmt.Sprintf("Left out: %s that a network or classifier has learned, or copies of such.", plural.Count(r.Seen, "test image")))
+	}
+	if r.Predicted > 0 {
+		notes = append(notes, fmt.Sprintf("Left out: %s with predicted labels; if you have checked them all, pass --assume checked.", plural.Count(r.Predicted, "test image")))
 	}
 	if len(r.Missing) > 0 {
 		notes = append(notes, fmt.Sprintf("The test images of %s are excluded, because no training image has that class.", strings.Join(r.Missing, ", ")))

@@ -97,7 +97,7 @@ func TestText(t *testing.T) {
 		"60 test images of 3 classes, 60 to learn from student teacher",
 		fmt.Sprintf("retrieval, mean average precision %.2f%% %.2f%%", 100*r.Networks[0].Measures.Retrieval, 100*r.Networks[1].Measures.Retrieval),
 		"linear probe under occlusion, mean 50.00% 50.00%",
-		"trained on 7 of the 60 test images", "The test images of plum are excluded",
+		"Left out: 7 test images", "The test images of plum are excluded",
 	} {
 		if !strings.Contains(text, want) {
 			t.Errorf("no %q in\n%s", want, b.String())

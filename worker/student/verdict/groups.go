@@ -14,6 +14,8 @@ func groups(f Figures) []string {
 	case n > 0:
 		return []string{fmt.Sprintf("The range is too high for new groups, because %d of the held-out images %s of groups that the student has learned.",
 			n, plural.Word(n, "is", "are"))}
+	case f.Review.Partly:
+		return []string{"The range may be too high for new groups, because the student was trained or measured on images whose groups are not known."}
 	}
 	return []string{"The range is for images of new groups, since no group was both learned and used to measure."}
 }

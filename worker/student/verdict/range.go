@@ -47,7 +47,7 @@ func leaks(leaked, images int, figure string) []string {
 	if !leaky(leaked, images) {
 		return nil
 	}
-	return []string{fmt.Sprintf("At least %d of the held-out images %s a near-duplicate or the same scene among the training images, which inflates the %s.",
+	return []string{fmt.Sprintf("At least %d of the held-out images %s the same scene among the training images, which inflates the %s.",
 		leaked, plural.Word(leaked, "has", "have"), figure)}
 }
 
@@ -143,19 +143,19 @@ func unmeasured(f Figures) (finding, next string) {
 		return fmt.Sprintf("No labels were held out, so the student's accuracy is an estimate. Cross-validated on the %s, a head on the teacher's features reaches %s. "+
 				"The student gives the teacher's answer for %s of %d unlabelled images that it was not trained on.",
 				plural.Count(v.Labels, "label"), reach(v.Teacher), percent(v.Agreement), v.Compared),
-			"For a better estimate, label 50 more random images: " + measure
+			"For a better estimate, label 50 new random images: " + measure
 	case v != nil:
 		return fmt.Sprintf("No labels were held out, so the student itself was not measured. Cross-validated on the %s, "+
 				"a head on the teacher's features reaches %s, and one on the student's initial weights %s. "+
 				"A student that has learned its labels usually lands between the two; this one gets %s of them right.",
 				plural.Count(v.Labels, "label"), reach(v.Teacher), percent(v.Untrained), percent(v.Learned)),
-			"For a better estimate, label 50 more random images: " + measure
+			"For a better estimate, label 50 new random images: " + measure
 	case f.Known > 0 && f.Spec.Dataset.Refit:
 		return "Accuracy on new images is unknown, because the student or its initial weights have learned the held-out images.",
 			fmt.Sprintf("To train a student further and still measure it, start from its run's folder %q.", refit.Folder)
 	case f.Unlabelled:
 		return "Accuracy on new images is unknown, because no image has a label. The student has learned to agree with its teacher, but agreement is not accuracy.",
-			"Label 50 random images: " + measure
+			"Label 50 new random images: " + measure
 	}
 	if f.Review.InSeries {
 		return "Accuracy on new images is unknown, because the images come in series and none was held out.", "Take images at another place or time, " + measure

@@ -34,6 +34,7 @@ func TestRange(t *testing.T) {
 		"series alike":      {verdict.Figures{Classifier: familiar(0.8), Review: series}, "72% to 88% on new images", "accuracy is 80%"},
 		"few groups":        {verdict.Figures{Classifier: measured, Effect: 10}, "53% to 93%", "accuracy is 80%"},
 		"groups":            {verdict.Figures{Classifier: measured, Review: dataset.Review{Grouped: true}}, "72% to 86%", "for images of new groups"},
+		"unknown groups":    {verdict.Figures{Classifier: measured, Review: dataset.Review{Grouped: true, Partly: true}}, "72% to 86%", "groups are not known"},
 		"shared groups":     {verdict.Figures{Classifier: measured, Review: dataset.Review{Grouped: true, Shared: 9}}, "72% to 86%", "too high for new groups"},
 		"few labels":        {verdict.Figures{Classifier: few}, "59% to 98%", "Cross-validated on the 100 labels"},
 		"few, half learned": {verdict.Figures{Classifier: half}, "30% to 98%", "gets 50% of them"},
@@ -41,7 +42,7 @@ func TestRange(t *testing.T) {
 		"few, disagreeing":  {verdict.Figures{Classifier: agreeing(0.4)}, "31% to 68%", "answer for 40% of 150"},
 		"few, in series":    {verdict.Figures{Classifier: few, Review: series}, "36% on new scenes to 98%", "come in series"},
 		"chose the teacher": {verdict.Figures{Classifier: few, Review: dataset.Review{ChoseTeacher: true}}, "59% to 98%", "used to choose it"},
-		"no labels":         {verdict.Figures{Unlabelled: true, Review: series}, "", "agreement is not accuracy.\n\nWhat to try next:\n  - Label 50 random images"},
+		"no labels":         {verdict.Figures{Unlabelled: true, Review: series}, "", "agreement is not accuracy.\n\nWhat to try next:\n  - Label 50 new random images"},
 	} {
 		f, expect := c.figures, ""
 		f.Spec = spec(t)
