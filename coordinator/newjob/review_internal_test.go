@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -54,6 +55,25 @@ func TestClipsAreHeldOutWhole(t *testing.T) {
 		if r := stored(t, m); torn(t, m, groups) > 0 || made.HeldOut != held || !r.InSeries || r.Leaked > 0 || !strings.Contains(fmt.Sprint(made.Findings), "series") {
 			t.Errorf("%d clips: %d on both sides, %+v, %+v", clips, torn(t, m, groups), r, made)
 		}
+	}
+}
+
+// TestLearnedSeriesAreMeasuredToo: where many images seem to be in series, some of the held-out ones are of those that stay in training.
+func TestLearnedSeriesAreMeasuredToo(t *testing.T) {
+	root, groups := t.TempDir(), map[string]int{}
+	for i := range 8 * 60 {
+		data := testscene.View{Scene: i / 8, X: 0.05 * float64(i%8), Side: 32}.PNG(t)
+		testfile.Write(t, filepath.Join(root, fmt.Sprint(i/8%2), fmt.Sprintf("part%03d.png", i)), data)
+		groups[dataset.Sum(data)] = i / 8
+	}
+	m := packed(t, Config{Pictures: root})
+	made, trained := m.reviewed(), map[int]bool{}
+	for _, sum := range m.sums(dataset.SplitTrain) {
+		trained[groups[sum]] = true
+	}
+	r := stored(t, m)
+	if len(r.Familiar) < 30 || made.HeldOut-len(r.Familiar) < 80 || len(r.Series) < 10 || slices.ContainsFunc(r.Familiar, func(sum string) bool { return !trained[groups[sum]] }) {
+		t.Errorf("of %d held-out images, %d are familiar, and %d series have several", made.HeldOut, len(r.Familiar), len(r.Series))
 	}
 }
 

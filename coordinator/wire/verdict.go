@@ -42,7 +42,7 @@ type Classifier struct {
 	ByClass *ByClass `json:"by_class,omitempty"` // nil: the classes are about equally frequent, and all were measured
 }
 
-// Familiar is a classifier's score on further images of the series that it has learned. These count for none of its other figures.
+// Familiar is a classifier's score on further images of the series or groups that it has learned. These count for none of its other figures.
 type Familiar struct {
 	Images int     `json:"images"`
 	Score  float64 `json:"score"` // the accuracy, or the mean recall if that leads
@@ -101,6 +101,7 @@ type Range struct {
 	AtHome   bool    `json:"at_home,omitempty"` // the job has sites too, of which the range says nothing
 
 	SameScenes bool `json:"same_scenes,omitempty"` // the held-out images are of scenes that were learned, and nothing says how new ones fare
+	SameGroups bool `json:"same_groups,omitempty"` // likewise, for the user's groups
 	MeanRecall bool `json:"mean_recall,omitempty"` // the range is that of the mean over the classes, and not of the accuracy
 }
 
@@ -114,10 +115,12 @@ func (r *Range) Text() string {
 	if r.MeanRecall {
 		expect, from = "expect a mean recall of ", "expect a mean recall from "
 	}
-	if r.SameScenes {
+	switch {
+	case r.SameScenes:
 		return expect + fmt.Sprintf("%.0f%% to %.0f%% on more images of the same scenes", low, high)
-	}
-	if r.InSeries {
+	case r.SameGroups:
+		return expect + fmt.Sprintf("%.0f%% to %.0f%% on more images of the same groups", low, high)
+	case r.InSeries:
 		return from + fmt.Sprintf("%.0f%% on new scenes to %.0f%% on images %s", low, high, where)
 	}
 	return expect + fmt.Sprintf("%.0f%% to %.0f%% on new images %s", low, high, where)

@@ -13,9 +13,9 @@ import (
 	"pupil/worker/student/verdict"
 )
 
-// This file tells the evaluation which held-out images belong together, and which are of series that the student has learned.
+// This file tells the evaluation which held-out images belong together, and which are of series or groups that the student has learned.
 
-// findGroups joins the user's groups with the series that the planner has found, and sets the familiar images aside if enough others remain.
+// findGroups joins the user's groups with the series that the planner has found.
 func (e *evaluation) findGroups(ctx context.Context) error {
 	if e.test == nil {
 		return nil
@@ -38,19 +38,39 @@ func (e *evaluation) findGroups(ctx context.Context) error {
 			joined.Join(i, members[0])
 		}
 	}
-	familiar := slices.DeleteFunc(e.numbered(e.review.Familiar), func(i int) bool { return !e.atHome(i) })
-	if e.homeImages()-e.known-len(familiar) >= grouping.LeastMeasured {
-		for _, i := range familiar {
-			e.seen[sums[i]] = true
-		}
-		e.setAside, e.review.Leaked = familiar, 0
-	}
 	e.groups = map[string]string{}
 	for _, members := range joined.Groups() {
 		for _, i := range members {
 			e.groups[sums[i]] = sums[members[0]]
 		}
 	}
+	return e.setFamiliarAside(ctx, sums, given)
+}
+
+// setFamiliarAside takes the held-out images of learned series and groups out of all scores, if enough others remain. groups may be nil.
+func (e *evaluation) setFamiliarAside(ctx context.Context, sums, groups []string) error {
+	trained, err := e.job.Data.Groups(ctx)
+	if err != nil {
+		return err
+	}
+	familiar, learned := slices.Clone(e.review.Familiar), map[string]bool{}
+	for _, group := range trained {
+		learned[group] = group != ""
+	}
+	for i, group := range groups {
+		if learned[group] {
+			familiar = append(familiar, sums[i])
+		}
+	}
+	aside := slices.DeleteFunc(e.numbered(subset.Without(familiar, nil)), func(i int) bool { return !e.atHome(i) })
+	if e.homeImages()-e.known-len(aside) < grouping.LeastMeasured {
+		return nil
+	}
+	for _, i := range aside {
+		e.seen[sums[i]] = true
+	}
+	slices.Sort(aside)
+	e.setAside, e.review.Leaked, e.review.Shared = aside, 0, 0
 	return nil
 }
 
@@ -64,7 +84,7 @@ func (e *evaluation) numbered(sums []string) (numbers []int) {
 	return numbers
 }
 
-// scoreFamiliar measures a classifier on the images that findGroups has set aside. It returns nil if they are too few.
+// scoreFamiliar measures a classifier on the images that were set aside. It returns nil if they are too few.
 func (e *evaluation) scoreFamiliar(ctx context.Context, m *Model, c *Classifier, meanRecall bool) (*wire.Familiar, error) {
 	if len(e.setAside) < grouping.LeastMeasured {
 		return nil, nil

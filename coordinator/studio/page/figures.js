@@ -26,7 +26,7 @@ function ofClassifier({ test, accuracy: a, unlabelled }) {
   const images = count(a.images, "held-out image");
   const held = a.by_class?.leads ? { figure: percent(a.by_class.mean), basis: `The mean over the classes, on ${images}.` } : { figure: percent(a.accuracy), basis: `On ${images}.` };
   if (unlabelled) return { ...held, caveat: chosenImages };
-  if (a.range?.same_scenes) return { ...held, range: `Expect ${span(a.range)} on more images of the same scenes.` };
+  if (a.range?.same_scenes || a.range?.same_groups) return { ...held, range: `Expect ${span(a.range)} on more images of the same ${a.range.same_groups ? "groups" : "scenes"}.` };
   if (a.range?.in_series && a.familiar) return { ...held, range: `That is on new series. More images of the learned ones get ${percent(a.familiar.score)}.` };
   return { ...held, range: a.range && (a.range.in_series ? `New scenes may get only ${percent(a.range.low)}.` : `Expect ${span(a.range)} on new images.`) };
 }

@@ -79,7 +79,7 @@ func inOneGroup(s *dataset.Source) (classes []string) {
 
 // SharedGroups is the warning that some of a split's images are in groups that another split has too.
 func SharedGroups(shared, images int, split, other string) string {
-	return fmt.Sprintf("%d of the %s in %s %s of groups that %s has too, which inflates the scores; move each group to one side",
+	return fmt.Sprintf("%d of the %s in %s %s of groups that %s has too, and so say nothing about new groups; move each group to one side",
 		shared, plural.Count(images, "image"), split, plural.Word(shared, "is", "are"), other)
 }
 

@@ -12,8 +12,8 @@ func groups(f Figures) []string {
 	case !f.Review.Grouped || f.Classifier.Range == nil:
 		return nil
 	case n > 0:
-		return []string{fmt.Sprintf("The range is too high for new groups, because %d of the held-out images %s of groups that the student has learned.",
-			n, plural.Word(n, "is", "are"))}
+		return []string{fmt.Sprintf("The accuracy on new groups is unknown, because %d of the held-out images %s of groups that the student has learned. "+
+			"To measure it, move some groups wholly into test.", n, plural.Word(n, "is", "are"))}
 	case f.Review.Partly:
 		return []string{"The range may be too high for new groups, because the student was trained or measured on images whose groups are not known."}
 	}

@@ -96,6 +96,9 @@ func Range(f Figures) *wire.Range {
 		r.InSeries, r.High = true, max(r.High, deref(c.Training))
 	}
 	r.SameScenes = !r.InSeries && c.Accuracy != nil && leaky(f.Review.Leaked, c.Images)
+	if r.SameGroups = c.Accuracy != nil && f.Review.Shared > 0; r.SameGroups {
+		r.InSeries, r.SameScenes = false, false
+	}
 	return r
 }
 
@@ -104,6 +107,9 @@ func caveats(f Figures) (out []string) {
 	c := f.Classifier
 	switch r := c.Range; {
 	case r == nil:
+	case r.InSeries && c.Familiar != nil && f.Review.Grouped:
+		out = append(out, fmt.Sprintf("The student gets %s on groups that are new to it, and %s on %d further images of the groups and series that it has learned.",
+			percent(*c.Accuracy), percent(c.Familiar.Score), c.Familiar.Images))
 	case r.InSeries && c.Familiar != nil:
 		out = append(out, fmt.Sprintf("The images seem to come in series. The student gets %s on series that are new to it, and %s on %d further images of those "+
 			"that it has learned. Go by the first for a new batch, place or day, and by the second for more images from the same ones.",
@@ -115,7 +121,7 @@ func caveats(f Figures) (out []string) {
 		out = append(out, "The images come in series, so the accuracy depends on where new ones are taken: "+r.Text()+". That is an estimate; "+
 			"to measure it, take images at another place or time.")
 	}
-	if c.Accuracy != nil && (c.Range == nil || !c.Range.SameScenes) {
+	if c.Accuracy != nil && (c.Range == nil || !c.Range.SameScenes && !c.Range.SameGroups) {
 		out = append(out, leaks(f.Review.Leaked, c.Images, "accuracy")...)
 	}
 	out = append(out, groups(f)...)

@@ -35,7 +35,7 @@ func TestRange(t *testing.T) {
 		"few groups":        {verdict.Figures{Classifier: measured, Effect: 10}, "53% to 93%", "accuracy is 80%"},
 		"groups":            {verdict.Figures{Classifier: measured, Review: dataset.Review{Grouped: true}}, "72% to 86%", "for images of new groups"},
 		"unknown groups":    {verdict.Figures{Classifier: measured, Review: dataset.Review{Grouped: true, Partly: true}}, "72% to 86%", "groups are not known"},
-		"shared groups":     {verdict.Figures{Classifier: measured, Review: dataset.Review{Grouped: true, Shared: 9}}, "72% to 86%", "too high for new groups"},
+		"shared groups":     {verdict.Figures{Classifier: measured, Review: dataset.Review{Grouped: true, Shared: 9}}, "72% to 86% on more images of the same groups", "on new groups is unknown"},
 		"few labels":        {verdict.Figures{Classifier: few}, "59% to 98%", "Cross-validated on the 100 labels"},
 		"few, half learned": {verdict.Figures{Classifier: half}, "30% to 98%", "gets 50% of them"},
 		"few, agreeing":     {verdict.Figures{Classifier: agreeing(0.94)}, "80% to 98%", "answer for 94% of 150 unlabelled"},
