@@ -126,11 +126,36 @@ func (s *Studio) dismiss(w http.ResponseWriter, r *http.Request) (any, error) {
 	return nil, s.project.dismiss(body.Board, sums)
 }
 
+// meant is what a page knows of the edit that it wants undone, so that it does not take back one that another tab has made since. All of it is optional.
+type meant struct {
+	Title   string
+	Picture *Picture // that the edit has moved, where it was before
+	Test    bool     // that image may only have been marked in the test set
+}
+
+func (m meant) is(title string, touched map[string]bool) bool {
+	if m.Picture != nil && !touched[filepath.Join(imagesFolder, m.Picture.Class, filepath.FromSlash(m.Picture.Name))] && !(m.Test && len(touched) <= 2 && touched[testFile]) {
+		return false
+	}
+	return m.Title == "" || m.Title == title
+}
+
 // undo answers with the images that it has changed, where they are now.
 func (s *Studio) undo(again bool) route {
 	undo := s.deciding(s.editing(func(http.ResponseWriter, *http.Request) (any, error) { return nil, s.project.undo(again) }))
 	return func(w http.ResponseWriter, r *http.Request) (any, error) {
+		var m meant
+		if err := read(w, r, &m); err != nil && r.ContentLength != 0 {
+			return nil, err
+		}
 		touched, changed := s.project.touched(again), []Picture{}
+		title, redo := s.project.undoable()
+		if again {
+			title = redo
+		}
+		if title != "" && !m.is(title, touched) {
+			return nil, refuse("nothing was changed, because another edit has come in between: %s", title)
+		}
 		_, err := undo(w, r)
 		for _, f := range s.album.Listing().Files {
 			if path := filepath.Join(imagesFolder, f.Class, filepath.FromSlash(f.Name)); touched[path] || touched[labelFile(path)] {

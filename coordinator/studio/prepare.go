@@ -205,9 +205,9 @@ var stages = map[string]string{
 }
 
 // meter shows on the page what the training does now.
-func (s *Studio) meter(what, _ string) newjob.Progress {
+func (s *Studio) meter(what, unit string) newjob.Progress {
 	verb, _, _ := strings.Cut(what, " ")
-	s.change(func(t *Training) { t.Doing, t.Done, t.Total = cmp.Or(stages[verb], what), 0, 0 })
+	s.change(func(t *Training) { t.Doing, t.Done, t.Total, t.Unit = cmp.Or(stages[verb], what), 0, 0, unit })
 	return progress{s}
 }
 

@@ -73,6 +73,7 @@ type Training struct {
 	Doing      string    `json:"doing"` // in words, while it is prepared
 	Done       int       `json:"done"`  // of that
 	Total      int       `json:"total"`
+	Unit       string    `json:"unit"` // of these two, in the plural
 	Step       int       `json:"step"`
 	Steps      int       `json:"steps"`
 	Left       float64   `json:"left"`       // seconds of training

@@ -221,6 +221,7 @@ func (s *Studio) execute(ctx context.Context, number int, stop <-chan struct{}) 
 	if err != nil {
 		return err
 	}
+	page.views = spec.Views.Stored
 	s.change(func(t *Training) { t.Stage, t.Doing, t.Done, t.Total = stageTraining, "", 0, 0 })
 	c := local.Config{
 		Spec: spec, Program: os.Args[0], LogLevel: "warn", JobFile: file, Overrides: w.Overrides, Storage: p.training(number, runFolder),
@@ -314,6 +315,7 @@ func (s *Studio) notice(text string) {
 type display struct {
 	studio *Studio
 	speed  local.Estimate
+	views  bool // the teacher sees stored views of each image, and counts them all
 }
 
 func (d *display) Notice(text string) {
@@ -323,7 +325,11 @@ func (d *display) Notice(text string) {
 }
 
 func (d *display) Look(l *wire.LookStatus) {
-	d.studio.change(func(t *Training) { t.Doing, t.Done, t.Total = stages["extracting"], l.Seen, l.Images })
+	doing, unit := stages["extracting"], "images"
+	if d.views {
+		doing, unit = "analysing several views of each image", "views"
+	}
+	d.studio.change(func(t *Training) { t.Doing, t.Done, t.Total, t.Unit = doing, l.Seen, l.Images, unit })
 }
 
 func (d *display) Close() {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"pupil/internal/album"
@@ -143,10 +144,25 @@ func (p *Project) takeOut(ctx context.Context, archive string, u Upload, now *Un
 	case p.located.Load() && len(parts[0].Classes) > 0:
 		now.Notes = append(now.Notes, "its classes say nothing about where things are, so its images are not annotated")
 	}
+	if u.Class == "" && u.Unsorted && !p.located.Load() && oneFolder(parts, u.Name) {
+		u.Class = album.Unsorted
+		now.Notes = append(now.Notes, "it has only one folder, so its images are unsorted; if they all show one thing, drop it on that class")
+	}
 	for i := 0; err == nil && i < len(parts); i++ {
 		err = p.takePart(ctx, parts[i], filepath.Dir(archive), u, now, report)
 	}
 	return err
+}
+
+// oneFolder reports whether the only class of an archive's images is the name of a folder, which may as well be that of a holiday or a camera.
+func oneFolder(parts dataset.Parts, archive string) bool {
+	classes := parts[0].Classes
+	if len(classes) != 1 || strings.HasSuffix(strings.ToLower(archive), teachableEnding) {
+		return false
+	}
+	return !slices.ContainsFunc(parts[0].Images, func(m dataset.Image) bool {
+		return m.Label >= 0 && !strings.Contains(filepath.ToSlash(m.Origin), classes[0]+"/")
+	})
 }
 
 func (p *Project) takePart(ctx context.Context, s *dataset.Source, folder string, u Upload, now *Unpacking, report func(Unpacking)) error {

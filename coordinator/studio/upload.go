@@ -16,6 +16,7 @@ import (
 
 	"pupil/augment"
 	"pupil/augment/filetype"
+	"pupil/internal/album"
 	"pupil/internal/base/disk"
 	"pupil/internal/data/heif"
 	"pupil/internal/data/imagefile"
@@ -221,14 +222,24 @@ func legible(data []byte) error {
 	return err
 }
 
-// place finds the folder and the name of an uploaded image.
+// place finds the folder and the name of an uploaded image. It is there already if the user has moved it to some class since.
 func (p *Project) place(u Upload) (folder, name string, there bool, err error) {
 	folder, taken := p.path(imagesFolder, u.Class), func(string) bool { return false }
 	if p.located.Load() {
 		folder, taken = p.path(imagesFolder, boxedFolder), labelTaken
 	}
-	name, there, err = place(folder, u.Name, u.Size, u.Mark, taken)
-	return folder, name, there, err
+	if name, there, err = place(folder, u.Name, u.Size, u.Mark, taken); there || err != nil || p.located.Load() {
+		return folder, name, there, err
+	}
+	entries, err := os.ReadDir(p.path(imagesFolder))
+	for _, e := range entries {
+		if other := p.path(imagesFolder, e.Name()); !album.IsUnsorted(e.Name()) && other != folder { // an unsorted image is to get the label
+			if moved, there, _ := place(other, u.Name, u.Size, u.Mark, taken); there { // what is no folder has no images
+				return other, moved, true, nil
+			}
+		}
+	}
+	return folder, name, false, err
 }
 
 // keep moves a file into the folder of its class.

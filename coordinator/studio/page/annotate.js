@@ -205,8 +205,9 @@ async function acceptPage(images) {
     keepDraft(p, null);
   }
   if (refused.length) toast(`${count(refused.length, "image was", "images were")} not saved. Click Edit on ${refused[0].name}: ${reason(reasons.find(Boolean))}.`, { failed: true });
-  else if (images.length) toast(`Accepted ${count(images.length, "image")}`, { undo: () => undo() });
   await refresh();
+  const title = state.undo;
+  if (!refused.length && images.length) toast(`Accepted ${count(images.length, "image")}`, { undo: () => undo(false, title) });
   await fetchList(query.show === "next" && images.length ? refused : [...refused, ...next]);
 }
 
@@ -220,7 +221,7 @@ async function reopen(p) {
 }
 
 // undo takes back a change of a draft in sight, or else the project's last edit, whose images it then shows.
-export async function undo(again) {
+export async function undo(again, own = "") {
   const [from, to] = again ? [later, earlier] : [earlier, later], most = 200;
   if (from.length) {
     const [p, draft] = from.pop();
@@ -229,7 +230,7 @@ export async function undo(again) {
     return drawBoxes();
   }
   await queue; // which may still be saving the edit
-  const changed = (await revert(again)).slice(0, most);
+  const changed = (await revert(again, own)).slice(0, most);
   if (!changed.length) return;
   await inTurn(async () => {
     for (const p of await tell("/boxes/show", changed)) followUndo(p);

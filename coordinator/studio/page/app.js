@@ -55,6 +55,13 @@ get("add").addEventListener("click", async () => {
   if (kind) get(`choose-${kind}`).click();
 });
 droppable(get("label"), addHere);
+// The second click of a double click would act on images that the first has only just brought into sight. Buttons that step through something may repeat.
+const repeatable = "#undo, #redo, #viewer-back, #viewer-next, #viewer-undo, #draw-back, #draw-next, #zoom-in, #zoom-out";
+addEventListener("click", (event) => {
+  if (event.detail < 2 || !(event.target instanceof Element) || !event.target.closest(`button:not(${repeatable})`)) return;
+  event.preventDefault();
+  event.stopPropagation();
+}, { capture: true });
 for (const kind of ["dragover", "drop"]) addEventListener(kind, (event) => event.preventDefault()); // a miss must not leave the page
 
 get("search").addEventListener("submit", async (event) => {

@@ -134,22 +134,23 @@ export async function change(path, body) {
   asked++; // a board that is on its way is out of date
   loaded.pending = get("grid").ariaBusy = true;
   const answer = await act(path, body);
-  if (answer !== undefined && state.undo && !["/undo", "/redo"].includes(path)) toast(capital(state.undo), { undo: () => undo() });
+  const title = state.undo;
+  if (answer !== undefined && title && !["/undo", "/redo"].includes(path)) toast(capital(title), { undo: () => undo(false, title) });
   await load();
   return answer;
 }
 
-// revert undoes or redoes an edit of the project, and says so with some of its images. It returns them all.
-export async function revert(again) {
-  const title = again ? state.redo : state.undo, changed = title && await change(again ? "/redo" : "/undo");
+// revert undoes or redoes an edit of the project, and says so with some of its images. It returns them all. own is the title that the edit must have.
+export async function revert(again, own = "") {
+  const title = own || (again ? state.redo : state.undo), changed = title && await change(again ? "/redo" : "/undo", { title: own });
   if (!changed) return [];
   toast(`${again ? "Redone" : "Undone"}: ${title}`, { images: changed.slice(0, 3).map((p) => thumb(p, p.name)) });
   return changed;
 }
 
-export async function undo(again) {
+export async function undo(again, own = "") {
   showView("label");
-  if (part()) await part().undo(again); else grid.reveal(await revert(again));
+  if (part()) await part().undo(again, own); else grid.reveal(await revert(again, own));
 }
 
 // label gives images the class that to() returns for each; "" removes it. They leave the grid at once, so that a second key does not reach them.

@@ -60,7 +60,7 @@ export function looking(role, doing, p) {
   const line = (text, className = "") => make("p", { text, className });
   switch (p.stage) {
     case "fetching": return [line(`Downloading ${p.name}: ${whole(p.done)} of ${whole(p.total)} MB`), bar(p.done / p.total)];
-    case "looking": return [line(`${doing}: ${whole(p.done)} of ${whole(p.total)}`), bar(p.done / p.total)];
+    case "looking": return [line(`${doing}: ${whole(p.done)} of ${count(p.total, "image")}`), bar(p.done / p.total)];
     case "paused": return [line(`${doing} continues after training.`, "quiet")];
     case "failed": return [line(`The ${role} is not available.`, "error"), line(reason(p.error), "quiet"), button("Try again", () => act("/retry"), { className: "small", "data-key": role })];
     default: return [];

@@ -1,6 +1,6 @@
 // Starting a training, and following it.
 
-import { duration, fill, get, make, say, whole } from "/dash/dom.js";
+import { bytes, duration, fill, get, make, say, whole } from "/dash/dom.js";
 import { tell } from "/studio/api.js";
 import { open } from "/studio/board.js";
 import { curve } from "/studio/curve.js";
@@ -111,10 +111,12 @@ form.addEventListener("submit", async (event) => {
   get("train").scrollTop = 0;
 });
 
+const amountOf = ({ done, total, unit }) => (unit === "kB" ? `${bytes(1000 * done)} of ${bytes(1000 * total)}` : `${whole(done)} of ${whole(total)} ${unit}`);
+
 /** @returns {[text: string, share: number]} */
 function stageOf(t) {
   switch (t.stage === "training" && !t.step && t.doing ? "preparing" : t.stage) {
-    case "preparing": return [t.doing ? `${capital(t.doing)}${t.total ? `: ${whole(t.done)} of ${whole(t.total)}` : " …"}` : "Getting ready …", t.total ? t.done / t.total : 0];
+    case "preparing": return [t.doing ? `${capital(t.doing)}${t.total ? `: ${amountOf(t)}` : " …"}` : "Getting ready …", t.total ? t.done / t.total : 0];
     case "training": return [!t.step ? "Starting …" : t.stopping ? "Stopping, with the best student so far …" : `Training: ${duration(t.left)} left`, t.steps ? t.step / t.steps : 0];
     case "judging": return ["Measuring the student …", 1];
     default: return ["Training failed", 0];

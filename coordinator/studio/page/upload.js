@@ -102,15 +102,26 @@ async function some(files, report) {
   await Promise.all(Array.from({ length: atOnce }, work));
 }
 
+// joinsClass asks before files that may have classes of their own join one class. It returns "yes", "no", or "" if the user cancels.
+async function joinsClass(paths, to) {
+  const planned = await tell("/plan", { paths, class: "" }), folders = [...new Set(planned.map((p) => p.class))].filter(Boolean);
+  const packed = planned.some((p) => p.archive) || await tell("/labelled", paths);
+  if (!packed && folders.length < 2 && !folders.some((name) => name !== to && state.order.includes(name))) return "yes";
+  const detail = packed ? "They may come with classes of their own." : `Their folders are ${listed(folders)}.`;
+  return choice(`Do all these images show “${to}”?`, detail, { no: packed ? "No, keep their own classes" : "No, the folders are classes", yes: `Yes, add all to ${to}` });
+}
+
+const listed = (names) => names.slice(0, 8).join(", ") + (names.length > 8 ? ` and ${whole(names.length - 8)} more` : "");
+
 // plan says what becomes of files. Folders may be classes, or just the days on which the images were taken, so the user is asked. null: cancelled.
-async function plan(paths, to) {
+async function plan(paths, to, asked = false) {
   const planned = await tell("/plan", { paths, class: to });
   let classes = [...new Set(planned.map((p) => p.class))].filter((name) => name && name !== unsorted);
   if (!to && classes.length === 1 && noClass.test(classes[0])) {
     classes = [];
     for (const p of planned) p.class &&= unsorted;
   }
-  const some = classes.slice(0, 8).join(", ") + (classes.length > 8 ? ` and ${whole(classes.length - 8)} more` : "");
+  const some = listed(classes);
   if (!to && !state.album.pictures && !state.classes.length && !state.shown && planned.some((p) => p.name && !p.archive)) {
     const answer = await askTask(some, classes.length > 1);
     if (!answer) return null;
@@ -120,7 +131,7 @@ async function plan(paths, to) {
     if (named && taskPart()) for (const name of classes.sort()) await tell("/classes/add", { name }).catch((error) => toast(error.message, { failed: true }));
     if ((!named || taskPart()) && classes.length > 1) return plan(paths, unsorted);
     if (!named) for (const p of planned) p.class = unsorted;
-  } else if (!to && classes.length && !taskPart()) {
+  } else if (!to && !asked && classes.length && !taskPart()) {
     const yes = { yes: "Yes, it is a class" }, no = { no: "No, add as unsorted" }, likely = state.order.includes(some) || !state.album.unsorted;
     const answer = await (classes.length > 1 ? choice("Are these folders your classes?", some, { yes: "Use as classes", no: "Add as unsorted" }) :
       choice(`Do all these images show “${some}”?`, "That is the name of their folder.", likely ? { ...yes, ...no } : { ...no, ...yes }));
@@ -134,8 +145,11 @@ async function plan(paths, to) {
 // bring takes files into a class, or for "" into those that their folders name.
 export async function bring(files, to = "", quiet = false) {
   if (taskPart()) to = "";
+  const joins = to && to !== unsorted && !quiet && files.length ? await joinsClass(files.map((f) => f.path), to) : "yes";
+  if (!joins) return;
+  if (joins === "no") to = "";
   if (!to && await tell("/labelled", files.map((f) => f.path))) files = [bundle(files)];
-  const planned = files.length && await plan(files.map((f) => f.path), to);
+  const planned = files.length && await plan(files.map((f) => f.path), to, joins === "no");
   if (!planned) return;
   if (!quiet) for (const old of get("uploads").querySelectorAll(".over-and-done")) old.remove();
   const all = files.map((f, i) => ({ ...f, planned: planned[i] }));
@@ -235,7 +249,7 @@ export function unpacking(list, first) {
     text.className = u.error ? "error" : "";
     const name = u.name.replace(/\.tar$/, ""); // which the page may have added
     const line = u.error ? `${name}: ${reason(u.error)}` : u.over ? `${name}: ${count(u.added, "new image")}, of ${whole(u.total)}.` :
-      `Unpacking ${name}${u.total ? `: ${whole(u.done)} of ${whole(u.total)}` : " …"}`;
+      `Unpacking ${name}${u.total ? `: ${whole(u.done)} of ${count(u.total, "image")}` : " …"}`;
     fill(text, line.split("`").map((piece, i) => (i % 2 ? make("code", { text: piece }) : piece)));
     leftOut(left, u.over ? [...u.left_out.map((l) => [l.picture, l.reason]), ...u.notes.map((n) => [u.name, n])] : []);
   });

@@ -75,8 +75,9 @@ async function give(typed) {
 
 async function undo() {
   if (!labelled.length) return;
-  await tell("/undo");
-  const [place, p] = labelled.pop();
+  const [place, p] = labelled.at(-1);
+  await tell("/undo", { picture: { class: p.class, name: p.name }, test: Boolean(p.test) });
+  labelled.pop();
   images[at = place] = p;
 }
 

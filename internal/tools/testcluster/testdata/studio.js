@@ -188,6 +188,60 @@ const steps = {
     return { ...seen, file: await saveExport("browser") };
   },
 
+  // once repeats drops and clicks, and edits from two tabs. Each must do what the user has seen, and only once.
+  async once({ url, zip, tabled, classes, loose }) {
+    const unpacked = (n) => until(({ unpacking, album }) => unpacking?.length === n && unpacking.at(-1).over && album.settled);
+    await open(url);
+    await page.setInputFiles("#choose-files", zip);
+    await page.click("text=What an image is");
+    await unpacked(1);
+    await page.setInputFiles("#choose-folder", tabled);
+    await unpacked(2);
+    await until(({ album }) => album.pictures === 8);
+    assert.deepEqual(await counts(), { unsorted: 8 });
+
+    await page.fill("#class-name", "across");
+    await keys("Enter");
+    await visit("across");
+    await page.setInputFiles("#choose-folder", classes);
+    await page.click("text=No, the folders are classes");
+    await until(({ album }) => album.pictures === 20);
+    assert.deepEqual(await counts(), { unsorted: 8, across: 6, down: 6 });
+
+    await visit("Unsorted");
+    const dropLoose = async (said) => {
+      await page.setInputFiles("#choose-folder", loose);
+      await page.waitForSelector(`#toast >> text=${said}`);
+      return until(({ album }) => album.settled && album.pictures === 220);
+    };
+    await dropLoose("200 images added");
+    await visit("Unsorted");
+    await changes(() => page.click("#by-guesses"));
+    const accept = page.locator("[data-key=accept]"), offered = parseInt((await accept.textContent()).match(/\d+/));
+    await changes(() => accept.dblclick({ delay: 30 }));
+    const accepted = await counts();
+    assert.equal(accepted.unsorted, 208 - offered);
+    await dropLoose("200 already here");
+    await page.setInputFiles("#choose-files", zip);
+    assert.equal((await unpacked(3)).unpacking[2].added, 0);
+    assert.deepEqual(await counts(), accepted);
+
+    await page.locator(".tile").first().dblclick();
+    await Promise.all([page.waitForResponse("**/label"), keys("1")]);
+    const first = page;
+    await open(url, true);
+    await page.fill("#class-name", "later");
+    await keys("Enter");
+    await until(({ order }) => order.includes("later"));
+    await first.click("#viewer-undo");
+    await first.waitForSelector("#viewer-error >> text=another edit has come in between");
+    assert.equal((await counts()).later, 0);
+    await changes(() => page.click("#undo"));
+    await Promise.all([first.waitForResponse("**/undo"), first.click("#viewer-undo")]);
+    assert.deepEqual(await counts(), accepted);
+    return null;
+  },
+
   // alone asks the page that was saved, from its file.
   async alone({ file, picture }) {
     const saved = await browser.newPage();
