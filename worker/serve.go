@@ -40,7 +40,7 @@ func serveCommand() *cobra.Command {
 			"an unsure image, or no time within --timeout, the student answers; answered_by says which of the two did.\n\n" +
 			"A detector also answers DeepStack's requests, at /v1/vision/detection. With --label-studio, the server is a backend\n" +
 			"for Label Studio, at /label-studio. See docs/integrations.md for both.\n\n" +
-			"Unless you set tokens, anyone who can reach the address can send requests. Prefer --tokens-file for them.",
+			"An address that other machines can reach needs --tokens-file, or else --insecure.",
 		Example: "  worker serve runs/one/student\n" +
 			"  worker serve runs/one/student --gallery people.gallery --listen 0.0.0.0:8443 \\\n" +
 			"    --tls-cert cert.pem --tls-key key.pem --tokens-file tokens.txt\n" +
@@ -60,6 +60,7 @@ func serveCommand() *cobra.Command {
 	f.StringVar(&s.options.Certificate, "tls-cert", "", "PEM certificate chain, for HTTPS")
 	f.StringVar(&s.options.Key, "tls-key", "", "PEM private key of the certificate")
 	f.StringVar(&s.options.TokensFile, "tokens-file", "", "file of bearer tokens, one per line; every request must present one of them")
+	f.BoolVar(&s.options.Insecure, "insecure", false, "listen beyond this machine without tokens, so that anyone who can reach it may ask")
 	f.StringSliceVar(&c.Origins, "origins", nil, "origins allowed to make cross-origin requests, e.g. http://localhost:3000, or * for all")
 	f.StringVar(&c.LabelStudio, "label-studio", "", "URL of a Label Studio to predict for; images are fetched only from it and from --label-studio-images")
 	f.StringSliceVar(&c.LabelStudioImages, "label-studio-images", nil, "other URLs below which its images lie, such as that of a bucket with pre-signed URLs; they get no token")

@@ -10,7 +10,7 @@ import (
 	"pupil/internal/workercmd"
 )
 
-// WorkerBinary is the path of the worker binary: next to this one or on PATH, unless told otherwise.
+// WorkerBinary is the path of the worker binary: next to this one, unless told otherwise.
 func WorkerBinary(given string) (string, error) { return workercmd.Find(given) }
 
 // Example is the job file that comes with the programs: installed, in a release's archive or in a clone.

@@ -246,9 +246,17 @@ type renamed struct {
 func (r renamed) Error() string { return strings.ReplaceAll(r.error.Error(), r.work, r.folder) }
 func (r renamed) Unwrap() error { return r.error }
 
-// move gives a private folder its place, where an empty one may be.
+// move gives a private folder its place, where an empty one may be, and the permissions that the umask allows.
 func move(from, to string) error {
-	if err := os.Chmod(from, 0o755); err != nil {
+	probe := filepath.Join(from, "permissions")
+	if err := os.Mkdir(probe, 0o755); err != nil {
+		return err
+	}
+	info, err := os.Stat(probe)
+	if err := errors.Join(err, os.Remove(probe)); err != nil {
+		return err
+	}
+	if err := os.Chmod(from, info.Mode()); err != nil {
 		return err
 	}
 	_ = os.Remove(filepath.Join(to, system.FinderSettings))

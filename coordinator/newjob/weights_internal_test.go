@@ -55,7 +55,7 @@ func TestHubModelsArePinned(t *testing.T) {
 	for _, model := range []**recipe.Model{&w.Teacher, &w.Start} {
 		var err error
 		m.notices = nil
-		if *model, err = m.models.open(t.Context(), "--flag", "acme/net", "t"); err != nil || strings.Count(m.said(), "the licence of acme/net is mit") != 1 {
+		if *model, err = m.models.open(t.Context(), "--flag", "hf://acme/net", "t"); err != nil || strings.Count(m.said(), "the licence of acme/net is mit") != 1 {
 			t.Fatalf("%v; it was said: %s", err, m.said())
 		}
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"pupil/internal/charset"
+	"pupil/internal/ops/hostport"
 )
 
 // Endpoint serves /metrics, and the probes /healthz (alive) and /readyz (able to work). The probes reveal no secrets and need no token.
@@ -80,8 +81,18 @@ func (e Endpoint) Start(r *prometheus.Registry) (address string, closeAll func()
 	if e.TLS != nil {
 		scheme, serving = "https", tls.NewListener(l, e.TLS)
 	}
+	handler := e.handler(r)
+	if open := handler; e.TokenFile == "" && !e.Insecure {
+		handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if hostport.Foreign(r, nil) {
+				http.Error(w, "metrics without a token answer no other site or public host name", http.StatusForbidden)
+				return
+			}
+			open.ServeHTTP(w, r)
+		})
+	}
 	h := &http.Server{
-		Handler: e.handler(r), ReadHeaderTimeout: 10 * time.Second, ReadTimeout: 10 * time.Second, WriteTimeout: time.Minute,
+		Handler: handler, ReadHeaderTimeout: 10 * time.Second, ReadTimeout: 10 * time.Second, WriteTimeout: time.Minute,
 		IdleTimeout: 2 * time.Minute, MaxHeaderBytes: 1 << 16, ErrorLog: slog.NewLogLogger(e.Logger.Handler(), slog.LevelDebug),
 	}
 	done := make(chan struct{})

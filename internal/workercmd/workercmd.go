@@ -19,7 +19,8 @@ import (
 	"pupil/internal/learn/feature"
 )
 
-// Find returns the path of the worker's executable: the given one, or else the one next to this program or on PATH.
+// Find returns the path of the worker's executable: the given one, or else the one next to this program. PATH is not searched, since other
+// programs have that name too.
 func Find(given string) (string, error) {
 	if given != "" {
 		return given, nil
@@ -29,11 +30,8 @@ func Find(given string) (string, error) {
 		return "", fmt.Errorf("find the worker binary: %w; set its path with --worker-binary", err)
 	}
 	path := filepath.Join(filepath.Dir(self), "worker"+system.ProgramEnding)
-	if _, err := os.Stat(path); err == nil {
-		return path, nil
-	}
-	if path, err = exec.LookPath("worker"); err != nil {
-		return "", fmt.Errorf("there is no worker next to %s or on PATH; install it there, or set its path with --worker-binary", self)
+	if _, err := os.Stat(path); err != nil {
+		return "", fmt.Errorf("there is no worker next to %s; install it there, or set its path with --worker-binary", self)
 	}
 	return path, nil
 }

@@ -52,7 +52,7 @@ func TestHubSpellings(t *testing.T) {
 		t.Error("a file was downloaded that nobody read")
 	}
 	t.Setenv("HF_HUB_OFFLINE", "1")
-	for _, address := range []string{"acme/net", "hf-hub:acme/net", "https://huggingface.co/acme/net/tree/main", pinned} {
+	for _, address := range []string{"acme/net@main", "hf-hub:acme/net", "https://huggingface.co/acme/net/tree/main", pinned} {
 		if m := open(t, address, weights.Options{}); m.Digest != local.Digest || m.Pinned() != pinned || m.Licence != "mit" || len(m.Notes) > 0 {
 			t.Errorf("%s is %s, with the notes %q", address, m.Pinned(), m.Notes)
 		}
@@ -98,14 +98,14 @@ func TestMisspeltPath(t *testing.T) {
 	h := testhub.Use(t)
 	t.Chdir(t.TempDir())
 	testfile.Write(t, "models/two", nil)
-	for path, requests := range map[string]int{"runs/one": 1, "models/one": 0, "runs/one.pth": 0, "run/student": 0} {
+	for path, requests := range map[string]int{"timm/one": 1, "runs/one": 0, "cars/best": 0, "models/one": 0, "runs/one.pth": 0, "run/student": 0} {
 		_, err := weights.Open(t.Context(), path, weights.Options{})
 		if n := len(h.Requests()); !errors.Is(err, storage.ErrNotFound) || n != requests || n > 0 && !strings.Contains(err.Error(), "no such file or folder") {
 			t.Errorf("%s: %d requests: %v", path, n, err)
 		}
 	}
 	h.Inject(func(w http.ResponseWriter, _ *http.Request, _ http.Handler) { w.WriteHeader(http.StatusBadGateway) })
-	if _, err := weights.Open(t.Context(), "runs/one", weights.Options{}); !errors.Is(err, storage.ErrNotFound) || len(h.Requests()) != 1 {
+	if _, err := weights.Open(t.Context(), "timm/one", weights.Options{}); !errors.Is(err, storage.ErrNotFound) || len(h.Requests()) != 1 {
 		t.Errorf("while the hub is down: %v", err)
 	}
 }

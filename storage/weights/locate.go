@@ -52,6 +52,9 @@ func Locate(ctx context.Context, address string, o Options) (*Model, error) {
 		find = locateOnHub
 	}
 	m, err := find(ctx, address, o)
+	if errors.Is(err, storage.ErrNotFound) && !hubref.Names(address, "") && hubref.Resembles(address, "") {
+		return nil, mark{fmt.Errorf("there is no file or folder %s; for a model on the Hugging Face hub, write %s%[1]s", address, hubref.Scheme), storage.ErrNotFound}
+	}
 	if err != nil {
 		return m, err
 	}

@@ -38,6 +38,7 @@ type Options struct {
 	Keeping          inference.Keeping
 	Certificate, Key string        // files for TLS; "": plain HTTP
 	TokensFile       string        // "": anyone may ask
+	Insecure         bool          // Listen may be beyond this machine without tokens
 	ReloadEvery      time.Duration // how often the files are checked for changes
 
 	// Chosen says which settings of Config stay as they are, whatever suits the model.
@@ -70,7 +71,19 @@ func New(console inference.Console, o Options) (s *Service, err error) {
 	if err == nil {
 		s.secure, err = s.tls()
 	}
-	return s, usage.Mark(err)
+	return s, usage.Mark(cmp.Or(err, s.checkAddress()))
+}
+
+// checkAddress refuses to let other machines ask without a token. An address that cannot be resolved is left to listen.
+func (s *Service) checkAddress() error {
+	if len(s.Config.Tokens) > 0 || s.Insecure || s.Config.Private {
+		return nil
+	}
+	if address, err := net.ResolveTCPAddr("tcp", s.Listen); err == nil && !address.IP.IsLoopback() {
+		return fmt.Errorf("anyone who can reach %s could use the model; make a token with openssl rand -hex 32 >tokens.txt and pass --tokens-file tokens.txt, "+
+			"or pass --insecure on a trusted network", s.Listen)
+	}
+	return nil
 }
 
 // Run serves a model until ctx ends. It calls listening with the server's URL.

@@ -23,6 +23,7 @@ const flagConfig = "config"
 func AddFlags(root *cobra.Command) {
 	f := root.PersistentFlags()
 	f.String(flagConfig, "", "YAML file with flag values (or $"+variable(flagConfig)+")")
+	f.Bool(flagKeepUmask, false, "give new files the usual permissions, even if they are made from images that others cannot read")
 	addLogFlags(f)
 }
 

@@ -206,12 +206,12 @@ func TestFaults(t *testing.T) {
 		},
 		{
 			name: "nothing near", yaml: "data: {import: {zzz: 4}}", args: []string{"run"},
-			want: "program.yaml: data.import.zzz: unknown key; program data import has log-format, log-level, shard-size, " +
+			want: "program.yaml: data.import.zzz: unknown key; program data import has keep-umask, log-format, log-level, shard-size, " +
 				"workers",
 		},
 		{
 			name: "another command's flag in a section", yaml: "data: {classes: [a]}", args: []string{"run"},
-			want: "program.yaml: data.classes: unknown key; program data has log-format, log-level, shard-size, workers, import",
+			want: "program.yaml: data.classes: unknown key; program data has keep-umask, log-format, log-level, shard-size, workers, import",
 		},
 		{
 			name: "keys below a flag", yaml: "workers: {a: 1}", args: []string{"run"},

@@ -74,10 +74,11 @@ func Execute(ctx context.Context, root *cobra.Command, ready func() error) int {
 	root.Version = version.Line()
 	root.SetVersionTemplate("{{.Name}} {{.Version}}\n")
 	root.SilenceUsage, root.SilenceErrors = true, true
-	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error {
+	root.PersistentPreRunE = func(cmd *cobra.Command, args []string) error {
 		if err := Apply(cmd); err != nil {
 			return Usage(err)
 		}
+		keepPrivate(cmd, args)
 		if front.Active {
 			renameOutput(cmd)
 		}

@@ -3,7 +3,7 @@
 //	hf://OWNER/NAME[@REVISION][/PATH]
 //	hf-hub:OWNER/NAME[@REVISION]                                 as timm writes it
 //	https://huggingface.co/OWNER/NAME[/tree|blob|resolve/REVISION[/PATH]]
-//	OWNER/NAME[@REVISION]                                        unless it looks like a local path
+//	OWNER/NAME[@REVISION]                                        if Bare finds it to be no local path
 package hubref
 
 import (
@@ -68,9 +68,19 @@ var localEndings = []string{
 	".jpg", ".jpeg", ".png",
 }
 
-// Bare reports whether an address is OWNER/NAME[@REVISION] rather than a path relative to a folder. It is a path if its first part exists, if it
-// ends like a file, or if it ends in "student" as the result of a run does.
+// publishers are owners whose names nobody gives a folder by chance.
+var publishers = []string{"apple", "facebook", "google", "laion", "microsoft", "nvidia", "openai", "opencv", "timm"}
+
+// Bare reports whether an address without a scheme means the hub. It must have a revision or a well-known owner, since any other may be a mistyped path,
+// which the hub must not hear of, let alone answer with a stranger's model.
 func Bare(address, folder string) bool {
+	owner, _, _ := strings.Cut(address, "/")
+	return Resembles(address, folder) && (strings.Contains(address, "@") || slices.Contains(publishers, owner))
+}
+
+// Resembles reports whether an address could be OWNER/NAME[@REVISION] rather than a path relative to a folder. It is a path if its first part exists, if it
+// ends like a file, or if it ends in "student" as the result of a run does.
+func Resembles(address, folder string) bool {
 	if Explicit(address) || strings.HasSuffix(address, "/") {
 		return false
 	}

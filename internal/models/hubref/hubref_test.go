@@ -20,6 +20,7 @@ var spellings = map[string]hubref.Ref{
 	"hf://a/b/my%20file.pth":        {Repo: "a/b", Path: "my file.pth"},
 	"hf-hub:a/b@main":               {Repo: "a/b", Revision: "main"},
 	"hf_hub:a/b":                    {Repo: "a/b"},
+	"timm/b":                        {Repo: "timm/b"},
 	"a/b@v2":                        {Repo: "a/b", Revision: "v2"},
 	"https://huggingface.co/a/b?library=timm#usage":              {Repo: "a/b"},
 	"huggingface.co/a/b/":                                        {Repo: "a/b"},
@@ -61,7 +62,7 @@ func TestPathsAreNoNames(t *testing.T) {
 	folder := t.TempDir()
 	testfile.Write(t, filepath.Join(folder, "runs", "two"), nil)
 	for _, path := range []string{
-		"runs/one", "run/student", "a/b.pth", "a/b.SafeTensors", "a/job.yaml", "a/b/", "a/b/c", "a", "./a", "../a", "/a/b", "~/a", "a b/c", `a\b`, "C:/a",
+		"runs/one", "cars/best", "acme/net", "timm/student", "run/student", "a/b.pth", "a/b.SafeTensors", "a/job.yaml", "a/b/", "a/b/c", "a", "./a", "../a", "/a/b", "~/a", "a b/c", `a\b`, "C:/a",
 		"models/a/b", "s3://a/b", "https://huggingface.co.example/a/b",
 	} {
 		if hubref.Names(path, folder) {

@@ -33,7 +33,7 @@ func (s *Server) Handler() http.Handler {
 		mux.Handle(path, only(method))
 	}
 	mux.HandleFunc("/", nowhere)
-	return s.shared(s.counted(mux))
+	return s.ownSite(s.shared(s.counted(mux)))
 }
 
 // only answers a path's requests by any other method.

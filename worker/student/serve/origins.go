@@ -6,6 +6,8 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+
+	"pupil/internal/ops/hostport"
 )
 
 // anyOrigin lets pages of all origins ask.
@@ -26,6 +28,17 @@ func checkOrigin(origin string) error {
 		return nil
 	}
 	return fmt.Errorf("%q is not an origin; use the form https://app.example or http://localhost:3000, or * for all", origin)
+}
+
+// ownSite keeps the pages of other sites from a server without tokens, which they could reach through the user's browser.
+func (s *Server) ownSite(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if s.accepts("") && !s.config.Private && hostport.Foreign(r, s.config.Origins) {
+			fail(w, &failure{http.StatusForbidden, "forbidden", "a server without tokens answers no other site or public host name; add it to --origins, or use --tokens-file"})
+			return
+		}
+		next.ServeHTTP(w, r)
+	})
 }
 
 // shared lets pages of the configured origins read the answers (the fetch standard's CORS protocol), and answers the question that a

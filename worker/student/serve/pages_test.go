@@ -102,3 +102,24 @@ func TestPagesOfOtherOrigins(t *testing.T) {
 		}
 	}
 }
+
+func TestOtherSitesNeedATokenOrConsent(t *testing.T) {
+	r := start(t, func(c *serve.Config) { c.Origins = []string{"https://app.example"} })
+	for _, c := range []struct {
+		host, origin string
+		want         int
+	}{{"", "https://app.example", http.StatusOK}, {"", "https://other.example", http.StatusForbidden}, {"other.example", "", http.StatusForbidden}} {
+		request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, r.url+"/v1/info", nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		request.Host, request.Header["Origin"] = c.host, []string{c.origin}
+		response, err := http.DefaultClient.Do(request)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if response.Body.Close(); response.StatusCode != c.want {
+			t.Errorf("%+v: status %d", c, response.StatusCode)
+		}
+	}
+}
