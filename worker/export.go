@@ -92,6 +92,7 @@ func exportCommand() *cobra.Command {
 		},
 	}
 	f := cmd.Flags()
+	replaceFlag(f, &o.Replace)
 	f.StringVar(&o.Out, "out", "", "file or URL to write, ending in .onnx, .safetensors or the extension for --for; a folder for browser and micro")
 	f.StringVar(&o.Head, "head", "", "classifier to include: file or URL of a head, own, or none (default: the one that worker predict uses)")
 	f.StringVar(&o.Target, "for", "", "target runtime: "+exporter.TargetNames()+" (default: any that supports ONNX opset 17)")

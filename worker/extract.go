@@ -40,6 +40,7 @@ func extractCommand() *cobra.Command {
 	e.flags(cmd)
 	f := cmd.Flags()
 	f.StringVar(&e.Out, "out", "-", "file to write, or - for standard output")
+	replaceFlag(f, &e.Replace)
 	f.StringVar(&e.Format, "format", "", "output format: "+strings.Join(table.Formats(), ", ")+" (default: from the extension of --out; jsonl on standard output)")
 	f.StringVar(&e.Names, "names", "", "file for the image names of an .npy file's rows (default: --out with the extension .names.txt)")
 	f.StringVar(&e.Output, "output", nn.Pooled.String(), "what to write: pooled, logits, projection, or map for a vector per patch")

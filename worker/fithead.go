@@ -50,7 +50,7 @@ func fitHeadCommand() *cobra.Command {
 	config.AddGroups(flags, &f.options.Groups)
 	flags.Float64Var(&f.options.Holdout, "holdout", 0.1, "fraction of each class to hold out for measuring accuracy (0: none)")
 	flags.Float64Var(&f.options.Probe.C, "c", f.options.Probe.C, "inverse regularisation strength (default: chosen by cross-validation)")
-	flags.BoolVar(&f.options.Replace, "replace", false, "replace the existing classifier even if it is better")
+	flags.BoolVar(&f.options.Replace, "replace", false, "replace the existing classifier even if it is better, or has classes that the new one lacks")
 	flags.IntVar(&f.options.Probe.Iterations, "iterations", f.options.Probe.Iterations, "maximum number of iterations")
 	flags.BoolVar(&f.options.Probe.Balanced, "balance", false, "weight the classes equally, however many images they have")
 	return cmd

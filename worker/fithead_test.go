@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"maps"
@@ -237,7 +238,12 @@ func TestFitHeadNamesLostClasses(t *testing.T) {
 	if _, said, err := perform(fitHeadCommand(), nil, model, photos); err != nil || strings.Contains(said, "cannot predict") {
 		t.Errorf("a head for other classes: %q, %v", said, err)
 	}
-	if _, said, err := perform(fitHeadCommand(), nil, model, upsAndDowns(t)); err != nil || !strings.Contains(said, "cannot predict middle,") {
+	head := read(t, filepath.Join(model, student.HeadFile))
+	if err := fails(fitHeadCommand(), model, upsAndDowns(t), "--out", filepath.Join(model, student.HeadFile)); !strings.Contains(fmt.Sprint(err), "cannot predict middle,") ||
+		!bytes.Equal(read(t, filepath.Join(model, student.HeadFile)), head) {
+		t.Errorf("a head for fewer classes has replaced it: %v", err)
+	}
+	if _, said, err := perform(fitHeadCommand(), nil, model, upsAndDowns(t), "--replace"); err != nil || !strings.Contains(said, "cannot predict middle,") {
 		t.Errorf("a head for fewer classes: %q, %v", said, err)
 	}
 }

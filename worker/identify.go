@@ -44,6 +44,7 @@ func identifyCommand() *cobra.Command {
 	f.IntVar(&i.Top, "top", 3, "number of identities to print per image")
 	f.Float64("threshold", 0, "minimum cosine similarity for a match (default: the gallery's threshold)")
 	f.StringVar(&i.Output.CSV, "csv", "", "file to save the answers to, one row per image or face; - prints the table instead of the lines")
+	replaceFlag(f, &i.Output.Replace)
 	sortFlags(f, &i.Output.Sorting)
 	f.StringVar(&i.Output.Draw, "draw", "", "folder or URL to save each photograph with its named faces to, as NAME.identified.jpg")
 	videoFlags(f, &i.Output.Video)

@@ -17,7 +17,7 @@ func TestFitHeadSaysWhatItUnderstood(t *testing.T) {
 	if err != nil || !strings.HasPrefix(said, "layout: classes in ") || !strings.Contains(said, "train: 4 images in 2 classes: far (2), near (2)") {
 		t.Errorf("%q, %v", said, err)
 	}
-	if _, said, err := perform(fitHeadCommand(), nil, teacher, test, "--out", out, "--iterations", "1", "--c", "1"); err != nil ||
+	if _, said, err := perform(fitHeadCommand(), nil, teacher, test, "--out", out, "--iterations", "1", "--c", "1", "--replace"); err != nil ||
 		!strings.HasPrefix(said, "1000 images in 10 classes: ") {
 		t.Errorf("a packed dataset: %q, %v", said, err)
 	}

@@ -20,8 +20,8 @@ type prediction struct {
 }
 
 const sortHelp = "--sort puts each image into a folder for its class, its tags, its kinds of object or its range of numbers, with its\n" +
-	"raw file and sidecars. Others go to " + classname.Unsure + ", " + classname.None + " or " + classname.Nothing + ". It makes hard links where it can, and\n" +
-	"else copies. It replaces nothing, and a second run keeps your corrections. --xmp writes the same names as keywords.\n" +
+	"raw file and sidecars. Others go to " + classname.Unsure + ", " + classname.None + " or " + classname.Nothing + ". It makes copies, which share their space\n" +
+	"where the disk allows. It replaces nothing, and a second run keeps your corrections. --xmp writes the same names as keywords.\n" +
 	"darktable reads them, digiKam if \"Read from sidecar files\" is on, and Lightroom only for raw files.\n\n"
 
 const videoHelp = "With ffmpeg installed, IMAGES can also be video clips, folders with clips, or one stream: a URL, or - for standard\n" +
@@ -72,6 +72,7 @@ func predictCommand() *cobra.Command {
 	}
 	cmd.Flags().StringVar(&p.options.CSV, "csv", "", "file to save the predictions to, one row per image; - prints the table instead of the lines")
 	cmd.Flags().StringVar(&p.options.Draw, "draw", "", "folder or URL to save each image with its prediction to, as NAME.predicted.jpg")
+	replaceFlag(cmd.Flags(), &p.options.Replace)
 	labelFlags(cmd.Flags(), &p.options.Saving)
 	sortFlags(cmd.Flags(), &p.options.Sorting)
 	confidenceFlags(cmd.Flags())
@@ -140,9 +141,14 @@ func labelFlags(f *pflag.FlagSet, l *predict.Saving) {
 	f.StringVar(&l.COCO, "coco", "", "file to save all boxes or masks to in COCO's format")
 }
 
+func replaceFlag(f *pflag.FlagSet, replace *bool) {
+	f.BoolVar(replace, "replace", false, "replace the output file even if it is not an earlier output of this command")
+}
+
 func sortFlags(f *pflag.FlagSet, s *predict.Sorting) {
 	f.StringVar(&s.Folder, "sort", "", "folder to sort the images into, with a subfolder for each answer")
-	f.BoolVar(&s.Copy, "copy", false, "with --sort, always copy; editing a hard link in place also changes the original")
+	f.BoolVar(&s.Copy, "copy", false, "with --sort, copy the images, which is the default")
+	f.BoolVar(&s.Link, "link", false, "with --sort, make hard links where possible; editing one in place also changes the original")
 	f.BoolVar(&s.Move, "move", false, "with --sort, remove the originals at the end, after comparing them with their copies")
 	f.BoolVar(&s.Resort, "resort", false, "with --sort, move sorted images whose answer has changed, except those that you have moved")
 	f.BoolVar(&s.XMP, "xmp", false, "add the answers as keywords to XMP sidecars, next to the images or, with --sort, to the sorted ones")

@@ -51,7 +51,7 @@ func TestSortEveryTask(t *testing.T) {
 func TestSortInsideTheInput(t *testing.T) {
 	card := album(t, map[string][]byte{"1/a.png": square(t, 1), "1/a.nef": nil, "2/a.png": square(t, 9), "2/b.nef": nil})
 	sorted := filepath.Join(card, "sorted")
-	predictSays(t, `(?s)unsure,sorted\n.*,true,\S+_unsure/.*a-2.png\n.* 1 \.nef.*2 hard-linked`, teacher, card, "--sort", sorted, "--min-confidence", "1", "--csv", "-")
+	predictSays(t, `(?s)unsure,sorted\n.*,true,\S+_unsure/.*a-2.png\n.* 1 \.nef.*2 copied`, teacher, card, "--sort", sorted, "--min-confidence", "1", "--csv", "-")
 	predictSays(t, `(?s)2 images already in.*2 left under an earlier answer`, teacher, card, "--sort", sorted, "--threshold", "1")
 	predictSays(t, `(?s)_none-of-these/a.png.*2 moved to.*removed 2 originals`, teacher, card, "--sort", sorted, "--threshold", "1", "--resort", "--move")
 	testfile.Write(t, filepath.Join(sorted, "Bag", "c.png"), square(t, 3))

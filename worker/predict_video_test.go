@@ -82,7 +82,7 @@ func TestCameraTrapCard(t *testing.T) {
 	predictSays(t, `^\S+1.png\tempty .*\n\S+2.AVI\tfox .*\t20 frames: empty at 0:00-0:03.5, 0:06-0:09.5; fox at 0:04-0:05.5\nleft out: \S+3.mp4`, model, card, "--threshold", "0")
 	predictSays(t, `(?s)2.AVI@0:04.5\tfox.*2.AVI\tempty`, model, filepath.Join(card, "*.AVI"), "--background", "fox", "--threshold", "0")
 	predictSays(t, `^name.*,novelty\n.*\nleft out: 3 videos`, model, card, clip, "--video", "skip", "--csv", "-")
-	for _, want := range []string{"2 hard-linked", "1 clip already in"} {
+	for _, want := range []string{"2 copied", "1 clip already in"} {
 		predictSays(t, want, model, card, "--sort", sorted, "--xmp", "--min-confidence", "0", "--threshold", "0", "--video", "frames")
 	}
 	if xmp := read(t, filepath.Join(sorted, "fox", "2.AVI.xmp")); !bytes.Contains(xmp, []byte(">fox<")) {

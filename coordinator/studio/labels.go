@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -199,11 +200,16 @@ func (p *Project) moveOne(e *edit, m move) (name string, err error) {
 	return name, e.rename(from, filepath.Join(to, name))
 }
 
+// isLoose reports whether an entry beside the classes' folders is an image.
+func isLoose(e fs.DirEntry) bool {
+	return e.Type().IsRegular() && !filetype.Leftover(e.Name()) && album.IsImage(e.Name())
+}
+
 // gather moves the images that someone has put next to the classes' folders to the unsorted ones.
 func (p *Project) gather() error {
 	entries, err := os.ReadDir(p.path(imagesFolder))
 	for _, entry := range entries {
-		if name := entry.Name(); entry.Type().IsRegular() && !filetype.Leftover(name) && album.IsImage(name) {
+		if name := entry.Name(); isLoose(entry) {
 			p.mu.Lock()
 			if to := p.path(imagesFolder, album.Unsorted); p.located.Load() {
 				err = cmp.Or(err, p.moveToBoxes(p.path(imagesFolder, name)))

@@ -8,9 +8,11 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"sync/atomic"
 
+	"pupil/augment/filetype"
 	"pupil/internal/base/disk"
 	"pupil/internal/base/filekind"
 	"pupil/internal/base/system"
@@ -88,7 +90,7 @@ func OpenProject(folder string) (*Project, error) {
 	if err := p.adoptKept(); err != nil {
 		return nil, err
 	}
-	if _, err := os.Stat(p.path(imagesFolder)); err != nil && len(entries) > 0 {
+	if len(entries) > 0 && !p.isOwn(entries) {
 		return nil, fmt.Errorf("%s contains other files; choose a new folder, and add the images on the page that opens", folder)
 	}
 	for _, name := range []string{imagesFolder, uploadsFolder} {
@@ -111,6 +113,19 @@ func OpenProject(folder string) (*Project, error) {
 		return nil, errors.Join(err, p.lock.Close())
 	}
 	return p, nil
+}
+
+// isOwn reports whether a folder with some entries is a project. One that no studio has opened must have only images that are in folders already, since the
+// studio would move the others.
+func (p *Project) isOwn(entries []fs.DirEntry) bool {
+	inside, err := system.ReadDir(p.path(imagesFolder))
+	if err != nil {
+		return false
+	}
+	if unsure.Sorted(p.Folder) != "" || slices.ContainsFunc([]string{lockFile, choicesFile, historyFile, "training-1"}, func(name string) bool { return isThere(p.path(name)) }) {
+		return true
+	}
+	return !slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() != imagesFolder && !filetype.Leftover(e.Name()) }) && !slices.ContainsFunc(inside, isLoose)
 }
 
 // adoptKept makes a project of a folder of --keep-unsure, with the classes of the model that kept the images. A class that the user removes stays away.

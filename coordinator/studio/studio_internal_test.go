@@ -6,7 +6,9 @@ import (
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
+	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"pupil/internal/album"
@@ -83,6 +85,24 @@ func TestAddressStays(t *testing.T) {
 	for _, got := range [][3]string{addresses, secrets} {
 		if got[0] != got[1] || got[1] == got[2] {
 			t.Errorf("three starts have %q", got)
+		}
+	}
+}
+
+func TestOthersFoldersAreRefused(t *testing.T) {
+	for files, opens := range map[string]bool{
+		"pictures/a.png": false, "notes.txt pictures/rose/a.png": false, "pictures/rose/a.png .DS_Store": true, "studio.lock notes.txt pictures/a.png": true,
+	} {
+		folder := t.TempDir()
+		for name := range strings.FieldsSeq(files) {
+			testfile.Write(t, filepath.Join(folder, name), nil)
+		}
+		p, err := OpenProject(folder)
+		if err == nil {
+			err = p.Close()
+		}
+		if (err == nil) != opens {
+			t.Errorf("%s: %v", files, err)
 		}
 	}
 }

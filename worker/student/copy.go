@@ -67,6 +67,11 @@ func (m *Model) PlanCopy(ctx context.Context, to storage.Bucket) (*Copy, error) 
 	return c, err
 }
 
+// IsAt reports whether the model's weights were read from an object.
+func (m *Model) IsAt(b storage.Bucket, key string) bool {
+	return m.source != nil && m.source.File == key && m.Folder.URL() == b.URL()
+}
+
 // allFiles lists the files that the model was read from, and the files next to them that other commands read. The weights come last.
 func (m *Model) allFiles(ctx context.Context) ([]string, error) {
 	names := slices.DeleteFunc(slices.Clone(m.source.Files), func(name string) bool { return name == m.source.File })

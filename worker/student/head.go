@@ -89,6 +89,12 @@ func (p *LinearProbe) unscaled(i int) (weights []float64, intercept float64) {
 }
 
 // check refuses a head with inconsistent sizes, repeated names or values that are not finite.
+// Binned reports whether the head's logits are ranges of a number, which each fit chooses afresh.
+func (h *Head) Binned() bool {
+	_, is := h.task.(task.Binned)
+	return is
+}
+
 func (h *Head) check() error {
 	k := len(h.Classes)
 	if k < 1 || k < 2 && h.task == nil && h.Detector == nil || len(h.Bias) != k || h.Width < 1 || len(h.Weights) != k*h.Width {

@@ -22,6 +22,8 @@ class Load(TypedDict, total=False):
     "file or URL of a gallery, for /v1/identify"
     head: Text
     "classifier to include: file or URL of a head, own, or none"
+    insecure: bool
+    "listen beyond this machine without tokens, so that anyone who can reach it may ask"
     int8: bool
     "compute in int8 and int16, which is faster on most Intel and AMD CPUs, and meant only for transformers on ARM; the features of ResNets and vision transformers change by 2 to 3%"
     keep_size: Text
@@ -71,6 +73,8 @@ class Export(TypedDict, total=False):
     "expect the classes to be as frequent as in the training images (labels), or as at the site of this name (default: as the student has learned; that of uneven classes finds all equally well)"
     rename: Items
     "rename a class in the exported file: OLD=NEW, or JSON {\"OLD\": \"NEW\", ...} (repeatable)"
+    replace: bool
+    "replace the output file even if it is not an earlier output of this command"
     shape: Text
     "input of a model for masks or boxes, as WIDTHxHEIGHT, or for ONNX also any (default: that of the student's usual images; for browser, any)"
     size: int

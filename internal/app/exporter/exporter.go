@@ -26,6 +26,7 @@ import (
 // Options say what is exported. Errors call them by the command's flags.
 type Options struct {
 	Out       string   // a file or a URL; a folder for a web page or firmware
+	Replace   bool     // Out, whatever it holds
 	Target    string   // the runtime; "": plain ONNX or safetensors
 	Precision string   // "": float32, or the only one that the target takes
 	Fold      *bool    // whether batch norms are folded; nil: all but safetensors files fold them
@@ -195,9 +196,12 @@ func (e *Exporter) Export(ctx context.Context, m *student.Model) (*Summary, erro
 			return nil, err
 		}
 	}
+	if err := e.checkReplaceable(ctx, b, m, files); err != nil {
+		return nil, err
+	}
 	if !e.folder() && len(files) > 1 { // the second one has the classes' names
 		s.Labels = strings.TrimSuffix(s.File, files[0].Name) + files[1].Name
-		if err := checkLabelFile(ctx, b, files[0], files[1]); err != nil {
+		if err := checkLabelFile(ctx, b, files[0], files[1]); err != nil && !e.Replace {
 			return nil, err
 		}
 	}
@@ -275,6 +279,36 @@ func (e *Exporter) encode(key string, m *student.Model, c export.Config) ([]expo
 	}
 	data, err := f.Encode()
 	return []export.File{{Name: key, Data: data}}, err
+}
+
+// checkReplaceable refuses to write over the model itself, or over files that no export has written. An exported model names its student, and a folder has
+// all the files of an export.
+func (e *Exporter) checkReplaceable(ctx context.Context, b storage.Bucket, m *student.Model, files []export.File) error {
+	const largest = 4 << 30
+	if e.Replace {
+		return nil
+	}
+	if !e.folder() {
+		files = files[:1]
+	}
+	var differs string
+	var old []byte
+	whole := true
+	for _, f := range files {
+		there, err := storage.ReadAll(ctx, b, f.Name, largest)
+		if errors.Is(err, storage.ErrNotFound) {
+			whole = false
+		} else if err != nil {
+			return err
+		} else if len(there) > 0 && !bytes.Equal(there, f.Data) {
+			differs, old = f.Name, there
+		}
+	}
+	marked := bytes.Contains(old, []byte("pupil.student")) || e.ending == ".tflite" && bytes.Contains(old, []byte("pupil"))
+	if differs == "" || e.folder() && whole || !e.folder() && marked && !m.IsAt(b, differs) {
+		return nil
+	}
+	return inference.Irreplaceable("--out", differs)
 }
 
 // checkLabelFile refuses to replace a file of names that does not belong to an older file of the model.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -27,6 +28,7 @@ type WriteOptions struct {
 	Names     string // the file with the names of an .npy's rows; "": next to Out
 	Output    string // pooled, logits, projection or map
 	Normalize bool   // each vector gets length 1
+	Replace   bool   // Out and Names, whatever they hold
 	Whole     bool   // images are resized to a square, not cropped
 }
 
@@ -69,14 +71,28 @@ func (o *WriteOptions) Complete() error {
 	case o.Names != "" && format != table.NPY:
 		return usage.Errorf("--names is only for .npy; %s already includes the names", format)
 	case o.Names == "":
-		o.Names = strings.TrimSuffix(o.Out, filepath.Ext(o.Out)) + ".names.txt"
+		o.Names = namesOf(o.Out)
 	}
 	if _, err := table.New(io.Discard, format, 1); format != table.NPY && err != nil {
 		return usage.Errorf("--format: %w", err)
 	}
 	o.Format = string(format)
-	return nil
+	return o.checkReplaceable()
 }
+
+// checkReplaceable refuses files that an earlier Write has not made. A file of names is known by its own name, or by its .npy.
+func (o *WriteOptions) checkReplaceable() error {
+	if o.Out == "-" || o.Replace {
+		return nil
+	}
+	if err := inference.CheckReplaceable("--out", o.Out, table.Is); err != nil || table.Format(o.Format) != table.NPY {
+		return err
+	}
+	_, missing := os.Stat(o.Out)
+	return inference.CheckReplaceable("--names", o.Names, func([]byte) bool { return missing == nil || o.Names == namesOf(o.Out) })
+}
+
+func namesOf(file string) string { return strings.TrimSuffix(file, filepath.Ext(file)) + ".names.txt" }
 
 // Write saves the features of the images that the inputs name, in their order. The options must be complete.
 func Write(ctx context.Context, runner *inference.Runner, m *student.Model, args []string, o WriteOptions) (*Written, error) {

@@ -2,6 +2,7 @@ package filing
 
 import (
 	"context"
+	"crypto/rand"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
@@ -55,7 +56,8 @@ func checksum(ctx context.Context, path string) (string, error) {
 	return hex.EncodeToString(h.Sum(nil)), err
 }
 
-// put gives a file a second, new path: by a hard link if that is wanted and possible, or else by a copy that appears whole, with the original's time.
+// put gives a file a second, new path: by a hard link if that is wanted and possible, or else by a reflink or a copy that appears whole, with the
+// original's time.
 func (s *Sorter) put(ctx context.Context, from, to string, link bool) error {
 	from, err := system.RealPath(from)
 	if err != nil || link && disk.Link(from, to) == nil {
@@ -65,7 +67,12 @@ func (s *Sorter) put(ctx context.Context, from, to string, link bool) error {
 	if err != nil {
 		return err
 	}
-	draft, err := disk.Temporary(filepath.Join(s.work, "copy-"), info.Mode().Perm()|0o200, true, func(w io.Writer) error { return pour(ctx, w, from) })
+	draft, mode := filepath.Join(s.work, "clone-"+rand.Text()), info.Mode().Perm()|0o200
+	if system.Clone(from, draft) == nil {
+		err = os.Chmod(draft, mode)
+	} else {
+		draft, err = disk.Temporary(filepath.Join(s.work, "copy-"), mode, true, func(w io.Writer) error { return pour(ctx, w, from) })
+	}
 	if err != nil {
 		return err
 	}

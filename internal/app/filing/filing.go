@@ -20,7 +20,7 @@ import (
 
 // Options say how files are sorted.
 type Options struct {
-	Copy   bool // never make hard links to the originals
+	Link   bool // make hard links where possible, through which an edit changes the original
 	Resort bool // move files whose answer has changed, unless a person has moved them
 }
 
@@ -179,7 +179,7 @@ func (s *Sorter) complete(ctx context.Context, g sidecar.Group, e *entry, r *Res
 		if r.Outcome == Copied && exists(path) {
 			return fmt.Errorf("%s is in the way; move it, and run the command again", path)
 		}
-		if err := s.deliver(ctx, delivery{Group: g, to: path}, !s.options.Copy); err != nil {
+		if err := s.deliver(ctx, delivery{Group: g, to: path}, s.options.Link); err != nil {
 			return err
 		}
 		s.contents.add(path, e.Sum)

@@ -17,6 +17,7 @@ import (
 	"pupil/internal/models/hubref"
 	"pupil/internal/task"
 	"pupil/internal/task/tasks"
+	"pupil/storage"
 	"pupil/worker/student"
 	"pupil/worker/student/images"
 )
@@ -24,8 +25,8 @@ import (
 // FitOptions are the user's choices for a new head.
 type FitOptions struct {
 	Out     string // a folder for the model with its head, or a file for the head alone; "": next to the model
-	Replace bool   // even if the present classifier is better
 	Groups  string // see dataset.Parts.UseGroups
+	Replace bool   // even if the present classifier is better, or has classes that the new one lacks
 
 	// For classes only:
 	Holdout    float64             // see student.FitConfig
@@ -86,8 +87,12 @@ func Fit(ctx context.Context, r *inference.Runner, m *student.Model, inputs []st
 		return nil, err
 	}
 	out.Head.Faces = r.Faces.Expects(m, nil)
-	out.Lost = f.lostClasses(ctx, m, out.Names)
-	if out.Kept = out.Rival.Better() && !o.Replace && o.Out == ""; out.Kept {
+	if out.Kept = out.Rival.Better() && !o.Replace && o.Out == ""; !out.Kept && !o.Replace {
+		if err := place.checkReplaceable(ctx, out); err != nil {
+			return nil, err
+		}
+	}
+	if out.Lost = f.lostClasses(ctx, m, out.Names); out.Kept {
 		return out, nil
 	}
 	return out, place.save(ctx, out.Head)
@@ -179,6 +184,29 @@ func (f *fitting) lostClasses(ctx context.Context, m *student.Model, classes []s
 type headPlace struct {
 	name string // for the user
 	save func(context.Context, *student.Head) error
+
+	bucket storage.Bucket
+	key    string
+}
+
+// checkReplaceable refuses to write over anything but a head whose answers the new one can give too.
+func (p headPlace) checkReplaceable(ctx context.Context, fitted *Fitted) error {
+	const largest, listed = 1 << 30, 8
+	data, err := storage.ReadAll(ctx, p.bucket, p.key, largest)
+	if errors.Is(err, storage.ErrNotFound) || err == nil && len(data) == 0 {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	old, err := student.DecodeHead(data)
+	if err != nil {
+		return inference.Irreplaceable("the head", p.name)
+	}
+	if lost := subset.Without(old.Classes, fitted.Names); len(lost) > 0 && !(old.Binned() && fitted.Head.Binned()) {
+		return usage.Errorf("the new head cannot predict %s, which %s can; give images of every class, save it elsewhere with --out, or pass --replace",
+			task.Some(lost, listed), p.name)
+	}
+	return nil
 }
 
 // place is next to the model, or the file or folder of --out. It is checked before any image is computed.
@@ -196,7 +224,7 @@ func (f *fitting) place(ctx context.Context, m *student.Model) (headPlace, error
 		}
 		name = f.Out
 	}
-	return headPlace{name, func(ctx context.Context, h *student.Head) error { return h.Save(ctx, b, key) }}, nil
+	return headPlace{name, func(ctx context.Context, h *student.Head) error { return h.Save(ctx, b, key) }, b, key}, nil
 }
 
 // toFolder reports whether --out names a folder. For the models that the releases open, any other name must stay that of a head's file.
@@ -216,5 +244,5 @@ func (f *fitting) folder(ctx context.Context, m *student.Model) (headPlace, erro
 	if err != nil {
 		return headPlace{}, err
 	}
-	return headPlace{strings.TrimRight(f.Out, `/\`) + "/" + student.HeadFile, plan.Write}, nil
+	return headPlace{strings.TrimRight(f.Out, `/\`) + "/" + student.HeadFile, plan.Write, b, student.HeadFile}, nil
 }

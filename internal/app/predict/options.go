@@ -27,6 +27,7 @@ type Options struct {
 	JSON          bool   // print JSON in place of text
 	Terminal      bool   // the lines go to a terminal
 	CSV           string // file for a table; "-": print it; "": none
+	Replace       bool   // that file, whatever it holds
 	Explain, Draw string // folders for heat maps and drawings; "": none
 
 	Keeping inference.Keeping

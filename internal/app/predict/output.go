@@ -18,6 +18,7 @@ import (
 	"pupil/internal/app/inference"
 	"pupil/internal/base/disk"
 	"pupil/internal/base/plain"
+	"pupil/internal/base/subset"
 	"pupil/internal/base/usage"
 	"pupil/internal/task"
 	"pupil/internal/task/coco"
@@ -109,6 +110,17 @@ func (o *output) withTable(file string, columns []string, run func() error) erro
 	}
 	err := disk.Write(file, 0o644, write)
 	return cmp.Or(failed, err)
+}
+
+// isTable reports whether a file starts as withTable would start it with some columns, whatever the other outputs were.
+func isTable(start []byte, columns []string) bool {
+	header, err := csv.NewReader(bytes.NewReader(start)).Read()
+	if err != nil || len(header) <= len(columns) || header[0] != "name" {
+		return false
+	}
+	optional := append([]string{"drawing", "unsure", "sorted"}, videoColumns...)
+	same := slices.EqualFunc(header[1:][:len(columns)], columns, func(has, column string) bool { return has == table.Cell(column) })
+	return same && len(subset.Without(header[1+len(columns):], optional)) == 0
 }
 
 func (o *output) write(ctx context.Context, record task.Record, r student.Result) (err error) {

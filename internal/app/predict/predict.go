@@ -102,6 +102,13 @@ func (p *run) answer(ctx context.Context, inputs []string, sorter *sorter, prepa
 	if err != nil {
 		return err
 	}
+	if p.CSV != "" && p.CSV != "-" && !p.Replace {
+		labelled := len(set.Classes) > 0
+		own := func(start []byte) bool { return isTable(start, form.Columns) && !(labelled && within(p.CSV, inputs)) }
+		if err := inference.CheckReplaceable("--csv", p.CSV, own); err != nil {
+			return err
+		}
+	}
 	if p.out.sorter = sorter; sorter != nil {
 		if set, err = sorter.open(ctx, set, &p.videos, inputs); err != nil {
 			return err

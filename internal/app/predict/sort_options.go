@@ -22,6 +22,7 @@ import (
 type Sorting struct {
 	filing.Options
 	Folder    string // to sort the files into; "": none
+	Copy      bool   // as without Link and Move
 	Move, XMP bool   // remove the originals; write keywords
 
 	// Answers are unsure below MinConfidence, or below the confidence at which held-out images reached MinPrecision. Both may be nil.
@@ -34,10 +35,10 @@ func (s *Sorting) touchesFiles() bool { return s.Folder != "" || s.XMP }
 func (s *Sorting) validate(inputs []string) error {
 	info, err := os.Stat(s.Folder)
 	switch {
-	case s.Folder == "" && (s.Copy || s.Move || s.Resort):
-		return usage.Errorf("--copy, --move and --resort need --sort FOLDER")
-	case s.Copy && s.Move:
-		return usage.Errorf("give either --copy or --move")
+	case s.Folder == "" && (s.Copy || s.Link || s.Move || s.Resort):
+		return usage.Errorf("--copy, --link, --move and --resort need --sort FOLDER")
+	case s.Copy && (s.Move || s.Link):
+		return usage.Errorf("give either --copy, or --link or --move")
 	case strings.HasPrefix(s.Folder, "-") || strings.Contains(s.Folder, "://") || err == nil && !info.IsDir():
 		return usage.Errorf("--sort is %q; give a local folder, such as sorted/", location.Redact(s.Folder))
 	case s.MinPrecision != nil && s.MinConfidence != nil:
@@ -52,6 +53,7 @@ func (s *Sorting) validate(inputs []string) error {
 			return notAFile(input)
 		}
 	}
+	s.Link = s.Link || s.Move // the original will be gone
 	return nil
 }
 

@@ -17,7 +17,7 @@ var topics = []topic{
 	{"The student's size", "best chip flash integer max-mb max-ms ram shrink small start-from"},
 	{"Faces", "face-finder faces"},
 	{"Output", "coco csv draw html json masks page verbose yolo"},
-	{"Sorting files", "copy move resort sort xmp"},
+	{"Sorting files", "copy link move resort sort xmp"},
 	{"Video", "fps stream-* video"},
 	{"Resources", "cores memory respawn teacher-cache* threads worker-binary *workers"},
 	{"Monitoring", "metrics-* trace-*"},

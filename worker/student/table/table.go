@@ -8,11 +8,13 @@ package table
 
 import (
 	"bufio"
+	"bytes"
 	"encoding/csv"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"regexp"
 	"strconv"
 	"strings"
 
@@ -41,6 +43,13 @@ func FormatOf(name string) (Format, error) {
 		}
 	}
 	return "", fmt.Errorf("the name %q does not end in .%s; choose a format", name, strings.Join(Formats(), ", ."))
+}
+
+var opening = regexp.MustCompile(`^(name,class,(left,top,right,bottom,)?f0\b|\{"name":.*"features":\[)`)
+
+// Is reports whether a file starts like a table in any of the formats.
+func Is(start []byte) bool {
+	return bytes.HasPrefix(start, []byte("\x93NUMPY")) || opening.Match(start)
 }
 
 // Row is one image, or one face of it.

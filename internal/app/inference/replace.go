@@ -1,0 +1,32 @@
+package inference
+
+import (
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+
+	"pupil/internal/base/usage"
+)
+
+// CheckReplaceable refuses an output file that has something in it, unless own recognises its start as that of an earlier output.
+func CheckReplaceable(flag, file string, own func(start []byte) bool) error {
+	const enough = 1 << 20
+	if info, err := os.Stat(file); errors.Is(err, fs.ErrNotExist) || err == nil && (!info.Mode().IsRegular() || info.Size() == 0) {
+		return nil
+	}
+	f, err := os.Open(file)
+	if err != nil {
+		return usage.Errorf("%s: %w", flag, err)
+	}
+	defer f.Close()
+	if start, err := io.ReadAll(io.LimitReader(f, enough)); err != nil || own(start) {
+		return err
+	}
+	return Irreplaceable(flag, file)
+}
+
+// Irreplaceable is the error for an output that would take the place of something that Pupil cannot make again.
+func Irreplaceable(flag, file string) error {
+	return usage.Errorf("%s would replace %s, which may hold your own work; give another name, or pass --replace", flag, file)
+}
