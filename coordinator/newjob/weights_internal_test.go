@@ -73,7 +73,7 @@ func TestHubModelsArePinned(t *testing.T) {
 		s.Student.InitSHA256 != sum || !strings.Contains(text, "licence: mit") {
 		t.Errorf("%v:\n%s", err, text)
 	}
-	for address, want := range map[string]string{"runs/one": "no such file or folder", "hf://acme/nett": "spelling", "hf://net": "owner"} {
+	for address, want := range map[string]string{"runs/one": "no weights in runs/one", "timm/one": "no such file or folder", "hf://acme/nett": "spelling", "hf://net": "owner"} {
 		if _, err := m.models.open(t.Context(), "--flag", address, "t"); !errors.Is(err, ErrUsage) || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", address, err)
 		}
