@@ -9,6 +9,7 @@ import (
 
 	"pupil/coordinator/check"
 	"pupil/coordinator/wire"
+	"pupil/internal/app/extract"
 	"pupil/internal/base/plural"
 	"pupil/internal/base/subset"
 	"pupil/internal/review"
@@ -19,12 +20,18 @@ import (
 // review checks the images as `coordinator check` does, with the features that the teacher has computed anyway. If the teacher has seen all images, the series
 // that its features show join the survey's groups. Otherwise another split would leave the run more features to extract.
 func (p planner) review(ctx context.Context, d draft) (*check.Result, error) {
-	s, t := d.survey, d.teacher
+	s := d.survey
+	t, err := p.reviewer(ctx, d)
+	if err != nil {
+		return nil, err
+	}
 	found, err := s.check(ctx, t.features)
 	if err != nil {
 		return nil, err
 	}
-	if a := found.Accuracy; a != nil && (t.weak || a.Alike < review.Trusted) {
+	if t.model != d.teacher.model { // an untrained student is no judge of what an image shows
+		found.Findings = slices.DeleteFunc(found.Findings, func(f check.Finding) bool { return f.Kind == review.Label || f.Kind == review.Outlier })
+	} else if a := found.Accuracy; a != nil && (t.weak || a.Alike < review.Trusted) {
 		if n := len(found.Of(review.Label)); n > 0 {
 			p.explain(fmt.Sprintf("the teacher doubts %s, but is too weak on these images to judge them", plural.Count(n, "label")))
 		}
@@ -34,6 +41,27 @@ func (p planner) review(ctx context.Context, d draft) (*check.Result, error) {
 		s.join(found)
 	}
 	return found, p.work.remove(wire.FeaturesFolder, trialFolder)
+}
+
+// reviewer returns the teaching whose features the review gets. Pixels do not show that two photographs are of one object, so a job without a teacher lets
+// its untrained student see the images, if that takes little of the time.
+func (p planner) reviewer(ctx context.Context, d draft) (teaching, error) {
+	const share, faster = 0.06, 5 // of the minutes, and how many times as fast as the default teacher the default student is
+	s, start, speed := d.survey, d.student.start, p.executor.speed()
+	drawn := s.autoSplit && s.update == nil && d.split.test.images > 0 && s.grouping == "" && d.traits().Raced
+	if d.teacher.model != nil || !drawn || start == nil || !start.Stock || speed.uploads || speed.deferred {
+		return d.teacher, nil
+	}
+	if !(allowance{share * p.Minutes, 1}).covers(bestPace(d.views.Side, speed.whole())/faster, d.split.train.images+d.split.test.images) {
+		return d.teacher, nil
+	}
+	t, looking := teaching{network: network{model: start}, head: true}, &selector{planner: p, checked: true}
+	result, err := looking.extract(ctx, d.with(t), "looking for series", extract.TeachConfig{Minutes: 2 * share * p.Minutes, HeldOut: true})
+	if err != nil {
+		return t, err
+	}
+	t.look, t.features = &result.Look, result.Features
+	return t, nil
 }
 
 // check reviews the images that have features, or else all images by their pixels. features may be nil.

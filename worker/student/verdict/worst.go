@@ -10,7 +10,7 @@ import (
 
 // Worst returns the class that is most surely far under the others, or nil if the images show none.
 func Worst(recalls []wire.Recall) (worst *wire.Recall) {
-	const far = 0.2
+	const far, misses = 0.2, 3 // among many classes, some have fewer misses by chance
 	var all wire.Recall
 	for _, r := range recalls {
 		all.Right, all.Of = all.Right+r.Right, all.Of+r.Of
@@ -18,7 +18,7 @@ func Worst(recalls []wire.Recall) (worst *wire.Recall) {
 	lowest := 1.0
 	for i, r := range recalls {
 		others := recall(wire.Recall{Right: all.Right - r.Right, Of: all.Of - r.Of})
-		if _, high := confidence.Interval(recall(r), r.Of); r.Of > 1 && recall(r) < others-far && high < min(others, lowest) {
+		if _, high := confidence.Interval(recall(r), r.Of); r.Of-r.Right >= misses && recall(r) < others-far && high < min(others, lowest) {
 			worst, lowest = &recalls[i], high
 		}
 	}

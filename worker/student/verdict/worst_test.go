@@ -12,7 +12,7 @@ func TestTheWorstClassLeads(t *testing.T) {
 	for want, other := range map[string]wire.Recall{
 		"It misses 51% of defective (27 of 53 images), and most often takes them for good.": {Class: "defective", Right: 26, Of: 53},
 		"slightly weaker": {Class: "defective", Right: 43, Of: 53},
-		"a single image":  {Class: "defective", Of: 1},
+		"two images":      {Class: "defective", Of: 2},
 	} {
 		worst := verdict.Worst([]wire.Recall{good, other})
 		if (worst != nil) != (other.Right == 26) {
