@@ -6,10 +6,17 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 )
 
 // ErrSize says that an object is larger than expected, or has not the size that it must have.
 var ErrSize = errors.New("object has the wrong size")
+
+// Sized is a reader of Get that knows the size of its object.
+type Sized interface {
+	// Left returns how many bytes are yet to be read, or a negative number if that is not known.
+	Left() int64
+}
 
 // ReadAll returns a whole object of at most limit bytes. A larger one gives ErrSize before it fills the memory.
 func ReadAll(ctx context.Context, b Bucket, key string, limit int64) ([]byte, error) {
@@ -33,8 +40,13 @@ func read(ctx context.Context, b Bucket, key string, limit int64, expected int) 
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, r.Close()) }()
-	var data bytes.Buffer
-	data.Grow(expected + bytes.MinRead)
+	if sized, ok := r.(Sized); ok && sized.Left() > limit {
+		return nil, fmt.Errorf("read %s/%s: %w: more than %d bytes", b.URL(), key, ErrSize, limit)
+	} else if ok && sized.Left() >= 0 { // a buffer that grows would take three times as much
+		const most = 16 << 30 // that a store's word is taken for
+		expected = int(min(sized.Left(), most, math.MaxInt/2))
+	}
+	data := bytes.NewBuffer(make([]byte, 0, expected+bytes.MinRead))
 	if _, err := data.ReadFrom(io.LimitReader(r, limit)); err != nil {
 		return nil, fmt.Errorf("read %s/%s: %w", b.URL(), key, err)
 	}

@@ -219,7 +219,7 @@ func (c *Client) Events(ctx context.Context, after uint64, follow bool, show fun
 	if follow {
 		return lines(ctx, c, path, each)
 	}
-	r, err := c.ask(ctx, http.MethodGet, path(), nil)
+	r, err := c.ask(ctx, http.MethodGet, path(), nil, false)
 	if err != nil {
 		return err
 	}
@@ -229,7 +229,7 @@ func (c *Client) Events(ctx context.Context, after uint64, follow bool, show fun
 
 // call makes a request and reads the answer.
 func call[T any](ctx context.Context, c *Client, method, path string, body any) (*T, error) {
-	r, err := c.ask(ctx, method, path, body)
+	r, err := c.ask(ctx, method, path, body, false)
 	if err != nil {
 		return nil, err
 	}
@@ -244,7 +244,7 @@ func call[T any](ctx context.Context, c *Client, method, path string, body any) 
 // lines reads a stream of JSON values, and asks for it again when it breaks.
 func lines[T any](ctx context.Context, c *Client, path func() string, show func(*T) error) error {
 	for {
-		r, err := c.ask(ctx, http.MethodGet, path(), nil)
+		r, err := c.ask(ctx, http.MethodGet, path(), nil, true)
 		if err != nil {
 			return err
 		}
@@ -274,8 +274,8 @@ func read[T any](r *http.Response, show func(*T) error) (stopped bool, err error
 	}
 }
 
-// ask tries the coordinators one after another until one answers.
-func (c *Client) ask(ctx context.Context, method, path string, body any) (*http.Response, error) {
+// ask tries the coordinators one after another until one answers. Unless the answer is a stream, all of it must arrive.
+func (c *Client) ask(ctx context.Context, method, path string, body any, stream bool) (*http.Response, error) {
 	var data []byte
 	if body != nil {
 		var err error
@@ -292,6 +292,9 @@ func (c *Client) ask(ctx context.Context, method, path string, body any) (*http.
 		for i, first := 0, int(c.first.Load()); i < len(addresses); i++ {
 			index := (first + i) % len(addresses)
 			r, err := c.try(ctx, method, addresses[index], path, id, data)
+			if err == nil && !stream {
+				err = buffer(r)
+			}
 			if certificate.OtherAuthority(err) {
 				err = c.foreign(addresses[index])
 				foreign++
@@ -338,36 +341,15 @@ func (c *Client) foreign(address string) error {
 		address, certificate.ErrOtherAuthority, certificate.Reinstalled)
 }
 
-// answerTime is how long a coordinator may take to say that it lives: a process that is stopped, or a host that is cut off, takes connections and says
-// nothing.
-const answerTime = 3 * time.Second
-
-// errSilent says that a coordinator was not asked, for it does not answer.
-var errSilent = errors.New("it does not answer")
-
-// ping makes sure that a coordinator answers at all, so that the next one can be asked instead.
-func (c *Client) ping(ctx context.Context, address string) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, answerTime, fmt.Errorf("no data for %s", answerTime))
-	defer cancel()
-	r, err := http.NewRequestWithContext(ctx, http.MethodGet, address+"/healthz", nil)
-	if err != nil {
-		return err
-	}
-	answer, err := c.http.Do(r)
-	if err != nil {
-		return fmt.Errorf("%w: %w", errSilent, err)
-	}
-	_, _ = io.Copy(io.Discard, io.LimitReader(answer.Body, 1<<16)) // the connection is used again
-	return answer.Body.Close()
-}
-
 func (c *Client) try(ctx context.Context, method, address, path, id string, data []byte) (*http.Response, error) {
 	address = strings.TrimSuffix(address, "/")
 	if err := c.ping(ctx, address); err != nil {
 		return nil, err
 	}
+	ctx, end := c.whileAlive(ctx, address)
 	r, err := http.NewRequestWithContext(ctx, method, address+path, bytes.NewReader(data))
 	if err != nil {
+		end()
 		return nil, err
 	}
 	r.Header.Set("Authorization", "Bearer "+c.config.Token)
@@ -376,17 +358,24 @@ func (c *Client) try(ctx context.Context, method, address, path, id string, data
 		r.Header.Set("Content-Type", "application/json")
 	}
 	answer, err := c.http.Do(r)
-	if err != nil || answer.StatusCode == http.StatusOK {
-		return answer, err
+	if err != nil {
+		end()
+		return nil, err
+	}
+	if answer.Body = (ending{answer.Body, end}); answer.StatusCode == http.StatusOK {
+		return answer, nil
 	}
 	defer answer.Body.Close()
 	e := &Error{Status: answer.StatusCode}
-	text, _ := io.ReadAll(io.LimitReader(answer.Body, 1<<20))
+	text, err := io.ReadAll(io.LimitReader(answer.Body, 1<<20))
+	if err != nil {
+		return nil, fmt.Errorf("read the coordinator's response, %s: %w", answer.Status, err)
+	}
 	if json.Unmarshal(text, e) != nil || e.Text == "" {
 		e.Text = fmt.Sprintf("the coordinator at %s responded with %s: %.200s", address, answer.Status, text)
 		e.Code = Internal
 		switch answer.StatusCode {
-		case http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout: // of a proxy whose coordinator is away
+		case http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout, http.StatusTooManyRequests, http.StatusRequestTimeout: // of a proxy
 			e.Code = NoLeader
 		}
 	}

@@ -74,7 +74,7 @@ type Move struct {
 
 // MoveStorage moves a single coordinator's folder to S3, and calls progress meanwhile.
 func (c *Client) MoveStorage(ctx context.Context, to string, progress func(*Move)) (*Move, error) {
-	r, err := c.ask(ctx, http.MethodPost, "/v1/storage/move", Move{To: to})
+	r, err := c.ask(ctx, http.MethodPost, "/v1/storage/move", Move{To: to}, true)
 	if err != nil {
 		return nil, err
 	}

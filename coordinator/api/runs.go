@@ -81,7 +81,7 @@ func (c *Client) Logs(ctx context.Context, run, worker string, follow bool, show
 			return show(r)
 		})
 	}
-	r, err := c.ask(ctx, http.MethodGet, path, nil)
+	r, err := c.ask(ctx, http.MethodGet, path, nil, false)
 	if err != nil {
 		return err
 	}

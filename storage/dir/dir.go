@@ -101,7 +101,7 @@ func (b *Bucket) open(ctx context.Context, key string, offset, length int64) (io
 	if length < 0 {
 		length = info.Size() - offset
 	}
-	part := section{io.NewSectionReader(f, offset, length), f}
+	part := section{&io.LimitedReader{R: io.NewSectionReader(f, offset, length), N: min(length, info.Size()-offset)}, f}
 	if offset == 0 && length == info.Size() {
 		return &whole{part, f}, nil
 	}
@@ -110,9 +110,12 @@ func (b *Bucket) open(ctx context.Context, key string, offset, length int64) (io
 
 // section reads a range of an open file. The file stays the object of the time of Get: a Put replaces, never writes.
 type section struct {
-	io.Reader
+	*io.LimitedReader
 	io.Closer
 }
+
+// Left implements storage.Sized.
+func (s section) Left() int64 { return s.N }
 
 // whole reads all of an open file.
 type whole struct {

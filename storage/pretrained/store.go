@@ -181,7 +181,8 @@ func (s *Store) attempt(ctx context.Context, file string, f disk.File, have int6
 			return false, err
 		}
 	default:
-		return response.StatusCode >= 500, fmt.Errorf("the server answered %s", response.Status)
+		passes := response.StatusCode >= 500 || response.StatusCode == http.StatusTooManyRequests || response.StatusCode == http.StatusRequestTimeout
+		return passes, fmt.Errorf("the server answered %s", response.Status)
 	}
 	if err := disk.CheckRoom(s.Folder, response.ContentLength); err != nil {
 		return false, err

@@ -1,7 +1,9 @@
 package s3
 
 import (
+	"bytes"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"sync"
@@ -56,3 +58,28 @@ func (l *lent) giveBack() {
 	defer l.mu.Unlock()
 	l.body = nil
 }
+
+// whole is a transport that reads every response to its end, unless that is an object. minio-go repeats a request that fails, but not one whose response
+// breaks off; and the text of an early refusal would be lost once the request's body is given back.
+type whole struct{ http.RoundTripper }
+
+// RoundTrip implements http.RoundTripper.
+func (w whole) RoundTrip(r *http.Request) (*http.Response, error) {
+	const most = 64 << 20 // a page of a listing has under 2 MB
+	answer, err := w.RoundTripper.RoundTrip(r)
+	if err != nil || r.Method == http.MethodGet && r.URL.RawQuery == "" && answer.StatusCode < http.StatusMultipleChoices {
+		return answer, err
+	}
+	defer answer.Body.Close()
+	text, err := io.ReadAll(io.LimitReader(answer.Body, most))
+	if err != nil && answer.StatusCode != http.StatusForbidden { // after which a store may hang up on an upload
+		if errors.Is(err, io.ErrUnexpectedEOF) { // minio-go replaces any error that mentions EOF
+			return nil, errCut
+		}
+		return nil, fmt.Errorf("%w: %w", errCut, err)
+	}
+	answer.Body = io.NopCloser(bytes.NewReader(text))
+	return answer, nil
+}
+
+var errCut = errors.New("the response broke off")

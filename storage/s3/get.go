@@ -7,14 +7,13 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"time"
 
 	"github.com/minio/minio-go/v7"
 
+	"pupil/internal/base/sleep"
 	"pupil/storage"
 )
-
-// resumes is how often a reader whose connection breaks continues without having got a byte in between.
-const resumes = 5
 
 // Get implements storage.Bucket. The reader continues by itself when its connection breaks, with the version of the object
 // that it began with; when the object was replaced meanwhile, it fails.
@@ -29,7 +28,7 @@ func (b *Bucket) Get(ctx context.Context, key string, offset, length int64) (io.
 	if length == 0 {
 		return b.nothing(ctx, key, name, offset)
 	}
-	r := &reader{ctx: ctx, bucket: b, name: name, next: offset, end: -1, broken: resumes}
+	r := &reader{ctx: ctx, bucket: b, name: name, next: offset, end: -1}
 	if length > 0 {
 		r.end = offset + length
 	}
@@ -69,7 +68,7 @@ type reader struct {
 	name      string
 	etag      string // of the version; "" before the first answer
 	next, end int64  // end is -1 before the first answer, when all that follows is wanted
-	broken    int    // connections that may still break in a row
+	broken    int    // connections that have broken since the last byte
 	body      io.ReadCloser
 }
 
@@ -112,7 +111,7 @@ func (r *reader) Read(p []byte) (int, error) {
 		n, err := r.body.Read(p[:min(int64(len(p)), r.end-r.next)])
 		r.next += int64(n)
 		if n > 0 {
-			r.broken = resumes
+			r.broken = 0
 			return n, nil // an error comes again
 		}
 		if err == nil {
@@ -136,10 +135,13 @@ func (r *reader) resume(cause error) error {
 	if errors.Is(cause, io.EOF) {
 		cause = io.ErrUnexpectedEOF
 	}
-	if r.broken == 0 {
-		return fail(fmt.Errorf("the connection broke %d times in a row: %w", resumes, cause))
+	if r.broken == r.bucket.config.Retries {
+		return fail(fmt.Errorf("%w %d times in a row: %w", errCut, r.broken, cause))
 	}
-	r.broken--
+	if err := sleep.For(r.ctx, min(time.Duration(r.broken)*minio.DefaultRetryUnit, minio.DefaultRetryCap/2)); err != nil {
+		return fail(err)
+	}
+	r.broken++
 	_ = r.body.Close() // it is broken
 	end := r.end
 	err := r.open()
@@ -153,6 +155,9 @@ func (r *reader) resume(cause error) error {
 	}
 	return nil
 }
+
+// Left implements storage.Sized.
+func (r *reader) Left() int64 { return r.end - r.next }
 
 // Close implements io.Closer.
 func (r *reader) Close() error { return r.body.Close() }

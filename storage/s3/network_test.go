@@ -40,7 +40,7 @@ func TestMain(m *testing.M) {
 type network struct {
 	*httptest.Server
 	mu   sync.Mutex
-	does func(r *http.Request) string // "", "503", "429", "early" (503 at once), "cut" (the answer's body), "lost" (the answer), "dropped" (the request), "over" (there is no such upload)
+	does func(r *http.Request) string // "", "503", "429", "early" (503 at once), "late" (its text follows), "cut" (the answer's body), "headers" (and no body), "slow" (the request's body), "lost" (the answer), "dropped" (the request), "over" (there is no such upload)
 	log  []string
 }
 
@@ -66,6 +66,15 @@ func between(t *testing.T, server *teststore.Server, tls bool) *network {
 			w.WriteHeader(map[string]int{"503": http.StatusServiceUnavailable, "429": http.StatusTooManyRequests}[what])
 		case "early": // before the body has come
 			w.WriteHeader(http.StatusServiceUnavailable)
+		case "late":
+			_ = http.NewResponseController(w).EnableFullDuplex()
+			w.WriteHeader(http.StatusServiceUnavailable)
+			w.(http.Flusher).Flush()
+			_, _ = io.Copy(io.Discard, r.Body)
+			fmt.Fprint(w, "<Error><Code>SlowDown</Code></Error>")
+		case "slow":
+			r.Body = slowBody{r.Body, time.NewTicker(2 * time.Millisecond)}
+			proxy.ServeHTTP(w, r)
 		case "dropped":
 			panic(http.ErrAbortHandler)
 		case "over":
@@ -76,14 +85,14 @@ func between(t *testing.T, server *teststore.Server, tls bool) *network {
 		case "lost":
 			proxy.ServeHTTP(httptest.NewRecorder(), r)
 			panic(http.ErrAbortHandler)
-		case "cut":
+		case "cut", "headers":
 			answer := httptest.NewRecorder()
 			proxy.ServeHTTP(answer, r)
 			for k, v := range answer.Header() {
 				w.Header()[k] = v
 			}
 			w.WriteHeader(answer.Code)
-			_, _ = w.Write(answer.Body.Bytes()[:answer.Body.Len()/2])
+			_, _ = w.Write(answer.Body.Bytes()[:map[string]int{"cut": answer.Body.Len() / 2}[what]])
 			w.(http.Flusher).Flush()
 			panic(http.ErrAbortHandler)
 		default:
@@ -98,6 +107,17 @@ func between(t *testing.T, server *teststore.Server, tls bool) *network {
 	}
 	t.Cleanup(n.Close)
 	return n
+}
+
+// slowBody gives 8 kB for each tick.
+type slowBody struct {
+	io.ReadCloser
+	pace *time.Ticker
+}
+
+func (s slowBody) Read(p []byte) (int, error) {
+	<-s.pace.C
+	return s.ReadCloser.Read(p[:min(len(p), 8<<10)])
 }
 
 func (n *network) set(does func(r *http.Request) string) {

@@ -37,12 +37,15 @@ func Open(ctx context.Context, c Config) (*Bucket, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := try(ctx, probe, c); err != nil {
-		return nil, fmt.Errorf("%s: %w", c.Endpoint, err)
-	}
 	client, err := connect(c, c.Retries)
 	if err != nil {
 		return nil, err
+	}
+	if err = try(ctx, probe, c); busy(err) || errors.Is(err, errCut) { // so there is a store
+		err = try(ctx, client, c)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", c.Endpoint, err)
 	}
 	b := &Bucket{core: minio.Core{Client: client}, config: c}
 	if c.Prefix != "" {
@@ -59,10 +62,17 @@ func try(ctx context.Context, client *minio.Client, c Config) error {
 	if o.Err == nil || minio.ToErrorResponse(o.Err).Code == "AccessDenied" {
 		return ctx.Err() // keys that may not list may be good for objects all the same
 	}
-	if r := minio.ToErrorResponse(o.Err); ctx.Err() == nil && (r.StatusCode == 0 || r.StatusCode >= http.StatusInternalServerError || r.StatusCode == http.StatusTooManyRequests) {
+	if ctx.Err() == nil && (minio.ToErrorResponse(o.Err).StatusCode == 0 || busy(o.Err)) {
 		return unavailable{explain(o.Err)}
 	}
 	return cmp.Or(ctx.Err(), explain(o.Err))
+}
+
+// busy reports whether the store has answered that it cannot serve a request now.
+func busy(err error) bool {
+	r, _ := errors.AsType[minio.ErrorResponse](err)
+	return r.StatusCode >= http.StatusInternalServerError && r.StatusCode != http.StatusNotImplemented && r.StatusCode != http.StatusInsufficientStorage ||
+		r.StatusCode == http.StatusTooManyRequests || r.StatusCode == http.StatusRequestTimeout
 }
 
 // unavailable is a storage.ErrUnavailable with the reason for a message.
@@ -93,7 +103,7 @@ func connect(c Config, tries int) (*minio.Client, error) {
 	}
 	// TrailingHeaders stay off: over plain HTTP not every store understands them. Parts have an MD5 in front instead.
 	return minio.New(endpoint.Host, &minio.Options{
-		Creds: keys, Secure: endpoint.Scheme == "https", Transport: lending{transport}, Region: c.Region, BucketLookup: lookup,
+		Creds: keys, Secure: endpoint.Scheme == "https", Transport: lending{whole{transport}}, Region: c.Region, BucketLookup: lookup,
 		MaxRetries: tries,
 	})
 }
@@ -175,7 +185,12 @@ func (b *Bucket) name(ctx context.Context, key string) (string, error) {
 }
 
 func (b *Bucket) wrap(operation, key string, err error) error {
-	return fmt.Errorf("%s %s/%s: %w", operation, b.URL(), key, explain(err))
+	_, unreached := errors.AsType[*url.Error](err)
+	passes := busy(err) || errors.Is(err, errCut) || unreached && !errors.Is(err, context.Canceled)
+	if err = explain(err); passes {
+		err = unavailable{err}
+	}
+	return fmt.Errorf("%s %s/%s: %w", operation, b.URL(), key, err)
 }
 
 // missing reports whether an object does not exist.
@@ -206,6 +221,11 @@ func explain(err error) error {
 	var r minio.ErrorResponse
 	if !errors.As(err, &r) {
 		return err
+	}
+	elsewhere := r.StatusCode == http.StatusMovedPermanently || r.StatusCode == http.StatusTemporaryRedirect ||
+		slices.Contains([]string{minio.AuthorizationHeaderMalformed, minio.InvalidRegion, "IllegalLocationConstraintException"}, r.Code)
+	if elsewhere && r.Region != "" {
+		return fmt.Errorf("the bucket is in the region %.40q; set PUPIL_S3_REGION to that, and use its endpoint if you name one: %w", r.Region, err)
 	}
 	if hint := hints[r.Code]; hint != "" && r.Code == minio.NoSuchBucket {
 		return fmt.Errorf("there is no bucket %q: %w; %s", r.BucketName, err, hint)

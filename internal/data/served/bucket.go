@@ -16,9 +16,6 @@ import (
 	"pupil/storage"
 )
 
-// inMemory is how much of an object is buffered, so that a broken transfer of a small one can be repeated without its reader noticing.
-const inMemory = 8 << 20
-
 // Bucket is a storage.Bucket that a coordinator serves.
 type Bucket struct {
 	Sent func(bytes, size int64) // reports the progress of each Put; may be nil
@@ -45,25 +42,19 @@ func (b *Bucket) wrap(operation, key string, err error) error {
 	return fmt.Errorf("%s %s/%s: %w", operation, b.URL(), key, err)
 }
 
-// Get implements storage.Bucket.
-func (b *Bucket) Get(ctx context.Context, key string, offset, length int64) (object io.ReadCloser, err error) {
+// Get implements storage.Bucket. The reader of a whole object continues by itself when its connection breaks.
+func (b *Bucket) Get(ctx context.Context, key string, offset, length int64) (io.ReadCloser, error) {
 	if err := cmp.Or(storage.ValidateKey(key), storage.CheckRange(offset, length)); err != nil {
 		return nil, b.wrap("get", key, err)
 	}
-	r := request{method: http.MethodGet, path: fmt.Sprintf("%s?offset=%d&length=%d", b.object(key), offset, length)}
-	err = b.client.do(ctx, r, func(body io.ReadCloser) error {
-		head, err := io.ReadAll(io.LimitReader(body, inMemory))
-		if err != nil {
-			body.Close()
-			return err
-		}
-		object = struct {
-			io.Reader
-			io.Closer
-		}{io.MultiReader(bytes.NewReader(head), body), body}
-		return nil
-	})
-	return object, b.wrap("get", key, err)
+	d := &download{}
+	if err := d.open(ctx, b, key, offset, length); err != nil {
+		return nil, b.wrap("get", key, err)
+	}
+	if offset == 0 && length < 0 && d.head.Len() == inMemory {
+		d.sum, d.resume = sha256.New(), func(cause error) error { return b.wrap("read", key, d.reopen(ctx, b, key, cause)) }
+	}
+	return d, nil
 }
 
 // List implements storage.Bucket.

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"pupil/internal/base/sleep"
+	"pupil/internal/base/stall"
 	"pupil/storage"
 )
 
@@ -55,19 +56,21 @@ type request struct {
 	sent         func(bytes int64) // may be nil
 }
 
-func decodeInto(v any) func(io.ReadCloser) error {
-	return func(body io.ReadCloser) error {
+func decodeInto(v any) func(*receiving) error {
+	return func(body *receiving) error {
 		defer body.Close()
 		return json.NewDecoder(body).Decode(v)
 	}
 }
 
-func discard(body io.ReadCloser) error { return body.Close() }
+func discard(body *receiving) error { return body.Close() }
 
 // do repeats a request until take has accepted a response, whose body it must close, or the patience is over.
-func (c *Client) do(ctx context.Context, r request, take func(io.ReadCloser) error) error {
+func (c *Client) do(ctx context.Context, r request, take func(*receiving) error) error {
+	const long = 3 // tries of a transfer that outlasts the patience
 	var until time.Time
 	for tries := 1; ; tries++ {
+		began := time.Now()
 		at, addresses := int(c.first.Load()), c.Addresses
 		if c.Current != nil {
 			addresses = c.Current()
@@ -79,7 +82,7 @@ func (c *Client) do(ctx context.Context, r request, take func(io.ReadCloser) err
 		if err != nil && ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
-		if tries == 1 { // a long transfer must not use up the patience
+		if tries == 1 || tries < long && time.Since(began) > c.Patience && !errors.Is(err, stall.Err) { // a long transfer must not use up the patience
 			until = time.Now().Add(c.Patience)
 		}
 		if !errors.Is(err, storage.ErrUnavailable) || tries >= len(addresses) && time.Now().After(until) {
@@ -92,15 +95,15 @@ func (c *Client) do(ctx context.Context, r request, take func(io.ReadCloser) err
 	}
 }
 
-func (c *Client) try(ctx context.Context, address string, r request) (io.ReadCloser, error) {
+func (c *Client) silence() time.Duration { return cmp.Or(c.Silence, time.Minute) }
+
+func (c *Client) try(ctx context.Context, address string, r request) (*receiving, error) {
 	token, err := c.Token(ctx)
 	if err != nil {
 		return nil, err
 	}
-	ctx, dog := watch(ctx, cmp.Or(c.Silence, time.Minute))
 	out, err := http.NewRequestWithContext(ctx, r.method, strings.TrimSuffix(address, "/")+r.path, nil)
 	if err != nil {
-		dog.end()
 		return nil, err
 	}
 	if r.header != nil {
@@ -109,15 +112,15 @@ func (c *Client) try(ctx context.Context, address string, r request) (io.ReadClo
 	out.Header.Set("Authorization", "Bearer "+token)
 	if r.body != nil && r.body.Size() > 0 {
 		out.ContentLength = r.body.Size()
-		out.Body = io.NopCloser(&sending{body: io.NewSectionReader(r.body, 0, r.body.Size()), dog: dog, report: r.sent})
+		out.Body = io.NopCloser(&sending{body: io.NewSectionReader(r.body, 0, r.body.Size()), report: r.sent})
 	}
-	answer, err := c.HTTP.Do(out)
+	client := *c.HTTP
+	client.Transport = stall.Transport{Base: cmp.Or(client.Transport, http.DefaultTransport), Silence: c.silence()}
+	answer, err := client.Do(out)
 	if err != nil {
-		dog.end()
 		return nil, fmt.Errorf("%w: %w", storage.ErrUnavailable, err)
 	}
-	dog.Stop()
-	body := &receiving{answer.Body, dog}
+	body := &receiving{answer.Body, answer.ContentLength}
 	if answer.StatusCode == http.StatusOK {
 		return body, nil
 	}
@@ -139,33 +142,14 @@ func failureOf(answer *http.Response, body io.Reader) error {
 	return f
 }
 
-// watchdog cancels a request that makes no progress, as when a coordinator is frozen.
-type watchdog struct {
-	*time.Timer
-	silence time.Duration
-	cancel  context.CancelCauseFunc
-}
-
-func watch(ctx context.Context, silence time.Duration) (context.Context, *watchdog) {
-	ctx, cancel := context.WithCancelCause(ctx)
-	timer := time.AfterFunc(silence, func() { cancel(fmt.Errorf("no data for %s", silence)) })
-	return ctx, &watchdog{timer, silence, cancel}
-}
-
-func (d *watchdog) end() {
-	d.Stop()
-	d.cancel(nil)
-}
-
+// sending reports the progress of an upload.
 type sending struct {
 	body   io.Reader
-	dog    *watchdog
-	report func(int64)
+	report func(int64) // may be nil
 	bytes  int64
 }
 
 func (s *sending) Read(p []byte) (int, error) {
-	s.dog.Reset(s.dog.silence)
 	n, err := s.body.Read(p)
 	if s.bytes += int64(n); s.report != nil {
 		s.report(s.bytes)
@@ -173,23 +157,16 @@ func (s *sending) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// receiving is watched only while it is read, since its reader may pause.
+// receiving is the body of a response.
 type receiving struct {
-	body io.ReadCloser
-	dog  *watchdog
+	io.ReadCloser
+	size int64 // -1: not known
 }
 
 func (r *receiving) Read(p []byte) (int, error) {
-	r.dog.Reset(r.dog.silence)
-	defer r.dog.Stop()
-	n, err := r.body.Read(p)
+	n, err := r.ReadCloser.Read(p)
 	if err != nil && err != io.EOF {
 		err = fmt.Errorf("%w: %v", storage.ErrUnavailable, err) // unwrapped, a cut connection would pass for a short object
 	}
 	return n, err
-}
-
-func (r *receiving) Close() error {
-	defer r.dog.end()
-	return r.body.Close()
 }

@@ -77,6 +77,8 @@ var statuses = []struct {
 	{storage.ErrUnavailable, http.StatusBadGateway, "internal"},
 	{storage.ErrUnavailable, http.StatusServiceUnavailable, "no_leader"},
 	{storage.ErrUnavailable, http.StatusGatewayTimeout, "internal"},
+	{storage.ErrUnavailable, http.StatusTooManyRequests, "internal"}, // these two come from proxies
+	{storage.ErrUnavailable, http.StatusRequestTimeout, "internal"},
 }
 
 // failure is the body of an error response, as in the rest of the API.

@@ -97,6 +97,48 @@ func TestCutOffObjectIsNoShortOne(t *testing.T) {
 	}
 }
 
+// cutting ends a response after some bytes.
+type cutting struct {
+	http.ResponseWriter
+	left int
+}
+
+func (c *cutting) Write(p []byte) (int, error) {
+	if c.left -= len(p); c.left < 0 {
+		_, _ = c.ResponseWriter.Write(p[:len(p)+c.left])
+		_ = http.NewResponseController(c.ResponseWriter).Flush()
+		panic(http.ErrAbortHandler)
+	}
+	return c.ResponseWriter.Write(p)
+}
+
+func (c *cutting) Unwrap() http.ResponseWriter { return c.ResponseWriter }
+
+func TestLargeDownloadContinues(t *testing.T) {
+	client, _ := serve(t, func(w http.ResponseWriter, r *http.Request, next http.Handler) {
+		limit := 1 << 20
+		if r.URL.Query().Get("offset") == "0" {
+			limit = 9 << 20
+		}
+		next.ServeHTTP(&cutting{w, limit}, r)
+	})
+	b, data := client.Bucket("/files"), bytes.Repeat([]byte("0123456789a"), 1<<20)
+	for _, replaced := range []bool{false, true} {
+		err := storage.WriteAll(t.Context(), b, "k", data)
+		r, unopened := b.Get(t.Context(), "k", 0, -1)
+		if err == nil && replaced {
+			err = storage.WriteAll(t.Context(), b, "k", data[1:])
+		}
+		if err != nil || unopened != nil {
+			t.Fatal(err, unopened)
+		}
+		if got, err := io.ReadAll(r); errors.Is(err, storage.ErrUnavailable) != replaced || bytes.Equal(got, data) == replaced {
+			t.Errorf("replaced %v: %d bytes, %v", replaced, len(got), err)
+		}
+		r.Close()
+	}
+}
+
 // fullDisk is a bucket without room.
 type fullDisk struct{ storage.Bucket }
 

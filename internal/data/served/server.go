@@ -106,6 +106,9 @@ func (s Server) get(w http.ResponseWriter, r *http.Request, key string) error {
 	defer body.Close()
 	w.Header().Set("Content-Type", "application/octet-stream") // a browser must never render what a user has uploaded
 	w.Header().Set("X-Content-Type-Options", "nosniff")
+	if sized, ok := body.(storage.Sized); ok && sized.Left() >= 0 {
+		w.Header().Set("Content-Length", strconv.FormatInt(sized.Left(), 10))
+	}
 	if _, err := io.Copy(w, body); err != nil {
 		abort()
 	}

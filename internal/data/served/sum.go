@@ -19,7 +19,7 @@ func (b *Bucket) Sum(ctx context.Context, key string) (sum string, err error) {
 		return "", b.wrap("hash", key, err)
 	}
 	r := request{method: http.MethodGet, path: b.object(key) + "?length=0&sha256=true"} // an older one sends those 0 bytes
-	err = b.client.do(ctx, r, func(body io.ReadCloser) error {
+	err = b.client.do(ctx, r, func(body *receiving) error {
 		defer body.Close()
 		text, err := io.ReadAll(io.LimitReader(body, inMemory))
 		sum = strings.TrimSpace(string(text))

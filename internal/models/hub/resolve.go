@@ -80,8 +80,10 @@ func (c *Client) resolve(ctx context.Context, ref hubref.Ref, briefly bool) (l *
 }
 
 func (c *Client) list(ctx context.Context, ref hubref.Ref, timeout time.Duration) (*listing, error) {
-	ctx, cancel := within(ctx, timeout)
-	defer cancel()
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	silent := time.AfterFunc(timeout, func() { cancel(fmt.Errorf("no response for %v", timeout)) })
+	defer silent.Stop()
 	response, err := c.send(ctx, http.MethodGet, "/api/models/"+ref.Repo+"/revision/"+url.PathEscape(branch(ref)), 0)
 	if err != nil {
 		return nil, err
@@ -90,7 +92,7 @@ func (c *Client) list(ctx context.Context, ref hubref.Ref, timeout time.Duration
 	if response.StatusCode != http.StatusOK {
 		return nil, c.refusal(response, ref, "")
 	}
-	data, err := io.ReadAll(io.LimitReader(response.Body, maxListing))
+	data, err := io.ReadAll(io.TeeReader(io.LimitReader(response.Body, maxListing), prolonging{silent, timeout}))
 	if err != nil {
 		return nil, c.unreachable(ctx, err)
 	}

@@ -64,3 +64,14 @@ func (c *Client) retry(ctx context.Context, need Need, attempt func() (further b
 		}
 	}
 }
+
+// prolonging is a writer that starts a timer afresh with each write.
+type prolonging struct {
+	timer *time.Timer
+	by    time.Duration
+}
+
+func (p prolonging) Write(data []byte) (int, error) {
+	p.timer.Reset(p.by)
+	return len(data), nil
+}
