@@ -194,7 +194,7 @@ func get(ctx context.Context, client *http.Client, address, path, token string, 
 	said := struct{ Error string }{strings.TrimSpace(string(data))}
 	_ = json.Unmarshal(data, &said) // else it is a proxy's text
 	switch answer.StatusCode {
-	case http.StatusServiceUnavailable, http.StatusBadGateway, http.StatusGatewayTimeout:
+	case http.StatusServiceUnavailable, http.StatusBadGateway, http.StatusGatewayTimeout, http.StatusTooManyRequests, http.StatusRequestTimeout:
 		return fmt.Errorf("%s: %s", answer.Status, said.Error)
 	}
 	return fmt.Errorf("%w: %s: %s", errRefused, answer.Status, said.Error)

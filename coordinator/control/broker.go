@@ -121,7 +121,7 @@ func (b *Broker) options(o BrokerOptions, g *guard) *server.Options {
 		ServerName: o.Name, Host: o.Host, Port: o.Port, ClientAdvertise: o.Advertise, NoSigs: true, NoLog: true,
 		MaxPayload: o.MaxPayload, MaxPending: o.MaxPending, WriteDeadline: writeDeadline, TLSConfig: o.tls(),
 		Accounts:      []*server.Account{server.NewAccount(account), server.NewAccount(ringAccount), server.NewAccount(systemAccount)},
-		SystemAccount: systemAccount, CustomClientAuthentication: g,
+		SystemAccount: systemAccount, CustomClientAuthentication: g, AuthTimeout: greetingTime.Seconds(), TLSTimeout: greetingTime.Seconds(),
 	}
 	if o.Routes != nil {
 		b.route(options, o)
@@ -156,6 +156,9 @@ func (b *Broker) route(to *server.Options, o BrokerOptions) {
 	const hour = 3600 // tries
 	to.ConnectErrorReports, to.ReconnectErrorReports = hour, hour
 }
+
+// greetingTime bounds each step of a client's handshake. NATS allows two seconds, which is too little for hundreds of workers that start together.
+const greetingTime = 10 * time.Second
 
 // routeTLSTime bounds the handshake of a route.
 const routeTLSTime = 15 * time.Second

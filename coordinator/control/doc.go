@@ -9,7 +9,7 @@
 //	for status := range service.Watch(ctx) { ... }
 //
 // One goroutine, that of Run, owns everything: it takes messages, calls of the API and ticks one after another, turns
-// them into commands of the log, and after each change asks cluster.Decide. Others are nats.go's and the broker's own.
+// them into commands of the log, and after each change asks cluster.Decide. Commands that come together share a write (batch.go). Other goroutines are nats.go's and the broker's own.
 //
 // # Leases
 //

@@ -61,11 +61,20 @@ func (s *Service) register(msg *nats.Msg, m wire.Register) {
 		s.refuse(msg, fmt.Sprintf("worker %s: %v", m.Worker, err), false)
 		return
 	}
-	err := s.apply(cluster.Join{
+	join := cluster.Join{
 		Worker: m.Worker, Session: m.Session, Host: m.Host, PID: m.PID, Threads: m.Threads, Kernel: m.Kernel,
 		Build: m.Build, Numerics: m.Numerics, RingAddress: m.RingAddress, RingKey: m.RingKey,
 		JobKeys: m.JobKeys, FallbackKernel: m.FallbackKernel, Memory: m.Memory, Probes: m.Probes,
-	})
+	}
+	if s.state.Worker(m.Worker) != nil { // so it is a repetition, or is refused for now, and neither changes the log
+		s.welcome(msg, m, s.state.Clone().Apply(time.Now(), join))
+		return
+	}
+	s.queueFor(msg, join, func(err error) { s.welcome(msg, m, err) })
+}
+
+// welcome answers a worker whose Join has a result.
+func (s *Service) welcome(msg *nats.Msg, m wire.Register, err error) {
 	if err != nil { // the process that has the id may be dead, and its lease about to run out
 		s.refuse(msg, err.Error(), errors.Is(err, cluster.ErrRefused))
 		return
@@ -118,17 +127,18 @@ func (s *Service) heartbeat(msg *nats.Msg, m wire.Heartbeat) {
 	if now.Sub(l.sentAt) >= s.config.interval() && (!followed(l.told, m) || s.prepares(m.Worker)) {
 		s.give(m.Worker, l, l.told)
 	}
-	s.publish()
+	s.beaten = true
 }
 
 func (s *Service) leave(msg *nats.Msg, m wire.Leave) {
 	s.flushProgress()
-	err := s.apply(cluster.Leave{Worker: m.Worker, Session: m.Session})
-	if l := s.leases[m.Worker]; err == nil && l != nil {
-		delete(s.leases, m.Worker)
-		s.logger.Info("worker left", "worker", m.Worker)
-	}
-	s.answer(msg, err)
+	s.queueFor(msg, cluster.Leave{Worker: m.Worker, Session: m.Session}, func(err error) {
+		if l := s.leases[m.Worker]; err == nil && l != nil && l.session == m.Session {
+			delete(s.leases, m.Worker)
+			s.logger.Info("worker left", "worker", m.Worker)
+		}
+		s.answer(msg, err)
+	})
 }
 
 // connectionClosed shortens the lease of a worker whose connection has closed, when it does not come back at once.
@@ -196,8 +206,9 @@ func (s *Service) expire(now time.Time) {
 	slices.Sort(gone)
 	for _, id := range gone {
 		l := s.leases[id]
-		_ = s.lose(id, l.session, l.why(s.config.Timeout)) // refused only if it has gone already
+		s.queueLoss(id, l.session, l.why(s.config.Timeout), new(error)) // refused only if it has gone already
 	}
+	s.commit()
 }
 
 // reachesBroker says whether the broker answers now, on a connection that may be open and carry nothing.
@@ -213,12 +224,19 @@ func (s *Service) renewAll(now time.Time) {
 }
 
 // lose gives a worker up. With session "" it is whatever process has the id.
-func (s *Service) lose(id, session, reason string) error {
-	s.flushProgress()
-	err := s.apply(cluster.Lost{Worker: id, Session: session, Reason: reason})
-	if err == nil {
-		s.logger.Info("worker lost", "worker", id, "reason", reason)
-	}
-	delete(s.leases, id)
+func (s *Service) lose(id, session, reason string) (err error) {
+	s.queueLoss(id, session, reason, &err)
+	s.commit()
 	return err
+}
+
+// queueLoss is lose for the next write, which sets the result.
+func (s *Service) queueLoss(id, session, reason string, result *error) {
+	s.flushProgress()
+	s.queue(cluster.Lost{Worker: id, Session: session, Reason: reason}, func(err error) {
+		if *result = err; err == nil {
+			s.logger.Info("worker lost", "worker", id, "reason", reason)
+		}
+		delete(s.leases, id)
+	})
 }

@@ -34,36 +34,36 @@ func (s *Service) receive(msg *nats.Msg) {
 	case wire.Heartbeat:
 		s.heartbeat(msg, m)
 	case wire.Draining:
-		s.answer(msg, s.apply(cluster.Draining{Worker: m.Worker, Session: m.Session, Reason: m.Reason}))
+		s.grant(msg, cluster.Draining{Worker: m.Worker, Session: m.Session, Reason: m.Reason})
 	case wire.Prepared:
 		if m.Error == "" && !s.connected(m.Worker) { // it says so again, since its order is repeated
 			s.answer(msg, nil)
 			return
 		}
-		s.answer(msg, s.apply(cluster.Prepared{Worker: m.Worker, Session: m.Session, Run: m.Run, Error: m.Error}))
+		s.grant(msg, cluster.Prepared{Worker: m.Worker, Session: m.Session, Run: m.Run, Error: m.Error})
 	case wire.Looked:
-		s.answer(msg, s.apply(s.looked(m)))
+		s.grant(msg, s.looked(m))
 	case wire.Leave:
 		s.leave(msg, m)
 	case wire.Began:
-		s.answer(msg, s.apply(cluster.Began{
+		s.grant(msg, cluster.Began{
 			Worker: m.Worker, Run: m.Run, Generation: m.Generation, Step: m.Step, From: m.From, Need: m.Need, Usage: s.usage(m.Run),
-		}))
+		})
 	case wire.Noticed:
-		s.answer(msg, s.apply(cluster.Noticed{Worker: m.Worker, Run: m.Run, Generation: m.Generation, Text: m.Text}))
+		s.grant(msg, cluster.Noticed{Worker: m.Worker, Run: m.Run, Generation: m.Generation, Text: m.Text})
 	case wire.Report:
 		s.report(m)
 	case wire.Distributions: // Listen takes it
 	case wire.Inspected:
 		s.inspected(m)
 	case wire.CheckpointSaved:
-		s.answer(msg, s.apply(cluster.Checkpointed{Run: m.Run, Generation: m.Generation, Step: m.Step}))
+		s.grant(msg, cluster.Checkpointed{Run: m.Run, Generation: m.Generation, Step: m.Step})
 	case wire.Ended:
 		s.flushProgress()
-		s.answer(msg, s.apply(cluster.Ended{
+		s.grant(msg, cluster.Ended{
 			Worker: m.Worker, Run: m.Run, Generation: m.Generation, Outcome: cluster.Phase(m.Outcome), Step: m.Step,
 			Error: m.Error, Weights: m.WeightsSHA256, Need: m.Need, Usage: s.usage(m.Run),
-		}))
+		})
 	}
 }
 

@@ -36,7 +36,9 @@ type loop struct {
 	messages chan *nats.Msg
 	closings chan *nats.Msg
 
-	state    *cluster.State    // a copy of the log's
+	state    *cluster.State // a copy of the log's
+	batch    batch
+	beaten   bool              // a heartbeat has come that the watchers do not know of
 	dirty    bool              // the state has changed since the last decision
 	until    time.Time         // when to decide again although nothing has changed; zero: never
 	leases   map[string]*lease // by worker
@@ -116,7 +118,7 @@ func (s *Service) Run(ctx context.Context) error {
 			s.announceShutdown()
 			return nil
 		case m := <-s.messages:
-			s.receive(m)
+			s.receiveAll(m)
 		case m := <-s.closings:
 			s.connectionClosed(m)
 		case c := <-s.calls:
@@ -181,23 +183,6 @@ func (s *Service) connect() (closeAll func(), err error) {
 	return closeAll, nil
 }
 
-// apply puts a command into the log. It returns the reason of a refusal; an error of the log itself ends the loop.
-func (s *Service) apply(c cluster.Command) error {
-	err := s.config.Log.Apply(context.Background(), c)
-	switch {
-	case err == nil:
-		s.state, s.dirty = s.config.Log.State(), true
-		if s.config.OnCommand != nil {
-			s.config.OnCommand(cluster.CommandKind(c))
-		}
-		return nil
-	case errors.Is(err, cluster.ErrRefused), errors.Is(err, cluster.ErrStale), errors.Is(err, cluster.ErrUnknown):
-		return err
-	}
-	s.fatal = errors.Join(s.fatal, err)
-	return err
-}
-
 // settle decides until there is nothing to do, gives the workers their orders, and notifies the watchers.
 func (s *Service) settle() {
 	if !s.dirty || s.fatal != nil {
@@ -209,17 +194,22 @@ func (s *Service) settle() {
 		d, why := s.decide()
 		s.until = d.Until
 		if d.Command == nil {
-			break
+			s.commit()
+			continue
 		}
 		log := s.logger.Info
 		if d.Kind == cluster.DoLook { // there are thousands
 			log = s.logger.Debug
 		}
 		log("decision", "kind", d.Kind, "job", d.Run, "reason", why)
-		s.flushProgress()
-		if err := s.apply(d.Command); err != nil {
-			s.fatal = errors.Join(s.fatal, fmt.Errorf("apply the decision %s: %w", d.Kind, err))
-		} else if d.Kind == cluster.DoPlan {
+		check := func(err error) {
+			if err != nil {
+				s.fatal = errors.Join(s.fatal, fmt.Errorf("apply the decision %s: %w", d.Kind, err))
+			}
+		}
+		if s.flushProgress(); d.Kind == cluster.DoPrepare || d.Kind == cluster.DoLook { // one for each worker
+			check(s.anticipate(d.Command, check))
+		} else if check(s.apply(d.Command)); s.fatal == nil && d.Kind == cluster.DoPlan {
 			s.course(s.state.Run(d.Run), time.Now())
 			s.reportPlane(s.state.Run(d.Run))
 		}

@@ -173,6 +173,7 @@ func (l *Log) config(o Options, logger hclog.Logger, notify chan<- bool) *raft.C
 	c.LocalID = l.id
 	c.Logger = logger
 	c.NotifyCh = notify
+	c.BatchApplyCh = true      // so that the commands of ApplyAll share their writes
 	c.ShutdownOnRemove = false // the notice of a lost leadership would be a matter of luck
 	timeout := o.Group.timeout()
 	c.HeartbeatTimeout, c.ElectionTimeout, c.LeaderLeaseTimeout = timeout, timeout, timeout
@@ -205,18 +206,31 @@ func (l *Log) Apply(ctx context.Context, c cluster.Command) error {
 	if err := context.Cause(ctx); err != nil {
 		return err
 	}
-	data, err := cluster.EncodeCommand(l.now(), c)
-	if err != nil {
-		return err
+	return l.ApplyAll([]cluster.Command{c})[0]
+}
+
+// ApplyAll is Apply for several commands, in their order, and returns the error of each. It flushes the disk once for dozens of them.
+func (l *Log) ApplyAll(commands []cluster.Command) []error {
+	errs, futures := make([]error, len(commands)), make([]raft.ApplyFuture, len(commands))
+	for i, c := range commands {
+		var data []byte
+		if l.raft.State() == raft.Shutdown { // its queue would still take the command
+			errs[i] = ErrClosed
+		} else if data, errs[i] = cluster.EncodeCommand(l.now(), c); errs[i] == nil {
+			futures[i] = l.raft.Apply(data, 0)
+		}
 	}
-	f := l.raft.Apply(data, 0)
-	if err := l.result(f); err != nil {
-		return translate("write to the coordinator's log", err)
+	for i, f := range futures {
+		if f == nil {
+			continue
+		}
+		if err := l.result(f); err != nil {
+			errs[i] = translate("write to the coordinator's log", err)
+		} else {
+			errs[i], _ = f.Response().(error)
+		}
 	}
-	if err, ok := f.Response().(error); ok {
-		return err
-	}
-	return nil
+	return errs
 }
 
 // result waits for raft's answer to a request. Raft never answers the requests that are still in its queues when it shuts down, so the goroutine that

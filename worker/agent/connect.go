@@ -49,7 +49,7 @@ func (a *agent) connect(ctx context.Context) error {
 func unreachable(err error) bool {
 	var network *net.OpError
 	return errors.Is(err, nats.ErrNoServers) || errors.Is(err, nats.ErrTimeout) || errors.Is(err, io.EOF) ||
-		errors.As(err, &network) && (network.Op == "dial" || network.Op == "read")
+		errors.As(err, &network) && (network.Op == "dial" || network.Op == "read" || network.Op == "write")
 }
 
 // reconnectWait is the time between two tries.

@@ -14,7 +14,8 @@ import (
 	"pupil/internal/base/system"
 )
 
-// request sends a message until it is answered, refused for good, or ctx ends. A try may take so long as patience.
+// request sends a message until it is answered, refused for good, or ctx ends. It is repeated after each patience, and the answer to any
+// of its tries counts, since a busy coordinator may be late with all.
 func request[T wire.Message](ctx context.Context, nc *nats.Conn, subject string, m wire.Message,
 	patience time.Duration,
 ) (T, error) {
@@ -23,10 +24,15 @@ func request[T wire.Message](ctx context.Context, nc *nats.Conn, subject string,
 	if err != nil {
 		return none, err
 	}
-	var refused *wire.Refused // the newest, which says more than a try without an answer
+	answers, err := nc.SubscribeSync(nc.NewInbox())
+	if err != nil {
+		return none, err
+	}
+	defer answers.Unsubscribe() // which fails only on a closed connection
+	var refused *wire.Refused   // the newest, which says more than a try without an answer
 	for {
 		next := time.NewTimer(patience)
-		answer, err := try[T](ctx, nc, subject, data, patience)
+		answer, err := try[T](ctx, nc, &nats.Msg{Subject: subject, Reply: answers.Subject, Data: data}, answers, patience)
 		isRefused := errors.As(err, &refused)
 		if err == nil || errors.Is(err, nats.ErrConnectionClosed) || errors.Is(err, wire.ErrVersion) || isRefused && !refused.Retry {
 			next.Stop()
@@ -44,18 +50,29 @@ func request[T wire.Message](ctx context.Context, nc *nats.Conn, subject string,
 	}
 }
 
-// try sends an encoded message once.
-func try[T wire.Message](ctx context.Context, nc *nats.Conn, subject string, data []byte,
-	patience time.Duration,
-) (T, error) {
-	var none T
+// try sends a message once, and returns the next answer that is not a refusal for now. If none comes, it returns the last such refusal.
+func try[T wire.Message](ctx context.Context, nc *nats.Conn, m *nats.Msg, answers *nats.Subscription, patience time.Duration) (answer T, last error) {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	reply, err := nc.RequestWithContext(ctx, subject, data)
-	if err != nil {
-		return none, err
+	if err := ctx.Err(); err != nil {
+		return answer, err
 	}
-	return wire.As[T](reply.Data)
+	if err := nc.PublishMsg(m); err != nil {
+		return answer, err
+	}
+	for {
+		reply, err := answers.NextMsgWithContext(ctx)
+		if errors.Is(err, nats.ErrNoResponders) { // while the leader changes
+			last = cmp.Or(last, err)
+			continue
+		} else if err != nil {
+			return answer, cmp.Or(last, err)
+		}
+		answer, last = wire.As[T](reply.Data)
+		if refused, ok := errors.AsType[*wire.Refused](last); !ok || !refused.Retry {
+			return answer, last
+		}
+	}
 }
 
 // heartbeats tells the coordinator every interval that the worker lives, without waiting for an answer before the next.
