@@ -34,6 +34,14 @@ func FromFloat32(name string, shape []int, v []float32) Tensor {
 	return Tensor{Name: name, DType: F32, Shape: slices.Clone(shape), Data: data}
 }
 
+// ViewOfFloat32 is FromFloat32 without the copy of the values, where the processor allows that. They must not change while the tensor is used.
+func ViewOfFloat32(name string, shape []int, v []float32) Tensor {
+	if !littleEndian {
+		return FromFloat32(name, shape, v)
+	}
+	return Tensor{Name: name, DType: F32, Shape: slices.Clone(shape), Data: memory(v)}
+}
+
 // FromFloat64 returns a tensor of type F64. Shape and values are copied; their lengths are checked by Encode.
 func FromFloat64(name string, shape []int, v []float64) Tensor {
 	data := make([]byte, 8*len(v))

@@ -113,7 +113,7 @@ func (a *Answers) Save(ctx context.Context, j *setup.Job) error {
 		row = detector.RowWidth
 	}
 	f := &safetensors.File{Metadata: answersIdentity(j), Tensors: []safetensors.Tensor{
-		safetensors.FromFloat32("answers", []int{len(a.Probabilities) / row, row}, a.Probabilities),
+		safetensors.ViewOfFloat32("answers", []int{len(a.Probabilities) / row, row}, a.Probabilities),
 		safetensors.FromFloat32("head.weight", []int{classes, a.Head.Width}, a.Head.Weights),
 		safetensors.FromFloat32("head.bias", []int{classes}, a.Head.Bias),
 	}}
@@ -155,7 +155,7 @@ func LoadAnswers(ctx context.Context, j *setup.Job) (*Answers, error) {
 	want["sha256"] = checksum(f)
 	var parts [][]float32
 	for _, t := range f.Tensors {
-		values, _ := t.Float32() // another type has the wrong length
+		values, _ := t.View() // another type has the wrong length
 		parts = append(parts, values)
 	}
 	if j.Spec.Teacher.Head.Detect && len(parts) > 0 {
@@ -164,5 +164,6 @@ func LoadAnswers(ctx context.Context, j *setup.Job) (*Answers, error) {
 	if !maps.Equal(f.Metadata, want) || !slices.EqualFunc(parts, lengths, func(v []float32, n int) bool { return len(v) == n }) {
 		return nil, nil
 	}
-	return &Answers{Head: &Head{Classes: classes, Width: width, Weights: parts[1], Bias: parts[2], Student: j.TeacherDigest}, Probabilities: parts[0]}, nil
+	head := &Head{Classes: classes, Width: width, Weights: slices.Clone(parts[1]), Bias: slices.Clone(parts[2]), Student: j.TeacherDigest} // which outlives the file
+	return &Answers{Head: head, Probabilities: parts[0]}, nil
 }

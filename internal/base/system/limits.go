@@ -1,6 +1,7 @@
 package system
 
 import (
+	"cmp"
 	"fmt"
 	"io/fs"
 	"math"
@@ -67,14 +68,21 @@ func memory(root fs.FS) (bytes int64) {
 	return bytes
 }
 
-// memoryLimit is that of a control group, or 0 if it has none.
+// memoryLimit is that of a control group, or 0 if it has none. Beyond memory.high a process nearly stands still, so that counts too. In version 1, only
+// memory.stat has the limit of a group that a container cannot see, such as its task's.
 func memoryLimit(root fs.FS, group string) int64 {
 	const none = 1 << 62 // version 1 has no word for it
-	limit, _ := strconv.ParseInt(strings.TrimSpace(read(root, group, "memory.max")+read(root, group, "memory.limit_in_bytes")), 10, 64)
-	if limit >= none {
+	inherited, _ := field(read(root, group, "memory.stat"), "hierarchical_memory_limit")
+	least := cmp.Or(inherited, none)
+	for _, name := range []string{"memory.max", "memory.high", "memory.limit_in_bytes"} {
+		if limit, err := strconv.ParseInt(strings.TrimSpace(read(root, group, name)), 10, 64); err == nil && limit > 0 {
+			least = min(least, limit)
+		}
+	}
+	if least >= none {
 		return 0
 	}
-	return limit
+	return least
 }
 
 // cgroups lists the folders whose limits bind this process: those of its control group and of all groups above it, in version 2 and in version 1 of a

@@ -25,6 +25,10 @@ func TestLimits(t *testing.T) {
 		"version 1": {"5:cpuset:/\n4:memory:/docker/1\n3:cpu,cpuacct:/docker/1\n", map[string]string{
 			"cpu,cpuacct/cpu.cfs_quota_us": "400000\n", "cpu,cpuacct/cpu.cfs_period_us": "100000\n", "memory/memory.limit_in_bytes": "3000000\n",
 		}, 4, 3e6},
+		"the task's limit": {"4:memory:/ecs/task/container\n", map[string]string{
+			"memory/memory.limit_in_bytes": "9223372036854771712\n", "memory/memory.stat": "rss 0\nhierarchical_memory_limit 4000000\n",
+		}, 64, 4e6},
+		"a service's soft limit": {"0::/unit\n", map[string]string{"unit/memory.high": "5000000\n", "unit/memory.max": "6000000\n"}, 64, 5e6},
 		"version 1 without limits": {"4:memory:/\n3:cpu:/\n", map[string]string{
 			"cpu/cpu.cfs_quota_us": "-1\n", "cpu/cpu.cfs_period_us": "100000\n", "memory/memory.limit_in_bytes": "9223372036854771712\n",
 		}, 64, 8 << 30},
