@@ -31,6 +31,9 @@ func Finish(ctx context.Context, c Config, summary *Summary) (*Summary, error) {
 	if done, err := place.summary(ctx, wire.SummaryName); done != nil || err != nil {
 		return done, err
 	}
+	if err := place.accept(ctx); err != nil {
+		return nil, err
+	}
 	c.Spec = place.spec
 	s := *summary
 	if s.Outcome != string(cluster.Finished) {

@@ -56,6 +56,8 @@ type run struct {
 	folder string // on this machine, for the log and the workers' messages; where, when that is a folder
 	bucket storage.Bucket
 	spec   *job.Spec // the job, with its models of the hub pinned
+
+	changed *wire.Record // which accept writes; nil: the stored one has this job
 }
 
 // open finds or makes the place of a run. where is a URL, a path, or "" for a folder below runs/ in the current folder.
@@ -121,7 +123,16 @@ func open(ctx context.Context, c Config, now time.Time) (*run, error) {
 		return r, nil
 	}
 	have.Spec, have.Digest = c.Spec, c.Spec.Digest() // where data and weights lie may have changed, and the evaluation looks for them there
-	return r, r.put(ctx, wire.RecordName, have)
+	r.changed = have
+	return r, nil
+}
+
+// accept records the changes to the job of a run that continues. A job that is refused before that leaves no trace.
+func (r *run) accept(ctx context.Context) error {
+	if r.changed == nil {
+		return nil
+	}
+	return r.put(ctx, wire.RecordName, r.changed)
 }
 
 // remoteFolder is the folder on this machine of a run whose storage lies elsewhere. The same storage gives the same folder.

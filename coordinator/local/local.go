@@ -118,6 +118,9 @@ func Run(ctx context.Context, c Config, stop <-chan struct{}) (*Summary, error) 
 		if err := checkInputs(ctx, c, place.bucket); err != nil {
 			return nil, err
 		}
+		if err := place.accept(ctx); err != nil {
+			return nil, err
+		}
 	}
 	if err := stage.Copy(ctx, c.Spec, place.bucket, c.notice); system.DiskFull(err) {
 		detail(c.Display, fmt.Sprintf("the run keeps no copy of its pretrained models, and reads them from the cache: %v", err))

@@ -85,6 +85,8 @@ func TestFolder(t *testing.T) {
 	moved := spec(t, "dataset.train=elsewhere")
 	if r, err := open(ctx, Config{Spec: moved, Storage: a.folder, Resume: true}, now); err != nil {
 		t.Errorf("the data has moved: %v", err)
+	} else if have, _ := r.record(ctx); have.Spec.Dataset.Train == moved.Dataset.Train || r.accept(ctx) != nil {
+		t.Error("the record has changed before the job was accepted, or cannot change")
 	} else if have, err := r.record(ctx); err != nil || have.Spec.Dataset.Train != moved.Dataset.Train {
 		t.Errorf("the record has the old place of the data: %v", err)
 	}

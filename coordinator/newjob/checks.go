@@ -11,6 +11,7 @@ import (
 	"pupil/coordinator/internal/intent"
 	"pupil/coordinator/job"
 	"pupil/coordinator/recipe"
+	"pupil/internal/app/shrinker"
 	"pupil/internal/base/plural"
 	"pupil/internal/base/system"
 	"pupil/internal/base/usage"
@@ -45,18 +46,18 @@ func (v *surveyor) checkFlags() error {
 	case yolox && !v.traits().Detected:
 		return usage.Errorf("--start-from: a %s learns only boxes; leave the flag out, or give one of the networks in docs/networks.md", v.start.Architecture)
 	case yolox && (v.Integer || v.budgeted()):
-		return usage.Errorf("--start-from: a %s cannot be trained for integers or cut for a chip; leave the flag out", v.start.Architecture)
+		return misfit{usage.Errorf("--start-from: a %s cannot be trained for integers or cut for a chip; leave the flag out", v.start.Architecture), chipFlags}
 	case v.Best != "" && (v.Faces || v.Shrink != 0 || v.Integer || v.budgeted()):
-		return usage.Errorf("--best does not apply to a student for faces, for integers or for a chip, nor with --shrink; leave it out")
+		return misfit{usage.Errorf("--best does not apply to a student for faces, for integers or for a chip, nor with --shrink; leave it out"), "best " + chipFlags}
 	case !v.traits().Dense:
 	case v.Best != "":
-		return usage.Errorf("--best does not apply to %s, whose only model is the student; leave it out", v.task)
+		return misfit{usage.Errorf("--best does not apply to %s, whose only model is the student; leave it out", v.task), "best"}
 	case v.Classes != nil && !v.traits().Detected:
 		return usage.Errorf("%s cannot be learned from names; leave out --classes, and annotate a few images", v.task)
 	case v.start != nil && v.start.Architecture == arch.ONNX && v.start.Decoder == 0 && !v.budgeted():
 		return usage.Errorf("--start-from: a network from ONNX cannot learn %s; leave the flag out, or give one of the networks in docs/networks.md", v.task)
 	case v.limited() && !v.traits().Detected:
-		return usage.Errorf("--max-ms and --max-mb do not apply to %s; for a smaller student use --small", v.task)
+		return misfit{usage.Errorf("--max-ms and --max-mb do not apply to %s; for a smaller student use --small", v.task), "max-ms max-mb"}
 	}
 	return nil
 }
@@ -101,7 +102,7 @@ type finished struct {
 func (f finished) check(ctx context.Context) error {
 	known, err := f.countLearned(ctx)
 	if err == nil {
-		err = errors.Join(f.checkBest(known), f.checkCost(), f.checkGroups(ctx))
+		err = errors.Join(f.checkBest(max(known, f.leaks.Copies)), f.checkCost(ctx), f.checkGroups(ctx))
 	}
 	f.checkHoldOut()
 	f.checkTeacher()
@@ -143,6 +144,7 @@ func (f finished) countLearned(ctx context.Context) (int, error) {
 
 // checkBest says what keeps the run from choosing among all models, if so many of its held-out images do not count. That is an error if the user has named the model.
 func (f finished) checkBest(known int) error {
+	const cascadeOnly = "a cascade"
 	s, t, best := f.split, f.teacher.model, f.spec.Evaluate.Best
 	choosing, lost, why := cmp.Or(s.validation.images, s.test.images+s.spare.images-known), "the teacher or a cascade", ""
 	switch {
@@ -157,14 +159,16 @@ func (f finished) checkBest(known int) error {
 	case best == job.BestTeacher || best == job.BestAuto && !f.traits().Raced:
 		return nil
 	case !f.traits().Raced:
-		lost, why = "a cascade", "only classes have one; use --best or --best=teacher"
+		lost, why = cascadeOnly, "only classes have one; use --best or --best=teacher"
 	case choosing < cascade.LeastImages:
-		lost, why = "a cascade", fmt.Sprintf("its threshold takes %d held-out images, and there are %d; %s", cascade.LeastImages, choosing, f.adviseHoldOut())
+		lost, why = cascadeOnly, fmt.Sprintf("its threshold takes %d held-out images, and there are %d; %s", cascade.LeastImages, choosing, f.adviseHoldOut())
 	default:
 		return nil
 	}
-	if best != job.BestAuto {
-		return usage.Errorf("--best=%s: the run could not deliver that, since %s", best, why)
+	if best == job.BestCascade && lost == cascadeOnly {
+		return misfit{usage.Errorf("--best=%s: %w, since %s", best, errNoCascade, why), "best"}
+	} else if best != job.BestAuto {
+		return misfit{usage.Errorf("--best=%s: the run could not deliver that, since %s", best, why), "best"}
 	}
 	f.warn("--best cannot choose %s, since %s", lost, why)
 	return nil
@@ -193,7 +197,7 @@ func (f finished) adviseHoldOut() string {
 }
 
 // checkCost warns of models that cost more than the limits allow, or than the specialist that the student learns from.
-func (f finished) checkCost() error {
+func (f finished) checkCost(ctx context.Context) error {
 	s, t, e, w := f.spec.Student, f.teacher.model, f.spec.Evaluate, f.requirements()
 	if f.student.budgeted {
 		w.MaxSize = w.Start.Size
@@ -220,14 +224,25 @@ func (f finished) checkCost() error {
 		own.Weights, own.MultiplyAdds = costOf(g)
 	}
 	const clearly = 1.05
-	advice := "--small or --max-mb"
-	if t.Patch == 0 && !f.Faces { // a job for faces has considered that already
-		advice = "--shrink 0.5, which cuts the teacher itself"
-	}
 	if weights, work := float64(own.Weights)/float64(t.Weights), float64(own.MultiplyAdds)/float64(t.MultiplyAdds); max(weights, work) > clearly {
-		f.warn("the student is larger than its teacher, with %.1f times its weights and %.1f times its multiply-adds; for a smaller one, use %s", weights, work, advice)
+		f.warn("the student is larger than its teacher, with %.1f times its weights and %.1f times its multiply-adds; for a smaller one, use %s", weights, work,
+			f.adviseSmaller(ctx))
 	}
 	return nil
+}
+
+// adviseSmaller names the flags that give a smaller student when they are added to the user's own.
+func (f finished) adviseSmaller(ctx context.Context) string {
+	alone := !f.Faces && !f.Small && f.Start == "" && f.Best == "" && f.Classes == nil && f.survey.task == "" && len(f.Sites) == 0 && f.Update == nil
+	if t := f.teacher.model; alone && t.Patch == 0 {
+		if n, err := shrinker.Open(ctx, f.work.place(t)); err == nil && n.Task() == "" {
+			return "--shrink 0.5, which cuts the teacher itself"
+		}
+	}
+	if f.traits().Dense && !f.traits().Detected {
+		return "--small"
+	}
+	return "--small or --max-mb"
 }
 
 // checkHoldOut says why the job holds out clearly more or fewer images than --hold-out asks for.

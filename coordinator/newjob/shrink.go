@@ -31,11 +31,11 @@ func (v *surveyor) checkStart(ctx context.Context) error {
 	if v.start == nil || v.start.Architecture != arch.ONNX || v.start.Decoder > 0 {
 		return nil
 	}
-	if v.limited() {
-		return usage.Errorf("--max-ms and --max-mb cannot change the network of --start-from; remove them, or pass the network to --teacher with --shrink auto")
-	}
 	if _, err := shrinker.Open(ctx, v.work.place(v.start)); err != nil {
 		return usage.Errorf("--start-from: %w", err)
+	}
+	if v.limited() {
+		return usage.Errorf("--max-ms and --max-mb cannot change the network of --start-from; remove them, or pass the network to --teacher with --shrink auto")
 	}
 	return nil
 }

@@ -142,8 +142,8 @@ func (c Config) startIsFixed(ctx context.Context) bool {
 	return err == nil && m.Config.Architecture == arch.ONNX
 }
 
-// planKeeping plans the job with the settings that it keeps, and leaves all of its settings in the workspace. It does without old overrides that the new job
-// refuses, such as those of a loss term that it lacks.
+// planKeeping plans the job with the settings that it keeps, and leaves all of its settings in the workspace. It does without old settings that the new job
+// refuses, such as the overrides of a loss term that it lacks.
 func planKeeping(ctx context.Context, own Config, work workspace, here func(request) (machine, speed)) (*Result, error) {
 	old := own.oldSettings(ctx)
 	kept := own.compatible(old)
@@ -158,6 +158,9 @@ func planKeeping(ctx context.Context, own Config, work workspace, here func(requ
 		}
 		result, err := newPlanner(c, work, here).plan(ctx)
 		refused := refusedOverrides(kept, err)
+		if m, ok := errors.AsType[misfit](err); ok {
+			refused = kept.Only(strings.Fields(m.flags)...)
+		}
 		if err == nil && len(kept) > 0 {
 			var spec *job.Spec
 			if spec, err = job.Load(work.path(File)); err == nil {
@@ -169,13 +172,30 @@ func planKeeping(ctx context.Context, own Config, work workspace, here func(requ
 		} else if len(refused) == 0 {
 			return result, work.write(ctx, "", slices.Concat(kept, own.limitFlags()).Only(settings.Limits...).With("set", settings.Lasting(c.Set)...).Write)
 		}
-		own.Notice("warning: planning again without " + describe(refused) + ", which does not fit this job")
 		kept = slices.DeleteFunc(kept, func(flag string) bool { return slices.Contains(refused, flag) })
+		instead := ""
+		if errors.Is(err, errNoCascade) {
+			kept, instead = kept.With("best", job.BestAuto), "; the run delivers the best of its other models"
+		}
+		own.Notice("warning: planning again without " + describe(refused) + ", which does not fit this job" + instead)
 		if err := work.clear(); err != nil {
 			return nil, err
 		}
 	}
 }
+
+// misfit is an error about flags that do not apply to a job, as opposed to limits that it cannot meet.
+type misfit struct {
+	error
+	flags string // their names, with spaces between them
+}
+
+func (m misfit) Unwrap() error { return m.error }
+
+// errNoCascade marks a misfit of a job that could still deliver its teacher.
+var errNoCascade = errors.New("the run could not deliver that")
+
+const chipFlags = "integer flash ram chip"
 
 // refusedOverrides returns the kept overrides that an error blames: those of its keys, or else those in the same sections.
 func refusedOverrides(kept settings.Flags, err error) (refused settings.Flags) {

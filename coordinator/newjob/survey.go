@@ -303,6 +303,7 @@ func (v *surveyor) addUnlabelled(ctx context.Context, unlabelled []dataset.Image
 }
 
 // readDistinct reads some images, and returns them with their checksums. It leaves out copies of any other image, and the blank frames of sites.
+// Of two copies, the one from a site stays.
 func (v *surveyor) readDistinct(ctx context.Context, images []dataset.Image, folder, kind string) (kept []dataset.Image, sums []string, err error) {
 	if len(images) == 0 {
 		return nil, nil, nil
@@ -323,12 +324,17 @@ func (v *surveyor) readDistinct(ctx context.Context, images []dataset.Image, fol
 		blank[img.Sum] = site.Of(img.Name) != "" && !img.Labelled() && img.Pixels.Blank()
 	}
 	v.side = survey.Side
-	copies, blanks := 0, 0
+	copies, blanks, atSite := 0, 0, map[string]bool{}
+	for i, image := range images {
+		if site.Of(image.Name) != "" {
+			atSite[survey.Sum(i)] = true
+		}
+	}
 	for i, image := range images {
 		switch sum := survey.Sum(i); {
 		case blank[sum]:
 			blanks++
-		case known[sum] && sum != "":
+		case (known[sum] || atSite[sum] && site.Of(image.Name) == "") && sum != "":
 			copies++
 		default:
 			known[sum], kept, sums = true, append(kept, image), append(sums, sum)

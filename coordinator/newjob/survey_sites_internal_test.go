@@ -81,6 +81,14 @@ func TestASitesImagesAreHeldOut(t *testing.T) {
 	}
 }
 
+func TestASiteAmongTheUnlabelledImagesKeepsItsOwn(t *testing.T) {
+	unsure := scenes(t, "unsure", map[string][2]int{".": {10, 14}, "yard": {14, 20}})
+	m := packed(t, Config{Pictures: scenes(t, "home", map[string][2]int{"cat": {0, 5}, "dog": {5, 10}}), Unlabelled: unsure, Sites: []string{filepath.Join(unsure, "yard")}})
+	if yard, home := m.atSite("train", "yard")[""], m.atSite("train", "")[""]; yard != 6 || home != 4 {
+		t.Errorf("%d unlabelled images are from the site, and %d from home", yard, home)
+	}
+}
+
 func TestSiteNames(t *testing.T) {
 	got := siteNames([]string{"/data/north gate/", "/data/clinic/unlabelled", "/old/clinic/Images", "s3://frames-2027/train", "/a/b=c"})
 	if want := []string{"north-gate", "clinic", "clinic-2", "frames-2027", "b-c"}; !slices.Equal(got, want) {

@@ -11,6 +11,7 @@ import (
 	"pupil/coordinator/job"
 	"pupil/internal/base/plural"
 	"pupil/internal/base/system"
+	"pupil/internal/data/refit"
 	"pupil/internal/task/tasks"
 	"pupil/storage"
 	"pupil/storage/dataset"
@@ -71,7 +72,26 @@ func Check(ctx context.Context, s *job.Spec, stores bool) *Findings {
 	f.size(ctx, s, train)
 	f.bytes(s, m)
 	f.contrast(s, m)
+	if len(s.Retime.After) > 0 && f.Faults == nil && (test != nil || s.Dataset.Test == "") {
+		f.retime(ctx, s, train, test)
+	}
 	return f
+}
+
+// retime finds a change of length that the workers would refuse.
+func (f *Findings) retime(ctx context.Context, s *job.Spec, train, test *dataset.Dataset) {
+	order := refit.Order(s, train.Manifest())
+	steps, err := s.TotalSteps(order.Count)
+	var plan refit.Plan
+	if err == nil {
+		plan, err = refit.New(ctx, s, train, order, steps, func(context.Context) (*dataset.Dataset, error) { return test, nil })
+	}
+	if err == nil {
+		err = plan.CheckRetime(s, order)
+	}
+	if err != nil {
+		f.fault("%v", err)
+	}
 }
 
 // contrast finds images that are nearly one colour, in a job that does nothing about it.

@@ -78,6 +78,23 @@ func (p Plan) Length(steps int) int {
 	return min(epochs*o.RefitSteps(), steps/2)
 }
 
+// CheckRetime refuses a change of length that comes after the last steps have begun, be they the refit or those for integers.
+func (p Plan) CheckRetime(s *job.Spec, o dataset.Order) error {
+	before, err := s.Retimed(0).TotalSteps(o.Count)
+	if err != nil {
+		return err
+	}
+	for i := range s.Retime.After {
+		after, steps := int(s.Retime.After[i]), int(s.Retime.Steps[i])
+		last := min(before-p.Length(before), steps-p.Length(steps))
+		if last -= int(math.Ceil(s.Student.Integer * float64(last))); after >= last {
+			return fmt.Errorf("retime.after: step %d is too late to change the length from %d steps to %d; use a step before %d", after, before, steps, last)
+		}
+		before = steps
+	}
+	return nil
+}
+
 // Shortened returns the length that the job's cooldown has given a run, from the metadata of a checkpoint. It is 0 if the run keeps its planned length.
 func Shortened(meta []byte) int {
 	var state struct{ Cooling struct{ Steps int } }

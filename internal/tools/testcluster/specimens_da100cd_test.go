@@ -43,6 +43,7 @@ func TestSpecimensOfCascade(t *testing.T) {
 	if now.WeightsSHA256 != then.WeightsSHA256 {
 		t.Errorf("the job with kept features gives the weights %s, and gave %s", now.WeightsSHA256, then.WeightsSHA256)
 	}
+	in(t, b, more, "coordinator", "init", "unsure", "unlabelled", "--start-from", "cascade/student", "--teacher", "cascade/job/teacher") // cannot keep --best
 	trainResumes(t, b, more, "cascade", "")
 }
 

@@ -120,6 +120,8 @@ func TestRetime(t *testing.T) {
 	expect(t, said, "was started with a different job")
 	_, said, _ = coordinator(t, folder, flags("late", "run", file, "--set", "retime={after: [60], steps: [300]}")...)
 	expect(t, said, "step 60 is too late")
+	_, said, _ = coordinator(t, folder, flags("run", "run", file, "--resume", "--set", "retime={after: [60], steps: [300]}")...)
+	expect(t, said, "step 60 is too late")
 
 	const change = "retime={after: [20], steps: [90]}"
 	resumed, whole := testcluster.Run(t, file, flags("run", "--resume", "--set", change)...), testcluster.Run(t, file, flags("whole", "--set", change)...)
