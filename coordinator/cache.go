@@ -112,7 +112,11 @@ func (r cacheReport) print(out io.Writer, freed bool) error {
 		state := "idle"
 		switch {
 		case item.Kind == inventory.Models:
-			state, advice = "kept", "models are kept, since other programs may use them; to remove one, delete its folder\n"
+			how := "delete its folder"
+			if slices.ContainsFunc(r.Items, func(i *inventory.Item) bool { return i.Linked }) {
+				how = "run `hf cache rm model/OWNER/NAME`, since some folders have only links to their weights"
+			}
+			state, advice = "kept", "models are kept, since other programs may use them; to remove one, "+how+"\n"
 		case item.InUse:
 			state = "in use"
 		case freed:

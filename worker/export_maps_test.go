@@ -110,6 +110,7 @@ func TestSettingsForFrigate(t *testing.T) {
 		"--rename=stem=2 euro": `labelmap_path: "/config/model_cache/model.txt"`,
 		"--rename=leaf=1 euro": `labelmap: {0: "1 euro", 1: "stem", 2: "weed"}`,
 		"--shape=96x64":        "Frigate would stretch",
+		"--rename=leaf=face":   "attributes_map: {}",
 	} {
 		hasAll(t, exportOf(t, s.Folder, "--for", "yolo", flag, "--out", file).Usage, want)
 	}

@@ -82,7 +82,7 @@ func (m *Model) describe(match arch.Match, unknown error, b sidecars, o Options)
 	}
 	from := &match
 	if err := match.Adapt(hints); err != nil {
-		return fmt.Errorf("%w: %s: %w", ErrUnknown, ConfigFile, err)
+		return unknownNetwork(fmt.Errorf("%s: %w", ConfigFile, err))
 	}
 	m.Config, m.Epsilon = configOf(match.Config), match.Epsilon
 	m.Config.Size = cmp.Or(o.Size, match.Size, imageNetSize)
@@ -229,7 +229,7 @@ func (m *Model) assume(from *arch.Match, given Config, o Options) {
 	}
 	c.Normalize = &Normalize{Mean: slices.Clone(from.Input.Mean), Std: slices.Clone(from.Input.Std)}
 	if c.Outputs == 1000 && c.Size == from.Input.Size && c.Size >= imageNetSize {
-		c.Resize = from.Input.Resize
+		c.Resize, m.imageNet = from.Input.Resize, true
 		if !o.Earlier && (improved.MatchString(m.File) || improved.MatchString(m.Digest)) {
 			c.Resize = 232
 		}

@@ -119,9 +119,9 @@ func (m *Model) describeONNX(f *onnxfile.File, sum string, b sidecars, earlier b
 	net, err := onnxgraph.NewModel(f, o)
 	switch {
 	case err != nil && c.Size > 0:
-		return err
+		return fmt.Errorf("%w. Otherwise, %s", err, anyNetwork)
 	case err != nil:
-		return fmt.Errorf("%w (it was tried at %d pixels, since no %s gives its size)", err, imageNetSize, ConfigFile)
+		return fmt.Errorf("%w (it was tried at %d pixels, since no %s gives its size). Otherwise, %s", err, imageNetSize, ConfigFile, anyNetwork)
 	case c.Normalize == nil || c.Size == 0:
 		return m.askForConfig(b)
 	}

@@ -12,6 +12,14 @@ import (
 // ErrUnknown says that weights are of a network that Pupil does not have.
 var ErrUnknown = errors.New("the weights match no network that Pupil supports")
 
+// anyNetwork is the way out for every network that Pupil cannot run.
+const anyNetwork = "any network can teach through a file of its features (docs/teachers.md#a-file-of-features)"
+
+// unknownNetwork is an ErrUnknown that says why, and what works instead.
+func unknownNetwork(why error) error {
+	return fmt.Errorf("%w: %w. Other convolutional networks can be given as ONNX, and %s", ErrUnknown, why, anyNetwork)
+}
+
 // recognise finds out which network a file's tensors are, and takes them in their order, with Pupil's names. What does not belong to the network
 // is left out, and so is a strange classifier unless the tensors are wanted bare. A network that is not known still has a Match, for its prefix.
 func (m *Model) recognise(tensors []safetensors.Tensor, bare bool) (*arch.Match, error) {
@@ -43,7 +51,7 @@ func (m *Model) recognise(tensors []safetensors.Tensor, bare bool) (*arch.Match,
 			"it is left out, and only the features are used", m.File, strings.Join(layers[:min(len(layers), 10)], ", ")))
 	}
 	if err != nil {
-		return match, fmt.Errorf("%w: %w", ErrUnknown, err)
+		return match, unknownNetwork(err)
 	}
 	return match, nil
 }

@@ -47,7 +47,7 @@ func (m *Model) describeTransformer(file *safetensors.File, b sidecars, how read
 	case broken != nil:
 		return true, fmt.Errorf("%s: %w", ConfigFile, broken)
 	case err != nil:
-		return true, fmt.Errorf("%w: %w", ErrUnknown, err)
+		return true, unknownNetwork(err)
 	}
 	m.Config, m.Notes = configOf(e.Config), append(m.Notes, e.Notes...)
 	if m.Tensors, err = gather(file, e.Sources); err != nil {

@@ -77,7 +77,8 @@ func TestUnknownNetworks(t *testing.T) {
 		}
 		file := filepath.Join(t.TempDir(), "a.safetensors")
 		testfile.Write(t, file, data)
-		if _, err := weights.Open(t.Context(), file, weights.Options{}); !errors.Is(err, weights.ErrUnknown) || !strings.Contains(err.Error(), want) {
+		if _, err := weights.Open(t.Context(), file, weights.Options{}); !errors.Is(err, weights.ErrUnknown) || !strings.Contains(err.Error(), want) ||
+			!strings.Contains(err.Error(), "ONNX, and any network can teach") {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"regexp"
+	"slices"
 	"strings"
 
 	"pupil/internal/base/plain"
@@ -65,6 +66,9 @@ func (c *Config) yoloUsage(file, names string) string {
 // numbered matches the first line of a file of names that Frigate would read as pairs of an index and a name.
 var numbered = regexp.MustCompile(`^\pN+ `)
 
+// attributes are the classes that Frigate never tracks, but takes for parts of a person or a vehicle, unless the model has its own attributes_map.
+var attributes = strings.Fields("face license_plate amazon an_post canada_post dhl dpd fedex gls nzpost postnl postnord purolator royal_mail ups usps")
+
 // frigate returns Frigate's settings, indented below their headings. Its default detector cannot run ONNX, and its detection is off by default. It reports
 // only the classes that it tracks, and by default only from a score of 0.7.
 func (c *Config) frigate(file string) []string {
@@ -86,6 +90,9 @@ func (c *Config) frigate(file string) []string {
 	model := []string{
 		"path: " + asJSON(folder+file), labels, "model_type: yolo-generic", fmt.Sprint("width: ", width), fmt.Sprint("height: ", height),
 		"input_tensor: nchw", "input_dtype: float",
+	}
+	if slices.ContainsFunc(c.Classes(), func(class string) bool { return slices.Contains(attributes, class) }) {
+		model = append(model, "attributes_map: {}")
 	}
 	var all []string
 	if c.Model.Provenance != nil && !c.Model.CloseUps {

@@ -128,3 +128,16 @@ func TestResNetInASequential(t *testing.T) {
 		}
 	}
 }
+
+// TestHeadWithAWeightNorm: DINO's head ends in such a layer, whose names depend on the version of PyTorch.
+func TestHeadWithAWeightNorm(t *testing.T) {
+	_, s, f := network(t, nn.Config{Architecture: "resnet18", Width: 0.125, Size: 64, Channels: 3})
+	for length, direction := range map[string]string{"weight_g": "weight_v", "parametrizations.weight.original0": "parametrizations.weight.original1"} {
+		dino := renamed(f, "^", "backbone.")
+		dino.Tensors = append(dino.Tensors, safetensors.FromFloat32("head.last_layer."+length, []int{2, 1}, make([]float32, 2)),
+			safetensors.FromFloat32("head.last_layer."+direction, []int{2, 64}, make([]float32, 128)))
+		if m, err := model.Open(t.Context(), folderOf(t, dino), weights.Options{}); err != nil || !slices.Equal(m.State.Params, s.Params) {
+			t.Errorf("%s: other weights, or %v", direction, err)
+		}
+	}
+}

@@ -41,6 +41,7 @@ type Item struct {
 	Modified time.Time `json:"modified"`
 	InUse    bool      `json:"in_use"`
 	Freed    int64     `json:"freed"` // bytes
+	Linked   bool      `json:"-"`     // it is a model whose folder has only links to its large files
 
 	files []string
 }
@@ -115,7 +116,8 @@ func (f *finder) addModels() error {
 	}
 	for _, s := range client.Stored() {
 		unfinished := f.add(Leftovers, s.Folder, s.Unfinished, s.Busy)
-		f.add(Models, s.Folder, []string{s.Folder}, false).Bytes -= unfinished.Bytes
+		model := f.add(Models, s.Folder, append(s.Linked, s.Folder), false)
+		model.Bytes, model.Linked = model.Bytes-unfinished.Bytes, len(s.Linked) > 0
 	}
 	return nil
 }

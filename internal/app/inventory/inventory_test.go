@@ -1,6 +1,7 @@
 package inventory_test
 
 import (
+	"bytes"
 	"errors"
 	"os"
 	"path/filepath"
@@ -101,4 +102,18 @@ func TestWhatIsInUseStays(t *testing.T) {
 		t.Errorf("%d items, %d bytes freed", len(items), freed)
 	}
 	runtime.KeepAlive(store)
+}
+
+func TestSharedBlobsCount(t *testing.T) {
+	home := emptyHome(t)
+	blob, own := filepath.Join(home, "hub", "blobs", "ab", "abc"), filepath.Join(home, "hub", "models--a--b", "blobs")
+	testfile.Write(t, blob, bytes.Repeat([]byte("weights"), 10_000))
+	testfile.Write(t, filepath.Join(own, "config"), []byte("{}"))
+	testfile.Write(t, filepath.Join(home, "pupil", "hub", "models--a--b", "main.json"), []byte("{}"))
+	if err := os.Symlink(blob, filepath.Join(own, "weights")); err != nil {
+		t.Skip(err)
+	}
+	if items, freed := free(t, home, 0); freed != 0 || len(items) != 1 || items[0].Bytes < 70_000 || !items[0].Linked {
+		t.Errorf("%d bytes were freed of %+v", freed, items)
+	}
 }

@@ -82,6 +82,7 @@ func TestMaskLayouts(t *testing.T) {
 			"leftImg8bit/train/x/x_leftImg8bit.png": p, "gtFine/train/x/x_gtFine_labelIds.png": m, "gtFine/train/x/x_gtFine_instanceIds.png": grey(t, "0123/0123"),
 			"gtFine/train/x/x_gtFine_color.png": coloured(t, "0011/0011", black, red), "label_colors.txt": "0 0 0 background\n255 0 0 road",
 		}, want: "masks background,road; x_leftImg8bit.png" + one},
+		"beside a JPEG":         {files: files{"1.jpg": p, "1.png": m}, options: assuming(target.Masks, ""), want: "masks background,object; 1.jpg" + one},
 		"DeepGlobe":             {files: files{"1_sat.png": p, "1_mask.png": m}, want: "masks background,object; 1_sat.png" + one},
 		"a folder for an image": {files: files{"a/image.png": p, "a/mask.png": m, "b/image.png": p}, want: "masks background,object; image.png" + one + "; image.png ?"},
 		"a file for an object": {

@@ -27,6 +27,9 @@ func paths(files []File) []string {
 // some must be named after an image, and, unless masks are expected, look like masks.
 func Masks(ctx context.Context, files []File, expected bool) []File {
 	byAffix, byKind, plain := suspects(files)
+	if expected && len(plain) == len(files) {
+		byAffix[""], plain = besidePhotographs(files)
+	}
 	if len(plain) == len(files) {
 		return nil
 	}
@@ -49,6 +52,29 @@ func Masks(ctx context.Context, files []File, expected bool) []File {
 	}
 	return slices.DeleteFunc(slices.Clone(files), func(f File) bool { return !isMask[f.Path] })
 }
+
+// besidePhotographs finds the files such as x.png that have only another ending than a photograph, x.jpg.
+func besidePhotographs(files []File) (beside, others []File) {
+	photographs := map[string]bool{}
+	for _, f := range files {
+		if Lossy(f.Path) {
+			photographs[stem(f.Path)] = true
+		}
+	}
+	for _, f := range files {
+		if !Lossy(f.Path) && photographs[stem(f.Path)] {
+			beside = append(beside, f)
+		} else {
+			others = append(others, f)
+		}
+	}
+	return beside, others
+}
+
+var lossyName = regexp.MustCompile(`(?i)\.(jpe?g|webp|heic|avif)$`)
+
+// Lossy reports whether a file's name is that of a format for photographs.
+func Lossy(name string) bool { return lossyName.MatchString(name) }
 
 // suspects groups the files whose folders, or else whose names, say that they are labels. Folders that hold all files say nothing.
 func suspects(files []File) (byAffix, byKind map[string][]File, plain []File) {

@@ -41,6 +41,9 @@ func (r *reading) tags(t *Table, entries []entry) error {
 	if err != nil {
 		return err
 	}
+	if err := checkFlags(entries); err != nil {
+		return err
+	}
 	images, all, denies := make([]tagging, len(t.Classes)), map[string]bool{}, false
 	for _, e := range entries {
 		if slices.Equal(e.classes, []string{"?"}) {
@@ -98,6 +101,29 @@ func (r *reading) tags(t *Table, entries []entry) error {
 		}
 	}
 	return nil
+}
+
+// checkFlags refuses a file whose rows all have a 0 or 1 for each tag in one cell. Read as tags, these would say nearly the same of every image.
+func checkFlags(entries []entry) error {
+	var first entry
+	count := 0
+	for _, e := range entries {
+		flags := strings.FieldsFunc(strings.Join(e.classes, ","), func(r rune) bool { return strings.ContainsRune(",;| []()", r) })
+		if len(flags) == 0 {
+			continue
+		}
+		if count == 0 {
+			first, count = e, len(flags)
+		}
+		if len(flags) != count || slices.ContainsFunc(flags, func(flag string) bool { return !slices.Contains([]string{"0", "1", "0.0", "1.0", "0.", "1."}, flag) }) {
+			return nil
+		}
+	}
+	if count < 2 {
+		return nil
+	}
+	return invalid(first.line, "%s has %.40q, which is a 0 or 1 for each of %d tags without names; save the table as CSV, with a column for each tag and its name in the first row",
+		first.name, strings.Join(first.classes, ","), count)
 }
 
 // parentsAmong finds the tags that are written below another tag, as animal/cat is below animal. Whatever has such a tag has its parents too.

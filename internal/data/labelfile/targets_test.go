@@ -57,6 +57,8 @@ var tagCases = map[string]targetCase{
 	"spaces":          {"", "file,labels\n1.jpg,rust scab\n2.jpg,rust\n3.jpg,scab", "rust+scab rust scab", "spaces are read"},
 	"words":           {"", "file,tags\n1.jpg,sea lion\n2.jpg,polar bear", "sea lion polar bear _", ""},
 	"indexes":         {"", "Id,Target\n1,16 0\n2,7\n3,0", "0+16 7 0", ""},
+	"flags":           {"", "1.jpg\t0,1,0\n2.jpg\t1,1,0\n3.jpg\t0,0,1", "error", "each of 3 tags"},
+	"listed flags":    {"", "file\ttags\n1.jpg\t[0, 1]\n2.jpg\t[1, 1]", "error", "each of 2 tags"},
 	"lists":           {"", "file\ttags\n1.jpg\t['a, b', 'c']\n2.jpg\t[]\n3.jpg\t[\"c\"]", "a, b+c - c", ""},
 	"sets":            {"", "file\ttags\n1.jpg\t{'a', 'c'}\n2.jpg\t[a, b]\n3.jpg\t('c',)", "a+c a+b c", ""},
 	"no header":       {"", "1.jpg,sea,sun\n2.jpg,tree\n3.jpg", "sea+sun tree -", ""},

@@ -7,6 +7,8 @@ import (
 	"path"
 	"slices"
 	"strings"
+
+	"pupil/internal/base/subset"
 )
 
 const layoutFolders = "a folder for each class"
@@ -30,10 +32,14 @@ func fromClassFolders(_ context.Context, c *contents, o Options) (*Source, error
 	}
 	var sorted []int
 	var paths, raw []string
+	strays := hasStrays(c.paths)
 	for i, p := range c.paths {
-		if o.from == None || o.Loose && !strings.Contains(p, "/") {
+		switch outside := !strings.Contains(p, "/"); {
+		case o.from == None || o.Loose && outside:
 			c.add(i, readable(p), -1)
-		} else {
+		case strays && outside:
+			c.source.Refused = append(c.source.Refused, Refusal{c.origin(i), strayImage})
+		default:
 			sorted, paths, raw = append(sorted, i), append(paths, p), append(raw, c.raw[c.at[i]])
 		}
 	}
@@ -89,6 +95,15 @@ func labelled(paths, raw, classes []string) (names []string, labels []int, all [
 		names, labels = append(names, free.take(label, readable(rest), raw[i])), append(labels, label)
 	}
 	return names, labels, classes, nil
+}
+
+const strayImage = "it is beside the class folders, and not in one"
+
+// hasStrays reports whether the images outside the folders are so few that they are there by accident, as a dataset's preview is.
+func hasStrays(paths []string) bool {
+	const least = 4 // images in folders for each stray one
+	outside := len(subset.Where(len(paths), func(i int) bool { return !strings.Contains(paths[i], "/") }))
+	return outside > 0 && least*outside <= len(paths)-outside
 }
 
 // hasClasses reports whether the images are in folders of classes. All must, or none.

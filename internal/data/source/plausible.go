@@ -179,18 +179,19 @@ func (s *Source) checkForMasks(ctx context.Context, o Options) error {
 	tried := subset.Spread(slices.Sorted(maps.Keys(byKey)), sample)
 	for _, k := range tried {
 		group := slices.SortedStableFunc(slices.Values(byKey[k]), func(a, b Image) int { return cmp.Compare(a.size, b.size) })
-		if len(group) > 1 && (group[0].size <= largestLossy || !lossyName.MatchString(group[0].path)) && masksPhoto(ctx, group[0], group[len(group)-1]) {
+		if len(group) > 1 && (group[0].size <= largestLossy || !annotation.Lossy(group[0].path)) && masksPhoto(ctx, group[0], group[len(group)-1]) {
 			found = append(found, fmt.Sprintf("%s of %s", group[0].path, group[len(group)-1].path))
 		}
 	}
 	if len(found) < 2 || 2*len(found) < len(tried) {
 		return nil
 	}
-	return fmt.Errorf("some of the images look like masks of the others, such as %s; to learn them, name each mask after its image, in a folder called masks "+
-		"or one that you pass to --labels, and use --task masks", found[0])
+	advice := "name each mask after its image, in a folder called masks or one that you pass to --labels"
+	if !o.kind().Located {
+		advice += ", and use --task masks"
+	}
+	return fmt.Errorf("some of the images look like masks of the others, such as %s; to learn them, %s", found[0], advice)
 }
-
-var lossyName = regexp.MustCompile(`(?i)\.(jpe?g|webp|heic|avif)$`)
 
 func masksPhoto(ctx context.Context, mask, photo Image) bool {
 	a, err := mask.Read(ctx)

@@ -70,6 +70,12 @@ func TestFolderWithoutClasses(t *testing.T) {
 	refused("classes without folders", "not in class folders", "cat", "dog")
 	testfile.Write(t, filepath.Join(root, "folder", "x.png"), grey(t, 1, 1))
 	refused("images in folders and outside", "move one")
+	for i := range 11 {
+		testfile.Write(t, filepath.Join(root, "other", fmt.Sprintf("%d.png", i)), grey(t, 1, 1))
+	}
+	if got, s := found(t, root); len(got) != 12 || len(s.Refused) != 3 {
+		t.Errorf("a few images outside: %q, without %v", got, s.Refused)
+	}
 }
 
 func TestSourceErrors(t *testing.T) {

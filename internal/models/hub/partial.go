@@ -73,6 +73,7 @@ func (s *Snapshot) resume(m metadata) (string, error) {
 // Stored is a model in the shared cache that Pupil has used.
 type Stored struct {
 	Folder     string
+	Linked     []string // paths of its files among the blobs that all models share
 	Unfinished []string // paths of Pupil's partial downloads
 	Busy       bool     // one of them may still be running
 }
@@ -83,6 +84,15 @@ func (c *Client) Stored() (all []Stored) {
 	for _, model := range used {
 		repo := newCache(c, strings.TrimPrefix(model.Name(), "models--"))
 		s := Stored{Folder: repo.shared}
+		blobs, _ := os.ReadDir(filepath.Join(s.Folder, "blobs"))
+		for _, blob := range blobs {
+			if blob.Type()&os.ModeSymlink == 0 {
+				continue
+			}
+			if path, err := filepath.EvalSymlinks(filepath.Join(s.Folder, "blobs", blob.Name())); err == nil {
+				s.Linked = append(s.Linked, path)
+			}
+		}
 		for _, p := range repo.partials("") {
 			if etag, _, ours := strings.Cut(p.Name(), ownMark); ours {
 				s.Unfinished = append(s.Unfinished, p.path)

@@ -183,20 +183,31 @@ func (m *Match) findClassifier(local Shapes, v variant, n naming) bool {
 		m.Strange = nil
 		for _, name := range slices.Sorted(maps.Keys(local)) {
 			behind := n.library == Sequential && behindResNet.MatchString(name)
-			if layer, ok := strings.CutSuffix(name, ".weight"); ok && (heads.MatchString(name) || behind || slices.Contains(layers, layer)) {
+			if layer, ok := weightOf(name); ok && (heads.MatchString(name) || behind || slices.Contains(layers, layer)) {
 				m.Strange = append(m.Strange, layer)
 			}
 		}
 		if given := m.Strange; len(layers) == 1 && len(given) == 1 && len(local[given[0]+".weight"]) == 2 && heads.MatchString(given[0]+".") {
 			m.Modules, layers = map[string]string{layers[0]: given[0]}, given // whatever its name is
 		}
-		if slices.Equal(slices.Sorted(slices.Values(layers)), m.Strange) {
+		plain := !slices.ContainsFunc(m.Strange, func(layer string) bool { return local[layer+".weight"] == nil })
+		if plain && slices.Equal(slices.Sorted(slices.Values(layers)), m.Strange) {
 			m.Outputs, m.Hidden = dimension(local[layers[0]+".weight"], 0), c.Hidden*dimension(local[layers[len(layers)-1]+".weight"], 0)
 			m.Strange = nil
 			break
 		}
 	}
 	return true
+}
+
+// weightOf returns the layer that a tensor is the weight of. With a weight norm, that is its direction, under PyTorch's old or new name.
+func weightOf(tensor string) (layer string, ok bool) {
+	for _, ending := range []string{".weight", ".weight_v", ".parametrizations.weight.original1"} {
+		if layer, ok = strings.CutSuffix(tensor, ending); ok {
+			break
+		}
+	}
+	return layer, ok
 }
 
 // compare counts the tensors that a variant and a file have in common. If all match, it sets Modules. Otherwise the error names a tensor that differs.
@@ -247,7 +258,9 @@ func pointwise(shape []int) []int {
 func moduleOf(tensor string) string { return tensor[:max(0, strings.LastIndex(tensor, "."))] }
 
 // IsStrange reports whether a tensor, by its local name, is one of a Strange layer.
-func (m *Match) IsStrange(name string) bool { return slices.Contains(m.Strange, moduleOf(name)) }
+func (m *Match) IsStrange(name string) bool {
+	return slices.Contains(m.Strange, strings.TrimSuffix(moduleOf(name), ".parametrizations.weight"))
+}
 
 // Rename returns Pupil's name and shape of a tensor, from its local name.
 func (m *Match) Rename(name string, shape []int) (string, []int) {

@@ -171,7 +171,7 @@ func (s *scope) checkOperators(outputs []string) error {
 	if len(unknown) == 0 {
 		return nil
 	}
-	list, advice := slices.Sorted(maps.Keys(unknown)), "Pupil reads convolutional networks from ONNX, and vision transformers from their original weights"
+	list, advice := slices.Sorted(maps.Keys(unknown)), "Pupil reads convolutional networks from ONNX, and only the vision transformers in docs/teachers.md from their original weights"
 	if slices.ContainsFunc(list, func(name string) bool { return strings.Contains(strings.ToLower(name), "quantize") }) {
 		advice = "the file is quantized, so give its version in floating point, which Pupil can quantize itself"
 	}

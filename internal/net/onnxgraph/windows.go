@@ -200,7 +200,7 @@ func (n node) matMul() *tensor {
 	if n.attends && n.in(1).computed {
 		return n.matrices(n.computed(0), n.in(1))
 	}
-	n.require(!n.in(1).computed, "it multiplies two computed tensors, as attention does; Pupil reads vision transformers only from their original weights")
+	n.require(!n.in(1).computed, "it multiplies two computed tensors, as attention does; Pupil reads only the vision transformers in docs/teachers.md, from their original weights")
 	return n.dense(n.computed(0), n.constant(1), false)
 }
 
