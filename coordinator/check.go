@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"pupil/coordinator/check"
+	"pupil/internal/app/inference"
 	"pupil/internal/base/disk"
 	"pupil/internal/base/interrupt"
 	"pupil/internal/base/plain"
@@ -89,7 +90,7 @@ func (c *checking) validate() (err error) {
 	if c.page != "" && (!slices.Contains([]string{".html", ".htm"}, strings.ToLower(filepath.Ext(c.page))) || err != nil || !folder.IsDir()) {
 		return config.Usagef("--html is %q; give a name that ends in .html, in a folder that exists", c.page)
 	}
-	return nil
+	return inference.CheckRewritable("--html", c.page, inference.IsReport)
 }
 
 func (c *checking) run(cmd *cobra.Command) error {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"pupil/internal/app/inference"
 	"pupil/internal/base/disk"
 	"pupil/internal/base/plain"
 	"pupil/internal/cli/config"
@@ -76,6 +77,9 @@ func importCommand() *cobra.Command {
 }
 
 func importData(cmd *cobra.Command, source, dest string, f importFlags) error {
+	if err := inference.CheckRewritable("--refused", f.refused, func(start []byte) bool { return strings.HasPrefix(string(start), `{"origin":`) }); err != nil {
+		return err
+	}
 	if f.side != 0 && f.side < 28 {
 		return config.Usagef("--side is %d; it must be at least 28, the smallest input size", f.side)
 	}

@@ -13,6 +13,7 @@ import (
 
 	"pupil/augment"
 	"pupil/augment/sheet"
+	"pupil/internal/app/inference"
 	"pupil/internal/base/disk"
 	"pupil/internal/cli/config"
 	"pupil/internal/data/classname"
@@ -34,6 +35,9 @@ func inspectDataCommand() *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if images < 1 || images > 512 {
 				return config.Usagef("--images is %d; it must be 1 to 512", images)
+			}
+			if err := inference.CheckRewritable("--sheet", out, sheet.Is); err != nil {
+				return err
 			}
 			d, s, err := survey(cmd, args[0], false)
 			if err != nil {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -87,7 +88,7 @@ func (j *evalRequest) run(cmd *cobra.Command, from string) error {
 	if j.html != "" && !inference.IsFolder(filepath.Dir(j.html)) {
 		return config.Usagef("--html is %q, but the folder %s does not exist; create it, or choose another", j.html, filepath.Dir(j.html))
 	}
-	if err := j.checkBest(); err != nil {
+	if err := cmp.Or(j.checkBest(), inference.CheckRewritable("--html", j.html, inference.IsReport)); err != nil {
 		return err
 	}
 	cmd.SetContext(j.life(cmd.Context(), cmd))

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"pupil/augment/sheet"
 	"pupil/coordinator/job"
 	"pupil/internal/app/extract"
 	"pupil/internal/app/inference"
@@ -62,6 +64,9 @@ func (p *previewRequest) load(file string) (*job.Spec, error) {
 		return nil, config.Usagef("--trial and --sheet cannot be used together, since a trial labels no images")
 	case !(p.minutes >= 0 && p.minutes < 1e6):
 		return nil, config.Usagef("--minutes is %v; give 0 or more", p.minutes)
+	}
+	if err := cmp.Or(inference.CheckRewritable("--sheet", p.sheet, sheet.Is), inference.CheckRewritable("--features", p.features, table.Is)); err != nil {
+		return nil, err
 	}
 	spec, err := job.LoadWith(file, p.overrides)
 	if err != nil {

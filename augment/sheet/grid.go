@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"image"
 	"image/draw"
-	"image/png"
 	"io"
 
 	"pupil/augment"
@@ -44,5 +43,5 @@ func WriteGrid(w io.Writer, cells []Cell) error {
 		write(m, c.Name, x, y, cell)
 		place(m, image.Rect(x, y+textHeight, x+cell, y+textHeight+cell), c.Image)
 	}
-	return png.Encode(w, m)
+	return encode(w, m)
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"image"
 	"image/color"
-	"image/png"
 	"io"
 
 	"golang.org/x/image/draw"
@@ -77,7 +76,7 @@ func Write(w io.Writer, rows []Row) error {
 	if err != nil {
 		return err
 	}
-	if err := png.Encode(w, m); err != nil {
+	if err := encode(w, m); err != nil {
 		return fmt.Errorf("contact sheet: %w", err)
 	}
 	return nil

@@ -11,6 +11,7 @@ import (
 
 	"pupil/augment/sheet"
 	"pupil/coordinator/job"
+	"pupil/internal/app/inference"
 	"pupil/internal/base/disk"
 	"pupil/internal/base/plural"
 	"pupil/internal/cli/config"
@@ -93,5 +94,5 @@ func checkSheet(out string, images, views int) error {
 	case views < 1 || views > mostViews:
 		return fmt.Errorf("--views is %d; give 1 to %d", views, mostViews)
 	}
-	return nil
+	return inference.CheckRewritable("--out", out, sheet.Is)
 }
