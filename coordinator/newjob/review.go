@@ -48,7 +48,7 @@ func (p planner) review(ctx context.Context, d draft) (*check.Result, error) {
 func (p planner) reviewer(ctx context.Context, d draft) (teaching, error) {
 	const share, faster = 0.06, 5 // of the minutes, and how many times as fast as the default teacher the default student is
 	s, start, speed := d.survey, d.student.start, p.executor.speed()
-	drawn := s.autoSplit && s.update == nil && d.split.test.images > 0 && s.grouping == "" && d.traits().Raced
+	drawn := s.autoSplit && s.update == nil && s.holdOut >= 0 && s.grouping == "" && d.traits().Raced
 	if d.teacher.model != nil || !drawn || start == nil || !start.Stock || speed.uploads || speed.deferred {
 		return d.teacher, nil
 	}
