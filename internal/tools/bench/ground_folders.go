@@ -67,7 +67,7 @@ func (c cut) link(from, to string) error {
 		}
 		for _, file := range c.choose(files) {
 			name := file.Name()
-			if c.Unlabelled { // a name might tell the class
+			if c.Unlabelled || c.As != "" { // a name might tell the class, or be taken in another
 				name = checksum(class.Name(), name) + filepath.Ext(name)
 			}
 			if err := os.Symlink(filepath.Join(from, class.Name(), file.Name()), filepath.Join(folder, name)); err != nil {
