@@ -47,8 +47,8 @@ func initCommand() *cobra.Command {
 			"IMAGES can have one folder per class, a label file such as labelling tools export, or class names in the file\n" +
 			"names. Init prints the layout that it detected, and a summary of what `coordinator check` would find. If the\n" +
 			"labels give an image several tags, a number, a mask or boxes, the student learns these; --task makes the choice.\n\n" +
-			"Some images of each class are held out to measure accuracy and to set thresholds. Like your own val and test\n" +
-			"splits, they are never trained on. A series of the same scene is never split, and only held out if\n" +
+			"Some images of each class are held out to measure accuracy and to set thresholds. Only small classes learn them\n" +
+			"at the end, and your own val and test splits are never trained on. A series of the same scene is never split, and only held out if\n" +
 			"one like it stays. Augmented copies of a photo stay together too. With few labels, accuracy is\n" +
 			"cross-validated, and some unlabelled images are held out to compare the student with its teacher.\n\n" +
 			"The teacher and a pretrained student are downloaded from the Hugging Face hub. The teacher gets at most\n" +

@@ -116,6 +116,9 @@ func briefScores(s *local.Summary) (text string) {
 	var parts []string
 	if c.Accuracy != nil {
 		parts = append(parts, "on "+count(c.Images, "held-out image")+inGroups(c.Groups)+fromHome(s))
+		if c.MeasuredStep > 0 {
+			parts[0] += ", before it learned them too"
+		}
 	}
 	if b := c.SideMean(); b != nil {
 		parts = append(parts, fmt.Sprintf("%.0f%% as a mean over classes", 100**b.Mean))

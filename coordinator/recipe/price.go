@@ -104,9 +104,15 @@ func (r *Recipe) Deadline(end time.Time) *deadline.Plan {
 	return d
 }
 
-// refits reports whether the last steps learn the held-out images. No job does that unasked, since its figures and thresholds would be those of other
-// weights than it delivers.
-func (w Requirements) refits() bool { return w.Drawn != "" && w.Overrides.Refits() }
+// refits reports whether the last steps learn the held-out images.
+func (w Requirements) refits() bool { return w.Drawn != "" && (w.Overrides.Refits() || w.refitPays()) }
+
+// refitPays reports whether the classes are so small that the student cannot do without their held-out images. Any other job delivers the weights that it
+// has measured, and so does one whose scores choose among several models.
+func (w Requirements) refitPays() bool {
+	p := w.Pictures
+	return w.Task == "" && w.Best.Model == "" && p.Held >= threshold.RefitHeld && p.labelled()+p.Held <= threshold.RefitLabels*len(p.Classes)
+}
 
 // hurried reports whether the deadline is so near that checkpoints and baselines would cost accuracy.
 func (w Requirements) hurried() bool { return w.Left != nil && w.Minutes < threshold.HurriedMinutes }

@@ -63,6 +63,7 @@ func (r *Recipe) writeDataset() {
 	f.add("dataset.assisted", w.Assisted, "some labels are accepted guesses, so the labels are not cross-validated")
 	f.add("dataset.sites", w.Sites, "where the student will be used; some of the images are from there")
 	f.add("dataset.faces", w.Faces, "they are faces, aligned for the teacher; the student remembers how")
+	f.add("dataset.refit", w.Drawn != "" && w.refitPays(), "the classes are small, so the last steps learn these images too, once they have measured the student")
 	f.add("dataset.refit_sha256", w.Drawn, "their checksum: any other test set has no part in the training")
 }
 

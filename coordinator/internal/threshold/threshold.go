@@ -48,6 +48,8 @@ const (
 	Uneven = 1.5 // The prior gained three to four points of mean recall over weights, on three skewed sets.
 	// The ratios beyond which an older cluster weights rare classes more, and from which it weights all classes alike.
 	SomeSkew, GreatSkew = 3, 5
+	// The labels of each class up to which the last steps learn the held-out images too, and how many of those it takes.
+	RefitLabels, RefitHeld = 30, 30 // That gained 3 points on the cars, the groceries and the waste, and nothing on average with more labels or fewer images.
 	// The held-out images from which a run may end early.
 	TrendImages = 100
 	// The labelled images of a site that are held out, at most. At least half of them are learned.

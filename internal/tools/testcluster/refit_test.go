@@ -13,7 +13,7 @@ import (
 	"pupil/internal/tools/testfile"
 )
 
-// TestRefit: with dataset.refit, the student learns the images that init held out, and no others. They measure only a network that has not seen them.
+// TestRefit: where classes are small, the student learns the images that init held out, and no others. They measure only a network that has not seen them.
 func TestRefit(t *testing.T) {
 	t.Parallel()
 	folder, programs := clothes(t, 30), testcluster.Build(t)
@@ -33,9 +33,9 @@ func TestRefit(t *testing.T) {
 	}
 	const (
 		initJob = "init --minutes 0.1 --teacher none few/train "
-		run     = "run job/job.yaml --set steps=40 --set student.width=0.25 --set checkpoint.every=6 --set dataset.refit=true --storage "
+		run     = "run job/job.yaml --set steps=40 --set student.width=0.25 --set checkpoint.every=6 --storage "
 	)
-	expect(t, do(programs.Coordinator, initJob+"job --start-from none"), "239 images for training", "61 held out for validation\n")
+	expect(t, do(programs.Coordinator, initJob+"job --start-from none"), "239 images for training", "61 held out for validation, and learned in the last steps")
 	expect(t, do(programs.Coordinator, run+"one --workers 1"), "the student after step 32", "on 61 images")
 	expect(t, do(programs.Coordinator, "audit --folder one --json"), `"exactly_once": true`, `"epochs": 4,`, `"refit_epochs": 2,`, `"held_out": 61,`)
 	expect(t, do(programs.Worker, "classify one/student job/test"), "no score, because the model has learned 61 images")
@@ -44,7 +44,7 @@ func TestRefit(t *testing.T) {
 	testfile.Read(t, at("one/student/sites.safetensors"))
 	expect(t, do(programs.Worker, "predict one/student few/test --min-precision 0.1"), "of 61 answers were that sure")
 
-	do(programs.Coordinator, strings.Replace(run, "--set dataset.refit=true", "", 1)+"plain --set steps=32")
+	do(programs.Coordinator, run+"plain --set dataset.refit=false --set steps=32")
 	if !same("one/measured", "plain/student") || same("one/measured", "one/student") {
 		t.Error("the measured network is not that of the same steps without held-out images, or the refit has changed nothing")
 	}
