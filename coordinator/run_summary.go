@@ -55,9 +55,9 @@ func printSummary(w io.Writer, s *local.Summary, file string, set []string) erro
 			if !strings.Contains(s.Folder, "://") {
 				text += "Add images or classes:\n  coordinator update " + local.Quote(s.Folder) + " IMAGES\n"
 			}
-			if file != "" && s.PlannedSteps == 0 && tasks.Traits(s.Task).ByClass && worthContinuing(s.Verdict) {
+			if file != "" && s.PlannedSteps == 0 && s.Classifier != nil && worthContinuing(s.Verdict) {
 				start := s.Student
-				if s.Classifier != nil && s.Classifier.MeasuredStep > 0 { // which the held-out images can still measure
+				if s.Classifier.MeasuredStep > 0 { // which the held-out images can still measure
 					start = strings.TrimSuffix(start, wire.StudentFolder) + refit.Folder
 				}
 				text += "Train it further:\n  " + jobCommand("run", file, append(slices.Clone(set), "student.init="+start)) + "\n"

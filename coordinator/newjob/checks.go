@@ -11,7 +11,6 @@ import (
 	"pupil/coordinator/internal/intent"
 	"pupil/coordinator/job"
 	"pupil/coordinator/recipe"
-	"pupil/internal/app/shrinker"
 	"pupil/internal/base/plural"
 	"pupil/internal/base/system"
 	"pupil/internal/base/usage"
@@ -233,13 +232,13 @@ func (f finished) checkCost(ctx context.Context) error {
 
 // adviseSmaller names the flags that give a smaller student when they are added to the user's own.
 func (f finished) adviseSmaller(ctx context.Context) string {
-	alone := !f.Faces && !f.Small && f.Start == "" && f.Best == "" && f.Classes == nil && f.survey.task == "" && len(f.Sites) == 0 && f.Update == nil
+	alone := !f.Faces && !f.Small && f.Start == "" && f.Best == "" && f.Classes == nil && f.split.targets == 0 && len(f.Sites) == 0 && f.Update == nil
 	if t := f.teacher.model; alone && t.Patch == 0 {
-		if n, err := shrinker.Open(ctx, f.work.place(t)); err == nil && n.Task() == "" {
+		if _, err := f.openShrinkable(ctx, t); err == nil {
 			return "--shrink 0.5, which cuts the teacher itself"
 		}
 	}
-	if f.traits().Dense && !f.traits().Detected {
+	if f.split.targets > 0 { // with which --max-mb may not apply
 		return "--small"
 	}
 	return "--small or --max-mb"

@@ -67,12 +67,9 @@ func (v *surveyor) openUncut(ctx context.Context) error {
 	if teacher == nil || v.file != nil {
 		return errors.New("--teacher must be a network")
 	}
-	n, err := shrinker.Open(ctx, v.work.place(teacher))
+	n, err := v.openShrinkable(ctx, teacher)
 	if err != nil {
 		return err
-	}
-	if n.Task() != "" {
-		return fmt.Errorf("the teacher's task is %s, but only classifiers and feature extractors can be shrunk", n.Task())
 	}
 	for _, note := range n.Notes() {
 		v.warn("--teacher: %s", note)
@@ -273,4 +270,13 @@ func (p planner) cutToBudget(ctx context.Context, d draft) (*recipe.Model, error
 		p.notice(fmt.Sprintf("an ESP32-S3 would need %d kB of RAM; for that chip, add --chip %s", (fitted.ESP32S3RAM+999)/1000, shrinker.ESP32S3))
 	}
 	return start, nil
+}
+
+// openShrinkable opens a teacher to cut, or says why it cannot be.
+func (p planner) openShrinkable(ctx context.Context, teacher *recipe.Model) (*shrinker.Network, error) {
+	n, err := shrinker.Open(ctx, p.work.place(teacher))
+	if err == nil && n.Task() != "" {
+		return nil, fmt.Errorf("the teacher's task is %s, but only classifiers and feature extractors can be shrunk", n.Task())
+	}
+	return n, err
 }

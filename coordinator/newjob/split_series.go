@@ -13,7 +13,7 @@ import (
 // the same ones is not known, so the student is measured on both kinds. Groups and video clips are no guess.
 func (c *selection) holdOutFamiliar(s *survey) {
 	const part, most = 10, 80
-	if s.update != nil || s.holdOut > 0 || !s.traits().ByClass || c.train.Grouped() || len(c.held.Images) < grouping.LeastMeasured {
+	if s.update != nil || s.holdOut > 0 || c.train.Grouped() || len(c.held.Images) < grouping.LeastMeasured {
 		return
 	}
 	type identity struct {
@@ -27,7 +27,7 @@ func (c *selection) holdOutFamiliar(s *survey) {
 	sum := func(image dataset.Image) string { return sums[identity{image.Label, image.Name}] }
 	byClass, serial := make([][]dataset.Image, len(c.train.Classes)), 0
 	for _, image := range c.train.Images {
-		if s.serial[sum(image)] && !s.learned[sum(image)] && !s.inspection.Seen[sum(image)] && video.Clip(image.Name) == image.Name {
+		if image.Label >= 0 && s.serial[sum(image)] && !s.learned[sum(image)] && !s.inspection.Seen[sum(image)] && video.Clip(image.Name) == image.Name {
 			byClass[image.Label], serial = append(byClass[image.Label], image), serial+1
 		}
 	}

@@ -48,10 +48,11 @@ func (e *evaluation) conclude(ctx context.Context, m *Model, present *Classifier
 		return err
 	}
 	recalls := e.recalls(test.Labels, guesses)
-	if w.ByClass, err = e.byClass(ctx, recalls, score.Effect); err != nil {
+	byClass, err := e.byClass(ctx, recalls, score.Effect)
+	if err != nil {
 		return err
 	}
-	if w.Images = len(test.Labels); w.Images > 0 {
+	if w.Images, w.ByClass = len(test.Labels), byClass; w.Images > 0 {
 		w.Accuracy, w.Margin, w.Guessing = &score.Value, score.Margin, new(mostFrequent(test.Labels))
 		w.Groups, w.Worst, f.Effect = score.Groups, verdict.Worst(recalls), score.Effect
 		if n := e.plan.Teacher.Test; n > 0 && n < e.test.Count() && (e.untrained != nil || e.teacher != nil) {
@@ -63,8 +64,8 @@ func (e *evaluation) conclude(ctx context.Context, m *Model, present *Classifier
 		if c.Own() && r.Accuracy != nil { // which was measured without the bias
 			r.Accuracy = w.Accuracy
 		}
-		if b := w.ByClass; b != nil && b.Leads {
-			b.Teacher, f.Worth = e.teacherRecall, frequency.Worth(test.Labels)
+		if w.MeanLeads() {
+			byClass.Teacher, f.Worth = e.teacherRecall, frequency.Worth(test.Labels)
 		}
 	}
 	if w.Familiar, err = e.scoreFamiliar(ctx, m, c, w.MeanLeads()); err != nil {

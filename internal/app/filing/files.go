@@ -2,10 +2,10 @@ package filing
 
 import (
 	"context"
-	"crypto/rand"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -67,7 +67,7 @@ func (s *Sorter) put(ctx context.Context, from, to string, link bool) error {
 	if err != nil {
 		return err
 	}
-	draft, mode := filepath.Join(s.work, "clone-"+rand.Text()), info.Mode().Perm()|0o200
+	draft, mode := filepath.Join(s.work, fmt.Sprintf("clone-%x", sha256.Sum256([]byte(to)))), info.Mode().Perm()|0o200
 	if system.Clone(from, draft) == nil {
 		err = os.Chmod(draft, mode)
 	} else {

@@ -111,7 +111,7 @@ func TestSharedBlobsCount(t *testing.T) {
 	testfile.Write(t, filepath.Join(own, "config"), []byte("{}"))
 	testfile.Write(t, filepath.Join(home, "pupil", "hub", "models--a--b", "main.json"), []byte("{}"))
 	if err := os.Symlink(blob, filepath.Join(own, "weights")); err != nil {
-		t.Skip(err)
+		t.Fatal(err)
 	}
 	if items, freed := free(t, home, 0); freed != 0 || len(items) != 1 || items[0].Bytes < 70_000 || !items[0].Linked {
 		t.Errorf("%d bytes were freed of %+v", freed, items)

@@ -69,14 +69,14 @@ func TestTheRowsOfTheGround(t *testing.T) {
 		{situation: update, Way: byDefault, Score: 80, Worst: 60, Recalls: map[string]float64{"old": 60, "new": 100}, Teacher: "dinov2"},
 		{situation: update, Way: oldStudent, Score: 45, Recalls: map[string]float64{"old": 90, "new": 0}},
 		{situation: update, Way: "fresh run", Score: 83, Recalls: map[string]float64{"old": 70, "new": 96}},
-		{situation: cats, Way: byDefault, Score: 90, Worst: 70, Range: []float64{92, 99}},
+		{situation: cats, Way: byDefault, Score: 90, Worst: 70, Range: []float64{92, 99}, Missed: 2},
 		{situation: cats, Way: byDefault, Seed: 1, Score: 92, Worst: 80},
 		{situation: cats, Way: "no teacher", Score: 89},
 		{situation: situation{Kind: "only a way"}, Way: "no teacher", Score: 50},
 	}
 	got := all.runTable() + all.regrets()
 	for _, want := range []string{
-		"| all labels: cats | none | 91.0 (2 seeds) | 75 | 92 to 99, **missed** | 89.0, no teacher | 0.0 |\n| **kept apart** |",
+		"| all labels: cats | none | 91.0 (2 seeds) | 75 | 92 to 99, **missed by 2** | 89.0, no teacher | 0.0 |\n| **kept apart** |",
 		"| update: a new class | DINOv2 | 80.0 | 60; an old one loses 10 | | 83.0, fresh run | 3.0 |\n| situations",
 		"| used for tuning | 1 | 0.00 | 0 |",
 		"| kept apart | 1 | 3.00 | 1 | 3.0 (update: a new class) |",
