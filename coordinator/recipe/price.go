@@ -111,7 +111,8 @@ func (w Requirements) refits() bool { return w.Drawn != "" && (w.Overrides.Refit
 // has measured, and so does one whose scores choose among several models.
 func (w Requirements) refitPays() bool {
 	p := w.Pictures
-	return p.Targets == 0 && w.Best.Model == "" && p.Held >= threshold.RefitHeld && p.labelled()+p.Held <= threshold.RefitLabels*len(p.Classes)
+	byClass := p.Targets == 0 && p.labelled() > 0
+	return byClass && w.Best.Model == "" && p.Held >= threshold.RefitHeld && p.labelled()+p.Held <= threshold.RefitLabels*len(p.Classes)
 }
 
 // hurried reports whether the deadline is so near that checkpoints and baselines would cost accuracy.

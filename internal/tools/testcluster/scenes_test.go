@@ -86,7 +86,7 @@ func TestBoxesFromYOLOX(t *testing.T) {
 	expect(t, string(testfile.Read(t, filepath.Join(folder, "next", "job", "job.yaml"))), `(?s)yolox_nano.*resize: 64.*continues: true.*close_up: 0.15`)
 
 	// Training that ruins a start which knows the classes leaves that start, with any workers.
-	runIn(t, folder, programs.Coordinator, "init more/few further --minutes 0.1 --hold-out 0.25 --start-from one/measured --teacher none --set student.resize=64")
+	runIn(t, folder, programs.Coordinator, "init more/few further --minutes 0.1 --hold-out 0.25 --start-from one/student --teacher none --set student.resize=64")
 	ruin := func(storage, flags string) (s local.Summary) {
 		const args = "run further/job.yaml --json --set steps=80 --set checkpoint.every=70 --set lanes=2 --set student.size=64 --set optimizer.weight_decay=400"
 		testfile.JSON(t, runIn(t, folder, programs.Coordinator, args+" --set optimizer.learning_rate=0.001 --storage kept-"+storage+" "+flags), &s)
@@ -94,7 +94,7 @@ func TestBoxesFromYOLOX(t *testing.T) {
 	}
 	kept := ruin("one", "--workers 1")
 	expect(t, strings.Join(kept.Verdict.Caveats, " "), `Training lowered the score by \d+`)
-	if got, want := best(kept.Student, "disc"), best("one/measured", "disc"); got != want {
+	if got, want := best(kept.Student, "disc"), best("one/student", "disc"); got != want {
 		t.Errorf("the best box has %s, and in the start %s", got, want)
 	}
 	runIn(t, folder, programs.Worker, "verify kept-one")

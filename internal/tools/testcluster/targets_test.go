@@ -26,7 +26,7 @@ func TestTagsAndNumbers(t *testing.T) {
 		made := do(programs.Coordinator, "init few/train "+c.task+" --minutes 0.1 --unlabelled many --start-from none --teacher "+teacher+" "+c.flags)
 		expect(t, string(made), "--task "+c.task+`\); \d+ held out`)
 		run := func(storage, flags string) (s local.Summary) {
-			args := "run " + c.task + "/job.yaml --json --set steps=80 --set student.width=0.25 --set checkpoint.every=70 --storage " + c.task + "/" + storage
+			args := "run " + c.task + "/job.yaml --json --set steps=80 --set student.width=0.25 --set checkpoint.every=70 --set dataset.refit=true --storage " + c.task + "/" + storage
 			testfile.JSON(t, do(programs.Coordinator, args+" "+flags), &s)
 			return s
 		}
