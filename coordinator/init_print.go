@@ -133,7 +133,7 @@ func printMeasure(w io.Writer, r *newjob.Result) {
 	}
 	switch {
 	case r.Leaked > 0 && r.HeldOut-r.Leaked >= grouping.LeastMeasured:
-		fmt.Fprintf(w, "\nthe score leaves out %s of the same scenes as some in training", count(r.Leaked, "held-out image"))
+		fmt.Fprintf(w, "\n%s of the same scenes as some in training", count(r.Leaked, "held-out image")+plural.Word(r.Leaked, " is", " are"))
 	case r.InSeries && r.Leaked > 0:
 		fmt.Fprintf(w, "\nthe images come in series, and the series of at least %s also appear in training: expect lower accuracy on new scenes", count(r.Leaked, "held-out image"))
 	case r.Leaked > 0:

@@ -1,6 +1,7 @@
 package student
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -49,6 +50,7 @@ func (e *evaluation) findGroups(ctx context.Context) error {
 
 // setFamiliarAside takes the held-out images of learned series and groups out of all scores, if enough others remain. groups may be nil.
 func (e *evaluation) setFamiliarAside(ctx context.Context, sums, groups []string) error {
+	const leastGroups = 4 // fewer could all be of one class, and would set poor thresholds
 	trained, err := e.job.Data.Groups(ctx)
 	if err != nil {
 		return err
@@ -63,13 +65,19 @@ func (e *evaluation) setFamiliarAside(ctx context.Context, sums, groups []string
 		}
 	}
 	aside := slices.DeleteFunc(e.numbered(subset.Without(familiar, nil)), func(i int) bool { return !e.atHome(i) })
-	if e.homeImages()-e.known-len(aside) < grouping.LeastMeasured {
+	slices.Sort(aside)
+	var others []string // the group of each, or else its own sum
+	for sum, i := range e.numbers {
+		if _, isAside := slices.BinarySearch(aside, i); !isAside && e.atHome(i) {
+			others = append(others, cmp.Or(e.groups[sum], sum))
+		}
+	}
+	if len(others) < grouping.LeastMeasured || len(subset.Without(others, nil)) < leastGroups {
 		return nil
 	}
 	for _, i := range aside {
 		e.seen[sums[i]] = true
 	}
-	slices.Sort(aside)
 	e.setAside, e.review.Leaked, e.review.Shared = aside, 0, 0
 	return nil
 }

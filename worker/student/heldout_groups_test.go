@@ -59,6 +59,11 @@ func TestNewAndLearnedSeriesAreScoredApart(t *testing.T) {
 		t.Errorf("in %d series the range is %+v, and for single images %+v", grouped.Groups, grouped.Range, c.Range)
 	}
 
+	review.Series = [][]string{sums[:48]}
+	if one := evaluate(review).Classifier; one.Images != 78 {
+		t.Errorf("with only one new series, %d images count", one.Images)
+	}
+
 	review.Leaked, review.Familiar = 66, sums[12:]
 	if same := evaluate(review).Classifier; same.Images != 78 || !same.Range.SameScenes {
 		t.Errorf("with only 12 images of new series: %+v, %+v", same, same.Range)

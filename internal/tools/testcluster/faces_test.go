@@ -120,7 +120,7 @@ func TestSplitsInABucket(t *testing.T) {
 		t.Errorf("the cluster keeps:\n%s", kept)
 	}
 	for out, images := range map[string]string{folder + "/bucket": photos, folder + "/local": folder + "/photos"} {
-		if s := train(images, out, "--teacher", "none"); s.Classifier == nil || s.Classifier.Images != 12 {
+		if s := train(images, out, "--teacher", "none"); s.Classifier == nil || s.Classifier.Images+s.Verdict.KnownImages != 12 { // some drawn faces are copies
 			t.Errorf("%s: %+v", images, s.Classifier)
 		}
 		expect(t, string(testfile.Read(t, out+"/job/job.yaml")), `(?m)^  validation: \S*val`)

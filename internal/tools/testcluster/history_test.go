@@ -40,7 +40,7 @@ func TestHistory(t *testing.T) {
 		t.Errorf("the next job has lost the seed:\n%s", job)
 	}
 	u.move("remote/student", "downloaded")
-	history("downloaded", 200)
+	history("downloaded", 200-remote.Init.HeldOut)
 	if again := u.do("train few/train again --teacher none --minutes 0.1 --start-from downloaded --set steps=2"); again.Init.HeldOut > 0 {
 		t.Errorf("%d images are held out that an ancestor has learned", again.Init.HeldOut)
 	}

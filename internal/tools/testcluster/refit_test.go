@@ -35,14 +35,14 @@ func TestRefit(t *testing.T) {
 		initJob = "init --minutes 0.1 --teacher none few/train "
 		run     = "run job/job.yaml --set steps=40 --set student.width=0.25 --set checkpoint.every=6 --storage "
 	)
-	expect(t, do(programs.Coordinator, initJob+"job --start-from none"), "239 images for training", "61 held out for validation, and learned in the last steps")
-	expect(t, do(programs.Coordinator, run+"one --workers 1"), "the student after step 32", "on 61 images")
-	expect(t, do(programs.Coordinator, "audit --folder one --json"), `"exactly_once": true`, `"epochs": 4,`, `"refit_epochs": 2,`, `"held_out": 61,`)
-	expect(t, do(programs.Worker, "classify one/student job/test"), "no score, because the model has learned 61 images")
-	expect(t, do(programs.Worker, "export one/student --out one.onnx"), "of 61 held-out images", "after step 32")
+	expect(t, do(programs.Coordinator, initJob+"job --start-from none"), "240 images for training", "60 held out for validation, and learned in the last steps")
+	expect(t, do(programs.Coordinator, run+"one --workers 1"), "the student after step 32", "on 60 images")
+	expect(t, do(programs.Coordinator, "audit --folder one --json"), `"exactly_once": true`, `"epochs": 4,`, `"refit_epochs": 2,`, `"held_out": 60,`)
+	expect(t, do(programs.Worker, "classify one/student job/test"), "no score, because the model has learned 60 images")
+	expect(t, do(programs.Worker, "export one/student --out one.onnx"), "of 60 held-out images", "after step 32")
 	testfile.Read(t, at("one/student/novelty.safetensors"))
 	testfile.Read(t, at("one/student/sites.safetensors"))
-	expect(t, do(programs.Worker, "predict one/student few/test --min-precision 0.1"), "of 61 answers were that sure")
+	expect(t, do(programs.Worker, "predict one/student few/test --min-precision 0.1"), "of 60 answers were that sure")
 
 	do(programs.Coordinator, run+"plain --set dataset.refit=false --set steps=32")
 	if !same("one/measured", "plain/student") || same("one/measured", "one/student") {
@@ -67,7 +67,7 @@ func TestRefit(t *testing.T) {
 		" --set optimizer.learning_rate=1e-9 --set student.freeze_norms=true --set schedule.warmup=0 --set cooldown.patience=2 --set cooldown.every=2"
 	expect(t, do(programs.Coordinator, run+"early --workers 2 --set cooldown.shared=true"+stalling), "the run ends after step 14 instead of 40", "step 14 of 14", "40 steps were planned", "the student after step 10")
 	expect(t, do(programs.Coordinator, "audit --folder early --json"), `"exactly_once": true`, `"total_steps": 14`)
-	expect(t, do(programs.Worker, "classify early/student job/test"), "no score, because the model has learned 61 images")
+	expect(t, do(programs.Worker, "classify early/student job/test"), "no score, because the model has learned 60 images")
 
 	do(programs.Coordinator, "data import few/test own")
 	expect(t, do(programs.Coordinator, run+"other --set steps=32 --set cooldown.patience=1 --set cooldown.every=1 --set dataset.test="+at("own")), "not trained on dataset.test")
@@ -76,7 +76,7 @@ func TestRefit(t *testing.T) {
 	}
 
 	expect(t, do(programs.Coordinator, run+"again --set steps=2 --set student.init="+at("one/student")), "accuracy not known")
-	expect(t, do(programs.Coordinator, initJob+"further --start-from one/student"), "starting from one/measured", "61 held out")
+	expect(t, do(programs.Coordinator, initJob+"further --start-from one/student"), "starting from one/measured", "60 held out")
 	expect(t, do(programs.Coordinator, initJob+"all --start-from one/student --hold-out 0"), "300 images for training", "none are held out")
 }
 

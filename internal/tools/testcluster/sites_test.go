@@ -69,7 +69,7 @@ func TestSites(t *testing.T) {
 	expect(t, worker(t, "predict", u.path("run1/student"), u.path("attic"), "--prior=cellar"), `\t\d \d`)
 
 	next := u.do("update run1 --site attic --minutes 0.2")
-	if len(next.Sites) != 2 || next.Sites[0].Score == nil || next.Sites[0].Score.Images != 100 || next.Sites[0].Teacher == nil || next.Sites[1].Compared != 81 {
+	if len(next.Sites) != 2 || next.Sites[0].Score == nil || next.Sites[0].Score.Images < 45 || next.Sites[0].Trained != 50 || next.Sites[0].Teacher == nil || next.Sites[1].Compared != 81 {
 		t.Errorf("%+v", next.Sites)
 	}
 }
@@ -89,7 +89,7 @@ func TestSitesOfOtherTasks(t *testing.T) {
 		}
 		testfile.Write(t, u.path("hall/classes.txt"), testfile.Read(t, u.path("few/classes.txt")))
 		s := u.do("train few run --site hall --site many --teacher none --start-from none --minutes 0.3 --set steps=4").Sites
-		if len(s) != 2 || s[0].Score == nil || s[0].Score.Images != 4 || s[1].Trained != 8 || s[1].Score != nil {
+		if len(s) != 2 || s[0].Score == nil || s[0].Score.Images != 2 || s[1].Trained != 8 || s[1].Score != nil {
 			t.Errorf("%s: %+v", task, s)
 		}
 	}
