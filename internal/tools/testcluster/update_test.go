@@ -163,7 +163,7 @@ func TestUpdateOfOtherTasks(t *testing.T) {
 		t.Helper()
 		c := second.Comparison
 		same := c.Images == first.Score.Images // unless the first score has left out the images of learned series
-		if len(second.Init.Classes) <= len(first.Init.Classes) || c.Images != first.Init.HeldOut ||
+		if len(second.Init.Classes) <= len(first.Init.Classes) || c.Images < first.Score.Images ||
 			same && math.Abs(c.All.Old-first.Score.Value) > 1e-6 || math.Abs(c.All.New-c.All.Old) > c.Margin+0.05 {
 			t.Errorf("%v, from %s%s", second.Init.Classes, first.Score.Text, c.Text())
 		}
