@@ -20,7 +20,7 @@ func TestSummaryAdvice(t *testing.T) {
 	} {
 		var s local.Summary
 		var out strings.Builder
-		s.Folder, s.Student, s.Verdict = "r", "s", &c.verdict
+		s.Folder, s.Student, s.Verdict, s.Classifier = "r", "s", &c.verdict, &wire.Classifier{}
 		err := printSummary(&out, &s, "a.yaml", []string{"epochs=2"})
 		if text := out.String(); err != nil || !strings.Contains(text, c.says) || strings.Contains(text, "further") != (c.verdict.State == wire.StateLearning) {
 			t.Errorf("%s: %v\n%s", c.verdict.State, err, text)
