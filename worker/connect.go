@@ -1,16 +1,20 @@
 package main
 
 import (
+	"cmp"
 	"context"
+	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"log/slog"
+	"math"
 	"net/http"
 	"net/url"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -18,6 +22,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"pupil/coordinator/wire"
+	"pupil/internal/base/stall"
 	"pupil/internal/certificate"
 	"pupil/internal/charset"
 	"pupil/internal/cli/config"
@@ -28,6 +33,8 @@ type clusterFlags struct {
 	addresses        []string
 	token, tokenFile string
 	files            certificate.Files
+	patience         time.Duration // for a coordinator that is slow; 0: for ever
+	sure             bool          // the addresses are right, or the user has said how long to wait
 
 	learnt atomic.Pointer[[]string] // see current
 }
@@ -73,8 +80,18 @@ func (f *clusterFlags) credential(ctx context.Context, logger *slog.Logger) (tok
 	return strings.TrimSpace(string(charset.Unmark(data))), nil
 }
 
-// patience is how long coordinators are asked that do not answer.
+// patience is how long a request is repeated that may never succeed.
 const patience = 30 * time.Second
+
+// waiting says how long the coordinators are asked for the broker. An address at which nothing listens may be a late coordinator's, or mistyped.
+func (f *clusterFlags) waiting() stall.Patience {
+	const late = 5 * time.Minute
+	all := cmp.Or(f.patience, math.MaxInt64)
+	if f.sure {
+		return stall.Patience{Slow: all, Absent: all, Other: min(all, patience)}
+	}
+	return stall.Patience{Slow: all, Absent: min(all, late), Other: min(all, patience)}
+}
 
 // broker asks the coordinators for the broker until one answers.
 func (f *clusterFlags) broker(ctx context.Context, files *certificate.Source, logger *slog.Logger, worker, session string) (*wire.Broker, error) {
@@ -87,30 +104,24 @@ func (f *clusterFlags) broker(ctx context.Context, files *certificate.Source, lo
 	if err != nil {
 		return nil, err
 	}
-	client := httpClient(files, 5*time.Second)
-	defer client.CloseIdleConnections()
-	ctx, cancel := context.WithTimeout(ctx, patience)
-	defer cancel()
-	for printed := false; ; printed = true {
-		b, err := askAll(ctx, client, f.current(), token, url.Values{"worker": {worker}, "session": {session}})
-		if err == nil || errors.Is(err, errRefused) || errors.Is(err, certificate.ErrOtherAuthority) {
-			return b, err
-		}
-		if !printed {
-			logger.Warn("no coordinator has responded yet; retrying", "for", patience, "err", err)
-		}
-		select {
-		case <-time.After(time.Second / 5):
-		case <-ctx.Done():
-			return nil, err
-		}
+	say := func(err error, left time.Duration) {
+		logger.Warn("no coordinator has responded yet; retrying, but check --coordinator if it should be running", "for", left, "err", err)
 	}
+	base := httpClient(files, 0)
+	defer base.CloseIdleConnections()
+	var b *wire.Broker
+	err = f.waiting().Wait(ctx, say, func(ctx context.Context, silence time.Duration) (done bool, err error) {
+		client := &http.Client{Transport: stall.Transport{Base: base.Transport, Silence: silence}}
+		b, err = askAll(ctx, client, f.current(), token, url.Values{"worker": {worker}, "session": {session}})
+		return err == nil || errors.Is(err, errRefused) || errors.Is(err, errUntrusted) || errors.Is(err, certificate.ErrOtherAuthority), err
+	})
+	return b, err
 }
 
 // httpClient returns a client for the coordinators.
 func httpClient(files *certificate.Source, timeout time.Duration) *http.Client {
 	transport := http.DefaultTransport.(*http.Transport).Clone()
-	transport.Proxy = nil
+	transport.Proxy, transport.TLSHandshakeTimeout = nil, 0 // the client has a limit of its own
 	if files != nil {
 		transport.DialTLSContext = files.DialTLS
 	}
@@ -136,14 +147,17 @@ func askAll(ctx context.Context, client *http.Client, addresses []string, token 
 		}()
 	}
 	var last error
-	foreign := 0
+	foreign, untrusted := 0, 0
 	for range addresses {
 		a := <-heard
 		if a.err == nil {
 			return a.broker, nil
 		}
-		if last == nil || errors.Is(a.err, errRefused) { // one that refuses says more than those that do not answer
+		if last == nil || weight(a.err) > weight(last) {
 			last = a.err
+		}
+		if _, ok := errors.AsType[*tls.CertificateVerificationError](a.err); ok || errors.Is(a.err, http.ErrSchemeMismatch) {
+			untrusted++
 		}
 		if certificate.OtherAuthority(a.err) {
 			foreign++
@@ -152,8 +166,19 @@ func askAll(ctx context.Context, client *http.Client, addresses []string, token 
 	if foreign == len(addresses) {
 		return nil, config.Usage(reinstalled(addresses[0]))
 	}
+	if untrusted == len(addresses) {
+		return nil, fmt.Errorf("%w; %w", last, errUntrusted)
+	}
 	return nil, last
 }
+
+// weight orders failures: a coordinator that refuses says more than one that is slow, and that more than one that is not there.
+func weight(err error) int {
+	return slices.IndexFunc([]error{stall.Err, stall.ErrBusy, errRefused}, func(kind error) bool { return errors.Is(err, kind) })
+}
+
+// errUntrusted says that no coordinator has shown a certificate that holds for its address.
+var errUntrusted = errors.New("check --coordinator and --tls-ca")
 
 // errRefused says that a coordinator will not answer another time either.
 var errRefused = errors.New("the coordinator refused")
@@ -193,9 +218,8 @@ func get(ctx context.Context, client *http.Client, address, path, token string, 
 	}
 	said := struct{ Error string }{strings.TrimSpace(string(data))}
 	_ = json.Unmarshal(data, &said) // else it is a proxy's text
-	switch answer.StatusCode {
-	case http.StatusServiceUnavailable, http.StatusBadGateway, http.StatusGatewayTimeout, http.StatusTooManyRequests, http.StatusRequestTimeout:
-		return fmt.Errorf("%s: %s", answer.Status, said.Error)
+	if stall.Busy(answer.StatusCode) {
+		return fmt.Errorf("%w: %s: %s", stall.ErrBusy, answer.Status, said.Error)
 	}
 	return fmt.Errorf("%w: %s: %s", errRefused, answer.Status, said.Error)
 }

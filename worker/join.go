@@ -113,6 +113,7 @@ func (j *joining) run(cmd *cobra.Command) error {
 	}
 	if len(j.cluster.addresses) > 0 && !cmd.Flags().Changed("nats-url") {
 		c.URL = ""
+		j.cluster.patience, j.cluster.sure = c.Patience, j.member != nil || cmd.Flags().Changed("patience")
 		c.Access = func(ctx context.Context, worker, session string) (*wire.Broker, error) {
 			return j.cluster.broker(ctx, c.TLS, logger, worker, session)
 		}

@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"pupil/internal/base/sleep"
+	"pupil/internal/base/stall"
 	"pupil/internal/certificate"
 	"pupil/internal/data/served"
 )
@@ -374,8 +375,7 @@ func (c *Client) try(ctx context.Context, method, address, path, id string, data
 	if json.Unmarshal(text, e) != nil || e.Text == "" {
 		e.Text = fmt.Sprintf("the coordinator at %s responded with %s: %.200s", address, answer.Status, text)
 		e.Code = Internal
-		switch answer.StatusCode {
-		case http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout, http.StatusTooManyRequests, http.StatusRequestTimeout: // of a proxy
+		if stall.Busy(answer.StatusCode) { // a proxy says so
 			e.Code = NoLeader
 		}
 	}

@@ -17,6 +17,7 @@ import (
 
 	"pupil/internal/base/disk"
 	"pupil/internal/base/sleep"
+	"pupil/internal/base/stall"
 	"pupil/internal/base/system"
 	"pupil/storage"
 	"pupil/storage/location"
@@ -29,7 +30,7 @@ const (
 	Renewal = 3 * time.Second
 
 	lapse    = 10 * time.Second // after which the owner of an unchanged mark counts as gone
-	patience = 3 * time.Second  // with one request to the storage
+	patience = 3 * time.Second  // with a storage that says nothing
 )
 
 // ErrTaken says that another cluster owns a storage.
@@ -54,21 +55,31 @@ type Mark struct {
 	Served    bool                 `json:"served,omitempty"`    // workers may use the storage through the coordinators
 }
 
+// use opens a storage for work, and gives up if it does not answer.
+func use(ctx context.Context, url string, work func(context.Context, storage.Bucket) error) error {
+	err := stall.Within(ctx, patience, func(ctx context.Context) error {
+		b, err := location.Open(ctx, url)
+		if err != nil {
+			return err
+		}
+		return work(ctx, b)
+	})
+	if errors.Is(err, stall.Err) || errors.Is(err, context.DeadlineExceeded) {
+		return fmt.Errorf("%w: %w", storage.ErrUnavailable, err)
+	}
+	return err
+}
+
 // Read returns the mark of a storage. The mark is empty if the file is missing or damaged.
 func Read(ctx context.Context, url string) (m Mark, err error) {
-	ctx, cancel := context.WithTimeout(ctx, patience)
-	defer cancel()
-	b, err := location.Open(ctx, url)
-	if err != nil {
-		return m, err
-	}
-	data, err := storage.ReadAll(ctx, b, File, 1<<20)
-	if errors.Is(err, storage.ErrNotFound) || err == nil && json.Unmarshal(data, &m) != nil {
-		return Mark{}, nil
-	}
-	if errors.Is(err, context.DeadlineExceeded) {
-		return m, fmt.Errorf("%w: %w", storage.ErrUnavailable, err)
-	}
+	err = use(ctx, url, func(ctx context.Context, b storage.Bucket) error {
+		data, err := storage.ReadAll(ctx, b, File, 1<<20)
+		if errors.Is(err, storage.ErrNotFound) || err == nil && json.Unmarshal(data, &m) != nil {
+			m = Mark{}
+			return nil
+		}
+		return err
+	})
 	if m.Storage != "" && m.Storage != url {
 		if m.Originals == nil {
 			m.Originals = map[string]time.Time{}
@@ -149,13 +160,10 @@ func (c *Claim) Renew(ctx context.Context, edit func(*Mark)) error {
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, patience)
-	defer cancel()
-	b, err := location.Open(ctx, c.Storage)
-	if err != nil {
-		return err
-	}
-	if err = storage.WriteAll(ctx, b, File, append(data, '\n')); err == nil {
+	err = use(ctx, c.Storage, func(ctx context.Context, b storage.Bucket) error {
+		return storage.WriteAll(ctx, b, File, append(data, '\n'))
+	})
+	if err == nil {
 		c.written.Store(true)
 	}
 	return err

@@ -9,11 +9,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"net/http"
 	"strings"
 	"time"
 
-	"pupil/internal/base/sleep"
+	"pupil/internal/base/stall"
 	"pupil/internal/base/usage"
 	"pupil/internal/certificate"
 )
@@ -65,59 +66,66 @@ type refusal struct {
 
 func (r *refusal) Error() string { return r.Text }
 
-const (
-	patience    = 30 * time.Second // for coordinators that are starting or electing a leader
-	requestTime = 5 * time.Second
-)
+// patience is for coordinators that are starting or electing a leader. An invitation's addresses are not mistyped, but they may be out of date.
+var patience = stall.Patience{Slow: 10 * time.Minute, Absent: 30 * time.Second, Other: 30 * time.Second}
 
 // post tries the coordinators in turn, until one responds or all have proved untrustworthy.
 func (x exchange) post(ctx context.Context, path string, in, out any) error {
 	if err := CheckAddresses(x.addresses); err != nil {
 		return usage.Mark(err)
 	}
-	for until := time.Now().Add(patience); ; {
-		var failures []error
-		untrusted := 0
-		for _, address := range x.addresses {
-			err := x.try(ctx, strings.TrimSuffix(address, "/")+path, in, out)
-			if err == nil {
-				return nil
-			}
-			if _, refused := errors.AsType[*refusal](err); refused {
-				return usage.Mark(fmt.Errorf("the coordinator at %s refused: %w", address, err))
-			}
-			if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
-				untrusted++
-			}
-			failures = append(failures, err)
-		}
-		if untrusted == len(x.addresses) && certificate.OtherAuthority(failures[0]) {
-			cause := certificate.ErrOtherAuthority.Error()
-			if x.token == "" {
-				cause += ", without the invitation's fingerprint"
-			}
-			return usage.Mark(fmt.Errorf("the coordinator at %s: %s, so %s; nothing was sent: ask for a new invitation", x.addresses[0], cause, certificate.Reinstalled))
-		}
-		if untrusted == len(x.addresses) {
-			return usage.Mark(fmt.Errorf("%w; nothing was sent: check the address, or ask for a new invitation", errors.Join(failures...)))
-		}
-		if time.Now().After(until) {
-			return fmt.Errorf("no coordinator responds: %w; check that one is running and that its port is open to this host, or if the cluster has other "+
-				"coordinators by now, get a new invitation from one of them", errors.Join(failures...))
-		}
-		if err := sleep.For(ctx, time.Second/5); err != nil {
-			return err
+	say := func(err error, left time.Duration) {
+		if errors.Is(err, stall.Err) || errors.Is(err, stall.ErrBusy) {
+			slog.Warn("no coordinator has responded yet; retrying", "for", left, "err", err)
 		}
 	}
+	done := false
+	err := patience.Wait(ctx, say, func(ctx context.Context, silence time.Duration) (_ bool, err error) {
+		done, err = x.round(ctx, silence, path, in, out)
+		return done, err
+	})
+	if done || ctx.Err() != nil {
+		return err
+	}
+	return fmt.Errorf("no coordinator responds: %w; check that one is running and that its port is open to this host, or if the cluster has other "+
+		"coordinators by now, get a new invitation from one of them", err)
 }
 
-func (x exchange) try(ctx context.Context, url string, in, out any) error {
+// round tries each coordinator once, and reports whether the outcome is final.
+func (x exchange) round(ctx context.Context, silence time.Duration, path string, in, out any) (done bool, err error) {
+	var failures []error
+	untrusted := 0
+	for _, address := range x.addresses {
+		err := x.try(ctx, silence, strings.TrimSuffix(address, "/")+path, in, out)
+		if err == nil {
+			return true, nil
+		}
+		if _, refused := errors.AsType[*refusal](err); refused {
+			return true, usage.Mark(fmt.Errorf("the coordinator at %s refused: %w", address, err))
+		}
+		if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
+			untrusted++
+		}
+		failures = append(failures, err)
+	}
+	if untrusted == len(x.addresses) && certificate.OtherAuthority(failures[0]) {
+		cause := certificate.ErrOtherAuthority.Error()
+		if x.token == "" {
+			cause += ", without the invitation's fingerprint"
+		}
+		return true, usage.Mark(fmt.Errorf("the coordinator at %s: %s, so %s; nothing was sent: ask for a new invitation", x.addresses[0], cause, certificate.Reinstalled))
+	}
+	if untrusted == len(x.addresses) {
+		return true, usage.Mark(fmt.Errorf("%w; nothing was sent: check the address, or ask for a new invitation", errors.Join(failures...)))
+	}
+	return false, errors.Join(failures...)
+}
+
+func (x exchange) try(ctx context.Context, silence time.Duration, url string, in, out any) error {
 	body, err := json.Marshal(in)
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, requestTime)
-	defer cancel()
 	r, err := http.NewRequestWithContext(ctx, http.MethodPost, url, bytes.NewReader(body))
 	if err != nil {
 		return err
@@ -127,7 +135,7 @@ func (x exchange) try(ctx context.Context, url string, in, out any) error {
 		r.Header.Set("Authorization", "Bearer "+x.token)
 	}
 	transport := &http.Transport{TLSClientConfig: x.trust(r.URL.Hostname()), DisableKeepAlives: true} // no proxies, no redirects
-	response, err := transport.RoundTrip(r)
+	response, err := stall.Transport{Base: transport, Silence: silence}.RoundTrip(r)
 	if err != nil {
 		return fmt.Errorf("%s: %w", r.URL.Host, err)
 	}
@@ -136,6 +144,9 @@ func (x exchange) try(ctx context.Context, url string, in, out any) error {
 	if response.StatusCode != http.StatusOK {
 		said := &refusal{Text: response.Status, status: response.StatusCode}
 		_ = decoder.Decode(said) // else the status says it
+		if stall.Busy(response.StatusCode) {
+			return fmt.Errorf("%s is %w: %s", r.URL.Host, stall.ErrBusy, said.Text)
+		}
 		if response.StatusCode > http.StatusInternalServerError {
 			return fmt.Errorf("%s: %s", r.URL.Host, said.Text)
 		}
