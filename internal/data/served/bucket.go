@@ -42,7 +42,7 @@ func (b *Bucket) wrap(operation, key string, err error) error {
 	return fmt.Errorf("%s %s/%s: %w", operation, b.URL(), key, err)
 }
 
-// Get implements storage.Bucket. The reader of a whole object continues by itself when its connection breaks.
+// Get implements storage.Bucket. The reader continues by itself when its connection breaks.
 func (b *Bucket) Get(ctx context.Context, key string, offset, length int64) (io.ReadCloser, error) {
 	if err := cmp.Or(storage.ValidateKey(key), storage.CheckRange(offset, length)); err != nil {
 		return nil, b.wrap("get", key, err)
@@ -51,8 +51,8 @@ func (b *Bucket) Get(ctx context.Context, key string, offset, length int64) (io.
 	if err := d.open(ctx, b, key, offset, length); err != nil {
 		return nil, b.wrap("get", key, err)
 	}
-	if offset == 0 && length < 0 && d.head.Len() == inMemory {
-		d.sum, d.resume = sha256.New(), func(cause error) error { return b.wrap("read", key, d.reopen(ctx, b, key, cause)) }
+	if d.head.Len() == inMemory {
+		d.sum, d.resume = sha256.New(), func(cause error) error { return b.wrap("read", key, d.reopen(ctx, b, key, offset, length, cause)) }
 	}
 	return d, nil
 }

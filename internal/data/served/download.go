@@ -16,7 +16,7 @@ import (
 // inMemory is how much of an object is buffered, so that a broken transfer of a small one can be repeated without its reader noticing.
 const inMemory = 8 << 20
 
-// download reads an object. Nothing names the object's version, so one that is read in several responses must have the right hash at the end.
+// download reads an object, or a range of it. Nothing names the object's version, so one that is read in several responses must have the right hash at the end.
 type download struct {
 	head bytes.Buffer // of the newest response
 	body *receiving   // the rest of that
@@ -42,16 +42,19 @@ func (d *download) open(ctx context.Context, b *Bucket, key string, offset, leng
 	})
 }
 
-func (d *download) reopen(ctx context.Context, b *Bucket, key string, cause error) error {
+func (d *download) reopen(ctx context.Context, b *Bucket, key string, offset, length int64, cause error) error {
 	_ = d.body.Close() // it is broken
 	if d.want == "" {
-		sum, err := b.Sum(ctx, key)
+		sum, err := b.sumOf(ctx, key, offset, length)
 		if len(sum) != 2*sha256.Size {
 			return cmp.Or(err, cause)
 		}
 		d.want = sum
 	}
-	return d.open(ctx, b, key, d.done, -1)
+	if length >= 0 {
+		length -= d.done
+	}
+	return d.open(ctx, b, key, offset+d.done, length)
 }
 
 // Read implements io.Reader.

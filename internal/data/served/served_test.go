@@ -117,22 +117,26 @@ func (c *cutting) Unwrap() http.ResponseWriter { return c.ResponseWriter }
 func TestLargeDownloadContinues(t *testing.T) {
 	client, _ := serve(t, func(w http.ResponseWriter, r *http.Request, next http.Handler) {
 		limit := 1 << 20
-		if r.URL.Query().Get("offset") == "0" {
+		if r.URL.Query().Get("offset") == "0" || r.URL.Query().Get("offset") == "5" {
 			limit = 9 << 20
 		}
 		next.ServeHTTP(&cutting{w, limit}, r)
 	})
 	b, data := client.Bucket("/files"), bytes.Repeat([]byte("0123456789a"), 1<<20)
-	for _, replaced := range []bool{false, true} {
+	for i, replaced := range []bool{false, true, false, true} {
+		offset, length, want := int64(0), int64(-1), data
+		if i >= 2 {
+			offset, length, want = 5, 10<<20, data[5:][:10<<20]
+		}
 		err := storage.WriteAll(t.Context(), b, "k", data)
-		r, unopened := b.Get(t.Context(), "k", 0, -1)
+		r, unopened := b.Get(t.Context(), "k", offset, length)
 		if err == nil && replaced {
 			err = storage.WriteAll(t.Context(), b, "k", data[1:])
 		}
 		if err != nil || unopened != nil {
 			t.Fatal(err, unopened)
 		}
-		if got, err := io.ReadAll(r); errors.Is(err, storage.ErrUnavailable) != replaced || bytes.Equal(got, data) == replaced {
+		if got, err := io.ReadAll(r); errors.Is(err, storage.ErrUnavailable) != replaced || bytes.Equal(got, want) == replaced {
 			t.Errorf("replaced %v: %d bytes, %v", replaced, len(got), err)
 		}
 		r.Close()

@@ -92,12 +92,21 @@ func (s Server) list(w http.ResponseWriter, r *http.Request) error {
 	return nil
 }
 
-func (s Server) get(w http.ResponseWriter, r *http.Request, key string) error {
+// byteRange reads the two parameters of a request that give an offset and a length.
+func byteRange(r *http.Request, from, count string) (offset, length int64, err error) {
 	query := r.URL.Query()
-	offset, err1 := strconv.ParseInt(cmp.Or(query.Get("offset"), "0"), 10, 64)
-	length, err2 := strconv.ParseInt(cmp.Or(query.Get("length"), "-1"), 10, 64)
+	offset, err1 := strconv.ParseInt(cmp.Or(query.Get(from), "0"), 10, 64)
+	length, err2 := strconv.ParseInt(cmp.Or(query.Get(count), "-1"), 10, 64)
 	if err := cmp.Or(err1, err2, storage.CheckRange(offset, length)); err != nil {
-		return fmt.Errorf("%w: %w; give offset and length in bytes", errInvalid, err)
+		return 0, 0, fmt.Errorf("%w: %w; give %s and %s in bytes", errInvalid, err, from, count)
+	}
+	return offset, length, nil
+}
+
+func (s Server) get(w http.ResponseWriter, r *http.Request, key string) error {
+	offset, length, err := byteRange(r, "offset", "length")
+	if err != nil {
+		return err
 	}
 	body, err := s.Bucket.Get(r.Context(), key, offset, length)
 	if err != nil {

@@ -14,11 +14,16 @@ import (
 )
 
 // Sum has the coordinator read an object, and returns its SHA-256 in hex. It returns "" if the coordinator is too old for that.
-func (b *Bucket) Sum(ctx context.Context, key string) (sum string, err error) {
+func (b *Bucket) Sum(ctx context.Context, key string) (string, error) {
+	return b.sumOf(ctx, key, 0, -1)
+}
+
+// sumOf is Sum for a range. An older coordinator gives the sum of the whole object, which no part of it matches.
+func (b *Bucket) sumOf(ctx context.Context, key string, offset, length int64) (sum string, err error) {
 	if err := storage.ValidateKey(key); err != nil {
 		return "", b.wrap("hash", key, err)
 	}
-	r := request{method: http.MethodGet, path: b.object(key) + "?length=0&sha256=true"} // an older one sends those 0 bytes
+	r := request{method: http.MethodGet, path: b.object(key) + fmt.Sprintf("?length=0&sha256=true&from=%d&count=%d", offset, length)} // an older one sends those 0 bytes
 	err = b.client.do(ctx, r, func(body *receiving) error {
 		defer body.Close()
 		text, err := io.ReadAll(io.LimitReader(body, inMemory))
@@ -28,10 +33,14 @@ func (b *Bucket) Sum(ctx context.Context, key string) (sum string, err error) {
 	return sum, b.wrap("hash", key, err)
 }
 
-// sum answers with an object's SHA-256. A space for each part that was read shows the client that the work goes on.
+// sum answers with the SHA-256 of an object, or of count bytes from an offset. A space for each part that was read shows the client that the work goes on.
 func (s Server) sum(w http.ResponseWriter, r *http.Request, key string) error {
 	const part = 4 << 20
-	body, err := s.Bucket.Get(r.Context(), key, 0, -1)
+	offset, length, err := byteRange(r, "from", "count")
+	if err != nil {
+		return err
+	}
+	body, err := s.Bucket.Get(r.Context(), key, offset, length)
 	if err != nil {
 		return err
 	}
