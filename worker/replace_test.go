@@ -54,3 +54,20 @@ func TestExportKeepsItsSource(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+func TestCorrectedTableIsNotReplaced(t *testing.T) {
+	photos := upsAndDowns(t)
+	for flag, command := range map[string]func() *cobra.Command{"--csv": predictCommand, "--out": extractCommand} {
+		file := filepath.Join(t.TempDir(), "answers.csv")
+		for range 2 {
+			if err := fails(command(), teacher, photos, flag, file); err != nil {
+				t.Fatal(err)
+			}
+		}
+		corrected := strings.Replace(string(read(t, file)), ".png,", ".png,x", 1)
+		testfile.Write(t, file, []byte(corrected))
+		if err := fails(command(), teacher, photos, flag, file); !strings.Contains(fmt.Sprint(err), "--replace") || string(read(t, file)) != corrected {
+			t.Errorf("%s: %v", flag, err)
+		}
+	}
+}

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"pupil/internal/app/inference"
 	"pupil/internal/base/disk"
@@ -85,7 +86,10 @@ func (o *WriteOptions) checkReplaceable() error {
 	if o.Out == "-" || o.Replace {
 		return nil
 	}
-	if err := inference.CheckReplaceable("--out", o.Out, table.Is); err != nil || table.Format(o.Format) != table.NPY {
+	own := func(start []byte) bool {
+		return table.Is(start) && (!utf8.Valid(start[:1]) || inference.Untouched(o.Out)) // only text is edited by hand
+	}
+	if err := inference.CheckReplaceable("--out", o.Out, own); err != nil || table.Format(o.Format) != table.NPY {
 		return err
 	}
 	_, missing := os.Stat(o.Out)
@@ -180,7 +184,9 @@ func (o WriteOptions) save(console io.Writer, summary *Written, write func(w, na
 			})
 		})
 	default:
-		err = disk.Write(o.Out, 0o644, func(w io.Writer) error { return write(w, nil) })
+		if err = disk.Write(o.Out, 0o644, func(w io.Writer) error { return write(w, nil) }); err == nil {
+			inference.Seal(o.Out)
+		}
 	}
 	return err
 }

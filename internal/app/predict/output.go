@@ -109,6 +109,9 @@ func (o *output) withTable(file string, columns []string, run func() error) erro
 		return write(stdout)
 	}
 	err := disk.Write(file, 0o644, write)
+	if err == nil {
+		inference.Seal(file)
+	}
 	return cmp.Or(failed, err)
 }
 
