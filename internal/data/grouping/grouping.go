@@ -39,7 +39,7 @@ type Unit struct {
 }
 
 // HoldOut chooses units with about a share of each stratum, beginning with the rarest. Each stratum keeps at least half of its images, or what the share
-// leaves. With classes, the Scarce ones keep all.
+// leaves. With classes, the Scarce ones keep all, and the others give more where a class would else go unmeasured.
 func HoldOut(units []Unit, share float64, classes bool) (held []bool) {
 	t := newTally(units, share, classes)
 	for _, stratum := range subset.Order(t.sizes) {
@@ -50,12 +50,31 @@ func HoldOut(units []Unit, share float64, classes bool) (held []bool) {
 		}
 	}
 	for _, stratum := range subset.Order(t.sizes) { // whose groups may all be larger than its share
-		spare := slices.DeleteFunc(t.having[stratum], func(u int) bool { return !t.fits(u, t.half) })
+		spare := slices.DeleteFunc(slices.Clone(t.having[stratum]), func(u int) bool { return !t.fits(u, t.half) })
 		if 2*t.taken[stratum] < t.wanted[stratum] && len(spare) > 0 {
 			t.take(slices.MinFunc(spare, func(a, b int) int { return len(units[a].Strata) - len(units[b].Strata) }))
 		}
 	}
+	if classes {
+		t.measureAll()
+	}
 	return t.held
+}
+
+// measureAll gives each class that has no held-out image the unit that costs any class the least share of its images, short of all.
+func (t *tally) measureAll() {
+	cost := func(unit int) (most float64) {
+		for stratum, n := range t.counts[unit] {
+			most = max(most, float64(t.taken[stratum]+n)/float64(t.sizes[stratum]))
+		}
+		return most
+	}
+	for _, stratum := range subset.Order(t.sizes) {
+		spare := slices.DeleteFunc(slices.Clone(t.having[stratum]), func(u int) bool { return !t.fits(u, t.allButOne) })
+		if t.taken[stratum] == 0 && len(spare) > 0 {
+			t.take(slices.MinFunc(spare, func(a, b int) int { return cmp.Compare(cost(a), cost(b)) }))
+		}
+	}
 }
 
 // tally is a hold-out in progress.
@@ -113,7 +132,7 @@ func LargeLast[Group any](groups []Group, size func(Group) int, share float64) {
 	slices.SortStableFunc(groups, func(a, b Group) int { return max(size(a), usual) - max(size(b), usual) })
 }
 
-// near and half are limits on a stratum's held-out images.
+// near, half and allButOne are limits on a stratum's held-out images.
 func (t *tally) near(stratum int) int {
 	return min(t.wanted[stratum]+max(t.wanted[stratum]/4, 1), t.half(stratum))
 }
@@ -123,6 +142,13 @@ func (t *tally) half(stratum int) int {
 		return 0
 	}
 	return max(t.sizes[stratum]/2, t.wanted[stratum])
+}
+
+func (t *tally) allButOne(stratum int) int {
+	if t.wanted[stratum] == 0 {
+		return 0
+	}
+	return t.sizes[stratum] - 1
 }
 
 func (t *tally) fits(unit int, limit func(stratum int) int) bool {

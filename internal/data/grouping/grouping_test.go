@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/base/random"
 	"pupil/internal/base/subset"
 	"pupil/internal/data/grouping"
 )
@@ -47,6 +48,48 @@ func TestHoldOut(t *testing.T) {
 		}
 		if got != c.want {
 			t.Errorf("%s: %v are held out, want %v", name, got, c.want)
+		}
+	}
+}
+
+// A class goes unmeasured only if each of its groups has the last images that some class could learn.
+func TestEveryClassIsMeasured(t *testing.T) {
+	const classes = 4
+	for seed := range uint64(2000) {
+		r := random.New(random.PurposeTest, seed)
+		below := func(n int) int { return int(r.Float64() * float64(n)) }
+		all, counts := make([]grouping.Unit, 3+below(5)), make([][classes]int, 8)
+		for class := range classes {
+			first := below(len(all))
+			for i := range 2 + below(2) {
+				u, n := (first+i)%len(all), 3+below(20)
+				all[u].Strata, counts[u][class] = append(all[u].Strata, slices.Repeat([]int{class}, n)...), n
+			}
+		}
+		var units []grouping.Unit
+		var kept [][classes]int
+		for u, unit := range all {
+			if unit.Key = fmt.Sprint(seed, u); len(unit.Strata) > 0 {
+				units, kept = append(units, unit), append(kept, counts[u])
+			}
+		}
+		var learned, measured [classes]int
+		for u, held := range grouping.HoldOut(units, 0.2, true) {
+			for class, n := range kept[u] {
+				if held {
+					measured[class] += n
+				} else {
+					learned[class] += n
+				}
+			}
+		}
+		for class := range classes {
+			spare := func(count [classes]int) bool {
+				return count[class] > 0 && !slices.ContainsFunc(subset.All(classes), func(c int) bool { return count[c] == learned[c] })
+			}
+			if learned[class] == 0 || measured[class] == 0 && slices.ContainsFunc(kept, spare) {
+				t.Fatalf("seed %d: of the groups %v, %v are learned and %v held out", seed, kept, learned, measured)
+			}
 		}
 	}
 }
