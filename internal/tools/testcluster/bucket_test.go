@@ -110,6 +110,32 @@ func TestTrainFromABucket(t *testing.T) {
 	}
 }
 
+// TestContinuingFromABucket: a run that starts from RUN/student on the same images has an accuracy, whether or not that student has learned its held-out ones.
+func TestContinuingFromABucket(t *testing.T) {
+	t.Parallel()
+	store := teststore.MinIO(t)
+	few := store.Upload(t, filepath.Join(clothes(t, 30), "few/train"), "few")
+	c := testcluster.StartCoordinatorsOf(t, withKeys(t), 1, "--storage", store.URL(t, "runs"))
+	c.StartWorker("w")
+	awaitWorkers(c, 1)
+	train := func(name, start string, more ...string) (s local.Summary) {
+		c.JSON(&s, append([]string{
+			"train", few, filepath.Join(t.TempDir(), name), "--start-from", start, "--for-cluster", "--minutes", "0.1", "--teacher", "none", "--set", "steps=10",
+		}, more...)...)
+		return s
+	}
+	for _, refit := range []bool{false, true} {
+		first := train(fmt.Sprint("first-", refit), "none", "--set", "student.width=0.25", "--set", fmt.Sprint("dataset.refit=", refit))
+		if _, err := os.Stat(filepath.Join(first.Student, "..", "measured")); (err == nil) != refit || first.Classifier == nil {
+			t.Fatalf("refit %v: %+v, %v", refit, first.Classifier, err)
+		}
+		second := train(fmt.Sprint("second-", refit), first.Student)
+		if got := second.Classifier; got == nil || got.Images == 0 || got.Images != first.Classifier.Images {
+			t.Errorf("refit %v: %+v after %+v", refit, got, first.Classifier)
+		}
+	}
+}
+
 // TestUploads: runs share what they have in common, an upload continues, and a worker that lacks any data says so before it works.
 func TestUploads(t *testing.T) {
 	t.Parallel()

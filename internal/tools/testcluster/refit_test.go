@@ -3,6 +3,9 @@
 package testcluster_test
 
 import (
+	"bytes"
+	"fmt"
+	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -78,6 +81,32 @@ func TestRefit(t *testing.T) {
 	expect(t, do(programs.Coordinator, run+"again --set steps=2 --set student.init="+at("one/student")), "accuracy not known")
 	expect(t, do(programs.Coordinator, initJob+"further --start-from one/student"), "starting from one/measured", "60 held out")
 	expect(t, do(programs.Coordinator, initJob+"all --start-from one/student --hold-out 0"), "300 images for training", "none are held out")
+}
+
+// TestPrecisionAfterRefit: the threshold of --min-precision is measured before the refit, and holds for the delivered student on new images.
+func TestPrecisionAfterRefit(t *testing.T) {
+	t.Parallel()
+	folder, programs := clothes(t, 30), testcluster.Build(t)
+	runIn(t, folder, programs.Coordinator, "train few/train run --teacher none --minutes 0.1 --set steps=40 --start-from "+
+		filepath.Join(testcluster.Root(), "deploy", "examples", "fashion-teacher"))
+	if bytes.Equal(testfile.Read(t, filepath.Join(folder, "run/measured/model.safetensors")), testfile.Read(t, filepath.Join(folder, "run/student/model.safetensors"))) {
+		t.Fatal("the refit has changed nothing")
+	}
+	labelled := filepath.Join(clothes(t, 100), "few/train") // has the images of many under the same names
+	for _, asked := range []float64{0.85, 0.9} {
+		sorted := t.TempDir()
+		runIn(t, folder, programs.Worker, fmt.Sprint("predict run/student many --sort ", sorted, " --min-precision ", asked))
+		sure, _ := fs.Glob(os.DirFS(sorted), "[0-9]/*.*")
+		right := 0
+		for _, file := range sure {
+			if _, err := os.Stat(filepath.Join(labelled, file)); err == nil {
+				right++
+			}
+		}
+		if len(sure) < 200 || float64(right)/float64(len(sure)) < asked-0.05 { // 60 held-out images fix it no closer
+			t.Errorf("--min-precision %v: %d of %d sure answers are right", asked, right, len(sure))
+		}
+	}
 }
 
 // TestStoredFeatures: a student learns the features that the teacher's head was fitted to, also in the refit, with the same weights from one worker or two.
