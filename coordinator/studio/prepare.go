@@ -98,7 +98,7 @@ func (s *Studio) gatherImages(ctx context.Context, number int, c *newjob.Config,
 	if err != nil {
 		return err
 	}
-	test, err := p.testSet()
+	test, err := s.untrainable(ctx)
 	if err != nil {
 		return err
 	}

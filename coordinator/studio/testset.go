@@ -16,6 +16,15 @@ import (
 
 func (p *Project) testSet() (album.TestSet, error) { return readMap[album.Sum, bool](p.path(testFile)) }
 
+// untrainable returns the test set with its near copies, which would teach a student the answers.
+func (s *Studio) untrainable(ctx context.Context) (album.TestSet, error) {
+	test, err := s.project.testSet()
+	if err != nil {
+		return nil, err
+	}
+	return s.album.WithCopies(ctx, test)
+}
+
 // markTest puts images into the test set, as labelled or as waiting.
 func (p *Project) markTest(e *edit, sums []album.Sum, labelled bool) error {
 	set, err := p.testSet()

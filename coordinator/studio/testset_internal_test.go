@@ -19,6 +19,7 @@ import (
 	"pupil/internal/ops/freeport"
 	"pupil/internal/tools/testdisk"
 	"pupil/internal/tools/testfile"
+	"pupil/internal/tools/testscene"
 )
 
 // fill puts the images of a range of numbers into a folder.
@@ -286,5 +287,28 @@ func TestTestSetOfRelease(t *testing.T) {
 	}
 	if undo, redo := p.undoable(); undo != "drew 12 test images" || redo != "labelled 12 images" {
 		t.Errorf("undo would take %q, and redo %q", undo, redo)
+	}
+}
+
+func TestNearCopiesOfTestImagesAreNotLearned(t *testing.T) {
+	s := start(t, openTest(t))
+	for n := range 6 {
+		testfile.Write(t, s.project.path(imagesFolder, "rose", fmt.Sprint(n, ".png")), testscene.View{Scene: n}.PNG(t))
+	}
+	for n := range 2 {
+		testfile.Write(t, s.project.path(imagesFolder, "rose", fmt.Sprint("resized", n, ".png")), testscene.View{Scene: n, Side: 96}.PNG(t))
+	}
+	if err := s.album.Refresh(); err != nil {
+		t.Fatal(err)
+	}
+	tested := []album.Sum{album.SumOf(testscene.View{Scene: 0}.PNG(t))}
+	if err := s.project.edit("drew", func(e *edit) error { return s.project.markTest(e, tested, true) }); err != nil {
+		t.Fatal(err)
+	}
+	trainConstant(t, s, 1, 0, "rose")
+	for name, want := range map[string]bool{"0.png": false, "resized0.png": false, "1.png": true, "resized1.png": true} {
+		if isThere(s.project.training(1, imagesFolder, "rose", name)) != want {
+			t.Errorf("%s should be learned: %v", name, want)
+		}
 	}
 }

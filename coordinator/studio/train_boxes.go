@@ -56,9 +56,13 @@ func (s *Studio) gatherBoxes(ctx context.Context, number int, c *newjob.Config, 
 		return errors.New("there is nothing to learn from; type what to find, or draw the boxes of a few images")
 	}
 
+	untrainable, err := s.untrainable(ctx)
+	if err != nil {
+		return err
+	}
 	now, called := snapshot{map[album.Sum]string{}, map[album.Sum]bool{}}, ownNames(classes)
 	for _, m := range a.images {
-		if now.Classes[m.sum] = m.mark(); m.test {
+		if now.Classes[m.sum] = m.mark(); m.test || untrainable.Has(m.sum) {
 			continue
 		}
 		if now.Used[m.sum] = true; m.fault != "" {

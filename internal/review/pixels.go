@@ -172,3 +172,10 @@ func poorQuality(images []Picture) (found []Finding) {
 	}
 	return found
 }
+
+// Signature returns that of the thumbnail.
+func (p *Pixels) Signature() duplicate.Signature {
+	t := p.thumbnail()
+	v, _ := duplicate.Sign(&augment.Image{Width: duplicate.Side, Height: duplicate.Side, Channels: 1, Pix: t.Pix[:]})
+	return v
+}
