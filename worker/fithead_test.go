@@ -5,19 +5,24 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"os"
 	"path/filepath"
 	"regexp"
+	"strconv"
 	"strings"
 	"testing"
 
 	"github.com/spf13/cobra"
 
 	"pupil/internal/app/inference"
+	"pupil/internal/data/assisted"
+	"pupil/internal/task"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testhub"
 	"pupil/internal/tools/testmodel"
 	"pupil/internal/tools/testscene"
+	"pupil/storage/dataset"
 	"pupil/worker/student"
 )
 
@@ -84,6 +89,106 @@ func TestScoresCountOnlyNewImages(t *testing.T) {
 		if scores := strings.Contains(said, "right: "); err != nil || !strings.Contains(out+said, c.want) || scores != c.scores && c.want != "sorted" {
 			t.Errorf("%s %v: %v\n%s%s", c.command.Name(), c.args, err, out, said)
 		}
+	}
+}
+
+func TestAcceptedGuessesMeasureNothing(t *testing.T) {
+	studio, record := t.TempDir(), assisted.Record{}
+	photos := filepath.Join(studio, assisted.Images)
+	testfile.Copy(t, photos, scenes(t, 8, 38, 32, nil))
+	for i := 8; i < 18; i++ {
+		record[dataset.Sum(testscene.View{Scene: i, Side: 32}.PNG(t))] = assisted.Accepted
+	}
+	succeeds(t, record.Add(studio))
+	model := t.TempDir() + "/"
+	fitInto(t, teacher, scenes(t, 0, 8, 32, nil), model)
+	for _, c := range []struct {
+		command *cobra.Command
+		args    []string
+		want    string
+	}{
+		{predictCommand(), []string{photos}, "of 20 images whose"},
+		{predictCommand(), []string{photos, "--assume", "checked"}, "of 30 images whose"},
+		{evalCommand(), []string{"--train", scenes(t, 0, 8, 32, nil), "--test", photos, "--corruptions=false", "--json"}, `"test":20,`},
+		{fitHeadCommand(), []string{photos, "--holdout", "0.5", "--json"}, `"held_out":10,"accuracy"`},
+	} {
+		if out, said, err := perform(c.command, nil, append([]string{model}, c.args...)...); err != nil || !strings.Contains(out+said, c.want) {
+			t.Errorf("%s %v: %v\n%s%s", c.command.Name(), c.args, err, out, said)
+		}
+	}
+}
+
+// scoreReader takes a command's output and its score, as Python does.
+type scoreReader struct {
+	bytes.Buffer
+	score task.Score
+}
+
+func (r *scoreReader) Report(_ string, value any) {
+	if score, ok := value.(task.Score); ok {
+		r.score = score
+	}
+}
+
+func TestMarginsCountGroups(t *testing.T) {
+	table := "file,patient\n"
+	for i := 8; i < 48; i++ {
+		table += fmt.Sprintf("%d.png,P%d\n", i, i%8)
+	}
+	model := t.TempDir() + "/"
+	fitInto(t, teacher, scenes(t, 0, 8, 32, nil), model)
+	margin := func(more map[string][]byte) float64 {
+		cmd, parent := predictCommand(), &scoreReader{}
+		cmd.SetArgs([]string{model, scenes(t, 8, 48, 32, more)})
+		cmd.SetOut(parent)
+		cmd.SetErr(parent)
+		succeeds(t, cmd.ExecuteContext(t.Context()))
+		return parent.score.Margin
+	}
+	if single, grouped := margin(nil), margin(map[string][]byte{"patients.csv": []byte(table)}); grouped <= 1.1*single {
+		t.Errorf("the margin is %v for eight patients, and %v for single images", grouped, single)
+	}
+}
+
+// figure returns the number that a pattern captures.
+func figure(t *testing.T, text, pattern string) float64 {
+	t.Helper()
+	found := regexp.MustCompile(pattern).FindStringSubmatch(text)
+	if found == nil {
+		t.Fatalf("no %s in:\n%s", pattern, text)
+	}
+	value, err := strconv.ParseFloat(found[1], 64)
+	succeeds(t, err)
+	return value
+}
+
+// The head is measured before it learns the held-out images too. What was measured must hold for the saved one.
+func TestFiguresHoldForTheSavedHead(t *testing.T) {
+	classes := []string{"Coat", "Pullover", "Shirt", "Dress", "Sandal", "Sneaker"}
+	fresh, model, sorted := clothes(t, 50, 50, classes...), t.TempDir()+"/", t.TempDir()
+	out, _, err := perform(fitHeadCommand(), nil, teacher, clothes(t, 0, 50, classes...), "--out", model, "--holdout", "0.3")
+	succeeds(t, err)
+	_, said, err := perform(predictCommand(), nil, model, fresh, "--min-precision", "0.9", "--sort", sorted)
+	succeeds(t, err)
+	if gap := figure(t, out, `accuracy ([\d.]+)%`) - figure(t, said, `class is known, ([\d.]+)%`); math.Abs(gap) > figure(t, out, `± (\d+)`) {
+		t.Errorf("the accuracy is outside its margin:\n%s%s", out, said)
+	}
+	var right, sure float64
+	for _, class := range classes {
+		files, _ := filepath.Glob(filepath.Join(sorted, class, "*.png"))
+		own, _ := filepath.Glob(filepath.Join(fresh, class, "*.png"))
+		truly := map[string]bool{}
+		for _, file := range own {
+			truly[string(testfile.Read(t, file))] = true
+		}
+		for _, file := range files {
+			if sure++; truly[string(testfile.Read(t, file))] {
+				right++
+			}
+		}
+	}
+	if sure < 100 || 100*right/sure < figure(t, said, `expect a precision of ([\d.]+)`) {
+		t.Errorf("%v of %v sure answers are right:\n%s", right, sure, said)
 	}
 }
 

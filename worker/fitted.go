@@ -41,6 +41,8 @@ type fitted struct {
 	Predicted int      `json:"predicted,omitempty"` // images that were not scored, because their labels are a model's answers
 
 	Novelty bool `json:"novelty"` // the head marks images of something else
+
+	margin float64 // of Accuracy
 }
 
 // fittedClass is a class of the head.
@@ -71,7 +73,7 @@ func summarise(f *heads.Fitted) headSummary {
 	s := &fitted{
 		File: f.File, Student: f.Head.Student, Skipped: f.Skipped, Kept: f.Kept, Lost: f.Lost, Predicted: f.Predicted,
 		Images: len(features.Labels), Cached: features.Cached, Loss: f.Loss, Converged: f.Converged, C: f.C, From: f.From, Seen: f.Seen,
-		HeldOut: len(f.Held.Labels), Classes: make([]fittedClass, len(classes)), Novelty: f.Head.Detector != nil,
+		HeldOut: len(f.Held.Labels), Classes: make([]fittedClass, len(classes)), Novelty: f.Head.Detector != nil, margin: f.Score.Margin,
 	}
 	for i, name := range classes {
 		s.Classes[i].Name = name
@@ -127,7 +129,7 @@ func (s *fitted) sentences(published bool) (out []string) {
 			from, then = " held out by the student's run", "fitted"
 		}
 		add("accuracy %.1f%% of %s%s, ± %s; %s to all %d", 100**s.Accuracy, plural.Count(s.HeldOut, "image"), from,
-			plural.Count(verdict.Points(verdict.Margin(*s.Accuracy, s.HeldOut)), "point"), then, s.Images)
+			plural.Count(verdict.Points(s.margin), "point"), then, s.Images)
 		var missed []string
 		for _, c := range s.Classes {
 			if c.Images > 0 && c.HeldOut == 0 {

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"pupil/internal/base/plain"
+	"pupil/internal/base/plural"
 	"pupil/internal/base/subset"
 	"pupil/internal/base/system"
 	"pupil/internal/base/usage"
@@ -75,6 +76,7 @@ type Result struct {
 	remarks []string // on what the review has left out
 	place   string
 	opened  parts
+	judged  bool // wrong labels were looked for, even if they give no score
 	sought  bool // missed objects were looked for
 }
 
@@ -196,6 +198,9 @@ func (c Config) read(ctx context.Context, opened parts) (*Collection, error) {
 			return nil, err
 		}
 	}
+	for i, m := range all.Images {
+		all.Pictures[i].Predicted = m.Predicted
+	}
 	if len(all.Pictures) == 0 {
 		first := all.unreadable[0]
 		return nil, usage.Mark(fmt.Errorf("no image in %s can be read; %s %s", opened[0].Place, first.Files[0], first.Reason))
@@ -227,6 +232,7 @@ func (c *Collection) Review(ctx context.Context, features []float32, next int) (
 	r := &Result{
 		Findings: append([]Finding{}, c.unreadable...), SameClasses: []SameClasses{}, Pictures: len(c.Pictures), Classes: append([]string{}, c.Classes...),
 		Task: c.name, Leaked: report.Leaked, InSeries: report.InSeries, from: c, groups: report.Groups, remarks: c.remarks(report),
+		judged: report.Accuracy != nil || len(j.doubts) > 0,
 	}
 	for _, p := range c.Pictures {
 		if !p.Labelled() {
@@ -244,7 +250,7 @@ func (c *Collection) Review(ctx context.Context, features []float32, next int) (
 	for _, t := range report.Twins {
 		r.SameClasses = append(r.SameClasses, SameClasses{[2]string{c.class(t.Classes[0]), c.class(t.Classes[1])}, rounded(t.Score)})
 	}
-	if a := report.Accuracy; a != nil {
+	if a := report.Accuracy; a != nil && a.Images > 0 {
 		r.Accuracy = (&Accuracy{Pictures: a.Images, Alike: rounded(a.Alike)})
 		if r.InSeries {
 			r.Accuracy.Scenes = rounded(a.Scenes)
@@ -258,6 +264,9 @@ func (c *Collection) remarks(report *review.Report) (lines []string) {
 	for _, t := range report.Traits {
 		lines = append(lines, fmt.Sprintf("most images of %s stand out (%s); this seems to define the class, so they are not listed as faults",
 			plain.Text(c.class(t.Class)), t.Reason))
+	}
+	if n := len(subset.Where(len(c.Pictures), func(i int) bool { return c.Pictures[i].Predicted })); n > 0 {
+		lines = append(lines, "left out of the score: "+plural.Count(n, "image")+" with predicted labels; if you have checked them all, pass --assume checked")
 	}
 	if a := report.Accuracy; a != nil && a.Skipped != nil {
 		var names []string

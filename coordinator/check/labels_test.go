@@ -8,10 +8,12 @@ import (
 	"testing"
 
 	"pupil/coordinator/check"
+	"pupil/internal/data/assisted"
 	"pupil/internal/review"
 	"pupil/internal/task"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testscene"
+	"pupil/storage/dataset"
 )
 
 type noProgress struct{}
@@ -65,6 +67,33 @@ func TestAWeakModelQualifiesItsDoubts(t *testing.T) {
 		r := check.Result{Accuracy: &check.Accuracy{Pictures: 980, Alike: accuracy}, Findings: []check.Finding{{Kind: review.Label}}}
 		if text := r.AccuracyText(); strings.Contains(text, "may be right") != weak {
 			t.Error(text)
+		}
+	}
+}
+
+func TestAcceptedGuessesGiveNoAccuracy(t *testing.T) {
+	for guessed, want := range map[int]int{10: 20, 30: 0} {
+		studio, record := t.TempDir(), assisted.Record{}
+		for i := range 30 {
+			data := testscene.View{Scene: i, Side: 32}.PNG(t)
+			testfile.Write(t, filepath.Join(studio, assisted.Images, []string{"even", "odd"}[i%2], fmt.Sprint(i*37%101, ".png")), data)
+			if i < guessed {
+				record[dataset.Sum(data)] = assisted.Accepted
+			}
+		}
+		if err := record.Add(studio); err != nil {
+			t.Fatal(err)
+		}
+		r, err := check.Run(t.Context(), check.Config{
+			Pictures: filepath.Join(studio, assisted.Images), Model: "../../deploy/examples/fashion-teacher",
+			Notice: func(string) {}, Progress: func(string, string) task.Progress { return noProgress{} },
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _ = r.Close() })
+		if a := r.Accuracy; (a == nil) != (want == 0) || a != nil && a.Pictures != want || !r.LabelsChecked {
+			t.Errorf("with %d guesses: %+v, labels checked: %v", guessed, a, r.LabelsChecked)
 		}
 	}
 }

@@ -32,7 +32,7 @@ func Folder(all dataset.Parts, i int) string {
 // open finds the images to check, says what it understood, and adds the unlabelled ones. The parts must be closed, also after an error.
 func (c Config) open(ctx context.Context) (all parts, err error) {
 	bar := c.Progress("decoding", "clips")
-	o := dataset.SourceOptions{Labels: c.Labels, Columns: c.Columns, Task: c.Task, Assume: c.Assume, Loose: true, Progress: bar.Set}
+	o := dataset.SourceOptions{Labels: c.Labels, Columns: c.Columns, Task: c.Task, Assume: c.Assume, Loose: true, Scored: true, Progress: bar.Set}
 	found, err := tasks.Read(ctx, c.Pictures, o)
 	bar.Close()
 	if err != nil {

@@ -94,7 +94,7 @@ func (r *Result) WritePage(ctx context.Context, w io.Writer) error {
 func (r *Result) searched(kind review.Kind) bool {
 	switch kind {
 	case review.Label:
-		return r.Accuracy != nil || r.Score != nil || r.sought
+		return r.Accuracy != nil || r.Score != nil || r.sought || r.judged
 	case review.Outlier:
 		return r.Model != ""
 	}

@@ -91,7 +91,8 @@ func (j *judge) run(ctx context.Context, images []int) (uncertainty []float32, e
 	if j.head, err = j.task.Fit(ctx, j.names, targets, p); err != nil {
 		return nil, err
 	}
-	scorer, err := task.Validate(j.task, j.names, j.head.Validated)
+	own := slices.DeleteFunc(slices.Clone(j.head.Validated), func(e task.Example) bool { return j.Pictures[e.Image].Predicted })
+	scorer, err := task.Validate(j.task, j.names, own)
 	if err != nil {
 		return nil, err
 	}

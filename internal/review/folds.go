@@ -22,7 +22,7 @@ const (
 
 // Accuracy is the cross-validated accuracy of a linear head on the features.
 type Accuracy struct {
-	Images  int     // number of images tested
+	Images  int     // number of images tested; 0: all their labels are predicted
 	Skipped []int   // classes that were not tested because they hold only copies of one image
 	Alike   float64 // with random folds: for images like these
 	Scenes  float64 // with each class cut into the two halves that differ most: for new scenes. Without InSeries it is Alike
@@ -59,12 +59,12 @@ func (s *space) crossValidate(ctx context.Context, folds []int, visit func(image
 			return 0, 0, err
 		}
 		h.Logits(s.vectors.Pick(held), s.threads, func(at int, logits []float32) {
-			if vector.Argmax(logits) == s.images[held[at]].Label {
+			if m := s.images[held[at]]; !m.Predicted && vector.Argmax(logits) == m.Label {
 				right.Add(1)
 			}
 			visit(held[at], logits)
 		})
-		measured += len(held)
+		measured += len(subset.Where(len(held), func(at int) bool { return !s.images[held[at]].Predicted }))
 	}
 	return float64(right.Load()) / float64(max(1, measured)), measured, nil
 }

@@ -34,7 +34,7 @@ func (r reviewer) checkLabels(ctx context.Context, copies, groups subset.Partiti
 	}
 	guesses := make([][]guess, len(s.images)) // the first is the label
 	alike, measured, err := s.crossValidate(ctx, s.assignFolds(copies), func(i int, logits []float32) { guesses[i] = likeliest(logits, s.images[i].Label) })
-	if err != nil || measured == 0 {
+	if err != nil || !slices.ContainsFunc(guesses, func(g []guess) bool { return g != nil }) {
 		return err
 	}
 	r.Accuracy = &Accuracy{Images: measured, Alike: alike, Scenes: alike}

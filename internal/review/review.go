@@ -24,6 +24,8 @@ type Picture struct {
 	Sum    string    // checksum of the file; "": not known
 	Taken  time.Time // zero: not known
 	Pixels *Pixels   // nil: not known
+
+	Predicted bool // its label is a model's answer, which is reviewed but measures nothing
 }
 
 // Set is a collection of images.

@@ -90,6 +90,7 @@ type SourceOptions struct {
 	Classes []string       // names by label; nil for those of the source
 	Loose   bool           // images outside the folders of classes have no label; else they are an error
 	Shown   bool           // the images are for a network, and have its limit on bytes; else that of packing
+	Scored  bool           // labels that were given beside a guess in the studio count as predicted
 	All     bool           // OpenParts returns one part with every image, even those that the layout has no use for
 
 	Task string // what the labels are read as: "tags", "number", "masks" or "boxes"; "": classes
@@ -123,7 +124,7 @@ func OpenSourceWith(ctx context.Context, place string, o SourceOptions) (*Source
 
 func (o SourceOptions) inner(packed packedSources) source.Options {
 	return source.Options{
-		Named: o.Named, Detections: o.Detections,
+		Named: o.Named, Scored: o.Scored, Detections: o.Detections,
 		Labels: o.Labels, Columns: o.Columns, Classes: o.Classes, Loose: o.Loose, Shown: o.Shown, All: o.All, Task: o.Task, Assume: o.Assume,
 		Packed: packed.open, Progress: o.Progress,
 	}

@@ -49,8 +49,7 @@ type Fit struct {
 	From      string  // HeldFromImages or HeldFromRun; "": no images are held out
 	Guesses   []Guess // for Held, by a head that was fitted without them
 
-	// For a Targeted task:
-	Score task.Score // by cross-validation, on Held
+	Score task.Score // on Held: for classes that of the Guesses, and otherwise by cross-validation
 
 	memory   *Memory                               // of the student
 	fresh    []int                                 // the images that can judge the head
@@ -127,6 +126,11 @@ func (o *Fit) classify(ctx context.Context, m *Model, f Features, classes []stri
 		h.temper(record)
 		o.Guesses, o.merit = judged.Classifier.Guesses(o.Held), func(s task.Score) float64 { return s.Value }
 		o.validate = func(held []int) (task.Scorer, error) { return judged.Score(o.Held.Pick(held).Results(classes), nil) }
+		scorer, err := o.validate(subset.All(len(o.Held.Labels)))
+		if err != nil {
+			return err
+		}
+		o.Score = scorer.Score()
 	}
 	h, p, err := FitHead(m, f, classes, c.Probe, c.Threads)
 	if err != nil {
@@ -164,6 +168,9 @@ func (o *Fit) regress(ctx context.Context, m *Model, f Features, names []string,
 		_, fresh := slices.BinarySearch(o.fresh, e.Image)
 		return !fresh
 	})
+	for i, e := range unseen {
+		unseen[i].Group = f.origin(e.Image).Group
+	}
 	scorer, err := task.Validate(t, names, unseen)
 	if err != nil {
 		return err

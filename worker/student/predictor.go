@@ -1,6 +1,7 @@
 package student
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -93,7 +94,7 @@ func (p *Predictor) network() network {
 type Results struct {
 	Classes []string                            // that a Result's Label is an index of
 	Each    func(take func(Result) error) error // hands them to take in their order, and ends with its error
-	Groups  map[string]string                   // of the images, by their sums; may be nil
+	Groups  map[string]string                   // of the images, by their sums; nil: those of their Origin
 }
 
 // Results computes what Predict needs of a set of images, when Each is called.
@@ -210,7 +211,7 @@ func (p *Predictor) Score(results Results, each func(Answer) error) (*Scoring, e
 			return nil
 		}
 		s.Sums = append(s.Sums, r.Sum)
-		a.Truth.Group = results.Groups[r.Sum]
+		a.Truth.Group = cmp.Or(results.Groups[r.Sum], r.Origin.Group)
 		if err := s.Add(a.Prediction, a.Truth); err != nil {
 			return fmt.Errorf("the label of %s: %w", r.Name, err)
 		}

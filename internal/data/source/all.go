@@ -43,6 +43,7 @@ func (c *contents) everyImage(s *Source) {
 			m.Label, refused[origin] = -1, true
 		}
 		s.Images[i] = Image{Name: c.full[i], Label: m.Label, Target: m.Target, Predicted: m.Predicted, Origin: c.tree.origin(raw), Stamp: c.stamps[i], Read: shown(c.tree, raw)}
+		s.Images[i].path = m.path
 	}
 	for i, note := range s.Notes {
 		if rest, ok := strings.CutPrefix(note, "left out: "); ok {

@@ -1,11 +1,17 @@
 package source
 
 import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
 	"os"
 	"path"
 	"path/filepath"
 	"regexp"
 	"strings"
+
+	"pupil/internal/data/assisted"
 )
 
 // sheets are the overviews that Pupil draws, each with the file that marks its folder as that of a job or a run. They are not the user's images.
@@ -38,4 +44,22 @@ func (s *Source) settlePredicted(o Options) {
 	for i, m := range s.Images {
 		s.Images[i].Predicted = (m.Predicted || sorted) && (m.Label >= 0 || m.Target != "") && !o.assume.Checked
 	}
+}
+
+// markAssisted marks the labels that were given beside a guess, if the place is a studio's. The images must still have the bytes of their files.
+func (s *Source) markAssisted(ctx context.Context, place string) error {
+	record, err := assisted.Of(place)
+	if err != nil {
+		return fmt.Errorf("read which labels were guessed: %w", err)
+	}
+	for i, m := range s.Images {
+		if len(record) == 0 || m.Label < 0 && m.Target == "" {
+			continue
+		}
+		if data, err := m.Read(ctx); err == nil { // else its next reader reports it
+			sum := sha256.Sum256(data)
+			s.Images[i].Predicted = m.Predicted || record.Has(hex.EncodeToString(sum[:8]))
+		}
+	}
+	return ctx.Err()
 }

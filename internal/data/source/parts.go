@@ -65,6 +65,11 @@ func openPlace(ctx context.Context, place string, o Options) (_ []*Source, err e
 		return nil, closeAll(parts, fmt.Errorf("import %s: %w", location.Redact(place), err))
 	}
 	for _, s := range parts {
+		if o.Scored {
+			if err := s.markAssisted(ctx, place); err != nil {
+				return nil, closeAll(parts, err)
+			}
+		}
 		s.settlePredicted(o)
 	}
 	if o.All {

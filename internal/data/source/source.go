@@ -130,6 +130,7 @@ type Options struct {
 	Classes []string       // names by label; nil for those of the source
 	Loose   bool           // images outside the folders of classes, or that a table leaves out, have no label; else they are an error
 	Shown   bool           // use the size limit for inference instead of that for packing
+	Scored  bool           // labels that were given beside a guess in the studio count as predicted
 	All     bool           // OpenParts returns one part with every image, even those that the layout has no use for
 	Task    string         // "": classes. One that package target does not know needs Labels to be None
 	Assume  string         // words of package assume

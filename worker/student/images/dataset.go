@@ -51,7 +51,7 @@ func chosenPart(name string, d *dataset.Dataset, count int, choose func(context.
 			for _, number := range chosen {
 				s, data, err := d.Sample(ctx, number)
 				item := Of(s.Name, s.Label, data)
-				item.Target, item.Decoding = s.Target, d.Decoding()
+				item.Target, item.Group, item.Decoding = s.Target, s.Group, d.Decoding()
 				if !yield(item, err) || err != nil {
 					return
 				}

@@ -32,7 +32,7 @@ type Item struct {
 	Label  int    // an index of Set.Classes; -1 for none
 	Target string // see dataset.Sample
 
-	Group     string // as in dataset.Image, if Options.Groups asks for it
+	Group     string // as in dataset.Image
 	Predicted bool   // as in dataset.Image
 
 	Decoding augment.Decoding // that of the packed dataset in which it lies

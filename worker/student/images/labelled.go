@@ -28,13 +28,13 @@ type Options struct {
 	Say        func(line string) // gets what was understood
 	Test       bool              // of several splits, take the one to measure with
 	Known      []string          // a model's classes, whose spelling replaces that of the labels
-	Groups     *string           // the rule of dataset.Parts.UseGroups; nil: groups do not matter
+	Groups     *string           // the rule of dataset.Parts.UseGroups; nil: they are detected in silence, for the margin of a score
 }
 
 // OpenLabelled is Open with the classes that dataset.OpenParts finds in folders and archives. Unless the options ask for all images, only one
 // of several splits is taken. The set must be closed.
 func OpenLabelled(ctx context.Context, args []string, stdin io.Reader, o Options) (_ *Set, err error) {
-	o.Shown = true
+	o.Shown, o.Scored = true, true
 	r := reader{Options: o, stdin: stdin, alone: len(args) == 1}
 	s, err := openEach(args, func(arg string) (part, error) {
 		p, err := r.open(ctx, arg)
@@ -88,6 +88,8 @@ func (r *reader) open(ctx context.Context, arg string) (part, error) {
 		if err := parts.UseGroups(ctx, *r.Groups, r.SourceOptions, r.Say); err != nil {
 			return part{}, err
 		}
+	} else if len(parts[0].Classes) > 0 || targeted {
+		parts.DetectGroups(ctx, r.SourceOptions, func(string) {})
 	}
 	return sourcePart(arg, r.choose(parts), r.Say)
 }
