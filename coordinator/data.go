@@ -14,6 +14,7 @@ import (
 	"pupil/internal/base/disk"
 	"pupil/internal/base/plain"
 	"pupil/internal/cli/config"
+	"pupil/internal/data/source"
 	"pupil/internal/task/tasks"
 	"pupil/storage"
 	"pupil/storage/dataset"
@@ -163,7 +164,7 @@ func (d *imported) print(w io.Writer, asJSON bool) error {
 	if len(d.Refused) > 0 {
 		fmt.Fprintf(w, "left out: %s\n", count(len(d.Refused), "image"))
 	}
-	for _, line := range dataset.Unread(d.Others) {
+	for _, line := range source.Unread(d.Others) {
 		fmt.Fprintln(w, line)
 	}
 	return nil

@@ -29,7 +29,6 @@ import (
 	"pupil/internal/net/arch"
 	"pupil/internal/task"
 	"pupil/internal/task/tasks"
-	"pupil/storage/dataset"
 	"pupil/storage/location"
 	"pupil/storage/weights"
 )
@@ -324,7 +323,7 @@ func checkWords(c *newjob.Config, given bool) (err error) {
 		return fmt.Errorf("--classes has %s; give two or more, separated by commas, or add --task tags or --task boxes", count(len(c.Classes), "name"))
 	}
 	for i, class := range c.Classes {
-		c.Classes[i] = dataset.ClassName(class)
+		c.Classes[i] = source.ClassName(class)
 	}
 	if c.Classes, c.Descriptions, err = classname.Split(c.Classes); err != nil {
 		return fmt.Errorf("--classes: %w", err)

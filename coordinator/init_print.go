@@ -15,9 +15,9 @@ import (
 	"pupil/internal/base/plural"
 	"pupil/internal/data/grouping"
 	"pupil/internal/data/npy"
+	"pupil/internal/data/source"
 	"pupil/internal/net/arch"
 	"pupil/internal/task/tasks"
-	"pupil/storage/dataset"
 	"pupil/storage/location"
 )
 
@@ -44,7 +44,7 @@ func printFindings(w io.Writer, r *newjob.Result, c newjob.Config) {
 // findingsCommand is the one that shows the findings.
 func findingsCommand(r *newjob.Result, c newjob.Config) string {
 	if r.Update != nil { // the findings cover the old images too
-		c = newjob.Config{Pictures: filepath.Join(filepath.Dir(r.Job), dataset.SplitTrain)}
+		c = newjob.Config{Pictures: filepath.Join(filepath.Dir(r.Job), source.SplitTrain)}
 	}
 	command := "coordinator check " + local.Quote(location.Redact(c.Pictures)) + taskFlag(" %s", r)
 	if c.Labels != "" {

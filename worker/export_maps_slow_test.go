@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/net/arch"
 	"pupil/internal/tools/testmaps"
 	"pupil/storage/safetensors"
 	"pupil/storage/weights"
@@ -51,13 +52,13 @@ func startsStudents(t *testing.T, address string) {
 	succeeds(t, err)
 	for _, other := range []struct {
 		left   string
-		change func(*nn.Config)
+		change func(*arch.Config)
 	}{
-		{"", func(*nn.Config) {}},
-		{"decoder.logits", func(c *nn.Config) { c.Outputs++ }},
-		{"decoder.", func(c *nn.Config) { c.Decoder = 12 - c.Decoder }},
-		{"decoder.", func(c *nn.Config) { c.Decoder, c.Pyramid = 0, 0 }},
-		{"decoder.", func(c *nn.Config) { c.Pyramid = 96 - c.Pyramid }},
+		{"", func(*arch.Config) {}},
+		{"decoder.logits", func(c *arch.Config) { c.Outputs++ }},
+		{"decoder.", func(c *arch.Config) { c.Decoder = 12 - c.Decoder }},
+		{"decoder.", func(c *arch.Config) { c.Decoder, c.Pyramid = 0, 0 }},
+		{"decoder.", func(c *arch.Config) { c.Pyramid = 96 - c.Pyramid }},
 	} {
 		c, left := m.Config.Config, other.left
 		other.change(&c)

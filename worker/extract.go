@@ -10,7 +10,7 @@ import (
 	"pupil/internal/app/extract"
 	"pupil/internal/base/plural"
 	"pupil/internal/cli/config"
-	"pupil/worker/nn"
+	"pupil/internal/net/graph"
 	"pupil/worker/student/table"
 )
 
@@ -43,7 +43,7 @@ func extractCommand() *cobra.Command {
 	replaceFlag(f, &e.Replace)
 	f.StringVar(&e.Format, "format", "", "output format: "+strings.Join(table.Formats(), ", ")+" (default: from the extension of --out; jsonl on standard output)")
 	f.StringVar(&e.Names, "names", "", "file for the image names of an .npy file's rows (default: --out with the extension .names.txt)")
-	f.StringVar(&e.Output, "output", nn.Pooled.String(), "what to write: pooled, logits, projection, or map for a vector per patch")
+	f.StringVar(&e.Output, "output", graph.Pooled.String(), "what to write: pooled, logits, projection, or map for a vector per patch")
 	f.BoolVar(&e.Normalize, "normalize", false, "L2-normalise each feature vector")
 	f.BoolVar(&e.Whole, "whole", false, "resize images to a square instead of cropping them")
 	return cmd

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"pupil/internal/featurecache"
+	"pupil/internal/net/arch"
 	"pupil/internal/tools/testfile"
 	"pupil/storage/dir"
 	"pupil/worker/inspect"
@@ -20,7 +21,7 @@ import (
 // costlyModel is the folder of an untrained network with few weights, and just enough multiply-adds for the feature cache.
 func costlyModel(t *testing.T) string {
 	t.Helper()
-	c := nn.ModelConfig{Config: nn.Config{Architecture: "resnet18_cifar", Width: 0.25, Size: 176, Channels: 1}}
+	c := nn.ModelConfig{Config: arch.Config{Architecture: "resnet18_cifar", Width: 0.25, Size: 176, Channels: 1}}
 	n, err := nn.New(c.Config)
 	if err != nil {
 		t.Fatal(err)

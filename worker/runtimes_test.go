@@ -16,6 +16,7 @@ import (
 	"testing"
 
 	"pupil/augment"
+	"pupil/internal/net/arch"
 	"pupil/internal/tools/testfile"
 	"pupil/worker/nn"
 )
@@ -42,7 +43,7 @@ func prepared(t *testing.T, keys string) string {
 // inColour is an untrained network for images of 64 pixels in RGB.
 func inColour(t *testing.T) string {
 	t.Helper()
-	n, err := nn.New(nn.Config{Architecture: "plain8", Width: 1, Outputs: 3, Size: 64, Channels: 3})
+	n, err := nn.New(arch.Config{Architecture: "plain8", Width: 1, Outputs: 3, Size: 64, Channels: 3})
 	if err != nil {
 		t.Fatal(err)
 	}

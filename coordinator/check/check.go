@@ -16,7 +16,9 @@ import (
 	"pupil/internal/base/subset"
 	"pupil/internal/base/system"
 	"pupil/internal/base/usage"
+	"pupil/internal/data/labelfile"
 	"pupil/internal/data/npy"
+	"pupil/internal/data/source"
 	"pupil/internal/data/target"
 	"pupil/internal/learn/featurefile"
 	"pupil/internal/review"
@@ -24,7 +26,6 @@ import (
 	"pupil/internal/task/tasks"
 	"pupil/internal/workercmd"
 	"pupil/storage/dataset"
-	"pupil/storage/labels"
 	"pupil/storage/weights"
 )
 
@@ -36,11 +37,11 @@ type Config struct {
 	Size       int    // at which the model sees images; 0: its own
 	Next       int    // images to choose for labelling
 
-	Labels  string         // as in dataset.SourceOptions
-	Columns labels.Columns // of that file
-	Assume  string         // as in dataset.SourceOptions
-	Groups  string         // see dataset.Parts.UseGroups
-	Task    string         // what the labels are: a task's name; "": it is detected
+	Labels  string            // as in dataset.SourceOptions
+	Columns labelfile.Columns // of that file
+	Assume  string            // as in dataset.SourceOptions
+	Groups  string            // see dataset.Parts.UseGroups
+	Task    string            // what the labels are: a task's name; "": it is detected
 
 	WorkerBinary string // not used
 	Notice       func(text string)
@@ -180,7 +181,7 @@ func (c Config) run(ctx context.Context, opened parts) (*Result, error) {
 	}
 	r.Notes, r.Model = notes, name
 	r.Problems, r.LabelsChecked = all.uninformative(), r.searched(review.Label)
-	if c.Labels != dataset.LabelsNone {
+	if c.Labels != source.None {
 		r.Problems = append(r.Problems, all.unread(opened)...)
 	}
 	return r, nil

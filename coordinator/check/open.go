@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"pupil/internal/base/usage"
+	"pupil/internal/data/source"
 	"pupil/internal/task/tasks"
 	"pupil/storage/dataset"
 )
@@ -53,7 +54,7 @@ func (c Config) open(ctx context.Context) (all parts, err error) {
 	}
 	bar = c.Progress("decoding", "unlabelled clips")
 	defer bar.Close()
-	more, err := dataset.OpenParts(ctx, c.Unlabelled, dataset.SourceOptions{Labels: dataset.LabelsNone, Progress: bar.Set})
+	more, err := dataset.OpenParts(ctx, c.Unlabelled, dataset.SourceOptions{Labels: source.None, Progress: bar.Set})
 	if err != nil {
 		return all, usage.Mark(err)
 	}
@@ -70,7 +71,7 @@ func (all parts) notes() (notes []string) {
 		}
 		notes = append(notes, slices.DeleteFunc(slices.Clone(p.Notes), func(note string) bool { return slices.Contains(notes, note) })...)
 	}
-	return append(dataset.Unread(others), notes...)
+	return append(source.Unread(others), notes...)
 }
 
 func (all parts) close() (err error) {

@@ -13,6 +13,7 @@ import (
 	"pupil/coordinator/wire"
 	"pupil/internal/base/plural"
 	"pupil/internal/data/refit"
+	"pupil/internal/data/source"
 	"pupil/internal/learn/facecrop"
 	"pupil/storage"
 	"pupil/storage/dataset"
@@ -98,11 +99,11 @@ func (c *executor) extend(ctx context.Context, d draft) (split, error) {
 		}
 	}
 	if all.HeldOut > 0 {
-		s.test, s.sealed, s.drawn = part{place: p.Test, images: all.HeldOut}, p.Report.Split == dataset.SplitTest, checksum
+		s.test, s.sealed, s.drawn = part{place: p.Test, images: all.HeldOut}, p.Report.Split == source.SplitTest, checksum
 	}
 	if n := p.Report.Validation; n > 0 && len(s.classes) > 0 {
 		folder, _, _ := location.Split(p.Test) // the workers have opened these URLs
-		place, _ := location.Join(folder, dataset.SplitValidation)
+		place, _ := location.Join(folder, source.SplitValidation)
 		s.validation = part{place: place, images: n}
 	}
 	if p.Rest != nil {
@@ -176,7 +177,7 @@ func (c *executor) copyImages(ctx context.Context, images Config, faces *facecro
 		parts = append(parts, s)
 	}
 	if p.Report.HeldOut {
-		parts[0].Split, parts[1].Split = dataset.SplitTrain, p.Report.Split
+		parts[0].Split, parts[1].Split = source.SplitTrain, p.Report.Split
 	}
 	return parts, nil
 }

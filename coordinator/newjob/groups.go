@@ -10,6 +10,7 @@ import (
 	"pupil/internal/base/usage"
 	"pupil/internal/data/partition"
 	"pupil/internal/data/site"
+	"pupil/internal/data/source"
 	"pupil/storage/dataset"
 )
 
@@ -34,7 +35,7 @@ func (v *surveyor) findGroups(ctx context.Context, parts dataset.Parts, main boo
 	}
 	v.grouping = rule
 	err := parts.FindGroups(ctx, rule, o)
-	switch lacks := errors.Is(err, dataset.ErrNoGroups); {
+	switch lacks := errors.Is(err, source.ErrNoGroups); {
 	case lacks && !main:
 		v.explain(fmt.Sprintf("--groups finds no groups in %s", parts[0].Place))
 	case lacks && v.update != nil && v.update.grouped:

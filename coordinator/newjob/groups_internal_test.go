@@ -13,11 +13,11 @@ import (
 	"pupil/coordinator/internal/lineage"
 	"pupil/coordinator/job"
 	"pupil/internal/base/subset"
+	"pupil/internal/data/labelfile"
 	"pupil/internal/data/partition"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testscene"
 	"pupil/storage/dataset"
-	"pupil/storage/labels"
 )
 
 const byPatient = `(p\d+)_`
@@ -57,7 +57,7 @@ func TestGroupsStayOnOneSide(t *testing.T) {
 		"a table beside the folders": {Groups: "patient id"},
 		"no flag":                    {},
 		"an expression":              {Groups: byPatient},
-		"a number":                   {Groups: "Patient ID", Task: "number", Labels: table, Columns: labels.Columns{Image: "file", Label: "age"}},
+		"a number":                   {Groups: "Patient ID", Task: "number", Labels: table, Columns: labelfile.Columns{Image: "file", Label: "age"}},
 	} {
 		c.Pictures = photos
 		m := packed(t, c)

@@ -19,13 +19,13 @@ import (
 	"pupil/internal/base/disk"
 	"pupil/internal/base/system"
 	"pupil/internal/base/usage"
+	"pupil/internal/data/labelfile"
 	"pupil/internal/data/matters"
+	"pupil/internal/data/source"
 	"pupil/internal/learn/facecrop"
 	"pupil/internal/ops/phases"
 	"pupil/internal/task"
 	"pupil/storage"
-	"pupil/storage/dataset"
-	"pupil/storage/labels"
 )
 
 // File is the name of the job file in the folder that Make makes.
@@ -110,11 +110,11 @@ type Config struct {
 	// CopyImages has the Workers copy the images of an Update to where this machine can read them. If it is nil or fails, they are read directly.
 	CopyImages func(context.Context, Config) (*Packed, error)
 
-	Task    string         // as in dataset.SourceOptions; "": the labels decide
-	Labels  string         // as in dataset.SourceOptions
-	Columns labels.Columns // of that file
-	Assume  string         `json:",omitempty"` // as in dataset.SourceOptions
-	Groups  string         `json:",omitempty"` // the rule of dataset.Parts.FindGroups, or None; "": that of an old job, if any
+	Task    string            // as in dataset.SourceOptions; "": the labels decide
+	Labels  string            // as in dataset.SourceOptions
+	Columns labelfile.Columns // of that file
+	Assume  string            `json:",omitempty"` // as in dataset.SourceOptions
+	Groups  string            `json:",omitempty"` // the rule of dataset.Parts.FindGroups, or None; "": that of an old job, if any
 
 	// With one of the first two, or a folder named unlabelled among the classes, the teacher sorts the images that have no label.
 	Unlabelled string   // path or URL of more images
@@ -320,7 +320,7 @@ func jobName(folder string) string {
 			return r
 		}
 		return '-'
-	}, dataset.ClassName(folder))
+	}, source.ClassName(folder))
 	if name = strings.Trim(name, "-."); name == "" {
 		return "pictures"
 	}

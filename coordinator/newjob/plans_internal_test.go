@@ -9,6 +9,7 @@ import (
 
 	"pupil/internal/learn/face"
 	"pupil/internal/models/stock"
+	"pupil/internal/net/arch"
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testface"
 	"pupil/internal/tools/testfile"
@@ -43,10 +44,10 @@ func publish(t *testing.T, hub *testhub.Hub, model stock.Model, folder string) {
 }
 
 func writeStudent(t *testing.T, folder, architecture string, size int) string {
-	return writeNetwork(t, folder, nn.Config{Architecture: architecture, Width: 0.125, Size: size, Channels: 3})
+	return writeNetwork(t, folder, arch.Config{Architecture: architecture, Width: 0.125, Size: size, Channels: 3})
 }
 
-func writeNetwork(t *testing.T, folder string, network nn.Config) string {
+func writeNetwork(t *testing.T, folder string, network arch.Config) string {
 	c := nn.ModelConfig{
 		Config:    network,
 		Normalize: &nn.Normalize{Mean: []float64{0.5, 0.5, 0.5}, Std: []float64{0.25, 0.25, 0.25}},

@@ -21,9 +21,9 @@ import (
 	"pupil/internal/data/matters"
 	"pupil/internal/data/npy"
 	"pupil/internal/models/stock"
+	"pupil/internal/net/arch"
 	"pupil/internal/tools/testface"
 	"pupil/internal/tools/testfile"
-	"pupil/worker/nn"
 )
 
 var update = flag.Bool("update", false, "rewrite the recordings in testdata")
@@ -224,7 +224,7 @@ func writeInputs(t *testing.T) string {
 		write(name, data)
 	}
 	writeStudent(t, filepath.Join(root, "resnet20"), "resnet20", 32)
-	writeNetwork(t, filepath.Join(root, "mobilenet"), nn.Config{Architecture: "mobilenet_v3_large", Width: 1, Outputs: 1000, Size: 224, Channels: 3})
+	writeNetwork(t, filepath.Join(root, "mobilenet"), arch.Config{Architecture: "mobilenet_v3_large", Width: 1, Outputs: 1000, Size: 224, Channels: 3})
 	testfile.Copy(t, filepath.Join(root, "face-model"), testface.Model(t, true))
 	testfile.Copy(t, filepath.Join(root, "wide-model"), testface.WideModel(t))
 	for _, folder := range []string{"trained", "more", "masks", "boxes"} {

@@ -14,7 +14,7 @@ import (
 	"pupil/coordinator/recipe"
 	"pupil/internal/base/disk"
 	"pupil/internal/base/usage"
-	"pupil/storage/dataset"
+	"pupil/internal/data/source"
 	"pupil/storage/location"
 )
 
@@ -55,7 +55,7 @@ func (p planner) write(d draft, r *recipe.Recipe) (*job.Spec, error) {
 		return nil, usage.Mark(err)
 	}
 	if d.survey.sample {
-		if err := p.work.remove(sampleFolder, dataset.SplitTrain); err != nil {
+		if err := p.work.remove(sampleFolder, source.SplitTrain); err != nil {
 			return nil, err
 		}
 	}

@@ -11,6 +11,7 @@ import (
 
 	"pupil/coordinator/wire"
 	"pupil/internal/base/random"
+	"pupil/internal/data/source"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testscene"
 	"pupil/storage/dataset"
@@ -20,10 +21,10 @@ import (
 func torn(t *testing.T, m *stages, groups map[string]int) int {
 	t.Helper()
 	held, both := map[int]bool{}, map[int]bool{}
-	for _, sum := range m.sums(dataset.SplitTest) {
+	for _, sum := range m.sums(source.SplitTest) {
 		held[groups[sum]] = true
 	}
-	for _, sum := range m.sums(dataset.SplitTrain) {
+	for _, sum := range m.sums(source.SplitTrain) {
 		if held[groups[sum]] {
 			both[groups[sum]] = true
 		}
@@ -34,7 +35,7 @@ func torn(t *testing.T, m *stages, groups map[string]int) int {
 // stored is the review that a run would find.
 func stored(t *testing.T, m *stages) dataset.Review {
 	t.Helper()
-	r, err := m.open(dataset.SplitTrain).Review(t.Context(), m.open(dataset.SplitTest))
+	r, err := m.open(source.SplitTrain).Review(t.Context(), m.open(source.SplitTest))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -68,7 +69,7 @@ func TestLearnedSeriesAreMeasuredToo(t *testing.T) {
 	}
 	m := packed(t, Config{Pictures: root})
 	made, trained := m.reviewed(), map[int]bool{}
-	for _, sum := range m.sums(dataset.SplitTrain) {
+	for _, sum := range m.sums(source.SplitTrain) {
 		trained[groups[sum]] = true
 	}
 	r := stored(t, m)

@@ -12,6 +12,7 @@ import (
 	"pupil/internal/base/subset"
 	"pupil/internal/data/partition"
 	"pupil/internal/data/refit"
+	"pupil/internal/data/source"
 	"pupil/internal/data/target"
 	"pupil/storage/dataset"
 )
@@ -88,9 +89,9 @@ func (p *splitter) split(ctx context.Context, d draft) (_ split, err error) {
 	case same && d.teacher.omitted == 0 && len(d.survey.withheld) == p.withheld:
 		return d.split, nil
 	case d.survey.test != nil: // which pack replaces, if it has to
-		err = p.work.remove(dataset.SplitTrain)
+		err = p.work.remove(source.SplitTrain)
 	default:
-		err = p.work.remove(dataset.SplitTrain, dataset.SplitTest, spareFolder)
+		err = p.work.remove(source.SplitTrain, source.SplitTest, spareFolder)
 	}
 	if err != nil {
 		return split{}, err
@@ -124,7 +125,7 @@ func (p *splitter) packOwn(ctx context.Context, from *survey) (s *split, err err
 	if from.validation != nil && len(from.labelled.Classes) == 0 { // a student without a classifier has no thresholds
 		p.notice("test measures the student, and val is not used; to learn from its images, move them to train")
 	} else if from.validation != nil {
-		s.validation, err = p.add(ctx, s, from.validation, dataset.SplitValidation, nil)
+		s.validation, err = p.add(ctx, s, from.validation, source.SplitValidation, nil)
 	}
 	if from.test != nil && len(from.sites) == 0 && err == nil { // else the sites' images join it
 		s.test, err = p.add(ctx, s, from.test, from.test.Split, nil)
@@ -152,7 +153,7 @@ func (p *splitter) pack(ctx context.Context, d draft, c selection) (s split, err
 		train.Images, held.Images = slices.Concat(old, train.Images), slices.Concat(held.Images, c.held.Images)
 		s.unlabelled += len(slices.DeleteFunc(old, lineage.Labelled))
 	}
-	folder := dataset.SplitTest
+	folder := source.SplitTest
 	if own := d.survey.test; own != nil && len(d.survey.sites) > 0 {
 		held, folder = new(*own), own.Split
 		held.Images = slices.Clone(own.Images)
@@ -174,7 +175,7 @@ func (p *splitter) pack(ctx context.Context, d draft, c selection) (s split, err
 		train.Images = thin(d, train.Images)
 		s.unlabelled = max(0, s.unlabelled-(all-len(train.Images)))
 	}
-	if s.train, err = p.add(ctx, &s, train, dataset.SplitTrain, parent.Train); err != nil {
+	if s.train, err = p.add(ctx, &s, train, source.SplitTrain, parent.Train); err != nil {
 		return s, err
 	}
 	s.sites = countSites(d.survey.sites, train.Images, held.Images)

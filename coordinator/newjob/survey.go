@@ -11,12 +11,13 @@ import (
 	"pupil/coordinator/recipe"
 	"pupil/internal/app/shrinker"
 	"pupil/internal/base/plural"
+	"pupil/internal/data/labelfile"
 	"pupil/internal/data/partition"
 	"pupil/internal/data/site"
+	"pupil/internal/data/source"
 	"pupil/internal/task"
 	"pupil/internal/task/tasks"
 	"pupil/storage/dataset"
-	"pupil/storage/labels"
 )
 
 // survey is what the user has given. The images stay open until the job is made, because the teacher can change which of them are held out.
@@ -142,7 +143,7 @@ func (v *surveyor) run(ctx context.Context) (err error) {
 		return fmt.Errorf("fetch a sample of the images: %w", err)
 	}
 	if v.sample = sample != ""; v.sample { // which is a packed dataset
-		v.Pictures, v.Unlabelled, v.Labels, v.Columns, v.Groups, v.holdOut = sample, "", "", labels.Columns{}, "", -1
+		v.Pictures, v.Unlabelled, v.Labels, v.Columns, v.Groups, v.holdOut = sample, "", "", labelfile.Columns{}, "", -1
 	}
 	if v.given.model, err = v.openTeacher(ctx); err != nil {
 		return err
@@ -244,7 +245,7 @@ func (v *surveyor) readAll(ctx context.Context, parts dataset.Parts, unlabelled 
 		}
 	}
 	for i, s := range parts[1:] { // test comes after val
-		v.validation, v.test, v.sealed = v.test, s, s.Split == dataset.SplitTest
+		v.validation, v.test, v.sealed = v.test, s, s.Split == source.SplitTest
 		if v.traits().ByClass && !v.Faces {
 			v.compareClasses(s.Split, train.Classes, s.Classes)
 		}

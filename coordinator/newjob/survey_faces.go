@@ -13,6 +13,7 @@ import (
 	"pupil/internal/base/plural"
 	"pupil/internal/base/system"
 	"pupil/internal/base/usage"
+	"pupil/internal/data/source"
 	"pupil/internal/learn/face"
 	"pupil/internal/learn/facecrop"
 	"pupil/storage/dataset"
@@ -74,7 +75,7 @@ func (v *surveyor) openPhotographs(ctx context.Context) (dataset.Parts, error) {
 	o := dataset.SourceOptions{Labels: v.Labels, Columns: v.Columns, Assume: v.Assume}
 	parts, err := v.openImages(ctx, v.Pictures, o)
 	if errors.Is(err, usage.Err) && v.Labels == "" { // a heap may have any folders
-		o.Labels = dataset.LabelsNone
+		o.Labels = source.None
 		parts, err = v.openImages(ctx, v.Pictures, o)
 	}
 	if err != nil {

@@ -16,6 +16,7 @@ import (
 	"pupil/internal/data/classname"
 	"pupil/internal/data/partition"
 	"pupil/internal/data/site"
+	"pupil/internal/data/source"
 	"pupil/internal/data/target"
 	"pupil/storage/dataset"
 	"pupil/storage/location"
@@ -114,7 +115,7 @@ func (v *surveyor) labelByFolders(s *dataset.Source, classes []string) {
 		folders := strings.Split(path.Dir(image.Name), "/")
 		for _, folder := range slices.Backward(folders) {
 			if _, known := labels[folder]; !known {
-				labels[folder] = classname.Index(classes, dataset.ClassName(folder))
+				labels[folder] = classname.Index(classes, source.ClassName(folder))
 			}
 			if s.Images[i].Label = labels[folder]; labels[folder] >= 0 || classname.Unlabelled(folder) {
 				break
@@ -132,7 +133,7 @@ func (v *surveyor) labelByFolders(s *dataset.Source, classes []string) {
 
 // siteNames names each site after its folder, or after the nearest one above that says more than "images".
 func siteNames(places []string) (names []string) {
-	vague := []string{"images", "photos", "pictures", "frames", "data", dataset.SplitTrain, dataset.SplitValidation, dataset.SplitTest}
+	vague := []string{"images", "photos", "pictures", "frames", "data", source.SplitTrain, source.SplitValidation, source.SplitTest}
 	for _, place := range places {
 		if place = location.Redact(place); !strings.Contains(place, "://") {
 			place, _ = filepath.Abs(place) // which fails only without a current folder

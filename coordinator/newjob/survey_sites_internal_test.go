@@ -10,9 +10,9 @@ import (
 	"testing"
 
 	"pupil/internal/data/site"
+	"pupil/internal/data/source"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testscene"
-	"pupil/storage/dataset"
 )
 
 // scenes is an album of images that are not blank.
@@ -75,8 +75,8 @@ func TestASitesImagesAreHeldOut(t *testing.T) {
 		if got := m.made().Sites; !slices.Equal(got, []Site{c.want}) || m.d.teacher.head != (c.site == unlabelled) {
 			t.Errorf("%s: %v, and a teacher is needed: %t", name, got, m.d.teacher.head)
 		}
-		if m.d.survey.ownSplit && fmt.Sprint(m.atSite(dataset.SplitTest, "")) != "map[dog:2]" {
-			t.Errorf("%s: the user's own test images have become %v", name, m.atSite(dataset.SplitTest, ""))
+		if m.d.survey.ownSplit && fmt.Sprint(m.atSite(source.SplitTest, "")) != "map[dog:2]" {
+			t.Errorf("%s: the user's own test images have become %v", name, m.atSite(source.SplitTest, ""))
 		}
 	}
 }

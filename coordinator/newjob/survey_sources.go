@@ -12,6 +12,7 @@ import (
 	"pupil/internal/base/usage"
 	"pupil/internal/data/npy"
 	"pupil/internal/data/partition"
+	"pupil/internal/data/source"
 	"pupil/internal/learn/facecrop"
 	"pupil/internal/models/stock"
 	"pupil/internal/task/tasks"
@@ -25,12 +26,12 @@ func (v *surveyor) openLabelled(ctx context.Context) (dataset.Parts, error) {
 		o.Named, o.Detections = true, v.Teacher
 	}
 	parts, err := v.openImages(ctx, v.Pictures, o)
-	if v.Classes != nil && errors.Is(err, dataset.ErrNotClasses) { // folders that --classes does not name give no labels anyway
-		o.Labels = dataset.LabelsFolders
+	if v.Classes != nil && errors.Is(err, source.ErrNotClasses) { // folders that --classes does not name give no labels anyway
+		o.Labels = source.Folders
 		parts, err = v.openImages(ctx, v.Pictures, o)
 	}
 	if v.Shrink != 0 && v.Labels == "" && errors.Is(err, usage.Err) { // such a job needs no labels, so any folders will do
-		o.Labels = dataset.LabelsNone
+		o.Labels = source.None
 		parts, err = v.openImages(ctx, v.Pictures, o)
 	}
 	if err != nil {
@@ -78,7 +79,7 @@ func (v *surveyor) openUnlabelled(ctx context.Context) (*dataset.Source, error) 
 
 // openPlain finds the images of a place, and reads no labels.
 func (v *surveyor) openPlain(ctx context.Context, place string) (*dataset.Source, error) {
-	parts, err := v.openImages(ctx, place, dataset.SourceOptions{Labels: dataset.LabelsNone})
+	parts, err := v.openImages(ctx, place, dataset.SourceOptions{Labels: source.None})
 	if err != nil {
 		return nil, err
 	}
@@ -119,7 +120,7 @@ func (v *surveyor) openImages(ctx context.Context, place string, o dataset.Sourc
 	}
 	parts, err := tasks.Read(ctx, place, o)
 	if err == nil && o.Columns.Label == "" && partition.LabelledByGroups(parts, v.Groups) {
-		v.sources, o.Labels = append(v.sources, parts...), dataset.LabelsFolders
+		v.sources, o.Labels = append(v.sources, parts...), source.Folders
 		parts, err = tasks.Read(ctx, place, o)
 	}
 	if bar != nil {

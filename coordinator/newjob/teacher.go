@@ -14,8 +14,8 @@ import (
 	"pupil/internal/app/extract"
 	"pupil/internal/base/plural"
 	"pupil/internal/data/npy"
+	"pupil/internal/data/source"
 	"pupil/internal/ops/phases"
-	"pupil/storage/dataset"
 )
 
 // SheetFile is in the job's folder, and shows the unlabelled images that each class has caught.
@@ -265,7 +265,7 @@ func (s *selector) options(d draft) (o extract.Options, err error) {
 	if err != nil {
 		return o, err
 	}
-	o = extract.Options{Task: d.survey.task, Train: dataset.SplitTrain, Partial: d.split.partial, Sites: d.split.siteList(), DefaultSize: r.Summary().Size}
+	o = extract.Options{Task: d.survey.task, Train: source.SplitTrain, Partial: d.split.partial, Sites: d.split.siteList(), DefaultSize: r.Summary().Size}
 	if !d.survey.sample {
 		o.Test = cmp.Or(d.split.test.place, d.split.spare.place)
 	}

@@ -14,6 +14,7 @@ import (
 	"pupil/coordinator/wire"
 	"pupil/internal/app/dryrun"
 	"pupil/internal/base/subset"
+	"pupil/internal/data/source"
 	"pupil/internal/data/target"
 	"pupil/internal/learn/feature"
 	"pupil/internal/learn/featurefile"
@@ -250,7 +251,7 @@ func (p probe) job(ctx context.Context, overrides []string) (*job.Spec, error) {
 		return nil, err
 	}
 	if sampled := p.draft.split.sampled; sampled > 0 {
-		spec.Dataset.Train, spec.Dataset.Validation, spec.Dataset.Test = dataset.SplitTrain, "", ""
+		spec.Dataset.Train, spec.Dataset.Validation, spec.Dataset.Test = source.SplitTrain, "", ""
 		if spec.Batch > sampled {
 			spec.Batch, spec.Lanes = spec.Batch/spec.Lanes, 1
 		}

@@ -12,6 +12,7 @@ import (
 	"pupil/internal/base/plural"
 	"pupil/internal/base/system"
 	"pupil/internal/data/refit"
+	"pupil/internal/data/source"
 	"pupil/internal/task/tasks"
 	"pupil/storage"
 	"pupil/storage/dataset"
@@ -130,11 +131,11 @@ func (f *Findings) open(ctx context.Context, key, url string) *dataset.Dataset {
 	}
 	if errors.Is(err, storage.ErrNotFound) && location.Local(url) {
 		place := system.FilePath(strings.TrimPrefix(location.Redact(url), "file://"))
-		if _, err := storage.ReadAll(ctx, storage.Prefix(b, dataset.SplitTrain), dataset.ManifestKey, 1<<30); err == nil {
-			f.fault("%s: %s contains several datasets; use the one in %s/%s", key, place, place, dataset.SplitTrain)
+		if _, err := storage.ReadAll(ctx, storage.Prefix(b, source.SplitTrain), dataset.ManifestKey, 1<<30); err == nil {
+			f.fault("%s: %s contains several datasets; use the one in %s/%s", key, place, place, source.SplitTrain)
 			return nil
 		}
-		if s, err := dataset.OpenSourceWith(ctx, url, dataset.SourceOptions{Labels: dataset.LabelsNone}); err == nil && len(s.Images) > 0 {
+		if s, err := dataset.OpenSourceWith(ctx, url, dataset.SourceOptions{Labels: source.None}); err == nil && len(s.Images) > 0 {
 			f.fault("%s: the %s in %s %s not packed; pack them with `coordinator data import %s DEST`, and use DEST here",
 				key, plural.Count(len(s.Images), "image"), place, plural.Word(len(s.Images), "is", "are"), place)
 			return nil

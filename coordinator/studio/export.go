@@ -16,9 +16,9 @@ import (
 
 	"pupil/coordinator/wire"
 	"pupil/internal/base/system"
+	"pupil/internal/data/source"
 	"pupil/internal/net/target"
 	"pupil/internal/workercmd"
-	"pupil/storage/dataset"
 	"pupil/storage/weights"
 )
 
@@ -165,7 +165,7 @@ func (s *Studio) convert(ctx context.Context, number int, e Export, folder strin
 	err := worker.Run(ctx)
 	if _, refused := errors.AsType[*workercmd.Refusal](err); refused && (e.int8 || e.target == "micro") {
 		// The run no longer finds the images to calibrate with: the folder was moved, or a cluster has trained.
-		worker.Args, f.Notes = append(args, "--images", s.project.training(number, jobFolder, dataset.SplitTrain)), nil
+		worker.Args, f.Notes = append(args, "--images", s.project.training(number, jobFolder, source.SplitTrain)), nil
 		err = worker.Run(ctx)
 	}
 	if err != nil {

@@ -14,14 +14,14 @@ import (
 	"pupil/internal/album"
 	"pupil/internal/base/system"
 	"pupil/internal/data/heif"
-	"pupil/storage/dataset"
+	"pupil/internal/data/source"
 )
 
 const longestName = 120 // bytes of a class or an image: with a number and an ending it is one that all systems take
 
 // className is the folder's name for what somebody calls a class. What no name of a file can have is replaced by signs that look alike.
 func className(typed string) (string, error) {
-	name := fileName(dataset.ClassName(typed))
+	name := fileName(source.ClassName(typed))
 	switch {
 	case name == "":
 		return "", errors.New("a class needs a name")
@@ -96,7 +96,7 @@ func Plan(paths []string, class string) ([]Planned, error) {
 		switch {
 		case filetype.Within(strings.TrimLeft(p, "/")):
 			continue
-		case dataset.IsTar(name), isArchive(name):
+		case source.IsTar(name), isArchive(name):
 			out[i] = Planned{Class: class, Name: imageName(name), Archive: true}
 			continue
 		case !album.IsImage(name):
@@ -155,7 +155,7 @@ func dropped(path string) bool {
 
 // rootOf is the folder in which the folders of classes lie: that which somebody has dropped, also where single images are next to them.
 func rootOf(paths []string) string {
-	root := dataset.CommonRoot(paths)
+	root := source.CommonRoot(paths)
 	first, deeper := "", false
 	for _, p := range paths {
 		if !dropped(p) {
@@ -181,7 +181,7 @@ func onlySplits(paths []string, root string) bool {
 			continue
 		}
 		elements := strings.Split(strings.TrimPrefix(p, root), "/")
-		if len(elements) < 3 || dataset.SplitOf(elements[0]) == "" {
+		if len(elements) < 3 || source.SplitOf(elements[0]) == "" {
 			return false
 		}
 		found = true

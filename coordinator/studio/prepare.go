@@ -20,7 +20,7 @@ import (
 	"pupil/internal/base/plural"
 	"pupil/internal/base/system"
 	"pupil/internal/data/assisted"
-	"pupil/storage/dataset"
+	"pupil/internal/data/source"
 )
 
 // prepare makes the job, as coordinator init does. It works on links to the images, so that the user can continue labelling.
@@ -32,7 +32,7 @@ func (s *Studio) prepare(ctx context.Context, there *remote.Client, number int, 
 	}
 	defer disk.RemoveAll(linked)
 	c := newjob.Config{
-		Pictures: linked, Labels: dataset.LabelsFolders, Folder: folder, Minutes: w.Minutes, Matters: w.Matters, Set: w.Overrides,
+		Pictures: linked, Labels: source.Folders, Folder: folder, Minutes: w.Minutes, Matters: w.Matters, Set: w.Overrides,
 		Stated:  []string{"matters"}, // so that the page's choice replaces that of an old student
 		Version: s.config.Version, Logger: s.config.Logger, WorkerBinary: s.config.Worker,
 		Notice:   func(text string) { s.notice(strings.ReplaceAll(text, linked+string(filepath.Separator), "")) },

@@ -15,10 +15,10 @@ import (
 	"pupil/internal/album"
 	"pupil/internal/base/sleep"
 	"pupil/internal/base/subset"
+	"pupil/internal/data/source"
 	"pupil/internal/data/target"
 	"pupil/storage"
 	"pupil/storage/checkpoint"
-	"pupil/storage/dataset"
 	"pupil/storage/location"
 )
 
@@ -183,7 +183,7 @@ func (s *Studio) watchClasses(ctx context.Context, number int, used map[album.Su
 
 // heldOut returns some of the images that a job has held out, of all classes.
 func (p *Project) heldOut(ctx context.Context, number int) (tiles []album.Tile) {
-	test, err := openPacked(ctx, p.training(number, jobFolder, dataset.SplitTest))
+	test, err := openPacked(ctx, p.training(number, jobFolder, source.SplitTest))
 	if err != nil {
 		return nil
 	}

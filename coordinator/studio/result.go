@@ -21,11 +21,11 @@ import (
 	"pupil/coordinator/recipe"
 	"pupil/coordinator/wire"
 	"pupil/internal/data/refit"
+	"pupil/internal/data/source"
 	"pupil/internal/featurecache"
 	"pupil/internal/task"
 	"pupil/internal/task/prelabel"
 	"pupil/internal/workercmd"
-	"pupil/storage/dataset"
 )
 
 // Guess is a class with its probability.
@@ -134,10 +134,10 @@ func (s *Studio) evaluate(ctx context.Context, number int, w request) error {
 	if !isThere(student) {
 		student = p.training(number, runFolder, wire.StudentFolder)
 	}
-	for _, of := range []struct{ split, file string }{{dataset.SplitTrain, suspectsFile}, {dataset.SplitTest, answersFile}} { // with the last one it is finished
+	for _, of := range []struct{ split, file string }{{source.SplitTrain, suspectsFile}, {source.SplitTest, answersFile}} { // with the last one it is finished
 		packed := p.training(number, jobFolder, of.split)
 		answers := []Answer{}
-		if isThere(packed) && !p.located.Load() && (of.split == dataset.SplitTest || w.Made.Teacher == "") {
+		if isThere(packed) && !p.located.Load() && (of.split == source.SplitTest || w.Made.Teacher == "") {
 			var err error
 			if answers, err = s.classify(ctx, nil, student, "--top", "3", packed); err != nil {
 				return err

@@ -7,6 +7,7 @@ import (
 	"maps"
 
 	"pupil/internal/album"
+	"pupil/internal/data/source"
 	"pupil/storage/dataset"
 )
 
@@ -22,8 +23,8 @@ func (p *Project) snapshot(ctx context.Context, number int) (snapshot, error) {
 	if err := readJSON(p.training(number, snapshotFile), &s); !errors.Is(err, fs.ErrNotExist) {
 		return s, err
 	}
-	for _, split := range []string{dataset.SplitTrain, dataset.SplitTest} {
-		if folder := p.training(number, jobFolder, split); split == dataset.SplitTrain || isFolder(folder) {
+	for _, split := range []string{source.SplitTrain, source.SplitTest} {
+		if folder := p.training(number, jobFolder, split); split == source.SplitTrain || isFolder(folder) {
 			if err := s.addPacked(ctx, folder); err != nil {
 				return s, err
 			}

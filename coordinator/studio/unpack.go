@@ -14,6 +14,7 @@ import (
 	"pupil/internal/base/disk"
 	"pupil/internal/base/plain"
 	"pupil/internal/base/system"
+	"pupil/internal/data/source"
 	"pupil/internal/data/target"
 	"pupil/internal/task/prelabel"
 	"pupil/internal/task/tasks"
@@ -119,12 +120,12 @@ func (p *Project) unpack(ctx context.Context, folder string, report func(Unpacki
 func (p *Project) takeOut(ctx context.Context, archive string, u Upload, now *Unpacking, report func(Unpacking)) (err error) {
 	options := dataset.SourceOptions{Loose: u.Unsorted}
 	if u.Class != "" { // the user has said what all of them are
-		options.Labels = dataset.LabelsNone
+		options.Labels = source.None
 	}
 	parts, err := dataset.OpenParts(ctx, archive, options)
-	if errors.Is(err, dataset.ErrNotClasses) && u.Unsorted { // the page has no flag to say what they are
+	if errors.Is(err, source.ErrNotClasses) && u.Unsorted { // the page has no flag to say what they are
 		now.Notes = append(now.Notes, "its folders do not look like classes, so its images are unsorted")
-		parts, err = dataset.OpenParts(ctx, archive, dataset.SourceOptions{Labels: dataset.LabelsNone})
+		parts, err = dataset.OpenParts(ctx, archive, dataset.SourceOptions{Labels: source.None})
 	}
 	if other, ok := errors.AsType[*target.OtherError](err); ok && other.Task != taskBoxes {
 		return otherTask(other.Task)
@@ -195,7 +196,7 @@ func (p *Project) takePart(ctx context.Context, s *dataset.Source, folder string
 			now.Added++
 		}
 		if err == nil && m.Target != "" && p.located.Load() {
-			if err = p.takeBoxes(s, m, p.path(imagesFolder, boxedFolder, name)); err == nil && s.Split == dataset.SplitTest {
+			if err = p.takeBoxes(s, m, p.path(imagesFolder, boxedFolder, name)); err == nil && s.Split == source.SplitTest {
 				test = append(test, sum)
 			}
 		}

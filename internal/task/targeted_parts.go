@@ -10,6 +10,7 @@ import (
 	"pupil/augment"
 	"pupil/augment/sheet"
 	"pupil/internal/base/subset"
+	"pupil/internal/data/source"
 	"pupil/internal/kernel/vector"
 	"pupil/internal/learn/fewshot"
 	"pupil/storage/dataset"
@@ -34,7 +35,7 @@ func ReadTargets(ctx context.Context, name, place string, o dataset.SourceOption
 
 // ReadImages finds the images at a place, for a task that reads their labels itself. Only those that are packed for the task have their targets already.
 func ReadImages(ctx context.Context, name, place string, o dataset.SourceOptions) (dataset.Parts, error) {
-	o.Task, o.Labels = name, dataset.LabelsNone
+	o.Task, o.Labels = name, source.None
 	return dataset.OpenParts(ctx, place, o)
 }
 

@@ -10,8 +10,8 @@ import (
 
 	"pupil/internal/data/classname"
 	"pupil/internal/data/duplicate"
+	"pupil/internal/data/labelfile"
 	"pupil/internal/data/source"
-	"pupil/storage/labels"
 )
 
 // Source is a list of images with their classes, which Import packs. OpenSource makes one.
@@ -85,13 +85,13 @@ func firstDigits(sum [32]byte) string { return hex.EncodeToString(sum[:8]) }
 
 // SourceOptions say what a place does not reveal by itself.
 type SourceOptions struct {
-	Labels  string         // path or URL of a table of the images' classes, or of IDX labels; or one of the constants Labels...; "" finds the classes
-	Columns labels.Columns // of the table
-	Classes []string       // names by label; nil for those of the source
-	Loose   bool           // images outside the folders of classes have no label; else they are an error
-	Shown   bool           // the images are for a network, and have its limit on bytes; else that of packing
-	Scored  bool           // labels that were given beside a guess in the studio count as predicted
-	All     bool           // OpenParts returns one part with every image, even those that the layout has no use for
+	Labels  string            // path or URL of a table of the images' classes, or of IDX labels; or one of the constants Labels...; "" finds the classes
+	Columns labelfile.Columns // of the table
+	Classes []string          // names by label; nil for those of the source
+	Loose   bool              // images outside the folders of classes have no label; else they are an error
+	Shown   bool              // the images are for a network, and have its limit on bytes; else that of packing
+	Scored  bool              // labels that were given beside a guess in the studio count as predicted
+	All     bool              // OpenParts returns one part with every image, even those that the layout has no use for
 
 	Task string // what the labels are read as: "tags", "number", "masks" or "boxes"; "": classes
 
@@ -154,4 +154,4 @@ func mapped[A, B any](in []A, convert func(A) B) []B {
 }
 
 // Unread lists the files that are not images: a line with their endings, and one for each kind of which something is to be done.
-func (s *Source) Unread() []string { return Unread(s.Others) }
+func (s *Source) Unread() []string { return source.Unread(s.Others) }

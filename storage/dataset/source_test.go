@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/data/source"
 	"pupil/internal/tools/testfile"
 	"pupil/storage/dataset"
 )
@@ -213,13 +214,13 @@ func TestFront(t *testing.T) {
 	for _, name := range []string{"train/cat/1.png", "test/cat/2.png", "train/notes.txt"} {
 		testfile.Write(t, filepath.Join(root, name), grey(t, 1, 1))
 	}
-	if splits, err := dataset.Splits(t.Context(), root); err != nil || len(splits) != 2 || splits[1].Name != dataset.SplitTest {
+	if splits, err := source.Splits(t.Context(), root); err != nil || len(splits) != 2 || splits[1].Name != source.SplitTest {
 		t.Errorf("splits %v, %v", splits, err)
 	}
-	if l, err := dataset.List(t.Context(), root); err != nil || len(l.Pictures) != 2 || l.Pictures[0].Path != "test/cat/2.png" || l.Others[".txt"] != 1 {
+	if l, err := source.List(t.Context(), root); err != nil || len(l.Images) != 2 || l.Images[0].Path != "test/cat/2.png" || l.Others[".txt"] != 1 {
 		t.Errorf("listed %+v, %v", l, err)
 	}
-	x, err := dataset.ReadIDX(bytes.NewReader(testfile.IDX([]byte{1, 2}, 0x803, 1, 1, 2)), bytes.NewReader(testfile.IDX([]byte{7}, 0x801, 1)))
+	x, err := source.ReadIDX(bytes.NewReader(testfile.IDX([]byte{1, 2}, 0x803, 1, 1, 2)), bytes.NewReader(testfile.IDX([]byte{7}, 0x801, 1)))
 	if err != nil || x.Count != 1 || x.Height != 1 || x.Width != 2 {
 		t.Fatalf("IDX %+v, %v", x, err)
 	}

@@ -20,6 +20,7 @@ import (
 	"pupil/internal/featurecache"
 	"pupil/internal/learn/learned"
 	"pupil/internal/metrics"
+	"pupil/internal/net/graph"
 	"pupil/internal/tracing"
 	"pupil/storage"
 	"pupil/storage/diskcache"
@@ -252,7 +253,7 @@ func writeStudent(ctx context.Context, run storage.Bucket, j *setup.Job, state p
 	if err != nil {
 		return err
 	}
-	save := func(folder storage.Bucket, weights *nn.State, step int, digest string) error {
+	save := func(folder storage.Bucket, weights *graph.State, step int, digest string) error {
 		network, weights, err := train.Saved(j.Student, weights)
 		if err == nil && digest == "" { // the folder has no prior
 			digest, err = safetensors.Digest(network.Export(weights))

@@ -8,7 +8,6 @@ import (
 	"pupil/coordinator/wire"
 	"pupil/internal/base/plural"
 	"pupil/internal/base/system"
-	"pupil/internal/net/graph"
 	"pupil/internal/net/qat"
 	nettrain "pupil/internal/net/train"
 	"pupil/worker/agent"
@@ -27,7 +26,7 @@ func need(j *setup.Job, live bool, stored int) (wire.Need, error) {
 	c := inspect.Config{Batch: s.Batch / s.Lanes, Optimizer: s.Optimizer.Name, Average: s.Average.Decay > 0, Short: s.Wire == job.WireInt16}
 	lane := nettrain.Config{Batch: c.Batch, Freeze: s.Student.Freeze, FreezeNorms: s.Student.FreezeNorms}
 	for _, h := range j.Heads {
-		c.Outputs, lane.Outputs = append(c.Outputs, h.Student), append(lane.Outputs, graph.Output(h.Student))
+		c.Outputs, lane.Outputs = append(c.Outputs, h.Student), append(lane.Outputs, h.Student)
 	}
 	student, err := inspect.Of(j.Trained, c)
 	if err != nil {

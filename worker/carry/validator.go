@@ -12,9 +12,9 @@ import (
 	"pupil/internal/base/subset"
 	"pupil/internal/data/refit"
 	"pupil/internal/learn/frequency"
+	"pupil/internal/net/graph"
 	"pupil/internal/task"
 	"pupil/storage/dataset"
-	"pupil/worker/nn"
 	"pupil/worker/setup"
 	"pupil/worker/student"
 	"pupil/worker/student/images"
@@ -84,7 +84,7 @@ type score struct {
 func (s score) accuracy() float64 { return s.right / float64(s.of) }
 
 // score measures a student. The same weights give the same bits on any worker.
-func (j *validator) score(ctx context.Context, weights *nn.State) (score, error) {
+func (j *validator) score(ctx context.Context, weights *graph.State) (score, error) {
 	marks := make([]int64, marksPerImage*len(j.numbers))
 	if err := j.mark(ctx, weights, j.numbers, marks); err != nil {
 		return score{}, err
@@ -93,7 +93,7 @@ func (j *validator) score(ctx context.Context, weights *nn.State) (score, error)
 }
 
 // scoreShared gives the same bits as score, but measures only the images of some lanes, and gets the other workers' marks from sum.
-func (j *validator) scoreShared(ctx context.Context, weights *nn.State, lanes []int, sum func([]int64) error) (score, error) {
+func (j *validator) scoreShared(ctx context.Context, weights *graph.State, lanes []int, sum func([]int64) error) (score, error) {
 	marks := make([]int64, marksPerImage*len(j.numbers))
 	var places, numbers []int
 	for i, number := range j.numbers {
@@ -127,7 +127,7 @@ func (j *validator) unit() float64 {
 }
 
 // mark writes the marks of some images.
-func (j *validator) mark(ctx context.Context, weights *nn.State, numbers []int, marks []int64) error {
+func (j *validator) mark(ctx context.Context, weights *graph.State, numbers []int, marks []int64) error {
 	if len(numbers) == 0 {
 		return nil
 	}
@@ -203,7 +203,7 @@ func (r *run) plateau(j *validator) train.Plateau {
 	if p.Every == 0 {
 		p.Every = max(1, r.job.Steps/measurements)
 	}
-	return train.Plateau{Patience: p.Patience, Every: p.Every, Right: func(ctx context.Context, step int, weights *nn.State) (int, error) {
+	return train.Plateau{Patience: p.Patience, Every: p.Every, Right: func(ctx context.Context, step int, weights *graph.State) (int, error) {
 		found, err := j.score(ctx, weights)
 		if now := r.control.now.Load(); err == nil && now.rank == 0 {
 			r.report(step, found)
@@ -233,13 +233,13 @@ func (r *run) cooldown(j *validator) train.Cooldown {
 		Patience: s.Cooldown.Patience,
 		Every:    cmp.Or(s.Cooldown.Every, max(1, r.job.Steps/scores, ratio*len(j.numbers)/s.Batch)),
 		Refit:    r.job.RefitScheduleOf,
-		Score: func(ctx context.Context, step int, weights *nn.State) (accuracy, loss float64, err error) {
+		Score: func(ctx context.Context, step int, weights *graph.State) (accuracy, loss float64, err error) {
 			found, err := j.score(ctx, weights)
 			return logged(step, found, err)
 		},
 	}
 	if s.Cooldown.Shared {
-		c.Shared = func(ctx context.Context, step int, weights *nn.State, lanes []int, sum func([]int64) error) (accuracy, loss float64, err error) {
+		c.Shared = func(ctx context.Context, step int, weights *graph.State, lanes []int, sum func([]int64) error) (accuracy, loss float64, err error) {
 			found, err := j.scoreShared(ctx, weights, lanes, sum)
 			if now := r.control.now.Load(); err == nil && now.rank == 0 {
 				r.report(step, found)

@@ -10,6 +10,7 @@ import (
 
 	"pupil/internal/learn/cascade"
 	"pupil/internal/net/encode"
+	"pupil/internal/net/graph"
 	"pupil/internal/net/onnx"
 	"pupil/storage/weights"
 	"pupil/worker/nn"
@@ -26,7 +27,7 @@ type Cascade struct {
 // Member is one of a Cascade's networks. Its Config must have a classifier, and no Detector.
 type Member struct {
 	Network *nn.Network
-	State   *nn.State
+	State   *graph.State
 	Config  Config
 }
 

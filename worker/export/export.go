@@ -79,7 +79,7 @@ type Head struct {
 	Faces   bool      // the head was fitted to aligned faces
 }
 
-func (c *Config) validate(n *nn.Network, s *nn.State) error {
+func (c *Config) validate(n *nn.Network, s *graph.State) error {
 	switch {
 	case c.Own && c.Head != nil:
 		return errors.New("export: choose one classifier, either the network's own or a head")
@@ -88,7 +88,7 @@ func (c *Config) validate(n *nn.Network, s *nn.State) error {
 			"coordinator init IMAGES JOB --teacher MODEL")
 	case !c.task().Traits().ByClass && (c.NoneClass || c.form.photoPrism):
 		return fmt.Errorf("export: PhotoPrism and --novelty class need classes, but the student's task is %s", c.taskName())
-	case c.Own && n.Width(nn.Logits) == 0:
+	case c.Own && n.Width(graph.Logits) == 0:
 		return errors.New("export: the network has no classifier of its own")
 	case c.Head != nil && (len(c.Head.Bias) != len(c.Head.Classes) || len(c.Head.Weights) != len(c.Head.Classes)*n.Features()):
 		return fmt.Errorf("export: a head of %d classes with %d weights and %d biases for %d features", len(c.Head.Classes),
@@ -103,11 +103,11 @@ func (c *Config) validate(n *nn.Network, s *nn.State) error {
 	if err := c.checkDetector(n.Features()); err != nil {
 		return err
 	}
-	return n.Graph().Fits((*graph.State)(s))
+	return n.Graph().Fits(s)
 }
 
 // bound is the network with its weights and the Config's classifier, and nothing else.
-func (c *Config) bound(n *nn.Network, s *nn.State) (*graph.Graph, error) {
+func (c *Config) bound(n *nn.Network, s *graph.State) (*graph.Graph, error) {
 	if err := c.validate(n, s); err != nil {
 		return nil, err
 	}
@@ -115,7 +115,7 @@ func (c *Config) bound(n *nn.Network, s *nn.State) (*graph.Graph, error) {
 	if err != nil {
 		return nil, fmt.Errorf("export: %w", err)
 	}
-	g := n.Graph().Bind((*graph.State)(c.tempered(n, s)))
+	g := n.Graph().Bind(c.tempered(n, s))
 	if c.Head != nil {
 		g = g.Classify(c.Head.Weights, c.Head.Bias)
 	}

@@ -25,7 +25,7 @@ const (
 )
 
 // ONNX is the file of a network. See also Config.KeepsInterface.
-func ONNX(n *nn.Network, s *nn.State, c Config) ([]byte, error) {
+func ONNX(n *nn.Network, s *graph.State, c Config) ([]byte, error) {
 	if c.Precision == Integer {
 		return c.integerONNX()
 	}
@@ -41,7 +41,7 @@ func ONNX(n *nn.Network, s *nn.State, c Config) ([]byte, error) {
 		return nil, err
 	}
 	if kept := c.kept(); kept != nil {
-		g.Outputs[graph.FeatureMap] = n.ValueOf(nn.FeatureMap)
+		g.Outputs[graph.FeatureMap] = n.ValueOf(graph.FeatureMap)
 		return onnx.Write(g, onnx.Options{Interface: kept, Version: c.Version, Metadata: c.keptMetadata(kept)})
 	}
 	if c.Fold {
@@ -57,7 +57,7 @@ func ONNX(n *nn.Network, s *nn.State, c Config) ([]byte, error) {
 // and gives probabilities [1, classes], or without a classifier features [1, width], both float32. For tags it gives scores instead, and for a number
 // value and range. For masks it takes the shape of Config.Input and gives probabilities [1, height, width, classes], and for boxes what
 // TensorFlow's detectors give: boxes, classes, scores and count. With the precision Integer all tensors are int8, and maps are not decoded.
-func TFLite(n *nn.Network, s *nn.State, c Config) ([]byte, error) {
+func TFLite(n *nn.Network, s *graph.State, c Config) ([]byte, error) {
 	if c.AnyShape {
 		return nil, errOneShape
 	}
@@ -84,7 +84,7 @@ func TFLite(n *nn.Network, s *nn.State, c Config) ([]byte, error) {
 }
 
 // web is a page that classifies images in the browser, as files of a folder.
-func web(n *nn.Network, s *nn.State, c Config) ([]File, error) {
+func web(n *nn.Network, s *graph.State, c Config) ([]File, error) {
 	if c.exported().Script == "" {
 		return nil, fmt.Errorf("export: the web page does not support the task %s; export it for onnxruntime, which also runs in browsers", c.taskName())
 	}
@@ -110,7 +110,7 @@ func web(n *nn.Network, s *nn.State, c Config) ([]File, error) {
 // Safetensors is the network's tensors with PyTorch's names, and head.weight and head.bias of a head. Folded, the
 // batch norms are gone, and each convolution NAME has NAME.weight and NAME.bias. The metadata are those of ONNX; a file that is
 // not folded also has its config.json, and so can be opened as a model.
-func Safetensors(n *nn.Network, s *nn.State, c Config) (*safetensors.File, error) {
+func Safetensors(n *nn.Network, s *graph.State, c Config) (*safetensors.File, error) {
 	if err := c.validate(n, s); err != nil {
 		return nil, err
 	}
@@ -121,7 +121,7 @@ func Safetensors(n *nn.Network, s *nn.State, c Config) (*safetensors.File, error
 	out := &safetensors.File{Metadata: c.metadata()}
 	c.Confidence.Put(out.Metadata)
 	if c.Fold && len(n.Graph().Buffers) > 0 {
-		for _, o := range n.Graph().Bind((*graph.State)(s)).Fold().Ops {
+		for _, o := range n.Graph().Bind(s).Fold().Ops {
 			for _, p := range o.Tensors() {
 				out.Tensors = append(out.Tensors, safetensors.FromFloat32(p.Name, p.Shape, p.Outward(p.Data)))
 			}

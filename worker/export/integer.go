@@ -20,19 +20,19 @@ import (
 )
 
 // NeedsImages reports whether Quantize needs images for the Config's precision. A student that was trained for integers has its ranges, except for a head.
-func (c *Config) NeedsImages(n *nn.Network, s *nn.State) bool {
+func (c *Config) NeedsImages(n *nn.Network, s *graph.State) bool {
 	return c.Precision == Int8 || c.Precision == Integer && (c.storedRanges(n, s) == nil || c.Head != nil)
 }
 
 // storedRanges are the student's, if they suit the file. Without the own classifier they do only if that has no layer before the pooled features.
-func (c *Config) storedRanges(n *nn.Network, s *nn.State) []float32 {
+func (c *Config) storedRanges(n *nn.Network, s *graph.State) []float32 {
 	if pooled := n.Graph().Value(graph.Pooled); !c.Own && len(n.Graph().Prune(pooled).Ops) != pooled {
 		return nil
 	}
 	return s.Ranges
 }
 
-func (c *Config) quantizeInteger(n *nn.Network, s *nn.State, images [][]byte) (*Quantized, error) {
+func (c *Config) quantizeInteger(n *nn.Network, s *graph.State, images [][]byte) (*Quantized, error) {
 	g, err := c.bound(n, s)
 	if err != nil {
 		return nil, err
@@ -139,7 +139,7 @@ func (c *Config) integerTFLite() (*tflite.Integer, error) {
 }
 
 // firmware is the folder for TensorFlow Lite Micro. Its first file is the network.
-func firmware(_ *nn.Network, _ *nn.State, c Config) ([]File, error) {
+func firmware(_ *nn.Network, _ *graph.State, c Config) ([]File, error) {
 	if c.Name != "" && !micro.ValidName.MatchString(c.Name) {
 		return nil, fmt.Errorf("export: the name %q does not match %s", c.Name, micro.ValidName)
 	}

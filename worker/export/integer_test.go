@@ -20,7 +20,6 @@ import (
 	"pupil/storage/weights"
 	"pupil/worker/export"
 	"pupil/worker/model"
-	"pupil/worker/nn"
 )
 
 func check(t testing.TB, err error) {
@@ -38,7 +37,7 @@ type chip struct {
 }
 
 func newChip(m *model.Model) *chip {
-	c := &chip{Model: m, config: export.Config{Model: m.Config, Own: m.Network.Width(nn.Logits) > 0, Precision: export.Integer}}
+	c := &chip{Model: m, config: export.Config{Model: m.Config, Own: m.Network.Width(graph.Logits) > 0, Precision: export.Integer}}
 	width, height := c.config.Input()
 	for seed := range uint64(6) {
 		r, image := random.New(random.PurposeTest, seed), make([]byte, 3*width*height)
@@ -166,7 +165,7 @@ func TestIntegerWithStoredRanges(t *testing.T) {
 	if c.quantize(nil) == nil {
 		t.Error("a student without ranges needs no images")
 	}
-	g := c.Network.Graph().Bind((*graph.State)(c.State))
+	g := c.Network.Graph().Bind(c.State)
 	g.Input.Mean, g.Input.Std = c.Config.Normalize.Mean, c.Config.Normalize.Std
 	ranges, err := integer.Calibrate(g, c.images)
 	check(t, err)

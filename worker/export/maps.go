@@ -21,10 +21,10 @@ func (c *Config) Input() (width, height int) {
 	}
 	width, height = arch.Frame(cmp.Or(c.Model.Resize, c.Model.Size), c.Model.Aspect)
 	if c.Shorter() > 0 { // it is only measured at this shape
-		return min(width, nn.MaxSize), min(height, nn.MaxSize)
+		return min(width, arch.MaxSize), min(height, arch.MaxSize)
 	}
 	if c.form.yolo {
-		width = min(max(width, height), nn.MaxSize)
+		width = min(max(width, height), arch.MaxSize)
 		height = width
 	}
 	return cmp.Or(c.Width, width), cmp.Or(c.Height, height)

@@ -45,7 +45,7 @@ var errTransformer = errors.New("a vision transformer can be exported only as sa
 	"for other runtimes and smaller files, train a student from it: coordinator init IMAGES JOB --teacher MODEL")
 
 // lowered is the network from pixels to its last output, with numbers as the Config's precision has them.
-func (c *Config) lowered(n *nn.Network, s *nn.State) (*graph.Graph, error) {
+func (c *Config) lowered(n *nn.Network, s *graph.State) (*graph.Graph, error) {
 	if n.Graph().Fixed != nil {
 		return nil, errTransformer
 	}
@@ -53,7 +53,7 @@ func (c *Config) lowered(n *nn.Network, s *nn.State) (*graph.Graph, error) {
 }
 
 // lower is lowered that also takes a transformer, which only inference can then compute.
-func (c *Config) lower(n *nn.Network, s *nn.State) (*graph.Graph, error) {
+func (c *Config) lower(n *nn.Network, s *graph.State) (*graph.Graph, error) {
 	if n.Graph().Fixed != nil && c.Precision != "" && c.Precision != Float32 {
 		return nil, errTransformer
 	}
@@ -114,7 +114,7 @@ const (
 func (q *Quantized) Spared() float64 { return quantize.Spared(q.net) }
 
 // Quantize makes what int8 needs, or the Config's precision Integer, from images of the kind that the student will see: [size, size, channels], 0 to 255.
-func Quantize(n *nn.Network, s *nn.State, c Config, images [][]byte) (*Quantized, error) {
+func Quantize(n *nn.Network, s *graph.State, c Config, images [][]byte) (*Quantized, error) {
 	if c.Precision == Integer {
 		return c.quantizeInteger(n, s, images)
 	}
@@ -131,7 +131,7 @@ func Quantize(n *nn.Network, s *nn.State, c Config, images [][]byte) (*Quantized
 
 // Calibrate finds the Ranges of plain rounding to int8, from images as Quantize takes them. That is quicker than Quantize, and far less exact for
 // pretrained MobileNets.
-func Calibrate(n *nn.Network, s *nn.State, c Config, images [][]byte) ([]Range, error) {
+func Calibrate(n *nn.Network, s *graph.State, c Config, images [][]byte) ([]Range, error) {
 	c.Precision = Float32
 	g, err := c.lowered(n, s)
 	if err != nil {
@@ -155,13 +155,13 @@ func Calibrate(n *nn.Network, s *nn.State, c Config, images [][]byte) ([]Range, 
 }
 
 // Compute is what a file of the Config gives for images as Calibrate takes them: logits, or features without a classifier.
-func Compute(n *nn.Network, s *nn.State, c Config, images [][]byte) ([][]float32, error) {
+func Compute(n *nn.Network, s *graph.State, c Config, images [][]byte) ([][]float32, error) {
 	outputs, _, err := ComputeFeatures(n, s, c, images)
 	return outputs, err
 }
 
 // ComputeFeatures is Compute that also gives the pooled features, [images, width]. Those of a network with a decoder are 0.
-func ComputeFeatures(n *nn.Network, s *nn.State, c Config, images [][]byte) (outputs [][]float32, features []float32, err error) {
+func ComputeFeatures(n *nn.Network, s *graph.State, c Config, images [][]byte) (outputs [][]float32, features []float32, err error) {
 	if c.Precision == Integer {
 		return c.computeInteger(images, n.Features())
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"pupil/internal/base/plain"
+	"pupil/internal/net/graph"
 	"pupil/internal/net/target"
 	"pupil/worker/nn"
 )
@@ -23,9 +24,9 @@ type Target struct {
 	Shorter []Precision // besides float32, with the same input and outputs
 	Integer bool        // it also takes the precision Integer
 	Only    Precision   // the one that the target takes, in place of those; "": it takes float32
-	encode  func(*nn.Network, *nn.State, Config) ([]byte, error)
-	files   func(*nn.Network, *nn.State, Config) ([]File, error) // of a folder
-	usage   func(c *Config, file, names string) string           // names is Python for the list of classes
+	encode  func(*nn.Network, *graph.State, Config) ([]byte, error)
+	files   func(*nn.Network, *graph.State, Config) ([]File, error) // of a folder
+	usage   func(c *Config, file, names string) string              // names is Python for the list of classes
 }
 
 // File is one of those that a student becomes.
@@ -75,7 +76,7 @@ func (t *Target) Adapt(c Config) Config {
 }
 
 // Files are what the target takes: a file of the name, with the classes' names in another one next to it, or the files of a folder.
-func (t *Target) Files(name string, n *nn.Network, s *nn.State, c Config) ([]File, error) {
+func (t *Target) Files(name string, n *nn.Network, s *graph.State, c Config) ([]File, error) {
 	if t.form.photoPrism && c.Model.Channels != 3 {
 		return nil, errors.New("export: PhotoPrism supplies colour images, but this student takes grey ones")
 	}

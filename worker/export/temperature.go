@@ -9,7 +9,7 @@ import (
 )
 
 // tempered returns weights whose last layer has taken in the bias and the temperature of the network's own classifier, so that no runtime needs to know of them.
-func (c *Config) tempered(n *nn.Network, s *nn.State) *nn.State {
+func (c *Config) tempered(n *nn.Network, s *graph.State) *graph.State {
 	if !c.Own || c.Confidence == nil || c.Confidence.Temperature == 0 && c.Confidence.Bias == nil {
 		return s
 	}

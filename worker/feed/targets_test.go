@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"pupil/internal/data/source"
 	"pupil/internal/data/target"
 	"pupil/internal/tools/testfile"
 	"pupil/storage/dataset"
@@ -21,7 +22,7 @@ func TestTargets(t *testing.T) {
 	for i := range 20 {
 		testfile.Write(t, filepath.Join(folder, fmt.Sprintf("%02d.png", i)), picture(t, i))
 	}
-	s, err := dataset.OpenSource(t.Context(), folder, dataset.LabelsNone, nil)
+	s, err := dataset.OpenSource(t.Context(), folder, source.None, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -3,12 +3,13 @@ package inspect_test
 import (
 	"fmt"
 
+	"pupil/internal/net/arch"
 	"pupil/worker/inspect"
 	"pupil/worker/nn"
 )
 
 func Example() {
-	n, err := nn.New(nn.Config{Architecture: "mobilenet_v2", Width: 1, Outputs: 1000, Size: 224, Channels: 3})
+	n, err := nn.New(arch.Config{Architecture: "mobilenet_v2", Width: 1, Outputs: 1000, Size: 224, Channels: 3})
 	if err != nil {
 		fmt.Println(err)
 		return

@@ -6,13 +6,16 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/net/arch"
+	"pupil/internal/net/graph"
+	"pupil/internal/net/infer"
 	"pupil/internal/tools/testfile"
 	"pupil/loss"
 	"pupil/worker/inspect"
 	"pupil/worker/nn"
 )
 
-func mustNew(t testing.TB, c nn.Config) *nn.Network {
+func mustNew(t testing.TB, c arch.Config) *nn.Network {
 	t.Helper()
 	n, err := nn.New(c)
 	if err != nil {
@@ -21,14 +24,14 @@ func mustNew(t testing.TB, c nn.Config) *nn.Network {
 	return n
 }
 
-var small = nn.Config{Architecture: "mobilenet_v2_cifar", Width: 0.5, Outputs: 10, Size: 32, Channels: 3}
+var small = arch.Config{Architecture: "mobilenet_v2_cifar", Width: 0.5, Outputs: 10, Size: 32, Channels: 3}
 
 // What the report says is what the graphs take.
 func TestMemoryIsThatOfTheGraphs(t *testing.T) {
 	n := mustNew(t, small)
 	s := n.NewState()
 	training, err := n.NewTraining(s, nn.TrainingConfig{
-		Batch: 4, Outputs: []nn.Output{nn.Logits}, Gradients: make([]float32, len(s.Params)),
+		Batch: 4, Outputs: []graph.Output{graph.Logits}, Gradients: make([]float32, len(s.Params)),
 		Statistics: make([]float32, len(s.Buffers)),
 		Loss:       func(_, _ [][]float32) (float64, error) { return 0, nil },
 	})
@@ -46,7 +49,7 @@ func TestMemoryIsThatOfTheGraphs(t *testing.T) {
 		moments   int64
 	}{{"adamw", 2}, {"sgd", 1}, {"lars", 1}} {
 		r, err := inspect.Of(n, inspect.Config{
-			Batch: 4, Lanes: 3, Outputs: []nn.Output{nn.Logits}, Optimizer: test.optimizer, Average: true,
+			Batch: 4, Lanes: 3, Outputs: []graph.Output{graph.Logits}, Optimizer: test.optimizer, Average: true,
 		})
 		if err != nil {
 			t.Fatal(err)
@@ -59,7 +62,7 @@ func TestMemoryIsThatOfTheGraphs(t *testing.T) {
 		if *r.Training != want {
 			t.Errorf("%s: training takes %+v, want %+v", test.optimizer, *r.Training, want)
 		}
-		if want := (inspect.Inference{Activations: inference.Bytes(), Parameters: n.FrozenBytes(nn.FreezeConfig{})}); r.Inference != want {
+		if want := (inspect.Inference{Activations: inference.Bytes(), Parameters: n.FrozenBytes(infer.FreezeConfig{})}); r.Inference != want {
 			t.Errorf("inference takes %+v, want %+v", r.Inference, want)
 		}
 		lane, shared := training.Bytes()+all, 8*all+2*test.moments*params
@@ -78,7 +81,7 @@ func TestPrint(t *testing.T) {
 	c.Width = 1
 	c.Architecture, c.Outputs, c.Size = "resnet18", 1000, 224
 	r, err := inspect.Of(mustNew(t, c), inspect.Config{
-		Role: "student", Batch: 2, Lanes: 2, Outputs: []nn.Output{nn.Logits},
+		Role: "student", Batch: 2, Lanes: 2, Outputs: []graph.Output{graph.Logits},
 		Optimizer: "adamw",
 	})
 	if err != nil {
@@ -129,9 +132,9 @@ func TestFrozen(t *testing.T) {
 
 func TestErrors(t *testing.T) {
 	for want, c := range map[string]inspect.Config{
-		"batch is 0":    {Batch: 0, Outputs: []nn.Output{nn.Logits}, Optimizer: "sgd"},
-		"no projection": {Batch: 2, Outputs: []nn.Output{nn.Projection}, Optimizer: "sgd"},
-		"adam":          {Batch: 2, Outputs: []nn.Output{nn.Pooled}, Optimizer: "adam"},
+		"batch is 0":    {Batch: 0, Outputs: []graph.Output{graph.Logits}, Optimizer: "sgd"},
+		"no projection": {Batch: 2, Outputs: []graph.Output{graph.Projection}, Optimizer: "sgd"},
+		"adam":          {Batch: 2, Outputs: []graph.Output{graph.Pooled}, Optimizer: "adam"},
 	} {
 		if _, err := inspect.Of(mustNew(t, small), c); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
@@ -145,8 +148,8 @@ func TestErrors(t *testing.T) {
 // What the loss takes for a wide map is as much as a small student's activations, and counts among them.
 func TestMemoryOfAMap(t *testing.T) {
 	const batch, width = 16, 1024
-	n := mustNew(t, nn.Config{Architecture: "plain8", Width: 0.5, Size: 32, Channels: 3, Projection: width})
-	outputs := []nn.Output{nn.ProjectedMap}
+	n := mustNew(t, arch.Config{Architecture: "plain8", Width: 0.5, Size: 32, Channels: 3, Projection: width})
+	outputs := []graph.Output{graph.ProjectedMap}
 	r, err := inspect.Of(n, inspect.Config{Batch: batch, Outputs: outputs, Optimizer: "sgd"})
 	if err != nil {
 		t.Fatal(err)

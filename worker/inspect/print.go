@@ -8,7 +8,7 @@ import (
 
 	"pupil/internal/base/plural"
 	"pupil/internal/net/arch"
-	"pupil/worker/nn"
+	"pupil/internal/net/graph"
 )
 
 // Print writes the report as text: a table of the layers, and the memory.
@@ -58,7 +58,7 @@ func (r *Report) table(w io.Writer) {
 }
 
 // describe is a layer's kind with its window and activation.
-func describe(l nn.Layer) string {
+func describe(l graph.Layer) string {
 	s := l.Kind
 	if l.Kernel > 0 {
 		s += fmt.Sprintf(" %dx%d", l.Kernel, l.Kernel)

@@ -4,7 +4,9 @@ import (
 	"fmt"
 	"slices"
 
+	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
+	"pupil/internal/net/infer"
 	"pupil/internal/net/train"
 	"pupil/worker/nn"
 	"pupil/worker/optim"
@@ -12,26 +14,26 @@ import (
 
 // Config says how the network is used.
 type Config struct {
-	Role      string          // what the network is in a job; "" alone
-	Batch     int             // images of a lane
-	Lanes     int             // of the job; 0 is 1
-	Outputs   []nn.Output     // what the criterion sees; empty: the network is not trained
-	Optimizer string          // one of optim.Names
-	Average   bool            // an average of the weights is kept
-	Short     bool            // gradients travel in 16 bits, and lanes keep their rounding errors
-	Freeze    nn.FreezeConfig // how inference prepares the weights
+	Role      string             // what the network is in a job; "" alone
+	Batch     int                // images of a lane
+	Lanes     int                // of the job; 0 is 1
+	Outputs   []graph.Output     // what the criterion sees; empty: the network is not trained
+	Optimizer string             // one of optim.Names
+	Average   bool               // an average of the weights is kept
+	Short     bool               // gradients travel in 16 bits, and lanes keep their rounding errors
+	Freeze    infer.FreezeConfig // how inference prepares the weights
 }
 
 // Report is what Of found.
 type Report struct {
-	Role    string     `json:"role,omitempty"`
-	Config  nn.Config  `json:"config"`
-	Licence string     `json:"licence,omitempty"` // as the Hugging Face hub names it
-	Layers  []nn.Layer `json:"layers"`
-	Total   Total      `json:"total"`
-	Batch   int        `json:"batch"`   // images of a lane
-	Lanes   int        `json:"lanes"`   // of the job
-	Outputs []string   `json:"outputs"` // that training's criterion sees
+	Role    string        `json:"role,omitempty"`
+	Config  arch.Config   `json:"config"`
+	Licence string        `json:"licence,omitempty"` // as the Hugging Face hub names it
+	Layers  []graph.Layer `json:"layers"`
+	Total   Total         `json:"total"`
+	Batch   int           `json:"batch"`   // images of a lane
+	Lanes   int           `json:"lanes"`   // of the job
+	Outputs []string      `json:"outputs"` // that training's criterion sees
 
 	Training  *Training `json:"training,omitempty"` // nil: the network is not trained
 	Inference Inference `json:"inference"`
@@ -129,10 +131,10 @@ func (r *Report) train(n *nn.Network, c Config) error {
 	if err != nil {
 		return err
 	}
-	if i := slices.IndexFunc(c.Outputs, func(o nn.Output) bool { return graph.Output(o).Mapped() }); i >= 0 { // of other outputs the loss keeps too little to count
+	if i := slices.IndexFunc(c.Outputs, func(o graph.Output) bool { return o.Mapped() }); i >= 0 { // of other outputs the loss keeps too little to count
 		const copies = 19 // the teacher's cells, and nine float64: features, probabilities and gradients
-		side := train.Side(n.Graph(), graph.Output(c.Outputs[i]))
-		activations += floats(copies * c.Batch * side * side * n.Width(nn.ProjectedMap))
+		side := train.Side(n.Graph(), c.Outputs[i])
+		activations += floats(copies * c.Batch * side * side * n.Width(graph.ProjectedMap))
 	}
 	moments, err := optimizerMoments(c.Optimizer)
 	if err != nil {
@@ -163,7 +165,7 @@ func optimizerMoments(name string) (int, error) {
 	return len(o.Moments()), nil
 }
 
-func elements(tensors []nn.Tensor) (n int) {
+func elements(tensors []*graph.Param) (n int) {
 	for _, t := range tensors {
 		n += t.Len
 	}

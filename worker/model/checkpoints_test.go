@@ -9,16 +9,16 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/net/arch"
 	"pupil/storage"
 	"pupil/storage/safetensors"
 	"pupil/storage/weights"
 	"pupil/worker/model"
-	"pupil/worker/nn"
 )
 
 // TestWhatElseIsInACheckpoint: another network and the state of a loss besides the network's tensors are left out, and that is said.
 func TestWhatElseIsInACheckpoint(t *testing.T) {
-	c := nn.Config{Architecture: "resnet10", Width: 0.125, Outputs: 2, Size: 64, Channels: 3}
+	c := arch.Config{Architecture: "resnet10", Width: 0.125, Outputs: 2, Size: 64, Channels: 3}
 	n, s, f := network(t, c)
 	other := n.NewState()
 	n.Init(other, 9)
@@ -57,7 +57,7 @@ func TestClassifierOfItsOwn(t *testing.T) {
 	for _, x := range []struct{ architecture, classifier, layer string }{
 		{"resnet10", "fc", "fc"}, {"mobilenet_v2", "classifier", "classifier.1"},
 	} {
-		n, s, f := network(t, nn.Config{Architecture: x.architecture, Width: 0.125, Outputs: 5, Size: 64, Channels: 3})
+		n, s, f := network(t, arch.Config{Architecture: x.architecture, Width: 0.125, Outputs: 5, Size: 64, Channels: 3})
 		f = renamed(f, "^"+x.layer+`\.(weight|bias)`, x.classifier+".1.$1")
 		f.Tensors = append(f.Tensors, safetensors.FromFloat32(x.classifier+".4.weight", []int{2, 5}, make([]float32, 10)),
 			safetensors.FromFloat32(x.classifier+".4.bias", []int{2}, make([]float32, 2)))
@@ -75,7 +75,7 @@ func TestClassifierOfItsOwn(t *testing.T) {
 
 // TestWeightsInSeveralFiles: transformers cuts large models, and writes an index.
 func TestWeightsInSeveralFiles(t *testing.T) {
-	_, s, f := network(t, nn.Config{Architecture: "resnet10", Width: 0.125, Outputs: 2, Size: 64, Channels: 3})
+	_, s, f := network(t, arch.Config{Architecture: "resnet10", Width: 0.125, Outputs: 2, Size: 64, Channels: 3})
 	folder, files := t.TempDir(), map[string]string{}
 	half := len(f.Tensors) / 2
 	for name, tensors := range map[string][]safetensors.Tensor{"model-1.safetensors": f.Tensors[:half], "model-2.safetensors": f.Tensors[half:]} {

@@ -43,7 +43,7 @@ func (m *Model) fold(heads bool) (*Model, error) {
 		}
 		g, lacking = file.Student()
 	default:
-		g = g.Bind((*graph.State)(m.State)).Fold()
+		g = g.Bind(m.State).Fold()
 	}
 	if !heads {
 		g = new(*g)
@@ -71,8 +71,8 @@ func (m *Model) listed(g *graph.Graph, keep *graph.Interface) (*Model, error) {
 	if err != nil {
 		return nil, err
 	}
-	out := &Model{State: (*nn.State)(state), Config: m.Config, Licence: m.Licence}
-	out.Config.Config, out.Config.Provenance = nn.Config(c), nil
+	out := &Model{State: state, Config: m.Config, Licence: m.Licence}
+	out.Config.Config, out.Config.Provenance = c, nil
 	if out.Network, err = nn.New(out.Config.Config); err != nil {
 		return nil, err
 	}

@@ -12,6 +12,7 @@ import (
 	"pupil/internal/base/random"
 	"pupil/internal/kernel"
 	"pupil/internal/net/arch"
+	"pupil/internal/net/graph"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testonnx"
 	"pupil/storage/weights"
@@ -73,7 +74,7 @@ func exportConfig(m *model.Model) export.Config {
 }
 
 func TestFoldedArchitectures(t *testing.T) {
-	for _, c := range []nn.Config{
+	for _, c := range []arch.Config{
 		{Architecture: "resnet18", Outputs: 5, Projection: 7}, {Architecture: "mobilenet_v3_small", Outputs: 5}, {Architecture: "plain8", Projection: 7, Embedding: true},
 	} {
 		c.Width, c.Size, c.Channels = 0.25, 32, 3
@@ -123,9 +124,9 @@ func newLane(t *testing.T, m *model.Model, threads, freeze int) *lane {
 	for range batch * m.Config.Size * m.Config.Size * 3 {
 		l.images = append(l.images, float32((r.Uniform(0, 1)-m.Config.Normalize.Mean[0])/m.Config.Normalize.Std[0]))
 	}
-	c := nn.TrainingConfig{Batch: batch, Freeze: freeze, Outputs: []nn.Output{nn.Pooled}, Gradients: l.gradients, Places: make(chan struct{}, threads-1)}
+	c := nn.TrainingConfig{Batch: batch, Freeze: freeze, Outputs: []graph.Output{graph.Pooled}, Gradients: l.gradients, Places: make(chan struct{}, threads-1)}
 	if m.Config.Outputs > 0 {
-		c.Outputs[0] = nn.Logits
+		c.Outputs[0] = graph.Logits
 	}
 	c.OnGradient = func(param int) { l.order = append(l.order, param) }
 	c.Loss = func(y, gradients [][]float32) (float64, error) {

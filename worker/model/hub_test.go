@@ -11,6 +11,7 @@ import (
 	"slices"
 	"testing"
 
+	"pupil/internal/net/infer"
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testmodel"
@@ -36,7 +37,7 @@ func TestHubFeatures(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for c, most := range map[nn.FreezeConfig]float64{{}: 0.01, {Quantized: true}: 0.03} {
+		for c, most := range map[infer.FreezeConfig]float64{{}: 0.01, {Quantized: true}: 0.03} {
 			frozen, err := m.Network.Freeze(m.State, c)
 			if err != nil {
 				t.Fatal(err)

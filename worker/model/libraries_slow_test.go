@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	"pupil/internal/base/random"
+	"pupil/internal/net/arch"
+	"pupil/internal/net/graph"
 	"pupil/internal/tools/testfile"
 	"pupil/storage/safetensors"
 	"pupil/storage/weights"
@@ -87,14 +89,14 @@ func transformersMobile(f *safetensors.File) *safetensors.File {
 }
 
 // rescaled are the parameters of a network whose batch norms had another epsilon, so that they compute the same.
-func rescaled(n *nn.Network, s *nn.State, theirs, ours float64) []float32 {
+func rescaled(n *nn.Network, s *graph.State, theirs, ours float64) []float32 {
 	params := slices.Clone(s.Params)
 	for _, b := range n.Buffers() {
 		norm, ok := strings.CutSuffix(b.Name, ".running_var")
 		if !ok {
 			continue
 		}
-		p := n.Params()[slices.IndexFunc(n.Params(), func(p nn.Tensor) bool { return p.Name == norm+".weight" })]
+		p := n.Params()[slices.IndexFunc(n.Params(), func(p *graph.Param) bool { return p.Name == norm+".weight" })]
 		for i := range p.Len {
 			v := float64(s.Buffers[b.Offset+i])
 			params[p.Offset+i] = float32(float64(params[p.Offset+i]) * math.Sqrt((v+ours)/(v+theirs)))
@@ -117,7 +119,7 @@ func TestMobileNetsOfLibraries(t *testing.T) {
 		{"transformers", "mobilenet_v2", `{"model_type": "mobilenet_v2"}`, "mobilenet_v2_tf", 1e-3, 1e-3},
 		{"transformers", "mobilenet_v2", `{"model_type": "mobilenet_v2", "tf_padding": false, "layer_norm_eps": 0.01}`, "mobilenet_v2", 1e-2, 1e-5},
 	} {
-		n, s, _ := network(t, nn.Config{Architecture: x.architecture, Width: 1, Outputs: 4, Size: 64, Channels: 3})
+		n, s, _ := network(t, arch.Config{Architecture: x.architecture, Width: 1, Outputs: 4, Size: 64, Channels: 3})
 		r := random.New(random.PurposeTest, 11)
 		for i := range s.Buffers {
 			s.Buffers[i] = float32(math.Exp(r.Uniform(-12, 1)))

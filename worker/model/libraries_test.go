@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/net/arch"
 	"pupil/internal/tools/testfile"
 	"pupil/storage/weights"
 	"pupil/worker/model"
@@ -15,7 +16,7 @@ import (
 
 // TestPreprocessor: transformers keeps size and normalisation in a file of its own.
 func TestPreprocessor(t *testing.T) {
-	_, _, f := network(t, nn.Config{Architecture: "resnet10", Width: 0.125, Outputs: 2, Size: 64, Channels: 3})
+	_, _, f := network(t, arch.Config{Architecture: "resnet10", Width: 0.125, Outputs: 2, Size: 64, Channels: 3})
 	const resnet = `{"architectures": ["ResNetForImageClassification"], "model_type": "resnet"}`
 	for _, x := range []struct{ config, text, want, note string }{
 		{resnet, `{"size": {"shortest_edge": 224}, "crop_pct": 0.875, "do_normalize": true, "image_mean": [0.4, 0.5, 0.6], "image_std": [0.1, 0.2, 0.3]}`, "224 256 &{[0.4 0.5 0.6] [0.1 0.2 0.3]}", ""},
@@ -51,7 +52,7 @@ func TestPreprocessor(t *testing.T) {
 
 // TestStudentsFileAlone: a student's weights carry its config.json, so that they are the same model without their folder.
 func TestStudentsFileAlone(t *testing.T) {
-	c := nn.Config{Architecture: "mobilenet_v2_tf", Width: 0.25, Outputs: 2, Size: 64, Channels: 3}
+	c := arch.Config{Architecture: "mobilenet_v2_tf", Width: 0.25, Outputs: 2, Size: 64, Channels: 3}
 	n, s, f := network(t, c)
 	config, err := nn.ModelConfig{Config: c, Normalize: &nn.Normalize{Mean: []float64{0, 0, 0}, Std: []float64{2, 2, 2}}, Classes: []string{"a", "b"}}.Encode()
 	if err != nil {

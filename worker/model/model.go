@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"pupil/internal/net/arch"
+	"pupil/internal/net/graph"
 	"pupil/storage"
 	"pupil/storage/safetensors"
 	"pupil/storage/weights"
@@ -15,7 +16,7 @@ import (
 // Model is a trained network.
 type Model struct {
 	Network *nn.Network
-	State   *nn.State
+	State   *graph.State
 	Config  nn.ModelConfig
 	Digest  string         // of its bytes, see weights.Open
 	Revised string         // see weights.Model
@@ -50,7 +51,7 @@ func Open(ctx context.Context, address string, o weights.Options) (*Model, error
 }
 
 // networkOf builds a model's network with its weights. An error begins with the file that is at fault.
-func networkOf(found *weights.Model, c nn.Config) (*nn.Network, *nn.State, error) {
+func networkOf(found *weights.Model, c arch.Config) (*nn.Network, *graph.State, error) {
 	if found.ONNX != nil {
 		n, s := nn.FromONNX(found.ONNX)
 		return n, s, nil
@@ -73,8 +74,8 @@ func networkOf(found *weights.Model, c nn.Config) (*nn.Network, *nn.State, error
 // Resize makes the network take images of another size, if its weights fit that. It sees the same part of an image.
 func (m *Model) Resize(size int) error {
 	c := m.Config
-	if size < 1 || size > nn.MaxSize {
-		return fmt.Errorf("size is %d; it must be in 1..%d", size, nn.MaxSize)
+	if size < 1 || size > arch.MaxSize {
+		return fmt.Errorf("size is %d; it must be in 1..%d", size, arch.MaxSize)
 	}
 	if patch := c.Transformer.Patch; patch > 0 && size%patch != 0 && size != c.Size {
 		below := max(patch, size-size%patch)
@@ -96,7 +97,7 @@ func configOf(m *weights.Model) (nn.ModelConfig, error) {
 	}
 	c := m.Config
 	out := nn.ModelConfig{
-		Config: nn.Config{
+		Config: arch.Config{
 			Architecture: c.Architecture, Width: c.Width, Outputs: c.Outputs, Size: c.Size, Channels: c.Channels, Projection: c.Projection,
 			Embedding: c.Embedding, Hidden: c.Hidden, Decoder: c.Decoder, Pyramid: c.Pyramid, Transformer: c.Transformer,
 		},
@@ -112,7 +113,7 @@ func configOf(m *weights.Model) (nn.ModelConfig, error) {
 
 // Start reads the weights that a user has named into a state of a network, for it to start with. The classifier and the projection
 // may differ; notes say for the user what of the weights was not taken. normalize is how their images were normalised; nil: nothing says it.
-func Start(ctx context.Context, address string, n *nn.Network, s *nn.State, o weights.Options) (normalize *weights.Normalize, notes []string, err error) {
+func Start(ctx context.Context, address string, n *nn.Network, s *graph.State, o weights.Options) (normalize *weights.Normalize, notes []string, err error) {
 	o.Bare = true
 	found, err := weights.Open(ctx, address, o)
 	if err != nil {

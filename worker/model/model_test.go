@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/net/arch"
+	"pupil/internal/net/graph"
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testsweep"
@@ -21,7 +23,7 @@ import (
 )
 
 // network is one with weights, and its tensors as a file has them.
-func network(t testing.TB, c nn.Config) (*nn.Network, *nn.State, *safetensors.File) {
+func network(t testing.TB, c arch.Config) (*nn.Network, *graph.State, *safetensors.File) {
 	t.Helper()
 	n, err := nn.New(c)
 	if err != nil {
@@ -56,7 +58,7 @@ func TestEveryArchitectureIsRecognised(t *testing.T) {
 			widths = []float64{0.125, 0.35, 1}
 		}
 		for i, width := range widths {
-			c := nn.Config{Architecture: name, Width: width, Outputs: 3 + i, Size: 224, Channels: 3 - 2*(i%2), Projection: 5 * (i % 2)}
+			c := arch.Config{Architecture: name, Width: width, Outputs: 3 + i, Size: 224, Channels: 3 - 2*(i%2), Projection: 5 * (i % 2)}
 			n, s, f := network(t, c)
 			if mobile.MatchString(c.Architecture) {
 				c.Architecture, _, _ = strings.Cut(strings.Replace(c.Architecture, "_cifar", "_tf", 1), "_tf")
@@ -128,11 +130,11 @@ func transformers(f *safetensors.File) *safetensors.File {
 }
 
 func TestNamesOfOthers(t *testing.T) {
-	_, mobile, mobileFile := network(t, nn.Config{Architecture: "mobilenet_v2", Width: 0.35, Outputs: 4, Size: 64, Channels: 3})
-	_, res, resFile := network(t, nn.Config{Architecture: "resnet18", Width: 0.125, Outputs: 4, Size: 64, Channels: 3})
+	_, mobile, mobileFile := network(t, arch.Config{Architecture: "mobilenet_v2", Width: 0.35, Outputs: 4, Size: 64, Channels: 3})
+	_, res, resFile := network(t, arch.Config{Architecture: "resnet18", Width: 0.125, Outputs: 4, Size: 64, Channels: 3})
 	for name, x := range map[string]struct {
 		file *safetensors.File
-		want *nn.State
+		want *graph.State
 	}{
 		"timm":                       {timm(mobileFile), mobile},
 		"transformers":               {transformers(resFile), res},
@@ -155,7 +157,7 @@ func TestNamesOfOthers(t *testing.T) {
 }
 
 func TestConfigsOfOthers(t *testing.T) {
-	_, _, f := network(t, nn.Config{Architecture: "resnet10", Width: 0.125, Outputs: 2, Size: 64, Channels: 3})
+	_, _, f := network(t, arch.Config{Architecture: "resnet10", Width: 0.125, Outputs: 2, Size: 64, Channels: 3})
 	for text, want := range map[string]string{
 		`{"size": 96, "classes": ["a", "b"]}`: "96 0 [a b] &{[0.485 0.456 0.406] [0.229 0.224 0.225]}",
 		`{"architecture": "resnet10", "num_classes": 2, "pretrained_cfg": {"input_size": [3, 80, 80], "crop_pct": 0.875, "mean": [0.5, 0.5, 0.5], "std": [1, 1, 1]}}`: "80 91 [] &{[0.5 0.5 0.5] [1 1 1]}",
@@ -177,15 +179,15 @@ func TestConfigsOfOthers(t *testing.T) {
 
 // TestWhatDoesNotFit: an error names ten tensors at most, and what the file holds.
 func TestWhatDoesNotFit(t *testing.T) {
-	_, _, f := network(t, nn.Config{Architecture: "resnet18", Width: 0.125, Outputs: 2, Size: 64, Channels: 3})
-	n, s, _ := network(t, nn.Config{Architecture: "resnet34", Width: 0.125, Outputs: 2, Size: 64, Channels: 3})
+	_, _, f := network(t, arch.Config{Architecture: "resnet18", Width: 0.125, Outputs: 2, Size: 64, Channels: 3})
+	n, s, _ := network(t, arch.Config{Architecture: "resnet34", Width: 0.125, Outputs: 2, Size: 64, Channels: 3})
 	path := write(t, filepath.Join(t.TempDir(), "a.safetensors"), f)
 	_, _, err := model.Start(t.Context(), path, n, s, weights.Options{})
 	if !errors.Is(err, nn.ErrWeights) || !strings.Contains(err.Error(), "a resnet18 of width 0.125, but the student is a resnet34") ||
 		strings.Count(err.Error(), "layer") > 10 || !strings.Contains(err.Error(), "more") {
 		t.Errorf("got %v", err)
 	}
-	n, s, _ = network(t, nn.Config{Architecture: "resnet18", Width: 0.125, Outputs: 7, Size: 64, Channels: 3})
+	n, s, _ = network(t, arch.Config{Architecture: "resnet18", Width: 0.125, Outputs: 7, Size: 64, Channels: 3})
 	n.Init(s, 4)
 	own := slices.Clone(s.Params)
 	_, notes, err := model.Start(t.Context(), path, n, s, weights.Options{})

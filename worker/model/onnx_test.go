@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/net/graph"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testhub"
 	"pupil/internal/tools/testonnx"
@@ -58,7 +59,7 @@ func mustOpen(t *testing.T, address string, o weights.Options) *model.Model {
 }
 
 // outputsOf are the features and logits of a pattern, whose colours may be reversed.
-func outputsOf(t *testing.T, n *nn.Network, s *nn.State, reversed bool) []float32 {
+func outputsOf(t *testing.T, n *nn.Network, s *graph.State, reversed bool) []float32 {
 	t.Helper()
 	image := make([]float32, 3*n.Config().Size*n.Config().Size)
 	for i := range image {
@@ -218,7 +219,7 @@ func TestONNXAtAnotherSize(t *testing.T) {
 }
 
 // drawnStudent is a classifier with random weights and landmarks.
-func drawnStudent(t *testing.T) (*nn.Network, *nn.State, nn.ModelConfig) {
+func drawnStudent(t *testing.T) (*nn.Network, *graph.State, nn.ModelConfig) {
 	c, err := nn.DecodeModelConfig([]byte(`{"architecture": "resnet20", "width": 0.5, "outputs": 2, "size": 30, "channels": 3, "classes": ["a", "b"],
 		"resize": 34, "interpolation": "bicubic", "normalize": {"mean": [0.1, 0.2, 0.3], "std": [0.4, 0.5, 0.6]}, ` + points + "}"))
 	if err != nil {

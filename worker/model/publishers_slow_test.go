@@ -8,15 +8,15 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/net/arch"
 	"pupil/storage/weights"
 	"pupil/worker/model"
-	"pupil/worker/nn"
 )
 
 // TestPreparationNowAndEarlier: what is taken where files are silent, and what the builds up to b87f006 took.
 func TestPreparationNowAndEarlier(t *testing.T) {
-	_, _, f := network(t, nn.Config{Architecture: "resnet10", Width: 0.125, Outputs: 1000, Size: 64, Channels: 3})
-	_, _, mobile := network(t, nn.Config{Architecture: "mobilenet_v2", Width: 0.25, Outputs: 1000, Size: 64, Channels: 3})
+	_, _, f := network(t, arch.Config{Architecture: "resnet10", Width: 0.125, Outputs: 1000, Size: 64, Channels: 3})
+	_, _, mobile := network(t, arch.Config{Architecture: "mobilenet_v2", Width: 0.25, Outputs: 1000, Size: 64, Channels: 3})
 	const timmConfig = `{"architecture": "resnet10", "pretrained_cfg": {"input_size": [3, 80, 80], "crop_pct": 0.95, "mean": [0, 0, 0], "std": [1, 1, 1]}}`
 	hub := folderOf(t, f, "config.json", timmConfig)
 	for name, x := range map[string]struct{ place, now, earlier string }{

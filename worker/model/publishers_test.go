@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"pupil/augment"
+	"pupil/internal/net/arch"
 	"pupil/internal/tools/testfile"
 	"pupil/storage/safetensors"
 	"pupil/storage/weights"
@@ -56,7 +57,7 @@ func TestPixelsOfLibraries(t *testing.T) {
 		Pixels string
 	}
 	testfile.JSON(t, testfile.Read(t, "testdata/preparations.json"), &cases)
-	_, _, f := network(t, nn.Config{Architecture: "resnet10", Width: 0.125, Outputs: 2, Size: 64, Channels: 3})
+	_, _, f := network(t, arch.Config{Architecture: "resnet10", Width: 0.125, Outputs: 2, Size: 64, Channels: 3})
 	for _, c := range cases {
 		for name, text := range c.Files {
 			m, err := model.Open(t.Context(), folderOf(t, f, name, "\ufeff"+string(text)), weights.Options{})
@@ -77,7 +78,7 @@ func TestPixelsOfLibraries(t *testing.T) {
 
 // TestKeysThatCannotBeFollowed: each is refused by its name.
 func TestKeysThatCannotBeFollowed(t *testing.T) {
-	_, _, f := network(t, nn.Config{Architecture: "resnet18", Width: 0.125, Outputs: 2, Size: 64, Channels: 3})
+	_, _, f := network(t, arch.Config{Architecture: "resnet18", Width: 0.125, Outputs: 2, Size: 64, Channels: 3})
 	for file, cases := range map[string]map[string]string{
 		"config.json": {
 			"resnetblur18":              `{"architecture": "resnetblur18", "num_classes": 2}`,
@@ -115,7 +116,7 @@ func TestKeysThatCannotBeFollowed(t *testing.T) {
 
 // TestResNetInASequential: fastai numbers the parts of a ResNet, and puts a head of its own behind it.
 func TestResNetInASequential(t *testing.T) {
-	_, s, f := network(t, nn.Config{Architecture: "resnet18", Width: 0.125, Size: 64, Channels: 3})
+	_, s, f := network(t, arch.Config{Architecture: "resnet18", Width: 0.125, Size: 64, Channels: 3})
 	for _, prefix := range []string{"", "0.", "model.0."} {
 		numbered := renamed(f, "^conv1", prefix+"0", "^bn1", prefix+"1", "^layer1", prefix+"4", "^layer2", prefix+"5", "^layer3", prefix+"6", "^layer4", prefix+"7")
 		numbered.Tensors = append(numbered.Tensors, safetensors.FromFloat32("9.4.weight", []int{2, 128}, make([]float32, 256)))
@@ -131,7 +132,7 @@ func TestResNetInASequential(t *testing.T) {
 
 // TestHeadWithAWeightNorm: DINO's head ends in such a layer, whose names depend on the version of PyTorch.
 func TestHeadWithAWeightNorm(t *testing.T) {
-	_, s, f := network(t, nn.Config{Architecture: "resnet18", Width: 0.125, Size: 64, Channels: 3})
+	_, s, f := network(t, arch.Config{Architecture: "resnet18", Width: 0.125, Size: 64, Channels: 3})
 	for length, direction := range map[string]string{"weight_g": "weight_v", "parametrizations.weight.original0": "parametrizations.weight.original1"} {
 		dino := renamed(f, "^", "backbone.")
 		dino.Tensors = append(dino.Tensors, safetensors.FromFloat32("head.last_layer."+length, []int{2, 1}, make([]float32, 2)),

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/net/arch"
+	"pupil/internal/net/graph"
 	"pupil/internal/tools/testfile"
 	"pupil/storage/safetensors"
 	"pupil/storage/weights"
@@ -113,7 +115,7 @@ func (k *keras) conv(t *testing.T, f *safetensors.File, conv, norm string, size,
 }
 
 // teachable are the files of an image model of Teachable Machine with the weights of a network.
-func teachable(t *testing.T, n *nn.Network, s *nn.State, quantized bool) map[string][]byte {
+func teachable(t *testing.T, n *nn.Network, s *graph.State, quantized bool) map[string][]byte {
 	t.Helper()
 	f, k := n.Export(s), &keras{quantized: quantized}
 	size := n.Config().Size
@@ -171,9 +173,9 @@ func writeAll(t *testing.T, files map[string][]byte) (folder string) {
 }
 
 // cups is a network as Teachable Machine trains it: two classes, whose layer has no bias.
-func cups(t *testing.T) (*nn.Network, *nn.State) {
+func cups(t *testing.T) (*nn.Network, *graph.State) {
 	t.Helper()
-	n, s, _ := network(t, nn.Config{Architecture: "mobilenet_v2_tf", Width: 0.35, Outputs: 2, Hidden: 7, Size: 96, Channels: 3})
+	n, s, _ := network(t, arch.Config{Architecture: "mobilenet_v2_tf", Width: 0.35, Outputs: 2, Hidden: 7, Size: 96, Channels: 3})
 	for i := range s.Buffers {
 		s.Buffers[i] = 0.5 + float32(i%7)/10
 	}

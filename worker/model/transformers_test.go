@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/net/graph"
+	"pupil/internal/net/infer"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testmodel"
 	"pupil/storage/location"
@@ -28,7 +30,7 @@ func opened(t *testing.T, address string) *model.Model {
 }
 
 // inferred runs a model on some images.
-func inferred(t *testing.T, m *model.Model, pixels []float32, freeze nn.FreezeConfig, c nn.InferenceConfig) *nn.Inference {
+func inferred(t *testing.T, m *model.Model, pixels []float32, freeze infer.FreezeConfig, c nn.InferenceConfig) *nn.Inference {
 	t.Helper()
 	frozen, err := m.Network.Freeze(m.State, freeze)
 	if err != nil {
@@ -47,10 +49,10 @@ func inferred(t *testing.T, m *model.Model, pixels []float32, freeze nn.FreezeCo
 
 func pooled(t *testing.T, m *model.Model) []float32 {
 	t.Helper()
-	return inferred(t, m, testmodel.Pixels(m.Config.Size), nn.FreezeConfig{}, nn.InferenceConfig{}).Output(nn.Pooled)
+	return inferred(t, m, testmodel.Pixels(m.Config.Size), infer.FreezeConfig{}, nn.InferenceConfig{}).Output(graph.Pooled)
 }
 
-var withMap = nn.InferenceConfig{Also: []nn.Output{nn.FeatureMap}}
+var withMap = nn.InferenceConfig{Also: []graph.Output{graph.FeatureMap}}
 
 // Each kind of transformer computes what its library does, at its own size, a smaller and a larger one.
 func TestTransformers(t *testing.T) {
@@ -65,8 +67,8 @@ func TestTransformers(t *testing.T) {
 				if err := m.Resize(size); err != nil {
 					t.Fatal(err)
 				}
-				got := inferred(t, m, testmodel.Pixels(size), nn.FreezeConfig{}, withMap)
-				for _, o := range []nn.Output{nn.Pooled, nn.FeatureMap, nn.Logits, nn.Projection} {
+				got := inferred(t, m, testmodel.Pixels(size), infer.FreezeConfig{}, withMap)
+				for _, o := range []graph.Output{graph.Pooled, graph.FeatureMap, graph.Logits, graph.Projection} {
 					key := fmt.Sprint(size, "/", o)
 					if d := testmodel.Distance(got.Output(o), want[key]); want[key] != nil && !(d < 1e-5) {
 						t.Errorf("%s differs by %.2g", key, d)
@@ -86,10 +88,10 @@ func TestTransformerBits(t *testing.T) {
 	for _, name := range []string{"dinov2-registers", "dinov3", "clip", "siglip"} {
 		m := opened(t, testmodel.Folder(t, name))
 		two := testmodel.Pixels(32)
-		for _, freeze := range []nn.FreezeConfig{{}, {Quantized: true}} {
-			want := inferred(t, m, two[:len(two)/2], freeze, withMap).Output(nn.Pooled)
+		for _, freeze := range []infer.FreezeConfig{{}, {Quantized: true}} {
+			want := inferred(t, m, two[:len(two)/2], freeze, withMap).Output(graph.Pooled)
 			for _, c := range []nn.InferenceConfig{{}, {Places: make(chan struct{}, 3)}} {
-				got := inferred(t, m, slices.Repeat(two, 5), freeze, c).Output(nn.Pooled)
+				got := inferred(t, m, slices.Repeat(two, 5), freeze, c).Output(graph.Pooled)
 				if !slices.Equal(got[:24], want) || !slices.Equal(got[8*24:9*24], want) {
 					t.Errorf("%s, %+v, %d threads: other bits", name, freeze, cap(c.Places))
 				}

@@ -4,18 +4,21 @@ import (
 	"fmt"
 	"testing"
 
+	"pupil/internal/net/arch"
+	"pupil/internal/net/graph"
+	"pupil/internal/net/infer"
 	"pupil/worker/nn"
 )
 
 // BenchmarkTrain is the student's part of the steps of make bench-torch, with one lane and with two.
 func BenchmarkTrain(b *testing.B) {
 	for _, c := range []struct {
-		nn.Config
+		arch.Config
 		batches []int
 	}{
-		{nn.Config{Architecture: "mobilenet_v2_cifar", Width: 0.5, Outputs: 10, Size: 32, Channels: 3}, []int{64, 32}},
-		{nn.Config{Architecture: "mobilenet_v2", Width: 1, Outputs: 1000, Size: 224, Channels: 3}, []int{16, 8}},
-		{nn.Config{Architecture: "mobilenet_v3_small", Width: 1, Outputs: 1000, Size: 224, Channels: 3}, []int{16}},
+		{arch.Config{Architecture: "mobilenet_v2_cifar", Width: 0.5, Outputs: 10, Size: 32, Channels: 3}, []int{64, 32}},
+		{arch.Config{Architecture: "mobilenet_v2", Width: 1, Outputs: 1000, Size: 224, Channels: 3}, []int{16, 8}},
+		{arch.Config{Architecture: "mobilenet_v3_small", Width: 1, Outputs: 1000, Size: 224, Channels: 3}, []int{16}},
 	} {
 		for _, batch := range c.batches {
 			name := fmt.Sprintf("%s-%v/%dx%dx%d/batch%d", c.Architecture, c.Width, c.Size, c.Size, c.Channels, batch)
@@ -23,7 +26,7 @@ func BenchmarkTrain(b *testing.B) {
 				n := mustNew(b, c.Config)
 				s := n.NewState()
 				n.Init(s, 1)
-				x := newStep(b, n, s, batch, nn.Logits, meanSquare)
+				x := newStep(b, n, s, batch, graph.Logits, meanSquare)
 				images := noise(batch * c.Size * c.Size * c.Channels)
 				for b.Loop() {
 					x.run(b, images)
@@ -36,17 +39,17 @@ func BenchmarkTrain(b *testing.B) {
 
 func BenchmarkInference(b *testing.B) {
 	for _, c := range []struct {
-		nn.Config
+		arch.Config
 		batch int
 	}{
-		{nn.Config{Architecture: "resnet18_cifar", Width: 0.125, Outputs: 10, Size: 28, Channels: 1}, 16},
-		{nn.Config{Architecture: "resnet18_cifar", Width: 0.25, Outputs: 10, Size: 28, Channels: 1}, 16},
-		{nn.Config{Architecture: "resnet18_cifar", Width: 1, Outputs: 10, Size: 32, Channels: 3}, 64},
-		{nn.Config{Architecture: "resnet50", Width: 1, Outputs: 1000, Size: 224, Channels: 3}, 16},
-		{nn.Config{Architecture: "mobilenet_v2", Width: 1, Outputs: 1000, Size: 224, Channels: 3}, 16},
-		{nn.Config{Architecture: "mobilenet_v3_large", Width: 1, Outputs: 1000, Size: 224, Channels: 3}, 16},
+		{arch.Config{Architecture: "resnet18_cifar", Width: 0.125, Outputs: 10, Size: 28, Channels: 1}, 16},
+		{arch.Config{Architecture: "resnet18_cifar", Width: 0.25, Outputs: 10, Size: 28, Channels: 1}, 16},
+		{arch.Config{Architecture: "resnet18_cifar", Width: 1, Outputs: 10, Size: 32, Channels: 3}, 64},
+		{arch.Config{Architecture: "resnet50", Width: 1, Outputs: 1000, Size: 224, Channels: 3}, 16},
+		{arch.Config{Architecture: "mobilenet_v2", Width: 1, Outputs: 1000, Size: 224, Channels: 3}, 16},
+		{arch.Config{Architecture: "mobilenet_v3_large", Width: 1, Outputs: 1000, Size: 224, Channels: 3}, 16},
 	} {
-		for _, f := range []nn.FreezeConfig{{}, {Quantized: true}} {
+		for _, f := range []infer.FreezeConfig{{}, {Quantized: true}} {
 			precision := "float32"
 			if f.Quantized {
 				precision = "int8"

@@ -8,12 +8,15 @@ import (
 	"testing"
 
 	"pupil/internal/net/anchor"
+	"pupil/internal/net/arch"
+	"pupil/internal/net/graph"
+	"pupil/internal/net/infer"
 	"pupil/internal/tools/testsweep"
 	"pupil/worker/nn"
 )
 
 // decoding is a network with a decoder at some shape. Its norms are all different, and no branch begins as 0.
-func decoding(t testing.TB, c nn.Config, height, width int) (*nn.Network, *nn.State) {
+func decoding(t testing.TB, c arch.Config, height, width int) (*nn.Network, *graph.State) {
 	t.Helper()
 	c.Size, c.Channels = 64, 3
 	n, err := mustNew(t, c).At(height, width)
@@ -40,11 +43,11 @@ type mapStep struct {
 	loss                          float64
 }
 
-func newMapStep(t testing.TB, n *nn.Network, s *nn.State, c nn.TrainingConfig) *mapStep {
+func newMapStep(t testing.TB, n *nn.Network, s *graph.State, c nn.TrainingConfig) *mapStep {
 	t.Helper()
 	m := &mapStep{gradients: make([]float32, len(s.Params)), statistics: make([]float32, len(s.Buffers))}
 	var weights []float32
-	c.Outputs, c.Gradients, c.Statistics = []nn.Output{nn.Logits}, m.gradients, m.statistics
+	c.Outputs, c.Gradients, c.Statistics = []graph.Output{graph.Logits}, m.gradients, m.statistics
 	c.Loss = func(y, gradients [][]float32) (float64, error) {
 		if weights == nil {
 			weights = noise(len(y[0]))
@@ -73,7 +76,7 @@ func (m *mapStep) run(t testing.TB, images []float32) *mapStep {
 }
 
 // calibrated gives the norms the statistics of some images, so that no value vanishes or explodes.
-func calibrated(t testing.TB, n *nn.Network, s *nn.State, batch int, images []float32) {
+func calibrated(t testing.TB, n *nn.Network, s *graph.State, batch int, images []float32) {
 	t.Helper()
 	copy(s.Buffers, newMapStep(t, n, s, nn.TrainingConfig{Batch: batch}).run(t, images).statistics)
 	for _, p := range n.Buffers() {
@@ -87,7 +90,7 @@ func calibrated(t testing.TB, n *nn.Network, s *nn.State, batch int, images []fl
 func TestGradientsOfADecoderAreCentralDifferences(t *testing.T) {
 	for _, d := range testsweep.Every(3, []struct{ stride, pyramid int }{{4, 0}, {8, 0}, {4, 16}, {32, 0}}) {
 		const batch, height, width = 2, 32, 64
-		c := nn.Config{Architecture: "mobilenet_v3_small", Width: 0.25, Outputs: 3, Decoder: d.stride, Pyramid: d.pyramid}
+		c := arch.Config{Architecture: "mobilenet_v3_small", Width: 0.25, Outputs: 3, Decoder: d.stride, Pyramid: d.pyramid}
 		if d.stride == anchor.PyramidStride {
 			c.Architecture, c.Outputs = "yolox_nano", anchor.Pyramid.Channels(1)
 		}
@@ -126,7 +129,7 @@ func TestFrozenStagesOfADecoder(t *testing.T) {
 	for _, name := range testsweep.Every(2, []string{"mobilenet_v3_large", "resnet18"}) {
 		for _, frozenNorms := range []bool{false, true} {
 			const batch, height, width = 3, 64, 32
-			n, s := decoding(t, nn.Config{Architecture: name, Width: 0.25, Outputs: 5, Decoder: 4}, height, width)
+			n, s := decoding(t, arch.Config{Architecture: name, Width: 0.25, Outputs: 5, Decoder: 4}, height, width)
 			images := noise(batch * height * width * 3)
 			calibrated(t, n, s, batch, images)
 			whole := newMapStep(t, n, s, nn.TrainingConfig{Batch: batch, FreezeNorms: frozenNorms}).run(t, images)
@@ -160,7 +163,7 @@ func transposed(x []float32, rows, columns, rest int) []float32 {
 func TestADecoderAtAnyShape(t *testing.T) {
 	for i, name := range sweptArchitectures() {
 		const batch, height, width, outputs, stride = 2, 32, 64, 3, 4
-		c := nn.Config{Architecture: name, Width: 0.125, Outputs: outputs, Decoder: stride, Pyramid: i % 2 * 16}
+		c := arch.Config{Architecture: name, Width: 0.125, Outputs: outputs, Decoder: stride, Pyramid: i % 2 * 16}
 		wide, s := decoding(t, c, height, width)
 		tall, mirrored := decoding(t, c, width, height)
 		images := noise(batch * height * width * 3)
@@ -171,8 +174,8 @@ func TestADecoderAtAnyShape(t *testing.T) {
 				copy(mirrored.Params[p.Offset:], transposed(s.Params[p.Offset:][:p.Len], p.Shape[2], p.Shape[3], p.Shape[0]*p.Shape[1]))
 			}
 		}
-		logits := func(n *nn.Network, s *nn.State, images []float32, places chan struct{}) []float32 {
-			return infer(t, freeze(t, n, s, nn.FreezeConfig{}), nn.InferenceConfig{Batch: batch, Places: places}, images).Output(nn.Logits)
+		logits := func(n *nn.Network, s *graph.State, images []float32, places chan struct{}) []float32 {
+			return inferred(t, freeze(t, n, s, infer.FreezeConfig{}), nn.InferenceConfig{Batch: batch, Places: places}, images).Output(graph.Logits)
 		}
 		want := logits(wide, s, images, nil)
 		back := transposed(logits(tall, mirrored, transposed(images, height, width, 3), nil), width/stride, height/stride, outputs)
@@ -188,7 +191,7 @@ func TestADecoderAtAnyShape(t *testing.T) {
 
 // BenchmarkDecoder is a step of the students for masks and for boxes.
 func BenchmarkDecoder(b *testing.B) {
-	for _, c := range []nn.Config{{Decoder: 4, Outputs: 11}, {Decoder: 8, Outputs: 7}} {
+	for _, c := range []arch.Config{{Decoder: 4, Outputs: 11}, {Decoder: 8, Outputs: 7}} {
 		b.Run(fmt.Sprint("stride", c.Decoder), func(b *testing.B) {
 			const batch, size = 8, 256
 			c.Architecture, c.Width = "mobilenet_v3_large", 1

@@ -4,12 +4,14 @@ import (
 	"fmt"
 	"log"
 
+	"pupil/internal/net/arch"
+	"pupil/internal/net/graph"
 	"pupil/worker/nn"
 )
 
 // A few steps of gradient descent with a criterion that wants the first of two logits high.
 func Example() {
-	n, err := nn.New(nn.Config{Architecture: "mobilenet_v2_cifar", Width: 0.125, Outputs: 2, Size: 8, Channels: 1})
+	n, err := nn.New(arch.Config{Architecture: "mobilenet_v2_cifar", Width: 0.125, Outputs: 2, Size: 8, Channels: 1})
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -19,7 +21,7 @@ func Example() {
 	var losses []float64
 	gradients, statistics := make([]float32, len(s.Params)), make([]float32, len(s.Buffers))
 	training, err := n.NewTraining(s, nn.TrainingConfig{
-		Batch: batch, Outputs: []nn.Output{nn.Logits}, Gradients: gradients, Statistics: statistics,
+		Batch: batch, Outputs: []graph.Output{graph.Logits}, Gradients: gradients, Statistics: statistics,
 		Loss: func(features, gradients [][]float32) (float64, error) {
 			loss, logits, gradient := 0.0, features[0], gradients[0]
 			for i := range batch {

@@ -6,13 +6,15 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/net/arch"
+	"pupil/internal/net/graph"
 	"pupil/worker/nn"
 )
 
 // The feature map is what the pooled features are the mean of, and asking for it changes nothing else.
 func TestFeatureMap(t *testing.T) {
 	for _, name := range sweptArchitectures() {
-		n := mustNew(t, nn.Config{Architecture: name, Width: 0.25, Outputs: 3, Size: 38, Channels: 1, Projection: 5})
+		n := mustNew(t, arch.Config{Architecture: name, Width: 0.25, Outputs: 3, Size: 38, Channels: 1, Projection: 5})
 		s := n.NewState()
 		n.Init(s, 1)
 		images := noise(2 * 38 * 38)
@@ -20,11 +22,11 @@ func TestFeatureMap(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		also, err := n.NewInference(s, 2, nn.FeatureMap, nn.Logits)
+		also, err := n.NewInference(s, 2, graph.FeatureMap, graph.Logits)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if want, err := n.InferenceBytes(2, nn.FeatureMap); err != nil || also.Bytes() != want || want < plain.Bytes() {
+		if want, err := n.InferenceBytes(2, graph.FeatureMap); err != nil || also.Bytes() != want || want < plain.Bytes() {
 			t.Errorf("%s: %d bytes with the map, planned %d (%v), without %d", name, also.Bytes(), want, err, plain.Bytes())
 		}
 		for range 2 { // the second run has dirty buffers
@@ -34,21 +36,21 @@ func TestFeatureMap(t *testing.T) {
 				}
 			}
 		}
-		for _, o := range []nn.Output{nn.Logits, nn.Pooled, nn.Projection} {
+		for _, o := range []graph.Output{graph.Logits, graph.Pooled, graph.Projection} {
 			if !slices.Equal(plain.Output(o), also.Output(o)) {
 				t.Errorf("%s: %s has other bits beside the feature map", name, o)
 			}
 		}
 		h, w, c := n.FeatureMap()
-		m := also.Output(nn.FeatureMap)
-		if h*w < 2 || c != n.Features() || n.Width(nn.FeatureMap) != c || len(m) != 2*h*w*c {
+		m := also.Output(graph.FeatureMap)
+		if h*w < 2 || c != n.Features() || n.Width(graph.FeatureMap) != c || len(m) != 2*h*w*c {
 			t.Fatalf("%s: the map is %d x %d x %d, %d values", name, h, w, c, len(m))
 		}
-		if plain.Output(nn.FeatureMap) != nil {
+		if plain.Output(graph.FeatureMap) != nil {
 			t.Errorf("%s: a map that nobody asked for", name)
 		}
-		size := largest(also.Output(nn.Pooled))
-		for i, got := range also.Output(nn.Pooled) {
+		size := largest(also.Output(graph.Pooled))
+		for i, got := range also.Output(graph.Pooled) {
 			mean := 0.0
 			for p := range h * w {
 				mean += float64(m[(i/c*h*w+p)*c+i%c]) / float64(h*w)
@@ -59,7 +61,7 @@ func TestFeatureMap(t *testing.T) {
 		}
 		plain.Close()
 		also.Close()
-		if also.Output(nn.FeatureMap) != nil {
+		if also.Output(graph.FeatureMap) != nil {
 			t.Errorf("%s: a closed inference has a map", name)
 		}
 	}
@@ -69,17 +71,17 @@ func TestFeatureMapIsForInference(t *testing.T) {
 	n := mustNew(t, tiny)
 	s := n.NewState()
 	_, err := n.NewTraining(s, nn.TrainingConfig{
-		Batch: 2, Outputs: []nn.Output{nn.FeatureMap}, Loss: meanSquare,
+		Batch: 2, Outputs: []graph.Output{graph.FeatureMap}, Loss: meanSquare,
 		Gradients: make([]float32, len(s.Params)), Statistics: make([]float32, len(s.Buffers)),
 	})
 	if err == nil || !strings.Contains(err.Error(), "feature map") {
 		t.Errorf("training: got %v", err)
 	}
-	_, err = n.NewInference(s, 2, nn.FeatureMap+1)
+	_, err = n.NewInference(s, 2, graph.FeatureMap+1)
 	if err == nil || !strings.Contains(err.Error(), "unknown output") {
 		t.Errorf("inference: got %v", err)
 	}
-	if _, err = n.InferenceBytes(2, nn.FeatureMap+1); err == nil {
+	if _, err = n.InferenceBytes(2, graph.FeatureMap+1); err == nil {
 		t.Error("an unknown output is planned")
 	}
 }

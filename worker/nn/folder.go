@@ -11,6 +11,7 @@ import (
 	"pupil/internal/base/schema"
 	"pupil/internal/net/arch"
 	"pupil/internal/net/blockwise"
+	"pupil/internal/net/graph"
 	"pupil/storage"
 	"pupil/storage/safetensors"
 )
@@ -29,7 +30,7 @@ const (
 
 // ModelConfig is config.json of a model's folder: the network, and what its user must know.
 type ModelConfig struct {
-	Config
+	arch.Config
 	Normalize *Normalize `json:"normalize,omitempty"` // of the images that the network was trained on; nil: not known
 	Resize    int        `json:"resize,omitempty"`    // see augment.Config; 0: images are cut to squares before the resize
 	Rounded   bool       `json:"rounded,omitempty"`   // see augment.Config
@@ -96,10 +97,10 @@ func (c ModelConfig) Validate() error {
 	if c.Normalize != nil {
 		faults = append(faults, c.Normalize.validate(c.Channels))
 	}
-	padded := arch.Config(c.Config).Padded() && c.Resize >= c.Size/2
-	if c.Resize != 0 && (c.Resize < c.Size && !padded || c.Resize > 2*MaxSize) {
+	padded := c.Config.Padded() && c.Resize >= c.Size/2
+	if c.Resize != 0 && (c.Resize < c.Size && !padded || c.Resize > 2*arch.MaxSize) {
 		faults = append(faults, fmt.Errorf("resize is %d; it must be 0, or at least the size %d and at most %d", c.Resize,
-			c.Size, 2*MaxSize))
+			c.Size, 2*arch.MaxSize))
 	}
 	if c.Interpolation != "" && c.Interpolation != "bilinear" && c.Interpolation != "bicubic" {
 		faults = append(faults, fmt.Errorf("interpolation is %.40q; it must be bilinear or bicubic", c.Interpolation))
@@ -170,8 +171,8 @@ func (c ModelConfig) Encode() ([]byte, error) {
 
 // LoadFolder reads a model: its config.json and its model.safetensors. The digest names both: it is what
 // "sha256sum config.json model.safetensors | sha256sum" prints.
-func LoadFolder(ctx context.Context, b storage.Bucket) (*Network, *State, ModelConfig, string, error) {
-	fail := func(err error) (*Network, *State, ModelConfig, string, error) {
+func LoadFolder(ctx context.Context, b storage.Bucket) (*Network, *graph.State, ModelConfig, string, error) {
+	fail := func(err error) (*Network, *graph.State, ModelConfig, string, error) {
 		return nil, nil, ModelConfig{}, "", err
 	}
 	data, err := storage.ReadAll(ctx, b, ConfigFile, maxConfigBytes)
@@ -200,7 +201,7 @@ func LoadFolder(ctx context.Context, b storage.Bucket) (*Network, *State, ModelC
 
 // ImportFolder reads the weights of a model's folder into a state of this network, for a student to start with;
 // config.json is not read. Heads may differ, see Start.
-func (n *Network) ImportFolder(ctx context.Context, s *State, b storage.Bucket) error {
+func (n *Network) ImportFolder(ctx context.Context, s *graph.State, b storage.Bucket) error {
 	_, err := importFolder(ctx, b, func(f *safetensors.File) error {
 		_, err := n.Start(s, f)
 		return err
@@ -229,7 +230,7 @@ func importFolder(ctx context.Context, b storage.Bucket, take func(*safetensors.
 
 // SaveFolder writes a model: first the weights, with metadata in their file (nil: none), then config.json. The config must be
 // that of the network.
-func SaveFolder(ctx context.Context, b storage.Bucket, n *Network, s *State, c ModelConfig, metadata map[string]string) error {
+func SaveFolder(ctx context.Context, b storage.Bucket, n *Network, s *graph.State, c ModelConfig, metadata map[string]string) error {
 	if c.Config != n.config {
 		return fmt.Errorf("save %s: the config describes %+v, the network is %+v", b.URL(), c.Config, n.config)
 	}

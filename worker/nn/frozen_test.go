@@ -8,12 +8,15 @@ import (
 	"testing"
 
 	"pupil/internal/kernel"
+	"pupil/internal/net/arch"
+	"pupil/internal/net/graph"
+	"pupil/internal/net/infer"
 	"pupil/storage/dir"
 	"pupil/worker/nn"
 )
 
 // trained is the network of the examples, with weights that training has left.
-func trained(t testing.TB) (*nn.Network, *nn.State) {
+func trained(t testing.TB) (*nn.Network, *graph.State) {
 	t.Helper()
 	b, err := dir.New("../../deploy/examples/fashion-teacher")
 	if err != nil {
@@ -38,7 +41,7 @@ func imgs(n, size, channels int) []float32 {
 	return x
 }
 
-func infer(t testing.TB, f *nn.Frozen, c nn.InferenceConfig, images []float32) *nn.Inference {
+func inferred(t testing.TB, f *nn.Frozen, c nn.InferenceConfig, images []float32) *nn.Inference {
 	t.Helper()
 	i, err := f.NewInference(c)
 	if err != nil {
@@ -53,7 +56,7 @@ func infer(t testing.TB, f *nn.Frozen, c nn.InferenceConfig, images []float32) *
 	return i
 }
 
-func freeze(t testing.TB, n *nn.Network, s *nn.State, c nn.FreezeConfig) *nn.Frozen {
+func freeze(t testing.TB, n *nn.Network, s *graph.State, c infer.FreezeConfig) *nn.Frozen {
 	t.Helper()
 	f, err := n.Freeze(s, c)
 	if err != nil {
@@ -96,10 +99,10 @@ func TestWinogradOfTrainedWeights(t *testing.T) {
 		n, s := trained(t)
 		const batch = 5
 		images := imgs(batch, n.Config().Size, n.Config().Channels)
-		c := nn.InferenceConfig{Batch: batch, Also: []nn.Output{nn.FeatureMap}}
-		fast := infer(t, freeze(t, n, s, nn.FreezeConfig{}), c, images)
-		direct := infer(t, freeze(t, n, s, nn.FreezeConfig{Direct: true}), c, images)
-		for _, o := range []nn.Output{nn.Pooled, nn.Logits, nn.FeatureMap} {
+		c := nn.InferenceConfig{Batch: batch, Also: []graph.Output{graph.FeatureMap}}
+		fast := inferred(t, freeze(t, n, s, infer.FreezeConfig{}), c, images)
+		direct := inferred(t, freeze(t, n, s, infer.FreezeConfig{Direct: true}), c, images)
+		for _, o := range []graph.Output{graph.Pooled, graph.Logits, graph.FeatureMap} {
 			relative := off(fast.Output(o), direct.Output(o))
 			t.Logf("%s: %.1e", o, relative)
 			// The promise is 1e-3; rounding leaves far less, and none at all would mean that nothing was chosen.
@@ -146,7 +149,7 @@ func TestWinogradOfTrainedStrides(t *testing.T) {
 
 // What an image gives depends neither on the other images in its batch nor on threads.
 func TestInferenceOfAnImageIsItsOwn(t *testing.T) {
-	for _, c := range []nn.Config{
+	for _, c := range []arch.Config{
 		{Architecture: "resnet10_cifar", Width: 0.25, Outputs: 3, Size: 28, Channels: 1},
 		{Architecture: "resnet50", Width: 0.25, Outputs: 3, Size: 32, Channels: 3, Projection: 5},
 		{Architecture: "mobilenet_v2_cifar", Width: 0.25, Outputs: 3, Size: 28, Channels: 1},
@@ -155,14 +158,14 @@ func TestInferenceOfAnImageIsItsOwn(t *testing.T) {
 		n := mustNew(t, c)
 		s := n.NewState()
 		n.Init(s, 3)
-		f := freeze(t, n, s, nn.FreezeConfig{})
+		f := freeze(t, n, s, infer.FreezeConfig{})
 		const batch = 7
 		images := imgs(batch, c.Size, c.Channels)
-		also := []nn.Output{nn.FeatureMap}
-		want := infer(t, f, nn.InferenceConfig{Batch: batch, Also: also}, images)
+		also := []graph.Output{graph.FeatureMap}
+		want := inferred(t, f, nn.InferenceConfig{Batch: batch, Also: also}, images)
 		for _, threads := range []int{2, 3, 9} {
-			got := infer(t, f, nn.InferenceConfig{Batch: batch, Places: make(chan struct{}, threads-1), Also: also}, images)
-			for _, o := range []nn.Output{nn.Pooled, nn.Logits, nn.Projection, nn.FeatureMap} {
+			got := inferred(t, f, nn.InferenceConfig{Batch: batch, Places: make(chan struct{}, threads-1), Also: also}, images)
+			for _, o := range []graph.Output{graph.Pooled, graph.Logits, graph.Projection, graph.FeatureMap} {
 				if !slices.Equal(got.Output(o), want.Output(o)) {
 					t.Errorf("%s: %s has other bits with %d threads", c.Architecture, o, threads)
 				}
@@ -170,8 +173,8 @@ func TestInferenceOfAnImageIsItsOwn(t *testing.T) {
 		}
 		one := len(images) / batch
 		for i := range batch {
-			got := infer(t, f, nn.InferenceConfig{Batch: 1}, images[i*one:][:one])
-			if w := n.Features(); !slices.Equal(got.Output(nn.Pooled), want.Output(nn.Pooled)[i*w:][:w]) {
+			got := inferred(t, f, nn.InferenceConfig{Batch: 1}, images[i*one:][:one])
+			if w := n.Features(); !slices.Equal(got.Output(graph.Pooled), want.Output(graph.Pooled)[i*w:][:w]) {
 				t.Errorf("%s: image %d has other bits alone", c.Architecture, i)
 			}
 		}
@@ -183,11 +186,11 @@ func TestFrozenIsACopy(t *testing.T) {
 	n, s := trained(t)
 	images := imgs(2, n.Config().Size, n.Config().Channels)
 	for _, direct := range []bool{false, true} {
-		f := freeze(t, n, s, nn.FreezeConfig{Direct: direct})
-		want := slices.Clone(infer(t, f, nn.InferenceConfig{Batch: 2}, images).Output(nn.Logits))
+		f := freeze(t, n, s, infer.FreezeConfig{Direct: direct})
+		want := slices.Clone(inferred(t, f, nn.InferenceConfig{Batch: 2}, images).Output(graph.Logits))
 		kept := slices.Clone(s.Params)
 		clear(s.Params)
-		if got := infer(t, f, nn.InferenceConfig{Batch: 2}, images).Output(nn.Logits); !slices.Equal(got, want) {
+		if got := inferred(t, f, nn.InferenceConfig{Batch: 2}, images).Output(graph.Logits); !slices.Equal(got, want) {
 			t.Error("the logits have changed with the state")
 		}
 		copy(s.Params, kept)
@@ -195,23 +198,23 @@ func TestFrozenIsACopy(t *testing.T) {
 			t.Error("another network")
 		}
 	}
-	if d, w := n.FrozenBytes(nn.FreezeConfig{Direct: true}), n.FrozenBytes(nn.FreezeConfig{}); d < 4*int64(len(s.Params))*9/10 || w < 2*d {
+	if d, w := n.FrozenBytes(infer.FreezeConfig{Direct: true}), n.FrozenBytes(infer.FreezeConfig{}); d < 4*int64(len(s.Params))*9/10 || w < 2*d {
 		t.Errorf("%d parameters take %d bytes, with Winograd %d", len(s.Params), d, w)
 	}
-	if _, err := freeze(t, n, s, nn.FreezeConfig{}).NewInference(nn.InferenceConfig{}); err == nil {
+	if _, err := freeze(t, n, s, infer.FreezeConfig{}).NewInference(nn.InferenceConfig{}); err == nil {
 		t.Error("no error where batch is 0")
 	}
 }
 
 // Weights are prepared once and shared.
 func ExampleNetwork_Freeze() {
-	n, err := nn.New(nn.Config{Architecture: "resnet10_cifar", Width: 0.125, Outputs: 2, Size: 28, Channels: 1})
+	n, err := nn.New(arch.Config{Architecture: "resnet10_cifar", Width: 0.125, Outputs: 2, Size: 28, Channels: 1})
 	if err != nil {
 		panic(err)
 	}
 	s := n.NewState()
 	n.Init(s, 1)
-	frozen, err := n.Freeze(s, nn.FreezeConfig{}) // once, for all lanes
+	frozen, err := n.Freeze(s, infer.FreezeConfig{}) // once, for all lanes
 	if err != nil {
 		panic(err)
 	}
@@ -232,17 +235,17 @@ func TestInt8OfTrainedWeights(t *testing.T) {
 		const batch = 5
 		images := imgs(batch, n.Config().Size, n.Config().Channels)
 		c := nn.InferenceConfig{Batch: batch}
-		whole := infer(t, freeze(t, n, s, nn.FreezeConfig{Quantized: true}), c, images)
-		float := infer(t, freeze(t, n, s, nn.FreezeConfig{}), c, images)
-		for _, o := range []nn.Output{nn.Pooled, nn.Logits} {
+		whole := inferred(t, freeze(t, n, s, infer.FreezeConfig{Quantized: true}), c, images)
+		float := inferred(t, freeze(t, n, s, infer.FreezeConfig{}), c, images)
+		for _, o := range []graph.Output{graph.Pooled, graph.Logits} {
 			relative := off(whole.Output(o), float.Output(o))
 			t.Logf("%s: %.1e", o, relative)
 			if !(relative < 0.02) || relative == 0 {
 				t.Errorf("%s: relative error %.2g", o, relative)
 			}
 		}
-		last := infer(t, freeze(t, n, s, nn.FreezeConfig{Quantized: true}), nn.InferenceConfig{Batch: 1}, images[len(images)*(batch-1)/batch:])
-		if got, want := last.Output(nn.Pooled), whole.Output(nn.Pooled); !slices.Equal(got, want[len(want)-len(got):]) {
+		last := inferred(t, freeze(t, n, s, infer.FreezeConfig{Quantized: true}), nn.InferenceConfig{Batch: 1}, images[len(images)*(batch-1)/batch:])
+		if got, want := last.Output(graph.Pooled), whole.Output(graph.Pooled); !slices.Equal(got, want[len(want)-len(got):]) {
 			t.Error("an image's features depend on the images beside it")
 		}
 	})

@@ -6,13 +6,15 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/net/arch"
+	"pupil/internal/net/graph"
 	"pupil/worker/nn"
 )
 
 // gridded is a small network whose last map has an eighth of the images' side.
-func gridded(t *testing.T, size int) (*nn.Network, *nn.State) {
+func gridded(t *testing.T, size int) (*nn.Network, *graph.State) {
 	t.Helper()
-	n := mustNew(t, nn.Config{Architecture: "resnet10_cifar", Width: 0.125, Outputs: 3, Size: size, Channels: 1, Projection: 5})
+	n := mustNew(t, arch.Config{Architecture: "resnet10_cifar", Width: 0.125, Outputs: 3, Size: size, Channels: 1, Projection: 5})
 	s := n.NewState()
 	n.Init(s, 1)
 	return n, s
@@ -22,7 +24,7 @@ func gridded(t *testing.T, size int) (*nn.Network, *nn.State) {
 func TestProjectedMapHasTheProjectionAsItsMean(t *testing.T) {
 	for size, grid := range map[int]int{8: 1, 24: 3, 32: 4, 64: 4} {
 		n, s := gridded(t, size)
-		pooled, cells := newStep(t, n, s, 2, nn.Projection, meanSquare), newStep(t, n, s, 2, nn.ProjectedMap, meanSquare)
+		pooled, cells := newStep(t, n, s, 2, graph.Projection, meanSquare), newStep(t, n, s, 2, graph.ProjectedMap, meanSquare)
 		pooled.run(t, noise(2*size*size))
 		cells.run(t, noise(2*size*size))
 		if n.Grid() != grid || len(cells.features[0]) != 2*grid*grid*5 {
@@ -37,7 +39,7 @@ func TestProjectedMapHasTheProjectionAsItsMean(t *testing.T) {
 				t.Errorf("size %d: the cells of feature %d have the mean %v, want %v", size, i, mean, want)
 			}
 		}
-		if want, err := n.TrainingBytes(2, []nn.Output{nn.ProjectedMap}); err != nil || want != cells.training.Bytes() {
+		if want, err := n.TrainingBytes(2, []graph.Output{graph.ProjectedMap}); err != nil || want != cells.training.Bytes() {
 			t.Errorf("size %d: %d bytes are planned (%v), and %d taken", size, want, err, cells.training.Bytes())
 		}
 	}
@@ -49,7 +51,7 @@ func TestGradientOfTheProjectedMap(t *testing.T) {
 	for _, size := range []int{24, 56} {
 		n, s := gridded(t, size)
 		var value float64
-		x := newSteps(t, n, s, 2, []nn.Output{nn.Logits, nn.ProjectedMap}, func(features, gradients [][]float32) (_ float64, err error) {
+		x := newSteps(t, n, s, 2, []graph.Output{graph.Logits, graph.ProjectedMap}, func(features, gradients [][]float32) (_ float64, err error) {
 			value, err = meanSquare(features, gradients)
 			return value, err
 		})
@@ -79,10 +81,10 @@ func TestGradientOfTheProjectedMap(t *testing.T) {
 
 func TestProjectedMapIsRefused(t *testing.T) {
 	n, _ := gridded(t, 32)
-	if _, err := n.TrainingBytes(2, []nn.Output{nn.ProjectedMap, nn.Projection}); err == nil || !strings.Contains(err.Error(), "only one") {
+	if _, err := n.TrainingBytes(2, []graph.Output{graph.ProjectedMap, graph.Projection}); err == nil || !strings.Contains(err.Error(), "only one") {
 		t.Errorf("beside the projection: %v", err)
 	}
-	if _, err := mustNew(t, tiny).TrainingBytes(2, []nn.Output{nn.ProjectedMap}); err == nil || !strings.Contains(err.Error(), "no projection") {
+	if _, err := mustNew(t, tiny).TrainingBytes(2, []graph.Output{graph.ProjectedMap}); err == nil || !strings.Contains(err.Error(), "no projection") {
 		t.Errorf("without a projection: %v", err)
 	}
 }

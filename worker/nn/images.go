@@ -42,7 +42,7 @@ func (c ModelConfig) LandmarksAt(size int) [][2]float64 {
 
 // TakeRGB changes weights and a config that have BGR, so that they compute the same from red, green and blue. Whatever opens a model calls it, so no
 // other code needs to know of BGR.
-func (n *Network) TakeRGB(s *State, c *ModelConfig) {
+func (n *Network) TakeRGB(s *graph.State, c *ModelConfig) {
 	if !c.BGR {
 		return
 	}
@@ -52,6 +52,6 @@ func (n *Network) TakeRGB(s *State, c *ModelConfig) {
 		slices.Reverse(c.Normalize.Std)
 	}
 	if n.onnx == nil { // whose graph swaps the colours itself
-		n.graph.SwapColours((*graph.State)(s))
+		n.graph.SwapColours(s)
 	}
 }

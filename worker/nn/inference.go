@@ -17,11 +17,11 @@ type Frozen struct {
 }
 
 // Freeze copies the weights and running statistics that s has now.
-func (n *Network) Freeze(s *State, c FreezeConfig) (*Frozen, error) {
-	if err := n.graph.Fits((*graph.State)(s)); err != nil {
+func (n *Network) Freeze(s *graph.State, c infer.FreezeConfig) (*Frozen, error) {
+	if err := n.graph.Fits(s); err != nil {
 		return nil, fmt.Errorf("nn: freeze: %w", err)
 	}
-	f, err := infer.Freeze(n.graph.Bind((*graph.State)(s)), infer.FreezeConfig(c))
+	f, err := infer.Freeze(n.graph.Bind(s), c)
 	if err != nil {
 		return nil, err
 	}
@@ -29,8 +29,8 @@ func (n *Network) Freeze(s *State, c FreezeConfig) (*Frozen, error) {
 }
 
 // FrozenBytes is the memory that Freeze takes.
-func (n *Network) FrozenBytes(c FreezeConfig) int64 {
-	return infer.Plan(n.graph, infer.FreezeConfig(c)).Bytes()
+func (n *Network) FrozenBytes(c infer.FreezeConfig) int64 {
+	return infer.Plan(n.graph, c).Bytes()
 }
 
 // Network is what was frozen.
@@ -38,9 +38,9 @@ func (f *Frozen) Network() *Network { return f.network }
 
 // InferenceConfig is what an Inference needs besides the frozen network.
 type InferenceConfig struct {
-	Batch  int           // images of a run
-	Places chan struct{} // bounds how many goroutines compute, as in training; nil: one does
-	Also   []Output      // what is wanted besides logits, pooled features and projection: the FeatureMap
+	Batch  int            // images of a run
+	Places chan struct{}  // bounds how many goroutines compute, as in training; nil: one does
+	Also   []graph.Output // what is wanted besides logits, pooled features and projection: the FeatureMap
 
 	// Threads is how many of the places a run can count on; 0: all. There is a part of the batch for each, and each part reads the weights again.
 	Threads int
@@ -52,7 +52,7 @@ func (f *Frozen) NewInference(c InferenceConfig) (*Inference, error) {
 	if err != nil {
 		return nil, err
 	}
-	if f.integer != nil && !slices.Contains(c.Also, FeatureMap) {
+	if f.integer != nil && !slices.Contains(c.Also, graph.FeatureMap) {
 		return &Inference{f.network.graph, f.integer.NewInference(c.Batch)}, nil
 	}
 	i, err := infer.New(f.frozen, infer.Config{Batch: c.Batch, Values: values, Slots: c.Places, Threads: c.Threads})
@@ -63,16 +63,16 @@ func (f *Frozen) NewInference(c InferenceConfig) (*Inference, error) {
 }
 
 // inferred lists the values that an inference computes.
-func (n *Network) inferred(also []Output) ([]int, error) {
-	if i := slices.IndexFunc(also, func(o Output) bool { return o > FeatureMap }); i >= 0 {
+func (n *Network) inferred(also []graph.Output) ([]int, error) {
+	if i := slices.IndexFunc(also, func(o graph.Output) bool { return o > graph.FeatureMap }); i >= 0 {
 		return nil, fmt.Errorf("nn: inference: unknown output %s; it must be logits, pooled, projection or feature map", also[i])
 	}
-	return n.graph.ValuesOf(inner(append([]Output{Logits, Pooled, Projection}, also...))...), nil
+	return n.graph.ValuesOf(append([]graph.Output{graph.Logits, graph.Pooled, graph.Projection}, also...)...), nil
 }
 
 // NewInference freezes the network for a single Inference, which computes logits, pooled features and projection, and when asked the FeatureMap.
-func (n *Network) NewInference(s *State, batch int, also ...Output) (*Inference, error) {
-	f, err := n.Freeze(s, FreezeConfig{})
+func (n *Network) NewInference(s *graph.State, batch int, also ...graph.Output) (*Inference, error) {
+	f, err := n.Freeze(s, infer.FreezeConfig{})
 	if err != nil {
 		return nil, err
 	}
@@ -80,7 +80,7 @@ func (n *Network) NewInference(s *State, batch int, also ...Output) (*Inference,
 }
 
 // InferenceBytes is Bytes of an Inference of one thread, as NewInference makes it. It plans the memory without taking it.
-func (n *Network) InferenceBytes(batch int, also ...Output) (int64, error) {
+func (n *Network) InferenceBytes(batch int, also ...graph.Output) (int64, error) {
 	i, err := (&Frozen{network: n, frozen: infer.Plan(n.graph, infer.FreezeConfig{})}).NewInference(InferenceConfig{Batch: batch, Also: also})
 	if err != nil {
 		return 0, err
@@ -107,13 +107,13 @@ func (i *Inference) Run(images []float32) (pooled, logits []float32, err error) 
 	if err := i.inference.Run(images); err != nil {
 		return nil, nil, err
 	}
-	return i.Output(Pooled), i.Output(Logits), nil
+	return i.Output(graph.Pooled), i.Output(graph.Logits), nil
 }
 
 // Output is what the last Run computed of an output, [batch, Width] or the feature map. It is nil if the network does
 // not have it or nobody asked for it. It is a buffer of the Inference, valid until the next Run.
-func (i *Inference) Output(o Output) []float32 {
-	return i.inference.Value(i.graph.Value(graph.Output(o)))
+func (i *Inference) Output(o graph.Output) []float32 {
+	return i.inference.Value(i.graph.Value(o))
 }
 
 // Bytes is the memory of activations, which is kept between runs.

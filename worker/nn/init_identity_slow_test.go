@@ -7,20 +7,21 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/worker/nn"
+	"pupil/internal/net/arch"
+	"pupil/internal/net/graph"
 )
 
 // Each residual branch begins silent, and each of its channels gets a gradient that wakes it.
 func TestInitIdentityBranches(t *testing.T) {
 	for architecture, want := range map[string]int{"mobilenet_v2_cifar": 10, "mobilenet_v3_small": 6, "resnet10_cifar": 4, "resnet20": 7, "plain8": 0} {
-		n := mustNew(t, nn.Config{Architecture: architecture, Width: 1, Outputs: 3, Size: 32, Channels: 3})
+		n := mustNew(t, arch.Config{Architecture: architecture, Width: 1, Outputs: 3, Size: 32, Channels: 3})
 		s := n.NewState()
 		n.InitIdentity(s, 1)
-		x := newStep(t, n, s, 4, nn.Logits, meanSquare)
+		x := newStep(t, n, s, 4, graph.Logits, meanSquare)
 		x.run(t, noise(4*32*32*3))
 		silent := 0
 		for _, p := range n.Params() {
-			if p.Kind != nn.Norm || !strings.HasSuffix(p.Name, ".weight") || s.Params[p.Offset] != 0 {
+			if p.Kind != graph.Norm || !strings.HasSuffix(p.Name, ".weight") || s.Params[p.Offset] != 0 {
 				continue
 			}
 			silent++

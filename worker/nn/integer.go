@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"pupil/internal/net/graph"
+	"pupil/internal/net/infer"
 	"pupil/internal/net/qat"
 	"pupil/storage/safetensors"
 )
@@ -21,12 +22,12 @@ func (n *Network) Integer(c ModelConfig) qat.Student {
 
 // FreezeAsTrained is Freeze, except that a student that was trained for integers computes in integers, as on its chip. Only an Inference that is asked
 // for the FeatureMap then computes in float32. s must not change any more.
-func (n *Network) FreezeAsTrained(s *State, model ModelConfig, c FreezeConfig) (*Frozen, error) {
+func (n *Network) FreezeAsTrained(s *graph.State, model ModelConfig, c infer.FreezeConfig) (*Frozen, error) {
 	f, err := n.Freeze(s, c)
 	if err != nil || s.Ranges == nil {
 		return f, err
 	}
-	if f.integer, err = n.Integer(model).Freeze((*graph.State)(s)); err != nil {
+	if f.integer, err = n.Integer(model).Freeze(s); err != nil {
 		return nil, fmt.Errorf("%s: %s: %w", WeightsFile, qat.RangesTensor, err)
 	}
 	return f, nil

@@ -12,7 +12,7 @@ import (
 
 // Network is the description of a network: its layers and where each parameter lives. It is immutable and safe for concurrent use.
 type Network struct {
-	config Config
+	config arch.Config
 	graph  *graph.Graph
 	onnx   *onnxgraph.Model // nil: it is not from an ONNX file
 }
@@ -21,14 +21,14 @@ type Network struct {
 func Architectures() []string { return arch.Names() }
 
 // New makes a network. Its errors say which field is wrong and what it may be.
-func New(c Config) (*Network, error) {
-	g, err := arch.New(arch.Config(c))
+func New(c arch.Config) (*Network, error) {
+	g, err := arch.New(c)
 	return network(c, g, err)
 }
 
-// FromONNX is the network of a translated file, with its weights. It is for the packages of this module.
-func FromONNX(m *onnxgraph.Model) (*Network, *State) {
-	return &Network{config: Config(m.Config), graph: m.Graph, onnx: m}, (*State)(m.State)
+// FromONNX is the network of a translated file, with its weights.
+func FromONNX(m *onnxgraph.Model) (*Network, *graph.State) {
+	return &Network{config: m.Config, graph: m.Graph, onnx: m}, m.State
 }
 
 // Resized is the network for images of another size. It takes the same State.
@@ -52,17 +52,17 @@ func (n *Network) Resized(size int) (*Network, error) {
 
 // At returns a network with a decoder for an input of another shape, in multiples of 32 pixels. It takes the same State.
 func (n *Network) At(height, width int) (*Network, error) {
-	g, err := arch.NewAt(arch.Config(n.config), height, width)
+	g, err := arch.NewAt(n.config, height, width)
 	return network(n.config, g, err)
 }
 
-func custom(d arch.Design, c Config) (*Network, error) {
+func custom(d arch.Design, c arch.Config) (*Network, error) {
 	c.Architecture, c.Width = "", 0
-	g, err := arch.Custom(d, arch.Config(c))
+	g, err := arch.Custom(d, c)
 	return network(c, g, err)
 }
 
-func network(c Config, g *graph.Graph, err error) (*Network, error) {
+func network(c arch.Config, g *graph.Graph, err error) (*Network, error) {
 	if err != nil {
 		return nil, fmt.Errorf("nn: %w", err)
 	}
@@ -71,40 +71,36 @@ func network(c Config, g *graph.Graph, err error) (*Network, error) {
 
 // NewResNet makes a network with a design of its own. Of the config it takes all but Architecture and Width; such a network has no name, so
 // it is not saved with a config.json.
-func NewResNet(d ResNet, c Config) (*Network, error) { return custom(arch.ResNet(d), c) }
+func NewResNet(d arch.ResNet, c arch.Config) (*Network, error) { return custom(d, c) }
 
 // NewMobileNetV2 is NewResNet for a MobileNetV2.
-func NewMobileNetV2(d MobileNetV2, c Config) (*Network, error) { return custom(arch.MobileNetV2(d), c) }
+func NewMobileNetV2(d arch.MobileNetV2, c arch.Config) (*Network, error) {
+	return custom(d, c)
+}
 
 // NewMobileNetV3 is NewResNet for a MobileNetV3.
-func NewMobileNetV3(d MobileNetV3, c Config) (*Network, error) { return custom(arch.MobileNetV3(d), c) }
+func NewMobileNetV3(d arch.MobileNetV3, c arch.Config) (*Network, error) {
+	return custom(d, c)
+}
 
 // Config is what the network was made from. A network with a design of its own has no Architecture.
-func (n *Network) Config() Config { return n.config }
+func (n *Network) Config() arch.Config { return n.config }
 
-// Graph is the network as data, for the packages of this module. It must not be changed.
+// Graph is the network as data. It must not be changed.
 func (n *Network) Graph() *graph.Graph { return n.graph }
 
 // Params lists the parameters in the order of PyTorch's state_dict, and after them projection.weight and projection.bias. The flat vector has
 // them in this order, without gaps.
-func (n *Network) Params() []Tensor { return tensors(n.graph.Params) }
+func (n *Network) Params() []*graph.Param { return n.graph.Params }
 
 // Buffers lists the running statistics likewise: running_mean and running_var of each batch norm. They have a flat vector of their own.
-func (n *Network) Buffers() []Tensor { return tensors(n.graph.Buffers) }
-
-func tensors(params []*graph.Param) []Tensor {
-	list := make([]Tensor, len(params))
-	for i, p := range params {
-		list[i] = Tensor{p.Name, slices.Clone(p.Shape), p.Offset, p.Len, Kind(p.Kind)}
-	}
-	return list
-}
+func (n *Network) Buffers() []*graph.Param { return n.graph.Buffers }
 
 // Features is the width of the pooled features.
-func (n *Network) Features() int { return n.Width(Pooled) }
+func (n *Network) Features() int { return n.Width(graph.Pooled) }
 
 // Width is the number of columns of an output, of a map its channels, 0 if the network does not have it.
-func (n *Network) Width(o Output) int { return n.graph.Shape(graph.Output(o)).C }
+func (n *Network) Width(o graph.Output) int { return n.graph.Shape(o).C }
 
 // FeatureMap is the shape of the last feature map.
 func (n *Network) FeatureMap() (height, width, channels int) {
@@ -119,21 +115,23 @@ func (n *Network) Grid() int { return train.Grid(n.graph) }
 func (n *Network) Epsilon() float32 { return n.graph.Epsilon() }
 
 // Layers lists the layers in the order in which they run.
-func (n *Network) Layers() (list []Layer) {
+func (n *Network) Layers() (list []graph.Layer) {
 	for _, o := range n.graph.Ops {
-		list = append(list, Layer(n.graph.Outline(o)))
+		list = append(list, n.graph.Outline(o))
 	}
 	return list
 }
 
 // NewState returns a state of the right size: parameters and running means 0, running variances 1.
-func (n *Network) NewState() *State { return (*State)(n.graph.NewState()) }
+func (n *Network) NewState() *graph.State { return n.graph.NewState() }
 
 // Init sets the state to torchvision's initialisation. Parameter i is drawn from random.New(PurposeInit, seed, i).
-func (n *Network) Init(s *State, seed uint64) { n.graph.Init((*graph.State)(s), seed) }
+func (n *Network) Init(s *graph.State, seed uint64) { n.graph.Init(s, seed) }
 
 // InitIdentity is Init, except that layers begin close to passing their input on, so that a deep network learns like a shallow one at first.
-func (n *Network) InitIdentity(s *State, seed uint64) { n.graph.InitIdentity((*graph.State)(s), seed) }
+func (n *Network) InitIdentity(s *graph.State, seed uint64) {
+	n.graph.InitIdentity(s, seed)
+}
 
 // UpdateRunning moves running statistics towards those of a batch, as torch does after a training step. Both vectors are laid out like Buffers.
 func (n *Network) UpdateRunning(buffers, statistics []float32) {

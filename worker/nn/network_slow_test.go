@@ -6,15 +6,17 @@ import (
 	"slices"
 	"testing"
 
+	"pupil/internal/net/arch"
+	"pupil/internal/net/graph"
 	"pupil/worker/nn"
 )
 
 func TestEveryArchitectureTrains(t *testing.T) {
 	for _, name := range nn.Architectures() {
-		n := mustNew(t, nn.Config{Architecture: name, Width: 0.125, Outputs: 3, Size: 28, Channels: 1})
+		n := mustNew(t, arch.Config{Architecture: name, Width: 0.125, Outputs: 3, Size: 28, Channels: 1})
 		s := n.NewState()
 		n.Init(s, 1)
-		x := newStep(t, n, s, 2, nn.Logits, meanSquare)
+		x := newStep(t, n, s, 2, graph.Logits, meanSquare)
 		x.run(t, noise(2*28*28))
 		if i := slices.IndexFunc(x.gradients, func(g float32) bool { return g-g != 0 }); i >= 0 {
 			t.Errorf("%s: gradient %d is %v", name, i, x.gradients[i])

@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"pupil/internal/kernel"
+	"pupil/internal/net/arch"
+	"pupil/internal/net/graph"
 	"pupil/internal/tools/testsweep"
 	"pupil/worker/nn"
 )
@@ -18,7 +20,7 @@ func TestParameterCountsAreTorchvisions(t *testing.T) {
 		"resnet18": 11_689_512, "resnet34": 21_797_672, "resnet50": 25_557_032, "resnet101": 44_549_160,
 		"mobilenet_v2": 3_504_872, "mobilenet_v3_small": 2_542_856, "mobilenet_v3_large": 5_483_032,
 	} {
-		n := mustNew(t, nn.Config{Architecture: name, Width: 1, Outputs: 1000, Size: 224, Channels: 3})
+		n := mustNew(t, arch.Config{Architecture: name, Width: 1, Outputs: 1000, Size: 224, Channels: 3})
 		got := 0
 		for _, p := range n.Params() {
 			if p.Offset != got {
@@ -32,7 +34,7 @@ func TestParameterCountsAreTorchvisions(t *testing.T) {
 	}
 }
 
-func mustNew(t testing.TB, c nn.Config) *nn.Network {
+func mustNew(t testing.TB, c arch.Config) *nn.Network {
 	t.Helper()
 	n, err := nn.New(c)
 	if err != nil {
@@ -44,7 +46,7 @@ func mustNew(t testing.TB, c nn.Config) *nn.Network {
 // Dimensions of 1 everywhere: one image of one pixel, one output.
 func TestSmallestShapes(t *testing.T) {
 	for _, name := range []string{"resnet10", "resnet10_cifar", "mobilenet_v2", "mobilenet_v3_small"} {
-		n := mustNew(t, nn.Config{Architecture: name, Width: 1. / 64, Outputs: 1, Size: 1, Channels: 1})
+		n := mustNew(t, arch.Config{Architecture: name, Width: 1. / 64, Outputs: 1, Size: 1, Channels: 1})
 		s := n.NewState()
 		n.Init(s, 1)
 		inference, err := n.NewInference(s, 1)
@@ -59,12 +61,12 @@ func TestSmallestShapes(t *testing.T) {
 		if _, _, err := inference.Run([]float32{1}); err == nil {
 			t.Errorf("%s: a closed graph runs", name)
 		}
-		newStep(t, n, s, 2, nn.Logits, meanSquare).run(t, []float32{1, 2})
+		newStep(t, n, s, 2, graph.Logits, meanSquare).run(t, []float32{1, 2})
 	}
 }
 
 func TestInferenceWithoutClassifier(t *testing.T) {
-	n := mustNew(t, nn.Config{Architecture: "resnet18", Width: 0.125, Size: 28, Channels: 1})
+	n := mustNew(t, arch.Config{Architecture: "resnet18", Width: 0.125, Size: 28, Channels: 1})
 	s := n.NewState()
 	n.Init(s, 1)
 	inference, err := n.NewInference(s, 2)
@@ -80,18 +82,18 @@ func TestInferenceWithoutClassifier(t *testing.T) {
 
 func TestWidths(t *testing.T) {
 	for _, test := range []struct {
-		config   nn.Config
+		config   arch.Config
 		features int
 	}{
-		{nn.Config{Architecture: "resnet18", Width: 0.25, Size: 32, Channels: 3}, 128},
-		{nn.Config{Architecture: "resnet50_cifar", Width: 0.5, Size: 32, Channels: 1}, 1024},
-		{nn.Config{Architecture: "mobilenet_v2", Width: 0.5, Size: 224, Channels: 3}, 1280},
-		{nn.Config{Architecture: "mobilenet_v2_cifar", Width: 1.4, Size: 32, Channels: 3}, 1792},
-		{nn.Config{Architecture: "mobilenet_v3_small", Width: 1, Size: 224, Channels: 3}, 576},
-		{nn.Config{Architecture: "mobilenet_v3_large", Width: 0.75, Size: 224, Channels: 3}, 720},
+		{arch.Config{Architecture: "resnet18", Width: 0.25, Size: 32, Channels: 3}, 128},
+		{arch.Config{Architecture: "resnet50_cifar", Width: 0.5, Size: 32, Channels: 1}, 1024},
+		{arch.Config{Architecture: "mobilenet_v2", Width: 0.5, Size: 224, Channels: 3}, 1280},
+		{arch.Config{Architecture: "mobilenet_v2_cifar", Width: 1.4, Size: 32, Channels: 3}, 1792},
+		{arch.Config{Architecture: "mobilenet_v3_small", Width: 1, Size: 224, Channels: 3}, 576},
+		{arch.Config{Architecture: "mobilenet_v3_large", Width: 0.75, Size: 224, Channels: 3}, 720},
 	} {
 		n := mustNew(t, test.config)
-		if got := n.Features(); got != test.features || n.Width(nn.Pooled) != got || n.Width(nn.Logits) != 0 {
+		if got := n.Features(); got != test.features || n.Width(graph.Pooled) != got || n.Width(graph.Logits) != 0 {
 			t.Errorf("%+v: features %d, want %d", test.config, got, test.features)
 		}
 		if n.Config() != test.config {
@@ -102,17 +104,17 @@ func TestWidths(t *testing.T) {
 
 func TestConfigErrorsNameEveryFault(t *testing.T) {
 	for _, test := range []struct {
-		config nn.Config
+		config arch.Config
 		want   []string
 	}{
-		{nn.Config{}, []string{`architecture ""`, "mobilenet_v2_cifar", "width is 0", "size is 0", "channels is 0"}},
-		{nn.Config{Architecture: "resnet18", Width: 0.3, Size: 32, Channels: 3}, []string{
+		{arch.Config{}, []string{`architecture ""`, "mobilenet_v2_cifar", "width is 0", "size is 0", "channels is 0"}},
+		{arch.Config{Architecture: "resnet18", Width: 0.3, Size: 32, Channels: 3}, []string{
 			"width 0.3", "try width 0.296875",
 		}},
-		{nn.Config{Architecture: "plain8", Width: 0.3, Size: 32, Channels: 3}, []string{"plain8: width is 0.3", "such as 0.25"}},
-		{nn.Config{Architecture: "plain8", Width: 0.01, Size: 32, Channels: 3}, []string{"such as 0.125"}},
-		{nn.Config{Architecture: "resnet18", Width: math.NaN(), Size: 32, Channels: 3}, []string{"width is NaN"}},
-		{nn.Config{Architecture: "resnet18", Width: 1, Size: 1 << 20, Channels: 2, Outputs: -1, Projection: -2}, []string{
+		{arch.Config{Architecture: "plain8", Width: 0.3, Size: 32, Channels: 3}, []string{"plain8: width is 0.3", "such as 0.25"}},
+		{arch.Config{Architecture: "plain8", Width: 0.01, Size: 32, Channels: 3}, []string{"such as 0.125"}},
+		{arch.Config{Architecture: "resnet18", Width: math.NaN(), Size: 32, Channels: 3}, []string{"width is NaN"}},
+		{arch.Config{Architecture: "resnet18", Width: 1, Size: 1 << 20, Channels: 2, Outputs: -1, Projection: -2}, []string{
 			"size is 1048576", "channels is 2", "outputs is -1", "projection is -2; it must be in 0..1048576",
 		}},
 	} {
@@ -128,10 +130,10 @@ func TestConfigErrorsNameEveryFault(t *testing.T) {
 		}
 	}
 	for name, err := range map[string]error{
-		"blocks":  second(nn.NewResNet(nn.ResNet{Planes: 8}, referenceConfig)),
-		"planes":  second(nn.NewResNet(nn.ResNet{Blocks: [4]int{1, 1, 1, 1}}, referenceConfig)),
-		"width":   second(nn.NewMobileNetV2(nn.MobileNetV2{}, referenceConfig)),
-		"channel": second(nn.NewMobileNetV3(nn.MobileNetV3{Width: 1, LastChannel: -1}, referenceConfig)),
+		"blocks":  second(nn.NewResNet(arch.ResNet{Planes: 8}, referenceConfig)),
+		"planes":  second(nn.NewResNet(arch.ResNet{Blocks: [4]int{1, 1, 1, 1}}, referenceConfig)),
+		"width":   second(nn.NewMobileNetV2(arch.MobileNetV2{}, referenceConfig)),
+		"channel": second(nn.NewMobileNetV3(arch.MobileNetV3{Width: 1, LastChannel: -1}, referenceConfig)),
 	} {
 		if err == nil || !strings.Contains(err.Error(), name) {
 			t.Errorf("%s: got %v", name, err)
@@ -142,7 +144,7 @@ func TestConfigErrorsNameEveryFault(t *testing.T) {
 func second(_ *nn.Network, err error) error { return err }
 
 func TestInitIsTorchvisions(t *testing.T) {
-	n := mustNew(t, nn.Config{Architecture: "resnet18", Width: 0.25, Outputs: 100, Size: 32, Channels: 3})
+	n := mustNew(t, arch.Config{Architecture: "resnet18", Width: 0.25, Outputs: 100, Size: 32, Channels: 3})
 	s := n.NewState()
 	n.Init(s, 3)
 	deviations := map[string]float64{
@@ -179,11 +181,11 @@ func TestInitIsTorchvisions(t *testing.T) {
 }
 
 func TestKinds(t *testing.T) {
-	n := mustNew(t, nn.Config{Architecture: "mobilenet_v3_small", Width: 1, Outputs: 10, Size: 32, Channels: 3})
-	want := map[string]nn.Kind{
-		"features.0.0.weight": nn.Weight, "features.0.1.weight": nn.Norm, "features.0.1.bias": nn.Norm,
-		"features.1.block.1.fc1.weight": nn.Weight, "features.1.block.1.fc1.bias": nn.Bias,
-		"classifier.3.bias": nn.Bias,
+	n := mustNew(t, arch.Config{Architecture: "mobilenet_v3_small", Width: 1, Outputs: 10, Size: 32, Channels: 3})
+	want := map[string]graph.Kind{
+		"features.0.0.weight": graph.Weight, "features.0.1.weight": graph.Norm, "features.0.1.bias": graph.Norm,
+		"features.1.block.1.fc1.weight": graph.Weight, "features.1.block.1.fc1.bias": graph.Bias,
+		"classifier.3.bias": graph.Bias,
 	}
 	for _, p := range n.Params() {
 		if k, ok := want[p.Name]; ok && k != p.Kind {
@@ -198,7 +200,7 @@ func TestKinds(t *testing.T) {
 
 func TestUpdateRunning(t *testing.T) {
 	for name, momentum := range map[string]float64{"resnet10": 0.1, "mobilenet_v2": 0.1, "mobilenet_v3_small": 0.01} {
-		n := mustNew(t, nn.Config{Architecture: name, Width: 0.125, Size: 28, Channels: 1})
+		n := mustNew(t, arch.Config{Architecture: name, Width: 0.125, Size: 28, Channels: 1})
 		s := n.NewState()
 		statistics := make([]float32, len(s.Buffers))
 		for i := range statistics {
@@ -220,23 +222,23 @@ func TestUpdateRunning(t *testing.T) {
 var errCriterion = errors.New("the ring is gone")
 
 func TestTrainingConfigErrors(t *testing.T) {
-	n := mustNew(t, nn.Config{Architecture: "resnet10", Width: 0.125, Size: 16, Channels: 1})
+	n := mustNew(t, arch.Config{Architecture: "resnet10", Width: 0.125, Size: 16, Channels: 1})
 	s := n.NewState()
 	good := nn.TrainingConfig{
-		Batch: 2, Outputs: []nn.Output{nn.Pooled}, Loss: meanSquare,
+		Batch: 2, Outputs: []graph.Output{graph.Pooled}, Loss: meanSquare,
 		Gradients: make([]float32, len(s.Params)), Statistics: make([]float32, len(s.Buffers)),
 	}
 	for want, change := range map[string]func(c *nn.TrainingConfig){
 		"batch":         func(c *nn.TrainingConfig) { c.Batch = 0 },
 		"at least 2":    func(c *nn.TrainingConfig) { c.Batch = 1 },
 		"no outputs":    func(c *nn.TrainingConfig) { c.Outputs = nil },
-		"pooled twice":  func(c *nn.TrainingConfig) { c.Outputs = []nn.Output{nn.Pooled, nn.Pooled} },
-		"no classifier": func(c *nn.TrainingConfig) { c.Outputs = []nn.Output{nn.Pooled, nn.Logits} },
-		"no projection": func(c *nn.TrainingConfig) { c.Outputs = []nn.Output{nn.Projection} },
+		"pooled twice":  func(c *nn.TrainingConfig) { c.Outputs = []graph.Output{graph.Pooled, graph.Pooled} },
+		"no classifier": func(c *nn.TrainingConfig) { c.Outputs = []graph.Output{graph.Pooled, graph.Logits} },
+		"no projection": func(c *nn.TrainingConfig) { c.Outputs = []graph.Output{graph.Projection} },
 		"criterion":     func(c *nn.TrainingConfig) { c.Loss = nil },
 		"gradients":     func(c *nn.TrainingConfig) { c.Gradients = c.Gradients[1:] },
 		"statistics":    func(c *nn.TrainingConfig) { c.Statistics = nil },
-		"output 7":      func(c *nn.TrainingConfig) { c.Outputs = []nn.Output{7} },
+		"output 7":      func(c *nn.TrainingConfig) { c.Outputs = []graph.Output{7} },
 	} {
 		c := good
 		change(&c)
@@ -244,10 +246,10 @@ func TestTrainingConfigErrors(t *testing.T) {
 			t.Errorf("%s: got %v", want, err)
 		}
 	}
-	if _, err := n.NewTraining(&nn.State{}, good); err == nil {
+	if _, err := n.NewTraining(&graph.State{}, good); err == nil {
 		t.Error("an empty state is accepted")
 	}
-	if _, err := n.NewInference(&nn.State{}, 1); err == nil {
+	if _, err := n.NewInference(&graph.State{}, 1); err == nil {
 		t.Error("an empty state is accepted for inference")
 	}
 	if _, err := n.NewInference(s, 0); err == nil {

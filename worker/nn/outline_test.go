@@ -5,6 +5,8 @@ import (
 	"slices"
 	"testing"
 
+	"pupil/internal/net/arch"
+	"pupil/internal/net/graph"
 	"pupil/worker/nn"
 )
 
@@ -24,7 +26,7 @@ func TestLayersAddUpToTorchvisions(t *testing.T) {
 		{"mobilenet_v3_small", 2_542_856, 0.057},
 		{"mobilenet_v3_large", 5_483_032, 0.217},
 	} {
-		n := mustNew(t, nn.Config{Architecture: want.name, Width: 1, Outputs: 1000, Size: 224, Channels: 3})
+		n := mustNew(t, arch.Config{Architecture: want.name, Width: 1, Outputs: 1000, Size: 224, Channels: 3})
 		parameters, macs := 0, int64(0)
 		for _, l := range n.Layers() {
 			parameters += l.Parameters
@@ -45,9 +47,9 @@ func TestLayersAddUpToTorchvisions(t *testing.T) {
 func TestLayersNameTorchvisionsModules(t *testing.T) {
 	for _, test := range []struct {
 		architecture string
-		want         []nn.Layer
+		want         []graph.Layer
 	}{
-		{"resnet50", []nn.Layer{
+		{"resnet50", []graph.Layer{
 			{
 				Name: "conv1", Kind: "convolution", Kernel: 7, Stride: 2, Activation: "ReLU",
 				Shape: [3]int{32, 32, 64}, Parameters: 7*7*3*64 + 128, MultiplyAdds: 7 * 7 * 3 * 64 * 32 * 32, Bytes: 4 << 16,
@@ -58,14 +60,14 @@ func TestLayersNameTorchvisionsModules(t *testing.T) {
 			{Name: "fc", Kind: "linear", Shape: [3]int{1, 1, 10}, Parameters: 20490, MultiplyAdds: 20480, Bytes: 40},
 			{Name: "projection", Kind: "linear", Shape: [3]int{1, 1, 4}, Parameters: 8196, MultiplyAdds: 8192, Bytes: 16},
 		}},
-		{"mobilenet_v2", []nn.Layer{
+		{"mobilenet_v2", []graph.Layer{
 			{
 				Name: "features.1.conv.0.0", Kind: "depthwise", Kernel: 3, Stride: 1, Activation: "ReLU6",
 				Shape: [3]int{32, 32, 32}, Parameters: 9*32 + 64, MultiplyAdds: 9 * 32 * 32 * 32, Bytes: 4 << 15,
 			},
 			{Name: "features.3", Kind: "add", Shape: [3]int{16, 16, 24}, Bytes: 4 * 16 * 16 * 24},
 		}},
-		{"mobilenet_v3_small", []nn.Layer{
+		{"mobilenet_v3_small", []graph.Layer{
 			{Name: "features.1.block.1", Kind: "scale", Shape: [3]int{16, 16, 16}, Bytes: 4 << 12},
 			{
 				Name: "features.1.block.1.fc2", Kind: "linear", Activation: "HardSigmoid", Shape: [3]int{1, 1, 16},
@@ -74,7 +76,7 @@ func TestLayersNameTorchvisionsModules(t *testing.T) {
 			{Name: "features.3", Kind: "add", Shape: [3]int{8, 8, 24}, Bytes: 4 * 8 * 8 * 24},
 		}},
 	} {
-		c := nn.Config{Architecture: test.architecture, Width: 1, Outputs: 10, Size: 64, Channels: 3, Projection: 4}
+		c := arch.Config{Architecture: test.architecture, Width: 1, Outputs: 10, Size: 64, Channels: 3, Projection: 4}
 		got := mustNew(t, c).Layers()
 		for _, want := range test.want {
 			if !slices.Contains(got, want) {
@@ -87,7 +89,7 @@ func TestLayersNameTorchvisionsModules(t *testing.T) {
 // What is planned is what is taken.
 func TestPlannedBytes(t *testing.T) {
 	for _, name := range sweptArchitectures() {
-		n := mustNew(t, nn.Config{Architecture: name, Width: 0.125, Outputs: 3, Size: 33, Channels: 3, Projection: 5})
+		n := mustNew(t, arch.Config{Architecture: name, Width: 0.125, Outputs: 3, Size: 33, Channels: 3, Projection: 5})
 		s := n.NewState()
 		for _, outputs := range selections {
 			want, err := n.TrainingBytes(3, outputs)
@@ -111,8 +113,8 @@ func TestPlannedBytes(t *testing.T) {
 		}
 		inference.Close()
 	}
-	n := mustNew(t, nn.Config{Architecture: "resnet10", Width: 0.125, Size: 16, Channels: 1})
-	if _, err := n.TrainingBytes(2, []nn.Output{nn.Logits}); err == nil {
+	n := mustNew(t, arch.Config{Architecture: "resnet10", Width: 0.125, Size: 16, Channels: 1})
+	if _, err := n.TrainingBytes(2, []graph.Output{graph.Logits}); err == nil {
 		t.Error("logits are planned for a network without a classifier")
 	}
 	if _, err := n.InferenceBytes(0); err == nil {
@@ -123,16 +125,16 @@ func TestPlannedBytes(t *testing.T) {
 // The most that a graph may take, in megabytes: what it takes now.
 func TestMemoryOfKnownNetworks(t *testing.T) {
 	for _, test := range []struct {
-		config              nn.Config
+		config              arch.Config
 		batch               int
 		training, inference float64
 	}{
-		{nn.Config{Architecture: "resnet50", Width: 1, Outputs: 1000, Size: 224, Channels: 3}, 16, 1096.9, 86.2},
-		{nn.Config{Architecture: "mobilenet_v2", Width: 1, Outputs: 1000, Size: 224, Channels: 3}, 16, 446.5, 20.0},
-		{nn.Config{Architecture: "mobilenet_v2_cifar", Width: 0.5, Outputs: 10, Size: 32, Channels: 3}, 64, 251.1, 17.4},
+		{arch.Config{Architecture: "resnet50", Width: 1, Outputs: 1000, Size: 224, Channels: 3}, 16, 1096.9, 86.2},
+		{arch.Config{Architecture: "mobilenet_v2", Width: 1, Outputs: 1000, Size: 224, Channels: 3}, 16, 446.5, 20.0},
+		{arch.Config{Architecture: "mobilenet_v2_cifar", Width: 0.5, Outputs: 10, Size: 32, Channels: 3}, 64, 251.1, 17.4},
 	} {
 		n := mustNew(t, test.config)
-		training, err := n.TrainingBytes(test.batch, []nn.Output{nn.Logits})
+		training, err := n.TrainingBytes(test.batch, []graph.Output{graph.Logits})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -153,8 +155,8 @@ func TestMemoryOfKnownNetworks(t *testing.T) {
 // network is somebody's.
 func TestSteps(t *testing.T) {
 	for _, architecture := range nn.Architectures() {
-		n := mustNew(t, nn.Config{Architecture: architecture, Width: 1, Outputs: 10, Size: 64, Channels: 3, Projection: 4})
-		steps, layers := n.Steps(nn.Logits, nn.Pooled, nn.Projection), n.Layers()
+		n := mustNew(t, arch.Config{Architecture: architecture, Width: 1, Outputs: 10, Size: 64, Channels: 3, Projection: 4})
+		steps, layers := n.Steps(graph.Logits, graph.Pooled, graph.Projection), n.Layers()
 		if len(steps) != len(layers) {
 			t.Fatalf("%s: %d steps, %d layers", architecture, len(steps), len(layers))
 		}
@@ -173,17 +175,17 @@ func TestSteps(t *testing.T) {
 				used[name] = true
 			}
 		}
-		for _, list := range [][]nn.Tensor{n.Params(), n.Buffers()} {
+		for _, list := range [][]*graph.Param{n.Params(), n.Buffers()} {
 			for _, p := range list {
 				if !used[p.Name] {
 					t.Errorf("%s: no step has %s", architecture, p.Name)
 				}
 			}
 		}
-		if !there[n.ValueOf(nn.Logits)] || n.ValueOf(nn.FeatureMap) < 1 {
+		if !there[n.ValueOf(graph.Logits)] || n.ValueOf(graph.FeatureMap) < 1 {
 			t.Errorf("%s: no logits", architecture)
 		}
-		if few := n.Steps(nn.Pooled); few[len(few)-1].Out != n.ValueOf(nn.Pooled) || len(few) >= len(steps) {
+		if few := n.Steps(graph.Pooled); few[len(few)-1].Out != n.ValueOf(graph.Pooled) || len(few) >= len(steps) {
 			t.Errorf("%s: %d steps lead to the pooled features", architecture, len(few))
 		}
 	}

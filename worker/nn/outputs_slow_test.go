@@ -8,16 +8,16 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/worker/nn"
+	"pupil/internal/net/graph"
 )
 
 // headOf is the output that alone needs a parameter.
-func headOf(p nn.Tensor) (o nn.Output, ok bool) {
+func headOf(p *graph.Param) (o graph.Output, ok bool) {
 	switch {
 	case strings.HasPrefix(p.Name, "fc.") || strings.HasPrefix(p.Name, "classifier."):
-		return nn.Logits, true
+		return graph.Logits, true
 	case strings.HasPrefix(p.Name, "projection."):
-		return nn.Projection, true
+		return graph.Projection, true
 	default:
 		return 0, false
 	}
@@ -60,15 +60,15 @@ func TestGradientsOfSeveralOutputsAreSums(t *testing.T) {
 		s := n.NewState()
 		n.Init(s, 1)
 		images := noise(3 * 16 * 16)
-		single := map[nn.Output]*step{}
-		for _, o := range []nn.Output{nn.Logits, nn.Pooled, nn.Projection} {
+		single := map[graph.Output]*step{}
+		for _, o := range []graph.Output{graph.Logits, graph.Pooled, graph.Projection} {
 			single[o] = newStep(t, n, s, 3, o, meanSquare)
 			single[o].run(t, images)
 		}
 		for _, outputs := range selections {
 			x := newSteps(t, n, s, 3, outputs, meanSquare)
 			x.run(t, images)
-			if !slices.Equal(x.statistics, single[nn.Logits].statistics) {
+			if !slices.Equal(x.statistics, single[graph.Logits].statistics) {
 				t.Errorf("%s %v: the forward pass has other bits", name, outputs)
 			}
 			for i, o := range outputs {
@@ -91,7 +91,7 @@ func TestGradientsOfSeveralOutputsAreSums(t *testing.T) {
 					worst = max(worst, math.Abs(float64(g)-want[i]))
 				}
 				bound := mobileNetV2Tolerance * scale
-				if p.Kind == nn.Norm && strings.HasSuffix(p.Name, ".bias") {
+				if p.Kind == graph.Norm && strings.HasSuffix(p.Name, ".bias") {
 					bound += noInfluence * before // what is left of a bias without influence is rounding
 				}
 				if !(worst <= bound) {

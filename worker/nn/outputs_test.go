@@ -6,19 +6,21 @@ import (
 	"slices"
 	"testing"
 
+	"pupil/internal/net/arch"
+	"pupil/internal/net/graph"
 	"pupil/worker/nn"
 )
 
 // selections are all choices of outputs, and some orders.
-var selections = [][]nn.Output{
-	{nn.Logits},
-	{nn.Pooled},
-	{nn.Projection},
-	{nn.Logits, nn.Pooled},
-	{nn.Logits, nn.Projection},
-	{nn.Pooled, nn.Projection},
-	{nn.Logits, nn.Pooled, nn.Projection},
-	{nn.Projection, nn.Pooled, nn.Logits},
+var selections = [][]graph.Output{
+	{graph.Logits},
+	{graph.Pooled},
+	{graph.Projection},
+	{graph.Logits, graph.Pooled},
+	{graph.Logits, graph.Projection},
+	{graph.Pooled, graph.Projection},
+	{graph.Logits, graph.Pooled, graph.Projection},
+	{graph.Projection, graph.Pooled, graph.Logits},
 }
 
 // projected are networks of each family with a projection.
@@ -26,7 +28,7 @@ func projected(t *testing.T) map[string]*nn.Network {
 	t.Helper()
 	networks := map[string]*nn.Network{}
 	for _, name := range []string{"resnet10_cifar", "mobilenet_v2_cifar", "mobilenet_v3_small"} {
-		networks[name] = mustNew(t, nn.Config{
+		networks[name] = mustNew(t, arch.Config{
 			Architecture: name, Width: 0.125, Outputs: 3, Size: 16, Channels: 1, Projection: 5,
 		})
 	}
@@ -79,11 +81,11 @@ func TestSeveralOutputsHaveTheSameBits(t *testing.T) {
 		s := n.NewState()
 		n.Init(s, 1)
 		var first []float32
-		for _, outputs := range [][]nn.Output{
-			{nn.Logits, nn.Pooled, nn.Projection},
-			{nn.Logits, nn.Pooled, nn.Projection},
-			{nn.Projection, nn.Logits, nn.Pooled},
-			{nn.Pooled, nn.Projection, nn.Logits},
+		for _, outputs := range [][]graph.Output{
+			{graph.Logits, graph.Pooled, graph.Projection},
+			{graph.Logits, graph.Pooled, graph.Projection},
+			{graph.Projection, graph.Logits, graph.Pooled},
+			{graph.Pooled, graph.Projection, graph.Logits},
 		} {
 			x := newSteps(t, n, s, 3, outputs, meanSquare)
 			for range 2 {
@@ -111,7 +113,7 @@ func TestUnusedProjectionKeepsTheBits(t *testing.T) {
 		if !slices.Equal(a.Params[:len(b.Params)], b.Params) {
 			t.Fatalf("%s: the other weights start differently", name)
 		}
-		for _, o := range []nn.Output{nn.Logits, nn.Pooled} {
+		for _, o := range []graph.Output{graph.Logits, graph.Pooled} {
 			x, y := newStep(t, with, a, 3, o, meanSquare), newStep(t, without, b, 3, o, meanSquare)
 			x.run(t, noise(3*16*16))
 			y.run(t, noise(3*16*16))
@@ -126,12 +128,12 @@ func TestUnusedProjectionKeepsTheBits(t *testing.T) {
 }
 
 func TestOutputNames(t *testing.T) {
-	got := fmt.Sprint(nn.Logits, nn.Pooled, nn.Projection, nn.Output(9))
+	got := fmt.Sprint(graph.Logits, graph.Pooled, graph.Projection, graph.Output(9))
 	if want := "logits pooled projection output 9"; got != want {
 		t.Errorf("%s, want %s", got, want)
 	}
-	n := mustNew(t, nn.Config{Architecture: "resnet10", Width: 0.125, Size: 16, Channels: 1, Projection: 5})
-	for o, want := range map[nn.Output]int{nn.Logits: 0, nn.Pooled: 64, nn.Projection: 5, nn.Output(9): 0} {
+	n := mustNew(t, arch.Config{Architecture: "resnet10", Width: 0.125, Size: 16, Channels: 1, Projection: 5})
+	for o, want := range map[graph.Output]int{graph.Logits: 0, graph.Pooled: 64, graph.Projection: 5, graph.Output(9): 0} {
 		if got := n.Width(o); got != want {
 			t.Errorf("%s has width %d, want %d", o, got, want)
 		}

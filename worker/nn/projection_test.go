@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/net/arch"
+	"pupil/internal/net/graph"
 	"pupil/internal/tools/testbucket"
 	"pupil/storage/mem"
 	"pupil/storage/safetensors"
@@ -17,7 +19,7 @@ import (
 )
 
 // tinyProjected is tiny with a projection.
-var tinyProjected = nn.Config{
+var tinyProjected = arch.Config{
 	Architecture: tiny.Architecture, Width: tiny.Width, Outputs: tiny.Outputs, Size: tiny.Size, Channels: tiny.Channels,
 	Projection: 96,
 }
@@ -27,10 +29,10 @@ func TestProjectionIsTheLastLayer(t *testing.T) {
 		params := n.Params()
 		last := params[len(params)-2:]
 		if last[0].Name != "projection.weight" || !slices.Equal(last[0].Shape, []int{5, n.Features()}) ||
-			last[0].Kind != nn.Weight {
+			last[0].Kind != graph.Weight {
 			t.Errorf("%s: %+v", name, last[0])
 		}
-		if last[1].Name != "projection.bias" || !slices.Equal(last[1].Shape, []int{5}) || last[1].Kind != nn.Bias {
+		if last[1].Name != "projection.bias" || !slices.Equal(last[1].Shape, []int{5}) || last[1].Kind != graph.Bias {
 			t.Errorf("%s: %+v", name, last[1])
 		}
 		s := n.NewState()
@@ -82,21 +84,21 @@ func TestInferenceGivesTheProjection(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if &inference.Output(nn.Pooled)[0] != &pooled[0] || &inference.Output(nn.Logits)[0] != &logits[0] {
+		if &inference.Output(graph.Pooled)[0] != &pooled[0] || &inference.Output(graph.Logits)[0] != &logits[0] {
 			t.Errorf("%s: Output and Run give different buffers", name)
 		}
-		checkProjection(t, name, n.Export(s), pooled, inference.Output(nn.Projection))
+		checkProjection(t, name, n.Export(s), pooled, inference.Output(graph.Projection))
 
-		training := newSteps(t, n, s, 2, []nn.Output{nn.Projection, nn.Pooled}, meanSquare)
+		training := newSteps(t, n, s, 2, []graph.Output{graph.Projection, graph.Pooled}, meanSquare)
 		training.run(t, noise(2*16*16))
 		checkProjection(t, name, n.Export(s), training.features[1], training.features[0])
 
 		inference.Close()
-		if inference.Output(nn.Projection) != nil {
+		if inference.Output(graph.Projection) != nil {
 			t.Errorf("%s: a closed graph has outputs", name)
 		}
 	}
-	without := mustNew(t, nn.Config{Architecture: "resnet10", Width: 0.125, Size: 8, Channels: 1})
+	without := mustNew(t, arch.Config{Architecture: "resnet10", Width: 0.125, Size: 8, Channels: 1})
 	inference, err := without.NewInference(without.NewState(), 1)
 	if err != nil {
 		t.Fatal(err)
@@ -105,7 +107,7 @@ func TestInferenceGivesTheProjection(t *testing.T) {
 	if _, _, err := inference.Run(noise(8 * 8)); err != nil {
 		t.Fatal(err)
 	}
-	for _, o := range []nn.Output{nn.Logits, nn.Projection, nn.Output(9)} {
+	for _, o := range []graph.Output{graph.Logits, graph.Projection, graph.Output(9)} {
 		if v := inference.Output(o); v != nil {
 			t.Errorf("%s has %d values in a network without it", o, len(v))
 		}
@@ -161,8 +163,8 @@ func TestProjectionRoundTrip(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !reflect.DeepEqual(got, config) || network.Width(nn.Projection) != 96 || !slices.Equal(loaded.Params, s.Params) {
-		t.Errorf("config %+v, a projection of width %d", got, network.Width(nn.Projection))
+	if !reflect.DeepEqual(got, config) || network.Width(graph.Projection) != 96 || !slices.Equal(loaded.Params, s.Params) {
+		t.Errorf("config %+v, a projection of width %d", got, network.Width(graph.Projection))
 	}
 	started := n.NewState()
 	n.Init(started, 6)
@@ -260,7 +262,7 @@ func TestBrokenProjections(t *testing.T) {
 func TestStartFromOtherHeads(t *testing.T) {
 	ctx := context.Background()
 	for _, architecture := range []string{"mobilenet_v2", "mobilenet_v3_small", "resnet10"} {
-		c := nn.Config{Architecture: architecture, Width: 0.125, Size: 32, Channels: 1}
+		c := arch.Config{Architecture: architecture, Width: 0.125, Size: 32, Channels: 1}
 		if architecture == "mobilenet_v3_small" {
 			c.Width = 0.25
 		}

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/net/arch"
+	"pupil/internal/net/graph"
 	"pupil/storage/safetensors"
 	"pupil/worker/nn"
 )
@@ -35,28 +37,28 @@ var references = []struct {
 	make  func() (*nn.Network, error)
 }{
 	{"resnet_basic", 0, tolerance, func() (*nn.Network, error) {
-		return nn.NewResNet(nn.ResNet{Blocks: [4]int{2, 1, 1, 1}, Planes: 8}, referenceConfig)
+		return nn.NewResNet(arch.ResNet{Blocks: [4]int{2, 1, 1, 1}, Planes: 8}, referenceConfig)
 	}},
 	{"resnet_bottleneck", 0, tolerance, func() (*nn.Network, error) {
-		return nn.NewResNet(nn.ResNet{Bottleneck: true, Blocks: [4]int{1, 2, 1, 1}, Planes: 8}, referenceConfig)
+		return nn.NewResNet(arch.ResNet{Bottleneck: true, Blocks: [4]int{1, 2, 1, 1}, Planes: 8}, referenceConfig)
 	}},
 	{"resnet_padded", 0, tolerance, func() (*nn.Network, error) {
-		return nn.NewResNet(nn.ResNet{Blocks: [4]int{1, 2, 2}, Planes: 4, Cifar: true, PadShortcuts: true}, referenceConfig)
+		return nn.NewResNet(arch.ResNet{Blocks: [4]int{1, 2, 2}, Planes: 4, Cifar: true, PadShortcuts: true}, referenceConfig)
 	}},
 	{"mobilenet_v2", 17, mobileNetV2Tolerance, func() (*nn.Network, error) {
-		return nn.NewMobileNetV2(nn.MobileNetV2{Width: 0.25}, referenceConfig)
+		return nn.NewMobileNetV2(arch.MobileNetV2{Width: 0.25}, referenceConfig)
 	}},
 	{"mobilenet_v3_small", 11, tolerance, func() (*nn.Network, error) {
-		return nn.NewMobileNetV3(nn.MobileNetV3{Width: 1, ReducedTail: true, LastChannel: 64}, referenceConfig)
+		return nn.NewMobileNetV3(arch.MobileNetV3{Width: 1, ReducedTail: true, LastChannel: 64}, referenceConfig)
 	}},
 }
 
-var referenceConfig = nn.Config{Outputs: 7, Size: 64, Channels: 3}
+var referenceConfig = arch.Config{Outputs: 7, Size: 64, Channels: 3}
 
 // reference is a network with PyTorch's weights and results.
 type reference struct {
 	network *nn.Network
-	state   *nn.State
+	state   *graph.State
 	file    *safetensors.File // the weights
 	expect  *safetensors.File
 	images  []float32 // NHWC
@@ -189,13 +191,13 @@ func TestTrainingIsPyTorchs(t *testing.T) {
 		for i, network := range references {
 			t.Run(network.name, func(t *testing.T) {
 				r := loadReference(t, i)
-				s := newStep(t, r.network, r.state, referenceBatch, nn.Logits, meanSquare)
+				s := newStep(t, r.network, r.state, referenceBatch, graph.Logits, meanSquare)
 				for range 2 { // the second run has dirty buffers
 					s.run(t, r.images)
 				}
 				worst := r.check(t, "train.logits", s.features[0])
 				// The trained parameters and running statistics leave by Export, which puts them in PyTorch's layout.
-				after := &nn.State{Params: s.gradients, Buffers: append([]float32(nil), r.state.Buffers...)}
+				after := &graph.State{Params: s.gradients, Buffers: append([]float32(nil), r.state.Buffers...)}
 				r.network.UpdateRunning(after.Buffers, s.statistics)
 				zeros := 0
 				for _, x := range r.network.Export(after).Tensors {
@@ -219,7 +221,7 @@ func TestTrainingIsPyTorchs(t *testing.T) {
 				if zeros != network.zeros {
 					t.Errorf("%d biases are without influence, want %d", zeros, network.zeros)
 				}
-				pooled := newStep(t, r.network, r.state, referenceBatch, nn.Pooled, meanSquare)
+				pooled := newStep(t, r.network, r.state, referenceBatch, graph.Pooled, meanSquare)
 				pooled.run(t, r.images)
 				worst = max(worst, r.check(t, "train.features", pooled.features[0]))
 				t.Logf("largest relative error %.1e", worst)
@@ -248,13 +250,13 @@ type step struct {
 	order                 []int       // of OnGradient in the last run
 }
 
-func newStep(t testing.TB, n *nn.Network, s *nn.State, batch int, output nn.Output, c nn.Criterion) *step {
+func newStep(t testing.TB, n *nn.Network, s *graph.State, batch int, output graph.Output, c nn.Criterion) *step {
 	t.Helper()
-	return newSteps(t, n, s, batch, []nn.Output{output}, c)
+	return newSteps(t, n, s, batch, []graph.Output{output}, c)
 }
 
 // newSteps is newStep with several outputs.
-func newSteps(t testing.TB, n *nn.Network, s *nn.State, batch int, outputs []nn.Output, c nn.Criterion) *step {
+func newSteps(t testing.TB, n *nn.Network, s *graph.State, batch int, outputs []graph.Output, c nn.Criterion) *step {
 	t.Helper()
 	x := &step{gradients: make([]float32, len(s.Params)), statistics: make([]float32, len(s.Buffers))}
 	for i := range x.gradients { // whatever a run does not write is noticed

@@ -8,7 +8,7 @@ import (
 
 // Step is a layer as another program needs it to compute the same. Values are numbered; value 0 is the images.
 type Step struct {
-	Layer
+	graph.Layer
 	In  []int
 	Out int
 
@@ -25,10 +25,10 @@ type Step struct {
 
 // Steps lists the layers that lead to some outputs, in the order in which they run. Those that the network does not
 // have are passed over.
-func (n *Network) Steps(outputs ...Output) []Step {
+func (n *Network) Steps(outputs ...graph.Output) []Step {
 	var steps []Step
-	for _, o := range n.graph.Prune(n.graph.ValuesOf(inner(outputs)...)...).Ops {
-		s := Step{Layer: Layer(n.graph.Outline(o)), In: slices.Clone(o.In), Out: o.Out, Pad: o.Pad, PadEnd: o.PadEnd}
+	for _, o := range n.graph.Prune(n.graph.ValuesOf(outputs...)...).Ops {
+		s := Step{Layer: n.graph.Outline(o), In: slices.Clone(o.In), Out: o.Out, Pad: o.Pad, PadEnd: o.PadEnd}
 		s.Groups = map[graph.Type]int{graph.Conv: 1, graph.Depthwise: s.Shape[2]}[o.Type]
 		if o.Type == graph.Grouped {
 			s.Groups = n.graph.Values[o.In[0]].C / o.Weight.Shape[1]
@@ -48,4 +48,4 @@ func (n *Network) Steps(outputs ...Output) []Step {
 }
 
 // ValueOf is the number of an output's value in Steps, -1 if the network does not have it.
-func (n *Network) ValueOf(o Output) int { return n.graph.Value(graph.Output(o)) }
+func (n *Network) ValueOf(o graph.Output) int { return n.graph.Value(o) }

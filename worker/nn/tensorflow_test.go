@@ -7,6 +7,9 @@ import (
 	"testing"
 
 	"pupil/internal/base/random"
+	"pupil/internal/net/arch"
+	"pupil/internal/net/graph"
+	"pupil/internal/net/infer"
 	"pupil/worker/nn"
 )
 
@@ -15,7 +18,7 @@ import (
 func TestTensorFlowPadding(t *testing.T) {
 	const size = 64 // all maps are even until the last stride
 	for _, name := range []string{"mobilenet_v2", "mobilenet_v3_small", "mobilenet_v3_large"} {
-		c := nn.Config{Architecture: name, Width: 0.25, Outputs: 3, Size: size, Channels: 3}
+		c := arch.Config{Architecture: name, Width: 0.25, Outputs: 3, Size: size, Channels: 3}
 		ours := mustNew(t, c)
 		c.Architecture += "_tf"
 		theirs := mustNew(t, c)
@@ -26,9 +29,9 @@ func TestTensorFlowPadding(t *testing.T) {
 			s.Buffers[i] = float32(r.Uniform(0.5, 1.5))
 		}
 		image := noise(size * size * 3)
-		want := infer(t, freeze(t, ours, s, nn.FreezeConfig{}), nn.InferenceConfig{Batch: 1}, image)
-		straight := infer(t, freeze(t, theirs, s, nn.FreezeConfig{}), nn.InferenceConfig{Batch: 1}, image)
-		if e := relativeError(t, "features", straight.Output(nn.Pooled), want.Output(nn.Pooled)); e < 1e-3 {
+		want := inferred(t, freeze(t, ours, s, infer.FreezeConfig{}), nn.InferenceConfig{Batch: 1}, image)
+		straight := inferred(t, freeze(t, theirs, s, infer.FreezeConfig{}), nn.InferenceConfig{Batch: 1}, image)
+		if e := relativeError(t, "features", straight.Output(graph.Pooled), want.Output(graph.Pooled)); e < 1e-3 {
 			t.Errorf("%s: the two paddings differ by %.2g of the largest feature", name, e)
 		}
 		for _, p := range theirs.Params() {
@@ -40,8 +43,8 @@ func TestTensorFlowPadding(t *testing.T) {
 			keepScales(theirs, s)
 		}
 		turn(image, size*size)
-		got := infer(t, freeze(t, theirs, s, nn.FreezeConfig{}), nn.InferenceConfig{Batch: 1}, image)
-		if e := relativeError(t, "features", got.Output(nn.Pooled), want.Output(nn.Pooled)); !(e <= tolerance) {
+		got := inferred(t, freeze(t, theirs, s, infer.FreezeConfig{}), nn.InferenceConfig{Batch: 1}, image)
+		if e := relativeError(t, "features", got.Output(graph.Pooled), want.Output(graph.Pooled)); !(e <= tolerance) {
 			t.Errorf("%s: features differ by %.2g of the largest", name, e)
 		}
 	}
@@ -59,14 +62,14 @@ func turn(v []float32, parts int) {
 }
 
 // keepScales makes batch norms with an epsilon of 1e-3 compute what they did with 1e-5.
-func keepScales(n *nn.Network, s *nn.State) {
+func keepScales(n *nn.Network, s *graph.State) {
 	params := n.Params()
 	for _, b := range n.Buffers() {
 		norm, ok := strings.CutSuffix(b.Name, ".running_var")
 		if !ok {
 			continue
 		}
-		at := slices.IndexFunc(params, func(p nn.Tensor) bool { return p.Name == norm+".weight" })
+		at := slices.IndexFunc(params, func(p *graph.Param) bool { return p.Name == norm+".weight" })
 		for i, v := range s.Buffers[b.Offset:][:b.Len] {
 			s.Params[params[at].Offset+i] *= float32(math.Sqrt((float64(v) + 1e-3) / (float64(v) + 1e-5)))
 		}
@@ -75,7 +78,7 @@ func keepScales(n *nn.Network, s *nn.State) {
 
 // TestHiddenLayer: the classifier is W2 max(W1 x + b1, 0) + b2 of the features x.
 func TestHiddenLayer(t *testing.T) {
-	n := mustNew(t, nn.Config{Architecture: "mobilenet_v2_tf", Width: 0.25, Outputs: 3, Hidden: 5, Size: 32, Channels: 3})
+	n := mustNew(t, arch.Config{Architecture: "mobilenet_v2_tf", Width: 0.25, Outputs: 3, Hidden: 5, Size: 32, Channels: 3})
 	s := n.NewState()
 	n.Init(s, 6)
 	params := n.Params()
@@ -87,8 +90,8 @@ func TestHiddenLayer(t *testing.T) {
 	for i := head[0].Offset; i < len(s.Params); i++ {
 		s.Params[i] = float32(r.Normal())
 	}
-	i := infer(t, freeze(t, n, s, nn.FreezeConfig{}), nn.InferenceConfig{Batch: 1}, noise(32*32*3))
-	values := i.Output(nn.Pooled)
+	i := inferred(t, freeze(t, n, s, infer.FreezeConfig{}), nn.InferenceConfig{Batch: 1}, noise(32*32*3))
+	values := i.Output(graph.Pooled)
 	for layer := 0; layer < len(head); layer += 2 {
 		w, out := s.Params[head[layer].Offset:], slices.Clone(s.Params[head[layer+1].Offset:][:head[layer+1].Len])
 		for k := range out {
@@ -101,10 +104,10 @@ func TestHiddenLayer(t *testing.T) {
 		}
 		values = out
 	}
-	if e := relativeError(t, "logits", i.Output(nn.Logits), values); !(e <= tolerance) {
-		t.Errorf("logits %v, want %v", i.Output(nn.Logits), values)
+	if e := relativeError(t, "logits", i.Output(graph.Logits), values); !(e <= tolerance) {
+		t.Errorf("logits %v, want %v", i.Output(graph.Logits), values)
 	}
-	for want, c := range map[string]nn.Config{
+	for want, c := range map[string]arch.Config{
 		"only a mobilenet_v2":                {Architecture: "resnet18", Width: 1, Outputs: 3, Hidden: 5, Size: 32, Channels: 3},
 		"0 without outputs":                  {Architecture: "mobilenet_v2", Width: 1, Hidden: 5, Size: 32, Channels: 3},
 		"hidden is -1; it must be in 0..104": {Architecture: "mobilenet_v2", Width: 1, Outputs: 3, Hidden: -1, Size: 32, Channels: 3},
@@ -117,7 +120,7 @@ func TestHiddenLayer(t *testing.T) {
 
 // TestStartWithAnotherClassifier: one of other layers is left out as a whole, and ours begins afresh.
 func TestStartWithAnotherClassifier(t *testing.T) {
-	for name, theirs := range map[string]nn.Config{
+	for name, theirs := range map[string]arch.Config{
 		"mobilenet_v2":       {Hidden: 5},
 		"mobilenet_v3_small": {},
 	} {
@@ -125,7 +128,7 @@ func TestStartWithAnotherClassifier(t *testing.T) {
 		from := mustNew(t, theirs)
 		if name == "mobilenet_v3_small" { // as who replaces torchvision's classifier makes it
 			var err error
-			if from, err = nn.NewMobileNetV3(nn.MobileNetV3{Width: 0.25, LastChannel: 40}, theirs); err != nil {
+			if from, err = nn.NewMobileNetV3(arch.MobileNetV3{Width: 0.25, LastChannel: 40}, theirs); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -142,7 +145,7 @@ func TestStartWithAnotherClassifier(t *testing.T) {
 			continue
 		}
 		params := n.Params()
-		at := params[slices.IndexFunc(params, func(p nn.Tensor) bool { return strings.HasPrefix(p.Name, "classifier.") })].Offset
+		at := params[slices.IndexFunc(params, func(p *graph.Param) bool { return strings.HasPrefix(p.Name, "classifier.") })].Offset
 		if !slices.Equal(s.Params[:at], weights.Params[:at]) || !slices.Equal(s.Params[at:], own[at:]) {
 			t.Errorf("%s: the classifier did not begin anew, or something else did", name)
 		}

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/net/arch"
+	"pupil/internal/net/graph"
 	"pupil/storage/safetensors"
 	"pupil/worker/nn"
 )
@@ -37,13 +39,13 @@ func TestNetworksAreTimms(t *testing.T) {
 			continue
 		}
 		size := map[bool]int{true: 70, false: 64}[strings.HasSuffix(name, "_tf")]
-		n := mustNew(t, nn.Config{Architecture: name, Width: 1, Outputs: outputs, Size: size, Channels: 3})
+		n := mustNew(t, arch.Config{Architecture: name, Width: 1, Outputs: outputs, Size: size, Channels: 3})
 		s, weights := n.NewState(), &safetensors.File{}
 		for i, p := range n.Params() {
 			values := formula(p.Len, i)
 			for j, v := range values {
 				switch {
-				case p.Kind == nn.Weight:
+				case p.Kind == graph.Weight:
 					values[j] = float32(float64(v) / math.Sqrt(float64(p.Len/p.Shape[0])))
 				case strings.HasSuffix(p.Name, ".weight"):
 					values[j] = 0.5 + v/8
@@ -64,7 +66,7 @@ func TestNetworksAreTimms(t *testing.T) {
 		images := channelsLast(formula(batch*3*size*size, 1000), batch, 3, size*size)
 		gradients := n.NewState()
 		training, err := n.NewTraining(s, nn.TrainingConfig{
-			Batch: batch, Outputs: []nn.Output{nn.Logits}, Gradients: gradients.Params, Statistics: gradients.Buffers,
+			Batch: batch, Outputs: []graph.Output{graph.Logits}, Gradients: gradients.Params, Statistics: gradients.Buffers,
 			Loss: func(y, dy [][]float32) (float64, error) {
 				r.check(t, name+"/trained", y[0])
 				copy(dy[0], formula(batch*outputs, 1001))
@@ -93,7 +95,7 @@ func TestNetworksAreTimms(t *testing.T) {
 }
 
 // compareGradients checks each parameter's gradient by its length and its product with noise, which want has in pairs.
-func compareGradients(t *testing.T, name string, n *nn.Network, gradients *nn.State, want []float32) {
+func compareGradients(t *testing.T, name string, n *nn.Network, gradients *graph.State, want []float32) {
 	t.Helper()
 	r, layer := reference{expect: n.Export(gradients)}, 0.0
 	var errors []float64
@@ -103,7 +105,7 @@ func compareGradients(t *testing.T, name string, n *nn.Network, gradients *nn.St
 		for j, v := range formula(p.Len, 2000+i) {
 			length, product = length+float64(values[j])*float64(values[j]), product+float64(values[j])*float64(v)
 		}
-		if p.Kind == nn.Weight { // the next norm takes away most of what a norm does, so its gradients count beside its convolution's
+		if p.Kind == graph.Weight { // the next norm takes away most of what a norm does, so its gradients count beside its convolution's
 			layer = float64(want[2*i])
 		}
 		size := max(float64(want[2*i]), layer)

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/net/arch"
 	"pupil/storage/safetensors"
-	"pupil/worker/nn"
 )
 
 // named is a tensor of a state_dict.
@@ -59,7 +59,7 @@ func TestNamesAndShapesAreTorchvisions(t *testing.T) {
 		t.Fatalf("there are %d networks", len(networks))
 	}
 	for network, want := range networks {
-		n := mustNew(t, nn.Config{Architecture: network, Width: 1, Outputs: 1000, Size: 224, Channels: 3})
+		n := mustNew(t, arch.Config{Architecture: network, Width: 1, Outputs: 1000, Size: 224, Channels: 3})
 		var got []named
 		for _, x := range n.Export(n.NewState()).Tensors {
 			if norm, counter := strings.CutSuffix(x.Name, "num_batches_tracked"); counter {

@@ -13,9 +13,9 @@ type Criterion func(features, gradients [][]float32) (loss float64, err error)
 
 // TrainingConfig is what a lane's graph needs besides the network and its state.
 type TrainingConfig struct {
-	Batch   int       // images of a run
-	Outputs []Output  // what Loss sees: one or more, each once
-	Loss    Criterion //
+	Batch   int            // images of a run
+	Outputs []graph.Output // what Loss sees: one or more, each once
+	Loss    Criterion      //
 
 	// Freeze is the number of stages, from the first, that have no backward pass; their gradients are 0. A stage begins at each stride.
 	Freeze int
@@ -40,9 +40,9 @@ type TrainingConfig struct {
 type Training struct{ training *train.Training }
 
 // NewTraining builds a lane's graph. It reads s.Params during Run, and shares it with other lanes.
-func (n *Network) NewTraining(s *State, c TrainingConfig) (*Training, error) {
-	t, err := train.New(n.graph, (*graph.State)(s), train.Config{
-		Batch: c.Batch, Freeze: c.Freeze, FreezeNorms: c.FreezeNorms, Outputs: inner(c.Outputs), Loss: c.Loss,
+func (n *Network) NewTraining(s *graph.State, c TrainingConfig) (*Training, error) {
+	t, err := train.New(n.graph, s, train.Config{
+		Batch: c.Batch, Freeze: c.Freeze, FreezeNorms: c.FreezeNorms, Outputs: c.Outputs, Loss: c.Loss,
 		Gradients: c.Gradients, Statistics: c.Statistics, Slots: c.Places, OnGradient: c.OnGradient,
 	})
 	if err != nil {
@@ -52,8 +52,8 @@ func (n *Network) NewTraining(s *State, c TrainingConfig) (*Training, error) {
 }
 
 // TrainingBytes is Bytes of a Training for a batch whose criterion sees some outputs. It plans the memory without taking it.
-func (n *Network) TrainingBytes(batch int, outputs []Output) (int64, error) {
-	return train.Bytes(n.graph, train.Config{Batch: batch, Outputs: inner(outputs)})
+func (n *Network) TrainingBytes(batch int, outputs []graph.Output) (int64, error) {
+	return train.Bytes(n.graph, train.Config{Batch: batch, Outputs: outputs})
 }
 
 // Run computes loss, gradients and batch statistics of images [batch, height, width, channels]. After an error, which is the criterion's own where

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/net/arch"
+	"pupil/internal/net/graph"
 	"pupil/internal/tools/testmodel"
 	"pupil/worker/nn"
 )
@@ -16,7 +18,7 @@ import (
 // Frozen stages get no gradient, and change neither the statistics nor the gradients of the others.
 func TestFrozenStages(t *testing.T) {
 	for architecture, stages := range map[string]int{"mobilenet_v3_small": 5, "resnet50": 5, "resnet20": 3} {
-		n, err := nn.New(nn.Config{Architecture: architecture, Width: 0.25, Size: 48, Channels: 3, Outputs: 3})
+		n, err := nn.New(arch.Config{Architecture: architecture, Width: 0.25, Size: 48, Channels: 3, Outputs: 3})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -24,7 +26,7 @@ func TestFrozenStages(t *testing.T) {
 		n.Init(s, 1)
 		step := func(freeze int) (c nn.TrainingConfig, told int, err error) {
 			c = nn.TrainingConfig{
-				Batch: 4, Outputs: []nn.Output{nn.Logits}, Freeze: freeze, Gradients: noise(len(s.Params)), Statistics: make([]float32, len(s.Buffers)),
+				Batch: 4, Outputs: []graph.Output{graph.Logits}, Freeze: freeze, Gradients: noise(len(s.Params)), Statistics: make([]float32, len(s.Buffers)),
 				Loss:       func(_, gradients [][]float32) (float64, error) { return float64(copy(gradients[0], noise(12))), nil },
 				OnGradient: func(int) { told++ },
 			}
@@ -61,7 +63,7 @@ func TestDroppedGraphsAreCollected(t *testing.T) {
 	build := func(times int) uint64 {
 		for range times {
 			training, err := n.NewTraining(s, nn.TrainingConfig{
-				Batch: 16, Outputs: []nn.Output{nn.Logits}, Loss: meanSquare,
+				Batch: 16, Outputs: []graph.Output{graph.Logits}, Loss: meanSquare,
 				Gradients: make([]float32, len(s.Params)), Statistics: make([]float32, len(s.Buffers)),
 			})
 			if err != nil {

@@ -10,6 +10,9 @@ import (
 	"testing"
 
 	"pupil/internal/base/random"
+	"pupil/internal/net/arch"
+	"pupil/internal/net/graph"
+	"pupil/internal/net/infer"
 	"pupil/internal/tools/testmodel"
 	"pupil/internal/tools/testsweep"
 	"pupil/worker/nn"
@@ -36,7 +39,7 @@ func TestLanesRunSideBySideWithTheSameBits(t *testing.T) {
 			for l := range lanes {
 				inputs[l] = slices.Clone(r.images)
 				slices.Reverse(inputs[l][l*1000:])
-				alone[l] = newStep(t, r.network, r.state, referenceBatch, nn.Logits, meanSquare)
+				alone[l] = newStep(t, r.network, r.state, referenceBatch, graph.Logits, meanSquare)
 				alone[l].run(t, inputs[l])
 			}
 			together := make([]*step, lanes)
@@ -50,7 +53,7 @@ func TestLanesRunSideBySideWithTheSameBits(t *testing.T) {
 						barrier.Wait()
 						return meanSquare(f, g)
 					}
-					together[l] = newStep(t, r.network, r.state, referenceBatch, nn.Logits, criterion)
+					together[l] = newStep(t, r.network, r.state, referenceBatch, graph.Logits, criterion)
 					errs[l] = together[l].training.Run(inputs[l])
 				})
 			}
@@ -71,7 +74,7 @@ func TestLanesRunSideBySideWithTheSameBits(t *testing.T) {
 func TestErrorsComeBackAsTheyAre(t *testing.T) {
 	r := loadReference(t, 0)
 	fail := true
-	s := newStep(t, r.network, r.state, referenceBatch, nn.Logits, func(f, g [][]float32) (float64, error) {
+	s := newStep(t, r.network, r.state, referenceBatch, graph.Logits, func(f, g [][]float32) (float64, error) {
 		if fail {
 			return 0, fmt.Errorf("step 7: %w", errCriterion)
 		}
@@ -96,7 +99,7 @@ func TestErrorsComeBackAsTheyAre(t *testing.T) {
 
 func TestPanicsBecomeErrors(t *testing.T) {
 	r := loadReference(t, 0)
-	s := newStep(t, r.network, r.state, referenceBatch, nn.Logits, func(_, _ [][]float32) (float64, error) {
+	s := newStep(t, r.network, r.state, referenceBatch, graph.Logits, func(_, _ [][]float32) (float64, error) {
 		panic("no such class")
 	})
 	if err := s.training.Run(r.images); err == nil || !strings.Contains(err.Error(), "no such class") {
@@ -105,13 +108,13 @@ func TestPanicsBecomeErrors(t *testing.T) {
 }
 
 // tiny is a network whose runs take about a millisecond.
-var tiny = nn.Config{Architecture: "mobilenet_v3_small", Width: 0.125, Outputs: 2, Size: 8, Channels: 1}
+var tiny = arch.Config{Architecture: "mobilenet_v3_small", Width: 0.125, Outputs: 2, Size: 8, Channels: 1}
 
 // narrow is the smallest network whose runs have every kind of layer but the gate.
 func narrow(t *testing.T) *nn.Network {
 	t.Helper()
-	n, err := nn.NewResNet(nn.ResNet{Blocks: [4]int{1, 1, 1, 1}, Planes: 1},
-		nn.Config{Outputs: 2, Size: 33, Channels: 1})
+	n, err := nn.NewResNet(arch.ResNet{Blocks: [4]int{1, 1, 1, 1}, Planes: 1},
+		arch.Config{Outputs: 2, Size: 33, Channels: 1})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -131,7 +134,7 @@ func TestAllocationsOfARun(t *testing.T) {
 		s := test.network.NewState()
 		test.network.Init(s, 1)
 		training, err := test.network.NewTraining(s, nn.TrainingConfig{
-			Batch: 2, Outputs: []nn.Output{nn.Logits}, Loss: meanSquare,
+			Batch: 2, Outputs: []graph.Output{graph.Logits}, Loss: meanSquare,
 			Gradients: make([]float32, len(s.Params)), Statistics: make([]float32, len(s.Buffers)),
 		})
 		if err != nil {
@@ -184,7 +187,7 @@ func TestFrozenWeightsStay(t *testing.T) {
 // With frozen norms the forward pass is that of inference, and the gradient is its slope.
 func TestFrozenNorms(t *testing.T) {
 	for _, architecture := range []string{"mobilenet_v3_small", "resnet10"} {
-		n, err := nn.New(nn.Config{Architecture: architecture, Width: 0.25, Size: 48, Channels: 3, Outputs: 3})
+		n, err := nn.New(arch.Config{Architecture: architecture, Width: 0.25, Size: 48, Channels: 3, Outputs: 3})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -192,7 +195,7 @@ func TestFrozenNorms(t *testing.T) {
 		n.Init(s, 1)
 		var logits []float32
 		c := nn.TrainingConfig{
-			Batch: 4, Outputs: []nn.Output{nn.Logits}, Gradients: make([]float32, len(s.Params)), Statistics: make([]float32, len(s.Buffers)),
+			Batch: 4, Outputs: []graph.Output{graph.Logits}, Gradients: make([]float32, len(s.Params)), Statistics: make([]float32, len(s.Buffers)),
 			Loss: func(features, gradients [][]float32) (float64, error) {
 				logits = slices.Clone(features[0])
 				clear(gradients[0])
@@ -214,7 +217,7 @@ func TestFrozenNorms(t *testing.T) {
 		copy(s.Buffers, c.Statistics) // these suit the weights; the variances are unbiased, so a little larger
 		c.FreezeNorms = true
 		run()
-		frozen, err := n.Freeze(s, nn.FreezeConfig{})
+		frozen, err := n.Freeze(s, infer.FreezeConfig{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -245,14 +248,14 @@ func TestFrozenNorms(t *testing.T) {
 // were replaced, as by a checkpoint.
 func TestFrozenStagesAndNorms(t *testing.T) {
 	for _, architecture := range testsweep.Every(5, []string{"mobilenet_v3_small", "mobilenet_v4_conv_small", "mobilenet_v4_conv_medium", "efficientnet_lite0", "resnet10"}) {
-		n, err := nn.New(nn.Config{Architecture: architecture, Width: 1, Size: 64, Channels: 3, Outputs: 3})
+		n, err := nn.New(arch.Config{Architecture: architecture, Width: 1, Size: 64, Channels: 3, Outputs: 3})
 		if err != nil {
 			t.Fatal(err)
 		}
 		s, images := n.NewState(), noise(2*64*64*3)
 		build := func(freeze int, norms bool) (run func() nn.TrainingConfig) {
 			c := nn.TrainingConfig{
-				Batch: 2, Outputs: []nn.Output{nn.Logits}, Freeze: freeze, FreezeNorms: norms,
+				Batch: 2, Outputs: []graph.Output{graph.Logits}, Freeze: freeze, FreezeNorms: norms,
 				Gradients: make([]float32, len(s.Params)), Statistics: make([]float32, len(s.Buffers)),
 				Loss: func(features, gradients [][]float32) (float64, error) { copy(gradients[0], features[0]); return 0, nil },
 			}
@@ -289,14 +292,14 @@ func TestFrozenStagesAndNorms(t *testing.T) {
 
 // Begin and Continue give the bits of Run, with the weights at the time of Continue. A Run does not use what was begun.
 func TestBeginAndContinue(t *testing.T) {
-	n, err := nn.New(nn.Config{Architecture: "resnet10_cifar", Width: 0.25, Size: 28, Channels: 3, Outputs: 3})
+	n, err := nn.New(arch.Config{Architecture: "resnet10_cifar", Width: 0.25, Size: 28, Channels: 3, Outputs: 3})
 	if err != nil {
 		t.Fatal(err)
 	}
 	s, both := n.NewState(), noise(2*28*28*3)
 	images, others := both[:len(both)/2], both[len(both)/2:]
 	c := nn.TrainingConfig{
-		Batch: 1, Outputs: []nn.Output{nn.Logits}, Freeze: 2, FreezeNorms: true,
+		Batch: 1, Outputs: []graph.Output{graph.Logits}, Freeze: 2, FreezeNorms: true,
 		Gradients: make([]float32, len(s.Params)), Statistics: make([]float32, len(s.Buffers)),
 		Loss: func(features, gradients [][]float32) (float64, error) { copy(gradients[0], features[0]); return 0, nil },
 	}

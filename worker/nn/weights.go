@@ -27,7 +27,7 @@ var prefixes = [...]string{"module.", "backbone.", "model."}
 // counts the tensors that are missing, extra, of another shape or type, or there twice, and names ten at most.
 // num_batches_tracked and activation_ranges are optional.
 // After an error s is as it was. The state of a transformer keeps the memory of f's tensors, which must not change.
-func (n *Network) Import(s *State, f *safetensors.File) error {
+func (n *Network) Import(s *graph.State, f *safetensors.File) error {
 	return n.importTensors(s, f.Tensors, func(string) bool { return false })
 }
 
@@ -37,7 +37,7 @@ var heads = [...]string{"classifier.", "fc.", "projection.", "decoder."}
 // Start is Import of weights that a student starts from. A head, classifier or projection, that only one of the two has does not
 // count: the file's is left out, the network's stays as it was. So does a head of other layers, and a layer with another number of
 // outputs, such as a classifier of other classes. left says what of the file was not taken, a phrase for each head or layer.
-func (n *Network) Start(s *State, f *safetensors.File) (left []string, err error) {
+func (n *Network) Start(s *graph.State, f *safetensors.File) (left []string, err error) {
 	given := make(map[string]safetensors.Tensor, len(f.Tensors))
 	theirs := map[string]bool{}
 	for _, t := range f.Tensors {
@@ -127,7 +127,7 @@ func (n *Network) headOf(name string) string {
 }
 
 // importTensors is Import but for tensors that are skipped: those stay.
-func (n *Network) importTensors(s *State, tensors []safetensors.Tensor, skip func(name string) bool) error {
+func (n *Network) importTensors(s *graph.State, tensors []safetensors.Tensor, skip func(name string) bool) error {
 	faults := faultList{}
 	given := make(map[string]safetensors.Tensor, len(tensors))
 	for _, t := range tensors {
@@ -214,7 +214,7 @@ func bare(name string) string {
 
 // Export writes a torchvision state_dict: names, shapes, layout and order, with num_batches_tracked. projection.weight
 // and projection.bias, if the network has them, come last, followed by the activation_ranges of a student for integers.
-func (n *Network) Export(s *State) *safetensors.File {
+func (n *Network) Export(s *graph.State) *safetensors.File {
 	f := &safetensors.File{}
 	write := func(p *graph.Param, flat []float32) {
 		if p != nil {

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/net/arch"
 	"pupil/storage/safetensors"
 	"pupil/worker/nn"
 )
@@ -119,7 +120,7 @@ func TestExportIsDeterministic(t *testing.T) {
 // MobileNetV4's hidden layer and its norm belong to the classifier: they are kept if both networks have one, and are not missed otherwise.
 func TestStartWithANormInTheClassifier(t *testing.T) {
 	for _, outputs := range []struct{ file, student int }{{7, 3}, {7, 0}, {0, 3}} {
-		c := nn.Config{Architecture: "mobilenet_v4_conv_small", Width: 0.125, Outputs: outputs.file, Size: 32, Channels: 3}
+		c := arch.Config{Architecture: "mobilenet_v4_conv_small", Width: 0.125, Outputs: outputs.file, Size: 32, Channels: 3}
 		trained := mustNew(t, c)
 		weights := trained.NewState()
 		copy(weights.Buffers, noise(len(weights.Buffers)))

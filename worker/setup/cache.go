@@ -7,8 +7,8 @@ import (
 	"pupil/coordinator/job"
 	"pupil/internal/base/version"
 	"pupil/internal/kernel"
+	"pupil/internal/net/graph"
 	"pupil/storage/diskcache"
-	"pupil/worker/nn"
 	"pupil/worker/teachercache"
 )
 
@@ -58,7 +58,7 @@ func (j *Job) taught() (teachercache.Identity, teachercache.Shape, error) {
 	}
 	o, freeze, grid, width := j.Order, j.TeacherFreeze(), 0, j.Teacher.Features()
 	if j.Spec.Uses(job.FeaturesMap) {
-		grid, width = j.Student.Grid(), j.Teacher.Width(nn.FeatureMap)
+		grid, width = j.Student.Grid(), j.Teacher.Width(graph.FeatureMap)
 	}
 	return teachercache.Identity{
 		Teacher: j.TeacherDigest, Direct: freeze.Direct, Int8: freeze.Int8, Quantized: freeze.Quantized, Grid: grid, Dataset: j.Refit.Digest(j.Data.Digest()), Broken: j.Spec.Dataset.Broken,

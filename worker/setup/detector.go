@@ -13,14 +13,13 @@ import (
 	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
 	"pupil/internal/net/yolox"
-	"pupil/worker/nn"
 )
 
 // unfold gives a detector that comes from an ONNX file the statistics of its batch norms, from a crop of each of a few images.
-func (j *Job) unfold(ctx context.Context, s *nn.State) error {
+func (j *Job) unfold(ctx context.Context, s *graph.State) error {
 	const most = 32
 	g, c := j.Student.Graph(), j.StudentConfig
-	if !yolox.Folded(g, (*graph.State)(s)) {
+	if !yolox.Folded(g, s) {
 		return nil
 	}
 	view, err := augment.New(plainScenes(j.Views.Student().Config()))
@@ -45,11 +44,11 @@ func (j *Job) unfold(ctx context.Context, s *nn.State) error {
 	if crops == nil {
 		return errors.New("dataset.train: none of a sample of its images can be decoded; find out why with coordinator check")
 	}
-	return yolox.Unfold(g, (*graph.State)(s), crops)
+	return yolox.Unfold(g, s, crops)
 }
 
 // inheritClasses gives each class of one of arch.Detectors the weights of its namesake in student.init. The other classes start from zero.
-func (j *Job) inheritClasses(ctx context.Context, s *nn.State) error {
+func (j *Job) inheritClasses(ctx context.Context, s *graph.State) error {
 	old, err := j.Previous(ctx)
 	if err != nil {
 		return err

@@ -86,7 +86,7 @@ func (f *folded) adapt(want nn.ModelConfig) (c nn.ModelConfig, err error) {
 }
 
 // copyTo overwrites the parameters of a student that the network has too.
-func (f *folded) copyTo(student *nn.Network, s *nn.State) error {
+func (f *folded) copyTo(student *nn.Network, s *graph.State) error {
 	if student.Config().Decoder > 0 {
 		_, err := student.Start(s, f.Network.Export(f.State))
 		return err

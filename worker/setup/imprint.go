@@ -25,7 +25,7 @@ type specimen struct {
 
 // imprint fits the weights of new classes or tags to a sample of the images, and leaves the old ones alone. An update's few gentle steps would not
 // bring a new class level with those that have had a whole run.
-func (j *Job) imprint(ctx context.Context, s *nn.State, origins []int) error {
+func (j *Job) imprint(ctx context.Context, s *graph.State, origins []int) error {
 	const distance = 2 // in logits
 	c := j.StudentConfig
 	added := subset.Where(len(origins), func(k int) bool { return origins[k] < 0 })
@@ -101,12 +101,12 @@ func (j *Job) specimens(ctx context.Context, added []string) (chosen []specimen,
 }
 
 // observe runs the student on the specimens, and drops the broken ones.
-func (j *Job) observe(ctx context.Context, s *nn.State, all []specimen) ([]specimen, error) {
+func (j *Job) observe(ctx context.Context, s *graph.State, all []specimen) ([]specimen, error) {
 	view, err := Plain(j.StudentConfig)
 	if err != nil {
 		return nil, err
 	}
-	frozen, err := infer.Freeze(j.Student.Graph().Bind((*graph.State)(s)), infer.FreezeConfig{})
+	frozen, err := infer.Freeze(j.Student.Graph().Bind(s), infer.FreezeConfig{})
 	if err != nil {
 		return nil, err
 	}

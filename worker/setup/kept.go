@@ -6,6 +6,8 @@ import (
 
 	"pupil/internal/base/warm"
 	"pupil/internal/models/hubref"
+	"pupil/internal/net/graph"
+	"pupil/internal/net/infer"
 	"pupil/storage/weights"
 	"pupil/worker/model"
 	"pupil/worker/nn"
@@ -49,12 +51,12 @@ func (j *Job) PackTeacher(quantized bool) (*nn.Frozen, error) {
 		if quantized { // some layers stay in int16
 			bytes /= 2
 		}
-		frozen, err := j.Teacher.FreezeAsTrained(j.TeacherState, j.TeacherConfig, nn.FreezeConfig{Quantized: quantized})
+		frozen, err := j.Teacher.FreezeAsTrained(j.TeacherState, j.TeacherConfig, infer.FreezeConfig{Quantized: quantized})
 		return frozen, bytes, err
 	})
 }
 
-func countWeights(s *nn.State) int64 {
+func countWeights(s *graph.State) int64 {
 	n := int64(len(s.Params))
 	for _, tensor := range s.Fixed {
 		n += int64(len(tensor))

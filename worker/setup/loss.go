@@ -10,7 +10,6 @@ import (
 	"pupil/internal/net/graph"
 	"pupil/internal/task"
 	"pupil/loss"
-	"pupil/worker/nn"
 	"pupil/worker/train"
 )
 
@@ -25,7 +24,7 @@ func (j *Job) buildLoss(ctx context.Context) error {
 		}
 	}
 	if j.Spec.Contrasts() && j.headOf(job.Term{Name: job.TermContrastive}) < 0 {
-		j.Heads = append(j.Heads, train.Head{Student: nn.Pooled}) // the term ignores the teacher's side
+		j.Heads = append(j.Heads, train.Head{Student: graph.Pooled}) // the term ignores the teacher's side
 	}
 	var heads []loss.Head
 	for _, from := range j.Heads {
@@ -61,15 +60,15 @@ func (j *Job) buildLoss(ctx context.Context) error {
 // headOf returns the position of a term's head among the job's, or -1.
 func (j *Job) headOf(t job.Term) int {
 	if t.Name == job.TermContrastive { // which shapes the features that galleries use, not their projection
-		return slices.IndexFunc(j.Heads, func(h train.Head) bool { return h.Student == nn.Pooled })
+		return slices.IndexFunc(j.Heads, func(h train.Head) bool { return h.Student == graph.Pooled })
 	}
 	return slices.Index(j.Heads, j.head(t.Features))
 }
 
 // teacherWidth is that of one of the teacher's outputs as the loss sees it, or 0 if there is none.
-func (j *Job) teacherWidth(o nn.Output) (width int) {
+func (j *Job) teacherWidth(o graph.Output) (width int) {
 	switch {
-	case o == nn.Logits:
+	case o == graph.Logits:
 		width, _ = j.answers()
 	case j.Teacher != nil:
 		width = cmp.Or(j.Spec.Patches(), j.Teacher.Width(o))
@@ -83,15 +82,15 @@ func (j *Job) teacherWidth(o nn.Output) (width int) {
 func (j *Job) head(features string) train.Head {
 	switch {
 	case features == job.FeaturesLogits:
-		return train.Head{Teacher: nn.Logits, Student: nn.Logits}
+		return train.Head{Teacher: graph.Logits, Student: graph.Logits}
 	case features == job.FeaturesMap && j.Spec.Patches() > 0:
-		return train.Head{Teacher: nn.FeatureMap, Student: nn.Output(graph.ProjectedCells)}
+		return train.Head{Teacher: graph.FeatureMap, Student: graph.ProjectedCells}
 	case features == job.FeaturesMap:
-		return train.Head{Teacher: nn.FeatureMap, Student: nn.ProjectedMap}
+		return train.Head{Teacher: graph.FeatureMap, Student: graph.ProjectedMap}
 	case j.StudentConfig.Projection > 0:
-		return train.Head{Teacher: nn.Pooled, Student: nn.Projection}
+		return train.Head{Teacher: graph.Pooled, Student: graph.Projection}
 	}
-	return train.Head{Teacher: nn.Pooled, Student: nn.Pooled}
+	return train.Head{Teacher: graph.Pooled, Student: graph.Pooled}
 }
 
 // checkClasses refuses logits that one term compares with the teacher's and another with labels, if the two name their

@@ -9,7 +9,6 @@ import (
 	"pupil/internal/base/random/elementary"
 	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
-	"pupil/worker/nn"
 	"pupil/worker/optim"
 )
 
@@ -33,7 +32,7 @@ func (j *Job) optimizer(initial []float32) (optim.Optimizer, error) {
 	var groups []optim.Group
 	size, heads := 0, headsStart(g)
 	for _, p := range j.Student.Params() {
-		group := optim.Group{Offset: p.Offset, Len: p.Len, Decay: p.Kind == nn.Weight && !frozen[p.Offset], Factor: factors[p.Offset]}
+		group := optim.Group{Offset: p.Offset, Len: p.Len, Decay: p.Kind == graph.Weight && !frozen[p.Offset], Factor: factors[p.Offset]}
 		if o.Relative && p.Offset >= heads && !j.Spec.Student.Replaces {
 			group.Factor = headFactor
 		} else if o.Relative {

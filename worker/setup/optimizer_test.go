@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/worker/nn"
+	"pupil/internal/net/graph"
 	"pupil/worker/setup"
 	"pupil/worker/train"
 )
@@ -66,7 +66,7 @@ func firstMoves(t *testing.T, optimizer, key string) (moves []float64) {
 	before := slices.Clone(s.Model.Params)
 	s.Optimizer.Step(s.Model.Params, slices.Repeat([]float32{1}, len(before)), 0, 1)
 	for _, p := range j.Student.Params() {
-		if p.Kind == nn.Weight {
+		if p.Kind == graph.Weight {
 			moves = append(moves, float64(before[p.Offset]-s.Model.Params[p.Offset]))
 		}
 	}

@@ -5,13 +5,13 @@ import (
 	"fmt"
 
 	"pupil/coordinator/wire"
+	"pupil/internal/net/graph"
 	"pupil/storage/safetensors"
 	"pupil/storage/weights"
-	"pupil/worker/nn"
 )
 
 // startAfresh gives a state with random weights those of student.origin.
-func (j *Job) startAfresh(ctx context.Context, s *nn.State) error {
+func (j *Job) startAfresh(ctx context.Context, s *graph.State) error {
 	o, err := j.weightsOptions(ctx, j.Spec.Student.InitSHA256, wire.InitFolder)
 	if err != nil {
 		return err

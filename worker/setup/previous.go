@@ -31,7 +31,7 @@ func (j *Job) Previous(ctx context.Context) (*model.Model, error) {
 }
 
 // continueFrom completes a state that has the previous student's weights. It computes the result only once.
-func (j *Job) continueFrom(ctx context.Context, s *nn.State) error {
+func (j *Job) continueFrom(ctx context.Context, s *graph.State) error {
 	if j.continued == nil { // the first call is that of the goroutine that has opened the job
 		if err := j.inheritLogits(ctx, s); err != nil {
 			return err
@@ -44,7 +44,7 @@ func (j *Job) continueFrom(ctx context.Context, s *nn.State) error {
 
 // inheritLogits gives each output of the last layer the weights that it had in the previous student. A new class starts from the mean of the
 // old ones.
-func (j *Job) inheritLogits(ctx context.Context, s *nn.State) error {
+func (j *Job) inheritLogits(ctx context.Context, s *graph.State) error {
 	old, err := j.Previous(ctx)
 	if err != nil || len(old.Config.Classes) == 0 || len(j.StudentConfig.Classes) == 0 {
 		return err

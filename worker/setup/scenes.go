@@ -8,10 +8,10 @@ import (
 
 	"pupil/augment"
 	"pupil/coordinator/job"
+	"pupil/internal/net/graph"
 	"pupil/internal/task"
 	"pupil/internal/task/scene"
 	"pupil/loss"
-	"pupil/worker/nn"
 	"pupil/worker/train"
 )
 
@@ -42,10 +42,10 @@ func (j *Job) buildSceneLoss(ctx context.Context) (err error) {
 	t, classes := j.dense(), len(j.logits())
 	d := &train.Scenes{Labelled: -1, Guessed: -1, Classes: classes}
 	heads := []loss.Head{{Student: classes, Positions: train.SampledCells}}
-	j.Scenes, j.Heads = d, []train.Head{{Teacher: nn.Logits, Student: nn.Logits}}
+	j.Scenes, j.Heads = d, []train.Head{{Teacher: graph.Logits, Student: graph.Logits}}
 	if n := j.StudentConfig.Projection; n > 0 {
 		heads = append(heads, loss.Head{Teacher: n, Student: n, Positions: train.SampledCells})
-		j.Heads = append(j.Heads, train.Head{Teacher: nn.FeatureMap, Student: nn.Projection})
+		j.Heads = append(j.Heads, train.Head{Teacher: graph.FeatureMap, Student: graph.Projection})
 	}
 	settings := scene.Settings{Detected: j.detects(), Aligned: j.Spec.Student.Aligned, Stride: j.Spec.Student.Decoder}
 	var terms []loss.Config

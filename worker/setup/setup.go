@@ -21,6 +21,8 @@ import (
 	"pupil/internal/data/viewset"
 	"pupil/internal/learn/featurefile"
 	"pupil/internal/net/arch"
+	"pupil/internal/net/graph"
+	"pupil/internal/net/infer"
 	"pupil/internal/net/integer"
 	nettrain "pupil/internal/net/train"
 	"pupil/internal/task"
@@ -52,7 +54,7 @@ type Job struct {
 	StudentConfig nn.ModelConfig // config.json of the student's folder
 
 	Teacher       *nn.Network // nil: supervised, or taught by TeacherFile
-	TeacherState  *nn.State
+	TeacherState  *graph.State
 	TeacherDigest string // "" without a teacher
 	TeacherConfig nn.ModelConfig
 
@@ -253,17 +255,17 @@ func (j *Job) FreezeTeacher() (*nn.Frozen, error) {
 }
 
 // TeacherFreeze says how the job wants its teacher prepared.
-func (j *Job) TeacherFreeze() nn.FreezeConfig {
+func (j *Job) TeacherFreeze() infer.FreezeConfig {
 	t := j.Spec.Teacher
 	if t == nil {
-		return nn.FreezeConfig{}
+		return infer.FreezeConfig{}
 	}
-	return nn.FreezeConfig{Direct: !t.Winograd, Quantized: t.Quantized, Int8: t.Int8 && !t.Quantized}
+	return infer.FreezeConfig{Direct: !t.Winograd, Quantized: t.Quantized, Int8: t.Int8 && !t.Quantized}
 }
 
 func (j *Job) buildStudent(ctx context.Context) (err error) {
 	s := j.Spec.Student
-	c := nn.Config{Architecture: s.Architecture, Width: s.Width, Size: s.Size, Channels: s.Channels}
+	c := arch.Config{Architecture: s.Architecture, Width: s.Width, Size: s.Size, Channels: s.Channels}
 	if j.Spec.Uses(job.FeaturesLogits) { // else a classifier would never learn
 		c.Outputs = j.outputs()
 	}
@@ -276,7 +278,7 @@ func (j *Job) buildStudent(ctx context.Context) (err error) {
 		c.Projection = j.TeacherFeatures()
 	}
 	if j.Spec.Uses(job.FeaturesMap) {
-		c.Projection = cmp.Or(j.Spec.Teacher.Head.Components, j.Spec.Patches(), j.Teacher.Width(nn.FeatureMap))
+		c.Projection = cmp.Or(j.Spec.Teacher.Head.Components, j.Spec.Patches(), j.Teacher.Width(graph.FeatureMap))
 	}
 	c.Embedding = j.Spec.Dataset.Faces && s.Projection
 	j.StudentConfig = nn.ModelConfig{Config: c, Task: j.Data.Manifest().Task, Classes: names}
@@ -445,7 +447,7 @@ func (j *Job) Channels() int { return max(j.Spec.Student.Channels, j.TeacherConf
 // then cut; normalised.
 func Plain(c nn.ModelConfig) (*augment.Pipeline, error) {
 	p := augment.Config{Size: c.Size, Channels: c.Channels, Resize: c.Resize, Rounded: c.Rounded, Bicubic: c.Interpolation == "bicubic", Cut: augment.Cut(c.Crop)}
-	if p.Tones = tones(c); arch.Config(c.Config).Padded() {
+	if p.Tones = tones(c); c.Config.Padded() {
 		p.Resize = max(c.Resize, c.Size)
 	}
 	if c.Normalize != nil {
@@ -485,7 +487,7 @@ func (j *Job) State(ctx context.Context) (*train.State, error) {
 var formats = map[string]allreduce.Format{job.WireInt32: allreduce.Fixed32, job.WireInt16: allreduce.Fixed16}
 
 // average is that of the job, begun at the initial weights, or nil.
-func (j *Job) average(s *nn.State) (*optim.Average, error) {
+func (j *Job) average(s *graph.State) (*optim.Average, error) {
 	if a := j.Spec.Average; a.Decay > 0 {
 		return optim.NewAverage(optim.AverageConfig{Decay: a.Decay, Warmup: a.Warmup}, s.Params, s.Buffers)
 	}

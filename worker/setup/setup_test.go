@@ -14,6 +14,8 @@ import (
 	"pupil/allreduce"
 	"pupil/augment"
 	"pupil/coordinator/job"
+	"pupil/internal/net/arch"
+	"pupil/internal/net/graph"
 	"pupil/internal/tools/testfile"
 	"pupil/worker/nn"
 	"pupil/worker/setup"
@@ -98,8 +100,8 @@ func TestExamplesAreValid(t *testing.T) {
 }
 
 func TestVariants(t *testing.T) {
-	logits := train.Head{Teacher: nn.Logits, Student: nn.Logits}
-	projected := train.Head{Teacher: nn.Pooled, Student: nn.Projection}
+	logits := train.Head{Teacher: graph.Logits, Student: graph.Logits}
+	projected := train.Head{Teacher: graph.Pooled, Student: graph.Projection}
 	for name, c := range map[string]struct {
 		overrides           []string
 		heads               []train.Head
@@ -134,7 +136,7 @@ func TestVariants(t *testing.T) {
 		},
 		"map and labels": {
 			[]string{"loss=[{features: map}, {name: cross_entropy}]"},
-			[]train.Head{logits, {Teacher: nn.FeatureMap, Student: nn.ProjectedMap}},
+			[]train.Head{logits, {Teacher: graph.FeatureMap, Student: graph.ProjectedMap}},
 			10, 128, 10,
 		},
 		"pooled and labels": {
@@ -308,7 +310,7 @@ func TestNormalisationIsNoticed(t *testing.T) {
 
 // TestFewPixelsAreNoticed: a bare file of weights for ImageNet sees the student's 28 pixels unless the job says otherwise.
 func TestFewPixelsAreNoticed(t *testing.T) {
-	n, err := nn.New(nn.Config{Architecture: "resnet18", Width: 0.125, Outputs: 1000, Size: 224, Channels: 1})
+	n, err := nn.New(arch.Config{Architecture: "resnet18", Width: 0.125, Outputs: 1000, Size: 224, Channels: 1})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -400,7 +402,7 @@ func TestTeacherWinograd(t *testing.T) {
 		if _, _, err := i.Run(images); err != nil {
 			t.Fatal(err)
 		}
-		logits = append(logits, i.Output(nn.Logits))
+		logits = append(logits, i.Output(graph.Logits))
 	}
 	if slices.Equal(logits[0], logits[1]) {
 		t.Error("the key changes nothing")

@@ -10,11 +10,10 @@ import (
 	"pupil/internal/net/graph"
 	"pupil/storage/weights"
 	"pupil/worker/model"
-	"pupil/worker/nn"
 )
 
 // initialise gives a state the student's first weights.
-func (j *Job) initialise(ctx context.Context, s *nn.State) error {
+func (j *Job) initialise(ctx context.Context, s *graph.State) error {
 	draw := j.Student.Init
 	if j.Spec.Student.IdentityInit {
 		draw = j.Student.InitIdentity
@@ -57,14 +56,14 @@ func (j *Job) initialise(ctx context.Context, s *nn.State) error {
 
 // silenceProjection prepares a state for pretrained weights. A random projection predicts noise, and the quickest way to lower that loss is to silence the
 // pretrained features.
-func (j *Job) silenceProjection(s *nn.State) {
+func (j *Job) silenceProjection(s *graph.State) {
 	if g := j.Student.Graph(); (j.Spec.LearnsStored() || j.Spec.Dataset.Faces) && j.StudentConfig.Projection > 0 {
 		clear(g.Maker(g.Value(graph.Projection)).Weight.Of(s.Params))
 	}
 }
 
 // start copies the weights of student.init into a state. Its results are those of model.Start.
-func (j *Job) start(ctx context.Context, s *nn.State) (*weights.Normalize, []string, error) {
+func (j *Job) start(ctx context.Context, s *graph.State) (*weights.Normalize, []string, error) {
 	if f := j.folded; f != nil {
 		return (*weights.Normalize)(f.Config.Normalize), f.Notes, f.copyTo(j.Student, s)
 	}

@@ -12,6 +12,7 @@ import (
 	"pupil/internal/base/subset"
 	"pupil/internal/featurecache"
 	"pupil/internal/learn/feature"
+	"pupil/internal/net/arch"
 	"pupil/internal/net/yolo"
 	"pupil/internal/task/patches"
 	"pupil/storage"
@@ -108,7 +109,7 @@ func (m *Model) function() any {
 	}
 	return struct {
 		Digest    string
-		Network   nn.Config
+		Network   arch.Config
 		View      augment.Config
 		Int8      bool
 		MaxPixels int             // a cache hit must not let an image pass that would be refused

@@ -10,6 +10,8 @@ import (
 
 	"pupil/augment"
 	"pupil/internal/featurecache"
+	"pupil/internal/net/arch"
+	"pupil/internal/net/graph"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testscene"
 	"pupil/worker/nn"
@@ -20,7 +22,7 @@ import (
 // costly is an untrained network of few weights, and just enough multiply-adds for the cache.
 func costly(t *testing.T, cache *featurecache.Cache, change func(*nn.ModelConfig)) *student.Model {
 	t.Helper()
-	c := nn.ModelConfig{Config: nn.Config{Architecture: "resnet18_cifar", Width: 0.25, Outputs: 7, Size: 176, Channels: 3, Projection: 5}}
+	c := nn.ModelConfig{Config: arch.Config{Architecture: "resnet18_cifar", Width: 0.25, Outputs: 7, Size: 176, Channels: 3, Projection: 5}}
 	if change != nil {
 		change(&c)
 	}
@@ -67,7 +69,7 @@ func TestCacheComputesOnlyWhatIsNew(t *testing.T) {
 			t.Errorf("%d outputs: hits %v, results equal: %v", outputs, hits, reflect.DeepEqual(got, want))
 		}
 		m := costly(t, cache, change)
-		m.State = &nn.State{} // which cannot be frozen
+		m.State = &graph.State{} // which cannot be frozen
 		if got, _ := streamed(t, m, 1, 2, 3); !reflect.DeepEqual(got, want) {
 			t.Errorf("%d outputs: hits alone give other results", outputs)
 		}

@@ -10,6 +10,7 @@ import (
 	"pupil/internal/kernel/vector"
 	"pupil/internal/learn/confidence"
 	"pupil/internal/learn/drift"
+	"pupil/internal/net/graph"
 	"pupil/internal/novelty"
 	"pupil/internal/task"
 	"pupil/internal/task/classes"
@@ -69,7 +70,7 @@ func (m *Model) Classifier(h *Head) (*Classifier, error) {
 		return h.classifier(), nil
 	case m.letterboxes():
 		return &Classifier{Classes: m.Config.Classes, task: m.task, calibration: task.Calibration{detector.TrainedThreshold}}, nil
-	case len(m.Config.Classes) > 0 && m.Network.Width(nn.Logits) > 0:
+	case len(m.Config.Classes) > 0 && m.Network.Width(graph.Logits) > 0:
 		return &Classifier{Classes: m.Config.Classes, task: m.task}, nil
 	}
 	advice := "fit one with worker fit-head"

@@ -11,6 +11,7 @@ import (
 
 	"pupil/augment"
 	"pupil/internal/net/arch"
+	"pupil/internal/net/infer"
 	"pupil/internal/net/yolo"
 	"pupil/internal/task"
 	"pupil/internal/task/scene"
@@ -53,8 +54,8 @@ func (m *Model) shorterSide() int { return cmp.Or(m.Config.Resize, m.Config.Size
 
 // rescale is Resize for a Dense model.
 func (m *Model) rescale(shorter int) (err error) {
-	if shorter < arch.Multiple || shorter > 2*nn.MaxSize {
-		return fmt.Errorf("the shorter side is %d; it must be %d to %d", shorter, arch.Multiple, 2*nn.MaxSize)
+	if shorter < arch.Multiple || shorter > 2*arch.MaxSize {
+		return fmt.Errorf("the shorter side is %d; it must be %d to %d", shorter, arch.Multiple, 2*arch.MaxSize)
 	}
 	if shorter == m.shorterSide() {
 		return nil
@@ -62,7 +63,7 @@ func (m *Model) rescale(shorter int) (err error) {
 	if m.decodesBoxes() {
 		return m.resizeDetector(shorter)
 	}
-	if width, height := arch.Frame(shorter, m.Config.Aspect); max(width, height) > nn.MaxSize { // a YOLOX then sees tiles, as a student does
+	if width, height := arch.Frame(shorter, m.Config.Aspect); max(width, height) > arch.MaxSize { // a YOLOX then sees tiles, as a student does
 		m.convention = yolo.Convention{}
 	}
 	m.Config.Size, m.Config.Resize, m.Digest = min(m.Config.Size, shorter-shorter%arch.Multiple), shorter, digestAt(m.base, shorter)
@@ -86,7 +87,7 @@ func (m *Model) frozenAt(shape image.Point) (*nn.Frozen, error) {
 		if err != nil {
 			return nil, err
 		}
-		return n.FreezeAsTrained(m.State, m.Config, nn.FreezeConfig{Quantized: m.Int8})
+		return n.FreezeAsTrained(m.State, m.Config, infer.FreezeConfig{Quantized: m.Int8})
 	})
 }
 

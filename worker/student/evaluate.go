@@ -12,6 +12,7 @@ import (
 	"pupil/coordinator/wire"
 	"pupil/internal/base/subset"
 	"pupil/internal/data/exemplar"
+	"pupil/internal/data/source"
 	"pupil/internal/featurecache"
 	"pupil/internal/novelty"
 	"pupil/internal/task"
@@ -94,7 +95,7 @@ func EvaluateRun(ctx context.Context, j *setup.Job, folder storage.Bucket, c Eva
 	var keeping errgroup.Group // beside the evaluation, much of which has work for one core only
 	if each := j.Spec.Evaluate.Exemplars; c.Run != nil {
 		keeping.Go(func() error {
-			return errors.Join(exemplar.Keep(ctx, c.Run, dataset.SplitTest, e.test, each), exemplar.Keep(ctx, c.Run, dataset.SplitTrain, j.Data, each))
+			return errors.Join(exemplar.Keep(ctx, c.Run, source.SplitTest, e.test, each), exemplar.Keep(ctx, c.Run, source.SplitTrain, j.Data, each))
 		})
 	}
 	r, err := e.measureAll(ctx, folder)

@@ -59,7 +59,7 @@ func (m *Model) Explainer(c *Classifier) (*Explainer, error) {
 	if t := c.Task(); !t.Traits().ByClass && !t.Traits().MultiLabel {
 		return nil, fmt.Errorf("heat maps show the evidence for a class or a tag, but this model's task is %s", t.Name())
 	}
-	return &Explainer{model: m, classifier: c, folded: m.Network.Graph().Bind((*graph.State)(m.State)).Fold()}, nil
+	return &Explainer{model: m, classifier: c, folded: m.Network.Graph().Bind(m.State).Fold()}, nil
 }
 
 // averages reports whether a network's features are the mean of its feature map, and only linear layers lead from them to its logits.
@@ -122,7 +122,7 @@ func (e *Explainer) explain(img *augment.Image, view []float32) (*Explanation, e
 	x := &Explanation{Box: e.model.view.Part(img, augment.Key{})}
 	x.Rows, x.Columns, _ = e.model.Network.FeatureMap()
 	rest := score - vector.Dot(slope, pooled)
-	for cell := range slices.Chunk(inference.Output(nn.FeatureMap), len(pooled)) {
+	for cell := range slices.Chunk(inference.Output(graph.FeatureMap), len(pooled)) {
 		x.Heat = append(x.Heat, max(0, vector.Dot(slope, cell)+rest))
 	}
 	if most := slices.Max(x.Heat); most > 0 {
@@ -141,7 +141,7 @@ func (e *Explainer) inference() (*nn.Inference, error) {
 	if err != nil {
 		return nil, err
 	}
-	return frozen.NewInference(nn.InferenceConfig{Batch: 1, Also: []nn.Output{nn.FeatureMap}})
+	return frozen.NewInference(nn.InferenceConfig{Batch: 1, Also: []graph.Output{graph.FeatureMap}})
 }
 
 // linearise returns a weighted sum of the classifier's logits, and its gradient in the pooled features.

@@ -9,6 +9,7 @@ import (
 
 	"pupil/augment"
 	"pupil/internal/base/random"
+	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
 	"pupil/worker/nn"
 	"pupil/worker/student"
@@ -30,7 +31,7 @@ func plainLogits(m *student.Model, h *student.Head, x []float64) []float64 {
 		linear(h.Weights, h.Bias)
 		return x
 	}
-	g := m.Network.Graph().Bind((*graph.State)(m.State))
+	g := m.Network.Graph().Bind(m.State)
 	for _, o := range g.Prune(g.Value(graph.Logits)).Ops {
 		if o.Out > g.Value(graph.Pooled) {
 			o = (&graph.Graph{Ops: []graph.Op{o}}).Fold().Ops[0]
@@ -75,7 +76,7 @@ func heatByDifferences(m *student.Model, h *student.Head, pooled, cells []float3
 // lively is an untrained network whose features depend on the image, and whose hidden layer is far from linear.
 func lively(t *testing.T, architecture string, width float64) *student.Model {
 	t.Helper()
-	c := nn.ModelConfig{Config: nn.Config{Architecture: architecture, Width: width, Outputs: 3, Size: 96, Channels: 3}, Classes: []string{"a", "b", "c"}}
+	c := nn.ModelConfig{Config: arch.Config{Architecture: architecture, Width: width, Outputs: 3, Size: 96, Channels: 3}, Classes: []string{"a", "b", "c"}}
 	n, err := nn.New(c.Config)
 	if err != nil {
 		t.Fatal(err)
@@ -101,7 +102,7 @@ func TestHeatIsTheSlopeOfTheScore(t *testing.T) {
 	for architecture, width := range map[string]float64{"mobilenet_v3_small": 0.5, "mobilenet_v4_conv_small": 0.5, "mobilenet_v2": 0.25, "efficientnet_lite0": 1, "resnet18": 0.25} {
 		m := lively(t, architecture, width)
 		view := make([]float32, m.View().Len())
-		inference, err := m.Network.NewInference(m.State, 1, nn.FeatureMap)
+		inference, err := m.Network.NewInference(m.State, 1, graph.FeatureMap)
 		if err != nil || m.Decode(view, data, augment.Key{}) != nil {
 			t.Fatal(err)
 		}
@@ -114,7 +115,7 @@ func TestHeatIsTheSlopeOfTheScore(t *testing.T) {
 			head.Weights = append(head.Weights, float32(math.Sin(float64(i*i))))
 		}
 		for _, h := range []*student.Head{nil, head} {
-			got, want := explain(t, m, h, data), heatByDifferences(m, h, pooled, inference.Output(nn.FeatureMap))
+			got, want := explain(t, m, h, data), heatByDifferences(m, h, pooled, inference.Output(graph.FeatureMap))
 			if got.Rows != 3 || got.Columns != 3 || got.Box != [4]float64{0.1, 0, 0.9, 1} || slices.Min(got.Heat) > 0.9 {
 				t.Fatalf("%s: %+v", architecture, got)
 			}

@@ -63,11 +63,6 @@ type Comparison struct {
 	Images       int
 }
 
-// Rivalled is the earlier name of Comparison.
-//
-// Deprecated: Use [Comparison].
-type Rivalled = Comparison
-
 // Better reports whether the present classifier is better than the new one.
 func (r *Comparison) Better() bool { return r != nil && r.Present > r.New }
 

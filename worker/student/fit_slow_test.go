@@ -5,6 +5,7 @@ package student_test
 import (
 	"testing"
 
+	"pupil/internal/base/subset"
 	"pupil/worker/student"
 )
 
@@ -20,7 +21,8 @@ func TestFitIsJudgedByNewImages(t *testing.T) {
 	if err != nil || fit.Seen == nil || *fit.Seen != 32 || fit.From != student.HeldFromRun || len(fit.Held.Labels) != 19 || fit.Rival != nil || fit.C == 0 {
 		t.Fatalf("%+v, %v", fit, err)
 	}
-	if right := student.Right(fit.Guesses, fit.Held, classes); right != 18 { // a lime lies among the grapes
+	right := len(subset.Where(len(fit.Guesses), func(i int) bool { return fit.Guesses[i].Class == classes[fit.Held.Labels[i]] }))
+	if right != 18 { // a lime lies among the grapes
 		t.Errorf("%d of 19 are right", right)
 	}
 	if err := fit.Head.Save(t.Context(), m.Folder, student.HeadFile); err != nil {
@@ -31,7 +33,7 @@ func TestFitIsJudgedByNewImages(t *testing.T) {
 	fresh, _ := fruits(t, m, 200, all...)
 	fit, err = m.Fit(t.Context(), fresh, classes, c)
 	if err != nil || *fit.Seen != 0 || fit.From != student.HeldFromImages || len(fit.Held.Labels) != 8 || fit.Rival == nil ||
-		*fit.Rival != (student.Rivalled{Present: 1, New: 1, Images: 8}) {
+		*fit.Rival != (student.Comparison{Present: 1, New: 1, Images: 8}) {
 		t.Fatalf("%+v, %v", fit, err)
 	}
 

@@ -29,12 +29,12 @@ func footprint(c nn.ModelConfig) (f integer.Footprint, _ error) {
 	if err != nil {
 		return f, err
 	}
-	g, err := arch.New(arch.Config(c.Config))
+	g, err := arch.New(c.Config)
 	var readout *graph.Graph
 	switch pooled, ok := t.(task.Pooled); {
 	case c.Decoder > 0:
 		width, height := arch.Frame(cmp.Or(c.Resize, c.Size), c.Aspect)
-		g, err = arch.NewAt(arch.Config(c.Config), min(height, arch.MaxSize), min(width, arch.MaxSize))
+		g, err = arch.NewAt(c.Config, min(height, arch.MaxSize), min(width, arch.MaxSize))
 	case ok && c.Outputs > 0:
 		names := make([]string, c.Outputs) // classes need not have any
 		copy(names, c.Classes)

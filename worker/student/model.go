@@ -13,6 +13,7 @@ import (
 	"pupil/internal/featurecache"
 	"pupil/internal/learn/featurefile"
 	"pupil/internal/net/graph"
+	"pupil/internal/net/infer"
 	"pupil/internal/net/yolo"
 	"pupil/internal/task"
 	"pupil/internal/task/detector"
@@ -27,7 +28,7 @@ import (
 // Model is a trained network, ready to be used. After Match it is immutable and safe for concurrent use.
 type Model struct {
 	Network *nn.Network
-	State   *nn.State
+	State   *graph.State
 	Config  nn.ModelConfig
 	Digest  string         // of the model's bytes and how its images are prepared, see weights.Model
 	Folder  storage.Bucket // where it lies
@@ -125,7 +126,7 @@ func Load(ctx context.Context, b storage.Bucket) (*Model, error) {
 	return m, nil
 }
 
-func usable(n *nn.Network, s *nn.State, c nn.ModelConfig, folder storage.Bucket, file string) (*Model, error) {
+func usable(n *nn.Network, s *graph.State, c nn.ModelConfig, folder storage.Bucket, file string) (*Model, error) {
 	if err := finite(n, s); err != nil {
 		return nil, fmt.Errorf("%w: %s/%s: %w", ErrModel, folder.URL(), file, err)
 	}
@@ -138,7 +139,7 @@ func usable(n *nn.Network, s *nn.State, c nn.ModelConfig, folder storage.Bucket,
 }
 
 // NewModel is a network that is in memory; it has no digest. s must not change any more.
-func NewModel(n *nn.Network, s *nn.State, c nn.ModelConfig) (*Model, error) {
+func NewModel(n *nn.Network, s *graph.State, c nn.ModelConfig) (*Model, error) {
 	view, err := setup.Plain(c)
 	if err != nil {
 		return nil, err
@@ -156,7 +157,7 @@ func NewModel(n *nn.Network, s *nn.State, c nn.ModelConfig) (*Model, error) {
 	}
 	m.frozen = sync.OnceValues(func() (*nn.Frozen, error) {
 		m.settled.Store(true)
-		return m.Network.FreezeAsTrained(m.State, m.Config, nn.FreezeConfig{Quantized: m.Int8 || m.Config.Int8})
+		return m.Network.FreezeAsTrained(m.State, m.Config, infer.FreezeConfig{Quantized: m.Int8 || m.Config.Int8})
 	})
 	return m, nil
 }
@@ -176,7 +177,7 @@ func (m *Model) With(view *augment.Pipeline) (*Model, error) {
 func (m *Model) View() *augment.Pipeline { return m.view }
 
 // finite names the first tensor with a value that is not.
-func finite(n *nn.Network, s *nn.State) error {
+func finite(n *nn.Network, s *graph.State) error {
 	g := n.Graph()
 	for _, list := range []struct {
 		tensors []*graph.Param

@@ -8,6 +8,7 @@ import (
 
 	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
+	"pupil/internal/net/arch"
 	"pupil/internal/tools/testbucket"
 	"pupil/storage"
 	"pupil/worker/nn"
@@ -53,7 +54,7 @@ func TestNeighbours(t *testing.T) {
 func ownTeacher(t *testing.T, folder string, test bool) (*setup.Job, storage.Bucket) {
 	t.Helper()
 	c := nn.ModelConfig{
-		Config:    nn.Config{Architecture: "plain8", Width: 0.25, Size: 28, Channels: 3},
+		Config:    arch.Config{Architecture: "plain8", Width: 0.25, Size: 28, Channels: 3},
 		Normalize: &nn.Normalize{Mean: []float64{0.5, 0.5, 0.5}, Std: []float64{0.2, 0.2, 0.2}},
 	}
 	n, err := nn.New(c.Config)

@@ -5,7 +5,7 @@ import (
 	"context"
 	"errors"
 
-	"pupil/worker/nn"
+	"pupil/internal/net/graph"
 )
 
 // streamPass is one of the ways in which a stream puts images through a network.
@@ -43,7 +43,7 @@ func (c *computer) start(batch int) (err error) {
 		return err
 	}
 	if c.runner.threads = c.config.sharing; c.config.Maps || c.config.Dense {
-		c.runner.also = []nn.Output{nn.FeatureMap}
+		c.runner.also = []graph.Output{graph.FeatureMap}
 	} else if c.config.cells {
 		c.runner.addCells()
 	}

@@ -9,10 +9,10 @@ import (
 	"pupil/internal/base/subset"
 	"pupil/internal/data/grouping"
 	"pupil/internal/kernel"
+	"pupil/internal/net/graph"
 	"pupil/internal/task/detector"
 	"pupil/internal/task/patches"
 	"pupil/internal/task/scene"
-	"pupil/worker/nn"
 	"pupil/worker/setup"
 )
 
@@ -115,7 +115,7 @@ func (s *Extraction) patchAnswers(ctx context.Context, t scene.Task) (*Answers, 
 	}
 	names, places := answerShape(j)
 	a := &Answers{Extraction: s, Probabilities: make([]float32, j.Data.Count()*places*len(names)), Head: &Head{
-		Classes: names, Width: j.Teacher.Width(nn.FeatureMap), Student: j.TeacherDigest,
+		Classes: names, Width: j.Teacher.Width(graph.FeatureMap), Student: j.TeacherDigest,
 		Weights: slices.Concat(kinds.Weights, components.Weights), Bias: slices.Concat(kinds.Bias, components.Bias),
 	}}
 	k, c := len(kinds.Bias), len(components.Bias)

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"pupil/internal/net/arch"
 	"pupil/internal/tools/testfile"
 	"pupil/storage/weights"
 	"pupil/worker/nn"
@@ -13,7 +14,7 @@ import (
 
 // TestHeadOfTheEarlierPreparation: a head gets the preparation that it was fitted with, and two of different ones are not mixed.
 func TestHeadOfTheEarlierPreparation(t *testing.T) {
-	n, err := nn.New(nn.Config{Architecture: "resnet10", Width: 0.125, Size: 64, Channels: 3})
+	n, err := nn.New(arch.Config{Architecture: "resnet10", Width: 0.125, Size: 64, Channels: 3})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -5,6 +5,7 @@ import (
 	"math"
 
 	"pupil/augment"
+	"pupil/internal/net/graph"
 	"pupil/worker/nn"
 )
 
@@ -22,9 +23,9 @@ type Runner struct {
 	frozen  *nn.Frozen
 	sizes   []int // descending, to 1
 	graphs  []*nn.Inference
-	also    []nn.Output // see nn.InferenceConfig
-	coarse  bool        // the Outputs have the maps on their coarse grid
-	threads int         // that share each batch; 0: one
+	also    []graph.Output // see nn.InferenceConfig
+	coarse  bool           // the Outputs have the maps on their coarse grid
+	threads int            // that share each batch; 0: one
 }
 
 // Outputs are what a network computes for some images, row-major. An output that the network lacks is nil.
@@ -62,7 +63,7 @@ func checkBatch(batch int) error {
 }
 
 // addCells has the runner give the cells of each image too.
-func (r *Runner) addCells() { r.also, r.coarse = []nn.Output{nn.FeatureMap}, true }
+func (r *Runner) addCells() { r.also, r.coarse = []graph.Output{graph.FeatureMap}, true }
 
 // Warm makes all graphs now.
 func (r *Runner) Warm() error {
@@ -109,11 +110,11 @@ func (r *Runner) Run(images []float32) (Outputs, error) {
 		}
 		out.Pooled = append(out.Pooled, pooled...)
 		out.Logits = append(out.Logits, logits...)
-		out.Projection = append(out.Projection, g.Output(nn.Projection)...)
+		out.Projection = append(out.Projection, g.Output(graph.Projection)...)
 		if r.coarse {
-			out.cells = append(out.cells, r.model.grid().Pool(g.Output(nn.FeatureMap))...)
+			out.cells = append(out.cells, r.model.grid().Pool(g.Output(graph.FeatureMap))...)
 		} else if r.also != nil {
-			out.maps = append(out.maps, g.Output(nn.FeatureMap)...)
+			out.maps = append(out.maps, g.Output(graph.FeatureMap)...)
 		}
 		images = images[n*each:]
 	}

@@ -13,11 +13,11 @@ import (
 	"pupil/internal/learn/feature"
 	"pupil/internal/learn/featurefile"
 	"pupil/internal/learn/stored"
+	"pupil/internal/net/graph"
 	"pupil/internal/novelty"
 	"pupil/storage"
 	"pupil/storage/dataset"
 	"pupil/storage/safetensors"
-	"pupil/worker/nn"
 	"pupil/worker/setup"
 )
 
@@ -30,7 +30,7 @@ type Shares struct {
 
 // ComputeShare stores in c.Shares what some of a job's lanes contribute to its evaluation. Each lane has an equal part of the images. measured is the final
 // student before its refit; nil: it had none.
-func ComputeShare(ctx context.Context, j *setup.Job, final, measured *nn.State, lanes []int, c EvaluateConfig) error {
+func ComputeShare(ctx context.Context, j *setup.Job, final, measured *graph.State, lanes []int, c EvaluateConfig) error {
 	e, err := newEvaluation(ctx, j, c)
 	if err != nil {
 		return err
@@ -59,7 +59,7 @@ type pass struct {
 }
 
 // passes lists what EvaluateRun spends most of its time on.
-func (e *evaluation) passes(ctx context.Context, finalState, measuredState *nn.State) (all []pass, err error) {
+func (e *evaluation) passes(ctx context.Context, finalState, measuredState *graph.State) (all []pass, err error) {
 	j := e.job
 	add := func(m *Model, d *dataset.Dataset, limit int, labelled bool) {
 		if m != nil && d != nil {

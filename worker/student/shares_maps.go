@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"pupil/internal/learn/stored"
+	"pupil/internal/net/graph"
 	"pupil/internal/task"
 	"pupil/storage"
 	"pupil/storage/dataset"
@@ -60,7 +61,7 @@ func (c *mapCache) put(key uint64, m task.Map) bool {
 }
 
 // mapsFolder holds a student's maps, in one table for each worker.
-func (s *Shares) mapsFolder(network *nn.Network, weights *nn.State) (storage.Bucket, error) {
+func (s *Shares) mapsFolder(network *nn.Network, weights *graph.State) (storage.Bucket, error) {
 	network, weights, err := train.Saved(network, weights)
 	if err != nil {
 		return nil, err
@@ -70,7 +71,7 @@ func (s *Shares) mapsFolder(network *nn.Network, weights *nn.State) (storage.Buc
 }
 
 // computeMaps stores the maps of some lanes' held-out images, as far as these lanes' part of keptValues goes.
-func (e *evaluation) computeMaps(ctx context.Context, weights *nn.State, lanes []int) error {
+func (e *evaluation) computeMaps(ctx context.Context, weights *graph.State, lanes []int) error {
 	m, err := NewModel(e.job.Student, weights, e.job.StudentConfig)
 	if err != nil {
 		return err

@@ -6,9 +6,9 @@ import (
 	"fmt"
 
 	"pupil/augment"
+	"pupil/internal/net/arch"
 	"pupil/storage"
 	"pupil/worker/model"
-	"pupil/worker/nn"
 	"pupil/worker/setup"
 )
 
@@ -47,7 +47,7 @@ func digestAt(base string, size int) string {
 
 // sizeOf finds by trial the size at which a model has a digest; 0: at its own, or at none.
 func sizeOf(base, digest string) int {
-	for size := 1; size <= nn.MaxSize; size++ {
+	for size := 1; size <= arch.MaxSize; size++ {
 		if digest == digestAt(base, size) {
 			return size
 		}

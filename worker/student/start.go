@@ -5,9 +5,9 @@ import (
 
 	"pupil/internal/base/subset"
 	"pupil/internal/data/refit"
+	"pupil/internal/net/graph"
 	"pupil/internal/task"
 	"pupil/storage/dataset"
-	"pupil/worker/nn"
 	"pupil/worker/setup"
 )
 
@@ -15,7 +15,7 @@ import (
 
 // CompareStart returns a job's weights before its first step, and by how much they beat some trained ones on the split of student.compare_start.
 // The lead is 0 if those images show no object.
-func CompareStart(ctx context.Context, j *setup.Job, trained *nn.State, c EvaluateConfig) (start *nn.State, lead float64, err error) {
+func CompareStart(ctx context.Context, j *setup.Job, trained *graph.State, c EvaluateConfig) (start *graph.State, lead float64, err error) {
 	e, err := newEvaluation(ctx, j, c)
 	if err != nil {
 		return nil, 0, err
@@ -82,7 +82,7 @@ func lost(m *Model) float64 {
 }
 
 // scoreWeights scores the job's student with some weights on some held-out images. See withTargets for targets.
-func (e *evaluation) scoreWeights(ctx context.Context, weights *nn.State, numbers []int, targets map[string]string) (task.Score, error) {
+func (e *evaluation) scoreWeights(ctx context.Context, weights *graph.State, numbers []int, targets map[string]string) (task.Score, error) {
 	m, err := NewModel(e.job.Student, weights, e.job.StudentConfig)
 	if err != nil {
 		return task.Score{}, err

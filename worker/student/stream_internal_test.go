@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"pupil/augment"
+	"pupil/internal/net/arch"
 	"pupil/internal/tools/testlimit"
 	"pupil/storage/dataset"
 	"pupil/worker/nn"
@@ -13,7 +14,7 @@ import (
 
 // TestStreamRunsAhead: while one thread is busy with a new image, another gets through the known ones to the next.
 func TestStreamRunsAhead(t *testing.T) {
-	c := nn.ModelConfig{Config: nn.Config{Architecture: "resnet10_cifar", Width: 0.25, Size: 32, Channels: 1}}
+	c := nn.ModelConfig{Config: arch.Config{Architecture: "resnet10_cifar", Width: 0.25, Size: 32, Channels: 1}}
 	n, err := nn.New(c.Config)
 	if err != nil {
 		t.Fatal(err)

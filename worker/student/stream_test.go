@@ -15,6 +15,7 @@ import (
 
 	"pupil/augment"
 	"pupil/internal/base/random"
+	"pupil/internal/net/arch"
 	"pupil/internal/tools/testfile"
 	"pupil/storage"
 	"pupil/storage/mem"
@@ -27,7 +28,7 @@ import (
 // small is an untrained network with all outputs.
 func small(t testing.TB, architecture string, channels int) *student.Model {
 	t.Helper()
-	c := nn.ModelConfig{Config: nn.Config{
+	c := nn.ModelConfig{Config: arch.Config{
 		Architecture: architecture, Width: 0.25, Outputs: 7, Size: 32, Channels: channels, Projection: 5,
 	}}
 	n, err := nn.New(c.Config)

@@ -20,7 +20,7 @@ import (
 func (m *Model) findsOwn() bool { return tasks.Traits(m.Config.Task).Detected }
 
 // decodesBoxes reports whether the network is one of onnxgraph.NewDetector.
-func (m *Model) decodesBoxes() bool { return arch.Config(m.Config.Config).DecodesBoxes() }
+func (m *Model) decodesBoxes() bool { return m.Config.Config.DecodesBoxes() }
 
 // choose is Describe for such a detector, whose classes the words choose among.
 func (m *Model) choose(ctx context.Context, w Words) (*Classifier, error) {

@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"pupil/worker/nn"
+	"pupil/internal/net/graph"
 	"pupil/worker/optim"
 )
 
@@ -15,9 +15,9 @@ type Cooldown struct {
 	Every    int // steps between scores
 
 	// Score measures a student on validation images. It must give the same bits on every worker.
-	Score func(ctx context.Context, step int, student *nn.State) (accuracy, loss float64, err error)
+	Score func(ctx context.Context, step int, student *graph.State) (accuracy, loss float64, err error)
 	// Shared, if set, replaces Score. It measures only the images of some lanes, and calls sum once to add up a vector over all workers.
-	Shared func(ctx context.Context, step int, student *nn.State, lanes []int, sum func([]int64) error) (accuracy, loss float64, err error)
+	Shared func(ctx context.Context, step int, student *graph.State, lanes []int, sum func([]int64) error) (accuracy, loss float64, err error)
 	// Refit returns Config.Refit for a run of fewer steps.
 	Refit func(steps int) optim.Schedule
 }

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"pupil/worker/nn"
+	"pupil/internal/net/graph"
 	"pupil/worker/optim"
 	"pupil/worker/train"
 )
@@ -20,7 +20,7 @@ func coolingWorld(t *testing.T, score func(step int) (accuracy, loss float64)) *
 	w.cooldown = train.Cooldown{
 		Patience: 2, Every: 1,
 		Refit: func(steps int) optim.Schedule { return constant(steps / 5) },
-		Score: func(_ context.Context, step int, _ *nn.State) (float64, float64, error) {
+		Score: func(_ context.Context, step int, _ *graph.State) (float64, float64, error) {
 			accuracy, loss := score(step)
 			return accuracy, loss, nil
 		},
@@ -49,7 +49,7 @@ func TestCooldown(t *testing.T) {
 func TestSharedScoreOutlivesAGeneration(t *testing.T) {
 	w := coolingWorld(t, nil)
 	var lose func(step int, own []int) error
-	w.cooldown.Shared = func(_ context.Context, step int, _ *nn.State, own []int, sum func([]int64) error) (accuracy, loss float64, err error) {
+	w.cooldown.Shared = func(_ context.Context, step int, _ *graph.State, own []int, sum func([]int64) error) (accuracy, loss float64, err error) {
 		count := []int64{int64(len(own))}
 		if err = sum(count); err == nil && count[0] != lanes {
 			t.Errorf("step %d: the score is of %d lanes", step, count[0])

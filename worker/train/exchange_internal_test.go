@@ -10,6 +10,7 @@ import (
 	"pupil/allreduce"
 	"pupil/internal/base/random"
 	"pupil/internal/kernel"
+	"pupil/internal/net/arch"
 	"pupil/storage/dataset"
 	"pupil/worker/feed"
 	"pupil/worker/nn"
@@ -17,7 +18,7 @@ import (
 
 // A gradient that is not finite is named, in both wire formats, and does not reach the ring.
 func TestGradientNotFinite(t *testing.T) {
-	n, err := nn.New(nn.Config{Architecture: "resnet10_cifar", Width: 0.125, Outputs: 5, Size: 16, Channels: 1})
+	n, err := nn.New(arch.Config{Architecture: "resnet10_cifar", Width: 0.125, Outputs: 5, Size: 16, Channels: 1})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -73,7 +74,7 @@ func (e *exchange) given(b int) int {
 
 // What a lane gives has the same bits however its threads divide a bucket: values, and how many saturated of each tensor.
 func TestPiecesDoNotMatter(t *testing.T) {
-	n, err := nn.New(nn.Config{Architecture: "resnet10_cifar", Width: 0.125, Outputs: 5, Size: 16, Channels: 1})
+	n, err := nn.New(arch.Config{Architecture: "resnet10_cifar", Width: 0.125, Outputs: 5, Size: 16, Channels: 1})
 	if err != nil {
 		t.Fatal(err)
 	}

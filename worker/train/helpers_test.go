@@ -10,6 +10,9 @@ import (
 	"pupil/allreduce"
 	"pupil/allreduce/memlink"
 	"pupil/internal/base/random"
+	"pupil/internal/net/arch"
+	"pupil/internal/net/graph"
+	"pupil/internal/net/infer"
 	"pupil/internal/tools/testlimit"
 	"pupil/loss"
 	"pupil/storage/dataset"
@@ -30,7 +33,7 @@ const (
 // world is a small job: random images, a random teacher, a random student.
 type world struct {
 	student, teacher *nn.Network
-	teacherState     *nn.State
+	teacherState     *graph.State
 	terms            []loss.Config
 	heads            []train.Head
 	seed             uint64
@@ -64,13 +67,13 @@ func newWorld(t testing.TB, steps int) *world {
 	w.teacherState = w.teacher.NewState()
 	w.teacher.Init(w.teacherState, 99)
 	w.terms = []loss.Config{loss.DefaultConfig(loss.PriorMutualInformation)}
-	w.heads = []train.Head{{Teacher: nn.Logits, Student: nn.Logits}}
+	w.heads = []train.Head{{Teacher: graph.Logits, Student: graph.Logits}}
 	return w
 }
 
 func network(t testing.TB, name string, width float64) *nn.Network {
 	t.Helper()
-	n, err := nn.New(nn.Config{Architecture: name, Width: width, Outputs: classes, Size: size, Channels: 1})
+	n, err := nn.New(arch.Config{Architecture: name, Width: width, Outputs: classes, Size: size, Channels: 1})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -109,14 +112,14 @@ func (w *world) state(t testing.TB) *train.State {
 // addPooled gives the student a projection to the teacher's pooled features, and the loss a second head.
 func (w *world) addPooled(t testing.TB, student string, width float64) {
 	t.Helper()
-	c := nn.Config{
+	c := arch.Config{
 		Architecture: student, Width: width, Outputs: classes, Projection: w.teacher.Features(), Size: size, Channels: 1,
 	}
 	var err error
 	if w.student, err = nn.New(c); err != nil {
 		t.Fatal(err)
 	}
-	w.heads = append(w.heads, train.Head{Teacher: nn.Pooled, Student: nn.Projection})
+	w.heads = append(w.heads, train.Head{Teacher: graph.Pooled, Student: graph.Projection})
 }
 
 // addMap is addPooled with a head of feature maps. The teacher's has twice the side of the student's.
@@ -126,7 +129,7 @@ func (w *world) addMap(t testing.TB, student string, width float64) {
 	w.teacherState = w.teacher.NewState()
 	w.teacher.Init(w.teacherState, 99)
 	w.addPooled(t, student, width)
-	w.heads[1] = train.Head{Teacher: nn.FeatureMap, Student: nn.ProjectedMap}
+	w.heads[1] = train.Head{Teacher: graph.FeatureMap, Student: graph.ProjectedMap}
 }
 
 // lossHeads are the widths of the heads.
@@ -148,7 +151,7 @@ func (w *world) loss(t testing.TB) *loss.Loss {
 
 func (w *world) groups() (groups []optim.Group) {
 	for _, p := range w.student.Params() {
-		g := optim.Group{Offset: p.Offset, Len: p.Len, Decay: p.Kind == nn.Weight}
+		g := optim.Group{Offset: p.Offset, Len: p.Len, Decay: p.Kind == graph.Weight}
 		if len(p.Shape) == 4 && p.Shape[1] > 1 {
 			g.Columns = p.Shape[0]
 		}
@@ -228,7 +231,7 @@ func (m *memory) Save(_ context.Context, s train.Snapshot) error {
 
 func (w *world) config(t testing.TB, threads int, c train.Control) train.Config {
 	t.Helper()
-	teacher, err := w.teacher.Freeze(w.teacherState, nn.FreezeConfig{})
+	teacher, err := w.teacher.Freeze(w.teacherState, infer.FreezeConfig{})
 	if err != nil {
 		t.Fatal(err)
 	}

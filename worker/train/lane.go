@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"pupil/internal/kernel"
+	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
 	nettrain "pupil/internal/net/train"
 	"pupil/loss"
@@ -67,7 +68,7 @@ func newLane(t *Trainer) (*lane, error) {
 		p := loss.Pair{Student: make([]float64, rows*c.Student.Width(h.Student))}
 		if c.Teacher != nil {
 			p.Teacher = make([]float64, rows*c.Teacher.Network().Width(h.Teacher))
-		} else if h.Teacher != nn.Logits {
+		} else if h.Teacher != graph.Logits {
 			p.Teacher = make([]float64, rows*c.Features)
 		} else if c.Answers > 0 {
 			p.Teacher = make([]float64, rows*c.Answers)
@@ -95,7 +96,7 @@ func (l *lane) build() (err error) {
 	}
 	var outputs []graph.Output
 	for _, h := range c.Heads {
-		outputs = append(outputs, graph.Output(h.Student))
+		outputs = append(outputs, h.Student)
 	}
 	l.training, err = nettrain.New(t.computed.graph, t.computed.weights, nettrain.Config{
 		Batch: l.size, Freeze: c.Freeze, FreezeNorms: c.FreezeNorms, Outputs: outputs, Loss: l.criterion,
@@ -137,7 +138,7 @@ func (l *lane) warm() error {
 	defer func() { <-l.trainer.places }()
 	l.warming = true
 	defer func() { l.warming = false }()
-	black := func(c nn.Config) []float32 { return make([]float32, l.size*c.Size*c.Size*c.Channels) }
+	black := func(c arch.Config) []float32 { return make([]float32, l.size*c.Size*c.Size*c.Channels) }
 	if l.teacher != nil {
 		if _, err := l.teacher.ask(black(l.trainer.config.Teacher.Network().Config())); err != nil {
 			return fmt.Errorf("teacher: %w", err)
@@ -351,8 +352,8 @@ func widen(dst []float64, src []float32) {
 	}
 }
 
-func pick(o nn.Output, pooled, logits []float32) []float32 {
-	if o == nn.Logits {
+func pick(o graph.Output, pooled, logits []float32) []float32 {
+	if o == graph.Logits {
 		return logits
 	}
 	return pooled

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"pupil/internal/kernel"
+	"pupil/internal/net/graph"
 	"pupil/loss"
-	"pupil/worker/nn"
 )
 
 var errNonFinite = errors.New("a value is not finite")
@@ -326,7 +326,7 @@ func (t *Trainer) finish() error {
 	}
 	if from, rates := t.refit(); rates.Steps > 0 && t.state.Step == from {
 		s := t.state.Student()
-		t.state.Measured = &nn.State{Params: slices.Clone(s.Params), Buffers: slices.Clone(s.Buffers), Batches: s.Batches, Ranges: s.Ranges}
+		t.state.Measured = &graph.State{Params: slices.Clone(s.Params), Buffers: slices.Clone(s.Buffers), Batches: s.Batches, Ranges: s.Ranges}
 	}
 	t.span(spanUpdate, 0, reduced)
 	progress := Progress{

@@ -49,7 +49,7 @@ func (l *patchLane) spread(gradient []float32, rows []float64) {
 }
 
 // Saved returns a student and its weights as a run saves them at its end: without a decoder's projection, which only training needs.
-func Saved(student *nn.Network, weights *nn.State) (*nn.Network, *nn.State, error) {
+func Saved(student *nn.Network, weights *graph.State) (*nn.Network, *graph.State, error) {
 	c := student.Config()
 	if c.Decoder == 0 || c.Projection == 0 {
 		return student, weights, nil

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"pupil/internal/net/graph"
 	"pupil/loss"
 	"pupil/loss/plain"
 	"pupil/worker/nn"
@@ -17,14 +18,14 @@ import (
 func reference(t *testing.T, w *world) *train.State {
 	t.Helper()
 	s := w.state(t)
-	teacher, err := w.teacher.NewInference(w.teacherState, lane, nn.FeatureMap)
+	teacher, err := w.teacher.NewInference(w.teacherState, lane, graph.FeatureMap)
 	if err != nil {
 		t.Fatal(err)
 	}
 	gradients := make([]float32, len(s.Model.Params))
 	statistics := make([]float32, len(s.Model.Buffers))
 	job := plain.Job{Terms: w.terms, Heads: w.lossHeads(), Seed: w.seed}
-	var outputs []nn.Output
+	var outputs []graph.Output
 	for _, h := range w.heads {
 		outputs = append(outputs, h.Student)
 	}
@@ -65,11 +66,11 @@ func reference(t *testing.T, w *world) *train.State {
 			for i, h := range w.heads {
 				p := &all.Heads[i]
 				switch h.Teacher {
-				case nn.Pooled:
+				case graph.Pooled:
 					p.Teacher = append(p.Teacher, wide(pooled)...)
-				case nn.FeatureMap:
+				case graph.FeatureMap:
 					side, _, channels := w.teacher.FeatureMap()
-					p.Teacher = append(p.Teacher, halved(teacher.Output(nn.FeatureMap), side, channels)...)
+					p.Teacher = append(p.Teacher, halved(teacher.Output(graph.FeatureMap), side, channels)...)
 				default:
 					p.Teacher = append(p.Teacher, wide(logits)...)
 				}

@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"pupil/worker/nn"
+	"pupil/internal/net/graph"
 )
 
 // Plateau ends a job that learns no more. All workers measure the same state by themselves, and so come to the same end.
@@ -13,7 +13,7 @@ type Plateau struct {
 	Every    int // steps from one to the next
 
 	// Right counts the held-out images that a student classifies correctly. For other tasks it is any score that rises as the student improves.
-	Right func(ctx context.Context, step int, student *nn.State) (int, error)
+	Right func(ctx context.Context, step int, student *graph.State) (int, error)
 }
 
 // Learning is what a Plateau has measured.

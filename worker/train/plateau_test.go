@@ -6,7 +6,7 @@ import (
 	"context"
 	"testing"
 
-	"pupil/worker/nn"
+	"pupil/internal/net/graph"
 	"pupil/worker/train"
 )
 
@@ -14,7 +14,7 @@ import (
 func TestPlateau(t *testing.T) {
 	w := newWorld(t, 10)
 	found := map[int]int{2: 3, 4: 5, 6: 5, 8: 4, 10: 9}
-	w.plateau = train.Plateau{Patience: 2, Every: 2, Right: func(_ context.Context, step int, _ *nn.State) (int, error) { return found[step], nil }}
+	w.plateau = train.Plateau{Patience: 2, Every: 2, Right: func(_ context.Context, step int, _ *graph.State) (int, error) { return found[step], nil }}
 	alone, _ := w.cluster(t, [][]int{{0, 1, 2}}, 1, 0, nil)
 	if alone[0].Step != 8 {
 		t.Errorf("the job ended after step %d, not 8", alone[0].Step)

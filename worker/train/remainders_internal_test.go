@@ -7,12 +7,13 @@ import (
 
 	"pupil/allreduce"
 	"pupil/internal/kernel"
+	"pupil/internal/net/arch"
 	"pupil/worker/nn"
 )
 
 // TestWideStatistics: small variances survive the sum beside a large one, for any number of lanes. The first two are from a trained YOLOX-Nano.
 func TestWideStatistics(t *testing.T) {
-	n, err := nn.New(nn.Config{Architecture: "resnet10_cifar", Width: 0.125, Outputs: 5, Size: 16, Channels: 1})
+	n, err := nn.New(arch.Config{Architecture: "resnet10_cifar", Width: 0.125, Outputs: 5, Size: 16, Channels: 1})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -26,7 +26,7 @@ func (t *Trainer) calibrate() (err error) {
 	if end, _ := t.refit(); t.state.Step < end-int(math.Ceil(r.Share*float64(end))) {
 		return nil
 	}
-	if model.Ranges, err = r.Student.Calibrate((*graph.State)(model), r.Images); err != nil {
+	if model.Ranges, err = r.Student.Calibrate(model, r.Images); err != nil {
 		return fmt.Errorf("measure the ranges of the activations: %w", err)
 	}
 	return nil
@@ -43,7 +43,7 @@ type computed struct {
 
 // follow prepares the network for a state's next step. The state may also have gone back to a checkpoint from before the rounding. No lane may be running.
 func (c *computed) follow(s *State, config *Config) (err error) {
-	student, model := config.Student.Graph(), (*graph.State)(s.Model)
+	student, model := config.Student.Graph(), s.Model
 	if config.Rounding == nil || model.Ranges == nil {
 		*c = computed{graph: student, weights: model}
 		return nil

@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"pupil/internal/net/graph"
+	"pupil/internal/net/infer"
 	"pupil/internal/task"
 	"pupil/internal/task/scene"
 	"pupil/loss"
@@ -39,7 +40,7 @@ func (a *averaged) of(s *State) (_ *nn.Frozen, err error) {
 	defer a.mu.Unlock()
 	if a.frozen == nil || a.step != s.Step {
 		a.step = s.Step
-		a.frozen, err = s.Network.Freeze(s.Student(), nn.FreezeConfig{})
+		a.frozen, err = s.Network.Freeze(s.Student(), infer.FreezeConfig{})
 	}
 	return a.frozen, err
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"pupil/internal/learn/lowrank"
+	"pupil/internal/net/graph"
 	"pupil/loss"
 	"pupil/storage/safetensors"
 	"pupil/worker/nn"
@@ -16,7 +17,7 @@ import (
 type State struct {
 	Step       int // committed steps
 	Network    *nn.Network
-	Model      *nn.State
+	Model      *graph.State
 	Loss       *loss.State
 	Optimizer  optim.Optimizer
 	Average    *optim.Average // of Model over the steps; nil: none
@@ -24,7 +25,7 @@ type State struct {
 	Feedback   *Feedback      // of the lanes; nil: the sums have 32 bits
 	Collapsing Collapsing
 	Learning   Learning
-	Measured   *nn.State // the student before the refit; nil until then
+	Measured   *graph.State // the student before the refit; nil until then
 
 	cooling    cooling
 	compressor *lowrank.Compressor // nil: whole gradients are summed; see Compress
@@ -52,11 +53,11 @@ type meta struct {
 }
 
 // Student is what the job makes: the average of the model if there is one, else the model.
-func (s *State) Student() *nn.State {
+func (s *State) Student() *graph.State {
 	if s.Average == nil {
 		return s.Model
 	}
-	return &nn.State{Params: s.Average.Params(), Buffers: s.Average.Statistics(), Batches: s.Model.Batches, Ranges: s.Model.Ranges}
+	return &graph.State{Params: s.Average.Params(), Buffers: s.Average.Statistics(), Batches: s.Model.Batches, Ranges: s.Model.Ranges}
 }
 
 // moments are the optimiser's and the average's.

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"pupil/internal/kernel"
+	"pupil/internal/net/graph"
 	"pupil/worker/feed"
 	"pupil/worker/nn"
 )
@@ -24,10 +25,10 @@ func newTeacher(c Config, config nn.InferenceConfig) (t *teacher, err error) {
 	n := c.Teacher.Network()
 	in := n.Config()
 	t = &teacher{frozen: c.Teacher, config: config, view: in.Size * in.Size * in.Channels}
-	if slices.ContainsFunc(c.Heads, func(h Head) bool { return h.Teacher == nn.FeatureMap }) {
+	if slices.ContainsFunc(c.Heads, func(h Head) bool { return h.Teacher == graph.FeatureMap }) {
 		side, _, channels := n.FeatureMap()
 		grid := c.Student.Grid()
-		t.config.Also = []nn.Output{nn.FeatureMap}
+		t.config.Also = []graph.Output{graph.FeatureMap}
 		t.pool, t.cells = &kernel.AdaptivePool{In: side, Out: grid, C: channels}, make([]float32, config.Batch*grid*grid*channels)
 	}
 	if t.all, err = c.Teacher.NewInference(t.config); err != nil {
@@ -72,7 +73,7 @@ func (t *teacher) run(i *nn.Inference, views []float32) (o feed.Outputs, err err
 	}
 	images := len(views) / t.view
 	o.Pooled = t.cells[:len(t.cells)/t.config.Batch*images]
-	t.pool.Forward(images, i.Output(nn.FeatureMap), o.Pooled)
+	t.pool.Forward(images, i.Output(graph.FeatureMap), o.Pooled)
 	return o, nil
 }
 

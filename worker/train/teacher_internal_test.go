@@ -5,6 +5,9 @@ import (
 	"testing"
 
 	"pupil/internal/base/random"
+	"pupil/internal/net/arch"
+	"pupil/internal/net/graph"
+	"pupil/internal/net/infer"
 	"pupil/worker/nn"
 )
 
@@ -12,13 +15,13 @@ const teacherSize = 40
 
 func frozenTeacher(t *testing.T) *nn.Frozen {
 	t.Helper()
-	n, err := nn.New(nn.Config{Architecture: "resnet10_cifar", Width: 0.125, Outputs: 3, Size: teacherSize, Channels: 1})
+	n, err := nn.New(arch.Config{Architecture: "resnet10_cifar", Width: 0.125, Outputs: 3, Size: teacherSize, Channels: 1})
 	if err != nil {
 		t.Fatal(err)
 	}
 	state := n.NewState()
 	n.Init(state, 1)
-	frozen, err := n.Freeze(state, nn.FreezeConfig{})
+	frozen, err := n.Freeze(state, infer.FreezeConfig{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -53,7 +56,7 @@ func TestTeacherOfFewImages(t *testing.T) {
 	for i := range views {
 		views[i] = float32(s.Normal())
 	}
-	for _, h := range []Head{{nn.Pooled, nn.Projection}, {nn.FeatureMap, nn.ProjectedMap}} {
+	for _, h := range []Head{{graph.Pooled, graph.Projection}, {graph.FeatureMap, graph.ProjectedMap}} {
 		teacher, err := newTeacher(Config{Student: n, Teacher: frozen, Heads: []Head{h}}, nn.InferenceConfig{Batch: batch})
 		if err != nil {
 			t.Fatal(err)

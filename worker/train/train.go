@@ -191,11 +191,11 @@ type Part struct {
 
 // Head names the outputs that a head of the loss compares. Heads have different student's outputs.
 // The teacher's FeatureMap goes with the student's ProjectedMap, to whose grid it is pooled; no other head can then have its Pooled features.
-type Head struct{ Teacher, Student nn.Output }
+type Head struct{ Teacher, Student graph.Output }
 
 // Positions is the head's loss.Head.Positions.
 func (h Head) Positions(student *nn.Network) int {
-	side := nettrain.Side(student.Graph(), graph.Output(h.Student))
+	side := nettrain.Side(student.Graph(), h.Student)
 	return side * side
 }
 

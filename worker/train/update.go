@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
+	"pupil/internal/net/graph"
 	"pupil/loss"
-	"pupil/worker/nn"
 	"pupil/worker/optim"
 )
 
@@ -72,7 +72,7 @@ func (t *Trainer) checkUpdated(threads optim.Threads) error {
 	for _, x := range []struct {
 		what    string
 		values  []float32
-		tensors []nn.Tensor
+		tensors []*graph.Param
 	}{{"weight", m.Params, t.config.Student.Params()}, {"running statistic", m.Buffers, t.config.Student.Buffers()}} {
 		if norm := threads.Norm(x.values); norm-norm == 0 {
 			continue

@@ -14,6 +14,7 @@ import (
 	"pupil/internal/data/exemplar"
 	"pupil/internal/data/partition"
 	"pupil/internal/data/refit"
+	"pupil/internal/data/source"
 	"pupil/internal/learn/cascade"
 	"pupil/internal/learn/learned"
 	"pupil/storage"
@@ -99,8 +100,8 @@ func openRun(ctx context.Context, run, jobFolder string) (*Parent, error) {
 	p.relocate(ctx, filepath.Join(run, ".."))
 	p.relocate(ctx, jobFolder)
 	if p.Gone = p.openImages(ctx); p.Gone != nil { // a run need not have exemplars
-		p.Train, _ = openDataset(ctx, filepath.Join(run, exemplar.Folder, dataset.SplitTrain))
-		p.Test, _ = openDataset(ctx, filepath.Join(run, exemplar.Folder, dataset.SplitTest))
+		p.Train, _ = openDataset(ctx, filepath.Join(run, exemplar.Folder, source.SplitTrain))
+		p.Test, _ = openDataset(ctx, filepath.Join(run, exemplar.Folder, source.SplitTest))
 	}
 	return p, ctx.Err()
 }

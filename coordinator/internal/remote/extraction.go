@@ -23,6 +23,7 @@ import (
 	"pupil/internal/base/plural"
 	"pupil/internal/base/usage"
 	"pupil/internal/data/classname"
+	"pupil/internal/data/source"
 	"pupil/internal/learn/feature"
 	"pupil/internal/workercmd"
 	"pupil/storage"
@@ -58,12 +59,12 @@ func (x *Extraction) Run(ctx context.Context, images string) (*api.Run, storage.
 	if info, _ := x.Client.API.Files().Storage(ctx); InBucket(images) && info != nil && !info.Older {
 		return x.packFirst(ctx, images)
 	}
-	s, err := dataset.OpenSourceWith(ctx, images, dataset.SourceOptions{Labels: dataset.LabelsNone})
+	s, err := dataset.OpenSourceWith(ctx, images, dataset.SourceOptions{Labels: source.None})
 	if err != nil {
 		return nil, nil, usage.Mark(err)
 	}
 	defer s.Close()
-	for _, note := range append(dataset.Unread(s.Others), s.Notes...) {
+	for _, note := range append(source.Unread(s.Others), s.Notes...) {
 		x.Client.Notice("note: " + note)
 	}
 	s.Smaller(check.Side) // as init does, so that its jobs find these features
@@ -73,7 +74,7 @@ func (x *Extraction) Run(ctx context.Context, images string) (*api.Run, storage.
 
 // packFirst has the workers pack the images of a bucket, and then extract from them.
 func (x *Extraction) packFirst(ctx context.Context, images string) (*api.Run, storage.Bucket, error) {
-	c := newjob.Config{Pictures: images, Labels: dataset.LabelsNone, Classes: x.Classes, HoldOut: -1}
+	c := newjob.Config{Pictures: images, Labels: source.None, Classes: x.Classes, HoldOut: -1}
 	p, err := x.Client.Pack(ctx, RunName("pack"), c)
 	if err != nil {
 		return nil, nil, err

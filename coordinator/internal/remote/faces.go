@@ -13,6 +13,7 @@ import (
 
 	"pupil/coordinator/job"
 	"pupil/coordinator/newjob"
+	"pupil/internal/data/source"
 	"pupil/internal/learn/facecrop"
 	"pupil/storage"
 	"pupil/storage/dataset"
@@ -94,7 +95,7 @@ func (c Client) findFaces(ctx context.Context, round newjob.FaceRound) (images i
 		return 0, err
 	}
 	photos, _ := location.Join(folder, photosFile) // the folder is a URL
-	spec, err := packingJob(&job.Pack{Images: photos, Labels: dataset.LabelsNone, HoldOut: -1, Faces: folder}, info.URL)
+	spec, err := packingJob(&job.Pack{Images: photos, Labels: source.None, HoldOut: -1, Faces: folder}, info.URL)
 	if err != nil {
 		return 0, err
 	}

@@ -14,7 +14,6 @@ import (
 	"pupil/internal/base/usage"
 	"pupil/internal/featurecache"
 	"pupil/internal/learn/lowrank"
-	"pupil/internal/net/graph"
 	"pupil/internal/net/train"
 	"pupil/worker/inspect"
 	"pupil/worker/nn"
@@ -59,7 +58,7 @@ func (j Job) Spared() (int64, error) {
 	s := j.Spec
 	lane := train.Config{Batch: s.Batch / s.Lanes}
 	for _, h := range j.Heads {
-		lane.Outputs = append(lane.Outputs, graph.Output(h.Student))
+		lane.Outputs = append(lane.Outputs, h.Student)
 	}
 	whole, err := train.Bytes(j.Trained.Graph(), lane)
 	if err != nil || s.Student.Integer > 0 { // whose last steps need more

@@ -12,9 +12,9 @@ import (
 	"pupil/internal/app/inference"
 	"pupil/internal/base/usage"
 	"pupil/internal/net/arch"
+	"pupil/internal/net/graph"
 	"pupil/internal/task/tasks"
 	"pupil/worker/export"
-	"pupil/worker/nn"
 	"pupil/worker/student"
 )
 
@@ -30,7 +30,7 @@ func (e *Exporter) shapeInput(m *student.Model, c *export.Config) error {
 		return nil
 	}
 	switch {
-	case arch.Config(m.Config.Config).DecodesBoxes():
+	case m.Config.Config.DecodesBoxes():
 		return usage.Errorf("a detector from an ONNX file cannot be exported again; use that file, or train a student from it: coordinator train IMAGES OUT --teacher MODEL")
 	case e.Head != "" && e.Head != inference.OwnHead || e.Novelty != "":
 		return usage.Errorf("--head and --novelty do not apply: %w", m.CheckFeatures())
@@ -46,11 +46,11 @@ func (e *Exporter) shapeInput(m *student.Model, c *export.Config) error {
 		e.padTo(square(c.Model), c)
 	}
 	if width, height := c.Input(); e.ending == safetensors && !c.AnyShape { // which takes any shape, and is only measured at one
-		c.Width, c.Height = min(width, nn.MaxSize), min(height, nn.MaxSize)
+		c.Width, c.Height = min(width, arch.MaxSize), min(height, arch.MaxSize)
 	}
 	if e.input = image.Pt(c.Input()); exceeds(e.input) {
 		return usage.Errorf("this student sees images of %d x %d pixels, but a file takes at most %d on a side; choose its input with --shape",
-			e.input.X, e.input.Y, nn.MaxSize)
+			e.input.X, e.input.Y, arch.MaxSize)
 	}
 	if e.yolo() {
 		e.noteTiles(e.input, ownShape(c.Model))
@@ -75,14 +75,14 @@ func (e *Exporter) fixShape(c *export.Config) error {
 		return usage.Errorf("--shape is %q; give WIDTHxHEIGHT with sides from %d up to %d, such as 640x480", e.Shape, arch.Multiple, most)
 	}
 	if e.yolo() {
-		if frame.X%arch.Multiple != 0 || frame.Y%arch.Multiple != 0 || max(frame.X, frame.Y) > nn.MaxSize {
-			return usage.Errorf("--shape is %q; with --for %s, its sides must be multiples of %d up to %d", e.Shape, e.Target, arch.Multiple, nn.MaxSize)
+		if frame.X%arch.Multiple != 0 || frame.Y%arch.Multiple != 0 || max(frame.X, frame.Y) > arch.MaxSize {
+			return usage.Errorf("--shape is %q; with --for %s, its sides must be multiples of %d up to %d", e.Shape, e.Target, arch.Multiple, arch.MaxSize)
 		}
 		e.padTo(frame, c)
 		return nil
 	}
 	own := image.Pt(arch.Frame(cmp.Or(c.Model.Resize, c.Model.Size), float64(frame.X)/float64(frame.Y)))
-	c.Width, c.Height = min(own.X, nn.MaxSize), min(own.Y, nn.MaxSize)
+	c.Width, c.Height = min(own.X, arch.MaxSize), min(own.Y, arch.MaxSize)
 	if e.ending != safetensors {
 		e.noteTiles(image.Pt(c.Width, c.Height), own)
 	}
@@ -90,8 +90,8 @@ func (e *Exporter) fixShape(c *export.Config) error {
 	case frame == image.Pt(c.Width, c.Height), e.page(), e.ending == safetensors: // a page resizes any image, and weights have no input
 	case !e.integer():
 		c.Frame = frame
-	case frame.X%arch.Multiple != 0 || frame.Y%arch.Multiple != 0 || max(frame.X, frame.Y) > nn.MaxSize:
-		return usage.Errorf("an integer network takes multiples of %d up to %d; give --shape %dx%d, and scale your images to that", arch.Multiple, nn.MaxSize, c.Width, c.Height)
+	case frame.X%arch.Multiple != 0 || frame.Y%arch.Multiple != 0 || max(frame.X, frame.Y) > arch.MaxSize:
+		return usage.Errorf("an integer network takes multiples of %d up to %d; give --shape %dx%d, and scale your images to that", arch.Multiple, arch.MaxSize, c.Width, c.Height)
 	default:
 		e.console.Note(fmt.Sprintf("an integer file does not scale its input, so objects will be %.1f times as large as the student has learned them, which costs accuracy; "+
 			"give --shape %dx%d instead, and scale your images to that", float64(min(frame.X, frame.Y))/float64(min(own.X, own.Y)), c.Width, c.Height))
@@ -128,7 +128,7 @@ func (e *Exporter) addClassifier(ctx context.Context, m *student.Model, c *expor
 	}
 	p, err := e.console.OpenPredictor(ctx, m, choice)
 	c.Model, c.Student = m.Config, m.Digest // a head can change the preparation
-	switch outputs := m.Network.Width(nn.Logits); {
+	switch outputs := m.Network.Width(graph.Logits); {
 	case errors.Is(err, student.ErrNoClassifier) && (e.TeacherShare != nil || e.Prior != ""):
 		return choice.Adjust(nil)
 	case errors.Is(err, student.ErrNoClassifier) && outputs > 0 && e.ending != safetensors: // which has all tensors in any case

@@ -29,7 +29,7 @@ func ownShape(c nn.ModelConfig) image.Point {
 }
 
 // exceeds reports whether no file can take a shape.
-func exceeds(shape image.Point) bool { return max(shape.X, shape.Y) > nn.MaxSize }
+func exceeds(shape image.Point) bool { return max(shape.X, shape.Y) > arch.MaxSize }
 
 // scaleIn returns how large the objects of a usual image are in some input, relative to the size that a student has learned.
 func scaleIn(input image.Point, c nn.ModelConfig) float64 {
@@ -44,7 +44,7 @@ func (e *Exporter) noteTiles(input, own image.Point) {
 	if scale := min(across, down); exceeds(own) && scale < shrunk {
 		e.console.Note(fmt.Sprintf("the student sees images at %d x %d pixels, but a file computes at most %d on a side, so objects in whole images will be %.1f times "+
 			"as large as it has learned them, which costs accuracy; give the file tiles of %.0f%% of an image's width and %.0f%% of its height, or use worker predict or serve",
-			own.X, own.Y, nn.MaxSize, scale, 100*across, 100*down))
+			own.X, own.Y, arch.MaxSize, scale, 100*across, 100*down))
 	}
 }
 
@@ -52,13 +52,13 @@ func (e *Exporter) noteTiles(input, own image.Point) {
 func square(c nn.ModelConfig) image.Point {
 	wanted := c.Letterbox * float64(cmp.Or(c.Resize, c.Size))
 	nearest := func(pixels float64) image.Point {
-		side := min(max(1, int(math.Round(pixels/arch.Multiple)))*arch.Multiple, nn.MaxSize)
+		side := min(max(1, int(math.Round(pixels/arch.Multiple)))*arch.Multiple, arch.MaxSize)
 		return image.Pt(side, side)
 	}
 	if scaleIn(image.Pt(int(wanted), int(wanted)), c) < halved {
 		return nearest(wanted)
 	}
-	if half := nearest(wanted / 2); 2*half.X > nn.MaxSize {
+	if half := nearest(wanted / 2); 2*half.X > arch.MaxSize {
 		return half
 	}
 	return nearest(wanted / 2).Mul(2)

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"pupil/internal/app/inference"
+	"pupil/internal/net/arch"
 	"pupil/worker/nn"
 )
 
@@ -19,7 +20,7 @@ func TestFilesForLargeImagesAskForTiles(t *testing.T) {
 		e := Exporter{console: inference.Console{Err: &said}}
 		var c nn.ModelConfig
 		c.Resize, c.Aspect = resize, 16.0/9
-		if e.noteTiles(image.Pt(nn.MaxSize, nn.MaxSize), ownShape(c)); !strings.Contains(said.String(), want) || want == "" && said.Len() > 0 {
+		if e.noteTiles(image.Pt(arch.MaxSize, arch.MaxSize), ownShape(c)); !strings.Contains(said.String(), want) || want == "" && said.Len() > 0 {
 			t.Errorf("a student of %d rows: %q", resize, said.String())
 		}
 	}

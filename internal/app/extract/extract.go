@@ -18,8 +18,8 @@ import (
 	"pupil/internal/featurecache"
 	"pupil/internal/kernel/transformer"
 	"pupil/internal/learn/feature"
+	"pupil/internal/net/graph"
 	"pupil/storage/weights"
-	"pupil/worker/nn"
 	"pupil/worker/student"
 	"pupil/worker/student/images"
 )
@@ -86,9 +86,9 @@ func (x *Extractor) Width() int {
 		rows, columns, channels := x.Network.FeatureMap()
 		return rows * columns * channels
 	case x.spec.Projected:
-		return x.Network.Width(nn.Projection)
+		return x.Network.Width(graph.Projection)
 	case x.spec.Logits:
-		return x.Network.Width(nn.Logits)
+		return x.Network.Width(graph.Logits)
 	}
 	return x.Network.Features()
 }

@@ -11,6 +11,8 @@ import (
 	"pupil/internal/base/plain"
 	"pupil/internal/base/plural"
 	"pupil/internal/base/usage"
+	"pupil/internal/data/labelfile"
+	"pupil/internal/data/source"
 	"pupil/internal/data/target"
 	"pupil/internal/task"
 	"pupil/internal/task/tasks"
@@ -23,7 +25,7 @@ type Labels struct {
 	From    string // a file, or folders, subfolders, names or none; "": they are found
 	Task    string // "": it is detected
 	Assume  string // words of package assume
-	Columns struct{ Image, Label, Encoding string }
+	Columns labelfile.Columns
 }
 
 // OpenFor finds every image, and reads the labels for a task where there are any. Those that stand for a model's classes get their names.
@@ -42,7 +44,7 @@ func EveryImage(guessNames bool) images.Options {
 func (c Console) OpenImages(ctx context.Context, args []string, l Labels, o images.Options) (*images.Set, error) {
 	set, printed, err := c.OpenLabelled(ctx, args, l, o)
 	if err == nil && !printed && target.KindOf(set.Task).ByClass {
-		c.Note(dataset.Lookalikes(set.Classes)...)
+		c.Note(source.Lookalikes(set.Classes)...)
 	}
 	return set, err
 }
@@ -109,7 +111,7 @@ func (c Console) PrintClasses(ctx context.Context, set *images.Set) error {
 		return err
 	}
 	fmt.Fprintln(c.Err, census)
-	c.Note(dataset.Lookalikes(set.Classes)...)
+	c.Note(source.Lookalikes(set.Classes)...)
 	return nil
 }
 

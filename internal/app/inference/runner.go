@@ -9,10 +9,10 @@ import (
 	"pupil/internal/base/plain"
 	"pupil/internal/base/plural"
 	"pupil/internal/base/usage"
+	"pupil/internal/data/source"
 	"pupil/internal/featurecache"
 	"pupil/internal/learn/face"
 	"pupil/internal/task"
-	"pupil/storage/dataset"
 	"pupil/worker/student"
 	"pupil/worker/student/images"
 )
@@ -107,7 +107,7 @@ func (r *Runner) watch(m *student.Model, set *images.Set, c student.StreamConfig
 		meter.Notice(plain.Text(fmt.Sprintf("note: only the largest face counts in %s with several: %s", plural.Count(len(crowded), "photograph"), task.Some(crowded, 3))))
 	}
 	r.CountCached(hits, meter.Notice)
-	for _, line := range dataset.Unread(set.Others) {
+	for _, line := range source.Unread(set.Others) {
 		meter.Notice(line)
 	}
 	if errors.Is(err, student.ErrBroken) {

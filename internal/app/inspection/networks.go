@@ -16,6 +16,7 @@ import (
 	"pupil/internal/base/usage"
 	"pupil/internal/models/hubref"
 	"pupil/internal/net/arch"
+	"pupil/internal/net/graph"
 	"pupil/storage/pretrained"
 	"pupil/storage/weights"
 	"pupil/worker/inspect"
@@ -27,12 +28,12 @@ import (
 
 // Options say how networks are described.
 type Options struct {
-	Network     nn.Config // for an architecture
-	DesignFlags []string  // the flags by which the user has changed Network, which jobs and models refuse
-	Batch       int       // 0: the job's, or 16
-	Optimizer   string    // "": the job's, or AdamW
-	Overrides   []string  // of a job's keys
-	Int8        bool      // measure how quantising changes the features of a job's teacher
+	Network     arch.Config // for an architecture
+	DesignFlags []string    // the flags by which the user has changed Network, which jobs and models refuse
+	Batch       int         // 0: the job's, or 16
+	Optimizer   string      // "": the job's, or AdamW
+	Overrides   []string    // of a job's keys
+	Int8        bool        // measure how quantising changes the features of a job's teacher
 }
 
 // Networks describes the networks of a job file, an architecture, or a model's folder or file.
@@ -67,8 +68,8 @@ func Networks(ctx context.Context, c inference.Console, what string, o Options) 
 // ofNetwork reports a network as a student whose loss sees the logits, or without these the projection or the pooled
 // features.
 func (o *Options) ofNetwork(n *nn.Network) ([]*inspect.Report, error) {
-	c := inspect.Config{Batch: cmp.Or(o.Batch, 16), Outputs: []nn.Output{nn.Pooled}, Optimizer: cmp.Or(o.Optimizer, optim.AdamW)}
-	for _, out := range []nn.Output{nn.Projection, nn.Logits} {
+	c := inspect.Config{Batch: cmp.Or(o.Batch, 16), Outputs: []graph.Output{graph.Pooled}, Optimizer: cmp.Or(o.Optimizer, optim.AdamW)}
+	for _, out := range []graph.Output{graph.Projection, graph.Logits} {
 		if n.Width(out) > 0 {
 			c.Outputs[0] = out
 		}

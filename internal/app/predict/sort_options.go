@@ -11,10 +11,10 @@ import (
 	"pupil/internal/app/inference"
 	"pupil/internal/base/plural"
 	"pupil/internal/base/usage"
+	"pupil/internal/data/source"
 	"pupil/internal/data/video"
 	"pupil/internal/learn/confidence"
 	"pupil/internal/task"
-	"pupil/storage/dataset"
 	"pupil/storage/location"
 )
 
@@ -49,7 +49,7 @@ func (s *Sorting) validate(inputs []string) error {
 		return usage.Errorf("--min-confidence is %v; it must be 0 to 1", *s.MinConfidence)
 	}
 	for _, input := range inputs {
-		if s.touchesFiles() && (input == "-" || strings.Contains(input, "://") || dataset.IsTar(input) && !inference.IsFolder(input)) {
+		if s.touchesFiles() && (input == "-" || strings.Contains(input, "://") || source.IsTar(input) && !inference.IsFolder(input)) {
 			return notAFile(input)
 		}
 	}

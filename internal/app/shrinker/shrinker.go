@@ -83,7 +83,7 @@ func (n *Network) measure(ctx context.Context, d *dataset.Dataset, c shrink.Conf
 }
 
 func (n *Network) bound() *graph.Graph {
-	g := n.folded.Network.Graph().Bind((*graph.State)(n.folded.State))
+	g := n.folded.Network.Graph().Bind(n.folded.State)
 	for i, o := range g.Ops {
 		g.Ops[i].Name = cmp.Or(n.names[o.Out], o.Name)
 	}

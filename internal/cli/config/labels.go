@@ -10,6 +10,7 @@ import (
 	"pupil/internal/base/plural"
 	"pupil/internal/charset"
 	"pupil/internal/data/assume"
+	"pupil/internal/data/labelfile"
 	"pupil/internal/data/target"
 	"pupil/internal/task/tasks"
 )
@@ -76,8 +77,8 @@ func (t *taskName) Set(name string) error {
 	return nil
 }
 
-// Columns checks the flags, and returns what can be assigned to a labels.Columns.
-func (l *Labels) Columns() (c struct{ Image, Label, Encoding string }, err error) {
+// Columns checks the flags, and returns the columns that they name.
+func (l *Labels) Columns() (c labelfile.Columns, err error) {
 	if n := len(l.columns); n == 2 || n > 2 && (l.Task == "" || target.KindOf(l.Task).MultiLabel) {
 		c.Image, c.Label = l.columns[0], strings.Join(l.columns[1:], ",")
 	} else if n != 0 {

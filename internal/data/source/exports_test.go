@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"pupil/augment"
+	"pupil/internal/data/labelfile"
 	"pupil/internal/data/source"
-	"pupil/storage/labels"
 )
 
 // TestExports reads what the labelling tools themselves wrote; see testdata/exports.py.
@@ -58,7 +58,7 @@ func TestExports(t *testing.T) {
 		for _, export := range expand(tt.exports) {
 			place, o := filepath.Join(root, export), source.Options{}
 			if tt.field != "" {
-				o.Columns = labels.Columns{Image: "image", Label: tt.field}
+				o.Columns = labelfile.Columns{Image: "image", Label: tt.field}
 			}
 			if got, said := understood(t, place, o); got != tt.want || !strings.Contains(said, tt.says) {
 				t.Errorf("%s %s: %s, and says %s; want %s and %q", export, tt.field, got, said, tt.want, tt.says)

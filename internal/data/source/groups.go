@@ -16,7 +16,6 @@ import (
 	"pupil/internal/base/bounded"
 	"pupil/internal/base/subset"
 	"pupil/internal/data/labelfile"
-	"pupil/storage/labels"
 	"pupil/storage/location"
 )
 
@@ -70,7 +69,7 @@ func (t Tables) files(ctx context.Context, named string) (files []file) {
 
 // Groups returns the group of each image, given by its path below the place. The rule is a column of a table, or else a regular expression on the path
 // whose first parentheses match the group. named is the value of --labels.
-func (t Tables) Groups(ctx context.Context, paths []string, rule, named string, c labels.Columns) ([]string, error) {
+func (t Tables) Groups(ctx context.Context, paths []string, rule, named string, c labelfile.Columns) ([]string, error) {
 	groups, index := make([]string, len(paths)), labelfile.NewIndexBelow(t.root, paths)
 	var from string
 	var refused error
@@ -108,14 +107,14 @@ func (t Tables) Groups(ctx context.Context, paths []string, rule, named string, 
 }
 
 // groups is labelfile.ReadGroups.
-func (f file) groups(ctx context.Context, index *labelfile.Index, c labels.Columns, wanted string) ([]string, error) {
+func (f file) groups(ctx context.Context, index *labelfile.Index, c labelfile.Columns, wanted string) ([]string, error) {
 	return readTable(ctx, f, c, func(data []byte, c labelfile.Columns) ([]string, error) {
 		return labelfile.ReadGroups(data, index, c, wanted)
 	})
 }
 
 // readTable reads a table with the user's column of images, or else with one that is detected, since the user's may be that of another table.
-func readTable(ctx context.Context, f file, c labels.Columns, read func([]byte, labelfile.Columns) ([]string, error)) ([]string, error) {
+func readTable(ctx context.Context, f file, c labelfile.Columns, read func([]byte, labelfile.Columns) ([]string, error)) ([]string, error) {
 	data, err := f.tree.read(ctx, f.name, groupsLimit)
 	if err != nil {
 		return nil, Reason(err)
@@ -156,7 +155,7 @@ type Likely struct {
 
 // LikelyGroups yields the columns whose headers and cells suggest groups, the likeliest first, and then the words in most paths that do. An error is about a
 // table that is too large to tell.
-func (t Tables) LikelyGroups(ctx context.Context, paths []string, named string, c labels.Columns) iter.Seq2[Likely, error] {
+func (t Tables) LikelyGroups(ctx context.Context, paths []string, named string, c labelfile.Columns) iter.Seq2[Likely, error] {
 	index := sync.OnceValue(func() *labelfile.Index { return labelfile.NewIndexBelow(t.root, paths) })
 	return func(yield func(Likely, error) bool) {
 		for _, f := range t.files(ctx, named) {

@@ -8,9 +8,9 @@ import (
 	"testing"
 
 	"pupil/augment"
+	"pupil/internal/data/labelfile"
 	"pupil/internal/data/source"
 	"pupil/internal/tools/testfile"
-	"pupil/storage/labels"
 )
 
 // TestTablesOfLabels: images that are in one folder have the classes of a table, which is named or lies where data sets have it.
@@ -62,7 +62,7 @@ func TestEncodingsOfTables(t *testing.T) {
 	if _, err := source.Open(t.Context(), root, source.Options{}); err == nil || !strings.Contains(err.Error(), "CSV UTF-8") {
 		t.Errorf("a table in an unknown encoding: %v", err)
 	}
-	s, err := source.Open(t.Context(), root, source.Options{Columns: labels.Columns{Encoding: "windows-1255"}})
+	s, err := source.Open(t.Context(), root, source.Options{Columns: labelfile.Columns{Encoding: "windows-1255"}})
 	if err != nil || !slices.Equal(s.Classes, []string{"חתול", "כלב"}) {
 		t.Errorf("its encoding is named: %+v, %v", s, err)
 	}
@@ -81,7 +81,7 @@ func TestNamedTable(t *testing.T) {
 	}
 	table := filepath.Join(root, "table.csv")
 	testfile.Write(t, table, []byte("who;file\n1;x/1.png\n0;y/2.png\n1;z/9.png\n"))
-	o := source.Options{Labels: table, Classes: []string{"anna", "bert"}, Columns: labels.Columns{Label: "who"}}
+	o := source.Options{Labels: table, Classes: []string{"anna", "bert"}, Columns: labelfile.Columns{Label: "who"}}
 	s, err := source.Open(t.Context(), filepath.Join(root, "photos"), o)
 	if err != nil {
 		t.Fatal(err)

@@ -10,9 +10,9 @@ import (
 	"pupil/internal/data/annotation"
 	"pupil/internal/data/assume"
 	"pupil/internal/data/classname"
+	"pupil/internal/data/labelfile"
 	"pupil/internal/data/target"
 	"pupil/storage"
-	"pupil/storage/labels"
 )
 
 // Source is a list of images with their classes. Open makes one.
@@ -108,7 +108,7 @@ func Reason(err error) error {
 
 // Limits for files other than images that are read whole.
 var (
-	tableLimit       = bounded.Limit{Bytes: labels.MaxBytes, Kind: "a table of labels", Advice: "keep only the image and class columns"}
+	tableLimit       = bounded.Limit{Bytes: labelfile.MaxBytes, Kind: "a table of labels", Advice: "keep only the image and class columns"}
 	groupsLimit      = bounded.Limit{Bytes: 512 << 20, Kind: "a table of groups", Advice: "keep only the image and group columns"}
 	annotationsLimit = bounded.Limit{Bytes: 1 << 30, Kind: "a file of masks or boxes", Advice: "export fewer images at a time"}
 	namesLimit       = bounded.Limit{Bytes: 4 << 20, Kind: "a list of names", Advice: "remove it, and name the classes with --classes"}
@@ -125,16 +125,16 @@ const (
 
 // Options supply what cannot be detected from the data.
 type Options struct {
-	Labels  string         // path or URL of a file of labels, or one of the constants above; "" finds the classes
-	Columns labels.Columns // of the table
-	Classes []string       // names by label; nil for those of the source
-	Loose   bool           // images outside the folders of classes, or that a table leaves out, have no label; else they are an error
-	Shown   bool           // use the size limit for inference instead of that for packing
-	Scored  bool           // labels that were given beside a guess in the studio count as predicted
-	All     bool           // OpenParts returns one part with every image, even those that the layout has no use for
-	Task    string         // "": classes. One that package target does not know needs Labels to be None
-	Assume  string         // words of package assume
-	Named   bool           // a teacher can find objects by their names, so a train split needs no annotations
+	Labels  string            // path or URL of a file of labels, or one of the constants above; "" finds the classes
+	Columns labelfile.Columns // of the table
+	Classes []string          // names by label; nil for those of the source
+	Loose   bool              // images outside the folders of classes, or that a table leaves out, have no label; else they are an error
+	Shown   bool              // use the size limit for inference instead of that for packing
+	Scored  bool              // labels that were given beside a guess in the studio count as predicted
+	All     bool              // OpenParts returns one part with every image, even those that the layout has no use for
+	Task    string            // "": classes. One that package target does not know needs Labels to be None
+	Assume  string            // words of package assume
+	Named   bool              // a teacher can find objects by their names, so a train split needs no annotations
 
 	Detections string // path or URL of a detector's results, which are no annotations even if they lie among the images
 

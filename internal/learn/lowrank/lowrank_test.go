@@ -8,6 +8,7 @@ import (
 	"pupil/internal/base/random"
 	"pupil/internal/kernel"
 	"pupil/internal/learn/lowrank"
+	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
 	"pupil/worker/nn"
 )
@@ -100,7 +101,7 @@ func TestFollowsTheGradient(t *testing.T) {
 
 func defaultStudent(t testing.TB) *graph.Graph {
 	t.Helper()
-	n, err := nn.New(nn.Config{Architecture: "mobilenet_v3_large", Width: 1, Outputs: 81, Projection: 768, Size: 128, Channels: 3})
+	n, err := nn.New(arch.Config{Architecture: "mobilenet_v3_large", Width: 1, Outputs: 81, Projection: 768, Size: 128, Channels: 3})
 	if err != nil {
 		t.Fatal(err)
 	}

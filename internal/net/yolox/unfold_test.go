@@ -26,7 +26,7 @@ func TestUnfold(t *testing.T) {
 	must(err)
 	c, tensors, err := yolox.Import(f, false)
 	must(err)
-	n, err := nn.New(nn.Config(c))
+	n, err := nn.New(c)
 	must(err)
 	s, images, r := n.NewState(), make([]float32, batch*side*side*3), random.New(random.PurposeTest)
 	must(n.Import(s, &safetensors.File{Tensors: tensors}))
@@ -34,7 +34,7 @@ func TestUnfold(t *testing.T) {
 		images[i] = float32(r.IntN(256)) / 255
 	}
 	logits := func(c nn.TrainingConfig) (values []float32) {
-		c.Batch, c.Outputs, c.Gradients, c.Statistics = batch, []nn.Output{nn.Logits}, make([]float32, len(s.Params)), make([]float32, len(s.Buffers))
+		c.Batch, c.Outputs, c.Gradients, c.Statistics = batch, []graph.Output{graph.Logits}, make([]float32, len(s.Params)), make([]float32, len(s.Buffers))
 		c.Loss = func(outputs, _ [][]float32) (float64, error) {
 			values = slices.Clone(outputs[0])
 			return 0, nil
@@ -44,9 +44,9 @@ func TestUnfold(t *testing.T) {
 		must(step.Run(images))
 		return values
 	}
-	want, was := logits(nn.TrainingConfig{FreezeNorms: true}), yolox.Folded(n.Graph(), (*graph.State)(s))
-	must(yolox.Unfold(n.Graph(), (*graph.State)(s), slices.Collect(slices.Chunk(images, len(images)/batch))))
-	if is := yolox.Folded(n.Graph(), (*graph.State)(s)); is || !was {
+	want, was := logits(nn.TrainingConfig{FreezeNorms: true}), yolox.Folded(n.Graph(), s)
+	must(yolox.Unfold(n.Graph(), s, slices.Collect(slices.Chunk(images, len(images)/batch))))
+	if is := yolox.Folded(n.Graph(), s); is || !was {
 		t.Errorf("folded before: %v; and after: %v", was, is)
 	}
 	for _, c := range []nn.TrainingConfig{{FreezeNorms: true}, {}, {Freeze: 3}} {

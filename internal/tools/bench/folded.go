@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"pupil/internal/cli/config"
+	"pupil/internal/net/graph"
 	"pupil/storage/weights"
 	"pupil/worker/model"
 	"pupil/worker/nn"
@@ -68,7 +69,7 @@ func (c *foldedContest) measure(ctx context.Context, p *process, name string) er
 	}
 	gradients := make([]float32, len(m.State.Params))
 	lane, err := m.Network.NewTraining(m.State, nn.TrainingConfig{
-		Batch: c.batch, Outputs: []nn.Output{nn.Pooled}, Gradients: gradients,
+		Batch: c.batch, Outputs: []graph.Output{graph.Pooled}, Gradients: gradients,
 		Loss: func(_, gradients [][]float32) (float64, error) {
 			for i := range gradients[0] {
 				gradients[0][i] = float32(i%7) - 2.5

@@ -7,15 +7,15 @@ import (
 	"testing"
 	"time"
 
+	"pupil/internal/net/arch"
 	"pupil/internal/tools/testlimit"
-	"pupil/worker/nn"
 )
 
 // micro is a pair whose step takes about a millisecond.
 var micro = stepCase{
 	name:    "micro",
-	teacher: nn.Config{Architecture: "resnet10_cifar", Width: 0.125, Outputs: 4, Size: 8, Channels: 1},
-	student: nn.Config{Architecture: "mobilenet_v2_cifar", Width: 0.125, Outputs: 4, Size: 8, Channels: 1},
+	teacher: arch.Config{Architecture: "resnet10_cifar", Width: 0.125, Outputs: 4, Size: 8, Channels: 1},
+	student: arch.Config{Architecture: "mobilenet_v2_cifar", Width: 0.125, Outputs: 4, Size: 8, Channels: 1},
 	batch:   4,
 }
 

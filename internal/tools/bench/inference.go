@@ -12,6 +12,8 @@ import (
 	"pupil/augment"
 	"pupil/internal/cli/config"
 	"pupil/internal/data/target"
+	"pupil/internal/net/graph"
+	"pupil/internal/net/infer"
 	"pupil/worker/export"
 	"pupil/worker/nn"
 	"pupil/worker/student"
@@ -120,14 +122,14 @@ func (c *contest) infer(ctx context.Context, m *student.Model, name, pattern str
 	var all []*entrant
 	features := map[string][]float32{}
 	for _, e := range []*entrant{{name: "Pupil"}, {name: "Pupil, int8"}} {
-		inference, err := newInference(m, nn.FreezeConfig{Quantized: e.name != "Pupil"}, size)
+		inference, err := newInference(m, infer.FreezeConfig{Quantized: e.name != "Pupil"}, size)
 		if err != nil {
 			return err
 		}
 		defer inference.Close()
 		pass := func() (err error) {
 			if features[e.name], _, err = inference.Run(images); m.Config.Transformer.Query > 0 {
-				features[e.name] = inference.Output(nn.FeatureMap)
+				features[e.name] = inference.Output(graph.FeatureMap)
 			}
 			return err
 		}
@@ -158,7 +160,7 @@ func (c *contest) infer(ctx context.Context, m *student.Model, name, pattern str
 	return nil
 }
 
-func newInference(m *student.Model, freeze nn.FreezeConfig, size inferenceCase) (*nn.Inference, error) {
+func newInference(m *student.Model, freeze infer.FreezeConfig, size inferenceCase) (*nn.Inference, error) {
 	frozen, err := m.Network.Freeze(m.State, freeze)
 	if err != nil {
 		return nil, err
@@ -167,7 +169,7 @@ func newInference(m *student.Model, freeze nn.FreezeConfig, size inferenceCase) 
 	slots <- struct{}{} // for the caller of Run
 	c := nn.InferenceConfig{Batch: size.batch, Places: slots}
 	if m.Config.Transformer.Query > 0 { // a detector is compared with its heads
-		c.Also = []nn.Output{nn.FeatureMap}
+		c.Also = []graph.Output{graph.FeatureMap}
 	}
 	return frozen.NewInference(c)
 }

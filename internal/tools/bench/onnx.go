@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"pupil/internal/cli/config"
-	"pupil/worker/nn"
+	"pupil/internal/net/infer"
 	"pupil/worker/student"
 )
 
@@ -57,7 +57,7 @@ func (c *contest) imported(ctx context.Context, p *process, name string, size in
 	if err != nil {
 		return err
 	}
-	inference, err := newInference(m, nn.FreezeConfig{}, size)
+	inference, err := newInference(m, infer.FreezeConfig{}, size)
 	if err != nil {
 		return err
 	}

@@ -11,7 +11,6 @@ import (
 	"pupil/internal/net/anchor"
 	"pupil/internal/net/arch"
 	"pupil/loss"
-	"pupil/worker/nn"
 )
 
 const (
@@ -22,7 +21,7 @@ const (
 // stepCase describes a training step.
 type stepCase struct {
 	name             string
-	teacher, student nn.Config
+	teacher, student arch.Config
 	batch            int
 
 	// fineTunes selects init's default recipe: the teacher's answers are known, the loss is kl, and the student's first stages and norms are frozen.
@@ -50,8 +49,8 @@ func (s stepCase) frozen() int {
 	return 0
 }
 
-func network(architecture string, width float64, outputs, size int) nn.Config {
-	return nn.Config{Architecture: architecture, Width: width, Outputs: outputs, Size: size, Channels: 3}
+func network(architecture string, width float64, outputs, size int) arch.Config {
+	return arch.Config{Architecture: architecture, Width: width, Outputs: outputs, Size: size, Channels: 3}
 }
 
 // tuning fine-tunes a student. Its teacher only makes up the answers.

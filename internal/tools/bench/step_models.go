@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 
 	"pupil/internal/base/random"
+	"pupil/internal/net/graph"
 	"pupil/loss"
 	"pupil/worker/nn"
 	"pupil/worker/train"
@@ -26,7 +27,7 @@ type models struct {
 	pair                        stepCase
 	folder                      string
 	teacher, student            *nn.Network
-	teacherState, studentState  *nn.State
+	teacherState, studentState  *graph.State
 	teacherImages, studentInput []float32 // [batch, size, size, 3]
 	loss                        *loss.Loss
 }
@@ -79,7 +80,7 @@ func (m *models) calibrate() error {
 	for _, name := range []string{"teacher", "student"} {
 		n, s, input := m.network(name)
 		t, err := n.NewTraining(s, nn.TrainingConfig{
-			Batch: images, Outputs: []nn.Output{nn.Logits},
+			Batch: images, Outputs: []graph.Output{graph.Logits},
 			Loss:      func(_, gradients [][]float32) (float64, error) { clear(gradients[0]); return 0, nil },
 			Gradients: make([]float32, len(s.Params)), Statistics: s.Buffers,
 		})
@@ -96,7 +97,7 @@ func (m *models) calibrate() error {
 }
 
 // network returns one of the two, with its weights and images.
-func (m *models) network(name string) (n *nn.Network, s *nn.State, images []float32) {
+func (m *models) network(name string) (n *nn.Network, s *graph.State, images []float32) {
 	if name == "teacher" {
 		return m.teacher, m.teacherState, m.teacherImages
 	}

@@ -9,6 +9,7 @@ import (
 	"pupil/allreduce"
 	"pupil/internal/data/target"
 	"pupil/internal/net/graph"
+	"pupil/internal/net/infer"
 	"pupil/internal/task/boxes"
 	"pupil/internal/task/masks"
 	"pupil/internal/task/scene"
@@ -45,7 +46,7 @@ func newOurStep(m *models) (*ourStep, error) {
 	if err != nil {
 		return nil, err
 	}
-	teacher, err := m.teacher.Freeze(m.teacherState, nn.FreezeConfig{})
+	teacher, err := m.teacher.Freeze(m.teacherState, infer.FreezeConfig{})
 	if err != nil {
 		return nil, err
 	}
@@ -63,7 +64,7 @@ func newOurStep(m *models) (*ourStep, error) {
 	config := train.Config{
 		Batch: m.pair.batch, Lanes: stepLanes, Threads: stepLanes, Steps: manySteps,
 		Epoch: func(int) int { return 0 }, Student: m.student, Teacher: teacher,
-		Loss: m.loss, Heads: []train.Head{{Teacher: nn.Logits, Student: nn.Logits}},
+		Loss: m.loss, Heads: []train.Head{{Teacher: graph.Logits, Student: graph.Logits}},
 		Schedule: optim.Schedule{Name: "constant", Peak: rate, Steps: manySteps},
 		Source:   source, Control: c,
 	}
@@ -85,7 +86,7 @@ func newOurStep(m *models) (*ourStep, error) {
 
 // firstState is the state before the first step.
 func firstState(m *models) (*train.State, error) {
-	model := &nn.State{
+	model := &graph.State{
 		Params:  append([]float32(nil), m.studentState.Params...),
 		Buffers: append([]float32(nil), m.studentState.Buffers...),
 	}
@@ -97,7 +98,7 @@ func firstState(m *models) (*train.State, error) {
 	var groups []optim.Group
 	for _, p := range m.student.Params() {
 		learns := !slices.ContainsFunc(frozen, func(o graph.Op) bool { return o.Weight != nil && o.Weight.Offset == p.Offset })
-		groups = append(groups, optim.Group{Offset: p.Offset, Len: p.Len, Decay: p.Kind == nn.Weight && learns})
+		groups = append(groups, optim.Group{Offset: p.Offset, Len: p.Len, Decay: p.Kind == graph.Weight && learns})
 	}
 	if s.Optimizer, err = optim.New(adamw, len(model.Params), groups); err != nil {
 		return nil, err

@@ -41,7 +41,7 @@ func choices(t *testing.T, path string) []string {
 func TestJobKnowsTheBoundsOfWidths(t *testing.T) {
 	for _, width := range []string{"16", "1e-3"} {
 		s := minimal(t, "student.width="+width).Student
-		c := nn.Config{Architecture: s.Architecture, Width: s.Width, Outputs: 10, Size: s.Size, Channels: s.Channels}
+		c := arch.Config{Architecture: s.Architecture, Width: s.Width, Outputs: 10, Size: s.Size, Channels: s.Channels}
 		if err := c.Validate(); err != nil {
 			t.Errorf("width %s: %v", width, err)
 		}

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 
+	"pupil/internal/data/source"
 	"pupil/storage/dataset"
 	"pupil/storage/location"
 )
@@ -31,7 +32,7 @@ func (s *sweep) packFolds(ctx context.Context, images, folder string) (string, e
 	}
 	folder = filepath.Join(folder, fmt.Sprintf("images-%.6x", name.Sum(nil)))
 	place := filepath.Join(folder, "{seed}")
-	if exists(filepath.Join(folder, strconv.Itoa(s.Seeds), dataset.SplitTest)) {
+	if exists(filepath.Join(folder, strconv.Itoa(s.Seeds), source.SplitTest)) {
 		return place, nil
 	}
 	rest, before := all, []dataset.Image(nil) // the folds after the seed's, and those before it
@@ -44,10 +45,10 @@ func (s *sweep) packFolds(ctx context.Context, images, folder string) (string, e
 		train.Images = slices.Concat(rest.Images, before)
 		before = append(before, test.Images...)
 		to := filepath.Join(folder, strconv.Itoa(seed))
-		if err := pack(ctx, &train, s.PerClass, filepath.Join(to, dataset.SplitTrain)); err != nil {
+		if err := pack(ctx, &train, s.PerClass, filepath.Join(to, source.SplitTrain)); err != nil {
 			return "", err
 		}
-		if err := pack(ctx, test, 0, filepath.Join(to, dataset.SplitTest)); err != nil {
+		if err := pack(ctx, test, 0, filepath.Join(to, source.SplitTest)); err != nil {
 			return "", err
 		}
 	}

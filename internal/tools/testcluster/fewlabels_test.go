@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/net/arch"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testhub"
@@ -51,7 +52,7 @@ func TestFewLabels(t *testing.T) {
 func TestDefaultRecipe(t *testing.T) {
 	t.Parallel()
 	folder, hub, start := clothes(t, 10), testhub.New(t), t.TempDir()
-	n, err := nn.New(nn.Config{Architecture: "mobilenet_v2", Width: 0.25, Size: 96, Channels: 3})
+	n, err := nn.New(arch.Config{Architecture: "mobilenet_v2", Width: 0.25, Size: 96, Channels: 3})
 	if err != nil {
 		t.Fatal(err)
 	}

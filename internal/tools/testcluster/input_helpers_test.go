@@ -17,6 +17,7 @@ import (
 	"testing"
 
 	"pupil/internal/base/random"
+	"pupil/internal/net/arch"
 	"pupil/internal/novelty"
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testcluster"
@@ -209,7 +210,7 @@ func labelClothes(t *testing.T, folder string) {
 func untrained(t *testing.T, architecture string, size int) (string, *student.Model) {
 	t.Helper()
 	c := nn.ModelConfig{
-		Config:    nn.Config{Architecture: architecture, Width: 1, Outputs: 10, Size: size, Channels: 3},
+		Config:    arch.Config{Architecture: architecture, Width: 1, Outputs: 10, Size: size, Channels: 3},
 		Normalize: &nn.Normalize{Mean: []float64{0.485, 0.456, 0.406}, Std: []float64{0.229, 0.224, 0.225}},
 		Classes:   strings.Split("a b c d e f g h i j", " "),
 	}

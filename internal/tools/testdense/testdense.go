@@ -8,16 +8,18 @@ import (
 
 	"pupil/internal/data/target"
 	"pupil/internal/net/anchor"
+	"pupil/internal/net/arch"
+	"pupil/internal/net/graph"
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testfile"
 	"pupil/worker/nn"
 )
 
 // Network returns a student for the classes leaf and lesion, whose images have a shorter side of 64 pixels. One for boxes finds some in any image.
-func Network(t testing.TB, task string) (*nn.Network, *nn.State, nn.ModelConfig) {
+func Network(t testing.TB, task string) (*nn.Network, *graph.State, nn.ModelConfig) {
 	t.Helper()
 	c := nn.ModelConfig{
-		Config:    nn.Config{Architecture: "resnet18", Width: 0.125, Outputs: 2, Size: 64, Channels: 3, Decoder: 8},
+		Config:    arch.Config{Architecture: "resnet18", Width: 0.125, Outputs: 2, Size: 64, Channels: 3, Decoder: 8},
 		Normalize: &nn.Normalize{Mean: []float64{0.5, 0.5, 0.5}, Std: []float64{0.25, 0.25, 0.25}},
 		Task:      task, Classes: []string{"leaf", "lesion"}, Resize: 64,
 	}

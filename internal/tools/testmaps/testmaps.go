@@ -12,6 +12,8 @@ import (
 
 	"pupil/internal/base/random"
 	"pupil/internal/data/target"
+	"pupil/internal/net/arch"
+	"pupil/internal/net/graph"
 	"pupil/internal/task"
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testfile"
@@ -39,7 +41,7 @@ type Student struct {
 func New(t testing.TB, name, architecture string) Student {
 	t.Helper()
 	c := nn.ModelConfig{
-		Config:    nn.Config{Architecture: architecture, Width: 0.25, Outputs: len(Classes), Size: Height, Channels: 3, Decoder: 4},
+		Config:    arch.Config{Architecture: architecture, Width: 0.25, Outputs: len(Classes), Size: Height, Channels: 3, Decoder: 4},
 		Normalize: &nn.Normalize{Mean: []float64{0.5, 0.5, 0.5}, Std: []float64{0.25, 0.25, 0.25}},
 		Task:      name, Classes: Classes, Resize: Height, Aspect: float64(Width) / Height,
 	}
@@ -119,10 +121,10 @@ func (s *Student) draw(t testing.TB) {
 }
 
 // fitNorms gives the norms an image's statistics, so that its values do not fade. Added variance keeps them from amplifying rounding errors.
-func fitNorms(t testing.TB, n *nn.Network, s *nn.State, image []float32) {
+func fitNorms(t testing.TB, n *nn.Network, s *graph.State, image []float32) {
 	statistics := make([]float32, len(s.Buffers))
 	training, err := n.NewTraining(s, nn.TrainingConfig{
-		Batch: 1, Outputs: []nn.Output{nn.Logits}, Gradients: make([]float32, len(s.Params)), Statistics: statistics,
+		Batch: 1, Outputs: []graph.Output{graph.Logits}, Gradients: make([]float32, len(s.Params)), Statistics: statistics,
 		Loss: func(_, _ [][]float32) (float64, error) { return 0, nil },
 	})
 	must(t, err)
@@ -136,7 +138,7 @@ func fitNorms(t testing.TB, n *nn.Network, s *nn.State, image []float32) {
 	}
 }
 
-func logits(t testing.TB, n *nn.Network, s *nn.State, image []float32) []float32 {
+func logits(t testing.TB, n *nn.Network, s *graph.State, image []float32) []float32 {
 	inference, err := n.NewInference(s, 1)
 	must(t, err)
 	defer inference.Close()
@@ -146,7 +148,7 @@ func logits(t testing.TB, n *nn.Network, s *nn.State, image []float32) []float32
 }
 
 // spread scales the last layer so that each class's logits have a mean of 1 and a deviation of 2. The numbers of boxes get -0.3 and 0.4.
-func spread(n *nn.Network, s *nn.State, logits []float32) {
+func spread(n *nn.Network, s *graph.State, logits []float32) {
 	last := n.Graph().Ops[len(n.Graph().Ops)-1]
 	weights, bias := last.Weight.Of(s.Params), last.Bias.Of(s.Params)
 	for k := range bias {

@@ -16,13 +16,13 @@ const (
 	headWidth = 64
 )
 
-func student(s scale) nn.Config {
-	return nn.Config{Architecture: "mobilenet_v3_large", Width: s.width, Outputs: classes, Projection: s.heads * headWidth, Size: s.size, Channels: 3}
+func student(s scale) arch.Config {
+	return arch.Config{Architecture: "mobilenet_v3_large", Width: s.width, Outputs: classes, Projection: s.heads * headWidth, Size: s.size, Channels: 3}
 }
 
-func teacher(s scale) nn.Config {
+func teacher(s scale) arch.Config {
 	const patch = 14
-	return nn.Config{Architecture: "dinov2", Width: 1, Size: s.size, Channels: 3, Transformer: arch.Transformer{
+	return arch.Config{Architecture: "dinov2", Width: 1, Size: s.size, Channels: 3, Transformer: arch.Transformer{
 		Width: s.heads * headWidth, Depth: s.depth, Heads: s.heads, Hidden: 4 * s.heads * headWidth, Activation: graph.GELU, Epsilon: 1e-6,
 		Biases: "qkv", LayerScale: true, Patch: patch, Class: true, Positioned: 1, Pool: arch.ByClass,
 		Grid: 2*s.size/patch + 1, Resampling: graph.Bicubic, // DINOv2's positions are for larger images
@@ -30,7 +30,7 @@ func teacher(s scale) nn.Config {
 }
 
 // seeded returns a network whose weights keep activations near 1, as trained ones do.
-func seeded(c nn.Config) (*nn.Network, *nn.State, error) {
+func seeded(c arch.Config) (*nn.Network, *graph.State, error) {
 	n, err := nn.New(c)
 	if err != nil {
 		return nil, nil, err

@@ -5,6 +5,9 @@ import (
 
 	"pupil/augment"
 	"pupil/internal/base/random"
+	"pupil/internal/net/arch"
+	"pupil/internal/net/graph"
+	"pupil/internal/net/infer"
 	"pupil/loss"
 	"pupil/worker/nn"
 	"pupil/worker/optim"
@@ -46,13 +49,13 @@ func augmentation(s scale, repeat func(round) error) error {
 }
 
 // inference computes a network's features.
-func inference(network func(scale) nn.Config, quantized bool) workload {
+func inference(network func(scale) arch.Config, quantized bool) workload {
 	return func(s scale, repeat func(round) error) error {
 		n, state, err := seeded(network(s))
 		if err != nil {
 			return err
 		}
-		frozen, err := n.Freeze(state, nn.FreezeConfig{Quantized: quantized})
+		frozen, err := n.Freeze(state, infer.FreezeConfig{Quantized: quantized})
 		if err != nil {
 			return err
 		}
@@ -77,10 +80,10 @@ func training(pretrained bool) workload {
 			return err
 		}
 		c := nn.TrainingConfig{
-			Batch: s.batch, Outputs: []nn.Output{nn.Projection, nn.Logits}, Places: s.places(),
+			Batch: s.batch, Outputs: []graph.Output{graph.Projection, graph.Logits}, Places: s.places(),
 			Gradients: make([]float32, len(state.Params)), Statistics: make([]float32, len(state.Buffers)),
 		}
-		if c.Loss, err = criterion(s.batch, n.Width(nn.Projection)); err != nil {
+		if c.Loss, err = criterion(s.batch, n.Width(graph.Projection)); err != nil {
 			return err
 		}
 		o := optim.Config{Name: "muon", WeightDecay: 0.05, Momentum: 0.9, Beta1: 0.9, Beta2: 0.999, Epsilon: 1e-8, Threads: s.threads}
@@ -111,7 +114,7 @@ func training(pretrained bool) workload {
 
 func groups(n *nn.Network) (all []optim.Group) {
 	for _, p := range n.Params() {
-		g := optim.Group{Offset: p.Offset, Len: p.Len, Decay: p.Kind == nn.Weight}
+		g := optim.Group{Offset: p.Offset, Len: p.Len, Decay: p.Kind == graph.Weight}
 		if len(p.Shape) == 4 && p.Shape[1] > 1 {
 			g.Columns = p.Shape[0]
 		}

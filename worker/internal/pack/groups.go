@@ -9,6 +9,7 @@ import (
 	"pupil/internal/base/plural"
 	"pupil/internal/base/subset"
 	"pupil/internal/data/partition"
+	"pupil/internal/data/source"
 	"pupil/storage/dataset"
 )
 
@@ -21,7 +22,7 @@ func (p *Packer) findGroups(ctx context.Context, parts dataset.Parts, o dataset.
 		return nil
 	}
 	err := parts.FindGroups(ctx, p.groups, o)
-	if errors.Is(err, dataset.ErrNoGroups) && p.purpose == job.PackForUpdate { // the planner knows whether the user has asked for them
+	if errors.Is(err, source.ErrNoGroups) && p.purpose == job.PackForUpdate { // the planner knows whether the user has asked for them
 		p.note("new images cannot follow their groups: %v", err)
 		return nil
 	} else if err != nil {
@@ -40,7 +41,7 @@ func (p *Packer) keepApart(train, test *dataset.Source, unlabelled []dataset.Ima
 	if p.report.Split != "" {
 		learned := partition.GroupsOf(train.Images, unlabelled)
 		if n := len(subset.Where(len(test.Images), func(i int) bool { return learned.Has(test.Images[i]) })); n > 0 {
-			p.note("%s", partition.SharedGroups(n, len(test.Images), p.report.Split, dataset.SplitTrain))
+			p.note("%s", partition.SharedGroups(n, len(test.Images), p.report.Split, source.SplitTrain))
 		}
 		return unlabelled
 	}

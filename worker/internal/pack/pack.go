@@ -12,13 +12,14 @@ import (
 	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
 	"pupil/internal/data/imagefile"
+	"pupil/internal/data/labelfile"
 	"pupil/internal/data/partition"
+	"pupil/internal/data/source"
 	"pupil/internal/data/target"
 	"pupil/internal/learn/facecrop"
 	"pupil/internal/task/tasks"
 	"pupil/storage"
 	"pupil/storage/dataset"
-	"pupil/storage/labels"
 	"pupil/storage/location"
 )
 
@@ -147,7 +148,7 @@ func (p *Packer) addValidation(ctx context.Context, url string) error {
 func (p *Packer) read(ctx context.Context, place string, o dataset.SourceOptions) (dataset.Parts, error) {
 	parts, err := tasks.Read(ctx, place, o)
 	if err == nil && o.Columns.Label == "" && partition.LabelledByGroups(parts, p.groups) {
-		p.sources, o.Labels = append(p.sources, parts...), dataset.LabelsFolders
+		p.sources, o.Labels = append(p.sources, parts...), source.Folders
 		parts, err = tasks.Read(ctx, place, o)
 	}
 	p.sources = append(p.sources, parts...)
@@ -165,16 +166,16 @@ func (p *Packer) list(ctx context.Context, c *job.Pack) (train, test *dataset.So
 		named = strings.Split(c.Classes, "/")
 	}
 	o := dataset.SourceOptions{
-		Task: c.Task, Labels: c.Labels, Columns: labels.Columns{Image: c.ImageColumn, Label: c.LabelColumn, Encoding: c.Encoding}, Assume: c.Assume,
+		Task: c.Task, Labels: c.Labels, Columns: labelfile.Columns{Image: c.ImageColumn, Label: c.LabelColumn, Encoding: c.Encoding}, Assume: c.Assume,
 		Named: named != nil,
 	}
 	parts, err := p.read(ctx, c.Images, o)
-	if named != nil && errors.Is(err, dataset.ErrNotClasses) {
-		o.Labels = dataset.LabelsFolders
+	if named != nil && errors.Is(err, source.ErrNotClasses) {
+		o.Labels = source.Folders
 		parts, err = p.read(ctx, c.Images, o)
 	}
 	if p.cropper != nil && c.Labels == "" && err != nil && !errors.Is(err, storage.ErrUnavailable) { // photographs of faces may be in any folders
-		o.Labels = dataset.LabelsNone
+		o.Labels = source.None
 		parts, err = p.read(ctx, c.Images, o)
 	}
 	if err != nil {
@@ -190,11 +191,11 @@ func (p *Packer) list(ctx context.Context, c *job.Pack) (train, test *dataset.So
 		return nil, nil, err
 	}
 	if c.Unlabelled != "" {
-		more, err := p.read(ctx, c.Unlabelled, dataset.SourceOptions{Labels: dataset.LabelsNone})
+		more, err := p.read(ctx, c.Unlabelled, dataset.SourceOptions{Labels: source.None})
 		if err == nil && p.groups != "" {
 			err = more.FindGroups(ctx, p.groups, o)
 		}
-		if err != nil && !errors.Is(err, dataset.ErrNoGroups) {
+		if err != nil && !errors.Is(err, source.ErrNoGroups) {
 			return nil, nil, fmt.Errorf("pack.unlabelled: %w", err)
 		}
 		partition.Added(more[0])

@@ -17,6 +17,7 @@ import (
 	"pupil/internal/base/subset"
 	"pupil/internal/data/imagefile"
 	"pupil/internal/data/refit"
+	"pupil/internal/data/source"
 	"pupil/internal/tools/testfile"
 	"pupil/storage"
 	"pupil/storage/dataset"
@@ -132,7 +133,7 @@ func TestWhatIsHeldOut(t *testing.T) {
 		held   int
 		split  string
 	}{
-		"the user's split": {map[string]int{"train/cat": 5, "train/dog": 5, "test/cat": 3, "test/dog": 4}, 7, dataset.SplitTest},
+		"the user's split": {map[string]int{"train/cat": 5, "train/dog": 5, "test/cat": 3, "test/dog": 4}, 7, source.SplitTest},
 		"few labels":       {map[string]int{"cat": 5, "dog": 5, "unlabelled": 9}, 0, ""},
 	} {
 		images := t.TempDir()
@@ -160,7 +161,7 @@ func TestGroups(t *testing.T) {
 		t.Errorf("%d and %d images: %+v, %v", train.Count(), test.Count(), r, err)
 	}
 	p.spec.Pack.Groups = "patient"
-	if _, err := p.work(t); !errors.Is(err, dataset.ErrNoGroups) {
+	if _, err := p.work(t); !errors.Is(err, source.ErrNoGroups) {
 		t.Errorf("without a table: %v", err)
 	}
 }

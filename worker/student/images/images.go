@@ -108,14 +108,14 @@ func openEach(args []string, open func(arg string) (part, error)) (*Set, error) 
 func (s *Set) add(p part) {
 	known := make(map[string]int, len(s.Classes)+len(p.classes))
 	for i, c := range s.Classes {
-		known[dataset.ClassName(c)] = i
+		known[source.ClassName(c)] = i
 	}
 	labels := make([]int, len(p.classes))
 	for i, c := range p.classes {
-		label, ok := known[dataset.ClassName(c)]
+		label, ok := known[source.ClassName(c)]
 		if !ok {
 			label = len(s.Classes)
-			known[dataset.ClassName(c)], s.Classes = label, append(s.Classes, c)
+			known[source.ClassName(c)], s.Classes = label, append(s.Classes, c)
 		}
 		labels[i] = label
 	}
@@ -154,11 +154,11 @@ func relabelled(all func(context.Context) iter.Seq2[Item, error], labels []int) 
 func Match(classes, among []string) []int {
 	places := make(map[string]int, len(among))
 	for i, c := range among {
-		places[dataset.ClassName(c)] = i
+		places[source.ClassName(c)] = i
 	}
 	found := make([]int, len(classes))
 	for i, c := range classes {
-		if at, ok := places[dataset.ClassName(c)]; ok {
+		if at, ok := places[source.ClassName(c)]; ok {
 			found[i] = at
 		} else {
 			found[i] = -1
@@ -193,7 +193,7 @@ func (s *Set) ByFolder() (*Set, error) {
 		if p.folder == "" {
 			return nil, fmt.Errorf("%s: its images are not all in one folder", p.name)
 		}
-		class := []string{dataset.ClassName(p.folder)}
+		class := []string{source.ClassName(p.folder)}
 		label := Match(class, other.Classes)[0]
 		if label < 0 {
 			label, other.Classes = len(other.Classes), append(other.Classes, class...)

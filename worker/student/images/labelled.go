@@ -194,7 +194,7 @@ func sourcePart(arg string, s *dataset.Source, say func(string)) (part, error) {
 // pathsBelow are the paths of a source's images in the folder or archive that an argument names; "" for an image that has none.
 func pathsBelow(arg string, s *dataset.Source) []string {
 	base, root := path.Base(filepath.ToSlash(below(arg))), strings.TrimSuffix(filepath.ToSlash(s.Place), "/")+"/"
-	if s.Split != "" && path.Base(root) != base && dataset.SplitOf(path.Base(root)) == s.Split { // it has a place of its own
+	if s.Split != "" && path.Base(root) != base && source.SplitOf(path.Base(root)) == s.Split { // it has a place of its own
 		root, _ = path.Split(strings.TrimSuffix(root, "/"))
 	}
 	if filetype.Ending(base) == ".parquet" && path.Base(root) != base { // the place is the file's folder
@@ -266,7 +266,7 @@ func (s *Set) Portraits(ctx context.Context) (names []string) {
 	if len(s.parts) != 1 || len(s.Classes) > 0 || s.parts[0].folder == "" {
 		return nil
 	}
-	folder, unnamed := strings.ToLower(dataset.ClassName(s.parts[0].folder)), 0
+	folder, unnamed := strings.ToLower(source.ClassName(s.parts[0].folder)), 0
 	for item := range s.All(ctx) {
 		name := source.NamedClass(filepath.ToSlash(item.Name))
 		if name == "" || strings.Contains(strings.ToLower(name), folder) {

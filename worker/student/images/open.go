@@ -18,6 +18,7 @@ import (
 	"pupil/internal/data/glob"
 	"pupil/internal/data/heif"
 	"pupil/internal/data/imagefile"
+	"pupil/internal/data/source"
 	"pupil/storage"
 	"pupil/storage/archive"
 	"pupil/storage/dataset"
@@ -107,7 +108,7 @@ func openGlob(pattern string) (part, error) {
 		}
 	}
 	if len(items) == 0 {
-		return part{}, fmt.Errorf("%w: %s", ErrNone, strings.Join(append([]string{"no file matches " + pattern}, dataset.Unread(others)...), "; "))
+		return part{}, fmt.Errorf("%w: %s", ErrNone, strings.Join(append([]string{"no file matches " + pattern}, source.Unread(others)...), "; "))
 	}
 	return part{name: pattern, folder: folderOf(pattern), count: len(items), others: others, all: list(items)}, nil
 }
@@ -125,14 +126,14 @@ func openFolder(ctx context.Context, folder string) (part, error) {
 		}
 		return openDataset(ctx, folder, b)
 	}
-	found, err := dataset.List(ctx, folder)
+	found, err := source.List(ctx, folder)
 	if err != nil {
 		return part{}, fmt.Errorf("images of %s: %w", folder, err)
 	}
 	if len(found.Refused) > 0 {
 		return part{}, fmt.Errorf("images of %s: %s: %s", folder, found.Refused[0].Origin, found.Refused[0].Reason)
 	}
-	return sorted(folder, filepath.Base(absolute(folder)), found, func(f dataset.File, label int) Item {
+	return sorted(folder, filepath.Base(absolute(folder)), found, func(f source.File, label int) Item {
 		full := filepath.Join(folder, filepath.FromSlash(f.Path))
 		return file(full, full, label)
 	})
@@ -195,22 +196,22 @@ func openBucket(ctx context.Context, address string, b storage.Bucket) (part, er
 	case !errors.Is(err, storage.ErrNotFound):
 		return part{}, fmt.Errorf("images: %w", err)
 	}
-	found, err := dataset.List(ctx, address)
+	found, err := source.List(ctx, address)
 	if err != nil {
 		return part{}, fmt.Errorf("images: %w", err)
 	}
-	return sorted(address, path.Base(below(address)), found, func(f dataset.File, label int) Item {
+	return sorted(address, path.Base(below(address)), found, func(f source.File, label int) Item {
 		return Item{Name: below(address) + "/" + f.Path, Label: label, read: f.Read}
 	})
 }
 
 // openZip takes the images of a zip archive.
 func openZip(ctx context.Context, place string) (part, error) {
-	found, err := dataset.List(ctx, place)
+	found, err := source.List(ctx, place)
 	if err != nil {
 		return part{}, fmt.Errorf("images of %s: %w", place, err)
 	}
-	return sorted(place, "", found, func(f dataset.File, label int) Item {
+	return sorted(place, "", found, func(f source.File, label int) Item {
 		return Item{Name: below(place) + "/" + f.Path, Label: label, read: f.Read}
 	})
 }
@@ -284,19 +285,19 @@ func absolute(name string) string {
 }
 
 // sorted makes a part of the images below a folder, which has a name. Folders are classes when every image is in one.
-func sorted(where, folder string, found *dataset.Listing, item func(f dataset.File, label int) Item) (part, error) {
-	if len(found.Pictures) == 0 {
-		return part{}, fmt.Errorf("%w below %s", ErrNone, strings.Join(append([]string{where}, dataset.Unread(found.Others)...), "; "))
+func sorted(where, folder string, found *source.Listing, item func(f source.File, label int) Item) (part, error) {
+	if len(found.Images) == 0 {
+		return part{}, fmt.Errorf("%w below %s", ErrNone, strings.Join(append([]string{where}, source.Unread(found.Others)...), "; "))
 	}
-	p := part{name: where, count: len(found.Pictures), others: found.Others}
-	inside := !slices.ContainsFunc(found.Pictures, func(f dataset.File) bool { return !strings.Contains(f.Path, "/") })
+	p := part{name: where, count: len(found.Images), others: found.Others}
+	inside := !slices.ContainsFunc(found.Images, func(f source.File) bool { return !strings.Contains(f.Path, "/") })
 	labels := map[string]int{}
-	items := make([]Item, len(found.Pictures))
-	for i, f := range found.Pictures {
+	items := make([]Item, len(found.Images))
+	for i, f := range found.Images {
 		label := -1
 		if inside {
 			folder, _, _ := strings.Cut(f.Path, "/")
-			class := dataset.ClassName(folder)
+			class := source.ClassName(folder)
 			var known bool
 			if label, known = labels[class]; !known {
 				label = len(p.classes)
@@ -306,7 +307,7 @@ func sorted(where, folder string, found *dataset.Listing, item func(f dataset.Fi
 		items[i] = item(f, label)
 	}
 	p.all = list(items)
-	if !slices.ContainsFunc(found.Pictures, func(f dataset.File) bool { return strings.Contains(f.Path, "/") }) {
+	if !slices.ContainsFunc(found.Images, func(f source.File) bool { return strings.Contains(f.Path, "/") }) {
 		p.folder = folder
 	}
 	return p, nil
@@ -315,4 +316,4 @@ func sorted(where, folder string, found *dataset.Listing, item func(f dataset.Fi
 // IsImage says whether a name ends as that of an image, and is not hidden.
 func IsImage(name string) bool { return filetype.Picture(name) || heif.Named(name) }
 
-func isTar(name string) bool { return dataset.IsTar(name) }
+func isTar(name string) bool { return source.IsTar(name) }

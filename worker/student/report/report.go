@@ -14,6 +14,7 @@ import (
 	"text/tabwriter"
 
 	"pupil/internal/base/plural"
+	"pupil/internal/net/arch"
 	"pupil/worker/nn"
 	"pupil/worker/student/measure"
 )
@@ -54,7 +55,7 @@ func (r *Report) Notes() (notes []string) {
 type Network struct {
 	Role         string            `json:"role"` // student, teacher
 	From         string            `json:"from"` // folder or URL
-	Config       nn.Config         `json:"config"`
+	Config       arch.Config       `json:"config"`
 	Features     int               `json:"features"`
 	Parameters   int               `json:"parameters"`
 	MultiplyAdds int64             `json:"multiply_adds"` // of one image

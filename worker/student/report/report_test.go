@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/net/arch"
 	"pupil/worker/nn"
 	"pupil/worker/student"
 	"pupil/worker/student/measure"
@@ -37,7 +38,7 @@ func compared(t testing.TB) *report.Report {
 	t.Helper()
 	r := &report.Report{Title: "<script>alert(1)</script>", Train: 60, Test: 60, Classes: []string{"x", "<b>", "z"}}
 	for i, name := range []string{"mobilenet_v2", "resnet18"} {
-		n, err := nn.New(nn.Config{Architecture: name, Width: 1, Outputs: 3, Size: 32, Channels: 3})
+		n, err := nn.New(arch.Config{Architecture: name, Width: 1, Outputs: 3, Size: 32, Channels: 3})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"pupil/internal/base/plain"
+	"pupil/internal/data/source"
 	"pupil/storage/dataset"
 	"pupil/worker/student"
 	"pupil/worker/student/images"
@@ -44,7 +45,7 @@ func (s *Server) stream(ctx context.Context, w http.ResponseWriter, q question, 
 	} else {
 		err = s.model.Stream(ctx, set, c, take)
 	}
-	notes := dataset.Unread(set.Others)
+	notes := source.Unread(set.Others)
 	if err == nil && site.Conclude() {
 		notes = append(notes, s.siteWarning())
 	}
