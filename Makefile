@@ -111,7 +111,7 @@ test-callers: ## run the notebook, supervision and Label Studio with the wheel (
 	@$(SUITE) callers
 
 test-noasm: ## test the plain Go kernels, without any assembly
-	@$(TEST) -tags noasm,sweeps,slow ./internal/kernel/... ./internal/net/... ./worker/nn/...
+	@$(TEST) -tags noasm,sweeps,slow ./internal/kernel/... ./internal/net/... ./internal/net/nn/...
 
 test-neon: ## compare the bits of the arm64 kernels with amd64's (installs QEMU)
 	.ci/twins
@@ -127,7 +127,7 @@ race: ## test the ring, Raft, leases and the training loop under the race detect
 
 # The detector does not see assembly.
 test-races: ## test all concurrent packages under the race detector
-	@$(RACE) -tags slow,integration,media $(call concurrent,$(CORE) ./coordinator/... ./storage/... ./worker/student/... ./loss/... ./internal/data/source ./internal/album)
+	@$(RACE) -tags slow,integration,media $(call concurrent,$(CORE) ./coordinator/... ./storage/... ./worker/student/... ./loss/... ./internal/data/source ./coordinator/studio/album)
 	@$(RACE) -tags noasm,sweeps -run 'Share|Divide' ./internal/kernel
 
 chart: ## test the Helm chart, container images, compose file and systemd units
@@ -276,8 +276,8 @@ endif
 bench-kernels: $(BENCHSTAT) ## compare the assembly kernels with plain Go (BENCH='Conv/3x3' selects some)
 	mkdir -p $(BIN) && rm -f $(BIN)/plain.txt $(BIN)/assembly.txt
 	for round in 1 2 3 4 5 6; do \
-		PUPIL_KERNEL=generic $(BENCHMARK) -bench '$(BENCH)' -benchtime 20ms ./internal/kernel ./worker/nn ./worker/optim ./loss >>$(BIN)/plain.txt || exit 1; \
-		PUPIL_KERNEL=auto $(BENCHMARK) -bench '$(BENCH)' -benchtime 20ms ./internal/kernel ./worker/nn ./worker/optim ./loss >>$(BIN)/assembly.txt || exit 1; done
+		PUPIL_KERNEL=generic $(BENCHMARK) -bench '$(BENCH)' -benchtime 20ms ./internal/kernel ./internal/net/nn ./worker/optim ./loss >>$(BIN)/plain.txt || exit 1; \
+		PUPIL_KERNEL=auto $(BENCHMARK) -bench '$(BENCH)' -benchtime 20ms ./internal/kernel ./internal/net/nn ./worker/optim ./loss >>$(BIN)/assembly.txt || exit 1; done
 	$(BENCHSTAT) $(BIN)/plain.txt $(BIN)/assembly.txt
 
 .PHONY: bench-storage
@@ -294,7 +294,7 @@ test-runtimes: ## run exported files in LiteRT, MediaPipe, ONNX Runtime and Open
 
 .PHONY: onnx-exports
 onnx-exports: ## export the tests' ONNX files again with PyTorch, optimum and tf2onnx (installs them)
-	"$$(.ci/pinned exporters)/bin/python" worker/model/testdata/exporters.py worker/model/testdata/exporters.tar.gz
+	"$$(.ci/pinned exporters)/bin/python" internal/zoo/trained/testdata/exporters.py internal/zoo/trained/testdata/exporters.tar.gz
 
 .PHONY: bench-onnx
 bench-onnx: ## compare networks from ONNX files with ONNX Runtime (installs it and PyTorch; ARGS='--models FOLDER,timm:NAME')

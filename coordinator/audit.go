@@ -11,9 +11,9 @@ import (
 
 	"pupil/coordinator/api"
 	"pupil/coordinator/audit"
-	"pupil/coordinator/internal/ledger"
-	"pupil/coordinator/job"
+	"pupil/coordinator/run/ledger"
 	"pupil/internal/cli/config"
+	"pupil/internal/job"
 	"pupil/storage"
 )
 

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/coordinator/job"
-	"pupil/coordinator/wire"
+	"pupil/internal/job"
+	"pupil/internal/job/wire"
 	"pupil/internal/tools/testfile"
 )
 

@@ -5,11 +5,11 @@ import (
 
 	"pupil/coordinator/control"
 	"pupil/coordinator/internal/certdir"
-	"pupil/coordinator/internal/profile"
-	"pupil/coordinator/internal/startup"
+	"pupil/coordinator/run/profile"
+	"pupil/coordinator/run/startup"
 	"pupil/internal/base/interrupt"
-	"pupil/internal/certificate"
 	"pupil/internal/cli/config"
+	"pupil/internal/ops/certificate"
 )
 
 func brokerCommand() *cobra.Command {

@@ -13,7 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"pupil/internal/app/inventory"
+	"pupil/coordinator/run/inventory"
 	"pupil/internal/base/plain"
 	"pupil/internal/cli/config"
 	"pupil/storage/location"

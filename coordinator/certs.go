@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"pupil/coordinator/internal/certdir"
-	"pupil/internal/certificate"
 	"pupil/internal/cli/config"
+	"pupil/internal/ops/certificate"
 )
 
 func certsCommand() *cobra.Command {

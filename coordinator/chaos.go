@@ -16,13 +16,13 @@ import (
 	"github.com/jedib0t/go-pretty/v6/table"
 	"github.com/spf13/cobra"
 
-	"pupil/coordinator/chaos"
-	"pupil/coordinator/job"
-	"pupil/coordinator/local"
+	"pupil/coordinator/run/chaos"
+	"pupil/coordinator/run/local"
 	"pupil/coordinator/stage"
 	"pupil/internal/base/disk"
 	"pupil/internal/base/interrupt"
 	"pupil/internal/cli/config"
+	"pupil/internal/job"
 )
 
 type chaosFlags struct {

@@ -9,9 +9,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"pupil/coordinator/chaos"
-	"pupil/coordinator/job"
+	"pupil/coordinator/run/chaos"
 	"pupil/internal/cli/config"
+	"pupil/internal/job"
 )
 
 const example = "../deploy/examples/fashion.yaml"

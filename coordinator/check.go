@@ -12,14 +12,14 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"pupil/coordinator/check"
-	"pupil/internal/app/inference"
+	"pupil/coordinator/plan/check"
 	"pupil/internal/base/disk"
 	"pupil/internal/base/interrupt"
 	"pupil/internal/base/plain"
 	"pupil/internal/base/usage"
 	"pupil/internal/cli/config"
-	"pupil/internal/review"
+	"pupil/internal/learn/review"
+	"pupil/internal/model/inference"
 	"pupil/internal/task"
 )
 

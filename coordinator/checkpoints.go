@@ -11,8 +11,8 @@ import (
 	"github.com/jedib0t/go-pretty/v6/table"
 	"github.com/spf13/cobra"
 
-	"pupil/coordinator/wire"
 	"pupil/internal/cli/config"
+	"pupil/internal/job/wire"
 	"pupil/storage"
 	"pupil/storage/checkpoint"
 )

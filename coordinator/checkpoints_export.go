@@ -6,12 +6,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"pupil/coordinator/local"
-	"pupil/coordinator/wire"
+	"pupil/coordinator/run/local"
 	"pupil/internal/cli/config"
-	"pupil/internal/data/fileset"
+	"pupil/internal/job/wire"
 	"pupil/storage"
 	"pupil/storage/checkpoint"
+	"pupil/storage/fileset"
 )
 
 func exportCheckpoint() *cobra.Command {

@@ -10,9 +10,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"pupil/coordinator/api"
-	"pupil/coordinator/internal/profile"
-	"pupil/coordinator/internal/remote"
-	"pupil/coordinator/local"
+	"pupil/coordinator/run/local"
+	"pupil/coordinator/run/profile"
+	"pupil/coordinator/run/remote"
 	"pupil/internal/base/plain"
 	"pupil/internal/base/plural"
 	"pupil/internal/cli/config"

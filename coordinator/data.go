@@ -10,14 +10,14 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"pupil/internal/app/inference"
 	"pupil/internal/base/disk"
 	"pupil/internal/base/plain"
 	"pupil/internal/cli/config"
+	"pupil/internal/data/dataset"
 	"pupil/internal/data/source"
+	"pupil/internal/model/inference"
 	"pupil/internal/task/tasks"
 	"pupil/storage"
-	"pupil/storage/dataset"
 	"pupil/storage/location"
 )
 

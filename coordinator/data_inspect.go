@@ -13,12 +13,12 @@ import (
 
 	"pupil/augment"
 	"pupil/augment/sheet"
-	"pupil/internal/app/inference"
 	"pupil/internal/base/disk"
 	"pupil/internal/cli/config"
 	"pupil/internal/data/classname"
+	"pupil/internal/data/dataset"
+	"pupil/internal/model/inference"
 	"pupil/internal/task/tasks"
-	"pupil/storage/dataset"
 )
 
 func inspectDataCommand() *cobra.Command {

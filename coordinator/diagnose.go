@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"pupil/coordinator/api"
-	"pupil/coordinator/internal/diagnosis"
+	"pupil/coordinator/run/diagnosis"
 )
 
 func diagnoseCommand() *cobra.Command {

@@ -3,7 +3,7 @@ package main
 import (
 	"github.com/spf13/cobra"
 
-	"pupil/coordinator/internal/startup"
+	"pupil/coordinator/run/startup"
 	"pupil/internal/cli/config"
 )
 

@@ -8,12 +8,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"pupil/coordinator/api"
-	"pupil/coordinator/check"
-	"pupil/coordinator/internal/remote"
-	"pupil/coordinator/wire"
+	"pupil/coordinator/plan/check"
+	"pupil/coordinator/run/remote"
 	"pupil/internal/base/interrupt"
 	"pupil/internal/cli/config"
 	"pupil/internal/data/classname"
+	"pupil/internal/job/wire"
 	"pupil/storage/location"
 )
 

@@ -16,9 +16,9 @@ import (
 	"github.com/spf13/pflag"
 
 	"pupil/coordinator/api"
-	"pupil/coordinator/internal/lineage"
-	"pupil/coordinator/internal/remote"
-	"pupil/coordinator/newjob"
+	"pupil/coordinator/plan"
+	"pupil/coordinator/plan/lineage"
+	"pupil/coordinator/run/remote"
 	"pupil/internal/base/interrupt"
 	"pupil/internal/base/version"
 	"pupil/internal/cli/config"
@@ -29,8 +29,8 @@ import (
 	"pupil/internal/net/arch"
 	"pupil/internal/task"
 	"pupil/internal/task/tasks"
+	"pupil/internal/zoo/weights"
 	"pupil/storage/location"
-	"pupil/storage/weights"
 )
 
 func initCommand() *cobra.Command {
@@ -101,7 +101,7 @@ func initCommand() *cobra.Command {
 
 // jobFlags say what job to make. init and train share them.
 type jobFlags struct {
-	given  newjob.Config
+	given  plan.Config
 	labels config.Labels
 }
 
@@ -149,7 +149,7 @@ func (f *jobFlags) addImages(flags *pflag.FlagSet) {
 }
 
 // config checks the flags, and returns the job that they ask for.
-func (f *jobFlags) config(cmd *cobra.Command, images, folder string) (c newjob.Config, err error) {
+func (f *jobFlags) config(cmd *cobra.Command, images, folder string) (c plan.Config, err error) {
 	c = f.given
 	c.Pictures, c.Folder, c.Labels, c.Task, c.Assume = images, folder, f.labels.From, f.labels.Task, f.labels.Assume
 	if c.Columns, err = f.labels.Columns(); err != nil {
@@ -160,7 +160,7 @@ func (f *jobFlags) config(cmd *cobra.Command, images, folder string) (c newjob.C
 	return c, err
 }
 
-func checkJobFlags(cmd *cobra.Command, c *newjob.Config) error {
+func checkJobFlags(cmd *cobra.Command, c *plan.Config) error {
 	const longest = 30 * 24 * 60
 	if !(c.Minutes >= 0.1 && c.Minutes <= longest) && (c.Update == nil || cmd.Flags().Changed("minutes")) {
 		return config.Usagef("--minutes is %g; it must be 0.1 to %d", c.Minutes, longest)
@@ -174,7 +174,7 @@ func checkJobFlags(cmd *cobra.Command, c *newjob.Config) error {
 	if err := errors.Join(checkLimit(cmd, "max-ms", c.MaxMilliseconds), checkLimit(cmd, "max-mb", c.MaxMegabytes)); err != nil {
 		return config.Usage(err)
 	}
-	if c.Start = lineage.Start(c.Start); c.Small && c.Start == newjob.None {
+	if c.Start = lineage.Start(c.Start); c.Small && c.Start == plan.None {
 		return config.Usagef("--small and --start-from none both choose the initial weights; use only one of them")
 	}
 	if err := checkChip(cmd, c); err != nil {
@@ -186,8 +186,8 @@ func checkJobFlags(cmd *cobra.Command, c *newjob.Config) error {
 	if err := checkShrink(cmd, c); err != nil {
 		return config.Usage(err)
 	}
-	if c.For != "" && c.For != newjob.Frigate {
-		return config.Usagef("--for is %.80q; only %s needs training of its own, and worker export --for chooses among the other programs", c.For, newjob.Frigate)
+	if c.For != "" && c.For != plan.Frigate {
+		return config.Usagef("--for is %.80q; only %s needs training of its own, and worker export --for chooses among the other programs", c.For, plan.Frigate)
 	}
 	if slices.Contains(c.Sites, "") {
 		return config.Usagef("--site is empty; give the folder with the site's images")
@@ -202,8 +202,8 @@ func checkJobFlags(cmd *cobra.Command, c *newjob.Config) error {
 }
 
 // recogniseDetections finds out whether --teacher is a detector or its results, which imply the task.
-func recogniseDetections(ctx context.Context, c *newjob.Config) error {
-	c.Detections = c.Teacher != newjob.None && source.IsDetections(ctx, c.Teacher)
+func recogniseDetections(ctx context.Context, c *plan.Config) error {
+	c.Detections = c.Teacher != plan.None && source.IsDetections(ctx, c.Teacher)
 	if c.Detector = !c.Detections && isDetector(ctx, c.Teacher); !c.Detections && !c.Detector {
 		return nil
 	}
@@ -235,7 +235,7 @@ func checkLimit(cmd *cobra.Command, flag string, limit float64) error {
 	return fmt.Errorf("--%s is %g; it must be above 0, or left out for no limit", flag, limit)
 }
 
-func initJob(cmd *cobra.Command, c newjob.Config, machines *machineFlags, asJSON bool) error {
+func initJob(cmd *cobra.Command, c plan.Config, machines *machineFlags, asJSON bool) error {
 	if c.ForCluster && remote.WorkersPack(c) {
 		err := machines.client.use(func(client *api.Client) (err error) {
 			c.Packed, err = remoteOf(cmd, client).Pack(cmd.Context(), remote.RunName("pack"), c)
@@ -255,9 +255,9 @@ func initJob(cmd *cobra.Command, c newjob.Config, machines *machineFlags, asJSON
 		there.PrepareFaces(&c)
 		defer there.Release(cmd.Context())
 	}
-	var made *newjob.Result
+	var made *plan.Result
 	var err error
-	if create := func(c newjob.Config) (*newjob.Result, error) { return makeJob(cmd, c) }; remote.InBucket(c.Folder) {
+	if create := func(c plan.Config) (*plan.Result, error) { return makeJob(cmd, c) }; remote.InBucket(c.Folder) {
 		made, err = remote.MakeInBucket(cmd.Context(), c, create, remoteOf(cmd, nil).Meter)
 	} else {
 		made, err = create(c)
@@ -278,7 +278,7 @@ func initJob(cmd *cobra.Command, c newjob.Config, machines *machineFlags, asJSON
 }
 
 // makeJob makes a job's folder, with progress on standard error.
-func makeJob(cmd *cobra.Command, c newjob.Config) (made *newjob.Result, err error) {
+func makeJob(cmd *cobra.Command, c plan.Config) (made *plan.Result, err error) {
 	debug.SetGCPercent(25) // most of the heap is what is known of each image, which stays
 	// With a small heap, that would be a collection for every few decoded images. This memory counts for the pace, but is never touched.
 	defer runtime.KeepAlive(make([]byte, 64<<20))
@@ -292,20 +292,20 @@ func makeJob(cmd *cobra.Command, c newjob.Config) (made *newjob.Result, err erro
 	if c.Notice == nil {
 		c.Notice = func(text string) { fmt.Fprintln(messages, text) }
 	}
-	c.Progress = func(what, unit string) newjob.Progress { return config.Meter(messages, what, unit) }
-	made, err = newjob.Make(ctx, c)
+	c.Progress = func(what, unit string) plan.Progress { return config.Meter(messages, what, unit) }
+	made, err = plan.Make(ctx, c)
 	switch {
 	case ctx.Err() != nil:
 		return nil, errors.New("interrupted; nothing was written")
-	case errors.Is(err, newjob.ErrUsage):
+	case errors.Is(err, plan.ErrUsage):
 		return nil, config.Usage(err)
 	}
 	return made, err
 }
 
 // checkWords splits --classes into names and descriptions, and refuses names that cannot be classes.
-func checkWords(c *newjob.Config, given bool) (err error) {
-	if !given && c.About != "" && (c.Teacher == newjob.None || c.Faces || !tasks.Traits(c.Task).Raced) {
+func checkWords(c *plan.Config, given bool) (err error) {
+	if !given && c.About != "" && (c.Teacher == plan.None || c.Faces || !tasks.Traits(c.Task).Raced) {
 		return errors.New("--about requires --classes, or folders of classes and a teacher that reads their names")
 	}
 	t, err := tasks.Find(c.Task)

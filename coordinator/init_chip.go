@@ -10,11 +10,11 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"pupil/coordinator/newjob"
-	"pupil/internal/app/shrinker"
+	"pupil/coordinator/plan"
+	"pupil/coordinator/plan/shrinker"
 )
 
-func addChipFlags(flags *pflag.FlagSet, c *newjob.Config) {
+func addChipFlags(flags *pflag.FlagSet, c *plan.Config) {
 	flags.BoolVar(&c.Integer, "integer", false, "train a student that runs in int8 from input to output, for a microcontroller or an NPU")
 	flags.Var((*memoryFlag)(&c.Flash), "flash", "cut the student until its model.tflite has at most this size, e.g. 500kB or 1MiB; implies --integer")
 	flags.Var((*memoryFlag)(&c.RAM), "ram", "cut the student and its input until its arena in TFLite Micro has at most this size, e.g. 256kB; implies --integer")
@@ -47,7 +47,7 @@ func (f *memoryFlag) Set(text string) error {
 }
 
 // checkChip refuses the flags that contradict --flash and --ram.
-func checkChip(cmd *cobra.Command, c *newjob.Config) error {
+func checkChip(cmd *cobra.Command, c *plan.Config) error {
 	if strings.EqualFold(strings.ReplaceAll(c.Chip, "-", ""), "esp32s3") { // as ESP-IDF spells it
 		c.Chip = shrinker.ESP32S3
 	}

@@ -11,12 +11,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"pupil/coordinator/api"
-	"pupil/coordinator/internal/remote"
-	"pupil/coordinator/job"
-	"pupil/coordinator/local"
-	"pupil/coordinator/newjob"
-	"pupil/coordinator/recipe"
+	"pupil/coordinator/plan"
+	"pupil/coordinator/plan/recipe"
+	"pupil/coordinator/run/local"
+	"pupil/coordinator/run/remote"
 	"pupil/internal/cli/config"
+	"pupil/internal/job"
 	"pupil/storage/diskcache"
 )
 
@@ -39,7 +39,7 @@ func (f *machineFlags) add(cmd *cobra.Command) {
 }
 
 // fill checks the flags, and asks the cluster for what they leave open.
-func (f *machineFlags) fill(cmd *cobra.Command, c *newjob.Config) (err error) {
+func (f *machineFlags) fill(cmd *cobra.Command, c *plan.Config) (err error) {
 	const most = 1 << 16
 	if f.workers < 1 {
 		return config.Usagef("--workers is %d; it must be at least 1", f.workers)
@@ -103,7 +103,7 @@ func parseNetwork(text string) (float64, error) {
 }
 
 // expectation says what a job gains from its machines; "": it is for one.
-func expectation(r *newjob.Result, c newjob.Config) string {
+func expectation(r *plan.Result, c plan.Config) string {
 	if r.Sooner == 0 {
 		return ""
 	}
@@ -137,7 +137,7 @@ func forecasts(all []recipe.Forecast) string {
 }
 
 // advice says which machines the estimate of a job is for, and the command that runs it there.
-func (f *machineFlags) advice(r *newjob.Result, c newjob.Config) (where, command string) {
+func (f *machineFlags) advice(r *plan.Result, c plan.Config) (where, command string) {
 	where = "on this machine"
 	switch {
 	case r.Measured:

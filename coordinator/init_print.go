@@ -8,21 +8,21 @@ import (
 	"slices"
 	"strings"
 
-	"pupil/coordinator/local"
-	"pupil/coordinator/newjob"
-	"pupil/coordinator/wire"
+	"pupil/coordinator/plan"
+	"pupil/coordinator/run/local"
 	"pupil/internal/base/plain"
 	"pupil/internal/base/plural"
 	"pupil/internal/data/grouping"
-	"pupil/internal/data/npy"
 	"pupil/internal/data/source"
+	"pupil/internal/job/wire"
 	"pupil/internal/net/arch"
 	"pupil/internal/task/tasks"
 	"pupil/storage/location"
+	"pupil/storage/npy"
 )
 
 // printFallback says what the plan had to do without: enough minutes, or a default model. That goes last, where it cannot be missed.
-func printFallback(w io.Writer, r *newjob.Result) {
+func printFallback(w io.Writer, r *plan.Result) {
 	if r.Advice != "" {
 		fmt.Fprintln(w, r.Advice)
 	}
@@ -33,7 +33,7 @@ func printFallback(w io.Writer, r *newjob.Result) {
 }
 
 // printFindings summarises the check.
-func printFindings(w io.Writer, r *newjob.Result, c newjob.Config) {
+func printFindings(w io.Writer, r *plan.Result, c plan.Config) {
 	if len(r.Findings) == 0 {
 		return
 	}
@@ -42,9 +42,9 @@ func printFindings(w io.Writer, r *newjob.Result, c newjob.Config) {
 }
 
 // findingsCommand is the one that shows the findings.
-func findingsCommand(r *newjob.Result, c newjob.Config) string {
+func findingsCommand(r *plan.Result, c plan.Config) string {
 	if r.Update != nil { // the findings cover the old images too
-		c = newjob.Config{Pictures: filepath.Join(filepath.Dir(r.Job), source.SplitTrain)}
+		c = plan.Config{Pictures: filepath.Join(filepath.Dir(r.Job), source.SplitTrain)}
 	}
 	command := "coordinator check " + local.Quote(location.Redact(c.Pictures)) + taskFlag(" %s", r)
 	if c.Labels != "" {
@@ -64,14 +64,14 @@ func findingsCommand(r *newjob.Result, c newjob.Config) string {
 	}
 	if npy.Named(c.Teacher) {
 		command += " --model " + local.Quote(location.Redact(c.Teacher))
-	} else if i := slices.IndexFunc(r.Trials, func(t newjob.Trial) bool { return t.Chosen }); i > 0 && tasks.Traits(r.Task).Raced { // the first is the command's default
+	} else if i := slices.IndexFunc(r.Trials, func(t plan.Trial) bool { return t.Chosen }); i > 0 && tasks.Traits(r.Task).Raced { // the first is the command's default
 		command += " --model hf://" + r.Trials[i].Teacher
 	}
 	return command + " --html report.html"
 }
 
 // taskFlag puts the flag that selects a job's task into a format. It is empty for the default task.
-func taskFlag(format string, r *newjob.Result) string {
+func taskFlag(format string, r *plan.Result) string {
 	if r.Task == "" {
 		return ""
 	}
@@ -79,7 +79,7 @@ func taskFlag(format string, r *newjob.Result) string {
 }
 
 // printLabels says how the training images are labelled, and what accuracies will be measured with.
-func printLabels(w io.Writer, r *newjob.Result) {
+func printLabels(w io.Writer, r *plan.Result) {
 	traits := tasks.Traits(r.Task)
 	if traits.TrainingPhrase != nil {
 		traits.Phrase = traits.TrainingPhrase
@@ -104,7 +104,7 @@ func printLabels(w io.Writer, r *newjob.Result) {
 }
 
 // printMeasure says what accuracies will be measured with.
-func printMeasure(w io.Writer, r *newjob.Result) {
+func printMeasure(w io.Writer, r *plan.Result) {
 	switch {
 	case r.Refit:
 		fmt.Fprintf(w, "; %d held out for validation, and learned in the last steps", r.HeldOut)
@@ -147,10 +147,10 @@ func printMeasure(w io.Writer, r *newjob.Result) {
 }
 
 // detected reports whether a detector has labelled the images.
-func detected(r *newjob.Result) bool { return r.Look != nil && tasks.Traits(r.Task).Detected }
+func detected(r *plan.Result) bool { return r.Look != nil && tasks.Traits(r.Task).Detected }
 
 // printLook says how the teacher sorts the unlabelled images.
-func printLook(w io.Writer, r *newjob.Result) {
+func printLook(w io.Writer, r *plan.Result) {
 	const most = 12 // classes that are named
 	if r.Look == nil || r.Unlabelled == 0 || len(r.Look.Classes) == 0 {
 		return
@@ -182,14 +182,14 @@ func printLook(w io.Writer, r *newjob.Result) {
 }
 
 // printMade says what was made. where names the machines that its time is estimated for.
-func printMade(w io.Writer, r *newjob.Result, c newjob.Config, where string) {
+func printMade(w io.Writer, r *plan.Result, c plan.Config, where string) {
 	printLeftOut(w, r)
 	printFindings(w, r, c)
 	printPlan(w, r, where)
 	fmt.Fprint(w, expectation(r, c), forecasts(r.Forecasts))
 }
 
-func printLeftOut(w io.Writer, r *newjob.Result) {
+func printLeftOut(w io.Writer, r *plan.Result) {
 	const most = 10 // images that are left out and named
 	for _, l := range r.LeftOut[:min(most, len(r.LeftOut))] {
 		fmt.Fprintf(w, "left out: %s\n", plain.Short(l.Picture+": "+l.Reason))
@@ -200,7 +200,7 @@ func printLeftOut(w io.Writer, r *newjob.Result) {
 }
 
 // printPlan says what was read, and what will be trained on it.
-func printPlan(w io.Writer, r *newjob.Result, where string) {
+func printPlan(w io.Writer, r *plan.Result, where string) {
 	printChanges(w, r.Update)
 	fmt.Fprintf(w, "%s for training, ", count(r.Train, "image"))
 	printLabels(w, r)

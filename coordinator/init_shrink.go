@@ -8,11 +8,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"pupil/coordinator/newjob"
-	"pupil/internal/data/npy"
+	"pupil/coordinator/plan"
 	"pupil/internal/data/target"
-	"pupil/storage/pretrained"
-	"pupil/storage/weights"
+	"pupil/internal/zoo/pretrained"
+	"pupil/internal/zoo/weights"
+	"pupil/storage/npy"
 )
 
 // shrinkFlag is the value of --shrink.
@@ -21,7 +21,7 @@ type shrinkFlag float64
 func (*shrinkFlag) Type() string { return "share" }
 
 func (f *shrinkFlag) String() string {
-	if *f == newjob.ShrinkAuto {
+	if *f == plan.ShrinkAuto {
 		return "auto"
 	}
 	return fmt.Sprint(float64(*f))
@@ -34,7 +34,7 @@ func (f *shrinkFlag) Set(text string) error {
 		share /= 100
 	}
 	if text == "auto" {
-		share = newjob.ShrinkAuto
+		share = plan.ShrinkAuto
 	} else if err != nil || !(share > 0 && share < 1) {
 		return errors.New("give the share of the teacher's multiply-adds to keep, above 0 and below 1, such as 0.5; or auto, to let --max-ms and --max-mb choose it")
 	}
@@ -43,11 +43,11 @@ func (f *shrinkFlag) Set(text string) error {
 }
 
 // checkShrink refuses the flags that contradict --shrink. It turns --faces on for a face network, whose student must learn from aligned faces.
-func checkShrink(cmd *cobra.Command, c *newjob.Config) error {
+func checkShrink(cmd *cobra.Command, c *plan.Config) error {
 	switch {
 	case c.Shrink == 0:
 		return nil
-	case c.Teacher == "" && !c.Faces, c.Teacher == newjob.None, c.Detections, npy.Named(c.Teacher):
+	case c.Teacher == "" && !c.Faces, c.Teacher == plan.None, c.Detections, npy.Named(c.Teacher):
 		return errors.New("--shrink needs a network to cut; name it with --teacher")
 	case c.Detector:
 		return errors.New("--shrink cannot cut a detector; leave it out, and the student learns the detector's boxes")

@@ -13,7 +13,7 @@ import (
 
 	"pupil/coordinator/api"
 	"pupil/coordinator/cluster"
-	"pupil/coordinator/internal/profile"
+	"pupil/coordinator/run/profile"
 	"pupil/internal/cli/config"
 	"pupil/internal/ops/invitation"
 )

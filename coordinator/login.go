@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"pupil/coordinator/internal/profile"
+	"pupil/coordinator/run/profile"
 	"pupil/internal/cli/config"
 )
 

@@ -14,17 +14,17 @@ import (
 	"github.com/spf13/pflag"
 
 	"pupil/coordinator/cluster"
-	"pupil/coordinator/internal/deadline"
-	"pupil/coordinator/job"
-	"pupil/coordinator/local"
-	"pupil/coordinator/newjob"
-	"pupil/coordinator/wire"
+	"pupil/coordinator/plan"
+	"pupil/coordinator/plan/deadline"
+	"pupil/coordinator/run/local"
 	"pupil/internal/base/interrupt"
 	"pupil/internal/base/system"
 	"pupil/internal/base/version"
 	"pupil/internal/cli/config"
+	"pupil/internal/job"
+	"pupil/internal/job/wire"
 	"pupil/internal/ops/phases"
-	"pupil/internal/tracing"
+	"pupil/internal/ops/tracing"
 	"pupil/storage/diskcache"
 )
 
@@ -42,9 +42,9 @@ type runFlags struct {
 	traces           tracing.Config
 
 	// These are set by train.
-	cores   int            // that the workers share; 0: all
-	hint    string         // the command that resumes the run
-	made    *newjob.Result // for the JSON
+	cores   int          // that the workers share; 0: all
+	hint    string       // the command that resumes the run
+	made    *plan.Result // for the JSON
 	console *console
 	further func(*local.Summary) string // says how to get a better student, or ""
 }
@@ -189,7 +189,7 @@ func (f *runFlags) conclude(w io.Writer, file string, s *local.Summary, failed e
 	if f.json {
 		err = printJSON(w, struct {
 			*local.Summary
-			Init *newjob.Result `json:"init,omitempty"`
+			Init *plan.Result `json:"init,omitempty"`
 		}{s, f.made})
 	}
 	if !f.json {

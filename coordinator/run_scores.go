@@ -1,8 +1,8 @@
 package main
 
 import (
-	"pupil/coordinator/local"
-	"pupil/coordinator/wire"
+	"pupil/coordinator/run/local"
+	"pupil/internal/job/wire"
 	"pupil/internal/task"
 )
 

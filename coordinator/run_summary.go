@@ -10,9 +10,9 @@ import (
 
 	"github.com/jedib0t/go-pretty/v6/table"
 
-	"pupil/coordinator/local"
-	"pupil/coordinator/wire"
-	"pupil/internal/data/refit"
+	"pupil/coordinator/run/local"
+	"pupil/internal/job/refit"
+	"pupil/internal/job/wire"
 	"pupil/internal/task/tasks"
 )
 

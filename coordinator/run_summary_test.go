@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/coordinator/local"
-	"pupil/coordinator/wire"
+	"pupil/coordinator/run/local"
+	"pupil/internal/job/wire"
 )
 
 func TestSummaryAdvice(t *testing.T) {

@@ -7,8 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"pupil/coordinator/internal/profile"
-	"pupil/coordinator/internal/startup"
+	"pupil/coordinator/run/profile"
+	"pupil/coordinator/run/startup"
 	"pupil/coordinator/serve"
 	"pupil/internal/base/interrupt"
 	"pupil/internal/base/version"

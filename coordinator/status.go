@@ -13,10 +13,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"pupil/coordinator/api"
-	"pupil/coordinator/internal/remote"
-	"pupil/coordinator/wire"
+	"pupil/coordinator/run/remote"
 	"pupil/internal/base/plain"
 	"pupil/internal/cli/config"
+	"pupil/internal/job/wire"
 	"pupil/internal/ops/phases"
 )
 

@@ -10,15 +10,15 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"pupil/coordinator/internal/lineage"
-	"pupil/coordinator/local"
-	"pupil/coordinator/newjob"
+	"pupil/coordinator/plan"
+	"pupil/coordinator/plan/lineage"
+	"pupil/coordinator/run/local"
 	"pupil/coordinator/studio"
 	"pupil/internal/base/interrupt"
 	"pupil/internal/base/system"
 	"pupil/internal/base/version"
 	"pupil/internal/cli/config"
-	"pupil/internal/models/stock"
+	"pupil/internal/zoo/stock"
 	"pupil/storage/location"
 )
 
@@ -75,7 +75,7 @@ type studioFlags struct {
 // checkModels refuses a mistyped name now. Otherwise the page would report it only when it first needs that network.
 func (f *studioFlags) checkModels(ctx context.Context) error {
 	for _, model := range []struct{ flag, name string }{{"teacher", f.teacher}, {"reader", f.reader}, {"detector", f.detector}, {"start-from", f.start}} {
-		if model.name == "" || model.name == newjob.None {
+		if model.name == "" || model.name == plan.None {
 			continue
 		}
 		if err := stock.Check(ctx, model.name); err != nil {

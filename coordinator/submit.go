@@ -10,13 +10,13 @@ import (
 
 	"pupil/coordinator/api"
 	"pupil/coordinator/cluster"
-	"pupil/coordinator/internal/profile"
-	"pupil/coordinator/internal/remote"
-	"pupil/coordinator/internal/settings"
-	"pupil/coordinator/job"
+	"pupil/coordinator/plan/settings"
 	"pupil/coordinator/preflight"
+	"pupil/coordinator/run/profile"
+	"pupil/coordinator/run/remote"
 	"pupil/internal/base/interrupt"
 	"pupil/internal/cli/config"
+	"pupil/internal/job"
 	"pupil/storage/location"
 )
 

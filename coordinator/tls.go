@@ -3,7 +3,7 @@ package main
 import (
 	"github.com/spf13/cobra"
 
-	"pupil/internal/certificate"
+	"pupil/internal/ops/certificate"
 )
 
 // addTLS declares the flags that name the files of certificates.

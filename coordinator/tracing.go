@@ -3,7 +3,7 @@ package main
 import (
 	"github.com/spf13/cobra"
 
-	"pupil/internal/tracing"
+	"pupil/internal/ops/tracing"
 )
 
 // addTracing adds the flags of traces.

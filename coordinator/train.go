@@ -10,14 +10,14 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"pupil/coordinator/internal/project"
-	"pupil/coordinator/local"
-	"pupil/coordinator/newjob"
-	"pupil/coordinator/wire"
+	"pupil/coordinator/plan"
+	"pupil/coordinator/run/local"
+	"pupil/coordinator/run/project"
 	"pupil/internal/base/system"
 	"pupil/internal/cli/config"
+	"pupil/internal/job/wire"
 	"pupil/internal/ops/phases"
-	"pupil/internal/tracing"
+	"pupil/internal/ops/tracing"
 	"pupil/storage/location"
 )
 
@@ -105,7 +105,7 @@ func (f *trainFlags) add(cmd *cobra.Command) {
 }
 
 // start trains here or on a cluster.
-func (f *trainFlags) start(cmd *cobra.Command, c newjob.Config) error {
+func (f *trainFlags) start(cmd *cobra.Command, c plan.Config) error {
 	c.Set = append(c.Set, f.run.set...)
 	f.run.console = &console{messages: cmd.ErrOrStderr(), verbose: f.verbose, folder: c.Folder}
 	f.run.further = func(s *local.Summary) string { return goingFurther(s, c, choices(cmd)) }
@@ -134,7 +134,7 @@ func (f *trainFlags) start(cmd *cobra.Command, c newjob.Config) error {
 }
 
 // train does whatever the folder still lacks: the job, the run or its evaluation.
-func train(cmd *cobra.Command, c newjob.Config, run runFlags) error {
+func train(cmd *cobra.Command, c plan.Config, run runFlags) error {
 	p, err := project.Open(c, choices(cmd))
 	if err != nil {
 		return config.Usage(err)
@@ -156,9 +156,9 @@ func train(cmd *cobra.Command, c newjob.Config, run runFlags) error {
 		}
 	}
 	if p.Made == nil {
-		plan := p.Config()
-		plan.Stopwatch = new(phases.Stopwatch)
-		made, err := run.console.makeJob(cmd, plan, func(*newjob.Result) string { return "on this machine" })
+		planned := p.Config()
+		planned.Stopwatch = new(phases.Stopwatch)
+		made, err := run.console.makeJob(cmd, planned, func(*plan.Result) string { return "on this machine" })
 		if err != nil {
 			return err
 		}
@@ -167,7 +167,7 @@ func train(cmd *cobra.Command, c newjob.Config, run runFlags) error {
 		}
 		run.console.save()
 		debug.FreeOSMemory() // the workers need it
-		run.planning = plan.Stopwatch.Read()
+		run.planning = planned.Stopwatch.Read()
 	}
 	defer run.console.save()
 	defer printFallback(messages, p.Made)

@@ -6,9 +6,9 @@ import (
 	"path/filepath"
 	"strings"
 
-	"pupil/coordinator/local"
-	"pupil/coordinator/newjob"
-	"pupil/coordinator/wire"
+	"pupil/coordinator/plan"
+	"pupil/coordinator/run/local"
+	"pupil/internal/job/wire"
 	"pupil/internal/task"
 	"pupil/internal/task/tasks"
 )
@@ -16,7 +16,7 @@ import (
 // This file holds what train and update print without --verbose.
 
 // briefPlan is printMade with one line for all that the check has found.
-func briefPlan(r *newjob.Result, c newjob.Config, where string) string {
+func briefPlan(r *plan.Result, c plan.Config, where string) string {
 	var out strings.Builder
 	printLeftOut(&out, r)
 	printPlan(&out, r, where)

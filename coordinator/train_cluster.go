@@ -4,28 +4,28 @@ import (
 	"github.com/spf13/cobra"
 
 	"pupil/coordinator/api"
-	"pupil/coordinator/internal/remote"
-	"pupil/coordinator/local"
-	"pupil/coordinator/newjob"
+	"pupil/coordinator/plan"
+	"pupil/coordinator/run/local"
+	"pupil/coordinator/run/remote"
 	"pupil/internal/base/interrupt"
 	"pupil/internal/base/plain"
 	"pupil/internal/cli/config"
 )
 
 // trainOnCluster is `train --for-cluster`, and that of update.
-func (f *trainFlags) trainOnCluster(cmd *cobra.Command, c newjob.Config) error {
+func (f *trainFlags) trainOnCluster(cmd *cobra.Command, c plan.Config) error {
 	if f.run.page != "" {
 		return config.Usagef("--page is for runs on this machine; a cluster has its own dashboard, at the coordinator's address")
 	}
 	ctx, stop := interrupt.Context(cmd.Context())
 	defer stop()
-	t, err := remote.OpenTraining(remote.TrainingOptions{Job: c, Flags: choices(cmd), Overrides: f.run.set, Run: f.name, Make: func(c newjob.Config) (*newjob.Result, error) {
+	t, err := remote.OpenTraining(remote.TrainingOptions{Job: c, Flags: choices(cmd), Overrides: f.run.set, Run: f.name, Make: func(c plan.Config) (*plan.Result, error) {
 		defer f.planned()
 		f.machine.workers = f.run.workers
 		if err := f.machine.fill(cmd, &c); err != nil {
 			return nil, err
 		}
-		return f.run.console.makeJob(cmd, c, func(made *newjob.Result) string {
+		return f.run.console.makeJob(cmd, c, func(made *plan.Result) string {
 			where, _ := f.machine.advice(made, c)
 			return where
 		})

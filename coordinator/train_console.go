@@ -14,12 +14,12 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
-	"pupil/coordinator/local"
-	"pupil/coordinator/newjob"
-	"pupil/coordinator/wire"
+	"pupil/coordinator/plan"
+	"pupil/coordinator/run/local"
 	"pupil/internal/base/disk"
 	"pupil/internal/base/progress"
 	"pupil/internal/cli/config"
+	"pupil/internal/job/wire"
 )
 
 // logFile is in the folder of train or update. It has what they print with --verbose, apart from the progress.
@@ -71,7 +71,7 @@ func (c *console) either(w io.Writer, long, brief string) error {
 }
 
 // makeJob prints the plan. If there is none, it shows the details, which may explain the error.
-func (c *console) makeJob(cmd *cobra.Command, job newjob.Config, where func(*newjob.Result) string) (*newjob.Result, error) {
+func (c *console) makeJob(cmd *cobra.Command, job plan.Config, where func(*plan.Result) string) (*plan.Result, error) {
 	job.Notice, job.Detail = c.notice, c.detail
 	made, err := makeJob(cmd, job)
 	if err != nil {

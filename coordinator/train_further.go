@@ -7,24 +7,24 @@ import (
 	"slices"
 	"strings"
 
-	"pupil/coordinator/internal/project"
-	"pupil/coordinator/local"
-	"pupil/coordinator/newjob"
-	"pupil/coordinator/wire"
-	"pupil/internal/data/refit"
+	"pupil/coordinator/plan"
+	"pupil/coordinator/run/local"
+	"pupil/coordinator/run/project"
 	"pupil/internal/data/source"
+	"pupil/internal/job/refit"
+	"pupil/internal/job/wire"
 )
 
 // goingFurther returns the command that goes on from a finished student whose run was cut short or whose teacher is well ahead, or else "". flags are the
 // job's choices.
-func goingFurther(s *local.Summary, c newjob.Config, flags []string) string {
+func goingFurther(s *local.Summary, c plan.Config, flags []string) string {
 	const ahead, longer = 0.04, 4
 	if s.CutFrom > 0 && s.Student != "" {
 		return fmt.Sprintf("The machine slowed down, so the run was cut from %d steps to %d. To finish it when the machine is free:\n  coordinator update %s %s --minutes %g\n",
 			s.CutFrom, s.TotalSteps, shellWord(s.Folder), shellWord(filepath.Join(s.Folder, project.JobFolder, source.SplitTrain)), math.Ceil(c.Minutes))
 	}
 	scores := s.Classifier.Leading()
-	plain := c.Update == nil && c.Shrink == 0 && !c.Integer && c.Flash == 0 && c.RAM == 0 && c.Start != newjob.None && !strings.Contains(c.Folder, "://")
+	plain := c.Update == nil && c.Shrink == 0 && !c.Integer && c.Flash == 0 && c.RAM == 0 && c.Start != plan.None && !strings.Contains(c.Folder, "://")
 	if !plain || s.Student == "" || scores == nil || scores.Teacher == nil || scores.Accuracy == nil || *scores.Teacher < *scores.Accuracy+ahead {
 		return ""
 	}

@@ -4,13 +4,13 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/coordinator/local"
-	"pupil/coordinator/newjob"
-	"pupil/coordinator/wire"
+	"pupil/coordinator/plan"
+	"pupil/coordinator/run/local"
+	"pupil/internal/job/wire"
 )
 
 func TestGoingFurther(t *testing.T) {
-	c := newjob.Config{Pictures: "photos", Folder: "cars/", Unlabelled: "more", Minutes: 30}
+	c := plan.Config{Pictures: "photos", Folder: "cars/", Unlabelled: "more", Minutes: 30}
 	for student, want := range map[float64]string{
 		0.80: "  coordinator train photos cars-longer --start-from cars/student --minutes 120 --unlabelled more --about=cars --small=true\n",
 		0.89: "",
@@ -23,7 +23,7 @@ func TestGoingFurther(t *testing.T) {
 }
 
 func TestACutRunSaysHowToFinishIt(t *testing.T) {
-	got := goingFurther(&local.Summary{Folder: "tiles", Student: "tiles/student", CutFrom: 343, TotalSteps: 51}, newjob.Config{Minutes: 5}, nil)
+	got := goingFurther(&local.Summary{Folder: "tiles", Student: "tiles/student", CutFrom: 343, TotalSteps: 51}, plan.Config{Minutes: 5}, nil)
 	if !strings.Contains(got, "from 343 steps to 51") || !strings.HasSuffix(got, "  coordinator update tiles tiles/job/train --minutes 5\n") {
 		t.Error(got)
 	}

@@ -11,8 +11,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"pupil/coordinator/internal/project"
-	"pupil/coordinator/newjob"
+	"pupil/coordinator/plan"
+	"pupil/coordinator/run/project"
 	"pupil/internal/base/interrupt"
 	"pupil/internal/cli/config"
 	"pupil/internal/learn/unsure"
@@ -20,7 +20,7 @@ import (
 )
 
 func updateCommand() *cobra.Command {
-	var update newjob.Update
+	var update plan.Update
 	f := newTrainFlags()
 	cmd := &cobra.Command{
 		Use:   "update JOB [IMAGES [FOLDER]]",
@@ -79,18 +79,18 @@ func updateCommand() *cobra.Command {
 }
 
 // onlyUnlabelled makes the images of --unlabelled those of an update that has no others. Only kept images that were labelled in the studio have labels.
-func onlyUnlabelled(c *newjob.Config) error {
+func onlyUnlabelled(c *plan.Config) error {
 	if c.Update.Replace || c.Labels != "" {
 		return config.Usagef("--replace and --labels are about IMAGES, which are missing; give them after the job's folder")
 	}
 	if c.Pictures, c.Unlabelled = c.Unlabelled, ""; unsure.Sorted(c.Pictures) == "" {
-		c.Labels = newjob.None
+		c.Labels = plan.None
 	}
 	return nil
 }
 
 // update finds the student to continue, and trains its successor here or on a cluster.
-func (f *trainFlags) update(cmd *cobra.Command, c newjob.Config) error {
+func (f *trainFlags) update(cmd *cobra.Command, c plan.Config) error {
 	ctx, stop := interrupt.Context(cmd.Context())
 	defer stop()
 	if f.machine.cluster {
@@ -113,7 +113,7 @@ func (f *trainFlags) update(cmd *cobra.Command, c newjob.Config) error {
 }
 
 // printChanges says what an update changes; nil: the job is none.
-func printChanges(w io.Writer, c *newjob.Changes) {
+func printChanges(w io.Writer, c *plan.Changes) {
 	const listed = 8
 	if c == nil {
 		return

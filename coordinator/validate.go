@@ -8,10 +8,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"pupil/coordinator/job"
-	"pupil/coordinator/local"
 	"pupil/coordinator/preflight"
+	"pupil/coordinator/run/local"
 	"pupil/internal/cli/config"
+	"pupil/internal/job"
 )
 
 func validateCommand() *cobra.Command {

@@ -12,7 +12,7 @@ type distance struct {
 	addGradient func(g, t, s []float64, weight float64) // by s, times the weight, to g
 }
 
-// distances are all, by the name of their term. A new one is a row with its two functions, its name here and in coordinator/job, and a case of loss/plain, which
+// distances are all, by the name of their term. A new one is a row with its two functions, its name here and in internal/job, and a case of loss/plain, which
 // computes the same in another way. The tests go over this table.
 var distances = map[string]distance{
 	L2:     {squaredDistance, addSquaredGradient},

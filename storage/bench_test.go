@@ -18,12 +18,12 @@ import (
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
 	"pupil/internal/base/random"
+	"pupil/internal/data/dataset"
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/teststore"
 	"pupil/storage"
 	"pupil/storage/checkpoint"
-	"pupil/storage/dataset"
 	"pupil/storage/dir"
 	"pupil/storage/diskcache"
 	"pupil/storage/mem"

@@ -8,12 +8,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"pupil/internal/app/heads"
-	"pupil/internal/app/inference"
 	"pupil/internal/base/plural"
 	"pupil/internal/cli/config"
 	"pupil/internal/learn/confidence"
+	"pupil/internal/model/inference"
 	"pupil/storage/location"
+	"pupil/worker/heads"
 	"pupil/worker/student"
 )
 

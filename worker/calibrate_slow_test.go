@@ -14,14 +14,14 @@ import (
 	"slices"
 	"testing"
 
-	"pupil/coordinator/job"
-	"pupil/internal/app/exporter"
+	"pupil/internal/job"
+	"pupil/internal/job/setup"
 	"pupil/internal/kernel/vector"
 	"pupil/internal/net/graph"
+	"pupil/internal/net/nn"
 	"pupil/internal/tools/testfile"
 	"pupil/worker/export"
-	"pupil/worker/nn"
-	"pupil/worker/setup"
+	"pupil/worker/export/exporter"
 	"pupil/worker/student"
 )
 

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/coordinator/wire"
+	"pupil/internal/job/wire"
 	"pupil/internal/tools/testfile"
-	"pupil/worker/student/report"
+	"pupil/worker/evaluate/report"
 )
 
 func TestEvalOfStudent(t *testing.T) {

@@ -21,11 +21,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"pupil/coordinator/wire"
+	"pupil/internal/base/charset"
 	"pupil/internal/base/stall"
-	"pupil/internal/certificate"
-	"pupil/internal/charset"
 	"pupil/internal/cli/config"
+	"pupil/internal/job/wire"
+	"pupil/internal/ops/certificate"
 )
 
 // clusterFlags say where the coordinators are that know the broker.

@@ -13,10 +13,10 @@ import (
 	"sync"
 	"time"
 
-	"pupil/coordinator/wire"
 	"pupil/internal/base/sleep"
-	"pupil/internal/certificate"
 	"pupil/internal/cli/config"
+	"pupil/internal/job/wire"
+	"pupil/internal/ops/certificate"
 	"pupil/internal/ops/invitation"
 	"pupil/worker/agent"
 )

@@ -14,11 +14,11 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/data/dataset"
 	"pupil/internal/learn/drift"
 	"pupil/internal/tools/testcascade"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testsite"
-	"pupil/storage/dataset"
 )
 
 var wardrobe = []string{"Coat", "Sneaker", "Trouser", "Bag"}

@@ -8,15 +8,15 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"pupil/internal/app/identity"
 	"pupil/internal/base/plain"
 	"pupil/internal/base/plural"
 	"pupil/internal/cli/config"
 	"pupil/internal/learn/face"
+	"pupil/internal/model/gallery"
 	"pupil/internal/task"
 	"pupil/storage/location"
+	"pupil/worker/identity"
 	"pupil/worker/student"
-	"pupil/worker/student/gallery"
 )
 
 // enrolment is what the command was asked.

@@ -11,11 +11,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"pupil/coordinator/job"
-	"pupil/internal/app/evaluation"
-	"pupil/internal/app/inference"
 	"pupil/internal/base/system"
 	"pupil/internal/cli/config"
+	"pupil/internal/job"
+	"pupil/internal/model/inference"
+	"pupil/worker/evaluate/evaluation"
 	"pupil/worker/student"
 )
 

@@ -13,11 +13,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"pupil/internal/cli/config"
+	"pupil/internal/model/gallery"
+	"pupil/internal/net/nn"
 	"pupil/internal/tools/testfile"
 	"pupil/storage/safetensors"
-	"pupil/worker/nn"
 	"pupil/worker/student"
-	"pupil/worker/student/gallery"
 )
 
 // exits runs a command as the program does, and returns its exit code and messages.

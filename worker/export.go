@@ -7,10 +7,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"pupil/internal/app/exporter"
 	"pupil/internal/cli/config"
 	"pupil/internal/net/target"
 	"pupil/worker/export"
+	"pupil/worker/export/exporter"
 )
 
 func exportCommand() *cobra.Command {

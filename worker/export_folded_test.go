@@ -4,17 +4,17 @@ import (
 	"path/filepath"
 	"testing"
 
+	"pupil/internal/net/nn"
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testonnx"
-	"pupil/storage/weights"
-	"pupil/worker/model"
-	"pupil/worker/nn"
+	"pupil/internal/zoo/trained"
+	"pupil/internal/zoo/weights"
 )
 
 // A plain ONNX export takes the original file's place even if a head lies next to the student, as it does after a run on labelled images.
 func TestExportKeepsTheInterface(t *testing.T) {
 	b, folder := testonnx.New(1, 13, 0, 3, testonnx.Size, testonnx.Size), t.TempDir()
-	m, err := model.Open(t.Context(), album(t, map[string][]byte{
+	m, err := trained.Open(t.Context(), album(t, map[string][]byte{
 		"model.onnx": b.File(testonnx.MobileFace(b)...), "config.json": []byte(`{"normalize": {"mean": [0, 0, 0], "std": [1, 1, 1]}}`),
 	}), weights.Options{})
 	if err == nil {

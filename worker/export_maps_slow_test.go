@@ -9,11 +9,11 @@ import (
 	"testing"
 
 	"pupil/internal/net/arch"
+	"pupil/internal/net/nn"
 	"pupil/internal/tools/testmaps"
+	"pupil/internal/zoo/trained"
+	"pupil/internal/zoo/weights"
 	"pupil/storage/safetensors"
-	"pupil/storage/weights"
-	"pupil/worker/model"
-	"pupil/worker/nn"
 )
 
 // A safetensors file predicts as its student does, with that one's threshold. Both can be the start of a student for other classes.
@@ -48,7 +48,7 @@ func TestExportedMapsOpenAgain(t *testing.T) {
 // startsStudents checks that other students take all that they can of one with a decoder.
 func startsStudents(t *testing.T, address string) {
 	t.Helper()
-	m, err := model.Open(t.Context(), address, weights.Options{})
+	m, err := trained.Open(t.Context(), address, weights.Options{})
 	succeeds(t, err)
 	for _, other := range []struct {
 		left   string
@@ -65,7 +65,7 @@ func startsStudents(t *testing.T, address string) {
 		n, err := nn.New(c)
 		succeeds(t, err)
 		s := n.NewState()
-		_, _, err = model.Start(t.Context(), address, n, s, weights.Options{})
+		_, _, err = trained.Start(t.Context(), address, n, s, weights.Options{})
 		succeeds(t, err)
 		taken := n.Export(s)
 		for _, want := range m.Network.Export(m.State).Tensors {

@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"pupil/internal/app/exporter"
+	"pupil/worker/export/exporter"
 )
 
 // Shorter numbers make a smaller file, and the command says what they cost.

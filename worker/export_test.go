@@ -9,11 +9,11 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/internal/app/exporter"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testmodel"
+	"pupil/internal/zoo/weights"
 	"pupil/storage/safetensors"
-	"pupil/storage/weights"
+	"pupil/worker/export/exporter"
 	"pupil/worker/student"
 )
 

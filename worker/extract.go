@@ -7,11 +7,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"pupil/internal/app/extract"
 	"pupil/internal/base/plural"
 	"pupil/internal/cli/config"
+	"pupil/internal/model/table"
 	"pupil/internal/net/graph"
-	"pupil/worker/student/table"
+	"pupil/internal/teach/extract"
 )
 
 // extraction holds the flags of extract.

@@ -8,11 +8,11 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/coordinator/job"
-	"pupil/coordinator/wire"
+	"pupil/internal/job"
+	"pupil/internal/job/setup"
+	"pupil/internal/job/wire"
 	"pupil/storage"
 	"pupil/storage/mem"
-	"pupil/worker/setup"
 	"pupil/worker/student"
 )
 

@@ -11,10 +11,10 @@ import (
 	"testing"
 
 	"pupil/augment"
+	"pupil/internal/model/gallery"
 	"pupil/internal/tools/testface"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testvideo"
-	"pupil/worker/student/gallery"
 )
 
 // party shows a stranger, and smaller, some person.

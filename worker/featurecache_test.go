@@ -10,12 +10,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"pupil/internal/featurecache"
+	"pupil/internal/learn/featurecache"
 	"pupil/internal/net/arch"
+	"pupil/internal/net/inspect"
+	"pupil/internal/net/nn"
 	"pupil/internal/tools/testfile"
 	"pupil/storage/dir"
-	"pupil/worker/inspect"
-	"pupil/worker/nn"
 )
 
 // costlyModel is the folder of an untrained network with few weights, and just enough multiply-adds for the feature cache.

@@ -5,9 +5,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"pupil/internal/app/heads"
-	"pupil/internal/app/inference"
 	"pupil/internal/cli/config"
+	"pupil/internal/model/inference"
+	"pupil/worker/heads"
 	"pupil/worker/student"
 )
 

@@ -15,14 +15,14 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"pupil/internal/app/inference"
 	"pupil/internal/data/assisted"
+	"pupil/internal/data/dataset"
+	"pupil/internal/model/inference"
 	"pupil/internal/task"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testhub"
 	"pupil/internal/tools/testmodel"
 	"pupil/internal/tools/testscene"
-	"pupil/storage/dataset"
 	"pupil/worker/student"
 )
 

@@ -6,14 +6,14 @@ import (
 	"strings"
 	"text/tabwriter"
 
-	"pupil/internal/app/heads"
-	"pupil/internal/app/inference"
 	"pupil/internal/base/plain"
 	"pupil/internal/base/plural"
-	"pupil/internal/novelty"
+	"pupil/internal/model/inference"
+	"pupil/internal/net/novelty"
 	"pupil/internal/task"
+	"pupil/worker/evaluate/verdict"
+	"pupil/worker/heads"
 	"pupil/worker/student"
-	"pupil/worker/student/verdict"
 )
 
 // fitted is the summary that --json prints.

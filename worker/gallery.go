@@ -7,9 +7,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"pupil/internal/app/identity"
 	"pupil/internal/base/plain"
 	"pupil/internal/cli/config"
+	"pupil/worker/identity"
 )
 
 // upkeep is the flags of gallery.

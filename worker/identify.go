@@ -3,10 +3,10 @@ package main
 import (
 	"github.com/spf13/cobra"
 
-	"pupil/internal/app/identity"
 	"pupil/internal/cli/config"
 	"pupil/internal/data/classname"
 	"pupil/internal/learn/face"
+	"pupil/worker/identity"
 )
 
 // identification holds the flags of identify.

@@ -10,9 +10,9 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/internal/app/identity"
+	"pupil/internal/model/gallery"
 	"pupil/internal/tools/testfile"
-	"pupil/worker/student/gallery"
+	"pupil/worker/identity"
 )
 
 func TestEnrollAndIdentify(t *testing.T) {

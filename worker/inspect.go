@@ -7,9 +7,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"pupil/internal/app/inspection"
 	"pupil/internal/cli/config"
-	"pupil/worker/nn"
+	"pupil/internal/net/nn"
+	"pupil/worker/inspection"
 	"pupil/worker/optim"
 )
 

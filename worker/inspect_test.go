@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/net/inspect"
 	"pupil/internal/tools/testfile"
-	"pupil/worker/inspect"
 )
 
 // inspectWith runs the command.

@@ -11,8 +11,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"pupil/coordinator/wire"
 	"pupil/internal/cli/config"
+	"pupil/internal/job/wire"
 	"pupil/internal/ops/invitation"
 )
 

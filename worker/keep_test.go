@@ -12,10 +12,10 @@ import (
 	"testing"
 	"time"
 
+	"pupil/internal/data/dataset"
 	"pupil/internal/tools/testcascade"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testlimit"
-	"pupil/storage/dataset"
 )
 
 func TestPredictKeepsUnsureImages(t *testing.T) {

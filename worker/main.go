@@ -11,8 +11,8 @@ import (
 	"pupil/internal/base/interrupt"
 	"pupil/internal/cli/config"
 	"pupil/internal/cli/views"
+	"pupil/internal/cli/workercmd"
 	"pupil/internal/kernel"
-	"pupil/internal/workercmd"
 )
 
 func main() {

@@ -4,7 +4,7 @@ import (
 	"os"
 	"testing"
 
-	"pupil/internal/featurecache"
+	"pupil/internal/learn/featurecache"
 )
 
 // TestMain keeps the tests out of the user's feature cache, and away from the Hugging Face hub and its cache. Those that need one bring their own.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"pupil/internal/metrics"
+	"pupil/internal/ops/metrics"
 )
 
 // metricsFlags say where a worker's metrics can be read.

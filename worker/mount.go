@@ -9,11 +9,11 @@ import (
 	"sync"
 	"time"
 
-	"pupil/coordinator/wire"
-	"pupil/internal/certificate"
-	"pupil/internal/data/served"
+	"pupil/internal/job/wire"
+	"pupil/internal/ops/certificate"
 	"pupil/storage"
 	"pupil/storage/location"
+	"pupil/storage/served"
 )
 
 // mounter mounts the storage that the coordinators serve, if this machine cannot use it directly.

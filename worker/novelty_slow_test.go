@@ -13,10 +13,10 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/internal/app/exporter"
-	"pupil/internal/novelty"
+	"pupil/internal/net/novelty"
 	"pupil/internal/tools/testfile"
 	"pupil/storage/safetensors"
+	"pupil/worker/export/exporter"
 	"pupil/worker/student"
 )
 

@@ -8,14 +8,14 @@ import (
 	"testing"
 
 	"pupil/internal/base/random"
+	"pupil/internal/data/images"
 	"pupil/internal/net/arch"
-	"pupil/internal/novelty"
+	"pupil/internal/net/nn"
+	"pupil/internal/net/novelty"
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testfile"
 	"pupil/storage/safetensors"
-	"pupil/worker/nn"
 	"pupil/worker/student"
-	"pupil/worker/student/images"
 )
 
 // clothes is a folder of the example's test images of some classes: of each so many, from a number on.

@@ -4,11 +4,11 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"pupil/internal/app/inference"
-	"pupil/internal/app/predict"
 	"pupil/internal/cli/config"
 	"pupil/internal/data/classname"
 	"pupil/internal/data/video"
+	"pupil/internal/model/inference"
+	"pupil/worker/predict"
 	"pupil/worker/student"
 )
 

@@ -11,9 +11,9 @@ import (
 	"syscall"
 	"testing"
 
-	"pupil/internal/app/inference"
 	"pupil/internal/base/disk"
 	"pupil/internal/data/labelfile"
+	"pupil/internal/model/inference"
 	"pupil/internal/tools/testdense"
 	"pupil/internal/tools/testdisk"
 	"pupil/internal/tools/testfile"

@@ -10,14 +10,14 @@ import (
 	"github.com/spf13/cobra"
 
 	"pupil/augment/sheet"
-	"pupil/coordinator/job"
-	"pupil/internal/app/extract"
-	"pupil/internal/app/inference"
 	"pupil/internal/base/disk"
 	"pupil/internal/base/plain"
 	"pupil/internal/base/plural"
 	"pupil/internal/cli/config"
-	"pupil/worker/student/table"
+	"pupil/internal/job"
+	"pupil/internal/model/inference"
+	"pupil/internal/model/table"
+	"pupil/internal/teach/extract"
 )
 
 // previewRequest is what the command was asked.

@@ -6,10 +6,10 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/coordinator/job"
+	"pupil/internal/job"
+	"pupil/internal/job/setup"
+	"pupil/internal/net/nn"
 	"pupil/storage/mem"
-	"pupil/worker/nn"
-	"pupil/worker/setup"
 	"pupil/worker/student"
 )
 

@@ -11,15 +11,15 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/coordinator/job"
-	"pupil/coordinator/wire"
+	"pupil/internal/data/dataset"
+	"pupil/internal/job"
+	"pupil/internal/job/setup"
+	"pupil/internal/job/wire"
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testfile"
 	"pupil/storage"
-	"pupil/storage/dataset"
 	"pupil/storage/dir"
 	"pupil/storage/mem"
-	"pupil/worker/setup"
 	"pupil/worker/student"
 )
 

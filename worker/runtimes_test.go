@@ -17,8 +17,8 @@ import (
 
 	"pupil/augment"
 	"pupil/internal/net/arch"
+	"pupil/internal/net/nn"
 	"pupil/internal/tools/testfile"
-	"pupil/worker/nn"
 )
 
 // runtimeImage is a JPEG of some size.

@@ -6,11 +6,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"pupil/internal/app/modelserver"
 	"pupil/internal/base/version"
 	"pupil/internal/cli/config"
 	"pupil/internal/learn/face"
-	"pupil/worker/student/serve"
+	"pupil/worker/serve"
+	"pupil/worker/serve/modelserver"
 )
 
 // followEvery is how often a server looks whether its files have changed.

@@ -10,15 +10,15 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/coordinator/job"
-	"pupil/coordinator/wire"
+	"pupil/internal/data/dataset"
+	"pupil/internal/data/images"
+	"pupil/internal/job"
+	"pupil/internal/job/wire"
+	"pupil/internal/model/gallery"
+	"pupil/internal/net/nn"
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testfile"
-	"pupil/storage/dataset"
-	"pupil/worker/nn"
 	"pupil/worker/student"
-	"pupil/worker/student/gallery"
-	"pupil/worker/student/images"
 )
 
 // trainedOn is the example's teacher as the student of a run whose training images are those of a folder.

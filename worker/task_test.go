@@ -12,17 +12,17 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/coordinator/job"
+	"pupil/internal/data/dataset"
+	"pupil/internal/job"
+	"pupil/internal/job/setup"
+	"pupil/internal/net/nn"
 	"pupil/internal/task/tasks"
 	"pupil/internal/task/tasktest"
 	"pupil/internal/tools/testfile"
 	"pupil/storage"
-	"pupil/storage/dataset"
 	"pupil/storage/location"
 	"pupil/storage/mem"
 	"pupil/worker/feed"
-	"pupil/worker/nn"
-	"pupil/worker/setup"
 	"pupil/worker/student"
 )
 

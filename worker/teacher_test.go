@@ -19,7 +19,7 @@ import (
 // reader is a small CLIP or SigLIP with a tokenizer.
 func reader(t *testing.T, kind string) string {
 	t.Helper()
-	return testmodel.Reader(t, kind, "../internal/models/tokenizer/testdata/"+kind)
+	return testmodel.Reader(t, kind, "../internal/zoo/tokenizer/testdata/"+kind)
 }
 
 // probabilities are those of the classes for one image.
@@ -41,7 +41,7 @@ func probabilities(t *testing.T, args ...string) map[string]float64 {
 }
 
 func TestPredictBoxesByWords(t *testing.T) {
-	model, guessed := testmodel.Reader(t, "owlvit", "../internal/models/tokenizer/testdata/clip"), t.TempDir()
+	model, guessed := testmodel.Reader(t, "owlvit", "../internal/zoo/tokenizer/testdata/clip"), t.TempDir()
 	photo := filepath.Join(t.TempDir(), "new.png")
 	testfile.Write(t, photo, testfile.PNG(t, testmodel.Image()))
 	find := func(args ...string) (p boxes.Prediction) {

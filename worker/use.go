@@ -7,13 +7,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"pupil/augment"
-	"pupil/coordinator/job"
-	"pupil/internal/app/inference"
 	"pupil/internal/base/progress"
 	"pupil/internal/base/system"
 	"pupil/internal/cli/config"
-	"pupil/internal/featurecache"
+	"pupil/internal/job"
 	"pupil/internal/learn/face"
+	"pupil/internal/learn/featurecache"
+	"pupil/internal/model/inference"
 	"pupil/worker/student"
 )
 

@@ -14,7 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"pupil/internal/app/extract"
+	"pupil/internal/teach/extract"
 	"pupil/internal/tools/testfile"
 )
 

@@ -9,8 +9,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"pupil/internal/app/inspection"
 	"pupil/internal/cli/config"
+	"pupil/worker/inspection"
 	"pupil/worker/student"
 )
 

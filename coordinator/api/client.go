@@ -21,8 +21,8 @@ import (
 
 	"pupil/internal/base/sleep"
 	"pupil/internal/base/stall"
-	"pupil/internal/certificate"
-	"pupil/internal/data/served"
+	"pupil/internal/ops/certificate"
+	"pupil/storage/served"
 )
 
 // Config says where the coordinators are.

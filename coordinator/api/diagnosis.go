@@ -5,7 +5,7 @@ import (
 	"net/http"
 	neturl "net/url"
 
-	"pupil/internal/diagnose"
+	"pupil/internal/ops/diagnose"
 )
 
 // Process describes a process: build, machine, memory and the stacks of its goroutines.

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"math"
 
-	"pupil/coordinator/wire"
+	"pupil/internal/job/wire"
 )
 
 // Find is the run of a name; nil: there is none.

@@ -15,10 +15,10 @@ import (
 	"fmt"
 	"slices"
 
-	"pupil/coordinator/job"
 	"pupil/internal/base/plural"
-	"pupil/internal/data/refit"
-	"pupil/storage/dataset"
+	"pupil/internal/data/dataset"
+	"pupil/internal/job"
+	"pupil/internal/job/refit"
 	"pupil/storage/location"
 )
 

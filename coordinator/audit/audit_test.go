@@ -9,10 +9,10 @@ import (
 	"testing"
 
 	"pupil/coordinator/audit"
-	"pupil/coordinator/job"
+	"pupil/internal/data/dataset"
+	"pupil/internal/job"
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testfile"
-	"pupil/storage/dataset"
 )
 
 const (

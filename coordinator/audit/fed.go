@@ -11,9 +11,9 @@ import (
 	"path/filepath"
 	"slices"
 
-	"pupil/coordinator/job"
-	"pupil/internal/data/refit"
-	"pupil/storage/dataset"
+	"pupil/internal/data/dataset"
+	"pupil/internal/job"
+	"pupil/internal/job/refit"
 )
 
 // Record is what a worker has fed to a lane in a step: one line of JSON in its record. A step that was begun again after a

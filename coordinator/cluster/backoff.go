@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"pupil/coordinator/job"
+	"pupil/internal/job"
 )
 
 // Backoff is what a run holds against a machine. Being lost or leaving is one strike, and being set aside two. From the second strike on, the machine's

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"pupil/coordinator/cluster"
-	"pupil/coordinator/job"
+	"pupil/internal/job"
 )
 
 func TestDeletedRunLeavesNoWorkerOut(t *testing.T) {

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"pupil/coordinator/job"
-	"pupil/coordinator/wire"
 	"pupil/internal/base/plural"
+	"pupil/internal/job"
+	"pupil/internal/job/wire"
 )
 
 // maxReasons is the number of runs for which a worker is told why they do not take it.

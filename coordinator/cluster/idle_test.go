@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"pupil/coordinator/cluster"
-	"pupil/coordinator/job"
+	"pupil/internal/job"
 )
 
 // TestIdle says for each kind of reason why a worker is idle.

@@ -3,7 +3,7 @@ package cluster
 import (
 	"slices"
 
-	"pupil/coordinator/wire"
+	"pupil/internal/job/wire"
 )
 
 // planLanes spreads the lanes 0..lanes-1 over the workers, which come in the order of their ranks, so that the one that

@@ -3,7 +3,7 @@ package cluster
 import (
 	"slices"
 
-	"pupil/coordinator/wire"
+	"pupil/internal/job/wire"
 )
 
 // Shards is how many workers a run's extraction could still use: its shards that are not stored, up to any limit. Before a worker has counted the

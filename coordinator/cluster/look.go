@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"pupil/coordinator/job"
-	"pupil/coordinator/wire"
 	"pupil/internal/base/plural"
+	"pupil/internal/job"
+	"pupil/internal/job/wire"
 	"pupil/internal/ops/phases"
 )
 

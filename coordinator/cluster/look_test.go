@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"pupil/coordinator/cluster"
-	"pupil/coordinator/job"
-	"pupil/coordinator/wire"
 	"pupil/internal/base/random"
+	"pupil/internal/job"
+	"pupil/internal/job/wire"
 	"pupil/internal/tools/testsweep"
 )
 

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"pupil/coordinator/wire"
 	"pupil/internal/base/plural"
+	"pupil/internal/job/wire"
 )
 
 // capacity is how many of a run's lanes fit into a worker's memory.

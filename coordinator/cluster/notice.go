@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"pupil/coordinator/wire"
+	"pupil/internal/job/wire"
 )
 
 // Noticed says that a worker has met something and continues, such as a storage that fails. It is an event; said twice it is one.

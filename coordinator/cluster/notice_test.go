@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"pupil/coordinator/cluster"
-	"pupil/coordinator/job"
+	"pupil/internal/job"
 )
 
 // TestNotices tells operators of what a run recovers from: checkpoints that are passed over, and what workers notice.

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"pupil/coordinator/cluster"
-	"pupil/coordinator/job"
+	"pupil/internal/job"
 )
 
 // A worker that prepares is told of its share, rounded up, among the members and itself.

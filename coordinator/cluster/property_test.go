@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"pupil/coordinator/cluster"
-	"pupil/coordinator/job"
-	"pupil/coordinator/wire"
 	"pupil/internal/base/random"
+	"pupil/internal/job"
+	"pupil/internal/job/wire"
 )
 
 // TestRandomEvents applies random events, also nonsensical ones, lets Decide answer, and holds the state to what must

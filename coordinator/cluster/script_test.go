@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"pupil/coordinator/cluster"
-	"pupil/coordinator/job"
-	"pupil/coordinator/wire"
+	"pupil/internal/job"
+	"pupil/internal/job/wire"
 	"pupil/internal/tools/testfile"
 )
 

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"pupil/coordinator/job"
-	"pupil/coordinator/wire"
+	"pupil/internal/job"
+	"pupil/internal/job/wire"
 	"pupil/internal/ops/phases"
 )
 

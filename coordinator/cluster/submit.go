@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"pupil/coordinator/wire"
 	"pupil/internal/base/plural"
+	"pupil/internal/job/wire"
 )
 
 // Submit adds a run. It waits for its turn.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"pupil/coordinator/wire"
+	"pupil/internal/job/wire"
 	"pupil/internal/ops/phases"
 )
 

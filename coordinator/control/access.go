@@ -10,7 +10,7 @@ import (
 	"github.com/nats-io/nats-server/v2/server"
 
 	"pupil/coordinator/cluster"
-	"pupil/coordinator/wire"
+	"pupil/internal/job/wire"
 )
 
 // AccessLife is how long what a coordinator gives a worker for the broker holds. The worker asks for more in time.

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"pupil/coordinator/cluster"
-	"pupil/coordinator/wire"
+	"pupil/internal/job/wire"
 )
 
 // Submit adds a run, which begins when it is its turn and its workers are there. It returns when the run is durable.

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"pupil/coordinator/control"
-	"pupil/coordinator/wire"
+	"pupil/internal/job/wire"
 	"pupil/internal/tools/testlimit"
 )
 

@@ -17,7 +17,7 @@ import (
 	"github.com/nats-io/nats-server/v2/server"
 	"github.com/nats-io/nats.go"
 
-	"pupil/internal/certificate"
+	"pupil/internal/ops/certificate"
 	"pupil/internal/ops/natsserver"
 )
 

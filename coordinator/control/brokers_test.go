@@ -19,8 +19,8 @@ import (
 	"pupil/coordinator/control"
 	"pupil/coordinator/peer/peertest"
 	"pupil/coordinator/raftlog"
-	"pupil/coordinator/wire"
-	"pupil/internal/certificate"
+	"pupil/internal/job/wire"
+	"pupil/internal/ops/certificate"
 	"pupil/internal/ops/freeport"
 	"pupil/internal/tools/testlimit"
 )

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"pupil/coordinator/cluster"
-	"pupil/coordinator/wire"
+	"pupil/internal/job/wire"
 )
 
 // conditionDelay is how long something is as it is before the events say so: between two generations a worker has nothing to do, and a

@@ -8,7 +8,7 @@ import (
 
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/raftlog"
-	"pupil/coordinator/wire"
+	"pupil/internal/job/wire"
 )
 
 // Config is what a Service is made of. Begin with DefaultConfig.

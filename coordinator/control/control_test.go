@@ -18,7 +18,7 @@ import (
 
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/control"
-	"pupil/coordinator/wire"
+	"pupil/internal/job/wire"
 	"pupil/internal/tools/testlimit"
 	"pupil/worker/agent"
 )

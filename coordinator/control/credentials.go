@@ -11,8 +11,8 @@ import (
 	"os"
 	"path/filepath"
 
+	"pupil/internal/base/charset"
 	"pupil/internal/base/disk"
-	"pupil/internal/charset"
 )
 
 // Credentials are the passwords of a broker's users.

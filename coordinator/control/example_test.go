@@ -8,8 +8,8 @@ import (
 
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/control"
-	"pupil/coordinator/job"
 	"pupil/coordinator/raftlog"
+	"pupil/internal/job"
 	"pupil/worker/agent"
 )
 

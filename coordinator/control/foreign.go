@@ -9,7 +9,7 @@ import (
 
 	"github.com/nats-io/nats.go"
 
-	"pupil/coordinator/wire"
+	"pupil/internal/job/wire"
 )
 
 // closings is the subject on which the system account reports connections that close in an account.

@@ -12,8 +12,8 @@ import (
 
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/control"
-	"pupil/coordinator/job"
-	"pupil/coordinator/wire"
+	"pupil/internal/job"
+	"pupil/internal/job/wire"
 	"pupil/internal/ops/natsserver"
 )
 

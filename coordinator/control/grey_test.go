@@ -12,7 +12,7 @@ import (
 
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/control"
-	"pupil/coordinator/wire"
+	"pupil/internal/job/wire"
 	"pupil/internal/ops/freeport"
 	"pupil/internal/tools/testline"
 	"pupil/worker/agent"

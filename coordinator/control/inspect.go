@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"pupil/coordinator/cluster"
-	"pupil/coordinator/wire"
+	"pupil/internal/job/wire"
 )
 
 // Inspect asks a worker to describe its process, and waits for the answer: the JSON of a diagnose.Process.

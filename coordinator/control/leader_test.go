@@ -15,7 +15,7 @@ import (
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/control"
 	"pupil/coordinator/raftlog"
-	"pupil/coordinator/wire"
+	"pupil/internal/job/wire"
 	"pupil/internal/ops/freeport"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testlimit"

@@ -11,7 +11,7 @@ import (
 	"github.com/nats-io/nats.go"
 
 	"pupil/coordinator/cluster"
-	"pupil/coordinator/wire"
+	"pupil/internal/job/wire"
 )
 
 // lease is what the coordinator knows of a worker by its heartbeats. It lives in memory only.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/nats-io/nats.go"
 
-	"pupil/internal/certificate"
+	"pupil/internal/ops/certificate"
 	"pupil/internal/ops/hostport"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"github.com/nats-io/nats.go"
 
-	"pupil/coordinator/wire"
+	"pupil/internal/job/wire"
 )
 
 // Listen gives take each report and distribution that workers send about runs, until ctx ends, which is not an error. Any

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"pupil/coordinator/cluster"
-	"pupil/coordinator/wire"
+	"pupil/internal/job/wire"
 )
 
 // Look returns a run's look, with what its workers have done of their shards; nil if it has not begun one.

@@ -10,7 +10,7 @@ import (
 
 	"pupil/coordinator/authority"
 	"pupil/coordinator/cluster"
-	"pupil/coordinator/wire"
+	"pupil/internal/job/wire"
 )
 
 // meshes holds what was issued for the newest generation of a run, by rank. A coordinator that takes over issues again, from the

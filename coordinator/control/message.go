@@ -8,7 +8,7 @@ import (
 	"github.com/nats-io/nats.go"
 
 	"pupil/coordinator/cluster"
-	"pupil/coordinator/wire"
+	"pupil/internal/job/wire"
 )
 
 // receive handles a message of a worker.

@@ -9,8 +9,8 @@ import (
 
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/control"
-	"pupil/coordinator/job"
-	"pupil/coordinator/wire"
+	"pupil/internal/job"
+	"pupil/internal/job/wire"
 )
 
 // TestOlderWorker: a run whose job has a key that a worker's build does not know is handled by others. The older worker hears nothing of it, and an

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"pupil/coordinator/cluster"
-	"pupil/coordinator/wire"
+	"pupil/internal/job/wire"
 )
 
 // A window of steps, over which the members' paces are measured, is short enough to notice a neighbour that takes the processor away, and long enough that

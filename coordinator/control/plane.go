@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"pupil/coordinator/cluster"
-	"pupil/coordinator/wire"
+	"pupil/internal/job/wire"
 	"pupil/internal/ops/hostport"
 )
 

@@ -4,7 +4,7 @@ import (
 	"crypto/x509"
 	"time"
 
-	"pupil/internal/certificate"
+	"pupil/internal/ops/certificate"
 )
 
 // newcomerTime is how long a route's handshake waits for an unknown broker's coordinator to become a member. Brokers hear of each other a moment before.

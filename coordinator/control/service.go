@@ -11,8 +11,8 @@ import (
 	"github.com/nats-io/nats.go"
 
 	"pupil/coordinator/cluster"
-	"pupil/coordinator/wire"
 	"pupil/internal/base/pause"
+	"pupil/internal/job/wire"
 )
 
 // ErrClosed says that the service has ended.

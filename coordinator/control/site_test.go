@@ -19,10 +19,10 @@ import (
 	"pupil/allreduce"
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/control"
-	"pupil/coordinator/job"
 	"pupil/coordinator/raftlog"
-	"pupil/coordinator/wire"
-	"pupil/internal/certificate"
+	"pupil/internal/job"
+	"pupil/internal/job/wire"
+	"pupil/internal/ops/certificate"
 	"pupil/internal/tools/testlimit"
 	"pupil/worker/agent"
 )

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"pupil/coordinator/cluster"
-	"pupil/coordinator/wire"
+	"pupil/internal/job/wire"
 )
 
 // Status is where things stand. It is not changed after it was given out.

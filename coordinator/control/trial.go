@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"pupil/coordinator/cluster"
-	"pupil/coordinator/wire"
+	"pupil/internal/job/wire"
 )
 
 // A worker that joins a run is on trial: it stays only if the steps are no slower than before. This catches whatever makes a machine a burden, also what no

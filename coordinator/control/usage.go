@@ -5,7 +5,7 @@ import (
 	"math"
 
 	"pupil/coordinator/cluster"
-	"pupil/coordinator/wire"
+	"pupil/internal/job/wire"
 	"pupil/internal/ops/phases"
 )
 

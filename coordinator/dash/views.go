@@ -13,10 +13,10 @@ import (
 
 	"pupil/coordinator/api"
 	"pupil/coordinator/control"
-	"pupil/coordinator/job"
 	"pupil/coordinator/stage"
 	"pupil/internal/base/disk"
-	"pupil/internal/workercmd"
+	"pupil/internal/cli/workercmd"
+	"pupil/internal/job"
 )
 
 // The times and bounds of contact sheets.

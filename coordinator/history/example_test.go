@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"pupil/coordinator/history"
-	"pupil/coordinator/wire"
+	"pupil/internal/job/wire"
 )
 
 func ExampleSeries() {

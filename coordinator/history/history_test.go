@@ -11,7 +11,7 @@ import (
 
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/history"
-	"pupil/coordinator/wire"
+	"pupil/internal/job/wire"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testlimit"
 )

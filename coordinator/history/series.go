@@ -6,7 +6,7 @@ import (
 	"math"
 	"slices"
 
-	"pupil/coordinator/wire"
+	"pupil/internal/job/wire"
 )
 
 // The bounds of a Series.

@@ -13,7 +13,7 @@ import (
 
 	"pupil/coordinator/peer"
 	"pupil/coordinator/peer/peertest"
-	"pupil/internal/certificate"
+	"pupil/internal/ops/certificate"
 	"pupil/internal/tools/testfile"
 )
 

@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"pupil/internal/certificate"
+	"pupil/internal/ops/certificate"
 )
 
 // Config says where a port is, and who may use it.

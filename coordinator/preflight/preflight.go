@@ -8,14 +8,14 @@ import (
 	"strings"
 
 	"pupil/augment"
-	"pupil/coordinator/job"
 	"pupil/internal/base/plural"
 	"pupil/internal/base/system"
-	"pupil/internal/data/refit"
+	"pupil/internal/data/dataset"
 	"pupil/internal/data/source"
+	"pupil/internal/job"
+	"pupil/internal/job/refit"
 	"pupil/internal/task/tasks"
 	"pupil/storage"
-	"pupil/storage/dataset"
 	"pupil/storage/location"
 )
 

@@ -8,12 +8,12 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/coordinator/job"
 	"pupil/coordinator/preflight"
 	"pupil/internal/base/random"
+	"pupil/internal/data/dataset"
+	"pupil/internal/job"
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testfile"
-	"pupil/storage/dataset"
 )
 
 // folder makes one with n grey images of 32 x 32 in each class; without classes they have no labels.

@@ -20,8 +20,8 @@ import (
 	"github.com/hashicorp/raft-wal/metadb"
 
 	"pupil/coordinator/cluster"
-	"pupil/coordinator/job"
 	"pupil/coordinator/raftlog"
+	"pupil/internal/job"
 	"pupil/internal/tools/testfile"
 )
 

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"pupil/coordinator/control"
-	"pupil/coordinator/wire"
 	"pupil/internal/base/sleep"
+	"pupil/internal/job/wire"
 )
 
 // publicAddresses are where workers and users reach the members: this one first, and last those that do not answer it.

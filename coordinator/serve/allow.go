@@ -6,7 +6,7 @@ import (
 
 	"pupil/coordinator/api"
 	"pupil/coordinator/cluster"
-	"pupil/internal/models/hubref"
+	"pupil/internal/zoo/hubref"
 	"pupil/storage/location"
 )
 

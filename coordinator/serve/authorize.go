@@ -16,7 +16,7 @@ import (
 	"pupil/coordinator/api"
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/control"
-	"pupil/coordinator/wire"
+	"pupil/internal/job/wire"
 	"pupil/internal/ops/invitation"
 )
 

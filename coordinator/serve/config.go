@@ -11,11 +11,11 @@ import (
 
 	"pupil/coordinator/control"
 	"pupil/coordinator/raftlog"
-	"pupil/coordinator/wire"
-	"pupil/internal/certificate"
-	"pupil/internal/metrics"
+	"pupil/internal/job/wire"
+	"pupil/internal/ops/certificate"
 	"pupil/internal/ops/hostport"
-	"pupil/internal/tracing"
+	"pupil/internal/ops/metrics"
+	"pupil/internal/ops/tracing"
 	"pupil/storage/location"
 )
 

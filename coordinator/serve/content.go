@@ -10,9 +10,9 @@ import (
 
 	"pupil/coordinator/api"
 	"pupil/coordinator/cluster"
-	"pupil/coordinator/wire"
-	"pupil/internal/data/checksum"
+	"pupil/internal/job/wire"
 	"pupil/storage"
+	"pupil/storage/checksum"
 	"pupil/storage/location"
 )
 

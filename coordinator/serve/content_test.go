@@ -10,18 +10,18 @@ import (
 	"testing"
 
 	"pupil/coordinator/cluster"
-	"pupil/coordinator/internal/upload"
-	"pupil/coordinator/job"
-	"pupil/internal/data/checksum"
-	"pupil/internal/data/served"
+	"pupil/coordinator/run/upload"
+	"pupil/internal/data/dataset"
+	"pupil/internal/job"
 	"pupil/internal/task"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testhub"
 	"pupil/internal/tools/testmodel"
+	"pupil/internal/zoo/weights"
 	"pupil/storage"
-	"pupil/storage/dataset"
+	"pupil/storage/checksum"
 	"pupil/storage/location"
-	"pupil/storage/weights"
+	"pupil/storage/served"
 )
 
 type unseen struct{}
@@ -138,7 +138,7 @@ func TestUploadsKeepTheirContent(t *testing.T) {
 func TestUploadedTextTowers(t *testing.T) {
 	c, ctx, hub := newCluster(t, 1), t.Context(), testhub.Use(t)
 	files := map[string][]byte{}
-	paths, _ := filepath.Glob(testmodel.Reader(t, "siglip", "../../internal/models/tokenizer/testdata/siglip") + "/*") // the pattern is valid
+	paths, _ := filepath.Glob(testmodel.Reader(t, "siglip", "../../internal/zoo/tokenizer/testdata/siglip") + "/*") // the pattern is valid
 	for _, path := range paths {
 		files[filepath.Base(path)] = testfile.Read(t, path)
 	}

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"pupil/coordinator/api"
-	"pupil/coordinator/wire"
+	"pupil/internal/job/wire"
 	"pupil/storage"
 	"pupil/storage/location"
 )

@@ -8,7 +8,7 @@ import (
 
 	"pupil/coordinator/api"
 	"pupil/coordinator/control"
-	"pupil/internal/diagnose"
+	"pupil/internal/ops/diagnose"
 )
 
 // describe answers with what this coordinator is, whether it leads or not.

@@ -13,8 +13,8 @@ import (
 	"pupil/coordinator/api"
 	"pupil/coordinator/dash"
 	"pupil/coordinator/serve"
-	"pupil/internal/data/served"
 	"pupil/internal/tools/testfile"
+	"pupil/storage/served"
 )
 
 var update = flag.Bool("update", false, "regenerate the tables of docs/api.md")

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"pupil/coordinator/cluster"
-	"pupil/internal/metrics"
+	"pupil/internal/ops/metrics"
 )
 
 // Routes are the roles that the endpoints need; "" for those that need none.

@@ -16,12 +16,12 @@ import (
 	"pupil/coordinator/internal/catalogue"
 	"pupil/coordinator/internal/owner"
 	"pupil/coordinator/internal/roster"
-	"pupil/coordinator/wire"
 	"pupil/internal/base/system"
-	"pupil/internal/data/checksum"
-	"pupil/internal/data/served"
+	"pupil/internal/job/wire"
 	"pupil/storage"
+	"pupil/storage/checksum"
 	"pupil/storage/location"
+	"pupil/storage/served"
 )
 
 // fileUser stands for the roles that may use the storage. What each may do there is up to mayUse.

@@ -11,11 +11,11 @@ import (
 
 	"pupil/coordinator/api"
 	"pupil/coordinator/cluster"
-	"pupil/coordinator/job"
 	"pupil/internal/base/system"
-	"pupil/internal/data/served"
+	"pupil/internal/job"
 	"pupil/internal/tools/testfile"
 	"pupil/storage"
+	"pupil/storage/served"
 	"pupil/storage/storagetest"
 )
 

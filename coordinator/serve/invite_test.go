@@ -16,7 +16,7 @@ import (
 	"pupil/coordinator/api"
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/peer/peertest"
-	"pupil/internal/certificate"
+	"pupil/internal/ops/certificate"
 	"pupil/internal/ops/invitation"
 	"pupil/internal/tools/testfile"
 )

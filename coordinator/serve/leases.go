@@ -12,8 +12,8 @@ import (
 	"pupil/coordinator/control"
 	"pupil/coordinator/internal/lease"
 	"pupil/coordinator/internal/purge"
-	"pupil/coordinator/wire"
 	"pupil/internal/base/sleep"
+	"pupil/internal/job/wire"
 )
 
 // errInUse says that a lease cannot be cleared up yet.

@@ -11,7 +11,7 @@ import (
 
 	"pupil/coordinator/api"
 	"pupil/coordinator/cluster"
-	"pupil/coordinator/wire"
+	"pupil/internal/job/wire"
 )
 
 // TestTwoUsersPlan: two users share some photographs. The one behind a slow link loses no upload while she is there, and leaves nothing when she is killed.

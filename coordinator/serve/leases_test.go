@@ -14,22 +14,22 @@ import (
 
 	"pupil/coordinator/api"
 	"pupil/coordinator/internal/owner"
-	"pupil/coordinator/internal/remote"
-	"pupil/coordinator/newjob"
+	"pupil/coordinator/plan"
+	"pupil/coordinator/run/remote"
 	"pupil/internal/base/system"
+	"pupil/internal/data/dataset"
 	"pupil/internal/data/source"
 	"pupil/internal/task"
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testface"
 	"pupil/internal/tools/testfile"
 	"pupil/storage"
-	"pupil/storage/dataset"
 )
 
 // planner is a user who plans a job.
 type planner struct {
 	remote.Client
-	config newjob.Config
+	config plan.Config
 }
 
 func (c *cluster3) planner(client *api.Client) *planner {
@@ -106,7 +106,7 @@ func TestShortRunsDoNotQueue(t *testing.T) {
 	c, images := newCluster(t, 1), photographs(t, 32)
 	c.until("a leader", func(*api.Status) bool { return true })
 	p := c.planner(c.client)
-	if err := <-c.trial(p, images, ""); !errors.Is(err, newjob.ErrNoWorkers) {
+	if err := <-c.trial(p, images, ""); !errors.Is(err, plan.ErrNoWorkers) {
 		t.Errorf("without workers: %v", err)
 	}
 	c.work("w", trainer{steps: 2, hold: func(int, int) { <-t.Context().Done() }})
@@ -118,7 +118,7 @@ func TestShortRunsDoNotQueue(t *testing.T) {
 		return unseen{}
 	}
 	p.Plan(t.Context(), &p.config)
-	if err := <-c.trial(p, images, ""); !errors.Is(err, newjob.ErrNoWorkers) || !strings.Contains(err.Error(), "busy with run long") {
+	if err := <-c.trial(p, images, ""); !errors.Is(err, plan.ErrNoWorkers) || !strings.Contains(err.Error(), "busy with run long") {
 		t.Errorf("behind a user's run: %v", err)
 	}
 }

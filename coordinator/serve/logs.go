@@ -12,8 +12,8 @@ import (
 	"pupil/coordinator/control"
 	"pupil/coordinator/internal/catalogue"
 	"pupil/coordinator/internal/runlog"
-	"pupil/coordinator/wire"
 	"pupil/internal/base/sleep"
+	"pupil/internal/job/wire"
 	"pupil/storage"
 	"pupil/storage/location"
 )

@@ -12,8 +12,8 @@ import (
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/raftlog"
 	"pupil/coordinator/view"
-	"pupil/coordinator/wire"
-	"pupil/internal/metrics"
+	"pupil/internal/job/wire"
+	"pupil/internal/ops/metrics"
 )
 
 // newMetrics makes the coordinator's metrics, and serves them on a port of their own if that is asked for.

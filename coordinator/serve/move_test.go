@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/coordinator/wire"
 	"pupil/internal/base/system"
+	"pupil/internal/job/wire"
 	"pupil/internal/tools/testfile"
 	"pupil/storage/location"
 )

@@ -12,8 +12,8 @@ import (
 
 	"pupil/coordinator/api"
 	"pupil/coordinator/cluster"
-	"pupil/coordinator/job"
 	"pupil/internal/base/released"
+	"pupil/internal/job"
 )
 
 // jobKeys tells another coordinator which of the keys that came after the first release this build knows.

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"pupil/coordinator/api"
-	"pupil/coordinator/job"
+	"pupil/internal/job"
 )
 
 // outage is an agent.Observer that says what the test stores in it.

@@ -17,8 +17,8 @@ import (
 	"pupil/coordinator/control"
 	"pupil/coordinator/internal/roster"
 	"pupil/coordinator/raftlog"
-	"pupil/coordinator/wire"
 	"pupil/internal/base/sleep"
+	"pupil/internal/job/wire"
 	"pupil/storage"
 	"pupil/storage/location"
 )

@@ -12,9 +12,9 @@ import (
 	"pupil/coordinator/control"
 	"pupil/coordinator/dash"
 	"pupil/coordinator/internal/roster"
-	"pupil/coordinator/wire"
-	"pupil/internal/data/served"
-	"pupil/internal/metrics"
+	"pupil/internal/job/wire"
+	"pupil/internal/ops/metrics"
+	"pupil/storage/served"
 )
 
 // anonymous is the role of those who show no token.

@@ -22,11 +22,11 @@ import (
 	"pupil/coordinator/internal/roster"
 	"pupil/coordinator/peer"
 	"pupil/coordinator/raftlog"
-	"pupil/coordinator/wire"
 	"pupil/internal/base/sleep"
 	"pupil/internal/base/usage"
-	"pupil/internal/metrics"
-	"pupil/internal/tracing"
+	"pupil/internal/job/wire"
+	"pupil/internal/ops/metrics"
+	"pupil/internal/ops/tracing"
 )
 
 // Addresses are where a coordinator listens.

@@ -12,7 +12,7 @@ import (
 	"pupil/coordinator/control"
 	"pupil/coordinator/internal/purge"
 	"pupil/coordinator/view"
-	"pupil/coordinator/wire"
+	"pupil/internal/job/wire"
 )
 
 // storagePatience is how long a request waits for the storage if it can do without.

@@ -16,7 +16,7 @@ import (
 	"pupil/coordinator/control"
 	"pupil/coordinator/internal/catalogue"
 	"pupil/coordinator/stage"
-	"pupil/coordinator/wire"
+	"pupil/internal/job/wire"
 	"pupil/storage"
 	"pupil/storage/checkpoint"
 	"pupil/storage/location"

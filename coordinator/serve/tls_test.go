@@ -13,7 +13,7 @@ import (
 	"pupil/coordinator/control"
 	"pupil/coordinator/peer/peertest"
 	"pupil/coordinator/raftlog"
-	"pupil/internal/certificate"
+	"pupil/internal/ops/certificate"
 	"pupil/internal/tools/testfile"
 )
 

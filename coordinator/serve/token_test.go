@@ -15,8 +15,8 @@ import (
 
 	"pupil/coordinator/api"
 	"pupil/coordinator/cluster"
-	"pupil/coordinator/job"
 	"pupil/coordinator/serve"
+	"pupil/internal/job"
 )
 
 // TestRoles asks each endpoint with each kind of token.

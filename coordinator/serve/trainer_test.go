@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"pupil/coordinator/wire"
+	"pupil/internal/job/wire"
 	"pupil/worker/agent"
 )
 

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"pupil/coordinator/cluster"
-	"pupil/coordinator/wire"
+	"pupil/internal/job/wire"
 	"pupil/storage/location"
 )
 

@@ -7,12 +7,12 @@ import (
 	"fmt"
 	"strings"
 
-	"pupil/coordinator/job"
-	"pupil/coordinator/wire"
-	"pupil/internal/models/hubref"
+	"pupil/internal/job"
+	"pupil/internal/job/wire"
+	"pupil/internal/zoo/hubref"
+	"pupil/internal/zoo/pretrained"
+	"pupil/internal/zoo/weights"
 	"pupil/storage"
-	"pupil/storage/pretrained"
-	"pupil/storage/weights"
 )
 
 // model is a model of the hub in a job.

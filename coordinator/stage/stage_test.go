@@ -8,11 +8,11 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/coordinator/job"
 	"pupil/coordinator/stage"
+	"pupil/internal/job"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testhub"
-	"pupil/storage/weights"
+	"pupil/internal/zoo/weights"
 )
 
 const someJob = `

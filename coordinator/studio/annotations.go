@@ -9,8 +9,8 @@ import (
 	"slices"
 	"time"
 
-	"pupil/internal/album"
-	"pupil/internal/app/assist"
+	"pupil/coordinator/studio/album"
+	"pupil/coordinator/studio/assist"
 	"pupil/internal/base/plain"
 	"pupil/internal/base/subset"
 	"pupil/internal/data/annotation"

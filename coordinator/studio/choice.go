@@ -5,11 +5,11 @@ import (
 	"net/http"
 	"slices"
 
-	"pupil/coordinator/job"
-	"pupil/coordinator/wire"
+	"pupil/internal/cli/workercmd"
+	"pupil/internal/job"
+	"pupil/internal/job/wire"
 	"pupil/internal/learn/cascade"
-	"pupil/internal/workercmd"
-	"pupil/storage/weights"
+	"pupil/internal/zoo/weights"
 )
 
 // modelInUse returns the model that answers for a finished training, as in evaluate.best, and its folder.

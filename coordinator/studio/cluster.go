@@ -10,11 +10,11 @@ import (
 
 	"pupil/coordinator/api"
 	"pupil/coordinator/cluster"
-	"pupil/coordinator/internal/remote"
-	"pupil/coordinator/internal/settings"
-	"pupil/coordinator/local"
-	"pupil/coordinator/newjob"
-	"pupil/coordinator/wire"
+	"pupil/coordinator/plan"
+	"pupil/coordinator/plan/settings"
+	"pupil/coordinator/run/local"
+	"pupil/coordinator/run/remote"
+	"pupil/internal/job/wire"
 	"pupil/internal/task"
 )
 
@@ -27,7 +27,7 @@ type Cluster struct {
 }
 
 // planOnCluster has a job planned for the cluster's workers, and with their help. Without any, the job is planned for this machine and waits for one.
-func planOnCluster(ctx context.Context, there *remote.Client, c *newjob.Config) error {
+func planOnCluster(ctx context.Context, there *remote.Client, c *plan.Config) error {
 	const patience = 3 * time.Second
 	workers, err := remote.AwaitWorkers(ctx, there.API.Status, patience, there.Notice)
 	if len(workers) > 0 {

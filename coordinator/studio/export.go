@@ -14,12 +14,12 @@ import (
 	"slices"
 	"sync"
 
-	"pupil/coordinator/wire"
 	"pupil/internal/base/system"
+	"pupil/internal/cli/workercmd"
 	"pupil/internal/data/source"
+	"pupil/internal/job/wire"
 	"pupil/internal/net/target"
-	"pupil/internal/workercmd"
-	"pupil/storage/weights"
+	"pupil/internal/zoo/weights"
 )
 
 // Export is a form in which a student can be saved.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"pupil/coordinator/newjob"
+	"pupil/coordinator/plan"
 	"pupil/internal/net/target"
 	"pupil/internal/tools/testfile"
 )
@@ -66,7 +66,7 @@ func TestBetterWithOtherClasses(t *testing.T) {
 		for n := range 100 {
 			answers = append(answers, Answer{Picture: Picture{Class: "a"}, Guesses: []Guess{{Class: classes[min(1, n/right)]}}})
 		}
-		made := &newjob.Result{Classes: classes, Warnings: []string{"this machine is busy with other work; the time estimate assumes that it is idle"}}
+		made := &plan.Result{Classes: classes, Warnings: []string{"this machine is busy with other work; the time estimate assumes that it is idle"}}
 		for name, v := range map[string]any{requestFile: request{Made: made}, answersFile: answers, "run/summary.json": nil, "job/job.yaml": map[string]string{"name": "x"}} {
 			testfile.Write(t, p.training(i+1, name), testfile.Marshal(t, v))
 		}

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"time"
 
-	"pupil/internal/album"
+	"pupil/coordinator/studio/album"
 	"pupil/internal/data/assisted"
 )
 

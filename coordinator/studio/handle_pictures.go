@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strconv"
 
-	"pupil/internal/album"
+	"pupil/coordinator/studio/album"
 )
 
 // images lists a part of a class's, in the order of their names.

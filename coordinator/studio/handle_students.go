@@ -10,12 +10,12 @@ import (
 	"strconv"
 	"time"
 
-	"pupil/coordinator/job"
-	"pupil/internal/album"
+	"pupil/coordinator/studio/album"
+	"pupil/internal/data/dataset"
 	"pupil/internal/data/heif"
 	"pupil/internal/data/imagefile"
+	"pupil/internal/job"
 	"pupil/internal/net/target"
-	"pupil/storage/dataset"
 )
 
 func (s *Studio) choices(w http.ResponseWriter, r *http.Request) (any, error) {

@@ -10,7 +10,7 @@ import (
 
 	"pupil/coordinator/api"
 	"pupil/coordinator/dash"
-	"pupil/internal/album"
+	"pupil/coordinator/studio/album"
 	"pupil/internal/base/front"
 )
 

@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"pupil/internal/album"
+	"pupil/coordinator/studio/album"
 	"pupil/internal/base/random"
 	"pupil/internal/tools/testfile"
 )

@@ -12,9 +12,9 @@ import (
 	"strings"
 
 	"pupil/augment/filetype"
-	"pupil/internal/album"
+	"pupil/coordinator/studio/album"
+	"pupil/internal/base/charset"
 	"pupil/internal/base/plural"
-	"pupil/internal/charset"
 	"pupil/internal/data/assisted"
 )
 

@@ -11,7 +11,7 @@ import (
 	"unicode/utf8"
 
 	"pupil/augment/filetype"
-	"pupil/internal/album"
+	"pupil/coordinator/studio/album"
 	"pupil/internal/base/system"
 	"pupil/internal/data/heif"
 	"pupil/internal/data/source"

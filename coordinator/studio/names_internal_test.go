@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/internal/album"
+	"pupil/coordinator/studio/album"
 	"pupil/internal/base/random"
 )
 

@@ -13,7 +13,7 @@ import (
 	"strings"
 
 	"pupil/augment/filetype"
-	"pupil/internal/album"
+	"pupil/coordinator/studio/album"
 )
 
 // Class is a folder of images.

@@ -11,16 +11,16 @@ import (
 	"slices"
 	"strings"
 
-	"pupil/coordinator/internal/remote"
-	"pupil/coordinator/job"
-	"pupil/coordinator/newjob"
-	"pupil/coordinator/wire"
-	"pupil/internal/album"
+	"pupil/coordinator/plan"
+	"pupil/coordinator/run/remote"
+	"pupil/coordinator/studio/album"
 	"pupil/internal/base/disk"
 	"pupil/internal/base/plural"
 	"pupil/internal/base/system"
 	"pupil/internal/data/assisted"
 	"pupil/internal/data/source"
+	"pupil/internal/job"
+	"pupil/internal/job/wire"
 )
 
 // prepare makes the job, as coordinator init does. It works on links to the images, so that the user can continue labelling.
@@ -31,7 +31,7 @@ func (s *Studio) prepare(ctx context.Context, there *remote.Client, number int, 
 		return err
 	}
 	defer disk.RemoveAll(linked)
-	c := newjob.Config{
+	c := plan.Config{
 		Pictures: linked, Labels: source.Folders, Folder: folder, Minutes: w.Minutes, Matters: w.Matters, Set: w.Overrides,
 		Stated:  []string{"matters"}, // so that the page's choice replaces that of an old student
 		Version: s.config.Version, Logger: s.config.Logger, WorkerBinary: s.config.Worker,
@@ -80,7 +80,7 @@ func (p *Project) checkOverrides(w request) error {
 	if err != nil || readJSON(p.training(number, requestFile), &old) != nil || old.Known != w.Known {
 		return err
 	}
-	_, err = job.LoadWith(p.training(number, jobFolder, newjob.File), w.Overrides)
+	_, err = job.LoadWith(p.training(number, jobFolder, plan.File), w.Overrides)
 	if faulty, ok := errors.AsType[*job.Error](err); ok {
 		for _, f := range faulty.Faults {
 			if slices.ContainsFunc(w.Overrides, func(o string) bool { return strings.HasPrefix(o, f.Key+"=") }) {
@@ -92,7 +92,7 @@ func (p *Project) checkOverrides(w request) error {
 }
 
 // gatherImages gives a training all images that it can use, except the test set and its copies, and records which these are.
-func (s *Studio) gatherImages(ctx context.Context, number int, c *newjob.Config, w *request) error {
+func (s *Studio) gatherImages(ctx context.Context, number int, c *plan.Config, w *request) error {
 	p := s.project
 	listing, err := album.List(p.path(imagesFolder))
 	if err != nil {
@@ -129,19 +129,19 @@ func (s *Studio) gatherImages(ctx context.Context, number int, c *newjob.Config,
 }
 
 // chooseStudent gives a job the one that the user wants.
-func (s *Studio) chooseStudent(c *newjob.Config, w *request) {
+func (s *Studio) chooseStudent(c *plan.Config, w *request) {
 	switch {
 	case w.From > 0:
 		c.Start = s.project.training(w.From, runFolder, wire.StudentFolder)
 	case !w.Known:
-		c.Start = newjob.None
+		c.Start = plan.None
 	default:
 		c.Start, c.Small = s.config.Start, s.config.Start == "" && (w.Where == whereBrowser || w.Where == whereBoard)
 	}
 }
 
 // chooseNetworks gives a job its student, and the teacher that the page shows. It reports whether the unsorted images take part.
-func (s *Studio) chooseNetworks(c *newjob.Config, w *request, listing *album.Listing) (unlabelled bool) {
+func (s *Studio) chooseNetworks(c *plan.Config, w *request, listing *album.Listing) (unlabelled bool) {
 	s.chooseStudent(c, w)
 	counts, unsorted := listing.Counts()
 	teacher, reader := s.album.Models()
@@ -155,8 +155,8 @@ func (s *Studio) chooseNetworks(c *newjob.Config, w *request, listing *album.Lis
 		}
 	}
 	c.Teacher = teacher
-	if teacher == "" || c.Start == newjob.None && unsorted == 0 { // labels teach random weights better than a teacher does
-		c.Teacher = newjob.None
+	if teacher == "" || c.Start == plan.None && unsorted == 0 { // labels teach random weights better than a teacher does
+		c.Teacher = plan.None
 	}
 	if teacher == "" && unsorted > 0 {
 		s.notice(fmt.Sprintf("Without a teacher, the student learns only from the labels, and not from the %s.", plural.Count(unsorted, "unsorted image")))
@@ -205,7 +205,7 @@ var stages = map[string]string{
 }
 
 // meter shows on the page what the training does now.
-func (s *Studio) meter(what, unit string) newjob.Progress {
+func (s *Studio) meter(what, unit string) plan.Progress {
 	verb, _, _ := strings.Cut(what, " ")
 	s.change(func(t *Training) { t.Doing, t.Done, t.Total, t.Unit = cmp.Or(stages[verb], what), 0, 0, unit })
 	return progress{s}

@@ -16,16 +16,16 @@ import (
 	"strings"
 	"time"
 
-	"pupil/coordinator/local"
-	"pupil/coordinator/newjob"
-	"pupil/coordinator/recipe"
-	"pupil/coordinator/wire"
-	"pupil/internal/data/refit"
+	"pupil/coordinator/plan"
+	"pupil/coordinator/plan/recipe"
+	"pupil/coordinator/run/local"
+	"pupil/coordinator/studio/prelabel"
+	"pupil/internal/cli/workercmd"
 	"pupil/internal/data/source"
-	"pupil/internal/featurecache"
+	"pupil/internal/job/refit"
+	"pupil/internal/job/wire"
+	"pupil/internal/learn/featurecache"
 	"pupil/internal/task"
-	"pupil/internal/task/prelabel"
-	"pupil/internal/workercmd"
 )
 
 // Guess is a class with its probability.
@@ -232,7 +232,7 @@ func (p *Project) Result(number int) (*Result, error) {
 			r.LeftOut = append(r.LeftOut, LeftOut{strings.TrimPrefix(l.Picture, p.path(imagesFolder)+string(filepath.Separator)), l.Reason})
 		}
 	}
-	file, err := os.ReadFile(p.training(number, jobFolder, newjob.File))
+	file, err := os.ReadFile(p.training(number, jobFolder, plan.File))
 	if err != nil {
 		return nil, err
 	}

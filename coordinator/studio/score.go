@@ -8,9 +8,9 @@ import (
 	"slices"
 	"strings"
 
-	"pupil/coordinator/wire"
-	"pupil/internal/album"
+	"pupil/coordinator/studio/album"
 	"pupil/internal/base/subset"
+	"pupil/internal/job/wire"
 	"pupil/internal/learn/confidence"
 )
 

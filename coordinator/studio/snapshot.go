@@ -6,9 +6,9 @@ import (
 	"io/fs"
 	"maps"
 
-	"pupil/internal/album"
+	"pupil/coordinator/studio/album"
+	"pupil/internal/data/dataset"
 	"pupil/internal/data/source"
-	"pupil/storage/dataset"
 )
 
 // snapshot records the project's images when a training began.

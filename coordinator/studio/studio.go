@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"pupil/internal/album"
-	"pupil/internal/app/assist"
+	"pupil/coordinator/studio/album"
+	"pupil/coordinator/studio/assist"
 	"pupil/internal/task"
 )
 

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/internal/album"
+	"pupil/coordinator/studio/album"
 	"pupil/internal/tools/testfile"
 )
 

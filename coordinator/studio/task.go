@@ -9,9 +9,9 @@ import (
 	"path/filepath"
 	"slices"
 
-	"pupil/internal/album"
+	"pupil/coordinator/studio/album"
+	"pupil/coordinator/studio/prelabel"
 	"pupil/internal/base/disk"
-	"pupil/internal/task/prelabel"
 	"pupil/internal/task/tasks"
 )
 

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"pupil/internal/album"
+	"pupil/coordinator/studio/album"
 	"pupil/internal/base/plural"
 	"pupil/internal/data/assisted"
 )

@@ -12,8 +12,8 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/coordinator/newjob"
-	"pupil/internal/album"
+	"pupil/coordinator/plan"
+	"pupil/coordinator/studio/album"
 	"pupil/internal/data/assisted"
 	"pupil/internal/data/target"
 	"pupil/internal/ops/freeport"
@@ -37,14 +37,14 @@ func fill(t *testing.T, s *Studio, class string, from, to int) {
 // trainConstant gathers the images of a training, and stores the results of a student that answers its first class to everything.
 func trainConstant(t *testing.T, s *Studio, number, from int, classes ...string) {
 	t.Helper()
-	w, said := request{From: from, Made: &newjob.Result{Classes: classes}}, map[album.Sum]Guess{}
+	w, said := request{From: from, Made: &plan.Result{Classes: classes}}, map[album.Sum]Guess{}
 	for n := range 200 {
 		said[album.SumOf(drawn(t, n))] = Guess{classes[0], 1}
 	}
 	for name, v := range map[string]any{requestFile: w, predictionsFile: said, answersFile: []Answer{}, "run/summary.json": nil, "job/job.yaml": map[string]string{"name": "x"}} {
 		testfile.Write(t, s.project.training(number, name), testfile.Marshal(t, v))
 	}
-	if err := s.gatherImages(t.Context(), number, &newjob.Config{}, &w); err != nil {
+	if err := s.gatherImages(t.Context(), number, &plan.Config{}, &w); err != nil {
 		t.Fatal(err)
 	}
 	if err := s.settle(); err != nil {

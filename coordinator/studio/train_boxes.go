@@ -11,26 +11,26 @@ import (
 	"slices"
 	"strings"
 
-	"pupil/coordinator/newjob"
-	"pupil/coordinator/wire"
-	"pupil/internal/album"
-	"pupil/internal/app/assist"
-	"pupil/internal/app/extract"
+	"pupil/coordinator/plan"
+	"pupil/coordinator/studio/album"
+	"pupil/coordinator/studio/assist"
+	"pupil/coordinator/studio/prelabel"
 	"pupil/internal/base/disk"
 	"pupil/internal/base/subset"
 	"pupil/internal/base/system"
 	"pupil/internal/data/annotation"
 	"pupil/internal/data/heif"
 	"pupil/internal/data/target"
-	"pupil/internal/models/stock"
+	"pupil/internal/job/wire"
 	"pupil/internal/task"
-	"pupil/internal/task/prelabel"
+	"pupil/internal/teach/extract"
+	"pupil/internal/zoo/stock"
 )
 
 // This file holds what training and measuring a student for boxes do differently.
 
 // gatherBoxes is gatherImages. The job gets the teacher whose guesses the user has seen.
-func (s *Studio) gatherBoxes(ctx context.Context, number int, c *newjob.Config, w *request) error {
+func (s *Studio) gatherBoxes(ctx context.Context, number int, c *plan.Config, w *request) error {
 	if err := s.refresh(); err != nil {
 		return err
 	}

@@ -13,13 +13,13 @@ import (
 	"strings"
 	"time"
 
-	"pupil/coordinator/job"
-	"pupil/coordinator/local"
-	"pupil/coordinator/newjob"
-	"pupil/coordinator/wire"
+	"pupil/coordinator/plan"
+	"pupil/coordinator/run/local"
 	"pupil/internal/base/disk"
 	"pupil/internal/base/system"
 	"pupil/internal/data/matters"
+	"pupil/internal/job"
+	"pupil/internal/job/wire"
 )
 
 // The names in a training's folder.
@@ -34,19 +34,19 @@ const (
 	testedFile      = "tested.json"
 )
 
-// request is what a training was asked for, and what newjob has made of it.
+// request is what a training was asked for, and what the planner has made of it.
 type request struct {
-	Minutes   float64        `json:"minutes"`
-	Known     bool           `json:"known"` // it starts from pretrained weights
-	Where     string         `json:"where,omitempty"`
-	Matters   matters.Set    `json:"matters,omitempty"`
-	Words     bool           `json:"words,omitempty"`
-	About     string         `json:"about,omitempty"`
-	From      int            `json:"from"`             // number of the training whose student it starts from; 0: none
-	Update    bool           `json:"update,omitempty"` // it keeps the network, the input and the order of the classes of From
-	Overrides []string       `json:"overrides"`
-	Made      *newjob.Result `json:"made"`          // nil: it was not made yet
-	Run       string         `json:"run,omitempty"` // its name on the cluster; "": it runs on this machine
+	Minutes   float64      `json:"minutes"`
+	Known     bool         `json:"known"` // it starts from pretrained weights
+	Where     string       `json:"where,omitempty"`
+	Matters   matters.Set  `json:"matters,omitempty"`
+	Words     bool         `json:"words,omitempty"`
+	About     string       `json:"about,omitempty"`
+	From      int          `json:"from"`             // number of the training whose student it starts from; 0: none
+	Update    bool         `json:"update,omitempty"` // it keeps the network, the input and the order of the classes of From
+	Overrides []string     `json:"overrides"`
+	Made      *plan.Result `json:"made"`          // nil: it was not made yet
+	Run       string       `json:"run,omitempty"` // its name on the cluster; "": it runs on this machine
 }
 
 // ErrBusy says that a training is under way, or that none is. Test for it with errors.Is.
@@ -216,7 +216,7 @@ func (s *Studio) execute(ctx context.Context, number int, stop <-chan struct{}) 
 			return err
 		}
 	}
-	file := p.training(number, jobFolder, newjob.File)
+	file := p.training(number, jobFolder, plan.File)
 	spec, err := job.LoadWith(file, w.Overrides)
 	if err != nil {
 		return err

@@ -10,15 +10,15 @@ import (
 	"slices"
 	"strings"
 
-	"pupil/internal/album"
+	"pupil/coordinator/studio/album"
+	"pupil/coordinator/studio/prelabel"
 	"pupil/internal/base/disk"
 	"pupil/internal/base/plain"
 	"pupil/internal/base/system"
+	"pupil/internal/data/dataset"
 	"pupil/internal/data/source"
 	"pupil/internal/data/target"
-	"pupil/internal/task/prelabel"
 	"pupil/internal/task/tasks"
-	"pupil/storage/dataset"
 )
 
 // Unpacking is an archive whose images are taken out.

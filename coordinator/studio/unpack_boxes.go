@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
+	"pupil/internal/data/dataset"
 	"pupil/internal/data/target"
-	"pupil/storage/dataset"
 )
 
 // errKept says why the label that came with an image is not taken, although the image is.

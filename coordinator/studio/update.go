@@ -4,29 +4,29 @@ import (
 	"context"
 	"errors"
 
-	"pupil/coordinator/job"
-	"pupil/coordinator/newjob"
+	"pupil/coordinator/plan"
+	"pupil/internal/job"
 )
 
 // makeJob makes an update, as coordinator update does, if one is wanted and possible. Otherwise it makes a whole job, which starts from the
 // same student unless there are new classes.
-func (s *Studio) makeJob(ctx context.Context, c newjob.Config, w *request) (*newjob.Result, error) {
+func (s *Studio) makeJob(ctx context.Context, c plan.Config, w *request) (*plan.Result, error) {
 	if !w.Update {
-		return newjob.Make(ctx, c)
+		return plan.Make(ctx, c)
 	}
 	short := c
 	update, byNames := s.project.updateOf(w.From)
 	short.Update = update
 	located := s.project.located.Load()
-	if located && c.Teacher != newjob.None { // the old teacher stays, whichever the page shows now
+	if located && c.Teacher != plan.None { // the old teacher stays, whichever the page shows now
 		short.Teacher = ""
 	}
 	if located && !byNames {
 		short.Classes = nil
 	}
 	if update != nil && (located || byNames == (c.Classes != nil)) {
-		made, err := newjob.Make(ctx, short)
-		if !errors.Is(err, newjob.ErrUsage) {
+		made, err := plan.Make(ctx, short)
+		if !errors.Is(err, plan.ErrUsage) {
 			return made, err
 		}
 		s.config.Logger.Info("make an update", "err", err)
@@ -35,13 +35,13 @@ func (s *Studio) makeJob(ctx context.Context, c newjob.Config, w *request) (*new
 	if news := s.news(w.From); !located && news != nil && len(news.Classes) > 0 { // which would take images from the old ones
 		s.chooseStudent(&c, &request{Known: w.Known, Where: w.Where})
 	}
-	return newjob.Make(ctx, c)
+	return plan.Make(ctx, c)
 }
 
 // updateOf returns nil if a student's job is lost. It also reports whether that job's teacher read the classes' names.
-func (p *Project) updateOf(number int) (u *newjob.Update, byNames bool) {
+func (p *Project) updateOf(number int) (u *plan.Update, byNames bool) {
 	var old request
-	spec, err := job.LoadWith(p.training(number, jobFolder, newjob.File), nil)
+	spec, err := job.LoadWith(p.training(number, jobFolder, plan.File), nil)
 	if err != nil || readJSON(p.training(number, requestFile), &old) != nil {
 		return nil, false
 	}
@@ -49,7 +49,7 @@ func (p *Project) updateOf(number int) (u *newjob.Update, byNames bool) {
 	if err != nil {
 		return nil, false
 	}
-	u = &newjob.Update{From: p.training(number, jobFolder), Renamed: called.changes()}
+	u = &plan.Update{From: p.training(number, jobFolder), Renamed: called.changes()}
 	u.Replace = true // which drops the images that have joined the test set since
 	if old.Made != nil && old.Made.Update != nil {
 		u.Views = old.Made.Update.Views

@@ -16,7 +16,7 @@ import (
 
 	"pupil/augment"
 	"pupil/augment/filetype"
-	"pupil/internal/album"
+	"pupil/coordinator/studio/album"
 	"pupil/internal/base/disk"
 	"pupil/internal/data/heif"
 	"pupil/internal/data/imagefile"

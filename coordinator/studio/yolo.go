@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"pupil/internal/album"
+	"pupil/coordinator/studio/album"
 	"pupil/internal/base/bounded"
 	"pupil/internal/data/annotation"
 	"pupil/internal/data/target"

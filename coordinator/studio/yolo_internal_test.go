@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/internal/album"
+	"pupil/coordinator/studio/album"
 	"pupil/internal/data/target"
 	"pupil/internal/tools/testdisk"
 	"pupil/internal/tools/testfile"

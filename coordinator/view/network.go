@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"pupil/coordinator/api"
-	"pupil/coordinator/job"
+	"pupil/internal/job"
 )
 
 // networkShare is the part of a step from which on the network counts as its limit.

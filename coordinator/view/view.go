@@ -9,7 +9,7 @@ import (
 	"pupil/coordinator/api"
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/control"
-	"pupil/coordinator/wire"
+	"pupil/internal/job/wire"
 )
 
 // Status is where things stand on the coordinator that leads.

@@ -10,9 +10,9 @@ import (
 	"pupil/coordinator/api"
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/control"
-	"pupil/coordinator/job"
 	"pupil/coordinator/view"
-	"pupil/coordinator/wire"
+	"pupil/internal/job"
+	"pupil/internal/job/wire"
 )
 
 // TestUnsaved: a run says that its storage does not take checkpoints, until it takes one.

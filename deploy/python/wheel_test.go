@@ -56,8 +56,8 @@ func install(t *testing.T) installed {
 	for to, from := range map[string]string{
 		"tests": "tests", "classes": "../examples/fashion-teacher", "boxes": testdense.Folder(t, "boxes"), "masks": testdense.Folder(t, "masks"),
 		"settled": "../examples/fashion-teacher",
-		"owlvit":  testmodel.Reader(t, "owlvit", "../../internal/models/tokenizer/testdata/clip"),
-		"siglip":  testmodel.Reader(t, "siglip", "../../internal/models/tokenizer/testdata/siglip"),
+		"owlvit":  testmodel.Reader(t, "owlvit", "../../internal/zoo/tokenizer/testdata/clip"),
+		"siglip":  testmodel.Reader(t, "siglip", "../../internal/zoo/tokenizer/testdata/siglip"),
 	} {
 		if err := os.CopyFS(filepath.Join(folder, to), os.DirFS(from)); err != nil {
 			t.Fatal(err)

@@ -10,10 +10,10 @@ import (
 	"pupil/augment"
 	"pupil/augment/sheet"
 	"pupil/internal/base/subset"
+	"pupil/internal/data/dataset"
 	"pupil/internal/data/source"
 	"pupil/internal/kernel/vector"
 	"pupil/internal/learn/fewshot"
-	"pupil/storage/dataset"
 )
 
 // This file holds what targeted tasks implement alike.

@@ -7,10 +7,10 @@ import (
 	"context"
 
 	"pupil/augment"
+	"pupil/internal/data/dataset"
 	"pupil/internal/learn/fewshot"
 	"pupil/internal/net/graph"
 	"pupil/loss"
-	"pupil/storage/dataset"
 )
 
 // Task is a kind of answer. It has no state, and is safe for concurrent use.

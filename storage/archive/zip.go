@@ -17,7 +17,7 @@ import (
 	"unicode/utf8"
 
 	"pupil/internal/base/bounded"
-	"pupil/internal/charset"
+	"pupil/internal/base/charset"
 )
 
 // IsZip says whether a file that begins so is a zip archive.

@@ -9,9 +9,9 @@ import (
 	"os"
 	"time"
 
+	"pupil/internal/base/charset"
 	"pupil/internal/base/filekind"
 	"pupil/internal/base/stall"
-	"pupil/internal/charset"
 )
 
 // transport returns the way to the store: HTTP/1.1 with a connection for each request under way.

@@ -9,8 +9,8 @@ import (
 
 	"github.com/nats-io/nats.go"
 
-	"pupil/coordinator/wire"
 	"pupil/internal/base/sleep"
+	"pupil/internal/job/wire"
 )
 
 // access is a session's user at the broker.

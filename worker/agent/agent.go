@@ -17,9 +17,9 @@ import (
 
 	"github.com/nats-io/nats.go"
 
-	"pupil/coordinator/job"
-	"pupil/coordinator/wire"
 	"pupil/internal/base/version"
+	"pupil/internal/job"
+	"pupil/internal/job/wire"
 	"pupil/internal/ops/hostport"
 )
 

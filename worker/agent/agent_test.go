@@ -15,8 +15,8 @@ import (
 	"github.com/nats-io/nats.go"
 
 	"pupil/allreduce"
-	"pupil/coordinator/job"
-	"pupil/coordinator/wire"
+	"pupil/internal/job"
+	"pupil/internal/job/wire"
 	"pupil/internal/tools/testlimit"
 	"pupil/worker/agent"
 )

@@ -7,8 +7,8 @@ import (
 	"log/slog"
 	"time"
 
-	"pupil/coordinator/wire"
-	"pupil/internal/certificate"
+	"pupil/internal/job/wire"
+	"pupil/internal/ops/certificate"
 )
 
 // Config says who the worker is, and where its coordinator.

@@ -11,9 +11,9 @@ import (
 
 	"github.com/nats-io/nats.go"
 
-	"pupil/coordinator/wire"
 	"pupil/internal/base/sleep"
-	"pupil/internal/certificate"
+	"pupil/internal/job/wire"
+	"pupil/internal/ops/certificate"
 )
 
 // connect opens the connection that control and ring share.

@@ -3,8 +3,8 @@ package agent
 import (
 	"encoding/json"
 
-	"pupil/coordinator/wire"
-	"pupil/internal/diagnose"
+	"pupil/internal/job/wire"
+	"pupil/internal/ops/diagnose"
 )
 
 // describe tells the coordinator about this process.

@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"pupil/coordinator/wire"
+	"pupil/internal/job/wire"
 	"pupil/worker/agent"
 )
 

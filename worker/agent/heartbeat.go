@@ -10,8 +10,8 @@ import (
 
 	"github.com/nats-io/nats.go"
 
-	"pupil/coordinator/wire"
 	"pupil/internal/base/system"
+	"pupil/internal/job/wire"
 )
 
 // request sends a message until it is answered, refused for good, or ctx ends. It is repeated after each patience, and the answer to any

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"pupil/coordinator/wire"
+	"pupil/internal/job/wire"
 )
 
 // errGrace says that a worker leaves with lanes that nobody has taken.

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"pupil/coordinator/wire"
+	"pupil/internal/job/wire"
 	"pupil/internal/tools/testlimit"
 	"pupil/internal/tools/testline"
 	"pupil/worker/agent"

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"sync"
 
-	"pupil/coordinator/wire"
+	"pupil/internal/job/wire"
 )
 
 // Looker is a Trainer that takes part in the looks of teachers. Its methods are called by one goroutine at a time, alongside the Trainer's.

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"pupil/coordinator/wire"
+	"pupil/internal/job/wire"
 )
 
 // notice is something that the coordinator shall hear once: where a generation begins, which checkpoint is whole. It waits for a

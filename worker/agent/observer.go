@@ -1,6 +1,6 @@
 package agent
 
-import "pupil/coordinator/job"
+import "pupil/internal/job"
 
 // Observer follows a worker from run to run. Its methods return at once, and are called from several goroutines.
 type Observer interface {

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"pupil/allreduce"
-	"pupil/coordinator/wire"
+	"pupil/internal/job/wire"
 	"pupil/loss"
 )
 

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"pupil/allreduce/meshlink"
-	"pupil/coordinator/wire"
+	"pupil/internal/job/wire"
 )
 
 // probeTime is how long a peer is tried before it counts as unreachable.

@@ -14,7 +14,7 @@ import (
 	"pupil/allreduce"
 	"pupil/allreduce/meshlink"
 	"pupil/allreduce/natslink"
-	"pupil/coordinator/wire"
+	"pupil/internal/job/wire"
 	"pupil/internal/ops/hostport"
 )
 

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"pupil/coordinator/wire"
+	"pupil/internal/job/wire"
 	"pupil/internal/tools/testlimit"
 	"pupil/worker/agent"
 )

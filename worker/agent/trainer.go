@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"pupil/allreduce"
-	"pupil/coordinator/wire"
+	"pupil/internal/job/wire"
 )
 
 // Trainer works on a worker's part of one plan after the other.

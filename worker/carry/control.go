@@ -5,9 +5,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"pupil/coordinator/job"
-	"pupil/coordinator/wire"
-	"pupil/internal/metrics"
+	"pupil/internal/job"
+	"pupil/internal/job/wire"
+	"pupil/internal/ops/metrics"
 	"pupil/worker/agent"
 	"pupil/worker/train"
 )

@@ -4,7 +4,7 @@ import (
 	"math"
 	"time"
 
-	"pupil/coordinator/wire"
+	"pupil/internal/job/wire"
 	"pupil/loss"
 	"pupil/worker/train"
 )

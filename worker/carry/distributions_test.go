@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"pupil/coordinator/wire"
+	"pupil/internal/job/wire"
 	"pupil/loss"
 	"pupil/worker/train"
 )

@@ -8,14 +8,14 @@ import (
 	"os"
 	"slices"
 
-	"pupil/coordinator/wire"
 	"pupil/internal/base/system"
+	"pupil/internal/job/setup"
+	"pupil/internal/job/wire"
 	"pupil/internal/learn/fewshot"
 	"pupil/internal/task"
 	"pupil/storage"
 	"pupil/storage/diskcache"
 	"pupil/worker/feed"
-	"pupil/worker/setup"
 	"pupil/worker/student"
 )
 

@@ -10,8 +10,8 @@ import (
 	"sync"
 	"time"
 
-	"pupil/coordinator/wire"
 	"pupil/internal/base/plural"
+	"pupil/internal/job/wire"
 	"pupil/storage"
 	"pupil/storage/checkpoint"
 	"pupil/storage/safetensors"

@@ -3,7 +3,7 @@ package carry
 import (
 	"fmt"
 
-	"pupil/internal/metrics"
+	"pupil/internal/ops/metrics"
 	"pupil/worker/train"
 )
 

@@ -4,16 +4,16 @@ import (
 	"cmp"
 	"fmt"
 
-	"pupil/coordinator/job"
-	"pupil/coordinator/wire"
 	"pupil/internal/base/plural"
 	"pupil/internal/base/system"
+	"pupil/internal/job"
+	"pupil/internal/job/setup"
+	"pupil/internal/job/wire"
+	"pupil/internal/net/inspect"
 	"pupil/internal/net/qat"
 	nettrain "pupil/internal/net/train"
 	"pupil/worker/agent"
 	"pupil/worker/feed"
-	"pupil/worker/inspect"
-	"pupil/worker/setup"
 )
 
 // program is the memory that a worker takes without a job, at least.

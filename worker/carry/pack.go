@@ -3,7 +3,7 @@ package carry
 import (
 	"context"
 
-	"pupil/coordinator/wire"
+	"pupil/internal/job/wire"
 	"pupil/worker/internal/pack"
 )
 

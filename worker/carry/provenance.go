@@ -5,13 +5,13 @@ import (
 	"fmt"
 	"maps"
 
-	"pupil/coordinator/wire"
 	"pupil/internal/base/version"
-	"pupil/internal/data/refit"
+	"pupil/internal/job/refit"
+	"pupil/internal/job/setup"
+	"pupil/internal/job/wire"
 	"pupil/internal/kernel"
+	"pupil/internal/net/nn"
 	"pupil/storage/safetensors"
-	"pupil/worker/nn"
-	"pupil/worker/setup"
 	"pupil/worker/train"
 )
 

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"pupil/coordinator/audit"
-	"pupil/storage/dataset"
+	"pupil/internal/data/dataset"
 	"pupil/worker/feed"
 )
 

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"time"
 
-	"pupil/coordinator/wire"
+	"pupil/internal/job/wire"
 	"pupil/storage"
 )
 

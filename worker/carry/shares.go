@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"pupil/coordinator/wire"
 	"pupil/internal/base/sleep"
+	"pupil/internal/job/wire"
 	"pupil/internal/learn/stored"
 	"pupil/storage"
 	"pupil/worker/agent"

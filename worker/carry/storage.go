@@ -5,13 +5,13 @@ import (
 	"errors"
 	"fmt"
 
-	"pupil/coordinator/job"
-	"pupil/coordinator/wire"
-	"pupil/internal/data/runfile"
+	"pupil/internal/data/dataset"
+	"pupil/internal/job"
+	"pupil/internal/job/runfile"
+	"pupil/internal/job/setup"
+	"pupil/internal/job/wire"
 	"pupil/storage"
-	"pupil/storage/dataset"
 	"pupil/storage/location"
-	"pupil/worker/setup"
 )
 
 const shareAdvice = "all machines need the same files at this path; submit without --storage, so that a single coordinator serves them, or use s3://"

@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
-	"pupil/coordinator/wire"
 	"pupil/internal/base/sleep"
+	"pupil/internal/job/wire"
 	"pupil/internal/kernel"
 	"pupil/storage"
 	"pupil/storage/location"

@@ -4,7 +4,7 @@ import (
 	"sync"
 	"time"
 
-	"pupil/internal/tracing"
+	"pupil/internal/ops/tracing"
 	"pupil/worker/train"
 )
 

@@ -8,16 +8,16 @@ import (
 	"math"
 	"slices"
 
-	"pupil/coordinator/job"
 	"pupil/internal/base/subset"
-	"pupil/internal/data/refit"
+	"pupil/internal/data/dataset"
+	"pupil/internal/data/images"
+	"pupil/internal/job"
+	"pupil/internal/job/refit"
+	"pupil/internal/job/setup"
 	"pupil/internal/learn/frequency"
 	"pupil/internal/net/graph"
 	"pupil/internal/task"
-	"pupil/storage/dataset"
-	"pupil/worker/setup"
 	"pupil/worker/student"
-	"pupil/worker/student/images"
 	"pupil/worker/train"
 )
 

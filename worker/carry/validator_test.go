@@ -7,11 +7,11 @@ import (
 	"slices"
 	"testing"
 
-	"pupil/coordinator/job"
+	"pupil/internal/data/dataset"
+	"pupil/internal/job"
+	"pupil/internal/job/setup"
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testfile"
-	"pupil/storage/dataset"
-	"pupil/worker/setup"
 )
 
 // A score has the same bits however the lanes are spread over workers. Images without a label do not count.

@@ -11,9 +11,9 @@ import (
 	"pupil/internal/learn/cascade"
 	"pupil/internal/net/encode"
 	"pupil/internal/net/graph"
+	"pupil/internal/net/nn"
 	"pupil/internal/net/onnx"
-	"pupil/storage/weights"
-	"pupil/worker/nn"
+	"pupil/internal/zoo/weights"
 )
 
 // Cascade is a student that passes the images which it is unsure of on to its teacher. Its file is ONNX in float32, plain or adapted to the target

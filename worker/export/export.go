@@ -15,10 +15,10 @@ import (
 	"pupil/internal/learn/confidence"
 	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
-	"pupil/internal/novelty"
+	"pupil/internal/net/nn"
+	"pupil/internal/net/novelty"
 	"pupil/internal/task"
-	"pupil/storage/weights"
-	"pupil/worker/nn"
+	"pupil/internal/zoo/weights"
 )
 
 // Config says what is written besides the network's features.

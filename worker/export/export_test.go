@@ -14,10 +14,10 @@ import (
 	"pupil/internal/base/random"
 	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
-	"pupil/internal/novelty"
+	"pupil/internal/net/nn"
+	"pupil/internal/net/novelty"
 	"pupil/internal/tools/testsweep"
 	"pupil/worker/export"
-	"pupil/worker/nn"
 )
 
 // network has random weights and running statistics.

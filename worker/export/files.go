@@ -3,14 +3,14 @@ package export
 import (
 	"fmt"
 
-	"pupil/coordinator/wire"
+	"pupil/internal/job/wire"
 	"pupil/internal/net/browser"
 	"pupil/internal/net/encode"
 	"pupil/internal/net/graph"
+	"pupil/internal/net/nn"
 	"pupil/internal/net/onnx"
 	"pupil/internal/net/tflite"
 	"pupil/storage/safetensors"
-	"pupil/worker/nn"
 )
 
 // Opset is the version of ONNX's operators that files use.

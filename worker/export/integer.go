@@ -14,9 +14,9 @@ import (
 	"pupil/internal/net/graph"
 	"pupil/internal/net/integer"
 	"pupil/internal/net/micro"
+	"pupil/internal/net/nn"
 	"pupil/internal/net/onnx"
 	"pupil/internal/net/tflite"
-	"pupil/worker/nn"
 )
 
 // NeedsImages reports whether Quantize needs images for the Config's precision. A student that was trained for integers has its ranges, except for a head.

@@ -17,9 +17,9 @@ import (
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testmaps"
 	"pupil/internal/tools/testonnx"
-	"pupil/storage/weights"
+	"pupil/internal/zoo/trained"
+	"pupil/internal/zoo/weights"
 	"pupil/worker/export"
-	"pupil/worker/model"
 )
 
 func check(t testing.TB, err error) {
@@ -31,12 +31,12 @@ func check(t testing.TB, err error) {
 
 // chip is a student to be exported as an integer network, and images for it.
 type chip struct {
-	*model.Model
+	*trained.Model
 	config export.Config
 	images [][]byte
 }
 
-func newChip(m *model.Model) *chip {
+func newChip(m *trained.Model) *chip {
 	c := &chip{Model: m, config: export.Config{Model: m.Config, Own: m.Network.Width(graph.Logits) > 0, Precision: export.Integer}}
 	width, height := c.config.Input()
 	for seed := range uint64(6) {
@@ -58,7 +58,7 @@ func fromONNX(t *testing.T, build func(*testonnx.Builder) []string, classifies b
 	}
 	testfile.Write(t, filepath.Join(folder, "model.onnx"), b.File(build(b)...))
 	testfile.Write(t, filepath.Join(folder, "config.json"), []byte("{"+keys+`"normalize": {"mean": [0.3, 0.5, 0.7], "std": [0.3, 0.4, 0.5]}}`))
-	m, err := model.Open(t.Context(), folder, weights.Options{})
+	m, err := trained.Open(t.Context(), folder, weights.Options{})
 	check(t, err)
 	m, err = m.Folded()
 	check(t, err)
@@ -67,7 +67,7 @@ func fromONNX(t *testing.T, build func(*testonnx.Builder) []string, classifies b
 
 func withDecoder(t *testing.T, task, architecture string) *chip {
 	s := testmaps.New(t, task, architecture)
-	m, err := model.Open(t.Context(), s.Folder, weights.Options{})
+	m, err := trained.Open(t.Context(), s.Folder, weights.Options{})
 	check(t, err)
 	c := newChip(m)
 	c.images = [][]byte{s.Pixels, slices.Concat(s.Pixels[3*testmaps.Width:], s.Pixels[:3*testmaps.Width])}
@@ -200,7 +200,7 @@ func TestIntegerFootprint(t *testing.T) {
 	for _, architecture := range []string{"mobilenet_v3_small", "mobilenet_v4_conv_small", "resnet20"} {
 		n, s, config := network(t, architecture, 2)
 		config.Classes = []string{"a", strings.Repeat("b", 2000)}
-		c := newChip(&model.Model{Network: n, State: s, Config: config})
+		c := newChip(&trained.Model{Network: n, State: s, Config: config})
 		check(t, c.quantize(c.images[:1]))
 		files, _ := c.files(t, "micro")
 		want, err := integer.Estimate(n.Graph(), classes.Task{}.Readout(config.Classes, nil))

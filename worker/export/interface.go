@@ -7,9 +7,9 @@ import (
 	"slices"
 
 	"pupil/internal/net/graph"
+	"pupil/internal/net/nn"
 	"pupil/internal/net/onnxfile"
 	"pupil/storage/safetensors"
-	"pupil/worker/nn"
 )
 
 // KeepsInterface reports whether ONNX writes a file with the input and outputs of the one that the student was made from. It does unless the Config

@@ -7,7 +7,7 @@ import (
 	"strconv"
 
 	"pupil/internal/net/arch"
-	"pupil/worker/nn"
+	"pupil/internal/net/nn"
 )
 
 // dense says whether the network has a decoder, as a student for masks or boxes does.

@@ -13,9 +13,9 @@ import (
 	"pupil/internal/net/graph"
 	"pupil/internal/net/infer"
 	"pupil/internal/net/integer"
+	"pupil/internal/net/nn"
 	"pupil/internal/net/qat"
 	"pupil/internal/net/quantize"
-	"pupil/worker/nn"
 )
 
 // Precision is how a file's numbers are written.

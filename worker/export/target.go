@@ -8,8 +8,8 @@ import (
 
 	"pupil/internal/base/plain"
 	"pupil/internal/net/graph"
+	"pupil/internal/net/nn"
 	"pupil/internal/net/target"
-	"pupil/worker/nn"
 )
 
 // Target is a program, or a kind of programs, that students are written for.

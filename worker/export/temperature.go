@@ -5,7 +5,7 @@ import (
 
 	"pupil/internal/learn/confidence"
 	"pupil/internal/net/graph"
-	"pupil/worker/nn"
+	"pupil/internal/net/nn"
 )
 
 // tempered returns weights whose last layer has taken in the bias and the temperature of the network's own classifier, so that no runtime needs to know of them.

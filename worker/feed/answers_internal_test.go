@@ -5,8 +5,8 @@ import (
 	"slices"
 	"testing"
 
+	"pupil/internal/data/dataset"
 	"pupil/internal/task/classes"
-	"pupil/storage/dataset"
 )
 
 // Stored answers follow their images into a batch. They and the features are blended as the images are.

@@ -5,10 +5,10 @@ import (
 	"sync/atomic"
 
 	"pupil/augment"
+	"pupil/internal/data/dataset"
 	"pupil/internal/data/viewset"
 	"pupil/internal/task/patches"
 	"pupil/internal/task/scene"
-	"pupil/storage/dataset"
 )
 
 // Batch is what one lane computes in one step: n = Order.Batch / Order.Lanes images. It is the caller's until Release.

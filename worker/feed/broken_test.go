@@ -8,10 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/internal/tools/testbucket"
-
 	"pupil/augment"
-	"pupil/storage/dataset"
+	"pupil/internal/data/dataset"
+	"pupil/internal/tools/testbucket"
 	"pupil/worker/feed"
 )
 

@@ -7,10 +7,10 @@ import (
 	"runtime"
 
 	"pupil/augment"
+	"pupil/internal/data/dataset"
 	"pupil/internal/data/viewset"
 	"pupil/internal/task/patches"
 	"pupil/internal/task/scene"
-	"pupil/storage/dataset"
 )
 
 // DefaultPrefetch is how many batches a lane is ahead when Config leaves it open.

@@ -5,9 +5,9 @@ import (
 	"testing"
 
 	"pupil/augment"
+	"pupil/internal/data/dataset"
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testfile"
-	"pupil/storage/dataset"
 	"pupil/storage/mem"
 	"pupil/worker/feed"
 )

@@ -10,7 +10,7 @@ import (
 	"io"
 
 	"pupil/augment"
-	"pupil/storage/dataset"
+	"pupil/internal/data/dataset"
 	"pupil/storage/mem"
 	"pupil/worker/feed"
 )

@@ -13,7 +13,7 @@ import (
 	"testing/synctest"
 
 	"pupil/augment"
-	"pupil/storage/dataset"
+	"pupil/internal/data/dataset"
 	"pupil/worker/feed"
 )
 

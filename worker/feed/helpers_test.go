@@ -13,10 +13,10 @@ import (
 
 	"pupil/augment"
 	"pupil/internal/base/random"
+	"pupil/internal/data/dataset"
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testfile"
 	"pupil/storage"
-	"pupil/storage/dataset"
 	"pupil/storage/mem"
 )
 

@@ -6,9 +6,9 @@ import (
 	"fmt"
 
 	"pupil/augment"
+	"pupil/internal/data/dataset"
 	"pupil/internal/data/viewset"
 	"pupil/internal/task"
-	"pupil/storage/dataset"
 )
 
 // ErrBroken is the reason for an error about an image that cannot be decoded. The error names the image and its shard.

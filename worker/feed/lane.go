@@ -7,10 +7,10 @@ import (
 	"io"
 	"slices"
 
+	"pupil/internal/data/dataset"
 	"pupil/internal/data/viewset"
 	"pupil/internal/task/patches"
 	"pupil/internal/task/scene"
-	"pupil/storage/dataset"
 )
 
 // lane makes the batches of one lane, in the order of the steps.

@@ -8,8 +8,8 @@ import (
 	"sync"
 	"testing"
 
+	"pupil/internal/data/dataset"
 	"pupil/storage"
-	"pupil/storage/dataset"
 	"pupil/worker/feed"
 )
 

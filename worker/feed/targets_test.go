@@ -6,10 +6,10 @@ import (
 	"path/filepath"
 	"testing"
 
+	"pupil/internal/data/dataset"
 	"pupil/internal/data/source"
 	"pupil/internal/data/target"
 	"pupil/internal/tools/testfile"
-	"pupil/storage/dataset"
 	"pupil/storage/mem"
 	"pupil/worker/feed"
 )

@@ -8,15 +8,15 @@ import (
 	"maps"
 	"slices"
 
-	"pupil/coordinator/wire"
 	"pupil/internal/base/subset"
+	"pupil/internal/job/setup"
+	"pupil/internal/job/wire"
 	"pupil/internal/kernel"
 	"pupil/internal/task"
 	"pupil/internal/task/detector"
 	"pupil/internal/task/scene"
 	"pupil/storage"
 	"pupil/storage/safetensors"
-	"pupil/worker/setup"
 )
 
 // AnswersFile is in the folder of a run with teacher.head.

@@ -7,14 +7,14 @@ import (
 	"runtime/debug"
 	"slices"
 
-	"pupil/coordinator/job"
-	"pupil/coordinator/wire"
 	"pupil/internal/base/usage"
+	"pupil/internal/job"
+	"pupil/internal/job/wire"
 	"pupil/internal/learn/cascade"
 	"pupil/internal/learn/confidence"
 	"pupil/internal/learn/frequency"
+	"pupil/internal/net/nn"
 	"pupil/internal/task"
-	"pupil/worker/nn"
 )
 
 // This file compares the models that a run can deliver: its student, its teacher with a head, and a cascade of the two.

@@ -6,17 +6,17 @@ import (
 	"runtime/debug"
 	"slices"
 
-	"pupil/coordinator/job"
-	"pupil/coordinator/wire"
 	"pupil/internal/base/subset"
-	"pupil/internal/data/runfile"
+	"pupil/internal/job"
+	"pupil/internal/job/runfile"
+	"pupil/internal/job/wire"
 	"pupil/internal/learn/cascade"
 	"pupil/internal/learn/confidence"
 	"pupil/internal/learn/drift"
+	"pupil/internal/net/nn"
 	"pupil/internal/task"
 	"pupil/storage"
 	"pupil/storage/location"
-	"pupil/worker/nn"
 )
 
 // deliver replaces the model in the run's wire.BestFolder. Its config.json goes first and comes last, so a cascade never opens as its student alone.

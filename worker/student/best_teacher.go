@@ -5,12 +5,12 @@ import (
 	"slices"
 
 	"pupil/internal/base/subset"
+	"pupil/internal/data/dataset"
 	"pupil/internal/kernel/vector"
 	"pupil/internal/learn/cascade"
 	"pupil/internal/learn/fewshot"
-	"pupil/internal/novelty"
+	"pupil/internal/net/novelty"
 	"pupil/internal/task"
-	"pupil/storage/dataset"
 )
 
 // This file makes a model of a job's teacher: one network with a head.

@@ -10,15 +10,15 @@ import (
 
 	"pupil/augment"
 	"pupil/internal/base/subset"
-	"pupil/internal/featurecache"
+	"pupil/internal/data/dataset"
+	"pupil/internal/job/setup"
 	"pupil/internal/learn/feature"
+	"pupil/internal/learn/featurecache"
 	"pupil/internal/net/arch"
+	"pupil/internal/net/nn"
 	"pupil/internal/net/yolo"
 	"pupil/internal/task/patches"
 	"pupil/storage"
-	"pupil/storage/dataset"
-	"pupil/worker/nn"
-	"pupil/worker/setup"
 )
 
 // costly is the multiply-adds of an image from which on a network's results are worth keeping: ResNet-18 has 1.8e9 at 224 pixels, MobileNetV2 0.3e9.

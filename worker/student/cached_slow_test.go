@@ -5,8 +5,8 @@ package student_test
 import (
 	"testing"
 
-	"pupil/internal/featurecache"
-	"pupil/worker/nn"
+	"pupil/internal/learn/featurecache"
+	"pupil/internal/net/nn"
 	"pupil/worker/student"
 )
 

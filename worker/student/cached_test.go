@@ -9,14 +9,14 @@ import (
 	"testing"
 
 	"pupil/augment"
-	"pupil/internal/featurecache"
+	"pupil/internal/data/images"
+	"pupil/internal/learn/featurecache"
 	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
+	"pupil/internal/net/nn"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testscene"
-	"pupil/worker/nn"
 	"pupil/worker/student"
-	"pupil/worker/student/images"
 )
 
 // costly is an untrained network of few weights, and just enough multiply-adds for the cache.

@@ -7,14 +7,14 @@ import (
 	"fmt"
 	"slices"
 
+	"pupil/internal/data/images"
+	"pupil/internal/job/setup"
 	"pupil/internal/kernel/vector"
 	"pupil/internal/learn/cascade"
 	"pupil/internal/learn/confidence"
 	"pupil/internal/learn/unsure"
+	"pupil/internal/net/nn"
 	"pupil/storage"
-	"pupil/worker/nn"
-	"pupil/worker/setup"
-	"pupil/worker/student/images"
 )
 
 // Cascade passes the images that a student is unsure of on to its teacher.

@@ -11,13 +11,13 @@ import (
 	"pupil/internal/learn/confidence"
 	"pupil/internal/learn/drift"
 	"pupil/internal/net/graph"
-	"pupil/internal/novelty"
+	"pupil/internal/net/nn"
+	"pupil/internal/net/novelty"
 	"pupil/internal/task"
 	"pupil/internal/task/classes"
 	"pupil/internal/task/detector"
 	"pupil/internal/task/tasks"
 	"pupil/storage"
-	"pupil/worker/nn"
 )
 
 // Guess is a class and its probability.

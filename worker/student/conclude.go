@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"slices"
 
-	"pupil/coordinator/wire"
+	"pupil/internal/job/wire"
 	"pupil/internal/learn/frequency"
-	"pupil/worker/student/verdict"
+	"pupil/worker/evaluate/verdict"
 )
 
 // conclude calibrates and scores the classifier that the run leaves, and adds its figures and verdict to the report.

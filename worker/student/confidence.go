@@ -5,11 +5,11 @@ import (
 	"context"
 	"errors"
 
-	"pupil/coordinator/wire"
 	"pupil/internal/base/schema"
 	"pupil/internal/base/subset"
+	"pupil/internal/data/images"
+	"pupil/internal/job/wire"
 	"pupil/internal/learn/confidence"
-	"pupil/worker/student/images"
 )
 
 // ConfidenceFile is in a student's folder, and has the bias, the temperature, the priors and the held-out answers of its own classifier. The other files there do not depend

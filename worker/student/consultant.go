@@ -5,9 +5,9 @@ import (
 	"errors"
 	"slices"
 
-	"pupil/internal/featurecache"
+	"pupil/internal/data/images"
 	"pupil/internal/learn/face"
-	"pupil/worker/student/images"
+	"pupil/internal/learn/featurecache"
 )
 
 // fallback says how a cascade's teacher runs.

@@ -13,15 +13,15 @@ import (
 
 	"pupil/internal/base/disk"
 	"pupil/internal/base/system"
+	"pupil/internal/job/learned"
 	"pupil/internal/learn/drift"
-	"pupil/internal/learn/learned"
 	"pupil/internal/learn/standin"
-	"pupil/internal/models/hub"
-	"pupil/internal/models/tokenizer"
+	"pupil/internal/net/nn"
+	"pupil/internal/zoo/hub"
+	"pupil/internal/zoo/tokenizer"
+	"pupil/internal/zoo/weights"
 	"pupil/storage"
 	"pupil/storage/location"
-	"pupil/storage/weights"
-	"pupil/worker/nn"
 )
 
 // ErrOccupied says that a folder holds something other than the model that is to be copied into it. Test for it with errors.Is.

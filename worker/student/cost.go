@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"pupil/augment"
-	"pupil/coordinator/wire"
 	"pupil/internal/base/system"
+	"pupil/internal/job/wire"
 	"pupil/internal/net/blockwise"
 )
 

@@ -5,11 +5,11 @@ import (
 	"testing"
 
 	"pupil/augment"
+	"pupil/internal/data/dataset"
+	"pupil/internal/data/images"
 	"pupil/internal/tools/testfile"
-	"pupil/storage/dataset"
 	"pupil/storage/mem"
 	"pupil/worker/student"
-	"pupil/worker/student/images"
 )
 
 // What a network computes for the images of a packed dataset, it computes for the pixels that training sees.

@@ -12,10 +12,10 @@ import (
 	"pupil/augment"
 	"pupil/internal/net/arch"
 	"pupil/internal/net/infer"
+	"pupil/internal/net/nn"
 	"pupil/internal/net/yolo"
 	"pupil/internal/task"
 	"pupil/internal/task/scene"
-	"pupil/worker/nn"
 )
 
 // Dense reports whether the model has a decoder, as a student for masks or boxes does. Its outputs are then a map of the whole image.

@@ -9,11 +9,11 @@ import (
 	"testing"
 
 	"pupil/augment"
+	"pupil/internal/data/images"
+	"pupil/internal/net/nn"
 	"pupil/internal/task"
 	"pupil/internal/tools/testdense"
-	"pupil/worker/nn"
 	"pupil/worker/student"
-	"pupil/worker/student/images"
 )
 
 func denseModel(t *testing.T) *student.Model {

@@ -8,15 +8,15 @@ import (
 	"slices"
 	"strings"
 
-	"pupil/coordinator/job"
 	"pupil/internal/base/plural"
 	"pupil/internal/base/subset"
+	"pupil/internal/data/dataset"
 	"pupil/internal/data/grouping"
 	"pupil/internal/data/target"
+	"pupil/internal/job"
 	"pupil/internal/task/detector"
 	"pupil/internal/task/patches"
 	"pupil/internal/task/scene"
-	"pupil/storage/dataset"
 	"pupil/storage/mem"
 )
 

@@ -5,13 +5,13 @@ import (
 	"slices"
 	"testing"
 
+	"pupil/internal/data/images"
 	"pupil/internal/kernel/vector"
-	"pupil/internal/models/texttower"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testmodel"
-	"pupil/storage/weights"
+	"pupil/internal/zoo/texttower"
+	"pupil/internal/zoo/weights"
 	"pupil/worker/student"
-	"pupil/worker/student/images"
 )
 
 // From an image's file to each patch's logits and box, both detectors compute what transformers does, to the precision of float16.

@@ -11,13 +11,13 @@ import (
 
 	"pupil/augment"
 	"pupil/internal/base/subset"
+	"pupil/internal/data/dataset"
+	"pupil/internal/data/images"
 	"pupil/internal/data/site"
 	"pupil/internal/kernel/vector"
 	"pupil/internal/learn/drift"
-	"pupil/internal/novelty"
-	"pupil/storage/dataset"
+	"pupil/internal/net/novelty"
 	"pupil/storage/safetensors"
-	"pupil/worker/student/images"
 )
 
 // This file gives a model the reference by which it notices images from another site.

@@ -5,13 +5,13 @@ import (
 	"path/filepath"
 	"testing"
 
+	"pupil/internal/data/dataset"
+	"pupil/internal/data/images"
 	"pupil/internal/data/site"
 	"pupil/internal/tools/testbucket"
-	"pupil/storage/dataset"
 	"pupil/storage/location"
 	"pupil/storage/mem"
 	"pupil/worker/student"
-	"pupil/worker/student/images"
 )
 
 // A run's student knows its home and its sites, whose images need no labels.

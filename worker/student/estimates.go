@@ -5,13 +5,13 @@ import (
 	"fmt"
 	"slices"
 
-	"pupil/coordinator/wire"
 	"pupil/internal/base/subset"
+	"pupil/internal/job/wire"
 	"pupil/internal/kernel/vector"
 	"pupil/internal/learn/confidence"
 	"pupil/internal/learn/fewshot"
 	"pupil/internal/learn/frequency"
-	"pupil/worker/student/verdict"
+	"pupil/worker/evaluate/verdict"
 )
 
 // addEstimates adds to the figures what the run knows of new images besides the held-out ones.

@@ -8,21 +8,21 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"pupil/coordinator/job"
-	"pupil/coordinator/wire"
 	"pupil/internal/base/subset"
+	"pupil/internal/data/dataset"
 	"pupil/internal/data/exemplar"
+	"pupil/internal/data/images"
 	"pupil/internal/data/source"
-	"pupil/internal/featurecache"
-	"pupil/internal/novelty"
+	"pupil/internal/job"
+	"pupil/internal/job/setup"
+	"pupil/internal/job/wire"
+	"pupil/internal/learn/featurecache"
+	"pupil/internal/net/nn"
+	"pupil/internal/net/novelty"
 	"pupil/internal/task"
 	"pupil/internal/task/comparison"
 	"pupil/internal/task/tasks"
 	"pupil/storage"
-	"pupil/storage/dataset"
-	"pupil/worker/nn"
-	"pupil/worker/setup"
-	"pupil/worker/student/images"
 )
 
 // Report is how good a job's networks are on its held-out images. Classes are compared by their names; images of classes that the

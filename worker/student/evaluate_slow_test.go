@@ -7,7 +7,7 @@ import (
 	"reflect"
 	"testing"
 
-	"pupil/coordinator/wire"
+	"pupil/internal/job/wire"
 	"pupil/storage/mem"
 	"pupil/worker/student"
 )

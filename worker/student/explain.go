@@ -15,7 +15,7 @@ import (
 	"pupil/internal/net/arch"
 	"pupil/internal/net/backend"
 	"pupil/internal/net/graph"
-	"pupil/worker/nn"
+	"pupil/internal/net/nn"
 )
 
 // Explanation is a heat map of where an image speaks for its most probable class or tag.

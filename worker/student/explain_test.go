@@ -11,7 +11,7 @@ import (
 	"pupil/internal/base/random"
 	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
-	"pupil/worker/nn"
+	"pupil/internal/net/nn"
 	"pupil/worker/student"
 )
 

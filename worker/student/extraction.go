@@ -8,20 +8,20 @@ import (
 	"slices"
 	"time"
 
-	"pupil/coordinator/job"
-	"pupil/coordinator/wire"
 	"pupil/internal/base/pause"
 	"pupil/internal/base/random"
 	"pupil/internal/base/subset"
 	"pupil/internal/data/grouping"
-	"pupil/internal/featurecache"
+	"pupil/internal/data/images"
+	"pupil/internal/job"
+	"pupil/internal/job/setup"
+	"pupil/internal/job/wire"
+	"pupil/internal/learn/featurecache"
 	"pupil/internal/learn/fewshot"
 	"pupil/internal/task"
 	"pupil/internal/task/scene"
 	"pupil/storage"
 	"pupil/storage/mem"
-	"pupil/worker/setup"
-	"pupil/worker/student/images"
 )
 
 // ExtractConfig says how one process extracts the features of a job's images. Only Until changes the answers.

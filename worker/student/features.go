@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"pupil/internal/base/subset"
+	"pupil/internal/data/images"
 	"pupil/internal/kernel/vector"
-	"pupil/worker/student/images"
 )
 
 // Features are the pooled features of images, in their order.

@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"math"
 
-	"pupil/coordinator/wire"
+	"pupil/internal/data/images"
+	"pupil/internal/job/wire"
 	"pupil/internal/kernel/vector"
 	"pupil/internal/learn/standin"
-	"pupil/storage/weights"
-	"pupil/worker/student/images"
+	"pupil/internal/zoo/weights"
 )
 
 // compareWithTeacher measures how well a student can take its teacher's place, and leaves the final student what the teacher's galleries need.

@@ -6,9 +6,9 @@ import (
 	"fmt"
 
 	"pupil/internal/base/subset"
+	"pupil/internal/data/dataset"
+	"pupil/internal/data/images"
 	"pupil/internal/learn/featurefile"
-	"pupil/storage/dataset"
-	"pupil/worker/student/images"
 )
 
 // A teacher that is a file of features is a Model without a network, which can only Stream and Collect. Its features are never copied to a store.

@@ -7,11 +7,11 @@ import (
 	"slices"
 
 	"pupil/internal/base/subset"
+	"pupil/internal/data/images"
 	"pupil/internal/learn/confidence"
 	"pupil/internal/learn/fewshot"
-	"pupil/internal/novelty"
+	"pupil/internal/net/novelty"
 	"pupil/internal/task"
-	"pupil/worker/student/images"
 )
 
 // FitConfig says how a head is fitted to labelled images.

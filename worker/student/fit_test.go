@@ -6,14 +6,14 @@ import (
 	"slices"
 	"testing"
 
-	"pupil/coordinator/wire"
+	"pupil/internal/data/images"
+	"pupil/internal/job/wire"
+	"pupil/internal/net/nn"
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testfile"
 	"pupil/storage"
 	"pupil/storage/location"
-	"pupil/worker/nn"
 	"pupil/worker/student"
-	"pupil/worker/student/images"
 )
 
 // fruitRun is the student of fruitJob in the folder of its run.

@@ -6,9 +6,9 @@ import (
 	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
 	"pupil/internal/net/integer"
+	"pupil/internal/net/nn"
 	"pupil/internal/task"
 	"pupil/internal/task/tasks"
-	"pupil/worker/nn"
 )
 
 // Footprint returns the most bytes that a student's integer network takes on a microcontroller, as worker export writes it by default: those of the file,

@@ -14,7 +14,7 @@ import (
 	"pupil/internal/base/filekind"
 	"pupil/internal/kernel/vector"
 	"pupil/internal/learn/confidence"
-	"pupil/internal/novelty"
+	"pupil/internal/net/novelty"
 	"pupil/internal/task"
 	"pupil/internal/task/tasks"
 	"pupil/storage"

@@ -7,9 +7,9 @@ import (
 	"slices"
 
 	"pupil/internal/base/subset"
-	"pupil/internal/learn/learned"
-	"pupil/storage/dataset"
-	"pupil/worker/student/images"
+	"pupil/internal/data/dataset"
+	"pupil/internal/data/images"
+	"pupil/internal/job/learned"
 )
 
 // matchClasses numbers the held-out images' classes as the training images do, and notes the classes that only held-out images have.

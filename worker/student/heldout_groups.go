@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"slices"
 
-	"pupil/coordinator/wire"
 	"pupil/internal/base/subset"
 	"pupil/internal/data/grouping"
+	"pupil/internal/data/images"
+	"pupil/internal/job/wire"
 	"pupil/internal/learn/frequency"
-	"pupil/worker/student/images"
-	"pupil/worker/student/verdict"
+	"pupil/worker/evaluate/verdict"
 )
 
 // This file tells the evaluation which held-out images belong together, and which are of series or groups that the student has learned.

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/data/dataset"
 	"pupil/internal/tools/testbucket"
-	"pupil/storage/dataset"
 	"pupil/storage/location"
 	"pupil/worker/student"
 )

@@ -8,8 +8,8 @@ import (
 	"maps"
 	"slices"
 
-	"pupil/internal/learn/learned"
-	"pupil/storage/dataset"
+	"pupil/internal/data/dataset"
+	"pupil/internal/job/learned"
 	"pupil/storage/safetensors"
 )
 

@@ -12,10 +12,10 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/coordinator/job"
+	"pupil/internal/data/dataset"
+	"pupil/internal/job"
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testfile"
-	"pupil/storage/dataset"
 	"pupil/storage/location"
 	"pupil/worker/student"
 )

@@ -7,8 +7,8 @@ import (
 
 	"pupil/internal/base/subset"
 	"pupil/internal/data/duplicate"
-	"pupil/internal/learn/learned"
-	"pupil/worker/student/images"
+	"pupil/internal/data/images"
+	"pupil/internal/job/learned"
 )
 
 // This file decides which labelled images can measure a model: those that are new to it, with labels that no model has made.

@@ -12,12 +12,12 @@ import (
 	"pupil/augment/sheet"
 	"pupil/internal/base/subset"
 	"pupil/internal/data/classname"
+	"pupil/internal/data/dataset"
+	"pupil/internal/data/images"
 	"pupil/internal/task"
 	"pupil/internal/task/overlay"
 	"pupil/storage"
-	"pupil/storage/dataset"
 	"pupil/storage/location"
-	"pupil/worker/student/images"
 )
 
 // MistakesFile is the sheet of a run's worst mistakes, in its folder.

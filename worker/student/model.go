@@ -10,19 +10,19 @@ import (
 	"sync/atomic"
 
 	"pupil/augment"
-	"pupil/internal/featurecache"
+	"pupil/internal/job/setup"
+	"pupil/internal/learn/featurecache"
 	"pupil/internal/learn/featurefile"
 	"pupil/internal/net/graph"
 	"pupil/internal/net/infer"
+	"pupil/internal/net/nn"
 	"pupil/internal/net/yolo"
 	"pupil/internal/task"
 	"pupil/internal/task/detector"
 	"pupil/internal/task/tasks"
+	"pupil/internal/zoo/trained"
+	"pupil/internal/zoo/weights"
 	"pupil/storage"
-	"pupil/storage/weights"
-	"pupil/worker/model"
-	"pupil/worker/nn"
-	"pupil/worker/setup"
 )
 
 // Model is a trained network, ready to be used. After Match it is immutable and safe for concurrent use.
@@ -73,7 +73,7 @@ func Open(ctx context.Context, address string) (*Model, error) {
 
 // OpenWith is Open with options.
 func OpenWith(ctx context.Context, address string, o weights.Options) (*Model, error) {
-	opened, err := model.Open(ctx, address, o)
+	opened, err := trained.Open(ctx, address, o)
 	if errors.Is(err, storage.ErrNotFound) {
 		return nil, fmt.Errorf("%w in %s: give a weights file, or a model folder with %s and %s, such as a run's student folder: %w",
 			ErrModel, address, nn.ConfigFile, nn.WeightsFile, err)

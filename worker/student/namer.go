@@ -9,15 +9,15 @@ import (
 	"slices"
 
 	"pupil/internal/base/parallel"
+	"pupil/internal/data/dataset"
+	"pupil/internal/data/images"
 	"pupil/internal/data/target"
-	"pupil/internal/featurecache"
+	"pupil/internal/job/setup"
 	"pupil/internal/kernel/vector"
 	"pupil/internal/learn/feature"
+	"pupil/internal/learn/featurecache"
 	"pupil/internal/learn/stored"
 	"pupil/internal/task/detector"
-	"pupil/storage/dataset"
-	"pupil/worker/setup"
-	"pupil/worker/student/images"
 )
 
 // namer is the second teacher of a job with teacher.head.crops. It names the crops of a detector's boxes. An image's logits do not depend on other images, so

@@ -9,9 +9,9 @@ import (
 
 	"pupil/internal/base/random/elementary"
 	"pupil/internal/data/classname"
+	"pupil/internal/job/setup"
 	"pupil/internal/kernel/vector"
 	"pupil/internal/learn/fewshot"
-	"pupil/worker/setup"
 )
 
 // wordsOf returns what a job with teacher.head.prompt has its teacher read. It refuses keys that name a class which the dataset lacks.

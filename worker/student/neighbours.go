@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"slices"
 
-	"pupil/coordinator/wire"
+	"pupil/internal/data/dataset"
+	"pupil/internal/data/images"
+	"pupil/internal/job/wire"
 	"pupil/internal/kernel/vector"
 	"pupil/internal/learn/neighbour"
-	"pupil/storage/dataset"
-	"pupil/worker/student/images"
 )
 
 const (

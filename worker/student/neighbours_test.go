@@ -6,13 +6,13 @@ import (
 	"path/filepath"
 	"testing"
 
-	"pupil/coordinator/job"
-	"pupil/coordinator/wire"
+	"pupil/internal/job"
+	"pupil/internal/job/setup"
+	"pupil/internal/job/wire"
 	"pupil/internal/net/arch"
+	"pupil/internal/net/nn"
 	"pupil/internal/tools/testbucket"
 	"pupil/storage"
-	"pupil/worker/nn"
-	"pupil/worker/setup"
 	"pupil/worker/student"
 )
 

@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"slices"
 
-	"pupil/coordinator/wire"
-	"pupil/internal/novelty"
+	"pupil/internal/data/images"
+	"pupil/internal/job/wire"
+	"pupil/internal/net/novelty"
 	"pupil/storage/safetensors"
-	"pupil/worker/student/images"
 )
 
 // NoveltyFile is in a student's folder, and lets its own classifier say "none of these". A head has the same in its own file.

@@ -6,10 +6,10 @@ import (
 	"path/filepath"
 	"testing"
 
+	"pupil/internal/data/images"
+	"pupil/internal/net/nn"
 	"pupil/storage/mem"
-	"pupil/worker/nn"
 	"pupil/worker/student"
-	"pupil/worker/student/images"
 )
 
 // A run leaves a detector with its classifier, whether that is a head or the student's own, and whether or not images are held out.

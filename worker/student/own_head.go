@@ -5,10 +5,10 @@ import (
 	"errors"
 	"slices"
 
+	"pupil/internal/data/images"
 	"pupil/internal/kernel/vector"
 	"pupil/internal/net/graph"
 	"pupil/internal/task"
-	"pupil/worker/student/images"
 )
 
 // This file holds teacher.head.own, with which a teacher's last layer takes the place of a fitted head.

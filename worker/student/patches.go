@@ -8,12 +8,12 @@ import (
 	"pupil/internal/base/random"
 	"pupil/internal/base/subset"
 	"pupil/internal/data/grouping"
+	"pupil/internal/job/setup"
 	"pupil/internal/kernel"
 	"pupil/internal/net/graph"
 	"pupil/internal/task/detector"
 	"pupil/internal/task/patches"
 	"pupil/internal/task/scene"
-	"pupil/worker/setup"
 )
 
 // This file holds the teacher of masks and boxes: a head on its patch features. A patch's answer is the log-probabilities of the kinds, followed by

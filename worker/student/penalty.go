@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"pupil/internal/base/subset"
+	"pupil/internal/data/dataset"
 	"pupil/internal/kernel/vector"
-	"pupil/storage/dataset"
 )
 
 // Validated is what cross-validation reports about a probe: each image is judged by a probe that was fitted to others.

@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"slices"
 
-	"pupil/coordinator/wire"
+	"pupil/internal/data/images"
+	"pupil/internal/job/wire"
 	"pupil/internal/kernel/vector"
 	"pupil/internal/learn/verification"
-	"pupil/worker/student/images"
 )
 
 // How a student for faces is measured.

@@ -6,9 +6,9 @@ import (
 	"fmt"
 
 	"pupil/internal/base/usage"
+	"pupil/internal/data/images"
 	"pupil/internal/learn/cascade"
 	"pupil/internal/task"
-	"pupil/worker/student/images"
 )
 
 // Predictor takes images to their task's predictions. Whether its network is pooled, dense or a cascade is its own matter.

@@ -5,12 +5,12 @@ import (
 	"fmt"
 
 	"pupil/internal/base/subset"
+	"pupil/internal/data/dataset"
+	"pupil/internal/data/images"
 	"pupil/internal/learn/confidence"
 	"pupil/internal/task"
 	"pupil/internal/task/comparison"
 	"pupil/storage"
-	"pupil/storage/dataset"
-	"pupil/worker/student/images"
 )
 
 // compareWithPrevious sets the student in a folder beside the one that its job continues. It returns nil if they cannot be compared.

@@ -6,13 +6,13 @@ import (
 	"fmt"
 	"slices"
 
-	"pupil/internal/data/refit"
-	"pupil/internal/models/hubref"
-	"pupil/internal/novelty"
+	"pupil/internal/data/dataset"
+	"pupil/internal/job/refit"
+	"pupil/internal/net/novelty"
+	"pupil/internal/zoo/hubref"
+	"pupil/internal/zoo/weights"
 	"pupil/storage"
-	"pupil/storage/dataset"
 	"pupil/storage/location"
-	"pupil/storage/weights"
 )
 
 // refitted reports whether the model has learned its job's held-out images.

@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"pupil/storage/weights"
+	"pupil/internal/zoo/weights"
 )
 
 // revision belongs to a model whose images an earlier release prepared differently, or whose scores it took for features.

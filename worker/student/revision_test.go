@@ -6,9 +6,9 @@ import (
 	"testing"
 
 	"pupil/internal/net/arch"
+	"pupil/internal/net/nn"
 	"pupil/internal/tools/testfile"
-	"pupil/storage/weights"
-	"pupil/worker/nn"
+	"pupil/internal/zoo/weights"
 	"pupil/worker/student"
 )
 

@@ -6,7 +6,7 @@ import (
 
 	"pupil/augment"
 	"pupil/internal/net/graph"
-	"pupil/worker/nn"
+	"pupil/internal/net/nn"
 )
 
 // MaxBatch bounds how many images are computed at once.

@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"pupil/internal/task"
-	"pupil/worker/student/verdict"
+	"pupil/worker/evaluate/verdict"
 )
 
 // plotFile is in the folder of a run for a number, and shows predicted against true values.

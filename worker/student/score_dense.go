@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"slices"
 
-	"pupil/coordinator/job"
 	"pupil/internal/base/subset"
+	"pupil/internal/data/images"
+	"pupil/internal/job"
 	"pupil/internal/learn/confidence"
 	"pupil/internal/task"
-	"pupil/worker/student/images"
-	"pupil/worker/student/verdict"
+	"pupil/worker/evaluate/verdict"
 )
 
 // scoreDense is the scoringStage for a task whose maps may be too large to keep. Each pass over the images computes those that were not kept.

@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"pupil/internal/base/subset"
+	"pupil/internal/data/images"
 	"pupil/internal/data/site"
 	"pupil/internal/task"
-	"pupil/worker/student/images"
 )
 
 // This file measures a student at its job's sites. Their held-out images are in dataset.test, and count for no other figure.

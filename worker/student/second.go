@@ -4,9 +4,9 @@ import (
 	"context"
 	"slices"
 
-	"pupil/coordinator/wire"
-	"pupil/storage/dataset"
-	"pupil/worker/setup"
+	"pupil/internal/data/dataset"
+	"pupil/internal/job/setup"
+	"pupil/internal/job/wire"
 )
 
 // A job with teacher.second fits its head to two networks' features side by side. Each network has its own Extractor and its own store.

@@ -8,21 +8,21 @@ import (
 	"slices"
 	"sync"
 
-	"pupil/coordinator/job"
-	"pupil/coordinator/wire"
 	"pupil/internal/base/subset"
+	"pupil/internal/data/dataset"
+	"pupil/internal/data/images"
 	"pupil/internal/data/site"
 	"pupil/internal/data/viewset"
-	"pupil/internal/featurecache"
+	"pupil/internal/job"
+	"pupil/internal/job/setup"
+	"pupil/internal/job/wire"
 	"pupil/internal/learn/feature"
+	"pupil/internal/learn/featurecache"
 	"pupil/internal/learn/stored"
 	"pupil/internal/task"
 	"pupil/internal/task/detector"
 	"pupil/storage"
-	"pupil/storage/dataset"
 	"pupil/storage/location"
-	"pupil/worker/setup"
-	"pupil/worker/student/images"
 )
 
 // ErrUnstored says that features could not be written to their store. They are kept for another try. Test for it with errors.Is.

@@ -7,10 +7,10 @@ import (
 	"slices"
 
 	"pupil/internal/base/version"
+	"pupil/internal/data/dataset"
 	"pupil/internal/learn/stored"
 	"pupil/internal/task/detector"
 	"pupil/storage"
-	"pupil/storage/dataset"
 )
 
 // A detector's patches take 0.6 MB for each image, and its candidate boxes a few kB. So each shard also stores its candidates, and the worker that gathers

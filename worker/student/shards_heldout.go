@@ -4,9 +4,9 @@ import (
 	"context"
 	"slices"
 
-	"pupil/coordinator/wire"
+	"pupil/internal/data/dataset"
+	"pupil/internal/job/wire"
 	"pupil/internal/learn/stored"
-	"pupil/storage/dataset"
 )
 
 // over returns an extractor with the same teacher and namer, for all images of another dataset.

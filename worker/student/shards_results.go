@@ -10,9 +10,9 @@ import (
 	"strconv"
 	"sync"
 
-	"pupil/coordinator/wire"
+	"pupil/internal/job/wire"
 	"pupil/internal/learn/stored"
-	"pupil/worker/student/table"
+	"pupil/internal/model/table"
 )
 
 // WriteResults stores what a run with teacher.only is for: the features of the images, their names, and their classes if there are answers.

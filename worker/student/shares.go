@@ -8,17 +8,17 @@ import (
 	"sync/atomic"
 
 	"pupil/augment"
-	"pupil/coordinator/job"
+	"pupil/internal/data/dataset"
 	"pupil/internal/data/viewset"
+	"pupil/internal/job"
+	"pupil/internal/job/setup"
 	"pupil/internal/learn/feature"
 	"pupil/internal/learn/featurefile"
 	"pupil/internal/learn/stored"
 	"pupil/internal/net/graph"
-	"pupil/internal/novelty"
+	"pupil/internal/net/novelty"
 	"pupil/storage"
-	"pupil/storage/dataset"
 	"pupil/storage/safetensors"
-	"pupil/worker/setup"
 )
 
 // Shares are the networks' outputs that a run's workers compute ahead of its evaluation. They are stored by weights and image, and the evaluation computes

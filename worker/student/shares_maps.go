@@ -6,14 +6,14 @@ import (
 	"slices"
 	"sync"
 
+	"pupil/internal/data/dataset"
+	"pupil/internal/data/images"
 	"pupil/internal/learn/stored"
 	"pupil/internal/net/graph"
+	"pupil/internal/net/nn"
 	"pupil/internal/task"
 	"pupil/storage"
-	"pupil/storage/dataset"
 	"pupil/storage/safetensors"
-	"pupil/worker/nn"
-	"pupil/worker/student/images"
 	"pupil/worker/train"
 )
 

@@ -4,13 +4,13 @@ import (
 	"reflect"
 	"testing"
 
-	"pupil/coordinator/job"
-	"pupil/internal/data/runfile"
 	"pupil/internal/data/target"
+	"pupil/internal/job"
+	"pupil/internal/job/runfile"
+	"pupil/internal/job/setup"
+	"pupil/internal/net/nn"
 	"pupil/storage"
 	"pupil/storage/mem"
-	"pupil/worker/nn"
-	"pupil/worker/setup"
 	"pupil/worker/student"
 )
 

@@ -4,9 +4,9 @@ import (
 	"context"
 	"slices"
 
-	"pupil/coordinator/job"
-	"pupil/coordinator/wire"
 	"pupil/internal/data/site"
+	"pupil/internal/job"
+	"pupil/internal/job/wire"
 	"pupil/internal/kernel/vector"
 	"pupil/internal/learn/fewshot"
 )

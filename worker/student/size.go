@@ -6,10 +6,10 @@ import (
 	"fmt"
 
 	"pupil/augment"
+	"pupil/internal/job/setup"
 	"pupil/internal/net/arch"
+	"pupil/internal/zoo/trained"
 	"pupil/storage"
-	"pupil/worker/model"
-	"pupil/worker/setup"
 )
 
 // Resize makes the model see the same part of each image at another size, before it is used. That changes its features, and so its Digest.
@@ -22,7 +22,7 @@ func (m *Model) Resize(size int) error {
 	if size == m.Config.Size {
 		return nil
 	}
-	resized := model.Model{Network: m.Network, Config: m.Config}
+	resized := trained.Model{Network: m.Network, Config: m.Config}
 	if err := resized.Resize(size); err != nil {
 		return err
 	}

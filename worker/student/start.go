@@ -4,11 +4,11 @@ import (
 	"context"
 
 	"pupil/internal/base/subset"
-	"pupil/internal/data/refit"
+	"pupil/internal/data/dataset"
+	"pupil/internal/job/refit"
+	"pupil/internal/job/setup"
 	"pupil/internal/net/graph"
 	"pupil/internal/task"
-	"pupil/storage/dataset"
-	"pupil/worker/setup"
 )
 
 // This file compares a detector with the network that it started from, where that knows its classes.

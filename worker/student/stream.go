@@ -10,13 +10,13 @@ import (
 
 	"pupil/augment"
 	"pupil/internal/base/bounded"
+	"pupil/internal/data/dataset"
 	"pupil/internal/data/heif"
-	"pupil/internal/featurecache"
+	"pupil/internal/data/images"
 	"pupil/internal/learn/face"
+	"pupil/internal/learn/featurecache"
 	"pupil/internal/task"
 	"pupil/internal/task/detector"
-	"pupil/storage/dataset"
-	"pupil/worker/student/images"
 )
 
 // ErrBroken is the reason for an error about an image that cannot be decoded. The error names the image.

@@ -5,11 +5,11 @@ import (
 	"testing"
 
 	"pupil/augment"
+	"pupil/internal/data/dataset"
+	"pupil/internal/data/images"
 	"pupil/internal/net/arch"
+	"pupil/internal/net/nn"
 	"pupil/internal/tools/testlimit"
-	"pupil/storage/dataset"
-	"pupil/worker/nn"
-	"pupil/worker/student/images"
 )
 
 // TestStreamRunsAhead: while one thread is busy with a new image, another gets through the known ones to the next.

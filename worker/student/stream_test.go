@@ -15,14 +15,14 @@ import (
 
 	"pupil/augment"
 	"pupil/internal/base/random"
+	"pupil/internal/data/images"
 	"pupil/internal/net/arch"
+	"pupil/internal/net/nn"
 	"pupil/internal/tools/testfile"
 	"pupil/storage"
 	"pupil/storage/mem"
 	"pupil/storage/safetensors"
-	"pupil/worker/nn"
 	"pupil/worker/student"
-	"pupil/worker/student/images"
 )
 
 // small is an untrained network with all outputs.
@@ -227,7 +227,7 @@ func TestLoad(t *testing.T) {
 	if _, err := student.Load(t.Context(), mixed); !errors.Is(err, student.ErrModel) || !errors.Is(err, nn.ErrWeights) {
 		t.Errorf("weights of another network: %v", err)
 	}
-	for _, folder := range []string{t.TempDir(), "/no/such/folder", "../nn"} {
+	for _, folder := range []string{t.TempDir(), "/no/such/folder", "../../internal/net/nn"} {
 		if _, err := student.Open(t.Context(), folder); !errors.Is(err, student.ErrModel) || !strings.Contains(err.Error(), "config.json") {
 			t.Errorf("%s: %v", folder, err)
 		}

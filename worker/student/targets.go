@@ -4,9 +4,9 @@ import (
 	"context"
 	"sync"
 
-	"pupil/coordinator/wire"
 	"pupil/internal/base/subset"
 	"pupil/internal/data/viewset"
+	"pupil/internal/job/wire"
 	"pupil/internal/kernel/vector"
 	"pupil/storage/diskcache"
 )

@@ -6,13 +6,13 @@ import (
 	"image"
 	"slices"
 
+	"pupil/internal/job/setup"
 	"pupil/internal/net/arch"
+	"pupil/internal/net/nn"
 	"pupil/internal/net/yolo"
 	"pupil/internal/task"
 	"pupil/internal/task/detector"
 	"pupil/internal/task/tasks"
-	"pupil/worker/nn"
-	"pupil/worker/setup"
 )
 
 // This file holds how a detector with classes of its own runs and teaches. It is a student for boxes, or a network in ONNX.

@@ -10,12 +10,12 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/data/images"
 	"pupil/internal/data/target"
 	"pupil/internal/task/boxes"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testonnx"
 	"pupil/worker/student"
-	"pupil/worker/student/images"
 )
 
 func openDetector(t *testing.T, data []byte) (*student.Model, error) {

@@ -5,12 +5,12 @@ package student_test
 import (
 	"testing"
 
-	"pupil/coordinator/job"
 	"pupil/internal/data/target"
+	"pupil/internal/job"
+	"pupil/internal/job/setup"
+	"pupil/internal/net/nn"
 	"pupil/storage"
 	"pupil/storage/mem"
-	"pupil/worker/nn"
-	"pupil/worker/setup"
 	"pupil/worker/student"
 )
 

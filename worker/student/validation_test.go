@@ -6,9 +6,9 @@ import (
 	"testing"
 
 	"pupil/internal/base/system"
+	"pupil/internal/data/dataset"
 	"pupil/internal/data/target"
 	"pupil/internal/tools/testbucket"
-	"pupil/storage/dataset"
 )
 
 // packLabelled packs datasets of some names and sizes, with the labels of a task.

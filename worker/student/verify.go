@@ -7,10 +7,10 @@ import (
 	"errors"
 	"fmt"
 
-	"pupil/coordinator/wire"
+	"pupil/internal/job/wire"
+	"pupil/internal/net/nn"
 	"pupil/storage"
 	"pupil/storage/safetensors"
-	"pupil/worker/nn"
 )
 
 // ErrAltered says that a student's files do not agree with each other: they were changed, or are of different students.

@@ -6,13 +6,13 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/coordinator/wire"
+	"pupil/internal/job/wire"
+	"pupil/internal/net/nn"
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testfile"
 	"pupil/storage"
 	"pupil/storage/mem"
 	"pupil/storage/safetensors"
-	"pupil/worker/nn"
 	"pupil/worker/student"
 )
 

@@ -9,11 +9,11 @@ import (
 	"sync"
 
 	"pupil/augment"
-	"pupil/coordinator/job"
 	"pupil/internal/base/parallel"
 	"pupil/internal/data/viewset"
-	"pupil/internal/featurecache"
+	"pupil/internal/job"
 	"pupil/internal/learn/feature"
+	"pupil/internal/learn/featurecache"
 	"pupil/internal/learn/stored"
 )
 

@@ -12,11 +12,11 @@ import (
 
 	"pupil/internal/data/classname"
 	"pupil/internal/learn/feature"
-	"pupil/internal/models/texttower"
-	"pupil/internal/models/tokenizer"
 	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
 	"pupil/internal/task/detector"
+	"pupil/internal/zoo/texttower"
+	"pupil/internal/zoo/tokenizer"
 	"pupil/storage"
 )
 

@@ -9,11 +9,11 @@ import (
 
 	"pupil/allreduce"
 	"pupil/internal/base/random"
+	"pupil/internal/data/dataset"
 	"pupil/internal/kernel"
 	"pupil/internal/net/arch"
-	"pupil/storage/dataset"
+	"pupil/internal/net/nn"
 	"pupil/worker/feed"
-	"pupil/worker/nn"
 )
 
 // A gradient that is not finite is named, in both wire formats, and does not reach the ring.

@@ -3,14 +3,14 @@ package train_test
 import (
 	"testing"
 
-	"pupil/worker/model"
-	"pupil/worker/nn"
+	"pupil/internal/net/nn"
+	"pupil/internal/zoo/trained"
 )
 
 // A student with folded norms has no statistics. It too gets the same bits for any plan and threads, and after a resume.
 func TestFoldedStudent(t *testing.T) {
 	w := elasticWorld(t)
-	folded, err := (&model.Model{Network: w.student, State: w.student.NewState()}).Folded()
+	folded, err := (&trained.Model{Network: w.student, State: w.student.NewState()}).Folded()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,10 +11,10 @@ import (
 	"pupil/internal/kernel"
 	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
+	"pupil/internal/net/nn"
 	nettrain "pupil/internal/net/train"
 	"pupil/loss"
 	"pupil/worker/feed"
-	"pupil/worker/nn"
 )
 
 // lane computes one lane's part of a step: its own graph and buffers over the weights that all lanes share. It may be

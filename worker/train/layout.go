@@ -2,7 +2,7 @@ package train
 
 import (
 	"pupil/internal/learn/lowrank"
-	"pupil/worker/nn"
+	"pupil/internal/net/nn"
 )
 
 // The size from which a bucket takes no further tensor, unless the job says one: an eighth of all, so that most leave

@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"pupil/internal/net/graph"
+	"pupil/internal/net/nn"
 	"pupil/internal/task/scene"
 	"pupil/loss"
-	"pupil/worker/nn"
 )
 
 // patchLane pairs cells of a decoder's projection with the teacher's patch features at the same places of the images.

@@ -6,9 +6,9 @@ import (
 	"testing"
 
 	"pupil/internal/net/graph"
+	"pupil/internal/net/nn"
 	"pupil/loss"
 	"pupil/loss/plain"
-	"pupil/worker/nn"
 	"pupil/worker/optim"
 	"pupil/worker/train"
 )

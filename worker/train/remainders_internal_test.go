@@ -8,7 +8,7 @@ import (
 	"pupil/allreduce"
 	"pupil/internal/kernel"
 	"pupil/internal/net/arch"
-	"pupil/worker/nn"
+	"pupil/internal/net/nn"
 )
 
 // TestWideStatistics: small variances survive the sum beside a large one, for any number of lanes. The first two are from a trained YOLOX-Nano.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"pupil/worker/nn"
+	"pupil/internal/net/nn"
 	"pupil/worker/train"
 )
 

@@ -7,10 +7,10 @@ import (
 
 	"pupil/internal/net/graph"
 	"pupil/internal/net/infer"
+	"pupil/internal/net/nn"
 	"pupil/internal/task"
 	"pupil/internal/task/scene"
 	"pupil/loss"
-	"pupil/worker/nn"
 )
 
 // Scenes is what a job for masks or boxes needs besides its Loss, whose first head is SampledCells of the student's map. If the student

@@ -7,9 +7,9 @@ import (
 
 	"pupil/internal/learn/lowrank"
 	"pupil/internal/net/graph"
+	"pupil/internal/net/nn"
 	"pupil/loss"
 	"pupil/storage/safetensors"
-	"pupil/worker/nn"
 	"pupil/worker/optim"
 )
 

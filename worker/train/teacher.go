@@ -5,8 +5,8 @@ import (
 
 	"pupil/internal/kernel"
 	"pupil/internal/net/graph"
+	"pupil/internal/net/nn"
 	"pupil/worker/feed"
-	"pupil/worker/nn"
 )
 
 // teacher is a lane's teacher. What an image gives does not depend on the others.

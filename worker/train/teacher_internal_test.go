@@ -8,7 +8,7 @@ import (
 	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
 	"pupil/internal/net/infer"
-	"pupil/worker/nn"
+	"pupil/internal/net/nn"
 )
 
 const teacherSize = 40

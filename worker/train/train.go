@@ -21,11 +21,11 @@ import (
 	"errors"
 
 	"pupil/internal/net/graph"
+	"pupil/internal/net/nn"
 	nettrain "pupil/internal/net/train"
 	"pupil/loss"
 	"pupil/storage/safetensors"
 	"pupil/worker/feed"
-	"pupil/worker/nn"
 	"pupil/worker/optim"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"pupil/coordinator/wire"
+	"pupil/internal/job/wire"
 	"pupil/storage"
 	"pupil/storage/location"
 )

@@ -10,7 +10,7 @@ import (
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/history"
 	"pupil/coordinator/internal/relocate"
-	"pupil/coordinator/wire"
+	"pupil/internal/job/wire"
 	"pupil/storage"
 	"pupil/storage/checkpoint"
 	"pupil/storage/location"

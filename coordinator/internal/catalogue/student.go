@@ -6,12 +6,12 @@ import (
 	"path"
 	"slices"
 
-	"pupil/coordinator/wire"
-	"pupil/internal/data/refit"
-	"pupil/internal/data/runfile"
+	"pupil/internal/job/refit"
+	"pupil/internal/job/runfile"
+	"pupil/internal/job/wire"
+	"pupil/internal/zoo/weights"
 	"pupil/storage"
 	"pupil/storage/safetensors"
-	"pupil/storage/weights"
 )
 
 // The keys of a student's main files in its run.

@@ -11,7 +11,7 @@ import (
 
 	"pupil/internal/base/disk"
 	"pupil/internal/base/usage"
-	"pupil/internal/certificate"
+	"pupil/internal/ops/certificate"
 )
 
 // The authority's files in a folder.

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"pupil/internal/certificate"
+	"pupil/internal/ops/certificate"
 	"pupil/internal/tools/testdisk"
 	"pupil/internal/tools/testfile"
 )

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"pupil/internal/base/usage"
-	"pupil/internal/certificate"
+	"pupil/internal/ops/certificate"
 )
 
 // Entry describes a certificate.

@@ -4,7 +4,7 @@ import (
 	"log/slog"
 
 	"pupil/internal/base/usage"
-	"pupil/internal/certificate"
+	"pupil/internal/ops/certificate"
 )
 
 // Open opens the files of the TLS flags, and returns nil if none is named. A process that listens needs a certificate of its own.

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"pupil/internal/base/usage"
-	"pupil/internal/certificate"
+	"pupil/internal/ops/certificate"
 )
 
 // Own is the data folder of a coordinator that is its own CA. The files are those of coordinator certs.

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"pupil/internal/base/usage"
-	"pupil/internal/certificate"
+	"pupil/internal/ops/certificate"
 )
 
 // Revoke adds certificates to the list of a folder's authority. Each is given by its name in the folder, its file or its serial number.

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"pupil/coordinator/api"
-	"pupil/coordinator/wire"
+	"pupil/internal/job/wire"
 	"pupil/storage"
 	"pupil/storage/location"
 )

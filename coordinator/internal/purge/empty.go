@@ -5,9 +5,9 @@ import (
 	"os"
 	"path/filepath"
 
-	"pupil/coordinator/wire"
 	"pupil/internal/base/disk"
 	"pupil/internal/base/system"
+	"pupil/internal/job/wire"
 	"pupil/storage/location"
 )
 

@@ -18,13 +18,13 @@ import (
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/history"
 	"pupil/coordinator/internal/catalogue"
-	"pupil/coordinator/wire"
 	"pupil/internal/base/disk"
 	"pupil/internal/base/plural"
-	"pupil/internal/data/checksum"
-	"pupil/internal/data/runfile"
-	"pupil/internal/models/stock"
+	"pupil/internal/job/runfile"
+	"pupil/internal/job/wire"
+	"pupil/internal/zoo/stock"
 	"pupil/storage"
+	"pupil/storage/checksum"
 	"pupil/storage/location"
 )
 

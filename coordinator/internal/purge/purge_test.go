@@ -13,12 +13,12 @@ import (
 
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/internal/purge"
-	"pupil/coordinator/job"
-	"pupil/coordinator/wire"
 	"pupil/internal/base/disk"
 	"pupil/internal/base/system"
-	"pupil/internal/models/stock"
+	"pupil/internal/job"
+	"pupil/internal/job/wire"
 	"pupil/internal/tools/testfile"
+	"pupil/internal/zoo/stock"
 	"pupil/storage"
 	"pupil/storage/location"
 )

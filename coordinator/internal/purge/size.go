@@ -7,7 +7,7 @@ import (
 
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/internal/relocate"
-	"pupil/coordinator/wire"
+	"pupil/internal/job/wire"
 	"pupil/storage/location"
 )
 

@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"pupil/coordinator/cluster"
-	"pupil/coordinator/wire"
 	"pupil/internal/data/exemplar"
-	"pupil/internal/data/runfile"
+	"pupil/internal/job/runfile"
+	"pupil/internal/job/wire"
 	"pupil/storage"
 	"pupil/storage/location"
 )

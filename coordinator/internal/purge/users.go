@@ -11,8 +11,8 @@ import (
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/internal/catalogue"
 	"pupil/coordinator/internal/relocate"
-	"pupil/coordinator/job"
-	"pupil/coordinator/wire"
+	"pupil/internal/job"
+	"pupil/internal/job/wire"
 	"pupil/storage"
 	"pupil/storage/location"
 )

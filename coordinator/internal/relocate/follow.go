@@ -14,7 +14,7 @@ import (
 
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/internal/owner"
-	"pupil/coordinator/wire"
+	"pupil/internal/job/wire"
 	"pupil/storage"
 	"pupil/storage/location"
 )

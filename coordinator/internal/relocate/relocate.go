@@ -12,8 +12,8 @@ import (
 	"strings"
 
 	"pupil/coordinator/internal/owner"
-	"pupil/coordinator/job"
-	"pupil/coordinator/wire"
+	"pupil/internal/job"
+	"pupil/internal/job/wire"
 	"pupil/storage"
 	"pupil/storage/location"
 )

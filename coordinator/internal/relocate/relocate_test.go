@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"pupil/coordinator/internal/relocate"
-	"pupil/coordinator/job"
-	"pupil/coordinator/wire"
 	"pupil/internal/base/system"
+	"pupil/internal/job"
+	"pupil/internal/job/wire"
 	"pupil/internal/tools/testfile"
 )
 

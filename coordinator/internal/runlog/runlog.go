@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"pupil/coordinator/api"
-	"pupil/coordinator/wire"
+	"pupil/internal/job/wire"
 	"pupil/storage"
 )
 

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"pupil/internal/certificate"
+	"pupil/internal/ops/certificate"
 )
 
 // Certificates makes an authority and a certificate of it for a host, by name or by address.

@@ -12,7 +12,7 @@ import (
 	"slices"
 	"strings"
 
-	"pupil/internal/charset"
+	"pupil/internal/base/charset"
 )
 
 // Kind is a file's format, worded to follow "it is".

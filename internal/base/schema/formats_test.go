@@ -14,18 +14,18 @@ import (
 
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/history"
-	"pupil/coordinator/wire"
 	"pupil/internal/base/schema"
+	"pupil/internal/data/dataset"
+	"pupil/internal/job/wire"
+	"pupil/internal/model/gallery"
+	"pupil/internal/net/nn"
 	"pupil/internal/tools/testfile"
+	"pupil/internal/zoo/weights"
 	"pupil/storage"
 	"pupil/storage/checkpoint"
-	"pupil/storage/dataset"
 	"pupil/storage/mem"
 	"pupil/storage/safetensors"
-	"pupil/storage/weights"
-	"pupil/worker/nn"
 	"pupil/worker/student"
-	"pupil/worker/student/gallery"
 )
 
 // released has what the releases' programs have stored, see internal/tools/testcluster.

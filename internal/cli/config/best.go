@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"pupil/coordinator/job"
+	"pupil/internal/job"
 )
 
 // BestFlag declares --best, whose values are those of evaluate.best. what begins its help.

@@ -14,10 +14,10 @@ import (
 	"github.com/spf13/pflag"
 	"github.com/spf13/viper"
 
+	"pupil/internal/base/charset"
 	"pupil/internal/base/filekind"
 	"pupil/internal/base/front"
 	"pupil/internal/base/nearest"
-	"pupil/internal/charset"
 )
 
 // maxBytes is the largest configuration file.

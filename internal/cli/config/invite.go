@@ -6,8 +6,8 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"pupil/internal/base/charset"
 	"pupil/internal/base/filekind"
-	"pupil/internal/charset"
 	"pupil/internal/ops/invitation"
 )
 

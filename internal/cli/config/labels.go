@@ -7,8 +7,8 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"pupil/internal/base/charset"
 	"pupil/internal/base/plural"
-	"pupil/internal/charset"
 	"pupil/internal/data/assume"
 	"pupil/internal/data/labelfile"
 	"pupil/internal/data/target"

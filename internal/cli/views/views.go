@@ -10,14 +10,14 @@ import (
 	"github.com/spf13/cobra"
 
 	"pupil/augment/sheet"
-	"pupil/coordinator/job"
-	"pupil/internal/app/inference"
 	"pupil/internal/base/disk"
 	"pupil/internal/base/plural"
 	"pupil/internal/cli/config"
+	"pupil/internal/job"
+	"pupil/internal/job/setup"
+	"pupil/internal/model/inference"
 	"pupil/storage"
 	"pupil/storage/location"
-	"pupil/worker/setup"
 )
 
 // Command returns the command for the named program.

@@ -15,7 +15,7 @@ import (
 	"strings"
 
 	"pupil/augment/filetype"
-	"pupil/internal/charset"
+	"pupil/internal/base/charset"
 	"pupil/internal/data/pairing"
 	"pupil/internal/data/target"
 )

@@ -13,7 +13,7 @@ import (
 	"sync"
 
 	"pupil/augment/filetype"
-	"pupil/internal/charset"
+	"pupil/internal/base/charset"
 	"pupil/internal/data/pairing"
 	"pupil/internal/data/target"
 )

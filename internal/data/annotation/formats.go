@@ -14,7 +14,7 @@ import (
 	"strings"
 
 	"pupil/augment/filetype"
-	"pupil/internal/charset"
+	"pupil/internal/base/charset"
 	"pupil/internal/data/classname"
 )
 

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strconv"
 
-	"pupil/internal/charset"
+	"pupil/internal/base/charset"
 	"pupil/internal/data/target"
 )
 

@@ -16,7 +16,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"pupil/augment/filetype"
-	"pupil/internal/charset"
+	"pupil/internal/base/charset"
 )
 
 // ListNames are the usual names of the files that list classes.

@@ -12,7 +12,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"pupil/augment/filetype"
-	"pupil/internal/charset"
+	"pupil/internal/base/charset"
 	"pupil/internal/data/labelfile"
 	"pupil/internal/data/pairing"
 	"pupil/internal/data/splitname"

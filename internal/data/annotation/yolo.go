@@ -9,8 +9,8 @@ import (
 	"strconv"
 	"strings"
 
+	"pupil/internal/base/charset"
 	"pupil/internal/base/plural"
-	"pupil/internal/charset"
 	"pupil/internal/data/target"
 )
 

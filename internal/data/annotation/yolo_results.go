@@ -9,9 +9,9 @@ import (
 	"strings"
 
 	"pupil/augment/filetype"
+	"pupil/internal/base/charset"
 	"pupil/internal/base/parallel"
 	"pupil/internal/base/subset"
-	"pupil/internal/charset"
 )
 
 // This file finds out what the columns of a detector's text files mean. Ultralytics writes the class, then a box, four corners or an outline, then any

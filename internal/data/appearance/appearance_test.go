@@ -12,7 +12,7 @@ import (
 	"pupil/augment"
 	"pupil/internal/base/random"
 	"pupil/internal/data/appearance"
-	"pupil/storage/dataset"
+	"pupil/internal/data/dataset"
 	"pupil/storage/mem"
 )
 

@@ -11,11 +11,11 @@ import (
 	"pupil/augment"
 	"pupil/internal/base/random"
 	"pupil/internal/data/appearance"
+	"pupil/internal/data/dataset"
 	"pupil/internal/data/matters"
 	"pupil/internal/data/target"
 	"pupil/internal/tools/testsweep"
 	"pupil/storage"
-	"pupil/storage/dataset"
 	"pupil/storage/mem"
 )
 

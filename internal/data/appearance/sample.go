@@ -14,8 +14,8 @@ import (
 	"pupil/internal/base/subset"
 	"pupil/internal/base/system"
 	"pupil/internal/data/classname"
+	"pupil/internal/data/dataset"
 	"pupil/internal/data/target"
-	"pupil/storage/dataset"
 )
 
 // Sample is some images of a dataset. Those that cannot be decoded are ignored.

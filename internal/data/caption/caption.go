@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"pupil/internal/charset"
+	"pupil/internal/base/charset"
 )
 
 // Field is a piece of text by its number: an IPTC dataset of record 2 (IIM 4.2), or above 255 an EXIF tag (CIPA DC-008).

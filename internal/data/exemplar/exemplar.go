@@ -10,9 +10,9 @@ import (
 	"slices"
 
 	"pupil/internal/base/subset"
+	"pupil/internal/data/dataset"
 	"pupil/internal/data/target"
 	"pupil/storage"
-	"pupil/storage/dataset"
 )
 
 // Folder is in a run's folder, and has a dataset for each split of the job.

@@ -14,7 +14,7 @@ import (
 	"strconv"
 	"strings"
 
-	"pupil/internal/charset"
+	"pupil/internal/base/charset"
 )
 
 // values yields a file's documents as encoding/json decodes them: the elements of an array, the lines of JSON Lines, or a single JSON or XML object. Each

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"pupil/internal/charset"
+	"pupil/internal/base/charset"
 )
 
 var numberedName = regexp.MustCompile(`^(\d+)\s*[\s,;:]\s*"?(.*?)"?$`)

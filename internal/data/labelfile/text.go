@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"pupil/internal/base/bounded"
-	"pupil/internal/charset"
+	"pupil/internal/base/charset"
 )
 
 // MaxBytes limits a table's size. A million rows take about half of it.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"pupil/internal/charset"
+	"pupil/internal/base/charset"
 )
 
 // Keywords returns the tags in an XMP sidecar: its dc:subject, and the leaves of the hierarchies that Lightroom and digiKam write.

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"pupil/augment/filetype"
-	"pupil/internal/charset"
+	"pupil/internal/base/charset"
 )
 
 // scope is some folders of images. Its narrower scopes and its tables of names are made when they are first needed.

@@ -3,8 +3,8 @@ package partition
 import (
 	"testing"
 
+	"pupil/internal/data/dataset"
 	"pupil/internal/data/target"
-	"pupil/storage/dataset"
 )
 
 func TestBoxesNeedAnObject(t *testing.T) {

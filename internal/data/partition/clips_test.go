@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/data/dataset"
 	"pupil/internal/data/partition"
 	"pupil/internal/tools/testvideo"
-	"pupil/storage/dataset"
 )
 
 // TestClipsStayWhole: no clip is on both sides, although its frames look unrelated and all clips begin with the same one.

@@ -8,8 +8,8 @@ import (
 	"pupil/internal/base/plain"
 	"pupil/internal/base/plural"
 	"pupil/internal/base/subset"
+	"pupil/internal/data/dataset"
 	"pupil/internal/data/grouping"
-	"pupil/storage/dataset"
 )
 
 // Groups is a set of groups.

@@ -11,12 +11,12 @@ import (
 	"pupil/internal/base/subset"
 	"pupil/internal/base/usage"
 	"pupil/internal/data/classname"
+	"pupil/internal/data/dataset"
 	"pupil/internal/data/duplicate"
 	"pupil/internal/data/grouping"
 	"pupil/internal/data/source"
 	"pupil/internal/data/target"
 	"pupil/internal/data/video"
-	"pupil/storage/dataset"
 )
 
 // Relabel gives a source other classes, by their names. Images of the rest lose their label, and keep their folder in their name.

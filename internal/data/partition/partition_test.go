@@ -5,8 +5,8 @@ import (
 	"slices"
 	"testing"
 
+	"pupil/internal/data/dataset"
 	"pupil/internal/data/partition"
-	"pupil/storage/dataset"
 )
 
 func TestByName(t *testing.T) {

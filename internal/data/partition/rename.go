@@ -9,9 +9,9 @@ import (
 
 	"pupil/internal/base/subset"
 	"pupil/internal/data/classname"
+	"pupil/internal/data/dataset"
 	"pupil/internal/data/source"
 	"pupil/internal/data/target"
-	"pupil/storage/dataset"
 )
 
 // This file finds a model's classes under the other names that labels have for them.

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"pupil/internal/base/usage"
+	"pupil/internal/data/dataset"
 	"pupil/internal/data/target"
-	"pupil/storage/dataset"
 )
 
 // separateTargets is Separate for a source whose labels are targets.

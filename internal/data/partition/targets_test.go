@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/data/dataset"
 	"pupil/internal/data/partition"
-	"pupil/storage/dataset"
 )
 
 func TestSeparateTags(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"pupil/internal/data/classname"
-	"pupil/storage/dataset"
+	"pupil/internal/data/dataset"
 )
 
 // Home is the number of the images that are from no site. Sites count from 1.

@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
-	"pupil/internal/charset"
+	"pupil/internal/base/charset"
 )
 
 // numbers maps class names to labels.

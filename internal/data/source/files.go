@@ -13,7 +13,7 @@ import (
 
 	"pupil/augment/filetype"
 	"pupil/internal/base/bounded"
-	"pupil/internal/charset"
+	"pupil/internal/base/charset"
 	"pupil/internal/data/heif"
 	"pupil/internal/data/imagefile"
 	"pupil/internal/data/video"

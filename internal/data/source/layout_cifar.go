@@ -12,7 +12,7 @@ import (
 	"strings"
 
 	"pupil/internal/base/bounded"
-	"pupil/internal/charset"
+	"pupil/internal/base/charset"
 	"pupil/storage/archive"
 )
 

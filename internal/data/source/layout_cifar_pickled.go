@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"pupil/internal/base/plural"
-	"pupil/storage/pickle"
+	"pupil/internal/zoo/pickle"
 )
 
 // pickled reports whether a file begins as one of Python's pickles, of protocol 2 or later.

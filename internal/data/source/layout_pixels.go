@@ -14,7 +14,7 @@ import (
 	"strings"
 
 	"pupil/internal/base/bounded"
-	"pupil/internal/charset"
+	"pupil/internal/base/charset"
 )
 
 // pixelTable matches the start of a CSV file with one image per row, a common form of MNIST. A row has a label and then the pixels, in separate columns or

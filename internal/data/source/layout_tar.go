@@ -11,7 +11,7 @@ import (
 	"strconv"
 	"strings"
 
-	"pupil/internal/charset"
+	"pupil/internal/base/charset"
 	"pupil/internal/data/video"
 )
 

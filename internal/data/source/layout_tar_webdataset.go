@@ -11,7 +11,7 @@ import (
 	"strings"
 	"unicode"
 
-	"pupil/internal/charset"
+	"pupil/internal/base/charset"
 )
 
 // The members of a WebDataset sample differ only in their extensions: 0.jpg, 0.cls, 0.seg.png. Unlike WebDataset, we allow dots in names, so

@@ -13,8 +13,8 @@ import (
 
 	"pupil/augment/filetype"
 	"pupil/internal/base/bounded"
+	"pupil/internal/base/charset"
 	"pupil/internal/base/plural"
-	"pupil/internal/charset"
 	"pupil/internal/data/labelfile"
 	"pupil/internal/data/target"
 )

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strconv"
 
-	"pupil/storage/dataset"
+	"pupil/internal/data/dataset"
 )
 
 // Checksums returns those of a dataset's images, which are also the keys of their plain views.

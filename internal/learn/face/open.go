@@ -9,12 +9,12 @@ import (
 
 	"pupil/internal/base/filekind"
 	"pupil/internal/base/usage"
-	"pupil/internal/models/hub"
-	"pupil/internal/models/hubref"
 	"pupil/internal/net/onnxfile"
+	"pupil/internal/zoo/hub"
+	"pupil/internal/zoo/hubref"
+	"pupil/internal/zoo/pretrained"
 	"pupil/storage"
 	"pupil/storage/location"
-	"pupil/storage/pretrained"
 )
 
 // The default models.

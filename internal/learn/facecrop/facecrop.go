@@ -12,9 +12,9 @@ import (
 
 	"pupil/augment"
 	"pupil/internal/base/parallel"
+	"pupil/internal/data/dataset"
 	"pupil/internal/learn/face"
 	"pupil/storage"
-	"pupil/storage/dataset"
 	"pupil/storage/location"
 )
 

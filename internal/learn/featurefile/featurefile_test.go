@@ -12,12 +12,12 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/internal/data/npy"
+	"pupil/internal/data/dataset"
 	"pupil/internal/learn/featurefile"
 	"pupil/internal/tools/testfile"
 	"pupil/storage"
-	"pupil/storage/dataset"
 	"pupil/storage/mem"
+	"pupil/storage/npy"
 )
 
 // write saves a matrix of two columns with its names, and returns the path of the .npy.

@@ -21,13 +21,13 @@ import (
 	"slices"
 	"strings"
 
+	"pupil/internal/base/charset"
 	"pupil/internal/base/plural"
 	"pupil/internal/base/system"
-	"pupil/internal/charset"
-	"pupil/internal/data/checksum"
-	"pupil/internal/data/npy"
 	"pupil/storage"
+	"pupil/storage/checksum"
 	"pupil/storage/location"
+	"pupil/storage/npy"
 )
 
 // File is a matrix of features whose rows have been checked. It is safe for concurrent use.

@@ -15,10 +15,10 @@ import (
 
 	"pupil/internal/base/disk"
 	"pupil/internal/base/random"
-	"pupil/internal/data/npy"
+	"pupil/internal/data/dataset"
 	"pupil/internal/data/source"
 	"pupil/internal/data/splitname"
-	"pupil/storage/dataset"
+	"pupil/storage/npy"
 )
 
 // sumPrefix begins a name that is the dataset.Sum of a packed image, which holds however the images are renamed or split.

@@ -10,7 +10,7 @@ import (
 	"pupil/internal/learn/lowrank"
 	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
-	"pupil/worker/nn"
+	"pupil/internal/net/nn"
 )
 
 const rows, columns, rank = 70, 45, 4

@@ -6,8 +6,8 @@ import (
 	"encoding/gob"
 	"iter"
 
+	"pupil/internal/data/dataset"
 	"pupil/storage"
-	"pupil/storage/dataset"
 )
 
 // WriteTable adds a worker's results to a folder, as a file whose name is its checksum.

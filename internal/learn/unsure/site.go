@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"pupil/internal/data/dataset"
 	"pupil/internal/learn/drift"
-	"pupil/storage/dataset"
 )
 
 // This file keeps a fair sample of the images from another site. Its folder has nothing but images.

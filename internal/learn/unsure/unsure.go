@@ -28,9 +28,9 @@ import (
 	"pupil/augment"
 	"pupil/internal/base/disk"
 	"pupil/internal/base/usage"
-	"pupil/internal/data/npy"
-	"pupil/storage/dataset"
+	"pupil/internal/data/dataset"
 	"pupil/storage/location"
+	"pupil/storage/npy"
 )
 
 const (

@@ -16,9 +16,9 @@ import (
 
 	"pupil/augment"
 	"pupil/internal/base/disk"
+	"pupil/internal/data/dataset"
 	"pupil/internal/learn/unsure"
 	"pupil/internal/tools/testfile"
-	"pupil/storage/dataset"
 )
 
 var teacher = unsure.Identify("pin", augment.Config{Size: 224})

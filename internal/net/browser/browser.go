@@ -9,7 +9,7 @@ import (
 
 	"pupil/internal/net/encode"
 	"pupil/internal/net/graph"
-	"pupil/internal/novelty"
+	"pupil/internal/net/novelty"
 )
 
 // The page, and what computes a network in it. kernels.wasm is made of kernels.wat.

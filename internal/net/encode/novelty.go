@@ -3,7 +3,7 @@ package encode
 import (
 	"slices"
 
-	"pupil/internal/novelty"
+	"pupil/internal/net/novelty"
 )
 
 // Novelty is the name of the output that is above 1 for an image of something else.

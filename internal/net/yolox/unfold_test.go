@@ -7,11 +7,11 @@ import (
 
 	"pupil/internal/base/random"
 	"pupil/internal/net/graph"
+	"pupil/internal/net/nn"
 	"pupil/internal/net/onnxfile"
 	"pupil/internal/net/yolox"
 	"pupil/internal/tools/testonnx"
 	"pupil/storage/safetensors"
-	"pupil/worker/nn"
 )
 
 // An unfolded network gives the logits of the file, with its stored statistics or with those of the batch that it was unfolded on.

@@ -16,7 +16,7 @@ import (
 
 	"pupil/internal/base/stall"
 	"pupil/internal/base/usage"
-	"pupil/internal/certificate"
+	"pupil/internal/ops/certificate"
 )
 
 // Application is the body of POST /v1/join, and with CSR alone of POST /v1/certificates.

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"pupil/coordinator/peer/peertest"
-	"pupil/internal/certificate"
+	"pupil/internal/ops/certificate"
 	"pupil/internal/ops/invitation"
 	"pupil/internal/tools/testlimit"
 )

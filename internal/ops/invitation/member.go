@@ -21,7 +21,7 @@ import (
 	"pupil/internal/base/disk"
 	"pupil/internal/base/system"
 	"pupil/internal/base/usage"
-	"pupil/internal/certificate"
+	"pupil/internal/ops/certificate"
 )
 
 // RenewEvery is how often a worker renews its certificate.

@@ -6,11 +6,11 @@ import (
 	"errors"
 	"fmt"
 
+	"pupil/internal/data/dataset"
 	"pupil/internal/data/target"
 	"pupil/internal/net/anchor"
 	"pupil/internal/task"
 	"pupil/loss"
-	"pupil/storage/dataset"
 )
 
 // Task implements scene.Task.

@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"pupil/internal/base/plural"
+	"pupil/internal/data/dataset"
 	"pupil/internal/data/target"
 	"pupil/internal/learn/fewshot"
 	"pupil/internal/learn/frequency"
@@ -14,7 +15,6 @@ import (
 	"pupil/internal/net/graph"
 	"pupil/internal/task"
 	"pupil/loss"
-	"pupil/storage/dataset"
 )
 
 // Task implements task.Task.

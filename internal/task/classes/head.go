@@ -4,9 +4,9 @@ import (
 	"context"
 
 	"pupil/internal/base/random/elementary"
+	"pupil/internal/data/dataset"
 	"pupil/internal/learn/fewshot"
 	"pupil/internal/task"
-	"pupil/storage/dataset"
 )
 
 // FitHead fits a softmax classifier, whose answers are probabilities. Images without features get their smoothed labels.

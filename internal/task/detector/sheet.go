@@ -9,9 +9,9 @@ import (
 	"pupil/augment"
 	"pupil/internal/base/subset"
 	"pupil/internal/data/classname"
+	"pupil/internal/data/dataset"
 	"pupil/internal/task/boxes"
 	"pupil/internal/task/overlay"
-	"pupil/storage/dataset"
 )
 
 // Sheet draws what a detector has caught, given its answers: for each class some images, from its clearest to its faintest sure box, or its best doubtful ones if it has

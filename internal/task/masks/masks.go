@@ -10,10 +10,10 @@ import (
 	"pupil/internal/base/plural"
 	"pupil/internal/base/random/elementary"
 	"pupil/internal/base/subset"
+	"pupil/internal/data/dataset"
 	"pupil/internal/data/target"
 	"pupil/internal/task"
 	"pupil/loss"
-	"pupil/storage/dataset"
 )
 
 // Task implements scene.Task.

@@ -6,12 +6,12 @@ import (
 	"slices"
 
 	"pupil/internal/base/random/elementary"
+	"pupil/internal/data/dataset"
 	"pupil/internal/data/target"
 	"pupil/internal/kernel/vector"
 	"pupil/internal/learn/fewshot"
 	"pupil/internal/task"
 	"pupil/internal/task/classes"
-	"pupil/storage/dataset"
 )
 
 // FitHead implements task.Teacher. The answers are distributions over the bins.

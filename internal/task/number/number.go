@@ -10,12 +10,12 @@ import (
 	"fmt"
 
 	"pupil/internal/base/plural"
+	"pupil/internal/data/dataset"
 	"pupil/internal/data/target"
 	"pupil/internal/kernel/vector"
 	"pupil/internal/learn/fewshot"
 	"pupil/internal/task"
 	"pupil/loss"
-	"pupil/storage/dataset"
 )
 
 // Task implements task.Targeted. Its calibration is a [spread].

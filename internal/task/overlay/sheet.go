@@ -12,8 +12,8 @@ import (
 
 	"pupil/augment"
 	"pupil/internal/data/classname"
+	"pupil/internal/data/dataset"
 	"pupil/internal/data/target"
-	"pupil/storage/dataset"
 )
 
 // CellSide is the longer side of a picture on a sheet.

@@ -6,7 +6,7 @@ import (
 	"pupil/augment"
 	"pupil/internal/base/random"
 	"pupil/internal/base/random/elementary"
-	"pupil/storage/dataset"
+	"pupil/internal/data/dataset"
 )
 
 // closeUp is Compose for a view that one object fills in large part. Programs for cameras, such as Frigate, cut a square around whatever moves, and resize

@@ -7,8 +7,8 @@ import (
 	"pupil/augment"
 	"pupil/internal/base/random"
 	"pupil/internal/base/random/elementary"
+	"pupil/internal/data/dataset"
 	"pupil/internal/data/target"
-	"pupil/storage/dataset"
 )
 
 // Config says how a job's scenes are drawn.

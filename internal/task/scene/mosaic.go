@@ -8,8 +8,8 @@ import (
 
 	"pupil/augment"
 	"pupil/internal/base/random"
+	"pupil/internal/data/dataset"
 	"pupil/internal/data/target"
-	"pupil/storage/dataset"
 )
 
 // A mosaic (Bochkovskiy et al., 2020) has four pieces of different images. Here each is cut around an object, so that few of a step's pixels go to

@@ -7,10 +7,10 @@ import (
 	"testing"
 
 	"pupil/augment"
+	"pupil/internal/data/dataset"
 	"pupil/internal/data/target"
 	"pupil/internal/task/boxes"
 	"pupil/internal/task/scene"
-	"pupil/storage/dataset"
 )
 
 // mosaics composes 200 views, eight in a step, of images with one object each. Only the first image has the second class. It returns how many images it loaded.

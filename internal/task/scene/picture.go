@@ -6,9 +6,9 @@ import (
 	"sync"
 
 	"pupil/augment"
+	"pupil/internal/data/dataset"
 	"pupil/internal/data/target"
 	"pupil/internal/task"
-	"pupil/storage/dataset"
 )
 
 // picture is a decoded image with all that is known about it.

@@ -9,12 +9,12 @@ import (
 
 	"pupil/augment"
 	"pupil/internal/base/random"
+	"pupil/internal/data/dataset"
 	"pupil/internal/data/target"
 	"pupil/internal/task"
 	"pupil/internal/task/boxes"
 	"pupil/internal/task/masks"
 	"pupil/internal/task/scene"
-	"pupil/storage/dataset"
 )
 
 const (

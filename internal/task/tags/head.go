@@ -8,10 +8,10 @@ import (
 	"slices"
 
 	"pupil/internal/base/subset"
+	"pupil/internal/data/dataset"
 	"pupil/internal/kernel/vector"
 	"pupil/internal/learn/fewshot"
 	"pupil/internal/task"
-	"pupil/storage/dataset"
 )
 
 // FitHead implements task.Teacher. The answers are the tags' probabilities.

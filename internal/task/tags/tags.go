@@ -8,12 +8,12 @@ import (
 
 	"pupil/internal/base/plural"
 	"pupil/internal/base/random/elementary"
+	"pupil/internal/data/dataset"
 	"pupil/internal/data/target"
 	"pupil/internal/net/encode"
 	"pupil/internal/net/graph"
 	"pupil/internal/task"
 	"pupil/loss"
-	"pupil/storage/dataset"
 )
 
 // Task implements task.Targeted. Its calibration is a threshold for each tag.

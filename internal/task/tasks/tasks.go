@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"pupil/internal/data/dataset"
 	"pupil/internal/data/target"
 	"pupil/internal/task"
 	"pupil/internal/task/boxes"
@@ -16,7 +17,6 @@ import (
 	"pupil/internal/task/masks"
 	"pupil/internal/task/number"
 	"pupil/internal/task/tags"
-	"pupil/storage/dataset"
 )
 
 // Default is the task of a job, dataset or student that names none. Its name is never stored, so that older builds can read these files.

@@ -15,6 +15,7 @@ import (
 
 	"pupil/augment"
 	"pupil/augment/sheet"
+	"pupil/internal/data/dataset"
 	"pupil/internal/data/target"
 	"pupil/internal/kernel/vector"
 	"pupil/internal/learn/fewshot"
@@ -23,7 +24,6 @@ import (
 	"pupil/internal/task/classes"
 	"pupil/internal/task/tasks"
 	"pupil/loss"
-	"pupil/storage/dataset"
 )
 
 // Position learns where an object is, from 0 at the left edge to 1 at the right, as a distribution over the image's two halves.

@@ -17,7 +17,7 @@ import (
 	"pupil/coordinator/api"
 	"pupil/coordinator/authority"
 	"pupil/internal/base/sleep"
-	"pupil/internal/featurecache"
+	"pupil/internal/learn/featurecache"
 )
 
 // ownCluster is a coordinator and its workers, as processes of a benchmark.

@@ -16,7 +16,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"pupil/coordinator/job"
+	"pupil/internal/job"
 )
 
 // coreBench finds what keeps a job from using many cores. `make bench-cores` builds the programs that it profiles.

@@ -7,10 +7,10 @@ import (
 	"io/fs"
 	"slices"
 
-	"pupil/coordinator/recipe"
+	"pupil/coordinator/plan/recipe"
 )
 
-// recordedPlans names, for each task, some plans that the tests of coordinator/newjob record and keep current. They show the planner's decisions.
+// recordedPlans names, for each task, some plans that the tests of coordinator/plan record and keep current. They show the planner's decisions.
 var recordedPlans = map[string][]string{
 	"classes": {"classes", "few-labels", "classes-from-words"},
 	"tags":    {"tags"},
@@ -27,7 +27,7 @@ func fingerprint(tree fs.FS, task string) (string, error) {
 		return "", err
 	}
 	for _, name := range recordedPlans[task] {
-		plan, err := fs.ReadFile(tree, "coordinator/newjob/testdata/"+name+".txt")
+		plan, err := fs.ReadFile(tree, "coordinator/plan/testdata/"+name+".txt")
 		if err != nil {
 			return "", err
 		}

@@ -7,7 +7,7 @@ import (
 
 func TestFingerprint(t *testing.T) {
 	of := func(plan string) string {
-		got, err := fingerprint(fstest.MapFS{"coordinator/newjob/testdata/tags.txt": {Data: []byte(plan)}}, "tags")
+		got, err := fingerprint(fstest.MapFS{"coordinator/plan/testdata/tags.txt": {Data: []byte(plan)}}, "tags")
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -10,9 +10,9 @@ import (
 
 	"pupil/internal/cli/config"
 	"pupil/internal/net/graph"
-	"pupil/storage/weights"
-	"pupil/worker/model"
-	"pupil/worker/nn"
+	"pupil/internal/net/nn"
+	"pupil/internal/zoo/trained"
+	"pupil/internal/zoo/weights"
 	"pupil/worker/student"
 )
 
@@ -45,8 +45,8 @@ func foldedCommand() *cobra.Command {
 }
 
 // open returns a model as a student, with a batch of images.
-func (c *foldedContest) open(ctx context.Context, name string) (*model.Model, []float32, error) {
-	m, err := model.Open(ctx, name, weights.Options{})
+func (c *foldedContest) open(ctx context.Context, name string) (*trained.Model, []float32, error) {
+	m, err := trained.Open(ctx, name, weights.Options{})
 	if err == nil {
 		m, err = m.Folded()
 	}

@@ -6,15 +6,15 @@ import (
 	"runtime"
 	"slices"
 
-	"pupil/internal/app/extract"
 	"pupil/internal/base/random"
 	"pupil/internal/base/subset"
+	"pupil/internal/data/images"
 	"pupil/internal/kernel/vector"
 	"pupil/internal/learn/feature"
 	"pupil/internal/learn/fewshot"
-	"pupil/internal/models/stock"
+	"pupil/internal/teach/extract"
+	"pupil/internal/zoo/stock"
 	"pupil/worker/student"
-	"pupil/worker/student/images"
 )
 
 // This file holds the ground's quick tier. A head is scored on the unlabelled images that it was fitted to, since its answers there are what the student learns.

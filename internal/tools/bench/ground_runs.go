@@ -16,7 +16,7 @@ import (
 	"strconv"
 	"strings"
 
-	"pupil/coordinator/wire"
+	"pupil/internal/job/wire"
 )
 
 // This file holds the ground's tier of whole runs.

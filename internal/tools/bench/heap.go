@@ -26,12 +26,12 @@ import (
 	"pupil/internal/base/disk"
 	"pupil/internal/base/random"
 	"pupil/internal/cli/config"
-	"pupil/internal/data/npy"
+	"pupil/internal/data/dataset"
 	"pupil/internal/learn/featurefile"
 	"pupil/internal/ops/freeport"
 	"pupil/internal/tools/teststore"
-	"pupil/storage/dataset"
 	"pupil/storage/dir"
+	"pupil/storage/npy"
 )
 
 // heapBench takes a large heap from a bucket to a student.

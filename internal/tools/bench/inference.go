@@ -14,8 +14,8 @@ import (
 	"pupil/internal/data/target"
 	"pupil/internal/net/graph"
 	"pupil/internal/net/infer"
+	"pupil/internal/net/nn"
 	"pupil/worker/export"
-	"pupil/worker/nn"
 	"pupil/worker/student"
 )
 

@@ -14,7 +14,7 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/coordinator/job"
+	"pupil/internal/job"
 	"pupil/internal/tools/testfile"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/coordinator/job"
+	"pupil/internal/job"
 )
 
 // The area of a chart, in pixels.

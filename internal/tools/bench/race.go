@@ -10,9 +10,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"pupil/coordinator/wire"
 	"pupil/internal/base/system"
 	"pupil/internal/cli/config"
+	"pupil/internal/job/wire"
 )
 
 // race compares the accuracy of `coordinator train` with that of a PyTorch fine-tune that has three times as long.

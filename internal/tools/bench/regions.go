@@ -11,10 +11,10 @@ import (
 
 	"pupil/augment"
 	"pupil/internal/cli/config"
+	"pupil/internal/data/dataset"
 	"pupil/internal/data/target"
 	"pupil/internal/net/arch"
 	"pupil/internal/task/boxes"
-	"pupil/storage/dataset"
 	"pupil/worker/student"
 )
 

@@ -10,9 +10,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"pupil/coordinator/job"
-	"pupil/coordinator/newjob"
-	"pupil/coordinator/wire"
+	"pupil/coordinator/plan"
+	"pupil/internal/job"
+	"pupil/internal/job/wire"
 	"pupil/internal/learn/cascade"
 )
 
@@ -138,7 +138,7 @@ func resultCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			r.Untaught = strings.Contains(strings.Join(args, "=")+"=", "--teacher="+newjob.None+"=")
+			r.Untaught = strings.Contains(strings.Join(args, "=")+"=", "--teacher="+plan.None+"=")
 			fmt.Printf("%s after %.0f seconds; the run is in %s\n", r.Score, r.Seconds, folder)
 			if t.Choice == nil || t.Choice.Folder == "" {
 				return flags.keep(r)

@@ -17,9 +17,9 @@ import (
 	"pupil/allreduce/meshlink"
 	"pupil/allreduce/natslink"
 	"pupil/coordinator/control"
-	"pupil/coordinator/wire"
 	"pupil/internal/base/random"
 	"pupil/internal/base/system"
+	"pupil/internal/job/wire"
 )
 
 // rankArgs holds the arguments of all requests to a rank.

@@ -15,8 +15,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"pupil/coordinator/job"
 	"pupil/internal/cli/config"
+	"pupil/internal/job"
 )
 
 // scaleOut measures how the speed of training grows with the number of machines, in an emulation on one.

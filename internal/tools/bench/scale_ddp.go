@@ -8,8 +8,8 @@ import (
 	"fmt"
 	"path/filepath"
 
+	"pupil/internal/data/dataset"
 	"pupil/internal/ops/netns"
-	"pupil/storage/dataset"
 	"pupil/storage/location"
 )
 

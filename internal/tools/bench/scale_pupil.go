@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"pupil/coordinator/cluster"
-	"pupil/coordinator/recipe"
+	"pupil/coordinator/plan/recipe"
 	"pupil/internal/base/sleep"
 )
 

@@ -10,7 +10,7 @@ import (
 	"regexp"
 	"strings"
 
-	"pupil/internal/featurecache"
+	"pupil/internal/learn/featurecache"
 )
 
 // verdict matches the line in which `worker predict` scores a student.

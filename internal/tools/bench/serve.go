@@ -16,8 +16,8 @@ import (
 	"time"
 
 	"pupil/internal/base/random"
+	"pupil/worker/serve"
 	"pupil/worker/student"
-	"pupil/worker/student/serve"
 )
 
 // loadTest measures a server with two threads, whose connections are always busy.

@@ -7,8 +7,8 @@ import (
 
 	"pupil/internal/base/random"
 	"pupil/internal/net/graph"
+	"pupil/internal/net/nn"
 	"pupil/loss"
-	"pupil/worker/nn"
 	"pupil/worker/train"
 )
 

@@ -10,11 +10,11 @@ import (
 	"pupil/internal/data/target"
 	"pupil/internal/net/graph"
 	"pupil/internal/net/infer"
+	"pupil/internal/net/nn"
 	"pupil/internal/task/boxes"
 	"pupil/internal/task/masks"
 	"pupil/internal/task/scene"
 	"pupil/worker/feed"
-	"pupil/worker/nn"
 	"pupil/worker/optim"
 	"pupil/worker/train"
 )

@@ -14,9 +14,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"pupil/coordinator/job"
 	"pupil/internal/base/system"
 	"pupil/internal/cli/config"
+	"pupil/internal/job"
 )
 
 // stepTrace finds where the time of a step goes, on this machine and in an emulated cluster.

@@ -14,16 +14,16 @@ import (
 	"slices"
 	"time"
 
-	"pupil/coordinator/local"
-	"pupil/coordinator/newjob"
+	"pupil/coordinator/plan"
+	"pupil/coordinator/run/local"
 	"pupil/internal/base/system"
-	"pupil/internal/featurecache"
+	"pupil/internal/learn/featurecache"
 )
 
 // training is the result of `coordinator train`, and what it took.
 type training struct {
 	local.Summary
-	Init newjob.Result `json:"init"`
+	Init plan.Result `json:"init"`
 
 	Recipe string `json:"recipe"` // the fingerprint of its task
 

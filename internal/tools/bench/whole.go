@@ -20,11 +20,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"pupil/coordinator/api"
-	"pupil/coordinator/recipe"
-	"pupil/coordinator/wire"
+	"pupil/coordinator/plan/recipe"
 	"pupil/internal/base/sleep"
 	"pupil/internal/base/system"
 	"pupil/internal/cli/config"
+	"pupil/internal/job/wire"
 )
 
 // wholeJob measures how much sooner several machines get from the command to the student.

@@ -6,13 +6,13 @@ import (
 	"testing"
 
 	"pupil/augment"
-	"pupil/coordinator/job"
-	"pupil/coordinator/wire"
+	"pupil/internal/job"
+	"pupil/internal/job/wire"
 	"pupil/internal/net/arch"
+	"pupil/internal/net/nn"
+	"pupil/internal/zoo/pretrained"
+	"pupil/internal/zoo/weights"
 	"pupil/loss"
-	"pupil/storage/pretrained"
-	"pupil/storage/weights"
-	"pupil/worker/nn"
 	"pupil/worker/optim"
 )
 

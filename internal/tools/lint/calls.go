@@ -10,7 +10,7 @@ import (
 
 // pure are the packages whose results are functions of their arguments.
 var pure = []string{
-	"augment/...", "loss/...", "worker/optim", "coordinator/cluster", "coordinator/job", "coordinator/wire",
+	"augment/...", "loss/...", "worker/optim", "coordinator/cluster", "internal/job", "internal/job/wire",
 	"internal/base/random/...", "internal/net/graph", "internal/net/arch",
 	"allreduce", "allreduce/internal/...", "allreduce/memlink",
 }
@@ -25,7 +25,7 @@ var clock = []string{"Now", "Since", "Until", "After", "AfterFunc", "NewTimer", 
 type exception struct{ path, reason string }
 
 var impureFiles = []exception{
-	{"coordinator/job/load.go", "Load reads the job file, and nothing else"},
+	{"internal/job/load.go", "Load reads the job file, and nothing else"},
 	{"allreduce/loop.go", "drives the step machine, which is pure, by the clock"},
 }
 
@@ -40,15 +40,15 @@ var randomFiles = []exception{
 	{"coordinator/control/credentials.go", "secrets that nobody can guess"},
 	{"coordinator/control/inspect.go", "names of requests that nobody can guess"},
 	{"coordinator/peer/handshake.go", "what makes each handshake another one"},
-	{"coordinator/internal/remote/remote.go", "names of runs, which others choose in the same second"},
-	{"internal/certificate/authority.go", "private keys and serial numbers"},
-	{"internal/certificate/key_test.go", "private keys"},
-	{"internal/certificate/request.go", "private keys"},
+	{"coordinator/run/remote/remote.go", "names of runs, which others choose in the same second"},
+	{"internal/ops/certificate/authority.go", "private keys and serial numbers"},
+	{"internal/ops/certificate/key_test.go", "private keys"},
+	{"internal/ops/certificate/request.go", "private keys"},
 	{"internal/ops/invitation/exchange.go", "names of requests that nobody can guess"},
-	{"internal/certificate/revoke.go", "signatures"},
+	{"internal/ops/certificate/revoke.go", "signatures"},
 	{"internal/base/disk/whole.go", "names of temporary files, which writers on other machines must not share"},
 	{"internal/base/disk/leftovers.go", "names of temporary files and folders"},
-	{"internal/models/hub/partial.go", "names of partial downloads"},
+	{"internal/zoo/hub/partial.go", "names of partial downloads"},
 	{"storage/s3/claim.go", "names of claims, which writers on other machines must not share"},
 	{"worker/agent/agent.go", "a worker's name, which no other has"},
 }
@@ -61,8 +61,8 @@ var panicFiles = []exception{
 	{"augment/pipeline.go", "a buffer of another length than Len is a bug of the caller's, as in a kernel"},
 	{"augment/stretch.go", "likewise for a window"},
 	{"internal/net/onnxgraph/node.go", "a refusal unwinds the recursive translation, which returns it as an error"},
-	{"worker/student/gallery/fault.go", "a panic other than a fault in a mapped file is passed on unchanged"},
-	{"internal/data/served/server.go", "net/http aborts a response in no other way"},
+	{"internal/model/gallery/fault.go", "a panic other than a fault in a mapped file is passed on unchanged"},
+	{"storage/served/server.go", "net/http aborts a response in no other way"},
 	{"internal/tools/testlimit/stuck.go", "a test that stands still ends in no other way"},
 }
 
@@ -201,7 +201,7 @@ func checkPanic(t *Tree) []Finding {
 
 var wholeMachineFiles = []exception{
 	{"internal/base/system/limits.go", "applies the limits"},
-	{"internal/diagnose/diagnose.go", "reports the machine"},
+	{"internal/ops/diagnose/diagnose.go", "reports the machine"},
 	{"worker/join.go", "bounds the threads that the user has asked for"},
 }
 

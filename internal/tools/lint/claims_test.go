@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/coordinator/job"
+	"pupil/internal/job"
 	"pupil/internal/tools/testfile"
 )
 

@@ -12,17 +12,17 @@ var layers = []string{"base", "ops", "kernel", "net", "data", "models", "learn",
 
 // pinned are the packages that cannot move into their layer's folder: released signatures have their types, and a type's path is part of the API.
 var pinned = map[string]string{
-	"internal/charset":     "base",
-	"internal/certificate": "ops",
-	"internal/diagnose":    "ops",
-	"internal/metrics":     "ops",
-	"internal/tracing":     "ops",
-	"internal/novelty":     "net",
-	"internal/review":      "learn",
-	"internal/album":       "app",
+	"internal/base/charset":    "base",
+	"internal/ops/certificate": "ops",
+	"internal/ops/diagnose":    "ops",
+	"internal/ops/metrics":     "ops",
+	"internal/ops/tracing":     "ops",
+	"internal/net/novelty":     "net",
+	"internal/learn/review":    "learn",
+	"coordinator/studio/album": "app",
 
-	"internal/featurecache": "learn",
-	"internal/workercmd":    "app",
+	"internal/learn/featurecache": "learn",
+	"internal/cli/workercmd":      "app",
 }
 
 // layerOf returns the index of a package's folder in layers, or -1.
@@ -40,7 +40,7 @@ func reach(pkg string) int {
 	case within(pkg, "worker/..."):
 		return layerOf("internal/task")
 	case within(pkg, "allreduce/...", "augment/...", "loss/...", "storage/..."):
-		return layerOf("internal/models")
+		return layerOf("internal/zoo")
 	}
 	return layerOf(pkg)
 }
@@ -91,7 +91,7 @@ func checkLayers(t *Tree) []Finding {
 
 // mayImport says what is wrong with an import of the tree's own package, or "".
 func mayImport(from, pkg string) string {
-	shared := within(pkg, "coordinator/wire", "coordinator/job")
+	shared := within(pkg, "internal/job/wire", "internal/job")
 	switch {
 	case layerOf(pkg) > reach(from):
 		return "imports point down, and it is in a higher layer"
@@ -115,28 +115,28 @@ var dependencies = []struct {
 }{
 	{"github.com/spf13/viper", []string{"internal/cli/config"}},
 	{"github.com/nats-io", []string{
-		"allreduce/natslink", "allreduce/meshlink", "coordinator/control", "coordinator/chaos", "worker/agent", "internal/ops/natsserver",
+		"allreduce/natslink", "allreduce/meshlink", "coordinator/control", "coordinator/run/chaos", "worker/agent", "internal/ops/natsserver",
 		"internal/tools/testcluster", "internal/tools/bench",
 	}},
 	{"github.com/hashicorp", []string{"coordinator/raftlog"}},
 	{"github.com/klauspost/compress", []string{"storage/archive"}},
 	{"github.com/klauspost/cpuid", []string{"worker/internal/benchmark"}},
 	{"github.com/ulikunitz/xz", []string{"storage/archive"}},
-	{"golang.org/x/text", []string{"internal/charset", "storage/archive", "internal/data/source", "internal/data/labelfile", "internal/models/tokenizer"}},
+	{"golang.org/x/text", []string{"internal/base/charset", "storage/archive", "internal/data/source", "internal/data/labelfile", "internal/zoo/tokenizer"}},
 	{"github.com/parquet-go", []string{"internal/data/parquet"}},
 	{"github.com/xuri", []string{"internal/data/labelfile"}},
 	{"github.com/minio", []string{"storage/s3", "internal/tools/teststore"}},
 	{"github.com/vbauerster/mpb", []string{"internal/base/progress"}},
 	{"github.com/jedib0t/go-pretty", []string{"coordinator/...", "worker"}},
-	{"go.yaml.in/yaml", []string{"internal/cli/config", "internal/data/source", "internal/data/annotation", "coordinator/job", "coordinator/recipe", "coordinator/internal/intent", "coordinator/chaos", "internal/tools/sweep", "internal/tools/bench"}},
+	{"go.yaml.in/yaml", []string{"internal/cli/config", "internal/data/source", "internal/data/annotation", "internal/job", "coordinator/plan/recipe", "coordinator/plan/intent", "coordinator/run/chaos", "internal/tools/sweep", "internal/tools/bench"}},
 	{"golang.org/x/image", []string{"augment/...", "internal/task/overlay"}},
 	{"golang.org/x/term", []string{"internal/cli/config", "coordinator/...", "worker"}},
 	{"golang.org/x/tools", []string{"internal/tools/lint"}},
-	{"github.com/prometheus", []string{"internal/metrics", "worker/student/serve"}},
-	{"go.opentelemetry.io", []string{"internal/tracing"}},
+	{"github.com/prometheus", []string{"internal/ops/metrics", "worker/serve"}},
+	{"go.opentelemetry.io", []string{"internal/ops/tracing"}},
 	{"github.com/getkin", nil},
-	{"google.golang.org/protobuf", []string{"internal/net/onnx", "internal/net/onnxfile", "internal/tools/testonnx", "internal/models/tokenizer"}},
-	{"gonum.org/v1/plot", []string{"worker/student/report"}},
+	{"google.golang.org/protobuf", []string{"internal/net/onnx", "internal/net/onnxfile", "internal/tools/testonnx", "internal/zoo/tokenizer"}},
+	{"gonum.org/v1/plot", []string{"worker/evaluate/report"}},
 	{"gonum.org/v1/gonum", []string{"loss", "internal/learn/logistic", "internal/data/appearance"}},
 	{"gorgonia.org", []string{"internal/net/train"}},
 	{"github.com/chewxy", []string{"internal/net/train"}},

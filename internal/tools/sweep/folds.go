@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strconv"
 
+	"pupil/internal/data/dataset"
 	"pupil/internal/data/source"
-	"pupil/storage/dataset"
 	"pupil/storage/location"
 )
 

@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"pupil/internal/base/random"
+	"pupil/internal/data/dataset"
 	"pupil/internal/tools/testfile"
-	"pupil/storage/dataset"
 )
 
 // images writes two classes of six images of noise.

@@ -5,10 +5,10 @@ import (
 	"crypto/sha256"
 	"fmt"
 
-	"pupil/storage/dataset"
+	"pupil/internal/data/dataset"
+	"pupil/internal/zoo/trained"
+	"pupil/internal/zoo/weights"
 	"pupil/storage/location"
-	"pupil/storage/weights"
-	"pupil/worker/model"
 )
 
 // readInputs sets Inputs to a digest of the images and weights that the run reads. The job's own digest leaves them out.
@@ -36,7 +36,7 @@ func (t *task) readInputs(ctx context.Context) error {
 		if place == "" {
 			continue
 		}
-		m, err := model.Open(ctx, place, weights.Options{})
+		m, err := trained.Open(ctx, place, weights.Options{})
 		if err != nil {
 			return err
 		}

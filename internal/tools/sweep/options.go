@@ -8,8 +8,8 @@ import (
 	"regexp"
 	"strings"
 
-	"pupil/internal/models/hubref"
-	"pupil/storage/weights"
+	"pupil/internal/zoo/hubref"
+	"pupil/internal/zoo/weights"
 )
 
 // Options are the flags of `bench sweep`, which describes them.

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"pupil/coordinator/job"
+	"pupil/internal/job"
 )
 
 // task is a run: a setting with a seed.

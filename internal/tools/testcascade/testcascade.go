@@ -9,11 +9,11 @@ import (
 
 	"pupil/internal/base/system"
 	"pupil/internal/learn/cascade"
+	"pupil/internal/net/nn"
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testmodel"
 	"pupil/storage"
-	"pupil/worker/nn"
 	"pupil/worker/student"
 )
 

@@ -14,7 +14,7 @@ import (
 
 	"pupil/coordinator/api"
 	"pupil/coordinator/cluster"
-	"pupil/coordinator/job"
+	"pupil/internal/job"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
 )

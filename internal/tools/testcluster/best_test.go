@@ -8,10 +8,10 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/coordinator/job"
-	"pupil/coordinator/local"
-	"pupil/coordinator/newjob"
-	"pupil/coordinator/wire"
+	"pupil/coordinator/plan"
+	"pupil/coordinator/run/local"
+	"pupil/internal/job"
+	"pupil/internal/job/wire"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testmodel"
@@ -52,7 +52,7 @@ func TestBest(t *testing.T) {
 	folder, programs := clothes(t, 40), testcluster.Build(t)
 	var s struct {
 		local.Summary
-		Init newjob.Result
+		Init plan.Result
 	}
 	testfile.JSON(t, runIn(t, folder, programs.Coordinator, "train few/train run --json --best=cascade"+hasty(fashionTeacher())), &s)
 	student, cascade, teacher := s.Choice.Offer(job.BestStudent), s.Choice.Offer(job.BestCascade), s.Choice.Offer(job.BestTeacher)
@@ -121,7 +121,7 @@ func TestBestOfOtherLabels(t *testing.T) {
 	t.Parallel()
 	folder, programs := clothes(t, 20), testcluster.Build(t)
 	labelClothes(t, filepath.Join(folder, "few", "train"))
-	reader := testmodel.Reader(t, "siglip", filepath.Join(testcluster.Root(), "internal/models/tokenizer/testdata/siglip"))
+	reader := testmodel.Reader(t, "siglip", filepath.Join(testcluster.Root(), "internal/zoo/tokenizer/testdata/siglip"))
 	for name, c := range map[string]struct{ flags, chosen, answer string }{
 		"tags":   {"few/train tags --best --labels few/tags.csv" + hasty(fashionTeacher()), job.BestTeacher, `"scores":{"long":`},
 		"number": {"few/train number --best --labels few/height.csv --task number" + hasty(fashionTeacher()) + " --set steps=2", job.BestTeacher, `"range":\[`},

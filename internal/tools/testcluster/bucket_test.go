@@ -13,9 +13,9 @@ import (
 	"testing"
 
 	"pupil/coordinator/api"
-	"pupil/coordinator/chaos"
-	"pupil/coordinator/local"
-	"pupil/coordinator/wire"
+	"pupil/coordinator/run/chaos"
+	"pupil/coordinator/run/local"
+	"pupil/internal/job/wire"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/teststore"

@@ -9,11 +9,11 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/coordinator/local"
-	"pupil/internal/app/exporter"
+	"pupil/coordinator/run/local"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testscene"
+	"pupil/worker/export/exporter"
 )
 
 // writeBudgetInputs returns a folder with a network to cut, and with images that have classes or boxes.

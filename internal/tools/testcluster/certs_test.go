@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"pupil/internal/certificate"
+	"pupil/internal/ops/certificate"
 	"pupil/internal/tools/testfile"
 )
 

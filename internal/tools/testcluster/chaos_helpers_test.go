@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/coordinator/chaos"
+	"pupil/coordinator/run/chaos"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
 )

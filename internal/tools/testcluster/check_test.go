@@ -12,8 +12,8 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/coordinator/check"
-	"pupil/internal/review"
+	"pupil/coordinator/plan/check"
+	"pupil/internal/learn/review"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testhub"

@@ -12,8 +12,8 @@ import (
 	"pupil/internal/kernel"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
+	"pupil/worker/evaluate/report"
 	"pupil/worker/student"
-	"pupil/worker/student/report"
 )
 
 // TestWholeJob runs fashion.yaml to its end, and checks its weights and everything else that the run leaves.

@@ -10,12 +10,12 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/internal/app/exporter"
 	"pupil/internal/learn/cascade"
 	"pupil/internal/task/classes"
 	"pupil/internal/tools/testcascade"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
+	"pupil/worker/export/exporter"
 	"pupil/worker/student"
 )
 

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/coordinator/local"
-	"pupil/coordinator/newjob"
+	"pupil/coordinator/plan"
+	"pupil/coordinator/run/local"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testface"
 	"pupil/internal/tools/testfile"
@@ -68,8 +68,8 @@ func TestWorkersFindFaces(t *testing.T) {
 	c.StartWorker("w1")
 	awaitWorkers(c, 2)
 	flags := []string{"--faces", "--minutes", "0.1", "--start-from", "none", "--teacher", testface.Model(t, true), "--face-finder", testface.Finder(t)}
-	var here newjob.Result
-	var there struct{ Init newjob.Result }
+	var here plan.Result
+	var there struct{ Init plan.Result }
 	c.JSON(&here, append([]string{"init", folder + "/photos", folder + "/here"}, flags...)...)
 	out, said, code := c.Do(append([]string{
 		"train", folder + "/photos", folder + "/there", "--json", "--for-cluster", "--set", "steps=2", "--set", "student.size=32", "--set", "student.width=0.25",

@@ -12,14 +12,14 @@ import (
 	"testing"
 
 	"pupil/internal/net/arch"
+	"pupil/internal/net/nn"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testhub"
 	"pupil/internal/tools/testmodel"
+	"pupil/internal/zoo/trained"
+	"pupil/internal/zoo/weights"
 	"pupil/storage/dir"
-	"pupil/storage/weights"
-	"pupil/worker/model"
-	"pupil/worker/nn"
 )
 
 // TestFewLabels: from two labels a class and an unlabelled set, init makes a job whose student learns what the teacher has sorted, with the same weights from one
@@ -93,7 +93,7 @@ func TestDefaultRecipe(t *testing.T) {
 	if a, b := ending.FindStringSubmatch(one), ending.FindStringSubmatch(two); a == nil || b == nil || a[1] != b[1] {
 		t.Fatalf("%s\n%s", one, two)
 	}
-	trained, err := model.Open(t.Context(), filepath.Join(folder, "one", "student"), weights.Options{})
+	trained, err := trained.Open(t.Context(), filepath.Join(folder, "one", "student"), weights.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"pupil/coordinator/local"
+	"pupil/coordinator/run/local"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testscene"

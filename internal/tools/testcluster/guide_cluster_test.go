@@ -15,14 +15,14 @@ import (
 	"testing"
 	"time"
 
-	"pupil/coordinator/local"
+	"pupil/coordinator/run/local"
 	"pupil/internal/base/sleep"
-	"pupil/internal/models/stock"
 	"pupil/internal/ops/netns"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testlimit"
 	"pupil/internal/tools/teststore"
+	"pupil/internal/zoo/stock"
 )
 
 // machine has a network namespace, and a mount namespace in which its own folder hides those of the others.

@@ -15,10 +15,10 @@ import (
 	"testing"
 	"time"
 
-	"pupil/internal/featurecache"
-	"pupil/internal/models/stock"
+	"pupil/internal/learn/featurecache"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
+	"pupil/internal/zoo/stock"
 )
 
 // TestGuides runs the commands of the guides as a reader would, with the real models, and compares their output with the samples that the pages show.

@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"pupil/coordinator/api"
-	"pupil/coordinator/local"
-	"pupil/coordinator/newjob"
+	"pupil/coordinator/plan"
+	"pupil/coordinator/run/local"
 	"pupil/internal/learn/featurefile"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
@@ -27,7 +27,7 @@ func TestWorkersPlan(t *testing.T) {
 	c.Use(testcluster.Build(t).With("PUPIL_FEATURE_CACHE_DIR=" + cache))
 	var s struct {
 		local.Summary
-		Init newjob.Result
+		Init plan.Result
 	}
 	c.JSON(&s, "train", filepath.Join(folder, "few"), filepath.Join(folder, "out"), "--unlabelled", filepath.Join(folder, "many"), "--for-cluster",
 		"--teacher", filepath.Join(testcluster.Root(), "deploy/examples/fashion-teacher"), "--start-from", "none", "--minutes", "5",
@@ -35,7 +35,7 @@ func TestWorkersPlan(t *testing.T) {
 	if made := s.Init; made.Train != 900 || made.Look.Seen > 200 || !made.Measured || made.Sooner == 0 || s.Classifier.Teacher == nil || *s.Classifier.Teacher < 0.7 {
 		t.Errorf("%+v, %+v, %+v", made, made.Look, s.Classifier)
 	}
-	testfile.Read(t, filepath.Join(folder, "out", "job", newjob.SheetFile))
+	testfile.Read(t, filepath.Join(folder, "out", "job", plan.SheetFile))
 	if computed, err := os.ReadDir(cache); len(computed) > 0 || err != nil {
 		t.Errorf("the client has computed features: %v, %v", computed, err)
 	}

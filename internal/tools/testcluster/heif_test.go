@@ -17,10 +17,10 @@ import (
 
 	"pupil/augment"
 	"pupil/coordinator/studio"
+	"pupil/internal/data/dataset"
 	"pupil/internal/data/heif"
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testfile"
-	"pupil/storage/dataset"
 	"pupil/storage/location"
 )
 

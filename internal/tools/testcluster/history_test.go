@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/internal/learn/learned"
+	"pupil/internal/job/learned"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
 )

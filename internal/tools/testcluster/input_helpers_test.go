@@ -17,15 +17,15 @@ import (
 	"testing"
 
 	"pupil/internal/base/random"
+	"pupil/internal/data/dataset"
 	"pupil/internal/net/arch"
-	"pupil/internal/novelty"
+	"pupil/internal/net/nn"
+	"pupil/internal/net/novelty"
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
-	"pupil/storage/dataset"
 	"pupil/storage/dir"
 	"pupil/storage/safetensors"
-	"pupil/worker/nn"
 	"pupil/worker/student"
 )
 

@@ -16,7 +16,7 @@ import (
 
 	"pupil/coordinator/peer/peertest"
 	"pupil/internal/base/sleep"
-	"pupil/internal/certificate"
+	"pupil/internal/ops/certificate"
 	"pupil/internal/ops/freeport"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"

@@ -12,8 +12,8 @@ import (
 	"testing"
 
 	"pupil/coordinator/api"
-	"pupil/coordinator/chaos"
-	"pupil/coordinator/wire"
+	"pupil/coordinator/run/chaos"
+	"pupil/internal/job/wire"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
 )

@@ -12,9 +12,9 @@ import (
 	"testing"
 
 	"pupil/coordinator/api"
+	"pupil/internal/net/inspect"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
-	"pupil/worker/inspect"
 )
 
 // TestMemoryIsAsInspected: what worker inspect says that a worker needs, it needs up to a fifth: for steps, checkpoints and the student. A run's own

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"testing"
 
-	"pupil/internal/novelty"
+	"pupil/internal/net/novelty"
 	"pupil/internal/tools/testfile"
 	"pupil/worker/export"
 )

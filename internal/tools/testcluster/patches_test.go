@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/coordinator/local"
+	"pupil/coordinator/run/local"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
 )

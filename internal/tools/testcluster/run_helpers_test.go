@@ -17,12 +17,12 @@ import (
 	"testing"
 	"time"
 
-	"pupil/internal/models/stock"
+	"pupil/internal/data/dataset"
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testlimit"
 	"pupil/internal/tools/teststore"
-	"pupil/storage/dataset"
+	"pupil/internal/zoo/stock"
 )
 
 // withKeys returns this tree's programs with the keys of the test stores, and a cache of their own.

@@ -10,16 +10,16 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/coordinator/job"
-	"pupil/coordinator/local"
-	"pupil/internal/data/runfile"
+	"pupil/coordinator/run/local"
+	"pupil/internal/job"
+	"pupil/internal/job/runfile"
+	"pupil/internal/job/setup"
 	"pupil/internal/ops/phases"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testmodel"
 	"pupil/internal/tools/testonnx"
 	"pupil/storage/mem"
-	"pupil/worker/setup"
 	"pupil/worker/student"
 )
 

@@ -13,9 +13,9 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/data/images"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
-	"pupil/worker/student/images"
 )
 
 // served starts worker serve and returns its URL. stop ends it as Ctrl-C does, and wants it to end well.

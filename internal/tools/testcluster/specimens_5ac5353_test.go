@@ -12,15 +12,15 @@ import (
 	"testing"
 
 	"pupil/coordinator/api"
-	"pupil/coordinator/local"
-	"pupil/coordinator/newjob"
-	"pupil/coordinator/wire"
+	"pupil/coordinator/plan"
+	"pupil/coordinator/run/local"
+	"pupil/internal/data/dataset"
+	"pupil/internal/job/wire"
 	"pupil/internal/ops/freeport"
 	"pupil/internal/ops/invitation"
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
-	"pupil/storage/dataset"
 )
 
 // The folder "more" of 5ac5353 was written in writtenIn, which some of its files name. Its runs have kernels of the class avx2.
@@ -71,7 +71,7 @@ func TestSpecimensOfTrain(t *testing.T) {
 	}
 	var s struct {
 		local.Summary
-		Init newjob.Result
+		Init plan.Result
 	}
 	testfile.JSON(t, in(t, b, folder, "coordinator", "update", "trained", "more", "updated", "--set", "steps=3", "--json"), &s)
 	if !slices.Equal(s.Init.Classes, []string{"cross", "disc", "square", "ring"}) || s.Init.Update.New != 16 || s.Comparison == nil {

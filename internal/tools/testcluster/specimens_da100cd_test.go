@@ -10,9 +10,9 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/coordinator/job"
-	"pupil/coordinator/local"
-	"pupil/coordinator/newjob"
+	"pupil/coordinator/plan"
+	"pupil/coordinator/run/local"
+	"pupil/internal/job"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testlimit"
@@ -29,7 +29,7 @@ func TestSpecimensOfCascade(t *testing.T) {
 	for _, unsure := range []string{"unsure", "arranged"} {
 		var s struct {
 			local.Summary
-			Init newjob.Result
+			Init plan.Result
 		}
 		testfile.JSON(t, in(t, b, more, "coordinator", "update", "cascade", unsure, "from-"+unsure, "--set", "steps=3", "--json"), &s)
 		if s.Choice.Chosen != job.BestCascade || s.Init.OldTeacherShare == nil || s.Init.Update.New == 0 || s.Init.Look.Cached < s.Init.Update.New {

@@ -14,14 +14,14 @@ import (
 	"syscall"
 	"testing"
 
-	"pupil/coordinator/wire"
+	"pupil/internal/job/wire"
+	"pupil/internal/net/nn"
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/teststore"
 	"pupil/storage"
 	"pupil/storage/safetensors"
-	"pupil/worker/nn"
 	"pupil/worker/student"
 )
 

@@ -17,9 +17,9 @@ import (
 
 	"pupil/internal/data/annotation"
 	"pupil/internal/data/target"
-	"pupil/internal/models/stock"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
+	"pupil/internal/zoo/stock"
 )
 
 // played is what the browser's user has done to annotate a folder.

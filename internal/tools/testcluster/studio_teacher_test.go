@@ -10,9 +10,9 @@ import (
 	"slices"
 	"testing"
 
-	"pupil/internal/models/stock"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
+	"pupil/internal/zoo/stock"
 )
 
 // TestStudioWithTeacher plays a user who has only unlabelled images, with the real DINOv2 and SigLIP. They are some of the example's clothes, or with

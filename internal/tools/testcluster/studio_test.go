@@ -14,10 +14,10 @@ import (
 	"testing"
 
 	"pupil/internal/base/system"
+	"pupil/internal/data/dataset"
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
-	"pupil/storage/dataset"
 )
 
 // TestStudio goes from a folder of images to an exported student on the page of coordinator studio, without a teacher. The page is closed during the

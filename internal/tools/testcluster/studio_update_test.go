@@ -9,10 +9,10 @@ import (
 	"slices"
 	"testing"
 
+	"pupil/internal/data/dataset"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testmodel"
 	"pupil/internal/tools/testscene"
-	"pupil/storage/dataset"
 )
 
 // TestStudioSecondDay labels a test set and trains. The studio is then restarted under the open tab, and gets a new class and an update. The browser

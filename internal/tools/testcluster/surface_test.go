@@ -12,8 +12,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"pupil/coordinator/job"
-	"pupil/internal/metrics"
+	"pupil/internal/job"
+	"pupil/internal/ops/metrics"
 	"pupil/internal/tools/lint"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"

@@ -16,7 +16,7 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/coordinator/local"
+	"pupil/coordinator/run/local"
 	"pupil/internal/base/random"
 	"pupil/internal/task"
 	"pupil/internal/task/scene"

@@ -23,7 +23,7 @@ import (
 	"time"
 
 	"pupil/internal/base/system"
-	"pupil/internal/featurecache"
+	"pupil/internal/learn/featurecache"
 	"pupil/internal/tools/testlimit"
 )
 

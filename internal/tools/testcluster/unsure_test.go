@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"pupil/coordinator/job"
 	"pupil/coordinator/studio"
+	"pupil/internal/job"
 	"pupil/internal/net/blockwise"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
@@ -107,7 +107,7 @@ func TestUpdateFromUnsureImages(t *testing.T) {
 // TestUpdateFromUnsureImagesWithoutLabels: the unlabelled images that have set the old threshold set the new one.
 func TestUpdateFromUnsureImagesWithoutLabels(t *testing.T) {
 	t.Parallel()
-	reader := testmodel.Reader(t, "siglip", filepath.Join(testcluster.Root(), "internal/models/tokenizer/testdata/siglip"))
+	reader := testmodel.Reader(t, "siglip", filepath.Join(testcluster.Root(), "internal/zoo/tokenizer/testdata/siglip"))
 	for name, flags := range map[string]string{
 		"few labels": "few/train run --unlabelled many" + hasty(fashionTeacher()),
 		"names":      "many run --classes shoe,shirt" + hasty(reader),

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/coordinator/local"
-	"pupil/coordinator/newjob"
+	"pupil/coordinator/plan"
+	"pupil/coordinator/run/local"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
 )
@@ -24,7 +24,7 @@ type updater struct {
 
 type updated struct {
 	local.Summary
-	Init newjob.Result
+	Init plan.Result
 }
 
 func (u updater) path(name string) string { return filepath.Join(u.folder, name) }

@@ -10,9 +10,9 @@ import (
 	"pupil/internal/net/anchor"
 	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
+	"pupil/internal/net/nn"
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testfile"
-	"pupil/worker/nn"
 )
 
 // Network returns a student for the classes leaf and lesion, whose images have a shorter side of 64 pixels. One for boxes finds some in any image.

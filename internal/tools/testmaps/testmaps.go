@@ -14,13 +14,13 @@ import (
 	"pupil/internal/data/target"
 	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
+	"pupil/internal/net/nn"
 	"pupil/internal/task"
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testonnx"
-	"pupil/storage/weights"
-	"pupil/worker/model"
-	"pupil/worker/nn"
+	"pupil/internal/zoo/trained"
+	"pupil/internal/zoo/weights"
 )
 
 // The shape of the image, which is also the students' usual one.
@@ -74,7 +74,7 @@ func YOLOX(t testing.TB) Student {
 	student, file := Student{Folder: t.TempDir()}, filepath.Join(t.TempDir(), "yolox.onnx")
 	student.draw(t)
 	testfile.Write(t, file, testonnx.YOLOX(Height, Width, len(Classes)))
-	m, err := model.Open(t.Context(), file, weights.Options{})
+	m, err := trained.Open(t.Context(), file, weights.Options{})
 	must(t, err)
 	n, err := m.Network.At(Height, Width)
 	must(t, err)

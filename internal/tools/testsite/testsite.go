@@ -4,11 +4,11 @@ package testsite
 import (
 	"testing"
 
+	"pupil/internal/data/images"
 	"pupil/internal/kernel/vector"
 	"pupil/internal/learn/drift"
 	"pupil/storage/safetensors"
 	"pupil/worker/student"
-	"pupil/worker/student/images"
 )
 
 // Settle makes the images of a folder or an archive the home of the model in a folder.

@@ -7,7 +7,7 @@ import (
 	"pupil/internal/base/random"
 	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
-	"pupil/worker/nn"
+	"pupil/internal/net/nn"
 )
 
 const (

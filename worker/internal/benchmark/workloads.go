@@ -8,8 +8,8 @@ import (
 	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
 	"pupil/internal/net/infer"
+	"pupil/internal/net/nn"
 	"pupil/loss"
-	"pupil/worker/nn"
 	"pupil/worker/optim"
 )
 

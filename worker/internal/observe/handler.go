@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"pupil/coordinator/wire"
+	"pupil/internal/job/wire"
 )
 
 // Logger returns a logger that writes to the one given to Start, and from the level info up also to the current run's log.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"pupil/coordinator/wire"
+	"pupil/internal/job/wire"
 	"pupil/storage"
 )
 

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"pupil/coordinator/job"
+	"pupil/internal/job"
 	"pupil/storage"
 	"pupil/storage/location"
 )

@@ -11,8 +11,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"pupil/coordinator/job"
-	"pupil/coordinator/wire"
+	"pupil/internal/job"
+	"pupil/internal/job/wire"
 	"pupil/storage"
 	"pupil/storage/mem"
 )

@@ -5,10 +5,10 @@ import (
 	"errors"
 	"time"
 
-	"pupil/coordinator/wire"
 	"pupil/internal/base/sleep"
+	"pupil/internal/data/dataset"
+	"pupil/internal/job/wire"
 	"pupil/storage"
-	"pupil/storage/dataset"
 	"pupil/storage/location"
 )
 

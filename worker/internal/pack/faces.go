@@ -5,8 +5,8 @@ import (
 	"slices"
 	"sync"
 
+	"pupil/internal/data/dataset"
 	"pupil/internal/learn/facecrop"
-	"pupil/storage/dataset"
 )
 
 // cutFaces is dataset.Packing.Cut for a job with pack.faces.

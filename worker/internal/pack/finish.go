@@ -6,10 +6,10 @@ import (
 	"errors"
 	"slices"
 
-	"pupil/coordinator/job"
-	"pupil/coordinator/wire"
+	"pupil/internal/data/dataset"
+	"pupil/internal/job"
+	"pupil/internal/job/wire"
 	"pupil/storage"
-	"pupil/storage/dataset"
 )
 
 // Finish writes the manifests once all shards are packed, and leaves a report in the run, and a sample if a job is yet to be planned.

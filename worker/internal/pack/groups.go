@@ -5,12 +5,12 @@ import (
 	"errors"
 	"slices"
 
-	"pupil/coordinator/job"
 	"pupil/internal/base/plural"
 	"pupil/internal/base/subset"
+	"pupil/internal/data/dataset"
 	"pupil/internal/data/partition"
 	"pupil/internal/data/source"
-	"pupil/storage/dataset"
+	"pupil/internal/job"
 )
 
 // findGroups gives the images their groups.

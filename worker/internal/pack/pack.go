@@ -9,17 +9,17 @@ import (
 	"math"
 	"strings"
 
-	"pupil/coordinator/job"
-	"pupil/coordinator/wire"
+	"pupil/internal/data/dataset"
 	"pupil/internal/data/imagefile"
 	"pupil/internal/data/labelfile"
 	"pupil/internal/data/partition"
 	"pupil/internal/data/source"
 	"pupil/internal/data/target"
+	"pupil/internal/job"
+	"pupil/internal/job/wire"
 	"pupil/internal/learn/facecrop"
 	"pupil/internal/task/tasks"
 	"pupil/storage"
-	"pupil/storage/dataset"
 	"pupil/storage/location"
 )
 

@@ -6,12 +6,12 @@ import (
 	"slices"
 	"strings"
 
-	"pupil/coordinator/wire"
 	"pupil/internal/base/subset"
+	"pupil/internal/data/dataset"
 	"pupil/internal/data/target"
+	"pupil/internal/job/wire"
 	"pupil/internal/task"
 	"pupil/storage"
-	"pupil/storage/dataset"
 )
 
 // reduceToSample counts all images, and keeps those that a plan reads: a sample to train on, and the held-out images if the job names their checksum.

@@ -1,0 +1,170 @@
+package check
+
+import (
+	"context"
+	"fmt"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"pupil/augment"
+	"pupil/internal/data/dataset"
+	"pupil/internal/data/imagefile"
+	"pupil/internal/data/source"
+	"pupil/internal/learn/review"
+)
+
+// Side is the shorter side to which large images are reduced. Init packs them so, and the feature cache then serves both commands.
+const Side = imagefile.Side
+
+// Collection is the images of several sources that can be decoded. The zero value has none.
+type Collection struct {
+	Classes  []string
+	Images   []dataset.Image
+	Pictures []review.Picture
+
+	targeting
+	spill      *review.Spill
+	paths      []string
+	unreadable []Finding
+	omitted    int // by Only
+	side       int // the median shorter side, in the last source that is not for measuring
+	shapes     imagefile.Shapes
+}
+
+// IsUnlabelled says whether a folder among the classes holds images without one.
+func IsUnlabelled(class string) bool { return source.IsUnlabelled(class) }
+
+// Add surveys a source and adds its images. Their paths begin with folder, and test says that they are set aside for measuring. Classes are matched
+// by their names. Progress may be nil.
+func (c *Collection) Add(ctx context.Context, s *dataset.Source, folder string, test bool, progress func(done, total int)) (*dataset.Survey, error) {
+	const many = 20000
+	if len(s.Images) > many && c.spill == nil {
+		c.spill = review.NewSpill()
+	}
+	images, faults := make([]review.Picture, len(s.Images)), make([]error, len(s.Images))
+	survey, err := s.SurveyPixels(ctx, progress, review.MeasuredSide, func(i int, grey *augment.Image, taken time.Time, err error) {
+		images[i].Taken, faults[i] = taken, err
+		if err == nil {
+			images[i].Pixels = review.Summarise(grey)
+			c.spill.Take(images[i].Pixels)
+		}
+	})
+	if err != nil {
+		return nil, err
+	}
+	below := func(origin string) string {
+		if rest, ok := strings.CutPrefix(filepath.ToSlash(origin), strings.TrimSuffix(filepath.ToSlash(s.Place), "/")+"/"); ok || s.Place == "." {
+			return path.Join(folder, rest)
+		}
+		return origin
+	}
+	refuse := func(origin, reason string) {
+		c.unreadable = append(c.unreadable, Finding{Kind: review.Quality, Files: []string{below(origin)}, Score: 1, Reason: "cannot be read: " + reason})
+	}
+	for _, r := range s.Refused {
+		refuse(r.Origin, r.Reason)
+	}
+	if !test {
+		c.side = survey.Side
+	}
+	n := len(s.Images)
+	c.Images, c.Pictures, c.paths = slices.Grow(c.Images, n), slices.Grow(c.Pictures, n), slices.Grow(c.paths, n)
+	c.adopt(s)
+	labels := c.match(s.Classes)
+	for i, m := range s.Images {
+		if faults[i] != nil {
+			refuse(m.Origin, faults[i].Error())
+			continue
+		}
+		p := images[i]
+		c.shapes.Add(p.Pixels.Aspect())
+		p.Name, p.Label, p.Target, p.Group, p.Test, p.Sum = m.Name, labels[m.Label+1], m.Target, m.Group, test, survey.Sum(i)
+		c.Images, c.Pictures, c.paths = append(c.Images, m), append(c.Pictures, p), append(c.paths, below(m.Origin))
+	}
+	return survey, nil
+}
+
+func (c *Collection) read(ctx context.Context, image int) ([]byte, error) {
+	data, err := c.Images[image].Read(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", c.Images[image].Origin, err)
+	}
+	return data, nil
+}
+
+// Long says whether many images are far from square.
+func (c *Collection) Long() bool { return c.shapes.Long() }
+
+// Strips counts the images of which a centred square shows half or less.
+func (c *Collection) Strips() int { return c.shapes.Strips() }
+
+// match returns the collection's labels by a source's label + 1, and adds the classes that are new.
+func (c *Collection) match(classes []string) []int {
+	known, labels := map[string]int{}, []int{-1}
+	for label, class := range c.Classes {
+		known[class] = label
+	}
+	for _, class := range classes {
+		label, ok := known[class]
+		if IsUnlabelled(class) {
+			label = -1
+		} else if !ok {
+			label, c.Classes = len(c.Classes), append(c.Classes, class)
+		}
+		labels = append(labels, label)
+	}
+	return labels
+}
+
+// Only returns the part of the collection that has features, and these as a matrix. They are given by the images' sums.
+func (c *Collection) Only(features map[string][]float32) (part *Collection, matrix []float32) {
+	part, matrix, _ = c.With(func(take func(string, []float32) error) error {
+		for sum, row := range features {
+			_ = take(sum, row) // which does not fail
+		}
+		return nil
+	})
+	return part, matrix
+}
+
+// With is Only for features that are streamed, so that the matrix is their only copy in memory. It reads them twice.
+func (c *Collection) With(features func(take func(sum string, row []float32) error) error) (part *Collection, matrix []float32, err error) {
+	rows, width := map[string][]int{}, 0 // of the matrix, by sum
+	err = features(func(sum string, row []float32) error {
+		rows[sum], width = nil, len(row)
+		return nil
+	})
+	if err != nil {
+		return nil, nil, err
+	}
+	var kept []int
+	for i, p := range c.Pictures {
+		if others, ok := rows[p.Sum]; ok {
+			rows[p.Sum], kept = append(others, len(kept)), append(kept, i)
+		}
+	}
+	part = &Collection{Classes: c.Classes, Images: pick(c.Images, kept), Pictures: pick(c.Pictures, kept), paths: pick(c.paths, kept)}
+	part.targeting, part.spill, part.unreadable, part.omitted = c.targeting, c.spill, slices.Clone(c.unreadable), len(c.Pictures)-len(kept)
+	matrix = slices.Grow(matrix, len(kept)*width)[:len(kept)*width]
+	return part, matrix, features(func(sum string, row []float32) error {
+		for _, at := range rows[sum] {
+			copy(matrix[at*width:], row)
+		}
+		return nil
+	})
+}
+
+// pick returns the values at some ascending indices, without a copy if that is all of them.
+func pick[T any](values []T, indices []int) []T {
+	if len(indices) == len(values) {
+		return slices.Clip(values)
+	}
+	picked := make([]T, len(indices))
+	for i, index := range indices {
+		picked[i] = values[index]
+	}
+	return picked
+}

@@ -1,0 +1,285 @@
+package images
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"pupil/augment/filetype"
+	"pupil/internal/data/dataset"
+	"pupil/internal/data/glob"
+	"pupil/internal/data/partition"
+	"pupil/internal/data/source"
+	"pupil/internal/data/target"
+	"pupil/storage/location"
+)
+
+// Options are those of OpenLabelled.
+type Options struct {
+	dataset.SourceOptions
+	GuessNames bool              // the names of files may be their classes, even if Labels does not say so
+	Say        func(line string) // gets what was understood
+	Test       bool              // of several splits, take the one to measure with
+	Known      []string          // a model's classes, whose spelling replaces that of the labels
+	Groups     *string           // the rule of dataset.Parts.UseGroups; nil: they are detected in silence, for the margin of a score
+}
+
+// OpenLabelled is Open with the classes that dataset.OpenParts finds in folders and archives. Unless the options ask for all images, only one
+// of several splits is taken. The set must be closed.
+func OpenLabelled(ctx context.Context, args []string, stdin io.Reader, o Options) (_ *Set, err error) {
+	o.Shown, o.Scored = true, true
+	r := reader{Options: o, stdin: stdin, alone: len(args) == 1}
+	s, err := openEach(args, func(arg string) (part, error) {
+		p, err := r.open(ctx, arg)
+		return r.forTask(p), err
+	})
+	if err != nil {
+		return nil, errors.Join(err, r.opened.Close())
+	}
+	if o.Labels != "" && r.opened == nil {
+		o.Say("note: --labels is ignored: it applies to folders and archives, but not to single files or packed datasets")
+	}
+	s.opened, s.Task = r.opened, cmp.Or(o.Task, s.Task)
+	return s, nil
+}
+
+// Close removes what was unpacked to read the images.
+func (s *Set) Close() error { return s.opened.Close() }
+
+// reader opens the arguments of OpenLabelled.
+type reader struct {
+	Options
+	stdin  io.Reader
+	alone  bool // there is one argument
+	opened dataset.Parts
+}
+
+func (r *reader) open(ctx context.Context, arg string) (part, error) {
+	if !hasLayout(ctx, arg) {
+		return open(ctx, arg, r.stdin)
+	}
+	parts, err := dataset.OpenParts(ctx, arg, r.SourceOptions)
+	if err != nil {
+		return r.withoutLayout(ctx, arg, errors.Unwrap(err))
+	}
+	r.opened = append(r.opened, parts...)
+	if r.Labels == "" && !r.GuessNames && strings.HasPrefix(parts[0].Layout, source.LayoutNames) {
+		return open(ctx, arg, r.stdin)
+	}
+	for _, s := range parts {
+		partition.Respell(s, r.Known)
+	}
+	lines := parts.Describe()
+	targeted := slices.ContainsFunc(parts[0].Images, func(m dataset.Image) bool { return m.Target != "" })
+	if len(parts[0].Classes) == 0 && !targeted && (r.All || !r.alone) {
+		lines = lines[1+len(parts):] // the notes
+	}
+	for _, line := range lines {
+		r.Say(line)
+	}
+	if r.Groups != nil {
+		if err := parts.UseGroups(ctx, *r.Groups, r.SourceOptions, r.Say); err != nil {
+			return part{}, err
+		}
+	} else if len(parts[0].Classes) > 0 || targeted {
+		parts.DetectGroups(ctx, r.SourceOptions, func(string) {})
+	}
+	return sourcePart(arg, r.choose(parts), r.Say)
+}
+
+// choose picks train, or for a test the last split that has labels.
+func (r *reader) choose(parts dataset.Parts) *dataset.Source {
+	chosen := parts[0]
+	for _, s := range parts[1:] {
+		if r.Test && (len(s.Classes) > 0 || chosen == parts[0]) {
+			chosen = s
+		}
+	}
+	if chosen != parts[0] {
+		r.Say("note: evaluating only on " + chosen.Split)
+	} else if len(parts) > 1 {
+		r.Say("note: using only train, so that the other splits remain for evaluation")
+	}
+	return chosen
+}
+
+// withoutLayout handles an argument whose layout was refused. Commands that learn nothing from the labels still get its images.
+func (r *reader) withoutLayout(ctx context.Context, arg string, refusal error) (part, error) {
+	if errors.Is(refusal, source.ErrEmpty) || errors.Is(refusal, source.ErrOneFile) {
+		return open(ctx, arg, r.stdin) // for its ErrNone, or as one image
+	}
+	if r.Loose && r.Labels == "" && filetype.Ending(below(arg)) != ".parquet" {
+		if p, err := open(ctx, arg, r.stdin); err == nil {
+			instead := "without labels"
+			if len(p.classes) > 0 && target.KindOf(r.Task).ByClass {
+				instead = "with its top folders as classes"
+			}
+			r.Say(fmt.Sprintf("note: %s is read %s: %v", location.Redact(arg), instead, refusal))
+			return p, nil
+		}
+	}
+	return part{}, fmt.Errorf("images of %s: %w", location.Redact(arg), refusal)
+}
+
+// hasLayout reports whether an argument may be a folder or a file of many images. A packed dataset is read directly, without listing its images.
+func hasLayout(ctx context.Context, arg string) bool {
+	if base := path.Base(below(arg)); arg == "-" || isURL(arg) && (IsImage(base) || glob.Is(base)) {
+		return false
+	}
+	if !isURL(arg) {
+		info, err := os.Stat(arg)
+		if err != nil {
+			return source.InArchive(arg) && !glob.Is(arg)
+		}
+		if !info.IsDir() {
+			return info.Mode().IsRegular() && !IsImage(arg)
+		}
+	}
+	url, err := location.FromPath(arg)
+	if err != nil {
+		return false
+	}
+	b, err := location.Open(ctx, url)
+	if err == nil {
+		_, err = dataset.Open(ctx, b)
+	}
+	return err != nil
+}
+
+// sourcePart names the images of a source as Open would: by the argument, and their path below it.
+func sourcePart(arg string, s *dataset.Source, say func(string)) (part, error) {
+	const most = 10 // images that are named as left out
+	for _, r := range s.Refused[:min(most, len(s.Refused))] {
+		say(fmt.Sprintf("left out: %s: %s", r.Origin, r.Reason))
+	}
+	if len(s.Refused) > most {
+		say(fmt.Sprintf("left out: %d more", len(s.Refused)-most))
+	}
+	if len(s.Images) == 0 {
+		return part{}, fmt.Errorf("%w below %s", ErrNone, location.Redact(arg))
+	}
+	p := part{name: arg, classes: s.Classes, task: s.Task, count: len(s.Images), others: s.Others}
+	paths := pathsBelow(arg, s)
+	items := make([]Item, len(s.Images))
+	for i, m := range s.Images {
+		items[i] = Item{Name: m.Origin, Label: m.Label, Target: m.Target, Group: m.Group, Predicted: m.Predicted, read: func(ctx context.Context) ([]byte, error) {
+			data, err := m.Read(ctx)
+			return data, source.Reason(err)
+		}}
+		switch {
+		case paths[i] == "":
+		case isTar(below(arg)):
+			items[i].Name = paths[i]
+		case isURL(arg):
+			items[i].Name = below(arg) + "/" + paths[i]
+		default:
+			items[i].Name = filepath.Join(arg, filepath.FromSlash(paths[i]))
+		}
+	}
+	flat := !slices.ContainsFunc(paths, func(p string) bool { return p == "" || strings.Contains(p, "/") })
+	if info, err := os.Stat(arg); flat && (err != nil || info.IsDir()) {
+		p.folder = path.Base(filepath.ToSlash(s.Place))
+	}
+	p.all = list(items)
+	return p, nil
+}
+
+// pathsBelow are the paths of a source's images in the folder or archive that an argument names; "" for an image that has none.
+func pathsBelow(arg string, s *dataset.Source) []string {
+	base, root := path.Base(filepath.ToSlash(below(arg))), strings.TrimSuffix(filepath.ToSlash(s.Place), "/")+"/"
+	if s.Split != "" && path.Base(root) != base && source.SplitOf(path.Base(root)) == s.Split { // it has a place of its own
+		root, _ = path.Split(strings.TrimSuffix(root, "/"))
+	}
+	if filetype.Ending(base) == ".parquet" && path.Base(root) != base { // the place is the file's folder
+		root += base + "/"
+	}
+	paths, tar := make([]string, len(s.Images)), isTar(base)
+	for i, m := range s.Images {
+		origin := filepath.ToSlash(m.Origin)
+		if _, entry, ok := strings.Cut(origin, "/"+base); ok && tar {
+			paths[i] = strings.TrimPrefix(strings.TrimPrefix(entry, ": "), "/")
+		} else if rest, ok := strings.CutPrefix(origin, root); ok && !strings.HasPrefix(rest, base+":") {
+			paths[i] = rest
+		}
+	}
+	return paths
+}
+
+// Census says how many images each class has. It reads no image, but it goes through the set, which must know its Count.
+func (s *Set) Census(ctx context.Context) (string, error) {
+	counts := make([]int, len(s.Classes)+1)
+	for _, p := range s.parts {
+		if err := s.tally(ctx, p, counts); err != nil {
+			return "", err
+		}
+	}
+	return source.Census(s.Classes, counts[1:], counts[0]), nil
+}
+
+// tally adds the images of a part to counts, which are by label + 1.
+func (s *Set) tally(ctx context.Context, p part, counts []int) error {
+	if p.labels == nil {
+		for item, err := range p.all(ctx) {
+			if err != nil {
+				return err
+			}
+			counts[item.Label+1]++
+		}
+		return nil
+	}
+	labels, err := p.labels(ctx)
+	known := Match(p.classes, s.Classes)
+	for _, label := range labels {
+		if label >= 0 {
+			label = known[label]
+		}
+		counts[label+1]++
+	}
+	return err
+}
+
+// WithoutUnlabelled is the set without the images that are meant to have no label, and their number. Arguments that merely lack classes stay.
+func (s *Set) WithoutUnlabelled(ctx context.Context) (other *Set, dropped int, err error) {
+	other = s.Labelled()
+	counts := make([]int, len(s.Classes)+1)
+	for i, p := range s.parts {
+		if !s.decided(p) {
+			other.parts[i] = p
+		} else if err := s.tally(ctx, p, counts); err != nil {
+			return nil, 0, err
+		}
+	}
+	other.Count = max(-1, s.Count-counts[0])
+	return other, counts[0], nil
+}
+
+// Portraits returns the different names of the files where a set is one folder without classes, and these look like the names of several
+// identities, of which the folder's is none: anna.jpg and bert_1.jpg in people/.
+func (s *Set) Portraits(ctx context.Context) (names []string) {
+	if len(s.parts) != 1 || len(s.Classes) > 0 || s.parts[0].folder == "" {
+		return nil
+	}
+	folder, unnamed := strings.ToLower(source.ClassName(s.parts[0].folder)), 0
+	for item := range s.All(ctx) {
+		name := source.NamedClass(filepath.ToSlash(item.Name))
+		if name == "" || strings.Contains(strings.ToLower(name), folder) {
+			unnamed++
+		} else {
+			names = append(names, name)
+		}
+	}
+	if len(names) < 4*unnamed {
+		return nil
+	}
+	if names = slices.Compact(slices.Sorted(slices.Values(names))); len(names) < 2 {
+		return nil
+	}
+	return names
+}

@@ -1,0 +1,319 @@
+package images
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+
+	"pupil/augment/filetype"
+	"pupil/internal/base/filekind"
+	"pupil/internal/data/dataset"
+	"pupil/internal/data/glob"
+	"pupil/internal/data/heif"
+	"pupil/internal/data/imagefile"
+	"pupil/internal/data/source"
+	"pupil/storage"
+	"pupil/storage/archive"
+	"pupil/storage/location"
+)
+
+// open finds the images of one argument.
+func open(ctx context.Context, arg string, stdin io.Reader) (part, error) {
+	switch {
+	case arg == "-":
+		return openStdin(stdin)
+	case isURL(arg):
+		return openURL(ctx, arg)
+	case isPattern(arg):
+		return openGlob(arg)
+	}
+	info, err := os.Stat(arg)
+	switch {
+	case err != nil:
+		return part{}, fmt.Errorf("images: %w", err)
+	case info.IsDir():
+		return openFolder(ctx, arg)
+	case isTar(arg):
+		return tarPart(arg, func(context.Context) (io.ReadCloser, error) { return os.Open(arg) }), nil
+	case !info.Mode().IsRegular():
+		return part{}, fmt.Errorf("%s is neither a file nor a folder; pipe it to standard input and pass - instead", arg)
+	case isZip(arg):
+		p, err := openZip(ctx, arg)
+		return p, filekind.ExplainFile(err, arg, filekind.AsImage)
+	}
+	return part{name: arg, folder: folderOf(arg), count: 1, all: list([]Item{file(arg, arg, -1)})}, nil
+}
+
+func isURL(arg string) bool {
+	scheme, _, ok := strings.Cut(arg, "://")
+	return ok && !strings.ContainsAny(scheme, "/.")
+}
+
+// isPattern reports whether an argument is a pattern for this machine's files, and not the name of one.
+func isPattern(arg string) bool {
+	if isURL(arg) || !glob.Is(arg) {
+		return false
+	}
+	_, err := os.Stat(arg)
+	return errors.Is(err, fs.ErrNotExist) || err != nil && runtime.GOOS == "windows" // no name there has an asterisk
+}
+
+// expandContainers replaces each pattern that matches a folder or an archive by its matches, as a shell would.
+func expandContainers(args []string) (expanded []string) {
+	isContainer := func(name string) bool {
+		info, err := os.Stat(name)
+		return isTar(name) || filetype.Ending(name) == ".zip" || err == nil && info.IsDir()
+	}
+	for _, arg := range args {
+		var names []string
+		if isPattern(arg) {
+			names, _ = glob.Expand(arg) // openGlob reports the error
+		}
+		if !slices.ContainsFunc(names, isContainer) {
+			names = []string{arg}
+		}
+		expanded = append(expanded, slices.DeleteFunc(names, func(name string) bool { return name != arg && !isContainer(name) && !mayBeImage(name) })...)
+	}
+	return expanded
+}
+
+func mayBeImage(name string) bool { return IsImage(name) || filetype.Opaque(name) }
+
+// file is an image of the file system.
+func file(name, path string, label int) Item {
+	return Item{Name: name, Label: label, read: func(context.Context) ([]byte, error) { return imagefile.ReadFile(path, imagefile.Shown) }}
+}
+
+// openGlob takes the files that match. As in a folder, it only counts those whose names show that they are no images.
+func openGlob(pattern string) (part, error) {
+	names, err := glob.Expand(pattern)
+	if err != nil {
+		return part{}, fmt.Errorf("%s: %w", pattern, err)
+	}
+	var items []Item
+	others := map[string]int{}
+	for _, name := range names {
+		if !mayBeImage(name) {
+			others[filetype.Ending(name)]++
+		} else if info, err := os.Stat(name); err == nil && info.Mode().IsRegular() {
+			items = append(items, file(name, name, -1))
+		}
+	}
+	if len(items) == 0 {
+		return part{}, fmt.Errorf("%w: %s", ErrNone, strings.Join(append([]string{"no file matches " + pattern}, source.Unread(others)...), "; "))
+	}
+	return part{name: pattern, folder: folderOf(pattern), count: len(items), others: others, all: list(items)}, nil
+}
+
+// openFolder takes a packed dataset, or the images below a folder.
+func openFolder(ctx context.Context, folder string) (part, error) {
+	if _, err := os.Stat(filepath.Join(folder, dataset.ManifestKey)); err == nil {
+		url, err := location.FromPath(folder)
+		if err != nil {
+			return part{}, err
+		}
+		b, err := location.Open(ctx, url)
+		if err != nil {
+			return part{}, err
+		}
+		return openDataset(ctx, folder, b)
+	}
+	found, err := source.List(ctx, folder)
+	if err != nil {
+		return part{}, fmt.Errorf("images of %s: %w", folder, err)
+	}
+	if len(found.Refused) > 0 {
+		return part{}, fmt.Errorf("images of %s: %s: %s", folder, found.Refused[0].Origin, found.Refused[0].Reason)
+	}
+	return sorted(folder, filepath.Base(absolute(folder)), found, func(f source.File, label int) Item {
+		full := filepath.Join(folder, filepath.FromSlash(f.Path))
+		return file(full, full, label)
+	})
+}
+
+// openURL takes an object, those that match a pattern, a packed dataset, or the images below a prefix.
+func openURL(ctx context.Context, address string) (part, error) {
+	parent, base, err := location.Split(address)
+	if err != nil {
+		return part{}, err
+	}
+	if strings.EqualFold(path.Ext(base), ".zip") {
+		return openZip(ctx, address)
+	}
+	pattern := ""
+	for at, rest := parent, base; !strings.HasPrefix(address, "file:"); { // the bucket is the folder before the first wildcard
+		if first, _, inFolder := strings.Cut(rest, "/"); strings.Contains(first, "*") || !inFolder && glob.Is(first) { // a folder's name may have brackets
+			parent, pattern = at, rest
+		}
+		above, name, err := location.Split(at)
+		if err != nil || name == "" {
+			break
+		}
+		at, rest = above, name+"/"+rest
+	}
+	if !IsImage(base) && !isTar(base) && pattern == "" {
+		b, err := location.Open(ctx, address)
+		if err != nil {
+			return part{}, err
+		}
+		return openBucket(ctx, address, b)
+	}
+	b, err := location.Open(ctx, parent)
+	if err != nil {
+		return part{}, err
+	}
+	name := below(address)
+	switch {
+	case pattern != "":
+		return openMatches(ctx, name, b, pattern)
+	case isTar(base):
+		return tarPart(name, func(ctx context.Context) (io.ReadCloser, error) { return b.Get(ctx, base, 0, -1) }), nil
+	}
+	return part{name: name, folder: path.Base(below(parent)), count: 1, all: list([]Item{object(b, name, base, -1)})}, nil
+}
+
+// below is a URL without what follows its path, for the names of what is there.
+func below(address string) string {
+	name, _, _ := strings.Cut(address, "?")
+	return strings.TrimSuffix(name, "/")
+}
+
+func openBucket(ctx context.Context, address string, b storage.Bucket) (part, error) {
+	switch r, err := b.Get(ctx, dataset.ManifestKey, 0, 0); {
+	case err == nil:
+		if err := r.Close(); err != nil {
+			return part{}, fmt.Errorf("images: %w", err)
+		}
+		return openDataset(ctx, address, b)
+	case !errors.Is(err, storage.ErrNotFound):
+		return part{}, fmt.Errorf("images: %w", err)
+	}
+	found, err := source.List(ctx, address)
+	if err != nil {
+		return part{}, fmt.Errorf("images: %w", err)
+	}
+	return sorted(address, path.Base(below(address)), found, func(f source.File, label int) Item {
+		return Item{Name: below(address) + "/" + f.Path, Label: label, read: f.Read}
+	})
+}
+
+// openZip takes the images of a zip archive.
+func openZip(ctx context.Context, place string) (part, error) {
+	found, err := source.List(ctx, place)
+	if err != nil {
+		return part{}, fmt.Errorf("images of %s: %w", place, err)
+	}
+	return sorted(place, "", found, func(f source.File, label int) Item {
+		return Item{Name: below(place) + "/" + f.Path, Label: label, read: f.Read}
+	})
+}
+
+// isZip says whether a file of this machine is a zip archive, by its first bytes.
+func isZip(name string) bool {
+	f, err := os.Open(name)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	head := make([]byte, 4)
+	_, err = io.ReadFull(f, head)
+	return err == nil && archive.IsZip(head)
+}
+
+func openMatches(ctx context.Context, address string, b storage.Bucket, pattern string) (part, error) {
+	if err := glob.Check(pattern); err != nil {
+		return part{}, fmt.Errorf("%s: %w", address, err)
+	}
+	objects, err := b.List(ctx, pattern[:strings.IndexAny(pattern, "*?[")])
+	if err != nil {
+		return part{}, fmt.Errorf("images: %w", err)
+	}
+	var items []Item
+	others := map[string]int{}
+	for _, o := range objects {
+		if ok := glob.Match(pattern, o.Key); ok && !mayBeImage(o.Key) {
+			others[filetype.Ending(o.Key)]++
+		} else if ok {
+			items = append(items, object(b, b.URL()+"/"+o.Key, o.Key, o.Size))
+		}
+	}
+	if len(items) == 0 {
+		return part{}, fmt.Errorf("%w: no object matches %s", ErrNone, address)
+	}
+	p := part{name: address, count: len(items), others: others, all: list(items)}
+	if !strings.Contains(pattern, "/") && !strings.Contains(pattern, "**") {
+		p.folder = path.Base(b.URL())
+	}
+	return p, nil
+}
+
+// object is an image of a bucket, without a label. size is -1 where it is not known.
+func object(b storage.Bucket, name, key string, size int64) Item {
+	return Item{Name: name, Label: -1, read: func(ctx context.Context) ([]byte, error) {
+		r, err := b.Get(ctx, key, 0, -1)
+		if err != nil {
+			return nil, err
+		}
+		defer r.Close()
+		return imagefile.Shown.Read(r, size)
+	}}
+}
+
+// folderOf is the name of the folder that files are in; "": a pattern may stand for several.
+func folderOf(files string) string {
+	folder := filepath.Base(filepath.Dir(absolute(files)))
+	if glob.Is(filepath.Dir(files)) || strings.Contains(files, "**") || folder == string(filepath.Separator) {
+		return ""
+	}
+	return folder
+}
+
+// absolute is a path with all its folders' names.
+func absolute(name string) string {
+	if full, err := filepath.Abs(name); err == nil {
+		return full
+	}
+	return name
+}
+
+// sorted makes a part of the images below a folder, which has a name. Folders are classes when every image is in one.
+func sorted(where, folder string, found *source.Listing, item func(f source.File, label int) Item) (part, error) {
+	if len(found.Images) == 0 {
+		return part{}, fmt.Errorf("%w below %s", ErrNone, strings.Join(append([]string{where}, source.Unread(found.Others)...), "; "))
+	}
+	p := part{name: where, count: len(found.Images), others: found.Others}
+	inside := !slices.ContainsFunc(found.Images, func(f source.File) bool { return !strings.Contains(f.Path, "/") })
+	labels := map[string]int{}
+	items := make([]Item, len(found.Images))
+	for i, f := range found.Images {
+		label := -1
+		if inside {
+			folder, _, _ := strings.Cut(f.Path, "/")
+			class := source.ClassName(folder)
+			var known bool
+			if label, known = labels[class]; !known {
+				label = len(p.classes)
+				labels[class], p.classes = label, append(p.classes, class)
+			}
+		}
+		items[i] = item(f, label)
+	}
+	p.all = list(items)
+	if !slices.ContainsFunc(found.Images, func(f source.File) bool { return strings.Contains(f.Path, "/") }) {
+		p.folder = folder
+	}
+	return p, nil
+}
+
+// IsImage says whether a name ends as that of an image, and is not hidden.
+func IsImage(name string) bool { return filetype.Picture(name) || heif.Named(name) }
+
+func isTar(name string) bool { return source.IsTar(name) }

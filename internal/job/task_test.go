@@ -1,0 +1,26 @@
+package job_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"pupil/internal/job"
+)
+
+func TestNamingTheDefaultTaskChangesNothing(t *testing.T) {
+	const file = "../../deploy/examples/fashion.yaml"
+	want, err := job.Load(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, override := range []string{"task=classes", `task=""`} {
+		got, err := job.LoadWith(file, []string{override})
+		if err != nil || got.Digest() != want.Digest() || !slices.Equal(got.UsesAdded(), want.UsesAdded()) {
+			t.Errorf("%s: %+v, %v", override, got, err)
+		}
+	}
+	if _, err := job.LoadWith(file, []string{"task=poems"}); err == nil || !strings.Contains(err.Error(), "classes") {
+		t.Errorf("an unknown task: %v", err)
+	}
+}

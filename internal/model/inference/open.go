@@ -1,0 +1,153 @@
+package inference
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+
+	"pupil/internal/base/usage"
+	"pupil/internal/data/matters"
+	"pupil/internal/job/learned"
+	"pupil/internal/model/gallery"
+	"pupil/internal/zoo/hubref"
+	"pupil/internal/zoo/pretrained"
+	"pupil/internal/zoo/weights"
+	"pupil/storage"
+	"pupil/storage/location"
+	"pupil/worker/student"
+)
+
+// FollowHead prepares images as the head next to the model was fitted to them; see student.Model.FollowHead.
+func (c Console) FollowHead(ctx context.Context, m *student.Model) error {
+	notes := len(m.Notes)
+	err := m.FollowHead(ctx)
+	c.Note(m.Notes[notes:]...)
+	return err
+}
+
+// OpenModel opens a student or a teacher, and reports downloads and what was assumed.
+func (c Console) OpenModel(ctx context.Context, address string) (*student.Model, error) {
+	m, err := student.OpenWith(ctx, address, weights.Options{Progress: pretrained.Lines(c.Say)})
+	if errors.Is(err, student.ErrModel) {
+		return nil, usage.Mark(err)
+	}
+	if err != nil {
+		return nil, err
+	}
+	c.Note(m.Notes...)
+	return m, nil
+}
+
+// Resize gives the model from an address another input size. It warns if the model is a student that has learned things at only one size.
+func (c Console) Resize(ctx context.Context, m *student.Model, address string, size int) error {
+	own := m.Config.Size
+	if m.Config.Decoder > 0 {
+		own = m.Config.Resize
+	}
+	if err := m.Resize(size); err != nil || size == own {
+		return err
+	}
+	history, _ := learned.Open(ctx, address) // a command that needs the history reports a damaged one
+	for _, setting := range history.Settings {
+		var kept matters.Set
+		if list, ok := strings.CutPrefix(setting, "--matters="); ok && kept.Set(list) == nil && kept.Any(matters.Size) {
+			c.Note(fmt.Sprintf("size matters to this student, which has learned at %d pixels; at %d, things look as if they had another size, so its answers "+
+				"may be wrong. Leave out --size, or train it again with --set student.size=%[2]d", own, size))
+		}
+	}
+	return nil
+}
+
+// OpenFolder opens the folder of a run or a model, which may be one of the Hugging Face hub.
+func (c Console) OpenFolder(ctx context.Context, name string) (storage.Bucket, error) {
+	if hubref.Explicit(name) {
+		m, err := weights.Locate(ctx, name, weights.Options{Progress: pretrained.Lines(c.Say)})
+		if err != nil {
+			return nil, usage.Mark(err)
+		}
+		return m.Folder, nil
+	}
+	return OpenBucket(ctx, name)
+}
+
+// OpenBucket opens a folder or a URL.
+func OpenBucket(ctx context.Context, name string) (storage.Bucket, error) {
+	url, err := location.FromPath(name)
+	if err != nil {
+		return nil, usage.Mark(err)
+	}
+	folder, err := location.Open(ctx, url)
+	return folder, usage.Mark(err)
+}
+
+// OpenObject returns the bucket and key of a file or an object's URL.
+func OpenObject(ctx context.Context, name string) (storage.Bucket, string, error) {
+	url, err := location.FromPath(name)
+	if err != nil {
+		return nil, "", usage.Mark(err)
+	}
+	if info, err := os.Stat(name); url != name && err == nil && info.IsDir() {
+		return nil, "", usage.Errorf("%s is a folder; give a file", name)
+	}
+	parent, key, err := location.Split(url)
+	if err != nil {
+		return nil, "", usage.Mark(err)
+	}
+	if err := storage.ValidateKey(key); err != nil {
+		return nil, "", usage.Errorf("%q is not a file name: %w", location.Redact(name), err)
+	}
+	b, err := location.Open(ctx, parent)
+	return b, key, usage.Mark(err)
+}
+
+// LoadGallery reads a gallery, and checks that it is the model's, or that of a teacher whose place the model takes. The latter gets a threshold for the
+// model, and so must not be saved.
+func (c Console) LoadGallery(ctx context.Context, b storage.Bucket, key string, m *student.Model) (*gallery.Gallery, error) {
+	g, err := gallery.Read(ctx, b, key)
+	if err != nil {
+		return nil, GalleryError(err)
+	}
+	notes := len(m.Notes)
+	if err := m.Match(ctx, g.Student); err != nil {
+		return nil, usage.Errorf("%s/%s: %w; enroll again", b.URL(), key, err)
+	}
+	c.Note(m.Notes[notes:]...)
+	standIn, err := m.Replaces(ctx, g.Student)
+	if err != nil {
+		return nil, usage.Mark(err)
+	}
+	if t := g.Threshold; standIn != nil && t != nil {
+		own := standIn.Threshold(t.Cosine)
+		c.Note(fmt.Sprintf("the gallery was made by this network's teacher, so its threshold of %.3f becomes %.3f", t.Cosine, own))
+		t.Cosine = own
+	}
+	if standIn == nil && g.Student != m.Digest {
+		_, err = gallery.Load(ctx, b, key, m.Digest) // for its error, which names both models
+		return nil, GalleryError(err)
+	}
+	return g, nil
+}
+
+// GalleryError marks the error of a missing or unusable gallery as a usage error.
+func GalleryError(err error) error {
+	switch {
+	case errors.Is(err, storage.ErrNotFound):
+		return usage.Errorf("%w; create a gallery with worker enroll", err)
+	case errors.Is(err, gallery.ErrGallery):
+		return usage.Mark(err)
+	}
+	return err
+}
+
+// IsFolder reports whether a local path is a folder.
+func IsFolder(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.IsDir()
+}
+
+// Published recognises a model of the hub or a transformer, which no run has trained.
+func Published(m *student.Model) bool {
+	return hubref.Explicit(m.Folder.URL()) || m.Config.Transformer.Depth > 0
+}

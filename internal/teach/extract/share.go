@@ -1,0 +1,23 @@
+package extract
+
+import (
+	"context"
+
+	"pupil/internal/job"
+	"pupil/internal/job/setup"
+	"pupil/storage"
+	"pupil/worker/student"
+)
+
+// Share copies the features that the user's cache has of a job's images into a store, and returns their number.
+func Share(ctx context.Context, spec *job.Spec, store storage.Bucket, progress func(done, total int)) (int, error) {
+	cache, err := userCache()
+	if cache == nil {
+		return 0, err
+	}
+	j, err := setup.OpenLook(ctx, spec, nil)
+	if err != nil {
+		return 0, err
+	}
+	return student.ShareFeatures(ctx, j, cache, store, progress)
+}

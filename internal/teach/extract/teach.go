@@ -1,0 +1,155 @@
+package extract
+
+import (
+	"context"
+	"errors"
+	"io"
+	"sync"
+	"time"
+
+	"pupil/internal/base/disk"
+	"pupil/internal/base/pause"
+	"pupil/internal/base/system"
+	"pupil/internal/base/usage"
+	"pupil/internal/data/images"
+	"pupil/internal/job"
+	"pupil/internal/job/setup"
+	"pupil/internal/job/wire"
+	"pupil/storage"
+	"pupil/worker/student"
+)
+
+// TeachConfig says what Teach does.
+type TeachConfig struct {
+	Trial    bool           // use only the labelled images, and cross-validate the head on them
+	HeldOut  bool           // extract the held-out images' features too
+	Sheet    string         // a PNG to write, with some unlabelled images of each class; "": none
+	Minutes  float64        // after which it makes do with the images so far; 0: no limit
+	Store    storage.Bucket // holds the features; nil: memory does
+	Progress func(done, total int)
+}
+
+// Result is a teacher's features of a job's images, with a summary of the head that was fitted to them.
+type Result struct {
+	wire.Look
+
+	// Of a teacher that detects:
+	Targets []string // its sure boxes in a sample of the images
+	Unseen  error    // says which classes it does not find; nil: it finds all
+
+	train *student.Extraction
+	held  student.Features
+}
+
+// Teach does what a run of a job with teacher.head or teacher.once does before its first step: it extracts the teacher's features, and fits any head
+// to them. A later run on this machine finds the features in the cache.
+func Teach(ctx context.Context, spec *job.Spec, t TeachConfig) (*Result, error) {
+	return teach(ctx, func(ctx context.Context) (*setup.Job, error) { return setup.Open(ctx, spec) }, t)
+}
+
+func teach(ctx context.Context, open func(context.Context) (*setup.Job, error), t TeachConfig) (l *Result, err error) {
+	c := student.ExtractConfig{Threads: system.Threads(), Store: t.Store}
+	if t.Minutes > 0 {
+		c.Until = pause.Now().Add(time.Duration(t.Minutes * float64(time.Minute)))
+	}
+	if c.Cache, err = userCache(); err != nil {
+		return nil, err
+	}
+	j, err := open(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if j.TeacherFile != nil { // which has nothing to compute
+		c.Until = time.Time{}
+	}
+	l, held := &Result{}, &images.Set{}
+	if t.HeldOut && j.Spec.Teacher.Head.Detect {
+		return nil, usage.Errorf("a detector has no features of a whole image; leave out --features")
+	}
+	if t.HeldOut && j.Spec.Dataset.Test != "" {
+		const most = 1000 // as many as the teacher sees at the end of a run
+		test, err := j.OpenTest(ctx)
+		if err != nil {
+			return nil, err
+		}
+		held = images.FromDataset(test, most)
+	}
+	first := sync.OnceValue(pause.Now) // the pace leaves out loading, and the text tower
+	c.Progress = func(done, total int) {
+		began := first()
+		l.Seconds = pause.Now().Sub(began).Seconds()
+		t.Progress(done, total+held.Count)
+	}
+	var sheet sheetWriter
+	if t.Sheet != "" {
+		sheet = func(write func(io.Writer) error) error { return disk.Write(t.Sheet, 0o644, write) }
+	}
+	if err := l.fit(ctx, j, c, t.Trial, sheet); errors.Is(err, student.ErrWords) {
+		return nil, usage.Mark(err)
+	} else if err != nil {
+		return nil, err
+	}
+	if warning := c.Cache.Warning(); warning != "" {
+		l.Notes = append(l.Notes, warning)
+	}
+	c.Progress = func(done, total int) { t.Progress(l.Seen+done, l.Images+total) }
+	if l.held.Width = j.TeacherFeatures(); held.Count == 0 {
+		return l, nil
+	}
+	return l, student.ExtractOthers(ctx, j, held, c, func(sum string, features []float32) error {
+		l.held.Add(student.Result{Sum: sum, Pooled: features})
+		return nil
+	})
+}
+
+// sheetWriter saves the PNG that a function writes.
+type sheetWriter func(write func(io.Writer) error) error
+
+// fit extracts the features of a job's images, and tries or fits its head. sheet may be nil.
+func (l *Result) fit(ctx context.Context, j *setup.Job, c student.ExtractConfig, isTrial bool, sheet sheetWriter) (err error) {
+	defer func() {
+		if err == nil {
+			l.Images, l.Seen, l.Cached, l.Notes = l.train.Wanted, l.train.Seen, l.train.Cached, l.train.Notes
+		}
+	}()
+	if !j.Spec.FitsHead() {
+		l.train, err = student.Extract(ctx, j, c)
+		return err
+	}
+	if isTrial {
+		trial, err := student.Try(ctx, j, c)
+		if err == nil {
+			l.train, l.Accuracy, l.Named, l.Figure, l.Tried, l.Sites = trial.Extraction, trial.Accuracy, trial.Named, trial.Figure, trial.Tried, trial.Sites
+		}
+		return err
+	}
+	a, err := student.AnswersOf(ctx, j, c)
+	if err != nil {
+		return err
+	}
+	l.train, l.Strays, l.Far, l.Coherence, l.Sites = a.Extraction, len(a.Strays), a.Far, a.Coherence, a.Sites
+	for class, assigned := range a.Assigned {
+		l.Classes = append(l.Classes, wire.ClassCount{Class: a.Head.Classes[class], Images: len(assigned)})
+	}
+	if j.Spec.Teacher.Head.Detect {
+		return l.describeObjects(ctx, j.Data, a, sheet)
+	}
+	if sheet != nil {
+		l.Drawn, err = drawSheet(ctx, sheet, j.Data, a)
+	}
+	return err
+}
+
+// Width is the number of an image's features.
+func (l *Result) Width() int { return l.held.Width }
+
+// Features streams those of all images, each with its image's checksum.
+func (l *Result) Features(take func(sum string, features []float32) error) (err error) {
+	if l.train != nil { // else workers have extracted them
+		err = l.train.Features(take)
+	}
+	for i := 0; err == nil && i < len(l.held.Sums); i++ {
+		err = take(l.held.Sums[i], l.held.Row(i))
+	}
+	return err
+}

@@ -1,6 +1,0 @@
-// Package weights opens trained networks in their original formats, without conversion: a PyTorch or safetensors file, a Pupil, timm or Hugging Face
-// folder, a Teachable Machine image model, or the name of a network published by torchvision or on the Hugging Face hub.
-//
-// [Open] identifies the architecture by the names and shapes of the tensors, gives these torchvision's names, and takes from a
-// config.json what weights do not show. Package worker/model makes a network of it.
-package weights

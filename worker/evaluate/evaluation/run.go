@@ -1,0 +1,145 @@
+// Package evaluation is what `worker eval` does: it measures a run's student, or compares networks on the same images.
+package evaluation
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+
+	"pupil/internal/base/disk"
+	"pupil/internal/base/usage"
+	"pupil/internal/job"
+	"pupil/internal/job/learned"
+	"pupil/internal/job/setup"
+	"pupil/internal/job/wire"
+	"pupil/internal/learn/featurecache"
+	"pupil/internal/net/nn"
+	"pupil/internal/zoo/hubref"
+	"pupil/storage"
+	"pupil/worker/evaluate/report"
+	"pupil/worker/student"
+)
+
+// Report is the result for a run, which `coordinator run` reads as JSON.
+type Report = student.Report
+
+// Run is a finished run.
+type Run struct {
+	Job *setup.Job
+
+	place   string // as its user names it
+	folder  storage.Bucket
+	student storage.Bucket
+}
+
+// IsRun says whether a folder has a run's record. The error, if there is none, says why not.
+func IsRun(ctx context.Context, folder storage.Bucket) (bool, error) {
+	_, err := readRecord(ctx, folder)
+	return !errors.Is(err, storage.ErrNotFound), err
+}
+
+func readRecord(ctx context.Context, folder storage.Bucket) ([]byte, error) {
+	return storage.ReadAll(ctx, folder, wire.RecordName, 16<<20)
+}
+
+// Open opens the run in a folder, which its user calls place. jobFile, which may be "", says where its images and models have moved to.
+func Open(ctx context.Context, folder storage.Bucket, place, jobFile string) (*Run, error) {
+	data, err := readRecord(ctx, folder)
+	if err != nil {
+		return nil, err
+	}
+	record, err := wire.DecodeRecord(data)
+	if err != nil {
+		return nil, usage.Errorf("%s in %s: %w", wire.RecordName, place, err)
+	}
+	r := &Run{place: place, folder: folder, student: storage.Prefix(folder, wire.StudentFolder)}
+	var trained nn.ModelConfig
+	data, err = storage.ReadAll(ctx, r.student, nn.ConfigFile, 1<<20)
+	if errors.Is(err, storage.ErrNotFound) {
+		return nil, fmt.Errorf("%s has no student yet, because training has not finished (%w); continue it with --resume, then try again", place, err)
+	}
+	if err == nil {
+		err = json.Unmarshal(data, &trained)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s in %s: %w", nn.ConfigFile, place, err)
+	}
+	if trained.Provenance != nil {
+		learned.Relocate(ctx, record.Spec, folder, trained.Provenance.Dataset)
+	}
+	r.Job, err = openJob(ctx, folder, record.Spec, jobFile, &trained)
+	return r, err
+}
+
+// Options say how a run is evaluated.
+type Options struct {
+	Threads  int
+	Cache    *featurecache.Cache // nil: none
+	Brief    bool                // measure only what the verdict needs
+	Write    bool                // add to the run what its user needs, such as a calibration and the sheet of mistakes
+	HTML     string              // file for a page with the score and the worst mistakes; "": none
+	Progress func(status string) // may be nil
+}
+
+// Evaluate measures the run's student on its held-out images.
+func (r *Run) Evaluate(ctx context.Context, o Options) (*Report, error) {
+	c := student.EvaluateConfig{Threads: o.Threads, Cache: o.Cache, Place: r.place, Brief: o.Brief}
+	if o.Write {
+		c.Run = r.folder
+	}
+	if o.Progress != nil {
+		c.Progress = &o.Progress
+	}
+	if o.HTML != "" {
+		c.Mistakes = new([]student.Mistake)
+	}
+	result, err := student.EvaluateRun(ctx, r.Job, r.student, c)
+	if err != nil || o.HTML == "" {
+		return result, err
+	}
+	return result, disk.Write(o.HTML, 0o644, func(w io.Writer) error { return report.WriteScores(w, r.Job.Spec.Name, result, *c.Mistakes) })
+}
+
+// openJob opens what a run's record names. Images and networks that have moved since are where a job file says, if there is one.
+func openJob(ctx context.Context, run storage.Bucket, spec *job.Spec, jobFile string, trained *nn.ModelConfig) (*setup.Job, error) {
+	if jobFile != "" {
+		now, err := job.LoadWith(jobFile, nil)
+		if err != nil {
+			return nil, usage.Errorf("--job: %w", err)
+		}
+		spec.Dataset.Train, spec.Student.Init = now.Dataset.Train, moved(spec.Student.Init, now.Student.Init)
+		if spec.Dataset.Test != "" {
+			spec.Dataset.Test = now.Dataset.Test
+		}
+		if spec.Dataset.Validation != "" {
+			spec.Dataset.Validation = now.Dataset.Validation
+		}
+		if spec.Teacher != nil && now.Teacher != nil {
+			spec.Teacher.Model = moved(spec.Teacher.Model, now.Teacher.Model)
+			spec.Teacher.Second.Model = moved(spec.Teacher.Second.Model, now.Teacher.Second.Model)
+			spec.Teacher.Kept.Features = moved(spec.Teacher.Kept.Features, now.Teacher.Kept.Features)
+		}
+	}
+	j, err := setup.OpenRun(ctx, spec, run)
+	switch p := trained.Provenance; {
+	case errors.Is(err, storage.ErrNotFound) && jobFile == "":
+		return nil, fmt.Errorf("%w; if it has moved, pass --job JOB.yaml with its new location", err)
+	case err != nil:
+		return nil, err
+	case p == nil || p.Dataset == "" || p.Dataset == j.Data.Digest():
+		return j, nil
+	case jobFile != "":
+		return nil, usage.Errorf("--job: %s does not contain the images that the run was trained on", spec.Dataset.Train)
+	}
+	return nil, usage.Errorf("%s no longer contains the images that the run was trained on; pass --job JOB.yaml with their new location", spec.Dataset.Train)
+}
+
+// moved is where a model is now. One of the Hugging Face hub stays at the commit that the run recorded.
+func moved(recorded, now string) string {
+	if hubref.Explicit(recorded) && hubref.Explicit(now) {
+		return recorded
+	}
+	return now
+}

@@ -1,0 +1,136 @@
+package exporter
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"pupil/internal/base/plural"
+	"pupil/internal/base/system"
+	"pupil/internal/base/usage"
+	"pupil/internal/data/images"
+	"pupil/internal/model/inference"
+	"pupil/worker/export"
+	"pupil/worker/student"
+)
+
+// CascadeSummary says when the file of a cascade runs its teacher.
+type CascadeSummary struct {
+	Teacher   string  `json:"teacher"`       // digest
+	Threshold float64 `json:"threshold"`     // of the gap between the student's two largest logits
+	Share     float64 `json:"teacher_share"` // of the Images, or of the held-out images if that is 0
+	Images    int     `json:"images,omitempty"`
+}
+
+// checkCascade refuses the options that a cascade's file cannot have.
+func (e *Exporter) checkCascade() error {
+	var what string
+	switch {
+	case e.Target != "" && e.Target != "onnxruntime":
+		what = "--for " + e.Target
+	case e.ending == safetensors:
+		what = "safetensors"
+	case export.Precision(e.Precision) != export.Float32:
+		what = "--precision " + e.Precision
+	case e.Novelty != "":
+		what = "--novelty"
+	default:
+		return nil
+	}
+	return usage.Errorf("this model is a cascade, which cannot be exported with %s; export its student, FOLDER/student in the folder of the training, "+
+		"or export the cascade as ONNX in float32, plain or --for onnxruntime", what)
+}
+
+// cascadeFiles returns the files of the cascade whose student has a Config, and completes their summary.
+func (e *Exporter) cascadeFiles(ctx context.Context, key string, c export.Config, s *Summary) ([]export.File, error) {
+	own, rule := e.cascade.Model, e.cascade.Classifier.Cascade()
+	teacher := rule.Teacher.Model
+	theirs := export.Config{Model: teacher.Config, Student: teacher.Digest, Fold: c.Fold, Head: headOf(rule.Teacher.Classifier)}
+	if c.Detector = nil; e.target != nil {
+		theirs = e.target.Adapt(theirs)
+	}
+	both := export.Cascade{
+		Student:   export.Member{Network: own.Network, State: own.State, Config: c},
+		Teacher:   export.Member{Network: teacher.Network, State: teacher.State, Config: theirs},
+		Threshold: rule.Threshold,
+	}
+	s.describe(e.task, c)
+	s.Features, s.Usage, s.Cascade = 0, both.Usage(key), &CascadeSummary{Teacher: teacher.Digest, Threshold: rule.Threshold, Share: rule.Share()}
+	if teacher.Config.Int8 {
+		e.console.Note("the file has the teacher in float32, so it is larger than the cascade's folder, and a close call may go the other way than in predict")
+	}
+	if len(e.Images) > 0 { // the run's held-out images have set the threshold, and a refit may have learned them
+		if err := e.measureCascade(ctx, c.Classes(), s); err != nil {
+			return nil, err
+		}
+	}
+	data, err := both.ONNX()
+	files := []export.File{{Name: key, Data: data}}
+	if t := e.target; t != nil {
+		files = append(files, export.File{Name: t.LabelsOf(key), Data: t.Names(c.Classes())})
+	}
+	return files, err
+}
+
+// measureCascade scores a sample of the Images as predict answers them, which the file does too. Their labels may be the classes' new names.
+func (e *Exporter) measureCascade(ctx context.Context, renamed []string, s *Summary) error {
+	set, err := e.console.OpenFor(ctx, e.task, slices.Concat(renamed, e.cascade.Classifier.Classes), e.Images, e.Labels)
+	if err != nil {
+		return err
+	}
+	defer set.Close() // temporary files only
+	if e.cascade.Memory, err = e.cascade.Model.Memory(ctx, e.head); err != nil {
+		return err
+	}
+	stride, number := max(1, (set.Count+mostImages-1)/mostImages), 0
+	var unread error
+	some := images.FromSeq(func(ctx context.Context, yield func(images.Item) bool) {
+		for item, err := range set.All(ctx) {
+			if unread = err; err != nil || number == stride*mostImages || number%stride == 0 && !yield(item) {
+				return
+			}
+			number++
+		}
+	})
+	if set.Count >= 0 {
+		some.Count = (set.Count + stride - 1) / stride
+	}
+	meter := e.console.Meter("measuring the cascade", "images")
+	defer meter.Close()
+	stream := student.StreamConfig{SkipBroken: true, Threads: system.Threads(), Progress: func(done int) { meter.Set(done, some.Count) }}
+	results, trained := e.cascade.Results(ctx, some, stream), e.cascade.Classifier.Classes
+	results.Classes = relabel(set.Classes, trained, renamed, trained)
+	scoring, err := e.cascade.Score(results, nil)
+	if err := errors.Join(err, unread); err != nil {
+		return err
+	}
+	if scoring.Broken > 0 {
+		meter.Note("left out " + plural.Count(scoring.Broken, "broken image"))
+	}
+	if score := brief(scoring); score != nil {
+		s.Accuracy, s.Measured = &score.Value, score.Images
+		if set.Count > mostImages {
+			meter.Note(fmt.Sprintf("the %s is measured on a sample of %d of the %d images", score.Name, scoring.Answered, set.Count))
+		}
+	}
+	inference.SayExcluded(meter.Notice, e.cascade.Memory, scoring.Excluded, s.Measured)
+	inference.Unmeasured(scoring.Unknown).Print(meter.Notice, s.Measured, inference.UnknownClass)
+	if scoring.Answered > 0 {
+		s.Cascade.Images, s.Cascade.Share = scoring.Answered, float64(scoring.ByTeacher)/float64(scoring.Answered)
+	}
+	return nil
+}
+
+// text says how the file is used. c may be nil.
+func (c *CascadeSummary) text() string {
+	if c == nil {
+		return ""
+	}
+	of := "the held-out images"
+	if c.Images > 0 {
+		of = imageCount(c.Images, false)
+	}
+	return fmt.Sprintf("the teacher answers %.0f%% of %s, and runs only for those; --teacher-share changes that\n"+
+		"the file takes each image twice, prepared for the student and for the teacher", 100*c.Share, of)
+}

@@ -1,0 +1,177 @@
+package predict
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"fmt"
+
+	"pupil/internal/base/plain"
+	"pupil/internal/base/usage"
+	"pupil/internal/data/images"
+	"pupil/internal/learn/unsure"
+	"pupil/internal/model/inference"
+	"pupil/internal/task"
+	"pupil/worker/student"
+)
+
+// run is one call of Run.
+type run struct {
+	*inference.Runner
+	Options
+	model     *student.Model
+	predictor *student.Predictor   // nil in RunWith
+	source    Source               // of the images and their predictions
+	extras    student.StreamConfig // what the outputs need besides the predictions
+	videos    videos
+	out       *output
+	keepers   inference.Keepers
+	site      *unsure.SiteCheck // nil: the classifier has no reference
+}
+
+// Run predicts the images and videos that the inputs name. The options must be valid.
+func Run(ctx context.Context, r *inference.Runner, m *student.Model, inputs []string, o Options) (err error) {
+	p := &run{Runner: r, Options: o, model: m, videos: videos{Video: o.Video, console: &r.Console}}
+	if err := cmp.Or(o.Check(m), inference.NeedsFeatures(m, "max-novelty", o.MaxNovelty != nil)); err != nil {
+		return err
+	}
+	m.Cache, p.Words.Threads = r.Cache, r.Threads
+	if p.predictor, err = r.OpenPredictor(ctx, m, p.Choice); err != nil {
+		return err
+	}
+	t := p.predictor.Task()
+	if o.OnlyClasses && !t.Traits().ByClass {
+		return usage.Errorf("the task of %s is %s, not classes; use worker predict", o.Name, t.Name())
+	}
+	if err := o.checkTask(t, inputs); err != nil {
+		return err
+	}
+	if err := cmp.Or(p.chooseLimits(ctx), p.openKeepers()); err != nil {
+		return err
+	}
+	p.source, p.site = predictorSource{p}, unsure.NewSiteCheck(p.predictor.Classifier.Sites, p.keepers.Site)
+	sorter := p.newSorter()
+	if err := p.tune(sorter); err != nil {
+		return err
+	}
+	if !p.OnlyClasses {
+		if err := cmp.Or(p.videos.check(), p.videos.chooseBackground(p.predictor.Classifier)); err != nil {
+			return err
+		}
+	}
+	err = p.answer(ctx, inputs, sorter, func(set *images.Set) error { return p.prepareClassifier(ctx, inputs, set) })
+	if err == nil {
+		p.conclude(inputs)
+	}
+	return err
+}
+
+// chooseLimits decides when an image shows none of the classes: by the options, or else by its novelty, or else by the classifier's threshold.
+func (p *run) chooseLimits(ctx context.Context) (err error) {
+	o, byClass := &p.predictor.Options, p.predictor.Task().Traits().ByClass
+	*o = task.Options{Top: valueOr(p.Top, DefaultTop), Threshold: valueOr(p.Threshold, 0), MaxNovelty: valueOr(p.MaxNovelty, 1)}
+	switch {
+	case p.predictor.Classifier.Detector != nil:
+		if byClass && p.Threshold != nil && p.MaxNovelty == nil {
+			p.Note("--threshold replaces the novelty check; add --max-novelty 1 to use both")
+			o.MaxNovelty = 0
+		}
+	case p.MaxNovelty != nil:
+		return usage.Errorf("--max-novelty: %s", inference.NoDetector)
+	case byClass && p.Threshold == nil:
+		o.Threshold, err = p.predictor.StoredThreshold(ctx)
+	}
+	return err
+}
+
+// answer opens the images and all outputs, and predicts. prepare adds to the outputs once the images are known. It may be nil, and so may the sorter.
+func (p *run) answer(ctx context.Context, inputs []string, sorter *sorter, prepare func(*images.Set) error) (err error) {
+	if sorter != nil && isCard(inputs) {
+		p.Labels.From = cmp.Or(p.Labels.From, "none")
+	}
+	set, err := p.openInputs(ctx, inputs)
+	if err != nil {
+		return err
+	}
+	defer set.Close() // temporary files only
+	form := p.source.Form()
+	p.out = &output{model: p.model, lines: p.Out, json: p.JSON, video: len(p.videos.clips) > 0}
+	if p.out.drawings, err = p.openDrawings(ctx, form.Drawing); err == nil && prepare != nil {
+		err = prepare(set)
+	}
+	if err != nil {
+		return err
+	}
+	if p.CSV != "" && p.CSV != "-" && !p.Replace {
+		labelled := len(set.Classes) > 0
+		own := func(start []byte) bool {
+			return isTable(start, form.Columns) && !(labelled && within(p.CSV, inputs)) && inference.Untouched(p.CSV)
+		}
+		if err := inference.CheckReplaceable("--csv", p.CSV, own); err != nil {
+			return err
+		}
+	}
+	if p.out.sorter = sorter; sorter != nil {
+		if set, err = sorter.open(ctx, set, &p.videos, inputs); err != nil {
+			return err
+		}
+		defer func() { err = sorter.finish(ctx, err) }()
+	}
+	defer func() { err = cmp.Or(err, p.videos.stalled) }()
+	predict := func() error { return p.predict(ctx, set) }
+	if inner := predict; p.Saving.COCO != "" {
+		predict = func() error { return p.out.withCOCO(p.Saving.COCO, form.Labels, inner) }
+	}
+	if p.CSV == "" {
+		return predict()
+	}
+	return p.out.withTable(p.CSV, form.Columns, predict)
+}
+
+// predict writes the prediction for each image, the score of the labelled ones, and then the predictions for videos.
+func (p *run) predict(ctx context.Context, set *images.Set) error {
+	err := p.source.Images(ctx, set, p.extras, func(r student.Result, prediction task.Prediction) error {
+		return p.out.write(ctx, task.Record{Name: r.Name, Label: inference.ClassName(set.Classes, r.Label), Prediction: prediction}, r)
+	})
+	if err != nil {
+		return err
+	}
+	return p.predictClips(ctx)
+}
+
+// printScore prints the score, and what it leaves out.
+func (p *run) printScore(ctx context.Context, s *student.Scoring) error {
+	score := s.Score()
+	if score.Images > 0 {
+		p.Report("score", score)
+		for _, line := range append([]string{score.Text}, score.Notes...) {
+			p.Say(plain.Text(line))
+		}
+	}
+	inference.SayExcluded(p.Say, p.predictor.Memory, s.Excluded, len(s.Sums))
+	if p.predictor.Task().Traits().ByClass {
+		inference.Unmeasured(s.Unknown).Print(p.Say, len(s.Sums), inference.UnknownClass)
+	} else if score.Images == 0 && len(s.Sums) > 0 {
+		p.Note(plain.Text(score.Text))
+	}
+	if plotter, ok := s.Scorer.(task.Plotter); ok && score.Images > 0 && p.out.drawings != nil {
+		return p.plot(ctx, plotter)
+	}
+	return nil
+}
+
+// PlotFile is the plot of predicted against true values, among the drawings.
+const PlotFile = "predicted.svg"
+
+func (p *run) plot(ctx context.Context, plotter task.Plotter) error {
+	var svg bytes.Buffer
+	if err := plotter.Plot(&svg); err != nil {
+		return err
+	}
+	file, err := p.out.drawings.store(ctx, PlotFile, svg.Bytes())
+	if err != nil {
+		return fmt.Errorf("--draw: %w", err)
+	}
+	p.Say(file + ": predicted against true values")
+	return nil
+}

@@ -1,0 +1,174 @@
+package serve
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/http"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"pupil/internal/model/gallery"
+	"pupil/worker/serve/labelstudio"
+	"pupil/worker/student"
+)
+
+// Server answers requests with one student.
+type Server struct {
+	config   Config
+	model    *student.Model
+	served   atomic.Pointer[served]
+	engines  []*student.Engine // of the batch workers
+	batcher  batcher
+	teacher  *teacher      // nil: the model is no cascade
+	slots    chan struct{} // of requests
+	held     atomic.Int64  // bytes of requests that have come
+	decoders chan struct{} // of images that are decoded
+	memory   memory
+	tokens   atomic.Pointer[map[[sha256.Size]byte]bool]
+	studio   *labelstudio.Client // nil: the server is no backend
+	metrics  *metrics
+	logger   *slog.Logger
+	ready    atomic.Bool
+	watched  atomic.Bool  // somebody has asked whether it is ready
+	warned   atomic.Bool  // of classes that Label Studio lacks
+	started  int64        // begins the names of requests
+	numbers  atomic.Int64 // ends them
+}
+
+// New prepares a server: it makes the networks of all workers. classifier and g may be nil; a gallery must be ready.
+func New(m *student.Model, classifier *student.Classifier, g *gallery.Gallery, c Config) (*Server, error) {
+	if err := c.Validate(); err != nil {
+		return nil, fmt.Errorf("serve: %w", err)
+	}
+	s := &Server{
+		config: c, model: m, slots: make(chan struct{}, c.Requests), metrics: newMetrics(), decoders: make(chan struct{}, c.Threads),
+		logger: c.Logger, started: time.Now().UnixMilli(),
+	}
+	if c.LabelStudio != "" {
+		s.studio, _ = labelstudio.NewClient(c.LabelStudio, c.LabelStudioToken, c.LabelStudioImages) // Validate has tried
+	}
+	if err := s.openTeacher(classifier); err != nil {
+		return nil, fmt.Errorf("the cascade's teacher: %w", err)
+	}
+	if err := errors.Join(s.Replace(classifier, g), s.SetTokens(c.Tokens)); err != nil {
+		return nil, err
+	}
+	s.metrics.addSiteShift(func() float64 { return s.served.Load().site.shift() })
+	if s.logger == nil {
+		s.logger = slog.New(slog.DiscardHandler)
+	}
+	for range c.Threads {
+		e, err := m.NewEngine(c.Batch)
+		if err != nil {
+			return nil, err
+		}
+		s.engines = append(s.engines, e)
+	}
+	s.batcher = batcher{
+		queue: make(chan *ticket, c.Requests*c.Images), size: s.engines[0].Batch(), delay: c.Delay, compute: s.compute,
+		worked: func(images int) { s.metrics.batch.Observe(float64(images)) },
+	}
+	return s, nil
+}
+
+// compute answers a batch. The faces of a photograph make batches of their own.
+func (s *Server) compute(worker int, batch []*ticket) {
+	var whole, searched []*ticket
+	for _, t := range batch {
+		if t.faces == nil {
+			whole = append(whole, t)
+		} else {
+			searched = append(searched, t)
+		}
+	}
+	if len(whole) > 0 {
+		s.together(worker, whole)
+	}
+	for _, t := range searched {
+		s.together(worker, []*ticket{t})
+	}
+}
+
+// together answers tickets in one run of an engine.
+func (s *Server) together(worker int, batch []*ticket) {
+	inputs, encoded := make([]student.Input, len(batch)), make([][]byte, len(batch))
+	for i, t := range batch {
+		inputs[i], encoded[i] = t.input, t.input.Encoded()
+	}
+	done, _ := s.memory.decoding(context.WithoutCancel(batch[0].ctx), encoded...) // which only a context's end fails
+	defer done()
+	results, err := s.engines[worker].Run(batch[0].ctx, inputs)
+	if err != nil && batch[0].ctx.Err() == nil {
+		s.logger.Error("a batch failed", "images", len(batch), "err", err)
+	}
+	for i, t := range batch {
+		a := answer{Result: results[i], err: err}
+		if err == nil && a.Dense != nil && t.predictor != nil { // a map is too large to wait for the other images of its request
+			a = answer{Result: student.Result{Pooled: a.Pooled}, prediction: t.predictor.Predict(a.Result)}
+		}
+		t.done <- a
+	}
+}
+
+// Run serves a listener until ctx ends. Then the server is not ready any more, takes no new connection, and has Config.Drain
+// to answer what has begun. Where somebody asks whether it is ready, it first continues for half of that, so that nobody is sent to it
+// any more when it ends. It closes the listener.
+func (s *Server) Run(ctx context.Context, l net.Listener) error {
+	web := &http.Server{
+		Handler:           s.Handler(),
+		ReadHeaderTimeout: s.config.Timeout,
+		WriteTimeout:      2*s.config.Timeout + time.Second, // it starts when the header has been read, and afresh while the body comes
+		IdleTimeout:       time.Minute,
+		MaxHeaderBytes:    16 << 10,
+		ErrorLog:          slog.NewLogLogger(s.logger.Handler(), slog.LevelDebug),
+	}
+	workers, stop := context.WithCancel(context.WithoutCancel(ctx))
+	var running sync.WaitGroup
+	for i := range s.engines {
+		running.Go(func() { s.batcher.run(workers, i) })
+	}
+	if s.teacher != nil {
+		for _, e := range s.teacher.engines {
+			running.Go(func() { s.teach(workers, e) })
+		}
+	}
+	served := make(chan error, 1)
+	s.ready.Store(true)
+	go func() { served <- web.Serve(l) }()
+	var err error
+	select {
+	case <-ctx.Done():
+		s.ready.Store(false)
+		if s.watched.Load() {
+			s.logger.Info("no longer ready; still serving for a short time", "for", s.config.Drain/2)
+			select {
+			case <-time.After(s.config.Drain / 2):
+			case err = <-served:
+				served <- err
+			}
+		}
+		s.logger.Info("shutting down: finishing the requests in progress", "for", s.config.Drain)
+		if s.teacher != nil { // the student's answer is better than none
+			defer time.AfterFunc(s.config.Drain/2, func() { close(s.teacher.closing) }).Stop()
+		}
+		drain, cancel := context.WithTimeout(context.WithoutCancel(ctx), s.config.Drain)
+		if err = web.Shutdown(drain); err != nil {
+			err = fmt.Errorf("some requests were not answered within %s: %w", s.config.Drain, errors.Join(err, web.Close()))
+		}
+		cancel()
+		<-served
+	case err = <-served:
+	}
+	s.ready.Store(false)
+	stop()
+	running.Wait()
+	for _, e := range s.engines {
+		e.Close()
+	}
+	return err
+}
