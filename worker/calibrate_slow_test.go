@@ -20,6 +20,7 @@ import (
 	"pupil/internal/net/graph"
 	"pupil/internal/net/nn"
 	"pupil/internal/tools/testfile"
+	"pupil/worker/carry"
 	"pupil/worker/export"
 	"pupil/worker/export/exporter"
 	"pupil/worker/student"
@@ -82,7 +83,7 @@ func TestFewLabelsPromiseNothing(t *testing.T) {
 	succeeds(t, err)
 	j, err := setup.Open(t.Context(), spec)
 	succeeds(t, err)
-	state, err := j.State(t.Context())
+	state, err := carry.FirstState(t.Context(), j)
 	succeeds(t, err)
 	g, folder := j.Student.Graph(), tempBucket(t)
 	g.Maker(g.Value(graph.Logits)).Bias.Of(state.Model.Params)[0] = 10 // certain of anything

@@ -10,6 +10,7 @@ import (
 	"pupil/internal/job/setup"
 	"pupil/internal/net/nn"
 	"pupil/storage/mem"
+	"pupil/worker/carry"
 	"pupil/worker/student"
 )
 
@@ -28,7 +29,7 @@ func TestWithoutHeldOutImages(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		state, err := j.State(t.Context())
+		state, err := carry.FirstState(t.Context(), j)
 		folder := mem.New()
 		if err == nil {
 			err = nn.SaveFolder(t.Context(), folder, j.Student, state.Model, j.StudentConfig, nil)

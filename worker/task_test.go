@@ -22,6 +22,7 @@ import (
 	"pupil/storage"
 	"pupil/storage/location"
 	"pupil/storage/mem"
+	"pupil/worker/carry"
 	"pupil/worker/feed"
 	"pupil/worker/student"
 )
@@ -132,7 +133,7 @@ func TestSecondTaskBatch(t *testing.T) {
 
 func TestSecondTaskStudent(t *testing.T) {
 	j, folder, out := positionJob(t), tempBucket(t), t.TempDir()
-	state, err := j.State(t.Context())
+	state, err := carry.FirstState(t.Context(), j)
 	succeeds(t, err)
 	succeeds(t, nn.SaveFolder(t.Context(), folder, j.Student, state.Model, j.StudentConfig, nil))
 	if config, _ := j.StudentConfig.Encode(); !bytes.Contains(config, []byte(`"version": 1`)) {

@@ -94,3 +94,8 @@ func Architectures() []string { return arch.Names() }
 func Pretrained() []string {
 	return []string{"mobilenet_v2", "mobilenet_v3_large", "mobilenet_v3_small", "resnet101", "resnet18", "resnet34", "resnet50", "yolox_nano", "yolox_tiny"}
 }
+
+// Moments returns how many values an optimiser keeps for each weight, or 0 for an unknown one.
+func Moments(optimizer string) int {
+	return map[string]int{OptimizerAdamW: 2, OptimizerMuon: 2, OptimizerLARS: 1, OptimizerSGD: 1}[optimizer]
+}

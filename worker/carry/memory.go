@@ -23,7 +23,7 @@ const program = 40 << 20
 // outputs are kept. It leaves out garbage and passing copies, so that it refuses no job that could run.
 func need(j *setup.Job, live bool, stored int) (wire.Need, error) {
 	s := j.Spec
-	c := inspect.Config{Batch: s.Batch / s.Lanes, Optimizer: s.Optimizer.Name, Average: s.Average.Decay > 0, Short: s.Wire == job.WireInt16}
+	c := inspect.Config{Batch: s.Batch / s.Lanes, Moments: job.Moments(s.Optimizer.Name), Average: s.Average.Decay > 0, Short: s.Wire == job.WireInt16}
 	lane := nettrain.Config{Batch: c.Batch, Freeze: s.Student.Freeze, FreezeNorms: s.Student.FreezeNorms}
 	for _, h := range j.Heads {
 		c.Outputs, lane.Outputs = append(c.Outputs, h.Student), append(lane.Outputs, h.Student)

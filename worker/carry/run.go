@@ -139,7 +139,7 @@ func (t *Trainer) openRun(ctx context.Context, a agent.Assignment) (*run, error)
 	j.Threads = t.Threads
 	r := &run{job: j, bucket: bucket, control: &control{metrics: t.Metrics, images: a.Spec.Batch / a.Spec.Lanes, planned: j.Steps}, logger: t.Logger}
 	r.evaluates = record.Evaluate
-	if r.state, err = j.State(ctx); err != nil {
+	if r.state, err = FirstState(ctx, j); err != nil {
 		return nil, err
 	}
 	r.identity = checkpoint.Manifest{
@@ -180,7 +180,7 @@ func (t *Trainer) openRun(ctx context.Context, a agent.Assignment) (*run, error)
 	if taught.Untaught, err = j.Untaught(ctx); err != nil {
 		return nil, err
 	}
-	rounding, err := j.Rounding(ctx)
+	rounding, err := roundingOf(ctx, j)
 	if err != nil {
 		return nil, err
 	}
@@ -194,7 +194,7 @@ func (t *Trainer) openRun(ctx context.Context, a agent.Assignment) (*run, error)
 		Epoch:   func(step int) int { return step / j.Order.StepsPerEpoch() },
 		Student: j.Trained, Freeze: a.Spec.Student.Freeze, FreezeNorms: a.Spec.Student.FreezeNorms, WideStatistics: a.Spec.WideStatistics,
 		Teacher: teacher, Answers: len(answers) / images, Features: features, Loss: j.Loss, Heads: j.Heads, Scenes: j.Scenes,
-		Schedule: j.Schedule(), Refit: j.RefitSchedule(), Retiming: j.Retiming, Rounding: rounding,
+		Schedule: scheduleOf(j), Refit: refitScheduleOf(j, j.Steps), Retiming: j.Retiming, Rounding: rounding,
 		GradientBits: a.Spec.GradientBits, ClipNorm: a.Spec.Optimizer.ClipNorm, Collapse: train.Collapse(a.Spec.Collapse), Plateau: r.plateau(judge), Cooldown: r.cooldown(judge),
 		RankEvery: a.Spec.Health.RankEvery, CheckpointStep: a.Spec.Checkpoint.Every, BucketBytes: a.Spec.Bucket, CompareEvery: compareEvery, Source: source, Control: r.control,
 		Trace: r.control.traces(t.Tracing, tracing.Run{Name: a.Run, Digest: a.Digest, Storage: a.Storage}),
@@ -238,13 +238,13 @@ func (t *Trainer) openSource(r *run, a agent.Assignment, taught feed.Config) (tr
 		Seed: a.Spec.Seed, SkipBroken: a.Spec.Dataset.Broken == job.BrokenSkip, Workers: t.Threads, Places: taught.Places,
 	}
 	var err error
-	if r.cache, err = j.TeacherCache(t.TeacherCache); err != nil {
+	if r.cache, err = TeacherCache(j, t.TeacherCache); err != nil {
 		return nil, err
 	}
 	if r.cache != nil { // an interface that holds nil is not nil
 		c.TeacherCache = r.cache
 	}
-	images, err := j.ImageCache(cmp.Or(t.TeacherCache, t.RepeatCache))
+	images, err := ImageCache(j, cmp.Or(t.TeacherCache, t.RepeatCache))
 	if err != nil {
 		return nil, err
 	}
@@ -321,7 +321,7 @@ func retention(c job.Checkpoint) checkpoint.Retention {
 // step.
 func (r *run) load(ctx context.Context, step int) (train.Snapshot, error) {
 	if step < 0 {
-		first, err := r.job.State(ctx)
+		first, err := FirstState(ctx, r.job)
 		if err != nil {
 			return train.Snapshot{}, err
 		}

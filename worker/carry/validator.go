@@ -17,6 +17,7 @@ import (
 	"pupil/internal/learn/frequency"
 	"pupil/internal/net/graph"
 	"pupil/internal/task"
+	"pupil/worker/optim"
 	"pupil/worker/student"
 	"pupil/worker/train"
 )
@@ -174,7 +175,7 @@ func (r *run) checkpoints(ctx context.Context, j *validator) (func(context.Conte
 	if j == nil || r.job.Spec.Checkpoint.Metric != job.MetricHeldOut {
 		return nil, nil
 	}
-	state, err := r.job.State(ctx) // that checkpoints are read into
+	state, err := FirstState(ctx, r.job) // that checkpoints are read into
 	if err != nil {
 		return nil, err
 	}
@@ -232,7 +233,7 @@ func (r *run) cooldown(j *validator) train.Cooldown {
 	c := train.Cooldown{
 		Patience: s.Cooldown.Patience,
 		Every:    cmp.Or(s.Cooldown.Every, max(1, r.job.Steps/scores, ratio*len(j.numbers)/s.Batch)),
-		Refit:    r.job.RefitScheduleOf,
+		Refit:    func(total int) optim.Schedule { return refitScheduleOf(r.job, total) },
 		Score: func(ctx context.Context, step int, weights *graph.State) (accuracy, loss float64, err error) {
 			found, err := j.score(ctx, weights)
 			return logged(step, found, err)

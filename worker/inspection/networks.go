@@ -38,6 +38,9 @@ type Options struct {
 
 // Networks describes the networks of a job file, an architecture, or a model's folder or file.
 func Networks(ctx context.Context, c inference.Console, what string, o Options) ([]*inspect.Report, error) {
+	if o.Optimizer != "" && job.Moments(o.Optimizer) == 0 {
+		return nil, usage.Errorf("--optimizer is %q; it must be one of %s", o.Optimizer, strings.Join(optim.Names(), ", "))
+	}
 	suffix := filepath.Ext(what)
 	isJob, isName := suffix == ".yaml" || suffix == ".yml", slices.Contains(nn.Architectures(), what)
 	if len(o.DesignFlags) > 0 && !isName {
@@ -68,7 +71,7 @@ func Networks(ctx context.Context, c inference.Console, what string, o Options) 
 // ofNetwork reports a network as a student whose loss sees the logits, or without these the projection or the pooled
 // features.
 func (o *Options) ofNetwork(n *nn.Network) ([]*inspect.Report, error) {
-	c := inspect.Config{Batch: cmp.Or(o.Batch, 16), Outputs: []graph.Output{graph.Pooled}, Optimizer: cmp.Or(o.Optimizer, optim.AdamW)}
+	c := inspect.Config{Batch: cmp.Or(o.Batch, 16), Outputs: []graph.Output{graph.Pooled}, Moments: job.Moments(cmp.Or(o.Optimizer, job.OptimizerAdamW))}
 	for _, out := range []graph.Output{graph.Projection, graph.Logits} {
 		if n.Width(out) > 0 {
 			c.Outputs[0] = out

@@ -8,7 +8,6 @@ import (
 	"slices"
 
 	"pupil/internal/data/images"
-	"pupil/internal/job/setup"
 	"pupil/internal/kernel/vector"
 	"pupil/internal/learn/cascade"
 	"pupil/internal/learn/confidence"
@@ -53,7 +52,7 @@ func (c *Cascade) Origin() (string, error) {
 
 // originOf is unsure.Identify for a model.
 func originOf(pin string, m *Model) (string, error) {
-	view, err := setup.Plain(m.Config)
+	view, err := m.Config.PlainView()
 	if err != nil {
 		return "", err
 	}

@@ -213,7 +213,7 @@ func (e *evaluation) extraction(ctx context.Context) ExtractConfig {
 
 // openUntrained returns the student before its first step.
 func (e *evaluation) openUntrained(ctx context.Context) (*Model, error) {
-	start, err := e.job.State(ctx)
+	start, err := e.job.FirstWeights(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -224,7 +224,7 @@ func (e *evaluation) openUntrained(ctx context.Context) (*Model, error) {
 			return nil, err
 		}
 	}
-	return NewModel(network, start.Model, c)
+	return NewModel(network, start, c)
 }
 
 // baselines measures what a trained student is compared with.

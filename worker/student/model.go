@@ -10,7 +10,6 @@ import (
 	"sync/atomic"
 
 	"pupil/augment"
-	"pupil/internal/job/setup"
 	"pupil/internal/learn/featurecache"
 	"pupil/internal/learn/featurefile"
 	"pupil/internal/net/graph"
@@ -140,7 +139,7 @@ func usable(n *nn.Network, s *graph.State, c nn.ModelConfig, folder storage.Buck
 
 // NewModel is a network that is in memory; it has no digest. s must not change any more.
 func NewModel(n *nn.Network, s *graph.State, c nn.ModelConfig) (*Model, error) {
-	view, err := setup.Plain(c)
+	view, err := c.PlainView()
 	if err != nil {
 		return nil, err
 	}

@@ -6,7 +6,6 @@ import (
 	"fmt"
 
 	"pupil/augment"
-	"pupil/internal/job/setup"
 	"pupil/internal/net/arch"
 	"pupil/internal/zoo/trained"
 	"pupil/storage"
@@ -26,7 +25,7 @@ func (m *Model) Resize(size int) error {
 	if err := resized.Resize(size); err != nil {
 		return err
 	}
-	view, err := setup.Plain(resized.Config)
+	view, err := resized.Config.PlainView()
 	if err != nil {
 		return err
 	}
@@ -37,7 +36,7 @@ func (m *Model) Resize(size int) error {
 // Squash makes the model see images whole, before it is used. Its heads and galleries do not fit those features.
 func (m *Model) Squash() (err error) {
 	m.Config.Resize, m.Config.Crop = m.Config.Size, string(augment.CutSquash)
-	m.view, err = setup.Plain(m.Config)
+	m.view, err = m.Config.PlainView()
 	return err
 }
 

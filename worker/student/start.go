@@ -32,16 +32,16 @@ func CompareStart(ctx context.Context, j *setup.Job, trained *graph.State, c Eva
 	if err != nil {
 		return nil, 0, err
 	}
-	first, err := j.State(ctx)
+	first, err := j.FirstWeights(ctx)
 	if err != nil {
 		return nil, 0, err
 	}
-	before, err := e.scoreWeights(ctx, first.Model, numbers, targets)
+	before, err := e.scoreWeights(ctx, first, numbers, targets)
 	if err != nil {
 		return nil, 0, err
 	}
 	after, err := e.scoreWeights(ctx, trained, numbers, targets)
-	return first.Model, before.Value - after.Value, err
+	return first, before.Value - after.Value, err
 }
 
 // comparedSplit returns the images of student.compare_start. The training images take their place if the job lacks them, or if the user's own test set has
@@ -65,11 +65,11 @@ func (e *evaluation) scoreStart(ctx context.Context, m *Model, numbers []int) (*
 		return nil, nil
 	}
 	e.network = "the start"
-	first, err := e.job.State(ctx)
+	first, err := e.job.FirstWeights(ctx)
 	if err != nil {
 		return nil, err
 	}
-	score, err := e.scoreWeights(ctx, first.Model, numbers, nil)
+	score, err := e.scoreWeights(ctx, first, numbers, nil)
 	return &score, err
 }
 

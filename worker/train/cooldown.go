@@ -64,7 +64,7 @@ func gaining(scores []score) bool {
 // watchGains scores the student if that is due, and shortens the run if it has stopped gaining.
 func (t *Trainer) watchGains(ctx context.Context, part Part) error {
 	s, c, window := t.state, &t.state.cooling, 2*t.config.Cooldown.Patience
-	if s.Step <= t.config.Retiming.last() { // the scores so far depend on the length that the job had then
+	if s.Step <= t.config.Retiming.Last() { // the scores so far depend on the length that the job had then
 		c.Scores = nil
 		return nil
 	}

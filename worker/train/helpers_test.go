@@ -15,6 +15,7 @@ import (
 	"pupil/internal/net/graph"
 	"pupil/internal/net/infer"
 	"pupil/internal/net/nn"
+	"pupil/internal/task/objective"
 	"pupil/internal/tools/testlimit"
 	"pupil/loss"
 	"pupil/worker/feed"
@@ -35,7 +36,7 @@ type world struct {
 	student, teacher *nn.Network
 	teacherState     *graph.State
 	terms            []loss.Config
-	heads            []train.Head
+	heads            []objective.Head
 	seed             uint64
 	steps            int
 	optimizer        optim.Config
@@ -67,7 +68,7 @@ func newWorld(t testing.TB, steps int) *world {
 	w.teacherState = w.teacher.NewState()
 	w.teacher.Init(w.teacherState, 99)
 	w.terms = []loss.Config{loss.DefaultConfig(loss.PriorMutualInformation)}
-	w.heads = []train.Head{{Teacher: graph.Logits, Student: graph.Logits}}
+	w.heads = []objective.Head{{Teacher: graph.Logits, Student: graph.Logits}}
 	return w
 }
 
@@ -119,7 +120,7 @@ func (w *world) addPooled(t testing.TB, student string, width float64) {
 	if w.student, err = nn.New(c); err != nil {
 		t.Fatal(err)
 	}
-	w.heads = append(w.heads, train.Head{Teacher: graph.Pooled, Student: graph.Projection})
+	w.heads = append(w.heads, objective.Head{Teacher: graph.Pooled, Student: graph.Projection})
 }
 
 // addMap is addPooled with a head of feature maps. The teacher's has twice the side of the student's.
@@ -129,7 +130,7 @@ func (w *world) addMap(t testing.TB, student string, width float64) {
 	w.teacherState = w.teacher.NewState()
 	w.teacher.Init(w.teacherState, 99)
 	w.addPooled(t, student, width)
-	w.heads[1] = train.Head{Teacher: graph.FeatureMap, Student: graph.ProjectedMap}
+	w.heads[1] = objective.Head{Teacher: graph.FeatureMap, Student: graph.ProjectedMap}
 }
 
 // lossHeads are the widths of the heads.

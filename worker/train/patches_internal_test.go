@@ -7,6 +7,7 @@ import (
 	"pupil/internal/data/target"
 	"pupil/internal/net/graph"
 	"pupil/internal/task"
+	"pupil/internal/task/objective"
 	"pupil/internal/task/scene"
 )
 
@@ -17,11 +18,11 @@ func TestPatchesFollowThePieces(t *testing.T) {
 		{Area: scene.Whole, ToImage: scene.Transform{Scale: scene.Point{X: -1, Y: 2}, Shift: scene.Point{X: 1}}, Answers: answers},
 		{Area: target.Rect{0.5, 0.5, 1, 1}, ToImage: scene.Transform{Scale: scene.Point{X: 1, Y: 1}}},
 	}
-	l, pair := patchLane{shape: graph.Shape{H: 2, W: 2, C: 1}, offsets: make([]int, SampledCells)}, sampledPair(1, 1)
+	l, pair := patchLane{shape: graph.Shape{H: 2, W: 2, C: 1}, offsets: make([]int, objective.SampledCells)}, sampledPair(1, 1)
 	l.sample(pair, []scene.Scene{view}, []float32{1, 2, 3, 4})
-	rows, got := make([]float64, SampledCells), []float32{9, 9, 9, 9}
+	rows, got := make([]float64, objective.SampledCells), []float32{9, 9, 9, 9}
 	for i := range rows {
-		rows[i] = (100 + pair.Teacher[i] + pair.Student[i]) / (SampledCells / 4)
+		rows[i] = (100 + pair.Teacher[i] + pair.Student[i]) / (objective.SampledCells / 4)
 	}
 	l.spread(got, rows)
 	if want := []float32{121, 112, 0, 0}; !slices.Equal(got, want) {

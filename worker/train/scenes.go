@@ -9,23 +9,9 @@ import (
 	"pupil/internal/net/infer"
 	"pupil/internal/net/nn"
 	"pupil/internal/task"
+	"pupil/internal/task/objective"
 	"pupil/internal/task/scene"
 	"pupil/loss"
-)
-
-// Scenes is what a job for masks or boxes needs besides its Loss, whose first head is SampledCells of the student's map. If the student
-// has a projection, a second head compares as many cells of that with the last channels of the teacher's answers.
-type Scenes struct {
-	Criterion         func() scene.Criterion
-	Labelled, Guessed int  // the terms of the Loss that are the criterion's parts; -1: there is none
-	Classes           int  // the first logits of a cell, which are the head
-	Taught            bool // a term compares the head with the teacher's answers
-}
-
-// The cells of a map that the loss's head has, in an even grid.
-const (
-	sampledSide  = 16
-	SampledCells = sampledSide * sampledSide
 )
 
 // averaged is the student's averaged weights before a step, prepared for inference by the first lane that needs them.
@@ -47,7 +33,7 @@ func (a *averaged) of(s *State) (_ *nn.Frozen, err error) {
 
 // sceneLane is what a lane keeps for its scenes.
 type sceneLane struct {
-	*Scenes
+	*objective.Scenes
 	criterion       scene.Criterion
 	logits, guesses []task.Map  // by scene
 	shape           graph.Shape // of the logits
@@ -59,7 +45,7 @@ func newSceneLane(c Config, size int) *sceneLane {
 	s.logits = slices.Repeat([]task.Map{{Rows: shape.H, Columns: shape.W, Channels: shape.C}}, size)
 	s.guesses, s.shape = slices.Clone(s.logits), shape
 	if projection := c.Student.Graph().Shape(graph.Projection); projection.C > 0 {
-		s.patches = &patchLane{shape: projection, offsets: make([]int, size*SampledCells)}
+		s.patches = &patchLane{shape: projection, offsets: make([]int, size*objective.SampledCells)}
 	}
 	return s
 }
@@ -131,14 +117,14 @@ func (l *lane) sceneLoss(features, gradients [][]float32) (evaluated, error) {
 
 // sampledPair returns the memory of a head of the loss.
 func sampledPair(images, channels int) loss.Pair {
-	values := images * SampledCells * channels
+	values := images * objective.SampledCells * channels
 	return loss.Pair{Teacher: make([]float64, values), Student: make([]float64, values)}
 }
 
 // eachSampled visits the rows of a head of the loss, with the offsets of their cells in a batch of maps.
 func eachSampled(images int, m graph.Shape, visit func(row, image, offset int, at scene.Point)) {
-	for i := range images * SampledCells {
-		image, row, column := i/SampledCells, i%SampledCells/sampledSide*m.H/sampledSide, i%sampledSide*m.W/sampledSide
+	for i := range images * objective.SampledCells {
+		image, row, column := i/objective.SampledCells, i%objective.SampledCells/objective.SampledSide*m.H/objective.SampledSide, i%objective.SampledSide*m.W/objective.SampledSide
 		visit(i, image, ((image*m.H+row)*m.W+column)*m.C, scene.Centre(row, column, m.H, m.W))
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"pupil/internal/kernel"
 	"pupil/internal/net/graph"
 	"pupil/internal/net/nn"
+	"pupil/internal/task/objective"
 	"pupil/worker/feed"
 )
 
@@ -25,7 +26,7 @@ func newTeacher(c Config, config nn.InferenceConfig) (t *teacher, err error) {
 	n := c.Teacher.Network()
 	in := n.Config()
 	t = &teacher{frozen: c.Teacher, config: config, view: in.Size * in.Size * in.Channels}
-	if slices.ContainsFunc(c.Heads, func(h Head) bool { return h.Teacher == graph.FeatureMap }) {
+	if slices.ContainsFunc(c.Heads, func(h objective.Head) bool { return h.Teacher == graph.FeatureMap }) {
 		side, _, channels := n.FeatureMap()
 		grid := c.Student.Grid()
 		t.config.Also = []graph.Output{graph.FeatureMap}

@@ -9,6 +9,7 @@ import (
 	"pupil/internal/net/graph"
 	"pupil/internal/net/infer"
 	"pupil/internal/net/nn"
+	"pupil/internal/task/objective"
 )
 
 const teacherSize = 40
@@ -56,8 +57,8 @@ func TestTeacherOfFewImages(t *testing.T) {
 	for i := range views {
 		views[i] = float32(s.Normal())
 	}
-	for _, h := range []Head{{graph.Pooled, graph.Projection}, {graph.FeatureMap, graph.ProjectedMap}} {
-		teacher, err := newTeacher(Config{Student: n, Teacher: frozen, Heads: []Head{h}}, nn.InferenceConfig{Batch: batch})
+	for _, h := range []objective.Head{{graph.Pooled, graph.Projection}, {graph.FeatureMap, graph.ProjectedMap}} {
+		teacher, err := newTeacher(Config{Student: n, Teacher: frozen, Heads: []objective.Head{h}}, nn.InferenceConfig{Batch: batch})
 		if err != nil {
 			t.Fatal(err)
 		}

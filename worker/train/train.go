@@ -20,9 +20,9 @@ import (
 	"context"
 	"errors"
 
-	"pupil/internal/net/graph"
+	"pupil/internal/learn/retiming"
 	"pupil/internal/net/nn"
-	nettrain "pupil/internal/net/train"
+	"pupil/internal/task/objective"
 	"pupil/loss"
 	"pupil/storage/safetensors"
 	"pupil/worker/feed"
@@ -152,15 +152,15 @@ type Config struct {
 	Answers        int        // in place of a Teacher: the number of its logits, which each batch brings as Known
 	Features       int        // likewise, of its pooled features, or of those under each of the student's cells
 	Loss           *loss.Loss
-	Heads          []Head  // where the loss's heads come from, in its order
-	Scenes         *Scenes // nil unless the student learns masks or boxes
+	Heads          []objective.Head  // where the loss's heads come from, in its order
+	Scenes         *objective.Scenes // nil unless the student learns masks or boxes
 	Schedule       optim.Schedule
 	Refit          optim.Schedule // of the last Refit.Steps steps, before which State.Measured is taken; zero: there are none
 	ClipNorm       float64        // bound of the norm of all gradients; 0: none
 	Collapse       Collapse
 	Plateau        Plateau
 	Cooldown       Cooldown
-	Retiming       Retiming
+	Retiming       retiming.History
 	Rounding       *Rounding // nil: the student stays in float32
 	RankEvery      int       // the effective rank is measured every so many steps; 0: never
 	BucketBytes    int       // of gradients that cross the ring together, from which a bucket takes no more; 0: by their number
@@ -187,16 +187,6 @@ type Part struct {
 
 	// Meanwhile may start other work when the lanes have computed a step, and its gradients are under way. It gets the step's place in the job's plan, and may be nil.
 	Meanwhile func(position int)
-}
-
-// Head names the outputs that a head of the loss compares. Heads have different student's outputs.
-// The teacher's FeatureMap goes with the student's ProjectedMap, to whose grid it is pooled; no other head can then have its Pooled features.
-type Head struct{ Teacher, Student graph.Output }
-
-// Positions is the head's loss.Head.Positions.
-func (h Head) Positions(student *nn.Network) int {
-	side := nettrain.Side(student.Graph(), h.Student)
-	return side * side
 }
 
 // Outcome says how a run of the loop ended without an error.

@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"image"
-	"maps"
-	"slices"
 
 	"pupil/augment"
 	"pupil/internal/base/subset"
@@ -68,18 +66,4 @@ func (j *Job) inheritClasses(ctx context.Context, s *graph.State) error {
 		}
 	}
 	return nil
-}
-
-// withFasterHeads adds the last layers of one of arch.Detectors to some learning rate factors. At the usual rate, the objectness of things that COCO treats
-// as background takes hundreds of steps to reach the default threshold.
-func withFasterHeads(g *graph.Graph, others map[int]float64) map[int]float64 {
-	const faster = 4
-	factors := map[int]float64{}
-	maps.Copy(factors, others)
-	for _, head := range arch.Heads(g) {
-		for _, p := range slices.Concat(head.Classes.Tensors(), head.Boxes.Tensors()) {
-			factors[p.Offset] = faster
-		}
-	}
-	return factors
 }

@@ -47,7 +47,7 @@ func TestStudentFromONNX(t *testing.T) {
 			if got.Outputs != c.outputs || got.Resize != 34 || got.Normalize.Mean[2] != 0.3 || (j.Student.Graph().Interface != nil) != c.keepsInterface {
 				t.Errorf("got %+v", got)
 			}
-			s, err := j.State(t.Context())
+			s, err := j.FirstWeights(t.Context())
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -59,7 +59,7 @@ func TestStudentFromONNX(t *testing.T) {
 				t.Fatal(err)
 			}
 			want, kept := file.State.Params, len(file.State.Params)-c.dropped
-			if !slices.Equal(s.Model.Params[:kept], want[:kept]) || c.dropped > 0 && s.Model.Params[kept] == want[kept] {
+			if !slices.Equal(s.Params[:kept], want[:kept]) || c.dropped > 0 && s.Params[kept] == want[kept] {
 				t.Errorf("the student does not start with exactly the first %d of the file's parameters", kept)
 			}
 		})

@@ -102,7 +102,7 @@ func (j *Job) specimens(ctx context.Context, added []string) (chosen []specimen,
 
 // observe runs the student on the specimens, and drops the broken ones.
 func (j *Job) observe(ctx context.Context, s *graph.State, all []specimen) ([]specimen, error) {
-	view, err := Plain(j.StudentConfig)
+	view, err := j.StudentConfig.PlainView()
 	if err != nil {
 		return nil, err
 	}

@@ -9,8 +9,8 @@ import (
 	"pupil/internal/job"
 	"pupil/internal/net/graph"
 	"pupil/internal/task"
+	"pupil/internal/task/objective"
 	"pupil/loss"
-	"pupil/worker/train"
 )
 
 // buildLoss makes the loss over the heads that its terms look at: logits, and pooled features or feature maps.
@@ -24,7 +24,7 @@ func (j *Job) buildLoss(ctx context.Context) error {
 		}
 	}
 	if j.Spec.Contrasts() && j.headOf(job.Term{Name: job.TermContrastive}) < 0 {
-		j.Heads = append(j.Heads, train.Head{Student: graph.Pooled}) // the term ignores the teacher's side
+		j.Heads = append(j.Heads, objective.Head{Student: graph.Pooled}) // the term ignores the teacher's side
 	}
 	var heads []loss.Head
 	for _, from := range j.Heads {
@@ -60,7 +60,7 @@ func (j *Job) buildLoss(ctx context.Context) error {
 // headOf returns the position of a term's head among the job's, or -1.
 func (j *Job) headOf(t job.Term) int {
 	if t.Name == job.TermContrastive { // which shapes the features that galleries use, not their projection
-		return slices.IndexFunc(j.Heads, func(h train.Head) bool { return h.Student == graph.Pooled })
+		return slices.IndexFunc(j.Heads, func(h objective.Head) bool { return h.Student == graph.Pooled })
 	}
 	return slices.Index(j.Heads, j.head(t.Features))
 }
@@ -79,18 +79,18 @@ func (j *Job) teacherWidth(o graph.Output) (width int) {
 }
 
 // head names the outputs of both networks that some features are.
-func (j *Job) head(features string) train.Head {
+func (j *Job) head(features string) objective.Head {
 	switch {
 	case features == job.FeaturesLogits:
-		return train.Head{Teacher: graph.Logits, Student: graph.Logits}
+		return objective.Head{Teacher: graph.Logits, Student: graph.Logits}
 	case features == job.FeaturesMap && j.Spec.Patches() > 0:
-		return train.Head{Teacher: graph.FeatureMap, Student: graph.ProjectedCells}
+		return objective.Head{Teacher: graph.FeatureMap, Student: graph.ProjectedCells}
 	case features == job.FeaturesMap:
-		return train.Head{Teacher: graph.FeatureMap, Student: graph.ProjectedMap}
+		return objective.Head{Teacher: graph.FeatureMap, Student: graph.ProjectedMap}
 	case j.StudentConfig.Projection > 0:
-		return train.Head{Teacher: graph.Pooled, Student: graph.Projection}
+		return objective.Head{Teacher: graph.Pooled, Student: graph.Projection}
 	}
-	return train.Head{Teacher: graph.Pooled, Student: graph.Pooled}
+	return objective.Head{Teacher: graph.Pooled, Student: graph.Pooled}
 }
 
 // checkClasses refuses logits that one term compares with the teacher's and another with labels, if the two name their

@@ -10,9 +10,9 @@ import (
 	"pupil/internal/job"
 	"pupil/internal/net/graph"
 	"pupil/internal/task"
+	"pupil/internal/task/objective"
 	"pupil/internal/task/scene"
 	"pupil/loss"
-	"pupil/worker/train"
 )
 
 // This file holds what a job for masks or boxes builds differently.
@@ -40,12 +40,12 @@ func (j *Job) prepareScenes() {
 // criterion computes the terms that look at all cells.
 func (j *Job) buildSceneLoss(ctx context.Context) (err error) {
 	t, classes := j.dense(), len(j.logits())
-	d := &train.Scenes{Labelled: -1, Guessed: -1, Classes: classes}
-	heads := []loss.Head{{Student: classes, Positions: train.SampledCells}}
-	j.Scenes, j.Heads = d, []train.Head{{Teacher: graph.Logits, Student: graph.Logits}}
+	d := &objective.Scenes{Labelled: -1, Guessed: -1, Classes: classes}
+	heads := []loss.Head{{Student: classes, Positions: objective.SampledCells}}
+	j.Scenes, j.Heads = d, []objective.Head{{Teacher: graph.Logits, Student: graph.Logits}}
 	if n := j.StudentConfig.Projection; n > 0 {
-		heads = append(heads, loss.Head{Teacher: n, Student: n, Positions: train.SampledCells})
-		j.Heads = append(j.Heads, train.Head{Teacher: graph.FeatureMap, Student: graph.Projection})
+		heads = append(heads, loss.Head{Teacher: n, Student: n, Positions: objective.SampledCells})
+		j.Heads = append(j.Heads, objective.Head{Teacher: graph.FeatureMap, Student: graph.Projection})
 	}
 	settings := scene.Settings{Detected: j.detects(), Aligned: j.Spec.Student.Aligned, Stride: j.Spec.Student.Decoder}
 	var terms []loss.Config
@@ -109,7 +109,7 @@ func (j *Job) Composer(ctx context.Context, answers []float32) (*scene.Composer,
 		Task: j.dense(), Classes: j.logits(), Answers: answers, Alone: j.alone(),
 		Resize: j.StudentConfig.Resize, Zoom: v.Zoom, Flip: strong.Flip, Turn: v.Turn, Paste: v.Paste, Mosaic: v.Mosaic, CloseUp: v.CloseUp,
 	}
-	if length := j.Schedule().Steps; v.MosaicStop > 0 {
+	if length := j.Scheduled(); v.MosaicStop > 0 {
 		c.MosaicSteps = max(1, j.Retiming.Reaching(length-int(v.MosaicStop*float64(length)), length))
 	}
 	if j.detects() {

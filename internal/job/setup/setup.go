@@ -1,5 +1,5 @@
-// Package setup builds what a job describes: data, networks, views, loss and optimiser. Training and evaluation both start here, so they see the same
-// student.
+// Package setup opens what a job describes: its data, networks, views and loss. The planner, the teacher's passes, training and evaluation all start
+// here, so they see the same student.
 package setup
 
 import (
@@ -10,7 +10,6 @@ import (
 	"os"
 	"slices"
 
-	"pupil/allreduce"
 	"pupil/augment"
 	"pupil/internal/base/plural"
 	"pupil/internal/base/warm"
@@ -20,6 +19,7 @@ import (
 	"pupil/internal/job/refit"
 	"pupil/internal/job/wire"
 	"pupil/internal/learn/featurefile"
+	"pupil/internal/learn/retiming"
 	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
 	"pupil/internal/net/infer"
@@ -27,6 +27,7 @@ import (
 	"pupil/internal/net/nn"
 	nettrain "pupil/internal/net/train"
 	"pupil/internal/task"
+	"pupil/internal/task/objective"
 	"pupil/internal/task/tasks"
 	"pupil/internal/zoo/weights"
 	"pupil/loss"
@@ -34,8 +35,6 @@ import (
 	"pupil/storage/diskcache"
 	"pupil/storage/location"
 	"pupil/storage/npy"
-	"pupil/worker/optim"
-	"pupil/worker/train"
 )
 
 // Job is a job with all that it names opened and checked against each other.
@@ -47,7 +46,7 @@ type Job struct {
 	Steps int // of the whole job
 	Refit refit.Plan
 
-	Retiming train.Retiming
+	Retiming retiming.History
 
 	Student       *nn.Network
 	Trained       *nn.Network    // Student as the steps compute it: at student.train_size, with the same parameters
@@ -67,12 +66,12 @@ type Job struct {
 	Second *Job // has only the data, and teacher.second as its teacher; nil: there is none
 
 	Loss  *loss.Loss
-	Heads []train.Head // where the loss's heads come from
+	Heads []objective.Head // where the loss's heads come from
 	Views *augment.Views
 
 	Stored *viewset.Set // the teacher's views, of a job with views.stored; else nil
 
-	Scenes *train.Scenes // nil unless the task is masks or boxes
+	Scenes *objective.Scenes // nil unless the task is masks or boxes
 
 	Threads int // that the optimiser may use; 0: one
 
@@ -231,8 +230,8 @@ func (j *Job) openTeacher(ctx context.Context, section, folder string) error {
 // Run is the storage that OpenRun was given; nil: none.
 func (j *Job) Run() storage.Bucket { return j.run }
 
-// live says whether the teacher computes in each step. Otherwise it has seen the images before the first.
-func (j *Job) live() bool { return j.Teacher != nil && !j.Spec.Looks() }
+// Live says whether the teacher computes in each step. Otherwise it has seen the images before the first.
+func (j *Job) Live() bool { return j.Teacher != nil && !j.Spec.Looks() }
 
 // logits names the outputs that the task needs for the training images.
 func (j *Job) logits() []string { return j.Task.Logits(j.Data.Manifest()) }
@@ -248,7 +247,7 @@ func (j *Job) answers() (int, []string) {
 
 // FreezeTeacher prepares the teacher for all lanes of a worker. Without a teacher, or with one that sees each image only once, it returns nil.
 func (j *Job) FreezeTeacher() (*nn.Frozen, error) {
-	if !j.live() {
+	if !j.Live() {
 		return nil, nil
 	}
 	return j.Teacher.Freeze(j.TeacherState, j.TeacherFreeze())
@@ -374,7 +373,7 @@ func (j *Job) buildViews() (err error) {
 	s := j.Spec
 	j.prepareImages()
 	var teacher *augment.Pipeline
-	if j.live() {
+	if j.Live() {
 		if teacher, err = j.TeacherView(); err != nil {
 			return err
 		}
@@ -422,7 +421,7 @@ func choose(n *job.Normalize, fallback *nn.Normalize, channels int) *nn.Normaliz
 // view is what a network sees, whose normalisation is set.
 func view(v job.View, whole bool, c nn.ModelConfig) (*augment.Pipeline, error) {
 	return augment.New(augment.Config{
-		Size: c.Size, Channels: c.Channels, Tones: tones(c),
+		Size: c.Size, Channels: c.Channels, Tones: c.Tones(),
 		Crop:       augment.Crop{Scale: v.Crop.Scale, Ratio: v.Crop.Ratio, Squash: whole},
 		Shift:      v.Shift,
 		Flip:       v.Flip,
@@ -436,60 +435,5 @@ func view(v job.View, whole bool, c nn.ModelConfig) (*augment.Pipeline, error) {
 	})
 }
 
-func tones(c nn.ModelConfig) augment.Tones {
-	return augment.Tones{Background: c.Background, Levels: c.Levels}
-}
-
 // Channels are those that images are decoded with: of colour images three, if one of the networks sees colours.
 func (j *Job) Channels() int { return max(j.Spec.Student.Channels, j.TeacherConfig.Channels) }
-
-// Plain is the pipeline without augmentation for a network, as its config says: the largest centred square, or resized and
-// then cut; normalised.
-func Plain(c nn.ModelConfig) (*augment.Pipeline, error) {
-	p := augment.Config{Size: c.Size, Channels: c.Channels, Resize: c.Resize, Rounded: c.Rounded, Bicubic: c.Interpolation == "bicubic", Cut: augment.Cut(c.Crop)}
-	if p.Tones = tones(c); c.Config.Padded() {
-		p.Resize = max(c.Resize, c.Size)
-	}
-	if c.Normalize != nil {
-		p.Mean, p.Std = c.Normalize.Mean, c.Normalize.Std
-	}
-	return augment.New(p)
-}
-
-// State returns the state before the first step: random weights and prior, from the job's seed.
-func (j *Job) State(ctx context.Context) (*train.State, error) {
-	s := &train.State{Network: j.Student, Model: j.Student.NewState()}
-	if err := j.initialise(ctx, s.Model); err != nil {
-		return nil, err
-	}
-	var err error
-	if s.Loss, err = j.Loss.NewState(); err != nil {
-		return nil, err
-	}
-	if s.Optimizer, err = j.optimizer(s.Model.Params); err != nil {
-		return nil, err
-	}
-	if s.Average, err = j.average(s.Model); err != nil {
-		return nil, err
-	}
-	if err := s.SetWire(formats[j.Spec.Wire], j.Spec.Lanes); err != nil {
-		return nil, err
-	}
-	if rank := j.Spec.GradientRank; rank > 0 {
-		if err := s.Compress(rank, j.Spec.ProjectionRank, j.Spec.Student.Freeze, j.Spec.Seed); err != nil {
-			return nil, err
-		}
-	}
-	return s, nil
-}
-
-// formats are those of the job's wire.
-var formats = map[string]allreduce.Format{job.WireInt32: allreduce.Fixed32, job.WireInt16: allreduce.Fixed16}
-
-// average is that of the job, begun at the initial weights, or nil.
-func (j *Job) average(s *graph.State) (*optim.Average, error) {
-	if a := j.Spec.Average; a.Decay > 0 {
-		return optim.NewAverage(optim.AverageConfig{Decay: a.Decay, Warmup: a.Warmup}, s.Params, s.Buffers)
-	}
-	return nil, nil
-}

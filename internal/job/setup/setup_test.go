@@ -11,15 +11,14 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/allreduce"
 	"pupil/augment"
 	"pupil/internal/job"
 	"pupil/internal/job/setup"
 	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
 	"pupil/internal/net/nn"
+	"pupil/internal/task/objective"
 	"pupil/internal/tools/testfile"
-	"pupil/worker/train"
 )
 
 const example = "../../../deploy/examples/fashion.yaml"
@@ -31,57 +30,6 @@ func open(t *testing.T, overrides ...string) (*setup.Job, error) {
 		t.Fatal(err)
 	}
 	return setup.Open(t.Context(), spec)
-}
-
-func TestExample(t *testing.T) {
-	j, err := open(t)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if len(j.Heads) != 1 || j.Data.Count() != 6000 || j.Teacher == nil || j.Views.Teacher() == nil || j.TeacherDigest == "" {
-		t.Errorf("%d heads, %d images, teacher %v", len(j.Heads), j.Data.Count(), j.Teacher)
-	}
-	if want := int(j.Spec.Epochs * float64(6000/j.Spec.Batch)); j.Steps != want {
-		t.Errorf("%d steps, want %d", j.Steps, want)
-	}
-	s, err := j.State(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
-	again, err := j.State(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
-	a, err := s.Digest()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if b, err := again.Digest(); err != nil || a != b {
-		t.Errorf("two initial states differ: %.12s, %.12s, %v", a, b, err)
-	}
-	if test, err := j.OpenTest(t.Context()); err != nil || test.Count() != 1000 {
-		t.Errorf("held-out images: %v, %v", test, err)
-	}
-}
-
-// The job's wire is that of the state, and its bound on lanes is that of the sums.
-func TestWire(t *testing.T) {
-	if most := allreduce.Fixed16.MaxLanes(); most != job.MaxLanesInt16 {
-		t.Errorf("sums of 16 bits have room for %d lanes, and a job may have %d", most, job.MaxLanesInt16)
-	}
-	for wire, want := range map[string]allreduce.Format{"int32": allreduce.Fixed32, "int16": allreduce.Fixed16} {
-		j, err := open(t, "wire="+wire)
-		if err != nil {
-			t.Fatal(err)
-		}
-		s, err := j.State(t.Context())
-		if err != nil {
-			t.Fatal(err)
-		}
-		if got := s.Scales.Gradients.Format(); got != want || (s.Feedback != nil) != (want == allreduce.Fixed16) {
-			t.Errorf("wire %s: format %d, error feedback %v", wire, got, s.Feedback != nil)
-		}
-	}
 }
 
 func TestExamplesAreValid(t *testing.T) {
@@ -100,48 +48,48 @@ func TestExamplesAreValid(t *testing.T) {
 }
 
 func TestVariants(t *testing.T) {
-	logits := train.Head{Teacher: graph.Logits, Student: graph.Logits}
-	projected := train.Head{Teacher: graph.Pooled, Student: graph.Projection}
+	logits := objective.Head{Teacher: graph.Logits, Student: graph.Logits}
+	projected := objective.Head{Teacher: graph.Pooled, Student: graph.Projection}
 	for name, c := range map[string]struct {
 		overrides           []string
-		heads               []train.Head
+		heads               []objective.Head
 		outputs, projection int
 		classes             int // with names
 	}{
-		"logits":  {[]string{"loss=[{features: logits}]"}, []train.Head{logits}, 10, 0, 10},
-		"default": {[]string{"loss=[{}]"}, []train.Head{projected}, 0, 128, 0},
+		"logits":  {[]string{"loss=[{features: logits}]"}, []objective.Head{logits}, 10, 0, 10},
+		"default": {[]string{"loss=[{}]"}, []objective.Head{projected}, 0, 128, 0},
 		"supervised": {
 			[]string{"teacher=null", "loss=[{name: cross_entropy}]"},
-			[]train.Head{logits},
+			[]objective.Head{logits},
 			10, 0, 10,
 		},
-		"kl":     {[]string{"loss=[{name: kl}]"}, []train.Head{logits}, 10, 0, 10},
-		"l2":     {[]string{"loss=[{name: l2, features: pooled}]"}, []train.Head{projected}, 0, 128, 0},
-		"cosine": {[]string{"loss=[{name: cosine, features: pooled}]"}, []train.Head{projected}, 0, 128, 0},
+		"kl":     {[]string{"loss=[{name: kl}]"}, []objective.Head{logits}, 10, 0, 10},
+		"l2":     {[]string{"loss=[{name: l2, features: pooled}]"}, []objective.Head{projected}, 0, 128, 0},
+		"cosine": {[]string{"loss=[{name: cosine, features: pooled}]"}, []objective.Head{projected}, 0, 128, 0},
 		// The teacher's pooled features have width 128, and the student has no classifier that would not learn.
 		"pooled": {
 			[]string{"loss=[{features: pooled, feature_groups: 16}]"},
-			[]train.Head{projected},
+			[]objective.Head{projected},
 			0, 128, 0,
 		},
 		"both": {
 			[]string{"loss=[{features: pooled, feature_groups: 16}, {name: kl}]"},
-			[]train.Head{logits, projected},
+			[]objective.Head{logits, projected},
 			10, 128, 10,
 		},
 		"over-clustering": {
 			[]string{"student.outputs=20", "loss=[{features: logits, start: {kl: 0}}]"},
-			[]train.Head{logits},
+			[]objective.Head{logits},
 			20, 0, 0,
 		},
 		"map and labels": {
 			[]string{"loss=[{features: map}, {name: cross_entropy}]"},
-			[]train.Head{logits, {Teacher: graph.FeatureMap, Student: graph.ProjectedMap}},
+			[]objective.Head{logits, {Teacher: graph.FeatureMap, Student: graph.ProjectedMap}},
 			10, 128, 10,
 		},
 		"pooled and labels": {
 			[]string{"loss=[{name: l2, features: pooled}, {name: cross_entropy}]"},
-			[]train.Head{logits, projected},
+			[]objective.Head{logits, projected},
 			10, 128, 10,
 		},
 	} {
@@ -157,7 +105,7 @@ func TestVariants(t *testing.T) {
 			if (j.Views.Teacher() == nil) != (j.Teacher == nil) {
 				t.Errorf("the teacher is %v, its view %v", j.Teacher, j.Views.Teacher())
 			}
-			if _, err := j.State(t.Context()); err != nil {
+			if _, err := j.FirstWeights(t.Context()); err != nil {
 				t.Error(err)
 			}
 		})
@@ -235,13 +183,13 @@ func TestIdentityInit(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	got, err := j.State(t.Context())
+	got, err := j.FirstWeights(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
 	want := j.Student.NewState()
 	j.Student.InitIdentity(want, j.Spec.Seed)
-	if !slices.Equal(got.Model.Params, want.Params) {
+	if !slices.Equal(got.Params, want.Params) {
 		t.Error("the weights are not those of InitIdentity")
 	}
 }
@@ -298,7 +246,7 @@ func TestNormalisationIsNoticed(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if _, err := j.State(t.Context()); err != nil {
+			if _, err := j.FirstWeights(t.Context()); err != nil {
 				t.Fatal(err)
 			}
 			if notes := strings.Join(j.Notes, "\n"); !strings.Contains(notes, c.want) {
@@ -430,7 +378,7 @@ func TestWholeImages(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		afterwards, err := setup.Plain(j.StudentConfig)
+		afterwards, err := j.StudentConfig.PlainView()
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -448,8 +396,8 @@ func TestTonesReachAllViews(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	student, _ := setup.Plain(j.StudentConfig)
-	teacher, _ := setup.Plain(j.TeacherConfig)
+	student, _ := j.StudentConfig.PlainView()
+	teacher, _ := j.TeacherConfig.PlainView()
 	for _, view := range []*augment.Pipeline{j.Views.Student(), student, teacher} {
 		if got := view.Config().Tones; got != (augment.Tones{Background: augment.Black, Levels: [2]float64{0, 4095}}) {
 			t.Errorf("a view has %+v", got)
@@ -469,13 +417,13 @@ func TestProjectionStartsAtZero(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		s, err := j.State(t.Context())
+		s, err := j.FirstWeights(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}
 		params := j.Student.Params()
 		p := params[len(params)-2]
-		if zero := slices.Max(s.Model.Params[p.Offset:][:p.Len]) == 0; p.Name != "projection.weight" || zero != once {
+		if zero := slices.Max(s.Params[p.Offset:][:p.Len]) == 0; p.Name != "projection.weight" || zero != once {
 			t.Errorf("teacher.once is %v, and %s is zero: %v", once, p.Name, zero)
 		}
 	}

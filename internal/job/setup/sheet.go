@@ -73,7 +73,7 @@ func (j *Job) storedRow(ctx context.Context, row sheet.Row, key augment.Key, vie
 	if err != nil {
 		return row, err
 	}
-	plain, err := Plain(j.TeacherConfig)
+	plain, err := j.TeacherConfig.PlainView()
 	if err != nil {
 		return row, err
 	}

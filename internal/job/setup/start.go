@@ -12,6 +12,12 @@ import (
 	"pupil/internal/zoo/weights"
 )
 
+// FirstWeights returns the student's weights before the first step. They are those of student.init, or else drawn from the job's seed.
+func (j *Job) FirstWeights(ctx context.Context) (*graph.State, error) {
+	s := j.Student.NewState()
+	return s, j.initialise(ctx, s)
+}
+
 // initialise gives a state the student's first weights.
 func (j *Job) initialise(ctx context.Context, s *graph.State) error {
 	draw := j.Student.Init
@@ -62,7 +68,7 @@ func (j *Job) silenceProjection(s *graph.State) {
 	}
 }
 
-// start copies the weights of student.init into a state. Its results are those of model.Start.
+// start copies the weights of student.init into a state. Its results are those of trained.Start.
 func (j *Job) start(ctx context.Context, s *graph.State) (*weights.Normalize, []string, error) {
 	if f := j.folded; f != nil {
 		return (*weights.Normalize)(f.Config.Normalize), f.Notes, f.copyTo(j.Student, s)

@@ -49,7 +49,7 @@ func TestMemoryIsThatOfTheGraphs(t *testing.T) {
 		moments   int64
 	}{{"adamw", 2}, {"sgd", 1}, {"lars", 1}} {
 		r, err := inspect.Of(n, inspect.Config{
-			Batch: 4, Lanes: 3, Outputs: []graph.Output{graph.Logits}, Optimizer: test.optimizer, Average: true,
+			Batch: 4, Lanes: 3, Outputs: []graph.Output{graph.Logits}, Moments: int(test.moments), Average: true,
 		})
 		if err != nil {
 			t.Fatal(err)
@@ -82,7 +82,7 @@ func TestPrint(t *testing.T) {
 	c.Architecture, c.Outputs, c.Size = "resnet18", 1000, 224
 	r, err := inspect.Of(mustNew(t, c), inspect.Config{
 		Role: "student", Batch: 2, Lanes: 2, Outputs: []graph.Output{graph.Logits},
-		Optimizer: "adamw",
+		Moments: 2,
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -132,9 +132,8 @@ func TestFrozen(t *testing.T) {
 
 func TestErrors(t *testing.T) {
 	for want, c := range map[string]inspect.Config{
-		"batch is 0":    {Batch: 0, Outputs: []graph.Output{graph.Logits}, Optimizer: "sgd"},
-		"no projection": {Batch: 2, Outputs: []graph.Output{graph.Projection}, Optimizer: "sgd"},
-		"adam":          {Batch: 2, Outputs: []graph.Output{graph.Pooled}, Optimizer: "adam"},
+		"batch is 0":    {Batch: 0, Outputs: []graph.Output{graph.Logits}, Moments: 1},
+		"no projection": {Batch: 2, Outputs: []graph.Output{graph.Projection}, Moments: 1},
 	} {
 		if _, err := inspect.Of(mustNew(t, small), c); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
@@ -150,7 +149,7 @@ func TestMemoryOfAMap(t *testing.T) {
 	const batch, width = 16, 1024
 	n := mustNew(t, arch.Config{Architecture: "plain8", Width: 0.5, Size: 32, Channels: 3, Projection: width})
 	outputs := []graph.Output{graph.ProjectedMap}
-	r, err := inspect.Of(n, inspect.Config{Batch: batch, Outputs: outputs, Optimizer: "sgd"})
+	r, err := inspect.Of(n, inspect.Config{Batch: batch, Outputs: outputs, Moments: 1})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,7 +1,6 @@
 package inspect
 
 import (
-	"fmt"
 	"slices"
 
 	"pupil/internal/net/arch"
@@ -9,19 +8,18 @@ import (
 	"pupil/internal/net/infer"
 	"pupil/internal/net/nn"
 	"pupil/internal/net/train"
-	"pupil/worker/optim"
 )
 
 // Config says how the network is used.
 type Config struct {
-	Role      string             // what the network is in a job; "" alone
-	Batch     int                // images of a lane
-	Lanes     int                // of the job; 0 is 1
-	Outputs   []graph.Output     // what the criterion sees; empty: the network is not trained
-	Optimizer string             // one of optim.Names
-	Average   bool               // an average of the weights is kept
-	Short     bool               // gradients travel in 16 bits, and lanes keep their rounding errors
-	Freeze    infer.FreezeConfig // how inference prepares the weights
+	Role    string             // what the network is in a job; "" alone
+	Batch   int                // images of a lane
+	Lanes   int                // of the job; 0 is 1
+	Outputs []graph.Output     // what the criterion sees; empty: the network is not trained
+	Moments int                // the values that the optimiser keeps for each weight
+	Average bool               // an average of the weights is kept
+	Short   bool               // gradients travel in 16 bits, and lanes keep their rounding errors
+	Freeze  infer.FreezeConfig // how inference prepares the weights
 }
 
 // Report is what Of found.
@@ -93,7 +91,7 @@ type Inference struct {
 }
 
 // Of plans the network's use. Its errors name what does not fit: a batch below 1 (below 2 where a map has one pixel),
-// an output that the network does not have, an unknown optimiser.
+// or an output that the network does not have.
 func Of(n *nn.Network, c Config) (*Report, error) {
 	r := &Report{Role: c.Role, Config: n.Config(), Layers: n.Layers(), Batch: c.Batch, Lanes: max(c.Lanes, 1), Outputs: []string{}}
 	for _, l := range r.Layers {
@@ -136,13 +134,9 @@ func (r *Report) train(n *nn.Network, c Config) error {
 		side := train.Side(n.Graph(), c.Outputs[i])
 		activations += floats(copies * c.Batch * side * side * n.Width(graph.ProjectedMap))
 	}
-	moments, err := optimizerMoments(c.Optimizer)
-	if err != nil {
-		return err
-	}
 	params, all := elements(n.Params()), elements(n.Params())+elements(n.Buffers())
 	r.Training = &Training{
-		Activations: activations, Gradients: floats(all), Parameters: floats(all), Optimizer: floats(moments * params),
+		Activations: activations, Gradients: floats(all), Parameters: floats(all), Optimizer: floats(c.Moments * params),
 	}
 	if c.Average {
 		r.Training.Average = floats(all)
@@ -154,15 +148,6 @@ func (r *Report) train(n *nn.Network, c Config) error {
 	}
 	r.Training.Saving = 2*r.Training.Parameters + r.Training.Optimizer + r.Training.Average
 	return nil
-}
-
-// optimizerMoments is how many vectors as long as the parameters an optimiser keeps.
-func optimizerMoments(name string) (int, error) {
-	o, err := optim.New(optim.Config{Name: name, TrustCoefficient: 1}, 1, nil)
-	if err != nil {
-		return 0, fmt.Errorf("inspect: %w", err)
-	}
-	return len(o.Moments()), nil
 }
 
 func elements(tensors []*graph.Param) (n int) {

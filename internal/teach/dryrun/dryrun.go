@@ -35,7 +35,7 @@ func Open(ctx context.Context, spec *job.Spec) (Job, error) {
 func (j Job) Networks(batch int, optimizer string) ([]*inspect.Report, error) {
 	s := j.Spec
 	c := inspect.Config{
-		Role: "student", Batch: cmp.Or(batch, s.Batch/s.Lanes), Lanes: s.Lanes, Optimizer: cmp.Or(optimizer, s.Optimizer.Name),
+		Role: "student", Batch: cmp.Or(batch, s.Batch/s.Lanes), Lanes: s.Lanes, Moments: job.Moments(cmp.Or(optimizer, s.Optimizer.Name)),
 		Average: s.Average.Decay > 0, Short: s.Wire == job.WireInt16,
 	}
 	for _, h := range j.Heads {

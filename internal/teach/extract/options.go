@@ -45,7 +45,7 @@ func (o Options) Identify(ctx context.Context) (unsure.Teacher, error) {
 	if err != nil {
 		return "", err
 	}
-	view, err := setup.Plain(j.TeacherConfig)
+	view, err := j.TeacherConfig.PlainView()
 	if err != nil {
 		return "", err
 	}

@@ -8,8 +8,8 @@ import (
 	"pupil/internal/base/random"
 	"pupil/internal/net/graph"
 	"pupil/internal/net/nn"
+	"pupil/internal/task/objective"
 	"pupil/loss"
-	"pupil/worker/train"
 )
 
 // seed is that of weights, images and prior.
@@ -54,7 +54,7 @@ func newModels(p stepCase, folder string) (*models, error) {
 	}
 	heads := []loss.Head{{Teacher: p.teacher.Outputs, Student: p.student.Outputs}}
 	if p.student.Decoder > 0 {
-		term, heads[0] = loss.DefaultConfig(loss.CrossEntropy), loss.Head{Student: p.classes(), Positions: train.SampledCells}
+		term, heads[0] = loss.DefaultConfig(loss.CrossEntropy), loss.Head{Student: p.classes(), Positions: objective.SampledCells}
 		term.Given = true
 	}
 	if m.loss, err = loss.New([]loss.Config{term}, heads, p.batch, seed); err != nil {

@@ -13,6 +13,7 @@ import (
 	"pupil/internal/net/nn"
 	"pupil/internal/task/boxes"
 	"pupil/internal/task/masks"
+	"pupil/internal/task/objective"
 	"pupil/internal/task/scene"
 	"pupil/worker/feed"
 	"pupil/worker/optim"
@@ -64,7 +65,7 @@ func newOurStep(m *models) (*ourStep, error) {
 	config := train.Config{
 		Batch: m.pair.batch, Lanes: stepLanes, Threads: stepLanes, Steps: manySteps,
 		Epoch: func(int) int { return 0 }, Student: m.student, Teacher: teacher,
-		Loss: m.loss, Heads: []train.Head{{Teacher: graph.Logits, Student: graph.Logits}},
+		Loss: m.loss, Heads: []objective.Head{{Teacher: graph.Logits, Student: graph.Logits}},
 		Schedule: optim.Schedule{Name: "constant", Peak: rate, Steps: manySteps},
 		Source:   source, Control: c,
 	}
@@ -77,7 +78,7 @@ func newOurStep(m *models) (*ourStep, error) {
 			return nil, err
 		}
 		criterion := func() scene.Criterion { return task.Criterion(scene.Settings{Stride: c.Decoder}) }
-		config.Answers, config.Scenes = 0, &train.Scenes{Criterion: criterion, Guessed: -1, Classes: m.pair.classes()}
+		config.Answers, config.Scenes = 0, &objective.Scenes{Criterion: criterion, Guessed: -1, Classes: m.pair.classes()}
 		source.label(label)
 	}
 	o.trainer, err = train.New(config, s)

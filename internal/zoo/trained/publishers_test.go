@@ -11,7 +11,6 @@ import (
 	"testing"
 
 	"pupil/augment"
-	"pupil/internal/job/setup"
 	"pupil/internal/net/arch"
 	"pupil/internal/net/nn"
 	"pupil/internal/tools/testfile"
@@ -34,7 +33,7 @@ func folderOf(t *testing.T, f *safetensors.File, files ...string) string {
 // views are the images of testdata as a model's network gets them.
 func views(t *testing.T, c nn.ModelConfig) (all []float32) {
 	t.Helper()
-	view, err := setup.Plain(c)
+	view, err := c.PlainView()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,4 +1,4 @@
-package setup
+package carry
 
 import (
 	"context"
@@ -6,17 +6,18 @@ import (
 	"fmt"
 
 	"pupil/augment"
+	"pupil/internal/job/setup"
 	"pupil/internal/net/quantize"
 	"pupil/worker/train"
 )
 
-// Rounding returns how the job's last steps round, or nil without student.integer. It reads the images for the calibration now, so that no storage can fail
+// roundingOf returns how the job's last steps round, or nil without student.integer. It reads the images for the calibration now, so that no storage can fail
 // in the middle of a step.
-func (j *Job) Rounding(ctx context.Context) (*train.Rounding, error) {
+func roundingOf(ctx context.Context, j *setup.Job) (*train.Rounding, error) {
 	if j.Spec.Student.Integer == 0 {
 		return nil, nil
 	}
-	view, err := Plain(j.StudentConfig)
+	view, err := j.StudentConfig.PlainView()
 	if err != nil {
 		return nil, err
 	}

@@ -1,19 +1,21 @@
-package setup
+package carry
 
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 
 	"pupil/internal/base/random/elementary"
+	"pupil/internal/job/setup"
 	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
 	"pupil/worker/optim"
 )
 
-// optimizer returns that of a student with some initial parameters.
-func (j *Job) optimizer(initial []float32) (optim.Optimizer, error) {
+// optimizerOf returns that of a student with some initial parameters.
+func optimizerOf(j *setup.Job, initial []float32) (optim.Optimizer, error) {
 	o, g := j.Spec.Optimizer, j.Student.Graph()
 	stages, err := g.Stages(j.Spec.Student.Freeze)
 	if err != nil {
@@ -94,6 +96,20 @@ func layerFactors(g *graph.Graph, frozen int, first float64) map[int]float64 {
 		}
 		if op.Norm != nil {
 			factors[op.Norm.Scale.Offset], factors[op.Norm.Shift.Offset] = factor, factor
+		}
+	}
+	return factors
+}
+
+// withFasterHeads adds the last layers of one of arch.Detectors to some learning rate factors. At the usual rate, the objectness of things that COCO treats
+// as background takes hundreds of steps to reach the default threshold.
+func withFasterHeads(g *graph.Graph, others map[int]float64) map[int]float64 {
+	const faster = 4
+	factors := map[int]float64{}
+	maps.Copy(factors, others)
+	for _, head := range arch.Heads(g) {
+		for _, p := range slices.Concat(head.Classes.Tensors(), head.Boxes.Tensors()) {
+			factors[p.Offset] = faster
 		}
 	}
 	return factors

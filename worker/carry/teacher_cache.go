@@ -1,4 +1,4 @@
-package setup
+package carry
 
 import (
 	"fmt"
@@ -6,6 +6,7 @@ import (
 
 	"pupil/internal/base/version"
 	"pupil/internal/job"
+	"pupil/internal/job/setup"
 	"pupil/internal/kernel"
 	"pupil/internal/net/graph"
 	"pupil/storage/diskcache"
@@ -14,11 +15,11 @@ import (
 
 // TeacherCache returns the part of a cache that belongs to this job's teacher and its views, or nil without a cache or a
 // teacher. Views that come back are in ImageCache.
-func (j *Job) TeacherCache(disk *diskcache.Cache) (*teachercache.Cache, error) {
-	if disk == nil || !j.live() || j.Spec.Views.Repeat > 0 {
+func TeacherCache(j *setup.Job, disk *diskcache.Cache) (*teachercache.Cache, error) {
+	if disk == nil || !j.Live() || j.Spec.Views.Repeat > 0 {
 		return nil, nil
 	}
-	id, shape, err := j.taught()
+	id, shape, err := taught(j)
 	if err != nil {
 		return nil, err
 	}
@@ -30,11 +31,11 @@ func (j *Job) TeacherCache(disk *diskcache.Cache) (*teachercache.Cache, error) {
 
 // ImageCache returns what keeps the teacher's outputs for views that come back, or nil when they do not. Without a cache it has one of its own.
 // If they do not fit, Notes says so.
-func (j *Job) ImageCache(disk *diskcache.Cache) (*teachercache.Images, error) {
-	if !j.live() || j.Spec.Views.Repeat == 0 {
+func ImageCache(j *setup.Job, disk *diskcache.Cache) (*teachercache.Images, error) {
+	if !j.Live() || j.Spec.Views.Repeat == 0 {
 		return nil, nil
 	}
-	id, shape, err := j.taught()
+	id, shape, err := taught(j)
 	if err != nil {
 		return nil, err
 	}
@@ -51,7 +52,7 @@ func (j *Job) ImageCache(disk *diskcache.Cache) (*teachercache.Images, error) {
 	return c, nil
 }
 
-func (j *Job) taught() (teachercache.Identity, teachercache.Shape, error) {
+func taught(j *setup.Job) (teachercache.Identity, teachercache.Shape, error) {
 	executable, err := version.Executable()
 	if err != nil {
 		return teachercache.Identity{}, teachercache.Shape{}, fmt.Errorf("teacher cache: compute this program's digest, which the cache requires: %w", err)

@@ -1,21 +1,22 @@
-package setup_test
+package carry_test
 
 import (
 	"strings"
 	"testing"
 
 	"pupil/storage/diskcache"
+	"pupil/worker/carry"
 	"pupil/worker/feed"
 )
 
 // TestTeacherCache: jobs whose teacher sees the same views share its outputs, and no others do.
 func TestTeacherCache(t *testing.T) {
 	disk := diskcache.New(t.TempDir(), 1<<20, nil)
-	first, err := open(t)
+	first, err := openExample(t)
 	if err != nil {
 		t.Fatal(err)
 	}
-	c, err := first.TeacherCache(disk)
+	c, err := carry.TeacherCache(first, disk)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -47,12 +48,12 @@ func TestTeacherCache(t *testing.T) {
 		{"views.teacher.normalize={mean: [0.5], std: [0.5]}", false},
 		{"views.student.normalize={mean: [0.9], std: [0.5]}", false}, // images are decoded over its colour
 	} {
-		j, err := open(t, x.override)
+		j, err := openExample(t, x.override)
 		if err != nil {
 			t.Errorf("%s: %v", x.override, err)
 			continue
 		}
-		c, err := j.TeacherCache(disk)
+		c, err := carry.TeacherCache(j, disk)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -60,14 +61,14 @@ func TestTeacherCache(t *testing.T) {
 			t.Errorf("with %s the outputs are shared: %t, want %t", x.override, ok, x.shared)
 		}
 	}
-	if c, err := first.TeacherCache(nil); c != nil || err != nil {
+	if c, err := carry.TeacherCache(first, nil); c != nil || err != nil {
 		t.Errorf("without a folder: %v, %v", c, err)
 	}
-	supervised, err := open(t, "teacher=null", "loss=[{name: cross_entropy}]")
+	supervised, err := openExample(t, "teacher=null", "loss=[{name: cross_entropy}]")
 	if err != nil {
 		t.Fatal(err)
 	}
-	if c, err := supervised.TeacherCache(disk); c != nil || err != nil {
+	if c, err := carry.TeacherCache(supervised, disk); c != nil || err != nil {
 		t.Errorf("without a teacher: %v, %v", c, err)
 	}
 }
@@ -78,11 +79,11 @@ func TestSmallImageCacheIsNoted(t *testing.T) {
 		epochs string
 		noted  bool
 	}{{1e6, "3", true}, {1e9, "3", false}, {1e6, "2", false}} {
-		j, err := open(t, "views.repeat=2", "epochs="+c.epochs)
+		j, err := openExample(t, "views.repeat=2", "epochs="+c.epochs)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := j.ImageCache(diskcache.New(t.TempDir(), c.limit, nil)); err != nil {
+		if _, err := carry.ImageCache(j, diskcache.New(t.TempDir(), c.limit, nil)); err != nil {
 			t.Fatal(err)
 		}
 		if notes := strings.Join(j.Notes, "\n"); strings.Contains(notes, "--teacher-cache-size 1GB") != c.noted {

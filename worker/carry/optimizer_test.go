@@ -1,4 +1,4 @@
-package setup_test
+package carry_test
 
 import (
 	"math"
@@ -6,8 +6,11 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/job"
 	"pupil/internal/job/setup"
 	"pupil/internal/net/graph"
+	"pupil/worker/carry"
+	"pupil/worker/optim"
 	"pupil/worker/train"
 )
 
@@ -48,11 +51,11 @@ func TestRelativeRates(t *testing.T) {
 // optimized opens a job whose optimiser has some more keys.
 func optimized(t *testing.T, optimizer, key string) (*setup.Job, *train.State) {
 	t.Helper()
-	j, err := open(t, "student.projection=true", "student.width=0.25", "optimizer={name: "+optimizer+", learning_rate: 1, "+key+"}")
+	j, err := openExample(t, "student.projection=true", "student.width=0.25", "optimizer={name: "+optimizer+", learning_rate: 1, "+key+"}")
 	if err != nil {
 		t.Fatal(err)
 	}
-	s, err := j.State(t.Context())
+	s, err := carry.FirstState(t.Context(), j)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -71,4 +74,17 @@ func firstMoves(t *testing.T, optimizer, key string) (moves []float64) {
 		}
 	}
 	return moves
+}
+
+// The planner counts an optimiser's memory without making one.
+func TestMomentsAreCounted(t *testing.T) {
+	for _, name := range optim.Names() {
+		o, err := optim.New(optim.Config{Name: name, TrustCoefficient: 1}, 1, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := job.Moments(name); got != len(o.Moments()) {
+			t.Errorf("%s has %d moments, but %d are counted", name, len(o.Moments()), got)
+		}
+	}
 }
