@@ -11,10 +11,10 @@ import (
 	"pupil/internal/base/plural"
 	"pupil/internal/cli/config"
 	"pupil/internal/learn/confidence"
+	"pupil/internal/model"
 	"pupil/internal/model/inference"
 	"pupil/storage/location"
 	"pupil/worker/heads"
-	"pupil/worker/student"
 )
 
 type calibrating struct{ use }
@@ -75,7 +75,7 @@ type coverage struct {
 	Share     float64 `json:"share"` // of the answers that are sure enough; 0: the images do not support the precision
 }
 
-func newCalibrated(x *student.Calibrator, r *confidence.Record) calibrated {
+func newCalibrated(x *model.Calibrator, r *confidence.Record) calibrated {
 	s := calibrated{Images: x.Images, Temperature: r.Temperature}
 	if r.Temperature != 0 {
 		s.ErrorBefore, s.ErrorAfter = x.Before.CalibrationError(), r.CalibrationError()

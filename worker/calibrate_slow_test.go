@@ -17,13 +17,14 @@ import (
 	"pupil/internal/job"
 	"pupil/internal/job/setup"
 	"pupil/internal/kernel/vector"
+	"pupil/internal/model"
 	"pupil/internal/net/graph"
 	"pupil/internal/net/nn"
 	"pupil/internal/tools/testfile"
 	"pupil/worker/carry"
+	"pupil/worker/evaluate"
 	"pupil/worker/export"
 	"pupil/worker/export/exporter"
-	"pupil/worker/student"
 )
 
 func bestProbability(t *testing.T, model string) float64 {
@@ -36,8 +37,8 @@ func bestProbability(t *testing.T, model string) float64 {
 }
 
 // exportedProbability is bestProbability by the graph that all runtimes' files are written from.
-func exportedProbability(t *testing.T, model string) float64 {
-	m, err := student.Open(t.Context(), model)
+func exportedProbability(t *testing.T, modelFolder string) float64 {
+	m, err := model.Open(t.Context(), modelFolder)
 	succeeds(t, err)
 	e, err := exporter.New(console(exportCommand()), exporter.Options{Out: "model.onnx", Precision: string(export.Float32)})
 	succeeds(t, err)
@@ -47,7 +48,7 @@ func exportedProbability(t *testing.T, model string) float64 {
 	succeeds(t, err)
 	logits, err := export.Compute(m.Network, m.State, c, [][]byte{img.(*image.Gray).Pix})
 	succeeds(t, err)
-	return slices.Max(student.Softmax(vector.Convert[float64](logits[0])))
+	return slices.Max(model.Softmax(vector.Convert[float64](logits[0])))
 }
 
 func TestCalibratedEverywhere(t *testing.T) {
@@ -88,7 +89,7 @@ func TestFewLabelsPromiseNothing(t *testing.T) {
 	g, folder := j.Student.Graph(), tempBucket(t)
 	g.Maker(g.Value(graph.Logits)).Bias.Of(state.Model.Params)[0] = 10 // certain of anything
 	succeeds(t, nn.SaveFolder(t.Context(), folder, j.Student, state.Model, j.StudentConfig, nil))
-	r, err := student.EvaluateRun(t.Context(), j, folder, student.EvaluateConfig{Run: tempBucket(t)})
+	r, err := evaluate.EvaluateRun(t.Context(), j, folder, evaluate.EvaluateConfig{Run: tempBucket(t)})
 	succeeds(t, err)
 	if got, want := bestProbability(t, folder.URL()), (1+r.Classifier.CrossValidated.Teacher)/2; math.Abs(got-want) > 0.01 || got > 0.99 {
 		t.Errorf("the probability is %v, want %v", got, want)

@@ -7,10 +7,10 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/model"
 	"pupil/internal/task/classes"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testscene"
-	"pupil/worker/student"
 )
 
 // classified is a line of --json.
@@ -22,7 +22,7 @@ type classified struct {
 
 type explained struct {
 	File string
-	*student.Explanation
+	*model.Explanation
 }
 
 // copied is a folder with the example's teacher, to write next to it.
@@ -120,7 +120,7 @@ func TestClassifyRefuses(t *testing.T) {
 		"--threshold is 2":                 func() error { return fails(classifyCommand(), teacher, images, "--threshold", "2") },
 		"--top is 0":                       func() error { return fails(classifyCommand(), teacher, images, "--top", "0") },
 		"not found":                        func() error { return fails(classifyCommand(), teacher, images, "--head", "nothing.safetensors") },
-		student.ErrHead.Error():            func() error { return fails(classifyCommand(), teacher, images, "--head", "main.go") },
+		model.ErrHead.Error():              func() error { return fails(classifyCommand(), teacher, images, "--head", "main.go") },
 	} {
 		if err := run(); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)

@@ -12,11 +12,11 @@ import (
 	"pupil/internal/base/plural"
 	"pupil/internal/cli/config"
 	"pupil/internal/learn/face"
+	"pupil/internal/model"
 	"pupil/internal/model/gallery"
 	"pupil/internal/task"
 	"pupil/storage/location"
 	"pupil/worker/identity"
-	"pupil/worker/student"
 )
 
 // enrolment is what the command was asked.
@@ -123,7 +123,7 @@ func (s *enrolled) print(cmd *cobra.Command, asJSON bool) error {
 }
 
 // openForGallery is openExtractor for a command that requires --gallery.
-func openForGallery(cmd *cobra.Command, from, gallery string) (*student.Model, error) {
+func openForGallery(cmd *cobra.Command, from, gallery string) (*model.Model, error) {
 	if gallery == "" {
 		return nil, config.Usagef("--gallery is required; give the gallery's file")
 	}

@@ -15,8 +15,8 @@ import (
 	"pupil/internal/cli/config"
 	"pupil/internal/job"
 	"pupil/internal/model/inference"
+	"pupil/worker/evaluate"
 	"pupil/worker/evaluate/evaluation"
-	"pupil/worker/student"
 )
 
 // evalRequest is what the command was asked.
@@ -61,7 +61,7 @@ func evalCommand() *cobra.Command {
 	f.BoolVar(&j.full, "full", false, "run the full evaluation on a RUN")
 	f.Bool("corruptions", true, "include robustness to corruptions in the full evaluation; for a transformer, only if this flag is given")
 	f.BoolVar(&j.write, "write", false, "add the files that coordinator run writes but a cluster does not: a classifier for the student, if it\n"+
-		"has none, and "+student.MistakesFile+" with its worst mistakes; for masks and boxes, a sheet of predictions and the\n"+
+		"has none, and "+evaluate.MistakesFile+" with its worst mistakes; for masks and boxes, a sheet of predictions and the\n"+
 		"boxes' threshold")
 	f.BoolVar(&j.brief, "brief", false, "measure only what the verdict on a RUN needs, as the job key evaluate.brief does")
 	f.BoolVar(&j.progress, "progress", false, "report progress on a RUN, even if standard error is not a terminal")

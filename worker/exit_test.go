@@ -13,11 +13,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"pupil/internal/cli/config"
+	"pupil/internal/model"
 	"pupil/internal/model/gallery"
 	"pupil/internal/net/nn"
 	"pupil/internal/tools/testfile"
 	"pupil/storage/safetensors"
-	"pupil/worker/student"
 )
 
 // exits runs a command as the program does, and returns its exit code and messages.
@@ -46,13 +46,13 @@ func TestExitCodes(t *testing.T) {
 		"good.png": square(t, 2), "empty/.keep": nil,
 	})
 	file := func(name string) string { return filepath.Join(files, name) }
-	model, images, people := copied(t), corners(t), filepath.Join(t.TempDir(), "people")
+	modelFolder, images, people := copied(t), corners(t), filepath.Join(t.TempDir(), "people")
 	for _, args := range [][]string{
 		{"extract", teacher, file("point.png")},
-		{"fit-head", model, images},
-		{"enroll", model, images, "--gallery", people},
-		{"classify", model, file("point.png")},
-		{"identify", model, file("good.png"), "--gallery", people},
+		{"fit-head", modelFolder, images},
+		{"enroll", modelFolder, images, "--gallery", people},
+		{"classify", modelFolder, file("point.png")},
+		{"identify", modelFolder, file("good.png"), "--gallery", people},
 	} {
 		if code, messages := exits(t, args...); code != config.ExitDone {
 			t.Errorf("%q: exit code %d, %s", args, code, messages)
@@ -69,7 +69,7 @@ func TestExitCodes(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	m, err := student.Open(t.Context(), model)
+	m, err := model.Open(t.Context(), modelFolder)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -80,7 +80,7 @@ func TestExitCodes(t *testing.T) {
 	for name, data := range map[string][]byte{
 		filepath.Join(nan, nn.WeightsFile):        broken,
 		filepath.Join(other, nn.ConfigFile):       append(read(t, filepath.Join(other, nn.ConfigFile)), '\n'),
-		filepath.Join(other, student.HeadFile):    read(t, filepath.Join(model, student.HeadFile)),
+		filepath.Join(other, model.HeadFile):      read(t, filepath.Join(modelFolder, model.HeadFile)),
 		file("empty.gallery"):                     empty,
 		filepath.Join(files, "empty", "notes.md"): nil,
 	} {
@@ -92,7 +92,7 @@ func TestExitCodes(t *testing.T) {
 	}{
 		{config.ExitFailed, []string{"extract", teacher, file("text.png")}},
 		{config.ExitFailed, []string{"classify", teacher, file("cut.png")}},
-		{config.ExitFailed, []string{"identify", model, file("huge.png"), "--gallery", people}},
+		{config.ExitFailed, []string{"identify", modelFolder, file("huge.png"), "--gallery", people}},
 		{config.ExitUsage, []string{"extract", teacher, file("missing.png")}},
 		{config.ExitUsage, []string{"extract", teacher, file("empty")}},
 		{config.ExitUsage, []string{"extract", file("empty"), file("good.png")}},
@@ -106,15 +106,15 @@ func TestExitCodes(t *testing.T) {
 		{config.ExitUsage, []string{"classify", other, file("good.png")}},
 		{config.ExitUsage, []string{"export", other, "--out", file("x.onnx")}},
 		{config.ExitUsage, []string{"serve", other}},
-		{config.ExitUsage, []string{"classify", model, file("good.png"), "--head", file("text.png")}},
+		{config.ExitUsage, []string{"classify", modelFolder, file("good.png"), "--head", file("text.png")}},
 		{config.ExitUsage, []string{"identify", other, file("good.png"), "--gallery", people}},
 		{config.ExitUsage, []string{"enroll", other, images, "--gallery", people}},
-		{config.ExitUsage, []string{"identify", model, file("good.png"), "--gallery", file("empty.gallery")}},
-		{config.ExitUsage, []string{"identify", model, file("good.png"), "--gallery", file("text.png")}},
-		{config.ExitUsage, []string{"enroll", model, images, "--gallery", file("text.png")}},
-		{config.ExitUsage, []string{"serve", model, "--gallery", file("empty.gallery"), "--head", "none"}},
-		{config.ExitUsage, []string{"serve", model, "--gallery", file("text.png")}},
-		{config.ExitUsage, []string{"clasify", model}},
+		{config.ExitUsage, []string{"identify", modelFolder, file("good.png"), "--gallery", file("empty.gallery")}},
+		{config.ExitUsage, []string{"identify", modelFolder, file("good.png"), "--gallery", file("text.png")}},
+		{config.ExitUsage, []string{"enroll", modelFolder, images, "--gallery", file("text.png")}},
+		{config.ExitUsage, []string{"serve", modelFolder, "--gallery", file("empty.gallery"), "--head", "none"}},
+		{config.ExitUsage, []string{"serve", modelFolder, "--gallery", file("text.png")}},
+		{config.ExitUsage, []string{"clasify", modelFolder}},
 	} {
 		if code, messages := exits(t, c.args...); code != c.code || messages == "" {
 			t.Errorf("%q: exit code %d, want %d: %s", c.args, code, c.code, messages)

@@ -9,12 +9,12 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/model"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testmodel"
 	"pupil/internal/zoo/weights"
 	"pupil/storage/safetensors"
 	"pupil/worker/export/exporter"
-	"pupil/worker/student"
 )
 
 func TestExport(t *testing.T) {
@@ -140,19 +140,19 @@ func TestExportRefuses(t *testing.T) {
 
 // A head of an earlier build is exported with the preparation that it was fitted with.
 func TestExportEarlierHead(t *testing.T) {
-	model, file := copied(t), filepath.Join(t.TempDir(), "s.safetensors")
-	testfile.Write(t, filepath.Join(model, "config.json"), []byte(`{"pretrained_cfg": {"input_size": [1, 28, 28], "interpolation": "bicubic"}}`))
-	old, err := student.OpenWith(t.Context(), model, weights.Options{Earlier: true})
+	modelFolder, file := copied(t), filepath.Join(t.TempDir(), "s.safetensors")
+	testfile.Write(t, filepath.Join(modelFolder, "config.json"), []byte(`{"pretrained_cfg": {"input_size": [1, 28, 28], "interpolation": "bicubic"}}`))
+	old, err := model.OpenWith(t.Context(), modelFolder, weights.Options{Earlier: true})
 	if err != nil {
 		t.Fatal(err)
 	}
 	width := old.Network.Features()
-	head := student.Head{Classes: []string{"a", "b"}, Width: width, Weights: make([]float32, 2*width), Bias: make([]float32, 2), Student: old.Digest}
-	if err := head.Save(t.Context(), old.Folder, student.HeadFile); err != nil {
+	head := model.Head{Classes: []string{"a", "b"}, Width: width, Weights: make([]float32, 2*width), Bias: make([]float32, 2), Student: old.Digest}
+	if err := head.Save(t.Context(), old.Folder, model.HeadFile); err != nil {
 		t.Fatal(err)
 	}
 	for head, filter := range map[string]string{"": "bilinear", "none": "bicubic"} {
-		if _, _, err := perform(exportCommand(), nil, model, "--out", file, "--head", head); err != nil {
+		if _, _, err := perform(exportCommand(), nil, modelFolder, "--out", file, "--head", head); err != nil {
 			t.Fatal(err)
 		}
 		f, err := safetensors.Decode(read(t, file))

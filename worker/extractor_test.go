@@ -11,13 +11,13 @@ import (
 	"pupil/internal/job"
 	"pupil/internal/job/setup"
 	"pupil/internal/job/wire"
+	"pupil/internal/teach"
 	"pupil/storage"
 	"pupil/storage/mem"
-	"pupil/worker/student"
 )
 
 // looker is a new worker's, with the number of images that it has computed.
-func looker(t *testing.T, file string, run storage.Bucket, overrides ...string) (*setup.Job, *student.Extractor, *int) {
+func looker(t *testing.T, file string, run storage.Bucket, overrides ...string) (*setup.Job, *teach.Extractor, *int) {
 	t.Helper()
 	spec, err := job.LoadWith(file, overrides)
 	if err != nil {
@@ -27,7 +27,7 @@ func looker(t *testing.T, file string, run storage.Bucket, overrides ...string) 
 	if err != nil {
 		t.Fatal(err)
 	}
-	l, err := student.NewExtractor(t.Context(), j, 2, nil)
+	l, err := teach.NewExtractor(t.Context(), j, 2, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -42,7 +42,7 @@ func TestLookerAnswers(t *testing.T) {
 	for _, prompt := range []string{`teacher.head.prompt=""`, `teacher.head.prompt="a {}"`} {
 		file, run := headJob(t, teacher, 3), mem.New()
 		j, first, computed := looker(t, file, run, prompt)
-		want, err := student.AnswersOf(t.Context(), j, student.ExtractConfig{})
+		want, err := teach.AnswersOf(t.Context(), j, teach.ExtractConfig{})
 		if err := errors.Join(err, first.Shard(t.Context(), 1), first.Shard(t.Context(), 0)); err != nil || *computed != first.Images() {
 			t.Fatalf("%d of %d computed: %v", *computed, first.Images(), err)
 		}
@@ -81,7 +81,7 @@ func TestSecondTeacher(t *testing.T) {
 	file, run := headJob(t, reader(t, "siglip"), 0), mem.New()
 	set := []string{`teacher.head.prompt="a {}"`, "teacher.head.refine=true", "teacher.head.descriptions=far=dot|spot", "teacher.second.model=" + copied(t)}
 	j, extractor, _ := looker(t, file, run, set...)
-	want, err := student.AnswersOf(t.Context(), j, student.ExtractConfig{})
+	want, err := teach.AnswersOf(t.Context(), j, teach.ExtractConfig{})
 	if err := errors.Join(err, extractor.Shard(t.Context(), 0)); err != nil {
 		t.Fatal(err)
 	}
@@ -92,12 +92,12 @@ func TestSecondTeacher(t *testing.T) {
 	if _, err := gatherer.Answers(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	got, err := student.LoadAnswers(t.Context(), j)
+	got, err := teach.LoadAnswers(t.Context(), j)
 	if got == nil || !slices.Equal(got.Probabilities, want.Probabilities) || got.Head.Width <= j.Teacher.Features() {
 		t.Errorf("the stored answers differ, or are of one teacher: %v", err)
 	}
 	j.Second.TeacherDigest = "other weights"
-	if stale, err := student.LoadAnswers(t.Context(), j); stale != nil || err != nil {
+	if stale, err := teach.LoadAnswers(t.Context(), j); stale != nil || err != nil {
 		t.Errorf("the answers outlast a change of the second teacher: %v", err)
 	}
 }
@@ -132,7 +132,7 @@ func TestLookerKeepsItsWork(t *testing.T) {
 		t.Errorf("%d and %d of %d computed: %v", before, *computed, l.Images(), err)
 	}
 	_, l, computed = looker(t, file, &fullOnce{Bucket: mem.New()})
-	if first, second := l.Shard(t.Context(), 0), l.Shard(t.Context(), 0); !errors.Is(first, student.ErrUnstored) || second != nil || *computed != l.Images() {
+	if first, second := l.Shard(t.Context(), 0), l.Shard(t.Context(), 0); !errors.Is(first, teach.ErrUnstored) || second != nil || *computed != l.Images() {
 		t.Errorf("%d of %d computed: %v, then %v", *computed, l.Images(), first, second)
 	}
 }

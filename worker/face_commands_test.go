@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/model"
 	"pupil/internal/tools/testface"
 	"pupil/internal/tools/testfile"
-	"pupil/worker/student"
 )
 
 func TestIdentifySorts(t *testing.T) {
@@ -33,29 +33,29 @@ func TestIdentifySorts(t *testing.T) {
 }
 
 func TestExtractFaces(t *testing.T) {
-	model, finder := testface.Model(t, true), "--face-finder="+testface.Finder(t)
+	modelFolder, finder := testface.Model(t, true), "--face-finder="+testface.Finder(t)
 	folder := album(t, map[string][]byte{"a.png": photograph(t, 0, 0, 1, 2), "b.png": photograph(t, 0, 3, 2), "wall.png": testface.PNG(t, testface.Draw(64, 64))})
-	table := output(t, extractCommand(), model, folder, finder, "--format", "csv", "--normalize")
+	table := output(t, extractCommand(), modelFolder, folder, finder, "--format", "csv", "--normalize")
 	hasAll(t, table, "wall.png has no face", "name,class,left,top,right,bottom,f0,")
 	if _, features, ok := strings.Cut(table, "b.png,,136,0,192,56,"); !ok || !strings.Contains(table, "a.png,,208,0,264,56,"+features) {
 		t.Errorf("the same face has other features:\n%s", table)
 	}
 	out := filepath.Join(t.TempDir(), "faces")
-	hasAll(t, output(t, extractCommand(), model, folder, finder, "--out", out+".npy"), "5 faces in 3 images")
+	hasAll(t, output(t, extractCommand(), modelFolder, folder, finder, "--out", out+".npy"), "5 faces in 3 images")
 	hasAll(t, string(read(t, out+".names.txt")), "b.png\t136\t0\t192\t56\n")
-	hasAll(t, output(t, extractCommand(), model, folder, finder), `"box":[136,0,192,56],"features":[`)
+	hasAll(t, output(t, extractCommand(), modelFolder, folder, finder), `"box":[136,0,192,56],"features":[`)
 
 	// Aligned faces need no finder.
 	t.Setenv("HF_HUB_OFFLINE", "1")
 	t.Setenv("HF_HUB_CACHE", t.TempDir())
-	m, err := student.Open(t.Context(), model)
+	m, err := model.Open(t.Context(), modelFolder)
 	succeeds(t, err)
 	for side, want := range map[int]string{m.Config.Size: "so they are taken for aligned faces", 2 * m.Config.Size: "warning: the images are squares"} {
-		text, messages, err := perform(extractCommand(), testface.PNG(t, testface.Draw(side, side)), model, "-")
+		text, messages, err := perform(extractCommand(), testface.PNG(t, testface.Draw(side, side)), modelFolder, "-")
 		succeeds(t, err)
 		hasAll(t, messages+text, want, `{"name":"-","features":[`)
 	}
-	hasAll(t, fmt.Sprint(fails(extractCommand(), model, folder)), "expects aligned faces", "--faces=false")
+	hasAll(t, fmt.Sprint(fails(extractCommand(), modelFolder, folder)), "expects aligned faces", "--faces=false")
 }
 
 func TestHeadOfAStudentForFaces(t *testing.T) {

@@ -6,9 +6,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"pupil/internal/cli/config"
+	"pupil/internal/model"
 	"pupil/internal/model/inference"
 	"pupil/worker/heads"
-	"pupil/worker/student"
 )
 
 // fitting is what the command was asked.
@@ -18,12 +18,12 @@ type fitting struct {
 }
 
 func fitHeadCommand() *cobra.Command {
-	f := fitting{options: heads.FitOptions{Probe: student.DefaultProbeConfig()}}
+	f := fitting{options: heads.FitOptions{Probe: model.DefaultProbeConfig()}}
 	cmd := &cobra.Command{
 		Use:   "fit-head STUDENT IMAGES...",
 		Short: "Train a linear classifier on a model's features from labelled images",
 		Long: "Fit-head trains a softmax classifier on the frozen features of labelled images, using L-BFGS. It saves the\n" +
-			"classifier as " + student.HeadFile + " in the student's folder, tied to that student by its hash. The classes come\n" +
+			"classifier as " + model.HeadFile + " in the student's folder, tied to that student by its hash. The classes come\n" +
 			"from the packed dataset or from the images' folders.\n\n" +
 			"Some images are held out to measure accuracy, and the head is then refitted on all of them. Images that the\n" +
 			"student was trained on are not used for measuring; if there are no others, the run's held-out images are used.\n" +
@@ -46,7 +46,7 @@ func fitHeadCommand() *cobra.Command {
 	flags := cmd.Flags()
 	f.labels.AddTask(flags)
 	flags.StringVar(&f.options.Out, "out", "", "folder for the model with its head, or file for the head alone; may be a URL\n"+
-		"(default: "+student.HeadFile+" in the student's folder)")
+		"(default: "+model.HeadFile+" in the student's folder)")
 	config.AddGroups(flags, &f.options.Groups)
 	flags.Float64Var(&f.options.Holdout, "holdout", 0.1, "fraction of each class to hold out for measuring accuracy (0: none)")
 	flags.Float64Var(&f.options.Probe.C, "c", f.options.Probe.C, "inverse regularisation strength (default: chosen by cross-validation)")

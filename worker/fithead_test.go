@@ -17,13 +17,14 @@ import (
 
 	"pupil/internal/data/assisted"
 	"pupil/internal/data/dataset"
+	"pupil/internal/model"
 	"pupil/internal/model/inference"
 	"pupil/internal/task"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testhub"
 	"pupil/internal/tools/testmodel"
 	"pupil/internal/tools/testscene"
-	"pupil/worker/student"
+	"pupil/worker/inspection"
 )
 
 func upsAndDowns(t *testing.T) string {
@@ -255,7 +256,7 @@ func TestFitHeadLeavesAModelOfAFile(t *testing.T) {
 
 func TestFitHeadClobbersNothing(t *testing.T) {
 	broken := album(t, map[string][]byte{"up/1.png": []byte("no"), "down/1.png": []byte("no")}) // the folder is refused before they are read
-	for _, name := range []string{"letter.txt", "config.json", "model.safetensors", student.HeadFile} {
+	for _, name := range []string{"letter.txt", "config.json", "model.safetensors", model.HeadFile} {
 		out := album(t, map[string][]byte{name: []byte("mine")})
 		_, _, err := perform(fitHeadCommand(), nil, teacher, broken, "--out", out)
 		if err == nil || !strings.Contains(err.Error(), name+"; choose a new or empty folder") {
@@ -279,17 +280,17 @@ func TestTeacherOfTheHubByItself(t *testing.T) {
 	if _, _, err := perform(fitHeadCommand(), nil, name, "no such images"); err == nil || !strings.Contains(err.Error(), "use --out FOLDER") {
 		t.Errorf("without --out: %v", err)
 	}
-	head, model, gallery := filepath.Join(work, "head.safetensors"), filepath.Join(work, "model"), filepath.Join(work, "gallery")
-	if alone, copied := fitInto(t, name, photos, head), fitInto(t, name, photos, model); alone != copied || inference.IsFolder(head) {
+	head, modelFolder, gallery := filepath.Join(work, "head.safetensors"), filepath.Join(work, "model"), filepath.Join(work, "gallery")
+	if alone, copied := fitInto(t, name, photos, head), fitInto(t, name, photos, modelFolder); alone != copied || inference.IsFolder(head) {
 		t.Errorf("digests %s and %s; %s is a folder: %v", alone, copied, head, inference.IsFolder(head))
 	}
 	if _, _, err := perform(enrollCommand(), nil, name, photos, "--gallery", gallery); err != nil {
 		t.Fatal(err)
 	}
-	if hub = testhub.Use(t); string(testfile.Read(t, filepath.Join(model, "tokenizer_config.json"))) != "{}" {
+	if hub = testhub.Use(t); string(testfile.Read(t, filepath.Join(modelFolder, "tokenizer_config.json"))) != "{}" {
 		t.Error("the tokenizer was not copied")
 	}
-	classifiesAll(t, model, photos)
+	classifiesAll(t, modelFolder, photos)
 	for _, c := range []struct {
 		command *cobra.Command
 		args    []string
@@ -299,17 +300,17 @@ func TestTeacherOfTheHubByItself(t *testing.T) {
 		{evalCommand(), []string{"--train", photos, "--test", newUpsAndDowns(t)}, "the model was not evaluated under corruptions"},
 		{inspectCommand(), nil, "dinov2"},
 		{exportCommand(), []string{"--out", filepath.Join(work, "model.onnx")}, "head of down, up"},
-		{verifyCommand(), nil, "as said by " + student.HeadFile},
+		{verifyCommand(), nil, "as said by " + model.HeadFile},
 	} {
-		if out, said, err := perform(c.command, nil, append([]string{model}, c.args...)...); err != nil || !strings.Contains(out+said, c.want) {
+		if out, said, err := perform(c.command, nil, append([]string{modelFolder}, c.args...)...); err != nil || !strings.Contains(out+said, c.want) {
 			t.Errorf("%s: %v\n%s%s", c.command.Name(), err, out, said)
 		}
 	}
 	if requests := hub.Requests(); len(requests) > 0 {
 		t.Errorf("the hub was asked: %v", requests)
 	}
-	testfile.Write(t, filepath.Join(model, "config.json"), append(files["config.json"], ' '))
-	if _, _, err := perform(verifyCommand(), nil, model); !errors.Is(err, student.ErrAltered) {
+	testfile.Write(t, filepath.Join(modelFolder, "config.json"), append(files["config.json"], ' '))
+	if _, _, err := perform(verifyCommand(), nil, modelFolder); !errors.Is(err, inspection.ErrAltered) {
 		t.Errorf("verify of a changed model: %v", err)
 	}
 }
@@ -338,17 +339,17 @@ func TestCommandsTakeTheSizeOfTheHead(t *testing.T) {
 }
 
 func TestFitHeadNamesLostClasses(t *testing.T) {
-	model, photos := copyOfTeacher(t), upsAndDowns(t)
+	modelFolder, photos := copyOfTeacher(t), upsAndDowns(t)
 	testfile.Write(t, filepath.Join(photos, "middle", "1.png"), square(t, 8))
-	if _, said, err := perform(fitHeadCommand(), nil, model, photos); err != nil || strings.Contains(said, "cannot predict") {
+	if _, said, err := perform(fitHeadCommand(), nil, modelFolder, photos); err != nil || strings.Contains(said, "cannot predict") {
 		t.Errorf("a head for other classes: %q, %v", said, err)
 	}
-	head := read(t, filepath.Join(model, student.HeadFile))
-	if err := fails(fitHeadCommand(), model, upsAndDowns(t), "--out", filepath.Join(model, student.HeadFile)); !strings.Contains(fmt.Sprint(err), "cannot predict middle,") ||
-		!bytes.Equal(read(t, filepath.Join(model, student.HeadFile)), head) {
+	head := read(t, filepath.Join(modelFolder, model.HeadFile))
+	if err := fails(fitHeadCommand(), modelFolder, upsAndDowns(t), "--out", filepath.Join(modelFolder, model.HeadFile)); !strings.Contains(fmt.Sprint(err), "cannot predict middle,") ||
+		!bytes.Equal(read(t, filepath.Join(modelFolder, model.HeadFile)), head) {
 		t.Errorf("a head for fewer classes has replaced it: %v", err)
 	}
-	if _, said, err := perform(fitHeadCommand(), nil, model, upsAndDowns(t), "--replace"); err != nil || !strings.Contains(said, "cannot predict middle,") {
+	if _, said, err := perform(fitHeadCommand(), nil, modelFolder, upsAndDowns(t), "--replace"); err != nil || !strings.Contains(said, "cannot predict middle,") {
 		t.Errorf("a head for fewer classes: %q, %v", said, err)
 	}
 }

@@ -8,12 +8,12 @@ import (
 
 	"pupil/internal/base/plain"
 	"pupil/internal/base/plural"
+	"pupil/internal/model"
 	"pupil/internal/model/inference"
 	"pupil/internal/net/novelty"
 	"pupil/internal/task"
 	"pupil/worker/evaluate/verdict"
 	"pupil/worker/heads"
-	"pupil/worker/student"
 )
 
 // fitted is the summary that --json prints.
@@ -125,7 +125,7 @@ func (s *fitted) sentences(published bool) (out []string) {
 	add := func(format string, args ...any) { out = append(out, fmt.Sprintf(format, args...)) }
 	if s.Accuracy != nil {
 		from, then := " held out", "then fitted"
-		if s.From == student.HeldFromRun {
+		if s.From == heads.HeldFromRun {
 			from, then = " held out by the student's run", "fitted"
 		}
 		add("accuracy %.1f%% of %s%s, ± %s; %s to all %d", 100**s.Accuracy, plural.Count(s.HeldOut, "image"), from,
@@ -146,7 +146,7 @@ func (s *fitted) sentences(published bool) (out []string) {
 	case s.Seen != nil && *s.Seen > 0:
 		add("the student was trained on %d of the images, so those cannot measure its accuracy on new ones", *s.Seen)
 	}
-	inference.SayExcluded(func(line string) { add("%s", line) }, nil, student.Excluded{Predicted: s.Predicted}, s.HeldOut)
+	inference.SayExcluded(func(line string) { add("%s", line) }, nil, model.Excluded{Predicted: s.Predicted}, s.HeldOut)
 	if len(s.Classes) == 1 {
 		add("with one class, the head only marks images that are unlike these as \"none of these\", and about 5%% of ordinary ones too. " +
 			"It misses many small defects: try it on some, and train with a class for them once you have a few")
@@ -199,7 +199,7 @@ func (s *fittedTargets) print(w io.Writer, published bool) error {
 	} else {
 		add("the score on new images is unknown; to measure it, label new ones")
 	}
-	inference.SayExcluded(func(line string) { add("%s", line) }, nil, student.Excluded{Predicted: s.Predicted}, 0)
+	inference.SayExcluded(func(line string) { add("%s", line) }, nil, model.Excluded{Predicted: s.Predicted}, 0)
 	switch {
 	case s.Seen == nil && s.Score != nil && !published:
 		add("if the student was trained on these images, expect worse results on new ones")

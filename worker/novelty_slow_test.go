@@ -13,24 +13,24 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/model"
 	"pupil/internal/net/novelty"
 	"pupil/internal/tools/testfile"
 	"pupil/storage/safetensors"
 	"pupil/worker/export/exporter"
-	"pupil/worker/student"
 )
 
 // TestExportsComeBack: an exported file answers as its student does, or says what to open instead.
 func TestExportsComeBack(t *testing.T) {
 	shoes, own, transformer := shoeModel(t), copied(t), t.TempDir()
 	fitInto(t, reader(t, "siglip"), clothes(t, 0, 20, "Sandal", "Sneaker"), transformer)
-	m, err := student.Open(t.Context(), own)
+	m, err := model.Open(t.Context(), own)
 	if err != nil {
 		t.Fatal(err)
 	}
 	f := &safetensors.File{Metadata: map[string]string{"student": m.Digest}}
 	(&novelty.Detector{Width: m.Network.Features(), Basis: make([]float32, m.Network.Features()), Limit: 1e-3}).Put(f)
-	if err := safetensors.Put(t.Context(), m.Folder, student.NoveltyFile, f); err != nil {
+	if err := safetensors.Put(t.Context(), m.Folder, model.NoveltyFile, f); err != nil {
 		t.Fatal(err)
 	}
 	answer := func(model string) (c classified) {

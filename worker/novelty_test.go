@@ -9,13 +9,13 @@ import (
 
 	"pupil/internal/base/random"
 	"pupil/internal/data/images"
+	"pupil/internal/model"
 	"pupil/internal/net/arch"
 	"pupil/internal/net/nn"
 	"pupil/internal/net/novelty"
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testfile"
 	"pupil/storage/safetensors"
-	"pupil/worker/student"
 )
 
 // clothes is a folder of the example's test images of some classes: of each so many, from a number on.
@@ -61,8 +61,8 @@ func shoeModel(t *testing.T) string {
 
 // The detector of a student's own classifier is a file next to it, which counts for that student only.
 func TestOwnDetector(t *testing.T) {
-	model := copied(t)
-	m, err := student.Open(t.Context(), model)
+	modelFolder := copied(t)
+	m, err := model.Open(t.Context(), modelFolder)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -70,15 +70,15 @@ func TestOwnDetector(t *testing.T) {
 	for digest, refuses := range map[string]bool{m.Digest: true, "another": false} {
 		f := &safetensors.File{Metadata: map[string]string{"student": digest}}
 		d.Put(f)
-		if err := safetensors.Put(t.Context(), m.Folder, student.NoveltyFile, f); err != nil {
+		if err := safetensors.Put(t.Context(), m.Folder, model.NoveltyFile, f); err != nil {
 			t.Fatal(err)
 		}
-		if text, _, err := perform(classifyCommand(), static(t), model, "-"); err != nil || strings.Contains(text, "none of these?") != refuses {
+		if text, _, err := perform(classifyCommand(), static(t), modelFolder, "-"); err != nil || strings.Contains(text, "none of these?") != refuses {
 			t.Errorf("of %s: %q, %v", digest, text, err)
 		}
 	}
-	testfile.Write(t, filepath.Join(model, student.NoveltyFile), []byte("damaged"))
-	if _, _, err := perform(classifyCommand(), static(t), model, "-"); err == nil || !strings.Contains(err.Error(), "remove it") {
+	testfile.Write(t, filepath.Join(modelFolder, model.NoveltyFile), []byte("damaged"))
+	if _, _, err := perform(classifyCommand(), static(t), modelFolder, "-"); err == nil || !strings.Contains(err.Error(), "remove it") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -7,9 +7,9 @@ import (
 	"pupil/internal/cli/config"
 	"pupil/internal/data/classname"
 	"pupil/internal/data/video"
+	"pupil/internal/model"
 	"pupil/internal/model/inference"
 	"pupil/worker/predict"
-	"pupil/worker/student"
 )
 
 // prediction holds the flags of predict and classify.
@@ -99,7 +99,7 @@ func (p *prediction) command(cmd *cobra.Command) *cobra.Command {
 	p.flags(cmd)
 	p.words.flags(cmd)
 	cmd.Flags().StringVar(&p.options.Head, "head", "",
-		"file or URL of a head, or own for the student's own classifier (default: "+student.HeadFile+" in the student's folder)")
+		"file or URL of a head, or own for the student's own classifier (default: "+model.HeadFile+" in the student's folder)")
 	cmd.Flags().Int("top", predict.DefaultTop, "number of classes to print per image")
 	cmd.Flags().Float64("threshold", 0, "mark an image as none of the classes if its top probability is below this; 0: never.\n"+
 		"It replaces the novelty score, unless --max-novelty is given too\n"+

@@ -11,7 +11,7 @@ import (
 	"pupil/internal/net/nn"
 	"pupil/storage/mem"
 	"pupil/worker/carry"
-	"pupil/worker/student"
+	"pupil/worker/evaluate"
 )
 
 // TestWithoutHeldOutImages: few labels are cross-validated, and with none the verdict asks for some.
@@ -37,7 +37,7 @@ func TestWithoutHeldOutImages(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		r, err := student.EvaluateRun(t.Context(), j, folder, student.EvaluateConfig{Run: mem.New()})
+		r, err := evaluate.EvaluateRun(t.Context(), j, folder, evaluate.EvaluateConfig{Run: mem.New()})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -15,12 +15,12 @@ import (
 	"pupil/internal/job"
 	"pupil/internal/job/setup"
 	"pupil/internal/job/wire"
+	"pupil/internal/teach"
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testfile"
 	"pupil/storage"
 	"pupil/storage/dir"
 	"pupil/storage/mem"
-	"pupil/worker/student"
 )
 
 // headJob is a job on the images of corners, of which so many of each class keep their label.
@@ -134,7 +134,7 @@ func TestPreviewFeatures(t *testing.T) {
 // Answers are read from a run if they are whole and belong to the job, and else computed again.
 func TestAnswersAreKept(t *testing.T) {
 	file, run := headJob(t, copied(t), 3), mem.New()
-	answers := func(overrides ...string) (a *student.Answers, computed bool) {
+	answers := func(overrides ...string) (a *teach.Answers, computed bool) {
 		t.Helper()
 		spec, err := job.LoadWith(file, overrides)
 		if err != nil {
@@ -142,7 +142,7 @@ func TestAnswersAreKept(t *testing.T) {
 		}
 		j, err := setup.OpenRun(t.Context(), spec, run)
 		if err == nil {
-			a, err = student.AnswersOf(t.Context(), j, student.ExtractConfig{Progress: func(int, int) { computed = true }})
+			a, err = teach.AnswersOf(t.Context(), j, teach.ExtractConfig{Progress: func(int, int) { computed = true }})
 		}
 		if err == nil {
 			err = a.Save(t.Context(), j)
@@ -161,14 +161,14 @@ func TestAnswersAreKept(t *testing.T) {
 	if again, computed := answers(); computed || !slices.Equal(again.Probabilities, first.Probabilities) || !slices.Equal(again.Head.Weights, first.Head.Weights) {
 		t.Errorf("computed %v, or other answers", computed)
 	}
-	data, err := storage.ReadAll(t.Context(), run, student.AnswersFile, 1<<20)
+	data, err := storage.ReadAll(t.Context(), run, teach.AnswersFile, 1<<20)
 	if err != nil {
 		t.Fatal(err)
 	}
 	flipped := slices.Clone(data)
 	flipped[len(data)-1] ^= 1
 	for _, damaged := range [][]byte{flipped, data[:100]} {
-		testbucket.Write(t, run, student.AnswersFile, damaged)
+		testbucket.Write(t, run, teach.AnswersFile, damaged)
 		if again, computed := answers(); !computed || !slices.Equal(again.Probabilities, first.Probabilities) {
 			t.Errorf("damaged: computed %v, or other answers", computed)
 		}

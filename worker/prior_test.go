@@ -5,8 +5,8 @@ import (
 	"path/filepath"
 	"testing"
 
+	"pupil/internal/model"
 	"pupil/internal/tools/testfile"
-	"pupil/worker/student"
 )
 
 // TestPrior: a stored bias always counts, --prior multiplies the odds by its own, and an exported file answers in the same way.
@@ -14,10 +14,10 @@ func TestPrior(t *testing.T) {
 	t.Parallel()
 	photos, folder := clothes(t, 0, 2, "Coat", "Shirt"), t.TempDir()
 	copyTeacher(t, folder, "", "")
-	m, err := student.Open(t.Context(), folder)
+	m, err := model.Open(t.Context(), folder)
 	succeeds(t, err)
 	store := func(bias string) {
-		testfile.Write(t, filepath.Join(folder, student.ConfidenceFile), []byte(`{"version": 1, "student": "`+m.Digest+`", "temperature": 2, "evidence": true,
+		testfile.Write(t, filepath.Join(folder, model.ConfidenceFile), []byte(`{"version": 1, "student": "`+m.Digest+`", "temperature": 2, "evidence": true,
 			"bias": `+bias+`, "priors": [{"name": "labels", "offsets": [3, 0, 0, 0, 0, 0, 0, 0, 0, 0]}, {"name": "attic"}]}`))
 	}
 	odds := func(model string, flags ...string) (log float64) { // of the first class against the second

@@ -14,11 +14,11 @@ import (
 	"pupil/internal/data/images"
 	"pupil/internal/job"
 	"pupil/internal/job/wire"
+	"pupil/internal/model"
 	"pupil/internal/model/gallery"
 	"pupil/internal/net/nn"
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testfile"
-	"pupil/worker/student"
 )
 
 // trainedOn is the example's teacher as the student of a run whose training images are those of a folder.
@@ -50,7 +50,7 @@ func trainedOn(t *testing.T, imgs string) string {
 	spec, err := job.LoadWith(file, nil)
 	must(err)
 	testfile.Write(t, filepath.Join(run, wire.RecordName), testfile.Marshal(t, wire.Record{Digest: spec.Digest(), Spec: spec}))
-	m, err := student.Open(t.Context(), teacher)
+	m, err := model.Open(t.Context(), teacher)
 	must(err)
 	m.Config.Classes, m.Config.Provenance = nil, &nn.Provenance{Job: spec.Digest(), Dataset: d.Digest()}
 	folder := filepath.Join(run, wire.StudentFolder)

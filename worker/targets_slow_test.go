@@ -10,35 +10,35 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/model"
 	"pupil/internal/tools/testfile"
 	"pupil/storage/safetensors"
-	"pupil/worker/student"
 )
 
 func TestTargetsTags(t *testing.T) {
-	model, photos := headFor(t, "tags")
+	modelFolder, photos := headFor(t, "tags")
 	disguise(t, photos)
-	want := answerOf(t, square(t, 2), model)
+	want := answerOf(t, square(t, 2), modelFolder)
 	if !slices.Equal(want.Tags, []string{"high"}) || len(want.Scores) != 2 {
 		t.Errorf("%+v", want)
 	}
-	if got := answerOf(t, square(t, 2), model, "--threshold", "1e-9"); !slices.Equal(got.Tags, []string{"high", "low"}) {
+	if got := answerOf(t, square(t, 2), modelFolder, "--threshold", "1e-9"); !slices.Equal(got.Tags, []string{"high", "low"}) {
 		t.Errorf("with a threshold: %+v", got)
 	}
-	table, notes, err := perform(predictCommand(), nil, model, photos, "--csv", "-", "--explain", t.TempDir())
+	table, notes, err := perform(predictCommand(), nil, modelFolder, photos, "--csv", "-", "--explain", t.TempDir())
 	if err != nil || !strings.HasPrefix(table, "name,tags,score_high,score_low,") || !strings.Contains(notes, "mAP") {
 		t.Errorf("%s%s%v", table, notes, err)
 	}
-	servesAndExports(t, model, `"task":"tags","classes":[],"tags":["high","low"]`, want)
-	failsWith(t, fails(predictCommand(), model, photos, "--top", "2"), "--top does not apply to the task tags")
-	failsWith(t, fails(fitHeadCommand(), model, photos, "--balance"), "--balance does not apply to the task tags") // which it has recognised
+	servesAndExports(t, modelFolder, `"task":"tags","classes":[],"tags":["high","low"]`, want)
+	failsWith(t, fails(predictCommand(), modelFolder, photos, "--top", "2"), "--top does not apply to the task tags")
+	failsWith(t, fails(fitHeadCommand(), modelFolder, photos, "--balance"), "--balance does not apply to the task tags") // which it has recognised
 	succeeds(t, fails(predictCommand(), teacher, photos))
 
-	s := exportOf(t, model, "--for", "tflite", "--precision", "float16", "--images", photos, "--rename", "low=tief", "--out", filepath.Join(t.TempDir(), "s.tflite"))
+	s := exportOf(t, modelFolder, "--for", "tflite", "--precision", "float16", "--images", photos, "--rename", "low=tief", "--out", filepath.Join(t.TempDir(), "s.tflite"))
 	if string(read(t, s.Labels)) != "high\ntief\n" || len(s.Thresholds) != 2 || s.Classes != nil || s.Score.Value < 0.9 || s.Reduced.Same != 1 {
 		t.Errorf("%+v, %+v, %+v", s, s.Score, s.Reduced)
 	}
-	head, err := safetensors.Decode(read(t, filepath.Join(model, student.HeadFile)))
+	head, err := safetensors.Decode(read(t, filepath.Join(modelFolder, model.HeadFile)))
 	if err != nil || head.Metadata["kind"] == "pupil head" || head.Metadata["classes"] != "" {
 		t.Errorf("older builds would take the head for one of classes: %v, %v", head.Metadata, err)
 	}

@@ -12,9 +12,9 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/model"
 	"pupil/internal/task"
 	"pupil/internal/tools/testfile"
-	"pupil/worker/student"
 )
 
 // answer is a prediction for tags or a number.
@@ -88,16 +88,16 @@ func servesAndExports(t *testing.T, model, info string, want answer) {
 func TestTargetsOwnCalibration(t *testing.T) {
 	config := filepath.Join(copied(t), "config.json")
 	testfile.Write(t, config, bytes.Replace(read(t, config), []byte("{"), []byte(`{"version": 1, "task": "tags",`), 1))
-	model := filepath.Dir(config)
-	m, err := student.Open(t.Context(), model)
+	modelFolder := filepath.Dir(config)
+	m, err := model.Open(t.Context(), modelFolder)
 	succeeds(t, err)
 	thresholds := task.Calibration(slices.Repeat([]float64{1 - 1e-12}, len(m.Config.Classes)))
 	thresholds[len(thresholds)-1] = 1e-12
 	stored := strings.ReplaceAll(fmt.Sprint(thresholds), " ", ",")
-	testfile.Write(t, filepath.Join(model, "calibration.json"), fmt.Appendf(nil, `{"version": 1, "student": %q, "values": %s}`, m.Digest, stored))
-	want := answerOf(t, square(t, 2), model)
+	testfile.Write(t, filepath.Join(modelFolder, "calibration.json"), fmt.Appendf(nil, `{"version": 1, "student": %q, "values": %s}`, m.Digest, stored))
+	want := answerOf(t, square(t, 2), modelFolder)
 	if !slices.Equal(want.Tags, m.Config.Classes[len(thresholds)-1:]) {
 		t.Errorf("%v of %v", want.Tags, slices.Sorted(maps.Keys(want.Scores)))
 	}
-	servesAndExports(t, model, `"task":"tags"`, want)
+	servesAndExports(t, modelFolder, `"task":"tags"`, want)
 }

@@ -18,13 +18,14 @@ import (
 	"pupil/internal/net/nn"
 	"pupil/internal/task/tasks"
 	"pupil/internal/task/tasktest"
+	"pupil/internal/teach"
 	"pupil/internal/tools/testfile"
 	"pupil/storage"
 	"pupil/storage/location"
 	"pupil/storage/mem"
 	"pupil/worker/carry"
+	"pupil/worker/evaluate"
 	"pupil/worker/feed"
-	"pupil/worker/student"
 )
 
 func succeeds(t *testing.T, err error) {
@@ -113,7 +114,7 @@ func TestSecondTaskDataset(t *testing.T) {
 
 func TestSecondTaskBatch(t *testing.T) {
 	j := positionJob(t)
-	answers, err := student.AnswersOf(t.Context(), j, student.ExtractConfig{Threads: 1})
+	answers, err := teach.AnswersOf(t.Context(), j, teach.ExtractConfig{Threads: 1})
 	succeeds(t, err)
 	f, err := feed.New(feed.Config{Data: j.Data, Order: j.Order, Views: j.Views, Answers: answers.Probabilities}, []int{0}, 0, 1)
 	succeeds(t, err)
@@ -139,7 +140,7 @@ func TestSecondTaskStudent(t *testing.T) {
 	if config, _ := j.StudentConfig.Encode(); !bytes.Contains(config, []byte(`"version": 1`)) {
 		t.Errorf("older builds would read %s", config)
 	}
-	report, err := student.Evaluate(t.Context(), j, folder, 1)
+	report, err := evaluate.Evaluate(t.Context(), j, folder, 1)
 	succeeds(t, err)
 	if s := report.Score; s.Name != "mean error" || s.Images != 2 || s.Value <= 0 { // the third is a training image
 		t.Errorf("score %+v", s)

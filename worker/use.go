@@ -1,8 +1,11 @@
 package main
 
 import (
+	"context"
+	"fmt"
 	"os"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -10,11 +13,13 @@ import (
 	"pupil/internal/base/progress"
 	"pupil/internal/base/system"
 	"pupil/internal/cli/config"
+	"pupil/internal/data/matters"
 	"pupil/internal/job"
+	"pupil/internal/job/learned"
 	"pupil/internal/learn/face"
 	"pupil/internal/learn/featurecache"
+	"pupil/internal/model"
 	"pupil/internal/model/inference"
-	"pupil/worker/student"
 )
 
 const layoutsHelp = "Folders and archives can have any layout that `coordinator init` reads, such as a label file."
@@ -39,7 +44,7 @@ type use struct {
 
 func (u *use) flags(cmd *cobra.Command) {
 	f := cmd.Flags()
-	f.IntVar(&u.runner.Batch, "batch", student.DefaultBatch, "images per batch; the default is smaller for a transformer")
+	f.IntVar(&u.runner.Batch, "batch", model.DefaultBatch, "images per batch; the default is smaller for a transformer")
 	f.IntVar(&u.runner.Threads, "threads", system.Threads(), "number of batches to compute in parallel")
 	f.IntVar(&u.runner.MaxPixels, "max-pixels", augment.MaxPixels, "maximum pixels per image; JPEGs from phones may always have up to 268 million")
 	f.StringVar(&u.broken, "broken", job.BrokenFail, "what to do with images that cannot be decoded: "+job.BrokenFail+", or "+job.BrokenSkip+" and report them")
@@ -63,8 +68,8 @@ const int8Help = "compute in int8 and int16, which is faster on most Intel and A
 // start checks the flags, and returns the runner that they describe.
 func (u *use) start(cmd *cobra.Command) (r *inference.Runner, err error) {
 	switch r = &u.runner; {
-	case r.Batch < 1 || r.Batch > student.MaxBatch:
-		return nil, config.Usagef("--batch is %d; give 1 to %d", r.Batch, student.MaxBatch)
+	case r.Batch < 1 || r.Batch > model.MaxBatch:
+		return nil, config.Usagef("--batch is %d; give 1 to %d", r.Batch, model.MaxBatch)
 	case r.MaxPixels < augment.MaxPixels || r.MaxPixels > 1<<31-1:
 		return nil, config.Usagef("--max-pixels is %d; give %d to %d", r.MaxPixels, augment.MaxPixels, 1<<31-1)
 	case r.Threads < 1:
@@ -114,20 +119,20 @@ func sizeFlag(cmd *cobra.Command) {
 }
 
 // openStudent opens the model that a command is about.
-func openStudent(cmd *cobra.Command, address string) (*student.Model, error) {
+func openStudent(cmd *cobra.Command, address string) (*model.Model, error) {
 	m, err := console(cmd).OpenModel(cmd.Context(), address)
 	if err != nil || !cmd.Flags().Changed("size") {
 		return m, err
 	}
 	size, _ := cmd.Flags().GetInt("size") // sizeFlag has made it
-	if err := console(cmd).Resize(cmd.Context(), m, address, size); err != nil {
+	if err := resize(cmd.Context(), console(cmd), m, address, size); err != nil {
 		return nil, config.Usagef("--size: %w", err)
 	}
 	return m, nil
 }
 
 // openExtractor is openStudent for a command that needs an image's features.
-func openExtractor(cmd *cobra.Command, address string) (*student.Model, error) {
+func openExtractor(cmd *cobra.Command, address string) (*model.Model, error) {
 	m, err := openStudent(cmd, address)
 	if err != nil {
 		return nil, err
@@ -136,7 +141,7 @@ func openExtractor(cmd *cobra.Command, address string) (*student.Model, error) {
 }
 
 // openLikeHead is openExtractor for a command that reads neither head nor gallery.
-func openLikeHead(cmd *cobra.Command, address string) (*student.Model, error) {
+func openLikeHead(cmd *cobra.Command, address string) (*model.Model, error) {
 	m, err := openExtractor(cmd, address)
 	if err != nil {
 		return nil, err
@@ -152,4 +157,24 @@ func atLeast(n int, what string) cobra.PositionalArgs {
 		}
 		return nil
 	}
+}
+
+// resize gives the model from an address another input size. It warns if the model is a student that has learned things at only one size.
+func resize(ctx context.Context, c inference.Console, m *model.Model, address string, size int) error {
+	own := m.Config.Size
+	if m.Config.Decoder > 0 {
+		own = m.Config.Resize
+	}
+	if err := m.Resize(size); err != nil || size == own {
+		return err
+	}
+	history, _ := learned.Open(ctx, address) // a command that needs the history reports a damaged one
+	for _, setting := range history.Settings {
+		var kept matters.Set
+		if list, ok := strings.CutPrefix(setting, "--matters="); ok && kept.Set(list) == nil && kept.Any(matters.Size) {
+			c.Note(fmt.Sprintf("size matters to this student, which has learned at %d pixels; at %d, things look as if they had another size, so its answers "+
+				"may be wrong. Leave out --size, or train it again with --set student.size=%[2]d", own, size))
+		}
+	}
+	return nil
 }

@@ -11,7 +11,6 @@ import (
 
 	"pupil/internal/cli/config"
 	"pupil/worker/inspection"
-	"pupil/worker/student"
 )
 
 func verifyCommand() *cobra.Command {
@@ -45,7 +44,7 @@ func verifyCommand() *cobra.Command {
 	return cmd
 }
 
-func printVerified(w io.Writer, v *student.Verified) {
+func printVerified(w io.Writer, v *inspection.Verified) {
 	said := "nothing beside it says what it should be"
 	if len(v.Agreed) > 0 {
 		said = "as said by " + strings.Join(v.Agreed, ", ")

@@ -7,11 +7,11 @@ import (
 
 	"pupil/internal/cli/config"
 	"pupil/internal/data/classname"
-	"pupil/worker/student"
+	"pupil/internal/model"
 )
 
 // wording is the flags that describe classes in words.
-type wording struct{ student.Words }
+type wording struct{ model.Words }
 
 func (w *wording) flags(cmd *cobra.Command) {
 	f := cmd.Flags()
@@ -19,7 +19,7 @@ func (w *wording) flags(cmd *cobra.Command) {
 		"or the objects to find with a detector (OWL-ViT);\n"+
 		"a class may have descriptions, as in 'cat=tabby cat|kitten'")
 	f.StringArrayVar(&w.Prompts, "prompt", nil, "prompt template for --classes, with {} for the class name; several are averaged\n"+
-		"(default: "+strings.Join(student.DefaultPrompts, " and ")+")")
+		"(default: "+strings.Join(model.DefaultPrompts, " and ")+")")
 }
 
 // check refuses wrong flags before a model is downloaded. head is the value of --head.

@@ -10,13 +10,13 @@ import (
 
 	"pupil/internal/job"
 	"pupil/internal/job/setup"
+	"pupil/internal/teach"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testmodel"
 	"pupil/internal/zoo/stock"
 	"pupil/storage"
 	"pupil/storage/mem"
 	"pupil/storage/safetensors"
-	worker "pupil/worker/student"
 )
 
 // garden has four images without labels in train, and two annotated ones in test.
@@ -113,17 +113,17 @@ func TestNamedCropsInShards(t *testing.T) {
 		return must(setup.OpenLook(ctx, must(job.LoadWith(made.Job, keys)), run))
 	}
 	j := open(named)
-	want := must(worker.AnswersOf(ctx, j, worker.ExtractConfig{})).Probabilities
-	if slices.Equal(want, must(worker.AnswersOf(ctx, open(nil), worker.ExtractConfig{})).Probabilities) {
+	want := must(teach.AnswersOf(ctx, j, teach.ExtractConfig{})).Probabilities
+	if slices.Equal(want, must(teach.AnswersOf(ctx, open(nil), teach.ExtractConfig{})).Probabilities) {
 		t.Error("the names change nothing")
 	}
-	extractor := must(worker.NewExtractor(ctx, j, 2, nil))
+	extractor := must(teach.NewExtractor(ctx, j, 2, nil))
 	packs := must(must(run, extractor.Shard(ctx, 0)).List(ctx, ""))
 	if len(packs) != 2 {
 		t.Fatalf("the shard has stored %v", packs)
 	}
 	for damaged := range len(packs) + 1 {
-		if got := must(worker.AnswersOf(ctx, j, extractor.Config())); !slices.Equal(got.Probabilities, want) {
+		if got := must(teach.AnswersOf(ctx, j, extractor.Config())); !slices.Equal(got.Probabilities, want) {
 			t.Errorf("the answers differ after damage to %d packs", damaged)
 		}
 		key := packs[damaged%len(packs)].Key

@@ -24,11 +24,11 @@ import (
 	"pupil/internal/net/nn"
 	"pupil/internal/ops/metrics"
 	"pupil/internal/ops/tracing"
+	"pupil/internal/teach"
 	"pupil/storage"
 	"pupil/storage/diskcache"
 	"pupil/storage/safetensors"
 	"pupil/worker/agent"
-	"pupil/worker/student"
 	"pupil/worker/train"
 )
 
@@ -65,7 +65,7 @@ type Trainer struct {
 
 // Reporter writes what a job with teacher.report asks for into its run. The features are stored, and c says where.
 type Reporter interface {
-	Report(ctx context.Context, j *setup.Job, c student.ExtractConfig, pace wire.Pace) error
+	Report(ctx context.Context, j *setup.Job, c teach.ExtractConfig, pace wire.Pace) error
 }
 
 // Attacher makes a cluster's storage reachable from this process. It is called before each run, from any goroutine.

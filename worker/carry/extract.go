@@ -12,18 +12,19 @@ import (
 	"pupil/internal/job/setup"
 	"pupil/internal/job/wire"
 	"pupil/internal/learn/fewshot"
+	"pupil/internal/model"
 	"pupil/internal/task"
+	"pupil/internal/teach"
 	"pupil/storage"
 	"pupil/storage/diskcache"
 	"pupil/worker/feed"
-	"pupil/worker/student"
 )
 
 // extraction is a run whose teacher is open, from shard to shard.
 type extraction struct {
 	run, storage string
 	job          *setup.Job
-	extractor    *student.Extractor
+	extractor    *teach.Extractor
 	answered     bool // an earlier start of the run has stored the answers
 }
 
@@ -38,7 +39,7 @@ func (t *Trainer) Look(ctx context.Context, m wire.LookAt, progress func(wire.Lo
 	defer t.keepTeachers(0)()
 	err = t.tryExtract(ctx, m, &out, progress)
 	passes := func(err error) bool {
-		return errors.Is(err, storage.ErrUnavailable) || errors.Is(err, student.ErrUnstored)
+		return errors.Is(err, storage.ErrUnavailable) || errors.Is(err, teach.ErrUnstored)
 	}
 	outage := ""
 	report := func(p wire.Looking) {
@@ -129,11 +130,11 @@ func (t *Trainer) openExtraction(ctx context.Context, m wire.LookAt) (*extractio
 	if err := checkData(ctx, l.job); err != nil {
 		return nil, err
 	}
-	if l.extractor, err = student.NewExtractor(ctx, l.job, t.Threads, t.FeatureCache); err != nil {
+	if l.extractor, err = teach.NewExtractor(ctx, l.job, t.Threads, t.FeatureCache); err != nil {
 		return nil, err
 	}
 	if m.Spec.Trains() && m.Spec.FitsHead() {
-		stored, err := student.LoadAnswers(ctx, l.job)
+		stored, err := teach.LoadAnswers(ctx, l.job)
 		l.answered = stored != nil
 		if err != nil {
 			return nil, err
@@ -145,7 +146,7 @@ func (t *Trainer) openExtraction(ctx context.Context, m wire.LookAt) (*extractio
 
 // gather writes what the run wants of the extraction, and returns notes for the user.
 func (l *extraction) gather(ctx context.Context) (notes []string, err error) {
-	var a *student.Answers
+	var a *teach.Answers
 	if l.job.Spec.FitsHead() {
 		if a, err = l.extractor.Answers(ctx); err != nil {
 			return nil, fmt.Errorf("teacher.head: %w", err)
@@ -159,14 +160,14 @@ func (l *extraction) gather(ctx context.Context) (notes []string, err error) {
 }
 
 // answers are those that the extraction has stored; nil: the job's teacher has no head. If they are damaged, each worker gathers them again.
-func (t *Trainer) answers(ctx context.Context, j *setup.Job) (*student.Head, []float32, error) {
+func (t *Trainer) answers(ctx context.Context, j *setup.Job) (*model.Head, []float32, error) {
 	if !j.Spec.FitsHead() {
 		return nil, nil, nil
 	}
-	a, err := student.LoadAnswers(ctx, j)
+	a, err := teach.LoadAnswers(ctx, j)
 	if a == nil && err == nil {
-		var l *student.Extractor
-		if l, err = student.NewExtractor(ctx, j, t.Threads, t.FeatureCache); err == nil {
+		var l *teach.Extractor
+		if l, err = teach.NewExtractor(ctx, j, t.Threads, t.FeatureCache); err == nil {
 			a, err = l.Answers(ctx)
 		}
 	}
@@ -179,7 +180,7 @@ func (t *Trainer) answers(ctx context.Context, j *setup.Job) (*student.Head, []f
 
 // withHeldOut returns the answers for the training images, followed by the labels of those that a refit adds. The head answers for those of
 // a site that have none.
-func (t *Trainer) withHeldOut(ctx context.Context, j *setup.Job, a *student.Answers) ([]float32, error) {
+func (t *Trainer) withHeldOut(ctx context.Context, j *setup.Job, a *teach.Answers) ([]float32, error) {
 	if j.Scenes != nil { // whose held-out images need none
 		return a.Probabilities, nil
 	}
@@ -194,7 +195,7 @@ func (t *Trainer) withHeldOut(ctx context.Context, j *setup.Job, a *student.Answ
 	const smoothing = 0.02 // about that of the head's answers for labelled images
 	held := fewshot.Smoothed(j.Refit.Labels, len(a.Head.Classes), smoothing)
 	if slices.Contains(j.Refit.Labels, -1) {
-		x, err := student.NewExtractor(ctx, j, t.Threads, t.FeatureCache)
+		x, err := teach.NewExtractor(ctx, j, t.Threads, t.FeatureCache)
 		if err == nil {
 			err = x.AnswerHeldOut(ctx, a.Head, held)
 		}
@@ -206,13 +207,13 @@ func (t *Trainer) withHeldOut(ctx context.Context, j *setup.Job, a *student.Answ
 }
 
 // addTargets gives a feed the teacher's stored features, if the student learns them. They stay in memory only if they take little of it.
-func (t *Trainer) addTargets(ctx context.Context, r *run, head *student.Head, c *feed.Config) (width int, err error) {
+func (t *Trainer) addTargets(ctx context.Context, r *run, head *model.Head, c *feed.Config) (width int, err error) {
 	const most, share = 256 << 20, 8 // bytes, and the part of the worker's memory
 	j := r.job
 	if !j.Spec.LearnsStored() && j.Stored == nil {
 		return 0, nil
 	}
-	x, err := student.NewExtractor(ctx, j, t.Threads, t.FeatureCache)
+	x, err := teach.NewExtractor(ctx, j, t.Threads, t.FeatureCache)
 	if err != nil {
 		return 0, err
 	}

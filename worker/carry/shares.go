@@ -12,7 +12,7 @@ import (
 	"pupil/internal/learn/stored"
 	"pupil/storage"
 	"pupil/worker/agent"
-	"pupil/worker/student"
+	"pupil/worker/evaluate"
 )
 
 // The workers share a run's evaluation through its storage. Each runs the networks on its lanes' part of the images, and has a mark there meanwhile. Rank 0
@@ -25,10 +25,10 @@ const sharesFolder = "evaluation-shares"
 func marks(a agent.Assignment) string { return fmt.Sprintf("%s/busy-%d/", sharesFolder, a.Generation) }
 
 // evaluation returns the settings of a run's evaluation.
-func (t *Trainer) evaluation(r *run, a agent.Assignment) student.EvaluateConfig {
-	c := student.EvaluateConfig{Threads: t.Threads, Cache: t.FeatureCache, Run: r.bucket, Place: a.Storage, Brief: a.Spec.Evaluate.Brief, Stored: true}
+func (t *Trainer) evaluation(r *run, a agent.Assignment) evaluate.EvaluateConfig {
+	c := evaluate.EvaluateConfig{Threads: t.Threads, Cache: t.FeatureCache, Run: r.bucket, Place: a.Storage, Brief: a.Spec.Evaluate.Brief, Stored: true}
 	if a.Size > 1 {
-		c.Shares = &student.Shares{Bucket: storage.Prefix(r.bucket, sharesFolder)}
+		c.Shares = &evaluate.Shares{Bucket: storage.Prefix(r.bucket, sharesFolder)}
 	}
 	return c
 }
@@ -47,7 +47,7 @@ func (t *Trainer) assist(ctx context.Context, r *run, a agent.Assignment, sessio
 	mark := fmt.Sprint(marks(a), a.Rank)
 	err := storage.WriteAll(wanted, r.bucket, mark, nil)
 	if err == nil {
-		err = student.ComputeShare(wanted, r.job, r.product.Student(), r.product.Measured, a.Lanes, t.evaluation(r, a))
+		err = evaluate.ComputeShare(wanted, r.job, r.product.Student(), r.product.Measured, a.Lanes, t.evaluation(r, a))
 	}
 	if err = errors.Join(err, r.bucket.Delete(ctx, mark)); err != nil && wanted.Err() == nil {
 		t.Logger.Warn("this worker's share of the evaluation is left to rank 0", "job", a.Run, "err", err)
@@ -63,10 +63,10 @@ func (r *run) summarised(ctx context.Context) bool {
 }
 
 // gatherShares computes rank 0's share, and waits for the others no longer than it would take to compute theirs.
-func (t *Trainer) gatherShares(ctx context.Context, r *run, a agent.Assignment, c student.EvaluateConfig) error {
+func (t *Trainer) gatherShares(ctx context.Context, r *run, a agent.Assignment, c evaluate.EvaluateConfig) error {
 	const pause = 100 * time.Millisecond
 	began := time.Now()
-	if err := student.ComputeShare(ctx, r.job, r.product.Student(), r.product.Measured, a.Lanes, c); err != nil {
+	if err := evaluate.ComputeShare(ctx, r.job, r.product.Student(), r.product.Measured, a.Lanes, c); err != nil {
 		return err
 	}
 	done, lane := time.Now(), time.Since(began)/time.Duration(max(1, len(a.Lanes)))

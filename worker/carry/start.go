@@ -5,7 +5,7 @@ import (
 	"context"
 	"fmt"
 
-	"pupil/worker/student"
+	"pupil/worker/evaluate"
 	"pupil/worker/train"
 )
 
@@ -17,11 +17,11 @@ type product struct {
 
 // chooseProduct takes the trained state of a finished job, or its start if the job compares the two and training has done harm. Every worker scores both
 // by itself, and so comes to the same student. The run's own state stays as it is, since another generation may need it.
-func (r *run) chooseProduct(ctx context.Context, c student.EvaluateConfig) (product, error) {
+func (r *run) chooseProduct(ctx context.Context, c evaluate.EvaluateConfig) (product, error) {
 	if r.job.Spec.Student.CompareStart == "" {
 		return product{State: r.state}, nil
 	}
-	start, lead, err := student.CompareStart(ctx, r.job, cmp.Or(r.state.Measured, r.state.Student()), c)
+	start, lead, err := evaluate.CompareStart(ctx, r.job, cmp.Or(r.state.Measured, r.state.Student()), c)
 	if err != nil {
 		return product{}, fmt.Errorf("student.compare_start: %w", err)
 	}

@@ -15,7 +15,7 @@ import (
 	"pupil/storage"
 	"pupil/storage/location"
 	"pupil/worker/agent"
-	"pupil/worker/student"
+	"pupil/worker/evaluate"
 )
 
 // summary is the summary.json of a cluster's run, with the fields of `coordinator run`'s. Its times and counts are those of the steps that this worker led.
@@ -37,7 +37,7 @@ type summary struct {
 	WeightsSHA256     string             `json:"weights_sha256"`
 	Health            map[string]float64 `json:"health"`
 
-	student.Report
+	evaluate.Report
 	Faces bool `json:"faces,omitempty"`
 
 	JobDigest string    `json:"job_digest"`
@@ -111,7 +111,7 @@ func (t *Trainer) summarise(ctx context.Context, r *run, a agent.Assignment, ses
 	return err
 }
 
-func (t *Trainer) evaluate(ctx context.Context, r *run, a agent.Assignment, session agent.Session) (report *student.Report, err error) {
+func (t *Trainer) evaluate(ctx context.Context, r *run, a agent.Assignment, session agent.Session) (report *evaluate.Report, err error) {
 	ctx, cancel := watched(ctx, func(ctx context.Context) error { return awaitStop(ctx, session) })
 	defer cancel()
 	c := t.evaluation(r, a)
@@ -125,7 +125,7 @@ func (t *Trainer) evaluate(ctx context.Context, r *run, a agent.Assignment, sess
 	}
 	away := func(err error) bool { return errors.Is(err, storage.ErrUnavailable) }
 	err = retry(ctx, storeTime, away, t.Logger.With("job", a.Run), "a store does not answer", func() (err error) {
-		report, err = student.EvaluateRun(ctx, r.job, storage.Prefix(r.bucket, wire.StudentFolder), c)
+		report, err = evaluate.EvaluateRun(ctx, r.job, storage.Prefix(r.bucket, wire.StudentFolder), c)
 		return err
 	})
 	return report, err

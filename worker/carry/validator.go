@@ -15,10 +15,10 @@ import (
 	"pupil/internal/job/refit"
 	"pupil/internal/job/setup"
 	"pupil/internal/learn/frequency"
+	"pupil/internal/model"
 	"pupil/internal/net/graph"
 	"pupil/internal/task"
 	"pupil/worker/optim"
-	"pupil/worker/student"
 	"pupil/worker/train"
 )
 
@@ -132,16 +132,16 @@ func (j *validator) mark(ctx context.Context, weights *graph.State, numbers []in
 	if len(numbers) == 0 {
 		return nil
 	}
-	m, err := student.NewModel(j.job.Student, weights, j.job.StudentConfig)
+	m, err := model.NewModel(j.job.Student, weights, j.job.StudentConfig)
 	if err != nil {
 		return err
 	}
-	p := &student.Predictor{Model: m}
+	p := &model.Predictor{Model: m}
 	if p.Classifier, err = m.Classifier(nil); err != nil {
 		return err
 	}
-	config := student.StreamConfig{SkipBroken: j.job.Spec.Dataset.Broken == job.BrokenSkip, Threads: j.job.Threads}
-	_, err = p.Score(p.Results(ctx, images.FromNumbers(j.data, numbers), config), func(a student.Answer) error {
+	config := model.StreamConfig{SkipBroken: j.job.Spec.Dataset.Broken == job.BrokenSkip, Threads: j.job.Threads}
+	_, err = p.Score(p.Results(ctx, images.FromNumbers(j.data, numbers), config), func(a model.Answer) error {
 		if a.Given == (task.Truth{}) {
 			return nil
 		}

@@ -6,14 +6,15 @@ import (
 
 	"pupil/internal/base/plural"
 	"pupil/internal/data/images"
+	"pupil/internal/job/learned"
 	"pupil/internal/learn/confidence"
+	"pupil/internal/model"
 	"pupil/internal/model/inference"
 	"pupil/internal/task"
-	"pupil/worker/student"
 )
 
 // Calibrate measures the confidence of the model's classifier on the labelled images that the inputs name, and stores the new record with it.
-func Calibrate(ctx context.Context, r *inference.Runner, m *student.Model, inputs []string) (*student.Calibrator, *confidence.Record, error) {
+func Calibrate(ctx context.Context, r *inference.Runner, m *model.Model, inputs []string) (*model.Calibrator, *confidence.Record, error) {
 	p, err := r.OpenPredictor(ctx, m, inference.Choice{})
 	if err != nil {
 		return nil, nil, err
@@ -23,10 +24,10 @@ func Calibrate(ctx context.Context, r *inference.Runner, m *student.Model, input
 		return nil, nil, err
 	}
 	defer set.Close() // temporary files only
-	if err := r.FindLargestFace(ctx, m, p.Classifier.Head(), set); err != nil {
+	if err := r.FindLargestFace(ctx, m, p.Classifier.Head, set); err != nil {
 		return nil, nil, err
 	}
-	x := &student.Calibrator{Model: m, Classifier: p.Classifier}
+	x := &model.Calibrator{Model: m, Classifier: p.Classifier}
 	if err := feed(ctx, r, p, set, x); err != nil {
 		return nil, nil, err
 	}
@@ -35,15 +36,15 @@ func Calibrate(ctx context.Context, r *inference.Runner, m *student.Model, input
 }
 
 // feed adds each image that can judge the predictor, once, and says what it leaves out.
-func feed(ctx context.Context, r *inference.Runner, p *student.Predictor, set *images.Set, x *student.Calibrator) error {
+func feed(ctx context.Context, r *inference.Runner, p *model.Predictor, set *images.Set, x *model.Calibrator) error {
 	var err error
-	if p.Memory, err = p.Model.Memory(ctx, p.Classifier.Head()); err != nil {
+	if p.Memory, err = learned.MemoryOf(ctx, p.Model, p.Classifier.Head); err != nil {
 		return err
 	} else if p.Memory.Incomplete {
 		r.Note("the student has no full record of the images that it has learned; make sure that none of them is among these")
 	}
 	copies, seen := 0, map[string]bool{}
-	s, err := r.Score(ctx, p, set, student.StreamConfig{}, func(a student.Answer) error {
+	s, err := r.Score(ctx, p, set, model.StreamConfig{}, func(a model.Answer) error {
 		switch {
 		case a.Truth == task.Truth{}:
 		case seen[a.Sum]:

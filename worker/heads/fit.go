@@ -14,12 +14,12 @@ import (
 	"pupil/internal/base/usage"
 	"pupil/internal/data/images"
 	"pupil/internal/data/target"
+	"pupil/internal/model"
 	"pupil/internal/model/inference"
 	"pupil/internal/task"
 	"pupil/internal/task/tasks"
 	"pupil/internal/zoo/hubref"
 	"pupil/storage"
-	"pupil/worker/student"
 )
 
 // FitOptions are the user's choices for a new head.
@@ -29,21 +29,21 @@ type FitOptions struct {
 	Replace bool   // even if the present classifier is better, or has classes that the new one lacks
 
 	// For classes only:
-	Holdout    float64             // see student.FitConfig
-	Probe      student.ProbeConfig // likewise
-	ClassFlags []string            // the flags by which the user has changed these two, which other tasks refuse
+	Holdout    float64           // see student.FitConfig
+	Probe      model.ProbeConfig // likewise
+	ClassFlags []string          // the flags by which the user has changed these two, which other tasks refuse
 }
 
 // Fitted is a head that was fitted, and what became of it.
 type Fitted struct {
-	*student.Fit
+	*Judged
 	Task     task.Task
-	Names    []string         // of the head's logits
-	Features student.Features // of the labelled images
-	Skipped  int              // images that could not be decoded
-	File     string           // where the head is, or would be
-	Kept     bool             // the present classifier is better, and stays
-	Lost     []string         // classes that only the present classifier has
+	Names    []string       // of the head's logits
+	Features model.Features // of the labelled images
+	Skipped  int            // images that could not be decoded
+	File     string         // where the head is, or would be
+	Kept     bool           // the present classifier is better, and stays
+	Lost     []string       // classes that only the present classifier has
 }
 
 // fitting is one call of Fit.
@@ -53,7 +53,7 @@ type fitting struct {
 }
 
 // Fit fits a head to the labelled images that the inputs name, and saves it unless the model has a better classifier.
-func Fit(ctx context.Context, r *inference.Runner, m *student.Model, inputs []string, o FitOptions) (*Fitted, error) {
+func Fit(ctx context.Context, r *inference.Runner, m *model.Model, inputs []string, o FitOptions) (*Fitted, error) {
 	f := &fitting{o, r}
 	r.Sign = true
 	place, err := f.place(ctx, m)
@@ -72,7 +72,7 @@ func Fit(ctx context.Context, r *inference.Runner, m *student.Model, inputs []st
 	if out.Task, err = tasks.Find(set.Task); err != nil {
 		return nil, usage.Mark(err)
 	}
-	c := student.FitConfig{Probe: o.Probe, Holdout: o.Holdout, Threads: r.Threads, Stream: r.Aside()}
+	c := FitConfig{Probe: o.Probe, Holdout: o.Holdout, Threads: r.Threads, Stream: r.Aside()}
 	if c.Task, _ = out.Task.(task.Targeted); out.Task.Traits().ByClass {
 		err = f.collectClasses(ctx, m, set, printed, out)
 	} else {
@@ -81,7 +81,7 @@ func Fit(ctx context.Context, r *inference.Runner, m *student.Model, inputs []st
 	if err != nil {
 		return nil, err
 	}
-	if out.Fit, err = m.Fit(ctx, out.Features, out.Names, c); errors.Is(err, student.ErrSingle) {
+	if out.Judged, err = FitTo(ctx, m, out.Features, out.Names, c); errors.Is(err, ErrSingle) {
 		return nil, usage.Errorf("the images have 1 class, %q: %v; add more, or a second class", out.Names[0], err)
 	} else if err != nil {
 		return nil, err
@@ -110,7 +110,7 @@ func (f *fitting) open(ctx context.Context, inputs []string) (set *images.Set, p
 }
 
 // collectClasses computes the features of the images that have a class. printed says that the user has seen the classes.
-func (f *fitting) collectClasses(ctx context.Context, m *student.Model, set *images.Set, printed bool, out *Fitted) (err error) {
+func (f *fitting) collectClasses(ctx context.Context, m *model.Model, set *images.Set, printed bool, out *Fitted) (err error) {
 	if len(set.Classes) == 0 {
 		return usage.Errorf("the images have no classes; put each class in its own folder, even if there is only one, or use --labels")
 	}
@@ -130,7 +130,7 @@ func (f *fitting) collectClasses(ctx context.Context, m *student.Model, set *ima
 }
 
 // collectTargets computes the features of the images that have a target, and names the logits. t is nil if the task cannot fit a head to targets.
-func (f *fitting) collectTargets(ctx context.Context, m *student.Model, set *images.Set, t task.Targeted, out *Fitted) (err error) {
+func (f *fitting) collectTargets(ctx context.Context, m *model.Model, set *images.Set, t task.Targeted, out *Fitted) (err error) {
 	if t == nil {
 		return usage.Errorf("fit-head does not support the task %s; train a student with coordinator init", set.Task)
 	}
@@ -159,7 +159,7 @@ func (f *fitting) collectTargets(ctx context.Context, m *student.Model, set *ima
 
 // lostClasses returns the classes that the model's present classifier has and a new head lacks, and warns of them. A head that shares none
 // is meant for something else.
-func (f *fitting) lostClasses(ctx context.Context, m *student.Model, classes []string) []string {
+func (f *fitting) lostClasses(ctx context.Context, m *model.Model, classes []string) []string {
 	const listed = 8
 	present, err := m.Present(ctx)
 	if err != nil || present == nil || present.Own() && m.Config.Provenance == nil {
@@ -183,7 +183,7 @@ func (f *fitting) lostClasses(ctx context.Context, m *student.Model, classes []s
 // headPlace is where a head goes.
 type headPlace struct {
 	name string // for the user
-	save func(context.Context, *student.Head) error
+	save func(context.Context, *model.Head) error
 
 	bucket storage.Bucket
 	key    string
@@ -198,7 +198,7 @@ func (p headPlace) checkReplaceable(ctx context.Context, fitted *Fitted) error {
 	} else if err != nil {
 		return err
 	}
-	old, err := student.DecodeHead(data)
+	old, err := model.DecodeHead(data)
 	if err != nil {
 		return inference.Irreplaceable("the head", p.name)
 	}
@@ -210,8 +210,8 @@ func (p headPlace) checkReplaceable(ctx context.Context, fitted *Fitted) error {
 }
 
 // place is next to the model, or the file or folder of --out. It is checked before any image is computed.
-func (f *fitting) place(ctx context.Context, m *student.Model) (headPlace, error) {
-	b, key, name := m.Folder, student.HeadFile, m.Folder.URL()+"/"+student.HeadFile
+func (f *fitting) place(ctx context.Context, m *model.Model) (headPlace, error) {
+	b, key, name := m.Folder, model.HeadFile, m.Folder.URL()+"/"+model.HeadFile
 	switch {
 	case f.Out == "" && hubref.Explicit(m.Folder.URL()):
 		return headPlace{}, usage.Errorf("models on the Hugging Face hub are read-only; use --out FOLDER to save a copy with the head")
@@ -224,25 +224,25 @@ func (f *fitting) place(ctx context.Context, m *student.Model) (headPlace, error
 		}
 		name = f.Out
 	}
-	return headPlace{name, func(ctx context.Context, h *student.Head) error { return h.Save(ctx, b, key) }, b, key}, nil
+	return headPlace{name, func(ctx context.Context, h *model.Head) error { return h.Save(ctx, b, key) }, b, key}, nil
 }
 
 // toFolder reports whether --out names a folder. For the models that the releases open, any other name must stay that of a head's file.
-func (f *fitting) toFolder(m *student.Model) bool {
+func (f *fitting) toFolder(m *model.Model) bool {
 	return inference.IsFolder(f.Out) || os.IsPathSeparator(f.Out[len(f.Out)-1]) || inference.Published(m) && !strings.HasSuffix(f.Out, ".safetensors")
 }
 
-func (f *fitting) folder(ctx context.Context, m *student.Model) (headPlace, error) {
+func (f *fitting) folder(ctx context.Context, m *model.Model) (headPlace, error) {
 	b, err := inference.OpenBucket(ctx, f.Out)
 	if err != nil {
 		return headPlace{}, usage.Errorf("--out: %w", err)
 	}
-	plan, err := m.PlanCopy(ctx, b)
-	if errors.Is(err, student.ErrOccupied) {
+	plan, err := PlanCopy(ctx, m, b)
+	if errors.Is(err, ErrOccupied) {
 		return headPlace{}, usage.Errorf("--out: %w", err)
 	}
 	if err != nil {
 		return headPlace{}, err
 	}
-	return headPlace{strings.TrimRight(f.Out, `/\`) + "/" + student.HeadFile, plan.Write, b, student.HeadFile}, nil
+	return headPlace{strings.TrimRight(f.Out, `/\`) + "/" + model.HeadFile, plan.Write, b, model.HeadFile}, nil
 }

@@ -11,10 +11,10 @@ import (
 
 	"pupil/augment"
 	"pupil/internal/data/target"
+	"pupil/internal/model"
 	"pupil/internal/model/gallery"
 	"pupil/internal/task"
 	"pupil/internal/task/overlay"
-	"pupil/worker/student"
 )
 
 // unknown stands for the name of an image or a face that matches no identity.
@@ -115,7 +115,7 @@ func boxText(b [4]float64) string {
 
 // Draw outlines and names the faces, with a colour for each name.
 func (c *company) Draw(w io.Writer, img *augment.Image) error {
-	reduction := student.Reduction(c.encoded, img)
+	reduction := model.Reduction(c.encoded, img)
 	width, height := reduction*float64(img.Width), reduction*float64(img.Height)
 	var names []string
 	var objects []overlay.Object

@@ -13,10 +13,11 @@ import (
 	"pupil/internal/base/usage"
 	"pupil/internal/data/classname"
 	"pupil/internal/data/images"
+	"pupil/internal/job/learned"
+	"pupil/internal/model"
 	"pupil/internal/model/gallery"
 	"pupil/internal/model/inference"
 	"pupil/storage"
-	"pupil/worker/student"
 )
 
 // EnrollOptions are the user's choices for an enrolment.
@@ -60,19 +61,19 @@ type enrolment struct {
 
 	folders  *folders
 	groups   map[string][]*group // by identity; they wait until all portraits are in the gallery
-	unknown  student.Features    // of the images in folders of strangers
+	unknown  model.Features      // of the images in folders of strangers
 	added    map[entry]bool      // the entries that are new
 	rechosen map[entry]bool      // the entries of groups that follow has taken out
 }
 
 // Enroll adds the images that the inputs name to the gallery, which it creates if needed, and removes the entries that they supersede.
-func Enroll(ctx context.Context, r *inference.Runner, m *student.Model, inputs []string, o EnrollOptions) (*Enrolled, error) {
+func Enroll(ctx context.Context, r *inference.Runner, m *model.Model, inputs []string, o EnrollOptions) (*Enrolled, error) {
 	s := &Enrolled{Gallery: o.Gallery}
 	e := &enrolment{EnrollOptions: o, runner: r, folders: newFolders(inputs), groups: map[string][]*group{}, added: map[entry]bool{}, rechosen: map[entry]bool{}}
 	return s, e.run(ctx, m, inputs, s)
 }
 
-func (e *enrolment) run(ctx context.Context, m *student.Model, args []string, s *Enrolled) error {
+func (e *enrolment) run(ctx context.Context, m *model.Model, args []string, s *Enrolled) error {
 	b, key, err := inference.OpenObject(ctx, e.Gallery)
 	if err != nil {
 		return err
@@ -97,7 +98,7 @@ func (e *enrolment) run(ctx context.Context, m *student.Model, args []string, s 
 		return err
 	}
 	s.Faces = e.runner.Search != nil
-	past, err := m.Exposure(ctx, inference.Published(m))
+	past, err := learned.ExposureOf(ctx, m, inference.Published(m))
 	if err != nil {
 		return err
 	}
@@ -105,7 +106,7 @@ func (e *enrolment) run(ctx context.Context, m *student.Model, args []string, s 
 	if err != nil {
 		return err
 	}
-	return e.compute(ctx, m, set, s, func(features student.Features, last bool) error {
+	return e.compute(ctx, m, set, s, func(features model.Features, last bool) error {
 		s.count(past.Training, features.Sums)
 		if last {
 			others = e.withUnknown(others, past, set.Classes)
@@ -127,15 +128,15 @@ func (e *enrolment) run(ctx context.Context, m *student.Model, args []string, s 
 }
 
 // compute hands write the features of the images, a portion at a time.
-func (e *enrolment) compute(ctx context.Context, m *student.Model, set *images.Set, s *Enrolled, write func(f student.Features, last bool) error) (err error) {
-	features := student.Features{Width: m.Network.Features()}
+func (e *enrolment) compute(ctx context.Context, m *model.Model, set *images.Set, s *Enrolled, write func(f model.Features, last bool) error) (err error) {
+	features := model.Features{Width: m.Network.Features()}
 	e.unknown.Width = features.Width
 	room := e.Portion + features.Width
 	if set.Count >= 0 {
 		room = min(room, set.Count*features.Width)
 	}
 	features.Values = make([]float32, 0, room)
-	if s.Skipped, err = e.runner.Stream(ctx, m, set, student.StreamConfig{}, func(r student.Result) error {
+	if s.Skipped, err = e.runner.Stream(ctx, m, set, model.StreamConfig{}, func(r model.Result) error {
 		name, err := e.identityOf(r.Name, r.Label, set.Classes)
 		if err != nil {
 			return err
@@ -152,7 +153,7 @@ func (e *enrolment) compute(ctx context.Context, m *student.Model, set *images.S
 			return nil
 		}
 		err = write(features, false)
-		features = student.Features{Width: features.Width, Values: features.Values[:0]}
+		features = model.Features{Width: features.Width, Values: features.Values[:0]}
 		return err
 	}); err != nil {
 		if s.Added > 0 {
@@ -230,7 +231,7 @@ func (e *enrolment) identityOf(image string, label int, classes []string) (strin
 }
 
 // add puts features into the gallery. After the last ones it follows the folders, and adds a face of each group.
-func (e *enrolment) add(g *gallery.Gallery, features student.Features, classes []string, last bool, s *Enrolled) error {
+func (e *enrolment) add(g *gallery.Gallery, features model.Features, classes []string, last bool, s *Enrolled) error {
 	if err := e.mark(g); err != nil {
 		return err
 	}
@@ -272,13 +273,13 @@ func (e *enrolment) addOne(g *gallery.Gallery, identity, image string, features 
 }
 
 // review notes in the gallery whether the student was trained on any of its images. sums are those of the images about to be added.
-func (s *Enrolled) review(g *gallery.Gallery, past *student.Exposure, sums []string) {
+func (s *Enrolled) review(g *gallery.Gallery, past *learned.Exposure, sums []string) {
 	s.Trained = s.Trained || slices.ContainsFunc(sums, func(sum string) bool { return past.Saw("", sum) })
 	g.Unseen = past.Known() && !s.Trained && (g.Unseen || g.Len() == 0 || past.Outside)
 }
 
 // calibrate chooses the threshold.
-func (s *Enrolled) calibrate(g *gallery.Gallery, past *student.Exposure, others gallery.Others, falseAccept float64) error {
+func (s *Enrolled) calibrate(g *gallery.Gallery, past *learned.Exposure, others gallery.Others, falseAccept float64) error {
 	people := g.People()
 	if slices.ContainsFunc(people, func(name string) bool { return past.Saw(name, "") }) {
 		s.Trained, g.Unseen = true, false
@@ -289,7 +290,7 @@ func (s *Enrolled) calibrate(g *gallery.Gallery, past *student.Exposure, others 
 }
 
 // count adds to Seen the images that the student was trained on, if its training is known.
-func (s *Enrolled) count(learned *student.Training, sums []string) {
+func (s *Enrolled) count(learned *learned.Training, sums []string) {
 	if learned != nil {
 		seen := learned.Images.Count(sums)
 		if s.Seen != nil {

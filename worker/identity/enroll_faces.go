@@ -5,14 +5,14 @@ import (
 
 	"pupil/internal/base/usage"
 	"pupil/internal/data/images"
+	"pupil/internal/model"
 	"pupil/internal/model/gallery"
 	"pupil/internal/model/inference"
 	"pupil/storage/location"
-	"pupil/worker/student"
 )
 
 // searchLike has the runner treat images as the entries of a gallery were treated.
-func searchLike(ctx context.Context, r *inference.Runner, m *student.Model, g *gallery.Gallery, place string) (err error) {
+func searchLike(ctx context.Context, r *inference.Runner, m *model.Model, g *gallery.Gallery, place string) (err error) {
 	switch wanted := r.Faces.Wanted; {
 	case wanted != nil && *wanted != (g.Faces != nil):
 		return otherKind(g, place)
@@ -32,7 +32,7 @@ func otherKind(g *gallery.Gallery, place string) error {
 }
 
 // chooseFaces decides whether the entries are of faces. The gallery is nil if it is new.
-func (e *enrolment) chooseFaces(ctx context.Context, m *student.Model, g *gallery.Gallery, set *images.Set) (err error) {
+func (e *enrolment) chooseFaces(ctx context.Context, m *model.Model, g *gallery.Gallery, set *images.Set) (err error) {
 	r := e.runner
 	switch {
 	case g != nil:
@@ -64,7 +64,7 @@ func (e *enrolment) mark(g *gallery.Gallery) error {
 }
 
 // portrait reports whether a photograph has exactly one face. It sets any other aside.
-func (e *enrolment) portrait(r student.Result, identity string, s *Enrolled) bool {
+func (e *enrolment) portrait(r model.Result, identity string, s *Enrolled) bool {
 	switch len(r.Faces) {
 	case 0:
 		s.Doubts = append(s.Doubts, Doubt{Image: r.Name, Identity: identity, Problem: NoFace})

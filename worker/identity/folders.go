@@ -11,8 +11,8 @@ import (
 	"strings"
 
 	"pupil/internal/base/plain"
+	"pupil/internal/model"
 	"pupil/internal/model/gallery"
-	"pupil/worker/student"
 )
 
 // What can have become of an enrolled image.
@@ -103,7 +103,7 @@ func (f *folders) list(names []string) {
 }
 
 // see records an image, whose features have a row for each face.
-func (f *folders) see(r student.Result, identity string, width int) {
+func (f *folders) see(r model.Result, identity string, width int) {
 	seen := &sighting{image: r.Name, identity: identity, group: len(r.Faces) > 1}
 	f.read[f.place(r.Name)] = seen
 	for row := range slices.Chunk(r.Pooled, width) {

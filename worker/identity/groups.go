@@ -8,13 +8,13 @@ import (
 
 	"pupil/internal/base/subset"
 	"pupil/internal/kernel/vector"
+	"pupil/internal/model"
 	"pupil/internal/model/gallery"
-	"pupil/worker/student"
 )
 
 // group is a photograph with several faces.
 type group struct {
-	student.Result
+	model.Result
 	rows     [][]float32        // the unit features of each face
 	likeness []gallery.Likeness // of each face, to the gallery as it was when the last round began
 }
@@ -51,7 +51,7 @@ func (e *enrolment) compareGroups(g *gallery.Gallery, identities []string) {
 			groups, rows, names = append(groups, p), append(rows, p.Pooled...), append(names, slices.Repeat([]string{name}, len(p.Faces))...)
 		}
 	}
-	rows = student.Unit(rows, g.Width)
+	rows = model.Unit(rows, g.Width)
 	each, likeness := slices.Collect(slices.Chunk(rows, g.Width)), g.Likenesses(rows, names)
 	for _, p := range groups {
 		n := len(p.Faces)

@@ -10,11 +10,11 @@ import (
 	"pupil/internal/base/usage"
 	"pupil/internal/data/classname"
 	"pupil/internal/data/images"
+	"pupil/internal/model"
 	"pupil/internal/model/gallery"
 	"pupil/internal/model/inference"
 	"pupil/internal/task"
 	"pupil/worker/predict"
-	"pupil/worker/student"
 )
 
 // IdentifyOptions say how images are matched.
@@ -28,7 +28,7 @@ type IdentifyOptions struct {
 }
 
 // Identify matches the images that the inputs name, writes the answers as o.Output says, and then says how many of the labelled ones were right.
-func Identify(ctx context.Context, r *inference.Runner, m *student.Model, inputs []string, o IdentifyOptions) error {
+func Identify(ctx context.Context, r *inference.Runner, m *model.Model, inputs []string, o IdentifyOptions) error {
 	g, err := o.open(ctx, r.Console, m)
 	if err != nil {
 		return err
@@ -49,7 +49,7 @@ func Identify(ctx context.Context, r *inference.Runner, m *student.Model, inputs
 // matcher matches images, or their faces, against a gallery. It is a predict.Source.
 type matcher struct {
 	runner  *inference.Runner
-	model   *student.Model
+	model   *model.Model
 	gallery *gallery.Gallery
 	people  []string // the gallery's, sorted
 	top     int
@@ -63,7 +63,7 @@ func (m *matcher) Form() predict.Form {
 	return predict.Form{Labels: m.people, Columns: columns(m.gallery.Faces == nil), Drawing: ".identified.jpg"}
 }
 
-func (m *matcher) match(r student.Result) (*company, error) {
+func (m *matcher) match(r model.Result) (*company, error) {
 	if m.gallery.Faces == nil {
 		a, err := m.gallery.Identify(r.Pooled, m.top)
 		return &company{FacesAnswer: gallery.FacesAnswer{Answer: a, Faces: []gallery.FaceAnswer{{Answer: a}}}, whole: true}, err
@@ -73,9 +73,9 @@ func (m *matcher) match(r student.Result) (*company, error) {
 }
 
 // Images counts a labelled photograph as right if any of its faces has that name, and one in a folder of strangers if none has a name.
-func (m *matcher) Images(ctx context.Context, set *images.Set, c student.StreamConfig, take func(student.Result, task.Prediction) error) error {
+func (m *matcher) Images(ctx context.Context, set *images.Set, c model.StreamConfig, take func(model.Result, task.Prediction) error) error {
 	t := tally{left: inference.Unmeasured{}}
-	skipped, err := m.runner.Stream(ctx, m.model, set, c, func(r student.Result) error {
+	skipped, err := m.runner.Stream(ctx, m.model, set, c, func(r model.Result) error {
 		found, err := m.match(r)
 		if err != nil {
 			return err
@@ -96,8 +96,8 @@ func (m *matcher) Images(ctx context.Context, set *images.Set, c student.StreamC
 	return err
 }
 
-func (m *matcher) Frames(ctx context.Context, frames *images.Set, c student.StreamConfig, take func(student.Result, task.Prediction) error) error {
-	return m.model.Stream(ctx, frames, c, func(r student.Result) error {
+func (m *matcher) Frames(ctx context.Context, frames *images.Set, c model.StreamConfig, take func(model.Result, task.Prediction) error) error {
+	return m.model.Stream(ctx, frames, c, func(r model.Result) error {
 		found, err := m.match(r)
 		if err != nil {
 			return err
@@ -140,7 +140,7 @@ func (t *tally) print(c inference.Console, threshold *gallery.Threshold, skipped
 }
 
 // open reads the gallery, with the user's threshold if there is one.
-func (o IdentifyOptions) open(ctx context.Context, c inference.Console, m *student.Model) (*gallery.Gallery, error) {
+func (o IdentifyOptions) open(ctx context.Context, c inference.Console, m *model.Model) (*gallery.Gallery, error) {
 	b, key, err := inference.OpenObject(ctx, o.Gallery)
 	if err != nil {
 		return nil, err

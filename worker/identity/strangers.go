@@ -11,16 +11,17 @@ import (
 	"pupil/internal/base/subset"
 	"pupil/internal/base/usage"
 	"pupil/internal/data/images"
+	"pupil/internal/job/learned"
+	"pupil/internal/model"
 	"pupil/internal/model/gallery"
 	"pupil/internal/model/inference"
-	"pupil/worker/student"
 )
 
 // mostStrangers bounds --strangers, whose features the gallery keeps.
 const mostStrangers = 10000
 
 // others are the images that help to choose the threshold: those of --strangers, else those that the student's run has held out. There may be none.
-func (e *enrolment) others(ctx context.Context, m *student.Model, past *student.Exposure) (gallery.Others, error) {
+func (e *enrolment) others(ctx context.Context, m *model.Model, past *learned.Exposure) (gallery.Others, error) {
 	if len(e.Strangers) > 0 {
 		return e.strangerImages(ctx, m, past)
 	}
@@ -39,7 +40,7 @@ func (e *enrolment) others(ctx context.Context, m *student.Model, past *student.
 }
 
 // strangerImages are the images of --strangers, without those of identities that the student saw.
-func (e *enrolment) strangerImages(ctx context.Context, m *student.Model, past *student.Exposure) (gallery.Others, error) {
+func (e *enrolment) strangerImages(ctx context.Context, m *model.Model, past *learned.Exposure) (gallery.Others, error) {
 	set, err := e.runner.OpenImages(ctx, e.Strangers, inference.Labels{}, inference.EveryImage(false))
 	if err != nil {
 		return gallery.Others{}, err
@@ -48,8 +49,8 @@ func (e *enrolment) strangerImages(ctx context.Context, m *student.Model, past *
 	if named, err := set.ByFolder(); err == nil { // strangers need no names
 		set = named
 	}
-	all, faceless := student.Features{Width: m.Network.Features()}, 0
-	if _, err := e.runner.Stream(ctx, m, set, student.StreamConfig{}, func(r student.Result) error {
+	all, faceless := model.Features{Width: m.Network.Features()}, 0
+	if _, err := e.runner.Stream(ctx, m, set, model.StreamConfig{}, func(r model.Result) error {
 		e.folders.see(r, "", all.Width)
 		if r.Logits = nil; len(r.Pooled) == 0 {
 			faceless++
@@ -83,7 +84,7 @@ func (e *enrolment) strangerImages(ctx context.Context, m *student.Model, past *
 }
 
 // addUnknown takes an image from a folder of strangers among the identities' folders.
-func (e *enrolment) addUnknown(r student.Result, s *Enrolled) {
+func (e *enrolment) addUnknown(r model.Result, s *Enrolled) {
 	if e.folders.see(r, "", e.unknown.Width); len(r.Pooled) == 0 {
 		s.Doubts = append(s.Doubts, Doubt{Image: r.Name, Problem: NoFace})
 	}
@@ -95,7 +96,7 @@ func (e *enrolment) addUnknown(r student.Result, s *Enrolled) {
 }
 
 // withUnknown adds the folders of strangers to the images of --strangers, or else to the strangers that the gallery keeps.
-func (e *enrolment) withUnknown(o gallery.Others, past *student.Exposure, classes []string) gallery.Others {
+func (e *enrolment) withUnknown(o gallery.Others, past *learned.Exposure, classes []string) gallery.Others {
 	all := e.unknown
 	if len(all.Labels) == 0 {
 		return o
@@ -111,12 +112,12 @@ func (e *enrolment) withUnknown(o gallery.Others, past *student.Exposure, classe
 		e.runner.Note(plural.Count(n, "image") + " of these strangers left out: the student was trained on them")
 	}
 	if len(unseen) > 0 && len(e.Strangers) == 0 {
-		o = gallery.Others{Features: student.Features{Width: all.Width}, Unseen: true, More: true}
+		o = gallery.Others{Features: model.Features{Width: all.Width}, Unseen: true, More: true}
 	}
-	given := student.NewKnown(o.Features.Sums)
+	given := model.NewKnown(o.Features.Sums)
 	for _, i := range unseen {
 		if !given.Has(all.Sums[i]) {
-			o.Features.Add(student.Result{Name: all.Names[i], Label: len(o.Names) + slices.Index(labels, all.Labels[i]), Sum: all.Sums[i], Pooled: all.Row(i)})
+			o.Features.Add(model.Result{Name: all.Names[i], Label: len(o.Names) + slices.Index(labels, all.Labels[i]), Sum: all.Sums[i], Pooled: all.Row(i)})
 		}
 	}
 	o.Names = slices.Concat(o.Names, names)

@@ -12,6 +12,7 @@ import (
 	"pupil/internal/base/filekind"
 	"pupil/internal/base/usage"
 	"pupil/internal/job"
+	"pupil/internal/model"
 	"pupil/internal/model/inference"
 	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
@@ -23,7 +24,6 @@ import (
 	"pupil/internal/zoo/trained"
 	"pupil/internal/zoo/weights"
 	"pupil/worker/optim"
-	"pupil/worker/student"
 )
 
 // Options say how networks are described.
@@ -93,7 +93,7 @@ func (o *Options) ofFolder(ctx context.Context, c inference.Console, what string
 		return nil, usage.Errorf("%s is not a job (.yaml), an architecture (%s) or a model's folder or file: %w",
 			what, strings.Join(nn.Architectures(), ", "), err)
 	}
-	if size := student.HeadSize(ctx, m.Folder, cmp.Or(m.Revised, m.Digest)); size > 0 {
+	if size := model.HeadSize(ctx, m.Folder, cmp.Or(m.Revised, m.Digest)); size > 0 {
 		if err := m.Resize(size); err != nil {
 			return nil, err
 		}

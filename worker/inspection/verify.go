@@ -7,15 +7,15 @@ import (
 
 	"pupil/internal/base/usage"
 	"pupil/internal/job/wire"
+	"pupil/internal/model"
 	"pupil/internal/model/inference"
 	"pupil/internal/zoo/pretrained"
 	"pupil/internal/zoo/weights"
 	"pupil/storage"
-	"pupil/worker/student"
 )
 
 // Verify checks a run or a student's folder. If the files disagree, it returns its findings together with the error.
-func Verify(ctx context.Context, c inference.Console, from string) (*student.Verified, error) {
+func Verify(ctx context.Context, c inference.Console, from string) (*Verified, error) {
 	folder, err := c.OpenFolder(ctx, from)
 	if err != nil {
 		return nil, err
@@ -28,16 +28,16 @@ func Verify(ctx context.Context, c inference.Console, from string) (*student.Ver
 	case !errors.Is(err, storage.ErrNotFound):
 		return nil, err
 	}
-	if run == nil && student.Foreign(ctx, folder) {
+	if run == nil && model.Foreign(ctx, folder) {
 		return verifyForeign(ctx, c, from)
 	}
-	v, err := student.Verify(ctx, folder, run)
+	v, err := VerifyFolder(ctx, folder, run)
 	switch {
 	case errors.Is(err, storage.ErrNotFound) && run != nil:
 		return nil, fmt.Errorf("%s has no complete student: its training has not finished, or a file is missing (%w)", from, err)
 	case errors.Is(err, storage.ErrNotFound):
 		return nil, usage.Errorf("%s is neither a run nor a student's folder: %w", from, err)
-	case errors.Is(err, student.ErrAltered) && run == nil:
+	case errors.Is(err, ErrAltered) && run == nil:
 		return v, fmt.Errorf("%s: %w; copy all its files again from the original run", from, err)
 	case err != nil:
 		return v, fmt.Errorf("%s: %w", from, err)
@@ -45,12 +45,12 @@ func Verify(ctx context.Context, c inference.Console, from string) (*student.Ver
 	return v, nil
 }
 
-func verifyForeign(ctx context.Context, c inference.Console, from string) (*student.Verified, error) {
-	m, err := student.OpenWith(ctx, from, weights.Options{Progress: pretrained.Lines(c.Say)})
+func verifyForeign(ctx context.Context, c inference.Console, from string) (*Verified, error) {
+	m, err := model.OpenWith(ctx, from, weights.Options{Progress: pretrained.Lines(c.Say)})
 	if err != nil {
 		return nil, err
 	}
-	v, err := m.VerifyHead(ctx)
+	v, err := VerifyHead(ctx, m)
 	if err != nil {
 		err = fmt.Errorf("%s: %w", from, err)
 	}

@@ -1,6 +1,9 @@
 package predict
 
-import "pupil/internal/model/inference"
+import (
+	"pupil/internal/job/learned"
+	"pupil/internal/model/inference"
+)
 
 // frameGap is the number of seconds between the frames of a video that count as images of a site. Closer ones show the same scene, and would make any
 // video look like a site of its own.
@@ -21,5 +24,5 @@ func (p *run) conclude(inputs []string) {
 	if p.reportKept(p.keepers.Unsure, ""); p.reportKept(p.keepers.Site, "") > 0 {
 		folder = p.keepers.Site.Folder()
 	}
-	p.Say("warning: " + inference.SiteWarning(p.Name, folder))
+	p.Say("warning: " + learned.SiteWarning(p.Name, folder))
 }

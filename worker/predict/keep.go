@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"pupil/internal/base/plural"
+	"pupil/internal/job/learned"
 	"pupil/internal/learn/drift"
 	"pupil/internal/learn/unsure"
 	"pupil/internal/model/inference"
@@ -32,7 +33,7 @@ func (p *run) reportKept(k *unsure.Keeper, flag string) int {
 		line += fmt.Sprintf(", which has %d", all)
 	}
 	if all > 0 && flag != "" {
-		line += "; to teach the student: " + inference.UpdateCommand(p.Name, flag, k.Folder())
+		line += "; to teach the student: " + learned.UpdateCommand(p.Name, flag, k.Folder())
 	}
 	p.Say(line)
 	return all

@@ -20,12 +20,12 @@ import (
 	"pupil/internal/data/annotation"
 	"pupil/internal/data/images"
 	"pupil/internal/data/pairing"
+	"pupil/internal/model"
 	"pupil/internal/model/inference"
 	"pupil/internal/task"
 	"pupil/storage"
 	"pupil/storage/location"
 	"pupil/worker/predict/coco"
-	"pupil/worker/student"
 )
 
 // ClassesFile names the classes of the masks or YOLO files next to it, one per line.
@@ -106,7 +106,7 @@ type labelFolder struct {
 }
 
 // openFolder returns nil without --masks and --yolo.
-func (l *Saving) openFolder(ctx context.Context, c *student.Classifier, inputs []string) (_ *labelFolder, err error) {
+func (l *Saving) openFolder(ctx context.Context, c *model.Classifier, inputs []string) (_ *labelFolder, err error) {
 	place := cmp.Or(l.Masks, l.YOLO)
 	if place == "" {
 		return nil, nil

@@ -20,24 +20,24 @@ import (
 	"pupil/internal/base/subset"
 	"pupil/internal/base/usage"
 	"pupil/internal/data/images"
+	"pupil/internal/model"
 	"pupil/internal/model/inference"
 	"pupil/internal/model/table"
 	"pupil/internal/task"
 	"pupil/storage"
 	"pupil/storage/location"
 	"pupil/worker/predict/coco"
-	"pupil/worker/student"
 )
 
 // explained is a heat map with the file that shows it.
 type explained struct {
 	File string `json:"file"`
-	*student.Explanation
+	*model.Explanation
 }
 
 // output writes predictions in all the forms that the flags ask for.
 type output struct {
-	model *student.Model
+	model *model.Model
 	lines io.Writer
 	json  bool
 	video bool // some inputs are videos
@@ -64,7 +64,7 @@ func (p *run) prepareClassifier(ctx context.Context, inputs []string, set *image
 		return err
 	}
 	out.labels.plan(ctx, set)
-	return p.FindLargestFace(ctx, m, classifier.Head(), set)
+	return p.FindLargestFace(ctx, m, classifier.Head, set)
 }
 
 // openDrawings returns nil without --draw.
@@ -126,7 +126,7 @@ func isTable(start []byte, columns []string) bool {
 	return same && len(subset.Without(header[1+len(columns):], optional)) == 0
 }
 
-func (o *output) write(ctx context.Context, record task.Record, r student.Result) (err error) {
+func (o *output) write(ctx context.Context, record task.Record, r model.Result) (err error) {
 	if o.labels != nil {
 		if record.Prediction, err = o.labels.save(ctx, r.Name, record.Prediction); err != nil {
 			return err
@@ -201,7 +201,7 @@ func (o *output) report(ctx context.Context, record task.Record, fields []string
 }
 
 // draw saves an image with its prediction, and returns the file.
-func (o *output) draw(ctx context.Context, p task.Prediction, r student.Result) (string, error) {
+func (o *output) draw(ctx context.Context, p task.Prediction, r model.Result) (string, error) {
 	img, _, err := o.model.View().Decode(augment.Interpolated, r.Encoded, 3, o.model.MaxPixels)
 	if err != nil {
 		return "", err

@@ -10,19 +10,19 @@ import (
 	"pupil/internal/base/usage"
 	"pupil/internal/data/images"
 	"pupil/internal/learn/unsure"
+	"pupil/internal/model"
 	"pupil/internal/model/inference"
 	"pupil/internal/task"
-	"pupil/worker/student"
 )
 
 // run is one call of Run.
 type run struct {
 	*inference.Runner
 	Options
-	model     *student.Model
-	predictor *student.Predictor   // nil in RunWith
-	source    Source               // of the images and their predictions
-	extras    student.StreamConfig // what the outputs need besides the predictions
+	model     *model.Model
+	predictor *model.Predictor   // nil in RunWith
+	source    Source             // of the images and their predictions
+	extras    model.StreamConfig // what the outputs need besides the predictions
 	videos    videos
 	out       *output
 	keepers   inference.Keepers
@@ -30,7 +30,7 @@ type run struct {
 }
 
 // Run predicts the images and videos that the inputs name. The options must be valid.
-func Run(ctx context.Context, r *inference.Runner, m *student.Model, inputs []string, o Options) (err error) {
+func Run(ctx context.Context, r *inference.Runner, m *model.Model, inputs []string, o Options) (err error) {
 	p := &run{Runner: r, Options: o, model: m, videos: videos{Video: o.Video, console: &r.Console}}
 	if err := cmp.Or(o.Check(m), inference.NeedsFeatures(m, "max-novelty", o.MaxNovelty != nil)); err != nil {
 		return err
@@ -130,7 +130,7 @@ func (p *run) answer(ctx context.Context, inputs []string, sorter *sorter, prepa
 
 // predict writes the prediction for each image, the score of the labelled ones, and then the predictions for videos.
 func (p *run) predict(ctx context.Context, set *images.Set) error {
-	err := p.source.Images(ctx, set, p.extras, func(r student.Result, prediction task.Prediction) error {
+	err := p.source.Images(ctx, set, p.extras, func(r model.Result, prediction task.Prediction) error {
 		return p.out.write(ctx, task.Record{Name: r.Name, Label: inference.ClassName(set.Classes, r.Label), Prediction: prediction}, r)
 	})
 	if err != nil {
@@ -140,7 +140,7 @@ func (p *run) predict(ctx context.Context, set *images.Set) error {
 }
 
 // printScore prints the score, and what it leaves out.
-func (p *run) printScore(ctx context.Context, s *student.Scoring) error {
+func (p *run) printScore(ctx context.Context, s *model.Scoring) error {
 	score := s.Score()
 	if score.Images > 0 {
 		p.Report("score", score)

@@ -73,7 +73,7 @@ func notAFile(name string) error {
 
 // leastConfidence returns the confidence below which a label is unsure, and what is known about it.
 func (p *run) leastConfidence() (least float64, evidence string, err error) {
-	s, t, record := p.Sorting, p.predictor.Task(), p.predictor.Classifier.Confidence()
+	s, t, record := p.Sorting, p.predictor.Task(), p.predictor.Classifier.Confidence
 	if record.Answers() == 0 {
 		evidence = "the precision of these answers is unknown; worker calibrate measures it on new labelled images"
 	}

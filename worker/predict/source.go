@@ -8,10 +8,11 @@ import (
 	"pupil/internal/base/plural"
 	"pupil/internal/data/images"
 	"pupil/internal/data/video"
+	"pupil/internal/job/learned"
 	"pupil/internal/learn/face"
+	"pupil/internal/model"
 	"pupil/internal/model/inference"
 	"pupil/internal/task"
-	"pupil/worker/student"
 )
 
 // Source is where predictions come from: a student's classifier, or a gallery.
@@ -20,10 +21,10 @@ type Source interface {
 	Open(ctx context.Context, args []string) (*images.Set, error)
 
 	// Images hands take the prediction for each image, and then reports on them all.
-	Images(ctx context.Context, set *images.Set, c student.StreamConfig, take func(student.Result, task.Prediction) error) error
+	Images(ctx context.Context, set *images.Set, c model.StreamConfig, take func(model.Result, task.Prediction) error) error
 
 	// Frames hands take the prediction for each frame of a video.
-	Frames(ctx context.Context, frames *images.Set, c student.StreamConfig, take func(student.Result, task.Prediction) error) error
+	Frames(ctx context.Context, frames *images.Set, c model.StreamConfig, take func(model.Result, task.Prediction) error) error
 
 	// Form describes the predictions.
 	Form() Form
@@ -52,7 +53,7 @@ type Decided interface {
 }
 
 // RunWith is Run for a Source whose predictions are Decided. The options that choose or tune a classifier do not apply.
-func RunWith(ctx context.Context, r *inference.Runner, m *student.Model, inputs []string, o Options, s Source) error {
+func RunWith(ctx context.Context, r *inference.Runner, m *model.Model, inputs []string, o Options, s Source) error {
 	p := &run{Runner: r, Options: o, model: m, source: s, videos: videos{Video: o.Video, console: &r.Console}}
 	if err := p.videos.check(); err != nil {
 		return err
@@ -67,15 +68,15 @@ func (s predictorSource) Open(ctx context.Context, args []string) (*images.Set, 
 	return s.run.OpenFor(ctx, s.run.predictor.Task(), s.run.predictor.Classifier.Classes, args, s.run.Labels)
 }
 
-func (s predictorSource) Images(ctx context.Context, set *images.Set, c student.StreamConfig, take func(student.Result, task.Prediction) error) error {
+func (s predictorSource) Images(ctx context.Context, set *images.Set, c model.StreamConfig, take func(model.Result, task.Prediction) error) error {
 	p := s.run
 	if set.MayHaveLabels() {
 		var err error
-		if p.predictor.Memory, err = p.model.Memory(ctx, p.predictor.Classifier.Head()); err != nil {
+		if p.predictor.Memory, err = learned.MemoryOf(ctx, p.model, p.predictor.Classifier.Head); err != nil {
 			return err
 		}
 	}
-	scoring, err := p.Score(ctx, p.predictor, set, c, func(a student.Answer) error {
+	scoring, err := p.Score(ctx, p.predictor, set, c, func(a model.Answer) error {
 		p.site.Add(a.Pooled, a.Encoded)
 		return take(a.Result, a.Prediction)
 	})
@@ -91,9 +92,9 @@ func (s predictorSource) Images(ctx context.Context, set *images.Set, c student.
 	return err
 }
 
-func (s predictorSource) Frames(ctx context.Context, frames *images.Set, c student.StreamConfig, take func(student.Result, task.Prediction) error) error {
+func (s predictorSource) Frames(ctx context.Context, frames *images.Set, c model.StreamConfig, take func(model.Result, task.Prediction) error) error {
 	p, due := s.run.predictor, 0.0
-	return p.Results(ctx, frames, c).Each(func(r student.Result) error {
+	return p.Results(ctx, frames, c).Each(func(r model.Result) error {
 		if errors.Is(r.Broken, face.ErrNone) {
 			s.run.videos.faceless++
 			return nil

@@ -12,10 +12,10 @@ import (
 	"pupil/internal/base/progress"
 	"pupil/internal/data/images"
 	"pupil/internal/data/video"
+	"pupil/internal/model"
 	"pupil/internal/model/table"
 	"pupil/internal/task"
 	"pupil/worker/predict/timeline"
-	"pupil/worker/student"
 )
 
 // predictClips writes the predictions for all videos. A broken clip in a folder is only reported, since a flat battery leaves one on many a card.
@@ -81,7 +81,7 @@ func (p *run) summarise(ctx context.Context, c clip, progress func(time float64)
 			how.Faces = new(*p.Search)
 			how.Faces.Upright = true // ffmpeg has turned the frames
 		}
-		return p.source.Frames(working, frames, how, func(r student.Result, prediction task.Prediction) error {
+		return p.source.Frames(working, frames, how, func(r model.Result, prediction task.Prediction) error {
 			record := task.Record{Name: c.name, Time: new(video.FrameTime(r.Name)), Prediction: prediction}
 			seen.Add(*record.Time, record.Prediction)
 			if progress(*record.Time); !each {

@@ -15,10 +15,10 @@ import (
 	"pupil/internal/data/images"
 	"pupil/internal/data/source"
 	"pupil/internal/data/video"
+	"pupil/internal/model"
 	"pupil/internal/model/inference"
 	"pupil/internal/task"
 	"pupil/worker/predict/timeline"
-	"pupil/worker/student"
 )
 
 // The values of --video.
@@ -75,7 +75,7 @@ func (v *videos) check() error {
 	return v.chooseTrust()
 }
 
-func (v *videos) chooseBackground(c *student.Classifier) error {
+func (v *videos) chooseBackground(c *model.Classifier) error {
 	if byClass := c.Task().Traits().ByClass; byClass && v.Background == nil {
 		v.Background = timeline.Background(c.Classes)
 		return nil

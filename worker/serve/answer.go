@@ -13,8 +13,8 @@ import (
 	"pupil/augment"
 	"pupil/internal/base/plural"
 	"pupil/internal/learn/face"
+	"pupil/internal/model"
 	"pupil/internal/task"
-	"pupil/worker/student"
 )
 
 // gone is the status of a request whose client has left, as nginx counts them: nobody reads it, and it is not an error of the server.
@@ -26,8 +26,8 @@ type responder func(context.Context, img, answer) (any, error)
 // question is what a request asks about each of its images.
 type question struct {
 	served    *served
-	predictor *student.Predictor // with the request's options; nil: only features are wanted
-	faces     *face.Search       // nil: images count as a whole
+	predictor *model.Predictor // with the request's options; nil: only features are wanted
+	faces     *face.Search     // nil: images count as a whole
 	respond   responder
 }
 
@@ -122,7 +122,7 @@ func (s *Server) consult(ctx context.Context, served *served, images []img, answ
 		if a.err != nil || !served.cascade().Unsure(a.Logits) {
 			continue
 		}
-		r := &referral{ctx: ctx, image: images[i].data, done: make(chan *student.Result, 1)}
+		r := &referral{ctx: ctx, image: images[i].data, done: make(chan *model.Result, 1)}
 		if len(a.Faces) > 0 {
 			r.faces = served.predictorFaces
 		}

@@ -6,28 +6,28 @@ import (
 	"time"
 
 	"pupil/internal/learn/face"
+	"pupil/internal/model"
 	"pupil/internal/task"
-	"pupil/worker/student"
 )
 
 // ticket is one image on its way through a batch.
 type ticket struct {
 	ctx       context.Context // of its request; a ticket whose request has ended is passed over
-	input     student.Input
-	predictor *student.Predictor // nil: only the features are wanted
-	faces     *face.Search       // nil: the image counts as a whole
-	done      chan answer        // has room for one
+	input     model.Input
+	predictor *model.Predictor // nil: only the features are wanted
+	faces     *face.Search     // nil: the image counts as a whole
+	done      chan answer      // has room for one
 }
 
 // answer is what the network computes of an image.
 type answer struct {
-	student.Result
+	model.Result
 	prediction task.Prediction // nil: not made yet
 	err        error
 }
 
 // predicted returns the answer's prediction, which p makes if there is none yet.
-func (a answer) predicted(p *student.Predictor) task.Prediction {
+func (a answer) predicted(p *model.Predictor) task.Prediction {
 	if a.prediction != nil {
 		return a.prediction
 	}

@@ -11,22 +11,22 @@ import (
 
 	"pupil/internal/data/images"
 	"pupil/internal/learn/cascade"
+	"pupil/internal/model"
 	"pupil/internal/task/classes"
 	"pupil/internal/tools/testcascade"
 	"pupil/internal/tools/testfile"
 	"pupil/worker/serve"
-	"pupil/worker/student"
 )
 
 // cascaded is a cascade with an image that its student is sure of, and one that goes to its teacher.
 type cascaded struct {
-	*student.Predictor
+	*model.Predictor
 	sure, unsure []byte
 }
 
 func openCascade(t *testing.T) (c cascaded) {
 	t.Helper()
-	m, err := student.Open(t.Context(), testcascade.Write(t, "../../deploy/examples/fashion-teacher", 0))
+	m, err := model.Open(t.Context(), testcascade.Write(t, "../../deploy/examples/fashion-teacher", 0))
 	if err == nil {
 		c.Predictor, err = m.OpenPredictor(t.Context(), nil)
 	}
@@ -43,9 +43,9 @@ func openCascade(t *testing.T) (c cascaded) {
 }
 
 // result is what worker predict computes.
-func (c cascaded) result(t *testing.T, image []byte) (r student.Result) {
+func (c cascaded) result(t *testing.T, image []byte) (r model.Result) {
 	t.Helper()
-	err := c.Results(t.Context(), images.FromItems(nil, images.Of("image", -1, image)), student.StreamConfig{}).Each(func(one student.Result) error {
+	err := c.Results(t.Context(), images.FromItems(nil, images.Of("image", -1, image)), model.StreamConfig{}).Each(func(one model.Result) error {
 		r = one
 		return nil
 	})

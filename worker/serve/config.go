@@ -9,9 +9,9 @@ import (
 	"pupil/augment"
 	"pupil/internal/learn/face"
 	"pupil/internal/learn/unsure"
+	"pupil/internal/model"
 	"pupil/internal/model/gallery"
 	"pupil/worker/serve/labelstudio"
-	"pupil/worker/student"
 )
 
 // Config are a server's bounds.
@@ -54,7 +54,7 @@ type Config struct {
 
 	// Faces returns the search for the classifier with a head or, if that is nil, for the network's own outputs. Where the function or its search is nil,
 	// images are taken as they are.
-	Faces func(*student.Head) (*face.Search, error)
+	Faces func(*model.Head) (*face.Search, error)
 }
 
 // DefaultConfig is a server on one thread.
@@ -74,7 +74,7 @@ func (c Config) Validate() error {
 		}
 	}
 	fault(c.Threads >= 1 && c.Threads <= 1024, "threads is %d; it must be in 1..1024", c.Threads)
-	fault(c.Batch >= 1 && c.Batch <= student.MaxBatch, "batch is %d; it must be in 1..%d", c.Batch, student.MaxBatch)
+	fault(c.Batch >= 1 && c.Batch <= model.MaxBatch, "batch is %d; it must be in 1..%d", c.Batch, model.MaxBatch)
 	fault(c.Delay >= 0 && c.Delay <= time.Second, "delay is %s; it must be 0s to 1s", c.Delay)
 	fault(c.Requests >= 1 && c.Requests <= 1<<16, "requests is %d; it must be in 1..%d", c.Requests, 1<<16)
 	fault(c.Images >= 1 && c.Images <= 1<<12, "images is %d; it must be in 1..%d", c.Images, 1<<12)

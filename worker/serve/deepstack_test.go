@@ -8,11 +8,11 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/model"
 	"pupil/internal/task/boxes"
 	"pupil/internal/tools/testdense"
 	"pupil/internal/tools/testfile"
 	"pupil/worker/serve"
-	"pupil/worker/student"
 )
 
 const secret = "0123456789abcdef"
@@ -20,7 +20,7 @@ const secret = "0123456789abcdef"
 // detector serves a student for boxes.
 func detector(t *testing.T, change func(*serve.Config)) *running {
 	t.Helper()
-	m, err := student.NewModel(testdense.Network(t, "boxes"))
+	m, err := model.NewModel(testdense.Network(t, "boxes"))
 	if err != nil {
 		t.Fatal(err)
 	}

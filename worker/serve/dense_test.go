@@ -6,14 +6,14 @@ import (
 	"net/http"
 	"testing"
 
+	"pupil/internal/model"
 	"pupil/internal/tools/testdense"
 	"pupil/internal/tools/testfile"
-	"pupil/worker/student"
 )
 
 func TestMasksAndBoxes(t *testing.T) {
 	for _, name := range []string{"masks", "boxes"} {
-		m, err := student.NewModel(testdense.Network(t, name))
+		m, err := model.NewModel(testdense.Network(t, name))
 		if err != nil {
 			t.Fatal(err)
 		}

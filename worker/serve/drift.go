@@ -6,7 +6,7 @@ import (
 
 	"pupil/internal/learn/drift"
 	"pupil/internal/learn/unsure"
-	"pupil/worker/student"
+	"pupil/internal/model"
 )
 
 // calm is the shift below which the images count as familiar again. It is under 1 so that a shift near the limit does not fill the log.
@@ -21,7 +21,7 @@ type siteWatch struct {
 }
 
 // newSiteWatch returns nil unless the classifier has a reference.
-func newSiteWatch(c *student.Classifier) *siteWatch {
+func newSiteWatch(c *model.Classifier) *siteWatch {
 	if c == nil || c.Sites == nil {
 		return nil
 	}

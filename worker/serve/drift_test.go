@@ -13,10 +13,10 @@ import (
 	"pupil/internal/data/images"
 	"pupil/internal/kernel/vector"
 	"pupil/internal/learn/drift"
+	"pupil/internal/model"
 	"pupil/internal/tools/testdense"
 	"pupil/internal/tools/testfile"
 	"pupil/worker/serve"
-	"pupil/worker/student"
 )
 
 // speckled is a picture of random blocks, which are red at home and blue elsewhere.
@@ -34,7 +34,7 @@ func speckled(t *testing.T, seed int, home bool) []byte {
 
 // A student for masks has only its backbone's mean to go by, and so stands for all tasks.
 func TestAnotherSite(t *testing.T) {
-	m, err := student.NewModel(testdense.Network(t, "masks"))
+	m, err := model.NewModel(testdense.Network(t, "masks"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -42,7 +42,7 @@ func TestAnotherSite(t *testing.T) {
 	for seed := range 60 {
 		items = append(items, images.Of("home", -1, speckled(t, seed, true)))
 	}
-	f, err := m.Collect(t.Context(), images.FromItems(nil, items...), student.StreamConfig{Dense: true})
+	f, err := m.Collect(t.Context(), images.FromItems(nil, items...), model.StreamConfig{Dense: true})
 	if err != nil {
 		t.Fatal(err)
 	}

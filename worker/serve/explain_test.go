@@ -6,8 +6,8 @@ import (
 	"slices"
 	"testing"
 
+	"pupil/internal/model"
 	"pupil/internal/tools/testfile"
-	"pupil/worker/student"
 )
 
 func TestExplainsOnRequest(t *testing.T) {
@@ -21,7 +21,7 @@ func TestExplainsOnRequest(t *testing.T) {
 	}
 	_, answer := r.post("/v1/classify?explain=true", kind, body)
 	var got struct {
-		Results []struct{ Explanation student.Explanation }
+		Results []struct{ Explanation model.Explanation }
 	}
 	testfile.JSON(t, answer, &got)
 	if a, b := got.Results[0].Explanation, got.Results[1].Explanation; len(a.Heat) != a.Rows*a.Columns || slices.Equal(a.Heat, b.Heat) || a.Box != [4]float64{0, 0, 1, 1} {

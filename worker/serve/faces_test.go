@@ -8,15 +8,15 @@ import (
 
 	"pupil/internal/data/images"
 	"pupil/internal/learn/face"
+	"pupil/internal/model"
 	"pupil/internal/model/gallery"
 	"pupil/internal/tools/testface"
 	"pupil/internal/tools/testfile"
 	"pupil/worker/serve"
-	"pupil/worker/student"
 )
 
 func TestFaces(t *testing.T) {
-	m, err := student.Open(t.Context(), testface.Model(t, true))
+	m, err := model.Open(t.Context(), testface.Model(t, true))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -29,7 +29,7 @@ func TestFaces(t *testing.T) {
 	set := images.FromFunc(6, func(i int) ([]byte, error) {
 		return testface.PNG(t, testface.Draw(56, 56, testface.Face{Person: i / 3, Look: i, Cell: 8})), nil
 	})
-	if err := m.Stream(t.Context(), set, student.StreamConfig{Faces: &face.Search{Finder: finder, Landmarks: g.Faces.Landmarks}}, func(r student.Result) error {
+	if err := m.Stream(t.Context(), set, model.StreamConfig{Faces: &face.Search{Finder: finder, Landmarks: g.Faces.Landmarks}}, func(r model.Result) error {
 		_, err := g.Add(fmt.Sprint("person ", g.Len()/3), "private/"+r.Name, r.Pooled)
 		return err
 	}); err != nil {

@@ -11,15 +11,15 @@ import (
 	"time"
 
 	"pupil/internal/base/usage"
+	"pupil/internal/model"
 	"pupil/internal/task"
 	"pupil/worker/serve/labelstudio"
-	"pupil/worker/student"
 )
 
 // This file holds the routes that Label Studio calls. It shows its user only the status of an error, so errors are logged too.
 
 // checkBackend refuses a classifier, which may be nil, that cannot serve Label Studio.
-func (s *Server) checkBackend(c *student.Classifier) error {
+func (s *Server) checkBackend(c *model.Classifier) error {
 	switch {
 	case s.studio == nil:
 	case c == nil:

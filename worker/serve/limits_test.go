@@ -188,7 +188,7 @@ func TestNoSuchPath(t *testing.T) {
 // idle is a server without workers.
 func idle(t *testing.T, change func(*serve.Config)) *running {
 	t.Helper()
-	m, err := model()
+	m, err := teacher()
 	if err != nil {
 		t.Fatal(err)
 	}

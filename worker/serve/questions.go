@@ -9,9 +9,9 @@ import (
 	"strconv"
 
 	"pupil/internal/learn/face"
+	"pupil/internal/model"
 	"pupil/internal/model/gallery"
 	"pupil/internal/task"
-	"pupil/worker/student"
 )
 
 // This file holds what each of Pupil's own routes asks about an image.
@@ -65,7 +65,7 @@ func (s *Server) featuring(r *http.Request, served *served) (question, error) {
 		}
 		width := s.model.Network.Features()
 		if normalize {
-			a.Pooled = student.Unit(a.Pooled, width)
+			a.Pooled = model.Unit(a.Pooled, width)
 		}
 		result := featured{Name: p.name, Features: a.Pooled[:width]}
 		for i, f := range a.Faces {
@@ -130,7 +130,7 @@ func options(r *http.Request, t task.Task) (o task.Options, err error) {
 }
 
 // explain computes an image once more, outside the batches. It takes a decoder's place, which bounds its memory and threads.
-func (s *Server) explain(ctx context.Context, e *student.Explainer, p img) (*student.Explanation, error) {
+func (s *Server) explain(ctx context.Context, e *model.Explainer, p img) (*model.Explanation, error) {
 	select {
 	case s.decoders <- struct{}{}:
 		defer func() { <-s.decoders }()

@@ -25,14 +25,14 @@ import (
 	"github.com/getkin/kin-openapi/routers/legacy"
 
 	"pupil/internal/data/images"
+	"pupil/internal/model"
 	"pupil/internal/model/gallery"
 	"pupil/internal/tools/testfile"
 	"pupil/worker/serve"
-	"pupil/worker/student"
 )
 
-var model = sync.OnceValues(func() (*student.Model, error) {
-	return student.Open(context.Background(), "../../deploy/examples/fashion-teacher")
+var teacher = sync.OnceValues(func() (*model.Model, error) {
+	return model.Open(context.Background(), "../../deploy/examples/fashion-teacher")
 })
 
 func TestMain(m *testing.M) {
@@ -66,7 +66,7 @@ type running struct {
 
 func start(t testing.TB, change func(*serve.Config)) *running {
 	t.Helper()
-	m, err := model()
+	m, err := teacher()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -77,7 +77,7 @@ func start(t testing.TB, change func(*serve.Config)) *running {
 	g := gallery.New(m.Digest, m.Network.Features())
 	set := images.FromItems([]string{"near", "far"}, images.Of("1", 0, square(t, 1)), images.Of("2", 0, square(t, 3)),
 		images.Of("3", 1, square(t, 15)), images.Of("4", 1, square(t, 17)))
-	f, err := m.Collect(t.Context(), set, student.StreamConfig{})
+	f, err := m.Collect(t.Context(), set, model.StreamConfig{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -90,7 +90,7 @@ func start(t testing.TB, change func(*serve.Config)) *running {
 	return with(t, m, classifier, g, change)
 }
 
-func with(t testing.TB, m *student.Model, classifier *student.Classifier, g *gallery.Gallery, change func(*serve.Config)) *running {
+func with(t testing.TB, m *model.Model, classifier *model.Classifier, g *gallery.Gallery, change func(*serve.Config)) *running {
 	t.Helper()
 	c := serve.DefaultConfig()
 	if change != nil {
@@ -202,7 +202,7 @@ type answered struct {
 	Results []struct {
 		Name       string
 		Features   []float32
-		Classes    []student.Guess
+		Classes    []model.Guess
 		Identity   string
 		Known      bool
 		Candidates []gallery.Candidate
@@ -231,7 +231,7 @@ func TestTheDescriptionIsValidAndWhole(t *testing.T) {
 			described = append(described, method+" "+path)
 		}
 	}
-	m, err := model()
+	m, err := teacher()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -252,11 +252,11 @@ func TestTheDescriptionIsValidAndWhole(t *testing.T) {
 
 func TestAnswers(t *testing.T) {
 	r := start(t, nil)
-	m, err := model()
+	m, err := teacher()
 	if err != nil {
 		t.Fatal(err)
 	}
-	want, err := m.Collect(t.Context(), images.FromItems(nil, images.Of("a", -1, square(t, 2)), images.Of("b", -1, square(t, 16))), student.StreamConfig{})
+	want, err := m.Collect(t.Context(), images.FromItems(nil, images.Of("a", -1, square(t, 2)), images.Of("b", -1, square(t, 16))), model.StreamConfig{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -377,7 +377,7 @@ func TestRefuses(t *testing.T) {
 	if code, body := r.post("/v1/features", "image/png", square(t, 1)); code != 200 {
 		t.Errorf("after all that: %d %s", code, body)
 	}
-	m, err := model()
+	m, err := teacher()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -416,7 +416,7 @@ func TestTokens(t *testing.T) {
 			t.Errorf("%s wants a token", path)
 		}
 	}
-	m, err := model()
+	m, err := teacher()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -431,7 +431,7 @@ func TestTokens(t *testing.T) {
 }
 
 func Example() {
-	m, err := student.Open(context.Background(), "../../deploy/examples/fashion-teacher")
+	m, err := model.Open(context.Background(), "../../deploy/examples/fashion-teacher")
 	if err != nil {
 		fmt.Println(err)
 		return

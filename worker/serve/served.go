@@ -6,17 +6,17 @@ import (
 	"fmt"
 
 	"pupil/internal/learn/face"
+	"pupil/internal/model"
 	"pupil/internal/model/gallery"
-	"pupil/worker/student"
 )
 
 // served is what can be replaced while the server runs. A request is answered by what there was when it came.
 type served struct {
-	predictor  *student.Predictor // nil: there is no classifier
-	explainer  *student.Explainer // nil: there are no heat maps
-	noHeatMaps error              // then: why not
-	gallery    *gallery.Gallery   // nil: none
-	faces      *face.Search       // nil: the gallery is of whole images
+	predictor  *model.Predictor // nil: there is no classifier
+	explainer  *model.Explainer // nil: there are no heat maps
+	noHeatMaps error            // then: why not
+	gallery    *gallery.Gallery // nil: none
+	faces      *face.Search     // nil: the gallery is of whole images
 	identities int
 	site       *siteWatch // nil: the classifier cannot notice another site
 
@@ -25,14 +25,14 @@ type served struct {
 
 // head is the digest of the classifier's file; "": it has none.
 func (s *served) head() string {
-	if s.predictor == nil || s.predictor.Classifier.Head() == nil {
+	if s.predictor == nil || s.predictor.Classifier.Head == nil {
 		return ""
 	}
-	return s.predictor.Classifier.Head().Digest
+	return s.predictor.Classifier.Head.Digest
 }
 
 // cascade is nil unless the classifier has a teacher.
-func (s *served) cascade() *student.Cascade {
+func (s *served) cascade() *model.Cascade {
 	if s.predictor == nil {
 		return nil
 	}
@@ -41,13 +41,13 @@ func (s *served) cascade() *student.Cascade {
 
 // Replace has the server answer with another classifier and gallery from the next request on. Both may be nil; a gallery must be ready, and a cascade must
 // have the teacher that the server started with.
-func (s *Server) Replace(classifier *student.Classifier, g *gallery.Gallery) error {
+func (s *Server) Replace(classifier *model.Classifier, g *gallery.Gallery) error {
 	next := &served{gallery: g, site: newSiteWatch(classifier)}
 	if old := s.served.Load(); old != nil && old.predictor != nil && old.predictor.Classifier == classifier {
 		next.site = old.site
 	}
 	if classifier != nil {
-		next.predictor = &student.Predictor{Model: s.model, Classifier: classifier}
+		next.predictor = &model.Predictor{Model: s.model, Classifier: classifier}
 		next.explainer, next.noHeatMaps = s.model.Explainer(classifier) // a request that asks for one is told why not
 	}
 	if err := s.checkBackend(classifier); err != nil {
@@ -87,7 +87,7 @@ func (s *served) chooseFaces(c Config) (err error) {
 	if s.featureFaces, err = c.Faces(nil); err != nil || s.predictor == nil {
 		return err
 	}
-	search, err := c.Faces(s.predictor.Classifier.Head())
+	search, err := c.Faces(s.predictor.Classifier.Head)
 	if search != nil {
 		s.predictorFaces = new(*search)
 		s.predictorFaces.Largest = true

@@ -12,17 +12,17 @@ import (
 	"sync/atomic"
 	"time"
 
+	"pupil/internal/model"
 	"pupil/internal/model/gallery"
 	"pupil/worker/serve/labelstudio"
-	"pupil/worker/student"
 )
 
 // Server answers requests with one student.
 type Server struct {
 	config   Config
-	model    *student.Model
+	model    *model.Model
 	served   atomic.Pointer[served]
-	engines  []*student.Engine // of the batch workers
+	engines  []*model.Engine // of the batch workers
 	batcher  batcher
 	teacher  *teacher      // nil: the model is no cascade
 	slots    chan struct{} // of requests
@@ -41,7 +41,7 @@ type Server struct {
 }
 
 // New prepares a server: it makes the networks of all workers. classifier and g may be nil; a gallery must be ready.
-func New(m *student.Model, classifier *student.Classifier, g *gallery.Gallery, c Config) (*Server, error) {
+func New(m *model.Model, classifier *model.Classifier, g *gallery.Gallery, c Config) (*Server, error) {
 	if err := c.Validate(); err != nil {
 		return nil, fmt.Errorf("serve: %w", err)
 	}
@@ -96,7 +96,7 @@ func (s *Server) compute(worker int, batch []*ticket) {
 
 // together answers tickets in one run of an engine.
 func (s *Server) together(worker int, batch []*ticket) {
-	inputs, encoded := make([]student.Input, len(batch)), make([][]byte, len(batch))
+	inputs, encoded := make([]model.Input, len(batch)), make([][]byte, len(batch))
 	for i, t := range batch {
 		inputs[i], encoded[i] = t.input, t.input.Encoded()
 	}
@@ -109,7 +109,7 @@ func (s *Server) together(worker int, batch []*ticket) {
 	for i, t := range batch {
 		a := answer{Result: results[i], err: err}
 		if err == nil && a.Dense != nil && t.predictor != nil { // a map is too large to wait for the other images of its request
-			a = answer{Result: student.Result{Pooled: a.Pooled}, prediction: t.predictor.Predict(a.Result)}
+			a = answer{Result: model.Result{Pooled: a.Pooled}, prediction: t.predictor.Predict(a.Result)}
 		}
 		t.done <- a
 	}

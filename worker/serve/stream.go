@@ -11,7 +11,7 @@ import (
 	"pupil/internal/data/dataset"
 	"pupil/internal/data/images"
 	"pupil/internal/data/source"
-	"pupil/worker/student"
+	"pupil/internal/model"
 )
 
 // stream answers for the images of a folder, an archive or whatever else worker predict reads, and as fast. It is only for a Private server.
@@ -28,7 +28,7 @@ func (s *Server) stream(ctx context.Context, w http.ResponseWriter, q question, 
 	w.Header().Set("Content-Type", "application/jsonl")
 	lines := json.NewEncoder(w)
 	site := s.newSiteCheck(q)
-	take := func(r student.Result) error {
+	take := func(r model.Result) error {
 		if r.Broken != nil {
 			return lines.Encode(failed{r.Name, &failure{Code: "broken_image", Message: plain.Short(r.Broken.Error())}})
 		}
@@ -39,7 +39,7 @@ func (s *Server) stream(ctx context.Context, w http.ResponseWriter, q question, 
 		}
 		return lines.Encode(one)
 	}
-	c := student.StreamConfig{Threads: s.config.Threads, SkipBroken: true, Faces: q.faces, Encoded: site.Keeps(), Keep: s.config.Keep}
+	c := model.StreamConfig{Threads: s.config.Threads, SkipBroken: true, Faces: q.faces, Encoded: site.Keeps(), Keep: s.config.Keep}
 	if q.predictor != nil {
 		err = q.predictor.Results(ctx, set, c).Each(take)
 	} else {

@@ -41,7 +41,7 @@ func TestSurface(t *testing.T) {
 	const asJSON = "application/json"
 	ask(boxes, "GET /label-studio/health", "", nil)
 	ask(boxes, "POST /label-studio/webhook", asJSON, []byte("{}"))
-	m, err := model()
+	m, err := teacher()
 	if err != nil {
 		t.Fatal(err)
 	}

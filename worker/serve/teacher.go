@@ -9,7 +9,7 @@ import (
 
 	"pupil/internal/data/images"
 	"pupil/internal/learn/face"
-	"pupil/worker/student"
+	"pupil/internal/model"
 )
 
 // Why the student answers for an image that it is unsure of.
@@ -21,12 +21,12 @@ const (
 
 // teacher computes the images that a cascade's student is unsure of. It shares no queue, engine or decoder with the student, so sure images never wait for it.
 type teacher struct {
-	model   *student.Model
-	engines []*student.Consultant // of its workers
-	queue   chan *referral        // has room for all that are pending
-	pending atomic.Int64          // images that wait or are being computed
-	pace    atomic.Int64          // the nanoseconds that a worker has recently taken for an image
-	closing chan struct{}         // closed when a shutdown has no more time to wait for the teacher
+	model   *model.Model
+	engines []*model.Consultant // of its workers
+	queue   chan *referral      // has room for all that are pending
+	pending atomic.Int64        // images that wait or are being computed
+	pace    atomic.Int64        // the nanoseconds that a worker has recently taken for an image
+	closing chan struct{}       // closed when a shutdown has no more time to wait for the teacher
 	metrics *teacherMetrics
 }
 
@@ -34,12 +34,12 @@ type teacher struct {
 type referral struct {
 	ctx   context.Context // of its request; the teacher passes over an image whose request has ended
 	image []byte
-	faces *face.Search         // nil: the image counts as a whole
-	done  chan *student.Result // has room for one; nil: there is no result
+	faces *face.Search       // nil: the image counts as a whole
+	done  chan *model.Result // has room for one; nil: there is no result
 }
 
 // openTeacher readies the teacher of a classifier that has one.
-func (s *Server) openTeacher(classifier *student.Classifier) error {
+func (s *Server) openTeacher(classifier *model.Classifier) error {
 	if classifier == nil || classifier.Cascade() == nil {
 		return nil
 	}
@@ -57,7 +57,7 @@ func (s *Server) openTeacher(classifier *student.Classifier) error {
 }
 
 // adopt lets a cascade that was read again use the teacher's weights that are in memory already. t may be nil.
-func (t *teacher) adopt(c *student.Cascade) error {
+func (t *teacher) adopt(c *model.Cascade) error {
 	switch {
 	case c == nil || t != nil && c.Teacher.Model == t.model:
 	case t == nil || c.Teacher.Model.Digest != t.model.Digest:
@@ -119,7 +119,7 @@ func (t *teacher) await(ctx context.Context, referrals []*referral, answers []an
 }
 
 // teach computes referrals with one of the teacher's engines, until ctx ends. It then closes the engine.
-func (s *Server) teach(ctx context.Context, e *student.Consultant) {
+func (s *Server) teach(ctx context.Context, e *model.Consultant) {
 	defer e.Close()
 	for t := s.teacher; ; {
 		select {
@@ -136,7 +136,7 @@ func (s *Server) teach(ctx context.Context, e *student.Consultant) {
 	}
 }
 
-func (t *teacher) compute(e *student.Consultant, r *referral, m *memory) (_ *student.Result, err error) {
+func (t *teacher) compute(e *model.Consultant, r *referral, m *memory) (_ *model.Result, err error) {
 	if err := r.ctx.Err(); err != nil {
 		return nil, err
 	}

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"pupil/worker/student"
+	"pupil/internal/model"
 )
 
 func TestTeacherAdmits(t *testing.T) {
@@ -19,7 +19,7 @@ func TestTeacherAdmits(t *testing.T) {
 		{5, time.Hour, ""},
 		{6, time.Hour, overflowFull},
 	} {
-		two := &teacher{engines: make([]*student.Consultant, 2), queue: make(chan *referral, 6)}
+		two := &teacher{engines: make([]*model.Consultant, 2), queue: make(chan *referral, 6)}
 		two.pending.Store(c.pending)
 		two.pace.Store(int64(time.Second))
 		if got := two.admit(c.left); got != c.want || (two.pending.Load() > c.pending) != (got == "") {

@@ -11,6 +11,7 @@ import (
 	"pupil/coordinator/plan/shrink"
 	"pupil/internal/base/usage"
 	"pupil/internal/data/dataset"
+	"pupil/internal/model"
 	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
 	"pupil/internal/net/nn"
@@ -20,7 +21,6 @@ import (
 	"pupil/internal/zoo/trained"
 	"pupil/internal/zoo/weights"
 	"pupil/storage"
-	"pupil/worker/student"
 )
 
 // ESP32S3 is the Name of the Chip whose optimised kernels are known.
@@ -167,9 +167,9 @@ func (f *fitting) footprintOn(chip string, backbone *graph.Graph, side int) (fla
 	c := f.heads
 	c.Architecture, c.Width, c.Channels, c.Listing, c.Size = listed.Architecture, listed.Width, listed.Channels, listed.Listing, side
 	if chip == ESP32S3 {
-		return student.FootprintOnESP32S3(c)
+		return model.FootprintOnESP32S3(c)
 	}
-	return student.Footprint(c)
+	return model.Footprint(c)
 }
 
 // cut returns the backbone and the side for which the damage of the cut and that of having fewer pixels add up to the least.

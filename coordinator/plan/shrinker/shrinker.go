@@ -13,13 +13,13 @@ import (
 	"pupil/coordinator/plan/shrink"
 	"pupil/internal/base/plain"
 	"pupil/internal/data/dataset"
+	"pupil/internal/model"
 	"pupil/internal/net/graph"
 	"pupil/internal/net/nn"
 	"pupil/internal/teach/dryrun"
 	"pupil/internal/zoo/trained"
 	"pupil/internal/zoo/weights"
 	"pupil/storage"
-	"pupil/worker/student"
 )
 
 // Network is a trained network that can be trained further.
@@ -107,7 +107,7 @@ func (n *Network) Limit(megabytes float64) error {
 
 // sample returns the network's inputs [images, size, size, channels] for an even sample of a dataset.
 func (n *Network) sample(ctx context.Context, d *dataset.Dataset) ([]float32, error) {
-	m, err := student.NewModel(n.folded.Network, n.folded.State, n.folded.Config)
+	m, err := model.NewModel(n.folded.Network, n.folded.State, n.folded.Config)
 	if err != nil {
 		return nil, err
 	}
@@ -156,11 +156,11 @@ func (n *Network) Save(ctx context.Context, share float64, to storage.Bucket) er
 
 // SameSpace reports whether a network is a teacher itself, or has been trained to take that teacher's place.
 func SameSpace(ctx context.Context, network, teacher string) (bool, error) {
-	m, err := student.Open(ctx, network)
+	m, err := model.Open(ctx, network)
 	if err != nil {
 		return false, err
 	}
-	t, err := student.Open(ctx, teacher)
+	t, err := model.Open(ctx, teacher)
 	if err != nil {
 		return false, err
 	}
@@ -169,4 +169,4 @@ func SameSpace(ctx context.Context, network, teacher string) (bool, error) {
 }
 
 // HeadFile is the name of a classifier that has been fitted to a network, in that network's folder.
-const HeadFile = student.HeadFile
+const HeadFile = model.HeadFile

@@ -14,14 +14,14 @@ import (
 	"pupil/internal/data/target"
 	"pupil/internal/kernel/transformer"
 	"pupil/internal/learn/feature"
+	"pupil/internal/model"
 	"pupil/internal/task/detector"
-	"pupil/worker/student"
 )
 
 // namer is the image-text model that settles the classes of the detector's boxes, as the second teacher of a job does.
 type namer struct {
 	network
-	words  *student.Classifier     // for the last classes that it has read
+	words  *model.Classifier       // for the last classes that it has read
 	logits map[album.Sum][]float32 // of each image's ambiguous boxes, for those classes; annotations do not change which these are
 }
 
@@ -53,7 +53,7 @@ func (n *namer) describe(ctx context.Context, classes []string, report func(albu
 	}
 	err := n.load(ctx)
 	if err == nil {
-		n.words, _, err = n.model.Describe(ctx, student.Words{Classes: classes, Threads: system.Threads()})
+		n.words, _, err = n.model.Describe(ctx, model.Words{Classes: classes, Threads: system.Threads()})
 	}
 	if n.logits = map[album.Sum][]float32{}; err != nil {
 		n.words = nil
@@ -74,7 +74,7 @@ func (n *namer) score(ctx context.Context, m Image, boxes []target.Rect) (logits
 		return make([]float32, len(boxes)*len(n.words.Classes)), ctx.Err()
 	}
 	crops := images.FromFunc(len(boxes), func(i int) ([]byte, error) { return detector.Crop(img, boxes[i]) })
-	err = n.model.Stream(ctx, crops, student.StreamConfig{Threads: system.Threads()}, func(r student.Result) error {
+	err = n.model.Stream(ctx, crops, model.StreamConfig{Threads: system.Threads()}, func(r model.Result) error {
 		for _, p := range n.words.Probabilities(r.Pooled, nil) {
 			logits = append(logits, float32(math.Log(max(p, math.SmallestNonzeroFloat32))))
 		}

@@ -14,12 +14,12 @@ import (
 	"pupil/internal/data/images"
 	"pupil/internal/kernel/transformer"
 	"pupil/internal/learn/feature"
+	"pupil/internal/model"
 	"pupil/internal/task/detector"
 	"pupil/internal/teach/extract"
 	"pupil/internal/zoo/stock"
 	"pupil/internal/zoo/weights"
 	"pupil/storage/dir"
-	"pupil/worker/student"
 )
 
 // network is the detector or the teacher, with the values that it has stored of each image.
@@ -125,7 +125,7 @@ func (n *network) read(ctx context.Context, classes []string) (*detector.Head, e
 	if err := n.load(ctx); err != nil {
 		return nil, err
 	}
-	c, _, err := n.model.Describe(ctx, student.Words{Classes: classes, Threads: system.Threads()})
+	c, _, err := n.model.Describe(ctx, model.Words{Classes: classes, Threads: system.Threads()})
 	if err != nil {
 		return nil, err
 	}
@@ -147,8 +147,8 @@ func (n *network) look(ctx context.Context, some []Image) error {
 		return err
 	}
 	set := images.FromFunc(len(some), func(i int) ([]byte, error) { return some[i].encoded(ctx), nil })
-	next, c := 0, student.StreamConfig{Batch: 1, Threads: system.Threads(), SkipBroken: true, Dense: n.detects, Maps: !n.detects}
-	err := n.model.Stream(ctx, set, c, func(r student.Result) error {
+	next, c := 0, model.StreamConfig{Batch: 1, Threads: system.Threads(), SkipBroken: true, Dense: n.detects, Maps: !n.detects}
+	err := n.model.Stream(ctx, set, c, func(r model.Result) error {
 		if values := r.Map; r.Broken == nil {
 			if n.detects {
 				values = r.Dense.Values

@@ -17,6 +17,7 @@ import (
 	"pupil/internal/base/schema"
 	"pupil/internal/data/dataset"
 	"pupil/internal/job/wire"
+	"pupil/internal/model"
 	"pupil/internal/model/gallery"
 	"pupil/internal/net/nn"
 	"pupil/internal/tools/testfile"
@@ -25,7 +26,6 @@ import (
 	"pupil/storage/checkpoint"
 	"pupil/storage/mem"
 	"pupil/storage/safetensors"
-	"pupil/worker/student"
 )
 
 // released has what the releases' programs have stored, see internal/tools/testcluster.
@@ -92,7 +92,7 @@ func formatsOf(release string) []format {
 			again, _ := json.Marshal(f.Series) // NaN is unlike itself
 			return string(again), err
 		}},
-		{release + "/run/student/head.safetensors", false, func(_ *testing.T, data []byte) (any, error) { return student.DecodeHead(data) }},
+		{release + "/run/student/head.safetensors", false, func(_ *testing.T, data []byte) (any, error) { return model.DecodeHead(data) }},
 		{release + "/people.gallery", false, func(_ *testing.T, data []byte) (any, error) { return gallery.Decode(data) }},
 	}
 }

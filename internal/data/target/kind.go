@@ -1,6 +1,10 @@
 package target
 
-import "cmp"
+import (
+	"cmp"
+
+	"pupil/internal/net/anchor"
+)
 
 // Names of the kinds of label. Each is also the name of the task that learns it, as in Source.Task.
 const (
@@ -8,7 +12,7 @@ const (
 	Tags    = "tags"
 	Number  = "number"
 	Masks   = "masks"
-	Boxes   = "boxes"
+	Boxes   = anchor.Task
 )
 
 // Kind describes what the labels of a task are like. Readers, splits and summaries go by these traits, and not by the task's name.

@@ -10,10 +10,11 @@ import (
 	"strconv"
 
 	"pupil/internal/data/dataset"
+	"pupil/internal/model"
 )
 
 // Digits is how much of an image's checksum (dataset.Sum) a set keeps. A set of a million images falsely contains one new image in 280 million.
-const Digits = 12
+const Digits = model.HistoryDigits
 
 const keyBytes = Digits / 2
 

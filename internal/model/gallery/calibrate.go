@@ -9,7 +9,7 @@ import (
 
 	"pupil/internal/base/random"
 	"pupil/internal/base/subset"
-	"pupil/worker/student"
+	"pupil/internal/model"
 )
 
 // calibrated bounds the entries that are compared with all to choose the threshold.
@@ -58,7 +58,7 @@ func (g *Gallery) Recalibrate() {
 // their labels. Images that the student was not trained on are nearer to strange identities than those that it knows, and a gallery of
 // the latter alone lets too many strangers pass: 17% where 1% are asked for, and 3% with such images (a ResNet-18, classes of CIFAR-10 as
 // identities, the mean of six galleries).
-func (g *Gallery) CalibrateBy(falseAccept float64, others student.Features, names []string) error {
+func (g *Gallery) CalibrateBy(falseAccept float64, others model.Features, names []string) error {
 	features, identities, err := g.probesOf(others, names)
 	if err == nil {
 		g.calibrate(falseAccept, evidence{features: features, names: identities})
@@ -67,7 +67,7 @@ func (g *Gallery) CalibrateBy(falseAccept float64, others student.Features, name
 }
 
 // probesOf are the unit rows and the identities of images besides the entries.
-func (g *Gallery) probesOf(others student.Features, names []string) ([]float32, []string, error) {
+func (g *Gallery) probesOf(others model.Features, names []string) ([]float32, []string, error) {
 	if others.Width != g.Width {
 		return nil, nil, fmt.Errorf("%w: it has %d features, but its calibration data has %d", ErrGallery, g.Width, others.Width)
 	}
@@ -77,7 +77,7 @@ func (g *Gallery) probesOf(others student.Features, names []string) ([]float32, 
 			identities[i] = names[label]
 		}
 	}
-	return student.Unit(others.Values, others.Width), identities, nil
+	return model.Unit(others.Values, others.Width), identities, nil
 }
 
 // calibrate takes what strangers ask for from a threshold of before, which may be nil, if there are none.

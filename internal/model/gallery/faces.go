@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"math"
 
+	"pupil/internal/model"
 	"pupil/storage/safetensors"
-	"pupil/worker/student"
 )
 
 // Faces says how the entries of a gallery of faces were made. Photographs must be searched and aligned in the same way.
@@ -56,7 +56,7 @@ type FacesAnswer struct {
 }
 
 // IdentifyFaces is Identify for each face of a photograph; see student.StreamConfig.Faces.
-func (g *Gallery) IdentifyFaces(r student.Result, k int) (FacesAnswer, error) {
+func (g *Gallery) IdentifyFaces(r model.Result, k int) (FacesAnswer, error) {
 	if err := g.Ready(); err != nil {
 		return FacesAnswer{}, err
 	}

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"testing"
 
+	"pupil/internal/model"
 	"pupil/internal/model/gallery"
-	"pupil/worker/student"
 )
 
 func TestThresholdForFaces(t *testing.T) {
@@ -31,9 +31,9 @@ func TestThresholdForFaces(t *testing.T) {
 		if g.Calibrate(0.0001); g.Threshold.Cosine <= usual {
 			t.Errorf("%v: a lower rate gives %v after %v", p, g.Threshold.Cosine, usual)
 		}
-		strangers := student.Features{Width: faceWidth}
+		strangers := model.Features{Width: faceWidth}
 		for i := range 200 {
-			strangers.Add(student.Result{Label: -1, Pooled: p.photograph(1000+i, 0)})
+			strangers.Add(model.Result{Label: -1, Pooled: p.photograph(1000+i, 0)})
 		}
 		if err := g.Choose(0.01, gallery.Others{Features: strangers, Unseen: true}); err != nil || g.Threshold.Estimated || g.Threshold.Measured != 200 || g.Threshold.Passed > 2 {
 			t.Errorf("%v, with strangers: %+v, %v", p, g.Threshold, err)

@@ -13,9 +13,9 @@ import (
 
 	"pupil/internal/base/random"
 	"pupil/internal/base/schema"
+	"pupil/internal/model"
 	"pupil/internal/model/gallery"
 	"pupil/storage/safetensors"
-	"pupil/worker/student"
 )
 
 // population draws a face network's features. All faces share a part, those of a person another, and the rest differs with each photograph.
@@ -116,13 +116,13 @@ func TestFamiliarStrangers(t *testing.T) {
 	for _, p := range populations {
 		var clean float64
 		for _, family := range []int{0, 5, 200} {
-			g, strangers, want := p.gallery(t, 3, 3), student.Features{Width: faceWidth}, map[int]string{}
+			g, strangers, want := p.gallery(t, 3, 3), model.Features{Width: faceWidth}, map[int]string{}
 			for i := range family { // the first ones are enrolled photographs
-				strangers.Add(student.Result{Pooled: p.photograph(i%3, i)})
+				strangers.Add(model.Result{Pooled: p.photograph(i%3, i)})
 				want[i] = fmt.Sprint(i % 3)
 			}
 			for i := range 120 {
-				strangers.Add(student.Result{Pooled: p.photograph(1000+i, 0)})
+				strangers.Add(model.Result{Pooled: p.photograph(1000+i, 0)})
 			}
 			if err := g.Choose(0.01, gallery.Others{Features: strangers, Names: []string{"camera"}, Unseen: true}); err != nil {
 				t.Fatal(err)

@@ -10,7 +10,7 @@ import (
 
 	"pupil/internal/base/subset"
 	"pupil/internal/kernel/vector"
-	"pupil/worker/student"
+	"pupil/internal/model"
 )
 
 // ErrGallery says that a gallery cannot be used. Test for it with errors.Is.
@@ -85,7 +85,7 @@ func (g *Gallery) Add(identity, image string, pooled []float32) (added bool, err
 	if identity == "" {
 		return false, fmt.Errorf("%w: %s has no identity", ErrGallery, image)
 	}
-	row := student.Unit(pooled, g.Width)
+	row := model.Unit(pooled, g.Width)
 	if length(row) == 0 {
 		return false, fmt.Errorf("%w: all features of %s are 0, so they cannot be normalised", ErrGallery, image)
 	}
@@ -137,7 +137,7 @@ func (g *Gallery) Identify(pooled []float32, k int) (Answer, error) {
 	if len(pooled) != g.Width {
 		return Answer{}, fmt.Errorf("%w: %d features; its entries have %d", ErrGallery, len(pooled), g.Width)
 	}
-	probe := student.Unit(pooled, g.Width)
+	probe := model.Unit(pooled, g.Width)
 	var all []Candidate
 	if err := mapped(func() error {
 		if g.Faces != nil {

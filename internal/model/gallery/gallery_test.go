@@ -12,11 +12,11 @@ import (
 	"testing"
 
 	"pupil/internal/base/random"
+	"pupil/internal/model"
 	"pupil/internal/model/gallery"
 	"pupil/internal/tools/testbucket"
 	"pupil/storage"
 	"pupil/storage/mem"
-	"pupil/worker/student"
 )
 
 // around is a noisy direction of an identity.
@@ -81,7 +81,7 @@ func TestCalibrateBy(t *testing.T) {
 	g.Calibrate(0)
 	alone := g.Threshold.Cosine
 	// The first is nobody's; the second is one of anna, and counts only against bert.
-	others := student.Features{Width: 3, Values: []float32{1, 0, 0.5, 1, 0.05, 0}, Labels: []int{0, 1}}
+	others := model.Features{Width: 3, Values: []float32{1, 0, 0.5, 1, 0.05, 0}, Labels: []int{0, 1}}
 	if err := g.CalibrateBy(0, others, []string{"plum", "anna"}); err != nil {
 		t.Fatal(err)
 	}
@@ -92,7 +92,7 @@ func TestCalibrateBy(t *testing.T) {
 	if a, err := g.Identify(others.Row(0), 1); err != nil || a.Known {
 		t.Errorf("the stranger is %+v, %v", a, err)
 	}
-	if err := g.CalibrateBy(0, student.Features{Width: 2}, nil); !errors.Is(err, gallery.ErrGallery) {
+	if err := g.CalibrateBy(0, model.Features{Width: 2}, nil); !errors.Is(err, gallery.ErrGallery) {
 		t.Errorf("other features: %v", err)
 	}
 }

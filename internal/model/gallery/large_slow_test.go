@@ -10,11 +10,11 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/model"
 	"pupil/internal/model/gallery"
 	"pupil/internal/tools/testbucket"
 	"pupil/storage"
 	"pupil/storage/mem"
-	"pupil/worker/student"
 )
 
 func calibrate(t testing.TB, g *gallery.Gallery) gallery.Threshold {
@@ -135,7 +135,7 @@ func TestLargeFindsTheNearest(t *testing.T) {
 	g = again(t, g)
 	found := 0
 	for n := range asked {
-		probe := student.Unit(image(n*people/asked, 9), width)
+		probe := model.Unit(image(n*people/asked, 9), width)
 		best := math.Inf(-1)
 		for i := 0; i < len(all); i += width {
 			sum := 0.0

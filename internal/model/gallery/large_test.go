@@ -10,9 +10,9 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/model"
 	"pupil/internal/model/gallery"
 	"pupil/internal/tools/testbucket"
-	"pupil/worker/student"
 )
 
 // crowd adds images of people from first to last to a gallery.
@@ -27,8 +27,8 @@ func crowd(t testing.TB, g *gallery.Gallery, first, last int) {
 	}
 }
 
-func others() student.Features {
-	f := student.Features{Width: 16}
+func others() model.Features {
+	f := model.Features{Width: 16}
 	for i := range 50 {
 		f.Values, f.Labels = append(f.Values, around(1_000_000+i, 0, 0.1)...), append(f.Labels, i%2-1)
 	}

@@ -7,7 +7,7 @@ import (
 
 	"pupil/internal/base/subset"
 	"pupil/internal/kernel/vector"
-	"pupil/worker/student"
+	"pupil/internal/model"
 )
 
 // In a gallery of faces, an identity is the mean of its entries. The mean has less of any photograph's light and pose than the nearest entry, and one
@@ -37,7 +37,7 @@ func (g *Gallery) totals(identities []string) map[string]*total {
 	return all
 }
 
-func (t *total) mean() []float32 { return student.Unit(t.sum, len(t.sum)) }
+func (t *total) mean() []float32 { return model.Unit(t.sum, len(t.sum)) }
 
 // without is the total of the other entries.
 func (t *total) without(row []float32) *total {

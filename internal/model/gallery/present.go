@@ -5,7 +5,7 @@ import (
 	"hash/crc32"
 	"hash/fnv"
 
-	"pupil/worker/student"
+	"pupil/internal/model"
 )
 
 // present finds entries by identity and features, up to half precision.
@@ -67,7 +67,7 @@ func fingerprint(half []byte) Fingerprint {
 
 // FingerprintOf returns the fingerprint that an entry with these pooled features would have.
 func FingerprintOf(pooled []float32) Fingerprint {
-	return fingerprint(halves(student.Unit(pooled, len(pooled))))
+	return fingerprint(halves(model.Unit(pooled, len(pooled))))
 }
 
 // Fingerprint returns that of an entry.

@@ -8,13 +8,13 @@ import (
 	"slices"
 
 	"pupil/internal/data/classname"
+	"pupil/internal/model"
 	"pupil/storage/safetensors"
-	"pupil/worker/student"
 )
 
 // Others are images beside the entries that help to choose the threshold.
 type Others struct {
-	Features student.Features
+	Features model.Features
 	Names    []string // of their identities, by label
 	Unseen   bool     // the student was trained neither on them nor on their identities
 	More     bool     // unseen Others replace only those of the gallery's strangers that have one of their Names

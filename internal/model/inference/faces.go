@@ -9,8 +9,8 @@ import (
 	"pupil/internal/base/usage"
 	"pupil/internal/data/images"
 	"pupil/internal/learn/face"
+	"pupil/internal/model"
 	"pupil/internal/model/gallery"
-	"pupil/worker/student"
 )
 
 // FaceChoice is what the user has said about faces.
@@ -35,7 +35,7 @@ func (c Console) OpenFinder(ctx context.Context, file string, of *gallery.Faces)
 }
 
 // OpenSearch returns the search that aligns faces for a model, in the way of its gallery if that is not nil.
-func (c Console) OpenSearch(ctx context.Context, m *student.Model, finder string, of *gallery.Faces) (s *face.Search, err error) {
+func (c Console) OpenSearch(ctx context.Context, m *model.Model, finder string, of *gallery.Faces) (s *face.Search, err error) {
 	s = new(face.Search)
 	switch {
 	case m.Dense() || m.Config.Transformer.Query > 0:
@@ -56,7 +56,7 @@ func (c Console) OpenSearch(ctx context.Context, m *student.Model, finder string
 }
 
 // Expects reports whether a model is to get aligned faces. The user decides that, or else the head, which may be nil, or else the model's landmarks.
-func (f FaceChoice) Expects(m *student.Model, h *student.Head) bool {
+func (f FaceChoice) Expects(m *model.Model, h *model.Head) bool {
 	switch {
 	case f.Wanted != nil:
 		return *f.Wanted
@@ -67,7 +67,7 @@ func (f FaceChoice) Expects(m *student.Model, h *student.Head) bool {
 }
 
 // FindFaces decides for every command whether some images are searched for faces, and sets the Runner's Search. The head may be nil.
-func (r *Runner) FindFaces(ctx context.Context, m *student.Model, h *student.Head, sets ...*images.Set) (err error) {
+func (r *Runner) FindFaces(ctx context.Context, m *model.Model, h *model.Head, sets ...*images.Set) (err error) {
 	r.Search = nil
 	asked := r.Faces.Wanted != nil
 	if !r.Faces.Expects(m, h) {
@@ -95,7 +95,7 @@ func (r *Runner) FindFaces(ctx context.Context, m *student.Model, h *student.Hea
 }
 
 // FindLargestFace is FindFaces for a command that needs one answer for each image.
-func (r *Runner) FindLargestFace(ctx context.Context, m *student.Model, h *student.Head, sets ...*images.Set) error {
+func (r *Runner) FindLargestFace(ctx context.Context, m *model.Model, h *model.Head, sets ...*images.Set) error {
 	err := r.FindFaces(ctx, m, h, sets...)
 	if r.Search != nil {
 		r.Search.Largest = true

@@ -5,8 +5,8 @@ import (
 
 	"pupil/internal/base/usage"
 	"pupil/internal/learn/unsure"
+	"pupil/internal/model"
 	"pupil/storage/diskcache"
-	"pupil/worker/student"
 )
 
 // DefaultKeepSize is the usual Keeping.Size.
@@ -25,7 +25,7 @@ type Keepers struct {
 }
 
 // Open returns the keepers for a classifier, which may be nil. faces says that the networks get the faces in the images.
-func (k Keeping) Open(classifier *student.Classifier, faces bool, warn func(text string)) (keepers Keepers, err error) {
+func (k Keeping) Open(classifier *model.Classifier, faces bool, warn func(text string)) (keepers Keepers, err error) {
 	size := *cmp.Or(k.Size, new(DefaultKeepSize))
 	limit, err := diskcache.ParseSize(size)
 	switch {

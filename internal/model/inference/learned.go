@@ -2,11 +2,11 @@ package inference
 
 import (
 	"pupil/internal/base/plural"
-	"pupil/worker/student"
+	"pupil/internal/model"
 )
 
 // SayExcluded says which labelled images a score of so many others leaves out, and how to get a score if there is none. The memory may be nil.
-func SayExcluded(say func(string), memory *student.Memory, x student.Excluded, scored int) {
+func SayExcluded(say func(string), memory *model.Memory, x model.Excluded, scored int) {
 	if n := x.Learned; n > 0 && scored > 0 {
 		say("left out of the score: " + plural.Count(n, "image") + " that the model has learned, or copies of such")
 	} else if n > 0 {

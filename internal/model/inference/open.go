@@ -5,22 +5,19 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"strings"
 
 	"pupil/internal/base/usage"
-	"pupil/internal/data/matters"
-	"pupil/internal/job/learned"
+	"pupil/internal/model"
 	"pupil/internal/model/gallery"
 	"pupil/internal/zoo/hubref"
 	"pupil/internal/zoo/pretrained"
 	"pupil/internal/zoo/weights"
 	"pupil/storage"
 	"pupil/storage/location"
-	"pupil/worker/student"
 )
 
 // FollowHead prepares images as the head next to the model was fitted to them; see student.Model.FollowHead.
-func (c Console) FollowHead(ctx context.Context, m *student.Model) error {
+func (c Console) FollowHead(ctx context.Context, m *model.Model) error {
 	notes := len(m.Notes)
 	err := m.FollowHead(ctx)
 	c.Note(m.Notes[notes:]...)
@@ -28,9 +25,9 @@ func (c Console) FollowHead(ctx context.Context, m *student.Model) error {
 }
 
 // OpenModel opens a student or a teacher, and reports downloads and what was assumed.
-func (c Console) OpenModel(ctx context.Context, address string) (*student.Model, error) {
-	m, err := student.OpenWith(ctx, address, weights.Options{Progress: pretrained.Lines(c.Say)})
-	if errors.Is(err, student.ErrModel) {
+func (c Console) OpenModel(ctx context.Context, address string) (*model.Model, error) {
+	m, err := model.OpenWith(ctx, address, weights.Options{Progress: pretrained.Lines(c.Say)})
+	if errors.Is(err, model.ErrModel) {
 		return nil, usage.Mark(err)
 	}
 	if err != nil {
@@ -38,26 +35,6 @@ func (c Console) OpenModel(ctx context.Context, address string) (*student.Model,
 	}
 	c.Note(m.Notes...)
 	return m, nil
-}
-
-// Resize gives the model from an address another input size. It warns if the model is a student that has learned things at only one size.
-func (c Console) Resize(ctx context.Context, m *student.Model, address string, size int) error {
-	own := m.Config.Size
-	if m.Config.Decoder > 0 {
-		own = m.Config.Resize
-	}
-	if err := m.Resize(size); err != nil || size == own {
-		return err
-	}
-	history, _ := learned.Open(ctx, address) // a command that needs the history reports a damaged one
-	for _, setting := range history.Settings {
-		var kept matters.Set
-		if list, ok := strings.CutPrefix(setting, "--matters="); ok && kept.Set(list) == nil && kept.Any(matters.Size) {
-			c.Note(fmt.Sprintf("size matters to this student, which has learned at %d pixels; at %d, things look as if they had another size, so its answers "+
-				"may be wrong. Leave out --size, or train it again with --set student.size=%[2]d", own, size))
-		}
-	}
-	return nil
 }
 
 // OpenFolder opens the folder of a run or a model, which may be one of the Hugging Face hub.
@@ -104,7 +81,7 @@ func OpenObject(ctx context.Context, name string) (storage.Bucket, string, error
 
 // LoadGallery reads a gallery, and checks that it is the model's, or that of a teacher whose place the model takes. The latter gets a threshold for the
 // model, and so must not be saved.
-func (c Console) LoadGallery(ctx context.Context, b storage.Bucket, key string, m *student.Model) (*gallery.Gallery, error) {
+func (c Console) LoadGallery(ctx context.Context, b storage.Bucket, key string, m *model.Model) (*gallery.Gallery, error) {
 	g, err := gallery.Read(ctx, b, key)
 	if err != nil {
 		return nil, GalleryError(err)
@@ -148,6 +125,6 @@ func IsFolder(path string) bool {
 }
 
 // Published recognises a model of the hub or a transformer, which no run has trained.
-func Published(m *student.Model) bool {
+func Published(m *model.Model) bool {
 	return hubref.Explicit(m.Folder.URL()) || m.Config.Transformer.Depth > 0
 }

@@ -6,9 +6,9 @@ import (
 
 	"pupil/internal/base/usage"
 	"pupil/internal/learn/cascade"
+	"pupil/internal/model"
 	"pupil/internal/task/tasks"
 	"pupil/storage"
-	"pupil/worker/student"
 )
 
 // Values of Choice.Head that name no file.
@@ -22,15 +22,15 @@ const NoDetector = "this classifier has no novelty score; add one with worker ev
 
 // Choice says which classifier a predictor has.
 type Choice struct {
-	Head  string        // a file, a URL or OwnHead; "": the head next to the model, or else the network's own classifier
-	Words student.Words // replace the head if they have classes
+	Head  string      // a file, a URL or OwnHead; "": the head next to the model, or else the network's own classifier
+	Words model.Words // replace the head if they have classes
 
 	TeacherShare *float64 // moves a cascade's threshold; see student.Cascade.SetShare
 	Prior        string   // see student.Classifier.UsePrior; "": the classifier's own
 }
 
 // Check refuses a classifier for a model that has no features to classify.
-func (c Choice) Check(m *student.Model) error {
+func (c Choice) Check(m *model.Model) error {
 	if err := NeedsFeatures(m, "head", c.Head != "" && c.Head != OwnHead); err != nil {
 		return err
 	}
@@ -38,7 +38,7 @@ func (c Choice) Check(m *student.Model) error {
 }
 
 // NeedsFeatures refuses a flag that was given, if the model does not describe an image by one vector.
-func NeedsFeatures(m *student.Model, flag string, given bool) error {
+func NeedsFeatures(m *model.Model, flag string, given bool) error {
 	if given && m.CheckFeatures() != nil {
 		return Inapplicable(flag, m.Config.Task)
 	}
@@ -51,7 +51,7 @@ func Inapplicable(flag, task string) error {
 }
 
 // OpenPredictor opens the chosen classifier, with its calibration, its novelty detector and its cascade.
-func (c Console) OpenPredictor(ctx context.Context, m *student.Model, choice Choice) (*student.Predictor, error) {
+func (c Console) OpenPredictor(ctx context.Context, m *model.Model, choice Choice) (*model.Predictor, error) {
 	p, err := c.openClassifier(ctx, m, choice)
 	if err != nil {
 		return nil, err
@@ -63,7 +63,7 @@ func (c Console) OpenPredictor(ctx context.Context, m *student.Model, choice Cho
 }
 
 // Adjust applies the Prior and the TeacherShare to a classifier, which may be nil.
-func (c Choice) Adjust(classifier *student.Classifier) error {
+func (c Choice) Adjust(classifier *model.Classifier) error {
 	if c.Prior != "" && classifier == nil {
 		return usage.Errorf("--prior needs a classifier, and there is none; leave it out")
 	} else if c.Prior != "" {
@@ -84,7 +84,7 @@ func (c Choice) Adjust(classifier *student.Classifier) error {
 }
 
 // HoldsCascade reports whether a model's folder is that of a cascade, without reading its teacher.
-func HoldsCascade(ctx context.Context, m *student.Model) bool {
+func HoldsCascade(ctx context.Context, m *model.Model) bool {
 	if m.Folder == nil {
 		return false
 	}
@@ -92,8 +92,8 @@ func HoldsCascade(ctx context.Context, m *student.Model) bool {
 	return err == nil
 }
 
-func (c Console) openClassifier(ctx context.Context, m *student.Model, choice Choice) (_ *student.Predictor, err error) {
-	b, key := m.Folder, student.HeadFile
+func (c Console) openClassifier(ctx context.Context, m *model.Model, choice Choice) (_ *model.Predictor, err error) {
+	b, key := m.Folder, model.HeadFile
 	switch {
 	case choice.Words.Classes != nil:
 		return c.describe(ctx, m, choice.Words)
@@ -105,12 +105,12 @@ func (c Console) openClassifier(ctx context.Context, m *student.Model, choice Ch
 		}
 	}
 	notes := len(m.Notes)
-	h, err := student.LoadHead(ctx, b, key, m)
+	h, err := model.LoadHead(ctx, b, key, m)
 	c.Note(m.Notes[notes:]...)
 	switch missing := errors.Is(err, storage.ErrNotFound); {
 	case missing && choice.Head == "":
 		return m.OpenPredictor(ctx, nil)
-	case missing || errors.Is(err, student.ErrHead):
+	case missing || errors.Is(err, model.ErrHead):
 		return nil, usage.Mark(err)
 	case err != nil:
 		return nil, err
@@ -119,14 +119,14 @@ func (c Console) openClassifier(ctx context.Context, m *student.Model, choice Ch
 }
 
 // describe embeds the names of classes, and shows its progress.
-func (c Console) describe(ctx context.Context, m *student.Model, w student.Words) (*student.Predictor, error) {
+func (c Console) describe(ctx context.Context, m *model.Model, w model.Words) (*model.Predictor, error) {
 	meter := c.Meter("reading the names", "classes")
 	w.Progress = func(done int) { meter.Set(done, len(w.Classes)) }
 	classifier, notes, err := m.Describe(ctx, w)
 	meter.Close()
 	c.Note(notes...)
-	if errors.Is(err, student.ErrWords) {
+	if errors.Is(err, model.ErrWords) {
 		return nil, usage.Errorf("--classes: %w", err)
 	}
-	return &student.Predictor{Model: m, Classifier: classifier}, err
+	return &model.Predictor{Model: m, Classifier: classifier}, err
 }

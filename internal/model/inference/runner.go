@@ -10,11 +10,10 @@ import (
 	"pupil/internal/base/usage"
 	"pupil/internal/data/images"
 	"pupil/internal/data/source"
-	"pupil/internal/job"
 	"pupil/internal/learn/face"
 	"pupil/internal/learn/featurecache"
+	"pupil/internal/model"
 	"pupil/internal/task"
-	"pupil/worker/student"
 )
 
 // Runner puts images through models. It shows the progress, and reports the images that it leaves out.
@@ -37,33 +36,33 @@ type Runner struct {
 }
 
 // Score is Predictor.Score for a set of images. c says what the answers need besides the predictions.
-func (r *Runner) Score(ctx context.Context, p *student.Predictor, set *images.Set, c student.StreamConfig, each func(student.Answer) error) (*student.Scoring, error) {
-	return p.Score(student.Results{Classes: set.Classes, Each: func(take func(student.Result) error) error {
-		return r.watch(p.Model, set, c, take, func(c student.StreamConfig, take func(student.Result) error) error {
+func (r *Runner) Score(ctx context.Context, p *model.Predictor, set *images.Set, c model.StreamConfig, each func(model.Answer) error) (*model.Scoring, error) {
+	return p.Score(model.Results{Classes: set.Classes, Each: func(take func(model.Result) error) error {
+		return r.watch(p.Model, set, c, take, func(c model.StreamConfig, take func(model.Result) error) error {
 			return p.Results(ctx, set, c).Each(take)
 		})
 	}}, each)
 }
 
 // Stream hands take the features of each image, or what c asks for. It returns how many images were left out.
-func (r *Runner) Stream(ctx context.Context, m *student.Model, set *images.Set, c student.StreamConfig, take func(student.Result) error) (skipped int, err error) {
-	whole := func(result student.Result) error {
+func (r *Runner) Stream(ctx context.Context, m *model.Model, set *images.Set, c model.StreamConfig, take func(model.Result) error) (skipped int, err error) {
+	whole := func(result model.Result) error {
 		if result.Broken != nil {
 			skipped++
 			return nil
 		}
 		return take(result)
 	}
-	err = r.watch(m, set, c, whole, func(c student.StreamConfig, take func(student.Result) error) error {
+	err = r.watch(m, set, c, whole, func(c model.StreamConfig, take func(model.Result) error) error {
 		return m.Stream(ctx, set, c, take)
 	})
 	return skipped, err
 }
 
 // Collect returns the features of a set of images, and how many images were left out.
-func (r *Runner) Collect(ctx context.Context, m *student.Model, set *images.Set) (f student.Features, skipped int, err error) {
-	f = student.Features{Width: m.Network.Features(), Outputs: m.Config.Outputs}
-	skipped, err = r.Stream(ctx, m, set, student.StreamConfig{}, func(result student.Result) error {
+func (r *Runner) Collect(ctx context.Context, m *model.Model, set *images.Set) (f model.Features, skipped int, err error) {
+	f = model.Features{Width: m.Network.Features(), Outputs: m.Config.Outputs}
+	skipped, err = r.Stream(ctx, m, set, model.StreamConfig{}, func(result model.Result) error {
 		f.Add(result)
 		return nil
 	})
@@ -74,13 +73,13 @@ func (r *Runner) Collect(ctx context.Context, m *student.Model, set *images.Set)
 }
 
 // Aside says how to compute images that the user has not named, such as the held-out images of a run.
-func (r *Runner) Aside() student.StreamConfig {
-	return student.StreamConfig{Batch: r.Batch, Threads: r.Threads, SkipBroken: true}
+func (r *Runner) Aside() model.StreamConfig {
+	return model.StreamConfig{Batch: r.Batch, Threads: r.Threads, SkipBroken: true}
 }
 
 // watch runs a stream with the Runner's settings, and reports on it.
-func (r *Runner) watch(m *student.Model, set *images.Set, c student.StreamConfig, take func(student.Result) error,
-	stream func(student.StreamConfig, func(student.Result) error) error,
+func (r *Runner) watch(m *model.Model, set *images.Set, c model.StreamConfig, take func(model.Result) error,
+	stream func(model.StreamConfig, func(model.Result) error) error,
 ) error {
 	m.MaxPixels, m.Int8, m.Cache = r.MaxPixels, r.Int8, r.Cache
 	meter, hits := r.Meter("running the model", "images"), 0
@@ -88,7 +87,7 @@ func (r *Runner) watch(m *student.Model, set *images.Set, c student.StreamConfig
 	c.Batch, c.Threads, c.SkipBroken, c.Progress = r.Batch, r.Threads, r.SkipBroken, func(done int) { meter.Set(done, set.Count) }
 	c.Faces, c.Sign = r.Search, c.Sign || r.Sign
 	var crowded []string
-	err := stream(c, func(result student.Result) error {
+	err := stream(c, func(result model.Result) error {
 		if errors.Is(result.Broken, face.ErrNone) {
 			meter.Notice(plain.Text("left out: " + result.Name + " has no face"))
 			return nil
@@ -110,8 +109,8 @@ func (r *Runner) watch(m *student.Model, set *images.Set, c student.StreamConfig
 	for _, line := range source.Unread(set.Others) {
 		meter.Notice(line)
 	}
-	if errors.Is(err, student.ErrBroken) {
-		err = fmt.Errorf("%w; use --broken %s to leave such images out", err, job.BrokenSkip)
+	if errors.Is(err, model.ErrBroken) {
+		err = fmt.Errorf("%w; use --broken skip to leave such images out", err)
 	}
 	return err
 }

@@ -79,3 +79,6 @@ func (l Layout) Channels(classes int) int { return len(l.Points) * l.Width(class
 
 // Classes is the inverse of Channels.
 func (l Layout) Classes(channels int) int { return channels/len(l.Points) - l.Width(0) }
+
+// Task is that of a network with anchors, as its config.json names it.
+const Task = "boxes"

@@ -1,9 +1,9 @@
 package dryrun
 
 import (
+	"pupil/internal/model"
 	"pupil/internal/net/arch"
 	"pupil/internal/net/nn"
-	"pupil/worker/student"
 )
 
 // Student is a network that has no weights yet. What it will cost does not depend on them.
@@ -35,11 +35,11 @@ func milliseconds(c nn.ModelConfig) (float64, error) {
 	if err != nil {
 		return 0, err
 	}
-	m, err := student.NewModel(n, n.NewState(), c)
+	m, err := model.NewModel(n, n.NewState(), c)
 	if err != nil {
 		return 0, err
 	}
-	cost, err := m.Cost()
+	cost, err := CostOf(m)
 	if err != nil {
 		return 0, err
 	}

@@ -16,10 +16,11 @@ import (
 	"pupil/internal/job/setup"
 	"pupil/internal/learn/featurecache"
 	"pupil/internal/learn/lowrank"
+	"pupil/internal/model"
 	"pupil/internal/net/inspect"
 	"pupil/internal/net/nn"
 	"pupil/internal/net/train"
-	"pupil/worker/student"
+	"pupil/internal/teach"
 )
 
 // Job is a job whose data, networks and loss fit each other.
@@ -88,14 +89,14 @@ func (j Job) QuantizedChange(ctx context.Context) (*inspect.Change, error) {
 	if err != nil {
 		return nil, usage.Mark(err)
 	}
-	var both [2]student.Features
+	var both [2]model.Features
 	for k := range both {
-		m, err := student.Teacher(j.Job)
+		m, err := teach.Teacher(j.Job)
 		if err != nil {
 			return nil, err
 		}
 		m.Int8, m.Cache = k == 1, cache
-		c := student.StreamConfig{Batch: 4, Threads: system.Threads(), SkipBroken: true}
+		c := model.StreamConfig{Batch: 4, Threads: system.Threads(), SkipBroken: true}
 		if both[k], err = m.Collect(ctx, images.FromDataset(j.Data, sample), c); err != nil {
 			return nil, err
 		}

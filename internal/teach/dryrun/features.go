@@ -7,20 +7,20 @@ import (
 	"pupil/augment"
 	"pupil/internal/base/system"
 	"pupil/internal/data/appearance"
-	"pupil/worker/student"
+	"pupil/internal/model"
 )
 
 // Observer opens a convolutional network to analyse small views with. It returns nil for a network that has no features of a whole image.
 func Observer(ctx context.Context, network string) (_ *appearance.Network, release func(), err error) {
 	const side = 128
-	m, err := student.Open(ctx, network)
+	m, err := model.Open(ctx, network)
 	if err != nil || m.Config.Decoder > 0 {
 		return nil, func() {}, err
 	}
 	if m.Config.Size > side {
 		_ = m.Resize(side) // a network of a fixed size keeps its own
 	}
-	runners := make(chan *student.Runner, system.Threads())
+	runners := make(chan *model.Runner, system.Threads())
 	release = func() {
 		for range len(runners) {
 			(<-runners).Close()

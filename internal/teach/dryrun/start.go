@@ -7,8 +7,8 @@ import (
 	"pupil/internal/base/system"
 	"pupil/internal/data/dataset"
 	"pupil/internal/data/images"
+	"pupil/internal/model"
 	"pupil/internal/task"
-	"pupil/worker/student"
 )
 
 // ScoreDetector measures a trained detector on a sample of a dataset's annotated images. It must have all of the dataset's classes.
@@ -19,14 +19,14 @@ func ScoreDetector(ctx context.Context, address string, d *dataset.Dataset) (sco
 	if err != nil || len(numbers) == 0 {
 		return score, err
 	}
-	p, threads := &student.Predictor{}, system.Threads()
-	if p.Model, err = student.Open(ctx, address); err != nil {
+	p, threads := &model.Predictor{}, system.Threads()
+	if p.Model, err = model.Open(ctx, address); err != nil {
 		return score, err
 	}
-	if p.Classifier, _, err = p.Model.Describe(ctx, student.Words{Classes: d.Manifest().Classes, Threads: threads}); err != nil {
+	if p.Classifier, _, err = p.Model.Describe(ctx, model.Words{Classes: d.Manifest().Classes, Threads: threads}); err != nil {
 		return score, err
 	}
-	scoring, err := p.Score(p.Results(ctx, images.FromNumbers(d, numbers), student.StreamConfig{Threads: threads, SkipBroken: true}), nil)
+	scoring, err := p.Score(p.Results(ctx, images.FromNumbers(d, numbers), model.StreamConfig{Threads: threads, SkipBroken: true}), nil)
 	if err != nil {
 		return score, err
 	}

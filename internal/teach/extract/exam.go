@@ -11,7 +11,8 @@ import (
 	"pupil/internal/kernel/vector"
 	"pupil/internal/learn/fewshot"
 	"pupil/internal/learn/frequency"
-	"pupil/worker/student"
+	"pupil/internal/model"
+	"pupil/internal/teach"
 )
 
 // Exam names the images on which a teacher of classes is scored.
@@ -37,7 +38,7 @@ func (o Options) Examine(ctx context.Context, e Exam) (g Grades, err error) {
 	if err != nil {
 		return g, err
 	}
-	m, err := student.Teacher(j)
+	m, err := teach.Teacher(j)
 	if err != nil {
 		return g, err
 	}
@@ -85,7 +86,7 @@ func (o Options) Examine(ctx context.Context, e Exam) (g Grades, err error) {
 }
 
 // sampleFeatures computes those of at most so many images of a dataset, which may be nil. It takes only images of some classes, and none whose checksum is in a set.
-func sampleFeatures(ctx context.Context, m *student.Model, d *dataset.Dataset, classes []string, most int, without map[string]bool) (f student.Features, err error) {
+func sampleFeatures(ctx context.Context, m *model.Model, d *dataset.Dataset, classes []string, most int, without map[string]bool) (f model.Features, err error) {
 	if d == nil {
 		return f, nil
 	}
@@ -103,5 +104,5 @@ func sampleFeatures(ctx context.Context, m *student.Model, d *dataset.Dataset, c
 		return f, nil
 	}
 	numbers = subset.Pick(numbers, dataset.SpreadLabels(subset.Pick(labels, numbers), most))
-	return m.Collect(ctx, images.FromNumbers(d, numbers).As(classes), student.StreamConfig{Threads: system.Threads(), SkipBroken: true})
+	return m.Collect(ctx, images.FromNumbers(d, numbers).As(classes), model.StreamConfig{Threads: system.Threads(), SkipBroken: true})
 }

@@ -19,9 +19,9 @@ import (
 	"pupil/internal/kernel/transformer"
 	"pupil/internal/learn/feature"
 	"pupil/internal/learn/featurecache"
+	"pupil/internal/model"
 	"pupil/internal/net/graph"
 	"pupil/internal/zoo/weights"
-	"pupil/worker/student"
 )
 
 // Choose returns the spec with which init would run a model on images of a typical shorter side, so that other commands share its features. A model that
@@ -36,14 +36,14 @@ func Choose(found *weights.Model, named string, side int) feature.Spec {
 
 // Extractor is a model that is ready to compute the features of a spec.
 type Extractor struct {
-	*student.Model
+	*model.Model
 	spec feature.Spec
 }
 
 // Open loads the model of a spec.
 func Open(ctx context.Context, s feature.Spec) (*Extractor, error) {
-	m, err := student.Open(ctx, s.Address)
-	if errors.Is(err, student.ErrModel) {
+	m, err := model.Open(ctx, s.Address)
+	if errors.Is(err, model.ErrModel) {
 		return nil, usage.Mark(err)
 	} else if err != nil {
 		return nil, err
@@ -52,7 +52,7 @@ func Open(ctx context.Context, s feature.Spec) (*Extractor, error) {
 }
 
 // New prepares a model that is open already, and has not been used.
-func New(ctx context.Context, m *student.Model, s feature.Spec) (x *Extractor, err error) {
+func New(ctx context.Context, m *model.Model, s feature.Spec) (x *Extractor, err error) {
 	if s.Size != 0 {
 		if err := m.Resize(s.Size); err != nil {
 			return nil, usage.Mark(fmt.Errorf("--size: %w", err))
@@ -94,7 +94,7 @@ func (x *Extractor) Width() int {
 }
 
 // Of picks the spec's features from a result.
-func (x *Extractor) Of(r student.Result) []float32 {
+func (x *Extractor) Of(r model.Result) []float32 {
 	switch {
 	case x.spec.Map:
 		return r.Map
@@ -109,7 +109,7 @@ func (x *Extractor) Of(r student.Result) []float32 {
 // Each computes the features of n images, and visits them in order. It calls read from several goroutines. An image that cannot be decoded is an error.
 func (x *Extractor) Each(ctx context.Context, n int, read func(i int) ([]byte, error), visit func(i int, features []float32)) error {
 	next := 0
-	return x.Stream(ctx, images.FromFunc(n, read), student.StreamConfig{Threads: system.Threads(), Maps: x.spec.Map}, func(r student.Result) error {
+	return x.Stream(ctx, images.FromFunc(n, read), model.StreamConfig{Threads: system.Threads(), Maps: x.spec.Map}, func(r model.Result) error {
 		visit(next, x.Of(r))
 		next++
 		return nil

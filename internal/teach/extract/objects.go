@@ -11,19 +11,20 @@ import (
 	"pupil/internal/data/images"
 	"pupil/internal/kernel/transformer"
 	"pupil/internal/learn/feature"
+	"pupil/internal/model"
 	"pupil/internal/task"
 	"pupil/internal/task/detector"
 	"pupil/internal/task/overlay"
-	"pupil/worker/student"
+	"pupil/internal/teach"
 )
 
 // This file holds what a teacher that detects adds to Teach.
 
 // Words are what a detector is to find.
-type Words = student.Words
+type Words = model.Words
 
 // ErrWords says that a model cannot read them. Test for it with errors.Is.
-var ErrWords = student.ErrWords
+var ErrWords = model.ErrWords
 
 // Glance returns the objects that a detector finds in a few images with at least some score, as their targets. It takes each image in the tiles that it
 // needs. progress may be nil.
@@ -33,8 +34,8 @@ func Glance(ctx context.Context, address string, w Words, least float64, sample 
 		return nil, err
 	}
 	w.Threads, x.Model.Int8 = system.Threads(), x.Model.Int8 && x.Config.Transformer.Depth > 0 // only a transformer is known to bear it
-	p := &student.Predictor{Model: x.Model, Options: task.Options{Threshold: least}}
-	if p.Classifier, _, err = x.Describe(ctx, w); errors.Is(err, student.ErrWords) {
+	p := &model.Predictor{Model: x.Model, Options: task.Options{Threshold: least}}
+	if p.Classifier, _, err = x.Describe(ctx, w); errors.Is(err, model.ErrWords) {
 		return nil, usage.Mark(err)
 	} else if err != nil {
 		return nil, err
@@ -43,7 +44,7 @@ func Glance(ctx context.Context, address string, w Words, least float64, sample 
 		data, _ := sample[i].Read(ctx) // packing reports what cannot be read
 		return data, nil
 	})
-	err = p.Results(ctx, set, student.StreamConfig{Threads: w.Threads, SkipBroken: true, Progress: progress}).Each(func(r student.Result) error {
+	err = p.Results(ctx, set, model.StreamConfig{Threads: w.Threads, SkipBroken: true, Progress: progress}).Each(func(r model.Result) error {
 		if r.Broken == nil {
 			targets = append(targets, detector.TargetOf(p.Predict(r)))
 		}
@@ -53,7 +54,7 @@ func Glance(ctx context.Context, address string, w Words, least float64, sample 
 }
 
 // describeObjects adds what a detector has found, and draws the sheet unless there is nothing to show or no file to write.
-func (l *Result) describeObjects(ctx context.Context, d *dataset.Dataset, a *student.Answers, sheet sheetWriter) error {
+func (l *Result) describeObjects(ctx context.Context, d *dataset.Dataset, a *teach.Answers, sheet sheetWriter) error {
 	if l.Targets, l.Unseen = detector.SureTargets(a.Probabilities, d.Count(), a.Head.Classes), a.CheckSeen(); sheet == nil {
 		return nil
 	}
@@ -66,7 +67,7 @@ func (l *Result) describeObjects(ctx context.Context, d *dataset.Dataset, a *stu
 
 // Predict returns a student's predictions for n images, and nil for those that cannot be decoded. It calls read from several goroutines.
 func Predict(ctx context.Context, address string, threads, n int, read func(i int) ([]byte, error)) (all []task.Prediction, err error) {
-	m, err := student.Open(ctx, address)
+	m, err := model.Open(ctx, address)
 	if err != nil {
 		return nil, err
 	}
@@ -74,7 +75,7 @@ func Predict(ctx context.Context, address string, threads, n int, read func(i in
 	if err != nil {
 		return nil, err
 	}
-	err = p.Results(ctx, images.FromFunc(n, read), student.StreamConfig{Threads: threads, SkipBroken: true}).Each(func(r student.Result) error {
+	err = p.Results(ctx, images.FromFunc(n, read), model.StreamConfig{Threads: threads, SkipBroken: true}).Each(func(r model.Result) error {
 		if all = append(all, nil); r.Broken == nil {
 			all[len(all)-1] = p.Predict(r)
 		}

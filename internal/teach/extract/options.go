@@ -35,7 +35,7 @@ func (o Options) Open(ctx context.Context) (*setup.Job, error) {
 
 // Teach is the function [Teach] for these images.
 func (o Options) Teach(ctx context.Context, t TeachConfig) (*Result, error) {
-	return teach(ctx, o.Open, t)
+	return runTeacher(ctx, o.Open, t)
 }
 
 // Identify returns the name under which a cascade keeps the features of this teacher.

@@ -13,9 +13,10 @@ import (
 	"pupil/internal/job"
 	"pupil/internal/job/setup"
 	"pupil/internal/job/wire"
+	"pupil/internal/model"
+	"pupil/internal/teach"
 	"pupil/storage"
 	"pupil/storage/npy"
-	"pupil/worker/student"
 )
 
 // This file lets a cluster do what [Teach] does. A job with teacher.report extracts the features, one worker calls [Reporter.Report], and whoever has
@@ -66,13 +67,13 @@ func (o Options) Job(t TeachConfig) (*job.Spec, error) {
 type Reporter struct{}
 
 // Report fits a job's head to the features that its workers have stored, and writes the result into its run.
-func (Reporter) Report(ctx context.Context, j *setup.Job, c student.ExtractConfig, pace wire.Pace) error {
+func (Reporter) Report(ctx context.Context, j *setup.Job, c teach.ExtractConfig, pace wire.Pace) error {
 	var l Result
 	trial := j.Spec.Teacher.Report == job.ReportTrial
 	err := l.fit(ctx, j, c, trial, func(write func(io.Writer) error) error { return put(ctx, j.Run(), sheetFile, write) })
 	r := report{Look: l.Look, Targets: l.Targets}
 	switch {
-	case errors.Is(err, student.ErrWords): // which is the user's to mend, or a reason to choose another teacher
+	case errors.Is(err, model.ErrWords): // which is the user's to mend, or a reason to choose another teacher
 		r = report{Refusal: err.Error()}
 	case err != nil:
 		return err
@@ -156,7 +157,7 @@ func (l *Result) takeFeatures(file []byte, sums []string) error {
 	} else if h.Rows != len(sums) {
 		return fmt.Errorf("%s has %d rows for %d images", wire.FeaturesName, h.Rows, len(sums))
 	}
-	l.held = student.Features{Width: h.Columns, Values: make([]float32, h.Rows*h.Columns), Sums: sums}
+	l.held = model.Features{Width: h.Columns, Values: make([]float32, h.Rows*h.Columns), Sums: sums}
 	return (&npy.Reader{Header: h, File: bytes.NewReader(file)}).Read(l.held.Values, 0)
 }
 

@@ -5,8 +5,8 @@ import (
 
 	"pupil/internal/job"
 	"pupil/internal/job/setup"
+	"pupil/internal/teach"
 	"pupil/storage"
-	"pupil/worker/student"
 )
 
 // Share copies the features that the user's cache has of a job's images into a store, and returns their number.
@@ -19,5 +19,5 @@ func Share(ctx context.Context, spec *job.Spec, store storage.Bucket, progress f
 	if err != nil {
 		return 0, err
 	}
-	return student.ShareFeatures(ctx, j, cache, store, progress)
+	return teach.ShareFeatures(ctx, j, cache, store, progress)
 }

@@ -10,12 +10,12 @@ import (
 	"pupil/augment"
 	"pupil/augment/sheet"
 	"pupil/internal/data/dataset"
-	"pupil/worker/student"
+	"pupil/internal/teach"
 )
 
 // drawSheet draws a row for each class that has caught images, as far as a sheet has room, and a last one for those of no class. It returns the number
 // of classes. With none it writes no file.
-func drawSheet(ctx context.Context, save sheetWriter, d *dataset.Dataset, a *student.Answers) (classes int, err error) {
+func drawSheet(ctx context.Context, save sheetWriter, d *dataset.Dataset, a *teach.Answers) (classes int, err error) {
 	var cells []sheet.Cell
 	blank := &augment.Image{Width: 1, Height: 1, Channels: 3, Pix: []uint8{255, 255, 255}}
 	for class, images := range append(slices.Clone(a.Assigned), a.Strays) {

@@ -15,8 +15,9 @@ import (
 	"pupil/internal/job"
 	"pupil/internal/job/setup"
 	"pupil/internal/job/wire"
+	"pupil/internal/model"
+	"pupil/internal/teach"
 	"pupil/storage"
-	"pupil/worker/student"
 )
 
 // TeachConfig says what Teach does.
@@ -37,18 +38,18 @@ type Result struct {
 	Targets []string // its sure boxes in a sample of the images
 	Unseen  error    // says which classes it does not find; nil: it finds all
 
-	train *student.Extraction
-	held  student.Features
+	train *teach.Extraction
+	held  model.Features
 }
 
 // Teach does what a run of a job with teacher.head or teacher.once does before its first step: it extracts the teacher's features, and fits any head
 // to them. A later run on this machine finds the features in the cache.
 func Teach(ctx context.Context, spec *job.Spec, t TeachConfig) (*Result, error) {
-	return teach(ctx, func(ctx context.Context) (*setup.Job, error) { return setup.Open(ctx, spec) }, t)
+	return runTeacher(ctx, func(ctx context.Context) (*setup.Job, error) { return setup.Open(ctx, spec) }, t)
 }
 
-func teach(ctx context.Context, open func(context.Context) (*setup.Job, error), t TeachConfig) (l *Result, err error) {
-	c := student.ExtractConfig{Threads: system.Threads(), Store: t.Store}
+func runTeacher(ctx context.Context, open func(context.Context) (*setup.Job, error), t TeachConfig) (l *Result, err error) {
+	c := teach.ExtractConfig{Threads: system.Threads(), Store: t.Store}
 	if t.Minutes > 0 {
 		c.Until = pause.Now().Add(time.Duration(t.Minutes * float64(time.Minute)))
 	}
@@ -84,7 +85,7 @@ func teach(ctx context.Context, open func(context.Context) (*setup.Job, error), 
 	if t.Sheet != "" {
 		sheet = func(write func(io.Writer) error) error { return disk.Write(t.Sheet, 0o644, write) }
 	}
-	if err := l.fit(ctx, j, c, t.Trial, sheet); errors.Is(err, student.ErrWords) {
+	if err := l.fit(ctx, j, c, t.Trial, sheet); errors.Is(err, model.ErrWords) {
 		return nil, usage.Mark(err)
 	} else if err != nil {
 		return nil, err
@@ -96,8 +97,8 @@ func teach(ctx context.Context, open func(context.Context) (*setup.Job, error), 
 	if l.held.Width = j.TeacherFeatures(); held.Count == 0 {
 		return l, nil
 	}
-	return l, student.ExtractOthers(ctx, j, held, c, func(sum string, features []float32) error {
-		l.held.Add(student.Result{Sum: sum, Pooled: features})
+	return l, teach.ExtractOthers(ctx, j, held, c, func(sum string, features []float32) error {
+		l.held.Add(model.Result{Sum: sum, Pooled: features})
 		return nil
 	})
 }
@@ -106,24 +107,24 @@ func teach(ctx context.Context, open func(context.Context) (*setup.Job, error), 
 type sheetWriter func(write func(io.Writer) error) error
 
 // fit extracts the features of a job's images, and tries or fits its head. sheet may be nil.
-func (l *Result) fit(ctx context.Context, j *setup.Job, c student.ExtractConfig, isTrial bool, sheet sheetWriter) (err error) {
+func (l *Result) fit(ctx context.Context, j *setup.Job, c teach.ExtractConfig, isTrial bool, sheet sheetWriter) (err error) {
 	defer func() {
 		if err == nil {
 			l.Images, l.Seen, l.Cached, l.Notes = l.train.Wanted, l.train.Seen, l.train.Cached, l.train.Notes
 		}
 	}()
 	if !j.Spec.FitsHead() {
-		l.train, err = student.Extract(ctx, j, c)
+		l.train, err = teach.Extract(ctx, j, c)
 		return err
 	}
 	if isTrial {
-		trial, err := student.Try(ctx, j, c)
+		trial, err := teach.Try(ctx, j, c)
 		if err == nil {
 			l.train, l.Accuracy, l.Named, l.Figure, l.Tried, l.Sites = trial.Extraction, trial.Accuracy, trial.Named, trial.Figure, trial.Tried, trial.Sites
 		}
 		return err
 	}
-	a, err := student.AnswersOf(ctx, j, c)
+	a, err := teach.AnswersOf(ctx, j, c)
 	if err != nil {
 		return err
 	}

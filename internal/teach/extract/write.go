@@ -16,10 +16,10 @@ import (
 	"pupil/internal/base/usage"
 	"pupil/internal/learn/face"
 	"pupil/internal/learn/feature"
+	"pupil/internal/model"
 	"pupil/internal/model/inference"
 	"pupil/internal/model/table"
 	"pupil/storage/location"
-	"pupil/worker/student"
 )
 
 // WriteOptions say which features are written, and where.
@@ -99,7 +99,7 @@ func (o *WriteOptions) checkReplaceable() error {
 func namesOf(file string) string { return strings.TrimSuffix(file, filepath.Ext(file)) + ".names.txt" }
 
 // Write saves the features of the images that the inputs name, in their order. The options must be complete.
-func Write(ctx context.Context, runner *inference.Runner, m *student.Model, args []string, o WriteOptions) (*Written, error) {
+func Write(ctx context.Context, runner *inference.Runner, m *model.Model, args []string, o WriteOptions) (*Written, error) {
 	maps := o.Output == "map"
 	x, err := New(ctx, m, feature.Spec{Int8: runner.Int8, Whole: o.Whole, Projected: o.Output == "projection", Logits: o.Output == "logits", Map: maps})
 	if err != nil {
@@ -140,10 +140,10 @@ func Write(ctx context.Context, runner *inference.Runner, m *student.Model, args
 		if names != nil {
 			t.Names(names)
 		}
-		summary.Skipped, err = runner.Stream(ctx, m, set, student.StreamConfig{Maps: maps}, func(r student.Result) error {
+		summary.Skipped, err = runner.Stream(ctx, m, set, model.StreamConfig{Maps: maps}, func(r model.Result) error {
 			values := x.Of(r)
 			if o.Normalize {
-				values = student.Unit(values, vector)
+				values = model.Unit(values, vector)
 			}
 			return summary.add(t, table.Row{Name: r.Name, Class: inference.ClassName(set.Classes, r.Label), Values: values}, r.Faces)
 		})

@@ -9,11 +9,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"pupil/internal/cli/config"
+	"pupil/internal/model"
 	"pupil/internal/net/graph"
 	"pupil/internal/net/nn"
 	"pupil/internal/zoo/trained"
 	"pupil/internal/zoo/weights"
-	"pupil/worker/student"
 )
 
 // foldedContest compares the forward and backward pass of a student of the architecture onnx with PyTorch's on the same graph, on one thread.
@@ -53,7 +53,7 @@ func (c *foldedContest) open(ctx context.Context, name string) (*trained.Model, 
 	if err != nil {
 		return nil, nil, err
 	}
-	viewer, err := student.NewModel(m.Network, m.State, m.Config)
+	viewer, err := model.NewModel(m.Network, m.State, m.Config)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -12,9 +12,9 @@ import (
 	"pupil/internal/kernel/vector"
 	"pupil/internal/learn/feature"
 	"pupil/internal/learn/fewshot"
+	"pupil/internal/model"
 	"pupil/internal/teach/extract"
 	"pupil/internal/zoo/stock"
-	"pupil/worker/student"
 )
 
 // This file holds the ground's quick tier. A head is scored on the unlabelled images that it was fitted to, since its answers there are what the student learns.
@@ -103,8 +103,8 @@ func classesOf(h *fewshot.Head, count int) (classes []int) {
 type headTrial struct {
 	*ground
 	teacher  string
-	model    *student.Model
-	features map[string]student.Features
+	model    *model.Model
+	features map[string]model.Features
 }
 
 func (g *ground) tryHeads(ctx context.Context) error {
@@ -113,7 +113,7 @@ func (g *ground) tryHeads(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		t := headTrial{g, teacher.name, x.Model, map[string]student.Features{}}
+		t := headTrial{g, teacher.name, x.Model, map[string]model.Features{}}
 		for _, group := range g.Sites {
 			for _, home := range group {
 				for _, site := range subset.Pick(group, subset.Where(len(group), func(i int) bool { return group[i] != home })) {
@@ -208,7 +208,7 @@ func (t headTrial) trySite(ctx context.Context, home, site labelledSet) error {
 }
 
 // addForeign makes a tenth of a site's images show other things.
-func (t headTrial) addForeign(ctx context.Context, there student.Features) (student.Features, error) {
+func (t headTrial) addForeign(ctx context.Context, there model.Features) (model.Features, error) {
 	others, err := t.read(ctx, t.Foreign)
 	others = others.Pick(subset.Spread(subset.All(len(others.Labels)), len(there.Labels)/9))
 	there.Values, there.Labels = slices.Concat(there.Values, others.Values), slices.Concat(there.Labels, slices.Repeat([]int{-1}, len(others.Labels)))
@@ -243,7 +243,7 @@ func (t headTrial) tryHome(ctx context.Context, home labelledSet) error {
 }
 
 // try fits the default, and the ways that have no result yet.
-func (t headTrial) try(ctx context.Context, s situation, ways []headWay, labelled, others student.Features) error {
+func (t headTrial) try(ctx context.Context, s situation, ways []headWay, labelled, others model.Features) error {
 	known, n := len(labelled.Labels), len(others.Labels)
 	p := fewshot.Problem{
 		Width: labelled.Width, Classes: slices.Max(labelled.Labels) + 1, Features: slices.Concat(labelled.Values, others.Values), Information: 1, Threads: runtime.NumCPU(),
@@ -272,19 +272,19 @@ func (t headTrial) try(ctx context.Context, s situation, ways []headWay, labelle
 }
 
 // read returns the teacher's features of a set, from the feature cache if it has them.
-func (t headTrial) read(ctx context.Context, name string) (student.Features, error) {
+func (t headTrial) read(ctx context.Context, name string) (model.Features, error) {
 	if f, found := t.features[name]; found {
 		return f, nil
 	}
 	folder, err := t.folder(name)
 	if err != nil {
-		return student.Features{}, err
+		return model.Features{}, err
 	}
 	set, err := images.OpenLabelled(ctx, []string{folder}, nil, images.Options{Say: func(string) {}})
 	if err != nil {
-		return student.Features{}, err
+		return model.Features{}, err
 	}
 	defer set.Close()
-	t.features[name], err = t.model.Collect(ctx, set, student.StreamConfig{Threads: runtime.NumCPU()})
+	t.features[name], err = t.model.Collect(ctx, set, model.StreamConfig{Threads: runtime.NumCPU()})
 	return t.features[name], err
 }

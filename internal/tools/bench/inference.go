@@ -12,11 +12,11 @@ import (
 	"pupil/augment"
 	"pupil/internal/cli/config"
 	"pupil/internal/data/target"
+	"pupil/internal/model"
 	"pupil/internal/net/graph"
 	"pupil/internal/net/infer"
 	"pupil/internal/net/nn"
 	"pupil/worker/export"
-	"pupil/worker/student"
 )
 
 const samplePhoto = "augment/testdata/photo.jpg"
@@ -40,7 +40,7 @@ func teacherCommand() *cobra.Command {
 			return config.Usagef("--batch and --threads must be at least 1")
 		}
 		return eachCase(c.only, addresses, func(address string) error {
-			m, err := student.Open(ctx, address)
+			m, err := model.Open(ctx, address)
 			if err == nil && pixels > 0 {
 				err = m.Resize(pixels)
 			}
@@ -92,14 +92,14 @@ func studentCommand() *cobra.Command {
 }
 
 // untrained returns a network with random weights, which costs as much as a trained one, and exports it for the peers.
-func untrained(c nn.ModelConfig, folder string) (*student.Model, error) {
+func untrained(c nn.ModelConfig, folder string) (*model.Model, error) {
 	n, err := nn.New(c.Config)
 	if err != nil {
 		return nil, err
 	}
 	s := n.NewState()
 	n.Init(s, 1)
-	m, err := student.NewModel(n, s, c)
+	m, err := model.NewModel(n, s, c)
 	if err != nil {
 		return nil, err
 	}
@@ -111,7 +111,7 @@ func untrained(c nn.ModelConfig, folder string) (*student.Model, error) {
 }
 
 // infer times a model in Pupil and in some runtimes of inference.py. Errors are relative to the features of transformers, if it takes part.
-func (c *contest) infer(ctx context.Context, m *student.Model, name, pattern string, size inferenceCase, runtimes ...string) error {
+func (c *contest) infer(ctx context.Context, m *model.Model, name, pattern string, size inferenceCase, runtimes ...string) error {
 	images, err := readBatch(m, pattern, size.batch)
 	if err != nil {
 		return err
@@ -160,7 +160,7 @@ func (c *contest) infer(ctx context.Context, m *student.Model, name, pattern str
 	return nil
 }
 
-func newInference(m *student.Model, freeze infer.FreezeConfig, size inferenceCase) (*nn.Inference, error) {
+func newInference(m *model.Model, freeze infer.FreezeConfig, size inferenceCase) (*nn.Inference, error) {
 	frozen, err := m.Network.Freeze(m.State, freeze)
 	if err != nil {
 		return nil, err
@@ -191,7 +191,7 @@ func relativeError(got, want []float32, batch int) string {
 }
 
 // readBatch prepares a batch of images for a model.
-func readBatch(m *student.Model, pattern string, batch int) ([]float32, error) {
+func readBatch(m *model.Model, pattern string, batch int) ([]float32, error) {
 	files, _ := filepath.Glob(pattern) // a malformed pattern matches nothing
 	if len(files) == 0 {
 		return nil, fmt.Errorf("no file matches --images %s", pattern)

@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"pupil/internal/cli/config"
+	"pupil/internal/model"
 	"pupil/internal/net/infer"
-	"pupil/worker/student"
 )
 
 func onnxCommand() *cobra.Command {
@@ -33,7 +33,7 @@ func onnxCommand() *cobra.Command {
 		"timm:resnet18.a1_in1k", "timm:resnet50.a1_in1k", "timm:mobilenetv3_large_100.ra_in1k", "timm:resnext50_32x4d", "timm:regnety_002", "timm:efficientnet_b0",
 		"timm:mobilenetv4_conv_small", "timm:densenet121", "timm:ghostnet_100", "timm:convnext_atto",
 	}, "folders with model.onnx, a free batch and RGB, or timm:NAME; a name without a tag gets random weights")
-	cmd.Flags().IntVar(&size.batch, "batch", student.DefaultBatch, "images in a batch")
+	cmd.Flags().IntVar(&size.batch, "batch", model.DefaultBatch, "images in a batch")
 	cmd.Flags().IntVar(&size.threads, "threads", 1, "threads of each program")
 	return cmd
 }
@@ -46,7 +46,7 @@ func (c *contest) imported(ctx context.Context, p *process, name string, size in
 			return err
 		}
 	}
-	m, err := student.Open(ctx, folder)
+	m, err := model.Open(ctx, folder)
 	if err != nil {
 		return err
 	}

@@ -13,9 +13,9 @@ import (
 	"pupil/internal/cli/config"
 	"pupil/internal/data/dataset"
 	"pupil/internal/data/target"
+	"pupil/internal/model"
 	"pupil/internal/net/arch"
 	"pupil/internal/task/boxes"
-	"pupil/worker/student"
 )
 
 func regionsCommand() *cobra.Command {
@@ -44,7 +44,7 @@ type camera struct {
 }
 
 func measureRegions(ctx context.Context, file, images string, heights []int) error {
-	m, err := student.Open(ctx, file)
+	m, err := model.Open(ctx, file)
 	if err != nil {
 		return err
 	}
@@ -82,8 +82,8 @@ func measureRegions(ctx context.Context, file, images string, heights []int) err
 
 // watcher runs a detector whose input is a square of some side.
 type watcher struct {
-	model  *student.Model
-	mapper *student.Mapper
+	model  *model.Model
+	mapper *model.Mapper
 	side   int
 }
 

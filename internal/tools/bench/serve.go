@@ -16,12 +16,12 @@ import (
 	"time"
 
 	"pupil/internal/base/random"
+	"pupil/internal/model"
 	"pupil/worker/serve"
-	"pupil/worker/student"
 )
 
 // loadTest measures a server with two threads, whose connections are always busy.
-func loadTest(ctx context.Context, m *student.Model, requests int) error {
+func loadTest(ctx context.Context, m *model.Model, requests int) error {
 	const connections = 64
 	c := serve.DefaultConfig()
 	c.Threads, c.Timeout = 2, time.Minute

@@ -9,12 +9,12 @@ import (
 
 	"pupil/internal/base/system"
 	"pupil/internal/learn/cascade"
+	"pupil/internal/model"
 	"pupil/internal/net/nn"
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testmodel"
 	"pupil/storage"
-	"pupil/worker/student"
 )
 
 // Write returns a new folder with a cascade of the student in a folder, which must name its classes, and a tiny transformer with an arbitrary head.
@@ -29,21 +29,21 @@ func Write(t testing.TB, studentFolder string, threshold float64) string {
 	}
 	ctx, folder := t.Context(), testfile.Copy(t, t.TempDir(), studentFolder)
 	to := testbucket.Open(t, system.FileURL(folder))
-	own, err := student.Load(ctx, to)
-	large, errLarge := student.Open(ctx, testmodel.Folder(t, "dinov2"))
+	own, err := model.Load(ctx, to)
+	large, errLarge := model.Open(ctx, testmodel.Folder(t, "dinov2"))
 	must(errors.Join(err, errLarge))
 	behind := storage.Prefix(to, cascade.TeacherFolder)
 	must(nn.SaveFolder(ctx, behind, large.Network, large.State, large.Config, nil))
-	teacher, err := student.Load(ctx, behind)
+	teacher, err := model.Load(ctx, behind)
 	must(err)
 
 	classes, width := own.Config.Classes, teacher.Network.Features()
-	h := &student.Head{Classes: classes, Width: width, Weights: make([]float32, len(classes)*width), Bias: make([]float32, len(classes)), Student: teacher.Digest}
+	h := &model.Head{Classes: classes, Width: width, Weights: make([]float32, len(classes)*width), Bias: make([]float32, len(classes)), Student: teacher.Digest}
 	for i := range h.Weights {
 		h.Weights[i] = float32(math.Sin(float64(i * i)))
 	}
-	must(h.Save(ctx, behind, student.HeadFile))
-	h, err = student.LoadHead(ctx, behind, student.HeadFile, teacher)
+	must(h.Save(ctx, behind, model.HeadFile))
+	h, err = model.LoadHead(ctx, behind, model.HeadFile, teacher)
 	must(err)
 
 	data, err := json.Marshal(cascade.Record{

@@ -16,9 +16,9 @@ import (
 	"testing"
 
 	"pupil/internal/base/random"
+	"pupil/internal/model"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
-	"pupil/worker/student"
 )
 
 // TestStudentInBrowser: a page that is opened as a file gives the classes and probabilities of worker classify, for each kind of network, and
@@ -75,7 +75,7 @@ func TestStudentInBrowser(t *testing.T) {
 			}
 		}
 		if i%2 == 0 {
-			m, err := student.Open(t.Context(), trained)
+			m, err := model.Open(t.Context(), trained)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -13,7 +13,7 @@ import (
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
 	"pupil/worker/evaluate/report"
-	"pupil/worker/student"
+	"pupil/worker/inspection"
 )
 
 // TestWholeJob runs fashion.yaml to its end, and checks its weights and everything else that the run leaves.
@@ -44,7 +44,7 @@ func TestWholeJob(t *testing.T) {
 		t.Errorf("the mutual information of a feature group is %.3f nat; want 0.02 at least", s.MutualInformation)
 	}
 
-	var verified student.Verified
+	var verified inspection.Verified
 	testfile.JSON(t, []byte(worker(t, "verify", folder, "--json")), &verified)
 	if verified.Weights != s.WeightsSHA256 || len(verified.Agreed) != 3 || verified.Provenance.Step != s.Steps {
 		t.Errorf("the summary says %s, worker verify %+v", s.WeightsSHA256, verified)

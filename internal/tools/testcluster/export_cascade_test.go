@@ -11,12 +11,12 @@ import (
 	"testing"
 
 	"pupil/internal/learn/cascade"
+	"pupil/internal/model"
 	"pupil/internal/task/classes"
 	"pupil/internal/tools/testcascade"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
 	"pupil/worker/export/exporter"
-	"pupil/worker/student"
 )
 
 // runCascade runs a cascade's sample code on each image, and then the file on all of them as one batch. It prints both sets of answers, and the rows that
@@ -50,11 +50,11 @@ print(json.dumps({
 func TestCascadeInONNXRuntime(t *testing.T) {
 	t.Parallel()
 	best := testcascade.Write(t, filepath.Join(testcluster.Root(), "deploy", "examples", "fashion-teacher"), 3)
-	m, err := student.Open(t.Context(), best)
+	m, err := model.Open(t.Context(), best)
 	if err != nil {
 		t.Fatal(err)
 	}
-	testfile.Write(t, filepath.Join(best, student.ConfidenceFile), fmt.Appendf(nil, `{"version": 1, "student": %q, "temperature": 2.5}`, m.Digest))
+	testfile.Write(t, filepath.Join(best, model.ConfidenceFile), fmt.Appendf(nil, `{"version": 1, "student": %q, "temperature": 2.5}`, m.Digest))
 	images, _ := filepath.Glob(filepath.Join(clothes(t, 2), "few", "train", "*", "*"))
 	for _, c := range []struct {
 		target      string

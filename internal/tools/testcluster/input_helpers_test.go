@@ -18,6 +18,7 @@ import (
 
 	"pupil/internal/base/random"
 	"pupil/internal/data/dataset"
+	"pupil/internal/model"
 	"pupil/internal/net/arch"
 	"pupil/internal/net/nn"
 	"pupil/internal/net/novelty"
@@ -26,7 +27,6 @@ import (
 	"pupil/internal/tools/testfile"
 	"pupil/storage/dir"
 	"pupil/storage/safetensors"
-	"pupil/worker/student"
 )
 
 // clothes is a folder with so many images of each class in few/train, ten in few/test, and the others in many.
@@ -84,7 +84,7 @@ func writeImages(t *testing.T, folder string) {
 }
 
 // detecting gives a student's own classifier a detector of random directions.
-func detecting(t *testing.T, m *student.Model) *novelty.Detector {
+func detecting(t *testing.T, m *model.Model) *novelty.Detector {
 	t.Helper()
 	r, features := random.New(random.PurposeTest, 31), make([]float32, 40*m.Network.Features())
 	for i := range features {
@@ -92,7 +92,7 @@ func detecting(t *testing.T, m *student.Model) *novelty.Detector {
 	}
 	d, f := novelty.Fit(features, nil, m.Network.Features()), &safetensors.File{Metadata: map[string]string{"student": m.Digest}}
 	d.Put(f)
-	if err := safetensors.Put(t.Context(), m.Folder, student.NoveltyFile, f); err != nil {
+	if err := safetensors.Put(t.Context(), m.Folder, model.NoveltyFile, f); err != nil {
 		t.Fatal(err)
 	}
 	return d
@@ -207,7 +207,7 @@ func labelClothes(t *testing.T, folder string) {
 }
 
 // untrained is the folder of a network whose weights and running statistics are random.
-func untrained(t *testing.T, architecture string, size int) (string, *student.Model) {
+func untrained(t *testing.T, architecture string, size int) (string, *model.Model) {
 	t.Helper()
 	c := nn.ModelConfig{
 		Config:    arch.Config{Architecture: architecture, Width: 1, Outputs: 10, Size: size, Channels: 3},
@@ -235,7 +235,7 @@ func untrained(t *testing.T, architecture string, size int) (string, *student.Mo
 	if err := nn.SaveFolder(t.Context(), b, n, s, c, nil); err != nil {
 		t.Fatal(err)
 	}
-	m, err := student.Open(t.Context(), folder)
+	m, err := model.Open(t.Context(), folder)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,10 +10,10 @@ import (
 	"testing"
 
 	"pupil/internal/data/target"
+	"pupil/internal/model"
 	"pupil/internal/tools/testcascade"
 	"pupil/internal/tools/testmaps"
 	"pupil/internal/tools/testmodel"
-	"pupil/worker/student"
 )
 
 // checkONNX prints the faults that the standard's checker finds, by file. It also infers every tensor's type and shape.
@@ -61,7 +61,7 @@ func TestONNXFilesFollowTheStandard(t *testing.T) {
 		export(architecture, folder, "", opencv, int8)
 	}
 	folder, _ := untrained(t, "plain8", 32)
-	m, err := student.Open(t.Context(), folder)
+	m, err := model.Open(t.Context(), folder)
 	if err != nil {
 		t.Fatal(err)
 	}

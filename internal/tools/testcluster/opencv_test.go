@@ -13,9 +13,9 @@ import (
 	"testing"
 
 	"pupil/internal/base/random"
+	"pupil/internal/model"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
-	"pupil/worker/student"
 )
 
 // inOpenCV reads an image as docs/student.md says, and prints what the network gives.
@@ -79,7 +79,7 @@ func TestStudentInOpenCV(t *testing.T) {
 }
 
 // expected are the probabilities that a network gives for an image with its own classifier, and its features without one.
-func expected(t *testing.T, m *student.Model, pixels []float32) map[string][]float32 {
+func expected(t *testing.T, m *model.Model, pixels []float32) map[string][]float32 {
 	t.Helper()
 	r, err := m.NewRunner(1)
 	if err != nil {

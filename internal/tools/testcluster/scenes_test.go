@@ -15,12 +15,12 @@ import (
 	"pupil/internal/job/runfile"
 	"pupil/internal/job/setup"
 	"pupil/internal/ops/phases"
+	"pupil/internal/teach"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testmodel"
 	"pupil/internal/tools/testonnx"
 	"pupil/storage/mem"
-	"pupil/worker/student"
 )
 
 // TestMasksAndBoxes: a student learns either from annotations and guesses, and has the same weights from one worker, or from two with a resume.
@@ -177,7 +177,7 @@ func gathersWithoutPatches(t *testing.T, file string) {
 	must(err)
 	j, err := setup.OpenRun(ctx, spec, runfile.Guard(mem.New()))
 	must(err)
-	x, err := student.NewExtractor(ctx, j, 1, nil)
+	x, err := teach.NewExtractor(ctx, j, 1, nil)
 	must(err)
 	must(x.Shard(ctx, 0)) // with the annotated images
 	first, _ := filepath.Glob(filepath.Join(store, "*", "*.f16"))
@@ -189,7 +189,7 @@ func gathersWithoutPatches(t *testing.T, file string) {
 			testfile.Write(t, pack, data)
 		}
 	}
-	x, err = student.NewExtractor(ctx, j, 1, nil)
+	x, err = teach.NewExtractor(ctx, j, 1, nil)
 	must(err)
 	x.Computed = func() { t.Error("an image's patches were read") }
 	_, err = x.Answers(ctx)

@@ -22,7 +22,7 @@ import (
 	"pupil/internal/tools/teststore"
 	"pupil/storage"
 	"pupil/storage/safetensors"
-	"pupil/worker/student"
+	"pupil/worker/inspection"
 )
 
 // TestJobOnStores runs a job of two workers whose images and teacher are on versitygw, and whose run is on MinIO: it is killed, and continues on what could
@@ -75,7 +75,7 @@ func TestJobOnStores(t *testing.T) {
 		}
 	}
 	expectProvenance(t, texts["student/config.json"], steps)
-	v, err := student.Verify(t.Context(), storage.Prefix(run, wire.StudentFolder), run)
+	v, err := inspection.VerifyFolder(t.Context(), storage.Prefix(run, wire.StudentFolder), run)
 	if err != nil || v.Weights != want || len(v.Agreed) != 3 || v.Provenance.Weights != v.Weights {
 		t.Errorf("the student in the store: %+v, %v; want the weights %s", v, err, want)
 	}
@@ -119,7 +119,7 @@ func exported(t *testing.T, folder string, steps int) {
 		t.Fatal(err)
 	}
 	expectProvenance(t, data, steps)
-	if v, err := student.Verify(t.Context(), b, nil); err != nil || len(v.Agreed) != 2 {
+	if v, err := inspection.VerifyFolder(t.Context(), b, nil); err != nil || len(v.Agreed) != 2 {
 		t.Errorf("the student of a checkpoint: %+v, %v", v, err)
 	}
 	for _, name := range []string{"student.safetensors", "student/model.safetensors"} {

@@ -11,11 +11,11 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/model"
 	"pupil/internal/net/graph"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
 	"pupil/worker/export"
-	"pupil/worker/student"
 )
 
 // TestStudentInTFLite: networks of each kind give in LiteRT what they give here, from an image's pixels on.
@@ -112,7 +112,7 @@ func TestShortNumbers(t *testing.T) {
 }
 
 // shout makes one channel of a MobileNet's last block so loud that int8 drowns the others.
-func shout(m *student.Model) {
+func shout(m *model.Model) {
 	g := m.Network.Graph()
 	last := g.Maker(g.Value(graph.FeatureMap))
 	g.Maker(g.Maker(last.In[0]).In[0]).Norm.Shift.Of(m.State.Params)[0] = 1e6

@@ -7,14 +7,14 @@ import (
 	"pupil/internal/data/images"
 	"pupil/internal/kernel/vector"
 	"pupil/internal/learn/drift"
+	"pupil/internal/model"
 	"pupil/storage/safetensors"
-	"pupil/worker/student"
 )
 
 // Settle makes the images of a folder or an archive the home of the model in a folder.
-func Settle(t testing.TB, model, home string) {
+func Settle(t testing.TB, modelFolder, home string) {
 	t.Helper()
-	m, err := student.Open(t.Context(), model)
+	m, err := model.Open(t.Context(), modelFolder)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -23,7 +23,7 @@ func Settle(t testing.TB, model, home string) {
 		t.Fatal(err)
 	}
 	defer set.Close()
-	f, err := m.Collect(t.Context(), set, student.StreamConfig{})
+	f, err := m.Collect(t.Context(), set, model.StreamConfig{})
 	if err != nil {
 		t.Fatal(err)
 	}

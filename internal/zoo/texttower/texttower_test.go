@@ -5,10 +5,10 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/model"
 	"pupil/internal/tools/testmodel"
 	"pupil/internal/zoo/texttower"
 	"pupil/internal/zoo/weights"
-	"pupil/worker/student"
 )
 
 func encoder(t *testing.T, name string, longest int) *texttower.Encoder {
@@ -38,7 +38,7 @@ func TestAgainstTransformers(t *testing.T) {
 		want := testmodel.Outputs(t, name)
 		for _, longest := range []int{7, 12} {
 			e := encoder(t, name, longest)
-			images, logits := student.Unit(want[side], e.Projection), [2][]float64{}
+			images, logits := model.Unit(want[side], e.Projection), [2][]float64{}
 			for _, ids := range testmodel.Texts {
 				text, err := e.Embed(t.Context(), ids)
 				if err != nil {
@@ -46,14 +46,14 @@ func TestAgainstTransformers(t *testing.T) {
 				}
 				for i := range logits {
 					cosine := 0.0
-					for k, v := range student.Unit(text, e.Projection) {
+					for k, v := range model.Unit(text, e.Projection) {
 						cosine += float64(v * images[i*e.Projection+k])
 					}
 					logits[i] = append(logits[i], e.Scale*cosine)
 				}
 			}
 			for i := range logits {
-				if got := student.Softmax(logits[i])[0]; !(math.Abs(got-float64(want["words"][2*i])) < 1e-6) {
+				if got := model.Softmax(logits[i])[0]; !(math.Abs(got-float64(want["words"][2*i])) < 1e-6) {
 					t.Errorf("%s, image %d: %v, want %v", name, i, got, want["words"][2*i])
 				}
 			}

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"testing"
 
+	"pupil/internal/model"
 	"pupil/internal/net/infer"
 	"pupil/internal/net/nn"
 	"pupil/internal/tools/testbucket"
@@ -19,7 +20,6 @@ import (
 	"pupil/internal/zoo/trained"
 	"pupil/internal/zoo/weights"
 	"pupil/storage/safetensors"
-	"pupil/worker/student"
 )
 
 // TestHubFeatures holds real weights to the features that timm and transformers compute from the same JPEGs, and their quantized features to these.
@@ -62,11 +62,11 @@ func TestHubFeatures(t *testing.T) {
 func TestHubWords(t *testing.T) {
 	var want map[string][]float64
 	testfile.JSON(t, testfile.Read(t, "testdata/words.json"), &want)
-	m, err := student.Open(t.Context(), "hf://google/siglip-base-patch16-224")
+	m, err := model.Open(t.Context(), "hf://google/siglip-base-patch16-224")
 	if err != nil {
 		t.Fatal(err)
 	}
-	c, _, err := m.Describe(t.Context(), student.Words{Classes: slices.Sorted(maps.Keys(want)), Prompts: []string{"{}"}, Threads: 2})
+	c, _, err := m.Describe(t.Context(), model.Words{Classes: slices.Sorted(maps.Keys(want)), Prompts: []string{"{}"}, Threads: 2})
 	if err != nil {
 		t.Fatal(err)
 	}

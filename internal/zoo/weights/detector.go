@@ -7,7 +7,6 @@ import (
 	"strconv"
 	"strings"
 
-	"pupil/internal/data/target"
 	"pupil/internal/net/anchor"
 	"pupil/internal/net/onnxfile"
 	"pupil/internal/net/yolo"
@@ -81,6 +80,6 @@ func (m *Model) nameObjects(names []string, classes int) error {
 		m.Notes = append(m.Notes, fmt.Sprintf(`%s does not name its classes; to name them, put it in a folder as %s, with {"classes": [...]} in a %s`,
 			m.File, onnxFile, ConfigFile))
 	}
-	m.Config.Task, m.Config.Classes = target.Boxes, names
+	m.Config.Task, m.Config.Classes = anchor.Task, names
 	return nil
 }

@@ -9,16 +9,16 @@ import (
 	"pupil/augment/sheet"
 	"pupil/internal/base/plural"
 	"pupil/internal/data/images"
+	"pupil/internal/model"
 	"pupil/internal/model/inference"
 	"pupil/worker/evaluate/report"
-	"pupil/worker/student"
 )
 
 // examined is a network with its features of the training and test images.
 type examined struct {
-	model         *student.Model
-	classifier    *student.Classifier // that classify would use; nil: there is none
-	learn, judged student.Features
+	model         *model.Model
+	classifier    *model.Classifier // that classify would use; nil: there is none
+	learn, judged model.Features
 }
 
 // answer fills in what the page opens with. A network without a classifier for the test images' classes gets a head for the purpose.
@@ -26,7 +26,7 @@ func (c *Comparer) answer(ctx context.Context, x examined, test *images.Set, r *
 	a := r.Answers
 	note := func(format string, args ...any) { a.Findings = append(a.Findings, fmt.Sprintf(format, args...)) }
 	if x.classifier == nil || !x.classifier.Knows(presentClasses(x.judged, r.Classes)) {
-		head, _, err := student.FitHead(x.model, x.learn, r.Classes, student.DefaultProbeConfig(), c.Threads)
+		head, _, err := model.FitHead(x.model, x.learn, r.Classes, model.DefaultProbeConfig(), c.Threads)
 		if err == nil {
 			x.classifier, err = x.model.Classifier(head)
 		}
@@ -46,7 +46,7 @@ func (c *Comparer) answer(ctx context.Context, x examined, test *images.Set, r *
 }
 
 // presentClasses are the classes that some images have.
-func presentClasses(f student.Features, classes []string) (names []string) {
+func presentClasses(f model.Features, classes []string) (names []string) {
 	for _, label := range slices.Compact(slices.Sorted(slices.Values(f.Labels))) {
 		names = append(names, classes[label])
 	}
@@ -54,7 +54,7 @@ func presentClasses(f student.Features, classes []string) (names []string) {
 }
 
 // illustrate gives mistakes their thumbnails.
-func (c *Comparer) illustrate(ctx context.Context, m *student.Model, mistakes []*report.Answer, test *images.Set) error {
+func (c *Comparer) illustrate(ctx context.Context, m *model.Model, mistakes []*report.Answer, test *images.Set) error {
 	const side = 240
 	for item, err := range test.All(ctx) {
 		if err != nil {

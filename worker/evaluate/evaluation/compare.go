@@ -18,13 +18,16 @@ import (
 	"pupil/internal/data/images"
 	"pupil/internal/data/site"
 	"pupil/internal/job"
+	"pupil/internal/job/learned"
 	"pupil/internal/job/setup"
 	"pupil/internal/learn/confidence"
+	"pupil/internal/model"
 	"pupil/internal/model/inference"
+	"pupil/internal/teach"
 	"pupil/storage"
+	"pupil/worker/evaluate"
 	"pupil/worker/evaluate/measure"
 	"pupil/worker/evaluate/report"
-	"pupil/worker/student"
 )
 
 // Comparer measures how well the features of a student and its teacher separate classes, and prints the report.
@@ -37,14 +40,14 @@ type Comparer struct {
 	JSON        bool
 	Corruptions *bool // whether robustness is measured; nil: for all but transformers
 
-	memory *student.Memory // of all networks that are compared
+	memory *model.Memory   // of all networks that are compared
 	unfit  map[string]bool // the names of the test images that cannot measure them; nil until the first network has seen them
 }
 
 // contender is a network that is measured.
 type contender struct {
 	role, from string
-	model      *student.Model
+	model      *model.Model
 }
 
 // Run measures a run's student and teacher on the images of its job.
@@ -61,11 +64,11 @@ func (c *Comparer) Run(ctx context.Context, run *Run) error {
 	if len(test.Manifest().Classes) == 0 && opened.Spec.FitsHead() {
 		return usage.Errorf("the run's held-out images have no labels; give the run's student folder instead, with --train and --test")
 	}
-	m, err := student.Load(ctx, trained)
+	m, err := model.Load(ctx, trained)
 	if err != nil {
 		return err
 	}
-	if m, err = m.Measured(ctx); err != nil {
+	if m, err = learned.Measured(ctx, m); err != nil {
 		return err
 	}
 	all := []contender{{"student", m.Folder.URL(), m}}
@@ -79,7 +82,7 @@ func (c *Comparer) Run(ctx context.Context, run *Run) error {
 	case opened.TeacherFile != nil:
 		c.Note("the teacher is a file of features, so only the student is measured; plain worker eval compares the two")
 	case opened.Teacher != nil:
-		t, err := student.Teacher(opened)
+		t, err := teach.Teacher(opened)
 		if err != nil {
 			return err
 		}
@@ -111,7 +114,7 @@ func (c *Comparer) Run(ctx context.Context, run *Run) error {
 	} else if train, err = c.OnlyLabelled(ctx, train); err != nil {
 		return err
 	}
-	missing, err := student.Missing(ctx, test, opened.Data)
+	missing, err := evaluate.Missing(ctx, test, opened.Data)
 	if err != nil {
 		return err
 	}
@@ -132,7 +135,7 @@ func (c *Comparer) Run(ctx context.Context, run *Run) error {
 
 // verdictOf is what eval says of a run without --html, for the top of the page.
 func (c *Comparer) verdictOf(ctx context.Context, opened *setup.Job, trained storage.Bucket) (*report.Answers, error) {
-	r, err := student.EvaluateRun(ctx, opened, trained, student.EvaluateConfig{Threads: c.Threads, Cache: c.Cache})
+	r, err := evaluate.EvaluateRun(ctx, opened, trained, evaluate.EvaluateConfig{Threads: c.Threads, Cache: c.Cache})
 	if err != nil || r.Verdict == nil || r.Classifier.Accuracy == nil {
 		return &report.Answers{}, err
 	}
@@ -140,7 +143,7 @@ func (c *Comparer) verdictOf(ctx context.Context, opened *setup.Job, trained sto
 }
 
 // Model measures a model, which its user calls from, on the user's own images.
-func (c *Comparer) Model(ctx context.Context, m *student.Model, from string, trainImages, testImages []string) error {
+func (c *Comparer) Model(ctx context.Context, m *model.Model, from string, trainImages, testImages []string) error {
 	all := []contender{{"student", from, m}}
 	if inference.Published(m) {
 		all[0].role = "model"
@@ -194,9 +197,9 @@ func (c *Comparer) measureAll(ctx context.Context, r report.Report, all []conten
 		}
 	}
 	test = test.As(train.Classes)
-	c.Sign, c.memory, c.unfit = true, &student.Memory{}, nil
+	c.Sign, c.memory, c.unfit = true, &model.Memory{}, nil
 	for _, net := range all {
-		if err := c.memory.AddModel(ctx, net.model); err != nil {
+		if err := learned.Remember(ctx, c.memory, net.model); err != nil {
 			return fmt.Errorf("%s: %w", net.role, err)
 		}
 	}
@@ -246,7 +249,7 @@ func (c *Comparer) examine(ctx context.Context, net contender, train, test *imag
 	if x.judged, also, err = c.judge(ctx, x, test); err != nil {
 		return x, err
 	}
-	for _, f := range []student.Features{x.learn, x.judged} {
+	for _, f := range []model.Features{x.learn, x.judged} {
 		if i := slices.Index(f.Labels, -1); i >= 0 {
 			return x, usage.Errorf("%s has no class; put each class into a folder of its own", f.Names[i])
 		}
@@ -264,9 +267,9 @@ func (c *Comparer) examine(ctx context.Context, net contender, train, test *imag
 // findUnfit finds the test images that a network, its head or the classifiers of the report have learned, and those with predicted labels.
 func (c *Comparer) findUnfit(x examined, r *report.Report) error {
 	if c.memory.AddImages(x.learn); x.classifier != nil {
-		c.memory.AddHead(x.classifier.Head())
+		c.memory.AddHead(x.classifier.Head)
 	}
-	var excluded student.Excluded
+	var excluded model.Excluded
 	c.unfit = map[string]bool{}
 	for i, name := range x.judged.Names {
 		if !excluded.Admits(c.memory, x.judged.Sums[i], x.judged.Origins[i]) {
@@ -278,20 +281,20 @@ func (c *Comparer) findUnfit(x examined, r *report.Report) error {
 	if scored == 0 && len(c.unfit) > 0 {
 		return usage.Errorf("no test image is left to measure with; give new images to --test. %s", strings.Join(r.Notes(), " "))
 	}
-	inference.SayExcluded(c.Say, c.memory, student.Excluded{}, scored) // the report has the counts
+	inference.SayExcluded(c.Say, c.memory, model.Excluded{}, scored) // the report has the counts
 	return nil
 }
 
 // judge is Collect for the test images, whose logits are those of the network that answers.
-func (c *Comparer) judge(ctx context.Context, x examined, test *images.Set) (f student.Features, skipped int, err error) {
+func (c *Comparer) judge(ctx context.Context, x examined, test *images.Set) (f model.Features, skipped int, err error) {
 	if x.classifier != nil {
-		defer func() { confidence.Shift(f.Logits, x.classifier.Confidence()) }()
+		defer func() { confidence.Shift(f.Logits, x.classifier.Confidence) }()
 	}
 	if x.classifier == nil || x.classifier.Cascade() == nil {
 		return c.Collect(ctx, x.model, test)
 	}
-	f = student.Features{Width: x.model.Network.Features(), Outputs: x.model.Config.Outputs}
-	s, err := c.Score(ctx, &student.Predictor{Model: x.model, Classifier: x.classifier}, test, student.StreamConfig{}, func(a student.Answer) error {
+	f = model.Features{Width: x.model.Network.Features(), Outputs: x.model.Config.Outputs}
+	s, err := c.Score(ctx, &model.Predictor{Model: x.model, Classifier: x.classifier}, test, model.StreamConfig{}, func(a model.Answer) error {
 		f.Add(x.classifier.Settle(a.Result))
 		return nil
 	})
@@ -329,7 +332,7 @@ func (c *Comparer) measure(ctx context.Context, net contender, train, test *imag
 	if len(c.unfit) > 0 {
 		test = test.Without(c.unfit)
 	}
-	return &n, n.Measures.Robust(ctx, net.model, test, student.StreamConfig{
+	return &n, n.Measures.Robust(ctx, net.model, test, model.StreamConfig{
 		Batch: cmp.Or(c.Batch, net.model.Batch()), Threads: c.Threads, SkipBroken: c.SkipBroken, Faces: c.Search,
 	})
 }

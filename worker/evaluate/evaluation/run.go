@@ -18,12 +18,12 @@ import (
 	"pupil/internal/net/nn"
 	"pupil/internal/zoo/hubref"
 	"pupil/storage"
+	"pupil/worker/evaluate"
 	"pupil/worker/evaluate/report"
-	"pupil/worker/student"
 )
 
 // Report is the result for a run, which `coordinator run` reads as JSON.
-type Report = student.Report
+type Report = evaluate.Report
 
 // Run is a finished run.
 type Run struct {
@@ -85,7 +85,7 @@ type Options struct {
 
 // Evaluate measures the run's student on its held-out images.
 func (r *Run) Evaluate(ctx context.Context, o Options) (*Report, error) {
-	c := student.EvaluateConfig{Threads: o.Threads, Cache: o.Cache, Place: r.place, Brief: o.Brief}
+	c := evaluate.EvaluateConfig{Threads: o.Threads, Cache: o.Cache, Place: r.place, Brief: o.Brief}
 	if o.Write {
 		c.Run = r.folder
 	}
@@ -93,9 +93,9 @@ func (r *Run) Evaluate(ctx context.Context, o Options) (*Report, error) {
 		c.Progress = &o.Progress
 	}
 	if o.HTML != "" {
-		c.Mistakes = new([]student.Mistake)
+		c.Mistakes = new([]evaluate.Mistake)
 	}
-	result, err := student.EvaluateRun(ctx, r.Job, r.student, c)
+	result, err := evaluate.EvaluateRun(ctx, r.Job, r.student, c)
 	if err != nil || o.HTML == "" {
 		return result, err
 	}

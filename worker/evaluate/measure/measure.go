@@ -12,7 +12,7 @@ import (
 
 	"pupil/internal/base/plural"
 	"pupil/internal/kernel/vector"
-	"pupil/worker/student"
+	"pupil/internal/model"
 )
 
 // Config says what is measured.
@@ -43,23 +43,23 @@ type Measures struct {
 	Clusters     Clusters     `json:"clusters"`
 	Robustness   []Corrupted  `json:"robustness,omitempty"`
 
-	probe *student.LinearProbe
+	probe *model.LinearProbe
 }
 
 // KNN is k-nearest-neighbour classification.
 type KNN struct {
 	K int `json:"k"`
-	student.Share
+	model.Share
 }
 
 // Classified is what a classifier reaches.
 type Classified struct {
-	student.Share
+	model.Share
 	Confusion [][]int `json:"confusion"` // [true class][first guess], images
 }
 
 // Of measures features of training and test images, which have labels.
-func Of(train, test student.Features, c Config) (*Measures, error) {
+func Of(train, test model.Features, c Config) (*Measures, error) {
 	if c.Temperature == 0 {
 		c.Temperature = defaultTemperature
 	}
@@ -81,14 +81,14 @@ func Of(train, test student.Features, c Config) (*Measures, error) {
 	if len(ks) == 0 {
 		ks = []int{len(train.Labels)}
 	}
-	shares, err := student.Neighbours(train, test, ks, c.Temperature, c.Threads)
+	shares, err := model.Neighbours(train, test, ks, c.Temperature, c.Threads)
 	if err != nil {
 		return nil, err
 	}
 	for i, k := range ks {
 		m.KNN = append(m.KNN, KNN{k, shares[i]})
 	}
-	if m.probe, err = student.FitProbe(train, student.DefaultProbeConfig(), c.Threads); err != nil {
+	if m.probe, err = model.FitProbe(train, model.DefaultProbeConfig(), c.Threads); err != nil {
 		return nil, err
 	}
 	m.Probe = byProbe(m.probe, test, len(c.Classes), c.Threads)
@@ -96,7 +96,7 @@ func Of(train, test student.Features, c Config) (*Measures, error) {
 		own := classify(test, len(c.Classes), func(i int) []float64 { return vector.Convert[float64](test.Logits[i*test.Outputs:][:test.Outputs]) })
 		m.Own = &own
 	}
-	unit := student.Unit(test.Values, test.Width)
+	unit := model.Unit(test.Values, test.Width)
 	m.Retrieval = Retrieval(unit, test.Width, test.Labels, c.Threads)
 	m.Verification = Verify(unit, test.Width, test.Labels, c.FalseAccept)
 	m.Clusters = Cluster(unit, test.Width, test.Labels, len(c.Classes))
@@ -104,7 +104,7 @@ func Of(train, test student.Features, c Config) (*Measures, error) {
 }
 
 // byProbe judges a linear probe, whose classes are those of the training images.
-func byProbe(p *student.LinearProbe, test student.Features, classes, threads int) Classified {
+func byProbe(p *model.LinearProbe, test model.Features, classes, threads int) Classified {
 	all := make([]float64, len(test.Labels)*classes)
 	for i := range all {
 		all[i] = lowest
@@ -120,7 +120,7 @@ func byProbe(p *student.LinearProbe, test student.Features, classes, threads int
 // lowest is the score of a class that a classifier does not know.
 const lowest = -1e300
 
-func classify(test student.Features, classes int, scores func(i int) []float64) Classified {
+func classify(test model.Features, classes int, scores func(i int) []float64) Classified {
 	c := Classified{Confusion: make([][]int, classes)}
 	for i := range c.Confusion {
 		c.Confusion[i] = make([]int, classes)
@@ -128,7 +128,7 @@ func classify(test student.Features, classes int, scores func(i int) []float64) 
 	one, five := 0, 0
 	for i, label := range test.Labels {
 		s := scores(i)
-		rank := student.Rank(s, label)
+		rank := model.Rank(s, label)
 		if rank < 1 {
 			one++
 		}
@@ -138,6 +138,6 @@ func classify(test student.Features, classes int, scores func(i int) []float64) 
 		c.Confusion[label][vector.Argmax(s)]++
 	}
 	n := float64(len(test.Labels))
-	c.Share = student.Share{Top1: float64(one) / n, Top5: float64(five) / n}
+	c.Share = model.Share{Top1: float64(one) / n, Top5: float64(five) / n}
 	return c
 }

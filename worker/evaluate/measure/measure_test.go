@@ -10,15 +10,15 @@ import (
 
 	"pupil/internal/base/random"
 	"pupil/internal/data/images"
+	"pupil/internal/model"
 	"pupil/worker/evaluate/measure"
-	"pupil/worker/student"
 )
 
 var names = []string{"a", "b", "c", "d", "e", "f"}
 
 // clouds are noisy points around a centre for each class.
-func clouds(seed uint64, n, width, classes int, noise float64) student.Features {
-	f := student.Features{Width: width}
+func clouds(seed uint64, n, width, classes int, noise float64) model.Features {
+	f := model.Features{Width: width}
 	r := random.New(random.PurposeTest, seed)
 	for i := range n {
 		label := i % classes
@@ -32,7 +32,7 @@ func clouds(seed uint64, n, width, classes int, noise float64) student.Features 
 }
 
 // ranked are the other images by cosine, in float64.
-func ranked(f student.Features, query int) []int {
+func ranked(f model.Features, query int) []int {
 	cosine := func(j int) float64 {
 		var ab, aa, bb float64
 		for k := range f.Width {
@@ -70,7 +70,7 @@ func TestRetrievalFollowsItsDefinition(t *testing.T) {
 	}
 	want /= float64(asked)
 	for _, threads := range []int{1, 3} {
-		if got := measure.Retrieval(student.Unit(f.Values, f.Width), f.Width, f.Labels, threads); math.Abs(got-want) > 1e-9 {
+		if got := measure.Retrieval(model.Unit(f.Values, f.Width), f.Width, f.Labels, threads); math.Abs(got-want) > 1e-9 {
 			t.Errorf("%d threads: %v, want %v of %d questions", threads, got, want, asked)
 		}
 	}
@@ -81,7 +81,7 @@ func TestRetrievalFollowsItsDefinition(t *testing.T) {
 
 func TestVerifyFollowsItsDefinition(t *testing.T) {
 	f := clouds(4, 120, 6, 4, 1.2)
-	unit := student.Unit(f.Values, f.Width)
+	unit := model.Unit(f.Values, f.Width)
 	var same, different []float64
 	for i := range f.Labels {
 		for j := range i {
@@ -182,7 +182,7 @@ func permutations(n int, visit func([]int)) {
 
 func TestCluster(t *testing.T) {
 	f := clouds(5, 200, 8, 5, 0.1)
-	c := measure.Cluster(student.Unit(f.Values, f.Width), f.Width, f.Labels, 5)
+	c := measure.Cluster(model.Unit(f.Values, f.Width), f.Width, f.Labels, 5)
 	if c.Accuracy != 1 {
 		t.Errorf("clusters far apart are met by %v", c.Accuracy)
 	}
@@ -190,7 +190,7 @@ func TestCluster(t *testing.T) {
 	for i := range noise.Labels {
 		noise.Labels[i] = i % 4
 	}
-	if c := measure.Cluster(student.Unit(noise.Values, 8), 8, noise.Labels, 4); c.Accuracy < 0.25 || c.Accuracy > 0.4 {
+	if c := measure.Cluster(model.Unit(noise.Values, 8), 8, noise.Labels, 4); c.Accuracy < 0.25 || c.Accuracy > 0.4 {
 		t.Errorf("labels that mean nothing are met by %v", c.Accuracy)
 	}
 }
@@ -215,10 +215,10 @@ func TestOf(t *testing.T) {
 	if len(m.KNN) != 4 || m.KNN[1].K != 20 || m.KNN[0].Top1 > m.KNN[0].Top5 {
 		t.Errorf("k-NN %+v", m.KNN)
 	}
-	if k, err := student.KNN(train, test, 20, 0.07, 1); err != nil || k != m.KNN[1].Top1 {
+	if k, err := model.KNN(train, test, 20, 0.07, 1); err != nil || k != m.KNN[1].Top1 {
 		t.Errorf("k-NN %v, want %v", m.KNN[1].Top1, k)
 	}
-	if p, err := student.Probe(train, test, student.DefaultProbeConfig(), 1); err != nil || p != m.Probe.Top1 || m.Probe.Top5 < p {
+	if p, err := model.Probe(train, test, model.DefaultProbeConfig(), 1); err != nil || p != m.Probe.Top1 || m.Probe.Top5 < p {
 		t.Errorf("probe %+v, want %v", m.Probe.Share, p)
 	}
 	sum, diagonal := 0, 0
@@ -255,7 +255,7 @@ func TestOf(t *testing.T) {
 }
 
 func TestRobust(t *testing.T) {
-	m, err := student.Open(t.Context(), "../../../deploy/examples/fashion-teacher")
+	m, err := model.Open(t.Context(), "../../../deploy/examples/fashion-teacher")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -273,7 +273,7 @@ func TestRobust(t *testing.T) {
 		}
 	}
 	set = images.FromItems(set.Classes, few...)
-	f, err := m.Collect(t.Context(), set, student.StreamConfig{Threads: 2})
+	f, err := m.Collect(t.Context(), set, model.StreamConfig{Threads: 2})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -281,7 +281,7 @@ func TestRobust(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := got.Robust(t.Context(), m, set, student.StreamConfig{Threads: 2}); err != nil {
+	if err := got.Robust(t.Context(), m, set, model.StreamConfig{Threads: 2}); err != nil {
 		t.Fatal(err)
 	}
 	if len(got.Robustness) != 15 {
@@ -293,13 +293,13 @@ func TestRobust(t *testing.T) {
 			t.Errorf("%+v, %+v, clean %v", mild, strong, got.Probe.Top1)
 		}
 	}
-	if err := new(measure.Measures).Robust(t.Context(), m, set, student.StreamConfig{}); err == nil {
+	if err := new(measure.Measures).Robust(t.Context(), m, set, model.StreamConfig{}); err == nil {
 		t.Error("without a probe")
 	}
 }
 
 func ExampleOf() {
-	features := student.Features{Width: 2, Values: []float32{1, 0, 0.9, 0.1, 0, 1, 0.1, 0.9}, Labels: []int{0, 0, 1, 1}}
+	features := model.Features{Width: 2, Values: []float32{1, 0, 0.9, 0.1, 0, 1, 0.1, 0.9}, Labels: []int{0, 0, 1, 1}}
 	m, err := measure.Of(features, features, measure.Config{Classes: []string{"cat", "dog"}})
 	if err != nil {
 		fmt.Println(err)

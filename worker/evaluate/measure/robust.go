@@ -7,7 +7,7 @@ import (
 
 	"pupil/augment"
 	"pupil/internal/data/images"
-	"pupil/worker/student"
+	"pupil/internal/model"
 )
 
 // Corrupted is what is left when test images are corrupted; the classifier has seen whole ones alone.
@@ -49,7 +49,7 @@ func Corruptions() []Corruption {
 }
 
 // Spoil is a model that sees images corrupted.
-func (c Corruption) Spoil(m *student.Model) (*student.Model, error) {
+func (c Corruption) Spoil(m *model.Model) (*model.Model, error) {
 	config := m.View().Config()
 	c.change(&config)
 	view, err := augment.New(config)
@@ -60,7 +60,7 @@ func (c Corruption) Spoil(m *student.Model) (*student.Model, error) {
 }
 
 // Robust measures corrupted test images with the probe that Of has fitted, and keeps what it finds in m.
-func (m *Measures) Robust(ctx context.Context, model *student.Model, test *images.Set, c student.StreamConfig) error {
+func (m *Measures) Robust(ctx context.Context, model *model.Model, test *images.Set, c model.StreamConfig) error {
 	if m.probe == nil {
 		return errors.New("robustness: there is no probe")
 	}

@@ -8,8 +8,8 @@ import (
 
 	"pupil/internal/base/plural"
 	"pupil/internal/job/wire"
+	"pupil/internal/model"
 	"pupil/worker/evaluate/verdict"
-	"pupil/worker/student"
 )
 
 // Answers are what the first network's classifier says of the test images. The page opens with them.
@@ -23,7 +23,7 @@ type Answers struct {
 // Answer is the first guess for an image.
 type Answer struct {
 	Name, Class string
-	Guess       student.Guess
+	Guess       model.Guess
 	Thumbnail   []byte // JPEG, of the Mistakes; nil: there is none
 }
 

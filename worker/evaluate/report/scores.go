@@ -11,7 +11,7 @@ import (
 	"io"
 
 	"pupil/augment/sheet"
-	"pupil/worker/student"
+	"pupil/worker/evaluate"
 )
 
 //go:embed scores.html
@@ -21,12 +21,12 @@ var parsedScores = template.Must(template.Must(parsed.Clone()).New("scores").Par
 
 // illustrated is a mistake with its images as URLs.
 type illustrated struct {
-	student.Mistake
+	evaluate.Mistake
 	Images []template.URL
 }
 
 // WriteScores writes the page for a student whose labels are not classes: its score, its verdict and its worst mistakes.
-func WriteScores(w io.Writer, title string, r *student.Report, mistakes []student.Mistake) error {
+func WriteScores(w io.Writer, title string, r *evaluate.Report, mistakes []evaluate.Mistake) error {
 	page := map[string]any{"Title": title, "Headline": "not measured"}
 	if s := r.Score; s != nil && s.Images > 0 {
 		page["Headline"] = cmp.Or(s.Figure, s.Text)
@@ -49,7 +49,7 @@ func WriteScores(w io.Writer, title string, r *student.Report, mistakes []studen
 	return parsedScores.Execute(w, page)
 }
 
-func illustrate(m student.Mistake) (illustrated, error) {
+func illustrate(m evaluate.Mistake) (illustrated, error) {
 	const side, quality = 240, 85
 	out := illustrated{Mistake: m}
 	add := func(write func(io.Writer) error) error {

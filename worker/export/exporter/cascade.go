@@ -10,9 +10,10 @@ import (
 	"pupil/internal/base/system"
 	"pupil/internal/base/usage"
 	"pupil/internal/data/images"
+	"pupil/internal/job/learned"
+	"pupil/internal/model"
 	"pupil/internal/model/inference"
 	"pupil/worker/export"
-	"pupil/worker/student"
 )
 
 // CascadeSummary says when the file of a cascade runs its teacher.
@@ -80,7 +81,7 @@ func (e *Exporter) measureCascade(ctx context.Context, renamed []string, s *Summ
 		return err
 	}
 	defer set.Close() // temporary files only
-	if e.cascade.Memory, err = e.cascade.Model.Memory(ctx, e.head); err != nil {
+	if e.cascade.Memory, err = learned.MemoryOf(ctx, e.cascade.Model, e.head); err != nil {
 		return err
 	}
 	stride, number := max(1, (set.Count+mostImages-1)/mostImages), 0
@@ -98,7 +99,7 @@ func (e *Exporter) measureCascade(ctx context.Context, renamed []string, s *Summ
 	}
 	meter := e.console.Meter("measuring the cascade", "images")
 	defer meter.Close()
-	stream := student.StreamConfig{SkipBroken: true, Threads: system.Threads(), Progress: func(done int) { meter.Set(done, some.Count) }}
+	stream := model.StreamConfig{SkipBroken: true, Threads: system.Threads(), Progress: func(done int) { meter.Set(done, some.Count) }}
 	results, trained := e.cascade.Results(ctx, some, stream), e.cascade.Classifier.Classes
 	results.Classes = relabel(set.Classes, trained, renamed, trained)
 	scoring, err := e.cascade.Score(results, nil)

@@ -10,16 +10,16 @@ import (
 	"strings"
 
 	"pupil/internal/base/usage"
+	"pupil/internal/model"
 	"pupil/internal/model/inference"
 	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
 	"pupil/internal/task/tasks"
 	"pupil/worker/export"
-	"pupil/worker/student"
 )
 
 // shapeInput applies the Shape, and refuses the options that do not go with the student.
-func (e *Exporter) shapeInput(m *student.Model, c *export.Config) error {
+func (e *Exporter) shapeInput(m *model.Model, c *export.Config) error {
 	if e.yolo() && !tasks.Traits(m.Config.Task).Detected {
 		return usage.Errorf("--for %s is only for students that find boxes; use opencv or onnxruntime", e.Target)
 	}
@@ -101,7 +101,7 @@ func (e *Exporter) fixShape(c *export.Config) error {
 }
 
 // originalHead is the Head with which a plain ONNX file can take the place of the one that the student was made from; "": there is none.
-func (e *Exporter) originalHead(m *student.Model, c export.Config) string {
+func (e *Exporter) originalHead(m *model.Model, c export.Config) string {
 	kept := m.Network.Graph().Interface
 	if kept == nil || !e.plainONNX() || e.Novelty != "" {
 		return ""
@@ -118,7 +118,7 @@ func (e *Exporter) originalHead(m *student.Model, c export.Config) string {
 func (e *Exporter) plainONNX() bool { return e.target == nil && e.ending != safetensors }
 
 // addClassifier chooses the originalHead, or else as predict does. Classes without names are numbered. Without any classifier the file gives only features.
-func (e *Exporter) addClassifier(ctx context.Context, m *student.Model, c *export.Config) error {
+func (e *Exporter) addClassifier(ctx context.Context, m *model.Model, c *export.Config) error {
 	choice := inference.Choice{Head: e.Head, TeacherShare: e.TeacherShare, Prior: e.Prior}
 	if e.Head == "" && !inference.HoldsCascade(ctx, m) {
 		choice.Head = e.originalHead(m, *c)
@@ -129,23 +129,23 @@ func (e *Exporter) addClassifier(ctx context.Context, m *student.Model, c *expor
 	p, err := e.console.OpenPredictor(ctx, m, choice)
 	c.Model, c.Student = m.Config, m.Digest // a head can change the preparation
 	switch outputs := m.Network.Width(graph.Logits); {
-	case errors.Is(err, student.ErrNoClassifier) && (e.TeacherShare != nil || e.Prior != ""):
+	case errors.Is(err, model.ErrNoClassifier) && (e.TeacherShare != nil || e.Prior != ""):
 		return choice.Adjust(nil)
-	case errors.Is(err, student.ErrNoClassifier) && outputs > 0 && e.ending != safetensors: // which has all tensors in any case
+	case errors.Is(err, model.ErrNoClassifier) && outputs > 0 && e.ending != safetensors: // which has all tensors in any case
 		for i := range outputs {
 			c.Model.Classes = append(c.Model.Classes, strconv.Itoa(i))
 		}
 		c.Own = true
 		e.console.Note(fmt.Sprintf("the student's classes have no names, so they are numbered 0 to %d", outputs-1))
 		return nil
-	case errors.Is(err, student.ErrNoClassifier) && e.Head == "":
+	case errors.Is(err, model.ErrNoClassifier) && e.Head == "":
 		return nil
 	case err != nil:
 		return err
 	}
 	found := p.Classifier
-	e.task, c.Detector, c.Calibration, c.Confidence, c.Own = found.Task(), found.Detector, found.Calibration(), found.Confidence(), found.Own()
-	if c.Head, e.head = headOf(found), found.Head(); found.Cascade() != nil {
+	e.task, c.Detector, c.Calibration, c.Confidence, c.Own = found.Task(), found.Detector, found.Calibration(), found.Confidence, found.Own()
+	if c.Head, e.head = headOf(found), found.Head; found.Cascade() != nil {
 		e.cascade = p
 		return e.checkCascade()
 	}
@@ -154,8 +154,8 @@ func (e *Exporter) addClassifier(ctx context.Context, m *student.Model, c *expor
 }
 
 // headOf is nil unless the classifier is a head.
-func headOf(c *student.Classifier) *export.Head {
-	h := c.Head()
+func headOf(c *model.Classifier) *export.Head {
+	h := c.Head
 	if h == nil {
 		return nil
 	}

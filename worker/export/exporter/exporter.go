@@ -13,6 +13,7 @@ import (
 
 	"pupil/internal/base/usage"
 	"pupil/internal/base/version"
+	"pupil/internal/model"
 	"pupil/internal/model/inference"
 	"pupil/internal/net/target"
 	"pupil/internal/task"
@@ -20,7 +21,6 @@ import (
 	"pupil/storage/fileset"
 	"pupil/storage/location"
 	"pupil/worker/export"
-	"pupil/worker/student"
 )
 
 // Options say what is exported. Errors call them by the command's flags.
@@ -63,8 +63,8 @@ type Exporter struct {
 	input   image.Point    // of a dense file's network
 	frame   image.Point    // of a file for yolo that halves it; else zero
 
-	head    *student.Head      // nil: the exported classifier is none
-	cascade *student.Predictor // if the exported classifier is a cascade's; else nil
+	head    *model.Head      // nil: the exported classifier is none
+	cascade *model.Predictor // if the exported classifier is a cascade's; else nil
 }
 
 // New checks what can be checked without the student.
@@ -164,7 +164,7 @@ func (e *Exporter) open(ctx context.Context) (b storage.Bucket, key string, err 
 }
 
 // Export measures a student's file and writes it.
-func (e *Exporter) Export(ctx context.Context, m *student.Model) (*Summary, error) {
+func (e *Exporter) Export(ctx context.Context, m *model.Model) (*Summary, error) {
 	b, key, err := e.open(ctx)
 	if err != nil {
 		return nil, err
@@ -216,7 +216,7 @@ func (e *Exporter) Export(ctx context.Context, m *student.Model) (*Summary, erro
 }
 
 // studentFiles measures and encodes a single network, and completes the summary. trained are the classes' names before any renaming.
-func (e *Exporter) studentFiles(ctx context.Context, key string, m *student.Model, c *export.Config, trained []string, s *Summary) (_ []export.File, err error) {
+func (e *Exporter) studentFiles(ctx context.Context, key string, m *model.Model, c *export.Config, trained []string, s *Summary) (_ []export.File, err error) {
 	if s.unusedDetector, err = e.setNovelty(c); err != nil {
 		return nil, err
 	}
@@ -239,7 +239,7 @@ func (e *Exporter) studentFiles(ctx context.Context, key string, m *student.Mode
 }
 
 // Config describes a student's file with its classifier, before classes are renamed or added.
-func (e *Exporter) Config(ctx context.Context, m *student.Model) (c export.Config, err error) {
+func (e *Exporter) Config(ctx context.Context, m *model.Model) (c export.Config, err error) {
 	c = export.Config{Model: m.Config, Student: m.Digest, Version: version.String(), Precision: export.Precision(e.Precision), Fold: e.ending != safetensors}
 	if e.Fold != nil {
 		c.Fold = *e.Fold
@@ -265,7 +265,7 @@ func (e *Exporter) Config(ctx context.Context, m *student.Model) (c export.Confi
 	return c, err
 }
 
-func (e *Exporter) encode(key string, m *student.Model, c export.Config) ([]export.File, error) {
+func (e *Exporter) encode(key string, m *model.Model, c export.Config) ([]export.File, error) {
 	if e.target != nil {
 		return e.target.Files(key, m.Network, m.State, c)
 	}
@@ -283,7 +283,7 @@ func (e *Exporter) encode(key string, m *student.Model, c export.Config) ([]expo
 
 // checkReplaceable refuses to write over the model itself, or over files that no export has written. An exported model names its student, and a folder has
 // all the files of an export.
-func (e *Exporter) checkReplaceable(ctx context.Context, b storage.Bucket, m *student.Model, files []export.File) error {
+func (e *Exporter) checkReplaceable(ctx context.Context, b storage.Bucket, m *model.Model, files []export.File) error {
 	const largest = 4 << 30
 	if e.Replace {
 		return nil

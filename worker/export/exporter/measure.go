@@ -10,23 +10,24 @@ import (
 
 	"pupil/internal/base/progress"
 	"pupil/internal/base/usage"
+	"pupil/internal/job/learned"
 	"pupil/internal/kernel/vector"
+	"pupil/internal/model"
 	"pupil/internal/model/inference"
 	"pupil/internal/net/yolo"
 	"pupil/internal/task"
 	"pupil/internal/task/detector"
 	"pupil/worker/export"
-	"pupil/worker/student"
 )
 
 // measure runs the file's network on the sample. For int8 and integer it first quantises the Config. trained are the classes' names before any renaming.
 //
 // A student that has learned the held-out images cannot be measured on them. The network from before that is converted in the same way and stands in.
-func (e *Exporter) measure(ctx context.Context, m *student.Model, c *export.Config, trained []string) (Quality, error) {
+func (e *Exporter) measure(ctx context.Context, m *model.Model, c *export.Config, trained []string) (Quality, error) {
 	if len(e.Images) > 0 || c.Head != nil {
 		return e.measureNetwork(ctx, m, c, trained)
 	}
-	before, err := m.Measured(ctx)
+	before, err := learned.Measured(ctx, m)
 	if err != nil {
 		return Quality{}, err
 	}
@@ -53,7 +54,7 @@ func (e *Exporter) measure(ctx context.Context, m *student.Model, c *export.Conf
 	return q, err
 }
 
-func (e *Exporter) measureNetwork(ctx context.Context, m *student.Model, c *export.Config, trained []string) (Quality, error) {
+func (e *Exporter) measureNetwork(ctx context.Context, m *model.Model, c *export.Config, trained []string) (Quality, error) {
 	if c.Precision == export.Float32 && len(trained) == 0 {
 		return Quality{}, nil
 	}
@@ -82,7 +83,7 @@ func (e *Exporter) measureNetwork(ctx context.Context, m *student.Model, c *expo
 	defer meter.Close()
 	var done atomic.Int64
 	c.Progress = func() { meter.Set(int(done.Add(1)), work) }
-	t := trial{sample: s, Exporter: e, model: m, config: c, meter: meter, predictor: student.PredictorOf(e.task, s.names, c.Calibration)}
+	t := trial{sample: s, Exporter: e, model: m, config: c, meter: meter, predictor: model.PredictorOf(e.task, s.names, c.Calibration)}
 	t.predictor.Memory = s.memory
 	return t.run()
 }
@@ -91,9 +92,9 @@ func (e *Exporter) measureNetwork(ctx context.Context, m *student.Model, c *expo
 type trial struct {
 	*Exporter
 	sample    sample
-	model     *student.Model
+	model     *model.Model
 	config    *export.Config
-	predictor *student.Predictor // of the file's logits
+	predictor *model.Predictor // of the file's logits
 	meter     *progress.Meter
 }
 
@@ -101,8 +102,8 @@ type trial struct {
 type pass struct {
 	outputs  [][]float32 // logits, or features without a classifier
 	features []float32
-	answers  []student.Answer // nil without a classifier, like the scoring
-	scoring  *student.Scoring
+	answers  []model.Answer // nil without a classifier, like the scoring
+	scoring  *model.Scoring
 }
 
 func (t *trial) run() (q Quality, err error) {
@@ -130,7 +131,7 @@ func (t *trial) run() (q Quality, err error) {
 		return q, err
 	}
 	if q.Score = score; t.model.Dense() {
-		own, err := t.predictor.Score(t.results(slices.DeleteFunc(slices.Clone(s.results), func(r student.Result) bool { return r.Dense == nil })), nil)
+		own, err := t.predictor.Score(t.results(slices.DeleteFunc(slices.Clone(s.results), func(r model.Result) bool { return r.Dense == nil })), nil)
 		if err != nil {
 			return q, err
 		}
@@ -141,8 +142,8 @@ func (t *trial) run() (q Quality, err error) {
 	return q, nil
 }
 
-func (t *trial) results(list []student.Result) student.Results {
-	return student.ResultsOf(t.sample.classes, list)
+func (t *trial) results(list []model.Result) model.Results {
+	return model.ResultsOf(t.sample.classes, list)
 }
 
 // compute runs the network as a file of the Config does, and scores its answers.
@@ -156,7 +157,7 @@ func (t *trial) compute(c export.Config) (p pass, err error) {
 			results[i].Dense = t.mapOf(p.outputs[i], r.Dense)
 		}
 	}
-	p.scoring, err = t.predictor.Score(t.results(results), func(a student.Answer) error {
+	p.scoring, err = t.predictor.Score(t.results(results), func(a model.Answer) error {
 		p.answers = append(p.answers, a)
 		return nil
 	})

@@ -11,9 +11,10 @@ import (
 	"pupil/internal/base/plain"
 	"pupil/internal/data/dataset"
 	"pupil/internal/data/images"
+	"pupil/internal/job/learned"
+	"pupil/internal/model"
 	"pupil/internal/task/tasks"
 	"pupil/worker/export"
-	"pupil/worker/student"
 )
 
 // mostImages is how many images a file is measured with, at most.
@@ -21,11 +22,11 @@ const mostImages = 500
 
 // sample has the images that a file is measured with.
 type sample struct {
-	pixels  [][]byte         // as the file takes them
-	results []student.Result // their labels; for a labelled image of a dense task, also the map that predict computes at the image's own proportions
-	classes []string         // that a result's Label is an index of
-	names   []string         // that the labels use for the logits
-	memory  *student.Memory  // of the network that is measured
+	pixels  [][]byte       // as the file takes them
+	results []model.Result // their labels; for a labelled image of a dense task, also the map that predict computes at the image's own proportions
+	classes []string       // that a result's Label is an index of
+	names   []string       // that the labels use for the logits
+	memory  *model.Memory  // of the network that is measured
 	heldOut bool
 	total   int // of which the images are a part; 0: they are all
 
@@ -33,7 +34,7 @@ type sample struct {
 }
 
 // sample reads the images to measure and calibrate with; there may be none. The user's labels may have the classes' new names or their trained ones.
-func (e *Exporter) sample(ctx context.Context, m *student.Model, renamed, trained []string, calibrates bool) (sample, error) {
+func (e *Exporter) sample(ctx context.Context, m *model.Model, renamed, trained []string, calibrates bool) (sample, error) {
 	if len(e.Images) == 0 {
 		s, err := e.sampleOfRun(ctx, m, calibrates)
 		s.names = trained
@@ -72,9 +73,9 @@ func relabel(classes, trained, renamed, names []string) []string {
 }
 
 // sampleOfRun measures with the run's held-out images, and calibrates with its training images.
-func (e *Exporter) sampleOfRun(ctx context.Context, m *student.Model, calibrates bool) (s sample, err error) {
-	t, err := m.Training(ctx)
-	if errors.Is(err, student.ErrNoTraining) || err == nil && t.Train == nil {
+func (e *Exporter) sampleOfRun(ctx context.Context, m *model.Model, calibrates bool) (s sample, err error) {
+	t, err := learned.TrainingOf(ctx, m)
+	if errors.Is(err, learned.ErrNoTraining) || err == nil && t.Train == nil {
 		return s, nil
 	}
 	if err != nil {
@@ -108,12 +109,12 @@ func (e *Exporter) sampleOfRun(ctx context.Context, m *student.Model, calibrates
 
 func (s *sample) unlabel() {
 	for i, r := range s.results {
-		s.results[i] = student.Result{Name: r.Name, Label: -1}
+		s.results[i] = model.Result{Name: r.Name, Label: -1}
 	}
 }
 
 // read takes at most some of a set's images, spread over all of it. Broken images are reported and left out.
-func (e *Exporter) read(ctx context.Context, m *student.Model, set *images.Set, most int) (s sample, err error) {
+func (e *Exporter) read(ctx context.Context, m *model.Model, set *images.Set, most int) (s sample, err error) {
 	if m.Dense() { // each image has many answers, and takes much time and memory
 		const pixels = 20 << 20
 		most = min(most, max(4, min(100, pixels/(e.input.X*e.input.Y))))
@@ -123,7 +124,7 @@ func (e *Exporter) read(ctx context.Context, m *student.Model, set *images.Set, 
 		s.total = set.Count
 	}
 	if set.MayHaveLabels() {
-		if s.memory, err = m.Memory(ctx, e.head); err != nil {
+		if s.memory, err = learned.MemoryOf(ctx, m, e.head); err != nil {
 			return s, err
 		}
 	}
@@ -142,10 +143,10 @@ func (e *Exporter) read(ctx context.Context, m *student.Model, set *images.Set, 
 		}
 		pixels, err := e.prepare(m, data, item.Decoding, number)
 		if err != nil {
-			fmt.Fprintf(e.console.Err, "left out: %v: %s: %v\n", student.ErrBroken, plain.Text(item.Name), err)
+			fmt.Fprintf(e.console.Err, "left out: %v: %s: %v\n", model.ErrBroken, plain.Text(item.Name), err)
 			continue
 		}
-		r := student.Result{Name: item.Name, Label: item.Label, Target: item.Target, Sum: dataset.Sum(data), Origin: student.OriginOf(item, data, s.memory.Signs())}
+		r := model.Result{Name: item.Name, Label: item.Label, Target: item.Target, Sum: dataset.Sum(data), Origin: model.OriginOf(item, data, s.memory.Signs())}
 		if m.Dense() && item.Target != "" {
 			scene, err := m.DecodeScene(data, item.Decoding)
 			if err == nil {
@@ -163,7 +164,7 @@ func (e *Exporter) read(ctx context.Context, m *student.Model, set *images.Set, 
 }
 
 // prepare returns an image as the file takes it. Its errors are the image's.
-func (e *Exporter) prepare(m *student.Model, data []byte, by augment.Decoding, number int) ([]byte, error) {
+func (e *Exporter) prepare(m *model.Model, data []byte, by augment.Decoding, number int) ([]byte, error) {
 	img, _, err := m.View().Decode(by, data, m.Config.Channels, augment.MaxPixels)
 	if err != nil {
 		return nil, err

@@ -6,20 +6,20 @@ import (
 	"sync"
 
 	"pupil/internal/learn/face"
+	"pupil/internal/model"
 	"pupil/internal/model/gallery"
 	"pupil/internal/model/inference"
-	"pupil/worker/student"
 )
 
 // chooseFaces tells the server how to find faces for its gallery, its features and its classifier.
-func (s *Service) chooseFaces(ctx context.Context, m *student.Model) error {
+func (s *Service) chooseFaces(ctx context.Context, m *model.Model) error {
 	var enrolled *gallery.Faces
 	if g := s.present.gallery; g != nil {
 		enrolled = g.Faces
 	}
-	var head *student.Head
+	var head *model.Head
 	if c := s.present.classifier; c != nil {
-		head = c.Head()
+		head = c.Head
 	}
 	if enrolled != nil || s.Faces.Expects(m, nil) || s.Faces.Expects(m, head) {
 		s.spread()
@@ -34,7 +34,7 @@ func (s *Service) chooseFaces(ctx context.Context, m *student.Model) error {
 		return finders[f.Finder], err
 	}
 	search := sync.OnceValues(func() (*face.Search, error) { return s.openSearch(ctx, m, enrolled) })
-	s.Config.Faces = func(h *student.Head) (*face.Search, error) {
+	s.Config.Faces = func(h *model.Head) (*face.Search, error) {
 		if !s.Faces.Expects(m, h) {
 			return nil, nil
 		}
@@ -44,7 +44,7 @@ func (s *Service) chooseFaces(ctx context.Context, m *student.Model) error {
 }
 
 // openSearch allows for clients that align faces themselves, unless the user has asked for a search.
-func (s *Service) openSearch(ctx context.Context, m *student.Model, enrolled *gallery.Faces) (*face.Search, error) {
+func (s *Service) openSearch(ctx context.Context, m *model.Model, enrolled *gallery.Faces) (*face.Search, error) {
 	search, err := s.console.OpenSearch(ctx, m, s.Faces.Finder, enrolled)
 	switch {
 	case s.Faces.Wanted != nil:

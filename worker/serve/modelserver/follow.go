@@ -8,10 +8,10 @@ import (
 
 	"pupil/internal/learn/cascade"
 	"pupil/internal/learn/drift"
+	"pupil/internal/model"
 	"pupil/internal/model/inference"
 	"pupil/internal/net/nn"
 	"pupil/storage"
-	"pupil/worker/student"
 )
 
 // change is a file that is read again when it has changed.
@@ -35,7 +35,7 @@ func (c *change) mark(ctx context.Context) (string, error) {
 }
 
 // changes are the files that a server follows. They are marked before they are read.
-func (s *Service) changes(ctx context.Context, m *student.Model) (all []*change, err error) {
+func (s *Service) changes(ctx context.Context, m *model.Model) (all []*change, err error) {
 	add := func(name string, read func() error) {
 		if name == "" || err != nil {
 			return
@@ -56,7 +56,7 @@ func (s *Service) changes(ctx context.Context, m *student.Model) (all []*change,
 	}
 	if m.Folder != nil && m.Config.Provenance != nil { // a student's config.json has the checksum of its weights
 		all = append(all, &change{name: nn.ConfigFile, bucket: m.Folder, key: nn.ConfigFile, read: func() error { return checkUnchanged(ctx, m) }})
-		for _, file := range []string{student.ConfidenceFile, drift.File} {
+		for _, file := range []string{model.ConfidenceFile, drift.File} {
 			all = append(all, &change{name: file, bucket: m.Folder, key: file, read: func() error {
 				if err := checkUnchanged(ctx, m); err != nil { // the file is then another student's
 					return err
@@ -72,7 +72,7 @@ func (s *Service) changes(ctx context.Context, m *student.Model) (all []*change,
 	case inference.NoHead, inference.OwnHead:
 	case "":
 		if m.Folder != nil && s.Words.Classes == nil {
-			all = append(all, &change{name: student.HeadFile, bucket: m.Folder, key: student.HeadFile, read: classifier})
+			all = append(all, &change{name: model.HeadFile, bucket: m.Folder, key: model.HeadFile, read: classifier})
 		}
 	default:
 		add(s.Head, classifier)
@@ -106,7 +106,7 @@ func (s *Service) changes(ctx context.Context, m *student.Model) (all []*change,
 
 // checkUnchanged returns an error if a student's folder now has another one. The server does not switch by itself, since the new features would not
 // match those that its clients and galleries have stored.
-func checkUnchanged(ctx context.Context, m *student.Model) error {
+func checkUnchanged(ctx context.Context, m *model.Model) error {
 	data, err := storage.ReadAll(ctx, m.Folder, nn.ConfigFile, 16<<20)
 	if err != nil {
 		return err

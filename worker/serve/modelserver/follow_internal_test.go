@@ -4,12 +4,12 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/model"
 	"pupil/internal/net/nn"
-	"pupil/worker/student"
 )
 
 func TestServerNoticesAnotherStudent(t *testing.T) {
-	m, err := student.Open(t.Context(), "../../../deploy/examples/fashion-teacher")
+	m, err := model.Open(t.Context(), "../../../deploy/examples/fashion-teacher")
 	if err == nil {
 		err = checkUnchanged(t.Context(), m)
 	}

@@ -19,11 +19,12 @@ import (
 	"pupil/internal/base/filekind"
 	"pupil/internal/base/system"
 	"pupil/internal/base/usage"
+	"pupil/internal/job/learned"
 	"pupil/internal/learn/unsure"
+	"pupil/internal/model"
 	"pupil/internal/model/gallery"
 	"pupil/internal/model/inference"
 	"pupil/worker/serve"
-	"pupil/worker/student"
 )
 
 // Options are the user's choices for a server.
@@ -54,8 +55,8 @@ type Service struct {
 	secure  *tls.Config // nil: plain HTTP
 	pair    atomic.Pointer[tls.Certificate]
 	present struct {
-		classifier *student.Classifier // nil: none
-		gallery    *gallery.Gallery    // nil: none
+		classifier *model.Classifier // nil: none
+		gallery    *gallery.Gallery  // nil: none
 	}
 }
 
@@ -87,7 +88,7 @@ func (s *Service) checkAddress() error {
 }
 
 // Run serves a model until ctx ends. It calls listening with the server's URL.
-func (s *Service) Run(ctx context.Context, m *student.Model, listening func(url string)) error {
+func (s *Service) Run(ctx context.Context, m *model.Model, listening func(url string)) error {
 	if err := cmp.Or(s.Check(m), inference.NeedsFeatures(m, "gallery", s.Gallery != "")); err != nil {
 		return err
 	}
@@ -159,7 +160,7 @@ func (s *Service) listen() (l net.Listener, url string, err error) {
 }
 
 // prepareKeeping tells the server where to keep images, and returns those keepers. It refuses the choices for a cascade if the model is none.
-func (s *Service) prepareKeeping(m *student.Model) (inference.Keepers, error) {
+func (s *Service) prepareKeeping(m *model.Model) (inference.Keepers, error) {
 	c := s.present.classifier
 	if s.Chosen.TeacherQueue && (c == nil || c.Cascade() == nil) {
 		return inference.Keepers{}, usage.Errorf("--teacher-queue is for a cascade, which this model is not; leave it out")
@@ -172,7 +173,7 @@ func (s *Service) prepareKeeping(m *student.Model) (inference.Keepers, error) {
 	if keepers.Site != nil {
 		folder = keepers.Site.Folder()
 	}
-	s.Config.SiteKeeper, s.Config.SiteWarning = keepers.Site, inference.SiteWarning(s.Name, folder)
+	s.Config.SiteKeeper, s.Config.SiteWarning = keepers.Site, learned.SiteWarning(s.Name, folder)
 	if c == nil { // any other was adjusted as it was opened
 		err = cmp.Or(err, s.Adjust(nil))
 	}
@@ -233,12 +234,12 @@ func (s *Service) readCertificate() error {
 }
 
 // classifier returns nil if the server is to have none.
-func (s *Service) classifier(ctx context.Context, m *student.Model) (*student.Classifier, error) {
+func (s *Service) classifier(ctx context.Context, m *model.Model) (*model.Classifier, error) {
 	if s.Head == inference.NoHead {
 		return nil, nil
 	}
 	p, err := s.console.OpenPredictor(ctx, m, s.Choice)
-	if errors.Is(err, student.ErrNoClassifier) && s.Head == "" {
+	if errors.Is(err, model.ErrNoClassifier) && s.Head == "" {
 		return nil, nil
 	} else if err != nil {
 		return nil, err
@@ -247,7 +248,7 @@ func (s *Service) classifier(ctx context.Context, m *student.Model) (*student.Cl
 }
 
 // openGallery returns nil if the server is to have none.
-func (s *Service) openGallery(ctx context.Context, m *student.Model) (*gallery.Gallery, error) {
+func (s *Service) openGallery(ctx context.Context, m *model.Model) (*gallery.Gallery, error) {
 	if s.Gallery == "" {
 		return nil, nil
 	}

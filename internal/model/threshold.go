@@ -1,0 +1,93 @@
+package model
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+)
+
+// Threshold says from which probability on a classifier's first guess is believed: an image below it shows perhaps none of the classes. It
+// serves older builds, and classifiers without a Detector, which finds far more.
+type Threshold struct {
+	Probability float64 `json:"probability"`
+	Refused     float64 `json:"refused"` // share of the held-out images, which do show one of the classes, that are below it
+	Images      int     `json:"images"`  // held out
+}
+
+const (
+	refused     = 0.05 // share of the images of known classes that a threshold may reject
+	LeastImages = 20   // for choosing a threshold or a temperature
+)
+
+// ChooseThreshold chooses a threshold by the first guesses for held-out images of known classes; nil: there are too few.
+func ChooseThreshold(guesses []Guess) *Threshold {
+	p := make([]float64, len(guesses))
+	for i, g := range guesses {
+		p[i] = g.Probability
+	}
+	return thresholdOf(p)
+}
+
+// thresholdOf is ChooseThreshold for the guesses' probabilities, which it sorts.
+func thresholdOf(p []float64) *Threshold {
+	n := len(p)
+	if n < LeastImages {
+		return nil
+	}
+	slices.Sort(p)
+	t := &Threshold{Probability: p[int(refused*float64(n))], Images: n}
+	below, _ := slices.BinarySearch(p, t.Probability)
+	t.Refused = float64(below) / float64(n)
+	return t
+}
+
+// None says whether an image with this first guess perhaps shows none of the classes. Without a threshold it never does.
+func (t *Threshold) None(first Guess) bool { return t != nil && first.Probability < t.Probability }
+
+func (t *Threshold) check() error {
+	if t != nil && !(t.Probability >= 0 && t.Probability <= 1) {
+		return fmt.Errorf("the threshold is %v, which is not a probability", t.Probability)
+	}
+	return nil
+}
+
+// ThresholdFile is where the threshold of a student's own classifier lies, next to the student; that of a head is in its file.
+const ThresholdFile = "threshold.json"
+
+// ownThreshold is what ThresholdFile has.
+type ownThreshold struct {
+	Student string `json:"student"` // digest
+	Threshold
+}
+
+// SaveThreshold writes the threshold of the network's own classifier.
+func (m *Model) SaveThreshold(ctx context.Context, t *Threshold) error {
+	return m.WriteStored(ctx, ThresholdFile, ownThreshold{m.Digest, *t})
+}
+
+// OwnThreshold reads the threshold of the network's own classifier; nil: there is none for this student.
+func (m *Model) OwnThreshold(ctx context.Context) (*Threshold, error) {
+	r, err := m.OwnConfidence(ctx)
+	if err != nil {
+		return nil, err
+	}
+	t, err := m.RawThreshold(ctx)
+	if t != nil && r.Calibrated() {
+		t = thresholdOf(slices.Concat(r.Right, r.Wrong))
+	}
+	return t, err
+}
+
+// RawThreshold reads ThresholdFile, which is for probabilities before the temperature.
+func (m *Model) RawThreshold(ctx context.Context) (*Threshold, error) {
+	var t ownThreshold
+	err := m.readStored(ctx, ThresholdFile, 1<<16, "remove it, or "+evalAgain, func(data []byte) error {
+		return cmp.Or(json.Unmarshal(data, &t), t.check())
+	})
+	if err != nil || t.Student == "" || t.Student != m.Digest {
+		return nil, err
+	}
+	return &t.Threshold, nil
+}

@@ -1,0 +1,78 @@
+package evaluate
+
+import (
+	"context"
+
+	"pupil/internal/base/subset"
+	"pupil/internal/data/images"
+	"pupil/internal/job/wire"
+	"pupil/internal/learn/confidence"
+	"pupil/internal/model"
+)
+
+// offerConfidence stores a record, which may be nil, with the students that have none. One that is there may be from the user's own images, so it
+// only gains the priors that it lacks.
+func offerConfidence(ctx context.Context, r *confidence.Record, students ...*model.Model) error {
+	for _, m := range students {
+		present, err := m.OwnConfidence(ctx)
+		if err == nil && present == nil && r != nil {
+			err = m.SaveConfidence(ctx, r)
+		} else if err == nil && r != nil && r.Priors != nil && present.Priors == nil {
+			present.Priors = r.Unmeasured().Priors
+			err = m.SaveConfidence(ctx, present)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// calibrateClasses fits and stores the threshold and the confidence of the student's own classifier, or of a head that was fitted now.
+func (e *evaluation) calibrateClasses(ctx context.Context, m *model.Model, c *model.Classifier, test model.Features) (err error) {
+	if e.Run == nil || !c.Own() && !e.fitted {
+		return nil
+	}
+	if c.Own() {
+		if c.Confidence, err = e.ownPriors(ctx, m, test); err != nil {
+			return err
+		}
+	}
+	r, err := c.FitFeatures(test, e.classes)
+	if r == nil {
+		return err
+	}
+	if !c.Own() {
+		c.Head.Temper(r)
+		return c.Head.Save(ctx, m.Folder, model.HeadFile)
+	}
+	c.Confidence = nil // ThresholdFile is for builds that apply no temperature
+	if err := m.SaveThreshold(ctx, model.ChooseThreshold(c.Guesses(test))); err != nil {
+		return err
+	}
+	c.Confidence = r
+	return offerConfidence(ctx, r, m)
+}
+
+// estimateConfidence softens a student that has no held-out images. It has learned its teacher's mistakes, and is too sure of them. It is surer of its
+// training images than of new ones, so on those it gets a mean doubt of half the teacher's cross-validated error.
+func (e *evaluation) estimateConfidence(ctx context.Context, m *model.Model, c *model.Classifier, v *wire.CrossValidation) error {
+	const enough = 300 // images
+	if e.Run == nil || !c.Own() || v.Labels < model.LeastImages {
+		return nil
+	}
+	count := e.job.Data.Count()
+	var logits [][]float64
+	err := m.Stream(ctx, images.FromNumbers(e.job.Data, subset.Spread(subset.All(count), enough)), e.stream(ctx, m), func(r model.Result) error {
+		if r.Broken == nil {
+			logits = append(logits, c.RawLogits(r.Pooled, r.Logits))
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	c.Confidence = c.Confidence.Unmeasured()
+	c.Confidence.Temperature = confidence.Soften(logits, (1+v.Teacher)/2)
+	return nil
+}
