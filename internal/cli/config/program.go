@@ -31,6 +31,17 @@ const (
 	ExitCancelled = 3 // see ErrCancelled
 )
 
+// Program is the coordinator or the worker.
+type Program struct {
+	Root *cobra.Command
+
+	// Run executes a tree of commands in the way that the program's own need, and returns the exit code. The tree is Root, or that of pupil.
+	Run func(root *cobra.Command) int
+}
+
+// Main runs the program under its own name.
+func (p Program) Main() int { return p.Run(p.Root) }
+
 // Usage marks an error as wrong use, for the exit code. nil stays nil.
 func Usage(err error) error { return usage.Mark(err) }
 

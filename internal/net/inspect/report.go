@@ -47,7 +47,7 @@ type Change struct {
 	Worst    float64 `json:"worst"`
 }
 
-// program is what a worker takes without a network, and slack the memory besides what is in use, in percent: see garbage in worker/join.go.
+// program is what a worker takes without a network, and slack the memory besides what is in use, in percent: see garbage in worker/command/join.go.
 const (
 	program = 70 << 20
 	slack   = 20

@@ -202,7 +202,7 @@ func checkPanic(t *Tree) []Finding {
 var wholeMachineFiles = []exception{
 	{"internal/base/system/limits.go", "applies the limits"},
 	{"internal/ops/diagnose/diagnose.go", "reports the machine"},
-	{"worker/join.go", "bounds the threads that the user has asked for"},
+	{"worker/command/join.go", "bounds the threads that the user has asked for"},
 }
 
 func checkCores(t *Tree) []Finding {

@@ -1,0 +1,87 @@
+package command
+
+import (
+	"flag"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/spf13/cobra"
+
+	"pupil/internal/cli/config"
+	"pupil/internal/cli/helppage"
+	"pupil/internal/tools/testfile"
+)
+
+func TestCommandsAreListed(t *testing.T) {
+	root, names := &cobra.Command{}, []string{}
+	addCommands(root)
+	for _, c := range root.Commands() {
+		names = append(names, c.Name())
+	}
+	if slices.Sort(names); !slices.Equal(names, slices.Sorted(slices.Values(config.Commands["worker"]))) {
+		t.Errorf("config.Commands should have %q", names)
+	}
+}
+
+func TestWrongProgram(t *testing.T) {
+	for line, want := range map[string]string{
+		"train photos": "run coordinator train", "train photos --minutes 3": "run coordinator train", "train --help": "run coordinator train",
+		"help train": "run coordinator train", "data import a b": "run coordinator data", "serve": "run coordinator serve",
+		"serve --peers a": "run coordinator serve", "predikt a --json": "did you mean predict?",
+	} {
+		if code, said := exits(t, strings.Fields(line)...); code != config.ExitUsage || !strings.Contains(said, want) {
+			t.Errorf("%s: exit code %d and %q, want %q", line, code, said, want)
+		}
+	}
+}
+
+func TestWrongFiles(t *testing.T) {
+	model, images := copied(t), corners(t)
+	files := album(t, map[string][]byte{"photo": square(t, 1), "table": []byte("name,x\na,1\n"), "job": []byte("dataset:\n  train: a\n")})
+	file := func(name string) string { return filepath.Join(files, name) }
+	for _, args := range [][]string{{"fit-head", model, images}, {"enroll", model, images, "--gallery", file("people")}} {
+		if code, said := exits(t, args...); code != config.ExitDone {
+			t.Fatal(said)
+		}
+	}
+	for want, args := range map[string][]string{
+		"an image, not a network's weights; name the model first":  {"predict", file("photo"), model},
+		"a gallery (for --gallery), not a network's":               {"extract", file("people"), images},
+		"a safetensors file, not an image":                         {"extract", model, filepath.Join(model, "model.safetensors")},
+		"a CSV table, not a folder":                                {"verify", file("table")},
+		"a CSV table, not a head":                                  {"classify", model, images, "--head", file("table")},
+		"head (for --head), not a gallery":                         {"identify", model, images, "--gallery", filepath.Join(model, "head.safetensors")},
+		"a CSV table, not a job file":                              {"views", file("table")},
+		"a job file (for coordinator run), not a file of settings": {"inspect", model, "--config", file("job")},
+		"a gallery (for --gallery), not a file of labels":          {"fit-head", model, images, "--labels", file("people")},
+	} {
+		if code, said := exits(t, args...); code == config.ExitDone || !strings.Contains(said, want) {
+			t.Errorf("%q: exit code %d and %q, want %q", args, code, said, want)
+		}
+	}
+}
+
+var updatePage = flag.Bool("update", false, "regenerate docs/commands.md and the keywords of the Python package")
+
+func TestCommandsPage(t *testing.T) {
+	root := &cobra.Command{Use: "worker"}
+	addCommands(root)
+	testfile.Generated(t, "../../docs/commands.md", root.Name(), helppage.Markdown(root), *updatePage, "go test ./worker/command -run CommandsPage -update")
+}
+
+// TestKeywords keeps the Python package in step with the flags. Its server has no other clients, and so needs no address, guards or limits.
+func TestKeywords(t *testing.T) {
+	serve, export := serveCommand(), exportCommand()
+	new(cobra.Command{Use: "worker"}).AddCommand(serve, export)
+	public := strings.Fields("listen tls-cert tls-key tokens-file origins label-studio label-studio-images label-studio-token max-requests max-images max-bytes max-pixels timeout teacher-queue drain")
+	text := helppage.KeywordsHeader + helppage.Keywords("Load", serve, public...) + helppage.Keywords("Export", export, "json", "out")
+	predict := &cobra.Command{Use: "predict"}
+	serve.Parent().AddCommand(predict)
+	for _, name := range strings.Fields("assume broken label-columns label-encoding labels threshold") {
+		predict.Flags().AddFlag(predictCommand().Flag(name))
+	}
+	text += helppage.Keywords("Scoring", predict)
+	testfile.Golden(t, "../../deploy/python/pupil_vision/_worker.py", text, *updatePage, "go test ./worker/command -run Keywords -update")
+}
