@@ -146,7 +146,7 @@ func checkRandom(t *Tree) []Finding {
 func checkPrint(t *Tree) []Finding {
 	var found []Finding
 	for _, f := range t.Files {
-		if f.Main() || f.Test() {
+		if f.Command() || f.Test() {
 			continue
 		}
 		f.uses(func(n ast.Node, path, name string) {

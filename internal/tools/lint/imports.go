@@ -7,44 +7,6 @@ import (
 	"strings"
 )
 
-// layers are the folders of internal, from the ground up. A package imports from its own folder and from lower ones. Tests are exempt.
-var layers = []string{"base", "ops", "kernel", "net", "data", "models", "learn", "task", "app", "cli", "tools"}
-
-// pinned are the packages that cannot move into their layer's folder: released signatures have their types, and a type's path is part of the API.
-var pinned = map[string]string{
-	"internal/base/charset":    "base",
-	"internal/ops/certificate": "ops",
-	"internal/ops/diagnose":    "ops",
-	"internal/ops/metrics":     "ops",
-	"internal/ops/tracing":     "ops",
-	"internal/net/novelty":     "net",
-	"internal/learn/review":    "learn",
-	"coordinator/studio/album": "app",
-
-	"internal/learn/featurecache": "learn",
-	"internal/cli/workercmd":      "app",
-}
-
-// layerOf returns the index of a package's folder in layers, or -1.
-func layerOf(pkg string) int {
-	return slices.IndexFunc(layers, func(folder string) bool { return pinned[pkg] == folder || within(pkg, "internal/"+folder+"/...") })
-}
-
-// reach returns the highest layer that a package may import, or -1 if the package has no place in the tree.
-func reach(pkg string) int {
-	switch {
-	case within(pkg, "coordinator", "worker", "deploy/..."):
-		return layerOf("internal/tools")
-	case within(pkg, "coordinator/..."):
-		return layerOf("internal/app")
-	case within(pkg, "worker/..."):
-		return layerOf("internal/task")
-	case within(pkg, "allreduce/...", "augment/...", "loss/...", "storage/..."):
-		return layerOf("internal/zoo")
-	}
-	return layerOf(pkg)
-}
-
 // imports calls visit for each import of a file.
 func (f *File) imports(visit func(spec *ast.ImportSpec, path string)) {
 	for _, spec := range f.AST.Imports {
@@ -60,52 +22,6 @@ func (t *Tree) own(path string) (pkg string, ok bool) {
 		return ".", true
 	}
 	return strings.CutPrefix(path, t.Module+"/")
-}
-
-func checkLayers(t *Tree) []Finding {
-	var found []Finding
-	unknown := map[string]bool{}
-	for _, f := range t.Files {
-		if f.Test() || f.Package == "." { // the top level has no packages; the rule top says so
-			continue
-		}
-		if reach(f.Package) < 0 {
-			if !unknown[f.Package] {
-				found = append(found, f.at(f.AST.Name, "package %s is in no layer; move it into one of internal/{%s}", f.Package, strings.Join(layers, ",")))
-			}
-			unknown[f.Package] = true
-			continue
-		}
-		f.imports(func(spec *ast.ImportSpec, path string) {
-			pkg, ok := t.own(path)
-			if !ok {
-				return
-			}
-			if message := mayImport(f.Package, pkg); message != "" {
-				found = append(found, f.at(spec, "%s imports %s: %s", f.Package, pkg, message))
-			}
-		})
-	}
-	return found
-}
-
-// mayImport says what is wrong with an import of the tree's own package, or "".
-func mayImport(from, pkg string) string {
-	shared := within(pkg, "internal/job/wire", "internal/job")
-	switch {
-	case layerOf(pkg) > reach(from):
-		return "imports point down, and it is in a higher layer"
-	case within(from, "internal/base/...") && layerOf(pkg) < 0:
-		return "internal/base imports nothing else"
-	case !within(pkg, "coordinator/...", "worker/...") || within(from, "internal/tools/...", "deploy/..."):
-	case within(from, "allreduce/...", "augment/...", "loss/...", "storage/..."):
-		return "a library imports nothing of the programs"
-	case within(pkg, "coordinator/...") && !within(from, "coordinator/...") && !shared:
-		return "of the coordinator, only wire and job are shared"
-	case within(pkg, "worker/...") && !within(from, "worker/...", "internal/app/...", "internal/cli/..."):
-		return "others run networks through internal/app"
-	}
-	return ""
 }
 
 // dependencies are the libraries of others, and the packages that are there for them.
@@ -127,10 +43,10 @@ var dependencies = []struct {
 	{"github.com/xuri", []string{"internal/data/labelfile"}},
 	{"github.com/minio", []string{"storage/s3", "internal/tools/teststore"}},
 	{"github.com/vbauerster/mpb", []string{"internal/base/progress"}},
-	{"github.com/jedib0t/go-pretty", []string{"coordinator/...", "worker"}},
+	{"github.com/jedib0t/go-pretty", []string{"coordinator/...", "worker/command"}},
 	{"go.yaml.in/yaml", []string{"internal/cli/config", "internal/data/source", "internal/data/annotation", "internal/job", "coordinator/plan/recipe", "coordinator/plan/intent", "coordinator/run/chaos", "internal/tools/sweep", "internal/tools/bench"}},
 	{"golang.org/x/image", []string{"augment/...", "internal/task/overlay"}},
-	{"golang.org/x/term", []string{"internal/cli/config", "coordinator/...", "worker"}},
+	{"golang.org/x/term", []string{"internal/cli/config", "coordinator/...", "worker/command"}},
 	{"golang.org/x/tools", []string{"internal/tools/lint"}},
 	{"github.com/prometheus", []string{"internal/ops/metrics", "worker/serve"}},
 	{"go.opentelemetry.io", []string{"internal/ops/tracing"}},
@@ -167,7 +83,7 @@ func checkDependencies(t *Tree) []Finding {
 func checkConfig(t *Tree) []Finding {
 	var found []Finding
 	for _, f := range t.Files {
-		if f.Main() || f.Package == "." || within(f.Package, "internal/cli/...") {
+		if f.Command() || f.Package == "." || within(f.Package, "internal/cli/...") {
 			continue
 		}
 		f.imports(func(spec *ast.ImportSpec, path string) {
@@ -177,7 +93,7 @@ func checkConfig(t *Tree) []Finding {
 				if path == "flag" && f.Test() {
 					return // -update
 				}
-				found = append(found, f.at(spec, "%s imports %s, which is for mains alone", f.Package, path))
+				found = append(found, f.at(spec, "%s imports %s, which is for commands alone", f.Package, path))
 			}
 		})
 	}

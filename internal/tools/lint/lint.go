@@ -50,12 +50,12 @@ func (r Rule) Check(t *Tree) []Finding {
 func Rules() []Rule {
 	return []Rule{
 		{"parse", "Every Go file can be parsed.", checkParse},
-		{"imports", "Imports point one way, down the layers; from worker to coordinator only wire and job.", checkLayers},
+		{"floors", "An import points to its own floor, or to one that this stands on.", checkFloors},
 		{"dependencies", "Each library of others is imported by the packages that are there for it.", checkDependencies},
-		{"config", "Only mains import internal/cli/config, cobra and pflag.", checkConfig},
+		{"config", "Only commands import internal/cli/config, cobra and pflag.", checkConfig},
 		{"pure", "Pure packages have no network, no files and no clock.", checkPure},
 		{"random", "internal/base/random is the only randomness.", checkRandom},
-		{"print", "Only mains print, and only mains exit.", checkPrint},
+		{"print", "Only commands print, and only they exit.", checkPrint},
 		{"panic", "Only broken invariants inside kernels panic.", checkPanic},
 		{"cores", "Defaults follow a container's limits, which runtime.NumCPU ignores.", checkCores},
 		{"sleep", "Tests do not sleep.", checkSleep},
@@ -90,8 +90,13 @@ type File struct {
 // Test says whether the file is a test.
 func (f *File) Test() bool { return strings.HasSuffix(f.Path, "_test.go") }
 
-// Main says whether the file belongs to a program.
+// Main says whether the file is in a package main.
 func (f *File) Main() bool { return f.AST.Name.Name == "main" }
+
+// Command says whether the file is part of a program's command line.
+func (f *File) Command() bool {
+	return f.Main() || within(f.Package, "coordinator/command", "worker/command")
+}
 
 // at returns a finding at a node.
 func (f *File) at(n ast.Node, format string, args ...any) Finding {
