@@ -11,10 +11,10 @@ import (
 
 	"pupil/coordinator/studio/album"
 	"pupil/coordinator/studio/assist"
-	"pupil/coordinator/studio/prelabel"
 	"pupil/internal/base/plural"
 	"pupil/internal/data/assisted"
 	"pupil/internal/data/target"
+	"pupil/internal/task/prelabel"
 )
 
 // boxesState is the part of State that only a project with boxes has.

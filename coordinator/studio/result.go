@@ -19,13 +19,13 @@ import (
 	"pupil/coordinator/plan"
 	"pupil/coordinator/plan/recipe"
 	"pupil/coordinator/run/local"
-	"pupil/coordinator/studio/prelabel"
 	"pupil/internal/cli/workercmd"
 	"pupil/internal/data/source"
 	"pupil/internal/job/refit"
 	"pupil/internal/job/wire"
 	"pupil/internal/learn/featurecache"
 	"pupil/internal/task"
+	"pupil/internal/task/prelabel"
 )
 
 // Guess is a class with its probability.

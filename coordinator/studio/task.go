@@ -10,8 +10,8 @@ import (
 	"slices"
 
 	"pupil/coordinator/studio/album"
-	"pupil/coordinator/studio/prelabel"
 	"pupil/internal/base/disk"
+	"pupil/internal/task/prelabel"
 	"pupil/internal/task/tasks"
 )
 

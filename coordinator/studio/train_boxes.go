@@ -14,7 +14,6 @@ import (
 	"pupil/coordinator/plan"
 	"pupil/coordinator/studio/album"
 	"pupil/coordinator/studio/assist"
-	"pupil/coordinator/studio/prelabel"
 	"pupil/internal/base/disk"
 	"pupil/internal/base/subset"
 	"pupil/internal/base/system"
@@ -23,6 +22,7 @@ import (
 	"pupil/internal/data/target"
 	"pupil/internal/job/wire"
 	"pupil/internal/task"
+	"pupil/internal/task/prelabel"
 	"pupil/internal/teach/extract"
 	"pupil/internal/zoo/stock"
 )

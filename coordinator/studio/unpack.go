@@ -11,13 +11,13 @@ import (
 	"strings"
 
 	"pupil/coordinator/studio/album"
-	"pupil/coordinator/studio/prelabel"
 	"pupil/internal/base/disk"
 	"pupil/internal/base/plain"
 	"pupil/internal/base/system"
 	"pupil/internal/data/dataset"
 	"pupil/internal/data/source"
 	"pupil/internal/data/target"
+	"pupil/internal/task/prelabel"
 	"pupil/internal/task/tasks"
 )
 

@@ -17,11 +17,11 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/task/timeline"
 	"pupil/internal/tools/testcascade"
 	"pupil/internal/tools/testdense"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testvideo"
-	"pupil/worker/predict/timeline"
 )
 
 // visit writes a lossless clip of ten seconds, which shows square(1), but square(17) from 4 to 6.

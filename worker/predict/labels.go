@@ -23,9 +23,9 @@ import (
 	"pupil/internal/model"
 	"pupil/internal/model/inference"
 	"pupil/internal/task"
+	"pupil/internal/task/coco"
 	"pupil/storage"
 	"pupil/storage/location"
-	"pupil/worker/predict/coco"
 )
 
 // ClassesFile names the classes of the masks or YOLO files next to it, one per line.

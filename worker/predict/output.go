@@ -24,9 +24,9 @@ import (
 	"pupil/internal/model/inference"
 	"pupil/internal/model/table"
 	"pupil/internal/task"
+	"pupil/internal/task/coco"
 	"pupil/storage"
 	"pupil/storage/location"
-	"pupil/worker/predict/coco"
 )
 
 // explained is a heat map with the file that shows it.

@@ -15,7 +15,7 @@ import (
 	"pupil/internal/model"
 	"pupil/internal/model/table"
 	"pupil/internal/task"
-	"pupil/worker/predict/timeline"
+	"pupil/internal/task/timeline"
 )
 
 // predictClips writes the predictions for all videos. A broken clip in a folder is only reported, since a flat battery leaves one on many a card.

@@ -18,7 +18,7 @@ import (
 	"pupil/internal/model"
 	"pupil/internal/model/inference"
 	"pupil/internal/task"
-	"pupil/worker/predict/timeline"
+	"pupil/internal/task/timeline"
 )
 
 // The values of --video.

@@ -11,7 +11,7 @@ import (
 	"pupil/internal/learn/unsure"
 	"pupil/internal/model"
 	"pupil/internal/model/gallery"
-	"pupil/worker/serve/labelstudio"
+	"pupil/internal/task/labelstudio"
 )
 
 // Config are a server's bounds.

@@ -13,7 +13,7 @@ import (
 	"pupil/internal/base/usage"
 	"pupil/internal/model"
 	"pupil/internal/task"
-	"pupil/worker/serve/labelstudio"
+	"pupil/internal/task/labelstudio"
 )
 
 // This file holds the routes that Label Studio calls. It shows its user only the status of an error, so errors are logged too.

@@ -9,10 +9,10 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/task/labelstudio"
 	"pupil/internal/tools/testdense"
 	"pupil/internal/tools/testfile"
 	"pupil/worker/serve"
-	"pupil/worker/serve/labelstudio"
 )
 
 const boxesInterface = `<View><Image name="i" value="$url"/><RectangleLabels name="r" toName="i"><Label value="Leaf"/></RectangleLabels></View>`

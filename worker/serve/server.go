@@ -14,7 +14,7 @@ import (
 
 	"pupil/internal/model"
 	"pupil/internal/model/gallery"
-	"pupil/worker/serve/labelstudio"
+	"pupil/internal/task/labelstudio"
 )
 
 // Server answers requests with one student.

@@ -12,11 +12,11 @@ import (
 	"time"
 
 	"pupil/coordinator/studio/album"
-	"pupil/coordinator/studio/prelabel"
 	"pupil/internal/base/plain"
 	"pupil/internal/base/sleep"
 	"pupil/internal/data/target"
 	"pupil/internal/task/detector"
+	"pupil/internal/task/prelabel"
 	"pupil/internal/zoo/stock"
 )
 

@@ -8,12 +8,12 @@ import (
 	"time"
 
 	"pupil/coordinator/studio/album"
-	"pupil/coordinator/studio/prelabel"
 	"pupil/internal/base/plain"
 	"pupil/internal/base/subset"
 	"pupil/internal/base/system"
 	"pupil/internal/data/target"
 	"pupil/internal/task/detector"
+	"pupil/internal/task/prelabel"
 	"pupil/internal/teach/extract"
 )
 

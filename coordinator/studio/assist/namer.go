@@ -8,7 +8,6 @@ import (
 
 	"pupil/augment"
 	"pupil/coordinator/studio/album"
-	"pupil/coordinator/studio/prelabel"
 	"pupil/internal/base/system"
 	"pupil/internal/data/images"
 	"pupil/internal/data/target"
@@ -16,6 +15,7 @@ import (
 	"pupil/internal/learn/feature"
 	"pupil/internal/model"
 	"pupil/internal/task/detector"
+	"pupil/internal/task/prelabel"
 )
 
 // namer is the image-text model that settles the classes of the detector's boxes, as the second teacher of a job does.

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"pupil/internal/task/classes"
-	"pupil/worker/predict/timeline"
+	"pupil/internal/task/timeline"
 )
 
 func TestLeadingClass(t *testing.T) {

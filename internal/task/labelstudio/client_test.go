@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/worker/serve/labelstudio"
+	"pupil/internal/task/labelstudio"
 )
 
 const signature = "?X-Amz-Signature=5ec2e7"

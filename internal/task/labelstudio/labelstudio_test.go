@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"pupil/worker/serve/labelstudio"
+	"pupil/internal/task/labelstudio"
 )
 
 func TestShowsSeveral(t *testing.T) {

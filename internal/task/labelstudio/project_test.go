@@ -10,9 +10,9 @@ import (
 	"pupil/internal/data/target"
 	"pupil/internal/task"
 	"pupil/internal/task/boxes"
+	"pupil/internal/task/labelstudio"
 	"pupil/internal/task/tags"
 	"pupil/internal/tools/testfile"
-	"pupil/worker/serve/labelstudio"
 )
 
 const image, oneURL = `<Image name="i" value="$url"/>`, `{"url": "a"}`

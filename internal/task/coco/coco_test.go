@@ -9,9 +9,9 @@ import (
 	"pupil/internal/data/target"
 	"pupil/internal/task"
 	"pupil/internal/task/boxes"
+	"pupil/internal/task/coco"
 	"pupil/internal/task/masks"
 	"pupil/internal/tools/testfile"
-	"pupil/worker/predict/coco"
 )
 
 type annotation struct {
