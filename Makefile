@@ -31,7 +31,7 @@ help: ## list the targets
 
 .PHONY: build
 build: ## build pupil, coordinator and worker into bin/
-	$(ROOMY) $(GO) build -ldflags '$(LDFLAGS)' -o $(BIN)/ ./deploy/pupil ./coordinator ./worker
+	GO='$(GO)' $(ROOMY) deploy/programs $(BIN) -ldflags '$(LDFLAGS)'
 
 .PHONY: demo
 demo: build ## train a student on the example images with two workers

@@ -42,7 +42,7 @@ var advice = map[string]string{
 	jxl:         "JPEG XL images are not supported; " + convert + "magick mogrify -format png *.jxl",
 	jp2:         "JPEG 2000 images are not supported; " + convert + "magick mogrify -format png *.jp2",
 	raw:         "raw camera files are not supported; export them as JPEG with the camera's software",
-	video:       "videos need ffmpeg (apt, brew or winget install ffmpeg), and a command that takes them, such as coordinator train or worker predict",
+	video:       "videos need ffmpeg (apt, brew or winget install ffmpeg), and a command that takes them, such as pupil train or pupil predict",
 	"SVG":       "SVG drawings are not supported; export them as PNG",
 	"Photoshop": "Photoshop files are not supported; export them as PNG or JPEG",
 	"GIMP":      "GIMP files are not supported; export them as PNG or JPEG",

@@ -65,7 +65,7 @@ func auditCommand() *cobra.Command {
 			return err
 		},
 	}
-	cmd.Flags().StringVar(&folder, "folder", "", "folder or URL of a local run, written by coordinator run")
+	cmd.Flags().StringVar(&folder, "folder", "", "folder or URL of a local run, written by pupil run")
 	cmd.Flags().StringVar(&record, "record", "", "folder written by worker join --record")
 	cmd.Flags().StringVar(&jobFile, "job", "", "job file with the current location of the images, if they have moved")
 	f.add(cmd)

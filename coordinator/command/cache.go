@@ -42,8 +42,8 @@ func cacheCommand() *cobra.Command {
 			"--free deletes what no process is using; Pupil computes it again when needed. It never deletes models, datasets,\n" +
 			"checkpoints or students.",
 		Example: "  coordinator cache\n" +
-			"  coordinator cache --free\n" +
-			"  coordinator cache runs/ --free --only stored --older-than 720h",
+			"  pupil cache --free\n" +
+			"  pupil cache runs/ --free --only stored --older-than 720h",
 		Args: cobra.ArbitraryArgs,
 		RunE: f.run,
 	}

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -164,7 +165,7 @@ func runChaos(cmd *cobra.Command, file string, c chaos.Config, f chaosFlags) err
 	if err := c.Validate(); err != nil {
 		return config.Usage(err)
 	}
-	if c.Binaries.Coordinator, err = os.Executable(); err != nil {
+	if c.Binaries.Coordinator, err = exec.LookPath(os.Args[0]); err != nil { // The executable itself may be named pupil.
 		return err
 	}
 	if c.Binaries.Worker, err = local.WorkerBinary(""); err != nil {

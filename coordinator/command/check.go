@@ -46,12 +46,12 @@ func checkCommand() *cobra.Command {
 			"The default model is DINOv2-small (88 MB, Apache-2.0), downloaded once from the Hugging Face hub. Features are\n" +
 			"cached, so a second check takes seconds. If the hub is unreachable and --model is not given, only pixels, file\n" +
 			"names and timestamps are compared.",
-		Example: "  coordinator check photos/ --html report.html\n" +
-			"  coordinator check photos/ --task number --labels labels.csv --label-columns file,severity\n" +
-			"  coordinator check unsorted/ --next 50\n" +
-			"  coordinator check few/ --unlabelled many/ --next 50\n" +
-			"  coordinator check photos/ --model models/resnet50.pth\n" +
-			"  coordinator check photos/ --json | jq -r '.findings[] | select(.kind == \"label\") | .files[0]'",
+		Example: "  pupil check photos/ --html report.html\n" +
+			"  pupil check photos/ --task number --labels labels.csv --label-columns file,severity\n" +
+			"  pupil check unsorted/ --next 50\n" +
+			"  pupil check few/ --unlabelled many/ --next 50\n" +
+			"  pupil check photos/ --model models/resnet50.pth\n" +
+			"  pupil check photos/ --json | jq -r '.findings[] | select(.kind == \"label\") | .files[0]'",
 		Args: config.Args(1, "a folder of images"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			c.Pictures = args[0]

@@ -56,9 +56,9 @@ func importCommand() *cobra.Command {
 			"URLs (s3://bucket/prefix). The same source always gives the same bytes.\n\n" +
 			"Every image is decoded. The import fails at the first broken image, unless --keep-going is set. To resume an\n" +
 			"interrupted import, run the same command again.",
-		Example: "  coordinator data import faces/ packed/train --keep-going\n" +
-			"  coordinator data import s3://bucket/raw s3://bucket/train --shard-size 5000\n" +
-			"  coordinator data import train-images-idx3-ubyte.gz fashion/train --per-class 600",
+		Example: "  pupil data import faces/ packed/train --keep-going\n" +
+			"  pupil data import s3://bucket/raw s3://bucket/train --shard-size 5000\n" +
+			"  pupil data import train-images-idx3-ubyte.gz fashion/train --per-class 600",
 		Args: config.Args(2, "a source of images and a destination"),
 		RunE: func(cmd *cobra.Command, args []string) error { return importData(cmd, args[0], args[1], f) },
 	}

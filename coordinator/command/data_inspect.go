@@ -30,7 +30,7 @@ func inspectDataCommand() *cobra.Command {
 		Short: "Show what a dataset contains",
 		Long: "Inspect reads a dataset and shows its classes and the number, formats and sizes of its images. It lists damaged\n" +
 			"shards and images with unreadable headers. Use verify to decode every image as well.",
-		Example: "  coordinator data inspect packed/train --sheet sheet.png",
+		Example: "  pupil data inspect packed/train --sheet sheet.png",
 		Args:    config.Args(1, "a packed dataset"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if images < 1 || images > 512 {
@@ -68,7 +68,7 @@ func verifyDataCommand() *cobra.Command {
 		Short: "Check a dataset's hashes and decode every image",
 		Long: "Verify checks the SHA-256 of every shard and index, compares the tar files with their indexes, and decodes every\n" +
 			"image the way training does. It prints each problem, and exits with code 1 if there are any.",
-		Example: "  coordinator data verify s3://bucket/train",
+		Example: "  pupil data verify s3://bucket/train",
 		Args:    config.Args(1, "a packed dataset"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			d, s, err := survey(cmd, args[0], true)

@@ -24,7 +24,7 @@ func deleteCommand() *cobra.Command {
 			"datasets and models, and stored features, go with the last run that uses them. Files that Pupil did not write\n" +
 			"stay. This cannot be undone, so download the student first. If it is interrupted, repeat it.\n\n" +
 			"Of several runs, none is deleted if one is unknown or has not ended. --json prints an object for each.\n\n" +
-			"Workers may have cached images and features on their own disks; coordinator cache --free removes them there.",
+			"Workers may have cached images and features on their own disks; pupil cache --free removes them there.",
 		Example: "  coordinator delete faces-1 --dry-run\n  coordinator delete faces-1 faces-2\n  coordinator delete --unused",
 		Args:    cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -54,7 +54,7 @@ func extractCommand() *cobra.Command {
 	flags.BoolVar(&l.Network.Whole, "whole", false, "resize images to a square instead of cropping them")
 	flags.StringSliceVar(&l.Classes, "classes", nil, "classify the images into these classes, named in English (zero-shot)")
 	flags.StringVar(&l.Prompt, "prompt", "a photo of a {}.", "prompt template, with {} for the class name")
-	flags.BoolVar(&l.check, "check", false, "run coordinator check with the features from the cluster")
+	flags.BoolVar(&l.check, "check", false, "run pupil check with the features from the cluster")
 	flags.StringVar(&l.page, "html", "", "with --check, write an HTML report to this file")
 	flags.StringVar(&l.out, "out", "", "folder or URL to copy the results to")
 	flags.StringVar(&l.Store, "store", "", "folder or URL of the feature cache (default: features, under the coordinators' --storage)")
@@ -73,7 +73,7 @@ func (l *extractRequest) validate() (err error) {
 	case given("classes") && len(l.Classes) < 2, given("prompt") && !given("classes"):
 		return config.Usagef("give two or more --classes, such as --classes cat,dog")
 	case l.Network.Address == check.None:
-		return config.Usagef("--model none leaves nothing for a cluster to do; use coordinator check")
+		return config.Usagef("--model none leaves nothing for a cluster to do; use pupil check")
 	case l.MaxWorkers < 0:
 		return config.Usagef("--max-workers is %d; it must not be negative", l.MaxWorkers)
 	}

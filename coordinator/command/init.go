@@ -41,10 +41,10 @@ func initCommand() *cobra.Command {
 		Use:   "init IMAGES FOLDER",
 		Short: "Create a training job from your images",
 		Long: "Init analyses your images, packs them into FOLDER, and writes FOLDER/job.yaml, with a comment that explains each\n" +
-			"setting. Train the job with `coordinator run`, or do both with `coordinator train`. Your images are never modified.\n" +
+			"setting. Train the job with `pupil run`, or do both with `pupil train`. Your images are never modified.\n" +
 			"IMAGES and FOLDER may be s3:// URLs. With --for-cluster, the workers pack such images.\n\n" +
 			"IMAGES can have one folder per class, a label file such as labelling tools export, or class names in the file\n" +
-			"names. Init prints the layout that it detected, and a summary of what `coordinator check` would find. If the\n" +
+			"names. Init prints the layout that it detected, and a summary of what `pupil check` would find. If the\n" +
 			"labels give an image several tags, a number, a mask or boxes, the student learns these; --task makes the choice.\n\n" +
 			"Some images of each class are held out to measure accuracy and to set thresholds. Only small classes learn them\n" +
 			"at the end, and your own val and test splits are never trained on. A series of the same scene is never split, and only held out if\n" +
@@ -60,26 +60,26 @@ func initCommand() *cobra.Command {
 			"size, lanes and learning rate for this machine, or for those described by --workers, --cores, --memory and\n" +
 			"--network. With --for-cluster, it measures the cluster in a short run. It reports how many machines the job can\n" +
 			"use, and how much faster they are than one. The job gives the same student on any machine.",
-		Example: "  coordinator init photos/ flowers\n" +
-			"  coordinator run flowers/job.yaml --storage run\n" +
-			"  worker predict run/student new/\n\n" +
-			"  coordinator init photos/ flowers --labels export.json\n" +
-			"  coordinator init few/ flowers --unlabelled many/\n" +
-			"  coordinator init many/ flowers --classes 'rose,tulip,daisy' --about 'kinds of flowers'\n" +
-			"  coordinator init photos/ scenes --labels tags.csv\n" +
-			"  coordinator init photos/ scenes --task tags --classes 'sea,sunset,trees'\n" +
-			"  coordinator init photos/ leaves --task number --labels labels.csv --label-columns file,severity\n" +
-			"  coordinator init photos/ finder --task boxes --classes 'raccoon,cat'\n" +
-			"  coordinator init few/ cells --task boxes --unlabelled many/\n" +
-			"  coordinator init photos/ faces --faces\n" +
-			"  coordinator init photos/ smaller --teacher model/ --shrink 0.5\n" +
-			"  coordinator init photos/ parts --matters orientation,size\n" +
-			"  coordinator init photos/ flowers --small --minutes 10\n" +
-			"  coordinator init photos/ flowers --max-ms 2 --max-mb 15\n" +
-			"  coordinator init photos/ camera --flash 500kB --ram 256kB\n" +
-			"  coordinator init photos/ flowers --workers 4 --cores 16 --memory 32GB --network 10Gbit\n" +
-			"  coordinator init photos/ flowers --teacher hf://facebook/dinov2-base\n" +
-			"  coordinator init photos/ flowers --teacher none --start-from none",
+		Example: "  pupil init photos/ flowers\n" +
+			"  pupil run flowers/job.yaml --storage run\n" +
+			"  pupil predict run/student new/\n\n" +
+			"  pupil init photos/ flowers --labels export.json\n" +
+			"  pupil init few/ flowers --unlabelled many/\n" +
+			"  pupil init many/ flowers --classes 'rose,tulip,daisy' --about 'kinds of flowers'\n" +
+			"  pupil init photos/ scenes --labels tags.csv\n" +
+			"  pupil init photos/ scenes --task tags --classes 'sea,sunset,trees'\n" +
+			"  pupil init photos/ leaves --task number --labels labels.csv --label-columns file,severity\n" +
+			"  pupil init photos/ finder --task boxes --classes 'raccoon,cat'\n" +
+			"  pupil init few/ cells --task boxes --unlabelled many/\n" +
+			"  pupil init photos/ faces --faces\n" +
+			"  pupil init photos/ smaller --teacher model/ --shrink 0.5\n" +
+			"  pupil init photos/ parts --matters orientation,size\n" +
+			"  pupil init photos/ flowers --small --minutes 10\n" +
+			"  pupil init photos/ flowers --max-ms 2 --max-mb 15\n" +
+			"  pupil init photos/ camera --flash 500kB --ram 256kB\n" +
+			"  pupil init photos/ flowers --workers 4 --cores 16 --memory 32GB --network 10Gbit\n" +
+			"  pupil init photos/ flowers --teacher hf://facebook/dinov2-base\n" +
+			"  pupil init photos/ flowers --teacher none --start-from none",
 		Args: config.Args(2, "a folder of images and a new folder for the job"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			c, err := f.config(cmd, args[0], args[1])
@@ -187,7 +187,7 @@ func checkJobFlags(cmd *cobra.Command, c *plan.Config) error {
 		return config.Usage(err)
 	}
 	if c.For != "" && c.For != plan.Frigate {
-		return config.Usagef("--for is %.80q; only %s needs training of its own, and worker export --for chooses among the other programs", c.For, plan.Frigate)
+		return config.Usagef("--for is %.80q; only %s needs training of its own, and pupil export --for chooses among the other programs", c.For, plan.Frigate)
 	}
 	if slices.Contains(c.Sites, "") {
 		return config.Usagef("--site is empty; give the folder with the site's images")

@@ -15,6 +15,7 @@ import (
 	"pupil/coordinator/plan/recipe"
 	"pupil/coordinator/run/local"
 	"pupil/coordinator/run/remote"
+	"pupil/internal/base/front"
 	"pupil/internal/cli/config"
 	"pupil/internal/job"
 	"pupil/storage/diskcache"
@@ -148,7 +149,7 @@ func (f *machineFlags) advice(r *plan.Result, c plan.Config) (where, command str
 		where = fmt.Sprintf("on %s with %s as fast as this machine's", count(r.Machines, "machine"), count(r.Cores, "core"))
 	}
 	if c.Workers == 1 && !f.cluster {
-		return where, "coordinator run " + local.Quote(r.Job) + " --storage run"
+		return where, front.Called(front.Coordinator) + " run " + local.Quote(r.Job) + " --storage run"
 	}
 	command = "coordinator submit " + local.Quote(r.Job)
 	if f.cluster && f.named {

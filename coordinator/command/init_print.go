@@ -46,7 +46,7 @@ func findingsCommand(r *plan.Result, c plan.Config) string {
 	if r.Update != nil { // the findings cover the old images too
 		c = plan.Config{Pictures: filepath.Join(filepath.Dir(r.Job), source.SplitTrain)}
 	}
-	command := "coordinator check " + local.Quote(location.Redact(c.Pictures)) + taskFlag(" %s", r)
+	command := "pupil check " + local.Quote(location.Redact(c.Pictures)) + taskFlag(" %s", r)
 	if c.Labels != "" {
 		command += " --labels " + local.Quote(location.Redact(c.Labels))
 	}
@@ -137,7 +137,7 @@ func printMeasure(w io.Writer, r *plan.Result) {
 	case r.InSeries && r.Leaked > 0:
 		fmt.Fprintf(w, "\nthe images come in series, and the series of at least %s also appear in training: expect lower accuracy on new scenes", count(r.Leaked, "held-out image"))
 	case r.Leaked > 0:
-		fmt.Fprintf(w, "\nat least %s the same scene among the training images, which inflates the score; coordinator check lists them",
+		fmt.Fprintf(w, "\nat least %s the same scene among the training images, which inflates the score; pupil check lists them",
 			count(r.Leaked, "held-out image")+plural.Word(r.Leaked, " has", " have"))
 	case r.InSeries && r.HeldOut > 0:
 		fmt.Fprint(w, "\nthe images come in series, so whole series are held out: expect lower accuracy on new scenes than on images like these")

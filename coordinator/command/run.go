@@ -63,12 +63,12 @@ func runCommand() *cobra.Command {
 			"On Ctrl-C, SIGTERM or a closed terminal, the run finishes its step and saves a checkpoint. A second Ctrl-C exits\n" +
 			"immediately. --resume continues the run, even after a crash or with a different number of workers.\n\n" +
 			"Exit codes: 0 the job finished, 1 it failed or was stopped, 2 usage error.",
-		Example: "  coordinator run --example\n" +
-			"  coordinator run job.yaml --teacher-cache ~/.cache/pupil/teacher --set optimizer.learning_rate=0.02\n" +
-			"  coordinator run job.yaml --workers 4 --set steps=40 --set seed=3 --json\n" +
-			"  coordinator run job.yaml --workers 4 --data-plane mesh\n" +
-			"  coordinator run job.yaml --workers 2 --page 127.0.0.1:0\n" +
-			"  coordinator run job.yaml --workers 3 --storage runs/one --resume",
+		Example: "  pupil run --example\n" +
+			"  pupil run job.yaml --teacher-cache ~/.cache/pupil/teacher --set optimizer.learning_rate=0.02\n" +
+			"  pupil run job.yaml --workers 4 --set steps=40 --set seed=3 --json\n" +
+			"  pupil run job.yaml --workers 4 --data-plane mesh\n" +
+			"  pupil run job.yaml --workers 2 --page 127.0.0.1:0\n" +
+			"  pupil run job.yaml --workers 3 --storage runs/one --resume",
 		Args: func(cmd *cobra.Command, args []string) error {
 			if f.example && len(args) == 0 {
 				return nil

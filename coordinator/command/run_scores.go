@@ -12,7 +12,7 @@ func scoreSummary(s *local.Summary) string {
 	if s.Score.Images > 0 {
 		score = s.Score.Text + "  (on " + count(s.Score.Images, "new image") + ")"
 	}
-	return "\nUse it:\n  worker predict " + local.Quote(s.Student) + " IMAGES\n\nstudent  " + score + "\n" + s.Sites.Text()
+	return "\n" + useIt(s.Student) + "\nstudent  " + score + "\n" + s.Sites.Text()
 }
 
 // scoresSideBySide is sideBySide for a student whose task is not classes.

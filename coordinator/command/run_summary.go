@@ -11,6 +11,7 @@ import (
 	"github.com/jedib0t/go-pretty/v6/table"
 
 	"pupil/coordinator/run/local"
+	"pupil/internal/base/front"
 	"pupil/internal/job/refit"
 	"pupil/internal/job/wire"
 	"pupil/internal/task/tasks"
@@ -51,9 +52,9 @@ func printSummary(w io.Writer, s *local.Summary, file string, set []string) erro
 			text += "\n" + strings.ReplaceAll(strings.TrimLeft(advice, "\n"), wire.ViewsCommand, jobCommand("views", cmp.Or(file, "JOB.yaml"), set))
 		}
 		if s.Student != "" && s.Verdict.State != wire.StateFailed {
-			text += "\nUse it:\n  worker predict " + local.Quote(delivered(s)) + " IMAGES\n"
+			text += "\n" + useIt(delivered(s))
 			if !strings.Contains(s.Folder, "://") {
-				text += "Add images or classes:\n  coordinator update " + local.Quote(s.Folder) + " IMAGES\n"
+				text += "Add images or classes:\n  " + front.Called(front.Coordinator) + " update " + local.Quote(s.Folder) + " IMAGES\n"
 			}
 			if file != "" && s.PlannedSteps == 0 && s.Classifier != nil && worthContinuing(s.Verdict) {
 				start := s.Student
@@ -64,7 +65,7 @@ func printSummary(w io.Writer, s *local.Summary, file string, set []string) erro
 			}
 		}
 		if file != "" && s.Classifier.Text() != "" {
-			text += "See more metrics:\n  worker eval " + local.Quote(s.Folder) + "\n"
+			text += "See more metrics:\n  " + front.Called(front.Worker) + " eval " + local.Quote(s.Folder) + "\n"
 		}
 		if s.Neighbours != nil {
 			text += "\n" + s.Neighbours.Text()
@@ -86,12 +87,12 @@ func extractorSummary(s *local.Summary) string {
 
 func extractorUse(s *local.Summary) string {
 	if s.Fidelity != nil && !s.Faces {
-		return "Use it in the teacher's place:\n  worker export " + local.Quote(s.Student) + " --out smaller.onnx\n"
+		return "Use it in the teacher's place:\n  " + front.Called(front.Worker) + " export " + local.Quote(s.Student) + " --out smaller.onnx\n"
 	}
 	if s.Faces {
-		return fmt.Sprintf("Use it:\n  worker enroll %s PEOPLE --gallery people.gallery\n  worker identify %[1]s PHOTO --gallery people.gallery\n", local.Quote(s.Student))
+		return fmt.Sprintf("Use it:\n  pupil enroll %s PEOPLE --gallery people.gallery\n  pupil identify %[1]s PHOTO --gallery people.gallery\n", local.Quote(s.Student))
 	}
-	return "Use it:\n  worker extract " + local.Quote(s.Student) + " IMAGES --normalize --out features.npy\n"
+	return "Use it:\n  pupil extract " + local.Quote(s.Student) + " IMAGES --normalize --out features.npy\n"
 }
 
 func extractorResult(s *local.Summary) (text string) {
@@ -198,9 +199,14 @@ func worthContinuing(v *wire.Verdict) bool {
 
 // jobCommand is a command of the coordinator for a job file with overrides.
 func jobCommand(name, file string, set []string) string {
-	words := []string{"coordinator", name, local.Quote(file)}
+	words := []string{front.Called(front.Coordinator), name, local.Quote(file)}
 	for _, o := range set {
 		words = append(words, "--set", local.Quote(o))
 	}
 	return strings.Join(words, " ")
+}
+
+// useIt says how a model predicts.
+func useIt(model string) string {
+	return "Use it:\n  " + front.Called(front.Worker) + " predict " + local.Quote(model) + " IMAGES\n"
 }

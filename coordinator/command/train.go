@@ -26,7 +26,7 @@ func trainCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "train IMAGES FOLDER",
 		Short: "Train a student on your images",
-		Long: "Train makes a job from your images as `coordinator init` does, runs it on this machine, and leaves FOLDER/student\n" +
+		Long: "Train makes a job from your images as `pupil init` does, runs it on this machine, and leaves FOLDER/student\n" +
 			"and FOLDER/summary.json. FOLDER/job/job.yaml explains each choice, and FOLDER/train.log has the details that\n" +
 			"only --verbose prints. Your images are never modified.\n\n" +
 			"IMAGES can have one folder per class, a label file such as labelling tools export, or class names in the file\n" +
@@ -44,18 +44,18 @@ func trainCommand() *cobra.Command {
 			"After Ctrl-C or a crash, the same command continues, with other --cores or --workers if you like. Once the student\n" +
 			"is finished, it prints the result again.\n\n" +
 			"Exit codes: 0 the student is finished, 1 training failed or was stopped, 2 usage error.",
-		Example: "  coordinator train photos/ flowers --minutes 5\n" +
-			"  worker predict flowers/student new/\n\n" +
-			"  coordinator train photos/ flowers --best --max-ms 100\n" +
-			"  coordinator train photos/ flowers --labels export.json\n" +
-			"  coordinator train s3://bucket/photos flowers --for-cluster\n" +
-			"  coordinator train photos/ parts --matters orientation,size\n" +
-			"  coordinator train few/ flowers --unlabelled many/\n" +
-			"  coordinator train photos/ flowers --site greenhouse/ --site field/\n" +
-			"  coordinator train photos/ smaller --teacher model/ --shrink 0.5\n" +
-			"  coordinator train photos/ camera --flash 500kB --ram 256kB\n" +
-			"  coordinator train photos/ finder --task boxes --classes 'raccoon,cat'\n" +
-			"  coordinator train many/ flowers --classes 'rose,tulip,daisy' --about 'kinds of flowers'",
+		Example: "  pupil train photos/ flowers --minutes 5\n" +
+			"  pupil predict flowers/student new/\n\n" +
+			"  pupil train photos/ flowers --best --max-ms 100\n" +
+			"  pupil train photos/ flowers --labels export.json\n" +
+			"  pupil train s3://bucket/photos flowers --for-cluster\n" +
+			"  pupil train photos/ parts --matters orientation,size\n" +
+			"  pupil train few/ flowers --unlabelled many/\n" +
+			"  pupil train photos/ flowers --site greenhouse/ --site field/\n" +
+			"  pupil train photos/ smaller --teacher model/ --shrink 0.5\n" +
+			"  pupil train photos/ camera --flash 500kB --ram 256kB\n" +
+			"  pupil train photos/ finder --task boxes --classes 'raccoon,cat'\n" +
+			"  pupil train many/ flowers --classes 'rose,tulip,daisy' --about 'kinds of flowers'",
 		Args: config.Args(2, "a folder of images and a folder for the student"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			c, err := f.job.config(cmd, args[0], args[1])
@@ -142,7 +142,7 @@ func train(cmd *cobra.Command, c plan.Config, run runFlags) error {
 	defer p.Close()
 	messages := cmd.ErrOrStderr()
 	if here := system.Cores(); c.Cores > here && p.Made == nil {
-		return config.Usagef("--cores is %d, but this machine has %d; to plan for other machines, use coordinator init", c.Cores, here)
+		return config.Usagef("--cores is %d, but this machine has %d; to plan for other machines, use pupil init", c.Cores, here)
 	} else if c.Cores > here {
 		run.console.notice(fmt.Sprintf("--cores is %d, but this machine has %d, on which the run continues", c.Cores, here))
 		c.Cores = here

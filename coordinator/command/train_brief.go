@@ -70,7 +70,7 @@ func briefSummary(s *local.Summary, log string) string {
 	if v.State == wire.StateFailed {
 		return text + details
 	}
-	return text + details + "Use it:\n  worker predict " + local.Quote(delivered(s)) + " IMAGES\n"
+	return text + details + useIt(delivered(s))
 }
 
 // delivered is the folder of the model that a run has chosen, or else that of its student.

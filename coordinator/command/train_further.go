@@ -10,6 +10,7 @@ import (
 	"pupil/coordinator/plan"
 	"pupil/coordinator/run/local"
 	"pupil/coordinator/run/project"
+	"pupil/internal/base/front"
 	"pupil/internal/data/source"
 	"pupil/internal/job/refit"
 	"pupil/internal/job/wire"
@@ -20,8 +21,8 @@ import (
 func goingFurther(s *local.Summary, c plan.Config, flags []string) string {
 	const ahead, longer = 0.04, 4
 	if s.CutFrom > 0 && s.Student != "" {
-		return fmt.Sprintf("The machine slowed down, so the run was cut from %d steps to %d. To finish it when the machine is free:\n  coordinator update %s %s --minutes %g\n",
-			s.CutFrom, s.TotalSteps, shellWord(s.Folder), shellWord(filepath.Join(s.Folder, project.JobFolder, source.SplitTrain)), math.Ceil(c.Minutes))
+		return fmt.Sprintf("The machine slowed down, so the run was cut from %d steps to %d. To finish it when the machine is free:\n  %s update %s %s --minutes %g\n",
+			s.CutFrom, s.TotalSteps, front.Called(front.Coordinator), shellWord(s.Folder), shellWord(filepath.Join(s.Folder, project.JobFolder, source.SplitTrain)), math.Ceil(c.Minutes))
 	}
 	scores := s.Classifier.Leading()
 	plain := c.Update == nil && c.Shrink == 0 && !c.Integer && c.Flash == 0 && c.RAM == 0 && c.Start != plan.None && !strings.Contains(c.Folder, "://")
@@ -33,7 +34,7 @@ func goingFurther(s *local.Summary, c plan.Config, flags []string) string {
 		start = strings.TrimSuffix(start, wire.StudentFolder) + refit.Folder
 	}
 	words := []string{
-		"coordinator train", shellWord(c.Pictures), shellWord(filepath.Clean(c.Folder) + "-longer"),
+		front.Called(front.Coordinator), "train", shellWord(c.Pictures), shellWord(filepath.Clean(c.Folder) + "-longer"),
 		"--start-from", shellWord(start), fmt.Sprint("--minutes ", math.Ceil(longer*c.Minutes)),
 	}
 	for _, flag := range project.ImageFlags(c) {

@@ -28,24 +28,24 @@ func updateCommand() *cobra.Command {
 		Long: "Update makes a job that continues a finished student, trains it, and compares the old and the new student class by\n" +
 			"class. The student keeps its size, its preprocessing and the order of its classes. Nothing in JOB is changed.\n" +
 			"For a new class, it trains the student afresh, with the teacher's features that it has already.\n\n" +
-			"JOB is a folder of `coordinator train`, `init` or `run`, or a student. The new student goes into FOLDER. Without\n" +
+			"JOB is a folder of `pupil train`, `init` or `run`, or a student. The new student goes into FOLDER. Without\n" +
 			"FOLDER, updates go into JOB-2, JOB-3 and so on, and each continues the one before it.\n\n" +
-			"IMAGES are laid out as for `coordinator train`. They may be only the new ones, or the whole grown collection: old\n" +
+			"IMAGES are laid out as for `pupil train`. They may be only the new ones, or the whole grown collection: old\n" +
 			"images are recognised by their content, and take the label that they have now. Held-out images stay held out.\n" +
 			"The old images come from the job's own copy or, if that is gone, from the few exemplars that its run has kept.\n\n" +
-			"With --unlabelled or --site, IMAGES may be left out. A cascade's folder of --keep-unsure (see worker predict) has the\n" +
+			"With --unlabelled or --site, IMAGES may be left out. A cascade's folder of --keep-unsure (see pupil predict) has the\n" +
 			"teacher's features of its images, so they are not computed again. Without IMAGES, any labels that you gave them in\n" +
 			"the studio count.\n\n" +
 			"After Ctrl-C or a crash, the same command continues.\n\n" +
 			"Exit codes: 0 the student is finished, 1 training failed or was stopped, 2 usage error.",
-		Example: "  coordinator update flowers more-photos/\n" +
-			"  worker predict flowers-2/student new/\n\n" +
-			"  coordinator update flowers few/ spring --unlabelled many/ --minutes 10\n" +
-			"  coordinator update flowers --unlabelled unsure/ --minutes 10\n" +
-			"  coordinator update flowers --site greenhouse/\n" +
-			"  coordinator update flowers photos/ --replace\n" +
-			"  coordinator update flowers more-photos/ --for-cluster\n" +
-			"  coordinator update flowers s3://bucket/more-photos --for-cluster",
+		Example: "  pupil update flowers more-photos/\n" +
+			"  pupil predict flowers-2/student new/\n\n" +
+			"  pupil update flowers few/ spring --unlabelled many/ --minutes 10\n" +
+			"  pupil update flowers --unlabelled unsure/ --minutes 10\n" +
+			"  pupil update flowers --site greenhouse/\n" +
+			"  pupil update flowers photos/ --replace\n" +
+			"  pupil update flowers more-photos/ --for-cluster\n" +
+			"  pupil update flowers s3://bucket/more-photos --for-cluster",
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 1 && (f.job.given.Unlabelled != "" || len(f.job.given.Sites) > 0) {
 				return nil
@@ -70,7 +70,7 @@ func updateCommand() *cobra.Command {
 	f.job.addImages(flags)
 	flags.Float64Var(&c.Minutes, "minutes", 0, "time budget for everything but downloads, in minutes (default: a share of the first run's steps, or all of them for a new class)")
 	flags.Float64Var(&c.HoldOut, "hold-out", 0, "fraction of the new images to hold out, or 0 for none (default: as of the old ones)")
-	flags.StringVar(&c.Teacher, "teacher", "", "trained network to learn from, as for coordinator train but not a file of features, or none (default: the old job's)")
+	flags.StringVar(&c.Teacher, "teacher", "", "trained network to learn from, as for pupil train but not a file of features, or none (default: the old job's)")
 	flags.StringSliceVar(&c.Classes, "classes", nil, "comma-separated names of new classes, for a student that was trained from class names")
 	flags.StringSliceVar(&c.Rename, "rename", nil, "read a label of IMAGES as another class: LABEL=CLASS, comma-separated (default: capitals and Label Studio's aliases are recognised)")
 	flags.BoolVar(&update.Replace, "replace", false, "IMAGES are the whole collection: drop the old images and classes that it lacks")

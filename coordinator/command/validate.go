@@ -22,8 +22,8 @@ func validateCommand() *cobra.Command {
 		Short: "Check a job file and its data, and list all errors with line numbers",
 		Long: "Validate checks a job file, and its data if that is on this machine. Errors in the file exit with code 2.\n" +
 			"Problems with the data are only warnings, since the job may be meant for other machines.",
-		Example: "  coordinator validate deploy/examples/fashion.yaml\n  coordinator validate job.yaml --set lanes=16 --json\n" +
-			"  coordinator validate job.yaml --strict",
+		Example: "  pupil validate deploy/examples/fashion.yaml\n  pupil validate job.yaml --set lanes=16 --json\n" +
+			"  pupil validate job.yaml --strict",
 		Args: config.Args(1, "one job file"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			spec, err := job.LoadWith(args[0], overrides)

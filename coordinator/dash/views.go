@@ -81,7 +81,7 @@ func (s *Site) views(w http.ResponseWriter, r *http.Request, leader *control.Ser
 // draw lets a worker process draw a job's views, so that a cluster's coordinator never holds a teacher in memory.
 func draw(ctx context.Context, worker string, spec *job.Spec, run string) ([]byte, error) {
 	if worker == "" {
-		return nil, errors.New("no worker executable was found next to this coordinator to draw the views; use coordinator views JOB.yaml on another machine")
+		return nil, errors.New("no worker executable was found next to this coordinator to draw the views; use pupil views JOB.yaml on another machine")
 	}
 	folder, remove, err := disk.WorkFolder(os.TempDir())
 	if err != nil {
@@ -107,7 +107,7 @@ func draw(ctx context.Context, worker string, spec *job.Spec, run string) ([]byt
 	}
 	info, err := os.Stat(image)
 	if err == nil && info.Size() > mostBytes {
-		err = fmt.Errorf("the contact sheet has %d bytes; draw it with coordinator views", info.Size())
+		err = fmt.Errorf("the contact sheet has %d bytes; draw it with pupil views", info.Size())
 	}
 	if err != nil {
 		return nil, err

@@ -80,8 +80,8 @@ func (p planner) checkLearnable(d draft) error {
 // checkSingleClass tells the owner of a single class, such as good parts, what can be done with it. It is an error unless a teacher gives the student
 // something else to learn.
 func (p planner) checkSingleClass(d draft) error {
-	advice := fmt.Sprintf("To flag images that are unlike these, no training is needed: run `worker fit-head %s %s --out MODEL/` on %d images or more, "+
-		"then `worker predict MODEL NEW_IMAGES` (docs/unknown.md). For a classifier, put each class in a folder named after it, or name the classes with --classes",
+	advice := fmt.Sprintf("To flag images that are unlike these, no training is needed: run `pupil fit-head %s %s --out MODEL/` on %d images or more, "+
+		"then `pupil predict MODEL NEW_IMAGES` (docs/unknown.md). For a classifier, put each class in a folder named after it, or name the classes with --classes",
 		stock.DINOv2.Address(), system.Quote(location.Redact(p.Pictures)), novelty.LeastImages)
 	if d.teacher.model == nil {
 		return fmt.Errorf("the images have one class, %.80q, so there is nothing to learn from the labels. %s", d.split.classes[0], advice)

@@ -48,7 +48,7 @@ func TestOnlyABareNameMeansOther(t *testing.T) {
 // TestSingleClass: it is refused, or with a teacher explained, and the advice needs no second class.
 func TestSingleClass(t *testing.T) {
 	m := packed(t, Config{Pictures: album(t, map[string][2]int{"good": {0, 6}})})
-	if err := m.checkLearnable(m.d); err == nil || !strings.Contains(err.Error(), "worker fit-head") {
+	if err := m.checkLearnable(m.d); err == nil || !strings.Contains(err.Error(), "pupil fit-head") {
 		t.Errorf("without a teacher: %v", err)
 	}
 	m.d.teacher.model = &recipe.Model{}

@@ -275,7 +275,7 @@ func (c Config) CheckPlace() error {
 		return errors.New("the folder's name is empty; give one, such as flowers")
 	}
 	if strings.Contains(c.Folder, "://") {
-		return fmt.Errorf("%s is a URL, but a run on this machine needs a local folder; use --for-cluster, or `coordinator init` and `run`", c.Folder)
+		return fmt.Errorf("%s is a URL, but a run on this machine needs a local folder; use --for-cluster, or `pupil init` and `run`", c.Folder)
 	}
 	for _, images := range append([]string{c.Pictures, c.Unlabelled}, c.Sites...) {
 		if images == "" || strings.Contains(images, "://") {

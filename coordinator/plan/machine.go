@@ -120,7 +120,7 @@ func (*localMachine) int8Change(ctx context.Context, o extract.Options) (float64
 	return change.Median, nil
 }
 
-// timeSteps starts a worker, as `coordinator run` would.
+// timeSteps starts a worker, as `pupil run` would.
 func (l *localMachine) timeSteps(ctx context.Context, p probe, overrides []string) (stepTime, error) {
 	const steps, runFolder = 60, "measured"
 	overrides = append(withoutSaving(steps), overrides...)

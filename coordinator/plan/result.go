@@ -113,7 +113,7 @@ func (p planner) result(d draft, timed timing, spec *job.Spec) *Result {
 	if r.Sheet = cmp.Or(d.views.sheet, t.sheet); t.detects {
 		r.Sheet, r.Caught = d.views.sheet, t.sheet
 	}
-	if !p.Faces { // else coordinator check, which shows the findings, would see other images
+	if !p.Faces { // else pupil check, which shows the findings, would see other images
 		r.Checked, r.Findings, r.Faults = d.findings.Pictures, d.findings.Highlights(), d.findings.Faults()
 	}
 	if p.Inclusive && p.Minutes != unlimited && d.asked.Overrides.OnlyViews() {

@@ -18,7 +18,7 @@ import (
 	"pupil/storage"
 )
 
-// review checks the images as `coordinator check` does, with the features that the teacher has computed anyway. If the teacher has seen all images, the series
+// review checks the images as `pupil check` does, with the features that the teacher has computed anyway. If the teacher has seen all images, the series
 // that its features show join the survey's groups. Otherwise another split would leave the run more features to extract.
 func (p planner) review(ctx context.Context, d draft) (*check.Result, error) {
 	s := d.survey

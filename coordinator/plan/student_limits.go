@@ -160,7 +160,7 @@ func (l limits) refusal(c candidate) error {
 		reasons = append(reasons, fmt.Sprintf("--max-mb %g is too low: the smallest choice, %s, needs --max-mb %g", l.megabytes, c.network.Architecture, roundUp(c.megabytes)))
 		c.network.Projection = 0 // exports leave it out
 		if exported, err := c.network.Megabytes(); err == nil && exported/int8Gain <= l.megabytes {
-			reasons = append(reasons, fmt.Sprintf("`worker export --for tflite --precision int8` then shrinks it to about %g MB", roundUp(exported/int8Gain)))
+			reasons = append(reasons, fmt.Sprintf("`pupil export --for tflite --precision int8` then shrinks it to about %g MB", roundUp(exported/int8Gain)))
 		}
 	}
 	return errors.New(strings.Join(reasons, "; "))

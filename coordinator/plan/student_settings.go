@@ -34,7 +34,7 @@ func (c Config) oldSettings(ctx context.Context) settings.Flags {
 		return nil
 	}
 	old := settings.OfStudent(ctx, parent.Student)
-	if old.Values("best") == nil && parent.TeacherShare() != nil { // worker eval has made the cascade
+	if old.Values("best") == nil && parent.TeacherShare() != nil { // pupil eval has made the cascade
 		old = old.With("best", job.BestAuto)
 	}
 	return old

@@ -27,7 +27,7 @@ import (
 const boxesFile = "teacher/boxes.npy"
 
 // detectionsUpdateAdvice says how to continue a student with such results.
-const detectionsUpdateAdvice = "to learn from results for the old and the new images, run `coordinator train ALL_IMAGES NEW_FOLDER --teacher RESULTS --start-from OLD_STUDENT`"
+const detectionsUpdateAdvice = "to learn from results for the old and the new images, run `pupil train ALL_IMAGES NEW_FOLDER --teacher RESULTS --start-from OLD_STUDENT`"
 
 // lesson is what the results teach about the unlabelled images.
 type lesson struct {

@@ -28,7 +28,7 @@ type fileTeacher struct {
 }
 
 // fileUpdateAdvice says how to continue a student with a file of features.
-const fileUpdateAdvice = "to learn from features of the old and the new images, run `coordinator train ALL_IMAGES NEW_FOLDER --teacher FEATURES.npy --start-from OLD_STUDENT`"
+const fileUpdateAdvice = "to learn from features of the old and the new images, run `pupil train ALL_IMAGES NEW_FOLDER --teacher FEATURES.npy --start-from OLD_STUDENT`"
 
 // openTeacher opens the teacher that the user has named; nil: there is none yet.
 func (v *surveyor) openTeacher(ctx context.Context) (*recipe.Model, error) {

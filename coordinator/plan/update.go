@@ -129,9 +129,9 @@ func (v *surveyor) readUpdate(ctx context.Context) (err error) {
 		v.warn("the update continues the student without the head that was fitted to it; fit that again afterwards, or add its images")
 	}
 	if p.Extractor() && len(p.Config.Classes) > 0 {
-		v.notice("the student learned its classes from its teacher alone, so the images' labels are ignored; to learn labels, use coordinator train --start-from")
+		v.notice("the student learned its classes from its teacher alone, so the images' labels are ignored; to learn labels, use pupil train --start-from")
 	} else if p.Extractor() {
-		v.notice("the student is a feature extractor, so the images' labels are ignored; to give it classes, use coordinator train --start-from")
+		v.notice("the student is a feature extractor, so the images' labels are ignored; to give it classes, use pupil train --start-from")
 	}
 	u.changes = Changes{From: p.Student, Parent: p.Config.Provenance.Weights, Views: v.firstViews()}
 	if err := v.inheritNames(); err != nil {
@@ -173,8 +173,8 @@ func (v *surveyor) findParent(ctx context.Context) (err error) {
 		return usage.Mark(err)
 	}
 	if v.update.parent.Config.Embedding {
-		return usage.Errorf("%s is a student for faces, which needs no update for new people: enrol them with worker enroll; "+
-			"to learn from more faces, use coordinator train --faces --start-from", v.update.parent.Student)
+		return usage.Errorf("%s is a student for faces, which needs no update for new people: enrol them with pupil enroll; "+
+			"to learn from more faces, use pupil train --faces --start-from", v.update.parent.Student)
 	}
 	v.Task, v.task = t.Name(), tasks.Stored(t)
 	if v.update.parent.Extractor() {

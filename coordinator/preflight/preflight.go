@@ -100,7 +100,7 @@ func (f *Findings) contrast(s *job.Spec, m dataset.Manifest) {
 	const flat = 0.025 // 12 bits of 16 have about 0.015
 	if v := s.Views; slices.Max(m.Std) < flat && v.Background == "" && v.Levels == [2]float64{} && v.Student.Normalize == nil {
 		f.warn("dataset.train: the images are nearly one colour. Drawings on a transparent background need views.background, and 16-bit images " +
-			"views.levels; `coordinator views` shows the result, and `coordinator init` chooses both")
+			"views.levels; `pupil views` shows the result, and `pupil init` chooses both")
 	}
 }
 
@@ -115,7 +115,7 @@ func (f *Findings) bytes(s *job.Spec, m dataset.Manifest) {
 		total += float64(shard.Size)
 	}
 	if each := total / float64(max(m.Count, 1)); each > large {
-		f.warn("dataset.train: the images average %.1f MB, so decoding will take most of the time; shrink them with `coordinator data import --side %d`",
+		f.warn("dataset.train: the images average %.1f MB, so decoding will take most of the time; shrink them with `pupil data import --side %d`",
 			each/1e6, max(side, 2*s.Student.Size))
 	}
 }
@@ -136,7 +136,7 @@ func (f *Findings) open(ctx context.Context, key, url string) *dataset.Dataset {
 			return nil
 		}
 		if s, err := dataset.OpenSourceWith(ctx, url, dataset.SourceOptions{Labels: source.None}); err == nil && len(s.Images) > 0 {
-			f.fault("%s: the %s in %s %s not packed; pack them with `coordinator data import %s DEST`, and use DEST here",
+			f.fault("%s: the %s in %s %s not packed; pack them with `pupil data import %s DEST`, and use DEST here",
 				key, plural.Count(len(s.Images), "image"), place, plural.Word(len(s.Images), "is", "are"), place)
 			return nil
 		}

@@ -131,7 +131,7 @@ func (c Config) Check() error {
 	}
 	errs = append(errs, c.DataPlane.Validate())
 	if c.DataPlane == wire.LocalPlane {
-		refuse("the data plane local is only for coordinator run; a cluster uses auto, mesh or broker")
+		refuse("the data plane local is only for pupil run; a cluster uses auto, mesh or broker")
 	}
 	if c.Metrics.Listen != "" {
 		errs = append(errs, c.Metrics.Validate())

@@ -46,7 +46,7 @@ func TestPage(t *testing.T) {
 		"/v1/runs/a/series":        `"steps":[]`,
 		"/v1/runs/a/checkpoints":   "[]",
 		"/v1/runs/a/audit":         "this coordinator cannot audit the run",
-		"/v1/runs/a/views.png":     "coordinator views",
+		"/v1/runs/a/views.png":     "pupil views",
 		"/v1/runs/none/series":     "there is no run none",
 		"/dash/nothing":            "",
 		"/dash/../../secret":       "",

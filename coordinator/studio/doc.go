@@ -15,8 +15,8 @@
 //	address.json                  the page's port and secret
 //	cache/                        what the packages album and assist have computed
 //	uploads/                      what has not arrived as a whole
-//	training-3/job/job.yaml       the third training: what coordinator init makes of the images,
-//	training-3/run/student/       and coordinator run of that
+//	training-3/job/job.yaml       the third training: what pupil init makes of the images,
+//	training-3/run/student/       and pupil run of that
 //	training-3/names.json         what its classes are called now
 //	training-3/images.json        the images that there were, and those that it used
 //	training-3/predictions.json   what the student says to the test set

@@ -30,11 +30,11 @@ type Export struct {
 	Use  string `json:"use"`  // the lines that use it; "": they are known once it has been made
 
 	file   string // that is written, or the folder; "": the student's own is packed
-	target string // of worker export; "": none
+	target string // of pupil export; "": none
 	int8   bool
 }
 
-// exports are the targets of worker export, and some more forms.
+// exports are the targets of pupil export, and some more forms.
 func exports() (all []Export) {
 	titles := map[string]string{
 		"browser": "Web page", "micro": "Microcontroller", "photoprism": "PhotoPrism", "onnxruntime": "ONNX Runtime", "opencv": "OpenCV", "tflite": "TensorFlow Lite",
@@ -53,11 +53,11 @@ func exports() (all []Export) {
 		Export{ID: "onnx", Name: "ONNX", What: "most other programs; also outputs the features", file: "student.onnx"},
 		Export{
 			ID: "pupil", Name: "Pupil", What: "the student itself, for Pupil on another machine",
-			Use: "unzip -d student student.zip\nworker predict student image.jpg\nworker serve student",
+			Use: "unzip -d student student.zip\npupil predict student image.jpg\npupil serve student",
 		})
 }
 
-// facts are what worker export --json says of a file, without its accuracy: the page gives each student one figure.
+// facts are what pupil export --json says of a file, without its accuracy: the page gives each student one figure.
 type facts struct {
 	Bytes   int64 `json:"bytes"`
 	Shorter *struct {
@@ -146,7 +146,7 @@ func (s *Studio) export(ctx context.Context, number int, id string) (*exported, 
 	return file, err
 }
 
-// convert runs worker export.
+// convert runs pupil export.
 func (s *Studio) convert(ctx context.Context, number int, e Export, folder string, n names, f *facts) error {
 	args := []string{"export", s.project.training(number, runFolder, wire.StudentFolder), "--json", "--out", filepath.Join(folder, e.file), "--for", e.target}
 	if e.int8 {

@@ -48,7 +48,7 @@ func (g *guard) enter(key string) (string, error) {
 	return g.token, nil
 }
 
-const closed = "open this page at the address that coordinator studio printed"
+const closed = "open this page at the address that pupil studio printed"
 
 // check says what is wrong with who asks.
 func (g *guard) check(w http.ResponseWriter, r *http.Request) error {

@@ -11,7 +11,6 @@ import (
 	"pupil/coordinator/api"
 	"pupil/coordinator/dash"
 	"pupil/coordinator/studio/album"
-	"pupil/internal/base/front"
 )
 
 //go:embed page
@@ -147,9 +146,7 @@ func answer(w http.ResponseWriter, v any, err error) {
 	default:
 		said = &api.Error{Code: api.Internal, Text: err.Error()}
 	}
-	shown := *said
-	shown.Text = front.Words(said.Text)
-	shown.Write(w)
+	said.Write(w)
 }
 
 // read takes the JSON of a request.

@@ -23,7 +23,7 @@ import (
 	"pupil/internal/job/wire"
 )
 
-// prepare makes the job, as coordinator init does. It works on links to the images, so that the user can continue labelling.
+// prepare makes the job, as pupil init does. It works on links to the images, so that the user can continue labelling.
 func (s *Studio) prepare(ctx context.Context, there *remote.Client, number int, w *request) error {
 	p := s.project
 	folder, linked := p.training(number, jobFolder), p.training(number, imagesFolder)

@@ -172,7 +172,7 @@ func TestUnpackRefusesTags(t *testing.T) {
 		t.Fatal(err)
 	}
 	err := p.takeOut(t.Context(), archive, describe(t, "", "photos.zip", b.Bytes()), new(Unpacking), func(Unpacking) {})
-	if err == nil || !strings.Contains(err.Error(), "coordinator train IMAGES FOLDER --task tags") {
+	if err == nil || !strings.Contains(err.Error(), "pupil train IMAGES FOLDER --task tags") {
 		t.Error(err)
 	}
 }

@@ -20,7 +20,7 @@ type Config struct {
 	Cluster *Cluster // nil: trainings run on this machine
 	Logger  *slog.Logger
 
-	// Networks, as `coordinator init` takes them, or "none"; "": the usual one from the Hugging Face hub.
+	// Networks, as `pupil init` takes them, or "none"; "": the usual one from the Hugging Face hub.
 	Teacher string
 	Reader  string // which sorts and finds images by words
 	Start   string // the student's first weights

@@ -43,7 +43,7 @@ func (p *Project) setTask(name string) error {
 	if decided, err := p.decided(listing); err != nil {
 		return err
 	} else if decided && changes {
-		return refuse("this project is not one for %s, so nothing was added; open a new one with `coordinator studio FOLDER` in a terminal", name)
+		return refuse("this project is not one for %s, so nothing was added; open a new one with `pupil studio FOLDER` in a terminal", name)
 	}
 	if err := p.change(func(c *Choices) { c.Task = name }); err != nil || !changes {
 		return err
@@ -84,6 +84,6 @@ func (s *Studio) task(c Choices) (string, error) {
 
 // otherTask refuses labels that the page cannot show.
 func otherTask(name string) error {
-	return fmt.Errorf("its labels are %s, which this page cannot edit, so nothing was added. To learn from them, run `coordinator train IMAGES FOLDER --task %s` in a terminal",
+	return fmt.Errorf("its labels are %s, which this page cannot edit, so nothing was added. To learn from them, run `pupil train IMAGES FOLDER --task %s` in a terminal",
 		tasks.Traits(name).Plural, name)
 }

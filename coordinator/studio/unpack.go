@@ -92,7 +92,7 @@ func archiveName(u Upload) string {
 	return u.Name
 }
 
-// unpack takes the images out of an archive, by the code of coordinator data import, and removes it. One that was interrupted begins afresh: what
+// unpack takes the images out of an archive, by the code of pupil data import, and removes it. One that was interrupted begins afresh: what
 // is here stays as it is. Progress goes to report.
 func (p *Project) unpack(ctx context.Context, folder string, report func(Unpacking)) error {
 	var u Upload

@@ -19,7 +19,7 @@ func (p *Project) takeBoxes(s *dataset.Source, m dataset.Image, file string) err
 		return err
 	}
 	if objects.Unsought != nil || slices.ContainsFunc(objects.Boxes, func(b target.Box) bool { return b.Crowd }) {
-		return fmt.Errorf("%w: YOLO files cannot mark crowds, or classes that nobody has looked for; `coordinator train` reads the original", errKept)
+		return fmt.Errorf("%w: YOLO files cannot mark crowds, or classes that nobody has looked for; `pupil train` reads the original", errKept)
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -8,7 +8,7 @@ import (
 	"pupil/internal/job"
 )
 
-// makeJob makes an update, as coordinator update does, if one is wanted and possible. Otherwise it makes a whole job, which starts from the
+// makeJob makes an update, as pupil update does, if one is wanted and possible. Otherwise it makes a whole job, which starts from the
 // same student unless there are new classes.
 func (s *Studio) makeJob(ctx context.Context, c plan.Config, w *request) (*plan.Result, error) {
 	if !w.Update {

@@ -87,7 +87,7 @@ func (p *Project) boxClasses() ([]string, error) {
 func (p *Project) writeClasses(e *edit, classes []string) error {
 	text := strings.Join(classes, "\n") + "\n"
 	if len(classes) > mostClasses {
-		return refuse("the page takes up to %d classes of boxes; for more, run `coordinator train` in a terminal", mostClasses)
+		return refuse("the page takes up to %d classes of boxes; for more, run `pupil train` in a terminal", mostClasses)
 	}
 	if back, err := annotation.ReadNames([]byte(text)); err != nil || !slices.Equal(back, classes) {
 		return refuse("%s cannot hold that name; choose one that begins with a letter", classesFile)

@@ -46,8 +46,8 @@ def described() -> str:
 
 def sources() -> Iterator[Path]:
     """Lists the files that building the programs and collecting their licences need."""
-    yield from (MODULE / name for name in ("go.mod", "go.sum", "LICENSE"))
-    for folder in ("allreduce", "augment", "coordinator", "deploy/pupil", "internal", "loss", "storage", "worker"):
+    yield from (MODULE / name for name in ("go.mod", "go.sum", "LICENSE", "deploy/programs"))
+    for folder in ("allreduce", "augment", "coordinator", "deploy/launcher", "deploy/pupil", "internal", "loss", "storage", "worker"):
         for path in sorted((MODULE / folder).rglob("*")):
             if path.is_file() and not re.search(r"_test\.go$|/testdata/|/[._]|^internal/tools/(?!licences/)", path.relative_to(MODULE).as_posix()):
                 yield path
@@ -68,9 +68,7 @@ def build(into: Path) -> str:
         raise RuntimeError(f"pupil-vision runs on Linux and macOS, not on {platform}; on Windows, use WSL")
     tell("Compiling Pupil with Go, which takes a few minutes the first time.")
     linker = f"-s -w -X pupil/internal/base/version.version={described()}"
-    output(
-        "go", "build", "-buildvcs=false", "-trimpath", "-ldflags", linker, "-o", f"{into}/bin/", "./deploy/pupil", "./coordinator", "./worker", CGO_ENABLED="0"
-    )
+    output("bash", "deploy/programs", f"{into}/bin", "-buildvcs=false", "-trimpath", "-ldflags", linker, CGO_ENABLED="0", LAUNCHERS="1")
     output("go", "run", "./internal/tools/licences", "--texts", f"{into}/licences", GOOS="", GOARCH="")
     return PLATFORMS[platform]
 

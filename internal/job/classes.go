@@ -9,7 +9,7 @@ import (
 const (
 	ManyClasses    = 300   // above it, a quick evaluation uses class means in place of linear probes
 	MaxFullClasses = 2000  // above it, every evaluation is quick
-	MaxInitClasses = 20000 // of a job that coordinator init makes
+	MaxInitClasses = 20000 // of a job that pupil init makes
 
 	MaxHeadClasses = 2000 // of teacher.head
 	MaxHeadAnswers = 1e9  // images times classes, likewise: each worker holds them as float32

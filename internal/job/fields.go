@@ -74,7 +74,7 @@ func datasetFields() []Field {
 	return []Field{
 		{
 			Path: "dataset", Type: TypeSection, Required: true,
-			Meaning: "Datasets packed by `coordinator data import`.",
+			Meaning: "Datasets packed by `pupil data import`.",
 		},
 		{
 			Path: "dataset.train", Type: TypeLocation, Required: true,
@@ -145,7 +145,7 @@ func networkFields() []Field {
 		},
 		{
 			Path: "teacher.quantized", Type: TypeBoolean, Default: "false",
-			Meaning: "Compute in int8 and int16, which is [faster on most amd64 CPUs](benchmarks.md#quantized-inference). `worker inspect JOB " +
+			Meaning: "Compute in int8 and int16, which is [faster on most amd64 CPUs](benchmarks.md#quantized-inference). `pupil inspect JOB " +
 				"--int8` measures the error.",
 		},
 		{

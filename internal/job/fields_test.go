@@ -188,7 +188,7 @@ const introduction = `# The job file
 A job is a YAML file. Most keys have defaults, so this one is complete:
 
 ` + "```yaml\n%s\n```\n\n" +
-	"`coordinator validate JOB.yaml` reports every error with its line; `--json` prints the job with all defaults filled in.\n\n" +
+	"`pupil validate JOB.yaml` reports every error with its line; `--json` prints the job with all defaults filled in.\n\n" +
 	"- Unknown or duplicate keys, anchors and aliases are errors.\n" +
 	"- A *location* is a URL, or a path relative to the job file. A *range* is `[low, high]`. *Progress* is a fraction of all steps.\n" +
 	"- `--set steps=40 --set teacher=null` overrides keys; `null` resets a single value. Setting `steps` replaces `epochs`, and vice versa.\n" +

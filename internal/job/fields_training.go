@@ -417,7 +417,7 @@ func runFields() []Field {
 		{
 			Path: "evaluate.brief", Type: TypeBoolean, Default: "false",
 			Meaning: "End the run with only what its verdict needs: no linear probes of the baselines, and one fit for the untrained student. " +
-				"`worker eval` still measures everything.",
+				"`pupil eval` still measures everything.",
 		},
 		{
 			Path: "evaluate.exemplars", Type: TypeInteger, Unit: "images", Default: "0", Bounds: atLeast(0),

@@ -23,7 +23,7 @@ func (d *decoder) checkKept(s *Spec) {
 	case !npy.Named(k.Features):
 		d.fault("teacher.kept.features", "is %q; name an .npy file, or remove teacher.kept", k.Features)
 	case k.SHA256 == "":
-		d.fault("teacher.kept.sha256", "is missing; restore the value that coordinator update wrote, or remove teacher.kept")
+		d.fault("teacher.kept.sha256", "is missing; restore the value that pupil update wrote, or remove teacher.kept")
 	case !s.Looks() || s.taughtByFile():
 		d.fault("teacher.kept", "has no effect unless a network's features are extracted before the first step; remove it")
 	default:

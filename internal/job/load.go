@@ -69,7 +69,7 @@ func (s *Spec) resolve(exists func(name string) bool, toURL func(path string) st
 // readFile reads at most one byte more than Decode takes, so that a huge file is not read.
 func readFile(path string) (data []byte, err error) {
 	if info, err := os.Stat(path); err == nil && info.IsDir() {
-		return nil, fmt.Errorf("%s is a directory, not a job file; name the job.yaml in it, or give a folder of images to coordinator train", path)
+		return nil, fmt.Errorf("%s is a directory, not a job file; name the job.yaml in it, or give a folder of images to pupil train", path)
 	}
 	file, err := os.Open(path)
 	if err != nil {

@@ -7,7 +7,7 @@ import (
 	"pupil/storage/safetensors"
 )
 
-// attached is what worker export has put into the model's file besides the network, and whether that includes a head.
+// attached is what pupil export has put into the model's file besides the network, and whether that includes a head.
 func (m *Model) attached() (f *safetensors.File, head bool) {
 	if m.source == nil || m.source.Attached == nil {
 		return nil, false
@@ -25,7 +25,7 @@ func (m *Model) attachedHead(attached *safetensors.File) (*Head, error) {
 	}
 	h, err := headOf(f)
 	if err == nil && (h.Width != m.Network.Features() || m.Digest != m.base) {
-		err = fmt.Errorf("%w: it was fitted to other features; keep the model's own size, or fit one with worker fit-head", ErrHead)
+		err = fmt.Errorf("%w: it was fitted to other features; keep the model's own size, or fit one with pupil fit-head", ErrHead)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s/%s: %w", m.Folder.URL(), m.source.File, err)

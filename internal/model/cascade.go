@@ -82,7 +82,7 @@ func (c *Classifier) Settle(r Result) Result {
 
 // openCascade gives the network's own classifier its teacher, if the model's folder is that of a cascade.
 func (m *Model) openCascade(ctx context.Context, c *Classifier) error {
-	const advice = "copy the cascade's whole folder again, or make it again with worker eval RUN --best"
+	const advice = "copy the cascade's whole folder again, or make it again with pupil eval RUN --best"
 	if !c.Own() || m.source != nil && m.source.File != nn.WeightsFile { // an exported file may lie in any folder
 		return nil
 	}

@@ -77,7 +77,7 @@ func (m *Model) Classifier(h *Head) (*Classifier, error) {
 	case len(m.Config.Classes) > 0 && m.Network.Width(graph.Logits) > 0:
 		return &Classifier{Classes: m.Config.Classes, task: m.task}, nil
 	}
-	advice := "fit one with worker fit-head"
+	advice := "fit one with pupil fit-head"
 	if m.Detects() {
 		advice = "name the objects to find with --classes"
 	} else if m.ReadsText() {

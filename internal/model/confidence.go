@@ -15,7 +15,7 @@ const ConfidenceFile = "confidence.json"
 
 const (
 	confidenceVersion = 1
-	calibrateAgain    = "remove it, and run worker eval RUN --write or worker calibrate"
+	calibrateAgain    = "remove it, and run pupil eval RUN --write or pupil calibrate"
 )
 
 type storedConfidence struct {

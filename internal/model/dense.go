@@ -24,7 +24,7 @@ func (m *Model) Dense() bool { return m.Config.Decoder > 0 }
 // CheckFeatures returns an error unless the model describes an image by one vector.
 func (m *Model) CheckFeatures() error {
 	if m.Dense() {
-		return fmt.Errorf("this student finds %s, and has no features or classes of a whole image; use it with worker predict, serve or export",
+		return fmt.Errorf("this student finds %s, and has no features or classes of a whole image; use it with pupil predict, serve or export",
 			cmp.Or(m.Config.Task, "maps"))
 	}
 	return nil

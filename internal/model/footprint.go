@@ -11,7 +11,7 @@ import (
 	"pupil/internal/task/tasks"
 )
 
-// Footprint returns the most bytes that a student's integer network takes on a microcontroller, as worker export writes it by default: those of the file,
+// Footprint returns the most bytes that a student's integer network takes on a microcontroller, as pupil export writes it by default: those of the file,
 // and those of the arena.
 func Footprint(c nn.ModelConfig) (flash, ram int, err error) {
 	f, err := footprint(c)

@@ -212,7 +212,7 @@ func readHead(ctx context.Context, b storage.Bucket, key string, m *Model) (*Hea
 		return nil, fmt.Errorf("%s/%s: %w", b.URL(), key, err)
 	}
 	if err := m.Match(ctx, h.Student); err != nil {
-		return nil, fmt.Errorf("%w: %s/%s: %w; fit it again with worker fit-head", ErrHead, b.URL(), key, err)
+		return nil, fmt.Errorf("%w: %s/%s: %w; fit it again with pupil fit-head", ErrHead, b.URL(), key, err)
 	}
 	if r, err := m.Replaces(ctx, h.Student); err != nil {
 		return nil, err
@@ -220,7 +220,7 @@ func readHead(ctx context.Context, b storage.Bucket, key string, m *Model) (*Hea
 		h.Student = m.Digest
 	}
 	if h.Student != m.Digest || h.Width != m.Network.Features() {
-		return nil, fmt.Errorf("%w: %s/%s belongs to a different model (SHA-256 %.12s..., this one has %.12s...); fit one for this model with worker fit-head", ErrHead, b.URL(), key, h.Student, m.Digest)
+		return nil, fmt.Errorf("%w: %s/%s belongs to a different model (SHA-256 %.12s..., this one has %.12s...); fit one for this model with pupil fit-head", ErrHead, b.URL(), key, h.Student, m.Digest)
 	}
 	sum := sha256.Sum256(data)
 	h.Digest = hex.EncodeToString(sum[:])
@@ -234,7 +234,7 @@ func DecodeHead(data []byte) (*Head, error) {
 		return nil, fmt.Errorf("%w: %w", ErrHead, filekind.Explain(err, data, filekind.AsHead))
 	}
 	if kind := f.Metadata["kind"]; kind != headKind && kind != targetedKind {
-		return nil, filekind.Explain(fmt.Errorf("%w: the file is not a head; create one with worker fit-head", ErrHead), data, filekind.AsHead)
+		return nil, filekind.Explain(fmt.Errorf("%w: the file is not a head; create one with pupil fit-head", ErrHead), data, filekind.AsHead)
 	}
 	return headOf(f)
 }

@@ -199,14 +199,14 @@ func TestBrokenHeads(t *testing.T) {
 		t.Fatal(err)
 	}
 	for want, data := range map[string][]byte{
-		"create one with worker fit-head": headFile(t, nil, weight, bias),
-		"no tensor bias":                  headFile(t, meta, weight),
-		"its class names":                 headFile(t, map[string]string{"kind": "pupil head"}, weight, bias),
-		"3 classes":                       headFile(t, map[string]string{"kind": "pupil head", "classes": `["a","b","c"]`}, weight, bias),
-		"value NaN":                       headFile(t, meta, weight, safetensors.FromFloat32("bias", []int{2}, []float32{1, float32(math.NaN())})),
-		"cannot be used":                  []byte("x"),
-		"weight: ":                        headFile(t, meta, safetensors.FromInt64("weight", []int{2, 1}, []int64{1, 2}), bias),
-		"4 weights of 0 features":         headFile(t, meta, safetensors.FromFloat32("weight", []int{4}, make([]float32, 4)), bias),
+		"create one with pupil fit-head": headFile(t, nil, weight, bias),
+		"no tensor bias":                 headFile(t, meta, weight),
+		"its class names":                headFile(t, map[string]string{"kind": "pupil head"}, weight, bias),
+		"3 classes":                      headFile(t, map[string]string{"kind": "pupil head", "classes": `["a","b","c"]`}, weight, bias),
+		"value NaN":                      headFile(t, meta, weight, safetensors.FromFloat32("bias", []int{2}, []float32{1, float32(math.NaN())})),
+		"cannot be used":                 []byte("x"),
+		"weight: ":                       headFile(t, meta, safetensors.FromInt64("weight", []int{2, 1}, []int64{1, 2}), bias),
+		"4 weights of 0 features":        headFile(t, meta, safetensors.FromFloat32("weight", []int{4}, make([]float32, 4)), bias),
 	} {
 		if _, err := model.DecodeHead(data); !errors.Is(err, model.ErrHead) || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)

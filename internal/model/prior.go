@@ -17,7 +17,7 @@ import (
 func (c *Classifier) UsePrior(name string) error {
 	under := c.Confidence.Under(name)
 	if names := c.Confidence.Names(); names == nil {
-		return errors.New("this classifier has no priors; a student for classes gets them from training, or from worker eval RUN --write")
+		return errors.New("this classifier has no priors; a student for classes gets them from training, or from pupil eval RUN --write")
 	} else if under == nil {
 		return fmt.Errorf("this classifier has no prior %q; it has %s", name, plain.Text(strings.Join(names, ", ")))
 	}
@@ -31,7 +31,7 @@ func (c *Classifier) UsePrior(name string) error {
 		return nil
 	}
 	if c.cascade.student = under; c.cascade.Teacher.Classifier.Confidence.Names() == nil {
-		return errors.New("this cascade's teacher has no priors; make the cascade again with worker eval RUN --best")
+		return errors.New("this cascade's teacher has no priors; make the cascade again with pupil eval RUN --best")
 	}
 	return c.cascade.Teacher.Classifier.UsePrior(name)
 }

@@ -13,7 +13,7 @@ import (
 // student by digest, and counts as missing for any other.
 
 // evalAgain is the usual advice about such a file that cannot be read.
-const evalAgain = "run worker eval RUN --write again"
+const evalAgain = "run pupil eval RUN --write again"
 
 // readStored hands one of these files to decode, unless the file is missing. An error of decode gets the file's name and the advice.
 func (m *Model) readStored(ctx context.Context, name string, limit int64, advice string, decode func(data []byte) error) error {

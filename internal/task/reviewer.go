@@ -1,6 +1,6 @@
 package task
 
-// Reviewer is the role of a Targeted task in `coordinator check`. Its logits are those of the task's own Fit.
+// Reviewer is the role of a Targeted task in `pupil check`. Its logits are those of the task's own Fit.
 type Reviewer interface {
 	// Doubts returns the examples whose labels are probably wrong, in their order.
 	Doubts(names []string, examples []Example) ([]Doubt, error)

@@ -57,7 +57,7 @@ func AllEmpty(targets []string) string {
 	return "are empty; check that the annotations were saved, and exported with them"
 }
 
-// Recipe is the part of Traits from which `coordinator init` chooses a job's settings. The zero value is cautious: the student sees whole images,
+// Recipe is the part of Traits from which `pupil init` chooses a job's settings. The zero value is cautious: the student sees whole images,
 // which are at most flipped, for all of its epochs.
 type Recipe struct {
 	Croppable bool // a random crop keeps the image's label, so the student gets the usual crops and changes of colour

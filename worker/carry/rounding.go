@@ -34,7 +34,7 @@ func roundingOf(ctx context.Context, j *setup.Job) (*train.Rounding, error) {
 		}
 	}
 	if r.Images == nil {
-		return nil, errors.New("student.integer: none of a sample of dataset.train can be decoded; run coordinator data verify for details")
+		return nil, errors.New("student.integer: none of a sample of dataset.train can be decoded; run pupil data verify for details")
 	}
 	return r, nil
 }

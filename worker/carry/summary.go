@@ -18,7 +18,7 @@ import (
 	"pupil/worker/evaluate"
 )
 
-// summary is the summary.json of a cluster's run, with the fields of `coordinator run`'s. Its times and counts are those of the steps that this worker led.
+// summary is the summary.json of a cluster's run, with the fields of `pupil run`'s. Its times and counts are those of the steps that this worker led.
 type summary struct {
 	Job               string             `json:"job"`
 	Outcome           wire.Outcome       `json:"outcome"`
@@ -97,7 +97,7 @@ func (t *Trainer) summarise(ctx context.Context, r *run, a agent.Assignment, ses
 	case ctx.Err() != nil:
 		return context.Cause(ctx)
 	default: // the student is worth having without its figures
-		session.Notice(fmt.Sprintf("the evaluation failed, so %s has no accuracy: %v; to repeat it, use worker eval --write", wire.SummaryName, err))
+		session.Notice(fmt.Sprintf("the evaluation failed, so %s has no accuracy: %v; to repeat it, use pupil eval --write", wire.SummaryName, err))
 	}
 	s.Ended = time.Now().UTC()
 	data, err := json.MarshalIndent(s, "", "  ")

@@ -25,12 +25,12 @@ func calibrateCommand() *cobra.Command {
 		Use:   "calibrate STUDENT IMAGES...",
 		Short: "Calibrate a student's probabilities on new labelled images",
 		Long: "Calibrate scales a student's probabilities so that 90% is right nine times in ten, and records how often its\n" +
-			"answers are right, for worker predict --min-precision. Its network and its answers stay the same. For a number,\n" +
+			"answers are right, for pupil predict --min-precision. Its network and its answers stay the same. For a number,\n" +
 			"masks or boxes it only records.\n\n" +
 			"A run does this on its held-out images. Use this command if it had none or too few, or if new images come from\n" +
 			"another place. It replaces the earlier calibration. Label a random sample, not just easy or hard images: at least\n" +
 			"20, and several hundred for a precision of 0.99. Images that the student has learned from are left out.\n\n" + layoutsHelp,
-		Example: "  worker calibrate runs/one/student checked/",
+		Example: "  pupil calibrate runs/one/student checked/",
 		Args:    atLeast(2, "a student's folder and labelled images"),
 		RunE:    func(cmd *cobra.Command, args []string) error { return c.run(cmd, args[0], args[1:]) },
 	}

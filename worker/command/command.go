@@ -40,7 +40,7 @@ func addCommands(root *cobra.Command) {
 	config.AddGroup(root, "Start here", predictCommand(), exportCommand(), serveCommand(), evalCommand())
 	config.AddGroup(root, "Classes and features", classifyCommand(), extractCommand(), fitHeadCommand(), calibrateCommand())
 	config.AddGroup(root, "Identities", enrollCommand(), identifyCommand(), galleryCommand())
-	config.AddGroup(root, "Examine a model or job", inspectCommand(), verifyCommand(), views.Command("worker"), previewCommand())
+	config.AddGroup(root, "Examine a model or job", inspectCommand(), verifyCommand(), views.Command(), previewCommand())
 	config.AddGroup(root, "Train in a cluster", joinCommand(), benchCommand())
 	root.AddCommand(config.Formerly("look", previewCommand()))
 }

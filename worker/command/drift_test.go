@@ -76,7 +76,7 @@ func TestPredictNoticesAnotherSite(t *testing.T) {
 	}
 
 	testfile.Write(t, filepath.Join(model, drift.File), []byte("damaged"))
-	failsWith(t, fails(predictCommand(), model, home), "remove it, or run worker eval RUN --write")
+	failsWith(t, fails(predictCommand(), model, home), "remove it, or run pupil eval RUN --write")
 }
 
 func TestCascadeKeepsTheSiteApart(t *testing.T) {

@@ -31,7 +31,7 @@ func enrollBy(portion int) *cobra.Command {
 	e := enrolment{options: identity.EnrollOptions{Portion: portion}}
 	cmd := &cobra.Command{
 		Use:   "enroll STUDENT IMAGES... --gallery FILE",
-		Short: "Add known identities to a gallery for worker identify",
+		Short: "Add known identities to a gallery for pupil identify",
 		Long: "Enroll adds the features of images to a gallery, and creates the gallery if needed. An image's identity is\n" +
 			"--name, or else the name of its folder. Images that are already in the gallery are skipped. The gallery follows\n" +
 			"the folders: enroll them again after you rename one, or move, overwrite or delete images. A folder with a name\n" +
@@ -45,12 +45,12 @@ func enrollBy(portion int) *cobra.Command {
 			"--strangers, the threshold is estimated from the gallery's people. A good model to start with is SFace (Apache-2.0),\n" +
 			face.SFace + ".\n\n" +
 			imagesHelp,
-		Example: "  worker enroll runs/one/student people/ --gallery people.gallery       # people/anna/1.jpg, ...\n" +
-			"  worker enroll runs/one/student people/anna people/bert --gallery people.gallery\n" +
-			"  worker enroll runs/one/student people/ --gallery people.gallery --strangers others/\n" +
-			"  worker enroll runs/one/student new/*.jpg --name bert --gallery people.gallery\n" +
-			"  worker enroll " + face.SFace + " people/ --gallery people.gallery\n" +
-			"  worker enroll s3://models/student s3://bucket/people --gallery s3://bucket/people.gallery --false-accept 0.001",
+		Example: "  pupil enroll runs/one/student people/ --gallery people.gallery       # people/anna/1.jpg, ...\n" +
+			"  pupil enroll runs/one/student people/anna people/bert --gallery people.gallery\n" +
+			"  pupil enroll runs/one/student people/ --gallery people.gallery --strangers others/\n" +
+			"  pupil enroll runs/one/student new/*.jpg --name bert --gallery people.gallery\n" +
+			"  pupil enroll " + face.SFace + " people/ --gallery people.gallery\n" +
+			"  pupil enroll s3://models/student s3://bucket/people --gallery s3://bucket/people.gallery --false-accept 0.001",
 		Args: atLeast(2, "a student's folder and images"),
 		RunE: func(cmd *cobra.Command, args []string) error { return e.run(cmd, args[0], args[1:]) },
 	}
@@ -145,7 +145,7 @@ func (s *enrolled) doubt(w io.Writer) {
 		fmt.Fprintf(w, "warning: %s is not enrolled: all of the photographs were left out\n", plain.Text(name))
 	}
 	if len(s.Missing) > 0 || slices.ContainsFunc(s.Doubts, identity.Doubt.Enrolled) {
-		fmt.Fprintf(w, "to take a wrong photograph out again, run worker gallery %s --remove PHOTOGRAPH\n", location.Redact(s.Gallery))
+		fmt.Fprintf(w, "to take a wrong photograph out again, run pupil gallery %s --remove PHOTOGRAPH\n", location.Redact(s.Gallery))
 	}
 	for _, pair := range s.Doubles {
 		fmt.Fprintf(w, "warning: %s and %s seem to be the same person; if so, put their photographs in one folder and enroll again\n", plain.Text(pair[0]), plain.Text(pair[1]))

@@ -48,10 +48,10 @@ func evalCommand() *cobra.Command {
 			"images and confusion matrix, followed by all other results and plots. For a RUN of another task, it has the score\n" +
 			"and the worst mistakes.\n\n" +
 			"--train and --test take labelled images as paths or URLs. Of a dataset with splits, each takes its own.\n" + layoutsHelp + cacheHelp,
-		Example: "  worker eval runs/fashion-20260102-150405 --json\n" +
-			"  worker eval runs/fashion-20260102-150405 --html report.html\n" +
-			"  worker eval flowers --best --max-ms 100\n" +
-			"  worker eval runs/one/student --train photos/ --test held-out/ --teacher models/resnet50 --html report.html",
+		Example: "  pupil eval runs/fashion-20260102-150405 --json\n" +
+			"  pupil eval runs/fashion-20260102-150405 --html report.html\n" +
+			"  pupil eval flowers --best --max-ms 100\n" +
+			"  pupil eval runs/one/student --train photos/ --test held-out/ --teacher models/resnet50 --html report.html",
 		Args: config.Args(1, "the folder of a run or of a student"),
 		RunE: func(cmd *cobra.Command, args []string) error { return j.run(cmd, args[0]) },
 	}
@@ -60,7 +60,7 @@ func evalCommand() *cobra.Command {
 	f := cmd.Flags()
 	f.BoolVar(&j.full, "full", false, "run the full evaluation on a RUN")
 	f.Bool("corruptions", true, "include robustness to corruptions in the full evaluation; for a transformer, only if this flag is given")
-	f.BoolVar(&j.write, "write", false, "add the files that coordinator run writes but a cluster does not: a classifier for the student, if it\n"+
+	f.BoolVar(&j.write, "write", false, "add the files that pupil run writes but a cluster does not: a classifier for the student, if it\n"+
 		"has none, and "+evaluate.MistakesFile+" with its worst mistakes; for masks and boxes, a sheet of predictions and the\n"+
 		"boxes' threshold")
 	f.BoolVar(&j.brief, "brief", false, "measure only what the verdict on a RUN needs, as the job key evaluate.brief does")

@@ -48,19 +48,19 @@ func exportCommand() *cobra.Command {
 			"teacher_images, and outputs probabilities and answered_by. The teacher runs only for the unsure images of a batch.\n\n" +
 			"Export prints the file's size, its accuracy on the run's held-out images or on --images, and sample code.\n\n" +
 			"STUDENT is the folder or URL of a student (config.json and model.safetensors).",
-		Example: "  worker export runs/one/student --out student.onnx\n" +
-			"  worker export runs/one/best --for onnxruntime --out best.onnx\n" +
-			"  worker export runs/one/student --out features.onnx --head none --fold=false\n" +
-			"  worker export runs/one/student --for opencv --out opencv.onnx\n" +
-			"  worker export runs/one/student --for android --out model.tflite\n" +
-			"  worker export runs/one/student --for tflite --precision int8 --out model.tflite --images photos/\n" +
-			"  worker export runs/one/student --for tflite --novelty class --out model.tflite\n" +
-			"  worker export runs/cells/student --for tflite --shape 640x480 --out model.tflite\n" +
-			"  worker export runs/cells/student --for yolo --out model.onnx\n" +
-			"  worker export runs/one/student --rename tulip=Tulpe --rename rose=Rose --out student.onnx\n" +
-			"  worker export runs/one/student --for micro --out model/\n" +
-			"  worker export runs/one/student --for browser --out page/\n" +
-			"  worker export runs/one/student --out s3://models/student.safetensors",
+		Example: "  pupil export runs/one/student --out student.onnx\n" +
+			"  pupil export runs/one/best --for onnxruntime --out best.onnx\n" +
+			"  pupil export runs/one/student --out features.onnx --head none --fold=false\n" +
+			"  pupil export runs/one/student --for opencv --out opencv.onnx\n" +
+			"  pupil export runs/one/student --for android --out model.tflite\n" +
+			"  pupil export runs/one/student --for tflite --precision int8 --out model.tflite --images photos/\n" +
+			"  pupil export runs/one/student --for tflite --novelty class --out model.tflite\n" +
+			"  pupil export runs/cells/student --for tflite --shape 640x480 --out model.tflite\n" +
+			"  pupil export runs/cells/student --for yolo --out model.onnx\n" +
+			"  pupil export runs/one/student --rename tulip=Tulpe --rename rose=Rose --out student.onnx\n" +
+			"  pupil export runs/one/student --for micro --out model/\n" +
+			"  pupil export runs/one/student --for browser --out page/\n" +
+			"  pupil export runs/one/student --out s3://models/student.safetensors",
 		Args: config.Args(1, "a student's folder"),
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			f := cmd.Flags()
@@ -94,7 +94,7 @@ func exportCommand() *cobra.Command {
 	f := cmd.Flags()
 	replaceFlag(f, &o.Replace)
 	f.StringVar(&o.Out, "out", "", "file or URL to write, ending in .onnx, .safetensors or the extension for --for; a folder for browser and micro")
-	f.StringVar(&o.Head, "head", "", "classifier to include: file or URL of a head, own, or none (default: the one that worker predict uses)")
+	f.StringVar(&o.Head, "head", "", "classifier to include: file or URL of a head, own, or none (default: the one that pupil predict uses)")
 	f.StringVar(&o.Target, "for", "", "target runtime: "+exporter.TargetNames()+" (default: any that supports ONNX opset 17)")
 	f.Bool("fold", true, "fold batch norms into the convolutions; for safetensors, only if this flag is given")
 	f.StringVar(&o.Precision, "precision", string(export.Float32),

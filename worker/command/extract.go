@@ -30,10 +30,10 @@ func extractCommand() *cobra.Command {
 			"result does not depend on --batch or --threads.\n\n" +
 			"A face network gives a row for each face, the largest first, with its box as left, top, right and bottom.\n\n" +
 			imagesHelp,
-		Example: "  worker extract runs/one/student photos/ --out features.npy\n" +
-			"  worker extract runs/one/student 'photos/*.jpg' --normalize --out features.csv\n" +
-			"  worker extract s3://models/student s3://bucket/faces --out faces.jsonl --threads 4\n" +
-			"  cat cat.jpg | worker extract runs/one/student -",
+		Example: "  pupil extract runs/one/student photos/ --out features.npy\n" +
+			"  pupil extract runs/one/student 'photos/*.jpg' --normalize --out features.csv\n" +
+			"  pupil extract s3://models/student s3://bucket/faces --out faces.jsonl --threads 4\n" +
+			"  cat cat.jpg | pupil extract runs/one/student -",
 		Args: atLeast(2, "a student's folder and images"),
 		RunE: func(cmd *cobra.Command, args []string) error { return e.run(cmd, args[0], args[1:]) },
 	}

@@ -34,11 +34,11 @@ func fitHeadCommand() *cobra.Command {
 			"--out FOLDER/ writes a copy of the model with the head, which all commands can open, even offline. Any other\n" +
 			"--out names a file for the head alone. For a hub model or a transformer, that name must end in .safetensors.\n\n" +
 			imagesHelp,
-		Example: "  worker fit-head runs/one/student photos/            # photos/cat/1.jpg, photos/dog/2.jpg, ...\n" +
-			"  worker fit-head hf://facebook/dinov2-small photos/ --out my-model/\n" +
-			"  worker fit-head hf://facebook/dinov2-small photos/ --task tags --labels tags.csv --out tagger/\n" +
-			"  worker fit-head runs/one/student faces/ --balance --holdout 0.2 --json\n" +
-			"  worker fit-head runs/one/student deploy/examples/fashion-mnist/train --out fashion-head.safetensors",
+		Example: "  pupil fit-head runs/one/student photos/            # photos/cat/1.jpg, photos/dog/2.jpg, ...\n" +
+			"  pupil fit-head hf://facebook/dinov2-small photos/ --out my-model/\n" +
+			"  pupil fit-head hf://facebook/dinov2-small photos/ --task tags --labels tags.csv --out tagger/\n" +
+			"  pupil fit-head runs/one/student faces/ --balance --holdout 0.2 --json\n" +
+			"  pupil fit-head runs/one/student deploy/examples/fashion-mnist/train --out fashion-head.safetensors",
 		Args: atLeast(2, "a student's folder and labelled images"),
 		RunE: func(cmd *cobra.Command, args []string) error { return f.run(cmd, args[0], args[1:]) },
 	}

@@ -23,12 +23,12 @@ func galleryCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "gallery FILE",
 		Short: "List, rename and remove the identities in a gallery",
-		Long: "Gallery lists the identities in a gallery created by worker enroll, with the number of images of each. --rename\n" +
+		Long: "Gallery lists the identities in a gallery created by pupil enroll, with the number of images of each. --rename\n" +
 			"and --remove also recalibrate the threshold for unknown images.",
-		Example: "  worker gallery people.gallery\n" +
-			"  worker gallery people.gallery --rename ann=anna --remove bert\n" +
-			"  worker gallery people.gallery --images\n" +
-			"  worker gallery people.gallery --remove people/anna/3.jpg",
+		Example: "  pupil gallery people.gallery\n" +
+			"  pupil gallery people.gallery --rename ann=anna --remove bert\n" +
+			"  pupil gallery people.gallery --images\n" +
+			"  pupil gallery people.gallery --remove people/anna/3.jpg",
 		Args: config.Args(1, "a gallery's file"),
 		RunE: func(cmd *cobra.Command, args []string) error { return u.run(cmd, args[0]) },
 	}

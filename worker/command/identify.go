@@ -20,21 +20,21 @@ func identifyCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "identify STUDENT IMAGES... --gallery FILE",
 		Short: "Match images against the identities in a gallery",
-		Long: "Identify compares each image with a gallery created by worker enroll, and prints the closest identities. An\n" +
+		Long: "Identify compares each image with a gallery created by pupil enroll, and prints the closest identities. An\n" +
 			"image is unknown if its cosine similarity to the closest one is below the gallery's threshold. A line ends with\n" +
 			"\"not sure\" if the second match is almost as close as the first.\n\n" +
-			"With a gallery of faces (worker enroll --faces), it finds the faces in each photograph and prints a line for each, with\n" +
+			"With a gallery of faces (pupil enroll --faces), it finds the faces in each photograph and prints a line for each, with\n" +
 			"its box as left, top, right and bottom. --json lists them as \"faces\", the largest first. With ffmpeg installed, IMAGES can\n" +
 			"then also be video clips or one stream, whose summary says who was seen when.\n\n" +
-			"--sort puts each file into the folder of everyone in it, as worker predict does. A file with only strangers goes to\n" +
+			"--sort puts each file into the folder of everyone in it, as pupil predict does. A file with only strangers goes to\n" +
 			classname.None + ", one without a face to " + classname.Nothing + ", and a match that is not sure to " + classname.Unsure + ".\n\n" +
 			imagesHelp,
-		Example: "  worker identify runs/one/student door.jpg --gallery people.gallery\n" +
-			"  worker identify runs/one/student photos/ --gallery people.gallery --top 3 --json\n" +
-			"  worker identify runs/one/student photos/ --gallery people.gallery --sort sorted/ --csv who.csv\n" +
-			"  worker identify runs/one/student door.jpg --gallery people.gallery --threshold 0.8\n" +
-			"  worker identify " + face.SFace + " party.jpg --gallery people.gallery --draw shown/\n" +
-			"  worker identify " + face.SFace + " party.mp4 --gallery people.gallery --video summary",
+		Example: "  pupil identify runs/one/student door.jpg --gallery people.gallery\n" +
+			"  pupil identify runs/one/student photos/ --gallery people.gallery --top 3 --json\n" +
+			"  pupil identify runs/one/student photos/ --gallery people.gallery --sort sorted/ --csv who.csv\n" +
+			"  pupil identify runs/one/student door.jpg --gallery people.gallery --threshold 0.8\n" +
+			"  pupil identify " + face.SFace + " party.jpg --gallery people.gallery --draw shown/\n" +
+			"  pupil identify " + face.SFace + " party.mp4 --gallery people.gallery --video summary",
 		Args: atLeast(2, "a student's folder and images"),
 		RunE: func(cmd *cobra.Command, args []string) error { return i.run(cmd, args[0], args[1:]) },
 	}

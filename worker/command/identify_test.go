@@ -88,18 +88,18 @@ func TestIdentifyRefuses(t *testing.T) {
 	}
 	before := read(t, people)
 	for want, err := range map[string]error{
-		"--gallery is required":               fails(identifyCommand(), teacher, test),
-		"--gallery is required; ":             fails(enrollCommand(), teacher, test),
-		"with worker enroll":                  fails(identifyCommand(), teacher, test, "--gallery", file),
-		"have no identities":                  fails(enrollCommand(), teacher, filepath.Join(corners(t), "*", "1.png"), "--gallery", file),
-		"the gallery has no bert":             fails(galleryCommand(), people, "--rename", "bert=anna"),
-		"no such identity or image":           fails(galleryCommand(), people, "--rename", "near=far", "--remove", "bert"),
-		"use OLD=NEW":                         fails(galleryCommand(), people, "--rename", "near"),
-		"create a gallery with worker enroll": fails(galleryCommand(), file),
-		"--false-accept is 1":                 fails(enrollCommand(), teacher, test, "--gallery", file, "--false-accept", "1"),
-		"--top is 0":                          fails(identifyCommand(), teacher, test, "--gallery", file, "--top", "0"),
-		"is a folder; give a file":            fails(enrollCommand(), teacher, test, "--gallery", folder),
-		"the gallery cannot be use":           fails(identifyCommand(), teacher, test, "--gallery", "main.go"),
+		"--gallery is required":              fails(identifyCommand(), teacher, test),
+		"--gallery is required; ":            fails(enrollCommand(), teacher, test),
+		"with pupil enroll":                  fails(identifyCommand(), teacher, test, "--gallery", file),
+		"have no identities":                 fails(enrollCommand(), teacher, filepath.Join(corners(t), "*", "1.png"), "--gallery", file),
+		"the gallery has no bert":            fails(galleryCommand(), people, "--rename", "bert=anna"),
+		"no such identity or image":          fails(galleryCommand(), people, "--rename", "near=far", "--remove", "bert"),
+		"use OLD=NEW":                        fails(galleryCommand(), people, "--rename", "near"),
+		"create a gallery with pupil enroll": fails(galleryCommand(), file),
+		"--false-accept is 1":                fails(enrollCommand(), teacher, test, "--gallery", file, "--false-accept", "1"),
+		"--top is 0":                         fails(identifyCommand(), teacher, test, "--gallery", file, "--top", "0"),
+		"is a folder; give a file":           fails(enrollCommand(), teacher, test, "--gallery", folder),
+		"the gallery cannot be use":          fails(identifyCommand(), teacher, test, "--gallery", "main.go"),
 	} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)

@@ -25,9 +25,9 @@ func inspectCommand() *cobra.Command {
 			"size of one lane.\n\n" +
 			"MODEL is a model's folder or URL, hf://OWNER/NAME, a weights file, or the name of an architecture:\n" +
 			architectures + ".",
-		Example: "  worker inspect mobilenet_v2 --width 0.5 --size 96 --outputs 10 --batch 32\n" +
-			"  worker inspect deploy/examples/fashion-teacher\n" +
-			"  worker inspect deploy/examples/fashion.yaml --json",
+		Example: "  pupil inspect mobilenet_v2 --width 0.5 --size 96 --outputs 10 --batch 32\n" +
+			"  pupil inspect deploy/examples/fashion-teacher\n" +
+			"  pupil inspect deploy/examples/fashion.yaml --json",
 		Args: config.Args(1, "a model's folder, an architecture, or a job file"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if i.Batch < 1 && cmd.Flags().Changed("batch") {

@@ -75,7 +75,7 @@ func joinCommand() *cobra.Command {
 	f.StringVar(&c.ID, "id", defaultID(), "name of this worker, unique in the cluster")
 	f.StringVar(&c.RingListen, "ring-listen", "", fmt.Sprintf("HOST:PORT to listen on for all-reduce traffic; port 0 picks a free port (default with "+
 		"--coordinator and the\nmesh data plane: the local address used to reach the broker, on port %d, or a free port if that is taken)", agent.DefaultRingPort))
-	f.BoolVar(&c.RingPlain, "ring-plain", false, "serve --ring-listen without TLS, on a loopback address only; for workers on one machine, as in coordinator run")
+	f.BoolVar(&c.RingPlain, "ring-plain", false, "serve --ring-listen without TLS, on a loopback address only; for workers on one machine, as in pupil run")
 	f.StringVar(&c.RingAdvertise, "ring-advertise", "", "HOST:PORT at which other workers reach this one (default: the address of --ring-listen)")
 	f.StringVar(&j.record, "record", "", "folder in which to record the images that this worker loads, for coordinator audit --record")
 	j.teacher.add(f)

@@ -36,7 +36,7 @@ func predictCommand() *cobra.Command {
 		Short: "Print, save or draw a student's predictions, or sort images by them",
 		Long: "Predict prints a student's answer for each image, whatever its task.\n\n" +
 			"The answer is the most likely classes, the tags that reach their thresholds, or a number with a range that holds\n" +
-			"for 90% of new images. It comes from the head that worker fit-head saved in the student's folder, or else from its\n" +
+			"for 90% of new images. It comes from the head that pupil fit-head saved in the student's folder, or else from its\n" +
 			"own classifier. If the images are labelled, it also prints the accuracy, the mAP or the mean error. For a number,\n" +
 			"--draw then adds " + predict.PlotFile + ", a plot of predicted against true values.\n\n" +
 			"A student for masks gives each class's share of the image, and one for boxes the count of each class; --json adds\n" +
@@ -52,23 +52,23 @@ func predictCommand() *cobra.Command {
 			"--json) is above 1. This also happens to about 5% of new images of the known classes. Classifiers from older\n" +
 			"versions use a probability threshold instead.\n\n" +
 			"A warning at the end says if the images as a whole are from another site than the training images, such as another\n" +
-			"camera. That takes 30 different images. --keep-unsure then keeps a sample of them for coordinator update --site.\n\n" +
+			"camera. That takes 30 different images. --keep-unsure then keeps a sample of them for pupil update --site.\n\n" +
 			"--explain saves each image with a heat map of the evidence for its top class or tag. It does not support\n" +
 			"numbers, masks, boxes or vision transformers.\n\n" +
 			sortHelp + videoHelp + imagesHelp,
-		Example: "  worker predict runs/one/student cat.jpg\n" +
-			"  worker predict runs/one/student photos/ --top 3 --json\n" +
-			"  worker predict runs/one/student photos/ --csv answers.csv --draw shown/\n" +
-			"  worker predict runs/one/student card/ --sort sorted/ --min-precision 0.98\n" +
-			"  worker predict runs/one/student photos/ --xmp\n" +
-			"  worker predict runs/one/student rtsp://camera.lan/stream --fps 1\n" +
-			"  worker predict runs/leaves/student photos/ --json --masks out/ --draw shown/\n" +
-			"  worker predict runs/cells/student photos/ --yolo labels/ --coco predicted.json\n" +
-			"  worker predict runs/one/student photos/ --explain heat/\n" +
-			"  worker predict runs/one/student photos/ --head other-head.safetensors\n" +
-			"  worker predict hf://google/siglip-base-patch16-224 photos/ --classes 'cat,dog,red fox'\n" +
-			"  worker predict hf://google/owlvit-base-patch32 photos/ --classes raccoon --json --yolo guessed/\n" +
-			"  cat cat.jpg | worker predict runs/one/student -",
+		Example: "  pupil predict runs/one/student cat.jpg\n" +
+			"  pupil predict runs/one/student photos/ --top 3 --json\n" +
+			"  pupil predict runs/one/student photos/ --csv answers.csv --draw shown/\n" +
+			"  pupil predict runs/one/student card/ --sort sorted/ --min-precision 0.98\n" +
+			"  pupil predict runs/one/student photos/ --xmp\n" +
+			"  pupil predict runs/one/student rtsp://camera.lan/stream --fps 1\n" +
+			"  pupil predict runs/leaves/student photos/ --json --masks out/ --draw shown/\n" +
+			"  pupil predict runs/cells/student photos/ --yolo labels/ --coco predicted.json\n" +
+			"  pupil predict runs/one/student photos/ --explain heat/\n" +
+			"  pupil predict runs/one/student photos/ --head other-head.safetensors\n" +
+			"  pupil predict hf://google/siglip-base-patch16-224 photos/ --classes 'cat,dog,red fox'\n" +
+			"  pupil predict hf://google/owlvit-base-patch32 photos/ --classes raccoon --json --yolo guessed/\n" +
+			"  cat cat.jpg | pupil predict runs/one/student -",
 	}
 	cmd.Flags().StringVar(&p.options.CSV, "csv", "", "file to save the predictions to, one row per image; - prints the table instead of the lines")
 	cmd.Flags().StringVar(&p.options.Draw, "draw", "", "folder or URL to save each image with its prediction to, as NAME.predicted.jpg")
@@ -87,7 +87,7 @@ func classifyCommand() *cobra.Command {
 	return p.command(&cobra.Command{
 		Use:     "classify STUDENT IMAGES...",
 		Short:   "Classify images and print the probabilities",
-		Long:    "Classify is worker predict for classes only, without video, --csv, --draw, --sort and --xmp. See worker predict --help.",
+		Long:    "Classify is pupil predict for classes only, without video, --csv, --draw, --sort and --xmp. See pupil predict --help.",
 		Example: "  worker classify runs/one/student photos/ --top 3 --json",
 	})
 }
@@ -127,7 +127,7 @@ func teacherShareFlag(f *pflag.FlagSet) {
 
 func keepFlags(f *pflag.FlagSet) {
 	f.String("keep-unsure", "", "folder to keep a sample of the images in if they are from another site, and those that go to a cascade's\n"+
-		"teacher, for coordinator update")
+		"teacher, for pupil update")
 	f.String("keep-size", inference.DefaultKeepSize, "size at which that folder takes no more images, e.g. 500MB")
 }
 

@@ -112,7 +112,7 @@ func TestDenseStudentsRefuse(t *testing.T) {
 		"--classes does not apply":          fails(predictCommand(), model, photos, "--classes", "a,b"),
 		"this model's task is masks":        fails(predictCommand(), model, photos, "--explain", out),
 		"it must be 32 to":                  fails(predictCommand(), model, photos, "--size", "8"),
-		"not classes; use worker predict":   fails(classifyCommand(), model, photos),
+		"not classes; use pupil predict":    fails(classifyCommand(), model, photos),
 		"this student finds masks":          fails(extractCommand(), model, photos, "--out", filepath.Join(out, "f.npy")),
 		"no features or classes":            fails(fitHeadCommand(), model, photos),
 	} {

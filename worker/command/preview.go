@@ -37,9 +37,9 @@ func previewCommand() *cobra.Command {
 		Long: "Preview does what a job with teacher.head does before its first step: it extracts the teacher's features from each\n" +
 			"training image and fits a head to them. It prints how many unlabelled images are assigned to each class. A later\n" +
 			"run on this machine reuses the cached features." + cacheHelp,
-		Example: "  worker preview job/job.yaml --sheet caught.png\n" +
-			"  worker preview job/job.yaml --set 'teacher.head.prompt=a photo of a {} cat.'\n" +
-			"  worker preview job/job.yaml --trial --set teacher.model=hf://facebook/dinov2-base",
+		Example: "  pupil preview job/job.yaml --sheet caught.png\n" +
+			"  pupil preview job/job.yaml --set 'teacher.head.prompt=a photo of a {} cat.'\n" +
+			"  pupil preview job/job.yaml --trial --set teacher.model=hf://facebook/dinov2-base",
 		Args: config.Args(1, "one job file"),
 		RunE: func(cmd *cobra.Command, args []string) error { return p.run(cmd, args[0]) },
 	}
@@ -73,7 +73,7 @@ func (p *previewRequest) load(file string) (*job.Spec, error) {
 		return nil, config.Usage(err)
 	}
 	if !spec.FitsHead() {
-		return nil, config.Usagef("%s has no teacher.head.fit; coordinator init creates jobs that do", file)
+		return nil, config.Usagef("%s has no teacher.head.fit; pupil init creates jobs that do", file)
 	}
 	return spec, nil
 }

@@ -41,18 +41,18 @@ func serveCommand() *cobra.Command {
 			"A detector also answers DeepStack's requests, at /v1/vision/detection. With --label-studio, the server is a backend\n" +
 			"for Label Studio, at /label-studio. See docs/integrations.md for both.\n\n" +
 			"An address that other machines can reach needs --tokens-file, or else --insecure.",
-		Example: "  worker serve runs/one/student\n" +
-			"  worker serve runs/one/student --gallery people.gallery --listen 0.0.0.0:8443 \\\n" +
+		Example: "  pupil serve runs/one/student\n" +
+			"  pupil serve runs/one/student --gallery people.gallery --listen 0.0.0.0:8443 \\\n" +
 			"    --tls-cert cert.pem --tls-key key.pem --tokens-file tokens.txt\n" +
-			"  worker serve runs/one/best --keep-unsure unsure/\n" +
-			"  worker serve " + face.SFace + " --gallery people.gallery\n" +
+			"  pupil serve runs/one/best --keep-unsure unsure/\n" +
+			"  pupil serve " + face.SFace + " --gallery people.gallery\n" +
 			"  curl --data-binary @cat.jpg -H 'Content-Type: image/jpeg' http://127.0.0.1:8088/v1/predict",
 		Args: config.Args(1, "a student's folder"),
 		RunE: func(cmd *cobra.Command, args []string) error { return s.run(cmd, args[0]) },
 	}
 	f, c := cmd.Flags(), &s.options.Config
 	f.StringVar(&s.options.Listen, "listen", "127.0.0.1:8088", "address to listen on, host:port")
-	f.StringVar(&s.options.Head, "head", "", "classifier to include: file or URL of a head, own, or none (default: the one that worker predict uses)")
+	f.StringVar(&s.options.Head, "head", "", "classifier to include: file or URL of a head, own, or none (default: the one that pupil predict uses)")
 	s.words.flags(cmd)
 	sizeFlag(cmd)
 	f.StringVar(&s.options.Gallery, "gallery", "", "file or URL of a gallery, for /v1/identify")

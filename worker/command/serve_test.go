@@ -51,7 +51,7 @@ func selfSigned(t *testing.T, folder string, number int64) *x509.CertPool {
 	return pool
 }
 
-// serving starts worker serve as a user does. end stops it, and returns what it has ended with.
+// serving starts pupil serve as a user does. end stops it, and returns what it has ended with.
 func serving(t *testing.T, args ...string) (url string, end func() error) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
@@ -208,7 +208,7 @@ func TestServeRefuses(t *testing.T) {
 		"--tls-cert and":         {teacher, "--tls-cert", empty},
 		"contains no token":      {teacher, "--tokens-file", empty},
 		"no such file":           {teacher, "--tokens-file", empty + "x"},
-		"with worker enroll":     {teacher, "--gallery", folder + "/none"},
+		"with pupil enroll":      {teacher, "--gallery", folder + "/none"},
 		"threads is 0":           {teacher, "--threads", "0"},
 		"missing port":           {teacher, "--listen", "127.0.0.1"},
 		"not found":              {teacher, "--head", folder + "/none.safetensors"},

@@ -169,7 +169,7 @@ func TestSecondTaskStudent(t *testing.T) {
 		t.Errorf("the server answered %s", answer)
 	}
 	_, _, err = perform(classifyCommand(), square(t, 3), folder.URL(), "-")
-	failsWith(t, err, "use worker predict")
+	failsWith(t, err, "use pupil predict")
 
 	tasks.All = tasks.All[:len(tasks.All)-1]
 	_, _, err = perform(predictCommand(), square(t, 3), folder.URL(), "-")

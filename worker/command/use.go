@@ -22,7 +22,7 @@ import (
 	"pupil/internal/model/inference"
 )
 
-const layoutsHelp = "Folders and archives can have any layout that `coordinator init` reads, such as a label file."
+const layoutsHelp = "Folders and archives can have any layout that `pupil init` reads, such as a label file."
 
 // imagesHelp says in every command's help what images may be.
 const imagesHelp = "STUDENT is the folder or URL of a student or teacher, a PyTorch or safetensors weights file, a torchvision model\n" +

@@ -76,7 +76,7 @@ func (e *evaluation) chooseBest(ctx context.Context, final, measured *model.Mode
 		return nil
 	}
 	if v.Best != job.BestAuto && c.choice.Offer(v.Best) == nil {
-		return usage.Errorf("the run cannot deliver a %s: %s; to choose among its other models, use `worker eval RUN --best`", v.Best,
+		return usage.Errorf("the run cannot deliver a %s: %s; to choose among its other models, use `pupil eval RUN --best`", v.Best,
 			cmp.Or(obstacle, fmt.Sprintf("that takes classes, and %d held-out images to set its threshold", cascade.LeastImages)))
 	} else if v.Best != job.BestAuto {
 		c.choice.Chosen, c.choice.Reason = v.Best, "it was asked for"

@@ -73,7 +73,7 @@ func noveltyWarning(d *novelty.Detector, images int) string {
 	case d == nil:
 		return "It cannot tell images of something else (\"none of these\"), because its training images all have the same features."
 	case images <= fewFamiliar:
-		return fmt.Sprintf("With %d training images, \"none of these\" may miss many images of something else: try worker predict on some, "+
+		return fmt.Sprintf("With %d training images, \"none of these\" may miss many images of something else: try pupil predict on some, "+
 			"and lower --max-novelty or add training images if it does.", images)
 	}
 	return ""

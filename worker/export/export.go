@@ -85,7 +85,7 @@ func (c *Config) validate(n *nn.Network, s *graph.State) error {
 		return errors.New("export: choose one classifier, either the network's own or a head")
 	case n.Config().Architecture == arch.ONNX && n.Config().Listing == "":
 		return errors.New("export: a network from an ONNX file cannot be exported again; use that file, or train a student from it: " +
-			"coordinator init IMAGES JOB --teacher MODEL")
+			"pupil init IMAGES JOB --teacher MODEL")
 	case !c.task().Traits().ByClass && (c.NoneClass || c.form.photoPrism):
 		return fmt.Errorf("export: PhotoPrism and --novelty class need classes, but the student's task is %s", c.taskName())
 	case c.Own && n.Width(graph.Logits) == 0:

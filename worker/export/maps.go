@@ -13,7 +13,7 @@ import (
 // dense says whether the network has a decoder, as a student for masks or boxes does.
 func (c *Config) dense() bool { return c.Model.Decoder > 0 }
 
-// Input is the shape of the images that a file takes, unless it has a Frame. For masks and boxes it is by default what worker predict makes of an image with the usual
+// Input is the shape of the images that a file takes, unless it has a Frame. For masks and boxes it is by default what pupil predict makes of an image with the usual
 // proportions. For yolo it is the square that holds such an image, since those programs pad theirs.
 func (c *Config) Input() (width, height int) {
 	if !c.dense() {
@@ -36,7 +36,7 @@ func (c *Config) taken() (width, height int) {
 	return size.X, size.Y
 }
 
-// Shorter is the side to which images are resized, in their own proportions as in worker predict, for a file of AnyShape, or for a page for masks or boxes
+// Shorter is the side to which images are resized, in their own proportions as in pupil predict, for a file of AnyShape, or for a page for masks or boxes
 // without a Width and a Height. For other files it is 0, and all images are resized to the Input.
 func (c *Config) Shorter() int {
 	if !c.form.page && !c.AnyShape || !c.dense() || c.Width != 0 || c.Height != 0 {

@@ -42,7 +42,7 @@ func Pixels(images []float32, m nn.ModelConfig) []byte {
 var errNoImages = errors.New("export: there are no images to calibrate with")
 
 var errTransformer = errors.New("a vision transformer can be exported only as safetensors or as float32 ONNX (also for onnxruntime and photoprism); " +
-	"for other runtimes and smaller files, train a student from it: coordinator init IMAGES JOB --teacher MODEL")
+	"for other runtimes and smaller files, train a student from it: pupil init IMAGES JOB --teacher MODEL")
 
 // lowered is the network from pixels to its last output, with numbers as the Config's precision has them.
 func (c *Config) lowered(n *nn.Network, s *graph.State) (*graph.Graph, error) {

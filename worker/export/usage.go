@@ -137,7 +137,7 @@ func (c *Config) resize(size string) string {
 	return fmt.Sprintf(".resize(%s, Image.%s)", size, strings.ToUpper(cmp.Or(c.Model.Interpolation, "bilinear")))
 }
 
-// fitImage returns a Python expression for image at the input's size, and the lines that it needs. They round as worker predict does, which
+// fitImage returns a Python expression for image at the input's size, and the lines that it needs. They round as pupil predict does, which
 // ImageOps.fit does not.
 func (c *Config) fitImage(width, height int) (steps []string, input string) {
 	whole := c.resize(fmt.Sprintf("(%d, %d)", width, height))

@@ -1,4 +1,4 @@
-// Package heads fits and calibrates the classifier in a model's folder. It is what worker fit-head and worker calibrate do.
+// Package heads fits and calibrates the classifier in a model's folder. It is what pupil fit-head and pupil calibrate do.
 package heads
 
 import (
@@ -132,7 +132,7 @@ func (f *fitting) collectClasses(ctx context.Context, m *model.Model, set *image
 // collectTargets computes the features of the images that have a target, and names the logits. t is nil if the task cannot fit a head to targets.
 func (f *fitting) collectTargets(ctx context.Context, m *model.Model, set *images.Set, t task.Targeted, out *Fitted) (err error) {
 	if t == nil {
-		return usage.Errorf("fit-head does not support the task %s; train a student with coordinator init", set.Task)
+		return usage.Errorf("fit-head does not support the task %s; train a student with pupil init", set.Task)
 	}
 	if len(f.ClassFlags) > 0 {
 		return inference.Inapplicable(f.ClassFlags[0], t.Name())
@@ -174,7 +174,7 @@ func (f *fitting) lostClasses(ctx context.Context, m *model.Model, classes []str
 	}
 	advice := "give images of every class"
 	if m.Config.Provenance != nil {
-		advice += ", or use coordinator update"
+		advice += ", or use pupil update"
 	}
 	f.runner.Say(fmt.Sprintf("warning: the new head cannot predict %s, which the present classifier can; %s", task.Some(lost, listed), advice))
 	return lost

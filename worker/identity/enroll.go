@@ -1,4 +1,4 @@
-// Package identity keeps galleries of known identities, and matches images against them. It is what worker enroll, gallery and identify do.
+// Package identity keeps galleries of known identities, and matches images against them. It is what pupil enroll, gallery and identify do.
 package identity
 
 import (

@@ -34,7 +34,7 @@ func Identify(ctx context.Context, r *inference.Runner, m *model.Model, inputs [
 		return err
 	}
 	if g.Faces == nil && len(o.FaceFlags) > 0 {
-		return usage.Errorf("--%s requires a gallery of faces; create one with worker enroll --faces", o.FaceFlags[0])
+		return usage.Errorf("--%s requires a gallery of faces; create one with pupil enroll --faces", o.FaceFlags[0])
 	}
 	if err := searchLike(ctx, r, m, g, o.Gallery); err != nil {
 		return err
@@ -132,7 +132,7 @@ func (t *tally) print(c inference.Console, threshold *gallery.Threshold, skipped
 		c.Say("left out of the accuracy: " + plural.Count(t.faceless, "image") + " without a face")
 	}
 	if threshold.Cautious && t.unknown > 0 {
-		c.Note("the gallery's threshold is a conservative default; calibrate it with worker enroll --strangers")
+		c.Note("the gallery's threshold is a conservative default; calibrate it with pupil enroll --strangers")
 	}
 	if skipped > 0 {
 		c.Say(plural.Count(skipped, "image") + " left out: decoding failed")

@@ -1,4 +1,4 @@
-// Package inspection describes the networks that a user names, and verifies their weights. It is what worker inspect and worker verify do.
+// Package inspection describes the networks that a user names, and verifies their weights. It is what pupil inspect and worker verify do.
 package inspection
 
 import (

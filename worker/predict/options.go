@@ -1,4 +1,4 @@
-// Package predict answers for images and videos with a student, and prints, saves, draws or sorts the answers. It is what worker predict does.
+// Package predict answers for images and videos with a student, and prints, saves, draws or sorts the answers. It is what pupil predict does.
 package predict
 
 import (

@@ -41,7 +41,7 @@ func Run(ctx context.Context, r *inference.Runner, m *model.Model, inputs []stri
 	}
 	t := p.predictor.Task()
 	if o.OnlyClasses && !t.Traits().ByClass {
-		return usage.Errorf("the task of %s is %s, not classes; use worker predict", o.Name, t.Name())
+		return usage.Errorf("the task of %s is %s, not classes; use pupil predict", o.Name, t.Name())
 	}
 	if err := o.checkTask(t, inputs); err != nil {
 		return err

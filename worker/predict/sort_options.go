@@ -75,7 +75,7 @@ func notAFile(name string) error {
 func (p *run) leastConfidence() (least float64, evidence string, err error) {
 	s, t, record := p.Sorting, p.predictor.Task(), p.predictor.Classifier.Confidence
 	if record.Answers() == 0 {
-		evidence = "the precision of these answers is unknown; worker calibrate measures it on new labelled images"
+		evidence = "the precision of these answers is unknown; pupil calibrate measures it on new labelled images"
 	}
 	switch _, tempered := t.(task.Temperable); {
 	case s.MinPrecision != nil && p.Threshold != nil && !t.Traits().ByClass:
@@ -94,12 +94,12 @@ func (p *run) leastConfidence() (least float64, evidence string, err error) {
 func reachPrecision(r *confidence.Record, precision float64) (least float64, evidence string, err error) {
 	if r.Answers() == 0 {
 		return 0, "", usage.Errorf("--min-precision: this classifier's precision was not measured on held-out images; " +
-			"measure it with worker calibrate, or use --min-confidence, which promises no precision")
+			"measure it with pupil calibrate, or use --min-confidence, which promises no precision")
 	}
 	cut, ok := r.Reach(precision)
 	if !ok {
 		return 0, "", usage.Errorf("--min-precision is %v, but the %s for held-out images support at most %v, for %.0f%% of them; %[1]v takes at least %.0[5]f "+
-			"confident answers without a mistake; ask for less, or give more labelled images to worker calibrate", precision, plural.Count(r.Answers(), "answer"),
+			"confident answers without a mistake; ask for less, or give more labelled images to pupil calibrate", precision, plural.Count(r.Answers(), "answer"),
 			math.Floor(1000*cut.Precision())/1000, 100*float64(cut.Answers)/float64(r.Answers()), math.Ceil(precision/(1-precision)-1e-6))
 	}
 	low, high := confidence.Interval(float64(cut.Right)/float64(cut.Answers), cut.Answers)

@@ -70,7 +70,7 @@ func (t *sortTally) lines(s *sorter) (lines inference.Remarks) {
 	lines.Add(len(t.evidence), "%s", t.evidence)
 	if low, _ := confidence.Interval(float64(none)/float64(t.files), t.files); s.MinPrecision != nil && low > usuallyNovel {
 		lines = append(lines, "warning: unusually many of these images are unlike the training images, so the precision may be much lower; "+
-			"label a random sample for worker calibrate")
+			"label a random sample for pupil calibrate")
 	}
 
 	for outcome, text := range []string{

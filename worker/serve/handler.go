@@ -13,7 +13,6 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
-	"pupil/internal/base/front"
 	"pupil/internal/base/plain"
 	"pupil/internal/task/overlay"
 )
@@ -277,7 +276,7 @@ func (f *failure) Error() string { return f.Message }
 // asFailure returns an error as a client gets it.
 func asFailure(err error) *failure {
 	if f, ok := errors.AsType[*failure](err); ok {
-		return &failure{f.code, f.Code, plain.Short(front.Words(f.Message))}
+		return &failure{f.code, f.Code, plain.Short(f.Message)}
 	}
 	return &failure{http.StatusInternalServerError, "internal", plain.Short(err.Error())}
 }

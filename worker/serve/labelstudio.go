@@ -23,7 +23,7 @@ func (s *Server) checkBackend(c *model.Classifier) error {
 	switch {
 	case s.studio == nil:
 	case c == nil:
-		return usage.Errorf("Label Studio needs a model with a classifier; name the classes with --classes, or fit a head with worker fit-head")
+		return usage.Errorf("Label Studio needs a model with a classifier; name the classes with --classes, or fit a head with pupil fit-head")
 	case labelstudio.ControlFor(c.Task()) == "":
 		return usage.Errorf("Label Studio can have predictions of classes, tags and boxes, but this model's task is %s", c.Task().Name())
 	}

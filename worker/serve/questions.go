@@ -85,7 +85,7 @@ func (s *Server) classifying(r *http.Request, served *served) (question, error) 
 
 func (s *Server) predicting(r *http.Request, served *served) (question, error) {
 	if served.predictor == nil {
-		return question{}, &failure{http.StatusNotFound, "no_classifier", "this model has no classifier; fit one with worker fit-head"}
+		return question{}, &failure{http.StatusNotFound, "no_classifier", "this model has no classifier; fit one with pupil fit-head"}
 	}
 	explain, err := asked(r, "explain")
 	if err != nil {
@@ -102,7 +102,7 @@ func (s *Server) predicting(r *http.Request, served *served) (question, error) {
 			result.Prediction, err = inliner.Inline()
 		}
 		if explain && len(a.Faces) > 0 {
-			return nil, bad("explain: the server has no heat maps of the faces in a photograph; use worker predict --explain")
+			return nil, bad("explain: the server has no heat maps of the faces in a photograph; use pupil predict --explain")
 		}
 		if explain && err == nil {
 			result.Explanation, err = s.explain(ctx, served.explainer, p)
@@ -112,7 +112,7 @@ func (s *Server) predicting(r *http.Request, served *served) (question, error) {
 	return q, err
 }
 
-// options are those of a query, with the meanings that they have for worker predict.
+// options are those of a query, with the meanings that they have for pupil predict.
 func options(r *http.Request, t task.Task) (o task.Options, err error) {
 	o.MaxNovelty = 1
 	o.Top, err = top(r, 5)

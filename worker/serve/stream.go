@@ -14,7 +14,7 @@ import (
 	"pupil/internal/model"
 )
 
-// stream answers for the images of a folder, an archive or whatever else worker predict reads, and as fast. It is only for a Private server.
+// stream answers for the images of a folder, an archive or whatever else pupil predict reads, and as fast. It is only for a Private server.
 //
 // The response has a line of JSON for each image. Lines with a "note" are for the user, and one with an "error" but no "name" ends it early.
 func (s *Server) stream(ctx context.Context, w http.ResponseWriter, q question, from string) error {

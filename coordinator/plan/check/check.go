@@ -1,4 +1,4 @@
-// Package check implements `coordinator check`. It reads a user's images, extracts their features, and reports the findings of package review as a
+// Package check implements `pupil check`. It reads a user's images, extracts their features, and reports the findings of package review as a
 // summary, JSON or HTML. It never writes to the image folder.
 package check
 

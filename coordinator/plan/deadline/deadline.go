@@ -1,4 +1,4 @@
-// Package deadline keeps a run within the minutes of coordinator train. It watches the speed of the steps, and says when the job needs another length.
+// Package deadline keeps a run within the minutes of pupil train. It watches the speed of the steps, and says when the job needs another length.
 //
 // The clock never reaches the workers. Each change is written into the job's section retime, so the job that is left repeats to the same student.
 package deadline

@@ -93,7 +93,7 @@ func lastRun(ctx context.Context, folder string) (last string, err error) {
 		}
 	}
 	if last == "" {
-		return "", fmt.Errorf("found no finished run of the job in %s next to it or under runs/; give the run's folder instead, or train it with coordinator run", folder)
+		return "", fmt.Errorf("found no finished run of the job in %s next to it or under runs/; give the run's folder instead, or train it with pupil run", folder)
 	}
 	return last, nil
 }

@@ -70,7 +70,7 @@ func openStudent(folder string) (*Parent, error) {
 	}
 	p := &Parent{Student: folder, Gone: errors.New("the student is not in its run's folder")}
 	if err := json.Unmarshal(data, &p.Config); err != nil || p.Config.Provenance.Dataset == "" {
-		return nil, fmt.Errorf("%s is not that of a student that Pupil has trained; to start from other weights, use coordinator train --start-from", file)
+		return nil, fmt.Errorf("%s is not that of a student that Pupil has trained; to start from other weights, use pupil train --start-from", file)
 	}
 	if !p.Refitted() {
 		p.Measured = folder

@@ -69,7 +69,7 @@ func (c Config) Validate() error {
 		errs = append(errs, c.DataPlane.Validate())
 	}
 	if c.DataPlane == wire.LocalPlane {
-		errs = append(errs, errors.New("the data plane local is only for coordinator run; a cluster uses auto, mesh or broker"))
+		errs = append(errs, errors.New("the data plane local is only for pupil run; a cluster uses auto, mesh or broker"))
 	}
 	if c.Storage != "" {
 		errs = append(errs, ParseStore(c.Storage))

@@ -36,7 +36,7 @@ type Config struct {
 	LogLevel     string         // of the workers
 	JobFile      string         // as the user named it, for the hint on how to continue
 	Overrides    []string       // KEY=VALUE of --set, for the hint as well; they are in Spec already
-	Hint         string         // the command that resumes the run; "": coordinator run with these settings
+	Hint         string         // the command that resumes the run; "": pupil run with these settings
 	Storage      string         // folder or URL of the run; "": a new one below runs/
 	Resume       bool           // resume the run in Storage, or with the newest one of the job
 	Workers      int            // processes; at least 1
@@ -84,10 +84,10 @@ func (f *Failure) Error() string {
 // and only its evaluation failed or was interrupted, there are a Summary and an error.
 func Run(ctx context.Context, c Config, stop <-chan struct{}) (*Summary, error) {
 	if c.Spec.Pack != nil && !c.Spec.Trains() {
-		return nil, refuse("pack requires a cluster (coordinator submit); on one machine, use coordinator data import")
+		return nil, refuse("pack requires a cluster (coordinator submit); on one machine, use pupil data import")
 	}
 	if !c.Spec.Trains() {
-		return nil, refuse("teacher.only requires a cluster (coordinator submit); on one machine, use worker preview or worker extract")
+		return nil, refuse("teacher.only requires a cluster (coordinator submit); on one machine, use pupil preview or pupil extract")
 	}
 	if !c.Resume {
 		var err error

@@ -95,7 +95,7 @@ func pageHandler(site *dash.Site, service *control.Service, token string) http.H
 	all.Handle("GET /dash/", page)
 	all.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
 		if subtle.ConstantTimeCompare([]byte(r.Header.Get("Authorization")), want) != 1 {
-			fail(w, &api.Error{Code: api.Unauthorized, Text: "this run's token is required: open the address that coordinator run printed"})
+			fail(w, &api.Error{Code: api.Unauthorized, Text: "this run's token is required: open the address that pupil run printed"})
 			return
 		}
 		data.ServeHTTP(w, r)

@@ -1,4 +1,4 @@
-// Package project keeps the folder of `coordinator train`, so that the same command continues after any interruption:
+// Package project keeps the folder of `pupil train`, so that the same command continues after any interruption:
 //
 //	train.lock   marks the folder as ours, and is locked by the process that works in it
 //	cluster-run  the name of the run, if it is a cluster's
@@ -22,6 +22,7 @@ import (
 	"pupil/coordinator/plan"
 	"pupil/coordinator/run/local"
 	"pupil/internal/base/disk"
+	"pupil/internal/base/front"
 	"pupil/internal/base/system"
 	"pupil/internal/job"
 	"pupil/internal/job/wire"
@@ -82,7 +83,7 @@ func (p *Project) claim() error {
 		p.created, err = true, os.MkdirAll(folder, 0o755)
 	}
 	if len(entries) > 0 && !p.has(lockFile) && !p.has(recordFile) {
-		return fmt.Errorf("%s has files that coordinator train did not make, such as %q; choose a new or empty folder", folder, entries[0].Name())
+		return fmt.Errorf("%s has files that pupil train did not make, such as %q; choose a new or empty folder", folder, entries[0].Name())
 	}
 	if err == nil {
 		p.lock, err = os.OpenFile(p.path(lockFile), os.O_CREATE|os.O_RDWR, 0o644)
@@ -92,7 +93,7 @@ func (p *Project) claim() error {
 	}
 	if errors.Is(system.Lock(p.lock, false), system.ErrLocked) { // not every file system has locks
 		p.lock.Close()
-		return fmt.Errorf("another coordinator train is working in %s; wait for it, stop it, or choose another folder", folder)
+		return fmt.Errorf("another pupil train is working in %s; wait for it, stop it, or choose another folder", folder)
 	}
 	return nil
 }
@@ -191,7 +192,7 @@ func (p *Project) JobFile() string { return filepath.Join(p.path(JobFolder), pla
 func (p *Project) Started() bool { return p.has(wire.RecordName) }
 
 func (p *Project) runCommand() string {
-	command := "coordinator run " + system.Quote(p.JobFile()) + " --storage " + system.Quote(p.config.Folder)
+	command := front.Called(front.Coordinator) + " run " + system.Quote(p.JobFile()) + " --storage " + system.Quote(p.config.Folder)
 	if p.Started() {
 		command += " --resume"
 	}
@@ -210,7 +211,7 @@ func (p *Project) Close() {
 // updateCommand continues the folder's student with the images that train was given.
 func (p *Project) updateCommand() string {
 	c := p.config
-	words := []string{"coordinator update", local.Quote(c.Folder), local.Quote(location.Redact(c.Pictures))}
+	words := []string{front.Called(front.Coordinator), "update", local.Quote(c.Folder), local.Quote(location.Redact(c.Pictures))}
 	for _, flag := range ImageFlags(c) {
 		words = append(words, flag[0], local.Quote(location.Redact(flag[1])))
 	}

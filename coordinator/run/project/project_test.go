@@ -30,7 +30,7 @@ func TestRefusals(t *testing.T) {
 	defer busy.Close()
 	for folder, want := range map[string]string{
 		"photos/new": "inside the image folder", "link/new/deep": "inside the image folder", "many/new": "inside the image folder",
-		"foreign": "did not make", "busy": "another coordinator train", "damaged": "unreadable", "lost": "--resume", "file": "choose a folder",
+		"foreign": "did not make", "busy": "another pupil train", "damaged": "unreadable", "lost": "--resume", "file": "choose a folder",
 		"s3://bucket/new": "local folder", "": "empty",
 	} {
 		if _, err := open(folder); err == nil || !strings.Contains(err.Error(), want) {

@@ -61,7 +61,7 @@ func (c Client) DownloadAs(ctx context.Context, name, folder string, here *job.S
 	}
 	s, err := summaryOf(ctx, from, folder)
 	if errors.Is(err, storage.ErrNotFound) {
-		c.Notice(fmt.Sprintf("warning: run %s was not evaluated, so its summary has no accuracy; use worker predict on labelled images", name))
+		c.Notice(fmt.Sprintf("warning: run %s was not evaluated, so its summary has no accuracy; use pupil predict on labelled images", name))
 		s, err = bareSummary(listed, record, folder)
 	}
 	if err == nil && here != nil {
@@ -100,7 +100,7 @@ func (c Client) copy(ctx context.Context, from, to storage.Bucket, prefix string
 	return storage.Copy(ctx, from, to, prefix, func(done, total int64) { bar.Set(int(done/1000), int(total/1000)) })
 }
 
-// adoptRecord lets a downloaded run name this machine's copies of its images and models, where `worker eval` and --start-from look for them.
+// adoptRecord lets a downloaded run name this machine's copies of its images and models, where `pupil eval` and --start-from look for them.
 func adoptRecord(ctx context.Context, folder storage.Bucket, record *wire.Record, here *job.Spec) error {
 	adopted := *record
 	if record.Digest == here.Digest() {

@@ -61,7 +61,7 @@ func (c Client) Pack(ctx context.Context, name string, images plan.Config) (*pla
 	case err != nil:
 		return nil, err
 	case info == nil:
-		return nil, errors.New("the coordinators are too old to have the workers pack a bucket; upgrade them, or use coordinator data import")
+		return nil, errors.New("the coordinators are too old to have the workers pack a bucket; upgrade them, or use pupil data import")
 	}
 	spec, err := packingJob(packSection(images, ""), info.URL)
 	if err != nil {

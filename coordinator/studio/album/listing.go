@@ -16,7 +16,7 @@ import (
 	"pupil/internal/data/heif"
 )
 
-// Unsorted is the folder of the images that have no label. `coordinator init` takes it for the unlabelled set.
+// Unsorted is the folder of the images that have no label. `pupil init` takes it for the unlabelled set.
 const Unsorted = "unlabelled"
 
 // IsUnsorted reports whether a folder holds images without a label, in either spelling.

@@ -1,4 +1,4 @@
-// The page of coordinator studio: three views of one project.
+// The page of pupil studio: three views of one project.
 
 import { bytes, get, say } from "/dash/dom.js";
 import * as theme from "/dash/theme.js";

@@ -27,10 +27,10 @@ FLAG = rf"(?<![\w/.-])--(?P<flag>[a-z][a-z0-9-]*)(?:(?:=| (?=(?:{VALUES})\b|[\dA
 CALLS = {"train": "pupil.train", "update": "pupil.update", "serve": "pupil.load", "predict": "predict", "export": "export"}
 OF_SHELL = "eval|check|fit-head|calibrate|enroll|identify|gallery|extract|inspect|init|run|validate|views|data|cache|studio"
 TERMS = re.compile(
-    r"(?P<help>; see (?:coordinator|worker) \w+ --help)"
-    r"|(?:^ +|(?<=: ))(?:coordinator|worker) (?P<whole>train|update|predict|export) (?P<line>[^-\n].*)"
-    rf"|\b(?:coordinator|worker) (?P<shell>(?:{OF_SHELL})\b[^\n;,`]*)"
-    rf"|\b(?:coordinator|worker) (?P<call>{'|'.join(CALLS)})\b"
+    r"(?P<help>; see (?:pupil|coordinator|worker) \w+ --help)"
+    r"|(?:^ +|(?<=: ))(?:pupil|coordinator|worker) (?P<whole>train|update|predict|export) (?P<line>[^-\n].*)"
+    rf"|\b(?:pupil|coordinator|worker) (?P<shell>(?:{OF_SHELL})\b[^\n;,`]*)"
+    rf"|\b(?:pupil|coordinator|worker) (?P<call>{'|'.join(CALLS)})\b"
     rf"|(?P<route>/v1/predict)|(?P<server>this server has no gallery; start)|{FLAG}",
     re.MULTILINE,
 )

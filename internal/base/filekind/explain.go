@@ -18,7 +18,7 @@ type Role struct {
 
 const (
 	saveFeatures = "to learn from features, save them with np.save as NAME.npy, list their images in NAME.names.txt, and pass NAME.npy to --teacher " +
-		"(worker extract --out NAME.npy writes both)"
+		"(pupil extract --out NAME.npy writes both)"
 	exportAgain = "export the network as ONNX or for TensorFlow.js (in Teachable Machine: Export Model, Tensorflow.js, Download)"
 	saveImages  = "save the images as PNG or JPEG files, in a folder for each class"
 )
@@ -51,13 +51,13 @@ var (
 		better: map[Kind]string{NPY: saveImages, NPZ: saveImages, MATLAB: saveImages, HDF5: saveImages, Arrow: saveImages},
 	}
 	AsLabels      = Role{noun: "a file of labels", advice: "give a table such as a CSV file, an annotation tool's export, or a folder of masks", own: labels}
-	AsJob         = Role{noun: "a job file", advice: "create one with coordinator init IMAGES FOLDER", own: slices.Concat(documents, []Kind{Job})}
+	AsJob         = Role{noun: "a job file", advice: "create one with pupil init IMAGES FOLDER", own: slices.Concat(documents, []Kind{Job})}
 	AsSettings    = Role{noun: "a file of settings", advice: "give a YAML file whose keys are the names of flags", own: documents}
 	AsSchedule    = Role{noun: "a schedule", advice: "give a YAML file with the keys seed and faults", own: documents}
 	AsFolder      = Role{noun: "a folder", advice: "give the folder of the run, model, dataset or project"}
 	AsFeatures    = Role{noun: "a NumPy array", advice: "write one with np.save", own: []Kind{Empty, NPY}}
-	AsHead        = Role{noun: "a head", advice: "create one with worker fit-head", own: []Kind{Head, Safetensors}}
-	AsGallery     = Role{noun: "a gallery", advice: "create one with worker enroll", own: []Kind{Gallery, Safetensors}}
+	AsHead        = Role{noun: "a head", advice: "create one with pupil fit-head", own: []Kind{Head, Safetensors}}
+	AsGallery     = Role{noun: "a gallery", advice: "create one with pupil enroll", own: []Kind{Gallery, Safetensors}}
 	AsFaceFinder  = Role{noun: "a face finder", advice: "give YuNet's ONNX file", own: []Kind{ONNX}}
 	AsInvitation  = Role{noun: "an invitation", advice: "create one with coordinator invite", own: []Kind{Empty, Text}}
 	AsCertificate = Role{noun: "a certificate", advice: "give the PEM file that has BEGIN CERTIFICATE", own: []Kind{Empty, Text, Certificate}}
@@ -73,7 +73,7 @@ var remedies = map[Kind]string{
 
 // uses say where a kind belongs.
 var uses = map[Kind]string{
-	Gallery: " (for --gallery)", Head: " (for --head)", Job: " (for coordinator run)", YOLO: " (coordinator train takes its folder)",
+	Gallery: " (for --gallery)", Head: " (for --head)", Job: " (for pupil run)", YOLO: " (pupil train takes its folder)",
 }
 
 // Explain rewords a reader's error if the file is of a kind that does not fit its role. The new message says what the file is and what to do, and never

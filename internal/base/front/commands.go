@@ -11,7 +11,6 @@ type Command struct {
 	Name    string
 	Program string
 	Group   string // its heading in pupil's help
-	Data    bool   // its standard output holds answers and names of files, which stay as they are
 
 	// The everyday commands have a brief help. Its flags are the program's own, with shorter descriptions.
 	Summary string
@@ -80,7 +79,7 @@ is Pupil in your home folder.`,
 		Flags:   [][2]string{{"no-open", "print the page's address without opening a browser"}},
 	},
 	{
-		Name: "predict", Program: Worker, Group: "Use a model", Summary: "Print, save or draw a model's answers, or sort files by them", Data: true,
+		Name: "predict", Program: Worker, Group: "Use a model", Summary: "Print, save or draw a model's answers, or sort files by them",
 		About: `Print the answer for each image. STUDENT is the folder that train has made, or
 another model. IMAGES are files, folders, patterns, archives or videos. If they
 have labels, the model is also scored.`,
@@ -139,10 +138,10 @@ accuracy and sample code.`,
 	},
 
 	{Name: "enroll", Program: Worker, Group: "Identities"},
-	{Name: "identify", Program: Worker, Group: "Identities", Data: true},
-	{Name: "gallery", Program: Worker, Group: "Identities", Data: true},
+	{Name: "identify", Program: Worker, Group: "Identities"},
+	{Name: "gallery", Program: Worker, Group: "Identities"},
 
-	{Name: "extract", Program: Worker, Group: "Networks", Data: true},
+	{Name: "extract", Program: Worker, Group: "Networks"},
 	{Name: "fit-head", Program: Worker, Group: "Networks"},
 	{Name: "calibrate", Program: Worker, Group: "Networks"},
 	{Name: "inspect", Program: Worker, Group: "Networks"},

@@ -12,7 +12,6 @@ import (
 	"github.com/vbauerster/mpb/v8"
 	"github.com/vbauerster/mpb/v8/decor"
 
-	"pupil/internal/base/front"
 	"pupil/internal/base/pause"
 	"pupil/internal/base/plain"
 )
@@ -114,7 +113,7 @@ type gauge interface {
 func (m *Meter) Notice(text string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	text = front.Words(strings.TrimSuffix(text, "\n"))
+	text = strings.TrimSuffix(text, "\n")
 	if m.terminal {
 		text = plain.Line(text)
 	}

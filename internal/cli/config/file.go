@@ -16,7 +16,6 @@ import (
 
 	"pupil/internal/base/charset"
 	"pupil/internal/base/filekind"
-	"pupil/internal/base/front"
 	"pupil/internal/base/nearest"
 )
 
@@ -145,9 +144,6 @@ func (f *file) check(root *cobra.Command, key string) error {
 		}
 		at, rest = next, rest[1:]
 	}
-	if at.Annotations[standIn] != "" {
-		return nil // the other program checks its own sections
-	}
 	if rest[0] == flagConfig && len(rest) == 1 {
 		return fmt.Errorf("%s: a config file cannot include another; give --%s on the command line", f.place(key), flagConfig)
 	}
@@ -165,9 +161,6 @@ func (f *file) check(root *cobra.Command, key string) error {
 		return fmt.Errorf("%s: is a subcommand; give its flags below it, as in '%s: {flag: value}'", f.place(key), rest[0])
 	}
 	known := append(flags, childNames(at)...)
-	if at == root && front.Active && len(rest) == 1 { // it may be a flag of the other program
-		return fmt.Errorf("%s: unknown key; put a flag below the name of its command, as in 'train: {minutes: 5}'", f.place(key))
-	}
 	if near := nearest.Word(rest[0], known); near != "" {
 		before := key[:len(key)-len(strings.Join(rest, separator))]
 		return fmt.Errorf("%s: unknown key; the nearest is %s", f.place(key), before+near)

@@ -3,6 +3,7 @@ package config
 import (
 	"cmp"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 
@@ -11,28 +12,33 @@ import (
 	"pupil/internal/base/front"
 )
 
-// This file makes a program go by the name of pupil; see package front.
+// This file puts pupil together; see package front.
 
 // flagHelpAll asks for a command's whole help, of which pupil otherwise shows the everyday part.
 const flagHelpAll = "--help-all"
 
-// standIn is the annotation of a command that the other program runs. It is there for help, suggestions, completions and configuration files.
-const standIn = "stand-in"
-
-// asFront gives a program's root the name and the commands of pupil.
-func asFront(root *cobra.Command) {
-	program, own := root.Name(), slices.Clone(root.Commands())
-	root.RemoveCommand(own...)
-	root.Use, root.Short, root.Long = front.Name, "Train a small, fast model on your images, and use it", overview()
+// Front runs pupil, whose commands it takes from the two programs. It returns the exit code.
+func Front(coordinator, worker Program) int {
+	front.Active = true
+	programs := map[string]Program{front.Coordinator: coordinator, front.Worker: worker}
+	root := &cobra.Command{Use: front.Name, Short: "Train a small, fast model on your images, and use it", Long: overview()}
 	for _, c := range front.Commands {
-		cmd := &cobra.Command{Use: c.Name, Annotations: map[string]string{standIn: c.Program}, Run: func(*cobra.Command, []string) {}}
-		if c.Program == program {
-			cmd = own[slices.IndexFunc(own, func(o *cobra.Command) bool { return o.Name() == c.Name })]
-		}
-		cmd.Short = cmp.Or(c.Summary, cmd.Short)
+		home := programs[c.Program].Root
+		cmd := child(home, c.Name)
+		home.RemoveCommand(cmd)
+		cmd.Short, cmd.GroupID = cmp.Or(c.Summary, cmd.Short), ""
+		cmd.PersistentFlags().AddFlagSet(home.PersistentFlags())
 		root.AddCommand(cmd)
 	}
+	asked, _, _ := root.Find(os.Args[1:]) // Run reports an unknown command.
+	if c := front.Find(topName(asked)); c != nil {
+		return programs[c.Program].Run(root)
+	}
+	return coordinator.Run(root)
 }
+
+// topName returns the name of the root's child that a command is, or lies below. It is "" for the root.
+func topName(cmd *cobra.Command) string { return append(strings.Fields(cmd.CommandPath()), "")[1] }
 
 // overview is pupil's own help.
 func overview() string {
@@ -66,18 +72,14 @@ func setFrontHelp(root *cobra.Command, args []string) {
 	}
 	whole := root.HelpFunc()
 	root.SetHelpFunc(func(cmd *cobra.Command, args []string) {
-		var text strings.Builder
-		out := cmd.OutOrStdout()
-		cmd.SetOut(&text)
 		switch c := front.Find(cmd.Name()); {
 		case cmd == root:
-			text.WriteString(root.Long)
+			fmt.Fprint(cmd.OutOrStdout(), root.Long)
 		case all || cmd.Parent() != root || c == nil || c.About == "":
 			whole(cmd, args)
 		default:
-			text.WriteString(briefHelp(cmd, c))
+			fmt.Fprint(cmd.OutOrStdout(), briefHelp(cmd, c))
 		}
-		fmt.Fprint(out, front.Rename(text.String()))
 	})
 }
 
@@ -92,13 +94,4 @@ func briefHelp(cmd *cobra.Command, c *front.Command) string {
 	}
 	return fmt.Sprintf("%s\n\nUsage:\n  %s\n\nExamples:\n%s\n\nEveryday flags:\n%s\nFor the other flags and the details, see %s %s.\n",
 		c.About, cmd.UseLine(), c.Example, flags, cmd.CommandPath(), flagHelpAll)
-}
-
-// renameOutput makes a command's messages name pupil. Its standard output stays as it is if that is for another program to read.
-func renameOutput(cmd *cobra.Command) {
-	cmd.Root().SetErr(front.Writer{To: cmd.ErrOrStderr()})
-	c, json := front.Find(strings.Fields(cmd.CommandPath() + " none")[1]), cmd.Flag("json")
-	if c != nil && !c.Data && (json == nil || json.Value.String() != "true") {
-		cmd.SetOut(front.Writer{To: cmd.OutOrStdout()})
-	}
 }

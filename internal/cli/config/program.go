@@ -15,7 +15,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"pupil/internal/base/front"
 	"pupil/internal/base/plain"
 	"pupil/internal/base/system"
 	"pupil/internal/base/usage"
@@ -79,9 +78,6 @@ func KeepAwake(parent *cobra.Command, names ...string) {
 // environment and file to a command's flags, then calls ready, which may be nil, and then the command.
 func Execute(ctx context.Context, root *cobra.Command, ready func() error) int {
 	system.Prepare()
-	if front.Active {
-		asFront(root)
-	}
 	root.Version = version.Line()
 	root.SetVersionTemplate("{{.Name}} {{.Version}}\n")
 	root.SilenceUsage, root.SilenceErrors = true, true
@@ -90,9 +86,6 @@ func Execute(ctx context.Context, root *cobra.Command, ready func() error) int {
 			return Usage(err)
 		}
 		keepPrivate(cmd, args)
-		if front.Active {
-			renameOutput(cmd)
-		}
 		if ready != nil {
 			return ready()
 		}
@@ -120,7 +113,7 @@ func Execute(ctx context.Context, root *cobra.Command, ready func() error) int {
 	if err == nil {
 		return ExitDone
 	}
-	message := plain.Short(paths(front.Words(err.Error())))
+	message := plain.Short(paths(err.Error()))
 	if caller, ok := root.ErrOrStderr().(interface{ Fail(message string) }); ok { // another program, which takes the error apart from other text
 		caller.Fail(message)
 	} else {

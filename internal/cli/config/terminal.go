@@ -7,7 +7,6 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
-	"pupil/internal/base/front"
 	"pupil/internal/base/plain"
 	"pupil/internal/base/progress"
 	"pupil/internal/base/system"
@@ -31,9 +30,6 @@ func guard(root *cobra.Command) {
 
 // Terminal returns the terminal behind a command's output, if there is one.
 func Terminal(w io.Writer) (*os.File, bool) {
-	if renamed, ok := w.(front.Writer); ok {
-		w = renamed.To
-	}
 	if s, ok := w.(shown); ok {
 		return s.terminal, true
 	}

@@ -20,8 +20,8 @@ import (
 	"pupil/storage/location"
 )
 
-// Command returns the command for the named program.
-func Command(program string) *cobra.Command {
+// Command returns the command, which both programs have.
+func Command() *cobra.Command {
 	var out, run string
 	var overrides []string
 	var images, views int
@@ -30,8 +30,8 @@ func Command(program string) *cobra.Command {
 		Short: "Preview the augmented images that teacher and student see",
 		Long: "Views writes a PNG that shows the job's augmentations. Each row has one training image: the original, then the\n" +
 			"teacher's views and the student's views from the first epochs.",
-		Example: "  " + program + " views deploy/examples/fashion.yaml --out views.png\n" +
-			"  " + program + " views job.yaml --out views.png --images 12 --set views.student.rotate=30",
+		Example: "  pupil views deploy/examples/fashion.yaml --out views.png\n" +
+			"  pupil views job.yaml --out views.png --images 12 --set views.student.rotate=30",
 		Args: config.Args(1, "one job file"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := checkSheet(out, images, views); err != nil {
@@ -75,9 +75,6 @@ func Command(program string) *cobra.Command {
 	cmd.Flags().IntVar(&images, "images", 8, "number of images, one per row")
 	cmd.Flags().IntVar(&views, "views", 4, "number of views each for the teacher and the student")
 	cmd.Flags().StringArrayVar(&overrides, "set", nil, "override a job key, e.g. --set views.strength=2 (repeatable)")
-	if program == "coordinator" {
-		cmd.Flags().String("worker-binary", "", "deprecated: has no effect")
-	}
 	return cmd
 }
 

@@ -155,7 +155,7 @@ type Label struct {
 	Split  string // by its label file; "": none
 	Fault  error  // why its label cannot be used
 
-	Predicted bool // it is as worker predict has written it
+	Predicted bool // it is as pupil predict has written it
 }
 
 // ErrOtherTask means that the labels cannot serve the task that was asked for.

@@ -13,7 +13,7 @@ import (
 	"pupil/internal/data/target"
 )
 
-// PredictedCOCO is how the files of worker predict begin. An image without objects in such a file has been looked at.
+// PredictedCOCO is how the files of pupil predict begin. An image without objects in such a file has been looked at.
 const PredictedCOCO = `{"info":{"description":"predicted by a Pupil student"},"licenses":[],`
 
 // cocoFile is described at https://cocodataset.org/#format-data.

@@ -44,7 +44,7 @@ type Detections struct {
 	Conflict bool   // the numbers contradict the file that lists the images
 
 	Threshold float64 // the score from which the file's writer counts a box as an object; 0: the file does not say
-	Own       bool    // worker predict has written the file, perhaps with the low scores of a detector that reads words
+	Own       bool    // pupil predict has written the file, perhaps with the low scores of a detector that reads words
 }
 
 // DetectionOptions say how to read results.
@@ -243,7 +243,7 @@ func (s *Set) detected(d *drawing, c canvas, corners bool, names map[int]string,
 		case !(found.Score >= 0 && found.Score <= 1):
 			return Detected{Fault: fmt.Errorf("%s: the score is %v, but must be from 0 to 1", shape.where, found.Score)}
 		case shape.score == nil:
-			s.remarks.say("boxes without a score count as certain; Ultralytics writes scores with save_conf=True, and worker predict with --coco")
+			s.remarks.say("boxes without a score count as certain; Ultralytics writes scores with save_conf=True, and pupil predict with --coco")
 		}
 		if overshoot(box) > far || max(box.Width()*float64(c.width), box.Height()*float64(c.height)) < 2 {
 			odd.add(outside, shape.where)

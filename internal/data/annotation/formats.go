@@ -25,7 +25,7 @@ type drawing struct {
 	file          string // the path of its file, if that is named after the image
 	split, subset string // the latter may be a folder of the images
 	listed        bool   // the file would name the image even if nobody had looked at it
-	predicted     bool   // by worker predict
+	predicted     bool   // by pupil predict
 	format        string
 	declared      []string // the classes that were looked for; nil: the file does not say
 	width, height int      // of the image, if the file says so

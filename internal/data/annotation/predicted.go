@@ -11,9 +11,9 @@ import (
 	"pupil/internal/data/target"
 )
 
-const formatPredicted = "worker predict"
+const formatPredicted = "pupil predict"
 
-// parsePredicted reads the lines of worker predict --json for boxes.
+// parsePredicted reads the lines of pupil predict --json for boxes.
 func parsePredicted(data []byte, where string) (*document, error) {
 	doc, line := &document{format: formatPredicted}, 0
 	for text := range bytes.Lines(data) {

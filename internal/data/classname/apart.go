@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// The folders and keywords under which worker predict sets images apart.
+// The folders and keywords under which pupil predict sets images apart.
 const (
 	Unsure  = "_unsure"
 	None    = "_none-of-these" // unlike the training images

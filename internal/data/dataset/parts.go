@@ -25,7 +25,7 @@ var ErrNotClasses = source.ErrNotClasses
 // files that concern the whole place.
 type Parts []*Source
 
-// OpenParts finds the splits and classes at a path or URL, as `coordinator init` does. The parts must be closed, all at once.
+// OpenParts finds the splits and classes at a path or URL, as `pupil init` does. The parts must be closed, all at once.
 func OpenParts(ctx context.Context, place string, o SourceOptions) (Parts, error) {
 	packed := packedSources{}
 	found, err := source.OpenParts(ctx, place, o.inner(packed))

@@ -9,7 +9,7 @@ import (
 	"pupil/storage"
 )
 
-// reviewKey is the object with a dataset's Review. Only `coordinator init` writes one, and older builds do not look for it.
+// reviewKey is the object with a dataset's Review. Only `pupil init` writes one, and older builds do not look for it.
 const reviewKey = "review.json"
 
 // mostReview is a Review's size in bytes, at most. That lists over a million held-out images twice.

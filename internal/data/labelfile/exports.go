@@ -82,7 +82,7 @@ var exports = []export{
 		tool: "VGG Image Annotator", mark: "*.file_attributes _via_img_metadata", records: "_via_img_metadata.* *",
 		image: "filename", answers: viaAnswers, typed: true, boxes: "regions.shape_attributes regions.*.shape_attributes",
 	},
-	{tool: "worker predict", mark: "classes.probability", image: "name", answers: predictedAnswers, guessed: true},
+	{tool: "pupil predict", mark: "classes.probability", image: "name", answers: predictedAnswers, guessed: true},
 	{tool: "MMPreTrain", mark: "data_list.img_path", records: "data_list", names: "metainfo.classes", image: "img_path", class: "gt_label"},
 	{
 		tool: "FiftyOne", mark: "samples.filepath", records: "samples",

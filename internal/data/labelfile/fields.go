@@ -183,7 +183,7 @@ func viaDocuments(all rows) values {
 	}
 }
 
-// predictedAnswers has the likeliest class in a line of worker predict --json.
+// predictedAnswers has the likeliest class in a line of pupil predict --json.
 func predictedAnswers(record any) []answer {
 	classes := texts(record, "classes.class")
 	return []answer{{field: "classes", classes: classes[:min(1, len(classes))]}}

@@ -316,7 +316,7 @@ func (s *sheet) findClasses(wanted string, r *reading) (filler, error) {
 		shown(names), cmp.Or(cell(s.header, s.image), strconv.Itoa(s.image+1)))
 }
 
-// predicted reports whether worker predict has written the table.
+// predicted reports whether pupil predict has written the table.
 func (s *sheet) predicted() bool {
 	return cell(s.header, 0) == "name" && slices.ContainsFunc(s.header, func(h string) bool { return h == "probability" || strings.HasPrefix(h, "score_") })
 }

@@ -234,7 +234,7 @@ func (s *sheet) tagColumns(wanted string) ([]int, error) {
 var ErrMixed = errors.New("the table mixes tasks")
 
 // ErrUndecided means that a table has a column for each tag, with cells that classes cannot have. It does not overrule class folders.
-var ErrUndecided = errors.New("not one class per image; `coordinator init` learns them with --task tags")
+var ErrUndecided = errors.New("not one class per image; `pupil init` learns them with --task tags")
 
 // mixed returns an ErrMixed for a table that has tags next to numbers, and else nil.
 func (s *sheet) mixed() error {

@@ -88,7 +88,7 @@ type reading struct {
 	format   string
 	column   string   // the header of the classes, as Fold has it
 	groups   []string // the columns of GroupColumns, or that of ReadGroups
-	answers  string   // the column that has a model's, if worker predict has written the file
+	answers  string   // the column that has a model's, if pupil predict has written the file
 	explicit bool
 	declared bool
 	guess    bool

@@ -32,7 +32,7 @@ func (wholeImages) Unwrap() error { return ErrTask }
 
 // otherTask is the ErrTask of labels that another task learns.
 func otherTask(task, has string) error {
-	return &target.OtherError{Task: task, Err: fmt.Errorf("%s, %w; `coordinator init` learns them with --task %s", has, ErrTask, task)}
+	return &target.OtherError{Task: task, Err: fmt.Errorf("%s, %w; `pupil init` learns them with --task %s", has, ErrTask, task)}
 }
 
 const boxesIgnored = "its boxes or outlines are ignored, and each class applies to the whole image"

@@ -46,7 +46,7 @@ func fromAnnotated(ctx context.Context, c *contents, o Options) ([]*Source, erro
 		case failed == nil && !set.Labelled() && len(set.Notes()) > 0 && errors.Is(err, labelfile.ErrBoxes):
 			return nil, withoutLabels(fmt.Errorf("it has boxes or outlines, but none for these images: %s", set.Notes()[0]))
 		case failed == nil && set.Task() != "":
-			err := fmt.Errorf("it is labelled with %s, not with one class per image; `coordinator init` and `coordinator train` learn them with --task %[1]s", set.Task())
+			err := fmt.Errorf("it is labelled with %s, not with one class per image; `pupil init` and `pupil train` learn them with --task %[1]s", set.Task())
 			return nil, &target.OtherError{Task: set.Task(), Err: withoutLabels(err)}
 		}
 	}

@@ -39,7 +39,7 @@ func (c *contents) xmpFiles() []string {
 type sidecar struct {
 	tags      []string
 	above     map[string][]string // the keywords above some of them
-	predicted bool                // worker predict has written to it
+	predicted bool                // pupil predict has written to it
 }
 
 func (s sidecar) tagged() bool { return len(s.tags) > 0 }

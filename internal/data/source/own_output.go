@@ -33,10 +33,10 @@ func isDrawn(name string, leaves []leaf) bool {
 // guessed matches a class with its probability, as worker classify prints it.
 var guessed = regexp.MustCompile(`. \d+\.\d%$`)
 
-// SortedJournal is in each folder that worker predict has sorted images into.
+// SortedJournal is in each folder that pupil predict has sorted images into.
 const SortedJournal = ".pupil-sorted.jsonl"
 
-// settlePredicted marks the images of a folder that worker predict has sorted, or none at all if the user has checked the labels. Those that a person has moved
+// settlePredicted marks the images of a folder that pupil predict has sorted, or none at all if the user has checked the labels. Those that a person has moved
 // since stay marked, because they are just the model's mistakes.
 func (s *Source) settlePredicted(o Options) {
 	_, missing := os.Stat(filepath.Join(s.Place, SortedJournal))

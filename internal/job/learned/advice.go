@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"path/filepath"
 
+	"pupil/internal/base/front"
 	"pupil/internal/base/system"
 	"pupil/internal/job/wire"
 	"pupil/internal/model/inference"
@@ -19,7 +20,7 @@ func UpdateCommand(model, flag, folder string) string {
 			job = system.Quote(run)
 		}
 	}
-	return fmt.Sprintf("coordinator update %s %s %s", job, flag, system.Quote(cmp.Or(folder, "DIR")))
+	return fmt.Sprintf("%s update %s %s %s", front.Called(front.Coordinator), job, flag, system.Quote(cmp.Or(folder, "DIR")))
 }
 
 // SiteWarning says that a model has been given images from another site, some of which are in a folder; "": that is not known.

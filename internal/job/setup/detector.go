@@ -40,7 +40,7 @@ func (j *Job) unfold(ctx context.Context, s *graph.State) error {
 		crops = append(crops, crop)
 	}
 	if crops == nil {
-		return errors.New("dataset.train: none of a sample of its images can be decoded; find out why with coordinator check")
+		return errors.New("dataset.train: none of a sample of its images can be decoded; find out why with pupil check")
 	}
 	return yolox.Unfold(g, s, crops)
 }

@@ -191,7 +191,7 @@ func (j *Job) openTeacher(ctx context.Context, section, folder string) error {
 		return nil
 	}
 	if n := len(j.logits()); t.Head.Fit && n < 2 && j.dense() == nil {
-		return fmt.Errorf("teacher.head: dataset.train has %s, but a head needs two or more; name them with coordinator init --classes", plural.Count(n, "class"))
+		return fmt.Errorf("teacher.head: dataset.train has %s, but a head needs two or more; name them with pupil init --classes", plural.Count(n, "class"))
 	}
 	if npy.Named(t.Model) {
 		if err := j.openFile(ctx); err != nil {

@@ -102,7 +102,7 @@ func (c *Choice) Text(run string) string {
 	}
 	for _, o := range c.Models {
 		if o.Model != job.BestStudent && (c.Folder == "" || o.Model != c.Chosen) {
-			text += fmt.Sprintf("To get the %s:  worker eval %s --best=%[1]s\n", o.Model, run)
+			text += fmt.Sprintf("To get the %s:  pupil eval %s --best=%[1]s\n", o.Model, run)
 		}
 	}
 	return text

@@ -1,6 +1,6 @@
 package wire
 
-// Look is how a teacher with a head sorts a job's training images: what worker preview prints.
+// Look is how a teacher with a head sorts a job's training images: what pupil preview prints.
 type Look struct {
 	Images  int          `json:"images"` // that it is to see
 	Seen    int          `json:"seen"`   // fewer if the time was over

@@ -35,7 +35,7 @@ type Store struct {
 	bucket storage.Bucket
 	layout Layout
 	folder string   // of a local bucket; else ""
-	inUse  *os.File // locks that folder against `coordinator cache --free`
+	inUse  *os.File // locks that folder against `pupil cache --free`
 
 	cells *Store // of Layout.Cells; nil: there are none
 

@@ -106,7 +106,7 @@ func (f *File) Teach(ctx context.Context, train, test *dataset.Dataset, places [
 		names, sums = append(names, own...), append(sums, theirs...)
 	}
 	if slices.Contains(sums, "") {
-		return nil, errors.New("the images were packed without checksums by an early build; pack them again with coordinator data import")
+		return nil, errors.New("the images were packed without checksums by an early build; pack them again with pupil data import")
 	}
 	t, n := &Teacher{File: f, rows: make(map[uint64]int32, len(sums))}, train.Count()
 	p, err := t.pair(names, sums, n, places)

@@ -104,7 +104,7 @@ func Decode(data []byte) (*Gallery, error) {
 		return nil, fmt.Errorf("%w: %w", ErrGallery, filekind.Explain(err, data, filekind.AsGallery))
 	}
 	if f.Metadata["kind"] != kind {
-		return nil, filekind.Explain(fmt.Errorf("%w: the file is not a gallery; create one with worker enroll", ErrGallery), data, filekind.AsGallery)
+		return nil, filekind.Explain(fmt.Errorf("%w: the file is not a gallery; create one with pupil enroll", ErrGallery), data, filekind.AsGallery)
 	}
 	v, err := versionOf(f)
 	if err == nil {

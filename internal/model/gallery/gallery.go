@@ -17,7 +17,7 @@ import (
 var ErrGallery = errors.New("the gallery cannot be used")
 
 // ErrEmpty says that a gallery has no entries. Test for it with errors.Is.
-var ErrEmpty = errors.New("the gallery is empty; add images with worker enroll")
+var ErrEmpty = errors.New("the gallery is empty; add images with pupil enroll")
 
 // ErrThreshold says that a gallery has no threshold. Test for it with errors.Is.
 var ErrThreshold = errors.New("the gallery has no threshold for unknown images")

@@ -20,7 +20,7 @@ type FaceChoice struct {
 }
 
 // ErrNoFaces refuses a face finder that nothing would use.
-var ErrNoFaces = usage.Errorf("--face-finder requires a gallery of faces; create one with worker enroll --faces")
+var ErrNoFaces = usage.Errorf("--face-finder requires a gallery of faces; create one with pupil enroll --faces")
 
 // OpenFinder opens the face finder in a file, or else that of a gallery, which may be nil, or else the default.
 func (c Console) OpenFinder(ctx context.Context, file string, of *gallery.Faces) (*face.Finder, error) {

@@ -37,7 +37,7 @@ func (k Keeping) Open(classifier *model.Classifier, faces bool, warn func(text s
 		return keepers, usage.Errorf("--keep-size is %q; give a size above 0, such as 500MB or 20GB", size)
 	case classifier == nil || classifier.Cascade() == nil && classifier.Sites == nil:
 		return keepers, usage.Errorf("--keep-unsure has nothing to keep, since this model is no cascade and cannot notice another site; " +
-			"leave it out, or let the student of an older run notice one with worker eval RUN --write")
+			"leave it out, or let the student of an older run notice one with pupil eval RUN --write")
 	case faces:
 		return keepers, usage.Errorf("--keep-unsure keeps whole images, but this model sees only their faces; leave it out")
 	case classifier.Cascade() == nil:

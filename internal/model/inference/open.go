@@ -111,7 +111,7 @@ func (c Console) LoadGallery(ctx context.Context, b storage.Bucket, key string, 
 func GalleryError(err error) error {
 	switch {
 	case errors.Is(err, storage.ErrNotFound):
-		return usage.Errorf("%w; create a gallery with worker enroll", err)
+		return usage.Errorf("%w; create a gallery with pupil enroll", err)
 	case errors.Is(err, gallery.ErrGallery):
 		return usage.Mark(err)
 	}

@@ -18,7 +18,7 @@ const (
 )
 
 // NoDetector says why a classifier has no novelty, and what to do.
-const NoDetector = "this classifier has no novelty score; add one with worker eval RUN --write, or fit a head on 20 or more images with worker fit-head"
+const NoDetector = "this classifier has no novelty score; add one with pupil eval RUN --write, or fit a head on 20 or more images with pupil fit-head"
 
 // Choice says which classifier a predictor has.
 type Choice struct {
@@ -76,7 +76,7 @@ func (c Choice) Adjust(classifier *model.Classifier) error {
 	case !(*share >= 0 && *share <= 1):
 		return usage.Errorf("--teacher-share is %v; it must be 0 to 1", *share)
 	case classifier == nil || classifier.Cascade() == nil:
-		return usage.Errorf("--teacher-share is for a cascade, which this model is not; leave it out, or make one with worker eval RUN --best=cascade")
+		return usage.Errorf("--teacher-share is for a cascade, which this model is not; leave it out, or make one with pupil eval RUN --best=cascade")
 	default:
 		classifier.Cascade().SetShare(*share)
 	}

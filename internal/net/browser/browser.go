@@ -77,7 +77,7 @@ type About struct {
 // Model returns model.js, which goes next to the Page and the Engine. It is a script, since a page that is opened as a file may not read others.
 func Model(g *graph.Graph, about About) ([]byte, error) {
 	if g.Value(graph.Logits) < 0 {
-		return nil, errors.New("a web page requires a classifier, and the student has none; fit one with worker fit-head")
+		return nil, errors.New("a web page requires a classifier, and the student has none; fit one with pupil fit-head")
 	}
 	if err := Check(g); err != nil {
 		return nil, err

@@ -88,7 +88,7 @@ class Student {
     return this.read(this.compute(pixelsOf(image, this.model)));
   }
 
-  // map gives the logits of a whole image. As in worker predict, the image keeps its proportions and is seen in tiles, unless the model has one shape.
+  // map gives the logits of a whole image. As in pupil predict, the image keeps its proportions and is seen in tiles, unless the model has one shape.
   map(image) {
     const { shorter, input: [tall, wide], bicubic } = this.model, size = sizeOf(image), scale = shorter / Math.min(...size);
     if (shorter && Math.max(...size) > 64 * Math.min(...size) && scale > 2) throw new Error("the image is too narrow; cut it into pieces");
@@ -132,7 +132,7 @@ class Student {
     return { mask, width, height, areas: Object.fromEntries(classes.map((name, c) => [name, counts[c] / mask.length])) };
   }
 
-  // detect gives the boxes in an image of some size as worker predict --json does, the highest score first.
+  // detect gives the boxes in an image of some size as pupil predict --json does, the highest score first.
   detect(map, width, height) {
     const { classes, anchors: { points, objectness }, detector: { unit, prior, limit, overlap, threshold, thresholds } } = this.model, all = [], boxes = [];
     const clip = (v, low, high) => Math.min(Math.max(v, low), high);
@@ -170,7 +170,7 @@ class Student {
     }));
   }
 
-  // read turns logits into the prediction that worker predict --json prints.
+  // read turns logits into the prediction that pupil predict --json prints.
   read(logits) {
     const operations = {
       softmax,
@@ -369,7 +369,7 @@ function between(to, from, step) {
   });
 }
 
-// axis rounds a side of an image to a multiple of 32 pixels, and covers it as worker predict does: with the fewest and shortest tiles of at most 1,024 that
+// axis rounds a side of an image to a multiple of 32 pixels, and covers it as pupil predict does: with the fewest and shortest tiles of at most 1,024 that
 // overlap by 192. Each has its start, and the part that the map takes from it.
 function axis(pixels, whole) {
   const unit = 32, largest = 32, overlap = 6, length = Math.max(1, Math.round(pixels / unit));

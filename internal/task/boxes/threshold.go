@@ -127,7 +127,7 @@ func uncalibrated(targets []string) string {
 
 // describeThresholds implements Traits.Calibrated.
 func describeThresholds(names []string, c task.Calibration, images string) string {
-	const change = "worker predict --threshold changes that."
+	const change = "pupil predict --threshold changes that."
 	switch {
 	case c == nil && images == "":
 		return fmt.Sprintf("A box counts from the default score of %.2f; %s", Threshold, change)
@@ -141,7 +141,7 @@ func describeThresholds(names []string, c task.Calibration, images string) strin
 	}
 	if images == "" {
 		return "A box counts from " + score + ", at which the unlabelled images have about as many as the annotated ones; " +
-			"if they really have more, lower it with worker predict --threshold."
+			"if they really have more, lower it with pupil predict --threshold."
 	}
 	return "A box counts from " + score + ", which best balances missed and false boxes on the " + images + "."
 }

@@ -47,7 +47,7 @@ func read(file *featurefile.Teacher, key uint64, classes int) (taught []boxes.Fo
 		sound, taught = f.Class >= 0 && f.Class < classes && (box || f.Score == boxes.Unsought), append(taught, f)
 	}
 	if !sound {
-		return nil, fmt.Errorf("%s does not have boxes for this job's classes; make the job with coordinator init --teacher RESULTS", file.Name)
+		return nil, fmt.Errorf("%s does not have boxes for this job's classes; make the job with pupil init --teacher RESULTS", file.Name)
 	}
 	return taught, nil
 }

@@ -80,7 +80,7 @@ func (t *Table) line(name string, r Row) string {
 
 func (t *Table) conclusion() string {
 	if t.Measure == Share {
-		return fmt.Sprintf("They disagree on %s. No labels are held out, so to see which is better, run worker predict with each on new labelled images.",
+		return fmt.Sprintf("They disagree on %s. No labels are held out, so to see which is better, run pupil predict with each on new labelled images.",
 			plural.Count(t.Changed, "image"))
 	}
 	text := "The difference is within the margin of error"

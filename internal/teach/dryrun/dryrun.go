@@ -103,7 +103,7 @@ func (j Job) QuantizedChange(ctx context.Context) (*inspect.Change, error) {
 	}
 	changes := make([]float64, len(both[0].Labels))
 	if len(changes) == 0 {
-		return nil, fmt.Errorf("none of %d images of dataset.train can be decoded; run coordinator data verify for details", sample)
+		return nil, fmt.Errorf("none of %d images of dataset.train can be decoded; run pupil data verify for details", sample)
 	}
 	for n := range changes {
 		var difference, length float64

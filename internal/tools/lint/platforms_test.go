@@ -25,7 +25,7 @@ func TestPlatforms(t *testing.T) {
 				Dir:       "../../..",
 				ParseFile: parseWithoutFonts,
 				Env:       append(append(os.Environ(), "CGO_ENABLED=0"), platform...),
-			}, "./deploy/pupil", "./coordinator", "./worker")
+			}, "./deploy/pupil", "./deploy/launcher", "./coordinator", "./worker")
 			if err != nil || len(programs) != 3 {
 				t.Fatalf("loaded %d of 3 programs: %v", len(programs), err)
 			}

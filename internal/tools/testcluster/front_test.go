@@ -27,8 +27,10 @@ func callPupil(t *testing.T, folder, args string, code int) string {
 	if cmd.ProcessState.ExitCode() != code {
 		t.Fatalf("pupil %s: exit code %d\n%s", args, cmd.ProcessState.ExitCode(), said)
 	}
-	if renamed := front.Rename(string(said)); renamed != string(said) {
-		t.Errorf("pupil %s names another program:\n%s", args, said)
+	for _, c := range front.Commands {
+		if regexp.MustCompile(`\b` + c.Program + `\s+` + c.Name + `\b`).Match(said) {
+			t.Errorf("pupil %s names another program:\n%s", args, said)
+		}
 	}
 	return string(said)
 }
@@ -75,6 +77,25 @@ func TestPupil(t *testing.T) {
 	expect(t, callPupil(t, folder, "predict --config pupil.yaml run few/test/0", 0), `(?m)^\S+\t\d [\d.]+%\t\d [\d.]+%(\t\D.*)?$`)
 	expect(t, callPupil(t, folder, "init few/train job --teacher run --start-from run --minutes 1", 0), `pupil run job/job\.yaml`)
 	expect(t, callPupil(t, folder, "export run --out model.onnx", 0), `model\.onnx`)
-	testfile.Write(t, filepath.Join(folder, "pupil.yaml"), []byte("hold-out: 0.2\n"))
-	expect(t, callPupil(t, folder, "predict --config pupil.yaml run few/test/0", 2), `put a flag below the name of its command`)
+	testfile.Write(t, filepath.Join(folder, "pupil.yaml"), []byte("train: {hold-outs: 0.2}\n"))
+	expect(t, callPupil(t, folder, "predict --config pupil.yaml run few/test/0", 2), `the nearest is train.hold-out`)
+}
+
+// What pupil prints is not rewritten, so a class that is named like a command keeps its name.
+func TestClassNamedLikeACommand(t *testing.T) {
+	t.Parallel()
+	folder := clothes(t, 3)
+	if err := os.Rename(filepath.Join(folder, "few", "train", "0"), filepath.Join(folder, "few", "train", "worker inspect")); err != nil {
+		t.Fatal(err)
+	}
+	b := testcluster.Build(t)
+	for _, args := range []string{"data import few/train packed", "data inspect packed"} {
+		cmd := b.Command(t.Context(), b.Pupil(), strings.Fields(args)...)
+		cmd.Dir = folder
+		if said, err := cmd.CombinedOutput(); err != nil || strings.Contains(string(said), "pupil inspect") {
+			t.Errorf("pupil %s: %v\n%s", args, err, said)
+		} else if strings.HasPrefix(args, "data inspect") {
+			expect(t, string(said), `worker inspect`)
+		}
+	}
 }

@@ -22,7 +22,7 @@ func isOneWay(f *safetensors.File) bool {
 
 func isOwnExport(f *safetensors.File) bool { return f.Metadata["pupil.student"] != "" }
 
-// detach takes out of a file of worker export what is not part of the network; nil: there is nothing.
+// detach takes out of a file of pupil export what is not part of the network; nil: there is nothing.
 func detach(f *safetensors.File) *safetensors.File {
 	if !isOwnExport(f) || f.Metadata[ConfigMetadata] == "" {
 		return nil

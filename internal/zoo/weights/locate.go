@@ -29,7 +29,7 @@ var candidates = []string{
 	"model.safetensors", "pytorch_model.bin", "model.pth", "model.pt", "model.safetensors.index.json", "pytorch_model.bin.index.json", exportFile, onnxFile,
 }
 
-// headFile is the classifier that worker fit-head leaves next to weights.
+// headFile is the classifier that pupil fit-head leaves next to weights.
 const headFile = "head.safetensors"
 
 // learnedFile is the history that a run leaves next to its student.

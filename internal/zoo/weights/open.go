@@ -66,7 +66,7 @@ type Model struct {
 	// Superseded is the Digest that an ONNX file had in release 0.5.0, if that took its scores for its features; else "". Options.Earlier does so again.
 	Superseded string
 
-	Attached *safetensors.File // the head, novelty detector and calibration in a file of worker export; nil: it has none
+	Attached *safetensors.File // the head, novelty detector and calibration in a file of pupil export; nil: it has none
 	StandIn  string            // the JSON in such a file that says which teacher's place the network can take; "": none
 
 	folder   bool // a folder was named, not a file

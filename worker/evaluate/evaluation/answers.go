@@ -34,7 +34,7 @@ func (c *Comparer) answer(ctx context.Context, x examined, test *images.Set, r *
 			return err
 		}
 		*a = report.Answers{} // a run's verdict is of another head
-		note("The network has no classifier for these classes, so one was fitted to the %s for this report. To save one, use worker fit-head.", plural.Count(r.Train, "training image"))
+		note("The network has no classifier for these classes, so one was fitted to the %s for this report. To save one, use pupil fit-head.", plural.Count(r.Train, "training image"))
 	}
 	for i, guess := range x.classifier.Guesses(x.judged) {
 		a.All = append(a.All, report.Answer{Name: x.judged.Names[i], Class: r.Classes[x.judged.Labels[i]], Guess: guess})

@@ -80,7 +80,7 @@ func (c *Comparer) Run(ctx context.Context, run *Run) error {
 		}
 		all = append(all, contender{"teacher", c.Teacher, t})
 	case opened.TeacherFile != nil:
-		c.Note("the teacher is a file of features, so only the student is measured; plain worker eval compares the two")
+		c.Note("the teacher is a file of features, so only the student is measured; plain pupil eval compares the two")
 	case opened.Teacher != nil:
 		t, err := teach.Teacher(opened)
 		if err != nil {
@@ -99,7 +99,7 @@ func (c *Comparer) Run(ctx context.Context, run *Run) error {
 		if len(home) == 0 {
 			return usage.Errorf("the run's held-out images are all from its sites; give the run's student folder instead, with --train and --test")
 		}
-		c.Note("these figures are for images from home; plain worker eval has a line for each site")
+		c.Note("these figures are for images from home; plain pupil eval has a line for each site")
 		judged = images.FromNumbers(test, home)
 	}
 	if opened.Spec.FitsHead() {

@@ -1,4 +1,4 @@
-// Package evaluation is what `worker eval` does: it measures a run's student, or compares networks on the same images.
+// Package evaluation is what `pupil eval` does: it measures a run's student, or compares networks on the same images.
 package evaluation
 
 import (
@@ -22,7 +22,7 @@ import (
 	"pupil/worker/evaluate/report"
 )
 
-// Report is the result for a run, which `coordinator run` reads as JSON.
+// Report is the result for a run, which `pupil run` reads as JSON.
 type Report = evaluate.Report
 
 // Run is a finished run.

@@ -38,7 +38,7 @@ func causes(f Figures) []string {
 	add(s.Views.Background == "", "If drawings on a transparent background vanish, put them on white, or light ones on black: --set views.background=white")
 	add(s.Views.Levels == [2]float64{}, "If 16-bit images look black or flat, set the range of their values: --set 'views.levels=[0, 4095]'")
 	add(true, "If the classes differ only in other pages or channels of a TIFF, or in tiny details, save that part as grey or RGB images.")
-	add(true, "If the images look right, look for wrong labels with coordinator check.")
+	add(true, "If the images look right, look for wrong labels with pupil check.")
 	return out
 }
 

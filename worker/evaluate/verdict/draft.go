@@ -40,7 +40,7 @@ func rank(a, b, margin float64) string {
 func judgeGuessing(v *wire.Verdict, ranked, advice string) []string {
 	switch v.Compared["guessing"] = ranked; ranked {
 	case worse:
-		v.State, v.Next = wire.StateFailed, append(v.Next, "Check that the labels belong to these images, with coordinator check.")
+		v.State, v.Next = wire.StateFailed, append(v.Next, "Check that the labels belong to these images, with pupil check.")
 		return []string{"That is worse than guessing: do not use this student."}
 	case alike:
 		v.State, v.Next = wire.StateUnknown, append(v.Next, advice)

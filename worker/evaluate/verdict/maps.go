@@ -32,7 +32,7 @@ type Maps struct {
 func OfMaps(f Maps) *wire.Verdict { return build(nil, f.Known, f.Mistakes, f.judge) }
 
 func (f Maps) judge(v *wire.Verdict) (d draft) {
-	const measure = "To measure it, annotate 10 or more new images, chosen at random, and run worker predict on their folder."
+	const measure = "To measure it, annotate 10 or more new images, chosen at random, and run pupil predict on their folder."
 	switch {
 	case f.Student != nil:
 		d.caveats = append(f.compare(v), leaks(f.Leaked, f.Student.Images, "score")...)
@@ -59,7 +59,7 @@ func (f Maps) judge(v *wire.Verdict) (d draft) {
 func (f Maps) compare(v *wire.Verdict) (findings []string) {
 	const few, weak = 10, 0.5
 	s := f.Student
-	more := "Annotate more images. It is quickest to correct predictions, which worker predict saves with " + f.traits().SavedBy + "."
+	more := "Annotate more images. It is quickest to correct predictions, which pupil predict saves with " + f.traits().SavedBy + "."
 	if findings = judgeGuessing(v, rank(s.Value, s.Guessing, s.Margin), "Train for more --minutes, or annotate more images."); findings != nil {
 		return findings
 	}

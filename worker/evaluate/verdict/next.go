@@ -10,7 +10,7 @@ import (
 	"pupil/internal/job/wire"
 )
 
-const pretrained = "Start from pretrained weights: set student.init, or create the job with coordinator init, which downloads them."
+const pretrained = "Start from pretrained weights: set student.init, or create the job with pupil init, which downloads them."
 
 // confused is the accuracy below which an augmentation may be hiding what tells the classes apart.
 const confused = 0.7
@@ -47,7 +47,7 @@ func next(f Figures, v *wire.Verdict) []string {
 	}
 	c := f.Classifier
 	add(f.Fitted != nil && compare(*f.Fitted, c.Images, *c.Accuracy, c.Images) == better,
-		"Fit a new classifier on this student's features with worker fit-head: it reaches %s.", percent(deref(f.Fitted)))
+		"Fit a new classifier on this student's features with pupil fit-head: it reaches %s.", percent(deref(f.Fitted)))
 	add(f.Taught && !s.Uses(job.FeaturesLogits) && v.Compared["teacher"] == worse,
 		"Match the teacher's predictions instead of its features: --set 'loss=[{name: kl, features: logits, teacher_temperature: 4, student_temperature: 4}]'")
 	if i := termWithLabels(s); i >= 0 && v.State != wire.StateFailed { // docs/loss.md has the figures

@@ -136,7 +136,7 @@ func caveats(f Figures) (out []string) {
 
 // unmeasured judges a student without held-out images.
 func unmeasured(f Figures) (finding, next string) {
-	const measure = "put them in one folder per class, and run worker predict STUDENT FOLDER."
+	const measure = "put them in one folder per class, and run pupil predict STUDENT FOLDER."
 	reach := percent
 	if v := f.Classifier.CrossValidated; v != nil && v.MeanRecall {
 		reach = func(share float64) string { return "a mean recall of " + percent(share) }

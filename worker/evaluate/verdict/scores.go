@@ -23,7 +23,7 @@ type Scores struct {
 func OfScores(f Scores) *wire.Verdict { return build(nil, f.Known, f.Mistakes, f.judge) }
 
 func (f Scores) judge(v *wire.Verdict) (d draft) {
-	const measure = "To measure the student, label 50 or more new images, chosen at random, and run worker predict on their folder."
+	const measure = "To measure the student, label 50 or more new images, chosen at random, and run pupil predict on their folder."
 	switch s := f.Student; {
 	case s != nil:
 		d.findings = sentences("the student's ", s)
@@ -46,7 +46,7 @@ func (f Scores) judge(v *wire.Verdict) (d draft) {
 
 // compare sets the verdict's state, and returns what stands out.
 func (f Scores) compare(v *wire.Verdict) []string {
-	const moreLabels = "Label more images; coordinator check --next lists the most useful ones."
+	const moreLabels = "Label more images; pupil check --next lists the most useful ones."
 	s := f.Student
 	against := func(value, margin float64) string {
 		return rank(math.Abs(value-s.Perfect)-math.Abs(s.Value-s.Perfect), 0, margin)

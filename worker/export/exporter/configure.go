@@ -31,7 +31,7 @@ func (e *Exporter) shapeInput(m *model.Model, c *export.Config) error {
 	}
 	switch {
 	case m.Config.Config.DecodesBoxes():
-		return usage.Errorf("a detector from an ONNX file cannot be exported again; use that file, or train a student from it: coordinator train IMAGES OUT --teacher MODEL")
+		return usage.Errorf("a detector from an ONNX file cannot be exported again; use that file, or train a student from it: pupil train IMAGES OUT --teacher MODEL")
 	case e.Head != "" && e.Head != inference.OwnHead || e.Novelty != "":
 		return usage.Errorf("--head and --novelty do not apply: %w", m.CheckFeatures())
 	case e.Shape == AnyShape && e.oneShape():

@@ -1,4 +1,4 @@
-// Package exporter is what `worker export` does: it chooses a student's classifier, measures the file on images, and writes it.
+// Package exporter is what `pupil export` does: it chooses a student's classifier, measures the file on images, and writes it.
 package exporter
 
 import (

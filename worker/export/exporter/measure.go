@@ -243,7 +243,7 @@ func (t *trial) reduce(before pass) (r *Reduction, after pass, err error) {
 		t.meter.Note(fmt.Sprintf("%s costs accuracy; --precision %s hardly does", export.Int8, export.Float16))
 	}
 	if r.Before-r.After > 0.02 && t.integer() && t.model.State.Ranges == nil {
-		t.meter.Note("rounding costs this student accuracy, because it was not trained for integers; use coordinator train --integer")
+		t.meter.Note("rounding costs this student accuracy, because it was not trained for integers; use pupil train --integer")
 	}
 	return r, after, nil
 }

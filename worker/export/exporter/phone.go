@@ -94,7 +94,7 @@ func (e *Exporter) fitPhones(file string, c *export.Config, s *Summary) {
 	case e.phone != "":
 		s.Usage = "# MediaPipe cannot read these outputs. LiteRT can, on a phone as in this Python.\n" + s.Usage
 	case grey && readable:
-		const instead = "// MediaPipe cannot read this file, which takes grey images. This code needs the file of worker export --for %s.\n%s"
+		const instead = "// MediaPipe cannot read this file, which takes grey images. This code needs the file of pupil export --for %s.\n%s"
 		s.Kotlin, s.Swift = fmt.Sprintf(instead, Android, s.Kotlin), fmt.Sprintf(instead, IOS, s.Swift)
 	}
 }

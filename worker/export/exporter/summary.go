@@ -65,7 +65,7 @@ type Quality struct {
 	Measured int         `json:"measured,omitempty"` // images whose label is known
 	HeldOut  bool        `json:"held_out,omitempty"` // they are the held-out images of the student's run
 	Score    *task.Score `json:"score,omitempty"`    // in place of the accuracy, for another task than classes
-	Predict  *task.Score `json:"predict,omitempty"`  // for a dense task: that of worker predict, which sees each image at its own proportions
+	Predict  *task.Score `json:"predict,omitempty"`  // for a dense task: that of pupil predict, which sees each image at its own proportions
 	Reduced  *Reduction  `json:"shorter,omitempty"`
 
 	MeasuredStep int `json:"measured_step,omitempty"` // see wire.Classifier
@@ -173,7 +173,7 @@ func (q *Quality) print(w io.Writer) {
 		fmt.Fprintf(w, "%s on %s\n", q.Score.Figure, imageCount(q.Measured, q.HeldOut))
 	}
 	if q.Predict != nil && q.Predict != q.Score {
-		fmt.Fprintf(w, "with worker predict, at each image's own proportions: %s\n", q.Predict.Figure)
+		fmt.Fprintf(w, "with pupil predict, at each image's own proportions: %s\n", q.Predict.Figure)
 	}
 	if r := q.Reduced; r != nil {
 		fmt.Fprintln(w, r.text)

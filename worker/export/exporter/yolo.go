@@ -43,7 +43,7 @@ func (e *Exporter) noteTiles(input, own image.Point) {
 	across, down := min(1, float64(input.X)/float64(own.X)), min(1, float64(input.Y)/float64(own.Y))
 	if scale := min(across, down); exceeds(own) && scale < shrunk {
 		e.console.Note(fmt.Sprintf("the student sees images at %d x %d pixels, but a file computes at most %d on a side, so objects in whole images will be %.1f times "+
-			"as large as it has learned them, which costs accuracy; give the file tiles of %.0f%% of an image's width and %.0f%% of its height, or use worker predict or serve",
+			"as large as it has learned them, which costs accuracy; give the file tiles of %.0f%% of an image's width and %.0f%% of its height, or use pupil predict or serve",
 			own.X, own.Y, arch.MaxSize, scale, 100*across, 100*down))
 	}
 }

@@ -159,7 +159,7 @@ func (p *Packer) read(ctx context.Context, place string, o dataset.SourceOptions
 	return parts, err
 }
 
-// list finds the images as `coordinator init` does.
+// list finds the images as `pupil init` does.
 func (p *Packer) list(ctx context.Context, c *job.Pack) (train, test *dataset.Source, err error) {
 	var named []string
 	if c.Classes != "" {

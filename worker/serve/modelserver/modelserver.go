@@ -1,4 +1,4 @@
-// Package modelserver runs the HTTP server of a model, and reloads its files when they change. It is what worker serve does.
+// Package modelserver runs the HTTP server of a model, and reloads its files when they change. It is what pupil serve does.
 package modelserver
 
 import (

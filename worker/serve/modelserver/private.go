@@ -14,7 +14,7 @@ import (
 
 // This file holds the server behind a model of the Python package, whose only client is the program that started it.
 
-// liftLimits leaves only the limits that worker predict has.
+// liftLimits leaves only the limits that pupil predict has.
 func (s *Service) liftLimits() {
 	c := &s.Config
 	s.TokensFile, c.LabelStudio, c.LabelStudioImages, c.Images = "", "", nil, serve.DefaultConfig().Images // whatever the environment has for public servers
