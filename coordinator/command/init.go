@@ -18,6 +18,7 @@ import (
 	"pupil/coordinator/api"
 	"pupil/coordinator/plan"
 	"pupil/coordinator/plan/lineage"
+	"pupil/coordinator/run/project"
 	"pupil/coordinator/run/remote"
 	"pupil/internal/base/interrupt"
 	"pupil/internal/base/version"
@@ -289,6 +290,7 @@ func makeJob(cmd *cobra.Command, c plan.Config) (made *plan.Result, err error) {
 	defer stop()
 	messages := cmd.ErrOrStderr()
 	c.Version = version.String()
+	c.Train = project.ShortRuns(c)
 	if c.Notice == nil {
 		c.Notice = func(text string) { fmt.Fprintln(messages, text) }
 	}

@@ -128,6 +128,9 @@ type Config struct {
 
 	Descriptions map[string][]string // that the teacher reads in place of the names of some Classes
 
+	// Train takes a ShortRun until it ends or is stopped. The planner lies below the runner, so it is given this.
+	Train func(context.Context, ShortRun) error
+
 	WorkerBinary string // "": next to this executable
 	Version      string // of this build
 	Notice       func(text string)

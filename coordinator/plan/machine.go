@@ -3,16 +3,15 @@ package plan
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"slices"
 	"time"
 
 	"pupil/coordinator/plan/recipe"
-	"pupil/coordinator/run/local"
 	"pupil/internal/base/pause"
 	"pupil/internal/base/system"
+	"pupil/internal/job"
 	"pupil/internal/job/wire"
 	"pupil/internal/kernel"
 	"pupil/internal/kernel/transformer"
@@ -120,6 +119,15 @@ func (*localMachine) int8Change(ctx context.Context, o extract.Options) (float64
 	return change.Median, nil
 }
 
+// ShortRun is a short run on this machine, whose steps the planner times.
+type ShortRun struct {
+	Spec    *job.Spec
+	Folder  string
+	Threads int               // of its one worker
+	Step    func(wire.Report) // is told of each step
+	Stop    <-chan struct{}   // is closed when enough steps have been timed
+}
+
 // timeSteps starts a worker, as `pupil run` would.
 func (l *localMachine) timeSteps(ctx context.Context, p probe, overrides []string) (stepTime, error) {
 	const steps, runFolder = 60, "measured"
@@ -130,15 +138,9 @@ func (l *localMachine) timeSteps(ctx context.Context, p probe, overrides []strin
 		return stepTime{}, err
 	}
 	watch := &stopwatch{bar: l.Progress("measuring", "steps"), until: pause.Now().Add(p.duration()), stop: make(chan struct{})}
-	_, err = local.Run(ctx, local.Config{
-		Spec: spec, Program: os.Args[0], LogLevel: "warn", JobFile: l.jobFile(), Overrides: overrides, Storage: l.work.path(runFolder), Workers: 1, MinWorkers: 1,
-		Threads: l.threads, WorkerBinary: l.WorkerBinary, Version: l.Version, Display: watch, Logger: l.Logger,
-	}, watch.stop)
+	err = l.Train(ctx, ShortRun{Spec: spec, Folder: l.work.path(runFolder), Threads: l.threads, Step: watch.add, Stop: watch.stop})
 	watch.bar.Close()
-	if failure, ok := errors.AsType[*local.Failure](err); ok {
-		return stepTime{}, errors.New(failure.Reason)
-	}
-	if err != nil && (!watch.stopped || ctx.Err() != nil) { // a run that ends with its last step says that its evaluation was interrupted
+	if err != nil {
 		return stepTime{}, err
 	}
 	seconds, busy := watch.step(l.power)
@@ -148,7 +150,7 @@ func (l *localMachine) timeSteps(ctx context.Context, p probe, overrides []strin
 	return stepTime{seconds, median(watch.teacher)}, nil
 }
 
-// stopwatch is the display of a run that is measured. It stops the run when the time is over.
+// stopwatch collects the steps of a run that is measured. It stops the run when the time is over.
 type stopwatch struct {
 	bar       Progress
 	until     time.Time
@@ -159,10 +161,7 @@ type stopwatch struct {
 	teacher   []float64 // the teacher's share in each step
 }
 
-func (s *stopwatch) Notice(string) {}
-func (s *stopwatch) Close()        {}
-
-func (s *stopwatch) Progress(r wire.Report) {
+func (s *stopwatch) add(r wire.Report) {
 	s.bar.Set(r.Step, r.Total)
 	if paused := pause.Ago().Seconds() < r.Seconds; paused && (len(s.seconds) > 0 || r.Step < r.Total) {
 		return

@@ -1,14 +1,18 @@
 package studio
 
 import (
-	"io"
+	"context"
 	"net/http"
+	"os"
+	"runtime/debug"
 	"slices"
 
-	"pupil/internal/cli/workercmd"
+	"pupil/internal/base/system"
+	"pupil/internal/evaluate"
 	"pupil/internal/job"
 	"pupil/internal/job/wire"
 	"pupil/internal/learn/cascade"
+	"pupil/internal/learn/featurecache"
 	"pupil/internal/zoo/weights"
 )
 
@@ -39,6 +43,26 @@ func (s *Studio) chooseModel(w http.ResponseWriter, r *http.Request) (any, error
 	}
 	s.choosing.Lock()
 	defer s.choosing.Unlock()
-	args := []string{"eval", s.project.training(n, runFolder), "--best=" + model}
-	return nil, workercmd.Command{Binary: s.config.Worker, Args: args, Out: io.Discard, Detached: true}.Run(s.life) // which outlasts a closed page
+	return nil, deliver(s.life, s.project.training(n, runFolder), model) // The work outlasts a closed page.
+}
+
+// deliver makes one of a run's models its best, as pupil eval --best does.
+func deliver(ctx context.Context, place, model string) error {
+	defer debug.FreeOSMemory()
+	folder, err := openFolder(ctx, place)
+	if err != nil {
+		return err
+	}
+	run, err := evaluate.Open(ctx, folder, place, "")
+	if err != nil {
+		return err
+	}
+	cache, err := featurecache.FromEnvironment(os.Getenv)
+	if err != nil {
+		return err
+	}
+	v := &run.Job.Spec.Evaluate
+	v.Best, v.MaxMS, v.MaxMB = model, 0, 0
+	_, err = run.Conclude(ctx, evaluate.EvaluateConfig{Threads: system.Threads(), Cache: cache})
+	return err
 }

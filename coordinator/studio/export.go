@@ -18,6 +18,7 @@ import (
 	"pupil/internal/cli/workercmd"
 	"pupil/internal/data/source"
 	"pupil/internal/job/wire"
+	"pupil/internal/learn/featurecache"
 	"pupil/internal/net/target"
 	"pupil/internal/zoo/weights"
 )
@@ -160,7 +161,7 @@ func (s *Studio) convert(ctx context.Context, number int, e Export, folder strin
 		args = append(args, "--rename", string(text))
 	}
 	var out bytes.Buffer
-	worker := s.command(args...)
+	worker := workercmd.Command{Binary: s.config.Worker, Args: args, Env: []string{featurecache.SizeVariable + "=0"}, Detached: true}
 	worker.Out, worker.Note = &out, func(text string) { f.Notes = append(f.Notes, text) }
 	err := worker.Run(ctx)
 	if _, refused := errors.AsType[*workercmd.Refusal](err); refused && (e.int8 || e.target == "micro") {

@@ -1,11 +1,9 @@
 package studio
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"net/http"
-	"os"
 	"slices"
 	"strconv"
 	"time"
@@ -203,13 +201,6 @@ func (s *Studio) ask(ctx context.Context, number int, data []byte) ([]Answer, er
 	model, student := s.project.modelInUse(number)
 	if s.project.located.Load() {
 		return tryBoxes(ctx, student, data)
-	} else if model != job.BestStudent { // a teacher has no heat maps
-		return s.classify(ctx, bytes.NewReader(data), student, "--top", "5", "-")
 	}
-	heat, err := os.MkdirTemp(s.project.path(uploadsFolder), "heat-*"+looseEnding) // the page draws its own from the numbers
-	if err != nil {
-		return nil, err
-	}
-	defer os.RemoveAll(heat)
-	return s.classify(ctx, bytes.NewReader(data), student, "--top", "5", "--explain", heat, "-")
+	return classify(ctx, student, question{image: data, top: 5, explain: model == job.BestStudent}) // A teacher has no heat maps.
 }

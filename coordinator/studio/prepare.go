@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"pupil/coordinator/plan"
+	"pupil/coordinator/run/project"
 	"pupil/coordinator/run/remote"
 	"pupil/coordinator/studio/album"
 	"pupil/internal/base/disk"
@@ -38,6 +39,7 @@ func (s *Studio) prepare(ctx context.Context, there *remote.Client, number int, 
 		Notice:   func(text string) { s.notice(strings.ReplaceAll(text, linked+string(filepath.Separator), "")) },
 		Progress: s.meter, Unmapped: true,
 	}
+	c.Train = project.ShortRuns(c)
 	s.change(func(t *Training) { t.Doing = "waiting for the teacher" })
 	s.album.AwaitModels(ctx)
 	s.album.Settle(ctx)

@@ -105,7 +105,7 @@ func (s *Studio) soFar(ctx context.Context, number int, run storage.Bucket, step
 	}
 
 	linked := s.project.training(number, watchedFolder)
-	said, err := s.classify(ctx, nil, folder, "--top", "1", "--threads", "1", "--threshold", "0", "--labels", "none", linked)
+	said, err := classify(ctx, folder, question{folder: linked, top: 1, threads: 1})
 	answers, right := make([]Answer, len(w.images)), 0.0
 	for i, m := range w.images {
 		answers[i].Picture = Picture(m.Path)

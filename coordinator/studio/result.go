@@ -1,14 +1,9 @@
 package studio
 
 import (
-	"bufio"
-	"bytes"
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
-	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -19,20 +14,17 @@ import (
 	"pupil/coordinator/plan"
 	"pupil/coordinator/plan/recipe"
 	"pupil/coordinator/run/local"
-	"pupil/internal/cli/workercmd"
 	"pupil/internal/data/source"
 	"pupil/internal/job/refit"
 	"pupil/internal/job/wire"
-	"pupil/internal/learn/featurecache"
+	"pupil/internal/model"
 	"pupil/internal/task"
+	"pupil/internal/task/classes"
 	"pupil/internal/task/prelabel"
 )
 
 // Guess is a class with its probability.
-type Guess struct {
-	Class       string  `json:"class"`
-	Probability float64 `json:"probability"`
-}
+type Guess = classes.Guess
 
 // Answer is what a student says to an image.
 type Answer struct {
@@ -42,7 +34,7 @@ type Answer struct {
 
 	AnsweredBy string `json:"answered_by,omitempty"` // of a cascade
 
-	Explanation json.RawMessage `json:"explanation,omitempty"` // where it has looked, as worker classify --explain gives it
+	Explanation *model.Explanation `json:"explanation,omitempty"` // where it has looked
 
 	Right float64 `json:"right,omitempty"` // the share of it that is right, where that has been judged
 
@@ -90,42 +82,6 @@ type Recall struct {
 	Of    int    `json:"of"`
 }
 
-// command is one of the worker's. Images that are tried leave nothing in the feature cache.
-func (s *Studio) command(args ...string) workercmd.Command {
-	return workercmd.Command{Binary: s.config.Worker, Args: args, Env: []string{featurecache.SizeVariable + "=0"}, Detached: true}
-}
-
-// classify is worker classify: what a student says to images.
-func (s *Studio) classify(ctx context.Context, in io.Reader, student string, args ...string) ([]Answer, error) {
-	var out bytes.Buffer
-	worker := s.command(append([]string{"classify", "--json", "--broken", "skip", student}, args...)...)
-	worker.In, worker.Out = in, &out
-	if err := worker.Run(ctx); err != nil {
-		return nil, err
-	}
-	var answers []Answer
-	lines := bufio.NewScanner(&out)
-	lines.Buffer(nil, 1<<24)
-	for lines.Scan() {
-		var l struct {
-			Name        string
-			Label       string
-			Classes     []Guess
-			None        bool
-			AnsweredBy  string `json:"answered_by"`
-			Explanation json.RawMessage
-		}
-		if err := json.Unmarshal(lines.Bytes(), &l); err != nil {
-			return nil, fmt.Errorf("read the output of worker classify: %w", err)
-		}
-		answers = append(answers, Answer{
-			Picture: Picture{l.Label, strings.TrimPrefix(l.Name, l.Label+"/")}, Guesses: l.Classes, None: l.None,
-			AnsweredBy: l.AnsweredBy, Explanation: l.Explanation,
-		})
-	}
-	return answers, lines.Err()
-}
-
 // evaluate asks a finished student about the images that were held out. Without a teacher, who finds wrong labels better, it also asks about those that
 // it was trained on: where it still says another class, the label may be wrong.
 func (s *Studio) evaluate(ctx context.Context, number int, w request) error {
@@ -139,7 +95,7 @@ func (s *Studio) evaluate(ctx context.Context, number int, w request) error {
 		answers := []Answer{}
 		if isThere(packed) && !p.located.Load() && (of.split == source.SplitTest || w.Made.Teacher == "") {
 			var err error
-			if answers, err = s.classify(ctx, nil, student, "--top", "3", packed); err != nil {
+			if answers, err = classify(ctx, student, question{top: 3, folder: packed, labelled: true}); err != nil {
 				return err
 			}
 		}

@@ -110,7 +110,7 @@ func (s *Studio) predictions(ctx context.Context, number int, images []album.Tes
 			return nil, err
 		}
 	}
-	answers, err := s.classify(ctx, nil, p.training(number, runFolder, wire.StudentFolder), "--top", "1", folder)
+	answers, err := classify(ctx, p.training(number, runFolder, wire.StudentFolder), question{folder: folder, top: 1})
 	if err != nil {
 		return nil, err
 	}

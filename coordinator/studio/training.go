@@ -225,7 +225,7 @@ func (s *Studio) execute(ctx context.Context, number int, stop <-chan struct{}) 
 	s.change(func(t *Training) { t.Stage, t.Doing, t.Done, t.Total = stageTraining, "", 0, 0 })
 	c := local.Config{
 		Spec: spec, Program: os.Args[0], LogLevel: "warn", JobFile: file, Overrides: w.Overrides, Storage: p.training(number, runFolder),
-		Workers: 1, MinWorkers: 1, Respawn: 3, Threads: system.Cores(), Version: s.config.Version, Display: page, Logger: s.config.Logger,
+		Workers: 1, MinWorkers: 1, Respawn: 3, Threads: system.Cores(), Version: s.config.Version, Display: page, Logger: s.config.Logger, SharesProcess: true,
 	}
 	if _, err := os.Stat(p.training(number, runFolder, wire.RecordName)); err == nil {
 		c.Resume = true

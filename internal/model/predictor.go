@@ -218,3 +218,12 @@ func (p *Predictor) Score(results Results, each func(Answer) error) (*Scoring, e
 		return nil
 	})
 }
+
+// UseOwnLimits gives each answer up to top classes, and lets the classifier decide when an image shows none of them: by its novelty, or else by its threshold.
+func (p *Predictor) UseOwnLimits(ctx context.Context, top int) (err error) {
+	p.Options = task.Options{Top: top, MaxNovelty: 1}
+	if p.Classifier.Detector == nil && p.Task().Traits().ByClass {
+		p.Options.Threshold, err = p.StoredThreshold(ctx)
+	}
+	return err
+}

@@ -254,7 +254,7 @@ func writeStudent(ctx context.Context, run storage.Bucket, j *setup.Job, state p
 		return err
 	}
 	save := func(folder storage.Bucket, weights *graph.State, step int, digest string) error {
-		network, weights, err := train.Saved(j.Student, weights)
+		network, weights, err := nn.Saved(j.Student, weights)
 		if err == nil && digest == "" { // the folder has no prior
 			digest, err = safetensors.Digest(network.Export(weights))
 		}

@@ -8,11 +8,11 @@ import (
 	"time"
 
 	"pupil/internal/base/sleep"
+	"pupil/internal/evaluate"
 	"pupil/internal/job/wire"
 	"pupil/internal/learn/stored"
 	"pupil/storage"
 	"pupil/worker/agent"
-	"pupil/worker/evaluate"
 )
 
 // The workers share a run's evaluation through its storage. Each runs the networks on its lanes' part of the images, and has a mark there meanwhile. Rank 0

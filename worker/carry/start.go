@@ -5,7 +5,7 @@ import (
 	"context"
 	"fmt"
 
-	"pupil/worker/evaluate"
+	"pupil/internal/evaluate"
 	"pupil/worker/train"
 )
 

@@ -10,12 +10,12 @@ import (
 	"time"
 
 	"pupil/internal/base/sleep"
+	"pupil/internal/evaluate"
 	"pupil/internal/job/wire"
 	"pupil/internal/kernel"
 	"pupil/storage"
 	"pupil/storage/location"
 	"pupil/worker/agent"
-	"pupil/worker/evaluate"
 )
 
 // summary is the summary.json of a cluster's run, with the fields of `pupil run`'s. Its times and counts are those of the steps that this worker led.
@@ -125,7 +125,7 @@ func (t *Trainer) evaluate(ctx context.Context, r *run, a agent.Assignment, sess
 	}
 	away := func(err error) bool { return errors.Is(err, storage.ErrUnavailable) }
 	err = retry(ctx, storeTime, away, t.Logger.With("job", a.Run), "a store does not answer", func() (err error) {
-		report, err = evaluate.EvaluateRun(ctx, r.job, storage.Prefix(r.bucket, wire.StudentFolder), c)
+		report, err = (&evaluate.Run{Job: r.job, Place: a.Storage, Folder: r.bucket}).Conclude(ctx, c)
 		return err
 	})
 	return report, err

@@ -14,6 +14,7 @@ import (
 	"slices"
 	"testing"
 
+	"pupil/internal/evaluate"
 	"pupil/internal/job"
 	"pupil/internal/job/setup"
 	"pupil/internal/kernel/vector"
@@ -22,7 +23,6 @@ import (
 	"pupil/internal/net/nn"
 	"pupil/internal/tools/testfile"
 	"pupil/worker/carry"
-	"pupil/worker/evaluate"
 	"pupil/worker/export"
 	"pupil/worker/export/exporter"
 )

@@ -14,7 +14,7 @@ import (
 	"pupil/internal/task/classes"
 	"pupil/internal/tools/testcascade"
 	"pupil/internal/tools/testfile"
-	"pupil/worker/evaluate/report"
+	"pupil/worker/evaluation/report"
 )
 
 // printed returns a command's standard output.

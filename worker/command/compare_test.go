@@ -9,7 +9,7 @@ import (
 
 	"pupil/internal/job/wire"
 	"pupil/internal/tools/testfile"
-	"pupil/worker/evaluate/report"
+	"pupil/worker/evaluation/report"
 )
 
 func TestEvalOfStudent(t *testing.T) {

@@ -11,12 +11,13 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"pupil/internal/base/progress"
 	"pupil/internal/base/system"
 	"pupil/internal/cli/config"
+	"pupil/internal/evaluate"
 	"pupil/internal/job"
 	"pupil/internal/model/inference"
-	"pupil/worker/evaluate"
-	"pupil/worker/evaluate/evaluation"
+	"pupil/worker/evaluation"
 )
 
 // evalRequest is what the command was asked.
@@ -96,7 +97,7 @@ func (j *evalRequest) run(cmd *cobra.Command, from string) error {
 	if err != nil {
 		return err
 	}
-	switch isRun, err := evaluation.IsRun(cmd.Context(), folder); {
+	switch isRun, err := evaluate.IsRun(cmd.Context(), folder); {
 	case len(j.train)+len(j.test) > 0:
 		if len(j.train) == 0 || len(j.test) == 0 || slices.Contains(j.test, "-") {
 			return config.Usagef("--train and --test are both required, and neither can be standard input")
@@ -117,7 +118,7 @@ func (j *evalRequest) run(cmd *cobra.Command, from string) error {
 	case runner.Faces.Wanted != nil:
 		runner.Note("--faces is ignored: a run is measured on its images as they were packed")
 	}
-	run, err := evaluation.Open(cmd.Context(), folder, from, j.jobFile)
+	run, err := evaluate.Open(cmd.Context(), folder, from, j.jobFile)
 	if err != nil {
 		return err
 	}
@@ -145,16 +146,12 @@ func (j *evalRequest) checkBest() error {
 	return nil
 }
 
-func (j *evalRequest) evaluate(cmd *cobra.Command, run *evaluation.Run, from string) error {
+func (j *evalRequest) evaluate(cmd *cobra.Command, run *evaluate.Run, from string) error {
 	o, stop := evaluation.Options{Threads: j.runner.Threads, Cache: j.runner.Cache, Brief: j.brief, Write: j.write, HTML: j.html}, func() {}
 	if _, terminal := config.Terminal(cmd.ErrOrStderr()); terminal || j.progress {
-		show := func(status string) { j.runner.Note(status) }
-		if caller, ok := cmd.ErrOrStderr().(interface{ Status(text string) }); ok {
-			show = caller.Status
-		}
-		o.Progress, stop = reportStatus(show)
+		o.Progress, stop = progress.ReportStatus(func(status string) { j.runner.Note(status) })
 	}
-	report, err := run.Evaluate(cmd.Context(), o)
+	report, err := evaluation.Evaluate(cmd.Context(), run, o)
 	stop()
 	if err != nil {
 		return err

@@ -8,11 +8,11 @@ import (
 
 	"pupil/internal/base/plain"
 	"pupil/internal/base/plural"
+	"pupil/internal/evaluate/verdict"
 	"pupil/internal/model"
 	"pupil/internal/model/inference"
 	"pupil/internal/net/novelty"
 	"pupil/internal/task"
-	"pupil/worker/evaluate/verdict"
 	"pupil/worker/heads"
 )
 

@@ -6,12 +6,12 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/evaluate"
 	"pupil/internal/job"
 	"pupil/internal/job/setup"
 	"pupil/internal/net/nn"
 	"pupil/storage/mem"
 	"pupil/worker/carry"
-	"pupil/worker/evaluate"
 )
 
 // TestWithoutHeldOutImages: few labels are cross-validated, and with none the verdict asks for some.

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"pupil/internal/data/dataset"
+	"pupil/internal/evaluate"
 	"pupil/internal/job"
 	"pupil/internal/job/setup"
 	"pupil/internal/net/nn"
@@ -24,7 +25,6 @@ import (
 	"pupil/storage/location"
 	"pupil/storage/mem"
 	"pupil/worker/carry"
-	"pupil/worker/evaluate"
 	"pupil/worker/feed"
 )
 

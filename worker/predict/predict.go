@@ -68,18 +68,15 @@ func Run(ctx context.Context, r *inference.Runner, m *model.Model, inputs []stri
 
 // chooseLimits decides when an image shows none of the classes: by the options, or else by its novelty, or else by the classifier's threshold.
 func (p *run) chooseLimits(ctx context.Context) (err error) {
-	o, byClass := &p.predictor.Options, p.predictor.Task().Traits().ByClass
-	*o = task.Options{Top: valueOr(p.Top, DefaultTop), Threshold: valueOr(p.Threshold, 0), MaxNovelty: valueOr(p.MaxNovelty, 1)}
+	err = p.predictor.UseOwnLimits(ctx, valueOr(p.Top, DefaultTop))
+	o, detects := &p.predictor.Options, p.predictor.Classifier.Detector != nil
+	o.Threshold, o.MaxNovelty = valueOr(p.Threshold, o.Threshold), valueOr(p.MaxNovelty, o.MaxNovelty)
 	switch {
-	case p.predictor.Classifier.Detector != nil:
-		if byClass && p.Threshold != nil && p.MaxNovelty == nil {
-			p.Note("--threshold replaces the novelty check; add --max-novelty 1 to use both")
-			o.MaxNovelty = 0
-		}
-	case p.MaxNovelty != nil:
+	case !detects && p.MaxNovelty != nil:
 		return usage.Errorf("--max-novelty: %s", inference.NoDetector)
-	case byClass && p.Threshold == nil:
-		o.Threshold, err = p.predictor.StoredThreshold(ctx)
+	case detects && p.Threshold != nil && p.MaxNovelty == nil && p.predictor.Task().Traits().ByClass:
+		p.Note("--threshold replaces the novelty check; add --max-novelty 1 to use both")
+		o.MaxNovelty = 0
 	}
 	return err
 }

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"pupil/internal/net/graph"
-	"pupil/internal/net/nn"
 	"pupil/internal/task/scene"
 	"pupil/loss"
 )
@@ -46,20 +45,4 @@ func (l *patchLane) spread(gradient []float32, rows []float64) {
 			gradient[offset+k] += float32(g)
 		}
 	}
-}
-
-// Saved returns a student and its weights as a run saves them at its end: without a decoder's projection, which only training needs.
-func Saved(student *nn.Network, weights *graph.State) (*nn.Network, *graph.State, error) {
-	c := student.Config()
-	if c.Decoder == 0 || c.Projection == 0 {
-		return student, weights, nil
-	}
-	c.Projection = 0
-	n, err := nn.New(c)
-	if err != nil {
-		return nil, nil, err
-	}
-	kept := *weights
-	kept.Params = kept.Params[:graph.Len(n.Graph().Params)] // the projection's come last
-	return n, &kept, nil
 }

@@ -152,7 +152,7 @@ func (s *State) Restore(snap Snapshot) error {
 // Digest is the SHA-256, in hex, of what training makes: the student's weights and running statistics as model.safetensors,
 // followed by the prior (m, d and a) as prior.safetensors, both without metadata (safetensors.Digest).
 func (s *State) Digest() (string, error) {
-	network, weights, err := Saved(s.Network, s.Student())
+	network, weights, err := nn.Saved(s.Network, s.Student())
 	if err != nil {
 		return "", err
 	}

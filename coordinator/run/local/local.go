@@ -56,6 +56,8 @@ type Config struct {
 	Deadline *deadline.Plan   // to keep by changing the length of the job in JobFile; nil: the job stays as it is
 	Planning *phases.Timeline // of the command that has just made the job; may be nil
 
+	SharesProcess bool // other goroutines run networks meanwhile, so the kernels must stay as they are
+
 	Version string // of this build
 	Display Display
 	Logger  *slog.Logger

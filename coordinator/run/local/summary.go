@@ -7,53 +7,32 @@ import (
 	"time"
 
 	"pupil/coordinator/control"
+	"pupil/internal/evaluate"
 	"pupil/internal/job/wire"
 	"pupil/internal/ops/phases"
-	"pupil/internal/task"
-	"pupil/internal/task/comparison"
 )
 
 // Summary is what a run has reached: summary.json, and what --json prints.
 type Summary struct {
-	Job               string   `json:"job"`
-	Outcome           string   `json:"outcome"` // finished or stopped
-	Steps             int      `json:"steps"`   // committed
-	TotalSteps        int      `json:"total_steps"`
-	PlannedSteps      int      `json:"planned_steps,omitempty"`  // if the job's cooldown has shortened the run
-	CutFrom           int      `json:"cut_from_steps,omitempty"` // the steps that were planned, if a slow machine has cost the run over a third of them
-	Workers           int      `json:"workers"`
-	Threads           int      `json:"threads"`           // of each worker
-	Seconds           float64  `json:"seconds"`           // of training, in this start
-	ImagesPerSecond   float64  `json:"images_per_second"` // of training, in this start
-	SkippedImages     int      `json:"skipped_images"`    // broken ones that were replaced, in this start (dataset.broken: skip)
-	SaturatedValues   int      `json:"saturated_values"`  // of gradients and statistics, beyond the fixed-point range, in this start
-	Loss              float64  `json:"loss"`              // of the last step
-	MutualInformation float64  `json:"mutual_information"`
-	Accuracy          *float64 `json:"accuracy"`     // top-1 of the student's logits on the held-out images, where they are the classes
-	UsedClasses       int      `json:"used_classes"` // by the student in the last step, over all feature groups
-	KNN               Scores   `json:"knn"`          // k-nearest-neighbour classification by pooled features
-	Probe             Scores   `json:"probe"`        // linear classification of pooled features
-	WeightsSHA256     string   `json:"weights_sha256"`
+	Job               string  `json:"job"`
+	Outcome           string  `json:"outcome"` // finished or stopped
+	Steps             int     `json:"steps"`   // committed
+	TotalSteps        int     `json:"total_steps"`
+	PlannedSteps      int     `json:"planned_steps,omitempty"`  // if the job's cooldown has shortened the run
+	CutFrom           int     `json:"cut_from_steps,omitempty"` // the steps that were planned, if a slow machine has cost the run over a third of them
+	Workers           int     `json:"workers"`
+	Threads           int     `json:"threads"`           // of each worker
+	Seconds           float64 `json:"seconds"`           // of training, in this start
+	ImagesPerSecond   float64 `json:"images_per_second"` // of training, in this start
+	SkippedImages     int     `json:"skipped_images"`    // broken ones that were replaced, in this start (dataset.broken: skip)
+	SaturatedValues   int     `json:"saturated_values"`  // of gradients and statistics, beyond the fixed-point range, in this start
+	Loss              float64 `json:"loss"`              // of the last step
+	MutualInformation float64 `json:"mutual_information"`
+	UsedClasses       int     `json:"used_classes"` // by the student in the last step, over all feature groups
+	WeightsSHA256     string  `json:"weights_sha256"`
 
-	Classifier *wire.Classifier `json:"classifier,omitempty"` // what the run leaves to name images with; nil: the images have no classes
-	Verdict    *wire.Verdict    `json:"verdict,omitempty"`    // what the figures mean; likewise
-	Costs      *wire.Costs      `json:"costs,omitempty"`      // of student and teacher in use; nil: nothing was evaluated
-	Faces      bool             `json:"faces,omitempty"`      // the student is one for faces
-	Neighbours *wire.Neighbours `json:"neighbours,omitempty"` // only for a student that has a teacher and no logits
-	People     *wire.People     `json:"people,omitempty"`     // only for a student for faces whose test split names people
-	Fidelity   *wire.Fidelity   `json:"fidelity,omitempty"`   // only for a student that takes its teacher's place
-
-	Sites task.Sites `json:"sites,omitempty"` // of a job with dataset.sites; all other figures are then from home
-
-	Comparison *comparison.Table `json:"comparison,omitempty"` // with the student that the job continues
-	Choice     *wire.Choice      `json:"choice,omitempty"`     // if the job has evaluate.best, or its teacher is clearly ahead
-
-	// These replace the accuracies if the task is not classes; see student.Report.
-	Task         string      `json:"task,omitempty"`
-	Score        *task.Score `json:"score,omitempty"`
-	TeacherScore *task.Score `json:"teacher_score,omitempty"`
-	StartScore   *task.Score `json:"start_score,omitempty"`
-	Agreement    *task.Score `json:"agreement,omitempty"`
+	evaluate.Report
+	Faces bool `json:"faces,omitempty"` // the student is one for faces
 
 	Communication *Communication `json:"communication,omitempty"` // nil: there was one worker
 
@@ -107,11 +86,4 @@ func communication(workers []control.WorkerStatus) *Communication {
 		}
 	}
 	return c
-}
-
-// Scores are accuracies on the held-out images; nil: not measured.
-type Scores struct {
-	Teacher   *float64 `json:"teacher"`
-	Untrained *float64 `json:"untrained"` // the student before its first step
-	Student   *float64 `json:"student"`
 }

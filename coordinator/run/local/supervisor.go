@@ -1,13 +1,8 @@
 package local
 
 import (
-	"bytes"
-	"cmp"
 	"context"
-	"encoding/json"
-	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -15,9 +10,7 @@ import (
 	"time"
 
 	"pupil/coordinator/control"
-	"pupil/internal/cli/workercmd"
 	"pupil/internal/job/wire"
-	"pupil/worker/evaluate/evaluation"
 )
 
 // supervisor starts the worker processes of a run, and looks after them. One that dies is replaced by a new one, a bounded number of times.
@@ -147,55 +140,4 @@ func (c *supervisor) leaves(how string) {
 func (c *supervisor) stopAll() {
 	c.end()
 	c.wait.Wait()
-}
-
-// evaluate measures the finished student in a worker process.
-func (e *execution) evaluate(ctx context.Context, s *Summary) error {
-	s.Student = e.place.student()
-	doing := "evaluating on the held-out images"
-	if e.config.Spec.Dataset.Test == "" {
-		doing = "there are no held-out images to evaluate on (dataset.test)"
-	}
-	detail(e.config.Display, doing)
-	input, life, err := os.Pipe() // as for a worker: it ends with this process
-	if err != nil {
-		return err
-	}
-	defer input.Close()
-	defer life.Close()
-	var out bytes.Buffer
-	cmd := workercmd.Command{
-		Binary: e.config.WorkerBinary, Detached: true, In: input, Out: &out, Note: e.config.Display.Notice,
-		Args: []string{"eval", e.place.where, "--json", "--write", "--progress", "--end-with-stdin", "--threads", strconv.Itoa(e.config.Workers * e.config.Threads)},
-	}
-	if d, ok := e.config.Display.(interface{ Status(text string) }); ok {
-		cmd.Status = d.Status
-	}
-	if s.Kernel == "generic" && cmp.Or(os.Getenv("PUPIL_KERNEL"), "auto") == "auto" { // the run's stored features and answers are of that class
-		cmd.Args = append(cmd.Args, "--kernel", s.Kernel)
-	}
-	if e.config.Spec.Evaluate.Brief {
-		cmd.Args = append(cmd.Args, "--brief")
-	}
-	if err := cmd.Run(ctx); err != nil && ctx.Err() != nil {
-		return fmt.Errorf("training finished, but the evaluation was interrupted; run it with: %s", e.hint())
-	} else if err != nil && e.config.Spec.Dataset.Test == "" {
-		e.config.Display.Notice("no classifier was fitted: " + err.Error())
-		return nil // nobody has asked for an evaluation
-	} else if refusal, ok := errors.AsType[*workercmd.Refusal](err); ok && refusal.WrongUse { // which the same command would meet again
-		return fmt.Errorf("training finished, but %w", err)
-	} else if err != nil {
-		return fmt.Errorf("training finished, but the evaluation failed: %w\nretry it with: %s", err, e.hint())
-	}
-	var v evaluation.Report
-	if err := json.Unmarshal(out.Bytes(), &v); err != nil {
-		return fmt.Errorf("read the evaluation: %w", err)
-	}
-	s.KNN, s.Probe, s.Accuracy, s.Neighbours, s.People = Scores(v.KNN), Scores(v.Probe), v.Accuracy, v.Neighbours, v.People
-	s.Task, s.Score, s.TeacherScore, s.StartScore, s.Agreement = v.Task, v.Score, v.TeacherScore, v.StartScore, v.Agreement
-	s.Classifier, s.Verdict, s.Costs, s.Comparison, s.Fidelity = v.Classifier, v.Verdict, v.Costs, v.Comparison, v.Fidelity
-	if s.Choice = v.Choice; v.Sites != nil {
-		s.Sites = *v.Sites
-	}
-	return nil
 }

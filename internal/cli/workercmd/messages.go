@@ -13,9 +13,8 @@ const callerVariable = "PUPIL_INTERNAL_CALLER"
 
 // message is a line on such a worker's standard error.
 type message struct {
-	Note   string `json:"note,omitempty"`
-	Status bool   `json:"status,omitempty"` // the note only says how far the work is
-	Error  string `json:"error,omitempty"`
+	Note  string `json:"note,omitempty"`
+	Error string `json:"error,omitempty"`
 }
 
 // Stderr is the worker's end: where it writes for its user, one message at a time.
@@ -34,9 +33,6 @@ func (encoder) Write(text []byte) (int, error) { return len(text), nil }
 // Note takes what progress.Note is given.
 func (e encoder) Note(text string) { e.send(message{Note: text}) }
 
-// Status takes a note that the next one makes obsolete.
-func (e encoder) Status(text string) { e.send(message{Note: text, Status: true}) }
-
 // Fail takes the error that ends the command.
 func (e encoder) Fail(text string) { e.send(message{Error: text}) }
 
@@ -52,9 +48,7 @@ func (c Command) listen(messages io.Reader) string {
 			failure.Write(line)
 		}
 		failure.WriteString(m.Error)
-		if m.Status && c.Status != nil {
-			c.Status(m.Note)
-		} else if m.Note != "" && c.Note != nil {
+		if m.Note != "" && c.Note != nil {
 			c.Note(m.Note)
 		}
 		if err != nil {

@@ -53,7 +53,6 @@ type Command struct {
 	In       io.Reader // may be nil, like the fields below
 	Out      io.Writer
 	Note     func(text string) // gets the worker's notes
-	Status   func(text string) // gets those that only say how far the work is; nil: Note does
 }
 
 // Refusal is the error of a worker that has ended by itself, with a message.

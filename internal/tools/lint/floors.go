@@ -29,10 +29,11 @@ const floors = `
 	< internal/learn
 	< internal/task
 
-	# A trained model, a job that makes one, and the teacher's passes for that job.
+	# A trained model, a job that makes one, the teacher's passes before that job, and the evaluation after it.
 	< internal/model
 	< internal/job
 	< internal/teach
+	< internal/evaluate
 
 	# Flags, help and configuration.
 	< internal/cli;

@@ -52,7 +52,7 @@ var dependencies = []struct {
 	{"go.opentelemetry.io", []string{"internal/ops/tracing"}},
 	{"github.com/getkin", nil},
 	{"google.golang.org/protobuf", []string{"internal/net/onnx", "internal/net/onnxfile", "internal/tools/testonnx", "internal/zoo/tokenizer"}},
-	{"gonum.org/v1/plot", []string{"worker/evaluate/report"}},
+	{"gonum.org/v1/plot", []string{"worker/evaluation/report"}},
 	{"gonum.org/v1/gonum", []string{"loss", "internal/learn/logistic", "internal/data/appearance"}},
 	{"gorgonia.org", []string{"internal/net/train"}},
 	{"github.com/chewxy", []string{"internal/net/train"}},

@@ -12,7 +12,7 @@ import (
 	"pupil/internal/kernel"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
-	"pupil/worker/evaluate/report"
+	"pupil/worker/evaluation/report"
 	"pupil/worker/inspection"
 )
 

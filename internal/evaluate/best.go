@@ -1,0 +1,229 @@
+package evaluate
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"runtime/debug"
+	"slices"
+
+	"pupil/internal/base/usage"
+	"pupil/internal/job"
+	"pupil/internal/job/wire"
+	"pupil/internal/learn/cascade"
+	"pupil/internal/learn/confidence"
+	"pupil/internal/learn/frequency"
+	"pupil/internal/model"
+	"pupil/internal/net/nn"
+	"pupil/internal/task"
+	"pupil/internal/teach"
+	"pupil/internal/teach/dryrun"
+)
+
+// This file compares the models that a run can deliver: its student, its teacher with a head, and a cascade of the two.
+
+// clearLead is the teacher's lead from which a run shows the choice unasked.
+const clearLead = 0.03
+
+// contest is that comparison.
+type contest struct {
+	*evaluation
+	final, measured *model.Model // see load
+	choice          wire.Choice
+	options         cascade.Options
+
+	own     *confidence.Record // of the student's own classifier; may be nil
+	teacher *model.Model       // nil: the run has none that can be delivered
+	head    *model.Classifier  // on that teacher alone; it has learned no held-out image
+	held    []pair             // the held-out images, for classes
+}
+
+// pair is an image with the outputs of both networks. Its Teacher is set whatever the threshold.
+type pair struct {
+	model.Result
+	cascade.Trial
+
+	student, teacher int // their answers
+}
+
+// truths returns the class of each image: its label, or else its teacher's answer.
+func truths(pairs []pair) (classes []int) {
+	for _, p := range pairs {
+		if classes = append(classes, p.Label); p.Label < 0 {
+			classes[len(classes)-1] = p.teacher
+		}
+	}
+	return classes
+}
+
+// chooseBest adds the choice to a report, if the job asks for it or the teacher is clearly ahead. It writes the chosen model if the job asks for that.
+func (e *evaluation) chooseBest(ctx context.Context, final, measured *model.Model, r *Report) error {
+	v := e.job.Spec.Evaluate
+	c := &contest{evaluation: e, final: final, measured: measured, options: cascade.Options{Limit: cascade.Cost{Milliseconds: v.MaxMS, Megabytes: v.MaxMB}}}
+	obstacle := e.undeliverable(measured)
+	if v.Best == "" && (obstacle != "" || !teacherLeads(r)) {
+		return nil
+	}
+	c.options.Student = cascade.Cost{Milliseconds: r.Costs.Student.Milliseconds, Megabytes: r.Costs.Student.Megabytes}
+	c.choice = wire.Choice{Models: []wire.Offer{offerOf(job.BestStudent, c.options.Student)}, Chosen: job.BestStudent, Reason: obstacle}
+	if obstacle == "" {
+		if err := c.compare(ctx, r); err != nil {
+			return fmt.Errorf("compare the student with its teacher: %w", err)
+		}
+		c.choice.Chosen, c.choice.Reason = c.options.Choose()
+	}
+	if r.Choice = &c.choice; v.Best == "" {
+		return nil
+	}
+	if v.Best != job.BestAuto && c.choice.Offer(v.Best) == nil {
+		return usage.Errorf("the run cannot deliver a %s: %s; to choose among its other models, use `pupil eval RUN --best`", v.Best,
+			cmp.Or(obstacle, fmt.Sprintf("that takes classes, and %d held-out images to set its threshold", cascade.LeastImages)))
+	} else if v.Best != job.BestAuto {
+		c.choice.Chosen, c.choice.Reason = v.Best, "it was asked for"
+	}
+	if err := c.deliver(ctx); err != nil {
+		return fmt.Errorf("write %s: %w", wire.BestFolder, err)
+	}
+	return nil
+}
+
+// undeliverable says why the job's teacher cannot be a model of its own, or returns "".
+func (e *evaluation) undeliverable(student *model.Model) string {
+	switch j := e.job; {
+	case j.TeacherFile != nil:
+		return "its teacher is a file of features"
+	case j.Teacher == nil:
+		return "the job has no teacher"
+	case student.CheckFeatures() != nil || !j.Spec.FitsHead() || len(student.Config.Classes) == 0:
+		return "the job fits no head to its teacher"
+	}
+	if _, err := nn.New(e.job.TeacherConfig.Config); err != nil {
+		return "its teacher's design is not one that a model's folder can hold"
+	}
+	return ""
+}
+
+// teacherLeads reports whether a report has the teacher clearly ahead.
+func teacherLeads(r *Report) bool {
+	switch c := r.Classifier.Leading(); {
+	case slices.ContainsFunc(r.Sites, func(s task.Site) bool { return s.Teacher != nil && *s.Teacher >= s.Score.Value+clearLead }):
+		return true
+	case c != nil && c.Teacher != nil && c.Accuracy != nil:
+		return *c.Teacher >= *c.Accuracy+clearLead
+	case c != nil && c.CrossValidated != nil && c.CrossValidated.Compared > 0:
+		return c.CrossValidated.Agreement <= 1-3*clearLead // the teacher is not right wherever they differ
+	}
+	return r.Score != nil && r.TeacherScore != nil && r.TeacherScore.Skill() >= r.Score.Skill()+clearLead
+}
+
+func offerOf(model string, c cascade.Cost) wire.Offer {
+	return wire.Offer{Model: model, Milliseconds: c.Milliseconds, Megabytes: c.Megabytes}
+}
+
+// compare measures the teacher as it would be delivered, and the cascade.
+func (c *contest) compare(ctx context.Context, r *Report) (err error) {
+	c.network = "the teacher"
+	if c.teacher, err = c.openTeacher(); err != nil {
+		return err
+	}
+	if c.head, err = c.soleHead(ctx); err != nil {
+		return err
+	}
+	c.report("its speed")
+	delivered, err := model.NewModel(c.teacher.Network, c.teacher.State, c.deliveredConfig())
+	if err != nil {
+		return err
+	}
+	debug.FreeOSMemory() // of the teacher's file, before its weights are packed once more
+	cost, err := dryrun.CostOf(delivered)
+	if err != nil {
+		return err
+	}
+	c.options.Teacher, c.choice.Int8 = cascade.Cost{Milliseconds: cost.Milliseconds, Megabytes: cost.Megabytes}, cost.Int8
+	c.choice.Models = append(c.choice.Models, offerOf(job.BestTeacher, c.options.Teacher))
+	if t, ok := c.job.Task.(task.Targeted); ok {
+		return c.compareScores(ctx, t, r.Score)
+	}
+	if c.own, err = c.measured.OwnConfidence(ctx); err != nil {
+		return err
+	}
+	if c.head.Confidence, _, err = c.priors(ctx); err != nil {
+		return err
+	}
+	return c.compareAnswers(ctx)
+}
+
+// compareScores sets the teacher's score for tags or a number beside the student's, which may be nil.
+func (c *contest) compareScores(ctx context.Context, t task.Targeted, student *task.Score) error {
+	if student == nil {
+		return nil
+	}
+	held, err := c.teacherFeatures(ctx, c.test)
+	if err != nil {
+		return err
+	}
+	_, teacher, err := teach.CrossScore(t, c.classes, c.head.Examples(held))
+	if teacher != nil {
+		c.choice.Models[0].Figure, c.choice.Models[1].Figure, c.choice.Images = student.Figure, teacher.Figure, teacher.Images
+		c.options.Lead = new(teacher.Skill() - student.Skill())
+	}
+	return err
+}
+
+// compareAnswers sets the cascade's threshold, and scores all three models for classes. The validation images choose, if there are any.
+// Images from the sites take the place of both, since the model will be used there.
+func (c *contest) compareAnswers(ctx context.Context) (err error) {
+	if c.held, err = c.pairs(ctx, cmp.Or(c.test, c.spare)); err != nil {
+		return err
+	}
+	choosing, scoring := c.held, c.held
+	if c.validation != nil {
+		if choosing, err = c.pairs(ctx, c.validation); err != nil {
+			return err
+		}
+	}
+	away, err := c.pairsAtSites(ctx)
+	if c.choice.AtSites = len(away) >= cascade.LeastImages; c.choice.AtSites {
+		choosing, scoring = away, away
+	}
+	if len(choosing) < cascade.LeastImages || len(scoring) == 0 || err != nil {
+		return err
+	}
+	var trials []cascade.Trial
+	for i, weight := range frequency.Weights(truths(choosing)) {
+		if trials = append(trials, choosing[i].Trial); c.job.Spec.AimsAtRecall() {
+			trials[i].Weight = weight
+		}
+	}
+	c.options.Lead, c.options.Curve = new(cascade.Lead(trials)), new(cascade.NewCurve(trials))
+	gaps, threshold := c.options.Curve.Gaps, c.options.Threshold()
+	both := offerOf(job.BestCascade, c.options.Both(gaps.Share(threshold)))
+	both.TeacherShare, both.Worst = gaps.Share(threshold), c.options.Both(1).Milliseconds
+	c.choice.Images, c.choice.Models = len(scoring), []wire.Offer{
+		c.scored(c.choice.Models[0], scoring, 0), c.scored(both, scoring, threshold), c.scored(c.choice.Models[1], scoring, gaps.Threshold(1)),
+	}
+	return nil
+}
+
+// scored adds the figure that a threshold gives on some held-out images. It is an accuracy if all have labels, and otherwise the agreement with the teacher.
+func (c *contest) scored(o wire.Offer, held []pair, threshold float64) wire.Offer {
+	right, labelled := make([]float64, len(held)), !slices.ContainsFunc(held, func(p pair) bool { return p.Label < 0 })
+	for i, p := range held {
+		answer := p.student
+		if p.Gap < threshold {
+			answer = p.teacher
+		}
+		if labelled && answer == p.Label || !labelled && answer == p.teacher {
+			right[i] = 1
+		}
+	}
+	if labelled && c.job.Spec.AimsAtRecall() {
+		o.MeanRecall = new(frequency.Mean(right, truths(held), true))
+	}
+	if share := new(frequency.Mean(right, truths(held), false)); labelled {
+		o.Accuracy = share
+	} else {
+		o.Agreement = share
+	}
+	return o
+}
