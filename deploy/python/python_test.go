@@ -22,7 +22,7 @@ func TestLinters(t *testing.T) {
 
 func TestWheel(t *testing.T) {
 	t.Parallel()
-	install(t).pytest(t, []string{pinned(t, "python", "python")}, "test_model.py", "test_routes.py", "test_processes.py", "test_training.py", "test_deepstack.py")
+	install(t).pytest(t, []string{pinned(t, "python", "python")}, "test_imports.py", "test_model.py", "test_routes.py", "test_processes.py", "test_training.py", "test_deepstack.py")
 }
 
 // TestSurface checks that the package keeps the names, fields, arguments and keywords of the releases.

@@ -14,13 +14,8 @@ from typing import IO, Any
 
 from ._errors import Cancelled, Error, UsageError
 from ._progress import Progress
+from ._types import Items, Names, Text
 from ._wording import translate, unknown
-
-Text = str | os.PathLike[str]
-Names = str | Sequence[str]
-"""A list, or one text with commas as on the command line."""
-Items = Text | Sequence[Text] | Mapping[str, Any]
-"""The values of a repeatable flag. A mapping gives KEY=VALUE for each item."""
 
 PROGRAMS = Path(__file__).parent / "bin"
 

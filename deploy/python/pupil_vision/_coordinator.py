@@ -2,7 +2,7 @@
 
 from typing import TypedDict
 
-from ._command import Items, Names, Text
+from ._types import Items, Names, Text
 
 
 class Train(TypedDict, total=False):

@@ -13,8 +13,8 @@ import PIL.ImageFile
 import PIL.ImageOps
 from numpy.typing import NDArray
 
-from ._command import Text
 from ._errors import ImageError
+from ._types import Text
 
 Image = Text | bytes | IO[bytes] | PIL.Image.Image | NDArray[np.uint8]
 Images = Image | Iterable[Image]

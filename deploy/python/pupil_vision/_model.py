@@ -11,13 +11,14 @@ from urllib.parse import urlencode
 import numpy as np
 from numpy.typing import NDArray
 
-from ._command import Command, Text, flags, run
+from ._command import Command, flags, run
 from ._errors import ImageError, UsageError
 from ._images import Images
 from ._requests import Requests, Result, absolute
 from ._results import Identity, Prediction, Score, identity, parse
 from ._server import Server
 from ._training import Run
+from ._types import Text
 from ._wording import hinted
 from ._worker import Export, Load, Scoring
 

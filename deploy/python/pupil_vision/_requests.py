@@ -12,10 +12,10 @@ from http.client import HTTPConnection
 from typing import Any, NamedTuple
 from urllib.parse import urlencode
 
-from ._command import Text
 from ._errors import Error, ImageError, UsageError
 from ._images import encode, is_single, name_of
 from ._server import Server
+from ._types import Text
 from ._wording import translate
 
 BATCH, BATCH_BYTES = 8, 8 << 20  # of a request

@@ -15,9 +15,9 @@ import PIL.ImageFont
 import PIL.ImageOps
 from numpy.typing import NDArray
 
-from ._command import Text
 from ._errors import Error
 from ._images import Image, encode
+from ._types import Text
 
 Legend = dict[str, str]  # the colour of each class, in the order of their numbers
 

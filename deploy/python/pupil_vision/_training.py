@@ -6,9 +6,10 @@ from typing import Any, Unpack
 
 import PIL.Image
 
-from ._command import Text, run
+from ._command import run
 from ._coordinator import Train, Update
 from ._results import figure
+from ._types import Text
 
 
 @dataclass

@@ -8,6 +8,8 @@ import shlex
 from collections.abc import Callable, Collection
 from typing import ParamSpec, TypeVar
 
+from . import _coordinator, _worker
+
 P = ParamSpec("P")
 R = TypeVar("R")
 
@@ -39,8 +41,6 @@ TERMS = re.compile(
 @functools.cache
 def keywords() -> dict[str, object]:
     """Returns the type of every keyword of the package."""
-    from . import _coordinator, _worker  # which import this module, through _command
-
     kinds = (_coordinator.Train, _coordinator.Update, _worker.Load, _worker.Export, _worker.Scoring)
     return {key: kind for known in kinds for key, kind in known.__annotations__.items()} | {"top": int, "out": str}
 

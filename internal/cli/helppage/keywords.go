@@ -15,7 +15,7 @@ const KeywordsHeader = `# Code generated from the commands' flags by their TestK
 
 from typing import TypedDict
 
-from ._command import Items, Names, Text
+from ._types import Items, Names, Text
 `
 
 // pythonTypes are by the type of a flag. Any other is Text.
