@@ -17,7 +17,6 @@ import (
 	fast "pupil/augment/jpeg"
 	"pupil/augment/netpbm"
 	"pupil/augment/tiff"
-	"pupil/internal/base/filekind"
 )
 
 // MaxPixels is the largest image that Decode returns, and that it takes but for JPEG, as width times height.
@@ -238,7 +237,7 @@ func sniff(data []byte) (format, error) {
 	if what := filetype.Foreign(data); what != "" {
 		err = fmt.Errorf("%w: %s", ErrFormat, what)
 	}
-	return format{}, filekind.Explain(err, data, filekind.AsImage)
+	return format{}, err
 }
 
 func matches(data []byte, magic string) bool {

@@ -52,8 +52,8 @@ func TestHeads(t *testing.T) {
 	}
 	for head, want := range map[string]string{
 		"\x00\x00\x00\x18ftypheic\x00\x00\x00\x00mif1heic": "HEIC", "\x00\x00\x00\x1cftypmif1\x00\x00\x00\x00mif1avif": "AVIF",
-		"\x00\x00\x00\x18ftypisom\x00\x00\x00\x00isommp42": "videos", "PK\x03\x04": "zip", "  <!DOCTYPE html><html>": "web page",
-		"<?xml version=\"1.0\"?>\n<svg>": "SVG", "\xff\x0a\x00": "JPEG XL", "version https://git-lfs.github.com/spec/v1": "git lfs pull",
+		"\x00\x00\x00\x18ftypisom\x00\x00\x00\x00isommp42": "videos", "PK\x03\x04": "zip",
+		"version https://git-lfs.github.com/spec/v1": "git lfs pull",
 	} {
 		if got := filetype.Foreign([]byte(head)); !strings.Contains(got, want) {
 			t.Errorf("%q: %q, want %q", head, got, want)

@@ -2,10 +2,9 @@ package filetype
 
 import (
 	"bytes"
+	"encoding/binary"
 	"slices"
 	"strings"
-
-	"pupil/internal/base/filekind"
 )
 
 // HeadSize is how many first bytes of a file Recognise and Foreign want.
@@ -48,7 +47,6 @@ var advice = map[string]string{
 	"GIMP":      "GIMP files are not supported; export them as PNG or JPEG",
 	"PDF":       "PDF files are not supported; save their pages as PNG, e.g. with pdftoppm -png",
 	"ICO":       "icons are not supported; save them as PNG",
-	"BigTIFF":   "BigTIFF files are not supported; save them as TIFF or PNG",
 	"DICOM":     "DICOM files are not supported; save them as PNG, windowed to the grey levels that matter",
 	"TGA":       "TGA images are not supported; " + convert + "magick mogrify -format png *.tga",
 	"OpenEXR":   "OpenEXR images are not supported; save them as PNG",
@@ -59,39 +57,70 @@ var advice = map[string]string{
 	"workbook":  `if a spreadsheet has the labels, pass it to --labels as .xlsx or "CSV UTF-8"`,
 	"zip":       "it is a zip archive, not an image; unpack it, or import it on its own",
 	"gzip":      "it is compressed with gzip; unpack it",
-	"web page":  "it is a web page, not an image, probably from a failed download",
-	"pointer":   "it is a Git LFS pointer, not an image; download the files with git lfs pull",
+	"pointer":   "it is a Git LFS pointer; run git lfs pull in the cloned repository, or download the file itself",
 }
 
 // Advice says of files with an ending what is to be done, since they are not read; "" where nothing is known.
 func Advice(ending string) string { return advice[kinds[strings.ToLower(ending)]] }
 
-// Foreign says of a file that is not a supported image what it is and what is to be done; "" where its first bytes are inconclusive.
+// Foreign has the advice for the few files that often stand in an image's place: phones' photos and videos, archives, and Git LFS pointers. It is "" for others.
 func Foreign(head []byte) string {
-	head = head[:min(len(head), HeadSize)]
-	switch kind := filekind.Of(head); {
-	case kind == filekind.Video && hasBrands(head): // other videos can be read from a pipe
-		return advice[video]
-	case bytes.HasPrefix(head, []byte("PK\x03\x04")): // whatever the archive holds
+	switch {
+	case hasBrands(head):
+		return advice[ofBrands(head)]
+	case bytes.HasPrefix(head, []byte("PK\x03\x04")):
 		return advice["zip"]
-	default:
-		return advice[foreign[kind]]
+	case bytes.HasPrefix(head, []byte("\x1f\x8b")):
+		return advice["gzip"]
+	case Pointer(head):
+		return advice["pointer"]
 	}
+	return ""
 }
 
-// foreign has the keys of advice for what is recognised by its content.
-var foreign = map[filekind.Kind]string{
-	filekind.HEIC: heic, filekind.AVIF: avif, filekind.JPEGXL: jxl, filekind.JPEG2000: jp2, filekind.BigTIFF: "BigTIFF", filekind.Icon: "ICO",
-	filekind.Photoshop: "Photoshop", filekind.PDF: "PDF", filekind.SVG: "SVG", filekind.Gzip: "gzip", filekind.RAR: "RAR", filekind.SevenZip: "7-Zip",
-	filekind.Pointer: "pointer", filekind.WebPage: "web page",
-}
+// Pointer says whether a file is what a clone without Git LFS has in place of a large one.
+func Pointer(head []byte) bool { return bytes.HasPrefix(head, []byte("version https://git-lfs")) }
+
+// Phone says whether a file is HEIC or AVIF, by its first bytes.
+func Phone(head []byte) bool { return hasBrands(head) && ofBrands(head) != video }
 
 func hasBrands(head []byte) bool { return len(head) >= 12 && string(head[4:8]) == "ftyp" }
 
-// Phone says whether a file is HEIC or AVIF, by its first bytes.
-func Phone(head []byte) bool {
-	return hasBrands(head) && slices.Contains([]filekind.Kind{filekind.HEIC, filekind.AVIF}, filekind.Of(head))
+// ofBrands distinguishes the files of ISO/IEC 14496-12: by the brands in their first box, of which the first is the major one.
+func ofBrands(head []byte) string {
+	end := min(uint64(binary.BigEndian.Uint32(head)), uint64(len(head)))
+	var brands []string
+	for at := uint64(8); at+4 <= end; at += 4 {
+		if at != 12 { // the version
+			brands = append(brands, string(head[at:at+4]))
+		}
+	}
+	has := func(known ...string) bool {
+		return slices.ContainsFunc(brands, func(b string) bool { return slices.Contains(known, b) })
+	}
+	switch {
+	case has("avif", "avis"):
+		return avif
+	case has("heic", "heix", "heim", "heis", "hevc", "hevx", "mif1", "msf1"):
+		return heic
+	}
+	return video
 }
 
-// Recognise says whether a file begins as an image that is read. It asks for more than a decoder would, since any file may be given.
-func Recognise(head []byte) bool { return filekind.IsImage(head) }
+// Recognise reports whether a file starts like an image that Pupil decodes. It asks for more than a decoder would, since any file may be given.
+func Recognise(head []byte) bool {
+	has := func(prefix string) bool { return bytes.HasPrefix(head, []byte(prefix)) }
+	switch {
+	case has("\x89PNG\r\n\x1a\n"), has("\xff\xd8\xff"), has("GIF87a"), has("GIF89a"), has("II*\x00"), has("MM\x00*"):
+		return true
+	case has("RIFF"):
+		return len(head) >= 15 && string(head[8:15]) == "WEBPVP8"
+	case has("BM"): // two reserved words of 0, and the size of a header that there is
+		return len(head) >= 18 && binary.LittleEndian.Uint32(head[6:]) == 0 &&
+			slices.Contains([]uint32{12, 40, 52, 56, 64, 108, 124}, binary.LittleEndian.Uint32(head[14:]))
+	case has("P2"), has("P3"), has("P5"), has("P6"):
+		rest := bytes.TrimLeft(head[2:], " \t\r\n")
+		return len(rest) > 0 && len(rest) < len(head)-2 && (rest[0] == '#' || rest[0] >= '1' && rest[0] <= '9')
+	}
+	return false
+}

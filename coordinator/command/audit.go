@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/jedib0t/go-pretty/v6/table"
 	"github.com/spf13/cobra"
 
 	"pupil/coordinator/api"
@@ -95,7 +94,7 @@ func auditRun(cmd *cobra.Command, spec *job.Spec, l audit.Ledger, record string,
 
 func printAudit(w io.Writer, r *audit.Report) {
 	t := newTable(w)
-	row := func(name string, value any) { t.AppendRow(table.Row{name, value}) }
+	row := func(name string, value any) { t.row(name, value) }
 	yes := map[bool]string{true: "yes", false: "NO"}
 	row("run", r.Run)
 	row("samples", fmt.Sprintf("%d in %s", r.Samples, r.Dataset))
@@ -118,7 +117,7 @@ func printAudit(w io.Writer, r *audit.Report) {
 		row("fed as recorded", fmt.Sprintf("%s: %s, %d of steps begun again, %d without a commit, %s replaced", yes[r.Fed.Agrees],
 			count(r.Fed.Records, "record"), r.Fed.Again, r.Fed.Beyond, count(r.Fed.Replaced, "image")))
 	}
-	t.Render()
+	t.Flush()
 	for _, g := range r.Gaps {
 		fmt.Fprintln(w, "gap: "+g)
 	}

@@ -15,6 +15,7 @@ import (
 
 	"pupil/coordinator/run/inventory"
 	"pupil/internal/base/plain"
+	"pupil/internal/base/plural"
 	"pupil/internal/cli/config"
 	"pupil/storage/location"
 )
@@ -120,14 +121,14 @@ func (r cacheReport) print(out io.Writer, freed bool) error {
 		case item.InUse:
 			state = "in use"
 		case freed:
-			state = "freed " + size(item.Freed)
+			state = "freed " + plural.Bytes(item.Freed)
 		}
-		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\n", item.Kind, size(item.Bytes), item.Modified.Format(time.DateOnly), state, plain.Text(item.Path))
+		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\n", item.Kind, plural.Bytes(item.Bytes), item.Modified.Format(time.DateOnly), state, plain.Text(item.Path))
 	}
 	if freed {
-		fmt.Fprintf(w, "\n%sfreed %s of %s\n", advice, size(r.Freed), size(r.Bytes))
+		fmt.Fprintf(w, "\n%sfreed %s of %s\n", advice, plural.Bytes(r.Freed), plural.Bytes(r.Bytes))
 	} else {
-		fmt.Fprintf(w, "\n%s%s in all; --free would delete %s\n", advice, size(r.Bytes), size(r.Freeable))
+		fmt.Fprintf(w, "\n%s%s in all; --free would delete %s\n", advice, plural.Bytes(r.Bytes), plural.Bytes(r.Freeable))
 	}
 	return w.Flush()
 }

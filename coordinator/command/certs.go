@@ -5,7 +5,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/jedib0t/go-pretty/v6/table"
 	"github.com/spf13/cobra"
 
 	"pupil/coordinator/internal/certdir"
@@ -122,8 +121,8 @@ func showCertificates(cmd *cobra.Command, folder string, files []string, json bo
 		if s.Revoked {
 			days = "revoked"
 		}
-		t.AppendRow(table.Row{s.File, s.Name, s.Kind, strings.Join(s.Hosts, " "), s.NotAfter.Format(time.DateOnly), days, s.Serial})
+		t.row(s.File, s.Name, s.Kind, strings.Join(s.Hosts, " "), s.NotAfter.Format(time.DateOnly), days, s.Serial)
 	}
-	t.Render()
+	t.Flush()
 	return all, nil
 }

@@ -14,7 +14,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/jedib0t/go-pretty/v6/table"
 	"github.com/spf13/cobra"
 
 	"pupil/coordinator/run/chaos"
@@ -288,7 +287,7 @@ func (f chaosFlags) load(cmd *cobra.Command, c chaos.Config) (chaos.Schedule, er
 func printChaos(w io.Writer, r *chaos.Report) {
 	t := newTable(w)
 	row := func(name string, format string, values ...any) {
-		t.AppendRow(table.Row{name, fmt.Sprintf(format, values...)})
+		t.row(name, fmt.Sprintf(format, values...))
 	}
 	yes := map[bool]string{true: "yes", false: "NO"}
 	row("outcome", "%s after %s, in %s", r.Outcome, count(r.Steps, "step"), count(int(r.Generations), "generation"))
@@ -316,23 +315,23 @@ func printChaos(w io.Writer, r *chaos.Report) {
 	if r.Failovers > 0 {
 		row("a leader again", "%.0f ms p50, %.0f ms p99, %.0f ms at most, of %d struck", r.Failover.P50, r.Failover.P99, r.Failover.Max, r.Failovers)
 	}
-	t.Render()
+	t.Flush()
 	fmt.Fprintln(w)
 	t = newTable(w, "ms", "faults", "recovery p50", "p99", "max", "pause p50", "p99", "max", "steps meanwhile")
 	all := 0
 	line := func(name string, n int, recovery, pause chaos.Quantiles, steps int) {
-		row := table.Row{name, n}
+		row := []any{name, n}
 		for _, q := range []chaos.Quantiles{recovery, pause} {
 			for _, v := range []float64{q.P50, q.P99, q.Max} {
 				row = append(row, fmt.Sprintf("%.0f", v))
 			}
 		}
-		t.AppendRow(append(row, steps))
+		t.row(append(row, steps)...)
 	}
 	for _, k := range r.RecoveryBy {
 		line(k.Fault, k.Faults, k.Quantiles, k.Pause, k.Steps)
 		all += k.Steps
 	}
 	line("all", r.Faults, r.Recovery, r.Pause, all)
-	t.Render()
+	t.Flush()
 }

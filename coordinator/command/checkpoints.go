@@ -8,9 +8,9 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/jedib0t/go-pretty/v6/table"
 	"github.com/spf13/cobra"
 
+	"pupil/internal/base/plural"
 	"pupil/internal/cli/config"
 	"pupil/internal/job/wire"
 	"pupil/storage"
@@ -108,9 +108,9 @@ func printCheckpoints(w io.Writer, lines []checkpointLine) {
 		if v, ok := l.Metrics["loss"]; ok {
 			loss = fmt.Sprintf("%.4f", v)
 		}
-		t.AppendRow(table.Row{l.Step, l.State, size(l.Bytes), l.Modified.Local().Format(time.DateTime), loss, l.Reason})
+		t.row(l.Step, l.State, plural.Bytes(l.Bytes), l.Modified.Local().Format(time.DateTime), loss, l.Reason)
 	}
-	t.Render()
+	t.Flush()
 }
 
 // verifiedLine is what verify found of a checkpoint.
@@ -159,7 +159,7 @@ func verifyCheckpoints() *cobra.Command {
 				}
 				lines = append(lines, l)
 				if !asJSON {
-					fmt.Fprintf(cmd.OutOrStdout(), "step %d is whole: %s, %s\n", step, count(l.Parts, "part"), size(l.Bytes))
+					fmt.Fprintf(cmd.OutOrStdout(), "step %d is whole: %s, %s\n", step, count(l.Parts, "part"), plural.Bytes(l.Bytes))
 				}
 			}
 			if asJSON {

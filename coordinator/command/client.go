@@ -6,7 +6,6 @@ import (
 	"io"
 	"time"
 
-	"github.com/jedib0t/go-pretty/v6/table"
 	"github.com/spf13/cobra"
 
 	"pupil/coordinator/api"
@@ -103,19 +102,6 @@ func listingCommand[T any](use, short string, args cobra.PositionalArgs, do list
 	}
 	f.add(cmd)
 	return cmd
-}
-
-// newTable is a table without lines around it. w may be nil for one that is only rendered as text.
-func newTable(w io.Writer, header ...any) table.Writer {
-	t := table.NewWriter()
-	t.SetOutputMirror(w)
-	t.SetStyle(table.StyleLight)
-	t.Style().Options.DrawBorder = false
-	t.Style().Options.SeparateColumns = false
-	if len(header) > 0 {
-		t.AppendHeader(table.Row(header))
-	}
-	return t
 }
 
 // count is a number with its noun, as in 1 shard, 2 shards.

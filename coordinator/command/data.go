@@ -12,6 +12,7 @@ import (
 
 	"pupil/internal/base/disk"
 	"pupil/internal/base/plain"
+	"pupil/internal/base/plural"
 	"pupil/internal/cli/config"
 	"pupil/internal/data/dataset"
 	"pupil/internal/data/source"
@@ -160,7 +161,7 @@ func (d *imported) print(w io.Writer, asJSON bool) error {
 		return printJSON(w, d)
 	}
 	labels := tasks.Traits(d.Task).Describe(d.Classes)
-	fmt.Fprintf(w, "%s: %s %s in %s, %s\n", location.Redact(d.dest), count(d.Count, "image"), labels, count(len(d.Shards), "shard"), size(d.Bytes()))
+	fmt.Fprintf(w, "%s: %s %s in %s, %s\n", location.Redact(d.dest), count(d.Count, "image"), labels, count(len(d.Shards), "shard"), plural.Bytes(d.Bytes()))
 	if len(d.Refused) > 0 {
 		fmt.Fprintf(w, "left out: %s\n", count(len(d.Refused), "image"))
 	}
@@ -224,18 +225,4 @@ func printJSON(w io.Writer, v any) error {
 	e := json.NewEncoder(w)
 	e.SetIndent("", "  ")
 	return e.Encode(v)
-}
-
-// size is a number of bytes for people.
-func size(n int64) string {
-	units := []string{"bytes", "kB", "MB", "GB", "TB"}
-	v, i := float64(n), 0
-	for v >= 1000 && i < len(units)-1 {
-		v /= 1000
-		i++
-	}
-	if i == 0 {
-		return fmt.Sprintf("%d bytes", n)
-	}
-	return fmt.Sprintf("%.1f %s", v, units[i])
 }

@@ -8,12 +8,12 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/jedib0t/go-pretty/v6/table"
 	"github.com/spf13/cobra"
 
 	"pupil/augment"
 	"pupil/augment/sheet"
 	"pupil/internal/base/disk"
+	"pupil/internal/base/plural"
 	"pupil/internal/cli/config"
 	"pupil/internal/data/classname"
 	"pupil/internal/data/dataset"
@@ -142,9 +142,9 @@ func report(cmd *cobra.Command, d *dataset.Dataset, s *dataset.Summary, asJSON b
 func printDataset(w io.Writer, d *dataset.Dataset, s *dataset.Summary) {
 	m := d.Manifest()
 	t := newTable(w)
-	row := func(name string, value any) { t.AppendRow(table.Row{name, value}) }
+	row := func(name string, value any) { t.row(name, value) }
 	row("images", fmt.Sprintf("%d of %d", s.Count, m.Count))
-	row("shards", fmt.Sprintf("%d of %d, %s", s.Shards, len(m.Shards), size(m.Bytes())))
+	row("shards", fmt.Sprintf("%d of %d, %s", s.Shards, len(m.Shards), plural.Bytes(m.Bytes())))
 	row("bytes of an image", s.Images/int64(max(s.Count, 1)))
 	row("channels, mean, deviation", fmt.Sprintf("%d, %.3f, %.3f", m.Channels, m.Mean, m.Std))
 	row("digest", d.Digest())
@@ -170,7 +170,7 @@ func printDataset(w io.Writer, d *dataset.Dataset, s *dataset.Summary) {
 	if s.Unlabelled > 0 {
 		row("without a label", s.Unlabelled)
 	}
-	t.Render()
+	t.Flush()
 }
 
 // drawSheet draws images from all classes. One that cannot be decoded is left out.

@@ -11,6 +11,7 @@ import (
 
 	"pupil/coordinator/api"
 	"pupil/internal/base/plain"
+	"pupil/internal/base/plural"
 	"pupil/internal/cli/config"
 )
 
@@ -99,7 +100,7 @@ func printDeletion(w io.Writer, d *api.Deletion) error {
 		deleted, kept, freed = "would delete", "would keep", "would free"
 	}
 	for _, r := range d.Removed {
-		fmt.Fprintf(w, "%s %s: %s, %s\n", deleted, plain.Line(r.Folder), count(r.Files, "file"), size(r.Bytes))
+		fmt.Fprintf(w, "%s %s: %s, %s\n", deleted, plain.Line(r.Folder), count(r.Files, "file"), plural.Bytes(r.Bytes))
 	}
 	for _, text := range d.Kept {
 		fmt.Fprintln(w, kept, plain.Line(text))
@@ -111,6 +112,6 @@ func printDeletion(w io.Writer, d *api.Deletion) error {
 	if d.Run == "" {
 		what = count(len(d.Removed), "unused folder")
 	}
-	_, err := fmt.Fprintf(w, "%s %s, which %s %s\n", deleted, what, freed, size(d.Bytes))
+	_, err := fmt.Fprintf(w, "%s %s, which %s %s\n", deleted, what, freed, plural.Bytes(d.Bytes))
 	return err
 }

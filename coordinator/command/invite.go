@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/jedib0t/go-pretty/v6/table"
 	"github.com/spf13/cobra"
 
 	"pupil/coordinator/api"
@@ -138,9 +137,9 @@ func invitationTable(w io.Writer, all []api.Token) {
 		if time.Now().After(x.Expires) {
 			expires = "expired"
 		}
-		t.AppendRow(table.Row{x.Name, x.Role, localTime(x.Created), expires})
+		t.row(x.Name, x.Role, localTime(x.Created), expires)
 	}
-	t.Render()
+	t.Flush()
 }
 
 func localTime(t time.Time) string { return t.Local().Format("2006-01-02 15:04 MST") }

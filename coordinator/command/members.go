@@ -9,7 +9,6 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/jedib0t/go-pretty/v6/table"
 	"github.com/spf13/cobra"
 
 	"pupil/coordinator/api"
@@ -120,9 +119,9 @@ func memberTable(w io.Writer, members []api.Member) {
 		if m.Silent {
 			role = strings.TrimSpace(role + " does not answer")
 		}
-		t.AppendRow(table.Row{m.ID, m.Address, role})
+		t.row(m.ID, m.Address, role)
 	}
-	t.Render()
+	t.Flush()
 	if advice := api.Tolerance(members); advice != "" {
 		fmt.Fprintln(w, "warning: "+advice)
 	}

@@ -8,8 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/jedib0t/go-pretty/v6/table"
-
 	"pupil/coordinator/run/local"
 	"pupil/internal/base/front"
 	"pupil/internal/job/refit"
@@ -20,8 +18,9 @@ import (
 // printSummary ends a run: what was trained, what to do with it, and last the teacher and the student side by side. The job is that of a file with
 // overrides; "": its images are not on this machine.
 func printSummary(w io.Writer, s *local.Summary, file string, set []string) error {
-	t := newTable(nil)
-	row := func(name string, value any) { t.AppendRow(table.Row{name, value}) }
+	var rows strings.Builder
+	t := newTable(&rows)
+	row := func(name string, value any) { t.row(name, value) }
 	row("steps", fmt.Sprintf("%d of %d", s.Steps, s.TotalSteps))
 	if s.PlannedSteps > 0 {
 		row("ended early", fmt.Sprintf("the validation scores stopped improving; %d steps were planned", s.PlannedSteps))
@@ -46,7 +45,8 @@ func printSummary(w io.Writer, s *local.Summary, file string, set []string) erro
 	if s.Student != "" {
 		row("student", s.Student)
 	}
-	text := t.Render() + "\n"
+	t.Flush()
+	text := rows.String()
 	if s.Verdict != nil {
 		if advice := (&wire.Verdict{Findings: s.Verdict.Brief, Next: s.Verdict.Next}).Text(); advice != "" {
 			text += "\n" + strings.ReplaceAll(strings.TrimLeft(advice, "\n"), wire.ViewsCommand, jobCommand("views", cmp.Or(file, "JOB.yaml"), set))

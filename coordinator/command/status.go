@@ -9,12 +9,12 @@ import (
 	"strings"
 	"time"
 
-	"github.com/jedib0t/go-pretty/v6/table"
 	"github.com/spf13/cobra"
 
 	"pupil/coordinator/api"
 	"pupil/coordinator/run/remote"
 	"pupil/internal/base/plain"
+	"pupil/internal/base/plural"
 	"pupil/internal/cli/config"
 	"pupil/internal/job/wire"
 	"pupil/internal/ops/phases"
@@ -110,24 +110,30 @@ func printRuns(w io.Writer, runs []api.Run) error {
 }
 
 func printRunTable(w io.Writer, runs []api.Run) error {
-	t := newTable(w, "run", "phase", "step", "workers", "images/s", "ETA", "submitter", "priority", "size", "uploads", "reason")
 	ranked := slices.ContainsFunc(runs, func(r api.Run) bool { return r.Priority != 0 })
 	measured := slices.ContainsFunc(runs, func(r api.Run) bool { return r.Bytes > 0 })
-	t.SetColumnConfigs([]table.ColumnConfig{{Name: "priority", Hidden: !ranked}, {Name: "size", Hidden: !measured}, {Name: "uploads", Hidden: !measured}})
+	when := func(shown bool, cell any) any {
+		if shown {
+			return cell
+		}
+		return ""
+	}
+	t := newTable(w, "run", "phase", "step", "workers", "images/s", "ETA", "submitter",
+		when(ranked, "priority"), when(measured, "size"), when(measured, "uploads"), "reason")
 	for _, r := range runs {
 		own, uploads := "unknown", ""
 		if r.Bytes > 0 {
-			own = size(r.Bytes)
+			own = plural.Bytes(r.Bytes)
 		}
 		if r.UploadBytes > 0 {
-			uploads = size(r.UploadBytes)
+			uploads = plural.Bytes(r.UploadBytes)
 		}
-		t.AppendRow(table.Row{
-			r.Run, r.Phase, remote.Position(&r), activeWorkers(&r), rate(&r), eta(&r), plain.Line(r.Submitter), r.Priority, own, uploads,
-			plain.Line(cmp.Or(r.Reason, r.Unsaved)),
-		})
+		t.row(
+			r.Run, r.Phase, remote.Position(&r), activeWorkers(&r), rate(&r), eta(&r), plain.Line(r.Submitter),
+			when(ranked, r.Priority), when(measured, own), when(measured, uploads), plain.Line(cmp.Or(r.Reason, r.Unsaved)),
+		)
 	}
-	t.Render()
+	t.Flush()
 	return nil
 }
 
@@ -175,7 +181,7 @@ func idle(workers []api.Worker) (lines []string) {
 
 func printRun(w io.Writer, r *api.Run) error {
 	t := newTable(w)
-	row := func(name string, value any) { t.AppendRow(table.Row{name, value}) }
+	row := func(name string, value any) { t.row(name, value) }
 	row("run", r.Run)
 	if r.Submitter != "" {
 		row("submitter", plain.Line(r.Submitter))
@@ -223,7 +229,7 @@ func printRun(w io.Writer, r *api.Run) error {
 		row("SHA-256 of the weights", r.Weights)
 	}
 	row("storage", r.Storage)
-	t.Render()
+	t.Flush()
 	if len(r.Workers) > 0 {
 		fmt.Fprintln(w)
 		printWorkers(w, r.Workers, time.Time{})
@@ -244,9 +250,9 @@ func printTimeline(w io.Writer, timeline *phases.Timeline) {
 		if p.Threads > 0 {
 			busy = fmt.Sprintf("%.0f%%", 100*p.Busy())
 		}
-		t.AppendRow(table.Row{plain.Line(p.Name), fmt.Sprintf("%.1f", p.Seconds), fmt.Sprintf("%.0f%%", 100*p.Seconds/all.Seconds), busy})
+		t.row(plain.Line(p.Name), fmt.Sprintf("%.1f", p.Seconds), fmt.Sprintf("%.0f%%", 100*p.Seconds/all.Seconds), busy)
 	}
-	t.Render()
+	t.Flush()
 }
 
 func networkLimit(n *api.SlowNetwork) string {
@@ -265,7 +271,7 @@ func printWorkers(w io.Writer, workers []api.Worker, now time.Time) {
 		if x.Rank >= 0 {
 			rank = fmt.Sprint(x.Rank)
 		}
-		row := table.Row{x.ID, x.Host, rank, ranges(x.Lanes), x.Activity, x.Step, seconds(x.Compute), seconds(x.Wait), seconds(x.Send), seconds(x.Left), seconds(x.Add), ""}
+		row := []any{x.ID, x.Host, rank, ranges(x.Lanes), x.Activity, x.Step, seconds(x.Compute), seconds(x.Wait), seconds(x.Send), seconds(x.Left), seconds(x.Add), ""}
 		if x.Under > 0 {
 			row[len(row)-1] = fmt.Sprintf("%.0f%%", 100*x.Hidden)
 		}
@@ -275,9 +281,9 @@ func printWorkers(w io.Writer, workers []api.Worker, now time.Time) {
 				row[len(row)-1] = wire.Bytes(x.Memory)
 			}
 		}
-		t.AppendRow(row)
+		t.row(row...)
 	}
-	t.Render()
+	t.Flush()
 	for _, x := range workers {
 		if x.Relayed != "" {
 			fmt.Fprintln(w, plain.Line("through the broker: "+x.ID+": "+x.Relayed))

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/jedib0t/go-pretty/v6/table"
 	"github.com/spf13/cobra"
 
 	"pupil/coordinator/api"
@@ -109,7 +108,7 @@ func tokenTable(w io.Writer, tokens []api.Token) {
 		if !x.Expires.IsZero() {
 			expires = x.Expires.Format(time.DateOnly)
 		}
-		t.AppendRow(table.Row{x.Name, x.Role, x.Created.Format(time.DateOnly), expires})
+		t.row(x.Name, x.Role, x.Created.Format(time.DateOnly), expires)
 	}
-	t.Render()
+	t.Flush()
 }

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/jedib0t/go-pretty/v6/text"
+	"github.com/mattn/go-runewidth"
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
@@ -142,13 +142,13 @@ func wrapped(w io.Writer, lines string) string {
 	}
 	var out strings.Builder
 	for line := range strings.Lines(lines) {
-		if strings.HasPrefix(line, " ") || text.StringWidth(line) <= width {
+		if strings.HasPrefix(line, " ") || runewidth.StringWidth(line) <= width {
 			out.WriteString(line)
 			continue
 		}
 		column := 0
 		for i, word := range strings.Fields(line) {
-			if i > 0 && column+1+text.StringWidth(word) > width {
+			if i > 0 && column+1+runewidth.StringWidth(word) > width {
 				out.WriteString("\n ")
 				column = 1
 			}
@@ -156,7 +156,7 @@ func wrapped(w io.Writer, lines string) string {
 				word = " " + word
 			}
 			out.WriteString(word)
-			column += text.StringWidth(word)
+			column += runewidth.StringWidth(word)
 		}
 		out.WriteString("\n")
 	}

@@ -93,7 +93,7 @@ func (s *server) join(ctx context.Context) error {
 	record := s.roster.record()
 	// One without Config.Join asks only if its folder was new: it may have been taken out for good.
 	wants := len(s.config.others()) > 0 && (s.config.Join || s.log.IsNew()) || record.Invited && !record.Joined
-	reported, pause := "", joinPause
+	reported, pause, pauses := "", joinPause, sleep.Doubling(2*joinPause, joinPauseMost)
 	for failures := 0; sleep.For(ctx, pause) == nil; {
 		var err error
 		if wants || !s.led() { // a leader speaks to members only, and for a moment to one that was just taken out
@@ -108,9 +108,10 @@ func (s *server) join(ctx context.Context) error {
 		}
 		if err == nil {
 			failures, pause, reported = 0, joinPause, ""
+			pauses.Reset()
 			continue
 		}
-		failures, pause = failures+1, min(2*pause, joinPauseMost)
+		failures, pause = failures+1, pauses.NextBackOff()
 		// The others may be starting. Those that a cluster begins with, and members without a leader, just wait.
 		quiet := errors.Is(err, errUnanswered) && (failures < 3 || !wants || !s.config.Join && !record.Invited)
 		if !quiet && err.Error() != reported && ctx.Err() == nil {

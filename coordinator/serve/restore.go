@@ -41,13 +41,13 @@ func (s *server) restoreFirst(ctx context.Context, known time.Time) bool {
 
 // restoreLater repeats the search until the storage has answered.
 func (s *server) restoreLater(ctx context.Context, leader *control.Service, known time.Time) {
-	for pause := time.Second; ; pause = min(2*pause, time.Minute) {
+	for pauses := sleep.Doubling(time.Second, time.Minute); ; {
 		err := s.restore(ctx, known, leader.Apply)
 		if err == nil || ctx.Err() != nil {
 			return
 		}
 		s.logger.Warn("could not look for runs in the storage; retrying", "err", err)
-		if sleep.For(ctx, pause) != nil {
+		if sleep.For(ctx, pauses.NextBackOff()) != nil {
 			return
 		}
 	}

@@ -14,7 +14,6 @@ import (
 
 	"pupil/augment/filetype"
 	"pupil/internal/base/disk"
-	"pupil/internal/base/filekind"
 	"pupil/internal/base/system"
 	"pupil/internal/data/assisted"
 	"pupil/internal/data/matters"
@@ -84,7 +83,7 @@ func OpenProject(folder string) (*Project, error) {
 	}
 	entries, err := system.ReadDir(folder)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, filekind.ExplainFile(err, folder, filekind.AsFolder)
+		return nil, err
 	}
 	p := &Project{Folder: folder, busy: map[string]bool{}}
 	if err := p.adoptKept(); err != nil {

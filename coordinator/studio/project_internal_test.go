@@ -84,7 +84,7 @@ func TestUploadGoesOn(t *testing.T) {
 
 func TestWhatIsNotTaken(t *testing.T) {
 	p, data := openTest(t), []byte("<!doctype html> not found")
-	if _, err := p.Receive(describe(t, "rose", "1.jpg", data), 0, bytes.NewReader(data)); !errors.Is(err, ErrNotTaken) || !strings.Contains(err.Error(), "web page") {
+	if _, err := p.Receive(describe(t, "rose", "1.jpg", data), 0, bytes.NewReader(data)); !errors.Is(err, ErrNotTaken) || !strings.Contains(err.Error(), "does not look like an image") {
 		t.Errorf("a web page: %v", err)
 	}
 	good := describe(t, "rose", "1.png", drawn(t, 1))

@@ -11,7 +11,6 @@ import (
 	"slices"
 	"strings"
 
-	"pupil/internal/base/filekind"
 	"pupil/internal/base/system"
 	"pupil/internal/zoo/hubref"
 )
@@ -85,14 +84,6 @@ func readFile(path string) (data []byte, err error) {
 //
 // An override of steps replaces the epochs of the file, and the other way round.
 func Decode(data []byte, name string, overrides []string) (*Spec, error) {
-	s, err := decodeSpec(data, name, overrides)
-	if wrong, ok := filekind.Explain(err, data, filekind.AsJob).(*filekind.Error); ok {
-		return nil, newError([]Fault{{Source: name, Message: wrong.Error()}})
-	}
-	return s, err
-}
-
-func decodeSpec(data []byte, name string, overrides []string) (*Spec, error) {
 	root, faults := parse(data, name)
 	if root == nil {
 		return nil, newError(faults)

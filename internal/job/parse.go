@@ -27,7 +27,7 @@ func parse(data []byte, name string) (*yaml.Node, []Fault) {
 	if len(data) > maxBytes {
 		return nil, whole(0, 0, "is larger than 1 MB; job files are a few kilobytes, so check that this is the right file")
 	}
-	data = charset.YAML(data)
+	data = charset.Unmark(data)
 	if line, column, ok := firstInvalid(data); !ok {
 		return nil, whole(line, column, "is not plain UTF-8 text; save the file as UTF-8, without control characters")
 	}

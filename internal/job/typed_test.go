@@ -11,18 +11,13 @@ func TestAsPeopleTypeIt(t *testing.T) {
 	want := decode(t, clean).Digest()
 	for _, change := range [][2]string{
 		{"ü", "u\u0308"},
-		{": ", ":\u00a0"},
-		{"  ", "\u00a0\u00a0"},
-		{"  ", "\t"},
-		{"  train", "\ttrain"},
 		{"20", `"20"`},
 		{"0.25", "'0.25'"},
 		{"0.25", "0,25"},
 		{"false", `"false"`},
 		{"false", "no"},
 		{"false", "Off"},
-		{"train: a", "train: “a”"},
-		{"name", "```yaml\nname"},
+		{"name", "\ufeffname"},
 	} {
 		if s := decode(t, strings.ReplaceAll(clean, change[0], change[1])); s.Digest() != want || s.Name != "Blüten" {
 			t.Errorf("%q as %q: another job, %q", change[0], change[1], s.Name)

@@ -11,7 +11,6 @@ import (
 	"slices"
 	"strconv"
 
-	"pupil/internal/base/filekind"
 	"pupil/internal/data/images"
 	"pupil/internal/kernel/vector"
 	"pupil/internal/learn/confidence"
@@ -231,10 +230,10 @@ func readHead(ctx context.Context, b storage.Bucket, key string, m *Model) (*Hea
 func DecodeHead(data []byte) (*Head, error) {
 	f, err := safetensors.Decode(data)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrHead, filekind.Explain(err, data, filekind.AsHead))
+		return nil, fmt.Errorf("%w: the file is damaged, or is not a head from fit-head: %w", ErrHead, err)
 	}
 	if kind := f.Metadata["kind"]; kind != headKind && kind != targetedKind {
-		return nil, filekind.Explain(fmt.Errorf("%w: the file is not a head; create one with pupil fit-head", ErrHead), data, filekind.AsHead)
+		return nil, fmt.Errorf("%w: the file is not a head; create one with pupil fit-head", ErrHead)
 	}
 	return headOf(f)
 }

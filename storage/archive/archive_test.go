@@ -143,7 +143,7 @@ func TestZip(t *testing.T) {
 		}
 		names = append(names, f.Name)
 	}
-	if got := strings.Join(names, " "); got != "stored.txt a/deflated.txt b/windows.txt café.txt" {
+	if got := strings.Join(names, " "); got != "stored.txt a/deflated.txt b/windows.txt caf\x82.txt" {
 		t.Errorf("names %s", got)
 	}
 

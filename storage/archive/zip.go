@@ -17,7 +17,6 @@ import (
 	"unicode/utf8"
 
 	"pupil/internal/base/bounded"
-	"pupil/internal/base/charset"
 )
 
 // IsZip says whether a file that begins so is a zip archive.
@@ -31,33 +30,29 @@ type File struct {
 	Size int64  // of the content
 	Sum  uint32 // CRC-32 of the content
 
-	Names charset.Text // what the names in the archive were taken for, where they are not UTF-8
-
 	entry *zip.File
 }
 
-// Zip lists the files of a zip archive of size bytes, without its folders. Names without a flag for UTF-8 are in DOS' code page by the
-// format's definition, of which each country has its own; macOS writes UTF-8 all the same.
+// Zip lists the files of a zip archive of size bytes, without its folders. Names that are not UTF-8 keep their bytes.
 func Zip(r io.ReaderAt, size int64) ([]File, error) {
 	z, err := zip.NewReader(r, size)
 	if err != nil && !errors.Is(err, zip.ErrInsecurePath) {
 		return nil, fmt.Errorf("it is not a complete zip archive: %w", err)
 	}
-	raw := make([]string, len(z.File))
-	for i, f := range z.File {
+	var files []File
+	for _, f := range z.File {
 		if err := bounded.Name(f.Name); err != nil {
 			return nil, err
 		}
-		raw[i] = unicodePath(f)
-	}
-	texts, taken := charset.Names(raw, true)
-	var files []File
-	for i, f := range z.File {
-		name := path.Clean("/" + strings.ReplaceAll(texts[i], `\`, "/"))[1:]
+		name := unicodePath(f)
+		if utf8.ValidString(name) || !strings.Contains(name, "/") { // In Asian encodings, a backslash may be half of a letter.
+			name = strings.ReplaceAll(name, `\`, "/")
+		}
+		name = path.Clean("/" + name)[1:]
 		if name == "" || f.FileInfo().IsDir() {
 			continue
 		}
-		files = append(files, File{name, int64(min(f.UncompressedSize64, 1<<62)), f.CRC32, taken, f})
+		files = append(files, File{name, int64(min(f.UncompressedSize64, 1<<62)), f.CRC32, f})
 	}
 	return files, nil
 }

@@ -20,7 +20,6 @@ import (
 	"syscall"
 
 	"pupil/internal/base/disk"
-	"pupil/internal/base/filekind"
 	"pupil/internal/base/system"
 	"pupil/storage"
 )
@@ -51,7 +50,7 @@ func New(path string) (*Bucket, error) {
 	case err != nil:
 		return nil, fmt.Errorf("open folder: %w", err)
 	case !info.IsDir():
-		return nil, filekind.ExplainFile(fmt.Errorf("open folder %s: it is not a folder", root), root, filekind.AsFolder)
+		return nil, fmt.Errorf("open folder %s: it is not a folder", root)
 	}
 	return &Bucket{root}, nil
 }

@@ -11,8 +11,6 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
-
-	"pupil/internal/base/filekind"
 )
 
 // The limits of a matrix.
@@ -97,7 +95,7 @@ func (h *Header) dictionary(start []byte) ([]byte, error) {
 	case bytes.HasPrefix(start, []byte("PK\x03\x04")):
 		return nil, errors.New("it is a zip archive, as np.savez and torch.save write; save one array with np.save")
 	case len(start) < shortest || !bytes.HasPrefix(start, []byte(magic)):
-		return nil, filekind.Explain(errors.New("it is not in NumPy's .npy format; write it with np.save"), start, filekind.AsFeatures)
+		return nil, errors.New("it is not in NumPy's .npy format; write it with np.save")
 	}
 	first, length := int64(10), int64(binary.LittleEndian.Uint16(start[8:]))
 	if major := start[6]; major == 2 || major == 3 {

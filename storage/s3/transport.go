@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"pupil/internal/base/charset"
-	"pupil/internal/base/filekind"
 	"pupil/internal/base/stall"
 )
 
@@ -26,7 +25,7 @@ func (c Config) transport() (http.RoundTripper, error) {
 			config.RootCAs = x509.NewCertPool() // a system without certificates of its own
 		}
 		if !config.RootCAs.AppendCertsFromPEM(charset.Unmark(pem)) {
-			return nil, filekind.ExplainFile(fmt.Errorf("certificates: %s contains none in PEM format", c.CA), c.CA, filekind.AsCertificate)
+			return nil, fmt.Errorf("certificates: %s contains none in PEM format", c.CA)
 		}
 	}
 	dialer := &net.Dialer{Timeout: 10 * time.Second, KeepAlive: 15 * time.Second}

@@ -231,8 +231,9 @@ func finish(ctx context.Context, notice func(string), run storage.Bucket, j *set
 // retry does something again for a while, as long as its error is one that may pass. A full disk is waited for as in persist.
 func retry(ctx context.Context, within time.Duration, passes func(error) bool, logger *slog.Logger, failure string, do func() error) error {
 	began := time.Now()
-	for pause := firstPause; ; {
+	for pauses := sleep.Doubling(firstPause, mostPause); ; {
 		err := do()
+		pause := nextPause(pauses, err)
 		if system.DiskFull(err) {
 			within = min(within, fullWait)
 		}
@@ -243,7 +244,6 @@ func retry(ctx context.Context, within time.Duration, passes func(error) bool, l
 		if ended := sleep.For(ctx, pause); ended != nil {
 			return errors.Join(err, ended)
 		}
-		pause = nextPause(pause, err)
 	}
 }
 

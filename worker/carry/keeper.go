@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"pupil/internal/base/plural"
+	"pupil/internal/base/sleep"
 	"pupil/internal/job/wire"
 	"pupil/storage"
 	"pupil/storage/checkpoint"
@@ -232,7 +233,7 @@ func (k *Keeper) Close() {
 
 // work stores what is pending until nothing is.
 func (k *Keeper) work() {
-	pause := firstPause
+	pauses := sleep.Doubling(firstPause, mostPause)
 	for {
 		k.mu.Lock()
 		e := k.pending
@@ -256,7 +257,7 @@ func (k *Keeper) work() {
 			if !newer {
 				k.pending = nil
 			}
-			pause = firstPause
+			pauses.Reset()
 		}
 		changed := k.changed
 		k.mu.Unlock()
@@ -274,14 +275,13 @@ func (k *Keeper) work() {
 		if newer || final(err) {
 			continue
 		}
-		timer := time.NewTimer(pause)
+		timer := time.NewTimer(nextPause(pauses, err))
 		select {
 		case <-timer.C:
 		case <-changed: // a newer state is there
 		case <-k.ctx.Done():
 		}
 		timer.Stop()
-		pause = nextPause(pause, err)
 	}
 }
 

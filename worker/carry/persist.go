@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/cenkalti/backoff/v5"
+
 	"pupil/internal/base/sleep"
 	"pupil/internal/base/system"
 )
@@ -31,8 +33,8 @@ func persist(ctx context.Context, notice func(string), what string, write func()
 		return err
 	}
 	until := time.Now().Add(announceWait(notice, what, err))
-	for pause := firstPause; err != nil && time.Now().Before(until); pause = nextPause(pause, err) {
-		if ended := sleep.For(ctx, pause); ended != nil {
+	for pauses := sleep.Doubling(firstPause, mostPause); err != nil && time.Now().Before(until); {
+		if ended := sleep.For(ctx, nextPause(pauses, err)); ended != nil {
 			return errors.Join(err, ended)
 		}
 		err = write()
@@ -41,9 +43,9 @@ func persist(ctx context.Context, notice func(string), what string, write func()
 }
 
 // nextPause doubles the pause after a failure. It stays short for a full disk, so that freed space is noticed in time.
-func nextPause(pause time.Duration, err error) time.Duration {
+func nextPause(pauses backoff.BackOff, err error) time.Duration {
 	if system.DiskFull(err) {
-		return 2 * firstPause
+		return min(pauses.NextBackOff(), 2*firstPause)
 	}
-	return min(2*pause, mostPause)
+	return pauses.NextBackOff()
 }

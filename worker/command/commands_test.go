@@ -47,15 +47,15 @@ func TestWrongFiles(t *testing.T) {
 		}
 	}
 	for want, args := range map[string][]string{
-		"an image, not a network's weights; name the model first": {"predict", file("photo"), model},
-		"a gallery (for --gallery), not a network's":              {"extract", file("people"), images},
-		"a safetensors file, not an image":                        {"extract", model, filepath.Join(model, "model.safetensors")},
-		"a CSV table, not a folder":                               {"verify", file("table")},
-		"a CSV table, not a head":                                 {"classify", model, images, "--head", file("table")},
-		"head (for --head), not a gallery":                        {"identify", model, images, "--gallery", filepath.Join(model, "head.safetensors")},
-		"a CSV table, not a job file":                             {"views", file("table")},
-		"a job file (for pupil run), not a file of settings":      {"inspect", model, "--config", file("job")},
-		"a gallery (for --gallery), not a file of labels":         {"fit-head", model, images, "--labels", file("people")},
+		"name the model first":                     {"predict", file("photo"), model},
+		"give a safetensors, PyTorch or ONNX file": {"extract", file("table"), images},
+		"does not look like an image":              {"extract", model, filepath.Join(model, "model.safetensors")},
+		"not a folder":                             {"verify", file("table")},
+		"not a head":                               {"classify", model, images, "--head", file("table")},
+		"not a gallery":                            {"identify", model, images, "--gallery", filepath.Join(model, "head.safetensors")},
+		"a job is written as keys and values":      {"views", file("table")},
+		"dataset":                                  {"inspect", model, "--config", file("job")},
+		"give a table":                             {"fit-head", model, images, "--labels", file("people")},
 	} {
 		if code, said := exits(t, args...); code == config.ExitDone || !strings.Contains(said, want) {
 			t.Errorf("%q: exit code %d and %q, want %q", args, code, said, want)

@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	"pupil/internal/base/filekind"
 	"pupil/internal/base/usage"
 	"pupil/internal/job"
 	"pupil/internal/model"
@@ -86,7 +85,7 @@ func (o *Options) ofNetwork(n *nn.Network) ([]*inspect.Report, error) {
 
 func (o *Options) ofFolder(ctx context.Context, c inference.Console, what string) ([]*inspect.Report, error) {
 	m, err := trained.Open(ctx, what, weights.Options{Progress: pretrained.Lines(c.Say)})
-	if err != nil && hubref.Explicit(what) || errors.As(err, new(*filekind.Error)) {
+	if err != nil && hubref.Explicit(what) || errors.Is(err, weights.ErrFormat) {
 		return nil, usage.Mark(err)
 	}
 	if err != nil {

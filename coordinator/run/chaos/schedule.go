@@ -15,7 +15,6 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"pupil/internal/base/charset"
-	"pupil/internal/base/filekind"
 	"pupil/internal/base/random"
 )
 
@@ -166,7 +165,7 @@ func LoadSchedule(path string) (Schedule, error) {
 	d.KnownFields(true)
 	if err := d.Decode(&s); err != nil && !errors.Is(err, io.EOF) {
 		err = fmt.Errorf("%w\na schedule has the keys seed and faults; each fault has at, do, whom and for", err)
-		return s, fmt.Errorf("schedule %s: %w", path, filekind.Explain(err, data, filekind.AsSchedule))
+		return s, fmt.Errorf("schedule %s: %w", path, err)
 	}
 	if err := d.Decode(new(yaml.Node)); !errors.Is(err, io.EOF) {
 		return s, fmt.Errorf("schedule %s: there is more than one YAML document; put all faults in one list", path)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"pupil/coordinator/control"
+	"pupil/internal/base/sleep"
 	"pupil/internal/job/wire"
 )
 
@@ -74,6 +75,7 @@ func (c *supervisor) start(ctx context.Context, id string) (*process, error) {
 
 // monitor waits for a process's end and replaces it, until it has left of its own will or has died too often.
 func (c *supervisor) monitor(ctx context.Context, p *process) {
+	pauses := sleep.Doubling(time.Second, 10*time.Second) // A process that dies at once must not keep the machine busy.
 	for died := 1; ; died++ {
 		how, again := p.wait()
 		if ctx.Err() != nil { // the run is over
@@ -86,7 +88,7 @@ func (c *supervisor) monitor(ctx context.Context, p *process) {
 			return
 		}
 		c.report(ctx, p, reason, true)
-		if !backOff(ctx, died) {
+		if ctx.Err() != nil || died > 1 && sleep.For(ctx, pauses.NextBackOff()) != nil {
 			return
 		}
 		next, err := c.start(ctx, p.id)
@@ -106,23 +108,6 @@ func (c *supervisor) report(ctx context.Context, p *process, reason string, foll
 		return
 	}
 	c.execution.config.Display.Notice(p.id + ": " + reason)
-}
-
-// backOff waits before a process is started for the second time and later, so that one that dies at once does not keep
-// the machine busy.
-func backOff(ctx context.Context, died int) bool {
-	if died == 1 {
-		return ctx.Err() == nil
-	}
-	const longest = 10 * time.Second
-	timer := time.NewTimer(min(longest, time.Second<<min(died-2, 10)))
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }
 
 // leaves counts a place that stays empty.

@@ -2,6 +2,7 @@ package charset_test
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"unicode/utf8"
 
@@ -9,28 +10,36 @@ import (
 )
 
 func Example() {
-	fmt.Printf("%s %s", charset.Unmark([]byte("\xef\xbb\xbfcat")), charset.UTF8([]byte("caf\xe9")))
-	// Output: cat café
+	text, _ := charset.Decode([]byte("caf\xe9"), "windows-1252")
+	fmt.Printf("%s %s %s", charset.Unmark([]byte("\xef\xbb\xbfcat")), text, charset.Escape("caf\xe9"))
+	// Output: cat café caf�E9
 }
 
-func TestTexts(t *testing.T) {
-	for text, want := range map[string][2]string{
-		"": {"", ""}, "café": {"café", "café"}, "\xef\xbb\xbfcafé": {"café", "café"}, "\xff\xfec\x00a\x00f\x00\xe9\x00": {"café", "café"},
-		"\xfe\xff\x00c\x00a\x00f\x00\xe9": {"café", "café"}, "caf\xe9": {"caf\xe9", "café"}, "5\x80 \x81": {"5\x80 \x81", "5€ \uFFFD"},
-		"Daë Sülü \xe9": {"Daë Sülü \xe9", "Daë Sülü é"}, "\xc3\xa9\xe9\xe8\xe0": {"\xc3\xa9\xe9\xe8\xe0", "Ã©éèà"},
+func TestDecode(t *testing.T) {
+	for _, c := range []struct{ data, encoding, want, fault string }{
+		{"café", "", "café", ""},
+		{"\xff\xfe\xe9\x00", "", "é", ""},
+		{"\xfe\xff\x00\xe9", "gbk", "é", ""},
+		{"\ufeffé", "windows-1250", "é", ""},
+		{"\xa3\xf3d\x9f", "windows-1250", "Łódź", ""},
+		{"é\ncaf\xe9\nb", "", "", "line 2 is not UTF-8; save the file as UTF-8, or give its encoding, such as --label-encoding"},
+		{"\ufeff\xe9", "utf-8", "", "line 1 is not UTF-8"},
+		{"a\n\x81", "shift_jis", "", "line 2 has bytes that are invalid in shift_jis"},
+		{"", "klingon", "", "unknown encoding"},
 	} {
-		if got := [2]string{string(charset.Unmark([]byte(text))), string(charset.UTF8([]byte(text)))}; got != want {
-			t.Errorf("%q: %q, want %q", text, got, want)
+		got, err := charset.Decode([]byte(c.data), c.encoding)
+		if string(got) != c.want || (err == nil) != (c.fault == "") || !strings.Contains(fmt.Sprint(err), c.fault) {
+			t.Errorf("%q in %q is %q, %v", c.data, c.encoding, got, err)
 		}
 	}
 }
 
-func FuzzUTF8(f *testing.F) {
-	f.Add([]byte("\xff\xfec\x00a"))
-	f.Add([]byte("caf\xe9"))
-	f.Fuzz(func(t *testing.T, text []byte) {
-		if !utf8.Valid(charset.UTF8(text)) {
-			t.Errorf("%q is not made UTF-8", text)
+func FuzzDecode(f *testing.F) {
+	f.Add([]byte("\xff\xfea\x00\xe9"))
+	f.Add([]byte("caf\xe9\ré"))
+	f.Fuzz(func(t *testing.T, data []byte) {
+		if text, _ := charset.Decode(data, ""); !utf8.Valid(text) || !utf8.Valid(charset.Lines(data)) {
+			t.Errorf("%q does not become UTF-8", data)
 		}
 	})
 }

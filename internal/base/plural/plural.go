@@ -4,6 +4,8 @@ package plural
 import (
 	"fmt"
 	"strings"
+
+	"github.com/dustin/go-humanize"
 )
 
 // Count is a number with its noun, which is given in the singular and has a regular plural: "1 class", "2 classes", "0 identities".
@@ -29,9 +31,4 @@ func Word[N ~int | ~int64 | ~float64](n N, one, more string) string {
 }
 
 // Bytes writes an amount of memory or disk, such as 88 MB or 2.1 GB.
-func Bytes(n int64) string {
-	if n >= 1e9 {
-		return fmt.Sprintf("%.1f GB", float64(n)/1e9)
-	}
-	return fmt.Sprintf("%d MB", (n+1e6-1)/1e6)
-}
+func Bytes(n int64) string { return humanize.Bytes(uint64(max(0, n))) }

@@ -1,9 +1,11 @@
-// Package sleep is a sleep that a context can cancel.
+// Package sleep has a sleep that a context can cancel, and the pauses between repeated attempts.
 package sleep
 
 import (
 	"context"
 	"time"
+
+	"github.com/cenkalti/backoff/v5"
 )
 
 // For sleeps for d. If ctx ends first, it returns the cause.
@@ -14,4 +16,9 @@ func For(ctx context.Context, d time.Duration) error {
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
+}
+
+// Doubling returns pauses that double from first to most.
+func Doubling(first, most time.Duration) backoff.BackOff {
+	return &backoff.ExponentialBackOff{InitialInterval: first, Multiplier: 2, MaxInterval: most}
 }

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/windows"
+
+	"pupil/internal/base/sleep"
 )
 
 // ProgramEnding is the extension of executables.
@@ -74,8 +76,9 @@ func StatGrowing(path string) (fs.FileInfo, error) {
 // patiently repeats an operation for some seconds while its file is in use. Virus scanners and the search indexer briefly hold new files.
 func patiently(try func() error) error {
 	const longestPause = 5 * time.Second
-	for pause := time.Millisecond; ; pause *= 2 {
-		if err := try(); !inUse(err) || pause > longestPause {
+	for pauses := sleep.Doubling(time.Millisecond, 2*longestPause); ; {
+		err, pause := try(), pauses.NextBackOff()
+		if !inUse(err) || pause > longestPause {
 			return err
 		}
 		time.Sleep(pause)

@@ -9,8 +9,6 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 	"github.com/spf13/viper"
-
-	"pupil/internal/base/filekind"
 )
 
 // prefix starts the names of environment variables.
@@ -47,9 +45,6 @@ func Apply(cmd *cobra.Command) error {
 		return err
 	}
 	faults := file.unknown(cmd.Root())
-	if err := filekind.ExplainFile(errors.Join(faults...), file.name, filekind.AsSettings); errors.As(err, new(*filekind.Error)) {
-		return err
-	}
 	cmd.Flags().VisitAll(func(f *pflag.Flag) {
 		if f.Changed || slices.ContainsFunc(f.Annotations[otherName], cmd.Flags().Changed) || builtin(f.Name) || f.Name == flagConfig {
 			return

@@ -8,14 +8,12 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 	"github.com/spf13/viper"
 
 	"pupil/internal/base/charset"
-	"pupil/internal/base/filekind"
 	"pupil/internal/base/nearest"
 )
 
@@ -46,7 +44,7 @@ func open(cmd *cobra.Command, settings *viper.Viper) (*file, error) {
 		return f, nil
 	}
 	if err := f.read(); err != nil {
-		return nil, fmt.Errorf("%s: %w", source, filekind.ExplainFile(err, name, filekind.AsSettings))
+		return nil, fmt.Errorf("%s: %w", source, err)
 	}
 	return f, nil
 }
@@ -64,8 +62,8 @@ func (f *file) read() (err error) {
 	if len(data) > maxBytes {
 		return fmt.Errorf("%s is larger than 1 MB; is this the right file?", f.name)
 	}
-	if data = charset.YAML(data); !utf8.Valid(data) {
-		return fmt.Errorf("%s is not UTF-8 text; save it as UTF-8", f.name)
+	if data, err = charset.UTF8(data); err != nil {
+		return fmt.Errorf("%s: %w", f.name, err)
 	}
 	tree, err := decodeAsText(data)
 	if err == nil {

@@ -7,7 +7,6 @@ import (
 	"github.com/spf13/pflag"
 
 	"pupil/internal/base/charset"
-	"pupil/internal/base/filekind"
 	"pupil/internal/ops/invitation"
 )
 
@@ -37,9 +36,6 @@ func (i *Invite) Read() (invitation.Invitation, error) {
 		source, text = i.file, string(charset.Unmark(data))
 	}
 	parsed, err := invitation.Parse(text)
-	if source == i.file {
-		err = filekind.Explain(err, []byte(text), filekind.AsInvitation)
-	}
 	if err != nil {
 		return parsed, Usagef("%s: %w", source, err)
 	}

@@ -32,7 +32,7 @@ func (l *Labels) Add(flags *pflag.FlagSet) {
 		"folders, subfolders, names (file names) or none (default: auto-detect)")
 	flags.StringSliceVar(&l.columns, "label-columns", nil, "image and label columns of --labels, by header or position, e.g. id,breed, or file,sea,trees for a\n"+
 		"column per tag (default: auto-detect)")
-	flags.StringVar(&l.encoding, "label-encoding", "", "text encoding of --labels, e.g. windows-1250, shift_jis or gbk (default: auto-detect)")
+	flags.StringVar(&l.encoding, "label-encoding", "", "text encoding of --labels, e.g. windows-1250, shift_jis or gbk (default: UTF-8)")
 	flags.Var((*assumptions)(&l.Assume), "assume", "what missing annotations mean: empty or unlabelled for images, background or strokes for unpainted pixels;\n"+
 		"no-crowds learns crowds as objects, intended accepts implausible labels, and checked lets predicted labels\n"+
 		"count in a score (default: see docs/annotations.md)")
@@ -85,10 +85,8 @@ func (l *Labels) Columns() (c labelfile.Columns, err error) {
 		return c, Usagef("--label-columns has %s; give two, such as image,label", plural.Count(n, "name"))
 	}
 	c.Encoding = l.encoding
-	if l.encoding != "" {
-		if err := charset.Check(l.encoding); err != nil {
-			return c, Usagef("--label-encoding: %w", err)
-		}
+	if _, err := charset.Decode(nil, l.encoding); err != nil {
+		return c, Usagef("--label-encoding: %w", err)
 	}
 	return c, nil
 }

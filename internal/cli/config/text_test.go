@@ -30,7 +30,7 @@ func TestTextIsText(t *testing.T) {
 			t.Errorf("%q: %q, %v; want %q", yaml, got, err, want)
 		}
 	}
-	if _, err := start(t, "run: { name: caf\xe9 }", "run"); err == nil || err.Error() != "--config: program.yaml is not UTF-8 text; save it as UTF-8" {
+	if _, err := start(t, "run: { name: caf\xe9 }", "run"); err == nil || err.Error() != "--config: program.yaml: its text cannot be read: line 1 is not UTF-8; save the file as UTF-8" {
 		t.Errorf("Latin-1: %v", err)
 	}
 }

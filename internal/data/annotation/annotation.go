@@ -86,12 +86,12 @@ func find(ctx context.Context, files Files, r *results) (_ *Set, err error) {
 		images: files.Images, index: labelfile.NewIndexBelow(files.Root, paths(files.Images)), chosen: files.Chosen, columns: files.Columns, assume: files.Assume,
 		masks: map[int]File{}, layers: map[int][]layer{}, drawings: map[int]*drawing{}, remarks: &remarks{}, results: r,
 	}
-	s.splits, s.lists = make([]string, len(s.images)), readLists(ctx, files.Others)
+	s.splits, s.lists = make([]string, len(s.images)), readLists(ctx, files.Others, s.columns.Encoding)
 	if len(s.lists) == 0 {
-		s.lists = readLists(ctx, files.Lists)
+		s.lists = readLists(ctx, files.Lists, s.columns.Encoding)
 	}
 	if r != nil {
-		r.lists = readLists(ctx, slices.Concat(files.Others, files.Lists))
+		r.lists = readLists(ctx, slices.Concat(files.Others, files.Lists), s.columns.Encoding)
 		if r.columns, err = s.columnsOf(ctx, files.Others); err != nil {
 			return nil, err
 		}

@@ -57,7 +57,19 @@ func (s *Set) parse(data []byte, f File, list *classList) (*document, error) {
 	case slices.Contains(tableEndings, ending):
 		return s.parseTable(data, f.String())
 	}
-	if data = charset.Lines(data); s.chosen && opens(data, `{"name":`) && bytes.Contains(data, []byte(`"counts":`)) {
+	text, err := charset.Decode(data, s.columns.Encoding)
+	if err == nil {
+		return s.parseText(charset.Lines(text), f)
+	}
+	if d, failed := s.parseText(charset.Lines(data), f); d == nil && failed == nil {
+		return nil, nil // The encoding of an unrelated file does not matter.
+	}
+	return nil, fmt.Errorf("%s: %w", f, err)
+}
+
+// parseText is parse for JSON and XML in UTF-8.
+func (s *Set) parseText(data []byte, f File) (*document, error) {
+	if s.chosen && opens(data, `{"name":`) && bytes.Contains(data, []byte(`"counts":`)) {
 		return parsePredicted(data, f.String())
 	}
 	if s.results != nil {

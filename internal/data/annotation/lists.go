@@ -75,7 +75,7 @@ func className(name string) string {
 }
 
 // readLists reads the lists of classes among some files.
-func readLists(ctx context.Context, files []File) (lists []*classList) {
+func readLists(ctx context.Context, files []File, encoding string) (lists []*classList) {
 	const most, largest = 64, 1 << 20
 	for _, f := range files {
 		if !listName.MatchString(path.Base(f.Path)) || f.Size > largest || len(lists) == most {
@@ -83,6 +83,9 @@ func readLists(ctx context.Context, files []File) (lists []*classList) {
 		}
 		l := &classList{file: f, names: map[int]string{}, colours: map[colour]string{}}
 		data, err := f.read(ctx)
+		if err == nil {
+			data, err = charset.Decode(data, encoding)
+		}
 		if err == nil {
 			err = l.parse(charset.Lines(data))
 		}
@@ -140,7 +143,7 @@ func (l *classList) parseYAML(data []byte) error {
 		Names yaml.Node
 		Pose  []int `yaml:"kpt_shape"`
 	}
-	if err := yaml.Unmarshal(charset.YAML(data), &file); err != nil {
+	if err := yaml.Unmarshal(data, &file); err != nil {
 		return err
 	}
 	for _, n := range file.Pose {

@@ -104,7 +104,7 @@ func readSplitConfig(ctx context.Context, files []File) (File, map[string][]stri
 		data, _ := f.read(ctx) // without it, images are held out as usual
 		data, entries := charset.Lines(data), map[string][]string{}
 		var keys map[string]yaml.Node
-		if filetype.Ending(f.Path) != ".data" && yaml.Unmarshal(charset.YAML(data), &keys) == nil && keys["names"].Kind != 0 {
+		if filetype.Ending(f.Path) != ".data" && yaml.Unmarshal(data, &keys) == nil && keys["names"].Kind != 0 {
 			for _, key := range []string{"train", "val", "valid", "validation", "test"} {
 				node, list := keys[key], []string{keys[key].Value}
 				if node.Kind == yaml.SequenceNode && node.Decode(&list) != nil || node.Tag == "!!null" || node.Kind == 0 {

@@ -10,6 +10,7 @@ import (
 
 	"pupil/augment/filetype"
 	"pupil/internal/base/bounded"
+	"pupil/internal/base/charset"
 	"pupil/internal/data/labelfile"
 	"pupil/internal/data/splitname"
 	"pupil/internal/data/target"
@@ -76,6 +77,11 @@ type tableRow struct {
 func (s *Set) parseTable(data []byte, where string) (*document, error) {
 	const patience = 20 // rows above the header
 	all, err := labelfile.Rows(data, s.columns.Encoding)
+	if errors.Is(err, charset.ErrEncoding) && !s.chosen && s.columns.Encoding == "" { // It matters only if the table has boxes.
+		if d, failed := s.parseTable(charset.Lines(data), where); d != nil || failed != nil {
+			return nil, fmt.Errorf("%s: %w", where, err)
+		}
+	}
 	if err != nil {
 		if bounded.Refused(err) || s.chosen {
 			return nil, err

@@ -122,6 +122,10 @@ func ReadNames(data []byte) ([]string, error) {
 	if len(bytes.TrimSpace(data)) == 0 {
 		return nil, nil
 	}
+	data, err := charset.UTF8(data)
+	if err != nil {
+		return nil, err
+	}
 	if err := l.parse(charset.Lines(data)); err != nil {
 		return nil, err
 	}

@@ -1,106 +1,99 @@
 // Package caption reads what people have written about a photo into its IPTC and EXIF metadata: keywords, a caption, credits and a rating.
 //
-// It reads JPEG, PNG, WebP, TIFF, HEIC, AVIF and cameras' raw files, and takes from a damaged block what precedes the damage. Text may be UTF-8 or
-// Windows-1252 whatever the file declares, since programs have written both.
+// It reads JPEG, PNG, WebP, TIFF, HEIC, AVIF and cameras' raw files. EXIF is read as UTF-8, and IPTC as Latin-1 unless it declares UTF-8.
 package caption
 
 import (
 	"bytes"
+	"slices"
 	"strconv"
 	"strings"
 
-	"pupil/internal/base/charset"
+	"github.com/bep/imagemeta"
 )
 
-// Field is a piece of text by its number: an IPTC dataset of record 2 (IIM 4.2), or above 255 an EXIF tag (CIPA DC-008).
-type Field uint16
+// Field is a tag of IPTC or EXIF, by the name that ExifTool gives it.
+type Field string
 
 // The fields of IPTC.
 const (
-	ObjectName   Field = 5
-	Keywords     Field = 25
-	Instructions Field = 40
-	Byline       Field = 80
-	City         Field = 90
-	Sublocation  Field = 92
-	State        Field = 95
-	Country      Field = 101
-	Headline     Field = 105
-	Credit       Field = 110
-	Source       Field = 115
-	Notice       Field = 116 // of copyright
-	Contact      Field = 118
-	Abstract     Field = 120 // the caption
-	Writer       Field = 122 // of the caption
+	ObjectName   Field = "ObjectName"
+	Keywords     Field = "Keywords"
+	Instructions Field = "SpecialInstructions"
+	Byline       Field = "By-line"
+	City         Field = "City"
+	Sublocation  Field = "Sub-location"
+	State        Field = "Province-State"
+	Country      Field = "Country-PrimaryLocationName"
+	Headline     Field = "Headline"
+	Credit       Field = "Credit"
+	Source       Field = "Source"
+	Notice       Field = "CopyrightNotice" // of copyright
+	Contact      Field = "Contact"
+	Abstract     Field = "Caption-Abstract" // the caption
+	Writer       Field = "Writer-Editor"    // of the caption
 )
 
 // The fields of EXIF.
 const (
-	Description Field = 0x010e
-	Artist      Field = 0x013b
-	Rating      Field = 0x4746 // in stars
-	Copyright   Field = 0x8298
-	Comment     Field = 0x9286
-	Owner       Field = 0xa430 // of the camera
+	Description Field = "ImageDescription"
+	Artist      Field = "Artist"
+	Rating      Field = "Rating" // in stars
+	Copyright   Field = "Copyright"
+	Comment     Field = "UserComment"
+	Owner       Field = "OwnerName" // of the camera
 )
 
-// Metadata are those of a photo.
-type Metadata struct {
-	Fields map[Field][]string // none is blank
-	XMP    []byte             // the packet, where a search of the file's bytes would miss it
-
-	blocks  int // of EXIF so far
-	hasIPTC bool
+// Read returns the texts in a file's bytes, or in the first megabyte of a raw file. None of them is blank.
+func Read(file []byte) map[Field][]string {
+	fields := map[Field][]string{}
+	take := func(tag imagemeta.TagInfo) error {
+		var values []string
+		f := Field(tag.Tag)
+		switch v := tag.Value.(type) {
+		case string:
+			values = []string{v}
+		case []string:
+			values = v
+		case uint16:
+			if f == Rating && v <= 5 {
+				values = []string{strconv.Itoa(int(v))}
+			}
+		}
+		for i, v := range values {
+			values[i] = strings.TrimSpace(strings.ToValidUTF8(v, "\ufffd"))
+		}
+		// The library garbles a comment in UTF-16 that has other letters than ASCII's.
+		values = slices.DeleteFunc(values, func(v string) bool { return v == "" || f == Comment && strings.Contains(v, "\ufffd") })
+		if fields[f] == nil && len(values) > 0 {
+			fields[f] = values
+		}
+		return nil
+	}
+	format, data := container(file)
+	// A damaged or unknown file gives the fields that precede the error.
+	_, _ = imagemeta.Decode(imagemeta.Options{R: bytes.NewReader(data), ImageFormat: format, Sources: imagemeta.EXIF | imagemeta.IPTC, HandleTag: take})
+	return fields
 }
 
-// mostBlocks bounds the work on a file with ever more blocks of EXIF.
-const mostBlocks = 8
-
-// Read returns the metadata in a file's bytes, or in the first megabyte of a raw file.
-func Read(file []byte) Metadata {
-	m := Metadata{Fields: map[Field][]string{}}
+// container returns the part of a file that the library can read, and its format.
+func container(file []byte) (imagemeta.ImageFormat, []byte) {
 	switch has := func(prefix string) bool { return bytes.HasPrefix(file, []byte(prefix)) }; {
 	case has("\xff\xd8"):
-		m.jpeg(file[2:])
-	case has("\x89PNG\r\n\x1a\n"):
-		m.png(file[8:])
+		return imagemeta.JPEG, file
+	case has("\x89PNG"):
+		return imagemeta.PNG, file
 	case has("RIFF"):
-		m.webp(from(file, 12))
-	case has("II"), has("MM"):
-		m.exif(file)
-	default:
-		m.search(file)
+		return imagemeta.WebP, file
+	case has("II*\x00"), has("MM\x00*"):
+		return imagemeta.TIFF, file
+	case has("IIR"), has("IIU"): // Olympus and Panasonic change only TIFF's magic number.
+		return imagemeta.TIFF, slices.Concat([]byte("II*\x00"), file[min(4, len(file)):])
+	case has("FUJIFILM"): // It holds a JPEG.
+		return imagemeta.JPEG, file[max(0, bytes.Index(file, []byte("\xff\xd8\xff"))):]
+	case bytes.Contains(file[:min(12, len(file))], []byte("ftypcrx ")): // Canon's CR3 holds a TIFF in this box.
+		_, box, _ := bytes.Cut(file, []byte("CMT1"))
+		return imagemeta.TIFF, box
 	}
-	return m
-}
-
-func (m *Metadata) add(f Field, text []byte) {
-	text, _, _ = bytes.Cut(text, []byte{0})
-	if s := strings.TrimSpace(string(charset.UTF8(text))); s != "" {
-		m.Fields[f] = append(m.Fields[f], s)
-	}
-}
-
-// set is add for a field with one value, which is the first that is found.
-func (m *Metadata) set(f Field, text []byte) {
-	if m.Fields[f] == nil {
-		m.add(f, text)
-	}
-}
-
-func (m *Metadata) rate(stars int) {
-	if stars <= 5 {
-		m.set(Rating, []byte(strconv.Itoa(stars)))
-	}
-}
-
-// from returns what follows an offset, which may lie past the end.
-func from[N uint32 | int](data []byte, offset N) []byte {
-	return data[min(uint64(offset), uint64(len(data))):]
-}
-
-// cut splits data at an offset, which may lie past the end.
-func cut[N uint32 | uint64 | int](data []byte, offset N) (before, after []byte) {
-	at := min(uint64(offset), uint64(len(data)))
-	return data[:at], data[at:]
+	return imagemeta.HEIF, file
 }

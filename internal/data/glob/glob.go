@@ -3,7 +3,6 @@
 package glob
 
 import (
-	"cmp"
 	"io/fs"
 	"os"
 	"path"
@@ -11,10 +10,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/bmatcuk/doublestar/v4"
+
 	"pupil/augment/filetype"
 )
-
-const anyDepth = "**"
 
 // Is reports whether a name has a wildcard.
 func Is(name string) bool { return strings.ContainsAny(name, "*?[") }
@@ -27,98 +26,79 @@ func Split(pattern string) (folder, rest string) {
 
 // Check refuses a malformed pattern.
 func Check(pattern string) error {
-	for _, element := range elements(pattern) {
-		if _, err := path.Match(element, ""); err != nil {
-			return err
-		}
+	if !doublestar.ValidatePattern(translate(pattern)) {
+		return doublestar.ErrBadPattern
 	}
 	return nil
 }
 
-// elements splits a pattern at its slashes. A ** at the end stands for all files below, and so does one that begins the last element, as in **.jpg.
-func elements(pattern string) []string {
-	all := slices.DeleteFunc(strings.Split(pattern, "/"), func(element string) bool { return element == "" })
-	if n := len(all) - 1; n >= 0 && strings.HasPrefix(all[n], anyDepth) {
-		all = append(all[:n], anyDepth, all[n][1:])
+// translate writes a pattern for the library. Braces are ordinary characters, and **.jpg means **/*.jpg.
+func translate(pattern string) string {
+	folder, last := path.Split(strings.NewReplacer("{", `\{`, "}", `\}`).Replace(strings.TrimRight(pattern, "/")))
+	if strings.HasPrefix(last, "**") {
+		last = "**/" + last[1:]
 	}
-	return slices.CompactFunc(all, func(a, b string) bool { return a == anyDepth && b == anyDepth })
+	return folder + last
 }
 
-func matches(element, name string) bool {
-	if element == name {
-		return true
-	}
-	ok, _ := path.Match(element, name) // Check reports the error
-	return ok && (!filetype.Leftover(name) || element[0] == '.')
+// hidden reports whether a name is a leftover that no element of the pattern asks for.
+func hidden(pattern, name string) bool {
+	return filetype.Leftover(name) && !slices.ContainsFunc(strings.Split(pattern, "/"), func(element string) bool {
+		return element == name || strings.HasPrefix(element, ".") && doublestar.MatchUnvalidated(element, name)
+	})
 }
 
 // Match reports whether a key of a bucket matches a pattern.
 func Match(pattern, key string) bool {
-	names := strings.Split(key, "/")
-	reached := make([]bool, len(names)+1) // by the elements so far, for each number of names
-	reached[0] = true
-	for _, element := range elements(pattern) {
-		next := make([]bool, len(reached))
-		if element == anyDepth {
-			copy(next, reached)
-			reached = next
-		}
-		for i, name := range names {
-			next[i+1] = next[i+1] || reached[i] && matches(element, name)
-		}
-		reached = next
-	}
-	return reached[len(names)]
+	return doublestar.MatchUnvalidated(translate(pattern), key) &&
+		!slices.ContainsFunc(strings.Split(key, "/"), func(name string) bool { return hidden(pattern, name) })
 }
 
 // Expand returns the files and folders that match a pattern, sorted. Links are followed, unless they lead back to a folder above. A pattern with **
 // matches only files, since the folders would repeat them.
-func Expand(pattern string) (found []string, err error) {
+func Expand(pattern string) ([]string, error) {
 	folder, rest := Split(filepath.ToSlash(pattern))
-	if err := Check(rest); err != nil {
-		return nil, err
+	options := []doublestar.GlobOption{doublestar.WithFailOnIOErrors()}
+	if strings.Contains(rest, "**") {
+		options = append(options, doublestar.WithFilesOnly())
 	}
-	parts := elements(rest)
-	x := &expansion{filesOnly: slices.Contains(parts, anyDepth)}
-	err = x.below(filepath.Clean(filepath.FromSlash(folder)), parts, nil)
-	slices.Sort(x.found)
-	return slices.Compact(x.found), err
+	found, err := doublestar.Glob(visible{folder, rest}, translate(rest), options...)
+	for i, name := range found {
+		found[i] = filepath.Join(folder, name)
+	}
+	slices.Sort(found)
+	return slices.Compact(found), err
 }
 
-type expansion struct {
-	filesOnly bool
-	found     []string
+// visible is a folder without hidden names, broken links and loops. Unlike os.DirFS, it takes names that are not UTF-8.
+type visible struct{ root, pattern string }
+
+func (v visible) Open(name string) (fs.File, error) { return os.Open(filepath.Join(v.root, name)) }
+
+func (v visible) Stat(name string) (fs.FileInfo, error) {
+	info, err := os.Stat(filepath.Join(v.root, name))
+	if err != nil {
+		return nil, fs.ErrNotExist // Like a shell, a pattern matches only what is there.
+	}
+	return info, nil
 }
 
-// below adds what some elements match in a place. above are the folders that ** has entered on the way there.
-func (x *expansion) below(place string, parts []string, above []fs.FileInfo) error {
-	info, err := os.Stat(place)
-	switch {
-	case err != nil:
-		return nil // like a shell, it matches only what is there
-	case len(parts) == 0:
-		if !x.filesOnly || !info.IsDir() {
-			x.found = append(x.found, place)
-		}
-		return nil
-	case !info.IsDir():
-		return nil
-	case !Is(parts[0]):
-		return x.below(filepath.Join(place, parts[0]), parts[1:], above)
-	}
-	rest := parts[1:]
-	if parts[0] == anyDepth {
-		if slices.ContainsFunc(above, func(a fs.FileInfo) bool { return os.SameFile(a, info) }) {
-			return nil
-		}
-		err, rest, above = x.below(place, rest, nil), parts, append(slices.Clip(above), info)
-	}
-	entries, unread := os.ReadDir(place)
-	err = cmp.Or(err, unread)
-	for i := 0; err == nil && i < len(entries); i++ {
-		if name := entries[i].Name(); matches(parts[0], name) && (len(rest) == 0 || !entries[i].Type().IsRegular()) {
-			err = x.below(filepath.Join(place, name), rest, above)
+func (v visible) ReadDir(name string) ([]fs.DirEntry, error) {
+	entries, err := os.ReadDir(filepath.Join(v.root, name))
+	return slices.DeleteFunc(entries, func(e fs.DirEntry) bool {
+		return hidden(v.pattern, e.Name()) || e.Type()&fs.ModeSymlink != 0 && v.leadsNowhere(name, e.Name())
+	}), err
+}
+
+// leadsNowhere reports whether a link is broken, or leads to its own folder or one above that.
+func (v visible) leadsNowhere(folder, link string) bool {
+	target, err := v.Stat(path.Join(folder, link))
+	for ; err == nil && target.IsDir(); folder = path.Dir(folder) {
+		if above, _ := v.Stat(folder); os.SameFile(above, target) {
+			return true
+		} else if folder == "." {
+			break
 		}
 	}
-	return err
+	return err != nil
 }

@@ -34,6 +34,9 @@ func TestPatterns(t *testing.T) {
 		"p/**/**/x/?.jpg":  "p/x/b.jpg p/x/y/x/e.jpg",
 		"p/**":             "p/a.jpg p/far/f.jpg p/x/b.jpg p/x/c.png p/x/y/d.jpg p/x/y/x/e.jpg",
 		"**/f.jpg":         "disk/f.jpg p/far/f.jpg",
+		"p/{a,b}*":         "",
+		"*/far/f.jpg":      "p/far/f.jpg",
+		"p/*/*/d.jpg":      "p/x/y/d.jpg",
 		"missing/**/*.jpg": "",
 	} {
 		found, err := glob.Expand(pattern)

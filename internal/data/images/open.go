@@ -14,7 +14,6 @@ import (
 	"strings"
 
 	"pupil/augment/filetype"
-	"pupil/internal/base/filekind"
 	"pupil/internal/data/dataset"
 	"pupil/internal/data/glob"
 	"pupil/internal/data/heif"
@@ -46,8 +45,7 @@ func open(ctx context.Context, arg string, stdin io.Reader) (part, error) {
 	case !info.Mode().IsRegular():
 		return part{}, fmt.Errorf("%s is neither a file nor a folder; pipe it to standard input and pass - instead", arg)
 	case isZip(arg):
-		p, err := openZip(ctx, arg)
-		return p, filekind.ExplainFile(err, arg, filekind.AsImage)
+		return openZip(ctx, arg)
 	}
 	return part{name: arg, folder: folderOf(arg), count: 1, all: list([]Item{file(arg, arg, -1)})}, nil
 }

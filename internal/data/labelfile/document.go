@@ -26,14 +26,24 @@ var (
 	xmlStart  = regexp.MustCompile(`^\s*<(\?xml|annotations?[\s>])`)
 )
 
+// opening returns jsonStart or xmlStart if a file begins so, and otherwise nil.
+func opening(data []byte) *regexp.Regexp {
+	const head = 512
+	for _, start := range []*regexp.Regexp{jsonStart, xmlStart} {
+		if start.Match(charset.Unmark(data[:min(len(data), head)])) {
+			return start
+		}
+	}
+	return nil
+}
+
 // documents returns nil for a file that is neither JSON nor XML.
 func documents(data []byte) values {
-	const head = 512
-	switch start := charset.Unmark(data[:min(len(data), head)]); {
-	case jsonStart.Match(start):
-		return jsonValues(strict(charset.UTF8(data)))
-	case xmlStart.Match(start):
-		return func(yield func(any, error) bool) { yield(decodeXML(charset.UTF8(data))) }
+	switch opening(data) {
+	case jsonStart:
+		return jsonValues(strict(charset.Lines(data)))
+	case xmlStart:
+		return func(yield func(any, error) bool) { yield(decodeXML(charset.Lines(data))) }
 	}
 	return nil
 }

@@ -113,7 +113,7 @@ func ReadGroups(data []byte, images *Index, c Columns, wanted string) ([]string,
 }
 
 func recogniseGroups(data []byte, images *Index, c Columns, wanted string) (*reading, error) {
-	r, _, err := recognise(data, images, Columns{Image: c.Image, Label: wanted, Encoding: c.Encoding, groups: &groupColumn{wanted, c.Label}})
+	r, err := recognise(data, images, Columns{Image: c.Image, Label: wanted, Encoding: c.Encoding, groups: &groupColumn{wanted, c.Label}})
 	if err == nil && r.groups == nil { // the export of a labelling tool
 		return nil, ErrNoTable
 	}

@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
+	"pupil/internal/base/charset"
 	"pupil/internal/data/classname"
 	"pupil/internal/data/parquet"
 	"pupil/internal/data/target"
@@ -22,7 +23,7 @@ import (
 type Columns struct {
 	Image, Label string
 
-	Encoding string // a WHATWG name such as windows-1250; "": detect it
+	Encoding string // a WHATWG name such as windows-1250; "": UTF-8
 
 	Task string // target.Tags or target.Number; "": classes. For tags, Label may list several columns with commas.
 
@@ -39,7 +40,6 @@ type Table struct {
 	Blank    map[int]bool     // the images whose rows have no text where their tags would be
 	Named    int              // images that have one class
 	Missing  int              // entries that name no image
-	Encoding string           // describes the detected encoding, unless it is UTF-8
 	Format   string           // the tool that wrote it, or the column of the classes, for people
 	Explicit bool             // the format or the header says that these are classes
 	Declared bool             // they were picked from a list, not typed
@@ -100,16 +100,14 @@ type reading struct {
 
 	columns    []string // the tags, if each has a column
 	semicolons bool     // they separate the cells, as is usual where the comma is decimal
-	encoding   string
 }
 
 // Read reads a label file.
 func Read(data []byte, images *Index, c Columns) (*Table, error) {
-	r, encoding, err := recognise(data, images, c)
+	r, err := recognise(data, images, c)
 	if err != nil {
 		return nil, err
 	}
-	r.encoding = encoding
 	t, err := r.table(c.Task)
 	if err == nil {
 		t.Predicted = r.guess || guessName.MatchString(r.format) || r.answers != "" && r.column == r.answers
@@ -121,30 +119,29 @@ func Read(data []byte, images *Index, c Columns) (*Table, error) {
 }
 
 // recognise identifies a file's format by its content.
-func recognise(data []byte, images *Index, c Columns) (r *reading, encoding string, err error) {
+func recognise(data []byte, images *Index, c Columns) (r *reading, err error) {
 	if parquet.Is(data) {
-		r, err = readParquet(data, images, c)
-		return r, "", err
+		return readParquet(data, images, c)
 	}
 	if isWorkbook(data) {
-		r, err = readWorkbook(data, images, c)
-		return r, "", err
+		return readWorkbook(data, images, c)
 	}
-	if values := documents(data); values != nil {
-		r, err = readDocuments(values, images, c)
-		return r, "", err
+	if opening(data) != nil {
+		if data, err = charset.Decode(data, c.Encoding); err != nil {
+			return nil, err
+		}
+		if values := documents(data); values != nil {
+			return readDocuments(values, images, c)
+		}
 	}
 	text, err := decodeText(data, c.Encoding)
 	if err != nil {
-		return nil, "", err
-	}
-	if c.Encoding == "" && text.Encoding != "" {
-		encoding = text.String()
+		return nil, err
 	}
 	line := new(int)
-	rows, err := parse(text.Content, line)
+	rows, err := parse(text, line)
 	if err != nil {
-		return nil, "", err
+		return nil, err
 	}
 	if values := viaDocuments(rows); values != nil {
 		if c.Label == "file_attributes" { // the column of all fields
@@ -152,9 +149,9 @@ func recognise(data []byte, images *Index, c Columns) (r *reading, encoding stri
 		}
 		r, err = readDocuments(values, images, c)
 	} else if r, err = readSheet(aligned(rows), line, images, c); err == nil {
-		r.semicolons = delimiter(text.Content) == ';'
+		r.semicolons = delimiter(text) == ';'
 	}
-	return r, encoding, err
+	return r, err
 }
 
 // table gives the images their labels.
@@ -163,7 +160,7 @@ func (r *reading) table(task string) (*Table, error) {
 		return r.targets(task)
 	}
 	n := len(r.index.images)
-	t := &Table{Classes: make([]string, n), Splits: make([]string, n), Tags: map[int][]string{}, Format: r.format, Explicit: r.explicit, Encoding: r.encoding}
+	t := &Table{Classes: make([]string, n), Splits: make([]string, n), Tags: map[int][]string{}, Format: r.format, Explicit: r.explicit}
 	t.Declared, t.Guess, t.Notes = r.declared, r.guess, r.notes
 	found, boxed := "", map[int]bool{}
 	for e, err := range r.paired(t) {

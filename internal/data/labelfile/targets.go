@@ -30,7 +30,7 @@ func invalid(line int, format string, args ...any) error {
 func (r *reading) targets(task string) (*Table, error) {
 	n := len(r.index.images)
 	t := &Table{Task: task, Classes: make([]string, n), Splits: make([]string, n), Columns: r.columns}
-	t.Format, t.Explicit, t.Declared, t.Guess, t.Notes, t.Encoding = r.format, r.explicit, r.declared, r.guess, r.notes, r.encoding
+	t.Format, t.Explicit, t.Declared, t.Guess, t.Notes = r.format, r.explicit, r.declared, r.guess, r.notes
 	entries, err := r.gather(t)
 	if err != nil {
 		return nil, err

@@ -43,11 +43,17 @@ func measure(data []byte) error {
 	return nil
 }
 
-func decodeText(data []byte, encoding string) (charset.Text, error) {
+var errBinary = fmt.Errorf(`%w, and not text; give a table or an annotation tool's export, and in a spreadsheet save it as "CSV UTF-8"`, ErrNoTable)
+
+func decodeText(data []byte, encoding string) ([]byte, error) {
 	if err := measure(data); err != nil {
-		return charset.Text{}, err
+		return nil, err
 	}
-	return charset.Read(data, encoding)
+	text, err := charset.Decode(data, encoding)
+	if err != nil && bytes.IndexByte(data, 0) >= 0 {
+		return nil, errBinary
+	}
+	return text, err
 }
 
 // Rows returns the filled rows of a table in text, or of a workbook's first sheet that has any, with their lines. A row is valid until the next.
@@ -61,7 +67,7 @@ func Rows(data []byte, encoding string) (iter.Seq2[int, []string], error) {
 		}
 	} else if text, err := decodeText(data, encoding); err != nil {
 		return nil, err
-	} else if all, err = parse(text.Content, line); err != nil {
+	} else if all, err = parse(text, line); err != nil {
 		return nil, err
 	}
 	return func(yield func(int, []string) bool) { all(func(row []string) bool { return yield(*line, row) }) }, nil
@@ -80,7 +86,7 @@ func parse(data []byte, line *int) (rows, error) {
 		data = bytes.ReplaceAll(data, []byte{0}, nil) // which pads cells of a fixed width
 	}
 	if bytes.IndexByte(data, 0) >= 0 {
-		return nil, fmt.Errorf(`%w, and not text; in a spreadsheet, save it as "CSV UTF-8"`, ErrNoTable)
+		return nil, errBinary
 	}
 	data = charset.Lines(data)
 	comma := delimiter(data)

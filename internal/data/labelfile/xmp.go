@@ -15,7 +15,10 @@ func Keywords(data []byte) ([]string, error) {
 
 // Hierarchy is Keywords, and also returns the keywords above each leaf.
 func Hierarchy(data []byte) (tags []string, above map[string][]string, err error) {
-	root, err := decodeXML(charset.UTF8(data))
+	if data, err = charset.UTF8(data); err != nil {
+		return nil, nil, err
+	}
+	root, err := decodeXML(data)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 	"github.com/ulikunitz/xz"
 
+	"pupil/internal/data/labelfile"
 	"pupil/internal/data/source"
 	"pupil/internal/tools/testfile"
 	"pupil/storage"
@@ -169,20 +170,26 @@ func TestMembersOfSamples(t *testing.T) {
 	}
 }
 
-// TestNamesOfOldArchives: classes that Polish programs have written are Polish, in a zip archive from Windows and next to images in a tar file.
+// TestNamesOfOldArchives checks that names in an old encoding are neither guessed nor merged.
 func TestNamesOfOldArchives(t *testing.T) {
 	photo := string(grey(t, 3, 1))
-	for name, data := range map[string][]byte{
-		"old.zip": zipped(t, entries{"\x9d\xa2d\xab/1.png", photo, "Gda\xe4sk/2.png", photo}),
-		"old.tar": tarred(t, entries{"1.png", photo, "1.cls", "\xa3\xf3d\x9f\r\n", "2.png", photo, "2.cls", "Gda\xf1sk\r\n"}),
-		"dir.tar": tarred(t, entries{"\xa3\xf3d\x9f/1.png", photo, "Gda\xf1sk/2.png", photo}),
-	} {
+	files := entries{"caf\xe8/1.png", photo, "caf\xe9/1.png", photo}
+	for name, data := range map[string][]byte{"old.zip": zipped(t, files), "old.tar": tarred(t, files)} {
 		place := filepath.Join(t.TempDir(), name)
 		testfile.Write(t, place, data)
 		got, s := found(t, place)
-		if !slices.Equal(got, []string{"Gdańsk/2.png", "Łódź/1.png"}) || !strings.Contains(strings.Join(s.Notes, "\n"), `("Łódź")`) {
+		if !slices.Equal(got, []string{"caf\ufffdE8/1.png", "caf\ufffdE9/1.png"}) || !strings.Contains(strings.Join(s.Notes, "\n"), "not UTF-8") {
 			t.Errorf("%s: %q, notes %q", name, got, s.Notes)
 		}
+	}
+	place := filepath.Join(t.TempDir(), "classes.tar")
+	testfile.Write(t, place, tarred(t, entries{"1.png", photo, "1.cls", "\xa3\xf3d\x9f\r\n", "2.png", photo, "2.cls", "Gda\xf1sk\r\n"}))
+	if _, err := source.Open(t.Context(), place, source.Options{}); err == nil || !strings.Contains(err.Error(), "--label-encoding") {
+		t.Errorf("classes in an unknown encoding: %v", err)
+	}
+	s, err := source.Open(t.Context(), place, source.Options{Columns: labelfile.Columns{Encoding: "windows-1250"}})
+	if err != nil || !slices.Equal(s.Classes, []string{"Gdańsk", "Łódź"}) {
+		t.Errorf("their encoding is named: %+v, %v", s, err)
 	}
 }
 

@@ -5,7 +5,6 @@ import (
 	"strconv"
 	"strings"
 	"unicode"
-	"unicode/utf8"
 
 	"golang.org/x/text/unicode/norm"
 
@@ -29,16 +28,8 @@ func numberedClasses(n int) (classes []string) {
 	return classes
 }
 
-// ClassName normalises a class name to UTF-8 in Unicode's form C. Macs store accents as separate characters, and old systems use single-byte encodings.
-func ClassName(name string) string { return norm.NFC.String(readable(name)) }
-
-// readable returns a name as UTF-8, decoding it from Windows-1252 if necessary.
-func readable(name string) string {
-	if utf8.ValidString(name) {
-		return name
-	}
-	return string(charset.UTF8([]byte(name)))
-}
+// ClassName normalises a class name to UTF-8 in Unicode's form C. Macs store accents as separate characters.
+func ClassName(name string) string { return norm.NFC.String(charset.Escape(name)) }
 
 // Lookalikes reports classes whose names look the same.
 func Lookalikes(classes []string) []string {

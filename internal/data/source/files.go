@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"golang.org/x/sync/errgroup"
 
@@ -142,11 +143,9 @@ func newContents(t tree, place string, leaves []leaf, refused []Refusal) *conten
 	}
 	if z, ok := t.(*archiveTree); ok && !IsTar(z.name) {
 		c.note("%s is a zip archive, and is read as a folder", z.within.origin(z.name))
-		s.Notes = append(s.Notes, oldNames(z.names)...)
 	}
-	var taken charset.Text
-	c.full, taken = charset.Names(c.raw, false)
-	c.paths, s.Notes = c.full, append(s.Notes, oldNames(taken)...)
+	c.full = s.escaped(c.raw)
+	c.paths = c.full
 	return c
 }
 
@@ -200,12 +199,19 @@ func (c *contents) add(i int, name string, label int) {
 	c.source.Images = append(c.source.Images, m)
 }
 
-// oldNames is a note about names of files or classes that are not UTF-8.
-func oldNames(taken charset.Text) []string {
-	if taken.Encoding == "" {
-		return nil
+// escaped returns file names as valid UTF-8, with a note if some were not.
+func (s *Source) escaped(names []string) []string {
+	first := slices.IndexFunc(names, func(name string) bool { return !utf8.ValidString(name) })
+	if first < 0 {
+		return names
 	}
-	return []string{fmt.Sprintf("file names that are not UTF-8 are read as %s; if that is wrong, rename them in UTF-8", taken)}
+	names = slices.Clone(names)
+	for i, name := range names {
+		names[i] = charset.Escape(name)
+	}
+	s.Notes = append(s.Notes, fmt.Sprintf("some file names are not UTF-8, so their bytes are shown as numbers, as in %s; "+
+		"rename them in UTF-8, and unpack an archive first", names[first]))
+	return names
 }
 
 // File is an image of a folder, a bucket or an archive.

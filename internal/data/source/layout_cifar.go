@@ -148,7 +148,9 @@ func cifarClasses(ctx context.Context, t tree, folder string, n int, fine bool) 
 	for _, file := range []string{"batches.meta.txt", "fine_label_names.txt"} {
 		if data, err := t.read(ctx, folder+file, namesLimit); bounded.Refused(err) {
 			return nil, fmt.Errorf("%s: %w", file, Reason(err))
-		} else if names := strings.Fields(string(charset.UTF8(data))); len(names) >= n {
+		} else if data, err = charset.UTF8(data); err != nil {
+			return nil, fmt.Errorf("%s: %w", file, err)
+		} else if names := strings.Fields(string(data)); len(names) >= n {
 			return names, nil
 		}
 	}

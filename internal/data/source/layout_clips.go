@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"pupil/augment/filetype"
+	"pupil/internal/base/charset"
 	"pupil/internal/data/target"
 	"pupil/internal/data/video"
 )
@@ -22,7 +23,7 @@ func fromClip(ctx context.Context, t tree, name string, o Options) (*Source, err
 	if o.All {
 		return nil, oneFile(filetype.Advice(filetype.Ending(name)))
 	}
-	s := &Source{Place: t.origin(""), Images: []Image{{Name: readable(name), Label: -1, Origin: t.origin(name), clip: &Clip{name, t}}}}
+	s := &Source{Place: t.origin(""), Images: []Image{{Name: charset.Escape(name), Label: -1, Origin: t.origin(name), clip: &Clip{name, t}}}}
 	return s, extractFrames(ctx, []*Source{s}, o)
 }
 

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"pupil/internal/base/charset"
 	"pupil/internal/base/subset"
 )
 
@@ -36,7 +37,7 @@ func fromClassFolders(_ context.Context, c *contents, o Options) (*Source, error
 	for i, p := range c.paths {
 		switch outside := !strings.Contains(p, "/"); {
 		case o.from == None || o.Loose && outside:
-			c.add(i, readable(p), -1)
+			c.add(i, charset.Escape(p), -1)
 		case strays && outside:
 			c.source.Refused = append(c.source.Refused, Refusal{c.origin(i), strayImage})
 		default:
@@ -92,7 +93,7 @@ func labelled(paths, raw, classes []string) (names []string, labels []int, all [
 			}
 			label = n
 		}
-		names, labels = append(names, free.take(label, readable(rest), raw[i])), append(labels, label)
+		names, labels = append(names, free.take(label, charset.Escape(rest), raw[i])), append(labels, label)
 	}
 	return names, labels, classes, nil
 }

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"pupil/internal/base/charset"
 	"pupil/internal/base/plural"
 	"pupil/internal/data/labelfile"
 )
@@ -116,7 +117,7 @@ func (c *contents) classify(o Options, of func(i int) (class, without string)) e
 		case !ok:
 			return fmt.Errorf("the class %q of %s is not one of the %d given classes", class, c.paths[i], len(classes))
 		}
-		c.add(i, free.take(label, readable(strings.TrimPrefix(c.wrapper+"/"+c.paths[i], "/")), c.raw[c.at[i]]), label)
+		c.add(i, free.take(label, charset.Escape(strings.TrimPrefix(c.wrapper+"/"+c.paths[i], "/")), c.raw[c.at[i]]), label)
 	}
 	s.Classes, s.Notes = classes, append(s.Notes, Lookalikes(classes)...)
 	return nil

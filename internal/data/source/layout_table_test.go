@@ -59,17 +59,17 @@ func TestEncodingsOfTables(t *testing.T) {
 		t.Errorf("a note in an unknown encoding: %v", err)
 	}
 	testfile.Write(t, filepath.Join(root, "labels.csv"), []byte("1,\xe7\xfa\xe5\xec\n2,\xeb\xec\xe1\n3,\xe7\xfa\xe5\xec\n4,\xeb\xec\xe1\n"))
-	if _, err := source.Open(t.Context(), root, source.Options{}); err == nil || !strings.Contains(err.Error(), "CSV UTF-8") {
+	if _, err := source.Open(t.Context(), root, source.Options{}); err == nil || !strings.Contains(err.Error(), "--label-encoding") {
 		t.Errorf("a table in an unknown encoding: %v", err)
 	}
 	s, err := source.Open(t.Context(), root, source.Options{Columns: labelfile.Columns{Encoding: "windows-1255"}})
 	if err != nil || !slices.Equal(s.Classes, []string{"חתול", "כלב"}) {
 		t.Errorf("its encoding is named: %+v, %v", s, err)
 	}
-	testfile.Write(t, filepath.Join(root, "labels.csv"), []byte("1,\xa3\xf3d\x9f\n2,Gda\xf1sk\n3,\xa3\xf3d\x9f\n4,Gda\xf1sk\n"))
-	s, err = source.Open(t.Context(), root, source.Options{})
-	if err != nil || !slices.Equal(s.Classes, []string{"Gdańsk", "Łódź"}) || !strings.Contains(strings.Join(s.Notes, "\n"), `windows-1250 ("Łódź")`) {
-		t.Errorf("a table from Poland: %+v, %v", s, err)
+	testfile.Write(t, filepath.Join(root, "labels.csv"), []byte("1,0\n2,1\n3,0\n4,1\n"))
+	testfile.Write(t, filepath.Join(root, "classes.txt"), []byte("cat\nGda\xf1sk\n"))
+	if _, err = source.Open(t.Context(), root, source.Options{}); err == nil || !strings.Contains(err.Error(), "classes.txt: its text cannot be read: line 2") {
+		t.Errorf("a list of names in an unknown encoding: %v", err)
 	}
 }
 

@@ -86,13 +86,13 @@ func fromTars(ctx context.Context, t tree, tars []string, o Options) (_ *Source,
 	names, paths, labels := make([]string, len(records)), make([]string, len(records)), make([]int, len(records))
 	if slices.ContainsFunc(records, func(r record) bool { return r.classed }) {
 		for i, r := range records {
-			names[i], paths[i] = r.name, r.class
+			class, err := charset.Decode([]byte(r.class), o.Columns.Encoding)
+			if err != nil {
+				return nil, fmt.Errorf("%s: the class of %s: %w", t.origin(r.tar), r.name, err)
+			}
+			names[i], records[i].class = r.name, string(class)
 		}
-		texts, taken := charset.Names(paths, false)
-		for i := range records {
-			records[i].class = texts[i]
-		}
-		s.Notes = oldNames(taken)
+		names = s.escaped(names)
 		s.Classes, err = classify(records, labels, classes)
 	} else {
 		paths = recordPaths(records)
@@ -102,9 +102,7 @@ func fromTars(ctx context.Context, t tree, tars []string, o Options) (_ *Source,
 				paths[i] = path.Base(tarStem(r.tar)) + "/" + paths[i]
 			}
 		}
-		texts, taken := charset.Names(paths, false)
-		s.Notes = oldNames(taken)
-		names, labels, s.Classes, err = labelled(texts, paths, classes)
+		names, labels, s.Classes, err = labelled(s.escaped(paths), paths, classes)
 	}
 	if err != nil {
 		return nil, err

@@ -48,7 +48,7 @@ func (m *members) add(place int, stem string, content []byte) {
 	m.seen[place]++
 	text := strings.TrimSpace(string(charset.Unmark(content)))
 	if place == 3 {
-		text = jsonClass(string(charset.UTF8(content)))
+		text = jsonClass(string(charset.Lines(content)))
 	}
 	if place >= certain && (text == "" || len(text) > 100 || strings.ContainsFunc(text, unicode.IsControl)) {
 		return // a caption, coordinates

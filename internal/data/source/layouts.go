@@ -11,7 +11,6 @@ import (
 	"strings"
 
 	"pupil/augment/filetype"
-	"pupil/internal/base/filekind"
 )
 
 // layout is one way in which people keep images and their classes. It has those fields that apply to it.
@@ -194,9 +193,6 @@ func fromFile(ctx context.Context, t tree, name string, o Options) (*Source, err
 		return nil, oneFile(what)
 	}
 	what := cmp.Or(filetype.Advice(filetype.Ending(name)), "give the folder of images, and pass a table of their classes to --labels")
-	if kind := filekind.Of(head); kind != filekind.Unknown {
-		return nil, oneFile(fmt.Sprintf("it is neither images nor an archive of them, but %s; %s", kind, what))
-	}
 	return nil, oneFile("it is neither images nor an archive of them; " + what)
 }
 

@@ -50,21 +50,21 @@ func TestClassesByName(t *testing.T) {
 		testfile.Write(t, filepath.Join(root, name), photo)
 	}
 	s := open(t, root)
-	if want := []string{"100%", "Dog", "c++ x", "caf\u00e8", "caf\u00e9", "dog"}; !slices.Equal(s.Classes, want) {
+	if want := []string{"100%", "Dog", "c++ x", "caf\u00e9", "caf\ufffdE8", "caf\ufffdE9", "dog"}; !slices.Equal(s.Classes, want) {
 		t.Errorf("classes %q, want %q", s.Classes, want)
 	}
-	if len(s.Notes) != 3 || !strings.Contains(s.Notes[0], `windows-1252 ("cafè")`) || !strings.Contains(s.Notes[1], `"Dog" and "dog" look the same`) {
+	if len(s.Notes) != 3 || !strings.Contains(s.Notes[0], "not UTF-8") || !strings.Contains(s.Notes[1], `"Dog" and "dog" look the same`) {
 		t.Errorf("notes %q", s.Notes)
 	}
 	got := imageNames(s, s.Images)
 	slices.Sort(got)
 	want := []string{
-		"100%/1.jpg", "Dog/1.jpg", "c++ x/1.jpg", "caf\u00e8/1.jpg", "caf\u00e9/1-2.jpg", "caf\u00e9/1-3.jpg", "caf\u00e9/1.jpg", "caf\u00e9/2.jpg", "dog/1.jpg",
+		"100%/1.jpg", "Dog/1.jpg", "c++ x/1.jpg", "caf\u00e9/1-2.jpg", "caf\u00e9/1.jpg", "caf\u00e9/2.jpg", "caf\ufffdE8/1.jpg", "caf\ufffdE9/1.jpg", "dog/1.jpg",
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("images %q, want %q", got, want)
 	}
-	if _, err := source.Open(t.Context(), root, source.Options{Classes: []string{"dog", "Dog", "cafe\u0301", "caf\u00e8", "100%", "c++ x"}}); err != nil {
+	if _, err := source.Open(t.Context(), root, source.Options{Classes: []string{"dog", "Dog", "cafe\u0301", "caf\xe8", "caf\xe9", "100%", "c++ x"}}); err != nil {
 		t.Errorf("classes that are named in another form: %v", err)
 	}
 }

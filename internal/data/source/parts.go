@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"pupil/internal/base/filekind"
 	"pupil/internal/base/plural"
 	"pupil/internal/data/assume"
 	"pupil/storage/location"
@@ -40,8 +39,7 @@ func openPlace(ctx context.Context, place string, o Options) (_ []*Source, err e
 	}
 	parts, err := fromPlace(ctx, place, o)
 	if err != nil {
-		err = filekind.ExplainFile(fmt.Errorf("import %s: %w", location.Redact(place), err), o.Labels, filekind.AsLabels)
-		return nil, filekind.ExplainFile(err, place, filekind.AsDataset)
+		return nil, fmt.Errorf("import %s: %w", location.Redact(place), err)
 	}
 	parts[0].Tables.place = place
 	if len(parts) == 1 && o.divide && o.from != None {

@@ -227,14 +227,8 @@ func (s *search) open(ctx context.Context, f file) (finding, error) {
 			return wider, nil
 		}
 	}
-	if errors.Is(err, charset.ErrEncoding) {
-		err = fmt.Errorf("%w; %s", err, saveText)
-	}
 	return found, err
 }
-
-// saveText is the advice for a table of unknown encoding.
-const saveText = `save it as "CSV UTF-8", or give its encoding, such as --label-encoding windows-1250`
 
 // scope is the images that a file is read for.
 type scope struct {
@@ -315,9 +309,6 @@ func (s *search) merge(f finding) {
 			t.notes = append(t.notes, fmt.Sprintf("%s: %s", f.file, note))
 		}
 	}
-	if f.Encoding != "" {
-		t.notes = append(t.notes, fmt.Sprintf("%s is not UTF-8, and is read as %s; if that is wrong, %s", f.file, f.Encoding, saveText))
-	}
 	if f.Missing > 0 {
 		t.notes = append(t.notes, fmt.Sprintf("%s of %s %s an image that does not exist", plural.Count(f.Missing, "row"), f.file, plural.Word(f.Missing, "names", "name")))
 	}
@@ -332,7 +323,15 @@ func (s *search) nameClasses(ctx context.Context) {
 		if slices.ContainsFunc(s.read, func(other file) bool { return other.String() == f.String() }) {
 			continue
 		}
-		if data, err := f.tree.read(ctx, f.name, namesLimit); err == nil && s.merged.Rename(data) {
+		data, err := f.tree.read(ctx, f.name, namesLimit)
+		text, unreadable := charset.Decode(data, s.o.Columns.Encoding)
+		if unreadable != nil {
+			text = data // The encoding matters only if the file names the classes.
+		}
+		if err == nil && s.merged.Rename(text) {
+			if unreadable != nil {
+				s.invalid = cmp.Or(s.invalid, fmt.Errorf("labels %s: %w", f, unreadable))
+			}
 			s.merged.Format, s.read = s.merged.Format+", named by "+path.Base(f.name), append(s.read, f)
 			return
 		}

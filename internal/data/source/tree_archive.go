@@ -13,7 +13,6 @@ import (
 
 	"pupil/augment/filetype"
 	"pupil/internal/base/bounded"
-	"pupil/internal/base/charset"
 	"pupil/internal/data/imagefile"
 	"pupil/internal/data/video"
 	"pupil/storage/archive"
@@ -27,7 +26,6 @@ type archiveTree struct {
 	named  bool   // root is a folder that a user has named
 	file   string // set when the tree is one file in root
 	files  map[string]member
-	names  charset.Text // what their names were taken for
 }
 
 // member is a file of an archive.
@@ -83,11 +81,7 @@ func openZip(ctx context.Context, t tree, name, below string) (*archiveTree, err
 			}}
 		}
 	}
-	a := newArchive(t, name, below, members)
-	if len(files) > 0 {
-		a.names = files[0].Names
-	}
-	return a, nil
+	return newArchive(t, name, below, members), nil
 }
 
 // wanted returns how many bytes may be read from a zip archive: its tar files and clips, and the images within the size limit.

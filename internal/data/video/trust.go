@@ -12,8 +12,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-
-	"pupil/internal/base/filekind"
 )
 
 // ErrUntrusted is the reason for an ErrUnreadable whose server has shown a certificate that the Trust does not cover.
@@ -48,8 +46,7 @@ func ReadTrust(file string) (Trust, error) {
 		t.certificates = append(t.certificates, c)
 	}
 	if t.certificates == nil {
-		err := fmt.Errorf("%s has no certificate in PEM format; convert a binary one with openssl x509 -inform der", file)
-		return t, filekind.ExplainFile(err, file, filekind.AsCertificate)
+		return t, fmt.Errorf("%s has no certificate in PEM format; convert a binary one with openssl x509 -inform der", file)
 	}
 	return t, nil
 }

@@ -43,21 +43,19 @@ var inherited = []struct {
 // Start returns the packet of a new sidecar, which would otherwise hide what the photo says. That is another sidecar's packet, or if that is empty the
 // photo's own, completed from the photo's IPTC and EXIF.
 func Start(packet, photo []byte) ([]byte, error) {
-	m := caption.Read(photo)
+	fields := caption.Read(photo)
 	if len(bytes.TrimSpace(packet)) == 0 {
-		if packet = embedded(m.XMP); packet == nil {
-			packet = embedded(photo)
-		}
+		packet = embedded(photo)
 	}
 	d := open(packet)
 	for _, p := range inherited {
-		at := slices.IndexFunc(p.fields, func(f caption.Field) bool { return m.Fields[f] != nil })
+		at := slices.IndexFunc(p.fields, func(f caption.Field) bool { return fields[f] != nil })
 		if at >= 0 && d.vacate(p.property) {
-			d.put(p.property, p.array, m.Fields[p.fields[at]])
+			d.put(p.property, p.array, fields[p.fields[at]])
 		}
 	}
 	var missing []string
-	for _, keyword := range m.Fields[caption.Keywords] {
+	for _, keyword := range fields[caption.Keywords] {
 		missing = append(missing, strings.Map(inXML, keyword))
 	}
 	missing = without(missing, d.keywords(subject))

@@ -92,6 +92,7 @@ func withIPTC(datasets ...string) []byte {
 	for _, d := range datasets {
 		iptc = append(append(iptc, 0x1c, 2, d[0], byte((len(d)-1)>>8), byte(len(d)-1)), d[1:]...)
 	}
+	iptc = slices.Concat([]byte("8BIM\x04\x04\x00\x00\x00\x00"), []byte{byte(len(iptc) >> 8), byte(len(iptc))}, iptc)
 	return slices.Concat([]byte{0xff, 0xd8, 0xff, 0xed, byte((len(iptc) + 16) >> 8), byte(len(iptc) + 16)}, []byte("Photoshop 3.0\x00"), iptc)
 }
 

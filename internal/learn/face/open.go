@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"os"
 
-	"pupil/internal/base/filekind"
+	"pupil/augment/filetype"
 	"pupil/internal/base/usage"
 	"pupil/internal/net/onnxfile"
 	"pupil/internal/zoo/hub"
@@ -51,12 +51,14 @@ func OpenFinder(ctx context.Context, file string, say func(string)) (*Finder, er
 	case err != nil && file == "":
 		return nil, usage.Errorf("the face finder cannot be downloaded: %w; get %s from OpenCV's model zoo, and give it with --face-finder FILE", err, yunetFile)
 	case err != nil:
-		return nil, usage.Errorf("--face-finder: %w", filekind.ExplainFile(err, file, filekind.AsFaceFinder))
+		return nil, usage.Errorf("--face-finder: %w", err)
+	case filetype.Pointer(data):
+		return nil, usage.Errorf("--face-finder: %s: %s", location.Redact(file), filetype.Foreign(data))
 	}
 	f, err := NewFinder(data)
 	if err != nil {
 		err = fmt.Errorf("%w; give YuNet of 2023 or later in float32, such as %s", err, yunetFile)
-		return nil, usage.Errorf("--face-finder: %s cannot be used: %w", location.Redact(cmp.Or(file, YuNet)), filekind.Explain(err, data, filekind.AsFaceFinder))
+		return nil, usage.Errorf("--face-finder: %s cannot be used: %w", location.Redact(cmp.Or(file, YuNet)), err)
 	}
 	return f, nil
 }

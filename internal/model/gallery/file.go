@@ -11,7 +11,6 @@ import (
 	"math"
 	"runtime"
 
-	"pupil/internal/base/filekind"
 	"pupil/internal/base/schema"
 	"pupil/storage"
 	"pupil/storage/safetensors"
@@ -101,10 +100,10 @@ func damaged(got, want string) error {
 func Decode(data []byte) (*Gallery, error) {
 	f, err := safetensors.Decode(data)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrGallery, filekind.Explain(err, data, filekind.AsGallery))
+		return nil, fmt.Errorf("%w: the file is damaged, or is not a gallery from enroll: %w", ErrGallery, err)
 	}
 	if f.Metadata["kind"] != kind {
-		return nil, filekind.Explain(fmt.Errorf("%w: the file is not a gallery; create one with pupil enroll", ErrGallery), data, filekind.AsGallery)
+		return nil, fmt.Errorf("%w: the file is not a gallery; create one with pupil enroll", ErrGallery)
 	}
 	v, err := versionOf(f)
 	if err == nil {

@@ -99,8 +99,8 @@ func TestPrint(t *testing.T) {
 		"fc linear 1 x 1 x 1000 513000 512000 4000",
 		"total 11689512 1814073344",
 		"memory with 2 images per lane",
-		"optimiser's state 93.52 MB",
-		"peak of a worker with 1 lane 726.10 MB peak of a worker with all 2 lanes 817.42 MB",
+		"optimiser's state 94 MB",
+		"peak of a worker with 1 lane 726 MB peak of a worker with all 2 lanes 817 MB",
 	} {
 		if !strings.Contains(text, want) {
 			t.Errorf("no %q in\n%s", want, b.String())

@@ -76,7 +76,7 @@ func (r *Report) memory(w io.Writer) {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	line := func(what string, bytes int64) {
 		if bytes > 0 {
-			fmt.Fprintf(t, "  %s\t%10s\n", what, megabytes(bytes))
+			fmt.Fprintf(t, "  %s\t%10s\n", what, plural.Bytes(bytes))
 		}
 	}
 	if m := r.Training; m != nil {
@@ -98,5 +98,3 @@ func (r *Report) memory(w io.Writer) {
 	}
 	t.Flush()
 }
-
-func megabytes(n int64) string { return fmt.Sprintf("%.2f MB", float64(n)/1e6) }

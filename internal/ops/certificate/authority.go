@@ -16,7 +16,6 @@ import (
 	"time"
 
 	"pupil/internal/base/charset"
-	"pupil/internal/base/filekind"
 )
 
 // The lifetimes of certificates.
@@ -192,7 +191,7 @@ func Parse(data []byte) ([]*x509.Certificate, error) {
 		all = append(all, c)
 	}
 	if len(all) == 0 {
-		return nil, filekind.Explain(errors.New("no certificate in PEM"), data, filekind.AsCertificate)
+		return nil, errors.New("no certificate in PEM; give the file that has BEGIN CERTIFICATE")
 	}
 	return all, nil
 }

@@ -11,7 +11,6 @@ import (
 	"strings"
 
 	"pupil/internal/base/charset"
-	"pupil/internal/base/filekind"
 )
 
 // parseKey reads the first private key of a PEM file, as PKCS #8, PKCS #1 or SEC 1. Other blocks, such as the parameters that openssl ecparam writes
@@ -23,8 +22,8 @@ func parseKey(data []byte) (crypto.Signer, error) {
 	}
 	switch {
 	case block == nil:
-		return nil, filekind.Explain(errors.New("the file has no private key in PEM; convert a DER key with openssl pkey -inform DER -in OLD -out NEW, "+
-			"or a PKCS #12 file with openssl pkcs12 -nocerts -nodes -in OLD -out NEW"), data, filekind.AsKey)
+		return nil, errors.New("the file has no private key in PEM; convert a DER key with openssl pkey -inform DER -in OLD -out NEW, " +
+			"or a PKCS #12 file with openssl pkcs12 -nocerts -nodes -in OLD -out NEW")
 	case block.Type == "ENCRYPTED PRIVATE KEY" || strings.Contains(block.Headers["Proc-Type"], "ENCRYPTED"):
 		return nil, errors.New("the key is protected by a passphrase; remove it with openssl pkey -in OLD -out NEW")
 	}
@@ -54,6 +53,5 @@ func loadPair(certificateFile, keyFile string) (tls.Certificate, error) {
 	if err != nil {
 		return tls.Certificate{}, err
 	}
-	pair, err := tls.X509KeyPair(charset.Unmark(chain), charset.Unmark(key))
-	return pair, filekind.Explain(err, chain, filekind.AsCertificate)
+	return tls.X509KeyPair(charset.Unmark(chain), charset.Unmark(key))
 }

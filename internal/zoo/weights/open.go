@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	"pupil/internal/base/filekind"
 	"pupil/internal/net/arch"
 	"pupil/internal/net/blockwise"
 	"pupil/internal/net/onnxgraph"
@@ -136,9 +135,6 @@ func Open(ctx context.Context, address string, o Options) (*Model, error) {
 	}
 	if !transformer && !o.Bare && isOneWay(f) {
 		err = errOneWay
-	}
-	if err != nil && filekind.Of(c.data) != filekind.JSON { // which is the index of shards
-		err = filekind.Explain(err, c.data, filekind.AsModel)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", where, err)

@@ -18,16 +18,10 @@ import (
 func TestStrangers(t *testing.T) {
 	for text, want := range map[string]string{
 		"version https://git-lfs.github.com/spec/v1\noid sha256:0\nsize 9\n": "git lfs pull",
-		"\n<!DOCTYPE html><html>":                            "a web page",
-		"\x89HDF\r\n\x1a\n and what follows":                 "Keras",
-		"\x20\x00\x00\x00TFL3 and what follows":              "TensorFlow Lite",
-		"\x08\x08\x12\x05pupil and what follows":             "not a valid ONNX file",
-		zipped(t, "keras_model.h5"):                          "an HDF5 or Keras file",
-		zipped(t, "labels.txt", "model.tflite"):              "a TensorFlow Lite model",
-		zipped(t, "features.npy"):                            "np.save as NAME.npy",
-		"name,f0\na.png,0.5\n":                               "np.save as NAME.npy",
-		"\x80\x04\x95\x05\x00\x00\x00\x00\x00\x00\x00}\x94.": "torch.save did not write",
-		"": "empty",
+		"\x08\x08\x12\x05pupil and what follows":                             "not a valid ONNX file",
+		zipped(t, "features.npy"):                                            "a .npy file from np.save",
+		"name,f0\na.png,0.5\n":                                               "a .npy file from np.save",
+		"":                                                                   "give a safetensors",
 	} {
 		file := filepath.Join(t.TempDir(), "resnet18.pth")
 		testfile.Write(t, file, []byte(text))

@@ -86,7 +86,7 @@ func TestNewSidecarHasWhatThePhotoSays(t *testing.T) {
 		}
 	}
 	const (
-		fromEXIF = "-\tcat\tJürgen\tStrand på Røst\t© 2020\t3\t-\t-"
+		fromEXIF = "-\tcat\tJürgen\tOn the beach\t© 2020\t3\t-\t-"
 		fromBoth = "Sunset\tholiday, Tromsø, cat\tAnn, Bert\tAt <the> beach\t© 2020\t3\tOslo\t-"
 	)
 	want := map[string]string{
@@ -95,7 +95,7 @@ func TestNewSidecarHasWhatThePhotoSays(t *testing.T) {
 	}
 	photos := slices.Sorted(maps.Keys(want))
 	exiftool(t, slices.Concat(
-		[]string{"-EXIF:Artist=Jürgen", "-EXIF:ImageDescription=CAMERA", "-EXIF:UserComment=Strand på Røst", "-EXIF:Copyright=© 2020", "-EXIF:Rating=3"}, photos,
+		[]string{"-EXIF:Artist=Jürgen", "-EXIF:ImageDescription=CAMERA", "-EXIF:UserComment=On the beach", "-EXIF:Copyright=© 2020", "-EXIF:Rating=3"}, photos,
 		[]string{"-execute", "-IPTC:Keywords=holiday", "-IPTC:Keywords=Tromsø", "-IPTC:By-line=Ann", "-IPTC:By-line=Bert", "-IPTC:Caption-Abstract=At <the> beach"},
 		[]string{"-IPTC:ObjectName=Sunset", "-IPTC:City=Oslo"}, photos[:4],
 		[]string{"-execute", "-XMP:Description=Newer", "-XMP:Subject=holiday", "-XMP:Subject=sea", "-XMP:HierarchicalSubject=Sea|holiday", "c.jpg"},

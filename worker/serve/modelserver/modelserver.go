@@ -16,7 +16,6 @@ import (
 	"time"
 
 	"pupil/internal/base/charset"
-	"pupil/internal/base/filekind"
 	"pupil/internal/base/system"
 	"pupil/internal/base/usage"
 	"pupil/internal/job/learned"
@@ -223,9 +222,6 @@ func (s *Service) tls() (*tls.Config, error) {
 
 func (s *Service) readCertificate() error {
 	pair, err := tls.LoadX509KeyPair(s.Certificate, s.Key)
-	if err = filekind.ExplainFile(err, s.Certificate, filekind.AsCertificate); s.Key != s.Certificate {
-		err = filekind.ExplainFile(err, s.Key, filekind.AsKey)
-	}
 	if err != nil {
 		return fmt.Errorf("--tls-cert and --tls-key: %w", err)
 	}
