@@ -51,7 +51,7 @@ CHECKS     := test lint race test-slow test-integration test-python
 SUITES     := test-sweeps test-layouts test-media test-cluster test-training test-guides test-browser test-exports test-hub test-metrics test-packaging \
 	test-callers test-noasm test-neon test-races chart upgrades partitions
 ON_REQUEST := test-arm64 test-torch test-runtimes e2e-k8s e2e-slurm
-.PHONY: $(CHECKS) $(SUITES) $(ON_REQUEST) check test-all e2e
+.PHONY: $(CHECKS) $(SUITES) $(ON_REQUEST) check test-all
 
 test: ## run every package's quick tests, and a job on two workers that survives a kill
 	@$(TEST) ./...
@@ -59,7 +59,6 @@ test: ## run every package's quick tests, and a job on two workers that survives
 check: ## run what must pass before a change lands, as .ci/run does
 	@.ci/steps $(CHECKS)
 
-e2e: test-all # its former name
 test-all: ## run those checks and all the suites from here to partitions
 	@.ci/steps $(CHECKS) $(SUITES)
 
@@ -135,9 +134,9 @@ chart: ## test the Helm chart, container images, compose file and systemd units
 	cd deploy/check && $(GO) mod tidy -diff && $(ROOMY) $(GO) vet $(QUICK) -tags k8s ./... && $(TEST) -count=1 $(QUICK) ./...
 	cd deploy/images && $(GO) mod tidy -diff && $(ROOMY) $(GO) vet ./... && $(TEST) -count=1 ./...
 
-upgrades: ## test clusters that mix the oldest or newest release with this tree (needs a full clone; PUPIL_SOAK=1 tries all releases and orders)
-	@if git cat-file -e "$$(grep -om1 '[0-9a-f]\{40\}' internal/tools/testcluster/previous.go)^{commit}"; then $(SUITE) upgrades; \
-		else echo "this clone lacks the releases' commits (git fetch --unshallow): upgrades are left out"; fi
+upgrades: ## test the upgrade of a cluster from the last release to this tree (needs a full clone)
+	@if git cat-file -e "$$(grep -o '[0-9a-f]\{40\}' internal/tools/testcluster/previous.go | tail -1)^{commit}"; then $(SUITE) upgrades; \
+		else echo "this clone lacks the last release's commit (git fetch --unshallow): upgrades are left out"; fi
 
 partitions: ## test network partitions, and the cluster guide on separate hosts (needs root; installs iproute2 and nftables)
 	@test "$$(id -u)" != 0 || .ci/apt iproute2 nftables
@@ -190,8 +189,7 @@ e2e-slurm: ## test the sbatch script on two Slurm nodes (needs root; installs Sl
 	@.ci/apt slurmctld slurmd slurm-client munge iproute2 procps
 	@$(SUITE) slurm -v
 
-.PHONY: screenshots pictures
-pictures: screenshots # its former name
+.PHONY: screenshots
 screenshots: ## retake the screenshots in docs/monitoring.md (installs Chromium)
 	SHOTS=$(CURDIR)/docs $(GO) test -count=1 -timeout 20m -tags browser -run 'Dash$$' -v ./internal/tools/testcluster
 
@@ -238,7 +236,7 @@ licences: ## regenerate docs/licences.md
 SOAKS   := soak-faults soak-compressed soak-grey soak-stored soak-protocols
 FASHION := $(BIN)/coordinator chaos deploy/examples/fashion.yaml --coordinators 3 --fit-steps --set dataset.test= --set checkpoint.every=100 --set collapse.used_classes=0
 .PHONY: soak $(SOAKS)
-soak: $(SOAKS) ## train through 300 random faults (ARGS='--random SEED'), then test all ring schedules, and upgrades from all releases in all orders
+soak: $(SOAKS) ## train through 300 random faults (ARGS='--random SEED'), then test all ring schedules
 
 # Some faults may find no process to hit, so slightly more than 200 are scheduled. Four workers share Muon's work, even while one is away.
 soak-faults: build
@@ -257,7 +255,6 @@ soak-stored: build
 
 soak-protocols:
 	PUPIL_SOAK=1 $(GO) test -run Schedules ./allreduce/internal/machine
-	@PUPIL_SOAK=1 $(MAKE) upgrades
 
 # Which of Go's benchmarks run, as for go test -bench.
 BENCH ?= .
@@ -365,8 +362,6 @@ teacher: build ## retrain the example's teacher (about 7 minutes on 2 cores)
 	deploy/examples/make-teacher
 
 SWEEP := internal/tools/sweep/fashion.yaml
-# PICTURES is the former name.
-IMAGES ?= $(PICTURES)
 DATA  := $(if $(IMAGES),,$(CACHE)/fashion-mnist)
 .PHONY: sweep
 sweep: build $(DATA) ## train with each setting in SWEEP=FILE, optionally on IMAGES=FOLDER with TEACHER=MODEL (takes hours; resumable)

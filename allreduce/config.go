@@ -57,10 +57,6 @@ type Config struct {
 	// 32 MB can wait, 2 to 8. Larger chunks and windows mean fewer turns of all goroutines on the way. Each bucket may have a chunk
 	// so that ranks which begin buckets in different orders do not wait for each other for ever.
 	Window int
-
-	// Wide leaves all sums of int32 in 4 bytes an element, and tells the other ranks so, as builds that cannot pack them. It may
-	// differ from rank to rank, and changes no sum: it is there to be compared with.
-	Wide bool
 }
 
 // WithDefaults is c with the defaults in place of what is 0.

@@ -32,8 +32,7 @@ func probeAnswer(key ed25519.PrivateKey) (*tls.Config, error) {
 	}, nil
 }
 
-// Probe tries to reach the TLS server that has a public key, until ctx ends; then it returns why that failed. It needs no generation's credentials. An
-// older build's server cannot prove its key, and passes by refusing the handshake.
+// Probe tries to reach the TLS server that has a public key, until ctx ends; then it returns why that failed. It needs no generation's credentials.
 func Probe(ctx context.Context, address string, key ed25519.PublicKey) (err error) {
 	for {
 		last := probe(ctx, address, key)
@@ -74,8 +73,6 @@ func probe(ctx context.Context, address string, key ed25519.PublicKey) error {
 		return errors.New("no answer")
 	case !errors.As(err, &failed):
 		return err
-	case failed.Op == "remote error":
-		return nil
 	}
 	return failed.Err // without the address, which the caller knows
 }

@@ -21,6 +21,7 @@ import (
 
 	"pupil/internal/base/sleep"
 	"pupil/internal/base/stall"
+	"pupil/internal/job"
 	"pupil/internal/ops/certificate"
 	"pupil/storage/served"
 )
@@ -85,6 +86,15 @@ func (c *Client) Close() { c.http.CloseIdleConnections() }
 func (c *Client) Files() *served.Client {
 	token := func(context.Context) (string, error) { return c.config.Token, nil }
 	return &served.Client{Addresses: c.config.Addresses, Current: c.answeringFirst, HTTP: c.http, Token: token, Patience: c.config.Patience}
+}
+
+// Storage describes the cluster's storage to a program that is to plan or submit a job. It refuses a cluster of another release.
+func (c *Client) Storage(ctx context.Context) (*served.Storage, error) {
+	info, err := c.Files().Storage(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return info, job.CheckEdition("the cluster", info.Edition, "this program")
 }
 
 // Status returns where the cluster stands.
@@ -355,6 +365,7 @@ func (c *Client) try(ctx context.Context, method, address, path, id string, data
 	}
 	r.Header.Set("Authorization", "Bearer "+c.config.Token)
 	r.Header.Set(RequestID, id)
+	r.Header.Set(EditionHeader, job.Edition())
 	if data != nil {
 		r.Header.Set("Content-Type", "application/json")
 	}
@@ -384,3 +395,6 @@ func (c *Client) try(ctx context.Context, method, address, path, id string, data
 
 // RequestID is the header with which a request that is sent again is known to be the same.
 const RequestID = "Pupil-Request"
+
+// EditionHeader has the job.Edition of the program that asks.
+const EditionHeader = "Pupil-Edition"

@@ -15,7 +15,7 @@ type Lease struct {
 
 func leasePath(name string) string { return "/v1/leases/" + neturl.PathEscape(name) }
 
-// SetLease begins a lease, or replaces what it holds. Coordinators of an earlier release answer with NotFound.
+// SetLease begins a lease, or replaces what it holds.
 func (c *Client) SetLease(ctx context.Context, name string, l Lease) error {
 	_, err := call[struct{}](ctx, c, http.MethodPost, leasePath(name), l)
 	return err

@@ -3,12 +3,9 @@ package api
 import (
 	"context"
 	"encoding/json"
-	"errors"
-	"fmt"
 	"net/http"
 	neturl "net/url"
 	"strconv"
-	"strings"
 	"time"
 )
 
@@ -44,11 +41,7 @@ type LogRecord struct {
 
 // SetPriority raises or lowers the priority of a run that has not finished.
 func (c *Client) SetPriority(ctx context.Context, run string, priority int) (*Run, error) {
-	r, err := call[Run](ctx, c, http.MethodPost, "/v1/runs/"+neturl.PathEscape(run)+"/priority", map[string]int{"priority": priority})
-	if said, ok := errors.AsType[*Error](err); ok && said.Code == NotFound && strings.HasSuffix(said.Text, "/priority") {
-		err = fmt.Errorf("%w; upgrade the coordinators, or use coordinator submit --run %s --resume --priority %d", err, run, priority)
-	}
-	return r, err
+	return call[Run](ctx, c, http.MethodPost, "/v1/runs/"+neturl.PathEscape(run)+"/priority", map[string]int{"priority": priority})
 }
 
 // Delete removes a run that is over, with its files and the shared ones that only it uses.

@@ -8,7 +8,7 @@ import (
 	"pupil/internal/ops/phases"
 )
 
-// Found is what the storage says of a run that the state did not have. Such a run is submitted and then concluded, which older builds can follow.
+// Found is what the storage says of a run that the state did not have. Such a run is submitted and then concluded.
 type Found struct {
 	Created time.Time `json:"created"`
 	Written time.Time `json:"written"` // of its newest file

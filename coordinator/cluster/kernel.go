@@ -53,7 +53,7 @@ func (p *pool) restorers(r *Run) []*Worker {
 	return able
 }
 
-// pin records the class and numerics in which a worker is to compute a run. Commands of older builds name no class: it is the worker's own.
+// pin records the class and numerics in which a worker is to compute a run. Stored commands may name no class: it is the worker's own.
 // If a run begins in a class that slows free workers down, an event says why.
 func (s *State) pin(r *Run, w *Worker, class string, at time.Time) {
 	r.Kernel, r.Numerics = cmp.Or(class, w.Kernel), w.Numerics

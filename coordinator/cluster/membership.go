@@ -21,11 +21,9 @@ type Join struct {
 	RingAddress string `json:"ring_address"`
 	RingKey     string `json:"ring_key"`
 
-	JobKeys        string `json:"job_keys,omitempty"`
 	FallbackKernel string `json:"fallback_kernel,omitempty"`
 
 	Memory int64 `json:"memory,omitempty"`
-	Probes bool  `json:"probes,omitempty"`
 }
 
 func (Join) kind() string { return "join" }
@@ -45,7 +43,7 @@ func (c Join) apply(s *State, at time.Time) error {
 	s.Workers = slices.Insert(s.Workers, i, Worker{
 		ID: c.Worker, Session: c.Session, Host: c.Host, PID: c.PID, Threads: c.Threads, Kernel: c.Kernel, Joined: at,
 		Build: c.Build, Numerics: c.Numerics, RingAddress: c.RingAddress, RingKey: c.RingKey,
-		JobKeys: c.JobKeys, FallbackKernel: c.FallbackKernel, Memory: c.Memory, Probes: c.Probes,
+		FallbackKernel: c.FallbackKernel, Memory: c.Memory,
 	})
 	s.event(at, "", c.Worker, "joined from %s, process %d, %d threads, %s kernels", c.Host, c.PID, c.Threads, c.Kernel)
 	return nil

@@ -188,14 +188,11 @@ type Worker struct {
 	RingAddress string `json:"ring_address"` // of its own server for the ring's data; "": it has none
 	RingKey     string `json:"ring_key"`     // that server's public key
 
-	JobKeys string `json:"job_keys,omitempty"` // those of job.Added that its build knows, with spaces between them
-
 	FallbackKernel string `json:"fallback_kernel,omitempty"` // class that it can switch to for a run; "": none
 
 	Task Task `json:"task,omitzero"` // its part in a run's Look; it works on no plan meanwhile
 
 	Memory  int64  `json:"memory,omitempty"`  // bytes that it may use; 0: unknown
-	Probes  bool   `json:"probes,omitempty"`  // its build tests links, and can relay some of a mesh's
 	Relayed string `json:"relayed,omitempty"` // why its all-reduce traffic goes through the broker; "": it need not
 	Evicted Remedy `json:"evicted,omitempty"` // how it is to leave its run's plan; "": it stays
 

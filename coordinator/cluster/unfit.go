@@ -6,8 +6,6 @@ import (
 	"slices"
 	"strings"
 	"time"
-
-	"pupil/internal/base/released"
 )
 
 // UnfitFor says whether a worker has found that it cannot work on a run: others may be able to.
@@ -24,7 +22,7 @@ func (s *State) exclude(w *Worker, run string, at time.Time) {
 	w.Excluded, w.Exclusions = at, w.Exclusions+1
 }
 
-// decideReadmission lets workers try again after a wait that doubles with each failure, since any error may pass. Only a build that is too old stays out.
+// decideReadmission lets workers try again after a wait that doubles with each failure, since any error may pass.
 func (p *pool) decideReadmission() (next Decision, _ string) {
 	for i := range p.state.Workers {
 		w := &p.state.Workers[i]
@@ -33,14 +31,11 @@ func (p *pool) decideReadmission() (next Decision, _ string) {
 		}
 		due := w.Excluded.Add(cmp.Or(p.config.Backoff, time.Minute) << min(max(0, w.Exclusions-1), maxDoublings))
 		for _, run := range p.state.unfit(w, "") {
-			switch {
-			case len(released.Unknown(p.state.Run(run).Spec.UsesAdded(), w.Build, strings.Fields(w.JobKeys))) > 0:
-			case p.now.Before(due):
-				next.Until = earlier(next.Until, due)
-			default:
+			if !p.now.Before(due) {
 				const why = "may try this run again"
 				return Decision{Kind: doReadmit, Run: run, Command: Noticed{Worker: w.ID, Run: run, Text: why, Remedy: readmit}}, "worker " + w.ID + " " + why
 			}
+			next.Until = earlier(next.Until, due)
 		}
 	}
 	return next, ""

@@ -85,7 +85,7 @@ func certsShowCommand() *cobra.Command {
 	var folder string
 	var json bool
 	cmd := &cobra.Command{
-		Use: "show [FILE...]", Aliases: []string{"inspect"}, Short: "Show certificates and their expiry dates",
+		Use: "show [FILE...]", Short: "Show certificates and their expiry dates",
 		Long: "Show lists the certificates in the given files, or in all .pem files in --folder. It exits with code 1 if one\nhas expired.",
 		RunE: func(cmd *cobra.Command, files []string) error {
 			all, err := showCertificates(cmd, folder, files, json)

@@ -66,7 +66,6 @@ func checkCommand() *cobra.Command {
 	flags.BoolVar(&c.asJSON, "json", false, "print all findings as JSON on standard output")
 	flags.IntVar(&c.Next, "next", 0, "suggest this many unlabelled images to label next")
 	flags.StringVar(&c.Unlabelled, "unlabelled", "", "additional images without labels")
-	flags.StringVar(&c.Unlabelled, "unlabeled", "", "alias for --unlabelled")
 	flags.StringVar(&c.Model, "model", "", "network that extracts the features: a file, a folder, a name such as resnet50, hf://OWNER/NAME,\n"+
 		"an .npy of the images' features (see train --teacher), or none to compare only pixels (default "+check.DefaultModel+")")
 	flags.StringVar(&c.Model, "teacher", "", "alias for --model")

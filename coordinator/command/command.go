@@ -37,7 +37,6 @@ func addCommands(root *cobra.Command) {
 		topCommand(), priorityCommand(), cancelCommand(), deleteCommand())
 	config.AddGroup(root, "Operate a cluster", serveCommand(), inviteCommand(), brokerCommand(), membersCommand(), storageCommand(), certsCommand(), tokensCommand())
 	config.AddGroup(root, "Investigate", eventsCommand(), logsCommand(), diagnoseCommand(), auditCommand(), chaosCommand())
-	root.AddCommand(config.Formerly("look", extractCommand()))
 }
 
 // viewsCommand has a flag that the manual has shown, and that scripts may therefore pass.

@@ -138,7 +138,6 @@ func (f *jobFlags) addImages(flags *pflag.FlagSet) {
 	c := &f.given
 	f.labels.Add(flags)
 	flags.StringVar(&c.Unlabelled, "unlabelled", "", "additional images without labels; the teacher labels them for the student")
-	flags.StringVar(&c.Unlabelled, "unlabeled", "", "alias for --unlabelled")
 	flags.StringArrayVar(&c.Sites, "site", nil, "images from a camera or place where the student will be used; they need no labels, and any in folders named after\n"+
 		"the classes measure the student there (repeatable, once for each site; docs/sites.md)")
 	config.AddGroups(flags, &c.Groups)

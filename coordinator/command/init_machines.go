@@ -84,7 +84,6 @@ func (f *machineFlags) fill(cmd *cobra.Command, c *plan.Config) (err error) {
 			c.Workers = len(workers)
 		}
 		remote.SetWorkers(c, workers)
-		remoteOf(cmd, client).NoteOlder(cmd.Context(), c)
 		return nil
 	})
 }

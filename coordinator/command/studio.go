@@ -2,7 +2,6 @@ package command
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -115,10 +114,8 @@ func (f *studioFlags) cluster(cmd *cobra.Command) (*studio.Cluster, error) {
 	if _, err := client.Status(cmd.Context()); err != nil {
 		return nil, classify(err)
 	}
-	if info, err := client.Files().Storage(cmd.Context()); err != nil {
+	if _, err := client.Storage(cmd.Context()); err != nil {
 		return nil, config.Usage(err)
-	} else if info == nil {
-		return nil, errors.New("the coordinators are too old to take the studio's images; upgrade them")
 	}
 	return &studio.Cluster{Client: client, Name: f.client.Addresses[0]}, nil
 }

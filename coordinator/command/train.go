@@ -181,7 +181,7 @@ func choices(cmd *cobra.Command) (words []string) {
 	others := []string{
 		"json", "verbose", "page", "workers", "worker-binary",
 		"run", "priority", "keep-cancelled", "coordinator", "token", "token-file", "tls-cert", "tls-key", "tls-ca", "patience",
-		"labels", "unlabelled", "unlabeled", "site", // compared by the images that they give
+		"labels", "unlabelled", "site", // compared by the images that they give
 		"set", // compared by the run
 	}
 	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {

@@ -11,6 +11,7 @@ import (
 	"github.com/nats-io/nats.go"
 
 	"pupil/coordinator/cluster"
+	"pupil/internal/job"
 	"pupil/internal/job/wire"
 )
 
@@ -57,6 +58,10 @@ func (l *lease) why(timeout time.Duration) string {
 }
 
 func (s *Service) register(msg *nats.Msg, m wire.Register) {
+	if err := job.CheckEdition("worker "+m.Worker, m.Edition, "the coordinator"); err != nil {
+		s.refuse(msg, err.Error(), false)
+		return
+	}
 	if err := s.config.DataPlane.Fits(m.RingAddress, m.RingKey); err != nil {
 		s.refuse(msg, fmt.Sprintf("worker %s: %v", m.Worker, err), false)
 		return
@@ -64,7 +69,7 @@ func (s *Service) register(msg *nats.Msg, m wire.Register) {
 	join := cluster.Join{
 		Worker: m.Worker, Session: m.Session, Host: m.Host, PID: m.PID, Threads: m.Threads, Kernel: m.Kernel,
 		Build: m.Build, Numerics: m.Numerics, RingAddress: m.RingAddress, RingKey: m.RingKey,
-		JobKeys: m.JobKeys, FallbackKernel: m.FallbackKernel, Memory: m.Memory, Probes: m.Probes,
+		FallbackKernel: m.FallbackKernel, Memory: m.Memory,
 	}
 	if s.state.Worker(m.Worker) != nil { // so it is a repetition, or is refused for now, and neither changes the log
 		s.welcome(msg, m, s.state.Clone().Apply(time.Now(), join))

@@ -8,6 +8,7 @@ import (
 	"github.com/nats-io/nats.go"
 
 	"pupil/coordinator/cluster"
+	"pupil/internal/job"
 	"pupil/internal/job/wire"
 )
 
@@ -15,7 +16,7 @@ import (
 func (s *Service) receive(msg *nats.Msg) {
 	m, err := wire.Decode(msg.Data)
 	if errors.Is(err, wire.ErrVersion) {
-		err = fmt.Errorf("the worker's build and the coordinator's are too far apart: %w; upgrade the older one", err)
+		err = job.CheckEdition("the worker", "with another protocol", "the coordinator")
 	}
 	if err != nil {
 		if worker, session, ok := wire.Sender(msg.Subject); !ok || !strings.HasPrefix(msg.Reply, wire.InboxPrefix(worker, session)+".") {

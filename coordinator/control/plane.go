@@ -32,9 +32,6 @@ func (s *Service) apart(r *cluster.Run) string {
 		if wire.MeshPlane.Fits(w.RingAddress, w.RingKey) != nil {
 			return fmt.Sprintf("worker %s accepts no direct connections (--ring-listen)", w.ID)
 		}
-		if len(r.Plan.Relayed) > 0 && !w.Probes && w.Relayed == "" {
-			return fmt.Sprintf("the build of worker %s cannot relay only the traffic of %s", w.ID, r.Plan.Relayed[0])
-		}
 		hosts[w.Host] = true
 		if hostport.Loopback(w.RingAddress) {
 			here = w

@@ -15,6 +15,7 @@ import (
 
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/control"
+	"pupil/internal/job"
 	"pupil/internal/job/wire"
 	"pupil/internal/tools/testlimit"
 )
@@ -73,7 +74,8 @@ func (s *site) join(id, session string) *raw {
 
 func (w *raw) registration() wire.Register {
 	return wire.Register{
-		Worker: w.id, Session: w.session, Host: "h", PID: 1, Threads: 1, Build: version, Kernel: "generic",
+		Edition: job.Edition(),
+		Worker:  w.id, Session: w.session, Host: "h", PID: 1, Threads: 1, Build: version, Kernel: "generic",
 	}
 }
 
@@ -287,7 +289,7 @@ func TestStrangeMessages(t *testing.T) {
 	w.probe(0, wire.Idle, isPlan)
 	subject := wire.WorkerSubject("w0", "s1")
 	refused(t, w.askData(subject, []byte("{")), "decode message")
-	refused(t, w.askData(subject, []byte(`{"version":9}`)), "another version of the protocol: version 9 ")
+	refused(t, w.askData(subject, []byte(`{"version":9}`)), "the worker is from another release")
 	refused(t, w.ask(subject, wire.Ack{}), "not a worker's message")
 	refused(t, w.ask(subject, wire.Leave{Worker: "w1", Session: "s1"}), `belongs on the subject "pupil.from.w1.s1"`)
 	old := s.as("w0", "s0") // a process of before, or one that calls itself so
@@ -475,8 +477,13 @@ func TestWorkersOfOtherBuilds(t *testing.T) {
 	later := &raw{s: s, id: "w9", session: "a9"}
 	later.nc, later.denied = s.connect("w9 a9")
 	m, ok := later.askData(wire.WorkerSubject("w9", "a9"), []byte(`{"version":99,"kind":"register","body":{"form":"new"}}`)).(wire.Refused)
-	if !ok || m.Retry || !strings.Contains(m.Reason, "version 99 is from a newer build") || !strings.Contains(m.Reason, "upgrade the older one") {
+	if !ok || m.Retry || !strings.Contains(m.Reason, "install the same release") {
 		t.Errorf("the answer to version 99: %+v", m)
+	}
+	foreign := later.registration()
+	foreign.Edition = "0.9.0/00000000"
+	if m, ok := later.ask(wire.WorkerSubject("w9", "a9"), foreign).(wire.Refused); !ok || m.Retry || !strings.Contains(m.Reason, "worker w9 is from another release (0.9.0/00000000)") {
+		t.Errorf("the answer to another edition: %+v", m)
 	}
 	other := s.as("w1", "a1")
 	r := other.registration()

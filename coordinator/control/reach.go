@@ -49,10 +49,10 @@ func (s *Service) peers(w *cluster.Worker) (r *cluster.Run, peers []*cluster.Wor
 	return r, peers
 }
 
-// proven says whether one worker of a run's mesh has reached another since there was last a reason to doubt that. An older build is taken on trust.
+// proven says whether one worker of a run's mesh has reached another since there was last a reason to doubt that.
 func (s *Service) proven(r *cluster.Run, from, to *cluster.Worker) bool {
 	l := s.leases[from.ID]
-	if l == nil || !from.Probes {
+	if l == nil {
 		return true
 	}
 	at, ok := l.reach.proven[to.Session]

@@ -190,7 +190,6 @@ func (s *Service) settle() {
 	}
 	for s.dirty && s.fatal == nil {
 		s.dirty = false
-		s.leaveOut()
 		d, why := s.decide()
 		s.until = d.Until
 		if d.Command == nil {

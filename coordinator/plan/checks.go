@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"slices"
 
 	"pupil/coordinator/plan/intent"
 	"pupil/coordinator/plan/recipe"
@@ -106,9 +105,6 @@ func (f finished) check(ctx context.Context) error {
 	f.checkHoldOut()
 	f.checkTeacher()
 	f.checkViews()
-	if lacking := slices.DeleteFunc(f.spec.UsesAdded(), f.knows); len(lacking) > 0 {
-		f.warn("some of the cluster's members are too old for %s; such a worker stays idle and such a coordinator refuses the job, so upgrade them", some(lacking))
-	}
 	return err
 }
 

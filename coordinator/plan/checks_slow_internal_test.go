@@ -10,7 +10,6 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/internal/base/released"
 	"pupil/internal/data/matters"
 	"pupil/internal/job"
 	"pupil/internal/tools/testfile"
@@ -58,7 +57,6 @@ func TestFlagsAgainstTheFinishedPlan(t *testing.T) {
 		"integers turned off":            {Config{Integer: true, Set: []string{"student.integer=0"}}, false, "not trained for integers"},
 		"flips turned on":                {Config{Matters: matters.Orientation, Set: []string{"views.student.flip=0.5"}}, false, "the views that --set asks for"},
 		"close-ups turned off":           {Config{Pictures: "boxes", For: Frigate, Set: []string{"views.close_up=0"}}, false, "--for frigate has no effect"},
-		"an older cluster":               {Config{Best: teacher, Lacking: released.After("0.7.0", job.Added())}, false, "too old for evaluate.best"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if c.Folder = filepath.Join("jobs", name); c.Pictures == "" {

@@ -8,7 +8,6 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"unicode"
 
@@ -87,9 +86,6 @@ type Config struct {
 	// Extract runs a job with teacher.report on the cluster, and returns its run's storage. If it is set, this machine runs no network that the workers can.
 	Extract func(ctx context.Context, spec *job.Spec, progress func(done, total int)) (storage.Bucket, error)
 
-	// Deprecated: Preload is never called. The workers load their teachers in the trials.
-	Preload func(context.Context, *job.Spec) (wait func()) `json:"-"`
-
 	// FindFaces has the Workers find the faces in the first images of a round, and returns how many images that was. nil: this machine finds them.
 	FindFaces func(context.Context, FaceRound) (images int, err error) `json:"-"`
 
@@ -101,11 +97,7 @@ type Config struct {
 
 	Stopwatch *phases.Stopwatch `json:"-"` // times the stages of the planning; may be nil
 
-	Lacking  []string `json:"-"` // the entries of job.Added that some member of the cluster does not know
-	Unmapped bool     `json:"-"` // the teacher has seen the images already without keeping their maps, and is not to see them again
-
-	// Deprecated: Use Lacking. These stand for all that came after release 0.6.0, and after 0.7.0.
-	OlderCluster, OlderLoss bool `json:"-"`
+	Unmapped bool `json:"-"` // the teacher has seen the images already without keeping their maps, and is not to see them again
 
 	// CopyImages has the Workers copy the images of an Update to where this machine can read them. If it is nil or fails, they are read directly.
 	CopyImages func(context.Context, Config) (*Packed, error)
@@ -138,9 +130,6 @@ type Config struct {
 	Progress     func(what, unit string) Progress
 	Logger       *slog.Logger
 }
-
-// knows reports whether the job's machines all know a job key, or a value, as job.Added names it.
-func (c Config) knows(key string) bool { return !slices.Contains(c.Lacking, key) }
 
 // Progress shows how far something has come. Its calls come one after the other.
 type Progress task.Progress

@@ -4,13 +4,11 @@ import (
 	"cmp"
 	"context"
 	"os"
-	"slices"
 
 	"pupil/coordinator/plan/check"
 	"pupil/coordinator/plan/intent"
 	"pupil/coordinator/plan/recipe"
 	"pupil/coordinator/plan/threshold"
-	"pupil/internal/base/released"
 	"pupil/internal/base/usage"
 	"pupil/internal/data/dataset"
 	"pupil/internal/data/duplicate"
@@ -41,7 +39,6 @@ func newPlanner(c Config, work workspace, here func(request) (machine, speed)) p
 	if c.Update != nil {
 		c.Minutes = cmp.Or(c.Minutes, unlimited)
 	}
-	c.Lacking = slices.Concat(c.Lacking, released.Flagged(job.Added(), c.OlderCluster, c.OlderLoss))
 	p := planner{request: request{c, newJournal(c), work}}
 	p.executor = newExecutor(p.request, here)
 	p.budget = newBudget(c, p.executor.now)
@@ -132,7 +129,7 @@ type draft struct {
 func (p planner) newDraft(s *survey) draft {
 	cache, _ := featurecache.FromEnvironment(os.Getenv) // whoever uses the cache reports a wrong size
 	w := p.executor.speed().machines
-	w.Name, w.Minutes, w.Best, w.Lacking, w.Unmapped, w.FeatureCache = p.Name, p.Minutes, p.best(), p.Lacking, p.Unmapped, cache.Room()
+	w.Name, w.Minutes, w.Best, w.Unmapped, w.FeatureCache = p.Name, p.Minutes, p.best(), p.Unmapped, cache.Room()
 	return draft{asked: w, budget: p.budget, survey: s, teacher: s.given}
 }
 

@@ -15,9 +15,7 @@ import (
 	"testing"
 
 	"pupil/internal/base/random"
-	"pupil/internal/base/released"
 	"pupil/internal/data/matters"
-	"pupil/internal/job"
 	"pupil/internal/job/wire"
 	"pupil/internal/net/arch"
 	"pupil/internal/tools/testface"
@@ -106,7 +104,6 @@ func scenarios() map[string]scenario {
 		"masks":                   {Config: train(10, Config{Pictures: "old/masks/test", Unlabelled: "heap"}), skills: map[string]skill{"dinov2": {4, 0.5, 0}}},
 		"boxes-idle-teacher":      {Config: train(5, Config{Pictures: "boxes", Teacher: stock.DINOv2.Address()}), skills: map[string]skill{"dinov2": {2, 0, 0}}},
 		"boxes-shallow-student":   {Config: train(5, Config{Pictures: "boxes", Start: "resnet20"})},
-		"boxes-older-cluster":     {Config: train(5, Config{Pictures: "boxes", OlderCluster: true})},
 		"boxes-detector":          {Config: train(10, Config{Pictures: "boxes", Unlabelled: "heap"})},
 		"boxes-blind-detector":    {Config: Config{Pictures: "boxes", Unlabelled: "heap", Minutes: 10}, skills: map[string]skill{"owlvit": {0.4, 0.3, 0}}},
 		"boxes-from-words":        {Config: train(3, words), skills: slow},
@@ -123,8 +120,7 @@ func scenarios() map[string]scenario {
 		"update-three-splits":     {Config: train(0, Config{Pictures: "splits", Update: &Update{From: "old/trained"}})},
 		"update-boxes":            {Config: train(0, Config{Pictures: "boxes", Assume: "intended", Update: &Update{From: "old/boxes/run"}})},
 		"cluster":                 {Config: train(5, few), where: cluster},
-		"cluster-of-old-workers":  {Config: train(5, Config{Pictures: "few", Unlabelled: "heap", Lacking: released.After("0.4.0", job.Added())}), where: (*script).oldCluster, skills: slow},
-		"cluster-init":            {Config: Config{Pictures: "classes", Minutes: 10}, where: (*script).oldCluster},
+		"cluster-init":            {Config: Config{Pictures: "classes", Minutes: 10}, where: (*script).timedCluster},
 		"cluster-boxes":           {Config: train(3, words), where: cluster, skills: slow},
 		"cluster-faces":           {Config: train(5, faces), where: cluster},
 		"real-student":            {Config: train(1, Config{Pictures: "classes", Start: "mobilenet"})},

@@ -164,8 +164,8 @@ func (s *script) timeSteps(ctx context.Context, p probe, overrides []string) (st
 	return step, s.work.remove(probeFolder)
 }
 
-// oldCluster gives a job four workers that can only be timed.
-func (s *script) oldCluster(c *Config) {
+// timedCluster gives a job four workers that can only be timed.
+func (s *script) timedCluster(c *Config) {
 	c.ForCluster, c.Workers, c.Joined, c.Cores = true, 4, 4, 2
 	c.TimeWorkers = func(_ context.Context, spec *job.Spec, workers int, _ func(int, int)) ([]recipe.Timing, error) {
 		s.note("> %d workers time steps of %d images at %d pixels", workers, spec.Batch, cmp.Or(spec.Student.TrainSize, spec.Student.Size))
@@ -176,7 +176,7 @@ func (s *script) oldCluster(c *Config) {
 
 // cluster gives a job four workers that also try teachers and find faces.
 func (s *script) cluster(c *Config) {
-	s.oldCluster(c)
+	s.timedCluster(c)
 	c.Extract = func(ctx context.Context, spec *job.Spec, _ func(int, int)) (storage.Bucket, error) {
 		run, look := mem.New(), s.look(spec.Dataset, *spec.Teacher, extract.TeachConfig{Trial: spec.Teacher.Report == job.ReportTrial}, c.Workers)
 		return run, storage.WriteAll(ctx, run, "report.json", testfile.Marshal(s.t, look))

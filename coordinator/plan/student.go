@@ -96,9 +96,9 @@ func (c Config) students(shortlist []candidate) (all []stock.Model) {
 
 func (s student) yolox() bool { return s.start != nil && arch.IsDetector(s.start.Architecture) }
 
-// suitsDetector reports whether a job can start from stock.Detector, which runs neither in integers nor on old workers.
+// suitsDetector reports whether a job can start from stock.Detector, which does not run in integers.
 func (p planner) suitsDetector(d draft) bool {
-	return d.traits().Detected && !p.Integer && !p.budgeted() && p.knows("student.architecture="+stock.Detector.Name)
+	return d.traits().Detected && !p.Integer && !p.budgeted()
 }
 
 // detectorPatience is how long the download of stock.Detector may stall.

@@ -33,7 +33,6 @@ func TestStudentForBoxes(t *testing.T) {
 		"too large":        {Config: Config{MaxMegabytes: 3}, yolox: true, said: "--max-mb 3 is too low"},
 		"a named teacher":  {Config: Config{Teacher: "dinov2"}, yolox: true},
 		"integers":         {Config: Config{Integer: true}},
-		"older workers":    {Config: Config{OlderCluster: true}},
 		"unreachable":      {missing: true, said: "its boxes looser, since yolox_nano cannot be downloaded"},
 		"limits, no YOLOX": {Config: Config{MaxMegabytes: 30}, missing: true, said: "only if the student starts from YOLOX"},
 	} {

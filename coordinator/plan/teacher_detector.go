@@ -119,9 +119,9 @@ func (s *selector) tryDetector(ctx context.Context, d draft, needed bool) (teach
 	return t, nil
 }
 
-// tunes reports whether a detector may get a namer and a reduced input. Both were measured only with the default one's design, and need recent workers.
+// tunes reports whether a detector may get a namer and a reduced input. Both were measured only with the default one's design.
 func (s *selector) tunes(m *recipe.Model) bool {
-	return (stock.OWLViT.Is(m.Location) || m.Architecture == "owlvit" && m.Patch == 32) && s.knows("teacher.head.crops")
+	return stock.OWLViT.Is(m.Location) || m.Architecture == "owlvit" && m.Patch == 32
 }
 
 // chooseNamer returns the network that settles the classes of the detector's boxes, if there are several and annotations do not teach them all.

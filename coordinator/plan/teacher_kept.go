@@ -23,7 +23,7 @@ const keptFile = "kept/features.npy"
 func (s *selector) gatherKept(ctx context.Context, d draft) (kept recipe.Kept, err error) {
 	folders := slices.DeleteFunc([]string{unsure.Find(s.Unlabelled), unsure.Find(s.Pictures)}, func(folder string) bool { return folder == "" })
 	inherits := d.teacher.inherited && d.survey.update.teacher().Kept != job.Kept{}
-	if len(folders) == 0 && !inherits || d.survey.sample || d.survey.faces || !s.knows("teacher.kept.features") || npy.Named(d.teacher.model.Location) {
+	if len(folders) == 0 && !inherits || d.survey.sample || d.survey.faces || npy.Named(d.teacher.model.Location) {
 		return kept, nil
 	}
 	sums, err := d.split.train.data.Sums(ctx)

@@ -262,7 +262,7 @@ func (s *selector) namesMayHelp(d draft) bool {
 	const sampled = 5 // labels of a class
 	classes, reads := d.split.classes, slices.Contains([]string{"siglip", "clip"}, d.teacher.model.Architecture)
 	worth := d.split.labelled() <= min(d.split.unlabelled, threshold.FewLabels*len(classes)) || s.Teacher == "" && firstSample(d) < sampled*len(classes) || s.About != ""
-	return reads && s.Classes == nil && (s.Update == nil && worth || d.split.adapts()) && s.knows("teacher.head.calibrate") &&
+	return reads && s.Classes == nil && (s.Update == nil && worth || d.split.adapts()) &&
 		d.traits().Raced && classname.Readable(classes)
 }
 

@@ -48,7 +48,7 @@ func (v *surveyor) keepOrigin(ctx context.Context) error {
 	if p.Spec == nil || p.Config.Decoder > 0 || p.Config.Architecture == arch.ONNX || p.Extractor() {
 		return nil
 	}
-	wanted := len(u.grown) > 0 && (p.Gone == nil || v.Update.Replace) && v.knows("student.origin")
+	wanted := len(u.grown) > 0 && (p.Gone == nil || v.Update.Replace)
 	resume := v.budget.pause()
 	origin, err := originOf(ctx, p.Spec)
 	if resume(); err != nil {

@@ -62,14 +62,13 @@ var routeDocs = map[string]string{
 	"GET /v1/diagnosis":                   "this coordinator's state, for `diagnose`",
 	"GET /v1/workers/{worker}/process":    "a worker's state, for `diagnose`",
 	"GET /v1/broker":                      "broker credentials for `worker=ID&session=NAME`",
-	"GET /v1/storage":                     "Storage; `?job_keys=true` adds the job keys that all members know",
+	"GET /v1/storage":                     "Storage",
 	"GET /v1/files":                       "the storage's `key`, `size` and `modified` for each file; takes `prefix`",
 	"GET /v1/files/{key...}":              "a file; takes `offset` and `length`, or `sha256=true` for only its SHA-256",
 	"PUT /v1/files/{key...}":              "a file, with `Content-Digest: sha-256=:BASE64:`; `If-None-Match: *` replaces nothing",
 	"DELETE /v1/files/{key...}":           "nothing",
 	"GET /v1/runs/{run}/results":          "the same list, of the run's student and summary",
 	"GET /v1/runs/{run}/results/{key...}": "one of these files",
-	"GET /v1/job-keys":                    "supported job keys newer than the first release",
 }
 
 // TestAPIPage generates the routes and fields of docs/api.md, and fails if the page is stale.

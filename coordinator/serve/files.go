@@ -17,6 +17,7 @@ import (
 	"pupil/coordinator/internal/owner"
 	"pupil/coordinator/internal/roster"
 	"pupil/internal/base/system"
+	"pupil/internal/job"
 	"pupil/internal/job/wire"
 	"pupil/storage"
 	"pupil/storage/checksum"
@@ -27,30 +28,12 @@ import (
 // fileUser stands for the roles that may use the storage. What each may do there is up to mayUse.
 const fileUser cluster.Role = "submitter, worker"
 
-// currentKey is a job key that came with the workers' ability to use a served storage.
-const currentKey = "pack.images"
-
 // storageInfo describes the coordinators' storage.
-func (s *server) storageInfo(r *http.Request, leader *control.Service) (any, error) {
-	state := leader.Status().State
-	if state == nil {
+func (s *server) storageInfo(_ *http.Request, leader *control.Service) (any, error) {
+	if leader.Status().State == nil {
 		return nil, errNoLeader
 	}
-	someLack := func(key string) bool {
-		return slices.ContainsFunc(state.Workers, func(w cluster.Worker) bool { return !slices.Contains(strings.Fields(w.JobKeys), key) })
-	}
-	var known []string
-	if r.URL.Query().Get("job_keys") == "true" {
-		var err error
-		if known, err = s.knownToAll(r.Context(), state.Workers); err != nil {
-			return nil, err
-		}
-	}
-	return served.Storage{
-		URL: s.config.Storage, MaxUpload: s.config.maxUpload(), Served: s.servesWorkers(),
-		Older: someLack(currentKey), PackFor: !someLack("pack.for"), Plans: !someLack("teacher.report"), Faces: !someLack("pack.faces"),
-		Views: !someLack("wide_statistics"), Patches: !someLack("teacher.patches"), JobKeys: known, Timelines: true, Settings: true,
-	}, nil
+	return served.Storage{URL: s.config.Storage, MaxUpload: s.config.maxUpload(), Served: s.servesWorkers(), Edition: job.Edition()}, nil
 }
 
 // servesWorkers reports whether workers may use the storage through the API. A folder must be one that every coordinator sees, or the files would be gone

@@ -34,7 +34,7 @@ type planner struct {
 
 func (c *cluster3) planner(client *api.Client) *planner {
 	p := &planner{Client: remote.Client{API: client, Notice: func(string) {}, Meter: func(string, string) task.Progress { return unseen{} }}}
-	p.Plan(c.t.Context(), &p.config)
+	p.Plan(&p.config)
 	c.t.Cleanup(func() { p.Release(c.t.Context()) })
 	return p
 }
@@ -117,7 +117,7 @@ func TestShortRunsDoNotQueue(t *testing.T) {
 		}
 		return unseen{}
 	}
-	p.Plan(t.Context(), &p.config)
+	p.Plan(&p.config)
 	if err := <-c.trial(p, images, ""); !errors.Is(err, plan.ErrNoWorkers) || !strings.Contains(err.Error(), "busy with run long") {
 		t.Errorf("behind a user's run: %v", err)
 	}

@@ -70,20 +70,16 @@ func (s *server) add(ctx context.Context, p raftlog.Peer) error {
 // prepareFor makes sure that a newcomer can work with the cluster.
 func (s *server) prepareFor(ctx context.Context, p raftlog.Peer) error {
 	d, err := s.meet(ctx, p.Address)
-	if err != nil && !errors.Is(err, errOlder) { // it may be starting
+	if err != nil { // it may be starting
 		if err := s.log.Reach(ctx, p); err != nil {
 			return err
 		}
 		d, err = s.meet(ctx, p.Address)
 	}
-	alone, folder := len(s.otherMembers()) == 0, location.Local(s.config.Storage)
-	switch {
-	case errors.Is(err, errOlder) && s.moved().From != "":
-		return errors.New("its build cannot read the state of a cluster whose storage was moved; upgrade it")
-	case errors.Is(err, errOlder) && alone && folder:
-		s.logger.Warn("the new coordinator's build cannot say whether it shares the storage; from now on, workers must see that folder themselves",
-			"id", p.ID, "storage", s.config.Storage)
-	case errors.Is(err, errOlder):
+	if err == nil {
+		err = s.checkMember(d)
+	}
+	switch folder := location.Local(s.config.Storage); {
 	case err != nil:
 		return err
 	case d.ID != p.ID:
@@ -97,9 +93,7 @@ func (s *server) prepareFor(ctx context.Context, p raftlog.Peer) error {
 	if err := cmp.Or(s.reachableFrom(p.Address), s.correctAddress(ctx)); err != nil {
 		return err
 	}
-	if d.ID != "" {
-		s.remember(d.Member)
-	}
+	s.remember(d.Member)
 	return nil
 }
 

@@ -188,7 +188,7 @@ func (s *server) openRun(ctx context.Context, e catalogue.Entry) (*catalogue.Run
 
 // restoreRun lists a run, unless it was submitted or deleted during the search.
 func (s *server) restoreRun(ctx context.Context, r *catalogue.Run, apply applier) error {
-	if err := cmp.Or(s.allowed(r.Submission()), s.readable(ctx, r.Record.Spec)); err != nil {
+	if err := s.allowed(r.Submission()); err != nil {
 		return err
 	}
 	s.moving.RLock()

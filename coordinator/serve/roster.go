@@ -18,6 +18,7 @@ import (
 	"pupil/coordinator/internal/roster"
 	"pupil/coordinator/raftlog"
 	"pupil/internal/base/sleep"
+	"pupil/internal/job"
 	"pupil/internal/job/wire"
 	"pupil/storage"
 	"pupil/storage/location"
@@ -112,7 +113,7 @@ const probePrefix = wire.InputsFolder + "/probe-"
 
 // describeSelf answers another coordinator, and tells it whether its probe is in this one's storage.
 func (s *server) describeSelf(w http.ResponseWriter, r *http.Request) {
-	d := roster.Description{Member: s.self(), Identity: s.roster.record().Identity, Process: s.roster.process, Storage: s.config.Storage}
+	d := roster.Description{Member: s.self(), Identity: s.roster.record().Identity, Process: s.roster.process, Storage: s.config.Storage, Edition: job.Edition()}
 	if probe := r.URL.Query().Get("probe"); probe != "" {
 		if b, err := location.Open(r.Context(), s.config.Storage); err == nil {
 			_, err = storage.ReadAll(r.Context(), b, probePrefix+probe, 0)
@@ -122,9 +123,6 @@ func (s *server) describeSelf(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Type", "application/json")
 	_ = json.NewEncoder(w).Encode(d) // else the other side has gone
 }
-
-// errOlder says that a coordinator answers, but its build cannot describe itself.
-var errOlder = errors.New("its build is older")
 
 // askAt asks the coordinator at an address to describe itself.
 func (s *server) askAt(ctx context.Context, address, probe string) (d roster.Description, err error) {
@@ -142,7 +140,7 @@ func (s *server) askAt(ctx context.Context, address, probe string) (d roster.Des
 	}
 	defer answer.Body.Close()
 	if answer.StatusCode != http.StatusOK {
-		return d, errOlder
+		return d, fmt.Errorf("the coordinator at %s responded with %s", address, answer.Status)
 	}
 	return d, json.NewDecoder(answer.Body).Decode(&d)
 }
@@ -194,7 +192,10 @@ func (s *server) learn(ctx context.Context) {
 				continue
 			}
 			d, err := s.meet(ctx, p.Address)
-			if asked[p] = err == nil || errors.Is(err, errOlder); err == nil && d.ID == p.ID {
+			if asked[p] = err == nil; err == nil && d.ID == p.ID {
+				if err := s.checkMember(d); err != nil {
+					s.logger.Error(err.Error())
+				}
 				s.remember(d.Member)
 				answering++
 			}

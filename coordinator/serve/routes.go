@@ -43,15 +43,14 @@ func (s *server) routes(streams context.Context) []route {
 		{"GET /v1/runs/{run}", cluster.Viewer, one(s.run)},
 		{"GET /v1/watch", cluster.Viewer, lines(s.watch)},
 		{"GET /v1/events", cluster.Viewer, lines(s.events)},
-		{"GET /v1/job-keys", cluster.Viewer, jobKeys},
 		{"GET /v1/members", cluster.Viewer, one(s.members)},
 		{"GET /v1/runs/{run}/logs", cluster.Viewer, lines(s.logs)},
-		{"POST /v1/runs", cluster.Submitter, one(locked(s.deleting.RLocker(), s.submit))},
+		{"POST /v1/runs", cluster.Submitter, sameEdition(one(locked(s.deleting.RLocker(), s.submit)))},
 		{"DELETE /v1/runs/{run}", cluster.Submitter, one(locked(&s.deleting, s.delete))},
 		{"DELETE /v1/unused", cluster.Submitter, one(locked(&s.deleting, s.deleteUnused))},
 		{"POST /v1/runs/{run}/cancel", cluster.Submitter, one(s.cancel)},
 		{"POST /v1/runs/{run}/priority", cluster.Submitter, one(locked(s.deleting.RLocker(), s.priority))},
-		{"POST /v1/leases/{lease}", cluster.Submitter, s.unlessMoving(one(locked(s.deleting.RLocker(), s.setLease)))},
+		{"POST /v1/leases/{lease}", cluster.Submitter, sameEdition(s.unlessMoving(one(locked(s.deleting.RLocker(), s.setLease))))},
 		{"GET /v1/leases/{lease}", cluster.Submitter, lines(s.keepLease)},
 		{"DELETE /v1/leases/{lease}", cluster.Submitter, one(s.endLease)},
 		{"POST /v1/members", cluster.Admin, one(s.addMember)},
@@ -88,7 +87,7 @@ func (s *server) routes(streams context.Context) []route {
 
 // aboutItself reports whether a coordinator answers a request that needs a token by itself, and not through the leader.
 func aboutItself(r *http.Request) bool {
-	return slices.Contains([]string{"/metrics", "/v1/job-keys", "/v1/self", "/v1/diagnosis"}, r.URL.Path)
+	return slices.Contains([]string{"/metrics", "/v1/self", "/v1/diagnosis"}, r.URL.Path)
 }
 
 // handler serves the routes.

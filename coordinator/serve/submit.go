@@ -31,7 +31,7 @@ func (s *server) submit(r *http.Request, leader *control.Service) (any, error) {
 	}
 	sub, err := s.submission(in)
 	if err == nil {
-		err = s.readable(r.Context(), in.Spec)
+		err = s.checkCoordinators(r.Context())
 	}
 	if err != nil {
 		return nil, err

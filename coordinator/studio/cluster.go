@@ -20,10 +20,9 @@ import (
 
 // Cluster is where trainings run when this machine is too small for them.
 type Cluster struct {
-	Client  *api.Client
-	Name    string        // for people
-	Storage string        // Deprecated: the images are uploaded through the coordinators, and this has no effect.
-	NewRun  func() string // a name that no run has; nil: one with the time
+	Client *api.Client
+	Name   string        // for people
+	NewRun func() string // a name that no run has; nil: one with the time
 }
 
 // planOnCluster has a job planned for the cluster's workers, and with their help. Without any, the job is planned for this machine and waits for one.
@@ -32,7 +31,7 @@ func planOnCluster(ctx context.Context, there *remote.Client, c *plan.Config) er
 	workers, err := remote.AwaitWorkers(ctx, there.API.Status, patience, there.Notice)
 	if len(workers) > 0 {
 		remote.SetWorkers(c, workers)
-		there.Plan(ctx, c)
+		there.Plan(c)
 	}
 	return err
 }

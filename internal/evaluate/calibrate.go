@@ -28,7 +28,7 @@ func offerConfidence(ctx context.Context, r *confidence.Record, students ...*mod
 	return nil
 }
 
-// calibrateClasses fits and stores the threshold and the confidence of the student's own classifier, or of a head that was fitted now.
+// calibrateClasses fits and stores the confidence of the student's own classifier, or of a head that was fitted now.
 func (e *evaluation) calibrateClasses(ctx context.Context, m *model.Model, c *model.Classifier, test model.Features) (err error) {
 	if e.Run == nil || !c.Own() && !e.fitted {
 		return nil
@@ -45,10 +45,6 @@ func (e *evaluation) calibrateClasses(ctx context.Context, m *model.Model, c *mo
 	if !c.Own() {
 		c.Head.Temper(r)
 		return c.Head.Save(ctx, m.Folder, model.HeadFile)
-	}
-	c.Confidence = nil // ThresholdFile is for builds that apply no temperature
-	if err := m.SaveThreshold(ctx, model.ChooseThreshold(c.Guesses(test))); err != nil {
-		return err
 	}
 	c.Confidence = r
 	return offerConfidence(ctx, r, m)

@@ -36,13 +36,6 @@ func (e *evaluation) calibrateFinal(ctx context.Context, final, measured *model.
 	if err != nil {
 		return err
 	}
-	threshold, err := measured.RawThreshold(ctx)
-	if err == nil && threshold != nil {
-		err = final.SaveThreshold(ctx, threshold)
-	}
-	if err != nil {
-		return err
-	}
 	e.report("its novelty detector")
 	training, err := e.familiarFeatures(ctx, final)
 	if err != nil {

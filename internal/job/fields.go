@@ -98,7 +98,7 @@ func datasetFields() []Field {
 		},
 		{
 			Path: "dataset.partial", Type: TypeBoolean, Default: "false",
-			Meaning: "Required if some masks or boxes [leave classes unknown](update.md#tags-masks-and-boxes). It excludes older workers, which would treat those classes as absent.",
+			Meaning: "Required if some masks or boxes [leave classes unknown](update.md#tags-masks-and-boxes).",
 		},
 		{
 			Path: "dataset.assisted", Type: TypeBoolean, Default: "false",

@@ -5,12 +5,6 @@ import (
 	"pupil/storage/npy"
 )
 
-// fileTeacher stands among the Added keys for a teacher that is a file of features, which earlier builds cannot read.
-const fileTeacher = "teacher.model=npy"
-
-// boxesTeacher is like fileTeacher, for a file of another detector's boxes.
-const boxesTeacher = "teacher.model=boxes"
-
 // taughtByFile reports whether the teacher is a file of features or boxes instead of a network.
 func (s *Spec) taughtByFile() bool { return s.Teacher != nil && npy.Named(s.Teacher.Model) }
 

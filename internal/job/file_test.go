@@ -1,7 +1,6 @@
 package job_test
 
 import (
-	"slices"
 	"strings"
 	"testing"
 
@@ -16,9 +15,8 @@ func TestFileTeacher(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	const mark = "teacher.model=npy" // which keeps the job from earlier workers
-	if !s.LearnsStored() || s.Validate() != nil || !slices.Contains(s.UsesAdded(), mark) || !slices.Contains(job.Added(), mark) {
-		t.Errorf("%+v uses %q: %v", s.Teacher, s.UsesAdded(), s.Validate())
+	if !s.LearnsStored() || s.Validate() != nil {
+		t.Errorf("%+v: %v", s.Teacher, s.Validate())
 	}
 	for override, want := range map[string]string{
 		"teacher.once=false":                       "cannot run in the steps",

@@ -53,7 +53,7 @@ type Dataset struct {
 	Refit       bool   `yaml:"refit" json:"refit,omitempty"`               // the last steps also train on Test
 	RefitSHA256 string `yaml:"refit_sha256" json:"refit_sha256,omitempty"` // but only if its images have this checksum; "": any
 
-	Partial bool `yaml:"partial" json:"partial,omitempty"` // some masks or boxes leave classes unknown, which earlier workers would learn as absent
+	Partial bool `yaml:"partial" json:"partial,omitempty"` // some masks or boxes leave classes unknown
 	Faces   bool `yaml:"faces" json:"faces,omitempty"`     // the images are faces, aligned to the teacher's landmarks
 
 	Assisted bool `yaml:"assisted" json:"assisted,omitempty"` // some labels of Train are a model's guesses, so no accuracy is estimated from them

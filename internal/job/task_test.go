@@ -1,7 +1,6 @@
 package job_test
 
 import (
-	"slices"
 	"strings"
 	"testing"
 
@@ -16,7 +15,7 @@ func TestNamingTheDefaultTaskChangesNothing(t *testing.T) {
 	}
 	for _, override := range []string{"task=classes", `task=""`} {
 		got, err := job.LoadWith(file, []string{override})
-		if err != nil || got.Digest() != want.Digest() || !slices.Equal(got.UsesAdded(), want.UsesAdded()) {
+		if err != nil || got.Digest() != want.Digest() {
 			t.Errorf("%s: %+v, %v", override, got, err)
 		}
 	}

@@ -41,8 +41,8 @@ func (m *Model) OpenPredictor(ctx context.Context, h *Head) (*Predictor, error) 
 // StoredThreshold returns the probability below which an image seems to show none of the classes, or 0 if none is stored with the classifier.
 func (p *Predictor) StoredThreshold(ctx context.Context) (_ float64, err error) {
 	var t *Threshold
-	if c := p.Classifier; c.Own() {
-		t, err = p.Model.OwnThreshold(ctx)
+	if c := p.Classifier; c.Own() && c.Task().Traits().ByClass {
+		t, err = p.Model.ownThreshold(ctx)
 	} else if c.Head != nil {
 		t = c.Head.Threshold
 	}

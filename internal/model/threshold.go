@@ -9,7 +9,7 @@ import (
 )
 
 // Threshold says from which probability on a classifier's first guess is believed: an image below it shows perhaps none of the classes. It
-// serves older builds, and classifiers without a Detector, which finds far more.
+// serves classifiers without a Detector, which finds far more.
 type Threshold struct {
 	Probability float64 `json:"probability"`
 	Refused     float64 `json:"refused"` // share of the held-out images, which do show one of the classes, that are below it
@@ -53,37 +53,23 @@ func (t *Threshold) check() error {
 	return nil
 }
 
-// ThresholdFile is where the threshold of a student's own classifier lies, next to the student; that of a head is in its file.
+// ThresholdFile has the threshold of a student's own classifier, in the students of releases up to 0.9.0. That of a head is in the head's file.
 const ThresholdFile = "threshold.json"
 
-// ownThreshold is what ThresholdFile has.
-type ownThreshold struct {
-	Student string `json:"student"` // digest
-	Threshold
-}
-
-// SaveThreshold writes the threshold of the network's own classifier.
-func (m *Model) SaveThreshold(ctx context.Context, t *Threshold) error {
-	return m.WriteStored(ctx, ThresholdFile, ownThreshold{m.Digest, *t})
-}
-
-// OwnThreshold reads the threshold of the network's own classifier; nil: there is none for this student.
-func (m *Model) OwnThreshold(ctx context.Context) (*Threshold, error) {
+// ownThreshold returns the threshold of the network's own classifier, or nil. It follows from the record of its confidence, if it has one.
+func (m *Model) ownThreshold(ctx context.Context) (*Threshold, error) {
 	r, err := m.OwnConfidence(ctx)
 	if err != nil {
 		return nil, err
 	}
-	t, err := m.RawThreshold(ctx)
-	if t != nil && r.Calibrated() {
-		t = thresholdOf(slices.Concat(r.Right, r.Wrong))
+	if r.Calibrated() {
+		return thresholdOf(slices.Concat(r.Right, r.Wrong)), nil
 	}
-	return t, err
-}
-
-// RawThreshold reads ThresholdFile, which is for probabilities before the temperature.
-func (m *Model) RawThreshold(ctx context.Context) (*Threshold, error) {
-	var t ownThreshold
-	err := m.readStored(ctx, ThresholdFile, 1<<16, "remove it, or "+evalAgain, func(data []byte) error {
+	var t struct {
+		Student string `json:"student"` // digest
+		Threshold
+	}
+	err = m.readStored(ctx, ThresholdFile, 1<<16, "remove it, or "+evalAgain, func(data []byte) error {
 		return cmp.Or(json.Unmarshal(data, &t), t.check())
 	})
 	if err != nil || t.Student == "" || t.Student != m.Digest {

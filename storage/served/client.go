@@ -29,21 +29,11 @@ type Client struct {
 	first atomic.Int32 // index of the address that answered last
 }
 
-// Storage describes the cluster's storage. It returns nil if the coordinators are too old to serve it.
+// Storage describes the cluster's storage.
 func (c *Client) Storage(ctx context.Context) (*Storage, error) {
 	var s Storage
 	err := c.do(ctx, request{method: http.MethodGet, path: InfoPath}, decodeInto(&s))
-	if errors.Is(err, storage.ErrNotFound) {
-		return nil, nil
-	}
 	return &s, err
-}
-
-// JobKeys returns Storage.JobKeys, which is nil if the leader is too old to list them.
-func (c *Client) JobKeys(ctx context.Context) ([]string, error) {
-	var s Storage
-	err := c.do(ctx, request{method: http.MethodGet, path: InfoPath + "?job_keys=true"}, decodeInto(&s))
-	return s.JobKeys, err
 }
 
 // Bucket returns the bucket that is served below a path.

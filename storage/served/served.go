@@ -29,19 +29,7 @@ type Storage struct {
 	URL       string `json:"url"`        // as jobs name it
 	MaxUpload int64  `json:"max_upload"` // bytes of one file
 	Served    bool   `json:"served"`     // workers that do not see it may use it through the coordinator
-	Older     bool   `json:"older"`      // some workers can neither do that nor find shared copies of models
-
-	PackFor bool `json:"pack_for,omitempty"` // the leader and all workers know the job key pack.for
-	Plans   bool `json:"plans,omitempty"`    // likewise teacher.report and pack.limit, and the workers take a model's image tower alone
-	Faces   bool `json:"faces,omitempty"`    // likewise pack.faces
-	Views   bool `json:"views,omitempty"`    // likewise views.stored, views.interval, student.train_size and wide_statistics
-	Patches bool `json:"patches,omitempty"`  // likewise teacher.patches and the contrastive term
-
-	// JobKeys are the entries of job.Added that all coordinators and workers know. They are listed only with the query job_keys=true, and not up to release 0.8.0.
-	JobKeys []string `json:"job_keys,omitzero"`
-
-	Timelines bool `json:"timelines,omitempty"` // the leader takes the client's phases with a submission
-	Settings  bool `json:"settings,omitempty"`  // likewise the job's settings
+	Edition   string `json:"edition"`    // of the leader's build, which a client that submits must share
 }
 
 // Object is an entry of a listing.

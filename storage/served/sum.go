@@ -13,17 +13,17 @@ import (
 	"pupil/storage"
 )
 
-// Sum has the coordinator read an object, and returns its SHA-256 in hex. It returns "" if the coordinator is too old for that.
+// Sum has the coordinator read an object, and returns its SHA-256 in hex.
 func (b *Bucket) Sum(ctx context.Context, key string) (string, error) {
 	return b.sumOf(ctx, key, 0, -1)
 }
 
-// sumOf is Sum for a range. An older coordinator gives the sum of the whole object, which no part of it matches.
+// sumOf is Sum for a range.
 func (b *Bucket) sumOf(ctx context.Context, key string, offset, length int64) (sum string, err error) {
 	if err := storage.ValidateKey(key); err != nil {
 		return "", b.wrap("hash", key, err)
 	}
-	r := request{method: http.MethodGet, path: b.object(key) + fmt.Sprintf("?length=0&sha256=true&from=%d&count=%d", offset, length)} // an older one sends those 0 bytes
+	r := request{method: http.MethodGet, path: b.object(key) + fmt.Sprintf("?sha256=true&from=%d&count=%d", offset, length)}
 	err = b.client.do(ctx, r, func(body *receiving) error {
 		defer body.Close()
 		text, err := io.ReadAll(io.LimitReader(body, inMemory))

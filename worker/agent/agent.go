@@ -10,7 +10,6 @@ import (
 	"net"
 	"net/netip"
 	"os"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -155,7 +154,7 @@ func (a *agent) register(ctx context.Context) error {
 	m := wire.Register{
 		Worker: a.config.ID, Session: a.session, Host: host, PID: os.Getpid(),
 		Threads: a.config.Threads, Build: a.config.Version, Kernel: a.config.Kernel, FallbackKernel: a.config.FallbackKernel,
-		Numerics: version.Numerics(), JobKeys: strings.Join(job.Added(), " "), Memory: a.config.Memory, Probes: true,
+		Numerics: version.Numerics(), Edition: job.Edition(), Memory: a.config.Memory,
 	}
 	m.RingAddress, m.RingKey = a.ringServer()
 	if host, _, _ := net.SplitHostPort(a.config.RingListen); a.config.RingAdvertise == "" && (host == "" || hostport.Any(host)) {

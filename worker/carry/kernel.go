@@ -9,7 +9,7 @@ import (
 	"pupil/internal/kernel"
 )
 
-// useKernel selects a run's kernel class, and keeps it selected until release is called. Older coordinators name none, and expect the worker's own.
+// useKernel selects a run's kernel class, and keeps it selected until release is called. A run that names none gets the worker's own.
 //
 // The selection is global, and training and extraction have a goroutine each. A switch therefore waits until the other one has returned, which it
 // soon does: a worker has one order at a time. It polls, because its own order may be the one that is withdrawn.

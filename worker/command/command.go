@@ -42,5 +42,4 @@ func addCommands(root *cobra.Command) {
 	config.AddGroup(root, "Identities", enrollCommand(), identifyCommand(), galleryCommand())
 	config.AddGroup(root, "Examine a model or job", inspectCommand(), verifyCommand(), views.Command(), previewCommand())
 	config.AddGroup(root, "Train in a cluster", joinCommand(), benchCommand())
-	root.AddCommand(config.Formerly("look", previewCommand()))
 }

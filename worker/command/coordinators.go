@@ -71,7 +71,7 @@ func (f *follower) run(ctx context.Context) {
 			delete(f.foreign, address)
 			f.take(ctx, c)
 			at, pause = max(0, slices.Index(f.cluster.current(), address)), time.Second/10
-		case errors.Is(err, errRefused): // it is an older build, or the token is void, which the agent will find
+		case errors.Is(err, errRefused): // the token is void, which the agent will find
 			at, pause = at+1, 5*time.Second
 		default:
 			at, pause = at+1, time.Second

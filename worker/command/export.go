@@ -101,7 +101,6 @@ func exportCommand() *cobra.Command {
 		"float32, or with --for also float16 (half the size), int8 (under a third of the size, and usually faster)\n"+
 			"or integer (no floating point at all, as --for micro always has it)")
 	f.StringArrayVar(&o.Images, "images", nil, "images for measuring accuracy and calibrating int8 or integer (repeatable; default: those of the student's run)")
-	config.Alias(f, "pictures", "images")
 	f.StringArrayVar(&o.Rename, "rename", nil, `rename a class in the exported file: OLD=NEW, or JSON {"OLD": "NEW", ...} (repeatable)`)
 	f.StringVar(&o.Novelty, "novelty", "", "detect images of none of the classes, with an extra output or an extra class: output or class (default: off)")
 	f.StringVar(&o.Shape, "shape", "", "input of a model for masks or boxes, as WIDTHxHEIGHT, or for ONNX also any\n"+

@@ -46,7 +46,7 @@ func TestAccuracySaysWhatItLeavesOut(t *testing.T) {
 	if text, said, err := perform(classifyCommand(), nil, teacher, photos); err != nil || !strings.Contains(said, want) || strings.Count(text, "\n") != 4 {
 		t.Errorf("classify: %q, %q, %v", text, said, err)
 	}
-	if _, said, err := perform(exportCommand(), nil, teacher, "--pictures", photos, "--out", filepath.Join(t.TempDir(), "a.onnx")); err != nil || !strings.Contains(said, want) {
+	if _, said, err := perform(exportCommand(), nil, teacher, "--images", photos, "--out", filepath.Join(t.TempDir(), "a.onnx")); err != nil || !strings.Contains(said, want) {
 		t.Errorf("export: %q, %v", said, err)
 	}
 }

@@ -53,7 +53,7 @@ func (m *mounter) Attach(ctx context.Context) error {
 	switch {
 	case err != nil && !m.asked:
 		return err
-	case err != nil, info == nil, info.URL == m.decided: // nil: older coordinators, which may be upgraded
+	case err != nil, info.URL == m.decided:
 		return nil
 	}
 	if m.asked = true; info.Served {

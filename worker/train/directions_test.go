@@ -34,22 +34,20 @@ func (s *scene) finish() {
 	}
 }
 
-// Directions that are found ahead, by each worker or by their owners, change no bit. Workers share from a generation's second step, if all of them can.
+// Directions that are found ahead, by each worker or by their owners, change no bit. Workers share from a generation's second step.
 func TestDirections(t *testing.T) {
 	for name, c := range map[string]struct {
 		workers, shared int
-		older           bool
 		wire            allreduce.Format
 	}{
 		"alone": {workers: 1}, "two": {workers: 2}, "one without lanes": {workers: 4, shared: 3},
-		"an older build": {workers: 3, older: true}, "16 bits": {workers: 3, shared: 3, wire: allreduce.Fixed16},
+		"16 bits": {workers: 3, shared: 3, wire: allreduce.Fixed16},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := muonWorld(t)
 			w.wire = c.wire
 			s := newScene(t, w, c.workers, 2)
 			var published atomic.Int64
-			s.members[c.workers-1].older = c.older
 			s.publish = func(_ *member, factors []int32) {
 				if published.Add(1); !slices.Contains(factors, 0) || slices.Max(factors) == 0 && slices.Min(factors) == 0 {
 					t.Error("a worker publishes all factors, or none")

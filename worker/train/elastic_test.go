@@ -76,7 +76,6 @@ type member struct {
 	state   *train.State
 	trainer *train.Trainer
 	yield   bool
-	older   bool // its build cannot share the optimiser's work
 	die     context.CancelCauseFunc
 }
 
@@ -301,9 +300,6 @@ func (r *mortal) ReduceInt64(ctx context.Context, step uint64, bucket uint32, v 
 		r.member.reached(inJoint, int(step)-firstStep)
 	default:
 		r.member.reached(inVotes, int(step)-firstStep)
-		if r.member.older {
-			v[2] = 0
-		}
 	}
 	return r.Ring.ReduceInt64(ctx, step, bucket, v)
 }

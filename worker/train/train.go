@@ -111,7 +111,6 @@ type Progress struct {
 	RankMeasured bool          // in this step
 	Images       int           // of the global batch
 	Skipped      int           // broken images that were replaced, on all workers
-	Unsaved      int           // Deprecated: it is 0. A Saver knows what it could not save.
 	GradientNorm float64       // of the sums over all lanes, before it is clipped
 	Saturated    int           // values of gradients and batch statistics that left the fixed-point range, on all workers
 	Times        Times

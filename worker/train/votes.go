@@ -48,7 +48,7 @@ func (t *Trainer) vote(ctx context.Context, v *votes, part Part, ring uint64) er
 	return nil
 }
 
-// voteToShare is -1 for sharing the optimiser's work, which needs every worker's vote. Older builds cannot share. They vote 0, and ignore a negative sum.
+// voteToShare is -1 for sharing the optimiser's work, which needs every worker's vote.
 func (t *Trainer) voteToShare(part Part) int64 {
 	if t.directions == nil || part.Size < leastOwners || part.Rank == 0 && !t.sharing.wanted() {
 		return 0

@@ -6,8 +6,7 @@
 //	     0     4  magic "PUPR"
 //	     4     1  version, 3
 //	     5     1  kind: 1 data, 2 need, 3 done, 4 query, 5 abort, 6 part, 7 alive
-//	     6     1  dtype: 1 int32, 2 int64, 3 int16, 4 byte, 6 packed int32, 0 for what carries no elements; in done: 6 if
-//	              the sender takes packed data. Releases up to 0.7.0 say 5 there, for a packing that nobody else sends
+//	     6     1  dtype: 1 int32, 2 int64, 3 int16, 4 byte, 6 packed int32, 0 for what carries no elements
 //	     7     1  attempt: 0, or that of the need that asked for the message, at most 255
 //	     8     8  generation
 //	    16     8  step

@@ -34,8 +34,7 @@
 // another job or generation are dropped. Those for a bucket that has not started yet are kept up to a limit, and requested again beyond it. An
 // intact message of another protocol version ends the generation.
 //
-// Sums of int16 must not overflow; lanes that respect Scaler.Limit cannot make them. An int32 chunk travels as frame.Packed if that is shorter,
-// once every rank has announced support for that in a DONE.
+// Sums of int16 must not overflow; lanes that respect Scaler.Limit cannot make them. An int32 chunk travels as frame.Packed if that is shorter.
 //
 // # Lost messages
 //
@@ -63,7 +62,7 @@
 // # Tests
 //
 // The scripts in testdata show each case message by message. TestSchedules runs whole rings through schedules of faults that are
-// drawn by seed; in a quarter of them one rank does not know packed sums. It compares sums and states with exact ones, and
+// drawn by seed. It compares sums and states with exact ones, and
 // overwrites memory that was given back, so that a later use shows. A failure names its seed:
 //
 //	go test ./allreduce/internal/machine -run NAME -seed N

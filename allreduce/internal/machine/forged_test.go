@@ -116,20 +116,18 @@ func TestForged(t *testing.T) {
 	}
 }
 
-// A packed sum is none of int64, nor one for a rank that does not know it.
+// A packed sum is none of int64 or int16.
 func TestForgedPacked(t *testing.T) {
 	for _, test := range []struct {
 		dtype frame.DType
-		wide  bool
 		want  string
 	}{
-		{frame.Int64, false, "rank 0 sums 4 elements of packed int32, this rank 4 of int64"},
-		{frame.Int16, false, "this rank 4 of int16"},
-		{frame.Int32, true, "rank 0 sums 4 elements of packed int32, this rank 4 of int32"},
-		{frame.Int32, false, ""},
+		{frame.Int64, "rank 0 sums 4 elements of packed int32, this rank 4 of int64"},
+		{frame.Int16, "this rank 4 of int16"},
+		{frame.Int32, ""},
 	} {
 		m := machine.New(machine.Config{
-			Job: 1, Generation: 5, Rank: 1, Size: 3, Deadline: time.Second, ChunkBytes: 4 * test.dtype.Size(), Window: 1, Wide: test.wide,
+			Job: 1, Generation: 5, Rank: 1, Size: 3, Deadline: time.Second, ChunkBytes: 4 * test.dtype.Size(), Window: 1,
 		})
 		if err := m.Start(0, 7, 0, test.dtype, &frame.Buffer{Bytes: make([]byte, 4*test.dtype.Size())}); err != nil {
 			t.Fatal(err)

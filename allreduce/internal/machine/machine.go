@@ -19,7 +19,6 @@ type Config struct {
 	ChunkBytes int         // of a payload, at most
 	Window     int         // own chunks that circulate at a time; every bucket may always have one
 	EarlyBytes int         // messages of a step or bucket not yet started here are kept up to this sum
-	Wide       bool        // send no packed sums, and take none, as builds that do not know them
 	Pool       *frame.Pool // of the messages that the machine makes; nil: allocated
 }
 
@@ -87,7 +86,6 @@ type Machine struct {
 	spare       []*bucket // of committed steps, to be used again
 	commit      *commit   // nil: Commit was not called for the open step
 	done        []peerDone
-	packing     packing
 
 	committed bool   // some step is committed
 	last      uint64 // the newest
@@ -101,7 +99,7 @@ type Machine struct {
 
 // New returns a machine at its beginning.
 func New(c Config) *Machine {
-	m := &Machine{c: c, buckets: map[uint32]*bucket{}, done: make([]peerDone, c.Size), packing: newPacking(c), answers: 1}
+	m := &Machine{c: c, buckets: map[uint32]*bucket{}, done: make([]peerDone, c.Size), answers: 1}
 	m.before, m.everyone = trails(c)
 	return m
 }

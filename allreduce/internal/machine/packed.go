@@ -2,45 +2,14 @@ package machine
 
 import "pupil/allreduce/internal/frame"
 
-// packing says whether sums of int32 may be sent as frame.Packed. All ranks must take them, for what one sends the others send on; each says so in its DONEs.
-// So the sums of a generation's first step are not packed. Ranks need not agree on when they begin: who takes packed sums takes plain ones at any time.
-type packing struct {
-	takes   []bool // by rank
-	missing int    // ranks that have not said it, this one too
-}
-
-func newPacking(c Config) packing {
-	p := packing{takes: make([]bool, c.Size), missing: c.Size}
-	if !c.Wide {
-		p.learn(c.Rank)
-	}
-	return p
-}
-
-// learn notes that a rank takes packed sums.
-func (p *packing) learn(rank int) {
-	if !p.takes[rank] {
-		p.takes[rank] = true
-		p.missing--
-	}
-}
-
-// offer is what a DONE's DType says.
-func (m *Machine) offer() frame.DType {
-	if m.c.Wide {
-		return 0
-	}
-	return frame.Packed
-}
-
 // fills reports whether a message's elements can be those of a chunk.
 func (m *Machine) fills(b *bucket, f frame.Frame) bool {
-	return f.DType == b.dtype || f.DType == frame.Packed && b.dtype == frame.Int32 && !m.c.Wide
+	return f.DType == b.dtype || f.DType == frame.Packed && b.dtype == frame.Int32
 }
 
 // input is a frame with a copy of this rank's input to a chunk.
 func (m *Machine) input(b *bucket, i int) frame.Frame {
-	return m.copyChunk(b, i, frame.Trail(0).Add(m.c.Rank), b.dtype == frame.Int32 && m.packing.missing == 0)
+	return m.copyChunk(b, i, frame.Trail(0).Add(m.c.Rank), b.dtype == frame.Int32)
 }
 
 // copyChunk is a frame with a chunk of the bucket's data, which is the sum over some ranks. It is packed only if that makes it shorter.

@@ -22,7 +22,6 @@ type plan struct {
 	config machine.Config // of rank 0
 	steps  [][]vector
 	faults faults
-	wide   int // a rank that takes no packed sums, if there is such a rank
 }
 
 // newPlan draws sizes, types and values.
@@ -31,7 +30,6 @@ func newPlan(rng *random.Stream, size int) plan {
 		Job: 99, Generation: 5, Size: size, Deadline: time.Second,
 		ChunkBytes: 8 * (1 + rng.IntN(8)), Window: 1 + rng.IntN(4), EarlyBytes: rng.IntN(4000),
 	}}
-	p.wide = rng.IntN(4 * size) // in a quarter of all rings
 	for range 1 + rng.IntN(3) {
 		var step []vector
 		for range rng.IntN(4) {

@@ -22,7 +22,7 @@ var update = flag.Bool("update", false, "rewrite testdata with what the scripts 
 
 // The scripts in testdata are commands, each followed by what it printed, indented. Commands:
 //
-//	ring N [chunk=BYTES] [window=N] [deadline=D] [early=BYTES] [wide=RANK]    wide: a rank that takes no packed sums
+//	ring N [chunk=BYTES] [window=N] [deadline=D] [early=BYTES]
 //	start RANK STEP BUCKET int32|int64 ELEMENT...
 //	share RANK STEP BUCKET TEXT           a state; without TEXT: the rank lacks it, and accepts 100 bytes
 //	commit RANK STEP
@@ -127,7 +127,6 @@ func (s *script) ring(size int, options []string) error {
 		Job: 1, Generation: 1, Size: size, Deadline: 640 * time.Millisecond,
 		ChunkBytes: 8, Window: 1, EarlyBytes: 1 << 20,
 	}
-	wide := -1
 	for _, o := range options {
 		k, v, _ := strings.Cut(o, "=")
 		n, err := strconv.Atoi(v)
@@ -138,8 +137,6 @@ func (s *script) ring(size int, options []string) error {
 			c.Window = n
 		case "early":
 			c.EarlyBytes = n
-		case "wide":
-			wide = n
 		case "deadline":
 			c.Deadline, err = time.ParseDuration(v)
 		default:
@@ -151,7 +148,6 @@ func (s *script) ring(size int, options []string) error {
 	}
 	*s = script{out: s.out, failed: make([]bool, size)}
 	for c.Rank = range size {
-		c.Wide = c.Rank == wide
 		s.ranks = append(s.ranks, machine.New(c))
 		s.data = append(s.data, map[machine.Completion]vector{})
 	}

@@ -162,7 +162,7 @@ func (t *Table) Remove(ctx context.Context, name string) error {
 	return err
 }
 
-// Receive holds a folder while one of its files arrives. That also protects clients of earlier releases, which have no lease.
+// Receive holds a folder while one of its files arrives. That also protects clients without a lease.
 func (t *Table) Receive(folder string) (done func()) {
 	add := func(n int) {
 		t.mu.Lock()

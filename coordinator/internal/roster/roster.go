@@ -1,7 +1,7 @@
 // Package roster describes a cluster's coordinators: what one keeps about itself and the others, what they tell each other, and what an invited one is
 // given.
 //
-// Raft replicates only the members' ids and Raft addresses. Each coordinator asks the others for the rest, so the log stays readable for older builds.
+// Raft replicates only the members' ids and Raft addresses. Each coordinator asks the others for the rest.
 package roster
 
 import (
@@ -31,6 +31,7 @@ type Description struct {
 	Identity string `json:"identity"` // of its data folder
 	Process  string `json:"process"`  // differs with each start
 	Storage  string `json:"storage"`
+	Edition  string `json:"edition"` // job.Edition of its build
 }
 
 // Record is what a coordinator keeps in its data folder, besides its log and certificates.

@@ -21,7 +21,6 @@ import (
 	"pupil/coordinator/plan/intent"
 	"pupil/coordinator/plan/recipe"
 	"pupil/internal/base/random"
-	"pupil/internal/base/released"
 	"pupil/internal/data/matters"
 	"pupil/internal/job"
 	"pupil/internal/tools/testfile"
@@ -55,38 +54,6 @@ func TestGrid(t *testing.T) {
 			t.Errorf("plans for %s have changed; compare those that -plans FOLDER writes before and after, and accept them with -update", strings.Fields(line)[0])
 		}
 	}
-}
-
-// TestGridOnOlderClusters plans the grid for each release whose clusters the planner provides for. A plan uses no key that the release lacks, unless the
-// user has asked for just that, which the planner then warns of.
-func TestGridOnOlderClusters(t *testing.T) {
-	for _, release := range released.Releases[slices.Index(released.Releases, "0.6.0"):] {
-		lacking := released.After(release, job.Added())
-		for name := range situations {
-			for i := 0; i < drawsEach && len(lacking) > 0; i++ {
-				d := newDraw(name, i)
-				d.Outdated, d.OlderLoss, d.Lacking = false, false, lacking
-				if used := slices.DeleteFunc(released.After(release, jobOf(t, d.plan(t)).UsesAdded()), d.asksFor); len(used) > 0 {
-					t.Errorf("%s %d uses %q, which release %s lacks", name, i, used, release)
-				}
-			}
-		}
-	}
-}
-
-// asksFor reports whether a key follows from a flag, or from a network that the job is given.
-func (d *draw) asksFor(key string) bool {
-	for prefix, asked := range map[string]bool{
-		"evaluate.":                    d.Best.Model != "",
-		"views.close_up":               d.Pictures.Frame.CloseUps,
-		"teacher.head.trained":         d.Teacher != nil && d.Teacher.Finds,
-		"student.architecture=yolox_n": d.Start != nil && d.Start.Finds,
-	} {
-		if asked && strings.HasPrefix(key, prefix) {
-			return true
-		}
-	}
-	return false
 }
 
 // draw is one point of the grid: some requirements, and what would be measured for them.
@@ -144,8 +111,9 @@ func (d *draw) drawMachines() {
 	if left := 0.8 * d.Minutes; !d.sometimes(3) {
 		d.Left = func() float64 { return left }
 	}
-	d.OlderLoss = d.sometimes(4)
-	d.Outdated = d.OlderLoss && d.sometimes(2)
+	if d.sometimes(4) { // The recorded plans depend on these two draws.
+		d.sometimes(2)
+	}
 }
 
 func (d *draw) drawFlags() {

@@ -85,7 +85,7 @@ func (w *brief) forImages() {
 func (w brief) classifies() bool {
 	s := w.Start
 	known := s.Size >= 128 && (s.Stock || w.Distils && s.Tuned) && !w.imported && (w.Previous == nil || w.afresh())
-	return known && w.traits().Croppable && w.Supervised() && !w.Integer && w.knows("student.train_size")
+	return known && w.traits().Croppable && w.Supervised() && !w.Integer
 }
 
 // cutForChip reports whether the student, or the one that it continues, was cut to a budget.

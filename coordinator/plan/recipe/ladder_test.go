@@ -78,19 +78,17 @@ func TestWhichJobsLearnPatches(t *testing.T) {
 		change                  func(*recipe.Requirements)
 		keeps, learns, contrast bool
 	}{
-		"one view":                  {10, func(*recipe.Requirements) {}, true, true, false},
-		"several":                   {120, func(*recipe.Requirements) {}, true, true, false},
-		"too many for the disk":     {3000, func(*recipe.Requirements) {}, true, false, false},
-		"a trial":                   {10, func(w *recipe.Requirements) { w.Labelled, w.Distils = 120, false }, true, false, false},
-		"few labels":                {10, func(w *recipe.Requirements) { w.Pictures.Train *= 2 }, true, true, false},
-		"too many for the cache":    {10, func(w *recipe.Requirements) { w.Pictures.Train *= 20 }, false, false, false},
-		"a small cache":             {10, func(w *recipe.Requirements) { w.FeatureCache = 100e6 }, false, false, false},
-		"no teacher":                {10, func(w *recipe.Requirements) { w.Teacher, w.Head = nil, false }, false, false, true},
-		"DINOv2":                    {10, func(w *recipe.Requirements) { w.Teacher = stockTeacher }, false, false, false},
-		"a weak teacher":            {10, func(w *recipe.Requirements) { w.Weak, w.Distils = true, false }, false, false, false},
-		"features without maps":     {10, func(w *recipe.Requirements) { w.Unmapped = true }, false, false, false},
-		"older workers, no teacher": {10, func(w *recipe.Requirements) { w.Teacher, w.Head, w.OlderLoss = nil, false, true }, false, false, false},
-		"workers of release 0.7.0":  {10, func(w *recipe.Requirements) { w.OlderLoss = true }, false, false, false},
+		"one view":               {10, func(*recipe.Requirements) {}, true, true, false},
+		"several":                {120, func(*recipe.Requirements) {}, true, true, false},
+		"too many for the disk":  {3000, func(*recipe.Requirements) {}, true, false, false},
+		"a trial":                {10, func(w *recipe.Requirements) { w.Labelled, w.Distils = 120, false }, true, false, false},
+		"few labels":             {10, func(w *recipe.Requirements) { w.Pictures.Train *= 2 }, true, true, false},
+		"too many for the cache": {10, func(w *recipe.Requirements) { w.Pictures.Train *= 20 }, false, false, false},
+		"a small cache":          {10, func(w *recipe.Requirements) { w.FeatureCache = 100e6 }, false, false, false},
+		"no teacher":             {10, func(w *recipe.Requirements) { w.Teacher, w.Head = nil, false }, false, false, true},
+		"DINOv2":                 {10, func(w *recipe.Requirements) { w.Teacher = stockTeacher }, false, false, false},
+		"a weak teacher":         {10, func(w *recipe.Requirements) { w.Weak, w.Distils = true, false }, false, false, false},
+		"features without maps":  {10, func(w *recipe.Requirements) { w.Unmapped = true }, false, false, false},
 	} {
 		teacher, _ := climb(t, c.minutes, c.change).Teacher()
 		if s, _ := climbed(t, c.minutes, c.change); teacher.Patches > 0 != c.keeps || s.Patches() > 0 != c.learns || s.Contrasts() != c.contrast {
@@ -107,7 +105,6 @@ func TestLimitsOfTheLadder(t *testing.T) {
 		"a teacher without a lead": {func(w *recipe.Requirements) { w.Distils = false }, 0, 320},
 		"a small disk":             {func(w *recipe.Requirements) { w.Cache = 5 * 1200 * 768 * 4 }, 4, 288},
 		"a limit on the student":   {func(w *recipe.Requirements) { w.MaxSize = 192 }, 64, 192},
-		"older workers":            {func(w *recipe.Requirements) { w.Outdated = true }, 0, 224},
 		"integers":                 {func(w *recipe.Requirements) { w.Integer = true }, 0, 224},
 	} {
 		if s, summary := climbed(t, 600, c.change); s.Views.Repeat != c.views || s.Student.Size != c.size || s.Student.TrainSize > c.size {
@@ -212,7 +209,6 @@ func TestStartThatKnowsTheClasses(t *testing.T) {
 		"train":      func(w *recipe.Requirements) { w.Test, w.Sealed = "test", true },
 		"validation": func(w *recipe.Requirements) { w.Test, w.Sealed, w.Validation = "test", true, "val" },
 		"test":       func(w *recipe.Requirements) { w.Spare = "spare" },
-		"":           func(w *recipe.Requirements) { w.OlderLoss = true },
 	} {
 		s := yoloxJob(t, 5, func(w *recipe.Requirements) {
 			w.Knows, w.Gentle, w.Pictures.Frame.Length = true, true, 4.0/3

@@ -230,7 +230,7 @@ func (r *Recipe) network() float64 { return cmp.Or(r.request.Network, r.measured
 
 // bits is the gradient_bits of the job under a plan. They have cost nothing where batch norms are frozen, but about a point where these train.
 func (r *Recipe) bits(p plan) int {
-	if w := r.request; w.fineTuned && !w.yolox && p.machines > 1 && !p.projected && w.knows("gradient_bits") {
+	if w := r.request; w.fineTuned && !w.yolox && p.machines > 1 && !p.projected {
 		return gradientBits
 	}
 	return 0

@@ -49,21 +49,20 @@ func TestNetworks(t *testing.T) {
 	}
 }
 
-// TestGradientBits: only jobs for several machines round their gradients, if their batch norms are frozen and no worker is too old. Their probes send all bits.
+// TestGradientBits: only jobs for several machines round their gradients, if their batch norms are frozen. Their probes send all bits.
 func TestGradientBits(t *testing.T) {
 	for _, c := range []struct {
-		example      string
-		workers      int
-		older, round bool
-	}{{"labelled", 1, false, false}, {"labelled", 8, false, true}, {"labelled", 8, true, false}, {"start", 2, false, false}, {"masks", 8, false, true}} {
+		example string
+		workers int
+		round   bool
+	}{{"labelled", 1, false}, {"labelled", 8, true}, {"start", 2, false}, {"masks", 8, true}} {
 		w := onMachines(c.example, c.workers, 2)
-		w.OlderLoss = c.older
 		r := fitted(t, w, mobileNet)
 		probe, _ := r.Probe()
 		if bits := jobOf(t, r).GradientBits; bits > 0 != c.round || slices.Contains(probe, "gradient_bits=0") != c.round {
 			t.Errorf("%+v: %d bits, and the probe %q", c, bits, probe)
 		}
-		if eight := r.Forecasts(0, 0)[3]; eight.GradientBits > 0 != (c.example != "start" && !c.older) {
+		if eight := r.Forecasts(0, 0)[3]; eight.GradientBits > 0 != (c.example != "start") {
 			t.Errorf("%+v: the forecast is %+v", c, eight)
 		}
 	}

@@ -93,7 +93,7 @@ func (r *Recipe) facts() facts {
 		"the start finds these classes well":     r.gentle(),
 
 		"the job suits Muon":                   w.muon && !r.plan.projected, // on which Muon was not tried
-		"the default student has ample images": w.fineTuned && w.classifies() && w.knows("loss.*.name=contrastive") && p.Train >= threshold.AmpleImages,
+		"the default student has ample images": w.fineTuned && w.classifies() && p.Train >= threshold.AmpleImages,
 		"the job is long":                      n.varied,
 		"the batch is large":                   r.plan.batch() > 64,
 		"the views are crops":                  t.Croppable && !w.Faces,

@@ -4,11 +4,9 @@ import (
 	"cmp"
 	"fmt"
 	"math"
-	"slices"
 	"strings"
 
 	"pupil/internal/base/plural"
-	"pupil/internal/base/released"
 	"pupil/internal/job"
 )
 
@@ -37,7 +35,6 @@ type Recipe struct {
 func Choose(w Requirements) (*Recipe, error) {
 	w.Workers, w.Threads = max(1, w.Workers), max(1, w.Threads)
 	w.Measuring = cmp.Or(w.Measuring, w.Threads)
-	w.Lacking = slices.Concat(w.Lacking, released.Flagged(job.Added(), w.Outdated, w.OlderLoss))
 	b := newBrief(w)
 	if w.Pictures.Train < 2 && !b.dense {
 		return nil, fmt.Errorf("only %s to train on: at least 2 are required, and a few hundred to learn much", plural.Count(w.Pictures.Train, "image"))

@@ -55,13 +55,13 @@ func (p Pictures) skewed(ratio float64) bool {
 
 // keepsPrior reports whether the labels' frequencies are kept apart from the evidence, so that the student finds all classes equally well.
 func (w Requirements) keepsPrior() bool {
-	return w.traits().Skewable && w.Pictures.skewed(threshold.Uneven) && w.knows("loss.*.label_prior")
+	return w.traits().Skewable && w.Pictures.skewed(threshold.Uneven)
 }
 
 // AimsAtRecall reports whether the job is judged by its mean recall.
 func (w Requirements) AimsAtRecall() bool { return w.keepsPrior() }
 
-// balance is how far classes are weighted equally instead, from 0 to 1, on a cluster that cannot keep the prior apart.
+// balance is how far labels are weighted equally instead, from 0 to 1, in a task that cannot keep the prior apart, such as the bins of a number.
 func (w Requirements) balance() float64 {
 	switch p := w.Pictures; {
 	case !p.skewed(threshold.SomeSkew) || w.keepsPrior():
@@ -119,11 +119,6 @@ const triedArchitecture = "mobilenet_v3_large"
 // tried reports whether a start, which may be nil, is the default student with its own weights. How high a rate a network tolerates depends on these.
 func (m *Model) tried() bool { return m != nil && m.Stock && m.Architecture == triedArchitecture }
 
-// Wish is the earlier name of Requirements.
-//
-// Deprecated: Use [Requirements].
-type Wish = Requirements
-
 // Requirements are what a job must do, and with which images, networks and machines.
 type Requirements struct {
 	Name        string // of the job
@@ -171,11 +166,7 @@ type Requirements struct {
 	Knows  bool // Start is a detector that has all the classes
 	Gentle bool // and finds them so well that training should change it little
 
-	Best    Best
-	Lacking []string // the entries of job.Added that some of the machines do not know
-
-	// Deprecated: Use Lacking. These stand for all that came after release 0.6.0, and after 0.7.0.
-	Outdated, OlderLoss bool
+	Best Best
 
 	Unmapped     bool  // the teacher has seen the images already, and has not kept their maps
 	FeatureCache int64 // bytes of the cache through which the planner's features reach the run; 0: the default
@@ -216,9 +207,6 @@ type Kept struct {
 }
 
 func (w Requirements) traits() task.Traits { return tasks.Traits(w.Task) }
-
-// knows reports whether all machines know a job key, or a value, as job.Added names it.
-func (w Requirements) knows(key string) bool { return !slices.Contains(w.Lacking, key) }
 
 // Supervised reports whether the images have classes to tell apart, or targets.
 func (w Requirements) Supervised() bool { return len(w.Pictures.Classes) > 1 || !w.traits().ByClass }

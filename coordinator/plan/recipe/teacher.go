@@ -159,7 +159,7 @@ func (w brief) mapBytes(views int) float64 {
 // reach the run through the feature cache, of which they may take half.
 func (w brief) keepsMaps() bool {
 	t := w.Teacher
-	if t == nil || t.Architecture != patchTeacher || !w.Head || w.Weak || w.Unmapped || !w.knows("teacher.patches") || w.Kept.Features != "" || !w.fineTuned {
+	if t == nil || t.Architecture != patchTeacher || !w.Head || w.Weak || w.Unmapped || w.Kept.Features != "" || !w.fineTuned {
 		return false
 	}
 	w.Distils = true // unless the trials find it Weak

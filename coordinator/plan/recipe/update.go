@@ -30,7 +30,7 @@ type Origin struct {
 
 // afresh reports whether an update starts from its Origin, and so gets the recipe of a first run.
 func (w Requirements) afresh() bool {
-	return w.Previous != nil && w.Previous.Origin != nil && w.knows("student.origin")
+	return w.Previous != nil && w.Previous.Origin != nil
 }
 
 // untrained reports whether the student starts from random weights.
@@ -79,7 +79,7 @@ func (w brief) updateLadder() []rung {
 func (w brief) continued() rung {
 	n := rung{architecture: w.Start.Architecture, width: w.Start.Width, size: w.Start.Size}
 	if s := w.Previous.Job; s != nil {
-		if n.freeze = s.Student.Freeze; w.knows("student.train_size") && !w.comparesMaps() {
+		if n.freeze = s.Student.Freeze; !w.comparesMaps() {
 			n.trainSize = s.Student.TrainSize
 		}
 	} else {

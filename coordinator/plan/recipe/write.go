@@ -13,13 +13,6 @@ import (
 // The smallest and the largest input of a network, in pixels.
 const least, largest = 28, 512
 
-// dispensable are the keys that a job does without if some machine lacks them.
-var dispensable = []string{
-	"wide_statistics", "teacher.head.open", "teacher.head.outliers", "teacher.head.native", "teacher.kept.features", "teacher.kept.sha256", "student.letterbox",
-	"student.compare_start", "views.mosaic_stop", "teacher.head.crowds", "teacher.head.clusters", "views.student.warp", "views.teacher.warp", "teacher.head.check_claims",
-	"dataset.assisted",
-}
-
 // write begins the file afresh, with all that does not depend on the job's length.
 func (r *Recipe) write() {
 	r.file = nil
@@ -43,7 +36,6 @@ func (r *Recipe) write() {
 	if r.writeEvaluation(); w.Previous != nil {
 		r.writeUpdate()
 	}
-	r.file = slices.DeleteFunc(r.file, func(k key) bool { return slices.Contains(dispensable, k.path) && !w.knows(k.path) })
 	f.preserve(w.Pictures.Matters)
 }
 

@@ -1,5 +1,5 @@
 // Package settings passes a job's settings and limits on to the runs that go on from its student. They travel as flags: from the job's folder into its
-// run's record, and from there into the student's history. They are no job keys, which the members of an older cluster would refuse.
+// run's record, and from there into the student's history. They are no job keys, since those would change the job's digest.
 package settings
 
 import (

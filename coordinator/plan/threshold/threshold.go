@@ -46,7 +46,7 @@ const (
 	MeasuredViews = 16
 	// The ratio of the largest class to the smallest beyond which a job learns with the labels' prior. Its effect grows with the ratio's logarithm.
 	Uneven = 1.5 // The prior gained three to four points of mean recall over weights, on three skewed sets.
-	// The ratios beyond which an older cluster weights rare classes more, and from which it weights all classes alike.
+	// The ratios beyond which a task without a prior weights rare labels more, and from which it weights all alike.
 	SomeSkew, GreatSkew = 3, 5
 	// The labels of each class up to which the last steps learn the held-out images too, and how many of those it takes.
 	RefitLabels, RefitHeld = 30, 30 // That gained 3 points on the cars, the groceries and the waste, and nothing on average with more labels or fewer images.

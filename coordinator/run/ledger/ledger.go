@@ -45,7 +45,7 @@ func coolsDown(s *job.Spec) bool { return s.Cooldown.Patience > 0 && s.Plateau.P
 
 // mountFor lets this process read a dataset through the coordinators, if it is in their storage and the token allows that.
 func mountFor(ctx context.Context, c *api.Client, dataset string) {
-	if info, err := c.Files().Storage(ctx); err == nil && info != nil {
+	if info, err := c.Files().Storage(ctx); err == nil {
 		if _, ok := location.Relative(dataset, info.URL); ok {
 			location.Mount(info.URL, c.Files().Bucket(served.FilesPath))
 		}

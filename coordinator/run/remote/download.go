@@ -14,7 +14,6 @@ import (
 	"pupil/coordinator/run/local"
 	"pupil/internal/base/plural"
 	"pupil/internal/base/usage"
-	"pupil/internal/data/exemplar"
 	"pupil/internal/job"
 	"pupil/internal/job/refit"
 	"pupil/internal/job/wire"
@@ -46,9 +45,7 @@ func (c Client) DownloadAs(ctx context.Context, name, folder string, here *job.S
 		return nil, usage.Errorf("%s %w; choose another folder", location.Redact(folder), err)
 	}
 	for _, prefix := range wire.Results() {
-		unwritten := prefix == exemplar.Folder+"/" && record.Spec.Evaluate.Exemplars == 0 || prefix == wire.PackedName && record.Spec.Pack == nil ||
-			prefix == wire.BestFolder+"/" && record.Spec.Evaluate.Best == ""
-		if prefix == wire.SummaryName || unwritten { // older coordinators refuse to serve such files
+		if prefix == wire.SummaryName {
 			continue
 		}
 		if err := c.copy(ctx, from, to, prefix); err != nil {
@@ -153,7 +150,7 @@ func (c Client) finishedRun(ctx context.Context, name string) (listed *api.Detai
 	case errors.Is(err, storage.ErrNotFound) && listed == nil:
 		err = usage.Errorf("there is no finished run %s; coordinator list shows all runs", name)
 	case errors.Is(err, storage.ErrNotFound):
-		err = fmt.Errorf("the coordinators do not find the student of run %s in %s, or are too old to serve it; copy it from there, or write it again with "+
+		err = fmt.Errorf("the coordinators do not find the student of run %s in %s; copy it from there, or write it again with "+
 			"coordinator submit --run %[1]s --resume", name, location.Redact(listed.Storage))
 	case errors.Is(err, served.ErrDenied):
 		err = usage.Mark(err)

@@ -56,7 +56,7 @@ func (x *Extraction) Run(ctx context.Context, images string) (*api.Run, storage.
 		}
 		return x.execute(ctx, url, nil)
 	}
-	if info, _ := x.Client.API.Files().Storage(ctx); InBucket(images) && info != nil && !info.Older {
+	if InBucket(images) {
 		return x.packFirst(ctx, images)
 	}
 	s, err := dataset.OpenSourceWith(ctx, images, dataset.SourceOptions{Labels: source.None})
@@ -209,9 +209,9 @@ func (x *Extraction) execute(ctx context.Context, packed string, s *dataset.Sour
 	return r, run, nil
 }
 
-// openRun opens a run's storage through the coordinators, unless they are too old or images are to be written there.
+// openRun opens a run's storage through the coordinators, unless images are to be written there.
 func (x *Extraction) openRun(ctx context.Context, r *api.Run, writes bool) (storage.Bucket, error) {
-	if info, _ := x.Client.API.Files().Storage(ctx); info != nil && !writes {
+	if !writes {
 		return x.Client.Storage(r.Run), nil
 	}
 	return location.Open(ctx, r.Storage)

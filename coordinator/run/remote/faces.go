@@ -2,7 +2,6 @@ package remote
 
 import (
 	"archive/zip"
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -39,9 +38,9 @@ func (c *Client) PrepareFaces(config *plan.Config) {
 
 // packFaces is newjob.Config.PackFaces.
 func (c Client) packFaces(ctx context.Context, images plan.Config, cropper *facecrop.Cropper) (*plan.Packed, error) {
-	info, err := c.currentStorage(ctx)
-	if err != nil || !info.Faces {
-		return nil, cmp.Or(err, errOlder)
+	info, err := c.API.Storage(ctx)
+	if err != nil {
+		return nil, err
 	}
 	work, err := os.MkdirTemp("", "pupil-upload-")
 	if err != nil {
@@ -65,9 +64,9 @@ func (c Client) packFaces(ctx context.Context, images plan.Config, cropper *face
 
 // findFaces is newjob.Config.FindFaces. Each round has its own lease, so its photographs leave the cluster before the next ones come.
 func (c Client) findFaces(ctx context.Context, round plan.FaceRound) (images int, err error) {
-	info, err := c.currentStorage(ctx)
-	if err != nil || !info.Faces {
-		return 0, cmp.Or(err, errOlder)
+	info, err := c.API.Storage(ctx)
+	if err != nil {
+		return 0, err
 	}
 	if err := c.checkFree(ctx); err != nil {
 		return 0, err

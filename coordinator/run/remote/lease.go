@@ -2,7 +2,6 @@ package remote
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"sync"
 	"time"
@@ -28,13 +27,10 @@ func (c Client) withLease() Client {
 	return c
 }
 
-// announce tells the cluster what the lease holds, and keeps it alive from then on. It returns the lease's name, or "" if the coordinators are too old.
-func (c Client) announce(ctx context.Context) (string, error) {
+// announce tells the cluster what the lease holds, and keeps it alive from then on.
+func (c Client) announce(ctx context.Context) error {
 	l := c.lease
 	err := c.API.SetLease(ctx, l.name, l.Lease)
-	if said, ok := errors.AsType[*api.Error](err); ok && said.Code == api.NotFound {
-		return "", nil
-	}
 	if err == nil && l.stop == nil {
 		ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 		var renewals sync.WaitGroup
@@ -45,7 +41,7 @@ func (c Client) announce(ctx context.Context) (string, error) {
 		})
 		l.stop = func() { cancel(); renewals.Wait() }
 	}
-	return l.name, err
+	return err
 }
 
 // uploader returns an uploader whose folders the lease holds. Temporary ones are deleted with the lease.
@@ -54,8 +50,7 @@ func (c Client) uploader(info *served.Storage, temporary bool) *upload.Uploader 
 		Client: c.API.Files(), Storage: *info, Notice: c.Notice, Meter: c.Meter, Sent: c.lease.sent, Samples: temporary,
 		Hold: func(ctx context.Context, folder string) error {
 			c.lease.Uploads[folder] = temporary
-			_, err := c.announce(ctx)
-			return err
+			return c.announce(ctx)
 		},
 	}
 }
@@ -72,7 +67,7 @@ func (c Client) Release(ctx context.Context) {
 		l.stop()
 		_ = c.API.EndLease(ctx, l.name) // if this fails, the lease expires
 	}
-	for _, name := range l.runs { // coordinators of an earlier release leave them to the client
+	for _, name := range l.runs { // They must be gone before the next run is planned.
 		c.Discard(ctx, name, "its job is planned")
 	}
 	*l = *c.withLease().lease

@@ -1,19 +1,14 @@
 package remote
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"slices"
 	"strings"
 
 	"pupil/coordinator/api"
-	"pupil/coordinator/cluster"
 	"pupil/coordinator/plan"
 	"pupil/internal/base/usage"
-	"pupil/internal/data/dataset"
 	"pupil/internal/job"
 	"pupil/internal/job/wire"
 	"pupil/storage"
@@ -37,7 +32,7 @@ func workersRead(c plan.Config) bool {
 
 // packSection says how to read a job's images, for a purpose that is a value of job.Pack.For.
 func packSection(c plan.Config, purpose string) *job.Pack {
-	if c.Groups == plan.None { // which older workers need not know
+	if c.Groups == plan.None {
 		c.Groups = ""
 	}
 	return &job.Pack{
@@ -46,68 +41,41 @@ func packSection(c plan.Config, purpose string) *job.Pack {
 	}
 }
 
-// groupedSection is packSection for workers that look for groups, if the user has not decided about them and the cluster knows how.
-func (c Client) groupedSection(ctx context.Context, images plan.Config, purpose string) *job.Pack {
+// groupedSection is packSection for workers that look for groups, if the user has not decided about them.
+func groupedSection(images plan.Config, purpose string) *job.Pack {
 	section := packSection(images, purpose)
-	known, _ := c.API.Files().JobKeys(ctx) // a cluster that does not answer counts as old
-	section.FindGroups = images.Groups == "" && slices.Contains(known, "pack.find_groups")
+	section.FindGroups = images.Groups == ""
 	return section
 }
 
-// Pack has the workers pack a job's images in a run of a name, or continues that run.
+// Pack has the workers pack a job's images in a new run.
 func (c Client) Pack(ctx context.Context, name string, images plan.Config) (*plan.Packed, error) {
-	info, err := c.API.Files().Storage(ctx)
-	switch {
-	case err != nil:
+	info, err := c.API.Storage(ctx)
+	if err != nil {
 		return nil, err
-	case info == nil:
-		return nil, errors.New("the coordinators are too old to have the workers pack a bucket; upgrade them, or use pupil data import")
 	}
 	spec, err := packingJob(packSection(images, ""), info.URL)
 	if err != nil {
 		return nil, usage.Mark(err)
 	}
-	open := c.opener(info)
-	known, err := c.Find(ctx, name)
-	if known != nil {
-		err = c.staysCancelled(&known.Run)
-	}
-	if err == nil && known != nil && useless(ctx, known, spec, open(known.Spec.Dataset.Train)) {
-		known = nil
-		_, err = c.API.Delete(ctx, name, false)
-	}
-	if err != nil {
+	if _, err := c.API.Submit(ctx, api.Submission{Run: name, Spec: spec, Priority: c.Priority}); err != nil {
 		return nil, err
-	}
-	if known != nil && known.Digest != spec.Digest() {
-		return nil, usage.Errorf("run %s has packed other images, or with other flags; choose another --run or folder", name)
-	}
-	if known != nil {
-		spec = known.Spec
-	}
-	if known == nil || known.Phase == cluster.Failed || known.Phase == cluster.Stopped {
-		if _, err := c.API.Submit(ctx, api.Submission{Run: name, Spec: spec, Resume: known != nil, Priority: c.Priority}); err != nil {
-			return nil, err
-		}
 	}
 	if _, err := c.Await(ctx, name); err != nil {
 		return nil, err
 	}
-	return packedBy(ctx, c.Storage(name), spec, open)
+	return packedBy(ctx, c.Storage(name), spec, c.opener(info))
 }
 
 // readBucket has the workers pack images of a bucket in a short run. The run waits for its turn, since only the workers need have the bucket's keys.
 func (c Client) readBucket(ctx context.Context, kind string, section *job.Pack) (*plan.Packed, error) {
-	info, err := c.currentStorage(ctx)
+	info, err := c.API.Storage(ctx)
 	if err != nil {
 		return nil, err
 	}
 	spec, err := packingJob(section, info.URL)
 	if err != nil {
 		return nil, usage.Mark(err)
-	}
-	if !info.PackFor || c.refuses(ctx, RunName(kind), spec) {
-		return nil, errOlder
 	}
 	bar := c.Meter("reading the bucket", "images")
 	defer bar.Close()
@@ -124,18 +92,6 @@ func (c Client) opener(info *served.Storage) func(url string) storage.Bucket {
 		key, _ := location.Relative(url, info.URL)
 		return storage.Prefix(c.API.Files().Bucket(served.FilesPath), key)
 	}
-}
-
-// useless reports whether a packing run should make way for a job: it has failed with other flags, or its images were deleted with their training run.
-func useless(ctx context.Context, run *api.Detail, spec *job.Spec, packed storage.Bucket) bool {
-	if run.Spec.Pack == nil || !run.Phase.Over() {
-		return false
-	}
-	if run.Phase != cluster.Finished {
-		return run.Digest != spec.Digest()
-	}
-	_, err := dataset.Open(ctx, packed)
-	return errors.Is(err, storage.ErrNotFound)
 }
 
 // newDatasets returns the places of two datasets in a new folder of the cluster's storage.
@@ -161,14 +117,14 @@ func packingJob(section *job.Pack, root string) (*job.Spec, error) {
 
 // sample has the workers count a job's images and pack a sample. The job that is made of the result packs all images itself.
 func (c Client) sample(ctx context.Context, images plan.Config) (*plan.Packed, error) {
-	section := c.groupedSection(ctx, images, job.PackForPlan)
+	section := groupedSection(images, job.PackForPlan)
 	p, err := c.readBucket(ctx, "sample", section)
 	if err != nil {
 		return nil, err
 	}
-	info, err := c.API.Files().Storage(ctx)
-	if err != nil || info == nil {
-		return nil, cmp.Or(err, errOlder)
+	info, err := c.API.Storage(ctx)
+	if err != nil {
+		return nil, err
 	}
 	rest := *p
 	if rest.Train, rest.Test, err = newDatasets(info.URL); err != nil {

@@ -44,27 +44,26 @@ func (c Client) SubmitPlanned(ctx context.Context, name string, spec *job.Spec, 
 	return err
 }
 
+// reach makes sure that this program may submit to the cluster, and describes the cluster's storage.
+func (c Client) reach(ctx context.Context) (*served.Storage, error) {
+	if _, err := c.API.Members(ctx); err != nil { // This gives the API's own errors.
+		return nil, err
+	}
+	info, err := c.API.Storage(ctx)
+	if errors.Is(err, served.ErrDenied) {
+		return nil, usage.Mark(err)
+	}
+	return info, err
+}
+
 // submit is Submit for a client with a lease. A short run and its uploads end with that lease.
 func (c Client) submit(ctx context.Context, in api.Submission, short bool) (*api.Run, error) {
-	if _, err := c.API.Members(ctx); err != nil { // with the API's own errors
+	info, err := c.reach(ctx)
+	if err != nil {
 		return nil, err
 	}
-	info, err := c.API.Files().Storage(ctx)
 	in.Priority = c.Priority
-	in.ExtractOnAll = in.ExtractOnAll && info != nil && info.Plans
-	if info == nil || !info.Settings {
-		in.Settings = nil
-	}
-	switch {
-	case errors.Is(err, served.ErrDenied):
-		return nil, usage.Mark(err)
-	case err != nil:
-		return nil, err
-	case info == nil:
-		c.Notice("warning: the coordinators are too old to take uploads or to evaluate a student, so the workers must see the job's files")
-		in.Evaluate = false
-		return c.submitStaged(ctx, in)
-	case c.NoUploads || in.Storage != "" && location.Local(info.URL) && (!info.Served || info.Older):
+	if c.NoUploads || in.Storage != "" && location.Local(info.URL) && !info.Served {
 		return c.submitStaged(ctx, in)
 	}
 	earlier, err := wire.ReadRecord(ctx, c.Results(in.Run))
@@ -77,17 +76,18 @@ func (c Client) submit(ctx context.Context, in api.Submission, short bool) (*api
 	} else if !withoutHub(unreached) || stage.Check(in.Spec) != nil {
 		return nil, usage.Mark(unreached)
 	}
-	if in, err = withUploads(ctx, c.uploader(info, short), in, unreached == nil && !info.Older); err != nil {
+	if in, err = withUploads(ctx, c.uploader(info, short), in, unreached == nil); err != nil {
 		return nil, err
 	}
 	if short {
-		if in.Lease, err = c.announce(ctx); err != nil {
+		if err := c.announce(ctx); err != nil {
 			return nil, err
 		}
-	} else if info.Timelines {
+		in.Lease = c.lease.name
+	} else {
 		in.Planning = c.watch.Read()
 	}
-	if info.Older || unreached != nil { // then each run has its own copy of a model, or each worker downloads it
+	if unreached != nil { // Each worker then downloads the model.
 		return c.submitStaged(ctx, in)
 	}
 	return c.API.Submit(ctx, in)

@@ -24,9 +24,6 @@ import (
 	"pupil/storage/location"
 )
 
-// packSuffix names the run that comes before a training's own, on a cluster that cannot pack and train in one run.
-const packSuffix = "-pack"
-
 // TrainingOptions say what to train on a cluster.
 type TrainingOptions struct {
 	Job       plan.Config // its Folder gets the results, and may be in a bucket
@@ -105,7 +102,7 @@ func (t *Training) Complete(ctx context.Context, client Client) (*local.Summary,
 			return s, nil
 		}
 	}
-	if _, err := t.client.API.Members(ctx); err != nil { // before anything is written
+	if _, err := t.client.reach(ctx); err != nil { // before anything is written
 		return nil, err
 	}
 	if t.name, err = p.Run(t.name, RunName); err != nil {
@@ -174,7 +171,7 @@ func (t *Training) check(ctx context.Context) error {
 func (t *Training) job(ctx context.Context, known *api.Detail) (*job.Spec, error) {
 	p := t.project
 	if p.Made == nil && known != nil {
-		return known.Spec, t.checkImages(ctx, known.Spec)
+		return known.Spec, t.checkImages(known.Spec)
 	}
 	if p.Made == nil {
 		if err := t.make(ctx); err != nil {
@@ -189,26 +186,15 @@ func (t *Training) job(ctx context.Context, known *api.Detail) (*job.Spec, error
 func (t *Training) packs() bool { return WorkersPack(t.options.Job) && t.options.Job.Update == nil }
 
 // checkImages refuses a job on the cluster unless it was made of this training's images.
-func (t *Training) checkImages(ctx context.Context, spec *job.Spec) error {
-	taken := usage.Errorf("run %s already exists, with other images; choose another --run, or fetch it with coordinator download", t.name)
-	if !t.packs() {
-		return taken
+func (t *Training) checkImages(spec *job.Spec) error {
+	if !t.packs() || spec.Pack == nil {
+		return usage.Errorf("run %s already exists, with other images; choose another --run, or fetch it with coordinator download", t.name)
 	}
-	if spec.Pack != nil {
-		want := packSection(t.options.Job, job.PackForTrain)
-		if want.Limit, want.FindGroups = spec.Pack.Limit, spec.Pack.FindGroups && t.options.Job.Groups == ""; *spec.Pack != *want {
-			return usage.Errorf("run %s has packed other images, or with other flags; choose another --run or folder", t.name)
-		}
-		return nil
+	want := packSection(t.options.Job, job.PackForTrain)
+	if want.Limit, want.FindGroups = spec.Pack.Limit, spec.Pack.FindGroups && t.options.Job.Groups == ""; *spec.Pack != *want {
+		return usage.Errorf("run %s has packed other images, or with other flags; choose another --run or folder", t.name)
 	}
-	if packing, err := t.client.Find(ctx, t.name+packSuffix); packing == nil {
-		return cmp.Or(err, taken)
-	}
-	packed, err := t.client.Pack(ctx, t.name+packSuffix, t.options.Job)
-	if err == nil && spec.Dataset.Train != packed.Train {
-		return taken
-	}
-	return err
+	return nil
 }
 
 // make makes the job and records it in the folder.
@@ -217,15 +203,11 @@ func (t *Training) make(ctx context.Context) (err error) {
 	t.client.watch = new(phases.Stopwatch)
 	t.client.watch.Enter(phases.Reading)
 	if t.packs() {
-		if c.Packed, err = t.client.sample(ctx, c); errors.Is(err, errOlder) {
-			t.client.Notice(fmt.Sprintf("warning: this machine must stay until the images are packed, because %v to pack and train in one run", err))
-			c.Packed, err = t.client.Pack(ctx, t.name+packSuffix, c)
-		}
-		if err != nil {
+		if c.Packed, err = t.client.sample(ctx, c); err != nil {
 			return err
 		}
 	}
-	t.client.Plan(ctx, &c)
+	t.client.Plan(&c)
 	made, err := t.options.Make(c)
 	if err != nil {
 		return err

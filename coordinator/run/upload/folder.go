@@ -67,7 +67,7 @@ func (f *folder) close() {
 	}
 }
 
-// Sum returns the SHA-256 of a file as the coordinator reads it, or "" if the coordinator is too old for that.
+// Sum returns the SHA-256 of a file as the coordinator reads it.
 func (f *folder) Sum(ctx context.Context, name string) (_ string, err error) {
 	if _, known := f.sums[name]; !known {
 		sum, err := f.remote.Sum(ctx, f.name+"/"+name)
@@ -90,7 +90,7 @@ func (f *folder) has(ctx context.Context, want file) (intact bool, err error) {
 		if err != nil && !errors.Is(err, storage.ErrNotFound) {
 			return false, err
 		}
-		intact = err == nil && (sum == "" || sum == want.sum)
+		intact = err == nil && sum == want.sum
 	}
 	if !intact {
 		delete(f.present, want.name)

@@ -183,7 +183,7 @@ func (u *Uploader) hubModel(ctx context.Context, key string, m Model, sha256 str
 		return "", err
 	}
 	defer to.close()
-	if _, there := to.present[checksum.Source]; !there && !m.Text && u.Storage.Plans {
+	if _, there := to.present[checksum.Source]; !there && !m.Text {
 		if url, err := u.imageTower(ctx, key, address, sha256); url != "" || err != nil {
 			return url, err
 		}

@@ -92,8 +92,6 @@ class Train(TypedDict, total=False):
     "cluster token; prefer PUPIL_TOKEN, since other users can see flags"
     token_file: Text
     "file that contains the cluster token"
-    unlabeled: Text
-    "alias for --unlabelled"
     unlabelled: Text
     "additional images without labels; the teacher labels them for the student"
     verbose: bool
@@ -167,8 +165,6 @@ class Update(TypedDict, total=False):
     "cluster token; prefer PUPIL_TOKEN, since other users can see flags"
     token_file: Text
     "file that contains the cluster token"
-    unlabeled: Text
-    "alias for --unlabelled"
     unlabelled: Text
     "additional images without labels; the teacher labels them for the student"
     verbose: bool

@@ -65,8 +65,6 @@ class Export(TypedDict, total=False):
     "with --for micro, the name of the files and the prefix in C, so that one program can have several networks"
     novelty: Text
     "detect images of none of the classes, with an extra output or an extra class: output or class"
-    pictures: Items
-    "alias of --images"
     precision: Text
     "float32, or with --for also float16 (half the size), int8 (under a third of the size, and usually faster) or integer (no floating point at all, as --for micro always has it)"
     prior: Text

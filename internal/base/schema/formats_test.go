@@ -103,9 +103,6 @@ func TestFormats(t *testing.T) {
 	all := append(slices.Concat(formatsOf("890fa17"), formatsOf("b87f006"), formatsOf("77ab16e"), formatsOf("5ac5353"), formatsOf("4115c1d"), formatsOf("0e08a69"),
 		formatsOf("836ba2b"), formatsOf("da100cd")),
 		format{"../../../../../coordinator/cluster/testdata/snapshot.json", true, func(_ *testing.T, data []byte) (any, error) { return cluster.Decode(data) }})
-	for line := range bytes.Lines(read(t, "890fa17/messages.jsonl")) {
-		all = append(all, format{string(line), true, func(_ *testing.T, data []byte) (any, error) { return wire.Decode(data) }})
-	}
 	for _, f := range all {
 		t.Run(f.file[:min(60, len(f.file)-1)], func(t *testing.T) {
 			data := []byte(f.file)

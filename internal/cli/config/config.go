@@ -56,13 +56,6 @@ func Apply(cmd *cobra.Command) error {
 	return errors.Join(faults...)
 }
 
-// Alias gives a flag a second name, such as its former one. Setting either name counts as setting both.
-func Alias(flags *pflag.FlagSet, alias, name string) {
-	flags.Var(flags.Lookup(name).Value, alias, "alias of --"+name)
-	flags.Lookup(name).Annotations = map[string][]string{otherName: {alias}}
-	flags.Lookup(alias).Annotations = map[string][]string{otherName: {name}}
-}
-
 // otherName is the annotation that links a flag and its alias.
 const otherName = "other name"
 

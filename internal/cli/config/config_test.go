@@ -340,21 +340,6 @@ func TestLogger(t *testing.T) {
 	}
 }
 
-func TestAlias(t *testing.T) {
-	t.Setenv("PUPIL_OLD", "variable")
-	for args, want := range map[string]string{"": "variable", "--new a": "a", "--old a --new b": "a b"} {
-		cmd := &cobra.Command{Use: "program"}
-		values := cmd.Flags().StringArray("new", nil, "")
-		config.Alias(cmd.Flags(), "old", "new")
-		if err := cmd.ParseFlags(strings.Fields(args)); err != nil {
-			t.Fatal(err)
-		}
-		if err := config.Apply(cmd); err != nil || strings.Join(*values, " ") != want {
-			t.Errorf("%q: %q, %v; want %q", args, *values, err, want)
-		}
-	}
-}
-
 func TestLoggerFaults(t *testing.T) {
 	if _, err := config.Logger(&cobra.Command{Use: "bare"}); err == nil {
 		t.Error("a command without log flags: no error")

@@ -79,10 +79,3 @@ func setHelp(root *cobra.Command, failure *error) {
 		help(cmd, args)
 	})
 }
-
-// Formerly turns a command into a hidden one under its former name. Unlike one of cobra's aliases, it keeps its section in configuration files.
-func Formerly(name string, cmd *cobra.Command) *cobra.Command {
-	cmd.Long = "This command is now called " + cmd.Name() + ".\n\n" + cmd.Long
-	cmd.Use, cmd.Hidden = name+strings.TrimPrefix(cmd.Use, cmd.Name()), true
-	return cmd
-}

@@ -13,7 +13,7 @@ type topic struct{ title, patterns string }
 
 // topics are in the order of the help. A flag belongs to the first one that matches, and flags without a topic come before them all.
 var topics = []topic{
-	{"Images and labels", "about assume broken hold-out label-* labels max-pixels unlabeled"},
+	{"Images and labels", "about assume broken hold-out label-* labels max-pixels"},
 	{"The student's size", "best chip flash integer max-mb max-ms ram shrink small start-from"},
 	{"Faces", "face-finder faces"},
 	{"Output", "coco csv draw html json masks page verbose yolo"},

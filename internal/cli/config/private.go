@@ -15,7 +15,7 @@ import (
 const flagKeepUmask = "keep-umask"
 
 // sourceFlags name images, or what was made from images. Arguments do so too.
-var sourceFlags = []string{"gallery", "images", "site", "start-from", "strangers", "teacher", "test", "train", "unlabeled", "unlabelled"}
+var sourceFlags = []string{"gallery", "images", "site", "start-from", "strangers", "teacher", "test", "train", "unlabelled"}
 
 // sharers write for the other users of a cluster, whom its tokens admit.
 var sharers = []string{"submit", "join", "broker", "storage"}

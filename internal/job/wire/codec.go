@@ -8,13 +8,8 @@ import (
 	"pupil/internal/base/schema"
 )
 
-// Version is the protocol's that this build speaks, and Oldest is the oldest that it understands. A field may be added within a
-// version, since who does not know it leaves it out; its zero value must then mean what was before. What changes the meaning of
-// anything raises Version, and Oldest stays one release behind, so that an upgrade can go host by host.
-const (
-	Version = 3
-	Oldest  = 3
-)
+// Version is that of the protocol. It is raised when a build of the last version could not even refuse a Register of this one.
+const Version = 4
 
 // MaxSize is the largest encoded message, in bytes.
 const MaxSize = 4 << 20
@@ -68,7 +63,7 @@ func Decode(data []byte) (Message, error) {
 	if err := schema.One(data, &v); err != nil {
 		return nil, fmt.Errorf("decode message: %w", err)
 	}
-	if err := schema.Check(v.Version, Oldest, Version); err != nil && v.Kind != (Refused{}).kind() { // a refusal is the same in all versions
+	if err := schema.Check(v.Version, Version, Version); err != nil && v.Kind != (Refused{}).kind() { // a refusal is the same in all versions
 		return nil, fmt.Errorf("decode message: %w: %w", ErrVersion, err)
 	}
 	var e envelope

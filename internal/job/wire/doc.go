@@ -1,8 +1,8 @@
 // Package wire defines the messages between a coordinator and its workers, and their NATS subjects.
 //
-// A message is a JSON object {"version":3,"kind":"heartbeat","body":{...}}. An unknown kind, a value out of its
+// A message is a JSON object {"version":4,"kind":"heartbeat","body":{...}}. An unknown kind, a value out of its
 // bounds, trailing bytes or a version of the protocol that this build does not understand is an error that says which. Unknown
-// fields are left out: a newer build may send more, see Version. What a decoded message holds can be used without further checks.
+// fields are left out. What a decoded message holds can be used without further checks.
 //
 // The conversation, worker on the left:
 //

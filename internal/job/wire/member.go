@@ -29,12 +29,11 @@ type Register struct {
 	RingAddress string `json:"ring_address"`
 	RingKey     string `json:"ring_key"`
 
-	JobKeys string `json:"job_keys,omitempty"` // those of job.Added that the worker's build knows, with spaces between them
+	Edition string `json:"edition"` // job.Edition of its build
 
 	FallbackKernel string `json:"fallback_kernel,omitempty"` // class that it can switch to for a run; "": none
 
 	Memory int64 `json:"memory,omitempty"` // bytes that it may use; 0: unknown
-	Probes bool  `json:"probes,omitempty"` // its build answers a Probe, and knows Mesh.Relayed
 }
 
 func (Register) kind() string { return "register" }
@@ -46,7 +45,7 @@ func (m Register) validate() error {
 		checkText("build", m.Build, 256),
 		checkText("kernel", m.Kernel, 64),
 		checkText("fallback_kernel", m.FallbackKernel, 64),
-		checkText("job_keys", m.JobKeys, 1<<16),
+		checkText("edition", m.Edition, 64),
 		checkRange("numerics", m.Numerics, 0, 1<<20),
 		checkRange("threads", m.Threads, 1, 1<<16),
 		checkRange("pid", m.PID, 0, math.MaxInt32),

@@ -102,7 +102,7 @@ func TestRoundTrip(t *testing.T) {
 
 // TestOtherBuilds reads what a newer build may send: more fields in the same version, and a refusal in any version.
 func TestOtherBuilds(t *testing.T) {
-	m, err := wire.Decode([]byte(`{"version":3,"kind":"leave","more":1,"body":{"worker":"w","session":"s","why":1}}`))
+	m, err := wire.Decode([]byte(`{"version":4,"kind":"leave","more":1,"body":{"worker":"w","session":"s","why":1}}`))
 	if want := (wire.Leave{Worker: "w", Session: "s"}); err != nil || m != wire.Message(want) {
 		t.Errorf("more fields: %+v, %v", m, err)
 	}
@@ -117,17 +117,17 @@ func TestOtherBuilds(t *testing.T) {
 }
 
 func TestDecodeRefuses(t *testing.T) {
-	leave := func(body string) string { return `{"version":3,"kind":"leave","body":` + body + `}` }
+	leave := func(body string) string { return `{"version":4,"kind":"leave","body":` + body + `}` }
 	for _, c := range []struct{ name, data, want string }{
 		{"nothing", ``, "truncated"},
 		{"no object", `7`, "cannot unmarshal"},
 		{"no version", `{"kind":"ack","body":{}}`, "another version of the protocol: version 0"},
 		{
-			"later version", `{"version":4,"kind":"ack","body":{},"more":1}`,
-			"another version of the protocol: version 4 is from a newer build",
+			"later version", `{"version":5,"kind":"ack","body":{},"more":1}`,
+			"another version of the protocol: version 5 is from a newer build",
 		},
-		{"unknown kind", `{"version":3,"kind":"dance","body":{}}`, "decode dance: unknown kind"},
-		{"no body", `{"version":3,"kind":"leave"}`, "decode leave"},
+		{"unknown kind", `{"version":4,"kind":"dance","body":{}}`, "decode dance: unknown kind"},
+		{"no body", `{"version":4,"kind":"leave"}`, "decode leave"},
 		{"bytes behind", leave(`{"worker":"w","session":"s"}`) + "{}", "extra data"},
 		{"empty name", leave(`{"worker":"","session":"s"}`), "worker name \"\" has 0 bytes"},
 		{"wildcard", leave(`{"worker":"w","session":"*"}`), `session name "*" contains '*'`},
@@ -270,8 +270,8 @@ func FuzzDecode(f *testing.F) {
 	for _, m := range messages() {
 		f.Add(encode(f, m))
 	}
-	f.Add([]byte(`{"version":3,"kind":"report","body":{"loss":1e999}}`))
-	f.Add([]byte(`{"version":3,"kind":"plan","body":{"members":[{"id":"a","lanes":[-1]}],"lane_count":99999999}}`))
+	f.Add([]byte(`{"version":4,"kind":"report","body":{"loss":1e999}}`))
+	f.Add([]byte(`{"version":4,"kind":"plan","body":{"members":[{"id":"a","lanes":[-1]}],"lane_count":99999999}}`))
 	f.Fuzz(func(t *testing.T, data []byte) {
 		m, err := wire.Decode(data)
 		if err != nil {
@@ -299,6 +299,6 @@ func Example() {
 		fmt.Println(abort.Generation, abort.Reason, err)
 	}
 	// Output:
-	// {"version":3,"kind":"abort","body":{"generation":4,"reason":"worker w2 was lost: its connection closed"}}
+	// {"version":4,"kind":"abort","body":{"generation":4,"reason":"worker w2 was lost: its connection closed"}}
 	// 4 worker w2 was lost: its connection closed <nil>
 }

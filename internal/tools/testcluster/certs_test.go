@@ -58,7 +58,7 @@ func TestCerts(t *testing.T) {
 			t.Errorf("%s: mode %v, error %v", f, i.Mode(), err)
 		}
 	}
-	out, _, _ := coordinator(t, folder, "certs", "inspect", "--json")
+	out, _, _ := coordinator(t, folder, "certs", "show", "--json")
 	var shown []struct {
 		Name, Kind string
 		Hosts      []string

@@ -27,7 +27,7 @@ import (
 func TestFewLabels(t *testing.T) {
 	t.Parallel()
 	folder, examples := clothes(t, 2), filepath.Join(testcluster.Root(), "deploy", "examples")
-	cmd := exec.CommandContext(t.Context(), testcluster.Build(t).Coordinator, "init", "few", "job", "--unlabeled", "many", "--minutes", "30",
+	cmd := exec.CommandContext(t.Context(), testcluster.Build(t).Coordinator, "init", "few", "job", "--unlabelled", "many", "--minutes", "30",
 		"--teacher", filepath.Join(examples, "fashion-teacher"), "--start-from", "none")
 	cmd.Dir = folder
 	said, err := cmd.CombinedOutput()

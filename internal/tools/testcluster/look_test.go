@@ -64,7 +64,7 @@ func TestSharedLook(t *testing.T) {
 	folder := clothes(t, 3)
 	few, out := filepath.Join(folder, "few", "train"), filepath.Join(folder, "out")
 	var alone api.Run
-	c.JSON(&alone, "look", few, "--model", teacher, "--out", out)
+	c.JSON(&alone, "extract", few, "--model", teacher, "--out", out)
 	worker(t, "extract", teacher, few, "--out", filepath.Join(folder, wire.FeaturesName))
 	if !bytes.Equal(testfile.Read(t, filepath.Join(out, wire.FeaturesName)), testfile.Read(t, filepath.Join(folder, wire.FeaturesName))) {
 		t.Error("the features are not those of worker extract")

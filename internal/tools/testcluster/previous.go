@@ -2,17 +2,15 @@ package testcluster
 
 import (
 	"fmt"
-	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 
 	"pupil/internal/tools/teststore"
 )
 
-// Released are the commits of the releases, the oldest first: later builds keep what docs/guarantees.md promises their users.
+// Released are the commits of the releases that have specimens in testdata, the oldest first.
 var Released = []string{
 	"890fa1763eea3983013130b96aa671acd848fa3c",
 	"b87f0068880a064b14627a025aa562c1683a0e32",
@@ -24,29 +22,15 @@ var Released = []string{
 	"da100cdfdcab9a57b1adfc227fe33ec2f9bd1513",
 }
 
-// EachPrevious runs a subtest with the binaries of the oldest and of the newest release, with PUPIL_SOAK set of each release, or of the
-// commit that PUPIL_PREVIOUS names.
-func EachPrevious(t *testing.T, test func(t *testing.T, previous Binaries)) {
-	t.Helper()
-	commits := []string{Released[0], Released[len(Released)-1]}
-	if os.Getenv("PUPIL_SOAK") != "" {
-		commits = Released
-	}
-	if other := os.Getenv("PUPIL_PREVIOUS"); other != "" {
-		commits = []string{other}
-	}
-	for _, commit := range commits {
-		t.Run(fmt.Sprintf("%.7s", commit), func(t *testing.T) { test(t, Previous(t, commit)) })
-	}
-}
+// LastRelease is the commit of version.Release, from which the tests upgrade a cluster.
+const LastRelease = "9104786a38c3d94142162d486578a379e8c53001"
 
 // Previous returns the binaries of a commit, built from what is committed there. They stay in the cache.
 func Previous(t testing.TB, name string) Binaries {
 	t.Helper()
 	commit, err := git("rev-parse", "--verify", "--quiet", name+"^{commit}")
 	if err != nil {
-		t.Fatalf("this clone does not have the commit %.12s, whose programs the test runs: get it with git fetch --unshallow, or from where the clone is from; "+
-			"or name another one in PUPIL_PREVIOUS", name)
+		t.Fatalf("this clone does not have the commit %.12s, whose programs the test runs: get it with git fetch --unshallow, or from where the clone is from", name)
 	}
 	folder, err := teststore.Cached("pupil-"+commit[:12], []string{"coordinator", "worker"}, func(into string) error {
 		tree := t.TempDir()
@@ -69,21 +53,4 @@ func git(args ...string) (string, error) {
 	cmd.Dir = Root()
 	out, err := cmd.Output()
 	return strings.TrimSpace(string(out)), err
-}
-
-// Version is what the worker says of its build.
-func (b Binaries) Version(t testing.TB) (version string, numerics int) {
-	t.Helper()
-	out, err := exec.Command(b.Worker, "--version").Output()
-	if err != nil {
-		t.Fatal(err)
-	}
-	m := regexp.MustCompile(`^worker (\S+) \(numerics (\d+)`).FindSubmatch(out)
-	if m == nil {
-		t.Fatalf("the worker says %q of its version", out)
-	}
-	if _, err := fmt.Sscan(string(m[2]), &numerics); err != nil {
-		t.Fatal(err)
-	}
-	return string(m[1]), numerics
 }

@@ -77,7 +77,6 @@ func commandLines(t *testing.T) (lines []string) {
 	}
 	for _, program := range []string{filepath.Base(b.Coordinator), filepath.Base(b.Worker)} {
 		all.Go(func() { walk([]string{program}) })
-		all.Go(func() { walk([]string{program, "look"}) }) // which is hidden
 	}
 	all.Wait()
 	return lines

@@ -93,7 +93,6 @@ func buildFrom(tree, dir, version string) error {
 	flags := "-s -w" // as `make build` links them
 	if version != "" {
 		flags += " -X pupil/internal/base/version.version=" + version
-		flags += " -X pupil/internal/version.version=" + version // where the releases up to 77ab16e have it
 	}
 	cmd := exec.Command("go", "build", "-o", dir+string(filepath.Separator), "-ldflags", flags, "./coordinator", "./worker")
 	if tree == Root() { // the releases lack it

@@ -8,7 +8,6 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -19,7 +18,7 @@ import (
 	"pupil/storage/safetensors"
 )
 
-// upgrade is a cluster whose processes are replaced by those of another build while a run continues.
+// upgrade is a cluster whose processes are replaced in the middle of a run.
 type upgrade struct {
 	*testcluster.Cluster
 	t       *testing.T
@@ -30,21 +29,6 @@ type upgrade struct {
 var endless = []string{
 	"--set", "steps=100000", "--set", "batch=32", "--set", "student.width=0.25", "--set", "dataset.test=",
 	"--set", "checkpoint.every=5", "--set", "checkpoint.keep_every=5",
-}
-
-// coordinators replaces them one by one, the leader last.
-func (u *upgrade) coordinators(b testcluster.Binaries) {
-	u.t.Helper()
-	u.Use(b)
-	var s status
-	u.JSON(&s, "status")
-	leader := slices.IndexFunc(u.Nodes, func(n *testcluster.Process) bool { return n.Name == s.Leader })
-	for i := range u.Nodes {
-		n := (leader + 1 + i) % len(u.Nodes)
-		terminate(u.t, u.Nodes[n])
-		u.StartNode(n)
-		u.goesOn("after coordinator " + u.Nodes[n].Name)
-	}
 }
 
 // worker replaces one.

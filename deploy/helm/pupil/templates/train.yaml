@@ -41,7 +41,7 @@ spec:
 {{- end }}
       env:
         - {name: HOME, value: /tmp}
-        - {name: PUPIL_KEEP_CANCELLED, value: "true"} # as a flag, it would fail in an older image
+        - {name: PUPIL_KEEP_CANCELLED, value: "true"}
 {{- with $t.hub.endpoint }}
         - {name: HF_ENDPOINT, value: {{ . | quote }}}
 {{- end }}

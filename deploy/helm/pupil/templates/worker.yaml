@@ -19,8 +19,8 @@ spec:
 {{- else }}
   strategy:
     type: RollingUpdate
-    rollingUpdate: {maxSurge: 0, maxUnavailable: 1} # each hands its lanes over before the next one goes
-  progressDeadlineSeconds: {{ add (int $w.graceSeconds) 600 }} # of one
+    rollingUpdate: {maxSurge: 0, maxUnavailable: 100%} # All stop together, since a cluster takes the workers of only one release.
+  progressDeadlineSeconds: {{ add (int $w.graceSeconds) 600 }}
 {{- end }}
   selector:
     matchLabels: {{- include "pupil.selector" (list . "worker") | nindent 6 }}
