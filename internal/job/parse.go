@@ -86,7 +86,7 @@ func syntaxFault(err error, name string) Fault {
 			f.Line = line
 		}
 	}
-	hint := "check the indentation (spaces, not tabs), colons, quotes and brackets on and around this line"
+	hint := "check the indentation (spaces, not tabs), colons, quotes and brackets on and around this line, and remove any code fence or no-break space"
 	if strings.Contains(message, "anchor") {
 		hint = anchorHint
 	}

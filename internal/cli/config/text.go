@@ -12,7 +12,7 @@ import (
 func decodeAsText(data []byte) (tree map[string]any, err error) {
 	var document yaml.Node
 	if err := yaml.Unmarshal(data, &document); err != nil {
-		return nil, err
+		return nil, fmt.Errorf("%w; indent with spaces, not tabs, and remove any code fence or no-break space", err)
 	}
 	tagAsText(&document)
 	err = document.Decode(&tree)

@@ -83,7 +83,7 @@ func TestMessyFolder(t *testing.T) {
 	}
 	good["cats/link.jpg"] = photo
 	testfile.Write(t, filepath.Join(root, "dogs/latin-1-\xff.png"), photo)
-	good["dogs/latin-1-ÿ.png"] = photo
+	good["dogs/latin-1-\ufffdFF.png"] = photo
 	testfile.Write(t, filepath.Join(root, "elsewhere", "x.jpg"), photo)
 	good["elsewhere/x.jpg"], good["dogs/more/x.jpg"] = photo, photo
 	for name, want := range map[string]string{
