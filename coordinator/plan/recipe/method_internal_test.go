@@ -85,7 +85,7 @@ func TestRecipePage(t *testing.T) {
 				terms = append(terms, strings.TrimPrefix(fmt.Sprintf("%v × `%s`", get[any](first, name+".weight"), k.value), "<nil> × "))
 			}
 		}
-		rows += fmt.Sprintf("| [%s](../coordinator/recipe/%s) | %s | %s | %s | `%s` at %g |\n", m.name, path, strings.Join(m.reason, ", and "), example[1],
+		rows += fmt.Sprintf("| [%s](../coordinator/plan/recipe/%s) | %s | %s | %s | `%s` at %g |\n", m.name, path, strings.Join(m.reason, ", and "), example[1],
 			strings.Join(terms, " + "), get[string](first, "optimizer.name"), get[float64](first, "optimizer.learning_rate"))
 		exceptions = exceptionRows(t, m.name, files[m.name][1:]) + exceptions // the usual methods come last, and are of most interest
 	}

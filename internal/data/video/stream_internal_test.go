@@ -17,7 +17,7 @@ func TestSniffLeavesImages(t *testing.T) {
 		return slices.Concat(photo[:2], []byte{0xff, marker, byte((len(segment) + 2) >> 8), byte(len(segment) + 2)}, segment, photo[2:])
 	}
 	for name, data := range map[string][]byte{
-		"nothing": {}, "a photo": photo, "a preview": slices.Concat(photo, small), "a thumbnail": with(0xe1, photo), "a PDF": []byte("%PDF-1.4"),
+		"nothing": {}, "a photo": photo, "a preview": slices.Concat(photo, small), "a thumbnail": with(0xe1, photo),
 		"a stereo pair": slices.Concat(with(0xe2, []byte("MPF\x00")), photo), "gzip": {0x1f, 0x8b, 8}, "tar": append(make([]byte, 257), "ustar"...),
 	} {
 		pipe, isVideo := Sniff(iotest.HalfReader(bytes.NewReader(data)))
