@@ -75,7 +75,7 @@ func (c *executor) extract(ctx context.Context, d draft, o extract.Options, t ex
 	}
 	const share, least = 0.1, 0.5 // of the minutes, and in minutes; the workers do the rest sooner
 	if c.speed().deferred && !t.Trial {
-		t.Minutes = min(t.Minutes, max(share*c.Minutes, least))
+		t.Minutes = min(t.Minutes, max(c.budget.share(share), least))
 	}
 	return c.machine.extract(ctx, d, o, t)
 }
@@ -197,8 +197,8 @@ func (c *executor) calibrate(ctx context.Context, p probe, step stepTime) {
 	if c.TimeWorkers == nil || workers < 2 || c.measured {
 		return
 	}
-	if c.Inclusive && c.Minutes < leastMinutes {
-		c.assumeCluster(ctx, fmt.Errorf("--minutes %.3g leaves no time for it", c.Minutes))
+	if c.Inclusive && c.budget.share(1) < leastMinutes {
+		c.assumeCluster(ctx, fmt.Errorf("%v leaves no time for it", c.budget))
 		return
 	}
 	if timings := c.timeWorkers(ctx, p, step.seconds); timings != nil {

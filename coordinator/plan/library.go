@@ -41,7 +41,6 @@ const None = "none"
 // library opens trained networks, and downloads them if need be.
 type library struct {
 	request
-	budget    *budget
 	opened    map[stock.Model]*recipe.Model
 	histories map[string]learned.History // of the opened models, by their locations
 	copies    map[string]*duplicate.Set  // of their images, likewise

@@ -24,26 +24,23 @@ import (
 type request struct {
 	Config
 	*journal
-	work workspace
+	work   workspace
+	budget *budget
 }
 
 // planner has what every stage needs. What the stages find out is not here, but in a draft.
 type planner struct {
 	request
 	executor *executor
-	budget   *budget
 	models   *library
 }
 
 func newPlanner(c Config, work workspace, here func(request) (machine, speed)) planner {
-	if c.Update != nil {
-		c.Minutes = cmp.Or(c.Minutes, unlimited)
-	}
-	p := planner{request: request{c, newJournal(c), work}}
+	p := planner{request: request{c, newJournal(c), work, newBudget(c)}}
 	p.executor = newExecutor(p.request, here)
-	p.budget = newBudget(c, p.executor.now)
+	p.budget.start(p.executor.now)
 	p.models = &library{
-		request: p.request, budget: p.budget, opened: map[stock.Model]*recipe.Model{}, histories: map[string]learned.History{}, copies: map[string]*duplicate.Set{},
+		request: p.request, opened: map[stock.Model]*recipe.Model{}, histories: map[string]learned.History{}, copies: map[string]*duplicate.Set{},
 	}
 	return p
 }
@@ -129,7 +126,7 @@ type draft struct {
 func (p planner) newDraft(s *survey) draft {
 	cache, _ := featurecache.FromEnvironment(os.Getenv) // whoever uses the cache reports a wrong size
 	w := p.executor.speed().machines
-	w.Name, w.Minutes, w.Best, w.Unmapped, w.FeatureCache = p.Name, p.Minutes, p.best(), p.Unmapped, cache.Room()
+	w.Name, w.Minutes, w.Best, w.Unmapped, w.FeatureCache = p.Name, p.budget.share(1), p.best(), p.Unmapped, cache.Room()
 	return draft{asked: w, budget: p.budget, survey: s, teacher: s.given}
 }
 
@@ -179,12 +176,13 @@ func (d draft) pictures() recipe.Pictures {
 	return p
 }
 
-// recipe returns the job for the draft, as yet without its length. Each time the recipe is fitted, it asks the draft how much time is left.
+// recipe returns the job for the draft, as yet without its length.
 func (d *draft) recipe() (*recipe.Recipe, error) {
 	w := d.requirements()
-	if d.budget.inclusive {
-		w.Left = func() float64 { return d.budget.remaining() - d.teacher.before }
-	}
+	w.Inclusive, w.Left = d.budget.inclusive, d.left()
 	r, err := recipe.Choose(w)
 	return r, usage.Mark(err)
 }
+
+// left returns the minutes that an inclusive budget has for the run, once the teacher has had its own.
+func (d *draft) left() float64 { return d.budget.remaining() - d.teacher.before }

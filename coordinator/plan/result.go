@@ -116,7 +116,7 @@ func (p planner) result(d draft, timed timing, spec *job.Spec) *Result {
 	if !p.Faces { // else pupil check, which shows the findings, would see other images
 		r.Checked, r.Findings, r.Faults = d.findings.Pictures, d.findings.Highlights(), d.findings.Faults()
 	}
-	if p.Inclusive && p.Minutes != unlimited && d.asked.Overrides.OnlyViews() {
+	if p.Inclusive && !p.budget.open() && d.asked.Overrides.OnlyViews() {
 		r.Deadline = timed.recipe.Deadline(p.budget.end())
 	}
 	if u := d.survey.update; u != nil {

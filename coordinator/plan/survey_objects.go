@@ -61,7 +61,7 @@ func targetsOf(s *dataset.Source) (targets []string) {
 // measureTargets finds out how large the objects are, if the labels mark any, and so how large the images must stay.
 func (v *surveyor) measureTargets(task string, targets []string) {
 	zoomed := 1.25
-	if m := v.executor.speed().machines; tasks.Traits(task).Detected && v.Minutes*float64(m.Workers*m.Threads) >= recipe.LavishMinutes {
+	if m := v.executor.speed().machines; tasks.Traits(task).Detected && v.budget.share(1)*float64(m.Workers*m.Threads) >= recipe.LavishMinutes {
 		zoomed = 2
 	}
 	if sizes := sizesOf(task, targets); sizes != (objectSizes{}) {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"math"
 	"path/filepath"
 	"slices"
 
@@ -164,7 +163,7 @@ func (s *selector) dispensable(d draft) bool {
 
 // share returns all the time that the job has for trying teachers and extracting features.
 func (s *selector) share(d draft) allowance {
-	a := allowance{s.Minutes, s.executor.speed().speedup}
+	a := allowance{s.budget.share(1), s.executor.speed().speedup}
 	if s.optional(d) && !s.hard {
 		a.minutes *= threshold.HelpfulTeacher
 	} else if s.Inclusive {
@@ -178,7 +177,7 @@ func (s *selector) startClock(d draft) { s.until = s.budget.spent() + s.share(d)
 // noteHard gives an optional teacher as much time as one that the job needs, unless the student could then not learn what it teaches. pace is the first
 // teacher's.
 func (s *selector) noteHard(d draft, pace float64) {
-	rest := allowance{(1 - threshold.NeededTeacher) * s.Minutes, s.executor.speed().speedup}
+	rest := allowance{s.budget.share(1 - threshold.NeededTeacher), s.executor.speed().speedup}
 	if s.optional(d) && !rest.covers(threshold.HardPasses*pace, d.split.train.images) {
 		return
 	}
@@ -302,6 +301,6 @@ func (s *selector) adviseMinutes(d draft, pace float64, images int, gain string)
 	}
 	share := s.share(d)
 	_, needed := share.afford(pace, images)
-	minutes := max(math.Ceil(s.Minutes*(needed+trials)/share.minutes), math.Floor(s.Minutes)+1)
+	minutes := s.budget.grown((needed + trials) / share.minutes)
 	return fmt.Sprintf("More time should give a better student: with --minutes %.0f, %s.", minutes, gain)
 }

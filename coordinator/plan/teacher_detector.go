@@ -94,7 +94,7 @@ func (s *selector) unannotated(ctx context.Context, d draft) ([]string, error) {
 func (s *selector) tryDetector(ctx context.Context, d draft, needed bool) (teaching, error) {
 	const tried = 20 // images
 	t := d.teacher
-	trial, err := s.try(ctx, d, tried, trialShare*s.Minutes)
+	trial, err := s.try(ctx, d, tried, s.budget.share(trialShare))
 	if errors.Is(err, extract.ErrWords) && !needed { // such as a name that is too long to read
 		s.notice(fmt.Sprintf("no detector is tried as the teacher: %v", err))
 		return t.dismissed(), nil
@@ -154,7 +154,7 @@ func (s *selector) reduceInput(ctx context.Context, d draft) (size int, minutes 
 		perClass  = 8        // images of the sample
 	)
 	t, small := &d.teacher, d.survey.objects.small
-	ample := allowance{brief * s.Minutes, s.executor.speed().power}.covers(usualPace/s.executor.speed().whole(), t.labelled+d.split.unlabelled)
+	ample := allowance{s.budget.share(brief), s.executor.speed().power}.covers(usualPace/s.executor.speed().whole(), t.labelled+d.split.unlabelled)
 	if ample || !s.tunes(t.model) || 0 < small && small < detector.Large {
 		return 0, 0, nil
 	}

@@ -55,7 +55,7 @@ func (s *selector) choosePatches(ctx context.Context, d draft) (_ teaching, err 
 	case trial.Tried > 0:
 		s.explain(fmt.Sprintf("cross-validated on %s, the teacher reaches %s", plural.Count(trial.Tried, "image"), trial.Figure))
 	}
-	run, images := allowance{share * s.Minutes, s.executor.speed().speedup}, d.split.unlabelled+min(d.split.targets, scene.HeadImages)
+	run, images := allowance{s.budget.share(share), s.executor.speed().speedup}, d.split.unlabelled+min(d.split.targets, scene.HeadImages)
 	if t.fitSize(sizes, pace(trial), images, run) || s.Teacher != "" {
 		return t, nil
 	}

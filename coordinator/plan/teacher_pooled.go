@@ -81,8 +81,8 @@ func (s *selector) tooSlow(d draft, pace float64) bool {
 	if minutes += fixed; !s.optional(d) || minutes <= s.share(d).minutes {
 		return false
 	}
-	s.notice(fmt.Sprintf("training on the labels only: a teacher would take %.0f seconds or more, too much of --minutes %.3g; it needs at least --minutes %g",
-		60*minutes, s.Minutes, math.Ceil(minutes/threshold.HelpfulTeacher)))
+	s.notice(fmt.Sprintf("training on the labels only: a teacher would take %.0f seconds or more, too much of %v; it needs at least --minutes %g",
+		60*minutes, s.budget, math.Ceil(minutes/threshold.HelpfulTeacher)))
 	return true
 }
 
@@ -98,7 +98,7 @@ func (s *selector) affordHead(d draft) (teaching, error) {
 		return d.teacher, usage.Errorf("--teacher: %w; use --teacher none", tooLarge)
 	case tooLarge != nil:
 		s.notice(fmt.Sprintf("training on the labels only: %v", tooLarge))
-	case s.Teacher == "" && minutes > share*s.Minutes:
+	case s.Teacher == "" && minutes > s.budget.share(share):
 		s.notice(fmt.Sprintf("training on the labels only: with %d classes, a teacher needs --minutes %.0f or more", len(d.split.byClass), minutes/share+0.5))
 	default:
 		return d.teacher, nil
@@ -210,11 +210,11 @@ func (s *selector) limitUnlabelled(d draft, pace float64) (teaching, error) {
 		unlabelled = d.split.train.images
 	}
 	if !s.Inclusive { // the run has minutes of its own
-		left = allowance{threshold.NeededTeacher * s.Minutes, s.executor.speed().power}
+		left = allowance{s.budget.share(threshold.NeededTeacher), s.executor.speed().power}
 	}
 	more, minutes := left.afford(pace, look.Images-look.Seen)
 	kept := max(threshold.LeastUnlabelled, look.Seen+more-(look.Images-unlabelled))
-	if minutes <= left.minutes+tolerated*s.Minutes || kept >= unlabelled || s.Update != nil || d.split.final {
+	if minutes <= left.minutes+s.budget.share(tolerated) || kept >= unlabelled || s.Update != nil || d.split.final {
 		return t, nil
 	}
 	t.advice = s.reportPartlySeen(d, pace, kept, unlabelled)

@@ -25,55 +25,6 @@ import (
 // probeShare is the share of an inclusive budget for each timing of the steps, of which there are usually two.
 const probeShare = 0.01
 
-// budget keeps the user's minutes. Its clock stands still during downloads and pauses.
-type budget struct {
-	minutes   float64
-	inclusive bool // the minutes cover planning too, and not only the run
-	now       func() time.Time
-	began     time.Time
-	extracted float64 // minutes of the planning in which this machine ran teachers
-}
-
-func newBudget(c Config, now func() time.Time) *budget {
-	return &budget{minutes: c.Minutes, inclusive: c.Inclusive, now: now, began: now()}
-}
-
-// spent returns the minutes that planning has taken.
-func (b *budget) spent() float64 { return b.now().Sub(b.began).Minutes() }
-
-// remaining returns the minutes that are left of an inclusive budget.
-func (b *budget) remaining() float64 { return b.minutes - b.spent() }
-
-// end returns when an inclusive budget is over.
-func (b *budget) end() time.Time { return b.began.Add(time.Duration(b.minutes * float64(time.Minute))) }
-
-// pause stops the clock until resume is called.
-func (b *budget) pause() (resume func()) {
-	paused := b.now()
-	return func() { b.began = b.began.Add(b.now().Sub(paused)) }
-}
-
-// allowance is the time that a teacher may take.
-type allowance struct {
-	minutes float64
-	speedup float64 // of the machines that run the teacher, over this one
-}
-
-// afford says how many of some images a teacher has time for, and how many minutes all of them would take. pace is its minutes per image on this machine.
-// Every decision about a teacher's time goes through this function.
-func (a allowance) afford(pace float64, images int) (affordable int, minutes float64) {
-	if minutes = pace * float64(images) / a.speedup; minutes <= max(a.minutes, 0) {
-		return images, minutes
-	}
-	return int(max(a.minutes, 0)*a.speedup/pace + 1e-9), minutes // an exact fit survives the rounding
-}
-
-// covers reports whether a teacher has time for all of some images.
-func (a allowance) covers(pace float64, images int) bool {
-	affordable, _ := a.afford(pace, images)
-	return affordable == images
-}
-
 // pace is the minutes that a teacher took for an image. It is 0 if too many features came from the cache to tell.
 func pace(look *wire.Look) float64 {
 	if computed := look.Seen - look.Cached; computed > look.Cached/10 {
@@ -143,8 +94,8 @@ func (p planner) reportTiming(t timing, overrides intent.Overrides) {
 	for _, text := range t.recipe.Warnings() {
 		p.warn("%s", text)
 	}
-	if late := t.summary.Minutes - p.budget.remaining(); p.Inclusive && !overrides.SetLength() && late > p.Minutes/10 {
-		p.warn("--minutes %.3g is too short for these images; expect to wait at least %.0f seconds longer", p.Minutes, math.Ceil(60*late))
+	if late := t.summary.Minutes - p.budget.remaining(); p.Inclusive && !overrides.SetLength() && late > p.budget.share(0.1) {
+		p.warn("%v is too short for these images; expect to wait at least %.0f seconds longer", p.budget, math.Ceil(60*late))
 	}
 }
 
@@ -152,7 +103,7 @@ func (p planner) reportTiming(t timing, overrides intent.Overrides) {
 // speed is estimated instead of measured.
 func (p planner) fit(ctx context.Context, trial probe) (err error) {
 	r, began, step := trial.recipe, p.budget.spent(), stepTime{}
-	allowed := 2 * probeShare * p.Minutes
+	allowed := p.budget.share(2 * probeShare)
 	if p.ForCluster { // whose run keeps its length, however wrong the estimate
 		allowed *= 2
 	}
@@ -164,6 +115,7 @@ func (p planner) fit(ctx context.Context, trial probe) (err error) {
 			if r.Needs, err = trial.needs(ctx); err != nil {
 				return fmt.Errorf("estimate the job's memory use: %w", err)
 			}
+			r.Allow(trial.draft.left())
 			if smaller = r.Economise(); smaller {
 				step.seconds = 0
 			}
@@ -176,6 +128,7 @@ func (p planner) fit(ctx context.Context, trial probe) (err error) {
 		if first {
 			p.executor.calibrate(ctx, trial, step)
 		}
+		r.Allow(trial.draft.left())
 		step.seconds, retime = r.Descend(step.seconds, step.teacher)
 	}
 	return ctx.Err()
@@ -196,6 +149,7 @@ func (p planner) measure(ctx context.Context, trial probe, hurried func() bool) 
 		if step, err = p.executor.timeSteps(ctx, trial, overrides); err != nil {
 			return step, err
 		}
+		r.Allow(trial.draft.left())
 		if enough := r.Fit(step.seconds, step.teacher); !enough && guess > 0 { // so costly a timing is better spent on the next rung
 			break
 		}
@@ -224,13 +178,13 @@ func withoutSaving(steps int) []string {
 // duration returns for how long the training steps are timed.
 func (p probe) duration() time.Duration {
 	const enough = 10 * time.Second
-	if p.Update != nil && p.Minutes == unlimited { // no deadline depends on it
+	if p.budget.open() { // no deadline depends on it
 		return 0
 	}
 	if !p.Inclusive {
 		return enough
 	}
-	return min(enough, time.Duration(probeShare*p.Minutes*float64(time.Minute)))
+	return min(enough, time.Duration(p.budget.share(probeShare)*float64(time.Minute)))
 }
 
 // madeUp reports whether the probe learns made-up features. It must if the job has neither labels nor a head to learn in place of its teacher.

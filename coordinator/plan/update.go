@@ -143,7 +143,7 @@ func (v *surveyor) readUpdate(ctx context.Context) (err error) {
 	if err := v.keepReplacing(ctx); err != nil {
 		return err
 	}
-	if c := u.changes; v.Minutes == unlimited {
+	if c := u.changes; v.budget.open() {
 		u.length = recipe.UpdateLength(c.Views, c.New+c.Relabelled, c.New+u.oldImages(v.Update.Replace))
 		if p.Config.Decoder > 0 && len(c.Added) > 0 { // a decoder's new class cannot be fitted in advance
 			u.length = max(u.length, c.Views)

@@ -170,7 +170,7 @@ func (v *surveyor) alignAnnotations(had []string, old *lineage.Merge, parts data
 // checkUpdate refuses an update that changes nothing or would forget a class, and warns of what it cannot know.
 func (v *surveyor) checkUpdate(old *lineage.Merge, fresh *dataset.Source) error {
 	p, c := v.update.parent, &v.update.changes
-	if c.New+c.Relabelled+c.Removed+len(c.Added)+len(c.Renamed) == 0 && v.Minutes == unlimited {
+	if c.New+c.Relabelled+c.Removed+len(c.Added)+len(c.Renamed) == 0 && v.budget.open() {
 		return fmt.Errorf("nothing is new: %s already has these %s and their labels; to train it further anyway, give --minutes", p.Student, plural.Count(c.Known, "image"))
 	}
 	if len(fresh.Classes) == 0 && len(c.Dropped) > 0 {

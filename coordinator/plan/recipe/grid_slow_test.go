@@ -109,7 +109,7 @@ func (d *draw) drawMachines() {
 		d.Cores = []int{8, 2, 4}
 	}
 	if left := 0.8 * d.Minutes; !d.sometimes(3) {
-		d.Left = func() float64 { return left }
+		d.Inclusive, d.Left = true, left
 	}
 	if d.sometimes(4) { // The recorded plans depend on these two draws.
 		d.sometimes(2)

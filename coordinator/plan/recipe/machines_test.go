@@ -178,7 +178,7 @@ func TestNoCompressionWithMinutesToSpare(t *testing.T) {
 func due(t *testing.T, example string, images, workers int, minutes, step float64) *recipe.Recipe {
 	t.Helper()
 	w := onMachines(example, workers, 2)
-	w.Pictures.Train, w.Pictures.Held, w.Minutes, w.Left = images, images/9, minutes, func() float64 { return minutes }
+	w.Pictures.Train, w.Pictures.Held, w.Minutes, w.Left, w.Inclusive = images, images/9, minutes, minutes, true
 	r, err := recipe.Choose(w)
 	if err != nil {
 		t.Fatal(err)

@@ -36,7 +36,7 @@ func (r *Recipe) price(measured float64) price {
 		p.overlap = r.overlap(r.plan, measured, p.views)
 		p.views -= p.overlap
 	}
-	if w.Left != nil || len(w.Pictures.Classes) > job.ManyClasses { // else seconds leaves a share of the time for a usual evaluation
+	if w.Inclusive || len(w.Pictures.Classes) > job.ManyClasses { // else seconds leaves a share of the time for a usual evaluation
 		between, after := r.evaluating(measured)
 		p.validation, p.closing = between, p.closing+between+after
 	}
@@ -84,8 +84,8 @@ func (r *Recipe) seconds(p price) float64 {
 	const training = 0.9 // share of a run's own minutes; the rest is for start, checkpoints and evaluation
 	w := r.request
 	left := max(60*training*w.Minutes-p.head-p.closing, 60*w.Minutes/2)
-	if w.Left != nil {
-		left = max(stepping*(60*w.Left()-p.head-p.closing), 60*w.Minutes/4)
+	if w.Inclusive {
+		left = max(stepping*(60*w.Left-p.head-p.closing), 60*w.Minutes/4)
 	}
 	return max(0, left-p.views)
 }
@@ -115,8 +115,11 @@ func (w Requirements) refitPays() bool {
 	return byClass && w.Best.Model == "" && p.Held >= threshold.RefitHeld && p.labelled()+p.Held <= threshold.RefitLabels*len(p.Classes)
 }
 
+// Allow tells the recipe how many minutes are left, since planning has gone on.
+func (r *Recipe) Allow(left float64) { r.request.Left = left }
+
 // hurried reports whether the deadline is so near that checkpoints and baselines would cost accuracy.
-func (w Requirements) hurried() bool { return w.Left != nil && w.Minutes < threshold.HurriedMinutes }
+func (w Requirements) hurried() bool { return w.Inclusive && w.Minutes < threshold.HurriedMinutes }
 
 // baselines is the job's evaluate.baselines. A teacher is always worth comparing with.
 func (w Requirements) baselines() bool { return !w.hurried() || w.Teacher != nil }

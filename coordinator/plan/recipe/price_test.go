@@ -11,7 +11,7 @@ func TestDeadline(t *testing.T) {
 	for _, c := range []struct{ left, least, most float64 }{{1.9, 1.2, 1.7}, {1.3, 0.6, 1.1}, {-1, 0.45, 0.5}} {
 		w := examples["default"]
 		w.Name, w.Train, w.Reserved, w.Pictures.Train, w.Minutes = "t", "train", 0, 1500, 2
-		w.Left = func() float64 { return c.left }
+		w.Inclusive, w.Left = true, c.left
 		r, err := recipe.Choose(w)
 		if err != nil {
 			t.Fatal(err)
@@ -27,7 +27,7 @@ func TestDeadline(t *testing.T) {
 func TestDeadlineOfAnExtractor(t *testing.T) {
 	minutes := func(images int) float64 {
 		w := examples["extractor"]
-		w.Name, w.Train, w.Pictures.Train, w.Minutes, w.Left = "t", "train", images, 3, func() float64 { return 3 }
+		w.Name, w.Train, w.Pictures.Train, w.Minutes, w.Left, w.Inclusive = "t", "train", images, 3, 3, true
 		return fitted(t, w, mobileNet).Summary().Minutes
 	}
 	if few, many := minutes(1500), minutes(9000); many < 0.98*few {

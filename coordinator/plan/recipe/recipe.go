@@ -219,7 +219,7 @@ func (r *Recipe) writeEpochs(seconds, step, teacher float64) {
 		r.file.set("views.repeat", int(views), "distinct teacher views per image; later epochs reuse its cached outputs, which is faster")
 	}
 	epochs = math.Min(most, epochs)
-	if epochs >= 3 && r.request.Left == nil && r.request.Previous == nil {
+	if epochs >= 3 && !r.request.Inclusive && r.request.Previous == nil {
 		epochs = math.Floor(epochs)
 	} else {
 		epochs = math.Max(math.Floor(epochs*100)/100, 0.01)

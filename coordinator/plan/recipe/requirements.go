@@ -175,8 +175,8 @@ type Requirements struct {
 	Overrides intent.Overrides // that the job file will get; see [job.Edit]
 	Previous  *Previous        // of Start, if the job continues it; else nil
 
-	// Left returns the minutes until the run must have ended, with its evaluation. nil: Minutes are the run's own.
-	Left func() float64
+	Inclusive bool    // the Minutes also cover the planning; else they are the run's own
+	Left      float64 // of inclusive minutes, those until the run must have ended with its evaluation; see Recipe.Allow
 
 	Descriptions string // as teacher.head.descriptions
 	Calibrate    bool   // the labels correct the scores of the Prompt, whose names are only those of folders
