@@ -110,14 +110,14 @@ test-callers: ## run the notebook, supervision and Label Studio with the wheel (
 	@$(SUITE) callers
 
 test-noasm: ## test the plain Go kernels, without any assembly
-	@$(TEST) -tags noasm,sweeps,slow ./internal/kernel/... ./internal/net/... ./internal/net/nn/...
+	@$(TEST) -tags noasm,sweeps,slow ./internal/kernel/... ./internal/net/...
 
 test-neon: ## compare the bits of the arm64 kernels with amd64's (installs QEMU)
 	.ci/twins
 
 RACE := { command -v gcc >/dev/null || .ci/apt gcc libc6-dev; } && CGO_ENABLED=1 $(TEST) -race $(QUICK)
 # These packages have only one goroutine.
-SEQUENTIAL := machine|scaling|audit|authority|cluster|job|recipe|view|archive|labels|location|pickle|safetensors|tfjs|torchfile|weights|plain|table|verdict|measure|preflight
+SEQUENTIAL := machine|audit|authority|cluster|recipe|shrink|shrinker|sorter|view|archive|location|safetensors|npy|plain|table|verdict|preflight
 concurrent  = $$($(GO) list $(1) | grep -Ev '/($(SEQUENTIAL))$$')
 CORE       := ./allreduce/... ./coordinator/control ./coordinator/peer ./coordinator/raftlog ./worker/agent ./worker/feed ./worker/train
 
@@ -126,7 +126,8 @@ race: ## test the ring, Raft, leases and the training loop under the race detect
 
 # The detector does not see assembly.
 test-races: ## test all concurrent packages under the race detector
-	@$(RACE) -tags slow,integration,media $(call concurrent,$(CORE) ./coordinator/... ./storage/... ./worker/student/... ./loss/... ./internal/data/source ./coordinator/studio/album)
+	@$(RACE) -tags slow,integration,media $(call concurrent,$(CORE) ./coordinator/... ./storage/... ./loss/... ./worker/serve \
+		./internal/model/... ./internal/evaluate ./internal/data/source ./internal/data/dataset ./internal/data/images)
 	@$(RACE) -tags noasm,sweeps -run 'Share|Divide' ./internal/kernel
 
 chart: ## test the Helm chart, container images, compose file and systemd units
@@ -338,11 +339,6 @@ bench-trace: build ## where a step's time goes, on one machine and on eight emul
 	@.ci/apt iproute2
 	$(GO) build -tags profile -o $(BIN)/profile/ ./worker
 	$(MEASURE) trace $(ARGS) '$(JOB)'
-
-.PHONY: bench-scale-out
-bench-scale-out: build ## compare 1 to 16 emulated machines with PyTorch's DDP (needs root; installs PyTorch; JOB=FILE; ARGS='--workers 1,2')
-	@.ci/apt iproute2
-	$(MEASURE) scale-out $(ARGS) '$(JOB)'
 
 .PHONY: bench-whole-job
 bench-whole-job: build ## time coordinator train on one machine and on emulated clusters (needs root; ARGS='--test FOLDER -- IMAGES')

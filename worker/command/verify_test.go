@@ -8,7 +8,7 @@ import (
 	"pupil/internal/tools/testfile"
 )
 
-// TestVerifyCommand looks at its exit codes and at what it prints; worker/student tests what it finds.
+// TestVerifyCommand looks at its exit codes and at what it prints; worker/inspection tests what it finds.
 func TestVerifyCommand(t *testing.T) {
 	folder := copied(t)
 	text, _, err := perform(verifyCommand(), nil, folder)

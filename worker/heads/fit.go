@@ -29,7 +29,7 @@ type FitOptions struct {
 	Replace bool   // even if the present classifier is better, or has classes that the new one lacks
 
 	// For classes only:
-	Holdout    float64           // see student.FitConfig
+	Holdout    float64           // see FitConfig
 	Probe      model.ProbeConfig // likewise
 	ClassFlags []string          // the flags by which the user has changed these two, which other tasks refuse
 }

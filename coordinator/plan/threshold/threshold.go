@@ -1,5 +1,5 @@
 // Package threshold is the table of the numbers at which the planner chooses differently. The comment above each says what it decides, and the one beside it
-// gives the evidence. A number without such a comment is a judgement. The table in docs/recipe.md is generated from this file.
+// gives the evidence. A number without such a comment is a judgement.
 package threshold
 
 // The teacher
@@ -17,7 +17,7 @@ const (
 	// A teacher is weak if it makes more than this share of the untrained student's errors.
 	WeakErrors = 0.75
 	// The labels of each class up to which SigLIP also reads the folders' names.
-	FewLabels = 20 // Names added 5 points on the waste and 2 on the cats.
+	FewLabels = 20 // See docs/few-labels.md.
 	// The labelled images that a teacher sees before it turns to unlabelled ones.
 	EnoughLabelled = 2000
 	// The unlabelled images that a teacher sees even if that exceeds its time.
@@ -45,11 +45,11 @@ const (
 	// The most stored views that have been measured. Rungs with more are extrapolated.
 	MeasuredViews = 16
 	// The ratio of the largest class to the smallest beyond which a job learns with the labels' prior. Its effect grows with the ratio's logarithm.
-	Uneven = 1.5 // The prior gained three to four points of mean recall over weights, on three skewed sets.
+	Uneven = 1.5 // See docs/defaults.md.
 	// The ratios beyond which a task without a prior weights rare labels more, and from which it weights all alike.
 	SomeSkew, GreatSkew = 3, 5
 	// The labels of each class up to which the last steps learn the held-out images too, and how many of those it takes.
-	RefitLabels, RefitHeld = 30, 30 // That gained 3 points on the cars, the groceries and the waste, and nothing on average with more labels or fewer images.
+	RefitLabels, RefitHeld = 30, 30 // See docs/defaults.md.
 	// The held-out images from which a run may end early.
 	TrendImages = 100
 	// The labelled images of a site that are held out, at most. At least half of them are learned.
@@ -67,7 +67,7 @@ const (
 // Masks and boxes
 const (
 	// The AP50 that OWL-ViT needs on the annotated images to label the others.
-	UsefulDetector = 0.75 // It has 0.92 on the raccoons, and at most 0.55 on the blood cells.
+	UsefulDetector = 0.75 // See docs/results.md.
 	// The mIoU that a head on DINOv2's patches needs to help label the images.
 	UsefulPatches = 0.2
 	// The AP50 from which a start that knows the classes is trained gently.
@@ -75,7 +75,7 @@ const (
 	// The share of an image's shorter side up to which an object is small.
 	SmallObject = 0.125
 	// The annotated images of small objects from which a short job has mild views.
-	MildImages = 200 // These gained 2 to 4 points of AP50 on three sets.
+	MildImages = 200 // These gained 2 to 4 points of AP50 on three sets, but cost large animals 2 points of AP.
 	// The annotated images below which YOLOX may see quarter turns.
 	TurnImages = 100 // Turns cost the 919 cables 5 points of AP50.
 	// The minutes of all cores together from which a detector's job may be long, and from which it may train all layers.

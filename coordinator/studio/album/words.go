@@ -77,7 +77,7 @@ func (a *Album) embed(ctx context.Context, texts []string) ([][]float32, error) 
 	return vectors, nil
 }
 
-// embed runs a model's text tower; see student.Model.Embed. Without texts it only checks that there is one.
+// embed runs a model's text tower; see model.Model.Embed. Without texts it only checks that there is one.
 func embed(ctx context.Context, model string, texts []string) (vectors [][]float32, projected bool, err error) {
 	defer debug.FreeOSMemory()
 	x, err := extract.Open(ctx, feature.Spec{Address: model})

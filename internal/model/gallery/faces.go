@@ -55,7 +55,7 @@ type FacesAnswer struct {
 	Faces []FaceAnswer `json:"faces"` // the largest first
 }
 
-// IdentifyFaces is Identify for each face of a photograph; see student.StreamConfig.Faces.
+// IdentifyFaces is Identify for each face of a photograph; see model.StreamConfig.Faces.
 func (g *Gallery) IdentifyFaces(r model.Result, k int) (FacesAnswer, error) {
 	if err := g.Ready(); err != nil {
 		return FacesAnswer{}, err

@@ -16,7 +16,7 @@ import (
 	"pupil/storage/location"
 )
 
-// FollowHead prepares images as the head next to the model was fitted to them; see student.Model.FollowHead.
+// FollowHead prepares images as the head next to the model was fitted to them; see model.Model.FollowHead.
 func (c Console) FollowHead(ctx context.Context, m *model.Model) error {
 	notes := len(m.Notes)
 	err := m.FollowHead(ctx)

@@ -25,8 +25,8 @@ type Choice struct {
 	Head  string      // a file, a URL or OwnHead; "": the head next to the model, or else the network's own classifier
 	Words model.Words // replace the head if they have classes
 
-	TeacherShare *float64 // moves a cascade's threshold; see student.Cascade.SetShare
-	Prior        string   // see student.Classifier.UsePrior; "": the classifier's own
+	TeacherShare *float64 // moves a cascade's threshold; see model.Cascade.SetShare
+	Prior        string   // see model.Classifier.UsePrior; "": the classifier's own
 }
 
 // Check refuses a classifier for a model that has no features to classify.

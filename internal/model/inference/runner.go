@@ -28,7 +28,7 @@ type Runner struct {
 	MaxPixels  int
 	SkipBroken bool
 	Int8       bool
-	Sign       bool                // see student.StreamConfig
+	Sign       bool                // see model.StreamConfig
 	Cache      *featurecache.Cache // nil: there is none
 
 	Cached int // images that have come from the cache so far

@@ -1,7 +1,7 @@
 // Package extract is the way from images to features for every command that needs them: init, check, the studio, and both extract commands.
 //
 // An [Extractor] computes the features of a [feature.Spec] in this process, and [Job] asks a cluster for the same. [Teach] does it for a job's teacher,
-// or for the one in some [Options], and fits the head. All of them run [student.Model.Stream], over the user's feature cache.
+// or for the one in some [Options], and fits the head. All of them run [model.Model.Stream], over the user's feature cache.
 package extract
 
 import (

@@ -19,7 +19,7 @@ func main() {
 	root := &cobra.Command{Use: "bench", Short: "Measure Pupil's speed and accuracy"}
 	config.AddGroup(root, "Speed", stepCommand(), studentCommand(), teacherCommand(), onnxCommand(), foldedCommand(), ringCommand(), rankCommand(), coresCommand())
 	config.AddGroup(root, "Clusters", clusterCommands()...)
-	config.AddGroup(root, "Accuracy of students", groundCommand(), resultCommand(), raceCommand(), sweepCommand(), regionsCommand())
+	config.AddGroup(root, "Accuracy of students", groundCommand(), resultCommand(), raceCommand(), sweepCommand())
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	code := config.Execute(ctx, root, func() error { return config.Usage(kernel.Select(os.Getenv("PUPIL_KERNEL"))) })
 	stop()

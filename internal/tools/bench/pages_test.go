@@ -43,10 +43,8 @@ func TestPages(t *testing.T) {
 
 	ground := groundResults(t, root)
 	page("docs/results.md", "ground", ground.runs().runTable()+"\n"+ground.runs().regrets()+"\n"+ground.runs().ranges())
-	page("docs/results.md", "heads", ground.heads().regrets())
-	page("docs/loss.md", "terms", ground.heads().headTable())
-	styles := ground.where(func(a attempt) bool { return a.Kind == headKind+"DINOv2 at a site, "+siteMixes[0].name })
-	page("docs/loss.md", "pairs", styles.compare("home and site", func(a attempt) string { return a.Name }))
+	page("docs/defaults.md", "heads", ground.heads().regrets())
+	page("docs/defaults.md", "terms", ground.heads().headTable())
 
 	const file = "docs/cost.svg"
 	if plot := shown.plotCosts(t, "cars"); *update {

@@ -56,7 +56,7 @@ The arguments are those of coordinator train, without its folder. This machine f
 cluster then gets the same command with --for-cluster, and the minutes that the first plan has forecast for it. It chooses
 everything else itself, so the table says how much it has learned: its teacher, pixels, views and epochs.
 
-The workers and the client stand for machines like this one, as in scale-out: their CPU and all links are slowed by the same
+The workers and the client stand for machines like this one: their CPU and all links are slowed by the same
 factor, and times are divided by it. No features are cached, but the workers have the models. They read everything else over the
 coordinator's link. The coordinator's patience with workers is slowed too. The programs' other timers are not, and a slowed
 thread can use its whole machine, which both flatter the cluster a little. It needs root, iproute2 and the cpu controller

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"pupil/coordinator/cluster"
-	"pupil/coordinator/plan/recipe"
 	"pupil/internal/base/sleep"
 )
 
@@ -28,19 +27,6 @@ type pupilRun struct {
 	workers []*os.Process
 	poll    time.Duration
 	step    int
-}
-
-func (b *scaleOut) startPupil(ctx context.Context, workers, rank int) (trainingRun, error) {
-	projection := rank * recipe.ProjectionRank / recipe.GradientRank
-	sets := append(b.overrides(workers), fmt.Sprint("gradient_rank=", rank), fmt.Sprint("projection_rank=", projection))
-	r, err := b.machines.start(ctx, b.folder, "bin/worker", workers)
-	if r == nil {
-		return nil, err
-	}
-	if err == nil {
-		err = r.submit(b.file, sets)
-	}
-	return r, err
 }
 
 // start starts a cluster on the first machines, in a new folder below another. The result may need closing even after an error.

@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/spf13/cobra"
+
 	"pupil/internal/base/system"
 	"pupil/internal/ops/netns"
 )
@@ -174,4 +176,9 @@ func (g cgroup) limit(share float64, least time.Duration) error {
 		return g.write("cpu.max", fmt.Sprint(quota, period))
 	}
 	return errors.Join(g.write("cpu.cfs_period_us", period), g.write("cpu.cfs_quota_us", quota))
+}
+
+// clusterCommands measure emulated clusters.
+func clusterCommands() []*cobra.Command {
+	return []*cobra.Command{wholeJobCommand(), traceCommand(), heapCommand()}
 }
