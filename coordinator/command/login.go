@@ -26,6 +26,9 @@ func loginCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
+			if i.Logger, err = quietLogger(cmd); err != nil {
+				return err
+			}
 			g, err := profile.Login(cmd.Context(), i, name)
 			if err != nil {
 				return err

@@ -37,6 +37,7 @@ func (j *joining) acceptInvitation(cmd *cobra.Command, logger *slog.Logger) (end
 	if err != nil {
 		return nil, err
 	}
+	i.Logger = logger
 	if len(j.cluster.addresses) > 0 {
 		i.Addresses = j.cluster.addresses
 	}

@@ -93,6 +93,7 @@ func (o *Options) accept(ctx context.Context, c *serve.Config) error {
 	if err != nil {
 		return usage.Errorf("--data: %w", err)
 	}
+	i.Logger = c.Logger
 	var a roster.Admission
 	if err := i.Post(ctx, roster.JoinPath, roster.Application{Secret: i.Secret[:], Nonce: nonce, ID: c.ID, Address: cmp.Or(c.Advertise, c.Raft)}, &a); err != nil {
 		return err

@@ -47,7 +47,7 @@ func (i Invitation) Accept(ctx context.Context, name string, csr []byte) (*Grant
 
 // Post sends a request as JSON to whichever of the invitation's coordinators responds, and reads the response. Like Accept, it checks their CA first.
 func (i Invitation) Post(ctx context.Context, path string, request, response any) error {
-	x := exchange{addresses: i.Addresses, trust: func(host string) *tls.Config { return certificate.Pinned(i.Fingerprint, host) }}
+	x := exchange{addresses: i.Addresses, logger: i.Logger, trust: func(host string) *tls.Config { return certificate.Pinned(i.Fingerprint, host) }}
 	return x.post(ctx, path, request, response)
 }
 
@@ -56,6 +56,7 @@ type exchange struct {
 	addresses []string
 	trust     func(host string) *tls.Config
 	token     string
+	logger    *slog.Logger // may be nil
 }
 
 // refusal is a coordinator's final response.
@@ -75,8 +76,8 @@ func (x exchange) post(ctx context.Context, path string, in, out any) error {
 		return usage.Mark(err)
 	}
 	say := func(err error, left time.Duration) {
-		if errors.Is(err, stall.Err) || errors.Is(err, stall.ErrBusy) {
-			slog.Warn("no coordinator has responded yet; retrying", "for", left, "err", err)
+		if x.logger != nil && (errors.Is(err, stall.Err) || errors.Is(err, stall.ErrBusy)) {
+			x.logger.Warn("no coordinator has responded yet; retrying", "for", left, "err", err)
 		}
 	}
 	done := false

@@ -11,6 +11,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"log/slog"
 	"net/url"
 	"slices"
 	"strings"
@@ -34,6 +35,8 @@ type Invitation struct {
 	Addresses   []string          // https://host:port
 	Fingerprint [sha256.Size]byte // of the CA's certificate
 	Secret      [SecretSize]byte
+
+	Logger *slog.Logger // is told while a coordinator keeps its holder waiting; may be nil, and is not encoded
 }
 
 // Encode returns the text to hand over: Prefix, and in base64url the format, fingerprint, secret, addresses and a CRC-32.
