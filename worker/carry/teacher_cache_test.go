@@ -41,7 +41,7 @@ func TestTeacherCache(t *testing.T) {
 		{"lanes=16", false},
 		{"dataset.chunk=7", false},
 		{"dataset.broken=skip", false},
-		{"dataset.train=../../../deploy/examples/fashion-mnist/test", false},
+		{"dataset.train=../../deploy/examples/fashion-mnist/test", false},
 		{"teacher.winograd=false", false},
 		{"teacher.int8=true", false},
 		{"views.teacher.rotate=4", false},

@@ -120,7 +120,7 @@ func TestClassifyRefuses(t *testing.T) {
 		"--threshold is 2":                 func() error { return fails(classifyCommand(), teacher, images, "--threshold", "2") },
 		"--top is 0":                       func() error { return fails(classifyCommand(), teacher, images, "--top", "0") },
 		"not found":                        func() error { return fails(classifyCommand(), teacher, images, "--head", "nothing.safetensors") },
-		model.ErrHead.Error():              func() error { return fails(classifyCommand(), teacher, images, "--head", "main.go") },
+		model.ErrHead.Error():              func() error { return fails(classifyCommand(), teacher, images, "--head", "command.go") },
 	} {
 		if err := run(); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)

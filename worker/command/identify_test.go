@@ -99,7 +99,7 @@ func TestIdentifyRefuses(t *testing.T) {
 		"--false-accept is 1":                fails(enrollCommand(), teacher, test, "--gallery", file, "--false-accept", "1"),
 		"--top is 0":                         fails(identifyCommand(), teacher, test, "--gallery", file, "--top", "0"),
 		"is a folder; give a file":           fails(enrollCommand(), teacher, test, "--gallery", folder),
-		"the gallery cannot be use":          fails(identifyCommand(), teacher, test, "--gallery", "main.go"),
+		"the gallery cannot be use":          fails(identifyCommand(), teacher, test, "--gallery", "command.go"),
 	} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)

@@ -7,7 +7,7 @@ import (
 )
 
 // ReportStatus prints the newest text that was given to set, at the pace of a log and until stop returns. Short work prints nothing.
-func ReportStatus(print func(string)) (set func(string), stop func()) {
+func ReportStatus(show func(string)) (set func(string), stop func()) {
 	var newest atomic.Pointer[string]
 	var reporter sync.WaitGroup
 	began, stopped := time.Now(), make(chan struct{})
@@ -19,7 +19,7 @@ func ReportStatus(print func(string)) (set func(string), stop func()) {
 				return
 			case <-tick:
 				if text := newest.Load(); pace.Due() && text != nil {
-					print(*text + " (" + time.Since(began).Round(time.Second).String() + ")")
+					show(*text + " (" + time.Since(began).Round(time.Second).String() + ")")
 				}
 			}
 		}

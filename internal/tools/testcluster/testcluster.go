@@ -11,6 +11,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -86,7 +87,15 @@ func copyCurrent(into string) error {
 	}
 	syscall.ForkLock.RLock() // a child that inherited a binary while it is written would keep it from being run
 	defer syscall.ForkLock.RUnlock()
-	return os.CopyFS(into, os.DirFS(shared))
+	program, err := os.ReadFile(filepath.Join(shared, "pupil"))
+	if err != nil {
+		return err
+	}
+	b, pupil := binariesIn(into), filepath.Join(into, "pupil")
+	if err := os.WriteFile(pupil, program, 0o755); err != nil {
+		return err
+	}
+	return errors.Join(os.Link(pupil, b.Coordinator), os.Link(pupil, b.Worker))
 }
 
 func buildFrom(tree, dir, version string) error {
@@ -94,9 +103,9 @@ func buildFrom(tree, dir, version string) error {
 	if version != "" {
 		flags += " -X pupil/internal/base/version.version=" + version
 	}
-	cmd := exec.Command("go", "build", "-o", dir+string(filepath.Separator), "-ldflags", flags, "./coordinator", "./worker")
-	if tree == Root() { // the releases lack it
-		cmd.Args = append(cmd.Args, "./deploy/pupil")
+	cmd := exec.Command("go", "build", "-o", dir+string(filepath.Separator), "-ldflags", flags, "./deploy/pupil")
+	if tree != Root() { // The pupil of release 0.9.0 only starts these.
+		cmd.Args = append(cmd.Args, "./coordinator", "./worker")
 	}
 	cmd.Dir = tree
 	cmd.Env = append(os.Environ(), "GOGC=400") // the compiler is faster with more memory
