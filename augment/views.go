@@ -122,9 +122,6 @@ func (v *Views) TeacherEpoch(epoch int) int {
 	return epoch
 }
 
-// Policy returns the policy.
-func (v *Views) Policy() Policy { return v.policy }
-
 // Background is the colour to decode images over (DecodeOver): that of the student's pipeline.
 func (v *Views) Background() [3]uint8 { return v.student.Background() }
 

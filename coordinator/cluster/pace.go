@@ -41,17 +41,6 @@ func (c Measured) apply(s *State, _ time.Time) error {
 	return nil
 }
 
-// Uneven says whether a step of a plan would end sooner by a fifth at least if its lanes were spread by these paces.
-func Uneven(members []Member, paces []Pace) bool {
-	workers, lanes := names(members), 0
-	for _, m := range members {
-		lanes += len(m.Lanes)
-	}
-	weights := weigh(workers, paces)
-	better := planLanes(lanes, workers, members, weights, unlimited(lanes, len(workers)))
-	return longest(better, weights) < (1-worth)*longest(members, weights)
-}
-
 // unlimited is the capacities of workers that could each hold all lanes.
 func unlimited(lanes, workers int) []int { return slices.Repeat([]int{lanes}, workers) }
 

@@ -93,13 +93,6 @@ func (s *Service) RemoveToken(ctx context.Context, name string) error {
 	return s.call(ctx, func() error { return s.apply(cluster.TokenRemoved{Name: name}) })
 }
 
-// WorkerLost reports what a worker's parent process has seen: the process is gone. It is faster than a lease. A worker
-// that has left is no matter; one that never came counts against a run that waits for workers.
-func (s *Service) WorkerLost(ctx context.Context, worker, reason string) error {
-	_, err := s.WorkerEnded(ctx, worker, reason, false)
-	return err
-}
-
 // WorkerEnded is WorkerLost for a parent that may let another process follow in the worker's place: then one that never came does
 // not count against a run. known says whether the reason is in the run's events now. It is not when the worker has left, or others
 // have seen it go sooner and the events give what they saw.

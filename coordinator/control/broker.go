@@ -199,9 +199,6 @@ func (b *Broker) RoutePort() int {
 	return 0
 }
 
-// Port is where the server listens.
-func (b *Broker) Port() int { return b.server.Addr().(*net.TCPAddr).Port }
-
 // Users are the broker's credentials.
 func (b *Broker) Users() Credentials { return b.users }
 

@@ -18,18 +18,6 @@ func (g Conv) checkDepthwise(function, in, filter, out string, x, w, y []float32
 	checkLen(function, out, len(y), g.N*h*v*g.C)
 }
 
-// DepthwiseForward convolves each channel of images x [N, H, W, C] with its own filter w [R, S, C], and overwrites y
-// [N, OH, OW, C]:
-//
-//	y[n, i, j, c] = sum_rs x[n, i*Stride+r-Pad, j*Stride+s-Pad, c] * w[r, s, c]
-//
-// Pixels outside of the image are 0. g.K equals g.C.
-func DepthwiseForward(g Conv, x, w, y []float32, ws *Workspace) {
-	g.checkDepthwise("DepthwiseForward", "x", "w", "y", x, w, y)
-	d := g.depthwise()
-	d.run(x, w, y, nil, ws)
-}
-
 func (g Conv) depthwise() depthwise {
 	oh, ow := g.Out()
 	return depthwise{
@@ -38,7 +26,7 @@ func (g Conv) depthwise() depthwise {
 	}
 }
 
-// DepthwiseBackwardData overwrites dx [N, H, W, C] by the gradient of DepthwiseForward with respect to x, from the
+// DepthwiseBackwardData overwrites dx [N, H, W, C] by the gradient of a depthwise convolution with respect to x, from the
 // gradient dy [N, OH, OW, C] of its output and the filters w [R, S, C]:
 //
 //	dx[n, h, v, c] = sum_rs dy[n, i, j, c] * w[r, s, c]   over i*Stride+r-Pad = h, j*Stride+s-Pad = v
@@ -54,19 +42,6 @@ func (g Conv) depthwiseBackward() depthwise {
 		images: g.N, channels: g.C, inRows: oh, inCols: ow, outRows: g.H, outCols: g.W, filterCols: g.S,
 		rows: backwardAxis(oh, g.R, g.Stride, g.Pad), cols: backwardAxis(ow, g.S, g.Stride, g.Pad),
 	}
-}
-
-// DepthwiseBackwardWeights overwrites dw [R, S, C] by the gradient of DepthwiseForward with respect to w, from the
-// images x [N, H, W, C] and the gradient dy [N, OH, OW, C] of its output:
-//
-//	dw[r, s, c] = sum_nij x[n, i*Stride+r-Pad, j*Stride+s-Pad, c] * dy[n, i, j, c]
-//
-// Each image is summed by itself.
-func DepthwiseBackwardWeights(g Conv, x, dy, dw []float32, ws *Workspace) {
-	g.checkDepthwise("DepthwiseBackwardWeights", "x", "dw", "dy", x, dw, dy)
-	d := g.depthwise()
-	n := g.R * g.S * g.C
-	d.gradient(x, dy, dw[:n], ws)
 }
 
 // depthwise is a convolution of maps of inRows x inCols pixels that gives outRows x outCols.

@@ -1,6 +1,7 @@
 package kernel
 
-// DepthwiseForwardThen is DepthwiseForward followed by y = act(y + shift), with shift [C] or nil, before y
+// DepthwiseForwardThen convolves each channel of x [N, H, W, C] with its own filter w [R, S, C],
+// followed by y = act(y + shift), with shift [C] or nil, before y
 // leaves the nearest cache.
 func DepthwiseForwardThen(g Conv, x, w, shift []float32, act Activation, y []float32, ws *Workspace) {
 	const function = "DepthwiseForwardThen"

@@ -75,7 +75,7 @@ type Norm struct {
 	strips []strip
 }
 
-// Norm takes the statistics of the rows whose moments were gathered, as BatchNormForward does: it overwrites mean,
+// Norm takes the statistics of the rows whose moments were gathered: it overwrites mean,
 // invStd and variance [c], and n by the norm with gamma and beta [c]. Without rows it leaves the statistics alone.
 func (m *Moments) Norm(gamma, beta []float32, eps float32, act Activation, mean, invStd, variance []float32, n *Norm) {
 	const function = "Norm"
@@ -176,8 +176,8 @@ func ConvBackwardWeightsNorm(g Conv, x []float32, in *Norm, dy, dw []float32, ws
 	l.gradient(x, in, dy, g.K, dw, ws)
 }
 
-// DepthwiseForwardNorm is DepthwiseForward of in(x), and overwrites m by the sums over the pixels of y. in and m may be
-// nil. The results are those of Apply, DepthwiseForward and BatchNormForward, bit for bit.
+// DepthwiseForwardNorm is the depthwise convolution of in(x), and overwrites m by the sums over the pixels of y. in and m may be
+// nil.
 func DepthwiseForwardNorm(g Conv, x []float32, in *Norm, w, y []float32, m *Moments, ws *Workspace) {
 	const function = "DepthwiseForwardNorm"
 	g.checkDepthwise(function, "x", "w", "y", x, w, y)
@@ -196,7 +196,7 @@ func DepthwiseForwardNorm(g Conv, x []float32, in *Norm, w, y []float32, m *Mome
 	d.run(x, w, y, s, ws)
 }
 
-// DepthwiseBackwardWeightsNorm is DepthwiseBackwardWeights of in(x). in may be nil.
+// DepthwiseBackwardWeightsNorm overwrites dw by the gradient of DepthwiseForwardNorm with respect to w. in may be nil.
 func DepthwiseBackwardWeightsNorm(g Conv, x []float32, in *Norm, dy, dw []float32, ws *Workspace) {
 	const function = "DepthwiseBackwardWeightsNorm"
 	g.checkDepthwise(function, "x", "dw", "dy", x, dw, dy)

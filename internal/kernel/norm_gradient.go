@@ -73,7 +73,7 @@ func ConvBackwardDataNorm(g Conv, dy, w []float32, n *Norm, x, dz []float32, s *
 
 // DepthwiseBackwardDataNorm is DepthwiseBackwardData where the convolution's input was n(x), x [N, H, W, C]: it
 // overwrites dz by the gradient of what n gives to its activation, and s by its sums. Finish and Apply follow.
-// Together they give the bits of DepthwiseBackwardData and BatchNormBackward.
+// Together they give the bits of DepthwiseBackwardData and a batch norm's plain backward pass.
 func DepthwiseBackwardDataNorm(g Conv, dy, w []float32, n *Norm, x, dz []float32, s *NormGradient, ws *Workspace) {
 	const function = "DepthwiseBackwardDataNorm"
 	g.checkDepthwise(function, "dz", "w", "dy", dz, w, dy)

@@ -29,16 +29,6 @@ func Softmax(logits []float64) []float64 {
 	return logits
 }
 
-// Top lists the k most probable classes. Ties go to the earlier class.
-func Top(names []string, probabilities []float64, k int) []Guess {
-	top := classes.Top(names, probabilities, k)
-	guesses := make([]Guess, len(top))
-	for i, g := range top {
-		guesses[i] = Guess(g)
-	}
-	return guesses
-}
-
 // Classifier gives classes and probabilities for an image's outputs: those of a head, of words, or of the network itself.
 type Classifier struct {
 	Classes []string

@@ -118,9 +118,6 @@ func (h *Head) Check() error {
 	return nil
 }
 
-// Probabilities are those of the classes for an image's pooled features. Sums are in float64, in the features' order.
-func (h *Head) Probabilities(pooled []float32) []float64 { return Softmax(h.Logits(pooled)) }
-
 // Logits are those of the classes for an image's pooled features.
 func (h *Head) Logits(pooled []float32) []float64 {
 	logits := make([]float64, len(h.Classes))

@@ -47,12 +47,6 @@ type Removal struct {
 	keys   []string // the manifest first
 }
 
-// Retain is Prune of all but the newest keep, at the present time.
-func Retain(ctx context.Context, b storage.Bucket, keep int) error {
-	_, err := Prune(ctx, b, Retention{Last: keep, Grace: DefaultGrace}, time.Now(), false)
-	return err
-}
-
 // Prune deletes the checkpoints that a Retention does not keep, the manifest of each first, and what unfinished saves left
 // behind. Nothing is deleted unless there is a whole checkpoint, every hash checked; the newest such always stays. Older ones
 // count as kept when the manifest is good and the parts have the right sizes. A damaged one between the newest that stay is

@@ -56,7 +56,7 @@ type Config struct {
 	Precision Precision  // of a Target's file; "": float32
 	Quantized *Quantized // for int8 and integer
 	Ranges    []Range    // for int8 without Quantized
-	Progress  func()     // called by Quantize, Calibrate and Compute after each image, from several goroutines; nil: nobody
+	Progress  func()     // called by Quantize and Compute after each image, from several goroutines; nil: nobody
 
 	form form // of an ONNX file for a Target
 }

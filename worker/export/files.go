@@ -13,9 +13,6 @@ import (
 	"pupil/storage/safetensors"
 )
 
-// Opset is the version of ONNX's operators that files use.
-const Opset = onnx.Opset
-
 // Names of a file's input and outputs.
 const (
 	Images        = encode.Images

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
 
 	"golang.org/x/sync/errgroup"
 
@@ -129,32 +128,7 @@ func Quantize(n *nn.Network, s *graph.State, c Config, images [][]byte) (*Quanti
 	return &Quantized{net: g, steps: c.steps()}, nil
 }
 
-// Calibrate finds the Ranges of plain rounding to int8, from images as Quantize takes them. That is quicker than Quantize, and far less exact for
-// pretrained MobileNets.
-func Calibrate(n *nn.Network, s *graph.State, c Config, images [][]byte) ([]Range, error) {
-	c.Precision = Float32
-	g, err := c.lowered(n, s)
-	if err != nil {
-		return nil, err
-	}
-	if len(images) == 0 {
-		return nil, errNoImages
-	}
-	var values []int
-	for _, o := range g.Ops {
-		values = append(values, o.Out)
-	}
-	ranges := make([]Range, len(g.Values))
-	var lock sync.Mutex
-	return ranges, c.each(g, images, values, func(_, v int, data []float32) {
-		low, high := slices.Min(data), slices.Max(data)
-		lock.Lock()
-		defer lock.Unlock()
-		ranges[v] = Range{min(ranges[v][0], low), max(ranges[v][1], high)}
-	})
-}
-
-// Compute is what a file of the Config gives for images as Calibrate takes them: logits, or features without a classifier.
+// Compute is what a file of the Config gives for images as Quantize takes them: logits, or features without a classifier.
 func Compute(n *nn.Network, s *graph.State, c Config, images [][]byte) ([][]float32, error) {
 	outputs, _, err := ComputeFeatures(n, s, c, images)
 	return outputs, err

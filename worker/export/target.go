@@ -3,7 +3,6 @@ package export
 import (
 	"errors"
 	"path"
-	"slices"
 	"strings"
 
 	"pupil/internal/base/plain"
@@ -35,11 +34,6 @@ type File struct {
 	Data []byte
 }
 
-// Targets are all that take a classifier in float32. Files without a target are ONNX as any program with opset 17 takes it, or safetensors.
-func Targets() []Target {
-	return slices.DeleteFunc(allTargets(), func(t Target) bool { return t.Only != "" || t.form.yolo })
-}
-
 func allTargets() (all []Target) {
 	both := []Precision{Float16, Int8}
 	writers := map[string]Target{
@@ -59,7 +53,7 @@ func allTargets() (all []Target) {
 	return all
 }
 
-// TargetOf is the target of a name: one of the Targets, micro or yolo.
+// TargetOf is the target of a name.
 func TargetOf(name string) (Target, bool) {
 	for _, t := range allTargets() {
 		if t.Name == name {

@@ -11,12 +11,8 @@ import (
 	"pupil/internal/base/plural"
 	"pupil/internal/base/subset"
 	"pupil/internal/data/grouping"
-	"pupil/internal/data/source"
 	"pupil/internal/data/video"
 )
-
-// ErrNoGroups says that a rule gives no image a group. Test for it with errors.Is.
-var ErrNoGroups = source.ErrNoGroups
 
 // FindGroups sets each image's Group. The rule is a column of a table, or a regular expression on the path below the place, whose first parentheses match
 // the group. The table is the file of SourceOptions.Labels, or lies among the images or beside their folder.

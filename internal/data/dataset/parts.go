@@ -10,17 +10,6 @@ import (
 	"pupil/internal/data/target"
 )
 
-// Values of SourceOptions.Labels that say where classes come from, in place of a file.
-const (
-	LabelsFolders    = source.Folders    // the top folders, whatever they are called
-	LabelsSubfolders = source.Subfolders // the folder that each image is in
-	LabelsNames      = source.Names      // the names of the files
-	LabelsNone       = source.None
-)
-
-// ErrNotClasses says that folders are unlikely to be meant as classes. Test for it with errors.Is.
-var ErrNotClasses = source.ErrNotClasses
-
 // Parts are the splits of a place, in the order train, val, test; a place without splits is one part. The first has the notes and other
 // files that concern the whole place.
 type Parts []*Source

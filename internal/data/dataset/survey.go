@@ -52,13 +52,8 @@ func (s *Source) Survey(ctx context.Context, progress func(done, total int)) (*S
 	return s.survey(ctx, progress, duplicate.SignedSide, func(int, sight) {})
 }
 
-// SurveyWith is Survey that also hands each image to visit, from several goroutines: its bytes and when it was taken (zero: not known), or why it
-// cannot be read.
-func (s *Source) SurveyWith(ctx context.Context, progress func(done, total int), visit func(image int, data []byte, taken time.Time, err error)) (*Survey, error) {
-	return s.survey(ctx, progress, duplicate.SignedSide, func(i int, seen sight) { visit(i, seen.data, seen.taken, seen.unread) })
-}
-
-// SurveyPixels is SurveyWith for a visitor who would decode each image. It gets what augment.DecodeAtLeast gives in grey for a side, and must not change that.
+// SurveyPixels is Survey that also calls visit for each image, from several goroutines, with the time when it was taken or the reason why it cannot be read.
+// visit gets what augment.DecodeAtLeast gives in grey for a side, and must not change that.
 func (s *Source) SurveyPixels(ctx context.Context, progress func(done, total int), side int, visit func(image int, grey *augment.Image, taken time.Time, err error)) (*Survey, error) {
 	return s.survey(ctx, progress, side, func(i int, seen sight) { visit(i, seen.grey, seen.taken, cmp.Or(seen.unread, seen.undecoded)) })
 }

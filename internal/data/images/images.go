@@ -10,21 +10,13 @@ import (
 	"slices"
 
 	"pupil/augment"
-	"pupil/internal/base/bounded"
 	"pupil/internal/data/dataset"
 	"pupil/internal/data/heif"
-	"pupil/internal/data/imagefile"
 	"pupil/internal/data/source"
 )
 
-// MaxBytes is the largest encoded image.
-const MaxBytes = imagefile.MaxBytes
-
 // ErrNone says that there are no images where the user looks for some. Test for it with errors.Is.
 var ErrNone = errors.New("there are no images")
-
-// ErrBytes says that an encoded image is larger than MaxBytes. Test for it with errors.Is.
-var ErrBytes = bounded.ErrTooLarge
 
 // Item is one encoded image.
 type Item struct {
@@ -41,7 +33,7 @@ type Item struct {
 }
 
 // Read returns the encoded bytes, which the caller must not change: of a HEIC or AVIF those of a JPEG or PNG. It may be called from any
-// goroutine. ErrBytes, bounded.ErrHead and heif.ErrImage are about this image alone.
+// goroutine. bounded.ErrTooLarge, bounded.ErrHead and heif.ErrImage are about this image alone.
 func (i Item) Read(ctx context.Context) ([]byte, error) {
 	data, err := i.read(ctx)
 	if err != nil {

@@ -64,14 +64,6 @@ func FromEnvironment(getenv func(string) string) (*Cache, error) {
 	return New(folder, limit), nil
 }
 
-// Limit is the most bytes that the cache keeps.
-func (c *Cache) Limit() int64 {
-	if c == nil {
-		return 0
-	}
-	return c.limit
-}
-
 // Room is Limit, or less if the disk has less to spare. It is 0 only for a nil Cache.
 func (c *Cache) Room() int64 {
 	if c == nil {

@@ -20,7 +20,7 @@ type Others struct {
 	More     bool     // unseen Others replace only those of the gallery's strangers that have one of their Names
 }
 
-// Choose is CalibrateBy that knows what its figures are worth. Training pushes apart the identities that it sees, so only others show how many strangers pass:
+// Choose is Calibrate that also counts other images, and knows what its figures are worth. Training pushes apart the identities that it sees, so only others show how many strangers pass:
 // the entries of an Unseen gallery of several identities, and unseen Others. Without enough of these the threshold is cautious. The gallery keeps unseen Others, and measures
 // with them again until it gets new ones. There may be no Others.
 func (g *Gallery) Choose(falseAccept float64, o Others) error {

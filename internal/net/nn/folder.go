@@ -199,16 +199,6 @@ func LoadFolder(ctx context.Context, b storage.Bucket) (*Network, *graph.State, 
 	return n, s, c, digest(data, weights), nil
 }
 
-// ImportFolder reads the weights of a model's folder into a state of this network, for a student to start with;
-// config.json is not read. Heads may differ, see Start.
-func (n *Network) ImportFolder(ctx context.Context, s *graph.State, b storage.Bucket) error {
-	_, err := importFolder(ctx, b, func(f *safetensors.File) error {
-		_, err := n.Start(s, f)
-		return err
-	})
-	return err
-}
-
 // importFolder hands a folder's weights to take, and returns the file's bytes.
 func importFolder(ctx context.Context, b storage.Bucket, take func(*safetensors.File) error) ([]byte, error) {
 	data, err := storage.ReadAll(ctx, b, WeightsFile, maxWeightsBytes)

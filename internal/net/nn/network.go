@@ -56,31 +56,11 @@ func (n *Network) At(height, width int) (*Network, error) {
 	return network(n.config, g, err)
 }
 
-func custom(d arch.Design, c arch.Config) (*Network, error) {
-	c.Architecture, c.Width = "", 0
-	g, err := arch.Custom(d, c)
-	return network(c, g, err)
-}
-
 func network(c arch.Config, g *graph.Graph, err error) (*Network, error) {
 	if err != nil {
 		return nil, fmt.Errorf("nn: %w", err)
 	}
 	return &Network{config: c, graph: g}, nil
-}
-
-// NewResNet makes a network with a design of its own. Of the config it takes all but Architecture and Width; such a network has no name, so
-// it is not saved with a config.json.
-func NewResNet(d arch.ResNet, c arch.Config) (*Network, error) { return custom(d, c) }
-
-// NewMobileNetV2 is NewResNet for a MobileNetV2.
-func NewMobileNetV2(d arch.MobileNetV2, c arch.Config) (*Network, error) {
-	return custom(d, c)
-}
-
-// NewMobileNetV3 is NewResNet for a MobileNetV3.
-func NewMobileNetV3(d arch.MobileNetV3, c arch.Config) (*Network, error) {
-	return custom(d, c)
 }
 
 // Config is what the network was made from. A network with a design of its own has no Architecture.
@@ -137,3 +117,6 @@ func (n *Network) InitIdentity(s *graph.State, seed uint64) {
 func (n *Network) UpdateRunning(buffers, statistics []float32) {
 	n.graph.UpdateRunning(buffers, statistics)
 }
+
+// ValueOf is the number of an output's value in the graph, -1 if the network does not have it.
+func (n *Network) ValueOf(o graph.Output) int { return n.graph.Value(o) }

@@ -1,10 +1,44 @@
 package nn
 
 import (
+	"context"
 	"slices"
 
+	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
+	"pupil/storage"
+	"pupil/storage/safetensors"
 )
+
+// ImportFolder reads the weights of a model's folder into a state of this network, for a student to start with;
+// config.json is not read. Heads may differ, see Start.
+func (n *Network) ImportFolder(ctx context.Context, s *graph.State, b storage.Bucket) error {
+	_, err := importFolder(ctx, b, func(f *safetensors.File) error {
+		_, err := n.Start(s, f)
+		return err
+	})
+	return err
+}
+
+func custom(d arch.Design, c arch.Config) (*Network, error) {
+	c.Architecture, c.Width = "", 0
+	g, err := arch.Custom(d, c)
+	return network(c, g, err)
+}
+
+// NewResNet makes a network with a design of its own. Of the config it takes all but Architecture and Width; such a network has no name, so
+// it is not saved with a config.json.
+func NewResNet(d arch.ResNet, c arch.Config) (*Network, error) { return custom(d, c) }
+
+// NewMobileNetV2 is NewResNet for a MobileNetV2.
+func NewMobileNetV2(d arch.MobileNetV2, c arch.Config) (*Network, error) {
+	return custom(d, c)
+}
+
+// NewMobileNetV3 is NewResNet for a MobileNetV3.
+func NewMobileNetV3(d arch.MobileNetV3, c arch.Config) (*Network, error) {
+	return custom(d, c)
+}
 
 // Step is a layer as another program needs it to compute the same. Values are numbered; value 0 is the images.
 type Step struct {
@@ -46,6 +80,3 @@ func (n *Network) Steps(outputs ...graph.Output) []Step {
 	}
 	return steps
 }
-
-// ValueOf is the number of an output's value in Steps, -1 if the network does not have it.
-func (n *Network) ValueOf(o graph.Output) int { return n.graph.Value(o) }

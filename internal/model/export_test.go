@@ -1,0 +1,16 @@
+package model
+
+import "pupil/internal/task/classes"
+
+// Top lists the k most probable classes. Ties go to the earlier class.
+func Top(names []string, probabilities []float64, k int) []Guess {
+	top := classes.Top(names, probabilities, k)
+	guesses := make([]Guess, len(top))
+	for i, g := range top {
+		guesses[i] = Guess(g)
+	}
+	return guesses
+}
+
+// Probabilities are those of the classes for an image's pooled features. Sums are in float64, in the features' order.
+func (h *Head) Probabilities(pooled []float32) []float64 { return Softmax(h.Logits(pooled)) }
