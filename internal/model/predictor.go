@@ -222,7 +222,7 @@ func (p *Predictor) Score(results Results, each func(Answer) error) (*Scoring, e
 // UseOwnLimits gives each answer up to top classes, and lets the classifier decide when an image shows none of them: by its novelty, or else by its threshold.
 func (p *Predictor) UseOwnLimits(ctx context.Context, top int) (err error) {
 	p.Options = task.Options{Top: top, MaxNovelty: 1}
-	if p.Classifier.Detector == nil && p.Task().Traits().ByClass {
+	if p.Classifier.Detector == nil {
 		p.Options.Threshold, err = p.StoredThreshold(ctx)
 	}
 	return err

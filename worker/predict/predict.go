@@ -21,6 +21,7 @@ type run struct {
 	Options
 	model     *model.Model
 	predictor *model.Predictor   // nil in RunWith
+	byClass   bool               // the predictor gives each image one class
 	source    Source             // of the images and their predictions
 	extras    model.StreamConfig // what the outputs need besides the predictions
 	videos    videos
@@ -40,7 +41,7 @@ func Run(ctx context.Context, r *inference.Runner, m *model.Model, inputs []stri
 		return err
 	}
 	t := p.predictor.Task()
-	if o.OnlyClasses && !t.Traits().ByClass {
+	if p.byClass = t.Traits().ByClass; o.OnlyClasses && !p.byClass {
 		return usage.Errorf("the task of %s is %s, not classes; use pupil predict", o.Name, t.Name())
 	}
 	if err := o.checkTask(t, inputs); err != nil {
@@ -74,7 +75,7 @@ func (p *run) chooseLimits(ctx context.Context) (err error) {
 	switch {
 	case !detects && p.MaxNovelty != nil:
 		return usage.Errorf("--max-novelty: %s", inference.NoDetector)
-	case detects && p.Threshold != nil && p.MaxNovelty == nil && p.predictor.Task().Traits().ByClass:
+	case detects && p.Threshold != nil && p.MaxNovelty == nil && p.byClass:
 		p.Note("--threshold replaces the novelty check; add --max-novelty 1 to use both")
 		o.MaxNovelty = 0
 	}
@@ -146,7 +147,7 @@ func (p *run) printScore(ctx context.Context, s *model.Scoring) error {
 		}
 	}
 	inference.SayExcluded(p.Say, p.predictor.Memory, s.Excluded, len(s.Sums))
-	if p.predictor.Task().Traits().ByClass {
+	if p.byClass {
 		inference.Unmeasured(s.Unknown).Print(p.Say, len(s.Sums), inference.UnknownClass)
 	} else if score.Images == 0 && len(s.Sums) > 0 {
 		p.Note(plain.Text(score.Text))

@@ -154,7 +154,7 @@ class Update(TypedDict, total=False):
     site: Items
     "images from a camera or place where the student will be used; they need no labels, and any in folders named after the classes measure the student there (repeatable, once for each site; docs/sites.md)"
     teacher: Text
-    "trained network to learn from, as for coordinator train but not a file of features, or none"
+    "trained network to learn from, as for pupil train but not a file of features, or none"
     tls_ca: Text
     "PEM certificate of the cluster's CA; may contain several during a rotation"
     tls_cert: Text

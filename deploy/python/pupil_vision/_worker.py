@@ -29,7 +29,7 @@ class Load(TypedDict, total=False):
     keep_size: Text
     "size at which that folder takes no more images, e.g. 500MB"
     keep_unsure: Text
-    "folder to keep a sample of the images in if they are from another site, and those that go to a cascade's teacher, for coordinator update"
+    "folder to keep a sample of the images in if they are from another site, and those that go to a cascade's teacher, for pupil update"
     prior: Text
     "expect the classes to be as frequent as in the training images (labels), or as at the site of this name (default: as the student has learned; that of uneven classes finds all equally well)"
     prompt: Items
