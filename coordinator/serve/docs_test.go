@@ -64,7 +64,7 @@ var routeDocs = map[string]string{
 	"GET /v1/broker":                      "broker credentials for `worker=ID&session=NAME`",
 	"GET /v1/storage":                     "Storage",
 	"GET /v1/files":                       "the storage's `key`, `size` and `modified` for each file; takes `prefix`",
-	"GET /v1/files/{key...}":              "a file; takes `offset` and `length`, or `sha256=true` for only its SHA-256",
+	"GET /v1/files/{key...}":              "a file; takes `offset` and `length`, or `sha256=true` for only its SHA-256 (of a range with `from` and `count`)",
 	"PUT /v1/files/{key...}":              "a file, with `Content-Digest: sha-256=:BASE64:`; `If-None-Match: *` replaces nothing",
 	"DELETE /v1/files/{key...}":           "nothing",
 	"GET /v1/runs/{run}/results":          "the same list, of the run's student and summary",

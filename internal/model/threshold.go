@@ -21,16 +21,7 @@ const (
 	LeastImages = 20   // for choosing a threshold or a temperature
 )
 
-// ChooseThreshold chooses a threshold by the first guesses for held-out images of known classes; nil: there are too few.
-func ChooseThreshold(guesses []Guess) *Threshold {
-	p := make([]float64, len(guesses))
-	for i, g := range guesses {
-		p[i] = g.Probability
-	}
-	return thresholdOf(p)
-}
-
-// thresholdOf is ChooseThreshold for the guesses' probabilities, which it sorts.
+// thresholdOf chooses a threshold by the probabilities of the first guesses for held-out images, which it sorts. It returns nil if there are too few.
 func thresholdOf(p []float64) *Threshold {
 	n := len(p)
 	if n < LeastImages {
@@ -42,9 +33,6 @@ func thresholdOf(p []float64) *Threshold {
 	t.Refused = float64(below) / float64(n)
 	return t
 }
-
-// None says whether an image with this first guess perhaps shows none of the classes. Without a threshold it never does.
-func (t *Threshold) None(first Guess) bool { return t != nil && first.Probability < t.Probability }
 
 func (t *Threshold) check() error {
 	if t != nil && !(t.Probability >= 0 && t.Probability <= 1) {

@@ -105,20 +105,6 @@ func TestTrainingIsNotKnown(t *testing.T) {
 	}
 }
 
-func TestThreshold(t *testing.T) {
-	var guesses []model.Guess
-	for i := range 100 {
-		guesses = append(guesses, model.Guess{Class: "a", Probability: float64(i+1) / 100})
-	}
-	th := model.ChooseThreshold(guesses)
-	if th == nil || th.Probability != 0.06 || th.Refused != 0.05 || th.Images != 100 || !th.None(guesses[4]) || th.None(guesses[5]) {
-		t.Errorf("%+v", th)
-	}
-	if th := model.ChooseThreshold(guesses[:19]); th != nil || th.None(guesses[0]) {
-		t.Errorf("of 19 images: %+v", th)
-	}
-}
-
 // Logits follow their classes' names into another order.
 func TestReorder(t *testing.T) {
 	f := model.Features{Outputs: 3, Logits: []float32{1, 2, 3, 4, 5, 6}, Labels: []int{1, 0}}
